@@ -1,8 +1,9 @@
-/* tls_private.h - the content of struct tls, for tls.c and web.c. Pure. */
+/* tls_private.h - the content of struct tls, for tls.c, web.c and site.c. Pure. */
 #ifndef SB_CRYPT_TLS_PRIVATE_H
 #define SB_CRYPT_TLS_PRIVATE_H
 #include <bearssl.h>
-#include "crypt/tls.h"
+#include "base/buf.h"
+#include "crypt/web.h"
 
 enum { COMMON_NAME, UNIT, ORGANISATION, SERIAL_NUMBER, NAMES };
 
@@ -46,4 +47,19 @@ static inline const struct state *state_in(const struct tls *t)
 {
 	return (const struct state *)(const void *)t;
 }
+
+/* A chain and its key, of any kind. Must not move. */
+struct web_identity {
+	br_skey_decoder_context key;
+	br_x509_certificate chain[WEB_CHAIN_MAX];
+	size_t count;
+	struct buf der;		/* the chain's bytes */
+};
+
+/* Reads PEM texts into a zeroed struct; the caller frees `der`. 0 or ERR_INVALID. */
+int web_read_identity(struct web_identity *own, struct slice chain, struct slice key);
+/* Returns the certificate's alternative names (RFC 5280, 4.2.1.6), or the empty slice. */
+struct slice web_find_names(struct slice der);
+/* Sets the version, the curves and the ciphers for connections with other people's programs. */
+void web_set_engine(br_ssl_engine_context *e);
 #endif

@@ -22,9 +22,7 @@ struct inside {
 	uint8_t shown[WEB_CERT_MAX];	/* the server's certificate */
 	size_t shown_len;
 	uint32_t count;
-	br_skey_decoder_context key;
-	br_x509_certificate chain[WEB_CHAIN_MAX];
-	struct buf der;			/* our own chain in DER */
+	struct web_identity own;
 };
 
 _Static_assert(sizeof(struct inside) <= sizeof(((struct web *)0)->words), "WEB_WORDS is too small");
@@ -166,8 +164,7 @@ static struct slice next_any(struct slice *in, uint8_t *tag)
 	return content;
 }
 
-/* Returns the certificate's alternative names (RFC 5280, 4.2.1.6), or the empty slice. */
-static struct slice find_names(struct slice der)
+struct slice web_find_names(struct slice der)
 {
 	static const char oid_names[] = { 0x55, 0x1d, 0x11 };
 	struct slice none = { NULL, 0 }, cert, body, outer, list, one, oid, value, names;
@@ -193,7 +190,7 @@ static struct slice find_names(struct slice der)
 
 static int shows_address(const struct inside *in)
 {
-	struct slice names = find_names((struct slice){ (const char *)in->shown, in->shown_len });
+	struct slice names = web_find_names((struct slice){ (char *)in->shown, in->shown_len });
 	struct slice wanted = { (const char *)in->address, ADDRESS_LEN };
 
 	while (names.len) {
@@ -228,7 +225,7 @@ static const br_x509_class web_class = {
 
 /* ---- initialisation ---------------------------------------------------------------------- */
 
-static void set_web_ciphers(br_ssl_engine_context *e)
+void web_set_engine(br_ssl_engine_context *e)
 {
 	static const uint16_t suites[] = {
 		BR_TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256,
@@ -239,6 +236,10 @@ static void set_web_ciphers(br_ssl_engine_context *e)
 	const br_block_ctr_class *aes = br_aes_x86ni_ctr_get_vtable();
 	br_ghash ghash = br_ghash_pclmul_get();
 
+	br_ssl_engine_set_versions(e, BR_TLS12, BR_TLS12);
+	br_ssl_engine_set_prf_sha256(e, &br_tls12_sha256_prf);
+	br_ssl_engine_set_ec(e, &br_ec_all_m31);
+	br_ssl_engine_add_flags(e, BR_OPT_NO_RENEGOTIATION);
 	br_ssl_engine_set_suites(e, suites, sizeof(suites) / sizeof(*suites));
 	br_ssl_engine_set_default_chapol(e);
 	br_ssl_engine_set_gcm(e, &br_sslrec_in_gcm_vtable, &br_sslrec_out_gcm_vtable);
@@ -274,7 +275,7 @@ static void set_web_checks(struct state *s, const struct web_config *c)
 				 (uint32_t)(now_s % DAY_S));
 }
 
-static int read_key(struct inside *in, struct slice pem)
+static int read_key(struct web_identity *in, struct slice pem)
 {
 	static const char *const labels[] = { "EC PRIVATE KEY", "RSA PRIVATE KEY", "PRIVATE KEY" };
 	struct buf der;
@@ -294,28 +295,35 @@ static int read_key(struct inside *in, struct slice pem)
 	return err == 0 && br_skey_decoder_last_error(&in->key) == 0 ? 0 : ERR_INVALID;
 }
 
+int web_read_identity(struct web_identity *own, struct slice chain, struct slice key)
+{
+	size_t ends[WEB_CHAIN_MAX], begin = 0;
+
+	buf_init(&own->der, WEB_CERT_MAX * WEB_CHAIN_MAX);
+	while (own->count < WEB_CHAIN_MAX && pem_next(&chain, "CERTIFICATE", &own->der) == 0)
+		ends[own->count++] = own->der.len;
+	if (own->der.len == 0 || own->count == 0 || own->der.failed || read_key(own, key) < 0)
+		return ERR_INVALID;
+	for (size_t i = 0; i < own->count; begin = ends[i++])
+		own->chain[i] = (br_x509_certificate){ (unsigned char *)own->der.data + begin,
+						       ends[i] - begin };
+	return 0;
+}
+
 /* Sets our own certificate and key. 0 or ERR_INVALID. */
 static int set_web_identity(struct inside *in, const struct web_config *c)
 {
 	br_ssl_client_context *client = &in->tls->u.client;
-	size_t ends[WEB_CHAIN_MAX], count = 0, begin = 0;
-	struct slice pem = c->cert;
+	struct web_identity *own = &in->own;
 
-	while (count < WEB_CHAIN_MAX && pem_next(&pem, "CERTIFICATE", &in->der) == 0)
-		ends[count++] = in->der.len;
-	if (count == 0 || in->der.failed || read_key(in, c->key) < 0)
+	if (web_read_identity(own, c->cert, c->key) < 0)
 		return ERR_INVALID;
-	for (size_t i = 0; i < count; begin = ends[i++])
-		in->chain[i] = (br_x509_certificate){ (unsigned char *)in->der.data + begin,
-						      ends[i] - begin };
-	if (br_skey_decoder_key_type(&in->key) == BR_KEYTYPE_RSA)
-		br_ssl_client_set_single_rsa(client, in->chain, count,
-					     br_skey_decoder_get_rsa(&in->key),
+	if (br_skey_decoder_key_type(&own->key) == BR_KEYTYPE_RSA)
+		br_ssl_client_set_single_rsa(client, own->chain, own->count, &own->key.key.rsa,
 					     br_rsa_i31_pkcs1_sign);
 	else
-		br_ssl_client_set_single_ec(client, in->chain, count,
-					    br_skey_decoder_get_ec(&in->key), BR_KEYTYPE_SIGN,
-					    BR_KEYTYPE_EC, &br_ec_prime_i31,
+		br_ssl_client_set_single_ec(client, own->chain, own->count, &own->key.key.ec,
+					    BR_KEYTYPE_SIGN, BR_KEYTYPE_EC, &br_ec_prime_i31,
 					    br_ecdsa_i31_sign_asn1);
 	return 0;
 }
@@ -346,7 +354,6 @@ int web_init(struct web *w, const struct web_config *c, void *buffer, struct err
 	in->class = &web_class;
 	in->tls = s;
 	in->by_address = read_host_address(c->host, in->address);
-	buf_init(&in->der, WEB_CERT_MAX * WEB_CHAIN_MAX);
 	if (c->cert.len && set_web_identity(in, c) < 0) {
 		web_done(w);
 		return errmsg_set(msg, ERR_INVALID, "our own certificate or its key cannot be "
@@ -354,13 +361,9 @@ int web_init(struct web *w, const struct web_config *c, void *buffer, struct err
 	}
 	s->buffer = buffer;
 	s->size = TLS_BUFFER_FULL;
-	br_ssl_engine_set_versions(e, BR_TLS12, BR_TLS12);
-	br_ssl_engine_set_prf_sha256(e, &br_tls12_sha256_prf);
-	br_ssl_engine_set_ec(e, &br_ec_prime_i31);
 	br_ssl_engine_set_ecdsa(e, br_ecdsa_i31_vrfy_asn1);
 	br_ssl_engine_set_rsavrfy(e, br_rsa_i31_pkcs1_vrfy);
-	br_ssl_engine_add_flags(e, BR_OPT_NO_RENEGOTIATION);
-	set_web_ciphers(e);
+	web_set_engine(e);
 	set_web_checks(s, c);
 	set_hashes(e, &s->x509);
 	br_ssl_engine_set_x509(e, &in->class);
@@ -375,7 +378,7 @@ void web_done(struct web *w)
 {
 	struct inside *in = inside_of(w);
 
-	buf_done(&in->der);
+	buf_done(&in->own.der);
 	mem_wipe(w->words, sizeof(w->words));
 	tls_done(&w->tls);
 }

@@ -1,0 +1,49 @@
+/* site.h - a TLS server for browsers and other people's clients. Pure.
+ *
+ * tls.h serves the swarm's own nodes. Use this module for certificates of any authority: TLS 1.2,
+ * ECDHE with ECDSA or RSA keys, AES-128-GCM or ChaCha20-Poly1305, a certificate for each server
+ * name (RFC 6066, 3), and resumed sessions. The server asks for no client certificate.
+ */
+#ifndef SB_CRYPT_SITE_H
+#define SB_CRYPT_SITE_H
+#include "crypt/tls.h"
+
+enum {
+	SITE_BYTES = 34 << 10,	/* heap of one connection */
+	SITE_SESSIONS = 8192,	/* sessions that clients can resume: 100 bytes each, when used */
+};
+
+struct site_cert;	/* a chain of certificates with its key */
+struct site_sessions;
+
+/* Reads a chain, the server's certificate first, and its key from PEM texts, which may be the same
+ * text. ERR_INVALID with msg: a part is missing or damaged, or the key is another certificate's. */
+int site_cert_new(struct slice chain, struct slice key, struct site_cert **cert,
+		  struct errmsg *msg);
+/* Wipes and frees the certificate as soon as no connection uses it. NULL is allowed. */
+void site_cert_free(struct site_cert *cert);
+/* Returns 2 if the certificate lists the name, 1 if a wildcard covers the name, else 0. */
+int site_cert_covers(const struct site_cert *cert, struct slice name);
+/* Returns the Unix time at which `percent` of the certificate's lifetime are over. */
+int64_t site_cert_age_s(const struct site_cert *cert, int percent);
+
+struct site_sessions *site_sessions_new(void);
+/* Forgets all sessions, and wipes their keys. */
+void site_sessions_clear(struct site_sessions *sessions);
+/* Frees the sessions, after all their connections. */
+void site_sessions_free(struct site_sessions *sessions);
+
+struct site_config {
+	struct site_cert *cert;		/* the only certificate; NULL: call `choose` */
+	/* Returns the certificate for a server name, which may be empty; NULL refuses the client. */
+	struct site_cert *(*choose)(void *context, struct slice name);
+	void *context;
+	struct site_sessions *sessions;	/* borrowed; NULL: no resumption */
+	uint8_t seed[TLS_SEED_LEN];	/* fresh from io/entropy.h */
+};
+
+/* Begins a connection, for the functions of tls.h except tls_init_* and tls_done. Copies c. */
+struct tls *site_new(const struct site_config *c);
+/* Wipes and frees the connection. NULL is allowed. */
+void site_free(struct tls *t);
+#endif
