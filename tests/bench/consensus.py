@@ -1,14 +1,13 @@
 """Consensus beside etcd in one lab host (tools/lab x 1 python3 consensus.py SWARMBOX KVLOAD [PART...]),
 three nodes of each on the loopback, on the same disk, one system at a time, by turns; medians.
 
-    writes    256-byte values by HTTP/1.1 with wrk, all at the leader, at 1, 16, 64 and 256 clients
+    writes    256-byte values, all at the leader, at 1, 16, 64 and 256 clients; etcd by gRPC, its faster way
     disks     the same where each sync takes 1 ms and 10 ms longer
     failover  12 clients at all nodes while the leader is killed, stopped, paused
     size      memory, a restart, and a new node, with 100,000 values of 1 KB
 
 Environment: ROUNDS (3) of writes, EACH_S (4) seconds of each, KILLS (50). etcd's own parts are shorter where
 its time limits of seconds would only be waited for."""
-import json
 import os
 import signal
 import subprocess
@@ -24,51 +23,33 @@ KILLS = int(os.environ.get("KILLS", "50"))
 CLIENTS = (1, 16, 64, 256)
 KEYS, VALUE = 10000, "0123456789abcdef" * 16
 OBJECTS, OBJECT_BYTES = 100000, 1024
-SCRIPT = nodes.FOLDER + "-wrk.lua"
+TIMES = nodes.FOLDER + "-times"
 HISTORY = nodes.FOLDER + "-history"
-LUA = """
-local made = {}
-init = function()
-  local headers = {["Content-Type"] = "application/json", ["Host"] = wrk.host}
-  for line in io.lines("%s.requests") do
-    local method, path, body = line:match("^(%%S+) (%%S+) (.*)$")
-    made[#made + 1] = wrk.format(method, path, headers, body)
-  end
-end
-request = function() return made[math.random(#made)] end
-done = function(s, latency)
-  print(string.format('{"requests":%%d,"us":%%d,"bad":%%d,"p50":%%d,"p99":%%d}', s.requests, s.duration,
-    s.errors.status + s.errors.connect + s.errors.read + s.errors.write + s.errors.timeout,
-    latency:percentile(50), latency:percentile(99)))
-end
-"""
 
 
-def write_script(system):
-    with open(SCRIPT + ".requests", "w") as file:
-        for i in range(KEYS):
-            file.write("%s %s %s\n" % system.put("bench-%06d" % i, VALUE))
-    with open(SCRIPT, "w") as file:
-        file.write(LUA % SCRIPT)
+def write_load(system, clients, seconds):
+    """Rate, p50 and p99 in ms, CPU in us per write over all nodes, entries per sync of a node.
 
-
-def wrk(system, clients, seconds):
-    """Rate, p50 and p99 in ms, CPU in us per write over all nodes, entries per sync of a node."""
+    The percentiles are those of the requests that were sent. wrk would add a sample for each request
+    that a pause prevented, so its p99 is the length of the machine's pauses, for any server."""
     leader = system.leader()
+    arguments = system.h2load_arguments(leader, ["bench-%06d" % i for i in range(KEYS)], VALUE)
+    open(TIMES, "w").close()
     syncs = nodes.Syncs(system.name)
-    cpu = system.cpu_s()
-    out = subprocess.run(["wrk", "-t", "1", "-c", str(clients), "-d", "%ds" % seconds, "--timeout", "10s",
-                          "-s", SCRIPT, "http://127.0.0.1:%d" % leader.port],
-                         check=True, capture_output=True, text=True).stdout
+    cpu, revision = system.cpu_s(), system.revision(leader)
+    subprocess.run(["h2load", "-c", str(clients), "-D", str(seconds), "--log-file", TIMES] + arguments,
+                   check=True, capture_output=True)
     cpu = system.cpu_s() - cpu
     count = syncs.count()
     syncs.end()
-    got = json.loads(out.strip().rsplit("\n", 1)[1])
-    if got["bad"] or not got["requests"]:
-        raise RuntimeError("%s: %d of %d requests failed" % (system.name, got["bad"], got["requests"]))
-    return {"rate": got["requests"] / got["us"] * 1e6, "p50": got["p50"] / 1000, "p99": got["p99"] / 1000,
-            "cpu": cpu / got["requests"] * 1e6,
-            "batch": got["requests"] * len(system.nodes) / count if count else None}
+    with open(TIMES) as file:
+        times = sorted(int(line.split()[2]) / 1000 for line in file)
+    stored = system.revision(leader) - revision
+    if not 0 < len(times) <= stored:
+        raise RuntimeError("%s: %d of %d writes were stored" % (system.name, stored, len(times)))
+    return {"rate": len(times) / seconds, "p50": times[len(times) // 2],
+            "p99": times[len(times) * 99 // 100], "cpu": cpu / len(times) * 1e6,
+            "batch": len(times) * len(system.nodes) / count if count else None}
 
 
 def kvload(system, *arguments):
@@ -92,14 +73,13 @@ def fill(system, count, size, prefix="f"):
 # ---- writes, disks ----
 
 def measure_writes(systems, rounds, delay_us=0, clients=CLIENTS):
-    """{(system, clients): [what wrk() returns]}"""
+    """{(system, clients): [what write_load() returns]}"""
     found = {}
     for _ in range(rounds):
         for system in systems:
-            write_script(system)
             system.fresh(delay_us=delay_us)
             for count in clients:
-                found.setdefault((system.name, count), []).append(wrk(system, count, EACH_S))
+                found.setdefault((system.name, count), []).append(write_load(system, count, EACH_S))
             system.end()
     return found
 

@@ -40,6 +40,12 @@ def call(port, method, path, body=None, timeout=2):
     return data
 
 
+def file_with(name, content):
+    with open(FOLDER + "-" + name, "wb") as file:
+        file.write(content)
+    return file.name
+
+
 class Node:
     """One process (and its children), which started is exec of."""
 
@@ -249,12 +255,17 @@ class Etcd(System):
     def log_folder(self, node):
         return self.data(node) + "/member/wal"
 
+    def revision(self, node):
+        """A number that each write increases."""
+        return int(self.status(node)["header"]["revision"])
+
     @staticmethod
-    def put(key, value):
-        body = json.dumps({"key": base64.b64encode(key.encode()).decode(),
-                           "value": base64.b64encode(value.encode()).decode()},
-                          separators=(",", ":"))
-        return "POST", "/v3/kv/put", body
+    def h2load_arguments(node, keys, value):
+        """h2load sends one body only, so etcd has the advantage of a single key."""
+        put = b"\x0a%c%s\x12%c%c%s" % (len(keys[0]), keys[0].encode(),      # etcdserverpb.PutRequest
+                                       len(value) & 127 | 128, len(value) >> 7, value.encode())
+        return ["-d", file_with("body", len(put).to_bytes(5, "big") + put), "-H", "te: trailers",
+                "-H", "content-type: application/grpc", "http://127.0.0.1:%d/etcdserverpb.KV/Put" % node.port]
 
 
 class Swarmbox(System):
@@ -334,5 +345,12 @@ class Swarmbox(System):
         return self.data(node) + "/raft"
 
     @staticmethod
-    def put(key, value):
-        return "PUT", "/v1/kv/" + key, value
+    def revision(node):
+        call(node.port, "PUT", "/v1/kv/revision", "")
+        return json.loads(call(node.port, "GET", "/v1/kv/revision"))[0]["ModifyIndex"]
+
+    @staticmethod
+    def h2load_arguments(node, keys, value):
+        urls = "".join("http://127.0.0.1:%d/v1/kv/%s\n" % (node.port, key) for key in keys)
+        return ["--h1", "-H", ":method: PUT", "-d", file_with("body", value.encode()),
+                "-i", file_with("urls", urls.encode())]
