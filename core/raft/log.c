@@ -13,6 +13,14 @@ enum {
 	/* Members that do not lead keep keep_bytes_max divided by this: one may be the next
 	 * leader, and a follower that lags a little should not need a whole snapshot then. */
 	KEEP_FOLLOWER = 16,
+	BLOCK_BYTES = 128 << 10,
+};
+
+/* The data of successive entries. With an allocation for each entry, a compaction needs 10 ms to
+ * free them. */
+struct raft_block {
+	size_t entries, used;
+	char data[];
 };
 
 struct raft_entry *raft_log_at(const struct raft *r, uint64_t index)
@@ -33,6 +41,22 @@ uint64_t raft_log_back(const struct raft *r, uint64_t from, uint64_t term)
 	return from;
 }
 
+/* Moves the entry's data behind the data of the log's last entry, or into a new block. */
+static void keep_entry_data(const struct raft *r, struct raft_entry *e)
+{
+	struct raft_block *b = r->count ? r->entries[r->count - 1].block : NULL;
+	size_t n = e->data.len;
+
+	if (!b || b->used + n > BLOCK_BYTES) {
+		b = mem_resize(NULL, sizeof(*b) + (n > BLOCK_BYTES ? n : BLOCK_BYTES));
+		*b = (struct raft_block){ 0 };
+	}
+	e->data.data = n ? memcpy(b->data + b->used, e->data.data, n) : NULL;
+	e->block = b;
+	b->used += n;
+	b->entries++;
+}
+
 /* Copies the data, which is valid only during the call. */
 void raft_log_add(struct raft *r, const struct raft_entry *e)
 {
@@ -45,13 +69,7 @@ void raft_log_add(struct raft *r, const struct raft_entry *e)
 		r->capacity = r->capacity ? r->capacity * 2 : ENTRIES_FIRST;
 		r->entries = mem_resize(r->entries, r->capacity * sizeof(*r->entries));
 	}
-	copy.data = (struct slice){ 0 };
-	if (e->data.len > 0) {
-		char *data = mem_resize(NULL, e->data.len);
-
-		memcpy(data, e->data.data, e->data.len);
-		copy.data = (struct slice){ data, e->data.len };
-	}
+	keep_entry_data(r, &copy);
 	r->entries[r->count++] = copy;
 	r->tail_bytes += bytes;
 	r->pending_bytes += bytes;
@@ -66,7 +84,8 @@ void raft_log_add(struct raft *r, const struct raft_entry *e)
 
 static void data_free(struct raft_entry *e)
 {
-	mem_free((void *)(uintptr_t)e->data.data);
+	if (--e->block->entries == 0)
+		mem_free(e->block);
 }
 
 void raft_log_cut(struct raft *r, uint64_t index)

@@ -7,7 +7,7 @@
 #include <string.h>
 
 /* Reads n bytes; the caller has checked that p has as many. */
-static inline uint64_t bytes_get(const void *p, unsigned n)
+static inline __attribute__((always_inline)) uint64_t bytes_get(const void *p, unsigned n)
 {
 	uint64_t v = 0;
 
@@ -19,7 +19,7 @@ static inline uint32_t bytes_get_u32(const void *p) { return (uint32_t)bytes_get
 static inline uint64_t bytes_get_u64(const void *p) { return bytes_get(p, 8); }
 
 /* Writes the low n bytes of v. */
-static inline void bytes_put(void *p, unsigned n, uint64_t v)
+static inline __attribute__((always_inline)) void bytes_put(void *p, unsigned n, uint64_t v)
 {
 	v = htole64(v);
 	memcpy(p, &v, n);

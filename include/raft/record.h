@@ -58,6 +58,7 @@ struct raft_entry {
 	uint64_t record;	/* number of its WAL record; not encoded */
 	enum raft_kind kind;
 	struct slice data;
+	struct raft_block *block;	/* private: holds the data while the log has the entry */
 };
 
 /* The metadata in front of the state in a snapshot. */
