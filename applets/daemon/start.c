@@ -701,11 +701,12 @@ static int start_with(const struct command *command, const struct option_result 
 
 static int start_node(const struct command *command, const char *path, int argc, char **argv)
 {
-	static struct daemon_config c = { .ready_fd = -1 };
+	static struct daemon_config c;	/* an initializer would put its 20 KB into the binary */
 	struct option_result r;
 	struct arena a;
 	int status;
 
+	c.ready_fd = -1;
 	daemon_hide();
 	arena_init(&a);
 	status = parse_start_options(command, path, &a, argc, argv, &r);

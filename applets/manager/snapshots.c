@@ -51,7 +51,7 @@ void snapshots_done(struct manager *m)
 
 static void meta_build(struct buf *out, const struct raft_snapshot *meta)
 {
-	static const char zeros[META_LEN];
+	static char zeros[META_LEN];	/* not const, which would put them into the binary */
 
 	raft_snapshot_build(out, meta);
 	assert(out->len <= META_LEN);

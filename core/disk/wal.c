@@ -35,7 +35,7 @@ static uint32_t grown_size(const struct wal *w, uint32_t bytes)
 
 static int zeros_write(const struct wal *w, int fd, uint32_t at, uint32_t end)
 {
-	static const char zeros[ZEROS];
+	static char zeros[ZEROS];	/* not const, which would put them into the binary */
 
 	while (at < end) {
 		uint32_t n = end - at < ZEROS ? end - at : ZEROS;
