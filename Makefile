@@ -70,18 +70,24 @@ LIBS := -L$(DEPS)/lib -lbearssl -ltomcrypt -lcjson -lyaml
 # Each flavour: its compiler and flags.
 # The release keeps its assertions: a failed one stops the process.
 cc_release = $(CC)
-# Variables that a function forgets to set are 0: 12 KB. Compilers before gcc 12 do not have it.
-ZERO_LOCALS := $(shell $(CC) -ftrivial-auto-var-init=zero -x c -c /dev/null -o /dev/null \
-	2>/dev/null && echo -ftrivial-auto-var-init=zero)
-flags_release := $(BASE) -isystem $(DEPS)/kernel-include $(WARN) -Os -g -ffunction-sections \
+# The flag, if the compiler has it. These came with gcc 12.
+if_known = $(shell $(CC) $(1) -x c -c /dev/null -o /dev/null 2>/dev/null && echo $(1))
+SMALL := -Os $(call if_known,-Oz) $(call if_known,-malign-data=abi)
+# Variables that a function forgets to set are 0: 12 KB.
+ZERO_LOCALS := $(call if_known,-ftrivial-auto-var-init=zero)
+# Optimises the program as a whole. `make LTO=` links in a moment, for work on the code.
+LTO ?= -flto=auto
+flags_release := $(BASE) -isystem $(DEPS)/kernel-include $(WARN) $(SMALL) -g -ffunction-sections \
 	-fdata-sections -fstack-protector-strong -fPIE -fno-asynchronous-unwind-tables \
-	-fstack-clash-protection $(ZERO_LOCALS)
+	-fno-unwind-tables -fstack-clash-protection $(ZERO_LOCALS) $(LTO)
+# The linker must see the entry point, which is written in assembler.
+$(BUILD)/obj/release/applets/box/start.o: speed := -fno-lto
 # Files that every write uses are compiled for speed.
 fast := core/base/% core/http/% core/raft/% core/crypt/chacha
 $(foreach f,release host,$(patsubst %,$(BUILD)/obj/$f/%.o,$(fast))): speed := -O2
 cc_asan = $(HOSTCC)
-# At -O1 with sanitizers gcc's flow warnings are guesses; the other flavours keep them.
-flags_asan := $(BASE) $(WARN) -Wno-maybe-uninitialized -O1 -g -fno-omit-frame-pointer $(SAN)
+# With sanitizers gcc's flow warnings are guesses; the other flavours keep them.
+flags_asan := $(BASE) $(WARN) -Wno-maybe-uninitialized -Og -g -fno-omit-frame-pointer $(SAN)
 # Tests run only once: optimising them would cost more time than it saves.
 $(BUILD)/obj/asan/tests/%.o: speed := -O0
 cc_cov = $(HOSTCC)
@@ -89,7 +95,8 @@ flags_cov := $(BASE) $(WARN) -O0 -g --coverage -fprofile-update=atomic
 cc_host = $(HOSTCC)
 flags_host := $(BASE) $(WARN) -O1 -g
 cc_fuzz = $(FUZZCC)
-flags_fuzz := $(BASE) -w -O1 -g -fno-omit-frame-pointer $(SAN) -fsanitize=fuzzer-no-link
+# A fixed number of RUNS takes less time than optimising.
+flags_fuzz := $(BASE) -w $(if $(RUNS),-O0,-O1) -g -fno-omit-frame-pointer $(SAN) -fsanitize=fuzzer-no-link
 
 # The parts that a flavour's programs link, if not all. Another file that they need is an undefined
 # symbol. host: the simulator and benchmarks.
@@ -168,10 +175,12 @@ endif
 PACK := $(shell $(CC) -Wl,--help 2>/dev/null | grep -q pack-relative-relocs && \
 	echo -Wl,-z,pack-relative-relocs,-e,start_packed)
 
-link_release = $(CC) -fPIE $(SHRINK),-Map=$(1) $(PIE_HEAD) -o $@ $^ $(LIBS) $(PIE_TAIL)
+# Across files, gcc's flow warnings are guesses.
+link_release = $(CC) $(filter-out $(WARN),$(flags_release)) $(SHRINK) $(PIE_HEAD) \
+	-o $@ $^ $(LIBS) $(PIE_TAIL)
 $(BUILD)/swarmbox.debug: $(call obj,release,$(MAIN)) $(BUILD)/obj/release/libswarmbox.a
 	$(call say,LD,$@)
-	$Q$(call link_release,$(BUILD)/obj/release/map) $(PACK)
+	$Q$(link_release) $(PACK)
 $(BUILD)/swarmbox: $(BUILD)/swarmbox.debug
 	$(call say,STRIP,$@)
 	$Q$$($(CC) -print-prog-name=strip) -o $@ $<
@@ -214,7 +223,7 @@ $(BUILD)/kvload: $(call obj,host,$(KVLOAD))
 # flavours are built.
 $(BUILD)/attack: $(call obj,release,$(ATTACK)) $(BUILD)/obj/release/libswarmbox.a
 	$(call say,LD,$@)
-	$Q$(call link_release,$(BUILD)/obj/release/map.attack)
+	$Q$(link_release)
 
 # Benchmarks of single parts.
 $(BUILD)/handshake: $(call obj,host,tests/bench/handshake.c tests/unit/devcert.c) \
@@ -237,7 +246,8 @@ deps: $(DEPS)/stamp
 asan: $(BUILD)/asan/unit $(BUILD)/asan/swarmbox
 fuzz-bin: $(addprefix $(BUILD)/fuzz/,$(FUZZERS))
 sim-bin: $(BUILD)/sim
-purity-bin: $(call obj,release,$(PURE))
+# The release's objects hold no machine code yet, and list only some of their calls.
+purity-bin: $(call obj,asan,$(PURE))
 lab-bin: $(BUILD)/swarmbox $(BUILD)/kvload $(BUILD)/attack
 bench-bin: $(BUILD)/agents $(BUILD)/handshake
 
@@ -264,10 +274,10 @@ tidy:
 	$Qtools/tidy
 
 purity: purity-bin
-	$QNM="$$($(CC) -print-prog-name=nm)" tools/purity $(BUILD)/obj/release $(DEPS)/lib $(PURE)
+	$Qtools/purity $(BUILD)/obj/asan $(DEPS)/lib $(PURE)
 
 size: $(BUILD)/swarmbox
-	$Qtools/size $< $(BUILD)/obj/release/map
+	$Qtools/size $< $<.debug
 
 # tools/check runs the stages, two at a time, and adds their numbers up.
 check:
