@@ -35,7 +35,7 @@ void site_sessions_free(struct site_sessions *sessions);
 
 struct site_config {
 	struct site_cert *cert;		/* the only certificate; NULL: call `choose` */
-	/* Returns the certificate for a server name, which may be empty; NULL refuses the client. */
+	/* Returns the certificate for a server name, maybe empty. NULL refuses the client. */
 	struct site_cert *(*choose)(void *context, struct slice name);
 	void *context;
 	struct site_sessions *sessions;	/* borrowed; NULL: no resumption */
