@@ -482,7 +482,7 @@ static int open_node(struct daemon *d, struct errmsg *msg)
 
 	if (err < 0 || d->ended)
 		return err;
-	err = datadir_open(&d->dir, c->data_dir, msg);
+	err = daemon_open_folder(&d->dir, c->data_dir, msg);
 	/* A daemon that was just killed may still hold the lock. */
 	for (int i = 0; i < LOCK_MS / 10; i++) {
 		if (err != ERR_LOCKED || daemon_is_served(c->api_path))

@@ -57,4 +57,9 @@ int init_main(int argc, char **argv);
 int join_main(int argc, char **argv);
 int manager_main(int argc, char **argv);
 int worker_main(int argc, char **argv);
+
+struct datadir;
+/* As datadir_open, but waits 2 s for the lock: a killed daemon holds it until the kernel has closed
+ * all its files. */
+int daemon_open_folder(struct datadir *dir, const char *path, struct errmsg *msg);
 #endif

@@ -10,6 +10,7 @@
  */
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
@@ -22,7 +23,19 @@
 #include "io/log.h"
 #include "io/process.h"
 
-enum { PROBE_MS = 1000 };
+enum { PROBE_MS = 1000, LOCK_WAIT_MS = 2000, LOCK_RETRY_MS = 10 };
+
+int daemon_open_folder(struct datadir *dir, const char *path, struct errmsg *msg)
+{
+	int err = datadir_open(dir, path, msg);
+
+	for (int i = 0; err == ERR_LOCKED && i < LOCK_WAIT_MS / LOCK_RETRY_MS; i++) {
+		(void)poll(NULL, 0, LOCK_RETRY_MS);
+		*msg = (struct errmsg){ { 0 } };
+		err = datadir_open(dir, path, msg);
+	}
+	return err;
+}
 
 /* ---- the log, and the leader's snapshot --------------------------------------------- */
 

@@ -45,7 +45,6 @@ enum {
 	FIRST_MS = 1500,	/* of these, before join says that it waits */
 	SILENT_MS = 3000,	/* before a start says that it waits */
 	ANSWER_AGAIN_MS = 250,
-	STOPPING_MS = 2000,	/* for a daemon to release the data folder */
 };
 
 struct start_options {
@@ -584,13 +583,8 @@ static int move_node(const struct daemon_config *c, const struct start_options *
 {
 	struct manager_config node = { 0 };
 	struct datadir dir;
-	int founder, err = datadir_open(&dir, c->data_dir, msg);
+	int founder, err = daemon_open_folder(&dir, c->data_dir, msg);
 
-	/* A daemon that was just stopped may still hold the lock. */
-	for (int i = 0; err == ERR_LOCKED && i < STOPPING_MS / 10; i++) {
-		(void)poll(NULL, 0, 10);
-		err = datadir_open(&dir, c->data_dir, msg);
-	}
 	if (err == ERR_LOCKED)
 		return errmsg_set(msg, err, "--force-new-cluster: this node's daemon is running: "
 				  "stop it first (its containers keep running)");

@@ -190,7 +190,9 @@ sb_kill() {
 		}
 		p=$(pids)
 		[ -z "$p" ] || kill -'"${2:-KILL}"' $p
-		for n in $(seq 500); do [ -n "$(pids)" ] || exit 0; sleep 0.02; done
+		# A dying process has lost its program, but not yet its sockets and locks.
+		dying() { for k in $p; do grep -qs "^State:[^Z]*$" /proc/$k/task/*/status && return; done; false; }
+		for n in $(seq 500); do dying || [ -n "$(pids)" ] || exit 0; sleep 0.02; done
 		echo "swarmbox does not stop"; exit 1'
 }
 
