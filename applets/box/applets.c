@@ -73,6 +73,7 @@ const struct applet applets[] = {
 	{ "service", "Services and their tasks", NULL, service_commands },
 	{ "stack", "Stacks: services and networks from a compose file", NULL, stack_commands },
 	{ "swarm", "The swarm: tokens, keys, certificates, settings", NULL, swarm_commands },
+	{ "task", "Single tasks of services", NULL, task_commands },
 	{ "tunnel", "Encrypt the packets between nodes (the daemon starts it)", tunnel_main,
 	  tunnel_commands },
 	{ "worker", "Run this node: the same as manager", worker_main, worker_commands },

@@ -18,6 +18,7 @@ enum {
 					 * managers */
 	CLI_TEXT_MAX = 16 << 20,	/* limit for one output */
 	CLI_FILE_MAX = 1 << 20,		/* limit for an --env-file */
+	CLI_INPUT_MAX = 64 << 10,	/* bytes of standard input in one piece */
 	CLI_SECRET_MAX = 4096,		/* limit for a typed line; an unlock key has 52
 					 * characters */
 	CLI_STALE_TRIES = 5,	/* attempts to update an object: the manager may change it after we
@@ -38,6 +39,15 @@ struct cli_request {
 struct cli_answer {
 	int status;
 	struct slice body;	/* in the arena passed to the call */
+};
+
+struct cli_input {
+	/* Receives the next bytes, or the end. Neither: the window's size has changed. Runs in a
+	 * copy of the process, and may send requests. An error ends the input. */
+	int (*take)(void *context, struct slice bytes, int is_end);
+	void *context;
+	int reads;	/* 0: report only the window's changes */
+	int is_raw;	/* pass each key on, also Ctrl-C, and do not echo it */
 };
 
 struct cli {
@@ -72,6 +82,11 @@ struct cli {
 	 */
 	int (*read_secret)(struct cli *cli, const char *prompt, struct buf *out,
 			   struct errmsg *msg);
+	/* Returns 1 and the window's size if standard input is a terminal, else 0. */
+	int (*window)(struct cli *cli, uint64_t *height, uint64_t *width);
+	/* Passes standard input on while the command continues, until a call with NULL. 0, or
+	 * ERR_IO with msg. */
+	int (*pass_input)(struct cli *cli, const struct cli_input *input, struct errmsg *msg);
 	const char *(*env)(struct cli *cli, const char *name);	/* returns NULL if not set */
 	const char *(*folder)(struct cli *cli);	/* returns the working directory, absolute */
 };

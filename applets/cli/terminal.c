@@ -11,6 +11,7 @@
 
 #include "applets/cli/cli.h"
 #include "applets/cli/terminal.h"
+#include "applets/cli/terminal_input.h"
 #include "applets/cli/terminal_ssh.h"
 #include "io/api_client.h"
 #include "io/clock.h"
@@ -43,14 +44,14 @@ static void write_terminal(struct cli *cli, int to, struct slice text)
 
 struct world {
 	struct api_client client;
+	struct api_client other;	/* for requests during a stream */
 	struct terminal_ssh ssh;
 	int busy;	/* a stream is using it */
 };
 
-/* Sends a request. Uses a new connection while a stream occupies the first one. */
+/* Sends a request. Uses a second connection while a stream occupies the first one. */
 static int send_api_request(struct world *w, struct api_client_exchange *x, struct errmsg *msg)
 {
-	struct api_client other;
 	const char *address;
 	int err;
 
@@ -61,10 +62,8 @@ static int send_api_request(struct world *w, struct api_client_exchange *x, stru
 		api_client_init(&w->client, address);
 	}
 	if (w->busy) {
-		api_client_init(&other, w->client.host);
-		err = api_client_exchange(&other, x, msg);
-		api_client_done(&other);
-		return err;
+		w->other.host = w->client.host;
+		return api_client_exchange(&w->other, x, msg);
 	}
 	w->busy = 1;
 	err = api_client_exchange(&w->client, x, msg);
@@ -244,11 +243,13 @@ static int run_parsed(struct cli *cli, int argc, char **argv)
 	if (!cli->host || !*cli->host)
 		cli->host = CLI_HOST_DEFAULT;
 	api_client_init(&world.client, cli->host);
+	world.other = world.client;
 	cli->world = &world;
 	status = cli->command->run(cli);
 	if (status == 0 && cli->warning)
 		cli_printf(cli, CLI_ERR, "warning: %s\n", cli->warning);
 	api_client_done(&world.client);
+	api_client_done(&world.other);
 	terminal_ssh_close(&world.ssh);
 	return status;
 }
@@ -264,6 +265,7 @@ static int run_command(const struct applet *applet, const struct command *comman
 			.wall_ns = wall_ns,
 		.wait = wait_ms, .read_file = read_whole, .read_secret = read_secret,
 		.env = get_environment, .folder = current_folder,
+		.window = terminal_input_window, .pass_input = terminal_input_pass,
 	};
 	int status;
 

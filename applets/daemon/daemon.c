@@ -21,7 +21,6 @@
 #include "applets/box/version.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
-#include "http/url.h"
 #include "io/clock.h"
 #include "io/entropy.h"
 #include "io/log.h"
@@ -188,67 +187,6 @@ static void on_daemon_signal(void *context, int signal)
 	daemon_deliver(d, MANAGER, &ev);
 }
 
-/* Returns the target for the manager, with the credentials for a registry as a parameter, so that
- * they reach the leader, too. */
-static struct slice target_with_auth(const struct http_head *head, struct buf *out)
-{
-	struct slice auth = http_head_find(head, "X-Registry-Auth");
-
-	if (!auth.len)
-		return head->target;
-	buf_add_slice(out, head->target);
-	buf_add_str(out, memchr(head->target.data, '?', head->target.len) ? "&" : "?");
-	buf_add_str(out, "registryAuth=");
-	http_url_encode(out, auth);
-	return buf_slice(out);
-}
-
-void daemon_request(struct daemon *d, struct event *ev)
-{
-	if (d->began)
-		daemon_deliver(d, worker_serves(ev->request.method, ev->request.target) ?
-			       WORKER : MANAGER, ev);
-	else
-		waiting_request(d, &ev->request);
-}
-
-static void on_request(void *context, uint64_t id, const struct http_head *head, struct slice body)
-{
-	struct daemon *d = context;
-	struct event ev = { .kind = EVENT_REQUEST };
-	struct buf target;
-
-	if (local_request(d, id, head, body) || engine_calls_ask(d, id, head))
-		return;
-	buf_init(&target, 4 * HTTP_HEAD_MAX);
-	ev.request = (struct event_request){
-		.id = id, .method = head->method, .target = target_with_auth(head, &target),
-		.body = body,
-		.type = http_head_find(head, "Content-Type"),
-	};
-	daemon_request(d, &ev);
-	buf_done(&target);
-}
-
-static void on_gone(void *context, uint64_t id)
-{
-	struct event ev = { .kind = EVENT_REQUEST_GONE, .request_gone = { id } };
-	struct daemon *d = context;
-
-	engine_calls_gone(d, id);
-	if (d->began)
-		daemon_deliver(d, MANAGER, &ev);
-}
-
-static void on_sent(void *context, uint64_t id)
-{
-	struct event ev = { .kind = EVENT_REQUEST_SENT, .request_sent = { id } };
-	struct daemon *d = context;
-
-	if (d->began)
-		daemon_deliver(d, MANAGER, &ev);
-}
-
 /* ---- effects ------------------------------------------------------------------ */
 
 /* Ends an iteration, before the loop sleeps: sends the queued messages to the followers and then
@@ -325,29 +263,6 @@ static void look_at_processes(struct daemon *d, const struct effect_processes *x
 	buf_done(&living);
 }
 
-void daemon_answer(struct daemon *d, const struct effect_reply *x)
-{
-	struct http_reply reply = { .status = x->status, .content_type = x->type,
-				    .headers = x->headers, .body = x->body, .more = x->more };
-
-	if (x->status == REPLY_BY_ENGINE)
-		api_server_pass(&d->server, x->to.id);
-	else if (x->status == API_START_ALONE)
-		waiting_alone(d, x);
-	else if (x->to.id == d->renewal.id)
-		renewal_answer(d, x->status, x->body);
-	else if (!links_answer(d, x))
-		api_server_reply(&d->server, x->to.id, &reply);
-}
-
-static void send_reply_piece(struct daemon *d, const struct effect_reply_chunk *x)
-{
-	if (x->broken)
-		api_server_break(&d->server, x->to.id);
-	else
-		api_server_piece(&d->server, x->to.id, x->body, x->more);
-}
-
 void daemon_left(struct daemon *d)
 {
 	disk_wipe(d);
@@ -393,11 +308,12 @@ static void carry_out_effect(struct daemon *d, enum who who, const struct effect
 	case EFFECT_PEER_SEND: links_effect(d, x); break;
 	case EFFECT_ASK_REMOVED: renewal_ask_removed(d, x->ask_removed.address); break;
 	case EFFECT_REPLY: daemon_answer(d, &x->reply); break;
-	case EFFECT_REPLY_CHUNK: send_reply_piece(d, &x->reply_chunk); break;
+	case EFFECT_REPLY_CHUNK: clients_piece(d, &x->reply_chunk); break;
 	case EFFECT_SESSION_SEND: send_machine_session(d, who, &x->session_send); break;
 	case EFFECT_SESSION_DROP: drop_machine_session(d, &x->session_drop); break;
 	case EFFECT_ENGINE_CALL: engine_calls_start(d, &x->engine_call); break;
 	case EFFECT_ENGINE_CANCEL: engine_client_cancel(&d->engine, x->engine_cancel.id); break;
+	case EFFECT_ENGINE_FLOW: engine_client_flow(&d->engine, &x->engine_flow); break;
 	case EFFECT_ENGINE_VERSIONS:
 		api_server_engine_versions(&d->server, x->engine_versions.lowest,
 					   x->engine_versions.highest);
@@ -550,10 +466,12 @@ int daemon_listen(struct daemon *d, int (*serves)(struct slice method, struct sl
 	snprintf(headers, sizeof(headers),
 		 "Api-Version: " API_VERSION "\r\nDocker-Experimental: false\r\nOstype: linux\r\n"
 		 "Server: Docker/swarmbox-%.99s (linux)\r\n", version_text);
-	d->server_handler = (struct api_server_handler){ d, serves, on_request, on_sent, on_gone };
+	d->server_handler = (struct api_server_handler){ d, serves, clients_request, clients_sent,
+							 clients_gone };
 	api_server_init(&d->server, &d->loop, &d->server_handler, slice_of(headers),
 			d->config->engine_path);
 	engine_calls_begin(d);
+	events_begin(d);
 	if (!adopt_listener(d, SERVER_UNIX))
 		err = api_server_listen(&d->server, d->config->api_path, 0660, msg);
 	if (err == 0 && d->config->api_tcp[0] && !adopt_listener(d, SERVER_TCP))
@@ -637,6 +555,7 @@ static void end_api(struct daemon *d)
 		d->listeners[i] = api_server_release(&d->server, i);
 	api_server_done(&d->server);
 	engine_calls_end(d);
+	events_end(d);
 }
 
 static void end_daemon(struct daemon *d)

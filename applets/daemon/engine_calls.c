@@ -115,6 +115,7 @@ void engine_calls_start(struct daemon *d, const struct effect_engine_call *x)
 		.headers = x->headers,
 		.timeout_ms = x->timeout_ms,
 		.pieces = x->pieces,
+		.hijacks = x->hijacks,
 	};
 	struct slice query = x->target, path = slice_cut(&query, '?');
 

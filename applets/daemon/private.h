@@ -10,6 +10,7 @@
  *	renewal.c    renews the certificate in time, or when the role or the root changes
  *	lock.c     locks and unlocks the data folder
  *	waiting.c  the API while the node is locked, or in no swarm
+ *	clients.c  the API's requests and answers; events.c: merges the engine's events with ours
  *	engine_calls.c    requests to the engine
  *	network.c  the kernel's network settings, the firewall; lb, dns and the tunnel
  *	           (helper_process.c); the check of the network (doctor.c)
@@ -108,6 +109,8 @@ struct daemon {
 	struct engine_client engine;	/* for the worker */
 	struct engine_client questions_engine;	/* for users' requests (engine_calls.c) */
 	struct engine_question *questions;	/* engine_calls.c */
+	struct engine_client events_engine;	/* events.c, as the next */
+	struct map event_streams;
 	struct manager_links peers;
 	struct agent_server agents;
 	struct agent_server_handler agents_handler;
@@ -161,7 +164,7 @@ struct daemon {
 	uint64_t check_id;		/* of EFFECT_CHECK; 0: no check is running */
 	int check_output;		/* descriptor of a file in memory */
 	struct api_server_handler server_handler;
-	struct engine_client_handler engine_handler, questions_handler;
+	struct engine_client_handler engine_handler, questions_handler, events_handler;
 };
 
 /* ---- process.c ---- */
@@ -185,16 +188,35 @@ void daemon_removed(struct daemon *d);
 
 /* Delivers an event to the manager or worker: at once, or after the current step. */
 void daemon_deliver(struct daemon *d, enum who who, struct event *ev);
-/* Gives a client's request to the manager, or to waiting_request if no manager runs yet. */
-void daemon_request(struct daemon *d, struct event *ev);
 /* Handles signals and serves the API. Requests that `serves` accepts go to daemon_request. */
 int daemon_listen(struct daemon *d, int (*serves)(struct slice method, struct slice target),
 		  struct errmsg *msg);
 /* Carries out EFFECT_WIPE: removes everything of a node that has left its swarm. New clients wait
  * for the next program. */
 void daemon_left(struct daemon *d);
-/* Carries out EFFECT_REPLY. */
+
+/* ---- clients.c ---- */
+
+/* Gives a client's request to the manager, or to waiting_request if no manager runs yet. */
+void daemon_request(struct daemon *d, struct event *ev);
+/* Carry out EFFECT_REPLY and EFFECT_REPLY_CHUNK. */
 void daemon_answer(struct daemon *d, const struct effect_reply *x);
+void clients_piece(struct daemon *d, const struct effect_reply_chunk *x);
+/* For struct api_server_handler; context: the daemon. */
+void clients_request(void *context, uint64_t id, const struct http_head *head, struct slice body);
+void clients_sent(void *context, uint64_t id);
+void clients_gone(void *context, uint64_t id);
+
+/* ---- events.c ---- */
+
+void events_begin(struct daemon *d);
+void events_end(struct daemon *d);
+/* Carries out a reply with API_SWARM_EVENTS or API_ALL_EVENTS. */
+void events_open(struct daemon *d, const struct effect_reply *x);
+/* Takes a piece of such a reply. Returns 0 if the piece belongs to another answer. */
+int events_take(struct daemon *d, const struct effect_reply_chunk *x);
+/* Frees the stream of that request, if it has one. */
+void events_close(struct daemon *d, uint64_t id);
 
 /* ---- disk.c ---- */
 

@@ -106,6 +106,7 @@ static void note_change(void *context, const struct change *change)
 	struct manager *m = context;
 
 	m->members.purge_due |= change->kind == OBJECT_NODE;
+	api_changed(&m->api, change);
 	if (m->lead)		/* a new leader checks all objects anyway */
 		leadership_note(m->lead, change);
 }

@@ -582,7 +582,7 @@ void requests_sent(struct step *s, uint64_t id)
 		step_send(s, r->place,
 			  &(struct peer_message){ .kind = PEER_SENT, .id = r->number });
 	else
-		api_sent(&s->m->api, from);
+		api_sent(&s->m->api, s->fx, from);
 }
 
 void requests_gone(struct step *s, uint64_t id)
@@ -737,7 +737,7 @@ void requests_peer(struct step *s, uint64_t peer, const struct peer_message *mes
 	case PEER_SENT:
 		r = find_remote(s->m, from);
 		if (r)
-			api_sent(&s->m->api, from);
+			api_sent(&s->m->api, s->fx, from);
 		break;
 	case PEER_GONE:
 		r = find_remote(s->m, from);

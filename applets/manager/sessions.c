@@ -223,6 +223,8 @@ static void take_session_report(struct step *s, struct agent_session *r, struct 
 		step_api_turn(s, &turn, NULL);
 		api_log(&m->api, &turn, r->at, report.log);
 	}
+	if (report.output)
+		api_output(&m->api, s->fx, r->at, report.output);
 	if (report.usage && runs_task(&m->state, r->node_id, report.usage->task_id))
 		autoscaler_measured(&m->lead->autoscaler, report.usage, s->ev->wall_ns);
 	if (report.resync)

@@ -9,6 +9,7 @@
 #include "applets/spec/environment.h"
 #include "applets/cli/service_table.h"
 #include "applets/cli/task_table.h"
+#include "model/session.h"
 
 /* ---- environment ------------------------------------------------------------- */
 
@@ -477,6 +478,10 @@ const struct command service_commands[] = {
 	  .size = sizeof(struct service_flags), .run = create_service, .args_min = 1,
 		  .args_max = -1,
 	  .options_first = 1 },
+	{ .name = "exec", .summary = "Run a command in a task of a service, on any node",
+	  .arguments = "SERVICE[.SLOT] COMMAND [ARG...]", .options = service_exec_options,
+	  .size = sizeof(struct exec_command), .run = service_exec_run, .args_min = 2,
+	  .args_max = -1, .options_first = 1 },
 	{ .name = "inspect", .summary = "Show details of one or more services",
 	  .arguments = "SERVICE [SERVICE...]", .options = service_inspect_options,
 	  .size = sizeof(struct inspect_options), .run = service_inspect_run,

@@ -3,15 +3,17 @@
  *	service.c	create update scale rollback rm ls ps: their tables and requests
  *	flags.c		the options of create and update
  *	spec.c lists.c	apply them to a spec; applets/spec parses single values
- *	inspect.c logs.c
+ *	inspect.c logs.c exec.c
  */
 #ifndef SB_APPLETS_SERVICE_SERVICE_H
 #define SB_APPLETS_SERVICE_SERVICE_H
 #include "applets/cli/cli.h"
 
-extern const struct command service_commands[];
+extern const struct command service_commands[], task_commands[];
 
-/* inspect.c, logs.c */
+/* exec.c, inspect.c, logs.c */
+int service_exec_run(struct cli *cli);
+extern const struct option service_exec_options[];
 int service_inspect_run(struct cli *cli);
 extern const struct option service_inspect_options[];
 int service_logs_run(struct cli *cli);

@@ -24,6 +24,7 @@ uint64_t call_start(struct worker *w, enum call_kind kind, void *owner,
 	x->headers = request->headers;
 	x->timeout_ms = request->timeout_ms;
 	x->pieces = more;
+	x->hijacks = request->hijacks;
 	return c->id;
 }
 

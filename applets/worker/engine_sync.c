@@ -154,6 +154,7 @@ void engine_sync_lost(struct worker *w, struct slice why)
 	if (w->settled && !w->gave_up && w->now_ms - w->silent_ms >= ENGINE_GRACE_MS)
 		ask_processes(w);
 	log_stream_end_all(w, "the engine does not answer");
+	commands_end_all(w, "the engine does not answer");
 	forget_calls(w);
 	lines_done(&w->events);
 	w->engine_retry_ms = w->now_ms + worker_backoff(w, w->engine_tries++,

@@ -19,10 +19,12 @@ enum {
 	/* Calls that mostly wait: stops (with a grace period each) and pulls. */
 	WORKER_SLOW_MAX = 64,
 	WORKER_LOGS_MAX = 64,		/* simultaneous log streams, with one connection each */
+	WORKER_COMMANDS_MAX = 32,	/* users' commands in tasks, with two calls each */
 	WORKER_ATTACHES_MAX = 16,	/* clients' containers that wait for an address */
 	/* Measurements of tasks at once. An engine before API 1.41 takes a second for each. */
 	WORKER_MEASURES_MAX = 8,
 	WORKER_CALLS_ALL = WORKER_CALLS_MAX + WORKER_SLOW_MAX + WORKER_LOGS_MAX +
+			   2 * WORKER_COMMANDS_MAX +
 			   WORKER_ATTACHES_MAX + WORKER_MEASURES_MAX + 4,
 	WORKER_TASKS_MAX = 20000,	/* on one node, including tasks being removed */
 	WORKER_NETWORKS_MAX = 4096,
@@ -139,14 +141,15 @@ struct log_stream {
 
 enum call_kind {
 	CALL_NONE, CALL_ENGINE, CALL_EVENTS, CALL_TASK, CALL_NETWORK, CALL_LOG, CALL_USAGE,
-	CALL_ATTACH,
+	CALL_ATTACH, CALL_COMMAND,
 };
 
 struct call {
 	uint64_t id;
 	enum call_kind kind;
 	int slow;
-	void *owner;	/* struct worker_task, task_bridge, log_stream or attach_request */
+	void *owner;	/* struct worker_task, task_bridge, log_stream, attach_request or
+			 * task_command */
 };
 
 enum engine_state {
@@ -222,6 +225,7 @@ struct worker {
 	struct map payloads;		/* id -> data of a secret or config */
 	int payloads_check;		/* a payload may have lost its last living task */
 	struct map logs;		/* by id, 8 bytes big-endian */
+	struct map commands;		/* id -> struct task_command */
 	struct arena measure_arena;	/* owns to_measure */
 	struct strings to_measure;	/* ids of tasks whose usage the manager wants */
 	uint32_t measured;		/* how many of them have been measured, or are */
@@ -333,6 +337,7 @@ void attach_done(struct worker *w);
 
 void status_resync(struct worker *w);
 void status_log(struct worker *w, const struct session_log *log);
+void status_output(struct worker *w, struct session_output *output);
 void status_usage(struct worker *w, const struct session_usage *usage);
 /* Asks for attachments: struct task (model/session.h). */
 void status_attach(struct worker *w, const struct list *attach);
@@ -417,6 +422,18 @@ void log_stream_checked(struct worker *w, const struct event_checked *ev);
 void log_stream_end(struct worker *w, struct log_stream *l, const char *err);
 /* Ends all streams, and sends err to the manager if there is a session. */
 void log_stream_end_all(struct worker *w, const char *err);
+
+/* ---- commands.c: users' commands in tasks ---- */
+
+struct task_command;
+void commands_order(struct worker *w, const struct session_exec *order);
+void commands_data(struct worker *w, struct task_command *c, struct slice bytes);
+void commands_reply(struct worker *w, struct task_command *c, const struct event_engine_reply *ev);
+/* Makes the next step for each command. */
+void commands_pump(struct worker *w);
+/* Disconnects from all commands, and tells the manager why if there is a session. */
+void commands_end_all(struct worker *w, const char *why);
+void commands_done(struct worker *w);
 
 /* ---- worker.c ---- */
 

@@ -117,6 +117,12 @@ void status_log(struct worker *w, const struct session_log *log)
 		(void)send_report(w, &report);	/* it has one part */
 }
 
+void status_output(struct worker *w, struct session_output *output)
+{
+	if (w->session_up)	/* the report has one part */
+		(void)send_report(w, &(struct session_report){ .output = output });
+}
+
 void status_usage(struct worker *w, const struct session_usage *usage)
 {
 	struct session_usage copy = *usage;

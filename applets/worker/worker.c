@@ -25,6 +25,7 @@ struct worker *worker_new(const struct worker_config *config, uint64_t seed)
 	map_init(&w->tasks);
 	map_init(&w->networks);
 	map_init(&w->logs);
+	map_init(&w->commands);
 	map_init(&w->payloads);
 	data_plane_init(&w->plane);
 	add_left_files(w, config->left_files);
@@ -44,6 +45,7 @@ void worker_free(struct worker *w)
 	map_done(&w->tasks);
 	map_done(&w->networks);
 	map_done(&w->logs);
+	commands_done(w);
 	payloads_done(w);
 	arena_done(&w->description_arena);
 	arena_done(&w->measure_arena);
@@ -91,6 +93,7 @@ static void session_down(struct worker *w, const struct event_session_down *ev)
 	w->session_up = 0;
 	w->synced = 0;
 	log_stream_end_all(w, NULL);
+	commands_end_all(w, NULL);
 }
 
 /* Removes all tasks and networks that the complete assignment did not contain. */
@@ -232,6 +235,8 @@ static void session_message(struct worker *w, const struct event_session_message
 		take_assignment(w, order.assign);
 	if (order.logs)
 		log_stream_order(w, order.logs);
+	if (order.exec)
+		commands_order(w, order.exec);
 	if (order.measure.count)
 		usage_order(w, &order.measure);
 }
@@ -274,6 +279,9 @@ static void engine_reply(struct worker *w, const struct event_engine_reply *ev)
 	case CALL_ATTACH:
 		attach_reply(w, c.owner, ev);
 		break;
+	case CALL_COMMAND:
+		commands_reply(w, c.owner, ev);
+		break;
 	case CALL_NONE:
 		break;
 	}
@@ -290,6 +298,8 @@ static void engine_data(struct worker *w, const struct event_engine_data *ev)
 		task_data(w, c->owner, ev->body);
 	else if (c && c->kind == CALL_LOG)
 		log_stream_data(w, c->owner, ev->body);
+	else if (c && c->kind == CALL_COMMAND)
+		commands_data(w, c->owner, ev->body);
 }
 
 static void timer_due(struct worker *w)
@@ -339,6 +349,7 @@ static void continue_work(struct worker *w)
 	bridge_pump(w);
 	task_pump(w);
 	attach_pump(w);
+	commands_pump(w);
 	bridge_pump(w);
 	engine_sync_settled(w);
 	payloads_sweep(w);

@@ -1,6 +1,6 @@
 /*
  * Implements api_client.h. Sockets are non-blocking, and waiting is one poll with a deadline.
- * Whether the server has closed a kept connection shows only when we use it: then a GET is sent
+ * The server may close a kept connection just when we use it: then a GET is sent
  * again on a new connection. Other requests are not repeated, because the server may have executed
  * them.
  */
@@ -394,6 +394,9 @@ int api_client_exchange(struct api_client *c, struct api_client_exchange *x, str
 	uint64_t deadline_ms = x->timeout_ms ? clock_now_ms() + x->timeout_ms : 0;
 	int err;
 
+	/* The server has closed an idle connection that is readable. */
+	if (c->fd >= 0 && poll(&(struct pollfd){ .fd = c->fd, .events = POLLIN }, 1, 0) > 0)
+		hang_up(c);
 	for (;;) {
 		int again = c->fd >= 0;
 

@@ -169,6 +169,26 @@ void api_server_engine_versions(struct api_server *s, int lowest, int highest)
 	s->engine_highest = highest;
 }
 
+static void write_engine_target(const struct api_server *s, struct slice target, struct buf *out)
+{
+	if (s->engine_highest)
+		http_version_limit(target, s->engine_lowest, s->engine_highest, out);
+	else
+		buf_add_slice(out, target);
+}
+
+int api_server_engine_target(const struct api_server *s, uint64_t id, struct buf *out)
+{
+	const struct server_connection *c = map_get(&s->requests, map_id_key(&id));
+	struct http_head head;
+
+	if (!c)
+		return ERR_NOT_FOUND;
+	http_serve_head(&c->http, &head);
+	write_engine_target(s, head.target, out);
+	return 0;
+}
+
 /* Writes the first bytes for the engine: the head, and what the client sent after it. */
 static void write_first(struct server_connection *c, const struct http_head *head, struct buf *out)
 {
@@ -177,10 +197,8 @@ static void write_first(struct server_connection *c, const struct http_head *hea
 	struct buf target;
 
 	buf_init(&target, HTTP_SERVE_HIJACK_MAX);
-	if (s->engine_highest) {
-		http_version_limit(head->target, s->engine_lowest, s->engine_highest, &target);
-		changed.target = buf_slice(&target);
-	}
+	write_engine_target(s, head->target, &target);
+	changed.target = buf_slice(&target);
 	http_serve_hijack(&c->http, &changed, out);
 	buf_done(&target);
 }

@@ -5,6 +5,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 #include "base/mem.h"
+#include "base/step.h"
 #include "http/fetch.h"
 #include "io/sock.h"
 
@@ -19,6 +20,9 @@ struct engine_connection {
 	int used;		/* served an earlier call */
 	int pieces;
 	int status;
+	int hijacks, is_hijacked;
+	int closes, pauses;	/* see struct effect_engine_flow */
+	struct buf input;	/* of a hijacked connection, not written yet */
 	struct buf error;	/* the body of a streaming call that failed */
 	struct errmsg failed;	/* connecting failed: the timer reports it */
 };
@@ -32,6 +36,7 @@ static void free_engine_connection(struct engine_connection *c)
 	loop_timer_clear(e->loop, &c->timer);
 	http_fetch_done(&c->http);
 	buf_done(&c->error);
+	buf_wipe(&c->input);
 	mem_free(c);
 }
 
@@ -97,7 +102,7 @@ static int write_request(struct engine_connection *c)
 }
 
 /* Handles an event. Returns 1 if the call is over (and c may be freed). */
-static int take_engine_event(struct engine_connection *c, const struct http_fetch_event *ev)
+static int take_engine_event(struct engine_connection *c, struct http_fetch_event *ev)
 {
 	struct engine_client *e = c->engine;
 	uint64_t id = c->id;
@@ -105,8 +110,13 @@ static int take_engine_event(struct engine_connection *c, const struct http_fetc
 	switch (ev->kind) {
 	case HTTP_FETCH_HEAD:
 		c->status = ev->head.status;
-		return 0;
+		if (!c->hijacks || c->status != 200)
+			return 0;
+		ev->body.len = 0;	/* Podman 4 hijacks with 200 instead of 101 */
+		/* fall through */
+	case HTTP_FETCH_RAW:
 	case HTTP_FETCH_PIECE:
+		c->is_hijacked = c->hijacks && c->status < 300;
 		if (c->status >= 300) {
 			buf_add_slice(&c->error, ev->body);
 			return 0;
@@ -120,10 +130,8 @@ static int take_engine_event(struct engine_connection *c, const struct http_fetc
 		else
 			finish_call(c, c->status, buf_slice(&c->error), "");
 		return 1;
-	case HTTP_FETCH_RAW:
 	case HTTP_FETCH_ERROR:
-		finish_call(c, 0, (struct slice){ NULL, 0 }, ev->kind == HTTP_FETCH_RAW ?
-			    "it changed the protocol" : ev->why);
+		finish_call(c, 0, (struct slice){ NULL, 0 }, ev->why);
 		return 1;
 	case HTTP_FETCH_NONE:
 		break;
@@ -139,6 +147,12 @@ static void read_engine(struct engine_connection *c)
 
 	if (n < 0 && (errno == EAGAIN || errno == EINTR))
 		return;
+	if (c->is_hijacked) {
+		ev = (struct http_fetch_event){ n > 0 ? HTTP_FETCH_RAW : HTTP_FETCH_DONE,
+						.body = { bytes, n > 0 ? (size_t)n : 0 } };
+		(void)take_engine_event(c, &ev);	/* the only event */
+		return;
+	}
 	if (n > 0)
 		http_fetch_feed(&c->http, (struct slice){ bytes, (size_t)n });
 	else
@@ -149,6 +163,41 @@ static void read_engine(struct engine_connection *c)
 	}
 }
 
+/* epoll always reports a hang-up: during a pause it must do so only once. */
+static void watch_hijacked(struct engine_connection *c)
+{
+	if (c->closes && !c->input.len)
+		shutdown(c->watch.fd, SHUT_WR);
+	(void)loop_rewatch(c->engine->loop, &c->watch, (c->pauses ? (uint32_t)EPOLLET : EPOLLIN) |
+			   (c->input.len ? EPOLLOUT : 0));
+}
+
+/* Discards input that the engine does not want. May free c. */
+static void write_input(struct engine_connection *c)
+{
+	const struct engine_client_handler *handler = c->engine->handler;
+	ssize_t n = send(c->watch.fd, c->input.data, c->input.len, MSG_NOSIGNAL | MSG_DONTWAIT);
+
+	if (n < 0 && errno == EAGAIN)
+		return;
+	buf_consume(&c->input, n < 0 ? c->input.len : (size_t)n);
+	watch_hijacked(c);
+	if (!c->input.len)
+		handler->data(handler->context, c->id, SLICE(""));
+}
+
+void engine_client_flow(struct engine_client *e, const struct effect_engine_flow *flow)
+{
+	struct engine_connection *c = map_get(&e->calls, map_id_key(&flow->id));
+
+	if (!c || !c->is_hijacked)
+		return;
+	buf_add_slice(&c->input, flow->input);
+	c->closes = flow->closes;
+	c->pauses = flow->pauses;
+	watch_hijacked(c);
+}
+
 static void on_engine_event(struct loop_watch *w, uint32_t events)
 {
 	struct engine_connection *c = w->context;
@@ -156,6 +205,13 @@ static void on_engine_event(struct loop_watch *w, uint32_t events)
 	if (!c->busy) {		/* data on an idle connection: the engine is closing it */
 		leave_idle(c);
 		free_engine_connection(c);
+		return;
+	}
+	if (c->is_hijacked) {
+		if (c->input.len && (events & EPOLLOUT))
+			write_input(c);
+		else if (!c->pauses)
+			read_engine(c);
 		return;
 	}
 	/* If the engine stopped reading, it may still have answered: read in any case. */
@@ -205,6 +261,7 @@ static struct engine_connection *new_engine_connection(struct engine_client *e)
 	c->timer.context = c;
 	http_fetch_init(&c->http, ENGINE_BODY_MAX);
 	buf_init(&c->error, ENGINE_ERROR_MAX);
+	buf_init(&c->input, ENGINE_BODY_MAX);
 	fd = sock_connect_unix(e->path, &c->failed);
 	if (fd >= 0 && loop_watch(e->loop, &c->watch, fd, EPOLLIN) < 0) {
 		errmsg_set(&c->failed, ERR_LIMIT, "too many descriptors");
@@ -246,7 +303,7 @@ void engine_client_call(struct engine_client *e, const struct engine_client_requ
 {
 	struct http_request http = {
 		.method = request->method, .target = request->target, .body = request->body,
-		.headers = request->headers,
+		.headers = request->headers, .upgrade = slice_of(request->hijacks ? "tcp" : NULL),
 	};
 	struct engine_connection *c;
 
@@ -256,6 +313,7 @@ void engine_client_call(struct engine_client *e, const struct engine_client_requ
 	c->id = request->id;
 	c->busy = 1;
 	c->pieces = request->pieces;
+	c->hijacks = request->hijacks;
 	c->status = 0;
 	assert(!map_get(&e->calls, map_id_key(&c->id)));
 	map_set(&e->calls, map_id_key(&c->id), c);

@@ -18,6 +18,4 @@
 
 /* ID, Version, CreatedAt, UpdatedAt: the first, flat member of every object. */
 extern const struct table meta_table, version_table, platform_table, driver_table;
-/* enum node_role */
-extern const char *const role_names[];
 #endif

@@ -4,8 +4,8 @@
 #include "model_private.h"
 
 const char *const role_names[] = { "worker", "manager", NULL };
-static const char *const availability_names[] = { "active", "pause", "drain", NULL };
-static const char *const node_state_names[] = { "unknown", "down", "ready", "disconnected", NULL };
+const char *const availability_names[] = { "active", "pause", "drain", NULL };
+const char *const node_state_names[] = { "unknown", "down", "ready", "disconnected", NULL };
 
 int availability_parse(struct slice text, int *availability)
 {

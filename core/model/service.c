@@ -9,7 +9,7 @@ static const char *const endpoint_mode_names[] = { "vip", "dnsrr", NULL };
 static const char *const condition_names[] = { "any", "on-failure", "none", NULL };
 static const char *const failure_names[] = { "pause", "continue", "rollback", NULL };
 static const char *const order_names[] = { "stop-first", "start-first", NULL };
-static const char *const update_names[] = {
+const char *const update_state_names[] = {
 	"", "updating", "paused", "completed", "rollback_started", "rollback_paused",
 	"rollback_completed", NULL,
 };
@@ -381,7 +381,7 @@ static const struct table endpoint_table = {
 };
 
 static const struct field update_status_fields[] = {
-	ROW_ENUM(update_status, state, "State", update_names, OMIT),
+	ROW_ENUM(update_status, state, "State", update_state_names, OMIT),
 	ROW(update_status, started_at, "StartedAt", FIELD_TIME, OMIT),
 	ROW(update_status, completed_at, "CompletedAt", FIELD_TIME, OMIT),
 	ROW(update_status, message, "Message", FIELD_STRING, OMIT),

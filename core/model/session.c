@@ -58,10 +58,56 @@ static const struct table payload_table = {
 	"SessionPayload", sizeof(struct session_payload), TABLE_NO_EXTRA, payload_fields,
 };
 
+static const struct field exec_command_fields[] = {
+	ROW(exec_command, cmd, "Cmd", FIELD_STRINGS, OMIT),
+	ROW(exec_command, env, "Env", FIELD_STRINGS, OMIT),
+	ROW(exec_command, user, "User", FIELD_STRING, OMIT),
+	ROW(exec_command, working_dir, "WorkingDir", FIELD_STRING, OMIT),
+	ROW(exec_command, tty, "Tty", FIELD_BOOL, OMIT),
+	ROW(exec_command, attach_stdin, "AttachStdin", FIELD_BOOL, OMIT),
+	ROW(exec_command, attach_stdout, "AttachStdout", FIELD_BOOL, OMIT),
+	ROW(exec_command, attach_stderr, "AttachStderr", FIELD_BOOL, OMIT),
+	{ 0 },
+};
+const struct table exec_command_table = {
+	"ExecConfig", sizeof(struct exec_command), TABLE_NO_EXTRA, exec_command_fields,
+};
+
+static const struct field session_exec_fields[] = {
+	ROW(session_exec, id, "ID", FIELD_STRING, OMIT | FIELD_INTERNAL),
+	ROW(session_exec, task_id, "TaskID", FIELD_STRING, OMIT | FIELD_INTERNAL),
+	ROW(session_exec, credit, "Credit", FIELD_U64, OMIT | FIELD_INTERNAL),
+	ROW(session_exec, cancel, "Cancel", FIELD_BOOL, OMIT | FIELD_INTERNAL),
+	ROW_TABLE(session_exec, command, "", FIELD_FLAT, 0, &exec_command_table),
+	ROW(session_exec, data, "Data", FIELD_STRING, OMIT),
+	ROW(session_exec, close, "Close", FIELD_BOOL, OMIT),
+	ROW(session_exec, height, "Height", FIELD_U64, OMIT),
+	ROW(session_exec, width, "Width", FIELD_U64, OMIT),
+	{ 0 },
+};
+const struct table session_exec_table = {
+	"Exec", sizeof(struct session_exec), TABLE_NO_EXTRA, session_exec_fields,
+};
+
+static const struct field session_output_fields[] = {
+	ROW(session_output, id, "ID", FIELD_STRING, OMIT | FIELD_INTERNAL),
+	ROW(session_output, stream, "Stream", FIELD_STRING, OMIT),
+	ROW(session_output, data, "Data", FIELD_STRING, OMIT),
+	ROW(session_output, written, "Written", FIELD_BOOL, OMIT | FIELD_INTERNAL),
+	ROW(session_output, end, "End", FIELD_BOOL, OMIT),
+	ROW(session_output, exit_code, "ExitCode", FIELD_I64_OPT, OMIT),
+	ROW(session_output, err, "Err", FIELD_STRING, OMIT),
+	{ 0 },
+};
+const struct table session_output_table = {
+	"Output", sizeof(struct session_output), TABLE_NO_EXTRA, session_output_fields,
+};
+
 static const struct field order_fields[] = {
 	ROW_TABLE(session_order, assign, "Assign", FIELD_POINTER, OMIT, &assign_table),
 	ROW_TABLE(session_order, node, "Node", FIELD_POINTER, OMIT, &session_node_table),
 	ROW_TABLE(session_order, logs, "Logs", FIELD_POINTER, OMIT, &logs_table),
+	ROW_TABLE(session_order, exec, "Exec", FIELD_POINTER, OMIT, &session_exec_table),
 	ROW_TABLE(session_order, payload, "Payload", FIELD_POINTER, OMIT, &payload_table),
 	ROW(session_order, measure, "Measure", FIELD_STRINGS, OMIT),
 	ROW(session_order, leave, "Leave", FIELD_BOOL, OMIT),
@@ -110,6 +156,7 @@ static const struct field report_fields[] = {
 	ROW(session_report, node_message, "NodeMessage", FIELD_STRING, 0),
 	ROW(session_report, gave_up, "GaveUp", FIELD_BOOL, OMIT),
 	ROW_TABLE(session_report, log, "Log", FIELD_POINTER, OMIT, &log_table),
+	ROW_TABLE(session_report, output, "Output", FIELD_POINTER, OMIT, &session_output_table),
 	ROW_TABLE(session_report, usage, "Usage", FIELD_POINTER, OMIT, &usage_table),
 	ROW_TABLE(session_report, attach, "Attach", FIELD_LIST, OMIT, &task_table),
 	ROW(session_report, resync, "Resync", FIELD_BOOL, OMIT),

@@ -297,6 +297,7 @@ enum effect_kind {
 	/* worker */
 	EFFECT_ENGINE_CALL,
 	EFFECT_ENGINE_CANCEL,
+	EFFECT_ENGINE_FLOW,
 	EFFECT_ENGINE_VERSIONS,
 	EFFECT_PROCESSES,
 	EFFECT_TASK_FILES,
@@ -443,6 +444,15 @@ struct effect_engine_call {
 	struct slice headers;	/* further lines, each "Name: value\r\n"; may be empty */
 	uint64_t timeout_ms;
 	int pieces;		/* deliver the body in pieces as it comes (EVENT_ENGINE_DATA) */
+	int hijacks;		/* with pieces: the answer turns the connection into a stream in both
+				 * directions. An empty piece says that the engine can take input */
+};
+
+struct effect_engine_flow {	/* for a hijacked connection */
+	uint64_t id;
+	struct slice input;	/* write these bytes; then an empty piece follows */
+	int closes;		/* then close the sending side */
+	int pauses;		/* deliver no output until the next effect without this flag */
 };
 
 struct effect_engine_cancel {	/* cancel the call and close its connection */
@@ -553,6 +563,7 @@ struct effect {
 		struct effect_restart restart;
 		struct effect_engine_call engine_call;
 		struct effect_engine_cancel engine_cancel;
+		struct effect_engine_flow engine_flow;
 		struct effect_engine_versions engine_versions;
 		struct effect_processes processes;
 		struct effect_task_files task_files;

@@ -106,6 +106,9 @@ int api_server_adopt(struct api_server *s, int which, int fd, struct errmsg *msg
  * process answers on it; this process then calls api_server_break to close only its own copy of the
  * descriptor. */
 int api_server_client(const struct api_server *s, uint64_t id);
+/* Appends the target of an unanswered request, with a version that the engine accepts. 0, or
+ * ERR_NOT_FOUND: the client has disconnected. */
+int api_server_engine_target(const struct api_server *s, uint64_t id, struct buf *out);
 /* Returns a number that no request has or will get. */
 uint64_t api_server_draw(struct api_server *s);
 /* Answer request id; more = 1 if pieces follow. Ignore an id whose client has disconnected. */

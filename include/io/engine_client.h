@@ -17,6 +17,8 @@ enum {
 	ENGINE_IDLE_MAX = 8,			/* kept connections */
 };
 
+struct effect_engine_flow;
+
 struct engine_client_handler {
 	void *context;
 	/* Reports the end of a call. status 0: the engine could not be reached, or the connection
@@ -42,6 +44,7 @@ struct engine_client_request {
 	uint64_t timeout_ms;			/* for the whole exchange; 0: no limit */
 	int pieces;				/* 1: a streaming call: deliver the body as it
 						 * arrives */
+	int hijacks;				/* as in struct effect_engine_call */
 };
 
 void engine_client_init(struct engine_client *e, struct loop *l,
@@ -50,6 +53,8 @@ void engine_client_init(struct engine_client *e, struct loop *l,
 void engine_client_done(struct engine_client *e);
 /* Begins a call. handler->reply always reports its end, but never from inside this function. */
 void engine_client_call(struct engine_client *e, const struct engine_client_request *request);
+/* Carries out EFFECT_ENGINE_FLOW. Ignores a call that is not hijacked, or has ended. */
+void engine_client_flow(struct engine_client *e, const struct effect_engine_flow *flow);
 /* Cancels a call: the handler is not called for it again. Ignores unknown ids. */
 void engine_client_cancel(struct engine_client *e, uint64_t id);
 #endif

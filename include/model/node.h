@@ -14,6 +14,9 @@ enum node_state {
 				 * new ones */
 };
 
+/* The values of these enums in JSON. */
+extern const char *const role_names[], *const availability_names[], *const node_state_names[];
+
 struct node_spec {
 	const char *name;
 	struct labels labels;

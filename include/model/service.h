@@ -246,6 +246,8 @@ enum update_state {
 	UPDATE_ROLLBACK_PAUSED, UPDATE_ROLLBACK_COMPLETED,
 };
 
+extern const char *const update_state_names[];
+
 struct update_status {
 	int state;		/* enum update_state */
 	int64_t started_at, completed_at;

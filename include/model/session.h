@@ -53,6 +53,41 @@ struct session_logs {
 	const char *tail;	/* "all" or a number of lines; NULL: all */
 };
 
+/* A user's command, as the engine takes it (Engine API: ContainerExec). */
+struct exec_command {
+	struct strings cmd, env;
+	const char *user, *working_dir;
+	int tty, attach_stdin, attach_stdout, attach_stderr;
+};
+
+enum {
+	EXEC_REQUEST_MAX = 128 << 10,	/* bytes of a client's struct session_exec */
+	EXEC_WINDOW = 8,	/* pieces of output, of up to 64 KB, that may wait for the client */
+};
+
+/* Runs a command in a task's container. The first order has task_id and command. Each later order
+ * has credit, or cancel, or else is input, which the agent confirms with `written`. */
+struct session_exec {
+	const char *id, *task_id;	/* internal, as the next two */
+	uint64_t credit;	/* how many pieces of output the agent may send in all */
+	int cancel;		/* the client has disconnected */
+	struct exec_command command;
+	const char *data;	/* base64 of standard input */
+	int close;		/* standard input ends after the data */
+	uint64_t height, width;	/* of the terminal; 0: unchanged */
+};
+
+/* Answers struct session_exec with output, or `written`, or `end`. */
+struct session_output {
+	const char *id;		/* internal */
+	const char *stream;	/* "stdout" or "stderr" */
+	const char *data;	/* base64 */
+	int written;		/* internal: the engine has the last input */
+	int end;
+	int64_t *exit_code;	/* with end, unless there is an error */
+	const char *err;
+};
+
 /* The node's role, the managers' addresses and the trusted roots. Sent first in each session, and
  * again when one of them changes. */
 struct session_node {
@@ -74,6 +109,7 @@ struct session_order {
 	struct session_assign *assign;
 	struct session_node *node;
 	struct session_logs *logs;
+	struct session_exec *exec;
 	struct session_payload *payload;
 	struct strings measure;	/* ids of this node's tasks whose usage the manager wants */
 	int leave;		/* remove every container and network of ours, then report `left` */
@@ -105,6 +141,7 @@ struct session_report {
 	int gave_up;		/* the engine has been silent for so long that the node's tasks
 				 * should run elsewhere */
 	struct session_log *log;
+	struct session_output *output;
 	struct session_usage *usage;
 	struct list attach;	/* struct task: wanted attachments (task_is_attachment). Only their
 				 * id, which the agent chooses, their service_name and one network
@@ -127,4 +164,5 @@ enum {
 int session_report_fits(struct slice report);
 
 extern const struct table session_order_table, session_report_table, session_node_table;
+extern const struct table exec_command_table, session_exec_table, session_output_table;
 #endif

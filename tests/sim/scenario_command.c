@@ -318,6 +318,21 @@ static int read_no_secret(struct cli *cli, const char *prompt, struct buf *out, 
 	return errmsg_set(msg, ERR_UNAVAILABLE, "a scenario has no keyboard for \"%s\"", prompt);
 }
 
+static int has_no_window(struct cli *cli, uint64_t *height, uint64_t *width)
+{
+	(void)cli;
+	*height = *width = 0;
+	return 0;
+}
+
+static int pass_no_input(struct cli *cli, const struct cli_input *input, struct errmsg *msg)
+{
+	(void)cli;
+	(void)input;
+	(void)msg;
+	return 0;
+}
+
 static const char *no_variable(struct cli *cli, const char *name)
 {
 	(void)cli;
@@ -345,6 +360,7 @@ static void run_swarmbox(struct shell *shell, char **words, int count)
 		.world = shell, .exchange = exchange_in_sim, .write = write_output,
 		.now_ms = sim_now_ms, .wall_ns = sim_wall_ns, .wait = pass_time,
 		.read_file = read_named_file, .read_secret = read_no_secret,
+		.window = has_no_window, .pass_input = pass_no_input,
 		.env = no_variable, .folder = root_folder };
 
 	if (!command) {

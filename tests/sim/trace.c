@@ -35,7 +35,7 @@ static const char *const effect_names[] = {
 	[EFFECT_NETWORK] = "network", [EFFECT_FIREWALL] = "firewall",
 	[EFFECT_PROBE] = "probe", [EFFECT_FORGET] = "forget",
 	[EFFECT_TUNNEL] = "tunnel",
-	[EFFECT_CHECK] = "check",
+	[EFFECT_CHECK] = "check", [EFFECT_ENGINE_FLOW] = "flow",
 	[EFFECT_WIPE] = "wipe", [EFFECT_EXIT] = "exit", [EFFECT_LOG] = "log",
 };
 

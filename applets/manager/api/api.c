@@ -26,6 +26,7 @@ static const struct route routes[] = {
 	{ "GET", "/_ping", system_ping, API_HERE },
 	{ "GET", "/version", system_version, API_HERE },
 	{ "GET", "/info", system_info, API_HERE },
+	{ "GET", "/events", events_listen, API_HERE },
 	{ "GET", "/swarm", swarm_inspect, API_READ },
 	{ "POST", "/swarm/init", swarm_create, API_HERE },
 	{ "POST", "/swarm/join", swarm_enter, API_HERE },
@@ -37,6 +38,7 @@ static const struct route routes[] = {
 	{ "GET", "/swarm/unlockkey", swarm_unlock_key, API_READ },
 	{ "POST", "/swarm/unlock", swarm_unlock, API_HERE },
 	{ "POST", "/swarm/batch", batch_run, API_CHANGE },
+	{ "POST", "/swarm/exec/{}", exec_input, API_AGENTS },
 	{ "GET", "/nodes", node_list, API_READ },
 	{ "GET", "/nodes/{}", node_inspect, API_READ },
 	{ "POST", "/nodes/{}/update", node_update, API_CHANGE },
@@ -47,9 +49,11 @@ static const struct route routes[] = {
 	{ "POST", "/services/{}/update", service_update, API_CHANGE },
 	{ "DELETE", "/services/{}", service_remove, API_CHANGE },
 	{ "GET", "/services/{}/logs", service_logs, API_AGENTS },
+	{ "POST", "/services/{}/exec", exec_in_service, API_AGENTS },
 	{ "GET", "/tasks", task_list, API_READ },
 	{ "GET", "/tasks/{}", task_inspect, API_READ },
 	{ "GET", "/tasks/{}/logs", task_logs, API_AGENTS },
+	{ "POST", "/tasks/{}/exec", exec_in_task, API_AGENTS },
 	{ "GET", "/networks", network_list, API_READ },
 	{ "GET", "/networks/{}", network_inspect, API_READ },
 	{ "POST", "/networks/create", network_create, API_CHANGE },
@@ -74,6 +78,8 @@ void api_init(struct api *api, const struct manager_config *config)
 	*api = (struct api){ .config = config };
 	map_init(&api->log_streams);
 	map_init(&api->log_parts);
+	map_init(&api->execs);
+	map_init(&api->events.listeners);
 	arena_init(&api->self_arena);
 	kv_watch_init(&api->watch);
 }
@@ -82,6 +88,8 @@ void api_done(struct api *api)
 {
 	listings_done(&api->listings);
 	logs_done(api);
+	exec_done(api);
+	events_done(&api->events);
 	map_done(&api->log_streams);
 	map_done(&api->log_parts);
 	arena_done(&api->self_arena);
@@ -271,7 +279,7 @@ static int check_api_version(struct call *c, int version)
 /* Returns 1 for requests about containers of this host. */
 static int is_for_engine(const struct route *r)
 {
-	return r->run == container_begin || r->run == container_tasks;
+	return r->run == container_begin || r->run == container_tasks || r->run == events_listen;
 }
 
 /* Returns 1 for requests that a node can answer without a state: a worker, a locked manager or a
@@ -349,6 +357,20 @@ void api_gone(struct api *api, struct api_context *turn, struct address request)
 	kv_watch_drop(&api->watch, request);
 	listings_gone(&api->listings, request);
 	logs_gone(api, turn, request);
+	exec_gone(api, turn->fx, request);
+	events_gone(&api->events, request);
+}
+
+void api_sent(struct api *api, struct effects *fx, struct address request)
+{
+	listings_sent(&api->listings, request);
+	exec_sent(api, fx, request);
+}
+
+void api_session_down(struct api *api, struct api_context *turn, struct address session)
+{
+	logs_session_down(api, turn, session);
+	exec_lost(api, turn->fx, &session);
 }
 
 /* ---- the key-value store ---- */
@@ -377,11 +399,13 @@ void api_watch(struct api *api, struct state *state)
 	state->kv.note = kv_watch_note;
 	state->kv.note_context = &api->watch;
 	kv_watch_all(&api->watch);
+	events_skipped(&api->events);
 }
 
 void api_lost(struct api *api, struct api_context *turn)
 {
 	logs_lost(api, turn);
+	exec_lost(api, turn->fx, NULL);
 }
 
 static void resume_waiting(struct api *api, struct api_context *turn, const struct kv_wait *wait)
@@ -396,6 +420,7 @@ static void resume_waiting(struct api *api, struct api_context *turn, const stru
 
 void api_due(struct api *api, struct api_context *turn, uint64_t now_ms)
 {
+	events_send(&api->events, turn);
 	while (effects_room(turn->fx) > EFFECTS_MAX / 4 &&
 	       turn->fx->arena.used < API_STEP_BYTES) {
 		struct kv_wait *wait = kv_watch_take(&api->watch, now_ms);
@@ -416,7 +441,9 @@ int api_is_due(const struct api *api, uint64_t now_ms)
 
 uint64_t api_deadline(const struct api *api)
 {
+	uint64_t watch_ms = kv_watch_deadline(&api->watch), events_ms = api->events.due_ms;
+
 	if (api->listings.due)
 		return 1;
-	return kv_watch_deadline(&api->watch);
+	return !watch_ms || (events_ms && events_ms < watch_ms) ? events_ms : watch_ms;
 }

@@ -8,6 +8,7 @@
  *	service_spec.c  reads specs and adds defaults; validate.c: checks them
  *	filters.c       ?filters=; listing.c: long lists, in pieces
  *	certificate.c   nodes that want to join; logs.c: log streams
+ *	events.c        the stream of changes; exec.c: commands in tasks
  *	batch.c         several changes as one
  *	containers.c    which of the engine's containers are tasks
  *	kv.c            /v1/kv/, like Consul's; kv_watch.c: reads that wait for a change
@@ -36,6 +37,9 @@ enum {
 	/* Like REPLY_BY_ENGINE, no client receives this status: the node restarts as its swarm's
 	 * only manager (ForceNewCluster). The body is the client's request, struct swarm_entry. */
 	API_START_ALONE = 422,
+	/* The client receives 200 in place of these. The body and its pieces are lines of events,
+	 * to which the driver adds the engine's for API_ALL_EVENTS. */
+	API_SWARM_EVENTS = 298, API_ALL_EVENTS = 299,
 };
 
 struct listing;
@@ -56,12 +60,24 @@ enum {
 	LISTINGS_MAX = 256,
 };
 
+enum { EVENTS_KEPT = 256 };	/* for ?since=, as many as Docker keeps */
+
+struct events {			/* all private */
+	char *recent[EVENTS_KEPT];	/* a ring of lines */
+	uint64_t count;		/* of all lines that the ring ever got */
+	struct map listeners;	/* request -> its stream */
+	int task_listeners;	/* number of streams that want the events of tasks */
+	uint64_t due_ms;	/* as api_deadline */
+};
+
 struct api {
 	const struct manager_config *config;	/* private */
 	struct listings listings;	/* private */
 	struct map log_streams;	/* private: request -> its log stream */
 	struct map log_parts;	/* private: id -> one task's part of a stream */
 	uint64_t log_last;	/* private: id of the newest part */
+	struct map execs;	/* private: id -> a command that runs in a task */
+	struct events events;	/* private */
 	struct kv_watch watch;	/* private: reads of the key-value store that wait for a change */
 	struct node self;	/* private: a worker's own description and message */
 	struct arena self_arena;
@@ -80,7 +96,7 @@ enum api_outcome {
 	API_KV,		/* turn->entry is a log entry for the key-value store. Such entries are
 			 * independent, so several may be under way. api_applied replies when it is
 			 * applied */
-	API_WAITS,	/* the read waits for a change; api_due will reply */
+	API_WAITS,	/* the request waits for a change or a node; a later step replies */
 	API_LEAVE,	/* the client asked this node to leave: the manager does so, then replies
 			 * with 200 */
 	API_UNLOCK,	/* the client sent turn->unlock_key to unlock this node */
@@ -156,8 +172,8 @@ enum api_outcome api_request(struct api *api, struct api_context *turn,
 			     const struct event_request *request);
 /* Replies with the outcome of an applied entry (state.outcome, state_recent). */
 void api_applied(struct effects *fx, struct address request, const struct outcome *outcome);
-/* The client has received all pieces so far: the next piece of a list may follow. */
-void api_sent(struct api *api, struct address request);
+/* The client has received all pieces so far: more of a list or of an output may follow. */
+void api_sent(struct api *api, struct effects *fx, struct address request);
 /* Sends the next pieces of lists, as many as one step may. Call it only in timer steps, which
  * api_deadline requests. */
 void api_listings(struct api *api, struct api_context *turn);
@@ -166,9 +182,14 @@ void api_gone(struct api *api, struct api_context *turn, struct address request)
 /* Handles a piece of a task's log from that session. */
 void api_log(struct api *api, struct api_context *turn, struct address session,
 	     const struct session_log *log);
+/* Handles a piece of a command's output from that session. */
+void api_output(struct api *api, struct effects *fx, struct address session,
+		const struct session_output *output);
+/* To be called for each applied change: makes its event, which api_due sends. */
+void api_changed(struct api *api, const struct change *change);
 /* To be called after each step: adds new tasks of followed services to their log streams. */
 void api_follow(struct api *api, struct api_context *turn);
-/* The session has ended: ends its parts of log streams. */
+/* The session has ended: ends its commands and its parts of log streams. */
 void api_session_down(struct api *api, struct api_context *turn, struct address session);
 /* Replies with Docker's error for a transaction that was refused. */
 void api_refused(struct effects *fx, struct address request, int err, const struct errmsg *msg);
@@ -187,7 +208,7 @@ int api_serves(struct slice method, struct slice target);
 /* Connects the waiting reads with this state. To be called when the state is created or replaced
  * (by a snapshot): then all waiting reads are answered, whether their key changed or not. */
 void api_watch(struct api *api, struct state *state);
-/* We are no longer the leader: ends all log streams. */
+/* We are no longer the leader: ends all log streams and commands. */
 void api_lost(struct api *api, struct api_context *turn);
 /* Returns 1 if api_due or api_follow has something to do; usually they have not. */
 int api_is_due(const struct api *api, uint64_t now_ms);

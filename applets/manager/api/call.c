@@ -124,6 +124,25 @@ enum api_outcome reply_later(struct call *c, int status, const char *text)
 	return API_PROPOSED;
 }
 
+struct effect_reply_chunk *reply_piece(struct effects *fx, struct address request,
+				       struct slice body, int more)
+{
+	struct effect_reply_chunk *x = &effects_add(fx, EFFECT_REPLY_CHUNK)->reply_chunk;
+
+	*x = (struct effect_reply_chunk){ request, arena_copy(&fx->arena, body), .more = more };
+	return x;
+}
+
+void order_node(struct effects *fx, struct address session, const struct session_order *order)
+{
+	struct body b;
+
+	body_begin(&b);
+	model_encode(&b.w, &session_order_table, MODEL_STORE, order);
+	effects_send(fx, session, buf_slice(&b.text));
+	buf_done(&b.text);
+}
+
 void body_begin(struct body *b)
 {
 	buf_init(&b->text, API_BODY_MAX);
@@ -189,7 +208,6 @@ const char *query_text(struct call *c, const char *name)
  * host was installed again. */
 static void list_nodes(const struct state *s, const char *hostname, struct errmsg *msg)
 {
-	static const char *const states[] = { "unknown", "down", "ready", "disconnected" };
 	const char *before = ": use one of the ids ";
 
 	for (struct map_entry *e = state_first(s, OBJECT_NODE); e; e = map_next(e)) {
@@ -199,13 +217,12 @@ static void list_nodes(const struct state *s, const char *hostname, struct errms
 		if (!n->description.hostname || strcmp(n->description.hostname, hostname) != 0)
 			continue;
 		snprintf(msg->text + at, sizeof(msg->text) - at, "%s%s (%s)", before, n->meta.id,
-			 states[n->status.state]);
+			 node_state_names[n->status.state]);
 		before = ", ";
 	}
 }
 
-/* Returns 1 for an object that remains only until its last task has ended. */
-static int is_going(enum object_kind kind, const void *object)
+int is_going(enum object_kind kind, const void *object)
 {
 	if (kind == OBJECT_NETWORK)
 		return ((const struct network *)object)->pending_delete;

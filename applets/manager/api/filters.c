@@ -51,7 +51,7 @@ int filters_read(struct call *c, const char *const *allowed, struct filters *f)
 	if (json_type(root) != JSON_OBJECT)
 		return refuse_filters(c, "must be a JSON object");
 	for (const struct json *m = json_first(root); m; m = json_next(m)) {
-		if (!is_allowed(allowed, json_key(m))) {
+		if (allowed && !is_allowed(allowed, json_key(m))) {
 			fail(c, 400, "invalid filter '%.*s'", SLICE_ARGS(json_key(m)));
 			return -1;
 		}

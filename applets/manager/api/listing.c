@@ -160,14 +160,14 @@ enum api_outcome listing_reply(struct call *c, struct listing *l, struct slice h
 	return API_REPLIED;
 }
 
-void api_sent(struct api *api, struct address request)
+void listings_sent(struct listings *all, struct address request)
 {
-	struct listing *l = find_listing(&api->listings, request);
+	struct listing *l = find_listing(all, request);
 
 	if (!l || l->is_due)
 		return;
 	l->is_due = 1;
-	api->listings.due++;
+	all->due++;
 }
 
 static void send_next_piece(struct api *api, struct api_context *turn, struct listing *l)

@@ -73,15 +73,6 @@ void logs_done(struct api *api)
 
 /* ---- messages to the client ---- */
 
-static void send_chunk(struct effects *fx, const struct stream *s, struct slice body, int more)
-{
-	struct effect_reply_chunk *x = &effects_add(fx, EFFECT_REPLY_CHUNK)->reply_chunk;
-
-	x->to = s->request;
-	x->body = arena_copy(&fx->arena, body);
-	x->more = more;
-}
-
 static void add_frame(struct buf *out, enum frame_kind kind, struct slice head, struct slice line)
 {
 	size_t n = head.len + line.len;
@@ -150,7 +141,7 @@ static void send_log_lines(struct api_context *turn, struct part *p, const struc
 	}
 	if (out.len) {
 		p->stream->wrote = 1;
-		send_chunk(turn->fx, p->stream, buf_slice(&out), 1);
+		reply_piece(turn->fx, p->stream->request, buf_slice(&out), 1);
 	}
 	buf_done(&text);
 	buf_done(&out);
@@ -169,7 +160,7 @@ static void end_stream(struct api *api, struct api_context *turn, struct stream 
 		buf_add_slice(&out, line);
 	else if (!s->wrote && *s->why.text)
 		add_frame(&out, FRAME_ERROR, (struct slice){ NULL, 0 }, line);
-	send_chunk(turn->fx, s, buf_slice(&out), 0);
+	reply_piece(turn->fx, s->request, buf_slice(&out), 0);
 	buf_done(&out);
 	map_remove(&api->log_streams, address_key(&s->request));
 	stream_free(s);
@@ -191,7 +182,7 @@ static void end_part(struct api *api, struct api_context *turn, struct part *p, 
 		end_stream(api, turn, s);
 }
 
-void api_session_down(struct api *api, struct api_context *turn, struct address session)
+void logs_session_down(struct api *api, struct api_context *turn, struct address session)
 {
 	struct map_entry *next;
 
@@ -224,15 +215,7 @@ void logs_lost(struct api *api, struct api_context *turn)
 
 static void send_log_order(struct effects *fx, struct address session, struct session_logs *logs)
 {
-	struct session_order order = { .logs = logs };
-	struct json_writer w;
-	struct buf text;
-
-	buf_init(&text, JSON_TEXT_MAX);
-	json_begin(&w, &text);
-	model_encode(&w, &session_order_table, MODEL_STORE, &order);
-	effects_send(fx, session, buf_slice(&text));
-	buf_done(&text);
+	order_node(fx, session, &(struct session_order){ .logs = logs });
 }
 
 void api_log(struct api *api, struct api_context *turn, struct address session,

@@ -64,6 +64,12 @@ enum api_outcome fail_text(struct call *c, int status, const char *prefix,
 /* Sets the reply for when the transaction is applied; text: JSON or NULL, in the arena. */
 enum api_outcome reply_later(struct call *c, int status, const char *text);
 
+/* Sends a copy of the body as the next piece of an answer, and returns that effect. */
+struct effect_reply_chunk *reply_piece(struct effects *fx, struct address request,
+				       struct slice body, int more);
+/* Sends an order to the agent of that session. */
+void order_node(struct effects *fx, struct address session, const struct session_order *order);
+
 /* A JSON body while it is written. */
 struct body {
 	struct buf text;
@@ -83,6 +89,8 @@ void body_object(struct body *b, const struct table *table, const void *object,
 /* Returns 1 if this node is in no swarm. */
 int is_outside(const struct call *c);
 
+/* Returns 1 for an object that remains only until its last task has ended. */
+int is_going(enum object_kind kind, const void *object);
 /* Returns the object that c->ref names; NULL after replying with an error. */
 const void *find_object(struct call *c, enum object_kind kind);
 /* Like find_object for any text, but without a reply: NULL with *status and msg. */
@@ -111,8 +119,8 @@ struct filters {
 	uint32_t count;
 };
 
-/* Reads ?filters=; allowed: keys, ending with NULL. Returns 0, or -1 after replying with an
- * error. */
+/* Reads ?filters=; allowed: keys, ending with NULL; NULL allows all. Returns 0, or -1 after
+ * replying with an error. */
 int filters_read(struct call *c, const char *const *allowed, struct filters *f);
 int filters_have(const struct filters *f, const char *key);
 /* Return 1 if the filters do not contain the key, or if one of its values equals the text (_exact),
@@ -171,6 +179,7 @@ struct listing *listing_objects(struct call *c, enum object_kind kind, const str
 enum api_outcome listing_of(struct call *c, enum object_kind kind, const struct filters *f,
 			      listing_object *object);
 void listings_done(struct listings *all);
+void listings_sent(struct listings *all, struct address request);
 void listings_gone(struct listings *all, struct address request);
 
 /* ---- validate.c ---- */
@@ -224,6 +233,30 @@ void logs_done(struct api *api);
 void logs_gone(struct api *api, struct api_context *turn, struct address request);
 /* Ends all streams. */
 void logs_lost(struct api *api, struct api_context *turn);
+void logs_session_down(struct api *api, struct api_context *turn, struct address session);
+
+/* ---- events.c ---- */
+
+enum api_outcome events_listen(struct call *c);
+/* Sends the waiting events, and ends the streams whose time is up. */
+void events_send(struct events *all, struct api_context *turn);
+/* Breaks all streams, because a snapshot has replaced the state. */
+void events_skipped(struct events *all);
+void events_gone(struct events *all, struct address request);
+void events_done(struct events *all);
+
+/* ---- exec.c ---- */
+
+enum api_outcome exec_in_task(struct call *c);
+/* The path names a service, optionally with a dot and a slot or a node's id. */
+enum api_outcome exec_in_service(struct call *c);
+enum api_outcome exec_input(struct call *c);
+/* Gives the node credit for more output. */
+void exec_sent(struct api *api, struct effects *fx, struct address request);
+void exec_gone(struct api *api, struct effects *fx, struct address request);
+/* Ends the commands of a session; of all sessions for NULL. */
+void exec_lost(struct api *api, struct effects *fx, const struct address *session);
+void exec_done(struct api *api);
 
 /* ---- handlers ---- */
 

@@ -167,6 +167,8 @@ struct change {
 	const char *id;
 	const char *service_id;	/* for a task (also a removed one), else NULL */
 	const char *node_id;	/* for a task; NULL = not assigned */
+	const void *old, *object;	/* before and after the change; NULL: it does not exist */
+	int64_t time_ns;	/* of the entry */
 };
 
 /* Called for each change of an applied entry, when all its changes are in the state. */

@@ -242,9 +242,11 @@ static void carry_out_change(struct state *s, struct step *c, uint64_t index, in
 	c->old = state_install(s, c->put);
 }
 
-static void tell_watcher(const struct step *c, state_watch *watch, void *context)
+static void tell_watcher(const struct step *c, int64_t time_ns, state_watch *watch, void *context)
 {
-	struct change change = { .kind = c->kind, .id = c->id };
+	struct change change = { .kind = c->kind, .id = c->id, .time_ns = time_ns,
+				 .old = c->old ? c->old->data : NULL,
+				 .object = c->put ? c->put->data : NULL };
 	const struct object *o = c->put ? c->put : c->old;
 
 	change.action = !c->put ? CHANGE_REMOVE : c->old ? CHANGE_UPDATE : CHANGE_CREATE;
@@ -284,7 +286,7 @@ int txn_apply(struct state *s, uint64_t index, struct slice payload, state_watch
 	for (size_t i = 0; i < n && err == 0; i++)
 		carry_out_change(s, &steps[i], index, time_ns);
 	for (size_t i = 0; i < n && err == 0; i++)
-		tell_watcher(&steps[i], watch, context);
+		tell_watcher(&steps[i], time_ns, watch, context);
 	for (size_t i = 0; i < n; i++)
 		object_free(err == 0 ? steps[i].old : steps[i].put);
 	arena_done(&scratch);

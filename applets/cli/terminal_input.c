@@ -1,0 +1,94 @@
+/* A child process reads the input, so that input and output never wait for each other. The parent
+ * restores the terminal, also when a signal ends it. */
+#include "applets/cli/terminal_input.h"
+#include <errno.h>
+#include <poll.h>
+#include <signal.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <sys/prctl.h>
+#include <sys/signalfd.h>
+#include <sys/wait.h>
+#include <termios.h>
+#include <unistd.h>
+
+static struct termios cooked;
+static int is_raw;
+static pid_t reader;
+
+int terminal_input_window(struct cli *cli, uint64_t *height, uint64_t *width)
+{
+	struct winsize size;
+
+	(void)cli;
+	if (ioctl(STDIN_FILENO, TIOCGWINSZ, &size) < 0)
+		return 0;
+	*height = size.ws_row;
+	*width = size.ws_col;
+	return 1;
+}
+
+/* number: the signal that ends the process, or 0. */
+static void restore_terminal(int number)
+{
+	if (is_raw)
+		tcsetattr(STDIN_FILENO, TCSANOW, &cooked);
+	is_raw = 0;
+	if (number) {
+		signal(number, SIG_DFL);
+		raise(number);
+	}
+}
+
+static void make_terminal_raw(void)
+{
+	static const int signals[] = { SIGHUP, SIGINT, SIGPIPE, SIGTERM };
+	struct termios raw = cooked;
+
+	for (size_t i = 0; i < sizeof(signals) / sizeof(signals[0]); i++)
+		signal(signals[i], restore_terminal);
+	is_raw = 1;
+	cfmakeraw(&raw);
+	tcsetattr(STDIN_FILENO, TCSANOW, &raw);
+}
+
+static void read_input(const struct cli_input *input)
+{
+	struct pollfd fds[2] = { { input->reads ? STDIN_FILENO : -1, POLLIN, 0 }, { -1, POLLIN, 0 } };
+	char bytes[CLI_INPUT_MAX];
+	sigset_t resize;
+
+	sigemptyset(&resize);
+	sigaddset(&resize, SIGWINCH);
+	sigprocmask(SIG_BLOCK, &resize, NULL);
+	fds[1].fd = signalfd(-1, &resize, 0);
+	while (poll(fds, 2, -1) > 0) {
+		int resized = fds[1].revents != 0;
+		ssize_t n = read(fds[resized].fd, bytes, sizeof(bytes));
+		struct slice got = { bytes, resized || n < 0 ? 0 : (size_t)n };
+
+		if (input->take(input->context, got, n <= 0) < 0 || n <= 0)
+			return;
+	}
+}
+
+int terminal_input_pass(struct cli *cli, const struct cli_input *input, struct errmsg *msg)
+{
+	(void)cli;
+	if (reader > 0) {
+		kill(reader, SIGKILL);
+		waitpid(reader, NULL, 0);
+	}
+	reader = 0;
+	restore_terminal(0);
+	if (!input)
+		return 0;
+	if (input->reads && input->is_raw && tcgetattr(STDIN_FILENO, &cooked) == 0)
+		make_terminal_raw();
+	reader = fork();
+	if (reader)
+		return reader < 0 ? errmsg_set(msg, ERR_IO, "fork: %s", strerror(errno)) : 0;
+	prctl(PR_SET_PDEATHSIG, SIGKILL);
+	read_input(input);
+	_exit(0);
+}

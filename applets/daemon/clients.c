@@ -1,0 +1,93 @@
+/* Passes the requests of the API's clients to the part of the node that answers them, and the
+ * answers back. Implements the clients part of private.h. */
+#include <string.h>
+#include "applets/daemon/private.h"
+#include "applets/manager/api/api.h"
+#include "http/url.h"
+
+/* Returns the target for the manager, with the credentials for a registry as a parameter, so that
+ * they reach the leader, too. */
+static struct slice target_with_auth(const struct http_head *head, struct buf *out)
+{
+	struct slice auth = http_head_find(head, "X-Registry-Auth");
+
+	if (!auth.len)
+		return head->target;
+	buf_add_slice(out, head->target);
+	buf_add_str(out, memchr(head->target.data, '?', head->target.len) ? "&" : "?");
+	buf_add_str(out, "registryAuth=");
+	http_url_encode(out, auth);
+	return buf_slice(out);
+}
+
+void daemon_request(struct daemon *d, struct event *ev)
+{
+	if (d->began)
+		daemon_deliver(d, worker_serves(ev->request.method, ev->request.target) ?
+			       WORKER : MANAGER, ev);
+	else
+		waiting_request(d, &ev->request);
+}
+
+void clients_request(void *context, uint64_t id, const struct http_head *head, struct slice body)
+{
+	struct daemon *d = context;
+	struct event ev = { .kind = EVENT_REQUEST };
+	struct buf target;
+
+	if (local_request(d, id, head, body) || engine_calls_ask(d, id, head))
+		return;
+	buf_init(&target, 4 * HTTP_HEAD_MAX);
+	ev.request = (struct event_request){
+		.id = id, .method = head->method, .target = target_with_auth(head, &target),
+		.body = body,
+		.type = http_head_find(head, "Content-Type"),
+	};
+	daemon_request(d, &ev);
+	buf_done(&target);
+}
+
+void clients_gone(void *context, uint64_t id)
+{
+	struct event ev = { .kind = EVENT_REQUEST_GONE, .request_gone = { id } };
+	struct daemon *d = context;
+
+	engine_calls_gone(d, id);
+	events_close(d, id);
+	if (d->began)
+		daemon_deliver(d, MANAGER, &ev);
+}
+
+void clients_sent(void *context, uint64_t id)
+{
+	struct event ev = { .kind = EVENT_REQUEST_SENT, .request_sent = { id } };
+	struct daemon *d = context;
+
+	if (d->began)
+		daemon_deliver(d, MANAGER, &ev);
+}
+
+void daemon_answer(struct daemon *d, const struct effect_reply *x)
+{
+	struct http_reply reply = { .status = x->status, .content_type = x->type,
+				    .headers = x->headers, .body = x->body, .more = x->more };
+
+	if (x->status == REPLY_BY_ENGINE)
+		api_server_pass(&d->server, x->to.id);
+	else if (x->status == API_START_ALONE)
+		waiting_alone(d, x);
+	else if (x->status == API_SWARM_EVENTS || x->status == API_ALL_EVENTS)
+		events_open(d, x);
+	else if (x->to.id == d->renewal.id)
+		renewal_answer(d, x->status, x->body);
+	else if (!links_answer(d, x))
+		api_server_reply(&d->server, x->to.id, &reply);
+}
+
+void clients_piece(struct daemon *d, const struct effect_reply_chunk *x)
+{
+	if (x->broken)
+		api_server_break(&d->server, x->to.id);
+	else if (!events_take(d, x))
+		api_server_piece(&d->server, x->to.id, x->body, x->more);
+}

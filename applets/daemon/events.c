@@ -1,0 +1,163 @@
+/*
+ * Merges the manager's events (applets/manager/api/events.c) with the engine's into one stream for
+ * a client. Implements the events part of private.h.
+ *
+ * Easy to get wrong: many clients parse each HTTP chunk as one event. Writing a chunk may report
+ * that the client is gone, which frees the stream.
+ */
+#include "applets/daemon/private.h"
+#include "applets/manager/api/api.h"
+#include "base/mem.h"
+#include "docker/docker.h"
+
+/* The manager's past events wait so long for the engine's, to be sorted between them. */
+enum { PAST_MS = 200 };
+
+struct event_stream {
+	struct daemon *daemon;
+	uint64_t id;		/* of the request, and of the call to the engine */
+	int has_engine;		/* then the engine's stream decides when this stream ends */
+	struct lines lines;	/* from the engine */
+	struct buf held;	/* lines from the manager */
+	struct loop_timer timer;
+};
+
+/* Returns the time of the first event; 0 if it has none. */
+static int64_t first_event_ns(struct slice lines)
+{
+	const struct json *event;
+	int64_t ns = 0;
+	struct arena a;
+
+	arena_init(&a);
+	if (json_parse(&a, slice_cut(&lines, '\n'), &event, NULL) == 0)
+		(void)json_to_i64(json_get(event, "timeNano"), &ns);
+	arena_done(&a);
+	return ns;
+}
+
+/* Frees the lines. */
+static void send_event_lines(struct daemon *d, uint64_t id, struct buf lines)
+{
+	for (struct slice rest = buf_slice(&lines); rest.len;) {
+		struct slice line = slice_cut(&rest, '\n');
+
+		line.len += rest.data != NULL;
+		api_server_piece(&d->server, id, line, 1);
+	}
+	buf_done(&lines);
+}
+
+static void send_held_events(struct loop_timer *t)
+{
+	struct event_stream *s = t->context;
+	struct buf lines = s->held;
+
+	buf_init(&s->held, SERVER_OUT_MAX);
+	send_event_lines(s->daemon, s->id, lines);
+}
+
+static void on_engine_events(void *context, uint64_t id, struct slice piece)
+{
+	struct daemon *d = context;
+	struct event_stream *s = map_get(&d->event_streams, map_id_key(&id));
+	struct slice line;
+	struct buf out;
+
+	buf_init(&out, SERVER_OUT_MAX);
+	lines_feed(&s->lines, piece);
+	while (lines_next(&s->lines, &line)) {
+		while (s->held.len && first_event_ns(buf_slice(&s->held)) <= first_event_ns(line)) {
+			size_t n = slice_find(buf_slice(&s->held), '\n') + 1;
+
+			buf_add(&out, s->held.data, n);
+			buf_consume(&s->held, n);
+		}
+		buf_add_slice(&out, line);
+		buf_add_char(&out, '\n');
+	}
+	send_event_lines(d, id, out);
+}
+
+static void on_events_end(void *context, uint64_t id, int status, struct slice body,
+			  const char *why)
+{
+	struct daemon *d = context;
+	struct event_stream *s = map_get(&d->event_streams, map_id_key(&id));
+
+	(void)body;
+	(void)why;
+	send_held_events(&s->timer);
+	if (status == 200)
+		api_server_piece(&d->server, id, SLICE(""), 0);
+	else
+		api_server_break(&d->server, id);
+	clients_gone(d, id);
+}
+
+void events_begin(struct daemon *d)
+{
+	d->events_handler = (struct engine_client_handler){ d, on_events_end, on_engine_events };
+	engine_client_init(&d->events_engine, &d->loop, &d->events_handler, d->config->engine_path);
+	map_init(&d->event_streams);
+}
+
+void events_close(struct daemon *d, uint64_t id)
+{
+	struct event_stream *s = map_remove(&d->event_streams, map_id_key(&id));
+
+	if (!s)
+		return;
+	engine_client_cancel(&d->events_engine, id);
+	loop_timer_clear(&d->loop, &s->timer);
+	lines_done(&s->lines);
+	buf_done(&s->held);
+	mem_free(s);
+}
+
+void events_end(struct daemon *d)
+{
+	while (d->event_streams.count)
+		events_close(d, ((struct event_stream *)map_first(&d->event_streams)->value)->id);
+	engine_client_done(&d->events_engine);
+}
+
+void events_open(struct daemon *d, const struct effect_reply *x)
+{
+	struct event_stream *s;
+	struct buf target;
+
+	buf_init(&target, HTTP_SERVE_HIJACK_MAX);
+	if (api_server_engine_target(&d->server, x->to.id, &target) < 0)
+		return;
+	s = mem_new(sizeof(*s));
+	*s = (struct event_stream){ d, x->to.id, x->status == API_ALL_EVENTS,
+				    .timer = { .call = send_held_events, .context = s } };
+	lines_init(&s->lines);
+	buf_init(&s->held, SERVER_OUT_MAX);
+	buf_add_slice(&s->held, x->body);
+	map_set(&d->event_streams, map_id_key(&s->id), s);
+	if (s->held.len)
+		loop_timer_set(&d->loop, &s->timer,
+			       s->has_engine ? loop_now_ms(&d->loop) + PAST_MS : 0);
+	if (s->has_engine)
+		engine_client_call(&d->events_engine, &(struct engine_client_request){
+			s->id, SLICE("GET"), buf_slice(&target), .pieces = 1 });
+	buf_done(&target);
+	api_server_reply(&d->server, s->id, &(struct http_reply){
+		.status = 200, .content_type = SLICE("application/json"), .more = 1 });
+}
+
+int events_take(struct daemon *d, const struct effect_reply_chunk *x)
+{
+	struct event_stream *s = map_get(&d->event_streams, map_id_key(&x->to.id));
+
+	if (!s)
+		return 0;
+	buf_add_slice(&s->held, x->body);
+	if (!x->more && !s->has_engine)
+		on_events_end(d, s->id, 200, x->body, NULL);
+	else if (!s->timer.place)
+		send_held_events(&s->timer);
+	return 1;
+}

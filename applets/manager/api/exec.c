@@ -1,0 +1,224 @@
+/*
+ * Runs a command in a task's container: the leader passes input and output between the client and
+ * the task's node. applets/service/README.md describes the requests. Implements the exec part of
+ * api.h and private.h.
+ *
+ * Easy to get wrong: a follower repeats an unanswered request at the next leader. So the node
+ * starts the command only with its first credit, which proves that the client has the answer.
+ */
+#include <string.h>
+#include "applets/manager/api/private.h"
+#include "base/mem.h"
+
+enum { EXECS_MAX = 256 };	/* one step may have to end all, with two effects each */
+
+struct exec {
+	char id[ID_LEN + 1];
+	struct address output;	/* the request that gets the output */
+	struct address input;	/* the request whose input is on its way; id 0: none */
+	struct address session;
+	uint64_t pieces;	/* of output, received so far */
+	uint64_t credit;	/* as last sent */
+};
+
+static void order_exec(struct effects *fx, const struct exec *x, struct session_exec *order)
+{
+	order->id = x->id;
+	order_node(fx, x->session, &(struct session_order){ .exec = order });
+}
+
+static void answer_input(struct effects *fx, struct exec *x)
+{
+	if (x->input.id)
+		api_applied(fx, x->input, &(struct outcome){ .status = 204 });
+	x->input.id = 0;
+}
+
+static void forget_exec(struct api *api, struct effects *fx, struct exec *x)
+{
+	answer_input(fx, x);
+	mem_free(map_remove(&api->execs, slice_of(x->id)));
+}
+
+static void send_output(struct api *api, struct effects *fx, struct exec *x,
+			const struct session_output *output)
+{
+	struct body b;
+
+	body_begin(&b);
+	model_encode(&b.w, &session_output_table, MODEL_API, output);
+	buf_add_char(&b.text, '\n');
+	reply_piece(fx, x->output, buf_slice(&b.text), !output->end);
+	buf_done(&b.text);
+	if (output->end)
+		forget_exec(api, fx, x);
+}
+
+void api_output(struct api *api, struct effects *fx, struct address session,
+		const struct session_output *output)
+{
+	static const struct session_output flood = { .end = 1,
+		.err = "the task's node sends more output than it may" };
+	struct exec *x = map_get(&api->execs, slice_of(output->id));
+
+	if (!x || !address_equal(&x->session, &session))
+		return;
+	if (output->written)
+		answer_input(fx, x);
+	else
+		send_output(api, fx, x, output->end || ++x->pieces <= x->credit ? output : &flood);
+}
+
+void exec_sent(struct api *api, struct effects *fx, struct address request)
+{
+	for (struct map_entry *e = map_first(&api->execs); e; e = map_next(e)) {
+		struct exec *x = e->value;
+
+		if (!address_equal(&x->output, &request) || x->credit > x->pieces + EXEC_WINDOW / 2)
+			continue;
+		x->credit = x->pieces + EXEC_WINDOW;
+		order_exec(fx, x, &(struct session_exec){ .credit = x->credit });
+	}
+}
+
+void exec_gone(struct api *api, struct effects *fx, struct address request)
+{
+	for (struct map_entry *e = map_first(&api->execs); e; e = map_next(e)) {
+		struct exec *x = e->value;
+
+		if (!address_equal(&x->output, &request))
+			continue;
+		order_exec(fx, x, &(struct session_exec){ .cancel = 1 });
+		forget_exec(api, fx, x);
+		return;
+	}
+}
+
+void exec_lost(struct api *api, struct effects *fx, const struct address *session)
+{
+	const struct session_output end = { .end = 1, .err = session ?
+		"the connection to the task's node broke" : "the swarm's leader changed" };
+	struct map_entry *next;
+
+	for (struct map_entry *e = map_first(&api->execs); e; e = next) {
+		struct exec *x = e->value;
+
+		next = map_next(e);
+		if (!session || address_equal(&x->session, session))
+			send_output(api, fx, x, &end);
+	}
+}
+
+void exec_done(struct api *api)
+{
+	for (struct map_entry *e = map_first(&api->execs); e; e = map_next(e))
+		mem_free(e->value);
+	map_done(&api->execs);
+}
+
+/* ---- requests ---- */
+
+/* Returns 0, or -1 after replying with an error. */
+static int read_exec(struct call *c, struct session_exec *order)
+{
+	struct errmsg msg = { { 0 } };
+	const struct json *root;
+
+	if (c->request->body.len > EXEC_REQUEST_MAX)
+		fail(c, 413, "the request is longer than %d bytes", EXEC_REQUEST_MAX);
+	else if (read_body(c, &root) < 0)
+		return -1;
+	else if (model_decode(c->turn->arena, &session_exec_table, MODEL_API, root, order, &msg) < 0)
+		fail_text(c, 400, "", &msg);
+	else
+		return 0;
+	return -1;
+}
+
+static int can_exec(const struct call *c, const struct task *t)
+{
+	return t->status.state == TASK_RUNNING && t->node_id && !task_is_attachment(t) &&
+	       assignments_session(c->turn->dispatch, t->node_id).id;
+}
+
+static enum api_outcome begin_exec(struct call *c, const struct task *t)
+{
+	struct effects *fx = c->turn->fx;
+	struct session_exec order;
+	struct exec *x;
+
+	if (read_exec(c, &order) < 0)
+		return API_REPLIED;
+	if (!order.command.cmd.count)
+		return fail(c, 400, "No exec command specified");
+	if (c->api->execs.count >= EXECS_MAX)
+		return fail(c, 503, "%d commands run in tasks: end one first", EXECS_MAX);
+	x = mem_new(sizeof(*x));
+	id_new(c->turn->rng, x->id);
+	x->output = c->from;
+	x->session = assignments_session(c->turn->dispatch, t->node_id);
+	map_set(&c->api->execs, slice_of(x->id), x);
+	order.task_id = t->meta.id;
+	order_exec(fx, x, &order);
+	effects_log(fx, LOG_INFO, "a client runs a command in task %s", t->meta.id);
+	effects_add(fx, EFFECT_REPLY)->reply = (struct effect_reply){
+		.to = c->from, .status = 200, .type = SLICE("application/x-ndjson"), .more = 1,
+		.body = slice_of(arena_printf(&fx->arena, "{\"ID\":\"%s\"}\n", x->id)) };
+	return API_REPLIED;
+}
+
+enum api_outcome exec_in_task(struct call *c)
+{
+	const struct task *t = find_object(c, OBJECT_TASK);
+
+	if (!t)
+		return API_REPLIED;
+	if (!can_exec(c, t))
+		return fail(c, 409, "task %s does not run on a connected node", c->ref);
+	return begin_exec(c, t);
+}
+
+/* Prefers a task that is not about to stop, and then the lowest slot. */
+enum api_outcome exec_in_service(struct call *c)
+{
+	struct slice rest = slice_of(c->ref);
+	const char *ref = c->ref;
+	const struct task *best = NULL;
+	const struct service *s;
+	struct state_tasks it;
+
+	c->ref = arena_str(c->turn->arena, slice_cut(&rest, '.'));
+	s = find_object(c, OBJECT_SERVICE);
+	if (!s)
+		return API_REPLIED;
+	for (const struct task *t = state_service_tasks(c->turn->state, s->meta.id, &it); t;
+	     t = state_tasks_next(&it)) {
+		uint64_t slot;
+
+		if (!can_exec(c, t) || (rest.data && !slice_is(rest, t->node_id) &&
+		    (slice_to_u64(rest, UINT64_MAX, &slot) < 0 || slot != t->slot)))
+			continue;
+		if (!best || (task_is_active(t) && (!task_is_active(best) || t->slot < best->slot)))
+			best = t;
+	}
+	if (!best)
+		return fail(c, 409, "%s has no running task: see 'swarmbox service ps %s'", ref,
+			    c->ref);
+	return begin_exec(c, best);
+}
+
+enum api_outcome exec_input(struct call *c)
+{
+	struct exec *x = map_get(&c->api->execs, slice_of(c->ref));
+	struct session_exec order;
+
+	if (!x)
+		return fail(c, 404, "No such exec instance: %s", c->ref);
+	if (x->input.id)
+		return fail(c, 409, "the command has not read its last input yet");
+	if (read_exec(c, &order) < 0)
+		return API_REPLIED;
+	x->input = c->from;
+	order_exec(c->turn->fx, x, &order);
+	return API_WAITS;
+}

@@ -1,0 +1,237 @@
+/*
+ * Runs users' commands in the containers of tasks (struct session_exec; Engine API: ContainerExec,
+ * ExecStart, ExecResize, ExecInspect). Implements the commands part of private.h.
+ *
+ * Orders and answers only change a command's fields; continue_command does what has become
+ * possible. So input may arrive before the command has started.
+ */
+#include "applets/worker/private.h"
+#include <stdio.h>
+#include "base/mem.h"
+#include "codec/base64.h"
+
+enum {
+	ANSWER_MS = 30000,
+	INSPECT_AGAIN_MS = 100,		/* the engine may end the output before the command */
+	INSPECTS_MAX = 100,
+};
+
+enum command_stage { CREATING, CREATED, STARTING, RUNNING, ENDED };
+
+struct task_command {
+	char id[ID_LEN + 1];
+	char exec[WORKER_ID_MAX + 1];	/* the engine's id */
+	enum command_stage stage;
+	uint64_t call, resize_call;	/* in progress, or 0 */
+	struct logmux mux;
+	uint64_t pieces, credit;	/* of output: sent, and allowed */
+	int is_paused;
+	struct buf input;
+	int has_input, closes, is_writing;
+	uint64_t height, width;		/* not yet set in the engine; else 0 */
+	uint64_t inspect_ms;
+	int inspects;
+};
+
+static void forget_command(struct worker *w, struct task_command *c)
+{
+	map_remove(&w->commands, slice_of(c->id));
+	buf_wipe(&c->input);
+	mem_free(c);
+}
+
+static void end_command(struct worker *w, struct task_command *c, int64_t *exit_code,
+			const char *why)
+{
+	status_output(w, &(struct session_output){ c->id, .end = 1, .exit_code = exit_code,
+						   .err = why });
+	call_forget(w, c);
+	forget_command(w, c);
+}
+
+void commands_end_all(struct worker *w, const char *why)
+{
+	while (w->commands.count)
+		end_command(w, map_first(&w->commands)->value, NULL, why);
+}
+
+void commands_done(struct worker *w)
+{
+	while (w->commands.count)
+		forget_command(w, map_first(&w->commands)->value);
+}
+
+static void steer_command(struct worker *w, struct task_command *c)
+{
+	struct arena *a = &w->fx->arena;
+	int pauses = c->pieces + LOGMUX_STREAMS > c->credit;
+
+	if (c->height && c->mux.raw && !c->resize_call) {
+		struct docker_request r = docker_request(a, "POST", ANSWER_MS,
+			"/exec/%s/resize?h=%u&w=%u", c->exec, (uint16_t)c->height, (uint16_t)c->width);
+
+		c->resize_call = call_start(w, CALL_COMMAND, c, &r, 0);
+		c->height = 0;
+	}
+	if (c->has_input || pauses != c->is_paused)
+		effects_add(w->fx, EFFECT_ENGINE_FLOW)->engine_flow = (struct effect_engine_flow){
+			c->call, arena_copy(a, buf_slice(&c->input)), c->closes, pauses };
+	c->is_writing |= c->input.len > 0;
+	if (c->has_input && !c->is_writing)
+		status_output(w, &(struct session_output){ c->id, .written = 1 });
+	buf_wipe(&c->input);
+	c->has_input = 0;
+	c->is_paused = pauses;
+}
+
+static void continue_command(struct worker *w, struct task_command *c)
+{
+	struct arena *a = &w->fx->arena;
+	struct docker_request r;
+
+	if (c->stage == CREATED && c->credit) {
+		r = docker_request(a, "POST", 0, "/exec/%s/start", c->exec);
+		r.body = slice_of(!c->mux.raw ? "{}" :
+			arena_printf(a, "{\"Tty\":true,\"ConsoleSize\":[%u,%u]}",
+				     (uint16_t)c->height, (uint16_t)c->width));
+		r.hijacks = 1;
+		c->call = call_start(w, CALL_COMMAND, c, &r, 1);
+		c->stage = STARTING;
+	} else if (c->stage == RUNNING) {
+		steer_command(w, c);
+	} else if (c->stage == ENDED && w->now_ms < c->inspect_ms) {
+		worker_retry_at(w, c->inspect_ms);
+	} else if (c->stage == ENDED && !c->call) {
+		r = docker_request(a, "GET", ANSWER_MS, "/exec/%s/json", c->exec);
+		c->call = call_start(w, CALL_COMMAND, c, &r, 0);
+	}
+}
+
+void commands_pump(struct worker *w)
+{
+	for (struct map_entry *e = map_first(&w->commands); e; e = map_next(e))
+		continue_command(w, e->value);
+}
+
+static void create_exec(struct worker *w, const struct session_exec *order,
+			const struct worker_task *t)
+{
+	struct docker_request r = docker_request(&w->fx->arena, "POST", ANSWER_MS,
+						 "/containers/%s/exec", t->container);
+	struct task_command *c = mem_new(sizeof(*c));
+	struct exec_command command = order->command;
+	struct json_writer json;
+	struct buf body;
+
+	snprintf(c->id, sizeof(c->id), "%s", order->id);
+	logmux_init(&c->mux, command.tty);
+	buf_init(&c->input, EXEC_REQUEST_MAX);
+	c->height = order->height;
+	c->width = order->width;
+	map_set(&w->commands, slice_of(c->id), c);
+	command.attach_stdout = command.attach_stderr = 1;
+	buf_init(&body, DOCKER_BODY_MAX);
+	json_begin(&json, &body);
+	model_encode(&json, &exec_command_table, MODEL_API, &command);
+	r.body = arena_copy(&w->fx->arena, buf_slice(&body));
+	buf_wipe(&body);
+	c->call = call_start(w, CALL_COMMAND, c, &r, 0);
+}
+
+static void begin_command(struct worker *w, const struct session_exec *order)
+{
+	const struct worker_task *t = task_get(w, slice_of(order->task_id));
+	struct session_output refusal = { order->id, .end = 1 };
+
+	if (w->engine != ENGINE_UP)
+		refusal.err = "the engine does not answer";
+	else if (!t || !t->container[0])
+		refusal.err = "the task has no container";
+	else if (w->commands.count >= WORKER_COMMANDS_MAX)
+		refusal.err = "too many commands run in the tasks of this node: end one first";
+	if (refusal.err)
+		status_output(w, &refusal);
+	else
+		create_exec(w, order, t);
+}
+
+void commands_order(struct worker *w, const struct session_exec *order)
+{
+	struct task_command *c = map_get(&w->commands, slice_of(order->id));
+
+	if (!c) {
+		if (order->task_id && slice_of(order->id).len == ID_LEN)
+			begin_command(w, order);
+	} else if (order->cancel) {
+		end_command(w, c, NULL, NULL);
+	} else if (order->credit) {
+		c->credit = order->credit;
+	} else if (base64_decode(slice_of(order->data), &c->input) < 0) {
+		end_command(w, c, NULL, "the input is not base64");
+	} else {
+		c->has_input = 1;
+		c->closes |= order->close;
+		c->width = order->height ? order->width : c->width;
+		c->height = order->height ? order->height : c->height;
+	}
+}
+
+/* Sends at most one piece for each stream, however many frames the bytes contain. */
+void commands_data(struct worker *w, struct task_command *c, struct slice bytes)
+{
+	struct buf runs[LOGMUX_STREAMS], text;
+	enum logmux_stream stream;
+	struct slice run;
+	int got;
+
+	c->stage = RUNNING;
+	if (!bytes.len && c->is_writing) {
+		c->is_writing = 0;
+		status_output(w, &(struct session_output){ c->id, .written = 1 });
+	}
+	buf_init(&text, SESSION_REPORT_MAX);
+	runs[LOGMUX_STDOUT] = runs[LOGMUX_STDERR] = text;
+	while ((got = logmux_next(&c->mux, &bytes, &stream, &run)) > 0)
+		buf_add_slice(&runs[stream], run);
+	for (int i = 0; i < LOGMUX_STREAMS; i++) {
+		if (!runs[i].len)
+			continue;
+		base64_encode(buf_slice(&runs[i]), &text);
+		status_output(w, &(struct session_output){
+			c->id, i == LOGMUX_STDOUT ? "stdout" : "stderr", .data = buf_str(&text) });
+		c->pieces++;
+		buf_done(&runs[i]);
+		buf_done(&text);
+	}
+	if (got < 0)
+		end_command(w, c, NULL, "the engine's stream is damaged");
+}
+
+void commands_reply(struct worker *w, struct task_command *c, const struct event_engine_reply *ev)
+{
+	struct arena *a = &w->fx->arena;
+	const struct json *root = NULL;
+	int64_t exit_code;
+
+	if (ev->id == c->resize_call) {
+		c->resize_call = 0;	/* it fails if the command has just ended */
+		return;
+	}
+	c->call = 0;
+	(void)json_parse(a, ev->body, &root, NULL);	/* else the members are missing */
+	if (ev->status >= 300) {
+		end_command(w, c, NULL, docker_error(a, ev->status, ev->body));
+	} else if (c->stage == CREATING) {
+		snprintf(c->exec, sizeof(c->exec), "%s", docker_escape(a, json_text(a, root, "Id")));
+		c->stage = CREATED;
+	} else if (c->stage != ENDED) {
+		c->stage = ENDED;
+	} else if (!json_is_true(json_get(root, "Running")) &&
+		   json_to_i64(json_get(root, "ExitCode"), &exit_code) == 0) {
+		end_command(w, c, &exit_code, NULL);
+	} else if (++c->inspects == INSPECTS_MAX) {
+		end_command(w, c, NULL, "the engine ended the output, but the command still runs");
+	} else {
+		c->inspect_ms = w->now_ms + INSPECT_AGAIN_MS;
+	}
+}
