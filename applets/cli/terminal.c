@@ -13,6 +13,7 @@
 #include "applets/cli/terminal.h"
 #include "applets/cli/terminal_input.h"
 #include "applets/cli/terminal_ssh.h"
+#include "http/url.h"
 #include "io/api_client.h"
 #include "io/clock.h"
 #include "io/file.h"
@@ -46,6 +47,8 @@ struct world {
 	struct api_client client;
 	struct api_client other;	/* for requests during a stream */
 	struct terminal_ssh ssh;
+	struct api_client_web web;
+	struct web_trust trust;
 	int busy;	/* a stream is using it */
 };
 
@@ -221,6 +224,38 @@ static int print_and_free(struct buf *text)
 	return 0;
 }
 
+/* Prepares the connections. A TCP address gets TLS if $SWARMBOX_CERT_PATH names a folder like
+ * docker's $DOCKER_CERT_PATH. */
+static int prepare_clients(struct cli *cli, struct world *w, struct errmsg *msg)
+{
+	static const char *const names[] = { "ca", "cert", "key" };
+	const char *folder = getenv("SWARMBOX_CERT_PATH");
+	struct arena *a = cli->arena;
+	struct http_address to;
+	struct slice pem[3];
+	int err = 0;
+
+	api_client_init(&w->client, cli->host);
+	if (!folder || !*folder || http_address_parse(slice_of(cli->host), &to, NULL) < 0 ||
+	    to.kind != HTTP_ADDRESS_TCP)
+		return 0;
+	for (int i = 0; i < 3; i++) {
+		struct buf text;
+
+		buf_init(&text, CLI_FILE_MAX);
+		if (err == 0)
+			err = file_read(arena_printf(a, "%s/%s.pem", folder, names[i]), CLI_FILE_MAX,
+					&text, msg);
+		pem[i] = arena_copy(a, buf_slice(&text));
+		buf_wipe(&text);
+	}
+	web_trust_init(&w->trust, a);
+	web_trust_add(&w->trust, pem[0]);
+	w->web = (struct api_client_web){ arena_str(a, to.host), to.port, &w->trust, pem[1], pem[2] };
+	api_client_init_web(&w->client, cli->host, &w->web);
+	return err;
+}
+
 static int run_parsed(struct cli *cli, int argc, char **argv)
 {
 	struct option_result words;
@@ -242,7 +277,8 @@ static int run_parsed(struct cli *cli, int argc, char **argv)
 	cli->host = words.host ? words.host : getenv("SWARMBOX_HOST");
 	if (!cli->host || !*cli->host)
 		cli->host = CLI_HOST_DEFAULT;
-	api_client_init(&world.client, cli->host);
+	if (prepare_clients(cli, &world, &msg) < 0)
+		return cli_failed(cli, &msg);
 	world.other = world.client;
 	cli->world = &world;
 	status = cli->command->run(cli);

@@ -474,6 +474,8 @@ int daemon_listen(struct daemon *d, int (*serves)(struct slice method, struct sl
 	events_begin(d);
 	if (!adopt_listener(d, SERVER_UNIX))
 		err = api_server_listen(&d->server, d->config->api_path, 0660, msg);
+	if (err == 0 && d->config->tls_files[TLS_FILE_CA])
+		return api_tls_start(d, msg);
 	if (err == 0 && d->config->api_tcp[0] && !adopt_listener(d, SERVER_TCP))
 		err = api_server_listen_tcp(&d->server, d->config->api_tcp, msg);
 	return err;
@@ -554,6 +556,7 @@ static void end_api(struct daemon *d)
 	for (int i = 0; d->restart && i < SERVER_LISTENERS; i++)
 		d->listeners[i] = api_server_release(&d->server, i);
 	api_server_done(&d->server);
+	api_tls_stop(d);
 	engine_calls_end(d);
 	events_end(d);
 }
@@ -621,7 +624,7 @@ static void exec_again(struct daemon *d)
 {
 	struct daemon_config *c = d->config;
 	char engine[FILE_PATH_MAX + 8], host[FILE_PATH_MAX + 8];
-	char *argv[18] = { "swarmbox", d->alone ? "init" : "manager", "--foreground",
+	char *argv[24] = { "swarmbox", d->alone ? "init" : "manager", "--foreground",
 			   "--data-dir", c->data_dir, "--run-dir", c->run_dir,
 			   "--engine", engine, "--host", host };
 	int n = 11;
@@ -629,6 +632,10 @@ static void exec_again(struct daemon *d)
 	snprintf(engine, sizeof(engine), "unix://%s", c->engine_path);
 	snprintf(host, sizeof(host), c->api_tcp[0] ? "tcp://%s" : "unix://%s",
 		 c->api_tcp[0] ? c->api_tcp : c->api_path);
+	for (int i = 0; i < TLS_FILES && c->tls_files[i]; i++) {
+		argv[n++] = (char *)(uintptr_t)api_tls_options[i];
+		argv[n++] = (char *)(uintptr_t)c->tls_files[i];
+	}
 	if (d->alone)
 		argv[n++] = "--force-new-cluster";
 	if (d->alone && d->alone->advertise_addr && *d->alone->advertise_addr) {

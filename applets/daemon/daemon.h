@@ -6,13 +6,16 @@
 #include "crypt/token.h"
 #include "io/file.h"
 
+enum { TLS_FILE_CA, TLS_FILE_CERT, TLS_FILE_KEY, TLS_FILES };
+
 struct daemon_config {
 	char data_dir[FILE_PATH_MAX];
 	char run_dir[FILE_PATH_MAX];
 	char engine_path[FILE_PATH_MAX];	/* the engine's socket */
 	char api_path[FILE_PATH_MAX];		/* our own */
-	/* "127.0.0.1:2375": a loopback address where the API is also served; "": none. */
+	/* "127.0.0.1:2375": an address where the API is also served; "": none. */
 	char api_tcp[24];
+	const char *tls_files[TLS_FILES];	/* for api_tcp; all NULL: no TLS, only loopback */
 	char record[FILE_PATH_MAX];	/* file for a recording of the manager's input; "": none */
 	int core_dumps;		/* allow core dumps, also after a restart */
 	/* Receives "ready\n" (also outside a swarm), "locked\n" (the node waits for its unlock key)

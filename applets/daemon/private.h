@@ -11,6 +11,7 @@
  *	lock.c     locks and unlocks the data folder
  *	waiting.c  the API while the node is locked, or in no swarm
  *	clients.c  the API's requests and answers; events.c: merges the engine's events with ours
+ *	api_tls.c  the API's port with TLS
  *	engine_calls.c    requests to the engine
  *	network.c  the kernel's network settings, the firewall; lb, dns and the tunnel
  *	           (helper_process.c); the check of the network (doctor.c)
@@ -38,6 +39,8 @@
 #include "io/engine_client.h"
 #include "io/netlink.h"
 #include "io/probe.h"
+#include "io/tls_port.h"
+#include "crypt/web.h"
 #include "cluster/agent_client.h"
 #include "cluster/agent_server.h"
 #include "cluster/manager_links.h"
@@ -106,6 +109,7 @@ struct daemon {
 	struct exporting exporting;
 	struct recorder recorder;
 	struct api_server server;
+	struct tls_port api_tls;
 	struct engine_client engine;	/* for the worker */
 	struct engine_client questions_engine;	/* for users' requests (engine_calls.c) */
 	struct engine_question *questions;	/* engine_calls.c */
@@ -206,6 +210,15 @@ void clients_piece(struct daemon *d, const struct effect_reply_chunk *x);
 void clients_request(void *context, uint64_t id, const struct http_head *head, struct slice body);
 void clients_sent(void *context, uint64_t id);
 void clients_gone(void *context, uint64_t id);
+
+/* ---- api_tls.c ---- */
+
+/* The options that name config->tls_files. */
+extern const char *const api_tls_options[TLS_FILES];
+/* Reads these files, and listens at config->api_tcp. 0, or an error with msg. */
+int api_tls_start(struct daemon *d, struct errmsg *msg);
+/* Closes the connections; before a restart, keeps the listener for the next program. */
+void api_tls_stop(struct daemon *d);
 
 /* ---- events.c ---- */
 

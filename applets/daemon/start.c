@@ -51,6 +51,7 @@ struct start_options {
 	const char *data_dir, *run_dir, *engine;
 	const char *listen_addr, *advertise_addr, *token, *availability;
 	const char *record;
+	const char *tls_files[TLS_FILES];
 	struct strings default_addr_pool;
 	struct option_number subnet_size;
 	int foreground, force_new_cluster, autolock, core_dumps;
@@ -66,7 +67,12 @@ struct start_options {
 	OPTION(run_dir, "run-dir", OPTION_STRING, "DIR", "/run/swarmbox", \
 	       "Folder of its sockets and other runtime files"), \
 	OPTION(engine, "engine", OPTION_STRING, "ADDRESS", "unix:///var/run/docker.sock", \
-	       "The container engine's socket")
+	       "The container engine's socket"), \
+	OPTION(tls_files[TLS_FILE_CA], "tlscacert", OPTION_STRING, "FILE", NULL, \
+	       "Serve --host tcp://ADDRESS:2376 with TLS, to clients of this authority"), \
+	OPTION(tls_files[TLS_FILE_CERT], "tlscert", OPTION_STRING, "FILE", NULL, \
+	       "Certificate for that port"), \
+	OPTION(tls_files[TLS_FILE_KEY], "tlskey", OPTION_STRING, "FILE", NULL, "Key for that port")
 
 #define ADDRESSES \
 	OPTION(advertise_addr, "advertise-addr", OPTION_STRING, "HOST[:PORT]", NULL, \
@@ -159,7 +165,7 @@ static int socket_path(const char *text, const char *option, char out[FILE_PATH_
 }
 
 /* Sets where to serve the API. A unix:// address replaces the socket in the runtime folder; a
- * tcp:// address is served in addition. It has no TLS, so it must be a loopback address. */
+ * tcp:// address is served in addition. Without TLS it must be a loopback address. */
 static int take_host(const char *host, struct daemon_config *c, struct errmsg *msg)
 {
 	struct http_address to;
@@ -172,9 +178,10 @@ static int take_host(const char *host, struct daemon_config *c, struct errmsg *m
 	err = http_address_parse(slice_of(host), &to, msg);
 	if (err < 0)
 		return errmsg_prefix(msg, err, "--host");
-	if (!slice_is(to.host, "localhost") &&
-	    (ipv4_parse(to.host, &address) < 0 || address >> 24 != 127))
-		return errmsg_set(msg, ERR_INVALID, "--host %s: TCP is without TLS, so it must be "
+	if (!slice_is(to.host, "localhost") && ipv4_parse(to.host, &address) < 0)
+		return errmsg_set(msg, ERR_INVALID, "--host %s: must be an IPv4 address", host);
+	if (address >> 24 != 127 && !c->tls_files[TLS_FILE_CA])
+		return errmsg_set(msg, ERR_INVALID, "--host %s: without --tlscacert it must be "
 				  "a loopback address such as tcp://127.0.0.1:2375", host);
 	ipv4_format(address, text);
 	snprintf(c->api_tcp, sizeof(c->api_tcp), "%s:%u", text, to.port);
@@ -195,6 +202,13 @@ static int take_options(const struct option_result *r, struct daemon_config *c, 
 	const char *host = r->host ? r->host : getenv("SWARMBOX_HOST");
 	int err = copy_path(o->data_dir, "/var/lib/swarmbox", c->data_dir, msg);
 
+	for (int i = 0; i < TLS_FILES; i++) {
+		c->tls_files[i] = o->tls_files[i];
+		if (o->tls_files[i] && (!o->tls_files[(i + 1) % TLS_FILES] ||
+					!slice_has_prefix(slice_of(host), "tcp://")))
+			return errmsg_set(msg, ERR_INVALID, "TLS needs all of --tlscacert, "
+					  "--tlscert, --tlskey and --host tcp://ADDRESS:2376");
+	}
 	c->core_dumps = o->core_dumps == OPTION_YES;
 	if (err == 0)
 		err = copy_path(o->record, "", c->record, msg);
@@ -529,9 +543,9 @@ static int check_new_node(const struct daemon_config *c, const struct start_opti
 		return errmsg_set(msg, ERR_EXISTS, "this node is already part of a swarm: run it "
 				  "with 'swarmbox manager', or leave the swarm with 'swarmbox "
 				  "leave --force'");
-	if (is_served && (o->data_dir || o->engine || o->foreground == OPTION_YES))
+	if (is_served && (o->data_dir || o->engine || *c->tls_files || o->foreground > 0))
 		return errmsg_set(msg, ERR_IN_USE, "a daemon runs already, and answers at %s: stop "
-				  "it first, or omit --data-dir, --engine and --foreground",
+				  "it first, or omit --data-dir, --engine, --tls... and --foreground",
 				  c->api_path);
 	if (manager && !o->token)
 		return errmsg_set(msg, ERR_INVALID, "a token is needed: 'swarmbox swarm join-token "

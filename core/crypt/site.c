@@ -29,6 +29,7 @@ struct site {
 	struct tls tls;
 	const br_ssl_server_policy_class *policy;
 	struct site_config config;	/* cert: the chosen certificate */
+	void *client_check;		/* from web_check_client, or NULL */
 	unsigned char in[IN_BYTES], out[OUT_BYTES];
 };
 
@@ -189,6 +190,8 @@ struct tls *site_new(const struct site_config *c)
 	br_ssl_server_set_policy(&state->u.server, &s->policy);
 	if (c->sessions)
 		br_ssl_server_set_cache(&state->u.server, &c->sessions->cache.vtable);
+	if (c->clients)
+		s->client_check = web_check_client(state, c->clients, c->now_s);
 	br_ssl_server_reset(&state->u.server);
 	return &s->tls;
 }
@@ -200,6 +203,7 @@ void site_free(struct tls *t)
 	if (!s)
 		return;
 	site_cert_free(s->config.cert);
+	mem_free(s->client_check);
 	mem_wipe(s, sizeof(*s));
 	mem_free(s);
 }

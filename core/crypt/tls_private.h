@@ -62,4 +62,7 @@ int web_read_identity(struct web_identity *own, struct slice chain, struct slice
 struct slice web_find_names(struct slice der);
 /* Sets the version, the curves and the ciphers for connections with other people's programs. */
 void web_set_engine(br_ssl_engine_context *e);
+/* Makes a server demand a client's certificate, see struct site_config. Returns memory that the
+ * caller frees after the connection. */
+void *web_check_client(struct state *s, const struct web_trust *trust, int64_t now_s);
 #endif

@@ -11,11 +11,12 @@
 #include "der.h"
 #include "tls_private.h"
 
-enum { ADDRESS_LEN = 4 };
+enum { ADDRESS_LEN = 4, EXTENSION_NAMES = 17, EXTENSION_USAGES = 37 };
 
 struct inside {
 	const br_x509_class *class;	/* the class that the engine calls */
 	struct state *tls;
+	int of_client;			/* 1: a server checks its client's certificate */
 	int by_address;			/* 1: the server is addressed by IP, and this is its
 					 * address */
 	uint8_t address[ADDRESS_LEN];
@@ -164,9 +165,10 @@ static struct slice next_any(struct slice *in, uint8_t *tag)
 	return content;
 }
 
-struct slice web_find_names(struct slice der)
+/* Returns the list in the certificate's extension 2.5.29.number, or the empty slice. */
+static struct slice find_extension(struct slice der, char number)
 {
-	static const char oid_names[] = { 0x55, 0x1d, 0x11 };
+	const char wanted[] = { 0x55, 0x1d, number };
 	struct slice none = { NULL, 0 }, cert, body, outer, list, one, oid, value, names;
 	uint8_t tag = 0;
 
@@ -178,7 +180,7 @@ struct slice web_find_names(struct slice der)
 		return none;
 	while (der_next(&list, DER_SEQUENCE, &one) == 0) {
 		if (der_next(&one, DER_OID, &oid) < 0 ||
-		    !slice_equal(oid, (struct slice){ oid_names, sizeof(oid_names) }))
+		    !slice_equal(oid, (struct slice){ wanted, sizeof(wanted) }))
 			continue;
 		do
 			value = next_any(&one, &tag);
@@ -186,6 +188,24 @@ struct slice web_find_names(struct slice der)
 		return der_next(&value, DER_SEQUENCE, &names) < 0 ? none : names;
 	}
 	return none;
+}
+
+struct slice web_find_names(struct slice der)
+{
+	return find_extension(der, EXTENSION_NAMES);
+}
+
+/* BearSSL ignores the extended key usage (RFC 5280, 4.2.1.12). Without this check, each server of
+ * an authority could be a client of all other servers. */
+static int shows_client_usage(const struct inside *in)
+{
+	struct slice der = { (const char *)in->shown, in->shown_len }, oid;
+	struct slice usages = find_extension(der, EXTENSION_USAGES);
+	int allowed = !usages.data && der_next(&der, DER_SEQUENCE, &oid) == 0;
+
+	while (der_next(&usages, DER_OID, &oid) == 0)
+		allowed |= slice_is(oid, "\x2b\6\1\5\5\7\3\2");	/* id-kp-clientAuth */
+	return allowed;
 }
 
 static int shows_address(const struct inside *in)
@@ -209,6 +229,8 @@ static unsigned end_chain(const br_x509_class **class)
 
 	if (err == 0 && of_class(class)->by_address && !shows_address(of_class(class)))
 		return BR_ERR_X509_BAD_SERVER_NAME;
+	if (err == 0 && of_class(class)->of_client && !shows_client_usage(of_class(class)))
+		return BR_ERR_X509_FORBIDDEN_KEY_USAGE;
 	return err;
 }
 
@@ -372,6 +394,23 @@ int web_init(struct web *w, const struct web_config *c, void *buffer, struct err
 	br_ssl_engine_inject_entropy(e, c->seed, sizeof(c->seed));
 	br_ssl_client_reset(&s->u.client, in->by_address ? NULL : c->host, 0);
 	return 0;
+}
+
+void *web_check_client(struct state *s, const struct web_trust *trust, int64_t now_s)
+{
+	struct inside *in = mem_new(sizeof(*in));
+	br_ssl_engine_context *e = &s->u.engine;
+
+	in->class = &web_class;
+	in->tls = s;
+	in->of_client = 1;
+	br_ssl_engine_set_ecdsa(e, br_ecdsa_i31_vrfy_asn1);
+	br_ssl_engine_set_rsavrfy(e, br_rsa_i31_pkcs1_vrfy);
+	set_web_checks(s, &(struct web_config){ .trust = trust, .now_s = now_s });
+	set_hashes(e, &s->x509);
+	br_ssl_engine_set_x509(e, &in->class);
+	br_ssl_server_set_trust_anchor_names_alt(&s->u.server, trust->anchors, trust->count);
+	return in;
 }
 
 void web_done(struct web *w)

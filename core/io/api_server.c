@@ -30,6 +30,7 @@ enum {
 	/* A head together with one read must fit into a relay's buffer. */
 	READ_BYTES = RELAY_BUFFER - HTTP_SERVE_HIJACK_MAX + HTTP_SERVE_READ_MAX,
 	FLUSH_STEP_MS = 10,
+	SERVER_TAKEN = SERVER_LISTENERS,
 };
 
 struct server_connection {
@@ -43,7 +44,7 @@ struct server_connection {
 	size_t bytes;		/* this connection's part of api_server.bytes */
 	uint64_t gone_ms;	/* when this half-closed connection is considered gone; 0: it is not
 				 * half-closed */
-	int is_tcp;
+	int origin;		/* its listener, or SERVER_TAKEN */
 	int ahead;		/* the client sent more before its answer: do not wait for input */
 	int settling;		/* settle_connection is running, and will continue by itself */
 	int passes;		/* the engine is to answer the request that waits for its reply */
@@ -344,7 +345,7 @@ static enum taken route_head(struct server_connection *c, struct http_head *head
 	struct errmsg msg = { { 0 } };
 	int place;
 
-	if (c->is_tcp && http_check_page(head, &msg) < 0) {
+	if (c->origin == SERVER_TCP && http_check_page(head, &msg) < 0) {
 		refuse_head(c, 403, &msg);
 		return SOMETHING;
 	}
@@ -388,7 +389,7 @@ static void wait_for_client(struct server_connection *c)
 	if (http_serve_out(&c->http).len)
 		events |= EPOLLOUT;
 	/* Without a reaction, epoll would report it continuously. */
-	if (c->is_tcp && !c->gone_ms && (c->id || is_free(c)))
+	if (c->origin != SERVER_UNIX && !c->gone_ms && (c->id || is_free(c)))
 		events |= EPOLLRDHUP;
 	/* An empty mask would mean "not registered". */
 	if (loop_rewatch(c->server->loop, &c->watch, events ? events : EPOLLPRI) < 0)
@@ -499,14 +500,14 @@ static void on_client_deadline(struct loop_timer *t)
 	settle_connection(c);
 }
 
-static void accept_client(struct api_server *s, int fd, int is_tcp)
+static void accept_client(struct api_server *s, int fd, int origin)
 {
 	struct server_connection *c = mem_new(sizeof(*c));
 
-	if (is_tcp)
+	if (origin == SERVER_TCP)
 		sock_nodelay(fd);
 	c->server = s;
-	c->is_tcp = is_tcp;
+	c->origin = origin;
 	c->next = s->connections;
 	if (c->next)
 		c->next->previous = c;
@@ -525,6 +526,11 @@ static void accept_client(struct api_server *s, int fd, int is_tcp)
 	set_client_timer(c);
 }
 
+void api_server_take(struct api_server *s, int fd)
+{
+	accept_client(s, fd, SERVER_TAKEN);
+}
+
 static void accept_some(struct loop_watch *w, uint32_t events)
 {
 	struct api_server *s = w->context;
@@ -535,7 +541,7 @@ static void accept_some(struct loop_watch *w, uint32_t events)
 		do {
 			fd = sock_accept(w->fd);
 			if (fd >= 0)
-				accept_client(s, fd, w == &s->listeners[SERVER_TCP]);
+				accept_client(s, fd, (int)(w - s->listeners));
 		} while (fd >= 0 && s->count < s->connections_max);
 	}
 	if (fd == ERR_LIMIT || fd == ERR_IO)

@@ -2,7 +2,7 @@
  *
  * tls.h serves the swarm's own nodes. Use this module for certificates of any authority: TLS 1.2,
  * ECDHE with ECDSA or RSA keys, AES-128-GCM or ChaCha20-Poly1305, a certificate for each server
- * name (RFC 6066, 3), and resumed sessions. The server asks for no client certificate.
+ * name (RFC 6066, 3), resumed sessions, and optionally client certificates.
  */
 #ifndef SB_CRYPT_SITE_H
 #define SB_CRYPT_SITE_H
@@ -15,6 +15,7 @@ enum {
 
 struct site_cert;	/* a chain of certificates with its key */
 struct site_sessions;
+struct web_trust;
 
 /* Reads a chain, the server's certificate first, and its key from PEM texts, which may be the same
  * text. ERR_INVALID with msg: a part is missing or damaged, or the key is another certificate's. */
@@ -39,6 +40,10 @@ struct site_config {
 	struct site_cert *(*choose)(void *context, struct slice name);
 	void *context;
 	struct site_sessions *sessions;	/* borrowed; NULL: no resumption */
+	/* Borrowed. A client must show a certificate of these authorities that is valid at now_s
+	 * (Unix time) and may be used by clients. NULL: all clients are welcome. */
+	const struct web_trust *clients;
+	int64_t now_s;
 	uint8_t seed[TLS_SEED_LEN];	/* fresh from io/entropy.h */
 };
 

@@ -92,6 +92,8 @@ int api_server_listen(struct api_server *s, const char *path, mode_t mode, struc
  * loopback address. Refuses requests that a browser sends for a web page (http/page.h). 0, or an
  * error of sock_listen_tcp, or ERR_INVALID. */
 int api_server_listen_tcp(struct api_server *s, const char *address, struct errmsg *msg);
+/* Takes over the connection of a remote client (io/tls_port.h). The caller limits their number. */
+void api_server_take(struct api_server *s, int fd);
 /*
  * These pass a listener to the next program (exec), so that no client is refused in between.
  * api_server_hold: new connections wait, and existing ones close after their next reply.
