@@ -11,6 +11,7 @@ struct ecall {
 	uint64_t key, id;
 	unsigned life;		/* life of the process that made the call */
 	int pieces;		/* deliver the body in pieces */
+	int hijacks;
 	int cancelled;		/* the caller no longer waits */
 	int hangs;		/* carried out or not, but never answered */
 	int streaming;		/* events, or a log that is followed */
@@ -245,7 +246,9 @@ static void answer_call(struct host *host, struct ecall *c)
 		say_pieces(host, c, buf_slice(&out));
 		buf_reset(&out);
 	}
-	if (is_log(c) && status == 200) {
+	if (c->hijacks && status == 101) {
+		c->streaming = 1;
+	} else if (is_log(c) && status == 200) {
 		if (!sim->scenario)
 			sim_at_host(host, 1, sim_between(sim, 1 * MS, 20 * SECOND), end_log_call,
 				    NULL)->id = c->key;
@@ -310,6 +313,7 @@ void engine_call_sim(struct host *host, const struct effect_engine_call *x)
 	c->life = host->life;
 	c->key = (uint64_t)host->life << 32 | x->id;
 	c->pieces = x->pieces;
+	c->hijacks = x->hijacks;
 	c->request = (struct call_seen){
 		copy_of(x->method), copy_of(x->target), copy_of(x->body),
 	};
@@ -344,8 +348,29 @@ void engine_cancel_sim(struct host *host, uint64_t id)
 	c->cancelled = 1;
 	if (is_log(c))
 		scenario_event(host->sim, "%s stops reading a log", host->name);
+	if (c->hijacks)
+		scenario_event(host->sim, "%s disconnects from a command", host->name);
 	if (c->streaming)
 		call_free(host, c);
+}
+
+/* The command repeats its input, like `cat` with a terminal. */
+void engine_flow_sim(struct host *host, const struct effect_engine_flow *x)
+{
+	char key[8];
+	struct ecall *c = map_get(&host->engine.calls, sim_key((uint64_t)host->life << 32 | x->id, key));
+	struct event written = { .kind = EVENT_ENGINE_DATA, .engine_data.id = x->id };
+
+	if (!c)
+		return;
+	if (x->input.len) {
+		host_deliver(host, 0, WORKER, &written);
+		say_pieces(host, c, x->input);
+	}
+	if (x->closes) {
+		say_end(host, c, 101, (struct slice){ NULL, 0 }, NULL);
+		call_free(host, c);
+	}
 }
 
 static int changes_something(const struct ecall *c)

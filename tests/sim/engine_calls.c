@@ -326,6 +326,31 @@ static int container_logs(struct answer *r, struct container *c)
 	return 200;
 }
 
+/* A command has its container's id. `cat` waits for input (engine_flow_sim); others end at once. */
+static int exec_create(struct answer *r, struct container *c)
+{
+	if (c->state != RUNNING)
+		return reply_message(r, 409, "Container is not running:", r->part);
+	c->runs_cat = slice_is(json_string(json_first(json_get(r->body, "Cmd"))), "cat");
+	buf_printf(r->out, "{\"Id\":\"%s\"}", c->id);
+	return 201;
+}
+
+static int exec_start(struct answer *r, struct container *c)
+{
+	scenario_event(r->sim, "%s starts a command", r->host->name);
+	if (!json_is_true(json_get(r->body, "Tty")))
+		buf_add(r->out, "\1\0\0\0\0\0\0\6", 8);
+	buf_add_str(r->out, "hello\n");
+	return c->runs_cat ? 101 : 200;
+}
+
+static int exec_inspect(struct answer *r, struct container *c)
+{
+	buf_printf(r->out, "{\"Running\":false,\"ExitCode\":%d}", c->runs_cat ? 7 : 0);
+	return 200;
+}
+
 /* ---- networks ------------------------------------------------------------------ */
 
 static void put_network(struct json_writer *w, const struct host *host, const struct bridge_net *n)
@@ -450,6 +475,9 @@ static const struct route {
 	{ "GET", "/containers/{}/logs", NULL, container_logs },
 	{ "GET", "/containers/{}/stats", NULL, container_stats },
 	{ "DELETE", "/containers/{}", NULL, container_delete },
+	{ "POST", "/containers/{}/exec", NULL, exec_create },
+	{ "POST", "/exec/{}/start", NULL, exec_start },
+	{ "GET", "/exec/{}/json", NULL, exec_inspect },
 	{ "GET", "/networks", reply_network_list, NULL },
 	{ "POST", "/networks/create", reply_network_create, NULL },
 	{ "POST", "/networks/{}/connect", network_connect, NULL },

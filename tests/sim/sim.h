@@ -97,6 +97,7 @@ struct container {
 	uint64_t serial;
 	struct attachment networks[CONTAINER_NETWORKS];
 	int network_count;
+	int runs_cat;		/* the last command that a user ran in it */
 };
 
 struct bridge_net {
@@ -641,6 +642,7 @@ void seen_down(struct host *host, uint64_t id);
 void engine_init_sim(struct host *host);
 void engine_done_sim(struct host *host);
 void engine_call_sim(struct host *host, const struct effect_engine_call *x);
+void engine_flow_sim(struct host *host, const struct effect_engine_flow *x);
 void engine_cancel_sim(struct host *host, uint64_t id);
 /* The process has ended: its unfinished calls are carried out, delayed or dropped. */
 void engine_crash(struct host *host);

@@ -1,0 +1,79 @@
+#!/bin/bash
+# The whole swarm on one socket: events, commands in tasks on another node, the port with TLS, and
+# swarmbox as docker's plug-in.
+. "$(dirname "$0")/lib.sh"
+lab_begin 2
+T=$LAB_TMP
+PORT=tcp://$("$LAB" ip 1):2376
+
+# authority NAME; certify NAME AUTHORITY KEY USAGE [DAYS]: a folder as $DOCKER_CERT_PATH wants it.
+authority() { openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=ca -keyout "$T/$1.key" -out "$T/$1.pem"; }
+certify() {
+	mkdir "$T/$1" && cp "$T/ca.pem" "$T/$1/"
+	openssl req -newkey $3 -nodes -subj "/CN=$1" -keyout "$T/$1/key.pem" |
+		openssl x509 -req -CA "$T/$2.pem" -CAkey "$T/$2.key" -days "${5:-2}" -out "$T/$1/cert.pem" \
+			-extfile <(printf 'extendedKeyUsage=%s\nsubjectAltName=IP:%s\n' "$4" "$("$LAB" ip 1)")
+}
+certificates() {
+	local ec="ec -pkeyopt ec_paramgen_curve:P-256"
+	authority ca && authority other && certify server ca rsa:2048 serverAuth &&
+		certify rsa ca rsa:2048 clientAuth && certify ec ca "$ec" clientAuth &&
+		certify stranger other "$ec" clientAuth && certify expired ca "$ec" clientAuth -1
+}
+# as NAME ARG...: docker on host 2, with that certificate.
+as() { x 2 env DOCKER_TLS_VERIFY=1 DOCKER_CERT_PATH="$T/$1" DOCKER_HOST="$PORT" DOCKER_CONFIG="$T" docker "${@:2}"; }
+echoes() { "$@" <"$T/bytes" | cmp - "$T/bytes"; }
+status_of() { "$@" >/dev/null 2>&1; echo $?; }
+sockets() { x "$1" ls "/proc/$(daemon "$1")/fd" | wc -l; }
+at_most() { [ "$("${@:2}")" -le "$1" ] || { "${@:2}"; false; }; }
+peak_kb() { x "$1" awk '/VmHWM/ { print $2 }' "/proc/$(daemon "$1")/status"; }
+in_terminal() { x 1 python3 "$LAB_TREE/tests/lab/terminal.py" "$@"; }
+head -c 5000000 /dev/urandom >"$T/bytes"
+
+check "certificates" certificates
+check "a daemon with TLS" sb 1 manager --foreground=false --host tcp://0.0.0.0:2376 \
+	--tlscacert "$T/ca.pem" --tlscert "$T/server/cert.pem" --tlskey "$T/server/key.pem"
+check "docker swarm init from another host" as rsa swarm init --advertise-addr "$(address 1)"
+check "a client with an EC key" has Leader as ec node ls
+for name in stranger expired server; do
+	check "the certificate '$name' is refused" not as $name node ls
+done
+check "so is a client without one" not x 2 curl -sk "https${PORT#tcp}/_ping"
+check "and one without TLS" not x 2 curl -s "http${PORT#tcp}/_ping"
+check "output follows a half-close" echoes as rsa run -i --rm --log-driver none lab/box cat
+
+check "a worker" join 2 --token "$(token 1 worker)" "$(address 1)"
+x 1 docker -H unix:///run/swarmbox/docker.sock events --since 0 \
+	--format '{{.Scope}} {{.Type}} {{.Action}} {{.Actor.Attributes.name}}' >"$T/events" 2>&1 &
+check "a service there" sb 1 service create -q --name web --constraint node.role==worker \
+	--stop-grace-period 0s lab/box
+check "a container here" api 1 run -d --name here lab/box
+check "events of the swarm and of the engine, in order" eventually 20 is "swarm service create web
+local container start here" grep -E 'service create|start here' "$T/events"
+check "past events are sorted by time" eval 'api 1 events --since 0 --until 0s --format "{{.TimeNano}}" \
+	--filter event=create | sort -cn'
+check "a worker has its engine's events" has "container start" api 2 events --since 0 --until 0s
+
+check "service exec" is "$(d 2 ps -q) 7 /tmp b" \
+	sb 1 service exec -u 7 -w /tmp -e A=b web sh -c 'echo $(hostname) $(id -u) $PWD $A'
+check "its exit status" is 7 status_of sb 1 service exec web sh -c 'exit 7'
+check "its errors are apart" is e eval 'sb 1 service exec web sh -c "echo o; echo e >&2" 2>&1 >/dev/null'
+check "a missing program" has "not found" sb 1 service exec web nothing
+for name in web.1 "$(sb 1 service ps -q web)" "$(d 2 ps --format '{{.Names}}')"; do
+	check "task exec $name" is x sb 1 task exec "$name" echo x
+done
+check "5 MB in and out" echoes sb 1 service exec -i web cat
+check "a command that ignores its input" eval 'sb 1 service exec -i web true </dev/zero'
+check "a terminal, its size, and Ctrl-C" in_terminal "$SWARMBOX" service exec web sh
+check "the same with docker exec -it" in_terminal docker -H unix:///run/swarmbox/docker.sock exec -it here sh
+before=$(sockets 2) memory=$(peak_kb 1)
+sb 1 service exec web cat /dev/zero | sleep 2
+check "a client that does not read costs no memory" at_most $((memory + 4000)) peak_kb 1
+check "and no connection when it is gone" eventually 20 at_most "$before" sockets 2
+
+mkdir "$T/cli-plugins" && ln -s "$SWARMBOX" "$T/cli-plugins/docker-swarmbox"
+check "docker lists the plug-in" has 'swarmbox\*' as rsa --help
+check "which uses docker's address and certificates" echoes as rsa swarmbox service exec -i web cat
+check "docker swarm leave gets its answer" has "Node left" as rsa swarm leave --force
+check "and the port stays" has "Swarm: inactive" as rsa info
+lab_end

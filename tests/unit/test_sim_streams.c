@@ -1,0 +1,118 @@
+/* Streams of events, and commands in tasks, for the client of a follower in a simulated swarm. */
+#include <string.h>
+#include "tests/sim/scenario.h"
+#include "unit.h"
+
+static struct scenario *s;
+
+static void begin_streams(void)
+{
+	s = scenario_new(0);
+	scenario_do(s, "a swarm of 3 managers");
+	scenario_do(s, "host1$ swarmbox service create -q --name web "
+		    "--constraint node.hostname==host3 app0");
+}
+
+/* Returns what the newest open request has received. */
+static const char *received_text(void)
+{
+	scenario_do(s, "after 2 s");
+	return s->calls ? buf_str(&s->calls->body) : "the stream has ended";
+}
+
+static int count_in(const char *text, const char *part)
+{
+	int n = 0;
+
+	for (text = strstr(text, part); text; text = strstr(text + 1, part))
+		n++;
+	return n;
+}
+
+static int send_input(const char *stream, const char *body)
+{
+	int status;
+
+	scenario_ask(s, scenario_host(s, "host2"), "POST",
+		     arena_printf(&s->arena, "/swarm/exec/%.25s", stream + strlen("{\"ID\":\"")),
+		     body, &status);
+	return status;
+}
+
+TEST(a_stream_of_events_outlives_the_leader_and_has_each_change_once)
+{
+	begin_streams();
+	scenario_do(s, "host2$ GET /events &");
+	scenario_do(s, "host1$ swarmbox service scale -d web=2");
+	scenario_do(s, "host1 is killed");
+	scenario_do(s, "host3$ swarmbox network create back");
+	scenario_do(s, "host3$ swarmbox network rm back");
+	scenario_do(s, "after 40 s");
+	CHECK_INT(count_in(received_text(), "\"replicas.new\":\"2\",\"replicas.old\":\"1\""), 1);
+	CHECK_INT(count_in(received_text(), "\"host1\",\"state.new\":\"down\""), 1);
+	CHECK_INT(count_in(received_text(), "\"create\""), 1);
+	CHECK_INT(count_in(received_text(), "\"remove\""), 1);
+	CHECK_INT(count_in(received_text(), "\"task\""), 0);
+	scenario_free(s);
+}
+
+TEST(filters_select_past_events_and_those_of_tasks)
+{
+	begin_streams();
+	scenario_do(s, "host2$ GET /events?since=0&filters={%22service%22:[%22we%22],"
+		    "%22event%22:[%22create%22]} &");
+	CHECK_INT(count_in(received_text(), "\n"), 1);
+	scenario_do(s, "host2$ GET /events?filters={%22type%22:[%22task%22],"
+		    "%22label%22:[%22state.new=running%22]} &");
+	scenario_do(s, "host1$ swarmbox service scale web=3");
+	CHECK_INT(count_in(received_text(), "\n"), 2);
+	scenario_free(s);
+}
+
+TEST(only_the_newest_events_are_kept_and_streams_are_limited)
+{
+	begin_streams();
+	for (int i = 0; i < 260; i++)
+		scenario_do(s, arena_printf(&s->arena, "host1$ swarmbox config create c%d x", i));
+	scenario_do(s, "host1$ GET /events?since=0 &");
+	CHECK_INT(count_in(received_text(), "\n"), 256);
+	CHECK_INT(count_in(received_text(), "\"c3\""), 0);
+	scenario_do(s, "host1$ 255 times GET /events &");
+	CHECK(strstr(scenario_do(s, "host1$ GET /events"), "503"));
+	scenario_do(s, "the client of request 2 disconnects");
+	CHECK(strstr(scenario_do(s, "host1$ GET /events?until=1"), "299"));
+	scenario_free(s);
+}
+
+TEST(a_command_gets_more_input_and_gives_more_output_than_one_window)
+{
+	const char *first;
+
+	begin_streams();
+	scenario_do(s, "host2$ POST /services/web/exec '{\"Cmd\":[\"cat\"],\"Tty\":true}' &");
+	first = arena_str(&s->arena, slice_of(received_text()));
+	for (int i = 0; i < 40; i++)
+		CHECK_INT(send_input(first, "{\"Data\":\"eA==\"}"), 204);
+	CHECK_INT(count_in(received_text(), "eA=="), 40);
+	CHECK_INT(send_input(first, "{\"Data\":7}"), 400);
+	CHECK_INT(send_input(first, "{\"Close\":true}"), 204);
+	CHECK_STR(received_text(), "the stream has ended");
+	CHECK_INT(send_input(first, "{}"), 404);
+	scenario_free(s);
+}
+
+TEST(a_command_starts_once_at_most_whenever_the_leader_dies)
+{
+	for (uint64_t us = 0; us < 12 * MS; us += 1500) {
+		int starts;
+
+		begin_streams();
+		scenario_do(s, "host2$ POST /services/web/exec '{\"Cmd\":[\"cat\"]}' &");
+		sim_pass(s->sim, us);
+		starts = count_in(scenario_do(s, "host1 is killed"), "starts a command");
+		starts += count_in(scenario_do(s, "after 5 s"), "starts a command");
+		CHECK(starts <= 1);
+		CHECK(starts == 1 || !s->calls);	/* the client does not wait in vain */
+		scenario_free(s);
+	}
+}
