@@ -9,6 +9,7 @@
 #	make fuzz SECONDS_EACH=60	every fuzzer (RUNS=3000: the same inputs each time)
 #	make cov		the unit tests' line coverage
 #	make install DESTDIR= PREFIX=/usr/local INIT=systemd|openrc|procd; make uninstall
+#	make man		manual pages in $(BUILD)/man
 #	make compile_commands.json	for editors
 #	make quickstart | quickstart-down | image | bench | check-slow | soak | clean
 #
@@ -240,7 +241,7 @@ $(BUILD)/fuzz/%: $(BUILD)/obj/fuzz/tests/fuzz/%.o $(BUILD)/obj/fuzz/libswarmbox.
 	$Q$(FUZZCC) $(SAN) -fsanitize=fuzzer -o $@ $^ $(LIBS)
 
 .PHONY: FORCE all asan unit unit-bin cov fuzz fuzz-bin sim sim-bin mutate tidy purity size check check-slow \
-	bench-bin lab-bin soak bench deps quickstart quickstart-down image install uninstall clean
+	bench-bin lab-bin soak bench deps quickstart quickstart-down image man install uninstall clean
 
 deps: $(DEPS)/stamp
 asan: $(BUILD)/asan/unit $(BUILD)/asan/swarmbox
@@ -300,10 +301,16 @@ image: all
 
 BIN := $(DESTDIR)$(PREFIX)/bin
 SHARE := $(DESTDIR)$(PREFIX)/share/swarmbox
+PLUGIN := $(DESTDIR)$(PREFIX)/lib/docker/cli-plugins/docker-swarmbox
+MAN := $(DESTDIR)$(PREFIX)/share/man/man1
+man: all
+	$Qtools/man $(BUILD)/swarmbox $(BUILD)/man
 install: all
 	install -d $(BIN) $(SHARE)/openrc $(SHARE)/procd $(DESTDIR)$(PREFIX)/lib/systemd/system
 	install -m 755 $(BUILD)/swarmbox $(BIN)/swarmbox
 	$Qfor a in $$($(BUILD)/swarmbox --list); do ln -sf swarmbox $(BIN)/swarmbox-$$a; done
+	install -d $(dir $(PLUGIN)) && ln -sf ../../../bin/swarmbox $(PLUGIN)
+	tools/man $(BUILD)/swarmbox $(MAN)
 	sed 's,@BIN@,$(PREFIX)/bin,' tools/units/swarmbox.service \
 		>$(DESTDIR)$(PREFIX)/lib/systemd/system/swarmbox.service
 	sed 's,@BIN@,$(PREFIX)/bin,' tools/units/openrc >$(SHARE)/openrc/swarmbox
@@ -315,7 +322,7 @@ install: all
 uninstall:
 	rm -f $(BIN)/swarmbox $(BIN)/swarmbox-* $(DESTDIR)/etc/init.d/swarmbox \
 		$(DESTDIR)$(PREFIX)/lib/systemd/system/swarmbox.service
-	rm -rf $(SHARE)
+	rm -rf $(SHARE) $(PLUGIN) $(MAN)/swarmbox*.1
 
 # The libraries stay: tools/deps knows when they are stale. rm -rf build takes all.
 clean:

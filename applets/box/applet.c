@@ -16,6 +16,19 @@ int applet_is_single(const struct applet *applet)
 	return !applet->commands || applet->commands[0].name[0] == '\0';
 }
 
+/* Returns the command for which docker has this second name, or "". */
+static const char *resolve_alias(const char *name)
+{
+	static const char aliases[][2][7] = {
+		{ "list", "ls" }, { "remove", "rm" }, { "up", "deploy" },
+	};
+
+	for (size_t i = 0; i < sizeof(aliases) / sizeof(aliases[0]); i++)
+		if (strcmp(name, aliases[i][0]) == 0)
+			return aliases[i][1];
+	return "";
+}
+
 const struct command *applet_command(const struct applet *applet, const char *name)
 {
 	const struct command *c = applet->commands;
@@ -23,7 +36,7 @@ const struct command *applet_command(const struct applet *applet, const char *na
 	if (!c || applet_is_single(applet))
 		return c;
 	for (; c->name; c++)
-		if (strcmp(c->name, name) == 0)
+		if (strcmp(c->name, name) == 0 || strcmp(c->name, resolve_alias(name)) == 0)
 			return c;
 	return NULL;
 }
@@ -100,55 +113,26 @@ void applet_help(const struct applet *applet, const char *path, struct buf *out)
 	buf_printf(out, "\nRun '%s COMMAND --help' for more information on a command.\n", path);
 }
 
-static void complete_applet(const struct applet *applet, struct buf *out)
+void applet_complete(const struct applet *table, char *const *words, int count, struct buf *out)
 {
-	if (!applet->commands)
-		return;
-	if (applet_is_single(applet)) {
-		buf_printf(out, "\t%s,*) words='", applet->name);
-		option_words(applet->commands, out);
-		buf_add_str(out, "' ;;\n");
-		return;
-	}
-	for (const struct command *c = applet->commands; c->name; c++) {
-		buf_printf(out, "\t%s,%s) words='", applet->name, c->name);
-		option_words(c, out);
-		buf_add_str(out, "' ;;\n");
-	}
-	buf_printf(out, "\t%s,*) words='", applet->name);
-	for (const struct command *c = applet->commands; c->name; c++)
-		buf_printf(out, "%s%s", c == applet->commands ? "" : " ",
-			c->name);
-	buf_add_str(out, "' ;;\n");
-}
+	int is_link;
+	const struct applet *applet = applet_find(table, applet_called(words[0], &is_link));
+	const struct command *c = applet ? applet_command(applet, "") : NULL;
 
-void applet_completion(const struct applet *table, struct buf *out)
-{
-	buf_add_str(out, "# swarmbox completion bash >/etc/bash_completion.d/swarmbox\n"
-		"_swarmbox() {\n"
-		"\tlocal words name=${1##*/} at=1\n"
-		"\tcase $name in\n"
-		"\tswarmbox-*|docker-*) name=${name#*-} at=0 ;;\n"
-		"\t*) name=${COMP_WORDS[1]} ;;\n"
-		"\tesac\n"
-		"\tif [ \"$COMP_CWORD\" -le \"$at\" ]; then\n"
-		"\t\tname=\n"
-		"\tfi\n"
-		"\tlocal sub=\n"
-		"\tif [ \"$COMP_CWORD\" -gt $((at + 1)) ]; then\n"
-		"\t\tsub=${COMP_WORDS[at + 1]}\n"
-		"\tfi\n"
-		"\tcase $name,$sub in\n"
-		"\t,*) words='");
-	for (const struct applet *applet = table; applet->name; applet++)
-		buf_printf(out, "%s%s", applet == table ? "" : " ", applet->name);
-	buf_add_str(out, "' ;;\n");
-	for (const struct applet *applet = table; applet->name; applet++)
-		complete_applet(applet, out);
-	buf_add_str(out, "\t*) words= ;;\n\tesac\n"
-		"\tCOMPREPLY=($(compgen -W \"$words\" -- \"${COMP_WORDS[COMP_CWORD]}\"))\n}\n"
-		"complete -o default -F _swarmbox swarmbox");
-	for (const struct applet *applet = table; applet->name; applet++)
-		buf_printf(out, " swarmbox-%s", applet->name);
-	buf_add_char(out, '\n');
+	for (int i = 1; !c && i < count - 1; i++) {
+		c = applet ? applet_command(applet, words[i]) : NULL;
+		if (!c && applet_find(table, slice_of(words[i]))) {
+			applet = applet_find(table, slice_of(words[i]));
+			c = applet_command(applet, "");
+		}
+	}
+	if (c) {
+		option_complete(c, words[count - 2], words[count - 1], out);
+	} else if (applet) {
+		for (c = applet->commands; c && c->name; c++)
+			buf_printf(out, "%s\t%s\n", c->name, c->summary);
+	} else {
+		for (applet = table; applet->name; applet++)
+			buf_printf(out, "%s\t%s\n", applet->name, applet->summary);
+	}
 }

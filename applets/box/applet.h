@@ -49,6 +49,7 @@ struct slice applet_called(const char *argv0, int *is_link);
 /* Write the help of the whole binary, and of an applet with subcommands. */
 void applet_help_all(const struct applet *table, struct buf *out);
 void applet_help(const struct applet *applet, const char *path, struct buf *out);
-/* Writes a bash completion script for all applets, commands and options. */
-void applet_completion(const struct applet *table, struct buf *out);
+/* Writes the candidates for the last of count >= 2 words of a command line: one in each line, with
+ * an optional tab and description. The shell selects those that match the word's start. */
+void applet_complete(const struct applet *table, char *const *words, int count, struct buf *out);
 #endif

@@ -20,22 +20,36 @@
 #include "applets/swarm/swarm.h"
 #include "applets/tunnel/main.h"
 
+/* Each script asks `swarmbox --complete` with the words up to the cursor. */
 static int completion_run(struct cli *cli)
 {
-	struct buf out;
+	static const char *const scripts[][2] = {
+		{ "bash", "_swarmbox() {\n"
+		  "\tlocal all=$(swarmbox --complete \"${COMP_WORDS[@]:0:COMP_CWORD+1}\" | cut -f1)\n"
+		  "\tCOMPREPLY=($(compgen -W \"$all\" -- \"${COMP_WORDS[COMP_CWORD]}\"))\n}\n"
+		  "complete -o default -F _swarmbox swarmbox $(swarmbox --list | sed s/^/swarmbox-/)" },
+		{ "zsh", "#compdef swarmbox\n_swarmbox() {\n"
+		  "\tlocal all=(${(f)\"$(swarmbox --complete \"${(@)words[1,CURRENT]}\" | "
+		  "tr '\\t' :)\"})\n\t_describe swarmbox all || _files\n}\n"
+		  "if [[ $funcstack[1] = _swarmbox ]] { _swarmbox } "
+		  "else { compdef _swarmbox swarmbox }" },
+		{ "fish", "function __swarmbox\n"
+		  "\tswarmbox --complete (commandline -opc) (commandline -ct) | string match '*'\n"
+		  "end\ncomplete -c swarmbox -f -n '__swarmbox >/dev/null' -a '(__swarmbox)'" },
+	};
 
-	if (strcmp(cli->args[0], "bash") != 0)
-		return cli_usage(cli, "\"%s\": only bash is supported",
-			cli->args[0]);
-	buf_init(&out, CLI_TEXT_MAX);
-	applet_completion(applets, &out);
-	cli_write(cli, CLI_OUT, &out);
-	buf_done(&out);
-	return 0;
+	for (size_t i = 0; i < sizeof(scripts) / sizeof(scripts[0]); i++) {
+		if (strcmp(cli->args[0], scripts[i][0]) != 0)
+			continue;
+		cli_printf(cli, CLI_OUT, "%s\n", scripts[i][1]);
+		return 0;
+	}
+	return cli_usage(cli, "\"%s\": the shell must be bash, zsh or fish", cli->args[0]);
 }
 
 static const struct command completion_commands[] = {
-	{ .name = "", .summary = "Print a shell's completion script", .arguments = "bash",
+	{ .name = "", .summary = "Print a shell's completion script",
+	  .arguments = "bash|zsh|fish", .alone = 1,
 	  .run = completion_run, .args_min = 1, .args_max = 1 },
 	{ .name = NULL },
 };

@@ -21,11 +21,22 @@ static int print_text(struct buf *text)
 	return !ok;
 }
 
+/* Returns 1 for `swarm init` and `swarm join`, docker's names of two applets. word may be NULL. */
+static int is_swarm_entry(const struct applet *applet, const char *word)
+{
+	return word && strcmp(applet->name, "swarm") == 0 &&
+	       (strcmp(word, "init") == 0 || strcmp(word, "join") == 0);
+}
+
 static int run_applet(const struct applet *applet, int argc, char **argv)
 {
 	char path[128];
 	struct buf help;
 
+	if (is_swarm_entry(applet, argv[1])) {
+		applet = applet_find(applets, slice_of(*++argv));
+		argc--;
+	}
 	if (!applet->main)
 		return cli_main(applet, argc, argv);
 	if (argc < 2 || strcmp(argv[1], "--help") != 0 || !applet->commands)
@@ -50,6 +61,15 @@ static int print_help(void)
 	buf_init(&text, HELP_MAX);
 	applet_help_all(applets, &text);
 	return print_text(&text);
+}
+
+static int print_candidates(int count, char **words)
+{
+	struct buf text;
+
+	buf_init(&text, HELP_MAX);
+	applet_complete(applets, words, count, &text);
+	return text.len ? print_text(&text) : 0;
 }
 
 static int put_link(const char *self, const char *folder, const char *name, int symbolic)
@@ -120,12 +140,43 @@ static int run_box(int argc, char **argv)
 		return print_help();
 	if (strcmp(argv[1], "--list") == 0)
 		return list_applets();
+	if (strcmp(argv[1], "--complete") == 0 && argc > 3)
+		return print_candidates(argc - 2, argv + 2);
 	if (strcmp(argv[1], "--install") == 0)
 		return install_links(argc - 2, argv + 2);
 	if (strcmp(argv[1], "--version") == 0)
 		return printf("swarmbox %s\n", version_text) < 0 || fflush(stdout) != 0;
 	applet = applet_find(applets, slice_of(argv[1]));
 	return applet ? run_applet(applet, argc - 1, argv + 1) : refuse_unknown(argv[1]);
+}
+
+/* `docker -H ADDRESS swarmbox ARG...` runs "docker-swarmbox -H ADDRESS swarmbox ARG...". Commands
+ * use docker's address and certificates; the daemons must not listen there. */
+static int run_plugin(int argc, char **argv)
+{
+	const char *host = getenv("DOCKER_HOST"), *certificates = getenv("DOCKER_CERT_PATH");
+	const struct applet *applet;
+	int at = 1;
+
+	if (argc > 1 && strcmp(argv[1], "docker-cli-plugin-metadata") == 0)
+		return printf("{\"SchemaVersion\":\"0.1.0\",\"Vendor\":\"swarmbox\",\"Version\":"
+			      "\"%s\",\"ShortDescription\":\"Manage a swarm\"}\n", version_text) < 0;
+	if (argc > 2 && strcmp(argv[1], "help") == 0)
+		return print_help();
+	if (argc > 3 && (strcmp(argv[1], "-H") == 0 || strcmp(argv[1], "--host") == 0)) {
+		host = argv[2];
+		at = 3;
+	}
+	if (at >= argc || strcmp(argv[at], "swarmbox") != 0) {
+		fputs("swarmbox: usage as a plug-in: docker [-H ADDRESS] swarmbox COMMAND\n", stderr);
+		return USAGE;
+	}
+	applet = applet_find(applets, slice_of(argv[at + 1]));
+	if (applet && host && !applet->main && !is_swarm_entry(applet, argv[at + 2]))
+		setenv("SWARMBOX_HOST", host, at > 1);
+	if (certificates && slice_of(getenv("DOCKER_TLS_VERIFY")).len)
+		setenv("SWARMBOX_CERT_PATH", certificates, 0);
+	return run_box(argc - at, argv + at);
 }
 
 int main(int argc, char **argv)
@@ -136,5 +187,7 @@ int main(int argc, char **argv)
 
 	if (applet)
 		return run_applet(applet, argc, argv);
+	if (is_link && slice_is(name, "swarmbox"))
+		return run_plugin(argc, argv);
 	return is_link ? refuse_unknown(argv[0]) : run_box(argc, argv);
 }

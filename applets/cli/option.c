@@ -362,14 +362,15 @@ void option_help(const struct command *c, const char *path, struct buf *out)
 		help_row(o, width, out);
 }
 
-void option_words(const struct command *c, struct buf *out)
+void option_complete(const struct command *c, const char *previous, const char *word,
+		     struct buf *out)
 {
-	const struct option *const tables[] = { c->options, common_of(c) };
+	for (const struct option *o = next_option(c, NULL); o; o = next_option(c, o->name)) {
+		int is_previous = !strncmp(previous, "--", 2) && !strcmp(previous + 2, o->name);
 
-	for (int i = 0; i < 2; i++)
-		for (const struct option *o = tables[i]; o && o->name; o++) {
-			buf_printf(out, " --%s", o->name);
-			if (o->letter)
-				buf_printf(out, " -%c", o->letter);
-		}
+		if (*word == '-')
+			buf_printf(out, "--%s\t%s\n", o->name, o->help);
+		for (int i = 0; is_previous && o->choices && o->choices[i]; i++)
+			buf_printf(out, "%s\n", o->choices[i]);
+	}
 }

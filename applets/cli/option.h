@@ -85,6 +85,7 @@ int option_parse(const struct command *c, struct arena *a, int argc, char **argv
 /* Writes the help text. path: the command, such as "swarmbox service create". */
 void option_help(const struct command *c, const char *path, struct buf *out);
 
-/* Writes all options of c as words of a shell, "--name" and "-n", with a blank before each. */
-void option_words(const struct command *c, struct buf *out);
+/* Writes what may stand in place of `word`, which follows `previous`; as applet_complete. */
+void option_complete(const struct command *c, const char *previous, const char *word,
+		     struct buf *out);
 #endif

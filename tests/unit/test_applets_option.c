@@ -210,8 +210,8 @@ TEST(help_is_sorted_and_aligned)
 		"  -m, --mode string    How: one, two, three (default one)\n"
 		"  -q, --quiet          Help of quiet\n");
 	buf_reset(&out);
-	option_words(&c, &out);
-	CHECK_STR(buf_str(&out), " --quiet -q --mode -m --host -H --help");
+	option_complete(&c, "--mode", "", &out);
+	CHECK_STR(buf_str(&out), "one\ntwo\nthree\n");
 	buf_done(&out);
 }
 
@@ -247,11 +247,12 @@ TEST(every_applet_and_command_can_be_completed)
 	struct buf out;
 
 	buf_init(&out, 65536);
-	applet_completion(table, &out);
-	CHECK(strstr(buf_str(&out), "\t,*) words='one two' ;;\n"));
-	CHECK(strstr(buf_str(&out), "\tone,*) words=' --host -H --help' ;;\n"));
-	CHECK(strstr(buf_str(&out), "\ttwo,b) words=' --host -H --help' ;;\n"));
-	CHECK(strstr(buf_str(&out), "\ttwo,*) words='a b' ;;\n"));
+	applet_complete(table, (char *[]){ "swarmbox", "" }, 2, &out);
+	applet_complete(table, (char *[]){ "swarmbox", "-H", "x", "two", "" }, 5, &out);
+	applet_complete(table, (char *[]){ "swarmbox", "one", "" }, 3, &out);
+	CHECK_STR(buf_str(&out), "one\tFirst\ntwo\tSecond\na\tA\nb\tB\n");
+	applet_complete(table, (char *[]){ "swarmbox-two", "b", "-" }, 3, &out);
+	CHECK(strstr(buf_str(&out), "B\n--help\tPrint this help\n--host\t"));
 	buf_reset(&out);
 	applet_help(&table[1], "swarmbox two", &out);
 	CHECK_STR(buf_str(&out), "Usage:  swarmbox two COMMAND\n\nSecond\n\nCommands:\n"
