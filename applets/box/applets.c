@@ -25,9 +25,11 @@ static int completion_run(struct cli *cli)
 {
 	static const char *const scripts[][2] = {
 		{ "bash", "_swarmbox() {\n"
-		  "\tlocal all=$(swarmbox --complete \"${COMP_WORDS[@]:0:COMP_CWORD+1}\" | cut -f1)\n"
+		  "\tlocal all=$(swarmbox --complete \"${COMP_WORDS[@]:0:COMP_CWORD+1}\" | "
+		  "cut -f1)\n"
 		  "\tCOMPREPLY=($(compgen -W \"$all\" -- \"${COMP_WORDS[COMP_CWORD]}\"))\n}\n"
-		  "complete -o default -F _swarmbox swarmbox $(swarmbox --list | sed s/^/swarmbox-/)" },
+		  "complete -o default -F _swarmbox swarmbox "
+		  "$(swarmbox --list | sed s/^/swarmbox-/)" },
 		{ "zsh", "#compdef swarmbox\n_swarmbox() {\n"
 		  "\tlocal all=(${(f)\"$(swarmbox --complete \"${(@)words[1,CURRENT]}\" | "
 		  "tr '\\t' :)\"})\n\t_describe swarmbox all || _files\n}\n"

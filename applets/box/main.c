@@ -160,7 +160,8 @@ static int run_plugin(int argc, char **argv)
 
 	if (argc > 1 && strcmp(argv[1], "docker-cli-plugin-metadata") == 0)
 		return printf("{\"SchemaVersion\":\"0.1.0\",\"Vendor\":\"swarmbox\",\"Version\":"
-			      "\"%s\",\"ShortDescription\":\"Manage a swarm\"}\n", version_text) < 0;
+			      "\"%s\",\"ShortDescription\":\"Manage a swarm\"}\n",
+			      version_text) < 0;
 	if (argc > 2 && strcmp(argv[1], "help") == 0)
 		return print_help();
 	if (argc > 3 && (strcmp(argv[1], "-H") == 0 || strcmp(argv[1], "--host") == 0)) {
@@ -168,7 +169,8 @@ static int run_plugin(int argc, char **argv)
 		at = 3;
 	}
 	if (at >= argc || strcmp(argv[at], "swarmbox") != 0) {
-		fputs("swarmbox: usage as a plug-in: docker [-H ADDRESS] swarmbox COMMAND\n", stderr);
+		fputs("swarmbox: usage as a plug-in: docker [-H ADDRESS] swarmbox COMMAND\n",
+		      stderr);
 		return USAGE;
 	}
 	applet = applet_find(applets, slice_of(argv[at + 1]));

@@ -244,14 +244,15 @@ static int prepare_clients(struct cli *cli, struct world *w, struct errmsg *msg)
 
 		buf_init(&text, CLI_FILE_MAX);
 		if (err == 0)
-			err = file_read(arena_printf(a, "%s/%s.pem", folder, names[i]), CLI_FILE_MAX,
-					&text, msg);
+			err = file_read(arena_printf(a, "%s/%s.pem", folder, names[i]),
+					CLI_FILE_MAX, &text, msg);
 		pem[i] = arena_copy(a, buf_slice(&text));
 		buf_wipe(&text);
 	}
 	web_trust_init(&w->trust, a);
 	web_trust_add(&w->trust, pem[0]);
-	w->web = (struct api_client_web){ arena_str(a, to.host), to.port, &w->trust, pem[1], pem[2] };
+	w->web = (struct api_client_web){ arena_str(a, to.host), to.port, &w->trust, pem[1],
+					  pem[2] };
 	api_client_init_web(&w->client, cli->host, &w->web);
 	return err;
 }

@@ -54,7 +54,8 @@ static void make_terminal_raw(void)
 
 static void read_input(const struct cli_input *input)
 {
-	struct pollfd fds[2] = { { input->reads ? STDIN_FILENO : -1, POLLIN, 0 }, { -1, POLLIN, 0 } };
+	struct pollfd fds[2] = { { input->reads ? STDIN_FILENO : -1, POLLIN, 0 },
+				 { -1, POLLIN, 0 } };
 	char bytes[CLI_INPUT_MAX];
 	sigset_t resize;
 

@@ -33,7 +33,8 @@ static int read_tls_files(const char *const *paths, struct site_config *site, st
 			err = errmsg_prefix(msg, ERR_IO, "%s", api_tls_options[i]);
 	}
 	if (err == 0 && web_trust_add(&trust, buf_slice(&pem[TLS_FILE_CA])) == 0)
-		err = errmsg_set(msg, ERR_INVALID, "--tlscacert: no authority's certificate in PEM");
+		err = errmsg_set(msg, ERR_INVALID,
+				 "--tlscacert: no authority's certificate in PEM");
 	if (err == 0 && site_cert_new(buf_slice(&pem[TLS_FILE_CERT]), buf_slice(&pem[TLS_FILE_KEY]),
 				      &site->cert, msg) < 0)
 		err = errmsg_prefix(msg, ERR_INVALID, "--tlscert and --tlskey");

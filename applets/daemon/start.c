@@ -545,7 +545,8 @@ static int check_new_node(const struct daemon_config *c, const struct start_opti
 				  "leave --force'");
 	if (is_served && (o->data_dir || o->engine || *c->tls_files || o->foreground > 0))
 		return errmsg_set(msg, ERR_IN_USE, "a daemon runs already, and answers at %s: stop "
-				  "it first, or omit --data-dir, --engine, --tls... and --foreground",
+				  "it first, or omit --data-dir, --engine, --tls... and "
+				  "--foreground",
 				  c->api_path);
 	if (manager && !o->token)
 		return errmsg_set(msg, ERR_INVALID, "a token is needed: 'swarmbox swarm join-token "

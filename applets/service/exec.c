@@ -64,7 +64,7 @@ static int send_exec_input(void *context, struct slice bytes, int is_end)
 	int err;
 
 	if (!bytes.len)
-		(void)x->cli->window(x->cli, &order.height, &order.width);	/* else they are 0 */
+		(void)x->cli->window(x->cli, &order.height, &order.width);	/* or no size */
 	buf_init(&text, CLI_TEXT_MAX);
 	base64_encode(bytes, &text);
 	order.data = buf_str(&text);
@@ -118,7 +118,8 @@ static int take_exec_piece(void *context, struct slice bytes)
 static void fill_variables(struct cli *cli, const struct strings *env)
 {
 	for (uint32_t i = 0; i < env->count; i++) {
-		const char *value = strchr(env->items[i], '=') ? NULL : cli->env(cli, env->items[i]);
+		const char *value = strchr(env->items[i], '=') ? NULL :
+			cli->env(cli, env->items[i]);
 
 		if (value)
 			env->items[i] = environment_join(cli->arena, slice_of(env->items[i]),

@@ -40,7 +40,7 @@ static void forget_command(struct worker *w, struct task_command *c)
 	mem_free(c);
 }
 
-static void end_command(struct worker *w, struct task_command *c, int64_t *exit_code,
+static void end_exec(struct worker *w, struct task_command *c, int64_t *exit_code,
 			const char *why)
 {
 	status_output(w, &(struct session_output){ c->id, .end = 1, .exit_code = exit_code,
@@ -52,7 +52,7 @@ static void end_command(struct worker *w, struct task_command *c, int64_t *exit_
 void commands_end_all(struct worker *w, const char *why)
 {
 	while (w->commands.count)
-		end_command(w, map_first(&w->commands)->value, NULL, why);
+		end_exec(w, map_first(&w->commands)->value, NULL, why);
 }
 
 void commands_done(struct worker *w)
@@ -68,7 +68,8 @@ static void steer_command(struct worker *w, struct task_command *c)
 
 	if (c->height && c->mux.raw && !c->resize_call) {
 		struct docker_request r = docker_request(a, "POST", ANSWER_MS,
-			"/exec/%s/resize?h=%u&w=%u", c->exec, (uint16_t)c->height, (uint16_t)c->width);
+			"/exec/%s/resize?h=%u&w=%u", c->exec, (uint16_t)c->height,
+			(uint16_t)c->width);
 
 		c->resize_call = call_start(w, CALL_COMMAND, c, &r, 0);
 		c->height = 0;
@@ -163,11 +164,11 @@ void commands_order(struct worker *w, const struct session_exec *order)
 		if (order->task_id && slice_of(order->id).len == ID_LEN)
 			begin_command(w, order);
 	} else if (order->cancel) {
-		end_command(w, c, NULL, NULL);
+		end_exec(w, c, NULL, NULL);
 	} else if (order->credit) {
 		c->credit = order->credit;
 	} else if (base64_decode(slice_of(order->data), &c->input) < 0) {
-		end_command(w, c, NULL, "the input is not base64");
+		end_exec(w, c, NULL, "the input is not base64");
 	} else {
 		c->has_input = 1;
 		c->closes |= order->close;
@@ -204,7 +205,7 @@ void commands_data(struct worker *w, struct task_command *c, struct slice bytes)
 		buf_done(&text);
 	}
 	if (got < 0)
-		end_command(w, c, NULL, "the engine's stream is damaged");
+		end_exec(w, c, NULL, "the engine's stream is damaged");
 }
 
 void commands_reply(struct worker *w, struct task_command *c, const struct event_engine_reply *ev)
@@ -220,17 +221,18 @@ void commands_reply(struct worker *w, struct task_command *c, const struct event
 	c->call = 0;
 	(void)json_parse(a, ev->body, &root, NULL);	/* else the members are missing */
 	if (ev->status >= 300) {
-		end_command(w, c, NULL, docker_error(a, ev->status, ev->body));
+		end_exec(w, c, NULL, docker_error(a, ev->status, ev->body));
 	} else if (c->stage == CREATING) {
-		snprintf(c->exec, sizeof(c->exec), "%s", docker_escape(a, json_text(a, root, "Id")));
+		snprintf(c->exec, sizeof(c->exec), "%s",
+			 docker_escape(a, json_text(a, root, "Id")));
 		c->stage = CREATED;
 	} else if (c->stage != ENDED) {
 		c->stage = ENDED;
 	} else if (!json_is_true(json_get(root, "Running")) &&
 		   json_to_i64(json_get(root, "ExitCode"), &exit_code) == 0) {
-		end_command(w, c, &exit_code, NULL);
+		end_exec(w, c, &exit_code, NULL);
 	} else if (++c->inspects == INSPECTS_MAX) {
-		end_command(w, c, NULL, "the engine ended the output, but the command still runs");
+		end_exec(w, c, NULL, "the engine ended the output, but the command still runs");
 	} else {
 		c->inspect_ms = w->now_ms + INSPECT_AGAIN_MS;
 	}

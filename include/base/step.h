@@ -444,8 +444,8 @@ struct effect_engine_call {
 	struct slice headers;	/* further lines, each "Name: value\r\n"; may be empty */
 	uint64_t timeout_ms;
 	int pieces;		/* deliver the body in pieces as it comes (EVENT_ENGINE_DATA) */
-	int hijacks;		/* with pieces: the answer turns the connection into a stream in both
-				 * directions. An empty piece says that the engine can take input */
+	int hijacks;		/* with pieces: the answer turns the connection into a stream in
+				 * both directions. An empty piece: the engine can take input */
 };
 
 struct effect_engine_flow {	/* for a hijacked connection */

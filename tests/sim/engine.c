@@ -358,7 +358,8 @@ void engine_cancel_sim(struct host *host, uint64_t id)
 void engine_flow_sim(struct host *host, const struct effect_engine_flow *x)
 {
 	char key[8];
-	struct ecall *c = map_get(&host->engine.calls, sim_key((uint64_t)host->life << 32 | x->id, key));
+	struct ecall *c = map_get(&host->engine.calls,
+				  sim_key((uint64_t)host->life << 32 | x->id, key));
 	struct event written = { .kind = EVENT_ENGINE_DATA, .engine_data.id = x->id };
 
 	if (!c)

@@ -29,7 +29,7 @@ static int count_in(const char *text, const char *part)
 	return n;
 }
 
-static int send_input(const char *stream, const char *body)
+static int post_input(const char *stream, const char *body)
 {
 	int status;
 
@@ -92,12 +92,12 @@ TEST(a_command_gets_more_input_and_gives_more_output_than_one_window)
 	scenario_do(s, "host2$ POST /services/web/exec '{\"Cmd\":[\"cat\"],\"Tty\":true}' &");
 	first = arena_str(&s->arena, slice_of(received_text()));
 	for (int i = 0; i < 40; i++)
-		CHECK_INT(send_input(first, "{\"Data\":\"eA==\"}"), 204);
+		CHECK_INT(post_input(first, "{\"Data\":\"eA==\"}"), 204);
 	CHECK_INT(count_in(received_text(), "eA=="), 40);
-	CHECK_INT(send_input(first, "{\"Data\":7}"), 400);
-	CHECK_INT(send_input(first, "{\"Close\":true}"), 204);
+	CHECK_INT(post_input(first, "{\"Data\":7}"), 400);
+	CHECK_INT(post_input(first, "{\"Close\":true}"), 204);
 	CHECK_STR(received_text(), "the stream has ended");
-	CHECK_INT(send_input(first, "{}"), 404);
+	CHECK_INT(post_input(first, "{}"), 404);
 	scenario_free(s);
 }
 

@@ -261,7 +261,8 @@ static int wants_engine(const struct filters *f)
 	int wants = !filters_have(f, "type");
 
 	for (uint32_t i = 0; i < f->count; i++)
-		wants |= !strcmp(f->items[i].key, "type") && !strings_have(&ours, f->items[i].value);
+		wants |= !strcmp(f->items[i].key, "type") &&
+			!strings_have(&ours, f->items[i].value);
 	return wants && filters_exact(f, "scope", "local");
 }
 

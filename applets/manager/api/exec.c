@@ -128,7 +128,8 @@ static int read_exec(struct call *c, struct session_exec *order)
 		fail(c, 413, "the request is longer than %d bytes", EXEC_REQUEST_MAX);
 	else if (read_body(c, &root) < 0)
 		return -1;
-	else if (model_decode(c->turn->arena, &session_exec_table, MODEL_API, root, order, &msg) < 0)
+	else if (model_decode(c->turn->arena, &session_exec_table, MODEL_API, root, order,
+			      &msg) < 0)
 		fail_text(c, 400, "", &msg);
 	else
 		return 0;
