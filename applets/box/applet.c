@@ -20,7 +20,7 @@ int applet_is_single(const struct applet *applet)
 static const char *resolve_alias(const char *name)
 {
 	static const char aliases[][2][7] = {
-		{ "list", "ls" }, { "remove", "rm" }, { "up", "deploy" },
+		{ "list", "ls" }, { "remove", "rm" },
 	};
 
 	for (size_t i = 0; i < sizeof(aliases) / sizeof(aliases[0]); i++)

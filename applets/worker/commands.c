@@ -7,6 +7,7 @@
  */
 #include "applets/worker/private.h"
 #include <stdio.h>
+#include "base/id.h"
 #include "base/mem.h"
 #include "codec/base64.h"
 
