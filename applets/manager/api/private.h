@@ -17,8 +17,6 @@
 enum {
 	API_BODY_MAX = 8 << 20,	/* bytes of an answer or of one piece: twice the largest object */
 	PAYLOAD_USERS_SHOWN = 20,	/* names in one error text */
-	API_REPLICAS_MAX = 10000,	/* for one service: ten times the number in Docker's tested
-					 * clusters */
 };
 
 #define INVALID_ARGUMENT "rpc error: code = InvalidArgument desc = "

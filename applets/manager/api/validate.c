@@ -293,11 +293,11 @@ static int check_job(const struct service_spec *spec, struct errmsg *msg)
 
 	if (status || (!job && !spec->mode.global_job))
 		return status;
-	if (job && (*job->max_concurrent == 0 || *job->max_concurrent > API_REPLICAS_MAX))
-		return INVALID(msg, "Maximum concurrent jobs must be 1 to %d", API_REPLICAS_MAX);
-	if (job && *job->total_completions > API_REPLICAS_MAX)
+	if (job && (*job->max_concurrent == 0 || *job->max_concurrent > REPLICAS_MAX))
+		return INVALID(msg, "Maximum concurrent jobs must be 1 to %d", REPLICAS_MAX);
+	if (job && *job->total_completions > REPLICAS_MAX)
 		return INVALID(msg, "Total completed jobs must not be larger than %d",
-				   API_REPLICAS_MAX);
+				   REPLICAS_MAX);
 	if (spec->update_config || spec->rollback_config)
 		return INVALID(msg, "update and rollback configuration is not supported for jobs");
 	return 0;
@@ -310,9 +310,9 @@ static int check_service_mode(const struct service_mode *m, struct errmsg *msg)
 	if (m->extra.len)
 		return refuse_spec(msg, 501, UNIMPLEMENTED "this service mode is not supported");
 	if (m->replicated && m->replicated->replicas &&
-	    *m->replicated->replicas > API_REPLICAS_MAX)
+	    *m->replicated->replicas > REPLICAS_MAX)
 		return INVALID(msg, "Number of replicas must not be larger than %d",
-				   API_REPLICAS_MAX);
+				   REPLICAS_MAX);
 	return 0;
 }
 

@@ -60,8 +60,8 @@ static int parse_scale_range(struct slice text, struct scale_range *r)
 	struct slice targets = text, max = slice_cut(&targets, ':'), min = slice_cut(&max, '-');
 
 	*r = (struct scale_range){ 0 };
-	if (slice_to_u64(min, UINT32_MAX, &r->min) < 0 || r->min == 0 ||
-	    slice_to_u64(max, UINT32_MAX, &r->max) < 0 || r->max < r->min)
+	if (slice_to_u64(min, REPLICAS_MAX, &r->min) < 0 || r->min == 0 ||
+	    slice_to_u64(max, REPLICAS_MAX, &r->max) < 0 || r->max < r->min)
 		return ERR_INVALID;
 	do {
 		if (parse_target(slice_cut(&targets, ','), r) < 0)
@@ -81,7 +81,7 @@ int autoscale_check(const struct service_spec *spec, struct errmsg *msg)
 	if (parse_scale_range(slice_of(text), &range) < 0)
 		return errmsg_set(msg, ERR_INVALID, "autoscale: \"%.64s\" is not "
 				  "MIN-MAX:cpu=PERCENT or MIN-MAX:memory=PERCENT, such as "
-				  "\"2-10:cpu=60\"", text);
+				  "\"2-10:cpu=60\" (at most %d)", text, REPLICAS_MAX);
 	if (!spec->mode.replicated)
 		return errmsg_set(msg, ERR_INVALID, "autoscale: only a replicated service can be "
 				  "scaled");

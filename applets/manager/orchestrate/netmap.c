@@ -510,14 +510,27 @@ static void derive_nodes(struct netmap_feed *f, const struct state *s)
 	arena_done(&a);
 }
 
+/* Returns how many tasks the service can have at the same time, without an update. */
+static uint64_t most_tasks(const struct service_spec *spec, uint64_t nodes)
+{
+	const struct replicated_mode *replicated = spec->mode.replicated;
+	const struct job_mode *job = spec->mode.replicated_job;
+
+	if (job && job->max_concurrent)
+		return *job->max_concurrent;
+	if (!replicated || !replicated->replicas)
+		return nodes;
+	return labels_get(&spec->labels, AUTOSCALE_LABEL) ? autoscale_limit(spec, REPLICAS_MAX) :
+	       *replicated->replicas;
+}
+
 int netmap_has_room(const struct service_spec *spec, uint64_t nodes)
 {
 	const struct task_spec *t = &spec->task_template;
 	const char *hostname = t->container_spec ? t->container_spec->hostname : NULL;
 	uint64_t ports = spec->endpoint_spec ? spec->endpoint_spec->ports.count : 0;
 	uint64_t networks = t->networks.count + (ports > 0);
-	uint64_t tasks = spec->mode.replicated && spec->mode.replicated->replicas ?
-			 *spec->mode.replicated->replicas : nodes;
+	uint64_t tasks = most_tasks(spec, nodes);
 	uint64_t at_once = spec->update_config ? spec->update_config->parallelism : 1;
 	uint64_t bytes = NETWORK_TASK_BYTES + strlen(spec->name) +
 			 (hostname ? strlen(hostname) : 0);

@@ -87,7 +87,10 @@ int allocate_subnet(const struct state *s, const struct cluster *cluster, struct
 		    struct network_spec *spec, struct errmsg *msg);
 /* Returns 1 if each text is an IPv4 prefix with room for a subnet of that prefix length. */
 int allocate_pools_fit(const struct strings *pools, uint64_t bits);
-enum { SPREAD_LEVELS_MAX = 8 };	/* placement preferences: room, rack and host are three */
+enum {
+	REPLICAS_MAX = 10000,	/* of a service: ten times those of Docker's tested clusters */
+	SPREAD_LEVELS_MAX = 8,	/* placement preferences: room, rack and host are three */
+};
 /* Returns 0, or ERR_INVALID with Docker's text for an invalid constraint. */
 int constraint_check(const char *text, struct errmsg *msg);
 
