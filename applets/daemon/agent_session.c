@@ -18,7 +18,7 @@
 
 static void worker_down(struct daemon *d)
 {
-	struct event down = { .kind = EVENT_SESSION_DOWN, .session_down = { d->session } };
+	struct event down = { .kind = EVENT_SESSION_DOWN, .session_down.id = d->session };
 
 	if (!d->session)
 		return;
@@ -116,7 +116,7 @@ void agent_session_send_down(struct daemon *d, const struct effect_session_send 
 
 void agent_session_restart_own(struct daemon *d)
 {
-	struct event down = { .kind = EVENT_SESSION_DOWN, .session_down = { d->own } };
+	struct event down = { .kind = EVENT_SESSION_DOWN, .session_down.id = d->own };
 	struct event up = { .kind = EVENT_SESSION_UP,
 			    .session_up = { ++d->last_session,
 					    slice_of(d->config->node.node_id) } };

@@ -28,9 +28,9 @@ static void on_peer_up(void *context, uint64_t id, const char *name, uint64_t nu
 	daemon_deliver(context, MANAGER, &ev);
 }
 
-static void on_peer_down(void *context, uint64_t id)
+static void on_peer_down(void *context, uint64_t id, int is_silent)
 {
-	struct event ev = { .kind = EVENT_PEER_DOWN, .peer_down = { id } };
+	struct event ev = { .kind = EVENT_PEER_DOWN, .peer_down = { id, is_silent } };
 
 	daemon_deliver(context, MANAGER, &ev);
 }
@@ -122,9 +122,9 @@ static void on_agent_up(void *context, uint64_t id, const char *node_id, uint32_
 	daemon_deliver(context, MANAGER, &ev);
 }
 
-static void on_agent_down(void *context, uint64_t id)
+static void on_agent_down(void *context, uint64_t id, int is_silent)
 {
-	struct event ev = { .kind = EVENT_SESSION_DOWN, .session_down = { id } };
+	struct event ev = { .kind = EVENT_SESSION_DOWN, .session_down = { id, is_silent } };
 
 	daemon_deliver(context, MANAGER, &ev);
 }

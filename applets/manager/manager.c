@@ -276,6 +276,8 @@ static void on_peer(struct step *s, uint64_t peer, int up)
 	} else {
 		membership_down(s, peer);
 		sessions_peer_down(s, peer);
+		if (s->ev->peer_down.is_silent)
+			sessions_peer_silent(s, peer);
 		requests_peer_down(s, peer);
 		raft_peer_down(&m->raft, peer, step_update(s));
 		step_take(s);

@@ -264,6 +264,8 @@ void sessions_down(struct step *s);
 void sessions_message(struct step *s);
 void sessions_peer(struct step *s, uint64_t peer, const struct peer_message *message);
 void sessions_peer_down(struct step *s, uint64_t peer);
+/* After sessions_peer_down: that manager's host has stopped answering. */
+void sessions_peer_silent(struct step *s, uint64_t peer);
 /* There is a new leader or a new term: agents need new sessions. sessions_run opens them in
  * groups. */
 void sessions_leader(struct step *s);

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "applets/manager/authority.h"
+#include "applets/manager/replaced.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
 #include "codec/netmap.h"
@@ -30,6 +31,7 @@ struct node_news {
 	int reported;				/* the node has sent a report */
 	int left;				/* the node said that it leaves: no grace period
 						 * when its session ends */
+	int is_silent;				/* reports_silent has shortened the deadline */
 	int replaced;				/* a newer node runs on its host */
 	uint64_t deadline_ms;			/* without a session: the node counts as down then;
 						 * 0 = no deadline */
@@ -64,7 +66,7 @@ static void node_free(struct node_news *n)
 
 void reports_init(struct reports *t, const struct assignments *sessions)
 {
-	*t = (struct reports){ .sessions = sessions };
+	*t = (struct reports){ .sessions = sessions, .grace_ms = NODE_GRACE_MS };
 	map_init(&t->statuses);
 	map_init(&t->attachments);
 	map_init(&t->nodes);
@@ -112,6 +114,7 @@ static void set_deadline(struct reports *t, struct slice node_id, struct node_ne
 	if (n->deadline_ms)
 		(void)map_remove(&t->deadlines, deadline_key(&key, n->deadline_ms, node_id));
 	n->deadline_ms = deadline_ms;
+	n->is_silent = 0;
 	if (deadline_ms)
 		(void)map_set(&t->deadlines, deadline_key(&key, deadline_ms, node_id), n);
 }
@@ -171,8 +174,17 @@ static struct node_news *node_news(struct reports *t, const char *node_id)
 	return n;
 }
 
+static void read_grace(struct reports *t, const struct state *s)
+{
+	const struct cluster *c = state_cluster(s);
+	int64_t ms = c ? c->spec.dispatcher.heartbeat_period / MS_NS * 3 : 0;
+
+	t->grace_ms = ms > NODE_GRACE_MS ? (uint64_t)ms : NODE_GRACE_MS;
+}
+
 void reports_lead(struct reports *t, const struct state *s, uint64_t now_ms)
 {
+	read_grace(t, s);
 	for (struct map_entry *e = state_first(s, OBJECT_NODE); e; e = map_next(e)) {
 		const struct node *stored = state_entry(e);
 
@@ -180,7 +192,7 @@ void reports_lead(struct reports *t, const struct state *s, uint64_t now_ms)
 		if (stored->status.state != NODE_DOWN && stored->status.state != NODE_UNKNOWN &&
 		    !has_session(t, stored->meta.id))
 			set_deadline(t, slice_of(stored->meta.id), node_news(t, stored->meta.id),
-				     now_ms + NODE_GRACE_MS);
+				     now_ms + t->grace_ms);
 	}
 }
 
@@ -325,7 +337,17 @@ void reports_session_ends(struct reports *t, const char *node_id, uint64_t now_m
 
 	n->state = NODE_UNKNOWN;
 	n->message = NULL;
-	set_deadline(t, slice_of(node_id), n, n->left ? now_ms : now_ms + NODE_GRACE_MS);
+	set_deadline(t, slice_of(node_id), n, n->left ? now_ms : now_ms + t->grace_ms);
+}
+
+void reports_silent(struct reports *t, const char *node_id, uint64_t now_ms)
+{
+	struct node_news *n = map_get(&t->nodes, slice_of(node_id));
+
+	if (!n || n->deadline_ms <= now_ms + NODE_SILENT_GRACE_MS || t->grace_ms > NODE_GRACE_MS)
+		return;
+	set_deadline(t, slice_of(node_id), n, now_ms + NODE_SILENT_GRACE_MS);
+	n->is_silent = 1;
 }
 
 void reports_left(struct reports *t, const char *node_id, uint64_t now_ms)
@@ -450,15 +472,18 @@ static void expire_nodes(struct reports *t, uint64_t now_ms)
 
 	while ((e = map_first(&t->deadlines))) {
 		struct node_news *n = e->value;
-		struct slice node_id = { e->key.data + 8, e->key.len - 8 };
+		struct slice node_id = map_find(&t->nodes, slice_of(e->key.data + 8))->key;
 
 		if (n->deadline_ms > now_ms)
 			break;
+		if (n->is_silent && 2 * t->deadlines.count > t->nodes.count) {
+			set_deadline(t, node_id, n, now_ms + t->grace_ms - NODE_SILENT_GRACE_MS);
+			continue;
+		}
 		n->state = NODE_DOWN;
 		n->message = n->left ? LEFT_MESSAGE : n->replaced ? REPLACED_MESSAGE : DOWN_MESSAGE;
 		(void)map_set(&t->news, node_id, NULL);
-		n->deadline_ms = 0;
-		(void)map_remove(&t->deadlines, e->key);
+		set_deadline(t, node_id, n, 0);
 	}
 }
 
@@ -678,57 +703,17 @@ static void write_attachments(struct reports *t, const struct api_context *view)
 	}
 }
 
-/* Returns a manager that votes, is reachable, and has the same hostname and address as the dead
- * one. */
-static const struct api_manager *find_successor(const struct api_context *view,
-						const struct api_manager *old,
-							const struct node *dead)
-{
-	for (uint32_t i = 0; i < view->manager_count; i++) {
-		const struct api_manager *m = &view->managers[i];
-		const struct node *node = state_node(view->state, m->node_id);
-
-		if (m != old && node && m->votes && m->reachable &&
-		    strcmp(m->node_id, old->node_id) != 0 && strcmp(m->addr, old->addr) == 0 &&
-		    node->description.hostname && dead->description.hostname &&
-		    strcmp(node->description.hostname, dead->description.hostname) == 0)
-			return m;
-	}
-	return NULL;
-}
-
-/* When a host was installed again, its new node has joined with the same name and address. The old
- * manager can never answer there, so it must not count towards the majority. */
-static void retire_replaced(const struct api_context *view)
-{
-	for (uint32_t i = 0; i < view->manager_count; i++) {
-		const struct api_manager *m = &view->managers[i];
-		const struct node *stored = state_node(view->state, m->node_id), *by;
-		struct node node;
-
-		if (m->reachable || !stored || stored->spec.role != ROLE_MANAGER ||
-		    !find_successor(view, m, stored) ||
-		    txn_touches(view->txn, OBJECT_NODE, m->node_id) || !txn_has_room(view->txn, 1))
-			continue;
-		by = state_node(view->state, find_successor(view, m, stored)->node_id);
-		node = *stored;
-		node.spec.role = ROLE_WORKER;
-		txn_put(view->txn, OBJECT_NODE, &node);
-		effects_log(view->fx, LOG_INFO, "node %s is down, and %s has its name and address: "
-			    "it is no longer a manager", m->node_id, by->meta.id);
-	}
-}
-
 void reports_write(struct reports *t, const struct api_context *view,
 		   const struct manager_config *config, uint64_t now_ms)
 {
+	read_grace(t, view->state);
 	expire_nodes(t, now_ms);
 	look_at_managers(t, view);
 	if (!state_cluster(view->state))
 		write_basics(config, view->state, view->rng, view->arena, view->txn);
 	end_root_rotation(t, view, config);
 	write_nodes(t, view, config, now_ms);
-	retire_replaced(view);
+	replaced_retire(view);
 	write_statuses(t, view->state, view->txn);
 	write_attachments(t, view);
 }

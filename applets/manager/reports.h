@@ -19,8 +19,12 @@ enum {
 	TURN_ATTACHMENTS_MAX = 2000, TURN_ATTACHMENT_MAX = 4 << 10,
 	/* From the end of a node's session until the node counts as down and its tasks go
 	 * elsewhere: docker's three heartbeats of 5 s. An agent that was restarted, or whose
-	 * manager was, is back long before, and its tasks stay. */
+	 * manager was, is back long before, and its tasks stay. A longer heartbeat period in the
+	 * swarm's settings extends this time. */
 	NODE_GRACE_MS = 15000,
+	/* The same after the host has been silent for CHANNEL_SILENT_MS: if the network had only a
+	 * short fault, the agent connects again within a second. */
+	NODE_SILENT_GRACE_MS = 2000,
 };
 
 /* Maximum of a node's CPUs (in 10^-9) and of its memory (in bytes). The scheduler subtracts what
@@ -36,6 +40,7 @@ struct reports {
 	struct map attachments;	/* private: task id -> struct wanted_attachment, not yet in the
 				 * log */
 	struct map deadlines;	/* private: deadlines of nodes without a session -> the node */
+	uint64_t grace_ms;	/* private: NODE_GRACE_MS or more */
 	char waits_for[ID_LEN + 1];	/* private: node that the root's rotation waited for last */
 };
 
@@ -54,6 +59,10 @@ int reports_report(struct reports *t, const struct state *s, const char *node_id
  * connects from, so that no node can claim another's; 0 = not known. */
 void reports_session_begins(struct reports *t, const char *node_id, uint32_t address);
 void reports_session_ends(struct reports *t, const char *node_id, uint64_t now_ms);
+/* The host of a node without a session has stopped answering: shortens the node's grace period to
+ * NODE_SILENT_GRACE_MS. The period stays long if the user has extended it, or if most nodes are
+ * missing: then the fault is more likely in the managers' network. */
+void reports_silent(struct reports *t, const char *node_id, uint64_t now_ms);
 /* The node leaves the swarm: it counts as down when its session ends. */
 void reports_left(struct reports *t, const char *node_id, uint64_t now_ms);
 /* When a node without a session will count as down if reports_write is called then; 0 = none. */

@@ -130,6 +130,15 @@ static void stop_serving(struct step *s, struct agent_session *r)
 	m->lead->pass_due = 1;
 }
 
+/* The agent's connection has ended. */
+static void lose_session(struct step *s, struct agent_session *r, int is_silent)
+{
+	stop_serving(s, r);
+	if (is_silent && s->m->lead)
+		reports_silent(&s->m->lead->reports, r->node_id, s->ev->now_ms);
+	forget_session(s->m, r);
+}
+
 static void drop_session(struct step *s, struct agent_session *r, enum session_end end)
 {
 	r->announced = 0;
@@ -137,18 +146,12 @@ static void drop_session(struct step *s, struct agent_session *r, enum session_e
 		(struct effect_session_drop){ r->at, end };
 }
 
-static void peer_session_down(struct step *s, struct agent_session *r)
-{
-	stop_serving(s, r);
-	forget_session(s->m, r);
-}
-
 /* Ends the session and closes the connection with its agent, which may connect again. */
 static void end_session(struct step *s, struct agent_session *r)
 {
 	drop_session(s, r, SESSION_CLOSE);
 	if (r->at.manager)
-		peer_session_down(s, r);
+		lose_session(s, r, 0);
 	else
 		stop_serving(s, r);
 }
@@ -303,15 +306,15 @@ void sessions_up(struct step *s)
 void sessions_down(struct step *s)
 {
 	struct manager *m = s->m;
-	struct peer_message message = { .kind = PEER_SESSION_DOWN, .id = s->ev->session_down.id };
+	struct peer_message message = { .kind = PEER_SESSION_DOWN, .id = s->ev->session_down.id,
+					.status = s->ev->session_down.is_silent };
 	struct agent_session *r = find_session_at(m, address_here(s->ev->session_down.id));
 
 	if (!r)
 		return;
 	if (!m->lead && is_announced(m, r))
 		step_send(s, m->leader, &message);
-	stop_serving(s, r);
-	forget_session(m, r);
+	lose_session(s, r, s->ev->session_down.is_silent);
 }
 
 void sessions_message(struct step *s)
@@ -385,7 +388,7 @@ void sessions_peer(struct step *s, uint64_t peer, const struct peer_message *mes
 	} else if (!r) {
 		step_send(s, peer, &unknown);
 	} else if (message->kind == PEER_SESSION_DOWN) {
-		peer_session_down(s, r);
+		lose_session(s, r, message->status);
 	} else {
 		take_session_report(s, r, message->body);
 	}
@@ -402,8 +405,20 @@ void sessions_peer_down(struct step *s, uint64_t peer)
 		next = map_next(e);
 		if (r->at.manager != peer)
 			break;
-		peer_session_down(s, r);
+		lose_session(s, r, 0);
 	}
+}
+
+void sessions_peer_silent(struct step *s, uint64_t peer)
+{
+	const struct raft_member *member = raft_member(&s->m->raft, peer);
+	struct slice about = slice_of(member ? member->about : NULL);
+
+	if (!s->m->lead || !member)
+		return;
+	reports_silent(&s->m->lead->reports, arena_str(&s->m->scratch, slice_cut(&about, ' ')),
+		       s->ev->now_ms);
+	s->m->lead->pass_due = 1;
 }
 
 void sessions_outgoing(struct step *s, struct effect *x)

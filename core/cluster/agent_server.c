@@ -86,7 +86,7 @@ static void begin_next_session(struct agent_session_end *e)
 	e->id = a->handler->draw(a->handler->context);
 	(void)map_set(&a->ends, map_id_key(&e->id), e);
 	e->restarting = 0;
-	a->handler->down(a->handler->context, old);
+	a->handler->down(a->handler->context, old, 0);
 	tell_up(e);
 }
 
@@ -115,13 +115,14 @@ static void on_agent_end(struct channel *c, int err, const struct errmsg *why)
 	struct agent_session_end *e = c->context;
 	struct agent_server *a = e->agents;
 	uint64_t id = e->id;
+	int is_silent = c->is_silent;
 
 	/* A closed channel no longer has the node's id, but `up` reported it with this number. */
 	if (!e->closing && err != ERR_UNAVAILABLE)
 		log_printf(LOG_WARNING, "agents: connection %llu ended: %s", (unsigned long long)id,
 			   why->text[0] ? why->text : err_text(err));
 	end_free(e);
-	a->handler->down(a->handler->context, id);
+	a->handler->down(a->handler->context, id, is_silent);
 }
 
 int agent_server_take(struct agent_server *a, struct channel *c)

@@ -44,6 +44,7 @@ void channel_init(struct channel *c, struct loop *l, const struct channel_config
 	buf_init(&c->out, CHANNEL_OUT_MAX);
 	c->out_at = 0;
 	c->kept = 0;
+	c->is_silent = 0;
 	c->failed = 0;
 	c->why.text[0] = '\0';
 }
@@ -236,6 +237,21 @@ static void begin_handshake(struct channel *c, int dialed)
 	mem_wipe(config.seed, sizeof(config.seed));
 }
 
+/* error: an errno, or 0 at the end of the stream. */
+static int explain_end(struct channel *c, int error)
+{
+	const char *what = "the other end closed the connection";
+
+	if (error == ETIMEDOUT || error == EHOSTUNREACH || error == ENETUNREACH) {
+		/* A connection also times out if only the other process does not read. */
+		c->is_silent = sock_silent_ms(c->watch.fd) >= CHANNEL_SILENT_MS * 9 / 10;
+		what = "the other host no longer answers";
+	} else if (c->stage != CHANNEL_OPEN) {
+		what = "the other end closed the connection during the handshake";
+	}
+	return errmsg_set(&c->why, ERR_UNAVAILABLE, "%s", what);
+}
+
 /* ---- writing ---- */
 
 static void drop_sent(struct channel *c)
@@ -280,7 +296,7 @@ static int write_tls_records(struct channel *c)
 		if (n < 0 && errno == EAGAIN)
 			return 0;
 		if (n < 0)
-			return errmsg_set(&c->why, ERR_UNAVAILABLE, "the connection broke");
+			return explain_end(c, errno);
 		tls_sent(&c->secret->tls, (size_t)n);
 	}
 }
@@ -416,17 +432,6 @@ static int feed_tls(struct channel *c, struct slice *in)
 			return errmsg_set(&c->why, ERR_LIMIT, "the handshake got stuck");
 	}
 	return 0;
-}
-
-static int explain_end(struct channel *c, int error)
-{
-	const char *what = "the other end closed the connection";
-
-	if (error == ETIMEDOUT || error == EHOSTUNREACH || error == ENETUNREACH)
-		what = "the other host no longer answers";
-	else if (c->stage != CHANNEL_OPEN)
-		what = "the other end closed the connection during the handshake";
-	return errmsg_set(&c->why, ERR_UNAVAILABLE, "%s", what);
 }
 
 /* Reads the socket once. In a lane, only consumed bytes are removed from the socket. LATER: read

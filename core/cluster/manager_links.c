@@ -240,7 +240,7 @@ static void go_up(struct peer_link *link, const struct hello *h)
 	loop_timer_clear(p->loop, &peer->retry);
 	channel_keep(link->channel, PEERS_MESSAGE_MAX);
 	if (old)
-		p->handler->down(p->handler->context, id);
+		p->handler->down(p->handler->context, id, 0);
 	p->handler->up(p->handler->context, id, channel_peer_name(link->channel),
 		       channel_peer_number(link->channel));
 }
@@ -389,7 +389,7 @@ static void on_peer_end(struct channel *c, int err, const struct errmsg *why)
 	enum link_stage stage = link->stage;
 	uint64_t id = peer ? peer->id : 0;
 	int unanswered = err == ERR_TIMEOUT && c->stage == CHANNEL_CONNECTING;
-	int tell;
+	int is_silent = c->is_silent, tell;
 
 	log_end(link, err, why->text[0] ? why->text : err_text(err));
 	link_free(link);
@@ -406,7 +406,7 @@ static void on_peer_end(struct channel *c, int err, const struct errmsg *why)
 	redial_peer_later(peer);
 	let_go(peer);
 	if (tell)
-		p->handler->down(p->handler->context, id);
+		p->handler->down(p->handler->context, id, is_silent);
 }
 
 /* ---- functions of manager_links.h ---- */

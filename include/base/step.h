@@ -104,6 +104,7 @@ struct event_peer_up {		/* connected */
 
 struct event_peer_down {	/* the connection ended or failed */
 	uint64_t id;
+	int is_silent;		/* because the other host's kernel stopped answering */
 };
 
 struct event_peer_message {
@@ -139,6 +140,7 @@ struct event_session_up {
 
 struct event_session_down {
 	uint64_t id;
+	int is_silent;		/* as in struct event_peer_down */
 };
 
 struct event_session_message {

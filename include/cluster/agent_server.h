@@ -56,8 +56,8 @@ struct agent_server_handler {
 	/* An agent connected from that IPv4 address; node_id: the common name in its certificate,
 	 * valid during the call. */
 	void (*up)(void *context, uint64_t id, const char *node_id, uint32_t address);
-	/* The connection closed: the last messages may be lost. */
-	void (*down)(void *context, uint64_t id);
+	/* The connection closed: the last messages may be lost. is_silent: see struct channel. */
+	void (*down)(void *context, uint64_t id, int is_silent);
 	/* body is valid during the call. */
 	void (*message)(void *context, uint64_t id, struct slice body);
 };

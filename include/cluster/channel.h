@@ -82,6 +82,8 @@ struct channel {
 	 * without text. */
 	void (*ended)(struct channel *c, int err, const struct errmsg *why);
 	enum channel_stage stage;	/* read */
+	int is_silent;			/* read, in `ended`: the other host stopped answering. A
+					 * host answers even if its process is busy or frozen */
 	struct loop *loop;		/* private, as all fields below */
 	const struct channel_config *config;
 	struct loop_watch watch;

@@ -49,8 +49,8 @@ struct manager_links_handler {
 	 * call. */
 	void (*up)(void *context, uint64_t id, const char *name, uint64_t number);
 	/* The connection ended, and the last messages may be lost. Or a manager of the set cannot
-	 * be reached: called once until it is up again. */
-	void (*down)(void *context, uint64_t id);
+	 * be reached: called once until it is up again. is_silent: see struct channel. */
+	void (*down)(void *context, uint64_t id, int is_silent);
 	/* body is valid during the call. */
 	void (*message)(void *context, uint64_t id, struct slice body);
 };

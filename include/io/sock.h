@@ -88,6 +88,9 @@ void sock_keepalive(int fd);
 /* Like sock_keepalive, but the connection also fails when the other end does not answer anything
  * for limit_ms, neither unacknowledged data nor the kernel's probes, one each second. */
 void sock_end_when_silent(int fd, unsigned limit_ms);
+/* Returns the time since the other end's kernel last acknowledged a packet, also after the
+ * connection has failed; 0 if that time is not known. */
+uint32_t sock_silent_ms(int fd);
 /* Makes the next close discard unsent data and reset the connection. */
 void sock_reset_on_close(int fd);
 #endif

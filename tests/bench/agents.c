@@ -109,7 +109,7 @@ static void agent_restart(uint32_t i)
 {
 	post_event(HOST,
 		   (struct event){ .kind = EVENT_SESSION_DOWN,
-				   .session_down = { agents[i].session } });
+				   .session_down.id = agents[i].session });
 	begin_agent_session(i);
 }
 
@@ -178,7 +178,7 @@ static void drop_bench_session(uint32_t h, const struct effect_session_drop *x)
 	if (x->to.id == hosts[h].own_session) {
 		post_event(h,
 			   (struct event){ .kind = EVENT_SESSION_DOWN,
-					   .session_down = { x->to.id } });
+					   .session_down.id = x->to.id });
 		own_begin(h);
 	} else if (find_agent(x->to.id, &i)) {
 		check_that(x->end == SESSION_RESTART, "an agent is sent away");
@@ -470,7 +470,7 @@ int main(int argc, char **argv)
 	hosts[0].dead = 1;
 	for (uint32_t h = 1; h < MANAGERS; h++)
 		post_event(h, (struct event){ .kind = EVENT_PEER_DOWN,
-					      .peer_down = { hosts[0].config.raft_id } });
+					      .peer_down.id = hosts[0].config.raft_id });
 	WAIT(ready == agent_count, "not all agents have a session again");
 	leader = hosts[1].manager->lead ? 1 : 2;
 	printf("the leader is killed: all have a session with the next one (%s) after %.2f s; "

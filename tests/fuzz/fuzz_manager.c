@@ -90,7 +90,7 @@ static void begin_session(struct world *w)
 	if (w->session)
 		step_manager(w,
 			     (struct event){ .kind = EVENT_SESSION_DOWN,
-					     .session_down = { w->session } });
+					     .session_down.id = w->session });
 	step_manager(w, (struct event){ .kind = EVENT_SESSION_UP,
 					.session_up = { ++w->session, SLICE(NODE) } });
 }

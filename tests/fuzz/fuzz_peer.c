@@ -109,7 +109,7 @@ static void feed_messages(struct bench *b, struct slice in)
 		settle_bench(b);
 		in = (struct slice){ in.data + n, in.len - n };
 	}
-	step_peer_bench(b, (struct event){ .kind = EVENT_PEER_DOWN, .peer_down = { STRANGER } });
+	step_peer_bench(b, (struct event){ .kind = EVENT_PEER_DOWN, .peer_down.id = STRANGER });
 	settle_bench(b);
 }
 

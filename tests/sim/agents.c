@@ -11,7 +11,7 @@ enum {
 	WINDOW_US = 1 * SECOND,		/* time in which agents whose manager failed reconnect */
 	RETRY_LEAST_US = 100 * MS, RETRY_MOST_US = 8 * SECOND,
 	HELD_US = 40 * MS,		/* until a blocked message is tried again */
-	SILENT_US = 15 * SECOND,	/* three missed heartbeats */
+	SILENT_US = 2 * SECOND,		/* CHANNEL_SILENT_MS */
 };
 
 enum { TO_AGENT, TO_MANAGER };
@@ -25,7 +25,7 @@ static uint64_t agent_travel_us(struct sim *sim)
 
 static void sim_worker_down(struct host *host)
 {
-	struct event down = { .kind = EVENT_SESSION_DOWN, .session_down = { host->session } };
+	struct event down = { .kind = EVENT_SESSION_DOWN, .session_down.id = host->session };
 
 	if (!host->session)
 		return;
@@ -81,7 +81,7 @@ static void sim_manager_hears(struct host *agent, int kind, struct slice body)
 	struct agent_link *l = &agent->agent;
 	struct event message = { .kind = EVENT_SESSION_MESSAGE,
 				 .session_message = { l->id, body } };
-	struct event down = { .kind = EVENT_SESSION_DOWN, .session_down = { l->id } };
+	struct event down = { .kind = EVENT_SESSION_DOWN, .session_down.id = l->id };
 	struct event up = { .kind = EVENT_SESSION_UP,
 			    .session_up = { .node_id = slice_of(agent->node_id),
 					    .address = host_address(agent) } };
@@ -202,10 +202,19 @@ static void agent_dials_later(struct host *host, uint64_t delay_us)
 
 static void gone_due(struct sim *sim, struct happening *h)
 {
-	struct event down = { .kind = EVENT_SESSION_DOWN, .session_down = { h->id } };
+	struct event down = { .kind = EVENT_SESSION_DOWN, .session_down = { h->id, h->more != 0 } };
 
 	(void)sim;
 	host_deliver(h->host, 0, MANAGER, &down);
+}
+
+/* Tells the agent's manager that the connection has ended. Only silence takes a second. */
+static void gone_later(const struct agent_link *l, uint64_t delay_us)
+{
+	struct happening *h = sim_at_host(l->at, 0, delay_us, gone_due, NULL);
+
+	h->id = l->id;
+	h->more = delay_us >= SECOND;
 }
 
 static void lost_due(struct sim *sim, struct happening *h)
@@ -225,7 +234,7 @@ static void end_agent_link(struct host *agent, uint64_t agent_us, uint64_t manag
 
 	if (!l->epoch)
 		return;
-	sim_at_host(l->at, 0, manager_us, gone_due, NULL)->id = l->id;
+	gone_later(l, manager_us);
 	sim_at_host(agent, 0, agent_us, lost_due, NULL)->id = l->epoch;
 }
 
@@ -246,14 +255,13 @@ void agents_crash(struct host *host, int silent)
 	struct sim *sim = host->sim;
 
 	if (host->agent.epoch)
-		sim_at_host(host->agent.at, 0, silent ? sim_between(sim, 5 * SECOND, SILENT_US) :
-			    sim_between(sim, 50, 2 * MS), gone_due, NULL)->id = host->agent.id;
+		gone_later(&host->agent, silent ? SILENT_US : sim_between(sim, 50, 2 * MS));
 	host->agent = (struct agent_link){ 0 };
 	for (int i = 0; i < HOSTS; i++) {
 		struct host *agent = &sim->hosts[i];
 
 		if (agent->agent.epoch && agent->agent.at == host)
-			sim_at_host(agent, 0, silent ? sim_between(sim, 2 * SECOND, SILENT_US) :
+			sim_at_host(agent, 0, silent ? sim_between(sim, SILENT_US, 2 * SILENT_US) :
 				    sim_between(sim, 50, 2 * MS), lost_due,
 				    NULL)->id = agent->agent.epoch;
 	}
@@ -316,7 +324,7 @@ void agents_send(struct host *manager, const struct effect_session_send *x)
 void agents_drop(struct host *manager, const struct effect_session_drop *x)
 {
 	struct host *agent = find_agent(manager, x->to.id);
-	struct event down = { .kind = EVENT_SESSION_DOWN, .session_down = { x->to.id } };
+	struct event down = { .kind = EVENT_SESSION_DOWN, .session_down.id = x->to.id };
 
 	if (!agent) {
 		scenario_event(manager->sim, "%s closes a session%s", manager->name,

@@ -445,7 +445,7 @@ static void own_session_up(struct host *host)
 
 static void drop_host_session(struct host *host, uint64_t id)
 {
-	struct event down = { .kind = EVENT_SESSION_DOWN, .session_down = { id } };
+	struct event down = { .kind = EVENT_SESSION_DOWN, .session_down.id = id };
 
 	if (id != host->session)
 		return;

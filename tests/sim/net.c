@@ -35,8 +35,10 @@ static void peer_dials_later(struct host *host, struct host *to, uint64_t delay_
 static void end_down(struct host *host, struct host *other)
 {
 	struct peer_end *end = end_of(host, other);
-	struct event ev = { .kind = EVENT_PEER_DOWN, .peer_down = { end->raft_id } };
+	struct event ev = { .kind = EVENT_PEER_DOWN,
+			    .peer_down = { end->raft_id, end->is_silent } };
 
+	end->is_silent = 0;
 	end->epoch = 0;
 	host_deliver(host, 0, MANAGER, &ev);
 	if (end->wanted)
@@ -102,7 +104,7 @@ static int try_dial(struct host *host, struct host *to)
 		return 0;
 	if (!to->up || to->is_worker) {
 		struct event ev = { .kind = EVENT_PEER_DOWN,
-				    .peer_down = { end_of(host, to)->wanted_id } };
+				    .peer_down.id = end_of(host, to)->wanted_id };
 
 		if (end_of(host, to)->wanted)
 			host_deliver(host, 0, MANAGER, &ev);
@@ -302,10 +304,12 @@ void net_crash(struct host *host, int silent)
 		struct host *other = &sim->hosts[i];
 		struct peer_end *theirs = end_of(other, host);
 
-		if (host->peers[i].epoch && theirs->epoch == host->peers[i].epoch)
-			down_later(other, host, silent || is_cut(host, other) ?
+		if (host->peers[i].epoch && theirs->epoch == host->peers[i].epoch) {
+			theirs->is_silent = silent || is_cut(host, other);
+			down_later(other, host, theirs->is_silent ?
 				   sim_between(sim, SILENT_US / 2, SILENT_US) :
 				   sim_between(sim, 50, 2 * MS));
+		}
 		host->peers[i] = (struct peer_end){ 0 };
 	}
 }

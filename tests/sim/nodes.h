@@ -116,7 +116,7 @@ void agents_begin(struct host *host);
 void agents_crash(struct host *host, int silent);
 /* Ends the agent's connection. */
 void agents_reset(struct host *agent);
-/* No message passes: both ends notice it after three missed heartbeats. */
+/* No message passes: both ends notice it after CHANNEL_SILENT_MS. */
 void agents_cut(struct host *agent);
 /* On a worker: a message from its worker part; a message from its manager part. */
 void agents_send_up(struct host *host, const struct effect_session_send *x);

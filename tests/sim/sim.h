@@ -216,6 +216,7 @@ struct peer_end {
 	uint64_t held_us;	/* messages are blocked until then */
 	int wanted;		/* requested by EFFECT_PEERS */
 	uint64_t wanted_id;
+	int is_silent;		/* the connection will end without a word of the other host */
 	int dialing;		/* a connection attempt is under way */
 };
 

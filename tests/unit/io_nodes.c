@@ -86,9 +86,10 @@ static void on_fixture_up(void *context, uint64_t id, const char *node_id, uint3
 	buf_printf(&((struct manager_end *)context)->story, "+%u:%s ", (unsigned)id, node_id);
 }
 
-static void on_fixture_down(void *context, uint64_t id)
+static void on_fixture_down(void *context, uint64_t id, int is_silent)
 {
-	buf_printf(&((struct manager_end *)context)->story, "-%u ", (unsigned)id);
+	buf_printf(&((struct manager_end *)context)->story, "-%u%s ", (unsigned)id,
+		   is_silent ? " silent" : "");
 }
 
 static void on_fixture_message(void *context, uint64_t id, struct slice body)

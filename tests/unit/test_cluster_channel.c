@@ -50,9 +50,10 @@ static void on_host_up(void *context, uint64_t id, const char *name, uint64_t nu
 	buf_printf(&((struct host *)context)->story, "+%u ", (unsigned)id);
 }
 
-static void on_host_down(void *context, uint64_t id)
+static void on_host_down(void *context, uint64_t id, int is_silent)
 {
-	buf_printf(&((struct host *)context)->story, "-%u ", (unsigned)id);
+	buf_printf(&((struct host *)context)->story, "-%u%s ", (unsigned)id,
+		   is_silent ? " silent" : "");
 }
 
 static void on_host_message(void *context, uint64_t id, struct slice body)

@@ -59,11 +59,12 @@ static void on_node_up(void *context, uint64_t id, const char *name, uint64_t nu
 	n->is_up[id] = 1;
 }
 
-static void on_node_down(void *context, uint64_t id)
+static void on_node_down(void *context, uint64_t id, int is_silent)
 {
 	struct node *n = context;
 
-	buf_printf(&n->story, "-%u ", (unsigned)id);
+	buf_printf(&n->story, "-%u%s ", (unsigned)id,
+		   is_silent ? " silent" : "");
 	if (id > NODES_MAX)
 		return;
 	n->is_up[id] = 0;

@@ -8,6 +8,7 @@
 #define GLOBAL(image, task) \
 	"{\"TaskTemplate\":{\"ContainerSpec\":{\"Image\":\"" image "\"}" task "}," \
 	"\"Mode\":{\"Global\":{}}}"
+#define DELAYED RESTART("\"Delay\":" SECONDS(5))
 #define HOUR 3600
 
 static struct world *three_nodes(void)
@@ -44,8 +45,7 @@ TEST(tasks_of_a_node_that_is_down_go_elsewhere_and_stay_there)
 		"0 t2 web.2 n2 running want running\n"
 		"0 t3 web.3 n3 running want running\n"
 		"0 t2 web.2 n2 running want shutdown\n"
-		"0 t4 web.2 n1 ready want ready\n"
-		"5 t4 web.2 n1 running want running\n"
+		"0 t4 web.2 n1 running want running\n"
 		"20 t2 web.2 n2 shutdown want shutdown\n");
 	world_free(w);
 }
@@ -54,7 +54,7 @@ TEST(a_node_that_is_back_before_the_delay_is_over_stops_its_old_task)
 {
 	struct world *w = three_nodes();
 
-	world_create(w, "web", SERVICE(3, "a", "", ""), NULL);
+	world_create(w, "web", SERVICE(3, "a", DELAYED, ""), NULL);
 	node_down(w, "n3");
 	world_pass(w, 2);
 	w->agents_stop = 1;
@@ -77,7 +77,7 @@ TEST(a_leader_change_in_the_middle_of_it_changes_nothing)
 {
 	struct world *w = three_nodes();
 
-	world_create(w, "web", SERVICE(3, "a", "", ""), NULL);
+	world_create(w, "web", SERVICE(3, "a", DELAYED, ""), NULL);
 	world_new_leader(w);
 	node_down(w, "n2");
 	world_new_leader(w);
@@ -158,7 +158,7 @@ TEST(all_down_and_all_back)
 {
 	struct world *w = three_nodes();
 
-	world_create(w, "web", SERVICE(2, "a", "", ""), NULL);
+	world_create(w, "web", SERVICE(2, "a", DELAYED, ""), NULL);
 	(void)world_trace(w);
 	node_down(w, "n3");
 	node_down(w, "n2");
@@ -317,11 +317,10 @@ TEST(a_day_after_a_node_was_lost_its_tasks_are_given_up)
 		"0 t2 web.2 n1 running want running\n"
 		"0 t1 web.1 n1 running want shutdown\n"
 		"0 t2 web.2 n1 running want shutdown\n"
-		"0 t3 web.1 n2 ready want ready\n"
-		"0 t4 web.2 n2 ready want ready\n"
+		"0 t3 web.1 n2 running want running\n"
+		"0 t4 web.2 n2 running want running\n"
 		"0 t2 web.2 n1 running want remove\n"
-		"0 t4 gone\n"
-		"5 t3 web.1 n2 running want running\n");
+		"0 t4 gone\n");
 	world_pass(w, 2 * HOUR);
 	CHECK_STR(world_trace(w),
 		"86400 t1 web.1 n1 orphaned want shutdown\n"

@@ -224,8 +224,7 @@ TEST(node_down_and_removed)
 		"0 t1 web.1 n1 running want shutdown\n"
 		"0 t2 web.1 - pending want ready: no suitable node (1 node not available for "
 		"new tasks)\n"
-		"0 t2 web.1 n2 ready want ready\n"
-		"5 t2 web.1 n2 running want running\n"
+		"0 t2 web.1 n2 running want running\n"
 		"10 t1 web.1 n1 orphaned want shutdown\n"
 		"10 t2 web.1 n2 orphaned want shutdown\n"
 		"10 t3 web.1 - pending want ready: no suitable node\n");

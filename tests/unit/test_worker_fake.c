@@ -750,7 +750,7 @@ void fake_session_up(struct fake *f)
 
 void fake_session_down(struct fake *f)
 {
-	struct event ev = { .kind = EVENT_SESSION_DOWN, .session_down = { f->session } };
+	struct event ev = { .kind = EVENT_SESSION_DOWN, .session_down.id = f->session };
 
 	step_worker(f, &ev);
 }

@@ -65,13 +65,6 @@ int slot_is_occupied(const struct service_pass *sc, const struct slot *slot)
 	       (task_is_of_run(sc->service, newest) && !restart_wanted(slot, newest));
 }
 
-static int64_t restart_delay(const struct task *t)
-{
-	const struct restart_policy *p = t->spec.restart_policy;
-
-	return p && p->delay ? *p->delay : RESTART_DELAY_DEFAULT;
-}
-
 /* Returns 1 if another task of the slot already runs with the current spec: after a rollback, the
  * old task may not have been stopped yet. */
 static int has_better(const struct service_pass *sc, const struct slot *slot, const struct task *t)
@@ -94,14 +87,19 @@ static int is_overtaken(const struct service_pass *sc, const struct slot *slot,
 }
 
 /* Returns when the successor of t may start. If t was on a lost node and never started, its own
- * delay counts. */
+ * delay counts. The default delay slows down a program that keeps failing, so unlike in Docker it
+ * does not apply after the loss of a node. */
 static int64_t start_time(const struct task *t, enum node_fitness fitness, int64_t now)
 {
+	const struct restart_policy *p = t->spec.restart_policy;
+
 	if (fitness == NODE_DRAINED)
 		return now;
 	if (fitness != NODE_FITS && t->status.state < TASK_STARTING)
 		return t->start_after > now ? t->start_after : now;
-	return time_after(now, restart_delay(t));
+	if (p && p->delay)
+		return time_after(now, *p->delay);
+	return fitness == NODE_FITS ? time_after(now, RESTART_DELAY_DEFAULT) : now;
 }
 
 static void replace_task(struct service_pass *sc, struct slot *slot, const struct task *t)
