@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "applets/cli/inspect.h"
+#include "applets/cli/moves.h"
 #include "applets/node/node.h"
 #include "applets/cli/rows.h"
 #include "applets/cli/task_table.h"
@@ -154,6 +155,7 @@ static int remove_nodes(struct cli *cli)
 struct update_options {
 	struct option_number availability, role;
 	struct strings label_add, label_rm;
+	int wait;
 };
 
 static void apply_node_update(struct arena *a, const struct update_options *o,
@@ -220,13 +222,19 @@ static int update_node(struct cli *cli)
 {
 	const struct update_options *o = cli->options;
 	struct errmsg msg = { { 0 } };
+	struct node n;
 
+	if (o->wait == OPTION_YES && o->availability.value != AVAILABILITY_DRAIN)
+		return cli_usage(cli, "--wait needs --availability drain");
 	if (!o->availability.given && !o->role.given && !o->label_add.count && !o->label_rm.count)
 		return cli_usage(cli, "no change is given: use at least one option");
 	if (change_one_node(cli, cli->args[0], o, &msg) < 0)
 		return cli_failed(cli, &msg);
 	cli_printf(cli, CLI_OUT, "%s\n", cli->args[0]);
-	return 0;
+	if (o->wait != OPTION_YES)
+		return 0;
+	return get_node(cli, cli->args[0], &n, &msg) < 0 ? cli_failed(cli, &msg) :
+	       moves_wait_drained(cli, n.meta.id);
 }
 
 /* ---- promote, demote --------------------------------------------------------------- */
@@ -289,6 +297,7 @@ static const struct option update_options[] = {
 	ROW("label-add", OPTION_LIST, label_add, "Add a label (key=value)", NULL),
 	ROW("label-rm", OPTION_LIST, label_rm, "Remove a label by its key", NULL),
 	ROW("role", OPTION_CHOICE, role, "Role of the node", roles),
+	ROW("wait", OPTION_FLAG, wait, "Wait until a drained node's tasks run elsewhere", NULL),
 	{ .name = NULL },
 };
 

@@ -72,6 +72,8 @@ static const char *const service_modes[] = {
 	    "Do not show progress", NULL), \
 	ROW("read-only", 0, OPTION_FLAG, read_only, NULL, \
 	    "Mount the container's root file system read-only", NULL), \
+	ROW("rebalance", 0, OPTION_STRING, rebalance, NULL, \
+	    "Move up to so many tasks a minute to emptier nodes; \"\" = none", NULL), \
 	ROW("replicas", 0, OPTION_COUNT, replicas, NULL, \
 	    "Number of tasks; of a job: how many have to complete", NULL), \
 	ROW("replicas-max-per-node", 0, OPTION_COUNT, replicas_max_per_node, "0 = no limit", \

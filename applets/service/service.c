@@ -1,6 +1,7 @@
 #include <string.h>
 
 #include "applets/cli/inspect.h"
+#include "applets/cli/moves.h"
 #include "applets/cli/progress.h"
 #include "applets/cli/registry_auth.h"
 #include "applets/cli/resolve.h"
@@ -391,6 +392,17 @@ static int scale_services(struct cli *cli)
 	return status;
 }
 
+static int rebalance_services(struct cli *cli)
+{
+	const struct wait_options *o = cli->options;
+	int status = 0;
+
+	for (int i = 0; i < cli->arg_count; i++)
+		status |= moves_rebalance(cli, cli->args[i], o->detach == OPTION_YES,
+					  o->quiet == OPTION_YES);
+	return status;
+}
+
 static int remove_services(struct cli *cli)
 {
 	return cli_delete(cli, "/services/%s");
@@ -497,6 +509,10 @@ const struct command service_commands[] = {
 	  .arguments = "SERVICE [SERVICE...]", .options = task_options,
 	  .size = sizeof(struct rows_options), .run = list_service_tasks, .shows = 1, .args_min = 1,
 		  .args_max = -1 },
+	{ .name = "rebalance", .summary = "Spread the tasks of services evenly over the nodes",
+	  .arguments = "SERVICE [SERVICE...]", .options = wait_options,
+	  .size = sizeof(struct wait_options), .run = rebalance_services, .args_min = 1,
+	  .args_max = -1 },
 	{ .name = "rm", .summary = "Remove one or more services",
 	  .arguments = "SERVICE [SERVICE...]", .run = remove_services, .args_min = 1,
 	  .args_max = -1 },

@@ -300,6 +300,7 @@ int service_spec_apply(struct arena *a, const struct service_flags *f, struct se
 		t->force_update++;
 	change_label(a, &spec->labels, SCHEDULE_LABEL, f->schedule);
 	change_label(a, &spec->labels, AUTOSCALE_LABEL, f->autoscale);
+	change_label(a, &spec->labels, REBALANCE_LABEL, f->rebalance);
 	if (err == 0)
 		err = apply_log(a, f, t, msg);
 	if (err == 0)

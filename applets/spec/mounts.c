@@ -123,6 +123,8 @@ static int set_mount_field(struct arena *a, struct mount_draft *d, const char *k
 		return parse_truth(value, &d->non_recursive, msg);
 	if (strcmp(key, "volume-nocopy") == 0)
 		return parse_truth(value, &d->no_copy, msg);
+	if (strcmp(key, "volume-slot") == 0)
+		return parse_truth(value, &d->of_slot, msg);
 	if (strcmp(key, "tmpfs-mode") == 0)
 		return parse_octal(value, &d->tmpfs_mode, msg);
 	if (strcmp(key, "tmpfs-size") == 0) {
@@ -249,6 +251,8 @@ static int check_draft(const struct mount_draft *d, struct errmsg *msg)
 				"%s", mounts_types[i], mounts_types[d->type]);
 	if (d->type == MOUNT_BIND && (!d->source || !*d->source))
 		return errmsg_set(msg, ERR_INVALID, "a bind mount needs a source");
+	if (d->of_slot && (d->type != MOUNT_VOLUME || !d->source || !*d->source))
+		return errmsg_set(msg, ERR_INVALID, "only a named volume can belong to a slot");
 	if (d->type == MOUNT_TMPFS && d->source)
 		return errmsg_set(msg, ERR_INVALID, "a tmpfs has no source");
 	if (d->propagation && !is_propagation(slice_of(d->propagation)))
@@ -269,6 +273,8 @@ int mounts_finish(struct arena *a, const struct mount_draft *d, struct mount *ou
 		.type = mounts_types[d->type], .source = d->source, .target = d->target,
 		.read_only = d->read_only,
 	};
+	if (d->of_slot)
+		out->source = arena_printf(a, "%s.{{" SLOT_TEMPLATE "}}", d->source);
 	if (d->consistency) {
 		err = write_options(a, d, put_consistency, &out->extra, msg);
 		if (err < 0)

@@ -22,6 +22,7 @@ struct mount_draft {
 	int non_recursive;
 	int has_volume_options;	/* VolumeOptions are written, even without members */
 	int no_copy;
+	int of_slot;		/* each slot has its own volume: NAME.1, NAME.2, ... */
 	const char *driver, *subpath;
 	struct labels labels, driver_options;
 	int64_t tmpfs_size;

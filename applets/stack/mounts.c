@@ -99,6 +99,7 @@ static const struct key bind_keys[] = {
 
 static const struct key volume_option_keys[] = {
 	MOUNT("nocopy", value_bool, no_copy),
+	MOUNT("slot", value_bool, of_slot),
 	MOUNT("subpath", value_text, subpath),
 	{ "labels", NULL, 0, KEY_IGNORED, NULL },
 	{ NULL, NULL, 0, KEY_LOAD, NULL },

@@ -64,14 +64,42 @@ static void put_container_labels(struct create *c, const char *key, const struct
 	json_close_object(c->w);
 }
 
+/* Writes "DOCKER_RESOURCE_GPU=a,b" for each kind of generic resource. GPU runtimes read it. */
+static void put_resources_env(struct create *c)
+{
+	const struct list *all = &c->task->generic_resources;
+	struct labels kinds = { 0 };
+
+	for (uint32_t i = 0; i < all->count; i++) {
+		const struct generic_resource *g = LIST_AT(all, struct generic_resource, i);
+		const char *value, *before;
+		char *kind;
+
+		if (!g->named && !g->discrete)
+			continue;
+		kind = arena_str(c->a, slice_of(g->named ? g->named->kind : g->discrete->kind));
+		for (char *at = kind; *at; at++)
+			*at = *at >= 'a' && *at <= 'z' ? (char)(*at - 'a' + 'A') : *at;
+		value = g->named ? arena_str(c->a, slice_of(g->named->value)) :
+			arena_printf(c->a, "%lld", (long long)g->discrete->value);
+		before = labels_get(&kinds, kind);
+		kinds = labels_with(c->a, &kinds, kind, before ?
+				    arena_printf(c->a, "%s,%s", before, value) :
+				    arena_printf(c->a, "DOCKER_RESOURCE_%s=%s", kind, value));
+	}
+	for (uint32_t i = 0; i < kinds.count; i++)
+		json_write_str(c->w, kinds.items[i].value);
+}
+
 static void put_container_env(struct create *c)
 {
-	if (c->spec->env.count == 0)
+	if (c->spec->env.count + c->task->generic_resources.count == 0)
 		return;
 	json_write_key(c->w, "Env");
 	json_open_array(c->w);
 	for (uint32_t i = 0; i < c->spec->env.count; i++)
 		json_write_str(c->w, fill_template(c, c->spec->env.items[i], 0));
+	put_resources_env(c);
 	json_close_array(c->w);
 }
 

@@ -411,6 +411,8 @@ static const struct field service_fields[] = {
 	ROW(service, start_after, "StartAfter", FIELD_STRINGS, OMIT | FIELD_INTERNAL),
 	ROW(service, registry_auth, "RegistryAuth", FIELD_STRING, OMIT | FIELD_INTERNAL),
 	ROW_TABLE(service, job_status, "JobStatus", FIELD_POINTER, OMIT, &job_status_table),
+	ROW(service, rebalancing_since, "RebalancingSince", FIELD_TIME, OMIT),
+	ROW(service, homes, "Homes", FIELD_STRINGS, OMIT | FIELD_INTERNAL),
 	ROW(service, replaces_spec, "ReplacesSpec", FIELD_BOOL, OMIT | FIELD_INTERNAL),
 	{ 0 },
 };

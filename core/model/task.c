@@ -88,6 +88,10 @@ static const struct field task_fields[] = {
 	ROW(task, running_at, "RunningAt", FIELD_TIME, OMIT | FIELD_INTERNAL),
 	ROW(task, registry_auth, "RegistryAuth", FIELD_STRING, OMIT | FIELD_INTERNAL),
 	ROW_TABLE(task, job_iteration, "JobIteration", FIELD_POINTER, OMIT, &version_table),
+	ROW_TABLE(task, generic_resources, "GenericResources", FIELD_LIST, OMIT,
+		  &generic_resource_table),
+	ROW(task, home, "Home", FIELD_STRING, OMIT | FIELD_INTERNAL),
+	ROW(task, move_to, "MoveTo", FIELD_STRING, OMIT | FIELD_INTERNAL),
 	{ 0 },
 };
 const struct table task_table = { "Task", sizeof(struct task), TABLE_NO_EXTRA, task_fields };
@@ -118,6 +122,19 @@ int task_ended_by_itself(const struct task *t)
 {
 	return t->status.state == TASK_COMPLETE || t->status.state == TASK_FAILED ||
 		t->status.state == TASK_REJECTED;
+}
+
+int task_occupies_node(const struct task *t)
+{
+	return t->node_id && t->status.state >= TASK_ASSIGNED && !task_is_dead(t);
+}
+
+const struct resource_limits *task_reservations(const struct task *t)
+{
+	static const struct resource_limits none;
+
+	return t->spec.resources && t->spec.resources->reservations ?
+		t->spec.resources->reservations : &none;
 }
 
 const char *task_name(struct arena *a, const struct task *t)

@@ -264,8 +264,15 @@ struct update_status {
 #define SCHEDULE_MISSED_LABEL "swarmbox.schedule.missed"
 
 /* Label of a service that scales by itself: "2-10:cpu=60" is 2 to 10 replicas, so that they use
- * 60 % of their CPU limit on average; or memory=60, or both. */
+ * 60 % of their CPU limit on average; or memory=60, or requests=100 a second for each task. */
 #define AUTOSCALE_LABEL "swarmbox.autoscale"
+
+/* Label of a service that spreads evenly again by itself: it moves at most so many tasks a
+ * minute. */
+#define REBALANCE_LABEL "swarmbox.rebalance"
+
+/* A volume with this template in its name belongs to one slot. */
+#define SLOT_TEMPLATE ".Task.Slot"
 
 struct job_status {
 	uint64_t iteration;	/* number of the current run; each update begins the next */
@@ -287,6 +294,11 @@ struct service {
 	 * nodes with a task of the service get them */
 	const char *registry_auth;
 	struct job_status *job_status;	/* of a job, else NULL */
+	/* Unix ns when a user asked to spread the tasks evenly; 0: that has ended */
+	int64_t rebalancing_since;
+	/* internal: for slots 1, 2, ... that scaling has removed, the id of the node with their
+	 * volume, or "" */
+	struct strings homes;
 	/* internal, only in a transaction: the stored spec becomes the previous spec, so the log
 	 * entry does not contain it again */
 	int replaces_spec;

@@ -68,6 +68,9 @@ struct task {
 	int64_t running_at;	/* internal: Unix ns when it was first RUNNING; 0: never */
 	const char *registry_auth;	/* internal: of its service when it was created */
 	uint64_t *job_iteration;	/* a job's task: the run that it belongs to; else NULL */
+	struct list generic_resources;	/* struct generic_resource: its share of its node's */
+	const char *home;	/* internal: id of the node that has its slot's data, or NULL */
+	const char *move_to;	/* internal: id of the node that rebalancing chose, or NULL */
 };
 
 extern const struct table task_table, task_status_table;
@@ -86,6 +89,10 @@ int task_is_dead(const struct task *t);
 /* Returns 1 if the task ended without an order to stop, and not because its node was drained or
  * lost. */
 int task_ended_by_itself(const struct task *t);
+/* Returns 1 if the task is assigned to a node and has not ended. */
+int task_occupies_node(const struct task *t);
+/* Returns what the task reserves; never NULL. */
+const struct resource_limits *task_reservations(const struct task *t);
 /* Returns "web.1.<id>", or "web.<node id>.<id>" in a global service; in the arena. */
 const char *task_name(struct arena *a, const struct task *t);
 #endif

@@ -36,8 +36,8 @@ TEST(no_suitable_node)
 	CHECK_STR(world_trace(w),
 		"0 t1 web.1 - pending want running: no suitable node\n"
 		"0 t1 web.1 n1 running want running\n"
-		"0 t2 web.2 - pending want running: no suitable node (insufficient resources "
-		"on 1 node)\n"
+		"0 t2 web.2 - pending want running: no suitable node (1 has insufficient "
+		"CPU)\n"
 		"0 t2 web.2 n2 running want running\n"
 		"0 t3 db.1 - pending want running: no suitable node (1 node not available for "
 		"new tasks; scheduling constraints not satisfied on 1 node)\n"
@@ -73,8 +73,50 @@ TEST(a_node_has_the_generic_resources_that_its_tasks_reserve)
 		"0 t1 disk.1 n1 running want running\n"
 		"0 t2 disk.2 n1 running want running\n"
 		"0 t3 learn.1 n1 running want running\n"
-		"0 t4 learn.2 - pending want running: no suitable node (insufficient resources "
-		"on 1 node)\n");
+		"0 t4 learn.2 - pending want running: no suitable node (1 has insufficient "
+		"generic resources)\n");
+	world_free(w);
+}
+
+TEST(no_two_tasks_get_the_same_named_resource)
+{
+	struct named_resource a = { "GPU", "a" }, b = { "GPU", "b" };
+	struct generic_resource all[] = { { NULL, &a }, { NULL, &b } };
+	struct world *w = world_new(1);
+	struct node n;
+
+	world_node(w, "n1");
+	n = *state_node(&w->state, "n1");
+	n.description.resources.generic_resources = (struct list){ all, 2 };
+	world_put_node(w, &n);
+	world_create(w, "learn", SERVICE(1, "a", ",\"Resources\":{\"Reservations\":"
+		"{\"GenericResources\":[{\"DiscreteResourceSpec\":"
+		"{\"Kind\":\"GPU\",\"Value\":1}}]}}", ""), NULL);
+	world_scale(w, "learn", 2);
+	for (uint32_t i = 0; i < 2; i++) {
+		const struct list *has = &world_task(w, i + 1)->generic_resources;
+
+		CHECK_INT(has->count, 1);
+		CHECK(model_equal(&generic_resource_table, has->items, &all[i]));
+	}
+	world_free(w);
+}
+
+TEST(a_node_that_has_shrunk_keeps_only_the_tasks_that_fit)
+{
+	struct world *w = world_new(1);
+	struct node n;
+
+	world_node(w, "n1");
+	world_create(w, "web", SERVICE(4, "a", ",\"Resources\":{\"Reservations\":"
+		"{\"NanoCPUs\":1000000000}}", ""), NULL);
+	world_node(w, "n2");
+	n = *state_node(&w->state, "n1");
+	n.description.resources.nano_cpus = 3000000000;
+	world_put_node(w, &n);
+	world_pass(w, 10);
+	CHECK_INT(w->task_count, 5);
+	CHECK_STR(world_task(w, 5)->node_id, "n2");
 	world_free(w);
 }
 

@@ -47,6 +47,7 @@ static const struct route routes[] = {
 	{ "POST", "/services/create", service_create, API_CHANGE },
 	{ "GET", "/services/{}", service_inspect, API_READ },
 	{ "POST", "/services/{}/update", service_update, API_CHANGE },
+	{ "POST", "/services/{}/rebalance", service_rebalance, API_CHANGE },
 	{ "DELETE", "/services/{}", service_remove, API_CHANGE },
 	{ "GET", "/services/{}/logs", service_logs, API_AGENTS },
 	{ "POST", "/services/{}/exec", exec_in_service, API_AGENTS },

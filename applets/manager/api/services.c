@@ -300,6 +300,7 @@ void service_change(struct call *c, const struct service *stored, const struct s
 	service.spec = *spec;
 	service.previous_spec = &previous;
 	service.replaces_spec = 1;
+	service.rebalancing_since = 0;
 	service.endpoint = *endpoint;
 	service.job_status = next_run(c, stored, spec);
 	service.update_status = rollback ? &manual : NULL;
@@ -325,6 +326,23 @@ enum api_outcome service_update(struct call *c)
 		return API_REPLIED;
 	service_change(c, &service, &spec, &endpoint, rollback);
 	return reply_later(c, 200, "{\"Warnings\":null}\n");
+}
+
+/* Not in Docker's API. The service has the member RebalancingSince until the moves have ended. */
+enum api_outcome service_rebalance(struct call *c)
+{
+	const struct service *stored = find_object(c, OBJECT_SERVICE);
+	struct errmsg why = { { 0 } };
+	struct service service;
+
+	if (!stored)
+		return API_REPLIED;
+	if (rebalance_check(c->turn->arena, &stored->spec, &why) < 0)
+		return fail(c, 400, FAILED_PRECONDITION "%s: %s", stored->spec.name, why.text);
+	service = *stored;
+	service.rebalancing_since = c->turn->wall_ns;
+	txn_put(c->turn->txn, OBJECT_SERVICE, &service);
+	return reply_later(c, 200, NULL);
 }
 
 enum api_outcome service_remove(struct call *c)

@@ -16,6 +16,7 @@ enum {
 	NANO_CPUS_MIN = 1000000,		/* 0.001 CPU */
 	MEMORY_BYTES_MIN = 4 * 1024 * 1024,
 	NANO = 1000000000,
+	GENERIC_KINDS_MAX = 64,			/* each task repeats them */
 };
 
 #define INVALID(msg, ...) refuse_spec(msg, 400, INVALID_ARGUMENT __VA_ARGS__)
@@ -190,6 +191,8 @@ static int check_limits(const struct resource_limits *r, struct errmsg *msg)
 				   (long long)r->memory_bytes);
 	if (r->pids < -1)
 		return INVALID(msg, "invalid pids limit %lld", (long long)r->pids);
+	if (r->generic_resources.count > GENERIC_KINDS_MAX)
+		return INVALID(msg, "more than %d generic resources", GENERIC_KINDS_MAX);
 	for (uint32_t i = 0; i < r->generic_resources.count; i++) {
 		const struct generic_resource *g =
 			LIST_AT(&r->generic_resources, struct generic_resource, i);
@@ -386,7 +389,9 @@ int validate_service(struct call *c, const struct service_spec *spec, struct err
 	struct errmsg why = { { 0 } };
 	int status;
 
-	if (autoscale_check(spec, &why) < 0)
+	if (autoscale_check(spec, &why) < 0 ||
+	    (labels_get(&spec->labels, REBALANCE_LABEL) &&
+	     rebalance_check(c->turn->arena, spec, &why) < 0))
 		return INVALID(msg, "%s", why.text);
 	if ((status = check_service_mode(&spec->mode, msg)) ||
 	    (status = check_job(spec, msg)) ||

@@ -15,7 +15,7 @@ static void start_slot(struct service_pass *sc, uint64_t number, struct slot *ea
 	const struct slot fresh = { .number = number };
 
 	/* After a task of the run before, restart.c waits until that task has stopped. */
-	slot_add(sc, &fresh, earlier ? TASK_READY : sc->run_state, 0);
+	slot_add(sc, earlier ? earlier : &fresh, earlier ? TASK_READY : sc->run_state, 0);
 	if (earlier)
 		earlier->busy = 1;
 }

@@ -66,6 +66,14 @@ static void all_services(struct orchestrator *c, const struct state *s)
 	}
 }
 
+static void note_waiting(struct orchestrator *c, const char *service_id, const char *id)
+{
+	char key[2 * ID_LEN + 2];
+
+	snprintf(key, sizeof(key), "%.*s %s", ID_LEN, service_id ? service_id : "", id);
+	map_set(&c->waiting, slice_of(key), NULL);
+}
+
 void orchestrator_all(struct orchestrator *c, const struct state *s)
 {
 	all_services(c, s);
@@ -74,7 +82,7 @@ void orchestrator_all(struct orchestrator *c, const struct state *s)
 
 		due_at(c, t->service_id, 0);	/* also for a removed service */
 		if (t->status.state <= TASK_PENDING)
-			map_set(&c->waiting, e->key, NULL);
+			note_waiting(c, t->service_id, t->meta.id);
 	}
 	c->placeable = 1;
 	c->networks_due = 1;
@@ -96,8 +104,8 @@ void orchestrator_note(struct orchestrator *c, const struct change *change)
 		break;
 	case OBJECT_TASK:
 		service_changed(c, change->service_id);
-		if (change->action != CHANGE_REMOVE)
-			map_set(&c->waiting, slice_of(change->id), NULL);
+		if (change->action == CHANGE_CREATE)
+			note_waiting(c, change->service_id, change->id);
 		c->placeable = 1;
 		c->networks_due = 1;
 		c->payloads_due = 1;
@@ -131,6 +139,7 @@ static uint32_t run_service(struct service_pass *sc, const char *id)
 		service_pass_drop_all(sc, id);
 		return 0;
 	}
+	sc->data = home_data(sc->turn->arena, &sc->service->spec.task_template);
 	sc->run_state = sc->service->job_status ? TASK_COMPLETE : TASK_RUNNING;
 	service_pass_collect(sc);
 	for (uint32_t i = 0; i < sc->slot_count; i++)
@@ -147,6 +156,7 @@ static uint32_t run_service(struct service_pass *sc, const char *id)
 		global_scale(sc);
 	if (!sc->service->job_status)
 		update_run(sc);
+	rebalance_run(sc);
 	for (uint32_t i = 0; i < sc->slot_count; i++)
 		reap_slot(sc, &sc->slots[i]);
 	return tasks;
@@ -279,8 +289,10 @@ void orchestrator_run(struct orchestrator *c, struct pass *turn)
 		all_services(c, turn->state);
 	c->nodes_changed = 0;
 	run_services(c, turn);
-	if (c->placeable)
+	if (c->placeable || (c->placeable_ns && turn->wall_ns >= c->placeable_ns))
 		c->placeable = schedule_run(c, turn);
+	if (c->placeable_ns && (!turn->next_ns || c->placeable_ns < turn->next_ns))
+		turn->next_ns = c->placeable_ns;
 	run_networks(c, turn);
 	if (c->payloads_due)
 		c->payloads_due = payloads_run(turn);

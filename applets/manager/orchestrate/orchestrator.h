@@ -11,14 +11,16 @@
  *	job.c         jobs: run until enough tasks have completed, also by a schedule
  *	restart.c     replaces tasks that ended
  *	update.c      rolling updates
+ *	rebalance.c   moves tasks from full nodes to empty nodes
+ *	home.c        remembers the node that has a slot's volumes
  *	reap.c        removes old ended tasks
  *	start_order.c services that start after others
  *	payloads.c    removes secrets and configs that have been replaced
  *	allocate.c    subnets and addresses; ports.c: published ports
  *	autoscale.c   changes the number of replicas by what the tasks use
  *	newcomers.c   removes nodes that joined and never reported
- *	schedule.c    chooses a node for each task; constraint.c, plugins.c: which nodes can run it;
- *	              spread.c: which of them comes first
+ *	schedule.c    chooses a node for each task; placing.c rates the nodes, with the help of
+ *	              constraint.c, plugins.c and spread.c
  *	assignments.c sends each node's session its tasks; netmap.c: what their networks need
  */
 #ifndef SB_APPLETS_MANAGER_ORCHESTRATE_ORCHESTRATOR_H
@@ -33,9 +35,11 @@ struct orchestrator {
 	char next_service[ID_LEN + 1];	/* private: the service to start with; "" = the first */
 	struct map followers;	/* private: "ID ID": when the first service changes, check the
 				 * second, whose update waits for it */
-	struct map waiting;	/* private: ids of tasks that may need an address or a node */
+	struct map waiting;	/* private: "SERVICE TASK", ids: the task may need an address or a
+				 * node */
 	int placeable;		/* private: something changed that may allow placing a waiting
 				 * task */
+	int64_t placeable_ns;	/* private: when a task stops waiting for a lost node; 0 = never */
 	int nodes_changed;	/* private: check every service */
 	int networks_due;	/* private: a network may have lost its last task */
 	int payloads_due;	/* private: a secret or config may have lost its last task */
@@ -93,6 +97,10 @@ enum {
 };
 /* Returns 0, or ERR_INVALID with Docker's text for an invalid constraint. */
 int constraint_check(const char *text, struct errmsg *msg);
+
+/* Returns 0 if the service's tasks can be moved and its REBALANCE_LABEL, if any, is valid; else
+ * ERR_INVALID with msg. a: scratch memory. */
+int rebalance_check(struct arena *a, const struct service_spec *spec, struct errmsg *msg);
 
 /* Returns the spec's references to secrets or to configs: struct payload_reference. An empty list
  * may be shared: do not add to it. */

@@ -63,7 +63,7 @@ static void number_copies(struct candidate *list, uint32_t count)
 }
 
 /* Removes slots from the nodes with most copies first, then those that do not run, then high
- * numbers. */
+ * numbers. Slots with a volume of their own go by their numbers alone. */
 static void scale_down(struct service_pass *sc, uint32_t occupied, uint32_t wanted)
 {
 	struct candidate *list = arena_array(sc->turn->arena, occupied, sizeof(*list));
@@ -74,7 +74,8 @@ static void scale_down(struct service_pass *sc, uint32_t occupied, uint32_t want
 			describe_candidate(&list[n++], &sc->slots[i]);
 	}
 	number_copies(list, occupied);
-	qsort(list, occupied, sizeof(*list), compare_candidates);
+	if (sc->data != DATA_OF_SLOT)
+		qsort(list, occupied, sizeof(*list), compare_candidates);
 	for (uint32_t i = wanted; i < occupied; i++) {
 		if (!list[i].slot->busy)
 			slot_drop(sc, list[i].slot);
@@ -114,8 +115,8 @@ void replicated_scale(struct service_pass *sc)
 		}
 	}
 	sc->slot_count = left;
-	if (occupied > wanted)
-		scale_down(sc, occupied, (uint32_t)wanted);
-	else
+	if (occupied <= wanted)
 		scale_up(sc, wanted - occupied);
+	else if (home_remember(sc))
+		scale_down(sc, occupied, (uint32_t)wanted);
 }

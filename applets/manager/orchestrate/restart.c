@@ -20,7 +20,7 @@ static int is_same_attempt(const struct task *a, const struct task *b)
 }
 
 /* Counts the restarts of this version in the slot up to t, within the window before t ended. In a
- * global service, the successor of a stopped task is not a restart. */
+ * global service, the successor of a stopped task is not a restart; nor is a move. */
 static uint64_t restarts_until(const struct slot *slot, const struct task *t, int64_t window)
 {
 	uint64_t n = 0, in_window = 0;
@@ -31,6 +31,7 @@ static uint64_t restarts_until(const struct slot *slot, const struct task *t, in
 
 		seen |= other == t;
 		if (!seen || !is_same_attempt(other, t) ||
+		    (other->move_to && i + 1 < slot->count) ||
 		    (slot->node_id && !task_ended_by_itself(other)))
 			continue;
 		n++;
@@ -169,10 +170,40 @@ static void end_lost_task(struct service_pass *sc, struct slot *slot, const stru
 		slot_desire(sc, slot, t, t->desired_state);
 }
 
+static int is_overbooked(const struct node *n, const struct node_load *load)
+{
+	uint64_t cpus = (uint64_t)n->description.resources.nano_cpus;
+	uint64_t memory = (uint64_t)n->description.resources.memory_bytes;
+
+	return load && cpus && memory && (load->nano_cpus > cpus || load->memory_bytes > memory);
+}
+
+/* Returns 1 if the node has shrunk, and has no room for t beside the tasks with lower ids. */
+static int is_crowded_out(const struct state *s, const struct node *n, const struct task *t)
+{
+	struct node_load kept = { 0 };
+	struct state_tasks it;
+
+	if (!t->spec.resources || !is_overbooked(n, map_get(&s->loads, slice_of(t->node_id))))
+		return 0;
+	for (const struct task *o = state_node_tasks(s, t->node_id, &it); o;
+	     o = state_tasks_next(&it)) {
+		struct node_load with = kept;
+
+		with.nano_cpus += (uint64_t)task_reservations(o)->nano_cpus;
+		with.memory_bytes += (uint64_t)task_reservations(o)->memory_bytes;
+		if (o == t)
+			return is_overbooked(n, &with);
+		if (task_is_active(o) && task_occupies_node(o) && !is_overbooked(n, &with))
+			kept = with;
+	}
+	return 0;
+}
+
 /*
- * Returns 1 if the task must leave its node: the node is drained or down, or its labels no longer
- * match the constraints. If the service's constraints changed, the updater replaces the task
- * instead; global services remove it themselves.
+ * Returns 1 if the task must leave its node: the node is drained, down or too small, or its labels
+ * no longer match the constraints. If the service's constraints changed, the updater replaces the
+ * task instead; global services remove it themselves.
  */
 static int is_misplaced(const struct service_pass *sc, const struct slot *slot,
 			const struct task *t)
@@ -183,9 +214,11 @@ static int is_misplaced(const struct service_pass *sc, const struct slot *slot,
 		return 0;
 	if (node_fitness(sc->turn, t->node_id) != NODE_FITS)
 		return 1;
-	return !slot->node_id && n->spec.availability == AVAILABILITY_ACTIVE &&
-	       t->status.state >= TASK_ASSIGNED &&
-	       !constraints_match(sc->turn->state, t->spec.placement, n) &&
+	if (n->spec.availability != AVAILABILITY_ACTIVE || t->status.state < TASK_ASSIGNED)
+		return 0;
+	if (is_crowded_out(sc->turn->state, n, t))
+		return 1;
+	return !slot->node_id && !constraints_match(sc->turn->state, t->spec.placement, n) &&
 	       !constraints_match(sc->turn->state, sc->service->spec.task_template.placement, n);
 }
 

@@ -13,8 +13,16 @@ struct slot {
 	const char *node_id;	/* global: its node; replicated: NULL */
 	const struct task **tasks;	/* newest first; without tasks that are being removed */
 	uint32_t count;
+	const char *move_to;	/* for slot_add: see struct task */
 	int busy;		/* this pass has changed it: no more changes until they are
 				 * applied */
+};
+
+/* What a task leaves on its node's disk. */
+enum local_data {
+	DATA_NONE,
+	DATA_OF_NODE,	/* a named volume: the task's successor prefers that node */
+	DATA_OF_SLOT,	/* a volume of its slot: the successor waits for that node */
 };
 
 struct service_pass {
@@ -24,6 +32,7 @@ struct service_pass {
 	uint32_t slot_count;
 	int run_state;		/* desired state of a task that should run: COMPLETE in a job, else
 				 * RUNNING */
+	enum local_data data;	/* of the service's current spec */
 	int64_t wake_ns;	/* check again then even if nothing changes; 0 = no need */
 	int cut;		/* the transaction had no room for all changes */
 	const char *awaited;	/* id of the service that its update waits for; NULL: none */
@@ -45,7 +54,9 @@ void slot_desire(struct service_pass *sc, struct slot *slot, const struct task *
 /* Removes every task of the slot: deletes it, or sets its desired state to REMOVE if it may still
  * run. */
 void slot_drop(struct service_pass *sc, struct slot *slot);
-/* Creates a task in this slot (uses only number and node_id). */
+/* Returns a task of the service's current spec, without an id and a slot. */
+struct task service_pass_task(const struct service_pass *sc);
+/* Creates a task in this slot, which may have no tasks yet. */
 void slot_add(struct service_pass *sc, const struct slot *slot, int desired, int64_t start_after);
 /* Returns the newest task that should run, or NULL. */
 const struct task *slot_active(const struct slot *slot);
@@ -87,7 +98,18 @@ void job_scale(struct service_pass *sc);
  * yet: it must not start. */
 int job_schedule(struct service_pass *sc);
 void update_run(struct service_pass *sc);
+void rebalance_run(struct service_pass *sc);
 void reap_slot(struct service_pass *sc, struct slot *slot);
+
+/* ---- home.c ---- */
+
+/* a: scratch memory. */
+enum local_data home_data(struct arena *a, const struct task_spec *spec);
+/* Returns the id of the node with the slot's data, or NULL. */
+const char *home_of_slot(const struct service_pass *sc, const struct slot *slot);
+/* Before slots are removed: stores their homes in the service. Returns 0 if the removal must wait
+ * for the next pass. */
+int home_remember(struct service_pass *sc);
 
 /* ---- start_order.c ---- */
 

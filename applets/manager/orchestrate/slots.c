@@ -233,27 +233,36 @@ const struct network *ingress_network(const struct state *s)
 	return NULL;
 }
 
-void slot_add(struct service_pass *sc, const struct slot *slot, int desired, int64_t start_after)
+struct task service_pass_task(const struct service_pass *sc)
 {
 	const struct service *service = sc->service;
 	struct task t = {
 		.spec = service->spec.task_template,
 		.service_id = service->meta.id,
 		.service_name = service->spec.name,
-		.slot = slot->number,
-		.node_id = slot->node_id,
 		.status = { .timestamp = sc->turn->wall_ns, .message = "created" },
-		.desired_state = desired,
 		.spec_version = service->spec_version,
 		.ports = service_host_ports(sc->turn->arena, service),
-		.start_after = start_after,
 		.registry_auth = service->registry_auth,
 		.job_iteration = service->job_status ? &service->job_status->iteration : NULL,
 	};
-	char id[ID_LEN + 1];
 
 	if (t.spec.container_spec && template_needs_labels(t.spec.container_spec))
 		t.service_labels = service->spec.labels;
+	return t;
+}
+
+void slot_add(struct service_pass *sc, const struct slot *slot, int desired, int64_t start_after)
+{
+	struct task t = service_pass_task(sc);
+	char id[ID_LEN + 1];
+
+	t.slot = slot->number;
+	t.node_id = slot->node_id;
+	t.home = home_of_slot(sc, slot);
+	t.move_to = slot->move_to;
+	t.desired_state = desired;
+	t.start_after = start_after;
 	id_new(sc->turn->rng, id);
 	t.meta.id = id;
 	txn_put(sc->turn->txn, OBJECT_TASK, &t);

@@ -76,6 +76,7 @@ void state_init(struct state *s)
 	map_init(&s->ports);
 	map_init(&s->service_tasks);
 	map_init(&s->node_tasks);
+	map_init(&s->loads);
 }
 
 void state_done(struct state *s)
@@ -89,6 +90,9 @@ void state_done(struct state *s)
 	map_done(&s->ports);
 	map_done(&s->service_tasks);
 	map_done(&s->node_tasks);
+	for (struct map_entry *e = map_first(&s->loads); e; e = map_next(e))
+		mem_free(e->value);
+	map_done(&s->loads);
 	kv_done(&s->kv);
 	recent_done(&s->recent);
 	s->applied = 0;
@@ -159,6 +163,27 @@ static void index_task(struct map *m, const char *owner, struct object *o, int a
 		map_remove(m, key);
 }
 
+static void index_load(struct state *s, const struct task *t, int add)
+{
+	struct slice key = slice_of(t->node_id);
+	uint64_t sign = add ? 1 : UINT64_MAX;	/* unsigned, so that no input overflows */
+	struct node_load *load;
+
+	if (!task_occupies_node(t))
+		return;
+	load = map_get(&s->loads, key);
+	if (!load) {
+		load = mem_new(sizeof(*load));
+		map_set(&s->loads, key, load);
+	}
+	load->tasks += (uint32_t)sign;
+	load->active += task_is_active(t) ? (uint32_t)sign : 0;
+	load->nano_cpus += sign * (uint64_t)task_reservations(t)->nano_cpus;
+	load->memory_bytes += sign * (uint64_t)task_reservations(t)->memory_bytes;
+	if (load->tasks == 0)
+		mem_free(map_remove(&s->loads, key));
+}
+
 enum { PORT_KEY = 3 };	/* bytes of protocol and port; the service's id follows */
 
 static void write_port_key(char key[PORT_KEY], int protocol, uint64_t port)
@@ -206,6 +231,7 @@ static void index_object(struct state *s, struct object *o, int add)
 
 		index_task(&s->service_tasks, t->service_id, o, add);
 		index_task(&s->node_tasks, t->node_id, o, add);
+		index_load(s, t, add);
 	}
 }
 

@@ -41,12 +41,20 @@ enum state_part {
 	STATE_PARTS,
 };
 
+/* The sum of a node's tasks that are assigned and have not ended. */
+struct node_load {
+	uint32_t tasks;
+	uint32_t active;		/* tasks that should keep running */
+	uint64_t nano_cpus, memory_bytes;	/* reserved */
+};
+
 struct state {
 	struct map objects[OBJECT_KINDS];	/* read: id -> object, see state_find */
 	struct map names[OBJECT_KINDS];		/* private: lower-case name -> id */
 	struct map ports;	/* private: published port and service id -> service object */
 	struct map service_tasks;	/* private: "service id/task id" -> task object */
 	struct map node_tasks;		/* private: "node id/task id" -> task object */
+	struct map loads;		/* read: id of a node with tasks -> struct node_load */
 	struct kv kv;			/* read; note and note_context: set, see kv.h */
 	struct recent recent;		/* private: see state_recent */
 	uint64_t applied;		/* read: index of the last entry applied */

@@ -1,0 +1,213 @@
+/* Implements moves.h by polling the tasks. */
+#include "applets/cli/moves.h"
+#include <stdlib.h>
+#include <string.h>
+#include "applets/cli/progress.h"
+#include "base/map.h"
+#include "model/task.h"
+
+struct moves {
+	struct cli *cli;
+	const char *subject;	/* the node or service */
+	int quiet;
+	struct arena look;	/* emptied before each poll */
+	struct map shown;	/* "id state" of the tasks that the user has seen */
+	uint64_t moved_ms;	/* when a task last made progress */
+	int64_t since_ns;	/* rebalancing: tasks that were created later are new */
+	unsigned replaced;	/* draining: number of tasks on the node */
+	unsigned arrived, failed;	/* new tasks */
+	struct errmsg msg;
+};
+
+/* Reads the tasks that pass one filter. Returns their number, or an error with m->msg. */
+static int read_moving_tasks(struct moves *m, const char *key, const char *value, struct task **out)
+{
+	const char *filter = arena_printf(&m->look, "{\"%s\":[\"%s\"]}", key, value);
+	const struct json *all;
+	int n = 0, err = cli_get(m->cli, &m->look, cli_path(&m->look, "/tasks?filters=%s", filter),
+				 &all, &m->msg);
+
+	if (err < 0)
+		return err;
+	*out = arena_array(&m->look, json_count(all), sizeof(**out));
+	for (const struct json *e = json_first(all); e && err == 0; e = json_next(e))
+		err = model_decode(&m->look, &task_table, MODEL_API, e, &(*out)[n++], &m->msg);
+	return err < 0 ? err : n;
+}
+
+/* Returns the text at part.key of a service or node; the id if that object cannot be read. */
+static const char *read_object_text(struct moves *m, const char *kind, const char *id,
+				    const char *part, const char *key)
+{
+	const struct json *object;
+
+	if (!id || cli_get(m->cli, &m->look, cli_path(&m->look, "/%s/%s", kind, id), &object,
+			   &m->msg) < 0)
+		return id ? id : "";
+	return arena_str(&m->look, json_string(json_get(json_get(object, part), key)));
+}
+
+/* Shows a new task once when it waits, runs or has failed. */
+static void show_new_task(struct moves *m, const struct task *t)
+{
+	const char *key = arena_printf(&m->look, "%s %d", t->meta.id, t->status.state);
+	const char *err = t->status.err ? t->status.err : "";
+	int runs = t->status.state == TASK_RUNNING, failed = task_ended_by_itself(t);
+
+	if (!runs && task_occupies_node(t))
+		m->moved_ms = m->cli->now_ms(m->cli);
+	if ((!runs && !failed && !*err) || map_set(&m->shown, slice_of(key), m))
+		return;
+	m->moved_ms = m->cli->now_ms(m->cli);
+	m->arrived += runs != 0;
+	m->failed += failed != 0;
+	if (!m->quiet)
+		cli_printf(m->cli, CLI_ERR, "%s.%u %s%s%s%.*s\n",
+			   read_object_text(m, "services", t->service_id, "Spec", "Name"),
+			   (unsigned)t->slot, runs ? "runs on " : failed ? "failed on " : "waits",
+			   read_object_text(m, "nodes", t->node_id, "Description", "Hostname"),
+			   *err ? ": " : "", (int)strcspn(err, "\r\n"), err);
+}
+
+/* poll returns 1 while tasks move, then 0; or an error with m->msg. */
+static int wait_for_moves(struct moves *m, int (*poll)(struct moves *m))
+{
+	struct cli *cli = m->cli;
+	int result;
+
+	map_init(&m->shown);
+	m->moved_ms = cli->now_ms(cli);
+	do {
+		arena_reset(&m->look);
+		result = poll(m);
+		if (result > 0 && cli->now_ms(cli) > m->moved_ms + PROGRESS_STALL_MS)
+			result = errmsg_set(&m->msg, ERR_TIMEOUT, "no task has moved for a minute "
+					    "(the manager keeps trying)");
+		if (result > 0 && cli->wait(cli, PROGRESS_POLL_MAX_MS))
+			result = errmsg_set(&m->msg, ERR_UNAVAILABLE, "interrupted (the tasks "
+					    "continue to move)");
+	} while (result > 0);
+	map_done(&m->shown);
+	return result < 0 ? cli_failed(cli, &m->msg) : 0;
+}
+
+/* ---- a drained node ---- */
+
+/* Returns 1 if the slot of old has a newer task that should run and does not run yet; 0; or an
+ * error. all: the n tasks of old's service. */
+static int awaits_successor(struct moves *m, const struct task *old, const struct task *all, int n)
+{
+	unsigned failures = 0;
+	int waits = 0;
+
+	for (const struct task *t = all; t < all + n; t++) {
+		if (t->slot != old->slot || t->meta.created_at <= old->meta.created_at ||
+		    slice_is(slice_of(t->node_id), m->subject))
+			continue;
+		show_new_task(m, t);
+		failures += task_ended_by_itself(t) && t->status.state != TASK_COMPLETE;
+		waits |= task_is_active(t) && t->status.state != TASK_RUNNING;
+	}
+	if (waits && (failures >= PROGRESS_ERRORS || m->failed > PROGRESS_ERRORS * m->replaced))
+		return errmsg_set(&m->msg, ERR_IO, "replacements keep failing (the node stays "
+				  "drained, and the manager keeps trying)");
+	return waits;
+}
+
+static int compare_by_service(const void *left, const void *right)
+{
+	const struct task *a = left, *b = right;
+
+	return slice_compare(slice_of(a->service_id), slice_of(b->service_id));
+}
+
+static int poll_drain(struct moves *m)
+{
+	int is_down = strcmp(read_object_text(m, "nodes", m->subject, "Status", "State"),
+			     "down") == 0;
+	struct task *old = NULL, *all = NULL;
+	int count = read_moving_tasks(m, "node", m->subject, &old), moving = 0, n = 0;
+
+	if (count <= 0)
+		return count;
+	m->replaced = (unsigned)count;
+	qsort(old, (size_t)count, sizeof(*old), compare_by_service);
+	for (const struct task *t = old; t < old + count; t++) {
+		int waits;
+
+		if (t == old || compare_by_service(t, t - 1) != 0)
+			n = read_moving_tasks(m, "service", t->service_id ? t->service_id : "",
+					      &all);
+		if (n < 0 && n != ERR_NOT_FOUND)
+			return n;
+		waits = n > 0 && t->slot ? awaits_successor(m, t, all, n) : 0;
+		if (waits < 0)
+			return waits;
+		if (!is_down && !task_is_dead(t)) {
+			waits = 1;	/* the task's own grace period limits this */
+			m->moved_ms = m->cli->now_ms(m->cli);
+		}
+		moving |= waits || task_is_active(t);
+	}
+	return moving;
+}
+
+int moves_wait_drained(struct cli *cli, const char *node_id)
+{
+	struct moves m = { .cli = cli, .subject = node_id };
+	int status;
+
+	arena_init(&m.look);
+	status = wait_for_moves(&m, poll_drain);
+	arena_done(&m.look);
+	return status;
+}
+
+/* ---- rebalancing ---- */
+
+static int poll_rebalancing(struct moves *m)
+{
+	const struct json *service;
+	struct task *all = NULL;
+	int n = cli_get(m->cli, &m->look, cli_path(&m->look, "/services/%s", m->subject), &service,
+			&m->msg);
+
+	if (n == 0)
+		n = read_moving_tasks(m, "service", m->subject, &all);
+	if (n < 0)
+		return n;
+	for (int i = 0; i < n; i++) {
+		if (all[i].meta.created_at > m->since_ns || all[i].status.state <= TASK_PENDING)
+			show_new_task(m, &all[i]);
+	}
+	if (m->failed)
+		return errmsg_set(&m->msg, ERR_IO, "a new task of %s failed, so no further tasks "
+				  "move", m->subject);
+	return json_get(service, "RebalancingSince") != NULL;
+}
+
+int moves_rebalance(struct cli *cli, const char *service, int detach, int quiet)
+{
+	struct moves m = { .cli = cli, .subject = service, .quiet = quiet };
+	struct task *all = NULL;
+	int n, status = 0;
+
+	arena_init(&m.look);
+	n = read_moving_tasks(&m, "service", service, &all);
+	for (int i = 0; i < n; i++) {
+		if (all[i].meta.created_at > m.since_ns)
+			m.since_ns = all[i].meta.created_at;
+	}
+	if (n < 0 || cli_send(cli, "POST", cli_path(&m.look, "/services/%s/rebalance", service),
+			      SLICE(""), &m.msg) < 0)
+		status = cli_failed(cli, &m.msg);
+	else if (!detach)
+		status = wait_for_moves(&m, poll_rebalancing);
+	arena_done(&m.look);
+	if (status == 0 && detach)
+		cli_printf(cli, CLI_OUT, "%s\n", service);
+	else if (status == 0)
+		cli_printf(cli, CLI_OUT, "%s: %u %s moved\n", service, m.arrived,
+			   m.arrived == 1 ? "task" : "tasks");
+	return status;
+}

@@ -1,0 +1,82 @@
+/* Finds the node that has a slot's volumes: the node where the slot last ran. Implements the home
+ * part of service_pass.h. Each task passes the home on to its successor, because the history may
+ * lose the task that ran there. */
+#include "applets/manager/orchestrate/service_pass.h"
+#include <string.h>
+#include "codec/json.h"
+
+/* Other drivers keep their data elsewhere, and so does the local driver with a file system such as
+ * NFS. */
+static int is_local_volume(struct arena *a, const struct mount *m)
+{
+	const struct json *options, *driver;
+	struct slice name, type;
+
+	if (!m->source || !*m->source || (m->type && *m->type && strcmp(m->type, "volume") != 0))
+		return 0;
+	if (!m->volume_options.len || json_parse(a, m->volume_options, &options, NULL) < 0)
+		return 1;
+	driver = json_get(options, "DriverConfig");
+	name = json_string(json_get(driver, "Name"));
+	type = json_string(json_get(json_get(driver, "Options"), "type"));
+	return (!name.len || slice_is(name, "local")) && (!type.len || slice_is(type, "none"));
+}
+
+enum local_data home_data(struct arena *a, const struct task_spec *spec)
+{
+	const struct container_spec *c = spec->container_spec;
+	enum local_data data = DATA_NONE;
+
+	for (uint32_t i = 0; c && i < c->mounts.count && data != DATA_OF_SLOT; i++) {
+		const struct mount *m = LIST_AT(&c->mounts, struct mount, i);
+
+		if (is_local_volume(a, m))
+			data = strstr(m->source, SLOT_TEMPLATE) ? DATA_OF_SLOT : DATA_OF_NODE;
+	}
+	return data;
+}
+
+const char *home_of_slot(const struct service_pass *sc, const struct slot *slot)
+{
+	const struct strings *homes = &sc->service->homes;
+
+	if (sc->data == DATA_NONE || slot->number == 0)
+		return NULL;
+	for (uint32_t i = 0; i < slot->count; i++) {
+		const struct task *t = slot->tasks[i];
+
+		if (t->running_at || t->status.state == TASK_COMPLETE)
+			return t->node_id;
+		if (t->home)
+			return t->home;
+	}
+	return slot->number <= homes->count && *homes->items[slot->number - 1] ?
+	       homes->items[slot->number - 1] : NULL;
+}
+
+int home_remember(struct service_pass *sc)
+{
+	const struct strings *old = &sc->service->homes;
+	uint64_t last = sc->slots[sc->slot_count - 1].number;
+	struct service changed = *sc->service;
+	struct strings *homes = &changed.homes;
+
+	if (sc->data != DATA_OF_SLOT || last > REPLICAS_MAX)
+		return 1;
+	homes->count = last > old->count ? (uint32_t)last : old->count;
+	homes->items = arena_array(sc->turn->arena, homes->count, sizeof(char *));
+	for (uint32_t i = 0; i < homes->count; i++)
+		homes->items[i] = i < old->count ? old->items[i] : "";
+	for (uint32_t i = 0; i < sc->slot_count; i++) {
+		const char *home = home_of_slot(sc, &sc->slots[i]);
+
+		if (home)
+			homes->items[sc->slots[i].number - 1] = home;
+	}
+	if (strings_equal(homes, old))
+		return 1;
+	if (!service_pass_room(sc, 1))
+		return 0;
+	txn_put(sc->turn->txn, OBJECT_SERVICE, &changed);
+	return 1;
+}

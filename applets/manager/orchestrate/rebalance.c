@@ -1,0 +1,163 @@
+/*
+ * Moves a service's tasks from full nodes to empty nodes. Implements the rebalance parts of
+ * orchestrator.h and service_pass.h.
+ *
+ * A move only adds a task to a slot: restart.c stops the old task when the new task runs, and keeps
+ * the old task if the new task fails. Every move narrows a difference of two or more between two
+ * branches of the placement preferences, or between two nodes of one branch, so the moves end.
+ */
+#include "applets/manager/orchestrate/placing.h"
+
+enum { MOVES_MAX = 600 };	/* a minute; no container starts faster */
+#define MINUTE_NS (60 * SECOND_NS)
+
+/* Returns the moves a minute; 0 without a valid label. */
+static int64_t rate_of_moves(const struct service_spec *spec)
+{
+	uint64_t rate;
+
+	return slice_to_u64(slice_of(labels_get(&spec->labels, REBALANCE_LABEL)), MOVES_MAX,
+			    &rate) < 0 ? 0 : (int64_t)rate;
+}
+
+int rebalance_check(struct arena *a, const struct service_spec *spec, struct errmsg *msg)
+{
+	const char *text = labels_get(&spec->labels, REBALANCE_LABEL);
+
+	if (text && !rate_of_moves(spec))
+		return errmsg_set(msg, ERR_INVALID, "rebalance: \"%.64s\" is not a number of tasks "
+				  "a minute, 1 to %d", text, MOVES_MAX);
+	if (!spec->mode.replicated)
+		return errmsg_set(msg, ERR_INVALID, "only a replicated service can be rebalanced");
+	if (home_data(a, &spec->task_template) != DATA_NONE)
+		return errmsg_set(msg, ERR_INVALID, "a service with local volumes cannot be "
+				  "rebalanced: its tasks would leave their data behind");
+	return 0;
+}
+
+struct past_moves {
+	int64_t last_ns;	/* when the newest move began */
+	int64_t failed_ns;	/* when the newest move that failed began */
+};
+
+/* Returns 1 if no task of the service is starting or stopping; then *past is complete. */
+static int is_at_rest(const struct service_pass *sc, struct past_moves *past)
+{
+	for (const struct slot *slot = sc->slots; slot < sc->slots + sc->slot_count; slot++) {
+		for (uint32_t i = 0; i < slot->count; i++) {
+			const struct task *t = slot->tasks[i];
+			int64_t moved_ns = t->move_to ? t->meta.created_at : 0;
+
+			if (slot->busy || (task_is_active(t) ? t->status.state != TASK_RUNNING :
+							       !task_has_ended(sc->turn, t)))
+				return 0;
+			if (moved_ns > past->last_ns)
+				past->last_ns = moved_ns;
+			if (moved_ns > past->failed_ns && task_ended_by_itself(t))
+				past->failed_ns = moved_ns;
+		}
+	}
+	return sc->slot_count == *sc->service->spec.mode.replicated->replicas;
+}
+
+/* Notes the best node that can take a task, in each branch and in the root. */
+static void find_targets(struct service_pass *sc, const struct placing *p, struct branch *root)
+{
+	for (const struct candidate *c = p->nodes; c < p->nodes + p->node_count; c++) {
+		if (c->filter != FILTER_NONE || c->failures >= FAILURES_MAX) {
+			/* Only time, or a change of another service, will let this node fit. */
+			if (c->filter != FILTER_READY && c->unfit == FILTER_NONE)
+				service_pass_wake(sc, sc->turn->wall_ns + MINUTE_NS);
+			continue;
+		}
+		for (uint32_t level = 0; level <= p->spread.levels; level++) {
+			struct branch *b = level ? c->branches[level - 1] : root;
+
+			if (!b->best || placing_is_better(p, c, b->best))
+				b->best = c;
+		}
+	}
+}
+
+/* The level below the last preference is the node itself. */
+static uint32_t tasks_at_level(const struct placing *p, const struct candidate *c, uint32_t level)
+{
+	return level < p->spread.levels ? c->branches[level]->tasks : c->of_service;
+}
+
+/* Returns the slot that should move to even out this level, with its move_to; or NULL. */
+static struct slot *choose_move(struct service_pass *sc, const struct placing *p,
+				const struct branch *root, uint32_t level)
+{
+	const struct candidate *fullest = NULL, *target = NULL;
+	struct slot *slot = NULL;
+
+	for (uint32_t i = sc->slot_count; i-- > 0;) {
+		const struct task *t = slot_active(&sc->slots[i]);
+		const struct candidate *from = t ? placing_find(p, t->node_id) : NULL, *to;
+
+		/* A paused node keeps its tasks. */
+		if (!from || from->filter == FILTER_READY || task_is_dirty(sc, t))
+			continue;
+		to = level ? from->branches[level - 1]->best : root->best;
+		if (!to || tasks_at_level(p, from, level) < tasks_at_level(p, to, level) + 2 ||
+		    (fullest && !placing_is_better(p, fullest, from)))
+			continue;
+		fullest = from;
+		target = to;
+		slot = &sc->slots[i];
+	}
+	if (slot)
+		slot->move_to = target->node->meta.id;
+	return slot;
+}
+
+/* Returns 0 if no move would spread the tasks more evenly. */
+static int move_one_task(struct service_pass *sc)
+{
+	const struct task model = service_pass_task(sc);
+	struct branch root = { 0 };
+	struct slot *slot = NULL;
+	struct placing p;
+
+	placing_init(&p, sc->turn);
+	placing_group(&p, &model);
+	find_targets(sc, &p, &root);
+	for (uint32_t level = 0; level <= p.spread.levels && !slot; level++)
+		slot = choose_move(sc, &p, &root, level);
+	placing_done(&p);
+	if (!slot)
+		return 0;
+	effects_log(sc->turn->fx, LOG_INFO, "rebalance: %s.%u moves to node %s",
+		    sc->service->spec.name, (unsigned)slot->number, slot->move_to);
+	slot_add(sc, slot, TASK_RUNNING, 0);
+	slot->busy = 1;
+	return 1;
+}
+
+void rebalance_run(struct service_pass *sc)
+{
+	struct service s = *sc->service;
+	int update = s.update_status ? s.update_status->state : UPDATE_NONE;
+	int64_t rate = rate_of_moves(&s.spec), due;
+	struct past_moves past = { 0 };
+
+	if ((!rate && !s.rebalancing_since) ||
+	    rebalance_check(sc->turn->arena, &s.spec, NULL) < 0 ||
+	    update == UPDATE_UPDATING || update == UPDATE_ROLLBACK_STARTED ||
+	    txn_touches(sc->turn->txn, OBJECT_SERVICE, s.meta.id) || !is_at_rest(sc, &past) ||
+	    !service_pass_room(sc, 1))
+		return;
+	if (s.rebalancing_since) {
+		if (past.failed_ns < s.rebalancing_since && move_one_task(sc))
+			return;
+		s.rebalancing_since = 0;
+		txn_put(sc->turn->txn, OBJECT_SERVICE, &s);
+		return;
+	}
+	due = time_after(past.last_ns, MINUTE_NS / (past.failed_ns == past.last_ns ? 1 : rate));
+	if (sc->turn->wall_ns < due)
+		service_pass_wake(sc, due);
+	else
+		(void)move_one_task(sc);
+}
