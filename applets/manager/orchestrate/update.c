@@ -8,7 +8,7 @@
  * is in flight until that first task runs or has failed, and for the update's delay after that. So
  * a task that fails again and again does not block the update, and the next slots show whether too
  * many fail. The updater replaces as many dirty slots at a time as parallelism allows, minus those
- * in flight.
+ * in flight. It begins with the slots that do not run, so that no more than so many are missing.
  */
 #include "applets/manager/orchestrate/service_pass.h"
 #include <string.h>
@@ -59,18 +59,47 @@ static const struct task *first_of_update(const struct update *u, const struct s
 		const struct task *t = slot->tasks[i];
 
 		if (is_of_update(u, t) &&
-		    (t->running_at || !task_is_dead(t) || task_ended_by_itself(t)))
+		    (t->running_at || task_ended_by_itself(t) ||
+		     (task_is_active(t) && !task_is_dead(t))))
 			return t;
 	}
 	return NULL;
 }
 
-/* A global service needs no new task on a drained or lost node. */
+/* A global service needs no new task on a paused, drained or lost node. */
 static int slot_is_dirty(const struct service_pass *sc, const struct slot *slot)
 {
-	if (slot->node_id && node_fitness(sc->turn, slot->node_id) != NODE_FITS)
+	const struct node *n = state_node(sc->turn->state, slot->node_id);
+
+	if (slot->node_id &&
+	    (!n || n->status.state == NODE_DOWN || n->spec.availability != AVAILABILITY_ACTIVE))
 		return 0;
 	return task_is_dirty(sc, current_task(sc, slot));
+}
+
+static int is_serving(const struct slot *slot)
+{
+	for (uint32_t i = 0; i < slot->count; i++) {
+		if (task_is_active(slot->tasks[i]) && slot->tasks[i]->status.state == TASK_RUNNING)
+			return 1;
+	}
+	return 0;
+}
+
+/* Returns 1 if the slot's task is starting, as after the loss of a node, and has neither failed
+ * before nor found its way blocked. */
+static int is_recovering(const struct slot *slot)
+{
+	const struct task *t = slot_active(slot);
+
+	if (!t || is_serving(slot) || (t->status.err && *t->status.err))
+		return 0;
+	for (uint32_t i = 0; i < slot->count; i++) {
+		if (slot->tasks[i]->spec_version == t->spec_version &&
+		    task_ended_by_itself(slot->tasks[i]))
+			return 0;
+	}
+	return 1;
 }
 
 /* first: the update's first task in the slot. */
@@ -103,6 +132,8 @@ static void count_slot(struct update *u, const struct slot *slot)
 		u->in_flight++;
 	else if (is_dirty)
 		u->dirty++;
+	else if (is_recovering(slot))
+		u->in_flight++;
 	else if (first)
 		count_done(u, first);
 }
@@ -201,14 +232,15 @@ static void replace_slot(struct update *u, struct slot *slot)
 	slot_add(sc, slot, start_first ? TASK_RUNNING : TASK_READY, sc->turn->wall_ns);
 }
 
-static void replace_dirty(struct update *u)
+/* Replaces the dirty slots that serve, or those that do not. */
+static void replace_dirty(struct update *u, int serving)
 {
 	struct service_pass *sc = u->scene;
 
 	for (uint32_t i = 0; i < sc->slot_count; i++) {
 		struct slot *slot = &sc->slots[i];
 
-		if (slot->busy || !slot_is_dirty(sc, slot))
+		if (slot->busy || is_serving(slot) != serving || !slot_is_dirty(sc, slot))
 			continue;
 		if (u->config.parallelism && u->in_flight >= u->config.parallelism)
 			return;
@@ -282,5 +314,7 @@ void update_run(struct service_pass *sc)
 		return;
 	if (!under_way)
 		put_begin(&u);
-	replace_dirty(&u);
+	replace_dirty(&u, 0);
+	if (!sc->cut)
+		replace_dirty(&u, 1);
 }
