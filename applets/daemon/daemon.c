@@ -318,6 +318,7 @@ static void carry_out_effect(struct daemon *d, enum who who, const struct effect
 		api_server_engine_versions(&d->server, x->engine_versions.lowest,
 					   x->engine_versions.highest);
 		break;
+	case EFFECT_TRAFFIC: network_traffic(d); break;
 	case EFFECT_PROCESSES: look_at_processes(d, &x->processes); break;
 	case EFFECT_TASK_FILES: write_task_files(d, &x->task_files); break;
 	case EFFECT_PUBLISH: network_publish(d, &x->publish); break;

@@ -238,6 +238,21 @@ void network_publish(struct daemon *d, const struct effect_publish *x)
 	daemon_deliver(d, WORKER, &ev);
 }
 
+void network_traffic(struct daemon *d)
+{
+	struct event ev = { .kind = EVENT_TRAFFIC };
+	char path[sizeof(d->lb.netmap) + sizeof(".stats")];
+	struct buf text;
+
+	snprintf(path, sizeof(path), "%s.stats", d->lb.netmap);
+	buf_init(&text, JSON_TEXT_MAX);
+	/* lb writes the file only after the first request. */
+	if (file_read(path, JSON_TEXT_MAX, &text, NULL) == 0)
+		ev.traffic.lines = buf_slice(&text);
+	daemon_deliver(d, WORKER, &ev);
+	buf_done(&text);
+}
+
 static void on_silent_peers(void *context, struct slice silent)
 {
 	struct event ev = { .kind = EVENT_SILENT, .silent = { silent } };

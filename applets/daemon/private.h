@@ -331,6 +331,7 @@ void network_firewall(struct daemon *d, int open_it);
 void network_probe(struct daemon *d, const struct effect_probe *x);
 /* Carries out EFFECT_FORGET. */
 void network_forget(const struct effect_forget *x);
+void network_traffic(struct daemon *d);
 /* Carries out EFFECT_TUNNEL. */
 void network_tunnel(struct daemon *d, int is_needed);
 /* Carries out EFFECT_CHECK. */

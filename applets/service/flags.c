@@ -21,7 +21,7 @@ static const char *const service_modes[] = {
 
 #define SHARED \
 	ROW("autoscale", 0, OPTION_STRING, autoscale, NULL, \
-	    "Scale by usage: \"2-10:cpu=60\" (percent of the limit); \"\" = no more", NULL), \
+	    "Scale by usage: \"2-10:cpu=60\", memory=80, requests=100; \"\" = off", NULL), \
 	ROW("cap-add", 0, OPTION_LIST, cap_add, NULL, \
 	    "Add a Linux capability", NULL), \
 	ROW("cap-drop", 0, OPTION_LIST, cap_drop, NULL, \

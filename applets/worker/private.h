@@ -338,7 +338,8 @@ void attach_done(struct worker *w);
 void status_resync(struct worker *w);
 void status_log(struct worker *w, const struct session_log *log);
 void status_output(struct worker *w, struct session_output *output);
-void status_usage(struct worker *w, const struct session_usage *usage);
+/* Sends a report with `usage` or `traffic`. */
+void status_usage(struct worker *w, struct session_report *report);
 /* Asks for attachments: struct task (model/session.h). */
 void status_attach(struct worker *w, const struct list *attach);
 /* Sets the node's description, except for its certificate, which worker_config provides. Copies
@@ -353,6 +354,8 @@ void status_all(struct worker *w);
 
 /* Measures what these tasks use, and reports each. Replaces an order that is not finished. */
 void usage_order(struct worker *w, const struct strings *task_ids);
+/* Handles EVENT_TRAFFIC: reports the requests of each service. */
+void usage_traffic(struct worker *w, struct slice lines);
 void usage_reply(struct worker *w, const struct worker_task *t,
 		 const struct event_engine_reply *ev);
 

@@ -123,13 +123,10 @@ void status_output(struct worker *w, struct session_output *output)
 		(void)send_report(w, &(struct session_report){ .output = output });
 }
 
-void status_usage(struct worker *w, const struct session_usage *usage)
+void status_usage(struct worker *w, struct session_report *report)
 {
-	struct session_usage copy = *usage;
-	struct session_report report = { .usage = &copy };
-
 	if (w->session_up)
-		(void)send_report(w, &report);	/* it has one part */
+		(void)send_report(w, report);	/* it has one part */
 }
 
 void status_attach(struct worker *w, const struct list *attach)

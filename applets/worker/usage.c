@@ -1,5 +1,6 @@
 /* Measures what tasks use, when the manager asks: it scales services accordingly. See private.h. */
 #include "applets/worker/private.h"
+#include "base/id.h"
 
 static unsigned count_measures(const struct worker *w)
 {
@@ -40,6 +41,35 @@ void usage_reply(struct worker *w, const struct worker_task *t, const struct eve
 	struct session_usage usage = { .task_id = t->id };
 
 	if (ev->status == 200 && container_usage_read(&w->fx->arena, ev->body, &usage) == 0)
-		status_usage(w, &usage);
+		status_usage(w, &(struct session_report){ .usage = &usage });
 	measure_next(w);
+}
+
+void usage_traffic(struct worker *w, struct slice lines)
+{
+	struct arena *a = &w->fx->arena;
+	struct session_traffic *all = NULL;
+	uint32_t count = 0;
+
+	while (lines.len && count < SESSION_TRAFFIC_MAX) {
+		const struct json *route;
+		struct slice id;
+		uint64_t requests;
+		uint32_t i = 0;
+
+		if (json_parse(a, slice_cut(&lines, '\n'), &route, NULL) < 0)
+			continue;
+		id = json_string(json_get(route, "service"));
+		if (id.len != ID_LEN || json_to_u64(json_get(route, "requests"), &requests) < 0)
+			continue;
+		while (i < count && !slice_is(id, all[i].service_id))
+			i++;
+		if (i == count) {
+			all = arena_grow(a, all, count, sizeof(*all));
+			all[count++].service_id = arena_str(a, id);
+		}
+		all[i].requests += requests;
+	}
+	if (count)
+		status_usage(w, &(struct session_report){ .traffic = { all, count } });
 }

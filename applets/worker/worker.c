@@ -237,6 +237,8 @@ static void session_message(struct worker *w, const struct event_session_message
 		log_stream_order(w, order.logs);
 	if (order.exec)
 		commands_order(w, order.exec);
+	if (order.count_requests)
+		effects_add(w->fx, EFFECT_TRAFFIC);
 	if (order.measure.count)
 		usage_order(w, &order.measure);
 }
@@ -388,6 +390,7 @@ void worker_step(struct worker *w, const struct event *ev, struct effects *fx)
 	case EVENT_ENGINE_DATA:
 		engine_data(w, &ev->engine_data);
 		break;
+	case EVENT_TRAFFIC: usage_traffic(w, ev->traffic.lines); break;
 	case EVENT_PROCESSES:
 		engine_sync_processes(w, ev->processes.living);
 		break;

@@ -44,6 +44,7 @@ static size_t list_slices(struct event *ev, struct slice *slices[SLICES_MAX])
 		slices[n++] = &ev->engine_reply.why;
 		break;
 	case EVENT_ENGINE_DATA: slices[n++] = &ev->engine_data.body; break;
+	case EVENT_TRAFFIC: slices[n++] = &ev->traffic.lines; break;
 	case EVENT_PROCESSES: slices[n++] = &ev->processes.living; break;
 	case EVENT_TASK_FILES:
 		slices[n++] = &ev->task_files.task_id;

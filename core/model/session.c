@@ -110,6 +110,7 @@ static const struct field order_fields[] = {
 	ROW_TABLE(session_order, exec, "Exec", FIELD_POINTER, OMIT, &session_exec_table),
 	ROW_TABLE(session_order, payload, "Payload", FIELD_POINTER, OMIT, &payload_table),
 	ROW(session_order, measure, "Measure", FIELD_STRINGS, OMIT),
+	ROW(session_order, count_requests, "CountRequests", FIELD_BOOL, OMIT),
 	ROW(session_order, leave, "Leave", FIELD_BOOL, OMIT),
 	{ 0 },
 };
@@ -148,6 +149,15 @@ static const struct table usage_table = {
 	"SessionUsage", sizeof(struct session_usage), TABLE_NO_EXTRA, usage_fields,
 };
 
+static const struct field traffic_fields[] = {
+	ROW(session_traffic, service_id, "ServiceID", FIELD_STRING, 0),
+	ROW(session_traffic, requests, "Requests", FIELD_U64, 0),
+	{ 0 },
+};
+static const struct table traffic_table = {
+	"SessionTraffic", sizeof(struct session_traffic), TABLE_NO_EXTRA, traffic_fields,
+};
+
 /* NodeMessage is written even if empty: "" means that the engine answers. */
 static const struct field report_fields[] = {
 	ROW_TABLE(session_report, statuses, "Statuses", FIELD_LIST, OMIT, &status_table),
@@ -158,6 +168,7 @@ static const struct field report_fields[] = {
 	ROW_TABLE(session_report, log, "Log", FIELD_POINTER, OMIT, &log_table),
 	ROW_TABLE(session_report, output, "Output", FIELD_POINTER, OMIT, &session_output_table),
 	ROW_TABLE(session_report, usage, "Usage", FIELD_POINTER, OMIT, &usage_table),
+	ROW_TABLE(session_report, traffic, "Traffic", FIELD_LIST, OMIT, &traffic_table),
 	ROW_TABLE(session_report, attach, "Attach", FIELD_LIST, OMIT, &task_table),
 	ROW(session_report, resync, "Resync", FIELD_BOOL, OMIT),
 	ROW(session_report, left, "Left", FIELD_BOOL, OMIT),

@@ -49,6 +49,7 @@ enum event_kind {
 	EVENT_TASK_FILES,
 	/* worker: lb */
 	EVENT_PORTS_STATUS,
+	EVENT_TRAFFIC,
 	EVENT_PUBLISHED,
 	/* worker: the kernel's network */
 	EVENT_LINKS,
@@ -164,6 +165,10 @@ struct event_processes {
 	struct slice living;	/* those lines of EFFECT_PROCESSES whose process still runs */
 };
 
+struct event_traffic {
+	struct slice lines;	/* JSON for each HTTP route: {"service":ID,"requests":N,...} */
+};
+
 struct event_task_files {	/* the answer to EFFECT_TASK_FILES, unless that removed the files */
 	struct slice task_id;
 	struct slice why;	/* why it failed; empty: the files exist */
@@ -227,6 +232,7 @@ struct event {
 		struct event_engine_reply engine_reply;
 		struct event_engine_data engine_data;
 		struct event_processes processes;
+		struct event_traffic traffic;
 		struct event_task_files task_files;
 		struct event_ports_status ports_status;
 		struct event_published published;
@@ -302,6 +308,7 @@ enum effect_kind {
 	EFFECT_ENGINE_FLOW,
 	EFFECT_ENGINE_VERSIONS,
 	EFFECT_PROCESSES,
+	EFFECT_TRAFFIC,		/* no data: read lb's counters, and answer with EVENT_TRAFFIC */
 	EFFECT_TASK_FILES,
 	EFFECT_PUBLISH,
 	EFFECT_NETWORK,

@@ -105,6 +105,12 @@ struct session_usage {
 	int64_t memory_bytes;	/* without the file cache */
 };
 
+/* In answer to `count_requests`. */
+struct session_traffic {
+	const char *service_id;
+	uint64_t requests;	/* HTTP requests that this node's lb has received since its start */
+};
+
 struct session_order {
 	struct session_assign *assign;
 	struct session_node *node;
@@ -112,6 +118,7 @@ struct session_order {
 	struct session_exec *exec;
 	struct session_payload *payload;
 	struct strings measure;	/* ids of this node's tasks whose usage the manager wants */
+	int count_requests;	/* the manager wants `traffic` */
 	int leave;		/* remove every container and network of ours, then report `left` */
 };
 
@@ -143,6 +150,7 @@ struct session_report {
 	struct session_log *log;
 	struct session_output *output;
 	struct session_usage *usage;
+	struct list traffic;	/* struct session_traffic */
 	struct list attach;	/* struct task: wanted attachments (task_is_attachment). Only their
 				 * id, which the agent chooses, their service_name and one network
 				 * count */
@@ -156,6 +164,7 @@ enum {
 	/* Bytes of a report. The leader reads a whole report in one step of some ms, whatever is in
 	 * it: a node in hostile hands could otherwise delay its heartbeats. */
 	SESSION_REPORT_MAX = 256 << 10,
+	SESSION_TRAFFIC_MAX = 3000,	/* services in `traffic`: so many fit into a report */
 	/* JSON values in a report. Small values take most of the time: only text costs little. */
 	SESSION_VALUES_MAX = 16 << 10,
 };

@@ -564,6 +564,7 @@ static void carry_out_host_effect(struct host *host, enum who who, const struct 
 	case EFFECT_ENGINE_CANCEL: engine_cancel_sim(host, x->engine_cancel.id); break;
 	case EFFECT_ENGINE_FLOW: engine_flow_sim(host, &x->engine_flow); break;
 	case EFFECT_ENGINE_VERSIONS: break;
+	case EFFECT_TRAFFIC: scenario_traffic(host); break;
 	case EFFECT_PROCESSES: engine_processes(host, x->processes.lines); break;
 	case EFFECT_TASK_FILES: finish_task_files(host, &x->task_files); break;
 	case EFFECT_PUBLISH: publish_host_netmap(host, &x->publish); break;

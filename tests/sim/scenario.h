@@ -53,6 +53,8 @@ struct scenario {
 	int image_count;
 	const char *busy_image;		/* its containers share the load, or NULL */
 	uint64_t load;			/* percent of a CPU that they need together */
+	const char *asked_service;	/* its name: each host receives requests for it */
+	uint64_t request_rate;		/* a second, at each host */
 	struct scenario_call *calls;
 	uint64_t last_request;
 	int backgrounds;		/* number of calls in the background so far */
@@ -111,6 +113,8 @@ void scenario_look(struct sim *sim);
 const char *scenario_readable(struct scenario *s, const char *text);
 /* Returns how much CPU time a container of this image has used since it was last measured. */
 int64_t scenario_used(const struct sim *sim, const char *image, uint64_t us);
+/* Handles EFFECT_TRAFFIC. */
+void scenario_traffic(struct host *host);
 /* Returns how containers of this image end, or NULL if they run until they are stopped. */
 const struct scenario_image *scenario_end_of(const struct sim *sim, const char *image);
 #endif

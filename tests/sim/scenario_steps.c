@@ -389,6 +389,12 @@ static void containers_need(struct scenario *s, char *const *args)
 	s->load = number_of(s, args[1]);
 }
 
+static void hosts_get_requests(struct scenario *s, char *const *args)
+{
+	s->request_rate = number_of(s, args[0]);
+	s->asked_service = arena_str(&s->arena, slice_of(args[1]));
+}
+
 /* ---- the list ---- */
 
 static const struct {
@@ -423,6 +429,7 @@ static const struct {
 	{ "the log of * is lost", log_is_lost },
 	{ "the engine of * stops", engine_stops },
 	{ "the engine of * starts", engine_starts },
+	{ "each host gets * requests a second for *", hosts_get_requests },
 	{ "containers of * fail", containers_fail },
 	{ "containers of * need * percent of a CPU", containers_need },
 	{ "containers of * complete after * *", containers_complete },

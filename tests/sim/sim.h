@@ -257,6 +257,7 @@ struct host {
 				 * after it */
 	char tunnel_key[32];	/* for encrypted networks */
 	struct map netmap;	/* as the worker published it: id of a record -> its text */
+	uint64_t requests, counted_us;	/* lb's counter, and when it was last read */
 	int flush_due;		/* EVENT_FLUSH is requested */
 	int turn_due;		/* the end of the turn is scheduled */
 	/* its clocks: */

@@ -215,20 +215,6 @@ static void keep_template(struct arena *a, const struct service_spec *stored,
 		spec->task_template = stored->task_template;
 }
 
-/* Keeps the number of replicas of a service that scales by itself: the client's number was only the
- * first one. */
-static void keep_scale(struct arena *a, const struct service_spec *stored,
-		       struct service_spec *spec)
-{
-	uint64_t *replicas = arena_new(a, sizeof(*replicas));
-
-	if (!labels_get(&spec->labels, AUTOSCALE_LABEL) || !stored->mode.replicated ||
-	    !labels_get(&stored->labels, AUTOSCALE_LABEL))
-		return;
-	*replicas = autoscale_limit(spec, *stored->mode.replicated->replicas);
-	spec->mode.replicated->replicas = replicas;
-}
-
 /* Finds the new spec. Returns 0, or -1 after replying with an error. */
 static int wanted_spec(struct call *c, const struct service *stored, struct service_spec *spec,
 		       int rollback)
@@ -237,7 +223,7 @@ static int wanted_spec(struct call *c, const struct service *stored, struct serv
 		if (service_spec_read(c, spec) < 0)
 			return -1;
 		keep_template(c->turn->arena, &stored->spec, spec);
-		keep_scale(c->turn->arena, &stored->spec, spec);
+		autoscale_keep(c->turn->arena, &stored->spec, spec);
 		return 0;
 	}
 	if (!stored->previous_spec) {
@@ -247,6 +233,7 @@ static int wanted_spec(struct call *c, const struct service *stored, struct serv
 	}
 	*spec = *(struct service_spec *)model_copy(c->turn->arena, &service_spec_table,
 						   stored->previous_spec);
+	autoscale_keep(c->turn->arena, &stored->spec, spec);
 	return renew_payloads(c, spec);
 }
 

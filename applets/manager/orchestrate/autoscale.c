@@ -11,6 +11,7 @@
  *  - it shrinks only to the largest number that was right in the last five minutes.
  */
 #include "applets/manager/orchestrate/service_pass.h"
+#include <stdio.h>
 #include <string.h>
 #include "base/mem.h"
 #include "codec/json.h"
@@ -20,10 +21,16 @@
 #define WARM_UP_NS (30 * SECOND_NS)	/* a new task's start does not count */
 #define CPU_NS SECOND_NS		/* a whole CPU: the limit of a task without one */
 
-enum { CALM_PERIODS = 20, PERCENT = 100, PERCENT_MAX = 100000 };
+enum {
+	CALM_PERIODS = 20, PERCENT = 100,
+	NODES_PER_PASS = 256,	/* get an order to measure: effects are limited */
+	FINE = 100,		/* sums count hundredths of a percent, or of a request a second */
+	TARGET_MAX = 1000000,
+	USAGE_MAX = TARGET_MAX * FINE,	/* of one task or node, so that no sum overflows */
+};
 
-enum metric { METRIC_CPU, METRIC_MEMORY, METRICS };
-static const char *const metric_names[] = { "cpu", "memory" };
+enum metric { METRIC_CPU, METRIC_MEMORY, METRIC_REQUESTS, METRICS };
+static const char *const metric_names[] = { "cpu", "memory", "requests" };
 
 struct task_usage {
 	int64_t at_ns, cpu_ns;		/* the last sample */
@@ -31,25 +38,37 @@ struct task_usage {
 	int rated;			/* used[METRIC_CPU] is known: there were two samples */
 };
 
+/* A service's requests that enter the swarm at one node. */
+struct node_traffic {
+	int64_t at_ns;		/* the last sample */
+	uint64_t requests;
+	uint64_t rate;		/* a second, times FINE */
+};
+
+struct scale_range {
+	uint64_t min, max;
+	uint64_t target[METRICS];	/* percent of the task's limit, or requests a second for
+					 * each task; 0 = does not matter */
+};
+
 struct scaled_service {
+	struct scale_range range;
+	struct map traffic;		/* node id -> struct node_traffic */
 	uint64_t wanted[CALM_PERIODS];	/* of the last periods; 0 = not known */
 	uint32_t next;
 };
 
 /* ---- the range: "2-10:cpu=60,memory=80" ---- */
 
-struct scale_range {
-	uint64_t min, max;
-	uint64_t target[METRICS];	/* percent of the task's limit; 0 = does not matter */
-};
-
 static int parse_target(struct slice text, struct scale_range *r)
 {
 	struct slice value = text, name = slice_cut(&value, '=');
 
 	for (int i = 0; i < METRICS; i++) {
+		uint64_t max = i == METRIC_REQUESTS ? TARGET_MAX : 10 * PERCENT;
+
 		if (slice_is(name, metric_names[i]))
-			return slice_to_u64(value, 1000, &r->target[i]) < 0 || !r->target[i] ?
+			return slice_to_u64(value, max, &r->target[i]) < 0 || !r->target[i] ?
 				ERR_INVALID : 0;
 	}
 	return ERR_INVALID;
@@ -70,6 +89,15 @@ static int parse_scale_range(struct slice text, struct scale_range *r)
 	return 0;
 }
 
+static int has_http_label(const struct labels *labels)
+{
+	for (uint32_t i = 0; i < labels->count; i++) {
+		if (slice_has_prefix(slice_of(labels->items[i].key), "swarmbox.http."))
+			return 1;
+	}
+	return 0;
+}
+
 int autoscale_check(const struct service_spec *spec, struct errmsg *msg)
 {
 	const char *text = labels_get(&spec->labels, AUTOSCALE_LABEL);
@@ -80,8 +108,9 @@ int autoscale_check(const struct service_spec *spec, struct errmsg *msg)
 		return 0;
 	if (parse_scale_range(slice_of(text), &range) < 0)
 		return errmsg_set(msg, ERR_INVALID, "autoscale: \"%.64s\" is not "
-				  "MIN-MAX:cpu=PERCENT or MIN-MAX:memory=PERCENT, such as "
-				  "\"2-10:cpu=60\" (at most %d)", text, REPLICAS_MAX);
+				  "MIN-MAX:TARGET, such as \"2-10:cpu=60\" (1 to %d replicas; "
+				  "cpu=PERCENT, memory=PERCENT or requests=PER_SECOND)",
+				  text, REPLICAS_MAX);
 	if (!spec->mode.replicated)
 		return errmsg_set(msg, ERR_INVALID, "autoscale: only a replicated service can be "
 				  "scaled");
@@ -89,6 +118,9 @@ int autoscale_check(const struct service_spec *spec, struct errmsg *msg)
 	    !(resources && resources->limits && resources->limits->memory_bytes))
 		return errmsg_set(msg, ERR_INVALID, "autoscale: a target for memory is in percent "
 				  "of the limit: the service needs one (--limit-memory)");
+	if (range.target[METRIC_REQUESTS] && !has_http_label(&spec->labels))
+		return errmsg_set(msg, ERR_INVALID, "autoscale: only the HTTP balancer counts "
+				  "requests: the service needs a route (labels swarmbox.http.*)");
 	return 0;
 }
 
@@ -100,6 +132,18 @@ uint64_t autoscale_limit(const struct service_spec *spec, uint64_t replicas)
 	if (!text || parse_scale_range(slice_of(text), &range) < 0)
 		return replicas;
 	return replicas < range.min ? range.min : replicas > range.max ? range.max : replicas;
+}
+
+void autoscale_keep(struct arena *a, const struct service_spec *stored, struct service_spec *spec)
+{
+	uint64_t *replicas = arena_new(a, sizeof(*replicas));
+
+	if (!labels_get(&spec->labels, AUTOSCALE_LABEL) || !stored->mode.replicated ||
+	    !labels_get(&stored->labels, AUTOSCALE_LABEL))
+		return;
+	*replicas = autoscale_limit(spec, *stored->mode.replicated->replicas);
+	spec->mode.replicated = arena_new(a, sizeof(*spec->mode.replicated));
+	spec->mode.replicated->replicas = replicas;
 }
 
 /* ---- measurements ---- */
@@ -118,10 +162,17 @@ static void free_values(struct map *m)
 	map_done(m);
 }
 
+static void free_scaled_services(struct map *m)
+{
+	for (struct map_entry *e = map_first(m); e; e = map_next(e))
+		free_values(&((struct scaled_service *)e->value)->traffic);
+	free_values(m);
+}
+
 void autoscaler_done(struct autoscaler *a)
 {
 	free_values(&a->tasks);
-	free_values(&a->services);
+	free_scaled_services(&a->services);
 }
 
 void autoscaler_note(struct autoscaler *a, const struct change *change)
@@ -153,6 +204,28 @@ void autoscaler_measured(struct autoscaler *a, const struct session_usage *now, 
 	u->cpu_ns = now->cpu_ns;
 }
 
+void autoscaler_counted(struct autoscaler *a, const char *node_id, const struct list *traffic,
+			int64_t wall_ns)
+{
+	for (uint32_t i = 0; i < traffic->count; i++) {
+		const struct session_traffic *now = LIST_AT(traffic, struct session_traffic, i);
+		struct scaled_service *s = map_get(&a->services, slice_of(now->service_id));
+		struct node_traffic *n = s ? map_get(&s->traffic, slice_of(node_id)) : NULL;
+
+		if (!s || (n && wall_ns - n->at_ns < PERIOD_NS / 2))
+			continue;
+		if (!n) {
+			n = mem_new(sizeof(*n));
+			map_set(&s->traffic, slice_of(node_id), n);
+		} else if (now->requests >= n->requests) {	/* else lb has restarted */
+			n->rate = (now->requests - n->requests) * FINE * 1000 /
+				  (uint64_t)((wall_ns - n->at_ns) / MS_NS);
+		}
+		n->requests = now->requests;
+		n->at_ns = wall_ns;
+	}
+}
+
 /* ---- decisions ---- */
 
 static int64_t limit_of(const struct service_spec *spec, enum metric metric)
@@ -168,7 +241,7 @@ static int64_t limit_of(const struct service_spec *spec, enum metric metric)
 }
 
 struct scale_sum {
-	uint64_t percent;	/* of all measured tasks */
+	uint64_t used;		/* by all measured tasks: in the target's unit, times FINE */
 	uint64_t measured, missing;
 };
 
@@ -182,7 +255,7 @@ static struct scale_sum sum_usage(const struct autoscaler *a, const struct pass 
 	for (const struct task *t = state_service_tasks(turn->state, s->meta.id, &it); t;
 	     t = state_tasks_next(&it)) {
 		const struct task_usage *u = map_get(&a->tasks, slice_of(t->meta.id));
-		int64_t percent;
+		int64_t used;
 
 		if (!task_is_active(t))
 			continue;
@@ -191,9 +264,27 @@ static struct scale_sum sum_usage(const struct autoscaler *a, const struct pass 
 			sum.missing++;
 			continue;
 		}
-		percent = u->used[metric] / (limit / PERCENT + 1);
-		sum.percent += (uint64_t)(percent < PERCENT_MAX ? percent : PERCENT_MAX);
+		used = u->used[metric] / (limit / (PERCENT * FINE) + 1);
+		sum.used += (uint64_t)(used < USAGE_MAX ? used : USAGE_MAX);
 		sum.measured++;
+	}
+	return sum;
+}
+
+/* Adds the rates of all nodes, and forgets the nodes that no longer report. */
+static struct scale_sum sum_requests(struct scaled_service *s, int64_t now, uint64_t replicas)
+{
+	struct scale_sum sum = { .measured = replicas };
+	struct map_entry *next;
+
+	for (struct map_entry *e = map_first(&s->traffic); e; e = next) {
+		const struct node_traffic *n = e->value;
+
+		next = map_next(e);
+		if (now - n->at_ns > PERIOD_NS * 3 / 2)
+			mem_free(map_remove(&s->traffic, e->key));
+		else
+			sum.used += n->rate < USAGE_MAX ? n->rate : USAGE_MAX;
 	}
 	return sum;
 }
@@ -201,30 +292,32 @@ static struct scale_sum sum_usage(const struct autoscaler *a, const struct pass 
 /* Returns how many replicas would use the target on average, now that there are n. */
 static uint64_t wanted_by(const struct scale_sum *sum, uint64_t target, uint64_t n)
 {
-	uint64_t all = sum->measured + sum->missing, percent = sum->percent;
-	int grows = percent > sum->measured * target;
+	uint64_t all = sum->measured + sum->missing, used = sum->used;
+	int grows = used > sum->measured * target;
 
 	if (sum->measured == 0)
 		return n;
 	if (!grows)
-		percent += sum->missing * target;
-	if (percent * 10 <= all * target * 11 && percent * 10 >= all * target * 9)
+		used += sum->missing * target;
+	if (used * 10 <= all * target * 11 && used * 10 >= all * target * 9)
 		return n;
-	if (grows != (percent > all * target))
+	if (grows != (used > all * target))
 		return n;	/* the tasks without a measurement decide: wait for it */
-	return (percent * n + all * target - 1) / (all * target);
+	return (used * n + all * target - 1) / (all * target);
 }
 
 static uint64_t choose_replicas(struct autoscaler *a, const struct pass *turn,
-				const struct service *s, const struct scale_range *range)
+				const struct service *s)
 {
 	struct scaled_service *past = map_get(&a->services, slice_of(s->meta.id));
-	uint64_t n = *s->spec.mode.replicated->replicas, wanted = 0;
+	const struct scale_range *range = &past->range;
+	uint64_t n = *s->spec.mode.replicated->replicas, wanted = 1;
 	uint64_t highest = n * 2 > n + 4 ? n * 2 : n + 4;
 
 	for (int i = 0; i < METRICS; i++) {
-		struct scale_sum sum = sum_usage(a, turn, s, i);
-		uint64_t by = range->target[i] ? wanted_by(&sum, range->target[i], n) : 0;
+		struct scale_sum sum = i == METRIC_REQUESTS ? sum_requests(past, turn->wall_ns, n) :
+				       sum_usage(a, turn, s, i);
+		uint64_t by = range->target[i] ? wanted_by(&sum, range->target[i] * FINE, n) : 0;
 
 		wanted = by > wanted ? by : wanted;
 	}
@@ -236,20 +329,18 @@ static uint64_t choose_replicas(struct autoscaler *a, const struct pass *turn,
 		wanted = wanted > n ? n : wanted;
 	}
 	wanted = wanted > highest ? highest : wanted;
-	return autoscale_limit(&s->spec, wanted ? wanted : 1);
+	return autoscale_limit(&s->spec, wanted);
 }
 
 static void scale_service(struct autoscaler *a, struct pass *turn, const struct service *s)
 {
 	struct replicated_mode mode;
 	struct service changed = *s;
-	struct scale_range range;
 	uint64_t wanted;
 
-	if (parse_scale_range(slice_of(labels_get(&s->spec.labels, AUTOSCALE_LABEL)), &range) < 0 ||
-	    txn_touches(turn->txn, OBJECT_SERVICE, s->meta.id) || !txn_has_room(turn->txn, 1))
+	if (txn_touches(turn->txn, OBJECT_SERVICE, s->meta.id) || !txn_has_room(turn->txn, 1))
 		return;
-	wanted = choose_replicas(a, turn, s, &range);
+	wanted = choose_replicas(a, turn, s);
 	if (wanted == *s->spec.mode.replicated->replicas)
 		return;
 	effects_log(turn->fx, LOG_INFO, "autoscale: service %s has %llu replicas, and gets %llu",
@@ -265,32 +356,35 @@ static void find_services(struct autoscaler *a, const struct state *s)
 {
 	struct map old = a->services;
 
-	a->services_changed = 0;
+	a->services_changed = a->counts_requests = 0;
 	map_init(&a->services);
 	for (struct map_entry *e = state_first(s, OBJECT_SERVICE); e; e = map_next(e)) {
 		const struct service *service = state_entry(e);
+		const char *text = labels_get(&service->spec.labels, AUTOSCALE_LABEL);
 		struct scaled_service *past;
+		struct scale_range range;
 
-		if (!labels_get(&service->spec.labels, AUTOSCALE_LABEL) ||
+		if (!text || parse_scale_range(slice_of(text), &range) < 0 ||
 		    !service->spec.mode.replicated)
 			continue;
 		past = map_remove(&old, e->key);
 		if (!past) {
 			past = mem_new(sizeof(*past));
-			*past = (struct scaled_service){ 0 };
+			map_init(&past->traffic);
 		}
+		past->range = range;
+		a->counts_requests |= range.target[METRIC_REQUESTS] != 0;
 		map_set(&a->services, e->key, past);
 	}
-	free_values(&old);
+	free_scaled_services(&old);
 }
 
 /* ---- orders to measure ---- */
 
 static void send_measure(const struct assignments *sessions, const char *node_id,
-			 const struct strings *tasks, struct pass *turn)
+			 const struct session_order *order, struct pass *turn)
 {
 	struct address to = assignments_session(sessions, node_id);
-	const struct session_order order = { .measure = *tasks };
 	struct json_writer w;
 	struct buf text;
 
@@ -298,40 +392,47 @@ static void send_measure(const struct assignments *sessions, const char *node_id
 		return;
 	buf_init(&text, JSON_TEXT_MAX);
 	json_begin(&w, &text);
-	model_encode(&w, &session_order_table, MODEL_STORE, &order);
+	model_encode(&w, &session_order_table, MODEL_STORE, order);
 	effects_send(turn->fx, to, buf_slice(&text));
 	buf_done(&text);
 }
 
-/* Asks each node for the usage of its tasks. */
+/* Returns the ids of the node's tasks whose CPU or memory matters. */
+static struct strings tasks_to_measure(const struct autoscaler *a, const char *node_id,
+				       struct pass *turn)
+{
+	struct strings ids = { 0 };
+	struct state_tasks it;
+
+	for (const struct task *t = state_node_tasks(turn->state, node_id, &it); t;
+	     t = state_tasks_next(&it)) {
+		const struct scaled_service *s = map_get(&a->services, slice_of(t->service_id));
+
+		if (!s || t->status.state != TASK_RUNNING || !task_is_active(t) ||
+		    !(s->range.target[METRIC_CPU] || s->range.target[METRIC_MEMORY]))
+			continue;
+		ids.items = arena_grow(turn->arena, ids.items, ids.count, sizeof(char *));
+		ids.items[ids.count++] = t->meta.id;
+	}
+	return ids;
+}
+
+/* Asks the next nodes for the usage of their tasks, and for their counters of requests. */
 static void order_measurements(struct autoscaler *a, const struct assignments *sessions,
 			       struct pass *turn)
 {
-	struct map nodes;
+	struct map_entry *e = map_from(&turn->state->objects[OBJECT_NODE], slice_of(a->next_node));
+	struct session_order order = { .count_requests = a->counts_requests };
 
-	map_init(&nodes);
-	for (struct map_entry *e = map_first(&a->services); e; e = map_next(e)) {
-		struct state_tasks it;
-
-		for (const struct task *t = state_service_tasks(turn->state, e->key.data, &it); t;
-		     t = state_tasks_next(&it)) {
-			struct strings *list;
-
-			if (t->status.state != TASK_RUNNING || !task_is_active(t))
-				continue;
-			list = map_get(&nodes, slice_of(t->node_id));
-			if (!list) {
-				list = arena_new(turn->arena, sizeof(*list));
-				map_set(&nodes, slice_of(t->node_id), list);
-			}
-			list->items = arena_grow(turn->arena, list->items, list->count,
-						 sizeof(char *));
-			list->items[list->count++] = t->meta.id;
-		}
+	for (int i = 0; e && i < NODES_PER_PASS; i++, e = map_next(e)) {
+		order.measure = tasks_to_measure(a, e->key.data, turn);
+		if (order.measure.count || order.count_requests)
+			send_measure(sessions, e->key.data, &order, turn);
 	}
-	for (struct map_entry *e = map_first(&nodes); e; e = map_next(e))
-		send_measure(sessions, e->key.data, e->value, turn);
-	map_done(&nodes);
+	snprintf(a->next_node, sizeof(a->next_node), "%s", e ? e->key.data : "");
+	a->is_asking = e != NULL;
+	if (e)
+		turn->next_ns = turn->wall_ns;
 }
 
 void autoscaler_run(struct autoscaler *a, const struct assignments *sessions, struct pass *turn)
@@ -347,9 +448,11 @@ void autoscaler_run(struct autoscaler *a, const struct assignments *sessions, st
 			if (s)
 				scale_service(a, turn, s);
 		}
-		order_measurements(a, sessions, turn);
+		a->is_asking = 1;
 		a->next_ns = turn->wall_ns + PERIOD_NS;
 	}
+	if (a->is_asking)
+		order_measurements(a, sessions, turn);
 	if (turn->next_ns == 0 || a->next_ns < turn->next_ns)
 		turn->next_ns = a->next_ns;
 }

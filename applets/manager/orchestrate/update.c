@@ -196,6 +196,7 @@ static void put_rollback(struct update *u)
 		return;
 	}
 	changed.spec = *service->previous_spec;
+	autoscale_keep(turn->arena, &service->spec, &changed.spec);
 	changed.previous_spec = NULL;
 	changed.spec_version = 0;
 	u->started_at = turn->wall_ns;
