@@ -231,7 +231,8 @@ $(BUILD)/handshake: $(call obj,host,tests/bench/handshake.c tests/unit/devcert.c
 		$(BUILD)/obj/host/libswarmbox.a
 	$(call say,LD,$@)
 	$Q$(HOSTCC) -o $@ $^ $(LIBS)
-$(BUILD)/agents: $(call obj,host,tests/bench/agents.c) $(BUILD)/obj/host/libswarmbox.a
+$(BUILD)/agents $(BUILD)/placement: $(BUILD)/%: $(BUILD)/obj/host/tests/bench/%.o \
+		$(BUILD)/obj/host/libswarmbox.a
 	$(call say,LD,$@)
 	$Q$(HOSTCC) -o $@ $^ $(LIBS)
 
@@ -250,7 +251,7 @@ sim-bin: $(BUILD)/sim
 # The release's objects hold no machine code yet, and list only some of their calls.
 purity-bin: $(call obj,asan,$(PURE))
 lab-bin: $(BUILD)/swarmbox $(BUILD)/kvload $(BUILD)/attack
-bench-bin: $(BUILD)/agents $(BUILD)/handshake
+bench-bin: $(BUILD)/agents $(BUILD)/placement $(BUILD)/handshake
 
 unit: $(BUILD)/asan/unit
 	$Q$< $(TESTS)

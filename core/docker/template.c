@@ -161,7 +161,8 @@ int template_needs_labels(const struct container_spec *spec)
 		const struct mount *m = LIST_AT(&spec->mounts, struct mount, i);
 
 		if (mentions_labels(m->source) || mentions_labels(m->target) ||
-		    memmem(m->volume_options.data, m->volume_options.len, "Labels", 6))
+		    (m->volume_options.len &&
+		     memmem(m->volume_options.data, m->volume_options.len, "Labels", 6)))
 			return 1;
 	}
 	return 0;

@@ -7,7 +7,7 @@
 #include "codec/netmap.h"
 #include "raft/raft.h"
 #include "scenario.h"
-#include "sim.h"
+#include "check_tasks.h"
 
 enum { HASH_EVERY = 40 };	/* entries */
 #define STOP_WAIT_NS (INT64_C(60) * 1000000000)
@@ -61,8 +61,7 @@ void check_done(struct sim *sim)
 /* Returns 1 if the task uses its addresses: it runs or should run. */
 static int holds_addresses(const struct task *t)
 {
-	return !task_is_dead(t) && (t->status.state >= TASK_ASSIGNED ||
-				    t->desired_state <= TASK_RUNNING);
+	return !task_is_dead(t) && (t->status.state >= TASK_ASSIGNED || task_is_active(t));
 }
 
 static int share_address(const struct task *a, const struct task *b)
@@ -108,8 +107,8 @@ static void check_slot(struct sim *sim, const struct task *t)
 		return;
 	for (const struct task *o = state_service_tasks(&sim->checks.shadow, t->service_id, &it); o;
 	     o = state_tasks_next(&it)) {
-		if (o != t && o->slot == t->slot && runs_as_desired(o) &&
-		    (t->slot || strcmp(o->node_id, t->node_id) == 0))
+		if (o != t && o->slot == t->slot && runs_as_desired(o) && !o->move_to &&
+		    !t->move_to && (t->slot || strcmp(o->node_id, t->node_id) == 0))
 			sim_fail(sim, "slot %llu of %s runs twice: %s and %s",
 				 (unsigned long long)t->slot, t->service_name, t->meta.id,
 				 o->meta.id);
@@ -139,7 +138,7 @@ static void note_delay(struct sim *sim, const struct task *t, struct seen_task *
 		state_node(&sim->checks.shadow, before->node_id) : NULL;
 
 	/* When clocks are changed, the delay is only approximate. */
-	if (!before || sim->options[OPT_CLOCK] || sim->plan.hosts > 1 ||
+	if (!before || t->move_to || sim->options[OPT_CLOCK] || sim->plan.hosts > 1 ||
 	    before->spec_version != t->spec_version ||
 	    before->desired_state != TASK_SHUTDOWN || !n ||
 	    n->spec.availability != AVAILABILITY_ACTIVE || n->meta.version + 5 > t->meta.version ||
@@ -187,6 +186,7 @@ static void check_task_change(struct sim *sim, const struct change *change)
 		check_engine_placed(sim, t);
 	if (t->node_id)
 		snprintf(seen->node, sizeof(seen->node), "%s", t->node_id);
+	check_tasks_change(sim, t, seen->state, seen->desired);
 	seen->state = t->status.state;
 	seen->desired = t->desired_state;
 	check_slot(sim, t);
@@ -204,6 +204,7 @@ static void note_service(struct sim *sim, const struct change *change)
 
 	if (!s)
 		return;
+	check_tasks_service(sim, s);
 	if (starts_first(s->spec.update_config) || starts_first(s->spec.rollback_config))
 		map_set(&sim->checks.services, slice_of(change->id), sim);
 	sim->marks[MARK_PAUSED] += state == UPDATE_PAUSED;
@@ -459,11 +460,10 @@ static const struct container *next_container(struct sim *sim, struct host **hos
 }
 
 /* Counts the nodes on which a global service should run. */
-static uint64_t nodes_fit(struct sim *sim, const struct service *s)
+static uint64_t nodes_fit(struct sim *sim)
 {
 	uint64_t fit = 0;
 
-	(void)s;
 	for (struct map_entry *e = state_first(&sim->checks.shadow, OBJECT_NODE); e;
 	     e = map_next(e)) {
 		const struct node *n = state_entry(e);
@@ -481,7 +481,7 @@ int check_service(struct sim *sim, const struct service *s, char why[256])
 	struct host *host = NULL;
 
 	if (!s->spec.mode.replicated)
-		wanted = nodes_fit(sim, s);
+		wanted = s->job_status ? 0 : nodes_fit(sim);
 	for (const struct container *c = NULL; (c = next_container(sim, &host, c)) != NULL;) {
 		if (strcmp(c->service, s->meta.id) != 0)
 			continue;
@@ -491,7 +491,7 @@ int check_service(struct sim *sim, const struct service *s, char why[256])
 	check_explain(why, "%s runs %llu containers, %llu as it should be, and wants %llu",
 		 s->spec.name, (unsigned long long)all, (unsigned long long)right,
 		 (unsigned long long)wanted);
-	return all == right && right == wanted;
+	return all == right && right == wanted && check_tasks_settled(sim, s, why);
 }
 
 /* Returns 1 if the node has left the swarm. */

@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "scenario.h"
-#include "sim.h"
+#include "check_tasks.h"
 
 enum {
 	BODY_MAX = 8192,
@@ -117,6 +117,25 @@ static void add_update(struct sim *sim, struct buf *b, int easy)
 		   rng_chance(&sim->rng, 1, 3) ? "start-first" : "stop-first");
 }
 
+/* A service's mode never changes, so it depends on the name. */
+static void add_mode(struct sim *sim, struct buf *b, int slot)
+{
+	unsigned count = (unsigned)sim_between(sim, 0, slot == SERVICE_REBALANCED ? 7 : 4);
+
+	if (slot == SERVICE_GLOBAL)
+		buf_add_str(b, ",\"Mode\":{\"Global\":{}}");
+	else if (slot == SERVICE_JOB)
+		buf_printf(b, ",\"Mode\":{\"ReplicatedJob\":{\"TotalCompletions\":%u,"
+			   "\"MaxConcurrent\":%u}}", count, (unsigned)sim_between(sim, 1, 3));
+	else
+		buf_printf(b, ",\"Mode\":{\"Replicated\":{\"Replicas\":%u}}", count);
+	if (slot == SERVICE_REBALANCED)
+		buf_add_str(b, ",\"Labels\":{\"" REBALANCE_LABEL "\":\"30\"}");
+	if (slot == SERVICE_SCALED && sim->plan.load)
+		buf_printf(b, ",\"Labels\":{\"" AUTOSCALE_LABEL "\":\"1-%d:cpu=%d\"}", SCALED_MAX,
+			   SCALED_TARGET);
+}
+
 /* easy: the service will start as soon as there are no more faults. */
 static void write_random_spec(struct sim *sim, struct buf *b, int slot, uint64_t mark, int easy)
 {
@@ -131,17 +150,15 @@ static void write_random_spec(struct sim *sim, struct buf *b, int slot, uint64_t
 		buf_add_str(b, ",\"Healthcheck\":{\"Test\":[\"CMD\",\"true\"]}");
 	if (rng_chance(&sim->rng, 1, 3))
 		buf_add_str(b, ",\"StopGracePeriod\":2500000000");
+	if (slot == SERVICE_WITH_VOLUME)
+		buf_add_str(b, ",\"Mounts\":[{\"Type\":\"volume\",\"Target\":\"/data\","
+			    "\"Source\":\"data.{{.Task.Slot}}\"}]");
 	buf_add_char(b, '}');
 	add_restart(sim, b, easy);
 	add_networks(sim, b);
 	buf_add_char(b, '}');
-	/* A service's mode never changes, so it depends on the name. */
-	if (slot == SERVICES - 1)
-		buf_add_str(b, ",\"Mode\":{\"Global\":{}}");
-	else
-		buf_printf(b, ",\"Mode\":{\"Replicated\":{\"Replicas\":%llu}}",
-			   (unsigned long long)sim_between(sim, 0, 4));
-	if (easy || rng_chance(&sim->rng, 2, 3))
+	add_mode(sim, b, slot);
+	if (slot != SERVICE_JOB && (easy || rng_chance(&sim->rng, 2, 3)))
 		add_update(sim, b, easy);
 	if (rng_chance(&sim->rng, 1, 2))
 		buf_printf(b, ",\"EndpointSpec\":{\"Ports\":[{\"TargetPort\":80,"
@@ -436,7 +453,7 @@ static void client_acts(struct sim *sim, struct happening *h)
 	uint64_t what = rng_below(&sim->rng, 20);
 
 	(void)h;
-	sim_at(sim, sim_between(sim, 50 * MS, 5 * SECOND), client_acts, NULL);
+	sim_at(sim, sim_between(sim, 50 * MS, sim->plan.user_us), client_acts, NULL);
 	look_again(sim);
 	if (sim->clients.leaving)
 		return;

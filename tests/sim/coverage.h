@@ -118,6 +118,10 @@
 	X(MARK_BY_HAND, "container removed by hand") \
 	X(MARK_ADOPTED, "container adopted") \
 	X(MARK_SESSION, "session cut") \
+	X(MARK_STOP_FIRST, "update stopped a running task first") \
+	X(MARK_MOVED, "task moved by rebalancing") \
+	X(MARK_AT_HOME, "task placed at its volume") \
+	X(MARK_JOB_TASK, "task of a job completed") \
 	X(MARK_DRAIN, "node drained") \
 	X(MARK_LOCKED, "data folder sealed with an unlock key") \
 	X(MARK_OPENED, "and with none again") \

@@ -4,7 +4,7 @@
 #include <string.h>
 #include "base/mem.h"
 #include "scenario.h"
-#include "sim.h"
+#include "check_tasks.h"
 
 /* A call that is not finished. */
 struct ecall {
@@ -530,7 +530,8 @@ static void container_ends(struct sim *sim, struct happening *h)
 	struct container *c = by_serial(h->host, h->id);
 
 	if (c && c->state == RUNNING)
-		engine_ended(h->host, c, scenario_end_of(sim, c->image)->exit_code);
+		engine_ended(h->host, c,
+			     sim->scenario ? scenario_end_of(sim, c->image)->exit_code : 0);
 }
 
 static void gets_well(struct sim *sim, struct happening *h)
@@ -550,7 +551,7 @@ static void gets_ill(struct sim *sim, struct happening *h)
 	struct host *host = h->host;
 	struct container *c = by_serial(host, h->id);
 
-	if (!c || c->state != RUNNING || !sim->faults)
+	if (!c || c->state != RUNNING || (!sim->faults && !sim->scenario))
 		return;
 	sim->marks[MARK_UNHEALTHY]++;
 	c->health = UNHEALTHY;
@@ -574,11 +575,18 @@ void engine_started(struct host *host, struct container *c)
 	c->starts++;
 	if (sim_fault(sim, OPT_DEATH, 10000))
 		sim_at_host(host, 1, some_time(host), container_dies, NULL)->id = c->serial;
+	if (check_tasks_is_of(c, SERVICE_JOB))
+		sim_at_host(host, 1, sim_between(sim, 1 * MS, 5 * SECOND), container_ends,
+			    NULL)->id = c->serial;
 	if (end)
 		sim_at_host(host, 1, end->after_us, container_ends, NULL)->id = c->serial;
 	if (c->health == NO_CHECK)
 		return;
 	c->health = STARTING;
+	if (sim->scenario && slice_is(slice_of(sim->scenario->ill_image), c->image)) {
+		sim_at_host(host, 1, 3 * SECOND, gets_ill, NULL)->id = c->serial;
+		return;
+	}
 	sim_at_host(host, 1, sim_between(sim, 50 * MS, 4 * SECOND), gets_well,
 		    NULL)->id = c->serial;
 	if (sim_fault(sim, OPT_UNHEALTHY, 10000))

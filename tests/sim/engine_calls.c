@@ -4,7 +4,7 @@
 #include "base/mem.h"
 #include "http/url.h"
 #include "scenario.h"
-#include "sim.h"
+#include "check_tasks.h"
 
 enum { IMAGE_NEVER = 7 };	/* pulling this image fails while there are faults */
 
@@ -304,6 +304,7 @@ static int container_stats(struct answer *r, struct container *c)
 	uint64_t now = r->sim->now_us;
 
 	c->cpu_ns += scenario_used(r->sim, c->image, now - c->measured_us);
+	c->cpu_ns += check_tasks_load(r->sim, c, now - c->measured_us);
 	c->measured_us = now;
 	buf_printf(r->out, "{\"cpu_stats\":{\"cpu_usage\":{\"total_usage\":%lld}},"
 		   "\"memory_stats\":{\"usage\":1000000,\"stats\":{\"inactive_file\":1000}}}",

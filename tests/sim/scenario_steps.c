@@ -389,6 +389,30 @@ static void containers_need(struct scenario *s, char *const *args)
 	s->load = number_of(s, args[1]);
 }
 
+static void containers_stay_ill(struct scenario *s, char *const *args)
+{
+	s->ill_image = arena_str(&s->arena, slice_of(args[0]));
+}
+
+static void containers_recover(struct scenario *s, char *const *args)
+{
+	(void)args;
+	s->ill_image = NULL;
+	s->image_count = 0;
+}
+
+static void container_crashes(struct scenario *s, char *const *args)
+{
+	const char *prefix = arena_printf(&s->arena, "%s.", args[0]);
+
+	for (struct host *host = s->sim->hosts; host < s->sim->hosts + HOSTS; host++) {
+		for (struct container *c = host->engine.containers; c; c = c->next) {
+			if (c->state == RUNNING && slice_has_prefix(slice_of(c->name), prefix))
+				engine_ended(host, c, 1);
+		}
+	}
+}
+
 static void hosts_get_requests(struct scenario *s, char *const *args)
 {
 	s->request_rate = number_of(s, args[0]);
@@ -430,6 +454,9 @@ static const struct {
 	{ "the engine of * stops", engine_stops },
 	{ "the engine of * starts", engine_starts },
 	{ "each host gets * requests a second for *", hosts_get_requests },
+	{ "* crashes", container_crashes },
+	{ "containers of * never get healthy", containers_stay_ill },
+	{ "new containers work", containers_recover },
 	{ "containers of * fail", containers_fail },
 	{ "containers of * need * percent of a CPU", containers_need },
 	{ "containers of * complete after * *", containers_complete },

@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "base/mem.h"
-#include "sim.h"
+#include "check_tasks.h"
 
 enum {
 	STEPS_MAX = 200000,	/* in one run: more steps mean an endless loop */
@@ -159,6 +159,22 @@ static void draw_options(struct sim *sim)
 	}
 }
 
+/* Five nodes whose users change services all the time. */
+static void plan_orchestration(struct sim *sim)
+{
+	struct plan *p = &sim->plan;
+
+	p->services = 1;
+	p->workers = 2;
+	p->user_us = 2 * SECOND;
+	p->kv_us *= 50;
+	p->faults_us = sim_between(sim, 20, 40) * SECOND;
+	p->nemesis_us = sim_between(sim, 2, 8) * SECOND;
+	p->load = rng_chance(&sim->rng, 1, 3) ? sim_between(sim, 10, 300) : 0;
+}
+
+enum { ORCHESTRATION_SEEDS = 1000000 };	/* all higher seeds have that plan */
+
 /* Most runs are short and have only users of the key-value store: they test Raft best. */
 static void draw_plan(struct sim *sim)
 {
@@ -175,7 +191,10 @@ static void draw_plan(struct sim *sim)
 	p->snapshot_entries = (uint32_t)sim_between(sim, 10, 60);
 	p->piece_bytes = (size_t)sim_between(sim, 200, 4000);
 	p->segment_bytes = UINT32_C(16384) << rng_below(&sim->rng, 5);
-	if (kind < 7) {			/* one node with services */
+	p->user_us = 5 * SECOND;
+	if (sim->seed > ORCHESTRATION_SEEDS || kind >= 98) {
+		plan_orchestration(sim);
+	} else if (kind < 7) {		/* one node with services */
 		p->hosts = 1;
 		p->spare = p->workers = 0;
 		p->services = 1;
@@ -348,6 +367,10 @@ static void phase_two(struct sim *sim)
 		return;
 	sim_trace(sim, "==== what rests is pushed");
 	converge_to(sim, &all);
+	if (!sim->failed && sim->checks.scaled_to) {
+		sim_pass(sim, 8 * (uint64_t)MINUTE);
+		check_tasks_scaled(sim);
+	}
 	if (!sim->failed && sim->plan.hosts > 1)
 		change_roles(sim);
 	if (sim->failed || sim->plan.hosts > 1 || sim->seed % 4 == 0)

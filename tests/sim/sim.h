@@ -20,6 +20,7 @@
  *	kv_users.c      users of the key-value store, and checks of their answers
  *	check.c         invariants of the state, and conditions at the end
  *	check_nodes.c   invariants about nodes and their roles
+ *	check_tasks.c   invariants of updates, jobs, placement and scaling (check_tasks.h)
  *	check_engine.c  invariants while an engine does not answer
  *	scenario.c      plays files of tests/sim/scenario; scenario_steps.c, scenario_command.c and
  *	                scenario_events.c are its parts (scenario.h)
@@ -297,7 +298,12 @@ struct host {
 	int away;		/* stays away until its certificate has expired */
 };
 
-enum { SERVICES = 6, NETWORKS = 3, REQUESTS = 64 };
+/* The users' services, by the number in their name. */
+enum {
+	SERVICE_PLAIN, SERVICE_REBALANCED, SERVICE_WITH_VOLUME, SERVICE_SCALED, SERVICE_JOB,
+	SERVICE_GLOBAL, SERVICES,
+};
+enum { NETWORKS = 3, REQUESTS = 64 };
 
 /* A service as its user sees it. */
 struct client_service {
@@ -397,6 +403,8 @@ struct checks {
 						 * log */
 	} retired[RETIRED];
 	int retired_count;
+	uint64_t scaled_to;	/* replicas of SERVICE_SCALED */
+	int has_shrunk;		/* that service, since the faults have ended */
 	uint64_t hashed;	/* newest index in hashes */
 };
 
@@ -407,7 +415,9 @@ struct plan {
 	int spare;		/* number of hosts that may join later */
 	int short_lives;	/* certificates expire during the run */
 	uint64_t faults_us;	/* length of phase 1 */
+	uint64_t load;		/* percent of a CPU that SERVICE_SCALED needs; 0: no scaling */
 	int services;		/* with users of services */
+	uint64_t user_us;	/* longest pause between two of their requests */
 	uint64_t kv_us;		/* pause between two requests; 0 = no users of the key-value
 				 * store */
 	uint64_t nemesis_us;	/* pause between two faults that a timer causes */

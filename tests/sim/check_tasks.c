@@ -1,0 +1,206 @@
+/* Implements check_tasks.h. The checks read the state after a whole entry, so they skip a decision
+ * if the same entry has changed what the decision was based on. */
+#include "check_tasks.h"
+#include <stdio.h>
+#include <string.h>
+
+enum { SLOTS = 64 };	/* a bit for each */
+
+#define EACH_TASK(t, sim, service_id, it) \
+	for (const struct task *t = state_service_tasks(&(sim)->checks.shadow, service_id, it); t; \
+	     t = state_tasks_next(it))
+
+static int is_up_and_wanted(const struct task *t)
+{
+	return t->status.state == TASK_RUNNING && task_is_active(t);
+}
+
+static int is_usable_node(const struct sim *sim, const char *id)
+{
+	const struct node *n = state_node(&sim->checks.shadow, id);
+
+	return n && n->meta.version < sim->checks.shadow.applied && n->status.state == NODE_READY &&
+	       n->spec.availability != AVAILABILITY_DRAIN;
+}
+
+/* An update has stopped a running task: no more slots may be missing than its parallelism, apart
+ * from slots whose task fails or fits nowhere. Without an update, no slot may be missing for it. */
+static void check_parallelism(struct sim *sim, const struct service *s, const struct task *stopped)
+{
+	int state = s->update_status ? s->update_status->state : UPDATE_NONE;
+	const struct update_config *config = state == UPDATE_ROLLBACK_STARTED ?
+		s->spec.rollback_config : s->spec.update_config;
+	uint64_t allowed = config ? config->parallelism : 1, wanted = 0, excused = 0;
+	struct state_tasks it;
+
+	EACH_TASK(t, sim, s->meta.id, &it) {
+		uint64_t bit = UINT64_C(1) << t->slot % SLOTS;
+
+		/* The same entry may add slots, whose first tasks have no start time. */
+		if (task_is_active(t) && (t->start_after || t->status.state > TASK_NEW))
+			wanted |= bit;
+		if (is_up_and_wanted(t) || task_ended_by_itself(t) || t->status.err)
+			excused |= bit;
+	}
+	if (!((wanted & ~excused) >> stopped->slot % SLOTS & 1))
+		return;
+	sim->marks[MARK_STOP_FIRST]++;
+	if (stopped->spec_version == s->spec_version && !sim->scenario)
+		sim_fail(sim, "task %s is stopped before its successor runs", stopped->meta.id);
+	if (allowed && state != UPDATE_NONE &&
+	    (uint64_t)__builtin_popcountll(wanted & ~excused) > allowed)
+		sim_fail(sim, "an update of %s leaves %d slots without a task", s->spec.name,
+			 __builtin_popcountll(wanted & ~excused));
+}
+
+static void check_job_tasks(struct sim *sim, const struct service *s)
+{
+	uint64_t active = 0, taken = 0;
+	struct state_tasks it;
+
+	EACH_TASK(t, sim, s->meta.id, &it) {
+		uint64_t bit = UINT64_C(1) << t->slot % SLOTS;
+
+		if (!task_is_of_run(s, t) || t->desired_state > TASK_COMPLETE)
+			continue;
+		active += task_is_active(t) ? 1 : 0;
+		if (taken & bit)
+			sim_fail(sim, "slot %u of job %s runs twice", (unsigned)t->slot,
+				 s->spec.name);
+		taken |= bit;
+	}
+	if (active > *s->spec.mode.replicated_job->max_concurrent)
+		sim_fail(sim, "job %s has %u tasks at once", s->spec.name, (unsigned)active);
+}
+
+/* A task with a volume has got its node: it must be where its slot last ran, if that node lives. */
+static void check_volume_node(struct sim *sim, const struct task *placed)
+{
+	const struct task *last = NULL;
+	struct state_tasks it;
+
+	EACH_TASK(t, sim, placed->service_id, &it) {
+		if (t->slot == placed->slot && t != placed &&
+		    (!last || t->meta.created_at > last->meta.created_at))
+			last = t;
+	}
+	/* A start that was reported late may have come after the decision. */
+	if (!last || !last->running_at || !is_usable_node(sim, last->node_id) ||
+	    last->running_at + 5 * INT64_C(1000000000) > placed->meta.created_at)
+		return;
+	sim->marks[MARK_AT_HOME]++;
+	if (strcmp(last->node_id, placed->node_id) != 0)
+		sim_fail(sim, "task %s leaves its volume on node %s", placed->meta.id,
+			 last->node_id);
+}
+
+void check_tasks_change(struct sim *sim, const struct task *t, int state, int desired)
+{
+	const struct service *s = state_service(&sim->checks.shadow, t->service_id);
+	int is_placed = state < TASK_ASSIGNED && t->status.state == TASK_ASSIGNED;
+
+	if (!s)
+		return;
+	sim->marks[MARK_MOVED] += is_placed && t->move_to;
+	sim->marks[MARK_JOB_TASK] += t->job_iteration && t->status.state == TASK_COMPLETE;
+	if (s->spec.mode.replicated_job)
+		check_job_tasks(sim, s);
+	if (s->spec.mode.replicated && t->status.state == TASK_RUNNING && desired == TASK_RUNNING &&
+	    t->desired_state == TASK_SHUTDOWN && is_usable_node(sim, t->node_id))
+		check_parallelism(sim, s, t);
+	if (is_placed && !sim->scenario && t->spec.container_spec->mounts.count)
+		check_volume_node(sim, t);
+}
+
+static void check_published_once(struct sim *sim, const struct service *s)
+{
+	const struct port_config *own = s->endpoint.ports.items;
+
+	for (struct map_entry *e = state_first(&sim->checks.shadow, OBJECT_SERVICE); e;
+	     e = map_next(e)) {
+		const struct service *o = state_entry(e);
+		const struct port_config *other = o->endpoint.ports.items;
+
+		if (o != s && s->endpoint.ports.count && o->endpoint.ports.count &&
+		    own->published_port == other->published_port)
+			sim_fail(sim, "%s and %s share a port", s->spec.name, o->spec.name);
+	}
+}
+
+void check_tasks_service(struct sim *sim, const struct service *s)
+{
+	struct checks *c = &sim->checks;
+	uint64_t n;
+
+	if (sim->scenario)
+		return;
+	check_published_once(sim, s);
+	if (!labels_get(&s->spec.labels, AUTOSCALE_LABEL))
+		return;
+	n = *s->spec.mode.replicated->replicas;
+	if (c->has_shrunk && n > c->scaled_to)
+		sim_fail(sim, "%s shrinks and grows again under a steady load", s->spec.name);
+	c->has_shrunk |= !sim->faults && n < c->scaled_to && s->meta.version != s->spec_version;
+	c->scaled_to = n;
+}
+
+void check_tasks_scaled(struct sim *sim)
+{
+	uint64_t n = sim->checks.scaled_to, load = sim->plan.load;
+
+	if (!state_service(&sim->checks.shadow, sim->clients.services[SERVICE_SCALED].id))
+		return;
+	/* The tolerance is a tenth; measurements add a little. */
+	if ((n < SCALED_MAX && load * 100 > n * SCALED_TARGET * 112) ||
+	    load * 102 < (n - 1) * SCALED_TARGET * 100)
+		sim_fail(sim, "%u replicas share a load of %u %%", (unsigned)n, (unsigned)load);
+}
+
+int check_tasks_settled(struct sim *sim, const struct service *s, char why[256])
+{
+	unsigned completed = 0, most = 0, fewest = SLOTS;
+	struct state_tasks it;
+
+	if (s->spec.mode.replicated_job) {
+		uint64_t slots = 0;
+
+		EACH_TASK(t, sim, s->meta.id, &it) {
+			if (task_is_of_run(s, t) && t->status.state == TASK_COMPLETE)
+				slots |= UINT64_C(1) << t->slot % SLOTS;
+		}
+		completed = (unsigned)__builtin_popcountll(slots);
+		check_explain(why, "job %s has completed %u tasks", s->spec.name, completed);
+		return completed == *s->spec.mode.replicated_job->total_completions;
+	}
+	for (int i = 0; i < HOSTS && labels_get(&s->spec.labels, REBALANCE_LABEL); i++) {
+		const struct node *n = state_node(&sim->checks.shadow, sim->hosts[i].node_id);
+		unsigned count = 0;
+
+		if (!n || n->status.state != NODE_READY || sim->hosts[i].exited)
+			continue;
+		for (const struct container *c = sim->hosts[i].engine.containers; c; c = c->next)
+			count += c->state == RUNNING && strcmp(c->service, s->meta.id) == 0;
+		most = count > most ? count : most;
+		fewest = count < fewest ? count : fewest;
+	}
+	check_explain(why, "%s has %u tasks on one node, and %u on another", s->spec.name, most,
+		      fewest);
+	return most <= fewest + 1;
+}
+
+int check_tasks_is_of(const struct container *c, int service)
+{
+	return strncmp(c->name, "svc", 3) == 0 && c->name[3] == '0' + service;
+}
+
+int64_t check_tasks_load(const struct sim *sim, const struct container *c, uint64_t us)
+{
+	uint64_t sharers = 0;
+
+	for (int i = 0; i < HOSTS; i++) {
+		for (const struct container *o = sim->hosts[i].engine.containers; o; o = o->next)
+			sharers += o->state == RUNNING && !sim->hosts[i].exited &&
+				   strcmp(o->service, c->service) == 0;
+	}
+	return (int64_t)(us * sim->plan.load * 10 / (sharers ? sharers : 1));
+}

@@ -1,0 +1,20 @@
+/* check_tasks.h - invariants of updates, jobs, placement and scaling. Part of sim.h. Pure. */
+#ifndef SB_SIM_CHECK_TASKS_H
+#define SB_SIM_CHECK_TASKS_H
+#include "sim.h"
+
+enum { SCALED_MAX = 6, SCALED_TARGET = 50 };	/* SERVICE_SCALED: replicas; percent of a CPU */
+
+/* Checks a committed change of a task, whose observed and desired state were these before. */
+void check_tasks_change(struct sim *sim, const struct task *t, int state, int desired);
+/* Checks a committed change of a service. */
+void check_tasks_service(struct sim *sim, const struct service *s);
+/* Returns 1 if a job has completed, and if a service that rebalances is spread evenly. */
+int check_tasks_settled(struct sim *sim, const struct service *s, char why[256]);
+/* After a long time under steady load: checks the size of SERVICE_SCALED. */
+void check_tasks_scaled(struct sim *sim);
+/* Returns 1 if the container belongs to that service of a run from a seed. */
+int check_tasks_is_of(const struct container *c, int service);
+/* Returns the CPU time in ns that a container needs in this time, in a run from a seed. */
+int64_t check_tasks_load(const struct sim *sim, const struct container *c, uint64_t us);
+#endif
