@@ -520,7 +520,8 @@ size_t tls_feed(struct tls *t, struct slice bytes)
 		size_t n;
 		unsigned char *to = br_ssl_engine_recvrec_buf(&s->u.engine, &n);
 
-		if (!to)
+		/* Browsers send text before our Finished (RFC 7918); BearSSL would refuse it. */
+		if (!to || (!s->opened && tls_out(t).len))
 			break;
 		if (n > bytes.len - taken)
 			n = bytes.len - taken;
