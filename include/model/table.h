@@ -46,11 +46,12 @@ enum field_flags {
 struct field {
 	const char *name;
 	enum field_kind kind;
-	unsigned flags;
-	size_t offset;
-	const struct table *table;	/* for STRUCT, POINTER, LIST, FLAT */
-	const char *const *names;	/* for ENUM: [0] is the value when the field is absent; ends
-					 * with NULL */
+	uint16_t flags, offset;
+	union {
+		const struct table *table;	/* for STRUCT, POINTER, LIST, FLAT */
+		const char *const *names;	/* for ENUM: [0] is the value when the field is
+						 * absent; ends with NULL */
+	};
 };
 
 struct table {

@@ -225,7 +225,7 @@ static void check_each_field_counts(const struct table *table)
 		CHECK(!model_equal(table, left, right));
 		CHECK(model_equal(table, left, model_copy(&a, table, left)));
 		arena_done(&a);
-		if (f->table && f->kind != FIELD_FLAT && !unit_failed())
+		if (f->table && f->kind != FIELD_ENUM && f->kind != FIELD_FLAT && !unit_failed())
 			check_each_field_counts(f->table);
 	}
 }
@@ -311,7 +311,7 @@ static void check_table_fields(const struct table *root, const struct table *tab
 			p.after = arena_printf(p.arena, "]%s", p.after);
 			p.path = arena_printf(p.arena, "%s[0]", p.path);
 		}
-		if (f->table)
+		if (f->table && f->kind != FIELD_ENUM)
 			check_table_fields(root, f->table, &p);
 	}
 }
@@ -368,12 +368,12 @@ static int check_table(const struct table *table, int level)
 
 		unit_check(f->offset + kind_size(f) <= table->size, table->name, __FILE__,
 			   __LINE__);
-		unit_check((f->kind == FIELD_ENUM) == (f->names != NULL), table->name, __FILE__,
+		unit_check(f->kind != FIELD_ENUM || f->names, table->name, __FILE__,
 			   __LINE__);
 		for (const struct field *g = table->fields; g->name && f->name && g < f; g++)
 			unit_check(!slice_is_nocase(slice_of(f->name), g->name), f->name,
 				   __FILE__, __LINE__);
-		if (f->table)
+		if (f->table && f->kind != FIELD_ENUM)
 			below_it += check_table(f->table, level + 1);
 		deepest = below_it > deepest ? below_it : deepest;
 	}
