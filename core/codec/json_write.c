@@ -288,3 +288,26 @@ void json_put_bool(struct json_writer *w, const char *key, int value)
 	json_write_key(w, key);
 	json_write_bool(w, value);
 }
+
+void json_printf(struct json_writer *w, const char *format, ...)
+{
+	va_list args;
+
+	if (!w->have_key)
+		write_comma(w);
+	w->have_key = 0;
+	va_start(args, format);
+	for (const char *p = format; *p; p++) {
+		if (*p != '%')
+			buf_add_char(w->out, *p == '\'' ? '"' : *p);
+		else if (*++p == 's')
+			add_string(w->out, slice_of(va_arg(args, const char *)));
+		else if (*p == 'd')
+			buf_add_i64(w->out, va_arg(args, int));
+		else if (*++p == 'd')
+			buf_add_i64(w->out, va_arg(args, intmax_t));
+		else
+			buf_add_u64(w->out, va_arg(args, uintmax_t));
+	}
+	va_end(args);
+}

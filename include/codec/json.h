@@ -89,6 +89,10 @@ void json_write_node(struct json_writer *w, const struct json *node);
 void json_write_raw(struct json_writer *w, struct slice text);
 /* Writes members of the open object that are already JSON, joined by commas; may be empty. */
 void json_write_members(struct json_writer *w, struct slice members);
+/* Writes a value, or members of the open object. format is JSON with ' in place of ". Only these
+ * conversions exist: %s writes a whole string like json_write_str; %d, %jd and %ju a number. */
+void json_printf(struct json_writer *w, const char *format, ...)
+	__attribute__((format(printf, 2, 3)));
 /* Write a key and its value. */
 void json_put_str(struct json_writer *w, const char *key, const char *s);
 void json_put_slice(struct json_writer *w, const char *key, struct slice s);
