@@ -1,5 +1,6 @@
 /* `swarmbox dns`: follows the netmap file and listens on this node's address in each network.
  * Answers from the netmap, the cache, or the host's DNS servers. */
+#include <fcntl.h>
 #include <arpa/inet.h>
 #include <signal.h>
 #include <stddef.h>
@@ -124,6 +125,9 @@ int dns_take(struct dns_listener *listener, void *from, const struct sockaddr_in
 		return err < 0 ? err : refuse_query(&q, (enum dns_code)err, to);
 	switch (names_answer(&app->names, &asker, &q, &w)) {
 	case NAMES_ANSWERED:
+		if (app->metrics.call && !app->metrics.place)
+			loop_timer_set(&app->loop, &app->metrics,
+				       loop_now_ms(&app->loop) + DNS_METRICS_MS);
 		return (int)w.len;
 	case NAMES_OUTSIDE:
 		if (!names_may_ask_outside(&app->names, &asker))
@@ -321,6 +325,31 @@ static void on_signal(void *context, int signal)
 	loop_timer_set(&app->loop, &app->leave, loop_now_ms(&app->loop) + DNS_LEAVE_MS);
 }
 
+/* The process has no right to replace the file: so empty lines cover a longer earlier text. */
+static void write_dns_metrics(struct loop_timer *t)
+{
+	struct dns_app *app = t->context;
+	struct buf text;
+
+	buf_init(&text, HELPER_NETMAP_MAX);
+	names_metrics(&app->names, &(struct metrics){ .out = &text });
+	while (text.len < app->metrics_bytes && !text.failed)
+		buf_add_char(&text, '\n');
+	app->metrics_bytes = text.len;
+	(void)!pwrite(app->metrics_fd, text.data, text.len, 0);		/* else they stay old */
+	buf_done(&text);
+}
+
+static void open_dns_metrics(struct dns_app *app)
+{
+	char path[HELPER_LOCK_MAX];
+
+	snprintf(path, sizeof(path), "%s.dns", app->netmap.path);
+	(void)unlink(path);	/* the previous process may still write */
+	app->metrics_fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	app->metrics = (struct loop_timer){ .call = write_dns_metrics, .context = app };
+}
+
 static int start_dns(struct dns_app *app, struct errmsg *msg)
 {
 	int fd, err = loop_init(&app->loop, msg);
@@ -354,6 +383,8 @@ static int start_dns(struct dns_app *app, struct errmsg *msg)
 	fd = sock_address_changes();
 	if (fd >= 0 && loop_watch(&app->loop, &app->addresses, fd, EPOLLIN) < 0)
 		close(fd);	/* on failure, the timer still retries */
+	if (!app->alone)
+		open_dns_metrics(app);
 	helper_become_nobody();
 	helper_confine();
 	return err;

@@ -21,6 +21,7 @@ enum {
 	DNS_RETRY_MS = 1000,		/* between two attempts to bind an address */
 	DNS_SERVERS_MS = 1000,		/* how long the content of resolv.conf is used before
 					 * reading it again */
+	DNS_METRICS_MS = 1000,		/* from a question to its count in the file of metrics */
 	DNS_TELL_MS = 10000,		/* between two log lines about errors */
 	DNS_CONNECTIONS_MAX = 128,	/* TCP clients */
 	DNS_CONNECTIONS_EACH = 16,	/* TCP clients with the same address */
@@ -64,6 +65,9 @@ struct dns_app {
 	size_t unsent;			/* bytes waiting in all connections */
 	uint32_t events[DNS_EVENTS];	/* since the last log line */
 	struct loop_timer leave;
+	struct loop_timer metrics;
+	int metrics_fd;			/* NETMAP.dns, for the daemon's GET /metrics */
+	size_t metrics_bytes;
 	struct loop_timer tell;
 	uint64_t told_ms;
 	uint8_t answer[2 + DNS_MESSAGE_MAX];	/* the answer being written */

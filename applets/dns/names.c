@@ -21,6 +21,8 @@ struct names_network {
 
 /* A service in one network. */
 struct names_service {
+	const uint8_t *name;		/* NULL: not valid in DNS */
+	int64_t *lookups;		/* of its record */
 	uint32_t network;
 	uint32_t vip;
 	struct names_host *hosts;	/* its tasks; closed ones come last */
@@ -59,6 +61,7 @@ struct names_entry {
 
 /* What one record of the netmap has added. The block continues with the arrays and the names. */
 struct names_record {
+	int64_t lookups;
 	struct names_service *services;
 	struct names_host *hosts;
 	struct names_entry *entries;
@@ -236,7 +239,8 @@ static void add_names_service(const struct names *n, struct names_record *r,
 
 	s->network = network;
 	s->vip = from->vip;
-	name = add_entry(n, r, from->name, s, NULL);
+	s->lookups = &r->lookups;
+	s->name = name = add_entry(n, r, from->name, s, NULL);
 	for (uint32_t i = 0; i < from->alias_count; i++)
 		add_entry(n, r, from->aliases[i], s, NULL);
 	s->ports = &r->ports[r->port_count];
@@ -390,6 +394,7 @@ static void remove_names_record(struct names *n, const char *id)
 void names_update(struct names *n, const struct netmap *map)
 {
 	struct names_record *r = map->network_count ? new_record(map) : NULL;
+	const struct names_record *old = map_get(&n->records, slice_of(map->id));
 	struct task_ref *refs;
 
 	if (!r) {
@@ -409,6 +414,7 @@ void names_update(struct names *n, const struct netmap *map)
 	mem_free(refs);
 	for (uint32_t i = 0; i < r->service_count; i++)
 		count_here(n, &r->services[i], 1);
+	r->lookups = old ? old->lookups : 0;
 	/* Only now, so that its networks keep their places. */
 	remove_names_record(n, map->id);
 	n->used += r->entry_count + r->host_count;
@@ -754,9 +760,26 @@ enum names_result names_answer(struct names *n, const struct names_asker *asker,
 	if (!e && (wanted.len == 0 || wanted.len != 1U + wanted.name[0] || is_about_zone(q->type)))
 		return NAMES_OUTSIDE;
 	dns_begin(w, q, e ? DNS_OK : DNS_NO_NAME);
+	if (e && e->service)
+		++*e->service->lookups;
 	/* Several services may have the same alias. */
 	for (; e; e = next_entry(n, wanted.name, wanted.len, e->network, e))
 		add_meaning(n, e, &wanted, (enum dns_type)q->type, w);
 	dns_end(w);
 	return NAMES_ANSWERED;
+}
+
+void names_metrics(const struct names *n, struct metrics *m)
+{
+	char name[DNS_NAME_MAX + 1];
+
+	metrics_family(m, "swarmbox_dns_requests_total counter Questions for a service's names.");
+	for (struct map_entry *e = map_first(&n->records); e; e = map_next(e)) {
+		const struct names_record *r = e->value;
+
+		if (!r->lookups || !r->service_count || !r->services->name)
+			continue;
+		dns_name_text(r->services->name, name);
+		metrics_sample(m, r->lookups, "service", name);
+	}
 }

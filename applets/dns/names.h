@@ -18,6 +18,7 @@
 #include <stdint.h>
 #include "base/map.h"
 #include "codec/dns_message.h"
+#include "codec/metrics.h"
 #include "codec/netmap.h"
 
 enum {
@@ -69,4 +70,6 @@ enum names_result names_answer(struct names *n, const struct names_asker *asker,
 /* Returns 1 if the sender's questions may be forwarded. Not if all its networks are internal: it
  * could send data out through DNS. */
 int names_may_ask_outside(const struct names *n, const struct names_asker *asker);
+/* Writes how many questions names_answer has answered for each service, since names_init. */
+void names_metrics(const struct names *n, struct metrics *m);
 #endif

@@ -221,7 +221,7 @@ static const struct rule rules[] = {
 	{ SYS_pipe2, 0, 0, 0 }, { SYS_bind, 0, 0, 0 }, { SYS_listen, 0, 0, 0 },
 	{ SYS_clock_gettime, 0, 0, 0 }, { SYS_read, 0, 0, 0 }, { SYS_write, 0, 0, 0 },
 	{ SYS_writev, 0, 0, 0 }, { SYS_openat, 0, 0, 0 }, { SYS_fstat, 0, 0, 0 },
-	{ SYS_pread64, 0, 0, 0 }, { SYS_fcntl, 0, 0, 0 },
+	{ SYS_pread64, 0, 0, 0 }, { SYS_pwrite64, 0, 0, 0 }, { SYS_fcntl, 0, 0, 0 },
 	{ SYS_fchmod, 0, 0, 0 }, { SYS_unlinkat, 0, 0, 0 }, { SYS_renameat, 0, 0, 0 },
 	{ SYS_brk, 0, 0, 0 }, { SYS_munmap, 0, 0, 0 }, { SYS_mremap, 0, 0, 0 },
 	{ SYS_madvise, 0, 0, 0 },
