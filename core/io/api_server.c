@@ -518,7 +518,9 @@ static void accept_client(struct api_server *s, int fd, int origin)
 	c->watch.context = c;
 	c->timer.call = on_client_deadline;
 	c->timer.context = c;
-	if (loop_watch(s->loop, &c->watch, fd, EPOLLIN) < 0) {
+	if ((s->last_id >= SERVER_PUBLIC_IDS &&
+	     loop_enter(s->loop, &c->watch, LANE_STRANGERS) < 0) ||
+	    loop_watch(s->loop, &c->watch, fd, EPOLLIN) < 0) {
 		close(fd);
 		drop_connection(c);
 		return;
@@ -528,7 +530,14 @@ static void accept_client(struct api_server *s, int fd, int origin)
 
 void api_server_take(struct api_server *s, int fd)
 {
+	struct server_connection *oldest = NULL;
+
 	accept_client(s, fd, SERVER_TAKEN);
+	if (s->last_id < SERVER_PUBLIC_IDS || s->count <= SERVER_PUBLIC_MAX)
+		return;
+	for (struct server_connection *c = s->connections; c; c = c->next)
+		oldest = c->id ? oldest : c;
+	close_connection(oldest);	/* at worst the new one */
 }
 
 static void accept_some(struct loop_watch *w, uint32_t events)
@@ -581,6 +590,16 @@ void api_server_init(struct api_server *s, struct loop *l, const struct api_serv
 	s->accept_timer.context = s;
 	map_init(&s->requests);
 	splice_pool_init(&s->relays, l);
+}
+
+void api_server_init_public(struct api_server *s, struct loop *l,
+			    const struct api_server_handler *handler, struct slice headers)
+{
+	api_server_init(s, l, handler, headers, "/");
+	s->config.body_max = SERVER_PUBLIC_BODY_MAX;
+	s->bytes_max = SERVER_PUBLIC_BYTES;
+	s->last_id = SERVER_PUBLIC_IDS;
+	s->half_ms = 0;
 }
 
 void api_server_done(struct api_server *s)

@@ -39,6 +39,7 @@ struct tls_client {
 	size_t received;
 	unsigned head_len, record_left;	/* of the incoming record */
 	int is_open;
+	int is_dismissed;	/* the owner has closed its socket, and the client reads slowly */
 	struct half wire, plain;
 };
 
@@ -116,6 +117,12 @@ static int open_plain(struct tls_client *c)
 		close(fd);
 		return ERR_IO;
 	}
+	for (struct tls_client *next, *o = p->clients; o && p->open == TLS_PORT_OPEN_MAX;
+	     o = next) {
+		next = o->next;
+		if (o->is_dismissed)
+			close_tls_client(o);
+	}
 	if (p->open == TLS_PORT_OPEN_MAX ||
 	    socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, pair) < 0)
 		return ERR_LIMIT;
@@ -180,6 +187,7 @@ static void on_tls_event(struct loop_watch *w, uint32_t events)
 	struct tls_client *c = w->context;
 	int moved = w == &c->wire.watch && (events & EPOLLERR) ? ERR_IO : 1;
 
+	c->is_dismissed |= w == &c->plain.watch && (events & EPOLLHUP);
 	for (int i = 0; moved > 0 && (i < ROUNDS_MAX || !c->is_open); i++)
 		moved = move_tls_bytes(c);
 	if (moved < 0)

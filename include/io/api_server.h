@@ -36,7 +36,12 @@ enum {
 	 * it, the connection that needs most memory is closed, with a 503 if its request was still
 	 * incomplete. */
 	SERVER_MEMORY_MAX = SERVER_OUT_MAX + 16 * SERVER_BODY_MAX,
+	/* The same limits for a server that strangers reach: connections, a request's body, and
+	 * the memory of all connections. */
+	SERVER_PUBLIC_MAX = 192, SERVER_PUBLIC_BODY_MAX = 16 << 10, SERVER_PUBLIC_BYTES = 16 << 20,
 };
+
+#define SERVER_PUBLIC_IDS (UINT64_C(1) << 62)
 
 struct api_server_handler {
 	void *context;
@@ -82,6 +87,11 @@ struct api_server {		/* all private */
  * descriptors. */
 void api_server_init(struct api_server *s, struct loop *l, const struct api_server_handler *handler,
 		     struct slice headers, const char *engine_path);
+/* Prepares a server for strangers, which gets its clients from api_server_take, and serves them in
+ * LANE_STRANGERS. It has no engine, and its ids are above SERVER_PUBLIC_IDS. One connection too
+ * many closes the oldest connection that waits for no answer. */
+void api_server_init_public(struct api_server *s, struct loop *l,
+			    const struct api_server_handler *handler, struct slice headers);
 /* Sets the API versions that the engine accepts, numbered as by http_path_version. */
 void api_server_engine_versions(struct api_server *s, int lowest, int highest);
 /* Closes all connections and listeners. */
