@@ -53,7 +53,7 @@ MAIN := applets/box/main.c
 # Files that may use the kernel. All others are pure; tools/purity checks it.
 EDGE := core/io/% core/disk/% core/cluster/% $(addprefix applets/box/,main.c applets.c start.c) \
 	applets/daemon/% applets/backup/% applets/cli/terminal% applets/lb/main% applets/dns/main% \
-	applets/machine/edge/% applets/tunnel/main%
+	applets/machine/edge/% applets/tunnel/main% applets/web/main%
 PURE := applets/backup/format.c applets/daemon/local_node.c $(filter-out $(EDGE),$(CORE) $(APPLETS))
 FUZZERS := $(patsubst tests/fuzz/%.c,%,$(sort $(wildcard tests/fuzz/fuzz_*.c)))
 SIM := $(sort $(wildcard tests/sim/*.c))
@@ -103,12 +103,12 @@ flags_fuzz := $(BASE) -w $(if $(RUNS),-O0,-O1) -g -fno-omit-frame-pointer $(SAN)
 # symbol. host: the simulator and benchmarks.
 parts_host := core/% applets/box/% applets/cli/% applets/manager/% applets/network/% applets/node/% \
 	applets/secret/% applets/service/% applets/spec/% applets/swarm/% applets/worker/% \
-	$(addprefix applets/daemon/,local_node.c recover.c storage.c)
+	applets/web/% $(addprefix applets/daemon/,local_node.c recover.c storage.c)
 parts_fuzz := $(addprefix core/,base/% codec/% crypt/% docker/% http/% model/% net/% raft/% \
 	disk/folder.c disk/sealed.c io/clock.c io/entropy.c io/file.c io/loop.c) \
 	applets/manager/% applets/spec/% applets/stack/% applets/worker/% \
 	$(addprefix applets/,backup/read.c box/version.c cli/cli.c cli/format.c cli/rows.c cli/words.c \
-	daemon/identity.c daemon/node_file.c dns/names.c tunnel/tunnel.c) \
+	daemon/identity.c daemon/node_file.c dns/names.c tunnel/tunnel.c web/files.c web/gate.c) \
 	$(addprefix applets/machine/,call.c driver.c drivers/% machine.c seed.c sigv4.c ssh.c tree.c \
 	world.c)
 
@@ -116,6 +116,7 @@ parts_fuzz := $(addprefix core/,base/% codec/% crypt/% docker/% http/% model/% n
 # A service file's lines without comments, as a C string: `machine create --swarm` writes them, too.
 unit_text = "$(shell sed -n 's/"/\\"/g; s,@BIN@,/usr/local/bin,; /^[^$(hash)]/s/$$/\\n/p' tools/units/$(1) | tr -d '\n')"
 define_applets/box/version.c = -DSB_VERSION='"$(VERSION)"'
+define_applets/web/files.c = -DSB_PAGE='"$(BUILD)/obj/page.h"'
 define_applets/machine/swarm.c = -DSB_SYSTEMD='$(call unit_text,swarmbox.service)' \
 	-DSB_OPENRC='$(call unit_text,openrc)'
 
@@ -132,6 +133,7 @@ $(BUILD)/obj/$(1)/%.o: %.c $(DEPS)/stamp $(BUILD)/obj/flags_$(1)
 	$$Q$$(cc_$(1)) $$(flags_$(1)) $$(speed) $$(define_$$<) -isystem $(DEPS)/include \
 		-MMD -MP -c $$< -o $$@
 $(BUILD)/obj/$(1)/applets/box/version.o: $(BUILD)/obj/version
+$(BUILD)/obj/$(1)/applets/web/files.o: $(BUILD)/obj/page.h
 $(BUILD)/obj/$(1)/applets/machine/swarm.o: tools/units/swarmbox.service tools/units/openrc
 $(BUILD)/obj/$(1)/libswarmbox.a: $(call obj,$(1),$(filter $(or $(parts_$(1)),%), \
 		$(filter-out $(MAIN),$(CORE) $(APPLETS)))) \
@@ -152,6 +154,10 @@ $(BUILD)/obj/members $(BUILD)/obj/version $(addprefix $(BUILD)/obj/flags_,$(flav
 	@mkdir -p $(@D)
 	@echo '$(text)' | cmp -s - $@ || echo '$(text)' >$@
 FORCE:
+
+$(BUILD)/obj/page.h: tools/embed $(wildcard applets/web/page/*)
+	@mkdir -p $(@D)
+	$Qtools/embed applets/web/page >$@
 
 $(DEPS)/stamp: tools/deps
 	$Q CC='$(CC)' tools/deps --out $(DEPS) && touch $@

@@ -19,6 +19,7 @@
 #include "applets/stack/stack.h"
 #include "applets/swarm/swarm.h"
 #include "applets/tunnel/main.h"
+#include "applets/web/commands.h"
 
 /* Each script asks `swarmbox --complete` with the words up to the cursor. */
 static int completion_run(struct cli *cli)
@@ -70,6 +71,8 @@ const struct applet applets[] = {
 	{ "dns", "Resolve the names of services and tasks", dns_main, dns_commands },
 	{ "doctor", "Check this node's network (the daemon starts it for 'network doctor')",
 	  doctor_main, doctor_commands },
+	{ "events", "Print what happens in the swarm", NULL, events_commands },
+	{ "health", "Say what is wrong now", health_main, health_commands },
 	{ "info", "Show this node's role, engine and swarm", NULL, swarm_info_commands },
 	{ "init", "Create a swarm with this node as its manager", init_main, init_commands },
 	{ "join", "Join a swarm as a worker or a manager", join_main, join_commands },
@@ -90,8 +93,10 @@ const struct applet applets[] = {
 	{ "stack", "Stacks: services and networks from a compose file", NULL, stack_commands },
 	{ "swarm", "The swarm: tokens, keys, certificates, settings", NULL, swarm_commands },
 	{ "task", "Single tasks of services", NULL, task_commands },
+	{ "top", "Show nodes, services and tasks, live", NULL, top_commands },
 	{ "tunnel", "Encrypt the packets between nodes (the daemon starts it)", tunnel_main,
 	  tunnel_commands },
+	{ "web", "Print a login link for the web page", web_main, web_commands },
 	{ "worker", "Run this node: the same as manager", worker_main, worker_commands },
 	{ NULL, NULL, NULL, NULL },
 };

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "applets/cli/cli.h"
+#include "base/timefmt.h"
 #include "http/url.h"
 #include "http/write.h"
 
@@ -352,4 +353,23 @@ int cli_list(struct cli *cli, const char *path, const char *const *keys,
 	cli_write(cli, CLI_OUT, &out);
 	buf_done(&out);
 	return err < 0 ? cli_failed(cli, &msg) : 0;
+}
+
+int cli_time(struct cli *cli, const char *text, const char **out, struct errmsg *msg)
+{
+	struct slice s = slice_of(text), rest = s;
+	uint64_t seconds;
+	int64_t ns;
+
+	*out = text;
+	if (slice_to_u64(slice_cut(&rest, '.'), INT64_MAX, &seconds) == 0)
+		return 0;
+	if (duration_parse(s, &ns) == 0)
+		ns = cli->wall_ns(cli) - ns;
+	else if (time_parse(s, &ns) < 0)
+		return errmsg_set(msg, ERR_INVALID, "--since: \"%s\" is not a time such as "
+			"2026-01-02T13:23:37Z or 42m", text);
+	*out = arena_printf(cli->arena, "%lld.%09lld", (long long)(ns / SECOND_NS),
+		(long long)(ns % SECOND_NS));
+	return 0;
 }

@@ -25,6 +25,11 @@ enum {
 				 * have read it */
 };
 
+enum cli_key {
+	CLI_KEY_UP = 256, CLI_KEY_DOWN, CLI_KEY_RIGHT, CLI_KEY_LEFT, CLI_KEY_PAGE_UP,
+	CLI_KEY_PAGE_DOWN,
+};
+
 struct cli_request {
 	const char *method;	/* NULL: GET */
 	const char *path;	/* with its query, encoded by cli_path */
@@ -87,6 +92,9 @@ struct cli {
 	/* Passes standard input on while the command continues, until a call with NULL. 0, or
 	 * ERR_IO with msg. */
 	int (*pass_input)(struct cli *cli, const struct cli_input *input, struct errmsg *msg);
+	/* Takes over the terminal's keys and whole screen, until pass_input with NULL. Returns a
+	 * byte or an enum cli_key; 0 after `ms` without a key, -1 for Ctrl-C or at the end. */
+	int (*read_key)(struct cli *cli, uint64_t ms);
 	const char *(*env)(struct cli *cli, const char *name);	/* returns NULL if not set */
 	const char *(*folder)(struct cli *cli);	/* returns the working directory, absolute */
 };
@@ -146,6 +154,9 @@ int cli_delete(struct cli *cli, const char *path_format);
 /* Sends a request with a body (may be empty) and ignores the answer's body. Errors as cli_call. */
 int cli_send(struct cli *cli, const char *method, const char *path, struct slice body,
 	     struct errmsg *msg);
+/* Converts the value of --since, a time or a duration before now, to Unix seconds for the API.
+ * ERR_INVALID with msg, which may be NULL. */
+int cli_time(struct cli *cli, const char *text, const char **out, struct errmsg *msg);
 /* Returns 1 if both texts, KEY=VALUE or KEY, have the same key. */
 int cli_same_key(const char *a, const char *b);
 /* Returns the message in an API's error body: its first line, without "rpc error: ... desc = ". */

@@ -303,6 +303,7 @@ static int run_command(const struct applet *applet, const struct command *comman
 		.wait = wait_ms, .read_file = read_whole, .read_secret = read_secret,
 		.env = get_environment, .folder = current_folder,
 		.window = terminal_input_window, .pass_input = terminal_input_pass,
+		.read_key = terminal_input_key,
 	};
 	int status;
 

@@ -12,8 +12,14 @@
 #include <termios.h>
 #include <unistd.h>
 
+/* xterm's second screen, without a cursor and without wrapping lines. */
+#define SCREEN_ON "\033[?1049h\033[?25l\033[?7l"
+#define SCREEN_OFF "\033[?7h\033[?25h\033[?1049l"
+
+enum { SEQUENCE_MS = 30 };	/* between the bytes that one key sends */
+
 static struct termios cooked;
-static int is_raw;
+static int is_raw, has_screen;
 static pid_t reader;
 
 int terminal_input_window(struct cli *cli, uint64_t *height, uint64_t *width)
@@ -33,7 +39,9 @@ static void restore_terminal(int number)
 {
 	if (is_raw)
 		tcsetattr(STDIN_FILENO, TCSANOW, &cooked);
-	is_raw = 0;
+	if (has_screen)
+		(void)!write(STDOUT_FILENO, SCREEN_OFF, sizeof(SCREEN_OFF) - 1);
+	is_raw = has_screen = 0;
 	if (number) {
 		signal(number, SIG_DFL);
 		raise(number);
@@ -92,4 +100,34 @@ int terminal_input_pass(struct cli *cli, const struct cli_input *input, struct e
 	prctl(PR_SET_PDEATHSIG, SIGKILL);
 	read_input(input);
 	_exit(0);
+}
+
+static int read_key_byte(uint64_t ms)
+{
+	unsigned char byte;
+
+	if (poll(&(struct pollfd){ STDIN_FILENO, POLLIN, 0 }, 1, (int)ms) <= 0)
+		return 0;
+	return read(STDIN_FILENO, &byte, 1) == 1 && byte != cooked.c_cc[VINTR] ? byte : -1;
+}
+
+int terminal_input_key(struct cli *cli, uint64_t ms)
+{
+	static const char finals[] = "ABCD56";	/* in the order of enum cli_key */
+	const char *found;
+	int key;
+
+	if (!has_screen && tcgetattr(STDIN_FILENO, &cooked) == 0) {
+		make_terminal_raw();
+		has_screen = 1;
+		cli->write(cli, CLI_OUT, SLICE(SCREEN_ON));
+	}
+	key = read_key_byte(ms);
+	if (key != '\033' || read_key_byte(SEQUENCE_MS) <= 0)
+		return key;
+	key = read_key_byte(SEQUENCE_MS);
+	found = memchr(finals, key, sizeof(finals) - 1);
+	while (key >= '0' && key <= ';')
+		key = read_key_byte(SEQUENCE_MS);
+	return found ? CLI_KEY_UP + (int)(found - finals) : 0;
 }

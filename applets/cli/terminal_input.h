@@ -6,4 +6,5 @@
 /* `window` and `pass_input` of struct cli. */
 int terminal_input_window(struct cli *cli, uint64_t *height, uint64_t *width);
 int terminal_input_pass(struct cli *cli, const struct cli_input *input, struct errmsg *msg);
+int terminal_input_key(struct cli *cli, uint64_t ms);
 #endif

@@ -67,6 +67,11 @@ void clients_sent(void *context, uint64_t id)
 		daemon_deliver(d, MANAGER, &ev);
 }
 
+static struct api_server *server_of(struct daemon *d, uint64_t id)
+{
+	return id > SERVER_PUBLIC_IDS ? &d->page.server : &d->server;
+}
+
 void daemon_answer(struct daemon *d, const struct effect_reply *x)
 {
 	struct http_reply reply = { .status = x->status, .content_type = x->type,
@@ -81,13 +86,13 @@ void daemon_answer(struct daemon *d, const struct effect_reply *x)
 	else if (x->to.id == d->renewal.id)
 		renewal_answer(d, x->status, x->body);
 	else if (!links_answer(d, x))
-		api_server_reply(&d->server, x->to.id, &reply);
+		api_server_reply(server_of(d, x->to.id), x->to.id, &reply);
 }
 
 void clients_piece(struct daemon *d, const struct effect_reply_chunk *x)
 {
 	if (x->broken)
-		api_server_break(&d->server, x->to.id);
+		api_server_break(server_of(d, x->to.id), x->to.id);
 	else if (!events_take(d, x))
-		api_server_piece(&d->server, x->to.id, x->body, x->more);
+		api_server_piece(server_of(d, x->to.id), x->to.id, x->body, x->more);
 }

@@ -196,6 +196,8 @@ static void end_turn(void *context)
 	struct daemon *d = context;
 
 	log_settle();
+	exporter_time_commits(d);
+	page_follow(d, 0);
 	for (int i = 0; !d->ended; i++) {
 		struct event flush = { .kind = EVENT_FLUSH };
 		int more = d->flush_due;
@@ -327,7 +329,9 @@ static void carry_out_effect(struct daemon *d, enum who who, const struct effect
 	case EFFECT_PROBE: network_probe(d, &x->probe); break;
 	case EFFECT_FORGET: network_forget(&x->forget); break;
 	case EFFECT_TUNNEL: network_tunnel(d, x->tunnel.is_needed); break;
-	case EFFECT_CHECK: network_check(d, &x->check); break;
+	case EFFECT_CHECK:
+		(x->check.is_metrics ? exporter_check : network_check)(d, &x->check);
+		break;
 	case EFFECT_NODE: agent_session_node(d, &x->node); break;
 	case EFFECT_WIPE: daemon_left(d); break;
 	}
@@ -437,7 +441,7 @@ static void make_machines(struct daemon *d)
 		.node_id = d->config->node.node_id, .hostname = d->config->node.hostname,
 		.files_dir = d->files_dir,
 		.left_files = buf_slice(&left_files), .tls = &d->tls_info,
-		.tunnel_key = d->tunnel_key }, seed);
+		.tunnel_key = d->tunnel_key, .load = &d->exporter.load }, seed);
 	buf_done(&left_files);
 	for (int i = MANAGER; i <= WORKER; i++) {
 		d->machines[i].daemon = d;
@@ -545,6 +549,7 @@ static void begin_machines(struct daemon *d)
 	d->stepping = 0;
 	drain_queue(d);
 	renewal_start(d);
+	exporter_start(d);
 	watch_addresses(d);
 	network_start(d);
 	waiting_ended(d);
@@ -564,6 +569,8 @@ static void end_api(struct daemon *d)
 
 static void end_daemon(struct daemon *d)
 {
+	exporter_done(d);
+	page_done(d);
 	end_api(d);
 	if (!d->restart) {
 		network_stop_helpers(d);

@@ -20,6 +20,7 @@
 #include "applets/daemon/recover.h"
 #include "applets/daemon/task_files.h"
 #include "base/mem.h"
+#include "io/clock.h"
 #include "io/log.h"
 #include "io/process.h"
 
@@ -41,15 +42,19 @@ int daemon_open_folder(struct datadir *dir, const char *path, struct errmsg *msg
 
 static int flush_log(void *context)
 {
-	const struct daemon *d = context;
+	struct daemon *d = context;
+	uint64_t from_us = clock_now_us();
+	int error = wal_flush(&d->storage.wal);
 
-	return wal_flush(&d->storage.wal);
+	d->exporter.sync_us = clock_now_us() - from_us;
+	return error;
 }
 
 static void on_log_synced(void *context, int error)
 {
 	struct daemon *d = context;
 
+	metrics_observe(&d->exporter.syncs, d->exporter.sync_us);
 	storage_sync_end(&d->storage, error);
 }
 

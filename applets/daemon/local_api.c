@@ -75,12 +75,32 @@ static void send_backup(struct daemon *d, uint64_t id, struct slice body)
 	backup_request(d, id);
 }
 
+static void send_page_status(struct daemon *d, uint64_t id, struct slice body)
+{
+	struct slice address = slice_of(d->config->node.advertise_addr);
+	struct json_writer w;
+	struct buf text;
+
+	(void)body;
+	page_follow(d, 1);
+	buf_init(&text, TEXT_MAX);
+	json_begin(&w, &text);
+	json_open_object(&w);
+	json_put_str(&w, "Error", d->page.why.text);
+	json_put_slice(&w, "NodeAddr", slice_cut(&address, ':'));
+	json_close_object(&w);
+	reply_text(d, id, "application/json", &text);
+	buf_done(&text);
+}
+
 static const struct local_route {
 	const char *method, *path;
 	void (*answer)(struct daemon *d, uint64_t id, struct slice body);
 	int needs_node;	/* 1: not available while the node is locked, or in no swarm */
 } routes[] = {
 	{ "GET", EXPORT_PATH, send_backup, 1 },
+	{ "GET", "/metrics", exporter_request, 1 },
+	{ "GET", "/v1/web", send_page_status, 1 },
 	{ "GET", "/v1/log", send_log, 0 },
 	{ "GET", "/v1/log/level", send_level, 0 },
 	{ "PUT", "/v1/log/level", set_level, 0 },

@@ -183,7 +183,7 @@ void network_tunnel(struct daemon *d, int is_needed)
 
 static void answer_check(struct daemon *d, uint64_t id, struct slice lines, const char *why)
 {
-	struct event ev = { .kind = EVENT_CHECKED, .checked = { id, lines, slice_of(why) } };
+	struct event ev = { .kind = EVENT_CHECKED, .checked = { id, lines, slice_of(why), 0 } };
 
 	daemon_deliver(d, WORKER, &ev);
 }

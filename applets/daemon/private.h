@@ -28,8 +28,10 @@
 #ifndef SB_APPLETS_DAEMON_PRIVATE_H
 #define SB_APPLETS_DAEMON_PRIVATE_H
 #include "applets/daemon/daemon.h"
+#include "applets/daemon/exporter.h"
 #include "applets/daemon/helper_process.h"
 #include "applets/daemon/node_file.h"
+#include "applets/daemon/page.h"
 #include "applets/daemon/storage.h"
 #include "applets/daemon/identity.h"
 #include "applets/daemon/local_node.h"
@@ -108,6 +110,8 @@ struct daemon {
 					 * again */
 	struct exporting exporting;
 	struct recorder recorder;
+	struct exporter exporter;
+	struct page page;
 	struct api_server server;
 	struct tls_port api_tls;
 	struct engine_client engine;	/* for the worker */

@@ -24,6 +24,7 @@
 #include "applets/daemon/node_file.h"
 #include "applets/daemon/recover.h"
 #include "applets/swarm/swarm.h"
+#include "applets/swarm/web_settings.h"
 #include "base/mem.h"
 #include "codec/json.h"
 #include "codec/netmap.h"
@@ -53,6 +54,7 @@ struct start_options {
 	const char *record;
 	const char *tls_files[TLS_FILES];
 	struct strings default_addr_pool;
+	struct web_settings web;
 	struct option_number subnet_size;
 	int foreground, force_new_cluster, autolock, core_dumps;
 };
@@ -97,6 +99,7 @@ static const struct option init_options[] = {
 	OPTION(force_new_cluster, "force-new-cluster", OPTION_FLAG, NULL, NULL,
 	       "Make this node the swarm's only manager; it keeps everything that its log "
 	       "contains"),
+	WEB_SETTINGS_OPTIONS(struct start_options),
 	FOREGROUND,
 	WHERE,
 	{ 0 },
@@ -496,6 +499,7 @@ static void write_first_request(struct daemon_config *c, const struct start_opti
 		.auto_lock_managers = o->autolock == OPTION_YES,
 		.force_new_cluster = o->force_new_cluster == OPTION_YES,
 		.default_addr_pool = o->default_addr_pool,
+		.spec.labels = web_settings_labels(a, &o->web),
 		.subnet_size = (uint64_t)o->subnet_size.value,
 	};
 	struct json_writer w;

@@ -7,6 +7,8 @@
 #include "base/mem.h"
 #include "base/timefmt.h"
 #include "codec/base64.h"
+#include "crypt/sha256.h"
+#include "model/web.h"
 
 const char authority_manager_unit[] = "swarm-manager";
 
@@ -382,5 +384,40 @@ int authority_certify(const struct cluster *c, const struct ca_request *what, st
 	draw_serial(rng, cert.serial);
 	err = issue_signed_cert(c, &cert, pem, msg);
 	mem_wipe(&cert, sizeof(cert));
+	return err;
+}
+
+int authority_certify_page(const struct cluster *c, const struct manager_config *config,
+			   int64_t now_s, struct buf *pem, struct errmsg *msg)
+{
+	const char *name = web_setting(&c->spec.labels, WEB_NAME_LABEL);
+	struct slice own = slice_of(config->advertise_addr);
+	struct slice listening = slice_of(web_address(&c->spec.labels));
+	int64_t from_s = now_s / CA_PAGE_S * CA_PAGE_S;
+	struct arena a = { NULL, 0 };
+	const char *host = arena_str(&a, slice_cut(&listening, ':'));
+	const char *names[] = { "localhost", "127.0.0.1", config->hostname,
+				own.len && !strcmp(host, "0.0.0.0") ?
+				arena_str(&a, slice_cut(&own, ':')) : host, name, NULL };
+	struct x509_issue cert = { .names = names, .not_before_s = from_s - CA_BEFORE_S,
+				   .not_after_s = from_s + 2 * CA_PAGE_S };
+	uint8_t drawn[2 * SHA256_LEN], key[X509_KEY_LEN];
+	int err;
+
+	for (int i = 0; i < 2; i++)
+		sha256_hmac(slice_of(issuing_key(c)), slice_of(arena_printf(&a,
+			"page %d %jd %s %s %s", i, from_s, names[2], names[3], name ? name : "")),
+			drawn + i * SHA256_LEN);
+	x509_key(drawn, key);
+	memcpy(cert.serial, drawn + X509_SEED_LEN, X509_SERIAL_LEN);
+	snprintf(cert.subject.common_name, sizeof(cert.subject.common_name), "swarmbox web page");
+	err = x509_point(key, cert.point);
+	if (err == 0)
+		err = issue_signed_cert(c, &cert, pem, msg);
+	pem_write_key(pem, key);
+	mem_wipe(&cert, sizeof(cert));
+	mem_wipe(drawn, sizeof(drawn));
+	mem_wipe(key, sizeof(key));
+	arena_done(&a);
 	return err;
 }

@@ -27,6 +27,8 @@ enum {
 	CA_NODE_S = 90 * 24 * 3600,	/* of a node's certificate: docker's default */
 	CA_NODE_MIN_S = 60,		/* docker's is an hour */
 	CA_ROOT_S = 20 * 365 * 24 * 3600,	/* of the root, and the maximum for a node */
+	CA_PAGE_S = 180 * 24 * 3600,	/* the web page gets a new certificate so often; it is valid
+					 * for twice as long, which all browsers accept */
 	CA_BEFORE_S = 3600,		/* certificates begin so much earlier: clocks of nodes
 					 * differ */
 };
@@ -100,4 +102,9 @@ struct ca_request {
  * names a subject. ERR_CORRUPT: the authority cannot be used. */
 int authority_certify(const struct cluster *c, const struct ca_request *what, struct rng *rng,
 		      struct buf *pem, struct errmsg *msg);
+/* Appends, as PEM, a certificate for this manager's web page, the links to the root, and the key;
+ * the caller wipes pem. A restart gives the same certificate, so a browser's exception for it
+ * lasts. It has no unit, and so no role in the swarm. ERR_CORRUPT with msg: as above. */
+int authority_certify_page(const struct cluster *c, const struct manager_config *config,
+			   int64_t now_s, struct buf *pem, struct errmsg *msg);
 #endif

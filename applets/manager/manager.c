@@ -12,6 +12,7 @@
 #include <string.h>
 #include "base/mem.h"
 #include "base/timefmt.h"
+#include "codec/metrics.h"
 
 enum {
 	STOP_MS = 2000,		/* to hand over the leadership and answer open requests */
@@ -83,6 +84,12 @@ const struct raft *manager_raft(const struct manager *m)
 	return &m->raft;
 }
 
+void manager_metrics(const struct manager *m, struct metrics *out)
+{
+	metrics_single(out, "swarm_manager_leader gauge 1 on the leader.", m->lead != NULL);
+	monitor_metrics(&m->api.monitor, &m->state, out);
+}
+
 int manager_serves(struct slice method, struct slice target)
 {
 	return api_serves(method, target);
@@ -107,6 +114,7 @@ static void note_change(void *context, const struct change *change)
 
 	m->members.purge_due |= change->kind == OBJECT_NODE;
 	api_changed(&m->api, change);
+	monitor_note(&m->api, &m->state, change, change->time_ns >= m->started_ns);
 	if (m->lead)		/* a new leader checks all objects anyway */
 		leadership_note(m->lead, change);
 }
@@ -197,6 +205,7 @@ static void on_start(struct step *s)
 	struct manager *m = s->m;
 	int err;
 
+	m->started_ns = s->ev->wall_ns;
 	unlock_key_start(m);
 	err = raft_start(&m->raft, s->ev->start.record, m->config->begin, m->members.about,
 			 step_update(s));
@@ -458,8 +467,10 @@ static void run_api(struct step *s)
 	if (!api_is_due(&s->m->api, s->ev->now_ms))
 		return;
 	step_api_turn(s, &turn, NULL);
-	if (s->ev->kind == EVENT_TIMER)
+	if (s->ev->kind == EVENT_TIMER) {
 		api_listings(&s->m->api, &turn);
+		view_run(&s->m->api, &turn);
+	}
 	api_due(&s->m->api, &turn, s->ev->now_ms);
 	api_follow(&s->m->api, &turn);
 }

@@ -58,6 +58,7 @@ struct manager_config {		/* all borrowed for the manager's life */
 };
 
 struct manager;
+struct metrics;
 
 struct manager *manager_new(const struct manager_config *config, uint64_t seed);
 void manager_free(struct manager *m);
@@ -100,6 +101,8 @@ int manager_is_ready(const struct manager *m);
 const struct state *manager_state(const struct manager *m);
 /* Returns Raft's state; for the driver and tests/sim. Borrowed until the next step. */
 const struct raft *manager_raft(const struct manager *m);
+/* Writes the metrics of the swarm, as this manager knows it (codec/metrics.h). */
+void manager_metrics(const struct manager *m, struct metrics *out);
 /*
  * Returns 1 if the API answers this request, so its body must be read first; 0 if the request goes
  * to the engine; ERR_NOT_FOUND if it belongs to the swarm's API, but users may not send it.

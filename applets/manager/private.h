@@ -163,6 +163,7 @@ struct manager {
 	uint64_t forward_ms;		/* when to try forwarding again; 0 = nothing waits */
 	int flushing;			/* waiting for EVENT_FLUSH */
 	int64_t time_ns;		/* the swarm's time in the last step */
+	int64_t started_ns;		/* and at EVENT_START */
 	int64_t ahead_ns;		/* difference between the swarm's time and this host's
 					 * clock */
 	int knew_all;			/* we led when the disk failed, so our state has everything

@@ -215,6 +215,11 @@ static void take_session_report(struct step *s, struct agent_session *r, struct 
 		end_session(s, r);
 		return;
 	}
+	if (report.load) {
+		if (state_node(&m->state, r->node_id))
+			monitor_load(&m->api.monitor, r->node_id, report.load);
+		return;
+	}
 	limit_times(&report, s->ev->wall_ns);
 	err = reports_report(&m->lead->reports, &m->state, r->node_id, &report);
 	if (err < 0)

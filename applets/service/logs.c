@@ -174,26 +174,6 @@ static int take_log_piece(void *context, struct slice bytes)
 	return r < 0;
 }
 
-/* Converts "42m" or a time to the seconds that the API expects. */
-static int since_seconds(struct cli *cli, const char *text, const char **out, struct errmsg *msg)
-{
-	struct slice s = slice_of(text), rest = s;
-	uint64_t seconds;
-	int64_t ns;
-
-	*out = text;
-	if (slice_to_u64(slice_cut(&rest, '.'), INT64_MAX, &seconds) == 0)
-		return 0;
-	if (duration_parse(s, &ns) == 0)
-		ns = cli->wall_ns(cli) - ns;
-	else if (time_parse(s, &ns) < 0)
-		return errmsg_set(msg, ERR_INVALID, "--since: \"%s\" is not a time such as "
-			"2026-01-02T13:23:37Z or 42m", text);
-	*out = arena_printf(cli->arena, "%lld.%09lld", (long long)(ns / SECOND_NS),
-		(long long)(ns % SECOND_NS));
-	return 0;
-}
-
 static int check_log_flags(struct cli *cli, const struct service_logs_flags *f, const char **since,
 			   struct errmsg *msg)
 {
@@ -203,7 +183,7 @@ static int check_log_flags(struct cli *cli, const struct service_logs_flags *f, 
 	    slice_to_u64(slice_of(f->tail), INT64_MAX, &lines) < 0)
 		return errmsg_set(msg, ERR_INVALID, "--tail: \"%s\" is not a number or all",
 			f->tail);
-	return f->since ? since_seconds(cli, f->since, since, msg) : 0;
+	return f->since ? cli_time(cli, f->since, since, msg) : 0;
 }
 
 /* The service or task that the argument names. */

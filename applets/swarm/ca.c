@@ -210,9 +210,9 @@ static int rotate_swarm_root(struct cli *cli)
 {
 	const struct ca_options *o = cli->options;
 	const struct swarm_edit edits[] = {
-		{ "CAConfig", "ForceRotate", EDIT_ADD, 1 },
+		{ "CAConfig", "ForceRotate", EDIT_ADD, 1, NULL },
 		{ o->cert_expiry.given ? "CAConfig" : NULL, "NodeCertExpiry", EDIT_SET,
-		  o->cert_expiry.value },
+		  o->cert_expiry.value, NULL },
 		{ .section = NULL },
 	};
 	struct errmsg msg = { { 0 } };

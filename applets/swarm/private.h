@@ -2,16 +2,18 @@
 #ifndef SB_APPLETS_SWARM_PRIVATE_H
 #define SB_APPLETS_SWARM_PRIVATE_H
 #include "applets/cli/cli.h"
+#include "applets/swarm/web_settings.h"
 
 enum swarm_rotation { ROTATE_NONE, ROTATE_WORKER, ROTATE_MANAGER, ROTATE_UNLOCK_KEY };
 
-enum swarm_edit_kind { EDIT_SET, EDIT_BOOL, EDIT_ADD };
+enum swarm_edit_kind { EDIT_SET, EDIT_BOOL, EDIT_ADD, EDIT_TEXT };
 
 /* A change of one member in the swarm's spec: Spec.<section>.<key>. */
 struct swarm_edit {
 	const char *section, *key;
 	enum swarm_edit_kind kind;
 	int64_t value;		/* EDIT_ADD: added to the current value */
+	const char *text;	/* EDIT_TEXT; "" removes the member */
 };
 
 /*
@@ -29,6 +31,7 @@ struct join_token_options {
 };
 
 struct update_options {
+	struct web_settings web;
 	int autolock;
 	struct option_number cert_expiry, dispatcher_heartbeat, max_snapshots, snapshot_interval,
 		task_history_limit;

@@ -28,6 +28,10 @@ static void put_edit(struct json_writer *w, const struct swarm_edit *e, const st
 	case EDIT_SET:
 		json_put_i64(w, e->key, e->value);
 		return;
+	case EDIT_TEXT:
+		if (*e->text)
+			json_put_str(w, e->key, e->text);
+		return;
 	case EDIT_BOOL:
 		json_put_bool(w, e->key, e->value != 0);
 		return;
@@ -126,24 +130,29 @@ int swarm_change(struct cli *cli, const struct swarm_edit *edits, enum swarm_rot
 
 /* ---- swarm update ------------------------------------------------------------------ */
 
-enum { EDITS_MAX = 6 };	/* one for each option */
+enum { EDITS_MAX = 6 + WEB_SETTINGS_MAX };	/* one for each option */
 
 static void add_number(struct swarm_edit **next, const char *section, const char *key,
 		       const struct option_number *n)
 {
 	if (n->given)
-		*(*next)++ = (struct swarm_edit){ section, key, EDIT_SET, n->value };
+		*(*next)++ = (struct swarm_edit){ section, key, EDIT_SET, n->value, NULL };
 }
 
 /* Converts the options to edits and returns their number. edits: zeroed, with room for EDITS_MAX +
  * 1. */
-static size_t collect_edits(const struct update_options *o, struct swarm_edit *edits)
+static size_t collect_edits(struct arena *a, const struct update_options *o,
+			    struct swarm_edit *edits)
 {
+	const struct labels web = web_settings_labels(a, &o->web);
 	struct swarm_edit *next = edits;
 
+	for (uint32_t i = 0; i < web.count; i++)
+		*next++ = (struct swarm_edit){ "Labels", web.items[i].key, EDIT_TEXT, 0,
+					       web.items[i].value };
 	if (o->autolock)
 		*next++ = (struct swarm_edit){ "EncryptionConfig", "AutoLockManagers", EDIT_BOOL,
-			o->autolock == OPTION_YES };
+			o->autolock == OPTION_YES, NULL };
 	add_number(&next, "CAConfig", "NodeCertExpiry", &o->cert_expiry);
 	add_number(&next, "Dispatcher", "HeartbeatPeriod", &o->dispatcher_heartbeat);
 	add_number(&next, "Raft", "KeepOldSnapshots", &o->max_snapshots);
@@ -159,7 +168,7 @@ int swarm_run_update(struct cli *cli)
 	struct errmsg msg = { { 0 } };
 	const struct json *before, *encryption;
 
-	if (collect_edits(o, edits) == 0)
+	if (collect_edits(cli->arena, o, edits) == 0)
 		return cli_usage(cli, "no change is given: use at least one option");
 	if (swarm_change(cli, edits, ROTATE_NONE, &before, &msg) < 0)
 		return cli_failed(cli, &msg);
@@ -184,5 +193,6 @@ const struct option swarm_update_options[] = {
 	    "Log entries between two snapshots"),
 	ROW("task-history-limit", OPTION_COUNT, task_history_limit,
 	    "Number of old tasks to keep for each slot"),
+	WEB_SETTINGS_OPTIONS(struct update_options),
 	{ .name = NULL },
 };

@@ -5,6 +5,7 @@
  * from its container's state. This never changes a running container. */
 #include "applets/worker/lifecycle.h"
 #include "docker/bridge.h"
+#include <stdio.h>
 #include <string.h>
 
 enum { EVENTS_OVERLAP_S = 2 };	/* earlier events do no harm: they only cause an inspection */
@@ -183,6 +184,7 @@ static void got_info(struct worker *w, const struct event_engine_reply *ev)
 {
 	struct node_description d;
 	struct docker_request events;
+	const struct json *info;
 	struct errmsg msg = { { 0 } };
 
 	if (docker_info_parse(&w->fx->arena, ev->body, w->config.hostname, &d, &msg) < 0) {
@@ -190,6 +192,9 @@ static void got_info(struct worker *w, const struct event_engine_reply *ev)
 		return;
 	}
 	status_describe(w, &d);
+	if (json_parse(&w->fx->arena, ev->body, &info, NULL) == 0)
+		snprintf(w->engine_dir, sizeof(w->engine_dir), "%s",
+			 json_text(&w->fx->arena, info, "DockerRootDir"));
 	/* Open the stream before requesting the list, and let it begin a little earlier: so every
 	 * change appears in one of the two. */
 	events = docker_events_request(&w->fx->arena,

@@ -34,18 +34,25 @@ static void forget_log(struct worker *w, struct log_stream *l)
 	log_stream_free(l);
 }
 
+static struct log_stream *add_log(struct worker *w, uint64_t id)
+{
+	struct log_stream *l = mem_new(sizeof(*l));
+	char key[8];
+
+	l->id = id;
+	for (int i = 0; i < LOGMUX_STREAMS; i++)
+		buf_init(&l->lines[i], (size_t)2 * WORKER_LOG_PIECE);
+	map_set(&w->logs, log_key(l->id, key), l);
+	return l;
+}
+
 static void begin_log(struct worker *w, const struct session_logs *order,
 		      const struct worker_task *t)
 {
 	struct docker_request request = container_logs_request(&w->fx->arena, t->container, order);
-	struct log_stream *l = mem_new(sizeof(*l));
-	char key[8];
+	struct log_stream *l = add_log(w, order->id);
 
-	l->id = order->id;
 	logmux_init(&l->mux, t->spec->spec.container_spec->tty);
-	for (int i = 0; i < LOGMUX_STREAMS; i++)
-		buf_init(&l->lines[i], (size_t)2 * WORKER_LOG_PIECE);
-	map_set(&w->logs, log_key(l->id, key), l);
 	l->call = call_start(w, CALL_LOG, l, &request, 1);
 }
 
@@ -70,10 +77,27 @@ static void check_network(struct worker *w, uint64_t id)
 	buf_done(&lines);
 }
 
+static void add_log_bytes(struct worker *w, struct log_stream *l, int stream, struct slice piece);
+
+static void send_metrics(struct worker *w, const struct event_checked *ev)
+{
+	char key[8];
+	struct log_stream *l = map_get(&w->logs, log_key(ev->id, key));
+
+	if (l && !ev->why.len)
+		add_log_bytes(w, l, 0, ev->lines);
+	if (l)
+		log_stream_end(w, l, ev->why.len ? arena_str(&w->fx->arena, ev->why) : NULL);
+}
+
 void log_stream_checked(struct worker *w, const struct event_checked *ev)
 {
 	struct buf lines, text;
 
+	if (ev->is_metrics) {
+		send_metrics(w, ev);
+		return;
+	}
 	buf_init(&lines, SESSION_REPORT_MAX);
 	buf_init(&text, SESSION_REPORT_MAX);
 	buf_printf(&lines, "node %s\n", w->config.node_id);
@@ -107,7 +131,10 @@ void log_stream_order(struct worker *w, const struct session_logs *order)
 		check_network(w, order->id);
 		return;
 	}
-	if (w->engine != ENGINE_UP)
+	if (order->metrics)
+		effects_add(w->fx, EFFECT_CHECK)->check =
+			(struct effect_check){ .id = add_log(w, order->id)->id, .is_metrics = 1 };
+	else if (w->engine != ENGINE_UP)
 		refuse_log(w, order->id, "the engine does not answer");
 	else if (!t || !t->spec || !t->spec->spec.container_spec || !t->container[0])
 		refuse_log(w, order->id, "the task has no container");

@@ -177,6 +177,7 @@ struct worker {
 	struct errmsg engine_why;	/* why it does not answer; "": it answers */
 	unsigned engine_tries;
 	struct docker_versions versions;
+	char engine_dir[256];
 	uint64_t engine_retry_ms, engine_up_ms;
 	uint64_t engine_heard_ms;	/* when it last sent something */
 	uint64_t engine_check_ms;	/* when to check whether it still answers */
@@ -234,6 +235,7 @@ struct worker {
 	unsigned dirty;
 	int news;			/* the description or the engine's state must be sent */
 	int description_due;
+	uint64_t load_number, load_session;	/* of the last load that was sent */
 	uint64_t sent_ms, report_ms;
 	uint64_t retry_ms;		/* the earliest retry of a task or network; 0: none */
 	uint64_t timer_ms;		/* the last deadline set */

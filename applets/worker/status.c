@@ -158,6 +158,18 @@ static void report_left(struct worker *w)
 	(void)send_report(w, &report);	/* it has one part */
 }
 
+static void report_load(struct worker *w)
+{
+	struct session_report report = { .load = w->config.load };
+
+	if (!report.load || !w->session_up || !w->synced ||
+	    (report.load->number == w->load_number && w->session == w->load_session))
+		return;
+	w->load_number = report.load->number;
+	w->load_session = w->session;
+	(void)send_report(w, &report);	/* it has one part */
+}
+
 void status_describe(struct worker *w, const struct node_description *d)
 {
 	struct node_description now = *d;
@@ -193,5 +205,6 @@ void status_flush(struct worker *w)
 		w->report_ms = w->report_ms ? w->report_ms : w->sent_ms + REPORT_DELAY_MS;
 	else
 		status_all(w);
+	report_load(w);
 	report_left(w);
 }

@@ -427,3 +427,26 @@ void worker_step(struct worker *w, const struct event *ev, struct effects *fx)
 	}
 	continue_work(w);
 }
+
+const struct task *worker_next_running(const struct worker *w, const char *after,
+				       const char **container, int64_t *pid)
+{
+	/* The id with its NUL is the next larger key. */
+	struct map_entry *e = map_from(&w->tasks, (struct slice){ after, strlen(after) + 1 });
+
+	for (; e; e = map_next(e)) {
+		const struct worker_task *t = e->value;
+
+		if (!t->running || !t->spec || t->pid <= 0)
+			continue;
+		*container = t->container;
+		*pid = t->pid;
+		return t->spec;
+	}
+	return NULL;
+}
+
+const char *worker_engine_dir(const struct worker *w)
+{
+	return w->engine_dir;
+}

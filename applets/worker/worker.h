@@ -8,7 +8,7 @@
 #define SB_APPLETS_WORKER_H
 #include "base/rng.h"
 #include "base/step.h"
-#include "model/node.h"
+#include "model/session.h"
 
 enum {
 	ENGINE_RETRY_MAX_MS = 2000,	/* the longest pause between two attempts to reach a silent
@@ -37,6 +37,7 @@ struct worker_config {
 	 * TIMER event suffices). NULL: not reported. */
 	const struct tls_info *tls;
 	const char *tunnel_key;		/* public, in base64; "": none yet */
+	const struct session_load *load;	/* reported when its number changes; may be NULL */
 };
 
 struct worker;
@@ -44,6 +45,13 @@ struct worker;
 /* Creates a worker, which the caller frees with worker_free. seed: for jitter. */
 struct worker *worker_new(const struct worker_config *config, uint64_t seed);
 void worker_free(struct worker *w);
+
+/* Returns the first running task whose id is greater than `after`, with its container's id and
+ * process; or NULL. Borrowed until the next step. */
+const struct task *worker_next_running(const struct worker *w, const char *after,
+				       const char **container, int64_t *pid);
+/* Returns the folder of the engine's data; "" if it is not known yet. Borrowed likewise. */
+const char *worker_engine_dir(const struct worker *w);
 
 /* Returns 1 for requests of clients that the worker answers, with EVENT_REQUEST and EFFECT_REPLY:
  * they may put a container into a network of the swarm, or out of it. */

@@ -1,6 +1,7 @@
 /* The tables of node.h: nodes, the cluster, networks. */
 #include <string.h>
 #include "model/node.h"
+#include "model/web.h"
 #include "model_private.h"
 
 const char *const role_names[] = { "worker", "manager", NULL };
@@ -213,6 +214,7 @@ static const struct field cluster_fields[] = {
 	ROW(cluster, worker_token, "WorkerToken", FIELD_STRING, OMIT | FIELD_INTERNAL),
 	ROW(cluster, manager_token, "ManagerToken", FIELD_STRING, OMIT | FIELD_INTERNAL),
 	ROW(cluster, unlock_key, "UnlockKey", FIELD_STRING, OMIT | FIELD_INTERNAL),
+	ROW_TABLE(cluster, logins, "Logins", FIELD_LIST, OMIT | FIELD_INTERNAL, &web_login_table),
 	{ 0 },
 };
 const struct table cluster_table = {

@@ -23,6 +23,7 @@ static const struct field logs_fields[] = {
 	ROW(session_logs, id, "ID", FIELD_U64, 0),
 	ROW(session_logs, task_id, "TaskID", FIELD_STRING, OMIT),
 	ROW(session_logs, check, "Check", FIELD_BOOL, OMIT),
+	ROW(session_logs, metrics, "Metrics", FIELD_BOOL, OMIT),
 	ROW(session_logs, cancel, "Cancel", FIELD_BOOL, OMIT),
 	ROW(session_logs, stdout_too, "Stdout", FIELD_BOOL, OMIT),
 	ROW(session_logs, stderr_too, "Stderr", FIELD_BOOL, OMIT),
@@ -158,6 +159,19 @@ static const struct table traffic_table = {
 	"SessionTraffic", sizeof(struct session_traffic), TABLE_NO_EXTRA, traffic_fields,
 };
 
+static const struct field load_fields[] = {
+	ROW(session_load, cpu_percent, "CPU", FIELD_U64, OMIT),
+	ROW(session_load, memory_used, "MemoryUsed", FIELD_U64, OMIT),
+	ROW(session_load, memory_bytes, "Memory", FIELD_U64, OMIT),
+	ROW(session_load, disk_used, "DiskUsed", FIELD_U64, OMIT),
+	ROW(session_load, disk_bytes, "Disk", FIELD_U64, OMIT),
+	ROW(session_load, cert_left_s, "CertLeft", FIELD_U64, OMIT),
+	{ 0 },
+};
+static const struct table load_table = {
+	"SessionLoad", sizeof(struct session_load), TABLE_NO_EXTRA, load_fields,
+};
+
 /* NodeMessage is written even if empty: "" means that the engine answers. */
 static const struct field report_fields[] = {
 	ROW_TABLE(session_report, statuses, "Statuses", FIELD_LIST, OMIT, &status_table),
@@ -169,6 +183,7 @@ static const struct field report_fields[] = {
 	ROW_TABLE(session_report, output, "Output", FIELD_POINTER, OMIT, &session_output_table),
 	ROW_TABLE(session_report, usage, "Usage", FIELD_POINTER, OMIT, &usage_table),
 	ROW_TABLE(session_report, traffic, "Traffic", FIELD_LIST, OMIT, &traffic_table),
+	ROW_TABLE(session_report, load, "Load", FIELD_POINTER, OMIT, &load_table),
 	ROW_TABLE(session_report, attach, "Attach", FIELD_LIST, OMIT, &task_table),
 	ROW(session_report, resync, "Resync", FIELD_BOOL, OMIT),
 	ROW(session_report, left, "Left", FIELD_BOOL, OMIT),

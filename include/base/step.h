@@ -205,6 +205,7 @@ struct event_checked {		/* the answer to EFFECT_CHECK */
 	uint64_t id;		/* as in the effect */
 	struct slice lines;	/* the problems that were found (applets/daemon/doctor.h) */
 	struct slice why;	/* why there was no check, or empty */
+	int is_metrics;		/* as in the effect: the lines are metrics */
 };
 
 struct event {
@@ -537,6 +538,7 @@ struct effect_tunnel {
 struct effect_check {
 	uint64_t id;
 	const char *tasks;	/* "TASK-ID PID ...": containers to check them from */
+	int is_metrics;		/* collect the node's metrics instead, which takes some ms */
 };
 
 /* Save the managers' addresses and the trusted roots. If the role or the root differs from the

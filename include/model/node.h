@@ -131,6 +131,7 @@ struct cluster {
 	struct root_rotation *rotation;	/* NULL: the root is not being replaced */
 	const char *worker_token, *manager_token;
 	const char *unlock_key;		/* internal: SWMKEY-1-...; NULL: autolock is off */
+	struct list logins;		/* internal: struct web_login (model/web.h) */
 };
 
 /* What a client sends to create a swarm (POST /swarm/init) or to join one (POST /swarm/join). */

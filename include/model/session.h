@@ -46,6 +46,7 @@ struct session_logs {
 	uint64_t id;
 	const char *task_id;
 	int check;		/* no log, but the problems that the node finds */
+	int metrics;		/* no log, but the node's metrics */
 	int cancel;		/* the client has disconnected: stop */
 	int stdout_too, stderr_too, follow;
 	int details;		/* each line begins with what log options such as `labels` add */
@@ -140,6 +141,17 @@ struct session_log {
 	const char *err;	/* why the log ended early, or NULL */
 };
 
+enum { SESSION_LOAD_MS = 5000 };
+
+/* What a node's host uses. Sent at the start of a session, and every SESSION_LOAD_MS. */
+struct session_load {
+	uint64_t number;	/* counts the measurements; not encoded */
+	uint64_t cpu_percent;	/* of all CPUs, since the last measurement */
+	uint64_t memory_used, memory_bytes;
+	uint64_t disk_used, disk_bytes;		/* of the fullest file system that the node needs */
+	uint64_t cert_left_s;	/* of a certificate whose renewal is overdue; else 0 */
+};
+
 struct session_report {
 	struct list statuses;	/* struct session_status; only the newest one of each task */
 	struct node_description *description;	/* when it changed */
@@ -148,6 +160,7 @@ struct session_report {
 	int gave_up;		/* the engine has been silent for so long that the node's tasks
 				 * should run elsewhere */
 	struct session_log *log;
+	const struct session_load *load;	/* such a report has nothing else */
 	struct session_output *output;
 	struct session_usage *usage;
 	struct list traffic;	/* struct session_traffic */

@@ -17,6 +17,7 @@
 #include "applets/secret/secret.h"
 #include "applets/service/service.h"
 #include "applets/swarm/swarm.h"
+#include "applets/web/commands.h"
 #include "base/mem.h"
 #include "scenario.h"
 
@@ -26,6 +27,7 @@ enum { ANSWER_MAX = 64 << 20, LOOK_US = 1 * MS, REPEAT_MAX = 10000, LOG_HEAD = 8
 static const struct applet commands[] = {
 	{ "config", NULL, NULL, config_commands },
 	{ "demote", NULL, NULL, node_demote_commands },
+	{ "health", NULL, NULL, health_commands },
 	{ "info", NULL, NULL, swarm_info_commands },
 	{ "leave", NULL, NULL, swarm_leave_commands },
 	{ "network", NULL, NULL, network_commands },

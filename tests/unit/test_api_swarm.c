@@ -21,7 +21,7 @@ TEST(serves)
 		{ "GET", "/secrets", 1 }, { "GET", "/configs", 1 }, { "POST", "/swarm/init", 1 },
 		{ "POST", "/networks/prune", 0 }, { "POST", "/networks/abc/connect", 1 },
 		{ "GET", "/containers/json", 0 }, { "GET", "/images/json", 0 },
-		{ "POST", "/build", 0 }, { "GET", "/events", 0 }, { "GET", "/volumes", 0 },
+		{ "POST", "/build", 0 }, { "GET", "/events", 1 }, { "GET", "/volumes", 0 },
 		{ "POST", "/secrets/create", 1 }, { "GET", "/volumes/swarm", 0 },
 		{ "GET", "/containers/services/json", 0 }, { "GET", "/v1.41/version.x", 0 },
 		{ "GET", "*", 0 }, { "GET", "/", 0 }, { "GET", "", 0 },

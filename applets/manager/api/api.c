@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "applets/manager/api/private.h"
+#include "applets/manager/monitor/private.h"
 
 struct route {
 	const char *method, *pattern;
@@ -72,6 +73,19 @@ static const struct route routes[] = {
 	{ "GET", "/configs/{}", payload_inspect, API_READ },
 	{ "POST", "/configs/{}/update", payload_update, API_CHANGE },
 	{ "DELETE", "/configs/{}", payload_remove, API_CHANGE },
+	{ "GET", "/swarm/view", view_open, API_AGENTS },
+	{ "GET", "/swarm/health", health_read, API_AGENTS },
+	{ "POST", "/swarm/act/{}", acts_run, API_CHANGE },
+	{ "GET", "/swarm/logins", logins_list, API_READ },
+	{ "POST", "/swarm/logins", logins_create, API_CHANGE },
+	{ "POST", "/swarm/logins/{}", logins_redeem, API_CHANGE },
+	{ "DELETE", "/swarm/logins/{}", logins_remove, API_CHANGE },
+	{ "GET", "/nodes/{}/metrics", node_metrics, API_AGENTS },
+	{ "GET", "/metrics/targets", monitor_targets, API_READ },
+	{ "GET", "/v1/catalog/...", catalog_read, API_READ },
+	{ "GET", "/v1/health/...", catalog_read, API_READ },
+	{ "GET", "/v1/agent/self", catalog_read, API_READ },
+	{ "GET", "/v1/status/leader", catalog_read, API_READ },
 };
 
 void api_init(struct api *api, const struct manager_config *config)
@@ -83,6 +97,7 @@ void api_init(struct api *api, const struct manager_config *config)
 	map_init(&api->events.listeners);
 	arena_init(&api->self_arena);
 	kv_watch_init(&api->watch);
+	monitor_init(&api->monitor);
 }
 
 void api_done(struct api *api)
@@ -95,6 +110,7 @@ void api_done(struct api *api)
 	map_done(&api->log_parts);
 	arena_done(&api->self_arena);
 	kv_watch_done(&api->watch);
+	monitor_done(&api->monitor);
 }
 
 void api_self(struct api *api, const struct session_report *report)
@@ -357,6 +373,7 @@ void api_gone(struct api *api, struct api_context *turn, struct address request)
 {
 	kv_watch_drop(&api->watch, request);
 	listings_gone(&api->listings, request);
+	view_gone(&api->monitor, request);
 	logs_gone(api, turn, request);
 	exec_gone(api, turn->fx, request);
 	events_gone(&api->events, request);
@@ -365,6 +382,7 @@ void api_gone(struct api *api, struct api_context *turn, struct address request)
 void api_sent(struct api *api, struct effects *fx, struct address request)
 {
 	listings_sent(&api->listings, request);
+	view_sent(&api->monitor, request);
 	exec_sent(api, fx, request);
 }
 
@@ -387,7 +405,8 @@ enum api_place api_place(const struct event_request *request)
 		place = asked.route->place;
 		if (asked.route->run == kv_read)
 			place = API_READ;
-		if (place == API_READ && slice_is(request->method, "GET") &&
+		if ((place == API_READ || asked.route->run == view_open ||
+		     asked.route->run == health_read) && slice_is(request->method, "GET") &&
 		    has_parameter(asked.query, "stale"))
 			place = API_HERE;
 	}
@@ -400,12 +419,14 @@ void api_watch(struct api *api, struct state *state)
 	state->kv.note = kv_watch_note;
 	state->kv.note_context = &api->watch;
 	kv_watch_all(&api->watch);
+	monitor_reset(&api->monitor);
 	events_skipped(&api->events);
 }
 
 void api_lost(struct api *api, struct api_context *turn)
 {
 	logs_lost(api, turn);
+	monitor_reset(&api->monitor);
 	exec_lost(api, turn->fx, NULL);
 }
 
@@ -442,7 +463,8 @@ int api_is_due(const struct api *api, uint64_t now_ms)
 
 uint64_t api_deadline(const struct api *api)
 {
-	uint64_t watch_ms = kv_watch_deadline(&api->watch), events_ms = api->events.due_ms;
+	uint64_t watch_ms = view_deadline(&api->monitor, kv_watch_deadline(&api->watch));
+	uint64_t events_ms = api->events.due_ms;
 
 	if (api->listings.due)
 		return 1;

@@ -12,10 +12,12 @@
  *	batch.c         several changes as one
  *	containers.c    which of the engine's containers are tasks
  *	kv.c            /v1/kv/, like Consul's; kv_watch.c: reads that wait for a change
+ *	../monitor/     what the web page, Prometheus and Consul's clients ask for
  */
 #ifndef SB_APPLETS_MANAGER_API_H
 #define SB_APPLETS_MANAGER_API_H
 #include "applets/manager/api/kv_watch.h"
+#include "applets/manager/monitor/monitor.h"
 #include "applets/manager/orchestrate/orchestrator.h"
 #include "applets/manager/manager.h"
 #include "applets/manager/state/state.h"
@@ -79,6 +81,7 @@ struct api {
 	struct map execs;	/* private: id -> a command that runs in a task */
 	struct events events;	/* private */
 	struct kv_watch watch;	/* private: reads of the key-value store that wait for a change */
+	struct monitor monitor;
 	struct node self;	/* private: a worker's own description and message */
 	struct arena self_arena;
 };

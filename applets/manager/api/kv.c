@@ -71,7 +71,7 @@ static int read_parameter(struct call *c, struct query *q, struct slice name, st
 		return read_wait(c, value, &q->wait_ns);
 	else if (slice_is(name, "acquire") || slice_is(name, "release"))
 		q->refused = "sessions and locks are not supported: use ?cas=";
-	else if (slice_is(name, "dc"))
+	else if (slice_is(name, "dc") && value.len && !slice_is(value, CONSUL_DATACENTER))
 		q->refused = "datacenters are not supported: ask a manager of the other swarm";
 	if (!slice_is(name, "cas"))
 		return 0;
@@ -117,7 +117,7 @@ static int read_kv_key(struct call *c, int is_prefix, struct slice *key)
 /* ---- reads ---- */
 
 /* Adds Consul's headers; its clients may read Knownleader and LastContact. */
-static struct slice headers_of(struct call *c, uint64_t index, const char *more)
+struct slice kv_headers(struct call *c, uint64_t index, const char *more)
 {
 	return slice_of(arena_printf(c->turn->arena, "X-Consul-Index: %llu\r\n"
 				     "X-Consul-Knownleader: %s\r\nX-Consul-Lastcontact: 0\r\n%s",
@@ -125,8 +125,8 @@ static struct slice headers_of(struct call *c, uint64_t index, const char *more)
 				     more));
 }
 
-static enum api_outcome reply_kv(struct call *c, int status, uint64_t index, struct slice type,
-				 struct slice body)
+enum api_outcome kv_reply(struct call *c, int status, uint64_t index, struct slice type,
+			  struct slice body)
 {
 	struct effect_reply *x = &effects_add(c->turn->fx, EFFECT_REPLY)->reply;
 	const char *sandbox = slice_is(type, "text/plain") ?
@@ -134,7 +134,7 @@ static enum api_outcome reply_kv(struct call *c, int status, uint64_t index, str
 
 	x->to = c->from;
 	x->status = status;
-	x->headers = arena_copy(&c->turn->fx->arena, headers_of(c, index, sandbox));
+	x->headers = arena_copy(&c->turn->fx->arena, kv_headers(c, index, sandbox));
 	x->type = type;
 	x->body = arena_copy(&c->turn->fx->arena, body);
 	return API_REPLIED;
@@ -168,15 +168,15 @@ static enum api_outcome reply_pair(struct call *c, const struct query *q, struct
 	struct body b;
 
 	if (!p)
-		return reply_kv(c, 404, index, (struct slice){ NULL, 0 },
+		return kv_reply(c, 404, index, (struct slice){ NULL, 0 },
 				(struct slice){ NULL, 0 });
 	if (q->raw)
-		return reply_kv(c, 200, index, SLICE("text/plain"), pair_value(p));
+		return kv_reply(c, 200, index, SLICE("text/plain"), pair_value(p));
 	body_begin(&b);
 	json_open_array(&b.w);
 	write_pair(&b, p);
 	json_close_array(&b.w);
-	(void)reply_kv(c, 200, index, SLICE("application/json"), buf_slice(&b.text));
+	(void)kv_reply(c, 200, index, SLICE("application/json"), buf_slice(&b.text));
 	buf_done(&b.text);
 	return API_REPLIED;
 }
@@ -236,13 +236,13 @@ static enum api_outcome reply_below(struct call *c, const struct query *q, struc
 	struct listing *l;
 
 	if (!pair_is_below(pairs_from(&kv->pairs, prefix), prefix))
-		return reply_kv(c, 404, index, (struct slice){ NULL, 0 },
+		return kv_reply(c, 404, index, (struct slice){ NULL, 0 },
 				(struct slice){ NULL, 0 });
 	l = listing_new(c, q->keys ? write_keys : write_pairs);
 	l->end = "";
 	l->separator = arena_copy(&l->arena, q->separator);
 	kv_view_begin(&l->view, kv, prefix, c->turn->state->applied);
-	return listing_reply(c, l, headers_of(c, index, ""));
+	return listing_reply(c, l, kv_headers(c, index, ""));
 }
 
 static enum api_outcome park_read(struct call *c, const struct query *q, struct slice key)
@@ -258,6 +258,19 @@ static enum api_outcome park_read(struct call *c, const struct query *q, struct 
 	if (kv_watch_add(&c->api->watch, &wait) < 0)
 		return fail(c, 503, "too many requests wait for a change: try again");
 	return API_WAITS;
+}
+
+int kv_blocks(struct call *c, struct slice key, uint64_t index, enum api_outcome *outcome)
+{
+	struct query q;
+
+	*outcome = API_REPLIED;
+	if (read_query(c, &q) < 0)
+		return 1;
+	if (!q.index || index > q.index || c->resumed)
+		return 0;
+	*outcome = park_read(c, &q, key);
+	return 1;
 }
 
 enum api_outcome kv_read(struct call *c)

@@ -170,6 +170,16 @@ void kv_watch_note(void *context, struct slice key, uint64_t index)
 	}
 }
 
+void kv_watch_wake(struct kv_watch *w, struct slice prefix)
+{
+	struct map_entry *e = map_from(&w->keys, prefix);
+
+	while (e && e->key.len > prefix.len && slice_same(e->key.data, prefix.data, prefix.len)) {
+		make_due(w, e->value);
+		e = map_from(&w->keys, prefix);
+	}
+}
+
 void kv_watch_all(struct kv_watch *w)
 {
 	for (struct map_entry *e = map_first(&w->requests); e; e = map_next(e)) {

@@ -43,6 +43,8 @@ int kv_watch_add(struct kv_watch *w, const struct kv_wait *wait);
 void kv_watch_drop(struct kv_watch *w, struct address request);
 /* struct kv's note; context is the struct kv_watch. */
 void kv_watch_note(void *context, struct slice key, uint64_t index);
+/* The waits for all keys with this prefix are due. */
+void kv_watch_wake(struct kv_watch *w, struct slice prefix);
 /* All are due: the state is another one. */
 void kv_watch_all(struct kv_watch *w);
 /* When kv_watch_take has something: 0 = nothing waits, 1 = now. */

@@ -3,13 +3,14 @@
  * each task, which the task's node sends. Implements the logs part of api.h and private.h; Docker's
  * API documentation describes the stream's format (ContainerAttach).
  *
- * /swarm/check is such a stream, too: its parts are the nodes' results.
+ * /swarm/check is such a stream, too: its parts are the nodes' results. So are a node's metrics.
  */
 #include <string.h>
 #include "applets/manager/api/private.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
 #include "codec/base64.h"
+#include "codec/metrics.h"
 
 enum {
 	STREAMS_MAX = 64,	/* simultaneous streams: each needs connections to engines */
@@ -30,6 +31,7 @@ struct stream {
 	int stdout_too, stderr_too;
 	int timestamps, details, follow;
 	int raw;		/* the tasks have a TTY: send bytes without frames */
+	int is_metrics;		/* the client needs all of the output, or an error */
 	int wrote;		/* the client has received some output */
 	struct errmsg why;	/* the first part's error */
 };
@@ -161,6 +163,9 @@ static void end_stream(struct api *api, struct api_context *turn, struct stream 
 	else if (!s->wrote && *s->why.text)
 		add_frame(&out, FRAME_ERROR, (struct slice){ NULL, 0 }, line);
 	reply_piece(turn->fx, s->request, buf_slice(&out), 0);
+	/* That was the last effect. Incomplete metrics must not look complete. */
+	turn->fx->items[turn->fx->count - 1].reply_chunk.broken =
+		s->is_metrics && (s->open || *s->why.text);
 	buf_done(&out);
 	map_remove(&api->log_streams, address_key(&s->request));
 	stream_free(s);
@@ -331,7 +336,7 @@ static void begin_part(struct api *api, struct api_context *turn, struct stream 
 	map_set(&s->seen, slice_of(t->meta.id), NULL);
 }
 
-static struct stream *begin_stream(struct call *c, int raw)
+static struct stream *begin_stream(struct call *c, int raw, int is_metrics)
 {
 	struct stream *s = mem_new(sizeof(*s));
 	struct effect_reply *x;
@@ -344,12 +349,13 @@ static struct stream *begin_stream(struct call *c, int raw)
 	s->details = http_query_bool(c->query, "details");
 	s->follow = http_query_bool(c->query, "follow");
 	s->raw = raw;
+	s->is_metrics = is_metrics;
 	map_set(&c->api->log_streams, address_key(&s->request), s);
 	x = &effects_add(c->turn->fx, EFFECT_REPLY)->reply;
 	x->to = c->from;
 	x->status = 200;
 	/* Before API version 1.42 both kinds of stream had one name. */
-	x->type = raw || (c->version && c->version < 142) ?
+	x->type = is_metrics ? SLICE(METRICS_TYPE) : raw || (c->version && c->version < 142) ?
 		SLICE("application/vnd.docker.raw-stream") :
 		SLICE("application/vnd.docker.multiplexed-stream");
 	x->more = 1;
@@ -375,7 +381,7 @@ static enum api_outcome start_stream(struct call *c, const struct sources *from,
 		return fail(c, 500, "Bad parameters: you must choose at least one stream");
 	if (c->api->log_streams.count >= STREAMS_MAX)
 		return fail(c, 503, "%d log streams are open: end one first", STREAMS_MAX);
-	s = begin_stream(c, raw);
+	s = begin_stream(c, raw, 0);
 	memcpy(s->service_id, service_id, strlen(service_id) + 1);
 	for (uint32_t i = 0; i < from->count; i++)
 		begin_part(c->api, c->turn, s, from->tasks[i], since, tail);
@@ -427,7 +433,7 @@ enum api_outcome swarm_check(struct call *c)
 
 	if (c->api->log_streams.count >= STREAMS_MAX)
 		return fail(c, 503, "%d log streams are open: end one first", STREAMS_MAX);
-	s = begin_stream(c, 1);
+	s = begin_stream(c, 1, 0);
 	s->follow = s->details = 0;
 	for (struct map_entry *e = state_first(c->turn->state, OBJECT_NODE);
 	     e && s->open < PARTS_MAX; e = map_next(e)) {
@@ -439,6 +445,22 @@ enum api_outcome swarm_check(struct call *c)
 	}
 	if (s->open == 0)
 		end_stream(c->api, c->turn, s);
+	return API_REPLIED;
+}
+
+enum api_outcome node_metrics(struct call *c)
+{
+	const struct node *node = find_object(c, OBJECT_NODE);
+
+	if (!node)
+		return API_REPLIED;
+	if (!assignments_session(c->turn->dispatch, node->meta.id).id)
+		return fail(c, 503, "node %s is not connected", c->ref);
+	if (c->api->log_streams.count >= STREAMS_MAX)
+		return fail(c, 503, "%d log streams are open: end one first", STREAMS_MAX);
+	c->query.len = 0;	/* the options of logs do not apply */
+	add_part(c->api, c->turn, begin_stream(c, 1, 1), node->meta.id,
+		 &(struct session_logs){ .metrics = 1 });
 	return API_REPLIED;
 }
 

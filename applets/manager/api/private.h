@@ -155,8 +155,9 @@ struct listing {
 	enum object_kind kind;
 	listing_object *object;
 	struct filters filters;
-	char after[ID_LEN + 2];	/* all objects below this id are already in the list */
+	char after[2 * ID_LEN + 2];	/* all objects below this key are already in the list */
 	size_t after_len;
+	size_t owner_len;	/* of the keys' common prefix; with one, kind is the owner's */
 	/* lists of pairs: kv.c */
 	struct kv_view view;
 	struct slice separator;
@@ -173,6 +174,8 @@ enum api_outcome listing_reply(struct call *c, struct listing *l, struct slice h
 /* Returns a list of all objects of a kind, for listing_reply. */
 struct listing *listing_objects(struct call *c, enum object_kind kind, const struct filters *f,
 				listing_object *object);
+/* Limits a list of tasks to those of one service or node. */
+void listing_only_of(struct listing *l, enum object_kind owner, const char *id);
 /* Replies with a list of all objects of a kind. */
 enum api_outcome listing_of(struct call *c, enum object_kind kind, const struct filters *f,
 			      listing_object *object);
@@ -210,6 +213,14 @@ struct slice containers_engines_query(struct arena *a, struct slice query);
 
 /* ---- services.c ---- */
 
+struct service_counts {
+	uint64_t running, desired, completed;	/* as in Docker's ServiceStatus */
+	uint64_t active, failed;		/* tasks that should run; that ended badly */
+};
+struct service_counts service_count(const struct state *state, const struct service *s);
+/* Returns "replicated", "global", "replicated-job" or "global-job". */
+const char *service_mode_name(const struct service *s);
+
 /* Puts a changed service. rollback: a user wants the previous spec back. */
 void service_change(struct call *c, const struct service *stored, const struct service_spec *spec,
 		    const struct endpoint *endpoint, int rollback);
@@ -224,6 +235,18 @@ int renew_payloads(struct call *c, const struct service_spec *spec);
  * replying with an error.
  */
 int check_payloads(struct call *c, const struct service_spec *spec);
+
+/* ---- kv.c: also for the catalog ---- */
+
+#define CONSUL_DATACENTER "dc1"		/* Consul's default */
+
+/* Returns Consul's header lines, and then `more`. */
+struct slice kv_headers(struct call *c, uint64_t index, const char *more);
+enum api_outcome kv_reply(struct call *c, int status, uint64_t index, struct slice type,
+			  struct slice body);
+/* Handles ?index and ?wait. Returns 1 with the outcome if the read waits for the key, or is
+ * invalid; 0 if the caller must answer now. index: of the answer. */
+int kv_blocks(struct call *c, struct slice key, uint64_t index, enum api_outcome *outcome);
 
 /* ---- logs.c ---- */
 
@@ -285,6 +308,8 @@ enum api_outcome payload_update(struct call *c);
 enum api_outcome payload_remove(struct call *c);
 enum api_outcome node_list(struct call *c);
 enum api_outcome node_inspect(struct call *c);
+/* The node's own GET /metrics, through its session. */
+enum api_outcome node_metrics(struct call *c);
 enum api_outcome node_update(struct call *c);
 enum api_outcome node_remove(struct call *c);
 enum api_outcome service_list(struct call *c);

@@ -5,7 +5,7 @@
 
 /* ---- reading ---- */
 
-static const char *service_mode_name(const struct service *s)
+const char *service_mode_name(const struct service *s)
 {
 	const struct service_mode *m = &s->spec.mode;
 
@@ -13,36 +13,32 @@ static const char *service_mode_name(const struct service *s)
 	       m->replicated_job ? "replicated-job" : "global-job";
 }
 
-static uint64_t tasks_wanted(const struct state *state, const struct service *s)
+struct service_counts service_count(const struct state *state, const struct service *s)
 {
+	const struct service_mode *m = &s->spec.mode;
+	struct service_counts n = { 0 };
 	struct state_tasks it;
-	uint64_t n = 0;
 
-	if (s->spec.mode.replicated)
-		return *s->spec.mode.replicated->replicas;
-	if (s->spec.mode.replicated_job)
-		return *s->spec.mode.replicated_job->max_concurrent;
 	for (const struct task *t = state_service_tasks(state, s->meta.id, &it); t;
-	     t = state_tasks_next(&it))
-		n += task_is_active(t) ? 1 : 0;
+	     t = state_tasks_next(&it)) {
+		n.active += task_is_active(t) != 0;
+		n.running += t->status.state == TASK_RUNNING && task_is_active(t);
+		n.completed += s->job_status && t->status.state == TASK_COMPLETE &&
+			       task_is_of_run(s, t);
+		n.failed += t->status.state == TASK_FAILED || t->status.state == TASK_REJECTED;
+	}
+	n.desired = m->replicated ? *m->replicated->replicas :
+		    m->replicated_job ? *m->replicated_job->max_concurrent : n.active;
 	return n;
 }
 
 static struct slice status_member(struct call *c, const struct service *s)
 {
-	const struct state *state = c->turn->state;
-	unsigned long long running = 0, completed = 0;
-	struct state_tasks it;
+	const struct service_counts n = service_count(c->turn->state, s);
 
-	for (const struct task *t = state_service_tasks(state, s->meta.id, &it); t;
-	     t = state_tasks_next(&it)) {
-		running += t->status.state == TASK_RUNNING && task_is_active(t);
-		completed += s->job_status && t->status.state == TASK_COMPLETE &&
-			     task_is_of_run(s, t);
-	}
-	return slice_of(arena_printf(c->turn->arena, "\"ServiceStatus\":{\"RunningTasks\":%llu,"
-				     "\"DesiredTasks\":%llu,\"CompletedTasks\":%llu}", running,
-				     (unsigned long long)tasks_wanted(state, s), completed));
+	return slice_of(arena_printf(c->turn->arena, "\"ServiceStatus\":{\"RunningTasks\":%ju,"
+				     "\"DesiredTasks\":%ju,\"CompletedTasks\":%ju}", n.running,
+				     n.desired, n.completed));
 }
 
 /* Writes the service with further members, or an empty slice. As in Docker, a service without ports

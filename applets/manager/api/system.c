@@ -3,6 +3,7 @@
 #include <string.h>
 #include "applets/manager/api/private.h"
 #include "applets/manager/authority.h"
+#include "applets/manager/monitor/private.h"
 #include "applets/box/version.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
@@ -479,7 +480,7 @@ static int check_spec(struct call *c, struct cluster_spec *spec)
 		fail(c, 400, INVALID_ARGUMENT "maximum certificate expiry time is: 175200h0m0s");
 		return -1;
 	}
-	return 0;
+	return logins_check_settings(c, &spec->labels);
 }
 
 /* Keeps the values that the client did not send, as Docker does. */
@@ -488,6 +489,8 @@ static void keep_unnamed(struct cluster_spec *spec, const struct cluster_spec *s
 {
 	if (!json_get(json_get(root, "Orchestration"), "TaskHistoryRetentionLimit"))
 		spec->orchestration = stored->orchestration;
+	if (!json_get(root, "Labels"))
+		spec->labels = stored->labels;
 	if (!json_get(root, "Raft"))
 		spec->raft = stored->raft;
 	if (!json_get(root, "Dispatcher"))

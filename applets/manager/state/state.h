@@ -115,6 +115,12 @@ const struct task *state_service_tasks(const struct state *s, const char *servic
 const struct task *state_node_tasks(const struct state *s, const char *node_id,
 				    struct state_tasks *it);
 const struct task *state_tasks_next(struct state_tasks *it);
+/* Returns the map behind these: "OWNER-ID/TASK-ID" -> entry. owner: OBJECT_SERVICE or
+ * OBJECT_NODE. */
+static inline const struct map *state_tasks_by(const struct state *s, enum object_kind owner)
+{
+	return owner == OBJECT_SERVICE ? &s->service_tasks : &s->node_tasks;
+}
 
 /* Visit the ports that services publish, in order. state_port_from: returns the first entry with at
  * least this number, for map_next and state_entry (a struct service). state_port_of: returns an

@@ -1,0 +1,241 @@
+/* Implements page.h. The port has a server of its own, which knows no engine; applets/web/gate.h
+ * decides about each request. */
+#include <signal.h>
+#include <stdio.h>
+#include <sys/prctl.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+#include <unistd.h>
+#include "applets/daemon/private.h"
+#include "applets/manager/authority.h"
+#include "applets/manager/state/state.h"
+#include "applets/web/gate.h"
+#include "base/timefmt.h"
+#include "codec/base64.h"
+#include "io/clock.h"
+#include "io/entropy.h"
+#include "io/log.h"
+#include "io/sock.h"
+#include "model/payload.h"
+
+/* ---- requests ---- */
+
+static int serves_everything(struct slice method, struct slice target)
+{
+	(void)method;
+	(void)target;
+	return 1;
+}
+
+/* The server has no more connections than the table has places. */
+static void remember_login(struct page *p, uint64_t id, const struct web_login *login)
+{
+	struct page_request *r = p->requests;
+
+	while (r < &p->requests[SERVER_PUBLIC_MAX - 1] && api_server_client(&p->server, r->id) >= 0)
+		r++;
+	r->id = id;
+	memcpy(r->login, login->hash, sizeof(r->login));
+}
+
+static void on_page_request(void *context, uint64_t id, const struct http_head *head,
+			    struct slice body)
+{
+	struct daemon *d = context;
+	struct gate_request r = { .cluster = state_cluster(manager_state(d->manager)), .head = head,
+				  .hostname = d->config->node.hostname, .now_ns = clock_wall_ns() };
+	struct gate_verdict v;
+	struct arena a;
+
+	arena_init(&a);
+	entropy_fill(r.random, sizeof(r.random));
+	gate_decide(&a, &r, &v);
+	if (v.reply.status) {
+		api_server_reply(&d->page.server, id, &v.reply);
+	} else {
+		if (v.is_change)
+			log_printf(LOG_INFO, "web page: %s asks for %.*s", v.login->name,
+				   SLICE_SHOWN(head->target));
+		/* Logging in and out removes the request's own login. */
+		if (!slice_has_prefix(v.target, "/swarm/logins/"))
+			remember_login(&d->page, id, v.login);
+		if (slice_is(v.target, "/metrics"))
+			exporter_request(d, id, body);
+		else
+			daemon_deliver(d, MANAGER, &(struct event){ .kind = EVENT_REQUEST,
+				.request = { id, v.method, v.target, SLICE("application/json"),
+					     body } });
+	}
+	arena_done(&a);
+}
+
+static void on_page_client(void *context, int fd, uint32_t address)
+{
+	struct page *p = context;
+
+	(void)address;
+	api_server_take(&p->server, fd);
+}
+
+/* ---- the port ---- */
+
+/* Keeps the present certificate after an error. */
+static int renew_page_cert(struct daemon *d, const struct cluster *c, struct arena *a,
+			   struct errmsg *msg)
+{
+	const char *name = web_setting(&c->spec.labels, WEB_CERT_LABEL);
+	const struct payload *secret = !name ? NULL :
+		state_find_name(manager_state(d->manager), OBJECT_SECRET, name);
+	int64_t now_s = clock_wall_ns() / SECOND_NS;
+	struct page *p = &d->page;
+	uint8_t source[SHA256_LEN];
+	struct site_cert *cert;
+	struct buf pem;
+	int err;
+
+	if (name && !secret)
+		return errmsg_set(msg, ERR_NOT_FOUND, "--web-cert: secret %s not found", name);
+	sha256(slice_of(secret ? secret->meta.id :
+			arena_printf(a, "%ju %jd", c->meta.version, now_s / CA_PAGE_S)), source);
+	if (p->port.site.cert && memcmp(source, p->cert_source, sizeof(source)) == 0)
+		return 0;
+	buf_init(&pem, SECRET_DATA_MAX);
+	err = secret ? base64_decode(slice_of(secret->spec.data), &pem) :
+		       authority_certify_page(c, &d->config->node, now_s, &pem, msg);
+	if (err == 0)
+		err = site_cert_new(buf_slice(&pem), buf_slice(&pem), &cert, msg);
+	buf_wipe(&pem);
+	if (err < 0)
+		return errmsg_prefix(msg, err, "--web-cert");
+	site_cert_free(p->port.site.cert);
+	p->port.site.cert = cert;
+	memcpy(p->cert_source, source, sizeof(source));
+	return 0;
+}
+
+static void close_page_port(struct page *p)
+{
+	if (p->address[0])
+		close(tls_port_stop(&p->port));
+	p->address[0] = '\0';
+	site_cert_free(p->port.site.cert);
+	p->port.site.cert = NULL;
+}
+
+static int open_page_port(struct daemon *d, const char *text, struct errmsg *msg)
+{
+	struct page *p = &d->page;
+	uint32_t address;
+	uint16_t port;
+	int fd = sock_parse_address(slice_of(text), &address, &port);
+
+	if (fd == 0)
+		fd = sock_listen_tcp(address, port, msg);
+	if (fd < 0)
+		return errmsg_prefix(msg, fd, "--web-addr %s", text);
+	p->handler = (struct api_server_handler){ d, serves_everything, on_page_request,
+						  clients_sent, clients_gone };
+	if (!p->server.loop)
+		api_server_init_public(&p->server, &d->loop, &p->handler, SLICE(GATE_HEADERS));
+	p->port.accepted = on_page_client;
+	p->port.context = p;
+	if (tls_port_start(&p->port, &d->loop, fd) < 0) {
+		close(fd);
+		return errmsg_set(msg, ERR_LIMIT, "too many descriptors");
+	}
+	snprintf(p->address, sizeof(p->address), "%s", text);
+	log_printf(LOG_INFO, "web page: https://%s", text);
+	return 0;
+}
+
+static void follow_port(struct daemon *d, const struct cluster *c, const char *address)
+{
+	struct errmsg msg = { "" };
+	struct page *p = &d->page;
+	struct arena a;
+
+	arena_init(&a);
+	if (!address || (p->address[0] && strcmp(address, p->address) != 0))
+		close_page_port(p);
+	if (address && renew_page_cert(d, c, &a, &msg) == 0 && !p->address[0])
+		(void)open_page_port(d, address, &msg);		/* msg has the error */
+	if (msg.text[0] && strcmp(msg.text, p->why.text) != 0)
+		log_printf(LOG_ERROR, "web page: %s", msg.text);
+	p->why = msg;
+	arena_done(&a);
+}
+
+/* ---- alerts ---- */
+
+static void on_notifier_end(struct loop_child *c, int status)
+{
+	struct page *p = c->context;
+
+	(void)status;
+	p->is_notifying = 0;
+}
+
+/* The process reads the hook's URL from the API, because such a URL is a secret. */
+static void start_notifier(struct daemon *d)
+{
+	char host[FILE_PATH_MAX + 16];
+	char *argv[] = { "swarmbox", "health", "--notify=swarm", host, NULL };
+	struct page *p = &d->page;
+	pid_t pid;
+
+	snprintf(host, sizeof(host), "--host=unix://%s", d->config->api_path);
+	pid = vfork();
+	if (pid == 0) {
+		loop_signals_restore(&d->loop);
+		(void)prctl(PR_SET_PDEATHSIG, SIGKILL);
+		(void)syscall(SYS_close_range, 3, ~0U, 0);
+		execv("/proc/self/exe", argv);
+		_exit(127);
+	}
+	p->notifier = (struct loop_child){ .call = on_notifier_end, .context = p };
+	p->is_notifying = pid > 0;
+	if (pid > 0)
+		loop_child(&d->loop, &p->notifier, pid);
+}
+
+static void stop_notifier(struct daemon *d)
+{
+	struct page *p = &d->page;
+
+	if (!p->is_notifying)
+		return;
+	p->is_notifying = 0;
+	if (kill(p->notifier.pid, SIGKILL) == 0)
+		(void)waitpid(p->notifier.pid, NULL, 0);
+	loop_child_forget(&d->loop, &p->notifier);
+}
+
+/* A manager that has not been ready yet, or was removed, may still know revoked logins. */
+void page_follow(struct daemon *d, int is_due)
+{
+	const struct cluster *c = d->manager && d->announced ?
+				  state_cluster(manager_state(d->manager)) : NULL;
+	struct page *p = &d->page;
+
+	if (!c || (!is_due && c->meta.version == p->version))
+		return;
+	p->version = c->meta.version;
+	follow_port(d, c, d->config->node.error ? NULL : web_address(&c->spec.labels));
+	for (struct page_request *r = p->requests; r < p->requests + SERVER_PUBLIC_MAX && r->id;
+	     r++) {
+		if (!web_login_find(&c->logins, r->login, clock_wall_ns()))
+			api_server_break(&p->server, r->id);
+	}
+	if (d->config->node.error || !web_setting(&c->spec.labels, NOTIFY_LABEL))
+		stop_notifier(d);
+	else if (!p->is_notifying)
+		start_notifier(d);
+}
+
+void page_done(struct daemon *d)
+{
+	close_page_port(&d->page);
+	if (d->page.server.loop)
+		api_server_done(&d->page.server);
+	stop_notifier(d);
+}

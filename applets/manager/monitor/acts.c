@@ -1,0 +1,57 @@
+/* POST /swarm/act/, see private.h. An act cannot name an image, a mount or a role: so the page's
+ * operators need no right to Docker's updates, which give root on every host. */
+#include "applets/manager/monitor/private.h"
+
+/* Runs Docker's update with this spec, and so with all of its checks. */
+static enum api_outcome update_as_client(struct call *c, const struct service *s,
+					 const struct service_spec *spec, int rollback)
+{
+	struct event_request request = *c->request;
+	struct call update = *c;
+	struct body b;
+
+	body_begin(&b);
+	model_encode(&b.w, &service_spec_table, MODEL_API, spec);
+	request.type = SLICE("application/json");
+	request.body = arena_copy(c->turn->arena, buf_slice(&b.text));
+	buf_done(&b.text);
+	update.request = &request;
+	update.query = slice_of(arena_printf(c->turn->arena, "version=%ju&rollback=%s",
+					     s->meta.version, rollback ? "previous" : ""));
+	return service_update(&update);
+}
+
+static enum api_outcome act_on_service(struct call *c, const struct service *s, const char *act)
+{
+	struct service_spec *spec = model_copy(c->turn->arena, &service_spec_table, &s->spec);
+
+	if (strcmp(act, "rollback") == 0)
+		return update_as_client(c, s, spec, 1);
+	if (strcmp(act, "restart") == 0)
+		spec->task_template.force_update++;
+	else if (strcmp(act, "scale") != 0)
+		return fail(c, 400, "do: must be scale, restart, rollback, drain, pause or active");
+	else if (!spec->mode.replicated || labels_get(&spec->labels, AUTOSCALE_LABEL))
+		return fail(c, 400, "service %s has no fixed number of replicas", spec->name);
+	else if (slice_to_u64(slice_of(query_text(c, "replicas")), REPLICAS_MAX,
+			      spec->mode.replicated->replicas) < 0)
+		return fail(c, 400, "replicas: must be 0 to %d", REPLICAS_MAX);
+	return update_as_client(c, s, spec, 0);
+}
+
+enum api_outcome acts_run(struct call *c)
+{
+	const char *act = query_text(c, "do");
+	int availability, is_node = availability_parse(slice_of(act), &availability) == 0;
+	const void *object = find_object(c, is_node ? OBJECT_NODE : OBJECT_SERVICE);
+	struct node node;
+
+	if (!object)
+		return API_REPLIED;
+	if (!is_node)
+		return act_on_service(c, object, act);
+	node = *(const struct node *)object;
+	node.spec.availability = availability;
+	txn_put(c->turn->txn, OBJECT_NODE, &node);
+	return reply_later(c, 200, NULL);
+}

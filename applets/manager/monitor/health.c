@@ -1,0 +1,199 @@
+/*
+ * The rules of GET /swarm/health, see private.h.
+ *
+ * The rules have no memory: they read durations from the time stamps in the state. So they cost
+ * nothing while no client asks, and a new leader comes to the same result.
+ */
+#include <stdarg.h>
+#include <stdio.h>
+#include "applets/manager/monitor/private.h"
+
+enum {
+	PROBLEMS_MAX = 100,		/* listed of each severity; the status counts all */
+	ALERT_AFTER_S = 120,		/* without ALERT_AFTER_LABEL */
+	STEADY_S = 60,			/* a task that ran so long had started well */
+	FAILURES_MIN = 3,		/* a service keeps failing with so many ends */
+	FAILURES_S = 300,		/* within this time */
+	DISK_WARNING = 90, DISK_CRITICAL = 97, MEMORY_WARNING = 95,	/* percent used */
+};
+
+enum severity { NOTICE, WARNING, CRITICAL, SEVERITIES };
+static const char *const severity_names[] = { "notice", "warning", "critical" };
+
+struct findings {
+	const struct api_context *turn;
+	struct json_writer *w;
+	const char *object;	/* id of the object that the rules look at */
+	int counts[SEVERITIES];
+};
+
+__attribute__((format(printf, 4, 5)))
+static void add_problem(struct findings *f, enum severity severity, const char *rule,
+			const char *format, ...)
+{
+	char text[ERRMSG_MAX];
+	va_list args;
+
+	if (f->counts[severity]++ >= PROBLEMS_MAX)
+		return;
+	va_start(args, format);
+	vsnprintf(text, sizeof(text), format, args);
+	va_end(args);
+	json_printf(f->w, "{'severity':%s,'rule':%s,'object':%s,'text':%s}",
+		    severity_names[severity], rule, f->object, text);
+}
+
+/* Returns ": text", or "" without a text. */
+static const char *as_reason(const struct findings *f, const char *text)
+{
+	return text && *text ? arena_printf(f->turn->arena, ": %.300s", text) : "";
+}
+
+static void judge_managers(struct findings *f)
+{
+	int all, reachable;
+
+	count_managers(f->turn, &all, &reachable);
+	if (reachable < all)
+		add_problem(f, reachable > all / 2 ? WARNING : CRITICAL, "quorum",
+			    "only %d of %d managers answer%s (missing: %s)%s", reachable, all,
+			    reachable == 1 ? "s" : "", managers_away(f->turn),
+			    reachable <= all / 2 ? ": the swarm accepts no changes" :
+			    reachable - 1 <= all / 2 ? ": one more failure stops all changes" : "");
+	else if (!monitor_leader(f->turn))
+		add_problem(f, CRITICAL, "quorum", "the managers have no leader");
+	else if (all == 2)
+		add_problem(f, WARNING, "quorum", "the swarm has two managers, and needs both: "
+			    "promote a third node");
+}
+
+static void judge_node(struct findings *f, const struct node *n, const struct load_history *l)
+{
+	const uint8_t *used = l ? l->percents[(l->count - 1) % LOAD_HISTORY] : NULL;
+	const char *name = monitor_node_name(n);
+	char left[TIME_TEXT_MAX];
+
+	/* Operators drain a node before they switch it off. */
+	if (n->status.state != NODE_READY)
+		add_problem(f, n->status.state == NODE_UNKNOWN ||
+			    n->spec.availability == AVAILABILITY_DRAIN ? NOTICE : WARNING, "node",
+			    "node %s %s%s", name, n->status.state == NODE_DOWN ? "is down" :
+			    "is not ready", as_reason(f, n->status.message));
+	if (!l)
+		return;
+	if (used[2] >= DISK_WARNING)
+		add_problem(f, used[2] >= DISK_CRITICAL ? CRITICAL : WARNING, "disk",
+			    "the disk of node %s is %d %% full: %ju MB are left", name, used[2],
+			    (l->last.disk_bytes - l->last.disk_used) >> 20);
+	if (used[1] >= MEMORY_WARNING)
+		add_problem(f, WARNING, "memory", "node %s uses %d %% of its memory", name,
+			    used[1]);
+	if (!l->last.cert_left_s)
+		return;
+	duration_format((int64_t)l->last.cert_left_s * SECOND_NS, left);
+	add_problem(f, WARNING, "certificate", "a certificate of node %s expires in %s: see "
+		    "'swarmbox logs' there", name, left);
+}
+
+/* What the tasks of a service tell about its past. */
+struct record {
+	int64_t since_ns;	/* the last change of the service, or end of a steady task */
+	int failures;		/* recent ends of tasks that were not steady */
+	const char *error;	/* the newest one, or NULL */
+};
+
+static struct record read_task_record(const struct api_context *turn, const struct service *s)
+{
+	struct record r = { .since_ns = s->meta.updated_at };
+	struct state_tasks it;
+	int64_t error_ns = 0;
+
+	for (const struct task *t = state_service_tasks(turn->state, s->meta.id, &it); t;
+	     t = state_tasks_next(&it)) {
+		int64_t at_ns = t->meta.updated_at;
+		int is_steady = t->running_at && at_ns - t->running_at > STEADY_S * SECOND_NS;
+
+		if (!task_is_of_run(s, t))
+			continue;
+		if (is_steady && at_ns > r.since_ns)
+			r.since_ns = at_ns;
+		r.failures += !is_steady && task_ended_by_itself(t) &&
+			      t->status.state != TASK_COMPLETE &&
+			      (s->job_status || (t->meta.created_at >= s->meta.updated_at &&
+						 turn->wall_ns - at_ns < FAILURES_S * SECOND_NS));
+		if (slice_of(t->status.err).len && at_ns >= error_ns) {
+			error_ns = at_ns;
+			r.error = t->status.err;
+		}
+	}
+	return r;
+}
+
+static void judge_service(struct findings *f, const struct service *s)
+{
+	const struct service_counts n = service_count(f->turn->state, s);
+	const struct update_status *u = s->update_status;
+	int64_t after_ns = ALERT_AFTER_S * SECOND_NS;
+	struct record r;
+
+	if (u && (u->state == UPDATE_PAUSED || u->state == UPDATE_ROLLBACK_PAUSED))
+		add_problem(f, WARNING, "update", "the roll-out of service %s has stopped%s",
+			    s->spec.name, as_reason(f, u->message));
+	if (n.running >= n.desired && !n.failed)
+		return;
+	r = read_task_record(f->turn, s);
+	/* An invalid duration leaves the default. */
+	(void)duration_parse(slice_of(labels_get(&s->spec.labels, ALERT_AFTER_LABEL)), &after_ns);
+	if (s->job_status) {
+		if (!n.completed && r.failures >= (n.active ? FAILURES_MIN : 1))
+			add_problem(f, WARNING, "job", "job %s has failed%s", s->spec.name,
+				    as_reason(f, r.error));
+	} else if (r.failures >= FAILURES_MIN) {
+		/* Such a service runs now and then: the alert must not change each time. */
+		add_problem(f, WARNING, "restarts", "the tasks of service %s keep failing%s",
+			    s->spec.name, as_reason(f, r.error));
+	} else if (n.running < n.desired) {
+		add_problem(f, f->turn->wall_ns - r.since_ns < after_ns ? NOTICE :
+			    n.running ? WARNING : CRITICAL, "replicas",
+			    "service %s runs %ju of %ju replicas%s", s->spec.name, n.running,
+			    n.desired, as_reason(f, r.error));
+	}
+}
+
+void health_write(struct call *c, struct json_writer *w)
+{
+	const struct api_manager *leader = monitor_leader(c->turn);
+	const struct state *state = c->turn->state;
+	size_t nodes = state->objects[OBJECT_NODE].count;
+	size_t services = state->objects[OBJECT_SERVICE].count;
+	struct findings f = { .turn = c->turn, .w = w };
+
+	json_open_object(w);
+	json_write_key(w, "problems");
+	json_open_array(w);
+	judge_managers(&f);
+	for (struct map_entry *e = state_first(state, OBJECT_NODE); e; e = map_next(e)) {
+		f.object = e->key.data;
+		judge_node(&f, state_entry(e), monitor_load_of(&c->api->monitor, state_entry(e)));
+	}
+	for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e; e = map_next(e)) {
+		f.object = e->key.data;
+		judge_service(&f, state_entry(e));
+	}
+	json_close_array(w);
+	json_printf(w, "'status':%s,'summary':%s,'leader':%s",
+		    f.counts[CRITICAL] ? "critical" : f.counts[WARNING] ? "warning" : "ok",
+		    arena_printf(c->turn->arena, "%zu node%s, %zu service%s", nodes,
+				 nodes == 1 ? "" : "s", services, services == 1 ? "" : "s"),
+		    leader ? leader->node_id : "");
+	json_close_object(w);
+}
+
+enum api_outcome health_read(struct call *c)
+{
+	struct body b;
+
+	body_begin(&b);
+	health_write(c, &b.w);
+	return body_send(c, 200, &b);
+}

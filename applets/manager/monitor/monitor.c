@@ -1,0 +1,211 @@
+/* Keeps the nodes' load and the services' restarts, and writes the swarm's metrics. Implements
+ * monitor.h. */
+#include "applets/manager/monitor/private.h"
+#include "base/mem.h"
+#include "codec/metrics.h"
+
+#define LOAD_BYTES_MAX (UINT64_C(1) << 56)	/* a hundred times as much fits into 64 bits */
+
+void monitor_init(struct monitor *m)
+{
+	map_init(&m->loads);
+	map_init(&m->restarts);
+	map_init(&m->viewers);
+	buf_init(&m->health, API_BODY_MAX);
+}
+
+void monitor_reset(struct monitor *m)
+{
+	while (m->loads.count)
+		mem_free(map_remove(&m->loads, map_first(&m->loads)->key));
+	m->catalog_index = 0;
+	view_lose_all(m);
+}
+
+void monitor_done(struct monitor *m)
+{
+	monitor_reset(m);
+	view_free_all(m);
+	map_done(&m->restarts);
+	buf_done(&m->health);
+}
+
+const char *monitor_node_name(const struct node *n)
+{
+	return slice_of(n->description.hostname).len ? n->description.hostname : n->meta.id;
+}
+
+const char *monitor_stack(const struct labels *labels)
+{
+	return labels_get(labels, "com.docker.stack.namespace");
+}
+
+const struct api_manager *monitor_leader(const struct api_context *turn)
+{
+	for (uint32_t i = 0; i < turn->manager_count; i++) {
+		if (turn->managers[i].leader)
+			return &turn->managers[i];
+	}
+	return NULL;
+}
+
+static uintptr_t restarts_of(const struct monitor *m, const char *service_id)
+{
+	return (uintptr_t)map_get(&m->restarts, slice_of(service_id));
+}
+
+static int ends_unasked(const struct change *change)
+{
+	const struct task *old = change->old, *t = change->object;
+
+	return change->action == CHANGE_UPDATE && !task_is_dead(old) && task_is_active(old) &&
+	       task_ended_by_itself(t) && !(t->job_iteration && t->status.state == TASK_COMPLETE);
+}
+
+void monitor_note(struct api *api, const struct state *state, const struct change *change,
+		  int is_live)
+{
+	struct monitor *m = &api->monitor;
+	const char *service_id = change->service_id;
+
+	view_note(m, change->kind, change->id);
+	if (service_id)
+		view_note(m, OBJECT_SERVICE, service_id);
+	if (service_id && is_live && ends_unasked(change) && state_service(state, service_id))
+		map_set(&m->restarts, slice_of(service_id),
+			(void *)(restarts_of(m, service_id) + 1));
+	if (change->action == CHANGE_REMOVE && !service_id) {
+		map_remove(&m->restarts, slice_of(change->id));
+		mem_free(map_remove(&m->loads, slice_of(change->id)));
+	}
+	if (change->kind == OBJECT_SERVICE)
+		service_id = change->id;
+	if (service_id || change->kind == OBJECT_NODE) {
+		m->catalog_index = state->applied;
+		catalog_changed(api, service_id);
+	}
+}
+
+/* ---- load ---- */
+
+static uint8_t percent_of(uint64_t part, uint64_t whole)
+{
+	return (uint8_t)(whole ? part * 100 / whole : 0);
+}
+
+void monitor_load(struct monitor *m, const char *node_id, const struct session_load *load)
+{
+	struct load_history *l = map_get(&m->loads, slice_of(node_id));
+	uint8_t *percents;
+
+	if (load->cpu_percent > 100 || load->memory_used > load->memory_bytes ||
+	    load->disk_used > load->disk_bytes ||
+	    (load->memory_bytes | load->disk_bytes) > LOAD_BYTES_MAX ||
+	    load->cert_left_s > INT32_MAX)
+		return;
+	if (!l) {
+		l = mem_new(sizeof(*l));
+		map_set(&m->loads, slice_of(node_id), l);
+	}
+	l->last = *load;
+	percents = l->percents[l->count++ % LOAD_HISTORY];
+	percents[0] = (uint8_t)load->cpu_percent;
+	percents[1] = percent_of(load->memory_used, load->memory_bytes);
+	percents[2] = percent_of(load->disk_used, load->disk_bytes);
+}
+
+const struct load_history *monitor_load_of(const struct monitor *m, const struct node *n)
+{
+	return n->status.state == NODE_DOWN ? NULL : map_get(&m->loads, slice_of(n->meta.id));
+}
+
+/* ---- metrics ---- */
+
+/* kind: nodes or tasks. */
+static void write_states(const struct state *state, enum object_kind kind,
+			 const char *const *names, struct metrics *out)
+{
+	int64_t counts[TASK_ORPHANED + 1] = { 0 };
+
+	for (struct map_entry *e = state_first(state, kind); e; e = map_next(e)) {
+		const struct task *t = state_entry(e);
+		const struct node *n = state_entry(e);
+
+		counts[kind == OBJECT_TASK ? t->status.state : n->status.state]++;
+	}
+	for (int i = 0; names[i]; i++)
+		metrics_sample(out, counts[i], "state", names[i]);
+}
+
+static void write_service_metrics(const struct monitor *m, const struct state *state,
+				  struct metrics *out)
+{
+	enum { DESIRED, RUNNING, RESTARTS, UPDATE, FAMILIES };
+	static const char *const families[FAMILIES] = {
+		"swarm_service_replicas_desired gauge Tasks that should run.",
+		"swarm_service_replicas_running gauge Tasks that run and are healthy.",
+		"swarm_task_restarts_total counter Tasks that ended without an order.",
+		"swarm_service_update_state gauge State of the last roll-out.",
+	};
+
+	for (int i = 0; i < FAMILIES; i++) {
+		metrics_family(out, families[i]);
+		for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e; e = map_next(e)) {
+			const struct service *s = state_entry(e);
+			int update = s->update_status ? s->update_status->state : UPDATE_NONE;
+			uint64_t value = i == RESTARTS ? restarts_of(m, s->meta.id) : 1;
+
+			if (i == DESIRED)
+				value = s->spec.mode.replicated ?
+					*s->spec.mode.replicated->replicas :
+					service_count(state, s).active;
+			if (i == RUNNING)
+				value = service_count(state, s).running;
+			metrics_sample(out, (int64_t)value,
+				       i == UPDATE ? "service stack state" : "service stack",
+				       s->spec.name, monitor_stack(&s->spec.labels),
+				       update ? update_state_names[update] : "none");
+		}
+	}
+}
+
+/* Docker's gauges end in _total, which the conventions allow only without a type. */
+void monitor_metrics(const struct monitor *m, const struct state *state, struct metrics *out)
+{
+	static const char *const totals[OBJECT_KINDS] = {
+		[OBJECT_SERVICE] = "swarm_manager_services_total untyped Services.",
+		[OBJECT_NETWORK] = "swarm_manager_networks_total untyped Networks.",
+		[OBJECT_SECRET] = "swarm_manager_secrets_total untyped Secrets.",
+		[OBJECT_CONFIG] = "swarm_manager_configs_total untyped Configs.",
+	};
+
+	for (int kind = 0; kind < OBJECT_KINDS; kind++) {
+		if (totals[kind])
+			metrics_single(out, totals[kind], (int64_t)state->objects[kind].count);
+	}
+	metrics_family(out, "swarm_manager_nodes gauge Nodes in each state.");
+	write_states(state, OBJECT_NODE, node_state_names, out);
+	metrics_family(out, "swarm_manager_tasks_total untyped Tasks in each state.");
+	write_states(state, OBJECT_TASK, task_state_names, out);
+	write_service_metrics(m, state, out);
+}
+
+/* This manager's own metrics need no leader. */
+enum api_outcome monitor_targets(struct call *c)
+{
+	const char *address = query_text(c, "address");
+	struct body b;
+
+	body_begin(&b);
+	json_open_array(&b.w);
+	for (struct map_entry *e = state_first(c->turn->state, OBJECT_NODE); e; e = map_next(e)) {
+		const struct node *n = state_entry(e);
+
+		json_printf(&b.w, "{'targets':[%s],'labels':{'instance':%s,'__metrics_path__':%s}}",
+			    address, monitor_node_name(n),
+			    strcmp(n->meta.id, c->api->config->node_id) == 0 ? "/metrics" :
+			    arena_printf(c->turn->arena, "/nodes/%s/metrics", n->meta.id));
+	}
+	json_close_array(&b.w);
+	return body_send(c, 200, &b);
+}

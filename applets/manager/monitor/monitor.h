@@ -1,0 +1,50 @@
+/* monitor.h - the part of the API that shows the swarm to people and to monitoring programs. Pure.
+ *
+ *	monitor.c	keeps what the state lacks: the nodes' load, counts of restarts; metrics
+ *	view.c		GET /swarm/view: a summary of everything, then the differences
+ *	health.c	GET /swarm/health: what is wrong now
+ *	catalog.c	GET /v1/catalog/, /v1/health/: services and tasks, like Consul's
+ *	acts.c		POST /swarm/act/: the few changes that the web page may make
+ *	logins.c	/swarm/logins: the logins of the web page
+ *
+ * Nothing in struct monitor is replicated: a new leader begins a new history of the load.
+ */
+#ifndef SB_APPLETS_MANAGER_MONITOR_H
+#define SB_APPLETS_MANAGER_MONITOR_H
+#include "applets/manager/state/state.h"
+#include "model/session.h"
+
+struct api;
+struct api_context;
+struct metrics;
+
+struct monitor {		/* all private */
+	struct map loads;	/* node id -> struct load_history */
+	struct map restarts;	/* service id -> number */
+	struct map viewers;	/* struct address -> struct viewer */
+	uint64_t catalog_index;	/* log index of the catalog's last change; 0: not known */
+	struct buf health;	/* the viewers share one evaluation of the rules, */
+	uint64_t health_s;	/* from this second */
+};
+
+void monitor_init(struct monitor *m);
+void monitor_done(struct monitor *m);
+/* Observes a change of the state. is_live: 0 while a starting manager replays its log. */
+void monitor_note(struct api *api, const struct state *state, const struct change *change,
+		  int is_live);
+/* Forgets everything about an earlier state or leadership, and ends the views. */
+void monitor_reset(struct monitor *m);
+/* Stores a report of a node that the state has. Ignores impossible numbers. */
+void monitor_load(struct monitor *m, const char *node_id, const struct session_load *load);
+/* Writes the metrics of the swarm as a whole. */
+void monitor_metrics(const struct monitor *m, const struct state *state, struct metrics *out);
+
+/* The client of a view has received all pieces so far, or has disconnected. Both ignore other
+ * requests. */
+void view_sent(struct monitor *m, struct address request);
+void view_gone(struct monitor *m, struct address request);
+/* Returns the earlier of deadline_ms and the time when view_run is due; 0 = never. */
+uint64_t view_deadline(const struct monitor *m, uint64_t deadline_ms);
+/* Sends the pieces that are due, as many as one timer step may. */
+void view_run(struct api *api, struct api_context *turn);
+#endif

@@ -1,0 +1,69 @@
+/* private.h - the handlers of monitor.h, and what they share. Pure. Only for the API. */
+#ifndef SB_APPLETS_MANAGER_MONITOR_PRIVATE_H
+#define SB_APPLETS_MANAGER_MONITOR_PRIVATE_H
+#include "applets/manager/api/private.h"
+#include "base/timefmt.h"
+#include "model/web.h"
+
+enum { LOAD_HISTORY = 120 };	/* reports of a node: ten minutes */
+
+struct load_history {
+	struct session_load last;
+	uint64_t count;				/* of all reports */
+	uint8_t percents[LOAD_HISTORY][3];	/* a ring: used CPU, memory, disk */
+};
+
+/* Returns the load that a ready node has reported, or NULL. */
+const struct load_history *monitor_load_of(const struct monitor *m, const struct node *n);
+/* Returns the node's hostname, or else its id. */
+const char *monitor_node_name(const struct node *n);
+/* Returns the stack that an object with these labels belongs to, or NULL. */
+const char *monitor_stack(const struct labels *labels);
+/* Returns the leader among the managers, or NULL. */
+const struct api_manager *monitor_leader(const struct api_context *turn);
+/* GET /metrics/targets: all nodes, for Prometheus' http_sd_configs. */
+enum api_outcome monitor_targets(struct call *c);
+
+/*
+ * GET /swarm/view: JSON objects, one in each line, with "type" and "id". First the nodes, services,
+ * networks, secrets and configs; then {"type":"swarm"} with the health; with ?tasks the tasks; then
+ * {"type":"ready"}. With ?follow, an object is sent again when it has changed, or with "gone", and
+ * nodes and health every few seconds. The stream ends when the leader changes. With ?stale, a
+ * manager without a leader answers. No line contains an environment, or a secret's or config's
+ * data. Times are Unix milliseconds.
+ */
+enum api_outcome view_open(struct call *c);
+/* Marks an object as changed in all views. */
+void view_note(struct monitor *m, enum object_kind kind, const char *id);
+/* Ends all views at the next view_run, or frees them now. */
+void view_lose_all(struct monitor *m);
+void view_free_all(struct monitor *m);
+
+/*
+ * GET /swarm/health: {"problems": [{"severity", "rule", "object", "text"}], "status", "summary",
+ * "leader"}. Severities: "critical", "warning", and "notice" for what may still mend itself. Rule
+ * and object (an id) identify a problem, whose text may change. status: the worst severity, or "ok"
+ * with notices only. leader: its node id, or "".
+ */
+enum api_outcome health_read(struct call *c);
+void health_write(struct call *c, struct json_writer *w);
+
+enum api_outcome catalog_read(struct call *c);
+/* Wakes the reads that wait for a change of that service; NULL: of any service. */
+void catalog_changed(struct api *api, const char *service_id);
+
+/* POST /swarm/act/SERVICE?do=restart, rollback, or scale&replicas=N; POST /swarm/act/NODE?do=drain,
+ * pause, or active. A restart runs a job. */
+enum api_outcome acts_run(struct call *c);
+
+/* GET /swarm/logins: [struct web_login]. */
+enum api_outcome logins_list(struct call *c);
+/* POST /swarm/logins {"Hash", "Name", "Role"}: a token for a program, else a link. */
+enum api_outcome logins_create(struct call *c);
+/* POST /swarm/logins/HASH?session=HASH: replaces a link by a session. */
+enum api_outcome logins_redeem(struct call *c);
+/* DELETE /swarm/logins/ID or NAME. */
+enum api_outcome logins_remove(struct call *c);
+/* Checks the labels of model/web.h. Returns 0, or -1 after replying with an error. */
+int logins_check_settings(struct call *c, const struct labels *labels);
+#endif

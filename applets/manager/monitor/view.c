@@ -1,0 +1,354 @@
+/*
+ * GET /swarm/view, see private.h.
+ *
+ * A viewer has a set of changed objects instead of a queue of changes, and gets its next piece only
+ * when it has received the last one. So a slow viewer skips versions, and costs one piece of
+ * memory.
+ */
+#include "applets/manager/monitor/private.h"
+#include <stdio.h>
+#include "base/mem.h"
+#include "model/payload.h"
+
+enum {
+	VIEWERS_MAX = 32,
+	VIEW_CHANGES_MAX = 128 << 10,	/* of all viewers; a viewer above its share starts again */
+	VIEW_PIECE_BYTES = 64 << 10,
+	VIEW_PAUSE_MS = 200,		/* between two pieces with differences */
+	VIEW_HEALTH_MS = 1000,		/* between two evaluations while objects change */
+};
+
+/* The first part of a view. The cluster stands for the health. */
+static const uint8_t summary_kinds[] = { OBJECT_NODE, OBJECT_SERVICE, OBJECT_NETWORK, OBJECT_SECRET,
+					 OBJECT_CONFIG, OBJECT_CLUSTER, OBJECT_TASK };
+
+struct viewer {
+	struct address request;
+	int follows, has_tasks, is_stale;
+	size_t part;			/* in summary_kinds; beyond it: the summary is complete */
+	char after[ID_LEN + 2];		/* the smallest id of that part that is still due */
+	struct map changed;		/* the kind as one byte, then the id */
+	int is_sent, is_lost;
+	uint64_t next_ms;		/* send no differences before then */
+	uint64_t pulse_ms;		/* when to send nodes and health again */
+};
+
+/* ---- lines ---- */
+
+static void put_node_row(struct call *c, struct json_writer *w, const struct node *n,
+			 uint64_t history)
+{
+	const struct load_history *l = monitor_load_of(&c->api->monitor, n);
+	const struct api_manager *m = api_manager_find(c->turn, n->meta.id);
+
+	json_printf(w, "'name':%s,'role':%s,'state':%s,'availability':%s,'message':%s,'address':%s,"
+		    "'engine':%s,'cpus':%jd", monitor_node_name(n),
+		    !m ? "worker" : m->leader ? "leader" : "manager",
+		    m && !m->reachable && n->status.state == NODE_READY ? "unreachable" :
+		    node_state_names[n->status.state], availability_names[n->spec.availability],
+		    n->status.message, n->status.addr, n->description.engine.engine_version,
+		    n->description.resources.nano_cpus / SECOND_NS);
+	model_write_labels(w, "labels", &n->spec.labels);
+	if (!l)
+		return;
+	json_printf(w, "'memory':%ju,'disk':%ju,'reports':%ju", l->last.memory_bytes,
+		    l->last.disk_bytes, l->count);
+	json_write_key(w, "load");
+	json_open_array(w);
+	for (uint64_t i = l->count > history ? l->count - history : 0; i < l->count; i++) {
+		const uint8_t *p = l->percents[i % LOAD_HISTORY];
+
+		json_printf(w, "[%d,%d,%d]", p[0], p[1], p[2]);
+	}
+	json_close_array(w);
+}
+
+/* Leaves the digest out. */
+static void put_image(struct json_writer *w, const struct task_spec *spec)
+{
+	struct slice image = slice_of(spec->container_spec ? spec->container_spec->image : NULL);
+
+	json_put_slice(w, "image", slice_cut(&image, '@'));
+}
+
+static void put_payload_ids(struct json_writer *w, const struct list *references)
+{
+	for (uint32_t i = 0; i < references->count; i++)
+		json_write_str(w, LIST_AT(references, struct payload_reference, i)->id);
+}
+
+static void put_service_row(struct call *c, struct json_writer *w, const struct service *s)
+{
+	const struct service_counts n = service_count(c->turn->state, s);
+	const struct task_spec *t = &s->spec.task_template;
+	const struct update_status *u = s->update_status;
+
+	json_printf(w, "'name':%s,'mode':%s,'running':%ju,'desired':%ju,'completed':%ju,"
+		    "'previous':%d", s->spec.name, service_mode_name(s), n.running,
+		    s->job_status ? n.active : n.desired, n.completed, s->previous_spec != NULL);
+	put_image(w, t);
+	model_write_labels(w, "labels", &s->spec.labels);
+	if (u)
+		json_printf(w, "'update':%s,'message':%s,'started':%jd,'ended':%jd",
+			    update_state_names[u->state], u->message, u->started_at / MS_NS,
+			    u->completed_at / MS_NS);
+	json_write_key(w, "ports");
+	json_open_array(w);
+	for (uint32_t i = 0; i < s->endpoint.ports.count; i++)
+		model_encode(w, &port_config_table, MODEL_API,
+			     LIST_AT(&s->endpoint.ports, struct port_config, i));
+	json_close_array(w);
+	json_write_key(w, "uses");
+	json_open_array(w);
+	for (uint32_t i = 0; i < t->networks.count; i++)
+		json_write_str(w, LIST_AT(&t->networks, struct network_target, i)->target);
+	if (t->container_spec) {
+		put_payload_ids(w, &t->container_spec->secrets);
+		put_payload_ids(w, &t->container_spec->configs);
+	}
+	json_close_array(w);
+}
+
+static void put_task_row(struct json_writer *w, const struct task *t)
+{
+	json_printf(w, "'service':%s,'slot':%ju,'node':%s,'state':%s,'active':%d,'started':%jd,"
+		    "'since':%jd", t->service_id, t->slot, t->node_id,
+		    task_state_names[t->status.state], task_is_active(t), t->running_at / MS_NS,
+		    t->status.timestamp / MS_NS);
+	put_image(w, &t->spec);
+	if (t->status.err)
+		json_put_str(w, "error", t->status.err);
+}
+
+static void put_network_row(struct json_writer *w, const struct network *n)
+{
+	const struct list *subnets = &n->spec.ipam.config;
+
+	json_printf(w, "'name':%s,'subnet':%s,'ingress':%d,'internal':%d,'attachable':%d,"
+		    "'encrypted':%d", n->spec.name,
+		    subnets->count ? LIST_AT(subnets, struct ipam_config, 0)->subnet : "",
+		    n->spec.ingress, n->spec.internal, n->spec.attachable, network_is_encrypted(n));
+}
+
+static void put_swarm_row(struct call *c, struct json_writer *w, int is_first)
+{
+	struct monitor *m = &c->api->monitor;
+	struct json_writer health;
+
+	if (is_first || m->health_s != c->turn->now_ms / VIEW_HEALTH_MS) {
+		m->health_s = c->turn->now_ms / VIEW_HEALTH_MS;
+		buf_reset(&m->health);
+		json_begin(&health, &m->health);
+		health_write(c, &health);
+	}
+	json_put_i64(w, "now", c->turn->wall_ns / MS_NS);
+	json_write_key(w, "health");
+	json_write_raw(w, buf_slice(&m->health));
+}
+
+/* object NULL: it is gone. is_first: the viewer has not seen the object before. */
+static void write_view_line(struct call *c, struct body *b, enum object_kind kind, const char *id,
+			    const void *object, int is_first)
+{
+	const struct payload *payload = object;
+	const struct meta *meta = object;
+	struct json_writer *w = &b->w;
+
+	json_open_object(w);
+	json_printf(w, "'type':%s,'id':%s", kind == OBJECT_CLUSTER ? "swarm" :
+		    object_kind_names[kind], id);
+	if (object)
+		json_printf(w, "'created':%jd,'changed':%jd", meta->created_at / MS_NS,
+			    meta->updated_at / MS_NS);
+	if (!object)
+		json_put_bool(w, "gone", 1);
+	else if (kind == OBJECT_TASK)
+		put_task_row(w, object);
+	else if (kind == OBJECT_SERVICE)
+		put_service_row(c, w, object);
+	else if (kind == OBJECT_NODE)
+		put_node_row(c, w, object, is_first ? LOAD_HISTORY : 1);
+	else if (kind == OBJECT_NETWORK)
+		put_network_row(w, object);
+	else if (kind == OBJECT_CLUSTER)
+		put_swarm_row(c, w, is_first);
+	else
+		json_put_str(w, "name", payload->spec.name);
+	json_close_object(w);
+	buf_add_char(&b->text, '\n');
+}
+
+/* ---- pieces ---- */
+
+static int has_summary(const struct viewer *v)
+{
+	return v->part == sizeof(summary_kinds) - !v->has_tasks;
+}
+
+static void write_summary(struct call *c, struct viewer *v, struct body *b)
+{
+	for (; !has_summary(v); v->part++, v->after[0] = '\0') {
+		enum object_kind kind = summary_kinds[v->part];
+		struct map_entry *e = map_from(&c->turn->state->objects[kind], slice_of(v->after));
+
+		for (; e && b->text.len < VIEW_PIECE_BYTES; e = map_next(e))
+			write_view_line(c, b, kind, e->key.data, state_entry(e), 1);
+		if (e) {
+			snprintf(v->after, sizeof(v->after), "%s", e->key.data);
+			return;
+		}
+	}
+	buf_add_str(&b->text, "{\"type\":\"ready\"}\n");
+}
+
+static void mark_changed(struct viewer *v, enum object_kind kind, const char *id)
+{
+	char key[1 + ID_LEN] = { (char)kind };
+	size_t len = strnlen(id, ID_LEN);
+
+	memcpy(key + 1, id, len);
+	map_set(&v->changed, (struct slice){ key, 1 + len }, NULL);
+}
+
+/* All viewers get the same times, and so share the health and the wake-up. */
+static uint64_t next_multiple(uint64_t now_ms, uint64_t period_ms)
+{
+	return (now_ms / period_ms + 1) * period_ms;
+}
+
+static void write_differences(struct call *c, struct viewer *v, struct body *b)
+{
+	const struct state *state = c->turn->state;
+	uint64_t now_ms = c->turn->now_ms;
+	int is_pulse = now_ms >= v->pulse_ms;
+
+	v->pulse_ms = next_multiple(now_ms, v->changed.count ? VIEW_HEALTH_MS : SESSION_LOAD_MS);
+	for (int kind = OBJECT_CLUSTER; is_pulse && kind <= OBJECT_NODE; kind++) {
+		for (struct map_entry *e = map_first(&state->objects[kind]); e; e = map_next(e))
+			mark_changed(v, (enum object_kind)kind, e->key.data);
+	}
+	while (v->changed.count && b->text.len < VIEW_PIECE_BYTES) {
+		struct slice key = map_first(&v->changed)->key;
+		enum object_kind kind = (enum object_kind)key.data[0];
+
+		write_view_line(c, b, kind, key.data + 1, state_find(state, kind, key.data + 1), 0);
+		map_remove(&v->changed, key);
+	}
+	v->next_ms = v->changed.count ? 1 : next_multiple(now_ms, VIEW_PAUSE_MS);
+}
+
+static void send_view_piece(struct call *c, struct viewer *v)
+{
+	struct effect_reply_chunk piece = { .to = v->request };
+	struct body b;
+
+	body_begin(&b);
+	(has_summary(v) ? write_differences : write_summary)(c, v, &b);
+	piece.broken = v->is_lost || b.text.failed;
+	piece.more = !piece.broken && (!has_summary(v) ||
+		     (v->follows && !(v->is_stale && monitor_leader(c->turn))));
+	piece.body = arena_copy(&c->turn->fx->arena, buf_slice(&b.text));
+	buf_done(&b.text);
+	effects_add(c->turn->fx, EFFECT_REPLY_CHUNK)->reply_chunk = piece;
+	v->is_sent = 0;
+	if (!piece.more)
+		view_gone(&c->api->monitor, v->request);
+}
+
+/* ---- viewers ---- */
+
+static uint64_t viewer_deadline(const struct viewer *v)
+{
+	if (v->is_lost)
+		return 1;
+	if (!v->is_sent)
+		return 0;
+	return v->changed.count || !has_summary(v) ? v->next_ms : v->pulse_ms;
+}
+
+uint64_t view_deadline(const struct monitor *m, uint64_t deadline_ms)
+{
+	for (struct map_entry *e = map_first(&m->viewers); e; e = map_next(e)) {
+		uint64_t due_ms = viewer_deadline(e->value);
+
+		if (due_ms && (!deadline_ms || due_ms < deadline_ms))
+			deadline_ms = due_ms;
+	}
+	return deadline_ms;
+}
+
+void view_run(struct api *api, struct api_context *turn)
+{
+	struct call c = { .api = api, .turn = turn };
+	struct map_entry *next, *e = map_first(&api->monitor.viewers);
+
+	for (; e && turn->fx->arena.used < API_STEP_BYTES &&
+	       effects_room(turn->fx) > EFFECTS_MAX / 4; e = next) {
+		uint64_t due_ms = viewer_deadline(e->value);
+
+		next = map_next(e);
+		if (due_ms && due_ms <= turn->now_ms)
+			send_view_piece(&c, e->value);
+	}
+}
+
+enum api_outcome view_open(struct call *c)
+{
+	struct map *viewers = &c->api->monitor.viewers;
+	struct viewer *v;
+
+	if (viewers->count >= VIEWERS_MAX)
+		return fail(c, 429, "%d views are open: close one first", VIEWERS_MAX);
+	v = mem_new(sizeof(*v));
+	v->request = c->from;
+	v->follows = http_query_bool(c->query, "follow");
+	v->has_tasks = http_query_bool(c->query, "tasks");
+	v->is_stale = !c->turn->dispatch;
+	v->next_ms = 1;
+	v->pulse_ms = next_multiple(c->turn->now_ms, SESSION_LOAD_MS);
+	map_init(&v->changed);
+	map_set(viewers, address_key(&v->request), v);
+	effects_add(c->turn->fx, EFFECT_REPLY)->reply = (struct effect_reply){
+		.to = c->from, .status = 200, .type = SLICE("application/x-ndjson"), .more = 1 };
+	return API_REPLIED;
+}
+
+void view_note(struct monitor *m, enum object_kind kind, const char *id)
+{
+	for (struct map_entry *e = map_first(&m->viewers); e; e = map_next(e)) {
+		struct viewer *v = e->value;
+
+		v->is_lost |= v->changed.count > VIEW_CHANGES_MAX / m->viewers.count;
+		if (v->follows && !v->is_lost && (v->has_tasks || kind != OBJECT_TASK))
+			mark_changed(v, kind, id);
+	}
+}
+
+void view_sent(struct monitor *m, struct address request)
+{
+	struct viewer *v = map_get(&m->viewers, address_key(&request));
+
+	if (v)
+		v->is_sent = 1;
+}
+
+void view_gone(struct monitor *m, struct address request)
+{
+	struct viewer *v = map_remove(&m->viewers, address_key(&request));
+
+	if (v)
+		map_done(&v->changed);
+	mem_free(v);
+}
+
+void view_lose_all(struct monitor *m)
+{
+	for (struct map_entry *e = map_first(&m->viewers); e; e = map_next(e))
+		((struct viewer *)e->value)->is_lost = 1;
+}
+
+void view_free_all(struct monitor *m)
+{
+	while (m->viewers.count)
+		view_gone(m, ((struct viewer *)map_first(&m->viewers)->value)->request);
+}

@@ -1,0 +1,29 @@
+/* web_settings.h - the options of `init` and `swarm update` for the web page and alerts. Pure. */
+#ifndef SB_APPLETS_SWARM_WEB_SETTINGS_H
+#define SB_APPLETS_SWARM_WEB_SETTINGS_H
+#include "applets/cli/option.h"
+#include "model/web.h"
+
+enum { WEB_SETTINGS_MAX = 5 };
+
+struct web_settings {
+	const char *texts[WEB_SETTINGS_MAX - 1];
+	int is_on;
+};
+
+/* Rows for a command whose struct has a struct web_settings named `web`. */
+#define WEB_SETTINGS_OPTIONS(type) \
+	{ "notify", 0, OPTION_STRING, "URL", NULL, "Post alerts to this web hook", \
+	  offsetof(type, web.texts[0]), NULL }, \
+	{ "web", 0, OPTION_FLAG, NULL, NULL, "Managers serve the web page, metrics and catalog", \
+	  offsetof(type, web.is_on), NULL }, \
+	{ "web-addr", 0, OPTION_STRING, "ADDRESS:PORT", WEB_ADDRESS_DEFAULT, \
+	  "Where the page listens", offsetof(type, web.texts[1]), NULL }, \
+	{ "web-cert", 0, OPTION_STRING, "SECRET", NULL, "The page's certificates and key, in PEM", \
+	  offsetof(type, web.texts[2]), NULL }, \
+	{ "web-name", 0, OPTION_STRING, "NAME", NULL, "The page's name in the DNS", \
+	  offsetof(type, web.texts[3]), NULL }
+
+/* Returns the given options as labels of the swarm, in a. */
+struct labels web_settings_labels(struct arena *a, const struct web_settings *s);
+#endif

@@ -1,0 +1,189 @@
+/* Implements gate.h. The API normalises a path, so the gate passes only paths that normalising
+ * leaves as they are: otherwise "/nodes/../metrics" would match one route here and another
+ * there. */
+#include "applets/web/gate.h"
+#include "applets/web/files.h"
+#include "codec/netmap.h"
+#include "crypt/sha256.h"
+#include "http/url.h"
+
+/* Browsers accept this name only over TLS, and for one host (RFC 6265bis, 4.1.3.2). */
+#define COOKIE "__Host-swarmbox="
+
+enum { OPERATOR = 1 << WEB_OPERATOR, PEOPLE = 1 << WEB_VIEWER | OPERATOR,
+       PROGRAM = 1 << WEB_PROGRAM };
+enum gate_kind { READS, TYPES, CHANGES };	/* GET; POST; POST that is logged */
+
+static const struct gate_route {
+	char pattern[20];
+	uint8_t kind, roles;
+} gate_routes[] = {
+	{ "/swarm/view", READS, PEOPLE },
+	{ "/services/{}/logs", READS, PEOPLE },
+	{ "/tasks/{}/logs", READS, PEOPLE },
+	{ "/configs/{}", READS, OPERATOR },
+	{ "/swarm/act/{}", CHANGES, OPERATOR },
+	{ "/tasks/{}/exec", CHANGES, OPERATOR },
+	{ "/swarm/exec/{}", TYPES, OPERATOR },
+	{ "/swarm/health", READS, PROGRAM },
+	{ "/metrics", READS, PROGRAM },
+	{ "/metrics/targets", READS, PROGRAM },
+	{ "/nodes/{}/metrics", READS, PROGRAM },
+	{ "/v1/catalog/...", READS, PROGRAM },
+	{ "/v1/health/...", READS, PROGRAM },
+	{ "/v1/agent/self", READS, PROGRAM },
+	{ "/v1/status/leader", READS, PROGRAM },
+};
+
+static void answer_json(struct gate_verdict *v, int status, const char *text)
+{
+	v->reply.status = status;
+	v->reply.content_type = SLICE("application/json");
+	v->reply.body = slice_of(text);
+}
+
+#define REFUSE(v, status, why) answer_json(v, status, "{\"message\":\"" why "\"}\n")
+
+/* An attacker's DNS can point any name at this host (DNS rebinding), but no address. */
+static int is_own_host(const struct gate_request *r, struct slice host)
+{
+	struct slice name = slice_cut(&host, ':');
+	uint32_t address;
+
+	return name.len && (ipv4_parse(name, &address) == 0 || slice_is_nocase(name, "localhost") ||
+			    slice_is_nocase(name, r->hostname) ||
+			    slice_is_nocase(name, web_setting(&r->cluster->spec.labels,
+							      WEB_NAME_LABEL)));
+}
+
+static struct slice find_cookie(const struct http_head *head)
+{
+	struct slice rest = http_head_find(head, "Cookie");
+
+	while (rest.len) {
+		struct slice cookie = slice_trim(slice_cut(&rest, ';'));
+
+		if (slice_has_prefix(cookie, COOKIE))
+			return cookie;
+	}
+	return rest;
+}
+
+static const char *hash_secret(struct arena *a, struct slice secret)
+{
+	char *text = arena_new(a, SHA256_HEX);
+	uint8_t hash[SHA256_LEN];
+
+	sha256(secret, hash);
+	sha256_hex(hash, text);
+	return text;
+}
+
+/* Returns the hash of a browser's secret; NULL: a half is missing. */
+static const char *hash_session(struct arena *a, const struct http_head *head)
+{
+	struct slice cookie = find_cookie(head), key = http_head_find(head, "X-Key");
+
+	return !cookie.len || key.len < WEB_SECRET_LEN ? NULL : hash_secret(a, slice_of(
+		arena_printf(a, "%.*s\n%.*s", SLICE_ARGS(cookie), SLICE_ARGS(key))));
+}
+
+static const struct web_login *find_login(struct arena *a, const struct gate_request *r)
+{
+	struct slice token = http_head_find(r->head, "Authorization");
+	const struct web_login *l;
+
+	if (!slice_is_nocase(slice_cut(&token, ' '), "Bearer"))
+		token = http_head_find(r->head, "X-Consul-Token");
+	l = web_login_find(&r->cluster->logins, token.len ? hash_secret(a, token) :
+			   hash_session(a, r->head), r->now_ns);
+	return l && !l->is_link ? l : NULL;
+}
+
+/* The cookie is worth nothing until a link binds it to a session. */
+static void tell_session(struct arena *a, const struct gate_request *r, struct gate_verdict *v)
+{
+	char cookie[SHA256_HEX];
+
+	sha256_hex(r->random, cookie);
+	if (!find_cookie(r->head).len)
+		v->reply.headers = slice_of(arena_printf(a, "Set-Cookie: " COOKIE "%s; Path=/; "
+							 "Secure; HttpOnly; SameSite=Strict\r\n",
+							 cookie));
+	answer_json(v, 200, !v->login ? "null" :
+		    arena_printf(a, "{\"name\":\"%s\",\"role\":\"%s\"}", v->login->name,
+				 web_role_names[v->login->role]));
+}
+
+/* Wrong links end here, so a flood of them never reaches the leader or the log. */
+static void redeem_link(struct arena *a, const struct gate_request *r, struct gate_verdict *v)
+{
+	const char *session = hash_session(a, r->head);
+	const struct web_login *link = web_login_find(&r->cluster->logins, hash_secret(a,
+		http_head_find(r->head, "X-Link")), r->now_ns);
+
+	if (!link || !link->is_link || !session) {
+		REFUSE(v, 401, "This link was already used, or has expired.");
+		return;
+	}
+	v->login = link;
+	v->is_change = 1;
+	v->target = slice_of(arena_printf(a, "/swarm/logins/%s?session=%s", link->hash, session));
+}
+
+static int passes_gate(struct arena *a, struct slice path, struct gate_verdict *v)
+{
+	int reads = slice_is(v->method, "GET");
+	struct slice normal, part;
+
+	/* The store takes a key as it is sent. */
+	if (reads && v->login->role == WEB_PROGRAM &&
+	    slice_has_prefix(path, arena_printf(a, "/v1/kv/%s/", v->login->name)))
+		return 1;
+	if (http_path_normal(a, path, &normal) < 0 || !slice_equal(normal, path))
+		return 0;
+	for (size_t i = 0; i < sizeof(gate_routes) / sizeof(gate_routes[0]); i++) {
+		const struct gate_route *route = &gate_routes[i];
+
+		if (reads != (route->kind == READS) ||
+		    !http_path_match(path, route->pattern, &part))
+			continue;
+		v->is_change = route->kind == CHANGES;
+		return route->roles >> v->login->role & 1;
+	}
+	return 0;
+}
+
+void gate_decide(struct arena *a, const struct gate_request *r, struct gate_verdict *v)
+{
+	const char *host = arena_str(a, http_head_find(r->head, "Host"));
+	struct slice origin = http_head_find(r->head, "Origin");
+	struct slice query = r->head->target, path = slice_cut(&query, '?');
+	int posts = slice_is(r->head->method, "POST");
+
+	*v = (struct gate_verdict){ .method = r->head->method, .target = r->head->target,
+				    .login = find_login(a, r) };
+	if (!is_own_host(r, slice_of(host))) {
+		REFUSE(v, 403, "unknown host name: see 'swarmbox swarm update --web-name'");
+	} else if ((posts || origin.len) &&
+		   !slice_is(origin, arena_printf(a, "https://%s", host))) {
+		REFUSE(v, 403, "the request comes from another site");
+	} else if (!posts && !slice_is(v->method, "GET")) {
+		REFUSE(v, 405, "only GET and POST are allowed");
+	} else if (!posts && files_find(path, &v->reply)) {
+		return;
+	} else if (posts && slice_is(path, "/session")) {
+		tell_session(a, r, v);
+	} else if (posts && slice_is(path, "/login")) {
+		redeem_link(a, r, v);
+	} else if (!v->login) {
+		REFUSE(v, 401, "not logged in: see 'swarmbox web --help'");
+	} else if (posts && slice_is(path, "/logout")) {
+		v->method = SLICE("DELETE");
+		v->target = slice_of(arena_printf(a, "/swarm/logins/%s", v->login->hash));
+	} else if (!passes_gate(a, path, v)) {
+		REFUSE(v, 403, "this login may not do that");
+	} else if (slice_is(path, "/metrics/targets")) {
+		v->target = slice_of(arena_printf(a, "/metrics/targets?stale&address=%s", host));
+	}
+}

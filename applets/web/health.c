@@ -1,0 +1,217 @@
+/*
+ * `swarmbox health`: prints the problems that the managers see, or posts their changes to a web
+ * hook.
+ *
+ * With `--notify swarm`, as the daemons run it, every manager follows the problems, and only the
+ * leader posts. So a new leader knows what its predecessor has posted. Managers without a leader
+ * all post: none of them knows whether another can.
+ */
+#include "applets/web/commands.h"
+#include "model/web.h"
+
+enum {
+	EXIT_WARNING = 1, EXIT_CRITICAL, EXIT_UNKNOWN,	/* as for the plug-ins of Nagios */
+	NOTIFY_EVERY_MS = 5000,
+};
+
+struct health_options {
+	const char *notify;
+	struct option_number format;
+};
+
+struct health {
+	struct arena arena;
+	struct slice text;
+	const struct json *root;	/* NULL: not asked yet */
+};
+
+/* Without a leader, takes what the manager here knows. */
+static int ask_health(struct cli *cli, struct health *h, struct errmsg *msg)
+{
+	struct cli_answer answer;
+	int err = cli_call(cli, &(struct cli_request){ .path = "/swarm/health" }, &h->arena,
+			   &answer, msg);
+
+	if (err == ERR_UNAVAILABLE)
+		err = cli_call(cli, &(struct cli_request){ .path = "/swarm/health?stale" },
+			       &h->arena, &answer, msg);
+	if (err < 0)
+		return err;
+	h->text = answer.body;
+	return cli_parse_shown(&h->arena, answer.body, &h->root, msg);
+}
+
+static const struct json *first_problem(const struct health *h)
+{
+	return json_first(json_get(h->root, "problems"));
+}
+
+static int print_health(struct cli *cli, struct health *h, int is_json)
+{
+	const char *status = json_text(&h->arena, h->root, "status");
+
+	if (is_json)
+		cli->write(cli, CLI_OUT, h->text);
+	else if (!first_problem(h))
+		cli_printf(cli, CLI_OUT, "All is well: %s.\n",
+			   json_text(&h->arena, h->root, "summary"));
+	for (const struct json *p = first_problem(h); p && !is_json; p = json_next(p))
+		cli_printf(cli, CLI_OUT, "%-10s%s\n", json_text(&h->arena, p, "severity"),
+			   json_text(&h->arena, p, "text"));
+	return strcmp(status, "ok") == 0 ? 0 :
+	       strcmp(status, "warning") == 0 ? EXIT_WARNING : EXIT_CRITICAL;
+}
+
+/* ---- web hooks ---- */
+
+static int is_same_member(const struct json *a, const struct json *b, const char *key)
+{
+	return slice_equal(json_string(json_get(a, key)), json_string(json_get(b, key)));
+}
+
+static int is_alert(const struct json *problem)
+{
+	return !slice_is(json_string(json_get(problem, "severity")), "notice");
+}
+
+/* Writes the alerts that `with` has and `without` lacks as the member key, and as lines of text. An
+ * alert whose severity changes is new, but not resolved. */
+static void put_alerts(struct json_writer *w, const char *key, struct health *with,
+		       const struct health *without, struct buf *text)
+{
+	int is_new = strcmp(key, "new") == 0;
+
+	json_write_key(w, key);
+	json_open_array(w);
+	for (const struct json *p = first_problem(with); p; p = json_next(p)) {
+		int is_due = is_alert(p);
+
+		for (const struct json *o = first_problem(without); o; o = json_next(o))
+			is_due &= !(is_same_member(p, o, "rule") &&
+				    is_same_member(p, o, "object") &&
+				    (is_new ? is_same_member(p, o, "severity") : is_alert(o)));
+		if (!is_due)
+			continue;
+		json_write_node(w, p);
+		buf_printf(text, "%s: %.*s\n", is_new ?
+			   json_text(&with->arena, p, "severity") : key,
+			   SLICE_ARGS(json_string(json_get(p, "text"))));
+	}
+	json_close_array(w);
+}
+
+/* Returns 0 if the hook has taken the body, or another manager posts it. */
+static int post_alerts(struct cli *cli, const char *url, struct health *now, struct slice body,
+		       struct errmsg *msg)
+{
+	const struct web_edge *edge = cli->edge;
+	struct arena *a = &now->arena;
+	const char *leader = json_text(a, now->root, "leader");
+	const struct json *swarm;
+	int err;
+
+	if (strcmp(url, "swarm") == 0) {
+		err = cli_get(cli, a, "/info?scope=swarm", &swarm, msg);
+		if (err < 0)
+			return err;
+		swarm = json_get(swarm, "Swarm");
+		if (*leader && strcmp(leader, json_text(a, swarm, "NodeID")) != 0)
+			return 0;
+		url = json_text(a, json_get(json_get(json_get(swarm, "Cluster"), "Spec"), "Labels"),
+				NOTIFY_LABEL);
+	}
+	err = edge->post(url, body, msg);
+	return err < 0 ? errmsg_prefix(msg, err, "the web hook") : 0;
+}
+
+/* Returns 1 if `now` differs from what the hook knows; then also writes the body for it. */
+static int write_alert_changes(struct health *told, struct health *now, struct buf *body)
+{
+	struct json_writer w;
+	struct buf text;
+	int differs;
+
+	buf_init(&text, CLI_TEXT_MAX);
+	json_begin(&w, body);
+	json_open_object(&w);
+	put_alerts(&w, "new", now, told, &text);
+	put_alerts(&w, "resolved", told, now, &text);
+	json_put_slice(&w, "text", slice_trim(buf_slice(&text)));
+	json_write_key(&w, "health");
+	json_write_node(&w, now->root);
+	json_close_object(&w);
+	differs = text.len > 0;
+	buf_done(&text);
+	return differs;
+}
+
+/* Posts a difference when it has lasted two rounds: a manager's restart is no news. After a
+ * failure the difference remains, and so the next round posts it again. */
+static int notify_forever(struct cli *cli, const char *url)
+{
+	struct health both[2] = { { .root = NULL } }, *told = &both[0];
+	int rounds = 0, has_failed = 0;
+	struct buf body;
+
+	buf_init(&body, CLI_TEXT_MAX);
+	do {
+		struct health *now = &both[told == both];
+		struct errmsg msg = { "" };
+		int err;
+
+		arena_done(&now->arena);
+		buf_done(&body);
+		err = ask_health(cli, now, &msg);
+		if (err == 0)
+			rounds = write_alert_changes(told, now, &body) ? rounds + 1 : 0;
+		if (err == 0 && rounds > 1)
+			err = post_alerts(cli, url, now, buf_slice(&body), &msg);
+		if (err == 0 && rounds > 1) {
+			told = now;
+			rounds = 0;
+		}
+		if (err < 0 && !has_failed)
+			cli_fail(cli, "%s; retrying", msg.text);
+		has_failed = err < 0;
+	} while (!cli->wait(cli, NOTIFY_EVERY_MS));
+	arena_done(&both[0].arena);
+	arena_done(&both[1].arena);
+	buf_done(&body);
+	return 0;
+}
+
+static int run_health(struct cli *cli)
+{
+	const struct health_options *o = cli->options;
+	struct health h = { .root = NULL };
+	struct errmsg msg = { "" };
+	int status = EXIT_UNKNOWN;
+
+	if (o->notify && strcmp(o->notify, "swarm") != 0 && strncmp(o->notify, "http", 4) != 0)
+		return cli_usage(cli, "--notify: must begin with https:// or http://");
+	if (o->notify)
+		return notify_forever(cli, o->notify);
+	if (ask_health(cli, &h, &msg) < 0)
+		cli_failed(cli, &msg);
+	else
+		status = print_health(cli, &h, o->format.value != 0);
+	arena_done(&h.arena);
+	return status;
+}
+
+static const char *const health_formats[] = { "text", "json", NULL };
+static const struct option health_options[] = {
+	{ "format", 0, OPTION_CHOICE, NULL, NULL, "Output format",
+	  offsetof(struct health_options, format), health_formats },
+	{ "notify", 0, OPTION_STRING, "URL", NULL,
+	  "Keep running, and post changes to this web hook",
+	  offsetof(struct health_options, notify), NULL },
+	{ .name = NULL },
+};
+
+const struct command health_commands[] = {
+	{ .name = "", .summary = "Say what is wrong now; exit status 1: a warning, 2: critical, 3: "
+	  "no answer", .arguments = "", .options = health_options,
+	  .size = sizeof(struct health_options), .run = run_health },
+	{ .name = NULL },
+};

@@ -1,0 +1,145 @@
+/* `swarmbox web`: makes, lists and removes logins. The secret of a login never leaves this process:
+ * the managers get its hash. */
+#include "applets/web/commands.h"
+#include "base/id.h"
+#include "base/mem.h"
+#include "crypt/sha256.h"
+#include "model/node.h"
+#include "model/web.h"
+
+struct login_options {
+	struct rows_options rows;
+	const char *name;
+	int read_only;
+};
+
+/* Finds "HOST:PORT" for a link. */
+static int find_page_address(struct cli *cli, const char **address, struct errmsg *msg)
+{
+	struct cluster cluster;
+	const struct json *info;
+	struct slice port, host;
+	const char *name;
+	int err = cli_get(cli, cli->arena, "/swarm", &info, msg);
+
+	if (err == 0)
+		err = model_decode(cli->arena, &cluster_table, MODEL_API, info, &cluster, msg);
+	if (err == 0)
+		err = cli_get(cli, cli->arena, "/v1/web", &info, msg);
+	if (err < 0)
+		return err;
+	port = slice_of(web_address(&cluster.spec.labels));
+	if (!port.len)
+		return errmsg_set(msg, ERR_UNAVAILABLE, "the web page is off: run 'swarmbox swarm "
+				  "update --web'");
+	if (json_string(json_get(info, "Error")).len)
+		return errmsg_set(msg, ERR_IO, "%s", json_text(cli->arena, info, "Error"));
+	host = slice_cut(&port, ':');
+	name = web_setting(&cluster.spec.labels, WEB_NAME_LABEL);
+	if (name)
+		host = slice_of(name);
+	else if (slice_is(host, "0.0.0.0"))
+		host = json_string(json_get(info, "NodeAddr"));
+	*address = arena_printf(cli->arena, "%.*s:%s", SLICE_ARGS(host), port.data);
+	return 0;
+}
+
+static int create_login(struct cli *cli, const char *name, enum web_role role)
+{
+	char secret[SHA256_HEX], hash[SHA256_HEX];
+	const struct web_edge *edge = cli->edge;
+	struct errmsg msg = { "" };
+	uint8_t bytes[SHA256_LEN];
+	const char *address = "";
+	struct json_writer w;
+	struct buf body;
+	int err = find_page_address(cli, &address, &msg);
+
+	edge->random(bytes, sizeof(bytes));
+	sha256_hex(bytes, secret);
+	secret[WEB_SECRET_LEN] = '\0';
+	sha256(slice_of(secret), bytes);
+	sha256_hex(bytes, hash);
+	buf_init(&body, CLI_TEXT_MAX);
+	json_begin(&w, &body);
+	json_printf(&w, "{'Hash':%s,'Name':%s,'Role':%s}", hash, name, web_role_names[role]);
+	if (err == 0)
+		err = cli_send(cli, "POST", "/swarm/logins", buf_slice(&body), &msg);
+	buf_done(&body);
+	if (err < 0)
+		return cli_failed(cli, &msg);
+	if (role != WEB_PROGRAM)
+		cli_printf(cli, CLI_OUT, "https://%s/#login=", address);
+	cli_printf(cli, CLI_OUT, "%s\n", secret);
+	mem_wipe(secret, sizeof(secret));
+	if (role == WEB_PROGRAM || !cli->out_is_tty)
+		return 0;
+	cli_printf(cli, CLI_ERR, "\nThis link works once, within 5 minutes. Role: %s.\n",
+		   web_role_names[role]);
+	if (slice_has_prefix(slice_of(address), "127."))
+		cli_printf(cli, CLI_ERR, "From another computer, first run: ssh -NL %s:%s HOST\n",
+			   strchr(address, ':') + 1, address);
+	return 0;
+}
+
+static int write_logins(struct cli *cli, const struct json *array, enum rows_form form,
+			struct buf *out, struct errmsg *msg)
+{
+	static const struct column columns[] = {
+		{ "ID", "ID" }, { "NAME", "Name" }, { "ROLE", "Role" }, { "KIND", "Kind" },
+		{ "EXPIRES", "Expires" },
+	};
+	struct arena *a = cli->arena;
+	struct rows rows;
+
+	(void)msg;
+	rows_init(&rows, a, columns, sizeof(columns) / sizeof(columns[0]));
+	for (const struct json *e = json_first(array); e; e = json_next(e)) {
+		const char **cells = rows_add(&rows), *expires = json_text(a, e, "ExpiresAt");
+
+		cells[0] = rows_id(a, json_text(a, e, "Hash"), 0);
+		cells[1] = json_text(a, e, "Name");
+		cells[2] = json_text(a, e, "Role");
+		cells[3] = json_get(e, "Link") ? "link" : *expires ? "session" : "token";
+		cells[4] = *expires ? arena_printf(a, "%.19sZ", expires) : "never";
+	}
+	rows_write(&rows, form, out);
+	return 0;
+}
+
+static int run_web(struct cli *cli)
+{
+	const struct login_options *o = cli->options;
+	const char *verb = cli->args[0], *user = cli->env(cli, "SUDO_USER");
+
+	if (!verb)
+		return create_login(cli, o->name ? o->name :
+				    name_is_valid(slice_of(user)) ? user : "admin",
+				    o->read_only == OPTION_YES ? WEB_VIEWER : WEB_OPERATOR);
+	cli->args++;
+	cli->arg_count--;
+	if (strcmp(verb, "token") == 0 && cli->arg_count == 1)
+		return create_login(cli, cli->args[0], WEB_PROGRAM);
+	if (strcmp(verb, "ls") == 0 && !cli->arg_count)
+		return cli_list(cli, "/swarm/logins", NULL, write_logins);
+	if (strcmp(verb, "rm") == 0 && cli->arg_count)
+		return cli_delete(cli, "/swarm/logins/%s");
+	return cli_usage(cli, "the arguments must be %s", cli->command->arguments);
+}
+
+static const struct option login_options[] = {
+	ROWS_FORMAT,
+	{ "name", 0, OPTION_STRING, NULL, NULL, "Who gets the link, for the log and for ls",
+	  offsetof(struct login_options, name), NULL },
+	{ "read-only", 0, OPTION_FLAG, NULL, NULL, "The link allows no changes and no shell",
+	  offsetof(struct login_options, read_only), NULL },
+	{ .name = NULL },
+};
+
+const struct command web_commands[] = {
+	{ .name = "", .summary = "Print a login link for the web page, or a token for metrics and "
+	  "the catalog; list or remove logins", .arguments = "[token NAME | ls | rm ID|NAME...]",
+	  .options = login_options, .size = sizeof(struct login_options), .run = run_web,
+	  .args_max = -1 },
+	{ .name = NULL },
+};

@@ -1,0 +1,46 @@
+/* Implements web.h. */
+#include "model/web.h"
+#include "base/mem.h"
+#include "model_private.h"
+
+const char *const web_role_names[] = { "read-only", "operator", "program", NULL };
+
+static const struct field login_fields[] = {
+	ROW(web_login, hash, "Hash", FIELD_STRING, 0),
+	ROW(web_login, name, "Name", FIELD_STRING, 0),
+	ROW_ENUM(web_login, role, "Role", web_role_names, 0),
+	ROW(web_login, is_link, "Link", FIELD_BOOL, OMIT),
+	ROW(web_login, expires_at, "ExpiresAt", FIELD_TIME, OMIT),
+	{ 0 },
+};
+const struct table web_login_table = {
+	"Login", sizeof(struct web_login), TABLE_NO_EXTRA, login_fields,
+};
+
+const char *web_setting(const struct labels *labels, const char *key)
+{
+	const char *value = labels_get(labels, key);
+
+	return value && *value ? value : NULL;
+}
+
+const char *web_address(const struct labels *labels)
+{
+	const char *address = web_setting(labels, WEB_ADDRESS_LABEL);
+
+	if (!slice_is(slice_of(labels_get(labels, WEB_LABEL)), "true"))
+		return NULL;
+	return address ? address : WEB_ADDRESS_DEFAULT;
+}
+
+const struct web_login *web_login_find(const struct list *logins, const char *hash, int64_t now_ns)
+{
+	for (uint32_t i = 0; i < logins->count && slice_of(hash).len == WEB_HASH_LEN; i++) {
+		const struct web_login *l = LIST_AT(logins, struct web_login, i);
+
+		if (slice_of(l->hash).len == WEB_HASH_LEN &&
+		    mem_equal_secret(l->hash, hash, WEB_HASH_LEN))
+			return !l->expires_at || now_ns < l->expires_at ? l : NULL;
+	}
+	return NULL;
+}

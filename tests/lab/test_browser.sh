@@ -1,0 +1,21 @@
+#!/bin/bash
+# The web page in Chromium, against three managers. Keeps screenshots in $BUILD/screenshots.
+. "$(dirname "$0")/lib.sh"
+only_slow "the web page in a browser"
+out=$(readlink -f "${BUILD:-$LAB_TREE/build}")
+export NODE_PATH=$out/npm/node_modules
+command -v chromium >/dev/null && { [ -d "$NODE_PATH/axe-core" ] ||
+	npm install --silent --ignore-scripts --prefix "$out/npm" playwright-core@1.48.2 axe-core@4.10.2; } ||
+	{ skip "the web page in a browser" "needs chromium and npm"; lab_end; }
+. "$LAB_TREE/tests/lab/web/swarm.sh"
+
+drive() { x 0 node "$tools/browser.js" "$LAB" "$SWARMBOX" "$out/screenshots" "$1"; }
+check "a global service" sb 1 service create -q --name agent --mode global lab/box
+check "a job" sb 1 service create -d --name backup --schedule @yearly lab/box true
+for part in ${PARTS:-views keyboard acts shell attacks failures large}; do
+	check "$part" drive "$part" && sed 's/^/      /' "$LAB_TMP/out"
+	[ "$part" = failures ] || continue
+	check "  the hook heard of the end" eventually 30 grep -q 'resolved: node h1' "$LAB_TMP/hook"
+	check "  and of the lost leader, once" is 1 grep -c 'warning: node h1' "$LAB_TMP/hook"
+done
+lab_end

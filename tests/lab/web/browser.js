@@ -1,0 +1,235 @@
+// browser.js LAB SWARMBOX SCREENSHOTS PART: one part of test_browser.sh. It finds elements by their
+// roles and names, as a screen reader does, and axe checks each view against WCAG 2.1 AA.
+const assert = require("assert"), {execFileSync} = require("child_process"), http = require("http");
+const {chromium} = require("playwright-core"), axe = require("axe-core");
+const [labPath, swarmbox, screenshots, part] = process.argv.slice(2);
+
+const lab = (...words) => execFileSync(labPath, words.map(String), {encoding: "utf8", stdio: "pipe"}).trim();
+const sb = (...words) => lab("x", 2, swarmbox, ...words);
+const sleep = ms => new Promise(wake => setTimeout(wake, ms));
+const site = `https://${lab("ip", 2)}:2378`, errors = [];
+let browser, page;
+
+const role = (kind, name) => page.getByRole(kind, {name, exact: true}).first();
+const see = text => page.getByText(text).locator("visible=true").first().waitFor();
+const daemon = host => lab("x", host, "pgrep", "-of", "swarmbox (init|join|manager)");
+
+async function open(link) {
+	const context = await browser.newContext({ignoreHTTPSErrors: true, viewport: {width: 1360, height: 860}});
+	page = await context.newPage();
+	page.setDefaultTimeout(60000);
+	page.on("pageerror", error => errors.push(error.stack));
+	page.on("console", message => message.type() === "error" && errors.push(message.text()));
+	await page.goto(link);
+}
+
+async function go(...links) {
+	for (const name of links) await role("link", name).click();
+}
+
+async function look(name) {
+	await sleep(300);
+	await page.screenshot({path: `${screenshots}/${name}.png`, fullPage: true, caret: "initial"});
+	const {violations} = await page.evaluate(`${axe.source}; axe.run({preload: false, runOnly: ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa"]})`);
+	for (const v of violations) errors.push(`${name}: ${v.help}: ${v.nodes[0].html}`);
+	assert(await page.evaluate("document.documentElement.scrollWidth <= innerWidth"), `${name} is too wide`);
+}
+
+async function act(label, replicas) {
+	await role("button", label).click();
+	if (replicas) {
+		await role("spinbutton", "Replicas").fill(replicas);
+		await look("dialog");
+	}
+	await page.getByRole("dialog").getByRole("button", {name: label}).click();
+	await see(RegExp(`${label} .*accepted`));
+}
+
+// Errors that the part has caused on purpose.
+const excuse = pattern => errors.splice(0, Infinity, ...errors.filter(text => !pattern.test(text)));
+
+const parts = {
+	async views() {
+		await page.getByRole("article", {name: "Node h3"}).getByRole("img", {name: /^Memory was/}).waitFor();
+		assert.equal(await role("link", "8080 ↗").getAttribute("href"), `http://${lab("ip", 2)}:8080/`);
+		for (const [name, text, ...links] of [
+			["nodes", "3 nodes", "Nodes"], ["node", "Load in the last", "h1"], ["stacks", "network shop_back", "Stacks"],
+			["networks", "10.0.0.0/24", "Networks"], ["network", "shop_db", "shop_back"], ["secrets", "shop_password", "Secrets"],
+			["config", "listen 80;", "Configs", "shop_site"], ["events", "joined the swarm", "Events"],
+			["service", "shop_web.4@h", "Services", "shop_web"]]) {
+			await go(...links);
+			await see(text);
+			await look(name);
+		}
+		const times = await role("log", "Logs").locator("time").allTextContents();
+		assert.deepEqual(times, [...times].sort());
+		await role("log", "Logs").locator("time").nth(times.length + 2).waitFor();
+		await go("Overview");
+		await look("overview");
+		await page.emulateMedia({colorScheme: "dark"});
+		await look("overview-dark");
+		await page.setViewportSize({width: 375, height: 740});
+		await look("phone-overview");
+		await page.emulateMedia({colorScheme: "light"});
+		await go("shop_web");
+		await look("phone-service");
+	},
+
+	async keyboard() {
+		await page.keyboard.press("3");
+		await role("heading", "All is well").waitFor({state: "detached"});
+		await page.keyboard.type("/db");
+		await role("link", "shop_web").waitFor({state: "detached"});
+		for (const key of ["Tab", "Tab", "Enter"]) await page.keyboard.press(key);
+		await role("heading", "shop_db").waitFor();
+		for (const key of ["Tab", "Enter", "2", "Enter"]) await page.keyboard.press(key);
+		await see("2 / 2");
+	},
+
+	async acts() {
+		await go("shop_web");
+		await act("Scale", "3");
+		await see("3 / 3");
+		await act("Restart");
+		await see("update completed");
+		await look("roll-out");
+		await act("Roll back");
+		await see("rollback completed");
+		await go("Services", "backup");
+		await act("Run");
+		await see("1 completed");
+		await go("Nodes", "h3");
+		await act("Drain");
+		await go("Nodes");
+		await role("article", "Node h3").getByText("No tasks").waitFor();
+		await go("h3");
+		await act("Activate");
+	},
+
+	async shell() {
+		await go("shop_api.1, running");
+		await role("button", "Open a shell").click();
+		await see("/ #");
+		await page.keyboard.type("vi /tmp/note\n");
+		await see(/note \d\/\d/);
+		await page.keyboard.type("iecho $((6 * 7))th");
+		await page.keyboard.press("Escape");
+		await see(/- \/tmp\/note \[Modified/);
+		await page.keyboard.type(":wq\n");
+		await see("/ #");
+		await page.keyboard.type("clear; ls -l /; sh /tmp/note\n");
+		await see("42th");
+		await look("shell");
+		await page.keyboard.type("exit 3\n");
+		await see("[exit status 3]");
+	},
+
+	async attacks() {
+		const script = "<img src=x onerror=alert(1)><script>alert(2)</script>";
+		assert.throws(() => sb("service", "create", "-d", "--name", script, "lab/box"));
+		sb("service", "create", "-q", "--name", "evil", "--label", `${script}=1`, "lab/box", "sh", "-c", `echo 'log ${script}'; sleep 999`);
+		sb("service", "create", "-d", "--name", "broken", "--restart-condition", "none", "lab/box", script);
+		await go("evil");
+		await see(`${script}=1`);
+		await see(`log ${script}`);
+		await go("Services", "broken", "broken.1");
+		await see(/onerror.*no such file/);
+		await look("task-error");
+		assert.equal(await page.locator("main img, main script").count(), 0);
+
+		const other = http.createServer((_, answer) => answer.end(`<!doctype html><iframe src="${site}"></iframe>`)).listen(8098, "127.0.0.1");
+		const statuses = [];
+		await page.goto("http://127.0.0.1:8098/");
+		assert(!page.frames()[1].url().startsWith(site), "the page is framed");
+		page.on("response", answer => statuses.push(answer.status()));
+		await page.setContent(`<form method=post action="${site}/swarm/act/evil?do=scale&replicas=0"><button>Win</button></form>`);
+		await role("button", "Win").click();
+		await see("another site");
+		assert.equal(statuses[0], 403);
+		other.close();
+		sb("service", "rm", "evil", "broken");
+
+		const link = sb("web", "--read-only");
+		await open(link);
+		await go("shop_web");
+		await see("Roll-out");
+		assert.equal(await page.locator("main button").count(), 0);
+		await role("button", "Log out").click();
+		await role("heading", "Log in").waitFor();
+		await open(link);
+		await see("already used");
+		await role("heading", "Log in").waitFor();
+		await look("login");
+		excuse(/status of 40[13]|frame-ancestors|favicon|net::ERR/);
+	},
+
+	async failures() {
+		await role("article", "Node h1").getByText("leader").waitFor();
+		lab("cut", 1);
+		await see("node h1 is down");
+		await look("node-down");
+		await go("agent");
+		await see("Logs are missing from h1");
+		await go("Overview");
+		await sleep(12000);
+		lab("cut", 3);
+		await see("the swarm accepts no changes");
+		await look("no-quorum");
+		lab("heal", 1);
+		lab("heal", 3);
+		await see("All is well");
+		await sleep(12000);
+		lab("x", 2, "kill", "-9", daemon(2));
+		await see("The manager does not answer");
+		sb("manager", "--foreground=false");
+		sb("service", "scale", "-d", "shop_db=0");
+		await see("0 / 0");
+		excuse(/status of 503|net::ERR/);
+	},
+
+	// The tasks wait for a node, because the lab cannot run so many containers.
+	async large() {
+		const cost = () => [1, 2, 3].map(host => lab("x", host, "sh", "-c", `cd /proc/${daemon(host)}; cut -d' ' -f1 schedstat; grep RssAnon status`).match(/\d+/g));
+		const measure = async () => {
+			const before = cost(), from = Date.now();
+			await sleep(15000);
+			return cost().map(([ns, kb], i) => [(ns - before[i][0]) / (Date.now() - from) / 1e4, kb]);
+		};
+		await page.goto("about:blank");
+		lab("x", 2, "sh", "-c", `for i in $(seq 100); do ${swarmbox} service create -d --name s$i --replicas 100 --constraint node.hostname==h9 lab/box; done`);
+		await sleep(10000);
+		const idle = await measure(), times = [];
+		await page.addInitScript(`new MutationObserver(() => document.querySelector(".nodes .task") && !document.querySelector("[aria-busy]") &&
+			(window.opened ??= performance.now())).observe(document, {childList: true, subtree: true, attributes: true})`);
+		for (let i = 0; i < 7; i++) {
+			await page.goto(site);
+			await sleep(2000);
+			await page.locator("main:not([aria-busy])").waitFor();
+			times.push(Math.round(await page.evaluate("opened")));
+		}
+		await look("large");
+		for (let i = 1; i < 10; i++) {
+			await open(sb("web"));
+			await see("shop_web");
+		}
+		const extra = (await measure()).map(([cpu, kb], i) => [cpu - idle[i][0], kb - idle[i][1]]);
+		console.log(`10,000 tasks open in ${times.sort((a, b) => a - b).join(", ")} ms`);
+		console.log(`ten browsers at h2 cost ${extra.map(([cpu, kb], i) => `h${i + 1} ${cpu.toFixed(2)} % and ${kb} KB`).join(", ")}`);
+		assert(extra.every(([cpu, kb]) => cpu < 1 && kb < 2048));
+	},
+};
+
+(async () => {
+	browser = await chromium.launch({executablePath: "/usr/bin/chromium", args: ["--disable-gpu", "--no-proxy-server"]});
+	try {
+		await open(sb("web"));
+		await see("All is well");
+		await parts[part]();
+	} catch (error) {
+		errors.push(error.stack);
+		await page.screenshot({path: `${screenshots}/failed-${part}.png`});
+	}
+	await browser.close();
+	for (const text of errors) console.error(text);
+	process.exit(errors.length ? 1 : 0);
+})();

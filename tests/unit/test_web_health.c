@@ -1,0 +1,89 @@
+/* The rules about a node's load, and what `health --notify` posts. */
+#include "api_fake.h"
+#include "applets/web/commands.h"
+#include "cli_fake.h"
+#include "unit.h"
+
+static int health_with_load(struct session_load load, const char *part)
+{
+	struct api_fake f;
+	int has;
+
+	api_fake_init(&f);
+	monitor_load(&f.api.monitor, "node1", &load);
+	has = api_fake_call(&f, "GET", "/swarm/health", NULL) == 200 && strstr(f.body, part);
+	api_fake_done(&f);
+	return has;
+}
+
+#define HEALTH(part, ...) health_with_load((struct session_load){ __VA_ARGS__ }, part)
+
+TEST(a_disk_or_certificate_that_runs_out_is_a_problem)
+{
+	CHECK(HEALTH("\"ok\"", .disk_used = 89, .disk_bytes = 100));
+	CHECK(HEALTH("\"warning\"", .disk_used = 90, .disk_bytes = 100));
+	CHECK(HEALTH("\"critical\"", .disk_used = 97, .disk_bytes = 100));
+	CHECK(HEALTH("of node host1 expires in 1h0m0s", .cert_left_s = 3600));
+}
+
+TEST(an_impossible_load_is_ignored)
+{
+	CHECK(HEALTH("\"ok\"", .disk_used = 2, .disk_bytes = 1));
+	CHECK(HEALTH("\"ok\"", .cert_left_s = UINT64_MAX));
+}
+
+static struct cli_fake fake;
+static int hook_failures;
+
+/* Notes each text in the command's output. */
+static int note_post(const char *url, struct slice body, struct errmsg *msg)
+{
+	const struct json *root = NULL;
+
+	(void)json_parse(&fake.arena, body, &root, msg);
+	buf_printf(&fake.out, "%s %s; ", url, json_text(&fake.arena, root, "text"));
+	return hook_failures-- > 0 ? ERR_IO : 0;
+}
+
+#define DOWN(once) { "GET /swarm/health", 200, "{\"leader\":\"n1\",\"problems\":[{\"severity\":" \
+	"\"warning\",\"rule\":\"node\",\"object\":\"n2\",\"text\":\"down\"}]}", once, 0 }
+#define WELL { "GET /swarm/health", 200, "{\"leader\":\"n1\",\"problems\":[]}", 0, 0 }
+#define SELF(id) { "GET /info", 200, "{\"Swarm\":{\"NodeID\":\"" id "\",\"Cluster\":{\"Spec\":" \
+	"{\"Labels\":{\"swarmbox.notify\":\"URL\"}}}}}", 0, 0 }
+#define ANSWERS(...) (struct fake_answer[]){ __VA_ARGS__, { .request = NULL } }
+
+static void check_posts(const struct fake_answer *answers, int failures, const char *posts)
+{
+	struct command commands[] = { health_commands[0], { .name = NULL } };
+	struct web_edge edge = { .post = note_post };
+
+	commands[0].name = "health";
+	cli_fake_init(&fake, answers);
+	fake.cli.edge = &edge;
+	fake.interrupt_at = 9;
+	hook_failures = failures;
+	cli_fake_run(&fake, commands, "health --notify swarm");
+	CHECK_STR(buf_str(&fake.out), posts);
+	cli_fake_done(&fake);
+}
+
+TEST(the_leader_posts_the_beginning_and_the_end_of_a_problem)
+{
+	check_posts(ANSWERS(SELF("n1"), DOWN(1), DOWN(1), DOWN(1), DOWN(1), WELL), 0,
+		    "URL warning: down; URL resolved: down; ");
+}
+
+TEST(a_follower_posts_nothing)
+{
+	check_posts(ANSWERS(SELF("n3"), DOWN(0)), 0, "");
+}
+
+TEST(a_problem_of_a_moment_is_not_posted)
+{
+	check_posts(ANSWERS(SELF("n1"), DOWN(1), WELL), 0, "");
+}
+
+TEST(a_failed_post_is_repeated)
+{
+	check_posts(ANSWERS(SELF("n1"), DOWN(0)), 1, "URL warning: down; URL warning: down; ");
+}

@@ -1,0 +1,130 @@
+/* Views, logins and the catalog, for the clients of followers in a simulated swarm. */
+#include <string.h>
+#include "tests/sim/scenario.h"
+#include "unit.h"
+
+#define HASH(digit) "00000000000000000000000000000000000000000000000000000000000000" digit digit
+
+static struct scenario *s;
+static int status;
+
+static void begin_watched_swarm(void)
+{
+	s = scenario_new(0);
+	scenario_do(s, "a swarm of 3 managers");
+	scenario_do(s, "host1$ swarmbox service create -q --name web --replicas 3 -l team=a app0");
+}
+
+static const char *ask_host(const char *host, const char *method, const char *path,
+			    const char *body)
+{
+	return scenario_ask(s, scenario_host(s, host), method, path, body, &status);
+}
+
+/* Returns what a page knows after these lines: the last one of each object, except the health. */
+static const char *replay_view(const char *text)
+{
+	struct slice rest = slice_of(text);
+	const char *known = "";
+	struct map last;
+
+	map_init(&last);
+	while (rest.len) {
+		char *line = arena_str(&s->arena, slice_cut(&rest, '\n'));
+		const struct json *o = NULL;
+
+		(void)json_parse(&s->arena, slice_of(line), &o, NULL);
+		map_set(&last, json_string(json_get(o, "id")), line);
+		if (json_get(o, "gone") || json_get(o, "health"))
+			map_remove(&last, json_string(json_get(o, "id")));
+	}
+	for (struct map_entry *e = map_first(&last); e; e = map_next(e))
+		known = arena_printf(&s->arena, "%s%s\n", known, (char *)e->value);
+	map_done(&last);
+	return known;
+}
+
+TEST(the_differences_of_a_view_add_up_to_a_new_view)
+{
+	const char *followed;
+
+	begin_watched_swarm();
+	scenario_do(s, "host2$ GET /swarm/view?follow=1&tasks=1 &");
+	scenario_do(s, "host3$ POST /swarm/act/web?do=restart");
+	scenario_do(s, "host3$ POST /swarm/act/host3?do=drain");
+	scenario_do(s, "after 30 s");
+	scenario_do(s, "host3$ POST /swarm/act/web?do=scale&replicas=2");
+	scenario_do(s, "host3$ swarmbox service create -d --name db app1");
+	scenario_do(s, "after 30 s");
+	CHECK(s->calls);
+	followed = replay_view(buf_str(&s->calls->body));
+	CHECK(strstr(followed, "\"running\":2,\"desired\":2") && strstr(followed, "\"drain\""));
+	CHECK_STR(followed, replay_view(ask_host("host3", "GET", "/swarm/view?tasks=1", "")));
+	scenario_free(s);
+}
+
+TEST(a_view_ends_with_its_leadership)
+{
+	begin_watched_swarm();
+	scenario_do(s, "host1$ GET /swarm/view?follow=1 &");
+	scenario_do(s, "after 1 s");
+	CHECK(s->calls);
+	scenario_do(s, "host1 is cut off");
+	scenario_do(s, "after 10 s");
+	CHECK(!s->calls);
+	CHECK(strstr(ask_host("host1", "GET", "/swarm/view?stale", ""), "\"critical\""));
+	scenario_free(s);
+}
+
+TEST(a_link_works_once_in_the_whole_swarm)
+{
+	begin_watched_swarm();
+	ask_host("host1", "POST", "/swarm/logins", "{\"Name\":\"ann\",\"Hash\":\"" HASH("1") "\"}");
+	ask_host("host2", "POST", "/swarm/logins/" HASH("1") "?session=" HASH("2"), "");
+	CHECK_INT(status, 200);
+	scenario_do(s, "host1 is killed");
+	ask_host("host3", "POST", "/swarm/logins/" HASH("1") "?session=" HASH("3"), "");
+	CHECK_INT(status, 401);
+	CHECK(strstr(ask_host("host3", "GET", "/swarm/logins", ""), HASH("2")));
+	scenario_free(s);
+}
+
+static size_t count_instances(const char *path)
+{
+	const struct json *root;
+
+	return json_parse(&s->arena, slice_of(ask_host("host2", "GET", path, "")), &root,
+			  NULL) < 0 ||
+	       status != 200 ? 99 : json_count(root);
+}
+
+TEST(the_catalog_lists_the_tasks_that_match)
+{
+	begin_watched_swarm();
+	scenario_do(s, "host1$ swarmbox service create -q --name agent --mode global app1");
+	scenario_do(s, "host1$ swarmbox node update --label-add zone=east host3");
+	CHECK_INT(count_instances("/v1/catalog/services?dc=dc1"), 2);
+	CHECK_INT(count_instances("/v1/catalog/nodes"), 3);
+	CHECK_INT(count_instances("/v1/catalog/node/host1"), 2);
+	CHECK_INT(count_instances("/v1/catalog/service/web?tag=team=a"), 3);
+	CHECK_INT(count_instances("/v1/catalog/service/web?tag=team=b"), 0);
+	CHECK_INT(count_instances("/v1/catalog/service/other"), 0);
+	CHECK_INT(count_instances("/v1/health/service/agent?passing&node-meta=zone:east"), 1);
+	CHECK_INT(count_instances("/v1/health/node/host2"), 2);
+	CHECK_INT(count_instances("/v1/health/state/any"), 6);
+	CHECK_INT(count_instances("/v1/health/state/critical"), 0);
+	scenario_free(s);
+}
+
+TEST(a_blocking_query_wakes_only_for_its_own_service)
+{
+	begin_watched_swarm();
+	scenario_do(s, "after 5 s");
+	scenario_do(s, "host2$ GET /v1/health/service/web?index=999999 &");
+	scenario_do(s, "host1$ swarmbox service create -q --name db app1");
+	CHECK(s->calls);
+	scenario_do(s, "host1$ swarmbox service scale -d web=1");
+	scenario_do(s, "after 1 s");
+	CHECK(!s->calls);
+	scenario_free(s);
+}
