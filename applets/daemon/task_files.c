@@ -68,7 +68,7 @@ static int write_all(int fd, struct slice content)
 	return 0;
 }
 
-/* Creates a file, and sets its owner and mode before writing the content. */
+/* Creates a file. The owner is set last: changing another user's file would need CAP_FOWNER. */
 static int write_file(const char *path, const struct task_file *file, struct errmsg *msg)
 {
 	int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
@@ -76,9 +76,11 @@ static int write_file(const char *path, const struct task_file *file, struct err
 
 	if (fd < 0)
 		return fail_path(msg, path);
-	if (fchown(fd, file->uid, file->gid) < 0 || write_all(fd, file->content) < 0 ||
-	    fchmod(fd, file->mode) < 0)
+	if (write_all(fd, file->content) < 0 || fchmod(fd, file->mode) < 0)
 		err = fail_path(msg, path);
+	else if (fchown(fd, file->uid, file->gid) < 0)
+		err = errmsg_set(msg, ERR_DENIED, "%s: another owner needs CAP_CHOWN: %s",
+				 path, strerror(errno));
 	close(fd);
 	return err;
 }

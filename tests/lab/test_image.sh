@@ -3,10 +3,10 @@
 . "$(dirname "$0")/lib.sh"
 lab_begin 1
 
-# As applets/README.md says it. The one capability is for published ports below 1024.
+# As applets/README.md says it. The capabilities are for ports below 1024 and for owners of secrets.
 node() {
 	d 1 "$@" -d --net host --pid host --read-only --cap-drop ALL --cap-add NET_BIND_SERVICE \
-		--security-opt no-new-privileges \
+		--cap-add CHOWN --security-opt no-new-privileges \
 		-v /var/run/docker.sock:/var/run/docker.sock \
 		-v /run/swarmbox:/run/swarmbox:rshared -v swarmbox:/var/lib/swarmbox swarmbox init
 }
@@ -15,7 +15,10 @@ started() { d 1 inspect -f '{{.State.StartedAt}}' "$(d 1 ps -q --filter name=web
 check "the image" x 1 env BUILD="$(dirname "$SWARMBOX")" "$LAB_TREE/tools/image"
 check "a node in a container" node run --name node
 check "answers on the host" eventually 10 sb 1 node ls
-check "a service" sb 1 service create --name web --replicas 1 -p 80:80 lab/box
+check "a secret" x 1 sh -c "echo word | $SWARMBOX secret create key -"
+check "a service" sb 1 service create --name web --replicas 1 -p 80:80 --secret source=key,uid=7,mode=0400 lab/box
+check "has the secret" is "word 7 400" d 1 exec "$(d 1 ps -q --filter name=web)" \
+	sh -c 'echo $(cat /run/secrets/key) $(stat -c "%u %a" /run/secrets/key)'
 check "runs" eventually 10 is 1 running 1 --filter name=web
 check "is served" eventually 5 has . x 1 curl -sf -m 2 http://127.0.0.1/cgi-bin/who
 check "the container is its task's" has '^web\.1\.[a-z0-9]{25}$' \

@@ -75,6 +75,10 @@ else
 fi
 check "a new task gets them, too" sb 1 service update --force web
 check "as the old one did" is "$text" read_in 2 web /run/secrets/key
+if [ -n "${SLOW:-}" ]; then
+	check "the engine restarts" eval '"$LAB" stop 2 && "$LAB" start 2'
+	check "the next task has the secret" eventually 60 is "$text" read_in 2 web /run/secrets/key
+fi
 check "a killed task is replaced" d 2 kill "$(task 2 web)"
 check "and its files go" eventually 20 is 1 x 2 sh -c 'ls /run/swarmbox/tasks | wc -l'
 check "after the service nothing is left" sb 1 service rm web
