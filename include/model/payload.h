@@ -11,6 +11,7 @@
 
 enum {
 	PAYLOAD_NAME_MAX = 64,
+	PAYLOAD_STAGED_S = 300,	/* then staged data is removed: its deploy has failed */
 	/* Docker's limits in bytes: 500 KiB and 1,000 KiB. */
 	SECRET_DATA_MAX = 512000 - 1,
 	CONFIG_DATA_MAX = 1024000 - 1,
@@ -28,7 +29,8 @@ struct payload_spec {
 struct payload {
 	struct meta meta;
 	struct payload_spec spec;
-	int replaced;		/* internal: another object has its name now */
+	int replaced;		/* internal: the object has no name, and clients do not see it */
+	int staged;		/* internal, with `replaced`: data for a deploy that follows */
 };
 
 extern const struct table secret_table, config_table, secret_spec_table, config_spec_table;

@@ -188,3 +188,24 @@ TEST(short_requests_for_a_large_service_have_a_limit)
 	CHECK_INT(call_repeated(300, path, "{\"Name\":\""), 413);
 	api_fake_done(&fake);
 }
+
+TEST(staged_data_is_out_of_sight_until_a_batch_uses_it)
+{
+	const struct payload *p;
+	char id[ID_LEN + 1];
+
+	api_fake_init(&fake);
+	CHECK_INT(api_fake_call(&fake, "POST", "/secrets/create?stage=1",
+				"{\"Name\":\"key\",\"Data\":\"bmV3\"}"), 201);
+	snprintf(id, sizeof(id), "%s", json_text(&fake.arena, api_fake_json(&fake), "ID"));
+	CHECK_INT(api_fake_call(&fake, "GET", "/secrets/key", NULL), 404);
+	/* The second time the id names a secret, whose data no other secret may get. */
+	for (int i = 0; i < 2; i++)
+		CHECK_INT(call_batch(arena_printf(&fake.arena, BATCH(PART("secret", "POST",
+			"/secrets/create?staged=%s", ",\"Body\":{\"Name\":\"key%d\"}")), id, i)),
+			i ? 404 : 200);
+	p = state_find_name(&fake.state, OBJECT_SECRET, "key0");
+	CHECK(p != NULL);
+	CHECK_STR(p->spec.data, "bmV3");
+	api_fake_done(&fake);
+}

@@ -2,6 +2,12 @@
  * /secrets and /configs, which differ in their limits and in whether clients may read the data.
  * Implements the payloads part of private.h. Error texts and rules are the same as in swarmkit
  * (controlapi/secret.go, config.go).
+ *
+ * Our own parameters:
+ *	update?rotate=1		the data may change: a new object replaces the old one
+ *	update?compare=1	only answers whether rotate=1 would do that: {"Changed":true}
+ *	create?stage=1		stores the data out of sight, because a batch has no room for it
+ *	create?staged=ID, update?staged=ID	takes the data from there
  */
 #include <string.h>
 #include "applets/manager/api/private.h"
@@ -125,34 +131,57 @@ static int check_drivers(struct call *c, const struct payload_spec *spec)
 	return 0;
 }
 
-static int read_spec(struct call *c, struct payload_spec *spec)
+/* Reads the request into a new object, or into the object that ?staged= names. */
+static int read_payload_body(struct call *c, struct payload *p)
 {
+	const char *staged_id = query_text(c, "staged");
+	const struct payload *staged = state_find(c->turn->state, c->kind, staged_id);
 	struct errmsg msg = { { 0 } };
 	const struct json *root;
 
 	if (read_body(c, &root) < 0)
 		return -1;
-	if (model_decode(c->turn->arena, spec_table(c->kind), MODEL_API, root, spec, &msg) == 0)
+	if (model_decode(c->turn->arena, spec_table(c->kind), MODEL_API, root, &p->spec,
+			 &msg) < 0) {
+		fail_text(c, 400, INVALID_ARGUMENT, &msg);
+		return -1;
+	}
+	if (!*staged_id)
+		return check_drivers(c, &p->spec);
+	if (!staged || !staged->staged) {
+		fail(c, 404, "the staged data has expired");
+		return -1;
+	}
+	p->meta = staged->meta;
+	p->spec.data = staged->spec.data;
+	return check_drivers(c, &p->spec);
+}
+
+/* Checks the data and sets the id. Staging has done both. */
+static int admit_payload(struct call *c, struct payload *p)
+{
+	char *id = arena_new(c->turn->arena, ID_LEN + 1);
+
+	if (p->meta.id)
 		return 0;
-	fail_text(c, 400, INVALID_ARGUMENT, &msg);
-	return -1;
+	id_new(c->turn->rng, id);
+	p->meta.id = id;
+	return check_data(c, p->spec.data);
 }
 
 enum api_outcome payload_create(struct call *c)
 {
 	const char *noun = object_kind_names[c->kind];
 	struct payload p = { 0 };
-	char id[ID_LEN + 1];
 
-	if (read_spec(c, &p.spec) < 0 || check_payload_name(c, p.spec.name) < 0 ||
-	    check_drivers(c, &p.spec) < 0 || check_data(c, p.spec.data) < 0)
+	if (read_payload_body(c, &p) < 0 || check_payload_name(c, p.spec.name) < 0 ||
+	    admit_payload(c, &p) < 0)
 		return API_REPLIED;
-	if (state_find_name(c->turn->state, c->kind, p.spec.name))
+	p.staged = p.replaced = http_query_bool(c->query, "stage");
+	if (!p.staged && state_find_name(c->turn->state, c->kind, p.spec.name))
 		return fail(c, 409, ALREADY_EXISTS "%s %s already exists", noun, p.spec.name);
-	id_new(c->turn->rng, id);
-	p.meta.id = id;
 	txn_put(c->turn->txn, c->kind, &p);
-	return reply_later(c, 201, arena_printf(c->turn->arena, "{\"ID\":\"%s\"}\n", id));
+	return reply_later(c, 201, arena_printf(c->turn->arena, "{\"ID\":\"%s\"}\n", p.meta.id));
 }
 
 /* ---- changing and removing ---- */
@@ -160,14 +189,7 @@ enum api_outcome payload_create(struct call *c)
 /* Compares in constant time: a caller may know a part of the secret. */
 static int is_same_data(const char *a, const char *b)
 {
-	size_t n = strlen(a);
-	unsigned differ = 0;
-
-	if (n != strlen(b))
-		return 0;
-	for (size_t i = 0; i < n; i++)
-		differ |= (unsigned)(a[i] ^ b[i]);
-	return differ == 0;
+	return strlen(a) == strlen(b) && mem_equal_secret(a, b, strlen(a));
 }
 
 /* An update may contain no data or the same data as before. */
@@ -197,27 +219,25 @@ static void move_service(struct call *c, const struct service *s, const struct p
 
 /* Puts a new object with the name of the old one, and updates all services that use it. */
 static enum api_outcome rotate_payload(struct call *c, const struct payload *stored,
-				       const struct payload_spec *spec)
+				       struct payload *new)
 {
-	struct payload old = *stored, new = { .spec = *spec };
-	char id[ID_LEN + 1];
+	const struct payload_spec *spec = &new->spec;
+	struct payload old = *stored;
 
 	if (strcmp(stored->spec.name, spec->name ? spec->name : "") != 0)
 		return fail(c, 400, INVALID_ARGUMENT "a %s cannot be renamed",
 			    object_kind_names[c->kind]);
-	if (check_drivers(c, spec) < 0 || check_data(c, spec->data) < 0)
+	if (admit_payload(c, new) < 0)
 		return API_REPLIED;
-	id_new(c->turn->rng, id);
-	new.meta.id = id;
 	old.replaced = 1;
 	for (struct map_entry *e = state_first(c->turn->state, OBJECT_SERVICE); e;) {
 		const struct service *s = state_entry(e);
 
 		e = map_next(e);	/* before a draft replaces the entry */
-		move_service(c, s, &new);
+		move_service(c, s, new);
 	}
 	txn_put(c->turn->txn, c->kind, &old);
-	txn_put(c->turn->txn, c->kind, &new);
+	txn_put(c->turn->txn, c->kind, new);
 	if (txn_is_full(c->turn->txn))
 		return fail(c, 413, "the services that use %s '%s' are too many or too large to be "
 			    "changed at once: give some of them another %s first",
@@ -225,13 +245,30 @@ static enum api_outcome rotate_payload(struct call *c, const struct payload *sto
 	return reply_later(c, 200, NULL);
 }
 
-/* With ?rotate=1 the data may change, too. */
+static int is_template(const struct payload_spec *spec)
+{
+	return spec->templating && spec->templating->name && *spec->templating->name;
+}
+
+static enum api_outcome reply_changed(struct call *c, int is_changed)
+{
+	struct body b;
+
+	if (c->before)
+		return fail(c, 400, INVALID_ARGUMENT "a batch cannot compare");
+	body_begin(&b);
+	json_open_object(&b.w);
+	json_put_bool(&b.w, "Changed", is_changed);
+	json_close_object(&b.w);
+	return body_send(c, 200, &b);
+}
+
 enum api_outcome payload_update(struct call *c)
 {
 	const struct payload *stored = find_object(c, c->kind);
-	struct payload_spec spec = { 0 };
-	struct payload p;
+	struct payload p, new = { 0 };
 	uint64_t version;
+	int is_changed;
 
 	if (!stored)
 		return API_REPLIED;
@@ -239,14 +276,20 @@ enum api_outcome payload_update(struct call *c)
 		return fail(c, 400, "invalid %s version", object_kind_names[c->kind]);
 	if (version != stored->meta.version)
 		return fail(c, 500, "%s", OUT_OF_SEQUENCE);
-	if (read_spec(c, &spec) < 0)
+	if (read_payload_body(c, &new) < 0)
 		return API_REPLIED;
-	if (!is_unchanged(&stored->spec, &spec) && http_query_bool(c->query, "rotate"))
-		return rotate_payload(c, stored, &spec);
-	if (!is_unchanged(&stored->spec, &spec))
+	is_changed = !is_unchanged(&stored->spec, &new.spec) ||
+		     is_template(&stored->spec) != is_template(&new.spec);
+	if (http_query_bool(c->query, "compare"))
+		return reply_changed(c, is_changed);
+	if (is_changed && http_query_bool(c->query, "rotate"))
+		return rotate_payload(c, stored, &new);
+	if (!is_unchanged(&stored->spec, &new.spec))
 		return fail(c, 400, INVALID_ARGUMENT "only updates to Labels are allowed");
 	p = *stored;
-	p.spec.labels = spec.labels;
+	p.spec.labels = new.spec.labels;
+	if (new.meta.id)
+		txn_remove(c->turn->txn, c->kind, new.meta.id, new.meta.version);
 	txn_put(c->turn->txn, c->kind, &p);
 	return reply_later(c, 200, NULL);
 }

@@ -269,17 +269,18 @@ static void run_networks(struct orchestrator *c, struct pass *turn)
 	}
 }
 
-static void run_newcomers(struct orchestrator *c, struct pass *turn)
+/* Calls run if *is_due is set or the time *at_ns has come, and sets both for the next pass. */
+static void run_when_due(struct pass *turn, int (*run)(struct pass *turn), int *is_due,
+			 int64_t *at_ns)
 {
 	int64_t next_ns = turn->next_ns;
 
-	if (c->newcomers_due || (c->newcomers_ns && turn->wall_ns >= c->newcomers_ns)) {
+	if (*is_due || (*at_ns && turn->wall_ns >= *at_ns)) {
 		turn->next_ns = 0;
-		c->newcomers_due = newcomers_run(turn);
-		c->newcomers_ns = turn->next_ns;
+		*is_due = run(turn);
+		*at_ns = turn->next_ns;
 	}
-	turn->next_ns = next_ns && (!c->newcomers_ns || next_ns < c->newcomers_ns) ?
-			next_ns : c->newcomers_ns;
+	turn->next_ns = next_ns && (!*at_ns || next_ns < *at_ns) ? next_ns : *at_ns;
 }
 
 void orchestrator_run(struct orchestrator *c, struct pass *turn)
@@ -294,9 +295,8 @@ void orchestrator_run(struct orchestrator *c, struct pass *turn)
 	if (c->placeable_ns && (!turn->next_ns || c->placeable_ns < turn->next_ns))
 		turn->next_ns = c->placeable_ns;
 	run_networks(c, turn);
-	if (c->payloads_due)
-		c->payloads_due = payloads_run(turn);
-	run_newcomers(c, turn);
+	run_when_due(turn, payloads_run, &c->payloads_due, &c->payloads_ns);
+	run_when_due(turn, newcomers_run, &c->newcomers_due, &c->newcomers_ns);
 	if (c->placeable || c->networks_due || c->payloads_due || c->newcomers_due)
 		turn->next_ns = turn->wall_ns;
 }

@@ -43,6 +43,7 @@ struct orchestrator {
 	int nodes_changed;	/* private: check every service */
 	int networks_due;	/* private: a network may have lost its last task */
 	int payloads_due;	/* private: a secret or config may have lost its last task */
+	int64_t payloads_ns;	/* private: when staged data expires; 0 = never */
 	int newcomers_due;	/* private: a node may have joined */
 	int64_t newcomers_ns;	/* private: when newcomers_run is due; 0 = no node has yet to
 				 * report */

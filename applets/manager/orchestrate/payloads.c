@@ -2,6 +2,7 @@
  * Implements the payloads part of orchestrator.h and service_pass.h. */
 #include "applets/manager/orchestrate/service_pass.h"
 #include <string.h>
+#include "base/timefmt.h"
 #include "model/payload.h"
 
 struct list *payload_references(const struct task_spec *spec, enum object_kind kind)
@@ -58,7 +59,13 @@ int payloads_run(struct pass *turn)
 
 		for (; e; e = map_next(e)) {
 			const struct payload *p = state_entry(e);
+			int64_t end_ns = p->meta.created_at + PAYLOAD_STAGED_S * SECOND_NS;
 
+			if (p->staged && turn->wall_ns < end_ns) {
+				if (turn->next_ns == 0 || end_ns < turn->next_ns)
+					turn->next_ns = end_ns;
+				continue;
+			}
 			if (!p->replaced || payload_is_needed(turn->state, kinds[i], p->meta.id))
 				continue;
 			if (!txn_has_room(turn->txn, 1))

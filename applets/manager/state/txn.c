@@ -13,6 +13,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "base/mem.h"
+#include "model/payload.h"
 
 void txn_init(struct txn *t, int64_t wall_ns)
 {
@@ -71,9 +72,15 @@ static void open_change(struct txn *t, enum object_kind kind, const char *id)
 	json_put_str(&t->writer, "Kind", object_kind_names[kind]);
 }
 
+static int is_payload_kind(enum object_kind kind)
+{
+	return kind == OBJECT_SECRET || kind == OBJECT_CONFIG;
+}
+
 void txn_put(struct txn *t, enum object_kind kind, const void *object)
 {
 	struct service short_form;
+	struct payload without_data;
 
 	if (t->draft) {
 		draft_put(t->draft, kind, object);
@@ -83,6 +90,11 @@ void txn_put(struct txn *t, enum object_kind kind, const void *object)
 		short_form = *(const struct service *)object;
 		short_form.previous_spec = NULL;
 		object = &short_form;
+	}
+	if (is_payload_kind(kind) && ((const struct meta *)object)->version) {
+		without_data = *(const struct payload *)object;
+		without_data.spec.data = NULL;
+		object = &without_data;
 	}
 	open_change(t, kind, ((const struct meta *)object)->id);
 	json_write_key(&t->writer, "Put");
@@ -231,6 +243,18 @@ static void add_previous_spec(const struct state *s, struct object *o)
 	service->replaces_spec = 0;
 }
 
+/* Adds the data of a secret or config: it never changes, so only the first entry contains it. */
+static void add_payload_data(const struct state *s, struct object *o)
+{
+	struct payload *p = o->data;
+	const struct payload *old;
+
+	if (!is_payload_kind(o->kind) || p->spec.data)
+		return;
+	old = state_find(s, o->kind, p->meta.id);
+	p->spec.data = arena_str(&o->arena, slice_of(old ? old->spec.data : ""));
+}
+
 static void carry_out_change(struct state *s, struct step *c, uint64_t index, int64_t time_ns)
 {
 	if (!c->put) {
@@ -239,6 +263,7 @@ static void carry_out_change(struct state *s, struct step *c, uint64_t index, in
 	}
 	stamp_object(c->put, index, time_ns);
 	add_previous_spec(s, c->put);
+	add_payload_data(s, c->put);
 	c->old = state_install(s, c->put);
 }
 
