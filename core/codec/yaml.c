@@ -11,6 +11,7 @@
  * tags are refused anyway.
  */
 enum { TAG_LINES_MAX = 16 };
+enum { SHORT_MAP_MAX = 32 };	/* keys: comparing all pairs is faster than building an index */
 
 /* A node that aliases can refer to. */
 struct anchor {
@@ -22,7 +23,8 @@ struct anchor {
 struct frame {
 	struct yaml *node;
 	struct yaml *last;	/* its last child */
-	struct yaml *key;	/* in a map: the key whose value comes next, or NULL */
+	struct yaml key;	/* in a map: the key whose value comes next, if has_key */
+	int has_key;
 	struct yaml *merge;	/* in a map: the value of its key <<, or NULL */
 	struct anchor *anchor;	/* or NULL */
 };
@@ -90,16 +92,12 @@ static int fail_syntax(struct parse *p, struct slice text)
 	return fail_mark(p, ERR_INVALID, mark, what);
 }
 
-static struct yaml *node_new(struct parse *p, enum yaml_type type)
+static struct yaml node_here(const struct parse *p, enum yaml_type type)
 {
-	struct yaml *node = arena_new(p->arena, sizeof(*node));
-
-	node->type = type;
-	node->file = p->file;
-	node->line = (unsigned)p->mark.line + 1;
-	node->column = (unsigned)p->mark.column + 1;
-	p->nodes++;
-	return node;
+	return (struct yaml){
+		.type = type, .file = p->file,
+		.line = (unsigned)p->mark.line + 1, .column = (unsigned)p->mark.column + 1,
+	};
 }
 
 /* Copies one node without its children. The texts are shared, because both nodes live in the
@@ -161,9 +159,9 @@ static void append_child(struct frame *f, struct yaml *child)
 /* Adds a map's value to its key, or keeps it for merging at the end of the map. */
 static int place_value(struct parse *p, struct frame *f, struct yaml *node)
 {
-	struct yaml *key = f->key;
+	const struct yaml *key = &f->key;
 
-	f->key = NULL;
+	f->has_key = 0;
 	if (key->plain && slice_is(key->text, "<<")) {
 		if (f->merge)
 			return fail_parse(p, ERR_INVALID, key->line, key->column,
@@ -193,11 +191,12 @@ static int place_node(struct parse *p, struct yaml *node)
 		append_child(f, node);
 		return 0;
 	}
-	if (f->key)
+	if (f->has_key)
 		return place_value(p, f, node);
 	if (node->type != YAML_SCALAR)
 		return fail_here(p, ERR_INVALID, "a key that is a list or a map");
-	f->key = node;
+	f->key = *node;
+	f->has_key = 1;
 	return 0;
 }
 
@@ -227,9 +226,8 @@ static int check_tag(struct parse *p, const yaml_char_t *tag, int *is_text)
 	static const char *const known[] = { "str", "int", "float", "bool", "null", "map", "seq" };
 	static const char prefix[] = "tag:yaml.org,2002:";
 	struct slice name = slice_of((const char *)tag);
-	char what[ERRMSG_MAX];
 
-	*is_text = slice_is(name, "!");
+	*is_text = tag && slice_is(name, "!");
 	if (!tag || *is_text || merge_of(tag) != YAML_MERGE)
 		return 0;
 	if (slice_has_prefix(name, prefix)) {
@@ -241,24 +239,27 @@ static int check_tag(struct parse *p, const yaml_char_t *tag, int *is_text)
 				return 0;
 		}
 	}
-	snprintf(what, sizeof(what), "the tag %s is not supported", (const char *)tag);
-	return fail_here(p, ERR_INVALID, what);
+	return fail_here(p, ERR_INVALID, arena_printf(p->arena, "the tag %s is not supported",
+						      (const char *)tag));
 }
 
 static int on_scalar(struct parse *p, const yaml_event_t *event)
 {
 	struct slice text = { (const char *)event->data.scalar.value, event->data.scalar.length };
-	struct yaml *node;
+	const struct frame *f = p->depth ? &p->frames[p->depth - 1] : NULL;
+	struct yaml scalar = node_here(p, YAML_SCALAR), *node = &scalar;
 	int is_text, err = check_tag(p, event->data.scalar.tag, &is_text);
 
 	if (err < 0)
 		return err;
 	if (slice_find(text, '\0') < text.len)
 		return fail_here(p, ERR_INVALID, "a NUL in a text");
-	node = node_new(p, YAML_SCALAR);
 	node->plain = event->data.scalar.style == YAML_PLAIN_SCALAR_STYLE && !is_text;
 	node->text = arena_copy(p->arena, text);
-	node->merge = merge_of(event->data.scalar.tag);
+	node->merge = event->data.scalar.tag ? merge_of(event->data.scalar.tag) : YAML_MERGE;
+	/* A key becomes a part of its value's node. */
+	if (!f || f->node->type != YAML_MAP || f->has_key || event->data.scalar.anchor)
+		node = copy_node(p, node);
 	anchor_new(p, event->data.scalar.anchor, node);
 	return place_node(p, node);
 }
@@ -286,7 +287,7 @@ static int on_alias(struct parse *p, const yaml_event_t *event)
 static int open_collection(struct parse *p, enum yaml_type type, const yaml_char_t *name,
 			   const yaml_char_t *tag)
 {
-	struct yaml *node;
+	struct yaml empty = node_here(p, type), *node;
 	struct frame *f;
 	int is_text, err = check_tag(p, tag, &is_text);
 
@@ -294,7 +295,7 @@ static int open_collection(struct parse *p, enum yaml_type type, const yaml_char
 		return err;
 	if (p->depth == YAML_DEPTH_MAX)
 		return fail_depth(p);
-	node = node_new(p, type);
+	node = copy_node(p, &empty);
 	node->merge = merge_of(tag);
 	err = place_node(p, node);
 	if (err < 0)
@@ -306,17 +307,26 @@ static int open_collection(struct parse *p, enum yaml_type type, const yaml_char
 	return 0;
 }
 
-/* Fills p->keys with the map's own children. */
+/* Returns 1 if a child before this one has the same key. */
+static int has_twin(const struct yaml *map, const struct yaml *child)
+{
+	const struct yaml *other = map->first;
+
+	while (!slice_equal(other->key, child->key))
+		other = other->next;
+	return other != child;
+}
+
+/* Refuses duplicate keys. Fills p->keys with the map's own children if the map merges others. */
 static int check_map_keys(struct parse *p, const struct frame *f)
 {
-	for (struct yaml *child = f->node->first; child; child = child->next) {
-		char what[ERRMSG_MAX];
+	int is_short = f->node->count <= SHORT_MAP_MAX && !f->merge;
 
-		if (!map_set(&p->keys, child->key, child))
+	for (struct yaml *child = f->node->first; child; child = child->next) {
+		if (is_short ? !has_twin(f->node, child) : !map_set(&p->keys, child->key, child))
 			continue;
-		snprintf(what, sizeof(what), "the key \"%.*s\" occurs twice in a map",
-			 SLICE_ARGS(child->key));
-		return fail_parse(p, ERR_INVALID, child->line, child->column, what);
+		return fail_parse(p, ERR_INVALID, child->line, child->column, arena_printf(p->arena,
+			"the key \"%.*s\" occurs twice in a map", SLICE_SHOWN(child->key)));
 	}
 	return 0;
 }
@@ -360,7 +370,7 @@ static int on_close(struct parse *p)
 	struct frame *f = &p->frames[p->depth - 1];
 	int err = 0;
 
-	assert(p->depth > 0 && !f->key);
+	assert(p->depth > 0 && !f->has_key);
 	if (f->node->type == YAML_MAP) {
 		err = check_map_keys(p, f);
 		if (err == 0 && f->merge)
@@ -402,8 +412,9 @@ static int on_event(struct parse *p, const yaml_event_t *event)
 /* The line where a second document begins, or 0. */
 static int read_events(struct parse *p, struct slice text)
 {
+	yaml_event_t event;
+
 	for (int last = 0; !last;) {
-		yaml_event_t event;
 		int err;
 
 		if (!yaml_parser_parse(&p->parser, &event))
@@ -432,8 +443,9 @@ static int check_size(struct parse *p, struct slice text)
 	if (text.len > YAML_TEXT_MAX)
 		return errmsg_set(p->msg, ERR_LIMIT, "%s: longer than %d bytes", p->file,
 				  YAML_TEXT_MAX);
-	for (size_t i = 0; i < text.len; i++) {
-		struct slice rest = { text.data + i, text.len - i };
+	for (size_t i = slice_find(text, '%'); i < text.len;
+	     i += 1 + slice_find(slice_skip(text, i + 1), '%')) {
+		struct slice rest = slice_skip(text, i);
 
 		if (i > 0 && is_printable(text.data[i - 1]))
 			continue;
@@ -477,10 +489,12 @@ int yaml_parse(struct arena *a, const char *file, struct slice text, struct yaml
 
 struct yaml *yaml_get(const struct yaml *map, const char *key)
 {
+	struct slice wanted = slice_of(key);
+
 	if (!map || map->type != YAML_MAP)
 		return NULL;
 	for (struct yaml *child = map->first; child; child = child->next) {
-		if (slice_is(child->key, key))
+		if (slice_equal(child->key, wanted))
 			return child;
 	}
 	return NULL;
@@ -501,7 +515,7 @@ int yaml_is_null(const struct yaml *node)
 
 	if (!node)
 		return 1;
-	return node->type == YAML_SCALAR && node->plain &&
+	return node->type == YAML_SCALAR && node->plain && node->text.len <= 4 &&
 	       is_word(node->text, words, sizeof(words) / sizeof(words[0]));
 }
 

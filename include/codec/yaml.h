@@ -17,7 +17,7 @@
 enum {
 	YAML_DEPTH_MAX = 64,
 	YAML_TEXT_MAX = 8 * 1024 * 1024,
-	YAML_NODES_MAX = 100000,
+	YAML_NODES_MAX = 300000,	/* 24 MB; 5 MB of usual lines have about 200,000 */
 };
 
 enum yaml_type { YAML_SCALAR, YAML_LIST, YAML_MAP };
@@ -27,7 +27,7 @@ struct yaml {
 	int plain;		/* a scalar without quotes, not a block */
 	enum yaml_merge { YAML_MERGE, YAML_RESET, YAML_OVERRIDE } merge;	/* from the tags
 				 * !reset and !override: for callers that merge files */
-	struct slice text;	/* a scalar's text */
+	struct slice text;	/* a scalar's text, followed by a NUL */
 	struct slice key;	/* set on the children of a map */
 	unsigned line, column;	/* position of the key if the parent is a map, else of the value;
 				 * from 1 */
