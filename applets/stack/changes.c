@@ -166,6 +166,8 @@ static void compare_specs(struct arena *a, const struct plan_step *step,
 		flatten_tree(&w, after);
 	write_missing(&had, &gets, "  - ", &lines);
 	write_missing(&gets, &had, "  + ", &lines);
+	if (step->has_new_data)
+		buf_add_str(&lines, "  + Data: new content\n");
 	if (lines.len)
 		buf_printf(out, "%s\n", step->line);
 	buf_add_slice(out, buf_slice(&lines));

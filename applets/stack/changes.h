@@ -7,7 +7,7 @@
 /*
  * Appends the line of each step that changes something; for an update also a line "  - PATH: VALUE"
  * for each member that goes, and "  + PATH: VALUE" for each that comes. Nothing: the swarm has what
- * the files say. Not seen: new data of a secret, which the API does not return.
+ * the files say. The API does not return a secret's data: see has_new_data in struct plan_step.
  */
 void changes_write(struct arena *a, const struct plan *plan, const struct plan_state *state,
 		   struct buf *out);

@@ -4,30 +4,35 @@
 #include "applets/stack/config.h"
 #include "codec/json.h"
 
-/* Writes text so that loading the file again gives the same: $ is doubled, and everything but a
- * plain scalar is quoted. A quoted text of JSON is one of YAML as well. */
+/* Writes text so that loading the file again gives the same: everything but a plain scalar of one
+ * line is quoted. A quoted text of JSON is one of YAML as well. */
 static void write_yaml_scalar(struct slice text, int plain, struct buf *out)
 {
 	struct json_writer w;
-	struct buf quoted;
-	struct slice rest;
 
-	buf_init(&quoted, (size_t)JSON_TEXT_MAX);
-	if (plain) {
-		buf_add_slice(&quoted, text);
-	} else {
-		json_begin(&w, &quoted);
-		json_write_string(&w, text);
+	if (plain && slice_find(text, '\n') == text.len) {
+		buf_add_slice(out, text);
+		return;
 	}
-	rest = buf_slice(&quoted);
-	while (rest.data) {
-		buf_add_slice(out, slice_cut(&rest, '$'));
+	json_begin(&w, out);
+	json_write_string(&w, text);
+}
+
+/* Writes a value in which variables have been replaced: each $ is doubled. */
+static void write_final_value(const struct yaml *node, struct buf *out)
+{
+	struct buf text;
+
+	buf_init(&text, out->max);
+	for (struct slice rest = node->text; rest.data;) {
+		buf_add_slice(&text, slice_cut(&rest, '$'));
 		if (rest.data)
-			buf_add_str(out, "$$");
+			buf_add_str(&text, "$$");
 	}
-	if (quoted.failed)
-		out->failed = quoted.failed;
-	buf_done(&quoted);
+	write_yaml_scalar(buf_slice(&text), node->plain, out);
+	if (text.failed)
+		out->failed = text.failed;
+	buf_done(&text);
 }
 
 static int is_plain_key(struct slice key)
@@ -43,7 +48,8 @@ static int is_plain_key(struct slice key)
 }
 
 /* Writes a node without its children, and ends the line. */
-static void write_node_line(const struct yaml *node, unsigned depth, struct buf *out)
+static void write_node_line(const struct yaml *node, unsigned depth, int has_variables,
+			    struct buf *out)
 {
 	for (unsigned i = 1; i < depth; i++)
 		buf_add_str(out, "  ");
@@ -55,21 +61,24 @@ static void write_node_line(const struct yaml *node, unsigned depth, struct buf 
 	}
 	if (node->type == YAML_SCALAR && !yaml_is_null(node)) {
 		buf_add_char(out, ' ');
-		write_yaml_scalar(node->text, node->plain, out);
+		if (has_variables || slice_find(node->text, '$') == node->text.len)
+			write_yaml_scalar(node->text, node->plain, out);
+		else
+			write_final_value(node, out);
 	} else if (node->type != YAML_SCALAR && !node->first) {
 		buf_add_str(out, node->type == YAML_MAP ? " {}" : " []");
 	}
 	buf_add_char(out, '\n');
 }
 
-void config_write(const struct yaml *root, struct buf *out)
+void config_write(const struct yaml *root, int has_variables, struct buf *out)
 {
 	const struct yaml *parents[YAML_DEPTH_MAX + 1], *node = root;
 	unsigned depth = 0;
 
 	for (;;) {
 		if (depth)
-			write_node_line(node, depth, out);
+			write_node_line(node, depth, has_variables, out);
 		if (node->first) {
 			parents[depth++] = node;
 			node = node->first;

@@ -4,6 +4,7 @@
 #include "base/buf.h"
 #include "codec/yaml.h"
 
-/* Appends the tree (struct stack's) as a compose file, which loads to the same stack. */
-void config_write(const struct yaml *root, struct buf *out);
+/* Appends the tree (struct stack's) as a compose file, which loads to the same stack.
+ * has_variables: the tree was not interpolated. */
+void config_write(const struct yaml *root, int has_variables, struct buf *out);
 #endif

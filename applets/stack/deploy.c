@@ -54,7 +54,7 @@ static int load_discrete(struct loader *l, const struct yaml *value, void *to)
 	struct discrete_resource *r = arena_new(l->arena, sizeof(*r));
 
 	*(struct discrete_resource **)to = r;
-	return load_map(l, value, discrete_keys, 0, r);
+	return load_map(l, value, discrete_keys, r);
 }
 
 static const struct key generic_keys[] = {
@@ -70,7 +70,7 @@ static int load_generic(struct loader *l, const struct yaml *value, void *to)
 	for (const struct yaml *item = value->first; item && err == 0; item = item->next) {
 		struct generic_resource *r = load_item(l, to, sizeof(*r));
 
-		err = load_map(l, item, generic_keys, 0, r);
+		err = load_map(l, item, generic_keys, r);
 		if (err == 0 && (!r->discrete || !r->discrete->kind))
 			err = load_fail(l, item, "needs \"discrete_resource_spec\" with \"kind\"");
 	}
@@ -89,7 +89,7 @@ static int load_amounts(struct loader *l, const struct yaml *value, const struct
 			struct resource_limits **to)
 {
 	*to = arena_new(l->arena, sizeof(**to));
-	return load_map(l, value, keys, 0, *to);
+	return load_map(l, value, keys, *to);
 }
 
 static int load_limits(struct loader *l, const struct yaml *value, void *to)
@@ -111,7 +111,7 @@ static const struct key resource_keys[] = {
 
 static int load_resources(struct loader *l, const struct yaml *value, void *to)
 {
-	return load_map(l, value, resource_keys, 0, to);
+	return load_map(l, value, resource_keys, to);
 }
 
 /* ---- restart ------------------------------------------------------------------- */
@@ -139,7 +139,7 @@ static int load_restart_policy(struct loader *l, const struct yaml *value, void 
 	struct restart_policy *policy = arena_new(l->arena, sizeof(*policy));
 
 	*(struct restart_policy **)to = policy;
-	return load_map(l, value, restart_keys, 0, policy);
+	return load_map(l, value, restart_keys, policy);
 }
 
 int deploy_restart(struct loader *l, const struct yaml *value, int has_policy,
@@ -217,7 +217,7 @@ static int load_update(struct loader *l, const struct yaml *value, void *to)
 
 	config->parallelism = 1;
 	*(struct update_config **)to = config;
-	return load_map(l, value, update_keys, 0, config);
+	return load_map(l, value, update_keys, config);
 }
 
 /* ---- placement ----------------------------------------------------------------- */
@@ -234,7 +234,7 @@ static const struct key preference_keys[] = {
 static int put_preference(struct loader *l, const struct yaml *item, struct json_writer *w)
 {
 	struct preference p = { NULL };
-	int err = load_map(l, item, preference_keys, 0, &p);
+	int err = load_map(l, item, preference_keys, &p);
 
 	if (err < 0)
 		return err;
@@ -279,7 +279,7 @@ static const struct key placement_keys[] = {
 
 static int load_placement(struct loader *l, const struct yaml *value, void *to)
 {
-	return load_map(l, value, placement_keys, 0, to);
+	return load_map(l, value, placement_keys, to);
 }
 
 /* ---- the whole section ------------------------------------------------------------- */
@@ -330,7 +330,7 @@ static int read_deploy_mode(struct loader *l, struct deploy *d)
 
 int deploy_load(struct loader *l, const struct yaml *value, void *to)
 {
-	int err = load_map(l, value, deploy_keys, 0, to);
+	int err = load_map(l, value, deploy_keys, to);
 
 	return err == 0 ? read_deploy_mode(l, to) : err;
 }

@@ -1,6 +1,6 @@
 /* `include` and `extends` of the Compose Specification: files and services that build on others.
- * Changes the tree before it is loaded. Paths in all files are relative to the first one, as with
- * several -c. */
+ * Changes the tree before it is loaded. Paths in such a file are relative to that file, and become
+ * absolute while it is read. */
 #include <string.h>
 
 #include "applets/stack/private.h"
@@ -48,29 +48,76 @@ static struct yaml *clone_tree(struct loader *l, const struct yaml *from)
 	}
 }
 
-/* Reads another file; root: its tree. */
-static int read_other(struct loader *l, const struct yaml *at, struct yaml **root)
+/* Returns the absolute folder of the file that a scalar names. */
+static const char *folder_of_file(struct loader *l, const struct yaml *at)
 {
-	struct stack_source other = { .dir = l->source->dir };
-	const char *path = load_copy(l, at, at->text), *here = l->file;
-	struct buf text;
-	int err;
+	return files_path(l, files_path(l, l->source->dir, at->text), SLICE(".."));
+}
 
-	if (!path)
-		return ERR_LIMIT;
-	if (at->type != YAML_SCALAR || !*path || strlen(path) > LOAD_NAME_MAX)
-		return load_fail(l, at, "must be a file");
-	other.file = path;
-	if (path[0] != '/')
-		path = arena_printf(l->arena, "%s/%s", l->source->dir, path);
+/* Reads another file. folder: the base of its relative paths; root: its tree. */
+static int read_other(struct loader *l, const struct yaml *at, const char *folder,
+		      struct yaml **root)
+{
+	struct stack_source other = { .file = NULL };
+	const char *here = l->file;
+	struct buf text;
+	int err = value_text(l, at, (void *)&other.file);
+
 	buf_init(&text, YAML_TEXT_MAX);
-	err = l->source->read(l->source->context, path, &text, l->msg);
+	if (err == 0)
+		err = files_read(l, at, other.file, &text);
 	other.text = buf_slice(&text);
-	err = err < 0 ? load_placed(l, err, at) : load_spend(l, at, text.len);
+	l->folder = folder;
 	if (err == 0)
 		err = load_file(l, &other, root);
 	buf_done(&text);
 	l->file = here;
+	l->folder = NULL;
+	return err;
+}
+
+/* Reads the variables of an included project: from its env_file, or from .env in its folder. */
+static int read_project_variables(struct loader *l, const struct yaml *item, const char *folder)
+{
+	const struct yaml *files = yaml_get(item, "env_file");
+	int err;
+
+	if (files)
+		return files_load_pairs(l, files, &l->included_variables);
+	err = files_add_pairs(l, item, files_path(l, folder, SLICE(".env")),
+			      &l->included_variables);
+	return err == ERR_NOT_FOUND ? errmsg_set(l->msg, 0, "%s", "") : err;
+}
+
+/* Merges the files of one item of `include` into *all, which may be NULL. */
+static int include_project(struct loader *l, const struct yaml *item, struct map *seen,
+			   struct yaml **all)
+{
+	const struct yaml *paths = item->type == YAML_MAP ? yaml_get(item, "path") : item;
+	const struct yaml *path = paths && paths->type == YAML_LIST ? paths->first : paths;
+	const struct yaml *directory = yaml_get(item, "project_directory");
+	const char *folder;
+	int err;
+
+	if (!path)
+		return load_fail(l, item, "needs \"path\"");
+	folder = directory ? files_path(l, l->source->dir, directory->text) :
+		folder_of_file(l, path);
+	err = read_project_variables(l, item, folder);
+	for (; path && err == 0; path = path == paths ? NULL : path->next) {
+		struct yaml *other = NULL;
+
+		if (map_set(seen, slice_of(files_path(l, l->source->dir, path->text)), l))
+			continue;
+		err = seen->count > INCLUDE_MAX ?
+			load_fail(l, path, "more than %d files", INCLUDE_MAX) :
+			read_other(l, path, folder, &other);
+		if (err == 0 && *all)
+			merge_files(l, *all, other);
+		else if (err == 0)
+			*all = other;
+	}
+	map_done(&l->included_variables);
 	return err;
 }
 
@@ -79,31 +126,13 @@ static int read_other(struct loader *l, const struct yaml *at, struct yaml **roo
 static int include_files(struct loader *l, struct yaml **root, const struct yaml *list,
 			 struct map *seen)
 {
-	struct yaml *all = NULL, *other;
+	struct yaml *all = NULL;
 
 	for (const struct yaml *item = list->first; item; item = item->next) {
-		const struct yaml *path = item->type == YAML_MAP ? yaml_get(item, "path") : item;
-		int is_list = path && path->type == YAML_LIST;
+		int err = include_project(l, item, seen, &all);
 
-		if (!path)
-			return load_fail(l, item, "needs \"path\"");
-		for (path = is_list ? path->first : path; path;
-		     path = is_list ? path->next : NULL) {
-			int err;
-
-			if (map_find(seen, path->text))
-				continue;
-			map_set(seen, path->text, NULL);
-			err = seen->count > INCLUDE_MAX ?
-				load_fail(l, path, "more than %d files", INCLUDE_MAX) :
-				read_other(l, path, &other);
-			if (err < 0)
-				return err;
-			if (all)
-				merge_files(l, all, other);
-			else
-				all = other;
-		}
+		if (err < 0)
+			return err;
 	}
 	if (all) {
 		merge_files(l, all, *root);
@@ -154,7 +183,7 @@ static int extend_once(struct loader *l, struct yaml *service, const struct yaml
 {
 	const struct yaml *name = at->type == YAML_MAP ? yaml_get(at, "service") : at, *base;
 	const struct yaml *file = yaml_get(at, "file");
-	int err = file ? read_other(l, file, where) : 0;
+	int err = file ? read_other(l, file, folder_of_file(l, file), where) : 0;
 
 	if (err < 0)
 		return err;

@@ -108,16 +108,7 @@ const char *load_copy(struct loader *l, const struct yaml *at, struct slice text
 
 void *load_item(struct loader *l, struct list *list, size_t size)
 {
-	uint32_t n = list->count;
-
-	/* The capacity doubles: it is exhausted at 0 and at each power of two. */
-	if ((n & (n - 1)) == 0) {
-		void *items = arena_array(l->arena, n ? (size_t)n * 2 : 1, size);
-
-		if (n)
-			memcpy(items, list->items, n * size);
-		list->items = items;
-	}
+	list->items = arena_grow(l->arena, list->items, list->count, size);
 	return (char *)list->items + list->count++ * size;
 }
 
@@ -162,7 +153,8 @@ static int use_key(struct loader *l, const struct key *key, const struct yaml *c
 
 	switch (key->support) {
 	case KEY_IGNORED:
-		load_warn(l, child, "\"%s\" is ignored: stacks do not support it", key->name);
+		load_warn(l, child, "\"%.*s\" is ignored: %s", SLICE_ARGS(child->key),
+			  key->advice ? key->advice : "stacks do not support it");
 		return 0;
 	case KEY_DEPRECATED:
 		load_warn(l, child, "\"%s\" is deprecated and ignored", key->name);
@@ -181,8 +173,17 @@ static int use_key(struct loader *l, const struct key *key, const struct yaml *c
 	return err;
 }
 
-int load_map(struct loader *l, const struct yaml *node, const struct key *keys, unsigned flags,
-	     void *out)
+static int is_row_of(const struct key *row, struct slice key)
+{
+	if (row->support != KEY_IGNORED)
+		return key.len && key.data[0] == row->name[0] && slice_is(key, row->name);
+	for (struct slice names = slice_of(row->name); names.len;)
+		if (slice_equal(slice_cut(&names, ' '), key))
+			return 1;
+	return 0;
+}
+
+int load_map(struct loader *l, const struct yaml *node, const struct key *keys, void *out)
 {
 	if (yaml_is_null(node))
 		return 0;
@@ -192,9 +193,9 @@ int load_map(struct loader *l, const struct yaml *node, const struct key *keys, 
 		const struct key *key = keys;
 		int err;
 
-		while (key->name && !slice_is(child->key, key->name))
+		while (key->name && !is_row_of(key, child->key))
 			key++;
-		if (!key->name && flags & KEYS_EXTENSIONS && slice_has_prefix(child->key, "x-"))
+		if (!key->name && slice_has_prefix(child->key, "x-"))
 			continue;
 		if (!key->name)
 			return load_fail(l, child, "unknown key \"%.*s\"", SLICE_SHOWN(child->key));
@@ -232,12 +233,12 @@ int load_check_list(struct loader *l, const struct yaml *node)
 
 static int interpolate_text(struct loader *l, struct yaml *node)
 {
-	struct variables vars = { l->source->context, l->source->env };
+	struct variables vars = { l, files_variable };
 	struct slice unset;
 	struct buf out;
 	int err;
 
-	if (slice_find(node->text, '$') == node->text.len)
+	if (l->source->skip_interpolation || slice_find(node->text, '$') == node->text.len)
 		return 0;
 	buf_init(&out, l->text_left);
 	err = interpolate(&vars, node->text, &out, &unset, l->msg);
@@ -260,7 +261,7 @@ static int interpolate_text(struct loader *l, struct yaml *node)
 	return err;
 }
 
-/* Interpolates all scalars in a section, in the file's order. */
+/* Gives the scalars in a section their variables' values and their folder, in the file's order. */
 static int interpolate_section(struct loader *l, struct yaml *section)
 {
 	struct yaml *parents[YAML_DEPTH_MAX + 1], *node = section;
@@ -270,6 +271,8 @@ static int interpolate_section(struct loader *l, struct yaml *section)
 	for (;;) {
 		load_enter(l, node->key);
 		err = node->type == YAML_SCALAR ? interpolate_text(l, node) : 0;
+		if (err == 0 && node->type == YAML_SCALAR && l->folder)
+			err = files_rebase(l, node);
 		if (err < 0)
 			return err;
 		if (node->first) {
@@ -296,6 +299,7 @@ struct top {
 };
 
 static const struct key top_keys[] = {
+	/* The Compose Specification has replaced the versions 2 and 3. */
 	{ "version", value_node, offsetof(struct top, version_at), KEY_LOAD, NULL },
 	/* The command names the stack. */
 	{ "name", value_node, offsetof(struct top, name), KEY_LOAD, NULL },
@@ -309,22 +313,6 @@ static const struct key top_keys[] = {
 	{ "models", value_node, offsetof(struct top, models), KEY_LOAD, NULL },
 	{ NULL, NULL, 0, KEY_LOAD, NULL },
 };
-
-/* Accepts 3 and 3.0 to 3.13, like docker-cli's schemas. */
-static int check_compose_version(struct loader *l, const struct yaml *at)
-{
-	struct slice minor;
-	uint64_t n;
-
-	if (!at)
-		return 0;
-	minor = at->text;
-	if (at->type == YAML_SCALAR && slice_is(slice_cut(&minor, '.'), "3") &&
-	    (!minor.data || slice_to_u64(minor, 13, &n) == 0))
-		return 0;
-	return load_fail(l, at, "unsupported Compose file version \"%.*s\": 3 to 3.13 are "
-		"supported", SLICE_SHOWN(at->text));
-}
 
 static int load_section(struct loader *l, const struct yaml *node, const char *name,
 			int (*load)(struct loader *l, const struct yaml *node))
@@ -353,9 +341,7 @@ int load_file(struct loader *l, const struct stack_source *source, struct yaml *
 			err);
 	if (!*root || (*root)->type != YAML_MAP)
 		return load_fail(l, *root, "a compose file is a mapping with \"services\"");
-	err = load_map(l, *root, top_keys, KEYS_EXTENSIONS, &top);
-	if (err == 0)
-		err = check_compose_version(l, top.version_at);
+	err = load_map(l, *root, top_keys, &top);
 	for (struct yaml *child = (*root)->first; child && err == 0; child = child->next)
 		if (child != top.version_at && !slice_has_prefix(child->key, "x-"))
 			err = interpolate_section(l, child);
@@ -366,8 +352,7 @@ int load_file(struct loader *l, const struct stack_source *source, struct yaml *
 static int has_profile(struct loader *l, const struct yaml *service)
 {
 	const struct yaml *profiles = yaml_get(service, "profiles");
-	const char *active = l->source->env(l->source->context, "COMPOSE_PROFILES");
-	struct slice rest = slice_of(active);
+	struct slice rest = slice_of(profiles ? files_variable(l, "COMPOSE_PROFILES") : NULL);
 
 	if (!profiles || !profiles->first)
 		return 1;
@@ -399,7 +384,7 @@ static void drop_profiles(struct loader *l, struct yaml *services)
 static int load_top(struct loader *l, const struct yaml *root)
 {
 	struct top top = { .version_at = NULL };
-	int err = load_map(l, root, top_keys, KEYS_EXTENSIONS, &top);
+	int err = load_map(l, root, top_keys, &top);
 
 	if (err == 0 && (!top.services || yaml_is_null(top.services)))
 		err = load_fail(l, root, "there are no services");
@@ -425,41 +410,54 @@ int stack_check_name(const char *name, struct errmsg *msg)
 		"- and _ between them, at most %d", SLICE_SHOWN(slice_of(name)), NAME_MAX_LEN);
 }
 
+/* Makes one tree of all files. */
+static int read_all_files(struct loader *l, struct yaml **root)
+{
+	const struct stack_source *source = l->source;
+	struct yaml *later;
+	int err = 0;
+
+	for (uint32_t i = 0; i < source->env_files.count && err == 0; i++)
+		err = files_add_pairs(l, NULL, source->env_files.items[i], &l->variables);
+	if (err == 0)
+		err = load_file(l, source, root);
+	for (const struct stack_source *s = source->over; s && err == 0; s = s->over) {
+		err = load_file(l, s, &later);
+		if (err == 0)
+			merge_files(l, *root, later);
+	}
+	l->file = source->file;
+	if (err == 0)
+		err = extend_files(l, root);
+	if (err == 0)
+		err = extend_services(l, *root);
+	if (err == 0)
+		drop_profiles(l, yaml_get(*root, "services"));
+	return err;
+}
+
 int stack_load(struct arena *a, const char *name, const struct stack_source *source,
 	       struct stack *out, struct errmsg *msg)
 {
 	struct loader l = {
-		.arena = a, .source = source, .msg = msg, .stack = out, .text_left = STACK_TEXT_MAX,
+		.arena = a, .source = source, .file = source->file, .msg = msg, .stack = out,
+		.text_left = STACK_TEXT_MAX,
 	};
-	struct yaml *root = NULL, *later;
+	struct map *const maps[] = {
+		&l.variables, &l.included_variables, &l.network_specs, &l.volume_specs,
+		&l.published, &l.payload_specs[PAYLOAD_SECRET], &l.payload_specs[PAYLOAD_CONFIG],
+	};
+	struct yaml *root = NULL;
 	int err;
 
 	*out = (struct stack){ .name = name };
-	err = load_file(&l, source, &root);
-	for (const struct stack_source *s = source->over; s && err == 0; s = s->over) {
-		err = load_file(&l, s, &later);
-		if (err == 0)
-			merge_files(&l, root, later);
-	}
-	if (err == 0)
-		err = extend_files(&l, &root);
-	if (err == 0)
-		err = extend_services(&l, root);
-	if (err < 0)
-		return err;
-	l.file = source->file;
+	for (size_t i = 0; i < sizeof(maps) / sizeof(*maps); i++)
+		map_init(maps[i]);
+	err = read_all_files(&l, &root);
 	out->tree = root;
-	map_init(&l.network_specs);
-	map_init(&l.volume_specs);
-	map_init(&l.published);
-	for (int i = 0; i < PAYLOAD_KINDS; i++)
-		map_init(&l.payload_specs[i]);
-	drop_profiles(&l, yaml_get(root, "services"));
-	err = load_top(&l, root);
-	map_done(&l.network_specs);
-	map_done(&l.volume_specs);
-	map_done(&l.published);
-	for (int i = 0; i < PAYLOAD_KINDS; i++)
-		map_done(&l.payload_specs[i]);
+	if (err == 0 && !source->skip_interpolation)
+		err = load_top(&l, root);
+	for (size_t i = 0; i < sizeof(maps) / sizeof(*maps); i++)
+		map_done(maps[i]);
 	return err;
 }

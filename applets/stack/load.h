@@ -1,4 +1,4 @@
-/* load.h - converts a compose file (format 3) to services and networks. Pure.
+/* load.h - converts a compose file to services and networks. Pure.
  *
  * Does the same as Docker's `stack deploy` (docker/cli cli/compose/loader and convert), but errors
  * have line numbers. Tables define how to handle each key of each mapping.
@@ -16,11 +16,10 @@ struct yaml;
 enum {
 	/* Limit for the total size of all texts, interpolated and copied: aliases could repeat a
 	 * text of YAML_TEXT_MAX bytes in each of YAML_NODES_MAX nodes. */
-	STACK_TEXT_MAX = 16 * 1024 * 1024,
+	STACK_TEXT_MAX = 32 * 1024 * 1024,
 	STACK_PORTS_MAX = 20000,	/* in all services: a short range can mean many ports */
 	STACK_WARNINGS_MAX = 1000,	/* more than a user reads; the last one says that others are
 					 * missing */
-	STACK_ENV_FILE_MAX = 1024 * 1024,
 };
 
 struct stack_source {
@@ -29,10 +28,12 @@ struct stack_source {
 	const struct stack_source *over;	/* a later file, of which only `file`, `text`
 						 * and `over` count: it wins; or NULL */
 	const char *dir;	/* absolute: base folder for relative paths in the file */
+	struct strings env_files;	/* absolute paths: files with further variables */
+	int skip_interpolation;	/* only merge the files into stack.tree; variables stay */
 	void *context;
 	/* Returns a variable of the caller's environment, or NULL. */
 	const char *(*env)(void *context, const char *name);
-	/* Appends a file's content to out (an env_file). 0, or an error with msg. */
+	/* Appends a file's content to out, up to out's limit. 0, or an error with msg. */
 	int (*read)(void *context, const char *path, struct buf *out, struct errmsg *msg);
 };
 

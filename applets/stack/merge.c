@@ -21,6 +21,7 @@ static const struct {
 	{ "env_file", MERGE_APPEND, NULL }, { "tmpfs", MERGE_APPEND, NULL },
 	{ "environment", MERGE_PAIRS, NULL }, { "labels", MERGE_PAIRS, NULL },
 	{ "sysctls", MERGE_PAIRS, NULL }, { "networks", MERGE_PAIRS, NULL },
+	{ "depends_on", MERGE_PAIRS, NULL }, { "label_file", MERGE_APPEND, NULL },
 	{ "ports", MERGE_ITEMS, "published" }, { "volumes", MERGE_ITEMS, "target" },
 	{ "secrets", MERGE_ITEMS, "source" }, { "configs", MERGE_ITEMS, "source" },
 	{ NULL, MERGE_NORMAL, NULL },

@@ -43,7 +43,7 @@ static int load_volume(struct loader *l, const struct yaml *node)
 {
 	struct volume_entry *entry = arena_new(l->arena, sizeof(*entry));
 	struct draft d = { .name = NULL };
-	int err = load_map(l, node, volume_keys, KEYS_EXTENSIONS, &d);
+	int err = load_map(l, node, volume_keys, &d);
 
 	if (err == 0)
 		err = check_external(l, node, &d.external);
@@ -142,7 +142,7 @@ static int load_options(struct loader *l, const struct yaml *at, const struct ke
 		return load_fail(l, at, "%s options are incompatible with type %s",
 			mounts_types[type], mounts_types[d->type]);
 	load_enter(l, at->key);
-	err = load_map(l, at, keys, 0, d);
+	err = load_map(l, at, keys, d);
 	load_leave(l);
 	return err;
 }
@@ -150,7 +150,7 @@ static int load_options(struct loader *l, const struct yaml *at, const struct ke
 static int load_long_mount(struct loader *l, const struct yaml *item, struct mount_draft *d)
 {
 	struct long_form form = { .bind_at = NULL };
-	int err = load_map(l, item, mount_keys, 0, &form);
+	int err = load_map(l, item, mount_keys, &form);
 
 	*d = form.mount;
 	if (err == 0 && !yaml_get(item, "type"))
@@ -179,33 +179,6 @@ static int load_short_mount(struct loader *l, const struct yaml *item, struct mo
 
 /* ---- paths --------------------------------------------------------------------- */
 
-/* Joins dir and path without ".", ".." and double slashes, like Go's filepath.Join. */
-static const char *join_paths(struct loader *l, const char *dir, const char *path)
-{
-	struct slice rest = slice_of(arena_printf(l->arena, "%s/%s", dir, path));
-	char *out = arena_new(l->arena, rest.len + 2);
-	size_t n = 0;
-
-	while (rest.data) {
-		struct slice part = slice_cut(&rest, '/');
-
-		if (part.len == 0 || slice_is(part, "."))
-			continue;
-		if (slice_is(part, "..")) {
-			while (n > 0 && out[--n] != '/')
-				;
-			continue;
-		}
-		out[n++] = '/';
-		memcpy(out + n, part.data, part.len);
-		n += part.len;
-	}
-	if (n == 0)
-		out[n++] = '/';
-	out[n] = '\0';
-	return out;
-}
-
 enum { PATH_MAX_LEN = 4000 };	/* Linux' PATH_MAX, minus what arena_printf adds at once */
 
 static const char *bind_source(struct loader *l, const struct yaml *item, const char *source)
@@ -219,7 +192,7 @@ static const char *bind_source(struct loader *l, const struct yaml *item, const 
 	if (source[0] == '/')
 		return source;
 	if (source[0] != '~')
-		return join_paths(l, l->source->dir, source);
+		return files_path(l, l->source->dir, slice_of(source));
 	home = l->source->env(l->source->context, "HOME");
 	if (!home || home[0] != '/' || strlen(home) > PATH_MAX_LEN / 2 ||
 	    (source[1] && source[1] != '/')) {
@@ -227,7 +200,7 @@ static const char *bind_source(struct loader *l, const struct yaml *item, const 
 			SLICE_SHOWN(slice_of(source)));
 		return NULL;
 	}
-	return join_paths(l, home, source + 1);
+	return files_path(l, home, slice_of(source + 1 + strspn(source + 1, "/")));
 }
 
 /* ---- conversion for the API -------------------------------------------------------- */

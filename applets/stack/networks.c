@@ -22,7 +22,7 @@ int external_load(struct loader *l, const struct yaml *value, void *to)
 	if (value->type != YAML_MAP)
 		return value_bool(l, value, &e->set);
 	e->set = 1;
-	return load_map(l, value, external_keys, 0, e);
+	return load_map(l, value, external_keys, e);
 }
 
 const char *external_name(struct loader *l, const struct yaml *node, const struct external *e,
@@ -60,7 +60,7 @@ static int load_subnets(struct loader *l, const struct yaml *value, void *to)
 	int err = load_check_list(l, value);
 
 	for (const struct yaml *item = value->first; item && err == 0; item = item->next)
-		err = load_map(l, item, subnet_keys, 0,
+		err = load_map(l, item, subnet_keys,
 			load_item(l, to, sizeof(struct ipam_config)));
 	return err;
 }
@@ -74,7 +74,7 @@ static const struct key ipam_keys[] = {
 
 static int load_ipam(struct loader *l, const struct yaml *value, void *to)
 {
-	return load_map(l, value, ipam_keys, 0, to);
+	return load_map(l, value, ipam_keys, to);
 }
 
 static const struct key network_keys[] = {
@@ -115,7 +115,7 @@ static int load_network(struct loader *l, const struct yaml *node)
 {
 	struct network_entry *entry = arena_new(l->arena, sizeof(*entry));
 	struct draft d = { .name = NULL };
-	int err = load_map(l, node, network_keys, KEYS_EXTENSIONS, &d);
+	int err = load_map(l, node, network_keys, &d);
 
 	if (err == 0)
 		err = check_network_driver(l, node, &d);
@@ -195,9 +195,8 @@ static const struct key target_keys[] = {
 	{ "aliases", value_strings, offsetof(struct network_target, aliases), KEY_LOAD, NULL },
 	{ "driver_opts", value_options, offsetof(struct network_target, driver_opts), KEY_LOAD,
 	  NULL },
-	IGNORED("ipv4_address"), IGNORED("ipv6_address"), IGNORED("link_local_ips"),
-	IGNORED("interface_name"), IGNORED("mac_address"), IGNORED("priority"),
-	IGNORED("gw_priority"),
+	IGNORED("ipv4_address ipv6_address link_local_ips interface_name mac_address priority "
+		"gw_priority"),
 	{ NULL, NULL, 0, KEY_LOAD, NULL },
 };
 
@@ -215,7 +214,7 @@ static int attach_service(struct loader *l, const struct yaml *at, struct slice 
 	entry->used = 1;
 	if (at && at->type == YAML_MAP) {
 		load_enter(l, key);
-		err = load_map(l, at, target_keys, 0, target);
+		err = load_map(l, at, target_keys, target);
 		load_leave(l);
 	}
 	target->target = entry->spec.name;

@@ -48,7 +48,7 @@ static int add_dependency(struct order *o, struct vertex *v, const struct yaml *
 {
 	struct dependency d = { .required = 1 };
 	const struct vertex *other = map_get(&o->names, name);
-	int err = at->type == YAML_MAP ? load_map(o->l, at, dependency_keys, 0, &d) : 0;
+	int err = at->type == YAML_MAP ? load_map(o->l, at, dependency_keys, &d) : 0;
 
 	if (err < 0)
 		return err;

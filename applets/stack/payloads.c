@@ -35,20 +35,6 @@ static const struct key payload_keys[] = {
 	{ NULL, NULL, 0, KEY_LOAD, NULL },
 };
 
-static int read_payload_file(struct loader *l, const struct yaml *node, const char *path,
-			     struct buf *out)
-{
-	const char *whole = path;
-	int err;
-
-	if (strlen(path) > LOAD_NAME_MAX)
-		return load_fail(l, node, "the path is longer than %d bytes", LOAD_NAME_MAX);
-	if (path[0] != '/')
-		whole = arena_printf(l->arena, "%s/%s", l->source->dir, path);
-	err = l->source->read(l->source->context, whole, out, l->msg);
-	return err < 0 ? load_placed(l, err, node) : 0;
-}
-
 /* Reads the data from its one source, as base64. */
 static int read_payload(struct loader *l, const struct yaml *node, enum payload_kind kind,
 			const struct payload_draft *d, const char **data)
@@ -60,7 +46,7 @@ static int read_payload(struct loader *l, const struct yaml *node, enum payload_
 
 	if (d->environment) {
 		from = d->environment;
-		inline_text = l->source->env(l->source->context, d->environment);
+		inline_text = files_variable(l, d->environment);
 		if (!inline_text)
 			return load_fail(l, node, "the environment has no variable %s", from);
 	}
@@ -69,7 +55,7 @@ static int read_payload(struct loader *l, const struct yaml *node, enum payload_
 	if (inline_text)
 		buf_add_str(&bytes, inline_text);
 	else
-		err = read_payload_file(l, node, d->file, &bytes);
+		err = files_read(l, node, d->file, &bytes);
 	if (err == 0 && bytes.failed)
 		err = load_error(l, ERR_LIMIT, node, "has more than %zu bytes", max);
 	else if (err == 0 && bytes.len == 0)
@@ -87,7 +73,7 @@ static int load_payload(struct loader *l, const struct yaml *node, enum payload_
 {
 	struct payload_entry *entry = arena_new(l->arena, sizeof(*entry));
 	struct payload_draft d = { .name = NULL };
-	int err = load_map(l, node, payload_keys, KEYS_EXTENSIONS, &d);
+	int err = load_map(l, node, payload_keys, &d);
 
 	if (err < 0)
 		return err;
@@ -180,7 +166,7 @@ static int attach_payload(struct loader *l, const struct yaml *item, enum payloa
 {
 	struct reference_draft d = { .mode = -1 };
 	const struct payload_entry *entry;
-	int err = item->type == YAML_MAP ? load_map(l, item, reference_keys, 0, &d) :
+	int err = item->type == YAML_MAP ? load_map(l, item, reference_keys, &d) :
 		value_text(l, item, (void *)&d.source);
 
 	if (err < 0)

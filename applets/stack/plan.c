@@ -87,7 +87,7 @@ static void remove_service(struct planner *p, const struct service *s)
 	p->plan->services.items[p->plan->services.count++] = s->meta.id;
 }
 
-static struct slice encode_object(struct planner *p, const struct table *table, const void *object)
+static struct slice encode_object(struct arena *a, const struct table *table, const void *object)
 {
 	struct json_writer w;
 	struct slice text;
@@ -96,7 +96,7 @@ static struct slice encode_object(struct planner *p, const struct table *table, 
 	buf_init(&out, JSON_TEXT_MAX);
 	json_begin(&w, &out);
 	model_encode(&w, table, MODEL_API, object);
-	text = arena_copy(p->arena, buf_slice(&out));
+	text = arena_copy(a, buf_slice(&out));
 	buf_done(&out);
 	return text;
 }
@@ -170,10 +170,9 @@ static int check_plan(struct planner *p, const struct stack *stack, const struct
 
 static const struct {
 	const char *noun, *create, *folder;
-	const struct table *spec;
 } payload_kinds[PAYLOAD_KINDS] = {
-	{ "secret", "/secrets/create", "/secrets/", &secret_spec_table },
-	{ "config", "/configs/create", "/configs/", &config_spec_table },
+	{ "secret", "/secrets/create", "/secrets/" },
+	{ "config", "/configs/create", "/configs/" },
 };
 
 static const struct json *find_payload(const struct json *all, const char *name)
@@ -224,11 +223,9 @@ static void create_payloads(struct planner *p, const struct stack *stack,
 		const struct stack_payload *want =
 			LIST_AT(&stack->payloads[kind], struct stack_payload, i);
 		const struct json *have = find_payload(state->payloads[kind], want->spec.name);
-		struct json_writer w;
 		struct plan_step *step;
 		const char *path;
 		uint64_t version = 0;
-		struct buf body;
 
 		if (want->external)
 			continue;
@@ -241,15 +238,26 @@ static void create_payloads(struct planner *p, const struct stack *stack,
 					    (unsigned long long)version);
 		step = add_step(p, path, have ? "Updating" : "Creating", payload_kinds[kind].noun,
 				want->spec.name);
-		step->is_payload = 1;
+		step->payload = &want->spec;
+		step->kind = (enum payload_kind)kind;
 		step->before = have;
-		buf_init(&body, JSON_TEXT_MAX);
-		json_begin(&w, &body);
-		/* In the log's form: the API's form omits a secret's data. */
-		model_encode(&w, payload_kinds[kind].spec, MODEL_STORE, &want->spec);
-		step->body = arena_copy(p->arena, buf_slice(&body));
-		buf_done(&body);
+		/* Both kinds have the same members, but a secret's table omits the data. */
+		step->body = encode_object(p->arena, &config_spec_table, &want->spec);
 	}
+}
+
+const char *plan_stage_path(struct arena *a, const struct plan_step *step)
+{
+	return arena_printf(a, "%s?stage=1", payload_kinds[step->kind].create);
+}
+
+void plan_use_staged(struct arena *a, struct plan_step *step, const char *id)
+{
+	struct payload_spec spec = *step->payload;
+
+	spec.data = NULL;
+	step->body = encode_object(a, &config_spec_table, &spec);
+	step->path = arena_printf(a, "%s%cstaged=%s", step->path, step->before ? '&' : '?', id);
 }
 
 static void create_networks(struct planner *p, const struct stack *stack,
@@ -261,7 +269,7 @@ static void create_networks(struct planner *p, const struct stack *stack,
 		if (find_network(networks, want->name))
 			continue;
 		add_step(p, "/networks/create", "Creating", "network", want->name)->body =
-			encode_object(p, &network_spec_table, want);
+			encode_object(p->arena, &network_spec_table, want);
 	}
 }
 
@@ -334,7 +342,7 @@ static struct plan_step *update_service(struct planner *p, const struct service_
 					(unsigned long long)s->meta.version),
 			"Updating", "service", want->name);
 	step->line = arena_printf(p->arena, "%s (id: %s)", step->line, s->meta.id);
-	step->body = encode_object(p, &service_spec_table, &spec);
+	step->body = encode_object(p->arena, &service_spec_table, &spec);
 	step->service = want->name;
 	step->before = find_listed(services, s->meta.id);
 	return step;
@@ -371,7 +379,7 @@ int plan_deploy(struct arena *a, const struct stack *stack, int prune,
 			step = update_service(&p, want, s, state->services);
 		} else {
 			step = add_step(&p, "/services/create", "Creating", "service", want->name);
-			step->body = encode_object(&p, &service_spec_table, want);
+			step->body = encode_object(a, &service_spec_table, want);
 			step->service = want->name;
 		}
 		step->path = arena_printf(a, "%s%c%s", step->path, s ? '&' : '?',

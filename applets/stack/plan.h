@@ -11,7 +11,9 @@ struct plan_step {
 	const char *about;	/* precedes errors: "network S_n" */
 	const char *service;	/* name of the service that it creates or updates; else NULL */
 	const struct json *before;	/* the object that it updates; else NULL */
-	int is_payload;		/* 1: creates or updates a secret or config */
+	const struct payload_spec *payload;	/* the secret or config that it sends; else NULL */
+	enum payload_kind kind;	/* of `payload` */
+	int has_new_data;	/* set by the caller for changes.h: the manager has other data */
 };
 
 struct plan {
@@ -34,6 +36,11 @@ struct plan_state {
  */
 int plan_deploy(struct arena *a, const struct stack *stack, int prune,
 		const struct plan_state *state, struct plan *out, struct errmsg *msg);
+
+/* Returns the path to which a step's secret or config can be sent before the other steps. */
+const char *plan_stage_path(struct arena *a, const struct plan_step *step);
+/* Replaces the data in such a step by the id that the manager has answered. */
+void plan_use_staged(struct arena *a, struct plan_step *step, const char *id);
 
 /* Returns 1 if the service exists and the file still names the same image. */
 int plan_keeps_image(const struct plan_state *state, const struct service_spec *want);

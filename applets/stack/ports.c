@@ -80,9 +80,21 @@ static int load_port(struct loader *l, const struct yaml *value, void *to)
 	return err;
 }
 
+/* Of a range, Compose publishes any one port: here the first. */
+static int load_published(struct loader *l, const struct yaml *value, void *to)
+{
+	struct yaml first = *value;
+	size_t dash = slice_find(value->text, '-');
+
+	if (dash > 0)
+		first.text.len = dash;
+	return load_port(l, &first, to);
+}
+
 static const struct key port_keys[] = {
 	{ "target", load_port, offsetof(struct port_config, target_port), KEY_LOAD, NULL },
-	{ "published", load_port, offsetof(struct port_config, published_port), KEY_LOAD, NULL },
+	{ "published", load_published, offsetof(struct port_config, published_port), KEY_LOAD,
+	  NULL },
 	{ "protocol", load_protocol, offsetof(struct port_config, protocol), KEY_LOAD, NULL },
 	{ "mode", load_mode, offsetof(struct port_config, publish_mode), KEY_LOAD, NULL },
 	{ "name", NULL, 0, KEY_IGNORED, NULL },
@@ -94,7 +106,7 @@ static const struct key port_keys[] = {
 static int load_long_port(struct loader *l, const struct yaml *item, struct list *ports)
 {
 	struct port_config p = { .name = NULL };
-	int err = load_map(l, item, port_keys, 0, &p);
+	int err = load_map(l, item, port_keys, &p);
 
 	if (err < 0)
 		return err;

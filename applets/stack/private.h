@@ -10,6 +10,9 @@ struct loader {
 	struct arena *arena;
 	const struct stack_source *source;
 	const char *file;	/* the file being read, for messages without a place */
+	const char *folder;	/* while an included or extended file is read: the base of its
+				 * relative paths; else NULL */
+	struct map variables, included_variables;	/* name -> value, from env files */
 	struct errmsg *msg;
 	struct stack *stack;
 	size_t text_left;	/* rest of STACK_TEXT_MAX */
@@ -42,7 +45,7 @@ struct volume_entry {
 /* How to handle a key. All but KEY_LOAD cause a warning or an error. */
 enum key_support {
 	KEY_LOAD,
-	KEY_IGNORED,	/* ignored, like in Docker's stacks */
+	KEY_IGNORED,	/* ignored, like in Docker's stacks; may have advice */
 	KEY_DEPRECATED,
 	KEY_NOT_YET,	/* not supported yet, but Docker's stacks have it */
 	KEY_REFUSED,	/* an error, with advice */
@@ -50,17 +53,15 @@ enum key_support {
 
 /* One row for each key of a mapping; load writes the value to (char *)out + offset. */
 struct key {
-	const char *name;
+	const char *name;	/* with KEY_IGNORED: one or more, with blanks between them */
 	int (*load)(struct loader *l, const struct yaml *value, void *to);
-	size_t offset;
+	uint32_t offset;
 	enum key_support support;
 	const char *advice;
 };
 
 /* Limit for a name in a file: with the stack's prefix it fits into one line. */
 enum { LOAD_NAME_MAX = 255 };
-
-enum { KEYS_EXTENSIONS = 1 };	/* accept and ignore keys that begin with "x-" */
 
 /* ---- load.c: walking, messages ---- */
 
@@ -78,9 +79,9 @@ void load_leave(struct loader *l);
 
 /* Checks that the key of node is a name ([a-zA-Z0-9._-]+). 0 or an error. */
 int load_check_key(struct loader *l, const struct yaml *node);
-/* Loads a mapping by its rows (ended by name = NULL); null counts as an empty mapping. */
-int load_map(struct loader *l, const struct yaml *node, const struct key *keys, unsigned flags,
-	     void *out);
+/* Loads a mapping by its rows (ended by name = NULL); null counts as an empty mapping. Ignores keys
+ * that begin with "x-". */
+int load_map(struct loader *l, const struct yaml *node, const struct key *keys, void *out);
 /* Checks that node is a sequence, and not too long. 0 or an error. */
 int load_check_list(struct loader *l, const struct yaml *node);
 /* Counts n bytes against STACK_TEXT_MAX. 0 or ERR_LIMIT. */
@@ -127,6 +128,21 @@ int value_pairs(struct loader *l, const struct yaml *value, struct map *m);
 
 /* Parses one of the files, and gives its variables their values. */
 int load_file(struct loader *l, const struct stack_source *source, struct yaml **root);
+
+/* ---- files.c: the files that a compose file names ---- */
+
+/* Returns path as an absolute path without "." and "..". A relative path begins in folder. */
+const char *files_path(struct loader *l, const char *folder, struct slice path);
+/* Appends a file's content, which counts against STACK_TEXT_MAX. 0, or an error of source->read. */
+int files_read(struct loader *l, const struct yaml *at, const char *path, struct buf *out);
+/* Makes the scalar at l->path absolute if it is a path relative to l->folder. 0 or ERR_LIMIT. */
+int files_rebase(struct loader *l, struct yaml *node);
+/* Adds the lines NAME=VALUE of one file to m (name -> char *). 0 or an error. */
+int files_add_pairs(struct loader *l, const struct yaml *at, const char *path, struct map *m);
+/* Does the same for all files of an `env_file` or `label_file`. node may be NULL. */
+int files_load_pairs(struct loader *l, const struct yaml *node, struct map *m);
+/* Returns a variable of the caller's environment, or else of the env files; NULL: it is not set. */
+const char *files_variable(void *loader, const char *name);
 
 /* ---- extend.c ---- */
 

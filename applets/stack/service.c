@@ -24,7 +24,10 @@ struct draft {
 	struct driver_config *logging;
 	struct dns_config dns;
 	const struct yaml *networks, *environment, *env_file, *restart, *extra_hosts,
-		*secrets, *configs, *depends_on, *profiles;
+		*secrets, *configs, *depends_on, *profiles, *labels, *label_file;
+	/* Compose's short forms for members of `deploy`, which win: */
+	struct resource_limits limits, reservations;
+	uint64_t *scale;
 };
 
 /* ---- parts --------------------------------------------------------------------- */
@@ -64,7 +67,7 @@ static const struct key health_keys[] = {
 static int load_health(struct loader *l, const struct yaml *value, void *to)
 {
 	struct health_draft *d = arena_new(l->arena, sizeof(*d));
-	int err = load_map(l, value, health_keys, 0, d);
+	int err = load_map(l, value, health_keys, d);
 
 	*(struct health_draft **)to = d;
 	if (err < 0 || !d->disable)
@@ -87,7 +90,7 @@ static int load_logging(struct loader *l, const struct yaml *value, void *to)
 	struct driver_config *driver = arena_new(l->arena, sizeof(*driver));
 
 	*(struct driver_config **)to = driver;
-	return load_map(l, value, logging_keys, 0, driver);
+	return load_map(l, value, logging_keys, driver);
 }
 
 static const struct key ulimit_keys[] = {
@@ -110,7 +113,7 @@ static int load_ulimit(struct loader *l, const struct yaml *child, struct ulimit
 	}
 	if (!yaml_get(child, "soft") || !yaml_get(child, "hard"))
 		return load_fail(l, child, "needs \"soft\" and \"hard\"");
-	return load_map(l, child, ulimit_keys, 0, u);
+	return load_map(l, child, ulimit_keys, u);
 }
 
 static int load_ulimits(struct loader *l, const struct yaml *value, void *to)
@@ -136,8 +139,7 @@ static int load_ulimits(struct loader *l, const struct yaml *value, void *to)
 #define KEY(name_, load_, member) \
 	{ name_, load_, offsetof(struct draft, member), KEY_LOAD, NULL }
 #define IGNORED(name_) { name_, NULL, 0, KEY_IGNORED, NULL }
-#define REFUSED(name_, advice_) { name_, NULL, 0, KEY_REFUSED, advice_ }
-#define LIMIT_CPUS "is not allowed: use deploy.resources.limits.cpus"
+#define INSTEAD(name_, advice_) { name_, NULL, 0, KEY_IGNORED, advice_ }
 
 static const struct key service_keys[] = {
 	KEY("image", value_text, c.image),
@@ -148,7 +150,8 @@ static const struct key service_keys[] = {
 	KEY("ports", ports_load, ports),
 	KEY("networks", value_node, networks),
 	KEY("volumes", mounts_load, c.mounts),
-	KEY("labels", value_labels, c.labels),
+	KEY("labels", value_node, labels),
+	KEY("label_file", value_node, label_file),
 	KEY("deploy", deploy_load, deploy),
 	KEY("healthcheck", load_health, health),
 	KEY("restart", value_node, restart),
@@ -177,171 +180,71 @@ static const struct key service_keys[] = {
 	KEY("sysctls", value_labels, c.sysctls),
 	KEY("ulimits", load_ulimits, c.ulimits),
 	KEY("oom_score_adj", value_integer, c.oom_score_adj),
+	KEY("cpus", value_nano, limits.nano_cpus),
+	KEY("mem_limit", value_size, limits.memory_bytes),
+	KEY("mem_reservation", value_size, reservations.memory_bytes),
+	KEY("pids_limit", value_integer, limits.pids),
+	KEY("scale", value_count_opt, scale),
 	{ "credential_spec", NULL, 0, KEY_NOT_YET, NULL },
 	{ "container_name", NULL, 0, KEY_DEPRECATED, NULL },
 	{ "expose", NULL, 0, KEY_DEPRECATED, NULL },
-	IGNORED("annotations"), IGNORED("attach"), IGNORED("blkio_config"), IGNORED("build"),
-	IGNORED("cgroup"), IGNORED("cgroup_parent"), IGNORED("cgroupns_mode"),
-	IGNORED("develop"), IGNORED("device_cgroup_rules"), IGNORED("devices"),
-	IGNORED("domainname"), IGNORED("external_links"), IGNORED("gpus"), IGNORED("ipc"),
-	IGNORED("label_file"), IGNORED("links"), IGNORED("mac_address"),
-	IGNORED("mem_swappiness"), IGNORED("models"), IGNORED("network_mode"),
-	IGNORED("oom_kill_disable"), IGNORED("pid"), IGNORED("platform"), IGNORED("post_start"),
-	IGNORED("pre_stop"), IGNORED("privileged"), IGNORED("pull_policy"),
-	IGNORED("pull_refresh_after"), IGNORED("runtime"), IGNORED("security_opt"),
-	IGNORED("shm_size"), IGNORED("storage_opt"), IGNORED("tmpfs"), IGNORED("use_api_socket"),
-	IGNORED("userns_mode"), IGNORED("uts"),
-	REFUSED("provider", "is not supported: stacks have only containers"),
-	REFUSED("volume_driver", "is not allowed: give the volume a driver"),
-	REFUSED("volumes_from", "is not allowed: name the volume in both services"),
-	REFUSED("cpus", LIMIT_CPUS),
-	REFUSED("cpu_count", LIMIT_CPUS), REFUSED("cpu_percent", LIMIT_CPUS),
-	REFUSED("cpu_period", LIMIT_CPUS), REFUSED("cpu_quota", LIMIT_CPUS),
-	REFUSED("cpu_rt_period", LIMIT_CPUS), REFUSED("cpu_rt_runtime", LIMIT_CPUS),
-	REFUSED("cpu_shares", "is not allowed: use deploy.resources.reservations.cpus"),
-	REFUSED("cpuset", LIMIT_CPUS),
-	REFUSED("mem_limit", "is not allowed: use deploy.resources.limits.memory"),
-	REFUSED("mem_reservation", "is not allowed: use deploy.resources.reservations.memory"),
-	REFUSED("memswap_limit", "is not allowed: use deploy.resources.limits.memory"),
-	REFUSED("pids_limit", "is not allowed: use deploy.resources.limits.pids"),
-	REFUSED("scale", "is not allowed: use deploy.replicas"),
+	IGNORED("annotations attach blkio_config build cgroup cgroup_parent cgroupns_mode develop "
+		"device_cgroup_rules devices domainname external_links gpus ipc links mac_address "
+		"mem_swappiness memswap_limit models network_mode oom_kill_disable pid platform "
+		"post_start pre_stop privileged provider pull_policy pull_refresh_after runtime "
+		"security_opt shm_size storage_opt tmpfs use_api_socket userns_mode uts"),
+	INSTEAD("volume_driver", "give the volume a driver"),
+	INSTEAD("volumes_from", "name the volume in both services"),
+	INSTEAD("cpu_count cpu_percent cpu_period cpu_quota cpu_rt_period cpu_rt_runtime cpuset",
+		"use deploy.resources.limits.cpus"),
+	INSTEAD("cpu_shares", "use deploy.resources.reservations.cpus"),
 	{ NULL, NULL, 0, KEY_LOAD, NULL },
 };
 
 /* ---- environment --------------------------------------------------------------- */
-
-/* Adds a variable. A name without a value gets the caller's value, or is left out. */
-static int add_env_line(struct loader *l, const struct yaml *at, struct slice name,
-			struct slice value, struct map *m)
-{
-	const char *copy;
-
-	if (!value.data) {
-		copy = l->source->env(l->source->context, arena_str(l->arena, name));
-		if (!copy)
-			return 0;
-		value = slice_of(copy);
-	}
-	copy = load_copy(l, at, value);
-	if (!copy)
-		return ERR_LIMIT;
-	map_set(m, name, (void *)(uintptr_t)copy);
-	return 0;
-}
-
-static int add_env_text(struct loader *l, const struct yaml *at, const char *path,
-			struct slice text, struct map *m)
-{
-	struct environment file = { text, 0 };
-	struct slice name, value;
-	int err;
-
-	while ((err = environment_next(&file, &name, &value, l->msg)) > 0) {
-		err = add_env_line(l, at, name, value, m);
-		if (err < 0)
-			return err;
-	}
-	if (err < 0)
-		errmsg_prefix(l->msg, err, "%s", path);
-	return err < 0 ? load_placed(l, err, at) : 0;
-}
-
-static int add_env_file(struct loader *l, const struct yaml *at, const char *path, struct map *m)
-{
-	const char *whole = path;
-	struct buf text;
-	int err;
-
-	if (strlen(path) > LOAD_NAME_MAX)
-		return load_fail(l, at, "the path is longer than %d bytes", LOAD_NAME_MAX);
-	if (path[0] != '/')
-		whole = arena_printf(l->arena, "%s/%s", l->source->dir, path);
-	buf_init(&text, STACK_ENV_FILE_MAX);
-	err = l->source->read(l->source->context, whole, &text, l->msg);
-	if (err < 0)
-		err = load_placed(l, err, at);
-	else
-		err = add_env_text(l, at, path, buf_slice(&text), m);
-	buf_done(&text);
-	return err;
-}
-
-struct env_file {
-	const char *path;
-	int required;
-	const char *format;	/* "raw" or NULL: stacks read all files as raw */
-};
-
-static const struct key env_file_keys[] = {
-	{ "path", value_text, offsetof(struct env_file, path), KEY_LOAD, NULL },
-	{ "required", value_bool, offsetof(struct env_file, required), KEY_LOAD, NULL },
-	{ "format", value_text, offsetof(struct env_file, format), KEY_LOAD, NULL },
-	{ NULL, NULL, 0, KEY_LOAD, NULL },
-};
-
-/* at: a path, or a mapping with more. */
-static int add_one_env_file(struct loader *l, const struct yaml *at, struct map *m)
-{
-	struct env_file file = { .required = 1 };
-	int err = at->type == YAML_MAP ? load_map(l, at, env_file_keys, 0, &file) :
-		value_text(l, at, &file.path);
-
-	if (err == 0 && !file.path)
-		err = load_fail(l, at, "needs a \"path\"");
-	if (err == 0)
-		err = add_env_file(l, at, file.path, m);
-	return err == ERR_NOT_FOUND && !file.required ? 0 : err;
-}
-
-static int add_env_files(struct loader *l, const struct yaml *node, struct map *m)
-{
-	int err = 0;
-
-	if (!node)
-		return 0;
-	load_enter(l, node->key);
-	if (node->type != YAML_LIST)
-		err = add_one_env_file(l, node, m);
-	else
-		err = load_check_list(l, node);
-	for (const struct yaml *at = node->type == YAML_LIST ? node->first : NULL; at && err == 0;
-	     at = at->next)
-		err = add_one_env_file(l, at, m);
-	load_leave(l);
-	return err;
-}
 
 /* Writes the environment. A name without a value gets the caller's value; if the caller has none
  * either, only the name is written. Docker sorts whole lines: DB2=y comes before DB=x. */
 static void write_env(struct loader *l, struct map *m, struct strings *out)
 {
 	for (struct map_entry *e = map_first(m); e; e = map_next(e)) {
-		char *name = arena_str(l->arena, e->key);
-		const char *value = e->value;
+		const char *name = e->value ? NULL : arena_str(l->arena, e->key);
+		const char *value = name ? files_variable(l, name) : e->value;
 
-		if (!value)
-			value = l->source->env(l->source->context, name);
 		load_string(l, out, value ?
 			environment_join(l->arena, e->key, slice_of(value)) : name);
 	}
 	strings_sort(out);
 }
 
-static int load_environment(struct loader *l, const struct draft *d, struct strings *out)
+/* Fills m from the files, and then from the pairs. Both nodes may be NULL. */
+static int load_pairs_over(struct loader *l, const struct yaml *files, const struct yaml *pairs,
+			   struct map *m)
 {
-	struct map m;
 	int err;
 
-	map_init(&m);
-	err = add_env_files(l, d->env_file, &m);
-	if (err == 0 && d->environment && !yaml_is_null(d->environment)) {
-		load_enter(l, d->environment->key);
-		err = value_pairs(l, d->environment, &m);
+	map_init(m);
+	err = files_load_pairs(l, files, m);
+	if (err == 0 && !yaml_is_null(pairs)) {
+		load_enter(l, pairs->key);
+		err = value_pairs(l, pairs, m);
 		load_leave(l);
 	}
+	return err;
+}
+
+static int load_env_and_labels(struct loader *l, struct draft *d)
+{
+	struct map m;
+	int err = load_pairs_over(l, d->env_file, d->environment, &m);
+
 	if (err == 0)
-		write_env(l, &m, out);
+		write_env(l, &m, &d->c.env);
 	map_done(&m);
+	if (err < 0)
+		return err;
+	err = load_pairs_over(l, d->label_file, d->labels, &m);
+	d->c.labels = load_labels_of(l, &m);
 	return err;
 }
 
@@ -358,21 +261,34 @@ static int add_host(struct loader *l, const struct yaml *at, struct slice text, 
 	return load_spend(l, at, text.len);
 }
 
-static int load_hosts(struct loader *l, const struct yaml *node, struct strings *out)
+/* A name in a mapping has an address, or a list of addresses. */
+static int add_named_hosts(struct loader *l, const struct yaml *node, struct strings *out)
 {
-	struct labels pairs = { NULL, 0 };
+	struct map sorted;
 	int err = 0;
 
-	if (!node)
-		return 0;
-	if (node->type == YAML_MAP) {
-		err = value_labels(l, node, &pairs);
-		for (uint32_t i = 0; i < pairs.count && err == 0; i++)
-			err = add_host(l, node, slice_of(environment_join(l->arena,
-				slice_of(pairs.items[i].key), slice_of(pairs.items[i].value))),
-				out);
-		return err;
+	map_init(&sorted);
+	for (struct yaml *host = node->first; host; host = host->next)
+		map_set(&sorted, host->key, host);
+	for (struct map_entry *e = map_first(&sorted); e && err == 0; e = map_next(e)) {
+		struct strings all = { NULL, 0 };
+
+		err = yaml_is_null(e->value) ? load_fail(l, e->value, "must be NAME:ADDRESS") :
+			value_string_or_list(l, e->value, &all);
+		for (uint32_t i = 0; i < all.count && err == 0; i++)
+			err = add_host(l, e->value, slice_of(environment_join(l->arena, e->key,
+				slice_of(all.items[i]))), out);
 	}
+	map_done(&sorted);
+	return err;
+}
+
+static int load_hosts(struct loader *l, const struct yaml *node, struct strings *out)
+{
+	int err;
+
+	if (node->type == YAML_MAP)
+		return add_named_hosts(l, node, out);
 	err = load_check_list(l, node);
 	for (const struct yaml *item = node->first; item && err == 0; item = item->next) {
 		if (item->type != YAML_SCALAR)
@@ -396,7 +312,7 @@ static int finish_container(struct loader *l, const struct yaml *node, struct dr
 	if (!reference_is_valid(slice_of(d->c.image)))
 		return load_fail(l, yaml_get(node, "image"), "image \"%s\" is not a valid name",
 				 d->c.image);
-	err = load_environment(l, d, &d->c.env);
+	err = load_env_and_labels(l, d);
 	if (err == 0 && d->extra_hosts) {
 		load_enter(l, SLICE("extra_hosts"));
 		err = load_hosts(l, d->extra_hosts, &d->c.hosts);
@@ -438,6 +354,21 @@ static struct service_mode mode_of(struct arena *a, const struct deploy *d)
 	return mode;
 }
 
+/* Gives *to the amounts of `from` that it lacks. */
+static void add_amounts(struct resource_limits **to, struct resource_limits *from)
+{
+	if (!from->nano_cpus && !from->memory_bytes && !from->pids)
+		return;
+	if (!*to)
+		*to = from;
+	if (!(*to)->nano_cpus)
+		(*to)->nano_cpus = from->nano_cpus;
+	if (!(*to)->memory_bytes)
+		(*to)->memory_bytes = from->memory_bytes;
+	if (!(*to)->pids)
+		(*to)->pids = from->pids;
+}
+
 static void finish_spec(struct loader *l, struct draft *d, struct service_spec *spec)
 {
 	struct task_spec *task = &spec->task_template;
@@ -448,6 +379,10 @@ static void finish_spec(struct loader *l, struct draft *d, struct service_spec *
 	spec->labels = labels_with(l->arena, &labels, STACK_IMAGE_LABEL, d->c.image);
 	d->c.image = reference_familiar(l->arena, d->c.image);
 	task->container_spec = &d->c;
+	add_amounts(&d->deploy.resources.limits, &d->limits);
+	add_amounts(&d->deploy.resources.reservations, &d->reservations);
+	if (!d->deploy.replicas)
+		d->deploy.replicas = d->scale;
 	task->resources = &d->deploy.resources;
 	task->placement = &d->deploy.placement;
 	task->log_driver = d->logging;
@@ -495,7 +430,7 @@ static int load_service(struct loader *l, const struct yaml *node)
 	if (err == 0 && yaml_is_null(node))
 		err = load_fail(l, node, "must be a mapping");
 	if (err == 0)
-		err = load_map(l, node, service_keys, KEYS_EXTENSIONS, d);
+		err = load_map(l, node, service_keys, d);
 	if (err == 0)
 		err = finish_container(l, node, d);
 	if (err == 0 && d->restart) {

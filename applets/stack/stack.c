@@ -8,10 +8,10 @@
 #include "applets/stack/changes.h"
 #include "applets/stack/config.h"
 #include "applets/stack/plan.h"
+#include "applets/stack/send.h"
 #include "applets/stack/stack.h"
 #include "applets/cli/task_table.h"
 #include "base/map.h"
-#include "base/mem.h"
 #include "codec/yaml.h"
 #include "model/service.h"
 
@@ -33,89 +33,6 @@ static int get_state(struct cli *cli, struct plan_state *s, struct errmsg *msg)
 	return err;
 }
 
-/* Appends the steps as one request's body (applets/manager/api/batch.c). */
-static void write_batch(const struct plan_step *steps, uint32_t n, struct buf *out)
-{
-	struct json_writer w;
-
-	json_begin(&w, out);
-	json_open_object(&w);
-	json_write_key(&w, "Requests");
-	json_open_array(&w);
-	for (uint32_t i = 0; i < n; i++) {
-		json_open_object(&w);
-		json_put_str(&w, "About", steps[i].about);
-		json_put_str(&w, "Method", steps[i].method);
-		json_put_str(&w, "Path", steps[i].path);
-		if (steps[i].body.len) {
-			json_write_key(&w, "Body");
-			json_write_raw(&w, steps[i].body);
-		}
-		json_close_object(&w);
-	}
-	json_close_array(&w);
-	json_close_object(&w);
-}
-
-/* Makes the changes of all these steps, or none. */
-static int send_steps(struct cli *cli, const struct plan_step *steps, uint32_t n,
-		      struct errmsg *msg)
-{
-	struct buf body;
-	int err;
-
-	buf_init(&body, CLI_TEXT_MAX);
-	write_batch(steps, n, &body);
-	err = cli_send(cli, "POST", "/swarm/batch", buf_slice(&body), msg);
-	if (body.len)
-		mem_wipe(body.data, body.len);
-	buf_done(&body);
-	for (uint32_t i = 0; i < n && err == 0; i++)
-		cli_printf(cli, CLI_OUT, "%s\n", steps[i].line);
-	return err;
-}
-
-/* Sends a secret or config alone, if that does not change what tasks have: it is new, or has the
- * same data as before. Returns 1 if so, 0 if it is changed, or an error. */
-static int send_ahead(struct cli *cli, const struct plan_step *step, struct errmsg *msg)
-{
-	struct slice path = slice_of(step->path);
-	struct plan_step alone = *step;
-	int err;
-
-	alone.path = arena_str(cli->arena, slice_cut(&path, '&'));	/* without rotate=1 */
-	err = send_steps(cli, &alone, 1, msg);
-	return err == 0 ? 1 : err == ERR_INVALID && step->before ? 0 : err;
-}
-
-/* Carries out a plan as one change. If that is too large for one request, secrets and configs that
- * change nothing yet precede it. */
-static int run_plan(struct cli *cli, const struct plan *plan, struct errmsg *msg)
-{
-	struct plan_step *rest = arena_array(cli->arena, plan->steps.count, sizeof(*rest));
-	uint32_t n = 0;
-	size_t size = 0;
-
-	for (uint32_t i = 0; i < plan->steps.count; i++)
-		size += LIST_AT(&plan->steps, struct plan_step, i)->body.len;
-	for (uint32_t i = 0; i < plan->steps.count; i++) {
-		const struct plan_step *step = LIST_AT(&plan->steps, struct plan_step, i);
-		int sent = size > STACK_REQUEST_MAX && step->is_payload ?
-			send_ahead(cli, step, msg) : 0;
-
-		if (sent < 0)
-			return sent;
-		if (sent)
-			size -= step->body.len;
-		else
-			rest[n++] = *step;
-	}
-	if (size > STACK_REQUEST_MAX)
-		return errmsg_set(msg, ERR_LIMIT, "the changes have %zu bytes, but only %d can be "
-			"made at once: deploy some of the services first", size, STACK_REQUEST_MAX);
-	return n ? send_steps(cli, rest, n, msg) : 0;
-}
-
 /* Returns 1 if the plan failed because somebody else changed an object since it was made: then a
  * new plan may succeed. */
 static int is_outdated(int err)
@@ -126,8 +43,8 @@ static int is_outdated(int err)
 /* ---- deploy -------------------------------------------------------------------- */
 
 struct deploy_options {
-	struct strings files;
-	int prune, detach, quiet, with_registry_auth;
+	struct strings files, env_files;
+	int prune, detach, quiet, with_registry_auth, skip_interpolation;
 	struct option_number resolve_image;
 };
 
@@ -140,11 +57,11 @@ static const char *get_env(void *context, const char *name)
 	return cli->env(cli, name);
 }
 
-static int read_env_file(void *context, const char *path, struct buf *out, struct errmsg *msg)
+static int read_for_loader(void *context, const char *path, struct buf *out, struct errmsg *msg)
 {
 	struct cli *cli = context;
 
-	return cli->read_file(cli, path, STACK_ENV_FILE_MAX, out, msg);
+	return cli->read_file(cli, path, out->max, out, msg);
 }
 
 /* Returns the base folder for relative paths in the file: the file's own folder; for standard
@@ -175,9 +92,10 @@ static int read_compose(struct cli *cli, const char *path, struct stack_source *
 }
 
 /* Loads all files of -c. Paths in them are relative to the first one. */
-static int load_files(struct cli *cli, const char *name, const struct strings *files,
-		      struct stack *stack, struct errmsg *msg)
+static int load_files(struct cli *cli, const char *name, struct stack *stack, struct errmsg *msg)
 {
+	const struct deploy_options *o = cli->options;
+	const struct strings *files = &o->files;
 	struct stack_source *sources = arena_array(cli->arena, files->count, sizeof(*sources));
 	struct buf *texts = arena_array(cli->arena, files->count, sizeof(*texts));
 	int err = 0;
@@ -191,9 +109,16 @@ static int load_files(struct cli *cli, const char *name, const struct strings *f
 			sources[i - 1].over = &sources[i];
 	}
 	sources->dir = folder_of(cli, strcmp(files->items[0], "-") == 0 ? NULL : files->items[0]);
+	for (uint32_t i = 0; i < o->env_files.count; i++) {
+		const char *path = o->env_files.items[i];
+
+		sources->env_files = strings_with(cli->arena, &sources->env_files, *path == '/' ?
+			path : arena_printf(cli->arena, "%s/%s", cli->folder(cli), path));
+	}
+	sources->skip_interpolation = o->skip_interpolation == OPTION_YES;
 	sources->context = cli;
 	sources->env = get_env;
-	sources->read = read_env_file;
+	sources->read = read_for_loader;
 	if (err == 0)
 		err = stack_load(cli->arena, name, sources, stack, msg);
 	for (uint32_t i = 0; i < files->count; i++)
@@ -226,7 +151,7 @@ static int load_stack(struct cli *cli, const char *name, struct stack *stack, in
 	if (o->files.count == 0)
 		*status = cli_usage(cli, "give a --compose-file");
 	else if (stack_check_name(name, &msg) < 0 ||
-		 load_files(cli, name, &o->files, stack, &msg) < 0)
+		 load_files(cli, name, stack, &msg) < 0)
 		*status = cli_failed(cli, &msg);
 	else
 		return 0;
@@ -331,7 +256,7 @@ static int deploy_stack(struct cli *cli)
 		if (o->with_registry_auth == OPTION_YES &&
 		    add_logins(cli, &stack, &plan, &msg) < 0)
 			return cli_failed(cli, &msg);
-		err = run_plan(cli, &plan, &msg);
+		err = send_plan(cli, &plan, &msg);
 	}
 	if (err < 0)
 		return cli_failed(cli, &msg);
@@ -357,6 +282,8 @@ static int diff_stack(struct cli *cli)
 	if (load_stack(cli, cli->args[0], &stack, &status) < 0 ||
 	    plan_stack(cli, &stack, &state, &plan, &status) < 0)
 		return status;
+	if (send_comparisons(cli, &plan, &msg) < 0)
+		return cli_failed(cli, &msg);
 	cli->warning = NULL;	/* about images whose digest stays as it is */
 	buf_init(&out, CLI_TEXT_MAX);
 	changes_write(cli->arena, &plan, &state, &out);
@@ -370,6 +297,7 @@ static int diff_stack(struct cli *cli)
 
 static int print_config(struct cli *cli)
 {
+	const struct deploy_options *o = cli->options;
 	struct stack stack;
 	struct buf out;
 	int status;
@@ -377,10 +305,12 @@ static int print_config(struct cli *cli)
 	if (load_stack(cli, "stack", &stack, &status) < 0)
 		return status;
 	buf_init(&out, CLI_TEXT_MAX);
-	config_write(stack.tree, &out);
-	cli_write(cli, CLI_OUT, &out);
+	config_write(stack.tree, o->skip_interpolation == OPTION_YES, &out);
+	status = out.failed ? cli_fail(cli, "the result has more than %d bytes", CLI_TEXT_MAX) : 0;
+	if (status == 0)
+		cli_write(cli, CLI_OUT, &out);
 	buf_done(&out);
-	return 0;
+	return status;
 }
 
 /* ---- rm ------------------------------------------------------------------------ */
@@ -538,7 +468,7 @@ static int remove_stack(struct cli *cli, const char *name, struct plan *plan, st
 			cli_printf(cli, CLI_ERR, "Nothing found in stack: %s\n", name);
 			return 0;
 		}
-		err = run_plan(cli, plan, msg);
+		err = send_plan(cli, plan, msg);
 	}
 	return err < 0 ? cli_failed(cli, msg) : 0;
 }
@@ -675,7 +605,10 @@ static int list_tasks(struct cli *cli)
 
 #define COMPOSE_FILES { "compose-file", 'c', OPTION_LIST, "file", NULL, \
 	"A compose file, or - for standard input; later files win", \
-	offsetof(struct deploy_options, files), NULL }
+	offsetof(struct deploy_options, files), NULL }, \
+	{ "env-file", 0, OPTION_LIST, "file", NULL, \
+	"A file with values for ${VARIABLES}, such as .env", \
+	offsetof(struct deploy_options, env_files), NULL }
 #define PRUNE { "prune", 0, OPTION_FLAG, NULL, NULL, "Remove what the files do not have", \
 	offsetof(struct deploy_options, prune), NULL }
 
@@ -688,7 +621,12 @@ static int list_tasks(struct cli *cli)
 
 static const char *const resolve_choices[] = { "always", "changed", "never", NULL };
 
-static const struct option config_options[] = { COMPOSE_FILES, { .name = NULL } };
+static const struct option config_options[] = {
+	COMPOSE_FILES,
+	{ "skip-interpolation", 0, OPTION_FLAG, NULL, NULL, "Only merge the files; variables stay",
+	  offsetof(struct deploy_options, skip_interpolation), NULL },
+	{ .name = NULL },
+};
 static const struct option diff_options[] = {
 	COMPOSE_FILES, PRUNE, RESOLVE_IMAGE, REGISTRY_AUTH, { .name = NULL },
 };

@@ -2,6 +2,7 @@
  *
  *	stack.c		deploy rm ls ps services: tables and requests
  *	plan.c		computes the requests to the API
+ *	send.c		sends them as one change
  *	load.c		compose files: tables, messages; each section has its own file
  */
 #ifndef SB_STACK_STACK_H
@@ -13,8 +14,6 @@ enum {
 				 * s */
 	STACK_SILENT_MS = 2000,	/* for `rm`: then it says what it waits for */
 	STACK_POLL_MS = 100,
-	/* Bytes of changes in one request; a manager accepts 2 MB. */
-	STACK_REQUEST_MAX = 1500000,
 };
 
 extern const struct command stack_commands[];

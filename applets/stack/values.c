@@ -4,6 +4,7 @@
 
 #include "applets/stack/private.h"
 #include "applets/cli/words.h"
+#include "base/ascii.h"
 #include "base/timefmt.h"
 
 int value_node(struct loader *l, const struct yaml *value, void *to)
@@ -58,14 +59,54 @@ int value_bool_opt(struct loader *l, const struct yaml *value, void *to)
 	return value_bool(l, value, flag);
 }
 
+static int cut_one_of(struct slice *rest, const char *chars)
+{
+	if (rest->len == 0 || !memchr(chars, rest->data[0], strlen(chars)))
+		return 0;
+	*rest = slice_skip(*rest, 1);
+	return 1;
+}
+
+/* Parses an integer as YAML 1.1 writes it: 12, -12, 1_000, 0x1f, 0b11, and octal 0o17 or 017. */
+static int parse_yaml_integer(struct slice s, int64_t *to)
+{
+	static const char digits[] = "0123456789abcdef";
+	int is_negative = slice_has_prefix(s, "-");
+	int64_t n = 0, base = 10;
+
+	(void)cut_one_of(&s, "+-");	/* the sign may be missing */
+	if (s.len > 1 && cut_one_of(&s, "0"))
+		base = cut_one_of(&s, "xX") ? 16 : cut_one_of(&s, "bB") ? 2 :
+			cut_one_of(&s, "oO") ||
+			(slice_find(s, '8') == s.len && slice_find(s, '9') == s.len) ? 8 : 10;
+	for (size_t i = 0; i < s.len; i++) {
+		const char *digit = memchr(digits, ascii_lower(s.data[i]), (size_t)base);
+
+		if (i && s.data[i] == '_')
+			continue;
+		if (!digit || n > (INT64_MAX - (digit - digits)) / base)
+			return ERR_INVALID;
+		n = n * base + (digit - digits);
+	}
+	*to = is_negative ? -n : n;
+	return s.len ? 0 : ERR_INVALID;
+}
+
+/* A quoted number and the value of a variable are decimal. */
+static int parse_integer_of(const struct yaml *value, int64_t *to)
+{
+	return value->plain ? parse_yaml_integer(value->text, to) : slice_to_i64(value->text, to);
+}
+
 int value_count(struct loader *l, const struct yaml *value, void *to)
 {
+	int64_t *n = to;
 	struct slice s;
 
 	if (read_scalar(l, value, "a number", &s) < 0)
 		return ERR_INVALID;
-	return slice_to_u64(s, INT64_MAX, to) < 0 ? refuse_scalar(l, value, "a number, 0 or more") :
-		0;
+	return parse_integer_of(value, n) < 0 || *n < 0 ?
+		refuse_scalar(l, value, "a number, 0 or more") : 0;
 }
 
 int value_count_opt(struct loader *l, const struct yaml *value, void *to)
@@ -82,7 +123,7 @@ int value_integer(struct loader *l, const struct yaml *value, void *to)
 
 	if (read_scalar(l, value, "a number", &s) < 0)
 		return ERR_INVALID;
-	return slice_to_i64(s, to) < 0 ? refuse_scalar(l, value, "a number") : 0;
+	return parse_integer_of(value, to) < 0 ? refuse_scalar(l, value, "a number") : 0;
 }
 
 int value_duration(struct loader *l, const struct yaml *value, void *to)
@@ -124,25 +165,12 @@ int value_nano(struct loader *l, const struct yaml *value, void *to)
 	return 0;
 }
 
-/* In YAML 1.1, a number that begins with 0 is octal. */
 int value_mode(struct loader *l, const struct yaml *at, void *to)
 {
 	int64_t *mode = to;
-	struct slice text = at->text;
-	int64_t base = text.len > 1 && text.data[0] == '0' ? 8 : 10;
 
-	*mode = 0;
-	for (size_t i = 0; i < text.len && *mode <= 07777; i++) {
-		int64_t digit = text.data[i] - '0';
-
-		if (digit < 0 || digit >= base)
-			return load_fail(l, at, "\"%.*s\" is not a mode such as 0440",
-				SLICE_SHOWN(text));
-		*mode = *mode * base + digit;
-	}
-	if (at->type == YAML_SCALAR && text.len && *mode <= 07777)
-		return 0;
-	return load_fail(l, at, "\"%.*s\" is not a mode such as 0440", SLICE_SHOWN(text));
+	return parse_yaml_integer(at->text, mode) < 0 || *mode < 0 || *mode > 07777 ?
+		refuse_scalar(l, at, "a mode such as 0440") : 0;
 }
 
 int value_choice(struct loader *l, const struct yaml *value, const char *const *names, int *to)
@@ -212,19 +240,15 @@ int value_command(struct loader *l, const struct yaml *value, void *to)
 
 /* ---- key=value ----------------------------------------------------------------- */
 
+/* value: the end of a scalar's text, so a NUL follows it. */
 static int put_pair(struct loader *l, const struct yaml *at, struct slice key, struct slice value,
 		    struct map *m)
 {
-	const char *copy = value.data ? load_copy(l, at, value) : NULL;
-
-	if (value.data && !copy)
-		return ERR_LIMIT;
 	if (key.len == 0)
 		return load_fail(l, at, "has an empty name");
-	/* Check the key's size too; the map makes its own copy. */
-	if (!load_copy(l, at, key))
+	if (load_spend(l, at, key.len + value.len) < 0)
 		return ERR_LIMIT;
-	map_set(m, key, (void *)(uintptr_t)copy);
+	map_set(m, key, (void *)(uintptr_t)value.data);
 	return 0;
 }
 
@@ -240,24 +264,6 @@ static size_t cut_digits(struct slice *rest)
 	return n;
 }
 
-static size_t cut_hexadecimal(struct slice *rest)
-{
-	size_t n = 0;
-
-	while (n < rest->len && memchr("0123456789abcdefABCDEF_", rest->data[n], 23))
-		n++;
-	*rest = (struct slice){ rest->data + n, rest->len - n };
-	return n;
-}
-
-static int cut_one_of(struct slice *rest, const char *chars)
-{
-	if (rest->len == 0 || !memchr(chars, rest->data[0], strlen(chars)))
-		return 0;
-	*rest = (struct slice){ rest->data + 1, rest->len - 1 };
-	return 1;
-}
-
 /* Returns 1 if s is a number or a date that Docker's client writes differently, because it reads it
  * as YAML: 022 becomes 18, and 1.10 becomes 1.1. */
 static int is_rewritten_number(struct slice s)
@@ -265,16 +271,18 @@ static int is_rewritten_number(struct slice s)
 	struct slice rest = s, digits;
 	int plus = slice_has_prefix(s, "+"), point, power;
 	size_t whole, part = 0;
+	int64_t n;
 
 	if (s.len == 0)
 		return 0;
 	cut_one_of(&rest, "+-");
 	digits = rest;
 	whole = cut_digits(&rest);
-	if (whole == 4 && s.len == 10 && rest.data[0] == '-' && rest.data[3] == '-')
-		return 1;
-	if (whole == 1 && digits.data[0] == '0' && cut_one_of(&rest, "xob"))
-		return cut_hexadecimal(&rest) && rest.len == 0;
+	if (whole == 4 && cut_one_of(&rest, "-"))
+		return cut_digits(&rest) && cut_one_of(&rest, "-") && cut_digits(&rest) &&
+			(rest.len == 0 || cut_one_of(&rest, "Tt "));
+	if (parse_yaml_integer(s, &n) == 0)
+		return plus || slice_find(s, '_') < s.len || (digits.data[0] == '0' && s.len > 1);
 	point = cut_one_of(&rest, ".");
 	if (point)
 		part = cut_digits(&rest);
@@ -285,6 +293,10 @@ static int is_rewritten_number(struct slice s)
 	}
 	if (rest.len || whole + part == 0 || power < 0)
 		return 0;
+	/* Go writes large and small numbers with an exponent, and rounds to 17 digits. */
+	if (point ? whole > 6 || whole + part > 16 || slice_has_prefix(digits, "0.0000") :
+	    whole > 18)
+		return 1;
 	return plus || power || slice_find(s, '_') < s.len ||
 		(whole > 1 && digits.data[0] == '0') ||
 		(point && (whole == 0 || part == 0 || s.data[s.len - 1] == '0'));
@@ -297,9 +309,6 @@ static int put_member(struct loader *l, const struct yaml *child, struct map *m)
 	if (child->type != YAML_SCALAR)
 		return load_fail(l, child, "\"%.*s\" must be a text, a number or nothing",
 			SLICE_SHOWN(child->key));
-	if (child->plain && (slice_is_nocase(value, "true") || slice_is_nocase(value, "false")))
-		return load_fail(l, child, "\"%.*s\": %.*s is not a text: write it in quotes",
-			SLICE_SHOWN(child->key), SLICE_SHOWN(value));
 	if (child->plain && is_rewritten_number(value))
 		load_warn(l, child, "\"%.*s\": %.*s is kept as it is written; docker's client "
 			"would change the number: write it in quotes",

@@ -42,7 +42,8 @@ def main():
         with open(large, "w") as file:
             file.write(compose(5100, "x" * 880))
         for _ in range(ROUNDS):
-            times["swarmbox"].append(run([SWARMBOX, "stack", "deploy", "-d", "-c", small, "b"]))
+            times["swarmbox"].append(run([SWARMBOX, "stack", "deploy", "-d", "--resolve-image", "never",
+                                          "-c", small, "b"]))
             run([SWARMBOX, "stack", "rm", "b"])
             times["docker"].append(run(["docker", "stack", "deploy", "-d", "--resolve-image", "never",
                                         "-c", small, "b"],

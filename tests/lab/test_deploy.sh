@@ -71,11 +71,27 @@ check "diff finds nothing" is "" sb 1 stack diff -c "$files/shop.yml" shop
 echo key-2 >"$files/key.txt"
 echo site-2 >"$files/site.conf"
 check "diff finds the new content" has 'config shop_site' sb 1 stack diff -c "$files/shop.yml" shop
+check "also a secret's" has 'secret shop_key' sb 1 stack diff -c "$files/shop.yml" shop
 check "it is deployed" sb 1 stack deploy -q -c "$files/shop.yml" shop
 check "all tasks have the new secret" is key-2 all_read /run/secrets/key
 check "and the new config" is site-2 all_read /etc/site.conf
 check "only one of each remains" eventually 20 is "1 1" x 1 sh -c \
 	"echo \$($SWARMBOX secret ls -q | wc -l) \$($SWARMBOX config ls -q | wc -l)"
+
+echo "-- configs that do not fit into one log entry"
+# deploy_large LETTER [KEY]: three configs of 1,000,000 such letters, and another key in `deploy`.
+deploy_large() {
+	head -c 1000000 /dev/zero | tr '\0' "$1" >"$files/large"
+	echo "{services: {web: {image: lab/box, configs: [a, b, c], deploy: {replicas: 0, ${2:-}}}},
+	configs: {a: {file: large}, b: {file: large}, c: {file: large}}}" >"$files/large.yml"
+	sb 2 stack deploy -d --resolve-image never -c "$files/large.yml" large
+}
+check "a refused deploy" fails 'service large_web' deploy_large a 'placement: {constraints: [wrong]}'
+check "creates no config" is "" sb 1 config ls -q --filter name=large
+check "they are created" deploy_large a
+check "and replaced" deploy_large b
+check "with all their content" is "" sb 3 stack diff --resolve-image never -c "$files/large.yml" large
+check "and removed" sb 1 stack rm large
 
 echo "-- a leader that fails in the middle"
 mixed=0 old=0 new=0 last=1
@@ -88,7 +104,7 @@ for n in 2 3 4 5 6 7; do
 	sleep "0.0$n"
 	sb_kill $i >/dev/null
 	wait $!
-	start $i >/dev/null
+	eventually 20 start $i >/dev/null
 	eventually 20 sb $i service ls >/dev/null
 	seen=$(versions $other)
 	case $seen in

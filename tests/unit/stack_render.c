@@ -23,26 +23,25 @@ const char stack_env_file[] = "# a comment\n\nFROM_FILE=one two # not a comment\
 
 static int read_env(void *context, const char *path, struct buf *out, struct errmsg *msg)
 {
-	static const char other[] = "services:\n  base: {image: b, user: u, "
-		"extends: root, ports: [\"80:80\"]}\n  root: {image: r, hostname: h}\n";
+	static const char *const files[][2] = {
+		{ "/dir/other.yml", "services:\n  base: {image: b, user: u, extends: root, "
+		  "ports: [\"80:80\"]}\n  root: {image: r, hostname: h}\n" },
+		{ "/dir/nest.yml", "include: [last.yml, nest.yml]\nservices: {nest: {image: n}}" },
+		{ "/dir/last.yml", "services: {last: {image: l}, web: {image: below, tty: true}}" },
+		{ "/dir/sub/a.yml", "services: {sub: {image: s, user: $QUOTED, "
+		  "volumes: [\"./data:/data\"], env_file: [../web.env]}}" },
+		{ "/dir/sub/.env", "QUOTED='of sub' # a comment\n" },
+		{ "/dir/web.env", stack_env_file },
+	};
 
 	(void)context;
-	if (strcmp(path, "/dir/other.yml") == 0) {
-		buf_add_str(out, other);
+	for (size_t i = 0; i < sizeof(files) / sizeof(*files); i++) {
+		if (strcmp(path, files[i][0]) != 0)
+			continue;
+		buf_add_str(out, files[i][1]);
 		return 0;
 	}
-	if (strcmp(path, "/dir/nest.yml") == 0) {
-		buf_add_str(out, "include: [last.yml, nest.yml]\nservices: {nest: {image: n}}\n");
-		return 0;
-	}
-	if (strcmp(path, "/dir/last.yml") == 0) {
-		buf_add_str(out, "services: {last: {image: l}, web: {image: below, tty: true}}\n");
-		return 0;
-	}
-	if (strcmp(path, "/dir/web.env") != 0)
-		return errmsg_set(msg, ERR_NOT_FOUND, "%s: no such file", path);
-	buf_add_str(out, stack_env_file);
-	return 0;
+	return errmsg_set(msg, ERR_NOT_FOUND, "%s: no such file", path);
 }
 
 int stack_load_test(struct arena *a, struct slice text, struct slice over, struct stack *stack,

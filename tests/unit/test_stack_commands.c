@@ -234,9 +234,10 @@ TEST(deploy_warns_and_stops_at_a_refusal)
 	cli_fake_done(&fake);
 }
 
-TEST(large_configs_precede_the_change_that_uses_them)
+TEST(large_configs_are_staged_for_the_change_that_uses_them)
 {
 	static const struct fake_answer answers[] = {
+		{ "POST /configs/create?stage=1", 201, "{\"ID\":\"c1\"}", 0, 0 },
 		{ .request = "GET /services", .status = 200, .body = "[]" },
 		{ .request = "GET /networks", .status = 200, .body = "[]" },
 		{ .request = "POST /swarm/batch", .status = 200, .body = "{}" },
@@ -245,18 +246,14 @@ TEST(large_configs_precede_the_change_that_uses_them)
 	static const char head[] = "services: {web: {image: i}}\nconfigs: {a: {file: f}, "
 		"b: {file: f}}\n#";
 	static char content[1000000];
-	const char *log;
-	int requests = 0;
 
 	memset(content, 'x', sizeof(content) - 1);
 	memcpy(content, head, sizeof(head) - 1);
 	run_stack(answers, content, "deploy -d -c a.yml s");
 	CHECK_INT(fake.status, 0);
-	log = buf_str(&fake.log);
-	for (const char *at = log; (at = strstr(at, "POST /swarm/batch")) != NULL; at++)
-		requests++;
-	CHECK_INT(requests, 2);
-	CHECK(strstr(log, "config s_b") > strstr(strstr(log, "POST") + 1, "POST"));
+	CHECK_INT(count_requests("POST /swarm/batch"), 1);
+	CHECK_INT(count_requests("/configs/create?staged=c1"), 1);
+	CHECK_INT(count_requests("\"Data\""), 2);
 	cli_fake_done(&fake);
 }
 

@@ -71,12 +71,6 @@ static const char *const errors[][2] = {
 	{ "services:\n", "F:1:1: there are no services" },
 	{ "services: {}\n", "F:1:1: services: there are no services" },
 	{ "services: [a]\n", "F:1:1: services: must be a mapping" },
-	{ "version: \"2.1\"\n" WEB,
-	  "F:1:1: unsupported Compose file version \"2.1\": 3 to 3.13 are supported" },
-	{ "version: \"3.14\"\n" WEB,
-	  "F:1:1: unsupported Compose file version \"3.14\": 3 to 3.13 are supported" },
-	{ "version: [3]\n" WEB,
-	  "F:1:1: unsupported Compose file version \"\": 3 to 3.13 are supported" },
 	{ "nam: x\n" WEB, "F:1:1: unknown key \"nam\"" },
 	{ WEB "secrets:\n  a:\n", "F:5:3: secrets.a: a secret needs one of "
 	  "\"file\", \"environment\" and \"external\"" },
@@ -112,8 +106,6 @@ static const char *const errors[][2] = {
 	    "\"S_a123456789b123456789c123456789d123456789e123456789f123456789gh\": names "
 	    "have at most 63 characters" },
 	{ WEB "    foo: 1\n", "F:4:5: services.web: unknown key \"foo\"" },
-	{ WEB "    mem_limit: 1g\n",
-	  "F:4:5: services.web: \"mem_limit\" is not allowed: use deploy.resources.limits.memory" },
 	{ WEB "    extends: gone\n", "F:4:5: there is no service \"gone\"" },
 	{ WEB "include: [gone.yml]\n", "F:4:11: /dir/gone.yml: no such file" },
 	{ WEB "include: {a: b}\n", "F:4:1: must be a list" },
@@ -137,16 +129,12 @@ static const char *const errors[][2] = {
 	{ WEB "    labels: [\"=a\"]\n", "F:4:14: services.web.labels: has an empty name" },
 	{ WEB "    labels:\n      a: [b]\n",
 	  "F:5:7: services.web.labels: \"a\" must be a text, a number or nothing" },
-	{ WEB "    environment:\n      DEBUG: true\n",
-	  "F:5:7: services.web.environment: \"DEBUG\": true is not a text: write it in quotes" },
 	{ WEB "    env_file: nowhere.env\n",
 	  "F:4:5: services.web.env_file: /dir/nowhere.env: no such file" },
 	{ WEB "    env_file: [{path: nowhere.env}]\n",
 	  "F:4:16: services.web.env_file: /dir/nowhere.env: no such file" },
 	{ WEB "    env_file: [{required: false}]\n",
 	  "F:4:16: services.web.env_file: needs a \"path\"" },
-	{ WEB "    scale: 3\n",
-	  "F:4:5: services.web: \"scale\" is not allowed: use deploy.replicas" },
 	{ WEB "    extra_hosts: [a]\n",
 	  "F:4:19: services.web.extra_hosts: must be NAME:ADDRESS" },
 	{ WEB "    ulimits:\n      nofile: many\n",
@@ -319,7 +307,8 @@ TEST(numbers_that_dockers_client_changes_are_named)
 {
 	static const char *const changed[] = {
 		"022", "08", "1.10", "1.0", "0x1F", "0o17", "0b11", "1_000", "1e3", "+5", ".5",
-		"5.", "1.50e2", "2001-01-02",
+		"5.", "1.50e2", "2001-01-02", "2001-1-2", "2001-12-14T21:59:43Z", "0X1f", "-0",
+		"1234567.5", "0.00001", "18446744073709551616",
 	};
 	static const char *const kept[] = {
 		"0", "10", "-3", "1.5", "\"022\"", "1.2.3", "10-20", "0xyz", "1:30", "3f2a", "e3",

@@ -1,0 +1,99 @@
+/* Implements send.h. */
+#include "applets/stack/send.h"
+
+/* Appends the steps as one request's body (applets/manager/api/batch.c). */
+static void write_batch(const struct plan_step *steps, uint32_t n, struct buf *out)
+{
+	struct json_writer w;
+
+	json_begin(&w, out);
+	json_open_object(&w);
+	json_write_key(&w, "Requests");
+	json_open_array(&w);
+	for (uint32_t i = 0; i < n; i++) {
+		json_open_object(&w);
+		json_put_str(&w, "About", steps[i].about);
+		json_put_str(&w, "Method", steps[i].method);
+		json_put_str(&w, "Path", steps[i].path);
+		if (steps[i].body.len) {
+			json_write_key(&w, "Body");
+			json_write_raw(&w, steps[i].body);
+		}
+		json_close_object(&w);
+	}
+	json_close_array(&w);
+	json_close_object(&w);
+}
+
+int send_steps(struct cli *cli, const struct plan_step *steps, uint32_t n, struct errmsg *msg)
+{
+	struct buf body;
+	int err;
+
+	buf_init(&body, CLI_TEXT_MAX);
+	write_batch(steps, n, &body);
+	err = cli_send(cli, "POST", "/swarm/batch", buf_slice(&body), msg);
+	buf_wipe(&body);
+	for (uint32_t i = 0; i < n && err == 0; i++)
+		buf_printf(&body, "%s\n", steps[i].line);
+	if (body.len)
+		cli_write(cli, CLI_OUT, &body);
+	buf_done(&body);
+	return err;
+}
+
+/* Sends a step's body to another path, and parses the answer. */
+static int post_step_to(struct cli *cli, const struct plan_step *step, const char *path,
+			const struct json **root, struct errmsg *msg)
+{
+	const struct cli_request request = { .method = "POST", .path = path, .body = step->body };
+	struct cli_answer answer;
+	int err = cli_call(cli, &request, cli->arena, &answer, msg);
+
+	if (err == 0)
+		err = json_parse(cli->arena, answer.body, root, msg);
+	return err < 0 ? errmsg_prefix(msg, err, "%s", step->about) : 0;
+}
+
+int send_plan(struct cli *cli, struct plan *plan, struct errmsg *msg)
+{
+	struct plan_step *steps = plan->steps.items;
+	size_t rest = 0, data = 0;
+
+	for (uint32_t i = 0; i < plan->steps.count; i++)
+		*(steps[i].payload ? &data : &rest) += steps[i].body.len;
+	if (rest > SEND_BYTES_MAX)
+		return errmsg_set(msg, ERR_LIMIT, "the services have %zu bytes (limit: %d): "
+			"move long texts to configs, or split the stack", rest, SEND_BYTES_MAX);
+	for (uint32_t i = 0; rest + data > SEND_BYTES_MAX; i++) {
+		const struct json *answer = NULL;
+		int err = post_step_to(cli, &steps[i], plan_stage_path(cli->arena, &steps[i]),
+				       &answer, msg);
+
+		if (err < 0)
+			return err;
+		data -= steps[i].body.len;
+		plan_use_staged(cli->arena, &steps[i], json_text(cli->arena, answer, "ID"));
+	}
+	return send_steps(cli, steps, plan->steps.count, msg);
+}
+
+int send_comparisons(struct cli *cli, struct plan *plan, struct errmsg *msg)
+{
+	for (uint32_t i = 0; i < plan->steps.count; i++) {
+		struct plan_step *step = LIST_AT(&plan->steps, struct plan_step, i);
+		struct slice path = slice_of(step->path);
+		const struct json *answer = NULL;
+		int err;
+
+		if (!step->payload || !step->before || step->kind != PAYLOAD_SECRET)
+			continue;
+		path.len = slice_find(path, '&');	/* without rotate=1 */
+		err = post_step_to(cli, step, arena_printf(cli->arena, "%.*s&compare=1",
+							   SLICE_ARGS(path)), &answer, msg);
+		if (err < 0)
+			return err;
+		step->has_new_data = json_is_true(json_get(answer, "Changed"));
+	}
+	return 0;
+}

@@ -1,0 +1,19 @@
+/* send.h - sends the steps of a plan to the manager. Pure.
+ *
+ * All functions return 0, or an error of cli_call with msg.
+ */
+#ifndef SB_STACK_SEND_H
+#define SB_STACK_SEND_H
+#include "applets/cli/cli.h"
+#include "applets/stack/plan.h"
+
+enum { SEND_BYTES_MAX = 1500000 };	/* of the steps' bodies; a log entry has at most 2 MiB */
+
+/* Makes the changes of all these steps or of none, and prints their lines. */
+int send_steps(struct cli *cli, const struct plan_step *steps, uint32_t n, struct errmsg *msg);
+/* Does the same for a plan, whose secrets and configs may have any size together: the manager keeps
+ * their data out of sight until the change. ERR_LIMIT: the rest exceeds SEND_BYTES_MAX. */
+int send_plan(struct cli *cli, struct plan *plan, struct errmsg *msg);
+/* Sets has_new_data in the steps that update a secret. Changes nothing in the swarm. */
+int send_comparisons(struct cli *cli, struct plan *plan, struct errmsg *msg);
+#endif
