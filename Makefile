@@ -110,7 +110,7 @@ parts_fuzz := $(addprefix core/,base/% codec/% crypt/% docker/% http/% model/% n
 	$(addprefix applets/,backup/read.c box/version.c cli/cli.c cli/format.c cli/rows.c cli/words.c \
 	daemon/identity.c daemon/node_file.c dns/names.c tunnel/tunnel.c web/files.c web/gate.c) \
 	$(addprefix applets/machine/,call.c driver.c drivers/% machine.c seed.c sigv4.c ssh.c tree.c \
-	world.c)
+	script.c world.c)
 
 # What a few files get from here.
 # A service file's lines without comments, as a C string: `machine create --swarm` writes them, too.

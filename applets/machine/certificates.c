@@ -168,8 +168,20 @@ static const char *user_name(struct maker *k)
 	return user && *user ? user : "unknown";
 }
 
+/* Returns the path of a file in STORE/certs, or of the file that the user has named instead. */
 static const char *path_in(struct maker *k, const char *name)
 {
+	static const char *const variables[][2] = {
+		{ "ca.pem", "MACHINE_TLS_CA_CERT" }, { "ca-key.pem", "MACHINE_TLS_CA_KEY" },
+		{ "cert.pem", "MACHINE_TLS_CLIENT_CERT" }, { "key.pem", "MACHINE_TLS_CLIENT_KEY" },
+	};
+
+	for (size_t i = 0; i < sizeof(variables) / sizeof(*variables); i++) {
+		const char *path = k->world->env(k->world, variables[i][1]);
+
+		if (path && *path && strcmp(variables[i][0], name) == 0)
+			return path;
+	}
 	return arena_printf(k->arena, "%s/certs/%s", k->store, name);
 }
 
@@ -349,6 +361,13 @@ int64_t certificates_end_s(struct machine *m)
 	begin_making(&k, m->world, m->arena, m->store);
 	return read_store_text(&k, machine_path(m, "server.pem"), &pem, NULL) < 0 ? 0 :
 		web_end_s(slice_of(pem));
+}
+
+int certificates_are_due(struct machine *m)
+{
+	int64_t end_s = certificates_end_s(m), now_s = m->world->wall_ns(m->world) / SECOND_NS;
+
+	return end_s && end_s - now_s < CERTIFICATES_RENEW_DAYS * DAY_S;
 }
 
 struct ssh_version {

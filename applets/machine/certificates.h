@@ -44,6 +44,8 @@ int certificates_server(struct machine *m, int fresh, struct certificates *out,
 int certificates_renew(struct world *w, struct arena *a, const char *store, struct errmsg *msg);
 /* Returns the Unix time at which the machine's server certificate expires; 0: it has none. */
 int64_t certificates_end_s(struct machine *m);
+/* Returns 1 if that time is within CERTIFICATES_RENEW_DAYS. */
+int certificates_are_due(struct machine *m);
 
 /* Requests the engine's version with these certificates, or without TLS if there are none: *version
  * is then "27.3.1". 0; ERR_UNSUPPORTED, the URL is neither tcp:// nor ssh://; or an error whose msg

@@ -1,6 +1,7 @@
 /* Implements driver.h. */
 #include "applets/machine/driver.h"
 #include <string.h>
+#include "applets/machine/script.h"
 #include "applets/machine/ssh.h"
 
 enum {
@@ -100,7 +101,7 @@ int driver_user_data(struct machine *m, const char **data, struct errmsg *msg)
 	struct buf text;
 	int err;
 
-	*data = "";
+	*data = script_for_first_boot(m);
 	if (!*path)
 		return 0;
 	buf_init(&text, USER_DATA_MAX);

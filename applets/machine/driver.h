@@ -101,7 +101,8 @@ int driver_secret(struct machine *m, const char *key, const char **value, struct
 
 /* ---- steps that several drivers have ---- */
 
-/* Reads the file that the setting "UserDataFile" names; "" without one. */
+/* Finds the text for cloud-init: the file that the setting "UserDataFile" names, or else a script
+ * that installs the engine. */
 int driver_user_data(struct machine *m, const char **data, struct errmsg *msg);
 
 /* Stores the machine's address as a provider returned it in `field`. ERR_CORRUPT, with msg, if it

@@ -13,7 +13,7 @@ enum {
 };
 
 #define TABLE_FORMAT "table {{.Name}}\\t{{.Active}}\\t{{.DriverName}}\\t{{.State}}\\t{{.URL}}" \
-	"\\t{{.Swarm}}\\t{{.DockerVersion}}\\t{{.Error}}"
+	"\\t{{.Swarm}}\\t{{.DockerVersion}}\\t{{.CertExpires}}\\t{{.Error}}"
 
 static const char headings[] =
 	"{\"Name\":\"NAME\",\"Active\":\"ACTIVE\",\"ActiveHost\":\"ACTIVE_HOST\","

@@ -4,6 +4,7 @@
 #include "applets/machine/certificates.h"
 #include "applets/machine/context.h"
 #include "applets/machine/driver.h"
+#include "applets/machine/script.h"
 #include "applets/machine/ssh.h"
 #include "base/mem.h"
 
@@ -13,75 +14,49 @@ enum {
 	ANSWER_TRIES = 20, ANSWER_PAUSE_MS = 250,
 };
 
-/* Writes one argument so that both systemd and a shell (/etc/conf.d) read it correctly. % and $ are
- * special for systemd. */
-static void add_argument(struct buf *out, const char *name, const char *value)
+#define ENGINE "HostOptions.EngineOptions."
+
+/* Appends one word as a line. The script quotes each line for the host's service manager. */
+static int add_word_line(struct buf *out, const char *front, const char *value, struct errmsg *msg)
 {
-	buf_printf(out, " \"--%s", name);
-	if (value)
-		buf_add_char(out, '=');
-	for (; value && *value; value++) {
-		if (*value == '"' || *value == '\\')
-			buf_add_char(out, '\\');
-		if (*value == '%' || *value == '$')
-			buf_add_char(out, *value);
-		buf_add_char(out, *value);
-	}
-	buf_add_char(out, '"');
-}
-
-/* Refuses a value that cannot be in a line of a unit file. */
-static int check_line(const char *what, const char *value, struct errmsg *msg)
-{
-	return value[strcspn(value, "\r\n")] ?
-		errmsg_set(msg, ERR_INVALID, "%s: a value with a line break", what) : 0;
-}
-
-static int add_list(struct machine *m, const char *key, const char *name, struct buf *out,
-		    struct errmsg *msg)
-{
-	struct strings list = tree_list(m->arena, m->config,
-		arena_printf(m->arena, "HostOptions.EngineOptions.%s", key));
-
-	for (uint32_t i = 0; i < list.count; i++) {
-		int err = check_line(key, list.items[i], msg);
-
-		if (err < 0)
-			return err;
-		if (name) {
-			add_argument(out, name, list.items[i]);
-		} else {
-			/* --engine-opt k=v becomes --k=v. */
-			struct slice rest = slice_of(list.items[i]);
-			const char *k = arena_str(m->arena, slice_cut(&rest, '='));
-
-			add_argument(out, k, rest.data ? arena_str(m->arena, rest) : NULL);
-		}
-	}
+	if (strpbrk(value, "\r\n"))
+		return errmsg_set(msg, ERR_INVALID, "the engine's option \"%s%s\" has a line break",
+			front, value);
+	buf_add_str(out, front);
+	buf_add_str(out, value);
+	buf_add_char(out, '\n');
 	return 0;
 }
 
-/* Writes the daemon's options that follow the host's own ones. */
-static int write_daemon_options(struct machine *m, struct buf *out, struct errmsg *msg)
+static int add_list(struct machine *m, const char *key, const char *front, struct buf *out,
+		    struct errmsg *msg)
 {
-	const char *storage = tree_text(m->config, "HostOptions.EngineOptions.StorageDriver");
-	int64_t port = driver_number(m, "EnginePort");
+	struct strings list = tree_list(m->arena, m->config,
+		arena_printf(m->arena, ENGINE "%s", key));
+	int err = 0;
+
+	for (uint32_t i = 0; i < list.count && err == 0; i++)
+		err = add_word_line(out, front, list.items[i], msg);
+	return err;
+}
+
+/* Writes the daemon's options that follow the host's own ones. */
+static int write_daemon_options(struct machine *m, int port, struct buf *out, struct errmsg *msg)
+{
+	const char *storage = tree_text(m->config, ENGINE "StorageDriver");
 	int err;
 
-	buf_printf(out, "-H tcp://0.0.0.0:%d --tlsverify --tlscacert=/etc/docker/ca.pem "
-		"--tlscert=/etc/docker/server.pem --tlskey=/etc/docker/server-key.pem",
-		port ? (int)port : MACHINE_ENGINE_PORT);
-	add_argument(out, "label", arena_printf(m->arena, "provider=%s", m->driver->name));
-	if (*storage)
-		add_argument(out, "storage-driver", storage);
-	err = check_line("--engine-storage-driver", storage, msg);
+	buf_printf(out, "--host=tcp://0.0.0.0:%d\n--tlsverify\n--tlscacert=/etc/docker/ca.pem\n"
+		"--tlscert=/etc/docker/server.pem\n--tlskey=/etc/docker/server-key.pem\n"
+		"--label=provider=%s\n", port, m->driver->name);
+	err = *storage ? add_word_line(out, "--storage-driver=", storage, msg) : 0;
 	if (err == 0)
-		err = add_list(m, "Labels", "label", out, msg);
+		err = add_list(m, "Labels", "--label=", out, msg);
 	if (err == 0)
-		err = add_list(m, "InsecureRegistry", "insecure-registry", out, msg);
+		err = add_list(m, "InsecureRegistry", "--insecure-registry=", out, msg);
 	if (err == 0)
-		err = add_list(m, "RegistryMirror", "registry-mirror", out, msg);
-	return err < 0 ? err : add_list(m, "ArbitraryFlags", NULL, out, msg);
+		err = add_list(m, "RegistryMirror", "--registry-mirror=", out, msg);
+	return err < 0 ? err : add_list(m, "ArbitraryFlags", "--", out, msg);
 }
 
 static void write_variable(struct machine *m, struct buf *out, const char *name, const char *value)
@@ -91,42 +66,30 @@ static void write_variable(struct machine *m, struct buf *out, const char *name,
 	buf_add_char(out, '\n');
 }
 
-static int write_environment(struct machine *m, struct buf *out, struct errmsg *msg)
-{
-	struct strings env = tree_list(m->arena, m->config, "HostOptions.EngineOptions.Env");
-
-	for (uint32_t i = 0; i < env.count; i++) {
-		int err = check_line("--engine-env", env.items[i], msg);
-
-		if (err < 0)
-			return err;
-		buf_printf(out, "Environment=\"%s\"\n", env.items[i]);
-	}
-	return 0;
-}
-
 static int write_script(struct machine *m, const struct certificates *c, unsigned flags,
 			struct buf *out, struct errmsg *msg)
 {
 	struct buf options, environment;
-	int err;
+	int err, port = (int)driver_number(m, "EnginePort");
 
+	port = port ? port : MACHINE_ENGINE_PORT;
+	buf_printf(out, "port=%d\n", port);
 	buf_init(&options, 64 << 10);
 	buf_init(&environment, 64 << 10);
-	err = write_daemon_options(m, &options, msg);
+	err = write_daemon_options(m, port, &options, msg);
 	if (err == 0)
-		err = write_environment(m, &environment, msg);
+		err = add_list(m, "Env", "", &environment, msg);
 	write_variable(m, out, "options", buf_str(&options));
 	write_variable(m, out, "environment", buf_str(&environment));
 	buf_done(&options);
 	buf_done(&environment);
-	write_variable(m, out, "install_url",
-		tree_text(m->config, "HostOptions.EngineOptions.InstallURL"));
-	write_variable(m, out, "upgrade", flags & PROVISION_UPGRADE ? "1" : "");
+	write_variable(m, out, "install_url", tree_text(m->config, ENGINE "InstallURL"));
+	write_variable(m, out, "upgrade", flags & PROVISION_UPGRADE ? "upgrade" : "");
 	write_variable(m, out, "ca", c->authority);
 	write_variable(m, out, "cert", c->server);
 	write_variable(m, out, "key", c->server_key);
-	buf_add_str(out, provision_script);
+	buf_add_str(out, script_engine);
+	buf_add_str(out, script_setup);
 	buf_add_str(out, "provision </dev/null\n");
 	return err;
 }

@@ -2,7 +2,8 @@
  *
  * One shell script over one SSH connection does everything (script.c), on Debian, Ubuntu, Raspberry
  * Pi OS, Fedora, the RHEL family, Amazon Linux, Alpine, Arch, SUSE and Flatcar. It only writes what
- * differs, so a second run changes nothing and restarts nothing.
+ * differs, so a second run changes nothing and restarts nothing. Where the driver has cloud-init,
+ * that has already installed the engine.
  */
 #ifndef SB_MACHINE_PROVISION_H
 #define SB_MACHINE_PROVISION_H
@@ -17,8 +18,4 @@ enum provision_flags {
 /* Provisions the host, and waits until its engine answers over TLS. Errors of ssh.h and
  * certificates.h. */
 int provision_run(struct machine *m, unsigned flags, struct errmsg *msg);
-
-/* The constant part of the script: functions in POSIX sh. Variables precede it, and a call follows
- * it. */
-extern const char provision_script[];
 #endif

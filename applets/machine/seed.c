@@ -4,12 +4,13 @@
  */
 #include "applets/machine/seed.h"
 #include <string.h>
+#include "applets/machine/script.h"
 
 enum {
 	SECTOR = 2048,
 	VOLUME_AT = 16, END_AT, PATHS_AT, PATHS_BIG_AT, FOLDER_AT, FILES_AT,	/* sectors */
 	PATHS_BYTES = 10, RECORD_BYTES = 33,
-	FILES = 3, SEED_MAX = 256 << 10,
+	FILES = 4, SEED_MAX = 256 << 10,
 };
 
 struct seed_file {
@@ -138,6 +139,7 @@ int seed_write(struct machine *m, const char *network, struct errmsg *msg)
 		return err;
 	files[2] = (struct seed_file){ "user-data", slice_of(arena_printf(m->arena,
 		"#cloud-config\ndisable_root: false\nssh_authorized_keys:\n- %s\n", key)) };
+	files[3] = (struct seed_file){ "vendor-data", slice_of(script_for_first_boot(m)) };
 	buf_init(&image, SEED_MAX);
 	build_image(files, &image);
 	err = m->world->write_file(m->world, machine_path(m, SEED_NAME), buf_slice(&image), 0600,

@@ -143,6 +143,10 @@ static int open_connected(struct cli *cli, struct machine *m, int *has_certifica
 	if (err == 0 && !m->driver->engine_only)
 		err = certificates_ask(m, &c, &version, &msg);
 	*has_certificates = *c.cert != 0;
+	/* A new certificate restarts the engine, so the user chooses the time. */
+	if (err == 0 && certificates_are_due(m))
+		cli_printf(cli, CLI_ERR, "warning: the engine's certificate expires soon: "
+			"'swarmbox machine provision %s' renews it\n", m->name);
 	if (err == 0)
 		return 0;
 	return cli_fail(cli, "%s: Error checking TLS connection: %s. To %s %s'", m->name, msg.text,

@@ -1,9 +1,9 @@
-/* Implements swarm.h. The scripts use functions of provision_script. */
+/* Implements swarm.h. The scripts use functions of script.h. */
 #include "applets/machine/swarm.h"
 #include <string.h>
 
 #include "applets/machine/driver.h"
-#include "applets/machine/provision.h"
+#include "applets/machine/script.h"
 #include "applets/machine/ssh.h"
 #include "codec/base64.h"
 #include "crypt/sha256.h"
@@ -17,13 +17,16 @@ enum { STEP_MS = 180000, LINE_BYTES = 3072, SCRIPT_MAX = 4 << 20 };
  * too: the Makefile passes their text. */
 static const char functions[] =
 "program=/usr/local/bin/swarmbox\n"
+/* Flatcar's /usr is read-only. */
+"[ -w /usr/local ] || program=/opt/bin/swarmbox\n"
 "identify() {\n"
 "	echo \"@processor $(uname -m)\"\n"
 "	[ ! -f $program ] || echo \"@sum $(sha256sum $program | cut -d ' ' -f 1)\"\n"
 "}\n"
 "service() {\n"
 "	if has systemctl; then\n"
-"		put /usr/local/lib/systemd/system/swarmbox.service 644 '" SB_SYSTEMD "'\n"
+"		unit=$(echo '" SB_SYSTEMD "' | sed s,/usr/local/bin/swarmbox,$program,)\n"
+"		put /etc/systemd/system/swarmbox.service 644 \"$unit\"\n"
 "		[ -z \"$changed\" ] || systemctl daemon-reload\n"
 "		systemctl -q enable swarmbox\n"
 "		systemctl start swarmbox\n"
@@ -35,7 +38,7 @@ static const char functions[] =
 "}\n"
 /* node WORD...: runs `swarmbox WORD...` unless the host already is a node. */
 "node() {\n"
-"	umask 022\n"
+"	allow 2377/tcp 2377/udp 4789/udp\n"
 "	service\n"
 "	for n in $(seq 100); do $program info >/dev/null 2>&1 && break; sleep 0.2; done\n"
 "	$program info >/dev/null || die 'the service swarmbox does not start'\n"
@@ -92,7 +95,8 @@ static int run_step(struct machine *m, const char *end, struct report *report, s
 
 	*report = (struct report){ m, "", "", "", "" };
 	buf_init(&text, SCRIPT_MAX);
-	buf_add_str(&text, provision_script);
+	buf_add_str(&text, script_engine);
+	buf_add_str(&text, script_setup);
 	buf_add_str(&text, functions);
 	buf_add_str(&text, end);
 	script.text = buf_slice(&text);
@@ -134,7 +138,7 @@ static int send_program(struct machine *m, struct slice program, struct errmsg *
 		program = slice_skip(program, n);
 	}
 	buf_add_str(&text, "END\n\tchmod 755 $program.new\n\tmv $program.new $program\n}\n"
-		"mkdir -p /usr/local/bin\ninstall\n");
+		"mkdir -p ${program%/*}\ninstall\n");
 	err = run_step(m, buf_str(&text), &report, msg);
 	buf_done(&text);
 	return err;

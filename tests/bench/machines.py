@@ -1,13 +1,16 @@
 """machine create beside the same steps in one shell script, and machine ls of 50 hosts, 10 of them dead:
 machines.py LAB SWARMBOX ROUNDS, in a lab of one host with systemd that is up. Before each round the
 engine has no port."""
+import contextlib
 import json
 import os
+import re
 import shutil
 import subprocess
 import sys
 import tempfile
 import time
+from pathlib import Path
 
 from table import middle, row
 
@@ -48,6 +51,19 @@ def script():
     return timed(os.path.join(HERE, "provision"), tempfile.mkdtemp(dir=folder), address, key)
 
 
+def peak_mb(*arguments):
+    """The largest of the command's own processes; ssh does not count."""
+    peak_kb = 0
+    with subprocess.Popen([LAB, "x", "0", SWARMBOX, "machine", "-s", store, *arguments], stdout=subprocess.DEVNULL) as run:
+        while run.poll() is None:
+            with contextlib.suppress(OSError):
+                for pid in [run.pid, *Path("/proc/%d/task/%d/children" % (run.pid, run.pid)).read_text().split()]:
+                    found = re.search(r"Name:\sswarmbox.*VmHWM:\s*(\d+)", Path("/proc/%s/status" % pid).read_text(), re.S)
+                    peak_kb = max(peak_kb, int(found[1]) if found else 0)
+            time.sleep(0.005)
+    return peak_kb / 1024
+
+
 def copy_machine(number):
     """The last ten lead to addresses without a host."""
     to = "%s/machines/m%d" % (store, number)
@@ -72,5 +88,6 @@ try:
         copy_machine(number)
     listing = middle([timed(SWARMBOX, "machine", "ls") for _ in range(ROUNDS)])
     row("list 50, 10 of them dead (ms)", listing * 1000, LIST_LIMIT_S * 1000, "limit 1", name="its time limit")
+    row("memory of provision, ls (MB)", max(peak_mb("ls"), peak_mb("provision", "m0")), None, "limit 3", name="")
 finally:
     shutil.rmtree(folder)

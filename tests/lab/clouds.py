@@ -1,4 +1,5 @@
-"""Providers for tests: the APIs of DigitalOcean and Hetzner over TLS, whose servers are hosts of the lab.
+"""Providers for tests: the APIs of DigitalOcean, Hetzner and (with $SLOW) Amazon over TLS,
+whose servers are hosts of the lab.
 
     clouds.py PORT CERT KEY SSHKEY ADDRESS...
 
@@ -96,8 +97,8 @@ class Provider:
     """Keys, servers, and what goes wrong with them. `routes` names the function for each request, which gets
     the words of the path, the query and the body, and returns the answer's status and its important members."""
 
-    def __init__(self, name):
-        self.schemas, self.servers = schemas(name), {}
+    def __init__(self, name=None):
+        self.schemas, self.servers = name and schemas(name), {}
         self.keys = {7: {"id": 7, "name": "own", "public_key": "ssh-ed25519 own", "fingerprint": "41:d9:07"}}
 
     def find(self, text):
@@ -221,14 +222,17 @@ class Hetzner(Provider):
         return {"error": {"code": "refused", "message": text}}
 
 
-providers = {"/v2/": DigitalOcean("digitalocean"), "/v1/": Hetzner("hetzner")}
+providers = {"/v2/": DigitalOcean("digitalocean"), "/v1/": Hetzner("hetzner"), "/": Provider()}
+if os.environ.get("SLOW"):
+    from amazon import Amazon
+    amazon = Amazon(providers["/"])
 
 
 class Handler(BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
 
     def send(self, status, value, *headers):
-        body = b"" if status == 204 else json.dumps(value).encode()
+        body = b"" if status == 204 else (value if isinstance(value, str) else json.dumps(value)).encode()
         self.send_response(status)
         for name, text in headers:
             self.send_header(name, text)
@@ -263,15 +267,18 @@ class Handler(BaseHTTPRequestHandler):
     def handle_any(self):
         url = urlsplit(self.path)
         size = int(self.headers.get("Content-Length") or 0)
-        body = json.loads(self.rfile.read(size)) if size else {}
+        body = self.rfile.read(size)
         if url.path == "/left":
-            both = providers.values()
-            self.send(200, [sum(len(p.servers) for p in both), sum(len(p.keys) - 1 for p in both), len(faults)] +
+            clouds = providers.values()
+            self.send(200, [sum(len(p.servers) for p in clouds), sum(len(p.keys) - 1 for p in clouds), len(faults)] +
                       faults[-1:])
             return
         provider = providers[url.path[:4]]
         try:
-            self.send(*self.serve(provider, url.path, dict(parse_qsl(url.query)), body))
+            if url.path == "/":
+                self.send(*amazon.serve(self.headers, body))
+            else:
+                self.send(*self.serve(provider, url.path, dict(parse_qsl(url.query)), json.loads(body or "{}")))
         except Refusal as why:
             self.send(why.args[0], provider.refusal(why.args[1]), *why.args[2:])
         except ConnectionError:

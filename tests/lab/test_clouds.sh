@@ -1,5 +1,5 @@
 #!/bin/bash
-# The drivers digitalocean and hetzner against providers whose servers are hosts of the lab. They check
+# The drivers of the clouds against providers whose servers are hosts of the lab. They check
 # each request and answer with the provider's OpenAPI description.
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
@@ -66,6 +66,22 @@ check "and leaves nothing" is "[1, 0, 0]" left
 check "rm deletes the droplet" swarmbox-machine rm -y hote-digitalocean
 check "nothing is left" is "[0, 0, 0]" left
 
+if [ -n "${SLOW:-}" ]; then
+	export AWS_ENDPOINT=$DIGITALOCEAN_API_URL AWS_ACCESS_KEY_ID=AKID AWS_SECRET_ACCESS_KEY=good \
+		AWS_DEFAULT_REGION=us-east-1 AWS_SESSION_TOKEN=session
+	amazon() { swarmbox-machine create -d amazonec2 "$@"; }
+	check "a wrong key of Amazon" fails AuthFailure amazon --amazonec2-secret-key bad a
+	check "a zone without a subnet" fails "no such subnet" amazon --amazonec2-zone b a
+	check "two instances, one with a lost answer" amazon --amazonec2-vpc-id vpc-2 --amazonec2-root-size 30 a lost
+	check "each exists once" is "[2, 2, 0]" left
+	check "an instance is killed" swarmbox-machine kill a
+	check "and started" swarmbox-machine start a
+	check "Hetzner: busy, or with a lost answer" eval 'swarmbox-machine rm -y a lost &&
+		swarmbox-machine create -d hetzner --hetzner-api-token good busy lost slow'
+	check "all are removed" env HETZNER_API_TOKEN=good "$LAB" x 0 "$SWARMBOX" machine rm -y busy lost slow
+	check "with their keys" is "[0, 0, 0]" left
+fi
+
 # A swarm of one manager and one worker; with SLOW, of three managers.
 count=2 managers=1
 [ -z "${SLOW:-}" ] || count=3 managers=3
@@ -73,7 +89,8 @@ export HETZNER_API_TOKEN=good
 names=$(seq -f 'shop-%g' $count)
 swarm() { swarmbox-machine ssh shop-1 swarmbox "$@"; }
 deploy() {
-	printf 'services:\n  web: {image: lab/box, ports: ["8080:80"], deploy: {replicas: %s}}\n' "$count" |
+	echo "{services: {web: {image: lab/box, ports: ['8080:80'], deploy: {replicas: $count},
+		secrets: [{source: key, uid: '7'}]}}, secrets: {key: {environment: HOME}}}" |
 		x 0 "$SWARMBOX" machine ssh shop-1 swarmbox stack deploy -c - shop
 }
 check "a wrong token of Hetzner" fails "Unable to authenticate you" \

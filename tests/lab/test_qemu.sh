@@ -47,6 +47,8 @@ create() { m create -d qemu --qemu-image "$LAB_TMP/debian.raw" --qemu-cpu-count 
 create_patiently() { create --keep || create --resume || create --resume; }
 check "create" create_patiently || tail -n 40 "$MACHINE_STORAGE_PATH/machines/q1/console.log"
 check "it has its name" is q1 m ssh q1 hostname
+check "cloud-init has run our script" has '"errors": \[\]' \
+	m ssh q1 'ls /var/lib/cloud/instance/scripts/vendor/* && cat /run/cloud-init/result.json'
 check "and a kernel of its own" not is "$(uname -r)" m ssh q1 uname -r
 check "ls shows it" has "^q1 .* Running .* v2" m ls
 check "docker's CLI over TLS" is q1 docker_at info --format '{{.Name}}'

@@ -41,9 +41,11 @@ TEST(an_instance_is_created_and_removed)
 		{ API, 200, "<item><imageId>ami-1</imageId><name>debian-12-amd64-2024</name></item>"
 		  "<item><imageId>ami-2</imageId><name>debian-12-amd64-2026</name></item>"
 		  "<item><imageId>ami-3</imageId><name>debian-12-amd64-2025</name></item>", 1, 0 },
+		{ API, 200, "<subnetId>subnet-1</subnetId><vpcId>vpc-1</vpcId>", 1, 0 },
 		{ "RUN ssh-keygen", 0, "ssh-ed25519 AAAA m\n", 0, 0 }, { API, 200, "", 1, 0 },
 		{ API, 200, "<groupId>sg-1</groupId>", 1, 0 },
 		{ API, 400, "<Code>InvalidPermission.Duplicate</Code>", 1, 0 },
+		{ API, 200, "", 1, 0 },
 		{ API, 200, "", 1, 0 }, { API, 200, "", 1, 0 }, { API, 200, "", 1, 0 },
 		{ API, ERR_IO, "broken", 1, 0 }, { API, 200, "<instanceId>i-1</instanceId>", 1, 0 },
 		{ API, 400, "<Code>InvalidInstanceID.NotFound</Code>", 1, 0 },
@@ -64,9 +66,7 @@ TEST(an_instance_is_created_and_removed)
 	CHECK_STR(buf_str(&fake.cli.err), "");
 	CHECK_INT(fake.cli.status, 0);
 	log = buf_str(&fake.cli.log);
-	CHECK(strstr(log, BEGIN "RunInstances&Version=2016-11-15&MinCount=1&MaxCount=1"
-		"&TagSpecification.1.ResourceType=instance&TagSpecification.1.Tag.1.Key=Name"
-		"&TagSpecification.1.Tag.1.Value=m&SecurityGroupId.1=sg-1&ImageId=ami-2"
+	CHECK(strstr(log, "&NetworkInterface.1.SecurityGroupId.1=sg-1&ImageId=ami-2"
 		"&InstanceType=t3.micro&KeyName=m&ClientToken=") != NULL);
 	machine_fake_run(&fake, "rm -y m");
 	CHECK_INT(fake.cli.status, 0);

@@ -7,7 +7,7 @@
 
 /* A host that accepts everything. */
 static const struct fake_answer willing[] = {
-	{ "RUN ssh", 0, "== Provisioning with Debian...\n@changed 1\n", 0, 0 },
+	{ "RUN ssh", 0, "== Provisioning with Debian...\n", 0, 0 },
 	{ "GET https://1.2.3.4:2376/version", 200, "{\"Version\":\"27.3.1\"}", 0, 0 },
 	{ "RUN scp", 3, "", 0, 0 }, { NULL, 0, NULL, 0, 0 },
 };

@@ -60,7 +60,7 @@ TEST(a_droplet_is_created_with_a_key_of_the_account)
 	expect_log("POST " API "droplets\n{\"name\":\"m\",\"region\":\"nyc3\","
 		"\"size\":\"s-1vcpu-1gb\",\"image\":\"debian-12-x64\",\"backups\":true,"
 		"\"ipv6\":false,\"monitoring\":false,\"private_networking\":false,"
-		"\"ssh_keys\":[5],\"tags\":[\"a\",\"b\"]}\n");
+		"\"ssh_keys\":[5],\"tags\":[\"a\",\"b\"],\"user_data\":\"#!/bin/sh");
 	/* The token is not saved. */
 	CHECK(strstr(machine_fake_file(&fake, "/s/machines/m/config.json"),
 		"\"AccessToken\": \"\"") != NULL);

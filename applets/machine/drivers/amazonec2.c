@@ -21,12 +21,16 @@ static const struct setting settings[] = {
 	  "AWS access key" },
 	{ "amazonec2-ami", "AWS_AMI", "AMI", SETTING_TEXT, 0, NULL,
 	  "AWS machine image (default: the newest Debian 12)" },
+	{ "amazonec2-device-name", "AWS_DEVICE_NAME", "DeviceName", SETTING_TEXT, 0, "/dev/xvda",
+	  "Root device of the image" },
 	{ "amazonec2-endpoint", "AWS_ENDPOINT", "Endpoint", SETTING_TEXT, 0, NULL,
 	  "Address of the API (default: the region's)" },
 	{ "amazonec2-instance-type", "AWS_INSTANCE_TYPE", "InstanceType", SETTING_TEXT, 0,
 	  "t3.micro", "AWS instance type" },
 	{ "amazonec2-region", "AWS_DEFAULT_REGION", "Region", SETTING_TEXT, 0, "us-east-1",
 	  "AWS region" },
+	{ "amazonec2-root-size", "AWS_ROOT_SIZE", "RootSize", SETTING_NUMBER, 0, NULL,
+	  "Size of the root disk in GB" },
 	{ "amazonec2-secret-key", "AWS_SECRET_ACCESS_KEY", "SecretKey", SETTING_TEXT,
 	  SETTING_SECRET, NULL, "AWS secret key, or @FILE" },
 	{ "amazonec2-security-group", "AWS_SECURITY_GROUP", "SecurityGroupName", SETTING_TEXT, 0,
@@ -37,6 +41,10 @@ static const struct setting settings[] = {
 	  "SSH user of the image" },
 	{ "amazonec2-subnet-id", "AWS_SUBNET_ID", "SubnetId", SETTING_TEXT, 0, NULL,
 	  "AWS subnet (default: one of the default VPC)" },
+	{ "amazonec2-userdata", "AWS_USERDATA", "UserDataFile", SETTING_TEXT, 0, NULL,
+	  "File with user data for cloud-init" },
+	{ "amazonec2-vpc-id", "AWS_VPC_ID", "VpcId", SETTING_TEXT, 0, NULL, "AWS VPC" },
+	{ "amazonec2-zone", "AWS_ZONE", "Zone", SETTING_TEXT, 0, NULL, "Zone in the region: a, b" },
 	{ .flag = NULL },
 };
 
@@ -49,19 +57,32 @@ static void add_parameter(struct buf *form, const char *name, const char *value)
 	http_url_encode(form, slice_of(value));
 }
 
+static void add_base64_parameter(struct buf *form, const char *name, const char *value)
+{
+	struct buf encoded;
+
+	buf_init(&encoded, FORM_MAX);
+	base64_encode(slice_of(value), &encoded);
+	add_parameter(form, name, buf_str(&encoded));
+	buf_done(&encoded);
+}
+
 /* Returns the text of the first element with this name in *rest, and moves *rest behind its tag; ""
  * without such an element. */
 static const char *cut_xml_element(struct machine *m, const char *name, struct slice *rest)
 {
 	const char *tag = arena_printf(m->arena, "<%s>", name);
 	const char *at = rest->len ? memmem(rest->data, rest->len, tag, strlen(tag)) : NULL;
-	struct slice text;
+	char *text;
 
 	if (!at)
 		return "";
 	*rest = slice_skip(*rest, (size_t)(at - rest->data) + strlen(tag));
-	text = (struct slice){ rest->data, slice_find(*rest, '<') };
-	return arena_str(m->arena, text);
+	text = arena_str(m->arena, (struct slice){ rest->data, slice_find(*rest, '<') });
+	/* The text may reach config.json, which must stay valid UTF-8. */
+	for (char *c = text; *c; c++)
+		*c = *c < ' ' || *c > '~' ? '?' : *c;
+	return text;
 }
 
 static const char *find_xml_element(struct machine *m, const char *name, struct slice text)
@@ -149,10 +170,29 @@ static int choose_image(struct machine *m, struct errmsg *msg)
 		"Debian 12 in %s: name one with --amazonec2-ami", driver_text(m, "Region"));
 }
 
+/* Completes the subnet and its VPC from what the user has named. */
+static int choose_vpc_subnet(struct machine *m, struct errmsg *msg)
+{
+	const char *subnet = driver_text(m, "SubnetId"), *vpc = driver_text(m, "VpcId");
+	struct slice answer;
+	int err = ask_about(m, "DescribeSubnets", arena_printf(m->arena, "Filter.1.Name="
+		"availability-zone&Filter.1.Value.1=%%2A%s&Filter.2.Name=%s&Filter.2.Value.1",
+		call_encode(m, driver_text(m, "Zone")),
+		*subnet ? "subnet-id" : *vpc ? "vpc-id" : "default-for-az"),
+		*subnet ? subnet : *vpc ? vpc : "true", &answer, msg);
+
+	if (err < 0)
+		return err;
+	driver_set_text(m, "SubnetId", find_xml_element(m, "subnetId", answer));
+	driver_set_text(m, "VpcId", find_xml_element(m, "vpcId", answer));
+	return *driver_text(m, "SubnetId") ? 0 : errmsg_set(msg, ERR_NOT_FOUND, "Amazon has no "
+		"such subnet: check --amazonec2-subnet-id, -vpc-id and -zone");
+}
+
 static int import_key(struct machine *m, struct errmsg *msg)
 {
 	struct slice answer;
-	struct buf encoded, form;
+	struct buf form;
 	const char *text;
 	int err = machine_make_key(m, &text, msg);
 
@@ -162,13 +202,10 @@ static int import_key(struct machine *m, struct errmsg *msg)
 	err = machine_save(m, msg);
 	if (err < 0)
 		return err;
-	buf_init(&encoded, FORM_MAX);
 	buf_init(&form, FORM_MAX);
-	base64_encode(slice_of(text), &encoded);
 	add_parameter(&form, "KeyName", m->name);
-	add_parameter(&form, "PublicKeyMaterial", buf_str(&encoded));
+	add_base64_parameter(&form, "PublicKeyMaterial", text);
 	err = ask_amazon(m, "ImportKeyPair", buf_str(&form), &answer, msg);
-	buf_done(&encoded);
 	buf_done(&form);
 	return err;
 }
@@ -179,7 +216,8 @@ static int import_key(struct machine *m, struct errmsg *msg)
 static int open_ports(struct machine *m, const char *group, struct errmsg *msg)
 {
 	static const char *const ports[][2] = {
-		{ "tcp", "22" }, { "tcp", "2376" }, { "tcp", "2377" }, { "udp", "4789" },
+		{ "tcp", "22" }, { "tcp", "2376" }, { "tcp", "2377" }, { "udp", "2377" },
+		{ "udp", "4789" },
 	};
 	int err = 0;
 
@@ -195,21 +233,20 @@ static int open_ports(struct machine *m, const char *group, struct errmsg *msg)
 	return err;
 }
 
-/* Finds the security group, which all machines share, or creates it. */
+/* Finds the security group, which all machines of a VPC share, or creates it. ERR_EXISTS: another
+ * machine's `create` was faster. */
 static int prepare_group(struct machine *m, const char **group, struct errmsg *msg)
 {
 	const char *name = driver_text(m, "SecurityGroupName");
+	const char *vpc = call_encode(m, driver_text(m, "VpcId"));
 	struct slice answer;
-	int err = ask_about(m, "DescribeSecurityGroups",
-			    "Filter.1.Name=group-name&Filter.1.Value.1", name, &answer, msg);
-
-	*group = err == 0 ? find_xml_element(m, "groupId", answer) : "";
-	if (err < 0)
-		return err;
-	if (**group)
-		return open_ports(m, *group, msg);
-	err = ask_about(m, "CreateSecurityGroup", "GroupDescription=Docker+Machine&GroupName", name,
+	int err = ask_about(m, "DescribeSecurityGroups", arena_printf(m->arena, "Filter.1.Name="
+		"vpc-id&Filter.1.Value.1=%s&Filter.2.Name=group-name&Filter.2.Value.1", vpc), name,
 		&answer, msg);
+
+	if (err == 0 && !*find_xml_element(m, "groupId", answer))
+		err = ask_about(m, "CreateSecurityGroup", arena_printf(m->arena, "VpcId=%s"
+			"&GroupDescription=Docker+Machine&GroupName", vpc), name, &answer, msg);
 	if (err < 0)
 		return err;
 	*group = find_xml_element(m, "groupId", answer);
@@ -237,22 +274,32 @@ static int run_instance(struct machine *m, const char *group, struct errmsg *msg
 {
 	static const char *const texts[][2] = {
 		{ "ImageId", "AMI" }, { "InstanceType", "InstanceType" }, { "KeyName", "KeyName" },
-		{ "ClientToken", "ClientToken" }, { "SubnetId", "SubnetId" },
+		{ "ClientToken", "ClientToken" }, { "NetworkInterface.1.SubnetId", "SubnetId" },
 	};
 	struct slice answer;
 	struct buf form;
-	int err = make_client_token(m, msg);
+	const char *data;
+	int err = driver_user_data(m, &data, msg);
 
+	if (err == 0)
+		err = make_client_token(m, msg);
 	if (err < 0)
 		return err;
 	buf_init(&form, FORM_MAX);
 	buf_add_str(&form, "&MinCount=1&MaxCount=1&TagSpecification.1.ResourceType=instance"
-		"&TagSpecification.1.Tag.1.Key=Name");
+		"&TagSpecification.1.Tag.1.Key=Name&NetworkInterface.1.DeviceIndex=0"
+		"&NetworkInterface.1.AssociatePublicIpAddress=true");
 	add_parameter(&form, "TagSpecification.1.Tag.1.Value", m->name);
-	add_parameter(&form, "SecurityGroupId.1", group);
+	add_parameter(&form, "NetworkInterface.1.SecurityGroupId.1", group);
 	for (size_t i = 0; i < sizeof(texts) / sizeof(*texts); i++)
 		if (*driver_text(m, texts[i][1]))
 			add_parameter(&form, texts[i][0], driver_text(m, texts[i][1]));
+	if (driver_number(m, "RootSize"))
+		buf_printf(&form, "&BlockDeviceMapping.1.DeviceName=%s"
+			"&BlockDeviceMapping.1.Ebs.VolumeSize=%d",
+			call_encode(m, driver_text(m, "DeviceName")),
+			(int)driver_number(m, "RootSize"));
+	add_base64_parameter(&form, "UserData", data);
 	err = ask_amazon(m, "RunInstances", buf_str(&form), &answer, msg);
 	buf_done(&form);
 	if (err < 0)
@@ -309,7 +356,8 @@ static int check_amazonec2(struct machine *m, struct errmsg *msg)
 		if (err != ERR_NOT_FOUND)
 			return err;
 	}
-	return choose_image(m, msg);
+	err = choose_image(m, msg);
+	return err < 0 ? err : choose_vpc_subnet(m, msg);
 }
 
 /* Waits until Amazon knows the new instance: its answers may be some seconds old. */
@@ -328,11 +376,14 @@ static int wait_until_known(struct machine *m, struct errmsg *msg)
 
 static int create_amazonec2(struct machine *m, struct errmsg *msg)
 {
-	const char *group;
+	const char *group = "";
 	int err = import_key(m, msg);
 
 	if (err == 0 && !*driver_text(m, "InstanceId")) {
 		err = prepare_group(m, &group, msg);
+		/* A new group needs a moment until all of Amazon's servers know it. */
+		if ((err == ERR_EXISTS || err == ERR_NOT_FOUND) && !m->world->wait(m->world, 3000))
+			err = prepare_group(m, &group, msg);
 		if (err == 0)
 			err = run_instance(m, group, msg);
 	}

@@ -186,7 +186,7 @@ static int write_droplet(struct machine *m, struct tree *body, struct errmsg *ms
 		tree_set_bool(m->arena, body, flags[i][0], driver_flag(m, flags[i][1]));
 	tree_set_only(m->arena, body, "ssh_keys", tree_find(m->config, "Driver.SSHKeyID"));
 	add_tags(m, body);
-	if (err == 0 && *data)
+	if (err == 0)
 		tree_set_text(m->arena, body, "user_data", data);
 	return err;
 }

@@ -150,8 +150,7 @@ static int create_hetzner(struct machine *m, struct errmsg *msg)
 		tree_set_text(m->arena, body, "location", location);
 	tree_set_only(m->arena, body, "ssh_keys", tree_find(m->config, driver_number(m, "KeyID") ?
 		"Driver.KeyID" : "Driver.OwnKeyID"));
-	if (*data)
-		tree_set_text(m->arena, body, "user_data", data);
+	tree_set_text(m->arena, body, "user_data", data);
 	if (!driver_number(m, "ServerID"))
 		err = create_object(m, "servers", body, "ServerID", msg);
 	if (err < 0)

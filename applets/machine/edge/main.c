@@ -40,6 +40,10 @@ static const struct {
 } global_options[] = {
 	{ "s", "MACHINE_STORAGE_PATH" },
 	{ "storage-path", "MACHINE_STORAGE_PATH" },
+	{ "tls-ca-cert", "MACHINE_TLS_CA_CERT" },
+	{ "tls-ca-key", "MACHINE_TLS_CA_KEY" },
+	{ "tls-client-cert", "MACHINE_TLS_CLIENT_CERT" },
+	{ "tls-client-key", "MACHINE_TLS_CLIENT_KEY" },
 	{ "D", NULL },
 	{ "debug", NULL },
 	{ "native-ssh", NULL },

@@ -32,6 +32,9 @@ static void catch_signals(void)
 
 	sigaction(SIGINT, &how, NULL);
 	sigaction(SIGTERM, &how, NULL);
+	/* A closed terminal interrupts, too, except under nohup. */
+	if (signal(SIGHUP, SIG_IGN) != SIG_IGN)
+		sigaction(SIGHUP, &how, NULL);
 	how.sa_handler = SIG_IGN;
 	sigaction(SIGPIPE, &how, NULL);
 }

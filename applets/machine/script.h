@@ -1,0 +1,13 @@
+/* script.h - the shell functions that provision a host. Pure. */
+#ifndef SB_MACHINE_SCRIPT_H
+#define SB_MACHINE_SCRIPT_H
+#include "applets/machine/machine.h"
+
+/* Functions in POSIX sh: script_engine installs an engine; script_setup follows it and configures
+ * the engine. Variables precede them, and a call follows them. */
+extern const char script_engine[], script_setup[];
+
+/* Returns a script for cloud-init that installs the engine, in m's arena. It contains no key,
+ * because every container of a host can read the host's user data. */
+const char *script_for_first_boot(struct machine *m);
+#endif
