@@ -318,11 +318,12 @@ int cli_delete(struct cli *cli, const char *path_format)
 	for (int i = 0; i < cli->arg_count; i++) {
 		const char *path = cli_path(cli->arena, path_format, cli->args[i]);
 		struct errmsg msg = { { 0 } };
+		int err = cli_send(cli, "DELETE", path, (struct slice){ NULL, 0 }, &msg);
 
-		if (cli_send(cli, "DELETE", path, (struct slice){ NULL, 0 }, &msg) < 0)
-			status = cli_failed(cli, &msg);
-		else
+		if (err == 0)
 			cli_printf(cli, CLI_OUT, "%s\n", cli->args[i]);
+		else if (err != ERR_NOT_FOUND || !cli->forgives)
+			status = cli_failed(cli, &msg);
 	}
 	return status;
 }

@@ -68,6 +68,7 @@ struct cli {
 				 * NULL */
 	const char *warning;	/* set by a command: printed at the end if it succeeds */
 	int no_leader;		/* the command shows what this manager knows (command.shows) */
+	int forgives;		/* set by a command: cli_delete skips what does not exist */
 	void *world;		/* for the functions below */
 
 	/* Sends a request. 0 with any status, or an error of api_client_exchange with msg. */

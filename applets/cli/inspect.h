@@ -5,7 +5,7 @@
 
 struct inspect_options {
 	const char *format;
-	int pretty;
+	int pretty, verbose;
 };
 
 #define INSPECT_FORMAT { "format", 'f', OPTION_STRING, NULL, NULL, \

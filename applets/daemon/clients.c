@@ -1,6 +1,8 @@
 /* Passes the requests of the API's clients to the part of the node that answers them, and the
  * answers back. Implements the clients part of private.h. */
+#include <stdio.h>
 #include <string.h>
+#include "applets/box/version.h"
 #include "applets/daemon/private.h"
 #include "applets/manager/api/api.h"
 #include "http/url.h"
@@ -95,4 +97,21 @@ void clients_piece(struct daemon *d, const struct effect_reply_chunk *x)
 		api_server_break(server_of(d, x->to.id), x->to.id);
 	else if (!events_take(d, x))
 		api_server_piece(server_of(d, x->to.id), x->to.id, x->body, x->more);
+}
+
+struct slice clients_headers(int engines)
+{
+	static char headers[256];
+
+	snprintf(headers, sizeof(headers),
+		 "Api-Version: 1.%d\r\nDocker-Experimental: false\r\nOstype: linux\r\n"
+		 "Server: Docker/swarmbox-%.99s (linux)\r\n", api_version_minor(engines),
+		 version_text);
+	return slice_of(headers);
+}
+
+void clients_versions(struct daemon *d, const struct effect_engine_versions *x)
+{
+	api_server_engine_versions(&d->server, x->lowest, x->highest);
+	(void)clients_headers(x->highest);	/* the server has this slice */
 }

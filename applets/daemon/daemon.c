@@ -18,7 +18,6 @@
 #include "applets/daemon/address.h"
 #include "applets/daemon/private.h"
 #include "applets/daemon/task_files.h"
-#include "applets/box/version.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
 #include "io/clock.h"
@@ -316,10 +315,7 @@ static void carry_out_effect(struct daemon *d, enum who who, const struct effect
 	case EFFECT_ENGINE_CALL: engine_calls_start(d, &x->engine_call); break;
 	case EFFECT_ENGINE_CANCEL: engine_client_cancel(&d->engine, x->engine_cancel.id); break;
 	case EFFECT_ENGINE_FLOW: engine_client_flow(&d->engine, &x->engine_flow); break;
-	case EFFECT_ENGINE_VERSIONS:
-		api_server_engine_versions(&d->server, x->engine_versions.lowest,
-					   x->engine_versions.highest);
-		break;
+	case EFFECT_ENGINE_VERSIONS: clients_versions(d, &x->engine_versions); break;
 	case EFFECT_TRAFFIC: network_traffic(d); break;
 	case EFFECT_PROCESSES: look_at_processes(d, &x->processes); break;
 	case EFFECT_TASK_FILES: write_task_files(d, &x->task_files); break;
@@ -463,17 +459,13 @@ static int adopt_listener(struct daemon *d, int which)
 int daemon_listen(struct daemon *d, int (*serves)(struct slice method, struct slice target),
 		  struct errmsg *msg)
 {
-	static char headers[256];	/* the server keeps a pointer to it */
 	int err = loop_signals(&d->loop, on_daemon_signal, d, msg);
 
 	if (err < 0)
 		return err;
-	snprintf(headers, sizeof(headers),
-		 "Api-Version: " API_VERSION "\r\nDocker-Experimental: false\r\nOstype: linux\r\n"
-		 "Server: Docker/swarmbox-%.99s (linux)\r\n", version_text);
 	d->server_handler = (struct api_server_handler){ d, serves, clients_request, clients_sent,
 							 clients_gone };
-	api_server_init(&d->server, &d->loop, &d->server_handler, slice_of(headers),
+	api_server_init(&d->server, &d->loop, &d->server_handler, clients_headers(0),
 			d->config->engine_path);
 	engine_calls_begin(d);
 	events_begin(d);

@@ -10,7 +10,8 @@
 
 enum {
 	ASK_MS = 2000,		/* a hung engine: then the manager answers alone */
-	QUESTIONS_MAX = 64,	/* at once; each takes a connection with the engine */
+	CHANGE_MS = 50000,	/* to prune networks */
+	QUESTIONS_MAX = 512,	/* at once; each takes a connection with the engine */
 	LIST_MAX = 8 << 20,	/* some thousand networks or containers */
 };
 
@@ -18,7 +19,7 @@ struct engine_question {
 	struct engine_question *next;
 	uint64_t id;		/* of the request */
 	struct arena arena;
-	struct slice target;	/* of the request; in the arena */
+	struct slice method, target;	/* of the request; in the arena */
 };
 
 static struct engine_question **find_engine_question(struct daemon *d, uint64_t id)
@@ -56,14 +57,14 @@ static void on_question_reply(void *context, uint64_t id, int status, struct sli
 	if (!*at)
 		return;
 	q = unlink_question(at);
-	ev.request = (struct event_request){ .id = q->id, .method = SLICE("GET"),
+	ev.request = (struct event_request){ .id = q->id, .method = q->method,
 					     .target = q->target };
-	if (status == 200 && body.len <= LIST_MAX)
+	if (status && body.len <= LIST_MAX)
 		ev.request.body = body;
 	else
 		log_printf(LOG_WARNING, "the answer to %.*s lacks the engine's part: %s",
 			   SLICE_ARGS(q->target),
-			   status == 200 ? "it is too long" : "the engine does not answer");
+			   status ? "it is too long" : "the engine does not answer");
 	daemon_request(d, &ev);
 	free_question(q);
 }
@@ -136,13 +137,14 @@ static uint32_t count_questions(const struct daemon *d)
 
 int engine_calls_ask(struct daemon *d, uint64_t id, const struct http_head *head)
 {
-	struct engine_client_request call = { .id = id, .method = SLICE("GET"),
-					      .timeout_ms = ASK_MS };
+	int changes = !slice_is(head->method, "GET");
+	struct engine_client_request call = { .id = id, .method = head->method,
+					      .timeout_ms = changes ? CHANGE_MS : ASK_MS };
 	struct engine_question *q;
 	struct arena a;
 
 	arena_init(&a);
-	if (d->dir.locked ||
+	if (d->dir.locked || (changes && !d->manager) ||
 	    !api_adds_engine(&a, head->method, head->target, &call.target)) {
 		arena_done(&a);
 		return 0;
@@ -156,6 +158,7 @@ int engine_calls_ask(struct daemon *d, uint64_t id, const struct http_head *head
 	q->id = id;
 	q->arena = a;
 	q->target = arena_copy(&q->arena, head->target);
+	q->method = arena_copy(&q->arena, head->method);
 	q->next = d->questions;
 	d->questions = q;
 	engine_client_call(&d->questions_engine, &call);

@@ -210,6 +210,11 @@ void daemon_request(struct daemon *d, struct event *ev);
 /* Carry out EFFECT_REPLY and EFFECT_REPLY_CHUNK. */
 void daemon_answer(struct daemon *d, const struct effect_reply *x);
 void clients_piece(struct daemon *d, const struct effect_reply_chunk *x);
+/* Writes the header lines of all answers, always to the same place and with the same length.
+ * engines: as for api_version_minor. */
+struct slice clients_headers(int engines);
+/* Carries out EFFECT_ENGINE_VERSIONS. */
+void clients_versions(struct daemon *d, const struct effect_engine_versions *x);
 /* For struct api_server_handler; context: the daemon. */
 void clients_request(void *context, uint64_t id, const struct http_head *head, struct slice body);
 void clients_sent(void *context, uint64_t id);

@@ -56,6 +56,7 @@ struct start_options {
 	struct strings default_addr_pool;
 	struct web_settings web;
 	struct option_number subnet_size;
+	struct option_number cert_expiry, heartbeat, snapshots, snapshot_interval, task_history;
 	int foreground, force_new_cluster, autolock, core_dumps;
 };
 
@@ -96,6 +97,16 @@ static const struct option init_options[] = {
 	       "Prefix length of these subnets"),
 	OPTION(autolock, "autolock", OPTION_FLAG, NULL, NULL,
 	       "Managers need an unlock key after a restart"),
+	OPTION(cert_expiry, "cert-expiry", OPTION_DURATION, NULL, "2160h",
+	       "Lifetime of nodes' certificates"),
+	OPTION(heartbeat, "dispatcher-heartbeat", OPTION_DURATION, NULL, "5s",
+	       "How often a node reports to the managers"),
+	OPTION(snapshots, "max-snapshots", OPTION_COUNT, NULL, NULL,
+	       "Number of old snapshots to keep"),
+	OPTION(snapshot_interval, "snapshot-interval", OPTION_COUNT, NULL, NULL,
+	       "Log entries between two snapshots"),
+	OPTION(task_history, "task-history-limit", OPTION_COUNT, NULL, "5",
+	       "Number of old tasks to keep for each slot"),
 	OPTION(force_new_cluster, "force-new-cluster", OPTION_FLAG, NULL, NULL,
 	       "Make this node the swarm's only manager; it keeps everything that its log "
 	       "contains"),
@@ -501,6 +512,11 @@ static void write_first_request(struct daemon_config *c, const struct start_opti
 		.default_addr_pool = o->default_addr_pool,
 		.spec.labels = web_settings_labels(a, &o->web),
 		.subnet_size = (uint64_t)o->subnet_size.value,
+		.spec.ca.node_cert_expiry = o->cert_expiry.value,
+		.spec.dispatcher = { o->heartbeat.value },
+		.spec.raft = { .snapshot_interval = (uint64_t)o->snapshot_interval.value,
+			       .keep_old_snapshots = &(uint64_t){ (uint64_t)o->snapshots.value } },
+		.spec.orchestration = { o->task_history.value },
 	};
 	struct json_writer w;
 	struct buf body;

@@ -55,9 +55,9 @@ static int list_network_rows(struct cli *cli)
 /* ---- create, rm, inspect ------------------------------------------------------------ */
 
 struct create_options {
-	const char *driver, *gateway, *ip_range;
-	int attachable, ingress, internal, ipv6;
-	struct strings label, opt, subnet;
+	const char *driver, *gateway, *ip_range, *ipam_driver, *scope, *config_from;
+	int attachable, ingress, internal, ipv4, ipv6, config_only;
+	struct strings label, opt, subnet, ipam_opt, aux_address;
 };
 
 static void put_if_given(struct json_writer *w, const char *key, const char *value)
@@ -73,15 +73,27 @@ static void write_create_request(struct buf *out, const char *name, const struct
 	json_begin(&w, out);
 	json_open_object(&w);
 	json_put_str(&w, "Name", name);
-	json_put_str(&w, "Driver", o->driver ? o->driver : "overlay");
-	json_put_str(&w, "Scope", "swarm");
+	json_put_str(&w, "Driver", o->driver ? o->driver : o->config_only > 0 ? "" : "overlay");
+	put_if_given(&w, "Scope", o->scope);
+	if (o->config_only > 0)
+		json_put_bool(&w, "ConfigOnly", 1);
+	if (o->config_from) {
+		json_write_key(&w, "ConfigFrom");
+		json_open_object(&w);
+		json_put_str(&w, "Network", o->config_from);
+		json_close_object(&w);
+	}
+	if (o->ipv4)
+		json_put_bool(&w, "EnableIPv4", o->ipv4 > 0);
 	json_put_bool(&w, "Internal", o->internal > 0);
 	json_put_bool(&w, "Attachable", o->attachable > 0);
 	json_put_bool(&w, "Ingress", o->ingress > 0);
 	json_put_bool(&w, "EnableIPv6", o->ipv6 > 0);
 	json_write_key(&w, "IPAM");
 	json_open_object(&w);
-	json_put_str(&w, "Driver", "default");
+	json_put_str(&w, "Driver", o->ipam_driver ? o->ipam_driver : "default");
+	if (o->ipam_opt.count)
+		words_put_pairs(&w, "Options", &o->ipam_opt);
 	json_write_key(&w, "Config");
 	json_open_array(&w);
 	for (uint32_t i = 0; i < o->subnet.count; i++) {
@@ -89,6 +101,8 @@ static void write_create_request(struct buf *out, const char *name, const struct
 		json_put_str(&w, "Subnet", o->subnet.items[i]);
 		put_if_given(&w, "IPRange", i ? NULL : o->ip_range);
 		put_if_given(&w, "Gateway", i ? NULL : o->gateway);
+		if (i == 0 && o->aux_address.count)
+			words_put_pairs(&w, "AuxiliaryAddresses", &o->aux_address);
 		json_close_object(&w);
 	}
 	json_close_array(&w);
@@ -108,8 +122,8 @@ static int create_network(struct cli *cli)
 	struct buf body;
 	int err;
 
-	if (!o->subnet.count && (o->gateway || o->ip_range))
-		return cli_usage(cli, "--gateway and --ip-range need --subnet");
+	if (!o->subnet.count && (o->gateway || o->ip_range || o->aux_address.count))
+		return cli_usage(cli, "--aux-address, --gateway and --ip-range need --subnet");
 	buf_init(&body, CLI_TEXT_MAX);
 	write_create_request(&body, cli->args[0], o);
 	r.body = buf_slice(&body);
@@ -125,12 +139,16 @@ static int create_network(struct cli *cli)
 
 static int remove_networks(struct cli *cli)
 {
+	cli->forgives = ((const struct network_flags *)cli->options)->force > 0;
 	return cli_delete(cli, "/networks/%s");
 }
 
 static const char *network_path(struct cli *cli, const char *name)
 {
-	return cli_path(cli->arena, "/networks/%s", name);
+	const struct inspect_options *o = cli->options;
+
+	return cli_path(cli->arena, o->verbose > 0 ? "/networks/%s?verbose=true" : "/networks/%s",
+			name);
 }
 
 static int inspect_networks(struct cli *cli)
@@ -146,7 +164,12 @@ static const struct option list_options[] = {
 
 static const struct option doctor_options[] = { ROWS_FORMAT, { .name = NULL } };
 
-static const struct option inspect_options[] = { INSPECT_FORMAT, { .name = NULL } };
+static const struct option inspect_options[] = {
+	INSPECT_FORMAT,
+	{ "verbose", 'v', OPTION_FLAG, NULL, NULL, "Also show the services and their tasks",
+	  offsetof(struct inspect_options, verbose), NULL },
+	{ .name = NULL },
+};
 
 #define ROW(letter_, name_, kind_, member, default_, help_) \
 	{ name_, letter_, kind_, NULL, default_, help_, \
@@ -154,6 +177,9 @@ static const struct option inspect_options[] = { INSPECT_FORMAT, { .name = NULL 
 
 static const struct option create_options[] = {
 	ROW(0, "attachable", OPTION_FLAG, attachable, NULL, "Allow standalone containers to join"),
+	ROW(0, "aux-address", OPTION_LIST, aux_address, NULL, "A reserved address (name=address)"),
+	ROW(0, "config-from", OPTION_STRING, config_from, NULL, "Use this network's settings"),
+	ROW(0, "config-only", OPTION_FLAG, config_only, NULL, "Only keep settings for others"),
 	ROW('d', "driver", OPTION_STRING, driver, "overlay", "Driver of the network"),
 	ROW(0, "gateway", OPTION_STRING, gateway, NULL, "Gateway of the subnet"),
 	ROW(0, "ingress", OPTION_FLAG, ingress, NULL,
@@ -161,18 +187,30 @@ static const struct option create_options[] = {
 	ROW(0, "internal", OPTION_FLAG, internal, NULL, "Block access to the outside"),
 	ROW(0, "ip-range", OPTION_STRING, ip_range, NULL,
 	    "Part of the subnet for container addresses"),
+	ROW(0, "ipam-driver", OPTION_STRING, ipam_driver, NULL, "Driver that assigns addresses"),
+	ROW(0, "ipam-opt", OPTION_LIST, ipam_opt, NULL, "An option of that driver (key=value)"),
+	ROW(0, "ipv4", OPTION_FLAG, ipv4, "true", "Give containers IPv4 addresses"),
 	ROW(0, "ipv6", OPTION_FLAG, ipv6, NULL, "Give tasks IPv6 addresses, too"),
 	ROW(0, "label", OPTION_LIST, label, NULL, "A label (key=value)"),
 	ROW('o', "opt", OPTION_LIST, opt, NULL, "An option of the driver (key=value)"),
+	ROW(0, "scope", OPTION_STRING, scope, NULL, "local or swarm"),
 	ROW(0, "subnet", OPTION_LIST, subnet, NULL,
 	    "Addresses of the network (10.1.0.0/24); also one for --ipv6 (fd00:1::/64)"),
 	{ .name = NULL },
 };
 
 const struct command network_commands[] = {
+	{ .name = "connect", .summary = "Connect a container of this host to a network",
+	  .arguments = "NETWORK CONTAINER", .options = network_connect_options,
+	  .size = sizeof(struct network_flags), .run = network_connect_run, .args_min = 2,
+	  .args_max = 2 },
 	{ .name = "create", .summary = "Create a network", .arguments = "NETWORK",
 	  .options = create_options, .size = sizeof(struct create_options), .run = create_network,
 	  .args_min = 1, .args_max = 1 },
+	{ .name = "disconnect", .summary = "Disconnect a container from a network",
+	  .arguments = "NETWORK CONTAINER", .options = network_force_options,
+	  .size = sizeof(struct network_flags), .run = network_connect_run, .args_min = 2,
+	  .args_max = 2 },
 	{ .name = "doctor", .summary = "Check the connections between all nodes, and say what is "
 	  "wrong and what to do (exit status 2)",
 	  .arguments = "", .options = doctor_options, .size = sizeof(struct rows_options),
@@ -184,7 +222,11 @@ const struct command network_commands[] = {
 	  .args_max = -1 },
 	{ .name = "ls", .summary = "List networks", .arguments = "", .options = list_options,
 	  .size = sizeof(struct rows_options), .run = list_network_rows, .shows = 1 },
+	{ .name = "prune", .summary = "Remove unused networks of the swarm and of this host",
+	  .arguments = "", .options = network_prune_options, .size = sizeof(struct network_flags),
+	  .run = network_prune_run },
 	{ .name = "rm", .summary = "Remove one or more networks",
+	  .options = network_force_options, .size = sizeof(struct network_flags),
 	  .arguments = "NETWORK [NETWORK...]", .run = remove_networks, .args_min = 1,
 	  .args_max = -1 },
 	{ .name = NULL },

@@ -9,4 +9,17 @@ extern const struct command network_commands[];
 
 /* doctor.c */
 int network_doctor(struct cli *cli);
+
+/* connect.c */
+struct network_flags {
+	struct strings aliases, options, links, link_local, filters;
+	const char *ipv4, *ipv6;
+	struct option_number priority;
+	int force;
+};
+extern const struct option network_connect_options[], network_force_options[],
+	network_prune_options[];
+/* Runs `connect` or `disconnect`. */
+int network_connect_run(struct cli *cli);
+int network_prune_run(struct cli *cli);
 #endif

@@ -13,11 +13,13 @@
 
 enum { LINE_BYTES_MAX = 1 << 20 };	/* longer lines are printed in parts */
 
+#define OWN_DETAILS "com.docker.swarm.node.id="
 #define FLAG(letter_, name_, member, help_) \
 	{ name_, letter_, OPTION_FLAG, NULL, NULL, help_, \
 	  offsetof(struct service_logs_flags, member), NULL }
 
 const struct option service_logs_options[] = {
+	FLAG(0, "details", details, "Also print what log options such as labels and env add"),
 	FLAG('f', "follow", follow, "Follow the log output"),
 	FLAG(0, "no-resolve", no_resolve, "Print IDs instead of names"),
 	FLAG(0, "no-task-ids", no_task_ids, "Do not print task IDs"),
@@ -122,6 +124,11 @@ static void print_line(struct logs *l, int to, struct slice line)
 	if (stamp.len)
 		buf_printf(&out, "%.*s ", SLICE_ARGS(stamp));
 	buf_add_str(&out, head);
+	/* The swarm's own details come last. */
+	while (l->flags->details > 0 && details.len && !slice_has_prefix(details, OWN_DETAILS)) {
+		buf_add_slice(&out, slice_cut(&details, ','));
+		buf_add_char(&out, slice_has_prefix(details, OWN_DETAILS) ? ' ' : ',');
+	}
 	buf_add_slice(&out, line);
 	cli_write(l->cli, to, &out);
 	buf_done(&out);
@@ -266,7 +273,7 @@ int service_logs_run(struct cli *cli)
 	logmux_init(&l.mux, from.tty);
 	path = arena_printf(cli->arena, "%s/logs?stdout=1&stderr=1%s%s%s%s%s%s%s", from.path,
 		f->follow > 0 ? "&follow=1" : "", f->timestamps > 0 ? "&timestamps=1" : "",
-		f->raw > 0 ? "" : "&details=1", since ? "&since=" : "",
+		f->raw > 0 && f->details <= 0 ? "" : "&details=1", since ? "&since=" : "",
 		since ? cli_path(cli->arena, "%s", since) : "", f->tail ? "&tail=" : "",
 		f->tail ? f->tail : "");
 	if (stream_logs(cli, &l, path, &msg) < 0)

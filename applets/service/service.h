@@ -20,7 +20,7 @@ int service_logs_run(struct cli *cli);
 extern const struct option service_logs_options[];
 
 struct service_logs_flags {
-	int follow, timestamps, raw, no_task_ids, no_trunc, no_resolve;
+	int details, follow, timestamps, raw, no_task_ids, no_trunc, no_resolve;
 	const char *since, *tail;
 };
 #endif

@@ -4,10 +4,11 @@
 . "$(dirname "$0")/lib.sh"
 lab_begin 2
 T=$LAB_TMP
+EC="ec -pkeyopt ec_paramgen_curve:P-256"
 PORT=tcp://$("$LAB" ip 1):2376
 
 # authority NAME; certify NAME AUTHORITY KEY USAGE [DAYS]: a folder as $DOCKER_CERT_PATH wants it.
-authority() { openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=ca -keyout "$T/$1.key" -out "$T/$1.pem"; }
+authority() { openssl req -x509 -newkey $EC -nodes -subj /CN=ca -keyout "$T/$1.key" -out "$T/$1.pem"; }
 certify() {
 	mkdir "$T/$1" && cp "$T/ca.pem" "$T/$1/"
 	openssl req -newkey $3 -nodes -subj "/CN=$1" -keyout "$T/$1/key.pem" |
@@ -15,10 +16,9 @@ certify() {
 			-extfile <(printf 'extendedKeyUsage=%s\nsubjectAltName=IP:%s\n' "$4" "$("$LAB" ip 1)")
 }
 certificates() {
-	local ec="ec -pkeyopt ec_paramgen_curve:P-256"
 	authority ca && authority other && certify server ca rsa:2048 serverAuth &&
-		certify rsa ca rsa:2048 clientAuth && certify ec ca "$ec" clientAuth &&
-		certify stranger other "$ec" clientAuth && certify expired ca "$ec" clientAuth -1
+		certify rsa ca rsa:2048 clientAuth && certify ec ca "$EC" clientAuth &&
+		certify stranger other "$EC" clientAuth && certify expired ca "$EC" clientAuth -1
 }
 # as NAME ARG...: docker on host 2, with that certificate.
 as() { x 2 env DOCKER_TLS_VERIFY=1 DOCKER_CERT_PATH="$T/$1" DOCKER_HOST="$PORT" DOCKER_CONFIG="$T" docker "${@:2}"; }
@@ -28,7 +28,7 @@ sockets() { x "$1" ls "/proc/$(daemon "$1")/fd" | wc -l; }
 at_most() { [ "$("${@:2}")" -le "$1" ] || { "${@:2}"; false; }; }
 peak_kb() { x "$1" awk '/VmHWM/ { print $2 }' "/proc/$(daemon "$1")/status"; }
 in_terminal() { x 1 python3 "$LAB_TREE/tests/lab/terminal.py" "$@"; }
-head -c 5000000 /dev/urandom >"$T/bytes"
+head -c 2000000 /dev/urandom >"$T/bytes"
 
 check "certificates" certificates
 check "a daemon with TLS" sb 1 manager --foreground=false --host tcp://0.0.0.0:2376 \
@@ -62,7 +62,7 @@ check "a missing program" has "not found" sb 1 service exec web nothing
 for name in web.1 "$(sb 1 service ps -q web)" "$(d 2 ps --format '{{.Names}}')"; do
 	check "task exec $name" is x sb 1 task exec "$name" echo x
 done
-check "5 MB in and out" echoes sb 1 service exec -i web cat
+check "2 MB in and out" echoes sb 1 service exec -i web cat
 check "a command that ignores its input" eval 'sb 1 service exec -i web true </dev/zero'
 check "a terminal, its size, and Ctrl-C" in_terminal "$SWARMBOX" service exec web sh
 check "the same with docker exec -it" in_terminal docker -H unix:///run/swarmbox/docker.sock exec -it here sh
@@ -70,6 +70,19 @@ before=$(sockets 2) memory=$(peak_kb 1)
 sb 1 service exec web cat /dev/zero | sleep 2
 check "a client that does not read costs no memory" at_most $((memory + 4000)) peak_kb 1
 check "and no connection when it is gone" eventually 20 at_most "$before" sockets 2
+
+check "a network with a range and a reserved address" sb 1 network create --attachable \
+	--subnet 10.9.0.0/24 --ip-range 10.9.0.128/25 --aux-address router=10.9.0.128 open
+check "network connect" sb 1 network connect --alias there open here
+check "gives the first free address of the range" has 10.9.0.129/24 d 1 exec here ip addr
+check "a service joins it" sb 1 service update -d --network-add open web
+check "network inspect -v" eventually 30 is "10.9.0.130 $("$LAB" ip 2)" api 1 network inspect -v open \
+	-f '{{range .Services}}{{.VIP}} {{range .Tasks}}{{index .Info "Host IP"}}{{end}}{{end}}'
+check "network disconnect" sb 1 network disconnect open here
+check "unused networks" eval 'sb 1 network create wide && sb 1 network create -d bridge local'
+check "network prune asks first" fails "not confirmed" sb 1 network prune
+check "and removes only these" is $'local\nwide' sb 1 network prune -f
+check "network rm -f" is "" sb 1 network rm -f wide
 
 mkdir "$T/cli-plugins" && ln -s "$SWARMBOX" "$T/cli-plugins/docker-swarmbox"
 check "docker lists the plug-in" has 'swarmbox\*' as rsa --help

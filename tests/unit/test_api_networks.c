@@ -216,8 +216,7 @@ TEST(containers_are_listed_by_whether_they_are_tasks)
 	CHECK_INT(api_serves(SLICE("GET"), SLICE("/v1.41/containers/json?all=1")), 0);
 	CHECK_INT(api_serves(SLICE("GET"), SLICE(all)), 1);
 	CHECK(api_adds_engine(&fake.arena, SLICE("GET"), SLICE(all), &path));
-	CHECK(slice_is(path, "/containers/json?all=1&filters=%7B%22is-task%22%3A%7B%22false%22%3A"
-		       "true%7D%2C%22name%22%3A%5B%22a%22%5D%7D"));
+	CHECK(slice_is(path, "/containers/json?filters=%7B%22name%22%3A%5B%22a%22%5D%7D&all=1"));
 	CHECK_INT(api_fake_call(&fake, "GET", BY_TASK "{\"true\":true}}", list), 200);
 	CHECK_STR(fake.body, "[{\"Id\":\"a\",\"Labels\":{\"com.docker.swarm.task.id\":\"t\"}}]\n");
 	CHECK_INT(api_fake_call(&fake, "GET", BY_TASK "{\"false\":true}}", list), 200);

@@ -95,7 +95,9 @@ TEST(versions)
 	CHECK_INT(fake.status, 404);
 	CHECK_INT(api_fake_call(&fake, "GET", "/version", NULL), 200);
 	CHECK(slice_is(json_string(json_get(api_fake_json(&fake), "ApiVersion")), "1.44"));
-	CHECK(slice_is(json_string(json_get(api_fake_json(&fake), "Arch")), "amd64"));
+	api_fake_call(&fake, "GET", "/version", "{\"Version\":\"28.5\",\"ApiVersion\":\"1.51\"}");
+	CHECK(slice_is(json_string(json_get(api_fake_json(&fake), "ApiVersion")), "1.51"));
+	CHECK(slice_is(json_string(json_get(api_fake_json(&fake), "Version")), "28.5"));
 	api_fake_done(&fake);
 }
 

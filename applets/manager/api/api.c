@@ -59,6 +59,7 @@ static const struct route routes[] = {
 	{ "GET", "/networks", network_list, API_READ },
 	{ "GET", "/networks/{}", network_inspect, API_READ },
 	{ "POST", "/networks/create", network_create, API_CHANGE },
+	{ "POST", "/networks/prune", network_prune, API_CHANGE },
 	{ "DELETE", "/networks/{}", network_remove, API_CHANGE },
 	{ "POST", "/networks/{}/connect", container_begin, API_HERE },
 	{ "POST", "/containers/create", container_begin, API_HERE },
@@ -258,17 +259,30 @@ static int has_parameter(struct slice query, const char *name)
 int api_adds_engine(struct arena *a, struct slice method, struct slice target, struct slice *path)
 {
 	struct asked asked;
+	struct buf text;
 
 	if (read_target(a, method, target, &asked) < 0 || !asked.route ||
 	    (asked.route->run != network_list && asked.route->run != system_info &&
+	     asked.route->run != network_prune && asked.route->run != system_version &&
 	     asked.route->run != container_tasks) || has_parameter(asked.query, "scope"))
 		return 0;
 	if (asked.route->run == container_tasks)
 		asked.query = containers_engines_query(a, asked.query);
-	*path = asked.query.len ?
-		slice_of(arena_printf(a, "%.*s?%.*s", SLICE_ARGS(asked.path),
-				      SLICE_ARGS(asked.query))) : asked.path;
+	buf_init(&text, JSON_TEXT_MAX);
+	buf_add_slice(&text, asked.path);
+	buf_add(&text, "?", asked.query.len > 0);
+	buf_add_slice(&text, asked.query);
+	*path = arena_copy(a, buf_slice(&text));
+	buf_done(&text);
 	return 1;
+}
+
+int api_version_minor(int engines)
+{
+	int minor = engines - 100 * API_VERSION_MAJOR;
+
+	return minor < API_VERSION_MINOR ? API_VERSION_MINOR :
+	       minor > API_VERSION_MINOR_MAX ? API_VERSION_MINOR_MAX : minor;
 }
 
 /* Returns 0, or -1 after replying with an error. */
@@ -312,6 +326,8 @@ static int needs_no_state(const struct call *c, const struct route *r)
 /* A worker knows only its engine's networks. */
 static enum api_outcome refuse_worker(struct call *c, const struct route *r)
 {
+	if (r->run == network_create && !is_outside(c))
+		return network_create(c);
 	if (slice_has_prefix(slice_of(r->pattern), "/networks"))
 		return ask_engine_instead(c);
 	return fail_not_ready(c);
@@ -326,7 +342,7 @@ static int fits_batch(const struct route *r)
 
 	for (size_t i = 0; i < sizeof(folders) / sizeof(folders[0]); i++)
 		fits |= slice_has_prefix(slice_of(r->pattern), folders[i]);
-	return fits && r->place == API_CHANGE;
+	return fits && r->place == API_CHANGE && r->run != network_prune;
 }
 
 enum api_outcome call_run(struct call *c)

@@ -23,15 +23,11 @@
 #include "applets/manager/state/state.h"
 #include "model/session.h"
 
-/* The newest supported version. Docker Engine 29 and its command line accept no older one. */
-#define API_VERSION "1.44"
-
 enum {
 	API_VERSION_MAJOR = 1,
-	API_VERSION_MINOR = 44,		/* as in API_VERSION */
+	API_VERSION_MINOR = 44,		/* offered at least: Docker 29.0's client needs it */
 	API_VERSION_MINOR_MIN = 24,	/* the oldest supported version */
-	/* A client may have agreed on a newer version with the engine, before this node was in a
-	 * swarm: what we answer has not changed up to this version. */
+	/* What we answer has not changed up to this version. */
 	API_VERSION_MINOR_MAX = 55,
 };
 
@@ -203,6 +199,9 @@ void api_error(struct effects *fx, struct address request, int status, const cha
  * that answer as the request's body (empty if the engine does not answer). path: where to ask the
  * engine, in a. */
 int api_adds_engine(struct arena *a, struct slice method, struct slice target, struct slice *path);
+/* Returns the minor version to offer, so that clients can use all that the engine has. engines: its
+ * newest version, numbered as by http_path_version. */
+int api_version_minor(int engines);
 /* See manager_serves. */
 int api_serves(struct slice method, struct slice target);
 

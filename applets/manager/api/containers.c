@@ -1,43 +1,61 @@
 /* /containers/json with the filter is-task. The engine does not know which of its containers are
- * tasks, and lists all of them for is-task=false; this selects the right ones by their labels.
+ * tasks, so it gets the other filters, and this file selects by the containers' labels.
  * Implements the containers part of private.h. */
 #include <string.h>
 #include "applets/manager/api/private.h"
 #include "docker/docker.h"
 
-/* Returns where the filter says "true": {"is-task":{"true":true}}, or ["true"] by docker-py, both
- * encoded. NULL for {"false":true}. */
-static const char *find_true(struct slice query)
-{
-	const char *filter = query.len ? memmem(query.data, query.len, "is-task", 7) : NULL;
-	size_t n = filter ? (size_t)(query.data + query.len - filter) : 0;
-	const char *yes = n ? memmem(filter, n, "true", 4) : NULL;
-	const char *no = n ? memmem(filter, n, "false", 5) : NULL;
-
-	return no && yes > no ? NULL : yes;
-}
-
 struct slice containers_engines_query(struct arena *a, struct slice query)
 {
-	const char *at = find_true(query);
-	size_t n = at ? (size_t)(at - query.data) : 0;
+	const struct json *filters;
+	struct slice text;
+	struct body b;
 
-	return !at ? query : slice_of(arena_printf(a, "%.*sfalse%.*s", (int)n, query.data,
-						   SLICE_ARGS(slice_skip(query, n + 4))));
+	if (http_query_find(query, "filters", a, &text) < 0 ||
+	    json_parse(a, text, &filters, NULL) < 0)
+		return query;
+	body_begin(&b);
+	json_open_object(&b.w);
+	for (const struct json *m = json_first(filters); m; m = json_next(m)) {
+		if (slice_is(json_key(m), "is-task"))
+			continue;
+		json_write_key_slice(&b.w, json_key(m));
+		json_write_node(&b.w, m);
+	}
+	json_close_object(&b.w);
+	text = arena_copy(a, buf_slice(&b.text));
+	buf_reset(&b.text);
+	buf_add_str(&b.text, "filters=");
+	http_url_encode(&b.text, text);
+	while (query.len) {
+		text = slice_cut(&query, '&');
+		if (!slice_has_prefix(text, "filters="))
+			buf_printf(&b.text, "&%.*s", SLICE_ARGS(text));
+	}
+	text = arena_copy(a, buf_slice(&b.text));
+	buf_done(&b.text);
+	return text;
 }
 
 enum api_outcome container_tasks(struct call *c)
 {
-	int wanted = find_true(c->query) != NULL;
+	static const char *const truths[] = { "false", "true", NULL };
 	const struct json *list;
+	struct filters f;
 	struct body b;
 
+	if (filters_read(c, NULL, &f) < 0 || filters_check(c, &f, "is-task", truths, 400) < 0)
+		return API_REPLIED;
 	if (json_parse(c->turn->arena, c->request->body, &list, NULL) < 0)
 		return fail(c, 503, "the container engine does not answer");
+	if (json_type(list) != JSON_ARRAY)
+		return fail(c, 400, "%s", json_text(c->turn->arena, list, "message"));
 	body_begin(&b);
 	json_open_array(&b.w);
 	for (const struct json *e = json_first(list); e; e = json_next(e)) {
-		if ((json_get(json_get(e, "Labels"), LABEL_TASK_ID) != NULL) == wanted)
+		int is_task = json_get(json_get(e, "Labels"), LABEL_TASK_ID) != NULL;
+
+		if (filters_exact(&f, "is-task", truths[is_task]))
 			json_write_node(&b.w, e);
 	}
 	json_close_array(&b.w);

@@ -44,7 +44,7 @@ int filters_read(struct call *c, const char *const *allowed, struct filters *f)
 	size_t total = 0;
 
 	*f = (struct filters){ 0 };
-	if (!*text)
+	if (!*text || strcmp(text, "null") == 0)
 		return 0;
 	if (json_parse(c->turn->arena, slice_of(text), &root, &msg) < 0)
 		return refuse_filters(c, msg.text);
@@ -62,6 +62,21 @@ int filters_read(struct call *c, const char *const *allowed, struct filters *f)
 		if (take_key(c, m, f) < 0)
 			return refuse_filters(c, "each must be a list of strings or an "
 					      "object of them");
+	}
+	return 0;
+}
+
+int filters_check(struct call *c, const struct filters *f, const char *key,
+		  const char *const *values, int status)
+{
+	for (uint32_t i = 0; i < f->count; i++) {
+		const char *value = f->items[i].value;
+
+		if (strcmp(f->items[i].key, key) != 0 || is_allowed(values, slice_of(value)))
+			continue;
+		fail(c, status, status == 400 ? "invalid filter: '%s'='%s'" :
+		     "Invalid %s filter: '%s'", key, value);
+		return -1;
 	}
 	return 0;
 }

@@ -3,7 +3,10 @@
 #include <string.h>
 #include "applets/manager/api/private.h"
 #include "base/timefmt.h"
-#include "docker/docker.h"
+#include "docker/bridge.h"
+
+/* The log entry contains the answer. A further request prunes the networks that do not fit. */
+enum { PRUNED_TEXT_MAX = ENTRY_BODY_MAX - 2 * NAME_MAX_LEN };
 
 /* ---- reading ---- */
 
@@ -51,6 +54,19 @@ static void write_container(struct arena *a, struct json_writer *w, const struct
 	json_close_object(w);
 }
 
+/* Returns the place of a living task in the network, or NULL. */
+static const struct network_attachment *attachment_in(const struct task *t, const struct network *n)
+{
+	for (uint32_t i = 0; !task_is_dead(t) && i < t->networks_attachments.count; i++) {
+		const struct network_attachment *in =
+			LIST_AT(&t->networks_attachments, struct network_attachment, i);
+
+		if (strcmp(in->network.id, n->meta.id) == 0)
+			return in;
+	}
+	return NULL;
+}
+
 /* Writes the network's containers on this node, as Docker does. */
 static void write_containers(struct call *c, struct json_writer *w, const struct network *n)
 {
@@ -62,15 +78,74 @@ static void write_containers(struct call *c, struct json_writer *w, const struct
 	     t = state_tasks_next(&it)) {
 		const struct container_status *status = t->status.container_status;
 
-		if (task_is_dead(t) || !status || !status->container_id)
-			continue;
-		for (uint32_t i = 0; i < t->networks_attachments.count; i++) {
-			const struct network_attachment *in = LIST_AT(
-				&t->networks_attachments, struct network_attachment, i);
+		if (status && status->container_id && attachment_in(t, n))
+			write_container(c->turn->arena, w, t, attachment_in(t, n));
+	}
+	json_close_object(w);
+}
 
-			if (strcmp(in->network.id, n->meta.id) == 0)
-				write_container(c->turn->arena, w, t, in);
+static void put_bare_address(struct json_writer *w, const char *key, const char *with_prefix)
+{
+	struct slice rest = slice_of(with_prefix);
+
+	json_put_slice(w, key, slice_cut(&rest, '/'));
+}
+
+static void write_service_tasks(struct call *c, struct json_writer *w, const struct service *s,
+				const struct network *n)
+{
+	struct state_tasks it;
+
+	json_open_array(w);
+	for (const struct task *t = state_service_tasks(c->turn->state, s->meta.id, &it); t;
+	     t = state_tasks_next(&it)) {
+		const struct network_attachment *in = attachment_in(t, n);
+		const struct node *node = state_node(c->turn->state, t->node_id);
+
+		if (!in || !in->addresses.count || !node || t->status.state != TASK_RUNNING)
+			continue;
+		json_open_object(w);
+		json_put_str(w, "Name", task_name(c->turn->arena, t));
+		put_bare_address(w, "EndpointIP", in->addresses.items[0]);
+		json_write_key(w, "Info");
+		json_open_object(w);
+		json_put_str(w, "Host IP", node->status.addr);
+		json_close_object(w);
+		json_close_object(w);
+	}
+	json_close_array(w);
+}
+
+static int uses_network(const struct service *s, const struct network *n);
+
+/* For ?verbose: the network's services, with their tasks on all nodes. */
+static void write_network_services(struct call *c, struct json_writer *w, const struct network *n)
+{
+	json_write_key(w, "Services");
+	json_open_object(w);
+	for (struct map_entry *e = state_first(c->turn->state, OBJECT_SERVICE); e;
+	     e = map_next(e)) {
+		const struct service *s = state_entry(e);
+		const struct virtual_ip *vips = s->endpoint.virtual_ips.items;
+		const struct port_config *ports = s->endpoint.ports.items;
+
+		if (!uses_network(s, n))
+			continue;
+		json_write_key(w, s->spec.name);
+		json_open_object(w);
+		for (uint32_t i = 0; i < s->endpoint.virtual_ips.count; i++) {
+			if (strcmp(vips[i].network_id, n->meta.id) == 0)
+				put_bare_address(w, "VIP", vips[i].addr);
 		}
+		json_write_key(w, "Ports");
+		json_open_array(w);
+		for (uint32_t i = 0; n->spec.ingress && i < s->endpoint.ports.count; i++)
+			json_write_str(w, arena_printf(c->turn->arena, "Target: %d, Publish: %d",
+				(int)ports[i].target_port, (int)ports[i].published_port));
+		json_close_array(w);
+		json_write_key(w, "Tasks");
+		write_service_tasks(c, w, s, n);
+		json_close_object(w);
 	}
 	json_close_object(w);
 }
@@ -89,6 +164,7 @@ static void write_network(struct body *b, const struct network *n, struct call *
 	json_put_str(w, "Created", created);
 	json_put_str(w, "Scope", "swarm");
 	json_put_str(w, "Driver", n->spec.driver);
+	json_put_bool(w, "EnableIPv4", 1);
 	json_put_bool(w, "EnableIPv6", n->spec.enable_ipv6);
 	write_ipam(w, &n->spec.ipam);
 	json_put_bool(w, "Internal", n->spec.internal);
@@ -106,6 +182,8 @@ static void write_network(struct body *b, const struct network *n, struct call *
 		json_write_null(w);
 	model_write_labels(w, "Options", &n->spec.options);
 	model_write_labels(w, "Labels", &n->spec.labels);
+	if (inspected && http_query_bool(inspected->query, "verbose"))
+		write_network_services(inspected, w, n);
 	json_close_object(w);
 }
 
@@ -135,7 +213,8 @@ static void write_engines(struct call *c, struct body *b)
 {
 	const struct json *root;
 
-	if (json_parse(c->turn->arena, c->request->body, &root, NULL) < 0)
+	if (json_parse(c->turn->arena, c->request->body, &root, NULL) < 0 ||
+	    json_type(root) != JSON_ARRAY)
 		return;
 	for (const struct json *n = json_first(root); n; n = json_next(n)) {
 		if (!json_get(json_get(n, "Labels"), LABEL_NETWORK_ID))
@@ -148,10 +227,11 @@ enum api_outcome network_list(struct call *c)
 	static const char *const keys[] = {
 		"name", "id", "label", "driver", "scope", "type", "dangling", NULL,
 	};
+	static const char *const types[] = { "builtin", "custom", NULL };
 	struct listing *l;
 	struct filters f;
 
-	if (filters_read(c, keys, &f) < 0)
+	if (filters_read(c, keys, &f) < 0 || filters_check(c, &f, "type", types, 400) < 0)
 		return API_REPLIED;
 	l = listing_objects(c, OBJECT_NETWORK, &f, write_listed_network);
 	write_engines(c, &l->body);
@@ -286,9 +366,20 @@ static int read_network_spec(struct call *c, struct network_spec *spec)
 		return -1;
 	}
 	if (is_left_to_engine(c, spec)) {
-		ask_engine_instead(c);
+		/* The engine needs a swarm network's name for its bridge. */
+		if (!c->turn->state || !spec->name || network_is_engines(spec->name) ||
+		    check_name_free(c, spec) == 0)
+			ask_engine_instead(c);
 		return -1;
 	}
+	if (!c->turn->state) {
+		fail(c, 403, "Cannot create a multi-host network from a worker node. Please create "
+		     "the network from a manager node.");
+		return -1;
+	}
+	if (json_get(root, "EnableIPv4") && json_type(json_get(root, "EnableIPv4")) == JSON_BOOL &&
+	    !json_is_true(json_get(root, "EnableIPv4")))
+		return refuse_network(c, "IPv4 cannot be disabled in a Swarm scoped network");
 	status = validate_name(spec->name, &msg);
 	if (status) {
 		fail_text(c, status, "", &msg);
@@ -428,4 +519,76 @@ enum api_outcome network_remove(struct call *c)
 	network.pending_delete = 1;
 	txn_put(c->turn->txn, OBJECT_NETWORK, &network);
 	return reply_later(c, 204, NULL);
+}
+
+/* Reads the filter until: a duration before now, Unix seconds, or a time. Returns 0, or -1 after
+ * replying with an error. */
+static int read_until(struct call *c, const struct filters *f, int64_t *ns)
+{
+	for (uint32_t i = 0; i < f->count; i++) {
+		struct slice text = slice_of(f->items[i].value);
+
+		if (strcmp(f->items[i].key, "until") != 0 || slice_to_fixed(text, 9, ns) == 0 ||
+		    time_parse(text, ns) == 0)
+			continue;
+		if (duration_parse(text, ns) < 0) {
+			fail(c, 400,
+			     "until: \"%s\" is not a time such as 2026-01-02T13:23:37Z or 42m",
+			     text.data);
+			return -1;
+		}
+		*ns = c->turn->wall_ns - *ns;
+	}
+	return 0;
+}
+
+/* Writes what the engine has pruned, without our workers' bridges, which return when needed. */
+static void write_pruned_by_engine(struct call *c, struct body *b)
+{
+	const struct network *ingress = find_ingress(c->turn->state);
+	struct arena *a = c->turn->arena;
+	const struct json *n = NULL;
+
+	(void)json_parse(a, c->request->body, &n, NULL);	/* else it has pruned nothing */
+	for (n = json_first(json_get(n, "NetworksDeleted")); n; n = json_next(n)) {
+		const char *name = arena_str(a, json_string(n));
+
+		if (b->text.len + strlen(name) < PRUNED_TEXT_MAX &&
+		    !state_find_name(c->turn->state, OBJECT_NETWORK, name) &&
+		    !(ingress && strcmp(name, bridge_name(a, ingress)) == 0))
+			json_write_str(&b->w, name);
+	}
+}
+
+enum api_outcome network_prune(struct call *c)
+{
+	static const char *const keys[] = { "label", "label!", "until", NULL };
+	const struct state *state = c->turn->state;
+	int64_t until_ns = INT64_MAX;
+	struct filters f;
+	struct body b;
+
+	if (filters_read(c, keys, &f) < 0 || read_until(c, &f, &until_ns) < 0)
+		return API_REPLIED;
+	body_begin(&b);
+	json_open_object(&b.w);
+	json_write_key(&b.w, "NetworksDeleted");
+	json_open_array(&b.w);
+	write_pruned_by_engine(c, &b);
+	for (struct map_entry *e = state_first(state, OBJECT_NETWORK);
+	     e && b.text.len < PRUNED_TEXT_MAX && txn_has_room(c->turn->txn, 1); e = map_next(e)) {
+		struct network n = *(const struct network *)state_entry(e);
+
+		if (n.pending_delete || n.spec.ingress || n.meta.created_at > until_ns ||
+		    !filters_labels(&f, "label", &n.spec.labels) ||
+		    (filters_have(&f, "label!") && filters_labels(&f, "label!", &n.spec.labels)) ||
+		    is_used(state, &n) || network_task(state, n.meta.id))
+			continue;
+		n.pending_delete = 1;
+		txn_put(c->turn->txn, OBJECT_NETWORK, &n);
+		json_write_str(&b.w, n.spec.name);
+	}
+	json_close_array(&b.w);
+	json_close_object(&b.w);
+	return c->turn->txn->count ? body_later(c, 200, &b) : body_send(c, 200, &b);
 }

@@ -82,20 +82,6 @@ static const char *role_of(const struct node *n)
 	return n->spec.role == ROLE_MANAGER ? "manager" : "worker";
 }
 
-static int check_roles(struct call *c, const struct filters *f)
-{
-	for (uint32_t i = 0; i < f->count; i++) {
-		const char *value = f->items[i].value;
-
-		if (strcmp(f->items[i].key, "role") == 0 && strcmp(value, "manager") != 0 &&
-		    strcmp(value, "worker") != 0) {
-			fail(c, 500, "Invalid role filter: '%s'", value);
-			return -1;
-		}
-	}
-	return 0;
-}
-
 static int is_node_listed(const struct node *n, const struct filters *f)
 {
 	return filters_prefix(f, "id", n->meta.id) &&
@@ -118,9 +104,11 @@ enum api_outcome node_list(struct call *c)
 	static const char *const keys[] = {
 		"id", "name", "label", "node.label", "role", "membership", NULL,
 	};
+	static const char *const memberships[] = { "accepted", "pending", NULL };
 	struct filters f;
 
-	if (filters_read(c, keys, &f) < 0 || check_roles(c, &f) < 0)
+	if (filters_read(c, keys, &f) < 0 || filters_check(c, &f, "role", role_names, 500) < 0 ||
+	    filters_check(c, &f, "membership", memberships, 500) < 0)
 		return API_REPLIED;
 	return listing_of(c, OBJECT_NODE, &f, write_listed_node);
 }

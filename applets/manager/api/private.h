@@ -120,6 +120,10 @@ struct filters {
 /* Reads ?filters=; allowed: keys, ending with NULL; NULL allows all. Returns 0, or -1 after
  * replying with an error. */
 int filters_read(struct call *c, const char *const *allowed, struct filters *f);
+/* Checks that the key has only these values (ending with NULL). Returns 0, or -1 after replying
+ * with Docker's error: status 400 for an engine's objects, 500 for the swarm's. */
+int filters_check(struct call *c, const struct filters *f, const char *key,
+		  const char *const *values, int status);
 int filters_have(const struct filters *f, const char *key);
 /* Return 1 if the filters do not contain the key, or if one of its values equals the text (_exact),
  * is a prefix of it (_prefix), or occurs in it (_within). */
@@ -326,6 +330,7 @@ enum api_outcome network_list(struct call *c);
 enum api_outcome network_inspect(struct call *c);
 enum api_outcome network_create(struct call *c);
 enum api_outcome network_remove(struct call *c);
+enum api_outcome network_prune(struct call *c);
 /* Outside of a swarm: the engine answers. In a swarm the worker does (applets/worker/attach.c). */
 enum api_outcome container_begin(struct call *c);
 /* Only for requests with the filter is-task. */

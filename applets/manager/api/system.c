@@ -18,6 +18,17 @@ static const char *text_or(const char *text, const char *other)
 	return text && *text ? text : other;
 }
 
+static const char *local_state(const struct call *c)
+{
+	if (c->turn->locked)
+		return "locked";
+	if (is_outside(c))
+		return "inactive";
+	if (c->api->config->error)
+		return "error";
+	return c->turn->ready || !c->turn->state ? "active" : "pending";
+}
+
 enum api_outcome system_ping(struct call *c)
 {
 	struct effect_reply *x;
@@ -28,6 +39,10 @@ enum api_outcome system_ping(struct call *c)
 	x->to = c->from;
 	x->status = 200;
 	x->type = SLICE("text/plain; charset=utf-8");
+	x->headers = slice_of(arena_printf(&c->turn->fx->arena,
+		"Swarm: %s%s\r\nPragma: no-cache\r\n"
+		"Cache-Control: no-cache, no-store, must-revalidate\r\n", local_state(c),
+		strcmp(local_state(c), "active") ? "" : c->turn->state ? "/manager" : "/worker"));
 	if (!slice_is(c->request->method, "HEAD"))
 		x->body = SLICE("OK");
 	return API_REPLIED;
@@ -42,70 +57,55 @@ static const struct node *this_node(struct call *c)
 	return n ? n : &c->api->self;
 }
 
-/* Returns Go's name of a processor architecture: /version and /info of an engine use both kinds of
- * names. */
-static const char *go_architecture(const char *machine)
+/* Writes the members of the engine's answer, except for those that we answer. */
+static void write_engines_members(struct json_writer *w, const struct json *engine)
 {
-	static const char *const names[][2] = {
-		{ "x86_64", "amd64" }, { "aarch64", "arm64" }, { "armv7l", "arm" },
-		{ "armv6l", "arm" }, { "i686", "386" },
-	};
+	static const char ours[][14] = { "ApiVersion", "Components", "MinAPIVersion", "Swarm",
+					 "Swarmbox", "Warnings" };
 
-	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
-		if (strcmp(machine, names[i][0]) == 0)
-			return names[i][1];
+	for (const struct json *e = json_first(engine); e; e = json_next(e)) {
+		int is_ours = 0;
+
+		for (size_t i = 0; i < sizeof(ours) / sizeof(ours[0]); i++)
+			is_ours |= slice_is(json_key(e), ours[i]);
+		if (!is_ours) {
+			json_write_key_slice(w, json_key(e));
+			json_write_node(w, e);
+		}
 	}
-	return machine;
 }
 
-/* The docker command prints the Details of the component named Engine. */
-static void write_engine(struct json_writer *w, const struct node_description *d,
-			 const char *version, const char *minimum)
-{
-	json_open_object(w);
-	json_put_str(w, "Name", "Engine");
-	json_put_str(w, "Version", text_or(d->engine.engine_version, "unknown"));
-	json_write_key(w, "Details");
-	json_open_object(w);
-	json_put_str(w, "ApiVersion", version);
-	json_put_str(w, "MinAPIVersion", minimum);
-	json_put_str(w, "Os", "linux");
-	json_put_str(w, "Arch", go_architecture(text_or(d->platform.architecture, "")));
-	json_put_str(w, "Experimental", "false");
-	json_close_object(w);
-	json_close_object(w);
-}
-
+/* Tools choose features by the engine's version, so swarmbox is only one more component. */
 enum api_outcome system_version(struct call *c)
 {
-	const struct node_description *d = &this_node(c)->description;
-	char minimum[16];
-	struct json_writer *w;
+	struct arena *a = c->turn->arena;
+	const struct json *engine = NULL;
+	struct slice version;
 	struct body b;
+	struct json_writer *w = &b.w;
 
 	if (is_outside(c))
 		return ask_engine_instead(c);
-	snprintf(minimum, sizeof(minimum), "%d.%d", API_VERSION_MAJOR, API_VERSION_MINOR_MIN);
+	(void)json_parse(a, c->request->body, &engine, NULL);	/* else it does not answer */
+	version = slice_of(arena_printf(a, "/v%s/", json_text(a, engine, "ApiVersion")));
 	body_begin(&b);
-	w = &b.w;
 	json_open_object(w);
-	json_write_key(w, "Platform");
-	json_open_object(w);
-	json_put_str(w, "Name", "swarmbox");
-	json_close_object(w);
+	if (json_get(engine, "Version"))
+		write_engines_members(w, engine);
+	else
+		json_put_str(w, "Version", this_node(c)->description.engine.engine_version);
 	json_write_key(w, "Components");
 	json_open_array(w);
-	write_engine(w, d, API_VERSION, minimum);
+	for (const struct json *e = json_first(json_get(engine, "Components")); e; e = json_next(e))
+		json_write_node(w, e);
 	json_open_object(w);
 	json_put_str(w, "Name", "swarmbox");
 	json_put_str(w, "Version", version_text);
 	json_close_object(w);
 	json_close_array(w);
-	json_put_str(w, "Version", version_text);
-	json_put_str(w, "ApiVersion", API_VERSION);
-	json_put_str(w, "MinAPIVersion", minimum);
-	json_put_str(w, "Os", "linux");
-	json_put_str(w, "Arch", go_architecture(text_or(d->platform.architecture, "")));
+	json_put_str(w, "ApiVersion",
+		     arena_printf(a, "1.%d", api_version_minor(http_path_version(&version))));
+	json_put_str(w, "MinAPIVersion", arena_printf(a, "1.%d", API_VERSION_MINOR_MIN));
 	json_close_object(w);
 	return body_send(c, 200, &b);
 }
@@ -147,17 +147,6 @@ static void write_remote_managers(struct call *c, struct json_writer *w)
 			write_remote_manager(w, m->node_id, m->addr);
 	}
 	json_close_array(w);
-}
-
-static const char *local_state(const struct call *c)
-{
-	if (c->turn->locked)
-		return "locked";
-	if (is_outside(c))
-		return "inactive";
-	if (c->api->config->error)
-		return "error";
-	return c->turn->ready || !c->turn->state ? "active" : "pending";
 }
 
 static void write_swarm_info(struct call *c, struct body *b)
@@ -231,20 +220,6 @@ static void write_known_engine(struct call *c, struct json_writer *w)
 	json_close_array(w);
 }
 
-/* Writes the engine's own answer, without what we answer. */
-static void write_engines_info(struct json_writer *w, const struct json *engine)
-{
-	for (const struct json *e = json_first(engine); e; e = json_next(e)) {
-		struct slice key = json_key(e);
-
-		if (!slice_is(key, "Swarm") && !slice_is(key, "Swarmbox") &&
-		    !slice_is(key, "Warnings")) {
-			json_write_key_slice(w, key);
-			json_write_node(w, e);
-		}
-	}
-}
-
 enum api_outcome system_info(struct call *c)
 {
 	const struct manager_config *config = c->api->config;
@@ -258,7 +233,7 @@ enum api_outcome system_info(struct call *c)
 	w = &b.w;
 	json_open_object(w);
 	if (json_get(engine, "ServerVersion"))
-		write_engines_info(w, engine);
+		write_engines_members(w, engine);
 	else
 		write_known_engine(c, w);
 	json_write_key(w, "Swarmbox");

@@ -24,23 +24,6 @@ static int resolve_filter(struct call *c, struct filters *f, const char *key,
 	return 0;
 }
 
-static int check_states(struct call *c, const struct filters *f)
-{
-	for (uint32_t i = 0; i < f->count; i++) {
-		const char *const *name = task_state_names;
-
-		if (strcmp(f->items[i].key, "desired-state") != 0)
-			continue;
-		while (*name && strcmp(*name, f->items[i].value) != 0)
-			name++;
-		if (!*name) {
-			fail(c, 500, "Invalid desired-state filter: '%s'", f->items[i].value);
-			return -1;
-		}
-	}
-	return 0;
-}
-
 /* Scaling or new placement rules change a service's spec, but do not make its tasks outdated. */
 static int is_task_up_to_date(const struct service *s, const struct task *t)
 {
@@ -91,7 +74,8 @@ enum api_outcome task_list(struct call *c)
 	};
 	struct filters f;
 
-	if (filters_read(c, keys, &f) < 0 || check_states(c, &f) < 0 ||
+	if (filters_read(c, keys, &f) < 0 ||
+	    filters_check(c, &f, "desired-state", task_state_names, 500) < 0 ||
 	    resolve_filter(c, &f, "service", OBJECT_SERVICE) < 0 ||
 	    resolve_filter(c, &f, "node", OBJECT_NODE) < 0)
 		return API_REPLIED;

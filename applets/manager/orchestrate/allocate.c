@@ -169,6 +169,25 @@ static int is_host(struct prefix p, uint32_t address)
 		size_of(p) - 1;
 }
 
+/* Checks the range for containers, and the reserved addresses. */
+static int check_range(const struct ipam_config *c, struct prefix subnet, struct errmsg *msg)
+{
+	const char *wrong = NULL;
+	struct prefix p;
+
+	if (slice_of(c->ip_range).len &&
+	    (prefix_parse(c->ip_range, &p) < 0 || p.bits < subnet.bits ||
+	    !prefix_contains(subnet, p.base) || (p.base & (size_of(p) - 1))))
+		wrong = c->ip_range;
+	for (uint32_t i = 0; i < c->auxiliary_addresses.count; i++) {
+		const char *text = c->auxiliary_addresses.items[i].value;
+
+		if (gateway_parse(text, &p.base) < 0 || !is_host(subnet, p.base))
+			wrong = text;
+	}
+	return wrong ? errmsg_set(msg, ERR_INVALID, "%s is not a part of the subnet", wrong) : 0;
+}
+
 /* Returns what the user wants for IPv4 or IPv6, or NULL. */
 static const struct ipam_config *given_config(const struct network_spec *spec, int ipv6)
 {
@@ -238,11 +257,10 @@ int allocate_subnet(const struct state *s, const struct cluster *cluster, struct
 				  "--ipv6", given6->subnet);
 	if (given)
 		*config = *given;
-	if (config->ip_range || config->auxiliary_addresses.count)
-		return errmsg_set(msg, ERR_INVALID,
-				  "an IP range or auxiliary addresses are not supported");
 	err = config->subnet ? check_subnet(s, config->subnet, &p, msg)
 			     : choose_subnet(s, cluster, a, &p, msg);
+	if (err == 0)
+		err = check_range(config, p, msg);
 	if (err < 0)
 		return err;
 	gateway = p.base + 1;
@@ -269,7 +287,7 @@ struct pool {
 	struct prefix prefix;
 	uint32_t gateway;
 	unsigned char *used;	/* one bit for each address */
-	uint32_t from;		/* all lower offsets are in use */
+	uint32_t from, to;	/* the offsets between them may be free for tasks */
 };
 
 struct pools {
@@ -326,15 +344,26 @@ static struct pool *pool_open(struct pools *p, const struct network *n)
 {
 	struct pool *pool = map_get(&p->pools, slice_of(n->meta.id));
 	const struct ipam_config *config = ipam_of(&n->spec);
+	struct prefix range;
+	uint32_t address;
 
 	if (pool)
 		return pool;
 	pool = arena_new(p->arena, sizeof(*pool));
 	if (!config || prefix_parse(config->subnet, &pool->prefix) < 0 ||
-	    pool->prefix.bits < 16 || pool->prefix.bits > 30)
+	    pool->prefix.bits < 16 || pool->prefix.bits > 30 ||
+	    check_range(config, pool->prefix, NULL) < 0)
 		return NULL;
 	pool->used = arena_new(p->arena, (size_of(pool->prefix) + 7) / 8);
-	pool->from = 1;
+	if (prefix_parse(config->ip_range, &range) < 0)
+		range = pool->prefix;
+	pool->from = range.base - pool->prefix.base;
+	pool->to = pool->from + size_of(range);
+	for (uint32_t i = 0; i < config->auxiliary_addresses.count; i++) {
+		if (gateway_parse(config->auxiliary_addresses.items[i].value, &address) == 0)
+			take_address(pool, address);
+	}
+	take_address(pool, pool->prefix.base);
 	take_address(pool, pool->prefix.base + size_of(pool->prefix) - 1);
 	pool->gateway = pool->prefix.base + 1;
 	if (config->gateway)
@@ -367,12 +396,10 @@ void pools_free(struct pools *p)
 /* Finds the lowest free address, without marking it as used. ERR_LIMIT: all are in use. */
 static int find_free(struct pool *pool, uint32_t *address)
 {
-	uint32_t size = size_of(pool->prefix);
-
-	while (pool->from < size && pool->used[pool->from / 8] >> pool->from % 8 & 1)
+	while (pool->from < pool->to && pool->used[pool->from / 8] >> pool->from % 8 & 1)
 		pool->from++;
 	*address = pool->prefix.base + pool->from;
-	return pool->from < size ? 0 : ERR_LIMIT;
+	return pool->from < pool->to ? 0 : ERR_LIMIT;
 }
 
 /* Reads the address that a user wants. */

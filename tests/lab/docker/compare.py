@@ -1,0 +1,79 @@
+"""Compares swarmbox with Docker's swarm mode, field by field.
+
+    compare.py record MANAGER-SOCKET WORKER-SOCKET MANAGER-ADDRESS >FILE    runs the file `commands`
+    compare.py DOCKER-FILE SWARMBOX-FILE    fails for a difference that the file `differences` lacks
+"""
+import difflib
+import json
+import pathlib
+import re
+import subprocess
+import sys
+
+HERE = pathlib.Path(__file__).parent
+SHELL = r'''
+M=$0 W=$1 MANAGER=$2 WORKER=h2
+export DOCKER_API_VERSION=1.41
+d() { timeout 90 docker -H unix://$M "$@"; }
+w() { timeout 90 docker -H unix://$W "$@"; }
+curl() { command curl -s -m 30 -w '%{http_code}' -H 'Content-Type: application/json' --unix-socket $M http://d"$@"; }
+soon() { for i in {1..200}; do "${@:2}" 2>&1 | grep -q "$1" && return; sleep 0.3; done; false; }
+spec() {
+    id=$(d service create -d --no-resolve-image --name x --constraint node.id==none "$@") &&
+    sleep 0.3 && d service inspect $id && d service rm $id
+}
+change() { sleep 0.3; d service update -d --no-resolve-image "$@" u >/dev/null && d service inspect -f '{{json .Spec}}' u; }
+'''
+VARYING = [
+    (r"(?s)-----BEGIN.*?END CERTIFICATE-----", "CERTIFICATE"), (r"SWM(TKN|KEY)-\S+", "TOKEN"),
+    (r"\d{4}-\d\d-\d\d[T ][\d:.]+(Z|\+00:00| \+0000 (?i:utc))", "TIME"),
+    (r"\b([0-9a-f]{64}|[0-9a-z]{25}|(?!\w*(ility|ntication|ognized)\b)[0-9a-z]{12})\b", "ID"),
+    (r"(?i)(less than a|about a|\d+) (second|minute)s?( ago)?", "AGO"),
+    (r"((Index|PID|time|timeNano|Issuer ?Subject|Issuer ?Public ?Key):\s).*", r"\1N"), (r"[ \t]+", " "),
+]
+
+
+def lines_of(name):
+    return [line for line in (HERE / name).read_text().splitlines() if line and line[0] != "#"]
+
+
+def fields(value, path=""):
+    """Leaves out empty values: clients in Go do not tell them from missing ones."""
+    if isinstance(value, (dict, list)):
+        for key, member in sorted(value.items()) if isinstance(value, dict) else enumerate(value):
+            yield from fields(member, f"{path}.{key}")
+    elif value:
+        yield f"{path}: {value}\n"
+
+
+def comparable(text):
+    if text.startswith(("{", "[")):
+        value, end = json.JSONDecoder().raw_decode(text)
+        text = "".join(fields(value)) + text[end:]
+    for pattern, name in VARYING:
+        text = re.sub(pattern, name, text)
+    return [line.strip() for line in text.splitlines() if line.strip()]
+
+
+def run(command):
+    done = subprocess.run(["bash", "-c", SHELL + command, *sys.argv[2:]], text=True, input="",
+                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+    return f"{done.stdout}\nexit {done.returncode}"
+
+
+def compare(theirs, ours):
+    known, counts = lines_of("differences"), [0, 0, 0]
+    for command, a, b in zip(lines_of("commands"), theirs, ours, strict=True):
+        changed = [line for line in difflib.ndiff(comparable(a), comparable(b)) if line[0] in "+-"]
+        new = [line for line in changed if not any(re.search(k, f"{command} => {line}") for k in known)]
+        counts[bool(changed) + bool(new)] += 1
+        if new:
+            print(command, *new, sep="\n    ")
+    print("%d commands give the same output, %d a known difference, %d a new one" % tuple(counts))
+    return counts[2] > 0
+
+
+if sys.argv[1] == "record":
+    json.dump([run(command) for command in lines_of("commands")], sys.stdout)
+else:
+    sys.exit(compare(*(json.load(open(name)) for name in sys.argv[1:])))
