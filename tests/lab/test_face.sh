@@ -71,6 +71,9 @@ sb 1 service exec web cat /dev/zero | sleep 2
 check "a client that does not read costs no memory" at_most $((memory + 4000)) peak_kb 1
 check "and no connection when it is gone" eventually 20 at_most "$before" sockets 2
 
+check "wrong requests and aborted calls leave no trace" x 1 python3 "$LAB_TREE/tests/lab/docker/hostile.py" \
+	"$(daemon 1)" "$([ -n "${SLOW:-}" ] && echo 10000 || echo 200)" && cat "$T/out"
+
 check "a network with a range and a reserved address" sb 1 network create --attachable \
 	--subnet 10.9.0.0/24 --ip-range 10.9.0.128/25 --aux-address router=10.9.0.128 open
 check "network connect" sb 1 network connect --alias there open here

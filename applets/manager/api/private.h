@@ -193,6 +193,12 @@ void listings_gone(struct listings *all, struct address request);
 int validate_name(const char *name, struct errmsg *msg);
 int validate_service(struct call *c, const struct service_spec *spec, struct errmsg *msg);
 
+/* ---- shape.c ---- */
+
+/* Checks the types that model_decode does not know; spec may be NULL. Returns 0, or -1 after
+ * replying with an error. */
+int shape_check(struct call *c, const struct json *spec);
+
 /* ---- service_spec.c ---- */
 
 /* Reads the spec from the body, adds defaults and checks it. Returns 0, or -1 after replying with

@@ -153,6 +153,8 @@ int service_spec_read(struct call *c, struct service_spec *spec)
 		fail_text(c, 400, INVALID_ARGUMENT, &msg);
 		return -1;
 	}
+	if (shape_check(c, root) < 0)
+		return -1;
 	fill_in(c, spec);
 	if (!c->ref && (!spec->name || !*spec->name))
 		spec->name = free_name(c);

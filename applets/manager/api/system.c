@@ -505,7 +505,7 @@ enum api_outcome swarm_update(struct call *c)
 	if (model_decode(c->turn->arena, &cluster_spec_table, MODEL_API, root, &cluster.spec,
 			 &msg) < 0)
 		return fail_text(c, 400, INVALID_ARGUMENT, &msg);
-	if (check_spec(c, &cluster.spec) < 0)
+	if (shape_check(c, root) < 0 || check_spec(c, &cluster.spec) < 0)
 		return API_REPLIED;
 	keep_unnamed(&cluster.spec, &stored, root);
 	set_unlock_key(c, &cluster, unlock_key);
@@ -568,7 +568,8 @@ static enum api_outcome enter_swarm(struct call *c, enum api_outcome how)
 	if (*text_or(c->turn->swarm->data_path_addr, ""))
 		return fail(c, 501, "a data path address is not supported: data goes to the "
 			    "advertised address");
-	if (how == API_INIT && check_wishes(c, c->turn->swarm) < 0)
+	if (how == API_INIT && (shape_check(c, json_get(root, "Spec")) < 0 ||
+				check_wishes(c, c->turn->swarm) < 0))
 		return API_REPLIED;
 	return how;
 }

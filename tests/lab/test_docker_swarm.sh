@@ -1,0 +1,53 @@
+#!/bin/bash
+# swarmbox beside Docker's own swarm mode and its OpenAPI file (Debian's, or $OPENAPI), and the service
+# discovery of Prometheus and Traefik.
+. "$(dirname "$0")/lib.sh"
+only_slow "the comparison with Docker's swarm mode"
+lab_begin 2
+T=$LAB_TMP
+SCRIPTS=$LAB_TREE/tests/lab/docker
+API=unix:///run/swarmbox/docker.sock
+
+record() {
+	python3 "$SCRIPTS/compare.py" record /proc/{"$("$LAB" pid 1)","$("$LAB" pid 2)"}/root/run/"$1" "$(address 1)" >"$T/$2"
+}
+fetch_openapi() {
+	(cd "$T" && apt-get -qq download golang-github-docker-docker-dev &&
+		dpkg-deb --fsys-tarfile golang-*.deb | tar -xO --wildcards '*/api/swagger.yaml' >swagger.yaml)
+}
+targets() { x 1 curl -s localhost:9090/api/v1/targets | grep -oE '"scrapePool":"[a-z]*"' | cut -d'"' -f4 | sort | xargs; }
+backends() { for _ in {1..9}; do x 1 curl -sf -m 2 -H 'Host: shop' localhost:8000/cgi-bin/who; done | sort -u | wc -l; }
+
+check "two daemons" eval 'start 1 && start 2'
+check "docker's commands on swarmbox" record swarmbox/docker.sock ours
+[ -n "${OPENAPI:-}" ] || check "the OpenAPI file" fetch_openapi
+check "all answers are valid" x 1 /usr/bin/python3 "$SCRIPTS/openapi.py" "${OPENAPI:-$T/swagger.yaml}" && cat "$T/out"
+
+check "a swarm" eval 'sb 1 init && join 2 --token "$(token 1 worker)" "$(address 1)" && sb 1 network create front'
+check "a service" sb 1 service create -q --name web --replicas 2 --network front \
+	-l 'traefik.http.routers.web.rule=Host(`shop`)' -l traefik.http.services.web.loadbalancer.server.port=80 lab/box
+if command -v prometheus >/dev/null; then
+	for role in nodes services tasks; do
+		echo "- {job_name: $role, dockerswarm_sd_configs: [{host: '$API', role: $role}]}"
+	done | sed '1i scrape_configs:' >"$T/prometheus.yml"
+	x 1 prometheus --config.file "$T/prometheus.yml" --storage.tsdb.path /run/prometheus >"$T/log" 2>&1 &
+	check "Prometheus finds all" eventually 60 is "nodes nodes services tasks tasks" targets || tail -n 5 "$T/log"
+else
+	skip Prometheus "not installed"
+fi
+if command -v traefik >/dev/null; then
+	check "Traefik as a service" sb 1 service create -q --name traefik --network front -p 8000:80 \
+		--constraint node.role==manager --mount "type=bind,src=${API#unix://},dst=/var/run/docker.sock" \
+		--mount "type=bind,src=$(command -v traefik),dst=/traefik" \
+		$(for dir in /lib /lib64; do echo --mount type=bind,ro,src=$dir,dst=$dir; done) \
+		lab/box /traefik --global.checknewversion=false --providers.swarm.refreshSeconds=1
+	check "reaches both tasks" eventually 60 is 2 backends
+	check "and a third one" eval 'sb 1 service scale -q web=3 && eventually 30 is 3 backends'
+else
+	skip Traefik "not installed (conda-forge has it)"
+fi
+
+for i in 1 2; do host_clean $i; done
+check "docker's commands on Docker" record docker.sock theirs
+check "give the same output" python3 "$SCRIPTS/compare.py" "$T"/{theirs,ours} && cat "$T/out"
+lab_end
