@@ -234,3 +234,13 @@ int rows_compare_names(const char *a, const char *b)
 		return *a ? 1 : -1;
 	return strcmp(whole_a, whole_b);
 }
+
+const char *rows_labels(struct arena *a, const struct json *object)
+{
+	const char *text = "";
+
+	for (const struct json *m = json_first(json_get(object, "Labels")); m; m = json_next(m))
+		text = arena_printf(a, "%s%s%.*s=%.*s", text, *text ? "," : "",
+				    SLICE_ARGS(json_key(m)), SLICE_ARGS(json_string(m)));
+	return text;
+}

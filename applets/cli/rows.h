@@ -65,6 +65,8 @@ void rows_add_text(struct buf *out, const char *text);
 const char *rows_id(struct arena *a, const char *id, int no_trunc);
 /* Returns "5 seconds ago", in docker's words; both times are Unix times in nanoseconds. */
 const char *rows_ago(struct arena *a, int64_t then_ns, int64_t now_ns);
+/* Returns the labels of an object of the API as "a=1,b=2". */
+const char *rows_labels(struct arena *a, const struct json *object);
 /* Compares names like docker, so that "web10" follows "web9": < 0, 0, > 0. */
 int rows_compare_names(const char *a, const char *b);
 #endif

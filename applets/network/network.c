@@ -8,8 +8,10 @@
 
 static const struct column columns[] = {
 	{ "NETWORK ID", "ID" }, { "NAME", "Name" }, { "DRIVER", "Driver" }, { "SCOPE", "Scope" },
+	{ "LABELS", "Labels" }, { "INTERNAL", "Internal" }, { "IPV6", "IPv6" },
+	{ "CREATED AT", "CreatedAt" },
 };
-enum { COLUMNS = sizeof(columns) / sizeof(*columns) };
+enum { COLUMNS = sizeof(columns) / sizeof(*columns), TABLE_COLUMNS = 4 };
 
 /* ---- ls -------------------------------------------------------------------------- */
 
@@ -25,9 +27,10 @@ static int write_network_list(struct cli *cli, const struct json *array, enum ro
 {
 	const struct rows_options *o = cli->options;
 	struct arena *a = cli->arena;
+	unsigned width = form == ROWS_TABLE ? TABLE_COLUMNS : COLUMNS;
 	struct rows rows;
 
-	rows_init(&rows, a, columns, COLUMNS);
+	rows_init(&rows, a, columns, width);
 	for (const struct json *e = json_first(array); e; e = json_next(e)) {
 		const char **row = rows_add(&rows);
 
@@ -35,9 +38,15 @@ static int write_network_list(struct cli *cli, const struct json *array, enum ro
 		row[1] = json_text(a, e, "Name");
 		row[2] = json_text(a, e, "Driver");
 		row[3] = json_text(a, e, "Scope");
+		if (form == ROWS_TABLE)
+			continue;
+		row[4] = rows_labels(a, e);
+		row[5] = json_is_true(json_get(e, "Internal")) ? "true" : "false";
+		row[6] = json_is_true(json_get(e, "EnableIPv6")) ? "true" : "false";
+		row[7] = json_text(a, e, "Created");
 	}
 	if (rows.count)
-		qsort(rows.cells, rows.count, COLUMNS * sizeof(*rows.cells), compare_rows);
+		qsort(rows.cells, rows.count, width * sizeof(*rows.cells), compare_rows);
 	rows_write(&rows, form, out);
 	(void)msg;	/* nothing here can fail */
 	return 0;

@@ -31,8 +31,9 @@ static const struct noun config_noun = {
 
 static const struct column columns[] = {
 	{ "ID", "ID" }, { "NAME", "Name" }, { "CREATED", "CreatedAt" }, { "UPDATED", "UpdatedAt" },
+	{ "LABELS", "Labels" },
 };
-enum { COLUMNS = sizeof(columns) / sizeof(*columns) };
+enum { COLUMNS = sizeof(columns) / sizeof(*columns), TABLE_COLUMNS = 4 };
 
 static int compare_payload_rows(const void *a, const void *b)
 {
@@ -57,9 +58,10 @@ static int write_list(struct cli *cli, const struct json *array, enum rows_form 
 		      struct buf *out, struct errmsg *msg)
 {
 	struct arena *a = cli->arena;
+	unsigned width = form == ROWS_TABLE ? TABLE_COLUMNS : COLUMNS;
 	struct rows rows;
 
-	rows_init(&rows, a, columns, COLUMNS);
+	rows_init(&rows, a, columns, width);
 	for (const struct json *e = json_first(array); e; e = json_next(e)) {
 		const char **row = rows_add(&rows);
 
@@ -67,9 +69,11 @@ static int write_list(struct cli *cli, const struct json *array, enum rows_form 
 		row[1] = arena_str(a, json_string(json_get(json_get(e, "Spec"), "Name")));
 		row[2] = age_of(cli, e, "CreatedAt");
 		row[3] = age_of(cli, e, "UpdatedAt");
+		if (form != ROWS_TABLE)
+			row[4] = rows_labels(a, json_get(e, "Spec"));
 	}
 	if (rows.count)
-		qsort(rows.cells, rows.count, COLUMNS * sizeof(*rows.cells), compare_payload_rows);
+		qsort(rows.cells, rows.count, width * sizeof(*rows.cells), compare_payload_rows);
 	rows_write(&rows, form, out);
 	(void)msg;	/* nothing here can fail */
 	return 0;

@@ -161,6 +161,7 @@ static void answer_well(struct world *w, const struct call *c)
 		int status;
 		const char *body;
 	} answers[] = {
+		{ "GET /version", 200, "{\"ApiVersion\":\"1.41\",\"MinAPIVersion\":\"1.12\"}" },
 		{ "GET /info", 200, "{\"ServerVersion\":\"20.10\",\"Name\":\"h\",\"NCPU\":2,"
 		  "\"MemTotal\":1000,\"OSType\":\"linux\",\"Architecture\":\"x86_64\"}" },
 		{ "GET /containers/json", 200, "[]" }, { "GET /networks?", 200, "[]" },

@@ -1,6 +1,6 @@
 #!/bin/bash
 # The integration tests of docker-py and dockerode, against Docker's swarm mode on host 1 and against
-# swarmbox on host 2. They are fetched from PyPI and from $DOCKERODE_GIT. The lab has no registry, so
+# swarmbox on host 2. They are fetched from $DOCKER_PY_GIT and $DOCKERODE_GIT. The lab has no registry, so
 # lab/box stands in for their images, and tests that pull fail on both hosts.
 . "$(dirname "$0")/lib.sh"
 only_slow "other projects' tests"
@@ -8,16 +8,13 @@ lab_begin 2
 T=$LAB_TMP
 PYTHON_TESTS=${PYTHON_TESTS:-api_{client,config,exec,network,secret,service,swarm\} client models_{networks,nodes,services,swarm\}}
 
-fetch_python() {
-	python3 -m pip download -q --no-deps --no-binary docker -d "$T" docker==7.1.0 &&
-		tar -xf "$T"/docker-7.1.0.tar.gz -C "$T"
-}
+fetch_python() { git clone -q -b 7.1.0 "${DOCKER_PY_GIT:-https://github.com/docker/docker-py}" "$T/docker-py"; }
 fetch_node() {
 	git clone -q -b v4.0.9 "${DOCKERODE_GIT:-https://github.com/apocas/dockerode}" "$T/dockerode" &&
 		(cd "$T/dockerode" && npm install --ignore-scripts --no-audit --no-package-lock)
 }
 run_python() {
-	cd "$T/docker-7.1.0" && x "$1" env DOCKER_TEST_API_VERSION=1.41 timeout 900 /usr/bin/python3 -m pytest -q \
+	cd "$T/docker-py" && x "$1" env DOCKER_TEST_API_VERSION=1.41 timeout 900 /usr/bin/python3 -m pytest -q \
 		--junitxml "$T/$1.xml" $(eval printf '"tests/integration/%s_test.py "' "$PYTHON_TESTS")
 }
 run_node() {

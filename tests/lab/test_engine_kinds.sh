@@ -20,7 +20,7 @@ life() {
 	check "exec with input" is typed eval 'echo typed | sb 1 service exec -i web cat'
 	check "exec with a terminal" x 1 python3 "$LAB_TREE/tests/lab/terminal.py" "$SWARMBOX" service exec web sh
 	check "ps of tasks" has 'web\.' api 1 ps --filter is-task=true
-	check "events of both kinds" is "container service" eval 'timeout 20 "$LAB" api 1 events --since 1h --until 0s \
+	check "events of both kinds" is "container service" eval 'timeout 5 "$LAB" api 1 events --since 1h \
 		--format "{{.Type}}" | grep -E "container|service" | sort -u | xargs'
 	check "a task falls ill" sb 1 service exec web touch /tmp/ill
 	check "and is replaced" eventually 60 has unhealthy sb 1 service ps --no-trunc web

@@ -82,7 +82,8 @@ check "a service joins it" sb 1 service update -d --network-add open web
 check "network inspect -v" eventually 30 is "10.9.0.130 $("$LAB" ip 2)" api 1 network inspect -v open \
 	-f '{{range .Services}}{{.VIP}} {{range .Tasks}}{{index .Info "Host IP"}}{{end}}{{end}}'
 check "network disconnect" sb 1 network disconnect open here
-check "unused networks" eval 'sb 1 network create wide && sb 1 network create -d bridge local'
+check "unused networks" eval 'sb 1 network create --label a=b wide && sb 1 network create -d bridge local'
+check "network ls --format" is "wide a=b" sb 1 network ls -f name=wide --format '{{.Name}} {{.Labels}}'
 check "network prune asks first" fails "not confirmed" sb 1 network prune
 check "and removes only these" is $'local\nwide' sb 1 network prune -f
 check "network rm -f" is "" sb 1 network rm -f wide

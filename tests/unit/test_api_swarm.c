@@ -19,7 +19,7 @@ TEST(serves)
 		{ "GET", "/services?filters=x", 1 }, { "POST", "/v1.24/services/create", 1 },
 		{ "GET", "/v1.41/networks/abc", 1 }, { "DELETE", "/networks/abc", 1 },
 		{ "GET", "/secrets", 1 }, { "GET", "/configs", 1 }, { "POST", "/swarm/init", 1 },
-		{ "POST", "/networks/prune", 0 }, { "POST", "/networks/abc/connect", 1 },
+		{ "POST", "/networks/prune", 1 }, { "POST", "/networks/abc/connect", 1 },
 		{ "GET", "/containers/json", 0 }, { "GET", "/images/json", 0 },
 		{ "POST", "/build", 0 }, { "GET", "/events", 1 }, { "GET", "/volumes", 0 },
 		{ "POST", "/secrets/create", 1 }, { "GET", "/volumes/swarm", 0 },

@@ -228,7 +228,7 @@ TEST(networks_are_made_and_listed)
 	run_words(&f, network_commands, "create --ingress --subnet 10.5.0.0/24 --label a=1 -o k=v "
 		"-o k=w n", networks);
 	CHECK_STR(buf_str(&f.log), quotes(&f.arena, "POST /networks/create\n{'Name':'n',"
-		"'Driver':'overlay','Scope':'swarm','Internal':false,'Attachable':false,"
+		"'Driver':'overlay','Internal':false,'Attachable':false,"
 		"'Ingress':true,'EnableIPv6':false,"
 		"'IPAM':{'Driver':'default','Config':[{'Subnet':'10.5.0.0/24'}]},"
 		"'Options':{'k':'w'},'Labels':{'a':'1'}}\n"));

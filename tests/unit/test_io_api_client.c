@@ -126,7 +126,8 @@ TEST(one_connection_serves_several_requests)
 TEST(only_a_get_is_sent_again)
 {
 	static const struct line lines[] = {
-		{ "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n", CLOSE },
+		{ "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n", 0 },
+		{ NULL, CLOSE },
 		{ NULL, 0 },
 	};
 	struct errmsg msg = { { 0 } };
@@ -138,8 +139,8 @@ TEST(only_a_get_is_sent_again)
 	buf_init(&body, 1000);
 	api_client_init(&c, s.host);
 	CHECK_INT(ask_server(&c, &get, &body, &msg), 200);
-	waitpid(s.pid, NULL, 0);
 	CHECK_INT(ask_server(&c, &post, &body, &msg), ERR_IO);
+	waitpid(s.pid, NULL, 0);
 	CHECK(strstr(msg.text, ": the connection broke"));
 	CHECK_INT(ask_server(&c, &get, &body, &msg), ERR_UNAVAILABLE);
 	CHECK(strstr(msg.text, "/s: no program answers"));
