@@ -10,7 +10,7 @@ ENTRY=5         # the clients connect to this host
 ASK=2           # the test asks this manager
 
 now_ms() { echo $((${EPOCHREALTIME/[.,]/} / 1000)); }
-hosts() { sb $ASK service ps web | awk '$5 == "Running" && $6 == "Running" {print $4}' | sort | xargs; }
+hosts() { sb $ASK service ps -f desired-state=running web | awk '$6 == "Running" {print $4}' | sort | xargs; }
 even() { eventually 60 is "h1 h2 h3 h4 h5" hosts; }
 without() { [[ $(hosts) =~ ^(h[^$1]\ ?){5}$ ]]; }
 state() { sb $ASK node inspect -f '{{.Status.State}}' "h$1"; }
