@@ -204,3 +204,29 @@ int64_t check_tasks_load(const struct sim *sim, const struct container *c, uint6
 	}
 	return (int64_t)(us * sim->plan.load * 10 / (sharers ? sharers : 1));
 }
+
+void check_tasks_trace(struct sim *sim)
+{
+	const struct state *state = &sim->checks.shadow;
+	struct state_tasks it;
+
+	for (struct map_entry *e = state_first(state, OBJECT_NODE); e; e = map_next(e)) {
+		const struct node *n = state_entry(e);
+
+		sim_trace(sim, "state: node %.5s is %s, state %d, availability %d", n->meta.id,
+			  n->description.hostname ? n->description.hostname : "new",
+			  n->status.state, n->spec.availability);
+	}
+	for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e; e = map_next(e)) {
+		const struct service *s = state_entry(e);
+
+		sim_trace(sim, "state: %s, spec %u: %s", s->spec.name, (unsigned)s->spec_version,
+			  s->update_status ? s->update_status->message : "no update");
+		EACH_TASK(t, sim, s->meta.id, &it)
+			sim_trace(sim, "state: %s.%u on %.5s, spec %u: %s, wanted %s; %s",
+				  s->spec.name, (unsigned)t->slot, t->node_id ? t->node_id : "-",
+				  (unsigned)t->spec_version, task_state_names[t->status.state],
+				  task_state_names[t->desired_state],
+				  t->status.err ? t->status.err : "no error");
+	}
+}

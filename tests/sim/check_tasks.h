@@ -13,6 +13,8 @@ void check_tasks_service(struct sim *sim, const struct service *s);
 int check_tasks_settled(struct sim *sim, const struct service *s, char why[256]);
 /* After a long time under steady load: checks the size of SERVICE_SCALED. */
 void check_tasks_scaled(struct sim *sim);
+/* Adds all services, their tasks and the nodes to the trace, after a run that did not settle. */
+void check_tasks_trace(struct sim *sim);
 /* Returns 1 if the container belongs to that service of a run from a seed. */
 int check_tasks_is_of(const struct container *c, int service);
 /* Returns the CPU time in ns that a container needs in this time, in a run from a seed. */

@@ -289,9 +289,12 @@ static void converge_to(struct sim *sim, const struct goal *goal)
 			since = sim->now_us;
 		if (since && sim->now_us - since >= goal->stays_us)
 			return;
-		if (sim->now_us >= begin + within)
-			sim_fail(sim, "not so %llu s after the last fault: %s",
-				 (unsigned long long)(within / SECOND), why);
+		if (sim->now_us < begin + within)
+			continue;
+		if (sim->plan.services)
+			check_tasks_trace(sim);
+		sim_fail(sim, "not so %llu s after the last fault: %s",
+			 (unsigned long long)(within / SECOND), why);
 	}
 }
 
