@@ -76,7 +76,10 @@ void buf_add_str(struct buf *b, const char *text)
 
 void buf_add_char(struct buf *b, char c)
 {
-	buf_add(b, &c, 1);
+	if (!b->failed && b->len < b->max && b->len + 1 < b->capacity)
+		b->data[b->len++] = c;
+	else
+		buf_add(b, &c, 1);
 }
 
 void buf_add_u64(struct buf *b, uint64_t value)

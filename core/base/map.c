@@ -35,13 +35,23 @@ static unsigned level_next(struct map *m)
 	return level;
 }
 
+/* Most keys are random ids, so the first byte often decides. */
+static inline int is_entry_before(const struct map_entry *e, struct slice key)
+{
+	if (!e || key.len == 0)
+		return 0;
+	if (e->key.data[0] != key.data[0])
+		return (unsigned char)e->key.data[0] < (unsigned char)key.data[0];
+	return slice_compare(e->key, key) < 0;
+}
+
 /* Sets links[i] to the pointer on level i that leads to the first entry >= key. */
 static void find_entry_links(struct map *m, struct slice key, struct map_entry **links[MAP_LEVELS])
 {
 	struct map_entry **next = m->head;
 
 	for (int i = MAP_LEVELS - 1; i >= 0; i--) {
-		while (next[i] && slice_compare(next[i]->key, key) < 0)
+		while (is_entry_before(next[i], key))
 			next = next[i]->next;
 		links[i] = &next[i];
 	}
@@ -52,7 +62,7 @@ struct map_entry *map_from(const struct map *m, struct slice key)
 	struct map_entry *const *next = m->head;
 
 	for (int i = MAP_LEVELS - 1; i >= 0; i--) {
-		while (next[i] && slice_compare(next[i]->key, key) < 0)
+		while (is_entry_before(next[i], key))
 			next = next[i]->next;
 	}
 	return next[0];

@@ -46,7 +46,7 @@ static const char *duplicate_among_few(const cJSON *object)
 {
 	for (const cJSON *a = object->child; a; a = a->next) {
 		for (const cJSON *b = a->next; b; b = b->next) {
-			if (strcmp(a->string, b->string) == 0)
+			if (*a->string == *b->string && strcmp(a->string, b->string) == 0)
 				return a->string;
 		}
 	}

@@ -29,4 +29,6 @@ struct slice json_number(const struct json *node);
 /* Returns the length of the valid UTF-8 sequence at the start of s (RFC 3629), or 0; s is not
  * empty. */
 size_t json_utf8_length(struct slice s);
+/* Returns how many bytes at the start of s are printable ASCII that needs no escape. */
+size_t json_plain_length(struct slice s);
 #endif

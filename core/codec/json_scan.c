@@ -163,6 +163,16 @@ size_t json_utf8_length(struct slice s)
 	return n;
 }
 
+size_t json_plain_length(struct slice s)
+{
+	const unsigned char *c = (const unsigned char *)s.data;
+	size_t n = 0;
+
+	while (n < s.len && c[n] >= 0x20 && c[n] < 0x7f && c[n] != '"' && c[n] != '\\')
+		n++;
+	return n;
+}
+
 /* Copies the string unchanged, with mark (unless 0) before its first byte. */
 static int scan_string(struct scan *s, char mark)
 {
@@ -188,6 +198,7 @@ static int scan_string(struct scan *s, char mark)
 		if (n == 0)
 			return fail_scan(s, "invalid UTF-8");
 		s->at += n;
+		s->at += json_plain_length((struct slice){ s->at, (size_t)(s->end - s->at) });
 	}
 	buf_add_char(s->out, '"');
 	if (mark)

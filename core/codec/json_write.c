@@ -99,7 +99,8 @@ static void add_escape(struct buf *out, unsigned char c)
 
 static void add_string(struct buf *out, struct slice s)
 {
-	size_t at = 0, plain = 0;	/* s[plain..at) still has to be copied, unchanged */
+	size_t at = json_plain_length(s);
+	size_t plain = 0;	/* s[plain..at) still has to be copied, unchanged */
 
 	buf_add_char(out, '"');
 	while (at < s.len) {
@@ -108,7 +109,7 @@ static void add_string(struct buf *out, struct slice s)
 		size_t n = json_utf8_length(rest);
 
 		if (n && c != '"' && c != '\\' && !slice_control(rest)) {
-			at += n;
+			at += n + json_plain_length(slice_skip(rest, n));
 			continue;
 		}
 		buf_add(out, s.data + plain, at - plain);

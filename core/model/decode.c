@@ -297,7 +297,8 @@ static const struct field *find_member(const struct table *table, struct slice n
 				*offset = f->offset + inner;
 				return found;
 			}
-		} else if (exact ? slice_is(name, f->name) : slice_is_nocase(name, f->name)) {
+		} else if (exact ? name.len && *name.data == *f->name && slice_is(name, f->name) :
+				   slice_is_nocase(name, f->name)) {
 			*offset = f->offset;
 			return f;
 		}

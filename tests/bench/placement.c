@@ -101,12 +101,30 @@ static void require_even(uint64_t nodes, uint64_t tasks)
 	require_placement(sum == tasks, "tasks have no node");
 }
 
+static void start_all_tasks(void)
+{
+	struct container_status container = {
+		.container_id = "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef",
+	};
+
+	for (struct map_entry *e = state_first(&state, OBJECT_TASK), *next; e; e = next) {
+		struct task t = *(const struct task *)state_entry(e);
+
+		next = map_next(e);
+		t.status.state = TASK_RUNNING;
+		t.status.message = "started";
+		t.status.container_status = &container;
+		put_bench_object(OBJECT_TASK, &t.meta);
+	}
+}
+
 static void measure_sessions(void)
 {
 	struct assignments sessions;
 	struct rusage usage;
 	uint64_t id = 0;
 
+	start_all_tasks();
 	assignments_init(&sessions);
 	for (struct map_entry *e = state_first(&state, OBJECT_NODE); e; e = map_next(e))
 		(void)assignments_up(&sessions, address_here(++id), e->key.data);

@@ -301,7 +301,7 @@ struct message {
 	const struct state *state;
 	struct arena *arena;
 	struct session_assign assign;
-	struct task *tasks;		/* [SESSION_TASKS_MAX] */
+	struct task *tasks;		/* room for SESSION_TASKS_MAX, or all that changed */
 	struct network *networks;	/* room for all networks */
 	struct effects *fx;
 	size_t *payload_bytes;		/* bytes sent in this step */
@@ -573,13 +573,14 @@ static int run_node(struct assignments *d, struct recipient *s, const struct sta
 /* Allocates lists for everything that one message can contain. */
 static void make_message_lists(struct message *m)
 {
-	size_t networks = m->state->objects[OBJECT_NETWORK].count;
+	size_t networks = m->state->objects[OBJECT_NETWORK].count, dirty = m->session->dirty.count;
 
-	m->tasks = arena_array(m->arena, SESSION_TASKS_MAX, sizeof(*m->tasks));
+	m->tasks = arena_array(m->arena, dirty < SESSION_TASKS_MAX ? dirty : SESSION_TASKS_MAX,
+			       sizeof(*m->tasks));
 	m->networks = arena_array(m->arena, networks, sizeof(*m->networks));
 	m->assign.tasks.items = m->tasks;
 	m->assign.networks.items = m->networks;
-	m->assign.removed.items = arena_array(m->arena, m->session->dirty.count, sizeof(char *));
+	m->assign.removed.items = arena_array(m->arena, dirty, sizeof(char *));
 	m->assign.networks_removed.items =
 		arena_array(m->arena, networks + m->session->networks.count, sizeof(char *));
 }

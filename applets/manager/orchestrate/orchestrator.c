@@ -95,6 +95,13 @@ void orchestrator_refused(struct orchestrator *c, const struct state *s)
 	orchestrator_all(c, s);
 }
 
+/* Returns 1 if a task has only got its node: its service needs no check for that. */
+static int is_only_placed(const struct task *old, const struct task *t)
+{
+	return old && t && old->status.state == TASK_NEW && t->status.state == TASK_ASSIGNED &&
+	       t->desired_state == TASK_RUNNING;
+}
+
 void orchestrator_note(struct orchestrator *c, const struct change *change)
 {
 	switch (change->kind) {
@@ -103,7 +110,8 @@ void orchestrator_note(struct orchestrator *c, const struct change *change)
 		c->payloads_due = 1;
 		break;
 	case OBJECT_TASK:
-		service_changed(c, change->service_id);
+		if (!is_only_placed(change->old, change->object))
+			service_changed(c, change->service_id);
 		if (change->action == CHANGE_CREATE)
 			note_waiting(c, change->service_id, change->id);
 		c->placeable = 1;
@@ -184,7 +192,8 @@ static void run_services(struct orchestrator *c, struct pass *turn)
 		e = e ? e : map_first(&c->services);
 		next = map_next(e);
 		at = e->value;
-		if (*at <= turn->wall_ns && tasks >= TASKS_PER_TURN) {
+		if (*at <= turn->wall_ns &&
+		    (tasks >= TASKS_PER_TURN || !txn_has_room(turn->txn, 1))) {
 			snprintf(c->next_service, sizeof(c->next_service), "%.*s",
 				 SLICE_ARGS(e->key));
 			turn->next_ns = turn->wall_ns;
@@ -289,6 +298,16 @@ void orchestrator_run(struct orchestrator *c, struct pass *turn)
 	if (c->nodes_changed)
 		all_services(c, turn->state);
 	c->nodes_changed = 0;
+	/* Of very many tasks, the first ones start while the others are still being created. */
+	if (c->placeable && c->waiting.count >= TXN_CHANGES_MAX / 2) {
+		uint32_t before = turn->txn->count;
+
+		c->placeable = schedule_run(c, turn);
+		if (turn->txn->count > before) {
+			turn->next_ns = turn->wall_ns;
+			return;
+		}
+	}
 	run_services(c, turn);
 	if (c->placeable || (c->placeable_ns && turn->wall_ns >= c->placeable_ns))
 		c->placeable = schedule_run(c, turn);

@@ -212,7 +212,7 @@ static int is_misplaced(const struct service_pass *sc, const struct slot *slot,
 
 	if (!t->node_id)
 		return 0;
-	if (node_fitness(sc->turn, t->node_id) != NODE_FITS)
+	if (!n || n->status.state == NODE_DOWN || n->spec.availability == AVAILABILITY_DRAIN)
 		return 1;
 	if (n->spec.availability != AVAILABILITY_ACTIVE || t->status.state < TASK_ASSIGNED)
 		return 0;

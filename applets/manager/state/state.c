@@ -33,6 +33,19 @@ int object_kind_find(struct slice name)
 	return -1;
 }
 
+/* Moves the object into one block of its size. Most tasks are a little larger than an arena's first
+ * block, and would leave the second block almost empty. */
+static void compact_object(struct object *o)
+{
+	struct arena loose = o->arena;
+
+	arena_init(&o->arena);
+	(void)arena_new(&o->arena, loose.used);
+	arena_reset(&o->arena);		/* keeps the block */
+	o->data = model_copy(&o->arena, object_table(o->kind), o->data);
+	arena_done(&loose);
+}
+
 struct object *object_parse(enum object_kind kind, const struct json *node, int *err,
 			    struct errmsg *msg)
 {
@@ -45,6 +58,8 @@ struct object *object_parse(enum object_kind kind, const struct json *node, int 
 	if (*err == 0 && (!object_meta(o)->id || strlen(object_meta(o)->id) > ID_LEN))
 		*err = errmsg_set(msg, ERR_INVALID, "%s without a valid ID",
 				  object_kind_names[kind]);
+	if (*err == 0 && kind == OBJECT_TASK)
+		compact_object(o);
 	if (*err == 0)
 		return o;
 	object_free(o);
@@ -246,13 +261,14 @@ struct object *state_take(struct state *s, enum object_kind kind, const char *id
 
 struct object *state_install(struct state *s, struct object *o)
 {
-	struct object *old = state_take(s, o->kind, object_meta(o)->id);
+	struct object *old = map_set(&s->objects[o->kind], slice_of(object_meta(o)->id), o);
 	int64_t stamp = object_meta(o)->updated_at;
 
 	/* A snapshot from another manager may contain any number. */
 	if (stamp > s->time_ns && stamp <= STATE_TIME_MAX_NS)
 		s->time_ns = stamp;
-	map_set(&s->objects[o->kind], slice_of(object_meta(o)->id), o);
+	if (old)
+		index_object(s, old, 0);
 	index_object(s, o, 1);
 	return old;
 }

@@ -139,7 +139,7 @@ struct txn {
 	struct json_writer writer;	/* private */
 	struct arena arena;	/* private */
 	struct entry entry;	/* private */
-	struct map touched;	/* private: "kind id" of every changed object */
+	struct map touched;	/* private: id and kind of every changed object */
 	uint32_t count;		/* read: number of changes */
 };
 

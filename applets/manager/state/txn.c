@@ -10,7 +10,6 @@
 #include "applets/manager/state/draft.h"
 #include "applets/manager/state/object.h"
 #include <assert.h>
-#include <stdio.h>
 #include <string.h>
 #include "base/mem.h"
 #include "model/payload.h"
@@ -38,10 +37,12 @@ void txn_done(struct txn *t)
 
 static struct slice touch_key(enum object_kind kind, const char *id, char text[ID_LEN + 4])
 {
-	int n = snprintf(text, ID_LEN + 4, "%d %s", (int)kind, id);
+	size_t n = strlen(id);
 
-	assert(n > 0 && n < ID_LEN + 4);
-	return (struct slice){ text, (size_t)n };
+	assert(n < ID_LEN + 4);
+	memcpy(text, id, n);
+	text[n] = (char)kind;
+	return (struct slice){ text, n + 1 };
 }
 
 int txn_touches(const struct txn *t, enum object_kind kind, const char *id)
