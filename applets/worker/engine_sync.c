@@ -36,9 +36,9 @@ void engine_sync_check(struct worker *w)
 static void forget_calls(struct worker *w)
 {
 	call_cancel_all(w);
+	attach_lost(w);		/* before the queues are emptied: it may queue a task */
 	w->quick_run = w->slow_run = (struct run_queue){ 0 };
 	w->net_busy = NULL;
-	attach_lost(w);
 	for (struct map_entry *e = map_first(&w->tasks); e; e = map_next(e)) {
 		struct worker_task *t = e->value;
 
