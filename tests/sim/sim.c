@@ -351,7 +351,8 @@ static void change_roles(struct sim *sim)
 static void phase_two(struct sim *sim)
 {
 	static const struct goal agree = { has_agreed, 30 * (uint64_t)SECOND, 100 * MS, 200 * MS };
-	static const struct goal rest = { is_resting, 4 * (uint64_t)MINUTE, SECOND, 8 * SECOND };
+	/* Rebalancing avoids a node with many failures for up to six minutes. */
+	static const struct goal rest = { is_resting, 7 * (uint64_t)MINUTE, SECOND, 8 * SECOND };
 	static const struct goal all = { has_converged, 4 * (uint64_t)MINUTE, SECOND, 8 * SECOND };
 	static const struct goal gone = { has_left, 2 * (uint64_t)MINUTE, SECOND, 8 * SECOND };
 

@@ -66,15 +66,19 @@ static const struct task *first_of_update(const struct update *u, const struct s
 	return NULL;
 }
 
-/* A global service needs no new task on a paused, drained or lost node. */
-static int slot_is_dirty(const struct service_pass *sc, const struct slot *slot)
+/* Returns 1 if the slot is on a node that takes no new task of a global service: the update neither
+ * changes the slot nor waits for it. */
+static int is_out_of_reach(const struct service_pass *sc, const struct slot *slot)
 {
 	const struct node *n = state_node(sc->turn->state, slot->node_id);
 
-	if (slot->node_id &&
-	    (!n || n->status.state == NODE_DOWN || n->spec.availability != AVAILABILITY_ACTIVE))
-		return 0;
-	return task_is_dirty(sc, current_task(sc, slot));
+	return slot->node_id && (!n || n->status.state != NODE_READY ||
+				 n->spec.availability != AVAILABILITY_ACTIVE);
+}
+
+static int slot_is_dirty(const struct service_pass *sc, const struct slot *slot)
+{
+	return !is_out_of_reach(sc, slot) && task_is_dirty(sc, current_task(sc, slot));
 }
 
 static int is_serving(const struct slot *slot)
@@ -128,6 +132,8 @@ static void count_slot(struct update *u, const struct slot *slot)
 	if (first && is_failure(u, first) && u->failed++ == 0)
 		u->failed_task = first->meta.id;
 	u->total += slot->busy || is_dirty || first;
+	if (is_out_of_reach(u->scene, slot))
+		return;
 	if (slot->busy)
 		u->in_flight++;
 	else if (is_dirty)
