@@ -100,9 +100,14 @@ static int awaits_successor(struct moves *m, const struct task *old, const struc
 	unsigned failures = 0;
 	int waits = 0;
 
+	/* Only the slot's last task on this node was replaced by the drain. */
 	for (const struct task *t = all; t < all + n; t++) {
-		if (t->slot != old->slot || t->meta.created_at <= old->meta.created_at ||
+		if (t->slot == old->slot && t->meta.created_at > old->meta.created_at &&
 		    slice_is(slice_of(t->node_id), m->subject))
+			return 0;
+	}
+	for (const struct task *t = all; t < all + n; t++) {
+		if (t->slot != old->slot || t->meta.created_at <= old->meta.created_at)
 			continue;
 		show_new_task(m, t);
 		failures += task_ended_by_itself(t) && t->status.state != TASK_COMPLETE;
@@ -140,7 +145,8 @@ static int poll_drain(struct moves *m)
 					      &all);
 		if (n < 0 && n != ERR_NOT_FOUND)
 			return n;
-		waits = n > 0 && t->slot ? awaits_successor(m, t, all, n) : 0;
+		waits = n > 0 && t->slot && !task_ended_by_itself(t) ?
+			awaits_successor(m, t, all, n) : 0;
 		if (waits < 0)
 			return waits;
 		if (!is_down && !task_is_dead(t)) {
