@@ -109,3 +109,26 @@ int resolve_images(struct cli *cli, struct task_spec *const *tasks, uint32_t n, 
 			"node uses the version that it finds (%s)", r.failed, r.why.text);
 	return err;
 }
+
+void resolve_zone(struct cli *cli, struct labels *labels)
+{
+	const char *name = labels_get(labels, SCHEDULE_ZONE_LABEL);
+	struct errmsg ignored = { "" };
+	struct buf file;
+
+	if (!name || strchr(name, '.'))
+		return;
+	buf_init(&file, CLI_FILE_MAX);
+	if (cli->read_file(cli, arena_printf(cli->arena, "/usr/share/zoneinfo/%s", name),
+			   CLI_FILE_MAX, &file, &ignored) == 0 &&
+	    slice_has_prefix(buf_slice(&file), "TZif")) {
+		struct slice rest = buf_slice(&file), rule = rest;
+
+		while (rest.len)	/* the last line: RFC 8536, 3.3 */
+			rule = slice_cut(&rest, '\n');
+		if (rule.len)
+			*labels = labels_with(cli->arena, labels, SCHEDULE_ZONE_LABEL,
+					      arena_str(cli->arena, rule));
+	}
+	buf_done(&file);
+}

@@ -1,4 +1,4 @@
-/* resolve.h - replaces images' tags by the digests that their registries have now. Pure. */
+/* resolve.h - replaces images' tags by their digests, and time zones by their rules. Pure. */
 #ifndef SB_APPLETS_CLI_RESOLVE_H
 #define SB_APPLETS_CLI_RESOLVE_H
 #include "applets/cli/cli.h"
@@ -18,4 +18,8 @@ enum {
  */
 int resolve_images(struct cli *cli, struct task_spec *const *tasks, uint32_t n, int with_login,
 		   struct errmsg *msg);
+/* Replaces a name such as "Europe/Paris" in SCHEDULE_ZONE_LABEL by the zone's current rule from
+ * this host's /usr/share/zoneinfo: managers may have no such files. Leaves any other text, which
+ * the manager checks. */
+void resolve_zone(struct cli *cli, struct labels *labels);
 #endif

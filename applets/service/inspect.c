@@ -184,6 +184,15 @@ static void print_networks(struct cli *cli, struct buf *out, const struct list *
 		buf_add_char(out, '\n');
 }
 
+static void put_setting(struct buf *out, const char *title, const struct service *s,
+			const char *label, const char *unit)
+{
+	const char *value = labels_get(&s->spec.labels, label);
+
+	if (value)
+		buf_printf(out, " %s:\t%s%s\n", title, value, unit);
+}
+
 static int print_service(struct cli *cli, const struct json *object, struct buf *out,
 			 struct errmsg *msg)
 {
@@ -198,6 +207,9 @@ static int print_service(struct cli *cli, const struct json *object, struct buf 
 		s.spec.name ? s.spec.name : "");
 	print_labels(out, "Labels:", " ", &s.spec.labels);
 	put_mode(out, &s.spec.mode);
+	put_setting(out, "Autoscale", &s, AUTOSCALE_LABEL, "");
+	put_setting(out, "Rebalance", &s, REBALANCE_LABEL, " a minute");
+	put_setting(out, "Schedule", &s, SCHEDULE_LABEL, "");
 	put_update_status(cli, out, s.update_status);
 	buf_add_str(out, "Placement:\n");
 	if (t->placement)

@@ -145,6 +145,7 @@ static int apply_flags(struct cli *cli, void *context, struct service_spec *spec
 
 	if (service_spec_apply(cli->arena, f, spec, msg) < 0)
 		return CLI_USAGE;
+	resolve_zone(cli, &spec->labels);
 	return !f->image || f->no_resolve_image == OPTION_YES ? 0 :
 		resolve_images(cli, &task, 1, f->with_registry_auth == OPTION_YES, msg);
 }

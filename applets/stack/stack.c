@@ -158,7 +158,7 @@ static int load_stack(struct cli *cli, const char *name, struct stack *stack, in
 	return -1;
 }
 
-/* Asks the registries for the digests of the services' images. */
+/* Asks the registries for the digests of the services' images, and looks up time zones. */
 static int resolve_stack(struct cli *cli, const struct stack *stack, const struct plan_state *state,
 			 struct errmsg *msg)
 {
@@ -170,6 +170,7 @@ static int resolve_stack(struct cli *cli, const struct stack *stack, const struc
 	for (uint32_t i = 0; i < stack->services.count; i++) {
 		struct service_spec *s = LIST_AT(&stack->services, struct service_spec, i);
 
+		resolve_zone(cli, &s->labels);
 		if (o->resolve_image.value != RESOLVE_CHANGED || !plan_keeps_image(state, s))
 			tasks[n++] = &s->task_template;
 	}
