@@ -71,6 +71,11 @@ TEST(create_parts)
 		  "'Entrypoint':['/a'],'Cmd':['b']" },
 		{ TASK(",'Env':['A={{.Task.Slot}}','B={{ .Node.Hostname }}']", "") "}",
 		  "'Env':['A=2','B=host']" },
+		{ TASK("", "") ",'GenericResources':["
+		  "{'NamedResourceSpec':{'Kind':'gpu','Value':'a'}},"
+		  "{'NamedResourceSpec':{'Kind':'gpu','Value':'b'}},"
+		  "{'DiscreteResourceSpec':{'Kind':'ssd','Value':2}}]}",
+		  "'Env':['DOCKER_RESOURCE_GPU=a,b','DOCKER_RESOURCE_SSD=2']" },
 		{ TASK(",'Hostname':'{{.Service.Name}}-{{.Task.Slot}}'", "") "}",
 		  "'Hostname':'web-2'" },
 		{ TASK(",'Labels':{'x':'y'}", "") "}", "'Labels':{" LABELS ",'x':'y'}" },
