@@ -84,7 +84,7 @@ static void add_random_value(struct grammar *g, const struct field *f)
 			add_random_object(g, f->table);
 		}
 		buf_add_char(&g->text, ']');
-	} else if (f->table) {
+	} else if (f->kind == FIELD_STRUCT || f->kind == FIELD_POINTER) {
 		add_random_object(g, f->table);
 	} else if (f->kind == FIELD_ENUM) {
 		while (f->names[n])
