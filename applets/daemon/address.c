@@ -48,6 +48,21 @@ int address_advertised(struct arena *a, const char *given, const char *fallback,
 	return 0;
 }
 
+int address_data_path(struct arena *a, const char *given, const char **out, struct errmsg *msg)
+{
+	char *text = given ? arena_new(a, 16) : NULL;
+	uint32_t address;
+
+	if (given && ipv4_parse(slice_of(given), &address) < 0 &&
+	    sock_interface(slice_of(given), &address) < 0)
+		return errmsg_set(msg, ERR_INVALID, "--data-path-addr %s: must be an IPv4 address, "
+				  "or an interface with such an address", given);
+	if (given)
+		ipv4_format(address, text);
+	*out = text;
+	return 0;
+}
+
 int address_is_local(const char *text)
 {
 	uint32_t address = 0;

@@ -29,4 +29,7 @@ int address_is_local(const char *text);
  * route. Strings are in a.
  */
 int address_follow(struct arena *a, struct manager_config *node);
+/* Resolves --data-path-addr, an address or an interface; NULL stays NULL. 0, or ERR_INVALID with
+ * msg. */
+int address_data_path(struct arena *a, const char *given, const char **out, struct errmsg *msg);
 #endif

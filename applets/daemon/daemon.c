@@ -323,7 +323,7 @@ static void carry_out_effect(struct daemon *d, enum who who, const struct effect
 	case EFFECT_NETWORK: network_tell(d, &x->network); break;
 	case EFFECT_FIREWALL: network_firewall(d, x->firewall.open); break;
 	case EFFECT_PROBE: network_probe(d, &x->probe); break;
-	case EFFECT_FORGET: network_forget(&x->forget); break;
+	case EFFECT_CONNECTIONS: connections_search(&d->connections, &x->connections); break;
 	case EFFECT_TUNNEL: network_tunnel(d, x->tunnel.is_needed); break;
 	case EFFECT_CHECK:
 		(x->check.is_metrics ? exporter_check : network_check)(d, &x->check);
@@ -572,6 +572,7 @@ static void end_daemon(struct daemon *d)
 	renewal_done(d);
 	backup_done(d);
 	netlink_watch_stop(&d->links_watch);
+	connections_done(&d->connections);
 	probe_stop(&d->probe);
 	if (d->addresses.events)
 		loop_close(&d->loop, &d->addresses);

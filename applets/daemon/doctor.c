@@ -28,10 +28,10 @@
 enum {
 	TRIES_MAX = 500,
 	EVERY_MS = 250,		/* between two packets to each node */
-	VXLAN_ID = 0xffffff,	/* no network has it (vxlan_id in worker/network/overlay.c) */
+	VXLAN_ID = 0xffffff,	/* no network has it (netmap_vxlan_id) */
 	ETHERTYPE = 0x88b5,	/* for experiments (IEEE 802) */
 	HEADERS = 8 + 14,	/* VXLAN, Ethernet */
-	SMALL_BYTES = 50,
+	SMALL_BYTES = 50, LARGE_BYTES = ETHERNET_MTU - VXLAN_BYTES,
 	UNUSED_PORT = 1,	/* a container's kernel refuses it */
 	PACKETS_MAX = 1000,
 };
@@ -103,8 +103,8 @@ static void drop_device(void)
  * reads them, or -1. */
 static int open_device(const struct doctor *d)
 {
-	struct vxlan vxlan = { .name = DEVICE, .id = VXLAN_ID, .port = VXLAN_PORT,
-			       .local = d->plane.own, .mtu = OVERLAY_MTU };
+	struct vxlan vxlan = { .name = DEVICE, .id = VXLAN_ID, .port = data_plane_port(&d->plane),
+			       .mtu = LARGE_BYTES };
 	struct sockaddr_ll from = { .sll_family = AF_PACKET, .sll_protocol = htons(ETHERTYPE) };
 	struct errmsg msg = { { 0 } };
 	struct buf out;
@@ -130,8 +130,9 @@ static int open_device(const struct doctor *d)
  * our address as content. */
 static void send_packets(const struct doctor *d, int fd)
 {
-	uint8_t packet[HEADERS + OVERLAY_MTU] = { 0x08, 0, 0, 0, 0xff, 0xff, 0xff };
+	uint8_t packet[HEADERS + LARGE_BYTES] = { 0x08, 0, 0, 0, 0xff, 0xff, 0xff };
 	uint32_t own = htonl(d->plane.own);
+	uint16_t port = htons(data_plane_port(&d->plane));
 
 	memset(packet + 8, 0xff, 6);	/* to all */
 	packet[8 + 6] = 2;		/* from a local address */
@@ -139,7 +140,7 @@ static void send_packets(const struct doctor *d, int fd)
 	packet[8 + 13] = ETHERTYPE & 255;
 	memcpy(packet + HEADERS, &own, sizeof(own));
 	for (uint32_t i = 0; i < d->peer_count; i++) {
-		struct sockaddr_in to = { .sin_family = AF_INET, .sin_port = htons(VXLAN_PORT),
+		struct sockaddr_in to = { .sin_family = AF_INET, .sin_port = port,
 					  .sin_addr.s_addr = htonl(d->peers[i].address) };
 
 		(void)sendto(fd, packet, HEADERS + SMALL_BYTES, 0, (const struct sockaddr *)&to,
@@ -152,7 +153,7 @@ static void send_packets(const struct doctor *d, int fd)
 /* Reads at most PACKETS_MAX: the network may send packets faster than this process reads them. */
 static void receive_packets(const struct doctor *d, int fd)
 {
-	uint8_t packet[OVERLAY_MTU];
+	uint8_t packet[LARGE_BYTES];
 	uint32_t from;
 	ssize_t n;
 
@@ -262,6 +263,8 @@ static int enter_network_of(uint64_t pid)
 
 	snprintf(path, sizeof(path), "/proc/%llu/ns/net", (unsigned long long)pid);
 	fd = open(path, O_RDONLY | O_CLOEXEC);
+	if (fd < 0)
+		return -1;
 	err = setns(fd, CLONE_NEWNET);
 	close(fd);
 	return err;
@@ -290,10 +293,11 @@ static void try_container(struct doctor *d, const struct netmap_network *network
 }
 
 /* Tries a network from a container of this node: dns, and one container on each other node. A
- * socket stays in the container's network when this process leaves it. */
+ * socket stays in the container's network when this process leaves it. Without the right to
+ * enter the container, as under our systemd unit, tries from the node's address in the network. */
 static void try_network(struct doctor *d, const struct netmap_network *to, uint64_t pid)
 {
-	if (enter_network_of(pid) < 0)
+	if (enter_network_of(pid) < 0 && errno != EACCES && errno != EPERM)
 		return;
 	if (!to->ingress && !map_find(&d->tried, slice_of(to->id)))
 		try_dns(d, to);

@@ -141,6 +141,8 @@ void identity_request(struct buf *key, const struct trust_joiner *joiner, struct
 		json_put_str(&w, "Token", joiner->token);
 		json_put_str(&w, "Hostname", joiner->hostname);
 	}
+	if (joiner && joiner->data_path_addr)
+		json_put_str(&w, "DataPathAddr", joiner->data_path_addr);
 	if (joiner && joiner->availability)
 		json_put_str(&w, "Availability", joiner->availability);
 	json_close_object(&w);

@@ -45,11 +45,12 @@ int identity_found(struct identity *t, const char *node_id, const char *swarm_id
 /* What a joining node sends with its request; availability: NULL or a word. */
 struct trust_joiner {
 	const char *token, *availability, *hostname;
+	const char *data_path_addr;	/* NULL: not given */
 };
 
 /* Creates a new private key, appended to key in PEM (the caller wipes it), and the request to
  * certify it, appended to request: {"CSR"}, and for a joining node (else NULL) {"Token",
- * "Availability", "Hostname"}. */
+ * "Availability", "Hostname", "DataPathAddr"}. */
 void identity_request(struct buf *key, const struct trust_joiner *joiner, struct buf *request);
 
 /* Saves the identity durably. */

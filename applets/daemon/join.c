@@ -121,7 +121,8 @@ int join_swarm(struct daemon *d, struct errmsg *msg)
 	buf_init(&key, X509_PEM_MAX);
 	identity_request(&key,
 			 &(struct trust_joiner){ d->config->token, d->config->availability,
-						 d->config->node.hostname },
+						 d->config->node.hostname,
+						 d->config->node.data_path_addr },
 			 &request);
 	mem_wipe(d->config->token, sizeof(d->config->token));
 	j.enrol.request = buf_slice(&request);

@@ -7,7 +7,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 #include "applets/daemon/doctor.h"
-#include "applets/tunnel/firewall.h"
+#include "net/tunnel_rules.h"
 #include "io/file.h"
 #include "io/log.h"
 #include "net/device.h"
@@ -53,6 +53,13 @@ static void on_link_news(void *context, struct slice messages)
 	daemon_deliver(context, WORKER, &ev);
 }
 
+static void on_connected(void *context, uint32_t address)
+{
+	struct event ev = { .kind = EVENT_CONNECTED, .connected = { address } };
+
+	daemon_deliver(context, WORKER, &ev);
+}
+
 static void on_ports_status(void *context, struct slice lines, int whole)
 {
 	struct event ev = { .kind = EVENT_PORTS_STATUS, .ports_status = { lines, whole } };
@@ -76,6 +83,7 @@ int network_init(struct daemon *d, struct errmsg *msg)
 {
 	int err;
 
+	connections_init(&d->connections, &d->loop, on_connected, d);
 	d->lb.applet = "lb";
 	d->lb.status = on_ports_status;
 	d->lb.status_suffix = ".status";
@@ -112,12 +120,11 @@ void network_start(struct daemon *d)
 
 void network_tell(struct daemon *d, const struct effect_network *x)
 {
-	struct event ev = { .kind = EVENT_NETWORK_FAILED, .network_failed.family = x->family };
+	struct event ev = { .kind = EVENT_NETWORK_DONE, .network_done.family = x->family };
 	struct errmsg msg = { { 0 } };
 
-	if (netlink_send((enum netlink_family)x->family, x->messages, &msg) == 0)
-		return;
-	ev.network_failed.why = slice_of(msg.text);
+	if (netlink_send((enum netlink_family)x->family, x->messages, &msg) < 0)
+		ev.network_done.why = slice_of(msg.text);
 	daemon_deliver(d, WORKER, &ev);
 }
 
@@ -177,7 +184,7 @@ void network_tunnel(struct daemon *d, int is_needed)
 	 * none. */
 	helper_process_stop(&d->tunnel);
 	buf_init(&rules, 4096);
-	firewall_remove(&rules);
+	tunnel_rules_remove(&rules);
 	(void)netlink_send_buf(NETLINK_RULES, &rules, NULL);
 }
 
@@ -269,13 +276,4 @@ void network_probe(struct daemon *d, const struct effect_probe *x)
 	if (probe_set(&d->probe, &d->loop, x->peers, x->count, &msg) < 0)
 		log_printf(LOG_WARNING, "silent nodes get connections until the managers notice "
 			   "them: %s", msg.text);
-}
-
-void network_forget(const struct effect_forget *x)
-{
-	struct errmsg msg = { { 0 } };
-
-	/* A connection may have ended meanwhile, which is an error too. */
-	if (netlink_forget(x, &msg) < 0)
-		log_printf(LOG_DEBUG, "connections to ended tasks: %s", msg.text);
 }

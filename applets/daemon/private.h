@@ -39,6 +39,7 @@
 #include "disk/datadir.h"
 #include "disk/syncer.h"
 #include "io/engine_client.h"
+#include "io/connections.h"
 #include "io/netlink.h"
 #include "io/probe.h"
 #include "io/tls_port.h"
@@ -166,6 +167,7 @@ struct daemon {
 	struct loop_timer turn_timer;	/* set when an iteration has more to do than it may */
 	struct helper_process lb, dns, tunnel;
 	struct netlink_watch links_watch;
+	struct connections connections;
 	struct probe probe;
 	struct loop_child firewall;	/* changes it */
 	struct loop_child check;	/* of the network (doctor.c) */
@@ -338,8 +340,6 @@ void network_tell(struct daemon *d, const struct effect_network *x);
 void network_firewall(struct daemon *d, int open_it);
 /* Carries out EFFECT_PROBE. */
 void network_probe(struct daemon *d, const struct effect_probe *x);
-/* Carries out EFFECT_FORGET. */
-void network_forget(const struct effect_forget *x);
 void network_traffic(struct daemon *d);
 /* Carries out EFFECT_TUNNEL. */
 void network_tunnel(struct daemon *d, int is_needed);

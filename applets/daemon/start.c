@@ -50,12 +50,12 @@ enum {
 
 struct start_options {
 	const char *data_dir, *run_dir, *engine;
-	const char *listen_addr, *advertise_addr, *token, *availability;
+	const char *listen_addr, *advertise_addr, *data_path_addr, *token, *availability;
 	const char *record;
 	const char *tls_files[TLS_FILES];
 	struct strings default_addr_pool;
 	struct web_settings web;
-	struct option_number subnet_size;
+	struct option_number subnet_size, data_path_port;
 	struct option_number cert_expiry, heartbeat, snapshots, snapshot_interval, task_history;
 	int foreground, force_new_cluster, autolock, core_dumps;
 };
@@ -80,6 +80,8 @@ struct start_options {
 #define ADDRESSES \
 	OPTION(advertise_addr, "advertise-addr", OPTION_STRING, "HOST[:PORT]", NULL, \
 	       "Address at which other nodes reach this manager"), \
+	OPTION(data_path_addr, "data-path-addr", OPTION_STRING, "ADDRESS|INTERFACE", NULL, \
+	       "Address for the packets between containers, if it differs"), \
 	OPTION(listen_addr, "listen-addr", OPTION_STRING, "HOST[:PORT]", "0.0.0.0:2377", \
 	       "Address to listen at for other nodes")
 #define AVAILABILITY \
@@ -91,6 +93,8 @@ struct start_options {
 static const struct option init_options[] = {
 	ADDRESSES,
 	AVAILABILITY,
+	OPTION(data_path_port, "data-path-port", OPTION_COUNT, "PORT", "4789",
+	       "UDP port for the packets between containers"),
 	OPTION(default_addr_pool, "default-addr-pool", OPTION_LIST, "SUBNET", "10.0.0.0/8",
 	       "Address pool for the subnets of networks"),
 	OPTION(subnet_size, "default-addr-pool-mask-length", OPTION_COUNT, "BITS", "24",
@@ -509,6 +513,8 @@ static void write_first_request(struct daemon_config *c, const struct start_opti
 		.availability = o->availability, .join_token = o->token,
 		.auto_lock_managers = o->autolock == OPTION_YES,
 		.force_new_cluster = o->force_new_cluster == OPTION_YES,
+		.data_path_addr = o->data_path_addr,
+		.data_path_port = (uint64_t)o->data_path_port.value,
 		.default_addr_pool = o->default_addr_pool,
 		.spec.labels = web_settings_labels(a, &o->web),
 		.subnet_size = (uint64_t)o->subnet_size.value,
@@ -645,6 +651,8 @@ static const char *refuse_forced(const struct start_options *o)
 {
 	if (o->default_addr_pool.count || o->subnet_size.given)
 		return "the address pool cannot change: omit --default-addr-pool";
+	if (o->data_path_addr || o->data_path_port.given)
+		return "the data path cannot change: omit --data-path-addr and --data-path-port";
 	if (o->autolock != 0)
 		return "this does not change autolock: omit --autolock, and use 'swarmbox swarm "
 			"update' afterwards";

@@ -142,6 +142,9 @@ static int take_addresses(struct daemon *d, const struct swarm_entry *e, struct 
 		err = address_advertised(&d->arena, text_given(e->advertise_addr), address,
 					 &node->advertise_addr, msg);
 	if (err == 0)
+		err = address_data_path(&d->arena, text_given(e->data_path_addr),
+					&node->data_path_addr, msg);
+	if (err == 0)
 		node->advertise_fixed = !address_is_local(node->advertise_addr);
 	return err;
 }

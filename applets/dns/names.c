@@ -25,6 +25,7 @@ struct names_service {
 	int64_t *lookups;		/* of its record */
 	uint32_t network;
 	uint32_t vip;
+	int is_container;		/* a standalone container */
 	struct names_host *hosts;	/* its tasks; closed ones come last */
 	uint32_t host_count;		/* number of tasks that accept connections */
 	uint32_t here;			/* tasks on this node */
@@ -239,6 +240,7 @@ static void add_names_service(const struct names *n, struct names_record *r,
 
 	s->network = network;
 	s->vip = from->vip;
+	s->is_container = from->task_count && strcmp(from->tasks[0].id, map->id) == 0;
 	s->lookups = &r->lookups;
 	s->name = name = add_entry(n, r, from->name, s, NULL);
 	for (uint32_t i = 0; i < from->alias_count; i++)
@@ -397,6 +399,8 @@ void names_update(struct names *n, const struct netmap *map)
 	const struct names_record *old = map_get(&n->records, slice_of(map->id));
 	struct task_ref *refs;
 
+	if (!*map->id)
+		n->no_vips = map->no_vips;
 	if (!r) {
 		remove_names_record(n, map->id);
 		return;
@@ -525,6 +529,7 @@ struct wanted {
 	const uint8_t *port;	/* first label of an SRV question, or NULL */
 	enum netmap_protocol protocol;
 	int tasks;		/* 1: tasks.NAME */
+	int is_container;	/* the kind of name to search */
 };
 
 static int is_label(const uint8_t *label, const char *text)
@@ -560,13 +565,16 @@ static struct wanted take_apart(const struct dns_query *q)
 }
 
 /* Returns the next entry with that name in the network. before: the previous one, or NULL. */
-static const struct names_entry *next_entry(const struct names *n, const uint8_t *name, size_t len,
-					    uint32_t network, const struct names_entry *before)
+static const struct names_entry *next_entry(const struct names *n, const struct wanted *w,
+					    size_t len, uint32_t network,
+					    const struct names_entry *before)
 {
 	const struct names_entry *e = before ? before->next :
-		n->by_name[in_network(hash_name(name, len), network) & n->mask];
+		n->by_name[in_network(hash_name(w->name, len), network) & n->mask];
 
-	while (e && (e->network != network || e->len != len || memcmp(e->name, name, len) != 0))
+	while (e && (e->network != network || e->len != len ||
+		     e->service->is_container != w->is_container ||
+		     memcmp(e->name, w->name, len) != 0))
 		e = e->next;
 	return e;
 }
@@ -596,9 +604,9 @@ static const struct names_entry *find_known(const struct names *n, const struct 
 	do {
 		size_t len = before_network(&n->networks[v.network], w);
 
-		e = next_entry(n, w->name, w->len, v.network, NULL);
+		e = next_entry(n, w, w->len, v.network, NULL);
 		if (!e && len) {
-			e = next_entry(n, w->name, len, v.network, NULL);
+			e = next_entry(n, w, len, v.network, NULL);
 			w->len = e ? len : w->len;
 		}
 	} while (!e && view_next(&v));
@@ -684,7 +692,7 @@ static void add_meaning(struct names *n, const struct names_entry *e, const stru
 		return;
 	if (e->host)
 		add_tasks(n, e->host, !e->host->closed, port, type, to);
-	else if (w->tasks || !s->vip || type == DNS_AAAA)
+	else if (w->tasks || !s->vip || n->no_vips || type == DNS_AAAA)
 		add_tasks(n, s->hosts, s->host_count, port, type, to);
 	else if (type == DNS_SRV)
 		add_target(n, e->name, e->network, port, to);
@@ -755,6 +763,9 @@ enum names_result names_answer(struct names *n, const struct names_asker *asker,
 	if (asker->network != NAMES_ALL && !is_inside(&n->networks[asker->network], asker->address))
 		return NAMES_STRANGER;
 	e = find_known(n, asker, &wanted);
+	wanted.is_container = !e;
+	if (!e)
+		e = find_known(n, asker, &wanted);
 	if (!e && parse_reverse(&q->name, &address))
 		return answer_reverse(n, asker, q, address, w);
 	if (!e && (wanted.len == 0 || wanted.len != 1U + wanted.name[0] || is_about_zone(q->type)))
@@ -763,7 +774,7 @@ enum names_result names_answer(struct names *n, const struct names_asker *asker,
 	if (e && e->service)
 		++*e->service->lookups;
 	/* Several services may have the same alias. */
-	for (; e; e = next_entry(n, wanted.name, wanted.len, e->network, e))
+	for (; e; e = next_entry(n, &wanted, wanted.len, e->network, e))
 		add_meaning(n, e, &wanted, (enum dns_type)q->type, w);
 	dns_end(w);
 	return NAMES_ANSWERED;

@@ -10,6 +10,7 @@
  *	AAAA questions			the tasks' IPv6 addresses: virtual IPs are IPv4 only
  *	4.3.2.1.in-addr.arpa (PTR)	the name of an address, NAME.NETWORK
  *
+ * A service's name hides a standalone container's: workers choose the names of their containers.
  * All answers have a TTL of 0, because a cached answer could be outdated. Names without a dot
  * always belong to the swarm, so the name of a removed service is never sent to other servers.
  */
@@ -38,6 +39,7 @@ struct names {			/* all private, but for gateways_changed */
 	struct names_host **by_address;
 	uint32_t used, mask;		/* of both tables */
 	uint32_t turn;			/* rotates the order of the addresses in the answers */
+	int no_vips;			/* as in the netmap */
 	int gateways_changed;		/* read, and reset: names_gateway has other results */
 };
 

@@ -452,9 +452,10 @@ static void dispatch_event(struct step *s)
 	case EVENT_TASK_FILES:
 	case EVENT_PUBLISHED:
 	case EVENT_LINKS:
-	case EVENT_NETWORK_FAILED:
+	case EVENT_NETWORK_DONE:
 	case EVENT_FIREWALL:
 	case EVENT_SILENT:
+	case EVENT_CONNECTED:
 	case EVENT_CHECKED:
 		break;		/* the worker's */
 	}

@@ -42,6 +42,7 @@ struct manager_config {		/* all borrowed for the manager's life */
 	const char *wishes;
 	int availability;		/* enum node_availability of this node; also only for a new
 					 * swarm */
+	const char *data_path_addr;	/* only for a new node: its ADDRESS_LABEL; NULL: none */
 	/* Also only for a new swarm: its id (NULL: random); its root certificate and key as PEM
 	 * (NULL: other nodes cannot join). */
 	const char *swarm_id, *root_cert, *root_key;

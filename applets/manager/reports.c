@@ -386,6 +386,7 @@ static void take_wishes(struct cluster *c, const char *wishes, struct arena *a)
 		c->default_addr_pool = e.default_addr_pool;
 	if (e.subnet_size)
 		c->subnet_size = e.subnet_size;
+	c->data_path_port = e.data_path_port;
 	if (from->orchestration.task_history_retention_limit)
 		to->orchestration = from->orchestration;
 	if (from->raft.snapshot_interval)
@@ -551,12 +552,13 @@ static int node_wanted(const struct reports *t, const struct api_context *view,
 	if (!stored && !own && cluster && cluster->root_cert)
 		return 0;	/* the node enrolled and was removed since */
 	*node = stored ? *stored : (struct node){ .meta.id = node_id };
-	if (!stored && own)
-		node->description.hostname = config->hostname;
 	if (!stored)
 		node->spec.role = ROLE_MANAGER;
-	if (!stored && own)
+	if (!stored && own) {
+		node->description.hostname = config->hostname;
 		node->spec.availability = config->availability;
+		netmap_set_address(view->arena, node, slice_of(config->data_path_addr));
+	}
 	merge_news(view->state, news, node);
 	addr = manager ? host_of_address(view->arena, manager->addr) :
 			 text_of_address(view->arena, news->address);

@@ -13,9 +13,9 @@ static const struct finding {
 	{ "tcp", "it cannot connect to the manager at *",
 	  "Open TCP port 2377 there and between the hosts (with ufw: ufw allow 2377/tcp)" },
 	{ "udp", "it receives no packets of the swarm's networks from *",
-	  "Open UDP port 4789 on it and between the hosts (with ufw: ufw allow 4789/udp)" },
-	{ "mtu", "it receives small packets from *, but none of 1500 bytes",
-	  "Set the MTU to 1500 or more on all interfaces and tunnels between the hosts" },
+	  "Open UDP port 4789, or init's --data-path-port, between the hosts: ufw allow 4789/udp" },
+	{ "mtu", "it receives small packets from *, but no full ones",
+	  "Give both hosts' interfaces the MTU of the path, and create the networks again" },
 	{ "containers", "its containers cannot reach those on *",
 	  "A firewall rule on one of both drops them: see 'nft list ruleset', 'iptables -vnL'" },
 	{ "encrypted", "its containers in encrypted networks cannot reach those on *",
@@ -29,7 +29,7 @@ static const struct finding {
 	{ "vxlan", "its kernel lacks VXLAN: *",
 	  "Run 'modprobe vxlan'. Until then its containers reach only those on the same node" },
 	{ "bridge", "its kernel lacks br_netfilter",
-	  "Run 'modprobe br_netfilter'. Until then virtual IPs do not work there" },
+	  "Run 'modprobe br_netfilter'. Until then names resolve to tasks, not to virtual IPs" },
 	{ "failed", "it was not checked: *", "Try again" },
 	{ "down", "it is *, and was not checked", "Start swarmbox there: swarmbox manager" },
 };
@@ -81,26 +81,24 @@ static void add_finding(struct checkup *c, const char *host, struct slice check,
 	}
 }
 
-/* Reads the nodes' lines. A node that is down sends no packets, so the others' findings about it
- * say nothing new. */
+/* Reads the lines "NODE-ID CHECK DETAIL". A node that is down sends no packets, so the others'
+ * findings about it say nothing new. */
 static void read_findings(struct checkup *c, struct slice lines)
 {
-	const char *host = "";
 	struct slice rest = lines;
 
 	while (rest.len) {
-		struct slice detail = slice_cut(&rest, '\n'), check = slice_cut(&detail, ' ');
+		struct slice line = slice_cut(&rest, '\n');
 
-		if (slice_is(check, "node"))
-			map_set(&c->answered, detail, c);
+		if (line.len)
+			map_set(&c->answered, slice_cut(&line, ' '), c);
 	}
 	while (lines.len) {
-		struct slice detail = slice_cut(&lines, '\n'), check = slice_cut(&detail, ' ');
+		struct slice detail = slice_cut(&lines, '\n'), id = slice_cut(&detail, ' ');
+		struct slice check = slice_cut(&detail, ' ');
 
-		if (slice_is(check, "node"))
-			host = host_of_id(c, detail);
-		else if (!find_checked_node(c, detail) || map_find(&c->answered, detail))
-			add_finding(c, host, check, detail);
+		if (!find_checked_node(c, detail) || map_find(&c->answered, detail))
+			add_finding(c, host_of_id(c, id), check, detail);
 	}
 	for (const struct json *node = json_first(c->nodes); node; node = json_next(node)) {
 		struct slice id = json_string(json_get(node, "ID"));

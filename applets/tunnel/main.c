@@ -13,7 +13,7 @@
 #include <unistd.h>
 #include "applets/daemon/address.h"
 #include "applets/daemon/helper_process.h"
-#include "applets/tunnel/firewall.h"
+#include "net/tunnel_rules.h"
 #include "applets/tunnel/main_kernel.h"
 #include "applets/tunnel/tunnel.h"
 #include "codec/base64.h"
@@ -213,7 +213,7 @@ static int set_firewall(struct errmsg *msg)
 	struct buf rules;
 
 	buf_init(&rules, 16 * 1024);
-	firewall_build(&rules);
+	tunnel_rules_build(&rules);
 	return netlink_send_buf(NETLINK_RULES, &rules, msg);
 }
 

@@ -165,6 +165,12 @@ static int is_bridge_wanted(const struct task_bridge *n)
 	return n->presence != NET_PRESENT && (n->wanted || (n->spec && n->spec->spec.ingress));
 }
 
+static uint32_t mtu_of_bridge(const struct worker *w, const struct network *n)
+{
+	return data_plane_mtu(&w->plane, network_mtu(&n->spec), network_is_encrypted(n),
+			      n->spec.enable_ipv6);
+}
+
 /* Makes the next call for a network. Returns 1 if one was made. May free n. */
 static int next_bridge_call(struct worker *w, struct task_bridge *n)
 {
@@ -188,12 +194,11 @@ static int next_bridge_call(struct worker *w, struct task_bridge *n)
 						 * removed */
 		return ask_for_bridge(w, n, NET_REMOVE, bridge_remove_request(a, n->name));
 	}
-	if (is_bridge_wanted(n))
+	/* The MTU depends on our address, which is known before a task arrives. */
+	if (is_bridge_wanted(n) && (n->wanted || w->plane.own || !w->plane.known))
 		return ask_for_bridge(w, n, NET_CREATE,
 				      bridge_create_request(a, n->spec, w->config.node_id,
-							    network_is_encrypted(n->spec) ?
-							    TUNNEL_MTU - VXLAN_BYTES :
-							    OVERLAY_MTU,
+							    mtu_of_bridge(w, n->spec),
 							    w->versions.is_podman));
 	return 0;
 }

@@ -259,7 +259,7 @@ static void engine_up(struct worker *w)
 	w->engine = ENGINE_UP;
 	w->engine_up_ms = w->now_ms;
 	w->engine_check_ms = w->now_ms + ENGINE_CHECK_MS;
-	kernel_engine_up(w);
+	kernel_check_firewall(w);
 	for (struct map_entry *e = map_first(&w->tasks); e; e = map_next(e)) {
 		struct worker_task *t = e->value;
 

@@ -2,6 +2,7 @@
  * computes. Implements the kernel part of private.h. */
 #include "applets/worker/private.h"
 #include <string.h>
+#include "net/tunnel_rules.h"
 #include "net/nft.h"
 
 enum {
@@ -15,9 +16,31 @@ void kernel_netmap(struct worker *w)
 	w->plane_tries = 0;	/* the new settings may be accepted */
 }
 
+/* Notes what must be repaired after another program has removed rules, as a firewall's reload
+ * does. */
+static void note_removed_rules(struct worker *w, const struct nft_change *c)
+{
+	int is_any = !c->table.len;
+	int is_firewall = slice_is(c->table, "filter") &&
+			  (slice_is(c->chain, "DOCKER-USER") || slice_is(c->chain, "INPUT"));
+
+	if ((is_any || slice_is(c->table, DATA_PLANE_TABLE)) && w->plane.table == TABLE_MADE)
+		data_plane_repeat(&w->plane, NETLINK_RULES);
+	if ((is_any || is_firewall) && data_plane_is_needed(&w->plane))
+		kernel_check_firewall(w);
+	w->tunnel_rules_due |= is_any || slice_is(c->table, TUNNEL_TABLE);
+}
+
 void kernel_links(struct worker *w, struct slice messages)
 {
+	struct netlink_message m;
+	struct nft_change change;
+
 	data_plane_links(&w->plane, messages);
+	while (netlink_next(&messages, &m)) {
+		if (nft_parse_change(&m, &change) == 0 && change.is_removal)
+			note_removed_rules(w, &change);
+	}
 	w->plane_due = 1;
 }
 
@@ -27,15 +50,32 @@ void kernel_ports(struct worker *w, struct slice status, int whole)
 	w->plane_due = 1;
 }
 
-void kernel_failed(struct worker *w, const struct event_network_failed *ev)
+/* Tells dns whether virtual IPs work. */
+static void update_vips(struct worker *w)
 {
+	int no_vips = w->plane.is_blocked || w->refused[NETLINK_RULES] ||
+		      (w->refused[NETLINK_LINKS] && !data_plane_is_needed(&w->plane));
+
+	if (no_vips == w->plane.no_vips)
+		return;
+	data_plane_without_vips(&w->plane, no_vips);
+	port_errors_publish(w);
+	w->plane_due = 1;
+}
+
+void kernel_answered(struct worker *w, const struct event_network_done *ev)
+{
+	w->refused[ev->family] = ev->why.len > 0;
+	update_vips(w);
+	if (!ev->why.len)
+		return;
 	effects_log(w->fx, LOG_WARNING, "%s: %.*s",
 		    ev->family == NETLINK_RULES ? "the kernel refused rules, so lb serves the "
 						  "published ports"
 						: "the kernel refused a setting, so a network may "
 						  "not reach other nodes",
 		    SLICE_ARGS(ev->why));
-	data_plane_refused(&w->plane, (enum netlink_family)ev->family);
+	data_plane_repeat(&w->plane, (enum netlink_family)ev->family);
 	w->plane_retry_ms = w->now_ms + worker_backoff(w, w->plane_tries++, RETRY_FIRST_MS,
 						       RETRY_MAX_MS);
 	worker_retry_at(w, w->plane_retry_ms);
@@ -43,6 +83,10 @@ void kernel_failed(struct worker *w, const struct event_network_failed *ev)
 
 void kernel_retry(struct worker *w)
 {
+	if (w->firewall_retry_ms && w->now_ms >= w->firewall_retry_ms)
+		kernel_check_firewall(w);
+	else if (w->firewall_retry_ms)
+		worker_retry_at(w, w->firewall_retry_ms);
 	if (w->plane_retry_ms && w->now_ms >= w->plane_retry_ms)
 		w->plane_due = 1;
 	else if (w->plane_retry_ms)
@@ -66,28 +110,35 @@ void kernel_drop_bridge(struct worker *w, const char *network_id)
 	buf_done(&messages);
 }
 
-void kernel_engine_up(struct worker *w)
+void kernel_check_firewall(struct worker *w)
 {
 	w->firewall = FIREWALL_UNKNOWN;
+	w->firewall_retry_ms = 0;
 	w->firewall_again = w->firewall_asked != FIREWALL_UNKNOWN;
 	w->plane_due = 1;
 }
 
 void kernel_firewall(struct worker *w, struct slice why)
 {
-	if (why.len && w->firewall_asked == FIREWALL_OPEN)
+	if (why.len && w->firewall_asked == FIREWALL_OPEN && !w->firewall_tries)
 		effects_log(w->fx, LOG_WARNING, "cannot open the host's firewall for the swarm's "
 			    "networks: %.*s", SLICE_ARGS(why));
-	w->plane.shut = w->firewall_asked == FIREWALL_OPEN && why.len;
-	/* After a failure, asks again when the engine has restarted. */
+	data_plane_blocked(&w->plane, w->firewall_asked == FIREWALL_OPEN && why.len);
+	if (w->plane.is_blocked) {
+		w->firewall_retry_ms = w->now_ms + worker_backoff(w, w->firewall_tries++,
+								  RETRY_FIRST_MS, RETRY_MAX_MS);
+		worker_retry_at(w, w->firewall_retry_ms);
+	} else {
+		w->firewall_tries = 0;
+	}
 	w->firewall = w->firewall_again ? FIREWALL_UNKNOWN : w->firewall_asked;
 	w->firewall_asked = FIREWALL_UNKNOWN;
 	w->firewall_again = 0;
+	update_vips(w);
 	w->plane_due = 1;
 }
 
-/* A starting engine may change the firewall rules; nothing else does. A node without networks of
- * the swarm leaves the firewall alone. */
+/* A node without networks of the swarm leaves the firewall alone. */
 static void run_firewall(struct worker *w)
 {
 	enum firewall wanted = data_plane_is_needed(&w->plane) ? FIREWALL_OPEN : FIREWALL_SHUT;
@@ -103,9 +154,9 @@ void kernel_silent(struct worker *w, struct slice peers)
 {
 	if (peers.len)
 		effects_log(w->fx, LOG_WARNING, "%zu nodes do not answer in the swarm's networks: "
-			    "they are down, or UDP port 4789 (of encrypted networks: 2377) is "
+			    "they are down, or UDP port %u (of encrypted networks: 2377) is "
 			    "closed between the hosts",
-			    peers.len / sizeof(struct mac));
+			    peers.len / sizeof(struct mac), data_plane_port(&w->plane));
 	data_plane_silent(&w->plane, peers);
 	w->plane_due = 1;
 }
@@ -137,15 +188,29 @@ static void run_tunnel(struct worker *w)
 	effects_add(w->fx, EFFECT_TUNNEL)->tunnel.is_needed = wanted == TUNNEL_RUNS;
 }
 
-static void forget_connections(struct worker *w, const struct buf *addresses, int unanswered)
+/* The tunnel's process has no right to write its rules again. */
+static void repair_tunnel_rules(struct worker *w)
 {
-	struct effect_forget *x;
+	struct buf rules;
+
+	buf_init(&rules, MESSAGES_MAX);
+	if (w->tunnel_rules_due && w->tunnel == TUNNEL_RUNS)
+		tunnel_rules_build(&rules);
+	w->tunnel_rules_due = 0;
+	send_to_kernel(w, NETLINK_RULES, &rules);
+	buf_done(&rules);
+}
+
+static void forget_connections(struct worker *w, const struct buf *addresses,
+			       enum connections_action action)
+{
+	struct effect_connections *x;
 	uint32_t *copy;
 
 	if (!addresses->len)
 		return;
-	x = &effects_add(w->fx, EFFECT_FORGET)->forget;
-	x->unanswered = unanswered;
+	x = &effects_add(w->fx, EFFECT_CONNECTIONS)->connections;
+	x->action = action;
 	x->count = (uint32_t)(addresses->len / sizeof(*copy));
 	copy = arena_array(&w->fx->arena, x->count, sizeof(*copy));
 	x->addresses = memcpy(copy, addresses->data, addresses->len);
@@ -168,6 +233,7 @@ void kernel_run(struct worker *w)
 	buf_init(&c.rules, MESSAGES_MAX);
 	buf_init(&c.ended, MESSAGES_MAX);
 	buf_init(&c.silent, MESSAGES_MAX);
+	repair_tunnel_rules(w);
 	data_plane_run(&w->plane, &c);
 	send_to_kernel(w, NETLINK_LINKS, &c.links);
 	send_to_kernel(w, NETLINK_RULES, &c.rules);
@@ -176,8 +242,8 @@ void kernel_run(struct worker *w)
 	run_tunnel(w);
 	/* The kernel keeps a connection with its task even if the task is gone. If only the node is
 	 * silent, it may come back, so connections that it has answered stay. */
-	forget_connections(w, &c.ended, 0);
-	forget_connections(w, &c.silent, 1);
+	forget_connections(w, &c.ended, CONNECTIONS_REMOVE);
+	forget_connections(w, &c.silent, CONNECTIONS_REMOVE_UNANSWERED);
 	buf_done(&c.links);
 	buf_done(&c.rules);
 	buf_done(&c.ended);

@@ -10,9 +10,6 @@ enum {
 	RETRY_FIRST_MS = 250, RETRY_MAX_MS = 10000,
 	PAYLOAD_TRIES = 8,
 	UNHEALTHY_EXIT = 137,	/* as in Docker's own swarm */
-	/* All nodes learn at the same moment that a task will stop. Within this time they stop
-	 * sending it connections, and short requests end. */
-	DRAIN_MS = 500,
 };
 #define CHECK_INTERVAL_NS INT64_C(30000000000)	/* the engines' default */
 
@@ -495,25 +492,11 @@ static void start_reply(struct worker *w, struct worker_task *t,
 	}
 }
 
-/* Gives the clients of a healthy task that will be stopped time to leave. Returns 1 until that time
- * has passed. */
-static int drain_task(struct worker *w, struct worker_task *t)
-{
-	if (w->leaving || t->unhealthy || task_has_failed(t) || !t->spec ||
-	    !t->spec->networks_attachments.count)
-		return 0;
-	if (!t->stop_ms)
-		t->stop_ms = w->now_ms + DRAIN_MS;
-	return w->now_ms < t->stop_ms;
-}
-
 static void running_go(struct worker *w, struct worker_task *t)
 {
-	if (task_must_stop(t) && drain_task(w, t)) {
-		t->retry_ms = t->stop_ms;
-		worker_retry_at(w, t->retry_ms);
-	} else if (task_must_stop(t)) {
-		task_to(w, t, PHASE_STOP);
+	if (task_must_stop(t)) {
+		if (!drain_must_wait(w, t))
+			task_to(w, t, PHASE_STOP);
 	} else if (t->check_ms && w->now_ms >= t->check_ms) {
 		task_to(w, t, PHASE_INSPECT);
 	} else if (t->check_ms) {

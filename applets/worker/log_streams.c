@@ -100,10 +100,10 @@ void log_stream_checked(struct worker *w, const struct event_checked *ev)
 	}
 	buf_init(&lines, SESSION_REPORT_MAX);
 	buf_init(&text, SESSION_REPORT_MAX);
-	buf_printf(&lines, "node %s\n", w->config.node_id);
+	buf_add_str(&lines, "checked\n");
 	if (w->engine_why.text[0])
 		buf_printf(&lines, "engine %s\n", w->engine_why.text);
-	if (w->plane.shut)
+	if (w->plane.is_blocked)
 		buf_add_str(&lines, "iptables \n");
 	if (ev->why.len)
 		buf_printf(&lines, "failed %.*s\n", SLICE_ARGS(ev->why));

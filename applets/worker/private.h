@@ -92,6 +92,7 @@ struct worker_task {
 	int unhealthy;			/* it is being stopped for being unhealthy */
 	uint64_t stop_ms;		/* when to stop it: set once all nodes know that it will
 					 * stop; 0: not yet */
+	uint64_t drain_end_ms;		/* open connections postpone stop_ms until then */
 	uint64_t check_ms;		/* when a health check is due, on Podman; 0: never */
 	char checked[64];		/* start of the last check, in the engine's format */
 	int may_have_files;	/* it may have files of secrets and configs, also from an earlier
@@ -220,7 +221,12 @@ struct worker {
 		FIREWALL_SHUT, FIREWALL_OPEN,
 	} firewall, firewall_asked;	/* firewall_asked UNKNOWN: no request is under way */
 	enum tunnel_state { TUNNEL_UNKNOWN, TUNNEL_STOPPED, TUNNEL_RUNS } tunnel;
-	int firewall_again;		/* the engine has restarted since that request */
+	int tunnel_rules_due;		/* another program has removed them */
+	int refused[NETLINK_RULES + 1];	/* by family: the kernel refused the last messages */
+	int drain_check;		/* ask the kernel for connections of stopping tasks */
+	int firewall_again;		/* the firewall has changed since the request */
+	uint64_t firewall_retry_ms;	/* when to repeat a failed request; 0: not needed */
+	unsigned firewall_tries;
 	/* tasks, networks and their data: */
 	struct map tasks, networks;
 	struct map payloads;		/* id -> data of a secret or config */
@@ -397,17 +403,18 @@ void payloads_remove_files(struct worker *w, struct worker_task *t);
 
 /* Handles changes of the netmap, or that this node leaves the swarm. */
 void kernel_netmap(struct worker *w);
+/* Handles EVENT_LINKS: interfaces, addresses, and rules that other programs have removed. */
 void kernel_links(struct worker *w, struct slice messages);
 /* Removes the bridge of a network that the engine has removed: Podman leaves it behind if our VXLAN
  * device was still connected when the last container ended. */
 void kernel_drop_bridge(struct worker *w, const char *network_id);
 /* Handles lb's status file. */
 void kernel_ports(struct worker *w, struct slice status, int whole);
-void kernel_failed(struct worker *w, const struct event_network_failed *ev);
+void kernel_answered(struct worker *w, const struct event_network_done *ev);
 /* Sends refused settings again, if that is due. */
 void kernel_retry(struct worker *w);
-/* Handles a restart of the engine, which may have put its own firewall rules first. */
-void kernel_engine_up(struct worker *w);
+/* Sets our firewall rules again, as after the engine's restart, which may put its rules first. */
+void kernel_check_firewall(struct worker *w);
 void kernel_firewall(struct worker *w, struct slice why);
 /* Stops new connections to the tasks of these nodes. */
 void kernel_silent(struct worker *w, struct slice peers);
@@ -415,6 +422,15 @@ void kernel_silent(struct worker *w, struct slice peers);
 void kernel_run(struct worker *w);
 /* While leaving: returns 1 if the kernel has none of our settings left. */
 int kernel_is_clean(const struct worker *w);
+
+/* ---- drain.c: lets the connections of a task end before it is stopped ---- */
+
+/* Returns 1 if a running task that must stop should wait, and sets its retry_ms. */
+int drain_must_wait(struct worker *w, struct worker_task *t);
+/* Asks the kernel about all waiting tasks at once. */
+void drain_run(struct worker *w);
+/* Handles EVENT_CONNECTED. */
+void drain_connected(struct worker *w, uint32_t address);
 
 /* ---- log_streams.c: log streams ---- */
 

@@ -142,6 +142,7 @@ static void take_netmap(struct worker *w, const struct session_assign *m)
 	}
 	if (!w->plane.news.len)
 		return;
+	w->net_check |= w->plane.nodes_due;	/* the ingress network waits for our address */
 	port_errors_publish(w);
 	kernel_netmap(w);
 }
@@ -355,6 +356,7 @@ static void continue_work(struct worker *w)
 	bridge_pump(w);
 	engine_sync_settled(w);
 	payloads_sweep(w);
+	drain_run(w);
 	kernel_run(w);
 	status_flush(w);
 	set_worker_timer(w);
@@ -407,8 +409,11 @@ void worker_step(struct worker *w, const struct event *ev, struct effects *fx)
 	case EVENT_LINKS:
 		kernel_links(w, ev->links.messages);
 		break;
-	case EVENT_NETWORK_FAILED:
-		kernel_failed(w, &ev->network_failed);
+	case EVENT_NETWORK_DONE:
+		kernel_answered(w, &ev->network_done);
+		break;
+	case EVENT_CONNECTED:
+		drain_connected(w, ev->connected.address);
 		break;
 	case EVENT_SILENT:
 		kernel_silent(w, ev->silent.peers);

@@ -60,11 +60,11 @@ int worker_serves(struct slice method, struct slice target);
 /*
  * One event in, effects out (added to fx, which the caller has reset). Events it takes:
  * START, TIMER, STOP, SESSION_UP/DOWN/MESSAGE (one session: the current one),
- * ENGINE_REPLY/DATA, PROCESSES, TASK_FILES, PORTS_STATUS, PUBLISHED, LINKS, NETWORK_FAILED,
- * FIREWALL, SILENT, REQUEST. Effects it gives: TIMER, LOG, REPLY, SESSION_SEND,
+ * ENGINE_REPLY/DATA, PROCESSES, TASK_FILES, PORTS_STATUS, PUBLISHED, LINKS, NETWORK_DONE,
+ * FIREWALL, SILENT, CONNECTED, REQUEST. Effects it gives: TIMER, LOG, REPLY, SESSION_SEND,
  * ENGINE_CALL/CANCEL/VERSIONS, PROCESSES, TASK_FILES, PUBLISH ("netmap.json"), NETWORK, FIREWALL,
- * PROBE, FORGET, TUNNEL, NODE, EXIT after STOP. A message that does not parse is logged and the
- * session is asked to start over (report `resync`).
+ * PROBE, CONNECTIONS, TUNNEL, NODE, EXIT after STOP. A message that does not parse is logged and
+ * the session is asked to start over (report `resync`).
  */
 void worker_step(struct worker *w, const struct event *ev, struct effects *fx);
 #endif

@@ -22,6 +22,7 @@ static size_t list_slices(struct event *ev, struct slice *slices[SLICES_MAX])
 	case EVENT_SNAPSHOT_SAVED:
 	case EVENT_PEER_DOWN:
 	case EVENT_REMOVED:
+	case EVENT_CONNECTED:
 	case EVENT_REQUEST_SENT:
 	case EVENT_REQUEST_GONE:
 	case EVENT_SESSION_DOWN: break;
@@ -59,7 +60,7 @@ static size_t list_slices(struct event *ev, struct slice *slices[SLICES_MAX])
 		slices[n++] = &ev->checked.lines;
 		slices[n++] = &ev->checked.why;
 		break;
-	case EVENT_NETWORK_FAILED: slices[n++] = &ev->network_failed.why; break;
+	case EVENT_NETWORK_DONE: slices[n++] = &ev->network_done.why; break;
 	}
 	return n;
 }

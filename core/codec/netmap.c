@@ -191,6 +191,8 @@ static void build_network(const struct netmap *map, const struct netmap_network 
 		json_put_bool(w, "ingress", 1);
 	if (network->encrypted)
 		json_put_bool(w, "encrypted", 1);
+	if (network->mtu)
+		json_put_u64(w, "mtu", network->mtu);
 	if (network->ipv6.bits) {
 		ipv6_format(network->ipv6.first, ipv6);
 		snprintf(ipv6 + strlen(ipv6), 4, "/%u", network->ipv6.bits % 100);
@@ -218,6 +220,8 @@ void netmap_build(const struct netmap *map, struct buf *out)
 		json_put_str(&w, "id", map->id);
 	if (map->node)
 		json_put_str(&w, "node", map->node);
+	if (map->vxlan_port)
+		json_put_u64(&w, "vxlan_port", map->vxlan_port);
 	if (map->node_count)
 		build_nodes(map, &w);
 	if (map->port_count) {
@@ -240,6 +244,12 @@ void netmap_build(const struct netmap *map, struct buf *out)
 void netmap_for_node(struct slice text, const char *node, struct buf *out)
 {
 	buf_printf(out, "{\"node\":\"%s\"%s", node, text.len > sizeof("{}") - 1 ? "," : "");
+	buf_add_slice(out, (struct slice){ text.data + 1, text.len - 1 });
+}
+
+void netmap_without_vips(struct slice text, struct buf *out)
+{
+	buf_add_str(out, "{\"no_vips\":true,");
 	buf_add_slice(out, (struct slice){ text.data + 1, text.len - 1 });
 }
 
@@ -456,6 +466,7 @@ static int parse_network(struct parse *p, const struct json *node, struct netmap
 	network->internal = (uint8_t)json_is_true(json_get(node, "internal"));
 	network->ingress = (uint8_t)json_is_true(json_get(node, "ingress"));
 	network->encrypted = (uint8_t)json_is_true(json_get(node, "encrypted"));
+	(void)parse_port_number(json_get(node, "mtu"), &network->mtu);	/* 0: not stated */
 	if (gateway && ipv4_parse(json_string(gateway), &network->gateway) < 0)
 		return fail_port(p, ERR_INVALID, "a gateway's address is not an IPv4 address");
 	network->services = arena_array(p->arena, service_count, sizeof(*network->services));
@@ -501,6 +512,8 @@ int netmap_parse(struct arena *a, struct slice text, struct netmap *map, struct 
 		return errmsg_set(msg, ERR_INVALID, "netmap: not a JSON object");
 	result.id = arena_str(a, json_string(json_get(root, "id")));
 	(void)parse_text(&p, json_get(root, "node"), &result.node);	/* NULL: not stated */
+	(void)parse_port_number(json_get(root, "vxlan_port"), &result.vxlan_port);
+	result.no_vips = (uint8_t)json_is_true(json_get(root, "no_vips"));
 	err = parse_nodes(&p, json_get(root, "nodes"), &result);
 	if (err < 0)
 		return err;

@@ -2,18 +2,17 @@
  * be read at once. */
 #include "io/netlink.h"
 #include <errno.h>
+#include <linux/filter.h>
 #include <linux/netfilter/nfnetlink.h>
 #include <linux/netlink.h>
 #include <linux/rtnetlink.h>
+#include <stddef.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
-#include "net/conntrack.h"
 #include "net/link.h"
 
 enum {
-	RECEIVE_MAX = 32 * 1024,	/* the largest datagram of a kernel's dump */
-	FORGET_MAX = 64 << 20,		/* messages for some 500,000 connections */
 	SEND_SPARE = 64 * 1024,		/* for what the kernel counts in addition to the messages */
 };
 
@@ -95,7 +94,7 @@ static int read_error(const struct netlink_message *m, struct errmsg *msg)
 /* Reads all answers. Returns the first error. */
 static int read_answers(int fd, struct errmsg *msg)
 {
-	char data[RECEIVE_MAX];
+	char data[NETLINK_RECEIVE_MAX];
 	int first = 0;
 
 	for (;;) {
@@ -124,7 +123,7 @@ static const int protocols[] = {
 	[NETLINK_TUNNELS] = NETLINK_GENERIC,
 };
 
-int netlink_send(enum netlink_family family, struct slice messages, struct errmsg *msg)
+int netlink_request(enum netlink_family family, struct slice messages, struct errmsg *msg)
 {
 	int fd = open_socket(protocols[family], 0, msg);
 	int size = (int)messages.len + SEND_SPARE, err;
@@ -135,10 +134,20 @@ int netlink_send(enum netlink_family family, struct slice messages, struct errms
 	 * reason. */
 	(void)setsockopt(fd, SOL_SOCKET, SO_SNDBUFFORCE, &size, sizeof(size));
 	if (sendto(fd, messages.data, messages.len, 0, (const struct sockaddr *)&kernel,
-		   sizeof(kernel)) < 0)
-		err = errmsg_set(msg, error_code(errno), "netlink: %s", strerror(errno));
-	else
-		err = read_answers(fd, msg);
+		   sizeof(kernel)) >= 0)
+		return fd;
+	err = errmsg_set(msg, error_code(errno), "netlink: %s", strerror(errno));
+	close(fd);
+	return err;
+}
+
+int netlink_send(enum netlink_family family, struct slice messages, struct errmsg *msg)
+{
+	int fd = netlink_request(family, messages, msg), err;
+
+	if (fd < 0)
+		return fd;
+	err = read_answers(fd, msg);
 	close(fd);
 	return err;
 }
@@ -154,17 +163,16 @@ int netlink_send_buf(enum netlink_family family, struct buf *messages, struct er
 int netlink_ask(enum netlink_family family, struct slice request, struct buf *answer,
 		struct errmsg *msg)
 {
-	int fd = open_socket(protocols[family], 0, msg), err = 0;
-	char *to = buf_reserve(answer, RECEIVE_MAX);
+	int fd = netlink_request(family, request, msg), err = 0;
+	char *to = buf_reserve(answer, NETLINK_RECEIVE_MAX);
 	struct netlink_message m;
 	struct slice rest;
 	ssize_t n = -1;
 
 	if (fd < 0)
 		return fd;
-	if (to && sendto(fd, request.data, request.len, 0, (const struct sockaddr *)&kernel,
-			 sizeof(kernel)) >= 0)
-		n = recv(fd, to, RECEIVE_MAX, 0);
+	if (to)
+		n = recv(fd, to, NETLINK_RECEIVE_MAX, 0);
 	if (n < 0)
 		err = errmsg_set(msg, error_code(errno), "netlink: %s", strerror(errno));
 	close(fd);
@@ -175,107 +183,94 @@ int netlink_ask(enum netlink_family family, struct slice request, struct buf *an
 	return err;
 }
 
-/* ---- connections ---- */
+/* ---- watching ---- */
 
-static int must_forget(const struct effect_forget *x, const struct conntrack *c)
-{
-	for (uint32_t i = 0; i < x->count && !(x->unanswered && c->answered); i++) {
-		if (x->addresses[i] == c->server)
-			return 1;
-	}
-	return 0;
-}
+/* Each topic has its own socket, because a socket reads only one list at a time. */
+static const struct topic {
+	int protocol;
+	unsigned groups;
+	void (*list)(struct buf *out);	/* NULL: only changes */
+} topics[NETLINK_TOPICS] = {
+	{ NETLINK_ROUTE, RTMGRP_LINK, link_list },
+	{ NETLINK_ROUTE, RTMGRP_IPV4_IFADDR, link_list_addresses },
+	{ NETLINK_NETFILTER, 1 << (NFNLGRP_NFTABLES - 1), NULL },
+};
 
-/* Appends the messages that remove these connections. The kernel produces the next part of the list
- * with each recv, so it is complete when there is nothing more to read. */
-static void find_connections(int fd, const struct effect_forget *x, struct buf *out)
-{
-	char data[RECEIVE_MAX];
-	ssize_t n = recv(fd, data, sizeof(data), 0);
-
-	for (; n > 0; n = recv(fd, data, sizeof(data), 0)) {
-		struct slice rest = { data, (size_t)n };
-		struct netlink_message m;
-		struct conntrack c;
-
-		while (netlink_next(&rest, &m)) {
-			if (conntrack_parse(&m, &c) == 0 && must_forget(x, &c))
-				conntrack_remove(out, &c);
-		}
-	}
-}
-
-int netlink_forget(const struct effect_forget *x, struct errmsg *msg)
-{
-	struct buf messages;
-	int fd = open_socket(NETLINK_NETFILTER, 0, msg), err = 0;
-
-	if (fd < 0)
-		return fd;
-	buf_init(&messages, FORGET_MAX);
-	conntrack_list(&messages);
-	if (sendto(fd, messages.data, messages.len, 0, (const struct sockaddr *)&kernel,
-		   sizeof(kernel)) < 0)
-		err = errmsg_set(msg, error_code(errno), "netlink: %s", strerror(errno));
-	buf_reset(&messages);
-	if (err == 0)
-		find_connections(fd, x, &messages);
-	close(fd);
-	if (messages.len)
-		err = netlink_send(NETLINK_RULES, buf_slice(&messages), msg);
-	buf_done(&messages);
-	return err;
-}
-
-/* ---- watching interfaces ---- */
-
-static int ask_for_all(struct netlink_watch *w)
+static int ask_for_all(int fd, const struct topic *topic)
 {
 	struct buf request;
 	ssize_t n;
 
 	buf_init(&request, 256);
-	link_list(&request);
-	n = sendto(w->watch.fd, request.data, request.len, 0, (const struct sockaddr *)&kernel,
+	topic->list(&request);
+	n = sendto(fd, request.data, request.len, 0, (const struct sockaddr *)&kernel,
 		   sizeof(kernel));
 	buf_done(&request);
 	return n < 0 ? ERR_IO : 0;
 }
 
+/* A notification has the sequence number of its request. Ours is 0; nft and iptables count. */
+static int ignore_own_changes(int fd)
+{
+	struct sock_filter code[] = {
+		BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct nlmsghdr, nlmsg_seq)),
+		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, 0, 0, 1),
+		BPF_STMT(BPF_RET | BPF_K, 0),
+		BPF_STMT(BPF_RET | BPF_K, UINT32_MAX),
+	};
+	struct sock_fprog filter = { sizeof(code) / sizeof(code[0]), code };
+
+	return setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof(filter));
+}
+
 static void on_messages(struct loop_watch *watch, uint32_t events)
 {
+	static const struct nlmsghdr lost = { sizeof(lost), NLMSG_OVERRUN, 0, 0, 0 };
 	struct netlink_watch *w = watch->context;
-	char data[RECEIVE_MAX];
+	const struct topic *topic = &topics[watch - w->watches];
+	char data[NETLINK_RECEIVE_MAX];
 	ssize_t n = recv(watch->fd, data, sizeof(data), 0);
 
 	(void)events;
 	if (n > 0)
 		w->call(w->context, (struct slice){ data, (size_t)n });
-	else if (n < 0 && errno == ENOBUFS)
-		(void)ask_for_all(w);	/* some notifications were lost; if this fails, the next
-					 * notification repeats it */
+	if (n >= 0 || errno != ENOBUFS)
+		return;
+	if (topic->list)	/* if this fails, the next lost notification repeats it */
+		(void)ask_for_all(watch->fd, topic);
+	else
+		w->call(w->context, (struct slice){ (const char *)&lost, sizeof(lost) });
+}
+
+static int watch_topic(struct netlink_watch *w, int i, struct errmsg *msg)
+{
+	int fd = open_socket(topics[i].protocol, topics[i].groups, msg);
+
+	if (fd < 0)
+		return topics[i].list ? fd : 0;		/* the kernel may lack nftables */
+	w->watches[i] = (struct loop_watch){ .call = on_messages, .context = w };
+	if ((topics[i].list ? ask_for_all(fd, &topics[i]) : ignore_own_changes(fd)) == 0 &&
+	    loop_watch(w->loop, &w->watches[i], fd, EPOLLIN) == 0)
+		return 0;
+	errmsg_set(msg, ERR_IO, "netlink: %s", strerror(errno));
+	close(fd);
+	return ERR_IO;
 }
 
 int netlink_watch_start(struct netlink_watch *w, struct loop *l, struct errmsg *msg)
 {
-	int fd = open_socket(NETLINK_ROUTE, RTMGRP_LINK, msg);
+	int err = 0;
 
-	if (fd < 0)
-		return fd;
 	w->loop = l;
-	w->watch = (struct loop_watch){ .call = on_messages, .context = w };
-	if (loop_watch(l, &w->watch, fd, EPOLLIN) < 0) {
-		close(fd);
-		return errmsg_set(msg, ERR_IO, "netlink: the socket cannot be watched");
-	}
-	if (ask_for_all(w) == 0)
-		return 0;
-	netlink_watch_stop(w);
-	return errmsg_set(msg, ERR_IO, "netlink: %s", strerror(errno));
+	for (int i = 0; i < NETLINK_TOPICS && err == 0; i++)
+		err = watch_topic(w, i, msg);
+	if (err < 0)
+		netlink_watch_stop(w);
+	return err;
 }
 
 void netlink_watch_stop(struct netlink_watch *w)
 {
-	if (w->watch.events)
-		loop_close(w->loop, &w->watch);
+	for (int i = 0; i < NETLINK_TOPICS; i++)
+		loop_close(w->loop, &w->watches[i]);
 }

@@ -207,6 +207,7 @@ static const struct field cluster_fields[] = {
 	ROW_TABLE(cluster, spec, "Spec", FIELD_STRUCT, 0, &cluster_spec_table),
 	ROW(cluster, default_addr_pool, "DefaultAddrPool", FIELD_STRINGS, OMIT),
 	ROW(cluster, subnet_size, "SubnetSize", FIELD_U64, OMIT),
+	ROW(cluster, data_path_port, "VXLANPort", FIELD_U64, OMIT | FIELD_INTERNAL),
 	ROW(cluster, root_cert, "RootCert", FIELD_STRING, OMIT | FIELD_INTERNAL),
 	ROW(cluster, root_key, "RootKey", FIELD_STRING, OMIT | FIELD_INTERNAL),
 	ROW_TABLE(cluster, rotation, "RootRotation", FIELD_POINTER, OMIT | FIELD_INTERNAL,
@@ -268,6 +269,16 @@ static const struct field network_fields[] = {
 const struct table network_table = {
 	"Network", sizeof(struct network), TABLE_NO_EXTRA, network_fields,
 };
+
+uint16_t network_mtu(const struct network_spec *spec)
+{
+	struct slice text = slice_of(labels_get(&spec->options, NETWORK_MTU_OPTION));
+	uint64_t mtu;
+
+	if (slice_to_u64(text, NETWORK_MTU_MAX, &mtu) < 0 || mtu < NETWORK_MTU_MIN)
+		return 0;
+	return (uint16_t)mtu;
+}
 
 int network_is_encrypted(const struct network *n)
 {

@@ -3,6 +3,7 @@
 #include <endian.h>
 #include <linux/netfilter.h>
 #include <linux/netfilter/nf_conntrack_common.h>
+#include <linux/netfilter/nf_conntrack_tcp.h>
 #include <linux/netfilter/nfnetlink.h>
 #include <linux/netfilter/nfnetlink_conntrack.h>
 #include <linux/netlink.h>
@@ -23,7 +24,7 @@ void conntrack_list(struct buf *out)
 
 int conntrack_parse(const struct netlink_message *message, struct conntrack *out)
 {
-	struct slice attributes, reply;
+	struct slice attributes, reply, tcp;
 
 	if (message->type != (NFNL_SUBSYS_CTNETLINK << 8 | IPCTNL_MSG_CT_NEW) ||
 	    message->payload.len < sizeof(struct nfgenmsg))
@@ -34,6 +35,9 @@ int conntrack_parse(const struct netlink_message *message, struct conntrack *out
 	out->server = be32toh(netlink_find_u32(reply, CTA_IP_V4_SRC));
 	out->original = netlink_find(attributes, CTA_TUPLE_ORIG);
 	out->answered = (be32toh(netlink_find_u32(attributes, CTA_STATUS)) & IPS_SEEN_REPLY) != 0;
+	tcp = netlink_find(netlink_find(attributes, CTA_PROTOINFO), CTA_PROTOINFO_TCP);
+	tcp = netlink_find(tcp, CTA_PROTOINFO_TCP_STATE);
+	out->established = tcp.len && tcp.data[0] == TCP_CONNTRACK_ESTABLISHED;
 	return out->server && out->original.len ? 0 : ERR_INVALID;
 }
 

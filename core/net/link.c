@@ -15,11 +15,14 @@ static void read_vxlan(struct slice info, struct link *out)
 {
 	struct slice kind = netlink_find(info, IFLA_INFO_KIND);
 	struct slice data = netlink_find(info, IFLA_INFO_DATA);
+	struct slice port = netlink_find(data, IFLA_VXLAN_PORT);
 
 	if (!slice_has_prefix(kind, "vxlan"))
 		return;
 	out->vxlan_id = netlink_find_u32(data, IFLA_VXLAN_ID);
 	out->vxlan_local = be32toh(netlink_find_u32(data, IFLA_VXLAN_LOCAL));
+	if (port.len == 2)
+		out->vxlan_port = (uint8_t)port.data[0] * 256U + (uint8_t)port.data[1];
 }
 
 int link_parse(const struct netlink_message *message, struct link *out)
@@ -42,6 +45,7 @@ int link_parse(const struct netlink_message *message, struct link *out)
 		.index = info.ifi_index,
 		.gone = message->type == RTM_DELLINK,
 		.master = (int)netlink_find_u32(attributes, IFLA_MASTER),
+		.is_up = (info.ifi_flags & IFF_UP) != 0,
 		.mtu = netlink_find_u32(attributes, IFLA_MTU),
 	};
 	if (name.len == 0 || name.len > sizeof(out->name))
@@ -70,9 +74,37 @@ void link_remove(struct buf *out, int index)
 				    (struct ifinfomsg){ .ifi_index = index }));
 }
 
+int link_parse_address(const struct netlink_message *message, struct link_address *out)
+{
+	struct ifaddrmsg info;
+	struct slice attributes;
+
+	if ((message->type != RTM_NEWADDR && message->type != RTM_DELADDR) ||
+	    message->payload.len < sizeof(info))
+		return ERR_INVALID;
+	memcpy(&info, message->payload.data, sizeof(info));
+	attributes = (struct slice){ message->payload.data + sizeof(info),
+				     message->payload.len - sizeof(info) };
+	*out = (struct link_address){ (int)info.ifa_index, message->type == RTM_DELADDR,
+				      be32toh(netlink_find_u32(attributes, IFA_LOCAL)) };
+	return 0;
+}
+
+void link_list_addresses(struct buf *out)
+{
+	struct ifaddrmsg info = { .ifa_family = AF_INET };
+
+	netlink_end(out, netlink_begin(out, RTM_GETADDR, NLM_F_DUMP, &info, sizeof(info)));
+}
+
+static struct ifinfomsg turned_on(int index)
+{
+	return (struct ifinfomsg){ .ifi_index = index, .ifi_flags = IFF_UP, .ifi_change = IFF_UP };
+}
+
 void link_set_master(struct buf *out, int index, int bridge)
 {
-	size_t begin = begin_link(out, RTM_NEWLINK, 0, (struct ifinfomsg){ .ifi_index = index });
+	size_t begin = begin_link(out, RTM_NEWLINK, 0, turned_on(index));
 
 	netlink_put_u32(out, IFLA_MASTER, (uint32_t)bridge);
 	netlink_end(out, begin);
@@ -80,9 +112,8 @@ void link_set_master(struct buf *out, int index, int bridge)
 
 void link_add_vxlan(struct buf *out, const struct vxlan *vxlan)
 {
-	struct ifinfomsg up = { .ifi_flags = IFF_UP, .ifi_change = IFF_UP };
 	uint16_t port = htobe16(vxlan->port);
-	size_t begin = begin_link(out, RTM_NEWLINK, NLM_F_CREATE | NLM_F_EXCL, up);
+	size_t begin = begin_link(out, RTM_NEWLINK, NLM_F_CREATE | NLM_F_EXCL, turned_on(0));
 	size_t info, data;
 
 	netlink_put_str(out, IFLA_IFNAME, vxlan->name);
@@ -100,10 +131,9 @@ void link_add_vxlan(struct buf *out, const struct vxlan *vxlan)
 	netlink_end(out, begin);
 }
 
-void link_set_bridge(struct buf *out, int bridge, struct mac address)
+void link_set_bridge(struct buf *out, int bridge, struct mac address, int with_loopback)
 {
-	size_t begin = begin_link(out, RTM_NEWLINK, 0,
-				  (struct ifinfomsg){ .ifi_index = bridge });
+	size_t begin = begin_link(out, RTM_NEWLINK, 0, turned_on(bridge));
 	size_t info, data, families, inet;
 
 	netlink_put(out, IFLA_ADDRESS, address.bytes, sizeof(address.bytes));
@@ -116,7 +146,7 @@ void link_set_bridge(struct buf *out, int bridge, struct mac address)
 	families = netlink_open(out, IFLA_AF_SPEC);
 	inet = netlink_open(out, AF_INET);
 	data = netlink_open(out, IFLA_INET_CONF);
-	netlink_put_u32(out, IPV4_DEVCONF_ROUTE_LOCALNET, 1);
+	netlink_put_u32(out, IPV4_DEVCONF_ROUTE_LOCALNET, with_loopback != 0);
 	netlink_close(out, data);
 	netlink_close(out, inet);
 	netlink_close(out, families);

@@ -6,6 +6,7 @@
 #include <linux/netfilter/nfnetlink.h>
 #include <linux/netlink.h>
 #include <string.h>
+#include "base/err.h"
 
 #define ANONYMOUS_NAME "__set%d"	/* the kernel inserts a number */
 
@@ -282,6 +283,14 @@ void nft_ct_write(struct nft_rule *rule, uint32_t key, int original, uint32_t fr
 	add_ct(rule, key, original, NFTA_CT_SREG, from);
 }
 
+void nft_destination_is_nearby(struct nft_rule *rule, uint32_t to)
+{
+	add_numbers(rule, "fib", (const uint32_t[][2]){
+		{ NFTA_FIB_DREG, to }, { NFTA_FIB_RESULT, NFT_FIB_RESULT_OIF },
+		{ NFTA_FIB_FLAGS, NFTA_FIB_F_DADDR | NFTA_FIB_F_IIF | NFTA_FIB_F_PRESENT },
+		{ 0 } });
+}
+
 void nft_destination_type(struct nft_rule *rule, uint32_t to)
 {
 	add_numbers(rule, "fib", (const uint32_t[][2]){
@@ -349,4 +358,36 @@ void nft_verdict(struct nft_rule *rule, int verdict)
 	netlink_put_be32(rule->out, NFTA_IMMEDIATE_DREG, NFT_REG_VERDICT);
 	put_verdict(rule->out, NFTA_IMMEDIATE_DATA, verdict, NULL);
 	close_expression(rule, e);
+}
+
+/* ---- notifications ---- */
+
+static struct slice find_nft_name(struct slice attributes, unsigned type)
+{
+	struct slice name = netlink_find(attributes, type);
+
+	return slice_cut(&name, '\0');
+}
+
+int nft_parse_change(const struct netlink_message *message, struct nft_change *out)
+{
+	struct slice rest = message->payload;
+	unsigned type = NFNL_MSG_TYPE(message->type);
+
+	if (message->type == NLMSG_OVERRUN) {
+		*out = (struct nft_change){ .is_removal = 1 };
+		return 0;
+	}
+	if (NFNL_SUBSYS_ID(message->type) != NFNL_SUBSYS_NFTABLES || type > NFT_MSG_DELSETELEM ||
+	    rest.len < sizeof(struct nfgenmsg) || rest.data[0] != NFPROTO_IPV4)
+		return ERR_INVALID;
+	rest.data += sizeof(struct nfgenmsg);
+	rest.len -= sizeof(struct nfgenmsg);
+	/* Tables, chains, rules, sets and elements each have three types: NEW, GET and DEL. All
+	 * name their table in the same attribute. */
+	*out = (struct nft_change){ .table = find_nft_name(rest, NFTA_TABLE_NAME),
+				    .is_removal = type % 3 == NFT_MSG_DELTABLE };
+	if (type == NFT_MSG_DELRULE)
+		out->chain = find_nft_name(rest, NFTA_RULE_CHAIN);
+	return 0;
 }

@@ -13,11 +13,15 @@ enum {
 	/* Members that do not lead keep keep_bytes_max divided by this: one may be the next
 	 * leader, and a follower that lags a little should not need a whole snapshot then. */
 	KEEP_FOLLOWER = 16,
+#ifdef __SANITIZE_ADDRESS__
+	BLOCK_BYTES = 64,	/* so that the sanitizer sees the use of a removed entry */
+#else
 	BLOCK_BYTES = 128 << 10,
+#endif
 };
 
-/* The data of successive entries. With an allocation for each entry, a compaction needs 10 ms to
- * free them. */
+/* The data of successive entries. With an allocation for each entry, a compaction would free
+ * 20,000 of them in one step. */
 struct raft_block {
 	size_t entries, used;
 	char data[];
@@ -82,7 +86,7 @@ void raft_log_add(struct raft *r, const struct raft_entry *e)
 	}
 }
 
-static void data_free(struct raft_entry *e)
+static void release_entry_data(struct raft_entry *e)
 {
 	if (--e->block->entries == 0)
 		mem_free(e->block);
@@ -96,7 +100,7 @@ void raft_log_cut(struct raft *r, uint64_t index)
 
 		r->tail_bytes -= raft_entry_bytes(e);
 		r->pending_bytes -= raft_entry_bytes(e);
-		data_free(e);
+		release_entry_data(e);
 	}
 	if (r->durable_index >= index)
 		r->durable_index = index - 1;
@@ -114,7 +118,7 @@ void raft_log_cut(struct raft *r, uint64_t index)
 void raft_log_reset(struct raft *r, uint64_t index, uint64_t term)
 {
 	for (uint32_t i = 0; i < r->count; i++)
-		data_free(&r->entries[i]);
+		release_entry_data(&r->entries[i]);
 	r->count = 0;
 	r->base_index = r->snapshot_index = r->commit = index;
 	r->base_term = r->snapshot_term = term;
@@ -260,7 +264,7 @@ void raft_compact(struct raft *r, uint64_t index)
 	r->base_term = raft_log_term(r, base);
 	for (uint32_t i = 0; i < n; i++) {
 		r->base_bytes -= raft_entry_bytes(&r->entries[i]);
-		data_free(&r->entries[i]);
+		release_entry_data(&r->entries[i]);
 	}
 	r->count -= n;
 	memmove(r->entries, r->entries + n, r->count * sizeof(*r->entries));

@@ -53,10 +53,11 @@ enum event_kind {
 	EVENT_PUBLISHED,
 	/* worker: the kernel's network */
 	EVENT_LINKS,
-	EVENT_NETWORK_FAILED,
+	EVENT_NETWORK_DONE,
 	EVENT_FIREWALL,
 	EVENT_SILENT,
 	EVENT_CHECKED,
+	EVENT_CONNECTED,
 };
 
 struct event_start {
@@ -184,17 +185,21 @@ struct event_published {	/* the answer to EFFECT_PUBLISH */
 	struct slice why;	/* why it failed; empty: the file is written */
 };
 
-struct event_links {		/* what interfaces there are, and news of them */
-	struct slice messages;	/* netlink (net/link.h) */
+struct event_links {		/* the kernel's interfaces and addresses, and changed rules */
+	struct slice messages;	/* netlink (net/link.h, net/nft.h) */
 };
 
-struct event_network_failed {	/* the answer to EFFECT_NETWORK, if the kernel refused any */
+struct event_network_done {	/* the answer to EFFECT_NETWORK */
 	int family;		/* as in the effect */
-	struct slice why;
+	struct slice why;	/* the kernel refused a message; empty: it accepted all */
 };
 
 struct event_firewall {		/* the answer to EFFECT_FIREWALL */
 	struct slice why;	/* it failed; empty: it is as wanted */
+};
+
+struct event_connected {	/* an answer to CONNECTIONS_REPORT */
+	uint32_t address;	/* has an open TCP connection, as its server */
 };
 
 struct event_silent {		/* which peers of the last EFFECT_PROBE do not answer */
@@ -238,10 +243,11 @@ struct event {
 		struct event_ports_status ports_status;
 		struct event_published published;
 		struct event_links links;
-		struct event_network_failed network_failed;
+		struct event_network_done network_done;
 		struct event_firewall firewall;
 		struct event_silent silent;
 		struct event_checked checked;
+		struct event_connected connected;
 	};
 };
 
@@ -315,7 +321,7 @@ enum effect_kind {
 	EFFECT_NETWORK,
 	EFFECT_FIREWALL,
 	EFFECT_PROBE,
-	EFFECT_FORGET,
+	EFFECT_CONNECTIONS,
 	EFFECT_TUNNEL,
 	EFFECT_CHECK,
 	EFFECT_NODE,
@@ -503,12 +509,15 @@ struct effect_network {		/* for the kernel */
 	struct slice messages;
 };
 
-/* Remove the connections to these addresses from the kernel's table. The client's next packet then
- * reaches another task of the service. */
-struct effect_forget {
+/* Search the kernel's table for connections to these addresses. */
+struct effect_connections {
 	const uint32_t *addresses;	/* in host byte order */
 	uint32_t count;
-	int unanswered;		/* only connections that never got an answer */
+	enum connections_action {
+		CONNECTIONS_REMOVE = 1,	/* the client's next packet then reaches another task */
+		CONNECTIONS_REMOVE_UNANSWERED = 2,
+		CONNECTIONS_REPORT = 4,	/* with EVENT_CONNECTED */
+	} action;
 };
 
 struct probe_peer {
@@ -582,7 +591,7 @@ struct effect {
 		struct effect_network network;
 		struct effect_firewall firewall;
 		struct effect_probe probe;
-		struct effect_forget forget;
+		struct effect_connections connections;
 		struct effect_tunnel tunnel;
 		struct effect_check check;
 		struct effect_node node;

@@ -104,6 +104,7 @@ struct netmap_network {
 	uint8_t ingress;	/* carries the connections of published ports: its tasks do not know
 				 * each other's names */
 	uint8_t encrypted;	/* other nodes are reached through the tunnel (applets/tunnel) */
+	uint16_t mtu;		/* as the user has set it; 0: each node chooses */
 };
 
 /* A record. */
@@ -116,6 +117,9 @@ struct netmap {
 	uint32_t node_count;
 	struct netmap_network *networks;
 	uint32_t network_count;
+	/* Only in the record of the nodes: */
+	uint16_t vxlan_port;		/* UDP; 0: the standard port */
+	uint8_t no_vips;		/* the receiving node's kernel translates no virtual IPs */
 };
 
 /*{"node":"ID1","nodes":[{"id":"ID1","address":"192.0.2.1","key":"bmV2ZXI="}]}
@@ -131,6 +135,8 @@ struct netmap {
 void netmap_build(const struct netmap *map, struct buf *out);
 /* Appends `text`, a record without "node", with "node" added as its first member. */
 void netmap_for_node(struct slice text, const char *node, struct buf *out);
+/* Appends `text`, a record with "node", with "no_vips" set. */
+void netmap_without_vips(struct slice text, struct buf *out);
 /* Parses into the arena. 0, ERR_INVALID or ERR_LIMIT with msg. Checks order and uniqueness. */
 int netmap_parse(struct arena *a, struct slice text, struct netmap *map, struct errmsg *msg);
 /* Parses "10.0.1.3" into host byte order. 0 or ERR_INVALID. */
@@ -139,6 +145,13 @@ int ipv4_parse(struct slice text, uint32_t *address);
  * not the first of the subnet. */
 int ipv4_parse_subnet(struct slice text, uint32_t *address, uint8_t *bits);
 void ipv4_format(uint32_t address, char out[16]);
+
+/* Returns a network's VXLAN id, which follows from the first address of its subnet. Private subnets
+ * (RFC 1918) get different ids; the managers refuse other subnets whose id is in use. */
+static inline uint32_t netmap_vxlan_id(uint32_t subnet)
+{
+	return subnet >> 3 & 0xffffff;
+}
 
 enum { NETMAP_TUNNEL_BITS = 6 };	/* length of the prefix of all such addresses */
 /* Returns a node's address in the tunnel, which follows from its id. It is in 244.0.0.0/6, a range

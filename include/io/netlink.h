@@ -3,9 +3,10 @@
 #define SB_IO_NETLINK_H
 #include "base/buf.h"
 #include "base/slice.h"
-#include "base/step.h"
 #include "io/loop.h"
 #include "net/netlink.h"
+
+enum { NETLINK_RECEIVE_MAX = 32 * 1024 };	/* the largest datagram of a kernel's dump */
 
 /*
  * Sends all messages; the kernel needs microseconds for each. After an error it still processes the
@@ -20,16 +21,19 @@ int netlink_send_buf(enum netlink_family family, struct buf *messages, struct er
 /* Sends one request, and appends the first answer to `answer`. Same errors. */
 int netlink_ask(enum netlink_family family, struct slice request, struct buf *answer,
 		struct errmsg *msg);
-/* Carries out EFFECT_FORGET, with net/conntrack.h. 0, or an error of netlink_send. */
-int netlink_forget(const struct effect_forget *x, struct errmsg *msg);
+/* Sends one request. Returns a socket with the answers, which the caller closes, or an error. */
+int netlink_request(enum netlink_family family, struct slice request, struct errmsg *msg);
 
-/* Reports all interfaces, and then every change. */
+enum { NETLINK_TOPICS = 3 };
+
+/* Reports all interfaces and IPv4 addresses, and then every change. Also reports what other
+ * programs change in nftables. */
 struct netlink_watch {
-	/* messages: for link_parse; valid during the call */
+	/* messages: for net/link.h and nft_parse_change; valid during the call */
 	void (*call)(void *context, struct slice messages);
 	void *context;
 	struct loop *loop;	/* private */
-	struct loop_watch watch;	/* private */
+	struct loop_watch watches[NETLINK_TOPICS];	/* private */
 };
 
 /* Starts watching; set w->call and w->context first. 0, or ERR_IO with msg. */

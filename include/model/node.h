@@ -126,6 +126,7 @@ struct cluster {
 	struct cluster_spec spec;
 	struct strings default_addr_pool;	/* {"10.0.0.0/8"} */
 	uint64_t subnet_size;			/* 24 */
+	uint64_t data_path_port;		/* of VXLAN; 0: 4789 */
 	/* Internal: the swarm's certificate authority in PEM, and the join tokens. */
 	const char *root_cert, *root_key;
 	struct root_rotation *rotation;	/* NULL: the root is not being replaced */
@@ -178,6 +179,11 @@ struct network {
 
 /* Returns 1 if the packets of the network are encrypted between nodes. */
 int network_is_encrypted(const struct network *n);
+#define NETWORK_MTU_OPTION "com.docker.network.driver.mtu"
+enum { NETWORK_MTU_MIN = 576, NETWORK_MTU_MAX = 65000 };
+/* Returns the value of that option: the MTU of the path between the nodes, as in Docker. 0: not
+ * set, or out of range. */
+uint16_t network_mtu(const struct network_spec *spec);
 
 /* Returns 1 if name is a network that every engine has (bridge, host, none). The swarm gives a
  * service in it neither addresses nor aliases there. */

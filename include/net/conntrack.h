@@ -13,6 +13,7 @@ void conntrack_list(struct buf *out);
 struct conntrack {
 	uint32_t server;	/* who answers, in host byte order: the address after translation */
 	int answered;		/* it has answered at least once */
+	int established;	/* TCP, and neither side has closed it */
 	struct slice original;	/* the client's tuple, for conntrack_remove */
 };
 /* Parses an answer to conntrack_list. 0, or ERR_INVALID: the message is about something else. */

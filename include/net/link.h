@@ -17,8 +17,9 @@ struct link {
 	int index;
 	int gone;		/* the kernel reports its removal */
 	int master;		/* index of its bridge, or 0 */
+	int is_up;
 	uint32_t mtu;
-	uint32_t vxlan_id, vxlan_local;	/* of a VXLAN device (struct vxlan); else 0 */
+	uint32_t vxlan_id, vxlan_local, vxlan_port;	/* of a VXLAN device; else 0 */
 	char name[LINK_NAME_MAX + 1];
 	uint8_t address[8];	/* MAC address, then zeros; only zeros: it has none */
 };
@@ -29,14 +30,24 @@ int link_parse(const struct netlink_message *message, struct link *out);
 /* Requests a list of all interfaces. */
 void link_list(struct buf *out);
 void link_remove(struct buf *out, int index);
-/* Makes the interface a port of the bridge. */
+
+struct link_address {
+	int index;		/* of its interface */
+	int gone;		/* the kernel reports its removal */
+	uint32_t address;
+};
+/* As link_parse and link_list, for the host's addresses. */
+int link_parse_address(const struct netlink_message *message, struct link_address *out);
+void link_list_addresses(struct buf *out);
+
+/* Makes the interface a port of the bridge, and turns it on. */
 void link_set_master(struct buf *out, int index, int bridge);
 
 struct vxlan {
 	const char *name;	/* at most LINK_NAME_MAX characters */
 	uint32_t id;		/* 24 bits */
 	uint16_t port;		/* UDP */
-	uint32_t local;		/* the node's own address */
+	uint32_t local;		/* the sender's address; 0: the kernel chooses */
 	int bridge;		/* index of the bridge that it becomes a port of */
 	uint32_t mtu;
 };
@@ -44,8 +55,8 @@ struct vxlan {
 void link_add_vxlan(struct buf *out, const struct vxlan *vxlan);
 
 /* Sets a bridge's MAC address and passes the packets that it carries through netfilter's ip hooks.
- * Allows translating 127.0.0.1 to an address behind the bridge. */
-void link_set_bridge(struct buf *out, int bridge, struct mac address);
+ * Turns it on. with_loopback: allows translating 127.0.0.1 to an address behind the bridge. */
+void link_set_bridge(struct buf *out, int bridge, struct mac address, int with_loopback);
 /* Configures a port of a bridge. A VXLAN device gets no frames for unknown addresses, and the
  * bridge answers ARP for everything behind it. Any other port may send a frame back to its
  * sender. */

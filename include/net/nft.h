@@ -80,6 +80,8 @@ void nft_ct(struct nft_rule *rule, uint32_t key, int original, uint32_t to);
 void nft_ct_write(struct nft_rule *rule, uint32_t key, int original, uint32_t from);
 /* Loads the type of the destination address: RTN_LOCAL, ... */
 void nft_destination_type(struct nft_rule *rule, uint32_t to);
+/* Loads one byte: 1 if the route to the destination uses the interface that the packet came by. */
+void nft_destination_is_nearby(struct nft_rule *rule, uint32_t to);
 /* Continues with the rule only if the register holds these bytes (at most 16). */
 void nft_equal(struct nft_rule *rule, uint32_t from, const void *data, size_t n);
 /* Continues with the rule only if the set contains the value. For a map, `to` gets the data;
@@ -94,4 +96,12 @@ void nft_masquerade(struct nft_rule *rule);
 void nft_reject(struct nft_rule *rule, int is_tcp);
 /* Decides about the packet: NF_DROP or NF_ACCEPT. */
 void nft_verdict(struct nft_rule *rule, int verdict);
+
+/* What a notification is about. An empty name: perhaps all, as after lost notifications. */
+struct nft_change {
+	struct slice table, chain;
+	int is_removal;
+};
+/* Parses a notification. 0, or ERR_INVALID: the message is not about a table of family ip. */
+int nft_parse_change(const struct netlink_message *message, struct nft_change *out);
 #endif

@@ -43,12 +43,12 @@ def write_load(system, clients, seconds):
     count = syncs.count()
     syncs.end()
     with open(TIMES) as file:
-        times = sorted(int(line.split()[2]) / 1000 for line in file)
+        times = sorted(int(line.split()[2]) / 1000 for line in file if line.split()[1] == "200")
     stored = system.revision(leader) - revision
     if not 0 < len(times) <= stored:
         raise RuntimeError("%s: %d of %d writes were stored" % (system.name, stored, len(times)))
     return {"rate": len(times) / seconds, "p50": times[len(times) // 2],
-            "p99": times[len(times) * 99 // 100], "cpu": cpu / len(times) * 1e6,
+            "p99": times[len(times) * 99 // 100], "max": times[-1], "cpu": cpu / len(times) * 1e6,
             "batch": len(times) * len(system.nodes) / count if count else None}
 
 
@@ -97,6 +97,7 @@ def part_writes(systems):
                  {1: "goal 2.1 x", 16: "goal 3 x", 64: "goal 4.2 x", 256: "goal 3.7 x"})
     print_writes(found, CLIENTS, "p50", "  p50 at %d (ms)", {64: "goal 2.5"}, "%.2f")
     print_writes(found, CLIENTS, "p99", "  p99 at %d (ms)", dict.fromkeys(CLIENTS, "goal below etcd's"), "%.2f")
+    print_writes(found, CLIENTS, "max", "  longest at %d (ms)", {}, "%.2f")
     print_writes(found, CLIENTS, "cpu", "  CPU at %d (us/write, 3 nodes)", {64: "goal 50"})
     print_writes(found, CLIENTS, "batch", "entries per sync, %d clients", {64: "goal 16"}, "%.1f")
     size = {}

@@ -211,3 +211,13 @@ running() {
 	shift
 	d "$i" ps -q "$@" | wc -l
 }
+
+# traffic_server OPTION...: creates a service of web servers that end gracefully (traffic.py).
+traffic_server() {
+	local mount=--mount=type=bind,readonly
+	sb 1 service create "$@" --stop-signal SIGTERM --health-interval 1s \
+		--health-cmd 'wget -q -O /dev/null http://127.0.0.1/' \
+		$mount,source=/usr,target=/usr $mount,source=/lib,target=/lib $mount,source=/lib64,target=/lib64 \
+		"$mount,source=$LAB_TREE/tests/lab/traffic.py,target=/traffic.py" \
+		lab/box /usr/bin/python3 /traffic.py serve
+}

@@ -1,6 +1,7 @@
 #!/bin/bash
 # Floods by unknown clients and by workers: other clients' writes take less than twice as long as
-# before, the leader stays, and published ports answer.
+# before (plus 15 ms, unless QUIET=1 says that the machine is idle), the leader stays,
+# and published ports answer.
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 ATTACK=${BUILD:-$LAB_TREE/build}/attack
@@ -28,8 +29,8 @@ writes() { x 1 python3 "$here/writes.py" "$1"; }
 # Counts the changes of the leader.
 leaderships() { local i; for i in 1 3; do x $i cat $LOG; done | grep -c "leading the swarm in term"; }
 port_answers() { x 1 curl -s -m 1 -o /dev/null http://127.0.0.1:8081; }
-# flooded NAME ATTACK...: while the attack goes on, writes take less than twice as long as before it
-# (and 15 ms, as the attacker's work is done by the same processors), and nothing else suffers.
+# flooded NAME ATTACK...: while the attack goes on, writes take less than twice as long as before it,
+# and nothing else suffers. The attacker yields the processors, as if it had its own.
 flooded() {
 	local name=$1 usual now led flood
 	shift
@@ -39,10 +40,10 @@ flooded() {
 	flood=$!
 	sleep 0.5
 	now=$(writes 2)
-	check "$name: a write takes $now us, before it $usual" [ "$now" -lt $((2 * usual + 15000)) ]
+	check "$name: a write takes $now us, before it $usual" [ "$now" -lt $((2 * usual + (${QUIET:-0} ? 0 : 15000))) ]
 	check "  a published port answers" port_answers
 	[ -z "$flood_busy" ] || busy=$(daemon_kb)
-	wait $flood
+	check "  the attack has run to its end" wait $flood
 	check "  no other manager has come to lead" is "$led" leaderships
 	echo "      $(grep -vE '^(hello|closed)' "$LAB_TMP/flood" | sort | uniq -c | head -n 3)"
 }

@@ -74,13 +74,13 @@ x 2 iptables -I INPUT -i sb-+ -p udp --dport 53 -j DROP
 x 3 iptables -I OUTPUT -p tcp --dport 2377 --syn -j DROP
 ip -n "$LAB_NAME" link set v3 mtu 1400
 check "it says what is wrong" is "h1: it receives no packets of the swarm's networks from h2
-h1: it receives small packets from h3, but none of 1500 bytes
-h2: it receives small packets from h3, but none of 1500 bytes
+h1: it receives small packets from h3, but no full ones
+h2: it receives small packets from h3, but no full ones
 h2: its containers cannot reach those on h1
 h2: its containers get no answer from dns in the network shop
 h3: it cannot connect to the manager at $(address 1): no answer
-h3: it receives small packets from h1, but none of 1500 bytes
-h3: it receives small packets from h2, but none of 1500 bytes" eval 'doctor | grep ^h | sort'
+h3: it receives small packets from h1, but no full ones
+h3: it receives small packets from h2, but no full ones" eval 'doctor | grep ^h | sort'
 x 1 iptables -D INPUT 1
 x 2 iptables -D INPUT 1
 x 3 iptables -D OUTPUT 1
@@ -90,6 +90,7 @@ check "and that a rule of the user drops packets" has "h1: its containers cannot
 x 2 nft delete table ip mine
 
 answers() { x 0 curl -sf -m 1 "http://$("$LAB" ip 1):8080/cgi-bin/who"; }
+check "the managers are patient" sb 1 swarm update --dispatcher-heartbeat 60s
 check "a host falls silent" "$LAB" cut 2
 at_once() {
 	x 0 bash -c 'for n in 1 2 3 4 5 6; do curl -sf -m 9 "http://$1:8080/cgi-bin/who" & done; wait' at_once "$("$LAB" ip 1)" | wc -l
@@ -122,13 +123,42 @@ check "a service's name means its virtual IP" eventually 5 is "$vip" name 1 web 
 check "tasks.NAME means its tasks" eventually 5 is "$( (shop 1; shop 2) | sort | xargs)" name 2 web tasks.web
 check "a task in both networks knows both names" eventually 5 \
 	has . bash -c "$(declare -f name in_task task d); LAB='$LAB'; name 2 api db | grep . && name 2 api web | grep ."
-check "others do not" is "" name 1 web db
+check "others do not" has NXDOMAIN in_task 1 web nslookup -type=a db
 check "a task reaches another by its service's name" eventually 5 \
 	has "^$(in_task 1 db hostname)" in_task 2 api timeout 4 wget -q -O - http://db/cgi-bin/who
+
+# within I SERVICE CMD...: runs a program of the host in the task's network, with all rights.
+within() { x "$1" nsenter -t "$(d "$1" inspect -f '{{.State.Pid}}' "$(task "$1" "$2")")" -n "${@:3}"; }
+check "a task in another network cannot use the virtual IP" not within 1 db curl -s -m 0.5 "http://$vip/"
+x 0 ip route add "$vip" via "$("$LAB" ip 1)"
+check "nor can a neighbour of the host" not x 0 curl -s -m 0.5 "http://$vip/"
+x 1 busybox httpd -p 127.0.0.1:8099
+within 1 db sh -c 'sysctl -qw net.ipv4.conf.all.route_localnet=1; ip addr flush lo'
+check "a task cannot reach the host's 127.0.0.1" not within 1 db curl -s -m 0.5 http://127.0.0.1:8099/
+# injected CMD...: how many of one VXLAN packet from there enter the network `back` on host 2.
+injected() {
+	local device=sv-$(sb 1 network inspect --format '{{.Id}}' back | cut -c1-12) id
+	id=$(x 2 ip -d link show "$device" | grep -oP 'vxlan id \K\d+')
+	x 2 nft "add table netdev t; add chain netdev t c { type filter hook ingress device $device priority 0; }
+		add rule netdev t c ether type 0x4242 counter"
+	"$@" python3 -Sc "import socket; socket.socket(2, 2).sendto(
+		(8 << 56 | $id << 8).to_bytes(8, 'big') + b'B' * 60, ('$("$LAB" ip 2)', 4789))"
+	x 2 nft list table netdev t | grep -oP 'packets \K\d+'
+	x 2 nft delete table netdev t
+}
+check "a node can send packets into a network" is 1 injected x 1
+check "a stranger cannot" is 0 injected x 0
+check "nor can a task in another network" is 0 injected within 1 web
+
+x 3 nft delete table ip swarmbox
+x 3 iptables -D DOCKER-USER 1
+x 3 sh -c 'ip -br link | grep -o "^s[bv]-[a-z0-9]*" | xargs -I % ip link set % down'
+check "rules and interfaces that another program removes come back" eventually 10 is "$seen" outside 3
 check "the other services are removed" sb 1 service rm db api
 
 check "a network for containers, too" sb 1 network create -d overlay --attachable --ipv6 \
 	--subnet 10.61.0.0/24 --subnet fd00:61::/64 open
+check "each network has its own VXLAN id" fails "VXLAN id" sb 1 network create -d overlay --subnet 18.61.0.0/24 twin
 check "a service in it" sb 1 service create --name site --network open \
 	--constraint node.hostname==h1 lab/box
 check "a container on a worker joins it" api 3 run -d --name c3 --network open --network-alias box lab/box
@@ -154,7 +184,7 @@ again() { api "$1" run --rm --network open lab/box ip -4 -o addr show | grep -oE
 check "leaves its address to the next" eventually 5 is "$freed" again 2
 open=$(api 1 network ls -q --filter name=open)
 check "a container leaves, by the network's id" api 2 network disconnect "$open" c2
-check "has no name" eventually 5 not asks 1 c1 c2
+check "has no name" eventually 5 has NXDOMAIN d 1 exec c1 nslookup -type=a c2
 check "other networks refuse containers" has 'network shop not manually attachable' \
 	api 1 run --rm --network shop lab/box true
 check "the containers are removed" eval 'd 1 rm -f c1 && d 2 rm -f c2'

@@ -10,14 +10,8 @@ COUNT=1 RATE=150
 [ -z "${SLOW:-}" ] || COUNT=10000 RATE=400
 
 server() {
-	sb 1 service create --name web --replicas 3 --constraint node.hostname!=h1 --network shop \
-		--publish 8080:80 --stop-signal SIGTERM --health-interval 1s \
-		--health-cmd 'wget -q -O /dev/null http://127.0.0.1/' \
-		--mount type=bind,source=/usr,target=/usr,readonly \
-		--mount type=bind,source=/lib,target=/lib,readonly \
-		--mount type=bind,source=/lib64,target=/lib64,readonly \
-		--mount "type=bind,source=$here/traffic.py,target=/traffic.py,readonly" \
-		lab/box /usr/bin/python3 /traffic.py serve
+	traffic_server --name web --replicas 3 --constraint node.hostname!=h1 --network shop \
+		--publish 8080:80
 }
 running_tasks() { sb 1 service ls --filter name=web | grep -oE '[0-9]+/[0-9]+'; }
 whole() { eventually 30 is "$1/$1" running_tasks; }
@@ -56,7 +50,7 @@ under_traffic() {
 
 # result KIND FIELD
 result() { tail -n 1 "$LAB_TMP/$1/result" | cut -d ' ' -f "$2"; }
-none_failed() { cat "$LAB_TMP/$1/result"; [ "$(result "$1" 2)" = 0 ]; }
+none_failed() { cat "$LAB_TMP/$1/result"; [ "$(result "$1" 2)" = 0 ] && [ "$(result "$1" 1)" -gt 0 ]; }
 # phase KINDS NAME CMD...: the same, and no request fails.
 phase() {
 	local kind

@@ -570,7 +570,7 @@ static void carry_out_host_effect(struct host *host, enum who who, const struct 
 	case EFFECT_PUBLISH: publish_host_netmap(host, &x->publish); break;
 	case EFFECT_NETWORK:
 	case EFFECT_PROBE:
-	case EFFECT_FORGET: break;
+	case EFFECT_CONNECTIONS: break;
 	case EFFECT_TUNNEL: break;
 	case EFFECT_FIREWALL: finish_firewall(host); break;
 	case EFFECT_CHECK: finish_check(host, &x->check); break;

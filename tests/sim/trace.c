@@ -18,8 +18,8 @@ static const char *const event_names[] = {
 	[EVENT_ENGINE_DATA] = "ENGINE_DATA", [EVENT_PROCESSES] = "PROCESSES",
 	[EVENT_TRAFFIC] = "TRAFFIC",
 	[EVENT_PORTS_STATUS] = "PORTS_STATUS", [EVENT_PUBLISHED] = "PUBLISHED",
-	[EVENT_LINKS] = "LINKS", [EVENT_NETWORK_FAILED] = "NETWORK_FAILED",
-	[EVENT_FIREWALL] = "FIREWALL", [EVENT_SILENT] = "SILENT",
+	[EVENT_LINKS] = "LINKS", [EVENT_NETWORK_DONE] = "NETWORK_DONE",
+	[EVENT_FIREWALL] = "FIREWALL", [EVENT_SILENT] = "SILENT", [EVENT_CONNECTED] = "CONNECTED",
 	[EVENT_CHECKED] = "CHECKED",
 };
 
@@ -35,7 +35,7 @@ static const char *const effect_names[] = {
 	[EFFECT_PROCESSES] = "processes", [EFFECT_PUBLISH] = "publish", [EFFECT_NODE] = "node",
 	[EFFECT_TRAFFIC] = "traffic",
 	[EFFECT_NETWORK] = "network", [EFFECT_FIREWALL] = "firewall",
-	[EFFECT_PROBE] = "probe", [EFFECT_FORGET] = "forget",
+	[EFFECT_PROBE] = "probe", [EFFECT_CONNECTIONS] = "connections",
 	[EFFECT_TUNNEL] = "tunnel",
 	[EFFECT_CHECK] = "check", [EFFECT_ENGINE_FLOW] = "flow",
 	[EFFECT_WIPE] = "wipe", [EFFECT_EXIT] = "exit", [EFFECT_LOG] = "log",
@@ -107,8 +107,9 @@ static struct line event_line(const struct event *ev)
 		return (struct line){ .id = ev->engine_data.id };
 	case EVENT_PUBLISHED:
 		return (struct line){ .a = ev->published.why };
-	case EVENT_NETWORK_FAILED:
-		return (struct line){ .a = ev->network_failed.why };
+	case EVENT_NETWORK_DONE:
+	case EVENT_CONNECTED:
+		return (struct line){ .a = ev->network_done.why };
 	}
 	return (struct line){ 0 };
 }

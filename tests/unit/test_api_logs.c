@@ -389,8 +389,8 @@ TEST(every_node_checks_its_network)
 	CHECK_INT(api_fake_call(&fake, "GET", "/swarm/check", NULL), 200);
 	order = nth_order(0);
 	CHECK(order.check);
-	chunk = report_lines(order.id, "stdout", "node node1\nudp node2\n", NULL);
-	CHECK_MEM(chunk->body.data, chunk->body.len, "node node1\nudp node2\n");
+	chunk = report_lines(order.id, "stdout", "checked\nnode2 bridge", NULL);
+	CHECK_MEM(chunk->body.data, chunk->body.len, "\nnode1 checked\n\nnode1 node2 bridge");
 	chunk = report_lines(order.id, NULL, NULL, NULL);
 	CHECK(!chunk->more);
 	api_fake_done(&fake);

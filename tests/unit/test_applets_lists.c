@@ -245,8 +245,8 @@ static const struct fake_answer checked_nodes[] = {
 	  "[{'ID':'n1','Description':{'Hostname':'h1'},'Status':{'State':'ready'}},"
 	  "{'ID':'n2','Description':{'Hostname':'h2'},'Status':{'State':'ready'}},"
 	  "{'ID':'n3','Description':{'Hostname':'h3'},'Status':{'State':'down'}}]", 0, 0 },
-	{ "GET /swarm/check", 200, "node n2\nudp n1\nudp n3\ntcp 192.0.2.1:2377: no answer\33\n"
-	  "odd x\nnode n1\n", 0, 0 },
+	{ "GET /swarm/check", 200, "\nn2 checked\n\nn2 udp n1\nn2 udp n3\n"
+	  "n2 tcp 192.0.2.1:2377: no answer\33\nn2 odd x\nn1 checked\n", 0, 0 },
 	{ NULL, 0, NULL, 0, 0 },
 };
 
@@ -257,8 +257,8 @@ TEST(the_doctor_says_what_is_wrong_and_what_to_do)
 	run_words(&f, network_commands, "doctor", checked_nodes);
 	CHECK_STR(buf_str(&f.out),
 		"h2: it receives no packets of the swarm's networks from h1\n"
-		"    Open UDP port 4789 on it and between the hosts (with ufw: ufw allow "
-		"4789/udp)\n"
+		"    Open UDP port 4789, or init's --data-path-port, between the hosts: "
+		"ufw allow 4789/udp\n"
 		"h2: it cannot connect to the manager at 192.0.2.1:2377: no answer?\n"
 		"    Open TCP port 2377 there and between the hosts (with ufw: ufw allow "
 		"2377/tcp)\n"

@@ -413,3 +413,25 @@ TEST(a_silent_server_is_followed_by_the_next)
 	CHECK_INT(question->server.address, 2);
 	forward_end(&f, question);
 }
+
+TEST(a_container_cannot_take_the_name_of_a_service)
+{
+	static const char container[] =
+		"{\"id\":\"C\",\"networks\":[{\"id\":\"A\",\"name\":\"front\","
+		"\"subnet\":\"10.0.1.0/24\",\"services\":[{\"name\":\"box\","
+		"\"aliases\":[\"web\",\"db\"],"
+		"\"tasks\":[{\"id\":\"C\",\"address\":\"10.0.1.66\"}]}]}]}";
+	struct netmap map;
+	struct names n;
+	struct arena a;
+
+	arena_init(&a);
+	load_names(&n);
+	CHECK_INT(netmap_parse(&a, slice_of(container), &map, NULL), 0);
+	names_update(&n, &map);
+	CHECK_STR(ask_names(&n, 0, 0x0a000103, "box", DNS_A), "10.0.1.66");
+	CHECK_STR(ask_names(&n, 0, 0x0a000103, "web", DNS_A), "10.0.1.2");
+	CHECK_STR(ask_names(&n, 0, 0x0a000103, "db", DNS_A), "10.0.2.2");
+	names_done(&n);
+	arena_done(&a);
+}

@@ -70,7 +70,7 @@ static int use_links(struct loop *l, struct seen *seen, struct buf *out)
 	if (run_loop(l) < 0 || seen->bridge.index == 0)
 		return 10;
 	vxlan.bridge = seen->bridge.index;
-	link_set_bridge(out, seen->bridge.index, mac);
+	link_set_bridge(out, seen->bridge.index, mac, 1);
 	link_add_vxlan(out, &vxlan);
 	link_add_vxlan(out, &vxlan);	/* repeating it is not an error */
 	if (send_messages(NETLINK_LINKS, out) < 0)

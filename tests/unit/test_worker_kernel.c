@@ -25,7 +25,7 @@ TEST(the_firewall_is_set_again_if_the_engine_restarts_during_the_request)
 	w.leaving = 1;
 	w.plane_due = 1;
 	CHECK_INT(count_firewall_requests(&w), 1);
-	kernel_engine_up(&w);
+	kernel_check_firewall(&w);
 	CHECK_INT(count_firewall_requests(&w), 0);
 	kernel_firewall(&w, SLICE(""));
 	CHECK_INT(count_firewall_requests(&w), 1);

@@ -85,7 +85,7 @@ static void tell_link(struct plane *p, int index, const char *name, int master, 
 		netlink_put_str(&news, IFLA_INFO_KIND, "vxlan");
 		data = netlink_open(&news, IFLA_INFO_DATA);
 		netlink_put_u32(&news, IFLA_VXLAN_ID, (10U << 24 | 1 << 8) >> 3 & 0xffffff);
-		netlink_put_be32(&news, IFLA_VXLAN_LOCAL, 192U << 24 | 2 << 8 | 1);
+		netlink_put(&news, IFLA_VXLAN_PORT, &(uint16_t){ htobe16(VXLAN_PORT) }, 2);
 		netlink_close(&news, data);
 		netlink_close(&news, nested);
 	}
@@ -218,7 +218,7 @@ TEST(what_somebody_removed_is_made_again)
 	tell_link(&p, 8, "sv-NET1", 5, 0);
 	run_plane(&p);
 	CHECK_INT(count_messages(&p.out.links, RTM_NEWNEIGH), 6);
-	data_plane_refused(&p.d, NETLINK_RULES);
+	data_plane_repeat(&p.d, NETLINK_RULES);
 	run_plane(&p);
 	CHECK(p.out.rules.len > 0);
 	close_plane(&p);
@@ -271,12 +271,12 @@ TEST(rules_are_removed_even_if_the_kernel_refused_their_last_change)
 	open_plane(&p);
 	make_network(&p);
 	run_plane(&p);
-	data_plane_refused(&p.d, NETLINK_RULES);
+	data_plane_repeat(&p.d, NETLINK_RULES);
 	data_plane_leave(&p.d);
 	run_plane(&p);
 	CHECK_INT(count_messages(&p.out.rules, 0xa02), 1);	/* the table */
 	/* A kernel without nftables: do not ask again. */
-	data_plane_refused(&p.d, NETLINK_RULES);
+	data_plane_repeat(&p.d, NETLINK_RULES);
 	run_plane(&p);
 	CHECK_INT(p.out.rules.len, 0);
 	close_plane(&p);
@@ -292,7 +292,7 @@ TEST(refused_settings_of_interfaces_are_sent_again)
 	run_plane(&p);
 	sent = count_messages(&p.out.links, RTM_NEWNEIGH);
 	CHECK(sent > 0);
-	data_plane_refused(&p.d, NETLINK_LINKS);
+	data_plane_repeat(&p.d, NETLINK_LINKS);
 	run_plane(&p);
 	CHECK_INT(count_messages(&p.out.links, RTM_NEWNEIGH), sent);
 	run_plane(&p);

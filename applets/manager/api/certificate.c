@@ -147,6 +147,7 @@ static int make_node(struct call *c, const struct json *body, enum node_role rol
 		id_new(c->turn->rng, id);
 	} while (is_tunnel_address_taken(c->turn->state, netmap_tunnel_address(id)));
 	node->meta.id = id;
+	netmap_set_address(c->turn->arena, node, json_string(json_get(body, "DataPathAddr")));
 	if (asked)
 		*node = *asked;
 	return read_availability(c, body, &node->spec.availability);

@@ -434,14 +434,19 @@ enum api_outcome swarm_check(struct call *c)
 	if (c->api->log_streams.count >= STREAMS_MAX)
 		return fail(c, 503, "%d log streams are open: end one first", STREAMS_MAX);
 	s = begin_stream(c, 1, 0);
-	s->follow = s->details = 0;
+	s->follow = s->timestamps = 0;
+	s->details = 1;
 	for (struct map_entry *e = state_first(c->turn->state, OBJECT_NODE);
 	     e && s->open < PARTS_MAX; e = map_next(e)) {
 		const struct node *node = state_entry(e);
+		struct part *p;
 
-		if (assignments_session(c->turn->dispatch, node->meta.id).id)
-			add_part(c->api, c->turn, s, node->meta.id,
-				 &(struct session_logs){ .check = 1 });
+		if (!assignments_session(c->turn->dispatch, node->meta.id).id)
+			continue;
+		p = add_part(c->api, c->turn, s, node->meta.id,
+			     &(struct session_logs){ .check = 1 });
+		/* Begins each line, so that a node cannot report in another node's name. */
+		p->details = heap_text(arena_printf(c->turn->arena, "\n%s ", node->meta.id));
 	}
 	if (s->open == 0)
 		end_stream(c->api, c->turn, s);

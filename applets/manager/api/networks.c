@@ -317,6 +317,8 @@ static int check_network_options(struct call *c, const struct network_spec *spec
 	    (extra_member(c, spec->extra, "ConfigFrom") &&
 	     json_string(json_get(extra_member(c, spec->extra, "ConfigFrom"), "Network")).len))
 		return refuse_network(c, "configuration-only networks are not supported");
+	if (labels_get(&spec->options, NETWORK_MTU_OPTION) && !network_mtu(spec))
+		return refuse_network(c, NETWORK_MTU_OPTION " must be a number from 576 to 65000");
 	if (spec->ipam.driver && *spec->ipam.driver && strcmp(spec->ipam.driver, "default") != 0)
 		return refuse_network(c, "IPAM drivers other than default are not supported");
 	return 0;

@@ -7,6 +7,7 @@
 #include "applets/box/version.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
+#include "net/device.h"
 #include "net/link.h"
 
 enum {
@@ -272,7 +273,8 @@ void write_cluster(struct call *c, struct body *b, const struct cluster *cluster
 	json_begin(&w, &members);
 	json_open_object(&w);
 	json_put_bool(&w, "RootRotationInProgress", cluster->rotation != NULL);
-	json_put_i64(&w, "DataPathPort", VXLAN_PORT);
+	json_put_u64(&w, "DataPathPort",
+		     cluster->data_path_port ? cluster->data_path_port : VXLAN_PORT);
 	write_tls_info(c, &w, cluster);
 	if (with_tokens) {
 		json_write_key(&w, "JoinTokens");
@@ -520,12 +522,16 @@ enum api_outcome swarm_update(struct call *c)
 /* Checks what a new swarm should be like. Returns 0, or -1 after replying with an error. */
 static int check_wishes(struct call *c, struct swarm_entry *e)
 {
-	uint64_t bits = e->subnet_size ? e->subnet_size : 24;
+	uint64_t bits = e->subnet_size ? e->subnet_size : 24, port = e->data_path_port;
 
 	if (bits > 29)
 		fail(c, 400, "subnet size is out of range: %llu", (unsigned long long)bits);
-	else if (e->data_path_port && e->data_path_port != VXLAN_PORT)
-		fail(c, 501, "another data path port than %d is not supported", VXLAN_PORT);
+	else if (port && (port < 1024 || port > 49151))
+		fail(c, 400, "Datapath port number is not in valid range (1024-49151) : %llu",
+		     (unsigned long long)port);
+	else if (port == TUNNEL_PORT || port == TUNNEL_VXLAN_PORT)
+		fail(c, 400, "encrypted networks need port %u: choose another data path port",
+		     (unsigned)port);
 	else if (!allocate_pools_fit(&e->default_addr_pool, bits))
 		fail(c, 400, "invalid address pool: must be an IPv4 prefix such as 10.0.0.0/8, "
 		     "with room for a subnet of /%llu", (unsigned long long)bits);
@@ -565,9 +571,6 @@ static enum api_outcome enter_swarm(struct call *c, enum api_outcome how)
 		return start_alone(c);
 	if (!is_outside(c))
 		return refuse_second(c);
-	if (*text_or(c->turn->swarm->data_path_addr, ""))
-		return fail(c, 501, "a data path address is not supported: data goes to the "
-			    "advertised address");
 	if (how == API_INIT && (shape_check(c, json_get(root, "Spec")) < 0 ||
 				check_wishes(c, c->turn->swarm) < 0))
 		return API_REPLIED;

@@ -240,6 +240,21 @@ static int allocate_ipv6(const struct state *s, struct arena *a, const char *giv
 	return 0;
 }
 
+static int check_vxlan_id(const struct state *s, struct prefix p, struct errmsg *msg)
+{
+	for (struct map_entry *e = state_first(s, OBJECT_NETWORK); e; e = map_next(e)) {
+		const struct network *n = state_entry(e);
+		struct prefix theirs;
+
+		if (n->spec.ipam.config.count &&
+		    prefix_parse(ipam_of(&n->spec)->subnet, &theirs) == 0 &&
+		    netmap_vxlan_id(theirs.base) == netmap_vxlan_id(p.base))
+			return errmsg_set(msg, ERR_IN_USE, "this subnet would have the VXLAN id of "
+					  "network %s: choose another subnet", n->spec.name);
+	}
+	return 0;
+}
+
 int allocate_subnet(const struct state *s, const struct cluster *cluster, struct arena *a,
 		    struct network_spec *spec, struct errmsg *msg)
 {
@@ -261,6 +276,8 @@ int allocate_subnet(const struct state *s, const struct cluster *cluster, struct
 			     : choose_subnet(s, cluster, a, &p, msg);
 	if (err == 0)
 		err = check_range(config, p, msg);
+	if (err == 0)
+		err = check_vxlan_id(s, p, msg);
 	if (err < 0)
 		return err;
 	gateway = p.base + 1;

@@ -107,6 +107,15 @@ static uint32_t address_of_node(const struct node *node)
 	return address;
 }
 
+void netmap_set_address(struct arena *a, struct node *node, struct slice text)
+{
+	struct labels *labels = &node->spec.labels;
+	uint32_t address;
+
+	if (ipv4_parse(text, &address) == 0)
+		*labels = labels_with(a, labels, ADDRESS_LABEL, arena_str(a, text));
+}
+
 /* Returns 1 if other nodes must not connect to the task through its node's lb. */
 static int is_closed_to_others(const struct task *t, const struct node *node)
 {
@@ -210,6 +219,7 @@ static void read_network(struct netmap_network *to, const struct network *from)
 	to->name = from->spec.name;
 	to->internal = (uint8_t)from->spec.internal;
 	to->encrypted = (uint8_t)network_is_encrypted(from);
+	to->mtu = network_mtu(&from->spec);
 	to->ingress = (uint8_t)from->spec.ingress;
 	if (config && ipv4_parse_subnet(slice_of(config->subnet), &to->subnet,
 					&to->subnet_bits) == 0)
@@ -489,6 +499,7 @@ static void derive_nodes(struct netmap_feed *f, const struct state *s)
 	map_init(&f->nodes);
 	map.nodes = arena_array(&a, s->objects[OBJECT_NODE].count, sizeof(*map.nodes));
 	list_netmap_nodes(s, &map);
+	map.vxlan_port = state_cluster(s) ? (uint16_t)state_cluster(s)->data_path_port : 0;
 	for (uint32_t i = 0; i < map.node_count; i++) {
 		const struct netmap_node *from = &map.nodes[i];
 		struct known_node *old = map_remove(&before, slice_of(from->id));

@@ -225,4 +225,6 @@ uint64_t autoscale_limit(const struct service_spec *spec, uint64_t replicas);
 /* A node's label: the address at which other nodes reach it, if that is not the address that its
  * agent connects from. */
 #define ADDRESS_LABEL "swarmbox.address"
+/* Sets that label of a new node, if the text is an IPv4 address. */
+void netmap_set_address(struct arena *a, struct node *node, struct slice text);
 #endif

@@ -10,6 +10,7 @@
 
 enum {
 	PEERS_BYTES_MAX = 2 * NETMAP_NODES_MAX * sizeof(struct probe_peer),
+	IPV6_MTU_MIN = 1280,		/* RFC 8200, section 5 */
 	NEWS_MAX = 256 << 20,		/* the netmap of the largest swarm */
 };
 
@@ -31,6 +32,7 @@ void data_plane_init(struct data_plane *d)
 {
 	*d = (struct data_plane){ 0 };
 	map_init(&d->links);
+	map_init(&d->addresses);
 	map_init(&d->records);
 	map_init(&d->networks);
 	map_init(&d->served);
@@ -61,6 +63,7 @@ void data_plane_done(struct data_plane *d)
 	for (struct map_entry *e = map_first(&d->networks); e; e = map_next(e))
 		free_plane_network(e->value);
 	map_done(&d->links);
+	map_done(&d->addresses);
 	map_done(&d->records);
 	map_done(&d->networks);
 	map_done(&d->served);
@@ -90,13 +93,59 @@ struct mac gateway_mac(uint32_t node, int is_encrypted)
 
 const struct link *find_link(const struct data_plane *d, const char *name)
 {
+	const struct link *newest = NULL;	/* the news of a removal may have been lost */
+
 	for (struct map_entry *e = map_first(&d->links); e; e = map_next(e)) {
 		const struct link *link = e->value;
 
 		if (strcmp(link->name, name) == 0)
-			return link;
+			newest = link;
 	}
-	return NULL;
+	return newest;
+}
+
+static const struct link *link_at(const struct data_plane *d, uintptr_t index)
+{
+	char key[16];
+
+	snprintf(key, sizeof(key), "%08x", (unsigned)index);
+	return map_get(&d->links, slice_of(key));
+}
+
+const struct link *own_link(const struct data_plane *d)
+{
+	struct slice key = { (const char *)&d->own, sizeof(d->own) };
+
+	return link_at(d, (uintptr_t)map_get(&d->addresses, key));
+}
+
+/* Returns the first interface with an address, after the loopback; or NULL. */
+static const struct link *first_link(const struct data_plane *d)
+{
+	uintptr_t first = UINTPTR_MAX;
+
+	for (struct map_entry *e = map_first(&d->addresses); e; e = map_next(e)) {
+		if ((uintptr_t)e->value > 1 && (uintptr_t)e->value < first)
+			first = (uintptr_t)e->value;
+	}
+	return link_at(d, first);
+}
+
+uint32_t data_plane_mtu(const struct data_plane *d, uint32_t path_mtu, int is_encrypted,
+			int has_ipv6)
+{
+	const struct link *link = own_link(d) ? own_link(d) : first_link(d);
+	uint32_t mtu = path_mtu ? path_mtu : link ? link->mtu : ETHERNET_MTU;
+
+	if (mtu < NETWORK_MTU_MIN || (mtu > ETHERNET_MTU && (!path_mtu || is_encrypted)))
+		mtu = ETHERNET_MTU;
+	mtu -= is_encrypted ? VXLAN_BYTES + ETHERNET_MTU - TUNNEL_MTU : VXLAN_BYTES;
+	return has_ipv6 && mtu < IPV6_MTU_MIN ? IPV6_MTU_MIN : mtu;
+}
+
+uint16_t data_plane_port(const struct data_plane *d)
+{
+	return d->nodes.vxlan_port ? d->nodes.vxlan_port : VXLAN_PORT;
 }
 
 void data_plane_drop_bridge(const struct data_plane *d, const char *network_id, struct buf *out)
@@ -151,26 +200,51 @@ static void forget_link(struct data_plane *d, const char *key, const struct link
 	link_due(d, link, 1);
 }
 
-/* Returns 1 if the kernel has removed the interface's settings: it left its bridge, or is a bridge
- * whose MAC address the engine has changed. Podman does that when the first container starts. */
+/* Returns 1 if the kernel has removed the interface's settings: it is ours and was turned off, it
+ * left its bridge, or it is a bridge whose MAC address the engine has changed. Podman does that
+ * when the first container starts. */
 static int has_lost_settings(const struct data_plane *d, const struct link *before,
 			     const struct link *now)
 {
 	struct mac plain = gateway_mac(d->own, 0), encrypted = gateway_mac(d->own, 1);
+	int is_ours = now->vxlan_id ||
+		      slice_has_prefix(slice_of(now->name), BRIDGE_INTERFACE_PREFIX);
 
-	return before->master != now->master ||
+	return (is_ours && before->is_up && !now->is_up) || before->master != now->master ||
 	       (memcmp(before->address, now->address, sizeof(now->address)) != 0 &&
 		memcmp(now->address, plain.bytes, sizeof(plain)) != 0 &&
 		memcmp(now->address, encrypted.bytes, sizeof(encrypted)) != 0);
+}
+
+static void networks_due(struct data_plane *d)
+{
+	for (struct map_entry *e = map_first(&d->networks); e; e = map_next(e))
+		((struct plane_network *)e->value)->is_due = 1;
+	d->links_due = 1;
+}
+
+static void note_host_address(struct data_plane *d, const struct link_address *a)
+{
+	struct slice key = { (const char *)&a->address, sizeof(a->address) };
+
+	if (a->gone)
+		map_remove(&d->addresses, key);
+	else
+		map_set(&d->addresses, key, (void *)(uintptr_t)a->index);
+	if (a->address == d->own)
+		networks_due(d);
 }
 
 void data_plane_links(struct data_plane *d, struct slice messages)
 {
 	struct netlink_message message;
 	struct link link, *known;
+	struct link_address address;
 	char key[16];
 
 	while (netlink_next(&messages, &message)) {
+		if (link_parse_address(&message, &address) == 0)
+			note_host_address(d, &address);
 		if (link_parse(&message, &link) < 0)
 			continue;
 		snprintf(key, sizeof(key), "%08x", (unsigned)link.index);
@@ -225,13 +299,6 @@ void network_records_due(struct data_plane *d, const struct plane_network *n)
 	}
 }
 
-static void networks_due(struct data_plane *d)
-{
-	for (struct map_entry *e = map_first(&d->networks); e; e = map_next(e))
-		((struct plane_network *)e->value)->is_due = 1;
-	d->links_due = 1;
-}
-
 static struct plane_network *get_network(struct data_plane *d, const struct netmap_network *from)
 {
 	struct plane_network *n = map_get(&d->networks, slice_of(from->id));
@@ -243,7 +310,8 @@ static struct plane_network *get_network(struct data_plane *d, const struct netm
 	n->subnet = from->subnet;
 	n->gateway = from->gateway;
 	n->is_encrypted = from->encrypted;
-	d->nodes_due |= n->is_encrypted;	/* each node has one more MAC address */
+	d->nodes_due = 1;	/* the nodes' rules depend on the networks */
+	n->path_mtu = from->mtu;
 	n->ipv6 = from->ipv6;
 	n->is_due = 1;
 	map_init(&n->peers);
@@ -286,14 +354,17 @@ static void set_members(struct data_plane *d, struct plane_record *r, const stru
 			count += map->networks[i].services[k].task_count;
 	r->members = mem_new(count * sizeof(*r->members));
 	r->member_count = 0;
+	r->has_open_task = 0;
 	for (uint32_t i = 0; i < map->network_count; i++) {
 		const struct netmap_network *from = &map->networks[i];
 		struct plane_network *network = get_network(d, from);
 
 		add_record_use(d, r, network, NULL);
 		for (uint32_t k = 0; k < from->service_count; k++)
-			for (uint32_t n = 0; n < from->services[k].task_count; n++)
+			for (uint32_t n = 0; n < from->services[k].task_count; n++) {
 				add_record_use(d, r, network, from->services[k].tasks[n].node);
+				r->has_open_task |= !from->services[k].tasks[n].closed;
+			}
 	}
 	/* The next run removes a network that has lost its last member. */
 	for (uint32_t i = 0; i < old_count; i++) {
@@ -335,6 +406,33 @@ static void set_record_text(struct data_plane *d, struct plane_record *r, struct
 	r->bytes = text.len;
 }
 
+static void add_record_line(const struct data_plane *d, const char *id, struct slice text,
+			    struct buf *out)
+{
+	if (!*id && d->no_vips && text.len > sizeof("{}"))
+		netmap_without_vips(text, out);
+	else
+		buf_add_slice(out, text);
+	buf_add_char(out, '\n');
+}
+
+void data_plane_blocked(struct data_plane *d, int is_blocked)
+{
+	if (d->is_blocked != is_blocked)
+		records_due(d);
+	d->is_blocked = is_blocked;
+}
+
+void data_plane_without_vips(struct data_plane *d, int no_vips)
+{
+	const struct plane_record *r = map_get(&d->records, SLICE(""));
+
+	d->no_vips = no_vips;
+	networks_due(d);
+	if (r)
+		add_record_line(d, "", slice_of(r->text), &d->news);
+}
+
 void data_plane_record(struct data_plane *d, struct slice text)
 {
 	struct plane_record *r;
@@ -356,8 +454,7 @@ void data_plane_record(struct data_plane *d, struct slice text)
 		r->id = map_find(&d->records, slice_of(map.id))->key.data;
 	}
 	if (r && !slice_equal((struct slice){ r->text, r->bytes }, is_removed ? SLICE("") : text)) {
-		buf_add_slice(&d->news, text);
-		buf_add_char(&d->news, '\n');
+		add_record_line(d, map.id, text, &d->news);
 		set_record_text(d, r, is_removed ? SLICE("") : text);
 		r->has_ports = map.port_count > 0;
 		set_members(d, r, &map);
@@ -398,10 +495,8 @@ void data_plane_records(const struct data_plane *d, struct buf *out)
 	for (struct map_entry *e = map_first(&d->records); e; e = map_next(e)) {
 		const struct plane_record *r = e->value;
 
-		if (!r->bytes)
-			continue;
-		buf_add(out, r->text, r->bytes);
-		buf_add_char(out, '\n');
+		if (r->bytes)
+			add_record_line(d, r->id, (struct slice){ r->text, r->bytes }, out);
 	}
 }
 
@@ -410,6 +505,13 @@ int data_plane_has_ports(const struct data_plane *d, const char *service_id)
 	const struct plane_record *r = map_get(&d->records, slice_of(service_id));
 
 	return r && r->has_ports;
+}
+
+int data_plane_has_open_task(const struct data_plane *d, const char *service_id)
+{
+	const struct plane_record *r = map_get(&d->records, slice_of(service_id));
+
+	return r && r->has_open_task;
 }
 
 void data_plane_leave(struct data_plane *d)
@@ -562,7 +664,7 @@ void data_plane_run(struct data_plane *d, struct plane_changes *out)
 	rules_end(&out->rules, empty);
 }
 
-void data_plane_refused(struct data_plane *d, enum netlink_family family)
+void data_plane_repeat(struct data_plane *d, enum netlink_family family)
 {
 	records_due(d);
 	if (family == NETLINK_LINKS) {

@@ -20,7 +20,8 @@
 #include "net/link.h"
 
 /* VXLAN adds 50 bytes of headers: 14 Ethernet, 20 IPv4, 8 UDP, 8 VXLAN. */
-enum { VXLAN_BYTES = 50, OVERLAY_MTU = 1500 - VXLAN_BYTES };
+enum { VXLAN_BYTES = 50, ETHERNET_MTU = 1500 };
+#define DATA_PLANE_TABLE "swarmbox"
 
 enum table_state {
 	TABLE_UNKNOWN,		/* an earlier daemon or a refused change may have left a table */
@@ -31,6 +32,7 @@ enum table_state {
 struct data_plane {
 	/* private */
 	struct map links;	/* index, in hex -> struct link */
+	struct map addresses;	/* the host's, 4 bytes -> index of the interface */
 	int links_due;		/* a VXLAN device may be needless */
 	struct map records;	/* the netmap: id -> struct plane_record */
 	struct plane_record *due;	/* records whose settings may have changed */
@@ -53,8 +55,8 @@ struct data_plane {
 	int leaving;		/* the kernel should have no settings */
 	struct buf news;	/* read, and reset: lines with the records that have changed */
 	size_t bytes;		/* read: size of all records as lines */
-	int shut;		/* set by the caller: the host's firewall blocks our packets, so
-				 * create no rules */
+	int no_vips;		/* read: see data_plane_without_vips */
+	int is_blocked;		/* read: see data_plane_blocked */
 };
 
 void data_plane_init(struct data_plane *d);
@@ -71,6 +73,20 @@ void data_plane_record(struct data_plane *d, struct slice text);
 void data_plane_records(const struct data_plane *d, struct buf *out);
 /* Returns 1 if the service has published ports. */
 int data_plane_has_ports(const struct data_plane *d, const char *service_id);
+/* Returns 1 if a task of the service accepts new connections. */
+int data_plane_has_open_task(const struct data_plane *d, const char *service_id);
+/* Returns the swarm's UDP port for VXLAN. */
+uint16_t data_plane_port(const struct data_plane *d);
+/* Returns the MTU for a network's containers. path_mtu: between the nodes; 0: that of this node's
+ * interface, but at most ETHERNET_MTU, since jumbo frames seldom reach all other nodes. */
+uint32_t data_plane_mtu(const struct data_plane *d, uint32_t path_mtu, int is_encrypted,
+			int has_ipv6);
+/* Sets whether the host's firewall may drop translated packets. Then our table only protects the
+ * networks, and lb serves the ports. */
+void data_plane_blocked(struct data_plane *d, int is_blocked);
+/* Sets whether the kernel lacks our table. Then the netmap tells dns to resolve the names of
+ * services to their tasks. */
+void data_plane_without_vips(struct data_plane *d, int no_vips);
 /* The node leaves the swarm: removes all settings. */
 void data_plane_leave(struct data_plane *d);
 /* Reads lb's status (lb_status in applets/lb/lb.h). whole: these are all ports. */
@@ -94,10 +110,10 @@ void data_plane_silent(struct data_plane *d, struct slice peers);
 /* Finds the nodes that tasks here may connect to. Returns 1 and the list, valid until the next
  * call, if it differs from the last one. */
 int data_plane_peers(struct data_plane *d, const struct probe_peer **peers, uint32_t *count);
-/* Returns 1 if a network of this node is connected to other nodes. */
+/* Returns 1 if a network has its VXLAN device on this node. */
 int data_plane_is_needed(const struct data_plane *d);
 /* Returns 1 if the swarm has an encrypted network. */
 int data_plane_needs_tunnel(const struct data_plane *d);
-/* The kernel refused some of the last messages of this family: the next run sends all settings. */
-void data_plane_refused(struct data_plane *d, enum netlink_family family);
+/* The kernel has refused or lost settings of this family: the next run sends all of them. */
+void data_plane_repeat(struct data_plane *d, enum netlink_family family);
 #endif

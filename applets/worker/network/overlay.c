@@ -2,7 +2,7 @@
  * Connects networks across nodes: adds a VXLAN device to the engine's bridge, with an entry for
  * each address behind it.
  *
- * The bridge neither learns nor floods: every address of the swarm has an entry. A node has the
+ * That device neither learns nor floods: every address of the swarm has an entry. A node has the
  * same IP address on every node's bridge, but its own MAC address, by which replies find the right
  * node (rules.c).
  */
@@ -96,14 +96,6 @@ static void want_ports(const struct segment *s)
 	}
 }
 
-/* Computes the VXLAN id from the subnet. Subnets do not overlap, so the id is unique: it consists
- * of the 21 bits after the first byte and the last 3 bits of that byte, which differ between the
- * ranges of private addresses (RFC 1918). */
-static uint32_t vxlan_id(const struct plane_network *network)
-{
-	return network->subnet >> 3 & 0xffffff;
-}
-
 /*
  * Returns the network's VXLAN device, and creates it if it is missing. NULL: not ready. The kernel
  * reports a new device before it is on its bridge; and a device loses its bridge when the engine
@@ -112,9 +104,12 @@ static uint32_t vxlan_id(const struct plane_network *network)
  */
 static const struct link *want_vxlan(const struct segment *s)
 {
-	struct vxlan wanted = { .id = vxlan_id(s->network), .port = VXLAN_PORT,
-				.local = s->d->own, .bridge = s->bridge,
-				.mtu = OVERLAY_MTU };
+	struct vxlan wanted = {
+		.id = netmap_vxlan_id(s->network->subnet), .port = data_plane_port(s->d),
+		.local = own_link(s->d) ? s->d->own : 0, .bridge = s->bridge,
+		.mtu = data_plane_mtu(s->d, s->network->path_mtu, s->network->is_encrypted,
+				      s->network->ipv6.bits),
+	};
 	const struct link *tunnel = find_link(s->d, TUNNEL_INTERFACE);
 	char name[LINK_NAME_MAX + 1];
 	const struct link *vxlan;
@@ -127,7 +122,6 @@ static const struct link *want_vxlan(const struct segment *s)
 	if (s->network->is_encrypted) {
 		wanted.port = TUNNEL_VXLAN_PORT;
 		wanted.local = netmap_tunnel_address(s->d->nodes.node);
-		wanted.mtu = TUNNEL_MTU - VXLAN_BYTES;
 	}
 	if (!vxlan) {
 		wanted.name = name;
@@ -135,7 +129,8 @@ static const struct link *want_vxlan(const struct segment *s)
 		wanted_add(&s->d->entries, name, s->out);
 		return NULL;
 	}
-	if (vxlan->vxlan_id != wanted.id || vxlan->vxlan_local != wanted.local)
+	if (vxlan->vxlan_id != wanted.id || vxlan->vxlan_local != wanted.local ||
+	    vxlan->vxlan_port != wanted.port)
 		return NULL;
 	link_set_master(&s->d->entries.make, vxlan->index, s->bridge);
 	want_entry(s, vxlan->index, "master", 0);
@@ -156,8 +151,9 @@ static int run_segment(struct segment *s)
 	if (vxlan->master != s->bridge)
 		return vxlan->index;	/* the kernel has not reported it yet */
 	s->vxlan = vxlan->index;
+	/* Only our table keeps containers away from the node's loopback addresses. */
 	link_set_bridge(&s->d->entries.make, s->bridge,
-			gateway_mac(s->d->own, s->network->is_encrypted));
+			gateway_mac(s->d->own, s->network->is_encrypted), !s->d->no_vips);
 	want_entry(s, s->bridge, "bridge", 0);
 	want_ports(s);
 	want_forward(s, "vips", 0, vip_mac, 0);
@@ -206,7 +202,7 @@ static void remove_unused(struct data_plane *d, struct buf *out)
 	for (struct map_entry *e = map_first(&d->links); e; e = map_next(e)) {
 		const struct link *link = e->value;
 
-		if (slice_has_prefix(slice_of(link->name), VXLAN_PREFIX) &&
+		if (link->vxlan_id && slice_has_prefix(slice_of(link->name), VXLAN_PREFIX) &&
 		    !map_find(&used, e->key))
 			link_remove(out, link->index);
 	}

@@ -13,6 +13,7 @@ struct plane_network {
 	char bridge_name[BRIDGE_INTERFACE_MAX + 1];
 	uint32_t subnet, gateway;
 	int is_encrypted;	/* its VXLAN device uses the tunnel */
+	uint32_t path_mtu;	/* for data_plane_mtu */
 	struct ipv6_subnet ipv6;
 	int bridge, vxlan;	/* indexes of its interfaces; 0: it cannot reach other nodes */
 	int device;		/* index of its VXLAN device, ready or not; 0: none */
@@ -30,7 +31,7 @@ struct plane_record {
 	uint64_t round;			/* the last complete netmap that contained it */
 	char *text;			/* "": removed */
 	size_t bytes;
-	int has_ports;
+	int has_ports, has_open_task;
 	struct wanted_group entries, rules;
 	struct member *members;
 	uint32_t member_count;
@@ -62,6 +63,9 @@ static inline int is_elsewhere(const struct data_plane *d, const struct netmap_n
 
 /* Returns 1 if the node is another one and does not answer in such networks. */
 int is_node_silent(const struct data_plane *d, const struct netmap_node *node, int is_encrypted);
+
+/* Returns the interface with the node's address; NULL: a router translates that address. */
+const struct link *own_link(const struct data_plane *d);
 
 /* ---- overlay.c ---- */
 

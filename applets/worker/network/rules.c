@@ -16,16 +16,17 @@
 #include <string.h>
 #include "net/nft.h"
 
-#define TABLE "swarmbox"
+#define TABLE DATA_PLANE_TABLE
 
 enum {
 	ICMP_REDIRECT = 5, ICMP_UNREACHABLE = 3,
 	ICMP_ASKED_PORT = 8 + 20 + 2,	/* of the packet that an ICMP error is about */
 	MAC_BYTES = 6, MAC_TO = 0, MAC_FROM = 6,	/* offsets in an Ethernet header */
 	ADDRESS_BYTES = 4, ADDRESS_FROM = 12, ADDRESS_TO = 16,	/* offsets in an IPv4 header */
+	PORT_TO = 2, VXLAN_ID_AT = 8 + 4,		/* offsets from a UDP header */
 	ZONES = 65536,
 	/* Ids of sets without a name: for a virtual IP its address; the ids of ports are lower. */
-	PORT_SETS = 1,
+	TCP_SETS = 1, UDP_SETS = TCP_SETS + 65536,
 };
 
 static const struct nft_set zone_of = { "zone_of", 0, NFT_TYPE_MAC, NFT_TYPE_INTEGER, 6, 2 };
@@ -37,6 +38,9 @@ static const struct nft_set idle = { "idle", 0, NFT_TYPE_ADDRESS, 0, 4, 0 };
 /* Pairs (task, same task) for this node's tasks: a task may connect to its own service and reach
  * itself. */
 static const struct nft_set self = { "self", 0, NFT_TYPE_ADDRESS_PAIR, 0, 8, 0 };
+/* The other nodes' addresses, and the pairs (VXLAN id, UDP port) of the plain networks. */
+static const struct nft_set nodes = { "nodes", 0, NFT_TYPE_ADDRESS, 0, 4, 0 };
+static const struct nft_set overlays = { "overlays", 0, NFT_TYPE_ADDRESS_PORT, 0, 8, 0 };
 
 /* ---- chains that do not depend on services ---- */
 
@@ -104,20 +108,78 @@ static void add_way_back(struct buf *out)
 	nft_rule_end(&rule);
 }
 
-/* Translates connections to a virtual IP, or to a published port on any address of this node. */
+static void match_loopback(struct nft_rule *rule, uint32_t offset)
+{
+	uint8_t loopback = 127;
+
+	nft_payload(rule, NFT_PAYLOAD_NETWORK_HEADER, offset, 1, NFT_REG_1);
+	nft_equal(rule, NFT_REG_1, &loopback, sizeof(loopback));
+}
+
+/* Our bridges route loopback addresses, so that 127.0.0.1 has the published ports. Containers must
+ * not use that to reach the node's private servers, such as the API (compare CVE-2020-8558). */
+static void add_loopback_guard(struct buf *out, uint32_t offset)
+{
+	struct nft_rule rule;
+
+	nft_rule_begin(&rule, out, TABLE, "enter");
+	match_loopback(&rule, offset);
+	match_bridge(&rule, NFT_META_IIFNAME);
+	nft_verdict(&rule, NF_DROP);
+	nft_rule_end(&rule);
+}
+
+/* Continues with the VXLAN packets of our networks. */
+static void match_overlay(struct nft_rule *rule)
+{
+	match_protocol(rule, IPPROTO_UDP);
+	nft_payload(rule, NFT_PAYLOAD_TRANSPORT_HEADER, VXLAN_ID_AT, 4, NFT_REG_1);
+	nft_payload(rule, NFT_PAYLOAD_TRANSPORT_HEADER, PORT_TO, 2, NFT_REG32_01);
+	nft_lookup(rule, &overlays, NFT_REG_1, 0);
+}
+
+/* Lets only nodes send packets into our networks. Other programs may use the same port for VXLAN
+ * with other ids. A container's packet would leave with its node's address, so it is not
+ * forwarded. */
+static void add_stranger_guard(struct buf *out)
+{
+	struct nft_rule rule;
+
+	begin_chain(&rule, out, "strangers", (struct nft_hook){ "filter", NF_INET_LOCAL_IN, -1 });
+	load_address(&rule, ADDRESS_FROM, NFT_REG_1);
+	nft_lookup(&rule, &nodes, NFT_REG_1, 0);
+	nft_verdict(&rule, NF_ACCEPT);
+	next_rule(&rule, out, "strangers");
+	match_overlay(&rule);
+	nft_verdict(&rule, NF_DROP);
+	next_rule(&rule, out, "refuse");
+	match_overlay(&rule);
+	match_bridge(&rule, NFT_META_IIFNAME);
+	nft_verdict(&rule, NF_DROP);
+	nft_rule_end(&rule);
+}
+
+/* Translates connections to a virtual IP, or to a published port on any address of this node. A
+ * virtual IP exists only for its own network, and for the node. */
 static void add_translation(struct buf *out, const char *chain, struct nft_hook hook)
 {
 	uint32_t local = RTN_LOCAL;
 	struct nft_rule rule;
+	uint8_t yes = 1;
 
 	begin_chain(&rule, out, chain, hook);
+	if (hook.hook == NF_INET_PRE_ROUTING) {
+		match_bridge(&rule, NFT_META_IIFNAME);
+		nft_destination_is_nearby(&rule, NFT_REG_1);
+		nft_equal(&rule, NFT_REG_1, &yes, sizeof(yes));
+	}
 	load_address(&rule, ADDRESS_TO, NFT_REG_1);
 	nft_lookup(&rule, &vips, NFT_REG_1, NFT_REG_VERDICT);
 	next_rule(&rule, out, chain);
 	nft_destination_type(&rule, NFT_REG_1);
 	nft_equal(&rule, NFT_REG_1, &local, sizeof(local));
 	nft_meta(&rule, NFT_META_L4PROTO, NFT_REG_1);
-	nft_payload(&rule, NFT_PAYLOAD_TRANSPORT_HEADER, 2, 2, NFT_REG32_01);
+	nft_payload(&rule, NFT_PAYLOAD_TRANSPORT_HEADER, PORT_TO, 2, NFT_REG32_01);
 	nft_lookup(&rule, &ports, NFT_REG_1, NFT_REG_VERDICT);
 	nft_rule_end(&rule);
 }
@@ -128,7 +190,6 @@ static void add_translation(struct buf *out, const char *chain, struct nft_hook 
 static void add_masquerade(struct buf *out)
 {
 	struct nft_rule rule;
-	uint8_t loopback = 127;
 
 	begin_chain(&rule, out, "leave", (struct nft_hook){ "nat", NF_INET_POST_ROUTING, 99 });
 	load_address(&rule, ADDRESS_FROM, NFT_REG_1);
@@ -137,8 +198,7 @@ static void add_masquerade(struct buf *out)
 	nft_masquerade(&rule);
 	next_rule(&rule, out, "leave");
 	match_bridge(&rule, NFT_META_OIFNAME);
-	nft_payload(&rule, NFT_PAYLOAD_NETWORK_HEADER, ADDRESS_FROM, 1, NFT_REG_1);
-	nft_equal(&rule, NFT_REG_1, &loopback, sizeof(loopback));
+	match_loopback(&rule, ADDRESS_FROM);
 	nft_masquerade(&rule);
 	nft_rule_end(&rule);
 }
@@ -194,7 +254,7 @@ static void add_refusals(struct buf *out)
 static void add_table(struct buf *out)
 {
 	static const struct nft_set *const sets[] = {
-		&zone_of, &gateway_of, &vips, &ports, &idle, &self,
+		&zone_of, &gateway_of, &vips, &ports, &idle, &self, &nodes, &overlays,
 	};
 
 	/* Removes the table of an earlier daemon. Removing requires that it exists, so create it
@@ -210,6 +270,9 @@ static void add_table(struct buf *out)
 	add_translation(out, "translate_own", (struct nft_hook){ "nat", NF_INET_LOCAL_OUT, -101 });
 	add_masquerade(out);
 	add_refusals(out);
+	add_loopback_guard(out, ADDRESS_FROM);
+	add_loopback_guard(out, ADDRESS_TO);
+	add_stranger_guard(out);
 }
 
 /* ---- nodes ---- */
@@ -255,11 +318,44 @@ static void want_gateways(struct data_plane *d, uint8_t taken[ZONES / 8], int is
 	}
 }
 
+/* number: tells the elements of the set apart. */
+static void want_element(struct data_plane *d, const struct nft_set *set, const void *element,
+			 uint32_t number, struct buf *out)
+{
+	char key[32];
+
+	nft_add_element(&d->rules.make, TABLE, set, element, NULL);
+	nft_remove_element(&d->rules.remove, TABLE, set, element);
+	snprintf(key, sizeof(key), "%s %08x", set->name, number);
+	wanted_add(&d->rules, key, out);
+}
+
+/* Fills the sets of add_stranger_guard. */
+static void want_senders(struct data_plane *d, struct buf *out)
+{
+	for (uint32_t i = 0; i < d->nodes.node_count; i++) {
+		uint32_t address = htobe32(d->nodes.nodes[i].address);
+
+		if (is_elsewhere(d, &d->nodes.nodes[i]))
+			want_element(d, &nodes, &address, address, out);
+	}
+	for (struct map_entry *e = map_first(&d->networks); e; e = map_next(e)) {
+		const struct plane_network *n = e->value;
+		struct { uint32_t id; uint16_t port, zero; } pair = {
+			htobe32(netmap_vxlan_id(n->subnet) << 8), htobe16(data_plane_port(d)), 0,
+		};
+
+		if (!n->is_encrypted)
+			want_element(d, &overlays, &pair, pair.id, out);
+	}
+}
+
 static void want_nodes(struct data_plane *d, struct buf *out)
 {
 	uint8_t taken[ZONES / 8] = { 0 };
 
 	wanted_begin(&d->rules, &d->rules_of_nodes);
+	want_senders(d, out);
 	want_gateways(d, taken, 0, out);
 	if (data_plane_needs_tunnel(d))
 		want_gateways(d, taken, 1, out);
@@ -330,14 +426,12 @@ static void want_vip(struct data_plane *d, const struct netmap_service *service,
 		open += t->closed ? 0 : 1;
 		answering += t->closed || is_node_silent(d, t->node, is_encrypted) ? 0 : 1;
 	}
-	snprintf(b.name, sizeof(b.name), open ? "vip-" : "idle-");
-	ipv4_format(service->vip, b.name + strlen(b.name));
 	if (!open) {
-		nft_add_element(&d->rules.make, TABLE, &idle, &key, NULL);
-		nft_remove_element(&d->rules.remove, TABLE, &idle, &key);
-		wanted_add(&d->rules, b.name, out);
+		want_element(d, &idle, &key, service->vip, out);
 		return;
 	}
+	snprintf(b.name, sizeof(b.name), "vip-");
+	ipv4_format(service->vip, b.name + strlen(b.name));
 	begin_balancer(&b, d, service->vip, 0);
 	for (uint32_t i = 0; i < service->task_count; i++) {
 		const struct netmap_task *t = &service->tasks[i];
@@ -356,12 +450,8 @@ static int is_here(const struct data_plane *d, const struct netmap_node *node)
 static void want_self(struct data_plane *d, const struct netmap_task *task, struct buf *out)
 {
 	uint32_t pair[2] = { htobe32(task->address), htobe32(task->address) };
-	char key[32];
 
-	nft_add_element(&d->rules.make, TABLE, &self, pair, NULL);
-	nft_remove_element(&d->rules.remove, TABLE, &self, pair);
-	snprintf(key, sizeof(key), "self %08x", task->address);
-	wanted_add(&d->rules, key, out);
+	want_element(d, &self, pair, task->address, out);
 }
 
 static void want_network(struct data_plane *d, const struct netmap_network *network,
@@ -422,7 +512,7 @@ static void want_port(struct data_plane *d, const struct netmap *map,
 	if (!usable)
 		return;
 	snprintf(b.name, sizeof(b.name), "%s-%u", is_tcp ? "tcp" : "udp", port->published);
-	begin_balancer(&b, d, PORT_SETS + port->published + (is_tcp ? 0U : ZONES), 1);
+	begin_balancer(&b, d, (uint32_t)((is_tcp ? TCP_SETS : UDP_SETS) + port->published), 1);
 	for (uint32_t i = 0; i < port->backend_count; i++) {
 		if (is_usable(d, map, &port->backends[i]))
 			add_balanced(&b, port->backends[i].address, port->backends[i].port);
@@ -438,7 +528,7 @@ size_t rules_begin(struct data_plane *d, struct buf *out)
 
 	nft_begin(out);
 	empty = out->len;
-	if (d->shut || !data_plane_is_needed(d)) {
+	if (!data_plane_is_needed(d)) {
 		if (d->table == TABLE_NONE)
 			return empty;
 		nft_add_table(out, TABLE);	/* otherwise removing it could fail */
@@ -465,11 +555,11 @@ void rules_record(struct data_plane *d, struct plane_record *r, const struct net
 	if (d->table != TABLE_MADE)
 		return;
 	wanted_begin(&d->rules, &r->rules);
-	for (uint32_t i = 0; i < map->network_count; i++) {
+	for (uint32_t i = 0; i < map->network_count && !d->is_blocked; i++) {
 		if (find_overlay(d, &map->networks[i]))
 			want_network(d, &map->networks[i], out);
 	}
-	for (uint32_t i = 0; i < map->port_count; i++)
+	for (uint32_t i = 0; i < map->port_count && !d->is_blocked; i++)
 		want_port(d, map, &map->ports[i], out);
 	wanted_end(&d->rules, out);
 }

@@ -5,9 +5,9 @@
 
 enum { MESSAGES_MAX = 4 * 1024 * 1024 };	/* for one service with thousands of tasks */
 
-struct thing {
+struct wanted_setting {
 	struct wanted_group *group;
-	struct thing *next, **link;	/* in the group; link: the pointer to this thing */
+	struct wanted_setting *next, **link;	/* in the group; *link points here */
 	uint64_t round;		/* the last round that named it */
 	int repeat;		/* the kernel may lack it */
 	size_t make_bytes, remove_bytes;
@@ -18,7 +18,7 @@ struct thing {
 void wanted_init(struct wanted *w)
 {
 	*w = (struct wanted){ 0 };
-	map_init(&w->things);
+	map_init(&w->settings);
 	buf_init(&w->make, MESSAGES_MAX);
 	buf_init(&w->remove, MESSAGES_MAX);
 }
@@ -36,7 +36,7 @@ void wanted_begin(struct wanted *w, struct wanted_group *group)
 	w->round++;
 }
 
-static void leave_group(struct thing *t)
+static void leave_group(struct wanted_setting *t)
 {
 	if (!t->group)
 		return;
@@ -46,7 +46,7 @@ static void leave_group(struct thing *t)
 	t->group = NULL;
 }
 
-static void join_group(struct thing *t, struct wanted_group *group)
+static void join_group(struct wanted_setting *t, struct wanted_group *group)
 {
 	if (t->group == group)
 		return;
@@ -59,14 +59,14 @@ static void join_group(struct thing *t, struct wanted_group *group)
 	group->first = t;
 }
 
-static void free_thing(struct thing *t)
+static void free_setting(struct wanted_setting *t)
 {
 	leave_group(t);
 	mem_free(t->messages);
 	mem_free(t);
 }
 
-static void keep_messages(struct thing *t, const struct wanted *w)
+static void keep_messages(struct wanted_setting *t, const struct wanted *w)
 {
 	mem_free(t->messages);
 	t->messages = mem_new(w->make.len + w->remove.len);
@@ -81,13 +81,13 @@ static void keep_messages(struct thing *t, const struct wanted *w)
 
 void wanted_add(struct wanted *w, const char *key, struct buf *out)
 {
-	struct thing *t = map_get(&w->things, slice_of(key));
+	struct wanted_setting *t = map_get(&w->settings, slice_of(key));
 	int is_new = !t;
 
 	if (is_new) {
 		t = mem_new(sizeof(*t) + strlen(key) + 1);
 		memcpy(t->key, key, strlen(key));
-		map_set(&w->things, slice_of(key), t);
+		map_set(&w->settings, slice_of(key), t);
 	}
 	if (is_new || t->repeat ||
 	    !slice_equal((struct slice){ t->messages, t->make_bytes }, buf_slice(&w->make))) {
@@ -102,31 +102,31 @@ void wanted_add(struct wanted *w, const char *key, struct buf *out)
 
 void wanted_end(struct wanted *w, struct buf *out)
 {
-	struct thing *next;
+	struct wanted_setting *next;
 
-	for (struct thing *t = w->group->first; t; t = next) {
+	for (struct wanted_setting *t = w->group->first; t; t = next) {
 		next = t->next;
 		if (t->round == w->round)
 			continue;
 		buf_add(out, t->messages + t->make_bytes, t->remove_bytes);
-		map_remove(&w->things, slice_of(t->key));
-		free_thing(t);
+		map_remove(&w->settings, slice_of(t->key));
+		free_setting(t);
 	}
 }
 
 void wanted_repeat(struct wanted *w)
 {
-	for (struct map_entry *e = map_first(&w->things); e; e = map_next(e))
-		((struct thing *)e->value)->repeat = 1;
+	for (struct map_entry *e = map_first(&w->settings); e; e = map_next(e))
+		((struct wanted_setting *)e->value)->repeat = 1;
 }
 
 void wanted_forget(struct wanted *w, const char *prefix)
 {
 	struct map_entry *next;
 
-	for (struct map_entry *e = map_from(&w->things, slice_of(prefix));
+	for (struct map_entry *e = map_from(&w->settings, slice_of(prefix));
 	     e && slice_has_prefix(e->key, prefix); e = next) {
 		next = map_next(e);
-		free_thing(map_remove(&w->things, e->key));
+		free_setting(map_remove(&w->settings, e->key));
 	}
 }

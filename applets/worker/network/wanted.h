@@ -14,11 +14,11 @@
 #include "base/map.h"
 
 struct wanted_group {		/* zeroed at first */
-	struct thing *first;	/* private */
+	struct wanted_setting *first;	/* private */
 };
 
 struct wanted {
-	struct map things;	/* private */
+	struct map settings;	/* private */
 	struct wanted_group *group;	/* private: of the current round */
 	uint64_t round;		/* private */
 	struct buf make, remove;	/* messages for the next wanted_add */

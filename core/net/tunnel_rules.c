@@ -1,5 +1,5 @@
-/* Implements firewall.h. */
-#include "applets/tunnel/firewall.h"
+/* Implements tunnel_rules.h. */
+#include "net/tunnel_rules.h"
 #include <endian.h>
 #include <linux/if.h>
 #include <linux/in.h>
@@ -8,7 +8,7 @@
 #include "net/device.h"
 #include "net/nft.h"
 
-#define TABLE "swarmbox-tunnel"
+#define TABLE TUNNEL_TABLE
 
 static void match_tunnel(struct nft_rule *rule)
 {
@@ -35,14 +35,14 @@ static void remove_table(struct buf *out)
 	nft_remove_table(out, TABLE);
 }
 
-void firewall_remove(struct buf *out)
+void tunnel_rules_remove(struct buf *out)
 {
 	nft_begin(out);
 	remove_table(out);
 	nft_end(out);
 }
 
-void firewall_build(struct buf *out)
+void tunnel_rules_build(struct buf *out)
 {
 	static const struct {
 		const char *chain;

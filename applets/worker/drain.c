@@ -1,0 +1,84 @@
+/* Gives the clients of a healthy task time to leave before the task is stopped. See private.h.
+ *
+ * Each report of an open connection postpones the stop. So a kernel that reports nothing cannot
+ * keep a task running. */
+#include "applets/worker/lifecycle.h"
+
+enum {
+	/* All nodes learn at the same moment that a task will stop. Within this time they stop
+	 * sending it connections. */
+	DRAIN_MS = 500,
+	DRAIN_CHECK_MS = DRAIN_MS / 2,
+	DRAIN_MAX_MS = 5000,	/* a client may keep an idle connection forever */
+};
+
+/* Returns the task's address in its network number i, or 0. */
+static uint32_t address_in_network(const struct task *t, uint32_t i)
+{
+	const struct network_attachment *n = t->networks_attachments.items;
+	struct slice text = slice_of(n[i].addresses.count ? n[i].addresses.items[0] : NULL);
+	uint32_t address = 0;
+
+	(void)ipv4_parse(slice_cut(&text, '/'), &address);
+	return address;
+}
+
+int drain_must_wait(struct worker *w, struct worker_task *t)
+{
+	if (w->leaving || t->unhealthy || task_has_failed(t) || !t->spec ||
+	    !t->spec->networks_attachments.count)
+		return 0;
+	if (!t->stop_ms) {
+		t->stop_ms = w->now_ms + DRAIN_MS;
+		/* Without another task, waiting would only make the service's outage longer. */
+		if (data_plane_has_open_task(&w->plane, t->spec->service_id))
+			t->drain_end_ms = w->now_ms + DRAIN_MAX_MS;
+	}
+	if (w->now_ms >= t->stop_ms)
+		return 0;
+	t->retry_ms = t->stop_ms;
+	if (t->stop_ms < t->drain_end_ms && w->now_ms + DRAIN_CHECK_MS / 2 < t->stop_ms) {
+		t->retry_ms = w->now_ms + DRAIN_CHECK_MS;
+		w->drain_check = 1;
+	}
+	worker_retry_at(w, t->retry_ms);
+	return 1;
+}
+
+static int is_draining(const struct worker_task *t)
+{
+	return t->phase == PHASE_RUNNING && t->stop_ms < t->drain_end_ms;
+}
+
+void drain_run(struct worker *w)
+{
+	uint32_t *addresses = NULL, count = 0;
+
+	if (!w->drain_check)
+		return;
+	w->drain_check = 0;
+	for (struct map_entry *e = map_first(&w->tasks); e; e = map_next(e)) {
+		const struct worker_task *t = e->value;
+		uint32_t networks = is_draining(t) ? t->spec->networks_attachments.count : 0;
+
+		for (uint32_t i = 0; i < networks; i++) {
+			addresses = arena_grow(&w->fx->arena, addresses, count, sizeof(*addresses));
+			addresses[count++] = address_in_network(t->spec, i);
+		}
+	}
+	effects_add(w->fx, EFFECT_CONNECTIONS)->connections =
+		(struct effect_connections){ addresses, count, CONNECTIONS_REPORT };
+}
+
+void drain_connected(struct worker *w, uint32_t address)
+{
+	for (struct map_entry *e = map_first(&w->tasks); e; e = map_next(e)) {
+		struct worker_task *t = e->value;
+		uint32_t networks = is_draining(t) ? t->spec->networks_attachments.count : 0;
+
+		for (uint32_t i = 0; i < networks; i++) {
+			if (address_in_network(t->spec, i) == address)
+				t->stop_ms = w->now_ms + DRAIN_MS;
+		}
+	}
+}

@@ -1,0 +1,140 @@
+"""The data plane beside other ways between two hosts (overlay.py LAB SWARMBOX ROUNDS).
+
+Throughput of TCP between containers: a plain network beside routes between the engines' own bridges,
+and an encrypted network beside the plain network.
+
+CPU time of the whole machine for a request that enters at host 1 and reaches nginx on host 2: the
+routing mesh beside haproxy and nginx as TCP proxies. The kernel's work belongs to no process, so a
+way's cost is what it adds to a request that goes straight to host 2."""
+import json
+import os
+import re
+import subprocess
+import sys
+import time
+
+from table import middle, row
+
+LAB, SWARMBOX, ROUNDS = sys.argv[1], sys.argv[2], int(sys.argv[3])
+SECONDS = 2
+NGINX = "pid /run/nginx.pid; error_log /dev/null; master_process off; events {} %s"
+SERVER = NGINX % "http { access_log off; keepalive_requests 1000000; server { listen 81; return 200 ok; } }"
+STREAM = "load_module /usr/lib/nginx/modules/ngx_stream_module.so; " + \
+    NGINX % "stream { server { listen 8082; proxy_pass %s:8080; } }"
+HAPROXY = "global\n nbthread 1\n maxconn 400\nlisten web\n bind :8081\n server web %s:8080\n"
+
+RECEIVE = """
+import socket, time
+s = socket.create_server(("", 5000))
+print("ready", flush=True)
+c = s.accept()[0]
+buffer, got, begin = bytearray(1 << 20), 0, time.monotonic()
+while n := c.recv_into(buffer):
+    got += n
+print(got * 8 / 1e6 / (time.monotonic() - begin))
+"""
+SEND = """
+import socket, sys, time
+c, data, end = socket.create_connection((sys.argv[1], 5000), 5), bytes(1 << 18), time.monotonic() + %d
+while time.monotonic() < end:
+    c.sendall(data)
+""" % SECONDS
+
+
+def lab(*command):
+    return subprocess.check_output([LAB, *command], text=True).strip()
+
+
+def swarmbox(host, *command):
+    return lab("x", str(host), SWARMBOX, *command)
+
+
+def container(host):
+    """The host's task: (pid, {network: address})."""
+    for _ in range(200):
+        ids = lab("d", str(host), "ps", "-q").split()
+        if ids:
+            seen = json.loads(lab("d", str(host), "inspect", ids[0]))[0]
+            networks = seen["NetworkSettings"]["Networks"]
+            return str(seen["State"]["Pid"]), {n: networks[n]["IPAddress"] for n in networks}
+        time.sleep(0.1)
+    raise RuntimeError("no task on host %d" % host)
+
+
+def in_container(host, pid, program, *arguments):
+    return subprocess.Popen([LAB, "x", str(host), "nsenter", "-t", pid, "-n", "python3", "-c", program,
+                             *arguments], stdout=subprocess.PIPE, text=True)
+
+
+def throughput(network, sender, receiver):
+    server = in_container(2, receiver[0], RECEIVE)
+    server.stdout.readline()
+    in_container(1, sender[0], SEND, receiver[1][network]).wait()
+    return float(server.communicate()[0])
+
+
+def add_routed_network():
+    for host in (1, 2):
+        lab("d", str(host), "network", "create", "--subnet", "172.30.%d.0/24" % host,
+            "-o", "com.docker.network.bridge.enable_ip_masquerade=false", "routed")
+        lab("d", str(host), "network", "connect", "routed", lab("d", str(host), "ps", "-q"))
+        lab("x", str(host), "iptables", "-I", "DOCKER-USER", "-d", "172.30.0.0/16", "-j", "ACCEPT")
+        lab("x", str(host), "ip", "route", "add", "172.30.0.0/16", "via", lab("ip", str(3 - host)))
+        lab("x", str(host), "nsenter", "-t", container(host)[0], "-n",
+            "ip", "route", "add", "172.30.0.0/16", "via", "172.30.%d.1" % host)
+
+
+def serve(host, command, config):
+    lab("x", str(host), "sh", "-c", 'echo "$0" >/run/bench.conf; %s /run/bench.conf >/dev/null' % command, config)
+
+
+def busy_seconds():
+    with open("/proc/uptime") as file:
+        up, idle = map(float, file.read().split())
+    return up * os.cpu_count() - idle
+
+
+def request_us(host, port, options):
+    url = "http://%s:%d/" % (lab("ip", str(host)), port)
+    before = busy_seconds()
+    out = lab("x", "0", "wrk", "-t", "1", "-c", "32", "-d", str(SECONDS), *options, url)
+    return (busy_seconds() - before) * 1e6 / int(re.search(r"(\d+) requests in", out)[1])
+
+
+def measure_mesh():
+    swarmbox(1, "service", "create", "--name", "site", "-p", "8080:81", "--constraint", "node.hostname==h2",
+             "lab/box")
+    serve(2, "nsenter -t %s -n nginx -c" % container(2)[0], SERVER)
+    serve(1, "haproxy -q -D -f", HAPROXY % lab("ip", "2"))
+    serve(1, "nginx -c", STREAM % lab("ip", "2"))
+    ways = {"straight": (2, 8080), "mesh": (1, 8080), "haproxy": (1, 8081), "nginx": (1, 8082)}
+    for kind, options, goal in (("new connection", ["-H", "Connection: close"], "1/4"), ("keep-alive", [], "1/8")):
+        rounds = [{way: request_us(*at, options) for way, at in ways.items()} for _ in range(ROUNDS)]
+        added = {way: middle([r[way] - r["straight"] for r in rounds]) for way in ways}
+        for peer in ("haproxy", "nginx"):
+            row("mesh adds, %s (CPU us)" % kind, added["mesh"], added[peer], "goal %s of haproxy" % goal,
+                "%.1f", peer)
+
+
+def main():
+    at = "%s:2377" % lab("ip", "1")
+    swarmbox(1, "init", "--advertise-addr", at)
+    swarmbox(2, "join", "--token", swarmbox(1, "swarm", "join-token", "-q", "worker"), at)
+    swarmbox(1, "network", "create", "-d", "overlay", "plain")
+    swarmbox(1, "network", "create", "-d", "overlay", "--opt", "encrypted", "secret")
+    swarmbox(1, "service", "create", "--name", "web", "--mode", "global", "--network", "plain",
+             "--network", "secret", "lab/box")
+    add_routed_network()
+    ends = container(1), container(2)
+    time.sleep(2)
+    found = {"routed": [], "plain": [], "secret": []}
+    for _ in range(ROUNDS):
+        for network, values in found.items():
+            values.append(throughput(network, *ends))
+    row("plain network (Mbit/s)", middle(found["plain"]), middle(found["routed"]), "goal 0.9", name="routed bridges")
+    row("encrypted network (Mbit/s)", middle(found["secret"]), middle(found["plain"]), "",
+        name="plain network")
+    measure_mesh()
+
+
+main()
