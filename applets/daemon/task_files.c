@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 #include <sys/vfs.h>
 #include <unistd.h>
+#include "base/mem.h"
 #include "io/file.h"
 
 enum { PATH_MAX_LEN = FILE_PATH_MAX + 128 };
@@ -106,6 +107,8 @@ int task_files_apply(const char *run_dir, const struct effect_task_files *x, str
 		snprintf(path, sizeof(path), "%s/%u", folder, (unsigned)i);
 		err = write_file(path, &x->files[i], msg);
 	}
+	for (uint32_t i = 0; i < x->count; i++)
+		mem_wipe((char *)(uintptr_t)x->files[i].content.data, x->files[i].content.len);
 	if (err < 0)
 		remove_folder(folder);
 	return err;

@@ -117,91 +117,71 @@ static int read_id(const char *text, uint32_t *id)
 
 /* ---- templates: {{secret "FILE"}}, {{config "FILE"}}, {{env "NAME"}} ---- */
 
-static void put_contents(struct worker *w, struct json_writer *out, const char *key,
-			 const struct list *all)
+struct lookup {
+	struct worker *worker;
+	struct template_values values;
+};
+
+/* Returns the last variable with this name, which may be a template; as in Docker, "" if unset. */
+static struct slice look_up_variable(struct lookup *l, struct slice name)
 {
-	json_write_key(out, key);
-	json_open_object(out);
+	const struct strings *env = &l->values.task->spec.container_spec->env;
+
+	for (uint32_t i = env->count; i > 0; i--) {
+		struct slice rest = slice_of(env->items[i - 1]);
+
+		if (slice_equal(slice_cut(&rest, '='), name) && rest.data)
+			return slice_of(template_expand(&l->worker->fx->arena, &l->values,
+							rest.data, NULL));
+	}
+	return SLICE("");
+}
+
+/* Lends the data, so that no copy of a secret stays in memory. */
+static struct slice look_up_text(void *context, struct slice function, struct slice name)
+{
+	struct lookup *l = context;
+	const struct container_spec *c = l->values.task->spec.container_spec;
+	const struct list *all = slice_is(function, "secret") ? &c->secrets : &c->configs;
+
+	if (slice_is(function, "env"))
+		return look_up_variable(l, name);
 	for (uint32_t i = 0; i < all->count; i++) {
 		const struct payload_reference *r = LIST_AT(all, struct payload_reference, i);
-		const struct worker_payload *p = map_get(&w->payloads, slice_of(r->id));
+		const struct worker_payload *p = map_get(&l->worker->payloads, slice_of(r->id));
 
-		if (p)
-			json_put_slice(out, r->file->name, buf_slice(&p->data));
+		if (p && slice_is(name, r->file->name))
+			return buf_slice(&p->data);
 	}
-	json_close_object(out);
+	return (struct slice){ NULL, 0 };
 }
 
-/* The variables may be templates themselves; they were checked when the service was created. */
-static void put_variables(struct worker *w, struct json_writer *out,
-			  const struct template_values *values, const struct strings *env)
-{
-	struct map all;
-
-	map_init(&all);
-	for (uint32_t i = 0; i < env->count; i++) {
-		const char *text = template_expand(&w->fx->arena, values, env->items[i], NULL);
-		struct slice value = slice_of(text ? text : env->items[i]);
-		struct slice name = slice_cut(&value, '=');
-
-		map_set(&all, name, (void *)(uintptr_t)(value.data ? value.data : ""));
-	}
-	json_write_key(out, "env");
-	json_open_object(out);
-	for (struct map_entry *e = map_first(&all); e; e = map_next(e))
-		json_put_str(out, e->key.data, e->value);
-	json_close_object(out);
-	map_done(&all);
-}
-
-static const struct json *template_lookups(struct worker *w, const struct template_values *values)
-{
-	const struct container_spec *c = values->task->spec.container_spec;
-	const struct json *root = NULL;
-	struct json_writer out;
-	struct buf text;
-
-	buf_init(&text, JSON_TEXT_MAX);
-	json_begin(&out, &text);
-	json_open_object(&out);
-	put_contents(w, &out, "secret", &c->secrets);
-	put_contents(w, &out, "config", &c->configs);
-	put_variables(w, &out, values, &c->env);
-	json_close_object(&out);
-	if (text.failed || json_parse(&w->fx->arena, buf_slice(&text), &root, NULL) < 0)
-		root = NULL;
-	if (text.len)
-		mem_wipe(text.data, text.len);
-	buf_done(&text);
-	return root;
-}
-
-/* Replaces *content by what its template gives for the task. 0, or an error with msg. */
-static int expand_payload(struct worker *w, const struct worker_task *t, struct slice *content,
-			  struct errmsg *msg)
+/* Sets *content to what the template gives for the task. 0, or an error with msg. */
+static int expand_payload(struct worker *w, const struct worker_task *t, struct slice text,
+			  struct slice *content, struct errmsg *msg)
 {
 	const struct template_node node = task_template_node(w);
-	const struct template_values values = {
-		t->spec, task_name(&w->fx->arena, t->spec), &node, 0,
+	size_t work = 0;
+	struct lookup lookup = {
+		w, { t->spec, task_name(&w->fx->arena, t->spec), &node, 0, &work },
 	};
 	struct template_data data = {
-		.dot = template_task(&w->fx->arena, &values), .maps = "Labels",
-		.lookups = template_lookups(w, &values),
+		.dot = template_task(&w->fx->arena, &lookup.values), .maps = "Labels",
+		.lookup = look_up_text, .context = &lookup,
 	};
 	struct buf out;
 	int err;
 
 	buf_init(&out, CONFIG_DATA_MAX);
-	err = template_run(&w->fx->arena, *content, &data, &out, msg);
+	(void)buf_reserve(&out, CONFIG_DATA_MAX);	/* growing would leave copies */
+	err = template_run(&w->fx->arena, text, &data, &out, msg);
 	if (err == 0)
 		*content = arena_copy(&w->fx->arena, buf_slice(&out));
-	if (out.len)
-		mem_wipe(out.data, out.len);
-	buf_done(&out);
+	buf_wipe(&out);
 	return err;
 }
 
-/* Fills in files from the references. A template may contain secrets, so its result is one, too.
+/* Fills in files with copies, which the daemon wipes. The result of a template counts as a secret.
  * 0; ERR_NOT_FOUND: the data is missing; or ERR_INVALID or ERR_LIMIT with msg. */
 static int fill_files(struct worker *w, const struct worker_task *t, const struct list *all,
 		      struct task_file *files, struct errmsg *msg)
@@ -214,18 +194,19 @@ static int fill_files(struct worker *w, const struct worker_task *t, const struc
 
 		if (!p)
 			return ERR_NOT_FOUND;
-		files[i] = (struct task_file){ .content = buf_slice(&p->data),
-					       .mode = (uint32_t)r->file->mode & 07777,
+		files[i] = (struct task_file){ .mode = (uint32_t)r->file->mode & 0777,
 					       .is_secret = is_secret || p->is_template };
 		if (read_id(r->file->uid, &files[i].uid) < 0 ||
 		    read_id(r->file->gid, &files[i].gid) < 0)
 			return errmsg_set(msg, ERR_INVALID,
 					  "the owner of a secret or config must be a number");
 		if (p->is_template) {
-			int err = expand_payload(w, t, &files[i].content, msg);
+			int err = expand_payload(w, t, buf_slice(&p->data), &files[i].content, msg);
 
 			if (err < 0)
 				return errmsg_prefix(msg, err, "%s", r->name ? r->name : r->id);
+		} else {
+			files[i].content = arena_copy(&w->fx->arena, buf_slice(&p->data));
 		}
 	}
 	return 0;
@@ -240,6 +221,8 @@ int payloads_write(struct worker *w, struct worker_task *t, struct errmsg *msg)
 
 	if (err == 0)
 		err = fill_files(w, t, &c->configs, files + c->secrets.count, msg);
+	for (uint32_t i = 0; i < count && err < 0; i++)
+		mem_wipe((char *)(uintptr_t)files[i].content.data, files[i].content.len);
 	if (err < 0)
 		return err;
 	effects_add(w->fx, EFFECT_TASK_FILES)->task_files = (struct effect_task_files){

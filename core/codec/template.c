@@ -9,7 +9,8 @@
 
 enum {
 	VARIABLES_MAX = 32,
-	WORK_MAX = 16 * 1024 * 1024,	/* bytes that all functions of one text may give */
+	WORK_MAX = 16 * 1024 * 1024,	/* bytes that are read or allocated */
+	ACTION_WORK = 128,		/* what an action counts besides */
 };
 
 enum block_kind { BLOCK_IF, BLOCK_WITH, BLOCK_RANGE };
@@ -39,19 +40,19 @@ struct run {
 	int active;		/* what comes next is carried out */
 	int trims;		/* the last action ended with -}} */
 	struct value dot, root;
-	const struct json *lookups;
+	const struct template_data *data;
+	const char *why;	/* of the last error, without the quoted part */
 	struct block blocks[TEMPLATE_DEPTH_MAX];
 	unsigned depth, steps, variable_count;
 	struct variable variables[VARIABLES_MAX];
-	size_t work;
-	enum template_missing missing;
-	const char *maps;
+	size_t work, arena_start;
 	struct buf *out;
 	struct errmsg *msg;
 };
 
 static int refuse_part(struct run *r, struct slice what, const char *why)
 {
+	r->why = why;
 	return errmsg_set(r->msg, ERR_INVALID, "template: \"%.*s\" %s", SLICE_SHOWN(what), why);
 }
 
@@ -95,11 +96,9 @@ static size_t quoted_length(struct slice s)
 	return 0;
 }
 
-/* A range can repeat a long name often, so this counts. */
-static const char *copy_member_name(struct run *r, struct slice name)
+static size_t work_so_far(const struct run *r)
 {
-	r->work += name.len;
-	return arena_str(r->arena, name);
+	return r->work + (r->arena->used - r->arena_start);
 }
 
 /* ---- operands ------------------------------------------------------------------ */
@@ -116,11 +115,11 @@ static int cut_members(struct run *r, struct slice *rest, struct value *v)
 
 		*rest = slice_behind(*rest, 1);
 		name = cut_name(rest);
-		node = json_get(node, copy_member_name(r, name));
-		if (!node && r->missing == TEMPLATE_MISSING_FAILS && !is_map)
+		node = json_get(node, arena_str(r->arena, name));
+		if (!node && r->data->missing == TEMPLATE_MISSING_FAILS && !is_map)
 			return refuse_part(r, (struct slice){ whole.data,
 				(size_t)(rest->data - whole.data) }, "is not there");
-		is_map = r->maps && slice_is(name, r->maps);
+		is_map = r->data->maps && slice_is(name, r->data->maps);
 		*v = value_of_node(node);
 	}
 	return 0;
@@ -168,9 +167,10 @@ static int cut_variable(struct run *r, struct slice *rest, struct value *v)
 	return cut_members(r, rest, v);
 }
 
-static const struct json *find_lookup(struct run *r, struct slice name)
+static int is_lookup(const struct run *r, struct slice name)
 {
-	return r->lookups ? json_get(r->lookups, copy_member_name(r, name)) : NULL;
+	return r->data->lookup &&
+	       (slice_is(name, "env") || slice_is(name, "secret") || slice_is(name, "config"));
 }
 
 static int cut_word(struct run *r, struct slice *rest, struct value *v)
@@ -188,7 +188,7 @@ static int cut_word(struct run *r, struct slice *rest, struct value *v)
 		*v = value_of_bool(slice_is(name, "true"));
 	else if (slice_is(name, "nil"))
 		*v = value_of_node(NULL);
-	else if (function_exists(name) || (name.len && find_lookup(r, name)))
+	else if (function_exists(name) || is_lookup(r, name))
 		*v = (struct value){ .kind = VALUE_FUNCTION, .text = name };
 	else
 		return refuse_part(r, name.len ? name : whole, "is not a known function");
@@ -234,14 +234,15 @@ static int add_command_word(struct run *r, struct command *c, const struct value
 /* Calls {{env "A"}} and the like. */
 static int run_lookup(struct run *r, const struct command *c, struct value *out)
 {
-	const struct json *node = find_lookup(r, c->words[0].text);
+	struct slice text;
 
 	if (c->count != 2)
 		return refuse_part(r, c->words[0].text, "takes one value");
-	node = json_get(node, copy_member_name(r, c->words[1].text));
-	if (!node)
+	text = r->data->lookup(r->data->context, c->words[0].text, c->words[1].text);
+	if (!text.data)
 		return refuse_part(r, c->words[1].text, "does not exist for this task");
-	*out = value_of_node(node);
+	r->work += text.len;
+	*out = value_of_text(text);
 	return 0;
 }
 
@@ -257,13 +258,13 @@ static int run_template_command(struct run *r, struct command *c, struct value *
 			refuse_part(r, c->words[0].text, "is not a function");
 	}
 	err = c->is_piped ? add_command_word(r, c, &c->piped) : 0;
-	if (err == 0 && find_lookup(r, c->words[0].text))
+	if (err == 0 && is_lookup(r, c->words[0].text))
 		return run_lookup(r, c, out);
 	if (err == 0)
 		err = function_call(r->arena, c->words[0].text, c->words + 1, c->count - 1, out,
 				    r->msg);
-	r->work += err == 0 ? out->text.len : 0;
-	return err == 0 && r->work > WORK_MAX ? refuse_size(r, "it makes too much text") : err;
+	return err == 0 && work_so_far(r) > WORK_MAX ? refuse_size(r, "it makes too much text") :
+						       err;
 }
 
 /* The sign at the start of *rest, which is no operand: ( ) or |. */
@@ -482,7 +483,7 @@ static int run_action(struct run *r, struct slice text)
 {
 	struct slice rest = text, word = cut_name(&rest);
 
-	if (++r->steps > TEMPLATE_STEPS_MAX || r->work > WORK_MAX)
+	if (++r->steps > TEMPLATE_STEPS_MAX || work_so_far(r) > WORK_MAX)
 		return refuse_size(r, "it carries out too many actions");
 	if (slice_is(word, "if"))
 		return open_block(r, BLOCK_IF, rest);
@@ -542,6 +543,7 @@ static int run_text(struct run *r)
 		if (n == action.len)
 			return refuse_part(r, slice_behind(rest, plain), "has no closing }}");
 		r->at += plain + 2 + n + 2;
+		r->work += plain + n + ACTION_WORK;
 		r->trims = n > 1 && action.data[n - 1] == '-' && action.data[n - 2] == ' ';
 		action = (struct slice){ action.data + trims, n - (size_t)trims };
 		action.len -= r->trims && action.len;
@@ -559,12 +561,20 @@ static int run_text(struct run *r)
 int template_run(struct arena *a, struct slice text, const struct template_data *data,
 		 struct buf *out, struct errmsg *msg)
 {
-	struct run *r = arena_new(a, sizeof(*r));
-
-	*r = (struct run){
+	struct run r = {
 		.arena = a, .text = text, .active = 1, .dot = value_of_node(data->dot),
-		.root = value_of_node(data->dot), .missing = data->missing,
-		.maps = data->maps, .lookups = data->lookups, .out = out, .msg = msg,
+		.root = value_of_node(data->dot), .data = data, .out = out, .msg = msg,
+		.why = "does not suit its function", .arena_start = a->used,
+		.work = data->work ? *data->work : 0,
 	};
-	return run_text(r);
+	int err = run_text(&r);
+	unsigned line = 1;
+
+	if (data->work)
+		*data->work = work_so_far(&r);
+	if (err != ERR_INVALID || !data->lookup)
+		return err;
+	for (size_t i = 0; i < r.at; i++)
+		line += text.data[i] == '\n';
+	return errmsg_set(msg, err, "template: line %u: a word %s", line, r.why);
 }

@@ -15,6 +15,7 @@ struct create {
 	const struct container_spec *spec;
 	const char *files_dir;
 	struct template_values values;
+	size_t template_work;
 	struct errmsg *msg;
 	int err;
 };
@@ -25,6 +26,7 @@ static const char *fill_template(struct create *c, const char *text, int json)
 	const char *out;
 
 	values.json = json;
+	values.work = &c->template_work;
 	out = template_expand(c->a, &values, text, c->err ? NULL : c->msg);
 	if (out)
 		return out;

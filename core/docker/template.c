@@ -125,7 +125,8 @@ static int expand_json(struct arena *a, const struct template_data *data, struct
 const char *template_expand(struct arena *a, const struct template_values *values,
 			    const char *text, struct errmsg *msg)
 {
-	struct template_data data = { .missing = TEMPLATE_MISSING_FAILS, .maps = "Labels" };
+	struct template_data data = { .maps = "Labels", .work = values->work };
+	size_t used = a->used;
 	const char *result = NULL;
 	struct buf out;
 	int err;
@@ -141,6 +142,8 @@ const char *template_expand(struct arena *a, const struct template_values *value
 	else if (err == 0)
 		result = arena_str(a, buf_slice(&out));
 	buf_done(&out);
+	if (values->work)
+		*values->work += a->used - used;
 	return result;
 }
 

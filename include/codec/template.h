@@ -30,9 +30,11 @@ struct template_data {
 	const struct json *dot;
 	enum template_missing missing;
 	const char *maps;	/* what is missing in members of this name is empty; or NULL */
-	/* An object of objects, or NULL. Each member adds a function of one argument, which returns
-	 * the member of that name: {"env": {"A": "1"}} makes {{env "A"}} write 1. */
-	const struct json *lookups;
+	/* Adds the functions env, secret and config; or NULL. Returns the text with that name, or a
+	 * slice without data. With it, errors name a line and quote nothing: it may be secret. */
+	struct slice (*lookup)(void *context, struct slice function, struct slice name);
+	void *context;
+	size_t *work;	/* counts for several texts that share one limit, from 0; or NULL */
 };
 
 /*

@@ -18,6 +18,7 @@ struct template_values {
 	const char *task_name;
 	const struct template_node *node;
 	int json;	/* text is JSON: only the strings in it are templates */
+	size_t *work;	/* as in struct template_data: one limit for all texts of a task */
 };
 
 /*

@@ -8,6 +8,12 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
+static struct slice look_up_own_name(void *context, struct slice function, struct slice name)
+{
+	(void)context;
+	return slice_is(function, "config") ? (struct slice){ NULL, 0 } : name;
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct slice text = { (const char *)data, size }, first = slice_cut(&text, '\n');
@@ -20,7 +26,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	arena_init(&a);
 	buf_init(&out, 1 << 16);
 	if (json_parse(&a, first, &values.dot, &msg) == 0) {
-		values.lookups = values.dot;
+		values.lookup = size % 2 ? look_up_own_name : NULL;
 		if (template_run(&a, text, &values, &out, &msg) < 0)
 			fuzz_require(slice_has_prefix(slice_of(msg.text), "template: ") &&
 				     !strchr(msg.text, '\n'));

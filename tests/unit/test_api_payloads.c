@@ -229,3 +229,17 @@ TEST(a_manual_rollback_uses_the_newest_data_if_the_old_is_gone)
 	CHECK_STR(id_in_web(&web->spec), find_stored(OBJECT_SECRET, "key")->meta.id);
 	api_fake_done(&fake);
 }
+
+/* A former bug: lists were not counted, and each variable had a limit of its own. */
+TEST(the_templates_of_a_service_share_one_limit)
+{
+#define COSTLY \
+	"\"A={{$a := printf `%150s` ``}}{{range split $a ` `}}{{$b := split $a ` `}}{{end}}\""
+#define WITH(env) "{\"Name\":\"t\",\"TaskTemplate\":{\"ContainerSpec\":{\"Image\":\"b\"," \
+	"\"Env\":[" env "]}}}"
+#define FOUR COSTLY "," COSTLY "," COSTLY "," COSTLY
+	api_fake_init(&fake);
+	CHECK_INT(api_fake_call(&fake, "POST", "/services/create", WITH(FOUR "," FOUR)), 400);
+	CHECK_INT(api_fake_call(&fake, "POST", "/services/create", WITH(COSTLY)), 201);
+	api_fake_done(&fake);
+}

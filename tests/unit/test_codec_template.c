@@ -9,7 +9,6 @@
 static const char values[] =
 	"{'Name':'web','Empty':'','Zero':0,'Slot':'2','N':3,'Yes':true,'Null':null,"
 	"'Labels':{'a.b':'x','c':'y'},'Ports':[{'P':80,'T':'tcp'},{'P':53,'T':'udp'}],'None':[]}";
-static const char lookups[] = "{'env':{'A':'1'},'secret':{'key':'s3'}}";
 
 /* Returns the text that a template gives, or "!" and the error. */
 static const char *evaluate_template(struct arena *a, struct slice text,
@@ -22,7 +21,6 @@ static const char *evaluate_template(struct arena *a, struct slice text,
 
 	buf_init(&b, 4096);
 	if (json_parse(a, slice_of(quotes(a, values)), &data.dot, &msg) < 0 ||
-	    json_parse(a, slice_of(quotes(a, lookups)), &data.lookups, &msg) < 0 ||
 	    template_run(a, text, &data, &b, &msg) < 0)
 		out = arena_printf(a, "!%s", msg.text);
 	else
@@ -66,7 +64,6 @@ TEST(values_and_blocks)
 		{ "{{index .Labels \"a.b\"}}{{index .Labels \"no\"}}{{(index .Ports 1).T}}",
 		  "xudp" },
 		{ "{{`}}`}}{{\"}}\"}}", "}}}}" }, { "{{.Labels}} {{.N}}", "map[a.b:x c:y] 3" },
-		{ "{{env \"A\"}}{{secret \"key\"}}", "1s3" },
 	};
 
 	CHECK_ALL(pairs, TEMPLATE_MISSING_FAILS);
@@ -105,7 +102,6 @@ TEST(errors_are_one_line)
 		{ "{{(1}}", "!template: \"(\" is not closed" },
 		{ "{{1)}}", "!template: \")\" closes nothing" },
 		{ "{{$y}}", "!template: \"y\" is not a variable" },
-		{ "{{env \"B\"}}", "!template: \"B\" does not exist for this task" },
 		{ "{{not}}", "!template: not has too few or too many values" },
 		{ "{{range .Name}}{{end}}", "!template: \" .Name\" is not a list or an object" },
 	};

@@ -189,7 +189,7 @@ TEST(templates)
 {
 	static const struct template_node node = { "n1", "h\"o", "linux", "arm64" };
 	struct task t = { .meta.id = "t1", .service_id = "s1", .service_name = "web", .slot = 3 };
-	struct template_values v = { &t, "web.3.t1", &node, 0 };
+	struct template_values v = { &t, "web.3.t1", &node, 0, NULL };
 	struct label label = { "l.1", "x" };
 	struct errmsg msg = { { 0 } };
 	static const struct {

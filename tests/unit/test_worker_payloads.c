@@ -57,7 +57,7 @@ static struct fake_status *run_with_config(const char *text)
 	t = fake_task(&node, "t1", TASK_RUNNING);
 	t->container_spec = &spec;
 	fake_start(&node);
-	send_payload("s1", "{{s3", 0);
+	send_payload("s1", "{{\377s3", 0);
 	send_payload("c1", text, 1);
 	fake_complete(&node);
 	fake_run(&node, 500);
@@ -69,17 +69,17 @@ TEST(a_config_can_be_a_template)
 	struct fake_status *t = run_with_config("{{.Service.Name}}.{{.Task.Slot}} {{env \"A\"}} "
 		"{{secret \"key\"}}{{if eq .Node.ID \"x\"}}no{{end}}");
 
-	CHECK_STR(node.files, "{{s3\nweb.1 1 {{s3\n");
+	CHECK_STR(node.files, "{{\377s3\nweb.1 1 {{\377s3\n");
 	CHECK_INT(node.secret_files, 2);	/* this config contains a secret */
 	CHECK_INT(t->state, TASK_RUNNING);
 	fake_done(&node);
 }
 
-TEST(an_error_in_a_template_is_the_tasks_error)
+TEST(an_error_in_a_template_is_the_tasks_error_and_quotes_no_secret)
 {
-	struct fake_status *t = run_with_config("{{secret \"gone\"}}");
+	struct fake_status *t = run_with_config("\n{{secret (secret \"key\")}}");
 
-	CHECK_STR(t->err, "a: template: \"gone\" does not exist for this task");
+	CHECK_STR(t->err, "a: template: line 2: a word does not exist for this task");
 	CHECK(t->state > TASK_RUNNING);
 	fake_done(&node);
 }

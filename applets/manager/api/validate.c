@@ -161,7 +161,8 @@ static int check_templates(struct arena *a, const struct container_spec *spec, s
 	static const struct template_node node = { "id", "host", "linux", "x86_64" };
 	static const struct task task = { .meta.id = "id", .service_id = "id",
 					  .service_name = "name", .slot = 1 };
-	const struct template_values values = { &task, "name.1.id", &node, 0 };
+	size_t work = 0;
+	const struct template_values values = { &task, "name.1.id", &node, 0, &work };
 	struct errmsg why = { { 0 } };
 
 	if (spec->hostname && !template_expand(a, &values, spec->hostname, &why))
