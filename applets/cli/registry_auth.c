@@ -9,8 +9,9 @@ static const char *registry_of(struct arena *a, const char *image)
 {
 	struct slice rest = slice_of(image), first = slice_cut(&rest, '/');
 
-	if (!rest.data || !(slice_is(first, "localhost") || memchr(first.data, '.', first.len) ||
-			    memchr(first.data, ':', first.len)))
+	if (!rest.data || slice_is(first, "docker.io") ||
+	    !(slice_is(first, "localhost") || memchr(first.data, '.', first.len) ||
+	      memchr(first.data, ':', first.len)))
 		return "https://index.docker.io/v1/";
 	return arena_str(a, first);
 }
@@ -91,6 +92,14 @@ int registry_auth_query(struct cli *cli, const char *image, const char **query,
 	if (err < 0)
 		return errmsg_prefix(msg, err, "%s", path);
 	login = json_get(json_get(root, "auths"), registry);
+	/* Older clients write a URL. */
+	for (const struct json *e = json_first(json_get(root, "auths")); e && !login;
+	     e = json_next(e)) {
+		struct slice rest = slice_of(strstr(json_key(e).data, "//"));
+
+		rest = rest.len ? slice_skip(rest, 2) : rest;
+		login = slice_is(slice_cut(&rest, '/'), registry) ? e : NULL;
+	}
 	if (json_get(root, "credsStore") || json_get(json_get(root, "credHelpers"), registry))
 		return errmsg_set(msg, ERR_UNSUPPORTED, "%s: the credentials are in another "
 			"program, which swarmbox does not ask: use 'docker --config FOLDER login' "

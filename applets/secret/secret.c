@@ -177,7 +177,7 @@ struct rotate_options {
 
 /* Sends the new data with everything else that the object has now. */
 static int send_rotation(struct cli *cli, const struct noun *noun, struct slice data,
-			 struct errmsg *msg)
+			 const char **name, struct errmsg *msg)
 {
 	const struct json *object, *spec;
 	uint64_t version = 0;
@@ -193,7 +193,8 @@ static int send_rotation(struct cli *cli, const struct noun *noun, struct slice 
 	buf_init(&body, CLI_TEXT_MAX);
 	json_begin(&w, &body);
 	json_open_object(&w);
-	put_name_and_data(&w, json_text(cli->arena, spec, "Name"), data);
+	*name = json_text(cli->arena, spec, "Name");
+	put_name_and_data(&w, *name, data);
 	for (const struct json *m = json_first(spec); m; m = json_next(m)) {
 		if (slice_is(json_key(m), "Name") || slice_is(json_key(m), "Data"))
 			continue;
@@ -224,7 +225,7 @@ static int service_has(const struct json *service, const struct noun *noun, cons
 	return 0;
 }
 
-static int wait_for_users(struct cli *cli, const struct noun *noun, int quiet)
+static int wait_for_users(struct cli *cli, const struct noun *noun, const char *name, int quiet)
 {
 	const struct json *services;
 	struct errmsg msg = { { 0 } };
@@ -235,7 +236,7 @@ static int wait_for_users(struct cli *cli, const struct noun *noun, int quiet)
 		return cli_failed(cli, &msg);
 	names = arena_array(cli->arena, json_count(services) + 1, sizeof(*names));
 	for (const struct json *s = json_first(services); s; s = json_next(s))
-		if (service_has(s, noun, cli->args[0]))
+		if (service_has(s, noun, name))
 			names[n++] = json_text(cli->arena, json_get(s, "Spec"), "Name");
 	return progress_wait(cli, names, n, quiet);
 }
@@ -243,6 +244,7 @@ static int wait_for_users(struct cli *cli, const struct noun *noun, int quiet)
 static int rotate_noun(struct cli *cli, const struct noun *noun)
 {
 	const struct rotate_options *o = cli->options;
+	const char *name = "";	/* the argument may be an id */
 	struct errmsg msg = { { 0 } };
 	struct buf data;
 	int err;
@@ -250,14 +252,15 @@ static int rotate_noun(struct cli *cli, const struct noun *noun)
 	buf_init(&data, CLI_TEXT_MAX);
 	err = read_data(cli, noun, cli->arg_count > 1 ? cli->args[1] : "-", &data, &msg);
 	if (err == 0)
-		err = send_rotation(cli, noun, buf_slice(&data), &msg);
+		err = send_rotation(cli, noun, buf_slice(&data), &name, &msg);
 	if (data.len)
 		mem_wipe(data.data, data.len);
 	buf_done(&data);
 	if (err < 0)
 		return cli_failed(cli, &msg);
 	cli_printf(cli, CLI_OUT, "%s\n", cli->args[0]);
-	return o->detach == OPTION_YES ? 0 : wait_for_users(cli, noun, o->quiet == OPTION_YES);
+	return o->detach == OPTION_YES ? 0 :
+		wait_for_users(cli, noun, name, o->quiet == OPTION_YES);
 }
 
 /* ---- inspect --pretty -------------------------------------------------------------- */

@@ -25,9 +25,11 @@ trap 'kill $server; lab_leave' EXIT
 
 with_login() { x 1 env DOCKER_CONFIG="$login" "$@"; }
 task() { d "$1" ps -q --filter label=com.docker.swarm.service.name="$2"; }
+# The password, also in base64 at each of the three offsets.
+forms="s3same|czNzYW1l|Mzc2FtZ|zM3NhbW"
 # traces I: files on host I that hold the login.
 traces() {
-	x "$1" grep -rlaE 's3same|bWU6czNzYW1l|InMzc2FtZS' /run /var/lib/swarmbox /var/lib/docker /var/log 2>/dev/null
+	x "$1" grep -rlaE "$forms" /run /var/lib/swarmbox /var/lib/docker /var/log 2>/dev/null
 	true
 }
 
@@ -74,7 +76,7 @@ check "a deploy starts new tasks" deploy
 check "with the new image" is two version
 check "deploying once more changes nothing" deploy
 check "it stays" is two version
-check "it is not in the API" not has 'czNzYW1l|s3same' sb 1 service inspect web
+check "it is not in the API" not has "$forms" sb 1 service inspect web
 check "nor on the worker's disk" is "" traces 2
 check "nor on another one's" is "" traces 3
 check "nor unsealed on the manager's" is "" traces 1

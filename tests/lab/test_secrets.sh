@@ -25,7 +25,7 @@ task() { d "$1" ps -q --filter label=com.docker.swarm.service.name="$2"; }
 # read_in I SERVICE PATH: the file in the service's container on host I.
 read_in() { d "$1" exec "$(task "$1" "$2")" cat "$3"; }
 # traces I: files on host I that hold the secret, but for those of the log, which is sealed.
-traces() { x "$1" grep -rlaF "$text" /run /var/lib/swarmbox /var/lib/docker /etc 2>/dev/null; true; }
+traces() { x "$1" grep -rlaF -e "$text" -e "$(printf %s "$text" | base64)" /run /var/lib/swarmbox /var/lib/docker /etc 2>/dev/null; true; }
 
 check "a swarm of two" sb 1 init --advertise-addr "$("$LAB" ip 1)"
 check "a worker" sb 2 join --token "$(sb 1 swarm join-token -q worker)" "$("$LAB" ip 1)"
@@ -55,7 +55,8 @@ check "one in use stays" fails "secret 'key' is in use by the following service:
 
 echo "-- and nowhere else"
 check "not on the manager's disk" is "" traces 1
-check "on the worker in the task's files alone" has '^/run/swarmbox/tasks/[a-z0-9]+/[01]$' traces 2
+check "on the worker in the task's files alone" is "0 1" \
+	eval 'traces 2 | sed "s,^/run/swarmbox/tasks/[a-z0-9]*/,," | sort | xargs'
 check "which are in memory" is tmpfs x 2 stat -f -c %T /run/swarmbox/tasks
 check "not in what inspect shows" not has "$text" d 2 inspect "$(task 2 web)"
 check "not in arguments or environment" is "" x 2 sh -c \
@@ -107,6 +108,11 @@ check "other content" x 1 sh -c "echo good-2 | $SWARMBOX secret rotate word"
 check "reaches the task" is good-2 read_in 2 safe /run/secrets/word
 check "wrong content" has 'was rolled back' x 1 sh -c "echo bad | $SWARMBOX secret rotate word"
 check "leaves the service with the content before" eventually 10 is good-2 read_in 2 safe /run/secrets/word
+if [ -n "${SLOW:-}" ]; then
+	check "wrong content twice in a row, by the id" has 'was rolled back' x 1 sh -c "echo bad-1 | $SWARMBOX secret rotate -d word
+		echo bad-2 | $SWARMBOX secret rotate \$($SWARMBOX secret ls -qf name=word)"
+	check "leads back to the good content, too" eventually 30 is good-2 read_in 2 safe /run/secrets/word
+fi
 check "it goes, too" sb 1 service rm safe
 check "with its secret" sb 1 secret rm word
 

@@ -25,7 +25,7 @@ static const struct table *spec_table(enum object_kind kind)
 static int is_listed(const struct payload *p, const struct filters *f)
 {
 	return !p->replaced && filters_prefix(f, "id", p->meta.id) &&
-	       filters_within(f, "name", p->spec.name) &&
+	       filters_prefix(f, "name", p->spec.name) &&
 	       filters_exact(f, "names", p->spec.name) &&
 	       filters_labels(f, "label", &p->spec.labels);
 }

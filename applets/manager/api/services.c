@@ -263,6 +263,14 @@ static int check_unchangeable(struct call *c, const struct service_spec *old,
 	return 0;
 }
 
+static int is_rotation_open(const struct call *c, const struct service *s)
+{
+	int state = s->update_status ? s->update_status->state : UPDATE_UPDATING;
+
+	return (state == UPDATE_UPDATING || state == UPDATE_PAUSED) &&
+	       payload_is_rotating(c->before ? c->before : c->turn->state, s);
+}
+
 /* An earlier request of the same batch may have changed the service, too: then the spec before the
  * batch is the one to return to. */
 void service_change(struct call *c, const struct service *stored, const struct service_spec *spec,
@@ -284,6 +292,11 @@ void service_change(struct call *c, const struct service *stored, const struct s
 	service.previous_spec = &previous;
 	service.replaces_spec = 1;
 	service.rebalancing_since = 0;
+	/* The way back leads to the last content that has worked. */
+	if (!rollback && is_rotation_open(c, before ? before : stored)) {
+		service.previous_spec = (before ? before : stored)->previous_spec;
+		service.replaces_spec = 0;
+	}
 	service.endpoint = *endpoint;
 	service.job_status = next_run(c, stored, spec);
 	service.update_status = rollback ? &manual : NULL;

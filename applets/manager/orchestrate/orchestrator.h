@@ -109,6 +109,8 @@ struct list *payload_references(const struct task_spec *spec, enum object_kind k
 /* Returns 1 if the service names this secret or config, now or in the spec to which its update may
  * return. */
 int payload_in_service(const struct service *s, enum object_kind kind, const char *id);
+/* Returns 1 if the service's update gives it new data of a secret or config. */
+int payload_is_rotating(const struct state *s, const struct service *service);
 
 /* Returns a task that uses this network and should keep running; NULL if no such task exists. */
 const struct task *network_task(const struct state *s, const char *network_id);

@@ -35,10 +35,14 @@ int payload_in_service(const struct service *s, enum object_kind kind, const cha
 		payload_in_spec(&s->previous_spec->task_template, kind, id));
 }
 
-static int payload_is_needed(const struct state *s, enum object_kind kind, const char *id)
+static int payload_is_needed(const struct pass *turn, enum object_kind kind, const char *id)
 {
+	const struct state *s = turn->state;
+
 	for (struct map_entry *e = state_first(s, OBJECT_SERVICE); e; e = map_next(e)) {
-		if (payload_in_service(state_entry(e), kind, id))
+		/* This pass may begin an update that needs the data; the next pass sees that. */
+		if (payload_in_service(state_entry(e), kind, id) ||
+		    txn_touches(turn->txn, OBJECT_SERVICE, e->key.data))
 			return 1;
 	}
 	for (struct map_entry *e = state_first(s, OBJECT_TASK); e; e = map_next(e)) {
@@ -66,7 +70,7 @@ int payloads_run(struct pass *turn)
 					turn->next_ns = end_ns;
 				continue;
 			}
-			if (!p->replaced || payload_is_needed(turn->state, kinds[i], p->meta.id))
+			if (!p->replaced || payload_is_needed(turn, kinds[i], p->meta.id))
 				continue;
 			if (!txn_has_room(turn->txn, 1))
 				return 1;

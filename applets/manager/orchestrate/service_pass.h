@@ -124,8 +124,6 @@ const char *start_order_update(struct service_pass *sc);
 /* Removes secrets and configs that have been replaced, as soon as no task uses them, and staged
  * data whose time is over. Returns 1 if the transaction had no room for all. */
 int payloads_run(struct pass *turn);
-/* Returns 1 if the service's update gives it new data of a secret or config. */
-int payload_is_rotating(const struct state *s, const struct service *service);
 
 /* ---- newcomers.c ---- */
 
