@@ -25,7 +25,7 @@ int environment_next(struct environment *e, struct slice *name, struct slice *va
 			continue;
 		if (slice_find(line, '\0') < line.len)
 			return line_error(e, msg, "contains a NUL byte");
-		*value = line;
+		*value = slice_skip(line, slice_has_prefix(line, "export ") ? 7 : 0);
 		*name = slice_cut(value, '=');
 		if (name->len == 0)
 			return line_error(e, msg, "has no name");

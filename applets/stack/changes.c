@@ -39,7 +39,7 @@ static int is_nothing(const struct json *node)
 
 struct walk {
 	struct arena *arena;
-	const struct json *networks;
+	const struct plan_state *state;
 	struct map *lines;	/* "PATH: VALUE" */
 	int hides_data;		/* of a secret: the API does not return it */
 	char path[PATH_SHOWN];
@@ -72,12 +72,16 @@ static void add_member_line(struct walk *w, size_t length, const struct json *no
 
 	if (is_nothing(node) || (is_data && w->hides_data))
 		return;
-	if (ends_with(w->path, length, "ConfigID") || ends_with(w->path, length, "SecretID"))
-		return;		/* the manager adds the ids */
+	/* The manager adds the ids. After a rollback a service has an id that no list shows. */
+	if (text.data && (ends_with(w->path, length, "ConfigID") ||
+			  ends_with(w->path, length, "SecretID")) &&
+	    (plan_find_listed(w->state->payloads[PAYLOAD_SECRET], text.data) ||
+	     plan_find_listed(w->state->payloads[PAYLOAD_CONFIG], text.data)))
+		return;
 	buf_init(&line, JSON_TEXT_MAX);
 	buf_printf(&line, "%.*s: ", (int)length, w->path);
 	if (json_type(node) == JSON_STRING && ends_with(w->path, length, ".Target"))
-		text = name_of_network(w->networks, text);
+		text = name_of_network(w->state->networks, text);
 	json_begin(&json, &line);
 	if (is_data)
 		buf_printf(&line, "content %016llx", (unsigned long long)hash_text(text));
@@ -152,7 +156,7 @@ static void compare_specs(struct arena *a, const struct plan_step *step,
 			  const struct plan_state *state, struct buf *out)
 {
 	struct map had, gets;
-	struct walk w = { .arena = a, .networks = state->networks, .lines = &had };
+	struct walk w = { .arena = a, .state = state, .lines = &had };
 	const struct json *after = NULL;
 	struct buf lines;
 

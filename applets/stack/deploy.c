@@ -32,21 +32,21 @@ static int load_memory(struct loader *l, const struct yaml *value, void *to)
 }
 
 #define LIMIT(name_, load_, member) \
-	{ name_, load_, offsetof(struct resource_limits, member), KEY_LOAD, NULL }
+	{ name_, load_, offsetof(struct resource_limits, member), KEY_LOAD }
 
 static const struct key limit_keys[] = {
 	LIMIT("cpus", load_cpus, nano_cpus),
 	LIMIT("memory", load_memory, memory_bytes),
 	LIMIT("pids", value_integer, pids),
-	{ NULL, NULL, 0, KEY_LOAD, NULL },
+	{ NULL },
 };
 
 /* ---- generic resources: - discrete_resource_spec: {kind: gpu, value: 2} -------- */
 
 static const struct key discrete_keys[] = {
-	{ "kind", value_text, offsetof(struct discrete_resource, kind), KEY_LOAD, NULL },
-	{ "value", value_integer, offsetof(struct discrete_resource, value), KEY_LOAD, NULL },
-	{ NULL, NULL, 0, KEY_LOAD, NULL },
+	{ "kind", value_text, offsetof(struct discrete_resource, kind), KEY_LOAD },
+	{ "value", value_integer, offsetof(struct discrete_resource, value), KEY_LOAD },
+	{ NULL },
 };
 
 static int load_discrete(struct loader *l, const struct yaml *value, void *to)
@@ -59,8 +59,8 @@ static int load_discrete(struct loader *l, const struct yaml *value, void *to)
 
 static const struct key generic_keys[] = {
 	{ "discrete_resource_spec", load_discrete, offsetof(struct generic_resource, discrete),
-	  KEY_LOAD, NULL },
-	{ NULL, NULL, 0, KEY_LOAD, NULL },
+	  KEY_LOAD },
+	{ NULL },
 };
 
 static int load_generic(struct loader *l, const struct yaml *value, void *to)
@@ -81,8 +81,8 @@ static const struct key reservation_keys[] = {
 	LIMIT("cpus", load_cpus, nano_cpus),
 	LIMIT("memory", load_memory, memory_bytes),
 	LIMIT("generic_resources", load_generic, generic_resources),
-	{ "devices", NULL, 0, KEY_IGNORED, NULL },
-	{ NULL, NULL, 0, KEY_LOAD, NULL },
+	{ "devices", NULL, 0, KEY_IGNORED },
+	{ NULL },
 };
 
 static int load_amounts(struct loader *l, const struct yaml *value, const struct key *keys,
@@ -103,10 +103,9 @@ static int load_reservations(struct loader *l, const struct yaml *value, void *t
 }
 
 static const struct key resource_keys[] = {
-	{ "limits", load_limits, offsetof(struct resources, limits), KEY_LOAD, NULL },
-	{ "reservations", load_reservations, offsetof(struct resources, reservations), KEY_LOAD,
-	  NULL },
-	{ NULL, NULL, 0, KEY_LOAD, NULL },
+	{ "limits", load_limits, offsetof(struct resources, limits), KEY_LOAD },
+	{ "reservations", load_reservations, offsetof(struct resources, reservations), KEY_LOAD },
+	{ NULL },
 };
 
 static int load_resources(struct loader *l, const struct yaml *value, void *to)
@@ -124,14 +123,14 @@ static int load_condition(struct loader *l, const struct yaml *value, void *to)
 }
 
 #define RESTART(name_, load_, member) \
-	{ name_, load_, offsetof(struct restart_policy, member), KEY_LOAD, NULL }
+	{ name_, load_, offsetof(struct restart_policy, member), KEY_LOAD }
 
 static const struct key restart_keys[] = {
 	RESTART("condition", load_condition, condition),
 	RESTART("delay", value_duration_opt, delay),
 	RESTART("max_attempts", value_count, max_attempts),
 	RESTART("window", value_duration, window),
-	{ NULL, NULL, 0, KEY_LOAD, NULL },
+	{ NULL },
 };
 
 static int load_restart_policy(struct loader *l, const struct yaml *value, void *to)
@@ -199,7 +198,7 @@ static int load_ratio(struct loader *l, const struct yaml *value, void *to)
 }
 
 #define UPDATE(name_, load_, member) \
-	{ name_, load_, offsetof(struct update_config, member), KEY_LOAD, NULL }
+	{ name_, load_, offsetof(struct update_config, member), KEY_LOAD }
 
 static const struct key update_keys[] = {
 	UPDATE("parallelism", value_count, parallelism),
@@ -208,7 +207,7 @@ static const struct key update_keys[] = {
 	UPDATE("monitor", value_duration, monitor),
 	UPDATE("max_failure_ratio", load_ratio, max_failure_ratio),
 	UPDATE("order", load_order, order),
-	{ NULL, NULL, 0, KEY_LOAD, NULL },
+	{ NULL },
 };
 
 static int load_update(struct loader *l, const struct yaml *value, void *to)
@@ -227,8 +226,8 @@ struct preference {
 };
 
 static const struct key preference_keys[] = {
-	{ "spread", value_text, offsetof(struct preference, spread), KEY_LOAD, NULL },
-	{ NULL, NULL, 0, KEY_LOAD, NULL },
+	{ "spread", value_text, offsetof(struct preference, spread), KEY_LOAD },
+	{ NULL },
 };
 
 static int put_preference(struct loader *l, const struct yaml *item, struct json_writer *w)
@@ -268,13 +267,13 @@ static int load_preferences(struct loader *l, const struct yaml *value, void *to
 }
 
 #define PLACEMENT(name_, load_, member) \
-	{ name_, load_, offsetof(struct placement, member), KEY_LOAD, NULL }
+	{ name_, load_, offsetof(struct placement, member), KEY_LOAD }
 
 static const struct key placement_keys[] = {
 	PLACEMENT("constraints", value_strings, constraints),
 	PLACEMENT("preferences", load_preferences, preferences),
 	PLACEMENT("max_replicas_per_node", value_count, max_replicas),
-	{ NULL, NULL, 0, KEY_LOAD, NULL },
+	{ NULL },
 };
 
 static int load_placement(struct loader *l, const struct yaml *value, void *to)
@@ -292,7 +291,7 @@ static int load_endpoint_mode(struct loader *l, const struct yaml *value, void *
 }
 
 #define DEPLOY(name_, load_, member) \
-	{ name_, load_, offsetof(struct deploy, member), KEY_LOAD, NULL }
+	{ name_, load_, offsetof(struct deploy, member), KEY_LOAD }
 
 static const struct key deploy_keys[] = {
 	DEPLOY("mode", value_node, mode_at),
@@ -304,7 +303,7 @@ static const struct key deploy_keys[] = {
 	DEPLOY("update_config", load_update, update_config),
 	DEPLOY("rollback_config", load_update, rollback_config),
 	DEPLOY("placement", load_placement, placement),
-	{ NULL, NULL, 0, KEY_LOAD, NULL },
+	{ NULL },
 };
 
 static int read_deploy_mode(struct loader *l, struct deploy *d)

@@ -163,10 +163,10 @@ struct env_file {
 };
 
 static const struct key env_file_keys[] = {
-	{ "path", value_text, offsetof(struct env_file, path), KEY_LOAD, NULL },
-	{ "required", value_bool, offsetof(struct env_file, required), KEY_LOAD, NULL },
-	{ "format", value_text, offsetof(struct env_file, format), KEY_LOAD, NULL },
-	{ NULL, NULL, 0, KEY_LOAD, NULL },
+	{ "path", value_text, offsetof(struct env_file, path), KEY_LOAD },
+	{ "required", value_bool, offsetof(struct env_file, required), KEY_LOAD },
+	{ "format", value_text, offsetof(struct env_file, format), KEY_LOAD },
+	{ NULL },
 };
 
 /* at: a path, or a mapping with more. */

@@ -147,6 +147,26 @@ struct labels load_stack_labels(struct loader *l, const struct labels *labels)
 
 /* ---- tables -------------------------------------------------------------------- */
 
+/* Returns what a stack has instead of an ignored key. */
+static const char *advice_for(struct slice key)
+{
+	static const char *const by_prefix[][2] = {
+		{ "cpu_shares", "use deploy.resources.reservations.cpus" },
+		{ "cpu", "use deploy.resources.limits.cpus" },
+		{ "network_mode", "for the host's network, use an external network named host" },
+		{ "shm_size", "use a volume of type tmpfs" },
+		{ "tmpfs", "use a volume of type tmpfs" },
+		{ "volume_driver", "give the volume a driver" },
+		{ "volumes_from", "name the volume in both services" },
+		{ "", "stacks do not support it" },
+	};
+	size_t i = 0;
+
+	while (!slice_has_prefix(key, by_prefix[i][0]))
+		i++;
+	return by_prefix[i][1];
+}
+
 static int use_key(struct loader *l, const struct key *key, const struct yaml *child, void *out)
 {
 	int err;
@@ -154,7 +174,7 @@ static int use_key(struct loader *l, const struct key *key, const struct yaml *c
 	switch (key->support) {
 	case KEY_IGNORED:
 		load_warn(l, child, "\"%.*s\" is ignored: %s", SLICE_ARGS(child->key),
-			  key->advice ? key->advice : "stacks do not support it");
+			  advice_for(child->key));
 		return 0;
 	case KEY_DEPRECATED:
 		load_warn(l, child, "\"%s\" is deprecated and ignored", key->name);
@@ -162,8 +182,6 @@ static int use_key(struct loader *l, const struct key *key, const struct yaml *c
 	case KEY_NOT_YET:
 		load_warn(l, child, "\"%s\" is not supported yet and ignored", key->name);
 		return 0;
-	case KEY_REFUSED:
-		return load_error(l, ERR_UNSUPPORTED, child, "\"%s\" %s", key->name, key->advice);
 	case KEY_LOAD:
 		break;
 	}
@@ -300,18 +318,18 @@ struct top {
 
 static const struct key top_keys[] = {
 	/* The Compose Specification has replaced the versions 2 and 3. */
-	{ "version", value_node, offsetof(struct top, version_at), KEY_LOAD, NULL },
+	{ "version", value_node, offsetof(struct top, version_at), KEY_LOAD },
 	/* The command names the stack. */
-	{ "name", value_node, offsetof(struct top, name), KEY_LOAD, NULL },
-	{ "include", value_node, offsetof(struct top, include), KEY_LOAD, NULL },
-	{ "services", value_node, offsetof(struct top, services), KEY_LOAD, NULL },
-	{ "networks", value_node, offsetof(struct top, networks), KEY_LOAD, NULL },
-	{ "volumes", value_node, offsetof(struct top, volumes), KEY_LOAD, NULL },
-	{ "secrets", value_node, offsetof(struct top, secrets), KEY_LOAD, NULL },
-	{ "configs", value_node, offsetof(struct top, configs), KEY_LOAD, NULL },
+	{ "name", value_node, offsetof(struct top, name), KEY_LOAD },
+	{ "include", value_node, offsetof(struct top, include), KEY_LOAD },
+	{ "services", value_node, offsetof(struct top, services), KEY_LOAD },
+	{ "networks", value_node, offsetof(struct top, networks), KEY_LOAD },
+	{ "volumes", value_node, offsetof(struct top, volumes), KEY_LOAD },
+	{ "secrets", value_node, offsetof(struct top, secrets), KEY_LOAD },
+	{ "configs", value_node, offsetof(struct top, configs), KEY_LOAD },
 	/* The services that use them cause a warning. */
-	{ "models", value_node, offsetof(struct top, models), KEY_LOAD, NULL },
-	{ NULL, NULL, 0, KEY_LOAD, NULL },
+	{ "models", value_node, offsetof(struct top, models), KEY_LOAD },
+	{ NULL },
 };
 
 static int load_section(struct loader *l, const struct yaml *node, const char *name,
@@ -422,7 +440,10 @@ static int read_all_files(struct loader *l, struct yaml **root)
 	if (err == 0)
 		err = load_file(l, source, root);
 	for (const struct stack_source *s = source->over; s && err == 0; s = s->over) {
-		err = load_file(l, s, &later);
+		/* A later file also changes what a service has inherited. */
+		err = extend_services(l, *root);
+		if (err == 0)
+			err = load_file(l, s, &later);
 		if (err == 0)
 			merge_files(l, *root, later);
 	}

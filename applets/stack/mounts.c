@@ -16,7 +16,7 @@ struct draft {
 };
 
 #define KEY(name_, load_, member) \
-	{ name_, load_, offsetof(struct draft, member), KEY_LOAD, NULL }
+	{ name_, load_, offsetof(struct draft, member), KEY_LOAD }
 
 static const struct key volume_keys[] = {
 	KEY("name", value_text, name),
@@ -24,8 +24,8 @@ static const struct key volume_keys[] = {
 	KEY("driver_opts", value_options, options),
 	KEY("external", external_load, external),
 	KEY("labels", value_labels, labels),
-	{ "x-cluster-spec", NULL, 0, KEY_NOT_YET, NULL },
-	{ NULL, NULL, 0, KEY_LOAD, NULL },
+	{ "x-cluster-spec", NULL, 0, KEY_NOT_YET },
+	{ NULL },
 };
 
 /* Nothing would be made of the other keys of an external volume. */
@@ -87,28 +87,28 @@ struct long_form {
 };
 
 #define MOUNT(name_, load_, member) \
-	{ name_, load_, offsetof(struct mount_draft, member), KEY_LOAD, NULL }
+	{ name_, load_, offsetof(struct mount_draft, member), KEY_LOAD }
 
 static const struct key bind_keys[] = {
 	MOUNT("propagation", value_text, propagation),
-	{ "create_host_path", NULL, 0, KEY_IGNORED, NULL },
-	{ "recursive", NULL, 0, KEY_IGNORED, NULL },
-	{ "selinux", NULL, 0, KEY_IGNORED, NULL },
-	{ NULL, NULL, 0, KEY_LOAD, NULL },
+	{ "create_host_path", NULL, 0, KEY_IGNORED },
+	{ "recursive", NULL, 0, KEY_IGNORED },
+	{ "selinux", NULL, 0, KEY_IGNORED },
+	{ NULL },
 };
 
 static const struct key volume_option_keys[] = {
 	MOUNT("nocopy", value_bool, no_copy),
 	MOUNT("slot", value_bool, of_slot),
 	MOUNT("subpath", value_text, subpath),
-	{ "labels", NULL, 0, KEY_IGNORED, NULL },
-	{ NULL, NULL, 0, KEY_LOAD, NULL },
+	{ "labels", NULL, 0, KEY_IGNORED },
+	{ NULL },
 };
 
 static const struct key tmpfs_keys[] = {
 	MOUNT("size", value_size, tmpfs_size),
 	MOUNT("mode", value_mode, tmpfs_mode),
-	{ NULL, NULL, 0, KEY_LOAD, NULL },
+	{ NULL },
 };
 
 static int load_type(struct loader *l, const struct yaml *value, void *to)
@@ -117,7 +117,7 @@ static int load_type(struct loader *l, const struct yaml *value, void *to)
 }
 
 #define LONG(name_, load_, member) \
-	{ name_, load_, offsetof(struct long_form, member), KEY_LOAD, NULL }
+	{ name_, load_, offsetof(struct long_form, member), KEY_LOAD }
 
 static const struct key mount_keys[] = {
 	LONG("type", load_type, mount.type),
@@ -128,7 +128,7 @@ static const struct key mount_keys[] = {
 	LONG("volume", value_node, volume_at),
 	LONG("tmpfs", value_node, tmpfs_at),
 	LONG("consistency", value_text, mount.consistency),
-	{ NULL, NULL, 0, KEY_LOAD, NULL },
+	{ NULL },
 };
 
 static int load_options(struct loader *l, const struct yaml *at, const struct key *keys,

@@ -5,14 +5,14 @@
 #include "applets/stack/private.h"
 
 #define KEY(name_, load_, member) \
-	{ name_, load_, offsetof(struct draft, member), KEY_LOAD, NULL }
-#define IGNORED(name_) { name_, NULL, 0, KEY_IGNORED, NULL }
+	{ name_, load_, offsetof(struct draft, member), KEY_LOAD }
+#define IGNORED(name_) { name_, NULL, 0, KEY_IGNORED }
 
 /* ---- external ------------------------------------------------------------------ */
 
 static const struct key external_keys[] = {
-	{ "name", value_text, offsetof(struct external, name), KEY_LOAD, NULL },
-	{ NULL, NULL, 0, KEY_LOAD, NULL },
+	{ "name", value_text, offsetof(struct external, name), KEY_LOAD },
+	{ NULL },
 };
 
 int external_load(struct loader *l, const struct yaml *value, void *to)
@@ -49,10 +49,10 @@ struct draft {
 };
 
 static const struct key subnet_keys[] = {
-	{ "subnet", value_text, offsetof(struct ipam_config, subnet), KEY_LOAD, NULL },
-	{ "gateway", value_text, offsetof(struct ipam_config, gateway), KEY_LOAD, NULL },
+	{ "subnet", value_text, offsetof(struct ipam_config, subnet), KEY_LOAD },
+	{ "gateway", value_text, offsetof(struct ipam_config, gateway), KEY_LOAD },
 	IGNORED("ip_range"), IGNORED("aux_addresses"),
-	{ NULL, NULL, 0, KEY_LOAD, NULL },
+	{ NULL },
 };
 
 static int load_subnets(struct loader *l, const struct yaml *value, void *to)
@@ -66,10 +66,10 @@ static int load_subnets(struct loader *l, const struct yaml *value, void *to)
 }
 
 static const struct key ipam_keys[] = {
-	{ "driver", value_text, offsetof(struct ipam, driver), KEY_LOAD, NULL },
-	{ "config", load_subnets, offsetof(struct ipam, config), KEY_LOAD, NULL },
-	{ "options", value_options, offsetof(struct ipam, options), KEY_LOAD, NULL },
-	{ NULL, NULL, 0, KEY_LOAD, NULL },
+	{ "driver", value_text, offsetof(struct ipam, driver), KEY_LOAD },
+	{ "config", load_subnets, offsetof(struct ipam, config), KEY_LOAD },
+	{ "options", value_options, offsetof(struct ipam, options), KEY_LOAD },
+	{ NULL },
 };
 
 static int load_ipam(struct loader *l, const struct yaml *value, void *to)
@@ -88,7 +88,7 @@ static const struct key network_keys[] = {
 	KEY("labels", value_labels, labels),
 	KEY("enable_ipv6", value_bool, enable_ipv6),
 	IGNORED("enable_ipv4"),
-	{ NULL, NULL, 0, KEY_LOAD, NULL },
+	{ NULL },
 };
 
 /* Other drivers make networks of one host. Many compose files name the default of such hosts,
@@ -192,12 +192,11 @@ int networks_finish(struct loader *l)
 /* ---- in a service ------------------------------------------------------------------ */
 
 static const struct key target_keys[] = {
-	{ "aliases", value_strings, offsetof(struct network_target, aliases), KEY_LOAD, NULL },
-	{ "driver_opts", value_options, offsetof(struct network_target, driver_opts), KEY_LOAD,
-	  NULL },
+	{ "aliases", value_strings, offsetof(struct network_target, aliases), KEY_LOAD },
+	{ "driver_opts", value_options, offsetof(struct network_target, driver_opts), KEY_LOAD },
 	IGNORED("ipv4_address ipv6_address link_local_ips interface_name mac_address priority "
 		"gw_priority"),
-	{ NULL, NULL, 0, KEY_LOAD, NULL },
+	{ NULL },
 };
 
 static int attach_service(struct loader *l, const struct yaml *at, struct slice key,

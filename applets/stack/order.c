@@ -18,13 +18,13 @@ static int load_condition_of(struct loader *l, const struct yaml *value, void *t
 }
 
 #define DEPENDENCY(name_, load_, member) \
-	{ name_, load_, offsetof(struct dependency, member), KEY_LOAD, NULL }
+	{ name_, load_, offsetof(struct dependency, member), KEY_LOAD }
 
 static const struct key dependency_keys[] = {
 	DEPENDENCY("condition", load_condition_of, condition),
 	DEPENDENCY("required", value_bool, required),
 	DEPENDENCY("restart", value_bool, restart),
-	{ NULL, NULL, 0, KEY_LOAD, NULL },
+	{ NULL },
 };
 
 /* One service while the order is checked. */
@@ -43,6 +43,17 @@ struct order {
 	uint32_t count;
 };
 
+/* A service whose completion others await runs once, unless the file has a restart policy. */
+static void run_until_complete(struct loader *l, size_t index)
+{
+	struct service_spec *s = LIST_AT(&l->stack->services, struct service_spec, index);
+
+	if (s->task_template.restart_policy)
+		return;
+	s->task_template.restart_policy = arena_new(l->arena, sizeof(struct restart_policy));
+	s->task_template.restart_policy->condition = RESTART_ON_FAILURE;
+}
+
 static int add_dependency(struct order *o, struct vertex *v, const struct yaml *at,
 			  struct slice name)
 {
@@ -60,6 +71,8 @@ static int add_dependency(struct order *o, struct vertex *v, const struct yaml *
 			  SLICE_SHOWN(name));
 	if (!other)
 		return 0;
+	if (d.condition == CONDITION_COMPLETED)
+		run_until_complete(o->l, (size_t)(other - o->all));
 	v->before[v->after.count] = (uint32_t)(other - o->all);
 	v->after.items[v->after.count++] = arena_printf(o->l->arena, "%s%s",
 		load_scoped(o->l, name), d.condition == CONDITION_COMPLETED ? ":completed" : "");

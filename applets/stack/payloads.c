@@ -18,8 +18,14 @@ struct payload_draft {
 	struct external external;
 };
 
+static int refuse_store(struct loader *l, const struct yaml *value, void *to)
+{
+	(void)to;
+	return load_error(l, ERR_UNSUPPORTED, value, "the swarm stores its secrets itself");
+}
+
 #define KEY(name_, load_, member) \
-	{ name_, load_, offsetof(struct payload_draft, member), KEY_LOAD, NULL }
+	{ name_, load_, offsetof(struct payload_draft, member), KEY_LOAD }
 
 static const struct key payload_keys[] = {
 	KEY("name", value_text, name),
@@ -29,10 +35,9 @@ static const struct key payload_keys[] = {
 	KEY("external", external_load, external),
 	KEY("labels", value_labels, labels),
 	KEY("template_driver", value_text, template_driver),
-	{ "driver", NULL, 0, KEY_REFUSED, "is not supported: the swarm stores its secrets itself" },
-	{ "driver_opts", NULL, 0, KEY_REFUSED,
-	  "is not supported: secrets and configs have no drivers" },
-	{ NULL, NULL, 0, KEY_LOAD, NULL },
+	{ "driver", refuse_store, 0, KEY_LOAD },
+	{ "driver_opts", refuse_store, 0, KEY_LOAD },
+	{ NULL },
 };
 
 /* Reads the data from its one source, as base64. */
@@ -150,7 +155,7 @@ struct reference_draft {
 };
 
 #define REFERENCE(name_, load_, member) \
-	{ name_, load_, offsetof(struct reference_draft, member), KEY_LOAD, NULL }
+	{ name_, load_, offsetof(struct reference_draft, member), KEY_LOAD }
 
 static const struct key reference_keys[] = {
 	REFERENCE("source", value_text, source),
@@ -158,7 +163,7 @@ static const struct key reference_keys[] = {
 	REFERENCE("uid", value_text, uid),
 	REFERENCE("gid", value_text, gid),
 	REFERENCE("mode", value_mode, mode),
-	{ NULL, NULL, 0, KEY_LOAD, NULL },
+	{ NULL },
 };
 
 static int attach_payload(struct loader *l, const struct yaml *item, enum payload_kind kind,

@@ -260,13 +260,26 @@ void plan_use_staged(struct arena *a, struct plan_step *step, const char *id)
 	step->path = arena_printf(a, "%s%cstaged=%s", step->path, step->before ? '&' : '?', id);
 }
 
+static int has_other_settings(const struct json *have, const struct network_spec *want)
+{
+	return json_is_true(json_get(have, "Internal")) != want->internal ||
+	       json_is_true(json_get(have, "Attachable")) != want->attachable ||
+	       json_is_true(json_get(have, "EnableIPv6")) != want->enable_ipv6 ||
+	       !json_get(json_get(have, "Options"), "encrypted") !=
+	       !labels_get(&want->options, "encrypted");
+}
+
 static void create_networks(struct planner *p, const struct stack *stack,
 			    const struct json *networks)
 {
 	for (uint32_t i = 0; i < stack->networks.count; i++) {
 		const struct network_spec *want = LIST_AT(&stack->networks, struct network_spec, i);
+		const struct json *have = find_network(networks, want->name);
 
-		if (find_network(networks, want->name))
+		if (have && has_other_settings(have, want))
+			p->plan->old_networks = strings_with(p->arena, &p->plan->old_networks,
+							     want->name);
+		if (have)
 			continue;
 		add_step(p, "/networks/create", "Creating", "network", want->name)->body =
 			encode_object(p->arena, &network_spec_table, want);
@@ -302,7 +315,7 @@ int plan_keeps_image(const struct plan_state *state, const struct service_spec *
 	return 0;
 }
 
-static const struct json *find_listed(const struct json *list, const char *id)
+const struct json *plan_find_listed(const struct json *list, const char *id)
 {
 	for (const struct json *e = json_first(list); e; e = json_next(e))
 		if (slice_is(json_string(json_get(e, "ID")), id))
@@ -344,7 +357,7 @@ static struct plan_step *update_service(struct planner *p, const struct service_
 	step->line = arena_printf(p->arena, "%s (id: %s)", step->line, s->meta.id);
 	step->body = encode_object(p->arena, &service_spec_table, &spec);
 	step->service = want->name;
-	step->before = find_listed(services, s->meta.id);
+	step->before = plan_find_listed(services, s->meta.id);
 	return step;
 }
 

@@ -19,6 +19,7 @@ struct plan_step {
 struct plan {
 	struct list steps;		/* struct plan_step; secrets and configs first */
 	struct strings services;	/* ids of services to remove, whose tasks end later */
+	struct strings old_networks;	/* names: they differ from the file, and cannot change */
 };
 
 /* All objects that the API lists, not only the stack's. */
@@ -42,6 +43,8 @@ const char *plan_stage_path(struct arena *a, const struct plan_step *step);
 /* Replaces the data in such a step by the id that the manager has answered. */
 void plan_use_staged(struct arena *a, struct plan_step *step, const char *id);
 
+/* Returns the service, secret or config with this id in a list of the API, or NULL. */
+const struct json *plan_find_listed(const struct json *list, const char *id);
 /* Returns 1 if the service exists and the file still names the same image. */
 int plan_keeps_image(const struct plan_state *state, const struct service_spec *want);
 

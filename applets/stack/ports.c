@@ -92,15 +92,14 @@ static int load_published(struct loader *l, const struct yaml *value, void *to)
 }
 
 static const struct key port_keys[] = {
-	{ "target", load_port, offsetof(struct port_config, target_port), KEY_LOAD, NULL },
-	{ "published", load_published, offsetof(struct port_config, published_port), KEY_LOAD,
-	  NULL },
-	{ "protocol", load_protocol, offsetof(struct port_config, protocol), KEY_LOAD, NULL },
-	{ "mode", load_mode, offsetof(struct port_config, publish_mode), KEY_LOAD, NULL },
-	{ "name", NULL, 0, KEY_IGNORED, NULL },
-	{ "app_protocol", NULL, 0, KEY_IGNORED, NULL },
-	{ "host_ip", NULL, 0, KEY_IGNORED, NULL },
-	{ NULL, NULL, 0, KEY_LOAD, NULL },
+	{ "target", load_port, offsetof(struct port_config, target_port), KEY_LOAD },
+	{ "published", load_published, offsetof(struct port_config, published_port), KEY_LOAD },
+	{ "protocol", load_protocol, offsetof(struct port_config, protocol), KEY_LOAD },
+	{ "mode", load_mode, offsetof(struct port_config, publish_mode), KEY_LOAD },
+	{ "name", NULL, 0, KEY_IGNORED },
+	{ "app_protocol", NULL, 0, KEY_IGNORED },
+	{ "host_ip", NULL, 0, KEY_IGNORED },
+	{ NULL },
 };
 
 static int load_long_port(struct loader *l, const struct yaml *item, struct list *ports)

@@ -45,10 +45,9 @@ struct volume_entry {
 /* How to handle a key. All but KEY_LOAD cause a warning or an error. */
 enum key_support {
 	KEY_LOAD,
-	KEY_IGNORED,	/* ignored, like in Docker's stacks; may have advice */
+	KEY_IGNORED,	/* ignored, like in Docker's stacks */
 	KEY_DEPRECATED,
 	KEY_NOT_YET,	/* not supported yet, but Docker's stacks have it */
-	KEY_REFUSED,	/* an error, with advice */
 };
 
 /* One row for each key of a mapping; load writes the value to (char *)out + offset. */
@@ -57,7 +56,6 @@ struct key {
 	int (*load)(struct loader *l, const struct yaml *value, void *to);
 	uint32_t offset;
 	enum key_support support;
-	const char *advice;
 };
 
 /* Limit for a name in a file: with the stack's prefix it fits into one line. */

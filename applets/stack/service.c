@@ -51,7 +51,7 @@ static int load_test(struct loader *l, const struct yaml *value, void *to)
 }
 
 #define HEALTH(name_, load_, member) \
-	{ name_, load_, offsetof(struct health_draft, member), KEY_LOAD, NULL }
+	{ name_, load_, offsetof(struct health_draft, member), KEY_LOAD }
 
 static const struct key health_keys[] = {
 	HEALTH("test", load_test, config.test),
@@ -61,7 +61,7 @@ static const struct key health_keys[] = {
 	HEALTH("start_interval", value_duration, config.start_interval),
 	HEALTH("retries", value_count, config.retries),
 	HEALTH("disable", value_bool, disable),
-	{ NULL, NULL, 0, KEY_LOAD, NULL },
+	{ NULL },
 };
 
 static int load_health(struct loader *l, const struct yaml *value, void *to)
@@ -80,9 +80,9 @@ static int load_health(struct loader *l, const struct yaml *value, void *to)
 }
 
 static const struct key logging_keys[] = {
-	{ "driver", value_text, offsetof(struct driver_config, name), KEY_LOAD, NULL },
-	{ "options", value_options, offsetof(struct driver_config, options), KEY_LOAD, NULL },
-	{ NULL, NULL, 0, KEY_LOAD, NULL },
+	{ "driver", value_text, offsetof(struct driver_config, name), KEY_LOAD },
+	{ "options", value_options, offsetof(struct driver_config, options), KEY_LOAD },
+	{ NULL },
 };
 
 static int load_logging(struct loader *l, const struct yaml *value, void *to)
@@ -94,9 +94,9 @@ static int load_logging(struct loader *l, const struct yaml *value, void *to)
 }
 
 static const struct key ulimit_keys[] = {
-	{ "soft", value_integer, offsetof(struct ulimit, soft), KEY_LOAD, NULL },
-	{ "hard", value_integer, offsetof(struct ulimit, hard), KEY_LOAD, NULL },
-	{ NULL, NULL, 0, KEY_LOAD, NULL },
+	{ "soft", value_integer, offsetof(struct ulimit, soft), KEY_LOAD },
+	{ "hard", value_integer, offsetof(struct ulimit, hard), KEY_LOAD },
+	{ NULL },
 };
 
 static int load_ulimit(struct loader *l, const struct yaml *child, struct ulimit *u)
@@ -137,9 +137,8 @@ static int load_ulimits(struct loader *l, const struct yaml *value, void *to)
 /* ---- the table ----------------------------------------------------------------- */
 
 #define KEY(name_, load_, member) \
-	{ name_, load_, offsetof(struct draft, member), KEY_LOAD, NULL }
-#define IGNORED(name_) { name_, NULL, 0, KEY_IGNORED, NULL }
-#define INSTEAD(name_, advice_) { name_, NULL, 0, KEY_IGNORED, advice_ }
+	{ name_, load_, offsetof(struct draft, member), KEY_LOAD }
+#define IGNORED(name_) { name_, NULL, 0, KEY_IGNORED }
 
 static const struct key service_keys[] = {
 	KEY("image", value_text, c.image),
@@ -185,20 +184,17 @@ static const struct key service_keys[] = {
 	KEY("mem_reservation", value_size, reservations.memory_bytes),
 	KEY("pids_limit", value_integer, limits.pids),
 	KEY("scale", value_count_opt, scale),
-	{ "credential_spec", NULL, 0, KEY_NOT_YET, NULL },
-	{ "container_name", NULL, 0, KEY_DEPRECATED, NULL },
-	{ "expose", NULL, 0, KEY_DEPRECATED, NULL },
+	{ "credential_spec", NULL, 0, KEY_NOT_YET },
+	{ "container_name", NULL, 0, KEY_DEPRECATED },
+	{ "expose", NULL, 0, KEY_DEPRECATED },
 	IGNORED("annotations attach blkio_config build cgroup cgroup_parent cgroupns_mode develop "
 		"device_cgroup_rules devices domainname external_links gpus ipc links mac_address "
 		"mem_swappiness memswap_limit models network_mode oom_kill_disable pid platform "
 		"post_start pre_stop privileged provider pull_policy pull_refresh_after runtime "
-		"security_opt shm_size storage_opt tmpfs use_api_socket userns_mode uts"),
-	INSTEAD("volume_driver", "give the volume a driver"),
-	INSTEAD("volumes_from", "name the volume in both services"),
-	INSTEAD("cpu_count cpu_percent cpu_period cpu_quota cpu_rt_period cpu_rt_runtime cpuset",
-		"use deploy.resources.limits.cpus"),
-	INSTEAD("cpu_shares", "use deploy.resources.reservations.cpus"),
-	{ NULL, NULL, 0, KEY_LOAD, NULL },
+		"security_opt shm_size storage_opt tmpfs use_api_socket userns_mode uts "
+		"volume_driver volumes_from cpu_count cpu_percent cpu_period cpu_quota "
+		"cpu_rt_period cpu_rt_runtime cpu_shares cpuset"),
+	{ NULL },
 };
 
 /* ---- environment --------------------------------------------------------------- */

@@ -121,6 +121,10 @@ static int load_files(struct cli *cli, const char *name, struct stack *stack, st
 	sources->read = read_for_loader;
 	if (err == 0)
 		err = stack_load(cli->arena, name, sources, stack, msg);
+	if (!o->env_files.count && slice_find(sources->text, '$') < sources->text.len &&
+	    read_for_loader(cli, arena_printf(cli->arena, "%s/.env", sources->dir), texts,
+			    NULL) == 0)
+		cli_printf(cli, CLI_ERR, "warning: .env is only read with --env-file\n");
 	for (uint32_t i = 0; i < files->count; i++)
 		buf_done(&texts[i]);
 	for (uint32_t i = 0; i < stack->warnings.count; i++)
@@ -185,14 +189,15 @@ static int plan_stack(struct cli *cli, const struct stack *stack, struct plan_st
 	const struct deploy_options *o = cli->options;
 	struct errmsg msg = { { 0 } };
 
-	if (get_state(cli, state, &msg) < 0)
+	if (get_state(cli, state, &msg) < 0 || resolve_stack(cli, stack, state, &msg) < 0 ||
+	    plan_deploy(cli->arena, stack, o->prune == OPTION_YES, state, plan, &msg) < 0) {
 		*status = cli_failed(cli, &msg);
-	else if (resolve_stack(cli, stack, state, &msg) < 0 ||
-		 plan_deploy(cli->arena, stack, o->prune == OPTION_YES, state, plan, &msg) < 0)
-		*status = cli_failed(cli, &msg);
-	else
-		return 0;
-	return -1;
+		return -1;
+	}
+	for (uint32_t i = 0; i < plan->old_networks.count; i++)
+		cli_printf(cli, CLI_ERR, "warning: network %s keeps its old settings: give it "
+			   "another name\n", plan->old_networks.items[i]);
+	return 0;
 }
 
 /* Adds the user's credentials for each service's image to its request. */

@@ -3,6 +3,8 @@
  *	stack.c		deploy rm ls ps services: tables and requests
  *	plan.c		computes the requests to the API
  *	send.c		sends them as one change
+ *	changes.c	what `diff` prints; config.c: what `config` prints
+ *	merge.c		makes one tree of several files; extend.c: include, extends
  *	load.c		compose files: tables, messages; each section has its own file
  */
 #ifndef SB_STACK_STACK_H

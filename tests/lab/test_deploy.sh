@@ -75,7 +75,7 @@ check "also a secret's" has 'secret shop_key' sb 1 stack diff -c "$files/shop.ym
 check "it is deployed" sb 1 stack deploy -q -c "$files/shop.yml" shop
 check "all tasks have the new secret" is key-2 all_read /run/secrets/key
 check "and the new config" is site-2 all_read /etc/site.conf
-check "only one of each remains" eventually 20 is "1 1" x 1 sh -c \
+check "only one of each is listed" eventually 20 is "1 1" x 1 sh -c \
 	"echo \$($SWARMBOX secret ls -q | wc -l) \$($SWARMBOX config ls -q | wc -l)"
 
 echo "-- configs that do not fit into one log entry"
@@ -100,7 +100,8 @@ for n in 2 3 4 5 6 7; do
 	leader=$(sb 1 node ls --format '{{.Hostname}} {{.ManagerStatus}}' | awk '/Leader/ {print $1}')
 	for i in 1 2 3; do [ "$(x $i hostname)" = "$leader" ] && break; done
 	other=$((i % 3 + 1))
-	deploy $other >/dev/null 2>&1 &
+	# Another manager repeats the request; the client of the leader itself gives up.
+	deploy $((n % 2 ? other : i)) >/dev/null 2>&1 &
 	sleep "0.0$n"
 	sb_kill $i >/dev/null
 	wait $!

@@ -30,7 +30,7 @@ static int read_env(void *context, const char *path, struct buf *out, struct err
 		{ "/dir/last.yml", "services: {last: {image: l}, web: {image: below, tty: true}}" },
 		{ "/dir/sub/a.yml", "services: {sub: {image: s, user: $QUOTED, "
 		  "volumes: [\"./data:/data\"], env_file: [../web.env]}}" },
-		{ "/dir/sub/.env", "QUOTED='of sub' # a comment\n" },
+		{ "/dir/sub/.env", "export QUOTED='of sub' # a comment\n" },
 		{ "/dir/web.env", stack_env_file },
 	};
 

@@ -110,6 +110,10 @@ TEST(diff_says_what_a_deploy_would_change)
 	CHECK_INT(fake.status, 2);
 	CHECK(!strstr(take_run_text(&fake.log), "POST"));
 	cli_fake_done(&fake);
+	run_stack(same, "{services: {web: {image: i}}, networks: {default: {internal: true}}}",
+		  "diff -c a s");
+	CHECK(strstr(take_run_text(&fake.err), "s_default keeps its old settings") != NULL);
+	cli_fake_done(&fake);
 	run_stack(gone, "services: {new: {image: i}}", "diff --prune -c a s");
 	CHECK_STR(take_run_text(&fake.out), "Removing service s_web\n"
 		"Creating network s_default\nCreating service s_new\n");
@@ -378,7 +382,8 @@ TEST(lists)
 
 TEST(a_login_is_read_from_dockers_config)
 {
-	static const char login[] = "{\"auths\":{\"r.example:5000\":{\"auth\":\"bWU6cHc=\"}}}";
+	static const char login[] =
+		"{\"auths\":{\"https://r.example:5000/v1/\":{\"auth\":\"bWU6cHc=\"}}}";
 	static const struct fake_answer none[] = { { .request = NULL } };
 	struct errmsg msg = { { 0 } };
 	const char *query;

@@ -81,7 +81,7 @@ static const char *const errors[][2] = {
 	  "\"external\"" },
 	{ WEB "secrets:\n  a: {environment: GONE}\n",
 	  "F:5:3: secrets.a: the environment has no variable GONE" },
-	{ WEB "configs:\n  a: {driver: x}\n", "F:5:7: configs.a: \"driver\" is not supported: the "
+	{ WEB "configs:\n  a: {driver: x}\n", "F:5:7: configs.a.driver: the "
 	  "swarm stores its secrets itself" },
 	/* services */
 	{ "services:\n  web:\n", "F:2:3: services.web: must be a mapping" },
@@ -478,8 +478,8 @@ TEST(what_docker_stacks_never_learned)
 
 TEST(a_later_file_resets_and_overrides)
 {
-	static const char text[] = "services:\n  web:\n    image: i\n    user: me\n"
-		"    ports: [\"80:80\"]\n    cap_add: [A]\n";
+	static const char text[] = "services:\n  web:\n    extends: b\n    user: me\n"
+		"  b: {image: i, ports: [\"80:80\"], cap_add: [A]}\n";
 	static const char over[] = "services:\n  web:\n    user: !reset null\n"
 		"    ports: !override [\"81:81\"]\n    cap_add: !reset []\n    dns: !reset []\n";
 	struct errmsg msg = { { 0 } };
