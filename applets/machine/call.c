@@ -24,7 +24,7 @@ static int may_repeat(const struct call *c)
 /* Returns 1 if the error may disappear by itself. */
 static int is_passing(const struct call *c, int err, int status)
 {
-	if (err == ERR_UNAVAILABLE || status == 429 || status == 503)
+	if (err == ERR_UNAVAILABLE || status == 429)
 		return 1;
 	return may_repeat(c) && (err == ERR_IO || err == ERR_TIMEOUT || status >= 500);
 }
@@ -128,4 +128,9 @@ int call_provider(struct machine *m, struct call *c, struct tree **answer, struc
 	buf_done(&body);
 	return err < 0 ? errmsg_prefix(msg, err, "%s", c->provider) :
 		take_call_answer(m, c, got.body, answer, msg);
+}
+
+int call_may_have_arrived(int err)
+{
+	return err == ERR_IO || err == ERR_TIMEOUT || err == ERR_UNAVAILABLE || err == ERR_CORRUPT;
 }

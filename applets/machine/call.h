@@ -1,9 +1,8 @@
 /* call.h - sends JSON requests to a provider's API, and retries them where that can help. Pure.
  *
- * - No connection, or an interrupted one: retries, but a POST only if it cannot have arrived. - 429
- * and 503: retries after Retry-After, at most CALL_WAIT_MAX_S; other 5xx: as an interrupted
- * connection. - Waits 1, 2, 4, 8 s between attempts. After CALL_TRIES, or Ctrl-C, returns the last
- * error.
+ * - No connection, an interrupted one, or 5xx: retries, but a POST only if it cannot have arrived.
+ * - 429: retries after Retry-After, at most CALL_WAIT_MAX_S.
+ * - Waits 1, 2, 4, 8 s between attempts. After CALL_TRIES, or Ctrl-C, returns the last error.
  */
 #ifndef SB_MACHINE_CALL_H
 #define SB_MACHINE_CALL_H
@@ -46,4 +45,6 @@ int call_text(struct machine *m, struct call *c, struct slice *text, struct errm
 
 /* Returns text encoded as a path segment or query value, in the machine's arena. */
 const char *call_encode(struct machine *m, const char *text);
+/* Returns 1 if a request with this error may have arrived, although it has no proper answer. */
+int call_may_have_arrived(int err);
 #endif

@@ -282,16 +282,24 @@ int certificates_read(struct machine *m, struct certificates *out, struct errmsg
 		"certificates: run 'swarmbox machine provision %s'", m->name);
 }
 
-int certificates_client(struct machine *m, struct certificates *out, struct errmsg *msg)
+int certificates_are_ours(struct machine *m)
 {
-	int err = certificates_read(m, out, msg);
-	const char *authority = "";
+	const char *ours = "", *trusted = "";
 	struct maker k;
 
 	begin_making(&k, m->world, m->arena, m->store);
-	if (err == 0)
-		err = read_store_text(&k, path_in(&k, "ca.pem"), &authority, msg);
-	if (err < 0 || !*out->cert || strcmp(authority, out->authority) != 0 ||
+	return read_store_text(&k, path_in(&k, "ca.pem"), &ours, NULL) == 0 &&
+	       read_store_text(&k, machine_path(m, "ca.pem"), &trusted, NULL) == 0 &&
+	       (!*trusted || strcmp(ours, trusted) == 0);
+}
+
+int certificates_client(struct machine *m, struct certificates *out, struct errmsg *msg)
+{
+	int err = certificates_read(m, out, msg);
+	struct maker k;
+
+	begin_making(&k, m->world, m->arena, m->store);
+	if (err < 0 || !*out->cert || !certificates_are_ours(m) ||
 	    time_left(&k, out->cert) >= CERTIFICATES_RENEW_DAYS * DAY_S)
 		return err;
 	return open_client(&k, m, out, msg);

@@ -32,6 +32,8 @@ int certificates_open(struct world *w, struct arena *a, const char *store, struc
 int certificates_read(struct machine *m, struct certificates *out, struct errmsg *msg);
 /* The same, but first renews the certificate in time, if the store's authority signed it. */
 int certificates_client(struct machine *m, struct certificates *out, struct errmsg *msg);
+/* Returns 1 unless the machine trusts another authority than the store's. */
+int certificates_are_ours(struct machine *m);
 /*
  * Copies the client's certificate into the machine's folder. Makes the engine's if it is missing,
  * expires within CERTIFICATES_RENEW_DAYS, comes from another authority, or is not valid for the

@@ -23,6 +23,18 @@ static int write_context_file(struct machine *m, const char *folder, const char 
 		slice_of(text), 0600, msg);
 }
 
+int context_claim(struct machine *m, struct errmsg *msg)
+{
+	struct strings files = { NULL, 0 };
+
+	if (!tree_is_true(m->config, CONTEXT_MEMBER) &&
+	    m->world->list(m->world, context_folder(m, "meta"), m->arena, &files, NULL) == 0 &&
+	    files.count)
+		return errmsg_set(msg, ERR_EXISTS, "docker already has a context with this name");
+	tree_set_bool(m->arena, m->config, CONTEXT_MEMBER, 1);
+	return 0;
+}
+
 int context_write(struct machine *m, const struct certificates *c, struct errmsg *msg)
 {
 	const char *tls = arena_printf(m->arena, "%s/docker", context_folder(m, "tls"));

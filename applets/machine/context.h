@@ -10,6 +10,8 @@
 
 #define CONTEXT_MEMBER "DockerContext"
 
+/* Gives the machine a context. ERR_EXISTS: docker has another context with this name. */
+int context_claim(struct machine *m, struct errmsg *msg);
 /* Writes the machine's context, if it has one. Errors of struct world's write_file. */
 int context_write(struct machine *m, const struct certificates *c, struct errmsg *msg);
 /* Removes it. */

@@ -23,9 +23,14 @@ static int wait_and_save(struct machine *m, enum machine_state wanted, struct er
  * provisioning makes; otherwise that changes nothing. */
 static int wait_until_ready(struct machine *m, struct errmsg *msg)
 {
+	const struct ssh_script nothing = { .timeout_ms = SCRIPT_MS, .patient = 1 };
 	int err = wait_and_save(m, MACHINE_RUNNING, msg);
 
-	return err < 0 ? err : provision_run(m, PROVISION_NEW, msg);
+	if (err < 0)
+		return err;
+	/* New certificates would lock out the owner of an imported machine. */
+	return certificates_are_ours(m) ? provision_run(m, PROVISION_NEW, msg) :
+		ssh_run(m, &nothing, msg);
 }
 
 static int stop_machine(struct cli *cli, struct machine *m, enum driver_act act)
@@ -86,7 +91,8 @@ static int restart_machine(struct cli *cli, struct machine *m)
 	if (!m->driver)
 		return commands_state(m, NULL, &msg) < 0 ? commands_failed(cli, m, &msg) : 0;
 	cli_printf(cli, CLI_OUT, "Restarting \"%s\"...\n", m->name);
-	if (ssh_run(m, &mark, &msg) < 0 || m->driver->act(m, DRIVER_RESTART, &msg) < 0 ||
+	(void)ssh_run(m, &mark, NULL);	/* a provider also restarts a host that hangs */
+	if (m->driver->act(m, DRIVER_RESTART, &msg) < 0 ||
 	    ssh_run(m, &marked, &msg) < 0 || wait_until_ready(m, &msg) < 0)
 		return commands_failed(cli, m, &msg);
 	cli_printf(cli, CLI_OUT, "Machine \"%s\" was restarted.\n", m->name);
@@ -100,7 +106,7 @@ static int run_and_remind(struct cli *cli, int (*job)(struct cli *cli, struct ma
 
 	if (status == 0)
 		cli_printf(cli, CLI_OUT, "%s machines may have new IP addresses. You may need to "
-			"re-run the `docker-machine env` command.\n", done);
+			"re-run the `machine env` command.\n", done);
 	return status;
 }
 

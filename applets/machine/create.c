@@ -26,7 +26,7 @@ const struct option create_options[] = {
 	ROW("swarm-init", 0, OPTION_FLAG, swarm_init, "Create the swarm; fail if it exists"),
 	{ "swarm-join", 0, OPTION_CHOICE, NULL, NULL,
 	  "Role in the swarm: by default, three "
-	  "machines or more get three managers",
+	  "or more machines at once give three managers",
 	  offsetof(struct create_options, swarm_join), roles },
 	{ .name = NULL },
 };
@@ -115,9 +115,10 @@ const struct command *create_command(struct arena *a, const struct driver *drive
 }
 
 /* Stores a setting from its flag, or else from the environment. */
-static void take_setting(struct machine *m, const struct setting *s, const union value *v,
-			 int save_secrets)
+static void take_setting(struct cli *cli, struct machine *m, const struct setting *s,
+			 const union value *v)
 {
+	const struct create_options *o = cli->options;
 	const char *path = strchr(s->key, '.') ? s->key :
 		arena_printf(m->arena, "Driver.%s", s->key);
 	const char *text = s->variable ? m->world->env(m->world, s->variable) : NULL;
@@ -129,7 +130,9 @@ static void take_setting(struct machine *m, const struct setting *s, const union
 		text = v->text ? v->text : text;
 		if (!text)
 			break;
-		if ((s->flags & SETTING_SECRET) && !save_secrets && *text != '@')
+		if ((s->flags & SETTING_SECRET) && text[0] == '@' && text[1] != '/')
+			text = arena_printf(m->arena, "@%s/%s", cli->folder(cli), text + 1);
+		if ((s->flags & SETTING_SECRET) && o->save_secrets <= 0 && *text != '@')
 			tree_set_text(m->arena, m->secrets, s->key, text);
 		else
 			tree_set_text(m->arena, m->config, path, text);
@@ -148,17 +151,19 @@ static void take_setting(struct machine *m, const struct setting *s, const union
 	case SETTING_LIST:
 		if (v->list.count)
 			tree_set_list(m->arena, m->config, path, v->list);
+		else if (text && *text)
+			tree_set_list(m->arena, m->config, path, (struct strings){ &text, 1 });
 		break;
 	}
 }
 
 /* ---- create ------------------------------------------------------------------------- */
 
-static void take_settings(struct machine *m, const struct create_options *o)
+static void take_settings(struct cli *cli, struct machine *m)
 {
 	for (size_t i = 0; setting_at(m->driver, i)->flag; i++)
-		take_setting(m, setting_at(m->driver, i),
-			     (const void *)((const char *)o + offset_of(i)), o->save_secrets > 0);
+		take_setting(cli, m, setting_at(m->driver, i),
+			     (const void *)((const char *)cli->options + offset_of(i)));
 }
 
 /* Removes everything that a failed `create` created, and then the machine's folder. */
@@ -196,12 +201,12 @@ static int create_one(struct cli *cli, struct machine *m)
 	if (m->world->wait(m->world, 0))
 		return CLI_FAILED;
 	err = m->driver->check(m, &msg);
+	if (err == 0 && o->context > 0)
+		err = context_claim(m, &msg);
 	if (err < 0) {
 		cli_fail(cli, "%s: Error with pre-create check: %s", m->name, msg.text);
 		return COMMANDS_CHECK_FAILED;
 	}
-	if (o->context > 0)
-		tree_set_bool(m->arena, m->config, CONTEXT_MEMBER, 1);
 	err = machine_save(m, &msg);
 	if (err == 0)
 		err = m->driver->create(m, &msg);
@@ -263,7 +268,7 @@ static int create_job(void *context, uint32_t i, struct buf *out)
 	(void)out;
 	if (status)
 		return status;
-	take_settings(&m, c->cli->options);
+	take_settings(c->cli, &m);
 	return create_one(c->cli, &m);
 }
 
@@ -297,7 +302,7 @@ int create_adopt(struct cli *cli)
 /* A swarm's machines in the store. */
 struct members {
 	uint32_t count, managers;
-	struct machine manager;		/* one of them */
+	struct machine manager;		/* the first that answers */
 };
 
 static int is_argument(const struct cli *cli, const char *name)
@@ -314,6 +319,7 @@ static struct members find_members(struct cli *cli, const char *name, int others
 	struct members found = { .count = 0 };
 	struct world *w = commands_world(cli);
 	struct strings names = { NULL, 0 };
+	enum machine_state state = MACHINE_STOPPED;
 
 	/* Without a store there are no machines. */
 	(void)machine_names(w, cli->arena, commands_store(cli), &names, NULL);
@@ -326,9 +332,10 @@ static struct members find_members(struct cli *cli, const char *name, int others
 		    strcmp(swarm_name(&m), name) != 0)
 			continue;
 		found.count++;
-		if (swarm_is_manager(&m)) {
-			found.managers++;
+		found.managers += (uint32_t)swarm_is_manager(&m);
+		if (swarm_is_manager(&m) && state != MACHINE_RUNNING) {
 			found.manager = m;
+			(void)driver_dial(&m, &state);	/* cannot fail */
 		}
 	}
 	return found;
@@ -440,8 +447,10 @@ static int release_node(struct cli *cli, struct machine *m)
 }
 
 /* One after the other, because a manager that leaves changes the majority. */
-static int release_nodes(struct cli *cli)
+static int prepare_removals(struct cli *cli)
 {
+	const struct machine_options *o = cli->options;
+	struct errmsg msg = { { 0 } };
 	int status = 0;
 
 	for (int i = 0; i < cli->arg_count && status == 0; i++) {
@@ -449,7 +458,13 @@ static int release_nodes(struct cli *cli)
 
 		/* remove_job reports a machine that cannot be loaded. */
 		if (machine_load(commands_world(cli), cli->arena, commands_store(cli), cli->args[i],
-			&m, NULL) == 0 && m.driver && *swarm_name(&m))
+			&m, NULL) < 0 || !m.driver)
+			continue;
+		/* With the token of another account, a server would seem to be deleted. */
+		if (o->force <= 0 && driver_check_access(&m, &msg) < 0)
+			return cli_fail(cli, "%s: %s. Check the token; --force forgets the machine",
+					m.name, msg.text);
+		if (*swarm_name(&m))
 			status = release_node(cli, &m);
 	}
 	return status;
@@ -486,8 +501,7 @@ static int remove_job(void *context, uint32_t i, struct buf *out)
 	cli_fail(cli, "Error removing host \"%s\": %s", cli->args[i], msg.text);
 	if (o->force <= 0)
 		return CLI_FAILED;
-	return machine_name_is_valid(cli->args[i]) && err != ERR_NOT_FOUND ?
-		forget_machine(cli, &m) : 0;
+	return m.config || err != ERR_NOT_FOUND ? forget_machine(cli, &m) : 0;
 }
 
 int create_remove(struct cli *cli)
@@ -502,6 +516,6 @@ int create_remove(struct cli *cli)
 		"Hosts without a provider keep running.\n");
 	if (o->force <= 0 && o->yes <= 0 && !commands_confirm(cli, "Are you sure? (y/n): "))
 		return 0;
-	status = release_nodes(cli);
+	status = prepare_removals(cli);
 	return status ? status : commands_parallel(cli, (uint32_t)cli->arg_count, remove_job, cli);
 }

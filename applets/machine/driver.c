@@ -73,14 +73,45 @@ static int load_secret(struct machine *m, const char *path, const char **value, 
 	return err;
 }
 
-int driver_secret(struct machine *m, const char *key, const char **value, struct errmsg *msg)
+static const struct setting *setting_with_key(const struct machine *m, const char *key)
 {
 	const struct setting *s = m->driver->settings;
-	const char *found;
 
 	while (strcmp(s->key, key) != 0)
 		s++;
-	found = tree_text(m->secrets, key);
+	return s;
+}
+
+const char *driver_text_or_default(const struct machine *m, const char *key)
+{
+	const struct setting *s = setting_with_key(m, key);
+	const char *text = driver_text(m, key);
+
+	if (!*text)
+		text = m->world->env(m->world, s->variable);
+	return text && *text ? text : s->preset;
+}
+
+int driver_check_access(struct machine *m, struct errmsg *msg)
+{
+	const struct setting *s = m->driver->settings;
+	enum machine_state state;
+	const char *secret;
+	int err;
+
+	while (s->flag && !(s->flags & SETTING_SECRET))
+		s++;
+	if (!s->flag || !*driver_text(m, MACHINE_ADDRESS))
+		return 0;
+	err = driver_secret(m, s->key, &secret, msg);
+	return err < 0 ? err : m->driver->state(m, &state, msg);
+}
+
+int driver_secret(struct machine *m, const char *key, const char **value, struct errmsg *msg)
+{
+	const struct setting *s = setting_with_key(m, key);
+	const char *found = tree_text(m->secrets, key);
+
 	if (!*found && s->variable)
 		found = m->world->env(m->world, s->variable);
 	if (!found || !*found)

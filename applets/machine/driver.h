@@ -10,14 +10,13 @@
  * m->world (world.h). So its test can provide answers and check the requests:
  * tests/unit/test_machine_store.c and machine_fake.h.
  *
- * Rules for `create`, so that nothing that costs money is forgotten: - Save (machine_save) each id
- * as soon as the provider has returned it. - Do not create again what the config lists as existing:
- * --resume calls `create` again. - A POST that failed with ERR_IO, ERR_TIMEOUT or ERR_UNAVAILABLE
- * may still have created something:
- *  search for it by name in `create` or `remove`.
- * - On failure just return. The caller then calls `remove`, which must handle every incomplete
- * state,
- *  unless the user wants to keep it.
+ * Rules for `create`, so that nothing that costs money is forgotten:
+ *
+ * - Save (machine_save) each id as soon as the provider has returned it.
+ * - Do not create again what the config lists as existing: --resume calls `create` again.
+ * - A failed POST may still have created something (call_may_have_arrived). Only then search for
+ *   it by name, in `create` and `remove`; otherwise that name is another owner's.
+ * - On failure just return. The caller then calls `remove`, which handles every incomplete state.
  * - m->world->wait returns 1 after Ctrl-C: then return ERR_UNAVAILABLE.
  */
 #ifndef SB_MACHINE_DRIVER_H
@@ -98,6 +97,11 @@ void driver_set_number(struct machine *m, const char *key, int64_t value);
  * variable. Never print the value.
  */
 int driver_secret(struct machine *m, const char *key, const char **value, struct errmsg *msg);
+
+/* Returns a setting, or else its variable or preset: docker-machine's configs lack our settings. */
+const char *driver_text_or_default(const struct machine *m, const char *key);
+/* Checks that the user has the provider's secret, and that this account has the machine. */
+int driver_check_access(struct machine *m, struct errmsg *msg);
 
 /* ---- steps that several drivers have ---- */
 

@@ -9,7 +9,7 @@
 #include "base/mem.h"
 
 enum {
-	SCRIPT_MAX = 4 << 20,		/* with our own binary inside */
+	SCRIPT_MAX = 1 << 20,		/* with options and certificates */
 	SCRIPT_MS = 900000,		/* enough for a package manager on a slow board */
 	ANSWER_TRIES = 20, ANSWER_PAUSE_MS = 250,
 };

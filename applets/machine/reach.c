@@ -53,7 +53,7 @@ static int parse_place(struct cli *cli, const char *word, struct place *place)
 	if (machine_load(commands_world(cli), a, commands_store(cli), arena_str(a, name),
 		&place->machine, &msg) < 0)
 		return cli_failed(cli, &msg);
-	address = driver_text(&place->machine, MACHINE_ADDRESS);
+	address = ssh_host(&place->machine);
 	place->is_remote = 1;
 	place->text = arena_printf(a, strchr(address, ':') ? "%.*s%s[%s]:%s" : "%.*s%s%s:%s",
 		SLICE_ARGS(user), user.len ? "@" : "", address, path.data);

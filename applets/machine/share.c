@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "applets/machine/commands.h"
+#include "applets/machine/context.h"
 #include "base/mem.h"
 #include "crypt/seal.h"
 #include "crypt/token.h"
@@ -164,6 +165,21 @@ static const char *shared_name(struct arena *a, const struct json *files)
 	return "";
 }
 
+/* Removes what would let the sender read our files and tokens, or run programs here. */
+static void distrust_config(struct machine *m)
+{
+	static const char *const paths[] = {
+		"Driver.APIURL", "Driver.Endpoint", "Driver.Program", "Driver.UserDataFile",
+		CONTEXT_MEMBER,
+	};
+
+	for (size_t i = 0; i < sizeof(paths) / sizeof(*paths); i++)
+		tree_remove(m->config, paths[i]);
+	for (struct tree *t = tree_find(m->config, "Driver")->first; t; t = t->next)
+		if (t->type == JSON_STRING && *t->text == '@')
+			t->text = "";
+}
+
 static int write_files(struct cli *cli, const char *name, const struct json *files,
 		       struct errmsg *msg)
 {
@@ -181,6 +197,24 @@ static int write_files(struct cli *cli, const char *name, const struct json *fil
 						 commands_store(cli), name, file),
 				    json_string(json_get(f, "text")), 0600, msg);
 	}
+	return err;
+}
+
+/* Writes the machine into m's folder, or nothing. */
+static int store_imported(struct cli *cli, struct machine *m, const struct json *files,
+			  struct errmsg *msg)
+{
+	int err = write_files(cli, m->name, files, msg);
+
+	/* Loading replaces the paths of the other store. */
+	if (err == 0)
+		err = machine_load(m->world, m->arena, m->store, m->name, m, msg);
+	if (err == 0) {
+		distrust_config(m);
+		err = machine_save(m, msg);
+	}
+	if (err < 0)
+		(void)m->world->remove(m->world, m->folder, NULL);	/* err counts */
 	return err;
 }
 
@@ -206,14 +240,8 @@ int share_import(struct cli *cli)
 		NULL) != ERR_NOT_FOUND)
 		err = errmsg_set(&msg, ERR_EXISTS, "Docker machine \"%s\" already exists", name);
 	if (err == 0)
-		err = write_files(cli, name, files, &msg);
+		err = store_imported(cli, &m, files, &msg);
 	buf_wipe(&file);
-	/* Loading replaces the paths of the other store. */
-	if (err == 0)
-		err = machine_load(commands_world(cli), cli->arena, commands_store(cli), name, &m,
-				   &msg);
-	if (err == 0)
-		err = machine_save(&m, &msg);
 	if (err < 0)
 		return cli_fail(cli, "%s: %s", cli->args[0], msg.text);
 	cli_printf(cli, CLI_OUT, "%s\n", name);

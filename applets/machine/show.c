@@ -120,7 +120,8 @@ int show_version(struct cli *cli)
 		return status;
 	if (certificates_client(&m, &c, &msg) < 0 || certificates_ask(&m, &c, &version, &msg) < 0)
 		return commands_failed(cli, &m, &msg);
-	cli_printf(cli, CLI_OUT, "%s\n", version);
+	(void)errmsg_set(&msg, 0, "%s", version);	/* hides control characters */
+	cli_printf(cli, CLI_OUT, "%s\n", msg.text);
 	return 0;
 }
 

@@ -131,6 +131,11 @@ static void add_openssh(struct words *w, const struct machine *m, unsigned how)
 	add_word(w, driver_text(m, MACHINE_ADDRESS));
 }
 
+const char *ssh_host(const struct machine *m)
+{
+	return m->driver && m->driver->secluded ? m->name : driver_text(m, MACHINE_ADDRESS);
+}
+
 int ssh_config(struct machine *m, struct buf *out, struct errmsg *msg)
 {
 	const char *items[WORDS_OWN];
@@ -140,7 +145,9 @@ int ssh_config(struct machine *m, struct buf *out, struct errmsg *msg)
 	if (err < 0)
 		return err;
 	list_settings(&settings, m);
-	buf_printf(out, "Host %s\n", driver_text(m, MACHINE_ADDRESS));
+	buf_printf(out, "Host %s\n", ssh_host(m));
+	if (ssh_host(m) == m->name)
+		buf_printf(out, "\tHostName %s\n", driver_text(m, MACHINE_ADDRESS));
 	for (uint32_t i = 0; i < settings.count; i++)
 		buf_printf(out, "\t%s\n", items[i]);
 	return 0;

@@ -24,6 +24,9 @@ int ssh_config(struct machine *m, struct buf *out, struct errmsg *msg);
  * is not installed here. */
 int ssh_terminal(struct machine *m, const char *const *words, int *status, struct errmsg *msg);
 
+/* Returns the host in ssh_config's section: the address, or the name if machines share one. */
+const char *ssh_host(const struct machine *m);
+
 struct ssh_script {
 	struct slice text;	/* for sh as root; other users need sudo */
 	int as_user;		/* 1: as the SSH user, without sudo */
@@ -35,7 +38,7 @@ struct ssh_script {
 };
 
 /* Runs the whole script in one connection. 0 if its exit status was 0. ERR_IO: another status;
- * ERR_DENIED: refused by SSH or sudo; ERR_UNAVAILABLE: not reachable; ERR_TIMEOUT. msg: the last
+ * ERR_DENIED: refused by SSH; ERR_UNAVAILABLE: not reachable; ERR_TIMEOUT. msg: the last
  * line. */
 int ssh_run(struct machine *m, const struct ssh_script *script, struct errmsg *msg);
 

@@ -198,6 +198,14 @@ static int remember_swarm(struct machine *m, const char *name, int is_manager,
 	return machine_save(m, msg);
 }
 
+/* Returns the address at which other nodes reach the machine. */
+static const char *address_in_swarm(const struct machine *m)
+{
+	const char *inner = driver_text(m, "PrivateIPAddress");
+
+	return *inner ? inner : driver_text(m, MACHINE_ADDRESS);
+}
+
 int swarm_init(struct machine *m, const char *name, struct errmsg *msg)
 {
 	struct report report;
@@ -205,14 +213,14 @@ int swarm_init(struct machine *m, const char *name, struct errmsg *msg)
 
 	machine_say(m, "Creating the swarm %s...", name);
 	err = run_step(m, arena_printf(m->arena, "node init --advertise-addr %s\n",
-		ssh_quote(m->arena, driver_text(m, MACHINE_ADDRESS))), &report, msg);
+		ssh_quote(m->arena, address_in_swarm(m))), &report, msg);
 	return err < 0 ? err : remember_swarm(m, name, 1, &report, msg);
 }
 
 int swarm_join(struct machine *m, struct machine *manager, int as_manager, struct errmsg *msg)
 {
 	const char *role = as_manager ? "manager" : "worker";
-	const char *address = driver_text(m, MACHINE_ADDRESS);
+	const char *address = address_in_swarm(m);
 	struct report report;
 	int err = run_step(manager, arena_printf(m->arena, "token %s\n", role), &report, msg);
 
@@ -223,7 +231,7 @@ int swarm_join(struct machine *m, struct machine *manager, int as_manager, struc
 	machine_say(m, "Joining the swarm %s as a %s...", swarm_name(manager), role);
 	err = run_step(m, arena_printf(m->arena, "node join --advertise-addr %s --token %s %s\n",
 		ssh_quote(m->arena, address), ssh_quote(m->arena, report.token),
-		ssh_quote(m->arena, driver_text(manager, MACHINE_ADDRESS))), &report, msg);
+		ssh_quote(m->arena, address_in_swarm(manager))), &report, msg);
 	return err < 0 ? err : remember_swarm(m, swarm_name(manager), as_manager, &report, msg);
 }
 

@@ -33,7 +33,7 @@ interrupted() {
 	! wait $pid && grep interrupted "$LAB_TMP/never"
 }
 
-check "the provider answers" eventually 5 is "[0, 0, 0]" left
+check "the provider answers" eventually 60 is "[0, 0, 0]" left
 check "a wrong token" fails "Unable to authenticate you" \
 	create --digitalocean-access-token bad hote-digitalocean
 check "an unknown region" fails "no \"mars\" in regions" \
@@ -68,7 +68,7 @@ check "nothing is left" is "[0, 0, 0]" left
 
 if [ -n "${SLOW:-}" ]; then
 	export AWS_ENDPOINT=$DIGITALOCEAN_API_URL AWS_ACCESS_KEY_ID=AKID AWS_SECRET_ACCESS_KEY=good \
-		AWS_DEFAULT_REGION=us-east-1 AWS_SESSION_TOKEN=session
+		AWS_DEFAULT_REGION=us-east-1 AWS_SESSION_TOKEN=session AWS_SSH_USER=root
 	amazon() { swarmbox-machine create -d amazonec2 "$@"; }
 	check "a wrong key of Amazon" fails AuthFailure amazon --amazonec2-secret-key bad a
 	check "a zone without a subnet" fails "no such subnet" amazon --amazonec2-zone b a

@@ -94,6 +94,23 @@ if [ -n "${SLOW:-}" ]; then
 	check "it is another run of its system" not x 3 test -e /tmp/two
 	check "its engine answers" is h3 docker_at m3 info --format '{{.Name}}'
 fi
+# DOCKER_MACHINE: the path of the original program, which Debian does not have.
+if [ -n "${DOCKER_MACHINE:-}" ]; then
+	old() { x 0 env MACHINE_BUGSNAG_API_TOKEN=no-report "$DOCKER_MACHINE" "$@"; }
+	# The last line of `env` names the program.
+	agree() { is "$(old "$@" | grep -v ' env ')" eval "m $* | grep -v ' env '"; }
+	check "docker-machine lists our machines" has "^m1 .* Running .* v2" old ls
+	check "and logs in" is h1 old ssh m1 hostname
+	for command in config inspect ip url status "env --shell "{bash,fish,cmd,powershell,tcsh,emacs}; do
+		# shellcheck disable=SC2086 # several words
+		check "both print the same: $command" agree $command m1
+	done
+	# It writes its store, and then fails at the provisioning, here without waiting.
+	x 2 sh -c 'echo ID=unknown >/etc/os-release'
+	old -s "$LAB_TMP/old" create -d generic --generic-ip-address "$("$LAB" ip 2)" --generic-ssh-key "$key" o >/dev/null 2>&1
+	check "we provision its machine, with its authority" m -s "$LAB_TMP/old" provision o
+	check "which it then reaches" has "^o .* Running .* v2" old -s "$LAB_TMP/old" ls
+fi
 "$LAB" cut 3
 check "a machine that is cut off does not delay the list" has "^m3 .* (Stopped|Timeout)" m ls -t 2
 check "rm removes it from the store" m rm -y m1 m2 m3

@@ -215,3 +215,30 @@ TEST(nothing_is_created_if_the_check_fails)
 	CHECK(strstr(buf_str(&fake.cli.err), "$DIGITALOCEAN_ACCESS_TOKEN") != NULL);
 	machine_fake_done(&fake);
 }
+
+TEST(resume_finds_the_droplet_whose_answer_was_lost)
+{
+	static const struct fake_answer answers[] = {
+		BEGIN, { "POST " API "droplets", 503, "", 0, 0 }, NO_DROPLETS, ONE_DROPLET,
+		{ "GET " API "droplets/9", 200, DROPLET("active", "5.6.7.8"), 0, 0 }, HOST, LAST,
+	};
+
+	run_create(answers, CREATE " --keep");
+	CHECK_INT(fake.cli.status, 1);
+	machine_fake_run(&fake, CREATE " --resume");
+	CHECK_INT(fake.cli.status, 0);
+	CHECK(strstr(strstr(buf_str(&fake.cli.log), "POST " API "droplets") + 1, "POST") == NULL);
+	machine_fake_done(&fake);
+}
+
+/* The config is docker-machine's: it lacks the API's address. */
+TEST(rm_keeps_a_droplet_that_this_account_does_not_have)
+{
+	machine_fake_init(&fake, NULL);
+	machine_fake_put(&fake, "/s/machines/m/config.json", "{\"DriverName\":\"digitalocean\","
+		"\"Driver\":{\"IPAddress\":\"1.2.3.4\",\"AccessToken\":\"T\",\"DropletID\":9}}");
+	machine_fake_run(&fake, "rm -y m");
+	CHECK_INT(fake.cli.status, 1);
+	CHECK_STR(buf_str(&fake.cli.log), "GET " API "droplets/9\n");
+	machine_fake_done(&fake);
+}

@@ -10,6 +10,7 @@
 #define BEGIN \
 	{ "GET " API "server_types?name=cx23", 200, "{\"server_types\":[{\"id\":1}]}", 0, 0 }, \
 		{ "GET " API "servers?name=m", 200, "{\"servers\":[]}", 1, 0 }, \
+		{ "GET " API "ssh_keys?name=m", 200, "{\"ssh_keys\":[]}", 0, 0 }, \
 		{ "RUN ssh-keygen", 0, "ssh-ed25519 AAAA m\n", 0, 0 }, \
 	{ \
 		"POST " API "ssh_keys", 201, "{\"ssh_key\":{\"id\":5}}", 0, 0 \
@@ -100,5 +101,23 @@ TEST(a_failed_hetzner_create_deletes_server_and_key)
 	CHECK_STR(buf_str(&fake.cli.err), "swarmbox: test create: m: Error creating machine: "
 		"\"`reboot`\" in Hetzner's public_net.ipv4.ip is not an address\n");
 	expect_request("DELETE " API "servers/9\nDELETE " API "ssh_keys/5\n");
+	machine_fake_done(&fake);
+}
+
+TEST(the_key_and_the_server_of_another_owner_stay)
+{
+	static const struct fake_answer answers[] = {
+		{ "GET " API "ssh_keys?", 200, "{\"ssh_keys\":[{\"name\":\"m\",\"id\":7}]}", 1, 0 },
+		BEGIN, { "POST " API "servers", 409, "{}", 0, 0 },
+		{ "GET " API "servers?", 200, "{\"servers\":[{\"name\":\"m\",\"id\":7}]}", 0, 0 },
+		LAST,
+	};
+
+	machine_fake_init(&fake, answers);
+	for (int i = 0; i < 2; i++) {
+		machine_fake_run(&fake, CREATE);
+		CHECK(strstr(buf_str(&fake.cli.err), i ? "409" : "in its ssh_keys") != NULL);
+		CHECK(strstr(buf_str(&fake.cli.log), "/7\n") == NULL);
+	}
 	machine_fake_done(&fake);
 }

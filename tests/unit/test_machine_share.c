@@ -96,3 +96,15 @@ TEST(damaged_answers_of_a_provider_are_errors)
 	}
 	machine_fake_done(&fake);
 }
+
+TEST(an_imported_machine_cannot_choose_where_our_token_goes)
+{
+	machine_fake_init(&fake, NULL);
+	machine_fake_put(&fake, "/s/machines/m/config.json", "{\"DriverName\":\"hetzner\","
+		"\"Driver\":{\"APIURL\":\"evil\",\"AccessToken\":\"@evil\",\"Program\":\"evil\"}}");
+	export_machine();
+	machine_fake_run(&fake, "import /f");
+	CHECK_INT(fake.cli.status, 0);
+	CHECK(strstr(machine_fake_file(&fake, "/s/machines/m/config.json"), "evil") == NULL);
+	machine_fake_done(&fake);
+}

@@ -45,7 +45,7 @@ TEST(three_machines_become_three_managers)
 	expect_printed("(e) Joining the swarm shop as a manager...\n");
 	machine_fake_run(&fake, CREATE("f") " --swarm-init");
 	CHECK_STR(buf_str(&fake.cli.err),
-		"swarmbox: test create: the swarm \"shop\" exists: e is a manager\n");
+		"swarmbox: test create: the swarm \"shop\" exists: a is a manager\n");
 	machine_fake_done(&fake);
 }
 
@@ -63,7 +63,7 @@ TEST(rm_lets_a_manager_remove_the_node_of_a_deleted_machine)
 {
 	static const struct fake_answer answers[] = {
 		{ "RUN ssh", 0, "", 0, 0 }, { "DELETE https", 204, "", 0, 0 },
-		{ NULL, 0, NULL, 0, 0 },
+		{ "GET https", 200, "{}", 0, 0 }, { NULL, 0, NULL, 0, 0 },
 	};
 	static const char config[] = "{\"ConfigVersion\":3,\"DriverName\":\"digitalocean\","
 		"\"Driver\":{\"IPAddress\":\"1.2.3.4\",\"AccessToken\":\"T\",\"DropletID\":7},"

@@ -113,8 +113,9 @@ static int ask_amazon(struct machine *m, const char *action, const char *paramet
 	if (strpbrk(s.access_key, "\r\n") || strpbrk(s.session_token, "\r\n"))
 		return errmsg_set(msg, ERR_INVALID, "Amazon: a key has more than one line");
 	c.url = *endpoint ? endpoint :
-		arena_printf(m->arena, "https://ec2.%s.amazonaws.com", region);
+		arena_printf(m->arena, "https://ec2.%s.amazonaws.com", call_encode(m, region));
 	s.host = strstr(c.url, "://") ? strstr(c.url, "://") + 3 : c.url;
+	s.host = arena_str(m->arena, (struct slice){ s.host, strcspn(s.host, "/") });
 	c.form = arena_printf(m->arena, "Action=%s&Version=2016-11-15%s", action, parameters);
 	s.body = slice_of(c.form);
 	c.headers = sigv4_headers(&s, m->arena);
@@ -211,23 +212,23 @@ static int import_key(struct machine *m, struct errmsg *msg)
 }
 
 #define RULE "&IpPermissions.1."
+#define FROM_ALL(port) "tcp" RULE "FromPort=" port RULE "ToPort=" port RULE "IpRanges.1.CidrIp"
 
-/* Opens the ports of SSH, the engine and the swarm. */
+/* Opens SSH and the engine's port to all, and every port to the group's own machines. */
 static int open_ports(struct machine *m, const char *group, struct errmsg *msg)
 {
-	static const char *const ports[][2] = {
-		{ "tcp", "22" }, { "tcp", "2376" }, { "tcp", "2377" }, { "udp", "2377" },
-		{ "udp", "4789" },
+	const char *const rules[][2] = {
+		{ FROM_ALL("22"), "0.0.0.0/0" }, { FROM_ALL("2376"), "0.0.0.0/0" },
+		{ "-1" RULE "Groups.1.GroupId", group },
 	};
 	int err = 0;
 
-	for (size_t i = 0; i < sizeof(ports) / sizeof(*ports) && err == 0; i++) {
-		const char *form = arena_printf(m->arena, "&GroupId=%s" RULE "IpProtocol=%s"
-			RULE "FromPort=%s" RULE "ToPort=%s" RULE "IpRanges.1.CidrIp=0.0.0.0%%2F0",
-			call_encode(m, group), ports[i][0], ports[i][1], ports[i][1]);
+	for (size_t i = 0; i < sizeof(rules) / sizeof(*rules) && err == 0; i++) {
 		struct slice answer;
 
-		err = ask_amazon(m, "AuthorizeSecurityGroupIngress", form, &answer, msg);
+		err = ask_about(m, "AuthorizeSecurityGroupIngress", arena_printf(m->arena,
+			"GroupId=%s" RULE "IpProtocol=%s", call_encode(m, group), rules[i][0]),
+			rules[i][1], &answer, msg);
 		err = err == ERR_EXISTS ? 0 : err;
 	}
 	return err;
@@ -244,7 +245,10 @@ static int prepare_group(struct machine *m, const char **group, struct errmsg *m
 		"vpc-id&Filter.1.Value.1=%s&Filter.2.Name=group-name&Filter.2.Value.1", vpc), name,
 		&answer, msg);
 
-	if (err == 0 && !*find_xml_element(m, "groupId", answer))
+	*group = err == 0 ? find_xml_element(m, "groupId", answer) : "";
+	if (**group && strcmp(name, "docker-machine") != 0)
+		return 0;	/* the user's own group */
+	if (err == 0 && !**group)
 		err = ask_about(m, "CreateSecurityGroup", arena_printf(m->arena, "VpcId=%s"
 			"&GroupDescription=Docker+Machine&GroupName", vpc), name, &answer, msg);
 	if (err < 0)
@@ -330,6 +334,7 @@ static int get_instance_state(struct machine *m, enum machine_state *state, stru
 			&answer, msg);
 	if (err < 0)
 		return err;
+	driver_set_text(m, "PrivateIPAddress", find_xml_element(m, "privateIpAddress", answer));
 	address = find_xml_element(m, "ipAddress", answer);
 	cut_xml_element(m, "instanceState", &answer);
 	name = cut_xml_element(m, "name", &answer);
@@ -408,7 +413,8 @@ static int remove_amazonec2(struct machine *m, struct errmsg *msg)
 	}
 	if (err == 0 && *id)
 		err = ask_about(m, "TerminateInstances", "InstanceId.1", id, &answer, msg);
-	if ((err == 0 || err == ERR_NOT_FOUND) && *driver_text(m, "KeyName"))
+	if ((err == 0 || err == ERR_NOT_FOUND) && *driver_text(m, "KeyName") &&
+	    !driver_flag(m, "ExistingKey"))
 		err = ask_about(m, "DeleteKeyPair", "KeyName", driver_text(m, "KeyName"), &answer,
 				msg);
 	return err == ERR_NOT_FOUND ? 0 : err;

@@ -54,7 +54,7 @@ static int ask_droplets(struct machine *m, const char *method, const char *targe
 	struct call c = { .provider = "DigitalOcean", .method = method, .body = body };
 	int err = driver_secret(m, "AccessToken", &c.token, msg);
 
-	c.url = arena_printf(m->arena, "%s%s", driver_text(m, "APIURL"), target);
+	c.url = arena_printf(m->arena, "%s%s", driver_text_or_default(m, "APIURL"), target);
 	return err < 0 ? err : call_provider(m, &c, answer, msg);
 }
 
@@ -191,12 +191,6 @@ static int write_droplet(struct machine *m, struct tree *body, struct errmsg *ms
 	return err;
 }
 
-/* Returns 1 if the request may have arrived, although there is no proper answer. */
-static int may_have_arrived(int err)
-{
-	return err == ERR_IO || err == ERR_TIMEOUT || err == ERR_UNAVAILABLE || err == ERR_CORRUPT;
-}
-
 static int create_droplet(struct machine *m, struct errmsg *msg)
 {
 	struct tree *body = tree_new(m->arena), *answer = NULL;
@@ -205,6 +199,9 @@ static int create_droplet(struct machine *m, struct errmsg *msg)
 
 	if (err < 0 || driver_number(m, "DropletID"))
 		return err;
+	err = driver_number(m, "DropletPending") ? find_droplet(m, &droplet, msg) : ERR_NOT_FOUND;
+	if (err != ERR_NOT_FOUND)
+		return err < 0 ? err : store_new_id(m, "DropletID", droplet, msg);
 	driver_set_number(m, "DropletPending", 1);
 	err = machine_save(m, msg);
 	if (err < 0)
@@ -212,11 +209,11 @@ static int create_droplet(struct machine *m, struct errmsg *msg)
 	err = ask_droplets(m, "POST", "/v2/droplets", body, &answer, msg);
 	if (err == 0)
 		droplet = tree_find(answer, "droplet");
-	else if (may_have_arrived(err) && find_droplet(m, &droplet, NULL) == 0)
+	else if (call_may_have_arrived(err) && find_droplet(m, &droplet, NULL) == 0)
 		err = 0;
 	if (err == 0)
 		err = store_new_id(m, "DropletID", droplet, msg);
-	if (may_have_arrived(err))
+	if (call_may_have_arrived(err))
 		return err;
 	driver_set_number(m, "DropletPending", 0);
 	if (err == 0)

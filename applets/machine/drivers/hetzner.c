@@ -38,7 +38,7 @@ static int ask_hetzner(struct machine *m, const char *method, const char *target
 	struct call c = { .provider = "Hetzner", .method = method, .body = body };
 	int err = driver_secret(m, "AccessToken", &c.token, msg);
 
-	c.url = arena_printf(m->arena, "%s/v1%s", driver_text(m, "APIURL"), target);
+	c.url = arena_printf(m->arena, "%s/v1%s", driver_text_or_default(m, "APIURL"), target);
 	return err < 0 ? err : call_provider(m, &c, answer, msg);
 }
 
@@ -78,31 +78,36 @@ static int create_object(struct machine *m, const char *list, const struct tree 
 	const char *member = strcmp(list, "servers") == 0 ? "server.id" : "ssh_key.id";
 	struct tree *answer = NULL;
 	int64_t id = 0;
-	int err;
+	int err = find_named_id(m, list, &id, msg);
 
-	set_pending(m, key, 1);
-	err = machine_save(m, msg);
 	if (err < 0)
 		return err;
-	err = ask_hetzner(m, "POST", arena_printf(m->arena, "/%s", list), body, &answer, msg);
-	if (err == 0)
+	if (id && !is_pending(m, key))
+		return errmsg_set(msg, ERR_EXISTS, "Hetzner already has \"%s\" in its %s", m->name,
+				  list);
+	set_pending(m, key, 1);
+	err = machine_save(m, msg);
+	if (err == 0 && !id) {
+		err = ask_hetzner(m, "POST", arena_printf(m->arena, "/%s", list), body, &answer,
+				  msg);
 		id = tree_number(answer, member);
-	else if (err != ERR_DENIED && err != ERR_INVALID)
-		(void)find_named_id(m, list, &id, NULL);	/* the first error counts */
+	}
 	if (id <= 0 && err == 0)
 		return errmsg_set(msg, ERR_CORRUPT, "Hetzner: its answer has no %s", member);
+	if (call_may_have_arrived(err))
+		(void)find_named_id(m, list, &id, NULL);	/* the first error counts */
+	driver_set_number(m, key, id > 0 ? id : 0);
+	set_pending(m, key, id <= 0 && call_may_have_arrived(err));
 	if (id > 0)
-		driver_set_number(m, key, id);
-	if (id > 0 || err == ERR_DENIED || err == ERR_INVALID)
-		set_pending(m, key, 0);
-	return id > 0 ? machine_save(m, msg) : err;
+		return machine_save(m, msg);
+	(void)machine_save(m, NULL);	/* the first error counts */
+	return err;
 }
 
 static int check_hetzner(struct machine *m, struct errmsg *msg)
 {
 	const char *type = driver_text(m, "Type");
 	struct tree *answer = NULL;
-	int64_t id = 0;
 	int err = ask_hetzner(m, "GET", arena_printf(m->arena, "/server_types?name=%s",
 		call_encode(m, type)), NULL, &answer, msg);
 
@@ -110,11 +115,7 @@ static int check_hetzner(struct machine *m, struct errmsg *msg)
 		return err;
 	if (!tree_find(answer, "server_types") || !tree_find(answer, "server_types")->first)
 		return errmsg_set(msg, ERR_NOT_FOUND, "Hetzner has no server type \"%s\"", type);
-	if (driver_number(m, "ServerID"))
-		return 0;
-	err = find_named_id(m, "servers", &id, msg);
-	return err == 0 && id ? errmsg_set(msg, ERR_EXISTS, "Hetzner already has a server \"%s\"",
-		m->name) : err;
+	return 0;
 }
 
 static int create_hetzner_key(struct machine *m, struct errmsg *msg)

@@ -118,8 +118,8 @@ static int start_qemu(struct machine *m, struct errmsg *msg)
 	buf_init(&rules, 64 << 10);
 	err = write_rules(m, &rules, msg);
 	if (err == 0)
-		err = RUN(m, msg, driver_text(m, "Program"), "-name", m->name, "-accel", "kvm",
-			"-accel", "tcg", "-cpu", "max", "-smp",
+		err = RUN(m, msg, driver_text_or_default(m, "Program"), "-name", m->name,
+			"-accel", "kvm", "-accel", "tcg", "-cpu", "max", "-smp",
 			arena_printf(m->arena, "%d", (int)driver_number(m, "CPU")), "-m",
 			arena_printf(m->arena, "%dM", (int)driver_number(m, "Memory")),
 			"-drive", with_path(m, "if=virtio,format=qcow2,file=", "disk.qcow2"),

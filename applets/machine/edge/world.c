@@ -108,7 +108,8 @@ static int exchange_http(struct world *w, const struct world_request *r, struct 
 		web.key = slice_of(r->trust->key);
 	}
 	web.trust = !secure ? NULL : r->trust ? &own : &e->trust;
-	request.host = slice_of(web.name);
+	request.host = slice_of(web.port == (secure ? 443 : 80) ? web.name :
+				arena_printf(a, "%s:%u", web.name, web.port));
 	buf_init(&body, WORLD_OUTPUT_MAX);
 	api_client_init_web(&client, web.name, &web);
 	err = api_client_exchange(&client, &x, msg);
