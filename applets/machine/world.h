@@ -36,6 +36,7 @@ struct world_answer {
 	int status;
 	struct slice body;		/* in the arena passed to the call */
 	uint32_t retry_after_s;		/* from the header Retry-After, or 0 */
+	struct slice headers;		/* a line "NAME:VALUE" for each, in the arena */
 };
 
 struct world_program {

@@ -93,10 +93,8 @@ void mem_free(void *p)
 
 void mem_wipe(void *p, size_t n)
 {
-	volatile unsigned char *bytes = p;
-
-	while (n--)
-		*bytes++ = 0;
+	if (n)
+		explicit_bzero(p, n);
 }
 
 int mem_equal_secret(const void *a, const void *b, size_t n)

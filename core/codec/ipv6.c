@@ -26,7 +26,7 @@ static int parse_group(struct slice text, uint8_t out[2])
 }
 
 /* "::" stands for as many zeros as are missing. */
-static int parse_groups(struct slice text, uint8_t out[2 * GROUPS])
+int ipv6_parse(struct slice text, uint8_t out[2 * GROUPS])
 {
 	int count = 0, gap = -1;
 
@@ -61,7 +61,7 @@ int ipv6_parse_subnet(struct slice text, struct ipv6_subnet *subnet)
 	struct ipv6_subnet s;
 	uint64_t bits;
 
-	if (parse_groups(slice_cut(&text, '/'), s.first) < 0 || slice_to_u64(text, 96, &bits) < 0 ||
+	if (ipv6_parse(slice_cut(&text, '/'), s.first) < 0 || slice_to_u64(text, 96, &bits) < 0 ||
 	    bits == 0)
 		return ERR_INVALID;
 	for (uint64_t i = bits; i < 128; i++) {

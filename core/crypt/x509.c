@@ -461,21 +461,51 @@ int x509_issue(const struct x509_issue *what, struct buf *out, struct errmsg *ms
 	return 0;
 }
 
-int x509_request(const uint8_t key[X509_KEY_LEN], const struct x509_name *subject,
-		 struct buf *out)
+/* host: NULL, or the name for an extensionRequest (RFC 2985, 5.4.2). */
+static int write_cert_request(const uint8_t key[X509_KEY_LEN], const struct x509_name *subject,
+			      const char *host, struct buf *out)
 {
+	static const uint8_t oid[] = { 0x2a, 0x86, 0x48, 0x86, 0xf7, 0x0d, 0x01, 0x09, 0x0e };
 	uint8_t memory[X509_DER_MAX], point[X509_POINT_LEN], zero = 0;
 	struct der d;
 
 	if (x509_point(key, point) < 0)
 		return ERR_INVALID;
 	der_init(&d, memory, sizeof(memory));
-	der_put(&d, DER_CONTEXT, NULL, 0);	/* no attributes */
+	if (host) {
+		put_names(&d, (const char *[]){ host, NULL });
+		der_wrap(&d, DER_SEQUENCE, 0);
+		der_wrap(&d, DER_SET, 0);
+		der_put(&d, DER_OID, oid, sizeof(oid));
+		der_wrap(&d, DER_SEQUENCE, 0);
+	}
+	der_wrap(&d, DER_CONTEXT, 0);		/* the attributes */
 	put_public_key(&d, point);
 	put_name(&d, subject);
 	der_put(&d, DER_INTEGER, &zero, 1);	/* version 1 (RFC 2986, 4.1) */
 	der_wrap(&d, DER_SEQUENCE, 0);
 	return d.failed || add_signature(der_out(&d), key, out) < 0 ? ERR_INVALID : 0;
+}
+
+int x509_request(const uint8_t key[X509_KEY_LEN], const struct x509_name *subject,
+		 struct buf *out)
+{
+	return write_cert_request(key, subject, NULL, out);
+}
+
+int x509_request_host(const uint8_t key[X509_KEY_LEN], const char *host, struct buf *out)
+{
+	return write_cert_request(key, &(struct x509_name){ .unit = "" }, host, out);
+}
+
+void x509_sign(const uint8_t key[X509_KEY_LEN], struct slice bytes,
+	       uint8_t signature[X509_SIGNATURE_LEN])
+{
+	br_ec_private_key k = private_key(key);
+	uint8_t digest[SHA256_LEN];
+
+	sha256(bytes, digest);
+	br_ecdsa_i31_sign_raw(&br_ec_p256_m31, &br_sha256_vtable, digest, &k, signature);
 }
 
 /* ---- reading ----------------------------------------------------------------------- */

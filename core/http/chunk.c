@@ -221,6 +221,11 @@ int http_body_may_end(const struct http_body *b)
 	return 0;
 }
 
+size_t http_body_trailer_len(const struct http_body *b)
+{
+	return b->state >= TRAILER_FIRST ? b->line_len : 0;
+}
+
 void http_chunk_add(struct buf *out, struct slice piece)
 {
 	if (piece.len == 0)

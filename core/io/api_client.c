@@ -339,6 +339,9 @@ static int take_answer_event(struct api_client *c, struct api_client_exchange *x
 	case HTTP_FETCH_HEAD:
 		x->status = ev->head.status;
 		x->retry_after_s = read_retry(&ev->head);
+		for (unsigned i = 0; x->headers && i < ev->head.header_count; i++)
+			buf_printf(x->headers, "%.*s:%.*s\n", SLICE_ARGS(ev->head.headers[i].name),
+				   SLICE_ARGS(ev->head.headers[i].value));
 		return 0;
 	case HTTP_FETCH_PIECE:
 		if (x->piece && x->status / 100 == 2)

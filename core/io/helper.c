@@ -222,6 +222,8 @@ static const struct rule rules[] = {
 	{ SYS_clock_gettime, 0, 0, 0 }, { SYS_read, 0, 0, 0 }, { SYS_write, 0, 0, 0 },
 	{ SYS_writev, 0, 0, 0 }, { SYS_openat, 0, 0, 0 }, { SYS_fstat, 0, 0, 0 },
 	{ SYS_pread64, 0, 0, 0 }, { SYS_pwrite64, 0, 0, 0 }, { SYS_fcntl, 0, 0, 0 },
+	{ SYS_sendmsg, 0, 0, 0 }, { SYS_getsockname, 0, 0, 0 }, { SYS_getpeername, 0, 0, 0 },
+	{ SYS_ppoll, 0, 0, 0 }, { SYS_geteuid, 0, 0, 0 },
 	{ SYS_fchmod, 0, 0, 0 }, { SYS_unlinkat, 0, 0, 0 }, { SYS_renameat, 0, 0, 0 },
 	{ SYS_brk, 0, 0, 0 }, { SYS_munmap, 0, 0, 0 }, { SYS_mremap, 0, 0, 0 },
 	{ SYS_madvise, 0, 0, 0 },
@@ -231,7 +233,7 @@ static const struct rule rules[] = {
 	{ SYS_restart_syscall, 0, 0, 0 }, { SYS_exit_group, 0, 0, 0 },
 #ifdef SYS_open
 	{ SYS_epoll_wait, 0, 0, 0 }, { SYS_open, 0, 0, 0 }, { SYS_rename, 0, 0, 0 },
-	{ SYS_unlink, 0, 0, 0 },
+	{ SYS_unlink, 0, 0, 0 }, { SYS_poll, 0, 0, 0 },
 #endif
 };
 

@@ -145,6 +145,8 @@ static int unix_address(const char *path, struct sockaddr_un *to, struct errmsg 
 	memset(to, 0, sizeof(*to));
 	to->sun_family = AF_UNIX;
 	memcpy(to->sun_path, path, n + 1);
+	if (*path == '@')
+		to->sun_path[0] = '\0';
 	return 0;
 }
 

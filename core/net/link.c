@@ -102,6 +102,19 @@ static struct ifinfomsg turned_on(int index)
 	return (struct ifinfomsg){ .ifi_index = index, .ifi_flags = IFF_UP, .ifi_change = IFF_UP };
 }
 
+void link_lease_address(struct buf *out, int index, uint32_t address, uint32_t lifetime_s)
+{
+	struct ifaddrmsg head = { AF_INET, 32, .ifa_index = (uint32_t)index };
+	struct ifa_cacheinfo lease = { .ifa_prefered = lifetime_s, .ifa_valid = lifetime_s };
+	size_t begin = netlink_begin(out, lifetime_s ? RTM_NEWADDR : RTM_DELADDR,
+		lifetime_s ? NLM_F_CREATE | NLM_F_REPLACE : 0, &head, sizeof(head));
+
+	netlink_put_be32(out, IFA_LOCAL, address);
+	netlink_put_be32(out, IFA_ADDRESS, address);
+	netlink_put(out, IFA_CACHEINFO, &lease, sizeof(lease));
+	netlink_end(out, begin);
+}
+
 void link_set_master(struct buf *out, int index, int bridge)
 {
 	size_t begin = begin_link(out, RTM_NEWLINK, 0, turned_on(index));

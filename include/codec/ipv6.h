@@ -15,6 +15,8 @@ struct ipv6_subnet {
 	uint8_t bits;		/* length of the prefix, 1-96; 0: no subnet */
 };
 
+/* Parses "fd00:1::2" (RFC 4291, 2.2). 0 or ERR_INVALID. */
+int ipv6_parse(struct slice text, uint8_t out[16]);
 /* Parses "fd00:1::/64" (RFC 4291, 2.2 and 2.3). 0, or ERR_INVALID: bad syntax, a length outside
  * 1-96, or an address that is not the first of the subnet. */
 int ipv6_parse_subnet(struct slice text, struct ipv6_subnet *subnet);

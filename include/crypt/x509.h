@@ -20,6 +20,7 @@ enum {
 	X509_SEED_LEN = 40,	/* random bytes for a key: 64 bits more than the curve's order, so
 				 * that the remainder is uniformly distributed (FIPS 186-4,
 				 * B.4.1) */
+	X509_SIGNATURE_LEN = 64,
 	X509_SERIAL_LEN = 16,
 	X509_NAME_MAX = TLS_NAME_MAX,
 	X509_DER_MAX = TLS_CERT_MAX,	/* limit for a certificate or request; one with three names
@@ -81,6 +82,11 @@ int x509_is_signed_by(struct slice cert, struct slice authority);
 /* Appends a request in DER. ERR_INVALID: key is not valid. */
 int x509_request(const uint8_t key[X509_KEY_LEN], const struct x509_name *subject,
 		 struct buf *out);
+/* The same for a host's name, which a public authority wants as an alternative name. */
+int x509_request_host(const uint8_t key[X509_KEY_LEN], const char *host, struct buf *out);
+/* Signs the bytes for a JSON Web Signature: R, then S (RFC 7518, 3.4). */
+void x509_sign(const uint8_t key[X509_KEY_LEN], struct slice bytes,
+	       uint8_t signature[X509_SIGNATURE_LEN]);
 /* Reads a request. ERR_INVALID with msg: not a request of this kind, over X509_DER_MAX, or not
  * signed by the key that it contains. */
 int x509_request_read(struct slice der, struct x509_name *subject,

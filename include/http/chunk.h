@@ -50,6 +50,9 @@ int http_body_collect(struct http_body *b, struct buf *in, size_t start, size_t 
 /* Returns 1 if the body may end here with the end of the connection. */
 int http_body_may_end(const struct http_body *b);
 
+/* Returns how many of the consumed bytes are trailers, with the empty line after them. */
+size_t http_body_trailer_len(const struct http_body *b);
+
 /* Appends one chunk. Writes nothing for an empty piece, which would end the body. */
 void http_chunk_add(struct buf *out, struct slice piece);
 /* Appends the last chunk, without trailers. */

@@ -43,6 +43,7 @@ struct api_client_exchange {
 	int status;		/* out */
 	uint32_t retry_after_s;	/* out: the answer's Retry-After (RFC 9110, 10.2.3) in seconds; 0:
 				 * absent, or a date */
+	struct buf *headers;	/* out, unless NULL: a line "NAME:VALUE" for each header */
 	struct buf *body;	/* out: the body is appended here, up to CLIENT_BODY_MAX and the
 				 * buf's own maximum */
 };

@@ -1,7 +1,9 @@
 /* sock.h - creates sockets, non-blocking and close-on-exec, with errors as text. I/O.
  *
  * Addresses are IPv4 in host byte order, as in codec/netmap.h. A function that creates a socket
- * returns its descriptor (>= 0), which the caller closes, or an error.
+ * returns its descriptor (>= 0), which the caller closes, or an error. The path of a unix socket
+ * may begin with '@': then it is a name in the abstract namespace, without a file or a mode
+ * (unix(7)).
  */
 #ifndef SB_IO_SOCK_H
 #define SB_IO_SOCK_H

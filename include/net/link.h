@@ -40,6 +40,8 @@ struct link_address {
 int link_parse_address(const struct netlink_message *message, struct link_address *out);
 void link_list_addresses(struct buf *out);
 
+/* Gives the interface a further address, or renews it, for so many seconds; 0 removes it. */
+void link_lease_address(struct buf *out, int index, uint32_t address, uint32_t lifetime_s);
 /* Makes the interface a port of the bridge, and turns it on. */
 void link_set_master(struct buf *out, int index, int bridge);
 

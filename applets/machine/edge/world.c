@@ -89,9 +89,9 @@ static int exchange_http(struct world *w, const struct world_request *r, struct 
 	};
 	struct api_client_web web = { .trust = NULL };
 	struct web_trust own;
-	struct buf body;
+	struct buf body, headers;
 	struct api_client_exchange x = {
-		.request = &request, .body = &body,
+		.request = &request, .body = &body, .headers = &headers,
 		.timeout_ms = r->timeout_ms ? r->timeout_ms : WORLD_TIMEOUT_MS,
 	};
 	struct api_client client;
@@ -110,6 +110,7 @@ static int exchange_http(struct world *w, const struct world_request *r, struct 
 	web.trust = !secure ? NULL : r->trust ? &own : &e->trust;
 	request.host = slice_of(web.port == (secure ? 443 : 80) ? web.name :
 				arena_printf(a, "%s:%u", web.name, web.port));
+	buf_init(&headers, HTTP_HEAD_MAX);
 	buf_init(&body, WORLD_OUTPUT_MAX);
 	api_client_init_web(&client, web.name, &web);
 	err = api_client_exchange(&client, &x, msg);
@@ -118,7 +119,9 @@ static int exchange_http(struct world *w, const struct world_request *r, struct 
 		answer->status = x.status;
 		answer->retry_after_s = x.retry_after_s;
 		answer->body = arena_copy(a, buf_slice(&body));
+		answer->headers = arena_copy(a, buf_slice(&headers));
 	}
+	buf_done(&headers);
 	buf_done(&body);
 	return err;
 }
