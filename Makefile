@@ -84,7 +84,7 @@ flags_release := $(BASE) -isystem $(DEPS)/kernel-include $(WARN) $(SMALL) -g -ff
 # The linker must see the entry point, which is written in assembler.
 $(BUILD)/obj/release/applets/box/start.o: speed := -fno-lto
 # Files that every write uses are compiled for speed.
-fast := core/base/% core/http/% core/raft/% core/crypt/chacha
+fast := applets/lb/rewrite core/base/% core/http/% core/raft/% core/crypt/chacha
 $(foreach f,release host,$(patsubst %,$(BUILD)/obj/$f/%.o,$(fast))): speed := -O2
 cc_asan = $(HOSTCC)
 # With sanitizers gcc's flow warnings are guesses; the other flavours keep them.
@@ -107,6 +107,7 @@ parts_host := core/% applets/box/% applets/cli/% applets/manager/% applets/netwo
 parts_fuzz := $(addprefix core/,base/% codec/% crypt/% docker/% http/% model/% net/% raft/% \
 	disk/folder.c disk/sealed.c io/clock.c io/entropy.c io/file.c io/loop.c) \
 	applets/manager/% applets/spec/% applets/stack/% applets/worker/% \
+	$(filter applets/lb/%,$(PURE)) applets/cli/option.c \
 	$(addprefix applets/,backup/read.c box/version.c cli/cli.c cli/format.c cli/rows.c cli/words.c \
 	daemon/identity.c daemon/node_file.c dns/names.c tunnel/tunnel.c web/files.c web/gate.c) \
 	$(addprefix applets/machine/,call.c driver.c drivers/% machine.c seed.c sigv4.c ssh.c tree.c \

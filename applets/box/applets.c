@@ -64,6 +64,7 @@ static const struct command doctor_commands[] = {
 };
 
 const struct applet applets[] = {
+	{ "acme", "Get certificates for lb (the daemon starts it)", NULL, acme_commands },
 	{ "backup", "Save this manager's state to an encrypted file", NULL, backup_commands },
 	{ "completion", "Print a shell's completion script", NULL, completion_commands },
 	{ "config", "Configuration files for services", NULL, config_commands },
@@ -76,7 +77,7 @@ const struct applet applets[] = {
 	{ "info", "Show this node's role, engine and swarm", NULL, swarm_info_commands },
 	{ "init", "Create a swarm with this node as its manager", init_main, init_commands },
 	{ "join", "Join a swarm as a worker or a manager", join_main, join_commands },
-	{ "lb", "Serve the published ports (the daemon starts it)", lb_main, lb_commands },
+	{ "lb", "Balance HTTP, TCP and UDP", lb_main, lb_commands },
 	{ "leave", "Leave the swarm", NULL, swarm_leave_commands },
 	{ "log-level", "Print or change this node's log level", NULL, log_level_commands },
 	{ "logs", "Print the newest lines of this node's log", NULL, logs_commands },

@@ -180,6 +180,7 @@ void agent_session_node(struct daemon *d, const struct effect_node *x)
 	if (!d->is_manager || x->role == ROLE_WORKER)
 		take_managers(d, x);
 	trust_roots(d, x->trust);
+	network_keyring(d, x);
 	if (x->renew || (x->role == ROLE_MANAGER) != d->is_manager)
 		renewal_now(d);
 }

@@ -132,8 +132,13 @@ static int adopt_running(struct helper_process *p)
 
 static void exec_helper(struct helper_process *p)
 {
-	char *argv[] = { "swarmbox", (char *)p->applet, "--netmap", p->netmap, NULL };
+	char host[FILE_PATH_MAX + 16];
+	char *argv[] = { "swarmbox", (char *)p->applet, "--netmap", p->netmap,
+			 p->api_path ? host : NULL, NULL };
 
+	if (p->api_path)
+		snprintf(host, sizeof(host), "--host=unix://%s", p->api_path);
+	signal(SIGHUP, SIG_IGN);	/* until the helper blocks it, and reads it from its loop */
 	loop_signals_restore(p->loop);
 	(void)syscall(SYS_close_range, 3, ~0U, 0);
 	execv("/proc/self/exe", argv);
@@ -182,10 +187,17 @@ void helper_process_start(struct helper_process *p)
 {
 	p->is_stopped = 0;
 	/* A helper that is still ending starts again when it has ended. */
+	loop_timer_clear(p->loop, &p->restart);
 	if (!p->pid && !adopt_running(p))
 		start_helper(p);
 	if (p->status)
 		read_status(p);
+}
+
+void helper_process_notify(struct helper_process *p)
+{
+	if (p->pid > 0)
+		(void)kill(p->pid, SIGHUP);	/* its successor reads everything */
 }
 
 void helper_process_stop(struct helper_process *p)

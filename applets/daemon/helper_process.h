@@ -10,15 +10,16 @@
 #include "io/file.h"
 #include "io/loop.h"
 
-/* The caller sets the first four fields. */
+/* The caller sets the first five fields. */
 struct helper_process {
-	const char *applet;	/* "lb", "dns" or "tunnel" */
+	const char *applet;	/* "lb", "acme", "dns" or "tunnel" */
 	/* Receives the new lines of the helper's status file, whose path is the netmap's and then
 	 * status_suffix; maybe in pieces. whole: the file is a new one, so the earlier lines are
 	 * void. NULL: the helper writes none. */
 	void (*status)(void *context, struct slice lines, int whole);
 	const char *status_suffix;
 	void *context;
+	const char *api_path;	/* the API's socket, for a helper that uses it; else NULL */
 	struct loop *loop;	/* private, as are the following */
 	char netmap[FILE_PATH_MAX + 16];
 	struct file_watch status_watch;
@@ -37,6 +38,8 @@ int helper_process_init(struct helper_process *p, struct loop *l, const char *ru
 			struct errmsg *msg);
 /* Adopts or starts the process, and reports the present status at once. */
 void helper_process_start(struct helper_process *p);
+/* Sends SIGHUP, if the process runs. */
+void helper_process_notify(struct helper_process *p);
 /* Sends SIGTERM, also to a process that was not adopted, and does not wait: the helper's open
  * connections may finish. */
 void helper_process_stop(struct helper_process *p);

@@ -8,6 +8,7 @@
 #include <unistd.h>
 #include "applets/daemon/doctor.h"
 #include "net/tunnel_rules.h"
+#include "applets/daemon/task_files.h"
 #include "io/file.h"
 #include "io/log.h"
 #include "net/device.h"
@@ -88,12 +89,16 @@ int network_init(struct daemon *d, struct errmsg *msg)
 	d->lb.status = on_ports_status;
 	d->lb.status_suffix = ".status";
 	d->lb.context = d;
+	d->acme.applet = "acme";
+	d->acme.api_path = d->config->api_path;
 	d->dns.applet = "dns";
 	d->tunnel.applet = "tunnel";
 	d->tunnel.status = on_tunnel_key;
 	d->tunnel.status_suffix = ".key";
 	d->tunnel.context = d;
 	err = helper_process_init(&d->lb, &d->loop, d->config->run_dir, msg);
+	if (err == 0)
+		err = helper_process_init(&d->acme, &d->loop, d->config->run_dir, msg);
 	if (err == 0)
 		err = helper_process_init(&d->dns, &d->loop, d->config->run_dir, msg);
 	return err < 0 ? err : helper_process_init(&d->tunnel, &d->loop, d->config->run_dir, msg);
@@ -102,6 +107,7 @@ int network_init(struct daemon *d, struct errmsg *msg)
 void network_stop_helpers(struct daemon *d)
 {
 	helper_process_stop(&d->lb);
+	helper_process_stop(&d->acme);
 	helper_process_stop(&d->dns);
 	helper_process_stop(&d->tunnel);
 }
@@ -170,6 +176,21 @@ void network_firewall(struct daemon *d, int open_it)
 	d->firewall.call = on_firewall_done;
 	if (!start_program(d, &d->firewall, "/bin/sh", argv, -1))
 		answer_firewall(d, "cannot start iptables");
+}
+
+void network_keyring(struct daemon *d, const struct effect_node *x)
+{
+	struct errmsg msg = { { 0 } };
+	int changed = task_files_keyring(d->config->run_dir, x->keyring, &msg);
+
+	if (changed < 0)
+		log_printf(LOG_ERROR, "lb gets no certificates: %s", msg.text);
+	if (changed > 0)
+		helper_process_notify(&d->lb);
+	if (x->acme)
+		helper_process_start(&d->acme);
+	else
+		helper_process_stop(&d->acme);
 }
 
 void network_tunnel(struct daemon *d, int is_needed)

@@ -165,7 +165,7 @@ struct daemon {
 	struct loop_timer starter_timer;
 	int status;
 	struct loop_timer turn_timer;	/* set when an iteration has more to do than it may */
-	struct helper_process lb, dns, tunnel;
+	struct helper_process lb, acme, dns, tunnel;
 	struct netlink_watch links_watch;
 	struct connections connections;
 	struct probe probe;
@@ -341,6 +341,8 @@ void network_firewall(struct daemon *d, int open_it);
 /* Carries out EFFECT_PROBE. */
 void network_probe(struct daemon *d, const struct effect_probe *x);
 void network_traffic(struct daemon *d);
+/* Gives lb the certificates of an EFFECT_NODE, and starts or stops acme. */
+void network_keyring(struct daemon *d, const struct effect_node *x);
 /* Carries out EFFECT_TUNNEL. */
 void network_tunnel(struct daemon *d, int is_needed);
 /* Carries out EFFECT_CHECK. */

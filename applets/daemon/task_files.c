@@ -12,6 +12,7 @@
 #include <sys/vfs.h>
 #include <unistd.h>
 #include "base/mem.h"
+#include "applets/spec/keyring.h"
 #include "io/file.h"
 
 enum { PATH_MAX_LEN = FILE_PATH_MAX + 128 };
@@ -114,6 +115,26 @@ int task_files_apply(const char *run_dir, const struct effect_task_files *x, str
 	return err;
 }
 
+int task_files_keyring(const char *run_dir, struct slice keyring, struct errmsg *msg)
+{
+	char all[PATH_MAX_LEN], path[PATH_MAX_LEN];
+	struct buf old;
+	int is_same;
+
+	snprintf(all, sizeof(all), "%s/tasks", run_dir);
+	snprintf(path, sizeof(path), "%s/" KEYRING_FILE, run_dir);
+	if (!keyring.len)
+		return unlink(path) == 0;
+	buf_init(&old, KEYRING_MAX);
+	is_same = file_read(path, KEYRING_MAX, &old, NULL) == 0 &&
+		  slice_equal(buf_slice(&old), keyring);
+	buf_wipe(&old);
+	if (is_same)
+		return 0;
+	return file_mkdirs(all, 0700, msg) < 0 || need_memory(all, msg) < 0 ||
+	       file_write(path, keyring, 0600, FILE_VOLATILE, msg) < 0 ? ERR_IO : 1;
+}
+
 void task_files_list(const char *run_dir, struct buf *ids)
 {
 	char all[PATH_MAX_LEN];
@@ -143,6 +164,7 @@ void task_files_remove_all(const char *run_dir)
 	}
 	if (dir)
 		closedir(dir);
+	(void)task_files_keyring(run_dir, SLICE(""), NULL);	/* only removes */
 	(void)umount2(all, MNT_DETACH);		/* nothing is mounted if /run is in memory */
 	(void)rmdir(all);
 }

@@ -1,3 +1,4 @@
+/* Implements lb.h. The ports of routes form one more record beside those of the netmap. */
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -6,6 +7,8 @@
 #include "applets/lb/lb.h"
 #include "base/mem.h"
 #include "codec/json.h"
+
+#define ROUTES SLICE("/routes")	/* id of that record */
 
 /* The ports of one record of the netmap. */
 struct lb_record {
@@ -17,24 +20,7 @@ void lb_init(struct lb *lb)
 {
 	*lb = (struct lb){ 0 };
 	map_init(&lb->records);
-}
-
-static void leave_backend(struct lb_backend *b)
-{
-	b->gone = 1;
-	if (b->open == 0)
-		mem_free(b);
-}
-
-static void drop_backends(struct lb_port *p)
-{
-	for (uint32_t i = 0; i < p->backend_count; i++)
-		if (p->backends[i])
-			leave_backend(p->backends[i]);
-	mem_free(p->backends);
-	p->backends = NULL;
-	p->backend_count = 0;
-	p->elsewhere = 0;
+	router_init(&lb->router);
 }
 
 struct lb_port *lb_next(const struct lb *lb, const struct lb_port *p)
@@ -69,7 +55,7 @@ static void free_port(struct lb *lb, struct lb_port *p)
 	while (*at != p)
 		at = &(*at)->next;
 	*at = p->next;
-	drop_backends(p);
+	pool_release(p->pool);
 	mem_free(p);
 	if (r->ports)
 		return;
@@ -84,67 +70,28 @@ void lb_done(struct lb *lb)
 	while ((p = lb_next(lb, NULL)) != NULL)
 		free_port(lb, p);
 	lb->due = NULL;
+	router_done(&lb->router);
 }
 
-/* Fills in the address at which this node reaches the backend. Returns 0 if it cannot reach it.
- * own: this node in the netmap. */
-static int describe_backend(const struct netmap_port *port, const struct netmap_backend *from,
-	const struct netmap_node *own, struct lb_backend *b)
-{
-	*b = (struct lb_backend){ .address = from->address, .port = from->port };
-	snprintf(b->task, sizeof(b->task), "%s", from->task);
-	if (!from->node || from->node == own)
-		return 1;
-	b->address = from->node->address;
-	b->port = port->published;
-	b->elsewhere = 1;
-	return b->address != 0 && !from->closed;
-}
-
-static int is_same_way(const struct lb_backend *a, const struct lb_backend *b)
-{
-	return a->address == b->address && a->port == b->port;
-}
-
-/* Takes the backend from the old list, or creates it. Successive netmaps mostly have the same
- * order, so the search continues where the last one ended. */
-static struct lb_backend *keep_backend(struct lb_port *p, const struct lb_backend *wanted,
-	uint32_t *at)
-{
-	struct lb_backend *b;
-
-	for (uint32_t i = 0; i < p->backend_count; i++) {
-		uint32_t place = (*at + i) % p->backend_count;
-
-		b = p->backends[place];
-		if (b && is_same_way(b, wanted) && strcmp(b->task, wanted->task) == 0) {
-			p->backends[place] = NULL;
-			*at = place + 1;
-			return b;
-		}
-	}
-	b = mem_new(sizeof(*b));
-	*b = *wanted;
-	return b;
-}
-
+/* own: this node in the netmap. */
 static void update_backends(struct lb_port *p, const struct netmap_port *from,
 	const struct netmap_node *own)
 {
-	struct lb_backend **list = mem_new((from->backend_count + 1) * sizeof(*list));
-	uint32_t at = 0, count = 0, elsewhere = 0;
-	struct lb_backend wanted;
+	struct lb_target *list = mem_new(from->backend_count * sizeof(*list));
+	uint32_t count = 0;
 
 	for (uint32_t i = 0; i < from->backend_count; i++) {
-		if (!describe_backend(from, &from->backends[i], own, &wanted))
-			continue;
-		list[count++] = keep_backend(p, &wanted, &at);
-		elsewhere += wanted.elsewhere;
+		const struct netmap_backend *b = &from->backends[i];
+		uint8_t elsewhere = b->node && b->node != own;
+
+		if (!elsewhere || (b->node->address && !b->closed))
+			list[count++] = (struct lb_target){ .task = b->task, .weight = 1,
+				.address = elsewhere ? b->node->address : b->address,
+				.port = elsewhere ? from->published : b->port,
+				.elsewhere = elsewhere };
 	}
-	drop_backends(p);
-	p->backends = list;
-	p->backend_count = count;
-	p->elsewhere = elsewhere;
+	pool_set(p->pool, list, count);
+	mem_free(list);
 }
 
 static const struct netmap_node *find_own(const struct netmap *map)
@@ -155,11 +102,9 @@ static const struct netmap_node *find_own(const struct netmap *map)
 	return NULL;
 }
 
-static int compare_port(const struct lb_port *p, const struct netmap_port *from)
+static uint64_t port_order(struct lb_listen at)
 {
-	if (p->protocol != from->protocol)
-		return p->protocol < from->protocol ? -1 : 1;
-	return (int)p->published - (int)from->published;
+	return (uint64_t)at.kind << 48 | (uint64_t)at.port << 32 | at.address;
 }
 
 void lb_begin(struct lb *lb)
@@ -168,52 +113,119 @@ void lb_begin(struct lb *lb)
 		p->wanted = 0;
 		mark_port_due(lb, p);
 	}
+	router_begin(&lb->router);
 }
 
-static void insert_port(struct lb *lb, struct lb_record *r, struct lb_port **at,
-	const struct netmap_port *from)
+/* Returns the record's port, added if necessary. after: an earlier port of the record, or NULL. */
+static struct lb_port *want_lb_port(struct lb *lb, struct slice id, struct lb_port *after,
+	struct lb_listen where)
 {
-	struct lb_port *p = mem_new(sizeof(*p));
+	struct lb_record *r = map_get(&lb->records, id);
+	struct lb_port **at, *p;
 
-	p->record = r;
-	p->protocol = from->protocol;
-	p->published = from->published;
-	p->next = *at;
-	*at = p;
-	mark_port_due(lb, p);
+	if (!r) {
+		r = mem_new(sizeof(*r));
+		map_set(&lb->records, id, r);
+		r->entry = map_find(&lb->records, id);
+	}
+	at = after ? &after->next : &r->ports;
+	while (*at && port_order((*at)->at) < port_order(where))
+		at = &(*at)->next;
+	if (!*at || port_order((*at)->at) != port_order(where)) {
+		p = mem_new(sizeof(*p));
+		*p = (struct lb_port){ .next = *at, .record = r, .at = where, .pool = pool_new() };
+		*at = p;
+		mark_port_due(lb, p);
+	}
+	(*at)->wanted = 1;
+	return *at;
 }
 
-/* Compares both sorted lists in one pass. */
+static struct lb_port *ports_of_record(const struct lb *lb, struct slice id)
+{
+	const struct lb_record *r = map_get(&lb->records, id);
+
+	return r ? r->ports : NULL;
+}
+
 void lb_update(struct lb *lb, const struct netmap *map)
 {
 	const struct netmap_node *own = find_own(map);
-	struct lb_record *r = map_get(&lb->records, slice_of(map->id));
-	struct lb_port **at;
+	struct slice id = slice_of(map->id);
+	struct lb_port *p;
 
-	if (!r && !map->port_count)
-		return;
-	if (!r) {
-		r = mem_new(sizeof(*r));
-		map_set(&lb->records, slice_of(map->id), r);
-		r->entry = map_find(&lb->records, slice_of(map->id));
-	}
-	for (struct lb_port *p = r->ports; p; p = p->next)
+	router_update(&lb->router, map);
+	for (p = ports_of_record(lb, id); p; p = p->next)
 		p->wanted = 0;
-	at = &r->ports;
 	for (uint32_t i = 0; i < map->port_count; i++) {
 		const struct netmap_port *from = &map->ports[i];
 
-		while (*at && compare_port(*at, from) < 0)
-			at = &(*at)->next;
-		if (!*at || compare_port(*at, from) != 0)
-			insert_port(lb, r, at, from);
-		(*at)->wanted = 1;
-		update_backends(*at, from, own);
+		p = want_lb_port(lb, id, p, (struct lb_listen){ 0, from->published,
+			from->protocol == NETMAP_UDP ? LB_UDP : LB_TCP });
+		update_backends(p, from, own);
 	}
-	for (struct lb_port *p = r->ports; p; p = p->next) {
+	for (p = ports_of_record(lb, id); p; p = p->next) {
 		if (!p->wanted)
 			mark_port_due(lb, p);
 	}
+}
+
+static int is_service_port(const struct lb_port *p)
+{
+	return !slice_equal(p->record->entry->key, ROUTES);
+}
+
+static int has_port_settings(const struct lb_settings *s)
+{
+	return s->accept_proxy.count || s->client_limit.given || s->header_timeout.given;
+}
+
+static void want_route_ports(struct lb *lb, struct lb_pool *pool)
+{
+	for (uint32_t i = 0; i < pool->route->listen_count; i++) {
+		struct lb_port *p = want_lb_port(lb, ROUTES, NULL, pool->route->listens[i]);
+
+		if (p->pool->members && !has_port_settings(&pool->route->set))
+			continue;
+		pool->holds++;
+		pool_release(p->pool);
+		p->pool = pool;
+	}
+}
+
+static int is_also_published(const struct lb *lb, struct lb_listen at)
+{
+	for (struct lb_port *p = NULL; (p = lb_next(lb, p)) != NULL;)
+		if (p->wanted && p->at.port == at.port &&
+		    (p->at.kind == LB_UDP) == (at.kind == LB_UDP) && is_service_port(p))
+			return 1;
+	return 0;
+}
+
+int lb_settle(struct lb *lb, struct errmsg *msg)
+{
+	int has_changed = router_settle(&lb->router);
+
+	if (!has_changed && !lb->due)
+		return 0;
+	for (struct lb_port *p = ports_of_record(lb, ROUTES); p; p = p->next) {
+		p->wanted = 0;
+		pool_release(p->pool);
+		p->pool = pool_new();
+		mark_port_due(lb, p);
+	}
+	for (struct map_entry *e = map_first(&lb->router.pools); e; e = map_next(e))
+		want_route_ports(lb, e->value);
+	if (lb->metrics.port)
+		want_lb_port(lb, ROUTES, NULL, lb->metrics);
+	for (struct lb_port *p = ports_of_record(lb, ROUTES); p; p = p->next) {
+		if (!p->wanted || !is_also_published(lb, p->at))
+			continue;
+		p->wanted = 0;
+		errmsg_set(msg, 0, "route %s is not served at port %u: a service publishes that "
+			   "port", p->pool->route->set.name, p->at.port);
+	}
+	return has_changed;
 }
 
 int lb_explain(struct lb_port *p, const char *error)
@@ -237,8 +249,8 @@ void lb_sweep(struct lb *lb)
 		p->is_due = 0;
 		if (p->wanted && p->listener)
 			continue;
-		if (!p->wanted)
-			drop_backends(p);
+		if (!p->wanted && is_service_port(p))
+			pool_set(p->pool, NULL, 0);
 		if (p->wanted || p->listener || p->users > 0)
 			mark_port_due(lb, p);
 		else
@@ -259,120 +271,12 @@ uint32_t lb_passes(uint8_t dscp)
 	return passes <= LB_PASSES_MAX && lb_mark(passes) == dscp ? passes : 0;
 }
 
-/* Returns 1 if a should get the connection instead of b, which comes earlier in the rotation. */
-static int is_better_backend(const struct lb_backend *a, const struct lb_backend *b,
-	const struct lb_request *r)
-{
-	int a_aside = a->aside_until_ms > r->now_ms;
-	int b_aside = b->aside_until_ms > r->now_ms;
-
-	if (a_aside != b_aside)
-		return b_aside;
-	if (r->passes > 0 && a->elsewhere != b->elsewhere)
-		return b->elsewhere;
-	if (a_aside)
-		return a->aside_until_ms < b->aside_until_ms;
-	return a->open < b->open;
-}
-
-static int may_serve(const struct lb_backend *b, const struct lb_request *r)
-{
-	return b->failed_at <= r->since && !(b->elsewhere && r->passes >= LB_PASSES_MAX);
-}
-
-/* Copies the result to backends with the same address (one lb): they succeed or fail together. */
-static void share_health(struct lb_port *port, const struct lb_backend *from)
-{
-	for (uint32_t i = 0; from->elsewhere && i < port->backend_count; i++) {
-		struct lb_backend *b = port->backends[i];
-
-		if (!is_same_way(b, from))
-			continue;
-		b->failures = from->failures;
-		b->trial = from->trial;
-		b->aside_until_ms = from->aside_until_ms;
-		b->failed_at = from->failed_at;
-	}
-}
-
-struct lb_backend *lb_pick(struct lb_port *port, struct lb_request *r)
-{
-	struct lb_backend *best = NULL, *first = NULL;
-	uint32_t best_place = 0;
-
-	r->others = 0;
-	for (uint32_t i = 0; i < port->backend_count; i++) {
-		uint32_t place = port->turn + i;
-		struct lb_backend *b;
-
-		if (place >= port->backend_count)
-			place %= port->backend_count;
-		b = port->backends[place];
-		if (!may_serve(b, r))
-			continue;
-		if (!first)
-			first = b;
-		r->others |= !is_same_way(b, first);
-		if (!best || is_better_backend(b, best, r)) {
-			best = b;
-			best_place = place;
-		}
-	}
-	if (!best)
-		return NULL;
-	port->turn = best_place + 1;
-	if (best->failures > 0 && best->aside_until_ms <= r->now_ms) {
-		best->trial = 1;
-		best->aside_until_ms = r->now_ms + LB_TRIAL_MS;
-		share_health(port, best);
-	}
-	best->open++;
-	return best;
-}
-
-void lb_connected(struct lb_port *port, struct lb_backend *b)
-{
-	if (b->failures == 0)
-		return;
-	b->failures = 0;
-	b->trial = 0;
-	b->aside_until_ms = 0;
-	share_health(port, b);
-}
-
-void lb_failed(struct lb_port *port, struct lb_backend *b, uint64_t now_ms)
-{
-	/* Several connections that began while the backend worked may fail together: count one
-	 * failure. */
-	if (b->failures == 0 || b->trial) {
-		uint64_t aside_ms = (uint64_t)LB_ASIDE_MS << b->failures;
-
-		if (aside_ms > LB_ASIDE_MAX_MS)
-			aside_ms = LB_ASIDE_MAX_MS;
-		b->aside_until_ms = now_ms + aside_ms;
-		b->trial = 0;
-		if (b->failures < LB_DOUBLINGS)
-			b->failures++;
-	}
-	b->failed_at = ++port->failures;
-	share_health(port, b);
-	lb_close(b);
-}
-
-void lb_close(struct lb_backend *b)
-{
-	assert(b->open > 0);
-	b->open--;
-	if (b->gone && b->open == 0)
-		mem_free(b);
-}
-
-struct lb_port *lb_fullest(const struct lb *lb, enum netmap_protocol protocol)
+struct lb_port *lb_fullest(const struct lb *lb, int is_udp)
 {
 	struct lb_port *fullest = NULL;
 
 	for (struct lb_port *p = NULL; (p = lb_next(lb, p)) != NULL;)
-		if (p->protocol == protocol && p->users > (fullest ? fullest->users : 0))
+		if ((p->at.kind == LB_UDP) == is_udp && p->users > (fullest ? fullest->users : 0))
 			fullest = p;
 	return fullest;
 }
@@ -415,10 +319,12 @@ static void write_port_status(struct lb_port *p, struct buf *out)
 {
 	struct json_writer w;
 
+	if (!is_service_port(p))
+		return;
 	json_begin(&w, out);
 	json_open_object(&w);
-	json_put_str(&w, "protocol", p->protocol == NETMAP_TCP ? "tcp" : "udp");
-	json_put_u64(&w, "published", p->published);
+	json_put_str(&w, "protocol", p->at.kind == LB_TCP ? "tcp" : "udp");
+	json_put_u64(&w, "published", p->at.port);
 	json_put_str(&w, "service", p->record->entry->key.data);
 	if (!p->wanted)
 		json_put_bool(&w, "closed", 1);

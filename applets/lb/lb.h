@@ -1,11 +1,9 @@
-/* lb.h - chooses the task for each connection to a published port. Pure.
+/* lb.h - the ports that lb serves: published ports, and the ports of routes. Pure.
  *
- * Least connections: among the tasks with the fewest open connections, the next one in rotation.
- * After a refused connection a task is avoided for LB_ASIDE_MS, and after each further failure
- * twice as long, up to LB_ASIDE_MAX_MS; then one connection tests it. If all tasks are being
- * avoided, they are still tried: trying costs less than refusing.
+ * A published port has a pool of its own (pool.h). Routes (router.h) share their ports, and leave a
+ * port to a service that publishes it.
  *
- * A task on another node is reached through the lb on that node, at the same published port. That
+ * A published port reaches a task on another node through the lb there, at the same port. That
  * lb recognises that the connection was forwarded, and prefers tasks on its own node. If these have
  * just ended, it forwards the connection once more; the third lb does not. So a connection never
  * circulates between nodes whose netmaps differ for a moment, and clients do not notice the
@@ -14,34 +12,14 @@
 #ifndef SB_APPLETS_LB_H
 #define SB_APPLETS_LB_H
 #include <stdint.h>
+#include "applets/lb/router.h"
 #include "base/buf.h"
 #include "base/map.h"
 #include "codec/netmap.h"
 
 enum {
-	LB_ASIDE_MS = 1000,
-	LB_ASIDE_MAX_MS = 30000,
-	LB_DOUBLINGS = 5,	/* doublings of LB_ASIDE_MS until the maximum is exceeded */
-	LB_TRIAL_MS = 2000,	/* time limit for a test: that of a connect */
 	LB_ERROR_MAX = 64,	/* a reason such as "address already in use" */
-	LB_TASK_MAX = 64,	/* length of a task id (ID_LEN) with its NUL, rounded up */
-	LB_PASSES_MAX = 2,	/* how often a connection is forwarded from lb to lb */
 	LB_BUSY_MS = 1000,	/* a client without traffic for so long counts as idle */
-};
-
-/* A task. It exists while it is in the netmap or has a connection. */
-struct lb_backend {
-	char task[LB_TASK_MAX];		/* read, as all fields */
-	uint32_t address;		/* the task's address, or that of the lb on its node */
-	uint16_t port;
-	uint8_t elsewhere;		/* 1: on another node */
-	uint16_t failures;		/* in a row, at most LB_DOUBLINGS */
-	uint8_t trial;			/* one connection is testing whether it works again */
-	uint8_t gone;			/* no longer in the netmap: freed with its last
-					 * connection */
-	uint32_t open;			/* connections, including those being opened */
-	uint64_t aside_until_ms;
-	uint64_t failed_at;		/* value of the port's `failures` at its last failure */
 };
 
 struct lb_port {
@@ -50,14 +28,9 @@ struct lb_port {
 	struct lb_record *record;
 	int is_due;
 	int told;			/* the status file has it, with this error */
-	enum netmap_protocol protocol;	/* read, as all fields */
-	uint16_t published;
-	int wanted;			/* in the netmap */
-	struct lb_backend **backends;	/* in the netmap's order */
-	uint32_t backend_count;
-	uint32_t elsewhere;		/* how many of them are on other nodes */
-	uint32_t turn;			/* index of the next backend in rotation */
-	uint64_t failures;		/* number of failures of all its backends so far */
+	struct lb_listen at;		/* read, as all fields */
+	int wanted;			/* in the configuration */
+	struct lb_pool *pool;		/* for HTTP, the pool whose route has the port's settings */
 	uint32_t users;			/* for the caller: number of its connections (for UDP,
 					 * clients) that use this struct: see lb_sweep */
 	void *listener;			/* for the caller; NULL: no listener */
@@ -67,10 +40,12 @@ struct lb_port {
 struct lb {
 	struct map records;	/* private: id in the netmap -> struct lb_record */
 	struct lb_port *due;	/* private: ports whose listeners may need a change */
+	struct lb_router router;
+	struct lb_listen metrics;	/* set by the caller; port 0: none */
 };
 
 void lb_init(struct lb *lb);
-/* Frees the ports. Backends with open connections are freed by lb_close. */
+/* Frees the ports. Backends with open connections are freed by pool_close. */
 void lb_done(struct lb *lb);
 /* Begins a complete netmap: ports that no record names before lb_sweep are removed. */
 void lb_begin(struct lb *lb);
@@ -79,6 +54,9 @@ void lb_begin(struct lb *lb);
  * their state. Removed ports have wanted = 0.
  */
 void lb_update(struct lb *lb, const struct netmap *map);
+/* Completes a series of changes: makes the ports that the routes need. Returns 1 if routes have
+ * changed. A text in msg names a route that does not get its port. */
+int lb_settle(struct lb *lb, struct errmsg *msg);
 /* Iterates over all ports. p: NULL for the first one. Returns NULL at the end. */
 struct lb_port *lb_next(const struct lb *lb, const struct lb_port *p);
 /* The same for the ports whose listener may have to be opened or closed. */
@@ -89,30 +67,11 @@ int lb_explain(struct lb_port *p, const char *error);
  * listener, stay due. */
 void lb_sweep(struct lb *lb);
 
-/* A connection that needs a backend. */
-struct lb_request {
-	uint64_t now_ms;
-	uint64_t since;		/* the port's `failures` when the connection arrived: backends that
-				 * failed later are not tried again, so each is tried at most
-				 * once */
-	uint32_t passes;	/* how many lbs have already forwarded it */
-	int others;		/* result: 1 if another backend can be tried when this one fails */
-};
-
 /* lb_mark returns the DSCP that marks a connection as forwarded so many times, from the values that
  * RFC 2474 reserves for local use, with the lowest precedence. lb_passes is the reverse, 0 for any
  * other DSCP. */
 uint8_t lb_mark(uint32_t passes);
 uint32_t lb_passes(uint8_t dscp);
-
-/* Returns the backend for a connection and counts it as open; NULL if none is left. */
-struct lb_backend *lb_pick(struct lb_port *port, struct lb_request *r);
-/* Notes that connecting to b succeeded. */
-void lb_connected(struct lb_port *port, struct lb_backend *b);
-/* Notes that connecting to b failed; may free b. */
-void lb_failed(struct lb_port *port, struct lb_backend *b, uint64_t now_ms);
-/* Notes that a connection to b has ended; may free b. */
-void lb_close(struct lb_backend *b);
 
 /* A connection (or UDP client) of a port that must make room. */
 struct lb_user {
@@ -124,7 +83,7 @@ struct lb_user {
 
 /* Returns the port that must make room: the one with the most connections, so that no port can take
  * the places of others. NULL: no port has connections. */
-struct lb_port *lb_fullest(const struct lb *lb, enum netmap_protocol protocol);
+struct lb_port *lb_fullest(const struct lb *lb, int is_udp);
 /*
  * Chooses the connections of that port to close: each time the connection that is idle for longest
  * from the address with the most connections. Moves them to the front of the list and returns their
@@ -135,7 +94,7 @@ uint32_t lb_choose_leavers(struct lb_user *users, uint32_t count, uint32_t most,
 	uint32_t newcomer);
 
 /*
- * Writes a line for each port whose state has changed since the last call (whole: for each port):
+ * Writes a line for each published port whose state has changed since the last call (whole: all):
  * {"protocol":"tcp","published":4000,"service":"ID","error":"address already in use"}
  * "service" is the id of its record, "error" exists only after a failure, and "closed":true says
  * that the port was removed. Call it before lb_sweep.

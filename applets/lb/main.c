@@ -1,17 +1,33 @@
-/* `swarmbox lb`: follows the netmap file and serves every published port in it. */
-#include <signal.h>
-#include <stddef.h>
+/* `swarmbox lb`: opens the ports of the configuration, and runs until its connections have
+ * ended. */
+#include <limits.h>
+#include <netinet/tcp.h>
+#include <poll.h>
 #include <stdio.h>
-#include <string.h>
+#include <sys/prctl.h>
 #include <sys/resource.h>
+#include <sys/sysinfo.h>
 #include <unistd.h>
 
-#include "applets/daemon/helper_process.h"
+#include "applets/cli/cli.h"
+#include "applets/cli/terminal.h"
+#include "applets/lb/foreign.h"
 #include "applets/lb/main.h"
+#include "applets/lb/traffic.h"
 #include "base/mem.h"
-#include "io/helper.h"
+#include "io/entropy.h"
 #include "io/log.h"
 #include "io/sock.h"
+
+enum { LOG_WAITING_MAX = 1 << 20 };
+
+static const char kind_names[][8] = { "http", "tcp", "udp", "https", "metrics", "control" };
+
+void lb_wake_by(struct lb_app *app, struct loop_timer *t, uint64_t deadline_ms)
+{
+	if (!t->place || t->deadline_ms > deadline_ms)
+		loop_timer_set(&app->loop, t, deadline_ms);
+}
 
 static void close_port(struct lb_app *app, struct lb_port *p)
 {
@@ -19,30 +35,31 @@ static void close_port(struct lb_app *app, struct lb_port *p)
 
 	if (!from)
 		return;
-	if (p->protocol == NETMAP_UDP)
+	if (p->at.kind == LB_UDP)
 		lb_udp_drop(app, p);
 	loop_timer_clear(&app->loop, &from->resume);
-	/* Not registered while accepting is paused. */
-	if (from->watch.events)
-		loop_close(&app->loop, &from->watch);
-	else
-		close(from->watch.fd);
+	loop_unwatch(&app->loop, &from->watch);		/* another lb may have a copy */
+	close(from->watch.fd);
 	mem_free(from);
 	p->listener = NULL;
 }
 
-static int bind_port(const struct lb_port *p, struct errmsg *msg)
+static int bind_port(struct lb_app *app, struct lb_listen at, struct errmsg *msg)
 {
-	int fd = p->protocol == NETMAP_UDP ? sock_bind_udp(0, p->published, msg) :
-		sock_listen_tcp(0, p->published, msg);
+	int fd = lb_inherited(app, at), defer_s = at.kind != LB_TCP;
 
+	if (fd < 0)
+		fd = at.kind == LB_UDP ? sock_bind_udp(at.address, at.port, msg) :
+			sock_listen_tcp(at.address, at.port, msg);
 	if (fd < 0)
 		return fd;
 	/* Accepted connections inherit these options, which saves three system calls for each. */
 	sock_want_dscp(fd);
-	if (p->protocol == NETMAP_TCP) {
+	if (at.kind != LB_UDP) {
 		sock_nodelay(fd);
 		sock_keepalive(fd);
+		/* An HTTP client speaks first: accept it when its bytes are there. */
+		setsockopt(fd, IPPROTO_TCP, TCP_DEFER_ACCEPT, &defer_s, sizeof(defer_s));
 	}
 	return fd;
 }
@@ -55,37 +72,39 @@ static void resume_listening(struct loop_timer *t)
 		loop_timer_set(&from->app->loop, t, loop_now_ms(&from->app->loop) + LB_PAUSE_MS);
 }
 
+static void serve_port(struct lb_app *app, struct lb_port *p, int fd)
+{
+	struct lb_listener *from = mem_new(sizeof(*from));
+
+	*from = (struct lb_listener){ .app = app, .port = p,
+		.watch = { .call = p->at.kind == LB_UDP ? lb_datagram : lb_accept, .context = from,
+			   .fd = fd },
+		.resume = { .call = resume_listening, .context = from } };
+	resume_listening(&from->resume);
+	p->listener = from;
+}
+
 static void open_port(struct lb_app *app, struct lb_port *p)
 {
-	struct errmsg why = { { 0 } };
-	struct lb_listener *from;
-	const char *protocol = p->protocol == NETMAP_TCP ? "tcp" : "udp";
-	int fd = bind_port(p, &why);
+	struct errmsg why = { "" };
+	const char *kind = kind_names[p->at.kind];
+	int fd = bind_port(app, p->at, &why);
 
 	if (fd < 0) {
-		if (lb_explain(p, why.text))
-			log_printf(LOG_ERROR, "lb: port %u/%s: %s", p->published, protocol,
-				why.text);
+		/* Without a swarm, an error at the start ends the process, which then names it. */
+		if (lb_explain(p, why.text) && (app->options.netmap || app->is_serving))
+			log_printf(LOG_ERROR, "lb: port %u/%s: %s", p->at.port, kind, why.text);
 		loop_timer_set(&app->loop, &app->retry, loop_now_ms(&app->loop) + LB_RETRY_MS);
 		return;
 	}
-	from = mem_new(sizeof(*from));
-	from->app = app;
-	from->port = p;
-	from->watch.call = p->protocol == NETMAP_TCP ? lb_accept : lb_datagram;
-	from->watch.context = from;
-	from->watch.fd = fd;
-	from->resume.call = resume_listening;
-	from->resume.context = from;
-	resume_listening(&from->resume);
-	p->listener = from;
+	serve_port(app, p, fd);
 	(void)lb_explain(p, "");	/* its success is logged below */
-	if (app->has_ufw)
+	if (app->has_ufw && !p->pool->members)
 		log_printf(LOG_WARNING, "lb: port %u/%s: open; ufw is on: run 'ufw allow 4789/udp' "
-			   "on each node, or else 'ufw allow %u/%s'", p->published, protocol,
-			   p->published, protocol);
+			   "on each node, or else 'ufw allow %u/%s'", p->at.port, kind, p->at.port,
+			   kind);
 	else
-		log_printf(LOG_INFO, "lb: port %u/%s: open", p->published, protocol);
+		log_printf(LOG_INFO, "lb: port %u/%s: open", p->at.port, kind);
 }
 
 /* Appends what has changed to the status file. Replaces the file at first, after a failure, and
@@ -95,7 +114,7 @@ static void write_status(struct lb_app *app)
 	int whole = app->status_bytes == 0 ||
 		    app->status_bytes > 2 * app->status_whole + LB_STATUS_SPARE;
 	char path[FILE_PATH_MAX];
-	struct errmsg msg = { { 0 } };
+	struct errmsg msg = { "" };
 	struct buf lines;
 	int err = 0;
 
@@ -113,21 +132,39 @@ static void write_status(struct lb_app *app)
 	buf_done(&lines);
 }
 
-/* Opens and closes listeners according to the netmap. */
+static void renew_certificates(struct lb_app *app)
+{
+	struct errmsg msg = { "" };
+
+	if (lb_load_certificates(app, &msg) < 0)
+		log_printf(LOG_WARNING, "lb: %s", msg.text);
+}
+
+/* Opens and closes listeners according to the configuration. */
 static void settle_listeners(struct lb_app *app)
 {
-	if (app->draining)
+	struct errmsg msg = { "" };
+
+	if (lb_settle(&app->lb, &msg))
+		renew_certificates(app);
+	if (msg.text[0])
+		log_printf(LOG_WARNING, "lb: %s", msg.text);
+	lb_sweep_upstreams(app);
+	lb_wake_by(app, &app->check, 0);
+	lb_wake_by(app, &app->tick, loop_now_ms(&app->loop) + LB_TICK_MS);
+	if (app->drain_end_ms)
 		return;
 	for (struct lb_port *p = NULL; (p = lb_next_due(&app->lb, p)) != NULL;)
 		if (!p->wanted && p->listener) {
 			close_port(app, p);
-			log_printf(LOG_INFO, "lb: port %u/%s: closed", p->published,
-				p->protocol == NETMAP_TCP ? "tcp" : "udp");
+			log_printf(LOG_INFO, "lb: port %u/%s: closed", p->at.port,
+				kind_names[p->at.kind]);
 		}
 	for (struct lb_port *p = NULL; (p = lb_next_due(&app->lb, p)) != NULL;)
 		if (p->wanted && !p->listener)
 			open_port(app, p);
-	write_status(app);
+	if (app->options.netmap)
+		write_status(app);
 	lb_sweep(&app->lb);
 }
 
@@ -136,44 +173,74 @@ static void retry_ports(struct loop_timer *t)
 	settle_listeners(t->context);
 }
 
-static void begin_lb_netmap(void *context)
+static void write_counters(struct lb_app *app, int as_metrics)
 {
-	lb_begin(&((struct lb_app *)context)->lb);
+	char path[FILE_PATH_MAX];
+
+	snprintf(path, sizeof(path), "%s.%s", app->netmap.path, as_metrics ? "metrics" : "stats");
+	buf_reset(&app->out);
+	(as_metrics ? report_metrics : report_stats)(&app->lb.router, &app->totals, &app->out);
+	/* The next tick tries again. */
+	(void)file_write(path, buf_slice(&app->out), 0644, FILE_VOLATILE, NULL);
 }
 
-static void take_lb_record(void *context, const struct netmap *record)
-{
-	lb_update(&((struct lb_app *)context)->lb, record);
-}
-
-static void end_lb_netmap(void *context)
-{
-	settle_listeners(context);
-}
-
-void lb_tell_full(struct lb_app *app, const struct lb_port *port, uint32_t leavers)
-{
-	uint64_t now_ms = loop_now_ms(&app->loop);
-
-	if (app->told_ms && app->told_ms + LB_TELL_MS > now_ms)
-		return;
-	app->told_ms = now_ms;
-	log_printf(LOG_WARNING, "lb: port %u/%s is full with %u clients: disconnected %u that "
-		   "were idle", port->published,
-		   port->protocol == NETMAP_TCP ? "tcp" : "udp", port->users, leavers);
-}
-
-void lb_ended(struct lb_app *app)
-{
-	if (app->draining && app->connections == 0)
-		loop_stop(&app->loop);
-}
-
-static void drain_over(struct loop_timer *t)
+static void on_lb_tick(struct loop_timer *t)
 {
 	struct lb_app *app = t->context;
 
-	log_printf(LOG_WARNING, "lb: %u connections cut", app->connections);
+	lb_sweep_upstreams(app);
+	if (app->unused || app->log.len)
+		loop_timer_set(&app->loop, t, loop_now_ms(&app->loop) + LB_TICK_MS);
+	if (!app->options.netmap || app->drain_end_ms ||
+	    (!app->has_stats && !app->lb.router.members.count))
+		return;
+	app->has_stats = app->lb.router.members.count > 0;
+	write_counters(app, 0);
+	write_counters(app, 1);
+}
+
+/* Writes as many whole lines as the log's reader takes without blocking us. */
+static void flush_access_log(struct lb_app *app)
+{
+	struct pollfd out = { .fd = STDOUT_FILENO, .events = POLLOUT };
+	struct slice rest = buf_slice(&app->log);
+
+	while (rest.len && poll(&out, 1, 0) == 1) {
+		size_t n = rest.len < PIPE_BUF ? rest.len : PIPE_BUF;
+		const char *end = memrchr(rest.data, '\n', n);
+		ssize_t written = write(out.fd, rest.data, end ? (size_t)(end + 1 - rest.data) : n);
+
+		if (written <= 0)
+			break;
+		rest = slice_skip(rest, (size_t)written);
+	}
+	buf_consume(&app->log, app->log.len - rest.len);
+}
+
+static void before_lb_sleeps(void *context)
+{
+	struct lb_app *app = context;
+
+	while (app->held > app->held_max && lb_make_room(app, NULL, 0))
+		;
+	flush_access_log(app);
+	if (app->drain_end_ms && !app->totals.connections)
+		loop_stop(&app->loop);
+}
+
+/* Ends the process when only connections between two requests are left. A busy client has sent its
+ * next request by the first call, and the response has told it to connect again. */
+static void look_at_drain(struct loop_timer *t)
+{
+	struct lb_app *app = t->context;
+	uint32_t busy = app->totals.connections - app->resting;
+
+	if (busy && loop_now_ms(&app->loop) < app->drain_end_ms) {
+		loop_timer_set(&app->loop, t, loop_now_ms(&app->loop) + LB_TICK_MS);
+		return;
+	}
+	if (busy)
+		log_printf(LOG_WARNING, "lb: %u connections cut", busy);
 	loop_stop(&app->loop);
 }
 
@@ -181,18 +248,23 @@ static void drain_over(struct loop_timer *t)
 static void on_lb_signal(void *context, int signal)
 {
 	struct lb_app *app = context;
+	uint64_t now_ms = loop_now_ms(&app->loop);
 
-	if (signal == SIGHUP)
-		return;
-	if (app->draining || app->connections == 0)
+	if (signal == SIGHUP) {
+		if (app->options.config)
+			lb_reload(app);
+		renew_certificates(app);
+	} else if (app->drain_end_ms) {
 		loop_stop(&app->loop);
-	if (app->draining)
-		return;
-	app->draining = 1;
-	for (struct lb_port *p = NULL; (p = lb_next(&app->lb, p)) != NULL;)
-		close_port(app, p);
-	close(app->lock_fd);	/* now the next lb may bind the ports */
-	loop_timer_set(&app->loop, &app->drain, loop_now_ms(&app->loop) + LB_DRAIN_MS);
+	} else {
+		app->drain_end_ms = now_ms + (app->has_successor ? LB_HANDED_OVER_MS : LB_DRAIN_MS);
+		for (struct lb_port *p = NULL; (p = lb_next(&app->lb, p)) != NULL;)
+			close_port(app, p);
+		close_port(app, &app->control);
+		if (app->options.netmap)
+			close(app->lock_fd);	/* now the next lb may serve */
+		loop_timer_set(&app->loop, &app->drain, now_ms + LB_TICK_MS);
+	}
 }
 
 static uint32_t at_most(uint64_t n, uint32_t max)
@@ -205,7 +277,8 @@ static uint32_t at_most(uint64_t n, uint32_t max)
 static void share_descriptors(struct lb_app *app)
 {
 	struct rlimit r = { 1024, 1024 };
-	uint64_t n;
+	struct sysinfo host;
+	uint64_t n, memory = sysinfo(&host) ? 1 << 28 : (uint64_t)host.totalram * host.mem_unit;
 
 	if (getrlimit(RLIMIT_NOFILE, &r) == 0) {
 		r.rlim_cur = r.rlim_max;
@@ -215,7 +288,9 @@ static void share_descriptors(struct lb_app *app)
 	app->flows_max = at_most(n / 8, LB_FLOWS_MAX);
 	app->pool.pipes_max = at_most(n / 16, RELAY_PIPES);
 	n -= app->flows_max + 2 * app->pool.pipes_max;
-	app->connections_max = at_most(n / 2, LB_CONNECTIONS_MAX);
+	app->connections_max = at_most(n / 2, at_most(memory / LB_CONNECTION_BYTES,
+						      LB_CONNECTIONS_MAX));
+	app->held_max = at_most(memory / 8, 1 << 30);
 }
 
 static int find_ufw(void)
@@ -230,63 +305,199 @@ static int find_ufw(void)
 	return found;
 }
 
-static int start_lb_app(struct lb_app *app, struct errmsg *msg)
+static int init_lb_app(struct lb_app *app, struct errmsg *msg)
 {
 	int err = loop_init(&app->loop, msg);
+	uint64_t seed;
 
 	if (err < 0)
 		return err;
-	app->lock_fd = helper_take_over(app->netmap.path, "lb", msg);
-	if (app->lock_fd < 0)
-		return app->lock_fd;
-	app->netmap.begin = begin_lb_netmap;
-	app->netmap.take = take_lb_record;
-	app->netmap.end = end_lb_netmap;
-	app->netmap.context = app;
-	app->netmap.applet = "lb";
-	app->retry.call = retry_ports;
-	app->retry.context = app;
-	app->drain.call = drain_over;
-	app->drain.context = app;
-	lb_init(&app->lb);
+	entropy_fill(&seed, sizeof(seed));
+	rng_init(&app->rng, seed);
+	app->settle = settle_listeners;
+	app->retry = (struct loop_timer){ .call = retry_ports, .context = app };
+	app->drain = (struct loop_timer){ .call = look_at_drain, .context = app };
+	app->tick = (struct loop_timer){ .call = on_lb_tick, .context = app };
+	app->check = (struct loop_timer){ .call = lb_run_checks, .context = app };
+	app->control = (struct lb_port){ .at.kind = LB_CONTROL, .pool = pool_new() };
+	app->has_stats = 1;
+	app->has_ufw = app->options.netmap && find_ufw();
+	map_init(&app->inherited);
+	map_init(&app->sources);
+	map_init(&app->certificates);
+	buf_init(&app->out, LB_TEXT_MAX);
+	buf_init(&app->cipher, LB_TEXT_MAX);
+	buf_init(&app->log, LOG_WAITING_MAX);
+	buf_init(&app->thumbprint, ROUTE_NAME_MAX);
 	splice_pool_init(&app->pool, &app->loop);
 	share_descriptors(app);
-	app->has_ufw = find_ufw();
-	app->netmap.path = helper_enter_folder(app->netmap.path);
-	err = loop_signals(&app->loop, on_lb_signal, app, msg);
-	if (err == 0)
-		err = helper_follow(&app->netmap, &app->loop, msg);
+	loop_before_sleep(&app->loop, before_lb_sleeps, app);
+	return loop_signals(&app->loop, on_lb_signal, app, msg);
+}
+
+/* Takes over the listeners of the running lb, and opens the control socket. An lb is known by its
+ * file, or else by its first port. Returns the other lb's process id, or -1. */
+static pid_t succeed_running_lb(struct lb_app *app, struct cli *cli)
+{
+	const char *id = app->options.netmap ? app->options.netmap : app->options.config;
+	char name[SOCK_PATH_MAX + 1];
+	size_t room = sizeof(name) - sizeof(LB_CONTROL_NAME);
+	pid_t old = -1;
+	int fd;
+
+	if (!id) {
+		struct slice match = map_first(&app->lb.router.pools)->key;
+
+		id = arena_str(cli->arena, slice_cut(&match, '\n'));
+	} else if (*id != '/') {
+		id = arena_printf(cli->arena, "%s/%s", cli->folder(cli), id);
+	}
+	snprintf(name, sizeof(name), LB_CONTROL_NAME "%.*s", (int)room,
+		 id + (strlen(id) > room ? strlen(id) - room : 0));
+	if (app->options.netmap || app->options.replace > 0)
+		old = lb_inherit(app, name);
+	fd = lb_inherited(app, app->control.at);
+	if (fd < 0)
+		fd = sock_listen_unix(name, 0, NULL);
+	if (fd >= 0)
+		serve_port(app, &app->control, fd);
+	return old;
+}
+
+static int find_closed_port(struct lb_app *app, struct errmsg *msg)
+{
+	for (struct lb_port *p = NULL; (p = lb_next(&app->lb, p)) != NULL;)
+		if (p->error[0])
+			return errmsg_set(msg, ERR_IN_USE, "port %u: %s%s", p->at.port, p->error,
+				app->control.listener ? "" : ": --replace restarts the running lb");
+	return 0;
+}
+
+static int start_lb_app(struct lb_app *app, struct cli *cli, struct errmsg *msg)
+{
+	int err = init_lb_app(app, msg);
+	pid_t old;
+
+	if (err < 0 || lb_load_certificates(app, msg) < 0)
+		return ERR_IO;
+	old = succeed_running_lb(app, cli);
+	if (app->options.netmap) {
+		app->lock_fd = helper_take_over(app->netmap.path, "lb", msg);
+		if (app->lock_fd < 0)
+			return app->lock_fd;
+		app->netmap.path = helper_enter_folder(app->netmap.path);
+	}
+	err = lb_follow(app, msg);
+	if (err == 0 && !app->options.netmap)
+		err = find_closed_port(app, msg);
+	if (err == 0 && !app->options.netmap && old > 0)
+		(void)kill(old, SIGTERM);	/* it may have ended already */
+	for (struct map_entry *e = map_first(&app->inherited); e; e = map_next(e))
+		close((int)(intptr_t)e->value);
+	map_done(&app->inherited);
+	/* From now on, SO_PEERCRED names this process to the next lb. */
+	if (err == 0 && app->control.listener)
+		listen(((struct lb_listener *)app->control.listener)->watch.fd, SOCK_BACKLOG);
+	app->is_serving = 1;
 	helper_confine();
 	return err;
 }
 
+/* The end of the process closes everything that is still open. */
+static struct lb_app *the_app;
+
+static int run_lb(struct cli *cli)
+{
+	struct lb_app *app = the_app = mem_new(sizeof(*app));
+	struct errmsg msg = { "" };
+
+	app->pid = getpid();
+	app->options = *(const struct lb_settings *)cli->options;
+	if (lb_configure(app, &msg) < 0)
+		return cli_usage(cli, "%s", msg.text);
+	if (app->options.acme_dir && fork() == 0) {
+		if (prctl(PR_SET_PDEATHSIG, SIGTERM) < 0 || getppid() != app->pid)
+			return CLI_FAILED;
+		(void)lb_keep_certificates(app, NULL, &msg);	/* always an error */
+		return cli_failed(cli, &msg);
+	}
+	if (start_lb_app(app, cli, &msg) < 0 || loop_run(&app->loop, &msg) < 0)
+		return cli_failed(cli, &msg);
+	return 0;
+}
+
+static int run_lb_export(struct cli *cli)
+{
+	struct lb_app *app = the_app = mem_new(sizeof(*app));
+	struct errmsg msg = { "" };
+	int is_nginx = strcmp(cli->args[0], "nginx") == 0;
+
+	app->options = *(const struct lb_settings *)cli->options;
+	if (!app->options.config && !app->options.backend.count && !app->options.netmap)
+		app->options.netmap = "/run/swarmbox/netmap.json";
+	if (!is_nginx && strcmp(cli->args[0], "haproxy") != 0)
+		return cli_usage(cli, "\"%s\" is neither haproxy nor nginx", cli->args[0]);
+	if (lb_configure(app, &msg) < 0 ||
+	    (app->options.netmap && helper_read(&app->netmap, &msg) < 0))
+		return cli_failed(cli, &msg);
+	lb_settle(&app->lb, NULL);
+	if (!app->lb.router.pools.count)
+		return cli_fail(cli, "no routes: give a service the label swarmbox.http.host");
+	buf_init(&app->out, LB_TEXT_MAX);
+	(is_nginx ? foreign_nginx : foreign_haproxy)(&app->lb.router, cli->arena, &app->out);
+	cli_write(cli, CLI_OUT, &app->out);
+	return 0;
+}
+
+static int run_lb_top(struct cli *cli)
+{
+	return traffic_show(cli, lb_ask_all);
+}
+
 const struct command lb_commands[] = {
-	{ .name = "", .summary = "Serve the published ports", .arguments = "",
-	  .options = helper_options, .size = sizeof(struct helper_options) },
+	{ .name = "run",
+	  .summary = "Balance requests; 'swarmbox lb OPTIONS' does the same",
+	  .arguments = "",
+	  .options = route_options,
+	  .size = sizeof(struct lb_settings),
+	  .run = run_lb,
+	  .alone = 1 },
+	{ .name = "top",
+	  .summary = "Show the traffic of this host's routes",
+	  .arguments = "",
+	  .options = traffic_options,
+	  .size = sizeof(struct traffic_options),
+	  .run = run_lb_top,
+	  .alone = 1 },
+	{ .name = "export",
+	  .summary = "Print the routes for another load balancer",
+	  .arguments = "haproxy|nginx",
+	  .options = route_options,
+	  .size = sizeof(struct lb_settings),
+	  .run = run_lb_export,
+	  .args_min = 1,
+	  .args_max = 1,
+	  .alone = 1 },
+	{ .name = "float",
+	  .summary = "Share a floating address with other hosts (VRRP)",
+	  .arguments = "ADDRESS",
+	  .options = lb_float_options,
+	  .size = sizeof(struct lb_float_options),
+	  .run = lb_float,
+	  .args_min = 1,
+	  .args_max = 1,
+	  .alone = 1 },
 	{ .name = NULL },
 };
 
 int lb_main(int argc, char **argv)
 {
-	static struct lb_app app;
-	struct errmsg msg = { { 0 } };
-	struct arena arena;
-	int err = 0;
+	struct command run[2] = { lb_commands[0] };
+	struct applet applet = { .name = "lb", .summary = "Balance HTTP, TCP and UDP",
+				 .commands = lb_commands };
 
-	arena_init(&arena);
-	app.netmap.path = helper_process_netmap(lb_commands, "lb", &arena, argc, argv, &err);
-	if (!app.netmap.path) {
-		arena_done(&arena);
-		return err;
-	}
-	err = start_lb_app(&app, &msg);
-	if (err == 0) {
-		helper_load(&app.netmap);
-		err = loop_run(&app.loop, &msg);
-	}
-	if (err < 0)
-		fprintf(stderr, "swarmbox: lb: %s\n", msg.text);
-	/* The end of the process closes everything that is still open. */
-	arena_done(&arena);
-	return err < 0;
+	run->name = "";
+	if (argc > 1 && argv[1][0] == '-' && strcmp(argv[1], "--help") != 0)
+		applet.commands = run;
+	return cli_main(&applet, argc, argv);
 }

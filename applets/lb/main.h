@@ -2,18 +2,25 @@
 #ifndef SB_APPLETS_LB_MAIN_H
 #define SB_APPLETS_LB_MAIN_H
 #include "applets/lb/lb.h"
-#include "applets/cli/option.h"
+#include "applets/lb/report.h"
+#include "base/rng.h"
+#include "crypt/site.h"
 #include "io/helper.h"
 #include "io/loop.h"
 #include "io/splice.h"
 
 enum {
-	LB_CONNECTIONS_MAX = 8192,	/* fewer if there are not enough descriptors */
+	LB_CONNECTIONS_MAX = 131072,	/* fewer without enough descriptors or memory */
+	LB_CONNECTION_BYTES = 32 << 10,	/* of the host's memory for each: two sockets take half */
+	LB_READ_MAX = 32 << 10,		/* with a TLS record from before, it fits the shared
+					 * buffer */
+	LB_TEXT_MAX = 16 << 20,		/* a file, or the metrics */
+	LB_TICK_MS = 1000,		/* after traffic: write counters, close unused
+					 * connections */
+	LB_HANDED_OVER_MS = 600000,	/* for open connections, when another lb has the ports */
 	LB_SPARE_FDS = 128,		/* descriptors reserved for other uses, if possible */
 	LB_FLOWS_MAX = 4096,		/* simultaneous UDP clients, with one descriptor each */
 	LB_FLOW_IDLE_MS = 60000,	/* a request and its answer take seconds at most */
-	LB_CONNECT_MS = 2000,		/* a SYN is repeated after 1 s; then the next backend is
-					 * tried */
 	LB_PASS_MS = 400,		/* for connecting to another node while there is an
 					 * alternative: a dead node is silent, and a distant one
 					 * answers within 300 ms */
@@ -28,32 +35,63 @@ enum {
 	LB_TELL_MS = 10000,		/* between two log lines about that */
 };
 
-struct lb_connection;
-struct lb_flow;
+/* Begins the name of each lb's control socket, in the abstract namespace of unix(7). */
+#define LB_CONTROL_NAME "@swarmbox-lb "
 
 struct lb_app {
 	struct loop loop;
 	struct splice_pool pool;
 	struct lb lb;
+	struct lb_totals totals;
+	struct rng rng;
+	struct lb_settings options;
+	void (*settle)(struct lb_app *app);	/* acts on a changed configuration */
 	struct helper_netmap netmap;
+	uint32_t warning;		/* hash of the netmap's last warning */
+	struct file_watch config_watch;
+	pid_t pid;			/* of lb, also in its child that gets certificates */
 	int lock_fd;			/* only one lb serves a netmap */
 	size_t status_bytes;		/* size of the status file; 0: write it as a whole */
 	size_t status_whole;		/* its size when it was last written as a whole */
+	int has_stats;			/* the files with the counters may name a route */
 	struct loop_timer retry;	/* for ports that could not be bound */
-	struct loop_timer drain;
-	int draining;
+	struct loop_timer drain, tick, check;
+	uint64_t drain_end_ms;		/* 0: not draining */
+	int has_successor;		/* another lb has copies of our sockets */
 	int has_ufw;			/* 1: ufw is active, a firewall that may block our ports
 					 * from outside */
-	uint32_t connections;
+	int is_serving;			/* the start has succeeded */
+	struct lb_port control;
+	struct map inherited;		/* a socket's address -> descriptor from the last lb */
+
+	struct lb_client *clients;	/* all connections */
 	uint32_t connections_max;
-	uint32_t flows_max;
+	uint32_t resting;		/* connections between two requests */
+	size_t held, held_max;		/* heap bytes of HTTP connections */
 	uint64_t told_ms;		/* time of lb_tell_full's last log line */
-	struct lb_connection *open;	/* all connections */
+	uint64_t refused;		/* time, port and address of the last client without room */
+	struct map sources;		/* port and address -> its connections, for client-limit */
+	struct lb_rate *rates;		/* for client-rate */
 	struct lb_connection *spare;	/* freed connections for reuse: a list */
 	uint32_t spare_count;
+	struct lb_exchange *spare_exchanges;	/* the same for requests */
+	uint32_t spare_exchange_count;
+	struct lb_upstream *upstreams;	/* HTTP connections to backends */
+	uint32_t unused;		/* those without a request */
+	uint32_t checks;		/* running */
+	struct http_head head;		/* of the message that is being read */
+	struct buf out, cipher;		/* for the bytes of one send */
+	struct buf log;			/* lines of the access log that wait */
+
+	struct map certificates;	/* name -> struct lb_certificate */
+	struct site_sessions *sessions;
+	uint64_t sessions_ms;		/* when they were last cleared */
+	struct buf keyring;		/* lb_read_secret fills it; its caller wipes it */
+	struct buf thumbprint;		/* of the ACME account's key */
+
 	struct lb_flow *flows[1024];	/* by a hash of address and port: 4 in each chain at the
 					 * limit */
-	uint32_t flow_count;
+	uint32_t flow_count, flows_max;
 };
 
 /* A port's socket, stored in port->listener. */
@@ -64,18 +102,104 @@ struct lb_listener {
 	struct loop_timer resume;	/* set while accepting is paused */
 };
 
-/* main_tcp.c: handles an event of a TCP listener. */
-void lb_accept(struct loop_watch *w, uint32_t events);
-/* main_udp.c: lb_datagram handles an event of a UDP listener; lb_udp_drop ends all clients of a
- * port. */
-void lb_datagram(struct loop_watch *w, uint32_t events);
-void lb_udp_drop(struct lb_app *app, const struct lb_port *port);
-/* main.c: logs, at intervals, that this port had to close connections. */
-void lb_tell_full(struct lb_app *app, const struct lb_port *port, uint32_t leavers);
-/* main.c: notes the end of a connection. */
-void lb_ended(struct lb_app *app);
+/* ---- main.c: the process ---- */
 
-/* The applet; its only command provides the help and the options. */
 extern const struct command lb_commands[];
 int lb_main(int argc, char **argv);
+/* Sets the timer, unless it is already set to an earlier time. */
+void lb_wake_by(struct lb_app *app, struct loop_timer *t, uint64_t deadline_ms);
+
+/* ---- main_config.c: flags, the file, the netmap, certificates ---- */
+
+/* Reads the routes of the flags and the file, or prepares app->netmap. An error with msg. */
+int lb_configure(struct lb_app *app, struct errmsg *msg);
+/* Calls app->settle now and after each change. 0, or an error of file_watch_start. */
+int lb_follow(struct lb_app *app, struct errmsg *msg);
+/* Reads the file again; logs an error, and keeps the routes then. */
+void lb_reload(struct lb_app *app);
+/* Appends a secret of the swarm, or else a file; is_acme: a file in --acme-dir. Errors as
+ * file_read. */
+int lb_read_secret(struct lb_app *app, const char *name, int is_acme, struct buf *out,
+	struct errmsg *msg);
+/* Loads the certificates that have changed. A damaged one does not replace a good one. Returns the
+ * last error, with msg. */
+int lb_load_certificates(struct lb_app *app, struct errmsg *msg);
+struct tls *lb_start_tls(struct lb_app *app);
+
+/* ---- main_clients.c: accepting, and limits ---- */
+
+/* The first member of each kind of connection. */
+struct lb_client {
+	struct lb_client *next, **link;		/* in app->clients; link points to this struct */
+	struct lb_app *app;
+	struct lb_port *port;
+	void (*cut)(struct lb_client *c);	/* resets and frees the connection */
+	const uint64_t *moved_ms;		/* time of its last progress */
+	uint32_t source;			/* the client's address */
+	int is_counted;				/* in app->sources */
+};
+
+/* Handles an event of a listener for connections. */
+void lb_accept(struct loop_watch *w, uint32_t events);
+/* lb_enter completes c as a copy of `from`, and counts the connection until lb_leave. */
+void lb_enter(struct lb_client *c, const struct lb_client *from, void (*cut)(struct lb_client *c),
+	const uint64_t *moved_ms);
+void lb_leave(struct lb_client *c);
+/* Closes connections to make room for a new one to `port`, or NULL. Returns 0 if none may go. */
+int lb_make_room(struct lb_app *app, const struct lb_port *port, uint32_t source);
+/* Logs, at intervals, that this port had to close connections. */
+void lb_tell_full(struct lb_app *app, const struct lb_port *port, uint32_t leavers);
+/* Stops accepting at this port for LB_PAUSE_MS. */
+void lb_pause(struct lb_port *port);
+/* Counts a request of the client. Returns 1 if it exceeds the pool's client-rate. */
+int lb_is_too_fast(struct lb_app *app, const struct lb_pool *pool, uint32_t source);
+struct lb_request lb_new_request(struct lb_app *app, const struct lb_pool *pool, uint32_t source);
+/* Appends a PROXY header for the client's socket, if the route wants one. */
+void lb_add_origin(const struct lb_route *route, struct origin *from, int fd, struct buf *out);
+/* Counts a finished request or connection, and logs it. pool: NULL if it had no route. */
+void lb_account(struct lb_client *c, struct lb_pool *pool, struct lb_access *a);
+
+/* ---- main_tcp.c, main_http.c, main_udp.c ---- */
+
+/* These two take over a new client's socket. */
+void lb_serve_tcp(const struct lb_client *client, int fd, const struct origin *from);
+void lb_serve_http(const struct lb_client *client, int fd, const struct origin *from);
+/* lb_datagram handles an event of a UDP listener; lb_udp_drop ends all clients of a port. */
+void lb_datagram(struct loop_watch *w, uint32_t events);
+void lb_udp_drop(struct lb_app *app, const struct lb_port *port);
+
+/* ---- main_backends.c ---- */
+
+/* Closes unused connections that are old, or whose backend is gone. */
+void lb_sweep_upstreams(struct lb_app *app);
+/* Starts the checks that are due: the callback of app->check. */
+void lb_run_checks(struct loop_timer *t);
+
+/* ---- main_control.c: the control socket, which speaks HTTP ---- */
+
+/* Returns the process at the other end if it is root's or our user's, else -1. */
+pid_t lb_control_peer(int fd);
+/* Sends copies of all listeners. */
+void lb_hand_over(struct lb_app *app, int fd);
+/* Asks the lb of that name for its listeners. Returns its process id, or -1. */
+pid_t lb_inherit(struct lb_app *app, const char *name);
+/* Removes and returns the inherited descriptor for a port, or -1. */
+int lb_inherited(struct lb_app *app, struct lb_listen at);
+/* Appends the HTTP response with report_stats of every lb on this host. Returns how many have
+ * answered. */
+int lb_ask_all(struct buf *out);
+
+/* ---- main_acme.c, main_float.c: processes of their own ---- */
+
+extern const struct command acme_commands[];
+/* Gets and renews the certificates of app's routes. cli: the swarm's API; NULL: --acme-dir. Returns
+ * only after an error, with msg. */
+int lb_keep_certificates(struct lb_app *app, struct cli *cli, struct errmsg *msg);
+
+struct lb_float_options {
+	const char *peer;
+	struct option_number priority, id, port, interval;
+};
+extern const struct option lb_float_options[];
+int lb_float(struct cli *cli);
 #endif

@@ -1,4 +1,4 @@
-/* TCP connections: accepts one, connects to a backend, and relays until both sides have ended. */
+/* TCP connections: connects a client to a backend, and relays until both sides have ended. */
 #include <string.h>
 #include <unistd.h>
 
@@ -8,23 +8,20 @@
 
 enum {
 	CLIENT = 0, BACKEND = 1,	/* sides of the relay */
-	ACCEPT_TURN = 16,		/* connections accepted from one port in an iteration of the
-					 * loop */
-	SPARE_MAX = 64,			/* freed connections kept: 25 KiB */
+	SPARE_MAX = 64,			/* freed connections kept: 30 KiB */
 };
 
-/* Takes some 350 bytes; the sockets in the kernel take 15 KiB. */
+/* Takes some 450 bytes; the sockets in the kernel take 15 KiB. */
 struct lb_connection {
+	struct lb_client client;	/* `next` also links app->spare */
 	struct splice relay;
-	struct loop_timer limit;	/* for connecting */
-	struct lb_app *app;
-	struct lb_port *port;
+	struct loop_timer limit;	/* for connecting, then for silence */
+	struct lb_pool *pool;
 	struct lb_backend *backend;
-	struct lb_connection *next;	/* in app->open, or in app->spare */
-	struct lb_connection **link;	/* the pointer to this struct in app->open */
 	struct lb_request request;
-	uint32_t source;		/* the client's address */
-	int client;			/* the client's socket while we connect to a backend; then
+	struct origin from;
+	uint16_t tries;
+	int fd;				/* the client's socket while we connect to a backend; then
 					 * the relay owns it, and this is -1 */
 };
 
@@ -36,233 +33,172 @@ static struct lb_connection *new_lb_connection(struct lb_app *app)
 
 	if (!c)
 		return mem_new(sizeof(*c));
-	app->spare = c->next;
+	app->spare = (struct lb_connection *)c->client.next;
 	app->spare_count--;
 	memset(c, 0, sizeof(*c));
 	return c;
 }
 
-static void free_lb_connection(struct lb_connection *c)
+static void free_lb_connection(struct lb_connection *c, enum lb_reason reason)
 {
-	struct lb_app *app = c->app;
+	struct lb_app *app = c->client.app;
 
-	c->port->users--;
-	*c->link = c->next;
-	if (c->next)
-		c->next->link = c->link;
+	lb_account(&c->client, c->pool, &(struct lb_access){ .from = &c->from, .id = "",
+		.backend = c->backend, .tries = c->tries, .reason = reason,
+		.bytes = c->relay.side[BACKEND].bytes,
+		.duration_ms = loop_now_ms(&app->loop) - c->request.now_ms });
+	loop_timer_clear(&app->loop, &c->limit);
+	if (c->backend)
+		pool_close(c->backend);
+	pool_release(c->pool);
+	lb_leave(&c->client);
 	if (app->spare_count < SPARE_MAX) {
-		c->next = app->spare;
+		c->client.next = (struct lb_client *)app->spare;
 		app->spare = c;
 		app->spare_count++;
 	} else {
 		mem_free(c);
 	}
-	app->connections--;
-	lb_ended(app);
 }
 
 static void on_tcp_relay_end(struct splice *r, int err)
 {
-	struct lb_connection *c = r->context;
-
 	(void)err;
-	lb_close(c->backend);
-	free_lb_connection(c);
+	free_lb_connection(r->context, LB_FINE);
 }
 
-/* Refuses a client if no backend is left: a reset informs it at once. */
-static void refuse_client(struct lb_connection *c)
+/* Ends the connection with a reset, which informs the client at once. */
+static void reset_lb_connection(struct lb_connection *c, enum lb_reason reason)
 {
-	sock_reset_on_close(c->client);
-	close(c->client);
-	free_lb_connection(c);
+	if (c->fd >= 0) {
+		sock_reset_on_close(c->fd);
+		close(c->fd);
+	} else {
+		sock_reset_on_close(c->relay.side[CLIENT].watch.fd);
+		sock_reset_on_close(c->relay.side[BACKEND].watch.fd);
+	}
+	splice_stop(&c->relay);
+	free_lb_connection(c, reason);
+}
+
+static void cut_connection(struct lb_client *c)
+{
+	reset_lb_connection((struct lb_connection *)c, LB_NO_ROOM);
 }
 
 static void backend_failed(struct lb_connection *c)
 {
-	struct loop *l = &c->app->loop;
+	struct loop *l = &c->client.app->loop;
 
-	loop_timer_clear(l, &c->limit);
 	loop_close(l, &c->relay.side[BACKEND].watch);
-	lb_failed(c->port, c->backend, loop_now_ms(l));
+	pool_failed(c->pool, c->backend, loop_now_ms(l));
 	try_backend(c);
 }
 
-/* Stops accepting at this port for LB_PAUSE_MS. */
-static void pause_port(struct lb_listener *from)
+/* A silent connection may stay, unless the route sets idle-timeout. */
+static void on_tcp_limit(struct loop_timer *t)
 {
-	struct loop *l = &from->app->loop;
+	struct lb_connection *c = t->context;
+	struct loop *l = &c->client.app->loop;
+	const struct option_number *idle = &c->pool->route->set.idle_timeout;
 
-	loop_unwatch(l, &from->watch);
-	loop_timer_set(l, &from->resume, loop_now_ms(l) + LB_PAUSE_MS);
-}
-
-static void connect_limit(struct loop_timer *t)
-{
-	backend_failed(t->context);
+	if (c->fd >= 0)
+		backend_failed(c);
+	else if (idle->given && c->relay.moved_ms + (uint64_t)idle->value <= loop_now_ms(l))
+		reset_lb_connection(c, LB_SLOW_CLIENT);
+	else if (idle->given)
+		loop_timer_set(l, t, c->relay.moved_ms + (uint64_t)idle->value);
 }
 
 /* Handles the first event of the backend's socket. */
 static void on_backend_connected(struct loop_watch *w, uint32_t events)
 {
 	struct lb_connection *c = w->context;
+	struct lb_app *app = c->client.app;
 
 	/* Only an error or a hangup needs a check. */
 	if ((events & (EPOLLERR | EPOLLHUP)) && sock_connected(w->fd, NULL) < 0) {
 		backend_failed(c);
 		return;
 	}
-	loop_timer_clear(&c->app->loop, &c->limit);
-	lb_connected(c->port, c->backend);
-	c->relay.done = on_tcp_relay_end;
-	c->relay.context = c;
-	splice_init(&c->relay, &c->app->pool);
-	if (splice_start(&c->relay, c->client, w->fd) < 0) {
-		splice_stop(&c->relay);
-		lb_close(c->backend);
-		refuse_client(c);
+	if (c->pool->route->set.idle_timeout.given)
+		loop_timer_set(&app->loop, &c->limit, 0);
+	else
+		loop_timer_clear(&app->loop, &c->limit);
+	c->relay.moved_ms = loop_now_ms(&app->loop);
+	pool_succeeded(c->pool, c->backend);
+	buf_reset(&app->out);
+	lb_add_origin(c->pool->route, &c->from, c->fd, &app->out);
+	if (splice_give(&c->relay, CLIENT, buf_slice(&app->out)) < 0 ||
+	    splice_start(&c->relay, c->fd, w->fd) < 0) {
+		reset_lb_connection(c, LB_NO_ROOM);
 		return;
 	}
-	c->client = -1;
+	c->fd = -1;
 	/* The server has already sent something. */
 	if (events & ~(uint32_t)EPOLLOUT)
 		w->call(w, events);
 }
 
-/* Connects to the task, or to the lb on its node, marked as forwarded. */
-static int connect_backend(const struct lb_connection *c, const struct lb_backend *b)
-{
-	if (!b->elsewhere)
-		return sock_connect_tcp(b->address, b->port, NULL);
-	return sock_connect_tcp_dscp(b->address, b->port, lb_mark(c->request.passes + 1), NULL);
-}
-
 /* Tries the backends until one connects, each at most once. Continues in on_backend_connected() or
- * connect_limit(). */
+ * on_tcp_limit(). A connection to another node's lb is marked as forwarded. */
 static void try_backend(struct lb_connection *c)
 {
-	struct loop *l = &c->app->loop;
+	struct loop *l = &c->client.app->loop;
 	struct loop_watch *w = &c->relay.side[BACKEND].watch;
+	uint64_t limit_ms = (uint64_t)c->pool->route->set.connect_timeout.value;
 
 	c->request.now_ms = loop_now_ms(l);
 	for (;;) {
-		struct lb_backend *b = lb_pick(c->port, &c->request);
+		struct lb_backend *b = c->backend = pool_pick(c->pool, &c->request);
 		int fd;
 
 		if (!b) {
-			refuse_client(c);
+			reset_lb_connection(c, c->request.is_full ? LB_BUSY :
+					    c->tries ? LB_UNREACHABLE : LB_NO_BACKEND);
 			return;
 		}
-		fd = connect_backend(c, b);
+		c->tries++;
+		fd = sock_connect_tcp_dscp(b->address, b->port,
+					   b->elsewhere ? lb_mark(c->request.passes + 1) : 0, NULL);
 		w->call = on_backend_connected;
 		w->context = c;
 		if (fd >= 0 && loop_watch(l, w, fd, RELAY_EVENTS) == 0) {
-			c->backend = b;
 			loop_timer_set(l, &c->limit, c->request.now_ms +
-				(b->elsewhere && c->request.others ? LB_PASS_MS : LB_CONNECT_MS));
+				(b->elsewhere && c->request.others ? LB_PASS_MS : limit_ms));
 			return;
 		}
 		if (fd >= 0)
 			close(fd);
 		if (fd == ERR_LIMIT) {
 			/* The lack of descriptors is not the backend's fault. */
-			lb_close(b);
-			if (c->port->listener)
-				pause_port(c->port->listener);
-			refuse_client(c);
+			lb_pause(c->client.port);
+			reset_lb_connection(c, LB_NO_ROOM);
 			return;
 		}
-		lb_failed(c->port, b, loop_now_ms(l));
+		pool_failed(c->pool, b, loop_now_ms(l));
 	}
 }
 
-static void cut_connection(struct lb_connection *c)
+void lb_serve_tcp(const struct lb_client *client, int fd, const struct origin *from)
 {
-	struct loop *l = &c->app->loop;
+	struct lb_connection *c = new_lb_connection(client->app);
 
-	if (c->client >= 0) {
-		loop_timer_clear(l, &c->limit);
-		loop_close(l, &c->relay.side[BACKEND].watch);
-		lb_close(c->backend);
-		refuse_client(c);
-		return;
-	}
-	sock_reset_on_close(c->relay.side[CLIENT].watch.fd);
-	sock_reset_on_close(c->relay.side[BACKEND].watch.fd);
-	splice_stop(&c->relay);
-	lb_close(c->backend);
-	free_lb_connection(c);
-}
-
-/* Closes connections to make room for a new one to `port`. Returns 0 if none may be closed. */
-static int cut_for_connection(struct lb_app *app, const struct lb_port *port, uint32_t source)
-{
-	const struct lb_port *fullest = lb_fullest(&app->lb, NETMAP_TCP);
-	struct lb_user *users = mem_new((fullest->users + 1) * sizeof(*users));
-	uint64_t now_ms = loop_now_ms(&app->loop);
-	uint32_t count = 0, leavers;
-
-	for (struct lb_connection *c = app->open; c; c = c->next)
-		if (c->port == fullest)
-			users[count++] = (struct lb_user){ .of = c, .source = c->source,
-				.idle_ms = (uint32_t)(now_ms - c->relay.moved_ms) };
-	leavers = lb_choose_leavers(users, count, app->connections_max / LB_LEAVERS + 1,
-		port == fullest ? source : 0);
-	lb_tell_full(app, fullest, leavers);
-	for (uint32_t i = 0; i < leavers; i++)
-		cut_connection(users[i].of);
-	mem_free(users);
-	return leavers > 0;
-}
-
-static void serve_client(struct lb_listener *from, int fd, uint32_t source)
-{
-	struct lb_connection *c = new_lb_connection(from->app);
-
-	c->app = from->app;
-	c->app->connections++;
-	c->next = c->app->open;
-	c->link = &c->app->open;
-	if (c->next)
-		c->next->link = &c->next;
-	c->app->open = c;
-	c->source = source;
-	c->relay.moved_ms = loop_now_ms(&c->app->loop);
-	c->port = from->port;
-	c->port->users++;
-	c->client = fd;
-	c->request.since = c->port->failures;
-	if (c->port->elsewhere)
+	lb_enter(&c->client, client, cut_connection, &c->relay.moved_ms);
+	c->relay.done = on_tcp_relay_end;
+	c->relay.context = c;
+	splice_init(&c->relay, &client->app->pool);
+	c->pool = client->port->pool;
+	c->pool->holds++;
+	c->fd = fd;
+	c->from = *from;
+	c->request = lb_new_request(client->app, c->pool, client->source);
+	if (c->pool->elsewhere)
 		c->request.passes = lb_passes(sock_dscp(fd));
-	c->limit.call = connect_limit;
+	c->limit.call = on_tcp_limit;
 	c->limit.context = c;
-	try_backend(c);
-}
-
-void lb_accept(struct loop_watch *w, uint32_t events)
-{
-	struct lb_listener *from = w->context;
-	struct lb_app *app = from->app;
-
-	(void)events;
-	for (int i = 0; i < ACCEPT_TURN; i++) {
-		uint32_t source;
-		int fd = sock_accept_from(w->fd, &source);
-
-		if (fd == ERR_MORE)
-			return;
-		if (fd < 0) {
-			pause_port(from);
-			return;
-		}
-		if (app->connections >= app->connections_max &&
-		    !cut_for_connection(app, from->port, source)) {
-			sock_reset_on_close(fd);
-			close(fd);
-			continue;
-		}
-		serve_client(from, fd, source);
-		if (w->events == 0)
-			return;
-	}
+	if (lb_is_too_fast(client->app, c->pool, client->source))
+		reset_lb_connection(c, LB_CLIENT_RATE);
+	else
+		try_backend(c);
 }

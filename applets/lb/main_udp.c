@@ -19,6 +19,7 @@ struct lb_flow {
 	struct lb_listener *from;
 	struct lb_backend *backend;
 	struct sockaddr_in client;
+	int has_others;			/* its backend was healthy, and not the only one */
 	uint64_t last_ms;
 	uint64_t silent_from_ms;	/* if no answer arrives by then, the backend's node counts
 					 * as down; 0: no limit */
@@ -48,14 +49,14 @@ static void forget_flow(struct lb_flow *f)
 
 static void end_flow(struct lb_flow *f)
 {
-	lb_close(f->backend);
+	pool_close(f->backend);
 	forget_flow(f);
 }
 
 /* Handles a refused datagram: the client's next one goes to another backend. */
 static void flow_failed(struct lb_flow *f)
 {
-	lb_failed(f->from->port, f->backend, loop_now_ms(&f->from->app->loop));
+	pool_failed(f->from->port->pool, f->backend, loop_now_ms(&f->from->app->loop));
 	forget_flow(f);
 }
 
@@ -87,7 +88,7 @@ static void relay_answers(struct loop_watch *w, uint32_t events)
 			flow_failed(f);
 			return;
 		}
-		lb_connected(f->from->port, f->backend);
+		pool_succeeded(f->from->port->pool, f->backend);
 		f->silent_from_ms = 0;
 		f->last_ms = loop_now_ms(&app->loop);
 		/* Datagrams that cannot be sent are lost. */
@@ -99,7 +100,7 @@ static void relay_answers(struct loop_watch *w, uint32_t events)
 /* Drops clients to make room for a new one of `port`. Returns 0 if none may be dropped. */
 static int drop_for_flow(struct lb_app *app, const struct lb_port *port, uint32_t source)
 {
-	const struct lb_port *fullest = lb_fullest(&app->lb, NETMAP_UDP);
+	const struct lb_port *fullest = lb_fullest(&app->lb, 1);
 	struct lb_user *users = mem_new((fullest->users + 1) * sizeof(*users));
 	uint64_t now_ms = loop_now_ms(&app->loop);
 	uint32_t count = 0, leavers;
@@ -131,18 +132,18 @@ static struct lb_flow *new_flow(struct lb_listener *from, const struct sockaddr_
 {
 	struct lb_app *app = from->app;
 	struct lb_flow **chain = flow_chain(app, client);
-	struct lb_request request = {
-		.now_ms = loop_now_ms(&app->loop), .since = from->port->failures,
-		.passes = lb_passes(dscp),
-	};
+	uint32_t source = ntohl(client->sin_addr.s_addr);
+	struct lb_request request = lb_new_request(app, from->port->pool, source);
 	struct lb_backend *b;
 	struct lb_flow *f;
 	int fd;
 
-	if (app->flow_count >= app->flows_max &&
-	    !drop_for_flow(app, from->port, ntohl(client->sin_addr.s_addr)))
+	if (lb_is_too_fast(app, from->port->pool, source))
 		return NULL;
-	b = lb_pick(from->port, &request);
+	if (app->flow_count >= app->flows_max && !drop_for_flow(app, from->port, source))
+		return NULL;
+	request.passes = lb_passes(dscp);
+	b = pool_pick(from->port->pool, &request);
 	if (!b)
 		return NULL;
 	f = mem_new(sizeof(*f));
@@ -152,13 +153,15 @@ static struct lb_flow *new_flow(struct lb_listener *from, const struct sockaddr_
 	if (fd < 0 || loop_watch(&app->loop, &f->watch, fd, EPOLLIN) < 0) {
 		if (fd >= 0)
 			close(fd);
-		lb_close(b);
+		pool_close(b);
 		mem_free(f);
 		return NULL;
 	}
 	f->from = from;
 	f->backend = b;
 	f->client = *client;
+	f->has_others = request.others && !b->down;
+	router_count(from->port->pool, b, 0, 0);
 	if (b->elsewhere && request.others)
 		f->silent_from_ms = request.now_ms + LB_SILENT_MS;
 	f->idle.call = flow_idle;
@@ -181,7 +184,7 @@ static struct lb_flow *flow_of(struct lb_listener *from, const struct sockaddr_i
 	while (f && (f->from != from || f->client.sin_port != client->sin_port ||
 		     f->client.sin_addr.s_addr != client->sin_addr.s_addr))
 		f = f->next;
-	if (f && f->backend->gone) {
+	if (f && (f->backend->gone || (f->backend->down && f->has_others))) {
 		end_flow(f);
 		f = NULL;
 	} else if (f && f->silent_from_ms && f->silent_from_ms <= loop_now_ms(&from->app->loop)) {

@@ -195,7 +195,8 @@ static void leave_node(struct worker *w)
 }
 
 /* Managers of an older version do not send the ids. */
-static void tell_node(struct worker *w, const struct session_node *node)
+static void tell_node(struct worker *w, const struct session_node *node,
+		      const struct session_keyring *keyring)
 {
 	const struct strings *managers = &node->managers, *ids = &node->manager_ids;
 	struct manager_address *list =
@@ -210,6 +211,8 @@ static void tell_node(struct worker *w, const struct session_node *node)
 		.role = node->role, .renew = node->renew,
 		.trust = slice_of(node->trust),
 		.managers = list, .manager_count = managers->count,
+		.keyring = slice_of(keyring ? keyring->data : NULL),
+		.acme = keyring && keyring->acme,
 	};
 }
 
@@ -229,7 +232,7 @@ static void session_message(struct worker *w, const struct event_session_message
 	if (order.leave && !w->leaving)
 		leave_node(w);
 	if (order.node)
-		tell_node(w, order.node);
+		tell_node(w, order.node, order.keyring);
 	if (order.payload)
 		payloads_take(w, order.payload);
 	if (order.assign)

@@ -75,6 +75,8 @@ static void build_nodes(const struct netmap *map, struct json_writer *w)
 			put_address(w, "address", map->nodes[i].address);
 		if (map->nodes[i].key)
 			json_put_str(w, "key", map->nodes[i].key);
+		if (map->nodes[i].zone)
+			json_put_str(w, "zone", map->nodes[i].zone);
 		json_close_object(w);
 	}
 	json_close_array(w);
@@ -224,6 +226,11 @@ void netmap_build(const struct netmap *map, struct buf *out)
 		json_put_u64(&w, "vxlan_port", map->vxlan_port);
 	if (map->node_count)
 		build_nodes(map, &w);
+	put_name_list(&w, "routes", map->routes, map->route_count);
+	if (map->warning)
+		json_put_str(&w, "warning", map->warning);
+	if (map->is_traefik)
+		json_put_bool(&w, "traefik", 1);
 	if (map->port_count) {
 		json_write_key(&w, "ports");
 		json_open_array(&w);
@@ -239,6 +246,12 @@ void netmap_build(const struct netmap *map, struct buf *out)
 		json_close_array(&w);
 	}
 	json_close_object(&w);
+}
+
+int netmap_is_removal(const struct netmap *map)
+{
+	return *map->id && !map->port_count && !map->network_count && !map->route_count &&
+	       !map->is_traefik;
 }
 
 void netmap_for_node(struct slice text, const char *node, struct buf *out)
@@ -307,6 +320,7 @@ static int parse_nodes(struct parse *p, const struct json *list, struct netmap *
 			return errmsg_set(p->msg, ERR_INVALID,
 					  "netmap: nodes: an address is not an IPv4 address");
 		(void)parse_text(p, json_get(node, "key"), &to->key);	/* the key is optional */
+		(void)parse_text(p, json_get(node, "zone"), &to->zone);	/* and so is the zone */
 	}
 	return 0;
 }
@@ -536,6 +550,11 @@ int netmap_parse(struct arena *a, struct slice text, struct netmap *map, struct 
 	}
 	result.port_count = p.place;
 	err = parse_networks(&p, json_get(root, "networks"), &result);
+	if (err == 0)
+		err = parse_names(&p, json_get(root, "routes"), &result.routes,
+				  &result.route_count);
+	(void)parse_text(&p, json_get(root, "warning"), &result.warning);	/* NULL: none */
+	result.is_traefik = json_is_true(json_get(root, "traefik")) != 0;
 	if (err < 0)
 		return err;
 	*map = result;

@@ -104,9 +104,20 @@ const struct table session_output_table = {
 	"Output", sizeof(struct session_output), TABLE_NO_EXTRA, session_output_fields,
 };
 
+/* Recordings mask members with the name "Data". */
+static const struct field keyring_fields[] = {
+	ROW(session_keyring, data, "Data", FIELD_STRING, OMIT),
+	ROW(session_keyring, acme, "Acme", FIELD_BOOL, OMIT),
+	{ 0 },
+};
+static const struct table keyring_table = {
+	"SessionKeyring", sizeof(struct session_keyring), TABLE_NO_EXTRA, keyring_fields,
+};
+
 static const struct field order_fields[] = {
 	ROW_TABLE(session_order, assign, "Assign", FIELD_POINTER, OMIT, &assign_table),
 	ROW_TABLE(session_order, node, "Node", FIELD_POINTER, OMIT, &session_node_table),
+	ROW_TABLE(session_order, keyring, "Keyring", FIELD_POINTER, OMIT, &keyring_table),
 	ROW_TABLE(session_order, logs, "Logs", FIELD_POINTER, OMIT, &logs_table),
 	ROW_TABLE(session_order, exec, "Exec", FIELD_POINTER, OMIT, &session_exec_table),
 	ROW_TABLE(session_order, payload, "Payload", FIELD_POINTER, OMIT, &payload_table),

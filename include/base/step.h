@@ -558,6 +558,8 @@ struct effect_node {
 	struct slice trust;	/* PEM of the roots; empty: no change */
 	const struct manager_address *managers;
 	uint32_t manager_count;
+	struct slice keyring;	/* these two as in struct session_keyring */
+	int acme;
 };
 
 struct effect {

@@ -34,6 +34,7 @@ struct netmap_node {
 	const char *key;	/* its public key for encrypted networks, in base64; NULL: none.
 				 * Behind NAT "@" follows, and its address there. Only in the record
 				 * of all nodes */
+	const char *zone;	/* lb prefers near tasks; NULL: none */
 };
 
 struct netmap_backend {
@@ -120,10 +121,17 @@ struct netmap {
 	/* Only in the record of the nodes: */
 	uint16_t vxlan_port;		/* UDP; 0: the standard port */
 	uint8_t no_vips;		/* the receiving node's kernel translates no virtual IPs */
+	/* Only in the record of a service: */
+	const char **routes;		/* the service's routes, as texts (applets/spec/route.h) */
+	uint32_t route_count;
+	const char *warning;		/* why a route is missing, or NULL */
+	int is_traefik;			/* the service is Traefik: lb leaves Traefik's labels to
+					 * it */
 };
 
 /*{"node":"ID1","nodes":[{"id":"ID1","address":"192.0.2.1","key":"bmV2ZXI="}]}
- *{"id":"SERVICE","nodes":[{"id":"ID1","address":"192.0.2.1"}],
+ *{"id":"SERVICE","nodes":[{"id":"ID1","address":"192.0.2.1","zone":"eu"}],
+ * "routes":["name=s_web\nport=80\n"],"warning":"...","traefik":true,
  * "ports":[{"protocol":"tcp","published":4000,"service":"s_web","backends":
  *  [{"task":"ID","address":"10.0.1.3","port":80,"node":0}]}],
  * "networks":[{"id":"NET1","name":"shop","subnet":"10.0.1.0/24","internal":true,"ingress":true,
@@ -133,6 +141,8 @@ struct netmap {
  *   "tasks":[{"id":"ID","address":"10.0.1.3","node":0,"closed":true,"names":["s_web.1.ID"]}]}]}]
  * "node" is an index into "nodes" everywhere. Members that are NULL, 0 or empty are left out. */
 void netmap_build(const struct netmap *map, struct buf *out);
+/* Returns 1 if the record only removes the earlier record of its service. */
+int netmap_is_removal(const struct netmap *map);
 /* Appends `text`, a record without "node", with "node" added as its first member. */
 void netmap_for_node(struct slice text, const char *node, struct buf *out);
 /* Appends `text`, a record with "node", with "no_vips" set. */

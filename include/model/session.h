@@ -99,6 +99,12 @@ struct session_node {
 	int renew;			/* renew the certificate: its issuer is being replaced */
 };
 
+/* The certificates for the node's lb. Comes with each session_node, unless there are none. */
+struct session_keyring {
+	const char *data;	/* applets/spec/keyring.h */
+	int acme;		/* run the process that gets automatic certificates */
+};
+
 /* What a running task uses, in answer to `measure`. */
 struct session_usage {
 	const char *task_id;
@@ -115,6 +121,7 @@ struct session_traffic {
 struct session_order {
 	struct session_assign *assign;
 	struct session_node *node;
+	struct session_keyring *keyring;
 	struct session_logs *logs;
 	struct session_exec *exec;
 	struct session_payload *payload;

@@ -484,6 +484,7 @@ static void note_managers(struct host *host, const struct effect_node *x)
 
 void nodes_told(struct host *host, const struct effect_node *x)
 {
+	scenario_keyring(host, x);
 	if (!nodes_is_manager(host) || x->role == ROLE_WORKER)
 		note_managers(host, x);
 	if (!host->identity.removed && (x->renew || x->role != (int)host->identity.role))

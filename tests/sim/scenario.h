@@ -114,6 +114,8 @@ void scenario_look(struct sim *sim);
 const char *scenario_readable(struct scenario *s, const char *text);
 /* Returns how much CPU time a container of this image has used since it was last measured. */
 int64_t scenario_used(const struct sim *sim, const char *image, uint64_t us);
+/* Observes the secrets that the host's lb gets. */
+void scenario_keyring(struct host *host, const struct effect_node *x);
 /* Handles EFFECT_TRAFFIC. */
 void scenario_traffic(struct host *host);
 /* Returns how containers of this image end, or NULL if they run until they are stopped. */

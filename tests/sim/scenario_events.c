@@ -180,6 +180,26 @@ void scenario_changed(struct sim *sim, const struct change *change)
 		observe_payload(sim->scenario, change);
 }
 
+void scenario_keyring(struct host *host, const struct effect_node *x)
+{
+	struct scenario *s = host->sim->scenario;
+	const char *before;
+	char *now = "";
+
+	if (!s)
+		return;
+	for (struct slice rest = x->keyring; rest.len;) {
+		struct slice line = slice_cut(&rest, '\n');
+
+		now = arena_printf(&s->arena, "%s [%.*s]", now, SLICE_ARGS(line));
+	}
+	if (x->acme)
+		now = arena_printf(&s->arena, "%s and runs acme", now);
+	before = map_set(&s->seen, slice_of(arena_printf(&s->arena, "lb %s", host->name)), now);
+	if (!slice_is(slice_of(before), now))
+		scenario_event(s->sim, "%s gives lb%s", host->name, *now ? now : " no secrets");
+}
+
 void scenario_sealed(struct host *host)
 {
 	struct scenario *s = host->sim->scenario;

@@ -40,9 +40,9 @@ static struct lb_port *first_port(const struct world *w)
 
 static struct lb_backend *pick_passed(struct world *w, uint64_t now_ms, uint32_t passes)
 {
-	struct lb_request r = { now_ms, first_port(w)->failures, passes, 0 };
+	struct lb_request r = { now_ms, first_port(w)->pool->failures, .passes = passes };
 
-	return lb_pick(first_port(w), &r);
+	return pool_pick(first_port(w)->pool, &r);
 }
 
 static struct lb_backend *pick_backend(struct world *w, uint64_t now_ms)
@@ -61,8 +61,8 @@ TEST(all_answer_in_turn)
 
 		snprintf(name, sizeof(name), "t%d", i % 5);
 		CHECK_STR(b->task, name);
-		lb_connected(first_port(&w), b);
-		lb_close(b);
+		pool_succeeded(first_port(&w)->pool, b);
+		pool_close(b);
 	}
 	lb_done(&w.lb);
 }
@@ -79,18 +79,18 @@ TEST(the_fewest_connections_come_first)
 		CHECK_INT(open[i]->open, 3);
 	for (int i = 0; i < 9; i++)
 		if (strcmp(open[i]->task, "t1") == 0)
-			lb_close(open[i]);
+			pool_close(open[i]);
 	for (int i = 0; i < 3; i++)
 		CHECK_STR(pick_backend(&w, 0)->task, "t1");
 	for (int i = 0; i < 3; i++)
-		while (first_port(&w)->backends[i]->open)
-			lb_close(first_port(&w)->backends[i]);
+		while (first_port(&w)->pool->backends[i]->open)
+			pool_close(first_port(&w)->pool->backends[i]);
 	lb_done(&w.lb);
 }
 
 static void fail_backend(struct world *w, struct lb_backend *b, uint64_t now_ms)
 {
-	lb_failed(first_port(w), b, now_ms);
+	pool_failed(first_port(w)->pool, b, now_ms);
 }
 
 TEST(a_refusal_sets_aside_longer_and_longer)
@@ -100,7 +100,7 @@ TEST(a_refusal_sets_aside_longer_and_longer)
 	uint64_t now_ms = 5000;
 
 	open_world(&w, 2);
-	lb_close(pick_backend(&w, now_ms));
+	pool_close(pick_backend(&w, now_ms));
 	for (size_t i = 0; i < sizeof(aside_ms) / sizeof(aside_ms[0]); i++) {
 		struct lb_backend *b = pick_backend(&w, now_ms), *other;
 
@@ -109,7 +109,7 @@ TEST(a_refusal_sets_aside_longer_and_longer)
 		for (int j = 0; j < 3; j++) {
 			other = pick_backend(&w, now_ms + aside_ms[i] - 1);
 			CHECK_STR(other->task, "t0");
-			lb_close(other);
+			pool_close(other);
 		}
 		now_ms += aside_ms[i];
 	}
@@ -117,11 +117,11 @@ TEST(a_refusal_sets_aside_longer_and_longer)
 	CHECK_STR(pick_backend(&w, now_ms)->task, "t1");
 	for (int i = 0; i < 3; i++)
 		CHECK_STR(pick_backend(&w, now_ms)->task, "t0");
-	lb_connected(first_port(&w), first_port(&w)->backends[1]);
+	pool_succeeded(first_port(&w)->pool, first_port(&w)->pool->backends[1]);
 	CHECK_STR(pick_backend(&w, now_ms)->task, "t1");
 	for (int i = 0; i < 2; i++)
-		while (first_port(&w)->backends[i]->open)
-			lb_close(first_port(&w)->backends[i]);
+		while (first_port(&w)->pool->backends[i]->open)
+			pool_close(first_port(&w)->pool->backends[i]);
 	lb_done(&w.lb);
 }
 
@@ -132,12 +132,12 @@ TEST(a_connection_tries_each_backend_once)
 
 	open_world(&w, 5);
 	for (int round = 0; round < 3; round++) {
-		struct lb_request r = { 100, first_port(&w)->failures, 0, 0 };
+		struct lb_request r = { 100, first_port(&w)->pool->failures, .passes = 0 };
 		struct lb_backend *b;
 		int n = 0;
 
 		memset(seen, 0, sizeof(seen));
-		while ((b = lb_pick(first_port(&w), &r)) != NULL) {
+		while ((b = pool_pick(first_port(&w)->pool, &r)) != NULL) {
 			CHECK_INT(seen[b->address & 15], 0);
 			seen[b->address & 15] = 1;
 			fail_backend(&w, b, 100);
@@ -147,15 +147,15 @@ TEST(a_connection_tries_each_backend_once)
 	}
 	/* Simultaneous failures count as one for each. */
 	for (int i = 0; i < 5; i++)
-		CHECK_INT(first_port(&w)->backends[i]->aside_until_ms, 1100);
+		CHECK_INT(first_port(&w)->pool->backends[i]->aside_until_ms, 1100);
 	lb_done(&w.lb);
 }
 
 /* Puts those of t0 .. t(n-1) whose bit is set on node n1, at 192.0.2.1; the others on this node. */
 static void set_elsewhere(struct world *w, int n, unsigned bits)
 {
-	static struct netmap_node nodes[] = { { "n0", 0xc0000200, NULL },
-					      { "n1", 0xc0000201, NULL } };
+	static struct netmap_node nodes[] = { { "n0", 0xc0000200, NULL, NULL },
+					      { "n1", 0xc0000201, NULL, NULL } };
 
 	set_backends(w, 0, n);
 	w->map.node = "n0";
@@ -173,18 +173,18 @@ TEST(tasks_of_another_node_are_reached_through_its_lb)
 
 	open_world(&w, 0);
 	set_elsewhere(&w, 4, 6);
-	CHECK_INT(first_port(&w)->elsewhere, 2);
+	CHECK_INT(first_port(&w)->pool->elsewhere, 2);
 	for (int i = 0; i < 8; i++) {
 		b = pick_backend(&w, 0);
 		CHECK_INT(b->elsewhere, i % 4 == 1 || i % 4 == 2);
 		CHECK_INT(b->address >> 24, b->elsewhere ? 0xc0 : 10);
 		CHECK_INT(b->port, b->elsewhere ? 4000 : 80);
-		lb_close(b);
+		pool_close(b);
 	}
 	/* Connections must not go there: another program uses the port, or the node is down. */
 	w.backends[1].closed = 1;
 	lb_update(&w.lb, &w.map);
-	CHECK_INT(first_port(&w)->backend_count, 3);
+	CHECK_INT(first_port(&w)->pool->backend_count, 3);
 	lb_done(&w.lb);
 }
 
@@ -197,15 +197,15 @@ TEST(a_forwarded_connection_prefers_local_tasks)
 	set_elsewhere(&w, 4, 7);
 	for (int i = 0; i < 8; i++)
 		CHECK_STR(pick_passed(&w, 0, 1)->task, "t3");
-	b = first_port(&w)->backends[3];
+	b = first_port(&w)->pool->backends[3];
 	while (b->open)
-		lb_close(b);
+		pool_close(b);
 	/* The node's own task has just ended: forwards the connection to another node once, but no
 	 * further. */
 	set_elsewhere(&w, 3, 7);
 	b = pick_passed(&w, 0, 1);
 	CHECK(b && b->elsewhere);
-	lb_close(b);
+	pool_close(b);
 	CHECK(!pick_passed(&w, 0, LB_PASSES_MAX));
 	for (uint32_t i = 0; i <= LB_PASSES_MAX; i++)
 		CHECK_INT(lb_passes(lb_mark(i)), i);
@@ -222,10 +222,10 @@ TEST(a_node_that_is_down_costs_one_try)
 
 	open_world(&w, 0);
 	set_elsewhere(&w, 8, 0x7f);
-	b = lb_pick(first_port(&w), &r);
+	b = pool_pick(first_port(&w)->pool, &r);
 	CHECK(b->elsewhere && r.others);
-	lb_failed(first_port(&w), b, 100);
-	b = lb_pick(first_port(&w), &r);
+	pool_failed(first_port(&w)->pool, b, 100);
+	b = pool_pick(first_port(&w)->pool, &r);
 	CHECK_STR(b->task, "t7");
 	CHECK(!r.others);
 	for (int i = 0; i < 20; i++)
@@ -234,8 +234,8 @@ TEST(a_node_that_is_down_costs_one_try)
 	CHECK(pick_backend(&w, 1100)->elsewhere);
 	CHECK_STR(pick_backend(&w, 1100)->task, "t7");
 	for (int i = 0; i < 8; i++)
-		while (first_port(&w)->backends[i]->open)
-			lb_close(first_port(&w)->backends[i]);
+		while (first_port(&w)->pool->backends[i]->open)
+			pool_close(first_port(&w)->pool->backends[i]);
 	lb_done(&w.lb);
 }
 
@@ -250,13 +250,13 @@ TEST(state_survives_a_new_map)
 	b = pick_backend(&w, 0);
 	CHECK_STR(b->task, "t1");
 	set_backends(&w, 1, 4);
-	CHECK(first_port(&w)->backends[0] == b);
+	CHECK(first_port(&w)->pool->backends[0] == b);
 	CHECK_INT(b->open, 1);
 	set_backends(&w, 2, 4);
 	CHECK_INT(b->gone, 1);
-	CHECK_INT(first_port(&w)->backend_count, 4);
-	CHECK_STR(first_port(&w)->backends[0]->task, "t2");
-	lb_close(b);
+	CHECK_INT(first_port(&w)->pool->backend_count, 4);
+	CHECK_STR(first_port(&w)->pool->backends[0]->task, "t2");
+	pool_close(b);
 	/* The same task with another address is another backend. */
 	b = pick_backend(&w, 0);
 	w.backends[0].port = 81;
@@ -265,7 +265,7 @@ TEST(state_survives_a_new_map)
 	w.backends[3].port = 81;
 	lb_update(&w.lb, &w.map);
 	CHECK_INT(b->gone, 1);
-	lb_close(b);
+	pool_close(b);
 	lb_done(&w.lb);
 }
 
@@ -317,11 +317,11 @@ TEST(the_fullest_port_makes_room)
 	open_world(&w, 0);
 	lb_update(&w.lb, &map);
 	lb_sweep(&w.lb);
-	CHECK(!lb_fullest(&w.lb, NETMAP_TCP));
+	CHECK(!lb_fullest(&w.lb, 0));
 	first_port(&w)->users = 2;
 	first_port(&w)->next->users = 3;
 	first_port(&w)->next->next->users = 9;
-	CHECK_INT(lb_fullest(&w.lb, NETMAP_TCP)->published, 81);
+	CHECK_INT(lb_fullest(&w.lb, 0)->at.port, 81);
 	first_port(&w)->next->users = 0;
 	lb_done(&w.lb);
 }
@@ -341,7 +341,7 @@ TEST(ports_come_and_go_in_order)
 	old = first_port(&w);
 	lb_update(&w.lb, &map);
 	CHECK(first_port(&w)->next == old);
-	CHECK_INT(old->backend_count, 0);
+	CHECK_INT(old->pool->backend_count, 0);
 	CHECK(pick_backend(&w, 0) == NULL);
 	(void)lb_explain(first_port(&w)->next->next, "address already in use");
 	buf_init(&text, 4096);

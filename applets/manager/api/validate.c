@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "applets/manager/api/private.h"
+#include "applets/spec/labelled.h"
 #include "base/cron.h"
 #include "base/timefmt.h"
 #include "docker/reference.h"
@@ -404,5 +405,7 @@ int validate_service(struct call *c, const struct service_spec *spec, struct err
 	    (status = check_update(spec->rollback_config, msg)) ||
 	    (status = check_task_room(c, spec, msg)))
 		return status;
+	if (labelled_routes(c->turn->arena, spec, &(struct strings){ 0 }, &why) < 0)
+		return INVALID(msg, "%s", why.text);
 	return check_endpoint(spec->endpoint_spec, msg);
 }

@@ -281,7 +281,8 @@ void assignments_note(struct assignments *d, const struct change *change)
 		note_task(d, change);
 	else if (change->kind == OBJECT_NODE)
 		note_node_change(d, change->id);
-	else if (change->kind == OBJECT_CLUSTER)
+	else if (change->kind == OBJECT_CLUSTER ||
+		 (change->kind == OBJECT_SECRET && d->netmap.secrets.count))
 		mark_all(d, 1);
 	else if (change->kind == OBJECT_NETWORK && change->action == CHANGE_REMOVE)
 		note_network_gone(d, change->id);
@@ -566,7 +567,8 @@ static int run_node(struct assignments *d, struct recipient *s, const struct sta
 	told.trust = authority_trust(cluster, &fx->arena);
 	told.renew = authority_wanted(cluster, &fx->arena, &wanted) == 0 &&
 		     authority_must_renew(&wanted, node);
-	send_order(s, &(struct session_order){ .node = &told }, fx);
+	send_order(s, &(struct session_order){ .node = &told,
+		.keyring = netmap_keyring(&d->netmap, state, node, &fx->arena) }, fx);
 	return 0;
 }
 
@@ -677,14 +679,14 @@ int assignments_is_due(const struct assignments *d)
 
 void assignments_run(struct assignments *d, const struct state *state, struct effects *fx)
 {
-	uint64_t known = d->netmap.version;
+	uint64_t known = d->netmap.version, keyring = d->netmap.keyring_version;
 	size_t payload_bytes = 0;
 
 	if (d->nodes.count == 0)
 		return;
 	netmap_run(&d->netmap, state);
 	if (d->netmap.version != known)
-		mark_all(d, 0);
+		mark_all(d, d->netmap.keyring_version != keyring);
 	for (uint32_t i = 0; i < SESSIONS_PER_RUN && d->first_due; i++) {
 		struct recipient *s = d->first_due;
 		int removed = run_node(d, s, state, fx);

@@ -7,11 +7,14 @@
  * change, so that each session gets only the records that changed after its last message.
  */
 #include "codec/netmap.h"
+#include "applets/spec/keyring.h"
+#include "applets/spec/labelled.h"
 #include "applets/manager/orchestrate/service_pass.h"
 #include <stdlib.h>
 #include <string.h>
 #include "base/map.h"
 #include "base/mem.h"
+#include "model/payload.h"
 #include "model/session.h"
 
 /* Room for one port with thousands of backends, or some with fewer. */
@@ -24,6 +27,7 @@ enum {
 struct known_node {
 	uint32_t address;	/* 0 = not known yet, or another node has it */
 	int state;		/* enum node_state */
+	uint32_t zone;		/* route_hash */
 };
 
 /* One record while it is computed. */
@@ -70,6 +74,7 @@ static struct netmap_node *netmap_node_of(struct derivation *d, const struct nod
 	to = &d->map.nodes[d->map.node_count++];
 	to->id = node->meta.id;
 	to->address = known ? known->address : 0;
+	to->zone = labels_get(&node->spec.labels, LABELLED_ZONE);
 	map_set(&d->nodes, slice_of(to->id), to);
 	return to;
 }
@@ -339,13 +344,79 @@ static void add_service_networks(struct derivation *d, const struct service *ser
 	}
 }
 
+/* ---- routes and their certificates ---- */
+
+static void add_service_routes(struct derivation *d, const struct service *service)
+{
+	struct errmsg why = { { 0 } };
+	struct strings routes;
+
+	(void)labelled_routes(d->arena, &service->spec, &routes, &why);	/* lb logs `why` */
+	d->map.routes = routes.items;
+	d->map.route_count = routes.count;
+	d->map.warning = why.text[0] ? arena_printf(d->arena, "%s: %s", service->spec.name,
+						    why.text) : NULL;
+	d->map.is_traefik = labelled_is_traefik(&service->spec);
+}
+
+static void note_route_secrets(struct netmap_feed *f, const struct netmap *map)
+{
+	char *old = map_remove(&f->secrets, slice_of(map->id));
+	struct lb_route *route;
+	struct buf names;
+
+	buf_init(&names, KEYRING_MAX);
+	for (uint32_t i = 0; i < map->route_count; i++) {
+		if (route_parse(map->routes[i], &route, NULL) < 0)
+			continue;
+		keyring_names(route, &names);
+		route_free(route);
+	}
+	f->keyring_version += !slice_is(slice_of(old), buf_str(&names));
+	if (names.len)
+		map_set(&f->secrets, slice_of(map->id), names.data);
+	mem_free(old);
+}
+
+struct session_keyring *netmap_keyring(const struct netmap_feed *f, const struct state *s,
+				       const struct node *node, struct arena *a)
+{
+	struct session_keyring *keyring = arena_new(a, sizeof(*keyring));
+	int is_manager = node->spec.role == ROLE_MANAGER;
+	int is_trusted = slice_is(slice_of(labels_get(&node->spec.labels, LABELLED_TLS)), "true");
+	struct map names;
+	struct buf text;
+
+	map_init(&names);
+	buf_init(&text, KEYRING_MAX);
+	for (struct map_entry *e = map_first(&f->secrets); e; e = map_next(e))
+		for (struct slice rest = slice_of(e->value); rest.len;)
+			map_set(&names, slice_cut(&rest, '\n'), NULL);
+	for (struct map_entry *e = map_first(&names); e; e = map_next(e)) {
+		const struct payload *p = state_find_name(s, OBJECT_SECRET, e->key.data);
+		int is_allowed = is_manager || slice_is(e->key, KEYRING_THUMBPRINT) ||
+				 (is_trusted && !slice_is_nocase(e->key, KEYRING_ACCOUNT));
+
+		if (!p || !is_allowed || strlen(p->spec.data) > KEYRING_SECRET_MAX)
+			continue;
+		buf_printf(&text, "%s ", e->key.data);
+		buf_add_str(&text, p->spec.data);
+		buf_add_char(&text, '\n');
+	}
+	keyring->data = arena_str(a, buf_slice(&text));
+	keyring->acme = is_manager && map_find(&names, SLICE(KEYRING_ACCOUNT));
+	buf_wipe(&text);
+	map_done(&names);
+	return *keyring->data || keyring->acme ? keyring : NULL;
+}
+
 /* ---- the records ---- */
 
 struct netmap_record {
 	struct netmap_record *older, *newer;	/* by version */
 	uint64_t version;
 	char *text;
-	uint32_t has_ports;	/* 1: published ones */
+	uint32_t has_ports;	/* 1: published ones, or routes */
 	uint32_t is_removed;
 	char id[ID_LEN + 1];	/* of the service; "" = the record of the nodes */
 };
@@ -364,8 +435,8 @@ static void leave_order(struct netmap_feed *f, struct netmap_record *r)
 static void set_record(struct netmap_feed *f, const char *id, const struct netmap *map)
 {
 	struct netmap_record *r = map_get(&f->records, slice_of(id));
-	uint32_t is_removed = *id && !map->port_count && !map->network_count;
-	uint32_t has_ports = map->port_count > 0;
+	uint32_t is_removed = netmap_is_removal(map) != 0;
+	uint32_t has_ports = map->port_count || map->route_count;
 	struct buf text;
 
 	buf_init(&text, RECORD_TEXT_MAX);
@@ -433,7 +504,9 @@ static void derive_service(struct netmap_feed *f, const struct state *s, const c
 	if (service) {
 		add_published_ports(&d, service);
 		add_service_networks(&d, service);
+		add_service_routes(&d, service);
 	}
+	note_route_secrets(f, &d.map);
 	if (!d.map.port_count && !d.map.network_count)
 		d.map.node_count = 0;
 	set_record(f, id, &d.map);
@@ -462,6 +535,7 @@ static void list_netmap_nodes(const struct state *s, struct netmap *map)
 
 		to->id = node->meta.id;
 		to->key = node->description.tunnel_key;
+		to->zone = labels_get(&node->spec.labels, LABELLED_ZONE);
 		to->address = address_of_node(node);
 		if (!is_reachable_address(node, to->address)) {
 			to->address = other_address(to);
@@ -507,7 +581,8 @@ static void derive_nodes(struct netmap_feed *f, const struct state *s)
 
 		new->address = from->address;
 		new->state = state_node(s, from->id)->status.state;
-		if (!old || old->address != new->address || old->state != new->state)
+		new->zone = route_hash(slice_of(from->zone));
+		if (!old || memcmp(old, new, sizeof(*new)) != 0)
 			mark_services_at(f, s, from->id);
 		mem_free(old);
 		map_set(&f->nodes, slice_of(from->id), new);
@@ -540,7 +615,7 @@ int netmap_has_room(const struct service_spec *spec, uint64_t nodes)
 	const struct task_spec *t = &spec->task_template;
 	const char *hostname = t->container_spec ? t->container_spec->hostname : NULL;
 	uint64_t ports = spec->endpoint_spec ? spec->endpoint_spec->ports.count : 0;
-	uint64_t networks = t->networks.count + (ports > 0);
+	uint64_t networks = t->networks.count + (ports || labelled_has_routes(spec));
 	uint64_t tasks = most_tasks(spec, nodes);
 	uint64_t at_once = spec->update_config ? spec->update_config->parallelism : 1;
 	uint64_t bytes = NETWORK_TASK_BYTES + strlen(spec->name) +
@@ -557,6 +632,7 @@ void netmap_init(struct netmap_feed *f)
 	map_init(&f->records);
 	map_init(&f->nodes);
 	map_init(&f->due);
+	map_init(&f->secrets);
 }
 
 static void free_netmap_record(struct netmap_record *r)
@@ -571,6 +647,9 @@ void netmap_done(struct netmap_feed *f)
 		free_netmap_record(e->value);
 	for (struct map_entry *e = map_first(&f->nodes); e; e = map_next(e))
 		mem_free(e->value);
+	for (struct map_entry *e = map_first(&f->secrets); e; e = map_next(e))
+		mem_free(e->value);
+	map_done(&f->secrets);
 	map_done(&f->records);
 	map_done(&f->nodes);
 	map_done(&f->due);

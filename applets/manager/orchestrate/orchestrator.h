@@ -126,7 +126,9 @@ struct netmap_feed {
 	struct map due;		/* private: ids of services whose record may have changed */
 	int nodes_due, all_due;	/* private: the same for the nodes, and for all services */
 	uint64_t version;	/* read: of the newest record */
-	uint32_t published;	/* read: number of services with published ports */
+	struct map secrets;	/* read: service id -> its routes' secrets, a name in each line */
+	uint64_t keyring_version;	/* read: counts the changes of these names */
+	uint32_t published;	/* read: number of services with published ports or routes */
 	uint32_t removed;	/* read: number of records that only remove an earlier one */
 };
 
@@ -146,6 +148,10 @@ const struct netmap_record *netmap_after(const struct netmap_feed *f, uint64_t v
 const struct netmap_record *netmap_next(const struct netmap_record *r, uint64_t *version);
 /* Returns the record's text for this node: borrowed, or in a. */
 const char *netmap_text(const struct netmap_record *r, const char *node_id, struct arena *a);
+/* Returns the secrets of all routes that the node may have, in a; NULL: none. Managers get all,
+ * workers with LABELLED_TLS the certificates, and the others only what is public. */
+struct session_keyring *netmap_keyring(const struct netmap_feed *f, const struct state *s,
+				       const struct node *node, struct arena *a);
 /* Deletes the records that only remove an earlier one. Every session must have them. */
 void netmap_sweep(struct netmap_feed *f);
 

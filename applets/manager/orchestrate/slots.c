@@ -3,6 +3,7 @@
 #include "applets/manager/orchestrate/service_pass.h"
 #include <stdlib.h>
 #include <string.h>
+#include "applets/spec/labelled.h"
 #include "docker/template.h"
 
 #define NODE_LOST_MAX_NS (24 * 3600 * SECOND_NS)
@@ -219,7 +220,7 @@ int service_has_ingress(const struct service *service)
 		if (LIST_AT(all, struct port_config, i)->publish_mode == PUBLISH_INGRESS)
 			return 1;
 	}
-	return 0;
+	return labelled_has_routes(&service->spec);
 }
 
 const struct network *ingress_network(const struct state *s)

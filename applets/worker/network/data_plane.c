@@ -445,7 +445,7 @@ void data_plane_record(struct data_plane *d, struct slice text)
 		arena_done(&a);
 		return;
 	}
-	is_removed = *map.id && !map.port_count && !map.network_count;
+	is_removed = netmap_is_removal(&map);
 	r = map_get(&d->records, slice_of(map.id));
 	if (!r && !is_removed) {
 		r = mem_new(sizeof(*r));

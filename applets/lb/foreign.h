@@ -1,0 +1,13 @@
+/* foreign.h - `swarmbox lb export`: the routes as another load balancer's configuration. Pure.
+ *
+ * The result has the present backends. A comment names each setting that it leaves out. A route
+ * whose conditions the program cannot express is left out as a whole.
+ */
+#ifndef SB_APPLETS_LB_FOREIGN_H
+#define SB_APPLETS_LB_FOREIGN_H
+#include "applets/lb/router.h"
+
+/* These append a complete file, for HAProxy 2.2 or nginx 1.18 and later. a: for scratch. */
+void foreign_haproxy(const struct lb_router *r, struct arena *a, struct buf *out);
+void foreign_nginx(const struct lb_router *r, struct arena *a, struct buf *out);
+#endif

@@ -1,0 +1,302 @@
+/* What all clients' connections have in common: accepting, the PROXY header, limits, counters. */
+#include <unistd.h>
+
+#include "applets/lb/main.h"
+#include "base/mem.h"
+#include "io/clock.h"
+#include "io/log.h"
+#include "io/sock.h"
+
+enum {
+	ACCEPT_TURN = 16,	/* connections accepted from one port in an iteration of the loop */
+	SAMPLE_MAX = 8192,	/* connections that are compared to make room */
+	RATES = 16384,		/* clients whose rate is known: 256 KiB */
+	SECOND_US = 1000000,
+};
+
+/* The generic cell rate algorithm (ITU-T I.371): each request moves a time ahead. */
+struct lb_rate {
+	uint64_t key, paid_until_us;
+};
+
+/* A connection whose PROXY header has not arrived yet. */
+struct lb_greeting {
+	struct lb_client client;
+	struct loop_watch watch;
+	struct loop_timer limit;
+	uint64_t begin_ms;
+};
+
+/* Changes the number of connections from the client's address to its port, and returns it. */
+static intptr_t count_source(const struct lb_client *c, int change)
+{
+	uint64_t key = (uint64_t)c->source << 16 | c->port->at.port;
+	intptr_t count = (intptr_t)map_get(&c->app->sources, map_id_key(&key)) + change;
+
+	if (count)
+		map_set(&c->app->sources, map_id_key(&key), (void *)count);
+	else
+		map_remove(&c->app->sources, map_id_key(&key));
+	return count;
+}
+
+void lb_enter(struct lb_client *c, const struct lb_client *from, void (*cut)(struct lb_client *c),
+	const uint64_t *moved_ms)
+{
+	*c = *from;
+	c->cut = cut;
+	c->moved_ms = moved_ms;
+	c->link = &c->app->clients;
+	c->next = *c->link;
+	if (c->next)
+		c->next->link = &c->next;
+	*c->link = c;
+	c->port->users++;
+	c->app->totals.connections++;
+	if (c->is_counted)
+		count_source(c, 1);
+}
+
+void lb_leave(struct lb_client *c)
+{
+	*c->link = c->next;
+	if (c->next)
+		c->next->link = c->link;
+	c->port->users--;
+	c->app->totals.connections--;
+	if (c->is_counted)
+		count_source(c, -1);
+	lb_wake_by(c->app, &c->app->tick, loop_now_ms(&c->app->loop) + LB_TICK_MS);
+}
+
+void lb_tell_full(struct lb_app *app, const struct lb_port *port, uint32_t leavers)
+{
+	uint64_t now_ms = loop_now_ms(&app->loop);
+
+	if (app->told_ms && app->told_ms + LB_TELL_MS > now_ms)
+		return;
+	app->told_ms = now_ms;
+	log_printf(LOG_WARNING, "lb: port %u/%s is full with %u clients: disconnected %u that "
+		   "were idle", port->at.port, port->at.kind == LB_UDP ? "udp" : "tcp", port->users,
+		   leavers);
+}
+
+int lb_make_room(struct lb_app *app, const struct lb_port *port, uint32_t source)
+{
+	const struct lb_port *fullest = lb_fullest(&app->lb, 0);
+	uint64_t now_ms = loop_now_ms(&app->loop);
+	uint32_t seen = 0, count = 0, leavers, every;
+	struct lb_user *users;
+
+	if (!fullest)
+		return 0;
+	every = fullest->users / SAMPLE_MAX + 1;
+	users = mem_new((fullest->users / every + 1) * sizeof(*users));
+	for (struct lb_client *c = app->clients; c; c = c->next)
+		if (c->port == fullest && seen++ % every == 0)
+			users[count++] = (struct lb_user){ .of = c, .source = c->source,
+				.idle_ms = (uint32_t)(now_ms - *c->moved_ms) };
+	leavers = lb_choose_leavers(users, count, count / LB_LEAVERS + 1,
+		port == fullest ? source : 0);
+	lb_tell_full(app, fullest, leavers);
+	for (uint32_t i = 0; i < leavers; i++)
+		((struct lb_client *)users[i].of)->cut(users[i].of);
+	mem_free(users);
+	return leavers > 0;
+}
+
+void lb_pause(struct lb_port *port)
+{
+	struct lb_listener *from = port->listener;
+
+	if (!from)
+		return;
+	loop_unwatch(&from->app->loop, &from->watch);
+	loop_timer_set(&from->app->loop, &from->resume,
+		       loop_now_ms(&from->app->loop) + LB_PAUSE_MS);
+}
+
+int lb_is_too_fast(struct lb_app *app, const struct lb_pool *pool, uint32_t source)
+{
+	uint64_t rate = (uint64_t)pool->route->set.client_rate.value, key, now_us;
+	struct lb_rate *r;
+
+	if (!rate)
+		return 0;
+	if (!app->rates)
+		app->rates = mem_new(RATES * sizeof(*r));
+	now_us = loop_now_ms(&app->loop) * 1000;
+	key = pool_mix(pool_mix((uintptr_t)pool) + source);
+	r = &app->rates[key % RATES];
+	if (r->key != key || r->paid_until_us < now_us)
+		*r = (struct lb_rate){ key, now_us };
+	if (r->paid_until_us + SECOND_US / rate > now_us + SECOND_US)
+		return 1;
+	r->paid_until_us += SECOND_US / rate;
+	return 0;
+}
+
+struct lb_request lb_new_request(struct lb_app *app, const struct lb_pool *pool, uint32_t source)
+{
+	return (struct lb_request){ .now_ms = loop_now_ms(&app->loop), .since = pool->failures,
+		.source = source, .zone = app->lb.router.zone, .random = rng_next(&app->rng) };
+}
+
+void lb_add_origin(const struct lb_route *route, struct origin *from, int fd, struct buf *out)
+{
+	if (!route->set.send_proxy.value)
+		return;
+	for (int end = 0; end < 2 && !from->port[1]; end++) {
+		struct sockaddr_in a = { 0 };
+		socklen_t size = sizeof(a);
+
+		if ((end ? getsockname : getpeername)(fd, (struct sockaddr *)&a, &size) == 0)
+			origin_set(from, end, ntohl(a.sin_addr.s_addr), ntohs(a.sin_port));
+	}
+	origin_build(from, (int)route->set.send_proxy.value, out);
+}
+
+void lb_account(struct lb_client *c, struct lb_pool *pool, struct lb_access *a)
+{
+	const struct lb_route *route = (pool ? pool : c->port->pool)->route;
+	struct lb_app *app = c->app;
+	size_t before = app->log.len;
+
+	app->totals.errors[a->reason]++;
+	app->totals.retries += a->tries > 1;
+	if (pool)
+		router_count(pool, a->backend, a->status, a->duration_ms);
+	lb_wake_by(app, &app->tick, loop_now_ms(&app->loop) + LB_TICK_MS);
+	if (!route->set.access_log.value)
+		return;
+	a->wall_ns = clock_wall_ns();
+	a->route = pool ? route->set.name : "";
+	report_access((enum lb_log)route->set.access_log.value, a, &app->log);
+	if (app->log.failed) {
+		buf_reset(&app->log);
+		app->log.len = before;
+		app->totals.errors[LB_LOG_LOST]++;
+	}
+}
+
+/* ---- new connections ---- */
+
+static void refuse_client(struct lb_app *app, int fd, enum lb_reason reason)
+{
+	app->totals.errors[reason]++;
+	sock_reset_on_close(fd);
+	close(fd);
+}
+
+static void serve_client(struct lb_client *c, int fd, const struct origin *from)
+{
+	int64_t limit = c->port->pool->route->set.client_limit.value;
+
+	c->source = origin_source(from);
+	c->is_counted = limit > 0;
+	if (limit && count_source(c, 0) >= limit)
+		refuse_client(c->app, fd, LB_CLIENT_LIMIT);
+	else if (c->port->at.kind == LB_TCP)
+		lb_serve_tcp(c, fd, from);
+	else
+		lb_serve_http(c, fd, from);
+}
+
+/* from: NULL refuses the client for that reason. */
+static void end_greeting(struct lb_greeting *g, const struct origin *from, enum lb_reason reason)
+{
+	loop_timer_clear(&g->client.app->loop, &g->limit);
+	loop_unwatch(&g->client.app->loop, &g->watch);
+	lb_leave(&g->client);
+	if (from)
+		serve_client(&g->client, g->watch.fd, from);
+	else
+		refuse_client(g->client.app, g->watch.fd, reason);
+	mem_free(g);
+}
+
+static void cut_greeting(struct lb_client *c)
+{
+	end_greeting((struct lb_greeting *)c, NULL, LB_NO_ROOM);
+}
+
+static void on_greeting_late(struct loop_timer *t)
+{
+	end_greeting(t->context, NULL, LB_SLOW_CLIENT);
+}
+
+/* Takes exactly the header from the socket, when it is complete. */
+static void on_greeting_bytes(struct loop_watch *w, uint32_t events)
+{
+	struct lb_greeting *g = w->context;
+	char *bytes = g->client.app->pool.buffer;
+	ssize_t n = recv(w->fd, bytes, ORIGIN_HEADER_MAX, MSG_PEEK);
+	struct origin from = { 0 };
+
+	origin_set(&from, 0, g->client.source, 0);
+	n = n > 0 ? origin_parse((struct slice){ bytes, (size_t)n }, &from) : ERR_MORE;
+	if (n != ERR_MORE || events != EPOLLIN)
+		end_greeting(g, n > 0 && recv(w->fd, bytes, (size_t)n, 0) == n ? &from : NULL,
+			     LB_BAD_PROXY);
+}
+
+static void greet_client(struct lb_client *c, int fd)
+{
+	const struct lb_route *route = c->port->pool->route;
+	struct loop *l = &c->app->loop;
+	struct origin from = { 0 };
+	struct lb_greeting *g;
+
+	if (!route_network(&route->accept_proxy, c->source)) {
+		origin_set(&from, 0, c->source, 0);
+		serve_client(c, fd, &from);
+		return;
+	}
+	g = mem_new(sizeof(*g));
+	g->begin_ms = loop_now_ms(l);
+	g->watch = (struct loop_watch){ .call = on_greeting_bytes, .context = g };
+	g->limit = (struct loop_timer){ .call = on_greeting_late, .context = g };
+	lb_enter(&g->client, c, cut_greeting, &g->begin_ms);
+	loop_timer_set(l, &g->limit, g->begin_ms + (uint64_t)route->set.header_timeout.value);
+	if (loop_watch(l, &g->watch, fd, RELAY_EVENTS & ~(uint32_t)EPOLLOUT) < 0)
+		cut_greeting(&g->client);
+}
+
+/* Returns 1 if a new connection may stay. A source that could not get room is refused for a while
+ * without a new search, which costs a thousand times as much as its connection. */
+static int has_room_for_client(const struct lb_client *c)
+{
+	struct lb_app *app = c->app;
+	uint64_t key = (loop_now_ms(&app->loop) / LB_PAUSE_MS << 16 | c->port->at.port) << 32 |
+		       c->source;
+
+	if (app->totals.connections < app->connections_max ||
+	    (app->refused != key && lb_make_room(app, c->port, c->source)))
+		return 1;
+	app->refused = key;
+	return 0;
+}
+
+void lb_accept(struct loop_watch *w, uint32_t events)
+{
+	struct lb_listener *from = w->context;
+	int is_control = from->port->at.kind == LB_CONTROL;
+
+	(void)events;
+	for (int i = 0; i < ACCEPT_TURN && w->events; i++) {
+		struct lb_client c = { .app = from->app, .port = from->port };
+		int fd = sock_accept_from(w->fd, &c.source);
+
+		if (fd == ERR_MORE)
+			return;
+		c.app->totals.accepted += fd >= 0 && !is_control;
+		if (fd < 0)
+			lb_pause(c.port);
+		else if (is_control && lb_control_peer(fd) < 0)
+			close(fd);
+		else if (is_control || has_room_for_client(&c))
+			greet_client(&c, fd);
+		else
+			refuse_client(c.app, fd, LB_NO_ROOM);
+	}
+}

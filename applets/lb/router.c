@@ -1,0 +1,291 @@
+/* Implements router.h. A change of tasks touches only their pool; a change of settings rebuilds the
+ * index of hosts. */
+#include "applets/lb/router.h"
+#include <stdio.h>
+#include "applets/spec/labelled.h"
+#include "base/mem.h"
+
+struct host_entry {
+	struct lb_pool *pool;
+	struct host_entry *next;
+};
+
+void router_init(struct lb_router *r)
+{
+	*r = (struct lb_router){ 0 };
+	map_init(&r->members);
+	map_init(&r->pools);
+	map_init(&r->traefiks);
+	map_init(&r->hosts);
+	arena_init(&r->arena);
+}
+
+void router_done(struct lb_router *r)
+{
+	router_begin(r);
+	router_settle(r);
+}
+
+/* Gives the pool the settings and the backends of its members. */
+static void refill_pool(struct lb_pool *p)
+{
+	struct lb_target *all;
+	uint32_t n = 0;
+
+	p->route = p->members ? p->members->route : &route_default;
+	for (struct lb_member *m = p->members; m; m = m->next) {
+		n += m->route->target_count;
+		if (m->route->set.certificate.count && !p->route->set.certificate.count)
+			p->route = m->route;
+	}
+	all = mem_new(n * sizeof(*all));
+	n = 0;
+	for (struct lb_member *m = p->members; m; m = m->next)
+		for (uint32_t i = 0; i < m->route->target_count; i++)
+			all[n++] = m->route->targets[i];
+	pool_set(p, all, n);
+	mem_free(all);
+	n = 0;
+	for (struct lb_member *m = p->members; m; m = m->next)
+		for (uint32_t i = 0; i < m->route->target_count; i++)
+			p->backends[n++]->member = m;
+}
+
+static void leave_pool(struct lb_router *r, struct lb_member *m)
+{
+	struct lb_member **at;
+
+	if (!m->pool)
+		return;
+	for (at = &m->pool->members; *at != m;)
+		at = &(*at)->next;
+	*at = m->next;
+	refill_pool(m->pool);
+	if (!m->pool->members)
+		pool_release(map_remove(&r->pools, slice_of(m->route->match)));
+	m->pool = NULL;
+}
+
+static void join_pool(struct lb_router *r, struct lb_member *m)
+{
+	struct lb_member **at;
+
+	m->pool = map_get(&r->pools, slice_of(m->route->match));
+	if (!m->pool) {
+		m->pool = pool_new();
+		map_set(&r->pools, slice_of(m->route->match), m->pool);
+	}
+	for (at = &m->pool->members; *at && strcmp((*at)->route->set.name, m->route->set.name) < 0;)
+		at = &(*at)->next;
+	m->next = *at;
+	*at = m;
+	refill_pool(m->pool);
+}
+
+/* Marks the members whose key begins with the prefix, and returns their number. */
+static uint32_t mark_members_stale(struct lb_router *r, const char *prefix)
+{
+	uint32_t n = 0;
+
+	for (struct map_entry *e = map_from(&r->members, slice_of(prefix));
+	     e && slice_has_prefix(e->key, prefix); e = map_next(e), n++)
+		((struct lb_member *)e->value)->is_stale = 1;
+	return n;
+}
+
+void router_begin(struct lb_router *r)
+{
+	mark_members_stale(r, "");
+	map_done(&r->traefiks);
+	r->has_changed = 1;
+}
+
+void router_add(struct lb_router *r, const char *service, struct lb_route *route)
+{
+	struct slice key = slice_of(arena_printf(&route->arena, "%s %s", service, route->set.name));
+	struct lb_member *m = map_get(&r->members, key);
+	struct lb_route *old = m ? m->route : NULL;
+
+	if (!m) {
+		m = mem_new(sizeof(*m));
+		snprintf(m->service, sizeof(m->service), "%s", service);
+		map_set(&r->members, key, m);
+	}
+	r->has_changed |= !old || !route->text || !slice_is(slice_of(old->text), route->text);
+	if (old && strcmp(old->match, route->match) != 0)
+		leave_pool(r, m);
+	m->route = route;
+	m->is_stale = 0;
+	if (m->pool)
+		refill_pool(m->pool);
+	route_free(old);
+}
+
+static void target_tasks(struct lb_route *route, const struct netmap_service *s)
+{
+	route->targets = arena_array(&route->arena, s->task_count, sizeof(*route->targets));
+	route->target_count = 0;
+	for (const struct netmap_task *t = s->tasks; t < s->tasks + s->task_count; t++) {
+		if (t->closed)
+			continue;
+		route->targets[route->target_count++] = (struct lb_target){
+			.task = arena_str(&route->arena, slice_of(t->id)), .address = t->address,
+			.zone = route_hash(slice_of(t->node ? t->node->zone : NULL)),
+			.port = (uint16_t)route->set.port.value, .backup = route->set.backup > 0,
+			.weight = (uint16_t)route->set.weight.value };
+	}
+}
+
+void router_update(struct lb_router *r, const struct netmap *record)
+{
+	struct slice id = slice_of(record->id);
+	struct lb_route *route;
+	uint32_t missing;
+
+	for (uint32_t i = 0; !id.len && i < record->node_count; i++)
+		if (slice_is(slice_of(record->node), record->nodes[i].id))
+			r->zone = route_hash(slice_of(record->nodes[i].zone));
+	if (!id.len)
+		return;
+	r->has_changed |= record->is_traefik ? !map_set(&r->traefiks, id, r) :
+		map_remove(&r->traefiks, id) != NULL;
+	missing = mark_members_stale(r, record->id);
+	for (uint32_t i = 0; i < record->route_count; i++) {
+		if (route_parse(record->routes[i], &route, NULL) < 0)
+			continue;	/* from a newer manager, with a setting that we lack */
+		for (uint32_t k = 0; k < record->network_count; k++)
+			if (record->networks[k].ingress && record->networks[k].service_count)
+				target_tasks(route, record->networks[k].services);
+		router_add(r, record->id, route);
+		missing--;
+	}
+	r->has_changed |= missing != 0;
+}
+
+static void index_pool(struct lb_router *r, struct lb_pool *p, const char *host)
+{
+	struct host_entry *entry = arena_new(&r->arena, sizeof(*entry));
+
+	entry->pool = p;
+	entry->next = map_set(&r->hosts, slice_of(host + (*host == '*')), entry);
+}
+
+int router_settle(struct lb_router *r)
+{
+	if (!r->has_changed)
+		return 0;
+	r->has_changed = 0;
+	for (struct map_entry *e = map_first(&r->members), *next; e; e = next) {
+		struct lb_member *m = e->value;
+
+		next = map_next(e);
+		if (m->is_stale || (r->traefiks.count && strstr(e->key.data, LABELLED_TRAEFIK)))
+			leave_pool(r, m);
+		else if (!m->pool)
+			join_pool(r, m);
+		if (m->is_stale) {
+			route_free(m->route);
+			mem_free(map_remove(&r->members, e->key));
+		}
+	}
+	map_done(&r->hosts);
+	arena_done(&r->arena);
+	for (struct map_entry *e = map_first(&r->pools); e; e = map_next(e)) {
+		const struct strings *hosts = &((struct lb_pool *)e->value)->route->set.host;
+
+		if (!hosts->count)
+			index_pool(r, e->value, "");
+		for (uint32_t i = 0; i < hosts->count; i++)
+			index_pool(r, e->value, hosts->items[i]);
+	}
+	return 1;
+}
+
+/* ---- requests ---- */
+
+static int has_route_header(const struct http_head *head, struct slice value)
+{
+	struct slice name = slice_cut(&value, ':');
+
+	for (const struct http_header *h = head->headers; h < head->headers + head->header_count;
+	     h++)
+		if (h->name.len == name.len &&
+		    slice_same_nocase(h->name.data, name.data, name.len) &&
+		    slice_equal(h->value, slice_trim(value)))
+			return 1;
+	return 0;
+}
+
+/* Returns the length of the longest prefix that ends at a segment's end in the path, or -1. */
+static int match_route_path(const struct strings *prefixes, struct slice path)
+{
+	int best = prefixes->count ? -1 : 0;
+
+	for (uint32_t i = 0; i < prefixes->count; i++) {
+		size_t n = strlen(prefixes->items[i]);
+
+		n -= prefixes->items[i][n - 1] == '/';
+		if ((int)n > best && n <= path.len &&
+		    slice_same(path.data, prefixes->items[i], n) &&
+		    (n == path.len || path.data[n] == '/'))
+			best = (int)n;
+	}
+	return best;
+}
+
+/* Returns how specific the route is, with the prefix's length above bit 16; -1: no match. */
+static int score_route(const struct lb_route *route, const struct lb_question *q)
+{
+	const struct lb_settings *s = &route->set;
+	int prefix = match_route_path(&s->path, q->path), listens = 0, fits = !s->method.count;
+
+	for (const struct lb_listen *l = route->listens; l < route->listens + route->listen_count;
+	     l++)
+		listens |= l->port == q->at.port && l->kind == q->at.kind &&
+			   l->address == q->at.address;
+	for (uint32_t i = 0; i < s->method.count; i++)
+		fits |= slice_is_nocase(q->head->method, s->method.items[i]);
+	for (uint32_t i = 0; fits && i < s->header.count; i++)
+		fits = has_route_header(q->head, slice_of(s->header.items[i]));
+	return prefix < 0 || !listens || !fits ? -1 :
+		prefix << 16 | ((int)s->header.count + !!s->method.count);
+}
+
+struct lb_pool *router_find(const struct lb_router *r, struct lb_question *q)
+{
+	struct slice keys[] = { q->host, slice_skip(q->host, slice_find(q->host, '.')), SLICE("") };
+	struct lb_pool *best = NULL;
+	int best_score = -1;
+
+	for (int i = 0; i < 3 && !best; i++)
+		for (const struct host_entry *e = map_get(&r->hosts, keys[i]); e; e = e->next) {
+			int score = score_route(e->pool->route, q);
+
+			if (score <= best_score)
+				continue;
+			best = e->pool;
+			best_score = score;
+			q->prefix_len = (size_t)score >> 16;
+		}
+	return best;
+}
+
+int router_has_acme(const struct lb_router *r, struct slice host)
+{
+	for (const struct host_entry *e = map_get(&r->hosts, host); e; e = e->next)
+		if (strings_have(&e->pool->route->set.certificate, ROUTE_ACME))
+			return 1;
+	return 0;
+}
+
+void router_count(struct lb_pool *p, const struct lb_backend *b, int status, uint64_t duration_ms)
+{
+	struct lb_member *m = b && b->member ? b->member : p->members;
+
+	if (!m)
+		return;
+	m->requests++;
+	m->duration_ms += duration_ms;
+	if (status)
+		m->responses[status / 100 - 1]++;
+}

@@ -1,0 +1,64 @@
+/* router.h - all routes, and the pool for each request. Pure.
+ *
+ * Routes that take the same requests share one pool, so weights, backups, cookies and retries work
+ * across services. The pool has the settings of the first route by name; routes with a certificate
+ * come before the others.
+ *
+ * The most specific route wins: a host before a wildcard before no host; then the longer path; then
+ * more conditions on headers and methods.
+ */
+#ifndef SB_APPLETS_LB_ROUTER_H
+#define SB_APPLETS_LB_ROUTER_H
+#include "applets/lb/pool.h"
+#include "base/map.h"
+#include "codec/netmap.h"
+#include "http/parse.h"
+
+/* A route in its pool, with its counters, which outlive changes of the route. */
+struct lb_member {
+	struct lb_route *route;
+	struct lb_pool *pool;		/* NULL: the route is left to Traefik */
+	struct lb_member *next;		/* in the pool, by name */
+	char service[LB_TASK_MAX];	/* id; "" without a swarm */
+	int is_stale;			/* private */
+	uint64_t requests, responses[5], duration_ms;	/* totals; responses: 1xx to 5xx */
+};
+
+struct lb_router {
+	struct map members;	/* read: service id, blank, name -> struct lb_member */
+	struct map pools;	/* read: lb_route.match -> struct lb_pool */
+	uint32_t zone;		/* read: this node's zone */
+	struct map traefiks;	/* read: ids of the services that are Traefik */
+	struct map hosts;	/* private, as are the following: host, ".domain" or "" -> pools */
+	struct arena arena;
+	int has_changed;
+};
+
+void router_init(struct lb_router *r);
+void router_done(struct lb_router *r);
+/* Begins a complete set of routes: router_settle removes those that do not come again. */
+void router_begin(struct lb_router *r);
+/* Adds a route, or replaces the service's route of that name. Takes the route over. */
+void router_add(struct lb_router *r, const char *service, struct lb_route *route);
+/* Replaces the routes of the record's service. Its tasks in the ingress network are the
+ * backends. */
+void router_update(struct lb_router *r, const struct netmap *record);
+/* Completes the changes; call it before router_find. Returns 1 if more than tasks have changed. */
+int router_settle(struct lb_router *r);
+
+/* What routes look at. */
+struct lb_question {
+	const struct http_head *head;
+	struct slice host;		/* in lower case, without a port */
+	struct slice path;		/* without a query */
+	struct lb_listen at;
+	size_t prefix_len;		/* result: how much of the path the route names */
+};
+
+/* Returns the pool for a request, or NULL. */
+struct lb_pool *router_find(const struct lb_router *r, struct lb_question *q);
+/* Returns 1 if a route with this host wants automatic certificates. */
+int router_has_acme(const struct lb_router *r, struct slice host);
+/* Counts a finished request; status 0: a connection of TCP or UDP. b: its backend, or NULL. */
+void router_count(struct lb_pool *p, const struct lb_backend *b, int status, uint64_t duration_ms);
+#endif

@@ -1,0 +1,42 @@
+/* Implements keyring.h. */
+#include "applets/spec/keyring.h"
+#include "codec/base64.h"
+#include "model/payload.h"
+
+char *keyring_acme_name(struct arena *a, const char *host)
+{
+	return strlen(host) + strlen("acme-") <= PAYLOAD_NAME_MAX
+		       ? arena_printf(a, "acme-%s", host)
+		       : arena_printf(a, "acme-%.50s-%08x", host, route_hash(slice_of(host)));
+}
+
+void keyring_names(struct lb_route *route, struct buf *out)
+{
+	const struct lb_settings *s = &route->set;
+
+	for (uint32_t i = 0; i < s->certificate.count; i++) {
+		struct slice rest = slice_of(s->certificate.items[i]);
+
+		if (slice_is(rest, ROUTE_ACME)) {
+			rest = SLICE(KEYRING_ACCOUNT ":" KEYRING_THUMBPRINT);
+			for (uint32_t k = 0; k < s->host.count; k++)
+				buf_printf(out, "%s\n",
+					   keyring_acme_name(&route->arena, s->host.items[k]));
+		}
+		while (rest.len) {
+			buf_add_slice(out, slice_cut(&rest, ':'));
+			buf_add_char(out, '\n');
+		}
+	}
+}
+
+int keyring_find(struct slice keyring, const char *name, struct buf *out)
+{
+	while (keyring.len) {
+		struct slice line = slice_cut(&keyring, '\n');
+
+		if (slice_is(slice_cut(&line, ' '), name))
+			return base64_decode(line, out);
+	}
+	return ERR_NOT_FOUND;
+}

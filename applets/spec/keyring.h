@@ -1,0 +1,22 @@
+/* keyring.h - the swarm's secrets that lb needs, and their names. Pure.
+ *
+ * A keyring has a line "NAME BASE64" for each secret. The leader sends each node the lines that the
+ * node may have, and the daemon keeps them in a file in memory.
+ */
+#ifndef SB_APPLETS_SPEC_KEYRING_H
+#define SB_APPLETS_SPEC_KEYRING_H
+#include "applets/spec/route.h"
+
+enum { KEYRING_MAX = 4 << 20, KEYRING_SECRET_MAX = 32 << 10 };	/* some 800 certificates */
+
+#define KEYRING_FILE "tasks/.keyring"		/* in the runtime folder */
+#define KEYRING_ACCOUNT "acme_account"		/* the ACME account's key: only for managers */
+#define KEYRING_THUMBPRINT "acme_thumbprint"	/* its public hash: for all nodes */
+
+/* Returns the name of the secret or file with a host's automatic certificate, in a. */
+char *keyring_acme_name(struct arena *a, const char *host);
+/* Appends the names of the secrets that the route needs, each with a line break. */
+void keyring_names(struct lb_route *route, struct buf *out);
+/* Appends a secret's data. ERR_NOT_FOUND, or an error of base64_decode. */
+int keyring_find(struct slice keyring, const char *name, struct buf *out);
+#endif

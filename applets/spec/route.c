@@ -1,0 +1,454 @@
+/* Implements route.h. Settings end up in headers, logs and other programs' configuration files, so
+ * each text is checked here for the characters that it may have. */
+#include "applets/spec/route.h"
+#include "base/ascii.h"
+#include "base/mem.h"
+#include "base/timefmt.h"
+#include "codec/netmap.h"
+#include "codec/yaml.h"
+#include "http/parse.h"
+
+static const char *const modes[] = { "http", "tcp", "udp", NULL };
+static const char *const balances[] = { "least", "round-robin", "two-choices", "source", NULL };
+static const char *const proxies[] = { "off", "v1", "v2", NULL };
+static const char *const logs[] = { "off", "common", "json", NULL };
+
+#define ROW(name, member, kind, value, usual, help) \
+	{ name, 0, OPTION_##kind, value, usual, help, offsetof(struct lb_settings, member), NULL }
+#define CHOICE(name, member, choices, help) \
+	{ name, 0, OPTION_CHOICE, NULL, NULL, help, offsetof(struct lb_settings, member), choices }
+
+const struct option route_options[] = {
+	ROW("config", config, STRING, "file", NULL, "Routes in YAML; reread when they change"),
+	ROW("netmap", netmap, STRING, "file", NULL, "A swarm's ports and routes, from its daemon"),
+	ROW("metrics", metrics, STRING, "address", NULL, "Serve /metrics and /stats there"),
+	ROW("acme-dir", acme_dir, STRING, "folder", NULL, "Keep automatic certificates there"),
+	ROW("replace", replace, FLAG, NULL, NULL, "Take over the sockets of the running lb"),
+	ROW("name", name, STRING, NULL, NULL, "The route's name in logs and metrics"),
+	CHOICE("mode", mode, modes, "What to balance"),
+	ROW("listen", listen, LIST, "address", ":80", "Accept clients there"),
+	ROW("listen-tls", listen_tls, LIST, "address", ":443", "Accept HTTPS there"),
+	ROW("backend", backend, LIST, "address", NULL, "IP:PORT[,weight=N][,zone=NAME][,backup]"),
+	ROW("port", port, COUNT, NULL, NULL, "Port of tasks, and of backends without a port"),
+	ROW("host", host, LIST, "name", NULL, "Only this host, or *.DOMAIN"),
+	ROW("path", path, LIST, "prefix", NULL, "Only this path and those below it"),
+	ROW("header", header, LIST, "name:value", NULL, "Only requests with this header"),
+	ROW("method", method, LIST, "name", NULL, "Only this method"),
+	ROW("strip-path", strip_path, FLAG, NULL, NULL, "Remove the prefix from the path"),
+	ROW("certificate", certificate, LIST, "file", NULL, "Chain and key in PEM, or 'acme'"),
+	ROW("redirect", redirect, FLAG, NULL, "true", "With a certificate, send HTTP to HTTPS"),
+	ROW("acme-email", acme_email, STRING, "address", NULL, "Contact for the authority"),
+	ROW("acme-url", acme_url, STRING, "url", "Let's Encrypt", "The authority's directory"),
+	CHOICE("balance", balance, balances, "How to choose a backend"),
+	ROW("weight", weight, COUNT, NULL, "1", "Each backend's share; 0 drains it"),
+	ROW("backup", backup, FLAG, NULL, NULL, "Use these backends only if the others fail"),
+	ROW("sticky", sticky, STRING, "cookie", NULL, "Keep a browser at its backend"),
+	ROW("slow-start", slow_start, DURATION, NULL, NULL, "Time until a backend has its share"),
+	ROW("zone", zone, LIST, "net=zone:...", NULL, "The nearest zones for these clients"),
+	ROW("check", check, STRING, "tcp|/path", NULL, "Check the backends"),
+	ROW("check-interval", check_interval, DURATION, NULL, "2s", "Time for each check"),
+	ROW("backend-limit", backend_limit, COUNT, NULL, NULL, "Requests at a backend at once"),
+	ROW("client-limit", client_limit, COUNT, NULL, NULL, "Connections of one address"),
+	ROW("client-rate", client_rate, COUNT, NULL, NULL, "Requests of one address in a second"),
+	ROW("header-timeout", header_timeout, DURATION, NULL, "10s", "For a request's head"),
+	ROW("connect-timeout", connect_timeout, DURATION, NULL, "2s", "For reaching a backend"),
+	ROW("response-timeout", response_timeout, DURATION, NULL, "1m", "For a response's head"),
+	ROW("idle-timeout", idle_timeout, DURATION, NULL, "1m", "For silence at other times"),
+	ROW("accept-proxy", accept_proxy, LIST, "net", NULL, "These clients send a PROXY header"),
+	CHOICE("send-proxy", send_proxy, proxies, "Send backends a PROXY header"),
+	ROW("trust", trust, LIST, "net", NULL, "Keep X-Forwarded-* of these clients"),
+	CHOICE("access-log", access_log, logs, "Print each request"),
+	{ .name = NULL },
+};
+
+const struct lb_route route_default = { .set = {
+	.name = "-", .weight = { 1 }, .check_interval = { 2000 }, .header_timeout = { 10000 },
+	.connect_timeout = { 2000 }, .response_timeout = { 60000 }, .idle_timeout = { 60000 },
+} };
+
+uint32_t route_hash(struct slice name)
+{
+	uint32_t hash = 2166136261;	/* FNV-1a */
+
+	for (size_t i = 0; i < name.len; i++)
+		hash = (hash ^ (uint8_t)name.data[i]) * 16777619;
+	return name.len ? hash : 0;
+}
+
+int route_address(struct slice text, uint32_t *address, uint16_t *port)
+{
+	struct slice host = slice_find(text, ':') < text.len ? slice_cut(&text, ':') : SLICE("");
+	uint32_t parsed = slice_is(host, "localhost") ? 0x7f000001 : 0;
+	uint64_t number;
+
+	if ((host.len && !parsed && ipv4_parse(host, &parsed) < 0) ||
+	    slice_to_u64(text, UINT16_MAX, &number) < 0 || !number)
+		return ERR_INVALID;
+	*address = parsed;
+	*port = (uint16_t)number;
+	return 0;
+}
+
+const struct lb_network *route_network(const struct lb_networks *networks, uint32_t address)
+{
+	const struct lb_network *best = NULL;
+
+	for (uint32_t i = 0; i < networks->count; i++) {
+		const struct lb_network *n = &networks->items[i];
+
+		if (!((address ^ n->address) & n->mask) && (!best || n->mask > best->mask))
+			best = n;
+	}
+	return best;
+}
+
+uint16_t route_port(const struct lb_route *route, enum lb_kind kind)
+{
+	for (uint32_t i = 0; i < route->listen_count; i++)
+		if (route->listens[i].kind == kind)
+			return route->listens[i].port;
+	return 0;
+}
+
+/* ---- single values: each function returns NULL, or what the value should be ---- */
+
+static int has_only_chars(struct slice text, const char *punctuation, size_t max)
+{
+	for (size_t i = 0; i < text.len; i++)
+		if (!ascii_is_alnum(text.data[i]) && !strchr(punctuation, text.data[i]))
+			return 0;
+	return text.len > 0 && text.len <= max;
+}
+
+static const char *take_listen(struct lb_route *r, struct slice text, enum lb_kind kind)
+{
+	struct lb_listen *l;
+
+	r->listens = arena_grow(&r->arena, r->listens, r->listen_count, sizeof(*l));
+	l = &r->listens[r->listen_count++];
+	l->kind = kind;
+	return route_address(text, &l->address, &l->port) < 0 ? ":PORT or IP:PORT" : NULL;
+}
+
+static const char *take_target(struct lb_route *r, struct slice text)
+{
+	struct lb_target t = { .task = "", .port = (uint16_t)r->set.port.value,
+			       .backup = r->set.backup > 0 };
+	struct slice address = slice_cut(&text, ',');
+	uint64_t weight = (uint64_t)r->set.weight.value;
+
+	if ((ipv4_parse(address, &t.address) < 0 &&
+	     route_address(address, &t.address, &t.port) < 0) || !t.address || !t.port)
+		return "an IPv4 address and a port, such as 10.0.0.1:80";
+	while (text.len) {
+		struct slice value = slice_trim(slice_cut(&text, ','));
+		struct slice key = slice_cut(&value, '=');
+
+		if (slice_is(key, "backup") && !value.data)
+			t.backup = 1;
+		else if (slice_is(key, "zone"))
+			t.zone = route_hash(value);
+		else if (!slice_is(key, "weight") ||
+			 slice_to_u64(value, ROUTE_WEIGHT_MAX, &weight) < 0)
+			return "IP:PORT[,weight=0..1000][,zone=NAME][,backup]";
+	}
+	t.weight = (uint16_t)weight;
+	r->targets = arena_grow(&r->arena, r->targets, r->target_count, sizeof(t));
+	r->targets[r->target_count++] = t;
+	return NULL;
+}
+
+static const char *take_client_network(struct lb_route *r, struct slice text,
+				       struct lb_networks *to)
+{
+	struct slice length = slice_cut(&text, '='), address = slice_cut(&length, '/');
+	struct lb_network n = { 0 };
+	uint64_t bits = 32;
+
+	for (int i = 0; to == &r->zones && text.len && i < ROUTE_ZONES_MAX; i++)
+		n.zones[i] = route_hash(slice_cut(&text, ':'));
+	if (ipv4_parse(address, &n.address) < 0 || text.len || (to == &r->zones && !n.zones[0]) ||
+	    (length.data && slice_to_u64(length, 32, &bits) < 0))
+		return to == &r->zones ? "a network with its zones, such as 10.1.0.0/16=eu:us" :
+			"a network such as 10.1.0.0/16";
+	n.mask = (uint32_t)(UINT64_MAX << (32 - bits));
+	to->items = arena_grow(&r->arena, to->items, to->count, sizeof(n));
+	to->items[to->count++] = n;
+	return NULL;
+}
+
+static const char *take_host_name(struct lb_route *r, const char **text)
+{
+	char *lower = arena_str(&r->arena, slice_of(*text));
+
+	for (char *c = lower; *c; c++)
+		*c = ascii_lower(*c);
+	*text = lower;
+	if (strncmp(lower, "*.", 2) == 0 && !strings_have(&r->set.certificate, ROUTE_ACME))
+		lower += 2;
+	return has_only_chars(slice_of(lower), ".-_", ROUTE_HOST_MAX) ? NULL :
+		"a host's name, such as example.org or (without acme) *.example.org";
+}
+
+static int is_route_path(struct slice text, const char *punctuation)
+{
+	return has_only_chars(text, punctuation, 1024) && text.data[0] == '/';
+}
+
+#define AT(member) offsetof(struct lb_settings, member)
+
+static const char *take_route_text(struct lb_route *r, size_t offset, const char **value)
+{
+	struct slice text = slice_of(*value);
+
+	switch (offset) {
+	case AT(listen): return take_listen(r, text, (enum lb_kind)r->set.mode.value);
+	case AT(listen_tls): return take_listen(r, text, LB_HTTPS);
+	case AT(backend): return take_target(r, text);
+	case AT(zone): return take_client_network(r, text, &r->zones);
+	case AT(accept_proxy): return take_client_network(r, text, &r->accept_proxy);
+	case AT(trust): return take_client_network(r, text, &r->trust);
+	case AT(host): return take_host_name(r, value);
+	case AT(path):
+		return is_route_path(text, "/.-_~%@:+=") ? NULL : "a path such as /api";
+	case AT(check):
+		return is_route_path(text, "/.-_~%@:+=?&") || slice_is(text, "tcp") ? NULL :
+			"tcp, or a path such as /health";
+	case AT(header):
+		return has_only_chars(slice_cut(&text, ':'), "-_", ROUTE_NAME_MAX) &&
+		       has_only_chars(slice_trim(text), " /.-_~@:+=,;*()", 1024) ? NULL :
+			"a header such as 'X-Beta: yes'";
+	case AT(acme_email):
+		return has_only_chars(text, ".-_+@", ROUTE_HOST_MAX) ? NULL : "a mail address";
+	case AT(acme_url):
+		return slice_has_prefix(text, "https://") ? NULL : "an address with https://";
+	case AT(certificate):
+		return text.len ? NULL : "a name";
+	default:
+		return has_only_chars(text, ".-_", ROUTE_NAME_MAX) ? NULL :
+			"a name of letters, digits, '.', '-' and '_'";
+	}
+}
+
+/* ---- whole routes ---- */
+
+static int take_route_number(struct lb_route *r, const struct option *o, struct errmsg *msg)
+{
+	struct option_number *n = (void *)((char *)&r->set + o->offset);
+	int64_t min = o->offset != AT(weight) && o->offset != AT(slow_start);
+	int64_t max = o->offset == AT(weight) ? ROUTE_WEIGHT_MAX :
+		      o->offset == AT(port) ? UINT16_MAX : 1000000;
+
+	if (!n->given) {
+		memcpy(n, (const char *)&route_default.set + o->offset, sizeof(*n));
+	} else if (o->kind == OPTION_DURATION) {
+		n->value /= MS_NS;
+		if (n->value < 10 * min || n->value > 500 * 3600 * 1000)
+			return errmsg_set(msg, ERR_INVALID, "%s: must be 10ms to 500h", o->name);
+	} else if (n->value < min || n->value > max) {
+		return errmsg_set(msg, ERR_INVALID, "%s: must be from %d to %d", o->name, (int)min,
+				  (int)max);
+	}
+	return 0;
+}
+
+static int take_route_texts(struct lb_route *r, const struct option *o, struct errmsg *msg)
+{
+	void *member = (char *)&r->set + o->offset;
+	struct strings *list = member, one = { member, *(const char **)member != NULL };
+
+	if (o->kind == OPTION_STRING)
+		list = &one;
+	else if (list->count)	/* the caller's list must not point into our arena */
+		list->items = memcpy(arena_array(&r->arena, list->count, sizeof(char *)),
+				     list->items, list->count * sizeof(char *));
+	for (uint32_t i = 0; i < list->count; i++) {
+		const char *wanted = take_route_text(r, o->offset, &list->items[i]);
+
+		if (wanted)
+			return errmsg_set(msg, ERR_INVALID, "%s: \"%.80s\" is not %s", o->name,
+					  list->items[i], wanted);
+	}
+	return 0;
+}
+
+static const char *find_contradiction(const struct lb_settings *s)
+{
+	if (s->mode.value != LB_HTTP && !s->listen.count)
+		return "listen: tcp and udp need an address, such as :5432";
+	if (s->mode.value != LB_HTTP && (s->host.count || s->path.count || s->header.count ||
+					 s->method.count || s->certificate.count || s->sticky))
+		return "mode: host, path, header, method, certificate and sticky need http";
+	if (s->mode.value == LB_UDP && (s->send_proxy.value || s->accept_proxy.count))
+		return "mode: udp has no PROXY headers";
+	if (s->listen_tls.count && !s->certificate.count)
+		return "listen-tls: needs a certificate";
+	if (strings_have(&s->certificate, ROUTE_ACME) && !s->host.count)
+		return "certificate: acme needs a host";
+	return NULL;
+}
+
+static void describe_match(struct lb_route *r)
+{
+	struct strings *lists[] = { &r->set.host, &r->set.path, &r->set.header, &r->set.method };
+	struct buf text;
+
+	buf_init(&text, 2 * ROUTE_TEXT_MAX);
+	buf_printf(&text, "%x %u %u", r->listens->address, r->listens->port, r->listens->kind);
+	for (int k = 0; k < 4; k++)
+		for (uint32_t i = 0; i < lists[k]->count; i++)
+			buf_printf(&text, "\n%d%s", k, lists[k]->items[i]);
+	r->match = arena_str(&r->arena, buf_slice(&text));
+	buf_done(&text);
+}
+
+static int complete_route(struct lb_route *r, struct errmsg *msg)
+{
+	const struct option *first = route_options + ROUTE_PROCESS_OPTIONS;
+	struct lb_settings *s = &r->set;
+	const char *why = find_contradiction(s);
+	int err = why ? errmsg_set(msg, ERR_INVALID, "%s", why) : 0;
+
+	if (!s->name)
+		s->name = "default";
+	if (!s->listen.count && (!s->listen_tls.count || strings_have(&s->certificate, ROUTE_ACME)))
+		s->listen = strings_with(&r->arena, &s->listen, ":80");
+	if (!s->listen_tls.count && s->certificate.count)
+		s->listen_tls = strings_with(&r->arena, &s->listen_tls, ":443");
+	for (const struct option *o = first; o->name && err == 0; o++)
+		if (o->kind == OPTION_COUNT || o->kind == OPTION_DURATION)
+			err = take_route_number(r, o, msg);
+	for (const struct option *o = first; o->name && err == 0; o++)
+		if (o->kind == OPTION_STRING || o->kind == OPTION_LIST)
+			err = take_route_texts(r, o, msg);
+	if (err == 0)
+		describe_match(r);
+	return err;
+}
+
+static int parse_route_text(struct lb_route *r, const char *text, struct errmsg *msg)
+{
+	static const struct command command = { .options = route_options + ROUTE_PROCESS_OPTIONS,
+						.size = sizeof(r->set), .alone = 1 };
+	char **argv = arena_grow(&r->arena, NULL, 0, sizeof(*argv));
+	struct option_result parsed = { 0 };
+	struct slice rest = slice_of(text);
+	struct errmsg why = { "" };
+	int argc = 1;
+
+	r->text = arena_str(&r->arena, rest);
+	while (rest.len) {
+		struct slice value = slice_cut(&rest, '\n'), key = slice_cut(&value, '=');
+		const struct option *o = command.options;
+
+		while (o->name && !slice_is(key, o->name))
+			o++;
+		if (!o->name)
+			return errmsg_set(msg, ERR_INVALID, "%.*s: no such setting: see 'swarmbox "
+					  "lb run --help'", SLICE_SHOWN(key));
+		argv = arena_grow(&r->arena, argv, (size_t)argc, sizeof(*argv));
+		argv[argc++] = arena_printf(&r->arena, "--%s=%.*s", o->name, SLICE_ARGS(value));
+	}
+	if (option_parse(&command, &r->arena, argc, argv, &parsed, &why) < 0)
+		return errmsg_set(msg, ERR_INVALID, "%s", why.text + strspn(why.text, "-"));
+	r->set = *(struct lb_settings *)parsed.values;
+	return 0;
+}
+
+static int make_lb_route(const struct lb_settings *set, const char *text, struct lb_route **route,
+			 struct errmsg *msg)
+{
+	struct lb_route *r = mem_new(sizeof(*r));
+
+	arena_init(&r->arena);
+	if (set)
+		r->set = *set;
+	if ((text && parse_route_text(r, text, msg) < 0) || complete_route(r, msg) < 0) {
+		route_free(r);
+		return ERR_INVALID;
+	}
+	*route = r;
+	return 0;
+}
+
+int route_new(const struct lb_settings *set, struct lb_route **route, struct errmsg *msg)
+{
+	return make_lb_route(set, NULL, route, msg);
+}
+
+int route_parse(const char *text, struct lb_route **route, struct errmsg *msg)
+{
+	return make_lb_route(NULL, text, route, msg);
+}
+
+void route_free(struct lb_route *route)
+{
+	if (route)
+		arena_done(&route->arena);
+	mem_free(route);
+}
+
+int route_add(struct buf *text, struct slice key, struct slice value, struct errmsg *msg)
+{
+	int is_whole = slice_is(key, "backend") || slice_is(key, "header");
+	int is_valid = http_is_token(key);
+
+	for (const struct option *o = route_options; o->name; o++)
+		is_whole |= o->kind != OPTION_LIST && slice_is(key, o->name);
+	for (size_t i = 0; i < value.len; i++)
+		is_valid &= (uint8_t)value.data[i] >= ' ';
+	do {
+		buf_add_slice(text, key);
+		buf_add_char(text, '=');
+		buf_add_slice(text, slice_trim(slice_cut(&value, is_whole ? '\n' : ',')));
+		buf_add_char(text, '\n');
+	} while (value.len);
+	return is_valid && !text->failed ? 0 : errmsg_set(msg, ERR_INVALID, "%.*s: too long, or "
+		"has a character that is not allowed", SLICE_SHOWN(key));
+}
+
+static int read_file_route(const struct yaml *from, struct buf *text, struct errmsg *msg)
+{
+	struct lb_route *route = NULL;
+	int err = route_add(text, SLICE("name"), from->key, msg);
+
+	if (from->type != YAML_MAP)
+		return errmsg_set(msg, ERR_INVALID, "a route's name must be followed by its "
+				  "settings, as in 'web: { backend: 10.0.0.1:80 }'");
+	for (const struct yaml *s = from->first; s && err == 0; s = s->next) {
+		if (s->type != YAML_LIST)
+			err = route_add(text, s->key, s->text, msg);
+		for (const struct yaml *item = s->first; item && err == 0; item = item->next)
+			err = route_add(text, s->key, item->text, msg);
+	}
+	if (err == 0)
+		err = route_parse(buf_str(text), &route, msg);
+	route_free(route);
+	return err;
+}
+
+int route_read_file(struct arena *a, const char *file, struct slice yaml, struct strings *texts,
+		    struct errmsg *msg)
+{
+	struct strings all = { 0 };
+	struct yaml *root;
+	struct buf text;
+	int err = yaml_parse(a, file, yaml, &root, msg);
+
+	if (err < 0)
+		return err;
+	if (!root || root->type != YAML_MAP)
+		return errmsg_set(msg, ERR_INVALID, "%s: has no routes", file);
+	all.items = arena_array(a, root->count, sizeof(*all.items));
+	buf_init(&text, ROUTE_TEXT_MAX);
+	for (const struct yaml *r = root->first; r; r = r->next) {
+		err = read_file_route(r, &text, msg);
+		all.items[all.count++] = arena_str(a, buf_slice(&text));
+		buf_done(&text);
+		if (err < 0)
+			return errmsg_prefix(msg, err, "%s:%u: %.*s", file, r->line,
+					     SLICE_SHOWN(r->key));
+	}
+	*texts = all;
+	return 0;
+}

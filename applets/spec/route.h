@@ -1,0 +1,104 @@
+/* route.h - a route: which requests it takes, and how it balances them. Pure.
+ *
+ * Labels, files and flags have the same settings, from one table. Labels and files first become a
+ * route's text, a line "KEY=VALUE" for each setting; the netmap carries that text.
+ * applets/lb/README.md explains the settings.
+ */
+#ifndef SB_APPLETS_SPEC_ROUTE_H
+#define SB_APPLETS_SPEC_ROUTE_H
+/* tidy: include: the settings are options, so that flags, files and labels have one parser */
+#include "applets/cli/option.h"
+
+enum {
+	ROUTE_TEXT_MAX = 256 << 10,	/* some thousand backends */
+	ROUTE_NAME_MAX = 127,		/* a service's name and a suffix */
+	ROUTE_HOST_MAX = 253,		/* RFC 1035, 2.3.4 */
+	ROUTE_WEIGHT_MAX = 1000,
+	ROUTE_ZONES_MAX = 8,		/* zones that one client network ranks */
+	ROUTE_PROCESS_OPTIONS = 5,	/* rows of route_options that are not a route's settings */
+};
+
+/* The certificate's name that asks for automatic certificates. */
+#define ROUTE_ACME "acme"
+
+/* What a port speaks. The first three are the values of the setting "mode". */
+enum lb_kind { LB_HTTP, LB_TCP, LB_UDP, LB_HTTPS, LB_METRICS, LB_CONTROL };
+enum lb_balance { LB_LEAST, LB_ROUND_ROBIN, LB_TWO_CHOICES, LB_SOURCE };
+enum lb_log { LB_LOG_OFF, LB_LOG_COMMON, LB_LOG_JSON };
+
+/* The values of route_options. */
+struct lb_settings {
+	const char *config, *netmap, *metrics, *acme_dir;	/* of the process, as is replace */
+	int replace;
+	const char *name, *sticky, *check, *acme_email, *acme_url;
+	struct strings listen, listen_tls, backend, host, path, header, method, certificate, zone;
+	struct strings accept_proxy, trust;
+	struct option_number mode, port, weight, balance, send_proxy, access_log;
+	struct option_number backend_limit, client_limit, client_rate, slow_start, check_interval;
+	struct option_number connect_timeout, header_timeout, response_timeout, idle_timeout;
+	int strip_path, backup, redirect;
+};
+
+extern const struct option route_options[];
+
+struct lb_listen {
+	uint32_t address;
+	uint16_t port;
+	enum lb_kind kind;
+};
+
+/* A backend as the configuration names it. */
+struct lb_target {
+	const char *task;	/* its id; "" without a swarm */
+	uint32_t address;
+	uint32_t zone;		/* route_hash */
+	uint16_t port, weight;
+	uint8_t backup;
+	uint8_t elsewhere;	/* address and port are those of another node's lb */
+};
+
+struct lb_networks {
+	struct lb_network {
+		uint32_t address, mask;
+		uint32_t zones[ROUTE_ZONES_MAX];	/* the nearest first, then 0 */
+	} *items;
+	uint32_t count;
+};
+
+/* Checked settings, with defaults. Durations are in milliseconds here; hosts are in lower case. */
+struct lb_route {
+	struct lb_settings set;
+	const char *text;	/* NULL: made from flags */
+	const char *match;	/* equal for routes that take the same requests */
+	struct lb_listen *listens;
+	struct lb_target *targets;
+	uint32_t listen_count, target_count;
+	struct lb_networks zones, accept_proxy, trust;
+	struct arena arena;
+};
+
+/* The settings of a published port, and of a route that was removed. */
+extern const struct lb_route route_default;
+
+/* These two make a route, for route_free; route_new borrows the settings' texts. ERR_INVALID: msg
+ * begins with the wrong setting's name. */
+int route_new(const struct lb_settings *set, struct lb_route **route, struct errmsg *msg);
+int route_parse(const char *text, struct lb_route **route, struct errmsg *msg);
+void route_free(struct lb_route *route);
+/* Appends a setting to a route's text. In lists of words, commas separate the values. ERR_INVALID
+ * with msg: a control character. */
+int route_add(struct buf *text, struct slice key, struct slice value, struct errmsg *msg);
+/* Converts a YAML file, a map from names to settings, into the texts of valid routes, in a.
+ * ERR_INVALID or ERR_LIMIT: msg names the file and the line. */
+int route_read_file(struct arena *a, const char *file, struct slice yaml, struct strings *texts,
+		    struct errmsg *msg);
+
+/* Parses "80", ":80", "localhost:80" or "192.0.2.1:80". 0 or ERR_INVALID. */
+int route_address(struct slice text, uint32_t *address, uint16_t *port);
+/* Returns a hash of a name, such as a zone's; 0 for the empty name. */
+uint32_t route_hash(struct slice name);
+/* Returns the smallest network that contains the address, or NULL. */
+const struct lb_network *route_network(const struct lb_networks *networks, uint32_t address);
+/* Returns the route's first port of that kind, or 0. */
+uint16_t route_port(const struct lb_route *route, enum lb_kind kind);
+#endif

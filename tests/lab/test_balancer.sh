@@ -1,0 +1,99 @@
+#!/bin/bash
+# lb. Alone, in a network of its own: the tests in balancer/. Then in a swarm: routes from labels,
+# certificates from secrets, counters. SLOW=1 adds updates under load, zones, and ACME with Pebble.
+here=$(cd "$(dirname "$0")" && pwd)
+. "$here/lib.sh"
+lab_begin 2
+
+alone() {
+	SWARMBOX=$SWARMBOX PYTHONPATH=$here/balancer unshare -n -p -f --kill-child --mount-proc \
+		sh -c 'ip link set lo up && python3 -B -W ignore -m unittest "$0"' "$1"
+}
+check "alone: HTTP, TLS, PROXY headers, hostile clients" alone protocol
+check "alone: routes, balancing, failures under load" alone balance
+[ -z "${SLOW:-}" ] || check "alone: Pebble, keepalived, HAProxy, nginx, wrk" alone peers
+
+certificate() {
+	openssl req -x509 -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256 -subj "/CN=$1" \
+		-addext "subjectAltName=$2" -keyout - 2>/dev/null >"$LAB_TMP/$1"
+}
+# ask I ARGS...: curl from outside, through host I.
+ask() { x 0 curl -sS -i -m 10 --connect-to "::$("$LAB" ip "$1"):" "${@:2}"; }
+tasks_seen() { ask "$1" 'http://shop.test/[1-6]' | grep X-Name | sort -u | wc -l; }
+secure() { eventually 40 has 'Proto: https' ask "$1" --cacert "$LAB_TMP/$2" https://shop.test; }
+label() { sb 1 service update --detach "${@/#/--label-add=}" shop_web; }
+cat >"$LAB_TMP/shop.yml" <<END
+services:
+  web:
+    image: lab/box
+    command: /usr/bin/python3 -S /backend.py 8000
+    volumes: [/usr:/usr:ro, /lib:/lib:ro, /lib64:/lib64:ro, $here/balancer/backend.py:/backend.py:ro]
+    stop_signal: SIGTERM
+    healthcheck: { test: "wget -q -O /dev/null http://127.0.0.1:8000", interval: 1s, retries: 30 }
+    deploy:
+      replicas: 2
+      labels: { swarmbox.http.host: shop.test, swarmbox.http.port: "8000" }
+END
+certificate pebble IP:127.0.0.1
+for i in 1 2; do x $i iptables -P FORWARD DROP; done
+check "init" x 1 env SSL_CERT_FILE="$LAB_TMP/pebble" "$SWARMBOX" init --advertise-addr "$(address 1)"
+check "a worker joins" join 2 --token "$(token 1 worker)" "$(address 1)"
+check "a stack with two labels" sb 1 stack deploy -c "$LAB_TMP/shop.yml" shop
+for i in 1 2; do check "host $i reaches both tasks" eventually 40 is 2 tasks_seen $i; done
+check "the daemon can read the counters" eventually 10 has '"shop_web","requests":[1-9]' \
+	x 2 cat /run/swarmbox/netmap.json.stats
+check "export" has 'server s2 .*:8000' sb 2 lb export haproxy
+check "a wrong label is refused" fails 'swarmbox.http.hots: no such setting' label swarmbox.http.hots=x
+check "Traefik's labels" label 'traefik.http.routers.t.rule=Host(`t.test`)' \
+	traefik.http.services.t.loadbalancer.server.port=8000
+check "make a route" eventually 10 has X-Name ask 2 t.test
+
+certificate site DNS:shop.test
+check "a certificate as a secret" sb 1 secret create site "$LAB_TMP/site"
+check "and its label" label swarmbox.http.certificate=site swarmbox.http.redirect=false
+check "the manager serves HTTPS" secure 1 site
+check "the worker has no key" not x 2 test -e /run/swarmbox/tasks/.keyring
+check "until it has the label" sb 1 node update --label-add swarmbox.tls=true h2
+certificate site DNS:shop.test
+check "a new certificate" sb 1 secret rotate site "$LAB_TMP/site"
+for i in 1 2; do check "reaches host $i" secure $i site; done
+check "without the label" sb 1 node update --label-rm swarmbox.tls h2
+check "the worker loses the key" eventually 10 not ask 2 -k https://shop.test
+
+# under_load CMD...: no request of wrk fails meanwhile.
+under_load() {
+	x 0 wrk -t 1 -c 16 -d 25 --timeout 9 -H 'Host: shop.test' "http://$("$LAB" ip 2)" >"$LAB_TMP/wrk" &
+	"$@" && wait $! && cat "$LAB_TMP/wrk" && ! grep -E 'Socket errors|Non-2xx' "$LAB_TMP/wrk"
+}
+# A daemon from another file replaces lb, as in an upgrade.
+upgrade_and_update() {
+	cp "$SWARMBOX" "$LAB_TMP/swarmbox" && x 2 kill -9 "$(daemon 2)" &&
+		eventually 10 x 2 "$LAB_TMP/swarmbox" worker --foreground=false &&
+		sb 1 service update --force shop_web
+}
+# Pebble validates at the worker, which knows nothing of the order.
+start_pebble() {
+	printf '{"pebble": {"listenAddress": ":14000", "managementListenAddress": ":15000", "httpPort": 80,
+		"certificate": "pebble", "privateKey": "pebble", "certificateValidityPeriod": 20}}' >"$LAB_TMP/json"
+	x 1 sh -c "cd $LAB_TMP; exec >pebble.log 2>&1
+		pebble-challtestsrv -http01= -https01= -tlsalpn01= -defaultIPv6= -defaultIPv4 $("$LAB" ip 2) &
+		PEBBLE_VA_NOSLEEP=1 pebble -strict -config json -dnsserver 127.0.0.1:8053 &"
+	eventually 30 x 1 curl -sk -o "$LAB_TMP/root" https://127.0.0.1:15000/roots/0
+}
+if [ -n "${SLOW:-}" ]; then
+	check "a zone for the worker" sb 1 node update --label-add swarmbox.zone=eu h2
+	check "keeps its requests there" eventually 10 is 1 tasks_seen 2
+	check "an upgrade and a rolling update fail no request" under_load upgrade_and_update
+	check "Pebble" start_pebble
+	check "automatic certificates" label swarmbox.http.certificate=acme \
+		swarmbox.http.acme-url=https://127.0.0.1:14000/dir
+	check "the manager gets one" secure 1 root
+	check "as a secret" has acme-shop.test sb 1 secret ls
+	check "the worker has only the thumbprint" is acme_thumbprint x 2 cut -d ' ' -f 1 /run/swarmbox/tasks/.keyring
+	check "a second manager" sb 1 node promote h2
+	sleep 21
+	check "serves the renewed certificate" secure 2 root
+fi
+check "the service goes" sb 1 service rm shop_web
+check "and port 80 is free" eventually 10 has 'Failed to connect' ask 2 shop.test
+lab_end
