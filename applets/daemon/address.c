@@ -1,6 +1,11 @@
 /* Implements address.h. */
 #include "applets/daemon/address.h"
+#include <arpa/inet.h>
+#include <net/if.h>
+#include <sys/ioctl.h>
+#include <unistd.h>
 #include "codec/netmap.h"
+#include "io/file.h"
 #include "io/sock.h"
 
 int address_full(struct arena *a, const char *option, const char *given, const char *fallback,
@@ -99,4 +104,39 @@ int address_follow(struct arena *a, struct manager_config *node)
 	if (listen == old)
 		node->listen_addr = with_port(a, own, listen_port);
 	return 1;
+}
+
+const char *address_search_line(struct arena *a)
+{
+	const char *found = NULL;
+	struct buf text;
+
+	buf_init(&text, 65536);
+	(void)file_read("/etc/resolv.conf", text.max, &text, NULL);	/* or it stays empty */
+	for (struct slice rest = buf_slice(&text); rest.len;) {
+		struct slice line = slice_cut(&rest, '\n');
+
+		if (slice_has_prefix(line, "search"))
+			found = arena_str(a, line);
+	}
+	buf_done(&text);
+	return found;
+}
+
+const char *address_other_pool(void)
+{
+	struct ifreq list[64];
+	struct ifconf all = { .ifc_len = sizeof(list), .ifc_req = list };
+	int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	size_t count = ioctl(fd, SIOCGIFCONF, &all) < 0 ? 0 : (size_t)all.ifc_len / sizeof(*list);
+
+	close(fd);
+	for (size_t i = 0; i < count; i++) {
+		const struct sockaddr_in *own = (const void *)&list[i].ifr_addr;
+
+		/* 10.0.0.0/14 has the first 1,024 networks of docker's pool. */
+		if (ntohl(own->sin_addr.s_addr) >> 18 == 10 << 6)
+			return "10.208.0.0/12";
+	}
+	return NULL;
 }

@@ -32,4 +32,9 @@ int address_follow(struct arena *a, struct manager_config *node);
 /* Resolves --data-path-addr, an address or an interface; NULL stays NULL. 0, or ERR_INVALID with
  * msg. */
 int address_data_path(struct arena *a, const char *given, const char **out, struct errmsg *msg);
+/* Returns the line "search ..." of /etc/resolv.conf, in a; NULL: it has no such line. */
+const char *address_search_line(struct arena *a);
+/* Returns the address pool for a new swarm if docker's default would hide a network of this host;
+ * else NULL. Unlike docker's overlays, our bridges have their routes on the host. */
+const char *address_other_pool(void);
 #endif

@@ -435,7 +435,7 @@ static void make_machines(struct daemon *d)
 	snprintf(d->files_dir, sizeof(d->files_dir), "%s/tasks", d->config->run_dir);
 	d->worker = worker_new(&(struct worker_config){
 		.node_id = d->config->node.node_id, .hostname = d->config->node.hostname,
-		.files_dir = d->files_dir,
+		.files_dir = d->files_dir, .search_line = address_search_line(&d->arena),
 		.left_files = buf_slice(&left_files), .tls = &d->tls_info,
 		.tunnel_key = d->tunnel_key, .load = &d->exporter.load }, seed);
 	buf_done(&left_files);

@@ -182,6 +182,7 @@ static int describe_node(struct daemon *d, const struct swarm_entry *e, int join
 	id_new(&rng, ids);
 	id_new(&rng, ids + ID_LEN + 1);
 	c->node.wishes = arena_str(&d->arena, request);
+	c->node.default_pool = address_other_pool();
 	c->node.node_id = ids;
 	c->node.swarm_id = ids + ID_LEN + 1;
 	if (e->auto_lock_managers || e->spec.encryption.auto_lock_managers)

@@ -40,6 +40,7 @@ struct manager_config {		/* all borrowed for the manager's life */
 	/* The client's request for a new swarm: struct swarm_entry as JSON; NULL: docker's
 	 * defaults. */
 	const char *wishes;
+	const char *default_pool;	/* if the wishes name no address pool; NULL: docker's */
 	int availability;		/* enum node_availability of this node; also only for a new
 					 * swarm */
 	const char *data_path_addr;	/* only for a new node: its ADDRESS_LABEL; NULL: none */

@@ -419,7 +419,8 @@ static void write_basics(const struct manager_config *config, const struct state
 
 	id_new(rng, id);
 	c.meta.id = config->swarm_id ? config->swarm_id : id;
-	c.default_addr_pool = strings_with(arena, &pool, "10.0.0.0/8");
+	c.default_addr_pool = strings_with(arena, &pool, config->default_pool ?
+					   config->default_pool : "10.0.0.0/8");
 	if (config->wishes)
 		take_wishes(&c, config->wishes, arena);
 	if (config->root_cert && authority_token(config, rng, config->root_cert, worker) == 0 &&

@@ -89,6 +89,8 @@ static void on_device(struct loop_watch *w, uint32_t events)
 	for (int i = 0; i < BATCH; i++) {
 		ssize_t n = read(w->fd, app->in[0], sizeof(app->in[0]));
 
+		if (n < 0 && errno == EBADFD)	/* removed: the next process creates it again */
+			loop_stop(&app->loop);
 		if (n <= 0)
 			break;
 		tunnel_transmit(&app->tunnel, (struct slice){ (char *)app->in[0], (size_t)n },

@@ -165,10 +165,40 @@ static int is_bridge_wanted(const struct task_bridge *n)
 	return n->presence != NET_PRESENT && (n->wanted || (n->spec && n->spec->spec.ingress));
 }
 
-static uint32_t mtu_of_bridge(const struct worker *w, const struct network *n)
+static void try_later(struct worker *w, struct task_bridge *n)
 {
-	return data_plane_mtu(&w->plane, network_mtu(&n->spec), network_is_encrypted(n),
-			      n->spec.enable_ipv6);
+	n->retry_ms = w->now_ms + worker_backoff(w, n->tries++, NET_RETRY_FIRST_MS,
+						 NET_RETRY_MAX_MS);
+}
+
+/* Reports the error. If no task waits for the network, tries again later. */
+static void bridge_refused(struct worker *w, struct task_bridge *n, const char *err)
+{
+	unsigned tries = n->tries;
+
+	bridge_arrived(w, n, err);
+	n->tries = tries;
+	if (is_bridge_wanted(n))
+		try_later(w, n);
+}
+
+/* Returns 1 if it has made the call. */
+static int create_bridge(struct worker *w, struct task_bridge *n)
+{
+	const struct network_spec *spec = &n->spec->spec;
+	const struct ipam_config *config = spec->ipam.config.items;
+	const char *subnet = spec->ipam.config.count ? config->subnet : NULL;
+	const char *interface = data_plane_conflict(&w->plane, slice_of(subnet));
+	uint32_t mtu = data_plane_mtu(&w->plane, network_mtu(spec), network_is_encrypted(n->spec),
+				      spec->enable_ipv6);
+
+	if (!interface)
+		return ask_for_bridge(w, n, NET_CREATE, bridge_create_request(
+			&w->fx->arena, n->spec, w->config.node_id, mtu, w->versions.is_podman));
+	bridge_refused(w, n, arena_printf(&w->fx->arena, "the host's interface %s is in %s, too: "
+		"create the network with another --subnet", interface, subnet));
+	worker_retry_at(w, w->now_ms);	/* the failed tasks have to run */
+	return 0;
 }
 
 /* Makes the next call for a network. Returns 1 if one was made. May free n. */
@@ -196,10 +226,7 @@ static int next_bridge_call(struct worker *w, struct task_bridge *n)
 	}
 	/* The MTU depends on our address, which is known before a task arrives. */
 	if (is_bridge_wanted(n) && (n->wanted || w->plane.own || !w->plane.known))
-		return ask_for_bridge(w, n, NET_CREATE,
-				      bridge_create_request(a, n->spec, w->config.node_id,
-							    mtu_of_bridge(w, n->spec),
-							    w->versions.is_podman));
+		return create_bridge(w, n);
 	return 0;
 }
 
@@ -215,23 +242,6 @@ void bridge_pump(struct worker *w)
 			return;
 	}
 	w->net_check = 0;
-}
-
-static void try_later(struct worker *w, struct task_bridge *n)
-{
-	n->retry_ms = w->now_ms + worker_backoff(w, n->tries++, NET_RETRY_FIRST_MS,
-						 NET_RETRY_MAX_MS);
-}
-
-/* Reports the error. If no task waits for the network, tries again later. */
-static void bridge_refused(struct worker *w, struct task_bridge *n, const char *err)
-{
-	unsigned tries = n->tries;
-
-	bridge_arrived(w, n, err);
-	n->tries = tries;
-	if (is_bridge_wanted(n))
-		try_later(w, n);
 }
 
 /* Removes a network that has the name of one of ours. An earlier node of this host created it for a

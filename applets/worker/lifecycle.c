@@ -174,7 +174,7 @@ static void network_go(struct worker *w, struct worker_task *t)
 	}
 	if (!missing)
 		task_to(w, t, is_attachment(t) ? PHASE_ATTACHED :
-			payloads_has(t) ? PHASE_FILES : PHASE_CREATE);
+			payloads_has(t) || resolver_text(w, t->spec) ? PHASE_FILES : PHASE_CREATE);
 }
 
 /* Writes the task's secrets and configs. The manager sends a secret's data once, as long as it
@@ -228,6 +228,8 @@ static void create_go(struct worker *w, struct worker_task *t)
 	struct docker_request request;
 	struct errmsg msg = { { 0 } };
 
+	if (t->has_resolver)
+		resolver_mount(w, &task);
 	task.networks_attachments.count = networks_at_create(w, t);
 	if (task_must_stop(t))
 		end_as_asked(w, t);

@@ -215,8 +215,9 @@ static int fill_files(struct worker *w, const struct worker_task *t, const struc
 int payloads_write(struct worker *w, struct worker_task *t, struct errmsg *msg)
 {
 	const struct container_spec *c = t->spec->spec.container_spec;
+	const char *resolver = resolver_text(w, t->spec);
 	uint32_t count = c->secrets.count + c->configs.count;
-	struct task_file *files = arena_array(&w->fx->arena, count, sizeof(*files));
+	struct task_file *files = arena_array(&w->fx->arena, count + 1, sizeof(*files));
 	int err = fill_files(w, t, &c->secrets, files, msg);
 
 	if (err == 0)
@@ -225,6 +226,9 @@ int payloads_write(struct worker *w, struct worker_task *t, struct errmsg *msg)
 		mem_wipe((char *)(uintptr_t)files[i].content.data, files[i].content.len);
 	if (err < 0)
 		return err;
+	t->has_resolver = resolver != NULL;
+	if (resolver)
+		files[count++] = (struct task_file){ .content = slice_of(resolver), .mode = 0644 };
 	effects_add(w->fx, EFFECT_TASK_FILES)->task_files = (struct effect_task_files){
 		.task_id = arena_copy(&w->fx->arena, slice_of(t->id)), .files = files,
 		.count = count,

@@ -97,6 +97,7 @@ struct worker_task {
 	char checked[64];		/* start of the last check, in the engine's format */
 	int may_have_files;	/* it may have files of secrets and configs, also from an earlier
 				 * daemon */
+	int has_resolver;	/* its files include a resolv.conf */
 	int writing_files;	/* waits for EVENT_TASK_FILES */
 	uint32_t attached;		/* number of connected networks, in the order of the spec */
 	struct lines *pull;		/* stream of a pull in progress */
@@ -422,6 +423,13 @@ void kernel_silent(struct worker *w, struct slice peers);
 void kernel_run(struct worker *w);
 /* While leaving: returns 1 if the kernel has none of our settings left. */
 int kernel_is_clean(const struct worker *w);
+
+/* ---- resolver.c: a task's own resolv.conf, the file after its secrets and configs ---- */
+
+/* Returns the file's text, valid in this step; NULL: the task uses the engine's file. */
+const char *resolver_text(struct worker *w, const struct task *t);
+/* Adds the file to the mounts of t, a shallow copy of the task for its create request. */
+void resolver_mount(struct worker *w, struct task *t);
 
 /* ---- drain.c: lets the connections of a task end before it is stopped ---- */
 

@@ -11,18 +11,24 @@ static void put_label_members(struct json_writer *w, const struct labels *labels
 		json_put_str(w, labels->items[i].key, labels->items[i].value);
 }
 
+/* Leaves Docker no free IPv4 address: it would give a container that the managers do not know the
+ * address of a task on another node. */
 static void put_subnets(struct json_writer *w, const char *key, const struct ipam *ipam)
 {
 	json_write_key(w, key);
 	json_open_array(w);
 	for (uint32_t i = 0; i < ipam->config.count; i++) {
 		const struct ipam_config *c = LIST_AT(&ipam->config, struct ipam_config, i);
+		struct slice gateway = slice_of(c->gateway);
+		char range[32];
 
+		gateway = slice_cut(&gateway, '/');
+		snprintf(range, sizeof(range), "%.*s/32", SLICE_ARGS(gateway));
 		json_open_object(w);
 		if (c->subnet)
 			json_put_str(w, "Subnet", c->subnet);
-		if (c->ip_range)
-			json_put_str(w, "IPRange", c->ip_range);
+		if (i == 0 && c->gateway)
+			json_put_str(w, "IPRange", range);
 		if (c->gateway)
 			json_put_str(w, "Gateway", c->gateway);
 		json_close_object(w);

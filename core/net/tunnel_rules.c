@@ -10,11 +10,11 @@
 
 #define TABLE TUNNEL_TABLE
 
-static void match_tunnel(struct nft_rule *rule)
+static void match_tunnel(struct nft_rule *rule, uint32_t key)
 {
 	char name[IFNAMSIZ] = TUNNEL_INTERFACE;
 
-	nft_meta(rule, NFT_META_IIFNAME, NFT_REG_1);
+	nft_meta(rule, key, NFT_REG_1);
 	nft_equal(rule, NFT_REG_1, name, sizeof(name));
 }
 
@@ -46,12 +46,14 @@ void tunnel_rules_build(struct buf *out)
 {
 	static const struct {
 		const char *chain;
-		int from_tunnel, is_vxlan, verdict;
+		uint32_t tunnel;	/* the packet's interface that is the tunnel; 0: any */
+		int is_vxlan, verdict;
 	} rules[] = {
-		{ "input", 1, 1, NF_ACCEPT },
-		{ "input", 1, 0, NF_DROP },
+		{ "input", NFT_META_IIFNAME, 1, NF_ACCEPT },
+		{ "input", NFT_META_IIFNAME, 0, NF_DROP },
 		{ "input", 0, 1, NF_DROP },
-		{ "forward", 1, 0, NF_DROP },
+		{ "forward", NFT_META_IIFNAME, 0, NF_DROP },
+		{ "forward", NFT_META_OIFNAME, 0, NF_DROP },
 	};
 	struct nft_rule rule;
 
@@ -62,8 +64,8 @@ void tunnel_rules_build(struct buf *out)
 	nft_add_chain(out, TABLE, "forward", &(struct nft_hook){ "filter", NF_INET_FORWARD, -1 });
 	for (size_t i = 0; i < sizeof(rules) / sizeof(rules[0]); i++) {
 		nft_rule_begin(&rule, out, TABLE, rules[i].chain);
-		if (rules[i].from_tunnel)
-			match_tunnel(&rule);
+		if (rules[i].tunnel)
+			match_tunnel(&rule, rules[i].tunnel);
 		if (rules[i].is_vxlan)
 			match_vxlan(&rule);
 		nft_verdict(&rule, rules[i].verdict);

@@ -7,7 +7,7 @@
 
 /* Appends a transaction (net/nft.h) that creates, or replaces, a table with these rules. The kernel
  * accepts VXLAN packets from any sender, so those for encrypted networks must come through the
- * tunnel; and from there, this node accepts nothing else. */
+ * tunnel; and from there, this node accepts nothing else. Containers cannot send into it. */
 void tunnel_rules_build(struct buf *out);
 /* Removes the table. Does nothing if there is no such table. */
 void tunnel_rules_remove(struct buf *out);

@@ -15,7 +15,7 @@ behind_nat() {
 		add rule ip nat in oifname v3 ct state new drop'
 }
 check "a host is behind NAT" behind_nat
-check "the others cannot connect to it" not x 1 ping -c 1 -W 1 10.78.0.3
+check "the others cannot connect to it" not x 1 busybox ping -c 1 -W 1 10.78.0.3
 
 # task I: the service's container on host I. in_task I CMD...: runs in it.
 task() { d "$1" ps -q --filter label=com.docker.swarm.service.name=web | head -1; }
@@ -47,6 +47,7 @@ spy() {
 import socket, subprocess, sys, time
 s = socket.socket(socket.AF_PACKET, socket.SOCK_RAW, socket.htons(3))
 s.settimeout(0.3)
+s.setsockopt(socket.SOL_SOCKET, 33, 16 << 20)	# SO_RCVBUFFORCE: room for all packets meanwhile
 subprocess.run(sys.argv[2:], stdout=subprocess.DEVNULL, check=True)
 seen, end = False, time.monotonic() + 0.3
 while time.monotonic() < end:
@@ -59,8 +60,15 @@ print("readable" if seen else "unreadable")' "$@"
 spy_on() { spy Geheimnis "$LAB" d 1 exec "$(task 1)" timeout 4 wget -q -O - "http://$(at 2 "$1")/cgi-bin/who?Geheimnis"; }
 check "between the hosts, a request in the plain network is readable" eventually 5 is readable spy_on plain
 check "in the encrypted one it is not" is unreadable spy_on secret
-check "a rule drops forged packets for the encrypted network" \
+x 1 nft delete table ip swarmbox-tunnel
+check "a rule drops forged packets for the encrypted network, also after its removal" eventually 5 \
 	has "udp dport 4790 drop" x 1 nft list table ip swarmbox-tunnel
+x 2 nft 'add table ip t; add chain ip t c { type filter hook prerouting priority 0; }; add rule ip t c iifname swarmbox0 ip protocol icmp counter'
+far_end=$(x 2 ip -4 -o addr show swarmbox0 | grep -oP 'inet \K[0-9.]+')
+x 1 busybox ping -c 1 -W 1 "$far_end" >/dev/null
+in_task 1 ping -c 1 -W 1 "$far_end" >/dev/null
+check "the node can send into the tunnel, but its task cannot" has 'packets 1 ' x 2 nft list table ip t
+x 2 nft delete table ip t
 
 keys() { x 1 sh -c 'tail -n +1 /run/swarmbox/netmap.json | grep -o "\"key\":\"[^\"]*" | tail -n 3'; }
 before=$(keys)
@@ -81,6 +89,8 @@ check "the hidden host still answers" has "^$(in_task 3 hostname)" get 2 "$(at 3
 
 check "a tunnel process is killed" x 2 sh -c 'kill -9 $(pgrep -f "^swarmbox tunnel")'
 check "and replaced" eventually 10 has "^$(in_task 2 hostname)" get 1 "$(at 2 secret)"
+check "its interface is removed" x 1 ip link del swarmbox0
+check "and comes back" eventually 15 has "^$(in_task 2 hostname)" get 1 "$(at 2 secret)"
 
 x 2 iptables -I INPUT -p udp --dport 2377 -j DROP
 check "the doctor finds that the tunnel's port is closed" \

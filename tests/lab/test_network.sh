@@ -115,7 +115,7 @@ name() {
 		sed -n '/^Name:/,$s/^Address[^:]*: *\([0-9.]*\).*/\1/p' | sort | xargs
 }
 check "a network that the service does not share" sb 1 network create -d overlay back
-check "with a service of its own" sb 1 service create --name db --network back \
+check "with a service of its own" sb 1 service create --name db --network back --hostname 'db{{.Task.Slot}}' \
 	--constraint node.hostname==h1 lab/box
 check "and one in both" sb 1 service create --name api --network shop --network back \
 	--constraint node.hostname==h2 lab/box
@@ -123,7 +123,13 @@ check "a service's name means its virtual IP" eventually 5 is "$vip" name 1 web 
 check "tasks.NAME means its tasks" eventually 5 is "$( (shop 1; shop 2) | sort | xargs)" name 2 web tasks.web
 check "a task in both networks knows both names" eventually 5 \
 	has . bash -c "$(declare -f name in_task task d); LAB='$LAB'; name 2 api db | grep . && name 2 api web | grep ."
-check "others do not" has NXDOMAIN in_task 1 web nslookup -type=a db
+check "and the hostnames on other nodes" has . name 2 api db1
+check "also the engine's default" has . name 2 api "$one"
+check "a task whose hostname is another service's name" sb 1 service create --name twin --hostname api \
+	--publish 80 --constraint node.hostname==h1 lab/box
+check "is not mistaken for it through the ingress network" is "$(name 2 api api.shop)" name 1 web api
+check "the engine alone has no address for a container" has 'no available IPv4' d 1 run --rm --network shop lab/box true
+check "other networks' names do not resolve" has NXDOMAIN in_task 1 web nslookup -type=a db
 check "a task reaches another by its service's name" eventually 5 \
 	has "^$(in_task 1 db hostname)" in_task 2 api timeout 4 wget -q -O - http://db/cgi-bin/who
 
@@ -154,7 +160,7 @@ x 3 nft delete table ip swarmbox
 x 3 iptables -D DOCKER-USER 1
 x 3 sh -c 'ip -br link | grep -o "^s[bv]-[a-z0-9]*" | xargs -I % ip link set % down'
 check "rules and interfaces that another program removes come back" eventually 10 is "$seen" outside 3
-check "the other services are removed" sb 1 service rm db api
+check "the other services are removed" sb 1 service rm db api twin
 
 check "a network for containers, too" sb 1 network create -d overlay --attachable --ipv6 \
 	--subnet 10.61.0.0/24 --subnet fd00:61::/64 open

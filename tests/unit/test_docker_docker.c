@@ -164,7 +164,8 @@ TEST(bridges)
 		  "'CheckDuplicate':true,'EnableIPv6':false,"
 		  "'Options':{'com.docker.network.bridge.name':'sb-n9',"
 		  "'com.docker.network.driver.mtu':'1450'},'IPAM':{'Config':[{"
-		  "'Subnet':'10.0.1.0/24','Gateway':'10.0.1.1'}]},'Labels':{"
+		  "'Subnet':'10.0.1.0/24','IPRange':'10.0.1.1/32',"
+		  "'Gateway':'10.0.1.1'}]},'Labels':{"
 		  "'com.docker.swarm.network.id':'n9','com.docker.swarm.node.id':'me'}}"));
 	r = bridge_create_request(&a, &n, "me", 1450, 1);
 	CHECK_STR(r.target, "/v5.0.0/libpod/networks/create");
@@ -172,7 +173,8 @@ TEST(bridges)
 		  "{'Name':'s_web','Driver':'bridge','Internal':true,"
 		  "'dns_enabled':false,'ipv6_enabled':false,'network_interface':'sb-n9',"
 		  "'options':{'mtu':'1450'},'subnets':[{"
-		  "'Subnet':'10.0.1.0/24','Gateway':'10.0.1.1'}],'Labels':{"
+		  "'Subnet':'10.0.1.0/24','IPRange':'10.0.1.1/32',"
+		  "'Gateway':'10.0.1.1'}],'Labels':{"
 		  "'com.docker.swarm.network.id':'n9','com.docker.swarm.node.id':'me'}}"));
 	CHECK_INT(bridge_list_parse(&a, Q("[{'Name':'x','Labels':{'com.docker.swarm.network."
 		"id':'n9'}},{'Name':'y','Labels':null}]"), &found, NULL), 0);

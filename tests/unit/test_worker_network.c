@@ -397,13 +397,13 @@ TEST(an_address_may_move_from_one_service_to_another)
 		open_plane(&p);
 		make_network(&p);
 		take_record(&p, SERVICE("m", TASK("10.0.1.8", "1")));
-		settings = p.d.entries.things.count;
+		settings = p.d.entries.settings.count;
 		data_plane_record(&p.d, SLICE("{\"id\":\"m\"}"));
 		take_record(&p, i ? SERVICE("z", TASK("10.0.1.8", "1")) :
 			    SERVICE("a", TASK("10.0.1.8", "1")));
 		CHECK_INT(count_messages(&p.out.links, RTM_DELNEIGH),
 			  count_messages(&p.out.links, RTM_NEWNEIGH));
-		CHECK_INT(p.d.entries.things.count, settings);
+		CHECK_INT(p.d.entries.settings.count, settings);
 		/* The record that was processed first may not remove it later. */
 		take_record(&p, SERVICE("m", TASK("10.0.1.9", "1")));
 		CHECK_INT(count_messages(&p.out.links, RTM_DELNEIGH), 0);

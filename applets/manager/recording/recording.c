@@ -187,14 +187,14 @@ static void end_record_part(struct buf *out, size_t start)
 
 /* The strings of a configuration, in order; NULL is written as length UINT32_MAX. The contacts
  * follow them. */
-enum { CONFIG_TEXTS = 13 };
+enum { CONFIG_TEXTS = 14 };
 
 static void list_texts(struct manager_config *c, const char **texts[CONFIG_TEXTS])
 {
 	const char **all[CONFIG_TEXTS] = {
 		&c->node_id, &c->hostname, &c->listen_addr, &c->advertise_addr,
 		&c->wishes, &c->swarm_id, &c->root_cert, &c->root_key, &c->unlock_key,
-		&c->error, &c->engine_socket, &c->data_dir, &c->data_path_addr,
+		&c->error, &c->engine_socket, &c->data_dir, &c->data_path_addr, &c->default_pool,
 	};
 
 	memcpy(texts, all, sizeof(all));

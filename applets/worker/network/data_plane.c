@@ -143,6 +143,24 @@ uint32_t data_plane_mtu(const struct data_plane *d, uint32_t path_mtu, int is_en
 	return has_ipv6 && mtu < IPV6_MTU_MIN ? IPV6_MTU_MIN : mtu;
 }
 
+const char *data_plane_conflict(const struct data_plane *d, struct slice subnet)
+{
+	uint32_t first, address;
+	uint8_t bits;
+
+	if (ipv4_parse_subnet(subnet, &first, &bits) < 0)
+		return NULL;
+	for (struct map_entry *e = map_first(&d->addresses); e; e = map_next(e)) {
+		const struct link *link = link_at(d, (uintptr_t)e->value);
+
+		memcpy(&address, e->key.data, sizeof(address));
+		if ((address ^ first) >> (32 - bits) == 0 && link &&
+		    !slice_has_prefix(slice_of(link->name), BRIDGE_INTERFACE_PREFIX))
+			return link->name;
+	}
+	return NULL;
+}
+
 uint16_t data_plane_port(const struct data_plane *d)
 {
 	return d->nodes.vxlan_port ? d->nodes.vxlan_port : VXLAN_PORT;

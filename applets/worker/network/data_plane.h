@@ -75,6 +75,9 @@ void data_plane_records(const struct data_plane *d, struct buf *out);
 int data_plane_has_ports(const struct data_plane *d, const char *service_id);
 /* Returns 1 if a task of the service accepts new connections. */
 int data_plane_has_open_task(const struct data_plane *d, const char *service_id);
+/* Returns the name of an interface that has an address in the subnet and is no bridge of ours, or
+ * NULL. A bridge with that subnet would cut the host off from that interface's network. */
+const char *data_plane_conflict(const struct data_plane *d, struct slice subnet);
 /* Returns the swarm's UDP port for VXLAN. */
 uint16_t data_plane_port(const struct data_plane *d);
 /* Returns the MTU for a network's containers. path_mtu: between the nodes; 0: that of this node's

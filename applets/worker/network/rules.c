@@ -141,20 +141,25 @@ static void match_overlay(struct nft_rule *rule)
 /* Lets only nodes send packets into our networks. Other programs may use the same port for VXLAN
  * with other ids. A container's packet would leave with its node's address, so it is not
  * forwarded. */
-static void add_stranger_guard(struct buf *out)
+static void add_stranger_guard(struct buf *out, const char *chain, uint32_t hook)
 {
 	struct nft_rule rule;
 
-	begin_chain(&rule, out, "strangers", (struct nft_hook){ "filter", NF_INET_LOCAL_IN, -1 });
+	begin_chain(&rule, out, chain, (struct nft_hook){ "filter", hook, -2 });
+	match_overlay(&rule);
+	match_bridge(&rule, NFT_META_IIFNAME);
+	nft_verdict(&rule, NF_DROP);
+	next_rule(&rule, out, chain);
+	match_protocol(&rule, IPPROTO_UDP);
 	load_address(&rule, ADDRESS_FROM, NFT_REG_1);
 	nft_lookup(&rule, &nodes, NFT_REG_1, 0);
 	nft_verdict(&rule, NF_ACCEPT);
-	next_rule(&rule, out, "strangers");
+	next_rule(&rule, out, chain);
 	match_overlay(&rule);
-	nft_verdict(&rule, NF_DROP);
-	next_rule(&rule, out, "refuse");
-	match_overlay(&rule);
-	match_bridge(&rule, NFT_META_IIFNAME);
+	if (hook == NF_INET_FORWARD) {	/* this host may be the router of another swarm */
+		load_address(&rule, ADDRESS_TO, NFT_REG_1);
+		nft_lookup(&rule, &nodes, NFT_REG_1, 0);
+	}
 	nft_verdict(&rule, NF_DROP);
 	nft_rule_end(&rule);
 }
@@ -272,7 +277,8 @@ static void add_table(struct buf *out)
 	add_refusals(out);
 	add_loopback_guard(out, ADDRESS_FROM);
 	add_loopback_guard(out, ADDRESS_TO);
-	add_stranger_guard(out);
+	add_stranger_guard(out, "strangers", NF_INET_LOCAL_IN);
+	add_stranger_guard(out, "strangers_passing", NF_INET_FORWARD);
 }
 
 /* ---- nodes ---- */
