@@ -225,7 +225,7 @@ struct slice containers_engines_query(struct arena *a, struct slice query);
 
 struct service_counts {
 	uint64_t running, desired, completed;	/* as in Docker's ServiceStatus */
-	uint64_t active, failed;		/* tasks that should run; that ended badly */
+	uint64_t active, ended;		/* tasks that should run; that ended by themselves */
 };
 struct service_counts service_count(const struct state *state, const struct service *s);
 /* Returns "replicated", "global", "replicated-job" or "global-job". */

@@ -25,7 +25,7 @@ struct service_counts service_count(const struct state *state, const struct serv
 		n.running += t->status.state == TASK_RUNNING && task_is_active(t);
 		n.completed += s->job_status && t->status.state == TASK_COMPLETE &&
 			       task_is_of_run(s, t);
-		n.failed += t->status.state == TASK_FAILED || t->status.state == TASK_REJECTED;
+		n.ended += task_ended_by_itself(t) != 0;
 	}
 	n.desired = m->replicated ? *m->replicated->replicas :
 		    m->replicated_job ? *m->replicated_job->max_concurrent : n.active;

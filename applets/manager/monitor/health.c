@@ -99,11 +99,14 @@ static void judge_node(struct findings *f, const struct node *n, const struct lo
 struct record {
 	int64_t since_ns;	/* the last change of the service, or end of a steady task */
 	int failures;		/* recent ends of tasks that were not steady */
+	uint64_t finished;	/* tasks of this spec that ended well, and need no successor */
 	const char *error;	/* the newest one, or NULL */
 };
 
 static struct record read_task_record(const struct api_context *turn, const struct service *s)
 {
+	const struct restart_policy *policy = s->spec.task_template.restart_policy;
+	int may_finish = s->job_status || (policy && policy->condition != RESTART_ANY);
 	struct record r = { .since_ns = s->meta.updated_at };
 	struct state_tasks it;
 	int64_t error_ns = 0;
@@ -117,8 +120,10 @@ static struct record read_task_record(const struct api_context *turn, const stru
 			continue;
 		if (is_steady && at_ns > r.since_ns)
 			r.since_ns = at_ns;
+		r.finished += may_finish && t->status.state == TASK_COMPLETE &&
+			      model_equal(&task_spec_table, &t->spec, &s->spec.task_template);
 		r.failures += !is_steady && task_ended_by_itself(t) &&
-			      t->status.state != TASK_COMPLETE &&
+			      (t->status.state != TASK_COMPLETE || !may_finish) &&
 			      (s->job_status || (t->meta.created_at >= s->meta.updated_at &&
 						 turn->wall_ns - at_ns < FAILURES_S * SECOND_NS));
 		if (slice_of(t->status.err).len && at_ns >= error_ns) {
@@ -139,7 +144,7 @@ static void judge_service(struct findings *f, const struct service *s)
 	if (u && (u->state == UPDATE_PAUSED || u->state == UPDATE_ROLLBACK_PAUSED))
 		add_problem(f, WARNING, "update", "the roll-out of service %s has stopped%s",
 			    s->spec.name, as_reason(f, u->message));
-	if (n.running >= n.desired && !n.failed)
+	if (n.running >= n.desired && !n.ended)
 		return;
 	r = read_task_record(f->turn, s);
 	/* An invalid duration leaves the default. */
@@ -152,7 +157,7 @@ static void judge_service(struct findings *f, const struct service *s)
 		/* Such a service runs now and then: the alert must not change each time. */
 		add_problem(f, WARNING, "restarts", "the tasks of service %s keep failing%s",
 			    s->spec.name, as_reason(f, r.error));
-	} else if (n.running < n.desired) {
+	} else if (n.running + r.finished < n.desired) {
 		add_problem(f, f->turn->wall_ns - r.since_ns < after_ns ? NOTICE :
 			    n.running ? WARNING : CRITICAL, "replicas",
 			    "service %s runs %ju of %ju replicas%s", s->spec.name, n.running,
