@@ -18,6 +18,12 @@
 #include "io/sock.h"
 #include "model/payload.h"
 
+/* Unanswered requests. The rest of the connections, views and log streams is for other people. */
+enum {
+	SESSION_REQUESTS_MAX = 8,	/* of one browser, which opens six connections */
+	PROGRAMS_REQUESTS_MAX = 150,	/* of all tokens: a blocking query for each service */
+};
+
 /* ---- requests ---- */
 
 static int serves_everything(struct slice method, struct slice target)
@@ -27,15 +33,25 @@ static int serves_everything(struct slice method, struct slice target)
 	return 1;
 }
 
-/* The server has no more connections than the table has places. */
-static void remember_login(struct page *p, uint64_t id, const struct web_login *login)
+/* Returns 0 if the login has used up its share. The table has a place for each connection. */
+static int admit_request(struct page *p, uint64_t id, const struct web_login *login)
 {
-	struct page_request *r = p->requests;
+	int is_program = login->role == WEB_PROGRAM;
+	int left = is_program ? PROGRAMS_REQUESTS_MAX : SESSION_REQUESTS_MAX;
+	struct page_request *place = NULL;
 
-	while (r < &p->requests[SERVER_PUBLIC_MAX - 1] && api_server_client(&p->server, r->id) >= 0)
-		r++;
-	r->id = id;
-	memcpy(r->login, login->hash, sizeof(r->login));
+	for (struct page_request *r = p->requests + SERVER_PUBLIC_MAX; r-- > p->requests;) {
+		if (api_server_client(&p->server, r->id) < 0)
+			place = r;
+		else
+			left -= is_program ? r->is_program : strcmp(r->login, login->hash) == 0;
+	}
+	if (!place || left <= 0)
+		return 0;
+	place->id = id;
+	place->is_program = is_program;
+	memcpy(place->login, login->hash, sizeof(place->login));
+	return 1;
 }
 
 static void on_page_request(void *context, uint64_t id, const struct http_head *head,
@@ -50,15 +66,18 @@ static void on_page_request(void *context, uint64_t id, const struct http_head *
 	arena_init(&a);
 	entropy_fill(r.random, sizeof(r.random));
 	gate_decide(&a, &r, &v);
+	/* Logging in and out removes the request's own login. */
+	if (!v.reply.status && !slice_has_prefix(v.target, "/swarm/logins/") &&
+	    !admit_request(&d->page, id, v.login)) {
+		v.reply.status = 429;
+		v.reply.body = SLICE("{\"message\":\"too many requests are open\"}\n");
+	}
 	if (v.reply.status) {
 		api_server_reply(&d->page.server, id, &v.reply);
 	} else {
 		if (v.is_change)
 			log_printf(LOG_INFO, "web page: %s asks for %.*s", v.login->name,
 				   SLICE_SHOWN(head->target));
-		/* Logging in and out removes the request's own login. */
-		if (!slice_has_prefix(v.target, "/swarm/logins/"))
-			remember_login(&d->page, id, v.login);
 		if (slice_is(v.target, "/metrics"))
 			exporter_request(d, id, body);
 		else

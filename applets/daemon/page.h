@@ -22,6 +22,7 @@ struct page {
 	struct page_request {		/* unanswered requests, which end with their login */
 		uint64_t id;
 		char login[SHA256_HEX];
+		int is_program;
 	} requests[SERVER_PUBLIC_MAX];
 };
 

@@ -56,6 +56,8 @@ check "an operator scales" is 200 status browser ann '/swarm/act/web?do=scale&re
 check "  the log names who" has "ann asks for /swarm/act/web" sb 1 logs
 check "  the stream shows it" eventually 30 grep -q '"running":2' "$LAB_TMP/stream"
 check "  the blocking query ends" eventually 10 grep -q '"Address":"10\.[0-9.]*","Port":80' "$LAB_TMP/catalog"
+check "one login cannot take all views" has "too many requests" \
+	browser bob '/swarm/view?follow=[1-9]' --parallel --parallel-immediate --fail-early --fail-with-body
 check "a login is removed" sb 1 web rm bob
 check "  which ends its stream" eventually 10 grep -q 'curl:' "$LAB_TMP/stream"
 
