@@ -290,6 +290,18 @@ void json_put_bool(struct json_writer *w, const char *key, int value)
 	json_write_bool(w, value);
 }
 
+/* Appends the format up to its next conversion, and returns that length. */
+static size_t add_format_text(struct buf *out, const char *format)
+{
+	size_t n = strcspn(format, "%");
+	char *to = buf_reserve(out, n);
+
+	for (size_t i = 0; to && i < n; i++)
+		to[i] = format[i] == '\'' ? '"' : format[i];
+	out->len += to ? n : 0;
+	return n;
+}
+
 void json_printf(struct json_writer *w, const char *format, ...)
 {
 	va_list args;
@@ -300,7 +312,7 @@ void json_printf(struct json_writer *w, const char *format, ...)
 	va_start(args, format);
 	for (const char *p = format; *p; p++) {
 		if (*p != '%')
-			buf_add_char(w->out, *p == '\'' ? '"' : *p);
+			p += add_format_text(w->out, p) - 1;
 		else if (*++p == 's')
 			add_string(w->out, slice_of(va_arg(args, const char *)));
 		else if (*p == 'd')

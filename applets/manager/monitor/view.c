@@ -185,13 +185,13 @@ static int has_summary(const struct viewer *v)
 	return v->part == sizeof(summary_kinds) - !v->has_tasks;
 }
 
-static void write_summary(struct call *c, struct viewer *v, struct body *b)
+static void write_summary(struct call *c, struct viewer *v, struct body *b, size_t bytes)
 {
 	for (; !has_summary(v); v->part++, v->after[0] = '\0') {
 		enum object_kind kind = summary_kinds[v->part];
 		struct map_entry *e = map_from(&c->turn->state->objects[kind], slice_of(v->after));
 
-		for (; e && b->text.len < VIEW_PIECE_BYTES; e = map_next(e))
+		for (; e && b->text.len < bytes; e = map_next(e))
 			write_view_line(c, b, kind, e->key.data, state_entry(e), 1);
 		if (e) {
 			snprintf(v->after, sizeof(v->after), "%s", e->key.data);
@@ -216,7 +216,7 @@ static uint64_t next_multiple(uint64_t now_ms, uint64_t period_ms)
 	return (now_ms / period_ms + 1) * period_ms;
 }
 
-static void write_differences(struct call *c, struct viewer *v, struct body *b)
+static void write_differences(struct call *c, struct viewer *v, struct body *b, size_t bytes)
 {
 	const struct state *state = c->turn->state;
 	uint64_t now_ms = c->turn->now_ms;
@@ -227,7 +227,7 @@ static void write_differences(struct call *c, struct viewer *v, struct body *b)
 		for (struct map_entry *e = map_first(&state->objects[kind]); e; e = map_next(e))
 			mark_changed(v, (enum object_kind)kind, e->key.data);
 	}
-	while (v->changed.count && b->text.len < VIEW_PIECE_BYTES) {
+	while (v->changed.count && b->text.len < bytes) {
 		struct slice key = map_first(&v->changed)->key;
 		enum object_kind kind = (enum object_kind)key.data[0];
 
@@ -237,13 +237,23 @@ static void write_differences(struct call *c, struct viewer *v, struct body *b)
 	v->next_ms = v->changed.count ? 1 : next_multiple(now_ms, VIEW_PAUSE_MS);
 }
 
+/* The pieces under way share one size: Raft's heartbeats wait behind them on a follower's link. */
+static size_t next_piece_bytes(const struct call *c)
+{
+	size_t pieces = 1;
+
+	for (struct map_entry *e = map_first(&c->api->monitor.viewers); e; e = map_next(e))
+		pieces += !((struct viewer *)e->value)->is_sent;
+	return VIEW_PIECE_BYTES / pieces;
+}
+
 static void send_view_piece(struct call *c, struct viewer *v)
 {
 	struct effect_reply_chunk piece = { .to = v->request };
 	struct body b;
 
 	body_begin(&b);
-	(has_summary(v) ? write_differences : write_summary)(c, v, &b);
+	(has_summary(v) ? write_differences : write_summary)(c, v, &b, next_piece_bytes(c));
 	piece.broken = v->is_lost || b.text.failed;
 	piece.more = !piece.broken && (!has_summary(v) ||
 		     (v->follows && !(v->is_stale && monitor_leader(c->turn))));
@@ -281,8 +291,9 @@ void view_run(struct api *api, struct api_context *turn)
 {
 	struct call c = { .api = api, .turn = turn };
 	struct map_entry *next, *e = map_first(&api->monitor.viewers);
+	size_t end = turn->fx->arena.used + VIEW_PIECE_BYTES;
 
-	for (; e && turn->fx->arena.used < API_STEP_BYTES &&
+	for (; e && turn->fx->arena.used < end &&
 	       effects_room(turn->fx) > EFFECTS_MAX / 4; e = next) {
 		uint64_t due_ms = viewer_deadline(e->value);
 
