@@ -173,6 +173,8 @@ int swarm_run_update(struct cli *cli)
 	if (swarm_change(cli, edits, ROTATE_NONE, &before, &msg) < 0)
 		return cli_failed(cli, &msg);
 	cli_printf(cli, CLI_OUT, "Swarm updated.\n");
+	if (o->web.is_on == OPTION_YES)
+		cli_printf(cli, CLI_OUT, "'swarmbox web' prints a link to the page.\n");
 	encryption = json_get(json_get(before, "Spec"), "EncryptionConfig");
 	if (o->autolock != OPTION_YES || json_is_true(json_get(encryption, "AutoLockManagers")))
 		return 0;

@@ -8,7 +8,8 @@ const $ = selector => document.querySelector(selector);
 // each `key`, and the signal aborts when the element has left the document.
 function h(name, ...children) {
 	const [tag, ...classes] = name.split(".");
-	const attributes = children[0]?.constructor === Object && !children[0].tag ? children.shift() : {};
+	const attributes =
+		children[0]?.constructor === Object && !children[0].tag ? children.shift() : {};
 	if (classes.length) attributes.class = classes.join(" ");
 	return {tag: tag || "div", attributes, children};
 }
@@ -60,5 +61,5 @@ function unmountRemoved() {
 function toast(text) {
 	$("#toast").textContent = text;
 	clearTimeout(toast.timer);
-	toast.timer = setTimeout(() => $("#toast").textContent = "", 6000);
+	toast.timer = setTimeout(() => ($("#toast").textContent = ""), 6000);
 }

@@ -5,15 +5,19 @@ const LOG_LINES = 1000;
 
 // Docker's frames have eight bytes of head; a task with a terminal sends none.
 function readLogLines(answer, take) {
-	const isRaw = answer.headers.get("Content-Type").includes("raw"), decoder = new TextDecoder();
+	const isRaw = answer.headers.get("Content-Type").includes("raw"),
+		decoder = new TextDecoder();
 	let rest = [];
 	return readPieces(answer.body, piece => {
-		const bytes = new Uint8Array(rest.length + piece.length), view = new DataView(bytes.buffer);
+		const bytes = new Uint8Array(rest.length + piece.length),
+			view = new DataView(bytes.buffer);
 		let at = 0;
 		bytes.set(rest);
 		bytes.set(piece, rest.length);
 		while (at + 8 <= bytes.length) {
-			const end = isRaw ? bytes.indexOf(10, at) + 1 || bytes.length : at + 8 + view.getUint32(at + 4);
+			const end = isRaw
+				? bytes.indexOf(10, at) + 1 || bytes.length
+				: at + 8 + view.getUint32(at + 4);
 			if (end > bytes.length) break;
 			take(decoder.decode(bytes.subarray(isRaw ? at : at + 8, end)), bytes[at] === 2);
 			at = end;
@@ -29,13 +33,15 @@ async function followLogs(object, element, signal) {
 		const isAtEnd = element.scrollHeight - element.scrollTop - element.clientHeight < 30;
 		for (const line of lines) line.element.hidden = !matches(line.element.textContent);
 		for (let i = lines.length; i--;)
-			if (!lines[i].element.parentNode) element.insertBefore(lines[i].element, lines[i + 1]?.element ?? null);
+			if (!lines[i].element.parentNode)
+				element.insertBefore(lines[i].element, lines[i + 1]?.element ?? null);
 		if (isAtEnd) element.scrollTop = element.scrollHeight;
 		isDue = false;
 	};
 	const take = (raw, isError) => {
 		const [, stamp, id, text] = raw.match(/^(\S+) \S*task\.id=(\w+)\S* (.*)/s) ?? [];
-		const task = swarm.task.get(id), time = Date.parse(stamp);
+		const task = swarm.task.get(id),
+			time = Date.parse(stamp);
 		let at = lines.length;
 		if (!time) return;
 		// After a new connection, the last lines come again.
@@ -44,23 +50,49 @@ async function followLogs(object, element, signal) {
 			if (lines[i].time > time || lines[i].stamp > stamp) at = i;
 		}
 		lines.splice(at, 0, {raw, time, stamp, element: document.createElement("div")});
-		patch(lines[at].element, [h("time", clock(time)),
-			h(`span.c${2 + (task?.slot || parseInt(id[0], 36)) % 5}`, ` ${task ? `${nameOf(task)}@${nodeOf(task)?.name}` : id.slice(0, 12)} `),
-			h(isError ? "span.c1" : "span", text.replace(/\x1b\[[\d;]*m/g, "").trimEnd())]);
+		patch(lines[at].element, [
+			h("time", clock(time)),
+			h(
+				`span.c${2 + ((task?.slot || parseInt(id[0], 36)) % 5)}`,
+				` ${task ? `${nameOf(task)}@${nodeOf(task)?.name}` : id.slice(0, 12)} `
+			),
+			h(isError ? "span.c1" : "span", text.replace(/\x1b\[[\d;]*m/g, "").trimEnd())
+		]);
 		if (lines.length > LOG_LINES) lines.shift().element.remove();
 		isDue ||= setTimeout(element.draw, 50);
 	};
 	for (; !signal.aborted; await sleep(3000)) {
-		await request(`${object.type}s/${object.id}/logs?stdout=1&stderr=1&timestamps=1&details=1&follow=1&tail=100`, {signal})
-			.then(answer => readLogLines(answer, take)).catch(error => error.status && toast(error.message));
+		await request(
+			`${object.type}s/${object.id}/logs?stdout=1&stderr=1&timestamps=1&details=1&follow=1&tail=100`,
+			{signal}
+		)
+			.then(answer => readLogLines(answer, take))
+			.catch(error => error.status && toast(error.message));
 	}
 }
 
 // The stream begins again when a missing node is back.
 function logs(object, tasks) {
-	const missing = [...new Set(tasks.map(nodeOf))].filter(node => node && node.state !== "ready").map(nameOf).join(", ");
-	return section("Logs", h(".stack", missing && h("p.card.banner.busy", `Logs are missing from ${missing}: no answer.`),
-		tasks.length > 500 ? h("p.card.empty", "There are too many tasks for one log: open a task.") :
-		h("pre.screen.logs", {key: object.id + missing + document.hidden, role: "log", "aria-live": "off", "aria-label": "Logs", tabindex: 0,
-			mount: (element, signal) => document.hidden || followLogs(object, element, signal)})));
+	const missing = [...new Set(tasks.map(nodeOf))]
+		.filter(node => node && node.state !== "ready")
+		.map(nameOf)
+		.join(", ");
+	return section(
+		"Logs",
+		h(
+			".stack",
+			missing && h("p.card.banner.busy", `Logs are missing from ${missing}: no answer.`),
+			tasks.length > 500
+				? h("p.card.empty", "There are too many tasks for one log: open a task.")
+				: h("pre.screen.logs", {
+						key: object.id + missing + document.hidden,
+						role: "log",
+						"aria-live": "off",
+						"aria-label": "Logs",
+						tabindex: 0,
+						mount: (element, signal) =>
+							document.hidden || followLogs(object, element, signal)
+					})
+		)
+	);
 }

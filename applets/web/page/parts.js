@@ -1,19 +1,37 @@
 // The parts that several views use.
 
 const tones = {
-	running: "ok", completed: "ok", ready: "ok", complete: "idle", shutdown: "idle", failed: "bad",
-	rejected: "bad", orphaned: "bad", down: "bad", unreachable: "bad", disconnected: "bad",
-	paused: "bad", rollback_paused: "bad", rollback_completed: "idle",
+	running: "ok",
+	completed: "ok",
+	ready: "ok",
+	complete: "idle",
+	shutdown: "idle",
+	failed: "bad",
+	rejected: "bad",
+	orphaned: "bad",
+	down: "bad",
+	unreachable: "bad",
+	disconnected: "bad",
+	paused: "bad",
+	rollback_paused: "bad",
+	rollback_completed: "idle"
 };
 const PAGE_ROWS = 50;
-let filter = "", rowsMax = PAGE_ROWS;
+let filter = "",
+	rowsMax = PAGE_ROWS;
 
 const collator = new Intl.Collator("en", {numeric: true});
 const all = type => [...swarm[type].values()];
 const sorted = type => all(type).sort((a, b) => collator.compare(a.name, b.name));
-const matches = (...texts) => !filter || filter.toLowerCase().split(" ").every(word => texts.join(" ").toLowerCase().includes(word));
+const matches = (...texts) =>
+	!filter ||
+	filter
+		.toLowerCase()
+		.split(" ")
+		.every(word => texts.join(" ").toLowerCase().includes(word));
 const count = (n, noun) => `${n.toLocaleString("en")} ${noun}${n === 1 ? "" : "s"}`;
-const size = bytes => bytes >= 2 ** 30 ? `${+(bytes / 2 ** 30).toFixed(1)} GB` : `${bytes >> 20} MB`;
+const size = bytes =>
+	bytes >= 2 ** 30 ? `${+(bytes / 2 ** 30).toFixed(1)} GB` : `${bytes >> 20} MB`;
 const clock = ms => new Date(ms).toTimeString().slice(0, 8);
 
 function groups(list, keyOf) {
@@ -26,137 +44,382 @@ const serviceOf = task => swarm.service.get(task.service);
 const nodeOf = task => swarm.node.get(task.node);
 const stackOf = service => service.labels["com.docker.stack.namespace"];
 const isJob = service => service.mode.endsWith("job");
-const usedBy = service => service.uses.flatMap(id => swarm.network.get(id) ?? swarm.secret.get(id) ?? swarm.config.get(id) ?? []);
-const nameOf = object => object.name ?? `${serviceOf(object)?.name ?? object.id.slice(0, 12)}${object.slot ? `.${object.slot}` : ""}`;
-const taskMatches = task => !filter || matches(nameOf(task), stateOf(task), task.image, task.error, nodeOf(task)?.name);
+const usedBy = service =>
+	service.uses.flatMap(
+		id => swarm.network.get(id) ?? swarm.secret.get(id) ?? swarm.config.get(id) ?? []
+	);
+const nameOf = object =>
+	object.name ??
+	`${serviceOf(object)?.name ?? object.id.slice(0, 12)}${object.slot ? `.${object.slot}` : ""}`;
+const taskMatches = task =>
+	!filter || matches(nameOf(task), stateOf(task), task.image, task.error, nodeOf(task)?.name);
 
 // The last report of a task on a lost node says "running".
-const stateOf = task => task.state === "ready" ? "waiting" : task.state !== "running" ? task.state :
-	nodeOf(task)?.state === "down" ? "orphaned" : task.active ? "running" : "stopping";
+const stateOf = task =>
+	task.state === "ready"
+		? "waiting"
+		: task.state !== "running"
+			? task.state
+			: nodeOf(task)?.state === "down"
+				? "orphaned"
+				: task.active
+					? "running"
+					: "stopping";
 const taskTone = task => tones[stateOf(task)] ?? "busy";
-const serviceTone = s => !s.desired ? "idle" : s.running >= s.desired ? "ok" : s.running ? "busy" : "bad";
+const serviceTone = s =>
+	!s.desired ? "idle" : s.running >= s.desired ? "ok" : s.running ? "busy" : "bad";
 
 const hrefOf = object => `#/${object.type}s/${object.id}`;
 const link = object => object && h("a", {href: hrefOf(object)}, nameOf(object));
-const badge = (text, tone = tones[text] ?? "busy") => text && h(`span.badge.${tone}`, text.replace("_", " "));
+const badge = (text, tone = tones[text] ?? "busy") =>
+	text && h(`span.badge.${tone}`, text.replace("_", " "));
 const section = (title, ...content) => h("section", h("h2", title), content);
 const empty = () => h("p.empty", filter ? "Nothing matches the filter." : "Nothing here yet.");
-const replicas = s => badge(isJob(s) && !s.desired ? `${s.completed} completed` : `${s.running} / ${s.desired}`, serviceTone(s));
-const labelsOf = object => Object.entries(object.labels).filter(([key]) => !key.startsWith("com.docker.stack.")).map(([key, value]) => h("pre", `${key}=${value}`));
+const replicas = s =>
+	badge(
+		isJob(s) && !s.desired ? `${s.completed} completed` : `${s.running} / ${s.desired}`,
+		serviceTone(s)
+	);
+const labelsOf = object =>
+	Object.entries(object.labels)
+		.filter(([key]) => !key.startsWith("com.docker.stack."))
+		.map(([key, value]) => h("pre", `${key}=${value}`));
 
 function ago(ms) {
 	const s = (now() - ms) / 1000;
-	const [length, unit] = [[86400, "d"], [3600, "h"], [60, "min"]].find(([length]) => s >= length) ?? [1, "s"];
-	return ms > 0 && h("time", {title: `${new Date(ms)}`}, s < 5 ? "just now" : `${s / length | 0} ${unit} ago`);
+	const [length, unit] = [
+		[86400, "d"],
+		[3600, "h"],
+		[60, "min"]
+	].find(([length]) => s >= length) ?? [1, "s"];
+	return (
+		ms > 0 &&
+		h(
+			"time",
+			{title: `${new Date(ms)}`},
+			s < 5 ? "just now" : `${(s / length) | 0} ${unit} ago`
+		)
+	);
 }
 
-const more = list => list.length > rowsMax &&
-	h("p.empty", h("button", {onclick: () => render(rowsMax *= 4)}, `Show more of ${list.length}`));
+function showMore() {
+	rowsMax *= 4;
+	render();
+}
+
+const more = list =>
+	list.length > rowsMax &&
+	h("p.empty", h("button", {onclick: showMore}, `Show more of ${list.length}`));
 
 // columns: {heading: function that gives a row's cell}
-const table = (rows, columns) => h(".card.flush", !rows.length ? empty() : h("table",
-	h("thead", h("tr", Object.keys(columns).map(heading => h("th", heading)))),
-	h("tbody", rows.slice(0, rowsMax).map(row => h("tr", Object.values(columns).map(cell => h("td", cell(row))))))), more(rows));
+const table = (rows, columns) =>
+	h(
+		".card.flush",
+		!rows.length
+			? empty()
+			: h(
+					"table",
+					h(
+						"thead",
+						h(
+							"tr",
+							Object.keys(columns).map(heading => h("th", heading))
+						)
+					),
+					h(
+						"tbody",
+						rows.slice(0, rowsMax).map(row =>
+							h(
+								"tr",
+								Object.values(columns).map(cell => h("td", cell(row)))
+							)
+						)
+					)
+				),
+		more(rows)
+	);
 
-const facts = pairs => h("dl.card", Object.entries(pairs).map(([name, value]) =>
-	[value].flat().some(Boolean) && h("", h("dt", name), h("dd", value))));
+const facts = pairs =>
+	h(
+		"dl.card",
+		Object.entries(pairs).map(
+			([name, value]) => [value].flat().some(Boolean) && h("", h("dt", name), h("dd", value))
+		)
+	);
 
 // Every node answers a port of the routing mesh; only a task's node answers a port in host mode.
-const ports = service => service.ports.map(({PublishedPort: port, TargetPort: target, Protocol, PublishMode}) => {
-	const nodes = PublishMode === "host" ? all("task").filter(t => t.service === service.id && t.active).map(nodeOf) : all("node");
-	const host = PublishMode !== "host" && !/^(localhost|127\.)/.test(location.hostname) ? location.hostname :
-		nodes.find(node => node?.state === "ready")?.address;
-	return Protocol !== "tcp" || !port || !host ? h("span", `${port || target}/${Protocol}`) : h("a", {
-		href: `http${target % 1000 === 443 ? "s" : ""}://${host}:${port}/`, target: "_blank", title: `to port ${target}`,
-	}, `${port} ↗`);
-});
+const ports = service =>
+	service.ports.map(({PublishedPort: port, TargetPort: target, Protocol, PublishMode}) => {
+		const nodes =
+			PublishMode === "host"
+				? all("task")
+						.filter(t => t.service === service.id && t.active)
+						.map(nodeOf)
+				: all("node");
+		const host =
+			PublishMode !== "host" && !/^(localhost|127\.)/.test(location.hostname)
+				? location.hostname
+				: nodes.find(node => node?.state === "ready")?.address;
+		return Protocol !== "tcp" || !port || !host
+			? h("span", `${port || target}/${Protocol}`)
+			: h(
+					"a",
+					{
+						href: `http${target % 1000 === 443 ? "s" : ""}://${host}:${port}/`,
+						target: "_blank",
+						title: `to port ${target}`
+					},
+					`${port} ↗`
+				);
+	});
 
-const serviceTable = services => table(services.filter(s => matches(s.name, s.image, s.mode, s.update)), {
-	Service: link,
-	Replicas: s => [replicas(s), !/completed/.test(s.update) && badge(s.update), s.mode !== "replicated" && h("small", isJob(s) ? "job" : "global")],
-	Image: s => h("code.cut", s.image),
-	Ports: ports,
-	Changed: s => ago(s.changed),
-});
+const serviceTable = services =>
+	table(
+		services.filter(s => matches(s.name, s.image, s.mode, s.update)),
+		{
+			Service: link,
+			Replicas: s => [
+				replicas(s),
+				!/completed/.test(s.update) && badge(s.update),
+				s.mode !== "replicated" && h("small", isJob(s) ? "job" : "global")
+			],
+			Image: s => h("code.cut", s.image),
+			Ports: ports,
+			Changed: s => ago(s.changed)
+		}
+	);
 
-const taskTable = tasks => table(tasks.filter(taskMatches).sort((a, b) => b.active - a.active || a.active && a.slot - b.slot || b.created - a.created), {
-	Task: link,
-	State: t => badge(stateOf(t)),
-	Node: t => link(nodeOf(t)),
-	Image: t => h("code.cut", t.image),
-	Since: t => ago(t.since),
-	Error: t => t.error && h("span.cut.tone.bad", t.error),
-});
+const taskTable = tasks =>
+	table(
+		tasks
+			.filter(taskMatches)
+			.sort(
+				(a, b) =>
+					b.active - a.active || (a.active && a.slot - b.slot) || b.created - a.created
+			),
+		{
+			Task: link,
+			State: t => badge(stateOf(t)),
+			Node: t => link(nodeOf(t)),
+			Image: t => h("code.cut", t.image),
+			Since: t => ago(t.since),
+			Error: t => t.error && h("span.cut.tone.bad", t.error)
+		}
+	);
 
-const loadLines = node => node.load && h(".load", ["CPU", "Memory", "Disk"].map((name, i) => {
-	const values = node.load.map(report => report[i]), last = values.at(-1);
-	const points = [values[0], ...values].map((value, x) => [x, 103 - value]);
-	return h(last < 90 ? ".info" : ".busy", h("small", name), h("b", `${last}%`),
-		h("svg", {viewBox: `0 0 ${values.length} 106`, preserveAspectRatio: "none", role: "img",
-			"aria-label": `${name} was between ${Math.min(...values)} and ${Math.max(...values)}%`},
-		h("path", {d: `M${points}V106H0`}), h("polyline", {points: `${points}`})));
-}));
+const loadLines = node =>
+	node.load &&
+	h(
+		".load",
+		["CPU", "Memory", "Disk"].map((name, i) => {
+			const values = node.load.map(report => report[i]),
+				last = values.at(-1);
+			const points = [values[0], ...values].map((value, x) => [x, 103 - value]);
+			return h(
+				last < 90 ? ".info" : ".busy",
+				h("small", name),
+				h("b", `${last}%`),
+				h(
+					"svg",
+					{
+						viewBox: `0 0 ${values.length} 106`,
+						preserveAspectRatio: "none",
+						role: "img",
+						"aria-label": `${name} was between ${Math.min(...values)} and ${Math.max(...values)}%`
+					},
+					h("path", {d: `M${points}V106H0`}),
+					h("polyline", {points: `${points}`})
+				)
+			);
+		})
+	);
 
 // On a crowded node, one tile stands for all tasks of a service in one state. Problems come first.
 function taskTiles(node, tasks) {
-	const tiles = [...groups(tasks, t => tasks.length > 16 ? t.service + t.state : t.id).values()]
-		.map(same => [same[0], same.length, nameOf(same.length > 1 && serviceOf(same[0]) || same[0]), taskTone(same[0])])
+	const tiles = [...groups(tasks, t => (tasks.length > 16 ? t.service + t.state : t.id)).values()]
+		.map(same => [
+			same[0],
+			same.length,
+			nameOf((same.length > 1 && serviceOf(same[0])) || same[0]),
+			taskTone(same[0])
+		])
 		.sort((a, b) => (a[3] === "ok") - (b[3] === "ok") || collator.compare(a[2], b[2]));
-	return h(".row.tasks", tiles.slice(0, 16).map(([task, n, name, tone]) => h(`a.task.mark.${tone}`,
-		{href: hrefOf(n > 1 && serviceOf(task) || task), title: stateOf(task), "aria-label": `${name}${n > 1 ? ` × ${n}` : ""}, ${stateOf(task)}`},
-		name, n > 1 && ` × ${n}`)),
-	tiles.length > 16 && h("a.task.idle", {href: hrefOf(node)}, `all ${tasks.length}`),
-	!tiles.length && swarm.isWhole && h("small", "No tasks"));
+	return h(
+		".row.tasks",
+		tiles.slice(0, 16).map(([task, n, name, tone]) =>
+			h(
+				`a.task.mark.${tone}`,
+				{
+					href: hrefOf((n > 1 && serviceOf(task)) || task),
+					title: stateOf(task),
+					"aria-label": `${name}${n > 1 ? ` × ${n}` : ""}, ${stateOf(task)}`
+				},
+				name,
+				n > 1 && ` × ${n}`
+			)
+		),
+		tiles.length > 16 && h("a.task.idle", {href: hrefOf(node)}, `all ${tasks.length}`),
+		!tiles.length && swarm.isWhole && h("small", "No tasks")
+	);
 }
 
-const nodeBadges = node => [badge(node.state), node.availability !== "active" && badge(node.availability)];
+const nodeBadges = node => [
+	badge(node.state),
+	node.availability !== "active" && badge(node.availability)
+];
 
 function nodeCards(max) {
-	const tasks = groups(all("task").filter(t => (t.active || taskTone(t) === "bad" && now() - t.changed < 15000) && taskMatches(t)), t => t.node);
-	const nodes = sorted("node").filter(node => tasks.has(node.id) || matches(node.name, node.role, node.state, node.address));
+	const tasks = groups(
+		all("task").filter(
+			t =>
+				(t.active || (taskTone(t) === "bad" && now() - t.changed < 15000)) && taskMatches(t)
+		),
+		t => t.node
+	);
+	const nodes = sorted("node").filter(
+		node => tasks.has(node.id) || matches(node.name, node.role, node.state, node.address)
+	);
 	if (nodes.length > max) nodes.sort((a, b) => (a.state === "ready") - (b.state === "ready"));
-	return [h(".nodes", nodes.slice(0, max).map(node => h(`article.card.stack.${tones[node.state]}`, {"aria-label": `Node ${node.name}`},
-		h(".row", h("h3", link(node)), h("small", `${node.role} · ${node.address}`), h(".row.push", nodeBadges(node))),
-		loadLines(node), node.message && h("small", node.message), taskTiles(node, tasks.get(node.id) ?? [])))),
-	!nodes.length ? empty() : nodes.length > max && h("p.empty", h("a", {href: "#/nodes"}, `All ${nodes.length} nodes`))];
+	return [
+		h(
+			".nodes",
+			nodes
+				.slice(0, max)
+				.map(node =>
+					h(
+						`article.card.stack.${tones[node.state]}`,
+						{"aria-label": `Node ${node.name}`},
+						h(
+							".row",
+							h("h3", link(node)),
+							h("small", `${node.role} · ${node.address}`),
+							h(".row.push", nodeBadges(node))
+						),
+						loadLines(node),
+						node.message && h("small", node.message),
+						taskTiles(node, tasks.get(node.id) ?? [])
+					)
+				)
+		),
+		!nodes.length
+			? empty()
+			: nodes.length > max &&
+				h("p.empty", h("a", {href: "#/nodes"}, `All ${nodes.length} nodes`))
+	];
 }
 
 // An event is [time, object, text, tone].
 function eventList(max) {
+	const ends = {
+		failed: "failed",
+		rejected: "was rejected",
+		complete: "completed",
+		shutdown: "stopped"
+	};
 	const events = [...witnessed];
 	for (const type of ["node", "service", "network", "secret", "config"]) {
 		for (const object of all(type)) {
-			events.push([object.created, object, type === "node" ? "joined the swarm" : `is a new ${type}`]);
-			if (object.update) events.push([object.ended || object.started, object, object.message, tones[object.update]]);
+			events.push([
+				object.created,
+				object,
+				type === "node" ? "joined the swarm" : `is a new ${type}`
+			]);
+			if (object.update)
+				events.push([
+					object.ended || object.started,
+					object,
+					object.message,
+					tones[object.update]
+				]);
 		}
 	}
-	for (const task of all("task").filter(taskMatches).sort((a, b) => b.since - a.since).slice(0, 1000)) {
+	for (const task of all("task")
+		.filter(t => (t.started || ends[t.state]) && taskMatches(t))
+		.sort((a, b) => b.since - a.since)
+		.slice(0, max + 1)) {
 		const where = ` on ${nodeOf(task)?.name ?? "no node"}`;
-		const end = {failed: "failed", rejected: "was rejected", complete: "completed", shutdown: "stopped"}[task.state];
+		const end = ends[task.state];
 		if (task.started) events.push([task.started, task, `started${where}`, "ok"]);
 		if (end) events.push([task.since, task, end + where, tones[task.state]]);
 	}
-	const found = events.filter(([, object, text]) => matches(nameOf(object), text)).sort((a, b) => b[0] - a[0]);
-	return h(".card.flush", h("ul.events", found.slice(0, max).map(([time, object, text, tone]) =>
-		h(`li.mark.${tone || "info"}`, h("span", link(object), " ", text), ago(time)))),
-	!found.length ? empty() : max === rowsMax && more(found));
+	const found = events
+		.filter(([, object, text]) => matches(nameOf(object), text))
+		.sort((a, b) => b[0] - a[0]);
+	return h(
+		".card.flush",
+		h(
+			"ul.events",
+			found
+				.slice(0, max)
+				.map(([time, object, text, tone]) =>
+					h(`li.mark.${tone || "info"}`, h("span", link(object), " ", text), ago(time))
+				)
+		),
+		!found.length ? empty() : max === rowsMax && more(found)
+	);
 }
 
 // One lane for each slot. A dotted line leads from a task's creation to its start.
 function timeLine(service, tasks) {
 	const begin = service.started || tasks.reduce((first, t) => Math.min(first, t.created), now());
-	const last = service.ended || tasks.reduce((last, t) => Math.max(last, t.changed), service.update ? service.changed : begin);
-	const margin = Math.max(last - begin, 2000) / 5, from = begin - margin, to = last + margin;
-	const x = ms => Math.max(0, Math.min(100, (ms - from) / (to - from) * 100));
+	const last =
+		service.ended ||
+		tasks.reduce(
+			(last, t) => Math.max(last, t.changed),
+			service.update ? service.changed : begin
+		);
+	const margin = Math.max(last - begin, 2000) / 5,
+		from = begin - margin,
+		to = last + 3 * margin;
+	const x = ms => Math.max(0, Math.min(100, ((ms - from) / (to - from)) * 100));
 	const span = (start, end) => `left:${x(start)}%;width:${x(end) - x(start)}%`;
-	const endOf = t => t.state === "running" || t.active && taskTone(t) === "busy" ? to : t.since;
-	const lanes = [...groups(tasks.filter(t => endOf(t) > from && t.created < to), t => t.slot || t.node)].sort((a, b) => a[0] - b[0]);
-	return h(".card.stack", service.update && h(".row", badge(service.update), h("span", service.message), ago(service.ended || service.started)),
-		lanes.slice(0, rowsMax).map(([, same]) => h(".lane", h("small.cut", same[0].slot ? nameOf(same[0]) : nodeOf(same[0])?.name),
-			h("", same.map(t => h("i", {style: span(t.created, t.started || endOf(t))})),
-				same.map(t => h(`a.task.${taskTone(t)}`, {href: hrefOf(t), style: span(t.started || t.since, endOf(t)),
-					title: `${stateOf(t)} since ${clock(t.since)}`}, t.image))))),
-		h(".lane", h("span"), h(".row", [from, (from + to) / 2, to].map(ms => h("time", clock(ms))))));
+	const endOf = t =>
+		t.state === "running" || (t.active && taskTone(t) === "busy") ? to : t.since;
+	const lanes = [
+		...groups(
+			tasks.filter(t => endOf(t) > from && t.created < to),
+			t => t.slot || t.node
+		)
+	].sort((a, b) => a[0] - b[0]);
+	return h(
+		".card.stack",
+		service.update &&
+			h(
+				".row",
+				badge(service.update),
+				h("span", service.message),
+				ago(service.ended || service.started)
+			),
+		lanes.slice(0, rowsMax).map(([, same]) =>
+			h(
+				".lane",
+				h("small.cut", same[0].slot ? nameOf(same[0]) : nodeOf(same[0])?.name),
+				h(
+					"",
+					same.map(t => h("i", {style: span(t.created, t.started || endOf(t))})),
+					same.map(t =>
+						h(
+							`a.task.${taskTone(t)}`,
+							{
+								href: hrefOf(t),
+								style: span(t.started || t.since, endOf(t)),
+								title: `${stateOf(t)} since ${clock(t.since)}`
+							},
+							t.image
+						)
+					)
+				)
+			)
+		),
+		h(
+			".lane",
+			h("span"),
+			h(
+				".row",
+				[from, (from + to) / 2, to].map(ms => h("time", clock(ms)))
+			)
+		)
+	);
 }
 
 // Three columns: published ports, services, and what they use. Services that share a network can
@@ -165,37 +428,104 @@ function graph(services) {
 	services.sort((a, b) => !a.ports.length - !b.ports.length || b.uses.length - a.uses.length);
 	const used = [...new Set(services.flatMap(usedBy))];
 	const middle = object => {
-		const rows = services.flatMap((s, i) => s.uses.includes(object.id) ? i : []);
+		const rows = services.flatMap((s, i) => (s.uses.includes(object.id) ? i : []));
 		return rows[0] + rows.at(-1);
 	};
 	used.sort((a, b) => middle(a) - middle(b));
 	const height = Math.max(services.length, used.length) * 52;
-	const y = (list, item) => 44 + (list.indexOf(item) + .5) * height / list.length;
-	const toneOf = object => object.type === "network" ? "info" : "idle";
-	const box = (object, x, y, width, tone, text) => h(`a.${tone}`, {href: hrefOf(object)},
-		h("rect", {x, y: y - 17, width, height: 34, rx: tone === "info" ? 17 : 7}),
-		h("text", {x: x + width / 2, y: y + 4.5}, text.length > width / 7.5 ? `…${text.slice(-width / 7.5)}` : text));
-	return h(".card.flush", h("svg.graph", {viewBox: `0 0 920 ${height + 56}`, role: "group", "aria-label": "What talks to what"},
-		[[85, "Published ports"], [350, "Services"], [780, "Networks, secrets, configs"]].map(([x, title]) => h("text", {x, y: 30}, title)),
-		services.map(s => {
-			const at = y(services, s);
-			return h("g", {role: "group", "aria-label": `${s.name} uses ${usedBy(s).map(nameOf).join(", ") || "nothing"}`},
-				usedBy(s).map(object => h(`path.${toneOf(object)}`, {"stroke-dasharray": object.type !== "network" && 4,
-					d: `M470 ${at}C565 ${at} 565 ${y(used, object)} 660 ${y(used, object)}`})),
-				s.ports.length > 0 && [h("path.info", {d: `M150 ${at}H230`}), box(s, 20, at, 130, "info", s.ports.map(p => p.PublishedPort).join(", "))],
-				box(s, 230, at, 240, serviceTone(s), `${s.name} · ${s.running}/${s.desired}`));
-		}),
-		used.map(object => box(object, 660, y(used, object), 240, toneOf(object), `${object.type} ${object.name}`))));
+	const y = (list, item) => 44 + ((list.indexOf(item) + 0.5) * height) / list.length;
+	const toneOf = object => (object.type === "network" ? "info" : "idle");
+	const box = (object, x, y, width, tone, text) =>
+		h(
+			`a.${tone}`,
+			{href: hrefOf(object)},
+			h("rect", {x, y: y - 17, width, height: 34, rx: tone === "info" ? 17 : 7}),
+			h(
+				"text",
+				{x: x + width / 2, y: y + 4.5},
+				text.length > width / 7.5 ? `…${text.slice(-width / 7.5)}` : text
+			)
+		);
+	return h(
+		".card.flush",
+		h(
+			"svg.graph",
+			{viewBox: `0 0 920 ${height + 56}`, role: "group", "aria-label": "What talks to what"},
+			[
+				[85, "Published ports"],
+				[350, "Services"],
+				[780, "Networks, secrets, configs"]
+			].map(([x, title]) => h("text", {x, y: 30}, title)),
+			services.map(s => {
+				const at = y(services, s);
+				return h(
+					"g",
+					{
+						role: "group",
+						"aria-label": `${s.name} uses ${usedBy(s).map(nameOf).join(", ") || "nothing"}`
+					},
+					usedBy(s).map(object =>
+						h(`path.${toneOf(object)}`, {
+							"stroke-dasharray": object.type !== "network" && 4,
+							d: `M470 ${at}C565 ${at} 565 ${y(used, object)} 660 ${y(used, object)}`
+						})
+					),
+					s.ports.length > 0 && [
+						h("path.info", {d: `M150 ${at}H230`}),
+						box(s, 20, at, 130, "info", s.ports.map(p => p.PublishedPort).join(", "))
+					],
+					box(s, 230, at, 240, serviceTone(s), `${s.name} · ${s.running}/${s.desired}`)
+				);
+			}),
+			used.map(object =>
+				box(
+					object,
+					660,
+					y(used, object),
+					240,
+					toneOf(object),
+					`${object.type} ${object.name}`
+				)
+			)
+		)
+	);
 }
 
 // A button that asks before it changes the swarm. field: an input for the number of replicas.
-const act = (object, label, what, explanation, field) => login.role === "operator" && h("button", {onclick() {
-	const dialog = $("dialog");
-	const onsubmit = () => post(`swarm/act/${object.id}?do=${what}&replicas=${$("dialog input")?.value ?? ""}`)
-		.then(() => toast(`${label} ${object.name}: accepted`), error => toast(`${label} failed: ${error.message}`));
-	patch(dialog, [h("form.stack", {method: "dialog", key: {}, onsubmit},
-		h("h2", {id: "question"}, `${label} ${object.name}?`), h(field ? "label" : "p", explanation, field),
-		h(".row", h("button.push", {type: "button", onclick: () => dialog.close()}, "Cancel"), h("button.main", label)))]);
-	dialog.showModal();
-	$("dialog input")?.select();
-}}, label);
+const act = (object, label, what, explanation, field) =>
+	login.role === "operator" &&
+	h(
+		"button",
+		{
+			onclick() {
+				const dialog = $("dialog");
+				const onsubmit = () =>
+					post(
+						`swarm/act/${object.id}?do=${what}&replicas=${$("dialog input")?.value ?? ""}`
+					).then(
+						() => toast(`${label} ${object.name}: accepted`),
+						error => toast(`${label} failed: ${error.message}`)
+					);
+				patch(dialog, [
+					h(
+						"form.stack",
+						{method: "dialog", key: {}, onsubmit},
+						h("h2", {id: "question"}, `${label} ${object.name}?`),
+						h(field ? "label" : "p", explanation, field),
+						h(
+							".row",
+							h(
+								"button.push",
+								{type: "button", onclick: () => dialog.close()},
+								"Cancel"
+							),
+							h("button.main", label)
+						)
+					)
+				]);
+				dialog.showModal();
+				$("dialog input")?.select();
+			}
+		},
+		label
+	);

@@ -1,11 +1,22 @@
 // Logs in, and keeps a copy of the swarm's objects (GET /swarm/view, manager/monitor/private.h).
 
-const emptySwarm = () => Object.fromEntries(
-	["swarm", "node", "service", "task", "network", "secret", "config"].map(type => [type, new Map()]));
+const emptySwarm = () =>
+	Object.fromEntries(
+		["swarm", "node", "service", "task", "network", "secret", "config"].map(type => [
+			type,
+			new Map()
+		])
+	);
+const fromBase64 = text => Uint8Array.from(atob(text), c => c.charCodeAt());
 const sleep = ms => new Promise(wake => setTimeout(wake, ms));
 
 // login: undefined until the manager has answered, null without a session.
-let swarm = emptySwarm(), health, login, trouble = "", clockOffset = 0, stream;
+let swarm = emptySwarm(),
+	health,
+	login,
+	trouble = "",
+	clockOffset = 0,
+	stream;
 // Events that leave no time stamp in an object.
 let witnessed = [];
 const now = () => Date.now() + clockOffset;
@@ -17,10 +28,13 @@ localStorage.secret ??= crypto.randomUUID();
 async function request(path, options) {
 	const answer = await fetch(path, {headers: {"X-Key": localStorage.secret}, ...options});
 	if (answer.ok) return answer;
-	throw Object.assign(Error((await answer.json()).message.replace(/^rpc.*desc = /, "")), {status: answer.status});
+	throw Object.assign(Error((await answer.json()).message.replace(/^rpc.*desc = /, "")), {
+		status: answer.status
+	});
 }
 
-const post = (path, body, signal) => request(path, {method: "POST", body: JSON.stringify(body), signal});
+const post = (path, body, signal) =>
+	request(path, {method: "POST", body: JSON.stringify(body), signal});
 
 async function readPieces(body, take) {
 	const reader = body.getReader();
@@ -38,12 +52,22 @@ function readObjects(answer, take) {
 }
 
 function witness(old, object) {
-	const text = object.gone ? "was removed" :
-		old.state !== object.state ? `is ${object.state}` :
-		old.role !== object.role ? `is now ${object.role}` :
-		old.availability !== object.availability ? `was set to ${object.availability}` :
-		old.mode === "replicated" && old.desired !== object.desired && `was scaled to ${object.desired}`;
-	if (text) witnessed = [[now(), old, text, old.state !== object.state && tones[object.state]], ...witnessed.slice(0, 99)];
+	const text = object.gone
+		? "was removed"
+		: old.state !== object.state
+			? `is ${object.state}`
+			: old.role !== object.role
+				? `is now ${object.role}`
+				: old.availability !== object.availability
+					? `was set to ${object.availability}`
+					: old.mode === "replicated" &&
+						old.desired !== object.desired &&
+						`was scaled to ${object.desired}`;
+	if (text)
+		witnessed = [
+			[now(), old, text, old.state !== object.state && tones[object.state]],
+			...witnessed.slice(0, 99)
+		];
 }
 
 function store(into, object) {
@@ -55,12 +79,16 @@ function store(into, object) {
 	}
 	// A changed node has only its last report, and a new leader has only a few.
 	if (old?.load && object.load?.length < old.load.length + (into === swarm))
-		object.load = old.reports === object.reports ? old.load : [...old.load.slice(-119), object.load.at(-1)];
+		object.load =
+			old.reports === object.reports
+				? old.load
+				: [...old.load.slice(-119), object.load.at(-1)];
 	object.gone ? into[object.type].delete(object.id) : into[object.type].set(object.id, object);
 }
 
 async function readView(query) {
-	const next = emptySwarm(), isFirst = !health;
+	const next = emptySwarm(),
+		isFirst = !health;
 	let watchdog;
 	// The manager sends something every five seconds.
 	const expect = () => {
@@ -70,15 +98,19 @@ async function readView(query) {
 	stream = new AbortController();
 	expect();
 	try {
-		await readObjects(await request(`swarm/view?follow=1&tasks=1${query}`, {signal: stream.signal}), objects => {
-			expect();
-			for (const object of objects) object.type === "ready" ? next.isWhole = true : store(next, object);
-			if (next.isWhole || isFirst && health && swarm !== next) {
-				swarm = next;
-				trouble = "";
-				render();
+		await readObjects(
+			await request(`swarm/view?follow=1&tasks=1${query}`, {signal: stream.signal}),
+			objects => {
+				expect();
+				for (const object of objects)
+					object.type === "ready" ? (next.isWhole = true) : store(next, object);
+				if (next.isWhole || (isFirst && health && swarm !== next)) {
+					swarm = next;
+					trouble = "";
+					render();
+				}
 			}
-		});
+		);
 	} finally {
 		clearTimeout(watchdog);
 	}
@@ -89,9 +121,13 @@ async function enter() {
 	if (link) history.replaceState(null, "", "#/");
 	login = await (await post("session")).json();
 	if (!link) return;
-	await request("login", {method: "POST", headers: {"X-Key": localStorage.secret, "X-Link": link}}).catch(error => toast(error.message));
+	await request("login", {
+		method: "POST",
+		headers: {"X-Key": localStorage.secret, "X-Link": link}
+	}).catch(error => toast(error.message));
 	// This manager may learn of the session a moment after the leader.
-	for (let tries = 0; tries < 5 && !(login = await (await post("session")).json()); tries++) await sleep(100);
+	for (let tries = 0; tries < 5 && !(login = await (await post("session")).json()); tries++)
+		await sleep(100);
 }
 
 // A hidden tab has no stream: a browser opens only six connections to a host, for all its tabs.
@@ -100,12 +136,17 @@ async function follow() {
 		if (document.hidden && health) continue;
 		try {
 			await enter();
-			if (login) await readView("").catch(error => {
-				if (error.status !== 503) throw error;
-				return readView("&stale");
-			});
+			if (login)
+				await readView("").catch(error => {
+					if (error.status !== 503) throw error;
+					return readView("&stale");
+				});
 		} catch (error) {
-			trouble = error.status ? error.message : document.hidden ? "" : "The manager does not answer";
+			trouble = error.status
+				? error.message
+				: document.hidden
+					? ""
+					: "The manager does not answer";
 		}
 		render();
 	}

@@ -1,95 +1,327 @@
 // The views, by the parts of the address: #/services, #/services/ID. This file starts the page.
 
-let hasShell = false, isRenderDue;
+let hasShell = false,
+	isRenderDue;
 
-const title = (object, badges, ...acts) => h("", h("small", object.type), h(".row", h("h1", nameOf(object)), badges, h(".row.push", acts)));
+const title = (object, badges, ...acts) =>
+	h(
+		"",
+		h("small", object.type),
+		h(".row", h("h1", nameOf(object)), badges, h(".row.push", acts))
+	);
 const usersOf = object => sorted("service").filter(s => s.uses.includes(object.id));
-const traits = network => ["ingress", "encrypted", "internal", "attachable"].map(name => network[name] > 0 && badge(name, "info"));
-const objectTable = (type, columns) => table(sorted(type).filter(o => matches(o.name, o.subnet)),
-	{Name: link, ...columns, "Used by": o => usersOf(o).map(link), Created: o => ago(o.created)});
-const payloadView = (object, ...content) => [title(object, traits(object)),
+const traits = network =>
+	["ingress", "encrypted", "internal", "attachable"].map(
+		name => network[name] > 0 && badge(name, "info")
+	);
+const objectTable = (type, columns) =>
+	table(
+		sorted(type).filter(o => matches(o.name, o.subnet)),
+		{Name: link, ...columns, "Used by": o => usersOf(o).map(link), Created: o => ago(o.created)}
+	);
+const payloadView = (object, ...content) => [
+	title(object, traits(object)),
 	facts({ID: h("code", object.id), Subnet: object.subnet, Created: ago(object.created)}),
-	content, section("Used by", serviceTable(usersOf(object)))];
+	content,
+	section("Used by", serviceTable(usersOf(object)))
+];
 
 function healthBanner() {
 	const rank = p => ["critical", "warning", "notice"].indexOf(p.severity);
 	const alerts = health.problems.filter(p => rank(p) < 2).length;
-	return h(`.card.banner.${health.status}`,
-		h(".row", h(`h1.mark.${health.status}`, {"aria-live": "polite"}, alerts ? count(alerts, "problem") : health.problems.length ? "No alerts" : "All is well"),
-			h("span", `${health.summary}, ${count(all("service").reduce((sum, s) => sum + s.running, 0), "running task")}`)),
-		h("ul", health.problems.sort((a, b) => rank(a) - rank(b)).slice(0, rowsMax / 10).map(p => {
-			const object = swarm.node.get(p.object) ?? swarm.service.get(p.object);
-			return h("li", badge(p.severity, p.severity), h("a", {href: object ? hrefOf(object) : "#/nodes"}, p.text));
-		}), health.problems.length > rowsMax / 10 && h("li", h("button", {onclick: () => render(rowsMax *= 4)}, "Show more"))));
+	const tone = !alerts && health.problems.length ? "notice" : health.status;
+	return h(
+		`.card.banner.${tone}`,
+		h(
+			".row",
+			h(
+				`h1.mark.${tone}`,
+				{"aria-live": "polite"},
+				alerts
+					? count(alerts, "problem")
+					: health.problems.length
+						? count(health.problems.length, "notice")
+						: "All is well"
+			),
+			h(
+				"span",
+				`${health.summary}, ${count(
+					all("service").reduce((sum, s) => sum + s.running, 0),
+					"running task"
+				)}`
+			)
+		),
+		h(
+			"ul",
+			health.problems
+				.sort((a, b) => rank(a) - rank(b) || collator.compare(a.text, b.text))
+				.slice(0, rowsMax / 10)
+				.map(p => {
+					const object = swarm.node.get(p.object) ?? swarm.service.get(p.object);
+					return h(
+						"li",
+						badge(p.severity, p.severity),
+						h("a", {href: object ? hrefOf(object) : "#/nodes"}, p.text)
+					);
+				}),
+			health.problems.length > rowsMax / 10 &&
+				h("li", h("button", {onclick: showMore}, "Show more"))
+		)
+	);
 }
 
 const lists = {
-	Overview: () => [healthBanner(), section("Nodes", nodeCards(12)),
-		h(".split", section("Services", serviceTable(sorted("service"))), section("Recent events", eventList(9)))],
+	Overview: () => [
+		healthBanner(),
+		section("Nodes", nodeCards(12)),
+		h(
+			".split",
+			section("Services", serviceTable(sorted("service"))),
+			section("Recent events", eventList(9))
+		)
+	],
 	Nodes: () => section(count(swarm.node.size, "node"), nodeCards(Infinity)),
 	Services: () => serviceTable(sorted("service")),
 	Stacks() {
-		const stacks = [...groups(sorted("service").filter(s => matches(s.name, stackOf(s))), stackOf)].sort((a, b) => !a[0] - !b[0]);
-		return stacks.length ? stacks.map(([name, services]) => section(name ?? "Without a stack", graph(services))) : empty();
+		const stacks = [
+			...groups(
+				sorted("service").filter(s => matches(s.name, stackOf(s))),
+				stackOf
+			)
+		].sort((a, b) => !a[0] - !b[0]);
+		return stacks.length
+			? stacks.map(([name, services]) => section(name ?? "Without a stack", graph(services)))
+			: empty();
 	},
 	Networks: () => objectTable("network", {Subnet: n => [h("code", n.subnet), traits(n)]}),
 	Secrets: () => objectTable("secret"),
 	Configs: () => objectTable("config"),
-	Events: () => eventList(rowsMax),
+	Events: () => eventList(rowsMax)
 };
 
 const details = {
 	service(s) {
 		const tasks = all("task").filter(t => t.service === s.id);
-		return [title(s, replicas(s),
-			s.mode === "replicated" && !s.labels["swarmbox.autoscale"] &&
-				act(s, "Scale", "scale", "Replicas", h("input", {type: "number", min: 0, max: 10000, required: true, value: s.desired})),
-			isJob(s) ? act(s, "Run", "restart", "The job runs now, and replaces a run that has not ended.") :
-				act(s, "Restart", "restart", "A rolling update replaces all tasks."),
-			s.previous > 0 && act(s, "Roll back", "rollback", "The service returns to its settings before the last change.")),
-		facts({Image: h("code", s.image), Stack: stackOf(s), Mode: s.mode, Ports: ports(s), Uses: usedBy(s).map(link), Changed: ago(s.changed), Labels: labelsOf(s)}),
-		section("Roll-out", timeLine(s, tasks)), section("Tasks", taskTable(tasks)), logs(s, tasks)];
+		return [
+			title(
+				s,
+				replicas(s),
+				s.mode === "replicated" &&
+					!s.labels["swarmbox.autoscale"] &&
+					act(
+						s,
+						"Scale",
+						"scale",
+						"Replicas",
+						h("input", {
+							type: "number",
+							min: 0,
+							max: 10000,
+							required: true,
+							value: s.desired
+						})
+					),
+				isJob(s)
+					? act(
+							s,
+							"Run",
+							"restart",
+							"The job runs now, and replaces a run that has not ended."
+						)
+					: act(s, "Restart", "restart", "A rolling update replaces all tasks."),
+				s.previous > 0 &&
+					act(
+						s,
+						"Roll back",
+						"rollback",
+						"The service returns to its settings before the last change."
+					)
+			),
+			facts({
+				Image: h("code", s.image),
+				Stack: stackOf(s),
+				Mode: s.mode,
+				Ports: ports(s),
+				Uses: usedBy(s).map(link),
+				Changed: ago(s.changed),
+				Labels: labelsOf(s)
+			}),
+			section("Roll-out", timeLine(s, tasks)),
+			section("Tasks", taskTable(tasks)),
+			logs(s, tasks)
+		];
 	},
-	task: t => [title(t, badge(stateOf(t)), login.role === "operator" && (hasShell || stateOf(t) === "running") &&
-			h("button", {onclick: () => render(hasShell = !hasShell)}, hasShell ? "Close the shell" : "Open a shell")),
-		h(".stack", t.error && h("pre.card.banner.bad", t.error),
-			facts({Service: link(serviceOf(t)), Node: link(nodeOf(t)), Image: h("code", t.image), Created: ago(t.created),
-				Started: ago(t.started), ID: h("code", t.id)})),
-		hasShell ? shell(t) : (t.started > 0 || t.state === "failed") && logs(t, [t])],
-	node: n => [title(n, nodeBadges(n),
-			n.availability !== "active" && act(n, "Activate", "active", "The node may get tasks again."),
-			n.availability !== "drain" && act(n, "Drain", "drain", "The node's tasks move to other nodes.")),
-		facts({Role: n.role, Address: n.address, Engine: n.engine, CPUs: n.cpus, Memory: n.load && size(n.memory),
-			Disk: n.load && size(n.disk), Joined: ago(n.created), Message: n.message, Labels: labelsOf(n)}),
-		n.load && section(`Load in the last ${count(Math.ceil(n.load.length / 12), "minute").replace(/^1 /, "")}`, h(".card.large", loadLines(n))),
-		section("Tasks", taskTable(all("task").filter(t => t.node === n.id)))],
+	task: t => [
+		title(
+			t,
+			badge(stateOf(t)),
+			login.role === "operator" &&
+				(hasShell || stateOf(t) === "running") &&
+				h(
+					"button",
+					{
+						onclick: () => {
+							hasShell = !hasShell;
+							render();
+						}
+					},
+					hasShell ? "Close the shell" : "Open a shell"
+				)
+		),
+		h(
+			".stack",
+			t.error && h("pre.card.banner.bad", t.error),
+			facts({
+				Service: link(serviceOf(t)),
+				Node: link(nodeOf(t)),
+				Image: h("code", t.image),
+				Created: ago(t.created),
+				Started: ago(t.started),
+				ID: h("code", t.id)
+			})
+		),
+		hasShell ? shell(t) : (t.started > 0 || t.state === "failed") && logs(t, [t])
+	],
+	node: n => [
+		title(
+			n,
+			nodeBadges(n),
+			n.availability !== "active" &&
+				act(n, "Activate", "active", "The node may get tasks again."),
+			n.availability !== "drain" &&
+				act(n, "Drain", "drain", "The node's tasks move to other nodes.")
+		),
+		facts({
+			Role: n.role,
+			Address: n.address,
+			Engine: n.engine,
+			CPUs: n.cpus,
+			Memory: n.load && size(n.memory),
+			Disk: n.load && size(n.disk),
+			Joined: ago(n.created),
+			Message: n.message,
+			Labels: labelsOf(n)
+		}),
+		n.load &&
+			section(
+				`Load in the last ${count(Math.ceil(n.load.length / 12), "minute").replace(/^1 /, "")}`,
+				h(".card.large", loadLines(n))
+			),
+		section("Tasks", taskTable(all("task").filter(t => t.node === n.id)))
+	],
 	network: payloadView,
 	secret: payloadView,
-	config: c => payloadView(c, login.role === "operator" && section("Content", h("pre.card", {key: c.id, mount: element =>
-		request(`configs/${c.id}`).then(answer => answer.json()).then(({Spec}) =>
-			element.textContent = new TextDecoder().decode(Uint8Array.from(atob(Spec.Data), c => c.charCodeAt())), error => toast(error.message))}))),
+	config: c =>
+		payloadView(
+			c,
+			login.role === "operator" &&
+				section(
+					"Content",
+					h("pre.card", {
+						key: c.id,
+						mount: element =>
+							request(`configs/${c.id}`)
+								.then(answer => answer.json())
+								.then(
+									({Spec}) =>
+										(element.textContent = new TextDecoder().decode(
+											fromBase64(Spec.Data)
+										)),
+									error => toast(error.message)
+								)
+					})
+				)
+		)
 };
 
 const brand = () => h("b.row", h("img", {src: $("link").href, alt: "", width: 22}), "swarmbox");
 
 function page() {
-	if (!login || !health) return (login === null || trouble) && h("main.card.login", brand(), h(".stack", login !== null ? h("h1", trouble) :
-		[h("h1", "Log in"), "Run this on a manager, and open the link that it prints:", h("pre.screen", "swarmbox web"),
-			h("small", "A link works once, within five minutes.")]));
-	const [, place, id] = location.hash.split("/"), type = place?.slice(0, -1);
-	const current = Object.keys(lists).find(name => name.toLowerCase() === place) ?? (id ? "Services" : "Overview");
+	if (!login || !health)
+		return (
+			(login === null || trouble) &&
+			h(
+				"main.card.login",
+				brand(),
+				h(
+					".stack",
+					login !== null
+						? h("h1", trouble)
+						: [
+								h("h1", "Log in"),
+								"Run this on a manager, and open the link that it prints:",
+								h("pre.screen", "swarmbox web"),
+								h("small", "A link works once, within five minutes.")
+							]
+				)
+			)
+		);
+	const [, place, id] = location.hash.split("/"),
+		type = place?.slice(0, -1);
+	const current =
+		Object.keys(lists).find(name => name.toLowerCase() === place) ??
+		(id ? "Services" : "Overview");
 	const object = Object.hasOwn(details, type) && swarm[type].get(id);
 	document.title = `${health.status === "ok" ? "" : "(!) "}${object ? nameOf(object) : current} · swarmbox`;
-	return [h("header", brand(),
-		h("nav", Object.keys(lists).map((name, i) =>
-			h("a", {href: `#/${name.toLowerCase()}`, title: `Key: ${i + 1}`, "aria-current": name === current && "page"}, name))),
-		h("input", {type: "search", placeholder: "Filter  /", "aria-label": "Filter", value: filter,
-			oninput: event => render(filter = event.target.value)}),
-		h("small", `${login.name} · ${login.role}`),
-		h("button", {onclick: () => post("logout").then(() => render(login = null), error => toast(error.message))}, "Log out")),
-	h("main", {tabindex: -1, "aria-busy": !swarm.isWhole},
-		h("p.card.banner.bad", {role: "alert", hidden: !trouble}, trouble && `${trouble}. This page may be out of date, and keeps trying.`),
-		object ? details[type](object) : id ? h("h1", "This no longer exists.") : [current !== "Overview" && h("h1", current), lists[current]()])];
+	return [
+		h(
+			"header",
+			brand(),
+			h(
+				"nav",
+				Object.keys(lists).map((name, i) =>
+					h(
+						"a",
+						{
+							href: `#/${name.toLowerCase()}`,
+							title: `Key: ${i + 1}`,
+							"aria-current": name === current && "page"
+						},
+						name
+					)
+				)
+			),
+			h("input", {
+				type: "search",
+				placeholder: "Filter  /",
+				"aria-label": "Filter",
+				value: filter,
+				oninput: event => {
+					filter = event.target.value;
+					render();
+				}
+			}),
+			h("small", `${login.name} · ${login.role}`),
+			h(
+				"button",
+				{
+					onclick: () =>
+						post("logout").then(
+							() => {
+								login = null;
+								render();
+							},
+							error => toast(error.message)
+						)
+				},
+				"Log out"
+			)
+		),
+		h(
+			"main",
+			{tabindex: -1, "aria-busy": !swarm.isWhole},
+			h(
+				"p.card.banner.bad",
+				{role: "alert", hidden: !trouble},
+				trouble && `${trouble}. This page may be out of date, and keeps trying.`
+			),
+			object
+				? details[type](object)
+				: id
+					? h("h1", "This no longer exists.")
+					: [current !== "Overview" && h("h1", current), lists[current]()]
+		)
+	];
 }
 
 function draw() {
@@ -112,8 +344,17 @@ onhashchange = () => {
 };
 
 onkeydown = event => {
-	if (event.target.closest("input, textarea, dialog") || event.ctrlKey || event.metaKey || event.altKey) return;
-	if (event.key === "/") $("header input")?.focus(event.preventDefault());
+	if (
+		event.target.closest("input, textarea, dialog") ||
+		event.ctrlKey ||
+		event.metaKey ||
+		event.altKey
+	)
+		return;
+	if (event.key === "/") {
+		event.preventDefault();
+		$("header input")?.focus();
+	}
 	if (event.key > 0) $("nav")?.children[event.key - 1]?.click();
 };
 
