@@ -20,13 +20,9 @@ sb 1 web token prometheus >token
 	cat <<-END
 		- job_name: swarm_sd
 		  dockerswarm_sd_configs: [{host: "unix:///run/swarmbox/docker.sock", role: tasks}]
-		- job_name: consul_sd
-		  consul_sd_configs:
-		  - {server: "127.0.0.1:2378", scheme: https, token: "$(cat token)", tags: [team=storefront],
-		     refresh_interval: 1s, tls_config: {ca_file: swarm.pem}}
 	END
 } >prometheus.yml
-check "the configuration is valid" promtool check config prometheus.yml
+check "the configuration is valid" promtool check config prometheus.yml || lab_end
 x 1 prometheus --config.file=prometheus.yml --storage.tsdb.path=/run/prometheus >log 2>&1 & disown
 
 query() { x 1 promtool query instant http://127.0.0.1:9090 "$1"; }
@@ -34,11 +30,10 @@ lint() { x 1 curl -fsS "http://127.0.0.1:2375/nodes/$1/metrics" >metrics && prom
 service=container_label_com_docker_swarm_service_name
 node='* on(instance) group_left(node_name) node_meta'
 while read -r expression; do
-	check "$expression" eventually 40 has '=> [0-9]' query "$expression"
+	check "$expression" eventually 25 has '=> [0-9]' query "$expression"
 done <<END
 sum(up{job="swarmbox"}) == 3
 count(up{job="swarm_sd"}) >= 4
-count(up{job="consul_sd"}) == 4
 sum((node_time_seconds - node_boot_time_seconds) $node) > 0
 100 - avg(irate(node_cpu_seconds_total{mode="idle"}[1m]) $node * 100) by (node_name)
 sum((node_memory_MemAvailable_bytes / node_memory_MemTotal_bytes) $node) > 0
@@ -64,7 +59,5 @@ histogram_quantile(0.9, swarm_raft_transaction_latency_seconds_bucket) > 0
 histogram_quantile(0.9, swarm_raft_disk_latency_seconds_bucket) > 0
 count({__name__=~"swarmbox_lb_.*_total"} > 0)
 END
-check "a service grows" sb 1 service scale -d shop_web=5
-check "  and Consul's discovery follows" eventually 40 has '=> 5' query 'count(up{job="consul_sd"})'
 for i in 1 2 3; do check "promtool finds nothing in the metrics of host $i" is "" lint h$i; done
 lab_end

@@ -189,31 +189,36 @@ const parts = {
 
 	// The tasks wait for a node, because the lab cannot run so many containers.
 	async large() {
+		await page.goto("about:blank");
+		lab("x", 2, "sh", "-c", `for i in $(seq 100); do ${swarmbox} service create -d --no-resolve-image --name s$i --replicas 100 --constraint node.hostname==h9 lab/box; done`);
+		await sleep(3000);
+		const times = [];
+		await page.addInitScript(`new MutationObserver(() => document.querySelector(".nodes .task") && !document.querySelector("[aria-busy]") &&
+			(window.opened ??= performance.now())).observe(document, {childList: true, subtree: true, attributes: true})`);
+		for (let i = 0; i < 7; i++) {
+			await page.goto(site);
+			await sleep(1000);
+			await page.locator("main:not([aria-busy])").waitFor();
+			times.push(Math.round(await page.evaluate("opened")));
+		}
+		console.log(`10,000 tasks open in ${times.sort((a, b) => a - b).join(", ")} ms`);
+		await look("large");
+	},
+
+	async crowd() {
 		const cost = () => [1, 2, 3].map(host => lab("x", host, "sh", "-c", `cd /proc/${daemon(host)}; cut -d' ' -f1 schedstat; grep RssAnon status`).match(/\d+/g));
 		const measure = async () => {
 			const before = cost(), from = Date.now();
 			await sleep(15000);
 			return cost().map(([ns, kb], i) => [(ns - before[i][0]) / (Date.now() - from) / 1e4, kb]);
 		};
-		await page.goto("about:blank");
-		lab("x", 2, "sh", "-c", `for i in $(seq 100); do ${swarmbox} service create -d --name s$i --replicas 100 --constraint node.hostname==h9 lab/box; done`);
-		await sleep(10000);
-		const idle = await measure(), times = [];
-		await page.addInitScript(`new MutationObserver(() => document.querySelector(".nodes .task") && !document.querySelector("[aria-busy]") &&
-			(window.opened ??= performance.now())).observe(document, {childList: true, subtree: true, attributes: true})`);
-		for (let i = 0; i < 7; i++) {
-			await page.goto(site);
-			await sleep(2000);
-			await page.locator("main:not([aria-busy])").waitFor();
-			times.push(Math.round(await page.evaluate("opened")));
-		}
-		await look("large");
-		for (let i = 1; i < 10; i++) {
+		await page.context().close();
+		const idle = await measure();
+		for (let i = 0; i < 10; i++) {
 			await open(sb("web"));
-			await see("shop_web");
+			await page.locator("main:not([aria-busy])").waitFor();
 		}
 		const extra = (await measure()).map(([cpu, kb], i) => [cpu - idle[i][0], kb - idle[i][1]]);
-		console.log(`10,000 tasks open in ${times.sort((a, b) => a - b).join(", ")} ms`);
 		console.log(`ten browsers at h2 cost ${extra.map(([cpu, kb], i) => `h${i + 1} ${cpu.toFixed(2)} % and ${kb} KB`).join(", ")}`);
 		assert(extra.every(([cpu, kb]) => cpu < 1 && kb < 2048));
 	},
@@ -223,7 +228,7 @@ const parts = {
 	browser = await chromium.launch({executablePath: "/usr/bin/chromium", args: ["--disable-gpu", "--no-proxy-server"]});
 	try {
 		await open(sb("web"));
-		await see("All is well");
+		await see(/\d running tasks/);
 		await parts[part]();
 	} catch (error) {
 		errors.push(error.stack);
