@@ -79,13 +79,8 @@ static int is_same_front(const struct foreign_rule *a, const struct foreign_rule
 static void note_left_out(const struct lb_settings *s, const char *exported, struct buf *out)
 {
 	for (const struct option *o = route_options + ROUTE_PROCESS_OPTIONS; o->name; o++) {
-		const void *value = (const char *)s + o->offset;
-		int is_given = o->kind == OPTION_FLAG ? 0 :
-			o->kind == OPTION_STRING ? *(const char *const *)value != NULL :
-			o->kind == OPTION_LIST ? ((const struct strings *)value)->count > 0 :
-			((const struct option_number *)value)->given;
-
-		if (is_given && !http_list_has(slice_of(exported), o->name) &&
+		if (o->kind != OPTION_FLAG && route_is_given(s, o) &&
+		    !http_list_has(slice_of(exported), o->name) &&
 		    !http_list_has(SLICE("name,mode,listen,listen-tls,backend,port,host,path,"
 					 "certificate,balance,weight,backend-limit"), o->name))
 			buf_printf(out, "\t# %s: \"%s\" is not exported\n", s->name, o->name);

@@ -1,5 +1,5 @@
 /*
- * The process that gets and renews automatic certificates. It is not part of lb, because it waits
+ * The process that gets and renews automatic certificates. lb does not do that, because it waits
  * for its answers and uses the swarm's API, and lb may do neither. It runs on every manager, but
  * only the leader's process orders.
  */

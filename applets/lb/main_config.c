@@ -65,8 +65,8 @@ static int read_route_file(struct lb_app *app, struct errmsg *msg)
 
 static int has_route_flags(const struct lb_settings *o)
 {
-	for (const char *byte = (const char *)&o->name; byte < (const char *)(o + 1); byte++)
-		if (*byte)
+	for (const struct option *row = route_options + ROUTE_PROCESS_OPTIONS; row->name; row++)
+		if (route_is_given(o, row))
 			return 1;
 	return 0;
 }

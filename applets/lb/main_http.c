@@ -16,7 +16,7 @@
 
 enum {
 	STEPS_MAX = 32,		/* of one connection in an iteration of the loop */
-	SENDS_MAX = 3,		/* backends that get one request: it may be what kills them */
+	SENDS_MAX = 2,		/* backends that get one request: it may be what kills them */
 	SPARES_MAX = 256,	/* freed exchanges kept, */
 	SPARE_BYTES = 2048,	/* each with a buffer of this size at most */
 	LOOK_MS = 250,		/* a waiting request looks this often whether its backend is down */
@@ -265,7 +265,7 @@ static int choose_backend(struct visitor *v)
 {
 	struct lb_exchange *x = v->exchange;
 	struct lb_pool *p = x->pool;
-	int may_pick = !p->waiting || p->waiting == x || x->tries || x->choice.cookie, err;
+	int may_pick = !p->waiting || p->waiting == x || x->tries, err;
 
 	x->choice.now_ms = visitor_now(v);
 	if (!x->tries)
@@ -288,6 +288,7 @@ static int choose_backend(struct visitor *v)
 		fail_exchange(v, LB_NO_ROOM);
 	} else {
 		pool_failed(p, x->backend, x->choice.now_ms);
+		pool_close(x->backend);
 		x->backend = NULL;
 		x->failure = LB_UNREACHABLE;
 	}
@@ -300,17 +301,21 @@ static void fail_try(struct visitor *v, enum lb_reason reason)
 	struct lb_exchange *x = v->exchange;
 	struct lb_upstream *u = x->upstream;
 	struct lb_backend *b = x->backend;
+	uint64_t now_ms = visitor_now(v);
 	/* A server may close an unused connection at any time (RFC 9112 9.3.1). */
-	int is_fault = !x->status && !(u->used_ms && reason == LB_BACKEND_GONE);
-	int is_over = x->status || (u->wire.has_sent && (!x->is_repeatable ||
-		reason == LB_BAD_RESPONSE || (is_fault && ++x->sends == SENDS_MAX)));
+	int is_stale = u->used_ms && reason == LB_BACKEND_GONE && !x->status;
+	/* If the backend answers others, then only this request is slow. */
+	int hangs = reason == LB_SLOW_BACKEND && !x->status && !x->sends &&
+		    (b->down || b->answered_ms < (v->since_ms + now_ms) / 2);
+	int is_over = u->wire.has_sent && (!x->is_repeatable ||
+		(reason != LB_BACKEND_GONE && !hangs) || (!is_stale && ++x->sends == SENDS_MAX));
 
 	x->failure = u->wire.has_sent ? reason : LB_UNREACHABLE;
-	if (is_fault) {
-		b->open++;	/* the exchange still has its own count */
-		pool_failed(x->pool, b, visitor_now(v));
-	}
-	if (is_over) {
+	if (hangs || (!u->wire.has_sent && !is_stale))
+		pool_failed(x->pool, b, now_ms);
+	else if (!is_stale)
+		pool_answered(x->pool, b, 0, now_ms);
+	if (is_over || x->status) {
 		fail_exchange(v, reason);
 		return;
 	}
@@ -510,8 +515,8 @@ static enum lb_reason prepare_request(struct visitor *v, const struct lb_asked *
 		x->id[i] = "0123456789abcdef"[x->choice.random >> 4 * i & 15];
 	x->is_upgrade = (uint8_t)rewrite_is_upgrade(head);
 	x->is_repeatable = (uint8_t)rewrite_is_idempotent(head->method);
-	/* Some servers take an unexpected body for the next request. They expect a body with
-	 * POST, PUT, PATCH and PROPFIND. */
+	/* Some servers take an unexpected body for the next request. The methods that usually
+	 * have a body begin with P. */
 	x->is_reusable = a->authority.len && (x->up.is_done || head->method.data[0] == 'P');
 	v->idle_ms = (uint32_t)route->set.idle_timeout.value;
 	rewrite_request(a, route, &v->from, x->id, &x->request);

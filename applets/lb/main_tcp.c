@@ -92,6 +92,7 @@ static void backend_failed(struct lb_connection *c)
 
 	loop_close(l, &c->relay.side[BACKEND].watch);
 	pool_failed(c->pool, c->backend, loop_now_ms(l));
+	pool_close(c->backend);
 	try_backend(c);
 }
 
@@ -177,6 +178,7 @@ static void try_backend(struct lb_connection *c)
 			return;
 		}
 		pool_failed(c->pool, b, loop_now_ms(l));
+		pool_close(b);
 	}
 }
 

@@ -57,6 +57,7 @@ static void end_flow(struct lb_flow *f)
 static void flow_failed(struct lb_flow *f)
 {
 	pool_failed(f->from->port->pool, f->backend, loop_now_ms(&f->from->app->loop));
+	pool_close(f->backend);
 	forget_flow(f);
 }
 

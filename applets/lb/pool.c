@@ -9,7 +9,7 @@
 enum {
 	/* The bits of a rank, above the place of the zone. The lowest rank wins. */
 	RANK_BACKUP = 1 << 4, RANK_ELSEWHERE = 1 << 5, RANK_NO_COOKIE = 1 << 6, RANK_FULL = 1 << 7,
-	RANK_ASIDE = 1 << 8, RANK_DOWN = 1 << 9,
+	RANK_EJECTED = 1 << 8, RANK_DOWN = 1 << 9,
 	STRIDE = 1 << 30,
 	SLOW_STEPS = 16,	/* a slow start begins with one of so many parts of the weight */
 };
@@ -124,7 +124,7 @@ static void share_health(struct lb_pool *p, const struct lb_backend *from)
 			continue;
 		b->failures = from->failures;
 		b->trial = from->trial;
-		b->aside_until_ms = from->aside_until_ms;
+		b->ejected_until_ms = from->ejected_until_ms;
 		b->failed_at = from->failed_at;
 	}
 }
@@ -167,8 +167,8 @@ static uint64_t rank_backend(const struct lb_pool *p, const struct lb_backend *b
 		place++;
 	return place | (b->backup ? RANK_BACKUP : 0) | (b->id != r->cookie ? RANK_NO_COOKIE : 0) |
 	       (r->passes && b->elsewhere ? RANK_ELSEWHERE : 0) |
-	       (limit && b->open >= limit && b->id != r->cookie ? RANK_FULL : 0) |
-	       (b->aside_until_ms > r->now_ms ? RANK_ASIDE : 0) | (b->down ? RANK_DOWN : 0);
+	       (limit && b->open >= limit ? RANK_FULL : 0) |
+	       (b->ejected_until_ms > r->now_ms ? RANK_EJECTED : 0) | (b->down ? RANK_DOWN : 0);
 }
 
 static int is_better_bid(const struct bid *a, const struct bid *b)
@@ -204,8 +204,8 @@ static void collect_bids(struct lb_pool *p, struct lb_request *r, struct bid bes
 		r->others |= !is_same_way(b, first);
 		bid.rank = rank_backend(p, b, r, network);
 		bid.due = b->due > p->clock ? b->due : p->clock;
-		if (bid.rank & RANK_ASIDE)
-			bid.cost = b->aside_until_ms;
+		if (bid.rank & RANK_EJECTED)
+			bid.cost = b->ejected_until_ms;
 		else if (method == LB_LEAST)
 			bid.cost = b->open * stride;
 		else if (method != LB_ROUND_ROBIN)
@@ -246,9 +246,9 @@ struct lb_backend *pool_pick(struct lb_pool *p, struct lb_request *r)
 		p->clock = won->due;
 		b->due = won->due + stride_of(p, b, r->now_ms);
 	}
-	if (b->failures > 0 && b->aside_until_ms <= r->now_ms) {
+	if (b->failures > 0 && b->ejected_until_ms <= r->now_ms) {
 		b->trial = 1;
-		b->aside_until_ms = r->now_ms + LB_TRIAL_MS;
+		b->ejected_until_ms = r->now_ms + LB_TRIAL_MS;
 		share_health(p, b);
 	}
 	b->open++;
@@ -265,20 +265,19 @@ void pool_succeeded(struct lb_pool *p, struct lb_backend *b)
 		return;
 	b->failures = 0;
 	b->trial = 0;
-	b->aside_until_ms = b->up_ms = 0;
+	b->ejected_until_ms = b->up_ms = 0;
 	share_health(p, b);
 }
 
-static void set_backend_aside(struct lb_backend *b, uint64_t now_ms)
+static void eject_backend(struct lb_backend *b, uint64_t now_ms)
 {
-	uint64_t aside_ms = (uint64_t)LB_ASIDE_MS << b->failures;
+	uint64_t eject_ms = (uint64_t)LB_EJECT_MS << b->failures;
 
-	b->errors++;
 	/* Several requests that began while the backend worked may fail together: count one
 	 * failure. */
 	if (b->failures && !b->trial)
 		return;
-	b->aside_until_ms = now_ms + (aside_ms < LB_ASIDE_MAX_MS ? aside_ms : LB_ASIDE_MAX_MS);
+	b->ejected_until_ms = now_ms + (eject_ms < LB_EJECT_MAX_MS ? eject_ms : LB_EJECT_MAX_MS);
 	b->trial = 0;
 	if (b->failures < LB_DOUBLINGS)
 		b->failures++;
@@ -286,18 +285,21 @@ static void set_backend_aside(struct lb_backend *b, uint64_t now_ms)
 
 void pool_answered(struct lb_pool *p, struct lb_backend *b, int status, uint64_t now_ms)
 {
-	if (status < 502 || status > 504)
+	b->answered_ms = status ? now_ms : b->answered_ms;
+	b->errors += !status;
+	b->failed_at = status ? b->failed_at : ++p->failures;
+	if (status && (status < 502 || status > 504))
 		pool_succeeded(p, b);
 	else if (b->failures || ++b->bad_answers == LB_BAD_ANSWERS)
-		set_backend_aside(b, now_ms);
+		eject_backend(b, now_ms);
 }
 
 void pool_failed(struct lb_pool *p, struct lb_backend *b, uint64_t now_ms)
 {
-	set_backend_aside(b, now_ms);
+	eject_backend(b, now_ms);
 	b->failed_at = ++p->failures;
+	b->errors++;
 	share_health(p, b);
-	pool_close(b);
 }
 
 void pool_close(struct lb_backend *b)
@@ -320,6 +322,6 @@ int pool_checked(struct lb_backend *b, int is_good)
 		return 0;
 	b->other_checks = 0;
 	b->down = !is_good;
-	b->aside_until_ms = b->up_ms = 0;
+	b->ejected_until_ms = b->up_ms = 0;
 	return 1;
 }

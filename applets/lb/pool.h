@@ -4,22 +4,22 @@
  * of the client's cookie, backends that are no backups, the nearest zone. The route's `balance`
  * decides among the rest. If no backend is healthy, all are tried: trying costs less than refusing.
  *
- * After a failure a backend is avoided for LB_ASIDE_MS, and after each further failure twice as
- * long, up to LB_ASIDE_MAX_MS; then one request tests it.
+ * After a failure a backend is ejected for LB_EJECT_MS, and after each further failure twice as
+ * long, up to LB_EJECT_MAX_MS; then one request tests it.
  */
 #ifndef SB_APPLETS_LB_POOL_H
 #define SB_APPLETS_LB_POOL_H
 #include "applets/spec/route.h"
 
 enum {
-	LB_ASIDE_MS = 1000,
-	LB_ASIDE_MAX_MS = 30000,
-	LB_DOUBLINGS = 5,	/* doublings of LB_ASIDE_MS until the maximum is exceeded */
+	LB_EJECT_MS = 1000,
+	LB_EJECT_MAX_MS = 30000,
+	LB_DOUBLINGS = 5,	/* doublings of LB_EJECT_MS until the maximum is exceeded */
 	LB_TRIAL_MS = 2000,	/* time limit for a test: that of a connect */
 	LB_TASK_MAX = 64,	/* length of a task id (ID_LEN) with its NUL, rounded up */
 	LB_PASSES_MAX = 2,	/* how often a connection is forwarded from lb to lb */
 	LB_CHECKS = 2,		/* equal results of checks in a row that change a backend's state */
-	LB_BAD_ANSWERS = 5,	/* responses with status 502 to 504 in a row that are a failure */
+	LB_BAD_ANSWERS = 5,	/* responses in a row, broken or 502 to 504, that are a failure */
 };
 
 struct lb_member;
@@ -39,8 +39,9 @@ struct lb_backend {
 	uint32_t open;			/* requests or connections, including those being opened */
 	uint32_t holds;			/* the caller's other references: see pool_let_go */
 	uint64_t id;			/* its cookie: the same at every lb, and never 0 */
-	uint64_t aside_until_ms;
+	uint64_t ejected_until_ms;
 	uint64_t failed_at;		/* value of the pool's `failures` at its last failure */
+	uint64_t answered_ms;		/* time of its last response */
 	uint64_t up_ms;			/* when its slow start began; 0: with the next choice */
 	uint64_t due;			/* its next turn, on the pool's clock */
 	uint64_t requests, errors;	/* totals */
@@ -89,9 +90,10 @@ void pool_set(struct lb_pool *p, const struct lb_target *targets, uint32_t count
 struct lb_backend *pool_pick(struct lb_pool *p, struct lb_request *r);
 /* Notes that b works. */
 void pool_succeeded(struct lb_pool *p, struct lb_backend *b);
-/* Notes the status of b's response. */
+/* Notes the status of b's response; 0: the response is missing or broken, which may be the
+ * request's fault. */
 void pool_answered(struct lb_pool *p, struct lb_backend *b, int status, uint64_t now_ms);
-/* Notes that a request to b has failed and ended; may free b. */
+/* Notes that b is unreachable or silent, and ejects it. The request stays open. */
 void pool_failed(struct lb_pool *p, struct lb_backend *b, uint64_t now_ms);
 /* Notes that a request to b has ended; may free b. */
 void pool_close(struct lb_backend *b);

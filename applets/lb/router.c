@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include "applets/spec/labelled.h"
 #include "base/mem.h"
+#include "http/url.h"
 
 struct host_entry {
 	struct lb_pool *pool;
@@ -26,6 +27,17 @@ void router_done(struct lb_router *r)
 	router_settle(r);
 }
 
+/* Counts the settings that concern a whole pool; a certificate outweighs all others. */
+static int count_pool_settings(const struct lb_settings *s)
+{
+	int n = s->certificate.count ? 100 : 0;
+
+	for (const struct option *o = route_options; o->name; o++)
+		n += route_is_given(s, o) &&
+		     !http_list_has(SLICE("mode,backend,port,weight,backup"), o->name);
+	return n;
+}
+
 /* Gives the pool the settings and the backends of its members. */
 static void refill_pool(struct lb_pool *p)
 {
@@ -35,7 +47,7 @@ static void refill_pool(struct lb_pool *p)
 	p->route = p->members ? p->members->route : &route_default;
 	for (struct lb_member *m = p->members; m; m = m->next) {
 		n += m->route->target_count;
-		if (m->route->set.certificate.count && !p->route->set.certificate.count)
+		if (count_pool_settings(&m->route->set) > count_pool_settings(&p->route->set))
 			p->route = m->route;
 	}
 	all = mem_new(n * sizeof(*all));
@@ -216,19 +228,40 @@ static int has_route_header(const struct http_head *head, struct slice value)
 	return 0;
 }
 
-/* Returns the length of the longest prefix that ends at a segment's end in the path, or -1. */
+/* Removes a path's next character, as servers read it: "%61" is "a", "//" and "/./" are "/".
+ * Returns '/' at the end. */
+static int cut_path_char(struct slice *path)
+{
+	const char *at = path->data;
+	int c = path->len ? (uint8_t)*at : '/';
+	size_t n = path->len > 0;
+
+	if (c == '%' && path->len > 2 && (http_hex_value(at[1]) | http_hex_value(at[2])) >= 0) {
+		c = http_hex_value(at[1]) << 4 | http_hex_value(at[2]);
+		n = 3;
+	}
+	while (c == '/' && n < path->len &&
+	       (at[n] == '/' || slice_has_prefix(slice_skip(*path, n), "./")))
+		n++;
+	*path = slice_skip(*path, n);
+	return c;
+}
+
+/* Returns how much of the path the longest prefix covers, up to a segment's end; or -1. */
 static int match_route_path(const struct strings *prefixes, struct slice path)
 {
 	int best = prefixes->count ? -1 : 0;
 
 	for (uint32_t i = 0; i < prefixes->count; i++) {
-		size_t n = strlen(prefixes->items[i]);
+		struct slice prefix = slice_of(prefixes->items[i]), rest = path;
+		int is_same = 1, n;
 
-		n -= prefixes->items[i][n - 1] == '/';
-		if ((int)n > best && n <= path.len &&
-		    slice_same(path.data, prefixes->items[i], n) &&
-		    (n == path.len || path.data[n] == '/'))
-			best = (int)n;
+		prefix.len -= prefix.data[prefix.len - 1] == '/';
+		while (is_same && prefix.len)
+			is_same = cut_path_char(&prefix) == cut_path_char(&rest);
+		n = (int)(path.len - rest.len);
+		if (is_same && n > best && (!rest.len || *rest.data == '/'))
+			best = n;
 	}
 	return best;
 }

@@ -1,8 +1,7 @@
 /* router.h - all routes, and the pool for each request. Pure.
  *
  * Routes that take the same requests share one pool, so weights, backups, cookies and retries work
- * across services. The pool has the settings of the first route by name; routes with a certificate
- * come before the others.
+ * across services. Of these routes, the route with the most settings gives the pool its settings.
  *
  * The most specific route wins: a host before a wildcard before no host; then the longer path; then
  * more conditions on headers and methods.

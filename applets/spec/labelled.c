@@ -47,7 +47,7 @@ static struct slice route_prefix_of(const struct labels *labels, const char *key
 	if (is_own_route_label(slice_of(key)) ||
 	    (slice_has_prefix(slice_of(key), ROUTERS) && dot > key + strlen(ROUTERS) &&
 	     strcmp(dot, ".rule") == 0 &&
-	     !slice_is(slice_of(labels_get(labels, "traefik.enable")), "false")))
+	     slice_is(slice_of(labels_get(labels, "traefik.enable")), "true")))
 		return (struct slice){ key, (size_t)(dot + 1 - key) };
 	return SLICE("");
 }
@@ -66,8 +66,9 @@ int labelled_is_traefik(const struct service_spec *spec)
 {
 	const struct container_spec *c = spec->task_template.container_spec;
 	const char *slash = c && c->image ? strrchr(c->image, '/') : NULL;
+	const char *name = slash ? slash + 1 : c && c->image ? c->image : "";
 
-	return c && slice_has_prefix(slice_of(slash ? slash + 1 : c->image), "traefik");
+	return slice_is((struct slice){ name, strcspn(name, ":@") }, "traefik");
 }
 
 static void convert_setting(struct conversion *c, const char *key, struct slice value)
@@ -168,7 +169,7 @@ static void convert_router_label(struct conversion *c, const char *key, const ch
 
 	if (strcasecmp(key, "rule") == 0)
 		is_known = convert_rule(c, value);
-	if (strcasecmp(key, "entrypoints") == 0)
+	if (strcmp(key, "entrypoints") == 0)
 		is_known = has_only_web_ports(slice_of(value), c->arena);
 	if (strcasecmp(key, "tls.certresolver") == 0)
 		convert_setting(c, "certificate", SLICE(ROUTE_ACME));
@@ -188,8 +189,9 @@ static void convert_balancer_label(struct conversion *c, const char *key, const 
 		if (strcasecmp(key, keys[i][0]) == 0)
 			convert_setting(c, keys[i][1], slice_of(value));
 	if (http_list_has(SLICE("sticky,sticky.cookie"), key) && strcmp(value, "true") == 0)
-		convert_setting(c, "sticky", SLICE("backend"));
-	if (strcasecmp(key, "server.scheme") == 0 && strcmp(value, "http") != 0)
+		convert_setting(c, "sticky", slice_of(c->spec->name));
+	if (http_list_has(SLICE("server.scheme,passhostheader,healthcheck.port"), key) &&
+	    !http_list_has(SLICE("http,true"), value))
 		refuse_label(c, key);
 }
 
@@ -198,6 +200,10 @@ static void convert_traefik_labels(struct conversion *c, const char *prefix)
 	const struct labels *all = c->labels;
 	const char *service = labels_get(all, arena_printf(c->arena, "%sservice", prefix));
 	const char *tls = labels_get(all, arena_printf(c->arena, "%stls", prefix));
+	struct slice ports =
+		slice_of(labels_get(all, arena_printf(c->arena, "%sentrypoints", prefix)));
+	int needs_tls = slice_is(slice_of(tls), "true") ||
+		(ports.len && !http_list_has(ports, "web") && !http_list_has(ports, "http"));
 
 	convert_setting(c, "name", slice_of(arena_printf(c->arena, "%s.%s%s", c->spec->name,
 		prefix + strlen(ROUTERS), &LABELLED_TRAEFIK[1])));
@@ -215,7 +221,7 @@ static void convert_traefik_labels(struct conversion *c, const char *prefix)
 		    slice_is_nocase(slice_cut(&key, '.'), "loadbalancer") && key.len)
 			convert_balancer_label(c, key.data, value);
 	}
-	if (slice_is(slice_of(tls), "true") && !strstr(buf_str(&c->text), "\ncertificate="))
+	if (needs_tls && !strstr(buf_str(&c->text), "\ncertificate="))
 		refuse_label(c, "tls without a certresolver");
 }
 
@@ -243,7 +249,8 @@ int labelled_routes(struct arena *a, const struct service_spec *spec, struct str
 {
 	const struct labels *labels = route_labels_of(spec);
 	struct strings seen = { 0 };
-	int err = 0;
+	uint32_t own = 0;	/* swarmbox's labels sort before Traefik's */
+	int err = 0, is_whole = 1;
 
 	*texts = seen;
 	for (uint32_t i = 0; i < labels->count && seen.count <= LABELLED_ROUTES_MAX; i++) {
@@ -264,6 +271,10 @@ int labelled_routes(struct arena *a, const struct service_spec *spec, struct str
 					 is_own_route_label(slice_of(prefix)) ? ERR_INVALID : 0,
 					 "label %s%s", prefix, c.why.text);
 		buf_done(&c.text);
+		own = is_own_route_label(slice_of(prefix)) ? texts->count : own;
+		is_whole &= !c.why.text[0];
 	}
+	if (!is_whole)		/* another router could take the requests of the missing one */
+		texts->count = own;
 	return err;
 }

@@ -19,7 +19,7 @@ enum { LABELLED_ROUTES_MAX = 32, LABELLED_TEXT_MAX = 16 << 10 };	/* every node g
 /* Returns 1 if the service may have routes: its tasks then need the ingress network. */
 int labelled_has_routes(const struct service_spec *spec);
 /* Lists the texts of the valid routes, in a. ERR_INVALID with msg: one of swarmbox's own labels is
- * wrong. After 0, a text in msg says why one of Traefik's routers was left out. */
+ * wrong. After 0, a text in msg says why Traefik's routers were left out. */
 int labelled_routes(struct arena *a, const struct service_spec *spec, struct strings *texts,
 		    struct errmsg *msg);
 /* Returns 1 if the service is Traefik itself, which then serves the labels that are meant for

@@ -110,6 +110,16 @@ uint16_t route_port(const struct lb_route *route, enum lb_kind kind)
 	return 0;
 }
 
+int route_is_given(const struct lb_settings *s, const struct option *o)
+{
+	const void *value = (const char *)s + o->offset;
+
+	return o->kind == OPTION_FLAG ? *(const int *)value != 0 :
+	       o->kind == OPTION_STRING ? *(const char *const *)value != NULL :
+	       o->kind == OPTION_LIST ? ((const struct strings *)value)->count > 0 :
+	       ((const struct option_number *)value)->given;
+}
+
 /* ---- single values: each function returns NULL, or what the value should be ---- */
 
 static int has_only_chars(struct slice text, const char *punctuation, size_t max)
@@ -295,9 +305,12 @@ static void describe_match(struct lb_route *r)
 
 	buf_init(&text, 2 * ROUTE_TEXT_MAX);
 	buf_printf(&text, "%x %u %u", r->listens->address, r->listens->port, r->listens->kind);
-	for (int k = 0; k < 4; k++)
+	for (int k = 0; k < 4; k++) {
+		if (lists[k]->count)
+			strings_sort(lists[k]);
 		for (uint32_t i = 0; i < lists[k]->count; i++)
 			buf_printf(&text, "\n%d%s", k, lists[k]->items[i]);
+	}
 	r->match = arena_str(&r->arena, buf_slice(&text));
 	buf_done(&text);
 }

@@ -93,6 +93,8 @@ int route_add(struct buf *text, struct slice key, struct slice value, struct err
 int route_read_file(struct arena *a, const char *file, struct slice yaml, struct strings *texts,
 		    struct errmsg *msg);
 
+/* Returns 1 if the settings have a value for this row of route_options. */
+int route_is_given(const struct lb_settings *s, const struct option *o);
 /* Parses "80", ":80", "localhost:80" or "192.0.2.1:80". 0 or ERR_INVALID. */
 int route_address(struct slice text, uint32_t *address, uint16_t *port);
 /* Returns a hash of a name, such as a zone's; 0 for the empty name. */

@@ -44,7 +44,7 @@ check "the daemon can read the counters" eventually 10 has '"shop_web","requests
 	x 2 cat /run/swarmbox/netmap.json.stats
 check "export" has 'server s2 .*:8000' sb 2 lb export haproxy
 check "a wrong label is refused" fails 'swarmbox.http.hots: no such setting' label swarmbox.http.hots=x
-check "Traefik's labels" label 'traefik.http.routers.t.rule=Host(`t.test`)' \
+check "Traefik's labels" label traefik.enable=true 'traefik.http.routers.t.rule=Host(`t.test`)' \
 	traefik.http.services.t.loadbalancer.server.port=8000
 check "make a route" eventually 10 has X-Name ask 2 t.test
 

@@ -4,7 +4,8 @@
 #include "applets/spec/labelled.h"
 #include "unit.h"
 
-#define RULE "traefik.http.services.x.loadbalancer.server.port=8;traefik.http.routers.r.rule="
+#define RULE "traefik.enable=true;" \
+	"traefik.http.services.x.loadbalancer.server.port=8;traefik.http.routers.r.rule="
 
 /* Returns the last route's text, or the message. labels: separated by ';'. */
 static const char *route_from_labels(const char *labels)
@@ -44,7 +45,9 @@ TEST(a_router_of_traefik_counts_completely_or_not_at_all)
 	static const char *const refused[] = {
 		RULE "Host(`a`) || PathPrefix(`/b`)", RULE "Host(`a`) && !Method(`PUT`)",
 		RULE "Host(`a`) || Host(`b`) && PathPrefix(`/c`)", RULE "ClientIP(`10.0.0.1`)",
-		RULE "Host(`a`);traefik.http.routers.r.middlewares=auth",
+		RULE "Host(`a`);traefik.http.routers.r.middlewares=auth;"
+		"traefik.http.routers.open.rule=Host(`a`)",
+		RULE "Host(`a`);traefik.http.routers.r.entrypoints=websecure",
 		RULE "Host(`a`);traefik.http.routers.r.entrypoints=internal" };
 
 	CHECK_STR(route_from_labels(RULE "(Host(`a`) || Host(`b`)) && Header(`c`, `d`)"),

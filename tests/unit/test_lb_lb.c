@@ -91,27 +91,28 @@ TEST(the_fewest_connections_come_first)
 static void fail_backend(struct world *w, struct lb_backend *b, uint64_t now_ms)
 {
 	pool_failed(first_port(w)->pool, b, now_ms);
+	pool_close(b);
 }
 
 TEST(a_refusal_sets_aside_longer_and_longer)
 {
-	static const uint64_t aside_ms[] = { 1000, 2000, 4000, 8000, 16000, 30000, 30000 };
+	static const uint64_t eject_ms[] = { 1000, 2000, 4000, 8000, 16000, 30000, 30000 };
 	struct world w;
 	uint64_t now_ms = 5000;
 
 	open_world(&w, 2);
 	pool_close(pick_backend(&w, now_ms));
-	for (size_t i = 0; i < sizeof(aside_ms) / sizeof(aside_ms[0]); i++) {
+	for (size_t i = 0; i < sizeof(eject_ms) / sizeof(eject_ms[0]); i++) {
 		struct lb_backend *b = pick_backend(&w, now_ms), *other;
 
 		CHECK_STR(b->task, "t1");
 		fail_backend(&w, b, now_ms);
 		for (int j = 0; j < 3; j++) {
-			other = pick_backend(&w, now_ms + aside_ms[i] - 1);
+			other = pick_backend(&w, now_ms + eject_ms[i] - 1);
 			CHECK_STR(other->task, "t0");
 			pool_close(other);
 		}
-		now_ms += aside_ms[i];
+		now_ms += eject_ms[i];
 	}
 	/* One connection tests the failed backend; the others use the healthy one. */
 	CHECK_STR(pick_backend(&w, now_ms)->task, "t1");
@@ -147,7 +148,7 @@ TEST(a_connection_tries_each_backend_once)
 	}
 	/* Simultaneous failures count as one for each. */
 	for (int i = 0; i < 5; i++)
-		CHECK_INT(first_port(&w)->pool->backends[i]->aside_until_ms, 1100);
+		CHECK_INT(first_port(&w)->pool->backends[i]->ejected_until_ms, 1100);
 	lb_done(&w.lb);
 }
 
@@ -225,6 +226,7 @@ TEST(a_node_that_is_down_costs_one_try)
 	b = pool_pick(first_port(&w)->pool, &r);
 	CHECK(b->elsewhere && r.others);
 	pool_failed(first_port(&w)->pool, b, 100);
+	pool_close(b);
 	b = pool_pick(first_port(&w)->pool, &r);
 	CHECK_STR(b->task, "t7");
 	CHECK(!r.others);

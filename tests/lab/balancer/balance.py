@@ -59,12 +59,14 @@ class Balance(Stage):
         self.assertRegex(get("/api?q", Host="Y.Test.:80").body, rb"(?s)^GET /\?q .*Prefix: /api")
         self.assertEqual(get("/api/1", Host="x.test", Beta="yes").name, "b")
         self.assertEqual(get("/api/1", "PUT", Host="x.test", Beta="yes").name, "c")
+        for path in "/%61pi/1", "//api/1", "/./api/1":
+            self.assertRegex(get(path, Host="x.test").body, b"^GET /1 ")
         self.assertEqual(get(Host="test").status, 404)
 
     def test_equal_routes_share_by_weight_and_cookies_stick(self):
         self.lb(self.routes("""
-            one: { backend: "@1", weight: 3, sticky: s }
-            two: { backend: ["@2", "@3,backup"] }"""))
+            web: { method: "GET,PUT", backend: "@1", weight: 3, sticky: s }
+            canary: { method: "PUT,GET", backend: ["@2", "@3,backup"] }"""))
         self.assertEqual(names(8), "aaaaaabb")
         first = get()
         self.assertEqual(names(8, Cookie="x=y; " + first.getheader("Set-Cookie")), first.name * 8)
@@ -84,6 +86,19 @@ class Balance(Stage):
             eventually(lambda: seen.append(stats()[1]["backends"][0]["active"]) or seen.count(2) > 5)
         self.assertEqual((max(seen), failures), (2, {}))
 
+    def test_a_full_sticky_backend_stalls_no_request(self):
+        self.lb("@1 @2 --backend-limit 1 --sticky s")
+        cookie, s = get().getheader("Set-Cookie"), dial()
+        s.sendall(f"GET /sleep?99 HTTP/1.0\r\nCookie: {cookie}\r\n\r\n".encode())
+        eventually(lambda: stats()[1]["backends"][0]["active"])
+        self.assertEqual(get(Cookie=cookie).name + get().name, "bb")
+
+    def test_a_slow_page_ejects_no_backend(self):
+        self.lb("@1 @2 --response-timeout 2s --balance round-robin")
+        with load(path="/sleep?0.05"):
+            self.assertEqual(get("/sleep?9").status, 504)
+            self.assertEqual((state(0), state(1), stats()[0]["retries"]), ("up", "up", 0))
+
     def test_limits_count_for_each_client(self):
         self.lb("@1 --client-rate 2 --client-limit 1")
         s = dial()
@@ -97,7 +112,8 @@ class Balance(Stage):
         self.assertEqual(get("/die", "POST").body, b"502 Bad Gateway (backend_closed)\n")
         self.assertEqual([b["requests"] for b in stats()[1]["backends"]], [1, 1, 0])
         self.assertEqual(get("/die").status, 502)
-        self.assertEqual([b["requests"] for b in stats()[1]["backends"]], [2, 2, 1])
+        self.assertEqual([b["requests"] for b in stats()[1]["backends"][1:]], [2, 1])
+        self.assertEqual([state(i) for i in range(3)], ["ejected", "up", "up"])
 
     def test_a_killed_backend_fails_only_posts_in_flight(self):
         victim = backend(self.addCleanup, 4, "d")
