@@ -57,12 +57,12 @@ struct command {
 	const struct option *options;	/* ended by name = NULL; NULL: none */
 	size_t size;			/* size of the command's struct */
 	int (*run)(struct cli *cli);	/* returns the exit status; see applets/cli/cli.h */
-	int args_min, args_max;		/* number of arguments; args_max < 0: any */
-	int options_first;		/* 1: everything after the first argument is an argument,
+	int8_t args_min, args_max;	/* number of arguments; args_max < 0: any */
+	int8_t options_first;		/* 1: everything after the first argument is an argument,
 					 * not an option */
-	int alone;			/* 1: the command does not use the manager's API: no
+	int8_t alone;			/* 1: the command does not use the manager's API: no
 					 * --host */
-	int shows;			/* 1: the command only shows what the manager knows: so it
+	int8_t shows;			/* 1: the command only shows what the manager knows: so it
 					 * works, with a warning, without a leader, too */
 };
 
