@@ -1,4 +1,5 @@
 /* Implements the values and functions of template_private.h. */
+#include "codec/indent.h"
 #include "template_private.h"
 #include <string.h>
 #include "json_private.h"
@@ -249,6 +250,18 @@ static int call_json(struct call *c)
 	return 0;
 }
 
+static int call_prettyjson(struct call *c)
+{
+	struct buf line;
+
+	buf_init(&line, TEXT_MAX);
+	add_json(&line, &c->args[0]);
+	indent_json(&c->text, buf_slice(&line), 0);
+	c->text.failed = line.failed ? line.failed : c->text.failed;
+	buf_done(&line);
+	return 0;
+}
+
 /* What stands between a % and its letter: "-10.3". */
 struct verb {
 	int left, zeros;
@@ -431,7 +444,7 @@ static const struct function {
 	{ "join", 2, 2, call_join, 0 }, { "json", 1, 1, call_json, 0 },
 	{ "lower", 1, 1, call_case, 0 }, { "upper", 1, 1, call_case, 0 },
 	{ "title", 1, 1, call_case, 0 }, { "split", 2, 2, call_split, 1 },
-	{ "truncate", 2, 2, call_truncate, 0 },
+	{ "truncate", 2, 2, call_truncate, 0 }, { "prettyjson", 1, 1, call_prettyjson, 0 },
 };
 
 static const struct function *find_function(struct slice name)

@@ -8,7 +8,7 @@
  *	{{upper (index .Labels "a.b")}}  {{.Name | printf "%-10s"}}
  *
  * Functions: and or not eq ne lt le gt ge index len print printf println, and docker's join json
- * lower split title truncate upper. A text is written "..." or `...`.
+ * lower prettyjson split title truncate upper. A text is written "..." or `...`.
  *
  * A number equals a text with the same digits, because Docker's .Task.Slot is a text.
  */
