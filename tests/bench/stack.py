@@ -1,8 +1,7 @@
 """Deploys of large files in one lab host: stack.py SWARMBOX ROUNDS. The same file by swarmbox and by
 docker's client to the same manager, from the command's start to its end; no task starts. Then the
-time and memory that reading a file of 5 MB needs."""
+CPU time and memory that `stack config` needs to read, check and print 5 MB of long values, and of short lines."""
 import os
-import resource
 import statistics
 import subprocess
 import sys
@@ -32,6 +31,20 @@ def run(command, env=None):
     return (time.monotonic() - begin) * 1000
 
 
+def read_large(path, kind, text):
+    with open(path, "w") as file:
+        file.write(text)
+
+    def used(program):
+        """GNU time: a child of ours would count our memory, too."""
+        words = subprocess.run(["time", "-f", "%U %S %M", program, "stack", "config", "-c", path], check=True,
+                               stdout=subprocess.DEVNULL, stderr=subprocess.PIPE).stderr.split()
+        return (float(words[-3]) + float(words[-2])) * 1000, int(words[-1]) / 1024
+    ours, peer = min(used(SWARMBOX) for _ in range(ROUNDS)), used("docker")
+    row("%.1f MB of %s (CPU ms)" % (len(text) / 1e6, kind), ours[0], peer[0], "goal 100", name="docker stack config")
+    row("its memory (MB)", ours[1], peer[1], "goal 40", name="docker stack config")
+
+
 def main():
     times = {"swarmbox": [], "docker": []}
     run([SWARMBOX, "init"])
@@ -39,8 +52,6 @@ def main():
         small, large = folder + "/small.yml", folder + "/large.yml"
         with open(small, "w") as file:
             file.write(compose(SERVICES))
-        with open(large, "w") as file:
-            file.write(compose(5100, "x" * 880))
         for _ in range(ROUNDS):
             times["swarmbox"].append(run([SWARMBOX, "stack", "deploy", "-d", "--resolve-image", "never",
                                           "-c", small, "b"]))
@@ -52,16 +63,8 @@ def main():
         ours, peer = (statistics.median(times[k]) for k in ("swarmbox", "docker"))
         row("deploy 200 services, 20 networks (ms)", ours, peer, "goal 0.05", name="docker stack deploy")
         run([SWARMBOX, "leave", "--force"])
-        size = os.path.getsize(large) / 1e6
-        took = min(run([SWARMBOX, "stack", "config", "-c", large]) for _ in range(ROUNDS))
-        child = os.fork()
-        if child == 0:
-            run([SWARMBOX, "stack", "config", "-c", large])
-            row("read a file of %.1f MB (ms)" % size, took, None, "goal 100", name="")
-            row("its memory (MB)", resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss / 1024, None,
-                "goal 40", name="")
-            os._exit(0)
-        os.waitpid(child, 0)
+        read_large(large, "long values", compose(5100, "x" * 880))
+        read_large(large, "short lines", compose(5100, "".join(",\n      VARIABLE_%d: a usual value" % i for i in range(26))))
 
 
 main()
