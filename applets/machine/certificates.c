@@ -44,9 +44,7 @@ static int read_store_text(struct maker *k, const char *path, const char **text,
 	err = k->world->read_file(k->world, path, CERTIFICATES_TEXT_MAX, &out, msg);
 	if (err == 0 || err == ERR_NOT_FOUND)
 		*text = arena_str(k->arena, buf_slice(&out));
-	if (out.data)
-		mem_wipe(out.data, out.len);
-	buf_done(&out);
+	buf_wipe(&out);
 	return err == ERR_NOT_FOUND ? 0 : err;
 }
 
@@ -121,6 +119,8 @@ static int issue_pair(struct maker *k, const struct subject *who, struct pair *o
 	(void)x509_point(key, issue.point);	/* cannot fail with a key of x509_key */
 	memcpy(issue.subject.organisation, who->organisation,
 		strnlen(who->organisation, X509_NAME_MAX));
+	/* An engine's key must not open the other engines. */
+	issue.is_server_only = who->names != NULL;
 	issue.not_before_s = k->now_s - START_EARLY_S;
 	issue.not_after_s = k->now_s + (int64_t)who->days * DAY_S;
 	if (who->is_authority)
@@ -140,14 +140,10 @@ static int issue_pair(struct maker *k, const struct subject *who, struct pair *o
 	mem_wipe(seed, sizeof(seed));
 	mem_wipe(key, sizeof(key));
 	mem_wipe(&issue, sizeof(issue));
-	if (rsa.data)
-		mem_wipe(rsa.data, rsa.len);
-	if (pem.data)
-		mem_wipe(pem.data, pem.len);
 	buf_done(&authority);
-	buf_done(&rsa);
+	buf_wipe(&rsa);
 	buf_done(&der);
-	buf_done(&pem);
+	buf_wipe(&pem);
 	return err;
 }
 
@@ -226,9 +222,13 @@ int certificates_open(struct world *w, struct arena *a, const char *store, struc
 {
 	struct pair client;
 	struct maker k;
+	int err;
 
 	begin_making(&k, w, a, store);
-	return open_store(&k, &client, msg);
+	w->lock(w, store);
+	err = open_store(&k, &client, msg);
+	w->lock(w, NULL);
+	return err;
 }
 
 int certificates_renew(struct world *w, struct arena *a, const char *store, struct errmsg *msg)

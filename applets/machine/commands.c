@@ -116,14 +116,14 @@ static const struct option adopt_options[] = {
 };
 
 static const struct option config_options[] = {
-	OPTION(0, "swarm", OPTION_FLAG, swarm, "Accepted for docker-machine's scripts"), END,
+	OPTION(0, "swarm", OPTION_FLAG, swarm, "Connect to the machine's swarm"), END,
 };
 
 static const struct option env_options[] = {
 	OPTION(0, "no-proxy", OPTION_FLAG, no_proxy, "Add the machine's address to $NO_PROXY"),
 	OPTION(0, "shell", OPTION_STRING, shell,
 		"Print for this shell: fish, cmd, powershell, tcsh, emacs (default: $SHELL)"),
-	OPTION(0, "swarm", OPTION_FLAG, swarm, "Accepted for docker-machine's scripts"),
+	OPTION(0, "swarm", OPTION_FLAG, swarm, "Connect to the machine's swarm"),
 	OPTION('u', "unset", OPTION_FLAG, unset, "Unset the variables instead of setting them"),
 	END,
 };
@@ -208,8 +208,8 @@ const struct command machine_commands[] = {
 	COMMAND("start", "Start machines", "[NAME...]", NULL, control_start, 0, -1),
 	COMMAND("status", "Print the state of a machine", "[NAME]", NULL, show_status, 0, 1),
 	COMMAND("stop", "Stop machines", "[NAME...]", NULL, control_stop, 0, -1),
-	COMMAND("upgrade", "Install the newest engine on machines", "[NAME...]", NULL,
-		control_upgrade, 0, -1),
+	COMMAND("upgrade", "Install the newest engine, and this swarmbox, on machines",
+		"[NAME...]", NULL, control_upgrade, 0, -1),
 	COMMAND("url", "Print the URL of a machine's engine", "[NAME]", NULL, show_url, 0, 1),
 	COMMAND("version", "Print the version of this program, or of a machine's engine", "[NAME]",
 		NULL, show_version, 0, 1),

@@ -5,6 +5,7 @@
 #include "applets/machine/commands.h"
 #include "applets/machine/provision.h"
 #include "applets/machine/ssh.h"
+#include "applets/machine/swarm.h"
 
 enum { SCRIPT_MS = 30000 };
 
@@ -149,7 +150,13 @@ static int provision_with(struct cli *cli, struct machine *m, unsigned flags)
 	if (!m->driver || m->driver->engine_only)
 		return cli_fail(cli, "%s: its driver \"%s\" cannot provision it", m->name,
 			tree_text(m->config, "DriverName"));
-	return provision_run(m, flags, &msg) < 0 ? commands_failed(cli, m, &msg) : 0;
+	if (!(flags & PROVISION_FRESH_CERTS) && !certificates_are_ours(m))
+		return cli_fail(cli, "%s trusts another authority: 'regenerate-certs' replaces it",
+			m->name);
+	if (provision_run(m, flags, &msg) < 0 ||
+	    (flags & PROVISION_UPGRADE && *swarm_name(m) && swarm_install(m, &msg) < 0))
+		return commands_failed(cli, m, &msg);
+	return 0;
 }
 
 static int provision_again(struct cli *cli, struct machine *m)

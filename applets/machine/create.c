@@ -219,7 +219,8 @@ static int create_one(struct cli *cli, struct machine *m)
 	if (err == 0 && o->swarm)
 		err = swarm_install(m, &msg);
 	if (err == 0 && !m->driver->engine_only)
-		machine_say(m, "To connect docker to it: eval $(swarmbox machine env %s)", m->name);
+		machine_say(m, "To connect docker to it: eval $(swarmbox machine env %s%s)",
+			o->swarm ? "--swarm " : "", m->name);
 	if (err == 0)
 		return 0;
 	cli_fail(cli, "%s: Error creating machine: %s", m->name, msg.text);

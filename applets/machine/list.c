@@ -4,6 +4,7 @@
 
 #include "applets/cli/format.h"
 #include "applets/machine/commands.h"
+#include "applets/machine/swarm.h"
 #include "base/timefmt.h"
 
 enum {
@@ -85,13 +86,7 @@ static void put_config_member(struct json_writer *w, const struct machine *m, co
 /* Returns the name of the machine's swarm, with its role as docker-machine shows it. */
 static const char *swarm_text(const struct machine *m)
 {
-	static const char scheme[] = "swarmbox://";
-	const char *name = tree_text(m->config, "HostOptions.SwarmOptions.Discovery");
-
-	if (strncmp(name, scheme, strlen(scheme)) == 0)
-		name += strlen(scheme);
-	return !tree_is_true(m->config, "HostOptions.SwarmOptions.Master") ? name :
-		arena_printf(m->arena, "%s (manager)", name);
+	return arena_printf(m->arena, swarm_is_manager(m) ? "%s (manager)" : "%s", swarm_name(m));
 }
 
 static void write_item(struct cli *cli, const struct machine *m, const struct item *item,
@@ -99,15 +94,16 @@ static void write_item(struct cli *cli, const struct machine *m, const struct it
 {
 	const char *host = cli->env(cli, "DOCKER_HOST");
 	int is_active = host && *host && strcmp(item->url, host) == 0;
+	int is_swarm = host && m->config && strcmp(swarm_url(m), host) == 0;
 	const char *driver = m->config ? tree_text(m->config, "DriverName") : "not found";
 	struct json_writer w;
 
 	json_begin(&w, out);
 	json_open_object(&w);
 	json_put_str(&w, "Name", m->name);
-	json_put_str(&w, "Active", is_active ? "*" : "-");
+	json_put_str(&w, "Active", is_active ? "*" : is_swarm ? "* (swarm)" : "-");
 	json_put_bool(&w, "ActiveHost", is_active);
-	json_put_bool(&w, "ActiveSwarm", 0);
+	json_put_bool(&w, "ActiveSwarm", is_swarm);
 	json_put_str(&w, "DriverName", driver);
 	json_put_str(&w, "State", machine_states[item->state]);
 	json_put_str(&w, "URL", item->url);
@@ -433,7 +429,8 @@ int list_active(struct cli *cli)
 	}
 	buf_init(&lines, CLI_TEXT_MAX);
 	query_list(&list, &lines);
-	found = print_names(cli, buf_slice(&lines), "ActiveHost");
+	found = print_names(cli, buf_slice(&lines), "ActiveHost") +
+		print_names(cli, buf_slice(&lines), "ActiveSwarm");
 	buf_done(&lines);
 	return found ? 0 : cli_fail(cli, "No active host found");
 }

@@ -6,7 +6,6 @@
 #include "applets/machine/driver.h"
 #include "applets/machine/script.h"
 #include "applets/machine/ssh.h"
-#include "base/mem.h"
 
 enum {
 	SCRIPT_MAX = 1 << 20,		/* with options and certificates */
@@ -85,6 +84,7 @@ static int write_script(struct machine *m, const struct certificates *c, unsigne
 	buf_done(&environment);
 	write_variable(m, out, "install_url", tree_text(m->config, ENGINE "InstallURL"));
 	write_variable(m, out, "upgrade", flags & PROVISION_UPGRADE ? "upgrade" : "");
+	write_variable(m, out, "fresh", flags & PROVISION_FRESH_CERTS ? "1" : "");
 	write_variable(m, out, "ca", c->authority);
 	write_variable(m, out, "cert", c->server);
 	write_variable(m, out, "key", c->server_key);
@@ -132,8 +132,7 @@ int provision_run(struct machine *m, unsigned flags, struct errmsg *msg)
 	script.text = buf_slice(&text);
 	if (err == 0)
 		err = ssh_run(m, &script, msg);
-	mem_wipe(text.data, text.len);
-	buf_done(&text);
+	buf_wipe(&text);
 	if (err == 0)
 		err = wait_for_engine(m, &c, msg);
 	return err < 0 ? err : context_write(m, &c, msg);

@@ -106,7 +106,8 @@ int share_export(struct cli *cli)
 	cli_printf(cli, CLI_OUT, "%s\n", text);
 	mem_wipe(text, sizeof(text));
 	cli_printf(cli, CLI_ERR,
-		   "%s has the machine's keys. 'swarmbox machine import' asks for the "
+		   "%s has the machine's SSH key, and your client key, which opens ALL "
+		   "machines of this store.\n'swarmbox machine import' asks for the "
 		   "key above: send it another way.\n",
 		   cli->args[1]);
 	return 0;

@@ -5,6 +5,7 @@
 #include "applets/box/version.h"
 #include "applets/cli/format.h"
 #include "applets/machine/commands.h"
+#include "applets/machine/swarm.h"
 
 /* Returns 0 if the machine runs, and its address is known; else prints why not. */
 static int check_running(struct cli *cli, struct machine *m)
@@ -138,6 +139,8 @@ static int open_connected(struct cli *cli, struct machine *m, int *has_certifica
 
 	if (status)
 		return status;
+	if (((const struct machine_options *)cli->options)->swarm > 0 && !*swarm_name(m))
+		return cli_fail(cli, "%s is in no swarm", m->name);
 	if (!m->driver)
 		return check_running(cli, m);
 	err = certificates_client(m, &c, &msg);
@@ -156,6 +159,14 @@ static int open_connected(struct cli *cli, struct machine *m, int *has_certifica
 		"see whether it runs, use 'swarmbox machine status", m->name);
 }
 
+/* Returns the URL of the engine, or with --swarm that of the node. */
+static const char *url_for_docker(const struct cli *cli, const struct machine *m)
+{
+	const struct machine_options *o = cli->options;
+
+	return o->swarm <= 0 ? machine_url(m) : swarm_url(m);
+}
+
 int show_config(struct cli *cli)
 {
 	static const char *const files[][2] = {
@@ -172,7 +183,7 @@ int show_config(struct cli *cli)
 			cli_printf(cli, CLI_OUT, "--%s=\"%s/%s.pem\"\n", files[i][0], m.folder,
 				files[i][1]);
 	}
-	cli_printf(cli, CLI_OUT, "-H=%s\n", machine_url(&m));
+	cli_printf(cli, CLI_OUT, "-H=%s\n", url_for_docker(cli, &m));
 	return 0;
 }
 
@@ -256,7 +267,7 @@ int show_env(struct cli *cli)
 		status = open_connected(cli, &m, &tls);
 		if (status)
 			return status;
-		url = machine_url(&m);
+		url = url_for_docker(cli, &m);
 		address = driver_text(&m, MACHINE_ADDRESS);
 		if (strpbrk(url, shell_signs) || strpbrk(address, shell_signs))
 			return cli_fail(cli, "%s: \"%s\" cannot be used in a shell", m.name, url);

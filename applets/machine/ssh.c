@@ -295,7 +295,9 @@ static int run_once(struct machine *m, const struct ssh_script *s, struct reader
 
 int ssh_run(struct machine *m, const struct ssh_script *s, struct errmsg *msg)
 {
-	uint64_t until_ms = m->world->now_ms(m->world) + (s->patient ? SSH_WAIT_MS : 0);
+	/* A machine on this computer may be emulated. */
+	uint64_t wait_ms = m->driver && m->driver->secluded ? 4 * SSH_WAIT_MS : SSH_WAIT_MS;
+	uint64_t until_ms = m->world->now_ms(m->world) + (s->patient ? wait_ms : 0);
 	struct reader r = { .script = s };
 	int err;
 

@@ -23,22 +23,29 @@ static const char functions[] =
 "	echo \"@processor $(uname -m)\"\n"
 "	[ ! -f $program ] || echo \"@sum $(sha256sum $program | cut -d ' ' -f 1)\"\n"
 "}\n"
+/* Gives a service file the program's path, and the API a port with the engine's certificate. */
+"adapt() {\n"
+"	d=/etc/docker\n"
+"	tls=\"--tlscacert $d/ca.pem --tlscert $d/server.pem --tlskey $d/server-key.pem\"\n"
+"	echo \"$1\" | sed \"s,/usr/local/bin/swarmbox,$program,\n"
+"		s,manager,& --host tcp://0.0.0.0:" SWARM_API_PORT " $tls,\"\n"
+"}\n"
 "service() {\n"
 "	if has systemctl; then\n"
-"		unit=$(echo '" SB_SYSTEMD "' | sed s,/usr/local/bin/swarmbox,$program,)\n"
-"		put /etc/systemd/system/swarmbox.service 644 \"$unit\"\n"
-"		[ -z \"$changed\" ] || systemctl daemon-reload\n"
+"		put /etc/systemd/system/swarmbox.service 644 \"$(adapt '" SB_SYSTEMD "')\"\n"
 "		systemctl -q enable swarmbox\n"
-"		systemctl start swarmbox\n"
 "	else\n"
-"		put /etc/init.d/swarmbox 755 '#!/sbin/openrc-run\n" SB_OPENRC "'\n"
+"		put /etc/init.d/swarmbox 755 \"$(adapt '#!/sbin/openrc-run\n" SB_OPENRC "')\"\n"
 "		rc-update -q add swarmbox default\n"
-"		rc-service -q swarmbox start\n"
 "	fi\n"
+"	start swarmbox\n"
 "}\n"
-/* node WORD...: runs `swarmbox WORD...` unless the host already is a node. */
+/* node NAME WORD...: names the host, and runs `swarmbox WORD...` unless it already is a node. */
 "node() {\n"
-"	allow 2377/tcp 2377/udp 4789/udp\n"
+"	echo $1 | tee /etc/hostname >/proc/sys/kernel/hostname\n"
+"	grep -qw $1 /etc/hosts || echo 127.0.1.1 $1 >>/etc/hosts\n"
+"	shift\n"
+"	allow 2377/tcp 2377/udp " SWARM_API_PORT "/tcp 4789/udp\n"
 "	service\n"
 "	for n in $(seq 100); do $program info >/dev/null 2>&1 && break; sleep 0.2; done\n"
 "	$program info >/dev/null || die 'the service swarmbox does not start'\n"
@@ -139,6 +146,8 @@ static int send_program(struct machine *m, struct slice program, struct errmsg *
 	}
 	buf_add_str(&text, "END\n\tchmod 755 $program.new\n\tmv $program.new $program\n}\n"
 		"mkdir -p ${program%/*}\ninstall\n");
+	if (*swarm_name(m))
+		buf_add_str(&text, "changed=1\nservice\n");
 	err = run_step(m, buf_str(&text), &report, msg);
 	buf_done(&text);
 	return err;
@@ -188,6 +197,11 @@ int swarm_is_manager(const struct machine *m)
 	return *swarm_name(m) && tree_is_true(m->config, OPTIONS "Master");
 }
 
+const char *swarm_url(const struct machine *m)
+{
+	return arena_printf(m->arena, "tcp://%s:" SWARM_API_PORT, driver_text(m, MACHINE_ADDRESS));
+}
+
 static int remember_swarm(struct machine *m, const char *name, int is_manager,
 			  const struct report *report, struct errmsg *msg)
 {
@@ -212,7 +226,7 @@ int swarm_init(struct machine *m, const char *name, struct errmsg *msg)
 	int err;
 
 	machine_say(m, "Creating the swarm %s...", name);
-	err = run_step(m, arena_printf(m->arena, "node init --advertise-addr %s\n",
+	err = run_step(m, arena_printf(m->arena, "node %s init --advertise-addr %s\n", m->name,
 		ssh_quote(m->arena, address_in_swarm(m))), &report, msg);
 	return err < 0 ? err : remember_swarm(m, name, 1, &report, msg);
 }
@@ -229,8 +243,8 @@ int swarm_join(struct machine *m, struct machine *manager, int as_manager, struc
 	if (err < 0)
 		return errmsg_prefix(msg, err, "%s", manager->name);
 	machine_say(m, "Joining the swarm %s as a %s...", swarm_name(manager), role);
-	err = run_step(m, arena_printf(m->arena, "node join --advertise-addr %s --token %s %s\n",
-		ssh_quote(m->arena, address), ssh_quote(m->arena, report.token),
+	err = run_step(m, arena_printf(m->arena, "node %s join --advertise-addr %s --token %s %s\n",
+		m->name, ssh_quote(m->arena, address), ssh_quote(m->arena, report.token),
 		ssh_quote(m->arena, address_in_swarm(manager))), &report, msg);
 	return err < 0 ? err : remember_swarm(m, swarm_name(manager), as_manager, &report, msg);
 }

@@ -9,13 +9,15 @@
 #define SB_MACHINE_SWARM_H
 #include "applets/machine/machine.h"
 
+#define SWARM_API_PORT "3376"	/* for docker's client, with TLS: as in docker-machine's swarms */
+
 enum {
 	SWARM_MANAGERS = 3,	/* of a swarm that has as many machines: survives the loss of one */
 	SWARM_PROGRAM_MAX = 2 << 20,
 };
 
-/* Copies this program to the host, if it has another one. ERR_UNSUPPORTED: the host has another
- * processor. Errors of ssh_run. */
+/* Copies this program to the host, if it has another one; a node restarts with it. ERR_UNSUPPORTED:
+ * the host has another processor. Errors of ssh_run. */
 int swarm_install(struct machine *m, struct errmsg *msg);
 /* Creates the swarm on this machine. */
 int swarm_init(struct machine *m, const char *name, struct errmsg *msg);
@@ -28,4 +30,6 @@ int swarm_release(struct machine *m, struct machine *manager, struct errmsg *msg
 /* Returns the name of the machine's swarm; "" if it is in none. */
 const char *swarm_name(const struct machine *m);
 int swarm_is_manager(const struct machine *m);
+/* Returns the address of the node's API, in m's arena. */
+const char *swarm_url(const struct machine *m);
 #endif

@@ -112,6 +112,8 @@ struct world {
 		    struct errmsg *msg);
 	/* Removes a file, or a folder with its content. A missing one is not an error. */
 	int (*remove)(struct world *w, const char *path, struct errmsg *msg);
+	/* Creates a folder, and waits for its lock if the file system has any. NULL: unlocks. */
+	void (*lock)(struct world *w, const char *folder);
 
 	/* Runs all jobs in parallel, and waits for them. */
 	void (*each)(struct world *w, const struct world_jobs *jobs);

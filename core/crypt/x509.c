@@ -307,7 +307,8 @@ static void put_extensions(struct der *d, const struct x509_issue *what,
 			      (struct slice){ (const char *)sign, sizeof(sign) });
 	} else {
 		der_init(&value, memory, sizeof(memory));
-		der_put(&value, DER_OID, oid_client, sizeof(oid_client));
+		if (!what->is_server_only)
+			der_put(&value, DER_OID, oid_client, sizeof(oid_client));
 		der_put(&value, DER_OID, oid_server, sizeof(oid_server));
 		der_wrap(&value, DER_SEQUENCE, 0);
 		put_extension(d, oid_constraints, sizeof(oid_constraints), 1,

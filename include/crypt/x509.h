@@ -59,6 +59,7 @@ struct x509_issue {
 	int64_t not_before_s, not_after_s;
 	int is_authority;			/* 1: may sign other certificates; 0: for TLS, as
 						 * client and server */
+	int is_server_only;			/* 1: not valid for a client */
 	const char *const *names;		/* a host's names and IPv4 addresses (RFC 5280,
 						 * 4.2.1.6), ended by NULL; or NULL */
 	/* The RSA key of an authority that another program created, in DER (PKCS #1); `issuer` is

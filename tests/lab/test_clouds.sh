@@ -100,6 +100,8 @@ check "$count machines become a swarm" swarmbox-machine create -d hetzner --swar
 check "its managers: $managers" is $managers sh -c "nsenter --net=/run/netns/$LAB_NAME '$SWARMBOX' machine \
 	ssh shop-1 swarmbox node ls --format '{{.ManagerStatus}}' | grep -cE 'Leader|Reachable'"
 check "ls shows the swarm" has "^shop-1 .* shop \(manager\) " swarmbox-machine ls
+check "docker's CLI reaches it, whose nodes have the machines' names" has "shop-2 +Ready" \
+	eval '(eval "$(swarmbox-machine env --swarm --shell bash shop-1)" && x 0 docker node ls)'
 check "it deploys a stack" deploy
 check "on all machines" eventually 20 has "$count/$count" swarm service ls
 check "each serves it" eventually 10 x 0 curl -sf -m 2 "http://$("$LAB" ip $count):8080/cgi-bin/who"

@@ -72,7 +72,10 @@ pose flatcar coreos ''
 x 1 sh -c 'ln /root/dockerd /usr/sbin && mount --bind -o ro /usr /usr'
 check "Flatcar, whose /usr is read-only, becomes a swarm" create --swarm one
 check "with swarmbox in /opt" has Leader m ssh m /opt/bin/swarmbox node ls
-x 1 sh -c 'systemctl stop swarmbox; umount -l /usr'
+x 1 sh -c 'cp /opt/bin/swarmbox /opt/old && echo >>/opt/old && mv /opt/old /opt/bin/swarmbox'
+check "upgrade replaces another swarmbox" has "Installing swarmbox" m upgrade m
+check "which runs again" eventually 20 has Leader m ssh m /opt/bin/swarmbox node ls
+x 1 sh -c 'systemctl stop swarmbox; rm /var/lib/swarmbox/node.json; umount -l /usr'
 
 # A computer that has only dropbear's client.
 mkdir "$LAB_TMP/bin"

@@ -40,6 +40,10 @@ check "it runs a container there" is hello docker_at m2 run --rm lab/box echo he
 check "a client without a certificate is not" not x 0 curl -skm 5 "https://$("$LAB" ip 1):2376/version"
 check "openssl trusts the engine's certificate" has "Verify return code: 0" x 0 sh -c "openssl s_client \
 	-connect $("$LAB" ip 1):2376 -CAfile $store/certs/ca.pem -verify_ip $("$LAB" ip 1) </dev/null"
+check "the engine's key opens no other engine" not x 0 curl -skm 5 --cert "$store/machines/m2/server.pem" \
+	--key "$store/machines/m2/server-key.pem" "https://$("$LAB" ip 1):2376/version"
+check "another store cannot lock this one out" has "trusts another authority" \
+	eval 'MACHINE_STORAGE_PATH=$LAB_TMP/second create 1 m1'
 check "the engine's key is its own" is 600 x 1 stat -c %a /etc/docker/server-key.pem
 
 before=$(engine 1)
@@ -90,6 +94,10 @@ check "and back" m scp m3:/tmp/two "$LAB_TMP/back"
 check "it is the same" cmp "$LAB_TMP/file" "$LAB_TMP/back"
 
 if [ -n "${SLOW:-}" ]; then
+	check "a wrong option is named" has "old settings again: .*nosuch" create 3 --engine-opt nosuch=1 typo
+	check "and the engine runs as before" is h3 docker_at m3 info --format '{{.Name}}'
+	x 3 sh -c 'echo "{\"labels\": [\"a=b\"]}" >/etc/docker/daemon.json'
+	check "labels in daemon.json are no conflict" m regenerate-certs -f m3
 	check "a machine restarts" m restart m3
 	check "it is another run of its system" not x 3 test -e /tmp/two
 	check "its engine answers" is h3 docker_at m3 info --format '{{.Name}}'
@@ -108,7 +116,7 @@ if [ -n "${DOCKER_MACHINE:-}" ]; then
 	# It writes its store, and then fails at the provisioning, here without waiting.
 	x 2 sh -c 'echo ID=unknown >/etc/os-release'
 	old -s "$LAB_TMP/old" create -d generic --generic-ip-address "$("$LAB" ip 2)" --generic-ssh-key "$key" o >/dev/null 2>&1
-	check "we provision its machine, with its authority" m -s "$LAB_TMP/old" provision o
+	check "we provision its machine, with its authority" m -s "$LAB_TMP/old" regenerate-certs -f o
 	check "which it then reaches" has "^o .* Running .* v2" old -s "$LAB_TMP/old" ls
 fi
 "$LAB" cut 3

@@ -1,6 +1,6 @@
 #!/bin/bash
-# The driver qemu starts a real machine: a Debian made here from its packages, with cloud-init. Without
-# KVM that takes some minutes.
+# The driver qemu starts a real machine: a Debian made here from its packages, with cloud-init. $QEMU_IMAGE
+# names another image. Software emulation takes some minutes, but the KVM of some virtual computers hangs.
 . "$(dirname "$0")/lib.sh"
 only_slow "a virtual machine"
 lab_begin 0
@@ -39,11 +39,12 @@ make_image() {
 	tar -C "$LAB_TMP" -c bin | docker_at import - box
 }
 
-check "a disk image of Debian" make_disk "$LAB_TMP/debian.raw" || lab_end
+[ -n "${QEMU_IMAGE:-}" ] || check "a disk image of Debian" make_disk "$LAB_TMP/debian.raw" || lab_end
+export QEMU_IMAGE=${QEMU_IMAGE:-$LAB_TMP/debian.raw}
 port=$((30000 + RANDOM % 2000))
 trap 'm rm -f -y q1 >/dev/null 2>&1; lab_leave' EXIT
 # On a busy computer the emulated one may need more time than create gives it.
-create() { m create -d qemu --qemu-image "$LAB_TMP/debian.raw" --qemu-cpu-count 2 --qemu-publish $port:80 "$@" q1; }
+create() { m create -d qemu --qemu-accel tcg --qemu-publish $port:80 "$@" q1; }
 create_patiently() { create --keep || create --resume || create --resume; }
 check "create" create_patiently || tail -n 40 "$MACHINE_STORAGE_PATH/machines/q1/console.log"
 check "it has its name" is q1 m ssh q1 hostname

@@ -97,6 +97,12 @@ static void forget_fake_interrupt(struct world *w)
 	fake_of(w)->cli.interrupt_at = 0;
 }
 
+static void lock_nothing(struct world *w, const char *folder)
+{
+	(void)w;
+	(void)folder;
+}
+
 static uint64_t get_now_ms(struct world *w)
 {
 	return fake_of(w)->cli.now_ms;
@@ -208,6 +214,7 @@ void machine_fake_init(struct machine_fake *f, const struct fake_answer *answers
 		.wait = wait_fake_ms, .now_ms = get_now_ms, .wall_ns = get_wall_ns,
 		.random = fill_fake_random, .env = find_fake_variable, .write = put_fake_text,
 		.read_file = read_file, .write_file = write_fake_file, .list = list_files,
+		.lock = lock_nothing,
 		.remove = remove_fake_tree, .each = run_fake_jobs,
 	} };
 	cli_fake_init(&f->cli, answers);

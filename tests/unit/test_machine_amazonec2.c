@@ -45,7 +45,7 @@ TEST(an_instance_is_created_and_removed)
 		{ "RUN ssh-keygen", 0, "ssh-ed25519 AAAA m\n", 0, 0 }, { API, 200, "", 1, 0 },
 		{ API, 200, "<groupId>sg-1</groupId>", 1, 0 },
 		{ API, 400, "<Code>InvalidPermission.Duplicate</Code>", 1, 0 },
-		{ API, 200, "", 1, 0 }, { API, 200, "", 1, 0 },
+		{ API, 200, "", 1, 0 }, { API, 200, "", 1, 0 }, { API, 200, "", 1, 0 },
 		{ API, ERR_IO, "broken", 1, 0 }, { API, 200, "<instanceId>i-1</instanceId>", 1, 0 },
 		{ API, 400, "<Code>InvalidInstanceID.NotFound</Code>", 1, 0 },
 		{ API, 200, "<instanceState><code>16</code><name>running</name></instanceState>"

@@ -37,7 +37,7 @@ TEST(three_machines_become_three_managers)
 	expect_printed("(a) Creating the swarm shop...\n");
 	expect_printed("(b) Joining the swarm shop as a manager...\n");
 	expect_printed("(c) Joining the swarm shop as a manager...\n");
-	CHECK(strstr(buf_str(&fake.cli.log), "\nnode join --advertise-addr '1.2.3.4' --token "
+	CHECK(strstr(buf_str(&fake.cli.log), "\nnode b join --advertise-addr '1.2.3.4' --token "
 		"'SWMTKN-1-a' '1.2.3.4'\n") != NULL);
 	machine_fake_run(&fake, CREATE("d"));
 	expect_printed("(d) Joining the swarm shop as a worker...\n");

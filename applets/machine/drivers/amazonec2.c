@@ -8,6 +8,7 @@
 #include "applets/machine/call.h"
 #include "applets/machine/driver.h"
 #include "applets/machine/sigv4.h"
+#include "applets/machine/swarm.h"
 #include "codec/base64.h"
 #include "http/url.h"
 
@@ -214,12 +215,12 @@ static int import_key(struct machine *m, struct errmsg *msg)
 #define RULE "&IpPermissions.1."
 #define FROM_ALL(port) "tcp" RULE "FromPort=" port RULE "ToPort=" port RULE "IpRanges.1.CidrIp"
 
-/* Opens SSH and the engine's port to all, and every port to the group's own machines. */
+/* Opens SSH and the ports with TLS to all, and every port to the group's own machines. */
 static int open_ports(struct machine *m, const char *group, struct errmsg *msg)
 {
 	const char *const rules[][2] = {
 		{ FROM_ALL("22"), "0.0.0.0/0" }, { FROM_ALL("2376"), "0.0.0.0/0" },
-		{ "-1" RULE "Groups.1.GroupId", group },
+		{ FROM_ALL(SWARM_API_PORT), "0.0.0.0/0" }, { "-1" RULE "Groups.1.GroupId", group },
 	};
 	int err = 0;
 

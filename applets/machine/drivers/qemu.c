@@ -17,6 +17,8 @@ enum {
 };
 
 static const struct setting settings[] = {
+	{ "qemu-accel", "QEMU_ACCEL", "Accel", SETTING_TEXT, 0, "kvm",
+	  "Accelerator; tcg (software) where KVM hangs" },
 	{ "qemu-cpu-count", "QEMU_CPU_COUNT", "CPU", SETTING_NUMBER, 0, "1",
 	  "Number of processors" },
 	{ "qemu-disk-size", "QEMU_DISK_SIZE", "DiskSize", SETTING_NUMBER, 0, "20000",
@@ -119,7 +121,8 @@ static int start_qemu(struct machine *m, struct errmsg *msg)
 	err = write_rules(m, &rules, msg);
 	if (err == 0)
 		err = RUN(m, msg, driver_text_or_default(m, "Program"), "-name", m->name,
-			"-accel", "kvm", "-accel", "tcg", "-cpu", "max", "-smp",
+			"-accel", driver_text_or_default(m, "Accel"),
+			"-accel", "tcg", "-cpu", "max", "-smp",
 			arena_printf(m->arena, "%d", (int)driver_number(m, "CPU")), "-m",
 			arena_printf(m->arena, "%dM", (int)driver_number(m, "Memory")),
 			"-drive", with_path(m, "if=virtio,format=qcow2,file=", "disk.qcow2"),

@@ -9,6 +9,7 @@ struct edge {
 	struct world world;	/* the functions; must be the first member */
 	struct arena arena;
 	struct web_trust trust;	/* the system's authorities, loaded when needed */
+	int lock_fd;
 };
 
 void edge_init(struct edge *e);

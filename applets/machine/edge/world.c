@@ -1,10 +1,12 @@
 /* Implements the functions of struct world that do not start processes, see world.h. */
 #include <dirent.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <ftw.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <unistd.h>
 
 #include "applets/machine/edge/edge.h"
@@ -213,24 +215,17 @@ static int write_world_file(struct world *w, const char *path, struct slice cont
 static int list_folder(struct world *w, const char *path, struct arena *a, struct strings *names,
 		       struct errmsg *msg)
 {
-	uint32_t capacity = 16;
 	struct dirent *entry;
 	DIR *folder = opendir(path);
 
 	(void)w;
 	if (!folder)
 		return errmsg_set(msg, file_code(errno), "%s: %s", path, strerror(errno));
-	*names = (struct strings){ arena_array(a, capacity, sizeof(*names->items)), 0 };
+	*names = (struct strings){ NULL, 0 };
 	while ((entry = readdir(folder)) != NULL) {
 		if (strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0)
 			continue;
-		if (names->count == capacity) {
-			const char **more = arena_array(a, 2 * (size_t)capacity, sizeof(*more));
-
-			memcpy(more, names->items, capacity * sizeof(*more));
-			names->items = more;
-			capacity *= 2;
-		}
+		names->items = arena_grow(a, names->items, names->count, sizeof(*names->items));
 		names->items[names->count++] = arena_str(a, slice_of(entry->d_name));
 	}
 	closedir(folder);
@@ -253,6 +248,20 @@ static int remove_tree(struct world *w, const char *path, struct errmsg *msg)
 	return 0;
 }
 
+static void lock_store(struct world *w, const char *folder)
+{
+	struct edge *e = edge_of(w);
+
+	if (!folder) {
+		close(e->lock_fd);
+		return;
+	}
+	/* The next write reports a folder that cannot be used. */
+	(void)file_mkdirs(folder, 0700, NULL);
+	e->lock_fd = open(folder, O_RDONLY | O_CLOEXEC);
+	(void)flock(e->lock_fd, LOCK_EX);
+}
+
 void edge_init(struct edge *e)
 {
 	*e = (struct edge){ .world = {
@@ -261,7 +270,7 @@ void edge_init(struct edge *e)
 		.now_ms = world_now_ms, .wall_ns = world_wall_ns, .random = fill_random,
 		.env = read_variable, .write = write_world_text, .read_file = read_world_file,
 		.write_file = write_world_file, .list = list_folder, .remove = remove_tree,
-		.each = edge_each,
+		.each = edge_each, .lock = lock_store,
 	} };
 	arena_init(&e->arena);
 	web_trust_init(&e->trust, &e->arena);
