@@ -84,7 +84,7 @@ flags_release := $(BASE) -isystem $(DEPS)/kernel-include $(WARN) $(SMALL) -g -ff
 # The linker must see the entry point, which is written in assembler.
 $(BUILD)/obj/release/applets/box/start.o: speed := -fno-lto
 # Files that every write uses are compiled for speed.
-fast := applets/lb/rewrite core/base/% core/http/% core/raft/% core/crypt/chacha
+fast := core/base/% core/http/% core/raft/% core/crypt/chacha
 $(foreach f,release host,$(patsubst %,$(BUILD)/obj/$f/%.o,$(fast))): speed := -O2
 cc_asan = $(HOSTCC)
 # With sanitizers gcc's flow warnings are guesses; the other flavours keep them.

@@ -132,12 +132,11 @@ static void write_status(struct lb_app *app)
 	buf_done(&lines);
 }
 
-static void renew_certificates(struct lb_app *app)
+/* A node without certificates keeps HTTPS closed, so that browsers try the name's next address. */
+static int should_be_open(const struct lb_app *app, const struct lb_port *p)
 {
-	struct errmsg msg = { "" };
-
-	if (lb_load_certificates(app, &msg) < 0)
-		log_printf(LOG_WARNING, "lb: %s", msg.text);
+	return p->wanted &&
+	       (p->at.kind != LB_HTTPS || app->has_certificate || !app->options.netmap);
 }
 
 /* Opens and closes listeners according to the configuration. */
@@ -146,7 +145,7 @@ static void settle_listeners(struct lb_app *app)
 	struct errmsg msg = { "" };
 
 	if (lb_settle(&app->lb, &msg))
-		renew_certificates(app);
+		(void)lb_load_certificates(app, &msg);	/* sets msg */
 	if (msg.text[0])
 		log_printf(LOG_WARNING, "lb: %s", msg.text);
 	lb_sweep_upstreams(app);
@@ -155,13 +154,13 @@ static void settle_listeners(struct lb_app *app)
 	if (app->drain_end_ms)
 		return;
 	for (struct lb_port *p = NULL; (p = lb_next_due(&app->lb, p)) != NULL;)
-		if (!p->wanted && p->listener) {
+		if (p->listener && !should_be_open(app, p)) {
 			close_port(app, p);
 			log_printf(LOG_INFO, "lb: port %u/%s: closed", p->at.port,
 				kind_names[p->at.kind]);
 		}
 	for (struct lb_port *p = NULL; (p = lb_next_due(&app->lb, p)) != NULL;)
-		if (p->wanted && !p->listener)
+		if (!p->listener && should_be_open(app, p))
 			open_port(app, p);
 	if (app->options.netmap)
 		write_status(app);
@@ -251,9 +250,8 @@ static void on_lb_signal(void *context, int signal)
 	uint64_t now_ms = loop_now_ms(&app->loop);
 
 	if (signal == SIGHUP) {
-		if (app->options.config)
-			lb_reload(app);
-		renew_certificates(app);
+		app->lb.router.has_changed = 1;		/* so the certificates are read again */
+		(app->options.config ? lb_reload : settle_listeners)(app);
 	} else if (app->drain_end_ms) {
 		loop_stop(&app->loop);
 	} else {
@@ -398,6 +396,8 @@ static int start_lb_app(struct lb_app *app, struct cli *cli, struct errmsg *msg)
 	/* From now on, SO_PEERCRED names this process to the next lb. */
 	if (err == 0 && app->control.listener)
 		listen(((struct lb_listener *)app->control.listener)->watch.fd, SOCK_BACKLOG);
+	else if (err == 0)
+		log_printf(LOG_WARNING, "lb: another process has the control socket: no hand-over");
 	app->is_serving = 1;
 	helper_confine();
 	return err;

@@ -47,7 +47,6 @@ struct lb_app {
 	struct lb_settings options;
 	void (*settle)(struct lb_app *app);	/* acts on a changed configuration */
 	struct helper_netmap netmap;
-	uint32_t warning;		/* hash of the netmap's last warning */
 	struct file_watch config_watch;
 	pid_t pid;			/* of lb, also in its child that gets certificates */
 	int lock_fd;			/* only one lb serves a netmap */
@@ -80,10 +79,11 @@ struct lb_app {
 	uint32_t unused;		/* those without a request */
 	uint32_t checks;		/* running */
 	struct http_head head;		/* of the message that is being read */
-	struct buf out, cipher;		/* for the bytes of one send */
+	struct buf out, cipher;		/* for the bytes of one send; cipher: or of one head */
 	struct buf log;			/* lines of the access log that wait */
 
 	struct map certificates;	/* name -> struct lb_certificate */
+	int has_certificate;		/* one of them is loaded */
 	struct site_sessions *sessions;
 	uint64_t sessions_ms;		/* when they were last cleared */
 	struct buf keyring;		/* lb_read_secret fills it; its caller wipes it */

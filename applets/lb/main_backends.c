@@ -1,5 +1,6 @@
 /* Connections to backends: those that wait for the next request, and those of health checks. */
 #include "applets/lb/main_wire.h"
+#include "applets/lb/rewrite.h"
 #include "base/mem.h"
 #include "io/log.h"
 #include "io/sock.h"
@@ -152,7 +153,7 @@ static void on_check_event(struct loop_watch *watch, uint32_t events)
 	}
 	got = wire_read(app, w, &in);
 	if (got > 0)
-		got = http_parse_response(in, 0, &head);
+		got = rewrite_parse_response(in, &app->cipher, &head);
 	if (got == ERR_MORE) {
 		wire_keep(app, w, in, 1);
 	} else if (got < 0) {

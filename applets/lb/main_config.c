@@ -22,13 +22,7 @@ static void begin_lb_netmap(void *context)
 
 static void take_lb_record(void *context, const struct netmap *record)
 {
-	struct lb_app *app = context;
-	uint32_t warning = route_hash(slice_of(record->warning));
-
-	lb_update(&app->lb, record);
-	if (warning && warning != app->warning && !app->lb.router.traefiks.count)
-		log_printf(LOG_WARNING, "lb: no route for %s", record->warning);
-	app->warning = warning ? warning : app->warning;
+	lb_update(&((struct lb_app *)context)->lb, record);
 }
 
 static void end_lb_netmap(void *context)
@@ -190,6 +184,7 @@ static int load_certificate(struct lb_app *app, struct map *old, char *name, int
 		site_cert_free(c->cert);
 		*c = now;
 	}
+	app->has_certificate |= c->cert != NULL;
 	return err == 0 || (is_acme && err == ERR_NOT_FOUND) ? 0 :
 		errmsg_set(msg, err, "certificate: %s", why.text);
 }
@@ -202,6 +197,7 @@ int lb_load_certificates(struct lb_app *app, struct errmsg *msg)
 
 	arena_init(&a);
 	map_init(&app->certificates);
+	app->has_certificate = 0;
 	for (struct map_entry *e = map_first(&app->lb.router.pools); e; e = map_next(e)) {
 		const struct lb_settings *s = &((struct lb_pool *)e->value)->route->set;
 
@@ -243,9 +239,6 @@ static struct site_cert *choose_certificate(void *context, struct slice name)
 			best_score = score;
 		}
 	}
-	if (!best)
-		log_printf(LOG_WARNING, "lb: no certificate for \"%.*s\" yet; a worker needs the "
-			   "label " LABELLED_TLS "=true", SLICE_SHOWN(name));
 	return best;
 }
 

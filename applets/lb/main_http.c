@@ -386,7 +386,7 @@ static int take_backend_head(struct visitor *v, struct slice *in, struct buf *ou
 	struct lb_exchange *x = v->exchange;
 	struct wire *from = &x->upstream->wire;
 	struct http_head *head = &v->client.app->head;
-	int n = http_parse_response(*in, from->seen, head);
+	int n = rewrite_parse_response(*in, &v->client.app->cipher, head);
 
 	if (n == ERR_MORE) {
 		wire_keep(v->client.app, from, *in, 1);
@@ -634,7 +634,11 @@ static void on_visitor_timer(struct loop_timer *t)
 	enum lb_reason reason;
 	int is_late = visitor_now(v) - v->since_ms >= (uint64_t)limit_of_visitor(v, &reason);
 
-	if (reason == LB_SLOW_BACKEND) {
+	/* A client that has closed its side may still read, but others wait for its place. */
+	if (x && v->wire.hangup && x->pool->waiting && !x->status &&
+	    x->begin_ms + LOOK_MS <= visitor_now(v)) {
+		break_visitor(v, LB_CLIENT_GONE);
+	} else if (reason == LB_SLOW_BACKEND) {
 		if (is_late || (x->backend->down && !x->was_down && !x->status &&
 				x->is_repeatable && x->choice.others && !x->sends))
 			fail_try(v, reason);
@@ -659,15 +663,18 @@ static int wait_for_visitor(struct visitor *v, int has_work)
 	struct lb_app *app = v->client.app;
 	enum lb_reason reason;
 	uint64_t now_ms = visitor_now(v);
+	int is_limited = x && (x->is_queued || x->pool->route->set.backend_limit.given);
 	uint64_t at_ms = v->since_ms + (uint64_t)limit_of_visitor(v, &reason);
 
-	if (x && !x->status && (x->is_queued || x->pool->route->set.check) &&
+	if (x && !x->status && (is_limited || x->pool->route->set.check) &&
 	    at_ms > now_ms + LOOK_MS)
 		at_ms = now_ms + LOOK_MS;
 	lb_wake_by(app, &v->timer, has_work ? now_ms : at_ms);
 	if (x && x->upstream && wire_watch(app, &x->upstream->wire) < 0)
 		return ERR_LIMIT;
-	return x && x->is_last && x->up.is_done && !v->wire.out_len ? 0 : wire_watch(app, &v->wire);
+	return x && !is_limited && x->is_last && x->up.is_done && !v->wire.out_len
+		       ? 0
+		       : wire_watch(app, &v->wire);
 }
 
 static int step_visitor(struct visitor *v)

@@ -283,6 +283,21 @@ static void eject_backend(struct lb_backend *b, uint64_t now_ms)
 		b->failures++;
 }
 
+/* Returns 1 if half of the backends, without the backups, would still work without one more. Any
+ * client can cause bad answers, and must not take the site down with them. */
+static int can_spare_backend(const struct lb_pool *p)
+{
+	int balance = 0;
+
+	for (uint32_t i = 0; i < p->backend_count; i++) {
+		const struct lb_backend *b = p->backends[i];
+
+		if (!b->backup && b->weight)
+			balance += b->failures || b->down ? -1 : 1;
+	}
+	return balance >= 2;
+}
+
 void pool_answered(struct lb_pool *p, struct lb_backend *b, int status, uint64_t now_ms)
 {
 	b->answered_ms = status ? now_ms : b->answered_ms;
@@ -290,7 +305,7 @@ void pool_answered(struct lb_pool *p, struct lb_backend *b, int status, uint64_t
 	b->failed_at = status ? b->failed_at : ++p->failures;
 	if (status && (status < 502 || status > 504))
 		pool_succeeded(p, b);
-	else if (b->failures || ++b->bad_answers == LB_BAD_ANSWERS)
+	else if (b->failures || (++b->bad_answers >= LB_BAD_ANSWERS && can_spare_backend(p)))
 		eject_backend(b, now_ms);
 }
 

@@ -185,8 +185,9 @@ int rewrite_read_target(const struct http_head *head, struct lb_asked *a)
 
 int rewrite_is_upgrade(const struct http_head *head)
 {
-	/* With HTTP/2 in the tunnel, the client's next requests would bypass the routes. */
-	return head->upgrade.len && !http_list_has(head->upgrade, "h2c") &&
+	/* With HTTP/2 in the tunnel, the client's next requests would bypass the routes. It has
+	 * several names: h2c, h2, HTTP/2.0. */
+	return head->upgrade.len && slice_find(head->upgrade, '2') == head->upgrade.len &&
 	       http_request_body(head) == HTTP_BODY_NONE;
 }
 
@@ -250,7 +251,7 @@ void rewrite_request(const struct lb_asked *a, const struct lb_route *route,
 	int is_trusted = route->trust.count && route_network(&route->trust, origin_source(from));
 
 	buf_add(out, head->method.data, head->method.len + 1);
-	if (stripped == a->question.path.len)
+	if (stripped == a->question.path.len || (stripped && a->target.data[stripped] != '/'))
 		buf_add_char(out, '/');
 	buf_add_slice(out, slice_skip(a->target, stripped));
 	add_field(out, a->authority.len ? " HTTP/1.1\r\nHost: " : " HTTP/1.0", a->authority);
@@ -268,6 +269,26 @@ void rewrite_request(const struct lb_asked *a, const struct lb_route *route,
 }
 
 /* ---- responses and bodies ---- */
+
+int rewrite_parse_response(struct slice in, struct buf *copy, struct http_head *head)
+{
+	struct slice rest = in, line = SLICE("status");
+	int n = http_parse_response(in, 0, head);
+
+	if (n != ERR_INVALID)
+		return n;
+	buf_reset(copy);
+	while (line.len) {
+		line = slice_cut(&rest, '\n');
+		if (!rest.data)
+			return in.len < HTTP_HEAD_MAX && slice_has_prefix(in, "HTTP/") ? ERR_MORE
+										       : n;
+		line.len -= line.len && line.data[line.len - 1] == '\r';
+		buf_add_slice(copy, line);
+		ADD(copy, "\r\n");
+	}
+	return http_parse_response(buf_slice(copy), 0, head) < 0 ? n : (int)(in.len - rest.len);
+}
 
 void rewrite_response(const struct http_head *head, const struct lb_answer *how, struct buf *out)
 {

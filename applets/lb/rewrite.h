@@ -41,6 +41,9 @@ struct lb_answer {
 	int is_secure;
 };
 
+/* Like http_parse_response, but a line may end in a bare LF, as with CGI scripts (RFC 9112 2.2).
+ * The head then points into `copy`. */
+int rewrite_parse_response(struct slice in, struct buf *copy, struct http_head *head);
 /* Appends the head for the client. */
 void rewrite_response(const struct http_head *head, const struct lb_answer *how, struct buf *out);
 

@@ -260,7 +260,7 @@ static int match_route_path(const struct strings *prefixes, struct slice path)
 		while (is_same && prefix.len)
 			is_same = cut_path_char(&prefix) == cut_path_char(&rest);
 		n = (int)(path.len - rest.len);
-		if (is_same && n > best && (!rest.len || *rest.data == '/'))
+		if (is_same && n > best && memchr("/;", cut_path_char(&rest), 2))
 			best = n;
 	}
 	return best;

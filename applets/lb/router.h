@@ -30,7 +30,7 @@ struct lb_router {
 	struct map traefiks;	/* read: ids of the services that are Traefik */
 	struct map hosts;	/* private, as are the following: host, ".domain" or "" -> pools */
 	struct arena arena;
-	int has_changed;
+	int has_changed;	/* the caller may set it, too */
 };
 
 void router_init(struct lb_router *r);

@@ -1,5 +1,6 @@
 /* Implements keyring.h. */
 #include "applets/spec/keyring.h"
+#include "applets/spec/labelled.h"
 #include "codec/base64.h"
 #include "model/payload.h"
 
@@ -28,6 +29,23 @@ void keyring_names(struct lb_route *route, struct buf *out)
 			buf_add_char(out, '\n');
 		}
 	}
+}
+
+int keyring_is_used(struct arena *a, const struct service_spec *spec, const char *name)
+{
+	struct strings routes;
+
+	(void)labelled_routes(a, spec, &routes, NULL);	/* only valid routes count */
+	for (uint32_t i = 0; i < routes.count; i++)
+		for (struct slice rest = slice_of(routes.items[i]); rest.len;) {
+			struct slice value = slice_cut(&rest, '\n');
+
+			if (slice_is(slice_cut(&value, '='), "certificate") &&
+			    (slice_is_nocase(slice_cut(&value, ':'), name) ||
+			     slice_is_nocase(value, name)))
+				return 1;
+		}
+	return 0;
 }
 
 int keyring_find(struct slice keyring, const char *name, struct buf *out)

@@ -7,6 +7,8 @@
 #define SB_APPLETS_SPEC_KEYRING_H
 #include "applets/spec/route.h"
 
+struct service_spec;
+
 enum { KEYRING_MAX = 4 << 20, KEYRING_SECRET_MAX = 32 << 10 };	/* some 800 certificates */
 
 #define KEYRING_FILE "tasks/.keyring"		/* in the runtime folder */
@@ -17,6 +19,8 @@ enum { KEYRING_MAX = 4 << 20, KEYRING_SECRET_MAX = 32 << 10 };	/* some 800 certi
 char *keyring_acme_name(struct arena *a, const char *host);
 /* Appends the names of the secrets that the route needs, each with a line break. */
 void keyring_names(struct lb_route *route, struct buf *out);
+/* Returns 1 if the setting "certificate" of one of the service's routes names the secret. */
+int keyring_is_used(struct arena *a, const struct service_spec *spec, const char *name);
 /* Appends a secret's data. ERR_NOT_FOUND, or an error of base64_decode. */
 int keyring_find(struct slice keyring, const char *name, struct buf *out);
 #endif

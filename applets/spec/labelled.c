@@ -68,6 +68,10 @@ int labelled_is_traefik(const struct service_spec *spec)
 	const char *slash = c && c->image ? strrchr(c->image, '/') : NULL;
 	const char *name = slash ? slash + 1 : c && c->image ? c->image : "";
 
+	for (uint32_t i = 0; spec->endpoint_spec && i < spec->endpoint_spec->ports.count; i++)
+		if (LIST_AT(&spec->endpoint_spec->ports, struct port_config, i)->published_port ==
+		    80)
+			return 1;
 	return slice_is((struct slice){ name, strcspn(name, ":@") }, "traefik");
 }
 

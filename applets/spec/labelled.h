@@ -22,7 +22,7 @@ int labelled_has_routes(const struct service_spec *spec);
  * wrong. After 0, a text in msg says why Traefik's routers were left out. */
 int labelled_routes(struct arena *a, const struct service_spec *spec, struct strings *texts,
 		    struct errmsg *msg);
-/* Returns 1 if the service is Traefik itself, which then serves the labels that are meant for
+/* Returns 1 if the service may be Traefik, by its image or its port 80. lb leaves its labels to
  * it. */
 int labelled_is_traefik(const struct service_spec *spec);
 #endif

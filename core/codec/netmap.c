@@ -227,8 +227,6 @@ void netmap_build(const struct netmap *map, struct buf *out)
 	if (map->node_count)
 		build_nodes(map, &w);
 	put_name_list(&w, "routes", map->routes, map->route_count);
-	if (map->warning)
-		json_put_str(&w, "warning", map->warning);
 	if (map->is_traefik)
 		json_put_bool(&w, "traefik", 1);
 	if (map->port_count) {
@@ -553,7 +551,6 @@ int netmap_parse(struct arena *a, struct slice text, struct netmap *map, struct 
 	if (err == 0)
 		err = parse_names(&p, json_get(root, "routes"), &result.routes,
 				  &result.route_count);
-	(void)parse_text(&p, json_get(root, "warning"), &result.warning);	/* NULL: none */
 	result.is_traefik = json_is_true(json_get(root, "traefik")) != 0;
 	if (err < 0)
 		return err;

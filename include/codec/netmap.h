@@ -124,14 +124,13 @@ struct netmap {
 	/* Only in the record of a service: */
 	const char **routes;		/* the service's routes, as texts (applets/spec/route.h) */
 	uint32_t route_count;
-	const char *warning;		/* why a route is missing, or NULL */
 	int is_traefik;			/* the service is Traefik: lb leaves Traefik's labels to
 					 * it */
 };
 
 /*{"node":"ID1","nodes":[{"id":"ID1","address":"192.0.2.1","key":"bmV2ZXI="}]}
  *{"id":"SERVICE","nodes":[{"id":"ID1","address":"192.0.2.1","zone":"eu"}],
- * "routes":["name=s_web\nport=80\n"],"warning":"...","traefik":true,
+ * "routes":["name=s_web\nport=80\n"],"traefik":true,
  * "ports":[{"protocol":"tcp","published":4000,"service":"s_web","backends":
  *  [{"task":"ID","address":"10.0.1.3","port":80,"node":0}]}],
  * "networks":[{"id":"NET1","name":"shop","subnet":"10.0.1.0/24","internal":true,"ingress":true,

@@ -34,13 +34,14 @@ static void fuzz_forwarded_body(struct slice in, const struct http_head *head, s
 	fuzz_require(len == body.bytes && out->len == start + len);
 }
 
-static void fuzz_forwarded(struct slice in, const struct lb_router *router, struct buf *out)
+static void fuzz_forwarded(struct slice in, const struct lb_router *router, struct buf *copy,
+			   struct buf *out)
 {
 	struct lb_asked asked = { .question.at.port = 80 };
 	struct origin from = { .size = 4 };
 	char id[REWRITE_ID_MAX + 1] = "id";
 	struct http_head head, sent;
-	int n = http_parse_response(in, 0, &head), m;
+	int n = rewrite_parse_response(in, copy, &head), m;
 
 	if (n > 0 && head.status > 204) {
 		rewrite_response(&head, &(struct lb_answer){ .is_chunked = head.chunked }, out);
@@ -110,7 +111,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct lb_router router;
 	const struct json *line;
 	struct arena a;
-	struct buf out;
+	struct buf out, copy;
 
 	arena_init(&a);
 	router_init(&router);
@@ -120,7 +121,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	for (struct slice rest = buf_slice(&out); rest.len;)
 		fuzz_require(json_parse(&a, slice_cut(&rest, '\n'), &line, NULL) == 0);
 	buf_reset(&out);
-	fuzz_forwarded(in, &router, &out);
+	buf_init(&copy, 1 << 24);
+	fuzz_forwarded(in, &router, &copy, &out);
+	buf_done(&copy);
 	fuzz_proxy_header(in, &out);
 	foreign_haproxy(&router, &a, &out);
 	foreign_nginx(&router, &a, &out);

@@ -58,7 +58,7 @@ certificate site DNS:shop.test
 check "a new certificate" sb 1 secret rotate site "$LAB_TMP/site"
 for i in 1 2; do check "reaches host $i" secure $i site; done
 check "without the label" sb 1 node update --label-rm swarmbox.tls h2
-check "the worker loses the key" eventually 10 not ask 2 -k https://shop.test
+check "the worker loses the key" eventually 10 has 'Failed to connect' ask 2 -k https://shop.test
 
 # under_load CMD...: no request of wrk fails meanwhile.
 under_load() {

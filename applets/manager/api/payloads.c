@@ -11,6 +11,7 @@
  */
 #include <string.h>
 #include "applets/manager/api/private.h"
+#include "applets/spec/keyring.h"
 #include "base/mem.h"
 #include "codec/base64.h"
 #include "model/payload.h"
@@ -295,7 +296,7 @@ enum api_outcome payload_update(struct call *c)
 }
 
 /* Returns the names of the services that use the payload, or "", and their number in *count. */
-static const char *list_users(struct call *c, const char *id, int *count)
+static const char *list_users(struct call *c, const struct payload *p, int *count)
 {
 	const struct state *state = c->turn->state;
 	const char *names = "";
@@ -304,7 +305,9 @@ static const char *list_users(struct call *c, const char *id, int *count)
 	for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e; e = map_next(e)) {
 		const struct service *s = state_entry(e);
 
-		if (!payload_in_service(s, c->kind, id))
+		if (!payload_in_service(s, c->kind, p->meta.id) &&
+		    (c->kind != OBJECT_SECRET || p->replaced ||
+		     !keyring_is_used(c->turn->arena, &s->spec, p->spec.name)))
 			continue;
 		if (++*count <= PAYLOAD_USERS_SHOWN)
 			names = arena_printf(c->turn->arena, "%s%s%s", names, *names ? ", " : "",
@@ -324,7 +327,7 @@ enum api_outcome payload_remove(struct call *c)
 
 	if (!p)
 		return API_REPLIED;
-	users = list_users(c, p->meta.id, &count);
+	users = list_users(c, p, &count);
 	if (count)
 		return fail(c, 400, INVALID_ARGUMENT "%s '%s' is in use by the following "
 			    "service%s: %s", object_kind_names[c->kind], p->spec.name,

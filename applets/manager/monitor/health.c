@@ -7,6 +7,8 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include "applets/manager/monitor/private.h"
+#include "applets/spec/keyring.h"
+#include "applets/spec/labelled.h"
 
 enum {
 	PROBLEMS_MAX = 100,		/* listed of each severity; the status counts all */
@@ -23,6 +25,7 @@ static const char *const severity_names[] = { "notice", "warning", "critical" };
 struct findings {
 	const struct api_context *turn;
 	struct json_writer *w;
+	int has_traefik;	/* a service serves Traefik's labels itself */
 	const char *object;	/* id of the object that the rules look at */
 	int counts[SEVERITIES];
 };
@@ -165,6 +168,50 @@ static void judge_service(struct findings *f, const struct service *s)
 	}
 }
 
+/* Sets `why` if the route lacks a secret or a port. */
+static void find_route_problem(const struct state *state, struct lb_route *route,
+			       struct errmsg *why)
+{
+	struct buf names;
+
+	buf_init(&names, KEYRING_MAX);
+	keyring_names(route, &names);
+	for (struct slice rest = buf_slice(&names); rest.len && !why->text[0];) {
+		const char *name = arena_str(&route->arena, slice_cut(&rest, '\n'));
+
+		if (!state_find_name(state, OBJECT_SECRET, name))
+			errmsg_set(why, 0, "no certificate: secret %s does not exist", name);
+	}
+	buf_done(&names);
+	for (uint32_t i = 0; i < route->listen_count; i++) {
+		const struct lb_listen *at = &route->listens[i];
+		int protocol = at->kind == LB_UDP ? PROTOCOL_UDP : PROTOCOL_TCP;
+		const struct map_entry *e = state_port_from(state, protocol, at->port);
+
+		if (state_port_of(e, protocol) == at->port)
+			errmsg_set(why, 0, "service %s publishes port %u",
+				   ((const struct service *)state_entry(e))->spec.name, at->port);
+	}
+}
+
+static void judge_routes(struct findings *f, const struct service *s)
+{
+	struct errmsg why = { "" };
+	struct lb_route *route;
+	struct strings texts;
+
+	(void)labelled_routes(f->turn->arena, &s->spec, &texts, f->has_traefik ? NULL : &why);
+	for (uint32_t i = 0; i < texts.count && route_parse(texts.items[i], &route, NULL) == 0;
+	     i++) {
+		if (!f->has_traefik || !strstr(route->set.name, LABELLED_TRAEFIK))
+			find_route_problem(f->turn->state, route, &why);
+		route_free(route);
+	}
+	if (why.text[0])
+		add_problem(f, WARNING, "route", "a route of service %s does not work: %s",
+			    s->spec.name, why.text);
+}
+
 void health_write(struct call *c, struct json_writer *w)
 {
 	const struct api_manager *leader = monitor_leader(c->turn);
@@ -173,6 +220,9 @@ void health_write(struct call *c, struct json_writer *w)
 	size_t services = state->objects[OBJECT_SERVICE].count;
 	struct findings f = { .turn = c->turn, .w = w };
 
+	for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e; e = map_next(e))
+		f.has_traefik |=
+			labelled_is_traefik(&((const struct service *)state_entry(e))->spec);
 	json_open_object(w);
 	json_write_key(w, "problems");
 	json_open_array(w);
@@ -184,6 +234,7 @@ void health_write(struct call *c, struct json_writer *w)
 	for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e; e = map_next(e)) {
 		f.object = e->key.data;
 		judge_service(&f, state_entry(e));
+		judge_routes(&f, state_entry(e));
 	}
 	json_close_array(w);
 	json_printf(w, "'status':%s,'summary':%s,'leader':%s",

@@ -370,14 +370,11 @@ static void add_service_networks(struct derivation *d, const struct service *ser
 
 static void add_service_routes(struct derivation *d, const struct service *service)
 {
-	struct errmsg why = { { 0 } };
 	struct strings routes;
 
-	(void)labelled_routes(d->arena, &service->spec, &routes, &why);	/* lb logs `why` */
+	(void)labelled_routes(d->arena, &service->spec, &routes, NULL);	/* see health.c */
 	d->map.routes = routes.items;
 	d->map.route_count = routes.count;
-	d->map.warning = why.text[0] ? arena_printf(d->arena, "%s: %s", service->spec.name,
-						    why.text) : NULL;
 	d->map.is_traefik = labelled_is_traefik(&service->spec);
 }
 

@@ -61,6 +61,7 @@ class Balance(Stage):
         self.assertEqual(get("/api/1", "PUT", Host="x.test", Beta="yes").name, "c")
         for path in "/%61pi/1", "//api/1", "/./api/1":
             self.assertRegex(get(path, Host="x.test").body, b"^GET /1 ")
+        self.assertRegex(get("/api;x", Host="x.test").body, b"^GET /;x ")
         self.assertEqual(get(Host="test").status, 404)
 
     def test_equal_routes_share_by_weight_and_cookies_stick(self):
@@ -92,6 +93,19 @@ class Balance(Stage):
         s.sendall(f"GET /sleep?99 HTTP/1.0\r\nCookie: {cookie}\r\n\r\n".encode())
         eventually(lambda: stats()[1]["backends"][0]["active"])
         self.assertEqual(get(Cookie=cookie).name + get().name, "bb")
+
+    def test_a_client_that_has_gone_frees_its_place(self):
+        self.lb("@1 --backend-limit 1")
+        with dial() as s:
+            s.sendall(b"GET /sleep?99 HTTP/1.0\r\n\r\n")
+            eventually(lambda: stats()[1]["backends"][0]["active"])
+        self.assertEqual(get().status, 200)
+
+    def test_a_broken_page_sends_no_client_to_the_backup(self):
+        self.lb("@1 @2 @3,backup")
+        for _ in range(30):
+            get("/last?" + b"HTTP/1.0 503 X\r\n\r\n".hex())
+        self.assertNotIn("c", names(4))
 
     def test_a_slow_page_ejects_no_backend(self):
         self.lb("@1 @2 --response-timeout 2s --balance round-robin")

@@ -27,6 +27,7 @@ def answered(response, path="raw", version="1.1"):
 # answer contains the request that it got.
 CASES = [
     ("9112 2.2 an empty line first", "|" + GET + "|", "^HTTP/1.1 200", None),
+    ("9112 2.2 bare LF in a response", answered(OK + "A: b\nContent-Length: 1\n\n\n"), r"b|Content-Length: 1||\n\Z", None),
     ("9112 3.2.2 absolute form", "GET http://x:8?q HTTP/1.1|Host: h||", r"GET /\?q HTTP/1.1|Host: x:8|", "Host: h"),
     ("9112 3.2.4 asterisk form", "OPTIONS * HTTP/1.1|Host: h||", r"OPTIONS \* HTTP", None),
     ("9112 6.1 no chunks for 1.0", answered(OK + "Transfer-Encoding: chunked||2|ab|0||", version="1.0"),
@@ -50,7 +51,7 @@ CASES = [
     ("9110 7.6.1 framing stays", POST + "Connection: content-length, host|Content-Length: 1||x",
      "Host: h|Content-Length: 1|", None),
     ("9110 7.8 upgrade, half-close", GET + "Connection: upgrade|Upgrade: echo||hello", "^HTTP/1.1 101.*||hellobye$", None),
-    ("9110 7.8 no h2c tunnel", GET + "Connection: upgrade|Upgrade: h2c||", "^HTTP/1.1 200", "h2c"),
+    ("9110 7.8 no h2c tunnel", GET + "Connection: upgrade|Upgrade: h2c;x||", "^HTTP/1.1 200", "h2c"),
     ("9110 7.8 101 without a wish", answered("HTTP/1.1 101 X|Connection: upgrade|Upgrade: x||"), "^HTTP/1.1 502", None),
     ("9110 8.6 no length in 204", answered("HTTP/1.1 204 X|Content-Length: 0||"), "^HTTP/1.1 204", "Length"),
     ("9110 9.3.2 HEAD", "HEAD /big?7 HTTP/1.1|Host: h||" + GET + "|", "Length: 7||HTTP/1.1 200", None),
