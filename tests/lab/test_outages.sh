@@ -58,7 +58,7 @@ check "one on each host" even
 
 update() { sb 1 service update --force web && even; }
 activate() { sb 1 node update --availability active h4 && even; }
-crash_engine() { "$LAB" kill 4 && sleep 8 && "$LAB" start 4 && even; }
+crash_engine() { "$LAB" kill 4 && sleep 8 && "$LAB" start 4 && eventually 30 is ready state 4 && even; }
 reconnect() { "$LAB" heal "$1" && even; }
 reboot() { "$LAB" boot "$1" && start "$1" && even; }
 planned "a rolling update" update
