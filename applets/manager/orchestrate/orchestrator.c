@@ -55,14 +55,17 @@ static void service_changed(struct orchestrator *c, const char *id)
 	}
 }
 
-/* Attached containers count as services (task_is_attachment). */
+/* Attached containers count as services (task_is_attachment), and so do removed services whose
+ * tasks have not ended. */
 static void all_services(struct orchestrator *c, const struct state *s)
 {
 	for (struct map_entry *e = state_first(s, OBJECT_SERVICE); e; e = map_next(e))
 		due_at(c, e->key.data, 0);
 	for (struct map_entry *e = state_first(s, OBJECT_TASK); e; e = map_next(e)) {
-		if (task_is_attachment(state_entry(e)))
-			due_at(c, e->key.data, 0);
+		const struct task *t = state_entry(e);
+
+		if (task_is_attachment(t) || t->desired_state == TASK_REMOVE)
+			due_at(c, t->service_id, 0);
 	}
 }
 
