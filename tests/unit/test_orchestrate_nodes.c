@@ -8,7 +8,7 @@
 #define GLOBAL(image, task) \
 	"{\"TaskTemplate\":{\"ContainerSpec\":{\"Image\":\"" image "\"}" task "}," \
 	"\"Mode\":{\"Global\":{}}}"
-#define DELAYED RESTART("\"Delay\":" SECONDS(5))
+#define DELAYED RESTART("\"Delay\":5100000000")
 #define HOUR 3600
 
 static struct world *three_nodes(void)

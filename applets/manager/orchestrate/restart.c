@@ -98,7 +98,7 @@ static int64_t start_time(const struct task *t, enum node_fitness fitness, int64
 		return now;
 	if (fitness != NODE_FITS && t->status.state < TASK_STARTING)
 		return t->start_after > now ? t->start_after : now;
-	if (p && p->delay)
+	if (p && p->delay && *p->delay != RESTART_DELAY_DEFAULT)	/* clients fill it in */
 		return time_after(now, *p->delay);
 	return fitness == NODE_FITS ? time_after(now, RESTART_DELAY_DEFAULT) : now;
 }
