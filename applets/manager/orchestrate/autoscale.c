@@ -13,6 +13,7 @@
 #include "applets/manager/orchestrate/service_pass.h"
 #include <stdio.h>
 #include <string.h>
+#include "applets/spec/labelled.h"
 #include "base/mem.h"
 #include "codec/json.h"
 #include "model/session.h"
@@ -89,15 +90,6 @@ static int parse_scale_range(struct slice text, struct scale_range *r)
 	return 0;
 }
 
-static int has_http_label(const struct labels *labels)
-{
-	for (uint32_t i = 0; i < labels->count; i++) {
-		if (slice_has_prefix(slice_of(labels->items[i].key), "swarmbox.http."))
-			return 1;
-	}
-	return 0;
-}
-
 int autoscale_check(const struct service_spec *spec, struct errmsg *msg)
 {
 	const char *text = labels_get(&spec->labels, AUTOSCALE_LABEL);
@@ -118,7 +110,7 @@ int autoscale_check(const struct service_spec *spec, struct errmsg *msg)
 	    !(resources && resources->limits && resources->limits->memory_bytes))
 		return errmsg_set(msg, ERR_INVALID, "autoscale: a target for memory is in percent "
 				  "of the limit: the service needs one (--limit-memory)");
-	if (range.target[METRIC_REQUESTS] && !has_http_label(&spec->labels))
+	if (range.target[METRIC_REQUESTS] && !labelled_has_routes(spec))
 		return errmsg_set(msg, ERR_INVALID, "autoscale: only the HTTP balancer counts "
 				  "requests: the service needs a route (labels swarmbox.http.*)");
 	return 0;
@@ -259,8 +251,10 @@ static struct scale_sum sum_usage(const struct autoscaler *a, const struct pass 
 
 		if (!task_is_active(t))
 			continue;
+		/* Some kernels do not count memory: the engine then reports 0. */
 		if (!u || !u->rated || now - u->at_ns > 2 * PERIOD_NS ||
-		    now - t->running_at < WARM_UP_NS || limit <= 0) {
+		    now - t->running_at < WARM_UP_NS || limit <= 0 ||
+		    (metric == METRIC_MEMORY && u->used[metric] == 0)) {
 			sum.missing++;
 			continue;
 		}
