@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "applets/cli/progress.h"
+#include "applets/spec/mounts.h"
 #include "base/map.h"
 #include "model/task.h"
 
@@ -14,7 +15,7 @@ struct moves {
 	struct map shown;	/* "id state" of the tasks that the user has seen */
 	uint64_t moved_ms;	/* when a task last made progress */
 	int64_t since_ns;	/* rebalancing: tasks that were created later are new */
-	unsigned replaced;	/* draining: number of tasks on the node */
+	unsigned on_node;	/* draining: number of tasks on the node */
 	unsigned arrived, failed;	/* new tasks */
 	struct errmsg msg;
 };
@@ -111,9 +112,10 @@ static int awaits_successor(struct moves *m, const struct task *old, const struc
 			continue;
 		show_new_task(m, t);
 		failures += task_ended_by_itself(t) && t->status.state != TASK_COMPLETE;
-		waits |= task_is_active(t) && t->status.state != TASK_RUNNING;
+		waits |= task_is_active(t) && t->status.state != TASK_RUNNING &&
+			 !slice_has_prefix(slice_of(t->status.err), MOUNTS_AWAITED);
 	}
-	if (waits && (failures >= PROGRESS_ERRORS || m->failed > PROGRESS_ERRORS * m->replaced))
+	if (waits && (failures >= PROGRESS_ERRORS || m->failed > PROGRESS_ERRORS * m->on_node))
 		return errmsg_set(&m->msg, ERR_IO, "replacements keep failing (the node stays "
 				  "drained, and the manager keeps trying)");
 	return waits;
@@ -135,7 +137,7 @@ static int poll_drain(struct moves *m)
 
 	if (count <= 0)
 		return count;
-	m->replaced = (unsigned)count;
+	m->on_node = (unsigned)count;
 	qsort(old, (size_t)count, sizeof(*old), compare_by_service);
 	for (const struct task *t = old; t < old + count; t++) {
 		int waits;

@@ -1,7 +1,7 @@
 #!/bin/bash
 # Five hosts serve HTTP requests through updates, a drain, and the loss of an engine, a cable and the
-# power. Planned changes fail no request. After a loss, only the requests fail that were sent to the lost
-# task in the first two seconds, and the replacement runs within 7 s.
+# power. Planned changes fail no request. After a loss, requests may fail only in the first two
+# seconds, and the replacement runs within 7 s.
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 only_slow "outages on five hosts"

@@ -29,7 +29,7 @@ static const struct {
 	{ "Env", "['A=1']|['B={{.Node.ID}}','C']" },
 	{ "Constraints", "['node.role==manager']|['node.ip!=10.0.0.0/8','node.labels.a!=b']" },
 	{ "Preferences", "[{'Spread':{'SpreadDescriptor':'node.labels.a'}},{'Spread':7}]" },
-	{ "VolumeOptions", "{'DriverConfig':{'Name':'local','Options':{'type':'nfs'}}}|{}" },
+	{ "VolumeOptions", "{'DriverConfig':{'Name':'local','Options':{'device':':/'}}}|{}" },
 	{ "Labels", "{}|{'a':'b'}|{'swarmbox.autoscale':'1-3:cpu=5'}|{'swarmbox.rebalance':'9'}|"
 		    "{'swarmbox.schedule':'* * * * *'}|{'swarmbox.autoscale':'3-1:requests=0'}" },
 };

@@ -5,12 +5,12 @@
 #include <string.h>
 #include "codec/json.h"
 
-/* Other drivers keep their data elsewhere, and so does the local driver with a file system such as
- * NFS. */
+/* Other drivers keep their data elsewhere, and so does the local driver if it mounts a device
+ * outside the host's own tree: ":/export" (NFS), "//host/share" (CIFS), "tmpfs". */
 static int is_local_volume(struct arena *a, const struct mount *m)
 {
 	const struct json *options, *driver;
-	struct slice name, type;
+	struct slice name, device;
 
 	if (!m->source || !*m->source || (m->type && *m->type && strcmp(m->type, "volume") != 0))
 		return 0;
@@ -18,8 +18,9 @@ static int is_local_volume(struct arena *a, const struct mount *m)
 		return 1;
 	driver = json_get(options, "DriverConfig");
 	name = json_string(json_get(driver, "Name"));
-	type = json_string(json_get(json_get(driver, "Options"), "type"));
-	return (!name.len || slice_is(name, "local")) && (!type.len || slice_is(type, "none"));
+	device = json_string(json_get(json_get(driver, "Options"), "device"));
+	return (!name.len || slice_is(name, "local")) &&
+	       (!device.len || (*device.data == '/' && !slice_has_prefix(device, "//")));
 }
 
 enum local_data home_data(struct arena *a, const struct task_spec *spec)
@@ -54,7 +55,7 @@ const char *home_of_slot(const struct service_pass *sc, const struct slot *slot)
 	       homes->items[slot->number - 1] : NULL;
 }
 
-int home_remember(struct service_pass *sc)
+void home_remember(struct service_pass *sc)
 {
 	const struct strings *old = &sc->service->homes;
 	uint64_t last = sc->slots[sc->slot_count - 1].number;
@@ -62,7 +63,7 @@ int home_remember(struct service_pass *sc)
 	struct strings *homes = &changed.homes;
 
 	if (sc->data != DATA_OF_SLOT || last > REPLICAS_MAX)
-		return 1;
+		return;
 	homes->count = last > old->count ? (uint32_t)last : old->count;
 	homes->items = arena_array(sc->turn->arena, homes->count, sizeof(char *));
 	for (uint32_t i = 0; i < homes->count; i++)
@@ -73,10 +74,6 @@ int home_remember(struct service_pass *sc)
 		if (home)
 			homes->items[sc->slots[i].number - 1] = home;
 	}
-	if (strings_equal(homes, old))
-		return 1;
-	if (!service_pass_room(sc, 1))
-		return 0;
-	txn_put(sc->turn->txn, OBJECT_SERVICE, &changed);
-	return 1;
+	if (!strings_equal(homes, old))
+		txn_put(sc->turn->txn, OBJECT_SERVICE, &changed);
 }

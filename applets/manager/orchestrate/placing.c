@@ -1,5 +1,6 @@
 /* Implements placing.h. The work for a group grows with the number of nodes and of the service's
- * own tasks. Only host ports and generic resources need a look at the tasks of other services. */
+ * own tasks. Only host ports and generic resources need a look at the tasks of other services.
+ * A placement then takes log(nodes) comparisons; with placement preferences, one for each node. */
 #include "applets/manager/orchestrate/placing.h"
 #include <stdio.h>
 #include <string.h>
@@ -186,7 +187,7 @@ static enum filter run_filters(struct placing *p, struct candidate *c)
 	const struct node *n = c->node;
 
 	if (n->status.state != NODE_READY || n->spec.availability != AVAILABILITY_ACTIVE)
-		return FILTER_READY;
+		return FILTER_CLOSED;
 	if (is_too_much(r->nano_cpus, c->load.nano_cpus, n->description.resources.nano_cpus))
 		return FILTER_CPU;
 	if (is_too_much(r->memory_bytes, c->load.memory_bytes,
@@ -370,7 +371,7 @@ static const char *explain_one(struct arena *a, int filter, uint32_t n)
 	};
 	const char *nodes = n == 1 ? "node" : "nodes";
 
-	if (filter == FILTER_READY)
+	if (filter == FILTER_CLOSED)
 		return arena_printf(a, "%u %s not available for new tasks", n, nodes);
 	if (filter <= FILTER_GENERIC)
 		return arena_printf(a, "%u %s insufficient %s", n, n == 1 ? "has" : "have",

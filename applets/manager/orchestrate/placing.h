@@ -8,13 +8,14 @@
 #define SB_APPLETS_MANAGER_ORCHESTRATE_PLACING_H
 #include "applets/manager/orchestrate/service_pass.h"
 
-/* A node where this many tasks of the group failed within the window is chosen last. */
+/* A node where this many tasks of the group failed within the window is chosen last. Only
+ * failures in the task history count. */
 enum { FAILURES_MAX = 5 };
 #define FAILURES_WINDOW_NS (300 * SECOND_NS)
 
 /* Why a node cannot take a task, in the order of the checks. */
 enum filter {
-	FILTER_READY, FILTER_CPU, FILTER_MEMORY, FILTER_GENERIC, FILTER_PLUGIN, FILTER_CONSTRAINT,
+	FILTER_CLOSED, FILTER_CPU, FILTER_MEMORY, FILTER_GENERIC, FILTER_PLUGIN, FILTER_CONSTRAINT,
 	FILTER_PLATFORM, FILTER_HOST_PORT, FILTER_MAX_REPLICAS, FILTER_NONE,
 };
 

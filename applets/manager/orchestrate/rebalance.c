@@ -66,7 +66,7 @@ static void find_targets(struct service_pass *sc, const struct placing *p, struc
 	for (const struct candidate *c = p->nodes; c < p->nodes + p->node_count; c++) {
 		if (c->filter != FILTER_NONE || c->failures >= FAILURES_MAX) {
 			/* Only time, or a change of another service, will let this node fit. */
-			if (c->filter != FILTER_READY && c->unfit == FILTER_NONE)
+			if (c->filter != FILTER_CLOSED && c->unfit == FILTER_NONE)
 				service_pass_wake(sc, sc->turn->wall_ns + MINUTE_NS);
 			continue;
 		}
@@ -97,7 +97,7 @@ static struct slot *choose_move(struct service_pass *sc, const struct placing *p
 		const struct candidate *from = t ? placing_find(p, t->node_id) : NULL, *to;
 
 		/* A paused node keeps its tasks. */
-		if (!from || from->filter == FILTER_READY || task_is_dirty(sc, t))
+		if (!from || from->filter == FILTER_CLOSED || task_is_dirty(sc, t))
 			continue;
 		to = level ? from->branches[level - 1]->best : root->best;
 		if (!to || tasks_at_level(p, from, level) < tasks_at_level(p, to, level) + 2 ||

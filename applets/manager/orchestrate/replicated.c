@@ -73,6 +73,7 @@ static void scale_down(struct service_pass *sc, uint32_t occupied, uint32_t want
 		if (slot_is_occupied(sc, &sc->slots[i]))
 			describe_candidate(&list[n++], &sc->slots[i]);
 	}
+	home_remember(sc);
 	number_copies(list, occupied);
 	if (sc->data != DATA_OF_SLOT)
 		qsort(list, occupied, sizeof(*list), compare_candidates);
@@ -117,6 +118,6 @@ void replicated_scale(struct service_pass *sc)
 	sc->slot_count = left;
 	if (occupied <= wanted)
 		scale_up(sc, wanted - occupied);
-	else if (home_remember(sc))
+	else if (service_pass_room(sc, 1))
 		scale_down(sc, occupied, (uint32_t)wanted);
 }

@@ -6,6 +6,7 @@
 #include "applets/manager/orchestrate/placing.h"
 #include <stdlib.h>
 #include <string.h>
+#include "applets/spec/mounts.h"
 
 /* Of struct placing in one pass, some ms of work; the next pass places the other tasks. */
 enum { LOOKS_MAX = 300000 };
@@ -37,18 +38,20 @@ static int is_home_being_freed(const struct state *s, const struct task *t)
 	return 0;
 }
 
-/* Returns 1 if t may run only on the node with its data. */
+/* Returns 1 if t may run only on the node with its data. If that ends at some time, asks for a
+ * pass then. */
 static int must_stay_home(struct scheduler *p, const struct task *t, const struct candidate *home)
 {
 	int64_t until = time_after(home->node->meta.updated_at, HOME_WAIT_NS);
+	int is_drained = home->node->spec.availability == AVAILABILITY_DRAIN;
 	int64_t *wake = &p->control->placeable_ns;
 
-	if (home->node->spec.availability == AVAILABILITY_DRAIN || home->unfit != FILTER_NONE)
+	if (home->unfit != FILTER_NONE)
 		return 0;
 	if (home_data(p->turn->arena, &t->spec) != DATA_OF_SLOT)
-		return home->filter != FILTER_READY && home->failures < FAILURES_MAX &&
+		return home->filter != FILTER_CLOSED && home->failures < FAILURES_MAX &&
 		       (home->filter == FILTER_NONE || is_home_being_freed(p->turn->state, t));
-	if (home->node->status.state != NODE_DOWN)
+	if (home->node->status.state != NODE_DOWN || is_drained)
 		return 1;
 	if (p->turn->wall_ns < until && (!*wake || until < *wake))
 		*wake = until;
@@ -59,8 +62,9 @@ static const char *explain_home(const struct scheduler *p, const struct candidat
 {
 	const struct node *n = home->node;
 
-	return arena_printf(p->turn->arena, "its volume is on %s: %s",
+	return arena_printf(p->turn->arena, MOUNTS_AWAITED "%s: %s",
 			    n->description.hostname ? n->description.hostname : n->meta.id,
+			    n->spec.availability == AVAILABILITY_DRAIN ? "that node is drained" :
 			    n->status.state == NODE_DOWN ?
 			    "that node is down, and has two minutes to return" :
 			    placing_explain(&p->nodes, home, 1));
@@ -140,6 +144,9 @@ static void place_task(struct scheduler *p, const struct task *stored)
 			"scheduler confirmed task can run on preassigned node" :
 			"scheduler assigned task to node";
 		placing_assign(&p->nodes, c, &t);
+		if (t.home && strcmp(t.home, t.node_id) != 0)
+			effects_log(p->turn->fx, LOG_WARNING, "%s.%u leaves its volume on node %s",
+				    t.service_name, (unsigned)t.slot, t.home);
 	}
 	if (t.status.state == stored->status.state &&
 	    slice_equal(slice_of(why), slice_of(stored->status.err)))

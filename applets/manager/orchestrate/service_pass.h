@@ -107,9 +107,8 @@ void reap_slot(struct service_pass *sc, struct slot *slot);
 enum local_data home_data(struct arena *a, const struct task_spec *spec);
 /* Returns the id of the node with the slot's data, or NULL. */
 const char *home_of_slot(const struct service_pass *sc, const struct slot *slot);
-/* Before slots are removed: stores their homes in the service. Returns 0 if the removal must wait
- * for the next pass. */
-int home_remember(struct service_pass *sc);
+/* Before slots are removed: stores their homes in the service. Needs room for one change. */
+void home_remember(struct service_pass *sc);
 
 /* ---- start_order.c ---- */
 
