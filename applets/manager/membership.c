@@ -125,7 +125,7 @@ int membership_hears(struct step *s, const struct peer_message *message)
 		return 1;
 	/* A new leader may not have applied the entry yet that makes the sender a manager: let it
 	 * retry. */
-	if (is == STANDING_PEER && message->kind == PEER_REQUEST)
+	if (is == STANDING_PEER && (message->kind == PEER_REQUEST || message->kind == PEER_READ))
 		step_send(s, s->ev->peer_message.id, &again);
 	return 0;
 }
