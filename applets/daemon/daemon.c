@@ -100,6 +100,17 @@ static void announce_ready(struct daemon *d)
 	daemon_tell(d, "ready\n");
 }
 
+/* A client of the API that has created a swarm may update the node at once: the agent's first
+ * report must not come in between. */
+static int is_node_ready(const struct daemon *d)
+{
+	if (!d->is_manager)
+		return d->welcome;
+	return manager_is_ready(d->manager) && (!d->founder || d->config->request.len ||
+		state_node(manager_state(d->manager), d->config->node.node_id)->status.state !=
+		NODE_UNKNOWN);
+}
+
 static void step_machine(struct daemon *d, enum who who, struct event *ev)
 {
 	struct effects *fx = &d->machines[who].fx;
@@ -121,7 +132,7 @@ static void step_machine(struct daemon *d, enum who who, struct event *ev)
 	for (uint32_t i = 0; i < fx->count; i++)
 		carry_out_effect(d, who, &fx->items[i]);
 	d->stepping = 0;
-	if (!d->announced && (d->is_manager ? manager_is_ready(d->manager) : d->welcome))
+	if (!d->announced && is_node_ready(d))
 		announce_ready(d);
 }
 

@@ -522,7 +522,7 @@ static void write_first_request(struct daemon_config *c, const struct start_opti
 		.spec.dispatcher = { o->heartbeat.value },
 		.spec.raft = { .snapshot_interval = (uint64_t)o->snapshot_interval.value,
 			       .keep_old_snapshots = &(uint64_t){ (uint64_t)o->snapshots.value } },
-		.spec.orchestration = { o->task_history.value },
+		.spec.orchestration = { o->task_history.given ? o->task_history.value : 5 },
 	};
 	struct json_writer w;
 	struct buf body;

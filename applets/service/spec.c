@@ -160,7 +160,10 @@ static void apply_restart(struct arena *a, const struct service_flags *f, struct
 	}
 	t->restart_policy = p;
 	set_u64(&p->max_attempts, f->restart_max_attempts);
-	set_i64(&p->window, f->restart_window);
+	if (f->restart_window.given) {
+		p->window = arena_new(a, sizeof(*p->window));
+		*p->window = f->restart_window.value;
+	}
 }
 
 static void apply_update(struct arena *a, const struct service_update_flags *f,

@@ -129,7 +129,7 @@ static const struct key restart_keys[] = {
 	RESTART("condition", load_condition, condition),
 	RESTART("delay", value_duration_opt, delay),
 	RESTART("max_attempts", value_count, max_attempts),
-	RESTART("window", value_duration, window),
+	RESTART("window", value_duration_opt, window),
 	{ NULL },
 };
 

@@ -229,7 +229,7 @@ static const struct field restart_fields[] = {
 	ROW_ENUM(restart_policy, condition, "Condition", condition_names, 0),
 	ROW(restart_policy, delay, "Delay", FIELD_I64_OPT, OMIT),
 	ROW(restart_policy, max_attempts, "MaxAttempts", FIELD_U64, OMIT),
-	ROW(restart_policy, window, "Window", FIELD_I64, OMIT),
+	ROW(restart_policy, window, "Window", FIELD_I64_OPT, OMIT),
 	{ 0 },
 };
 const struct table restart_policy_table = {

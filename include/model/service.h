@@ -142,7 +142,7 @@ struct restart_policy {
 	int condition;		/* enum restart_condition */
 	int64_t *delay;		/* default RESTART_DELAY_DEFAULT */
 	uint64_t max_attempts;	/* 0: unlimited */
-	int64_t window;		/* 0: unlimited */
+	int64_t *window;	/* NULL or 0: unlimited */
 };
 #define RESTART_DELAY_DEFAULT (5 * INT64_C(1000000000))
 
@@ -224,7 +224,7 @@ struct service_spec {
 	struct task_spec task_template;
 	struct service_mode mode;
 	struct update_config *update_config, *rollback_config;
-	struct list networks;	/* struct network_target; deprecated: moved to task_template when
+	struct list networks;	/* struct network_target; deprecated: copied to task_template when
 				 * stored */
 	struct endpoint_spec *endpoint_spec;
 	struct slice extra;

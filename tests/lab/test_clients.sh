@@ -32,6 +32,7 @@ except docker.errors.APIError as e:
     assert e.status_code == 503 and 'docker swarm init' in e.explanation, e
 node = c.swarm.init(default_addr_pool=["10.40.0.0/16"], subnet_size=26, task_history_retention_limit=2)
 assert c.nodes.get(node).attrs["Spec"]["Role"] == "manager"
+assert c.nodes.get(node).attrs["Status"]["State"] == "ready"
 assert c.swarm.attrs["SubnetSize"] == 26
 assert c.swarm.leave(force=True)
 assert c.info()["Swarm"]["LocalNodeState"] == "inactive"
@@ -40,6 +41,7 @@ P
 check "the daemon runs on a host without a swarm" sb 1 manager --foreground=false
 check "docker ps" has "CONTAINER ID" api 1 ps
 check "docker info" has "Swarm: inactive" api 1 info
+check "docker network disconnect" has "No such container" api 1 network disconnect bridge nothing
 check "docker node ls" has 'not a swarm manager. Use "docker swarm init"' api 1 node ls
 check "docker swarm leave" has "This node is not part of a swarm" api 1 swarm leave
 check "a join with a wrong setting is refused" has "invalid Availability" \

@@ -6,7 +6,8 @@
 only_slow "other projects' tests"
 lab_begin 2
 T=$LAB_TMP
-PYTHON_TESTS=${PYTHON_TESTS:-api_{client,config,exec,network,secret,service,swarm\} client models_{networks,nodes,services,swarm\}}
+PYTHON_TESTS=(api_{client,config,container,exec,network,secret,service,swarm,volume} client
+	models_{networks,nodes,services,swarm})
 
 fetch_python() { git clone -q -b 7.1.0 "${DOCKER_PY_GIT:-https://github.com/docker/docker-py}" "$T/docker-py"; }
 fetch_node() {
@@ -15,7 +16,7 @@ fetch_node() {
 }
 run_python() {
 	cd "$T/docker-py" && x "$1" env DOCKER_TEST_API_VERSION=1.41 timeout 900 /usr/bin/python3 -m pytest -q \
-		--junitxml "$T/$1.xml" $(eval printf '"tests/integration/%s_test.py "' "$PYTHON_TESTS")
+		--junitxml "$T/$1.xml" $(printf "tests/integration/%s_test.py " "${PYTHON_TESTS[@]}")
 }
 run_node() {
 	cd "$T/dockerode" && x "$1" timeout 600 node_modules/.bin/mocha --exit --timeout 20000 -R xunit -O "output=$T/$1.xml"

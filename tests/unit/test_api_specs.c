@@ -91,9 +91,9 @@ static const struct {
 	{ TASK("\"Resources\":{\"Reservations\":{\"MemoryBytes\":-1}},"), 400,
 	  INVALID "invalid memory value -1: Must be at least 4MiB" },
 	{ TASK("\"Resources\":{\"Limits\":{\"Pids\":-2}},"), 400, INVALID "invalid pids limit -2" },
-	{ TASK("\"Resources\":{\"Reservations\":{\"GenericResources\":[{\"NamedResourceSpec\":"
-	       "{\"Kind\":\"gpu\",\"Value\":\"a\"}}]}},"), 400,
-	  INVALID "invalid argument for resource gpu: Must be a number of a kind" },
+	{ TASK("\"Resources\":{\"Reservations\":{\"GenericResources\":[{\"DiscreteResourceSpec\":"
+	       "{\"Kind\":\"gpu\",\"Value\":-1}}]}},"), 400,
+	  INVALID "invalid generic resource: must be a number of a kind" },
 	{ TASK("\"RestartPolicy\":{\"Delay\":-1},"), 400,
 	  INVALID "TaskSpec: restart-delay cannot be negative" },
 	{ TASK("\"RestartPolicy\":{\"Window\":-1},"), 400,

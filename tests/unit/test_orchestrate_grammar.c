@@ -132,7 +132,8 @@ static int is_sound_spec(const struct service_spec *s)
 	       *s->name && *task.spec.container_spec->image && !task_is_attachment(&task) &&
 	       (!m->replicated || *m->replicated->replicas <= REPLICAS_MAX) &&
 	       (!m->replicated_job || *m->replicated_job->max_concurrent > 0) &&
-	       (!restart || (restart->window >= 0 && (!restart->delay || *restart->delay >= 0))) &&
+	       (!restart || ((!restart->window || *restart->window >= 0) &&
+			     (!restart->delay || *restart->delay >= 0))) &&
 	       (!update || (update->delay >= 0 && update->monitor >= 0)) &&
 	       task_reservations(&task)->nano_cpus >= 0 &&
 	       task_reservations(&task)->memory_bytes >= 0;

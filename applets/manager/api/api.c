@@ -62,6 +62,7 @@ static const struct route routes[] = {
 	{ "POST", "/networks/prune", network_prune, API_CHANGE },
 	{ "DELETE", "/networks/{}", network_remove, API_CHANGE },
 	{ "POST", "/networks/{}/connect", container_begin, API_HERE },
+	{ "POST", "/networks/{}/disconnect", container_begin, API_HERE },
 	{ "POST", "/containers/create", container_begin, API_HERE },
 	{ "GET", "/containers/json", container_tasks, API_HERE },
 	{ "GET", "/secrets", payload_list, API_READ },

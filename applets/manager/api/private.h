@@ -204,6 +204,8 @@ int shape_check(struct call *c, const struct json *spec);
 /* Reads the spec from the body, adds defaults and checks it. Returns 0, or -1 after replying with
  * an error. */
 int service_spec_read(struct call *c, struct service_spec *spec);
+/* Returns 1 if the client expects ServiceSpec.Networks where it has put them, until an update. */
+int knows_old_networks(const struct call *c);
 /* Finds the spec's published ports. Returns 0, or -1 after replying with an error. */
 int service_endpoint(struct call *c, const struct service *old,
 		     const struct service_spec *spec, struct endpoint *endpoint);

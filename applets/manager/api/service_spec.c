@@ -64,14 +64,20 @@ static void fill_mode(struct arena *a, struct service_mode *mode)
 	fill_count(a, &mode->replicated->replicas, 1);
 }
 
+int knows_old_networks(const struct call *c)
+{
+	return c->version && c->version < 144;
+}
+
 static void fill_in(struct call *c, struct service_spec *spec)
 {
 	struct task_spec *t = &spec->task_template;
 
 	fill_mode(c->turn->arena, &spec->mode);
-	if (spec->networks.count && t->networks.count == 0)
+	if (t->networks.count == 0)
 		t->networks = spec->networks;
-	spec->networks = (struct list){ 0 };
+	if (c->ref || t->networks.items != spec->networks.items || !knows_old_networks(c))
+		spec->networks = (struct list){ 0 };
 	if (!t->runtime || !*t->runtime)
 		t->runtime = "container";
 	if (t->container_spec && (!t->container_spec->isolation || !*t->container_spec->isolation))

@@ -46,13 +46,16 @@ static struct slice status_member(struct call *c, const struct service *s)
 static void put_service(struct call *c, struct body *b, const struct service *s, struct slice more)
 {
 	const struct endpoint *e = &s->endpoint;
+	struct service shown = *s;
 	int is_empty = !e->ports.count && !e->virtual_ips.count && !e->spec.ports.count &&
 		e->spec.mode == ENDPOINT_VIP && !e->spec.extra.len;
 
 	if (is_empty)
 		more = slice_of(arena_printf(c->turn->arena, "\"Endpoint\":{\"Spec\":{}}%s%.*s",
 					     more.len ? "," : "", SLICE_ARGS(more)));
-	body_object(b, &service_table, s, more);
+	if (!knows_old_networks(c))
+		shown.spec.networks.count = 0;
+	body_object(b, &service_table, &shown, more);
 }
 
 static int is_service_listed(const struct service *s, const struct filters *f)

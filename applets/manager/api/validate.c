@@ -199,10 +199,8 @@ static int check_limits(const struct resource_limits *r, struct errmsg *msg)
 		const struct generic_resource *g =
 			LIST_AT(&r->generic_resources, struct generic_resource, i);
 
-		if (!g->discrete || !g->discrete->kind || g->discrete->value < 0)
-			return INVALID(msg, "invalid argument for resource %s: Must be a number "
-				       "of a kind", g->named && g->named->kind ? g->named->kind :
-				       "");
+		if (g->discrete ? !g->discrete->kind || g->discrete->value < 0 : !g->named)
+			return INVALID(msg, "invalid generic resource: must be a number of a kind");
 	}
 	return 0;
 }
@@ -218,7 +216,7 @@ static int check_restart(const struct restart_policy *p, struct errmsg *msg)
 {
 	if (p && p->delay && *p->delay < 0)
 		return INVALID(msg, "TaskSpec: restart-delay cannot be negative");
-	if (p && p->window < 0)
+	if (p && p->window && *p->window < 0)
 		return INVALID(msg, "TaskSpec: restart-window cannot be negative");
 	return 0;
 }

@@ -136,7 +136,8 @@ static int has_generic_resources(struct placing *p, const struct candidate *c,
 		const struct discrete_resource *d =
 			LIST_AT(wanted, struct generic_resource, i)->discrete;
 
-		if (d && add_claim(p, c, d->kind, NULL, 0) + (uint64_t)d->value >
+		/* As in Docker, no node fits a task that wants a resource by its name. */
+		if (!d || add_claim(p, c, d->kind, NULL, 0) + (uint64_t)d->value >
 		    amount_of_kind(c->node, d->kind))
 			return 0;
 	}

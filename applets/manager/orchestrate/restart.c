@@ -54,7 +54,8 @@ static int restart_wanted(const struct slot *slot, const struct task *t)
 		return 1;
 	if (p->condition == RESTART_NONE)
 		return 0;
-	return p->max_attempts == 0 || restarts_until(slot, t, p->window) < p->max_attempts;
+	return p->max_attempts == 0 ||
+	       restarts_until(slot, t, p->window ? *p->window : 0) < p->max_attempts;
 }
 
 int slot_is_occupied(const struct service_pass *sc, const struct slot *slot)
