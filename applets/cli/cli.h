@@ -48,7 +48,7 @@ struct cli_answer {
 
 struct cli_input {
 	/* Receives the next bytes, or the end. Neither: the window's size has changed. Runs in a
-	 * copy of the process, and may send requests. An error ends the input. */
+	 * copy of the process, and may send requests. 1 ends the input, an error the process. */
 	int (*take)(void *context, struct slice bytes, int is_end);
 	void *context;
 	int reads;	/* 0: report only the window's changes */

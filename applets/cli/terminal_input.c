@@ -60,7 +60,7 @@ static void make_terminal_raw(void)
 	tcsetattr(STDIN_FILENO, TCSANOW, &raw);
 }
 
-static void read_input(const struct cli_input *input)
+static void read_input(const struct cli_input *input, pid_t parent)
 {
 	struct pollfd fds[2] = { { input->reads ? STDIN_FILENO : -1, POLLIN, 0 },
 				 { -1, POLLIN, 0 } };
@@ -75,14 +75,19 @@ static void read_input(const struct cli_input *input)
 		int resized = fds[1].revents != 0;
 		ssize_t n = read(fds[resized].fd, bytes, sizeof(bytes));
 		struct slice got = { bytes, resized || n < 0 ? 0 : (size_t)n };
+		int taken = input->take(input->context, got, n <= 0);
 
-		if (input->take(input->context, got, n <= 0) < 0 || n <= 0)
+		if (taken < 0)
+			kill(parent, SIGTERM);
+		if (taken || n <= 0)
 			return;
 	}
 }
 
 int terminal_input_pass(struct cli *cli, const struct cli_input *input, struct errmsg *msg)
 {
+	pid_t parent = getpid();
+
 	(void)cli;
 	if (reader > 0) {
 		kill(reader, SIGKILL);
@@ -98,7 +103,7 @@ int terminal_input_pass(struct cli *cli, const struct cli_input *input, struct e
 	if (reader)
 		return reader < 0 ? errmsg_set(msg, ERR_IO, "fork: %s", strerror(errno)) : 0;
 	prctl(PR_SET_PDEATHSIG, SIGKILL);
-	read_input(input);
+	read_input(input, parent);
 	_exit(0);
 }
 

@@ -55,7 +55,7 @@ void clients_gone(void *context, uint64_t id)
 	struct daemon *d = context;
 
 	engine_calls_gone(d, id);
-	events_close(d, id);
+	event_merge_close(d, id);
 	if (d->began)
 		daemon_deliver(d, MANAGER, &ev);
 }
@@ -84,7 +84,7 @@ void daemon_answer(struct daemon *d, const struct effect_reply *x)
 	else if (x->status == API_START_ALONE)
 		waiting_alone(d, x);
 	else if (x->status == API_SWARM_EVENTS || x->status == API_ALL_EVENTS)
-		events_open(d, x);
+		event_merge_open(d, x);
 	else if (x->to.id == d->renewal.id)
 		renewal_answer(d, x->status, x->body);
 	else if (!links_answer(d, x))
@@ -95,7 +95,7 @@ void clients_piece(struct daemon *d, const struct effect_reply_chunk *x)
 {
 	if (x->broken)
 		api_server_break(server_of(d, x->to.id), x->to.id);
-	else if (!events_take(d, x))
+	else if (!event_merge_take(d, x))
 		api_server_piece(server_of(d, x->to.id), x->to.id, x->body, x->more);
 }
 

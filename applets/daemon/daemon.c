@@ -12,6 +12,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 #include "applets/manager/api/api.h"
 #include "applets/manager/authority.h"
@@ -447,6 +448,8 @@ static void make_machines(struct daemon *d)
 	d->worker = worker_new(&(struct worker_config){
 		.node_id = d->config->node.node_id, .hostname = d->config->node.hostname,
 		.files_dir = d->files_dir, .search_line = address_search_line(&d->arena),
+		.api_path = *d->config->api_path == '/' ? d->config->api_path : NULL,
+		.api_is_new = d->api_is_new,
 		.left_files = buf_slice(&left_files), .tls = &d->tls_info,
 		.tunnel_key = d->tunnel_key, .load = &d->exporter.load }, seed);
 	buf_done(&left_files);
@@ -471,6 +474,7 @@ int daemon_listen(struct daemon *d, int (*serves)(struct slice method, struct sl
 		  struct errmsg *msg)
 {
 	int err = loop_signals(&d->loop, on_daemon_signal, d, msg);
+	struct stat engine;
 
 	if (err < 0)
 		return err;
@@ -479,9 +483,12 @@ int daemon_listen(struct daemon *d, int (*serves)(struct slice method, struct sl
 	api_server_init(&d->server, &d->loop, &d->server_handler, clients_headers(0),
 			d->config->engine_path);
 	engine_calls_begin(d);
-	events_begin(d);
+	event_merge_begin(d);
 	if (!adopt_listener(d, SERVER_UNIX))
 		err = api_server_listen(&d->server, d->config->api_path, 0660, msg);
+	/* The engine's group is root here anyway, and its members keep their tools. */
+	if (err == 0 && stat(d->config->engine_path, &engine) == 0 && (engine.st_mode & S_IWGRP))
+		(void)!lchown(d->config->api_path, (uid_t)-1, engine.st_gid);
 	if (err == 0 && d->config->tls_files[TLS_FILE_CA])
 		return api_tls_start(d, msg);
 	if (err == 0 && d->config->api_tcp[0] && !adopt_listener(d, SERVER_TCP))
@@ -567,7 +574,7 @@ static void end_api(struct daemon *d)
 	api_server_done(&d->server);
 	api_tls_stop(d);
 	engine_calls_end(d);
-	events_end(d);
+	event_merge_end(d);
 }
 
 static void end_daemon(struct daemon *d)
@@ -722,6 +729,7 @@ int daemon_run(struct daemon_config *config)
 	d.turn_timer.call = on_turn_timer;
 	arena_init(&d.arena);
 	inherit_ready(config);
+	d.api_is_new = !getenv(listener_names[SERVER_UNIX]);
 	err = prepare_daemon(&d, &msg);
 	if (err < 0)
 		fail_to_start(&d, err, &msg);

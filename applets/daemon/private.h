@@ -10,7 +10,7 @@
  *	renewal.c    renews the certificate in time, or when the role or the root changes
  *	lock.c     locks and unlocks the data folder
  *	waiting.c  the API while the node is locked, or in no swarm
- *	clients.c  the API's requests and answers; events.c: merges the engine's events with ours
+ *	clients.c  the API's requests and answers; event_merge.c: the engine's events and ours
  *	api_tls.c  the API's port with TLS
  *	engine_calls.c    requests to the engine
  *	network.c  the kernel's network settings, the firewall; lb, dns and the tunnel
@@ -118,7 +118,7 @@ struct daemon {
 	struct engine_client engine;	/* for the worker */
 	struct engine_client questions_engine;	/* for users' requests (engine_calls.c) */
 	struct engine_question *questions;	/* engine_calls.c */
-	struct engine_client events_engine;	/* events.c, as the next */
+	struct engine_client events_engine;	/* event_merge.c, as the next */
 	struct map event_streams;
 	struct manager_links peers;
 	struct agent_server agents;
@@ -151,6 +151,7 @@ struct daemon {
 	int stepping;
 	int began;			/* the machines have got their first events */
 	int flush_due;
+	int api_is_new;			/* no previous program has passed the API's socket on */
 	int announced;
 	int founder;			/* as in node.json, until the swarm is founded */
 	int ended;
@@ -231,16 +232,16 @@ int api_tls_start(struct daemon *d, struct errmsg *msg);
 /* Closes the connections; before a restart, keeps the listener for the next program. */
 void api_tls_stop(struct daemon *d);
 
-/* ---- events.c ---- */
+/* ---- event_merge.c ---- */
 
-void events_begin(struct daemon *d);
-void events_end(struct daemon *d);
+void event_merge_begin(struct daemon *d);
+void event_merge_end(struct daemon *d);
 /* Carries out a reply with API_SWARM_EVENTS or API_ALL_EVENTS. */
-void events_open(struct daemon *d, const struct effect_reply *x);
+void event_merge_open(struct daemon *d, const struct effect_reply *x);
 /* Takes a piece of such a reply. Returns 0 if the piece belongs to another answer. */
-int events_take(struct daemon *d, const struct effect_reply_chunk *x);
+int event_merge_take(struct daemon *d, const struct effect_reply_chunk *x);
 /* Frees the stream of that request, if it has one. */
-void events_close(struct daemon *d, uint64_t id);
+void event_merge_close(struct daemon *d, uint64_t id);
 
 /* ---- disk.c ---- */
 

@@ -70,8 +70,9 @@ static int send_exec_input(void *context, struct slice bytes, int is_end)
 	order.data = buf_str(&text);
 	err = post_exec(x->cli, &r, &order, &msg);
 	buf_done(&text);
-	if (err < 0 && err != ERR_NOT_FOUND)	/* not found: the command has ended */
-		cli_fail(x->cli, "the command gets no more input: %s", msg.text);
+	if (err == 0 || err == ERR_NOT_FOUND)	/* not found: the output tells how it has ended */
+		return err != 0;
+	cli_fail(x->cli, "the command gets no more input: %s", msg.text);
 	return err;
 }
 

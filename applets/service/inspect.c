@@ -112,8 +112,8 @@ static void put_update_config(struct buf *out, const char *title, const struct u
 	put_duration(out, " Monitoring Period: ", u->monitor ? u->monitor :
 		UPDATE_MONITOR_DEFAULT);
 	put_nano(out, " Max failure ratio: ", u->max_failure_ratio);
-	buf_printf(out, " Order:\t\t%s\n", u->order == ORDER_START_FIRST ? "start-first" :
-		"stop-first");
+	buf_printf(out, " %-19s%s\n", *title == 'U' ? "Update order:" : "Rollback order:",
+		u->order == ORDER_START_FIRST ? "start-first" : "stop-first");
 }
 
 static void print_container(struct buf *out, const struct container_spec *c)

@@ -6,7 +6,10 @@
  * long as the container has that address: lifecycle.c.
  *
  * A request to disconnect a container waits for nothing. Only the network's id is replaced by its
- * name, because the engine does not know the swarm's ids. */
+ * name, because the engine does not know the swarm's ids.
+ *
+ * We offer API_MANY_NETWORKS whatever the engine has, so clients create a container with several
+ * networks at once. An older engine gets one, and a further request for each of the others. */
 #include "applets/worker/lifecycle.h"
 #include <string.h>
 #include "base/id.h"
@@ -17,6 +20,8 @@
 
 enum {
 	ATTACH_MS = 20000,	/* as docker's */
+	WAITING_MAX = 512,	/* docker compose creates all its containers at once */
+	RELAYED_MAX = 32 << 10,	/* REPLY_BY_ENGINE cannot pass a much longer body on */
 	SHORT_ID_LEN = 12,	/* as "docker network ls" prints ids */
 };
 
@@ -39,6 +44,10 @@ struct attach_request {
 	int passed;			/* the engine has received the request */
 	/* The engine's request if the client disconnects a container; else its method is NULL. */
 	struct docker_request leave;
+	int splits;			/* the engine cannot get the request as it is */
+	struct list later;		/* from container_split_request, not yet connected */
+	const char *created;		/* the container's id, while it gets these networks */
+	struct event_engine_reply answer;	/* for the client */
 };
 
 /* ---- the client ---- */
@@ -196,6 +205,8 @@ static void read_attach(struct worker *w, struct attach_request *r,
 	r->name = arena_str(a, name);
 	want_attach(r, json_text(a, json_get(r->body, "HostConfig"), "NetworkMode"));
 	ends = json_get(json_get(r->body, "NetworkingConfig"), "EndpointsConfig");
+	r->splits = ev->body.len > RELAYED_MAX || (json_count(ends) > 1 &&
+		w->versions.highest < API_MANY_NETWORKS && !w->versions.is_podman);
 	for (const struct json *e = json_first(ends); e; e = json_next(e))
 		want_attach(r, arena_str(a, json_key(e)));
 }
@@ -214,9 +225,9 @@ void attach_take(struct worker *w, const struct event_request *ev)
 	w->attaches = r;
 	read_attach(w, r, ev);
 	r->wanted.items = arena_array(&r->arena, r->named.count, sizeof(char *));
-	if (!r->named.count && !r->leave.method)
+	if (!r->named.count && !r->leave.method && !r->splits)
 		refuse_attach(w, r, REPLY_BY_ENGINE, "");
-	else if (waiting >= WORKER_ATTACHES_MAX)
+	else if (waiting >= WAITING_MAX)
 		refuse_attach(w, r, 503, "too many containers wait for an address: try again");
 }
 
@@ -283,6 +294,7 @@ static void pass_attach(struct worker *w, struct attach_request *r)
 	struct arena *a = &w->fx->arena;
 	struct network_attachment *items = arena_array(a, r->tasks.count, sizeof(*items));
 	const struct list attachments = { items, r->tasks.count };
+	struct docker_request request;
 
 	for (uint32_t i = 0; i < r->tasks.count; i++) {
 		const struct worker_task *t = task_get(w, slice_of(r->tasks.items[i]));
@@ -297,8 +309,13 @@ static void pass_attach(struct worker *w, struct attach_request *r)
 		items[i] = *LIST_AT(&t->spec->networks_attachments, struct network_attachment, 0);
 	}
 	r->passed = 1;
-	ask_attach(w, r, r->container ? container_connect_request(a, r->container, items) :
-		   container_attach_request(a, r->query, r->body, &attachments, &r->named));
+	request = r->container ? container_connect_request(a, r->container, items) :
+		  container_attach_request(a, r->query, r->body, &attachments, &r->named);
+	if (r->splits) {
+		r->later = container_split_request(&r->arena, &request);
+		request.body = arena_copy(a, request.body);
+	}
+	ask_attach(w, r, request);
 }
 
 /* Makes the next step for a request without a call in progress. */
@@ -306,7 +323,7 @@ static void run_attach(struct worker *w, struct attach_request *r)
 {
 	struct arena *a = &w->fx->arena;
 
-	if (w->now_ms >= r->end_ms) {
+	if (w->now_ms >= r->end_ms && (w->engine != ENGINE_UP || r->looked)) {
 		refuse_attach(w, r, 503, "the managers have assigned no address for this "
 			      "container: 'swarmbox info' may say why");
 		return;
@@ -316,6 +333,8 @@ static void run_attach(struct worker *w, struct attach_request *r)
 		return;
 	if (r->leave.method)
 		ask_attach(w, r, r->leave);
+	else if (!r->named.count && r->splits)
+		pass_attach(w, r);
 	else if (!r->named.count)
 		refuse_attach(w, r, REPLY_BY_ENGINE, "");
 	else if (r->looked < r->named.count)
@@ -328,11 +347,20 @@ static void run_attach(struct worker *w, struct attach_request *r)
 		pass_attach(w, r);
 }
 
+static int has_attach_room(const struct worker *w)
+{
+	int calls = 0;
+
+	for (size_t i = 0; i < WORKER_CALLS_ALL; i++)
+		calls += w->calls[i].kind == CALL_ATTACH;
+	return calls < WORKER_ATTACHES_MAX;
+}
+
 void attach_pump(struct worker *w)
 {
 	struct attach_request *next;
 
-	for (struct attach_request *r = w->attaches; r; r = next) {
+	for (struct attach_request *r = w->attaches; r && has_attach_room(w); r = next) {
 		next = r->next;
 		if (!r->call)
 			run_attach(w, r);
@@ -389,6 +417,27 @@ static void finish_attach(struct worker *w, struct attach_request *r,
 	free_attach(w, r);
 }
 
+/* Connects the next of the remaining networks; after a failure, removes the container. */
+static void connect_later(struct worker *w, struct attach_request *r,
+			  const struct event_engine_reply *ev)
+{
+	struct arena *a = &w->fx->arena;
+	int is_first = !r->answer.status, fails = ev->status >= 300 && r->answer.status < 300;
+
+	if (is_first || fails)
+		r->answer = (struct event_engine_reply){ .status = ev->status,
+							 .body = arena_copy(&r->arena, ev->body) };
+	if (is_first && !fails)
+		r->created = container_created_id(&r->arena, r->answer.body);
+	if (r->created && fails)
+		ask_attach(w, r, container_remove_request(a, docker_escape(a, r->created)));
+	else if (r->created && r->later.count && r->answer.status < 300)
+		ask_attach(w, r, container_endpoint_request(a, r->created,
+			*LIST_AT(&r->later, const struct json *, --r->later.count)));
+	else
+		finish_attach(w, r, &r->answer);
+}
+
 void attach_reply(struct worker *w, struct attach_request *r, const struct event_engine_reply *ev)
 {
 	r->call = 0;
@@ -396,6 +445,8 @@ void attach_reply(struct worker *w, struct attach_request *r, const struct event
 		saw_network(w, r, ev);
 	else if (!r->name)
 		saw_attached_name(w, r, ev);
+	else if (r->splits)
+		connect_later(w, r, ev);
 	else
 		finish_attach(w, r, ev);
 }

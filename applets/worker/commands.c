@@ -41,7 +41,7 @@ static void forget_command(struct worker *w, struct task_command *c)
 	mem_free(c);
 }
 
-static void end_exec(struct worker *w, struct task_command *c, int64_t *exit_code,
+static void close_command(struct worker *w, struct task_command *c, int64_t *exit_code,
 			const char *why)
 {
 	status_output(w, &(struct session_output){ c->id, .end = 1, .exit_code = exit_code,
@@ -53,7 +53,7 @@ static void end_exec(struct worker *w, struct task_command *c, int64_t *exit_cod
 void commands_end_all(struct worker *w, const char *why)
 {
 	while (w->commands.count)
-		end_exec(w, map_first(&w->commands)->value, NULL, why);
+		close_command(w, map_first(&w->commands)->value, NULL, why);
 }
 
 void commands_done(struct worker *w)
@@ -115,7 +115,7 @@ void commands_pump(struct worker *w)
 		continue_command(w, e->value);
 }
 
-static void create_exec(struct worker *w, const struct session_exec *order,
+static void request_command(struct worker *w, const struct session_exec *order,
 			const struct worker_task *t)
 {
 	struct docker_request r = docker_request(&w->fx->arena, "POST", ANSWER_MS,
@@ -154,7 +154,7 @@ static void begin_command(struct worker *w, const struct session_exec *order)
 	if (refusal.err)
 		status_output(w, &refusal);
 	else
-		create_exec(w, order, t);
+		request_command(w, order, t);
 }
 
 void commands_order(struct worker *w, const struct session_exec *order)
@@ -165,11 +165,11 @@ void commands_order(struct worker *w, const struct session_exec *order)
 		if (order->task_id && slice_of(order->id).len == ID_LEN)
 			begin_command(w, order);
 	} else if (order->cancel) {
-		end_exec(w, c, NULL, NULL);
+		close_command(w, c, NULL, NULL);
 	} else if (order->credit) {
 		c->credit = order->credit;
 	} else if (base64_decode(slice_of(order->data), &c->input) < 0) {
-		end_exec(w, c, NULL, "the input is not base64");
+		close_command(w, c, NULL, "the input is not base64");
 	} else {
 		c->has_input = 1;
 		c->closes |= order->close;
@@ -206,7 +206,7 @@ void commands_data(struct worker *w, struct task_command *c, struct slice bytes)
 		buf_done(&text);
 	}
 	if (got < 0)
-		end_exec(w, c, NULL, "the engine's stream is damaged");
+		close_command(w, c, NULL, "the engine's stream is damaged");
 }
 
 void commands_reply(struct worker *w, struct task_command *c, const struct event_engine_reply *ev)
@@ -222,7 +222,7 @@ void commands_reply(struct worker *w, struct task_command *c, const struct event
 	c->call = 0;
 	(void)json_parse(a, ev->body, &root, NULL);	/* else the members are missing */
 	if (ev->status >= 300) {
-		end_exec(w, c, NULL, docker_error(a, ev->status, ev->body));
+		close_command(w, c, NULL, docker_error(a, ev->status, ev->body));
 	} else if (c->stage == CREATING) {
 		snprintf(c->exec, sizeof(c->exec), "%s",
 			 docker_escape(a, json_text(a, root, "Id")));
@@ -231,9 +231,10 @@ void commands_reply(struct worker *w, struct task_command *c, const struct event
 		c->stage = ENDED;
 	} else if (!json_is_true(json_get(root, "Running")) &&
 		   json_to_i64(json_get(root, "ExitCode"), &exit_code) == 0) {
-		end_exec(w, c, &exit_code, NULL);
+		close_command(w, c, &exit_code, NULL);
 	} else if (++c->inspects == INSPECTS_MAX) {
-		end_exec(w, c, NULL, "the engine ended the output, but the command still runs");
+		close_command(w, c, NULL,
+			      "the engine ended the output, but the command still runs");
 	} else {
 		c->inspect_ms = w->now_ms + INSPECT_AGAIN_MS;
 	}

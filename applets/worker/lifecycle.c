@@ -221,6 +221,20 @@ static uint32_t networks_at_create(const struct worker *w, const struct worker_t
 	return count > 1 && w->versions.highest < API_MANY_NETWORKS ? 1 : count;
 }
 
+/* Returns the mount by which a task such as Traefik expects to reach the swarm, or NULL. */
+static struct mount *find_api_mount(const struct worker *w, const struct task *t)
+{
+	const struct container_spec *spec = t && w->config.api_path ? t->spec.container_spec : NULL;
+
+	for (uint32_t i = 0; spec && i < spec->mounts.count; i++) {
+		struct mount *m = LIST_AT(&spec->mounts, struct mount, i);
+
+		if (slice_is(slice_of(m->source), "/var/run/docker.sock"))
+			return m;
+	}
+	return NULL;
+}
+
 static void create_go(struct worker *w, struct worker_task *t)
 {
 	const struct template_node node = task_template_node(w);
@@ -230,6 +244,12 @@ static void create_go(struct worker *w, struct worker_task *t)
 
 	if (t->has_resolver)
 		resolver_mount(w, &task);
+	t->is_new = 1;
+	if (find_api_mount(w, &task)) {
+		task.spec = *(struct task_spec *)model_copy(&w->fx->arena, &task_spec_table,
+							    &task.spec);
+		find_api_mount(w, &task)->source = w->config.api_path;
+	}
 	task.networks_attachments.count = networks_at_create(w, t);
 	if (task_must_stop(t))
 		end_as_asked(w, t);
@@ -309,6 +329,8 @@ static void saw_running(struct worker *w, struct worker_task *t, const struct co
 		memcpy(t->ports.items, c->ports.items, c->ports.count * sizeof(struct port_config));
 	if (!task_has_failed(t))
 		task_observe(w, t, TASK_STARTING);
+	if (w->config.api_is_new && !t->is_new && find_api_mount(w, t->spec))
+		task_fail(w, t, "swarmbox has restarted: the mounted docker.sock is closed");
 	if (c->health == HEALTH_UNHEALTHY && !task_must_stop(t))
 		t->unhealthy = 1;
 	else if (c->health != HEALTH_STARTING && !task_has_failed(t))

@@ -20,7 +20,7 @@ enum {
 	WORKER_SLOW_MAX = 64,
 	WORKER_LOGS_MAX = 64,		/* simultaneous log streams, with one connection each */
 	WORKER_COMMANDS_MAX = 32,	/* users' commands in tasks, with two calls each */
-	WORKER_ATTACHES_MAX = 16,	/* clients' containers that wait for an address */
+	WORKER_ATTACHES_MAX = 16,	/* calls for clients' containers */
 	/* Measurements of tasks at once. An engine before API 1.41 takes a second for each. */
 	WORKER_MEASURES_MAX = 8,
 	WORKER_CALLS_ALL = WORKER_CALLS_MAX + WORKER_SLOW_MAX + WORKER_LOGS_MAX +
@@ -86,6 +86,7 @@ struct worker_task {
 					 * runs */
 	int ran;			/* it was running at some time: only then it is kept as
 					 * history */
+	int is_new;			/* this process has created it */
 	int listed;			/* the engine's list contains it (while adopting
 					 * containers) */
 	int again;			/* an event arrived during the inspection: inspect again */

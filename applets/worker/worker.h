@@ -31,6 +31,8 @@ struct worker_config {
 	const char *hostname;
 	const char *files_dir;	/* folder of the tasks' files, as the engine sees it:
 				 * FILES_DIR/TASK-ID/NUMBER */
+	const char *api_path;	/* replaces /var/run/docker.sock in mounts; NULL: nothing does */
+	int api_is_new;		/* that socket is younger than the containers that exist */
 	struct slice left_files;	/* ids of tasks that have files from an earlier process,
 					 * each ended by a line break; only for worker_new */
 	/* For the node's description. If it changes between two steps, the next step reports it (a

@@ -17,6 +17,7 @@ struct inside {
 	const br_x509_class *class;	/* the class that the engine calls */
 	struct state *tls;
 	int of_client;			/* 1: a server checks its client's certificate */
+	int is_misused;			/* one of the client's certificates is not for clients */
 	int by_address;			/* 1: the server is addressed by IP, and this is its
 					 * address */
 	uint8_t address[ADDRESS_LEN];
@@ -135,6 +136,8 @@ static void start_chain(const br_x509_class **class, const char *server_name)
 static void start_cert(const br_x509_class **class, uint32_t length)
 {
 	of_class(class)->count++;
+	if (of_class(class)->of_client)		/* then each certificate is checked */
+		of_class(class)->shown_len = 0;
 	(*minimal_of(class))->start_cert(minimal_of(class), length);
 }
 
@@ -143,16 +146,11 @@ static void append_shown(const br_x509_class **class, const unsigned char *bytes
 	struct inside *in = of_class(class);
 
 	/* A truncated certificate does not parse, and is refused. */
-	if (in->count == 1 && n <= sizeof(in->shown) - in->shown_len) {
+	if ((in->count == 1 || in->of_client) && n <= sizeof(in->shown) - in->shown_len) {
 		memcpy(in->shown + in->shown_len, bytes, n);
 		in->shown_len += n;
 	}
 	(*minimal_of(class))->append(minimal_of(class), bytes, n);
-}
-
-static void end_cert(const br_x509_class **class)
-{
-	(*minimal_of(class))->end_cert(minimal_of(class));
 }
 
 static struct slice next_any(struct slice *in, uint8_t *tag)
@@ -223,13 +221,20 @@ static int shows_address(const struct inside *in)
 	return 0;
 }
 
+static void end_cert(const br_x509_class **class)
+{
+	(*minimal_of(class))->end_cert(minimal_of(class));
+	if (of_class(class)->of_client && !shows_client_usage(of_class(class)))
+		of_class(class)->is_misused = 1;
+}
+
 static unsigned end_chain(const br_x509_class **class)
 {
 	unsigned err = (*minimal_of(class))->end_chain(minimal_of(class));
 
 	if (err == 0 && of_class(class)->by_address && !shows_address(of_class(class)))
 		return BR_ERR_X509_BAD_SERVER_NAME;
-	if (err == 0 && of_class(class)->of_client && !shows_client_usage(of_class(class)))
+	if (err == 0 && of_class(class)->is_misused)
 		return BR_ERR_X509_FORBIDDEN_KEY_USAGE;
 	return err;
 }

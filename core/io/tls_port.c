@@ -38,7 +38,7 @@ struct tls_client {
 	uint32_t address;
 	size_t received;
 	unsigned head_len, record_left;	/* of the incoming record */
-	int is_open;
+	int is_open, is_half_closed;
 	int is_dismissed;	/* the owner has closed its socket, and the client reads slowly */
 	struct half wire, plain;
 };
@@ -145,9 +145,9 @@ static int move_plain(struct tls_client *c)
 	size_t n;
 
 	tls_taken(c->tls, sent < 0 ? text.len : (size_t)sent);	/* an answer may still follow */
-	if (c->wire.ended == 1 && !text.len) {
+	if (c->wire.ended && !c->is_half_closed && !text.len) {
 		shutdown(c->plain.watch.fd, SHUT_WR);
-		c->wire.ended++;
+		c->is_half_closed = 1;
 	}
 	if (tls_out(c->tls).len)
 		return sent != 0;
@@ -200,7 +200,10 @@ static void on_tls_timer(struct loop_timer *t)
 {
 	struct tls_client *c = t->context;
 
-	on_tls_event(&c->wire.watch, c->is_open ? 0 : EPOLLERR);
+	if (c->is_open)
+		on_tls_event(&c->wire.watch, 0);
+	else
+		close_tls_client(c);
 }
 
 static void drop_a_stranger(struct tls_port *p)
@@ -230,7 +233,7 @@ static void accept_tls_client(struct loop_watch *w, uint32_t events)
 
 	(void)events;
 	if (fd < 0 && fd != ERR_MORE) {
-		(void)loop_rewatch(p->loop, w, EPOLLPRI);	/* never occurs */
+		(void)loop_rewatch(p->loop, w, EPOLLPRI);	/* waits for no event */
 		loop_timer_set(p->loop, &p->again, loop_now_ms(p->loop) + ACCEPT_AGAIN_MS);
 	}
 	if (fd < 0)

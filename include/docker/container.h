@@ -29,6 +29,12 @@ struct docker_request container_attach_request(struct arena *a, struct slice que
 					       const struct json *body,
 					       const struct list *attachments,
 					       const struct strings *named);
+/* For engines before API_MANY_NETWORKS: leaves one network in a request to create a container.
+ * Returns the members of EndpointsConfig that it has removed (const struct json *). */
+struct list container_split_request(struct arena *a, struct docker_request *create);
+/* Connects a container as such a member says. */
+struct docker_request container_endpoint_request(struct arena *a, const char *container,
+						 const struct json *endpoint);
 /* Removes a container from a network. */
 struct docker_request container_disconnect_request(struct arena *a, const char *container,
 						   const char *network);

@@ -37,7 +37,7 @@ else
 fi
 if command -v traefik >/dev/null; then
 	check "Traefik as a service" sb 1 service create -q --name traefik --network front -p 8000:80 \
-		--constraint node.role==manager --mount "type=bind,src=${API#unix://},dst=/var/run/docker.sock" \
+		--constraint node.role==manager --mount type=bind,src=/var/run/docker.sock,dst=/var/run/docker.sock \
 		--mount "type=bind,src=$(command -v traefik),dst=/traefik" \
 		$(for dir in /lib /lib64; do echo --mount type=bind,ro,src=$dir,dst=$dir; done) \
 		lab/box /traefik --global.checknewversion=false --providers.swarm.refreshSeconds=1

@@ -8,7 +8,7 @@ EC="ec -pkeyopt ec_paramgen_curve:P-256"
 PORT=tcp://$("$LAB" ip 1):2376
 
 # authority NAME; certify NAME AUTHORITY KEY USAGE [DAYS]: a folder as $DOCKER_CERT_PATH wants it.
-authority() { openssl req -x509 -newkey $EC -nodes -subj /CN=ca -keyout "$T/$1.key" -out "$T/$1.pem"; }
+authority() { openssl req -x509 -newkey $EC -nodes -subj /CN=ca -keyout "$T/$1.key" -out "$T/$1.pem" "${@:2}"; }
 certify() {
 	mkdir "$T/$1" && cp "$T/ca.pem" "$T/$1/"
 	openssl req -newkey $3 -nodes -subj "/CN=$1" -keyout "$T/$1/key.pem" |
@@ -18,7 +18,9 @@ certify() {
 certificates() {
 	authority ca && authority other && certify server ca rsa:2048 serverAuth &&
 		certify rsa ca rsa:2048 clientAuth && certify ec ca "$EC" clientAuth &&
-		certify stranger other "$EC" clientAuth && certify expired ca "$EC" clientAuth -1
+		certify stranger other "$EC" clientAuth && certify expired ca "$EC" clientAuth -1 &&
+		authority servers -CA "$T/ca.pem" -CAkey "$T/ca.key" -subj /CN=servers -addext extendedKeyUsage=serverAuth &&
+		certify below servers "$EC" clientAuth && cat "$T/servers.pem" >>"$T/below/cert.pem"
 }
 # as NAME ARG...: docker on host 2, with that certificate.
 as() { x 2 env DOCKER_TLS_VERIFY=1 DOCKER_CERT_PATH="$T/$1" DOCKER_HOST="$PORT" DOCKER_CONFIG="$T" docker "${@:2}"; }
@@ -35,12 +37,12 @@ check "a daemon with TLS" sb 1 manager --foreground=false --host tcp://0.0.0.0:2
 	--tlscacert "$T/ca.pem" --tlscert "$T/server/cert.pem" --tlskey "$T/server/key.pem"
 check "docker swarm init from another host" as rsa swarm init --advertise-addr "$(address 1)"
 check "a client with an EC key" has Leader as ec node ls
-for name in stranger expired server; do
-	check "the certificate '$name' is refused" not as $name node ls
+for name in stranger expired server below; do
+	check "the certificate '$name' is refused" has "EOF|reset by peer|broken pipe" as $name node ls
 done
 check "so is a client without one" not x 2 curl -sk "https${PORT#tcp}/_ping"
 check "and one without TLS" not x 2 curl -s "http${PORT#tcp}/_ping"
-check "output follows a half-close" echoes as rsa run -i --rm --log-driver none lab/box cat
+check "output follows a half-close" echoes as rsa run -i --rm --name run --log-driver none lab/box cat
 
 check "a worker" join 2 --token "$(token 1 worker)" "$(address 1)"
 x 1 docker -H unix:///run/swarmbox/docker.sock events --since 0 \
@@ -50,8 +52,8 @@ check "a service there" sb 1 service create -q --name web --constraint node.role
 check "a container here" api 1 run -d --name here lab/box
 check "events of the swarm and of the engine, in order" eventually 20 is "swarm service create web
 local container start here" grep -E 'service create|start here' "$T/events"
-check "past events are sorted by time" eval 'api 1 events --since 0 --until 0s --format "{{.TimeNano}}" \
-	--filter event=create | sort -cn'
+check "past events are sorted by time" is "run web here" eval 'api 1 events --since 0 --until 0s -f event=create \
+	-f type=container -f type=service --format "{{.Actor.Attributes.name}}" | tail -n 3 | xargs'
 check "a worker has its engine's events" has "container start" api 2 events --since 0 --until 0s
 
 check "service exec" is "$(d 2 ps -q) 7 /tmp b" \
@@ -81,12 +83,28 @@ check "gives the first free address of the range" has 10.9.0.129/24 d 1 exec her
 check "a service joins it" sb 1 service update -d --network-add open web
 check "network inspect -v" eventually 30 is "10.9.0.130 $("$LAB" ip 2)" api 1 network inspect -v open \
 	-f '{{range .Services}}{{.VIP}} {{range .Tasks}}{{index .Info "Host IP"}}{{end}}{{end}}'
+check "two networks of this host" eval 'api 1 network create one && api 1 network create two'
+check "a container in both, as docker compose creates it" is 2 \
+	api 1 run --rm --network one --network two lab/box grep -c eth /proc/net/dev
+check "and in one of the swarm" has 10.9.0 api 1 run --rm --network one --network open lab/box ip addr
+check "a container with 100 KB of settings" api 1 create -e "A=$(printf %0100000d 0)" lab/box
+check "a refused network leaves no container" eval '! api 1 create --name half --network one \
+	--network name=two,ip=10.1.1.1 lab/box && ! d 1 inspect half && d 1 network rm one two'
 check "network disconnect" sb 1 network disconnect open here
 check "unused networks" eval 'sb 1 network create --label a=b wide && sb 1 network create -d bridge local'
 check "network ls --format" is "wide a=b" sb 1 network ls -f name=wide --format '{{.Name}} {{.Labels}}'
 check "network prune asks first" fails "not confirmed" sb 1 network prune
 check "and removes only these" is $'local\nwide' sb 1 network prune -f
 check "network rm -f" is "" sb 1 network rm -f wide
+
+check "a service that mounts docker.sock, and is never healthy" sb 1 service create -d --name tool --restart-delay 0s \
+	--constraint node.role==worker --health-cmd false --health-interval 1h \
+	--mount type=bind,src=/var/run/docker.sock,dst=/sock --mount "type=bind,src=$SWARMBOX,dst=/box" lab/box
+asks_socket() { eventually 40 has "Worker nodes|a worker" sb 1 service exec tool /box -H unix:///sock node ls; }
+check "reaches swarmbox" asks_socket
+check "also after its restart" eval 'sb_kill 2 TERM && start 2 && asks_socket && eventually 20 is 1 running 2 -f name=tool'
+check "logs -f" is $'a\nb' api 1 logs -f "$(api 1 run -d lab/box sh -c 'echo a; sleep 0.3; echo b')"
+check "events say when the engine is away" eval '"$LAB" kill 1 && has "docker.sock" api 1 events && "$LAB" start 1'
 
 mkdir "$T/cli-plugins" && ln -s "$SWARMBOX" "$T/cli-plugins/docker-swarmbox"
 check "docker lists the plug-in" has 'swarmbox\*' as rsa --help

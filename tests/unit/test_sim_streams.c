@@ -87,6 +87,8 @@ TEST(only_the_newest_events_are_kept_and_streams_are_limited)
 TEST(a_command_gets_more_input_and_gives_more_output_than_one_window)
 {
 	const char *first;
+	char name[5000] = "";
+	int status;
 
 	begin_streams();
 	scenario_do(s, "host2$ POST /services/web/exec '{\"Cmd\":[\"cat\"],\"Tty\":true}' &");
@@ -98,6 +100,10 @@ TEST(a_command_gets_more_input_and_gives_more_output_than_one_window)
 	CHECK_INT(post_input(first, "{\"Close\":true}"), 204);
 	CHECK_STR(received_text(), "the stream has ended");
 	CHECK_INT(post_input(first, "{}"), 404);
+	memset(name, 'u', sizeof(name) - 1);
+	scenario_ask(s, scenario_host(s, "host2"), "POST", "/services/web/exec",
+		     arena_printf(&s->arena, "{\"Cmd\":[\"%s\"]}", name), &status);
+	CHECK_INT(status, 400);
 	scenario_free(s);
 }
 

@@ -1,11 +1,11 @@
 /*
  * /events (Engine API: SystemEvents): one line of JSON for each change of the state. Every manager
  * writes the lines from the log entries that it applies, so a stream outlives the leader. The
- * daemon adds the engine's events (applets/daemon/events.c). Implements the events part of api.h
- * and private.h.
+ * daemon adds the engine's events (applets/daemon/event_merge.c). Implements the events part of
+ * api.h and private.h.
  *
  * Easy to get wrong: a stream must not skip an event. A stream that cannot be complete breaks, and
- * its client lists the objects again.
+ * its client lists the objects again. The past (?since=) has no such guarantee, as in Docker.
  */
 #include <string.h>
 #include "applets/manager/api/private.h"

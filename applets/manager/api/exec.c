@@ -11,6 +11,7 @@
 #include "base/mem.h"
 
 enum { EXECS_MAX = 256 };	/* one step may have to end all, with two effects each */
+enum { NAMES_MAX = 4096 };	/* runc hangs over a very long error text */
 
 struct exec {
 	char id[ID_LEN + 1];
@@ -138,8 +139,8 @@ static int read_exec(struct call *c, struct session_exec *order)
 
 static int can_exec(const struct call *c, const struct task *t)
 {
-	return t->status.state == TASK_RUNNING && t->node_id && !task_is_attachment(t) &&
-	       assignments_session(c->turn->dispatch, t->node_id).id;
+	return t->status.state >= TASK_STARTING && !task_is_dead(t) && t->node_id &&
+	       !task_is_attachment(t) && assignments_session(c->turn->dispatch, t->node_id).id;
 }
 
 static enum api_outcome begin_exec(struct call *c, const struct task *t)
@@ -152,6 +153,11 @@ static enum api_outcome begin_exec(struct call *c, const struct task *t)
 		return API_REPLIED;
 	if (!order.command.cmd.count)
 		return fail(c, 400, "No exec command specified");
+	if (slice_of(order.command.working_dir).len + slice_of(order.command.user).len +
+	    strlen(order.command.cmd.items[0]) > NAMES_MAX)
+		return fail(c, 400, "the name of the program, user or directory is too long");
+	if (order.data || order.close)
+		return fail(c, 400, "input needs a request of its own");
 	if (c->api->execs.count >= EXECS_MAX)
 		return fail(c, 503, "%d commands run in tasks: end one first", EXECS_MAX);
 	x = mem_new(sizeof(*x));
@@ -179,7 +185,15 @@ enum api_outcome exec_in_task(struct call *c)
 	return begin_exec(c, t);
 }
 
-/* Prefers a task that is not about to stop, and then the lowest slot. */
+/* Prefers a task that is not about to stop, then a healthy one, then the lowest slot. */
+static int is_better_task(const struct task *a, const struct task *b)
+{
+	if (task_is_active(a) != task_is_active(b))
+		return task_is_active(a);
+	return a->status.state != b->status.state ? a->status.state == TASK_RUNNING :
+	       a->slot < b->slot;
+}
+
 enum api_outcome exec_in_service(struct call *c)
 {
 	struct slice rest = slice_of(c->ref);
@@ -199,7 +213,7 @@ enum api_outcome exec_in_service(struct call *c)
 		if (!can_exec(c, t) || (rest.data && !slice_is(rest, t->node_id) &&
 		    (slice_to_u64(rest, UINT64_MAX, &slot) < 0 || slot != t->slot)))
 			continue;
-		if (!best || (task_is_active(t) && (!task_is_active(best) || t->slot < best->slot)))
+		if (!best || is_better_task(t, best))
 			best = t;
 	}
 	if (!best)

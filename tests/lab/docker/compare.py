@@ -13,7 +13,6 @@ import sys
 HERE = pathlib.Path(__file__).parent
 SHELL = r'''
 M=$0 W=$1 MANAGER=$2 WORKER=h2
-export DOCKER_API_VERSION=1.41
 d() { timeout 90 docker -H unix://$M "$@"; }
 w() { timeout 90 docker -H unix://$W "$@"; }
 curl() { command curl -s -m 30 -w '%{http_code}' -H 'Content-Type: application/json' --unix-socket $M http://d"$@"; }
@@ -27,7 +26,8 @@ change() { sleep 0.3; d service update -d --no-resolve-image "$@" u >/dev/null &
 VARYING = [
     (r"(?s)-----BEGIN.*?END CERTIFICATE-----", "CERTIFICATE"), (r"SWM(TKN|KEY)-\S+", "TOKEN"),
     (r"\d{4}-\d\d-\d\d[T ][\d:.]+(Z|\+00:00| \+0000 (?i:utc))", "TIME"),
-    (r"\b([0-9a-f]{64}|[0-9a-z]{25}|(?!\w*(ility|ntication|ognized)\b)[0-9a-z]{12})\b", "ID"),
+    (r"\b([0-9a-f]{64}|[0-9a-z]{25}|(?=\w*\d)[0-9a-z]{12})\b", "ID"),
+    (r"(?m)(^|\d\.|@|ID: )[a-z]{12}\b", r"\1ID"),
     (r"(?i)(less than a|about a|\d+) (second|minute)s?( ago)?", "AGO"),
     (r"((Index|PID|time|timeNano|Issuer ?Subject|Issuer ?Public ?Key):\s).*", r"\1N"), (r"[ \t]+", " "),
 ]

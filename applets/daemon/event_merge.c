@@ -1,6 +1,6 @@
 /*
  * Merges the manager's events (applets/manager/api/events.c) with the engine's into one stream for
- * a client. Implements the events part of private.h.
+ * a client. Implements the event_merge part of private.h.
  *
  * Easy to get wrong: many clients parse each HTTP chunk as one event. Writing a chunk may report
  * that the client is gone, which frees the stream.
@@ -10,13 +10,16 @@
 #include "base/mem.h"
 #include "docker/docker.h"
 
-/* The manager's past events wait so long for the engine's, to be sorted between them. */
-enum { PAST_MS = 200 };
+enum {
+	REFUSAL_MS = 20,	/* the answer waits so long for an error of the engine, */
+	PAST_MS = 200,		/* and so long for its past events, to sort ours between them */
+};
 
 struct event_stream {
 	struct daemon *daemon;
 	uint64_t id;		/* of the request, and of the call to the engine */
 	int has_engine;		/* then the engine's stream decides when this stream ends */
+	int has_begun;		/* the client has the answer's head */
 	struct lines lines;	/* from the engine */
 	struct buf held;	/* lines from the manager */
 	struct loop_timer timer;
@@ -37,8 +40,16 @@ static int64_t first_event_ns(struct slice lines)
 }
 
 /* Frees the lines. */
-static void send_event_lines(struct daemon *d, uint64_t id, struct buf lines)
+static void send_event_lines(struct event_stream *s, struct buf lines)
 {
+	struct daemon *d = s->daemon;
+	uint64_t id = s->id;
+
+	if (!s->has_begun) {
+		s->has_begun = 1;
+		api_server_reply(&d->server, id, &(struct http_reply){
+			.status = 200, .content_type = SLICE("application/json"), .more = 1 });
+	}
 	for (struct slice rest = buf_slice(&lines); rest.len;) {
 		struct slice line = slice_cut(&rest, '\n');
 
@@ -54,7 +65,7 @@ static void send_held_events(struct loop_timer *t)
 	struct buf lines = s->held;
 
 	buf_init(&s->held, SERVER_OUT_MAX);
-	send_event_lines(s->daemon, s->id, lines);
+	send_event_lines(s, lines);
 }
 
 static void on_engine_events(void *context, uint64_t id, struct slice piece)
@@ -76,7 +87,7 @@ static void on_engine_events(void *context, uint64_t id, struct slice piece)
 		buf_add_slice(&out, line);
 		buf_add_char(&out, '\n');
 	}
-	send_event_lines(d, id, out);
+	send_event_lines(s, out);
 }
 
 static void on_events_end(void *context, uint64_t id, int status, struct slice body,
@@ -85,24 +96,28 @@ static void on_events_end(void *context, uint64_t id, int status, struct slice b
 	struct daemon *d = context;
 	struct event_stream *s = map_get(&d->event_streams, map_id_key(&id));
 
-	(void)body;
-	(void)why;
-	send_held_events(&s->timer);
-	if (status == 200)
+	if (status == 200) {
+		send_held_events(&s->timer);
 		api_server_piece(&d->server, id, SLICE(""), 0);
-	else
+	} else if (s->has_begun) {
 		api_server_break(&d->server, id);
+	} else if (status) {
+		api_server_reply(&d->server, id, &(struct http_reply){
+			.status = 400, .content_type = SLICE("application/json"), .body = body });
+	} else {
+		daemon_refuse(d, id, 502, why);
+	}
 	clients_gone(d, id);
 }
 
-void events_begin(struct daemon *d)
+void event_merge_begin(struct daemon *d)
 {
 	d->events_handler = (struct engine_client_handler){ d, on_events_end, on_engine_events };
 	engine_client_init(&d->events_engine, &d->loop, &d->events_handler, d->config->engine_path);
 	map_init(&d->event_streams);
 }
 
-void events_close(struct daemon *d, uint64_t id)
+void event_merge_close(struct daemon *d, uint64_t id)
 {
 	struct event_stream *s = map_remove(&d->event_streams, map_id_key(&id));
 
@@ -115,14 +130,15 @@ void events_close(struct daemon *d, uint64_t id)
 	mem_free(s);
 }
 
-void events_end(struct daemon *d)
+void event_merge_end(struct daemon *d)
 {
 	while (d->event_streams.count)
-		events_close(d, ((struct event_stream *)map_first(&d->event_streams)->value)->id);
+		event_merge_close(d,
+				  ((struct event_stream *)map_first(&d->event_streams)->value)->id);
 	engine_client_done(&d->events_engine);
 }
 
-void events_open(struct daemon *d, const struct effect_reply *x)
+void event_merge_open(struct daemon *d, const struct effect_reply *x)
 {
 	struct event_stream *s;
 	struct buf target;
@@ -137,18 +153,15 @@ void events_open(struct daemon *d, const struct effect_reply *x)
 	buf_init(&s->held, SERVER_OUT_MAX);
 	buf_add_slice(&s->held, x->body);
 	map_set(&d->event_streams, map_id_key(&s->id), s);
-	if (s->held.len)
-		loop_timer_set(&d->loop, &s->timer,
-			       s->has_engine ? loop_now_ms(&d->loop) + PAST_MS : 0);
+	loop_timer_set(&d->loop, &s->timer, !s->has_engine ? 0 :
+		       loop_now_ms(&d->loop) + (s->held.len ? PAST_MS : REFUSAL_MS));
 	if (s->has_engine)
 		engine_client_call(&d->events_engine, &(struct engine_client_request){
 			s->id, SLICE("GET"), buf_slice(&target), .pieces = 1 });
 	buf_done(&target);
-	api_server_reply(&d->server, s->id, &(struct http_reply){
-		.status = 200, .content_type = SLICE("application/json"), .more = 1 });
 }
 
-int events_take(struct daemon *d, const struct effect_reply_chunk *x)
+int event_merge_take(struct daemon *d, const struct effect_reply_chunk *x)
 {
 	struct event_stream *s = map_get(&d->event_streams, map_id_key(&x->to.id));
 
