@@ -52,9 +52,9 @@ check "a service there" sb 1 service create -q --name web --constraint node.role
 check "a container here" api 1 run -d --name here lab/box
 check "events of the swarm and of the engine, in order" eventually 20 is "swarm service create web
 local container start here" grep -E 'service create|start here' "$T/events"
-check "past events are sorted by time" is "run web here" eval 'api 1 events --since 0 --until 0s -f event=create \
+check "past events are sorted by time" is "run web here" eval 'api 1 events --since 0 --until $EPOCHREALTIME -f event=create \
 	-f type=container -f type=service --format "{{.Actor.Attributes.name}}" | tail -n 3 | xargs'
-check "a worker has its engine's events" has "container start" api 2 events --since 0 --until 0s
+check "a worker has its engine's events" has "container start" api 2 events --since 0 --until $EPOCHREALTIME
 
 check "service exec" is "$(d 2 ps -q) 7 /tmp b" \
 	sb 1 service exec -u 7 -w /tmp -e A=b web sh -c 'echo $(hostname) $(id -u) $PWD $A'
