@@ -10,7 +10,7 @@
 
 enum {
 	ASK_MS = 2000,		/* a hung engine: then the manager answers alone */
-	CHANGE_MS = 50000,	/* to prune networks */
+	NEEDED_MS = 50000,	/* for an answer without which the manager has none */
 	QUESTIONS_MAX = 512,	/* at once; each takes a connection with the engine */
 	LIST_MAX = 8 << 20,	/* some thousand networks or containers */
 };
@@ -139,7 +139,7 @@ int engine_calls_ask(struct daemon *d, uint64_t id, const struct http_head *head
 {
 	int changes = !slice_is(head->method, "GET");
 	struct engine_client_request call = { .id = id, .method = head->method,
-					      .timeout_ms = changes ? CHANGE_MS : ASK_MS };
+					      .timeout_ms = ASK_MS };
 	struct engine_question *q;
 	struct arena a;
 
@@ -154,6 +154,8 @@ int engine_calls_ask(struct daemon *d, uint64_t id, const struct http_head *head
 		daemon_refuse(d, id, 503, "too many requests wait for the engine: try again");
 		return 1;
 	}
+	if (changes || slice_has_prefix(call.target, "/containers/"))
+		call.timeout_ms = NEEDED_MS;
 	q = mem_new(sizeof(*q));
 	q->id = id;
 	q->arena = a;

@@ -46,6 +46,19 @@ if command -v traefik >/dev/null; then
 else
 	skip Traefik "not installed (conda-forge has it)"
 fi
+if command -v docker-compose >/dev/null; then
+	compose() { x 1 env DOCKER_HOST=$API docker-compose -p c -f "$T/compose.yml" "$@"; }
+	echo '{services: {a: {image: lab/box, networks: [default, open]}, b: {image: lab/box, scale: 20}},
+	  networks: {open: {external: true}}}' | tr -d '\t' >"$T/compose.yml"
+	check "docker compose up" eval 'sb 1 network create --attachable open &&
+		sb 1 service create -q --name far --network open --constraint node.role==worker lab/box && compose up -d'
+	for name in far b; do
+		check "its container reaches $name" eventually 20 compose exec -T a timeout 5 wget -qO- $name/cgi-bin/who
+	done
+	check "a second up changes nothing" has 'c-a-1 +Running' compose up -d
+else
+	skip "docker compose" "not installed (conda-forge has it)"
+fi
 
 for i in 1 2; do host_clean $i; done
 check "docker's commands on Docker" record docker.sock theirs

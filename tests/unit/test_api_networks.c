@@ -221,6 +221,10 @@ TEST(containers_are_listed_by_whether_they_are_tasks)
 	CHECK_STR(fake.body, "[{\"Id\":\"a\",\"Labels\":{\"com.docker.swarm.task.id\":\"t\"}}]\n");
 	CHECK_INT(api_fake_call(&fake, "GET", BY_TASK "{\"false\":true}}", list), 200);
 	CHECK_STR(fake.body, "[{\"Id\":\"b\",\"Labels\":{}},{\"Id\":\"c\"}]\n");
+	CHECK(api_serves(SLICE("GET"), SLICE("/containers/json?com.docker.compose.project")));
+	api_fake_call(&fake, "GET", "/containers/json", "[{\"NetworkSettings\":{\"Networks\":{"
+		      "\"ingress\":{\"NetworkID\":\"a\"},\"own\":{\"NetworkID\":\"b\"}}}}]");
+	CHECK(strstr(fake.body, "{\"NetworkID\":\"ingress1\"},\"own\":{\"NetworkID\":\"b\"}"));
 	/* An empty list would make clean-up scripts believe that there is nothing. */
 	CHECK_INT(api_fake_call(&fake, "GET", BY_TASK "{\"true\":true}}", NULL), 503);
 	api_fake_done(&fake);

@@ -223,8 +223,11 @@ int api_route(uint32_t i, const char **method, const char **pattern, enum api_pl
 /* Returns 1 for a list of containers that the engine answers alone. */
 static int is_engines_list(const struct asked *asked)
 {
-	return asked->route->run == container_tasks &&
-	       !(asked->query.len && memmem(asked->query.data, asked->query.len, "is-task", 7));
+	struct slice q = asked->query;
+
+	return asked->route->run == container_tasks && !(q.len &&
+		(memmem(q.data, q.len, "is-task", 7) ||
+		 memmem(q.data, q.len, "compose.project", 15)));
 }
 
 int api_serves(struct slice method, struct slice target)

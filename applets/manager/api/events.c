@@ -16,6 +16,7 @@
 enum {
 	LISTENERS_MAX = 256,	/* each may need an effect in every step */
 	WAITING_MAX = 1 << 20,	/* bytes of one step's events: several full transactions */
+	NAME_SHOWN = 255,	/* a node chooses its own name, and must not fill WAITING_MAX */
 	FACTS = 3,
 };
 
@@ -95,7 +96,8 @@ static void write_swarm_event(struct arena *a, const struct change *c, struct bo
 	json_put_str(w, "ID", c->id);
 	json_write_key(w, "Attributes");
 	json_open_object(w);
-	json_put_str(w, "name", now.name ? now.name : old.name);
+	json_put_str(w, "name",
+		     arena_printf(a, "%.*s", NAME_SHOWN, now.name ? now.name : old.name));
 	if (c->kind == OBJECT_TASK) {
 		json_put_str(w, "service", c->service_id);
 		json_put_str(w, "node", c->node_id);
@@ -311,7 +313,8 @@ enum api_outcome events_listen(struct call *c)
 	effects_add(turn->fx, EFFECT_REPLY)->reply = (struct effect_reply){
 		.to = c->from, .status = wants_engine(&f) ? API_ALL_EVENTS : API_SWARM_EVENTS,
 		.body = arena_copy(&turn->fx->arena, buf_slice(&l->waiting)), .more = 1 };
-	buf_done(&l->waiting);
+	if (!l->waiting.failed)		/* else events_send breaks the stream */
+		buf_done(&l->waiting);
 	map_set(&all->listeners, address_key(&c->from), l);
 	all->task_listeners += l->wants_tasks;
 	all->due_ms = 1;

@@ -341,7 +341,7 @@ enum api_outcome network_remove(struct call *c);
 enum api_outcome network_prune(struct call *c);
 /* Outside of a swarm: the engine answers. In a swarm the worker does (applets/worker/attach.c). */
 enum api_outcome container_begin(struct call *c);
-/* Only for requests with the filter is-task. */
+/* Only for requests with the filter is-task, and for those of docker compose. */
 enum api_outcome container_tasks(struct call *c);
 /* Counts the nodes that are managers, and those that are reachable. */
 void count_managers(const struct api_context *turn, int *all, int *reachable);
