@@ -1,5 +1,6 @@
 /* `swarmbox lb`: opens the ports of the configuration, and runs until its connections have
  * ended. */
+#include <fcntl.h>
 #include <limits.h>
 #include <netinet/tcp.h>
 #include <poll.h>
@@ -198,10 +199,25 @@ static void on_lb_tick(struct loop_timer *t)
 	write_counters(app, 1);
 }
 
+/* In a swarm, clients must not fill the runtime folder, or push the node's own lines out of its
+ * log. So the access log has two files of a limited size. */
+static void rotate_access_log(struct lb_app *app)
+{
+	char path[FILE_PATH_MAX], old[FILE_PATH_MAX + 2];
+
+	snprintf(path, sizeof(path), "%s.access", app->netmap.path);
+	snprintf(old, sizeof(old), "%s.1", path);
+	(void)rename(path, old);	/* it is missing at first */
+	if (app->log_fd != STDOUT_FILENO)
+		close(app->log_fd);
+	app->log_fd = open(path, O_WRONLY | O_CREAT | O_TRUNC, 0600);
+	app->log_room = app->log_fd < 0 ? 0 : LOG_FILE_MAX;
+}
+
 /* Writes as many whole lines as the log's reader takes without blocking us. */
 static void flush_access_log(struct lb_app *app)
 {
-	struct pollfd out = { .fd = STDOUT_FILENO, .events = POLLOUT };
+	struct pollfd out = { .fd = app->log_fd, .events = POLLOUT };
 	struct slice rest = buf_slice(&app->log);
 
 	while (rest.len && poll(&out, 1, 0) == 1) {
@@ -212,6 +228,7 @@ static void flush_access_log(struct lb_app *app)
 		if (written <= 0)
 			break;
 		rest = slice_skip(rest, (size_t)written);
+		app->log_room -= written;
 	}
 	buf_consume(&app->log, app->log.len - rest.len);
 }
@@ -222,6 +239,8 @@ static void before_lb_sleeps(void *context)
 
 	while (app->held > app->held_max && lb_make_room(app, NULL, 0))
 		;
+	if (app->log.len && app->options.netmap && app->log_room <= 0)
+		rotate_access_log(app);
 	flush_access_log(app);
 	if (app->drain_end_ms && !app->totals.connections)
 		loop_stop(&app->loop);
@@ -319,6 +338,7 @@ static int init_lb_app(struct lb_app *app, struct errmsg *msg)
 	app->check = (struct loop_timer){ .call = lb_run_checks, .context = app };
 	app->control = (struct lb_port){ .at.kind = LB_CONTROL, .pool = pool_new() };
 	app->has_stats = 1;
+	app->log_fd = STDOUT_FILENO;
 	app->has_ufw = app->options.netmap && find_ufw();
 	map_init(&app->inherited);
 	map_init(&app->sources);

@@ -81,6 +81,8 @@ struct lb_app {
 	struct http_head head;		/* of the message that is being read */
 	struct buf out, cipher;		/* for the bytes of one send; cipher: or of one head */
 	struct buf log;			/* lines of the access log that wait */
+	int log_fd;
+	int64_t log_room;		/* bytes until the next file, in a swarm */
 
 	struct map certificates;	/* name -> struct lb_certificate */
 	int has_certificate;		/* one of them is loaded */

@@ -245,6 +245,13 @@ static void convert_route(struct conversion *c, const char *prefix)
 	if (!c->why.text[0] && route_parse(buf_str(&c->text), &route, &c->why) == 0 &&
 	    !route->set.port.given)
 		errmsg_set(&c->why, 0, "port: is needed: the port at which the tasks listen");
+	for (uint32_t i = 0; route && i < route->listen_count; i++) {
+		uint16_t port = route->listens[i].port;
+
+		/* lb would take the port while its owner restarts. */
+		if (port == 22 || port == 4789 || (port >= 2376 && port <= 2378))
+			errmsg_set(&c->why, 0, "listen: the nodes need port %u themselves", port);
+	}
 	route_free(route);
 }
 

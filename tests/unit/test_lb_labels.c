@@ -37,6 +37,8 @@ TEST(labels_become_settings)
 		  "name=s.tcp\nmode=tcp\nlisten=:5\nport=1\n");
 	CHECK(strstr(route_from_labels("swarmbox.http.host=a"), "swarmbox.http.port: is needed"));
 	CHECK(strstr(route_from_labels("swarmbox.http.port=1\nbackend=1.1.1.1"), "not allowed"));
+	CHECK(strstr(route_from_labels("swarmbox.tcp.listen=2377;swarmbox.tcp.port=1"),
+		     "nodes need"));
 	CHECK(strstr(route_from_labels("swarmbox.http.config=/x"), "no such setting"));
 }
 

@@ -224,6 +224,14 @@ class Protocol(Stage):
         self.assertEqual(errors()["no_route"], 1500)
         self.assertGreater(errors()["log_line_lost"], 0)
 
+    def test_the_log_of_a_swarm_has_a_limit(self):
+        write("map", r'{"id":"s","routes":["host=x\naccess-log=json\n"]}')
+        self.lb("--netmap map")
+        for _ in range(30):
+            raw(wire(f"GET /{'a' * 999} HTTP/1.1|Host: h||") * 100)
+        self.assertAlmostEqual(os.path.getsize("map.access.1"), 1 << 20, delta=200000)
+        self.assertLess(os.path.getsize("map.access") + os.path.getsize("log"), 1300000)
+
     @slow
     def test_websockets_of_npm_survive_a_restart(self):
         if "function" not in sh("""node -p 'typeof require("ws")'"""):
