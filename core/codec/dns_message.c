@@ -295,8 +295,8 @@ void dns_add_service(struct dns_writer *w, uint16_t port, const uint8_t *name, s
 {
 	uint8_t *to = add_record(w, DNS_SRV, 6 + len);
 
-	if (to)	/* priority and weight 0 */
-		memcpy(put_u16(put_u32(to, 0), port), name, len);
+	if (to)	/* priority 0, weight 1: HAProxy sends nothing to weight 0 */
+		memcpy(put_u16(put_u32(to, 1), port), name, len);
 }
 
 void dns_end(struct dns_writer *w)

@@ -80,7 +80,18 @@ start_pebble() {
 		PEBBLE_VA_NOSLEEP=1 pebble -strict -config json -dnsserver 127.0.0.1:8053 &"
 	eventually 30 x 1 curl -sk -o "$LAB_TMP/root" https://127.0.0.1:15000/roots/0
 }
+# HAProxy, in the network of a task, finds all tasks by their SRV name.
+haproxy_follows() {
+	local id inside
+	id=$(d 1 ps -q) && inside="nsenter -n -t $(d 1 inspect -f '{{.State.Pid}}' "$id")"
+	printf '%s\n' 'resolvers swarm' "nameserver a $(d 1 exec "$id" sed -n 's/^nameserver //p' /etc/resolv.conf):53" \
+		'listen web' 'mode http' 'bind :81' \
+		'server-template web 10 _8000._tcp.tasks.web resolvers swarm init-addr none' >"$LAB_TMP/haproxy"
+	x 1 $inside sh -c "timeout 20 haproxy -f $LAB_TMP/haproxy >/dev/null 2>&1 &"
+	eventually 20 is 2 x 1 $inside sh -c "curl -si 'http://127.0.0.1:81/[1-4]' | grep -i x-name | sort -u | wc -l"
+}
 if [ -n "${SLOW:-}" ]; then
+	check "HAProxy's server-template follows the tasks" haproxy_follows
 	check "a zone for the worker" sb 1 node update --label-add swarmbox.zone=eu h2
 	check "keeps its requests there" eventually 10 is 1 tasks_seen 2
 	check "an upgrade and a rolling update fail no request" under_load upgrade_and_update
