@@ -8,8 +8,8 @@ command -v promtool >/dev/null || { skip "Prometheus" "not installed"; lab_end; 
 cd "$LAB_TMP" || exit
 
 check "a service behind lb" sb 1 service create -q --name site --network shop_front \
-	--label swarmbox.http.host=site.example --label swarmbox.http.port=80 lab/box
-check "  gets a request" eventually 20 x 1 curl -fsS -H "Host: site.example" http://127.0.0.1/cgi-bin/who
+	--label swarmbox.http.host=site.example --label swarmbox.http.port=80 lab/box httpd -f -h /etc
+check "  gets a request" eventually 20 has ^root: x 1 curl -sS -H "Host: site.example" http://127.0.0.1/passwd
 check "a task fails" sb 1 service create -d --name fails --restart-condition none --network shop_back \
 	lab/box sh -c 'nslookup db; exit 1'
 sb 1 swarm ca >swarm.pem
