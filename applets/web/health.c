@@ -3,8 +3,8 @@
  * hook.
  *
  * With `--notify swarm`, as the daemons run it, every manager follows the problems, and only the
- * leader posts. So a new leader knows what its predecessor has posted. Managers without a leader
- * all post: none of them knows whether another can.
+ * leader posts. A new leader posts the open alerts again, because its predecessor may have failed
+ * to. Managers without a leader all post: none of them knows whether another can.
  */
 #include "applets/web/commands.h"
 #include "model/web.h"
@@ -74,28 +74,58 @@ static int is_alert(const struct json *problem)
 	return !slice_is(json_string(json_get(problem, "severity")), "notice");
 }
 
-/* Writes the alerts that `with` has and `without` lacks as the member key, and as lines of text. An
- * alert whose severity changes is new, but not resolved. */
-static void put_alerts(struct json_writer *w, const char *key, struct health *with,
-		       const struct health *without, struct buf *text)
+/* Returns the problem of h that has this rule and the object of `like`; or NULL. */
+static const struct json *find_problem(const struct health *h, const struct json *like,
+				       struct slice rule)
 {
-	int is_new = strcmp(key, "new") == 0;
+	const struct json *p = first_problem(h);
 
-	json_write_key(w, key);
+	while (p && !(is_same_member(p, like, "object") &&
+		      slice_equal(json_string(json_get(p, "rule")), rule)))
+		p = json_next(p);
+	return p;
+}
+
+enum news { NEW, RESOLVED, OPEN, NEWS };
+
+/* Returns the news about a present problem, or about a posted one; NEWS: none. An alert remains
+ * open as a notice, and while its end cannot be known: without a leader, or without its node. */
+static enum news judge_news(const struct json *p, int is_posted, const struct health *told,
+			    const struct health *now)
+{
+	const struct json *same = find_problem(is_posted ? now : told, p,
+					       json_string(json_get(p, "rule")));
+
+	if (!is_posted)
+		return !is_alert(p) ? NEWS : is_same_member(p, same, "severity") &&
+		       is_same_member(told->root, now->root, "leader") ? OPEN : NEW;
+	if (same)
+		return is_alert(same) ? NEWS : OPEN;
+	return find_problem(now, p, SLICE("node")) ||
+	       !json_string(json_get(now->root, "leader")).len ? OPEN : RESOLVED;
+}
+
+/* Writes the alerts of one kind as a member, and the changes also as lines of text. */
+static void put_alerts(struct json_writer *w, enum news kind, const struct health *told,
+		       struct health *now, struct buf *text)
+{
+	static const char keys[NEWS][9] = { "new", "resolved", "problems" };
+
+	json_write_key(w, keys[kind]);
 	json_open_array(w);
-	for (const struct json *p = first_problem(with); p; p = json_next(p)) {
-		int is_due = is_alert(p);
+	for (int is_posted = 0; is_posted < 2; is_posted++) {
+		const struct json *p = first_problem(is_posted ? told : now);
 
-		for (const struct json *o = first_problem(without); o; o = json_next(o))
-			is_due &= !(is_same_member(p, o, "rule") &&
-				    is_same_member(p, o, "object") &&
-				    (is_new ? is_same_member(p, o, "severity") : is_alert(o)));
-		if (!is_due)
-			continue;
-		json_write_node(w, p);
-		buf_printf(text, "%s: %.*s\n", is_new ?
-			   json_text(&with->arena, p, "severity") : key,
-			   SLICE_ARGS(json_string(json_get(p, "text"))));
+		for (; p; p = json_next(p)) {
+			enum news news = judge_news(p, is_posted, told, now);
+
+			if (news == kind || (news == NEW && kind == OPEN))
+				json_write_node(w, p);
+			if (news == kind && kind != OPEN)
+				buf_printf(text, "%s: %s\n", is_posted ? keys[kind] :
+					   json_text(&now->arena, p, "severity"),
+					   json_text(&now->arena, p, "text"));
+		}
 	}
 	json_close_array(w);
 }
@@ -134,11 +164,13 @@ static int write_alert_changes(struct health *told, struct health *now, struct b
 	buf_init(&text, CLI_TEXT_MAX);
 	json_begin(&w, body);
 	json_open_object(&w);
-	put_alerts(&w, "new", now, told, &text);
-	put_alerts(&w, "resolved", told, now, &text);
+	for (enum news kind = NEW; kind < NEWS; kind++)
+		put_alerts(&w, kind, told, now, &text);
+	/* Nodes write parts of the text, and chat programs make links and mentions of these. */
+	for (size_t i = 0; i < text.len; i++)
+		text.data[i] = strchr("<[@", text.data[i]) ? '?' : text.data[i];
 	json_put_slice(&w, "text", slice_trim(buf_slice(&text)));
-	json_write_key(&w, "health");
-	json_write_node(&w, now->root);
+	json_put_str(&w, "leader", json_text(&now->arena, now->root, "leader"));
 	json_close_object(&w);
 	differs = text.len > 0;
 	buf_done(&text);
@@ -167,6 +199,8 @@ static int notify_forever(struct cli *cli, const char *url)
 		if (err == 0 && rounds > 1)
 			err = post_alerts(cli, url, now, buf_slice(&body), &msg);
 		if (err == 0 && rounds > 1) {
+			/* The body has the form of a health, with the open alerts. */
+			err = cli_parse_shown(&now->arena, buf_slice(&body), &now->root, &msg);
 			told = now;
 			rounds = 0;
 		}

@@ -16,6 +16,6 @@ for part in ${PARTS:-views keyboard acts shell attacks failures crowd large}; do
 	check "$part" drive "$part" && sed 's/^/      /' "$LAB_TMP/out"
 	[ "$part" = failures ] || continue
 	check "  the hook heard of the end" eventually 30 grep -q 'resolved: node h1' "$LAB_TMP/hook"
-	check "  and of the lost leader, once" is 1 grep -c 'warning: node h1' "$LAB_TMP/hook"
+	check "  and of the lost quorum" grep -q 'critical: only 1 of 3' "$LAB_TMP/hook"
 done
 lab_end

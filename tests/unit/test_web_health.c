@@ -87,3 +87,21 @@ TEST(a_failed_post_is_repeated)
 {
 	check_posts(ANSWERS(SELF("n1"), DOWN(0)), 1, "URL warning: down; URL warning: down; ");
 }
+
+#define ONLY(leader, problems) { "GET /swarm/health", 200, \
+	"{\"leader\":\"" leader "\",\"problems\":[" problems "]}", 0, 0 }
+#define PROBLEM(severity, text) "{\"severity\":\"" severity "\",\"rule\":\"node\"," \
+	"\"object\":\"n2\",\"text\":\"" text "\"}"
+
+TEST(neither_a_notice_nor_a_lost_leader_resolves_an_alert)
+{
+	check_posts(ANSWERS(SELF("n1"), DOWN(1), DOWN(1), ONLY("n1", PROBLEM("notice", "x"))), 0,
+		    "URL warning: down; ");
+	check_posts(ANSWERS(SELF("n1"), DOWN(1), DOWN(1), ONLY("", "")), 0, "URL warning: down; ");
+}
+
+TEST(a_new_leader_posts_the_open_alerts_without_markup)
+{
+	check_posts(ANSWERS(SELF("n3"), DOWN(1), DOWN(1), ONLY("n3", PROBLEM("warning", "<!all>"))),
+		    0, "URL warning: ?!all>; ");
+}
