@@ -127,6 +127,7 @@ struct api_context {
 	int64_t clock_ns;	/* this host's clock, which may; for times that other hosts compare
 				 * with their clocks */
 	int ready;		/* 0 = recovering: most requests get 503 */
+	const char *disk_error;	/* why this manager cannot write its log; NULL: it can */
 	int locked;		/* the data folder is locked: there is no state, and only few
 				 * requests are served */
 	uint64_t manager;	/* whose client sent the request (struct address); 0 = ours */

@@ -461,7 +461,8 @@ enum api_outcome node_metrics(struct call *c)
 		return API_REPLIED;
 	if (!assignments_session(c->turn->dispatch, node->meta.id).id)
 		return fail(c, 503, "node %s is not connected", c->ref);
-	if (c->api->log_streams.count >= STREAMS_MAX)
+	/* Readers of logs must not stop the scrapes. */
+	if (c->api->log_streams.count >= 2 * STREAMS_MAX)
 		return fail(c, 503, "%d log streams are open: end one first", STREAMS_MAX);
 	c->query.len = 0;	/* the options of logs do not apply */
 	add_part(c->api, c->turn, begin_stream(c, 1, 1), node->meta.id,

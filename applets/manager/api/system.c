@@ -457,7 +457,7 @@ static int check_spec(struct call *c, struct cluster_spec *spec)
 		fail(c, 400, INVALID_ARGUMENT "maximum certificate expiry time is: 175200h0m0s");
 		return -1;
 	}
-	return logins_check_settings(c, &spec->labels);
+	return check_web_settings(c, &spec->labels);
 }
 
 /* Keeps the values that the client did not send, as Docker does. */

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "applets/manager/api/private.h"
+#include "applets/manager/monitor/private.h"
 #include "applets/spec/labelled.h"
 #include "base/cron.h"
 #include "base/timefmt.h"
@@ -389,7 +390,7 @@ int validate_service(struct call *c, const struct service_spec *spec, struct err
 	struct errmsg why = { { 0 } };
 	int status;
 
-	if (autoscale_check(spec, &why) < 0 ||
+	if (autoscale_check(spec, &why) < 0 || check_watch_labels(&spec->labels, &why) < 0 ||
 	    (labels_get(&spec->labels, REBALANCE_LABEL) &&
 	     rebalance_check(c->turn->arena, spec, &why) < 0))
 		return INVALID(msg, "%s", why.text);

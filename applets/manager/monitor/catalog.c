@@ -13,7 +13,7 @@
 #include "applets/manager/monitor/private.h"
 
 #define ANY_SERVICE "*"
-#define PORT_LABEL "swarmbox.catalog.port"
+#define CATALOG_PORT_LABEL "swarmbox.catalog.port"
 
 struct instance {
 	const struct task *task;
@@ -72,16 +72,20 @@ static const char *instance_address(struct call *c, const struct instance *in, u
 	const struct list *networks = &in->task->networks_attachments;
 	const struct list *ports = own->count ? own : &in->service->endpoint.ports;
 	const struct port_config *first = ports->count ? ports->items : NULL;
+	const char *named = labels_get(&in->service->spec.labels, CATALOG_PORT_LABEL);
 
+	if (!named)
+		named = labels_get(&in->service->spec.labels, "swarmbox.http.port");
 	for (uint32_t i = 0; i < networks->count && !own->count; i++) {
 		const struct network_attachment *a = LIST_AT(networks, struct network_attachment,
 							     i);
 		const struct network *n = state_network(c->turn->state, a->network.id);
 		struct slice address = slice_of(a->addresses.count ? a->addresses.items[0] : NULL);
 
-		if (!n || n->spec.ingress || !address.len)
+		if (!n || (n->spec.ingress && (first || networks->count > 1)) || !address.len)
 			continue;
 		*port = first ? first->target_port : 0;
+		(void)slice_to_u64(slice_of(named), PORT_NUMBER_MAX, port);	/* if any */
 		return arena_str(c->turn->arena, slice_cut(&address, '/'));
 	}
 	*port = first ? first->published_port : 0;
@@ -97,8 +101,6 @@ static void put_consul_service(struct call *c, struct json_writer *w, const stru
 	uint64_t port;
 	const char *address = instance_address(c, in, &port);
 
-	/* Without a valid label, the port stays. */
-	(void)slice_to_u64(slice_of(labels_get(labels, PORT_LABEL)), PORT_NUMBER_MAX, &port);
 	json_printf(w, is_flat ? "'ServiceID':%s,'ServiceName':%s,'ServiceAddress':%s,"
 		    "'ServicePort':%ju" : "'ID':%s,'Service':%s,'Address':%s,'Port':%ju,"
 		    "'Weights':{'Passing':1,'Warning':1}",
@@ -106,7 +108,7 @@ static void put_consul_service(struct call *c, struct json_writer *w, const stru
 	put_tags(c, w, is_flat ? "ServiceTags" : "Tags", in->service);
 	json_printf(w, "%s:{'stack':%s,'slot':'%ju','zone':%s,'container':%s},'ModifyIndex':%ju",
 		    is_flat ? "ServiceMeta" : "Meta", monitor_stack(labels), in->task->slot,
-		    labels_get(&in->node->spec.labels, "zone"),
+		    labels_get(&in->node->spec.labels, "swarmbox.zone"),
 		    container ? container->container_id : NULL, in->task->meta.version);
 }
 
@@ -255,29 +257,29 @@ static void write_service_tags(struct call *c, struct json_writer *w)
 
 /* ---- requests ---- */
 
-enum page {
+enum topic {
 	CATALOG_SERVICE, HEALTH_SERVICE, HEALTH_CHECKS,		/* a service's name follows */
 	HEALTH_NODE, HEALTH_STATE, CATALOG_NODES,		/* lists, like those above */
-	CATALOG_NODE, CATALOG_SERVICES, CATALOG_DATACENTERS, AGENT_SELF, STATUS_LEADER, PAGES,
+	CATALOG_NODE, CATALOG_SERVICES, CATALOG_DATACENTERS, AGENT_SELF, STATUS_LEADER, TOPICS,
 };
 
-static enum page find_page(struct slice path, struct slice *name)
+static enum topic find_topic(struct slice path, struct slice *name)
 {
-	static const char patterns[PAGES][24] = {
+	static const char patterns[TOPICS][24] = {
 		"/v1/catalog/service/{}", "/v1/health/service/{}", "/v1/health/checks/{}",
 		"/v1/health/node/{}", "/v1/health/state/{}", "/v1/catalog/nodes",
 		"/v1/catalog/node/{}", "/v1/catalog/services", "/v1/catalog/datacenters",
 		"/v1/agent/self", "/v1/status/leader",
 	};
-	enum page page = CATALOG_SERVICE;
+	enum topic topic = CATALOG_SERVICE;
 
-	while (page < PAGES && !http_path_match(path, patterns[page], name))
-		page++;
-	return page;
+	while (topic < TOPICS && !http_path_match(path, patterns[topic], name))
+		topic++;
+	return topic;
 }
 
 /* owner: the service or node whose tasks the list has; NULL if it does not exist. */
-static enum api_outcome reply_consul_list(struct call *c, enum page page, const char *name,
+static enum api_outcome reply_consul_list(struct call *c, enum topic topic, const char *name,
 					  const struct meta *owner, uint64_t index)
 {
 	struct filter items[16];
@@ -285,7 +287,7 @@ static enum api_outcome reply_consul_list(struct call *c, enum page page, const 
 	struct slice rest = c->query, key, value;
 	struct listing *l;
 
-	if (page == HEALTH_STATE && strcmp(name, "any") != 0)
+	if (topic == HEALTH_STATE && strcmp(name, "any") != 0)
 		items[f.count++] = (struct filter){ "status", name };
 	while (http_query_next(&rest, c->turn->arena, &key, &value) == 1) {
 		if (f.count == sizeof(items) / sizeof(items[0]))
@@ -295,14 +297,26 @@ static enum api_outcome reply_consul_list(struct call *c, enum page page, const 
 		else if (key.len && value.len)
 			items[f.count++] = (struct filter){ key.data, value.data };
 	}
-	l = listing_objects(c, page == CATALOG_NODES ? OBJECT_NODE : OBJECT_TASK, &f,
-			    page == CATALOG_NODES ? list_consul_node :
-			    page == CATALOG_SERVICE ? list_catalog_entry :
-			    page == HEALTH_SERVICE ? list_health_entry : list_consul_check);
-	if (page <= HEALTH_NODE)
-		listing_only_of(l, page == HEALTH_NODE ? OBJECT_NODE : OBJECT_SERVICE,
+	l = listing_objects(c, topic == CATALOG_NODES ? OBJECT_NODE : OBJECT_TASK, &f,
+			    topic == CATALOG_NODES ? list_consul_node :
+			    topic == CATALOG_SERVICE ? list_catalog_entry :
+			    topic == HEALTH_SERVICE ? list_health_entry : list_consul_check);
+	if (topic <= HEALTH_NODE)
+		listing_only_of(l, topic == HEALTH_NODE ? OBJECT_NODE : OBJECT_SERVICE,
 				owner ? owner->id : ANY_SERVICE);
 	return listing_reply(c, l, kv_headers(c, index, ""));
+}
+
+int check_watch_labels(const struct labels *labels, struct errmsg *msg)
+{
+	const char *after = labels_get(labels, ALERT_AFTER_LABEL);
+	const char *port = labels_get(labels, CATALOG_PORT_LABEL);
+
+	if (after && duration_parse(slice_of(after), &(int64_t){ 0 }) < 0)
+		return errmsg_set(msg, ERR_INVALID, ALERT_AFTER_LABEL ": must be as in 10m");
+	if (port && slice_to_u64(slice_of(port), PORT_NUMBER_MAX, &(uint64_t){ 0 }) < 0)
+		return errmsg_set(msg, ERR_INVALID, CATALOG_PORT_LABEL ": must be a port");
+	return 0;
 }
 
 enum api_outcome catalog_read(struct call *c)
@@ -311,37 +325,37 @@ enum api_outcome catalog_read(struct call *c)
 	const struct state *state = c->turn->state;
 	uint64_t *index = &c->api->monitor.catalog_index;
 	struct slice target = c->request->target, part = { NULL, 0 };
-	enum page page = find_page(slice_cut(&target, '?'), &part);
+	enum topic topic = find_topic(slice_cut(&target, '?'), &part);
 	const char *name = arena_str(c->turn->arena, part);
-	const struct meta *service = page > HEALTH_CHECKS ? NULL :
+	const struct meta *service = topic > HEALTH_CHECKS ? NULL :
 				     state_find_name(state, OBJECT_SERVICE, name);
-	const struct node *node = page == HEALTH_NODE || page == CATALOG_NODE ?
+	const struct node *node = topic == HEALTH_NODE || topic == CATALOG_NODE ?
 				  state_node_named(state, name) : NULL;
 	enum api_outcome outcome;
 	char key[ID_LEN + 2];
 	struct body b;
 
-	if (page == PAGES)
+	if (topic == TOPICS)
 		return fail(c, 404, "page not found");
 	if (*query_text(c, "filter"))
 		return fail(c, 400, "?filter is not supported: use ?tag, ?node-meta or ?passing");
 	*index = *index ? *index : state->applied;
 	if (kv_blocks(c, watch_key(service ? service->id : ANY_SERVICE, key), *index, &outcome))
 		return outcome;
-	if (page <= CATALOG_NODES)
-		return reply_consul_list(c, page, name, node ? &node->meta : service, *index);
+	if (topic <= CATALOG_NODES)
+		return reply_consul_list(c, topic, name, node ? &node->meta : service, *index);
 	body_begin(&b);
 	if (node)
 		write_node_services(c, &b, node);
-	else if (page == CATALOG_SERVICES)
+	else if (topic == CATALOG_SERVICES)
 		write_service_tags(c, &b.w);
-	else if (page == AGENT_SELF)
+	else if (topic == AGENT_SELF)
 		json_printf(&b.w, "{'Config':{'Datacenter':'" CONSUL_DATACENTER "','NodeName':%s}}",
 			    c->api->config->hostname);
-	else if (page == STATUS_LEADER)
+	else if (topic == STATUS_LEADER)
 		json_write_str(&b.w, leader ? leader->addr : "");
 	else
-		json_printf(&b.w, page == CATALOG_NODE ? "null" : "['" CONSUL_DATACENTER "']");
+		json_printf(&b.w, topic == CATALOG_NODE ? "null" : "['" CONSUL_DATACENTER "']");
 	if (b.text.failed)
 		return body_send(c, 500, &b);
 	outcome = kv_reply(c, 200, *index, SLICE("application/json"), buf_slice(&b.text));

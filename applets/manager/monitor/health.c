@@ -16,6 +16,7 @@ enum {
 	STEADY_S = 60,			/* a task that ran so long had started well */
 	FAILURES_MIN = 3,		/* a service keeps failing with so many ends */
 	FAILURES_S = 300,		/* within this time */
+	ROLLBACK_S = 3600,		/* how long a failed update remains a problem */
 	DISK_WARNING = 90, DISK_CRITICAL = 97, MEMORY_WARNING = 95,	/* percent used */
 };
 
@@ -54,8 +55,15 @@ static const char *as_reason(const struct findings *f, const char *text)
 
 static void judge_managers(struct findings *f)
 {
+	const struct state *state = f->turn->state;
+	const char *secret = web_setting(&state_cluster(state)->spec.labels, WEB_CERT_LABEL);
 	int all, reachable;
 
+	if (secret && !state_find_name(state, OBJECT_SECRET, secret))
+		add_problem(f, WARNING, "certificate", "--web-cert: secret %s not found", secret);
+	if (f->turn->disk_error)
+		add_problem(f, CRITICAL, "disk", "the log cannot be written: %s",
+			    f->turn->disk_error);
 	count_managers(f->turn, &all, &reachable);
 	if (reachable < all)
 		add_problem(f, reachable > all / 2 ? WARNING : CRITICAL, "quorum",
@@ -84,13 +92,14 @@ static void judge_node(struct findings *f, const struct node *n, const struct lo
 			    "is not ready", as_reason(f, n->status.message));
 	if (!l)
 		return;
-	if (used[2] >= DISK_WARNING)
-		add_problem(f, used[2] >= DISK_CRITICAL ? CRITICAL : WARNING, "disk",
-			    "the disk of node %s is %d %% full: %ju MB are left", name, used[2],
+	if (used[LOAD_DISK] >= DISK_WARNING)
+		add_problem(f, used[LOAD_DISK] >= DISK_CRITICAL ? CRITICAL : WARNING, "disk",
+			    "the disk of node %s is %d %% full: %ju MB are left", name,
+			    used[LOAD_DISK],
 			    (l->last.disk_bytes - l->last.disk_used) >> 20);
-	if (used[1] >= MEMORY_WARNING)
+	if (used[LOAD_MEMORY] >= MEMORY_WARNING)
 		add_problem(f, WARNING, "memory", "node %s uses %d %% of its memory", name,
-			    used[1]);
+			    used[LOAD_MEMORY]);
 	if (!l->last.cert_left_s)
 		return;
 	duration_format((int64_t)l->last.cert_left_s * SECOND_NS, left);
@@ -98,9 +107,11 @@ static void judge_node(struct findings *f, const struct node *n, const struct lo
 		    "'swarmbox logs' there", name, left);
 }
 
-/* What the tasks of a service tell about its past. */
+/* What the tasks of a service, or of a job's last run, tell about its past. */
 struct record {
 	int64_t since_ns;	/* the last change of the service, or end of a steady task */
+	int64_t waiting_ns;	/* the longest time that a task has waited for a node */
+	int has_steady;		/* a steady task runs */
 	int failures;		/* recent ends of tasks that were not steady */
 	uint64_t finished;	/* tasks of this spec that ended well, and need no successor */
 	const char *error;	/* the newest one, or NULL */
@@ -109,63 +120,107 @@ struct record {
 static struct record read_task_record(const struct api_context *turn, const struct service *s)
 {
 	const struct restart_policy *policy = s->spec.task_template.restart_policy;
-	int may_finish = s->job_status || (policy && policy->condition != RESTART_ANY);
+	int may_finish = policy && policy->condition != RESTART_ANY;
 	struct record r = { .since_ns = s->meta.updated_at };
+	int64_t error_ns = 0, now_ns = turn->wall_ns;
 	struct state_tasks it;
-	int64_t error_ns = 0;
 
 	for (const struct task *t = state_service_tasks(turn->state, s->meta.id, &it); t;
 	     t = state_tasks_next(&it)) {
+		int runs = t->status.state == TASK_RUNNING && task_is_active(t);
 		int64_t at_ns = t->meta.updated_at;
-		int is_steady = t->running_at && at_ns - t->running_at > STEADY_S * SECOND_NS;
 
 		if (!task_is_of_run(s, t))
 			continue;
-		if (is_steady && at_ns > r.since_ns)
-			r.since_ns = at_ns;
-		r.finished += may_finish && t->status.state == TASK_COMPLETE &&
-			      model_equal(&task_spec_table, &t->spec, &s->spec.task_template);
-		r.failures += !is_steady && task_ended_by_itself(t) &&
-			      (t->status.state != TASK_COMPLETE || !may_finish) &&
-			      (s->job_status || (t->meta.created_at >= s->meta.updated_at &&
-						 turn->wall_ns - at_ns < FAILURES_S * SECOND_NS));
-		if (slice_of(t->status.err).len && at_ns >= error_ns) {
+		if (t->status.err && *t->status.err && at_ns >= error_ns) {
 			error_ns = at_ns;
 			r.error = t->status.err;
 		}
+		if (may_finish && t->status.state == TASK_COMPLETE)
+			r.finished += model_equal(&task_spec_table, &t->spec,
+						  &s->spec.task_template) != 0;
+		else if (runs)
+			r.has_steady |= now_ns - t->running_at > STEADY_S * SECOND_NS;
+		else if (t->running_at && at_ns - t->running_at > STEADY_S * SECOND_NS)
+			r.since_ns = at_ns > r.since_ns ? at_ns : r.since_ns;
+		else if (task_ended_by_itself(t))
+			r.failures += t->meta.created_at >= s->meta.updated_at &&
+				      now_ns - at_ns < FAILURES_S * SECOND_NS;
+		else if (t->status.state <= TASK_PENDING && task_is_active(t) &&
+			 now_ns - t->meta.created_at > r.waiting_ns)
+			r.waiting_ns = now_ns - t->meta.created_at;
 	}
 	return r;
 }
 
+/* Returns 1 if a task of the last run has failed, and no task has completed in its place. */
+static int has_job_failed(const struct state *state, const struct service *s)
+{
+	struct state_tasks it;
+	struct map places;	/* slot or node where a task has ended -> not NULL if complete */
+	size_t complete = 0;
+	int has_failed;
+
+	map_init(&places);
+	for (const struct task *t = state_service_tasks(state, s->meta.id, &it); t;
+	     t = state_tasks_next(&it)) {
+		struct slice place = t->slot ? map_id_key(&t->slot) : slice_of(t->node_id);
+
+		if (!task_is_of_run(s, t) || !task_ended_by_itself(t) || map_get(&places, place))
+			continue;
+		map_set(&places, place, t->status.state == TASK_COMPLETE ? &places : NULL);
+		complete += t->status.state == TASK_COMPLETE;
+	}
+	has_failed = complete < places.count;
+	map_done(&places);
+	return has_failed;
+}
+
+/* Only the managers' own rollback leaves no previous spec. */
+static void judge_update(struct findings *f, const struct service *s, const struct update_status *u)
+{
+	if (u->state == UPDATE_PAUSED || u->state == UPDATE_ROLLBACK_PAUSED)
+		add_problem(f, WARNING, "update", "the roll-out of service %s has stopped%s",
+			    s->spec.name, as_reason(f, u->message));
+	else if (u->state >= UPDATE_ROLLBACK_STARTED && !s->previous_spec &&
+		 f->turn->wall_ns - s->meta.updated_at < ROLLBACK_S * SECOND_NS)
+		add_problem(f, WARNING, "update", "service %s was rolled back: its update failed",
+			    s->spec.name);
+}
+
 static void judge_service(struct findings *f, const struct service *s)
 {
-	const struct service_counts n = service_count(f->turn->state, s);
-	const struct update_status *u = s->update_status;
+	const struct state *state = f->turn->state;
+	const struct service_counts n = service_count(state, s);
+	/* A slot's history includes its living task. */
+	int64_t kept = state_cluster(state)->spec.orchestration.task_history_retention_limit - 1;
 	int64_t after_ns = ALERT_AFTER_S * SECOND_NS;
 	struct record r;
 
-	if (u && (u->state == UPDATE_PAUSED || u->state == UPDATE_ROLLBACK_PAUSED))
-		add_problem(f, WARNING, "update", "the roll-out of service %s has stopped%s",
-			    s->spec.name, as_reason(f, u->message));
-	if (n.running >= n.desired && !n.ended)
+	if (s->update_status)
+		judge_update(f, s, s->update_status);
+	if (n.running >= n.desired && n.running == n.active && !n.ended)
 		return;
 	r = read_task_record(f->turn, s);
-	/* An invalid duration leaves the default. */
+	/* Without the label, the default stays. */
 	(void)duration_parse(slice_of(labels_get(&s->spec.labels, ALERT_AFTER_LABEL)), &after_ns);
-	if (s->job_status) {
-		if (!n.completed && r.failures >= (n.active ? FAILURES_MIN : 1))
-			add_problem(f, WARNING, "job", "job %s has failed%s", s->spec.name,
-				    as_reason(f, r.error));
-	} else if (r.failures >= FAILURES_MIN) {
-		/* Such a service runs now and then: the alert must not change each time. */
-		add_problem(f, WARNING, "restarts", "the tasks of service %s keep failing%s",
-			    s->spec.name, as_reason(f, r.error));
-	} else if (n.running + r.finished < n.desired) {
+	if (s->job_status && has_job_failed(state, s))
+		add_problem(f, WARNING, "job", "job %s has failed%s", s->spec.name,
+			    as_reason(f, r.error));
+	/* Such a service runs now and then: the alert must not change each time. */
+	else if (!s->job_status && r.failures >= (kept > 0 && kept < FAILURES_MIN ? kept :
+						  FAILURES_MIN))
+		add_problem(f, r.has_steady ? WARNING : CRITICAL, "replicas",
+			    "the tasks of service %s keep failing%s", s->spec.name,
+			    as_reason(f, r.error));
+	else if (!s->job_status && n.running + r.finished < n.desired)
 		add_problem(f, f->turn->wall_ns - r.since_ns < after_ns ? NOTICE :
 			    n.running ? WARNING : CRITICAL, "replicas",
 			    "service %s runs %ju of %ju replicas%s", s->spec.name, n.running,
 			    n.desired, as_reason(f, r.error));
-	}
+	else if (r.waiting_ns)
+		add_problem(f, r.waiting_ns < after_ns ? NOTICE : WARNING, "waiting",
+			    "a task of %s cannot start%s", s->spec.name, as_reason(f, r.error));
 }
 
 /* Sets `why` if the route lacks a secret or a port. */

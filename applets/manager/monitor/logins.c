@@ -95,7 +95,7 @@ enum api_outcome logins_remove(struct call *c)
 	return change_logins(c, NULL);
 }
 
-int logins_check_settings(struct call *c, const struct labels *labels)
+int check_web_settings(struct call *c, const struct labels *labels)
 {
 	struct slice port = slice_of(web_setting(labels, WEB_ADDRESS_LABEL));
 	const char *name = web_setting(labels, WEB_NAME_LABEL);

@@ -109,9 +109,9 @@ void monitor_load(struct monitor *m, const char *node_id, const struct session_l
 	}
 	l->last = *load;
 	percents = l->percents[l->count++ % LOAD_HISTORY];
-	percents[0] = (uint8_t)load->cpu_percent;
-	percents[1] = percent_of(load->memory_used, load->memory_bytes);
-	percents[2] = percent_of(load->disk_used, load->disk_bytes);
+	percents[LOAD_CPU] = (uint8_t)load->cpu_percent;
+	percents[LOAD_MEMORY] = percent_of(load->memory_used, load->memory_bytes);
+	percents[LOAD_DISK] = percent_of(load->disk_used, load->disk_bytes);
 }
 
 const struct load_history *monitor_load_of(const struct monitor *m, const struct node *n)
@@ -140,10 +140,11 @@ static void write_states(const struct state *state, enum object_kind kind,
 static void write_service_metrics(const struct monitor *m, const struct state *state,
 				  struct metrics *out)
 {
-	enum { DESIRED, RUNNING, RESTARTS, UPDATE, FAMILIES };
+	enum { DESIRED, RUNNING, COMPLETED, RESTARTS, UPDATE, FAMILIES };
 	static const char *const families[FAMILIES] = {
 		"swarm_service_replicas_desired gauge Tasks that should run.",
 		"swarm_service_replicas_running gauge Tasks that run and are healthy.",
+		"swarm_service_replicas_completed gauge Of a job's last run.",
 		"swarm_task_restarts_total counter Tasks that ended without an order.",
 		"swarm_service_update_state gauge State of the last roll-out.",
 	};
@@ -155,12 +156,17 @@ static void write_service_metrics(const struct monitor *m, const struct state *s
 			int update = s->update_status ? s->update_status->state : UPDATE_NONE;
 			uint64_t value = i == RESTARTS ? restarts_of(m, s->meta.id) : 1;
 
+			/* Unlike in Docker's status, a job that has ended wants no tasks. */
 			if (i == DESIRED)
 				value = s->spec.mode.replicated ?
 					*s->spec.mode.replicated->replicas :
 					service_count(state, s).active;
 			if (i == RUNNING)
 				value = service_count(state, s).running;
+			if (i == COMPLETED && !s->job_status)
+				continue;
+			if (i == COMPLETED)
+				value = service_count(state, s).completed;
 			metrics_sample(out, (int64_t)value,
 				       i == UPDATE ? "service stack state" : "service stack",
 				       s->spec.name, monitor_stack(&s->spec.labels),

@@ -5,12 +5,13 @@
 #include "base/timefmt.h"
 #include "model/web.h"
 
+enum { LOAD_CPU, LOAD_MEMORY, LOAD_DISK, LOAD_KINDS };
 enum { LOAD_HISTORY = 120 };	/* reports of a node: ten minutes */
 
 struct load_history {
 	struct session_load last;
 	uint64_t count;				/* of all reports */
-	uint8_t percents[LOAD_HISTORY][3];	/* a ring: used CPU, memory, disk */
+	uint8_t percents[LOAD_HISTORY][LOAD_KINDS];	/* used; a ring */
 };
 
 /* Returns the load that a ready node has reported, or NULL. */
@@ -65,5 +66,7 @@ enum api_outcome logins_redeem(struct call *c);
 /* DELETE /swarm/logins/ID or NAME. */
 enum api_outcome logins_remove(struct call *c);
 /* Checks the labels of model/web.h. Returns 0, or -1 after replying with an error. */
-int logins_check_settings(struct call *c, const struct labels *labels);
+int check_web_settings(struct call *c, const struct labels *labels);
+/* Checks a service's labels for alerts and the catalog. 0, or ERR_INVALID with msg. */
+int check_watch_labels(const struct labels *labels, struct errmsg *msg);
 #endif

@@ -98,6 +98,11 @@ static void put_service_row(struct call *c, struct json_writer *w, const struct 
 		model_encode(w, &port_config_table, MODEL_API,
 			     LIST_AT(&s->endpoint.ports, struct port_config, i));
 	json_close_array(w);
+	json_write_key(w, "constraints");
+	json_open_array(w);
+	for (uint32_t i = 0; t->placement && i < t->placement->constraints.count; i++)
+		json_write_str(w, t->placement->constraints.items[i]);
+	json_close_array(w);
 	json_write_key(w, "uses");
 	json_open_array(w);
 	for (uint32_t i = 0; i < t->networks.count; i++)
@@ -154,6 +159,8 @@ static void write_view_line(struct call *c, struct body *b, enum object_kind kin
 	const struct meta *meta = object;
 	struct json_writer *w = &b->w;
 
+	if (object && kind == OBJECT_TASK && task_is_attachment(object))
+		object = NULL;
 	json_open_object(w);
 	json_printf(w, "'type':%s,'id':%s", kind == OBJECT_CLUSTER ? "swarm" :
 		    object_kind_names[kind], id);
