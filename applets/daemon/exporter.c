@@ -22,7 +22,7 @@ enum {
 struct scrape {
 	struct {
 		uint64_t id;
-		int is_check;
+		int is_for_leader;
 	} clients[SCRAPE_CLIENTS_MAX];
 	int client_count, container_count;
 	struct engine_client engine;
@@ -119,7 +119,7 @@ static void measure_load(struct loop_timer *t)
 		load->disk_used = used;
 		load->disk_bytes = bytes;
 	}
-	page_follow(d, 1);
+	page_follow(d, 1);	/* shares this timer, so that an idle node wakes only once */
 	load->cert_left_s = overdue_cert_s(d);
 	load->number++;
 	loop_timer_set(&d->loop, t, loop_now_ms(&d->loop) + SESSION_LOAD_MS);
@@ -221,10 +221,10 @@ static void write_node_metrics(struct daemon *d, struct arena *a, struct metrics
 }
 
 /* why: NULL, or why there is no text. */
-static void answer_scrape(struct daemon *d, uint64_t id, int is_check, struct slice text,
+static void answer_scrape(struct daemon *d, uint64_t id, int is_for_leader, struct slice text,
 			  const char *why)
 {
-	if (is_check)
+	if (is_for_leader)
 		daemon_deliver(d, WORKER, &(struct event){ .kind = EVENT_CHECKED,
 			.checked = { id, text, slice_of(why), 1 } });
 	else
@@ -243,7 +243,7 @@ static void end_scrape(struct daemon *d, const char *why)
 		buf_done(&s->texts[i]);
 	}
 	for (int i = 0; i < s->client_count; i++)
-		answer_scrape(d, s->clients[i].id, s->clients[i].is_check, buf_slice(&s->text),
+		answer_scrape(d, s->clients[i].id, s->clients[i].is_for_leader, buf_slice(&s->text),
 			      s->text.failed ? "too many metrics" : why);
 	loop_timer_clear(&d->loop, &s->timer);
 	engine_client_done(&s->engine);
@@ -309,7 +309,7 @@ static void begin_scrape(struct daemon *d)
 		.method = SLICE("GET"), .target = SLICE("/info"), .timeout_ms = SCRAPE_ENGINE_MS });
 }
 
-static void join_scrape(struct daemon *d, uint64_t id, int is_check)
+static void join_scrape(struct daemon *d, uint64_t id, int is_for_leader)
 {
 	struct scrape *s;
 
@@ -317,11 +317,11 @@ static void join_scrape(struct daemon *d, uint64_t id, int is_check)
 		begin_scrape(d);
 	s = d->exporter.scrape;
 	if (s->client_count == SCRAPE_CLIENTS_MAX) {
-		answer_scrape(d, id, is_check, SLICE(""), "too many scrapes at once");
+		answer_scrape(d, id, is_for_leader, SLICE(""), "too many scrapes at once");
 		return;
 	}
 	s->clients[s->client_count].id = id;
-	s->clients[s->client_count++].is_check = is_check;
+	s->clients[s->client_count++].is_for_leader = is_for_leader;
 }
 
 void exporter_request(struct daemon *d, uint64_t id, struct slice body)

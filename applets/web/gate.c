@@ -182,7 +182,9 @@ void gate_decide(struct arena *a, const struct gate_request *r, struct gate_verd
 		v->method = SLICE("DELETE");
 		v->target = slice_of(arena_printf(a, "/swarm/logins/%s", v->login->hash));
 	} else if (!passes_gate(a, path, v)) {
-		REFUSE(v, 403, "this login may not do that");
+		REFUSE(v, 403, "not offered at this port, or not to this role");
+	} else if (slice_is(path, "/metrics")) {
+		v->target = path;
 	} else if (slice_is(path, "/metrics/targets")) {
 		v->target = slice_of(arena_printf(a, "/metrics/targets?stale&address=%s", host));
 	}

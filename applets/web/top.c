@@ -83,6 +83,7 @@ static void describe_service(struct arena *a, const struct json *o, const char *
 {
 	int64_t running = number_in(json_get(o, "running"));
 	int64_t desired = number_in(json_get(o, "desired"));
+	int64_t done = number_in(json_get(o, "completed"));
 	const struct json *port = json_first(json_get(o, "ports"));
 	const char *ports = "";
 
@@ -90,8 +91,9 @@ static void describe_service(struct arena *a, const struct json *o, const char *
 		ports = arena_printf(a, "%s%jd ", ports,
 				     number_in(json_get(port, "PublishedPort")));
 	row->look = running >= desired ? PLAIN : running ? YELLOW : RED;
-	row->text = arena_printf(a, "%s\t%jd/%jd\t%s\t%s\t%s\t%s\t%s", json_text(a, o, "name"),
-				 running, desired, json_text(a, o, "mode"),
+	row->text = arena_printf(a, "%s\t%jd/%jd%s\t%s\t%s\t%s\t%s\t%s", json_text(a, o, "name"),
+				 running, desired, done ? arena_printf(a, ", %jd done", done) : "",
+				 json_text(a, o, "mode"),
 				 json_text(a, o, "image"), ports, ago, json_text(a, o, "update"));
 }
 
@@ -135,7 +137,7 @@ static void add_top_row(struct top *t, const struct json *o, struct map *names)
 
 	if (strcmp(type, "swarm") == 0)
 		describe_health(t, json_get(o, "health"));
-	if (tab == TASKS && strcmp(type, "task") != 0)
+	if (tab == TASKS && !json_get(o, "slot"))
 		return;
 	t->rows[tab] = arena_grow(a, t->rows[tab], (size_t)t->counts[tab], sizeof(*row));
 	row = &t->rows[tab][t->counts[tab]++];

@@ -62,7 +62,7 @@ check "a login is removed" sb 1 web rm bob
 check "  which ends its stream" eventually 10 grep -q 'curl:' "$LAB_TMP/stream"
 
 check "metrics need a token" is 401 status ask /metrics
-check "the swarm's metrics" has '^swarm_service_replicas_running\{service="web",stack=""\} 2$' program /metrics
+check "the swarm's metrics" has '^swarm_service_replicas_running\{service="web",stack=""\} 2$' program '/metrics?x=1'
 check "a worker's, through the manager" has '^container_last_seen.*service_name="web"' program /nodes/h2/metrics
 check "  with those of dns" eventually 10 has '^swarmbox_dns_requests_total\{service="web"\} [1-9]' program /nodes/h2/metrics
 

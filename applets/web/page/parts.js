@@ -67,7 +67,15 @@ const stateOf = task =>
 					: "stopping";
 const taskTone = task => tones[stateOf(task)] ?? "busy";
 const serviceTone = s =>
-	!s.desired ? "idle" : s.running >= s.desired ? "ok" : s.running ? "busy" : "bad";
+	health.problems.some(p => p.object === s.id && p.rule === "job")
+		? "bad"
+		: !s.desired
+			? "idle"
+			: s.running >= s.desired
+				? "ok"
+				: s.running
+					? "busy"
+					: "bad";
 
 const hrefOf = object => `#/${object.type}s/${object.id}`;
 const link = object => object && h("a", {href: hrefOf(object)}, nameOf(object));
@@ -75,11 +83,12 @@ const badge = (text, tone = tones[text] ?? "busy") =>
 	text && h(`span.badge.${tone}`, text.replace("_", " "));
 const section = (title, ...content) => h("section", h("h2", title), content);
 const empty = () => h("p.empty", filter ? "Nothing matches the filter." : "Nothing here yet.");
-const replicas = s =>
-	badge(
-		isJob(s) && !s.desired ? `${s.completed} completed` : `${s.running} / ${s.desired}`,
-		serviceTone(s)
-	);
+function progressOf(s) {
+	if (isJob(s) && serviceTone(s) === "bad" && !s.desired) return "failed";
+	if (isJob(s) && !s.desired) return s.completed ? `${s.completed} completed` : "not run yet";
+	return `${s.running} / ${s.desired}`;
+}
+const replicas = s => badge(progressOf(s), serviceTone(s));
 const labelsOf = object =>
 	Object.entries(object.labels)
 		.filter(([key]) => !key.startsWith("com.docker.stack."))
@@ -203,7 +212,7 @@ const taskTable = tasks =>
 			Node: t => link(nodeOf(t)),
 			Image: t => h("code.cut", t.image),
 			Since: t => ago(t.since),
-			Error: t => t.error && h("span.cut.tone.bad", t.error)
+			Error: t => t.error && h("span.error.tone.bad", t.error)
 		}
 	);
 
@@ -365,7 +374,7 @@ function timeLine(service, tasks) {
 	const last =
 		service.ended ||
 		tasks.reduce(
-			(last, t) => Math.max(last, t.changed),
+			(last, t) => Math.max(last, taskTone(t) === "busy" ? now() : t.changed),
 			service.update ? service.changed : begin
 		);
 	const margin = Math.max(last - begin, 2000) / 5,
@@ -474,7 +483,7 @@ function graph(services) {
 						h("path.info", {d: `M150 ${at}H230`}),
 						box(s, 20, at, 130, "info", s.ports.map(p => p.PublishedPort).join(", "))
 					],
-					box(s, 230, at, 240, serviceTone(s), `${s.name} · ${s.running}/${s.desired}`)
+					box(s, 230, at, 240, serviceTone(s), `${s.name} · ${progressOf(s)}`)
 				);
 			}),
 			used.map(object =>

@@ -141,6 +141,7 @@ const details = {
 				Image: h("code", s.image),
 				Stack: stackOf(s),
 				Mode: s.mode,
+				Constraints: s.constraints.map(text => h("pre", text)),
 				Ports: ports(s),
 				Uses: usedBy(s).map(link),
 				Changed: ago(s.changed),

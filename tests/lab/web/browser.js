@@ -201,7 +201,7 @@ const parts = {
 			await page.locator("main:not([aria-busy])").waitFor();
 			times.push(Math.round(await page.evaluate("opened")));
 		}
-		console.log(`10,000 tasks open in ${times.sort((a, b) => a - b).join(", ")} ms`);
+		console.log(`10,000 tasks open in ${times.sort((a, b) => a - b).join(", ")} ms (goal: 300; not asserted)`);
 		await look("large");
 	},
 
