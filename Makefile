@@ -98,6 +98,10 @@ flags_host := $(BASE) $(WARN) -O1 -g
 cc_fuzz = $(FUZZCC)
 # A fixed number of RUNS takes less time than optimising.
 flags_fuzz := $(BASE) -w $(if $(RUNS),-O0,-O1) -g -fno-omit-frame-pointer $(SAN) -fsanitize=fuzzer-no-link
+# The tests spend most of their time in these files, and fuzzers learn nothing from their branches.
+hot := $(addprefix core/base/,arena buf map mem rng) core/crypt/chacha
+$(patsubst %,$(BUILD)/obj/asan/%.o,$(hot) core/base/slice core/codec/json%): speed := -O2
+$(patsubst %,$(BUILD)/obj/fuzz/%.o,$(hot)): speed := -O2 -fno-sanitize=fuzzer-no-link
 
 # The parts that a flavour's programs link, if not all. Another file that they need is an undefined
 # symbol. host: the simulator and benchmarks.

@@ -2,6 +2,7 @@
 # No request fails where a healthy task exists: clients in a container (by name, virtual IP and task
 # address) and outside (by a published port) connect all the time, through a node without a task, while
 # tasks, nodes and programs come and go. SLOW=1: 10,000 requests of each kind in most phases.
+# When tasks end without a warning, failures must end within 2 s.
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 lab_begin 3
@@ -89,9 +90,13 @@ phase "inside outside" "all servers are replaced" sb 1 service update --force we
 phase "inside outside" "lb, dns and two daemons are killed" programs
 COUNT=1
 # The engine ends its containers without a warning. Until the other nodes know, some requests meet one.
-under_traffic "inside outside" "an engine with servers restarts" engine 2
-check "  $(result inside 2) and $(result outside 2) requests failed" \
-	[ $(($(result inside 2) + $(result outside 2))) -lt 60 ]
+stopped_engine() { stopped=$((${EPOCHREALTIME/[.,]/} / 1000)); engine 2; }
+under_traffic "inside outside" "an engine with servers restarts" stopped_engine
+for kind in inside outside; do
+	late=$(($(result $kind 4) - stopped))
+	check "  $kind: $(result $kind 2) requests failed, the last began after $((late < 0 ? 0 : late)) ms" \
+		[ $late -lt 2000 ]
+done
 phase outside "the engine restarts through whose node the clients connect" engine 1
 
 # The nodes notice after 1 to 1.5 s that another one is silent.
