@@ -123,7 +123,9 @@ check "a service's name means its virtual IP" eventually 5 is "$vip" name 1 web 
 check "tasks.NAME means its tasks" eventually 5 is "$( (shop 1; shop 2) | sort | xargs)" name 2 web tasks.web
 check "a task in both networks knows both names" eventually 5 \
 	has . bash -c "$(declare -f name in_task task d); LAB='$LAB'; name 2 api db | grep . && name 2 api web | grep ."
-check "and the hostnames on other nodes" has . name 2 api db1
+check "a service without a task" sb 1 service create --name idle --replicas 0 --network name=shop,alias=later lab/box
+check "has its alias, and refuses at once" eventually 5 has refused in_task 1 web timeout 4 wget -q -O - http://later/
+check "hostnames on other nodes resolve" has . name 2 api db1
 check "also the engine's default" has . name 2 api "$one"
 check "a task whose hostname is another service's name" sb 1 service create --name twin --hostname api \
 	--publish 80 --constraint node.hostname==h1 lab/box
@@ -160,7 +162,7 @@ x 3 nft delete table ip swarmbox
 x 3 iptables -D DOCKER-USER 1
 x 3 sh -c 'ip -br link | grep -o "^s[bv]-[a-z0-9]*" | xargs -I % ip link set % down'
 check "rules and interfaces that another program removes come back" eventually 10 is "$seen" outside 3
-check "the other services are removed" sb 1 service rm db api twin
+check "the other services are removed" sb 1 service rm db api twin idle
 
 check "a network for containers, too" sb 1 network create -d overlay --attachable --ipv6 \
 	--subnet 10.61.0.0/24 --subnet fd00:61::/64 open

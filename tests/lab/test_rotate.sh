@@ -41,7 +41,7 @@ check "all tell of the one root" is "5 5" echo "$(certs 1) $(roots 1)"
 
 first=$(root 1) ran=$(runs 1 2 3 4 5) ends=()
 for i in 1 2 3; do ends+=("/proc/$("$LAB" pid $i)/root/run/swarmbox/docker.sock"); done
-"$KVLOAD" --clients 12 --rate 1000 --seconds 10 "${ends[@]}" >"$LAB_TMP/counts" 2>&1 &
+"$KVLOAD" --clients 12 --rate 2000 --seconds 10 "${ends[@]}" >"$LAB_TMP/counts" 2>&1 &
 load=$!
 check "under load the root is replaced" has "certificates: 5/5 nodes, .* 5/5 nodes" rotate 1
 second=$(root 3)

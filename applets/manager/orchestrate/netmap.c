@@ -347,6 +347,7 @@ static void add_service_task(struct derivation *d, const struct service *service
 static void add_service_networks(struct derivation *d, const struct service *service)
 {
 	const struct list *vips = &service->endpoint.virtual_ips;
+	const struct list *targets = &service->spec.task_template.networks;
 	struct state_tasks it;
 
 	for (uint32_t i = 0; i < vips->count; i++) {
@@ -356,6 +357,12 @@ static void add_service_networks(struct derivation *d, const struct service *ser
 
 		if (to)
 			(void)ipv4_parse(slice_cut(&address, '/'), &to->vip);	/* 0 = none */
+		for (uint32_t k = 0; to && k < targets->count; k++) {
+			const struct network_target *n = LIST_AT(targets, struct network_target, k);
+
+			if (strcmp(n->target, v->network_id) == 0)	/* also without a task */
+				add_aliases(d, to, &n->aliases);
+		}
 	}
 	for (const struct task *t = state_service_tasks(d->state, service->meta.id, &it); t;
 	     t = state_tasks_next(&it)) {
