@@ -20,7 +20,8 @@
  * They come after the user's own rules, before a closing RETURN. Engines before 27.4 that restart
  * while containers run put another chain before DOCKER-USER. The iptables program knows which of
  * the kernel's two kinds of tables the engine uses. It waits 10 s at most for another program that
- * changes rules. The module has bridged packets pass netfilter.
+ * changes rules. The module has bridged packets pass netfilter. Podman turns forwarding on only for
+ * its first container.
  */
 #define EACH_RULE "for match in '-o sb-+ -m conntrack --ctstate DNAT' " \
 	"'-i sb-+ -m conntrack --ctstate DNAT' '-i sb-+ -m physdev --physdev-is-bridged'; do "
@@ -35,6 +36,7 @@ static const char *const firewall_scripts[] = {
 	EACH_OWN_RULE "while t -D INPUT $match -j ACCEPT; do :; done; done; exit 0",
 
 	"t() { iptables -w 10 \"$@\"; }; modprobe -q br_netfilter; chain=DOCKER-USER; "
+	"f=/proc/sys/net/ipv4/ip_forward; grep -q 1 $f || echo 1 >$f || exit 1; "
 	EACH_OWN_RULE "t -C INPUT $match -j ACCEPT 2>/dev/null || t -I INPUT $match -j ACCEPT || "
 	"exit 1; done; "
 	"if ! t -S $chain >/dev/null 2>&1; then chain=FORWARD; "

@@ -30,7 +30,7 @@ int kernel_tunnel_open(struct kernel_tunnel *k, struct errmsg *msg)
 	buf_init(&k->messages, MESSAGES_MAX);
 	buf_init(&answer, 64 * 1024);
 	remove_device(k);
-	device_add_wireguard(&k->messages, TUNNEL_INTERFACE);
+	device_add(&k->messages, TUNNEL_INTERFACE, "wireguard");
 	err = netlink_send_buf(NETLINK_LINKS, &k->messages, msg);	/* this loads the module */
 	device_ask_type(&k->messages);
 	if (err == 0)

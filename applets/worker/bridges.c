@@ -84,6 +84,30 @@ void bridge_doubt(struct worker *w, const struct task *t)
 	}
 }
 
+void bridge_started(struct worker *w, const struct task *t)
+{
+	const struct network_attachment *a = t->networks_attachments.items;
+
+	for (uint32_t i = 0; w->versions.is_podman && i < t->networks_attachments.count; i++) {
+		struct task_bridge *n = bridge_get(w, slice_of(a[i].network.id));
+
+		if (!n || n->has_interface)
+			continue;
+		n->has_interface = w->plane_due = 1;
+		data_plane_repeat(&w->plane, NETLINK_LINKS);
+	}
+}
+
+/* Returns Podman's major version; 0: another engine. */
+static int podman_version(const struct worker *w)
+{
+	struct slice text = slice_of(w->description.engine.engine_version);
+	uint64_t major = 4;
+
+	(void)slice_to_u64(slice_cut(&text, '.'), 1000, &major);
+	return w->versions.is_podman ? (int)major : 0;
+}
+
 void bridge_event(struct worker *w, const struct docker_event *event)
 {
 	for (struct map_entry *e = map_first(&w->networks); e; e = map_next(e)) {
@@ -194,7 +218,7 @@ static int create_bridge(struct worker *w, struct task_bridge *n)
 
 	if (!interface)
 		return ask_for_bridge(w, n, NET_CREATE, bridge_create_request(
-			&w->fx->arena, n->spec, w->config.node_id, mtu, w->versions.is_podman));
+			&w->fx->arena, n->spec, w->config.node_id, mtu, podman_version(w)));
 	bridge_refused(w, n, arena_printf(&w->fx->arena, "the host's interface %s is in %s, too: "
 		"create the network with another --subnet", interface, subnet));
 	worker_retry_at(w, w->now_ms);	/* the failed tasks have to run */
@@ -223,6 +247,11 @@ static int next_bridge_call(struct worker *w, struct task_bridge *n)
 		n->presence = NET_UNKNOWN;	/* a task that needs it now must wait until it is
 						 * removed */
 		return ask_for_bridge(w, n, NET_REMOVE, bridge_remove_request(a, n->name));
+	}
+	if (podman_version(w) >= PODMAN_METRICS && n->presence == NET_PRESENT && n->spec &&
+	    n->spec->spec.ingress && w->plane.own && !n->has_interface) {
+		n->has_interface = 1;
+		kernel_add_ingress(w, n->id);
 	}
 	/* The MTU depends on our address, which is known before a task arrives. */
 	if (is_bridge_wanted(n) && (n->wanted || w->plane.own || !w->plane.known))

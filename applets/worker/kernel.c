@@ -100,6 +100,16 @@ static void send_to_kernel(struct worker *w, enum netlink_family family, const s
 			(int)family, arena_copy(&w->fx->arena, buf_slice(messages)) };
 }
 
+void kernel_add_ingress(struct worker *w, const char *network_id)
+{
+	struct buf messages;
+
+	buf_init(&messages, MESSAGES_MAX);
+	data_plane_add_ingress(&w->plane, network_id, &messages);
+	send_to_kernel(w, NETLINK_LINKS, &messages);
+	buf_done(&messages);
+}
+
 void kernel_drop_bridge(struct worker *w, const char *network_id)
 {
 	struct buf messages;

@@ -509,6 +509,7 @@ static void start_reply(struct worker *w, struct worker_task *t,
 			const struct event_engine_reply *ev)
 {
 	if (ev->status == 204 || ev->status == 304) {
+		bridge_started(w, t->spec);
 		task_to(w, t, PHASE_INSPECT);
 	} else {
 		bridge_doubt(w, t->spec);

@@ -130,6 +130,7 @@ struct task_bridge {
 	enum net_call asked;	/* kind of the call in progress */
 	int wanted;		/* a task waits for it */
 	int removed;
+	int has_interface;	/* on Podman: its bridge exists */
 	int checking;		/* a network of that name exists: check whether it is ours */
 	uint64_t retry_ms;
 	unsigned tries;
@@ -318,6 +319,9 @@ void bridge_remove(struct worker *w, struct task_bridge *n);
 int bridge_need(struct worker *w, struct slice id);
 /* Checks the task's networks again before the next use, after a container could not be created. */
 void bridge_doubt(struct worker *w, const struct task *t);
+/* Handles the start of a container. For a network's first container, Podman sets the bridge's MAC
+ * address, which removes our neighbour entries even if the address stays the same. */
+void bridge_started(struct worker *w, const struct task *t);
 /* Handles a network's event: if a user has removed the network, perhaps with "docker system prune",
  * it is created again when it is needed. */
 void bridge_event(struct worker *w, const struct docker_event *event);
@@ -410,6 +414,9 @@ void kernel_links(struct worker *w, struct slice messages);
 /* Removes the bridge of a network that the engine has removed: Podman leaves it behind if our VXLAN
  * device was still connected when the last container ended. */
 void kernel_drop_bridge(struct worker *w, const char *network_id);
+/* Creates the bridge of the ingress network. Podman would wait for the first container, but a node
+ * without tasks forwards clients, too. */
+void kernel_add_ingress(struct worker *w, const char *network_id);
 /* Handles lb's status file. */
 void kernel_ports(struct worker *w, struct slice status, int whole);
 void kernel_answered(struct worker *w, const struct event_network_done *ev);

@@ -63,7 +63,7 @@ static void put_docker_settings(struct json_writer *w, const struct network *n,
 }
 
 static void put_podman_settings(struct json_writer *w, const struct network *n,
-				const char *interface, const char *mtu)
+				const char *interface, const char *mtu, int version)
 {
 	json_put_bool(w, "dns_enabled", 0);
 	json_put_bool(w, "ipv6_enabled", n->spec.enable_ipv6);
@@ -71,15 +71,17 @@ static void put_podman_settings(struct json_writer *w, const struct network *n,
 	json_write_key(w, "options");
 	json_open_object(w);
 	json_put_str(w, "mtu", mtu);
+	if (n->spec.ingress && version >= PODMAN_METRICS)
+		json_put_str(w, "metric", "50");	/* other networks have 100 */
 	json_close_object(w);
 	put_subnets(w, "subnets", &n->spec.ipam);
 }
 
 struct docker_request bridge_create_request(struct arena *a, const struct network *n,
-					    const char *node_id, unsigned mtu, int is_podman)
+					    const char *node_id, unsigned mtu, int podman)
 {
 	struct docker_request r = docker_request(a, "POST", BRIDGE_TIMEOUT_MS, "%s/networks/create",
-						 is_podman ? "/v5.0.0/libpod" : "");
+						 podman ? "/v5.0.0/libpod" : "");
 	struct labels labels = labels_with(a, &n->spec.labels, LABEL_NETWORK_ID, n->meta.id);
 	char interface[BRIDGE_INTERFACE_MAX + 1];
 	struct json_writer w;
@@ -94,8 +96,10 @@ struct docker_request bridge_create_request(struct arena *a, const struct networ
 	json_put_str(&w, "Name", bridge_name(a, n));
 	json_put_str(&w, "Driver", "bridge");
 	json_put_bool(&w, "Internal", n->spec.internal);
-	(is_podman ? put_podman_settings : put_docker_settings)(&w, n, interface,
-								arena_printf(a, "%u", mtu));
+	if (podman)
+		put_podman_settings(&w, n, interface, arena_printf(a, "%u", mtu), podman);
+	else
+		put_docker_settings(&w, n, interface, arena_printf(a, "%u", mtu));
 	json_write_key(&w, "Labels");
 	json_open_object(&w);
 	put_label_members(&w, &labels);

@@ -220,6 +220,10 @@ int docker_event_parse(struct arena *a, struct slice line, struct docker_event *
 	if (slice_is(json_string(json_get(root, "Type")), "network")) {
 		out->network = json_string(json_get(attributes, "name"));
 		out->container = json_string(json_get(attributes, "container"));
+		if (json_get(attributes, "network")) {	/* Podman's actor is the container */
+			out->network = json_string(json_get(attributes, "network"));
+			out->container = json_string(json_get(json_get(root, "Actor"), "ID"));
+		}
 		return out->network.len && out->action.len ? 0 : ERR_INVALID;
 	}
 	out->container = json_string(json_get(json_get(root, "Actor"), "ID"));

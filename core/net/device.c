@@ -25,9 +25,7 @@ void device_set_address(struct buf *out, const struct device_address *a)
 	netlink_end(out, begin);
 }
 
-/* ---- the kernel's WireGuard ---- */
-
-void device_add_wireguard(struct buf *out, const char *name)
+void device_add(struct buf *out, const char *name, const char *kind)
 {
 	struct ifinfomsg link = { 0 };
 	size_t begin = netlink_begin(out, RTM_NEWLINK, NLM_F_CREATE | NLM_F_EXCL, &link,
@@ -36,10 +34,12 @@ void device_add_wireguard(struct buf *out, const char *name)
 
 	netlink_put_str(out, IFLA_IFNAME, name);
 	info = netlink_open(out, IFLA_LINKINFO);
-	netlink_put_str(out, IFLA_INFO_KIND, "wireguard");
+	netlink_put_str(out, IFLA_INFO_KIND, kind);
 	netlink_close(out, info);
 	netlink_end(out, begin);
 }
+
+/* ---- the kernel's WireGuard ---- */
 
 void device_ask_type(struct buf *out)
 {

@@ -4,6 +4,7 @@
 #include "docker/docker.h"
 
 enum { BRIDGE_INTERFACE_MAX = 15 };	/* IFNAMSIZ less the NUL */
+enum { PODMAN_METRICS = 5 };		/* Podman 4.3 cannot prefer the ingress network's route */
 /* Begins the names of our bridge interfaces. */
 #define BRIDGE_INTERFACE_PREFIX "sb-"
 
@@ -17,11 +18,11 @@ const char *bridge_name(struct arena *a, const struct network *n);
 /*
  * Creates a bridge with the network's subnet, gateway and labels, the name and interface from
  * above, and two labels of ours: network id and node id, by which this node recognises it. mtu: of
- * the containers' interfaces. is_podman: uses Podman's own API, because Docker's cannot leave
- * out Podman's DNS server, which would need the same address and port as ours.
+ * the containers' interfaces. podman: its major version, or 0. Then uses Podman's own API, because
+ * Docker's cannot leave out Podman's DNS server, which would need the same address as ours.
  */
 struct docker_request bridge_create_request(struct arena *a, const struct network *n,
-					    const char *node_id, unsigned mtu, int is_podman);
+					    const char *node_id, unsigned mtu, int podman);
 struct docker_request bridge_inspect_request(struct arena *a, const char *name);
 struct docker_request bridge_remove_request(struct arena *a, const char *name);
 /* Lists all networks with this node's label. */

@@ -1,4 +1,4 @@
-/* device.h - a tunnel's interface: its address, and the kernel's WireGuard. Pure.
+/* device.h - interfaces that we create and give an address, and the kernel's WireGuard. Pure.
  *
  * Appends messages as net/link.h does. Sources: rtnetlink(7) and linux/wireguard.h.
  */
@@ -17,6 +17,8 @@ enum {
 	TUNNEL_MTU = 1420,
 };
 
+/* Creates an interface of that kind: "wireguard" or "bridge". */
+void device_add(struct buf *out, const char *name, const char *kind);
 /* Sets the interface's address and MTU, and turns it on. */
 struct device_address {
 	int index;		/* of the interface */
@@ -28,8 +30,6 @@ void device_set_address(struct buf *out, const struct device_address *a);
 
 /* ---- the kernel's WireGuard ---- */
 
-/* Creates a device. */
-void device_add_wireguard(struct buf *out, const char *name);
 /* Asks, in the family NETLINK_TUNNELS, for the type of the messages below. */
 void device_ask_type(struct buf *out);
 /* Reads the answer; 0: it is another message. */

@@ -41,11 +41,11 @@ done
 {
 	printf 'networks: {shop: {external: true}}\nservices:\n'
 	for n in $(seq 1000); do
-		echo "  s$n: {image: lab/box, networks: [shop], ports: ['$((10000 + n)):80'], deploy: {replicas: $((n % 250 == 0))}}"
+		echo "  s$n: {image: lab/box, networks: [shop], ports: ['$((10000 + n)):80'], deploy: {placement: {constraints: [node.hostname==h$((n % 250 ? 0 : 2))]}}}"
 	done
 } >"$LAB_TMP/many.yml"
-check "1,000 services with ports, four of them with a task" sb 1 stack deploy --resolve-image never -c "$LAB_TMP/many.yml" many
-check "each has its own virtual IP" eventually 60 is 1000 \
+check "1,000 services with ports, four of them with a running task" sb 1 stack deploy --detach --resolve-image never -c "$LAB_TMP/many.yml" many
+check "each has its own virtual IP" eventually 30 is 1000 \
 	client sh -c 'for n in $(seq 1000); do nslookup -type=a s$n | grep "^Address: 10"; done | sort -u | wc -l'
 for i in 1 2 3 4 5; do
 	check "host $i answers for the last" eventually 30 x 0 curl -sf -m 2 "http://$("$LAB" ip $i):11000/cgi-bin/who"

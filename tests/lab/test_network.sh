@@ -7,7 +7,8 @@ lab_begin 3 --live-restore
 CLIENT=192.0.2.7                        # outside, behind the hosts' default route
 x 0 ip addr add $CLIENT/32 dev lo
 
-before() { x "$1" sh -c 'iptables-save | grep -v "^#" | sed "s/\[.*\]//"; nft list tables; ip -o link | cut -d: -f2 | cut -d@ -f1'; }
+# Engines create some empty tables with their first container.
+before() { x "$1" sh -c 'iptables-save | grep -E "^(-A|:.* - )"; nft list tables | grep -vE "raw|netavark"; ip -o link | cut -d: -f2 | cut -d@ -f1'; }
 for i in 1 2 3; do
 	x $i iptables -P FORWARD DROP
 	before $i >"$LAB_TMP/before$i"
@@ -123,14 +124,19 @@ check "a service's name means its virtual IP" eventually 5 is "$vip" name 1 web 
 check "tasks.NAME means its tasks" eventually 5 is "$( (shop 1; shop 2) | sort | xargs)" name 2 web tasks.web
 check "a task in both networks knows both names" eventually 5 \
 	has . bash -c "$(declare -f name in_task task d); LAB='$LAB'; name 2 api db | grep . && name 2 api web | grep ."
-check "a service without a task" sb 1 service create --name idle --replicas 0 --network name=shop,alias=later lab/box
+check "a service whose task cannot start" sb 1 service create -d --name idle --constraint node.hostname==none \
+	--network name=shop,alias=later lab/box
 check "has its alias, and refuses at once" eventually 5 has refused in_task 1 web timeout 4 wget -q -O - http://later/
 check "hostnames on other nodes resolve" has . name 2 api db1
 check "also the engine's default" has . name 2 api "$one"
 check "a task whose hostname is another service's name" sb 1 service create --name twin --hostname api \
 	--publish 80 --constraint node.hostname==h1 lab/box
 check "is not mistaken for it through the ingress network" is "$(name 2 api api.shop)" name 1 web api
-check "the engine alone has no address for a container" has 'no available IPv4' d 1 run --rm --network shop lab/box true
+if d 1 version | grep -q Podman; then
+	skip "the engine alone has no address" "Podman has no empty range of addresses"
+else
+	check "the engine alone has no address for a container" has 'no available IPv4' d 1 run --rm --network shop lab/box true
+fi
 check "other networks' names do not resolve" has NXDOMAIN in_task 1 web nslookup -type=a db
 check "a task reaches another by its service's name" eventually 5 \
 	has "^$(in_task 1 db hostname)" in_task 2 api timeout 4 wget -q -O - http://db/cgi-bin/who
@@ -159,7 +165,7 @@ check "a stranger cannot" is 0 injected x 0
 check "nor can a task in another network" is 0 injected within 1 web
 
 x 3 nft delete table ip swarmbox
-x 3 iptables -D DOCKER-USER 1
+x 3 iptables -D DOCKER-USER 1 2>/dev/null      # Podman has no such chain
 x 3 sh -c 'ip -br link | grep -o "^s[bv]-[a-z0-9]*" | xargs -I % ip link set % down'
 check "rules and interfaces that another program removes come back" eventually 10 is "$seen" outside 3
 check "the other services are removed" sb 1 service rm db api twin idle

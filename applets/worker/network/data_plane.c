@@ -166,6 +166,12 @@ uint16_t data_plane_port(const struct data_plane *d)
 	return d->nodes.vxlan_port ? d->nodes.vxlan_port : VXLAN_PORT;
 }
 
+void data_plane_add_ingress(struct data_plane *d, const char *network_id, struct buf *out)
+{
+	bridge_interface(network_id, d->own_bridge);
+	device_add(out, d->own_bridge, "bridge");
+}
+
 void data_plane_drop_bridge(const struct data_plane *d, const char *network_id, struct buf *out)
 {
 	char name[BRIDGE_INTERFACE_MAX + 1];
@@ -326,6 +332,7 @@ static struct plane_network *get_network(struct data_plane *d, const struct netm
 	n = mem_new(sizeof(*n));
 	bridge_interface(from->id, n->bridge_name);
 	n->subnet = from->subnet;
+	n->subnet_bits = from->subnet_bits;
 	n->gateway = from->gateway;
 	n->is_encrypted = from->encrypted;
 	d->nodes_due = 1;	/* the nodes' rules depend on the networks */
@@ -446,7 +453,7 @@ void data_plane_without_vips(struct data_plane *d, int no_vips)
 	const struct plane_record *r = map_get(&d->records, SLICE(""));
 
 	d->no_vips = no_vips;
-	networks_due(d);
+	data_plane_repeat(d, NETLINK_LINKS);	/* link_set_bridge removes all neighbours */
 	if (r)
 		add_record_line(d, "", slice_of(r->text), &d->news);
 }

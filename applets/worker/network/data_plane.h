@@ -33,6 +33,7 @@ struct data_plane {
 	/* private */
 	struct map links;	/* index, in hex -> struct link */
 	struct map addresses;	/* the host's, 4 bytes -> index of the interface */
+	char own_bridge[LINK_NAME_MAX + 1];	/* of data_plane_add_ingress */
 	int links_due;		/* a VXLAN device may be needless */
 	struct map records;	/* the netmap: id -> struct plane_record */
 	struct plane_record *due;	/* records whose settings may have changed */
@@ -105,6 +106,9 @@ struct plane_changes {
 
 /* Appends the changes since the last call to the four buffers, which are empty. */
 void data_plane_run(struct data_plane *d, struct plane_changes *out);
+/* Appends the creation of the ingress network's bridge, in the format of net/link.h. Later runs
+ * give it its address. */
+void data_plane_add_ingress(struct data_plane *d, const char *network_id, struct buf *out);
 /* Appends the removal of the network's bridge, if that exists, in the format of net/link.h. */
 void data_plane_drop_bridge(const struct data_plane *d, const char *network_id, struct buf *out);
 /* Sets the nodes that do not answer: MAC addresses, as in EVENT_SILENT. They get no new connections

@@ -96,6 +96,12 @@ static void want_ports(const struct segment *s)
 	}
 }
 
+static uint32_t segment_mtu(const struct segment *s)
+{
+	return data_plane_mtu(s->d, s->network->path_mtu, s->network->is_encrypted,
+			      s->network->ipv6.bits);
+}
+
 /*
  * Returns the network's VXLAN device, and creates it if it is missing. NULL: not ready. The kernel
  * reports a new device before it is on its bridge; and a device loses its bridge when the engine
@@ -107,8 +113,7 @@ static const struct link *want_vxlan(const struct segment *s)
 	struct vxlan wanted = {
 		.id = netmap_vxlan_id(s->network->subnet), .port = data_plane_port(s->d),
 		.local = own_link(s->d) ? s->d->own : 0, .bridge = s->bridge,
-		.mtu = data_plane_mtu(s->d, s->network->path_mtu, s->network->is_encrypted,
-				      s->network->ipv6.bits),
+		.mtu = segment_mtu(s),
 	};
 	const struct link *tunnel = find_link(s->d, TUNNEL_INTERFACE);
 	char name[LINK_NAME_MAX + 1];
@@ -145,6 +150,11 @@ static int run_segment(struct segment *s)
 	if (!bridge)
 		return 0;	/* no task on this node needs it */
 	s->bridge = bridge->index;
+	if (strcmp(bridge->name, s->d->own_bridge) == 0) {
+		device_set_address(&s->d->entries.make, &(struct device_address){
+			s->bridge, segment_mtu(s), s->network->gateway, s->network->subnet_bits });
+		want_entry(s, s->bridge, "gateway", 0);
+	}
 	vxlan = want_vxlan(s);
 	if (!vxlan)
 		return 0;

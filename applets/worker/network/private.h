@@ -12,6 +12,7 @@ _Static_assert(sizeof(VXLAN_PREFIX) == sizeof(BRIDGE_INTERFACE_PREFIX), "one rep
 struct plane_network {
 	char bridge_name[BRIDGE_INTERFACE_MAX + 1];
 	uint32_t subnet, gateway;
+	uint8_t subnet_bits;
 	int is_encrypted;	/* its VXLAN device uses the tunnel */
 	uint32_t path_mtu;	/* for data_plane_mtu */
 	struct ipv6_subnet ipv6;
