@@ -203,12 +203,13 @@ static const struct key service_keys[] = {
  * either, only the name is written. Docker sorts whole lines: DB2=y comes before DB=x. */
 static void write_env(struct loader *l, struct map *m, struct strings *out)
 {
+	out->items = arena_array(l->arena, m->count, sizeof(*out->items));
 	for (struct map_entry *e = map_first(m); e; e = map_next(e)) {
 		const char *name = e->value ? NULL : arena_str(l->arena, e->key);
 		const char *value = name ? files_variable(l, name) : e->value;
 
-		load_string(l, out, value ?
-			environment_join(l->arena, e->key, slice_of(value)) : name);
+		out->items[out->count++] = value ?
+			environment_join(l->arena, e->key, slice_of(value)) : name;
 	}
 	strings_sort(out);
 }
@@ -416,7 +417,8 @@ static int check_name(struct loader *l, const struct yaml *node, const char *sco
 static int load_service(struct loader *l, const struct yaml *node)
 {
 	struct draft *d = arena_new(l->arena, sizeof(*d));
-	struct service_spec *spec = load_item(l, &l->stack->services, sizeof(*spec));
+	struct service_spec *spec = LIST_AT(&l->stack->services, struct service_spec,
+					    l->stack->services.count++);
 	int err = load_check_key(l, node);
 
 	if (err < 0)
@@ -456,6 +458,7 @@ int services_load(struct loader *l, const struct yaml *node)
 		return load_fail(l, node, "there are no services");
 	if (node->count > MODEL_LIST_MAX)
 		return load_error(l, ERR_LIMIT, node, "has more than %d services", MODEL_LIST_MAX);
+	l->stack->services.items = arena_array(l->arena, node->count, sizeof(struct service_spec));
 	for (const struct yaml *child = node->first; child && err == 0; child = child->next) {
 		load_enter(l, child->key);
 		err = load_service(l, child);
