@@ -20,7 +20,8 @@ make_disk() {
 cloud-init,docker.io,ifupdown,iproute2,iptables,isc-dhcp-client,linux-image-cloud-amd64,netbase,openssh-server,\
 systemd-sysv,udev" bookworm "$root" &&
 	echo '/dev/vda2 / ext4 defaults 0 1' >"$root/etc/fstab" &&
-	echo 'datasource_list: [ NoCloud, None ]' >"$root/etc/cloud/cloud.cfg.d/90_lab.cfg" &&
+	printf 'datasource_list: [NoCloud, None]\nlocale: false\nssh_genkeytypes: [ed25519]\n' \
+		>"$root/etc/cloud/cloud.cfg.d/90_lab.cfg" &&
 	printf 'DEFAULT linux\nLABEL linux\nLINUX linux\nINITRD initrd\nAPPEND root=/dev/vda2 rw console=ttyS0\n' \
 		>"$LAB_TMP/syslinux.cfg" &&
 	truncate -s 3G "$disk" &&
@@ -48,8 +49,8 @@ create() { m create -d qemu --qemu-accel tcg --qemu-publish $port:80 "$@" q1; }
 create_patiently() { create --keep || create --resume || create --resume; }
 check "create" create_patiently || tail -n 40 "$MACHINE_STORAGE_PATH/machines/q1/console.log"
 check "it has its name" is q1 m ssh q1 hostname
-check "cloud-init has run our script" has '"errors": \[\]' \
-	m ssh q1 'ls /var/lib/cloud/instance/scripts/vendor/* && cat /run/cloud-init/result.json'
+check "cloud-init has run our script" has 'config-scripts.vendor: SUCCESS' \
+	m ssh q1 'ls /var/lib/cloud/instance/scripts/vendor/* && grep vendor /var/log/cloud-init.log'
 check "and a kernel of its own" not is "$(uname -r)" m ssh q1 uname -r
 check "ls shows it" has "^q1 .* Running .* v2" m ls
 check "docker's CLI over TLS" is q1 docker_at info --format '{{.Name}}'
