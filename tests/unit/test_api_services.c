@@ -141,7 +141,10 @@ TEST(create_networks)
 		    "\"Networks\":[{\"Target\":\"back\",\"Aliases\":[\"w\"]}]}");
 	s = service_of_name("web");
 	targets = &s->spec.task_template.networks;
-	CHECK_INT(s->spec.networks.count, 0);
+	api_fake_call(&fake, "GET", "/v1.43/services/web", NULL);
+	CHECK(json_get(json_get(api_fake_json(&fake), "Spec"), "Networks"));
+	api_fake_call(&fake, "GET", "/v1.44/services/web", NULL);
+	CHECK(!json_get(json_get(api_fake_json(&fake), "Spec"), "Networks"));
 	CHECK_INT(targets->count, 1);
 	CHECK_STR(LIST_AT(targets, struct network_target, 0)->target, n->meta.id);
 	CHECK_STR(LIST_AT(targets, struct network_target, 0)->aliases.items[0], "w");
