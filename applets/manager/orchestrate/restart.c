@@ -8,6 +8,7 @@
  */
 #include "applets/manager/orchestrate/service_pass.h"
 #include <assert.h>
+#include <string.h>
 
 /* Maximum time to wait for a task that does not stop. */
 #define STOP_WAIT_MAX_NS (60 * SECOND_NS)
@@ -223,6 +224,18 @@ static int is_misplaced(const struct service_pass *sc, const struct slot *slot,
 	       !constraints_match(sc->turn->state, sc->service->spec.task_template.placement, n);
 }
 
+/* Returns 1 if the successor of a start-first update can get a node only after t has stopped. The
+ * texts are those of placing.c. */
+static int is_in_the_way(const struct task *t, const struct task *successor)
+{
+	const char *why = successor->status.err;
+
+	return why && successor->status.state == TASK_PENDING && !successor->move_to &&
+	       (strstr(why, "max replicas") ||
+		(strstr(why, "host-mode port") &&
+		 model_equal_lists(&port_config_table, &t->ports, &successor->ports)));
+}
+
 static void stop_task(struct service_pass *sc, struct slot *slot, const struct task *t)
 {
 	if (service_pass_room(sc, 1))
@@ -246,7 +259,8 @@ void restart_slot(struct service_pass *sc, struct slot *slot)
 			stop_task(sc, slot, t);
 		else if (task_is_dead(t) || is_misplaced(sc, slot, t))
 			replace_task(sc, slot, t);
-		else if (t != newest ? newest_runs : is_overtaken(sc, slot, t))
+		else if (t != newest ? newest_runs || is_in_the_way(t, newest) :
+				       is_overtaken(sc, slot, t))
 			stop_task(sc, slot, t);
 		else if (t->desired_state == TASK_READY)
 			promote_successor(sc, slot, t);
