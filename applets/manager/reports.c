@@ -651,7 +651,8 @@ static int status_is_news(const struct task *task, const struct task_status *sta
 	return !model_equal(&task_status_table, &task->status, status);
 }
 
-static void write_statuses(struct reports *t, const struct state *s, struct txn *txn)
+static void write_statuses(struct reports *t, const struct state *s, struct txn *txn,
+			   int64_t now_ns)
 {
 	for (struct map_entry *e = map_first(&t->statuses); e; e = map_next(e)) {
 		const struct status_news *n = e->value;
@@ -665,7 +666,7 @@ static void write_statuses(struct reports *t, const struct state *s, struct txn 
 		task = *stored;
 		task.status = *n->status;
 		if (task.status.state == TASK_RUNNING && task.running_at == 0)
-			task.running_at = task.status.timestamp;
+			task.running_at = now_ns;	/* the node's clock may be behind */
 		txn_put(txn, OBJECT_TASK, &task);
 	}
 }
@@ -723,7 +724,7 @@ void reports_write(struct reports *t, const struct api_context *view,
 	end_root_rotation(t, view, config);
 	write_nodes(t, view, config, now_ms);
 	replaced_retire(view);
-	write_statuses(t, view->state, view->txn);
+	write_statuses(t, view->state, view->txn, view->wall_ns);
 	write_attachments(t, view);
 }
 
