@@ -696,3 +696,14 @@ TEST(leaving_needs_force_and_says_what_is_lost)
 	CHECK_INT(fake.outcome, API_LEAVE);
 	api_fake_done(&fake);
 }
+
+TEST(a_hostname_does_not_hide_the_short_id_of_another_node)
+{
+	api_fake_init(&fake);
+	api_fake_put(&fake, OBJECT_NODE, "{\"ID\":\"honest123\"}");
+	api_fake_put(&fake, OBJECT_NODE,
+		     "{\"ID\":\"x\",\"Description\":{\"Hostname\":\"honest\"}}");
+	CHECK_INT(api_fake_call(&fake, "GET", "/nodes/honest", NULL), 200);
+	CHECK(strstr(fake.body, "honest123") != NULL);
+	api_fake_done(&fake);
+}

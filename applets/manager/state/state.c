@@ -368,12 +368,18 @@ const void *state_find_name(const struct state *s, enum object_kind kind, const 
 	return key.len ? data_of(map_get(&s->names[kind], key)) : NULL;
 }
 
+enum { SHORT_ID_MIN = 6 };	/* a shorter hostname may begin an id by chance */
+
 /* Several nodes can have the same hostname, so there is no index of them. */
 static const void *find_hostname(const struct state *s, const char *name, size_t *matches)
 {
+	const struct map_entry *by_id = map_from(&s->objects[OBJECT_NODE], slice_of(name));
 	const void *found = NULL;
 
 	*matches = 0;
+	/* A node chooses its hostname, and must not take another node's short id. */
+	if (strlen(name) >= SHORT_ID_MIN && by_id && slice_has_prefix(by_id->key, name))
+		return NULL;
 	for (struct map_entry *e = state_first(s, OBJECT_NODE); e; e = map_next(e)) {
 		const struct node *n = state_entry(e);
 
