@@ -147,7 +147,7 @@ static int poll_drain(struct moves *m)
 					      &all);
 		if (n < 0 && n != ERR_NOT_FOUND)
 			return n;
-		waits = n > 0 && t->slot && !task_ended_by_itself(t) ?
+		waits = n > 0 && t->slot && !t->job_iteration && !task_ended_by_itself(t) ?
 			awaits_successor(m, t, all, n) : 0;
 		if (waits < 0)
 			return waits;

@@ -324,6 +324,11 @@ enum api_outcome service_update(struct call *c)
 	    read_registry_auth(c, &service.registry_auth) < 0)
 		return API_REPLIED;
 	service_change(c, &service, &spec, &endpoint, rollback);
+	/* As after `docker service scale`. */
+	if (!c->before && labels_get(&spec.labels, AUTOSCALE_LABEL) &&
+	    model_equal(&service_spec_table, &spec, &stored->spec))
+		return reply_later(c, 200, "{\"Warnings\":[\"nothing has changed: the label "
+				   AUTOSCALE_LABEL " sets the replicas\"]}\n");
 	return reply_later(c, 200, "{\"Warnings\":null}\n");
 }
 

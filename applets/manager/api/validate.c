@@ -285,6 +285,8 @@ static int check_schedule(const struct service_spec *spec, int is_job, struct er
 			       SCHEDULE_LABEL "): its mode must be replicated-job or global-job");
 	if (cron_parse(slice_of(text), slice_of(zone), &cron, &why) < 0)
 		return INVALID(msg, "schedule: %s", why.text);
+	if (!cron_next(&cron, 0))
+		return INVALID(msg, "schedule: no year has that day");
 	status = check_label_choice(&spec->labels, SCHEDULE_OVERLAP_LABEL, "skip", "replace", msg);
 	return status ? status :
 	       check_label_choice(&spec->labels, SCHEDULE_MISSED_LABEL, "run", "skip", msg);
