@@ -247,6 +247,16 @@ static void session_message(struct worker *w, const struct event_session_message
 		usage_order(w, &order.measure);
 }
 
+/* Returns 1 if a call about one container has timed out (io/engine_client.h). The engine may work
+ * all the same: engine_sync_check finds that out. */
+static int is_stuck_container(const struct call *c, struct slice why)
+{
+	const struct worker_task *t =
+		c->kind == CALL_TASK || c->kind == CALL_USAGE ? c->owner : NULL;
+
+	return t && t->container[0] && slice_is(why, "no answer in time");
+}
+
 static void engine_reply(struct worker *w, const struct event_engine_reply *ev)
 {
 	struct call *found = call_find(w, ev->id), c;
@@ -254,6 +264,13 @@ static void engine_reply(struct worker *w, const struct event_engine_reply *ev)
 	if (!found)
 		return;		/* cancelled while the answer was on its way */
 	c = call_end(w, found);
+	if (ev->status == 0 && is_stuck_container(&c, ev->why)) {
+		effects_log(w->fx, LOG_WARNING, "container %.12s hangs: asking the engine again",
+			    ((struct worker_task *)c.owner)->container);
+		if (c.kind == CALL_TASK)
+			task_hold(w, c.owner);
+		return;
+	}
 	w->engine_heard_ms = w->now_ms;
 	if (ev->status == 0) {
 		if (c.kind == CALL_LOG)

@@ -299,7 +299,7 @@ static void call_timed_out(struct sim *sim, struct happening *h)
 
 	(void)sim;
 	if (c)
-		break_call(host, c, "timed out");
+		break_call(host, c, "no answer in time");
 }
 
 void engine_call_sim(struct host *host, const struct effect_engine_call *x)
