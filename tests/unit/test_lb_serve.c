@@ -11,6 +11,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "applets/cli/cli.h"
 #include "applets/lb/main.h"
 #include "base/buf.h"
 #include "io/file.h"
@@ -90,7 +91,7 @@ static void open_stage(struct stage *s, int backends)
 	fflush(NULL);
 	s->pid = fork();
 	if (s->pid == 0) {
-		char *argv[] = { "lb", "--netmap", s->map, NULL };
+		struct cli cli = { .options = &(struct lb_settings){ .netmap = s->map } };
 
 		for (int i = 0; i < BACKENDS; i++)
 			close(s->backend[i]);
@@ -98,7 +99,7 @@ static void open_stage(struct stage *s, int backends)
 			setrlimit(RLIMIT_NOFILE, &(struct rlimit){ descriptors, descriptors });
 		if (!freopen("/dev/null", "w", stderr))
 			_exit(3);
-		_exit(lb_main(3, argv));
+		_exit(lb_commands->run(&cli));
 	}
 }
 
