@@ -194,7 +194,7 @@ static const char *name_our_commands(struct arena *a, const char *text)
 
 const char *cli_error_text(struct arena *a, int status, struct slice body)
 {
-	struct errmsg ignored = { { 0 } };
+	struct errmsg ignored = { "" };
 	const struct json *root = NULL;
 	struct slice text = body;
 
@@ -317,7 +317,7 @@ int cli_delete(struct cli *cli, const char *path_format)
 
 	for (int i = 0; i < cli->arg_count; i++) {
 		const char *path = cli_path(cli->arena, path_format, cli->args[i]);
-		struct errmsg msg = { { 0 } };
+		struct errmsg msg = { "" };
 		int err = cli_send(cli, "DELETE", path, (struct slice){ NULL, 0 }, &msg);
 
 		if (err == 0)
@@ -333,7 +333,7 @@ int cli_list(struct cli *cli, const char *path, const char *const *keys,
 			  struct buf *out, struct errmsg *msg))
 {
 	const struct rows_options *o = cli->options;
-	struct errmsg msg = { { 0 } };
+	struct errmsg msg = { "" };
 	const struct json *array;
 	enum rows_form form;
 	struct buf out;

@@ -50,7 +50,7 @@ int inspect_run(struct cli *cli, const char *(*path)(struct cli *cli, const char
 	struct view v = { .cli = cli, .lines = o->format != NULL, .pretty = o->pretty > 0,
 		.write_pretty = pretty };
 	int is_array = !v.lines && !v.pretty, status = 0;
-	struct errmsg msg = { { 0 } };
+	struct errmsg msg = { "" };
 
 	if (o->format && format_is_template(o->format))
 		v.template = o->format;

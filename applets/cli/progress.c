@@ -238,7 +238,7 @@ struct waits {
 
 static int64_t updated_at(struct arena *a, const struct json *service)
 {
-	struct errmsg ignored = { { 0 } };
+	struct errmsg ignored = { "" };
 	struct service s;
 
 	return model_decode(a, &service_table, MODEL_API, service, &s, &ignored) < 0 ? 0 :
@@ -316,7 +316,7 @@ static void draw_lines(struct waits *w)
 /* Shows why the service does not run yet, once for each reason, in a line that stays. */
 static void show_reason(struct waits *w, struct wait *s, const struct progress *now)
 {
-	struct errmsg why = { { 0 } };
+	struct errmsg why = { "" };
 
 	if (w->quiet || !progress_reason(now, &why) || is_same_error(why.text, s->reason.text))
 		return;
@@ -358,7 +358,7 @@ static void stop_waiting(struct waits *w, struct wait *s, const char *why)
 static void stop_rolled_back(struct waits *w, struct wait *s)
 {
 	struct progress failed = { 0 };
-	struct errmsg why = { { 0 } };
+	struct errmsg why = { "" };
 
 	(void)read_progress(w, s, s->all_tasks_path, &failed, &why);	/* else without the error */
 	errmsg_set(&why, 0, "the update failed and was rolled back%s%s", *failed.error ? ": " : "",
@@ -388,7 +388,7 @@ static void note_progress(struct waits *w, struct wait *s, const struct progress
 /* Checks a service once. */
 static void poll_service(struct waits *w, struct wait *s)
 {
-	struct errmsg msg = { { 0 } };
+	struct errmsg msg = { "" };
 	struct progress now, untold;	/* untold: without an error that the user has read */
 	uint64_t now_ms = w->cli->now_ms(w->cli);
 

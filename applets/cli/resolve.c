@@ -72,7 +72,7 @@ static int resolve_image(struct resolver *r, struct task_spec *task, int with_lo
 {
 	const char *image = task->container_spec->image, *login = "";
 	const struct task_spec *same = map_get(&r->known, slice_of(image));
-	struct errmsg why = { { 0 } };
+	struct errmsg why = { "" };
 	uint64_t begin_ms = r->cli->now_ms(r->cli);
 
 	if (same) {

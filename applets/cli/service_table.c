@@ -115,7 +115,7 @@ int service_table_print(struct cli *cli, const char *path, const struct rows_opt
 			const char *empty)
 {
 	const struct json *services;
-	struct errmsg msg = { { 0 } };
+	struct errmsg msg = { "" };
 	enum rows_form form;
 	struct buf out;
 	int err;

@@ -240,7 +240,7 @@ int task_table_print(struct cli *cli, const char *path, const struct rows_option
 		     const char *empty)
 {
 	struct tasklist list = { .now_ns = cli->wall_ns(cli) };
-	struct errmsg msg = { { 0 } };
+	struct errmsg msg = { "" };
 	enum rows_form form;
 	struct buf out;
 	int err;

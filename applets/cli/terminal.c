@@ -260,7 +260,7 @@ static int prepare_clients(struct cli *cli, struct world *w, struct errmsg *msg)
 static int run_parsed(struct cli *cli, int argc, char **argv)
 {
 	struct option_result words;
-	struct errmsg msg = { { 0 } };
+	struct errmsg msg = { "" };
 	struct world world = { .busy = 0 };
 	struct buf help;
 	int status;

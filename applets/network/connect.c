@@ -44,7 +44,7 @@ int network_connect_run(struct cli *cli)
 	const struct network_flags *f = cli->options;
 	const char *path = cli_path(cli->arena, "/networks/%s/%s", cli->args[0],
 				    cli->command->name);
-	struct errmsg msg = { { 0 } };
+	struct errmsg msg = { "" };
 	struct json_writer w;
 	struct buf body;
 	int err;
@@ -77,7 +77,7 @@ int network_prune_run(struct cli *cli)
 {
 	const struct network_flags *f = cli->options;
 	struct cli_request r = { .method = "POST" };
-	struct errmsg msg = { { 0 } };
+	struct errmsg msg = { "" };
 	struct cli_answer answer;
 	const struct json *root;
 	struct buf text;

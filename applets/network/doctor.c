@@ -126,7 +126,7 @@ int network_doctor(struct cli *cli)
 {
 	struct cli_request check = { .path = "/swarm/check" };
 	struct checkup c = { .cli = cli };
-	struct errmsg msg = { { 0 } };
+	struct errmsg msg = { "" };
 	struct cli_answer answer;
 	enum rows_form form;
 	struct buf out;

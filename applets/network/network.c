@@ -125,7 +125,7 @@ static int create_network(struct cli *cli)
 {
 	const struct create_options *o = cli->options;
 	struct cli_request r = { .method = "POST", .path = "/networks/create" };
-	struct errmsg msg = { { 0 } };
+	struct errmsg msg = { "" };
 	const struct json *root = NULL;
 	struct cli_answer answer;
 	struct buf body;

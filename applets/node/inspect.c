@@ -77,7 +77,7 @@ static int print_node(struct cli *cli, const struct json *object, struct buf *ou
 
 static const char *inspect_path_of_node(struct cli *cli, const char *name)
 {
-	struct errmsg ignored = { { 0 } };
+	struct errmsg ignored = { "" };
 
 	/* If this fails, the request for "self" will fail too, with a reason. */
 	if (strcmp(name, "self") == 0)

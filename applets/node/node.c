@@ -116,7 +116,7 @@ static int list_node_tasks(struct cli *cli)
 	int count = cli->arg_count ? cli->arg_count : 1, err = 0;
 	struct strings filter = { arena_array(cli->arena, (size_t)o->filter.count + (size_t)count,
 		sizeof(*filter.items)), 0 };
-	struct errmsg msg = { { 0 } };
+	struct errmsg msg = { "" };
 	const char *target;
 	struct buf path;
 
@@ -221,7 +221,7 @@ static int change_one_node(struct cli *cli, const char *name, const struct updat
 static int update_node(struct cli *cli)
 {
 	const struct update_options *o = cli->options;
-	struct errmsg msg = { { 0 } };
+	struct errmsg msg = { "" };
 	struct node n;
 
 	if (o->wait == OPTION_YES && o->availability.value != AVAILABILITY_DRAIN)
@@ -248,7 +248,7 @@ static int give_role(struct cli *cli, enum node_role role, const char *before, c
 
 	for (int i = 0; i < cli->arg_count; i++) {
 		const char *name = cli->args[i];
-		struct errmsg msg = { { 0 } };
+		struct errmsg msg = { "" };
 		int err = change_one_node(cli, name, &o, &msg);
 
 		if (err < 0)

@@ -141,7 +141,7 @@ static int create_noun(struct cli *cli, const struct noun *noun)
 {
 	struct cli_request r = { .method = "POST", .path = noun->create_path };
 	const char *file = cli->arg_count > 1 ? cli->args[1] : "-";
-	struct errmsg msg = { { 0 } };
+	struct errmsg msg = { "" };
 	const struct json *root = NULL;
 	struct cli_answer answer;
 	struct buf data, body;
@@ -228,7 +228,7 @@ static int service_has(const struct json *service, const struct noun *noun, cons
 static int wait_for_users(struct cli *cli, const struct noun *noun, const char *name, int quiet)
 {
 	const struct json *services;
-	struct errmsg msg = { { 0 } };
+	struct errmsg msg = { "" };
 	const char **names;
 	uint32_t n = 0;
 
@@ -245,7 +245,7 @@ static int rotate_noun(struct cli *cli, const struct noun *noun)
 {
 	const struct rotate_options *o = cli->options;
 	const char *name = "";	/* the argument may be an id */
-	struct errmsg msg = { { 0 } };
+	struct errmsg msg = { "" };
 	struct buf data;
 	int err;
 

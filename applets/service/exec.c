@@ -59,7 +59,7 @@ static int send_exec_input(void *context, struct slice bytes, int is_end)
 	/* With `piece` there is no time limit: the command reads its input when it wants to. */
 	struct cli_request r = { .path = x->input_path, .piece = take_exec_piece, .context = x };
 	struct session_exec order = { .close = is_end };
-	struct errmsg msg = { { 0 } };
+	struct errmsg msg = { "" };
 	struct buf text;
 	int err;
 

@@ -170,7 +170,7 @@ static void print_ports(struct buf *out, const struct service *s)
 static void print_networks(struct cli *cli, struct buf *out, const struct list *networks)
 {
 	const struct network_target *n = networks->items;
-	struct errmsg ignored = { { 0 } };
+	struct errmsg ignored = { "" };
 
 	for (uint32_t i = 0; i < networks->count; i++) {
 		const char *path = cli_path(cli->arena, "/networks/%s?scope=swarm", n[i].target);

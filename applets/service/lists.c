@@ -380,7 +380,7 @@ static void merge_dns(struct arena *a, struct container_spec *c, const struct se
 /* Converts [{"Spread":{"SpreadDescriptor":"node.labels.rack"}}] to "spread=...". */
 static struct strings read_preferences(struct arena *a, struct slice text)
 {
-	struct errmsg ignored = { { 0 } };
+	struct errmsg ignored = { "" };
 	struct strings out = { NULL, 0 };
 	const struct json *root;
 

@@ -52,7 +52,7 @@ static const struct json *look_up(struct logs *l, const char *path)
 	struct arena *a = l->cli->arena;
 	struct cli_answer answer;
 	const struct json *object;
-	struct errmsg ignored = { { 0 } };
+	struct errmsg ignored = { "" };
 
 	if (cli_call(l->cli, &r, a, &answer, &ignored) < 0 ||
 	    cli_parse_shown(a, answer.body, &object, &ignored) < 0)
@@ -209,7 +209,7 @@ static int find_source(struct cli *cli, struct source *from, struct errmsg *msg)
 {
 	struct arena *a = cli->arena;
 	const struct json *object, *spec;
-	struct errmsg ignored = { { 0 } };
+	struct errmsg ignored = { "" };
 	const char *service_id;
 	int err = cli_get(cli, a, cli_path(a, "/services/%s", cli->args[0]), &object, msg);
 
@@ -260,7 +260,7 @@ int service_logs_run(struct cli *cli)
 	const struct service_logs_flags *f = cli->options;
 	struct logs l = { .cli = cli, .flags = f };
 	struct source from = { NULL, NULL, 0 };
-	struct errmsg msg = { { 0 } };
+	struct errmsg msg = { "" };
 	const char *since = NULL, *path;
 
 	if (check_log_flags(cli, f, &since, &msg) < 0)

@@ -164,7 +164,7 @@ static int create_service(struct cli *cli)
 		(uint32_t)cli->arg_count - 1 };
 	struct service_spec spec;
 	const struct json *answer;
-	struct errmsg msg = { { 0 } };
+	struct errmsg msg = { "" };
 	const char *id, *auth = "";
 	int err;
 
@@ -293,7 +293,7 @@ static int update_services(struct cli *cli)
 {
 	struct service_flags f = *(const struct service_flags *)cli->options;
 	struct change change = { apply_flags, &f, "" };
-	struct errmsg msg = { { 0 } };
+	struct errmsg msg = { "" };
 	const char *id = NULL;
 	int err;
 
@@ -322,7 +322,7 @@ static int roll_back_service(struct cli *cli)
 {
 	const struct wait_options *o = cli->options;
 	struct change change = { NULL, NULL, "&rollback=previous" };
-	struct errmsg msg = { { 0 } };
+	struct errmsg msg = { "" };
 	const char *id = NULL;
 	int err = change_service(cli, cli->args[0], &change, &id, &msg);
 
@@ -376,7 +376,7 @@ static int scale_services(struct cli *cli)
 	for (int i = 0; i < cli->arg_count; i++) {
 		uint64_t *n = arena_new(cli->arena, sizeof(*n));
 		struct change change = { apply_scale, n, "" };
-		struct errmsg msg = { { 0 } };
+		struct errmsg msg = { "" };
 		const char *id;
 
 		parse_scale(cli, cli->args[i], &names[scaled], n);
@@ -415,7 +415,7 @@ static int list_service_rows(struct cli *cli)
 {
 	static const char *const keys[] = { "id", "label", "mode", "name", NULL };
 	const struct rows_options *o = cli->options;
-	struct errmsg msg = { { 0 } };
+	struct errmsg msg = { "" };
 	struct buf path;
 	const char *target;
 	int err;
@@ -436,7 +436,7 @@ static int list_service_tasks(struct cli *cli)
 	const struct rows_options *o = cli->options;
 	struct strings filter = { arena_array(cli->arena,
 		(size_t)o->filter.count + (size_t)cli->arg_count, sizeof(*filter.items)), 0 };
-	struct errmsg msg = { { 0 } };
+	struct errmsg msg = { "" };
 	const char *target;
 	struct buf path;
 	int err = 0, status = 0, found = 0;

@@ -215,7 +215,7 @@ static int rotate_swarm_root(struct cli *cli)
 		  o->cert_expiry.value, NULL },
 		{ .section = NULL },
 	};
-	struct errmsg msg = { { 0 } };
+	struct errmsg msg = { "" };
 	const struct json *swarm;
 	int err = swarm_change(cli, edits, ROTATE_NONE, NULL, &msg);
 
@@ -233,7 +233,7 @@ static int rotate_swarm_root(struct cli *cli)
 int swarm_run_ca(struct cli *cli)
 {
 	const struct ca_options *o = cli->options;
-	struct errmsg msg = { { 0 } };
+	struct errmsg msg = { "" };
 	const struct json *swarm;
 
 	if (o->rotate == OPTION_YES)

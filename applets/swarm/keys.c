@@ -56,7 +56,7 @@ int swarm_run_join_token(struct cli *cli)
 	const struct join_token_options *o = cli->options;
 	const char *role = cli->args[0];
 	int is_manager = strcmp(role, "manager") == 0, quiet = o->quiet == OPTION_YES;
-	struct errmsg msg = { { 0 } };
+	struct errmsg msg = { "" };
 
 	if (!is_manager && strcmp(role, "worker") != 0)
 		return cli_usage(cli, "\"%s\" is not worker or manager", role);
@@ -95,7 +95,7 @@ int swarm_run_unlock_key(struct cli *cli)
 {
 	const struct join_token_options *o = cli->options;
 	int quiet = o->quiet == OPTION_YES;
-	struct errmsg msg = { { 0 } };
+	struct errmsg msg = { "" };
 
 	if (o->rotate == OPTION_YES) {
 		if (swarm_change(cli, no_edits, ROTATE_UNLOCK_KEY, NULL, &msg) < 0)
@@ -128,7 +128,7 @@ static int send_key(struct cli *cli, struct slice key, struct errmsg *msg)
 
 int swarm_run_unlock(struct cli *cli)
 {
-	struct errmsg msg = { { 0 } };
+	struct errmsg msg = { "" };
 	const struct json *info;
 	struct slice state;
 	struct buf key;

@@ -11,7 +11,7 @@ struct leave_options {
 static int leave_swarm(struct cli *cli)
 {
 	const struct leave_options *o = cli->options;
-	struct errmsg msg = { { 0 } };
+	struct errmsg msg = { "" };
 
 	if (cli_send(cli, "POST", o->force > 0 ? "/swarm/leave?force=1" : "/swarm/leave",
 		     (struct slice){ NULL, 0 }, &msg) < 0)
@@ -89,7 +89,7 @@ static void put_info(struct buf *out, const struct json *info)
 /* Adds the log's level and place. Omits them if an older daemon does not report them. */
 static void put_log(struct cli *cli, struct buf *out)
 {
-	struct errmsg msg = { { 0 } };
+	struct errmsg msg = { "" };
 	const struct json *root;
 
 	if (cli_get(cli, cli->arena, "/v1/log/level", &root, &msg) < 0)
@@ -103,7 +103,7 @@ static int print_info(struct cli *cli)
 	const struct info_options *o = cli->options;
 	/* For people only the swarm's part, which comes at once even if the engine hangs. */
 	struct cli_request r = { .path = o->format ? "/info" : "/info?scope=swarm" };
-	struct errmsg msg = { { 0 } };
+	struct errmsg msg = { "" };
 	struct cli_answer answer;
 	const struct json *root;
 	struct json_writer w;

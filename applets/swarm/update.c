@@ -165,7 +165,7 @@ int swarm_run_update(struct cli *cli)
 {
 	const struct update_options *o = cli->options;
 	struct swarm_edit edits[EDITS_MAX + 1] = { { .section = NULL } };
-	struct errmsg msg = { { 0 } };
+	struct errmsg msg = { "" };
 	const struct json *before, *encryption;
 
 	if (collect_edits(cli->arena, o, edits) == 0)

@@ -256,7 +256,7 @@ const void *resolve(struct call *c, enum object_kind kind, const char *ref, int 
 
 const void *find_object(struct call *c, enum object_kind kind)
 {
-	struct errmsg msg = { { 0 } };
+	struct errmsg msg = { "" };
 	int status;
 	const void *object = resolve(c, kind, c->ref, &status, &msg);
 
@@ -285,7 +285,7 @@ static int check_type(struct call *c)
 
 int read_body(struct call *c, const struct json **root)
 {
-	struct errmsg msg = { { 0 } };
+	struct errmsg msg = { "" };
 
 	*root = c->body;
 	if (!c->about && check_type(c) < 0)

@@ -49,7 +49,7 @@ static int certify_node(struct call *c, const struct json *body, const struct no
 		.index = index,
 		.now_s = c->turn->clock_ns / SECOND_NS,
 	};
-	struct errmsg msg = { { 0 } };
+	struct errmsg msg = { "" };
 	struct buf pem;
 	int err;
 
@@ -125,7 +125,7 @@ static int make_node(struct call *c, const struct json *body, enum node_role rol
 	char *id = arena_new(c->turn->arena, ID_LEN + 1);
 	struct buf key;
 	const struct node *asked;
-	struct errmsg msg = { { 0 } };
+	struct errmsg msg = { "" };
 	int err;
 
 	buf_init(&key, X509_PEM_MAX);

@@ -122,7 +122,7 @@ void exec_done(struct api *api)
 /* Returns 0, or -1 after replying with an error. */
 static int read_exec(struct call *c, struct session_exec *order)
 {
-	struct errmsg msg = { { 0 } };
+	struct errmsg msg = { "" };
 	const struct json *root;
 
 	if (c->request->body.len > EXEC_REQUEST_MAX)

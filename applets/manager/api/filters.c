@@ -39,7 +39,7 @@ static int refuse_filters(struct call *c, const char *why)
 int filters_read(struct call *c, const char *const *allowed, struct filters *f)
 {
 	const char *text = query_text(c, "filters");
-	struct errmsg msg = { { 0 } };
+	struct errmsg msg = { "" };
 	const struct json *root;
 	struct slice raw;
 	size_t total = 0;

@@ -243,7 +243,7 @@ enum api_outcome network_list(struct call *c)
  * request to the engine. */
 static const struct network *find_swarm_network(struct call *c)
 {
-	struct errmsg msg = { { 0 } };
+	struct errmsg msg = { "" };
 	int status;
 	const struct network *n = resolve(c, OBJECT_NETWORK, c->ref, &status, &msg);
 
@@ -358,7 +358,7 @@ static int check_name_free(struct call *c, const struct network_spec *spec)
 
 static int read_network_spec(struct call *c, struct network_spec *spec)
 {
-	struct errmsg msg = { { 0 } };
+	struct errmsg msg = { "" };
 	const struct json *root;
 	int status;
 
@@ -396,7 +396,7 @@ static int read_network_spec(struct call *c, struct network_spec *spec)
 
 static int give_subnet(struct call *c, struct network_spec *spec)
 {
-	struct errmsg msg = { { 0 } };
+	struct errmsg msg = { "" };
 	int err = allocate_subnet(c->turn->state, state_cluster(c->turn->state), c->turn->arena,
 				  spec, &msg);
 

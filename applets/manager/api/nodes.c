@@ -143,7 +143,7 @@ static int read_node_spec(struct call *c, struct node_spec *spec)
 {
 	static const char *const roles[] = { "worker", "manager", NULL };
 	static const char *const availabilities[] = { "active", "pause", "drain", NULL };
-	struct errmsg msg = { { 0 } };
+	struct errmsg msg = { "" };
 	const struct json *root;
 
 	if (read_body(c, &root) < 0 || check_choice(c, root, "Role", roles) < 0 ||

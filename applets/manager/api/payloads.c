@@ -137,7 +137,7 @@ static int read_payload_body(struct call *c, struct payload *p)
 {
 	const char *staged_id = query_text(c, "staged");
 	const struct payload *staged = state_find(c->turn->state, c->kind, staged_id);
-	struct errmsg msg = { { 0 } };
+	struct errmsg msg = { "" };
 	const struct json *root;
 
 	if (read_body(c, &root) < 0)

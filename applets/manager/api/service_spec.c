@@ -123,7 +123,7 @@ static int check_engines(struct call *c, const struct service_spec *spec)
 /* Replaces names of networks by ids; the engine's own networks have only names. */
 static int fill_networks(struct call *c, struct list *targets)
 {
-	struct errmsg msg = { { 0 } };
+	struct errmsg msg = { "" };
 	int status;
 
 	for (uint32_t i = 0; i < targets->count; i++) {
@@ -149,7 +149,7 @@ static int fill_networks(struct call *c, struct list *targets)
 
 int service_spec_read(struct call *c, struct service_spec *spec)
 {
-	struct errmsg msg = { { 0 } };
+	struct errmsg msg = { "" };
 	const struct json *root;
 	int status;
 
@@ -180,7 +180,7 @@ int service_spec_read(struct call *c, struct service_spec *spec)
 int service_endpoint(struct call *c, const struct service *old,
 		     const struct service_spec *spec, struct endpoint *endpoint)
 {
-	struct errmsg msg = { { 0 } };
+	struct errmsg msg = { "" };
 	int err;
 
 	/* A batch has released the ports of the services that it updates (batch.c). */

@@ -336,7 +336,7 @@ enum api_outcome service_update(struct call *c)
 enum api_outcome service_rebalance(struct call *c)
 {
 	const struct service *stored = find_object(c, OBJECT_SERVICE);
-	struct errmsg why = { { 0 } };
+	struct errmsg why = { "" };
 	struct service service;
 
 	if (!stored)

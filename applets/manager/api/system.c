@@ -497,7 +497,7 @@ enum api_outcome swarm_update(struct call *c)
 {
 	struct cluster cluster = *state_cluster(c->turn->state);
 	const struct cluster_spec stored = cluster.spec;
-	struct errmsg msg = { { 0 } };
+	struct errmsg msg = { "" };
 	const struct json *root;
 	int unlock_key = read_rotate(c, "rotateManagerUnlockKey");
 
@@ -556,7 +556,7 @@ static enum api_outcome refuse_second(struct call *c)
 
 static enum api_outcome enter_swarm(struct call *c, enum api_outcome how)
 {
-	struct errmsg msg = { { 0 } };
+	struct errmsg msg = { "" };
 	const struct json *root;
 
 	if (!is_outside(c) && (how == API_JOIN || !c->turn->state))

@@ -7,7 +7,7 @@
 static int resolve_filter(struct call *c, struct filters *f, const char *key,
 			  enum object_kind kind)
 {
-	struct errmsg msg = { { 0 } };
+	struct errmsg msg = { "" };
 	const struct meta *found;
 	int status;
 

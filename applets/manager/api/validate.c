@@ -165,7 +165,7 @@ static int check_templates(struct arena *a, const struct container_spec *spec, s
 					  .service_name = "name", .slot = 1 };
 	size_t work = 0;
 	const struct template_values values = { &task, "name.1.id", &node, 0, &work };
-	struct errmsg why = { { 0 } };
+	struct errmsg why = { "" };
 
 	if (spec->hostname && !template_expand(a, &values, spec->hostname, &why))
 		return INVALID(msg, "ContainerSpec: hostname: %s", why.text);
@@ -226,7 +226,7 @@ static int check_restart(const struct restart_policy *p, struct errmsg *msg)
 static int check_placement(struct call *c, const struct placement *p, struct errmsg *msg)
 {
 	const struct json *root;
-	struct errmsg why = { { 0 } };
+	struct errmsg why = { "" };
 
 	for (uint32_t i = 0; p && i < p->constraints.count; i++) {
 		if (constraint_check(p->constraints.items[i], &why) < 0)
@@ -274,7 +274,7 @@ static int check_schedule(const struct service_spec *spec, int is_job, struct er
 {
 	const char *text = labels_get(&spec->labels, SCHEDULE_LABEL);
 	const char *zone = labels_get(&spec->labels, SCHEDULE_ZONE_LABEL);
-	struct errmsg why = { { 0 } };
+	struct errmsg why = { "" };
 	struct cron cron;
 	int status;
 
@@ -389,7 +389,7 @@ static int check_task_room(struct call *c, const struct service_spec *spec, stru
 
 int validate_service(struct call *c, const struct service_spec *spec, struct errmsg *msg)
 {
-	struct errmsg why = { { 0 } };
+	struct errmsg why = { "" };
 	int status;
 
 	if (autoscale_check(spec, &why) < 0 || check_watch_labels(&spec->labels, &why) < 0 ||
