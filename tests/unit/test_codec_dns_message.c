@@ -86,7 +86,7 @@ TEST(answers_of_our_own_golden)
 	static const char address[] = "\x12\x34\x85\x80" ONE ONE NONE NONE "\3WeB\0" ONE ONE
 		"\xc0\x0c" ONE ONE "\0\0\0\0\0\4\12\0\1\2";
 	static const char service[] = "\x12\x34\x85\x90" ONE ONE NONE ONE "\3WeB\0" ONE ONE
-		"\xc0\x0c\0\x21" ONE "\0\0\0\0\0\x0b\0\0\0\0\0\x50" WEB
+		"\xc0\x0c\0\x21" ONE "\0\0\0\0\0\x0b\0\0\0\1\0\x50" WEB
 		"\0\0\x29\4\xd0\0\0\x80\0\0\0";
 	uint8_t out[DNS_UDP_MAX];
 	struct dns_writer w = { .data = out };
