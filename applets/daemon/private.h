@@ -19,11 +19,16 @@
  *	local_node.c   what runs on a worker in the place of a manager
  *	recorder.c records the manager's input to a file
  *	backup_sender.c    answers `swarmbox backup`
+ *	page.c     the web page's port; exporter.c: metrics, the node's load, alerts
+ *	task_files.c   the tasks' secrets and configs
+ *	start.c    the commands that start the daemon
  *	process.c  what all of these use
  *
  * daemon.c carries out effects by calling the others, and they call it back with the events that
- * follow (daemon_deliver) and with answers to clients (daemon_answer); waiting.c also has it listen
- * before there is a manager. No other files here call each other both ways.
+ * follow (daemon_deliver); waiting.c also has it listen before there is a manager. clients.c
+ * hands requests to engine_calls.c, event_merge.c and waiting.c, which answer through it
+ * (daemon_answer). exporter.c tells page.c when the swarm's settings change, and page.c has it
+ * answer /metrics. No other files here call each other both ways.
  */
 #ifndef SB_APPLETS_DAEMON_PRIVATE_H
 #define SB_APPLETS_DAEMON_PRIVATE_H

@@ -3,9 +3,10 @@
  * A handler gets a call. It either replies (the reply_* and fail functions return API_REPLIED, so a
  * handler can end with `return fail(...)`), or fills call->turn->txn and ends with reply_later.
  *
- * Two pairs of files call each other both ways: api.c runs batch.c like any handler, and batch.c
- * has it run each of its requests; services.c checks the secrets and configs that a service uses
- * (payloads.c), and changed content is a change of the services that use it.
+ * Three pairs of files call each other both ways: system.c, a handler of api.c, asks it for the
+ * API's version; api.c runs batch.c like any handler, and batch.c has it run each of its requests;
+ * services.c checks the secrets and configs that a service uses (payloads.c), and changed content
+ * is a change of the services that use it.
  */
 #ifndef SB_APPLETS_MANAGER_API_PRIVATE_H
 #define SB_APPLETS_MANAGER_API_PRIVATE_H

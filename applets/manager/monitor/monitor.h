@@ -7,6 +7,7 @@
  *	acts.c		POST /swarm/act/: the few changes that the web page may make
  *	logins.c	/swarm/logins: the logins of the web page
  *
+ * monitor.c passes changes on to view.c and catalog.c, which read its names and loads.
  * Nothing in struct monitor is replicated: a new leader begins a new history of the load.
  */
 #ifndef SB_APPLETS_MANAGER_MONITOR_H
