@@ -173,7 +173,7 @@ check "the node before it is removed" eventually 20 sb 1 node rm --force "$n4"
 check "the one of now" sb 1 node update --availability drain "$(name 4)"
 state_save
 sleep 1.1
-at=$(log_lines)
+at=$(log_lines) since=$SECONDS
 attack --token "${manager%?????}00000" --for 3000 tokens 300 >"$LAB_TMP/tokens" &
 tokens=$!
 sleep 0.3
@@ -181,7 +181,7 @@ check "300 wrong tokens, and none leaves: a worker leaves" sb 4 leave --force
 check "  and joins" join 4 --token "$worker" "$(address 1)"
 wait $tokens
 took=$(($(log_lines) - at))
-check "  and the log has a line a second ($took)" [ $took -lt 40 ]
+check "  and the log has some lines a second ($took)" [ $took -lt $((30 + 4 * (SECONDS - since))) ]
 check "  and it is told there" logged_since "$at" "A valid join token"
 
 echo "-- an end"

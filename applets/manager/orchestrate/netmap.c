@@ -286,7 +286,7 @@ static void add_aliases(struct derivation *d, struct netmap_service *to,
 		return;		/* all tasks have the same aliases, except during an update */
 	to->aliases = arena_array(d->arena, aliases->count, sizeof(*to->aliases));
 	for (uint32_t i = 0; i < aliases->count; i++) {
-		if (strcmp(aliases->items[i], to->name) != 0)
+		if (*aliases->items[i] && strcmp(aliases->items[i], to->name) != 0)
 			to->aliases[to->alias_count++] = aliases->items[i];
 	}
 }
