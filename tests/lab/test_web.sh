@@ -49,8 +49,11 @@ check "a flood of logins and idle connections is refused, and others are served"
 	x 0 python3 "$tools/flood.py" "$("$LAB" ip 1)"
 
 secret=$(sb 1 web token shop)
-index=$(program /v1/health/service/web -D - | sed -n 's/^X-Consul-Index: \([0-9]*\).*/\1/p')
-check "a blocking query waits" not program "/v1/health/service/web?index=$index" -m 0.5
+waits() {
+	index=$(program /v1/health/service/web -D - | sed -n 's/^X-Consul-Index: \([0-9]*\).*/\1/p')
+	has "timed out" program "/v1/health/service/web?index=$index" -m 0.5
+}
+check "a blocking query waits" eventually 20 waits
 program "/v1/health/service/web?index=$index" >"$LAB_TMP/catalog" &
 check "an operator scales" is 200 status browser ann '/swarm/act/web?do=scale&replicas=2' -X POST
 check "  the log names who" has "ann asks for /swarm/act/web" sb 1 logs
