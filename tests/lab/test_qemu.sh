@@ -58,7 +58,7 @@ check "an image" make_image
 check "a container" is hello docker_at run --rm box /bin/busybox echo hello
 check "with a port" docker_at run -d --restart always -p 80:80 box /bin/busybox httpd -f -p 80 -h /bin
 check "that is published here" eventually 20 curl -sfo "$LAB_TMP/got" -m 5 "http://127.0.0.1:$port/busybox"
-check "a restart" m restart q1
+check "a restart" m restart q1 || tail -n 40 "$MACHINE_STORAGE_PATH/machines/q1/console.log"
 check "the container runs again" eventually 60 curl -sfo "$LAB_TMP/got" -m 5 "http://127.0.0.1:$port/busybox"
 pid=$(cat "$MACHINE_STORAGE_PATH/machines/q1/qemu.pid")
 check "rm" m rm -y q1

@@ -15,7 +15,7 @@
 #include "io/entropy.h"
 #include "io/file.h"
 
-enum { BUNDLE_MAX = 4 << 20, TREE_DEPTH = 16 };
+enum { BUNDLE_MAX = 4 << 20, REMOVE_TRIES = 3, TREE_DEPTH = 16 };
 
 static struct edge *edge_of(struct world *w)
 {
@@ -243,9 +243,12 @@ static int remove_tree_entry(const char *path, const struct stat *s, int kind, s
 static int remove_tree(struct world *w, const char *path, struct errmsg *msg)
 {
 	(void)w;
-	if (nftw(path, remove_tree_entry, TREE_DEPTH, FTW_DEPTH | FTW_PHYS) != 0 && errno != ENOENT)
-		return errmsg_set(msg, file_code(errno), "%s: %s", path, strerror(errno));
-	return 0;
+	/* A file that disappears meanwhile, like QEMU's pid file, ends the walk. */
+	for (int i = 0; i < REMOVE_TRIES; i++)
+		if (nftw(path, remove_tree_entry, TREE_DEPTH, FTW_DEPTH | FTW_PHYS) == 0)
+			return 0;
+	return errno == ENOENT ? 0 :
+		errmsg_set(msg, file_code(errno), "%s: %s", path, strerror(errno));
 }
 
 static void lock_store(struct world *w, const char *folder)
