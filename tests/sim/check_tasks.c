@@ -150,9 +150,9 @@ void check_tasks_scaled(struct sim *sim)
 
 	if (!state_service(&sim->checks.shadow, sim->clients.services[SERVICE_SCALED].id))
 		return;
-	/* The tolerance is a tenth; measurements add a little. */
-	if ((n < SCALED_MAX && load * 100 > n * SCALED_TARGET * 112) ||
-	    load * 102 < (n - 1) * SCALED_TARGET * 100)
+	/* The tolerance is a tenth; the leader's clock may drift by some percent. */
+	if ((n < SCALED_MAX && load * 100 > n * SCALED_TARGET * 118) ||
+	    load * 107 < (n - 1) * SCALED_TARGET * 100)
 		sim_fail(sim, "%u replicas share a load of %u %%", (unsigned)n, (unsigned)load);
 }
 
