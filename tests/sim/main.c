@@ -21,7 +21,7 @@
 #include <unistd.h>
 #include "base/mem.h"
 #include "scenario.h"
-#include "sim.h"
+#include "check_tasks.h"
 
 enum { COVERED_FROM = 1000 };	/* from this number of seeds on, every event of coverage.h must have
 				 * occurred */
@@ -127,6 +127,7 @@ static void run_seed(struct totals *t, uint64_t seed, enum lines lines)
 	free_sim(sim);
 }
 
+/* count: of the seeds that draw from all kinds of runs. */
 static void print_marks(struct totals *t, uint64_t count)
 {
 	for (int i = 0; i < MARKS; i++) {
@@ -210,7 +211,7 @@ static void run_seeds(struct totals *t, const struct arguments *o)
 	for (uint64_t seed = o->first; seed <= o->last && t->failed < 5; seed++)
 		run_seed(t, seed, o->lines);
 	if (o->last > o->first)
-		print_marks(t, o->last - o->first + 1);
+		print_marks(t, o->first > ORCHESTRATION_SEEDS ? 0 : o->last - o->first + 1);
 	cpu = cpu_seconds();
 	printf("%.1f simulated hours, %llu steps, %.0f seeds a second\n",
 	       (double)t->simulated_us / 3600e6, (unsigned long long)t->steps,

@@ -173,8 +173,6 @@ static void plan_orchestration(struct sim *sim)
 	p->load = rng_chance(&sim->rng, 1, 3) ? sim_between(sim, 10, 300) : 0;
 }
 
-enum { ORCHESTRATION_SEEDS = 1000000 };	/* all higher seeds have that plan */
-
 /* Most runs are short and have only users of the key-value store: they test Raft best. */
 static void draw_plan(struct sim *sim)
 {
