@@ -55,8 +55,8 @@ check "answers docker's" eventually 5 has "Swarm: inactive" api 1 info
 check "SIGTERM" terminate
 check "ends it" eventually 5 is 0 x 1 cat /run/status
 check "init tells how it starts again" has "After a reboot, start this node" x 1 "$bin/swarmbox-init"
-check "a second daemon ends at once" fails "in use by another swarmbox daemon" \
-	x 1 timeout 2 "$bin/swarmbox" manager
+check "a second daemon ends after its wait for the lock" fails "in use by another swarmbox daemon" \
+	x 1 timeout 10 "$bin/swarmbox" manager
 check "a service" sb 1 service create --name web --publish 8080:80 lab/box
 before=$(started)
 sb_kill 1 TERM
