@@ -48,6 +48,7 @@ whole() { echo "$(who 1) $(who 2) $(who 3) $(who 4) $(who 5)"; }
 check "each node answers the published port, and each task does" eventually 5 is "4 4 4 4 4" whole
 check "also when one host asks another" has . x 3 curl -sf -m 1 "http://$("$LAB" ip 5):8080/cgi-bin/who"
 one_answers() { x 0 curl -sf -m 1 "http://$("$LAB" ip 1):8080/cgi-bin/who" | grep -c .; }
+check "the managers are patient" sb 1 swarm update --dispatcher-heartbeat 60s
 check "a host falls silent" "$LAB" cut 3
 sleep 2                                 # io/probe.h: noticed after 1 to 1.5 s
 check "and soon no request waits for its task" always 3 is 1 one_answers
@@ -69,6 +70,7 @@ workers() { sb "$1" node ls --format json | grep '"ManagerStatus":""' | grep -c 
 check "the workers stay ready" always 3 is 2 workers 4
 check "it comes back" start 1
 check "as a manager" eventually 10 is 3 managers
+check "the managers have their usual patience" sb 1 swarm update --dispatcher-heartbeat 5s
 
 renewals() { x "$1" sh -c 'grep -c "has a new certificate" /run/swarmbox/swarmbox.log; true'; }
 check "a worker keeps its certificate while its tasks change" is 0 renewals 3
