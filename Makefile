@@ -237,6 +237,13 @@ $(BUILD)/attack: $(call obj,release,$(ATTACK)) $(BUILD)/obj/release/libswarmbox.
 	$(call say,LD,$@)
 	$Q$(link_release)
 
+# The release with a clock that tests can set.
+$(BUILD)/clock/swarmbox: $(call obj,release,$(MAIN) tests/lab/preload/clock.c) \
+		$(BUILD)/obj/release/libswarmbox.a
+	$(call say,LD,$@)
+	@mkdir -p $(@D)
+	$Q$(link_release) $(PACK) -s
+
 # Benchmarks of single parts.
 $(BUILD)/handshake: $(call obj,host,tests/bench/handshake.c tests/unit/devcert.c) \
 		$(BUILD)/obj/host/libswarmbox.a
@@ -297,8 +304,8 @@ check:
 	$Q+MAKE='$(MAKE)' BUILD='$(BUILD)' DEPS='$(DEPS)' tools/check
 check-slow:
 	$Q+MAKE='$(MAKE)' BUILD='$(BUILD)' DEPS='$(DEPS)' tools/check --slow
-soak: all $(BUILD)/kvload
-	$QBUILD='$(abspath $(BUILD))' SWARMBOX='$(abspath $(BUILD)/swarmbox)' tests/lab/soak
+soak: $(BUILD)/clock/swarmbox
+	$QBUILD='$(abspath $(BUILD))' SWARMBOX='$(abspath $<)' tests/lab/soak
 bench: all $(BUILD)/kvload bench-bin
 	$QBUILD='$(abspath $(BUILD))' SWARMBOX='$(abspath $(BUILD)/swarmbox)' tests/bench/run
 
@@ -339,7 +346,7 @@ uninstall:
 # The libraries stay: tools/deps knows when they are stale. rm -rf build takes all.
 clean:
 	rm -rf $(BUILD)/obj $(BUILD)/asan $(BUILD)/cov $(BUILD)/fuzz $(BUILD)/sim $(BUILD)/check \
-		$(BUILD)/kvload $(BUILD)/attack $(BUILD)/swarmbox $(BUILD)/swarmbox.debug
+		$(BUILD)/kvload $(BUILD)/attack $(BUILD)/clock $(BUILD)/swarmbox $(BUILD)/swarmbox.debug
 
 -include $(foreach f,$(flavours),$(patsubst %.o,%.d, \
 	$(call obj,$f,$(CORE) $(APPLETS) $(UNIT) $(SIM) $(wildcard tests/fuzz/*.c tests/lab/*.c))))

@@ -205,6 +205,13 @@ sb_signal() {
 		done; true'
 }
 
+# version_new VERSION: copies the binary, gives the copy that version, and prints its path.
+version_new() {
+	mkdir -p "$LAB_TMP/$1"
+	VERSION=$1 perl -0777 -pe 's/(@\(#\)swarmbox \0\0..).{48}/$1 . pack("a48", $ENV{VERSION})/se or die' \
+		"$SWARMBOX" >"$LAB_TMP/$1/swarmbox" && chmod +x "$LAB_TMP/$1/swarmbox" && echo "$LAB_TMP/$1/swarmbox"
+}
+
 # running I [FILTER...]: the number of host I's running containers.
 running() {
 	local i=$1

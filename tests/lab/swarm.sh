@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# A swarm of several managers with load and faults, for test_consensus.sh and soak. Sourced after
+# A swarm of several managers with load and faults, for test_consensus.sh and the soaks. Sourced after
 # lib.sh. Each manager has its own host and disk; a power failure loses unsynced data. SYSTEM=etcd
 # runs the same with etcd (etcd.sh), to distinguish faults of the lab from faults of swarmbox.
 SWARM_SIZE=0            # hosts 1 to SWARM_SIZE are managers

@@ -1,5 +1,5 @@
 /*
- * Preloaded into a dynamically linked swarmbox (the sanitized one): shifts its wall clock by the
+ * Preloaded into the sanitized swarmbox, or linked into the static one: shifts its wall clock by the
  * number of seconds in the file $CLOCK_STEP, a native int64_t that may change while it runs. The
  * lab's hosts share one kernel, so a real clock cannot be set for a single one.
  */
@@ -19,6 +19,8 @@ __attribute__((constructor)) static void map_step(void)
 	int fd = path == NULL ? -1 : open(path, O_RDONLY | O_CLOEXEC);
 	void *map = fd < 0 ? MAP_FAILED : mmap(NULL, sizeof(*step_s), PROT_READ, MAP_SHARED, fd, 0);
 
+	if (path == NULL)
+		return;
 	if (map == MAP_FAILED)
 		abort();
 	step_s = map;
