@@ -19,6 +19,7 @@
 #include "applets/stack/stack.h"
 #include "applets/swarm/swarm.h"
 #include "applets/tunnel/main.h"
+#include "applets/upgrade/upgrade.h"
 #include "applets/web/commands.h"
 
 /* Each script asks `swarmbox --complete` with the words up to the cursor. */
@@ -97,6 +98,7 @@ const struct applet applets[] = {
 	{ "top", "Show nodes, services and tasks, live", NULL, top_commands },
 	{ "tunnel", "Encrypt the packets between nodes (the daemon starts it)", tunnel_main,
 	  tunnel_commands },
+	{ "upgrade", "Replace swarmbox on all nodes, one by one", NULL, upgrade_commands },
 	{ "web", "Print a login link for the web page", web_main, web_commands },
 	{ "worker", "Run this node: the same as manager", worker_main, worker_commands },
 	{ NULL, NULL, NULL, NULL },

@@ -1,4 +1,50 @@
-/* The only file that uses SB_VERSION, so that a new commit recompiles only this file. */
+/* Implements version.h. The only file that uses SB_VERSION, so that a new commit recompiles only
+ * this file. */
 #include "applets/box/version.h"
+#include <string.h>
+#include "codec/frames.h"
 
-const char version_text[] = SB_VERSION;
+enum { ELF_MACHINE = 18 };	/* offset of e_machine's low byte */
+
+_Static_assert(sizeof(SB_VERSION) <= sizeof(version_text), "the version is too long");
+/* Weak, so that the compiler keeps the struct whole and copies no part of it. */
+__attribute__((weak)) const struct version version_own = {
+	"@(#)swarmbox ", HELLO_VERSION, AGENT_VERSION, SB_VERSION,
+};
+
+const struct version *version_find(struct slice binary)
+{
+	for (size_t i = 0; i + sizeof(version_own) <= binary.len; i++) {
+		const struct version *v = (const struct version *)(binary.data + i);
+
+		if (*v->magic == '@' && !memcmp(v->magic, version_own.magic, sizeof(v->magic)) &&
+		    v->text[0] && !v->text[sizeof(v->text) - 1])
+			return v;
+	}
+	return NULL;
+}
+
+/* Docker names a processor as `uname -m` does, Podman as Go does. */
+static const struct {
+	uint8_t low;
+	char name[8];
+} known[] = {
+	{ 3, "i686" }, { 3, "386" }, { 40, "armv7l" }, { 40, "armv8l" }, { 40, "arm" },
+	{ 62, "x86_64" }, { 62, "amd64" }, { 183, "aarch64" }, { 183, "arm64" }, { 243, "riscv64" },
+};
+
+int version_runs_on(struct slice binary, struct slice processor)
+{
+	for (size_t i = 0; binary.len > ELF_MACHINE && i < sizeof(known) / sizeof(*known); i++)
+		if (slice_is(processor, known[i].name))
+			return (uint8_t)binary.data[ELF_MACHINE] == known[i].low;
+	return 0;
+}
+
+const char *version_processor(struct slice binary)
+{
+	for (size_t i = 0; binary.len > ELF_MACHINE && i < sizeof(known) / sizeof(*known); i++)
+		if ((uint8_t)binary.data[ELF_MACHINE] == known[i].low)
+			return known[i].name;
+	return "unknown";
+}

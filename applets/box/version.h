@@ -1,7 +1,26 @@
-/* version.h - the version of this binary. Pure. */
+/* version.h - the version of this binary, and of other swarmbox binaries. Pure. */
 #ifndef SB_APPLETS_BOX_VERSION_H
 #define SB_APPLETS_BOX_VERSION_H
+#include <stdint.h>
+#include "base/slice.h"
 
-/* From `git describe` at build time, or make's $VERSION. */
-extern const char version_text[];
+enum { BINARY_MAX = 4 << 20 };	/* bytes of a binary: room for builds that are not optimised */
+
+/* Each binary contains these bytes, so a node knows a file before it runs the file. The layout
+ * never changes. */
+struct version {
+	char magic[15];
+	uint8_t managers_protocol, agents_protocol;	/* codec/frames.h */
+	char text[48];		/* from `git describe` at build time, or make's $VERSION */
+};
+extern const struct version version_own;
+#define version_text (version_own.text)
+
+/* Finds the version in a file's content. NULL: the file is no swarmbox, or one from before
+ * `swarmbox upgrade`. */
+const struct version *version_find(struct slice binary);
+/* Returns what `uname -m` prints where this ELF program runs, or "unknown". */
+const char *version_processor(struct slice binary);
+/* Returns 1 if this ELF program is for the processor that an engine reports. */
+int version_runs_on(struct slice binary, struct slice processor);
 #endif

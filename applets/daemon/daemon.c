@@ -39,9 +39,7 @@ enum {
 	SETTLE_MS = 300,	/* between a change of the host's addresses and our check */
 };
 
-/* Environment variables that pass descriptors to the next program (exec_again): the API's
- * listeners, and config->ready_fd if the command that started this node still waits. */
-#define READY_NAME "SWARMBOX_READY_FD"
+/* Environment variables that pass the API's listeners to the next program (exec_again). */
 static const char *const listener_names[SERVER_LISTENERS] = {
 	[SERVER_UNIX] = "SWARMBOX_API_FD", [SERVER_TCP] = "SWARMBOX_API_TCP_FD",
 };
@@ -99,6 +97,7 @@ static void announce_ready(struct daemon *d)
 	log_printf(LOG_INFO, "node %s is ready", d->config->node.node_id);
 	waiting_answer(d, 200, NULL);
 	daemon_tell(d, "ready\n");
+	program_ready(d);
 }
 
 /* A client of the API that has created a swarm may update the node at once: the agent's first
@@ -180,22 +179,32 @@ static void on_machine_timer(struct loop_timer *t)
 	daemon_deliver(m->daemon, m->who, &ev);
 }
 
-static void on_daemon_signal(void *context, int signal)
+void daemon_stop(struct daemon *d)
 {
-	struct daemon *d = context;
 	struct event ev = { .kind = EVENT_STOP };
 
-	if (signal == SIGHUP)
-		return;
+	d->is_stopping = 1;
 	if (!d->began) {
 		d->ended = 1;
 		loop_stop(&d->loop);
 		return;
 	}
 	log_printf(LOG_INFO, "stopping: containers keep running");
-	api_server_stop(&d->server);
+	(d->restart ? api_server_hold : api_server_stop)(&d->server);
 	daemon_deliver(d, WORKER, &ev);
 	daemon_deliver(d, MANAGER, &ev);
+}
+
+static void on_daemon_signal(void *context, int signal)
+{
+	struct daemon *d = context;
+
+	if (signal == SIGHUP) {
+		program_reload(d);
+		return;
+	}
+	d->restart = 0;
+	daemon_stop(d);
 }
 
 /* ---- effects ------------------------------------------------------------------ */
@@ -304,7 +313,7 @@ static void carry_out_effect(struct daemon *d, enum who who, const struct effect
 		if (who == WORKER)
 			break;	/* the manager decides when to exit */
 		d->ended = 1;
-		d->restart = d->left;
+		d->restart |= d->left;
 		d->status = x->exit.status;
 		loop_stop(&d->loop);
 		break;
@@ -341,6 +350,7 @@ static void carry_out_effect(struct daemon *d, enum who who, const struct effect
 		(x->check.is_metrics ? exporter_check : network_check)(d, &x->check);
 		break;
 	case EFFECT_NODE: agent_session_node(d, &x->node); break;
+	case EFFECT_UPGRADE: program_upgrade(d, x->upgrade.binary); break;
 	case EFFECT_WIPE: daemon_left(d); break;
 	}
 }
@@ -449,7 +459,7 @@ static void make_machines(struct daemon *d)
 		.node_id = d->config->node.node_id, .hostname = d->config->node.hostname,
 		.files_dir = d->files_dir, .search_line = address_search_line(&d->arena),
 		.api_path = *d->config->api_path == '/' ? d->config->api_path : NULL,
-		.api_is_new = d->api_is_new,
+		.api_is_new = d->api_is_new, .program = &d->program.told,
 		.left_files = buf_slice(&left_files), .tls = &d->tls_info,
 		.tunnel_key = d->tunnel_key, .load = &d->exporter.load }, seed);
 	buf_done(&left_files);
@@ -632,13 +642,13 @@ static int prepare_daemon(struct daemon *d, struct errmsg *msg)
 
 static void inherit_ready(struct daemon_config *c)
 {
-	int fd = daemon_inherit(READY_NAME);
+	int fd = daemon_inherit(DAEMON_READY_NAME);
 
 	if (fd >= 0 && fcntl(fd, F_SETFD, FD_CLOEXEC) == 0)
 		c->ready_fd = fd;
 }
 
-/* Replaces the process by the same program, which starts again from the disk's content. */
+/* Replaces the process by the next program, which starts again from the disk's content. */
 static void exec_again(struct daemon *d)
 {
 	struct daemon_config *c = d->config;
@@ -667,17 +677,11 @@ static void exec_again(struct daemon *d)
 	}
 	if (!d->alone && c->core_dumps)
 		argv[n++] = "--core-dumps";
-	loop_signals_restore(&d->loop);
-	lock_bequeath(d);
 	for (int i = 0; i < SERVER_LISTENERS; i++) {
 		if (d->listeners[i] >= 0)
 			daemon_bequeath(listener_names[i], d->listeners[i]);
 	}
-	if (c->ready_fd >= 0 && fcntl(c->ready_fd, F_SETFD, 0) == 0)
-		daemon_bequeath(READY_NAME, c->ready_fd);
-	execv("/proc/self/exe", argv);
-	log_printf(LOG_ERROR, "cannot restart: %s", strerror(errno));
-	d->status = 1;
+	program_exec(d, argv);
 }
 
 /* Ends a daemon without a node: it could not start, was stopped, or has left. */
@@ -707,6 +711,7 @@ static void run_daemon(struct daemon *d)
 	struct errmsg msg = { { 0 } };
 
 	loop_before_sleep(&d->loop, end_turn, d);
+	loop_reap_all(&d->loop);
 	begin_machines(d);
 	if (!d->ended && loop_run(&d->loop, &msg) < 0) {
 		log_printf(LOG_ERROR, "%s", msg.text);
@@ -729,6 +734,7 @@ int daemon_run(struct daemon_config *config)
 	d.turn_timer.call = on_turn_timer;
 	arena_init(&d.arena);
 	inherit_ready(config);
+	program_init(&d);
 	d.api_is_new = !getenv(listener_names[SERVER_UNIX]);
 	err = prepare_daemon(&d, &msg);
 	if (err < 0)

@@ -37,7 +37,10 @@ static void restart_helper(struct helper_process *p, const char *how, int number
 
 static void on_exit_of_child(struct loop_child *c, int status)
 {
-	restart_helper(c->context, WIFSIGNALED(status) ? "signal" : "status",
+	struct helper_process *p = c->context;
+
+	p->has_crashed |= WIFSIGNALED(status) && !p->is_stopped;
+	restart_helper(p, WIFSIGNALED(status) ? "signal" : "status",
 		       WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status));
 }
 

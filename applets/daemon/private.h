@@ -21,6 +21,7 @@
  *	backup_sender.c    answers `swarmbox backup`
  *	page.c     the web page's port; exporter.c: metrics, the node's load, alerts
  *	task_files.c   the tasks' secrets and configs
+ *	program.c  upgrades: which binary runs next
  *	start.c    the commands that start the daemon
  *	process.c  what all of these use
  *
@@ -37,6 +38,7 @@
 #include "applets/daemon/helper_process.h"
 #include "applets/daemon/node_file.h"
 #include "applets/daemon/page.h"
+#include "applets/daemon/program.h"
 #include "applets/daemon/storage.h"
 #include "applets/daemon/identity.h"
 #include "applets/daemon/local_node.h"
@@ -118,6 +120,7 @@ struct daemon {
 	struct recorder recorder;
 	struct exporter exporter;
 	struct page page;
+	struct program program;
 	struct api_server server;
 	struct tls_port api_tls;
 	struct engine_client engine;	/* for the worker */
@@ -159,6 +162,7 @@ struct daemon {
 	int api_is_new;			/* no previous program has passed the API's socket on */
 	int announced;
 	int founder;			/* as in node.json, until the swarm is founded */
+	int is_stopping;
 	int ended;
 	int restart;			/* with `ended`: restart from the disk's content */
 	int left;			/* this node has left its swarm */
@@ -185,6 +189,9 @@ struct daemon {
 
 /* ---- process.c ---- */
 
+/* The variable that passes config->ready_fd to the next program. */
+#define DAEMON_READY_NAME "SWARMBOX_READY_FD"
+
 /* Informs the process that started this daemon, once: "ready\n", "locked\n", or why the node cannot
  * start. */
 void daemon_tell(struct daemon *d, const char *text);
@@ -204,6 +211,8 @@ void daemon_removed(struct daemon *d);
 
 /* Delivers an event to the manager or worker: at once, or after the current step. */
 void daemon_deliver(struct daemon *d, enum who who, struct event *ev);
+/* Stops the node in order: a leader hands over. With d->restart, new clients wait. */
+void daemon_stop(struct daemon *d);
 /* Handles signals and serves the API. Requests that `serves` accepts go to daemon_request. */
 int daemon_listen(struct daemon *d, int (*serves)(struct slice method, struct slice target),
 		  struct errmsg *msg);

@@ -22,6 +22,7 @@
 #include "applets/daemon/address.h"
 #include "applets/daemon/commands.h"
 #include "applets/daemon/node_file.h"
+#include "applets/daemon/program.h"
 #include "applets/daemon/recover.h"
 #include "applets/swarm/swarm.h"
 #include "applets/swarm/web_settings.h"
@@ -714,8 +715,6 @@ static int start_with(const struct command *command, const struct option_result 
 	struct errmsg msg = { { 0 } };
 	const char *manager = NULL;
 
-	if (take_options(r, c, &msg) < 0)
-		return fail_start(name, &msg);
 	if (c->core_dumps)
 		daemon_allow_dumps();
 	take_hostname(&c->node);
@@ -739,6 +738,7 @@ static int start_with(const struct command *command, const struct option_result 
 static int start_node(const struct command *command, const char *path, int argc, char **argv)
 {
 	static struct daemon_config c;	/* an initializer would put its 20 KB into the binary */
+	struct errmsg msg = { { 0 } };
 	struct option_result r;
 	struct arena a;
 	int status;
@@ -747,8 +747,12 @@ static int start_node(const struct command *command, const char *path, int argc,
 	daemon_hide();
 	arena_init(&a);
 	status = parse_start_options(command, path, &a, argc, argv, &r);
-	if (status == 0)
+	if (status == 0 && take_options(&r, &c, &msg) < 0)
+		status = fail_start(argv[0], &msg);
+	if (status == 0) {
+		program_choose(c.data_dir, strchr(path, ' ') + 1, argv + 1, &a);
 		status = start_with(command, &r, argv[0], &c, &a);
+	}
 	mem_wipe(c.unlock_key, sizeof(c.unlock_key));
 	arena_done(&a);
 	return status < 0 ? 0 : status;	/* < 0: the user asked only for help, or the node is

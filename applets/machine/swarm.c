@@ -1,5 +1,6 @@
 /* Implements swarm.h. The scripts use functions of script.h. */
 #include "applets/machine/swarm.h"
+#include "applets/box/version.h"
 #include <string.h>
 
 #include "applets/machine/driver.h"
@@ -114,21 +115,6 @@ static int run_step(struct machine *m, const char *end, struct report *report, s
 
 /* ---- the program ------------------------------------------------------------------------- */
 
-/* Returns what `uname -m` prints where this ELF program runs (e_machine, at byte 18). */
-static const char *processor_of(struct slice program)
-{
-	static const struct {
-		uint8_t low;
-		const char *name;
-	} known[] = { { 3, "i686" }, { 40, "armv7l" }, { 62, "x86_64" }, { 183, "aarch64" },
-		      { 243, "riscv64" } };
-
-	for (size_t i = 0; program.len > 19 && i < sizeof(known) / sizeof(*known); i++)
-		if ((uint8_t)program.data[18] == known[i].low)
-			return known[i].name;
-	return "unknown";
-}
-
 static int send_program(struct machine *m, struct slice program, struct errmsg *msg)
 {
 	struct report report;
@@ -165,11 +151,11 @@ int swarm_install(struct machine *m, struct errmsg *msg)
 	err = m->world->read_file(m->world, "/proc/self/exe", SWARM_PROGRAM_MAX, &program, msg);
 	if (err == 0)
 		err = run_step(m, "identify\n", &report, msg);
-	if (err == 0 && strcmp(report.processor, processor_of(buf_slice(&program))) != 0)
+	if (err == 0 && strcmp(report.processor, version_processor(buf_slice(&program))) != 0)
 		err = errmsg_set(msg, ERR_UNSUPPORTED,
 				 "this program is for %s, and the host is %s: "
 				 "install swarmbox for %s there, and run 'swarmbox join'",
-				 processor_of(buf_slice(&program)), report.processor,
+				 version_processor(buf_slice(&program)), report.processor,
 				 report.processor);
 	if (err == 0) {
 		sha256(buf_slice(&program), hash);

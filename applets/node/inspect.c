@@ -71,6 +71,8 @@ static int print_node(struct cli *cli, const struct json *object, struct buf *ou
 		(long long)(d->resources.nano_cpus / 1000000000),
 		(long long)(d->resources.memory_bytes >> 20));
 	buf_printf(out, "Engine Version:\t\t%s\n", or_empty(d->engine.engine_version));
+	if (d->swarmbox_version)
+		buf_printf(out, "Swarmbox Version:\t%s\n", d->swarmbox_version);
 	put_tls(out, json_get(json_get(object, "Description"), "TLSInfo"));
 	return 0;
 }

@@ -236,6 +236,7 @@ struct worker {
 	int payloads_check;		/* a payload may have lost its last living task */
 	struct map logs;		/* by id, 8 bytes big-endian */
 	struct map commands;		/* id -> struct task_command */
+	struct buf binary;		/* a new swarmbox, as far as it has arrived */
 	struct arena measure_arena;	/* owns to_measure */
 	struct strings to_measure;	/* ids of tasks whose usage the manager wants */
 	uint32_t measured;		/* how many of them have been measured, or are */
@@ -459,6 +460,10 @@ void log_stream_checked(struct worker *w, const struct event_checked *ev);
 void log_stream_end(struct worker *w, struct log_stream *l, const char *err);
 /* Ends all streams, and sends err to the manager if there is a session. */
 void log_stream_end_all(struct worker *w, const char *err);
+
+/* ---- binary.c: upgrades ---- */
+
+void binary_order(struct worker *w, const struct session_upgrade *order);
 
 /* ---- commands.c: users' commands in tasks ---- */
 

@@ -178,6 +178,8 @@ void status_describe(struct worker *w, const struct node_description *d)
 	if (w->config.tls)
 		now.tls_info = *w->config.tls;
 	now.tunnel_key = w->config.tunnel_key;
+	if (w->config.program)
+		now.swarmbox_version = w->config.program->version;
 	if (w->described && model_equal(&node_description_table, &now, &w->description))
 		return;
 	old = w->description_arena;	/* d may be in it */

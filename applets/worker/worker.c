@@ -46,6 +46,7 @@ void worker_free(struct worker *w)
 	map_done(&w->networks);
 	map_done(&w->logs);
 	commands_done(w);
+	buf_done(&w->binary);
 	payloads_done(w);
 	arena_done(&w->description_arena);
 	arena_done(&w->measure_arena);
@@ -54,6 +55,11 @@ void worker_free(struct worker *w)
 	lines_done(&w->events);
 	data_plane_done(&w->plane);
 	mem_free(w);
+}
+
+int worker_knows_engine(const struct worker *w)
+{
+	return w->described;
 }
 
 void worker_retry_at(struct worker *w, uint64_t when_ms)
@@ -94,6 +100,7 @@ static void session_down(struct worker *w, const struct event_session_down *ev)
 	w->synced = 0;
 	log_stream_end_all(w, NULL);
 	commands_end_all(w, NULL);
+	buf_done(&w->binary);
 }
 
 /* Removes all tasks and networks that the complete assignment did not contain. */
@@ -241,6 +248,8 @@ static void session_message(struct worker *w, const struct event_session_message
 		log_stream_order(w, order.logs);
 	if (order.exec)
 		commands_order(w, order.exec);
+	if (order.upgrade)
+		binary_order(w, order.upgrade);
 	if (order.count_requests)
 		effects_add(w->fx, EFFECT_TRAFFIC);
 	if (order.measure.count)

@@ -26,6 +26,13 @@ enum {
 	ENGINE_GRACE_LIVE_MS = 300000,
 };
 
+/* The swarmbox that runs the worker. The driver may change this between two steps. */
+struct worker_program {
+	const char *version;
+	int is_changing;	/* it starts, stops for an upgrade, or is on trial */
+	struct errmsg failure;	/* of the last EFFECT_UPGRADE, or "" */
+};
+
 struct worker_config {
 	const char *node_id;	/* borrowed as long as the worker exists */
 	const char *hostname;
@@ -41,6 +48,7 @@ struct worker_config {
 	const char *search_line;	/* "search ..." of the host's resolv.conf; may be NULL */
 	const char *tunnel_key;		/* public, in base64; "": none yet */
 	const struct session_load *load;	/* reported when its number changes; may be NULL */
+	const struct worker_program *program;	/* NULL: no upgrades */
 };
 
 struct worker;
@@ -55,6 +63,8 @@ const struct task *worker_next_running(const struct worker *w, const char *after
 				       const char **container, int64_t *pid);
 /* Returns the folder of the engine's data; "" if it is not known yet. Borrowed likewise. */
 const char *worker_engine_dir(const struct worker *w);
+/* Returns 1 if the engine has described itself. */
+int worker_knows_engine(const struct worker *w);
 
 /* Returns 1 for requests of clients that the worker answers, with EVENT_REQUEST and EFFECT_REPLY:
  * they may put a container into a network of the swarm, or out of it. */
@@ -66,8 +76,8 @@ int worker_serves(struct slice method, struct slice target);
  * ENGINE_REPLY/DATA, PROCESSES, TASK_FILES, PORTS_STATUS, PUBLISHED, LINKS, NETWORK_DONE,
  * FIREWALL, SILENT, CONNECTED, REQUEST. Effects it gives: TIMER, LOG, REPLY, SESSION_SEND,
  * ENGINE_CALL/CANCEL/VERSIONS, PROCESSES, TASK_FILES, PUBLISH ("netmap.json"), NETWORK, FIREWALL,
- * PROBE, CONNECTIONS, TUNNEL, NODE, EXIT after STOP. A message that does not parse is logged and
- * the session is asked to start over (report `resync`).
+ * PROBE, CONNECTIONS, TUNNEL, NODE, UPGRADE, EXIT after STOP. A message that does not parse is
+ * logged and the session is asked to start over (report `resync`).
  */
 void worker_step(struct worker *w, const struct event *ev, struct effects *fx);
 #endif

@@ -380,25 +380,30 @@ void loop_child_forget(struct loop *l, struct loop_child *c)
 		*at = c->next;
 }
 
-/* Finds the children that have ended. One signal may stand for several children, and other children
- * of the process must not be waited for. A callback can change the list, so the search starts again
- * after each. */
+/* Finds the children that have ended. One signal may stand for several children. A callback can
+ * change the list, so the search starts again after each. */
 static void reap_children(struct loop *l)
 {
-	struct loop_child *c = l->children;
+	for (;;) {
+		struct loop_child *c = l->children;
+		int status = 0;
+		pid_t any = l->reaps_all ? waitpid(-1, &status, WNOHANG) : 0;
 
-	while (c) {
-		int status;
-		pid_t pid = waitpid(c->pid, &status, WNOHANG);
-
-		if (pid != c->pid) {
+		while (c && c->pid != (l->reaps_all ? any : waitpid(c->pid, &status, WNOHANG)))
 			c = c->next;
-			continue;
+		if (c) {
+			loop_child_forget(l, c);
+			c->call(c, status);
+		} else if (any <= 0) {
+			return;
 		}
-		loop_child_forget(l, c);
-		c->call(c, status);
-		c = l->children;
 	}
+}
+
+void loop_reap_all(struct loop *l)
+{
+	l->reaps_all = 1;
+	reap_children(l);
 }
 
 static void signal_ready(struct loop_watch *w, uint32_t events)

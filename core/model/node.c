@@ -68,6 +68,7 @@ static const struct field description_fields[] = {
 		  &node_resources_table),
 	ROW_TABLE(node_description, engine, "Engine", FIELD_STRUCT, 0, &engine_table),
 	ROW_TABLE(node_description, tls_info, "TLSInfo", FIELD_STRUCT, OMIT, &tls_info_table),
+	ROW(node_description, swarmbox_version, "SwarmboxVersion", FIELD_STRING, OMIT),
 	ROW(node_description, tunnel_key, "TunnelKey", FIELD_STRING, OMIT | FIELD_INTERNAL),
 	{ 0 },
 };

@@ -90,6 +90,18 @@ const struct table session_exec_table = {
 	"Exec", sizeof(struct session_exec), TABLE_NO_EXTRA, session_exec_fields,
 };
 
+static const struct field session_upgrade_fields[] = {
+	ROW(session_upgrade, id, "ID", FIELD_STRING, OMIT | FIELD_INTERNAL),
+	ROW(session_upgrade, version, "Version", FIELD_STRING, OMIT),
+	ROW(session_upgrade, offset, "Offset", FIELD_U64, OMIT),
+	ROW(session_upgrade, data, "Data", FIELD_STRING, OMIT),
+	ROW(session_upgrade, sha256, "SHA256", FIELD_STRING, OMIT),
+	{ 0 },
+};
+const struct table session_upgrade_table = {
+	"Upgrade", sizeof(struct session_upgrade), TABLE_NO_EXTRA, session_upgrade_fields,
+};
+
 static const struct field session_output_fields[] = {
 	ROW(session_output, id, "ID", FIELD_STRING, OMIT | FIELD_INTERNAL),
 	ROW(session_output, stream, "Stream", FIELD_STRING, OMIT),
@@ -98,6 +110,7 @@ static const struct field session_output_fields[] = {
 	ROW(session_output, end, "End", FIELD_BOOL, OMIT),
 	ROW(session_output, exit_code, "ExitCode", FIELD_I64_OPT, OMIT),
 	ROW(session_output, err, "Err", FIELD_STRING, OMIT),
+	ROW(session_output, offset, "Offset", FIELD_U64, OMIT),
 	{ 0 },
 };
 const struct table session_output_table = {
@@ -120,6 +133,7 @@ static const struct field order_fields[] = {
 	ROW_TABLE(session_order, keyring, "Keyring", FIELD_POINTER, OMIT, &keyring_table),
 	ROW_TABLE(session_order, logs, "Logs", FIELD_POINTER, OMIT, &logs_table),
 	ROW_TABLE(session_order, exec, "Exec", FIELD_POINTER, OMIT, &session_exec_table),
+	ROW_TABLE(session_order, upgrade, "Upgrade", FIELD_POINTER, OMIT, &session_upgrade_table),
 	ROW_TABLE(session_order, payload, "Payload", FIELD_POINTER, OMIT, &payload_table),
 	ROW(session_order, measure, "Measure", FIELD_STRINGS, OMIT),
 	ROW(session_order, count_requests, "CountRequests", FIELD_BOOL, OMIT),

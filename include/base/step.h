@@ -325,6 +325,7 @@ enum effect_kind {
 	EFFECT_TUNNEL,
 	EFFECT_CHECK,
 	EFFECT_NODE,
+	EFFECT_UPGRADE,
 	EFFECT_WIPE,		/* the node has left: remove the data folder's content */
 };
 
@@ -562,6 +563,12 @@ struct effect_node {
 	int acme;
 };
 
+/* Restart with another swarmbox, or with this one if that fails. struct worker_program tells the
+ * result. */
+struct effect_upgrade {
+	struct slice binary;
+};
+
 struct effect {
 	enum effect_kind kind;
 	union {			/* its slices are in the arena of struct effects */
@@ -597,6 +604,7 @@ struct effect {
 		struct effect_tunnel tunnel;
 		struct effect_check check;
 		struct effect_node node;
+		struct effect_upgrade upgrade;
 	};
 };
 

@@ -88,6 +88,7 @@ struct loop {
 	uint32_t timer_count;
 	uint32_t timer_capacity;
 	uint64_t timer_order;
+	int reaps_all;
 	struct loop_child *children;
 	struct loop_watch signal_watch;
 	void (*on_signal)(void *context, int signal);
@@ -160,4 +161,7 @@ void loop_signals_restore(const struct loop *l);
 void loop_child(struct loop *l, struct loop_child *c, pid_t pid);
 /* Stops watching c, without killing it or waiting for it. */
 void loop_child_forget(struct loop *l, struct loop_child *c);
+/* From now on also removes ended children that are not watched: those of the program before an
+ * exec. */
+void loop_reap_all(struct loop *l);
 #endif

@@ -50,6 +50,7 @@ struct node_description {
 	struct node_resources resources;
 	struct engine_description engine;
 	struct tls_info tls_info;
+	const char *swarmbox_version;	/* NULL: from before `swarmbox upgrade` */
 	const char *tunnel_key;	/* internal: for encrypted networks (`key` in codec/netmap.h) */
 	struct slice extra;
 };

@@ -78,7 +78,17 @@ struct session_exec {
 	uint64_t height, width;	/* of the terminal; 0: unchanged */
 };
 
-/* Answers struct session_exec with output, or `written`, or `end`. */
+/* A piece of a new swarmbox: the body of POST /nodes/ID/upgrade. The agent answers with the
+ * `offset` to send next, or `end` (it runs that version), or `err` (it keeps its version). */
+struct session_upgrade {
+	const char *id;		/* internal */
+	const char *version;
+	uint64_t offset;	/* in the file */
+	const char *data;	/* base64 */
+	const char *sha256;	/* of the file, in hex: the file is complete, try it */
+};
+
+/* Answers struct session_exec with output, or `written`, or `end`; and struct session_upgrade. */
 struct session_output {
 	const char *id;		/* internal */
 	const char *stream;	/* "stdout" or "stderr" */
@@ -87,6 +97,7 @@ struct session_output {
 	int end;
 	int64_t *exit_code;	/* with end, unless there is an error */
 	const char *err;
+	uint64_t offset;
 };
 
 /* The node's role, the managers' addresses and the trusted roots. Sent first in each session, and
@@ -124,6 +135,7 @@ struct session_order {
 	struct session_keyring *keyring;
 	struct session_logs *logs;
 	struct session_exec *exec;
+	struct session_upgrade *upgrade;
 	struct session_payload *payload;
 	struct strings measure;	/* ids of this node's tasks whose usage the manager wants */
 	int count_requests;	/* the manager wants `traffic` */
@@ -194,4 +206,5 @@ int session_report_fits(struct slice report);
 
 extern const struct table session_order_table, session_report_table, session_node_table;
 extern const struct table exec_command_table, session_exec_table, session_output_table;
+extern const struct table session_upgrade_table;
 #endif

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "applets/manager/authority.h"
+#include "applets/box/version.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
 #include "codec/netmap.h"
@@ -267,6 +268,18 @@ static void finish_check(struct host *host, const struct effect_check *x)
 	struct event done = { .kind = EVENT_CHECKED, .checked = { .id = x->id } };
 
 	host_deliver(host, 0, WORKER, &done);
+}
+
+/* Each version passes its trial, except "fails-on-HOST". */
+static void try_version(struct host *host, const char *version)
+{
+	scenario_event(host->sim, "%s tries version %s", host->name, version);
+	if (strstr(version, host->name))
+		errmsg_set(&host->program.failure, 0, "the new version crashed");
+	else
+		snprintf(host->version, sizeof(host->version), "%s", version);
+	host->program.is_changing = 1;
+	host_stop(host);
 }
 
 static void carry_out_host_effect(struct host *host, enum who who, const struct effect *x);
@@ -571,6 +584,7 @@ static void carry_out_host_effect(struct host *host, enum who who, const struct 
 	case EFFECT_NETWORK:
 	case EFFECT_PROBE:
 	case EFFECT_CONNECTIONS: break;
+	case EFFECT_UPGRADE: try_version(host, version_find(x->upgrade.binary)->text); break;
 	case EFFECT_TUNNEL: break;
 	case EFFECT_FIREWALL: finish_firewall(host); break;
 	case EFFECT_CHECK: finish_check(host, &x->check); break;
@@ -587,7 +601,7 @@ static void start_due(struct sim *sim, struct happening *h)
 {
 	struct host *host = h->host;
 	const struct worker_config worker = {
-		.node_id = host->node_id, .hostname = host->name,
+		.node_id = host->node_id, .hostname = host->name, .program = &host->program,
 		.files_dir = "/run/tasks", .tunnel_key = host->tunnel_key,
 	};
 	struct event start = { .kind = EVENT_START };
@@ -602,6 +616,8 @@ static void start_due(struct sim *sim, struct happening *h)
 	host->up = 1;
 	host->deadline[MANAGER] = host->deadline[WORKER] = 0;
 	snprintf(host->tunnel_key, sizeof(host->tunnel_key), "key of %s", host->name);
+	host->program.version = *host->version ? host->version : "1";
+	host->program.is_changing = 0;
 	host->worker = worker_new(&worker, rng_next(&sim->rng));
 	host->is_worker = !nodes_is_manager(host);
 	if (host->is_worker) {

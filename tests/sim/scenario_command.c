@@ -11,12 +11,14 @@
 #include <stdio.h>
 #include <string.h>
 #include "applets/box/applet.h"
+#include "applets/box/version.h"
 #include "applets/cli/cli.h"
 #include "applets/network/network.h"
 #include "applets/node/node.h"
 #include "applets/secret/secret.h"
 #include "applets/service/service.h"
 #include "applets/swarm/swarm.h"
+#include "applets/upgrade/upgrade.h"
 #include "applets/web/commands.h"
 #include "base/mem.h"
 #include "scenario.h"
@@ -36,6 +38,7 @@ static const struct applet commands[] = {
 	{ "secret", NULL, NULL, secret_commands },
 	{ "service", NULL, NULL, service_commands },
 	{ "swarm", NULL, NULL, swarm_commands },
+	{ "upgrade", NULL, NULL, upgrade_commands },
 	{ NULL, NULL, NULL, NULL },
 };
 
@@ -302,14 +305,32 @@ static int pass_time(struct cli *cli, uint64_t ms)
 	return shell->is_stopped || shell->s->sim->failed;
 }
 
-/* Each file contains its own name. */
+/* Writes a swarmbox of two pieces. The version "alien" has another protocol. */
+static void add_binary(struct buf *out, int elf_machine, const char *version)
+{
+	struct version v = version_own;
+
+	memset(v.text, 0, sizeof(v.text));
+	snprintf(v.text, sizeof(v.text), "%s", version);
+	if (strcmp(version, "alien") == 0)
+		v.agents_protocol++;
+	buf_printf(out, "%-18s%-70000c", "\177ELF", elf_machine);
+	buf_add(out, &v, sizeof(v));
+}
+
+/* Each file contains its own name, except amd64/VERSION and arm64/VERSION. */
 static int read_named_file(struct cli *cli, const char *path, size_t max, struct buf *out,
 			   struct errmsg *msg)
 {
 	(void)cli;
 	(void)max;
 	(void)msg;
-	buf_add_str(out, path);
+	if (slice_has_prefix(slice_of(path), "amd64/"))
+		add_binary(out, 62, path + 6);
+	else if (slice_has_prefix(slice_of(path), "arm64/"))
+		add_binary(out, 183, path + 6);
+	else
+		buf_add_str(out, path);
 	return 0;
 }
 

@@ -256,6 +256,8 @@ struct host {
 	uint64_t session;
 	uint64_t channel_us[2];	/* arrival of the last message to each machine: later ones arrive
 				 * after it */
+	struct worker_program program;
+	char version[48];	/* after an upgrade; else "" */
 	char tunnel_key[32];	/* for encrypted networks */
 	struct map netmap;	/* as the worker published it: id of a record -> its text */
 	uint64_t requests, counted_us;	/* lb's counter, and when it was last read */

@@ -36,7 +36,7 @@ static const char *const effect_names[] = {
 	[EFFECT_TRAFFIC] = "traffic",
 	[EFFECT_NETWORK] = "network", [EFFECT_FIREWALL] = "firewall",
 	[EFFECT_PROBE] = "probe", [EFFECT_CONNECTIONS] = "connections",
-	[EFFECT_TUNNEL] = "tunnel",
+	[EFFECT_TUNNEL] = "tunnel", [EFFECT_UPGRADE] = "upgrade",
 	[EFFECT_CHECK] = "check", [EFFECT_ENGINE_FLOW] = "flow",
 	[EFFECT_WIPE] = "wipe", [EFFECT_EXIT] = "exit", [EFFECT_LOG] = "log",
 };

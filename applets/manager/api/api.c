@@ -43,6 +43,7 @@ static const struct route routes[] = {
 	{ "GET", "/nodes", node_list, API_READ },
 	{ "GET", "/nodes/{}", node_inspect, API_READ },
 	{ "POST", "/nodes/{}/update", node_update, API_CHANGE },
+	{ "POST", "/nodes/{}/upgrade", exec_upgrade, API_AGENTS },
 	{ "DELETE", "/nodes/{}", node_remove, API_CHANGE },
 	{ "GET", "/services", service_list, API_READ },
 	{ "POST", "/services/create", service_create, API_CHANGE },

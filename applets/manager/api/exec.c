@@ -1,7 +1,7 @@
 /*
  * Runs a command in a task's container: the leader passes input and output between the client and
  * the task's node. applets/service/README.md describes the requests. Implements the exec part of
- * api.h and private.h.
+ * api.h and private.h. A piece of an upgrade takes the same way, and has a single answer.
  *
  * Easy to get wrong: a follower repeats an unanswered request at the next leader. So the node
  * starts the command only with its first credit, which proves that the client has the answer.
@@ -20,6 +20,7 @@ struct exec {
 	struct address session;
 	uint64_t pieces;	/* of output, received so far */
 	uint64_t credit;	/* as last sent */
+	int is_upgrade;
 };
 
 static void order_exec(struct effects *fx, const struct exec *x, struct session_exec *order)
@@ -49,9 +50,12 @@ static void send_output(struct api *api, struct effects *fx, struct exec *x,
 	body_begin(&b);
 	model_encode(&b.w, &session_output_table, MODEL_API, output);
 	buf_add_char(&b.text, '\n');
-	reply_piece(fx, x->output, buf_slice(&b.text), !output->end);
+	if (x->is_upgrade)
+		api_applied(fx, x->output, &(struct outcome){ 200, buf_slice(&b.text) });
+	else
+		reply_piece(fx, x->output, buf_slice(&b.text), !output->end);
 	buf_done(&b.text);
-	if (output->end)
+	if (output->end || x->is_upgrade)
 		forget_exec(api, fx, x);
 }
 
@@ -105,8 +109,14 @@ void exec_lost(struct api *api, struct effects *fx, const struct address *sessio
 		struct exec *x = e->value;
 
 		next = map_next(e);
-		if (!session || address_equal(&x->session, session))
+		if (session && !address_equal(&x->session, session))
+			continue;
+		if (x->is_upgrade) {
+			api_error(fx, x->output, 503, "%s", end.err);
+			forget_exec(api, fx, x);
+		} else {
 			send_output(api, fx, x, &end);
+		}
 	}
 }
 
@@ -120,7 +130,7 @@ void exec_done(struct api *api)
 /* ---- requests ---- */
 
 /* Returns 0, or -1 after replying with an error. */
-static int read_exec(struct call *c, struct session_exec *order)
+static int read_order(struct call *c, const struct table *table, void *order)
 {
 	struct errmsg msg = { "" };
 	const struct json *root;
@@ -129,12 +139,28 @@ static int read_exec(struct call *c, struct session_exec *order)
 		fail(c, 413, "the request is longer than %d bytes", EXEC_REQUEST_MAX);
 	else if (read_body(c, &root) < 0)
 		return -1;
-	else if (model_decode(c->turn->arena, &session_exec_table, MODEL_API, root, order,
-			      &msg) < 0)
+	else if (model_decode(c->turn->arena, table, MODEL_API, root, order, &msg) < 0)
 		fail_text(c, 400, "", &msg);
 	else
 		return 0;
 	return -1;
+}
+
+/* Returns NULL after replying with an error. */
+static struct exec *open_exec(struct call *c, struct address session)
+{
+	struct exec *x;
+
+	if (c->api->execs.count >= EXECS_MAX) {
+		fail(c, 503, "%d commands run in tasks: end one first", EXECS_MAX);
+		return NULL;
+	}
+	x = mem_new(sizeof(*x));
+	id_new(c->turn->rng, x->id);
+	x->output = c->from;
+	x->session = session;
+	map_set(&c->api->execs, slice_of(x->id), x);
+	return x;
 }
 
 static int can_exec(const struct call *c, const struct task *t)
@@ -149,7 +175,7 @@ static enum api_outcome begin_exec(struct call *c, const struct task *t)
 	struct session_exec order;
 	struct exec *x;
 
-	if (read_exec(c, &order) < 0)
+	if (read_order(c, &session_exec_table, &order) < 0)
 		return API_REPLIED;
 	if (!order.command.cmd.count)
 		return fail(c, 400, "No exec command specified");
@@ -158,13 +184,9 @@ static enum api_outcome begin_exec(struct call *c, const struct task *t)
 		return fail(c, 400, "the name of the program, user or directory is too long");
 	if (order.data || order.close)
 		return fail(c, 400, "input needs a request of its own");
-	if (c->api->execs.count >= EXECS_MAX)
-		return fail(c, 503, "%d commands run in tasks: end one first", EXECS_MAX);
-	x = mem_new(sizeof(*x));
-	id_new(c->turn->rng, x->id);
-	x->output = c->from;
-	x->session = assignments_session(c->turn->dispatch, t->node_id);
-	map_set(&c->api->execs, slice_of(x->id), x);
+	x = open_exec(c, assignments_session(c->turn->dispatch, t->node_id));
+	if (!x)
+		return API_REPLIED;
 	order.task_id = t->meta.id;
 	order_exec(fx, x, &order);
 	effects_log(fx, LOG_INFO, "a client runs a command in task %s", t->meta.id);
@@ -231,9 +253,31 @@ enum api_outcome exec_input(struct call *c)
 		return fail(c, 404, "No such exec instance: %s", c->ref);
 	if (x->input.id)
 		return fail(c, 409, "the command has not read its last input yet");
-	if (read_exec(c, &order) < 0)
+	if (read_order(c, &session_exec_table, &order) < 0)
 		return API_REPLIED;
 	x->input = c->from;
 	order_exec(c->turn->fx, x, &order);
+	return API_WAITS;
+}
+
+enum api_outcome exec_upgrade(struct call *c)
+{
+	const struct node *node = find_object(c, OBJECT_NODE);
+	struct session_upgrade order;
+	struct address session;
+	struct exec *x;
+
+	if (!node || read_order(c, &session_upgrade_table, &order) < 0)
+		return API_REPLIED;
+	session = assignments_session(c->turn->dispatch, node->meta.id);
+	if (!session.id || !node->description.swarmbox_version)
+		return fail(c, 503, "node %s is not connected, or too old", c->ref);
+	x = open_exec(c, session);
+	if (!x)
+		return API_REPLIED;
+	x->is_upgrade = 1;
+	x->credit = 1;
+	order.id = x->id;
+	order_node(c->turn->fx, session, &(struct session_order){ .upgrade = &order });
 	return API_WAITS;
 }

@@ -285,6 +285,7 @@ enum api_outcome exec_in_task(struct call *c);
 /* The path names a service, optionally with a dot and a slot or a node's id. */
 enum api_outcome exec_in_service(struct call *c);
 enum api_outcome exec_input(struct call *c);
+enum api_outcome exec_upgrade(struct call *c);
 /* Gives the node credit for more output. */
 void exec_sent(struct api *api, struct effects *fx, struct address request);
 void exec_gone(struct api *api, struct effects *fx, struct address request);

@@ -1,0 +1,269 @@
+/* Implements program.h. */
+#include "applets/daemon/private.h"
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+#include "applets/box/version.h"
+#include "io/clock.h"
+#include "io/log.h"
+
+/* Environment variables for the next programs of this process. */
+#define INSTALLED_PATH "SWARMBOX_INSTALLED"
+#define INSTALLED_VERSION "SWARMBOX_INSTALLED_VERSION"
+#define ON_TRIAL "SWARMBOX_TRIAL"
+#define FAILURE "SWARMBOX_TRIAL_FAILURE"
+
+enum {
+	PROOF_MS = 2000,	/* how long a new version must work */
+	/* The old version must be back within 15 s, or the managers replace the node's tasks. */
+	TRIAL_MS = 12000,
+	PASSED_STATUS = 75,
+};
+
+static const char *stored_path(struct daemon *d, const char *suffix)
+{
+	return arena_printf(&d->arena, "%s/swarmbox%s", d->config->data_dir, suffix);
+}
+
+static int has_installed_version(const char *base_path)
+{
+	struct buf base;
+	int has;
+
+	buf_init(&base, FILE_PATH_MAX);
+	has = file_read(base_path, FILE_PATH_MAX, &base, NULL) == 0 &&
+	      slice_equal(buf_slice(&base), slice_of(getenv(INSTALLED_VERSION)));
+	buf_done(&base);
+	return has;
+}
+
+/* Other users must not choose what this user runs. */
+static int is_only_ours(const char *path)
+{
+	struct stat s;
+
+	return stat(path, &s) == 0 && s.st_uid == geteuid() && !(s.st_mode & (S_IWGRP | S_IWOTH));
+}
+
+void program_choose(const char *data_dir, const char *command, char **args, struct arena *a)
+{
+	const char *stored = arena_printf(a, "%s/swarmbox", data_dir), **argv;
+	char self[FILE_PATH_MAX] = "";
+	size_t count = 0;
+
+	if (getenv(INSTALLED_PATH))
+		return;
+	(void)!readlink("/proc/self/exe", self, sizeof(self) - 1);
+	(void)setenv(INSTALLED_PATH, self, 1);
+	(void)setenv(INSTALLED_VERSION, version_text, 1);
+	if (!has_installed_version(arena_printf(a, "%s.base", stored)))
+		return;
+	while (args[count])
+		count++;
+	argv = arena_array(a, count + 3, sizeof(*argv));
+	argv[0] = "swarmbox";
+	argv[1] = command;
+	memcpy(argv + 2, args, count * sizeof(*argv));
+	errno = EPERM;
+	if (is_only_ours(data_dir) && is_only_ours(stored))
+		execv(stored, (char **)(uintptr_t)argv);
+	log_printf(LOG_WARNING, "%s: %s: running the installed version", stored, strerror(errno));
+}
+
+/* ---- while the node runs ---- */
+
+static void stop_for_next(struct loop_timer *t)
+{
+	struct daemon *d = t->context;
+
+	if (d->is_stopping || d->restart || d->left) {
+		d->program.next = PROGRAM_SAME;
+		return;
+	}
+	d->restart = 1;
+	daemon_stop(d);
+}
+
+void program_init(struct daemon *d)
+{
+	struct program *p = &d->program;
+
+	p->timer = (struct loop_timer){ .call = stop_for_next, .context = d };
+	p->told.version = version_text;
+	p->told.is_changing = 1;
+	if (getenv(FAILURE)) {
+		errmsg_set(&p->told.failure, 0, "%s", getenv(FAILURE));
+		log_printf(LOG_ERROR, "the upgrade failed: %s", p->told.failure.text);
+	}
+	(void)unsetenv(FAILURE);
+}
+
+void program_ready(struct daemon *d)
+{
+	if (getenv(ON_TRIAL)) {
+		d->program.next = PROGRAM_PASSED;
+		loop_timer_set(&d->loop, &d->program.timer, clock_now_ms() + PROOF_MS);
+		return;
+	}
+	d->program.told.is_changing = 0;
+	(void)unlink(stored_path(d, ".new"));
+	if (!has_installed_version(stored_path(d, ".base"))) {
+		(void)unlink(stored_path(d, ".base"));
+		(void)unlink(stored_path(d, ""));
+	}
+}
+
+void program_upgrade(struct daemon *d, struct slice binary)
+{
+	struct program *p = &d->program;
+
+	if (!is_only_ours(d->config->data_dir)) {
+		errmsg_set(&p->told.failure, 0, "other users may write to %s", d->config->data_dir);
+		return;
+	}
+	if (file_write(stored_path(d, ".new"), binary, 0700, FILE_VOLATILE, &p->told.failure) < 0)
+		return;
+	log_printf(LOG_INFO, "upgrade: trying version %s", version_find(binary)->text);
+	p->told.is_changing = 1;
+	p->next = PROGRAM_TRIAL;
+	loop_timer_set(&d->loop, &p->timer, clock_now_ms());
+}
+
+void program_reload(struct daemon *d)
+{
+	const struct version *v = NULL;
+	struct buf binary;
+
+	buf_init(&binary, BINARY_MAX);
+	if (file_read(getenv(INSTALLED_PATH), BINARY_MAX, &binary, NULL) == 0)
+		v = version_find(buf_slice(&binary));
+	if (v && !slice_is(slice_of(getenv(INSTALLED_VERSION)), v->text) && !getenv(ON_TRIAL)) {
+		log_printf(LOG_INFO, "restarting with the installed version %s", v->text);
+		d->program.next = PROGRAM_INSTALLED;
+		stop_for_next(&d->program.timer);
+	}
+	buf_done(&binary);
+}
+
+/* ---- after it has stopped ---- */
+
+static void exec_binary(struct daemon *d, const char *path, char **argv)
+{
+	signal(SIGHUP, SIG_IGN);	/* until the next program reads it from its loop */
+	loop_signals_restore(&d->loop);
+	lock_bequeath(d);
+	if (d->config->ready_fd >= 0 && fcntl(d->config->ready_fd, F_SETFD, 0) == 0)
+		daemon_bequeath(DAEMON_READY_NAME, d->config->ready_fd);
+	execv(path, argv);
+	path = arena_printf(&d->arena, "cannot run %s: %s", path, strerror(errno));
+	log_printf(LOG_ERROR, "%s", path);
+	daemon_tell(d, path);
+}
+
+/* Returns the child's status as of waitpid, or -1 if it took too long. Passes SIGTERM on. */
+static int wait_for_trial(struct daemon *d, pid_t child)
+{
+	uint64_t end_ms = clock_now_ms() + TRIAL_MS;
+	sigset_t wanted;
+	int status;
+
+	sigemptyset(&wanted);
+	sigaddset(&wanted, SIGTERM);
+	sigaddset(&wanted, SIGINT);
+	while (clock_now_ms() < end_ms) {
+		if (waitpid(child, &status, WNOHANG) == child)
+			return status;
+		if (sigtimedwait(&wanted, NULL, &(struct timespec){ .tv_nsec = 10000000 }) > 0) {
+			d->restart = 0;
+			(void)kill(child, SIGTERM);
+		}
+	}
+	(void)kill(child, SIGKILL);
+	(void)waitpid(child, NULL, 0);
+	return -1;
+}
+
+static int try_binary(struct daemon *d, const char *path, char **argv, struct errmsg *msg)
+{
+	char said[ERRMSG_MAX] = "";
+	int fds[2], status;
+	pid_t child = pipe2(fds, O_CLOEXEC | O_NONBLOCK) < 0 ? -1 : fork();
+
+	if (child < 0)
+		return errmsg_set(msg, ERR_IO, "fork: %s", strerror(errno));
+	if (child == 0) {
+		(void)prctl(PR_SET_PDEATHSIG, SIGKILL);
+		(void)setenv(ON_TRIAL, "1", 1);
+		d->config->ready_fd = fds[1];
+		exec_binary(d, path, argv);
+		_exit(1);
+	}
+	status = wait_for_trial(d, child);
+	if (status < 0)
+		return errmsg_set(msg, ERR_TIMEOUT, "the new version did not work within %d s",
+				  TRIAL_MS / 1000);
+	if (WIFSIGNALED(status))
+		return errmsg_set(msg, ERR_IO, "the new version crashed (signal %d)",
+				  WTERMSIG(status));
+	if (WEXITSTATUS(status) == PASSED_STATUS)
+		return 0;
+	(void)!read(fds[0], said, sizeof(said) - 1);
+	return errmsg_set(msg, ERR_IO, "the new version failed: %s",
+			  *said && !strchr(said, '\n') ? said : "see that node's log");
+}
+
+/* Writes the base before the rename, so that an error leaves the old version in place. */
+static int keep_binary(struct daemon *d, const char *path, struct errmsg *msg)
+{
+	if (file_write(stored_path(d, ".base"), slice_of(getenv(INSTALLED_VERSION)), 0600,
+		       FILE_DURABLE, msg) < 0)
+		return ERR_IO;
+	if (fsync(open(path, O_RDONLY | O_CLOEXEC)) < 0 || rename(path, stored_path(d, "")) < 0)
+		return errmsg_set(msg, ERR_IO, "%s: %s", path, strerror(errno));
+	(void)fsync(open(d->config->data_dir, O_RDONLY | O_CLOEXEC));	/* exec closes both */
+	return 0;
+}
+
+/* Returns the exit status of a trial whose node became ready. */
+static int judge_trial(const struct daemon *d)
+{
+	if (d->lb.has_crashed || d->dns.has_crashed || d->tunnel.has_crashed)
+		return 1;
+	return worker_knows_engine(d->worker) ? PASSED_STATUS : 1;
+}
+
+void program_exec(struct daemon *d, char **argv)
+{
+	const char *path = stored_path(d, ".new");
+	struct errmsg msg = { { 0 } };
+
+	switch (d->left ? PROGRAM_INSTALLED : d->program.next) {
+	case PROGRAM_SAME:
+		break;
+	case PROGRAM_PASSED:
+		d->status = judge_trial(d);
+		return;
+	case PROGRAM_INSTALLED:
+		path = arena_str(&d->arena, slice_of(getenv(INSTALLED_PATH)));
+		(void)unsetenv(INSTALLED_PATH);
+		exec_binary(d, path, argv);
+		(void)setenv(INSTALLED_PATH, path, 1);
+		break;
+	case PROGRAM_TRIAL:
+		if (try_binary(d, path, argv, &msg) == 0 && d->restart &&
+		    keep_binary(d, path, &msg) == 0)
+			exec_binary(d, stored_path(d, ""), argv);
+		if (!d->restart)
+			return;
+		(void)setenv(FAILURE, msg.text, 1);
+		break;
+	}
+	exec_binary(d, "/proc/self/exe", argv);
+	d->status = 1;
+}

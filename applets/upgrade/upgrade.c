@@ -1,0 +1,240 @@
+/* Implements upgrade.h. The swarm stores nothing about an upgrade: each node finishes or undoes its
+ * own change (applets/daemon/program.h), and the same command continues with the rest. */
+#include "applets/upgrade/upgrade.h"
+#include <string.h>
+#include "applets/box/version.h"
+#include "applets/cli/cli.h"
+#include "codec/base64.h"
+#include "crypt/sha256.h"
+#include "model/session.h"
+
+enum {
+	PIECE_BYTES = 64 << 10,
+	AGAIN_MS = 250,
+	PATIENCE_MS = 60000,	/* without progress: a trial, and the old version's start */
+};
+
+/* Workers come last, so that they never report to an older manager. The leader hands over once. */
+enum upgrade_turn { FOLLOWERS, LEADER, WORKERS, TURNS };
+
+struct upgrade_options {
+	struct strings nodes;
+};
+
+struct upgrade_target {
+	struct node node;
+	const char *name;
+	struct slice binary;
+};
+
+struct upgrade {
+	struct cli *cli;
+	const char *version;
+	struct slice *binaries;		/* for each argument; empty: no swarmbox */
+	struct upgrade_target *targets;	/* the nodes that have another version */
+	uint32_t count;
+	int name_width;
+	struct errmsg msg;
+};
+
+/* Skips other files, so that a pattern may name a whole release. */
+static int read_binaries(struct upgrade *u)
+{
+	struct cli *cli = u->cli;
+
+	u->binaries = arena_array(cli->arena, (size_t)cli->arg_count, sizeof(*u->binaries));
+	for (int i = 0; i < cli->arg_count; i++) {
+		const struct version *v;
+		struct slice bytes;
+		struct buf file;
+		int err;
+
+		buf_init(&file, BINARY_MAX);
+		err = cli->read_file(cli, cli->args[i], BINARY_MAX, &file, &u->msg);
+		bytes = arena_copy(cli->arena, buf_slice(&file));
+		buf_done(&file);
+		if (err < 0 && err != ERR_LIMIT)
+			return err;
+		v = err == 0 && slice_has_prefix(bytes, "\177ELF") ? version_find(bytes) : NULL;
+		if (!v)
+			continue;
+		if (u->version && strcmp(u->version, v->text) != 0)
+			return errmsg_set(&u->msg, ERR_INVALID, "the files have two versions, %s "
+					  "and %s: name only one", u->version, v->text);
+		u->version = v->text;
+		u->binaries[i] = bytes;
+	}
+	return u->version ? 0 : errmsg_set(&u->msg, ERR_INVALID, "%s is no swarmbox binary, or a "
+					   "version without 'upgrade'", cli->args[0]);
+}
+
+static int add_target(struct upgrade *u, const struct json *object)
+{
+	struct upgrade_target t = { 0 };
+	const struct node_description *d = &t.node.description;
+	int err = model_decode(u->cli->arena, &node_table, MODEL_API, object, &t.node, &u->msg);
+	struct slice processor = slice_of(d->platform.architecture);
+
+	if (err < 0 || slice_is(slice_of(d->swarmbox_version), u->version))
+		return err;
+	t.name = d->hostname ? d->hostname : json_text(u->cli->arena, object, "ID");
+	for (int i = 0; i < u->cli->arg_count; i++) {
+		if (version_runs_on(u->binaries[i], processor))
+			t.binary = u->binaries[i];
+	}
+	if (t.node.status.state != NODE_READY)
+		return errmsg_set(&u->msg, ERR_UNAVAILABLE, "%s is %s: bring it back", t.name,
+				  node_state_names[t.node.status.state]);
+	if (!d->swarmbox_version)
+		return errmsg_set(&u->msg, ERR_UNSUPPORTED, "%s has a version without 'upgrade': "
+				  "install the new one there and restart it", t.name);
+	if (!t.binary.len)
+		return errmsg_set(&u->msg, ERR_NOT_FOUND, "%s needs a binary for %.*s: name that "
+				  "file, too", t.name, SLICE_ARGS(processor));
+	if ((int)strlen(t.name) > u->name_width)
+		u->name_width = (int)strlen(t.name);
+	u->targets[u->count++] = t;
+	return 0;
+}
+
+/* Nodes choose their own texts, and this command prints them. Errors as cli_call. */
+static int call_shown(struct upgrade *u, const struct cli_request *r, const struct json **root)
+{
+	struct cli_answer answer;
+	int err = cli_call(u->cli, r, u->cli->arena, &answer, &u->msg);
+
+	return err < 0 ? err : cli_parse_shown(u->cli->arena, answer.body, root, &u->msg);
+}
+
+/* Checks all nodes before the first node changes. Returns the exit status. */
+static int find_targets(struct upgrade *u)
+{
+	const struct strings *names = &((const struct upgrade_options *)u->cli->options)->nodes;
+	struct cli_request r = { .path = "/nodes" };
+	const struct json *all = NULL, *node = NULL;
+	uint32_t count;
+
+	if (!names->count && call_shown(u, &r, &all) < 0)
+		return cli_failed(u->cli, &u->msg);
+	count = all ? (uint32_t)json_count(all) : names->count;
+	u->targets = arena_array(u->cli->arena, count, sizeof(*u->targets));
+	for (uint32_t i = 0; i < count; i++) {
+		if (all) {
+			node = i ? json_next(node) : json_first(all);
+		} else {
+			r.path = cli_path(u->cli->arena, "/nodes/%s", names->items[i]);
+			if (call_shown(u, &r, &node) < 0)
+				return cli_failed(u->cli, &u->msg);
+		}
+		if (add_target(u, node) < 0)
+			return cli_fail(u->cli, "%s, or choose other nodes with --node",
+					u->msg.text);
+	}
+	return 0;
+}
+
+/* Sends the piece at offset; after the last piece, the checksum. Errors as cli_call. */
+static int send_binary_piece(struct upgrade *u, const struct upgrade_target *t, size_t offset,
+			     const char *sum, struct session_output *answer)
+{
+	struct arena *a = u->cli->arena;
+	struct slice piece = slice_skip(t->binary, offset);
+	struct cli_request r = { "POST", .path = cli_path(a, "/nodes/%s/upgrade",
+							  t->node.meta.id) };
+	const struct json *root;
+	struct json_writer w;
+	struct buf text, body;
+	int err;
+
+	piece.len = piece.len < PIECE_BYTES ? piece.len : PIECE_BYTES;
+	buf_init(&text, EXEC_REQUEST_MAX);
+	buf_init(&body, EXEC_REQUEST_MAX);
+	base64_encode(piece, &text);
+	json_begin(&w, &body);
+	model_encode(&w, &session_upgrade_table, MODEL_API, &(struct session_upgrade){
+		NULL, u->version, offset, buf_str(&text), piece.len ? NULL : sum });
+	r.body = buf_slice(&body);
+	err = call_shown(u, &r, &root);
+	buf_done(&text);
+	buf_done(&body);
+	return err < 0 ? err : model_decode(a, &session_output_table, MODEL_API, root, answer,
+					    &u->msg);
+}
+
+/* Sends what the node asks for until it runs the new version. Requests fail while the node, the
+ * leader or our own manager restarts. ERR_DENIED: the node keeps its version. */
+static int upgrade_node(struct upgrade *u, const struct upgrade_target *t)
+{
+	struct cli *cli = u->cli;
+	uint64_t progress_ms = cli->now_ms(cli);
+	size_t offset = 0, furthest = 0;
+	uint8_t hash[SHA256_LEN];
+	char sum[SHA256_HEX];
+
+	sha256(t->binary, hash);
+	sha256_hex(hash, sum);
+	while (cli->now_ms(cli) < progress_ms + PATIENCE_MS) {
+		struct session_output answer = { .offset = offset };
+		int err = send_binary_piece(u, t, offset, sum, &answer);
+
+		if (answer.err)
+			return errmsg_set(&u->msg, ERR_DENIED, "%s", answer.err);
+		if (answer.end || (err < 0 && err != ERR_UNAVAILABLE))
+			return err;
+		if (cli->wait(cli, answer.offset > offset ? 0 : AGAIN_MS))
+			return errmsg_set(&u->msg, ERR_UNAVAILABLE, "interrupted");
+		offset = answer.offset <= t->binary.len ? (size_t)answer.offset : 0;
+		if (offset >= furthest + PIECE_BYTES) {
+			furthest = offset;
+			progress_ms = cli->now_ms(cli);
+		}
+	}
+	return errmsg_set(&u->msg, ERR_TIMEOUT, "no answer for a minute: see 'swarmbox node ls'");
+}
+
+static int upgrade_run(struct cli *cli)
+{
+	struct upgrade u = { .cli = cli };
+	uint32_t done = 0;
+
+	if (read_binaries(&u) < 0)
+		return cli_failed(cli, &u.msg);
+	if (find_targets(&u) != 0)
+		return CLI_FAILED;
+	for (enum upgrade_turn turn = FOLLOWERS; turn < TURNS; turn++) {
+		for (const struct upgrade_target *t = u.targets; t < u.targets + u.count; t++) {
+			const struct manager_status *m = t->node.manager_status;
+			int err;
+
+			if (turn != (!m ? WORKERS : m->leader ? LEADER : FOLLOWERS))
+				continue;
+			cli_printf(cli, CLI_OUT, "%-*s   %s   %s -> %s   ", u.name_width, t->name,
+				   m ? "manager" : "worker ", t->node.description.swarmbox_version,
+				   u.version);
+			err = upgrade_node(&u, t);
+			cli_printf(cli, CLI_OUT, "%s\n", err == 0 ? "done" : err == ERR_DENIED ?
+				   "failed, keeps its version" : "unknown");
+			if (err < 0)
+				return cli_fail(cli, "stopped after %u of %u nodes: %s: %s", done,
+						u.count, t->name, u.msg.text);
+			done++;
+		}
+	}
+	if (!done)
+		cli_printf(cli, CLI_OUT, "The nodes run %s already.\n", u.version);
+	return 0;
+}
+
+static const struct option upgrade_options[] = {
+	{ "node", 0, OPTION_LIST, "NODE", NULL, "Upgrade only this node",
+	  offsetof(struct upgrade_options, nodes), NULL },
+	{ .name = NULL },
+};
+
+const struct command upgrade_commands[] = {
+	{ .name = "", .summary = "Replace swarmbox on all nodes; name a binary for each processor",
+	  .arguments = "FILE...", .options = upgrade_options,
+	  .size = sizeof(struct upgrade_options), .run = upgrade_run, .args_min = 1,
+	  .args_max = -1 },
+	{ .name = NULL },
+};

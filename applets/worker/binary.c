@@ -1,0 +1,62 @@
+/* Receives a new swarmbox (struct session_upgrade), and checks it before the daemon tries it.
+ * Implements the binary part of private.h. A follower may repeat a request, so each order must be
+ * harmless the second time. */
+#include "applets/worker/private.h"
+#include "applets/box/version.h"
+#include "codec/base64.h"
+#include "crypt/sha256.h"
+
+/* Returns why the received file must not run, or NULL. */
+static const char *refuse_binary(struct slice binary, const struct session_upgrade *order)
+{
+	const struct version *v = version_find(binary);
+	uint8_t hash[SHA256_LEN];
+	char sum[SHA256_HEX];
+
+	sha256(binary, hash);
+	sha256_hex(hash, sum);
+	if (!v || !slice_is(slice_of(order->version), v->text) ||
+	    !slice_is(slice_of(order->sha256), sum))
+		return "another file has arrived: run only one upgrade at a time";
+	if (v->managers_protocol != version_own.managers_protocol ||
+	    v->agents_protocol != version_own.agents_protocol)
+		return "these two versions cannot talk to each other: NEWS says how to upgrade";
+	return NULL;
+}
+
+static void take_binary_piece(struct worker *w, const struct session_upgrade *order,
+			      struct session_output *answer)
+{
+	if (base64_decode(slice_of(order->data), &w->binary) < 0 || w->binary.failed)
+		answer->err = "the file is too large, or not base64";
+	else if (order->sha256)
+		answer->err = refuse_binary(buf_slice(&w->binary), order);
+	answer->offset = w->binary.len;
+	if (order->sha256 && !answer->err)
+		effects_add(w->fx, EFFECT_UPGRADE)->upgrade.binary =
+			arena_copy(&w->fx->arena, buf_slice(&w->binary));
+	if (order->sha256 || answer->err)
+		buf_done(&w->binary);
+}
+
+void binary_order(struct worker *w, const struct session_upgrade *order)
+{
+	const struct worker_program *program = w->config.program;
+	struct session_output answer = { .id = order->id };
+
+	if (!program)
+		return;
+	if (order->offset == 0) {
+		buf_done(&w->binary);
+		buf_init(&w->binary, BINARY_MAX);
+	}
+	if (program->is_changing)
+		answer.offset = order->offset;
+	else if (slice_is(slice_of(order->version), program->version))
+		answer.end = 1;
+	else if (order->offset == w->binary.len)
+		take_binary_piece(w, order, &answer);
+	else if (order->sha256 && program->failure.text[0])
+		answer.err = program->failure.text;
+	status_output(w, &answer);
+}
