@@ -58,12 +58,6 @@ static const struct command completion_commands[] = {
 	{ .name = NULL },
 };
 
-static const struct command doctor_commands[] = {
-	{ .name = "", .summary = "Check this node's network for 'swarmbox network doctor'",
-	  .arguments = "NETMAP TASKS [MANAGER...]" },
-	{ .name = NULL },
-};
-
 const struct applet applets[] = {
 	{ "acme", "Get certificates for lb (the daemon starts it)", NULL, acme_commands },
 	{ "backup", "Save this manager's state to an encrypted file", NULL, backup_commands },
@@ -71,8 +65,7 @@ const struct applet applets[] = {
 	{ "config", "Configuration files for services", NULL, config_commands },
 	{ "demote", "Make managers workers", NULL, node_demote_commands },
 	{ "dns", "Resolve the names of services and tasks", dns_main, dns_commands },
-	{ "doctor", "Check this node's network (the daemon starts it for 'network doctor')",
-	  doctor_main, doctor_commands },
+	{ "doctor", "Say what this host lacks, and what to do", doctor_main, doctor_commands },
 	{ "events", "Print what happens in the swarm", NULL, events_commands },
 	{ "health", "Say what is wrong now", health_main, health_commands },
 	{ "info", "Show this node's role, engine and swarm", NULL, swarm_info_commands },

@@ -6,6 +6,11 @@
 #include "crypt/token.h"
 #include "io/file.h"
 
+/* Defaults of the options. */
+#define DAEMON_DATA_DIR "/var/lib/swarmbox"
+#define DAEMON_RUN_DIR "/run/swarmbox"
+#define DAEMON_ENGINE "unix:///var/run/docker.sock"
+
 enum { TLS_FILE_CA, TLS_FILE_CERT, TLS_FILE_KEY, TLS_FILES };
 
 struct daemon_config {
@@ -49,6 +54,8 @@ int daemon_run(struct daemon_config *config);
 
 /* Returns 1 if a program answers at this unix socket. */
 int daemon_is_served(const char *path);
+/* Pings the engine at this unix socket. 0, or ERR_UNAVAILABLE with msg, which may be NULL. */
+int daemon_check_engine(const char *path, struct arena *a, struct errmsg *msg);
 
 /* Hides this process's memory from other processes of the same user, and forbids core files. Call
  * it before reading any key. */

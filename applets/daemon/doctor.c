@@ -13,8 +13,10 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
+#include "applets/cli/terminal.h"
 #include "applets/worker/network/data_plane.h"
 #include "base/mem.h"
+#include "base/timefmt.h"
 #include "codec/dns_message.h"
 #include "io/clock.h"
 #include "io/file.h"
@@ -68,7 +70,7 @@ struct doctor {
 /* ---- the kernel ------------------------------------------------------------------ */
 
 /* Lets the kernel create a rule such as the worker's; the same transaction removes it again. */
-static void check_nftables(void)
+static void check_nftables(struct buf *found)
 {
 	static const struct nft_hook hook = { "nat", NF_INET_PRE_ROUTING, 0 };
 	struct errmsg msg = { { 0 } };
@@ -87,7 +89,7 @@ static void check_nftables(void)
 	nft_remove_table(&out, DEVICE);
 	nft_end(&out);
 	if (netlink_send_buf(NETLINK_RULES, &out, &msg) < 0)
-		printf("nftables %s\n", msg.text);
+		buf_printf(found, "nftables %s\n", msg.text);
 }
 
 static void drop_device(void)
@@ -101,10 +103,9 @@ static void drop_device(void)
 
 /* Creates a VXLAN device of our own, which receives the other nodes' packets. Returns a socket that
  * reads them, or -1. */
-static int open_device(const struct doctor *d)
+static int open_device(uint16_t port, struct buf *found)
 {
-	struct vxlan vxlan = { .name = DEVICE, .id = VXLAN_ID, .port = data_plane_port(&d->plane),
-			       .mtu = LARGE_BYTES };
+	struct vxlan vxlan = { .name = DEVICE, .id = VXLAN_ID, .port = port, .mtu = LARGE_BYTES };
 	struct sockaddr_ll from = { .sll_family = AF_PACKET, .sll_protocol = htons(ETHERTYPE) };
 	struct errmsg msg = { { 0 } };
 	struct buf out;
@@ -116,12 +117,32 @@ static int open_device(const struct doctor *d)
 	err = netlink_send_buf(NETLINK_LINKS, &out, &msg);
 	from.sll_ifindex = (int)if_nametoindex(DEVICE);
 	if (err < 0 || !from.sll_ifindex)
-		printf("vxlan %s\n", msg.text);
+		buf_printf(found, "vxlan %s\n", msg.text);
 	else
 		fd = socket(AF_PACKET, SOCK_DGRAM | SOCK_NONBLOCK, 0);
 	if (fd >= 0)
 		(void)bind(fd, (const struct sockaddr *)&from, sizeof(from));
 	return fd;
+}
+
+/* Returns the socket of open_device. */
+static int examine_kernel(uint16_t port, struct buf *found)
+{
+	if (!time_is_set(clock_wall_ns()))
+		buf_add_str(found, "clock\n");
+	check_nftables(found);
+	if (access("/proc/sys/net/bridge", F_OK) < 0)
+		buf_add_str(found, "bridge\n");
+	return open_device(port, found);
+}
+
+void doctor_check_kernel(struct buf *found)
+{
+	int device = examine_kernel(UNUSED_PORT, found);
+
+	if (device >= 0)
+		close(device);
+	drop_device();
 }
 
 /* ---- packets between the nodes --------------------------------------------------- */
@@ -440,24 +461,23 @@ static void read_netmap(struct doctor *d, const char *path)
 int doctor_main(int argc, char **argv)
 {
 	static struct doctor d;
+	struct buf found;
 	int device;
 
-	if (argc < 3) {
-		fputs("swarmbox: doctor: run 'swarmbox network doctor' instead\n", stderr);
-		return 125;
-	}
+	if (argc < 4 || strcmp(argv[1], DOCTOR_OF_DAEMON) != 0)
+		return cli_main(applet_find(applets, SLICE("doctor")), argc, argv);
+	buf_init(&found, DOCTOR_OUTPUT_MAX);
 	arena_init(&d.arena);
 	data_plane_init(&d.plane);
 	map_init(&d.homes);
 	map_init(&d.tried);
-	read_netmap(&d, argv[1]);
-	d.tasks = argv[2];
+	read_netmap(&d, argv[2]);
+	d.tasks = argv[3];
 	find_peers(&d);
-	check_nftables();
-	if (access("/proc/sys/net/bridge", F_OK) < 0)
-		printf("bridge\n");
-	device = open_device(&d);
-	try_managers(&d, argv + 3);
+	device = examine_kernel(data_plane_port(&d.plane), &found);
+	fputs(buf_str(&found), stdout);
+	buf_done(&found);
+	try_managers(&d, argv + 4);
 	try_containers(&d);
 	run_tries(&d, device);
 	drop_device();

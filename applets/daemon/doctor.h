@@ -1,7 +1,7 @@
-/* doctor.h - checks this node's connections to the others, for `swarmbox network doctor`. I/O.
+/* doctor.h - checks this host (`swarmbox doctor`), or its connections to the other nodes. I/O.
  *
- * The daemon starts this process on all nodes at the same time, because each node listens for
- * packets of the others. It prints a line for each problem:
+ * For `swarmbox network doctor`, the daemon starts this process on all nodes at the same time,
+ * because each node listens for packets of the others. It prints a line for each problem:
  *
  *	tcp ADDRESS:PORT: REASON	cannot connect to that manager
  *	udp NODE-ID			no packets of the swarm's networks arrive from that node
@@ -12,11 +12,16 @@
  *	vxlan REASON			this kernel lacks VXLAN
  *	nftables REASON			this kernel lacks nftables
  *	bridge				this kernel lacks br_netfilter
+ *	clock				the clock is not set
  *
- * The worker adds what it knows itself (applets/worker/log_streams.c).
+ * The worker adds what it knows itself (applets/worker/log_streams.c). `swarmbox doctor` makes the
+ * last four checks and those of doctor_host.c. applets/network/doctor.c puts all into words.
  */
 #ifndef SB_APPLETS_DAEMON_DOCTOR_H
 #define SB_APPLETS_DAEMON_DOCTOR_H
+#include "applets/cli/option.h"
+
+#define DOCTOR_OF_DAEMON "--connections"
 
 enum {
 	DOCTOR_MS = 3000,		/* duration of a check */
@@ -24,7 +29,12 @@ enum {
 	DOCTOR_OUTPUT_MAX = 128 * 1024,
 };
 
-/* The applet. Arguments: the netmap file, "TASK-ID PID ..." (running containers of this node) and
- * the managers' addresses. Returns the exit status: 0, also if it finds problems. */
+extern const struct command doctor_commands[];
+
+/* Appends the lines about the kernel and the clock. */
+void doctor_check_kernel(struct buf *found);
+/* The applet. The daemon's arguments: DOCTOR_OF_DAEMON, the netmap file, "TASK-ID PID ..." (running
+ * containers of this node) and the managers' addresses; then the exit status is 0, also if it finds
+ * problems. */
 int doctor_main(int argc, char **argv);
 #endif

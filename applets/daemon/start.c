@@ -66,11 +66,11 @@ struct start_options {
 	  .default_text = (default_), .help = (help_), \
 	  .offset = offsetof(struct start_options, member) }
 #define WHERE \
-	OPTION(data_dir, "data-dir", OPTION_STRING, "DIR", "/var/lib/swarmbox", \
+	OPTION(data_dir, "data-dir", OPTION_STRING, "DIR", DAEMON_DATA_DIR, \
 	       "Folder of the node's state"), \
-	OPTION(run_dir, "run-dir", OPTION_STRING, "DIR", "/run/swarmbox", \
+	OPTION(run_dir, "run-dir", OPTION_STRING, "DIR", DAEMON_RUN_DIR, \
 	       "Folder of its sockets and other runtime files"), \
-	OPTION(engine, "engine", OPTION_STRING, "ADDRESS", "unix:///var/run/docker.sock", \
+	OPTION(engine, "engine", OPTION_STRING, "ADDRESS", DAEMON_ENGINE, \
 	       "The container engine's socket"), \
 	OPTION(tls_files[TLS_FILE_CA], "tlscacert", OPTION_STRING, "FILE", NULL, \
 	       "Serve --host tcp://ADDRESS:2376 with TLS, to clients of this authority"), \
@@ -219,7 +219,7 @@ static int take_options(const struct option_result *r, struct daemon_config *c, 
 {
 	const struct start_options *o = r->values;
 	const char *host = r->host ? r->host : getenv("SWARMBOX_HOST");
-	int err = copy_path(o->data_dir, "/var/lib/swarmbox", c->data_dir, msg);
+	int err = copy_path(o->data_dir, DAEMON_DATA_DIR, c->data_dir, msg);
 
 	for (int i = 0; i < TLS_FILES; i++) {
 		c->tls_files[i] = o->tls_files[i];
@@ -232,9 +232,9 @@ static int take_options(const struct option_result *r, struct daemon_config *c, 
 	if (err == 0)
 		err = copy_path(o->record, "", c->record, msg);
 	if (err == 0)
-		err = copy_path(o->run_dir, "/run/swarmbox", c->run_dir, msg);
+		err = copy_path(o->run_dir, DAEMON_RUN_DIR, c->run_dir, msg);
 	if (err == 0)
-		err = socket_path(o->engine ? o->engine : "unix:///var/run/docker.sock",
+		err = socket_path(o->engine ? o->engine : DAEMON_ENGINE,
 				  "--engine", c->engine_path, msg);
 	if (err == 0 && snprintf(c->api_path, FILE_PATH_MAX, "%s/docker.sock", c->run_dir) >=
 	    FILE_PATH_MAX)
@@ -270,7 +270,7 @@ static int get_from(const char *path, struct arena *a, const char *target, struc
 	return ask_socket(path, a, &request, PING_MS, answer, msg);
 }
 
-static int check_engine(const char *path, struct arena *a, struct errmsg *msg)
+int daemon_check_engine(const char *path, struct arena *a, struct errmsg *msg)
 {
 	struct errmsg why = { { 0 } };
 	struct slice answer;
@@ -580,7 +580,7 @@ static int check_new_node(const struct daemon_config *c, const struct start_opti
 				  "worker' on a manager prints the whole command");
 	if (address_advertised(a, o->advertise_addr, "0.0.0.0", &advertised, msg) < 0)
 		return ERR_INVALID;
-	if (!is_served && check_engine(c->engine_path, a, msg) < 0)
+	if (!is_served && daemon_check_engine(c->engine_path, a, msg) < 0)
 		return ERR_UNAVAILABLE;
 	return manager ? wait_manager(manager, msg) : 0;
 }

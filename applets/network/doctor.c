@@ -1,5 +1,5 @@
 /* `swarmbox network doctor`: every node checks its connections to the others. Says in words what
- * they have found, and what to do. */
+ * they have found, or what `swarmbox doctor` has, and what to do. */
 #include "applets/network/network.h"
 #include <string.h>
 #include "base/map.h"
@@ -23,13 +23,36 @@ static const struct finding {
 	{ "names", "its containers get no answer from dns in the network *",
 	  "A firewall rule drops their questions: allow port 53 from its interfaces sb-*" },
 	{ "iptables", "its firewall cannot be opened for containers",
-	  "Install iptables; 'swarmbox logs' there has the details" },
-	{ "nftables", "its kernel lacks nftables: *",
-	  "Run 'modprobe nf_tables'. Until then tasks see a node's address as their client's" },
-	{ "vxlan", "its kernel lacks VXLAN: *",
-	  "Run 'modprobe vxlan'. Until then its containers reach only those on the same node" },
+	  "Install iptables, or see 'swarmbox logs' there. Until then there are no virtual IPs" },
+	{ "nftables", "its kernel refuses nftables: *",
+	  "Run 'modprobe nf_tables' (OpenWrt: install kmod-nft-nat, kmod-nft-fib). Until then lb "
+	  "relays published ports, and there are no virtual IPs or encrypted networks" },
+	{ "vxlan", "its kernel refuses VXLAN: *",
+	  "Run 'modprobe vxlan' (OpenWrt: install kmod-vxlan; Ubuntu: linux-modules-extra). Until "
+	  "then published ports work, but networks connect only containers on the same node" },
 	{ "bridge", "its kernel lacks br_netfilter",
-	  "Run 'modprobe br_netfilter'. Until then names resolve to tasks, not to virtual IPs" },
+	  "Run 'modprobe br_netfilter' (OpenWrt: install kmod-br-netfilter). Until then names "
+	  "resolve to tasks, not to virtual IPs" },
+	{ "tun", "its kernel has neither WireGuard nor /dev/net/tun",
+	  "Run 'modprobe wireguard' (OpenWrt: install kmod-wireguard). Only encrypted networks "
+	  "need it" },
+	{ "clock", "its clock is not set",
+	  "Install chrony, or run 'date -s'. Until then it works as a node, but creates no swarm "
+	  "and renews no certificate" },
+	{ "socket", "no engine answers at *",
+	  "Install and start Docker or Podman, or name its socket with --engine" },
+	{ "folder", "it cannot write to *",
+	  "Name other folders: --data-dir on a disk, --run-dir in a tmpfs. All else may be "
+	  "read-only" },
+	{ "full", "it has only *",
+	  "Make room: 'docker system prune'. On a full disk containers keep running, but a manager "
+	  "stores no changes" },
+	{ "slow", "its disk needs * ms for a sync",
+	  "Use it as a worker, or a faster disk: each change waits for most managers' disks" },
+	{ "noexec", "it cannot run programs in *",
+	  "Mount it without noexec. Only 'swarmbox upgrade' needs that" },
+	{ "memory", "it has only * MB of memory",
+	  "That is enough for swarmbox, but hardly for dockerd: add swap, or use Podman" },
 	{ "failed", "it was not checked: *", "Try again" },
 	{ "down", "it is *, and was not checked", "Start swarmbox there: swarmbox manager" },
 };
@@ -40,7 +63,7 @@ static const struct column columns[] = {
 
 struct checkup {
 	struct cli *cli;
-	const struct json *nodes;
+	const struct json *nodes;	/* NULL: only this host was checked */
 	struct rows rows;
 	struct map answered;		/* ids of nodes */
 };
@@ -109,6 +132,15 @@ static void read_findings(struct checkup *c, struct slice lines)
 	}
 }
 
+static void read_own_findings(struct checkup *c, struct slice lines)
+{
+	while (lines.len) {
+		struct slice detail = slice_cut(&lines, '\n'), check = slice_cut(&detail, ' ');
+
+		add_finding(c, "this host", check, detail);
+	}
+}
+
 static void write_findings(const struct checkup *c, struct buf *out)
 {
 	for (uint32_t i = 0; i < c->rows.count; i++) {
@@ -117,9 +149,52 @@ static void write_findings(const struct checkup *c, struct buf *out)
 		rows_add_text(out, row[0]);
 		buf_add_str(out, ": ");
 		rows_add_text(out, row[1]);
-		buf_printf(out, "\n    %s\n", row[2]);
+		buf_add_str(out, "\n    ");
+		for (const char *at = row[2]; *at; at++) {
+			buf_add_char(out, *at);
+			if (at[0] == '.' && at[1] == ' ')
+				buf_add_str(out, "\n   ");	/* a line for each sentence */
+		}
+		buf_add_char(out, '\n');
 	}
-	buf_printf(out, "%zu nodes checked, %u problems found\n", c->answered.count, c->rows.count);
+	if (c->nodes)
+		buf_printf(out, "%zu nodes", c->answered.count);
+	else
+		buf_add_str(out, "Engine, folders, disk, memory, clock and kernel");
+	buf_printf(out, " checked, %u problem%s found\n", c->rows.count,
+		   c->rows.count == 1 ? "" : "s");
+}
+
+/* Prints what the lines say, and returns the exit status. */
+static int print_checkup(struct checkup *c, struct slice lines)
+{
+	struct cli *cli = c->cli;
+	struct errmsg msg = { "" };
+	enum rows_form form;
+	struct buf out;
+	int err;
+
+	if (rows_form(cli->options, &form, &msg) < 0)
+		return cli_failed(cli, &msg);
+	rows_init(&c->rows, cli->arena, columns, sizeof(columns) / sizeof(columns[0]));
+	map_init(&c->answered);
+	(c->nodes ? read_findings : read_own_findings)(c, lines);
+	buf_init(&out, CLI_TEXT_MAX);
+	if (form == ROWS_TABLE)
+		write_findings(c, &out);
+	else
+		rows_write(&c->rows, form, &out);
+	err = rows_finish(cli->options, cli->arena, &out, &msg);
+	if (err == 0)
+		cli_write(cli, CLI_OUT, &out);
+	buf_done(&out);
+	map_done(&c->answered);
+	return err < 0 ? cli_failed(cli, &msg) : c->rows.count ? NETWORK_UNHEALTHY : 0;
+}
+
+int network_doctor_host(struct cli *cli, struct slice lines)
+{
+	return print_checkup(&(struct checkup){ .cli = cli }, lines);
 }
 
 int network_doctor(struct cli *cli)
@@ -128,28 +203,9 @@ int network_doctor(struct cli *cli)
 	struct checkup c = { .cli = cli };
 	struct errmsg msg = { "" };
 	struct cli_answer answer;
-	enum rows_form form;
-	struct buf out;
-	int err = rows_form(cli->options, &form, &msg);
 
-	if (err == 0)
-		err = cli_get(cli, cli->arena, "/nodes", &c.nodes, &msg);
-	if (err == 0)
-		err = cli_call(cli, &check, cli->arena, &answer, &msg);
-	if (err < 0)
+	if (cli_get(cli, cli->arena, "/nodes", &c.nodes, &msg) < 0 ||
+	    cli_call(cli, &check, cli->arena, &answer, &msg) < 0)
 		return cli_failed(cli, &msg);
-	rows_init(&c.rows, cli->arena, columns, sizeof(columns) / sizeof(columns[0]));
-	map_init(&c.answered);
-	read_findings(&c, answer.body);
-	buf_init(&out, CLI_TEXT_MAX);
-	if (form == ROWS_TABLE)
-		write_findings(&c, &out);
-	else
-		rows_write(&c.rows, form, &out);
-	err = rows_finish(cli->options, cli->arena, &out, &msg);
-	if (err == 0)
-		cli_write(cli, CLI_OUT, &out);
-	buf_done(&out);
-	map_done(&c.answered);
-	return err < 0 ? cli_failed(cli, &msg) : c.rows.count ? NETWORK_UNHEALTHY : 0;
+	return print_checkup(&c, answer.body);
 }

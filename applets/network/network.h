@@ -9,6 +9,8 @@ extern const struct command network_commands[];
 
 /* doctor.c */
 int network_doctor(struct cli *cli);
+/* Prints the findings of `swarmbox doctor`: lines "CHECK DETAIL". Returns the exit status. */
+int network_doctor_host(struct cli *cli, struct slice lines);
 
 /* connect.c */
 struct network_flags {

@@ -39,4 +39,10 @@ void duration_words(int64_t ns, char out[TIME_TEXT_MAX]);
 /* Parses "64m", "1.5g", "512k", "10b", "1024" into bytes (powers of 1024), like docker's
  * units.RAMInBytes. 0 or ERR_INVALID. */
 int size_parse(struct slice text, int64_t *bytes);
+
+/* Returns 0 for a time before 2020: a host without a battery has not learnt the time yet. */
+static inline int time_is_set(int64_t wall_ns)
+{
+	return wall_ns >= INT64_C(1577836800) * SECOND_NS;
+}
 #endif

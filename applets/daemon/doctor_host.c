@@ -1,0 +1,136 @@
+/* `swarmbox doctor`: checks what a node needs from this host. It needs no daemon, so it also works
+ * before `init` and when the daemon cannot start. Implements the command of doctor.h. */
+#include "applets/daemon/doctor.h"
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/statvfs.h>
+#include <sys/sysinfo.h>
+#include <unistd.h>
+#include "applets/daemon/daemon.h"
+#include "applets/network/network.h"
+#include "io/clock.h"
+
+enum {
+	FREE_MB_LEAST = 64,	/* some segments of the log, and a snapshot */
+	MEMORY_MB_LEAST = 128,	/* what an engine needs; swarmbox itself needs some MB */
+	SYNC_MS_MAX = 100,
+	SYNCS = 3,		/* the fastest counts: a busy disk is not a slow disk */
+};
+
+struct doctor_options {
+	struct rows_options rows;
+	const char *data_dir, *run_dir, *engine;
+};
+
+static void check_data_disk(const char *folder, int fd, struct buf *found)
+{
+	uint64_t fastest_ms = UINT64_MAX, free_mb;
+	struct statvfs disk;
+
+	if (statvfs(folder, &disk) < 0)
+		return;
+	free_mb = (uint64_t)disk.f_bfree * disk.f_frsize >> 20;
+	if (disk.f_blocks && free_mb < FREE_MB_LEAST)
+		buf_printf(found, "full %ju MB left in %s\n", free_mb, folder);
+	if (disk.f_flag & ST_NOEXEC)
+		buf_printf(found, "noexec %s\n", folder);
+	for (int i = 0; i < SYNCS && fastest_ms > SYNC_MS_MAX; i++) {
+		uint64_t ms = clock_now_ms();
+
+		if (write(fd, "", 1) < 0 || fsync(fd) < 0)
+			return;
+		ms = clock_now_ms() - ms;
+		fastest_ms = ms < fastest_ms ? ms : fastest_ms;
+	}
+	if (fastest_ms > SYNC_MS_MAX)
+		buf_printf(found, "slow %ju\n", fastest_ms);
+}
+
+/* Writes a file in the folder or, if the daemon would create that folder, in the nearest above. */
+static void check_folder(struct arena *a, const char *path, int is_data, struct buf *found)
+{
+	char *folder = arena_printf(a, "%s/%s", *path == '/' ? "" : ".", path), *file;
+	int fd;
+
+	while (access(folder, F_OK) < 0 && strchr(folder + 1, '/'))
+		*strrchr(folder, '/') = '\0';
+	folder += folder[0] == '/' && folder[1];
+	file = arena_printf(a, "%s/doctor-XXXXXX", folder);
+	fd = mkstemp(file);
+	if (fd >= 0)
+		(void)unlink(file);
+	if (fd < 0 || (!is_data && write(fd, "", 1) < 0))
+		buf_printf(found, "folder %s: %s\n", path, strerror(errno));
+	else if (is_data)
+		check_data_disk(folder, fd, found);
+	if (fd >= 0)
+		close(fd);
+}
+
+static int has_iptables(struct arena *a)
+{
+	struct slice rest = slice_of(arena_printf(a, "/usr/sbin:/sbin:%s",
+						  getenv("PATH") ? getenv("PATH") : ""));
+
+	while (rest.len) {
+		struct slice folder = slice_cut(&rest, ':');
+
+		if (access(arena_printf(a, "%.*s/iptables", SLICE_ARGS(folder)), X_OK) == 0)
+			return 1;
+	}
+	return 0;
+}
+
+static int doctor_run(struct cli *cli)
+{
+	const struct doctor_options *o = cli->options;
+	const char *engine = o->engine ? o->engine : DAEMON_ENGINE;
+	struct sysinfo host = { 0 };
+	uint64_t memory_mb;
+	struct buf found;
+	int status;
+
+	if (geteuid() != 0)
+		return cli_fail(cli, "this needs root, as the daemon does");
+	if (!slice_has_prefix(slice_of(engine), "unix://"))
+		return cli_usage(cli, "--engine %s: must be unix:///PATH", engine);
+	buf_init(&found, DOCTOR_OUTPUT_MAX);
+	if (daemon_check_engine(engine + strlen("unix://"), cli->arena, NULL) < 0)
+		buf_printf(&found, "socket %s\n", engine);
+	check_folder(cli->arena, o->data_dir ? o->data_dir : DAEMON_DATA_DIR, 1, &found);
+	check_folder(cli->arena, o->run_dir ? o->run_dir : DAEMON_RUN_DIR, 0, &found);
+	(void)sysinfo(&host);	/* it fails only for a wrong pointer */
+	memory_mb = (uint64_t)host.totalram * host.mem_unit >> 20;
+	if (memory_mb < MEMORY_MB_LEAST)
+		buf_printf(&found, "memory %ju\n", memory_mb);
+	if (!has_iptables(cli->arena))
+		buf_add_str(&found, "iptables\n");
+	if (access("/dev/net/tun", F_OK) < 0 && access("/sys/module/wireguard", F_OK) < 0)
+		buf_add_str(&found, "tun\n");
+	doctor_check_kernel(&found);
+	status = network_doctor_host(cli, buf_slice(&found));
+	buf_done(&found);
+	return status;
+}
+
+#define PLACE(name, member, placeholder, default_text, help) \
+	{ name, 0, OPTION_STRING, placeholder, default_text, help, \
+	  offsetof(struct doctor_options, member), NULL }
+
+static const struct option host_doctor_options[] = {
+	PLACE("data-dir", data_dir, "DIR", DAEMON_DATA_DIR, "Folder of the node's state"),
+	PLACE("run-dir", run_dir, "DIR", DAEMON_RUN_DIR,
+	      "Folder of its sockets and other runtime files"),
+	PLACE("engine", engine, "ADDRESS", DAEMON_ENGINE, "The container engine's socket"),
+	ROWS_FORMAT,
+	{ .name = NULL },
+};
+
+const struct command doctor_commands[] = {
+	{ .name = "", .summary = "Say what this host lacks, and what to do (exit status 2)",
+	  .arguments = "", .options = host_doctor_options, .size = sizeof(struct doctor_options),
+	  .run = doctor_run, .alone = 1 },
+	{ .name = NULL },
+};
