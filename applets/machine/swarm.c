@@ -1,8 +1,8 @@
 /* Implements swarm.h. The scripts use functions of script.h. */
 #include "applets/machine/swarm.h"
-#include "applets/box/version.h"
 #include <string.h>
 
+#include "applets/box/version.h"
 #include "applets/machine/driver.h"
 #include "applets/machine/script.h"
 #include "applets/machine/ssh.h"

@@ -68,7 +68,7 @@ static int read_binaries(struct upgrade *u)
 					   "version without 'upgrade'", cli->args[0]);
 }
 
-static int add_target(struct upgrade *u, const struct json *object)
+static int add_upgrade_target(struct upgrade *u, const struct json *object)
 {
 	struct upgrade_target t = { 0 };
 	const struct node_description *d = &t.node.description;
@@ -107,7 +107,7 @@ static int call_shown(struct upgrade *u, const struct cli_request *r, const stru
 }
 
 /* Checks all nodes before the first node changes. Returns the exit status. */
-static int find_targets(struct upgrade *u)
+static int plan_upgrade(struct upgrade *u)
 {
 	const struct strings *names = &((const struct upgrade_options *)u->cli->options)->nodes;
 	struct cli_request r = { .path = "/nodes" };
@@ -126,7 +126,7 @@ static int find_targets(struct upgrade *u)
 			if (call_shown(u, &r, &node) < 0)
 				return cli_failed(u->cli, &u->msg);
 		}
-		if (add_target(u, node) < 0)
+		if (add_upgrade_target(u, node) < 0)
 			return cli_fail(u->cli, "%s, or choose other nodes with --node",
 					u->msg.text);
 	}
@@ -199,7 +199,7 @@ static int upgrade_run(struct cli *cli)
 
 	if (read_binaries(&u) < 0)
 		return cli_failed(cli, &u.msg);
-	if (find_targets(&u) != 0)
+	if (plan_upgrade(&u) != 0)
 		return CLI_FAILED;
 	for (enum upgrade_turn turn = FOLLOWERS; turn < TURNS; turn++) {
 		for (const struct upgrade_target *t = u.targets; t < u.targets + u.count; t++) {

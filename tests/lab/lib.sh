@@ -212,6 +212,12 @@ version_new() {
 		"$SWARMBOX" >"$LAB_TMP/$1/swarmbox" && chmod +x "$LAB_TMP/$1/swarmbox" && echo "$LAB_TMP/$1/swarmbox"
 }
 
+# version_running I: the version of host I's daemon.
+version_running() {
+	x "$1" curl -si -m 20 --unix-socket /run/swarmbox/docker.sock http://swarm/v1/log/level |
+		sed -n 's,^Server: .*swarmbox-\([^ ]*\).*,\1,p'
+}
+
 # running I [FILTER...]: the number of host I's running containers.
 running() {
 	local i=$1

@@ -39,6 +39,11 @@ check "the node's container is killed and started" d 1 restart -s KILL node
 check "it is the same swarm" eventually 10 has web sb 1 service ls
 check "its task was not touched" is "$before" started
 
+check "an upgrade" sb 1 upgrade "$(version_new two)"
+check "outlasts the container" eval 'd 1 rm -f node && node run --name node'
+check "  with its read-only image" eventually 20 is two version_running 1
+check "its task was not touched" is "$before" started
+
 check "leave" sb 1 leave --force
 check "the daemon waits for another swarm" has "Swarm: inactive" sb 1 info
 check "removes its tasks" is node d 1 ps -a --format '{{.Names}}'
