@@ -50,7 +50,8 @@ int terminal_ssh_open(struct terminal_ssh *t, const char *host, const char **add
 {
 	struct stat st;
 
-	snprintf(t->folder, sizeof(t->folder), "/tmp/swarmbox-ssh-XXXXXX");
+	snprintf(t->folder, sizeof(t->folder), "%s/swarmbox-ssh-XXXXXX",
+		 access("/tmp", W_OK) == 0 ? "/tmp" : "/run");
 	if (!mkdtemp(t->folder))
 		return errmsg_set(msg, ERR_IO, "%s: %s", t->folder, strerror(errno));
 	snprintf(t->address, sizeof(t->address), UNIX_SCHEME "%s/api", t->folder);

@@ -238,8 +238,8 @@ static void on_check_done(struct loop_child *c, int status)
 void network_check(struct daemon *d, const struct effect_check *x)
 {
 	const struct strings *managers = &d->config->node.contacts;
-	char *argv[DOCTOR_MANAGERS_MAX + 6] = { "swarmbox", "doctor", DOCTOR_OF_DAEMON, d->lb.netmap,
-						(char *)x->tasks };
+	char *argv[DOCTOR_MANAGERS_MAX + 6] = { "swarmbox", "doctor", DOCTOR_OF_DAEMON,
+						d->lb.netmap, (char *)x->tasks };
 
 	for (uint32_t i = 0; i < managers->count && i < DOCTOR_MANAGERS_MAX; i++)
 		argv[5 + i] = (char *)managers->items[i];

@@ -14,7 +14,7 @@
 #include "io/log.h"
 
 enum {
-	LOOK_S = 3600,		/* limited, because the clock may be set meanwhile */
+	LOOK_S = 60,		/* limited, because the clock may be set meanwhile */
 	AGAIN_S = 5,		/* after a refusal: there may be no leader at the moment */
 	ADDRESS_TEXT_MAX = 32,
 };
@@ -107,6 +107,9 @@ static int take_renewed(struct daemon *d, struct slice body, struct errmsg *msg)
 				    buf_slice(&d->renewal.key),
 				    json_string(json_get(root, "Trust")), (struct slice){ NULL, 0 },
 				    msg);
+	if (err == 0 && next->cert.not_after_s < clock_wall_ns() / SECOND_NS &&
+	    next->cert.not_after_s < d->trust->cert.not_after_s)
+		err = errmsg_set(msg, ERR_INVALID, "the manager's clock is behind");
 	if (err == 0)
 		err = links_trust(d, next, msg);
 	else

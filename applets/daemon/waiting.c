@@ -15,6 +15,7 @@
 #include "applets/daemon/recover.h"
 #include "applets/manager/api/api.h"
 #include "base/mem.h"
+#include "base/timefmt.h"
 #include "codec/json.h"
 #include "codec/netmap.h"
 #include "docker/docker.h"
@@ -161,6 +162,9 @@ static int describe_node(struct daemon *d, const struct swarm_entry *e, int join
 
 	if (request.len > REQUEST_MAX)
 		return errmsg_set(msg, ERR_LIMIT, "the request is too long");
+	if (!joins && !time_is_set(clock_wall_ns()))
+		return errmsg_set(msg, ERR_INVALID, "this host's clock is not set, and the swarm's "
+				  "certificates need the date: wait for NTP, or run 'date -s'");
 	err = take_addresses(d, e, msg);
 	if (err < 0)
 		return err;

@@ -156,6 +156,7 @@ static void run_pass(struct step *s)
 		.rng = &m->rng,
 		.arena = &m->scratch,
 		.wall_ns = s->ev->wall_ns,
+		.ahead_ns = s->m->ahead_ns,
 		.txn = &txn,
 		.fx = s->fx,
 	};

@@ -494,17 +494,19 @@ static void request_timer(struct step *s)
 	effects_add(s->fx, EFFECT_TIMER)->timer.deadline_ms = next;
 }
 
-/* Returns this host's time, but never an earlier one than before: if the clock was set back, the
- * swarm's time continues from its last value, because tasks and updates are ordered by it. */
-static int64_t swarm_time(struct manager *m, int64_t wall_ns)
+/* Returns this host's time, but never an earlier one than the swarm has used, because tasks and
+ * updates are ordered by it. While the clock is behind, the swarm's time follows the monotonic
+ * clock: a step from 1970 to nearly the right time must not be added to it. */
+static int64_t swarm_time(struct manager *m, const struct event *ev)
 {
-	int64_t newest = m->time_ns > m->state.time_ns ? m->time_ns : m->state.time_ns;
-
-	if (wall_ns >= newest)
-		m->ahead_ns = 0;
-	else if (wall_ns + m->ahead_ns < newest)
-		m->ahead_ns = newest - wall_ns;
-	m->time_ns = wall_ns + m->ahead_ns;
+	if (ev->wall_ns >= m->state.time_ns && (!m->lead || ev->wall_ns >= m->time_ns))
+		m->time_ns = ev->wall_ns;
+	else if (m->time_ns < m->state.time_ns)
+		m->time_ns = m->state.time_ns;
+	else
+		m->time_ns += (int64_t)(ev->now_ms - m->time_ms) * MS_NS;
+	m->time_ms = ev->now_ms;
+	m->ahead_ns = m->time_ns - ev->wall_ns;
 	return m->time_ns;
 }
 
@@ -513,7 +515,7 @@ void manager_step(struct manager *m, const struct event *event, struct effects *
 	struct event own = *event;
 	struct step s = { .m = m, .ev = &own, .fx = fx };
 
-	own.wall_ns = swarm_time(m, event->wall_ns);
+	own.wall_ns = swarm_time(m, event);
 	arena_reset(&m->scratch);
 	dispatch_event(&s);
 	if (m->leaving.ended)

@@ -164,6 +164,7 @@ struct manager {
 	int flushing;			/* waiting for EVENT_FLUSH */
 	int64_t time_ns;		/* the swarm's time in the last step */
 	int64_t started_ns;		/* and at EVENT_START */
+	uint64_t time_ms;		/* the monotonic clock at time_ns */
 	int64_t ahead_ns;		/* difference between the swarm's time and this host's
 					 * clock */
 	int knew_all;			/* we led when the disk failed, so our state has everything

@@ -94,6 +94,25 @@ static struct state *state_of_class(const br_x509_class **class)
 					offsetof(struct state, class));
 }
 
+/* Passes a certificate to the library. A certificate that begins in the future only shows that a
+ * clock is wrong, as on a host that starts in 1970. So only its end counts. */
+static void check_peer_cert(struct state *s, const uint8_t *der, size_t len)
+{
+	const br_x509_class **inner = &s->x509.vtable;
+	br_x509_decoder_context d;
+	int64_t at_s;
+
+	br_x509_decoder_init(&d, NULL, NULL);
+	br_x509_decoder_push(&d, der, len);
+	at_s = ((int64_t)d.notbefore_days - DAYS_TO_1970) * DAY_S + d.notbefore_seconds;
+	at_s = at_s > s->now_s ? at_s : s->now_s;
+	br_x509_minimal_set_time(&s->x509, (uint32_t)(at_s / DAY_S) + DAYS_TO_1970,
+				 (uint32_t)(at_s % DAY_S));
+	(*inner)->start_cert(inner, (uint32_t)len);
+	(*inner)->append(inner, der, len);
+	(*inner)->end_cert(inner);
+}
+
 static void pin_start_chain(const br_x509_class **class, const char *server_name)
 {
 	struct tls_pin *pin = state_of_class(class)->pin;
@@ -167,11 +186,8 @@ static unsigned pin_end_chain(const br_x509_class **class)
 		return BR_ERR_X509_NOT_TRUSTED;
 	set_anchor(s, 0, &pin->anchor);
 	(*inner)->start_chain(inner, NULL);
-	for (uint32_t i = 0; i < pin->count; i++) {
-		(*inner)->start_cert(inner, (uint32_t)pin->len[i]);
-		(*inner)->append(inner, pin->der[i], pin->len[i]);
-		(*inner)->end_cert(inner);
-	}
+	for (uint32_t i = 0; i < pin->count; i++)
+		check_peer_cert(s, pin->der[i], pin->len[i]);
 	err = (*inner)->end_chain(inner);
 	if (err)
 		pin->authority = (struct slice){ NULL, 0 };
@@ -217,20 +233,22 @@ static void chain_start_cert(const br_x509_class **class, uint32_t length)
 	s->refused = BR_ERR_X509_NOT_TRUSTED;	/* until it is checked */
 	s->shown++;
 	s->chain_too_long |= s->shown > TLS_CHAIN_MAX || length > TLS_CERT_MAX;
-	if (!s->chain_too_long)
-		(*inner_of(class))->start_cert(inner_of(class), length);
+	buf_init(&s->cert, TLS_CERT_MAX + 1);
 }
 
 static void chain_append(const br_x509_class **class, const unsigned char *bytes, size_t n)
 {
 	if (!state_of_class(class)->chain_too_long)
-		(*inner_of(class))->append(inner_of(class), bytes, n);
+		buf_add(&state_of_class(class)->cert, bytes, n);
 }
 
 static void chain_end_cert(const br_x509_class **class)
 {
-	if (!state_of_class(class)->chain_too_long)
-		(*inner_of(class))->end_cert(inner_of(class));
+	struct state *s = state_of_class(class);
+
+	if (!s->chain_too_long)
+		check_peer_cert(s, (const uint8_t *)s->cert.data, s->cert.len);
+	buf_done(&s->cert);
 }
 
 static unsigned chain_end(const br_x509_class **class)
@@ -275,7 +293,6 @@ static void set_checks(struct state *s, const struct tls_config *c)
 		{ 3, 0x55, 0x04, 0x03 }, { 3, 0x55, 0x04, 0x0b }, { 3, 0x55, 0x04, 0x0a },
 		{ 3, 0x55, 0x04, 0x05 },
 	};
-	int64_t now_s = c->now_s > 0 ? c->now_s : 0;
 	br_x509_minimal_context *x = &s->x509;
 
 	for (uint32_t i = 0; i < c->anchor_count; i++)
@@ -283,8 +300,7 @@ static void set_checks(struct state *s, const struct tls_config *c)
 	br_x509_minimal_init(x, &br_sha256_vtable, s->anchors, c->pin ? 1 : c->anchor_count);
 	br_x509_minimal_set_hash(x, br_sha256_ID, &br_sha256_vtable);
 	br_x509_minimal_set_ecdsa(x, &br_ec_p256_m31, br_ecdsa_i31_vrfy_asn1);
-	br_x509_minimal_set_time(x, (uint32_t)(now_s / DAY_S) + DAYS_TO_1970,
-				 (uint32_t)(now_s % DAY_S));
+	s->now_s = c->now_s > 0 ? c->now_s : 0;
 	for (int i = 0; i < NAMES; i++)
 		s->names[i] = (br_name_element){ oids[i], s->texts[i], sizeof(s->texts[i]), 0 };
 	br_x509_minimal_set_name_elements(x, s->names, NAMES);
@@ -371,6 +387,7 @@ void tls_done(struct tls *t)
 
 	if (s->buffer)
 		mem_wipe(s->buffer, s->size);
+	buf_done(&s->cert);
 	mem_wipe(t, sizeof(*t));
 }
 

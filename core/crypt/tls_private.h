@@ -19,6 +19,8 @@ struct state {
 		br_ssl_client_context client;
 		br_ssl_server_context server;
 	} u;
+	int64_t now_s;
+	struct buf cert;		/* the peer's certificate, while it arrives */
 	br_x509_minimal_context x509;
 	br_ec_private_key key;
 	br_x509_certificate chain[TLS_CHAIN_MAX];

@@ -135,10 +135,10 @@ static int take_lock(struct datadir *d, struct errmsg *msg)
 	if (fstat(d->lock, &st) < 0 || st.st_nlink == 0)
 		return errmsg_set(msg, ERR_LOCKED, "%s: the node is just leaving; try again",
 				  d->folder.path);
-	/* The pid is only for people, so no sync. */
+	/* The pid is only for people, so no sync; a node with a full disk starts without it. */
 	n = snprintf(pid, sizeof(pid), "%ld", (long)getpid());
-	if (ftruncate(d->lock, 0) < 0 || pwrite(d->lock, pid, (size_t)n, 0) != n)
-		return folder_error(&d->folder, "lock", msg);
+	if (ftruncate(d->lock, 0) == 0)
+		(void)!pwrite(d->lock, pid, (size_t)n, 0);
 	return 0;
 }
 

@@ -75,7 +75,7 @@ struct tls_config {
 				 * use the anchors */
 	int strangers;		/* a server: accept clients without a certificate. A certificate
 				 * that is shown must still be valid */
-	int64_t now_s;		/* Unix time at which the other end's certificate must be valid */
+	int64_t now_s;		/* Unix time; the other end's certificate must not end before */
 	uint8_t seed[TLS_SEED_LEN];	/* fresh from io/entropy.h for each connection */
 };
 

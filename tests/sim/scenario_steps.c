@@ -143,6 +143,17 @@ static void host_is_restarted(struct scenario *s, char *const *args)
 		host_stop(host);	/* the service manager starts it again */
 }
 
+static void clock_is_off(struct scenario *s, char *const *args)
+{
+	struct host *host = scenario_host(s, args[0]);
+	uint64_t hours = 0;
+
+	if (slice_to_u64(slice_of(args[1]), 1000000, &hours) < 0)
+		errmsg_set(&s->error, 0, "%s is no number of hours", args[1]);
+	if (host)
+		host->wall_ns = (int64_t)hours * 3600000000000 * (*args[2] == 'a' ? 1 : -1);
+}
+
 static void host_is_frozen(struct scenario *s, char *const *args)
 {
 	struct host *host = scenario_host(s, args[0]);
@@ -450,6 +461,7 @@ static const struct {
 	{ "the disk of * works again", disk_works },
 	{ "the disk of * is copied", disk_is_copied },
 	{ "the disk of * is restored from the copy", disk_is_set_back },
+	{ "the clock of * is * hours *", clock_is_off },	/* ahead or behind */
 	{ "the log of * is lost", log_is_lost },
 	{ "the engine of * stops", engine_stops },
 	{ "the engine of * starts", engine_starts },

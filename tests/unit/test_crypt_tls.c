@@ -250,19 +250,27 @@ TEST(a_certificate_without_its_key_is_refused)
 	pair_free(p);
 }
 
-TEST(a_certificate_out_of_its_time_is_refused)
+TEST(an_expired_certificate_is_refused)
 {
 	struct pair *p = pair_new();
-	const int64_t wrong[] = { 0, BEFORE_S, after_s, -1 };
 
-	for (size_t i = 0; i < 4; i++) {
-		check_refused_pair(tls_config_of(&p->own, &p->anchor, wrong[i], 1),
-				   tls_config_of(&p->own, &p->anchor, NOW_S, 2), 0,
-					   "is not valid now");
-		check_refused_pair(tls_config_of(&p->own, &p->anchor, NOW_S, 1),
-				   tls_config_of(&p->own, &p->anchor, wrong[i], 2), 1,
-					   "is not valid now");
-	}
+	check_refused_pair(tls_config_of(&p->own, &p->anchor, after_s, 1),
+			   tls_config_of(&p->own, &p->anchor, NOW_S, 2), 0, "is not valid now");
+	check_refused_pair(tls_config_of(&p->own, &p->anchor, NOW_S, 1),
+			   tls_config_of(&p->own, &p->anchor, after_s, 2), 1, "is not valid now");
+	pair_free(p);
+}
+
+TEST(hosts_whose_clocks_are_behind_connect)
+{
+	struct pair *p = pair_new();
+	struct tls_config c = tls_config_of(&p->own, &p->anchor, -1, 1);
+	struct tls_config s = tls_config_of(&p->own, &p->anchor, BEFORE_S, 2);
+
+	tls_init_client(&p->client.tls, &c, p->client.buffer, TLS_BUFFER_FULL);
+	tls_init_server(&p->server.tls, &s, p->server.buffer, TLS_BUFFER_FULL);
+	talk_pair(p, 7);
+	CHECK(tls_is_open(&p->client.tls) && tls_is_open(&p->server.tls));
 	pair_free(p);
 }
 

@@ -53,6 +53,11 @@ static int certify_node(struct call *c, const struct json *body, const struct no
 	struct buf pem;
 	int err;
 
+	/* The certificate would have expired long ago. */
+	if (!time_is_set(c->turn->clock_ns) && time_is_set(c->turn->wall_ns)) {
+		fail(c, 503, "the manager's clock is not set: see 'swarmbox doctor' there");
+		return -1;
+	}
 	buf_init(&pem, CERTIFICATES_MAX);
 	err = authority_certify(cluster, &what, c->turn->rng, &pem, &msg);
 	if (err < 0) {

@@ -79,6 +79,19 @@ static void begin_run(struct service_pass *sc)
 	txn_put(sc->turn->txn, OBJECT_SERVICE, &changed);
 }
 
+/* Returns the swarm's time of the next run, or 0. That time stays ahead when a wrong clock is set
+ * back, but a schedule means the clock's hours. Whole minutes keep jitter from repeating a run. */
+static int64_t next_by_clock(const struct service_pass *sc, const struct cron *cron, int64_t since)
+{
+	const int64_t minute = 60 * SECOND_NS;
+	int64_t ahead = (sc->turn->ahead_ns + minute / 2) / minute * minute, due;
+
+	if (!time_is_set(since - ahead))
+		ahead = 0;
+	due = cron_next(cron, since - ahead);
+	return due ? due + ahead : 0;
+}
+
 int job_schedule(struct service_pass *sc)
 {
 	const struct service *s = sc->service;
@@ -97,7 +110,7 @@ int job_schedule(struct service_pass *sc)
 		return 1;	/* its end causes the next check */
 	if (is_label_set_to(s, SCHEDULE_MISSED_LABEL, "skip") && since < now - MISSED_NS)
 		since = now - MISSED_NS;
-	due = cron_next(&cron, since);
+	due = next_by_clock(sc, &cron, since);
 	if (due > now)
 		service_pass_wake(sc, due);
 	else if (due && service_pass_room(sc, 1) &&

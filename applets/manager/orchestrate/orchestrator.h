@@ -61,6 +61,7 @@ struct pass {
 	struct rng *rng;
 	struct arena *arena;	/* scratch memory, which the caller resets after the pass */
 	int64_t wall_ns;
+	int64_t ahead_ns;	/* how far that time, the swarm's, is ahead of the leader's clock */
 	struct txn *txn;	/* receives the changes; empty if there is nothing to do */
 	struct effects *fx;	/* for log lines */
 	int64_t next_ns;	/* out: when to run again even if nothing changes; 0 = no need */

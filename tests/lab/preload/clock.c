@@ -1,5 +1,5 @@
 /*
- * Preloaded into the sanitized swarmbox, or linked into the static one: shifts its wall clock by the
+ * Preloaded into the sanitized swarmbox, or linked into the release: shifts its wall clock by the
  * number of seconds in the file $CLOCK_STEP, a native int64_t that may change while it runs. The
  * lab's hosts share one kernel, so a real clock cannot be set for a single one.
  */
