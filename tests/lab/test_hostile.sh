@@ -17,8 +17,8 @@ check "the doctor finds nothing on a good host" sb 1 doctor
 # Host 1's daemon lives in a read-only container that has the host's programs, but no /tmp.
 for i in 1 2; do clock_set $i $((-EPOCHSECONDS)); done
 check "an empty image" eval 'tar -c -T /dev/null | d 1 import - empty'
-check "a daemon with 64 MB and a read-only root" d 1 run -d --name node --privileged --net host --pid host \
-	--read-only --memory 64m --memory-swap 64m -e CLOCK_STEP=/clock -v "$LAB_TMP/clock1:/clock" \
+check "a daemon with 64 MB and a read-only root" d 1 run -d --name node --cap-add NET_ADMIN --net host --pid host \
+	--device /dev/net/tun --read-only --memory 64m --memory-swap 64m -e CLOCK_STEP=/clock -v "$LAB_TMP/clock1:/clock" \
 	$(for f in /usr /bin /sbin /lib /lib64 /etc/alternatives; do echo "-v $f:$f:ro"; done) \
 	-v "$SWARMBOX:/swarmbox:ro" -v /run:/run:rshared -v /var/lib/swarmbox:/var/lib/swarmbox \
 	empty /swarmbox manager --engine unix:///run/docker.sock

@@ -391,7 +391,8 @@ static void run_swarmbox(struct shell *shell, char **words, int count)
 		return;
 	}
 	arena_init(&a);
-	cli.path = arena_printf(&a, "swarmbox %s %s", words[0], command->name);
+	cli.path = arena_printf(&a, "swarmbox %s%s%s", words[0], is_single ? "" : " ",
+				command->name);
 	if (option_parse(command, &a, count - !is_single, words + !is_single, &result,
 			 error) == 0) {
 		cli.options = result.values;
