@@ -23,7 +23,7 @@ import threading
 import time
 
 PATIENCE_S = 10
-PAUSE_S = 0.5           # between two requests of one kind at one host
+PAUSE_S = 1 / float(os.environ.get("SOAK_RATE", 2))     # between two requests of one kind at one host
 SAMPLE_S = 10
 KEYS = 500              # a value must last until its next turn: some minutes
 FAILURES = (OSError, http.client.HTTPException)

@@ -87,8 +87,11 @@ sum() { in_task "$1" sh -c "$2 | md5sum"; }
 check "20 MB arrive intact" is "$(sum 2 'cat /www/large')" sum 1 "wget -q -O - http://$(at 2 secret)/large"
 check "the hidden host still answers" has "^$(in_task 3 hostname)" get 2 "$(at 3 secret)"
 
+devices() { x 2 ip -o link | grep -o '^[0-9]*: sv-[a-z0-9]*'; }
+before=$(devices)
 check "a tunnel process is killed" x 2 sh -c 'kill -9 $(pgrep -f "^swarmbox tunnel")'
 check "and replaced" eventually 10 has "^$(in_task 2 hostname)" get 1 "$(at 2 secret)"
+check "the networks' devices have stayed" is "$before" devices
 check "its interface is removed" x 1 ip link del swarmbox0
 check "and comes back" eventually 15 has "^$(in_task 2 hostname)" get 1 "$(at 2 secret)"
 

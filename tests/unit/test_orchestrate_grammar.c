@@ -149,7 +149,8 @@ static int run_control_loops(struct api_fake *f)
 		struct slice entry;
 		struct txn txn;
 		struct pass pass = { &f->state, &f->rng, &f->arena,
-				     (int64_t)f->state.applied * 30 * SECOND_NS, &txn, &f->fx, 0 };
+				     (int64_t)f->state.applied * 30 * SECOND_NS, .txn = &txn,
+				     .fx = &f->fx };
 
 		orchestrator_init(&control);
 		orchestrator_all(&control, &f->state);

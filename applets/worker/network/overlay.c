@@ -122,8 +122,11 @@ static const struct link *want_vxlan(const struct segment *s)
 	memcpy(name, s->network->bridge_name, sizeof(name));
 	vxlan_interface(name);
 	vxlan = find_link(s->d, name);
-	if (s->network->is_encrypted && !tunnel)
-		return NULL;	/* its firewall rules come first (tunnel/main.c) */
+	/* The tunnel's firewall rules come first (tunnel/main.c). The device and the virtual IPs
+	 * outlast a restart of the tunnel, or connections that begin meanwhile would hang. Without
+	 * the tunnel's address, the device can send nothing. */
+	if (s->network->is_encrypted && !tunnel && !vxlan)
+		return NULL;
 	if (s->network->is_encrypted) {
 		wanted.port = TUNNEL_VXLAN_PORT;
 		wanted.local = netmap_tunnel_address(s->d->nodes.node);
