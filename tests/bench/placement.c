@@ -72,7 +72,7 @@ static void measure_passes(const char *what, const char *goal)
 	arena_init(&a);
 	for (int more = 1; more; arena_reset(&a)) {
 		struct txn txn;
-		struct pass pass = { &state, &rng, &a, NOW_NS, &txn, &fx, 0 };
+		struct pass pass = { &state, &rng, &a, NOW_NS, .txn = &txn, .fx = &fx };
 		double from = cpu_ms(), took;
 
 		txn_init(&txn, NOW_NS);
