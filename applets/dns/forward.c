@@ -8,14 +8,23 @@
 
 static int parse_server(struct slice text, struct forward_server *server)
 {
-	struct slice host = slice_cut(&text, ':');
 	uint64_t port = 53;
 
-	if (ipv4_parse(host, &server->address) < 0 ||
+	*server = (struct forward_server){ .port = (uint16_t)port };
+	server->is_ipv6 = ipv6_parse(text, server->ipv6) == 0;
+	if (server->is_ipv6)
+		return 0;
+	if (ipv4_parse(slice_cut(&text, ':'), &server->address) < 0 ||
 	    (text.data && slice_to_u64(text, UINT16_MAX, &port) < 0))
 		return ERR_INVALID;
 	server->port = (uint16_t)port;
 	return 0;
+}
+
+static int is_same_server(const struct forward_server *a, const struct forward_server *b)
+{
+	return a->address == b->address && a->port == b->port &&
+	       memcmp(a->ipv6, b->ipv6, sizeof(a->ipv6)) == 0;
 }
 
 void forward_read_servers(struct forward *f, struct slice text)
@@ -137,8 +146,8 @@ uint32_t forward_try(struct forward *f, struct forward_question *question,
 	if (question->tries == FORWARD_TRIES || question->is_ending || f->server_count == 0)
 		return 0;
 	/* The first server did not answer: begin later questions with the next one. */
-	if (question->tries == 1 && question->server.address ==
-	    f->servers[f->first % f->server_count].address)
+	if (question->tries == 1 &&
+	    is_same_server(&question->server, &f->servers[f->first % f->server_count]))
 		f->first++;
 	question->server = f->servers[(f->first + (question->tries > 1)) % f->server_count];
 	question->tries++;
@@ -157,8 +166,7 @@ void forward_by_tcp(struct forward_question *question, uint16_t id)
 void forward_answered(struct forward *f, const struct forward_question *question)
 {
 	for (uint32_t i = 0; i < f->server_count; i++)
-		if (f->servers[i].address == question->server.address &&
-		    f->servers[i].port == question->server.port)
+		if (is_same_server(&f->servers[i], &question->server))
 			f->first = i;
 }
 

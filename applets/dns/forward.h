@@ -31,6 +31,7 @@ enum {
 struct forward_server {
 	uint32_t address;
 	uint16_t port;
+	uint8_t is_ipv6, ipv6[16];	/* instead of `address` */
 };
 
 /* A waiting client. */
@@ -68,7 +69,7 @@ struct forward {
 };
 
 /* Reads the servers from the text of a resolv.conf(5). Also accepts "nameserver ADDRESS:PORT".
- * Skips IPv6 addresses. */
+ * Skips link-local addresses with an interface ("fe80::1%eth0"). */
 void forward_read_servers(struct forward *f, struct slice text);
 
 /*

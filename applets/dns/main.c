@@ -1,5 +1,6 @@
 /* `swarmbox dns`: follows the netmap file and listens on this node's address in each network.
  * Answers from the netmap, the cache, or the host's DNS servers. */
+#include <errno.h>
 #include <fcntl.h>
 #include <arpa/inet.h>
 #include <signal.h>
@@ -160,8 +161,8 @@ static int open_dns_socket(struct dns_listener *l, struct loop_watch *w, struct 
 
 	if (w->events)
 		return 0;
-	/* The next process binds the same addresses before this one releases them. */
-	if (app->alone)
+	/* Other workers bind the same addresses, and so does a node's next dns process. */
+	if (app->alone && app->workers == 1)
 		fd = w == &l->tcp ? sock_listen_tcp(l->address, app->port, msg) :
 			sock_bind_udp(l->address, app->port, msg);
 	else
@@ -350,9 +351,36 @@ static void open_dns_metrics(struct dns_app *app)
 	app->metrics = (struct loop_timer){ .call = write_dns_metrics, .context = app };
 }
 
+static void end_dns_worker(struct loop_watch *w, uint32_t events)
+{
+	(void)events;
+	loop_stop(w->context);
+}
+
+/* Starts the other workers, and makes each worker's loop. Only the first worker keeps the pipe's
+ * writing end, so the others end with it. */
+static int fork_dns_workers(struct dns_app *app, struct errmsg *msg)
+{
+	int ends[2], err;
+	pid_t pid = 1;
+
+	if (app->workers > 1 && pipe(ends) < 0)
+		pid = -1;
+	for (uint32_t i = 1; i < app->workers && pid > 0; i++)
+		pid = fork();
+	if (pid < 0)
+		return errmsg_set(msg, ERR_LIMIT, "cannot start a worker: %s", strerror(errno));
+	err = loop_init(&app->loop, msg);
+	if (err < 0 || pid > 0)
+		return err;
+	close(ends[1]);
+	app->first_worker = (struct loop_watch){ .call = end_dns_worker, .context = &app->loop };
+	return loop_watch(&app->loop, &app->first_worker, ends[0], EPOLLIN);
+}
+
 static int start_dns(struct dns_app *app, struct errmsg *msg)
 {
-	int fd, err = loop_init(&app->loop, msg);
+	int fd, err = fork_dns_workers(app, msg);
 
 	if (err < 0)
 		return err;
@@ -392,6 +420,7 @@ static int start_dns(struct dns_app *app, struct errmsg *msg)
 
 struct dns_options {
 	const char *netmap, *listen, *servers;
+	struct option_number workers;
 };
 
 static const struct option options[] = {
@@ -404,6 +433,9 @@ static const struct option options[] = {
 	{ "resolv-conf", 0, OPTION_STRING, "file", "/etc/resolv.conf",
 	  "File with the DNS servers for all other names",
 	  offsetof(struct dns_options, servers), NULL },
+	{ "workers", 0, OPTION_COUNT, NULL, "1",
+	  "Processes that share the address of --listen",
+	  offsetof(struct dns_options, workers), NULL },
 	{ .name = NULL },
 };
 
@@ -421,6 +453,10 @@ static int set_options(struct dns_app *app, const struct dns_options *given, str
 	app->servers_path = given->servers ? given->servers : "/etc/resolv.conf";
 	app->port = DNS_PORT;
 	app->alone = given->listen != NULL;
+	app->workers = given->workers.given ? (uint32_t)given->workers.value : 1;
+	if (!app->workers || given->workers.value > (app->alone ? DNS_WORKERS_MAX : 1))
+		return errmsg_set(msg, ERR_INVALID, "--workers needs --listen, and a number from 1 "
+				  "to %d", DNS_WORKERS_MAX);
 	if (app->alone && ipv4_parse(slice_of(given->listen), &app->listen_address) < 0 &&
 	    sock_parse_address(slice_of(given->listen), &app->listen_address, &app->port) < 0)
 		return errmsg_set(msg, ERR_INVALID, "--listen %s: not an IPv4 address such as "

@@ -1,6 +1,7 @@
 /* main.h - the dns process: connects names, cache and forward with sockets. I/O.
  *
- * One thread with one event loop answers far more questions than some hundred containers ask.
+ * One event loop answers far more questions than some hundred containers ask, so a node has one
+ * worker. With --listen there can be several; the kernel spreads the clients (SO_REUSEPORT).
  * Clients send their questions to the node's gateway address in their network. Each of these
  * addresses has a socket for datagrams and a listener for TCP.
  */
@@ -16,6 +17,7 @@
 
 enum {
 	DNS_PORT = 53,
+	DNS_WORKERS_MAX = 64,
 	DNS_BATCH = 32,			/* datagrams read at once */
 	DNS_QUESTION_MAX = 1024,	/* bytes in a client's message: a name, cookies, padding */
 	DNS_RETRY_MS = 1000,		/* between two attempts to bind an address */
@@ -56,6 +58,8 @@ struct dns_app {
 	uint32_t listen_address;	/* the only address, if `alone` */
 	uint16_t port;
 	int alone;
+	uint32_t workers;		/* processes, each with its own cache and limits */
+	struct loop_watch first_worker;	/* in the other workers: reports its end */
 	int lock_fd;
 	struct loop_watch addresses;	/* reports changes of the host's addresses */
 	struct loop_timer retry;	/* for addresses that could not be bound */

@@ -216,8 +216,8 @@ static const struct rule rules[] = {
 	{ SYS_recvmmsg, 0, 0, 0 }, { SYS_sendmmsg, 0, 0, 0 }, { SYS_getrandom, 0, 0, 0 },
 	{ SYS_accept4, 0, 0, 0 }, { SYS_connect, 0, 0, 0 }, { SYS_setsockopt, 0, 0, 0 },
 	{ SYS_getsockopt, 0, 0, 0 }, { SYS_shutdown, 0, 0, 0 }, { SYS_recvmsg, 0, 0, 0 },
-	/* Only IPv4 sockets: others could reach the engine and the swarm's API. */
-	{ SYS_socket, 0, UINT32_MAX, AF_INET },
+	/* Only IP sockets: others could reach the engine and the swarm's API. */
+	{ SYS_socket, 0, ~(uint32_t)(AF_INET ^ AF_INET6), AF_INET },	/* they differ in one bit */
 	{ SYS_pipe2, 0, 0, 0 }, { SYS_bind, 0, 0, 0 }, { SYS_listen, 0, 0, 0 },
 	{ SYS_clock_gettime, 0, 0, 0 }, { SYS_read, 0, 0, 0 }, { SYS_write, 0, 0, 0 },
 	{ SYS_writev, 0, 0, 0 }, { SYS_openat, 0, 0, 0 }, { SYS_fstat, 0, 0, 0 },

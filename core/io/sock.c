@@ -292,6 +292,18 @@ int sock_connect_udp_dscp(uint32_t address, uint16_t port, uint8_t dscp, struct 
 	return connect_inet(SOCK_DGRAM, address, port, dscp, msg);
 }
 
+int sock_connect_ipv6(const uint8_t address[16], uint16_t port, int is_tcp)
+{
+	struct sockaddr_in6 to = { .sin6_family = AF_INET6, .sin6_port = htons(port) };
+	int type = is_tcp ? SOCK_STREAM : SOCK_DGRAM;
+	int fd = socket(AF_INET6, type | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+
+	if (fd < 0)
+		return socket_code(errno);
+	memcpy(&to.sin6_addr, address, sizeof(to.sin6_addr));
+	return connect_socket(fd, (struct sockaddr *)&to, sizeof(to), NULL);
+}
+
 void sock_want_dscp(int fd)
 {
 	switch_on(fd, IPPROTO_IP, IP_RECVTOS);

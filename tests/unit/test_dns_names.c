@@ -317,13 +317,17 @@ TEST(servers_of_resolv_conf)
 	struct forward f = { 0 };
 
 	forward_read_servers(&f, SLICE("# nameserver 1.1.1.1\nsearch lan\nnameserver  192.0.2.1 \n"
-		"nameserver ::1\noptions x\nnameserver\t192.0.2.2:5353\nnameserver\n"
+		"nameserver fe80::1%lo\noptions x\nnameserver\t192.0.2.2:5353\nnameserver\n"
 		"nameserver 1.2.3.4"));
 	CHECK_INT(f.server_count, 3);
 	CHECK_INT(f.servers[0].address, 0xc0000201);
 	CHECK_INT(f.servers[0].port, 53);
 	CHECK_INT(f.servers[1].port, 5353);
 	CHECK_INT(f.servers[2].address, 0x01020304);
+	forward_read_servers(&f, SLICE("nameserver 2001:db8::35\nnameserver 1.2.3.4"));
+	CHECK_INT(f.server_count, 2);
+	CHECK(f.servers[0].is_ipv6 && f.servers[0].ipv6[15] == 0x35 && f.servers[0].port == 53);
+	CHECK(!f.servers[1].is_ipv6);
 }
 
 TEST(the_same_question_is_asked_once)
@@ -392,7 +396,7 @@ TEST(clients_that_flood_leave_room_for_others)
 TEST(a_silent_server_is_followed_by_the_next)
 {
 	struct sockaddr_in client = { .sin_addr.s_addr = 1 };
-	struct forward f = { .servers = { { 1, 53 }, { 2, 53 } }, .server_count = 2 };
+	struct forward f = { .servers = { { .address = 1 }, { .address = 2 } }, .server_count = 2 };
 	const uint64_t random[2] = { 1, 2 };
 	struct forward_question *question;
 	struct dns_query q;
