@@ -126,6 +126,9 @@ void link_set_master(struct buf *out, int index, int bridge)
 void link_add_vxlan(struct buf *out, const struct vxlan *vxlan)
 {
 	uint16_t port = htobe16(vxlan->port);
+	/* The source port is a hash of the inner connection. 64 ports spread the load over paths
+	 * and cores; with all ports, each connection would cost two more conntrack entries. */
+	struct ifla_vxlan_port_range sources = { htobe16(61000), htobe16(61064) };
 	size_t begin = begin_link(out, RTM_NEWLINK, NLM_F_CREATE | NLM_F_EXCL, turned_on(0));
 	size_t info, data;
 
@@ -139,6 +142,7 @@ void link_add_vxlan(struct buf *out, const struct vxlan *vxlan)
 	netlink_put_be32(out, IFLA_VXLAN_LOCAL, vxlan->local);
 	netlink_put_u8(out, IFLA_VXLAN_LEARNING, 0);
 	netlink_put(out, IFLA_VXLAN_PORT, &port, sizeof(port));
+	netlink_put(out, IFLA_VXLAN_PORT_RANGE, &sources, sizeof(sources));
 	netlink_close(out, data);
 	netlink_close(out, info);
 	netlink_end(out, begin);

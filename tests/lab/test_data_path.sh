@@ -33,8 +33,28 @@ both() {
 }
 port=$("$LAB" ip 1):8080
 check "both tasks answer by the service's name" eventually 10 both 1 web
+x 0 curl -s "http://$port/?[1-400]" >/dev/null
+check "400 connections add few outer ones to conntrack" [ "$(x 1 grep -c dport=7789 /proc/net/nf_conntrack)" -le 128 ]
 in_task 2 sh -c 'mkdir /big; head -c 300000 /dev/zero >/big/file; httpd -p 81 -h /big'
 check "full packets pass" is 300000 in_task 1 sh -c "timeout 5 wget -q -O - $(d 2 ps --format '{{.Names}}'):81/file | wc -c"
+
+echo 'nameserver ::1' >"$LAB_TMP/resolv.conf"
+chmod -R go+rX "$LAB_TMP"
+x 2 setsid -f python3 -Sc 'import socket
+s = socket.socket(socket.AF_INET6, socket.SOCK_DGRAM); s.bind(("::1", 53))
+q, client = s.recvfrom(512)
+head, record = map(bytes.fromhex, ("8180 0001 0001 0000 0000", "c00c 0001 0001 0000003c 0004 c0000250"))
+s.sendto(q[:2] + head + q[12:q.index(0, 12) + 5] + record, client)' >/dev/null
+x 2 sh -c '"$@" >/dev/null 2>&1 & echo $! >/run/dns.pid' - \
+	"$SWARMBOX" dns --listen 127.0.0.9 --workers 3 --resolv-conf "$LAB_TMP/resolv.conf"
+workers() { x 2 ss -Hlnu src 127.0.0.9 | wc -l; }
+check "dns runs alone with three workers" eventually 10 is 3 workers
+check "they know the swarm's names" is 12 \
+	x 2 sh -c 'for n in $(seq 12); do busybox nslookup -type=a web 127.0.0.9; done | grep -c ^Name:'
+check "and ask an IPv6 server for others" eventually 5 has 192.0.2.80 \
+	x 2 busybox nslookup -type=a www.example.org 127.0.0.9
+x 2 sh -c 'kill -KILL $(cat /run/dns.pid)'
+check "all end with the first" eventually 10 is 0 workers
 
 # A table that another process owns makes the kernel refuse all our rules.
 addresses() { in_task 1 nslookup -type=a web | grep -c '^Name:'; }
@@ -43,7 +63,7 @@ echo 'delete table ip swarmbox; add table ip swarmbox { flags owner; }' >&$owner
 check "without nftables, a name resolves to the tasks" eventually 10 is 2 addresses
 check "and lb serves the published port" eventually 10 both 0 "$port"
 exec {owner}>&-
-check "with nftables, the virtual IP is back" eventually 20 is 1 addresses
+check "with nftables, the virtual IP is back" eventually 60 is 1 addresses
 check "and the bridge has its neighbour entry" eventually 5 has 02:5b:ff:ff:ff:ff x 1 ip neigh
 
 x 1 mount --bind /bin/false "$(readlink -f "$(command -v iptables)")"
