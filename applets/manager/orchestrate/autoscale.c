@@ -167,10 +167,16 @@ void autoscaler_done(struct autoscaler *a)
 	free_scaled_services(&a->services);
 }
 
+static int has_scale_label(const struct service *s)
+{
+	return s && labels_get(&s->spec.labels, AUTOSCALE_LABEL);
+}
+
 void autoscaler_note(struct autoscaler *a, const struct change *change)
 {
 	if (change->kind == OBJECT_SERVICE)
-		a->services_changed = 1;
+		a->services_changed |= has_scale_label(change->old) ||
+				       has_scale_label(change->object);
 	else if (change->kind == OBJECT_TASK && change->action == CHANGE_REMOVE)
 		mem_free(map_remove(&a->tasks, slice_of(change->id)));
 }
