@@ -3,9 +3,10 @@
 Throughput of TCP between containers: a plain network beside routes between the engines' own bridges,
 and an encrypted network beside the plain network.
 
-CPU time of the whole machine for a request that enters at host 1 and reaches nginx on host 2: the
-routing mesh beside haproxy and nginx as TCP proxies. The kernel's work belongs to no process, so a
-way's cost is what it adds to a request that goes straight to host 2."""
+CPU time of the whole machine for a request to nginx in a task on host 2: the routing mesh beside haproxy
+and nginx as TCP proxies to the task's address. The request enters at the task's node, or at host 1. The
+kernel's work belongs to no process, so a way's cost is what it adds to a request that is routed straight
+to the task. Through host 1, that includes the overlay, for the proxies too."""
 import json
 import os
 import re
@@ -16,12 +17,13 @@ import time
 from table import middle, row
 
 LAB, SWARMBOX, ROUNDS = sys.argv[1], sys.argv[2], int(sys.argv[3])
-SECONDS = 2
+SECONDS = 1
+CREATE = "service", "create", "--quiet", "--no-resolve-image", "--name"
 NGINX = "pid /run/nginx.pid; error_log /dev/null; master_process off; events {} %s"
 SERVER = NGINX % "http { access_log off; keepalive_requests 1000000; server { listen 81; return 200 ok; } }"
 STREAM = "load_module /usr/lib/nginx/modules/ngx_stream_module.so; " + \
-    NGINX % "stream { server { listen 8082; proxy_pass %s:8080; } }"
-HAPROXY = "global\n nbthread 1\n maxconn 400\nlisten web\n bind :8081\n server web %s:8080\n"
+    NGINX % "stream { server { listen 8082; proxy_pass %s:81; } }"
+HAPROXY = "global\n nbthread 1\n maxconn 400\nlisten web\n bind :8081\n server web %s:81\n"
 
 RECEIVE = """
 import socket, time
@@ -94,26 +96,30 @@ def busy_seconds():
     return up * os.cpu_count() - idle
 
 
-def request_us(host, port, options):
-    url = "http://%s:%d/" % (lab("ip", str(host)), port)
+def request_us(address, port, options):
+    url = "http://%s:%d/" % (address, port)
     before = busy_seconds()
     out = lab("x", "0", "wrk", "-t", "1", "-c", "32", "-d", str(SECONDS), *options, url)
     return (busy_seconds() - before) * 1e6 / int(re.search(r"(\d+) requests in", out)[1])
 
 
 def measure_mesh():
-    swarmbox(1, "service", "create", "--name", "site", "-p", "8080:81", "--constraint", "node.hostname==h2",
-             "lab/box")
+    swarmbox(1, *CREATE, "site", "-p", "8080:81", "--constraint", "node.hostname==h2", "lab/box")
     serve(2, "nsenter -t %s -n nginx -c" % container(2)[0], SERVER)
-    serve(1, "haproxy -q -D -f", HAPROXY % lab("ip", "2"))
-    serve(1, "nginx -c", STREAM % lab("ip", "2"))
-    ways = {"straight": (2, 8080), "mesh": (1, 8080), "haproxy": (1, 8081), "nginx": (1, 8082)}
-    for kind, options, goal in (("new connection", ["-H", "Connection: close"], "1/4"), ("keep-alive", [], "1/8")):
-        rounds = [{way: request_us(*at, options) for way, at in ways.items()} for _ in range(ROUNDS)]
-        added = {way: middle([r[way] - r["straight"] for r in rounds]) for way in ways}
-        for peer in ("haproxy", "nginx"):
-            row("mesh adds, %s (CPU us)" % kind, added["mesh"], added[peer], "goal %s of haproxy" % goal,
-                "%.1f", peer)
+    task = container(2)[1]["0-ingress"]
+    lab("x", "0", "ip", "route", "add", task, "via", lab("ip", "2"))
+    lab("x", "2", "iptables", "-I", "DOCKER-USER", "-d", task, "-j", "ACCEPT")
+    for host, where in ((2, "task's node"), (1, "other node")):
+        serve(host, "haproxy -q -D -f", HAPROXY % task)
+        serve(host, "nginx -c", STREAM % task)
+        at = lab("ip", str(host))
+        ways = {"straight": (task, 81), "mesh": (at, 8080), "haproxy": (at, 8081), "nginx": (at, 8082)}
+        for kind, options, goal in (("connection", ["-H", "Connection: close"], "1/4"), ("keep-alive", [], "1/8")):
+            rounds = [{way: request_us(*to, options) for way, to in ways.items()} for _ in range(ROUNDS)]
+            added = {way: middle([r[way] - r["straight"] for r in rounds]) for way in ways}
+            for peer in ("haproxy", "nginx"):
+                row("%s, %s (CPU us)" % (where, kind), added["mesh"], added[peer],
+                    "goal %s of haproxy" % goal, "%.1f", peer)
 
 
 def main():
@@ -122,7 +128,7 @@ def main():
     swarmbox(2, "join", "--token", swarmbox(1, "swarm", "join-token", "-q", "worker"), at)
     swarmbox(1, "network", "create", "-d", "overlay", "plain")
     swarmbox(1, "network", "create", "-d", "overlay", "--opt", "encrypted", "secret")
-    swarmbox(1, "service", "create", "--name", "web", "--mode", "global", "--network", "plain",
+    swarmbox(1, *CREATE, "web", "--mode", "global", "--network", "plain",
              "--network", "secret", "lab/box")
     add_routed_network()
     ends = container(1), container(2)
