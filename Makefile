@@ -86,18 +86,22 @@ $(BUILD)/obj/release/applets/box/start.o: speed := -fno-lto
 # Files that every write uses are compiled for speed.
 fast := core/base/% core/http/% core/raft/% core/crypt/chacha
 $(foreach f,release host,$(patsubst %,$(BUILD)/obj/$f/%.o,$(fast))): speed := -O2
+# Tests know their lines, which is a fifth faster to compile. DEBUG=-g adds variables, for a debugger.
+DEBUG ?= -g1
 cc_asan = $(HOSTCC)
 # With sanitizers gcc's flow warnings are guesses; the other flavours keep them.
-flags_asan := $(BASE) $(WARN) -Wno-maybe-uninitialized -Og -g -fno-omit-frame-pointer $(SAN)
+flags_asan := $(BASE) $(WARN) -Wno-maybe-uninitialized -Og $(DEBUG) -fno-omit-frame-pointer $(SAN)
 # Tests run only once: optimising them would cost more time than it saves.
-$(BUILD)/obj/asan/tests/%.o: speed := -O0
+$(BUILD)/obj/asan/tests/%.o: speed := -O0 --param asan-instrumentation-with-call-threshold=0
+$(BUILD)/obj/asan/tests/unit/test_io_splice.o: speed := -O1	# except this: it compares many MB
 cc_cov = $(HOSTCC)
 flags_cov := $(BASE) $(WARN) -O0 -g --coverage -fprofile-update=atomic
 cc_host = $(HOSTCC)
-flags_host := $(BASE) $(WARN) -O1 -g
+flags_host := $(BASE) $(WARN) -O1 $(DEBUG)
 cc_fuzz = $(FUZZCC)
 # A fixed number of RUNS takes less time than optimising.
-flags_fuzz := $(BASE) -w $(if $(RUNS),-O0,-O1) -g -fno-omit-frame-pointer $(SAN) -fsanitize=fuzzer-no-link
+flags_fuzz := $(BASE) -w $(if $(RUNS),-O0,-O1) $(DEBUG) -fno-omit-frame-pointer $(SAN) \
+	-fsanitize=fuzzer-no-link
 # The tests spend most of their time in these files, and fuzzers learn nothing from their branches.
 hot := $(addprefix core/base/,arena buf map mem rng) core/crypt/chacha
 $(patsubst %,$(BUILD)/obj/asan/%.o,$(hot) core/base/slice core/codec/json%): speed := -O2
@@ -299,7 +303,7 @@ purity: purity-bin
 size: $(BUILD)/swarmbox
 	$Qtools/size $< $<.debug
 
-# tools/check runs the stages, two at a time, and adds their numbers up.
+# tools/check runs the stages side by side, and adds their numbers up.
 check:
 	$Q+MAKE='$(MAKE)' BUILD='$(BUILD)' DEPS='$(DEPS)' tools/check
 check-slow:

@@ -74,11 +74,11 @@ check "none of $(wc -l <<<"$acked") acknowledged ones is lost" is 0 lost
 
 # The log is compacted: a snapshot is taken (after 8 to 10 MiB, by the manager's Raft id), and what it
 # holds is there after the next kill.
-check "12,000 updates" x 1 python3 "$(dirname "$0")/updates.py" 12000
+check "3,000 updates" x 1 python3 "$(dirname "$0")/updates.py" 3000
 check "a snapshot was saved" has '^snapshot-' x 1 ls /var/lib/swarmbox/raft
 check "the daemon is killed once more" sb_kill 1
 check "and started" sb 1 manager --foreground=false
 last() { sb 1 service inspect busy | grep -m 1 '"n":'; }
-check "the last update is there" has '"12000"' last
+check "the last update is there" has '"3000"' last
 check "still the same three containers" is "$before" started
 lab_end

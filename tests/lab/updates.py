@@ -29,7 +29,7 @@ def main():
     made = call(conn, "POST", "/services/create", spec)["ID"]
     for n in range(1, int(sys.argv[1]) + 1):
         version = call(conn, "GET", "/services/" + made)["Version"]["Index"]
-        spec["Labels"] = {"n": str(n), "fill": "x" * 1000}
+        spec["Labels"] = {"n": str(n), "fill": "x" * 4000}
         call(conn, "POST", "/services/%s/update?version=%d" % (made, version), spec)
 
 
