@@ -600,6 +600,9 @@ static void end_daemon(struct daemon *d)
 	renewal_done(d);
 	backup_done(d);
 	netlink_watch_stop(&d->links_watch);
+	if (d->rules_fd > 0)
+		close(d->rules_fd);
+	d->rules_fd = 0;
 	connections_done(&d->connections);
 	probe_stop(&d->probe);
 	if (d->addresses.events)

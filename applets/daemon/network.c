@@ -130,8 +130,11 @@ void network_tell(struct daemon *d, const struct effect_network *x)
 {
 	struct event ev = { .kind = EVENT_NETWORK_DONE, .network_done.family = x->family };
 	struct errmsg msg = { { 0 } };
+	int err = x->family == NETLINK_RULES ?
+		netlink_send_kept(&d->rules_fd, NETLINK_RULES, x->messages, &msg) :
+		netlink_send((enum netlink_family)x->family, x->messages, &msg);
 
-	if (netlink_send((enum netlink_family)x->family, x->messages, &msg) < 0)
+	if (err < 0)
 		ev.network_done.why = slice_of(msg.text);
 	daemon_deliver(d, WORKER, &ev);
 }

@@ -177,6 +177,7 @@ struct daemon {
 	struct loop_timer turn_timer;	/* set when an iteration has more to do than it may */
 	struct helper_process lb, acme, dns, tunnel;
 	struct netlink_watch links_watch;
+	int rules_fd;			/* of netlink_send_kept */
 	struct connections connections;
 	struct probe probe;
 	struct loop_child firewall;	/* changes it */

@@ -123,32 +123,50 @@ static const int protocols[] = {
 	[NETLINK_TUNNELS] = NETLINK_GENERIC,
 };
 
-int netlink_request(enum netlink_family family, struct slice messages, struct errmsg *msg)
+static int write_messages(int fd, struct slice messages, struct errmsg *msg)
 {
-	int fd = open_socket(protocols[family], 0, msg);
-	int size = (int)messages.len + SEND_SPARE, err;
+	int size = (int)messages.len + SEND_SPARE;
 
-	if (fd < 0)
-		return fd;
 	/* Without the privilege this fails, but then the kernel also refuses the messages, with a
 	 * reason. */
 	(void)setsockopt(fd, SOL_SOCKET, SO_SNDBUFFORCE, &size, sizeof(size));
 	if (sendto(fd, messages.data, messages.len, 0, (const struct sockaddr *)&kernel,
 		   sizeof(kernel)) >= 0)
+		return 0;
+	return errmsg_set(msg, error_code(errno), "netlink: %s", strerror(errno));
+}
+
+int netlink_request(enum netlink_family family, struct slice messages, struct errmsg *msg)
+{
+	int fd = open_socket(protocols[family], 0, msg), err;
+
+	if (fd < 0)
 		return fd;
-	err = errmsg_set(msg, error_code(errno), "netlink: %s", strerror(errno));
-	close(fd);
-	return err;
+	err = write_messages(fd, messages, msg);
+	if (err < 0)
+		close(fd);
+	return err < 0 ? err : fd;
+}
+
+int netlink_send_kept(int *fd, enum netlink_family family, struct slice messages,
+		      struct errmsg *msg)
+{
+	int err;
+
+	if (*fd <= 0)
+		*fd = open_socket(protocols[family], 0, msg);
+	if (*fd < 0)
+		return *fd;
+	err = write_messages(*fd, messages, msg);
+	return err < 0 ? err : read_answers(*fd, msg);
 }
 
 int netlink_send(enum netlink_family family, struct slice messages, struct errmsg *msg)
 {
-	int fd = netlink_request(family, messages, msg), err;
+	int fd = 0, err = netlink_send_kept(&fd, family, messages, msg);
 
-	if (fd < 0)
-		return fd;
-	err = read_answers(fd, msg);
-	close(fd);
+	if (fd >= 0)
+		close(fd);
 	return err;
 }
 

@@ -16,7 +16,11 @@ enum { NETLINK_RECEIVE_MAX = 32 * 1024 };	/* the largest datagram of a kernel's 
  * ERR_NOT_FOUND, ERR_IO; msg describes the first error.
  */
 int netlink_send(enum netlink_family family, struct slice messages, struct errmsg *msg);
-/* The same for a buffer. Then wipes and frees its memory, since messages may contain a key. */
+/* The same on a socket that the caller keeps, and closes in the end; it is opened if *fd <= 0.
+ * Closing a socket of NETLINK_RULES waits until the kernel has freed replaced rules: 15 ms. */
+int netlink_send_kept(int *fd, enum netlink_family family, struct slice messages,
+		      struct errmsg *msg);
+/* netlink_send for a buffer. Then wipes and frees its memory: messages may contain a key. */
 int netlink_send_buf(enum netlink_family family, struct buf *messages, struct errmsg *msg);
 /* Sends one request, and appends the first answer to `answer`. Same errors. */
 int netlink_ask(enum netlink_family family, struct slice request, struct buf *answer,

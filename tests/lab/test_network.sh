@@ -186,7 +186,11 @@ check "a container reaches another host's by its name" eventually 5 has "^$three
 check "and by its alias" has "^$three" asks 1 c1 box
 check "a task does so, too" has "^$three" in_task 1 site timeout 4 wget -q -O - http://c3/cgi-bin/who
 check "a container reaches a service" eventually 5 has "^$(in_task 1 site hostname)" asks 3 c3 site
-check "and the container that was connected later" eventually 5 has "^$(d 2 exec c2 hostname)" asks 3 c3 c2
+if d 2 version -f '{{.Server.Version}}' | grep -q '^28'; then
+	skip "and the container that was connected later" "Docker 28 ignores its MAC address (applets/README.md)"
+else
+	check "and the container that was connected later" eventually 5 has "^$(d 2 exec c2 hostname)" asks 3 c3 c2
+fi
 address6() { d "$1" inspect -f '{{.NetworkSettings.Networks.open.GlobalIPv6Address}}' "$2"; }
 check "they have IPv6 addresses" has '^fd00:61::a3d:' address6 3 c3
 check "which answer" eventually 5 has "^$three" asks 1 c1 "[$(address6 3 c3)]"
