@@ -52,7 +52,7 @@ void start_relocate(void)
 	add_base(base, (const uintptr_t *)table, size / sizeof(uintptr_t));
 }
 
-#if defined(__x86_64__)
+#if defined(__x86_64__) || defined(__i386__)
 __asm__(".text\n.globl start_packed\nstart_packed:\n\tcall start_relocate\n\tjmp _start\n");
 #elif defined(__aarch64__)
 __asm__(".text\n.globl start_packed\nstart_packed:\n\tbl start_relocate\n\tb _start\n");

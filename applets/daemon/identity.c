@@ -312,9 +312,9 @@ int identity_parse(struct identity *t, struct slice text)
 	struct slice parts[4];
 
 	for (int i = 0; i < 4; i++) {
-		uint64_t n = text.len < 4 ? UINT64_MAX : bytes_get(text.data, 4);
+		size_t n = text.len < 4 ? 0 : bytes_get_u32(text.data);
 
-		if (n > text.len - 4)
+		if (text.len < 4 || n > text.len - 4)
 			return ERR_CORRUPT;
 		parts[i] = (struct slice){ text.data + 4, n };
 		text.data += 4 + n;

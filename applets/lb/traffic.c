@@ -23,17 +23,17 @@ struct screen {
 	int process;		/* number of the lb that the present line is from */
 };
 
-static unsigned long traffic_number(const struct json *node)
+static uint64_t traffic_number(const struct json *node)
 {
 	uint64_t n = 0;
 
 	(void)json_to_u64(node, &n);	/* or 0 */
-	return (unsigned long)n;
+	return n;
 }
 
 static const char *traffic_cell(struct screen *s, uint64_t n)
 {
-	return arena_printf(&s->arena, "%llu", (unsigned long long)n);
+	return arena_printf(&s->arena, "%ju", n);
 }
 
 /* Returns how much a counter of a route, or of one of its backends, has grown. */
@@ -87,12 +87,12 @@ static void add_totals_line(struct screen *s, const struct json *totals)
 	const char *before = "; errors:";
 
 	s->process++;
-	buf_printf(&s->text, "connections: %lu open, %lu accepted; retries: %lu",
+	buf_printf(&s->text, "connections: %ju open, %ju accepted; retries: %ju",
 		   traffic_number(json_get(totals, "connections")),
 		   traffic_number(json_get(totals, "accepted")),
 		   traffic_number(json_get(totals, "retries")));
 	for (const struct json *e = json_first(json_get(totals, "errors")); e; e = json_next(e)) {
-		buf_printf(&s->text, "%s %lu %.*s", before, traffic_number(e),
+		buf_printf(&s->text, "%s %ju %.*s", before, traffic_number(e),
 			   SLICE_SHOWN(json_key(e)));
 		before = ",";
 	}

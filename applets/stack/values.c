@@ -322,12 +322,13 @@ static int put_member(struct loader *l, const struct yaml *child, struct map *m)
 
 static int put_line(struct loader *l, const struct yaml *item, struct map *m)
 {
-	struct slice rest;
+	struct slice rest, key;
 
 	if (item->type != YAML_SCALAR || yaml_is_null(item))
 		return load_fail(l, item, "must be a list of texts key=value, or a mapping");
 	rest = item->text;
-	return put_pair(l, item, slice_cut(&rest, '='), rest, m);
+	key = slice_cut(&rest, '=');
+	return put_pair(l, item, key, rest, m);
 }
 
 int value_pairs(struct loader *l, const struct yaml *value, struct map *m)

@@ -231,7 +231,7 @@ static void send_waiting(struct tunnel *t, struct tunnel_peer *p, uint64_t now_m
 	if (!rest.len && p->current.is_ours)
 		send_keepalive(t, p, now_ms);
 	while (rest.len) {
-		size_t n = bytes_get(rest.data, 2);
+		size_t n = (size_t)bytes_get(rest.data, 2);
 
 		send_packet(t, p, (struct slice){ rest.data + 2, n }, now_ms);
 		rest = (struct slice){ rest.data + 2 + n, rest.len - 2 - n };

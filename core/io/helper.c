@@ -35,6 +35,12 @@
 #define FILTER_ARCH AUDIT_ARCH_X86_64
 #elif defined(__aarch64__)
 #define FILTER_ARCH AUDIT_ARCH_AARCH64
+#elif defined(__ARMEL__)
+#define FILTER_ARCH AUDIT_ARCH_ARM
+#elif defined(__i386__)
+#define FILTER_ARCH AUDIT_ARCH_I386
+#elif defined(__riscv) && __riscv_xlen == 64
+#define FILTER_ARCH AUDIT_ARCH_RISCV64
 #else
 #define FILTER_ARCH 0	/* no filter on other machines */
 #endif
@@ -204,9 +210,10 @@ static void drop_capabilities(void)
 
 /* Allows a system call if its argument `arg`, under mask, equals value. */
 struct rule {
-	int call;
-	int arg;
-	uint32_t mask, value;
+	uint16_t call;
+	uint8_t arg;
+	int8_t mask;	/* the sign fills the upper 24 bits */
+	uint8_t value;
 };
 
 /* The most frequent calls come first: kernels before 5.11 search this list at every call. */
@@ -217,20 +224,33 @@ static const struct rule rules[] = {
 	{ SYS_accept4, 0, 0, 0 }, { SYS_connect, 0, 0, 0 }, { SYS_setsockopt, 0, 0, 0 },
 	{ SYS_getsockopt, 0, 0, 0 }, { SYS_shutdown, 0, 0, 0 }, { SYS_recvmsg, 0, 0, 0 },
 	/* Only IP sockets: others could reach the engine and the swarm's API. */
-	{ SYS_socket, 0, ~(uint32_t)(AF_INET ^ AF_INET6), AF_INET },	/* they differ in one bit */
+	{ SYS_socket, 0, ~(AF_INET ^ AF_INET6), AF_INET },	/* they differ in one bit */
 	{ SYS_pipe2, 0, 0, 0 }, { SYS_bind, 0, 0, 0 }, { SYS_listen, 0, 0, 0 },
-	{ SYS_clock_gettime, 0, 0, 0 }, { SYS_read, 0, 0, 0 }, { SYS_write, 0, 0, 0 },
+	{ SYS_read, 0, 0, 0 }, { SYS_write, 0, 0, 0 },
 	{ SYS_writev, 0, 0, 0 }, { SYS_openat, 0, 0, 0 }, { SYS_fstat, 0, 0, 0 },
 	{ SYS_pread64, 0, 0, 0 }, { SYS_pwrite64, 0, 0, 0 }, { SYS_fcntl, 0, 0, 0 },
 	{ SYS_sendmsg, 0, 0, 0 }, { SYS_getsockname, 0, 0, 0 }, { SYS_getpeername, 0, 0, 0 },
 	{ SYS_ppoll, 0, 0, 0 }, { SYS_geteuid, 0, 0, 0 },
-	{ SYS_fchmod, 0, 0, 0 }, { SYS_unlinkat, 0, 0, 0 }, { SYS_renameat, 0, 0, 0 },
+	{ SYS_fchmod, 0, 0, 0 }, { SYS_unlinkat, 0, 0, 0 },
 	{ SYS_brk, 0, 0, 0 }, { SYS_munmap, 0, 0, 0 }, { SYS_mremap, 0, 0, 0 },
 	{ SYS_madvise, 0, 0, 0 },
 	/* No executable memory. */
-	{ SYS_mmap, 2, PROT_EXEC, 0 }, { SYS_mprotect, 2, PROT_EXEC, 0 },
+	{ SYS_mprotect, 2, PROT_EXEC, 0 },
 	{ SYS_rt_sigprocmask, 0, 0, 0 }, { SYS_rt_sigreturn, 0, 0, 0 },
 	{ SYS_restart_syscall, 0, 0, 0 }, { SYS_exit_group, 0, 0, 0 },
+#ifdef SYS_mmap2	/* 32 bits: other calls have the wide offsets, times and ids */
+	{ SYS_mmap2, 2, PROT_EXEC, 0 }, { SYS_clock_gettime64, 0, 0, 0 },
+	{ SYS_clock_gettime32, 0, 0, 0 }, { SYS_recvmmsg_time64, 0, 0, 0 }, { SYS_statx, 0, 0, 0 },
+	{ SYS_fstat64, 0, 0, 0 }, { SYS_fcntl64, 0, 0, 0 }, { SYS_geteuid32, 0, 0, 0 },
+	{ SYS_sigreturn, 0, 0, 0 },
+#else
+	{ SYS_mmap, 2, PROT_EXEC, 0 }, { SYS_clock_gettime, 0, 0, 0 },
+#endif
+#ifdef SYS_renameat
+	{ SYS_renameat, 0, 0, 0 },
+#else
+	{ SYS_renameat2, 0, 0, 0 },
+#endif
 #ifdef SYS_open
 	{ SYS_epoll_wait, 0, 0, 0 }, { SYS_open, 0, 0, 0 }, { SYS_rename, 0, 0, 0 },
 	{ SYS_unlink, 0, 0, 0 }, { SYS_poll, 0, 0, 0 },
@@ -258,9 +278,9 @@ static void filter_system_calls(void)
 	for (const struct rule *r = rules; r < rules + RULES; r++) {
 		*at++ = JUMP((uint32_t)r->call, 0, r->mask ? 5 : 1);
 		if (r->mask) {
-			/* Both architectures are little-endian: the lower half comes first. */
+			/* These architectures are little-endian: the lower half comes first. */
 			*at++ = LOAD(offsetof(struct seccomp_data, args) + 8 * (size_t)r->arg);
-			*at++ = STATEMENT(BPF_ALU | BPF_AND | BPF_K, r->mask);
+			*at++ = STATEMENT(BPF_ALU | BPF_AND | BPF_K, (uint32_t)r->mask);
 			*at++ = JUMP(r->value, 1, 0);
 			*at++ = REFUSE;
 		}

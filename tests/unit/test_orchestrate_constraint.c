@@ -115,3 +115,12 @@ TEST(platforms)
 	p.platforms.count = 0;
 	CHECK(platforms_match(&p, a_node()) && platforms_match(NULL, a_node()));
 }
+
+TEST(an_image_for_386_fits_an_i686_node)
+{
+	struct platform image = { "386", "linux" };
+	struct placement placement = { .platforms = { &image, 1 } };
+	struct node n = { .description.platform = { "i686", "linux" } };
+
+	CHECK(platforms_match(&placement, &n) && !platforms_match(&placement, a_node()));
+}

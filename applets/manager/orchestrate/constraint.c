@@ -80,6 +80,8 @@ static const char *arch_name(const char *name)
 
 	if (slice_is_nocase(s, "x86_64"))
 		return "amd64";
+	if (slice_is_nocase(s, "i686"))
+		return "386";
 	return slice_is_nocase(s, "aarch64") ? "arm64" : name ? name : "";
 }
 
