@@ -53,7 +53,7 @@ MAIN := applets/box/main.c
 # Files that may use the kernel. All others are pure; tools/purity checks it.
 EDGE := core/io/% core/disk/% core/cluster/% $(addprefix applets/box/,main.c applets.c start.c) \
 	applets/daemon/% applets/backup/% applets/cli/terminal% applets/lb/main% applets/dns/main% \
-	applets/machine/edge/% applets/tunnel/main% applets/web/main%
+	applets/stack/main% applets/machine/edge/% applets/tunnel/main% applets/web/main%
 PURE := applets/backup/format.c applets/daemon/local_node.c $(filter-out $(EDGE),$(CORE) $(APPLETS))
 FUZZERS := $(patsubst tests/fuzz/%.c,%,$(sort $(wildcard tests/fuzz/fuzz_*.c)))
 SIM := $(sort $(wildcard tests/sim/*.c))
@@ -114,11 +114,11 @@ parts_host := core/% applets/box/% applets/cli/% applets/manager/% applets/netwo
 	applets/upgrade/% applets/web/% $(addprefix applets/daemon/,local_node.c recover.c storage.c)
 parts_fuzz := $(addprefix core/,base/% codec/% crypt/% docker/% http/% model/% net/% raft/% \
 	disk/folder.c disk/sealed.c io/clock.c io/entropy.c io/file.c io/loop.c) \
-	applets/manager/% applets/spec/% applets/stack/% applets/worker/% \
-	$(filter applets/lb/%,$(PURE)) applets/cli/option.c \
+	applets/manager/% applets/spec/% applets/worker/% \
+	$(filter applets/stack/% applets/lb/%,$(PURE)) applets/cli/option.c applets/cli/tree.c \
 	$(addprefix applets/,backup/read.c box/version.c cli/cli.c cli/format.c cli/rows.c cli/words.c \
 	daemon/identity.c daemon/node_file.c dns/names.c tunnel/tunnel.c web/files.c web/gate.c) \
-	$(addprefix applets/machine/,call.c driver.c drivers/% machine.c seed.c sigv4.c ssh.c tree.c \
+	$(addprefix applets/machine/,call.c driver.c drivers/% machine.c seed.c sigv4.c ssh.c \
 	script.c world.c)
 
 # What a few files get from here.

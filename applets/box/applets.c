@@ -16,6 +16,7 @@
 #include "applets/node/node.h"
 #include "applets/secret/secret.h"
 #include "applets/service/service.h"
+#include "applets/stack/import.h"
 #include "applets/stack/stack.h"
 #include "applets/swarm/swarm.h"
 #include "applets/tunnel/main.h"
@@ -68,6 +69,8 @@ const struct applet applets[] = {
 	{ "doctor", "Say what this host lacks, and what to do", doctor_main, doctor_commands },
 	{ "events", "Print what happens in the swarm", NULL, events_commands },
 	{ "health", "Say what is wrong now", health_main, health_commands },
+	{ "import-swarm", "Write stack files and a plan from Docker's swarm mode", import_main,
+	  import_commands },
 	{ "info", "Show this node's role, engine and swarm", NULL, swarm_info_commands },
 	{ "init", "Create a swarm with this node as its manager", init_main, init_commands },
 	{ "join", "Join a swarm as a worker or a manager", join_main, join_commands },

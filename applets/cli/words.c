@@ -178,3 +178,22 @@ void words_put_pairs(struct json_writer *w, const char *key, const struct string
 	}
 	json_close_object(w);
 }
+
+const char *words_quote(struct arena *a, const char *text)
+{
+	struct buf out;
+	const char *result;
+
+	buf_init(&out, 4 * strlen(text) + 3);
+	buf_add_char(&out, '\'');
+	for (; *text; text++) {
+		if (*text == '\'')
+			buf_add_str(&out, "'\\''");
+		else
+			buf_add_char(&out, *text);
+	}
+	buf_add_char(&out, '\'');
+	result = arena_str(a, buf_slice(&out));
+	buf_done(&out);
+	return result;
+}

@@ -24,4 +24,6 @@ const char *words_key(struct arena *a, const char *text, const char **value);
 /* Writes "key=value" texts as the member `key`, an object. If a key occurs twice, the last value
  * counts. */
 void words_put_pairs(struct json_writer *w, const char *key, const struct strings *pairs);
+/* Returns text quoted as one word of a shell, in a: 'it'\''s'. */
+const char *words_quote(struct arena *a, const char *text);
 #endif

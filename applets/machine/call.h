@@ -7,7 +7,7 @@
 #ifndef SB_MACHINE_CALL_H
 #define SB_MACHINE_CALL_H
 #include "applets/machine/machine.h"
-#include "applets/machine/tree.h"
+#include "applets/cli/tree.h"
 
 enum {
 	CALL_TRIES = 6,

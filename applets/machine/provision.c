@@ -1,6 +1,7 @@
 /* Implements provision.h. */
 #include "applets/machine/provision.h"
 #include <string.h>
+#include "applets/cli/words.h"
 #include "applets/machine/certificates.h"
 #include "applets/machine/context.h"
 #include "applets/machine/driver.h"
@@ -61,7 +62,7 @@ static int write_daemon_options(struct machine *m, int port, struct buf *out, st
 static void write_variable(struct machine *m, struct buf *out, const char *name, const char *value)
 {
 	buf_printf(out, "%s=", name);
-	buf_add_str(out, ssh_quote(m->arena, value));
+	buf_add_str(out, words_quote(m->arena, value));
 	buf_add_char(out, '\n');
 }
 

@@ -3,6 +3,7 @@
  * may name a jump host. */
 #include <string.h>
 
+#include "applets/cli/words.h"
 #include "applets/machine/commands.h"
 #include "applets/machine/ssh.h"
 
@@ -117,7 +118,8 @@ int reach_scp(struct cli *cli)
 		return CLI_FAILED;
 	if (o->delta > 0) {
 		argv[n++] = "-e";
-		argv[n++] = arena_printf(cli->arena, "ssh -F %s", ssh_quote(cli->arena, settings));
+		argv[n++] = arena_printf(cli->arena, "ssh -F %s",
+				words_quote(cli->arena, settings));
 		if (o->quiet <= 0)
 			argv[n++] = "--progress";
 	} else {

@@ -7,6 +7,7 @@
  * ExecStart (distributions differ in it) and keeps "-H fd://", so that the engine works both when
  * docker.socket starts it and on its own port.
  */
+#include "applets/cli/words.h"
 #include "applets/machine/script.h"
 #include "applets/machine/ssh.h"
 
@@ -174,6 +175,6 @@ const char script_setup[] =
 const char *script_for_first_boot(struct machine *m)
 {
 	return arena_printf(m->arena, "#!/bin/sh\nupgrade= install_url=%s\n%sengine\n",
-		ssh_quote(m->arena, tree_text(m->config, "HostOptions.EngineOptions.InstallURL")),
+		words_quote(m->arena, tree_text(m->config, "HostOptions.EngineOptions.InstallURL")),
 		script_engine);
 }

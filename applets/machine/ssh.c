@@ -12,25 +12,6 @@ enum ssh_how {
 	SSH_DROPBEAR = 2,	/* for dbclient */
 };
 
-const char *ssh_quote(struct arena *a, const char *text)
-{
-	struct buf out;
-	const char *result;
-
-	buf_init(&out, 4 * strlen(text) + 3);
-	buf_add_char(&out, '\'');
-	for (; *text; text++) {
-		if (*text == '\'')
-			buf_add_str(&out, "'\\''");
-		else
-			buf_add_char(&out, *text);
-	}
-	buf_add_char(&out, '\'');
-	result = arena_str(a, buf_slice(&out));
-	buf_done(&out);
-	return result;
-}
-
 /* Checks that the field contains only these characters, and does not begin with '-', which ssh
  * would read as an option. */
 static int check_field(const struct machine *m, const char *key, const char *allowed,

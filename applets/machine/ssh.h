@@ -41,7 +41,4 @@ struct ssh_script {
  * ERR_DENIED: refused by SSH; ERR_UNAVAILABLE: not reachable; ERR_TIMEOUT. msg: the last
  * line. */
 int ssh_run(struct machine *m, const struct ssh_script *script, struct errmsg *msg);
-
-/* Returns text quoted as one word of a shell, in a: 'it'\''s'. */
-const char *ssh_quote(struct arena *a, const char *text);
 #endif

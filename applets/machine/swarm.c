@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "applets/box/version.h"
+#include "applets/cli/words.h"
 #include "applets/machine/driver.h"
 #include "applets/machine/script.h"
 #include "applets/machine/ssh.h"
@@ -213,7 +214,7 @@ int swarm_init(struct machine *m, const char *name, struct errmsg *msg)
 
 	machine_say(m, "Creating the swarm %s...", name);
 	err = run_step(m, arena_printf(m->arena, "node %s init --advertise-addr %s\n", m->name,
-		ssh_quote(m->arena, address_in_swarm(m))), &report, msg);
+		words_quote(m->arena, address_in_swarm(m))), &report, msg);
 	return err < 0 ? err : remember_swarm(m, name, 1, &report, msg);
 }
 
@@ -230,8 +231,8 @@ int swarm_join(struct machine *m, struct machine *manager, int as_manager, struc
 		return errmsg_prefix(msg, err, "%s", manager->name);
 	machine_say(m, "Joining the swarm %s as a %s...", swarm_name(manager), role);
 	err = run_step(m, arena_printf(m->arena, "node %s join --advertise-addr %s --token %s %s\n",
-		m->name, ssh_quote(m->arena, address), ssh_quote(m->arena, report.token),
-		ssh_quote(m->arena, address_in_swarm(manager))), &report, msg);
+		m->name, words_quote(m->arena, address), words_quote(m->arena, report.token),
+		words_quote(m->arena, address_in_swarm(manager))), &report, msg);
 	return err < 0 ? err : remember_swarm(m, swarm_name(manager), as_manager, &report, msg);
 }
 
@@ -240,7 +241,7 @@ int swarm_release(struct machine *m, struct machine *manager, struct errmsg *msg
 	const char *node = tree_text(m->config, OPTIONS "Node");
 	struct report report;
 	int err = run_step(manager, arena_printf(m->arena, "release %s\n",
-		ssh_quote(m->arena, node)), &report, msg);
+		words_quote(m->arena, node)), &report, msg);
 
 	return err < 0 ? errmsg_prefix(msg, err, "%s cannot remove node %s", manager->name, node) :
 		0;

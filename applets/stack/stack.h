@@ -6,6 +6,7 @@
  *	changes.c	what `diff` prints; config.c: what `config` prints
  *	merge.c		makes one tree of several files; extend.c: include, extends
  *	load.c		compose files: tables, messages; each section has its own file
+ *	import.c	`swarmbox import-swarm`; unload.c: converts its services to compose files
  */
 #ifndef SB_STACK_STACK_H
 #define SB_STACK_STACK_H

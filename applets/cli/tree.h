@@ -5,8 +5,8 @@
  * their place. Paths are keys joined by dots: "HostOptions.EngineOptions.Labels". Everything lives
  * in the arena that the tree was parsed into.
  */
-#ifndef SB_MACHINE_TREE_H
-#define SB_MACHINE_TREE_H
+#ifndef SB_APPLETS_CLI_TREE_H
+#define SB_APPLETS_CLI_TREE_H
 #include <stdint.h>
 #include "base/arena.h"
 #include "base/buf.h"
