@@ -9,13 +9,14 @@
 #	make fuzz SECONDS_EACH=60	every fuzzer (RUNS=3000: the same inputs each time)
 #	make cov		the unit tests' line coverage
 #	make install DESTDIR= PREFIX=/usr/local INIT=systemd|openrc|procd; make uninstall
+#	make release KEY= URL=	binaries and packages for all ARCHS: tools/release/README.md
 #	make man		manual pages in $(BUILD)/man
 #	make compile_commands.json	for editors
 #	make quickstart | quickstart-down | image | bench | check-slow | soak | clean
 #
 # BUILD and DEPS may be set, so that several builds do not meet; V=1 shows commands.
 # CC is the compiler of the shipped binary, HOSTCC the one of the tests. Another
-# machine's binary: make CC=aarch64-linux-musl-gcc BUILD=... DEPS=...
+# machine's binary: tools/release/cross arm64 swarmbox
 
 MAKEFLAGS += --no-builtin-rules --no-builtin-variables
 .DELETE_ON_ERROR:
@@ -25,6 +26,7 @@ BUILD ?= build
 DEPS ?= build/deps
 PREFIX ?= /usr/local
 INIT ?= systemd
+ARCHS ?= amd64 arm64 armv7 riscv64 386
 SECONDS_EACH ?= 10
 SEEDS ?= $(if $(SEED),$(SEED)-$(SEED),1-1000)
 ifeq ($(origin CC),default)
@@ -173,9 +175,10 @@ $(DEPS)/stamp: tools/deps
 
 # ---- the release ---------------------------------------------------------------
 
+# A build id would depend on the folder, through the debugging information.
 # musl's own wrapper knows no -static-pie (its specs always take Scrt1.o), so its
 # start files are named here; a whole musl toolchain does it by itself.
-SHRINK := -Wl,--gc-sections,-z,relro,-z,now,-z,noexecstack,--build-id=sha1
+SHRINK := -Wl,--gc-sections,-z,relro,-z,now,-z,noexecstack,--build-id=none
 ifeq ($(notdir $(firstword $(CC))),musl-gcc)
 hash := \#
 CRT := $(patsubst %/Scrt1.o,%,$(shell $(CC) -pie '-$(hash)$(hash)$(hash)' -x c /dev/null 2>&1 | \
@@ -201,6 +204,13 @@ $(BUILD)/swarmbox: $(BUILD)/swarmbox.debug
 	$(call say,STRIP,$@)
 	$Q$$($(CC) -print-prog-name=strip) -o $@ $<
 
+release:
+	$QRELEASE=1 tools/packages
+	$Q$(MAKE) -s deps
+	$Qfor a in $(ARCHS); do echo "release: building for $$a"; \
+		tools/release/cross $$a swarmbox VERSION='$(VERSION)' || exit; done
+	$Qtools/release/pack $(BUILD)/release '$(VERSION)' $(foreach a,$(ARCHS),$a=$(BUILD)/cross/$a/swarmbox)
+
 # ---- editors -------------------------------------------------------------------
 
 # For clangd and its like: how each file is compiled. No file needs to be built before.
@@ -219,6 +229,12 @@ $(BUILD)/asan/unit $(BUILD)/asan/swarmbox:
 	$(call say,LD,$@)
 	@mkdir -p $(@D)
 	$Q$(HOSTCC) $(SAN) -o $@ $^ $(LIBS)
+
+# For other processors, which have no sanitizers here: the tests with the release's objects.
+$(call obj,release,$(UNIT)): speed := -O0 -g0 -fno-lto -w
+$(BUILD)/unit: $(call obj,release,$(UNIT)) $(BUILD)/obj/release/libswarmbox.a
+	$(call say,LD,$@)
+	$Q$(link_release)
 
 $(BUILD)/cov/unit: $(call obj,cov,$(UNIT)) $(BUILD)/obj/cov/libswarmbox.a
 	$(call say,LD,$@)
@@ -264,7 +280,7 @@ $(BUILD)/fuzz/%: $(BUILD)/obj/fuzz/tests/fuzz/%.o $(BUILD)/obj/fuzz/libswarmbox.
 	$Q$(FUZZCC) $(SAN) -fsanitize=fuzzer -o $@ $^ $(LIBS)
 
 .PHONY: FORCE all asan unit unit-bin cov fuzz fuzz-bin sim sim-bin mutate tidy purity size check check-slow \
-	bench-bin lab-bin soak bench deps quickstart quickstart-down image man install uninstall clean
+	bench-bin lab-bin soak bench deps quickstart quickstart-down image man release install uninstall clean
 
 deps: $(DEPS)/stamp
 asan: $(BUILD)/asan/unit $(BUILD)/asan/swarmbox

@@ -1,0 +1,40 @@
+#!/bin/bash
+# A release of the tested binary has the same bytes each time, and install.sh refuses a forged release.
+. "$(dirname "$0")/lib.sh"
+[ "$(uname -m)" = x86_64 ] || { skip "a release" "only on amd64"; lab_end; }
+lab_begin 0
+cd "$LAB_TMP" || exit 1
+binary=swarmbox-linux-amd64
+
+pack() { KEY=key SOURCE_DATE_EPOCH=1700000000 "$LAB_TREE/tools/release/pack" "$1" v1.2.3-4-gabc "amd64=$SWARMBOX"; }
+# Runs the true install.sh on a folder. The script sees ./local as /usr/local, and no init system.
+install_from() {
+	unshare -m sh -c 'mount --bind local /usr/local && for d in /run /usr/sbin /usr/share/doc /etc/systemd; do
+		mount -t tmpfs none $d || exit; done; sh good/install.sh "$0"' "$1"
+}
+forged() { rm -rf bad && cp -r good bad && (cd bad && eval "$1") && install_from bad; }
+libraries() { python3 -c 'import json; print(*(c["name"] for c in json.load(open("good/swarmbox.cdx.json"))
+	["components"] if c.get("version")))'; }
+
+mkdir local
+for key in key other; do ssh-keygen -q -t ed25519 -N '' -f $key; done
+check "a release" pack good
+umask 077
+TZ=EAST-13 check "once more" pack again
+check "has the same bytes" diff -r good again
+check "the sums are right" env -C good sha256sum -c SHA256SUMS
+check "dpkg reads the package" is 1.2.3.4 dpkg-deb -f good/$binary.deb Version
+check "the SBOM has the libraries" has "bearssl cjson libtomcrypt libyaml.* musl" libraries
+check "install.sh has less than 60 lines" test "$(wc -l <good/install.sh)" -lt 60
+check "it refuses a changed binary" fails "$binary has a wrong sum" forged "echo >>$binary"
+check "a changed script" fails "service.sh has a wrong sum" forged "echo >>service.sh"
+check "changed sums" fails "publisher's signature" forged "echo >>$binary; sha256sum swarm* serv* >SHA256SUMS"
+check "another key" fails "publisher's signature" \
+	forged "rm *.sig; ssh-keygen -q -Y sign -n swarmbox-release -f ../other SHA256SUMS"
+check "a signature for another purpose" fails "publisher's signature" \
+	forged "rm *.sig; ssh-keygen -q -Y sign -n git -f ../key SHA256SUMS"
+check "no signature" not forged "rm *.sig"
+check "and has installed nothing" is "" ls local
+check "it installs the true release" install_from good
+check "with its binary" cmp "$SWARMBOX" local/bin/swarmbox
+lab_end
