@@ -26,6 +26,7 @@ PATIENCE_S = 10
 PAUSE_S = 1 / float(os.environ.get("SOAK_RATE", 2))     # between two requests of one kind at one host
 SAMPLE_S = 10
 KEYS = 500              # a value must last until its next turn: some minutes
+BALLAST = "x" * 16000   # with each change, so that the managers compact their logs every two minutes
 FAILURES = (OSError, http.client.HTTPException)
 
 journal = os.open(sys.argv[1], os.O_WRONLY | os.O_APPEND)
@@ -154,6 +155,7 @@ class Value:
 
     def change(self, host, text):
         self.verify(host)
+        call(host, "PUT", "/v1/kv/ballast", BALLAST)
         self.unanswered.add(text)
         self.put(host, text)
         self.unanswered.remove(text)

@@ -25,7 +25,7 @@ COLOURS = ["#0072b2", "#e69f00", "#009e73", "#cc79a7", "#555"]
 LEFT, WIDTH = 150, 780
 STYLE = """body{font:15px/1.5 system-ui,sans-serif;max-width:950px;margin:2em auto;padding:0 1em;color:#222}
 h2{margin:1.6em 0 .3em}h3{font-size:1em;margin:1em 0 0}h3 span{font-weight:400;margin-left:1em}
-svg{width:100%;font-size:12px}line{stroke:#e4e4e4}polyline{fill:none;stroke-width:1.3}
+svg{width:100%;margin-top:.5em;font-size:12px}line{stroke:#e4e4e4}polyline{fill:none;stroke-width:1.3}
 table{border-collapse:collapse;width:100%}td,th{padding:.2em .6em;border-bottom:1px solid #ddd;text-align:right}
 td:first-child,th:first-child{text-align:left}.ok,.FAIL{padding:.5em 1em;border-left:5px solid}
 .ok{border-color:#009e73;background:#eefaf5}.FAIL{border-color:#c22;background:#fdf0f0}"""
@@ -86,8 +86,9 @@ class Run:
             seconds, third = samples[-1][0] - samples[0][0], len(samples) // 3
             if seconds < self.seconds / 3 or third < 3:
                 continue
-            kb, fds = ([statistics.median_low(sample[column] for sample in part)
-                        for part in (samples[third:-third], samples[-third:])] for column in (1, 2))
+            parts = samples[third:-third], samples[-third:]
+            kb = [sorted(sample[1] for sample in part)[len(part) * 9 // 10] for part in parts]
+            fds = [statistics.median_low(sample[2] for sample in part) for part in parts]
             is_flat = kb[1] <= kb[0] * GROWTH + SLACK_KB and fds[1] <= fds[0] + SLACK_FDS
             yield (f"h{host} {name}", round(seconds / 60), "{:,} → {:,}".format(*kb), "{} → {}".format(*fds),
                    "flat" if is_flat else "grows")
@@ -103,7 +104,8 @@ class Run:
                f"{self.served.total() - self.served['api']:,} served, {causes[AVOIDABLE]:,} failed avoidably, "
                f"{causes[UNNOTICED]:,} {UNNOTICED}")
         yield (trends and "grows" not in trends, "Memory and file descriptors are flat",
-               f"{trends.count('grows')} of {len(trends)} long-lived processes grow")
+               f"{trends.count('grows')} of {len(trends)} long-lived processes grow" if trends else
+               "no process has lived long enough yet")
 
 
 def round_step(least):
@@ -176,7 +178,8 @@ def page(run, summary):
          next((f"{FAULTS[f.kind]} ({f.host})" for f in reversed(run.faults) if f.began <= at), ""))
         for cause, at, kind, host, why in run.failures if cause == AVOIDABLE][:20])
     yield ("<h2>Memory and file descriptors</h2><p>A line ends with its process. For each process that lived "
-           "for a third of the run, the table has the medians of the middle and the last third of its life. "
+           "for a third of the run, the table compares the middle and the last third of its life: the 90th "
+           "percentile of memory, which rises and falls with a manager's log, and the median of descriptors. "
            f"Flat means at most {GROWTH - 1:.0%} and {SLACK_KB} KB more anonymous memory, and {SLACK_FDS} more "
            "descriptors.")
     for program in "daemon", "lb", "dns", "tunnel":

@@ -26,6 +26,7 @@ fake() {
 count() { awk -v name="$1" '$1 == name {print $2}' "$LAB_TMP/counts"; }
 
 check "lincheck agrees with brute force" python3 "$here/lincheck_test.py" 5000 $RANDOM
+check "the soak's verdicts can fail" python3 -B "$LAB_TREE/tests/lab/soak_report_test.py"
 check "a server without a fault passes" fake none
 check "after some hundred writes" [ "$(count writes)" -ge 300 ]
 for fault in lost stale blind early undead twice; do
