@@ -38,7 +38,7 @@ static const struct finding {
 	  "need it" },
 	{ "clock", "its clock is not set",
 	  "Install chrony, or run 'date -s'. Until then it works as a node, but creates no swarm "
-	  "and renews no certificate" },
+	  "and issues no certificate" },
 	{ "socket", "no engine answers at *",
 	  "Install and start Docker or Podman, or name its socket with --engine" },
 	{ "folder", "it cannot write to *",

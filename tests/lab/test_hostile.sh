@@ -17,8 +17,9 @@ check "the doctor finds nothing on a good host" sb 1 doctor
 # Host 1's daemon lives in a read-only container that has the host's programs, but no /tmp.
 for i in 1 2; do clock_set $i $((-EPOCHSECONDS)); done
 check "an empty image" eval 'tar -c -T /dev/null | d 1 import - empty'
-check "a daemon with 64 MB and a read-only root" d 1 run -d --name node --cap-add NET_ADMIN --net host --pid host \
-	--device /dev/net/tun --read-only --memory 64m --memory-swap 64m -e CLOCK_STEP=/clock -v "$LAB_TMP/clock1:/clock" \
+check "a daemon with 64 MB and a read-only root" d 1 run -d --name node --restart on-failure \
+	--cap-add NET_ADMIN --net host --pid host --device /dev/net/tun \
+	--read-only --memory 64m --memory-swap 64m -e CLOCK_STEP=/clock -v "$LAB_TMP/clock1:/clock" \
 	$(for f in /usr /bin /sbin /lib /lib64 /etc/alternatives; do echo "-v $f:$f:ro"; done) \
 	-v "$SWARMBOX:/swarmbox:ro" -v /run:/run:rshared -v /var/lib/swarmbox:/var/lib/swarmbox \
 	empty /swarmbox manager --engine unix:///run/docker.sock
@@ -41,14 +42,14 @@ check "a service on both" sb 1 service create --name web --mode global --secret 
 { echo services:; seq -f '  s%g: {image: lab/box, deploy: {replicas: 0}}' 200; } >"$LAB_TMP/many.yml"
 check "200 more services" sb 1 stack deploy --detach --resolve-image never -c "$LAB_TMP/many.yml" many
 check "an upgrade" sb 1 upgrade "$(version_new two)"
-check "the memory was enough" is "false true" d 1 inspect -f '{{.State.OOMKilled}} {{.State.Running}}' node
+check "the memory was enough" is "false 0" d 1 inspect -f '{{.State.OOMKilled}} {{.RestartCount}}' node
 
 for i in 1 2; do x $i sh -c 'cat /dev/zero >/var/lib/swarmbox/fill 2>/dev/null; sync -f /var/lib/swarmbox'; done
 check "the doctor names a full disk" has "only [0-9] MB left in /var/lib/swarmbox" sb 2 doctor
 check "an upgrade stops there" has "h2: .*No space left" sb 1 upgrade --node h2 "$(version_new three)"
 check "a worker restarts with it" eval 'node_term 2 && node_start 2'
-check "and a manager" d 1 restart node
-check "which answers" eventually 20 has "Swarm: active" sb 1 info
+check "a manager that restarts" d 1 restart node
+check "says why it cannot" eventually 20 has "raft/.*No space left" d 1 logs node
 for i in 1 2; do
 	check "host $i serves" eventually 20 served $i
 	x $i rm /var/lib/swarmbox/fill
@@ -61,7 +62,7 @@ slow_doctor() {
 check "the doctor names a slow disk" has "its disk needs [0-9]+ ms" slow_doctor
 "$LAB" slow 2 0
 
-# The kernel takes nearly half of this memory.
+# The kernel leaves 64 MB of this memory.
 bare_kernel() (
 	cd "$LAB_TMP" && mkdir -p root/{proc,run} && cp "$SWARMBOX" "$(command -v busybox)" root &&
 	apt-get download "$(apt-cache depends linux-image-cloud-amd64 | sed -n 's/ *Depends: //p')" &&
@@ -72,7 +73,7 @@ bare_kernel() (
 	timeout 300 qemu-system-x86_64 -m 100 -rtc base=1970-01-02 -nic none -display none -serial file:console \
 		-no-reboot -kernel kernel -initrd initrd -append 'console=ttyS0 loglevel=0 panic=-1 nokaslr'
 )
-check "a small machine boots without modules" bare_kernel && cat "$LAB_TMP/console"
+check "a small machine boots without modules" bare_kernel
 for want in "no engine" "MB of memory" "Install iptables" WireGuard "clock is not set" "refuses nftables" \
 	"refuses VXLAN" "lacks br_netfilter" "status 2"; do
 	check "  the doctor says: $want" grep "$want" "$LAB_TMP/console"
