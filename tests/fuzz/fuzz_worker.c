@@ -231,7 +231,9 @@ static void take_worker_line(struct world *w, struct slice line)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	static const struct worker_config config = { .node_id = "n", .hostname = "h" };
+	static const struct worker_program program = { .version = "1" };
+	static const struct worker_config config = { .node_id = "n", .hostname = "h",
+						     .program = &program };
 	struct slice rest = { (const char *)data, size };
 	struct world *w = mem_new(sizeof(*w));
 
