@@ -27,7 +27,7 @@ runs() { eventually 30 has "$1" run 'curl -si --unix-socket /run/swarmbox/docker
 life() {
 	local before
 	check "$1: installs" run "v=1; $2"
-	check "$1: starts" eventually 30 has "Swarm: inactive" run swarmbox info
+	check "$1: starts" has "Swarm: inactive" run swarmbox info || lab_end
 	check "$1: also after a reboot" run "$4"
 	check "$1: a swarm" run "swarmbox init && swarmbox service create --name web -p 8080:80 lab/box"
 	before=$(started)
@@ -62,7 +62,8 @@ life install.sh 'curl -sf http://127.0.0.1:8000/$v/install.sh | sh' \
 
 # From here on, the host pretends to have another init system.
 run 'for p in /opt/*.deb; do dpkg-deb --fsys-tarfile $p | tar -x --keep-directory-symlink -C /; done
-	rm -r /run/systemd/system /etc/init.d/*; mkdir -p /run/openrc /etc/runlevels/default
+	rm -r /run/systemd/system /etc/init.d/*; mkdir -p /run/openrc /etc/runlevels/default; touch /etc/insserv.conf
+	cd /run/openrc; mkdir starting started stopping inactive wasinactive failed daemons options exclusive scheduled tmp
 	echo "rc_need=\"!net\" rc_cgroup_mode=none" >>/etc/rc.conf; echo default >/run/openrc/softlevel'
 life "install.sh, OpenRC" 'busybox sh /tmp/$v/install.sh /tmp/$v' \
 	"rc-service swarmbox stop && rc-update del swarmbox default && rm /usr/local/bin/swarmbox /etc/init.d/swarmbox" \

@@ -25,6 +25,10 @@ service_at_boot() {
 service_enable() {
 	service_at_boot enable add && service_do start ||
 		echo "swarmbox: its service did not start; 'swarmbox init' and 'join' start a daemon" >&2
+	# A 'swarmbox init' that finds no socket would start a second daemon.
+	for _ in 1 2 3 4 5; do
+		[ -S /run/swarmbox/docker.sock ] || [ ! -d /run/swarmbox ] || sleep 1
+	done
 }
 
 # The daemon changes to the new file, and keeps its ports open. A stopped service stays stopped.
