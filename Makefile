@@ -55,8 +55,10 @@ MAIN := applets/box/main.c
 # Files that may use the kernel. All others are pure; tools/purity checks it.
 EDGE := core/io/% core/disk/% core/cluster/% $(addprefix applets/box/,main.c applets.c start.c) \
 	applets/daemon/% applets/backup/% applets/cli/terminal% applets/lb/main% applets/dns/main% \
-	applets/stack/main% applets/machine/edge/% applets/tunnel/main% applets/web/main%
-PURE := applets/backup/format.c applets/daemon/local_node.c $(filter-out $(EDGE),$(CORE) $(APPLETS))
+	applets/stack/main% applets/machine/edge/% applets/tunnel/main% applets/web/main% \
+	applets/transfer/%
+PURE := applets/backup/format.c applets/daemon/local_node.c applets/transfer/manifest.c \
+	$(filter-out $(EDGE),$(CORE) $(APPLETS))
 FUZZERS := $(patsubst tests/fuzz/%.c,%,$(sort $(wildcard tests/fuzz/fuzz_*.c)))
 SIM := $(sort $(wildcard tests/sim/*.c))
 # Unit tests can use the simulated swarm, too (tests/sim/scenario.h).

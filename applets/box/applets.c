@@ -69,6 +69,7 @@ const struct applet applets[] = {
 	{ "doctor", "Say what this host lacks, and what to do", doctor_main, doctor_commands },
 	{ "events", "Print what happens in the swarm", NULL, events_commands },
 	{ "health", "Say what is wrong now", health_main, health_commands },
+	{ "image", "Images without a registry", NULL, image_commands },
 	{ "import-swarm", "Write stack files and a plan from Docker's swarm mode", import_main,
 	  import_commands },
 	{ "info", "Show this node's role, engine and swarm", NULL, swarm_info_commands },

@@ -14,6 +14,7 @@ static const struct column columns[] = {
 	{ "ID", "ID" }, { "NAME", "Name" }, { "IMAGE", "Image" }, { "NODE", "Node" },
 	{ "DESIRED STATE", "DesiredState" }, { "CURRENT STATE", "CurrentState" },
 	{ "ERROR", "Error" }, { "PORTS", "Ports" },
+	{ "VOLUME COPY", "VolumeCopy" },	/* only if a task has a copy */
 };
 enum { COLUMNS = sizeof(columns) / sizeof(*columns) };
 
@@ -186,6 +187,14 @@ static const char *task_error_text(struct arena *a, const char *text, int no_tru
 	return arena_printf(a, "\"%.*s…\"", (int)s.len, line);
 }
 
+static const char *copy_cell(struct arena *a, const struct tasklist *list,
+			     const struct volume_copy *c)
+{
+	return c->restores ? "restoring" : !c->copied_at ? "none" :
+	       arena_printf(a, "on %s, %s", node_name(a, list, c->peer),
+			    rows_ago(a, c->copied_at, list->now_ns));
+}
+
 static void fill_task_row(struct arena *a, const struct line *l, const struct tasklist *list,
 			  const struct rows_options *o, const char **row)
 {
@@ -200,6 +209,11 @@ static void fill_task_row(struct arena *a, const struct line *l, const struct ta
 	row[5] = state_since(a, t, list->now_ns);
 	row[6] = task_error_text(a, t->status.err, o->no_trunc);
 	row[7] = task_table_ports(a, &t->status.port_status.ports, 1);
+	if (!t->copy || !task_is_active(t))
+		return;
+	row[8] = copy_cell(a, list, t->copy);
+	if (!*row[6] && t->copy->err)
+		row[6] = task_error_text(a, arena_printf(a, "copy: %s", t->copy->err), o->no_trunc);
 }
 
 /* Writes the list in the form that o requests: sorted by name, the newest task of a slot first. 0,
@@ -211,6 +225,7 @@ static int task_table_write(struct arena *a, const struct tasklist *list,
 	struct line *lines = arena_array(a, count + 1, sizeof(*lines));
 	enum rows_form form;
 	struct rows rows;
+	unsigned width = COLUMNS - 1;
 	int err = rows_form(o, &form, msg);
 
 	if (err < 0)
@@ -221,9 +236,10 @@ static int task_table_write(struct arena *a, const struct tasklist *list,
 			return err;
 		lines[n].name = slot_name(a, list, &lines[n].task);
 		lines[n].node = node_name(a, list, lines[n].task.node_id);
+		width = lines[n].task.copy ? COLUMNS : width;
 	}
 	qsort(lines, n, sizeof(*lines), compare_task_lines);
-	rows_init(&rows, a, columns, COLUMNS);
+	rows_init(&rows, a, columns, width);
 	for (size_t i = 0; i < n; i++) {
 		const char **row = rows_add(&rows);
 

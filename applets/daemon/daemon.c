@@ -287,6 +287,7 @@ static void look_at_processes(struct daemon *d, const struct effect_processes *x
 
 void daemon_left(struct daemon *d)
 {
+	jobs_wipe(d);
 	disk_wipe(d);
 	network_stop_helpers(d);
 	api_server_hold(&d->server);
@@ -352,6 +353,8 @@ static void carry_out_effect(struct daemon *d, enum who who, const struct effect
 	case EFFECT_NODE: agent_session_node(d, &x->node); break;
 	case EFFECT_UPGRADE: program_upgrade(d, x->upgrade.binary); break;
 	case EFFECT_WIPE: daemon_left(d); break;
+	case EFFECT_TRANSFER: jobs_transfer(d, &x->transfer); break;
+	case EFFECT_TRANSFERS: links_offer(d, x->transfers.sends); break;
 	}
 }
 
@@ -434,6 +437,7 @@ static int open_node(struct daemon *d, struct errmsg *msg)
 	if (c->create && node_file_exists(c->data_dir))
 		return errmsg_set(msg, ERR_EXISTS, "This node is already part of a swarm. Use "
 				  "\"swarmbox leave\" to leave this swarm first.");
+	jobs_init(d);
 	err = c->create ? create_node(d, msg) : load_node(d, msg);
 	if (err == 0 && !d->ended && d->trust->root_key.len) {
 		c->node.swarm_id = arena_str(&d->arena,
@@ -449,7 +453,11 @@ static void make_machines(struct daemon *d)
 {
 	struct buf left_files;
 	uint64_t seed;
+	uint32_t address;
+	uint16_t port;
 
+	address_split(d->is_manager ? d->config->node.advertise_addr : d->config->node.listen_addr,
+		      &address, &port);
 	buf_init(&left_files, LEFT_FILES_MAX);
 	task_files_list(d->config->run_dir, &left_files);
 	entropy_fill(&seed, sizeof(seed));
@@ -459,7 +467,7 @@ static void make_machines(struct daemon *d)
 		.node_id = d->config->node.node_id, .hostname = d->config->node.hostname,
 		.files_dir = d->files_dir, .search_line = address_search_line(&d->arena),
 		.api_path = *d->config->api_path == '/' ? d->config->api_path : NULL,
-		.api_is_new = d->api_is_new, .program = &d->program.told,
+		.api_is_new = d->api_is_new, .program = &d->program.told, .transfer_port = port,
 		.left_files = buf_slice(&left_files), .tls = &d->tls_info,
 		.tunnel_key = d->tunnel_key, .load = &d->exporter.load }, seed);
 	buf_done(&left_files);
@@ -599,6 +607,7 @@ static void end_daemon(struct daemon *d)
 	agent_session_end(d);
 	renewal_done(d);
 	backup_done(d);
+	jobs_done(d);
 	netlink_watch_stop(&d->links_watch);
 	if (d->rules_fd > 0)
 		close(d->rules_fd);

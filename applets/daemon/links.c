@@ -88,7 +88,9 @@ static void on_hello(void *context, struct hello *h)
 {
 	struct daemon *d = context;
 
-	manager_links_hello(&d->peers, h);
+	*h = (struct hello){ 0 };
+	if (d->is_manager)
+		manager_links_hello(&d->peers, h);
 }
 
 static int on_manager(void *context, struct channel *c, const struct hello *h)
@@ -198,7 +200,7 @@ int links_start(struct daemon *d, struct errmsg *msg)
 	d->channels = (struct channel_config){ .strangers = 1, .small = !d->is_manager };
 	show_identity(d);
 	if (!d->is_manager)
-		return 0;	/* a worker accepts no connections */
+		return 0;	/* see links_offer */
 	d->peers_handler =
 		(struct manager_links_handler){ d, is_welcome, on_peer_up, on_peer_down,
 						on_peer_body };
@@ -209,6 +211,7 @@ int links_start(struct daemon *d, struct errmsg *msg)
 		.agent = on_agent,
 		.draw = draw_request,
 		.enrol = on_enrol,
+		.transfer = jobs_asked,
 	};
 	manager_links_init(&d->peers, &d->loop, &d->peers_handler, &d->channels,
 			   authority_manager_unit, d->config->node.raft_id);
@@ -220,8 +223,25 @@ int links_start(struct daemon *d, struct errmsg *msg)
 	return cluster_port_listen(&d->port, slice_of(d->config->node.listen_addr), msg);
 }
 
+void links_offer(struct daemon *d, int sends)
+{
+	struct errmsg msg;
+
+	if (d->is_manager || sends == (d->port.listener.events != 0))
+		return;
+	if (!sends) {
+		cluster_port_done(&d->port);
+		return;
+	}
+	d->port_handler = (struct cluster_port_handler){ d, on_hello, .transfer = jobs_asked };
+	cluster_port_init(&d->port, &d->loop, &d->port_handler, &d->channels, NULL);
+	if (cluster_port_listen(&d->port, slice_of(d->config->node.listen_addr), &msg) < 0)
+		log_printf(LOG_ERROR, "cluster port: %s", msg.text);
+}
+
 void links_done(struct daemon *d)
 {
+	links_offer(d, 0);
 	if (d->is_manager) {
 		cluster_port_done(&d->port);
 		agent_server_done(&d->agents);

@@ -20,6 +20,7 @@
  *	recorder.c records the manager's input to a file
  *	backup_sender.c    answers `swarmbox backup`
  *	page.c     the web page's port; exporter.c: metrics, the node's load, alerts
+ *	jobs.c     processes that move images and volumes between nodes
  *	task_files.c   the tasks' secrets and configs
  *	program.c  upgrades: which binary runs next
  *	start.c    the commands that start the daemon
@@ -117,6 +118,10 @@ struct daemon {
 	struct loop_timer probe_timer;	/* after a disk failure: tests whether the disk is writable
 					 * again */
 	struct exporting exporting;
+	struct map jobs;		/* jobs.c, as the next three: id -> struct job_process */
+	struct channel *asking;		/* during EVENT_TRANSFER_ASKED */
+	const char *copies_dir;
+	struct loop_timer sweep_timer;
 	struct recorder recorder;
 	struct exporter exporter;
 	struct page page;
@@ -312,10 +317,24 @@ void engine_calls_gone(struct daemon *d, uint64_t id);
 void backup_request(struct daemon *d, uint64_t id);
 void backup_done(struct daemon *d);
 
+/* ---- jobs.c ---- */
+
+/* Also thaws the containers that a killed daemon has left frozen. */
+void jobs_init(struct daemon *d);
+void jobs_done(struct daemon *d);
+/* Carries out EFFECT_TRANSFER. */
+void jobs_transfer(struct daemon *d, const struct effect_transfer *x);
+/* For struct cluster_port_handler; context: the daemon. */
+void jobs_asked(void *context, struct channel *c, struct slice request);
+/* Removes all copies of volumes. */
+void jobs_wipe(struct daemon *d);
+
 /* ---- links.c ---- */
 
 int links_start(struct daemon *d, struct errmsg *msg);
 void links_done(struct daemon *d);
+/* Carries out EFFECT_TRANSFERS: opens or closes a worker's cluster port. */
+void links_offer(struct daemon *d, int sends);
 void links_effect(struct daemon *d, const struct effect *x);
 /* Carries out EFFECT_SESSION_DROP for an agent on another node. */
 void links_agent_drop(struct daemon *d, const struct effect_session_drop *x);

@@ -456,6 +456,8 @@ static void dispatch_event(struct step *s)
 	case EVENT_FIREWALL:
 	case EVENT_SILENT:
 	case EVENT_CONNECTED:
+	case EVENT_TRANSFER_ASKED:
+	case EVENT_TRANSFER_DONE:
 	case EVENT_CHECKED:
 		break;		/* the worker's */
 	}

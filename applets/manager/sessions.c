@@ -236,6 +236,9 @@ static void take_session_report(struct step *s, struct agent_session *r, struct 
 	if (report.usage && runs_task(&m->state, r->node_id, report.usage->task_id))
 		autoscaler_measured(&m->lead->autoscaler, report.usage, s->ev->wall_ns);
 	autoscaler_counted(&m->lead->autoscaler, r->node_id, &report.traffic, s->ev->wall_ns);
+	if (report.copied)
+		copies_report(&m->lead->orchestrator, &m->state, r->node_id, report.copied,
+			      s->ev->wall_ns);
 	if (report.resync)
 		assignments_resync(&m->lead->assignments, r->to);
 	m->lead->pass_due = 1;

@@ -10,6 +10,7 @@
 #include "applets/spec/environment.h"
 #include "applets/cli/service_table.h"
 #include "applets/cli/task_table.h"
+#include "docker/reference.h"
 #include "model/session.h"
 
 /* ---- environment ------------------------------------------------------------- */
@@ -332,6 +333,53 @@ static int roll_back_service(struct cli *cli)
 	return o->detach == OPTION_YES ? 0 : progress_wait(cli, &id, 1, o->quiet == OPTION_YES);
 }
 
+/* context: the value of PUSHED_LABEL. */
+static int apply_push(struct cli *cli, void *context, struct service_spec *spec, struct errmsg *msg)
+{
+	struct container_spec *c = spec->task_template.container_spec;
+	struct slice pushed = slice_of(context);
+
+	(void)msg;
+	c->image = arena_str(cli->arena, slice_cut(&pushed, '@'));
+	c->labels = labels_with(cli->arena, &c->labels, PUSHED_LABEL, context);
+	return 0;
+}
+
+static int push_image(struct cli *cli)
+{
+	const struct wait_options *o = cli->options;
+	struct arena *a = cli->arena;
+	const char *name = reference_familiar(a, cli->args[0]), *id;
+	struct change change = { apply_push, NULL, "" };
+	const struct json *image, *all;
+	struct strings ids = { 0 };
+	struct errmsg msg = { "" };
+
+	if (!reference_is_valid(slice_of(name)) || strchr(name, '@'))
+		return cli_usage(cli, "\"%s\" is not NAME[:TAG]", name);
+	if (cli_get(cli, a, "/services", &all, &msg) < 0 ||
+	    cli_get(cli, a, arena_printf(a, "/images/%s/json", name), &image, &msg) < 0)
+		return cli_failed(cli, &msg);
+	change.context = arena_printf(a, "%s@%s", name, json_text(a, image, "Id"));
+	for (const struct json *e = json_first(all); e; e = json_next(e)) {
+		const struct json *spec = json_get(e, "Spec");
+		struct slice used = json_string(json_get(json_get(json_get(spec, "TaskTemplate"),
+								  "ContainerSpec"), "Image"));
+
+		if (strcmp(reference_familiar(a, arena_str(a, slice_cut(&used, '@'))), name) != 0)
+			continue;
+		if (change_service(cli, json_text(a, e, "ID"), &change, &id, &msg) < 0)
+			return cli_failed(cli, &msg);
+		cli_printf(cli, CLI_OUT, "%s\n", json_text(a, spec, "Name"));
+		ids = strings_with(a, &ids, id);
+	}
+	if (!ids.count)
+		cli_printf(cli, CLI_ERR, "No service uses %s yet. Nodes fetch it when they need "
+			   "it.\n", name);
+	return !ids.count || o->detach == OPTION_YES ? 0 :
+	       progress_wait(cli, ids.items, ids.count, o->quiet == OPTION_YES);
+}
+
 static int apply_scale(struct cli *cli, void *context, struct service_spec *spec,
 		       struct errmsg *msg)
 {
@@ -528,5 +576,12 @@ const struct command service_commands[] = {
 	  .options = service_update_options, .size = sizeof(struct service_flags),
 		  .run = update_services,
 	  .args_min = 1, .args_max = 1 },
+	{ .name = NULL },
+};
+
+const struct command image_commands[] = {
+	{ .name = "push", .summary = "Update the services that use an image to this host's version",
+	  .arguments = "NAME[:TAG]", .options = wait_options, .size = sizeof(struct wait_options),
+	  .run = push_image, .args_min = 1, .args_max = 1 },
 	{ .name = NULL },
 };

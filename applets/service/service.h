@@ -9,7 +9,7 @@
 #define SB_APPLETS_SERVICE_SERVICE_H
 #include "applets/cli/cli.h"
 
-extern const struct command service_commands[], task_commands[];
+extern const struct command service_commands[], task_commands[], image_commands[];
 
 /* exec.c, inspect.c, logs.c */
 int service_exec_run(struct cli *cli);

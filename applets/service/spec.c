@@ -304,6 +304,7 @@ int service_spec_apply(struct arena *a, const struct service_flags *f, struct se
 	change_label(a, &spec->labels, SCHEDULE_LABEL, f->schedule);
 	change_label(a, &spec->labels, AUTOSCALE_LABEL, f->autoscale);
 	change_label(a, &spec->labels, REBALANCE_LABEL, f->rebalance);
+	change_label(a, &spec->labels, COPY_LABEL, f->copy_every);
 	if (err == 0)
 		err = apply_log(a, f, t, msg);
 	if (err == 0)

@@ -342,6 +342,8 @@ static const char *start_order_query(struct planner *p, const struct stack *stac
 static struct plan_step *update_service(struct planner *p, const struct service_spec *want,
 					const struct service *s, const struct json *services)
 {
+	const struct container_spec *old = s->spec.task_template.container_spec;
+	const char *pushed = old && old->image ? labels_get(&old->labels, PUSHED_LABEL) : NULL;
 	struct container_spec container = *want->task_template.container_spec;
 	struct placement placement = *want->task_template.placement;
 	struct service_spec spec = *want;
@@ -351,6 +353,8 @@ static struct plan_step *update_service(struct planner *p, const struct service_
 	spec.task_template.placement = &placement;
 	spec.task_template.force_update = s->spec.task_template.force_update;
 	keep_image(&spec.task_template, want, s);
+	if (pushed && strcmp(container.image, old->image) == 0)
+		container.labels = labels_with(p->arena, &container.labels, PUSHED_LABEL, pushed);
 	step = add_step(p, arena_printf(p->arena, "/services/%s/update?version=%llu", s->meta.id,
 					(unsigned long long)s->meta.version),
 			"Updating", "service", want->name);

@@ -84,7 +84,8 @@ static void held_go(struct worker *w, struct worker_task *t)
 
 static void image_go(struct worker *w, struct worker_task *t)
 {
-	const char *image = t->spec->spec.container_spec->image;
+	const char *id = task_image_id(t->spec);
+	const char *image = id ? id : t->spec->spec.container_spec->image;
 
 	if (task_must_stop(t)) {
 		end_as_asked(w, t);
@@ -100,10 +101,14 @@ static void image_go(struct worker *w, struct worker_task *t)
 static void image_reply(struct worker *w, struct worker_task *t,
 			const struct event_engine_reply *ev)
 {
-	if (ev->status == 200)
+	const char *id = task_image_id(t->spec);
+
+	t->has_image_id = id && ev->status == 200;
+	errmsg_set(&t->why, 0, "no node has the pushed version");
+	if (ev->status == 200 || t->has_fetched)
 		task_to(w, t, PHASE_NETWORK);
 	else if (ev->status == 404)
-		task_to(w, t, PHASE_PULL);
+		task_to(w, t, id ? PHASE_FETCH : PHASE_PULL);
 	else
 		task_fail(w, t, "%s", engine_error_text(w, ev));
 }
@@ -127,11 +132,22 @@ static void pull_reply(struct worker *w, struct worker_task *t, const struct eve
 
 	task_data(w, t, SLICE("\n"));
 	task_pull_done(t);
-	if (ev->status == 200 && !t->why.text[0])
+	if (ev->status != 200 && !t->why.text[0])
+		errmsg_set(&t->why, 0, "%s", engine_error_text(w, ev));
+	if (!t->why.text[0])
 		task_to(w, t, PHASE_NETWORK);
+	else if (w->config.transfer_port && !strchr(image, '@'))	/* only a pull sets that */
+		task_to(w, t, PHASE_FETCH);
 	else
-		task_fail(w, t, "No such image: %s (%s)", image,
-			  t->why.text[0] ? t->why.text : engine_error_text(w, ev));
+		task_fail(w, t, "No such image: %s (%s)", image, t->why.text);
+}
+
+static void fetch_go(struct worker *w, struct worker_task *t)
+{
+	if (task_must_stop(t))
+		end_as_asked(w, t);
+	else
+		duties_fetch(w, t);
 }
 
 /* Fills in what the container's create call needs: the network's name in the engine, and its
@@ -245,11 +261,13 @@ static void create_go(struct worker *w, struct worker_task *t)
 	if (t->has_resolver)
 		resolver_mount(w, &task);
 	t->is_new = 1;
-	if (find_api_mount(w, &task)) {
+	if (find_api_mount(w, &task) || t->has_image_id)
 		task.spec = *(struct task_spec *)model_copy(&w->fx->arena, &task_spec_table,
 							    &task.spec);
+	if (find_api_mount(w, &task))
 		find_api_mount(w, &task)->source = w->config.api_path;
-	}
+	if (t->has_image_id)
+		task.spec.container_spec->image = task_image_id(&task);
 	task.networks_attachments.count = networks_at_create(w, t);
 	if (task_must_stop(t))
 		end_as_asked(w, t);
@@ -490,6 +508,8 @@ static void ready_go(struct worker *w, struct worker_task *t)
 		end_as_asked(w, t);
 		return;
 	}
+	if (t->spec && t->spec->copy && t->spec->copy->restores && !t->is_restored)
+		return;		/* duties.c fills the volumes that the engine has just created */
 	task_observe(w, t, TASK_READY);
 	if (task_desired(t) >= TASK_RUNNING)
 		task_to(w, t, PHASE_START);
@@ -604,6 +624,7 @@ const struct wphase_row lifecycle_table[PHASE_COUNT] = {
 	[PHASE_HELD] = { held_go, no_reply },
 	[PHASE_IMAGE] = { image_go, image_reply },
 	[PHASE_PULL] = { pull_go, pull_reply },
+	[PHASE_FETCH] = { fetch_go, no_reply },
 	[PHASE_NETWORK] = { network_go, no_reply },
 	[PHASE_FILES] = { files_go, no_reply },
 	[PHASE_CREATE] = { create_go, create_reply },

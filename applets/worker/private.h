@@ -49,6 +49,7 @@ enum phase {
 			 * yet */
 	PHASE_IMAGE,	/* checks whether the image exists */
 	PHASE_PULL,
+	PHASE_FETCH,	/* waits for the image from another node (duties.c) */
 	PHASE_NETWORK,	/* waits for its networks */
 	PHASE_FILES,	/* writes its secrets and configs */
 	PHASE_CREATE,
@@ -103,6 +104,9 @@ struct worker_task {
 	uint32_t attached;		/* number of connected networks, in the order of the spec */
 	struct lines *pull;		/* stream of a pull in progress */
 	struct errmsg why;		/* error of that pull */
+	int has_fetched;		/* another node has sent its image */
+	int has_image_id;		/* the engine knows the id of its pushed image */
+	int is_restored;		/* its volumes have the content of their copy */
 	/* the reported status: */
 	int state;			/* enum task_state; never goes back */
 	int dirty;
@@ -241,6 +245,12 @@ struct worker {
 	struct strings to_measure;	/* ids of tasks whose usage the manager wants */
 	uint32_t measured;		/* how many of them have been measured, or are */
 	struct attach_request *attaches;	/* clients that wait for a container's address */
+	/* transfers between nodes: */
+	struct map duties;		/* of struct duty */
+	struct arena duties_arena;
+	unsigned jobs[TRANSFER_ACTIONS][2];	/* how many run: for volumes, for images */
+	char fetcher[WORKER_ID_MAX + 1];	/* id of the task that fetches its image, or "" */
+	uint64_t fetcher_ms;		/* when it gives up, unless the leader has answered */
 	/* reports and the timer: */
 	unsigned dirty;
 	int news;			/* the description or the engine's state must be sent */
@@ -353,7 +363,7 @@ void attach_done(struct worker *w);
 void status_resync(struct worker *w);
 void status_log(struct worker *w, const struct session_log *log);
 void status_output(struct worker *w, struct session_output *output);
-/* Sends a report with `usage` or `traffic`. */
+/* Sends a report with `usage`, `traffic` or `copied`. */
 void status_usage(struct worker *w, struct session_report *report);
 /* Asks for attachments: struct task (model/session.h). */
 void status_attach(struct worker *w, const struct list *attach);
@@ -476,6 +486,18 @@ void commands_pump(struct worker *w);
 /* Disconnects from all commands, and tells the manager why if there is a session. */
 void commands_end_all(struct worker *w, const char *why);
 void commands_done(struct worker *w);
+
+/* ---- duties.c: images and volumes between nodes ---- */
+
+/* Replaces the list of struct transfer, which is copied. */
+void duties_assign(struct worker *w, const struct list *transfers, int is_new_session);
+/* Asks for the image of a task in PHASE_FETCH, unless another task is fetching. */
+void duties_fetch(struct worker *w, struct worker_task *t);
+void duties_asked(struct worker *w, const struct event_transfer_asked *ev);
+void duties_ended(struct worker *w, const struct event_transfer_done *ev);
+/* Starts the jobs that are due. */
+void duties_pump(struct worker *w);
+void duties_done(struct worker *w);
 
 /* ---- worker.c ---- */
 

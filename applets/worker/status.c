@@ -180,6 +180,7 @@ void status_describe(struct worker *w, const struct node_description *d)
 	now.tunnel_key = w->config.tunnel_key;
 	if (w->config.program)
 		now.swarmbox_version = w->config.program->version;
+	now.transfer_port = w->config.transfer_port;
 	if (w->described && model_equal(&node_description_table, &now, &w->description))
 		return;
 	old = w->description_arena;	/* d may be in it */

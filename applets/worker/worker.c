@@ -27,6 +27,8 @@ struct worker *worker_new(const struct worker_config *config, uint64_t seed)
 	map_init(&w->logs);
 	map_init(&w->commands);
 	map_init(&w->payloads);
+	map_init(&w->duties);
+	arena_init(&w->duties_arena);
 	data_plane_init(&w->plane);
 	add_left_files(w, config->left_files);
 	return w;
@@ -48,6 +50,7 @@ void worker_free(struct worker *w)
 	commands_done(w);
 	buf_done(&w->binary);
 	payloads_done(w);
+	duties_done(w);
 	arena_done(&w->description_arena);
 	arena_done(&w->measure_arena);
 	port_errors_done(w);
@@ -167,6 +170,8 @@ static void take_assignment(struct worker *w, const struct session_assign *m)
 		w->synced = 1;
 	}
 	w->version = m->results_in;
+	if (m->complete || m->has_transfers)
+		duties_assign(w, &m->transfers, m->complete);
 	/* Before stopping tasks of the same message, so that they get no new connections. */
 	take_netmap(w, m);
 	for (uint32_t i = 0; i < m->networks.count; i++)
@@ -197,6 +202,7 @@ static void leave_node(struct worker *w)
 		task_remove(w, e->value);
 	for (struct map_entry *e = map_first(&w->networks); e; e = map_next(e))
 		bridge_remove(w, e->value);
+	duties_assign(w, &(struct list){ 0 }, 0);
 	data_plane_leave(&w->plane);
 	kernel_netmap(w);
 }
@@ -382,6 +388,7 @@ static void continue_work(struct worker *w)
 	task_pump(w);
 	attach_pump(w);
 	commands_pump(w);
+	duties_pump(w);
 	bridge_pump(w);
 	engine_sync_settled(w);
 	payloads_sweep(w);
@@ -450,9 +457,9 @@ void worker_step(struct worker *w, const struct event *ev, struct effects *fx)
 	case EVENT_FIREWALL:
 		kernel_firewall(w, ev->firewall.why);
 		break;
-	case EVENT_CHECKED:
-		log_stream_checked(w, &ev->checked);
-		break;
+	case EVENT_CHECKED: log_stream_checked(w, &ev->checked); break;
+	case EVENT_TRANSFER_ASKED: duties_asked(w, &ev->transfer_asked); break;
+	case EVENT_TRANSFER_DONE: duties_ended(w, &ev->transfer_done); break;
 	case EVENT_REQUEST:
 		attach_take(w, &ev->request);
 		break;

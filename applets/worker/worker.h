@@ -49,6 +49,7 @@ struct worker_config {
 	const char *tunnel_key;		/* public, in base64; "": none yet */
 	const struct session_load *load;	/* reported when its number changes; may be NULL */
 	const struct worker_program *program;	/* NULL: no upgrades */
+	uint16_t transfer_port;		/* the cluster port; 0: the driver has no transfers */
 };
 
 struct worker;
@@ -65,6 +66,8 @@ const struct task *worker_next_running(const struct worker *w, const char *after
 const char *worker_engine_dir(const struct worker *w);
 /* Returns 1 if the engine has described itself. */
 int worker_knows_engine(const struct worker *w);
+/* Returns 1 if the swarm may need this node's copy of a slot (struct transfer). */
+int worker_keeps_copy(const struct worker *w, const char *slot);
 
 /* Returns 1 for requests of clients that the worker answers, with EVENT_REQUEST and EFFECT_REPLY:
  * they may put a container into a network of the swarm, or out of it. */
@@ -77,7 +80,8 @@ int worker_serves(struct slice method, struct slice target);
  * FIREWALL, SILENT, CONNECTED, REQUEST. Effects it gives: TIMER, LOG, REPLY, SESSION_SEND,
  * ENGINE_CALL/CANCEL/VERSIONS, PROCESSES, TASK_FILES, PUBLISH ("netmap.json"), NETWORK, FIREWALL,
  * PROBE, CONNECTIONS, TUNNEL, NODE, UPGRADE, EXIT after STOP. A message that does not parse is
- * logged and the session is asked to start over (report `resync`).
+ * logged and the session is asked to start over (report `resync`). With a transfer_port, it also
+ * takes and gives the kinds named TRANSFER.
  */
 void worker_step(struct worker *w, const struct event *ev, struct effects *fx);
 #endif

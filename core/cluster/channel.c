@@ -84,6 +84,18 @@ void channel_close(struct channel *c)
 	release_memory(c);
 }
 
+struct tls *channel_detach(struct channel *c, int *fd)
+{
+	char peeked[GREETING_MAX];
+
+	*fd = c->watch.fd;
+	loop_unwatch(c->loop, &c->watch);
+	c->watch.fd = -1;
+	/* The other end waits for an answer, so the socket has only what read_some has peeked. */
+	(void)!recv(*fd, peeked, sizeof(peeked), MSG_DONTWAIT);
+	return &c->secret->tls;
+}
+
 /* Marks the channel as failed; the loop then calls `ended`. */
 static void fail_channel(struct channel *c, int err)
 {

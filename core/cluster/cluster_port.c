@@ -100,6 +100,8 @@ static int take_manager(struct port_guest *g, const struct hello *h)
 	struct channel *c = g->channel;
 	int err;
 
+	if (!p->handler->manager)
+		return ERR_UNAVAILABLE;
 	if (channel_peer_name(c)[0] == '\0' ||
 	    (p->manager_unit && strcmp(channel_peer_unit(c), p->manager_unit) != 0))
 		return errmsg_set(&c->why, ERR_DENIED, "it claims to be a manager, but does not "
@@ -171,6 +173,12 @@ static int on_guest_frame(struct channel *c, struct slice body)
 	if (g->id)
 		return errmsg_set(&c->why, ERR_CORRUPT, "it sent more than a request for a "
 							"certificate");
+	if (slice_has_prefix(body, TRANSFER_GREETING) && *channel_peer_name(c) &&
+	    g->port->handler->transfer) {
+		g->port->handler->transfer(g->port->handler->context, c,
+					   slice_skip(body, strlen(TRANSFER_GREETING)));
+		return ERR_UNAVAILABLE;
+	}
 	if (enrol_parse(body, &request))
 		return take_enrol(g, request);
 	err = agent_hello_parse(body, &version);

@@ -2,6 +2,39 @@
 #include "model/session.h"
 #include "model_private.h"
 
+static const char *const action_names[] = { "none", "send", "fetch", "restore", NULL };
+static const struct field transfer_fields[] = {
+	ROW_ENUM(transfer, action, "Action", action_names, 0),
+	ROW(transfer, task_id, "TaskID", FIELD_STRING, OMIT),
+	ROW(transfer, peer, "NodeID", FIELD_STRING, OMIT),
+	ROW(transfer, address, "Addr", FIELD_STRING, OMIT),
+	ROW(transfer, image, "Image", FIELD_STRING, OMIT),
+	ROW(transfer, image_id, "ID", FIELD_STRING, OMIT),
+	ROW(transfer, is_trusted, "Trust", FIELD_BOOL, OMIT),
+	ROW(transfer, slot, "Slot", FIELD_STRING, OMIT),
+	ROW(transfer, volumes, "Volumes", FIELD_STRINGS, OMIT),
+	ROW(transfer, generation, "Generation", FIELD_U64, OMIT),
+	ROW(transfer, restores, "Restores", FIELD_U64, OMIT),
+	ROW(transfer, every_ms, "Interval", FIELD_U64, OMIT),
+	ROW(transfer, is_final, "Final", FIELD_BOOL, OMIT),
+	{ 0 },
+};
+const struct table transfer_table = {
+	"Transfer", sizeof(struct transfer), TABLE_NO_EXTRA, transfer_fields,
+};
+
+static const struct field copied_fields[] = {
+	ROW(session_copied, task_id, "TaskID", FIELD_STRING, OMIT),
+	ROW(session_copied, generation, "Generation", FIELD_U64, OMIT),
+	ROW(session_copied, age_ms, "Age", FIELD_U64, OMIT),
+	ROW(session_copied, is_final, "Final", FIELD_BOOL, OMIT),
+	ROW(session_copied, err, "Err", FIELD_STRING, OMIT),
+	{ 0 },
+};
+static const struct table copied_table = {
+	"Copied", sizeof(struct session_copied), TABLE_NO_EXTRA, copied_fields,
+};
+
 static const struct field assign_fields[] = {
 	ROW(session_assign, complete, "Complete", FIELD_BOOL, OMIT),
 	ROW(session_assign, more, "More", FIELD_BOOL, OMIT),
@@ -13,6 +46,8 @@ static const struct field assign_fields[] = {
 	ROW(session_assign, networks_removed, "NetworksRemoved", FIELD_STRINGS, OMIT),
 	ROW(session_assign, netmap, "Netmap", FIELD_STRINGS, OMIT),
 	ROW(session_assign, netmap_more, "NetmapMore", FIELD_BOOL, OMIT),
+	ROW(session_assign, has_transfers, "HasTransfers", FIELD_BOOL, OMIT),
+	ROW_TABLE(session_assign, transfers, "Transfers", FIELD_LIST, OMIT, &transfer_table),
 	{ 0 },
 };
 static const struct table assign_table = {
@@ -207,6 +242,7 @@ static const struct field report_fields[] = {
 	ROW_TABLE(session_report, log, "Log", FIELD_POINTER, OMIT, &log_table),
 	ROW_TABLE(session_report, output, "Output", FIELD_POINTER, OMIT, &session_output_table),
 	ROW_TABLE(session_report, usage, "Usage", FIELD_POINTER, OMIT, &usage_table),
+	ROW_TABLE(session_report, copied, "Copied", FIELD_POINTER, OMIT, &copied_table),
 	ROW_TABLE(session_report, traffic, "Traffic", FIELD_LIST, OMIT, &traffic_table),
 	ROW_TABLE(session_report, load, "Load", FIELD_POINTER, OMIT, &load_table),
 	ROW_TABLE(session_report, attach, "Attach", FIELD_LIST, OMIT, &task_table),

@@ -69,6 +69,19 @@ static const struct table attachment_table = {
 	"NetworkAttachment", sizeof(struct network_attachment), TABLE_NO_EXTRA, attachment_fields,
 };
 
+static const struct field copy_fields[] = {
+	ROW(volume_copy, generation, "Generation", FIELD_U64, 0),
+	ROW(volume_copy, peer, "NodeID", FIELD_STRING, OMIT),
+	ROW(volume_copy, copied_at, "CopiedAt", FIELD_TIME, OMIT),
+	ROW(volume_copy, err, "Err", FIELD_STRING, OMIT),
+	ROW(volume_copy, is_final, "Final", FIELD_BOOL, OMIT),
+	ROW(volume_copy, restores, "Restores", FIELD_U64, OMIT),
+	{ 0 },
+};
+static const struct table copy_table = {
+	"VolumeCopy", sizeof(struct volume_copy), TABLE_NO_EXTRA, copy_fields,
+};
+
 static const struct field task_fields[] = {
 	ROW_TABLE(task, meta, NULL, FIELD_FLAT, 0, &meta_table),
 	ROW(task, labels, "Labels", FIELD_LABELS, 0),
@@ -92,6 +105,7 @@ static const struct field task_fields[] = {
 		  &generic_resource_table),
 	ROW(task, home, "Home", FIELD_STRING, OMIT | FIELD_INTERNAL),
 	ROW(task, move_to, "MoveTo", FIELD_STRING, OMIT | FIELD_INTERNAL),
+	ROW_TABLE(task, copy, "VolumeCopy", FIELD_POINTER, OMIT, &copy_table),
 	{ 0 },
 };
 const struct table task_table = { "Task", sizeof(struct task), TABLE_NO_EXTRA, task_fields };
@@ -135,6 +149,15 @@ const struct resource_limits *task_reservations(const struct task *t)
 
 	return t->spec.resources && t->spec.resources->reservations ?
 		t->spec.resources->reservations : &none;
+}
+
+const char *task_image_id(const struct task *t)
+{
+	const struct container_spec *c = t->spec.container_spec;
+	struct slice id = slice_of(c ? labels_get(&c->labels, PUSHED_LABEL) : NULL);
+	struct slice name = slice_cut(&id, '@');
+
+	return id.len && slice_equal(name, slice_of(c->image)) ? id.data : NULL;
 }
 
 const char *task_name(struct arena *a, const struct task *t)

@@ -58,6 +58,9 @@ enum event_kind {
 	EVENT_SILENT,
 	EVENT_CHECKED,
 	EVENT_CONNECTED,
+	/* worker: images and volumes between nodes */
+	EVENT_TRANSFER_ASKED,
+	EVENT_TRANSFER_DONE,
 };
 
 struct event_start {
@@ -213,6 +216,18 @@ struct event_checked {		/* the answer to EFFECT_CHECK */
 	int is_metrics;		/* as in the effect: the lines are metrics */
 };
 
+/* Another node wants data. Unless this step gives an EFFECT_TRANSFER that sends, it is refused. */
+struct event_transfer_asked {
+	struct slice node_id;	/* from its certificate */
+	struct slice request;
+};
+
+struct event_transfer_done {	/* the answer to EFFECT_TRANSFER */
+	uint64_t id;
+	int err;		/* ERR_DENIED: refused for now. ERR_NOT_FOUND: no such image */
+	struct slice why;
+};
+
 struct event {
 	enum event_kind kind;
 	uint64_t now_ms;	/* monotonic */
@@ -248,6 +263,8 @@ struct event {
 		struct event_silent silent;
 		struct event_checked checked;
 		struct event_connected connected;
+		struct event_transfer_asked transfer_asked;
+		struct event_transfer_done transfer_done;
 	};
 };
 
@@ -327,6 +344,8 @@ enum effect_kind {
 	EFFECT_NODE,
 	EFFECT_UPGRADE,
 	EFFECT_WIPE,		/* the node has left: remove the data folder's content */
+	EFFECT_TRANSFER,
+	EFFECT_TRANSFERS,
 };
 
 enum log_level { LOG_ERROR, LOG_WARNING, LOG_INFO, LOG_DEBUG };
@@ -569,6 +588,18 @@ struct effect_upgrade {
 	struct slice binary;
 };
 
+struct effect_transfer {	/* start a job, which EVENT_TRANSFER_DONE ends */
+	uint64_t id;
+	const struct transfer *what;	/* model/session.h; NULL: cancel the job */
+	const char *request;	/* for the sender */
+	const char *container;	/* freeze it while its volumes are read; may be NULL */
+	int64_t pid;		/* of that container */
+};
+
+struct effect_transfers {
+	int sends;		/* other nodes will ask: a worker, too, needs its cluster port */
+};
+
 struct effect {
 	enum effect_kind kind;
 	union {			/* its slices are in the arena of struct effects */
@@ -605,6 +636,8 @@ struct effect {
 		struct effect_check check;
 		struct effect_node node;
 		struct effect_upgrade upgrade;
+		struct effect_transfer transfer;
+		struct effect_transfers transfers;
 	};
 };
 

@@ -135,6 +135,9 @@ void channel_send_kind(struct channel *c, char kind, struct slice body);
 /* Encrypts the queued messages and writes as much as the socket accepts; the rest follows when it
  * accepts more. */
 void channel_flush(struct channel *c);
+/* Inside `frame`, which must then return an error: gives the socket to the caller, for a forked
+ * child. Returns the state of TLS, valid until `frame` returns; the frame is still unread there. */
+struct tls *channel_detach(struct channel *c, int *fd);
 /* Closes and frees the connection at once, without calling `ended`. Messages that were flushed may
  * still arrive. */
 void channel_close(struct channel *c);

@@ -61,6 +61,9 @@ struct cluster_port_handler {
 	/* A node requests a certificate; answer with cluster_port_enrolled. name: the common name
 	 * in the certificate that it has, "" without one. Everything is valid during the call. */
 	void (*enrol)(void *context, uint64_t id, const char *name, struct slice request);
+	/* A node with a certificate requests an image or a volume. The connection is closed after
+	 * the call, unless the callee uses channel_detach. */
+	void (*transfer)(void *context, struct channel *c, struct slice request);
 };
 
 struct port_guest;
@@ -78,8 +81,8 @@ struct cluster_port {		/* all private */
 
 /*
  * Borrows everything. What a channel_config points to must outlive the channels that were handed
- * over. manager_unit: the unit that a manager's certificate must contain; NULL: any. handler->agent
- * and ->enrol (with ->draw) may be NULL: such connections are refused.
+ * over. manager_unit: the unit that a manager's certificate must contain; NULL: any. Each
+ * callback but `hello` may be NULL: such connections are refused.
  */
 void cluster_port_init(struct cluster_port *p, struct loop *l,
 		       const struct cluster_port_handler *handler,

@@ -6,6 +6,7 @@
  *	agent	"SWAG", version u32	(an agent's first frame)
  *	enrol	"SWCR", the request	(the first frame of a node that needs a certificate)
  *	answer	status u16, the answer to that request
+ *	transfer "SWTR", the request	(the first frame of a node that wants an image or a volume)
  *
  * Little endian. A later version may append fields to a hello, which older versions ignore. If they
  * must not ignore a change, it needs a new version number.
@@ -16,6 +17,8 @@
 #include "base/buf.h"
 #include "base/err.h"
 #include "base/slice.h"
+
+#define TRANSFER_GREETING "SWTR"
 
 enum {
 	FRAMES_HEAD = 4,

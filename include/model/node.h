@@ -52,6 +52,7 @@ struct node_description {
 	struct tls_info tls_info;
 	const char *swarmbox_version;	/* NULL: from before `swarmbox upgrade` */
 	const char *tunnel_key;	/* internal: for encrypted networks (`key` in codec/netmap.h) */
+	uint64_t transfer_port;	/* internal: its cluster port; 0: its version has no transfers */
 	struct slice extra;
 };
 

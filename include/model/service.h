@@ -274,6 +274,15 @@ struct update_status {
 /* A volume with this template in its name belongs to one slot. */
 #define SLOT_TEMPLATE ".Task.Slot"
 
+/* Labels of a service whose slots' volumes are copied to a second node, all durations: how often;
+ * how long a lost node may take to return; the age above which no task starts from a copy. */
+#define COPY_LABEL "swarmbox.copy"
+#define COPY_WAIT_LABEL "swarmbox.copy.wait"
+#define COPY_AGE_LABEL "swarmbox.copy.max-age"
+
+/* A container label from `image push`: "IMAGE@ID". It counts while IMAGE is the spec's image. */
+#define PUSHED_LABEL "swarmbox.image"
+
 struct job_status {
 	uint64_t iteration;	/* number of the current run; each update begins the next */
 	int64_t last_execution;	/* Unix ns when it began */

@@ -13,6 +13,40 @@
 #include "model/node.h"
 #include "model/task.h"
 
+enum transfer_action {
+	TRANSFER_NONE,		/* keep the slot's copy; or: the image's sources are all listed */
+	TRANSFER_SEND, TRANSFER_FETCH, TRANSFER_RESTORE, TRANSFER_ACTIONS,
+};
+
+/* A node's part in moving a task's image or volumes. It has either `image` or `slot`. */
+struct transfer {
+	int action;		/* enum transfer_action */
+	const char *task_id;
+	const char *peer;	/* id of the node at the other end */
+	const char *address;	/* to fetch: "ADDRESS:PORT" of that node */
+	const char *image, *image_id;	/* image_id: see task_image_id */
+	int is_trusted;		/* the image's sender is a manager */
+	const char *slot;	/* "SERVICE-ID.SLOT" */
+	struct strings volumes;	/* their names in the engine */
+	uint64_t generation, restores;	/* as in struct volume_copy */
+	uint64_t every_ms;
+	int is_final;		/* the slot's tasks have ended, and the next task has no node */
+};
+
+enum { SESSION_TRANSFERS_MAX = 2000 };	/* of one node: they travel in one message */
+
+/* The status message of a preparing task that wants its image from other nodes. */
+#define SESSION_FETCHING "fetching the image from other nodes"
+
+/* A peer has stored a copy durably, or has failed to. */
+struct session_copied {
+	const char *task_id;	/* as in the transfer, like generation and is_final */
+	uint64_t generation;
+	uint64_t age_ms;
+	int is_final;
+	const char *err;
+};
+
 struct session_assign {
 	int complete;		/* replaces all earlier assignments */
 	int more;		/* the next message continues this set: do not remove missing tasks
@@ -30,6 +64,8 @@ struct session_assign {
 				 * message, all of them */
 	int netmap_more;	/* the next message continues these records; tasks come after the
 				 * last one */
+	int has_transfers;	/* the next field replaces the last list, as with `complete` */
+	struct list transfers;	/* struct transfer */
 };
 
 /* The data of a secret or config, sent before the first task that uses it. The agent keeps it in
@@ -182,6 +218,7 @@ struct session_report {
 	const struct session_load *load;	/* such a report has nothing else */
 	struct session_output *output;
 	struct session_usage *usage;
+	struct session_copied *copied;
 	struct list traffic;	/* struct session_traffic */
 	struct list attach;	/* struct task: wanted attachments (task_is_attachment). Only their
 				 * id, which the agent chooses, their service_name and one network
@@ -207,4 +244,5 @@ int session_report_fits(struct slice report);
 extern const struct table session_order_table, session_report_table, session_node_table;
 extern const struct table exec_command_table, session_exec_table, session_output_table;
 extern const struct table session_upgrade_table;
+extern const struct table transfer_table;
 #endif

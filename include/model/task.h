@@ -49,6 +49,17 @@ struct network_attachment {
 	const char *gateway;	/* its address, where dns listens: set by the worker, not encoded */
 };
 
+/* The copy of a slot's volumes (COPY_LABEL). Each task passes it on to its successor. */
+struct volume_copy {
+	uint64_t generation;	/* a log index; grows whenever the slot moves to another node */
+	const char *peer;	/* id of the node that keeps the copy, or NULL */
+	int64_t copied_at;	/* Unix ns: the peer has all that was written before; 0: no copy */
+	const char *err;	/* why the last attempt failed, or NULL */
+	int is_final;		/* no task has run since that copy */
+	uint64_t restores;	/* the task starts from the copy of this generation; 0: it has its
+				 * volumes */
+};
+
 struct task {
 	struct meta meta;
 	struct labels labels;
@@ -71,6 +82,7 @@ struct task {
 	struct list generic_resources;	/* struct generic_resource: its share of its node's */
 	const char *home;	/* internal: id of the node that has its slot's data, or NULL */
 	const char *move_to;	/* internal: id of the node that rebalancing chose, or NULL */
+	struct volume_copy *copy;	/* NULL: its volumes are not copied */
 };
 
 extern const struct table task_table, task_status_table;
@@ -93,6 +105,8 @@ int task_ended_by_itself(const struct task *t);
 int task_occupies_node(const struct task *t);
 /* Returns what the task reserves; never NULL. */
 const struct resource_limits *task_reservations(const struct task *t);
+/* Returns the id that `image push` has fixed for the task's image, or NULL. */
+const char *task_image_id(const struct task *t);
 /* Returns "web.1.<id>", or "web.<node id>.<id>" in a global service; in the arena. */
 const char *task_name(struct arena *a, const struct task *t);
 #endif

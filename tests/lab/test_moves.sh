@@ -36,10 +36,18 @@ check "automatic rebalancing" sb 1 service update --detach --rebalance 60 shop_w
 check "the node is active again" sb 1 node update --availability active h2
 check "and gets its task back" eventually 30 is "1 1" spread shop_web
 
+d 1 tag lab/box lab/own
+check "a task on the worker, with the manager's image" sb 1 service create -q --name kept \
+	--copy-every 1s --label swarmbox.copy.wait=1s --mount source=kept,target=/data,volume-slot \
+	--hostname '{{.Node.Hostname}}' lab/own sh -c 'hostname >>/data/hosts; exec sleep 1000'
+check "its volume is copied" eventually 30 has "on h1" sb 1 service ps kept
+
 sb_signal 2 STOP "$DAEMON"
 check "a host whose daemon gets no CPU is not down" always 5 is ready state
 sb_signal 2 CONT "$DAEMON"
 "$LAB" crash 2
 check "a host without power is down long before the grace period ends" eventually 12 is down state
 check "and its task is replaced" eventually 30 is 2 of 1 shop_web
+check "the volume has survived" eventually 30 is "h2 h1" \
+	sb 1 service exec kept sh -c 'echo $(cat /data/hosts)'
 lab_end

@@ -8,6 +8,7 @@
 #include "raft/raft.h"
 #include "scenario.h"
 #include "check_tasks.h"
+#include "transfers.h"
 
 enum { HASH_EVERY = 40 };	/* entries */
 #define STOP_WAIT_NS (INT64_C(60) * 1000000000)
@@ -225,6 +226,7 @@ static void note_state_change(void *context, const struct change *change)
 	admins_note(sim, change);
 	check_nodes_note(sim, change);
 	scenario_changed(sim, change);
+	transfers_changed(sim, change);
 	if (change->kind == OBJECT_TASK)
 		check_task_change(sim, change);
 	if (change->kind == OBJECT_SERVICE)
@@ -387,6 +389,8 @@ void check_start(struct host *host, const struct container *c)
 		sim_fail(host->sim, "container %s is started and its task is dead", c->name);
 	if (t)
 		check_start_order(host, t);
+	if (t)
+		transfers_check_start(host, t);
 }
 
 void check_address(struct host *host, const struct container *c, const struct container *other)

@@ -131,6 +131,9 @@ static void add_mode(struct sim *sim, struct buf *b, int slot)
 		buf_printf(b, ",\"Mode\":{\"Replicated\":{\"Replicas\":%u}}", count);
 	if (slot == SERVICE_REBALANCED)
 		buf_add_str(b, ",\"Labels\":{\"" REBALANCE_LABEL "\":\"30\"}");
+	if (slot == SERVICE_WITH_VOLUME && !strstr(buf_str(b), "Global") && count % 4)
+		buf_add_str(b, ",\"Labels\":{\"" COPY_LABEL "\":\"10s\",\"" COPY_WAIT_LABEL
+			    "\":\"1s\"}");
 	if (slot == SERVICE_SCALED && sim->plan.load)
 		buf_printf(b, ",\"Labels\":{\"" AUTOSCALE_LABEL "\":\"1-%d:cpu=%d\"}", SCALED_MAX,
 			   SCALED_TARGET);

@@ -5,6 +5,7 @@
 #include "http/url.h"
 #include "scenario.h"
 #include "check_tasks.h"
+#include "transfers.h"
 
 enum { IMAGE_NEVER = 7 };	/* pulling this image fails while there are faults */
 
@@ -66,7 +67,8 @@ static int image_pull(struct answer *r)
 
 	(void)http_query_find(r->query, "fromImage", r->a, &name);
 	image = image_of(r, name);
-	if (!image || (r->sim->faults && image == &r->host->engine.images[IMAGE_NEVER])) {
+	if (!image || (r->sim->faults && image == &r->host->engine.images[IMAGE_NEVER]) ||
+	    (r->sim->scenario && image == &r->host->engine.images[IMAGE_LOCAL])) {
 		r->sim->marks[MARK_PULL_FAILED]++;
 		return reply_message(r, 404, "pull access denied for", name);
 	}

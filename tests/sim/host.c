@@ -10,6 +10,7 @@
 #include "raft/record.h"
 #include "scenario.h"
 #include "sim.h"
+#include "transfers.h"
 
 #define WALL_BASE (INT64_C(1767225600) * 1000000000)	/* 2026-01-01 */
 enum { MILLION = 1000000, LONG_US = 100 * MS };
@@ -367,6 +368,11 @@ void host_deliver(struct host *host, uint64_t delay_us, enum who who, const stru
 	sim_at_host(host, 0, delay_us, deliver_event, ev)->who = who;
 }
 
+void host_step_worker(struct host *host, struct event *ev)
+{
+	step_host(host, WORKER, ev);
+}
+
 void host_hears(struct host *host, uint64_t raft_id, struct slice body)
 {
 	struct event ev = { .kind = EVENT_PEER_MESSAGE, .peer_message = { raft_id, body } };
@@ -585,7 +591,9 @@ static void carry_out_host_effect(struct host *host, enum who who, const struct 
 	case EFFECT_PROBE:
 	case EFFECT_CONNECTIONS: break;
 	case EFFECT_UPGRADE: try_version(host, version_find(x->upgrade.binary)->text); break;
+	case EFFECT_TRANSFERS:
 	case EFFECT_TUNNEL: break;
+	case EFFECT_TRANSFER: transfers_effect(host, &x->transfer); break;
 	case EFFECT_FIREWALL: finish_firewall(host); break;
 	case EFFECT_CHECK: finish_check(host, &x->check); break;
 	case EFFECT_NODE: nodes_told(host, &x->node); break;
@@ -602,7 +610,7 @@ static void start_due(struct sim *sim, struct happening *h)
 	struct host *host = h->host;
 	const struct worker_config worker = {
 		.node_id = host->node_id, .hostname = host->name, .program = &host->program,
-		.files_dir = "/run/tasks", .tunnel_key = host->tunnel_key,
+		.files_dir = "/run/tasks", .tunnel_key = host->tunnel_key, .transfer_port = 2377,
 	};
 	struct event start = { .kind = EVENT_START };
 

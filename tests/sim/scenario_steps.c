@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "scenario.h"
+#include "transfers.h"
 
 enum { READY_WITHIN_US = 20 * SECOND, LOOK_US = 10 * MS };
 #define NEVER_US (1000 * 3600 * (uint64_t)SECOND)
@@ -430,6 +431,46 @@ static void hosts_get_requests(struct scenario *s, char *const *args)
 	s->asked_service = arena_str(&s->arena, slice_of(args[1]));
 }
 
+static void host_builds_image(struct scenario *s, char *const *args)
+{
+	struct host *host = scenario_host(s, args[0]);
+
+	if (host)
+		host->engine.images[IMAGE_LOCAL] = 1;
+}
+
+/* A compromised node knows each task and its generation. */
+static void host_asks_for_volumes(struct scenario *s, char *const *args)
+{
+	struct host *thief = scenario_host(s, args[0]), *home = scenario_host(s, args[1]);
+	const struct map_entry *e = state_first(&s->sim->checks.shadow, OBJECT_TASK);
+
+	for (; e && thief && home; e = map_next(e)) {
+		const struct task *t = state_entry(e);
+
+		if (t->copy && task_is_active(t))
+			scenario_event(s->sim, "%s is %s", t->meta.id, transfers_ask(home, thief,
+				arena_printf(&s->arena, "%s %ju 0", t->meta.id,
+					     t->copy->generation)) ? "sent" : "refused");
+	}
+}
+
+static void host_claims_copies(struct scenario *s, char *const *args)
+{
+	struct host *liar = scenario_host(s, args[0]);
+	const struct map_entry *e = state_first(&s->sim->checks.shadow, OBJECT_TASK);
+
+	for (; e && liar; e = map_next(e)) {
+		const struct task *t = state_entry(e);
+
+		if (t->copy)
+			agents_send_up(liar, &(struct effect_session_send){ { 0, liar->session },
+				slice_of(arena_printf(&s->arena, "{\"Copied\":{\"TaskID\":\"%s\","
+					"\"Generation\":%ju}}", t->meta.id,
+					t->copy->generation - (args[1] != NULL))) });
+	}
+}
+
 /* ---- the list ---- */
 
 static const struct {
@@ -466,6 +507,10 @@ static const struct {
 	{ "the engine of * stops", engine_stops },
 	{ "the engine of * starts", engine_starts },
 	{ "each host gets * requests a second for *", hosts_get_requests },
+	{ "* builds app6", host_builds_image },
+	{ "* asks * for all volumes", host_asks_for_volumes },
+	{ "* claims to have all copies", host_claims_copies },
+	{ "* claims to have all copies of an * generation", host_claims_copies },
 	{ "* crashes", container_crashes },
 	{ "containers of * never get healthy", containers_stay_ill },
 	{ "new containers work", containers_recover },

@@ -4,6 +4,7 @@
 #include <string.h>
 #include "base/mem.h"
 #include "check_tasks.h"
+#include "transfers.h"
 
 enum {
 	STEPS_MAX = 200000,	/* in one run: more steps mean an endless loop */
@@ -391,6 +392,8 @@ void sim_run(struct sim *sim)
 	entropy_seed(rng_next(&sim->rng));
 	check_init(sim);
 	seen_init(sim);
+	map_init(&sim->jobs);
+	map_init(&sim->slot_stores);
 	sim->faults = 1;
 	sim->host_count = sim->plan.hosts + sim->plan.workers;
 	for (int i = 0; i < HOSTS; i++) {
@@ -419,6 +422,8 @@ void sim_begin(struct sim *sim)
 	entropy_seed(1);
 	check_init(sim);
 	seen_init(sim);
+	map_init(&sim->jobs);
+	map_init(&sim->slot_stores);
 	for (int i = 0; i < HOSTS; i++) {
 		sim->hosts[i].sim = sim;
 		host_init(&sim->hosts[i], i);
@@ -437,6 +442,7 @@ void sim_done(struct sim *sim)
 	for (size_t i = 0; i < sim->heap_count; i++)
 		mem_free(sim->heap[i]);
 	mem_free(sim->heap);
+	transfers_free(sim);
 	kv_users_done(sim);
 	check_done(sim);
 	seen_done(sim);

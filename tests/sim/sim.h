@@ -431,6 +431,8 @@ struct plan {
 };
 
 struct sim {
+	struct map jobs, slot_stores;	/* transfers.c, as the next */
+	uint64_t accepted_job;
 	uint64_t seed;
 	struct scenario *scenario;	/* NULL: the run follows from its seed */
 	struct rng rng;
@@ -509,6 +511,8 @@ int64_t host_wall_ns(const struct host *host);
 void host_start(struct host *host, uint64_t delay_us);
 /* Sends an event to a machine, if the process still lives then. */
 void host_deliver(struct host *host, uint64_t delay_us, enum who who, const struct event *ev);
+/* The same for the worker of a host that runs, at once. */
+void host_step_worker(struct host *host, struct event *ev);
 /* For tests: a message from a raft id that need not be connected. */
 void host_hears(struct host *host, uint64_t raft_id, struct slice body);
 /* power: loses everything that is not durable, and the other hosts do not notice at once. */

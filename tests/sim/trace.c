@@ -20,7 +20,8 @@ static const char *const event_names[] = {
 	[EVENT_PORTS_STATUS] = "PORTS_STATUS", [EVENT_PUBLISHED] = "PUBLISHED",
 	[EVENT_LINKS] = "LINKS", [EVENT_NETWORK_DONE] = "NETWORK_DONE",
 	[EVENT_FIREWALL] = "FIREWALL", [EVENT_SILENT] = "SILENT", [EVENT_CONNECTED] = "CONNECTED",
-	[EVENT_CHECKED] = "CHECKED",
+	[EVENT_CHECKED] = "CHECKED", [EVENT_TRANSFER_ASKED] = "TRANSFER_ASKED",
+	[EVENT_TRANSFER_DONE] = "TRANSFER_DONE",
 };
 
 static const char *const effect_names[] = {
@@ -37,6 +38,7 @@ static const char *const effect_names[] = {
 	[EFFECT_NETWORK] = "network", [EFFECT_FIREWALL] = "firewall",
 	[EFFECT_PROBE] = "probe", [EFFECT_CONNECTIONS] = "connections",
 	[EFFECT_TUNNEL] = "tunnel", [EFFECT_UPGRADE] = "upgrade",
+	[EFFECT_TRANSFER] = "transfer", [EFFECT_TRANSFERS] = "transfers",
 	[EFFECT_CHECK] = "check", [EFFECT_ENGINE_FLOW] = "flow",
 	[EFFECT_WIPE] = "wipe", [EFFECT_EXIT] = "exit", [EFFECT_LOG] = "log",
 };
@@ -107,6 +109,10 @@ static struct line event_line(const struct event *ev)
 		return (struct line){ .id = ev->engine_data.id };
 	case EVENT_PUBLISHED:
 		return (struct line){ .a = ev->published.why };
+	case EVENT_TRANSFER_ASKED:
+		return (struct line){ .a = ev->transfer_asked.request };
+	case EVENT_TRANSFER_DONE:
+		return (struct line){ .a = ev->transfer_done.why };
 	case EVENT_NETWORK_DONE:
 	case EVENT_CONNECTED:
 		return (struct line){ .a = ev->network_done.why };

@@ -393,6 +393,7 @@ int validate_service(struct call *c, const struct service_spec *spec, struct err
 	int status;
 
 	if (autoscale_check(spec, &why) < 0 || check_watch_labels(&spec->labels, &why) < 0 ||
+	    copies_check(c->turn->arena, spec, &why) < 0 ||
 	    (labels_get(&spec->labels, REBALANCE_LABEL) &&
 	     rebalance_check(c->turn->arena, spec, &why) < 0))
 		return INVALID(msg, "%s", why.text);

@@ -223,6 +223,24 @@ static void judge_service(struct findings *f, const struct service *s)
 			    "a task of %s cannot start%s", s->spec.name, as_reason(f, r.error));
 }
 
+/* A copy may be late by one interval and a minute. */
+static void judge_copies(struct findings *f, const struct service *s)
+{
+	int64_t every_ns = copies_setting(s, COPY_LABEL);
+	struct state_tasks it;
+
+	for (const struct task *t = state_service_tasks(f->turn->state, s->meta.id, &it);
+	     t && every_ns; t = state_tasks_next(&it)) {
+		const struct volume_copy *c = task_is_active(t) && t->running_at ? t->copy : NULL;
+		int64_t late_ns = f->turn->wall_ns - STEADY_S * SECOND_NS;
+
+		if (c && (c->copied_at ? (late_ns - c->copied_at) / 2 > every_ns :
+			  t->running_at < late_ns))
+			add_problem(f, WARNING, "copy", "the volume of %s.%ju has no recent copy%s",
+				    s->spec.name, t->slot, as_reason(f, c->err));
+	}
+}
+
 /* Sets `why` if the route lacks a secret or a port. */
 static void find_route_problem(const struct state *state, struct lb_route *route,
 			       struct errmsg *why)
@@ -290,6 +308,7 @@ void health_write(struct call *c, struct json_writer *w)
 		f.object = e->key.data;
 		judge_service(&f, state_entry(e));
 		judge_routes(&f, state_entry(e));
+		judge_copies(&f, state_entry(e));
 	}
 	json_close_array(w);
 	json_printf(w, "'status':%s,'summary':%s,'leader':%s",

@@ -1,5 +1,6 @@
 /* Keeps the nodes' load and the services' restarts, and writes the swarm's metrics. Implements
  * monitor.h. */
+#include <stdio.h>
 #include "applets/manager/monitor/private.h"
 #include "base/mem.h"
 #include "codec/metrics.h"
@@ -175,6 +176,25 @@ static void write_service_metrics(const struct monitor *m, const struct state *s
 	}
 }
 
+static void write_copy_metrics(const struct state *state, struct metrics *out)
+{
+	int count = 0;
+
+	for (struct map_entry *e = state_first(state, OBJECT_TASK); e; e = map_next(e)) {
+		const struct task *t = state_entry(e);
+		char slot[24];
+
+		if (!t->copy || !task_is_active(t))
+			continue;
+		if (!count++)
+			metrics_family(out, "swarm_volume_copy_timestamp_seconds gauge Of the last "
+				       "whole copy; 0: none.");
+		snprintf(slot, sizeof(slot), "%ju", t->slot);
+		metrics_sample(out, t->copy->copied_at > 0 ? t->copy->copied_at / 1000 : 0,
+			       "service slot", t->service_name, slot);
+	}
+}
+
 /* Docker's gauges end in _total, which the conventions allow only without a type. */
 void monitor_metrics(const struct monitor *m, const struct state *state, struct metrics *out)
 {
@@ -194,6 +214,7 @@ void monitor_metrics(const struct monitor *m, const struct state *state, struct 
 	metrics_family(out, "swarm_manager_tasks_total untyped Tasks in each state.");
 	write_states(state, OBJECT_TASK, task_state_names, out);
 	write_service_metrics(m, state, out);
+	write_copy_metrics(state, out);
 }
 
 /* This manager's own metrics need no leader. */

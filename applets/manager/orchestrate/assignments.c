@@ -65,6 +65,7 @@ struct recipient {
 	enum doubt doubt;
 	uint64_t version;	/* of the last message */
 	int complete_due;
+	int transfers_due;
 	int more_due;		/* the last message was full, so another one must follow, even if
 				 * empty */
 	uint64_t netmap_version;	/* the version sent last; 0 = none */
@@ -149,6 +150,7 @@ void assignments_init(struct assignments *d)
 	map_init(&d->nodes);
 	arena_init(&d->managers_arena);
 	netmap_init(&d->netmap);
+	transfers_init(&d->transfers);
 }
 
 void assignments_done(struct assignments *d)
@@ -160,6 +162,7 @@ void assignments_done(struct assignments *d)
 	map_done(&d->nodes);
 	arena_done(&d->managers_arena);
 	netmap_done(&d->netmap);
+	transfers_done(&d->transfers);
 }
 
 /* A session that its node has replaced, or whose node was removed, is told nothing more. */
@@ -239,6 +242,7 @@ void assignments_managers(struct assignments *d, const struct strings *ids,
 	arena_reset(a);
 	d->manager_ids = copy_to_arena(a, ids);
 	d->managers = copy_to_arena(a, addresses);
+	d->transfers.is_due = 1;
 	mark_all(d, 1);
 }
 
@@ -287,6 +291,7 @@ void assignments_note(struct assignments *d, const struct change *change)
 	else if (change->kind == OBJECT_NETWORK && change->action == CHANGE_REMOVE)
 		note_network_gone(d, change->id);
 	netmap_note(&d->netmap, change);
+	transfers_note(&d->transfers, change);
 }
 
 /* ---- the node's role and certificate --------------------------------------------------- */
@@ -608,6 +613,26 @@ static int fill_netmap(const struct assignments *d, struct message *m)
 	return r != NULL;
 }
 
+static void note_transfers(struct assignments *d, struct slice node_id)
+{
+	struct recipient *s = map_get(&d->nodes, node_id);
+
+	if (!s)
+		return;
+	s->transfers_due = 1;
+	mark_due(d, s);
+}
+
+static void fill_transfers(const struct assignments *d, struct message *m)
+{
+	const struct list *all = map_get(&d->transfers.nodes, slice_of(m->session->node_id));
+
+	m->assign.has_transfers = m->session->transfers_due;
+	m->session->transfers_due = 0;
+	if (all && (m->assign.has_transfers || m->assign.complete))
+		m->assign.transfers = *all;
+}
+
 /* Returns 1 if another message must follow. */
 static int run_session(struct assignments *d, struct recipient *s, const struct state *state,
 		       struct effects *fx, size_t *payload_bytes)
@@ -616,17 +641,19 @@ static int run_session(struct assignments *d, struct recipient *s, const struct 
 			     .fx = fx, .payload_bytes = payload_bytes };
 
 	if (!s->complete_due && !s->more_due && !s->dirty.count && !s->lost_networks.count &&
-	    s->netmap_version == d->netmap.version)
+	    !s->transfers_due && s->netmap_version == d->netmap.version)
 		return 0;
 	if (s->complete_due)
 		begin_complete(&m);
 	make_message_lists(&m);
+	fill_transfers(d, &m);
 	m.assign.more = m.assign.netmap_more = fill_netmap(d, &m);
 	if (!m.assign.more) {
 		tell_ingress(d, &m);
 		fill_tasks(&m);
 	}
 	if (!m.assign.complete && !s->more_due && !m.assign.tasks.count &&
+	    !m.assign.has_transfers &&
 	    !m.assign.removed.count && !m.assign.networks_removed.count && !m.assign.netmap.count)
 		return 0;		/* the agent already knows all of it */
 	s->more_due = m.assign.more;
@@ -674,7 +701,8 @@ void assignments_proved(struct assignments *d)
 
 int assignments_is_due(const struct assignments *d)
 {
-	return d->first_due || (netmap_is_due(&d->netmap) && d->nodes.count > 0);
+	return d->first_due ||
+	       ((netmap_is_due(&d->netmap) || d->transfers.is_due) && d->nodes.count > 0);
 }
 
 void assignments_run(struct assignments *d, const struct state *state, struct effects *fx)
@@ -685,6 +713,8 @@ void assignments_run(struct assignments *d, const struct state *state, struct ef
 	if (d->nodes.count == 0)
 		return;
 	netmap_run(&d->netmap, state);
+	if (d->transfers.is_due)
+		transfers_run(d, state, note_transfers);
 	if (d->netmap.version != known)
 		mark_all(d, d->netmap.keyring_version != keyring);
 	for (uint32_t i = 0; i < SESSIONS_PER_RUN && d->first_due; i++) {

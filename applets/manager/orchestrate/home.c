@@ -70,10 +70,41 @@ void home_remember(struct service_pass *sc)
 		homes->items[i] = i < old->count ? old->items[i] : "";
 	for (uint32_t i = 0; i < sc->slot_count; i++) {
 		const char *home = home_of_slot(sc, &sc->slots[i]);
+		const struct task *t = sc->slots[i].tasks[0];
 
+		if (t->copy && t->copy->restores && !t->running_at)
+			home = t->copy->peer;	/* the move has not ended */
 		if (home)
 			homes->items[sc->slots[i].number - 1] = home;
 	}
 	if (!strings_equal(homes, old))
 		txn_put(sc->turn->txn, OBJECT_SERVICE, &changed);
+}
+
+int home_is_being_freed(const struct state *s, const struct task *t)
+{
+	struct state_tasks it;
+
+	for (const struct task *o = state_node_tasks(s, t->home, &it); o;
+	     o = state_tasks_next(&it)) {
+		if (o->slot == t->slot && !task_is_active(o) && task_occupies_node(o) &&
+		    strcmp(o->service_id, t->service_id) == 0)
+			return 1;
+	}
+	return 0;
+}
+
+struct strings home_volumes(struct arena *a, const struct task_spec *spec)
+{
+	const struct container_spec *c = spec->container_spec;
+	struct strings names = { 0 };
+
+	for (uint32_t i = 0; c && i < c->mounts.count; i++) {
+		const struct mount *m = LIST_AT(&c->mounts, struct mount, i);
+
+		if (is_local_volume(a, m) && strstr(m->source, SLOT_TEMPLATE) &&
+		    !strings_have(&names, m->source))
+			names = strings_with(a, &names, m->source);
+	}
+	return names;
 }

@@ -14,6 +14,7 @@ void orchestrator_init(struct orchestrator *c)
 	map_init(&c->services);
 	map_init(&c->waiting);
 	map_init(&c->followers);
+	map_init(&c->copied);
 }
 
 void orchestrator_done(struct orchestrator *c)
@@ -23,6 +24,9 @@ void orchestrator_done(struct orchestrator *c)
 	map_done(&c->services);
 	map_done(&c->waiting);
 	map_done(&c->followers);
+	for (struct map_entry *e = map_first(&c->copied); e; e = map_next(e))
+		mem_free(e->value);
+	map_done(&c->copied);
 }
 
 /* Checks the service at that time or earlier. */
@@ -40,6 +44,11 @@ static void due_at(struct orchestrator *c, const char *service_id, int64_t at_ns
 	} else if (at_ns < *at) {
 		*at = at_ns;
 	}
+}
+
+void orchestrator_due(struct orchestrator *c, const char *service_id)
+{
+	due_at(c, service_id, 0);
 }
 
 /* The service has changed, or a task of it. */
@@ -115,6 +124,8 @@ void orchestrator_note(struct orchestrator *c, const struct change *change)
 	case OBJECT_TASK:
 		if (!is_only_placed(change->old, change->object))
 			service_changed(c, change->service_id);
+		if (change->action == CHANGE_REMOVE)
+			mem_free(map_remove(&c->copied, slice_of(change->id)));
 		if (change->action == CHANGE_CREATE)
 			note_waiting(c, change->service_id, change->id);
 		c->placeable = 1;
@@ -141,7 +152,7 @@ void orchestrator_note(struct orchestrator *c, const struct change *change)
 }
 
 /* Returns the number of tasks that it checked. */
-static uint32_t run_service(struct service_pass *sc, const char *id)
+static uint32_t run_service(struct orchestrator *c, struct service_pass *sc, const char *id)
 {
 	uint32_t tasks = 0;
 
@@ -168,6 +179,7 @@ static uint32_t run_service(struct service_pass *sc, const char *id)
 	if (!sc->service->job_status)
 		update_run(sc);
 	rebalance_run(sc);
+	copies_run(sc, &c->copied);
 	for (uint32_t i = 0; i < sc->slot_count; i++)
 		reap_slot(sc, &sc->slots[i]);
 	return tasks;
@@ -203,7 +215,7 @@ static void run_services(struct orchestrator *c, struct pass *turn)
 			return;
 		}
 		if (*at <= turn->wall_ns) {
-			tasks += run_service(&sc, e->key.data);
+			tasks += run_service(c, &sc, e->key.data);
 			*at = sc.cut ? turn->wall_ns : sc.wake_ns;
 			note_follower(c, turn, sc.awaited, e->key.data);
 		}

@@ -13,6 +13,8 @@
  *	update.c      rolling updates
  *	rebalance.c   moves tasks from full nodes to empty nodes
  *	home.c        remembers the node that has a slot's volumes
+ *	copies.c      keeps a copy of these volumes on a second node, and moves the slot there
+ *	transfers.c   which node may fetch which image or copy
  *	reap.c        removes old ended tasks
  *	start_order.c services that start after others
  *	payloads.c    removes secrets and configs that have been replaced
@@ -37,6 +39,7 @@ struct orchestrator {
 				 * second, whose update waits for it */
 	struct map waiting;	/* private: "SERVICE TASK", ids: the task may need an address or a
 				 * node */
+	struct map copied;	/* private: task id -> its peer's last report (copies.c) */
 	int placeable;		/* private: something changed that may allow placing a waiting
 				 * task */
 	int64_t placeable_ns;	/* private: when a task stops waiting for a lost node; 0 = never */
@@ -55,6 +58,17 @@ void orchestrator_done(struct orchestrator *c);
 void orchestrator_all(struct orchestrator *c, const struct state *s);
 /* Marks the objects that a change affects. */
 void orchestrator_note(struct orchestrator *c, const struct change *change);
+/* Checks the service in the next pass. */
+void orchestrator_due(struct orchestrator *c, const char *service_id);
+
+struct session_copied;
+/* Notes a node's report of a copy; ignores it unless the node is that task's peer. */
+void copies_report(struct orchestrator *c, const struct state *s, const char *node_id,
+		   const struct session_copied *in, int64_t wall_ns);
+/* Returns the ns of COPY_LABEL or one of its kin; 0: not set. s may be NULL. */
+int64_t copies_setting(const struct service *s, const char *label);
+/* For the API: returns 0, or ERR_INVALID with msg. a: scratch memory. */
+int copies_check(struct arena *a, const struct service_spec *spec, struct errmsg *msg);
 
 struct pass {
 	const struct state *state;
@@ -163,14 +177,30 @@ void netmap_sweep(struct netmap_feed *f);
 struct recipient;
 struct session_usage;
 
+struct transfer_plan {
+	struct map nodes;	/* read: node id -> struct list of struct transfer */
+	int is_due;		/* call transfers_run */
+	struct map tasks;	/* private, as all below: ids of the tasks that need transfers */
+	int has_read;		/* `tasks` covers the whole state */
+	struct arena arena;
+};
+
 struct assignments {
 	struct map nodes;	/* private: node id -> struct recipient */
 	struct recipient *first_due, *last_due;	/* private: may need a message */
 	struct strings manager_ids, managers;	/* private, in managers_arena */
 	struct arena managers_arena;
 	struct netmap_feed netmap;	/* private */
+	struct transfer_plan transfers;	/* private */
 	int doubts;		/* read: call assignments_prove */
 };
+
+void transfers_init(struct transfer_plan *p);
+void transfers_done(struct transfer_plan *p);
+void transfers_note(struct transfer_plan *p, const struct change *change);
+/* Computes d->transfers again, and names each node whose list differs. */
+void transfers_run(struct assignments *d, const struct state *s,
+		   void (*changed)(struct assignments *d, struct slice node_id));
 
 void assignments_init(struct assignments *d);
 void assignments_done(struct assignments *d);

@@ -10,8 +10,6 @@
 
 /* Of struct placing in one pass, some ms of work; the next pass places the other tasks. */
 enum { LOOKS_MAX = 300000 };
-/* A task waits so long for the lost node that has its slot's volume: enough for a reboot. */
-#define HOME_WAIT_NS (120 * SECOND_NS)
 
 struct scheduler {
 	struct pass *turn;
@@ -23,20 +21,6 @@ struct scheduler {
 	const char *too_early;		/* what the service must wait for, or NULL */
 	const char *hopeless;		/* why no node fits, or NULL */
 };
-
-/* Returns 1 if an earlier task of t's slot is about to free its share of t's home. */
-static int is_home_being_freed(const struct state *s, const struct task *t)
-{
-	struct state_tasks it;
-
-	for (const struct task *o = state_node_tasks(s, t->home, &it); o;
-	     o = state_tasks_next(&it)) {
-		if (o->slot == t->slot && !task_is_active(o) && task_occupies_node(o) &&
-		    strcmp(o->service_id, t->service_id) == 0)
-			return 1;
-	}
-	return 0;
-}
 
 /* Returns 1 if t may run only on the node with its data. If that ends at some time, asks for a
  * pass then. */
@@ -50,7 +34,7 @@ static int must_stay_home(struct scheduler *p, const struct task *t, const struc
 		return 0;
 	if (home_data(p->turn->arena, &t->spec) != DATA_OF_SLOT)
 		return home->filter != FILTER_CLOSED && home->failures < FAILURES_MAX &&
-		       (home->filter == FILTER_NONE || is_home_being_freed(p->turn->state, t));
+		       (home->filter == FILTER_NONE || home_is_being_freed(p->turn->state, t));
 	if (home->node->status.state != NODE_DOWN || is_drained)
 		return 1;
 	if (p->turn->wall_ns < until && (!*wake || until < *wake))
@@ -58,14 +42,15 @@ static int must_stay_home(struct scheduler *p, const struct task *t, const struc
 	return p->turn->wall_ns < until;
 }
 
-static const char *explain_home(const struct scheduler *p, const struct candidate *home)
+static const char *explain_home(const struct scheduler *p, const struct task *t,
+				const struct candidate *home)
 {
 	const struct node *n = home->node;
 
 	return arena_printf(p->turn->arena, MOUNTS_AWAITED "%s: %s",
 			    n->description.hostname ? n->description.hostname : n->meta.id,
 			    n->spec.availability == AVAILABILITY_DRAIN ? "that node is drained" :
-			    n->status.state == NODE_DOWN ?
+			    n->status.state == NODE_DOWN && !t->copy ?
 			    "that node is down, and has two minutes to return" :
 			    placing_explain(&p->nodes, home, 1));
 }
@@ -76,10 +61,14 @@ static struct candidate *choose_node(struct scheduler *p, const struct task *t, 
 	struct placing *all = &p->nodes;
 	struct candidate *c = placing_find(all, t->node_id ? t->node_id : t->home);
 
-	if (t->node_id || (c && must_stay_home(p, t, c))) {
+	if (t->copy)
+		c = copies_place(all, t, why, &p->control->placeable_ns);
+	if (*why)
+		return NULL;
+	if (t->node_id || (c && (t->copy || must_stay_home(p, t, c)))) {
 		if (c && c->filter == FILTER_NONE)
 			return c;
-		*why = t->node_id ? placing_explain(all, c, c ? 1 : 0) : explain_home(p, c);
+		*why = t->node_id ? placing_explain(all, c, c ? 1 : 0) : explain_home(p, t, c);
 		return NULL;
 	}
 	c = placing_find(all, t->move_to);
@@ -147,6 +136,8 @@ static void place_task(struct scheduler *p, const struct task *stored)
 		if (t.home && strcmp(t.home, t.node_id) != 0)
 			effects_log(p->turn->fx, LOG_WARNING, "%s.%u leaves its volume on node %s",
 				    t.service_name, (unsigned)t.slot, t.home);
+		if (t.copy)
+			copies_assign(p->turn, &t);
 	}
 	if (t.status.state == stored->status.state &&
 	    slice_equal(slice_of(why), slice_of(stored->status.err)))

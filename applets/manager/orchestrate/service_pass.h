@@ -103,12 +103,33 @@ void reap_slot(struct service_pass *sc, struct slot *slot);
 
 /* ---- home.c ---- */
 
+/* A task waits so long for the lost node that has its slot's volume: enough for a reboot. */
+#define HOME_WAIT_NS (120 * SECOND_NS)
+
 /* a: scratch memory. */
 enum local_data home_data(struct arena *a, const struct task_spec *spec);
 /* Returns the id of the node with the slot's data, or NULL. */
 const char *home_of_slot(const struct service_pass *sc, const struct slot *slot);
 /* Before slots are removed: stores their homes in the service. Needs room for one change. */
 void home_remember(struct service_pass *sc);
+/* Returns the names of the slot's own volumes, as templates; the list is in a. */
+struct strings home_volumes(struct arena *a, const struct task_spec *spec);
+/* Returns 1 if an earlier task of t's slot has yet to end on t's home. */
+int home_is_being_freed(const struct state *s, const struct task *t);
+
+/* ---- copies.c ---- */
+
+struct placing;
+/* Returns the copy for the slot's next task, in the pass's arena; NULL: it has none. */
+struct volume_copy *copies_inherit(const struct service_pass *sc, const struct slot *slot);
+/* Chooses the slots' peers, and stores their reports (orchestrator.copied). */
+void copies_run(struct service_pass *sc, struct map *news);
+/* For a waiting task with a copy: returns the only node that may run it; NULL: any. Sets *why if
+ * the task must wait even for a node with room; then may set *wake_ns to an earlier time. */
+struct candidate *copies_place(const struct placing *all, const struct task *t, const char **why,
+			       int64_t *wake_ns);
+/* Notes that such a task has got its node. Another node than its home begins a generation. */
+void copies_assign(struct pass *turn, struct task *t);
 
 /* ---- start_order.c ---- */
 

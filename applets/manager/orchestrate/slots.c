@@ -262,6 +262,7 @@ void slot_add(struct service_pass *sc, const struct slot *slot, int desired, int
 	t.node_id = slot->node_id;
 	t.home = home_of_slot(sc, slot);
 	t.move_to = slot->move_to;
+	t.copy = copies_inherit(sc, slot);
 	t.desired_state = desired;
 	t.start_after = start_after;
 	id_new(sc->turn->rng, id);

@@ -1,0 +1,183 @@
+/* Runs each transfer in a forked copy of the daemon (applets/transfer/job.h), so that neither disks
+ * nor encryption delay the loop. See private.h. */
+#include <dirent.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <time.h>
+#include <unistd.h>
+#include "applets/daemon/private.h"
+#include "applets/transfer/job.h"
+#include "base/mem.h"
+#include "io/log.h"
+#include "io/process.h"
+
+enum {
+	SWEEP_MS = 3600000,
+	UNUSED_S = 86400,	/* a copy outlives its service for so long */
+	JOB_PATH_MAX = FILE_PATH_MAX + 300,
+};
+
+struct job_process {
+	struct loop_child child;	/* first */
+	uint64_t id;
+	int result_fd;
+	char frozen_link[JOB_PATH_MAX];
+};
+
+static void on_job_ended(struct loop_child *child, int status)
+{
+	struct job_process *p = (struct job_process *)child;
+	struct daemon *d = child->context;
+	char why[ERRMSG_MAX];
+	ssize_t n = read(p->result_fd, why, sizeof(why));
+	struct event ev = { .kind = EVENT_TRANSFER_DONE, .transfer_done.id = p->id };
+
+	if (status) {
+		ev.transfer_done.err = WIFEXITED(status) ? -WEXITSTATUS(status) : ERR_IO;
+		ev.transfer_done.why = n > 0 ? (struct slice){ why, (size_t)n } :
+				       SLICE("the transfer's process has failed");
+	} else if (n > 0) {
+		log_printf(LOG_INFO, "%.*s", (int)n, why);
+	}
+	freezer_thaw(p->frozen_link);
+	loop_copied(&d->loop, 0);
+	close(p->result_fd);
+	mem_free(map_remove(&d->jobs, map_id_key(&p->id)));
+	daemon_deliver(d, WORKER, &ev);
+}
+
+/* Returns 1 in the new process, which keeps the descriptor `kept`; 0 in the daemon. */
+static int fork_job(struct daemon *d, uint64_t id, int kept)
+{
+	struct job_process *p = mem_new(sizeof(*p));
+	int ends[2] = { -1, -1 };
+	pid_t pid = pipe2(ends, O_CLOEXEC | O_NONBLOCK) < 0 ? -1 : fork();
+
+	snprintf(p->frozen_link, sizeof(p->frozen_link), "%s/frozen.%ju", d->config->run_dir, id);
+	if (pid == 0) {
+		process_be_copy(ends[1], kept < 0 ? ends[1] : kept);
+		job_state = (struct job){ .folder = d->copies_dir, .frozen_link = p->frozen_link,
+					  .engine_path = d->config->engine_path, .fd = kept,
+					  .channels = &d->channels, .result_fd = ends[1] };
+		/* Without memory, the kernel should end this process first. */
+		(void)file_append("/proc/self/oom_score_adj", SLICE("1000\n"), NULL);
+		return 1;
+	}
+	close(ends[1]);
+	p->child = (struct loop_child){ .call = on_job_ended, .context = d };
+	p->id = id;
+	p->result_fd = ends[0];
+	map_set(&d->jobs, map_id_key(&id), p);
+	loop_copied(&d->loop, 1);
+	if (pid < 0)
+		on_job_ended(&p->child, SIGKILL);
+	else
+		loop_child(&d->loop, &p->child, pid);
+	return 0;
+}
+
+void jobs_transfer(struct daemon *d, const struct effect_transfer *x)
+{
+	const struct job_process *p = map_get(&d->jobs, map_id_key(&x->id));
+	struct tls *tls = NULL;
+	int fd = -1;
+
+	if (p)
+		(void)kill(p->child.pid, SIGKILL);
+	if (!x->what)
+		return;
+	if (x->what->action == TRANSFER_SEND)
+		tls = channel_detach(d->asking, &fd);
+	if (fork_job(d, x->id, fd)) {
+		job_state.order = *x;
+		job_state.tls = tls;
+		job_run();
+	}
+	if (tls)
+		close(fd);
+}
+
+void jobs_asked(void *context, struct channel *c, struct slice request)
+{
+	struct event ev = { .kind = EVENT_TRANSFER_ASKED,
+			    .transfer_asked = { slice_of(channel_peer_name(c)), request } };
+	struct daemon *d = context;
+
+	d->asking = c;
+	daemon_deliver(d, WORKER, &ev);
+	d->asking = NULL;
+}
+
+/* Calls `visit` for the names in a folder that have this prefix, except hidden names. */
+static void visit_folder(const struct daemon *d, const char *folder, const char *prefix,
+			 void (*visit)(const struct daemon *d, const char *path))
+{
+	DIR *names = opendir(folder);
+	char path[JOB_PATH_MAX];
+
+	if (!names)
+		return;
+	for (const struct dirent *e = readdir(names); e; e = readdir(names)) {
+		snprintf(path, sizeof(path), "%s/%s", folder, e->d_name);
+		if (*e->d_name != '.' && slice_has_prefix(slice_of(e->d_name), prefix))
+			visit(d, path);
+	}
+	closedir(names);
+}
+
+static void sweep_copy(const struct daemon *d, const char *path)
+{
+	struct stat st;
+
+	if (worker_keeps_copy(d->worker, strrchr(path, '/') + 1))
+		(void)utimensat(AT_FDCWD, path, NULL, 0);
+	else if (stat(path, &st) == 0 && time(NULL) - st.st_mtime > UNUSED_S)
+		job_remove_tree(path);
+}
+
+static void on_sweep_timer(struct loop_timer *t)
+{
+	struct daemon *d = t->context;
+	uint64_t id = UINT64_MAX;	/* the worker has no such job */
+
+	loop_timer_set(&d->loop, t, loop_now_ms(&d->loop) + SWEEP_MS);
+	if (!d->began || access(d->copies_dir, F_OK) < 0 || map_get(&d->jobs, map_id_key(&id)) ||
+	    !fork_job(d, id, -1))
+		return;
+	visit_folder(d, d->copies_dir, "", sweep_copy);
+	_exit(0);
+}
+
+static void thaw_left(const struct daemon *d, const char *path)
+{
+	(void)d;
+	freezer_thaw(path);
+}
+
+void jobs_init(struct daemon *d)
+{
+	map_init(&d->jobs);
+	d->copies_dir = arena_printf(&d->arena, "%s/copies", d->config->data_dir);
+	d->sweep_timer = (struct loop_timer){ .call = on_sweep_timer, .context = d };
+	loop_timer_set(&d->loop, &d->sweep_timer, loop_now_ms(&d->loop) + SWEEP_MS);
+	visit_folder(d, d->config->run_dir, "frozen.", thaw_left);
+}
+
+void jobs_done(struct daemon *d)
+{
+	while (d->jobs.count) {
+		struct job_process *p = map_first(&d->jobs)->value;
+
+		loop_child_forget(&d->loop, &p->child);
+		(void)kill(p->child.pid, SIGKILL);
+		(void)waitpid(p->child.pid, NULL, 0);
+		on_job_ended(&p->child, SIGKILL);
+	}
+}
+
+void jobs_wipe(struct daemon *d)
+{
+	job_remove_tree(arena_printf(&d->arena, "%s/copies", d->config->data_dir));
+}

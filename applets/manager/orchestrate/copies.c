@@ -1,0 +1,256 @@
+/*
+ * Keeps a copy of a slot's volumes on a second node, the peer, and decides when the slot moves
+ * there. Implements the copies parts of service_pass.h and orchestrator.h.
+ *
+ * Easy to get wrong: a slot must never start with empty or outdated volumes while better data may
+ * exist, because the next copy would overwrite that data.
+ */
+#include "applets/manager/orchestrate/placing.h"
+#include <stdio.h>
+#include "applets/spec/mounts.h"
+#include "base/mem.h"
+#include "model/session.h"
+
+/* A peer's last report, until a pass has written it. */
+struct copy_news {
+	char peer[ID_LEN + 1];
+	uint64_t generation;
+	int64_t copied_at;
+	int is_final;
+	char err[200];
+};
+
+int64_t copies_setting(const struct service *s, const char *label)
+{
+	int64_t ns = strcmp(label, COPY_WAIT_LABEL) == 0 ? HOME_WAIT_NS : 0;
+
+	if (s)		/* without the label, the default stays */
+		(void)duration_parse(slice_of(labels_get(&s->spec.labels, label)), &ns);
+	return ns;
+}
+
+int copies_check(struct arena *a, const struct service_spec *spec, struct errmsg *msg)
+{
+	static const char *const labels[] = { COPY_LABEL, COPY_WAIT_LABEL, COPY_AGE_LABEL };
+	struct strings volumes;
+
+	if (!labels_get(&spec->labels, COPY_LABEL))
+		return 0;
+	for (int i = 0; i < 3; i++) {
+		const char *text = labels_get(&spec->labels, labels[i]);
+		int64_t ns;
+
+		if (text && (duration_parse(slice_of(text), &ns) < 0 || ns < SECOND_NS))
+			return errmsg_set(msg, ERR_INVALID, "%s must be a duration of 1s or more",
+					  labels[i]);
+	}
+	volumes = home_volumes(a, &spec->task_template);
+	if (spec->mode.global || spec->mode.replicated_job || spec->mode.global_job ||
+	    !volumes.count)
+		return errmsg_set(msg, ERR_INVALID, "copies need a replicated service with a "
+				  "volume for each slot: add volume-slot to a --mount");
+	for (uint32_t i = 0; i < volumes.count; i++) {
+		if (strstr(volumes.items[i], ".Node."))
+			return errmsg_set(msg, ERR_INVALID, "a copied volume needs the same name "
+					  "on each node");
+	}
+	return 0;
+}
+
+/* The fence: only the present peer's word counts, and only about the present generation. */
+static int is_current_peer(const struct volume_copy *c, const char *node_id, uint64_t generation)
+{
+	return c && c->generation == generation && slice_is(slice_of(c->peer), node_id) &&
+	       !c->restores;
+}
+
+void copies_report(struct orchestrator *c, const struct state *s, const char *node_id,
+		   const struct session_copied *in, int64_t wall_ns)
+{
+	const struct task *t = in->task_id ? state_task(s, in->task_id) : NULL;
+	struct copy_news *n;
+
+	if (!t || !is_current_peer(t->copy, node_id, in->generation) || in->age_ms > INT32_MAX)
+		return;
+	n = mem_new(sizeof(*n));
+	snprintf(n->peer, sizeof(n->peer), "%s", node_id);
+	snprintf(n->err, sizeof(n->err), "%s", in->err ? in->err : "");
+	n->generation = in->generation;
+	n->copied_at = wall_ns - (int64_t)in->age_ms * MS_NS;
+	n->is_final = in->is_final;
+	mem_free(map_set(&c->copied, slice_of(t->meta.id), n));
+	orchestrator_due(c, t->service_id);
+}
+
+struct volume_copy *copies_inherit(const struct service_pass *sc, const struct slot *slot)
+{
+	struct volume_copy *c;
+
+	if (!copies_setting(sc->service, COPY_LABEL) || !home_of_slot(sc, slot))
+		return NULL;
+	c = arena_new(sc->turn->arena, sizeof(*c));
+	c->generation = sc->turn->state->applied;
+	if (slot->count && slot->tasks[0]->copy)
+		*c = *slot->tasks[0]->copy;
+	return c;
+}
+
+/* A peer reads the data, and may have to run the task. */
+static int may_be_peer(const struct candidate *c)
+{
+	return c && c->unfit == FILTER_NONE && c->node->description.transfer_port;
+}
+
+/* Returns 1 if the peer is drained, or has been down for too long. */
+static int has_peer_left(struct service_pass *sc, const struct node *n)
+{
+	int64_t until = time_after(n->meta.updated_at,
+				   copies_setting(sc->service, COPY_WAIT_LABEL));
+
+	if (n->status.state != NODE_DOWN)
+		return n->spec.availability == AVAILABILITY_DRAIN;
+	if (sc->turn->wall_ns < until)
+		service_pass_wake(sc, until);
+	return sc->turn->wall_ns >= until;
+}
+
+/* Changes the peer only while the home can send a new copy. */
+static void choose_peer(struct service_pass *sc, struct placing *all, const char *home_id,
+			struct volume_copy *copy)
+{
+	struct candidate *home = placing_find(all, home_id), *old = placing_find(all, copy->peer);
+	struct candidate *best = NULL;
+
+	if (!home || home->node->status.state != NODE_READY || copy->restores ||
+	    (may_be_peer(old) && !has_peer_left(sc, old->node)))
+		return;
+	for (struct candidate *c = all->nodes; c < all->nodes + all->node_count; c++) {
+		if (c != home && may_be_peer(c) && c->filter != FILTER_CLOSED &&
+		    (!best || c->filter > best->filter ||
+		     (c->filter == best->filter && placing_is_better(all, c, best))))
+			best = c;
+	}
+	if (!best && may_be_peer(old))
+		return;
+	*copy = (struct volume_copy){ .generation = copy->generation };
+	if (!home->node->description.transfer_port) {
+		copy->err = "its node needs a newer swarmbox";
+	} else if (!best) {
+		copy->err = "no other node can run the task";
+	} else {
+		copy->peer = best->node->meta.id;
+		best->of_service++;
+	}
+}
+
+static void take_copy_news(struct arena *a, const struct copy_news *n, struct task *t)
+{
+	if (!n || !is_current_peer(t->copy, n->peer, n->generation))
+		return;
+	t->copy->err = *n->err ? arena_str(a, slice_of(n->err)) : NULL;
+	if (*n->err || t->copy->is_final)
+		return;
+	t->copy->copied_at = n->copied_at;
+	t->copy->is_final = n->is_final && !t->node_id;
+}
+
+void copies_run(struct service_pass *sc, struct map *news)
+{
+	struct placing all = { 0 };
+	struct task group;
+
+	for (struct slot *slot = sc->slots; slot < sc->slots + sc->slot_count; slot++) {
+		const struct task *stored = slot->tasks[0];
+		struct task t;
+
+		if ((sc->data != DATA_OF_SLOT && !stored->copy) || slot->busy ||
+		    !task_is_active(stored) || (stored->node_id && !stored->running_at))
+			continue;
+		t = *stored;
+		t.copy = copies_inherit(sc, slot);
+		if (t.copy && !all.turn) {
+			group = service_pass_task(sc);
+			placing_init(&all, sc->turn);
+			placing_group(&all, &group);
+		}
+		if (t.copy) {
+			t.copy->restores = t.running_at ? 0 : t.copy->restores;
+			take_copy_news(sc->turn->arena, map_get(news, slice_of(t.meta.id)), &t);
+			choose_peer(sc, &all, home_of_slot(sc, slot), t.copy);
+		}
+		if (t.copy == stored->copy || model_equal(&task_table, &t, stored)) {
+			mem_free(map_remove(news, slice_of(t.meta.id)));
+		} else if (service_pass_room(sc, 1)) {
+			txn_put(sc->turn->txn, OBJECT_TASK, &t);
+			slot->busy = 1;
+		}
+	}
+	if (all.turn)
+		placing_done(&all);
+}
+
+/* Returns why the task of a lost home may not start from its copy yet, or NULL. */
+static const char *forbid_failover(const struct pass *turn, const struct task *t,
+				   const struct node *home, int64_t *wake_ns)
+{
+	const struct service *s = state_service(turn->state, t->service_id);
+	int64_t lost_at = home->meta.updated_at, age_max = copies_setting(s, COPY_AGE_LABEL);
+	int64_t until = time_after(lost_at, copies_setting(s, COPY_WAIT_LABEL));
+
+	if (!t->copy->copied_at || !state_node(turn->state, t->copy->peer))
+		return "no copy exists";
+	if (age_max && lost_at - t->copy->copied_at > age_max)
+		return "the copy is older than " COPY_AGE_LABEL;
+	if (turn->wall_ns >= until)
+		return NULL;
+	if (!*wake_ns || until < *wake_ns)
+		*wake_ns = until;
+	return "may still return";
+}
+
+static const char *name_of_candidate(const struct candidate *c)
+{
+	return c->node->description.hostname ? c->node->description.hostname : c->node->meta.id;
+}
+
+struct candidate *copies_place(const struct placing *all, const struct task *t, const char **why,
+			       int64_t *wake_ns)
+{
+	struct candidate *home = placing_find(all, t->home);
+	struct candidate *peer = placing_find(all, t->copy->peer);
+	struct arena *a = all->turn->arena;
+
+	if (!home || (peer && t->copy->is_final && home->node->status.state == NODE_DOWN))
+		return peer;
+	if (home->node->status.state == NODE_DOWN) {
+		const char *reason = forbid_failover(all->turn, t, home->node, wake_ns);
+
+		if (reason)
+			*why = arena_printf(a, MOUNTS_AWAITED "%s: that node is down, and %s",
+					    name_of_candidate(home), reason);
+		return peer;
+	}
+	if (!peer || peer->filter != FILTER_NONE || t->copy->restores ||
+	    (home->unfit == FILTER_NONE && home->node->spec.availability != AVAILABILITY_DRAIN))
+		return home;
+	if (!t->copy->is_final)
+		*why = arena_printf(a, "its volume is being copied to %s", name_of_candidate(peer));
+	return peer;
+}
+
+void copies_assign(struct pass *turn, struct task *t)
+{
+	const struct volume_copy *old = t->copy;
+
+	t->copy = arena_new(turn->arena, sizeof(*old));
+	if (slice_is(slice_of(t->home), t->node_id)) {
+		*t->copy = *old;
+		t->copy->is_final = 0;
+		return;
+	}
+	t->copy->generation = turn->state->applied;
+	t->copy->peer = t->home;
+	if (old->copied_at && slice_is(slice_of(old->peer), t->node_id))
+		t->copy->restores = old->generation;
+	t->home = t->node_id;
+}

@@ -1,0 +1,173 @@
+/* Derives from the state which node may fetch what from which other node. Implements the transfers
+ * part of orchestrator.h. These lists are the only permission that a node has. */
+#include "applets/manager/orchestrate/service_pass.h"
+#include "docker/template.h"
+#include "model/session.h"
+
+enum {
+	IMAGE_WORKERS = 2,	/* asked for a pushed image before the managers */
+	IMAGE_LOOKS = 64,	/* tasks of the service in which to look for them */
+	FETCHERS_MAX = 256,	/* nodes that fetch an image at once */
+};
+
+void transfers_init(struct transfer_plan *p)
+{
+	*p = (struct transfer_plan){ .is_due = 1 };
+	map_init(&p->tasks);
+	map_init(&p->nodes);
+	arena_init(&p->arena);
+}
+
+void transfers_done(struct transfer_plan *p)
+{
+	map_done(&p->tasks);
+	map_done(&p->nodes);
+	arena_done(&p->arena);
+}
+
+static int wants_image(const struct task *t)
+{
+	return t->status.state == TASK_PREPARING && t->spec.container_spec &&
+	       slice_is(slice_of(t->status.message), SESSION_FETCHING);
+}
+
+static void note_transfer_task(struct transfer_plan *p, const char *id, const struct task *t)
+{
+	if (t && task_is_active(t) && (t->copy || wants_image(t)))
+		map_set(&p->tasks, slice_of(id), p);
+	else if (!map_remove(&p->tasks, slice_of(id)) && !(t && t->copy))
+		return;
+	p->is_due = 1;
+}
+
+void transfers_note(struct transfer_plan *p, const struct change *change)
+{
+	if (change->kind == OBJECT_TASK)
+		note_transfer_task(p, change->id, change->object);
+	p->is_due |= p->tasks.count && (change->kind != OBJECT_TASK || !change->object ||
+					task_is_dead(change->object));
+}
+
+static void add_transfer(struct transfer_plan *p, const char *node_id, const struct transfer *x)
+{
+	struct list *l = map_get(&p->nodes, slice_of(node_id));
+
+	if (!l) {
+		l = arena_new(&p->arena, sizeof(*l));
+		map_set(&p->nodes, slice_of(node_id), l);
+	}
+	if (l->count == SESSION_TRANSFERS_MAX)
+		return;
+	l->items = arena_grow(&p->arena, l->items, l->count, sizeof(*x));
+	*LIST_AT(l, struct transfer, l->count++) =
+		*(struct transfer *)model_copy(&p->arena, &transfer_table, x);
+}
+
+/* Tells both ends. Returns 0 if `from` cannot send. */
+static int add_both_ends(struct transfer_plan *p, struct transfer x, const struct node *from,
+			 const char *to)
+{
+	if (!from || !to || from->status.state != NODE_READY || !from->status.addr ||
+	    !from->description.transfer_port || strcmp(from->meta.id, to) == 0)
+		return 0;
+	x.action = TRANSFER_SEND;
+	x.peer = to;
+	add_transfer(p, from->meta.id, &x);
+	x.action = TRANSFER_FETCH;
+	x.peer = from->meta.id;
+	x.address = arena_printf(&p->arena, "%s:%ju", from->status.addr,
+				 from->description.transfer_port);
+	add_transfer(p, to, &x);
+	return 1;
+}
+
+/* A worker is a source only if the receiver can check the image by its id. Only older tasks count,
+ * so that the sources stay the same during a transfer. */
+static void plan_image(struct transfer_plan *p, const struct state *s, const struct task *t,
+		       const struct strings *managers)
+{
+	struct transfer x = { .task_id = t->meta.id, .image = t->spec.container_spec->image,
+			      .image_id = task_image_id(t) };
+	struct state_tasks it;
+	const struct task *o = state_service_tasks(s, t->service_id, &it);
+
+	add_transfer(p, t->node_id, &x);
+	for (int i = 0, n = 0; x.image_id && o && i < IMAGE_LOOKS && n < IMAGE_WORKERS; i++) {
+		if (o->running_at && o->running_at <= t->meta.created_at &&
+		    slice_is(slice_of(task_image_id(o)), x.image_id) &&
+		    !strings_have(managers, o->node_id))
+			n += add_both_ends(p, x, state_node(s, o->node_id), t->node_id);
+		o = state_tasks_next(&it);
+	}
+	x.is_trusted = 1;
+	for (uint32_t i = 0; i < managers->count; i++)
+		add_both_ends(p, x, state_node(s, managers->items[i]), t->node_id);
+}
+
+static void plan_volumes(struct transfer_plan *p, const struct state *s, const struct task *t)
+{
+	const struct template_values values = { .task = t, .node = &(struct template_node){ 0 } };
+	const char *home = t->node_id ? t->node_id : t->home;
+	struct transfer x = {
+		.task_id = t->meta.id, .generation = t->copy->generation,
+		.slot = arena_printf(&p->arena, "%s.%ju", t->service_id, t->slot),
+		.volumes = home_volumes(&p->arena, &t->spec), .restores = t->copy->restores,
+		.every_ms = (uint64_t)(copies_setting(state_service(s, t->service_id), COPY_LABEL) /
+				       MS_NS),
+		.is_final = !t->node_id && home && !home_is_being_freed(s, t),
+	};
+
+	for (uint32_t i = 0; i < x.volumes.count; i++) {
+		const char *name = template_expand(&p->arena, &values, x.volumes.items[i], NULL);
+
+		x.volumes.items[i] = name ? name : "";
+	}
+	if (!x.restores && x.every_ms && !t->copy->is_final && (x.is_final || t->running_at) &&
+	    state_node(s, t->copy->peer) && add_both_ends(p, x, state_node(s, home), t->copy->peer))
+		return;
+	add_transfer(p, t->copy->peer, &x);
+	x.action = x.restores && t->node_id ? TRANSFER_RESTORE : TRANSFER_NONE;
+	add_transfer(p, home, &x);
+}
+
+static void plan_transfers(struct transfer_plan *p, const struct state *s,
+			   const struct strings *managers)
+{
+	struct map fetchers;
+
+	for (struct map_entry *e = state_first(s, OBJECT_TASK); e && !p->has_read; e = map_next(e))
+		note_transfer_task(p, e->key.data, state_entry(e));
+	p->has_read = 1;
+	map_init(&fetchers);
+	for (struct map_entry *e = map_first(&p->tasks); e; e = map_next(e)) {
+		const struct task *t = state_task(s, e->key.data);
+
+		if (t && t->copy)
+			plan_volumes(p, s, t);
+		if (t && wants_image(t) && fetchers.count < FETCHERS_MAX &&
+		    !map_set(&fetchers, slice_of(t->node_id), p))
+			plan_image(p, s, t, managers);
+	}
+	map_done(&fetchers);
+}
+
+void transfers_run(struct assignments *d, const struct state *s,
+		   void (*changed)(struct assignments *d, struct slice node_id))
+{
+	struct transfer_plan *p = &d->transfers, old = *p;
+
+	map_init(&p->nodes);
+	arena_init(&p->arena);
+	plan_transfers(p, s, &d->manager_ids);
+	p->is_due = 0;
+	for (struct map_entry *e = map_first(&p->nodes); e; e = map_next(e)) {
+		const struct list *was = map_remove(&old.nodes, e->key);
+
+		if (!was || !model_equal_lists(&transfer_table, was, e->value))
+			changed(d, e->key);
+	}
+	for (struct map_entry *e = map_first(&old.nodes); e; e = map_next(e))
+		changed(d, e->key);
+	map_done(&old.nodes);
+	arena_done(&old.arena);
+}

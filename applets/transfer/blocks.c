@@ -1,0 +1,249 @@
+/*
+ * A slot's folder has the file "manifest", and one file for each block, named by its SHA-256. A
+ * block gets that name only when it is durable, and the manifest is replaced last. So the folder
+ * has a whole copy at every moment. Implements the blocks part of job.h.
+ *
+ *	receiver	the hash of its manifest
+ *	sender		the new manifest; empty if it is the same
+ *	receiver	the hashes of the blocks that it lacks
+ *	sender		each of these blocks
+ */
+#include "applets/transfer/job.h"
+#include <dirent.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include "base/bytes.h"
+#include "io/file.h"
+
+enum { SYNC_BLOCKS = 64 };	/* a broken transfer loses at most so many */
+
+static struct buf last_manifest, unsynced;
+static int folder_fd;
+
+/* Returns the block's name until it is durable: "+", then its final name. */
+static const char *block_name(const char *hash)
+{
+	static char name[1 + SHA256_HEX];
+
+	*name = '+';
+	sha256_hex((const uint8_t *)hash, name + 1);
+	return name;
+}
+
+static struct slice hash_of_bytes(struct slice bytes)
+{
+	static uint8_t hash[SHA256_LEN];
+
+	sha256(bytes, hash);
+	return (struct slice){ (char *)hash, SHA256_LEN };
+}
+
+struct manifest_reader blocks_reader(struct slice manifest)
+{
+	return (struct manifest_reader){ slice_skip(manifest, MANIFEST_HEAD), 0 };
+}
+
+int blocks_next(struct manifest_reader *r, struct manifest_entry *e)
+{
+	int got = manifest_next(r, e);
+
+	if (got < 0)
+		job_fail(got, "invalid manifest");
+	return got;
+}
+
+/* The file ends with the manifest's hash. A damaged manifest counts as none. */
+struct slice blocks_open(void)
+{
+	const char *slot = job_state.order.what->slot;
+	struct buf *b = &last_manifest;
+
+	(void)mkdir(slot, 0700);	/* it may exist */
+	job_check(chdir(slot), slot);
+	folder_fd = job_check(open(".", O_RDONLY), slot);
+	job_check(flock(folder_fd, LOCK_EX), slot);
+	buf_init(&unsynced, MANIFEST_MAX);
+	buf_init(b, MANIFEST_MAX + SHA256_LEN);
+	if (file_read("manifest", b->max, b, NULL) == 0 && b->len >= MANIFEST_HEAD + SHA256_LEN) {
+		b->len -= SHA256_LEN;
+		if (memcmp(hash_of_bytes(buf_slice(b)).data, b->data + b->len, SHA256_LEN) == 0)
+			return buf_slice(b);
+	}
+	(void)fsync(open("..", O_RDONLY));	/* both folders may be new */
+	(void)fsync(open("../..", O_RDONLY));
+	buf_reset(b);
+	buf_add_uint(b, MANIFEST_HEAD, 0);
+	return buf_slice(b);
+}
+
+int blocks_have(struct slice hashes)
+{
+	while (hashes.len && access(block_name(hashes.data) + 1, F_OK) == 0)
+		hashes = slice_skip(hashes, SHA256_LEN);
+	return !hashes.len;
+}
+
+struct slice blocks_peek(const char *hash)
+{
+	static char bytes[MANIFEST_BLOCK];
+	int fd = open(block_name(hash) + 1, O_RDONLY);
+	ssize_t n = read(fd, bytes, sizeof(bytes));
+
+	close(fd);
+	return (struct slice){ bytes, n < 0 ? 0 : (size_t)n };
+}
+
+struct slice blocks_read(const char *hash)
+{
+	struct slice bytes = blocks_peek(hash);
+
+	if (memcmp(hash_of_bytes(bytes).data, hash, SHA256_LEN) == 0)
+		return bytes;
+	if (job_state.order.what->action == TRANSFER_SEND)
+		(void)unlink(block_name(hash) + 1);	/* the next capture stores it again */
+	job_fail(ERR_CORRUPT, "block %.12s is damaged", block_name(hash) + 1);
+}
+
+struct slice blocks_add(struct slice bytes)
+{
+	struct slice hash = hash_of_bytes(bytes);
+	int fd;
+
+	if (blocks_have(hash))
+		return hash;
+	fd = job_check(open(block_name(hash.data), O_WRONLY | O_CREAT | O_TRUNC, 0600),
+		       job_state.folder);
+	job_write(fd, bytes);
+	close(fd);
+	buf_add_slice(&unsynced, hash);
+	if (unsynced.len >= SYNC_BLOCKS * SHA256_LEN && !job_state.is_frozen)
+		blocks_sync();
+	return hash;
+}
+
+/* Three rounds, so that all blocks share one commit of the file system's journal. */
+void blocks_sync(void)
+{
+	for (int round = 0; round < 3; round++) {
+		for (size_t at = 0; at < unsynced.len; at += SHA256_LEN) {
+			const char *name = block_name(unsynced.data + at);
+			int fd = open(name, O_WRONLY);
+
+			if (round == 0)		/* only starts the write */
+				(void)sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WRITE);
+			else if (round == 1)
+				job_check(fdatasync(fd), job_state.folder);
+			else if (access(name + 1, F_OK) < 0)	/* else it was added twice */
+				job_check(rename(name, name + 1), job_state.folder);
+			close(fd);
+		}
+	}
+	buf_reset(&unsynced);
+}
+
+static int compare_hashes(const void *a, const void *b)
+{
+	return memcmp(a, b, SHA256_LEN);
+}
+
+static int compare_with_name(const void *name, const void *hash)
+{
+	return strcmp(name, block_name(hash) + 1);
+}
+
+/* Adds the manifest's hashes to a sorted list. */
+static void list_hashes(struct slice manifest, struct buf *list)
+{
+	struct manifest_reader r = blocks_reader(manifest);
+	struct manifest_entry e;
+
+	while (blocks_next(&r, &e)) {
+		if (S_ISREG(e.numbers[ENTRY_MODE]))
+			buf_add_slice(list, e.data);
+	}
+	if (list->len)
+		qsort(list->data, list->len / SHA256_LEN, SHA256_LEN, compare_hashes);
+}
+
+/* Removes the blocks that are neither in the last manifest nor in the list, and frees the list. */
+static void sweep_blocks(struct buf *list)
+{
+	DIR *folder = opendir(".");
+
+	job_check(folder ? 0 : -1, job_state.folder);
+	list_hashes(buf_slice(&last_manifest), list);
+	for (const struct dirent *e = readdir(folder); e; e = readdir(folder)) {
+		if (strlen(e->d_name) >= 2 * SHA256_LEN &&
+		    !bsearch(e->d_name, buf_str(list), list->len / SHA256_LEN, SHA256_LEN,
+			     compare_with_name))
+			(void)unlink(e->d_name);
+	}
+	closedir(folder);
+	buf_done(list);
+}
+
+void blocks_commit(struct slice manifest)
+{
+	struct buf *b = &last_manifest;
+	struct errmsg why;
+
+	blocks_sync();
+	if (slice_equal(manifest, buf_slice(b)))
+		return;
+	job_check(fsync(folder_fd), job_state.folder);
+	buf_reset(b);
+	buf_add_slice(b, manifest);
+	buf_add_slice(b, hash_of_bytes(manifest));
+	if (file_write("./manifest", buf_slice(b), 0600, FILE_DURABLE, &why) < 0)
+		job_fail(ERR_IO, "%s", why.text);
+	b->len -= SHA256_LEN;
+	sweep_blocks(&unsynced);
+}
+
+void blocks_send(void)
+{
+	struct slice known = job_receive(SHA256_LEN), manifest = blocks_open(), wanted;
+
+	sweep_blocks(&unsynced);	/* of a capture that failed */
+	manifest = capture_volumes(manifest);
+	blocks_commit(manifest);
+	job_send(slice_equal(known, hash_of_bytes(manifest)) ? SLICE("") : manifest);
+	wanted = job_receive(manifest.len);
+	for (; wanted.len >= SHA256_LEN; wanted = slice_skip(wanted, SHA256_LEN))
+		job_send(blocks_read(wanted.data));
+}
+
+void blocks_fetch(void)
+{
+	struct slice old = blocks_open(), manifest;
+	struct buf all, wanted;
+
+	job_send(hash_of_bytes(old));
+	manifest = job_receive(MANIFEST_MAX);
+	manifest = manifest.len ? arena_copy(&job_state.arena, manifest) : old;
+	buf_done(&job_state.message);
+	if (manifest.len < MANIFEST_HEAD ||
+	    bytes_get_u64(manifest.data) != job_state.order.what->generation)
+		job_fail(ERR_CORRUPT, "invalid manifest");
+	buf_init(&all, 2 * MANIFEST_MAX);
+	buf_init(&wanted, MANIFEST_MAX);
+	list_hashes(manifest, &all);
+	for (size_t at = 0; at < all.len; at += SHA256_LEN) {
+		struct slice hash = { all.data + at, SHA256_LEN };
+
+		if ((!at || compare_hashes(hash.data - SHA256_LEN, hash.data)) &&
+		    !blocks_have(hash))
+			buf_add_slice(&wanted, hash);
+	}
+	sweep_blocks(&all);		/* of a transfer that broke */
+	job_send(buf_slice(&wanted));
+	for (size_t at = 0; at < wanted.len; at += SHA256_LEN) {
+		if (compare_hashes(blocks_add(job_receive(MANIFEST_BLOCK)).data, wanted.data + at))
+			job_fail(ERR_CORRUPT, "a block has the wrong digest");
+	}
+	blocks_commit(manifest);
+}

@@ -1,0 +1,312 @@
+/* Implements the first part of job.h. */
+#include "applets/transfer/job.h"
+#include <errno.h>
+#include <ftw.h>
+#include <poll.h>
+#include <stdio.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+#include "base/bytes.h"
+#include "io/api_client.h"
+#include "io/clock.h"
+#include "io/entropy.h"
+#include "io/file.h"
+#include "io/sock.h"
+
+enum {
+	DEAD_HOST_MS = 30000,
+	SILENT_MS = 3600000,	/* the other end reads a whole volume or image before it sends */
+	RESERVE_BYTES = 256 << 20,	/* stays free; on a small disk, a twentieth */
+};
+
+struct job job_state;
+
+static int await_socket(int fd, short events)
+{
+	return errno == EAGAIN && poll(&(struct pollfd){ fd, events, 0 }, 1,
+				       job_state.is_accepted ? SILENT_MS : CHANNEL_SHAKE_MS) > 0;
+}
+
+int job_put(int fd, struct slice bytes)
+{
+	while (bytes.len) {
+		ssize_t n = send(fd, bytes.data, bytes.len, MSG_NOSIGNAL);
+
+		if (n > 0)
+			bytes = slice_skip(bytes, (size_t)n);
+		else if (!await_socket(fd, POLLOUT))
+			return ERR_IO;
+	}
+	return 0;
+}
+
+size_t job_get(int fd, char *bytes, size_t size)
+{
+	ssize_t n;
+
+	do
+		n = read(fd, bytes, size);
+	while (n < 0 && await_socket(fd, POLLIN));
+	return n < 0 ? 0 : (size_t)n;
+}
+
+/* Sends the records that wait, or else receives some. */
+static void move_records(void)
+{
+	static char bytes[CHANNEL_READ_BYTES];
+	static struct slice in;
+	struct tls *tls = job_state.tls;
+	struct slice out = tls_out(tls);
+	struct errmsg why = { "" };
+	int err = 0;
+
+	if (out.len) {
+		err = job_put(job_state.fd, out);
+		tls_sent(tls, out.len);
+	} else {
+		size_t n;
+
+		if (!in.len)
+			in = (struct slice){ bytes, job_get(job_state.fd, bytes, sizeof(bytes)) };
+		n = tls_feed(tls, in);
+		in = slice_skip(in, n);
+		err = n ? 0 : ERR_IO;
+	}
+	if (tls_error(tls, &why) == 0 && err == 0)
+		return;
+	job_state.tls = NULL;
+	if (tls_is_open(tls) && !job_state.is_accepted)
+		job_fail(ERR_DENIED, "that node is not ready to send");
+	job_fail(ERR_IO, "%s", why.text[0] ? why.text : "the connection broke");
+}
+
+static void write_plain(struct slice text)
+{
+	while (text.len) {
+		size_t n = tls_write(job_state.tls, text);
+
+		text = slice_skip(text, n);
+		if (!n)
+			move_records();
+	}
+}
+
+static void send_job_frame(struct slice head, struct slice body)
+{
+	char length[FRAMES_HEAD];
+
+	bytes_put(length, FRAMES_HEAD, head.len + body.len);
+	write_plain((struct slice){ length, FRAMES_HEAD });
+	write_plain(head);
+	write_plain(body);
+	tls_flush(job_state.tls);
+	while (tls_out(job_state.tls).len)
+		move_records();
+}
+
+void job_send(struct slice body)
+{
+	send_job_frame((struct slice){ "", 1 }, body);
+}
+
+static struct slice read_plain(size_t n)
+{
+	struct buf *b = &job_state.message;
+
+	buf_reset(b);
+	while (b->len < n) {
+		struct slice text = tls_read(job_state.tls);
+
+		text.len = text.len < n - b->len ? text.len : n - b->len;
+		buf_add_slice(b, text);
+		if (text.len)
+			tls_taken(job_state.tls, text.len);
+		else
+			move_records();
+	}
+	return buf_slice(b);
+}
+
+static struct slice receive_frame(size_t max)
+{
+	uint32_t n = bytes_get_u32(read_plain(FRAMES_HEAD).data);
+
+	if (!n || n > max)
+		job_fail(ERR_CORRUPT, "invalid message");
+	return read_plain(n);
+}
+
+struct slice job_receive(size_t max)
+{
+	struct slice frame = receive_frame(1 + (max < ERRMSG_MAX ? ERRMSG_MAX : max));
+	struct slice body = slice_skip(frame, 1);
+
+	if (*frame.data)
+		job_fail(*frame.data == -ERR_NOT_FOUND ? ERR_NOT_FOUND : ERR_IO, "%.*s",
+			 SLICE_ARGS(body));
+	if (body.len > max)
+		job_fail(ERR_CORRUPT, "invalid message");
+	return body;
+}
+
+static void dial_sender(const struct transfer *x)
+{
+	const struct channel_config *c = job_state.channels;
+	struct tls_config config = { c->identity, c->anchors, c->anchor_count,
+				     .now_s = clock_wall_ns() / 1000000000 };
+	struct arena *a = &job_state.arena;
+	struct errmsg why = { "invalid address" };
+	uint32_t address;
+	uint16_t port;
+	int fd = sock_parse_address(slice_of(x->address), &address, &port);
+
+	if (fd == 0)
+		fd = sock_connect_tcp(address, port, &why);
+	errno = EAGAIN;
+	if (fd >= 0 && !await_socket(fd, POLLOUT))
+		job_fail(ERR_IO, "no answer: open that TCP port");
+	if (fd < 0 || sock_connected(fd, &why) < 0)
+		job_fail(ERR_IO, "%s", why.text);
+	job_state.fd = fd;
+	job_state.tls = arena_new(a, sizeof(struct tls));
+	entropy_fill(config.seed, sizeof(config.seed));
+	tls_init_client(job_state.tls, &config, arena_new(a, TLS_BUFFER_FULL), TLS_BUFFER_FULL);
+	(void)receive_frame(HELLO_MAX);		/* only managers need the port's hello */
+	if (!slice_is(slice_of(x->peer), tls_peer_name(job_state.tls)))
+		job_fail(ERR_IO, "another node answers");
+	send_job_frame(SLICE(TRANSFER_GREETING), slice_of(job_state.order.request));
+	job_receive(0);
+}
+
+void job_fail(int err, const char *format, ...)
+{
+	const struct transfer *x = job_state.order.what;
+	char text[ERRMSG_MAX], code = (char)-err;
+	struct errmsg why;
+	va_list args;
+
+	va_start(args, format);
+	vsnprintf(text, sizeof(text), format, args);
+	va_end(args);
+	freezer_thaw(job_state.frozen_link);
+	errmsg_set(&why, 0, "%s", text);
+	if (x->address)
+		errmsg_prefix(&why, 0, "from %s", x->address);
+	(void)!write(job_state.result_fd, why.text, strlen(why.text));
+	if (x->action == TRANSFER_SEND && job_state.tls)
+		send_job_frame((struct slice){ &code, 1 }, slice_of(text));
+	_exit(code);
+}
+
+int job_check(long result, const char *name)
+{
+	if (result < 0)
+		job_fail(ERR_IO, "%s: %s", name, strerror(errno));
+	return (int)result;
+}
+
+void job_write(int fd, struct slice bytes)
+{
+	struct statvfs disk;
+
+	if (fstatvfs(fd, &disk) == 0 && disk.f_bavail < disk.f_blocks / 20 &&
+	    disk.f_bavail * disk.f_frsize < RESERVE_BYTES)
+		job_fail(ERR_FULL, "the %s disk is almost full",
+			 job_state.order.what->action == TRANSFER_SEND ? "sender's" : "receiver's");
+	while (bytes.len)
+		bytes = slice_skip(bytes, (size_t)job_check(write(fd, bytes.data, bytes.len),
+							    "write"));
+}
+
+static int remove_visited(const char *path, const struct stat *st, int kind, struct FTW *at)
+{
+	(void)st, (void)kind, (void)at;
+	(void)remove(path);
+	return 0;
+}
+
+void job_remove_tree(const char *path)
+{
+	(void)nftw(path, remove_visited, MANIFEST_DEPTH_MAX + 1, FTW_DEPTH | FTW_PHYS | FTW_MOUNT);
+}
+
+static int spool_piece(void *fd, struct slice bytes)
+{
+	job_write(*(int *)fd, bytes);
+	return 0;
+}
+
+const struct json *job_ask(const char *format, const char *name, int to_fd)
+{
+	struct arena *a = &job_state.arena;
+	struct http_request request = { .method = SLICE("GET"),
+					.target = slice_of(arena_printf(a, format, name)) };
+	struct buf body;
+	struct api_client_exchange x = { &request, SILENT_MS, to_fd ? spool_piece : NULL, &to_fd,
+					 .body = &body };
+	const struct json *answer = NULL;
+	struct api_client engine;
+	struct errmsg why;
+
+	if (strpbrk(name, "\r\n ?"))
+		job_fail(ERR_INVALID, "%s: invalid name", name);
+	buf_init(&body, CLIENT_BODY_MAX);
+	api_client_init(&engine, arena_printf(a, "unix://%s", job_state.engine_path));
+	if (api_client_exchange(&engine, &x, &why) < 0)
+		job_fail(ERR_IO, "%s", why.text);
+	if (x.status != 404 && (x.status != 200 ||
+	    (!to_fd && json_parse(a, arena_copy(a, buf_slice(&body)), &answer, NULL) < 0)))
+		job_fail(ERR_IO, "the engine says: %s", buf_str(&body));
+	api_client_done(&engine);
+	buf_done(&body);
+	return answer;
+}
+
+const char *job_volume(const char *name)
+{
+	const struct json *volume = job_ask("/volumes/%s", name, 0);
+
+	if (volume && (json_get(json_get(volume, "Options"), "device") ||
+		       !slice_is(json_string(json_get(volume, "Driver")), "local")))
+		job_fail(ERR_UNSUPPORTED, "volume %s has a device or a driver", name);
+	return volume ? json_text(&job_state.arena, volume, "Mountpoint") : NULL;
+}
+
+/* A job changes its working directory. '@': see io/sock.h. */
+static void make_absolute(const char **path)
+{
+	char folder[FILE_PATH_MAX];
+
+	if (**path != '/' && **path != '@' && getcwd(folder, sizeof(folder)))
+		*path = arena_printf(&job_state.arena, "%s/%s", folder, *path);
+}
+
+void job_run(void)
+{
+	const struct transfer *x = job_state.order.what;
+
+	arena_init(&job_state.arena);
+	make_absolute(&job_state.frozen_link);
+	make_absolute(&job_state.engine_path);
+	buf_init(&job_state.message, MANIFEST_MAX + 1);
+	if (x->action == TRANSFER_FETCH)
+		dial_sender(x);
+	if (x->action == TRANSFER_SEND) {
+		tls_taken(job_state.tls, tls_read(job_state.tls).len);		/* the request */
+		job_send(SLICE(""));
+	}
+	job_state.is_accepted = 1;
+	if (job_state.tls)
+		sock_end_when_silent(job_state.fd, DEAD_HOST_MS);
+	(void)mkdir(job_state.folder, 0700);	/* it may exist */
+	job_check(chdir(job_state.folder), job_state.folder);
+	if (x->action == TRANSFER_RESTORE)
+		unpack_volumes();
+	else if (x->action == TRANSFER_SEND)
+		(x->image ? layers_send : blocks_send)();
+	else
+		(x->image ? layers_fetch : blocks_fetch)();
+	(void)!write(job_state.result_fd, job_state.note, slice_of(job_state.note).len);
+	_exit(0);
+}

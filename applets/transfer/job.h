@@ -1,0 +1,98 @@
+/* job.h - carries out one transfer, in a forked copy of the daemon. I/O.
+ *
+ * A job blocks, and its first error ends its process (job_fail): so the functions below return no
+ * errors, and the process has one struct job. It may be killed at any moment.
+ *
+ * The receiver dials the sender's cluster port and sends its request (codec/frames.h). The sender
+ * closes the connection, or accepts with an empty message. A message is a frame whose first byte is
+ * 0; any other first byte is a negated error code, and the rest says why the sender gives up.
+ *
+ *	job.c       the connection, the engine, errors
+ *	layers.c    sends and fetches an image
+ *	blocks.c    a slot's folder in DATA/copies: stores, sends and fetches its blocks
+ *	capture.c   from the volumes to that folder; freezer.c stops the container meanwhile
+ *	unpack.c    from that folder to the volumes
+ */
+#ifndef SB_APPLETS_TRANSFER_JOB_H
+#define SB_APPLETS_TRANSFER_JOB_H
+#include "applets/transfer/manifest.h"
+#include "base/step.h"
+#include "cluster/channel.h"
+#include "model/session.h"
+
+/* The caller sets the fields up to `arena`. */
+struct job {
+	struct effect_transfer order;
+	const char *folder;		/* DATA/copies */
+	const char *frozen_link;	/* see freezer_freeze */
+	const char *engine_path;
+	const struct channel_config *channels;
+	int result_fd;			/* gets the text of an error, or `note` */
+	int fd;				/* for TRANSFER_SEND: the accepted connection */
+	struct tls *tls;		/* its state; else NULL */
+	struct arena arena;
+	struct buf message;		/* the last received message */
+	const char *note;		/* for the node's log after a success, or NULL */
+	int is_accepted, is_frozen;
+};
+
+extern struct job job_state;
+
+/* Carries out the order. The exit status is the negated `err` of struct event_transfer_done. */
+_Noreturn void job_run(void);
+_Noreturn void job_fail(int err, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* Returns the result of a system call on that file; fails if the result is negative. */
+int job_check(long result, const char *name);
+/* Writes to a file; fails before the disk is full, because the node's log needs room, too. */
+void job_write(int fd, struct slice bytes);
+/* Removes a folder with its content, as far as possible. Works outside a job, too. */
+void job_remove_tree(const char *path);
+
+void job_send(struct slice body);
+/* Returns the next message, of at most max bytes; valid until the next call. */
+struct slice job_receive(size_t max);
+/* Writes to a non-blocking socket. 0, or ERR_IO. */
+int job_put(int fd, struct slice bytes);
+/* Reads from a non-blocking socket. Returns 0 at its end, or after an error. */
+size_t job_get(int fd, char *bytes, size_t size);
+/* Sends GET to the engine, with name in place of the format's %s. Returns the answer, or NULL for
+ * the status 404. If to_fd is not 0, that file gets the answer instead. */
+const struct json *job_ask(const char *format, const char *name, int to_fd);
+/* Returns the folder of a volume; NULL: the engine has no such volume. */
+const char *job_volume(const char *name);
+
+void layers_send(void);
+void layers_fetch(void);
+
+/* Enters and locks the slot's folder. Returns the last whole manifest; at least its head. */
+struct slice blocks_open(void);
+/* Return a reader of the manifest's entries, and like manifest_next the next entry. */
+struct manifest_reader blocks_reader(struct slice manifest);
+int blocks_next(struct manifest_reader *r, struct manifest_entry *e);
+/* Returns 1 if all these blocks are stored. */
+int blocks_have(struct slice hashes);
+/* Return a block, valid until the next call. blocks_peek: empty if it is missing. blocks_read
+ * checks the digest. */
+struct slice blocks_peek(const char *hash);
+struct slice blocks_read(const char *hash);
+/* Adds a block, which counts as stored after blocks_sync. Returns its hash, until the next call. */
+struct slice blocks_add(struct slice bytes);
+void blocks_sync(void);
+/* Makes the manifest the last whole one, durably, and removes the blocks that it does not use. */
+void blocks_commit(struct slice manifest);
+void blocks_send(void);
+void blocks_fetch(void);
+
+/* Stores the volumes as they are at one moment, and returns their manifest. */
+struct slice capture_volumes(struct slice old_manifest);
+/* Returns 1 for the extended attributes that a copy keeps; the others belong to the host. */
+int capture_keeps(const char *attribute);
+/* Replaces the volumes by the last whole copy, once in each generation. */
+void unpack_volumes(void);
+
+/* Freezes the order's container. Meanwhile frozen_link points to the cgroup's control file, so that
+ * the daemon can thaw the container if the job is killed. */
+void freezer_freeze(void);
+/* Thaws the container, if the link exists. Works outside a job, too. */
+void freezer_thaw(const char *link);
+#endif

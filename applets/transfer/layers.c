@@ -1,0 +1,254 @@
+/*
+ * Moves an image from one engine to another. Implements the layers part of job.h.
+ *
+ *	sender		the image's configuration
+ *	receiver	the number of the first layer that it needs, u64
+ *	sender		for this and each further layer: its size, u64, then its bytes in pieces
+ *
+ * The receiver writes the archive for its engine itself (Docker Image Specification 1.2), so the
+ * sender chooses no name and adds no other image. The image's id is the SHA-256 of the
+ * configuration, which has the digest of each layer; the engine checks those.
+ */
+#include "applets/transfer/job.h"
+#include <fcntl.h>
+#include <stdio.h>
+#include <unistd.h>
+#include "base/bytes.h"
+#include "docker/reference.h"
+#include "io/sock.h"
+
+enum {
+	TAR_BLOCK = 512,		/* then offsets in a header: POSIX, pax, "ustar" */
+	TAR_MODE = 100, TAR_SIZE = 124, TAR_SUM = 148, TAR_TYPE = 156, TAR_LINK = 157,
+	CONFIG_MAX = 1 << 20,
+	LAYERS_MAX = 256,		/* the engines allow about 128 */
+	IMAGES_MAX = 200,		/* the engine's newest images are searched for layers */
+	IMAGE_MAX_S = 3600,		/* as for a pull */
+};
+#define LAYER_MAX (UINT64_C(1) << 33)	/* a header has 11 octal digits */
+
+/* Moves to the content of a file in the engine's archive, and returns its size. A layer that occurs
+ * twice is a link, "../NAME". */
+static uint64_t seek_member(int fd, const char *name)
+{
+	char head[TAR_BLOCK + 1] = "";
+	off_t at = 0;
+
+	for (int links = 0; links < 2 && pread(fd, head, TAR_BLOCK, at) == TAR_BLOCK;) {
+		uint64_t size = 0;
+
+		if (head[TAR_SIZE] & 0x80)
+			job_fail(ERR_LIMIT, "a layer has more than 8 GB");
+		for (int i = 0; i < 11; i++)
+			size = size * 8 + (head[TAR_SIZE + i] & 7);
+		at += TAR_BLOCK;
+		if (strcmp(head, name) != 0) {
+			at += (off_t)(size + -size % TAR_BLOCK);
+		} else if (head[TAR_TYPE] == '2') {
+			name = arena_str(&job_state.arena, slice_of(head + TAR_LINK + 3));
+			at = 0;
+			links++;
+		} else {
+			(void)lseek(fd, at, SEEK_SET);
+			return size;
+		}
+	}
+	job_fail(ERR_CORRUPT, "the engine's archive lacks %s", name);
+}
+
+static struct slice read_spool(int fd, char *bytes, uint64_t left, size_t max)
+{
+	size_t n = left < max ? (size_t)left : max;
+
+	job_check(read(fd, bytes, n) == (ssize_t)n ? 0 : -1, job_state.folder);
+	return (struct slice){ bytes, n };
+}
+
+static uint64_t receive_number(void)
+{
+	struct slice bytes = job_receive(8);
+
+	return bytes.len == 8 ? bytes_get_u64(bytes.data) : UINT64_MAX;
+}
+
+static void send_number(uint64_t n)
+{
+	char bytes[8];
+
+	bytes_put(bytes, 8, n);
+	job_send((struct slice){ bytes, 8 });
+}
+
+void layers_send(void)
+{
+	const struct transfer *x = job_state.order.what;
+	const struct json *about = job_ask("/images/%s/json", x->image_id ? x->image_id : x->image,
+					   0);
+	struct arena *a = &job_state.arena;
+	char *bytes = arena_new(a, CONFIG_MAX);
+	int fd;
+
+	if (!about)
+		job_fail(ERR_NOT_FOUND, "no such image");
+	alarm(IMAGE_MAX_S);
+	fd = job_check(open(".", O_RDWR | O_TMPFILE, 0600), job_state.folder);
+	job_ask("/images/%s/get", json_text(a, about, "Id"), fd);
+	if (json_parse(a, arena_copy(a, read_spool(fd, bytes, seek_member(fd, "manifest.json"),
+						   CONFIG_MAX)), &about, NULL) < 0)
+		job_fail(ERR_CORRUPT, "invalid manifest");
+	about = json_first(about);
+	job_send(read_spool(fd, bytes, seek_member(fd, json_text(a, about, "Config")), CONFIG_MAX));
+	for (int round = 0; round < 2; round++) {
+		uint64_t first = receive_number(), i = 0;
+
+		for (const struct json *l = json_first(json_get(about, "Layers")); l;
+		     l = json_next(l)) {
+			uint64_t left = seek_member(fd, arena_str(a, json_string(l)));
+
+			if (i++ < first)
+				continue;
+			send_number(left);
+			while (left) {
+				struct slice piece = read_spool(fd, bytes, left, MANIFEST_BLOCK);
+
+				job_send(piece);
+				left -= piece.len;
+			}
+		}
+	}
+}
+
+/* Returns how many of the first layers some image of the engine has, too. */
+static unsigned count_present(const struct json *layers)
+{
+	const struct json *image = json_first(job_ask("/images/%s", "json", 0));
+	unsigned most = 0;
+
+	for (int i = 0; image && i < IMAGES_MAX; image = json_next(image), i++) {
+		const struct json *about = job_ask("/images/%s/json",
+						   json_text(&job_state.arena, image, "Id"), 0);
+		const struct json *a = json_first(json_get(json_get(about, "RootFS"), "Layers"));
+		const struct json *b = json_first(layers);
+		unsigned n = 0;
+
+		for (; a && b && slice_equal(json_string(a), json_string(b)); n++) {
+			a = json_next(a);
+			b = json_next(b);
+		}
+		most = n > most ? n : most;
+	}
+	return most;
+}
+
+/* Begins a file of the archive, in one chunk (RFC 9112, 7.1). Here and below, the engine's answer
+ * says why a write has failed. */
+static void begin_member(int fd, const char *name, uint64_t size)
+{
+	char head[TAR_BLOCK] = "";
+	unsigned sum = 8 * ' ';
+
+	snprintf(head, TAR_SIZE, "%s", name);
+	memcpy(head + TAR_MODE, "0000600", 7);
+	snprintf(head + TAR_SIZE, TAR_SUM - TAR_SIZE, "%011jo", size);
+	head[TAR_TYPE] = '0';
+	for (int i = 0; i < TAR_BLOCK; i++)
+		sum += (uint8_t)head[i];
+	snprintf(head + TAR_SUM, 8, "%06o", sum & 0777777);
+	(void)job_put(fd, slice_of(arena_printf(&job_state.arena, "\r\n%jx\r\n",
+						TAR_BLOCK + size + -size % TAR_BLOCK)));
+	(void)job_put(fd, (struct slice){ head, TAR_BLOCK });
+}
+
+static void end_member(int fd, uint64_t size)
+{
+	(void)job_put(fd, (struct slice){ (char[TAR_BLOCK]){ 0 }, -size % TAR_BLOCK });
+}
+
+static void put_whole_member(int fd, const char *name, struct slice content)
+{
+	begin_member(fd, name, content.len);
+	(void)job_put(fd, content);
+	end_member(fd, content.len);
+}
+
+/* Passes the layers from `first` on to the engine. Returns the engine's error, or NULL. */
+static const char *load_image(struct slice config, unsigned first, unsigned count)
+{
+	struct arena *a = &job_state.arena;
+	int fd = job_check(sock_connect_unix(job_state.engine_path, NULL), job_state.engine_path);
+	const char *names = "", *error;
+	char *answer = arena_new(a, 4096);
+	size_t len = 0, n;
+
+	(void)job_put(fd, SLICE("POST /images/load?quiet=1 HTTP/1.1\r\nHost: localhost\r\n"
+				"Connection: close\r\nTransfer-Encoding: chunked\r\n"));
+	send_number(first);
+	for (unsigned i = 0; i < count; i++) {
+		uint64_t size = i < first ? 0 : receive_number();
+
+		names = arena_printf(a, "%s,\"%u\"", names, i);
+		if (i < first)
+			continue;
+		if (size >= LAYER_MAX)
+			job_fail(ERR_LIMIT, "a layer has more than 8 GB");
+		begin_member(fd, arena_printf(a, "%u", i), size);
+		for (uint64_t left = size; left; left -= n) {
+			struct slice piece = job_receive(left < CONFIG_MAX ? (size_t)left :
+							 CONFIG_MAX);
+
+			(void)job_put(fd, piece);
+			n = piece.len;
+		}
+		end_member(fd, size);
+	}
+	put_whole_member(fd, "config", config);
+	put_whole_member(fd, "manifest.json", slice_of(arena_printf(a,
+		"[{\"Config\":\"config\",\"RepoTags\":[\"%s\"],\"Layers\":[%s]}]",
+		reference_familiar(a, job_state.order.what->image), names + (count > 0))));
+	(void)job_put(fd, SLICE("\r\n0\r\n\r\n"));
+	do {
+		n = job_get(fd, answer + len, 4095 - len);
+		len += n;
+	} while (n);
+	error = strstr(answer, "\"message\":");
+	return error ? error + 10 : strstr(answer, "Loaded image") && !strstr(answer, "Error unp") ?
+	       NULL : answer;
+}
+
+void layers_fetch(void)
+{
+	const struct transfer *x = job_state.order.what;
+	struct arena *a = &job_state.arena;
+	const struct json *about, *layers;
+	uint8_t hash[SHA256_LEN];
+	char id[7 + SHA256_HEX] = "sha256:";
+	const char *error, *made_for;
+	unsigned first, count;
+	struct slice config;
+
+	alarm(IMAGE_MAX_S);
+	config = arena_copy(a, job_receive(CONFIG_MAX));
+	sha256(config, hash);
+	sha256_hex(hash, id + 7);
+	/* An engine with containerd's image store has other ids: then only managers can help. */
+	if ((!x->is_trusted && !slice_is(slice_of(x->image_id), id)) ||
+	    json_parse(a, config, &about, NULL) < 0)
+		job_fail(ERR_CORRUPT, "the image has the wrong digest");
+	made_for = json_text(a, about, "architecture");
+	if (!slice_is(json_string(json_get(job_ask("/%s", "version", 0), "Arch")), made_for))
+		job_fail(ERR_UNSUPPORTED, "the image is for %s", made_for);
+	layers = json_get(json_get(about, "rootfs"), "diff_ids");
+	count = (unsigned)json_count(layers);
+	if (count > LAYERS_MAX)
+		job_fail(ERR_LIMIT, "invalid manifest");
+	first = count_present(layers);
+	error = load_image(config, first, count);
+	if (error && first) {		/* only Docker's classic store accepts a part */
+		first = 0;
+		error = load_image(config, first, count);
+	}
+	if (error)
+		job_fail(ERR_IO, "the engine says: %.*s", (int)strcspn(error, "}\r"), error);
+	job_state.note = arena_printf(a, "image %s: fetched %u of %u layers from %s", x->image,
+				      count - first, count, x->address);
+}

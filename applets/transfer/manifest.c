@@ -1,0 +1,78 @@
+/* Implements manifest.h. */
+#include "applets/transfer/manifest.h"
+#include <sys/stat.h>
+#include "base/bytes.h"
+#include "base/err.h"
+
+static void add_varint(struct buf *out, uint64_t value)
+{
+	char bytes[BYTES_VARINT_MAX];
+
+	buf_add(out, bytes, bytes_put_varint(bytes, value));
+}
+
+static int cut_varint(struct slice *rest, uint64_t *value)
+{
+	size_t n = bytes_get_varint(rest->data, rest->len, value);
+
+	if (n)
+		*rest = slice_skip(*rest, n);
+	return n > 0;
+}
+
+void manifest_add_string(struct buf *out, struct slice bytes)
+{
+	add_varint(out, bytes.len);
+	buf_add_slice(out, bytes);
+}
+
+int manifest_cut_string(struct slice *rest, struct slice *bytes)
+{
+	uint64_t n;
+
+	if (!cut_varint(rest, &n) || n > rest->len)
+		return 0;
+	*bytes = (struct slice){ rest->data, (size_t)n };
+	*rest = slice_skip(*rest, bytes->len);
+	return 1;
+}
+
+void manifest_add(struct buf *out, const struct manifest_entry *e)
+{
+	for (int i = 0; i < ENTRY_NUMBERS; i++)
+		add_varint(out, e->numbers[i]);
+	manifest_add_string(out, e->name);
+	manifest_add_string(out, e->attributes);
+	manifest_add_string(out, e->data);
+}
+
+static int is_sound_entry(const struct manifest_entry *e)
+{
+	uint64_t mode = e->numbers[ENTRY_MODE], size = e->numbers[ENTRY_SIZE];
+	uint64_t blocks = size / MANIFEST_BLOCK + (size % MANIFEST_BLOCK != 0);
+
+	if (!e->name.len || e->name.len > 255 || memchr(e->name.data, '/', e->name.len) ||
+	    memchr(e->name.data, 0, e->name.len) || slice_is(e->name, ".") ||
+	    slice_is(e->name, ".."))
+		return 0;
+	if (S_ISDIR(mode) || !e->numbers[ENTRY_DEPTH])
+		return S_ISDIR(mode) && e->numbers[ENTRY_DEPTH] < MANIFEST_DEPTH_MAX;
+	return S_ISREG(mode) ? e->data.len == blocks * SHA256_LEN : S_ISLNK(mode) || S_ISFIFO(mode);
+}
+
+int manifest_next(struct manifest_reader *r, struct manifest_entry *e)
+{
+	if (!r->rest.len)
+		return 0;
+	for (int i = 0; i < ENTRY_NUMBERS; i++) {
+		if (!cut_varint(&r->rest, &e->numbers[i]))
+			return ERR_CORRUPT;
+	}
+	if (!manifest_cut_string(&r->rest, &e->name) ||
+	    !manifest_cut_string(&r->rest, &e->attributes) ||
+	    !manifest_cut_string(&r->rest, &e->data) ||
+	    e->numbers[ENTRY_DEPTH] > r->depth_max || !is_sound_entry(e))
+		return ERR_CORRUPT;
+	r->depth_max = e->numbers[ENTRY_DEPTH] + S_ISDIR(e->numbers[ENTRY_MODE]);
+	return 1;
+}

@@ -1,0 +1,48 @@
+/* manifest.h - describes the files of a slot's volumes at one moment. Pure.
+ *
+ *	manifest	generation u64, then entries; a folder comes directly before its content
+ *	entry		ENTRY_NUMBERS varints; then name, attributes and data, each after its length
+ *
+ * A file's data is the SHA-256 of each of its blocks, a symbolic link's data is its target. Another
+ * node has written the manifest, so the reader trusts nothing in it.
+ */
+#ifndef SB_APPLETS_TRANSFER_MANIFEST_H
+#define SB_APPLETS_TRANSFER_MANIFEST_H
+#include "base/buf.h"
+#include "crypt/sha256.h"
+
+enum {
+	MANIFEST_BLOCK = 128 << 10,
+	MANIFEST_MAX = 32 << 20,	/* it is kept in memory: 300,000 files, or 128 GB */
+	MANIFEST_DEPTH_MAX = 64,	/* folders inside each other: two descriptors each */
+	MANIFEST_HEAD = 8,
+};
+
+enum manifest_number {
+	ENTRY_DEPTH,		/* 0: the entry is a volume */
+	ENTRY_MODE,		/* st_mode of a folder, file, symbolic link or FIFO */
+	ENTRY_UID, ENTRY_GID, ENTRY_MTIME_S, ENTRY_MTIME_NS, ENTRY_SIZE, ENTRY_LINKS, ENTRY_INODE,
+	ENTRY_STAMP,		/* ctime in ns, if each later change alters the ctime; else 0 */
+	ENTRY_NUMBERS,
+};
+
+struct manifest_entry {
+	uint64_t numbers[ENTRY_NUMBERS];
+	struct slice name;
+	struct slice attributes;	/* extended attributes: strings, name and value in turn */
+	struct slice data;
+};
+
+struct manifest_reader {
+	struct slice rest;	/* at first: the manifest without its head */
+	uint64_t depth_max;	/* of the next entry; at first 0 */
+};
+
+void manifest_add(struct buf *out, const struct manifest_entry *e);
+/* Returns 1 and the next entry, which points into the manifest; 0 at the end; or ERR_CORRUPT. The
+ * entry's parent is a folder, its name is one part of a path, and its data fits its size. */
+int manifest_next(struct manifest_reader *r, struct manifest_entry *e);
+/* Write and read bytes after their length. manifest_cut_string returns 0 if *rest is too short. */
+void manifest_add_string(struct buf *out, struct slice bytes);
+int manifest_cut_string(struct slice *rest, struct slice *bytes);
+#endif

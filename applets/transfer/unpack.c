@@ -1,0 +1,151 @@
+/*
+ * Writes the last whole copy into the volumes. Implements unpack_volumes of job.h.
+ *
+ * A forged manifest cannot write outside the volume: each entry is created exclusively, in a folder
+ * that this job has created. The file "restored" names the generation that the volumes have.
+ */
+#include "applets/transfer/job.h"
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <sys/stat.h>
+#include <sys/xattr.h>
+#include <unistd.h>
+#include "base/bytes.h"
+#include "base/map.h"
+#include "io/file.h"
+
+/* Leaves holes for blocks of zeros. */
+static void unpack_file(const struct manifest_entry *e, const char *path)
+{
+	int fd = job_check(open(path, O_WRONLY | O_CREAT | O_EXCL, 0600), path);
+
+	for (size_t at = 0; at < e->data.len; at += SHA256_LEN) {
+		struct slice block = blocks_read(e->data.data + at);
+
+		if (!block.len || *block.data || memcmp(block.data, block.data + 1, block.len - 1))
+			job_write(fd, block);
+		else
+			(void)lseek(fd, (off_t)block.len, SEEK_CUR);
+	}
+	job_check(ftruncate(fd, (off_t)e->numbers[ENTRY_SIZE]), path);
+	close(fd);
+}
+
+/* links: inode -> path, of the files with several names. */
+static void create_entry(const struct manifest_entry *e, const char *path, struct map *links)
+{
+	struct slice inode = map_id_key(&e->numbers[ENTRY_INODE]);
+	uint64_t mode = e->numbers[ENTRY_MODE];
+
+	if (S_ISDIR(mode)) {
+		job_check(mkdir(path, 0700), path);
+	} else if (S_ISLNK(mode)) {
+		job_check(symlink(arena_str(&job_state.arena, e->data), path), path);
+	} else if (S_ISFIFO(mode)) {
+		job_check(mkfifo(path, 0600), path);
+	} else if (map_get(links, inode)) {
+		job_check(link(map_get(links, inode), path), path);
+	} else {
+		unpack_file(e, path);
+		if (e->numbers[ENTRY_LINKS] > 1)
+			map_set(links, inode, arena_str(&job_state.arena, slice_of(path)));
+	}
+}
+
+static void set_metadata(const struct manifest_entry *e, const char *path)
+{
+	const uint64_t *n = e->numbers;
+	const struct timespec time = { .tv_sec = (time_t)n[ENTRY_MTIME_S],
+				       .tv_nsec = (long)n[ENTRY_MTIME_NS] };
+	struct slice rest = e->attributes, name, value;
+
+	job_check(lchown(path, (uid_t)n[ENTRY_UID], (gid_t)n[ENTRY_GID]), path);
+	while (manifest_cut_string(&rest, &name) && manifest_cut_string(&rest, &value)) {
+		const char *text = arena_str(&job_state.arena, name);
+
+		if (capture_keeps(text))
+			job_check(lsetxattr(path, text, value.data, value.len, 0), path);
+	}
+	if (!S_ISLNK(n[ENTRY_MODE]))
+		job_check(chmod(path, n[ENTRY_MODE] & 07777), path);
+	job_check(utimensat(AT_FDCWD, path, (struct timespec[]){ time, time }, AT_SYMLINK_NOFOLLOW),
+		  path);
+}
+
+/* Keeps the volume's content under another name. If that name is in use, the content is from an
+ * interrupted attempt. */
+static void set_aside(const char *root)
+{
+	const char *aside = arena_printf(&job_state.arena, "%s.before-%ju", root,
+					 job_state.order.what->generation);
+
+	if (rmdir(root) == 0 || errno == ENOENT)
+		return;
+	if (rename(root, aside) == 0)
+		job_state.note = arena_printf(&job_state.arena, "the volume's earlier content is "
+					      "kept in %s", aside);
+	else if (errno == ENOTEMPTY || errno == EEXIST)
+		job_remove_tree(root);
+}
+
+/* from: at the volume's own entry. Metadata comes last, because new files change their folder. */
+static void unpack_tree(struct manifest_reader from, const char *root)
+{
+	size_t ends[MANIFEST_DEPTH_MAX + 1];	/* length of the path at each depth */
+	struct manifest_entry e;
+	struct map links;
+	struct buf path;
+
+	map_init(&links);
+	buf_init(&path, MANIFEST_MAX);
+	set_aside(root);
+	for (int is_created = 0; is_created <= 1; is_created++) {
+		struct manifest_reader r = from;
+
+		for (int n = 0; blocks_next(&r, &e) && (e.numbers[ENTRY_DEPTH] || !n); n++) {
+			path.len = n ? ends[e.numbers[ENTRY_DEPTH] - 1] : 0;
+			if (n)
+				buf_printf(&path, "/%.*s", SLICE_ARGS(e.name));
+			else
+				buf_add_str(&path, root);
+			ends[e.numbers[ENTRY_DEPTH]] = path.len;
+			if (is_created)
+				set_metadata(&e, buf_str(&path));
+			else
+				create_entry(&e, buf_str(&path), &links);
+		}
+	}
+	job_check(syncfs(open(root, O_RDONLY)), root);
+}
+
+void unpack_volumes(void)
+{
+	const struct transfer *x = job_state.order.what;
+	struct slice manifest = blocks_open();
+	struct slice mark = slice_of(arena_printf(&job_state.arena, "%ju\n", x->generation));
+	struct manifest_reader r = blocks_reader(manifest);
+	struct manifest_entry e;
+	struct errmsg why;
+
+	if (file_read("restored", mark.len, &job_state.message, NULL) == 0 &&
+	    slice_equal(buf_slice(&job_state.message), mark))
+		return;
+	if (bytes_get_u64(manifest.data) != x->restores)
+		job_fail(ERR_NOT_FOUND, "this node has lost its copy");
+	for (struct manifest_reader at = r; blocks_next(&r, &e); at = r) {
+		const char *name, *root;
+
+		if (e.numbers[ENTRY_DEPTH])
+			continue;
+		name = arena_str(&job_state.arena, e.name);
+		if (!strings_have(&x->volumes, name))
+			continue;
+		root = job_volume(name);
+		if (!root)
+			job_fail(ERR_IO, "the volume does not exist");
+		unpack_tree(at, root);
+	}
+	if (file_write("./restored", mark, 0600, FILE_DURABLE, &why) < 0)
+		job_fail(ERR_IO, "%s", why.text);
+}

@@ -1,0 +1,328 @@
+/*
+ * Decides when this node fetches, sends or restores an image or a slot's volumes. See private.h.
+ *
+ * A duty is one entry of the leader's list of transfers. A job is one attempt, which the driver
+ * carries out. A duty that leaves the list loses its job at once: that fences a former home or
+ * peer.
+ */
+#include "applets/worker/lifecycle.h"
+#include <stdio.h>
+#include "base/mem.h"
+
+enum {
+	JOBS_MAX = 4,		/* of each action, for images and for volumes: a process each */
+	FIRST_TRY_MS = 100,	/* the other end gets its list at about the same time */
+	AGAIN_MAX_MS = 2000,	/* after a refusal */
+	QUIET_TRIES = 20,	/* refusals that are not worth a report */
+	IMAGE_TRIES = 300,	/* refusals of a busy source */
+	SOURCES_MS = 10000,	/* for the leader to name sources; an older version never does */
+	REST_MAX_MS = 20000,	/* between two captures */
+	TOO_SLOW_MS = 300000,	/* after a capture that froze the task for too long */
+};
+
+struct duty {
+	const struct transfer *what;	/* in worker.duties_arena */
+	uint64_t job;			/* 0: none runs */
+	uint64_t due_ms, started_ms;
+	unsigned tries;
+	int is_listed, is_over;
+	int has_failed;			/* the last report had an error, which says more than a
+					 * refusal */
+};
+
+/* Both ends must agree on the request. */
+static const char *request_of_transfer(struct worker *w, const struct transfer *x)
+{
+	return arena_printf(&w->fx->arena, "%s %ju %d", x->task_id, x->generation, x->is_final);
+}
+
+static unsigned *jobs_like(struct worker *w, const struct duty *d)
+{
+	return &w->jobs[d->what->action][d->what->image != NULL];
+}
+
+static struct effect_transfer *begin_duty(struct worker *w, struct duty *d)
+{
+	struct effect_transfer *x = &effects_add(w->fx, EFFECT_TRANSFER)->transfer;
+
+	++*jobs_like(w, d);
+	d->started_ms = w->now_ms;
+	x->id = d->job = ++w->last_call;
+	x->what = d->what;
+	x->request = request_of_transfer(w, d->what);
+	return x;
+}
+
+static void drop_unlisted(struct worker *w)
+{
+	for (struct map_entry *e = map_first(&w->duties), *next; e; e = next) {
+		struct duty *d = e->value;
+
+		next = map_next(e);
+		if (d->is_listed) {
+			d->is_listed = 0;
+			continue;
+		}
+		if (d->job) {
+			--*jobs_like(w, d);
+			effects_add(w->fx, EFFECT_TRANSFER)->transfer.id = d->job;
+		}
+		mem_free(map_remove(&w->duties, e->key));
+	}
+}
+
+void duties_assign(struct worker *w, const struct list *transfers, int is_new_session)
+{
+	struct arena old = w->duties_arena;
+	int sends = 0;
+
+	if (!w->config.transfer_port)
+		return;
+	arena_init(&w->duties_arena);
+	for (uint32_t i = 0; i < transfers->count && !w->leaving; i++) {
+		const struct transfer *x = LIST_AT(transfers, struct transfer, i);
+		struct slice key;
+		struct duty *d;
+
+		if (!x->task_id || !x->image == !x->slot)
+			continue;
+		/* Workers come before managers. */
+		key = slice_of(arena_printf(&w->fx->arena, "%d %d %s %s", x->is_trusted, x->action,
+					    request_of_transfer(w, x), x->peer ? x->peer : ""));
+		d = map_get(&w->duties, key);
+		if (!d) {
+			d = mem_new(sizeof(*d));
+			map_set(&w->duties, key, d);
+		}
+		if (!d->what || is_new_session || d->what->every_ms != x->every_ms)
+			d->due_ms = x->action == TRANSFER_FETCH ? w->now_ms + FIRST_TRY_MS : 0;
+		d->what = model_copy(&w->duties_arena, &transfer_table, x);
+		d->is_listed = 1;
+		sends |= x->action == TRANSFER_SEND;
+	}
+	drop_unlisted(w);
+	arena_done(&old);
+	effects_add(w->fx, EFFECT_TRANSFERS)->transfers.sends = sends;
+}
+
+void duties_done(struct worker *w)
+{
+	for (struct map_entry *e = map_first(&w->duties); e; e = map_next(e))
+		mem_free(e->value);
+	map_done(&w->duties);
+	arena_done(&w->duties_arena);
+}
+
+int worker_keeps_copy(const struct worker *w, const char *slot)
+{
+	for (struct map_entry *e = map_first(&w->duties); e; e = map_next(e)) {
+		if (slice_is(slice_of(((struct duty *)e->value)->what->slot), slot))
+			return 1;
+	}
+	return !w->synced;
+}
+
+/* Returns 1 if a container of another task may still write to the slot's volumes. */
+static int has_other_writer(struct worker *w, const struct transfer *x)
+{
+	for (struct map_entry *e = map_first(&w->tasks); e; e = map_next(e)) {
+		const struct worker_task *t = e->value;
+
+		if (t->container[0] && (t->phase != PHASE_DEAD || t->running) &&
+		    strcmp(t->id, x->task_id) != 0 &&
+		    (!t->spec || strcmp(x->slot, arena_printf(&w->fx->arena, "%s.%ju",
+				t->spec->service_id, t->spec->slot)) == 0))
+			return 1;
+	}
+	return 0;
+}
+
+void duties_asked(struct worker *w, const struct event_transfer_asked *ev)
+{
+	for (struct map_entry *e = map_first(&w->duties); e; e = map_next(e)) {
+		struct duty *d = e->value;
+		const struct transfer *x = d->what;
+		const struct worker_task *t = task_get(w, slice_of(x->task_id));
+		int freezes = x->slot && !x->is_final;
+		struct effect_transfer *job;
+
+		if (x->action != TRANSFER_SEND || !slice_equal(ev->node_id, slice_of(x->peer)) ||
+		    !slice_is(ev->request, request_of_transfer(w, x)))
+			continue;
+		if (d->job || w->now_ms < d->due_ms || *jobs_like(w, d) == JOBS_MAX ||
+		    w->engine != ENGINE_UP || (freezes && !(t && t->running)) ||
+		    (x->slot && has_other_writer(w, x)))
+			return;
+		job = begin_duty(w, d);
+		job->container = freezes ? arena_str(&w->fx->arena, slice_of(t->container)) : NULL;
+		job->pid = freezes ? t->pid : 0;
+		return;
+	}
+}
+
+/* ---- images: one task fetches, and the others wait for its result ---- */
+
+void duties_fetch(struct worker *w, struct worker_task *t)
+{
+	if (w->fetcher[0])
+		return;
+	memcpy(w->fetcher, t->id, sizeof(t->id));
+	w->fetcher_ms = w->now_ms + SOURCES_MS;
+	t->message = SESSION_FETCHING;
+	task_changed(w, t);
+}
+
+static int has_same_image(const struct task *a, const struct task *b)
+{
+	return strcmp(a->spec.container_spec->image, b->spec.container_spec->image) == 0 &&
+	       slice_equal(slice_of(task_image_id(a)), slice_of(task_image_id(b)));
+}
+
+/* is_over: 0 if the fetcher only gives up its turn. */
+static void end_fetching(struct worker *w, int is_over, int has_image)
+{
+	struct worker_task *fetcher = task_get(w, slice_of(w->fetcher));
+
+	w->fetcher[0] = '\0';
+	if (fetcher && fetcher->state == TASK_PREPARING) {
+		fetcher->message = "preparing";
+		task_changed(w, fetcher);
+	}
+	for (struct map_entry *e = map_first(&w->tasks); e; e = map_next(e)) {
+		struct worker_task *t = e->value;
+
+		if (t->phase != PHASE_FETCH)
+			continue;
+		if (!is_over || !fetcher || !has_same_image(t->spec, fetcher->spec)) {
+			task_run(w, t);
+		} else if (has_image) {
+			t->has_fetched = 1;
+			task_to(w, t, PHASE_IMAGE);
+		} else {
+			task_fail(w, t, "No such image: %s (%s)",
+				  t->spec->spec.container_spec->image, fetcher->why.text);
+		}
+	}
+	worker_retry_at(w, w->now_ms);
+}
+
+static void image_job_ended(struct worker *w, struct duty *d, const struct event_transfer_done *ev)
+{
+	struct worker_task *t = task_get(w, slice_of(w->fetcher));
+
+	if (!t || strcmp(t->id, d->what->task_id) != 0)
+		return;
+	d->is_over = ev->err != ERR_DENIED || d->tries > IMAGE_TRIES;
+	if (ev->err == 0)
+		end_fetching(w, 1, 1);
+	else if (d->is_over && ev->err != ERR_NOT_FOUND)
+		errmsg_set(&t->why, 0, "%.*s", SLICE_ARGS(ev->why));
+}
+
+/* ---- jobs ---- */
+
+static void volume_job_ended(struct worker *w, struct duty *d, const struct event_transfer_done *ev)
+{
+	const struct transfer *x = d->what;
+	uint64_t took_ms = w->now_ms - d->started_ms, lead_ms = 2 * took_ms + x->every_ms / 10;
+	struct session_copied copied = { x->task_id, x->generation, took_ms, x->is_final,
+					 arena_str(&w->fx->arena, ev->why) };
+
+	/* The next copy should be complete before this copy is one interval old. */
+	if (ev->err == 0) {
+		d->tries = 0;
+		d->due_ms = d->started_ms + x->every_ms -
+			    (lead_ms < x->every_ms / 2 ? lead_ms : x->every_ms / 2);
+	}
+	if (ev->err == ERR_DENIED && (d->tries < QUIET_TRIES || d->has_failed))
+		return;
+	d->has_failed = ev->err < 0;
+	status_usage(w, &(struct session_report){ .copied = &copied });
+}
+
+static void restore_ended(struct worker *w, struct duty *d, const struct event_transfer_done *ev)
+{
+	struct worker_task *t = task_get(w, slice_of(d->what->task_id));
+
+	if (!t || t->phase != PHASE_READY)
+		return;
+	t->is_restored = ev->err == 0;
+	if (t->is_restored)
+		task_run(w, t);
+	else
+		task_fail(w, t, "its volume cannot be restored: %.*s", SLICE_ARGS(ev->why));
+}
+
+/* Neither a greedy peer nor a large volume may keep the task frozen most of the time. */
+static void rest_after_sending(struct worker *w, struct duty *d, int err)
+{
+	uint64_t ms = (w->now_ms - d->started_ms) / 2 + d->what->every_ms / 8;
+
+	d->due_ms = w->now_ms + (err == ERR_TIMEOUT ? TOO_SLOW_MS : ms < REST_MAX_MS ? ms :
+				 REST_MAX_MS);
+}
+
+void duties_ended(struct worker *w, const struct event_transfer_done *ev)
+{
+	for (struct map_entry *e = map_first(&w->duties); e; e = map_next(e)) {
+		struct duty *d = e->value;
+
+		if (d->job != ev->id)
+			continue;
+		d->job = 0;
+		--*jobs_like(w, d);
+		if (d->what->action == TRANSFER_RESTORE)
+			restore_ended(w, d, ev);
+		if (d->what->action == TRANSFER_SEND)
+			rest_after_sending(w, d, ev->err);
+		if (d->what->action != TRANSFER_FETCH)
+			return;
+		d->due_ms = w->now_ms + worker_backoff(w, ++d->tries, FIRST_TRY_MS,
+			ev->err == ERR_DENIED ? AGAIN_MAX_MS : d->what->every_ms);
+		(d->what->image ? image_job_ended : volume_job_ended)(w, d, ev);
+	}
+}
+
+static int may_start_job(struct worker *w, const struct duty *d)
+{
+	const struct transfer *x = d->what;
+	const struct worker_task *t;
+
+	if (d->job || d->is_over || *jobs_like(w, d) >= (x->image ? 1 : JOBS_MAX))
+		return 0;
+	if (x->action != TRANSFER_RESTORE)
+		return x->action == TRANSFER_FETCH;
+	t = task_get(w, slice_of(x->task_id));
+	return t && t->phase == PHASE_READY && !t->is_restored && !has_other_writer(w, x);
+}
+
+void duties_pump(struct worker *w)
+{
+	const struct worker_task *fetcher = task_get(w, slice_of(w->fetcher));
+	int is_answered = 0, sources = 0;
+
+	if (w->fetcher[0] && (!fetcher || fetcher->phase != PHASE_FETCH))
+		end_fetching(w, 0, 0);
+	for (struct map_entry *e = map_first(&w->duties); e; e = map_next(e)) {
+		struct duty *d = e->value;
+
+		if (d->what->image) {
+			if (strcmp(d->what->task_id, w->fetcher) != 0)
+				continue;
+			is_answered = 1;
+			sources += d->what->action == TRANSFER_FETCH && !d->is_over;
+		}
+		if (!may_start_job(w, d))
+			continue;
+		if (w->now_ms >= d->due_ms)
+			begin_duty(w, d);
+		else
+			worker_retry_at(w, d->due_ms);
+	}
+	if (!w->fetcher[0] || sources)
+		return;
+	if (is_answered || w->now_ms >= w->fetcher_ms)
+		end_fetching(w, 1, 0);
+	else
+		worker_retry_at(w, w->fetcher_ms);
+}

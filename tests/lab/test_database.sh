@@ -1,0 +1,56 @@
+#!/bin/bash
+# PostgreSQL under pgbench loses its node, and continues on the peer; then the same again. Each time
+# the accounts must balance, and the lost commits must fit into one interval.
+. "$(dirname "$0")/lib.sh"
+only_slow "a database that loses its node"
+BIN=$(dirname "$(ls /usr/lib/postgresql/*/bin/pgbench | tail -n1)")
+INTERVAL_S=5
+lab_begin 3
+
+# An image of Debian's programs, which only the manager gets.
+make_image() {
+	local files="$BIN/postgres $BIN/initdb $BIN/../lib/plpgsql.so $BIN/../lib/dict_snowball.so
+		$BIN/../lib/amcheck.so /bin/sh"
+	mkdir -p "$LAB_TMP/data" && chown nobody "$LAB_TMP/data" && chmod 700 "$LAB_TMP/data"
+	tar ch $(realpath -s $files) $(ldd $files | grep -o '/[^ ]* ' | sort -u) /etc/passwd \
+		/usr/share/postgresql/*/{*.*,extension,timezonesets,tsearch_data} \
+		/usr/share/zoneinfo/UTC -C "$LAB_TMP" data 2>/dev/null | d 1 import - lab/postgres
+}
+SERVER="[ -e /data/PG_VERSION ] || { $BIN/initdb -k -U postgres /data &&
+	echo 'host all all all trust' >>/data/pg_hba.conf; }; exec $BIN/postgres -D /data -h '*' -k ''"
+client() { x 1 env PGCONNECT_TIMEOUT=2 PGUSER=postgres PGHOST="$("$LAB" ip 1)" "$@"; }
+sql() { client "$BIN/psql" -qAtc "$1"; }
+task() { sb 1 service ps -f desired-state=running --format "$1" db; }
+
+check "init" sb 1 init --advertise-addr "$(address 1)"
+for i in 2 3; do check "worker $i joins" join $i --token "$(token 1 worker)" "$(address 1)"; done
+check "an image" make_image
+check "a database" sb 1 service create -q --name db --user nobody -p 5432:5432 \
+	--copy-every ${INTERVAL_S}s --label swarmbox.copy.wait=1s --constraint node.role==worker \
+	--mount source=data,target=/data,volume-slot lab/postgres /bin/sh -c "$SERVER"
+check "answers" eventually 90 sql 'create extension amcheck'
+check "500,000 accounts" client "$BIN/pgbench" -i -s 5
+
+for round in 1 2; do
+	home=$(task '{{.Node}}' | tr -d h)
+	check "the peer has a copy" eventually 60 has "^on h$((5 - home))" task '{{.VolumeCopy}}'
+	client timeout 40 "$BIN/pgbench" -n -c 2 -R 200 -T 40 -l --log-prefix "$LAB_TMP/log$round" \
+		>/dev/null 2>&1 &
+	sleep $((30 + RANDOM % INTERVAL_S))
+	lost_at=$EPOCHREALTIME
+	"$LAB" crash "$home"
+	check "the database continues" eventually 120 sql 'select 1'
+	back_s=$((EPOCHSECONDS - ${lost_at%.*}))
+	check "on the peer" is "h$((5 - home))" task '{{.Node}}'
+	loss=$(sql "select $lost_at - extract(epoch from max(mtime)) from pgbench_history")
+	check "it has lost $loss s of commits" is t sql "select $loss <= $INTERVAL_S"
+	check "the accounts balance" is t sql 'select sum(delta) = (select sum(abalance) from
+		pgbench_accounts) and sum(delta) = (select sum(bbalance) from pgbench_branches)
+		from pgbench_history'
+	check "the index fits the table" sql "select bt_index_check('pgbench_accounts_pkey', true)"
+	wait $!
+	echo "# lost $loss s; back after $back_s s; slowest transaction:" \
+		"$(awk '$3 > m {m = $3} END {print m / 1000}' "$LAB_TMP/log$round".*) ms"
+	check "the node returns" eval '"$LAB" boot $home && start $home'
+done
+lab_end
