@@ -24,28 +24,28 @@ void conntrack_list(struct buf *out)
 
 int conntrack_parse(const struct netlink_message *message, struct conntrack *out)
 {
-	struct slice attributes, reply, tcp;
+	struct slice attributes, addresses, tcp;
 
 	if (message->type != (NFNL_SUBSYS_CTNETLINK << 8 | IPCTNL_MSG_CT_NEW) ||
 	    message->payload.len < sizeof(struct nfgenmsg))
 		return ERR_INVALID;
 	attributes = (struct slice){ message->payload.data + sizeof(struct nfgenmsg),
 				     message->payload.len - sizeof(struct nfgenmsg) };
-	reply = netlink_find(netlink_find(attributes, CTA_TUPLE_REPLY), CTA_TUPLE_IP);
-	out->server = be32toh(netlink_find_u32(reply, CTA_IP_V4_SRC));
-	out->original = netlink_find(attributes, CTA_TUPLE_ORIG);
+	out->reply = netlink_find(attributes, CTA_TUPLE_REPLY);
+	addresses = netlink_find(out->reply, CTA_TUPLE_IP);
+	out->server = be32toh(netlink_find_u32(addresses, CTA_IP_V4_SRC));
 	out->answered = (be32toh(netlink_find_u32(attributes, CTA_STATUS)) & IPS_SEEN_REPLY) != 0;
 	tcp = netlink_find(netlink_find(attributes, CTA_PROTOINFO), CTA_PROTOINFO_TCP);
 	tcp = netlink_find(tcp, CTA_PROTOINFO_TCP_STATE);
 	out->established = tcp.len && tcp.data[0] == TCP_CONNTRACK_ESTABLISHED;
-	return out->server && out->original.len ? 0 : ERR_INVALID;
+	return out->server ? 0 : ERR_INVALID;
 }
 
 void conntrack_remove(struct buf *out, const struct conntrack *connection)
 {
 	size_t begin = begin_conntrack(out, IPCTNL_MSG_CT_DELETE, 0);
 
-	netlink_put(out, CTA_TUPLE_ORIG | NLA_F_NESTED, connection->original.data,
-		    connection->original.len);
+	netlink_put(out, CTA_TUPLE_REPLY | NLA_F_NESTED, connection->reply.data,
+		    connection->reply.len);
 	netlink_end(out, begin);
 }

@@ -14,9 +14,11 @@ struct conntrack {
 	uint32_t server;	/* who answers, in host byte order: the address after translation */
 	int answered;		/* it has answered at least once */
 	int established;	/* TCP, and neither side has closed it */
-	struct slice original;	/* the client's tuple, for conntrack_remove */
+	struct slice reply;	/* the server's tuple, for conntrack_remove */
 };
 /* Parses an answer to conntrack_list. 0, or ERR_INVALID: the message is about something else. */
 int conntrack_parse(const struct netlink_message *message, struct conntrack *out);
+/* Names the entry by the server's tuple: since the listing, the client may have reused its own
+ * tuple for a connection to another task. */
 void conntrack_remove(struct buf *out, const struct conntrack *connection);
 #endif

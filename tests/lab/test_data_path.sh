@@ -80,8 +80,12 @@ slow_request() {
 	sb 1 node update --availability drain h2
 	wait $!
 }
+ending=$(d 2 inspect -f '{{(index .NetworkSettings.Networks "0-ingress").IPAddress}}' "$(d 2 ps -q | head -1)")
+tracked() { x "$1" grep -q "src=$ending .*sport=80 " /proc/net/nf_conntrack; }
+check "both hosts track connections to a task" eval 'both 0 "$port" && tracked 1 && tracked 2'
 check "a task that must stop answers its open connection" has '200 OK' slow_request
 check "and then stops" eventually 15 is 0 running 2
+for i in 1 2; do check "host $i forgets its connections" eventually 10 not tracked $i; done
 check "the node is active again" sb 1 node update --availability active h2
 
 # Without this capability the kernel refuses VXLAN devices and rules alike.

@@ -17,7 +17,7 @@ static void put_tuple(struct buf *out, unsigned type, uint32_t source)
 	netlink_close(out, tuple);
 }
 
-TEST(a_connection_is_removed_by_the_tuple_that_the_kernel_told)
+TEST(a_connection_is_removed_by_the_tuple_of_its_server)
 {
 	struct nfgenmsg header = { .nfgen_family = 2 };
 	struct netlink_message m;
@@ -45,7 +45,8 @@ TEST(a_connection_is_removed_by_the_tuple_that_the_kernel_told)
 	CHECK_INT(m.type, NFNL_SUBSYS_CTNETLINK << 8 | IPCTNL_MSG_CT_DELETE);
 	CHECK(slice_equal(netlink_find((struct slice){ m.payload.data + sizeof(header),
 						       m.payload.len - sizeof(header) },
-				       CTA_TUPLE_ORIG), c.original));
+				       CTA_TUPLE_REPLY), c.reply));
+	CHECK(memmem(c.reply.data, c.reply.len, "\x0a\0\1\3", 4));
 	CHECK_INT(conntrack_parse(&m, &c), ERR_INVALID);
 	buf_done(&told);
 	buf_done(&removal);
