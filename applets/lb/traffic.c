@@ -40,7 +40,8 @@ static const char *traffic_cell(struct screen *s, uint64_t n)
 static uint64_t growth_of(struct screen *s, const char *route, const struct json *of,
 			  const char *key)
 {
-	uintptr_t now = traffic_number(json_get(of, key));
+	/* With 32 bits, the map keeps the lower half. */
+	uintptr_t now = (uintptr_t)traffic_number(json_get(of, key));
 	uintptr_t before = (uintptr_t)map_set(&s->before, slice_of(arena_printf(&s->arena,
 		"%d %s %s %s", s->process, route, json_text(&s->arena, of, "address"), key)),
 		(void *)now);

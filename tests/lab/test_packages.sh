@@ -14,7 +14,7 @@ export LAB_INIT=systemd LAB_ROOT=${BUILD:-$LAB_TREE/build}/debian-root
 } || exit 1
 LAB_SHARED='' lab_begin 1
 at=/proc/$("$LAB" pid 1)/root/tmp
-old=$("$SWARMBOX" --version | cut -d ' ' -f 2) new=N${old#?}
+old=$("$SWARMBOX" --version | cut -d ' ' -f 2) new=next-version
 name=swarmbox-linux-amd64
 
 pack() { KEY=$LAB_TMP/key URL=http://127.0.0.1:8000/$1 "$LAB_TREE/tools/release/pack" "$at/$1" "$1.0.0" "amd64=$2"; }
@@ -45,9 +45,8 @@ life() {
 }
 
 ssh-keygen -q -t ed25519 -N '' -f "$LAB_TMP/key"
-LC_ALL=C sed "s/$old/$new/g" "$SWARMBOX" | install /dev/stdin "$LAB_TMP/swarmbox"
 check "a release" pack 1 "$SWARMBOX"
-check "and the next" pack 2 "$LAB_TMP/swarmbox"
+check "and the next" pack 2 "$(version_new $new)"
 run busybox httpd -p 127.0.0.1:8000 -h /tmp
 
 check "the image loads" d 1 load -i "$at/1/swarmbox-image.tar"
