@@ -31,6 +31,9 @@ check "a third version" build 1 three
 check "is pushed" sb 1 image push -q lab/app
 check "and rolled back" sb 1 service rollback -d app
 check "to the second" eventually 60 is "two two" versions
+load() { /usr/bin/python3 "$LAB_TREE/tests/lab/forged_image.py" "$1" | d 2 load; }
+check "the engine refuses a forged layer" has 'invalid diffID|wrong diff id|did not match' load forged
+check "and takes the true layer" load true
 check "an unknown image" fails "lab/none" sb 1 image push lab/none
 check "the service ends" sb 1 service rm app
 
@@ -60,11 +63,16 @@ check "a service with copies" sb 1 service create -q --name db --copy-every 1s -
 	--mount source=data,target=/data,volume-slot lab/box sh -c "$WRITER"
 A=$(sb 1 service ps --format '{{.Node}}' db | tr -d h)
 B=$((5 - A))
+x $B umount /sys/fs/cgroup/unified 2>/dev/null	# where both exist, B uses version 1
 check "files of all kinds" eventually 10 inside "$A" db "$FILES"
 x "$A" /usr/bin/python3 -c "import os; os.setxattr('$(volume "$A")/t/big', 'user.x', b'1')"
-BEFORE=$(describe "$A")
 check "are copied" fresh $B
 sb 1 service ps db
+check "two writes to one mapped page" x "$A" /usr/bin/python3 -c "
+import mmap, os, time
+m = mmap.mmap(os.open('$(volume "$A")/t/big', os.O_RDWR), 1)
+m[0] ^= 1; time.sleep(8); m[0] ^= 2"
+BEFORE=$(describe "$A")
 check "the metrics have the copy's time" has 'copy_timestamp_seconds.service="db",slot="1". [1-9]' \
 	x 1 curl -s --unix-socket /run/swarmbox/docker.sock http://swarm/metrics
 
