@@ -119,7 +119,8 @@ parts_host := core/% applets/box/% applets/cli/% applets/manager/% applets/netwo
 parts_fuzz := $(addprefix core/,base/% codec/% crypt/% docker/% http/% model/% net/% raft/% \
 	disk/folder.c disk/sealed.c io/clock.c io/entropy.c io/file.c io/loop.c) \
 	applets/manager/% applets/spec/% applets/worker/% \
-	$(filter applets/stack/% applets/lb/%,$(PURE)) applets/cli/option.c applets/cli/tree.c \
+	$(filter applets/stack/% applets/lb/% applets/transfer/%,$(PURE)) \
+	applets/cli/option.c applets/cli/tree.c \
 	$(addprefix applets/,backup/read.c box/version.c cli/cli.c cli/format.c cli/rows.c cli/words.c \
 	daemon/identity.c daemon/node_file.c dns/names.c tunnel/tunnel.c web/files.c web/gate.c) \
 	$(addprefix applets/machine/,call.c driver.c drivers/% machine.c seed.c sigv4.c ssh.c \

@@ -233,7 +233,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	static const struct worker_program program = { .version = "1" };
 	static const struct worker_config config = { .node_id = "n", .hostname = "h",
-						     .program = &program };
+						     .program = &program, .transfer_port = 2377 };
 	struct slice rest = { (const char *)data, size };
 	struct world *w = mem_new(sizeof(*w));
 
