@@ -85,6 +85,10 @@ LTO ?= -flto=auto
 flags_release := $(BASE) -isystem $(DEPS)/kernel-include $(WARN) $(SMALL) -g -ffunction-sections \
 	-fdata-sections -fstack-protector-strong -fPIE -fno-asynchronous-unwind-tables \
 	-fno-unwind-tables -fstack-clash-protection $(ZERO_LOCALS) $(LTO)
+# Even with -Oz, these optimisations make the code larger.
+NO_GROWTH := $(if $(LTO),$(call if_known,-Werror $(addprefix -fno-,thread-jumps caller-saves tree-sra \
+	expensive-optimizations move-loop-invariants code-hoisting)))
+$(BUILD)/obj/release/%.o: speed := $(NO_GROWTH)
 # The linker must see the entry point, which is written in assembler.
 $(BUILD)/obj/release/applets/box/start.o: speed := -fno-lto
 # Files that every write uses are compiled for speed.
