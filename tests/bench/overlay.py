@@ -4,9 +4,9 @@ Throughput of TCP between containers: a plain network beside routes between the 
 and an encrypted network beside the plain network.
 
 CPU time of the whole machine for a request to nginx in a task on host 2: the routing mesh beside haproxy
-and nginx as TCP proxies to the task's address. The request enters at the task's node, or at host 1. The
+and nginx as TCP proxies. The request enters at the task's node, or at host 1. The
 kernel's work belongs to no process, so a way's cost is what it adds to a request that is routed straight
-to the task. Through host 1, that includes the overlay, for the proxies too."""
+to the task. From host 1, the mesh uses the overlay, and the proxies host 2's published port."""
 import json
 import os
 import re
@@ -17,13 +17,13 @@ import time
 from table import middle, row
 
 LAB, SWARMBOX, ROUNDS = sys.argv[1], sys.argv[2], int(sys.argv[3])
-SECONDS = 1
+SECONDS = 2
 CREATE = "service", "create", "--quiet", "--no-resolve-image", "--name"
 NGINX = "pid /run/nginx.pid; error_log /dev/null; master_process off; events {} %s"
 SERVER = NGINX % "http { access_log off; keepalive_requests 1000000; server { listen 81; return 200 ok; } }"
 STREAM = "load_module /usr/lib/nginx/modules/ngx_stream_module.so; " + \
-    NGINX % "stream { server { listen 8082; proxy_pass %s:81; } }"
-HAPROXY = "global\n nbthread 1\n maxconn 400\nlisten web\n bind :8081\n server web %s:81\n"
+    NGINX % "stream { server { listen 8082; proxy_pass %s; } }"
+HAPROXY = "global\n nbthread 1\n maxconn 400\nlisten web\n bind :8081\n server web %s\n"
 
 RECEIVE = """
 import socket, time
@@ -100,6 +100,8 @@ def request_us(address, port, options):
     url = "http://%s:%d/" % (address, port)
     before = busy_seconds()
     out = lab("x", "0", "wrk", "-t", "1", "-c", "32", "-d", str(SECONDS), *options, url)
+    if "Socket errors" in out or "Non-2xx" in out:
+        raise RuntimeError(out)
     return (busy_seconds() - before) * 1e6 / int(re.search(r"(\d+) requests in", out)[1])
 
 
@@ -108,10 +110,11 @@ def measure_mesh():
     serve(2, "nsenter -t %s -n nginx -c" % container(2)[0], SERVER)
     task = container(2)[1]["0-ingress"]
     lab("x", "0", "ip", "route", "add", task, "via", lab("ip", "2"))
-    lab("x", "2", "iptables", "-I", "DOCKER-USER", "-d", task, "-j", "ACCEPT")
-    for host, where in ((2, "task's node"), (1, "other node")):
-        serve(host, "haproxy -q -D -f", HAPROXY % task)
-        serve(host, "nginx -c", STREAM % task)
+    lab("x", "2", "iptables", "-I", "DOCKER-USER", "-d", task, "-m", "conntrack", "!", "--ctstate", "DNAT",
+        "-j", "ACCEPT")
+    for host, where, target in ((2, "task's node", task + ":81"), (1, "other node", lab("ip", "2") + ":8080")):
+        serve(host, "haproxy -q -D -f", HAPROXY % target)
+        serve(host, "nginx -c", STREAM % target)
         at = lab("ip", str(host))
         ways = {"straight": (task, 81), "mesh": (at, 8080), "haproxy": (at, 8081), "nginx": (at, 8082)}
         for kind, options, goal in (("connection", ["-H", "Connection: close"], "1/4"), ("keep-alive", [], "1/8")):
