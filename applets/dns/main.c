@@ -361,9 +361,16 @@ static void end_dns_worker(struct loop_watch *w, uint32_t events)
  * writing end, so the others end with it. */
 static int fork_dns_workers(struct dns_app *app, struct errmsg *msg)
 {
-	int ends[2], err;
+	int ends[2], fd, err;
 	pid_t pid = 1;
 
+	/* Workers share their address, but not with a server that runs already. */
+	if (app->workers > 1) {
+		fd = sock_bind_udp(app->listen_address, app->port, msg);
+		if (fd < 0)
+			return errmsg_prefix(msg, fd, "--listen");
+		close(fd);
+	}
 	if (app->workers > 1 && pipe(ends) < 0)
 		pid = -1;
 	for (uint32_t i = 1; i < app->workers && pid > 0; i++)
@@ -455,8 +462,8 @@ static int set_options(struct dns_app *app, const struct dns_options *given, str
 	app->alone = given->listen != NULL;
 	app->workers = given->workers.given ? (uint32_t)given->workers.value : 1;
 	if (!app->workers || given->workers.value > (app->alone ? DNS_WORKERS_MAX : 1))
-		return errmsg_set(msg, ERR_INVALID, "--workers needs --listen, and a number from 1 "
-				  "to %d", DNS_WORKERS_MAX);
+		return errmsg_set(msg, ERR_INVALID, "--workers must be 1; with --listen 1 to %d",
+				  DNS_WORKERS_MAX);
 	if (app->alone && ipv4_parse(slice_of(given->listen), &app->listen_address) < 0 &&
 	    sock_parse_address(slice_of(given->listen), &app->listen_address, &app->port) < 0)
 		return errmsg_set(msg, ERR_INVALID, "--listen %s: not an IPv4 address such as "

@@ -55,7 +55,7 @@ int sock_connect_udp(uint32_t address, uint16_t port, struct errmsg *msg);
  * without a byte of the stream. Other operators' networks may reset it to 0. */
 int sock_connect_tcp_dscp(uint32_t address, uint16_t port, uint8_t dscp, struct errmsg *msg);
 int sock_connect_udp_dscp(uint32_t address, uint16_t port, uint8_t dscp, struct errmsg *msg);
-/* The same two for an IPv6 address. */
+/* sock_connect_tcp or sock_connect_udp for an IPv6 address. */
 int sock_connect_ipv6(const uint8_t address[16], uint16_t port, int is_tcp);
 /* Makes the DSCP of incoming packets readable, for a listener or a bound UDP socket. */
 void sock_want_dscp(int fd);

@@ -33,8 +33,8 @@ both() {
 }
 port=$("$LAB" ip 1):8080
 check "both tasks answer by the service's name" eventually 10 both 1 web
-x 0 curl -s "http://$port/?[1-400]" >/dev/null
-check "400 connections add few outer ones to conntrack" [ "$(x 1 grep -c dport=7789 /proc/net/nf_conntrack)" -le 128 ]
+check "400 connections" is 400 x 0 sh -c "curl -s -I 'http://$port/?[1-400]' | grep -c ^HTTP"
+check "add few outer ones to conntrack" x 1 awk '/dport=7789/ { n++ } END { exit n < 2 || n > 128 }' /proc/net/nf_conntrack
 in_task 2 sh -c 'mkdir /big; head -c 300000 /dev/zero >/big/file; httpd -p 81 -h /big'
 check "full packets pass" is 300000 in_task 1 sh -c "timeout 5 wget -q -O - $(d 2 ps --format '{{.Names}}'):81/file | wc -c"
 
@@ -49,6 +49,7 @@ x 2 sh -c '"$@" >/dev/null 2>&1 & echo $! >/run/dns.pid' - \
 	"$SWARMBOX" dns --listen 127.0.0.9 --workers 3 --resolv-conf "$LAB_TMP/resolv.conf"
 workers() { x 2 ss -Hlnu src 127.0.0.9 | wc -l; }
 check "dns runs alone with three workers" eventually 10 is 3 workers
+check "a second server is refused" fails "in use" x 2 timeout 5 "$SWARMBOX" dns --listen 127.0.0.9 --workers 2
 check "they know the swarm's names" is 12 \
 	x 2 sh -c 'for n in $(seq 12); do busybox nslookup -type=a web 127.0.0.9; done | grep -c ^Name:'
 check "and ask an IPv6 server for others" eventually 5 has 192.0.2.80 \
@@ -62,7 +63,7 @@ exec {owner}> >(x 1 nft -i >/dev/null)
 echo 'delete table ip swarmbox; add table ip swarmbox { flags owner; }' >&$owner
 check "without nftables, a name resolves to the tasks" eventually 10 is 2 addresses
 check "and lb serves the published port" eventually 10 both 0 "$port"
-exec {owner}>&-
+exec {owner}>&-         # the node's pauses have doubled with each refusal
 check "with nftables, the virtual IP is back" eventually 60 is 1 addresses
 check "and the bridge has its neighbour entry" eventually 5 has 02:5b:ff:ff:ff:ff x 1 ip neigh
 
