@@ -96,6 +96,12 @@ fast := core/base/% core/http/% core/raft/% core/crypt/chacha
 $(foreach f,release host,$(patsubst %,$(BUILD)/obj/$f/%.o,$(fast))): speed := -O2
 # Tests know their lines, which is a fifth faster to compile. DEBUG=-g adds variables, for a debugger.
 DEBUG ?= -g1
+# And the parsers, as far as that costs little room.
+parsers := $(addprefix core/,codec/json codec/json_scan codec/json_write codec/yaml model/encode)
+$(patsubst %,$(BUILD)/obj/release/%.o,$(parsers)): speed := -O2 -fno-inline-functions \
+	-fno-align-functions -fno-align-jumps -fno-align-loops -freorder-blocks-algorithm=simple
+# The compiler calls memcpy by itself, also after the link-time optimisation.
+$(BUILD)/obj/release/core/base/fast.o: speed := -O2 -fno-lto -ffreestanding -fno-stack-protector
 cc_asan = $(HOSTCC)
 # With sanitizers gcc's flow warnings are guesses; the other flavours keep them.
 flags_asan := $(BASE) $(WARN) -Wno-maybe-uninitialized -Og $(DEBUG) -fno-omit-frame-pointer $(SAN)
@@ -177,7 +183,7 @@ $(BUILD)/obj/page.h: tools/embed $(wildcard applets/web/page/*)
 	@mkdir -p $(@D)
 	$Qtools/embed applets/web/page >$@
 
-$(DEPS)/stamp: tools/deps
+$(DEPS)/stamp: tools/deps tools/libyaml.patch
 	$Q CC='$(CC)' tools/deps --out $(DEPS) && touch $@
 
 # ---- the release ---------------------------------------------------------------
@@ -203,7 +209,7 @@ PACK := $(shell $(CC) -Wl,--help 2>/dev/null | grep -q pack-relative-relocs && \
 
 # Across files, gcc's flow warnings are guesses.
 link_release = $(CC) $(filter-out $(WARN),$(flags_release)) $(SHRINK) $(PIE_HEAD) \
-	-o $@ $^ $(LIBS) $(PIE_TAIL)
+	-Wl,-u,fast_memmove -o $@ $^ $(LIBS) $(PIE_TAIL)
 $(BUILD)/swarmbox.debug: $(call obj,release,$(MAIN)) $(BUILD)/obj/release/libswarmbox.a
 	$(call say,LD,$@)
 	$Q$(link_release) $(PACK)
@@ -276,10 +282,10 @@ $(BUILD)/handshake: $(call obj,host,tests/bench/handshake.c tests/unit/devcert.c
 		$(BUILD)/obj/host/libswarmbox.a
 	$(call say,LD,$@)
 	$Q$(HOSTCC) -o $@ $^ $(LIBS)
-$(BUILD)/agents $(BUILD)/placement: $(BUILD)/%: $(BUILD)/obj/host/tests/bench/%.o \
-		$(BUILD)/obj/host/libswarmbox.a
+$(BUILD)/agents $(BUILD)/crowd $(BUILD)/placement: $(BUILD)/%: \
+		$(BUILD)/obj/release/tests/bench/%.o $(BUILD)/obj/release/libswarmbox.a
 	$(call say,LD,$@)
-	$Q$(HOSTCC) -o $@ $^ $(LIBS)
+	$Q$(link_release)
 
 $(BUILD)/fuzz/%: $(BUILD)/obj/fuzz/tests/fuzz/%.o $(BUILD)/obj/fuzz/libswarmbox.a
 	$(call say,LD,$@)
@@ -296,7 +302,7 @@ sim-bin: $(BUILD)/sim
 # The release's objects hold no machine code yet, and list only some of their calls.
 purity-bin: $(call obj,asan,$(PURE))
 lab-bin: $(BUILD)/swarmbox $(BUILD)/kvload $(BUILD)/attack
-bench-bin: $(BUILD)/agents $(BUILD)/placement $(BUILD)/handshake
+bench-bin: $(BUILD)/agents $(BUILD)/crowd $(BUILD)/placement $(BUILD)/handshake
 
 unit: $(BUILD)/asan/unit
 	$Q$< $(TESTS)
@@ -376,4 +382,4 @@ clean:
 		$(BUILD)/kvload $(BUILD)/attack $(BUILD)/clock $(BUILD)/swarmbox $(BUILD)/swarmbox.debug
 
 -include $(foreach f,$(flavours),$(patsubst %.o,%.d, \
-	$(call obj,$f,$(CORE) $(APPLETS) $(UNIT) $(SIM) $(wildcard tests/fuzz/*.c tests/lab/*.c))))
+	$(call obj,$f,$(CORE) $(APPLETS) $(UNIT) $(SIM) $(wildcard tests/fuzz/*.c tests/lab/*.c tests/bench/*.c))))

@@ -12,15 +12,34 @@
  * the arena, so that big parses need few of them. */
 enum { ARENA_FIRST = 1024, ARENA_BLOCK_MAX = 64 * 1024, ARENA_PRINTF_MAX = 1024 };
 
+/* Only in large arenas. mem.h keeps blocks of this size for the next large step. */
+enum { ARENA_BLOCK_LARGE = 512 * 1024 };
+
 struct arena_block {
 	struct arena_block *next;
 	size_t size, used;
-	alignas(max_align_t) char data[];
+	alignas(uint64_t) char data[];
 };
 
 void arena_init(struct arena *a)
 {
 	*a = (struct arena){ 0 };
+}
+
+static struct arena_block *add_arena_block(struct arena *a, size_t size)
+{
+	struct arena_block *b = mem_new(sizeof(*b) + size);
+
+	b->size = size;
+	b->next = a->blocks;
+	a->blocks = b;
+	return b;
+}
+
+void arena_init_sized(struct arena *a, size_t n)
+{
+	arena_init(a);
+	add_arena_block(a, n);
 }
 
 void arena_done(struct arena *a)
@@ -59,7 +78,7 @@ void arena_reset(struct arena *a)
 void *arena_new(struct arena *a, size_t n)
 {
 	struct arena_block *b = a->blocks;
-	size_t align = alignof(max_align_t);
+	size_t align = alignof(uint64_t);
 	void *p;
 
 	assert(n <= SIZE_MAX / 2);
@@ -68,13 +87,10 @@ void *arena_new(struct arena *a, size_t n)
 		size_t size = b ? b->size * 2 : ARENA_FIRST;
 
 		if (size > ARENA_BLOCK_MAX)
-			size = ARENA_BLOCK_MAX;
+			size = a->used < 3 * ARENA_BLOCK_MAX ? ARENA_BLOCK_MAX : ARENA_BLOCK_LARGE;
 		if (size < n)
 			size = n;
-		b = mem_new(sizeof(*b) + size);
-		b->size = size;
-		b->next = a->blocks;
-		a->blocks = b;
+		b = add_arena_block(a, size);
 	}
 	p = b->data + b->used;
 	b->used += n;

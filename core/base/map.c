@@ -1,78 +1,114 @@
-/* Implements map.h with a skip list (Pugh 1990): each level has a quarter of the entries of the
- * level below. */
+/*
+ * Implements map.h: a sorted list of entries, and an index of two levels into it. The index has the
+ * first bytes of each key. Most keys are random ids, so a search reads hardly any entry but the
+ * right one: in a large map, each entry that it reads is a cache miss.
+ */
 #include "base/map.h"
-#include <assert.h>
 #include <string.h>
 #include "base/mem.h"
 
+enum { PAGE_SLOTS_MIN = 4, PAGE_SLOTS_MAX = 64 };	/* powers of two */
+
+struct map_slot {
+	uint64_t prefix;		/* the key's first bytes, big endian, padded with zeros */
+	struct map_entry *entry;
+};
+
+/* Sorted slots; never empty. */
+struct map_page {
+	struct map_slot first;		/* a copy of slots[0] */
+	struct map_slot *slots;
+	uint32_t count, capacity;
+};
+
+/* Where a key belongs. */
+struct map_place {
+	uint64_t prefix;
+	struct map_page *page;		/* NULL in an empty map */
+	size_t count;			/* the page's slots with keys up to this key. 0 only in the
+					 * first page */
+	struct map_entry *found;	/* or NULL */
+};
+
 void map_init(struct map *m)
 {
-	*m = (struct map){ .random = UINT64_C(0x9e3779b97f4a7c15) };
+	*m = (struct map){ 0 };
 }
 
 void map_done(struct map *m)
 {
-	struct map_entry *e = m->head[0];
-
-	while (e) {
-		struct map_entry *next = e->next[0];
-
+	for (struct map_entry *e = map_first(m), *next; e; e = next) {
+		next = e->next;
 		mem_free(e);
-		e = next;
 	}
+	for (size_t i = 0; i < m->page_count; i++)
+		mem_free(m->pages[i].slots);
+	mem_free(m->pages);
 	map_init(m);
 }
 
-static unsigned level_next(struct map *m)
+static const struct map_slot *nth_slot(const void *items, size_t i, size_t size)
 {
-	unsigned level = 1;
-
-	m->random ^= m->random << 13;
-	m->random ^= m->random >> 7;
-	m->random ^= m->random << 17;
-	for (uint64_t r = m->random; level < MAP_LEVELS && (r & 3) == 0; r >>= 2)
-		level++;
-	return level;
+	return (const void *)((const char *)items + i * size);
 }
 
-/* Most keys are random ids, so the first byte often decides. */
-static inline int is_entry_before(const struct map_entry *e, struct slice key)
+/* Returns the number of items with keys up to key. Each item begins with a slot. */
+static size_t count_up_to(const void *items, size_t count, size_t size, uint64_t prefix,
+			  const struct slice *key)
 {
-	if (!e || key.len == 0)
-		return 0;
-	if (e->key.data[0] != key.data[0])
-		return (unsigned char)e->key.data[0] < (unsigned char)key.data[0];
-	return slice_compare(e->key, key) < 0;
-}
+	size_t low = 0;
 
-/* Sets links[i] to the pointer on level i that leads to the first entry >= key. */
-static void find_entry_links(struct map *m, struct slice key, struct map_entry **links[MAP_LEVELS])
-{
-	struct map_entry **next = m->head;
+	while (count) {
+		size_t half = count / 2;
+		const struct map_slot *s = nth_slot(items, low + half, size);
+		size_t is_below = s->prefix < prefix;
 
-	for (int i = MAP_LEVELS - 1; i >= 0; i--) {
-		while (is_entry_before(next[i], key))
-			next = next[i]->next;
-		links[i] = &next[i];
+		if (s->prefix == prefix) {
+			/* The next round probably reads one of these. */
+			__builtin_prefetch(nth_slot(items, low + half / 2, size)->entry->text);
+			__builtin_prefetch(nth_slot(items, low + count * 3 / 4, size)->entry->text);
+			is_below = slice_compare(s->entry->key, *key) <= 0;
+		}
+		/* No branch: the processor would guess wrong half of the time. */
+		low += is_below * (count - half);
+		count = half;
 	}
+	return low;
+}
+
+static struct map_place find_map_place(const struct map *m, struct slice key)
+{
+	struct map_place at = { 0 };
+	const struct map_slot *last;
+
+	for (size_t i = 0; i < sizeof(at.prefix) && i < key.len; i++)
+		at.prefix |= (uint64_t)(unsigned char)key.data[i] << (56 - 8 * i);
+	if (m->count == 0)
+		return at;
+	at.page = m->pages + count_up_to(m->pages + 1, m->page_count - 1, sizeof(*m->pages),
+					 at.prefix, &key);
+	/* In a large map, waits for all of the page's cache lines at once. */
+	for (uint32_t i = 0; m->page_count > 1 && i < at.page->count; i += 4)
+		__builtin_prefetch(at.page->slots + i);
+	at.count = count_up_to(at.page->slots, at.page->count, sizeof(*last), at.prefix, &key);
+	last = at.count ? &at.page->slots[at.count - 1] : NULL;
+	if (last && last->prefix == at.prefix && slice_equal(last->entry->key, key))
+		at.found = last->entry;
+	return at;
 }
 
 struct map_entry *map_from(const struct map *m, struct slice key)
 {
-	struct map_entry *const *next = m->head;
+	struct map_place at = find_map_place(m, key);
 
-	for (int i = MAP_LEVELS - 1; i >= 0; i--) {
-		while (is_entry_before(next[i], key))
-			next = next[i]->next;
-	}
-	return next[0];
+	if (at.found)
+		return at.found;
+	return at.count ? at.page->slots[at.count - 1].entry->next : map_first(m);
 }
 
 struct map_entry *map_find(const struct map *m, struct slice key)
 {
-	struct map_entry *e = map_from(m, key);
-
-	return e && slice_equal(e->key, key) ? e : NULL;
+	return find_map_place(m, key).found;
 }
 
 void *map_get(const struct map *m, struct slice key)
@@ -82,59 +118,103 @@ void *map_get(const struct map *m, struct slice key)
 	return e ? e->value : NULL;
 }
 
+/* Inserts an empty page, which the caller fills. Moves the other pages. */
+static struct map_page *insert_map_page(struct map *m, size_t index, uint32_t capacity)
+{
+	size_t n = m->page_count++;
+
+	if ((n & (n - 1)) == 0)
+		m->pages = mem_resize(m->pages, (n ? 2 * n : 1) * sizeof(*m->pages));
+	memmove(m->pages + index + 1, m->pages + index, (n - index) * sizeof(*m->pages));
+	m->pages[index] = (struct map_page){
+		.slots = mem_resize(NULL, capacity * sizeof(struct map_slot)), .capacity = capacity,
+	};
+	return m->pages + index;
+}
+
+/* Makes room in a full page: doubles it, or moves its upper half to a new page. */
+static void widen_map_page(struct map *m, struct map_page *p)
+{
+	struct map_page *upper;
+
+	if (p->capacity < PAGE_SLOTS_MAX) {
+		p->capacity *= 2;
+		p->slots = mem_resize(p->slots, p->capacity * sizeof(*p->slots));
+		return;
+	}
+	upper = insert_map_page(m, (size_t)(p - m->pages) + 1, PAGE_SLOTS_MAX);
+	p = upper - 1;
+	upper->count = p->count = PAGE_SLOTS_MAX / 2;
+	memcpy(upper->slots, p->slots + p->count, upper->count * sizeof(*p->slots));
+	upper->first = upper->slots[0];
+}
+
 void *map_set(struct map *m, struct slice key, void *value)
 {
-	struct map_entry **links[MAP_LEVELS], *e;
-	unsigned level;
-	char *copy;
+	struct map_place at = find_map_place(m, key);
+	struct map_entry *e = at.found;
+	struct map_page *p = at.page;
 
-	find_entry_links(m, key, links);
-	e = *links[0];
-	if (e && slice_equal(e->key, key)) {
+	if (e) {
 		void *old = e->value;
 
 		e->value = value;
 		return old;
 	}
-	level = level_next(m);
-	e = mem_new(sizeof(*e) + level * sizeof(e->next[0]) + key.len + 1);
-	copy = (char *)&e->next[level];
+	e = mem_resize(NULL, sizeof(*e) + key.len + 1);
+	*e = (struct map_entry){ value, { e->text, key.len }, map_first(m) };
 	if (key.len)
-		memcpy(copy, key.data, key.len);
-	e->key = (struct slice){ copy, key.len };
-	e->value = value;
-	for (unsigned i = 0; i < level; i++) {
-		e->next[i] = *links[i];
-		*links[i] = e;
+		memcpy(e->text, key.data, key.len);
+	e->text[key.len] = '\0';
+	if (!p)
+		p = insert_map_page(m, 0, PAGE_SLOTS_MIN);
+	if (at.count) {
+		e->next = p->slots[at.count - 1].entry->next;
+		p->slots[at.count - 1].entry->next = e;
 	}
+	memmove(p->slots + at.count + 1, p->slots + at.count,
+		(p->count - at.count) * sizeof(*p->slots));
+	p->slots[at.count] = (struct map_slot){ at.prefix, e };
+	p->first = p->slots[0];
+	if (++p->count == p->capacity)
+		widen_map_page(m, p);
 	m->count++;
 	return NULL;
 }
 
 void *map_remove(struct map *m, struct slice key)
 {
-	struct map_entry **links[MAP_LEVELS], *e;
+	struct map_place at = find_map_place(m, key);
+	struct map_page *p = at.page;
 	void *value;
 
-	find_entry_links(m, key, links);
-	e = *links[0];
-	if (!e || !slice_equal(e->key, key))
+	if (!at.found)
 		return NULL;
-	for (unsigned i = 0; i < MAP_LEVELS && *links[i] == e; i++)
-		*links[i] = e->next[i];
-	value = e->value;
-	mem_free(e);
-	assert(m->count > 0);
-	m->count--;
+	if (at.count > 1)
+		p->slots[at.count - 2].entry->next = at.found->next;
+	else if (p > m->pages)
+		p[-1].slots[p[-1].count - 1].entry->next = at.found->next;
+	memmove(p->slots + at.count - 1, p->slots + at.count,
+		(p->count - at.count) * sizeof(*p->slots));
+	p->first = p->slots[0];
+	if (--p->count == 0) {
+		mem_free(p->slots);
+		m->page_count--;
+		memmove(p, p + 1, (m->page_count - (size_t)(p - m->pages)) * sizeof(*p));
+	}
+	value = at.found->value;
+	mem_free(at.found);
+	if (--m->count == 0)
+		map_done(m);
 	return value;
 }
 
 struct map_entry *map_first(const struct map *m)
 {
-	return m->head[0];
+	return m->count ? m->pages->first.entry : NULL;
 }
 
 struct map_entry *map_next(const struct map_entry *e)
 {
-	return e->next[0];
+	return e->next;
 }

@@ -61,8 +61,13 @@ void *mem_new(size_t n)
 {
 	void *p = take_spare(n);
 
-	if (p)
-		return memset(p, 0, n);
+	/* Below its own mappings, musl's calloc reads new pages first: two faults for each. */
+	if (!p && n < SPARE_MIN)
+		p = mem_resize(NULL, n);
+	if (p) {
+		mem_wipe(p, n ? n : 1);	/* gcc would make calloc of a memset */
+		return p;
+	}
 	p = calloc(1, n ? n : 1);
 	if (!p)
 		abort();
@@ -71,9 +76,11 @@ void *mem_new(size_t n)
 
 void *mem_resize(void *p, size_t n)
 {
-	size_t old = SPARES > 0 ? malloc_usable_size(p) : 0;
+	size_t old = is_spare_size(n) ? malloc_usable_size(p) : 0;
 	void *q = old < n ? take_spare(n) : NULL;
 
+	if (old >= n && is_spare_size(old))
+		return p;	/* a buffer grows within a spare block */
 	if (q && p) {
 		memcpy(q, p, old);
 		mem_free(p);

@@ -61,12 +61,12 @@ static void fraction_format(char out[FRACTION_MAX], uint64_t value, unsigned pla
 
 void time_format(int64_t unix_ns, char out[TIME_TEXT_MAX])
 {
+	static const char never[] = "0001-01-01T00:00:00Z";
 	int64_t seconds = unix_ns / SECOND_NS, ns = unix_ns % SECOND_NS, days;
-	char fraction[FRACTION_MAX];
 	struct date d;
 
 	if (unix_ns == 0) {
-		snprintf(out, TIME_TEXT_MAX, "0001-01-01T00:00:00Z");
+		memcpy(out, never, sizeof(never));
 		return;
 	}
 	if (ns < 0) {
@@ -80,10 +80,18 @@ void time_format(int64_t unix_ns, char out[TIME_TEXT_MAX])
 		days--;
 	}
 	d = date_from_days(days);
-	fraction_format(fraction, (uint64_t)ns, 9);
-	snprintf(out, TIME_TEXT_MAX, "%04d-%02d-%02dT%02d:%02d:%02d%sZ", (int)d.year,
-		 (int)d.month, (int)d.day, (int)(seconds / 3600), (int)(seconds / 60 % 60),
-		 (int)(seconds % 60), fraction);
+	/* snprintf would take a third of the time that encodes a task. */
+	const int64_t pairs[] = { d.year / 100, d.year % 100, d.month, d.day, seconds / 3600,
+				  seconds / 60 % 60, seconds % 60 };
+
+	for (int i = 0; i < 7; i++) {
+		if (i > 1)
+			*out++ = "--T::"[i - 2];
+		*out++ = (char)('0' + pairs[i] / 10);
+		*out++ = (char)('0' + pairs[i] % 10);
+	}
+	fraction_format(out, (uint64_t)ns, 9);
+	memcpy(out + strlen(out), "Z", 2);
 }
 
 /* Removes exactly n digits from *text and returns their value, or -1. */

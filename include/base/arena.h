@@ -15,10 +15,12 @@ struct arena {
 };
 
 void arena_init(struct arena *a);
+/* Begins an arena whose first block has exactly n bytes: for content of a known size (`used`). */
+void arena_init_sized(struct arena *a, size_t n);
 void arena_done(struct arena *a);
 /* Frees everything but one small block, which the next allocations use. */
 void arena_reset(struct arena *a);
-/* Returns n zeroed bytes, aligned for any type; never NULL (see mem.h). */
+/* Returns n zeroed bytes, aligned for pointers and 64-bit numbers; never NULL (see mem.h). */
 void *arena_new(struct arena *a, size_t n);
 /* Returns count zeroed elements of size bytes. Asserts that the product does not overflow. */
 void *arena_array(struct arena *a, size_t count, size_t size);

@@ -1,8 +1,8 @@
 /* map.h - an ordered map from byte strings to pointers. Pure.
  *
- * A skip list: find, set and remove take O(log n), and iteration follows the order of the keys
- * (slice_compare). The map draws the levels from its own generator, so a run is reproducible:
- * nothing depends on addresses.
+ * Find, set and remove take O(log n) comparisons, and iteration follows the order of the keys
+ * (slice_compare): nothing depends on addresses. An entry stays in its place until it is removed.
+ * An empty map owns no memory.
  *
  *	for (struct map_entry *e = map_first(m); e; e = map_next(e))
  */
@@ -12,18 +12,17 @@
 #include <stdint.h>
 #include "base/slice.h"
 
-enum { MAP_LEVELS = 16 };	/* enough for 4^16 entries */
-
 struct map_entry {
 	void *value;			/* read and write */
 	struct slice key;		/* read; owned by the map and followed by a NUL */
-	struct map_entry *next[];	/* private */
+	struct map_entry *next;		/* private */
+	char text[];			/* private */
 };
 
 struct map {
-	struct map_entry *head[MAP_LEVELS];	/* private */
-	uint64_t random;			/* private */
-	size_t count;				/* read */
+	struct map_page *pages;		/* private */
+	size_t page_count;		/* private */
+	size_t count;			/* read */
 };
 
 /* Returns the bytes of *id as a key; *id must outlive the slice. Iteration over such keys has no

@@ -1,4 +1,5 @@
 /* map against a plain sorted array; rng; effects. */
+#include <stdio.h>
 #include <string.h>
 #include "base/map.h"
 #include "base/mem.h"
@@ -136,6 +137,24 @@ TEST(map_of_many)
 	}
 	CHECK_INT(seen, MANY);
 	map_done(&m);
+}
+
+TEST(a_map_with_long_common_prefixes_stays_sorted_while_it_empties)
+{
+	struct map m;
+	char text[32];
+
+	map_init(&m);
+	for (unsigned i = 0; i < 2 * KEYS; i++) {
+		size_t seen = 0;
+
+		snprintf(text, sizeof(text), "common prefix %u", i * (i < KEYS ? 7 : 13) % KEYS);
+		CHECK(i < KEYS ? !map_set(&m, slice_of(text), &m) :
+				 map_remove(&m, slice_of(text)) == &m);
+		for (struct map_entry *e = map_first(&m); e; e = map_next(e), seen++)
+			CHECK(!map_next(e) || slice_compare(e->key, map_next(e)->key) < 0);
+		CHECK_INT(seen, i < KEYS ? i + 1 : 2 * KEYS - i - 1);
+	}
 }
 
 TEST(random_numbers)

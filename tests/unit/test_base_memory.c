@@ -6,6 +6,7 @@
 #include "base/bytes.h"
 #include "base/err.h"
 #include "base/mem.h"
+#include "base/fast.h"
 #include "base/rng.h"
 #include "unit.h"
 
@@ -53,7 +54,7 @@ TEST(arena_pieces)
 		for (int i = 0; i < PIECES; i++) {
 			size[i] = (size_t)rng_below(&r, rng_chance(&r, 1, 20) ? 200000 : 300);
 			piece[i] = arena_new(&a, size[i]);
-			CHECK((uintptr_t)piece[i] % alignof(max_align_t) == 0);
+			CHECK((uintptr_t)piece[i] % alignof(uint64_t) == 0);
 			for (size_t k = 0; k < size[i]; k++)
 				CHECK(piece[i][k] == 0);
 			memset(piece[i], i & 0xff, size[i]);
@@ -198,3 +199,40 @@ TEST(numbers_in_bytes)
 	CHECK_INT(b[1], 0xaa);
 	CHECK_INT(b[2], 6);
 }
+
+TEST(our_memmove_equals_that_of_the_c_library)
+{
+	enum { SIZE = 4000, FROM = 1200 };
+	static char start[SIZE], ours[SIZE], theirs[SIZE];
+
+	for (unsigned i = 0; i < SIZE; i++)
+		start[i] = (char)(i * 2654435761u >> 24);
+	for (size_t n = 0; n < 1100; n += n == 100 ? 920 : 1) {
+		for (int by = -1100; by <= 1100; by += by >= -40 && by < 40 ? 1 : 53) {
+			memcpy(ours, start, SIZE);
+			memcpy(theirs, start, SIZE);
+			CHECK(fast_memmove(ours + FROM + by, ours + FROM, n) == ours + FROM + by);
+			memmove(theirs + FROM + by, theirs + FROM, n);
+			CHECK(bcmp(ours, theirs, SIZE) == 0);
+		}
+	}
+}
+
+#ifdef __x86_64__
+TEST(our_memchr_and_strlen_see_only_their_own_bytes)
+{
+	char text[100];
+
+	for (size_t start = 0; start < 20; start++) {
+		for (size_t len = 0; len < 60; len++) {
+			char *at = text + start;
+
+			memset(text, 0, sizeof(text));
+			memset(at, 0xe4, len);
+			CHECK_INT(fast_strlen(at), len);
+			CHECK(!fast_memchr(at, 0, len) && fast_memchr(at, 0, len + 1) == at + len);
+			CHECK(fast_memchr(at, 0xe4, len) == (len ? at : NULL));
+		}
+	}
+}
+#endif

@@ -1,6 +1,6 @@
 /* pairs.h - keys and values sorted by key, with one allocation for each pair. Pure.
  *
- * A skip list like base/map.h, which would need three allocations for a pair: the node, the key,
+ * A skip list (Pugh 1990). base/map.h would need two allocations for a pair: the key,
  * and the value with its numbers. A pair needs 32 bytes in addition to its key and value, and 11
  * for its links.
  *
