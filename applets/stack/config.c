@@ -41,7 +41,7 @@ static int is_plain_key(struct slice key)
 		char c = key.data[i];
 
 		if (!(c >= 'a' && c <= 'z') && !(c >= 'A' && c <= 'Z') &&
-		    !(i && (memchr("-_./", c, 4) || (c >= '0' && c <= '9'))))
+		    !(i && (c == '_' || (c >= '-' && c <= '9'))))	/* - . / and digits */
 			return 0;
 	}
 	return key.len > 0;
@@ -51,8 +51,13 @@ static int is_plain_key(struct slice key)
 static void write_node_line(const struct yaml *node, unsigned depth, int has_variables,
 			    struct buf *out)
 {
-	for (unsigned i = 1; i < depth; i++)
-		buf_add_str(out, "  ");
+	size_t blanks = 2 * (depth - 1);
+	char *indent = buf_reserve(out, blanks);
+
+	if (!indent)
+		return;
+	memset(indent, ' ', blanks);
+	out->len += blanks;
 	if (node->key.data) {
 		write_yaml_scalar(node->key, is_plain_key(node->key), out);
 		buf_add_char(out, ':');

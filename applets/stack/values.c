@@ -273,7 +273,7 @@ static int is_rewritten_number(struct slice s)
 	size_t whole, part = 0;
 	int64_t n;
 
-	if (s.len == 0)
+	if (s.len == 0 || ascii_is_letter(s.data[0]))
 		return 0;
 	cut_one_of(&rest, "+-");
 	digits = rest;

@@ -49,6 +49,13 @@ static void drop_last(struct frames *f)
 		buf_reset(&f->held);
 }
 
+void frames_trim(struct frames *f)
+{
+	drop_last(f);
+	if (f->held.len == 0)
+		buf_done(&f->held);
+}
+
 int frames_next(struct frames *f, struct slice *in, struct slice *body)
 {
 	size_t n;

@@ -9,7 +9,8 @@
 #include "json_private.h"
 
 /* For fewer members, comparing all pairs is cheaper than sorting. */
-enum { PAIRS_MAX = 8 };
+enum { PAIRS_MAX = 24 };
+enum { MARKED_USUAL = 1024 };	/* bytes: enough for most tasks */
 
 /* cJSON has one allocator for the whole process: this is the arena of the current parse. */
 static struct arena *parse_arena;
@@ -34,6 +35,11 @@ static const cJSON *item_of(const struct json *node)
 static const struct json *node_of(const cJSON *item)
 {
 	return (const struct json *)(const void *)item;
+}
+
+static int is_item(const cJSON *item, int types)
+{
+	return item && (item->type & types);
 }
 
 static int compare_keys(const void *a, const void *b)
@@ -86,7 +92,7 @@ static int check_unique_keys(const cJSON *root, struct errmsg *msg)
 	unsigned depth = 0;
 
 	for (;;) {
-		const char *key = cJSON_IsObject(item) ? duplicate_key(item) : NULL;
+		const char *key = is_item(item, cJSON_Object) ? duplicate_key(item) : NULL;
 
 		if (key)
 			return errmsg_set(msg, ERR_INVALID, "invalid JSON: the key \"%s\" occurs "
@@ -107,13 +113,20 @@ static int check_unique_keys(const cJSON *root, struct errmsg *msg)
 
 int json_parse(struct arena *a, struct slice text, const struct json **root, struct errmsg *msg)
 {
+	return json_parse_first(a, text, root, NULL, msg);
+}
+
+int json_parse_first(struct arena *a, struct slice text, const struct json **root,
+		     struct slice *rest, struct errmsg *msg)
+{
 	cJSON_Hooks hooks = { .malloc_fn = parse_alloc, .free_fn = parse_free };
 	struct buf marked;
 	cJSON *item = NULL;
 	int err;
 
 	buf_init(&marked, JSON_MARKED_MAX);
-	err = json_scan(text, &marked, msg);
+	buf_reserve(&marked, MARKED_USUAL);
+	err = json_scan(text, &marked, rest, msg);
 	if (err == 0) {
 		assert(!parse_arena);
 		parse_arena = a;
@@ -137,7 +150,7 @@ static struct slice marked_text(const struct json *node, char mark)
 {
 	const cJSON *item = item_of(node);
 
-	if (!item || !cJSON_IsString(item) || item->valuestring[0] != mark)
+	if (!is_item(item, cJSON_String) || item->valuestring[0] != mark)
 		return (struct slice){ NULL, 0 };
 	return slice_of(item->valuestring + 1);
 }
@@ -161,18 +174,18 @@ enum json_type json_type(const struct json *node)
 {
 	const cJSON *item = item_of(node);
 
-	if (cJSON_IsString(item))
+	if (is_item(item, cJSON_String))
 		return item->valuestring[0] == JSON_MARK_NUMBER ? JSON_NUMBER : JSON_STRING;
-	if (cJSON_IsObject(item))
+	if (is_item(item, cJSON_Object))
 		return JSON_OBJECT;
-	if (cJSON_IsArray(item))
+	if (is_item(item, cJSON_Array))
 		return JSON_ARRAY;
-	return cJSON_IsBool(item) ? JSON_BOOL : JSON_NULL;
+	return is_item(item, cJSON_True | cJSON_False) ? JSON_BOOL : JSON_NULL;
 }
 
 const struct json *json_get(const struct json *node, const char *key)
 {
-	if (!node || !cJSON_IsObject(item_of(node)))
+	if (!is_item(item_of(node), cJSON_Object))
 		return NULL;
 	for (const cJSON *m = item_of(node)->child; m; m = m->next) {
 		if (strcmp(m->string, key) == 0)
@@ -207,7 +220,7 @@ size_t json_count(const struct json *node)
 
 int json_is_true(const struct json *node)
 {
-	return node && cJSON_IsTrue(item_of(node));
+	return is_item(item_of(node), cJSON_True);
 }
 
 int json_to_i64(const struct json *node, int64_t *value)

@@ -18,10 +18,11 @@ enum { JSON_MARK_NUMBER = 'n', JSON_MARK_STRING = 's' };
 enum { JSON_MARKED_MAX = 4 * JSON_TEXT_MAX };
 
 /*
- * Checks text against RFC 8259 and the limits of json.h, and appends it to out without blanks and
- * with marked values. 0, ERR_INVALID or ERR_LIMIT with msg.
+ * Checks text against RFC 8259 and the limits of json.h, and appends it to out with marked
+ * values. rest: as in json_parse_first; NULL: no text may follow.
+ * 0, ERR_INVALID or ERR_LIMIT with msg.
  */
-int json_scan(struct slice text, struct buf *out, struct errmsg *msg);
+int json_scan(struct slice text, struct buf *out, struct slice *rest, struct errmsg *msg);
 
 /* Returns the digits of a number as in the text; the empty slice for other nodes. */
 struct slice json_number(const struct json *node);

@@ -1,8 +1,11 @@
 /* Checks the strict grammar of RFC 8259, see json_private.h. */
+#include <endian.h>
+#include <string.h>
 #include "json_private.h"
 
 struct scan {
 	const char *start, *at, *end;
+	const char *copied;	/* out has the text up to here */
 	struct buf *out;
 	struct errmsg *msg;
 	uint64_t objects;	/* one bit for each level: an object */
@@ -43,6 +46,14 @@ static void skip_json_blanks(struct scan *s)
 	}
 }
 
+/* Inserts a byte into the output, before s->at. */
+static void insert_byte(struct scan *s, char c)
+{
+	buf_add(s->out, s->copied, (size_t)(s->at - s->copied));
+	buf_add_char(s->out, c);
+	s->copied = s->at;
+}
+
 static int is_digit_at(int c)
 {
 	return c >= '0' && c <= '9';
@@ -59,8 +70,8 @@ static int skip_digits(struct scan *s)
 
 static int scan_number(struct scan *s)
 {
-	const char *start = s->at;
-
+	insert_byte(s, '"');
+	insert_byte(s, JSON_MARK_NUMBER);
 	take_byte(s, '-');
 	if (take_byte(s, '0')) {
 		if (is_digit_at(peek_byte(s)))
@@ -76,10 +87,7 @@ static int scan_number(struct scan *s)
 		if (skip_digits(s) < 0)
 			return ERR_INVALID;
 	}
-	buf_add_char(s->out, '"');
-	buf_add_char(s->out, JSON_MARK_NUMBER);
-	buf_add(s->out, start, (size_t)(s->at - start));
-	buf_add_char(s->out, '"');
+	insert_byte(s, '"');
 	return 0;
 }
 
@@ -168,6 +176,18 @@ size_t json_plain_length(struct slice s)
 	const unsigned char *c = (const unsigned char *)s.data;
 	size_t n = 0;
 
+	/* Eight bytes at once: each term sets the high bit of one kind of other byte. Its carry may
+	 * also mark later bytes. */
+	for (const uint64_t ones = UINT64_MAX / 255; s.len - n >= sizeof(ones); n += sizeof(ones)) {
+		uint64_t w, marks;
+
+		memcpy(&w, c + n, sizeof(w));
+		w = le64toh(w);
+		marks = ((w - ones * 0x20) | (w + ones) | ((w ^ ones * '"') - ones) |
+			 ((w ^ ones * '\\') - ones)) & ones * 0x80;
+		if (marks)
+			return n + (size_t)__builtin_ctzll(marks) / 8;
+	}
 	while (n < s.len && c[n] >= 0x20 && c[n] < 0x7f && c[n] != '"' && c[n] != '\\')
 		n++;
 	return n;
@@ -176,10 +196,11 @@ size_t json_plain_length(struct slice s)
 /* Copies the string unchanged, with mark (unless 0) before its first byte. */
 static int scan_string(struct scan *s, char mark)
 {
-	const char *start = s->at + 1;
-
 	if (!take_byte(s, '"'))
 		return fail_scan(s, "a string is missing");
+	if (mark)
+		insert_byte(s, mark);
+	s->at += json_plain_length((struct slice){ s->at, (size_t)(s->end - s->at) });
 	while (!take_byte(s, '"')) {
 		int c = peek_byte(s);
 		size_t n;
@@ -200,10 +221,6 @@ static int scan_string(struct scan *s, char mark)
 		s->at += n;
 		s->at += json_plain_length((struct slice){ s->at, (size_t)(s->end - s->at) });
 	}
-	buf_add_char(s->out, '"');
-	if (mark)
-		buf_add_char(s->out, mark);
-	buf_add(s->out, start, (size_t)(s->at - start));
 	return 0;
 }
 
@@ -215,7 +232,6 @@ static int scan_word(struct scan *s)
 	for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++) {
 		if (slice_has_prefix(rest, words[i])) {
 			s->at += slice_of(words[i]).len;
-			buf_add_str(s->out, words[i]);
 			return 0;
 		}
 	}
@@ -237,7 +253,6 @@ static int scan_key(struct scan *s)
 	skip_json_blanks(s);
 	if (!take_byte(s, ':'))
 		return fail_scan(s, "a ':' is missing after a key");
-	buf_add_char(s->out, ':');
 	return 0;
 }
 
@@ -251,7 +266,6 @@ static int scan_open(struct scan *s, char bracket, int *open)
 				  JSON_DEPTH_MAX);
 	bit = UINT64_C(1) << s->depth++;
 	s->objects = bracket == '{' ? s->objects | bit : s->objects & ~bit;
-	buf_add_char(s->out, bracket);
 	skip_json_blanks(s);
 	*open = peek_byte(s) != (bracket == '{' ? '}' : ']');
 	return *open && bracket == '{' ? scan_key(s) : 0;
@@ -277,7 +291,7 @@ static int scan_value(struct scan *s, int *open)
 	return scan_word(s);
 }
 
-/* Reads closing brackets, and then a comma (returns 1) or the end of the text (0). */
+/* Reads closing brackets, and then a comma (returns 1) or the end of the value (0). */
 static int scan_after(struct scan *s)
 {
 	for (;;) {
@@ -285,26 +299,23 @@ static int scan_after(struct scan *s)
 
 		skip_json_blanks(s);
 		if (s->depth == 0)
-			return s->at == s->end ? 0 : fail_scan(s, "text after the value");
-		if (take_byte(s, ',')) {
-			buf_add_char(s->out, ',');
+			return 0;
+		if (take_byte(s, ','))
 			return scans_object(s) && scan_key(s) < 0 ? ERR_INVALID : 1;
-		}
 		if (!take_byte(s, close))
 			return fail_scan(s, s->at == s->end ? "the text ends too early"
 					  : scans_object(s) ? "',' or '}' is missing"
 							 : "',' or ']' is missing");
-		buf_add_char(s->out, close);
 		s->depth--;
 	}
 }
 
-int json_scan(struct slice text, struct buf *out, struct errmsg *msg)
+int json_scan(struct slice text, struct buf *out, struct slice *rest, struct errmsg *msg)
 {
 	/* Avoid computing with a NULL pointer. */
 	const char *start = text.data ? text.data : "";
 	struct scan s = { .start = start, .at = start, .end = start + text.len,
-			  .out = out, .msg = msg };
+			  .copied = start, .out = out, .msg = msg };
 	int more, open;
 
 	if (text.len > JSON_TEXT_MAX)
@@ -318,5 +329,12 @@ int json_scan(struct slice text, struct buf *out, struct errmsg *msg)
 		} while (open);
 		more = scan_after(&s);
 	} while (more > 0);
-	return more < 0 ? more : out->failed;
+	if (more < 0)
+		return more;
+	if (rest)
+		*rest = slice_skip(text, (size_t)(s.at - start));
+	else if (s.at != s.end)
+		return fail_scan(&s, "text after the value");
+	insert_byte(&s, '\0');
+	return out->failed;
 }

@@ -101,7 +101,14 @@ static void add_string(struct buf *out, struct slice s)
 {
 	size_t at = json_plain_length(s);
 	size_t plain = 0;	/* s[plain..at) still has to be copied, unchanged */
+	char *to = at && at == s.len ? buf_reserve(out, at + 2) : NULL;
 
+	if (to) {
+		to[0] = to[at + 1] = '"';
+		memcpy(to + 1, s.data, at);
+		out->len += at + 2;
+		return;
+	}
 	buf_add_char(out, '"');
 	while (at < s.len) {
 		struct slice rest = { s.data + at, s.len - at };
@@ -140,6 +147,23 @@ void json_write_key_slice(struct json_writer *w, struct slice key)
 void json_write_key(struct json_writer *w, const char *key)
 {
 	json_write_key_slice(w, slice_of(key));
+}
+
+void json_write_plain_key(struct json_writer *w, const char *key)
+{
+	size_t n = strlen(key);
+	char *to;
+
+	assert(writes_object(w) && !w->have_key);
+	write_comma(w);
+	w->have_key = 1;
+	to = buf_reserve(w->out, n + 3);
+	if (!to)
+		return;
+	*to = '"';
+	memcpy(to + 1, key, n);
+	memcpy(to + 1 + n, "\":", 2);
+	w->out->len += n + 3;
 }
 
 void json_write_string(struct json_writer *w, struct slice s)

@@ -43,6 +43,74 @@ struct parse {
 	struct map keys;	/* of the map that is being completed: key -> child */
 };
 
+/* ---- libyaml's memory ----
+ * libyaml allocates four strings for each scalar, and frees them at once. With malloc, that is half
+ * of its time. */
+
+enum { HEAP_BLOCK_MIN = 32, HEAP_CLASSES = 27 };	/* up to 2 GB, libyaml's own limit */
+
+struct heap_block {
+	union {
+		uint64_t class;			/* it has HEAP_BLOCK_MIN << class bytes */
+		struct heap_block *next;	/* while it is free */
+	};
+};
+
+/* libyaml has one allocator for the whole process. */
+static struct {
+	struct arena arena;
+	struct heap_block *unused[HEAP_CLASSES];
+} heap;
+
+void *yaml_heap_new(size_t n)
+{
+	struct heap_block *b;
+	unsigned class = 0;
+
+	while ((size_t)HEAP_BLOCK_MIN << class < n)
+		if (++class == HEAP_CLASSES)
+			return NULL;
+	b = heap.unused[class];
+	if (!b)
+		b = arena_new(&heap.arena, sizeof(*b) + ((size_t)HEAP_BLOCK_MIN << class));
+	heap.unused[class] = b->next;
+	b->class = class;
+	return b + 1;
+}
+
+void yaml_heap_free(void *old)
+{
+	struct heap_block *b = (struct heap_block *)old - 1, **first = &heap.unused[b->class];
+
+	b->next = *first;
+	*first = b;
+}
+
+void *yaml_heap_resize(void *old, size_t n)
+{
+	size_t size = (size_t)HEAP_BLOCK_MIN << ((struct heap_block *)old)[-1].class;
+	void *larger;
+
+	if (n <= size)
+		return old;
+	larger = yaml_heap_new(n);
+	if (!larger)
+		return NULL;
+	memcpy(larger, old, size);
+	yaml_heap_free(old);
+	return larger;
+}
+
+char *yaml_heap_copy(const char *text)
+{
+	size_t n = strlen(text) + 1;
+	char *copy = yaml_heap_new(n);
+
+	return copy ? memcpy(copy, text, n) : NULL;
+}
+
+/* ---- the tree ---- */
+
 static int fail_parse(struct parse *p, int err, unsigned line, unsigned column, const char *what)
 {
 	return errmsg_set(p->msg, err, "%s:%u:%u: %s", p->file, line, column, what);
@@ -212,7 +280,7 @@ static struct anchor *anchor_new(struct parse *p, const yaml_char_t *name, struc
 	return anchor;
 }
 
-static enum yaml_merge merge_of(const yaml_char_t *tag)
+static uint8_t merge_of(const yaml_char_t *tag)
 {
 	struct slice name = slice_of((const char *)tag);
 
@@ -227,8 +295,8 @@ static int check_tag(struct parse *p, const yaml_char_t *tag, int *is_text)
 	static const char prefix[] = "tag:yaml.org,2002:";
 	struct slice name = slice_of((const char *)tag);
 
-	*is_text = tag && slice_is(name, "!");
-	if (!tag || *is_text || merge_of(tag) != YAML_MERGE)
+	*is_text = slice_is(name, "!");
+	if (*is_text || merge_of(tag) != YAML_MERGE)
 		return 0;
 	if (slice_has_prefix(name, prefix)) {
 		name.data += sizeof(prefix) - 1;
@@ -248,7 +316,8 @@ static int on_scalar(struct parse *p, const yaml_event_t *event)
 	struct slice text = { (const char *)event->data.scalar.value, event->data.scalar.length };
 	const struct frame *f = p->depth ? &p->frames[p->depth - 1] : NULL;
 	struct yaml scalar = node_here(p, YAML_SCALAR), *node = &scalar;
-	int is_text, err = check_tag(p, event->data.scalar.tag, &is_text);
+	const yaml_char_t *tag = event->data.scalar.tag;
+	int is_text = 0, err = tag ? check_tag(p, tag, &is_text) : 0;
 
 	if (err < 0)
 		return err;
@@ -256,7 +325,7 @@ static int on_scalar(struct parse *p, const yaml_event_t *event)
 		return fail_here(p, ERR_INVALID, "a NUL in a text");
 	node->plain = event->data.scalar.style == YAML_PLAIN_SCALAR_STYLE && !is_text;
 	node->text = arena_copy(p->arena, text);
-	node->merge = event->data.scalar.tag ? merge_of(event->data.scalar.tag) : YAML_MERGE;
+	node->merge = tag ? merge_of(tag) : YAML_MERGE;
 	/* A key becomes a part of its value's node. */
 	if (!f || f->node->type != YAML_MAP || f->has_key || event->data.scalar.anchor)
 		node = copy_node(p, node);
@@ -289,7 +358,7 @@ static int open_collection(struct parse *p, enum yaml_type type, const yaml_char
 {
 	struct yaml empty = node_here(p, type), *node;
 	struct frame *f;
-	int is_text, err = check_tag(p, tag, &is_text);
+	int is_text, err = tag ? check_tag(p, tag, &is_text) : 0;
 
 	if (err < 0)
 		return err;
@@ -311,8 +380,11 @@ static int open_collection(struct parse *p, enum yaml_type type, const yaml_char
 static int has_twin(const struct yaml *map, const struct yaml *child)
 {
 	const struct yaml *other = map->first;
+	size_t n = child->key.len, last = n ? n - 1 : 0;
 
-	while (!slice_equal(other->key, child->key))
+	/* Keys such as DB_HOST and DB_PORT differ at their ends. An empty key has its NUL. */
+	while (other->key.len != n || other->key.data[last] != child->key.data[last] ||
+	       !slice_equal(other->key, child->key))
 		other = other->next;
 	return other != child;
 }
@@ -478,7 +550,8 @@ int yaml_parse(struct arena *a, const char *file, struct slice text, struct yaml
 	yaml_parser_set_input_string(&p->parser,
 				     (const yaml_char_t *)(text.data ? text.data : ""), text.len);
 	err = read_events(p, text);
-	yaml_parser_delete(&p->parser);
+	arena_done(&heap.arena);	/* all memory of the parser */
+	memset(&heap, 0, sizeof(heap));
 	map_done(&p->keys);
 	map_done(&p->anchors);
 	if (err >= 0)

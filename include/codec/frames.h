@@ -44,6 +44,8 @@ struct frames {
 /* max: limit for the body of a frame. */
 void frames_init(struct frames *f, uint32_t max);
 void frames_done(struct frames *f);
+/* Frees the memory, unless a frame is incomplete. The body returned last becomes invalid. */
+void frames_trim(struct frames *f);
 /* Changes the limit from the next frame on. */
 void frames_set_max(struct frames *f, uint32_t max);
 /*

@@ -29,6 +29,9 @@ struct json;	/* a node; borrowed from the arena it was parsed into */
  * string, or a duplicate key in one object), ERR_LIMIT (depth, size, nodes).
  */
 int json_parse(struct arena *a, struct slice text, const struct json **root, struct errmsg *msg);
+/* Parses the value at the start of text in the same way. *rest: what follows it and its blanks. */
+int json_parse_first(struct arena *a, struct slice text, const struct json **root,
+		     struct slice *rest, struct errmsg *msg);
 /* Returns a copy of a JSON text with '?' in place of each control character (slice_control,
  * base/slice.h) in its strings. keep_lines: line breaks stay. */
 struct slice json_shown(struct arena *a, struct slice text, int keep_lines);
@@ -75,6 +78,8 @@ void json_open_array(struct json_writer *w);
 void json_close_array(struct json_writer *w);
 void json_write_key(struct json_writer *w, const char *key);
 void json_write_key_slice(struct json_writer *w, struct slice key);
+/* The same, faster, for a key of our own that needs no escapes. */
+void json_write_plain_key(struct json_writer *w, const char *key);
 /* Replaces invalid UTF-8 by U+FFFD. */
 void json_write_string(struct json_writer *w, struct slice s);
 void json_write_str(struct json_writer *w, const char *s);	/* NULL writes "" */

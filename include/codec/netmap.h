@@ -10,6 +10,7 @@
  *
  * All nodes get the same records, but the record of the nodes also names the receiving node. lb
  * connects to tasks on its own node directly, and to the others through the lb of their node.
+ * In a large swarm, a node without networks keeps an old record of the nodes (assignments.c).
  */
 #ifndef SB_CODEC_NETMAP_H
 #define SB_CODEC_NETMAP_H

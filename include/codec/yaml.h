@@ -17,23 +17,25 @@
 enum {
 	YAML_DEPTH_MAX = 64,
 	YAML_TEXT_MAX = 8 * 1024 * 1024,
-	YAML_NODES_MAX = 300000,	/* 24 MB; 5 MB of usual lines have about 200,000 */
+	YAML_NODES_MAX = 300000,	/* 22 MB; 5 MB of usual lines have about 200,000 */
 };
 
 enum yaml_type { YAML_SCALAR, YAML_LIST, YAML_MAP };
 
+/* From the tags !reset and !override: for callers that merge files. */
+enum yaml_merge { YAML_MERGE, YAML_RESET, YAML_OVERRIDE };
+
 struct yaml {
-	enum yaml_type type;
-	int plain;		/* a scalar without quotes, not a block */
-	enum yaml_merge { YAML_MERGE, YAML_RESET, YAML_OVERRIDE } merge;	/* from the tags
-				 * !reset and !override: for callers that merge files */
+	uint8_t type;		/* enum yaml_type */
+	uint8_t merge;		/* enum yaml_merge */
+	uint8_t plain;		/* 1: a scalar without quotes, not a block */
+	uint32_t count;		/* number of children */
 	struct slice text;	/* a scalar's text, followed by a NUL */
 	struct slice key;	/* set on the children of a map */
 	unsigned line, column;	/* position of the key if the parent is a map, else of the value;
 				 * from 1 */
 	struct yaml *first;	/* first child; children are in the file's order */
 	struct yaml *next;
-	size_t count;		/* number of children */
 	const char *file;	/* as given to yaml_parse */
 };
 
@@ -56,4 +58,10 @@ int yaml_is_null(const struct yaml *node);
 /* Reads plain true/false/yes/no/on/off, in the three cases of YAML 1.1. 0 and *value, or
  * ERR_INVALID. */
 int yaml_to_bool(const struct yaml *node, int *value);
+
+/* Only for libyaml, during yaml_parse: tools/deps renames its malloc, realloc, strdup and free. */
+void *yaml_heap_new(size_t n);
+void *yaml_heap_resize(void *old, size_t n);
+char *yaml_heap_copy(const char *text);
+void yaml_heap_free(void *old);
 #endif

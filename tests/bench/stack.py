@@ -2,6 +2,7 @@
 docker's client to the same manager, from the command's start to its end; no task starts. Then the
 CPU time and memory that `stack config` needs to read, check and print 5 MB of long values, and of short lines."""
 import os
+import resource
 import statistics
 import subprocess
 import sys
@@ -35,14 +36,19 @@ def read_large(path, kind, text):
     with open(path, "w") as file:
         file.write(text)
 
-    def used(program):
-        """GNU time: a child of ours would count our memory, too."""
-        words = subprocess.run(["time", "-f", "%U %S %M", program, "stack", "config", "-c", path], check=True,
-                               stdout=subprocess.DEVNULL, stderr=subprocess.PIPE).stderr.split()
-        return (float(words[-3]) + float(words[-2])) * 1000, int(words[-1]) / 1024
+    def used(program, status=0):
+        """GNU time: a child of ours would count our memory, too. Its times are too coarse."""
+        before = sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2])
+        done = subprocess.run(["time", "-f", "%M", program, "stack", "config", "-c", path],
+                              stdout=subprocess.DEVNULL, stderr=subprocess.PIPE)
+        assert done.returncode == status and (not status or b'unknown key "last"' in done.stderr), done.stderr
+        return (sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2]) - before) * 1000, int(done.stderr.split()[-1]) / 1024
     ours, peer = min(used(SWARMBOX) for _ in range(ROUNDS)), used("docker")
     row("%.1f MB of %s (CPU ms)" % (len(text) / 1e6, kind), ours[0], peer[0], "goal 100", name="docker stack config")
-    row("its memory (MB)", ours[1], peer[1], "goal 40", name="docker stack config")
+    row("  its memory (MiB)", ours[1], peer[1], "goal 40", name="docker stack config")
+    with open(path, "a") as file:
+        file.write("last: 1\n")     # the first check refuses this key, when the whole tree exists
+    row("  only parsed (CPU ms)", min(used(SWARMBOX, 1) for _ in range(ROUNDS))[0], None, "", name="")
 
 
 def main():
