@@ -103,6 +103,11 @@ void *model_copy(struct arena *a, const struct table *table, const void *in)
 	return out;
 }
 
+void model_copy_to(struct arena *a, const struct table *table, const void *in, void *out)
+{
+	copy_pointers(a, table, memcpy(out, in, table->size));
+}
+
 /* Compares texts; NULL equals "", because the API does not distinguish them. */
 static int equal_text(const char *a, const char *b)
 {

@@ -283,7 +283,8 @@ static int decode_field(struct decoder *d, const struct field *f, const struct j
 	return ERR_INVALID;
 }
 
-/* Finds the field with that name, also inside flat structs; *offset: its offset in the struct. */
+/* Finds the field with that name, also inside flat structs; *offset: its offset in the struct.
+ * A NUL follows name. */
 static const struct field *find_member(const struct table *table, struct slice name, int exact,
 				       size_t *offset)
 {
@@ -297,7 +298,8 @@ static const struct field *find_member(const struct table *table, struct slice n
 				*offset = f->offset + inner;
 				return found;
 			}
-		} else if (exact ? name.len && *name.data == *f->name && slice_is(name, f->name) :
+		} else if (exact ? name.len && name.data[0] == f->name[0] &&
+				   name.data[1] == f->name[1] && slice_is(name, f->name) :
 				   slice_is_nocase(name, f->name)) {
 			*offset = f->offset;
 			return f;
@@ -309,9 +311,10 @@ static const struct field *find_member(const struct table *table, struct slice n
 static const struct field *find_field(const struct table *table, const struct json *member,
 				      size_t *offset)
 {
-	const struct field *f = find_member(table, json_key(member), 1, offset);
+	struct slice name = json_key(member);
+	const struct field *f = find_member(table, name, 1, offset);
 
-	return f ? f : find_member(table, json_key(member), 0, offset);
+	return f ? f : find_member(table, name, 0, offset);
 }
 
 /* Keeps the members that are not in the table, as JSON text without the object's braces. */

@@ -79,6 +79,9 @@ static int is_field_written(const struct field *f, enum model_form form, const v
 {
 	if (form == MODEL_API && (f->flags & (FIELD_INTERNAL | FIELD_HIDDEN)))
 		return 0;
+	/* "" is not NULL, and a struct may contain "". */
+	if (form == MODEL_BRIEF && f->kind != FIELD_STRING && f->kind != FIELD_STRUCT)
+		return !is_empty_field(f, at);
 	return !is_absent(f, at) && !((f->flags & FIELD_OMIT_EMPTY) && is_empty_field(f, at));
 }
 
@@ -156,7 +159,7 @@ static void encode_members(struct json_writer *w, const struct table *table, enu
 		if (f->kind != FIELD_FLAT && !is_field_written(f, form, at))
 			continue;
 		if (f->kind != FIELD_FLAT)
-			json_write_key(w, f->name);
+			json_write_plain_key(w, f->name);
 		encode_field(w, f, form, at);
 	}
 }

@@ -85,7 +85,8 @@ struct list {
 
 enum model_form {
 	MODEL_API,	/* without internal fields */
-	MODEL_STORE,	/* with them: log, snapshot, agents */
+	MODEL_STORE,	/* with them: snapshot, agents */
+	MODEL_BRIEF,	/* the log: the same without zeros, which decoding restores */
 };
 
 enum {
@@ -113,6 +114,8 @@ void model_encode(struct json_writer *w, const struct table *table, enum model_f
 		  const void *in);
 /* Returns a deep copy in a. */
 void *model_copy(struct arena *a, const struct table *table, const void *in);
+/* The same into *out; only what it points to is in a. */
+void model_copy_to(struct arena *a, const struct table *table, const void *in, void *out);
 /* Returns 1 if all fields and extras are equal; NULL equals "". */
 int model_equal(const struct table *table, const void *a, const void *b);
 /* The same for two lists whose elements the table describes. */

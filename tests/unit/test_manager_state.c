@@ -439,3 +439,32 @@ TEST(a_transaction_knows_its_room)
 	CHECK_INT(txn_finish(&t, &entry), 0);
 	txn_done(&t);
 }
+
+static void put_task_of_image(struct txn *t, const char *id, const char *image)
+{
+	struct container_spec container = { .image = image };
+	struct task task = { .meta.id = id, .service_id = "s", .spec.container_spec = &container };
+
+	txn_put(t, OBJECT_TASK, &task);
+}
+
+TEST(tasks_share_an_equal_spec_until_the_last_task_is_gone)
+{
+	struct seen seen;
+	struct state s;
+	struct txn t;
+
+	state_init(&s);
+	txn_init(&t, 1);
+	put_task_of_image(&t, "a", "web");
+	put_task_of_image(&t, "b", "web");
+	put_task_of_image(&t, "c", "other");
+	CHECK_INT(apply_seen(&s, 1, &t, &seen), 0);
+	CHECK(state_task(&s, "a")->spec.container_spec == state_task(&s, "b")->spec.container_spec);
+	txn_init(&t, 2);
+	txn_remove(&t, OBJECT_TASK, "a", 1);
+	CHECK_INT(apply_seen(&s, 2, &t, &seen), 0);
+	CHECK_STR(state_task(&s, "b")->spec.container_spec->image, "web");
+	CHECK_STR(state_task(&s, "c")->spec.container_spec->image, "other");
+	state_done(&s);
+}

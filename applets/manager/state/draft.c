@@ -60,11 +60,9 @@ static void note_drafted(struct draft *d, enum object_kind kind, const char *id)
 
 void draft_put(struct draft *d, enum object_kind kind, const void *object)
 {
-	struct object *o = arena_new(&d->arena, sizeof(*o));
+	struct object *o = object_copy(&d->arena, kind, object);
 
 	note_drafted(d, kind, ((const struct meta *)object)->id);
-	o->kind = kind;
-	o->data = model_copy(&d->arena, object_table(kind), object);
 	/* The old object belongs to the base or to the arena. */
 	(void)state_install(&d->state, o);
 }

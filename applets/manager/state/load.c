@@ -72,12 +72,12 @@ static int load_object(struct state *s, struct slice line, struct errmsg *msg)
 		if (kind < 0)
 			err = errmsg_set(msg, ERR_INVALID, "an object has an unknown kind");
 		else
-			o = object_parse((enum object_kind)kind, json_get(root, "Object"), &err,
+			o = object_parse(s, (enum object_kind)kind, json_get(root, "Object"), &err,
 					 msg);
 	}
 	if (o && state_find(s, o->kind, object_meta(o)->id)) {
 		err = refuse_corrupt(msg, "an object occurs twice");
-		object_free(o);
+		object_free(s, o);
 	} else if (o) {
 		(void)state_install(s, o);	/* the object is new, so this returns NULL */
 	}

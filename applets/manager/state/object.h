@@ -5,15 +5,19 @@
 
 struct object {
 	enum object_kind kind;
-	struct arena arena;	/* owns everything that the object points to */
-	void *data;		/* struct service *, ...: all start with struct meta */
+	struct arena arena;	/* owns this struct and everything that it points to, but `spec` */
+	struct shared_spec *spec;	/* owns what a task's spec points to; or NULL */
+	struct meta data[];	/* the start of a struct service, task, ... */
 };
 
-/* Decodes an object from its JSON (store form). Returns NULL with err and msg if that fails. */
-struct object *object_parse(enum object_kind kind, const struct json *node, int *err,
-			    struct errmsg *msg);
+/* Decodes an object for s from its JSON (store form). Returns NULL with err and msg if that
+ * fails. */
+struct object *object_parse(struct state *s, enum object_kind kind, const struct json *node,
+			    int *err, struct errmsg *msg);
+/* Returns an object with a deep copy of data; a owns it. */
+struct object *object_copy(struct arena *a, enum object_kind kind, const void *data);
 /* o may be NULL. */
-void object_free(struct object *o);
+void object_free(struct state *s, struct object *o);
 struct meta *object_meta(struct object *o);
 /* Returns the kind with that name, or -1. */
 int object_kind_find(struct slice name);

@@ -33,45 +33,95 @@ int object_kind_find(struct slice name)
 	return -1;
 }
 
-/* Moves the object into one block of its size. Most tasks are a little larger than an arena's first
- * block, and would leave the second block almost empty. */
-static void compact_object(struct object *o)
-{
-	struct arena loose = o->arena;
+/* A spec is the larger part of a task, and equal in all tasks of one version of a service. */
+struct shared_spec {
+	struct arena arena;
+	const struct task_spec *spec;
+	size_t tasks;
+	char key[ID_LEN + sizeof(uint64_t)];	/* in state.specs */
+};
 
-	arena_init(&o->arena);
-	(void)arena_new(&o->arena, loose.used);
-	arena_reset(&o->arena);		/* keeps the block */
-	o->data = model_copy(&o->arena, object_table(o->kind), o->data);
-	arena_done(&loose);
+/* Counts t as a user of its version's spec. Returns NULL if t has another spec. */
+static struct shared_spec *share_spec(struct state *s, const struct task *t)
+{
+	struct shared_spec wanted = { 0 }, *shared;
+	struct slice key = { wanted.key, sizeof(wanted.key) };
+
+	if (!t->service_id)
+		return NULL;
+	memcpy(wanted.key, t->service_id, strnlen(t->service_id, ID_LEN));
+	memcpy(wanted.key + ID_LEN, &t->spec_version, sizeof(t->spec_version));
+	shared = map_get(&s->specs, key);
+	if (!shared) {
+		shared = mem_new(sizeof(*shared));
+		*shared = wanted;
+		shared->spec = model_copy(&shared->arena, &task_spec_table, &t->spec);
+		map_set(&s->specs, key, shared);
+	} else if (!model_equal(&task_spec_table, shared->spec, &t->spec)) {
+		return NULL;
+	}
+	shared->tasks++;
+	return shared;
 }
 
-struct object *object_parse(enum object_kind kind, const struct json *node, int *err,
-			    struct errmsg *msg)
+struct object *object_copy(struct arena *a, enum object_kind kind, const void *data)
 {
-	struct object *o = mem_new(sizeof(*o));
+	struct object *o = arena_new(a, sizeof(*o) + object_table(kind)->size);
 
 	o->kind = kind;
-	arena_init(&o->arena);
-	o->data = arena_new(&o->arena, object_table(kind)->size);
-	*err = model_decode(&o->arena, object_table(kind), MODEL_STORE, node, o->data, msg);
-	if (*err == 0 && (!object_meta(o)->id || strlen(object_meta(o)->id) > ID_LEN))
-		*err = errmsg_set(msg, ERR_INVALID, "%s without a valid ID",
-				  object_kind_names[kind]);
-	if (*err == 0 && kind == OBJECT_TASK)
-		compact_object(o);
-	if (*err == 0)
-		return o;
-	object_free(o);
-	return NULL;
+	model_copy_to(a, object_table(kind), data, o->data);
+	return o;
 }
 
-void object_free(struct object *o)
+/* Copies data, which is all that s->scratch contains, into one block of its size. */
+static struct object *pack_object(struct state *s, enum object_kind kind, void *data)
 {
+	struct shared_spec *shared = kind == OBJECT_TASK ? share_spec(s, data) : NULL;
+	size_t size = s->scratch.used, spec_size = 0;
+	struct arena arena;
+	struct object *o;
+
+	if (shared) {
+		((struct task *)data)->spec = (struct task_spec){ 0 };
+		spec_size = shared->arena.used - sizeof(struct task_spec);
+	}
+	arena_init_sized(&arena, sizeof(*o) + (size > spec_size ? size - spec_size : 0));
+	o = object_copy(&arena, kind, data);
+	o->arena = arena;
+	o->spec = shared;
+	if (shared)
+		((struct task *)o->data)->spec = *shared->spec;
+	return o;
+}
+
+struct object *object_parse(struct state *s, enum object_kind kind, const struct json *node,
+			    int *err, struct errmsg *msg)
+{
+	struct meta *meta = arena_new(&s->scratch, object_table(kind)->size);
+	struct object *o;
+
+	*err = model_decode(&s->scratch, object_table(kind), MODEL_STORE, node, meta, msg);
+	if (*err == 0 && (!meta->id || strlen(meta->id) > ID_LEN))
+		*err = errmsg_set(msg, ERR_INVALID, "%s without a valid ID",
+				  object_kind_names[kind]);
+	o = *err == 0 ? pack_object(s, kind, meta) : NULL;
+	arena_reset(&s->scratch);
+	return o;
+}
+
+void object_free(struct state *s, struct object *o)
+{
+	struct arena arena;
+
 	if (!o)
 		return;
-	arena_done(&o->arena);
-	mem_free(o);
+	if (o->spec && --o->spec->tasks == 0) {
+		arena_done(&o->spec->arena);
+		mem_free(map_remove(&s->specs,
+				    (struct slice){ o->spec->key, sizeof(o->spec->key) }));
+	}
+	arena = o->arena;
+	arena_done(&arena);
 }
 
 struct meta *object_meta(struct object *o)
@@ -92,13 +142,15 @@ void state_init(struct state *s)
 	map_init(&s->service_tasks);
 	map_init(&s->node_tasks);
 	map_init(&s->loads);
+	map_init(&s->specs);
+	arena_init(&s->scratch);
 }
 
 void state_done(struct state *s)
 {
 	for (int i = 0; i < OBJECT_KINDS; i++) {
 		for (struct map_entry *e = map_first(&s->objects[i]); e; e = map_next(e))
-			object_free(e->value);
+			object_free(s, e->value);
 		map_done(&s->objects[i]);
 		map_done(&s->names[i]);
 	}
@@ -108,6 +160,8 @@ void state_done(struct state *s)
 	for (struct map_entry *e = map_first(&s->loads); e; e = map_next(e))
 		mem_free(e->value);
 	map_done(&s->loads);
+	assert(s->specs.count == 0);
+	arena_done(&s->scratch);
 	kv_done(&s->kv);
 	recent_done(&s->recent);
 	s->applied = 0;
@@ -210,7 +264,7 @@ static void write_port_key(char key[PORT_KEY], int protocol, uint64_t port)
 
 static void index_ports(struct state *s, struct object *o, int add)
 {
-	const struct service *service = o->data;
+	const struct service *service = (void *)o->data;
 	const struct list *ports = &service->endpoint.ports;
 	char text[PORT_KEY + ID_LEN];
 	struct slice key = { text, PORT_KEY + strlen(service->meta.id) };
@@ -242,7 +296,7 @@ static void index_object(struct state *s, struct object *o, int add)
 	if (o->kind == OBJECT_SERVICE)
 		index_ports(s, o, add);
 	if (o->kind == OBJECT_TASK) {
-		const struct task *t = o->data;
+		const struct task *t = (void *)o->data;
 
 		index_task(&s->service_tasks, t->service_id, o, add);
 		index_task(&s->node_tasks, t->node_id, o, add);

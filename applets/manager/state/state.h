@@ -55,6 +55,8 @@ struct state {
 	struct map service_tasks;	/* private: "service id/task id" -> task object */
 	struct map node_tasks;		/* private: "node id/task id" -> task object */
 	struct map loads;		/* read: id of a node with tasks -> struct node_load */
+	struct map specs;	/* private: service id, spec version -> what its tasks share */
+	struct arena scratch;	/* private: empty between two calls */
 	struct kv kv;			/* read; note and note_context: set, see kv.h */
 	struct recent recent;		/* private: see state_recent */
 	uint64_t applied;		/* read: index of the last entry applied */

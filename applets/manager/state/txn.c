@@ -66,9 +66,9 @@ static void open_change(struct txn *t, enum object_kind kind, const char *id)
 {
 	char text[ID_LEN + 4];
 
-	assert(!txn_touches(t, kind, id));
 	map_set(&t->touched, touch_key(kind, id, text), NULL);
 	t->count++;
+	assert(t->touched.count == t->count);
 	json_open_object(&t->writer);
 	json_put_str(&t->writer, "Kind", object_kind_names[kind]);
 }
@@ -99,7 +99,7 @@ void txn_put(struct txn *t, enum object_kind kind, const void *object)
 	}
 	open_change(t, kind, ((const struct meta *)object)->id);
 	json_write_key(&t->writer, "Put");
-	model_encode(&t->writer, object_table(kind), MODEL_STORE, object);
+	model_encode(&t->writer, object_table(kind), MODEL_BRIEF, object);
 	json_close_object(&t->writer);
 }
 
@@ -157,12 +157,12 @@ static int check_object_version(const struct step *c, const struct object *store
 	return errmsg_set(msg, ERR_STALE, "update out of sequence");
 }
 
-static int parse_put(const struct state *s, struct step *c, const struct json *node,
+static int parse_put(struct state *s, struct step *c, const struct json *node,
 		     struct errmsg *msg)
 {
 	int err;
 
-	c->put = object_parse(c->kind, node, &err, msg);
+	c->put = object_parse(s, c->kind, node, &err, msg);
 	if (!c->put)
 		return err;
 	c->id = object_meta(c->put)->id;
@@ -170,7 +170,7 @@ static int parse_put(const struct state *s, struct step *c, const struct json *n
 				    object_meta(c->put)->version, msg);
 }
 
-static int parse_step(const struct state *s, struct arena *a, struct step *c,
+static int parse_step(struct state *s, struct arena *a, struct step *c,
 		      const struct json *node, struct errmsg *msg)
 {
 	const struct json *put = json_get(node, "Put");
@@ -233,7 +233,7 @@ static void stamp_object(struct object *o, uint64_t index, int64_t time_ns)
 /* Adds the previous spec that the entry omits. */
 static void add_previous_spec(const struct state *s, struct object *o)
 {
-	struct service *service = o->data;
+	struct service *service = (void *)o->data;
 	const struct service *old;
 
 	if (o->kind != OBJECT_SERVICE || !service->replaces_spec)
@@ -247,7 +247,7 @@ static void add_previous_spec(const struct state *s, struct object *o)
 /* Adds the data of a secret or config: it never changes, so only the first entry contains it. */
 static void add_payload_data(const struct state *s, struct object *o)
 {
-	struct payload *p = o->data;
+	struct payload *p = (void *)o->data;
 	const struct payload *old;
 
 	if (!is_payload_kind(o->kind) || p->spec.data)
@@ -283,30 +283,60 @@ static void tell_watcher(const struct step *c, int64_t time_ns, state_watch *wat
 	watch(context, &change);
 }
 
+/* Removes the word from the start of *rest. Returns 0 if *rest begins otherwise. */
+static int take_txn_word(struct slice *rest, const char *word)
+{
+	if (!slice_has_prefix(*rest, word))
+		return 0;
+	*rest = slice_skip(*rest, strlen(word));
+	return 1;
+}
+
+/* Parses one change at a time: the tree of a whole entry would have megabytes. */
+static int parse_steps(struct state *s, struct arena *a, struct slice rest, struct list *steps,
+		       struct errmsg *msg)
+{
+	struct arena tree;
+	int err = 0;
+
+	arena_init(&tree);
+	for (; err == 0 && !slice_is(rest, "]}"); arena_reset(&tree)) {
+		const struct json *node;
+
+		if (steps->count == TXN_CHANGES_MAX || (steps->count && !take_txn_word(&rest, ",")))
+			err = errmsg_set(msg, ERR_INVALID, "entry without an end after %u changes",
+					 steps->count);
+		else
+			err = json_parse_first(&tree, rest, &node, &rest, msg);
+		if (err < 0)
+			break;
+		steps->items = arena_grow(a, steps->items, steps->count, sizeof(struct step));
+		err = parse_step(s, a, LIST_AT(steps, struct step, steps->count++), node, msg);
+	}
+	arena_done(&tree);
+	return err;
+}
+
 int txn_apply(struct state *s, uint64_t index, struct slice payload, state_watch *watch,
 	      void *context, struct errmsg *msg)
 {
-	const struct json *root = NULL, *changes;
+	struct list parsed = { 0 };
 	struct arena scratch;
-	struct step *steps = NULL;
-	int64_t time_ns = 0;
-	size_t n = 0, count;
+	struct step *steps;
+	int64_t time_ns;
+	size_t n;
 	int err;
 
+	if (!take_txn_word(&payload, "{\"Time\":") ||
+	    slice_to_i64(slice_cut(&payload, ','), &time_ns) < 0 ||
+	    !take_txn_word(&payload, "\"Changes\":["))
+		return errmsg_set(msg, ERR_INVALID, "entry without a time");
+	if (time_ns < 0 || time_ns > STATE_TIME_MAX_NS)
+		return errmsg_set(msg, ERR_INVALID, "entry with an impossible time");
 	arena_init(&scratch);
-	err = json_parse(&scratch, payload, &root, msg);
-	changes = json_get(root, "Changes");
-	count = json_count(changes);
-	if (err == 0 && json_to_i64(json_get(root, "Time"), &time_ns) < 0)
-		err = errmsg_set(msg, ERR_INVALID, "entry without a time");
-	if (err == 0 && (time_ns < 0 || time_ns > STATE_TIME_MAX_NS))
-		err = errmsg_set(msg, ERR_INVALID, "entry with an impossible time");
-	if (err == 0 && count > TXN_CHANGES_MAX)
-		err = errmsg_set(msg, ERR_INVALID, "entry with %zu changes", count);
-	if (err == 0)
-		steps = arena_array(&scratch, count, sizeof(*steps));
-	for (const struct json *c = json_first(changes); c && err == 0; c = json_next(c))
-		err = parse_step(s, &scratch, &steps[n++], c, msg);
+	err = parse_steps(s, &scratch, payload, &parsed, msg);
+	steps = parsed.items;
+	n = parsed.count;
 	if (err == 0)
 		err = check_names(s, steps, n, msg);
 	for (size_t i = 0; i < n && err == 0; i++)
@@ -314,7 +344,7 @@ int txn_apply(struct state *s, uint64_t index, struct slice payload, state_watch
 	for (size_t i = 0; i < n && err == 0; i++)
 		tell_watcher(&steps[i], time_ns, watch, context);
 	for (size_t i = 0; i < n; i++)
-		object_free(err == 0 ? steps[i].old : steps[i].put);
+		object_free(s, err == 0 ? steps[i].old : steps[i].put);
 	arena_done(&scratch);
 	return err;
 }
