@@ -13,6 +13,7 @@
 #include "cluster/channel.h"
 #include <assert.h>
 #include <errno.h>
+#include <stdio.h>
 #include <sys/socket.h>
 #include <unistd.h>
 #include "base/mem.h"
@@ -39,6 +40,7 @@ void channel_init(struct channel *c, struct loop *l, const struct channel_config
 	c->watch = (struct loop_watch){ .call = on_socket_event, .context = c, .fd = -1 };
 	c->timer = (struct loop_timer){ .call = on_channel_deadline, .context = c };
 	c->secret = NULL;
+	c->parked = NULL;
 	frames_init(&c->frames, frame_max);
 	c->memory = NULL;
 	buf_init(&c->out, CHANNEL_OUT_MAX);
@@ -57,6 +59,8 @@ static void leave_memory(struct channel *c)
 	*c->at = c->next;
 	if (c->next)
 		c->next->at = c->at;
+	mem_free(c->memory->spare);
+	c->memory->spare = NULL;
 	c->memory = NULL;
 }
 
@@ -75,6 +79,10 @@ static void release_memory(struct channel *c)
 		tls_done(&c->secret->tls);
 	mem_free(c->secret);
 	c->secret = NULL;
+	if (c->parked)
+		mem_wipe(c->parked, sizeof(*c->parked));
+	mem_free(c->parked);
+	c->parked = NULL;
 	frames_done(&c->frames);
 	buf_done(&c->out);
 }
@@ -135,7 +143,7 @@ void channel_enter(struct channel *c, enum lane lane)
 
 void channel_share(struct channel *c, struct channel_memory *m)
 {
-	assert(!c->memory);
+	assert(!c->memory && c->stage == CHANNEL_OPEN);
 	c->memory = m;
 	c->counted_bytes = 0;
 	c->next = m->first;
@@ -153,6 +161,7 @@ static void count_memory(struct channel *c)
 
 	if (!m)
 		return;
+	frames_trim(&c->frames);
 	m->bytes += c->frames.held.capacity - c->counted_bytes;
 	c->counted_bytes = c->frames.held.capacity;
 	if (m->bytes <= CHANNEL_UNFINISHED_MAX)
@@ -205,12 +214,12 @@ void channel_keep(struct channel *c, uint32_t frame_max)
 
 const char *channel_peer_name(const struct channel *c)
 {
-	return tls_peer_name(&c->secret->tls);
+	return c->peer_name;
 }
 
 const char *channel_peer_unit(const struct channel *c)
 {
-	return tls_peer_unit(&c->secret->tls);
+	return c->peer_unit;
 }
 
 uint32_t channel_peer_address(const struct channel *c)
@@ -220,11 +229,7 @@ uint32_t channel_peer_address(const struct channel *c)
 
 uint64_t channel_peer_number(const struct channel *c)
 {
-	uint64_t number = 0;
-
-	(void)slice_to_u64(slice_of(tls_peer_serial_number(&c->secret->tls)), UINT64_MAX,
-			   &number);
-	return number;
+	return c->peer_number;
 }
 
 static void begin_handshake(struct channel *c, int dialed)
@@ -262,6 +267,32 @@ static int explain_end(struct channel *c, int error)
 		what = "the other end closed the connection during the handshake";
 	}
 	return errmsg_set(&c->why, ERR_UNAVAILABLE, "%s", what);
+}
+
+/* ---- idle channels ---- */
+
+/* Gives the buffers of a shared channel back, if they are empty. They are not while `frame` runs:
+ * its text counts as unread. */
+static void park_channel(struct channel *c)
+{
+	if (!c->memory || c->out.len || !tls_is_idle(&c->secret->tls))
+		return;
+	if (!c->parked)
+		c->parked = mem_new(sizeof(*c->parked));
+	tls_park(&c->secret->tls, c->parked);
+	mem_free(c->memory->spare);
+	c->memory->spare = c->secret;
+	c->secret = NULL;
+	buf_done(&c->out);
+}
+
+static void resume_channel(struct channel *c)
+{
+	if (c->secret || !c->parked)
+		return;
+	c->secret = c->memory->spare ? c->memory->spare : mem_new(CHANNEL_MEMORY);
+	c->memory->spare = NULL;
+	tls_resume(&c->secret->tls, c->parked, c->secret->buffer);
 }
 
 /* ---- writing ---- */
@@ -326,6 +357,7 @@ static void wait_for_socket(struct channel *c)
 
 	if (loop_rewatch(c->loop, &c->watch, waits ? EPOLLIN | EPOLLOUT : EPOLLIN) < 0)
 		fail_channel(c, errmsg_set(&c->why, ERR_LIMIT, "the socket cannot be watched"));
+	park_channel(c);
 }
 
 static void gather_frame(struct channel *c, struct slice head, struct slice body)
@@ -364,6 +396,7 @@ void channel_flush(struct channel *c)
 	/* The socket is full; an event will report that it accepts more. */
 	if (c->watch.events & EPOLLOUT)
 		return;
+	resume_channel(c);
 	err = write_tls_records(c);
 	if (err < 0)
 		fail_channel(c, err);
@@ -396,6 +429,13 @@ static int deliver_frames(struct channel *c, struct slice *text)
 static int check_handshake(struct channel *c)
 {
 	if (c->stage == CHANNEL_SHAKING && tls_is_open(&c->secret->tls)) {
+		const struct tls *t = &c->secret->tls;
+
+		snprintf(c->peer_name, sizeof(c->peer_name), "%s", tls_peer_name(t));
+		snprintf(c->peer_unit, sizeof(c->peer_unit), "%s", tls_peer_unit(t));
+		if (slice_to_u64(slice_of(tls_peer_serial_number(t)), UINT64_MAX,
+				 &c->peer_number) < 0)
+			c->peer_number = 0;
 		c->stage = CHANNEL_OPEN;
 		c->ready(c);
 	}
@@ -504,6 +544,7 @@ static void on_socket_event(struct loop_watch *w, uint32_t events)
 	struct channel *c = w->context;
 	int err = c->failed;
 
+	resume_channel(c);
 	if (err == 0 && c->stage == CHANNEL_CONNECTING) {
 		err = begin_connected(c);
 	} else if (err == 0) {

@@ -17,7 +17,8 @@
 
 enum {
 	/* Record types (RFC 5246, 6.2.1). */
-	RECORD_HANDSHAKE = 22, RECORD_TEXT = 23,
+	RECORD_ALERT = 21, RECORD_HANDSHAKE = 22, RECORD_TEXT = 23,
+	ENGINE_CLOSED = 0,	/* BR_IO_FAILED of the library's inner.h */
 };
 
 /* ---- anchors ---- */
@@ -607,4 +608,58 @@ void tls_close(struct tls *t)
 {
 	br_ssl_engine_flush(&state_of(t)->u.engine, 0);
 	br_ssl_engine_close(&state_of(t)->u.engine);
+}
+
+/* ---- idle connections ----
+ * BearSSL's engine begins with its record layer: positions in the buffer, keys and sequence
+ * numbers (src/ssl/ssl_engine.c). The rest serves the handshake, which we never repeat. */
+
+/* Of our two ciphers, GCM has the larger context. */
+enum {
+	CIPHER_BYTES = sizeof(br_sslrec_gcm_context),
+	HEAD_BYTES = offsetof(br_ssl_engine_context, in) + CIPHER_BYTES,
+};
+
+_Static_assert(sizeof(br_sslrec_chapol_context) <= CIPHER_BYTES &&
+	       HEAD_BYTES + CIPHER_BYTES <= sizeof(struct tls_parked), "tls_parked is too small");
+
+int tls_is_idle(const struct tls *t)
+{
+	const br_ssl_engine_context *e = &state_in(t)->u.engine;
+
+	return tls_is_open(t) && e->ixa == 0 && e->ixb == 0 && e->oxa == e->oxc &&
+	       br_ssl_engine_current_state(e) == (BR_SSL_SENDAPP | BR_SSL_RECVREC);
+}
+
+void tls_park(struct tls *t, struct tls_parked *parked)
+{
+	assert(tls_is_idle(t));
+	memcpy(parked, &state_of(t)->u.engine, HEAD_BYTES);
+	memcpy((char *)parked + HEAD_BYTES, &state_of(t)->u.engine.out, CIPHER_BYTES);
+	tls_done(t);
+}
+
+/* Stands in for the engine's handshake code, which gets all records but those with text. */
+static void end_resumed(void *cpu)
+{
+	br_ssl_engine_context *e = (void *)((char *)cpu - offsetof(br_ssl_engine_context, cpu));
+
+	e->iomode = ENGINE_CLOSED;
+	e->err = e->record_type_in == RECORD_ALERT ? BR_ERR_OK : BR_ERR_UNEXPECTED;
+}
+
+void tls_resume(struct tls *t, struct tls_parked *parked, void *buffer)
+{
+	struct state *s = state_of(t);
+	br_ssl_engine_context *e = &s->u.engine;
+
+	memcpy(e, parked, HEAD_BYTES);
+	memcpy(&e->out, (char *)parked + HEAD_BYTES, CIPHER_BYTES);
+	mem_wipe(parked, sizeof(*parked));
+	e->ibuf = s->buffer = buffer;
+	e->obuf = e->ibuf + e->ibuf_len;
+	e->application_data = 1;
+	e->hsrun = end_resumed;
+	s->size = e->ibuf_len + e->obuf_len;
+	s->opened = 1;
 }

@@ -19,8 +19,8 @@
  * AGENTS_MESSAGE_US and AGENTS_KB_US of the lane's time, for the work that it causes at the leader,
  * and each answer AGENTS_SENT_KB_US: an agent may ask for all its assignments.
  *
- * One connection needs CHANNEL_MEMORY, 41 KB (41 MB for a thousand), and 17 KB at the agent. An
- * iteration of the loop handles only the connections that have something to send.
+ * An idle connection needs 2 KB, and CHANNEL_MEMORY while a record is under way; the agent needs
+ * 17 KB. An iteration of the loop handles only the connections that have something to send.
  *
  * Callbacks are called from the loop, or from inside agent_server_take. A callback may call every
  * function but agent_server_done.
@@ -34,7 +34,7 @@
 #include "io/loop.h"
 
 enum {
-	AGENTS_MAX = 16384,		/* 670 MB; a lower limit for descriptors may apply first */
+	AGENTS_MAX = 16384,		/* a lower limit for descriptors may apply first */
 	AGENTS_SHAKE_MS = 4,		/* CPU time that a manager needs for each new connection */
 	AGENTS_MESSAGE_US = 100,	/* so all agents together can send 10,000 messages a
 					 * second */

@@ -18,7 +18,7 @@
  * Memory: CHANNEL_MEMORY from the first byte of a handshake on (CHANNEL_MEMORY_SMALL for a client
  * with `small`), one incomplete frame, and the queued messages (at most CHANNEL_OUT_MAX). A server
  * always needs CHANNEL_MEMORY: when it learns which size the client asks for, its own buffer is
- * already in use.
+ * already in use. After channel_share, an idle channel has only struct tls_parked.
  */
 #ifndef SB_CLUSTER_CHANNEL_H
 #define SB_CLUSTER_CHANNEL_H
@@ -68,6 +68,7 @@ struct channel_secret;
 struct channel_memory {
 	size_t bytes;		/* private, as all fields */
 	struct channel *first;
+	struct channel_secret *spare;	/* wiped, for the next channel that wakes up; or NULL */
 };
 
 struct channel {
@@ -88,7 +89,10 @@ struct channel {
 	const struct channel_config *config;
 	struct loop_watch watch;
 	struct loop_timer timer;
-	struct channel_secret *secret;
+	struct channel_secret *secret;	/* NULL before the handshake, and while parked */
+	struct tls_parked *parked;
+	char peer_name[TLS_NAME_MAX + 1], peer_unit[TLS_NAME_MAX + 1];
+	uint64_t peer_number;
 	struct frames frames;
 	struct channel_memory *memory;	/* NULL: not shared */
 	size_t counted_bytes;		/* what `memory` counts for this channel */
@@ -110,7 +114,8 @@ void channel_dial(struct channel *c, uint32_t address, uint16_t port);
 void channel_take(struct channel *c, int fd);
 /* Moves c to a lane of the loop; c need not have a socket yet. */
 void channel_enter(struct channel *c, enum lane lane);
-/* Adds c to the channels that share m, which must outlive c. Only once for each channel. */
+/* Adds c to the channels that share m, which must outlive c. Only once for each channel,
+ * after channel_take and `ready`. */
 void channel_share(struct channel *c, struct channel_memory *m);
 /* Accepts the other end: removes the time limit, and allows frames up to frame_max. */
 void channel_keep(struct channel *c, uint32_t frame_max);

@@ -9,7 +9,8 @@
  * input. In each round: tls_feed received bytes, tls_read and tls_taken the text, tls_write the
  * answer, tls_flush, and send tls_out.
  *
- * One connection needs struct tls (8 KB) and the caller's buffer (8.5 to 33 KB).
+ * One connection needs struct tls (8 KB) and the caller's buffer (8.5 to 33 KB); while it is
+ * idle, only struct tls_parked.
  */
 #ifndef SB_CRYPT_TLS_H
 #define SB_CRYPT_TLS_H
@@ -36,6 +37,7 @@ enum {
 	 * such clients. */
 	TLS_BUFFER_FULL = 2 * 16384 + TLS_OVERHEAD,
 	TLS_BUFFER_SMALL = 2 * 4096 + TLS_OVERHEAD,
+	TLS_PARKED_WORDS = 92,
 	TLS_WORDS = 1024,	/* tls.c checks it at compile time */
 };
 
@@ -84,6 +86,11 @@ struct tls {
 	uint64_t words[TLS_WORDS];
 };
 
+/* Private. The keys and sequence numbers of an idle connection: wipe it after use. */
+struct tls_parked {
+	uint64_t words[TLS_PARKED_WORDS];
+};
+
 /* Reads an authority's own certificate. ERR_INVALID with msg: not a certificate, not an authority,
  * not a P-256 key, or a subject over TLS_DN_MAX. */
 int tls_anchor_init(struct tls_anchor *a, struct slice der, struct errmsg *msg);
@@ -95,6 +102,13 @@ void tls_init_client(struct tls *t, const struct tls_config *c, void *buffer, si
 void tls_init_server(struct tls *t, const struct tls_config *c, void *buffer, size_t size);
 /* Wipes the struct and the buffer. */
 void tls_done(struct tls *t);
+/* Returns 1 if the connection is open, and its buffer has no bytes in either direction. */
+int tls_is_idle(const struct tls *t);
+/* Moves an idle connection into *parked, and calls tls_done. */
+void tls_park(struct tls *t, struct tls_parked *parked);
+/* Continues the connection in any zeroed struct and any buffer of the same size, and wipes *parked.
+ * From then on the peer's names are "", tls_close sends no close_notify, and any alert closes. */
+void tls_resume(struct tls *t, struct tls_parked *parked, void *buffer);
 
 /*
  * Returns 0 as long as the connection works. ERR_DENIED: the other end shows no certificate, we do

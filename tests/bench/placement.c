@@ -1,17 +1,15 @@
 /*
- * placement [NODES [memory]]: places 100,000 tasks of 100 services on 5,000 nodes, from nothing,
+ * placement [NODES]: places 100,000 tasks of 100 services on 5,000 nodes, from nothing,
  * and then scales one service. Prints the CPU time for deciding and writing the log's entries, and
- * for applying them to the state. "memory": then every node gets a session and its orders, and the
- * program prints its memory. Raft's log and the TLS connections are not part of that figure.
+ * together with applying them to the state.
  */
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/resource.h>
 #include <time.h>
 #include "applets/manager/orchestrate/orchestrator.h"
 
 enum { SERVICES = 100, REPLICAS = 1000, NODES_MAX = 20000 };
-#define NOW_NS INT64_C(1700000000000000000)
+#define NOW_NS INT64_C(1700000000123456789)
 
 static struct state state;
 static struct orchestrator control;
@@ -101,42 +99,6 @@ static void require_even(uint64_t nodes, uint64_t tasks)
 	require_placement(sum == tasks, "tasks have no node");
 }
 
-static void start_all_tasks(void)
-{
-	struct container_status container = {
-		.container_id = "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef",
-	};
-
-	for (struct map_entry *e = state_first(&state, OBJECT_TASK), *next; e; e = next) {
-		struct task t = *(const struct task *)state_entry(e);
-
-		next = map_next(e);
-		t.status.state = TASK_RUNNING;
-		t.status.message = "started";
-		t.status.container_status = &container;
-		put_bench_object(OBJECT_TASK, &t.meta);
-	}
-}
-
-static void measure_sessions(void)
-{
-	struct assignments sessions;
-	struct rusage usage;
-	uint64_t id = 0;
-
-	start_all_tasks();
-	assignments_init(&sessions);
-	for (struct map_entry *e = state_first(&state, OBJECT_NODE); e; e = map_next(e))
-		(void)assignments_up(&sessions, address_here(++id), e->key.data);
-	while (assignments_is_due(&sessions)) {
-		effects_reset(&fx);
-		assignments_run(&sessions, &state, &fx);
-	}
-	getrusage(RUSAGE_SELF, &usage);
-	printf("%-34s %10ld  %u sessions, without TLS; goal 200\n", "leader's peak memory (MB)",
-	       usage.ru_maxrss * 1024 / 1000000, (unsigned)id);
-}
-
 int main(int argc, char **argv)
 {
 	uint64_t nodes = 5000, replicas = REPLICAS;
@@ -171,7 +133,5 @@ int main(int argc, char **argv)
 	put_bench_object(OBJECT_SERVICE, &service.meta);
 	measure_passes("one service gets 10 more (CPU ms)", "5");
 	require_even(nodes, SERVICES * REPLICAS + 10);
-	if (argc > 2)
-		measure_sessions();
 	return 0;
 }

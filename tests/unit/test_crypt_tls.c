@@ -721,3 +721,61 @@ TEST(a_node_with_an_external_root_is_trusted)
 	pair_free(p);
 	buf_done(&node);
 }
+
+/* Returns 1 if the end was idle. */
+static int park_and_resume(struct end *e)
+{
+	struct tls_parked parked;
+
+	if (!tls_is_idle(&e->tls))
+		return 0;
+	tls_park(&e->tls, &parked);
+	tls_resume(&e->tls, &parked, e->buffer);
+	return 1;
+}
+
+TEST(a_connection_is_parked_only_between_records_and_loses_nothing)
+{
+	struct pair *p = pair_new();
+	int parks = 0;
+
+	start_pair(p);
+	CHECK(!tls_is_idle(&p->server.tls));
+	talk_pair(p, SIZE_MAX);
+	for (int i = 0; i < 4; i++) {
+		struct end *from = i % 2 ? &p->server : &p->client;
+		struct end *to = i % 2 ? &p->client : &p->server;
+
+		CHECK_INT(tls_write(&from->tls, SLICE("text")), 4);
+		CHECK(!tls_is_idle(&from->tls));
+		tls_flush(&from->tls);
+		while (carry_records(from, to, 1))
+			parks += park_and_resume(&p->server);
+	}
+	CHECK_INT(parks, 4);
+	CHECK_STR(buf_str(&p->server.heard), "texttext");
+	CHECK_STR(buf_str(&p->client.heard), "texttext");
+	tls_close(&p->client.tls);
+	talk_pair(p, SIZE_MAX);
+	CHECK_INT(tls_error(&p->server.tls, NULL), ERR_UNAVAILABLE);
+	pair_free(p);
+}
+
+TEST(a_parked_connection_refuses_a_replayed_record)
+{
+	struct pair *p = pair_new();
+	char record[64];
+	size_t n;
+
+	start_pair(p);
+	talk_pair(p, SIZE_MAX);
+	CHECK_INT(tls_write(&p->client.tls, SLICE("text")), 4);
+	tls_flush(&p->client.tls);
+	n = tls_out(&p->client.tls).len;
+	memcpy(record, tls_out(&p->client.tls).data, n);
+	talk_pair(p, SIZE_MAX);
+	CHECK(park_and_resume(&p->server));
+	tls_feed(&p->server.tls, (struct slice){ record, n });
+	CHECK_INT(tls_error(&p->server.tls, NULL), ERR_CORRUPT);
+	pair_free(p);
+}

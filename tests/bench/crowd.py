@@ -1,0 +1,54 @@
+"""The memory of a real manager with many agents over TLS, and ten tasks on each: crowd.py SWARMBOX CROWD
+AGENTS, in a lab host. The services have no networks. A thousand agents need 20 s of CPU time to join."""
+import pathlib
+import re
+import socket
+import struct
+import subprocess
+import sys
+import time
+
+from table import row
+
+SWARMBOX, CROWD, AGENTS = sys.argv[1], sys.argv[2], int(sys.argv[3])
+SERVICES = 100
+REPLICAS = AGENTS * 10 // SERVICES
+
+
+def swarmbox(words):
+    return subprocess.run([SWARMBOX, *words.split()], check=True, stdout=subprocess.PIPE, text=True).stdout
+
+
+def manager(file):
+    with socket.socket(socket.AF_UNIX) as s:
+        s.connect("/run/swarmbox/docker.sock")
+        pid = struct.unpack("3i", s.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, 12))[0]
+    return pathlib.Path(f"/proc/{pid}/{file}").read_text()
+
+
+def megabytes(name):
+    return int(re.search(name + r":\s*(\d+)", manager("status"))[1]) * 1024 / 1e6
+
+
+def cpu_seconds():
+    return int(manager("schedstat").split()[0]) / 1e9
+
+
+swarmbox("init --availability drain")
+swarmbox("swarm update --dispatcher-heartbeat 60s")     # all agents share one busy process
+crowd = subprocess.Popen([CROWD, swarmbox("swarm join-token -q worker").strip(), str(AGENTS)], stdout=subprocess.PIPE)
+try:
+    assert crowd.stdout.readline(), "not all agents have joined"
+    row(f"manager with {AGENTS:,} agents (MB)", megabytes("VmRSS"), None, "", name="")
+    before, end = cpu_seconds(), time.time() + 600
+    for i in range(SERVICES):
+        swarmbox(f"service create -d --no-resolve-image --name web{i} --replicas {REPLICAS} "
+                 "-e DATABASE=postgres://db.example/shop --limit-memory 256M registry.example/shop/web:1.0")
+    while swarmbox("service ls").count(f" {REPLICAS}/{REPLICAS} ") < SERVICES:
+        assert crowd.poll() is None and time.time() < end, "not all tasks run"
+        time.sleep(2)
+    row(f"  and {SERVICES * REPLICAS:,} tasks (MB)", megabytes("VmRSS"), None, "", name="")
+    row("  at its peak (MB)", megabytes("VmHWM"), None, "goal 200 for 10,000", name="")
+    row("  until all tasks run (CPU s)", cpu_seconds() - before, None, "", "%.1f", name="")
+finally:
+    crowd.kill()
