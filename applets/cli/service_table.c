@@ -41,6 +41,9 @@ static const char *replicas_text(struct arena *a, const struct line *l)
 	struct slice targets = slice_of(labels_get(&l->service.spec.labels, AUTOSCALE_LABEL));
 	struct slice scale = slice_cut(&targets, ':');
 
+	if (labels_get(&l->service.spec.labels, SCHEDULE_LABEL) && l->service.job_status &&
+	    l->service.job_status->iteration == 0 && l->running + l->completed == 0)
+		return "0/0 (not run yet)";
 	if (mode->replicated_job && mode->replicated_job->total_completions)
 		wanted = *mode->replicated_job->total_completions;
 	if (mode->replicated_job || mode->global_job)

@@ -16,7 +16,7 @@ struct conversion {
 	struct errmsg why;	/* the first error */
 };
 
-static int is_own_route_label(struct slice key)
+int labelled_is_route_key(struct slice key)
 {
 	return slice_has_prefix(key, "swarmbox.http.") || slice_has_prefix(key, "swarmbox.tcp.") ||
 	       slice_has_prefix(key, "swarmbox.udp.");
@@ -25,7 +25,7 @@ static int is_own_route_label(struct slice key)
 static int has_own_route_label(const struct labels *labels)
 {
 	for (uint32_t i = 0; i < labels->count; i++)
-		if (is_own_route_label(slice_of(labels->items[i].key)))
+		if (labelled_is_route_key(slice_of(labels->items[i].key)))
 			return 1;
 	return 0;
 }
@@ -44,7 +44,7 @@ static struct slice route_prefix_of(const struct labels *labels, const char *key
 {
 	const char *dot = strrchr(key, '.');
 
-	if (is_own_route_label(slice_of(key)) ||
+	if (labelled_is_route_key(slice_of(key)) ||
 	    (slice_has_prefix(slice_of(key), ROUTERS) && dot > key + strlen(ROUTERS) &&
 	     strcmp(dot, ".rule") == 0 &&
 	     slice_is(slice_of(labels_get(labels, "traefik.enable")), "true")))
@@ -238,7 +238,7 @@ static void convert_route(struct conversion *c, const char *prefix)
 	if (e && e->ports.count == 1)	/* a later line overrides this one */
 		buf_printf(&c->text, "port=%u\n",
 			   (unsigned)LIST_AT(&e->ports, struct port_config, 0)->target_port);
-	if (is_own_route_label(slice_of(prefix)))
+	if (labelled_is_route_key(slice_of(prefix)))
 		convert_own_labels(c, prefix);
 	else
 		convert_traefik_labels(c, prefix);
@@ -279,10 +279,10 @@ int labelled_routes(struct arena *a, const struct service_spec *spec, struct str
 			*texts = strings_with(a, texts, arena_str(a, buf_slice(&c.text)));
 		else if (err == 0)
 			err = errmsg_set(msg,
-					 is_own_route_label(slice_of(prefix)) ? ERR_INVALID : 0,
+					 labelled_is_route_key(slice_of(prefix)) ? ERR_INVALID : 0,
 					 "label %s%s", prefix, c.why.text);
 		buf_done(&c.text);
-		own = is_own_route_label(slice_of(prefix)) ? texts->count : own;
+		own = labelled_is_route_key(slice_of(prefix)) ? texts->count : own;
 		is_whole &= !c.why.text[0];
 	}
 	if (!is_whole)		/* another router could take the requests of the missing one */

@@ -16,6 +16,8 @@ enum { LABELLED_ROUTES_MAX = 32, LABELLED_TEXT_MAX = 16 << 10 };	/* every node g
 #define LABELLED_ZONE "swarmbox.zone"
 #define LABELLED_TLS "swarmbox.tls"
 
+/* Returns 1 if a label's key begins with swarmbox.MODE. */
+int labelled_is_route_key(struct slice key);
 /* Returns 1 if the service may have routes: its tasks then need the ingress network. */
 int labelled_has_routes(const struct service_spec *spec);
 /* Lists the texts of the valid routes, in a. ERR_INVALID with msg: one of swarmbox's own labels is

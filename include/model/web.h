@@ -12,6 +12,8 @@
 #define WEB_ADDRESS_DEFAULT "127.0.0.1:2378"
 /* Label of a service: how long it may lack replicas without an alert, such as "10m". */
 #define ALERT_AFTER_LABEL "swarmbox.alert-after"
+/* Label of a service: the port that Consul's catalog gives for its tasks. */
+#define CATALOG_PORT_LABEL "swarmbox.catalog.port"
 
 enum {
 	WEB_LOGINS_MAX = 100,		/* each login rewrites the whole list */

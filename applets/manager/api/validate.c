@@ -222,14 +222,56 @@ static int check_restart(const struct restart_policy *p, struct errmsg *msg)
 	return 0;
 }
 
+/* Returns the spec that the request replaces, or NULL. Earlier versions accepted misspelt labels
+ * and constraints, which must not block an update. */
+static const struct service_spec *replaced_spec(const struct call *c)
+{
+	const void *found = NULL;
+
+	if (!c->ref ||
+	    state_lookup(c->turn->state, OBJECT_SERVICE, c->ref, &found, &(size_t){ 0 }) < 0)
+		return NULL;
+	return &((const struct service *)found)->spec;
+}
+
+/* A job with a misspelt schedule would run at once. */
+static int check_own_labels(struct call *c, const struct labels *labels, struct errmsg *msg)
+{
+	static const char *const known[] = {
+		ALERT_AFTER_LABEL, AUTOSCALE_LABEL, CATALOG_PORT_LABEL, COPY_LABEL, COPY_AGE_LABEL,
+		COPY_WAIT_LABEL, REBALANCE_LABEL, SCHEDULE_LABEL, SCHEDULE_MISSED_LABEL,
+		SCHEDULE_OVERLAP_LABEL, SCHEDULE_ZONE_LABEL,
+	};
+	const struct service_spec *old = replaced_spec(c);
+
+	for (uint32_t i = 0; i < labels->count; i++) {
+		struct slice key = slice_of(labels->items[i].key);
+		int is_fine = !slice_has_prefix(key, "swarmbox.") || labelled_is_route_key(key) ||
+			      (old && labels_get(&old->labels, key.data));
+		const char *list = "";
+
+		for (size_t k = 0; !is_fine && k < sizeof(known) / sizeof(*known); k++) {
+			is_fine = slice_is(key, known[k]);
+			list = arena_printf(c->turn->arena, "%s%s, ", list, strchr(known[k], '.'));
+		}
+		if (!is_fine)
+			return INVALID(msg, "unknown label %.64s: a service may have swarmbox%s"
+				       ".http.*, .tcp.* and .udp.*", key.data, list);
+	}
+	return 0;
+}
+
 /* Docker answers an invalid constraint with status 500 and code Unknown. */
 static int check_placement(struct call *c, const struct placement *p, struct errmsg *msg)
 {
+	const struct service_spec *old = replaced_spec(c);
+	const struct placement *had = old ? old->task_template.placement : NULL;
 	const struct json *root;
 	struct errmsg why = { "" };
 
 	for (uint32_t i = 0; p && i < p->constraints.count; i++) {
-		if (constraint_check(p->constraints.items[i], &why) < 0)
+		if (constraint_check(p->constraints.items[i], &why) < 0 &&
+		    !(had && strings_have(&had->constraints, p->constraints.items[i])))
 			return refuse_spec(msg, 500, UNKNOWN "%s: %s", why.text,
 					   p->constraints.items[i]);
 	}
@@ -401,6 +443,7 @@ int validate_service(struct call *c, const struct service_spec *spec, struct err
 	    (status = check_job(spec, msg)) ||
 	    (status = validate_name(spec->name, msg)) ||
 	    (status = check_labels(&spec->labels, msg)) ||
+	    (status = check_own_labels(c, &spec->labels, msg)) ||
 	    (status = check_task(c, &spec->task_template, msg)) ||
 	    (status = check_templates(c->turn->arena, spec->task_template.container_spec, msg)) ||
 	    (status = check_update(spec->update_config, msg)) ||

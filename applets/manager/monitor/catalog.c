@@ -13,7 +13,6 @@
 #include "applets/manager/monitor/private.h"
 
 #define ANY_SERVICE "*"
-#define CATALOG_PORT_LABEL "swarmbox.catalog.port"
 
 struct instance {
 	const struct task *task;

@@ -66,13 +66,6 @@ static int parse_constraint(const char *text, struct constraint *c, struct errms
 	return 0;
 }
 
-int constraint_check(const char *text, struct errmsg *msg)
-{
-	struct constraint c;
-
-	return parse_constraint(text, &c, msg);
-}
-
 /* Engines and users have different names for the same architecture. */
 static const char *arch_name(const char *name)
 {
@@ -86,16 +79,21 @@ static const char *arch_name(const char *name)
 }
 
 /* The value is an address or a subnet such as "10.0.0.0/8". */
+static int parse_ip_value(struct slice value, uint32_t *address, uint64_t *bits)
+{
+	*bits = 32;
+	if (ipv4_parse(slice_cut(&value, '/'), address) < 0)
+		return ERR_INVALID;
+	return value.data ? slice_to_u64(value, 32, bits) : 0;
+}
+
 static int ip_matches(const struct state *s, const struct node *n, struct slice value)
 {
 	const char *addr = n->status.addr;
-	struct slice rest = value, base = slice_cut(&rest, '/');
-	uint64_t bits = 32;
 	uint32_t wanted, have, mask;
+	uint64_t bits;
 
-	if (rest.data && slice_to_u64(rest, 32, &bits) < 0)
-		return 0;
-	if (ipv4_parse(base, &wanted) < 0 || ipv4_parse(slice_of(addr), &have) < 0)
+	if (parse_ip_value(value, &wanted, &bits) < 0 || ipv4_parse(slice_of(addr), &have) < 0)
 		return 0;
 	mask = bits == 0 ? 0 : UINT32_MAX << (32 - bits);
 	return (wanted & mask) == (have & mask) && (bits < 32 || state_node_at(s, addr) == n);
@@ -138,6 +136,27 @@ static const char *node_value(const struct node *n, struct slice key)
 		return arch_name(n->description.platform.architecture);
 	label = label_value(key, "node.labels.", &n->spec.labels);
 	return label ? label : label_value(key, "engine.labels.", &n->description.engine.labels);
+}
+
+int constraint_check(const char *text, struct errmsg *msg)
+{
+	const struct node any = { .meta.id = "" };
+	const char *why = NULL;
+	struct constraint c;
+
+	if (parse_constraint(text, &c, msg) < 0)
+		return ERR_INVALID;
+	if (slice_is_nocase(c.key, "node.ip")) {
+		if (parse_ip_value(c.value, &(uint32_t){ 0 }, &(uint64_t){ 0 }) < 0)
+			why = "not an IPv4 address or subnet";
+	} else if (!node_value(&any, c.key)) {
+		why = "unknown key (use node.id, .hostname, .ip, .role, .platform.os, "
+		      ".platform.arch, .labels.NAME or engine.labels.NAME)";
+	} else if (slice_is_nocase(c.key, "node.role") && !slice_is_nocase(c.value, "manager") &&
+		   !slice_is_nocase(c.value, "worker")) {
+		why = "the role is neither manager nor worker";
+	}
+	return why ? errmsg_set(msg, ERR_INVALID, "%s", why) : 0;
 }
 
 /* A task's environment may contain passwords. So a node must not get tasks meant for another node
