@@ -521,3 +521,29 @@ TEST(random_events_end_well)
 	for (uint64_t seed = 1; seed <= 60 && !unit_failed(); seed++)
 		random_run(seed);
 }
+
+TEST(in_a_large_swarm_a_node_hears_of_new_nodes_only_when_it_uses_a_network)
+{
+	struct world *w = world_new(1);
+	struct mirror m;
+
+	mirror_init(&m);
+	for (int i = 0; i < 130; i++)
+		world_node(w, arena_printf(&m.arena, "n%d", i));
+	assignments_up(&w->dispatch, address_here(1), "n0");
+	run_dispatch(w, 1, &m);
+	world_node(w, "late");
+	run_dispatch(w, 1, &m);
+	CHECK_INT(m.netmaps, 1);
+	world_network(w, "net", NULL, 0);
+	world_create(w, "web", SERVICE(1, "a", ",\"Networks\":[{\"Target\":\"net\"}]"
+		PLACEMENT("\"Constraints\":[\"node.id==n0\"]"), ""), NULL);
+	run_dispatch(w, 1, &m);
+	CHECK(m.last.tasks.count == 1 && m.last.netmap.count == 2);
+	CHECK(strstr(m.last.netmap.items[1], "\"late\""));
+	world_node(w, "later");
+	run_dispatch(w, 1, &m);
+	CHECK(strstr(m.last.netmap.items[0], "\"later\""));
+	mirror_done(&m);
+	world_free(w);
+}

@@ -481,3 +481,37 @@ TEST(netmap)
 	check_netmap_text(w, text);
 	world_free(w);
 }
+
+/* Many tasks are written once, with their nodes. The first entry has the virtual IP, too, and so no
+ * room for its last task. */
+TEST(many_new_tasks_get_each_slot_and_address_once_and_spread_evenly)
+{
+	struct world *w = world_new(1);
+	struct map addresses, slots;
+
+	w->quiet = 1;
+	world_node(w, "n1");
+	world_node(w, "n2");
+	world_network(w, "net", "10.9.0.0/16", 0);
+	world_create(w, "web", SERVICE(1000, "a", NET("net") PLACEMENT("\"MaxReplicas\":550"), ""),
+		     NULL);
+	CHECK_INT(w->state.objects[OBJECT_TASK].count, 1000);
+	CHECK_INT(((struct node_load *)map_get(&w->state.loads, SLICE("n1")))->tasks, 500);
+	world_scale(w, "web", 1200);
+	CHECK_INT(((struct node_load *)map_get(&w->state.loads, SLICE("n1")))->tasks, 550);
+	world_node(w, "n3");
+	CHECK_INT(((struct node_load *)map_get(&w->state.loads, SLICE("n3")))->tasks, 100);
+	map_init(&addresses);
+	map_init(&slots);
+	for (struct map_entry *e = state_first(&w->state, OBJECT_TASK); e; e = map_next(e)) {
+		const struct task *t = state_entry(e);
+		const struct network_attachment *in = t->networks_attachments.items;
+
+		CHECK(!map_set(&addresses, slice_of(in->addresses.items[0]), w));
+		CHECK(!map_set(&slots, map_id_key(&t->slot), w));
+	}
+	CHECK_INT(slots.count, 1200);
+	map_done(&addresses);
+	map_done(&slots);
+	world_free(w);
+}

@@ -34,6 +34,10 @@ enum {
 	/* Sessions served in one step; the others follow in the next. A new leader gets thousands
 	 * at once. */
 	SESSIONS_PER_RUN = 256,
+	/* In a larger swarm, a changed list of nodes goes only to nodes that use a network: with
+	 * 1,000 nodes, each join would send 100 MB. */
+	NODES_TOLD_MAX = 128,
+	TOLD_ID_BYTES = 48,	/* an id and its pointers in a short list */
 };
 
 /* What the agent knows about a task, as far as it can change: everything else is fixed when the
@@ -69,6 +73,7 @@ struct recipient {
 	int more_due;		/* the last message was full, so another one must follow, even if
 				 * empty */
 	uint64_t netmap_version;	/* the version sent last; 0 = none */
+	enum { LIST_NONE, LIST_SENT, LIST_HELD_BACK } node_list;	/* the netmap's */
 	struct map tasks;	/* task id -> struct told */
 	struct map dirty;	/* ids of tasks that may have changed */
 	struct map networks;	/* network id -> number of the agent's tasks that use it */
@@ -141,6 +146,7 @@ static void forget_sent(struct recipient *s)
 	s->complete_due = 1;
 	s->more_due = 0;
 	s->netmap_version = 0;
+	s->node_list = LIST_NONE;
 	s->ingress[0] = '\0';
 }
 
@@ -459,7 +465,8 @@ static void tell_task(struct message *m, const struct task *t)
 		const struct list *has = &t->networks_attachments;
 
 		told = mem_new(sizeof(*told));
-		arena_init(&told->arena);
+		if (has->count)		/* an arena's usual first block is larger than a task */
+			arena_init_sized(&told->arena, has->count * TOLD_ID_BYTES);
 		map_set(&m->session->tasks, slice_of(t->meta.id), told);
 		for (uint32_t i = 0; i < has->count; i++)
 			use_network(m, told, LIST_AT(has, struct network_attachment,
@@ -592,24 +599,40 @@ static void make_message_lists(struct message *m)
 		arena_array(m->arena, networks + m->session->networks.count, sizeof(char *));
 }
 
+static int needs_node_list(const struct assignments *d, const struct recipient *s)
+{
+	return s->node_list == LIST_NONE || s->networks.count || d->netmap.published ||
+	       d->netmap.nodes.count <= NODES_TOLD_MAX;
+}
+
+/* Adds a record, unless it is a list of nodes that can wait. */
+static void tell_record(const struct assignments *d, struct message *m,
+			const struct netmap_record *r)
+{
+	struct strings *list = &m->assign.netmap;
+	struct recipient *s = m->session;
+
+	if (r == netmap_of_nodes(&d->netmap)) {
+		s->node_list = needs_node_list(d, s) ? LIST_SENT : LIST_HELD_BACK;
+		if (s->node_list == LIST_HELD_BACK)
+			return;
+	}
+	list->items = arena_grow(m->arena, list->items, list->count, sizeof(*list->items));
+	list->items[list->count] = netmap_text(r, s->node_id, m->arena);
+	*m->payload_bytes += strlen(list->items[list->count++]);
+}
+
 /* Adds the records that are newer than the last ones sent. Returns 1 if others must follow in the
  * next message. The agent needs all of them before it stops a task. */
 static int fill_netmap(const struct assignments *d, struct message *m)
 {
 	const struct netmap_record *r = netmap_after(&d->netmap, m->session->netmap_version);
-	struct strings *list = &m->assign.netmap;
-	size_t bytes = 0;
+	size_t end = *m->payload_bytes + NETMAP_PIECE;
 
-	if (r)
-		list->items = arena_array(m->arena, NETMAP_PIECE_RECORDS, sizeof(*list->items));
-	while (r && bytes < NETMAP_PIECE && list->count < NETMAP_PIECE_RECORDS) {
-		const char *text = netmap_text(r, m->session->node_id, m->arena);
-
-		list->items[list->count++] = text;
-		bytes += strlen(text);
+	while (r && *m->payload_bytes < end && m->assign.netmap.count < NETMAP_PIECE_RECORDS) {
+		tell_record(d, m, r);
 		r = netmap_next(r, &m->session->netmap_version);
 	}
-	*m->payload_bytes += bytes;
 	return r != NULL;
 }
 
@@ -651,6 +674,8 @@ static int run_session(struct assignments *d, struct recipient *s, const struct 
 	if (!m.assign.more) {
 		tell_ingress(d, &m);
 		fill_tasks(&m);
+		if (s->node_list == LIST_HELD_BACK)
+			tell_record(d, &m, netmap_of_nodes(&d->netmap));
 	}
 	if (!m.assign.complete && !s->more_due && !m.assign.tasks.count &&
 	    !m.assign.has_transfers &&

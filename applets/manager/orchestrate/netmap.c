@@ -729,6 +729,11 @@ const struct netmap_record *netmap_next(const struct netmap_record *r, uint64_t 
 	return r->newer;
 }
 
+const struct netmap_record *netmap_of_nodes(const struct netmap_feed *f)
+{
+	return map_get(&f->records, SLICE(""));
+}
+
 const char *netmap_text(const struct netmap_record *r, const char *node_id, struct arena *a)
 {
 	struct buf out;

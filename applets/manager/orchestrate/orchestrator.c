@@ -110,7 +110,7 @@ void orchestrator_refused(struct orchestrator *c, const struct state *s)
 /* Returns 1 if a task has only got its node: its service needs no check for that. */
 static int is_only_placed(const struct task *old, const struct task *t)
 {
-	return old && t && old->status.state == TASK_NEW && t->status.state == TASK_ASSIGNED &&
+	return t && (!old || old->status.state == TASK_NEW) && t->status.state == TASK_ASSIGNED &&
 	       t->desired_state == TASK_RUNNING;
 }
 
@@ -126,7 +126,8 @@ void orchestrator_note(struct orchestrator *c, const struct change *change)
 			service_changed(c, change->service_id);
 		if (change->action == CHANGE_REMOVE)
 			mem_free(map_remove(&c->copied, slice_of(change->id)));
-		if (change->action == CHANGE_CREATE)
+		if (change->action == CHANGE_CREATE &&
+		    ((const struct task *)change->object)->status.state <= TASK_PENDING)
 			note_waiting(c, change->service_id, change->id);
 		c->placeable = 1;
 		c->networks_due = 1;
@@ -208,7 +209,7 @@ static void run_services(struct orchestrator *c, struct pass *turn)
 		next = map_next(e);
 		at = e->value;
 		if (*at <= turn->wall_ns &&
-		    (tasks >= TASKS_PER_TURN || !txn_has_room(turn->txn, 1))) {
+		    (tasks >= TASKS_PER_TURN || turn->unwritten || !txn_has_room(turn->txn, 1))) {
 			snprintf(c->next_service, sizeof(c->next_service), "%.*s",
 				 SLICE_ARGS(e->key));
 			turn->next_ns = turn->wall_ns;
@@ -307,6 +308,19 @@ static void run_when_due(struct pass *turn, int (*run)(struct pass *turn), int *
 	turn->next_ns = next_ns && (!*at_ns || next_ns < *at_ns) ? next_ns : *at_ns;
 }
 
+/* The next pass creates the tasks again that schedule_run has left out. */
+static void forget_unwritten(struct orchestrator *c, struct pass *turn)
+{
+	const struct task *last = turn->unwritten[turn->unwritten_count - 1];
+
+	if (!txn_touches(turn->txn, OBJECT_TASK, last->meta.id)) {
+		due_at(c, last->service_id, 0);
+		turn->next_ns = turn->wall_ns;
+	}
+	turn->unwritten = NULL;
+	turn->unwritten_count = 0;
+}
+
 void orchestrator_run(struct orchestrator *c, struct pass *turn)
 {
 	turn->next_ns = 0;
@@ -324,8 +338,11 @@ void orchestrator_run(struct orchestrator *c, struct pass *turn)
 		}
 	}
 	run_services(c, turn);
-	if (c->placeable || (c->placeable_ns && turn->wall_ns >= c->placeable_ns))
+	if (c->placeable || turn->unwritten ||
+	    (c->placeable_ns && turn->wall_ns >= c->placeable_ns))
 		c->placeable = schedule_run(c, turn);
+	if (turn->unwritten)
+		forget_unwritten(c, turn);
 	if (c->placeable_ns && (!turn->next_ns || c->placeable_ns < turn->next_ns))
 		turn->next_ns = c->placeable_ns;
 	run_networks(c, turn);

@@ -79,6 +79,9 @@ struct pass {
 	struct txn *txn;	/* receives the changes; empty if there is nothing to do */
 	struct effects *fx;	/* for log lines */
 	int64_t next_ns;	/* out: when to run again even if nothing changes; 0 = no need */
+	/* private, at first zero: new tasks of one service, which schedule_run has yet to write */
+	const struct task **unwritten;
+	uint32_t unwritten_count;
 };
 
 /* Runs all loops once. Writes at most TXN_CHANGES_MAX changes; the rest follows in the next
@@ -111,7 +114,8 @@ enum {
 	REPLICAS_MAX = 10000,	/* of a service: ten times those of Docker's tested clusters */
 	SPREAD_LEVELS_MAX = 8,	/* placement preferences: room, rack and host are three */
 };
-/* Returns 0, or ERR_INVALID with Docker's text for an invalid constraint. */
+/* Returns 0, or ERR_INVALID with msg for an invalid constraint. Unlike Docker, also for a key, a
+ * role or an address that no node can have. */
 int constraint_check(const char *text, struct errmsg *msg);
 
 /* Returns 0 if the service's tasks can be moved and its REBALANCE_LABEL, if any, is valid; else
@@ -161,6 +165,8 @@ void netmap_run(struct netmap_feed *f, const struct state *s);
 const struct netmap_record *netmap_after(const struct netmap_feed *f, uint64_t version);
 /* Returns the record that follows r, or NULL. *version: that of r. */
 const struct netmap_record *netmap_next(const struct netmap_record *r, uint64_t *version);
+/* Returns the record that lists all nodes; NULL before netmap_run. */
+const struct netmap_record *netmap_of_nodes(const struct netmap_feed *f);
 /* Returns the record's text for this node: borrowed, or in a. */
 const char *netmap_text(const struct netmap_record *r, const char *node_id, struct arena *a);
 /* Returns the secrets of all routes that the node may have, in a; NULL: none. Managers get all,

@@ -17,6 +17,8 @@ void placing_init(struct placing *p, struct pass *turn)
 		struct candidate *c = &p->nodes[p->node_count++];
 
 		c->node = state_entry(e);
+		__builtin_prefetch(&c->node->status.state);
+		__builtin_prefetch(&c->node->spec.availability);
 		while (load && slice_compare(load->key, e->key) < 0)
 			load = map_next(load);
 		if (load && slice_equal(load->key, e->key))
@@ -327,7 +329,8 @@ void placing_group(struct placing *p, const struct task *t)
 		c->unfit = !drivers_match(a, &volumes, log, c->node) ? FILTER_PLUGIN :
 			   !constraints_match(s, placement, c->node) ? FILTER_CONSTRAINT :
 			   !platforms_match(placement, c->node) ? FILTER_PLATFORM : FILTER_NONE;
-		find_branches(p, c, &branches);
+		if (p->spread.levels)
+			find_branches(p, c, &branches);
 	}
 	map_done(&branches);
 	count_service(p, t);

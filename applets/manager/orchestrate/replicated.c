@@ -3,6 +3,9 @@
 #include "applets/manager/orchestrate/service_pass.h"
 #include <stdlib.h>
 
+/* For so many new tasks, a pass of their own costs less than writing each task twice. */
+enum { BULK_MIN = 100 };
+
 /* A slot that may be removed. */
 struct candidate {
 	struct slot *slot;
@@ -86,6 +89,7 @@ static void scale_down(struct service_pass *sc, uint32_t occupied, uint32_t want
 /* Creates slots with the lowest free numbers. */
 static void scale_up(struct service_pass *sc, uint64_t missing)
 {
+	int is_bulk = missing >= BULK_MIN && sc->data == DATA_NONE;
 	uint32_t next = 0;
 
 	for (uint64_t number = 1; missing > 0; number++) {
@@ -95,9 +99,12 @@ static void scale_up(struct service_pass *sc, uint64_t missing)
 			next++;
 		if (next < sc->slot_count && sc->slots[next].number == number)
 			continue;
-		if (!service_pass_room(sc, 1))
+		if (!service_pass_room(sc, sc->turn->unwritten_count + 1))
 			return;
-		slot_add(sc, &fresh, TASK_RUNNING, 0);
+		if (is_bulk)
+			slot_add_unwritten(sc, &fresh);
+		else
+			slot_add(sc, &fresh, TASK_RUNNING, 0);
 		missing--;
 	}
 }

@@ -201,7 +201,7 @@ static const struct task **waiting_tasks(struct scheduler *p, struct map_entry *
 /* A pass continues until it has changed a task: else tasks that fit nowhere could block others. */
 static int may_place_more(const struct scheduler *p)
 {
-	return txn_has_room(p->turn->txn, 2) && (!p->has_written || p->nodes.looks < LOOKS_MAX);
+	return txn_has_room(p->turn->txn, 1) && (!p->has_written || p->nodes.looks < LOOKS_MAX);
 }
 
 /* Places tasks of one service. Returns 1 if some must wait for the next pass. */
@@ -231,6 +231,21 @@ static int place_tasks(struct scheduler *p, const struct task **list, uint32_t c
 	return 0;
 }
 
+/* Writes the pass's unwritten tasks with their nodes. After other placements, which a group would
+ * not count, writes them without nodes. The last tasks may find no room. */
+static void write_new_tasks(struct scheduler *p)
+{
+	struct pass *turn = p->turn;
+
+	if (!p->has_written && may_place_more(p)) {
+		place_tasks(p, turn->unwritten, turn->unwritten_count);
+		if (p->has_written)
+			return;
+	}
+	for (uint32_t i = 0; i < turn->unwritten_count && txn_has_room(turn->txn, 1); i++)
+		txn_put(turn->txn, OBJECT_TASK, turn->unwritten[i]);
+}
+
 int schedule_run(struct orchestrator *c, struct pass *turn)
 {
 	struct scheduler p = { .turn = turn, .control = c };
@@ -245,6 +260,8 @@ int schedule_run(struct orchestrator *c, struct pass *turn)
 		if (count)
 			must_repeat |= place_tasks(&p, list, count);
 	}
+	if (turn->unwritten)
+		write_new_tasks(&p);
 	if (p.pools) {
 		pools_free(p.pools);
 		placing_done(&p.nodes);

@@ -58,6 +58,9 @@ void slot_drop(struct service_pass *sc, struct slot *slot);
 struct task service_pass_task(const struct service_pass *sc);
 /* Creates a task in this slot, which may have no tasks yet. */
 void slot_add(struct service_pass *sc, const struct slot *slot, int desired, int64_t start_after);
+/* Creates the first task of a slot, but leaves it to schedule_run, which writes the task once,
+ * with its node. At most TXN_CHANGES_MAX in a pass, which then checks no further service. */
+void slot_add_unwritten(struct service_pass *sc, const struct slot *slot);
 /* Returns the newest task that should run, or NULL. */
 const struct task *slot_active(const struct slot *slot);
 int service_has_ingress(const struct service *service);

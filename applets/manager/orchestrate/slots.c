@@ -253,21 +253,39 @@ struct task service_pass_task(const struct service_pass *sc)
 	return t;
 }
 
+/* Returns a new task for the slot, in the pass's arena. */
+static struct task *make_slot_task(struct service_pass *sc, const struct slot *slot, int desired)
+{
+	struct task *t = arena_new(sc->turn->arena, sizeof(*t));
+	char *id = arena_new(sc->turn->arena, ID_LEN + 1);
+
+	*t = service_pass_task(sc);
+	t->slot = slot->number;
+	t->node_id = slot->node_id;
+	t->home = home_of_slot(sc, slot);
+	t->move_to = slot->move_to;
+	t->copy = copies_inherit(sc, slot);
+	t->desired_state = desired;
+	id_new(sc->turn->rng, id);
+	t->meta.id = id;
+	return t;
+}
+
 void slot_add(struct service_pass *sc, const struct slot *slot, int desired, int64_t start_after)
 {
-	struct task t = service_pass_task(sc);
-	char id[ID_LEN + 1];
+	struct task *t = make_slot_task(sc, slot, desired);
 
-	t.slot = slot->number;
-	t.node_id = slot->node_id;
-	t.home = home_of_slot(sc, slot);
-	t.move_to = slot->move_to;
-	t.copy = copies_inherit(sc, slot);
-	t.desired_state = desired;
-	t.start_after = start_after;
-	id_new(sc->turn->rng, id);
-	t.meta.id = id;
-	txn_put(sc->turn->txn, OBJECT_TASK, &t);
+	t->start_after = start_after;
+	txn_put(sc->turn->txn, OBJECT_TASK, t);
+}
+
+void slot_add_unwritten(struct service_pass *sc, const struct slot *slot)
+{
+	struct pass *turn = sc->turn;
+
+	turn->unwritten = arena_grow(turn->arena, turn->unwritten, turn->unwritten_count,
+				     sizeof(*turn->unwritten));
+	turn->unwritten[turn->unwritten_count++] = make_slot_task(sc, slot, TASK_RUNNING);
 }
 
 const struct task *slot_active(const struct slot *slot)
