@@ -439,6 +439,7 @@ int check_may_rest(const struct sim *sim, const struct service *s)
 
 	return (p && (p->condition != RESTART_ANY || p->max_attempts)) ||
 	       state == UPDATE_PAUSED || state == UPDATE_ROLLBACK_PAUSED ||
+	       s->spec.task_template.placement || check_tasks_ports(s, PUBLISH_HOST) ||
 	       waits_for_network(&sim->checks.shadow, s);
 }
 
@@ -660,7 +661,7 @@ static int check_host_netmap(struct host *host, char why[256])
 
 	for (struct map_entry *e = state_first(&host->sim->checks.shadow, OBJECT_SERVICE); e;
 	     e = map_next(e))
-		ports += ((const struct service *)state_entry(e))->endpoint.ports.count;
+		ports += check_tasks_ports(state_entry(e), PUBLISH_INGRESS);
 	for (struct map_entry *e = map_first(&host->netmap); e; e = map_next(e))
 		if (!check_record(host, e, &has, why))
 			return 0;

@@ -94,6 +94,36 @@ static void check_volume_node(struct sim *sim, const struct task *placed)
 			 last->node_id);
 }
 
+static uint64_t host_port_of(const struct task *t)
+{
+	return t->ports.count ? LIST_AT(&t->ports, struct port_config, 0)->published_port : 0;
+}
+
+/* A task has got its node: the limits of add_placement (clients.c) and its host port must hold. */
+static void check_placed_task(struct sim *sim, const struct task *placed)
+{
+	const struct state *state = &sim->checks.shadow;
+	const struct node *n = state_node(state, placed->node_id);
+	const struct placement *p = placed->spec.placement;
+	struct state_tasks it;
+	uint64_t replicas = 0;
+
+	for (const struct task *t = state_node_tasks(state, placed->node_id, &it); t;
+	     t = state_tasks_next(&it)) {
+		if (!task_occupies_node(t))
+			continue;
+		replicas += task_is_active(t) && strcmp(t->service_id, placed->service_id) == 0;
+		if (t != placed && host_port_of(t) && host_port_of(t) == host_port_of(placed))
+			sim_fail(sim, "task %s gets a host port that is in use", placed->meta.id);
+	}
+	if (!p || !p->constraints.count || !is_usable_node(sim, placed->node_id))
+		return;
+	if (p->max_replicas && replicas > p->max_replicas)
+		sim_fail(sim, "task %s is one too many for its node", placed->meta.id);
+	if (slice_is(slice_of(n->description.hostname), strchr(p->constraints.items[0], '=') + 1))
+		sim_fail(sim, "task %s is placed against its constraint", placed->meta.id);
+}
+
 void check_tasks_change(struct sim *sim, const struct task *t, int state, int desired)
 {
 	const struct service *s = state_service(&sim->checks.shadow, t->service_id);
@@ -108,8 +138,19 @@ void check_tasks_change(struct sim *sim, const struct task *t, int state, int de
 	if (s->spec.mode.replicated && t->status.state == TASK_RUNNING && desired == TASK_RUNNING &&
 	    t->desired_state == TASK_SHUTDOWN && is_usable_node(sim, t->node_id))
 		check_parallelism(sim, s, t);
+	if (is_placed && !sim->scenario)
+		check_placed_task(sim, t);
 	if (is_placed && !sim->scenario && t->spec.container_spec->mounts.count)
 		check_volume_node(sim, t);
+}
+
+uint32_t check_tasks_ports(const struct service *s, int mode)
+{
+	uint32_t n = 0;
+
+	for (uint32_t i = 0; i < s->endpoint.ports.count; i++)
+		n += LIST_AT(&s->endpoint.ports, struct port_config, i)->publish_mode == mode;
+	return n;
 }
 
 static void check_published_once(struct sim *sim, const struct service *s)
@@ -122,7 +163,9 @@ static void check_published_once(struct sim *sim, const struct service *s)
 		const struct port_config *other = o->endpoint.ports.items;
 
 		if (o != s && s->endpoint.ports.count && o->endpoint.ports.count &&
-		    own->published_port == other->published_port)
+		    own->published_port == other->published_port &&
+		    (own->publish_mode == PUBLISH_INGRESS ||
+		     other->publish_mode == PUBLISH_INGRESS))
 			sim_fail(sim, "%s and %s share a port", s->spec.name, o->spec.name);
 	}
 }

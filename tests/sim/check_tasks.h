@@ -20,4 +20,6 @@ void check_tasks_trace(struct sim *sim);
 int check_tasks_is_of(const struct container *c, int service);
 /* Returns the CPU time in ns that a container needs in this time, in a run from a seed. */
 int64_t check_tasks_load(const struct sim *sim, const struct container *c, uint64_t us);
+/* Returns the number of the service's ports with that enum publish_mode. */
+uint32_t check_tasks_ports(const struct service *s, int mode);
 #endif

@@ -139,10 +139,22 @@ static void add_mode(struct sim *sim, struct buf *b, int slot)
 			   SCALED_TARGET);
 }
 
+/* Two of three specs that need not start limit their nodes. check_tasks.c checks each placement. */
+static void add_placement(struct buf *b, uint64_t mark)
+{
+	if (mark % 3)
+		buf_printf(b, ",\"Placement\":{\"Constraints\":[\"node.hostname!=host%d\"],"
+			   "\"MaxReplicas\":%d,\"Preferences\":[{\"Spread\":{"
+			   "\"SpreadDescriptor\":\"node.labels.rack\"}}]}", (int)(mark % 5),
+			   (int)(mark % 4));
+}
+
 /* easy: the service will start as soon as there are no more faults. */
 static void write_random_spec(struct sim *sim, struct buf *b, int slot, uint64_t mark, int easy)
 {
 	uint64_t image = easy ? 0 : sim_between(sim, 0, 7);
+	int is_picky = !easy && slot != SERVICE_WITH_VOLUME && slot != SERVICE_GLOBAL &&
+		       slot != SERVICE_SCALED;
 
 	if (image == 7 && rng_chance(&sim->rng, 1, 2))
 		image = 1;
@@ -159,13 +171,16 @@ static void write_random_spec(struct sim *sim, struct buf *b, int slot, uint64_t
 	buf_add_char(b, '}');
 	add_restart(sim, b, easy);
 	add_networks(sim, b);
+	if (is_picky)
+		add_placement(b, mark);
 	buf_add_char(b, '}');
 	add_mode(sim, b, slot);
 	if (slot != SERVICE_JOB && (easy || rng_chance(&sim->rng, 2, 3)))
 		add_update(sim, b, easy);
 	if (rng_chance(&sim->rng, 1, 2))
 		buf_printf(b, ",\"EndpointSpec\":{\"Ports\":[{\"TargetPort\":80,"
-			   "\"PublishedPort\":%llu}]}",
+			   "\"PublishMode\":\"%s\",\"PublishedPort\":%llu}]}",
+			   is_picky && mark % 2 ? "host" : "ingress",
 			   rng_chance(&sim->rng, 1, 3) ? 0ULL :
 			   (unsigned long long)sim_between(sim, 8000, 8003));
 	buf_add_char(b, '}');
