@@ -70,7 +70,9 @@ static void add_member_line(struct walk *w, size_t length, const struct json *no
 
 	int is_data = length == 4 && memcmp(w->path, "Data", 4) == 0;
 
-	if (is_nothing(node) || (is_data && w->hides_data))
+	/* Without a number, a service has one replica. */
+	if ((is_nothing(node) && !ends_with(w->path, length, ".Replicas")) ||
+	    (is_data && w->hides_data))
 		return;
 	/* The manager adds the ids. After a rollback a service has an id that no list shows. */
 	if (text.data && (ends_with(w->path, length, "ConfigID") ||
@@ -151,6 +153,11 @@ static void write_missing(struct map *from, struct map *in, const char *sign, st
 	}
 }
 
+static void add_order_line(struct walk *w, const char *service)
+{
+	map_set(w->lines, slice_of(arena_printf(w->arena, "StartAfter: %s", service)), w);
+}
+
 /* Writes what an update changes of `before`, below its line. */
 static void compare_specs(struct arena *a, const struct plan_step *step,
 			  const struct plan_state *state, struct buf *out)
@@ -165,7 +172,12 @@ static void compare_specs(struct arena *a, const struct plan_step *step,
 	buf_init(&lines, JSON_TEXT_MAX);
 	flatten_tree(&w, json_get(step->before, "Spec"));
 	w.hides_data = !json_get(json_get(step->before, "Spec"), "Data");
+	for (const struct json *e = json_first(json_get(step->before, "StartAfter")); e;
+	     e = json_next(e))
+		add_order_line(&w, arena_str(a, json_string(e)));
 	w.lines = &gets;
+	for (uint32_t i = 0; i < step->after.count; i++)
+		add_order_line(&w, step->after.items[i]);
 	if (json_parse(a, step->body, &after, NULL) == 0)
 		flatten_tree(&w, after);
 	write_missing(&had, &gets, "  - ", &lines);

@@ -323,10 +323,9 @@ const struct json *plan_find_listed(const struct json *list, const char *id)
 	return NULL;
 }
 
-/* Returns the query that names the services that start before the stack's service number i. */
-static const char *start_order_query(struct planner *p, const struct stack *stack, uint32_t i)
+/* Returns the query that names the services to wait for. */
+static const char *start_order_query(struct planner *p, const struct strings *after)
 {
-	const struct strings *after = LIST_AT(&stack->after, struct strings, i);
 	struct buf out;
 	const char *query;
 
@@ -399,8 +398,9 @@ int plan_deploy(struct arena *a, const struct stack *stack, int prune,
 			step->body = encode_object(a, &service_spec_table, want);
 			step->service = want->name;
 		}
+		step->after = *LIST_AT(&stack->after, struct strings, i);
 		step->path = arena_printf(a, "%s%c%s", step->path, s ? '&' : '?',
-					  start_order_query(&p, stack, i));
+					  start_order_query(&p, &step->after));
 	}
 	return 0;
 }

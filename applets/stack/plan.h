@@ -10,6 +10,7 @@ struct plan_step {
 	const char *line;	/* printed after the change: "Creating network S_n" */
 	const char *about;	/* precedes errors: "network S_n" */
 	const char *service;	/* name of the service that it creates or updates; else NULL */
+	struct strings after;	/* that service's start order (struct service) */
 	const struct json *before;	/* the object that it updates; else NULL */
 	const struct payload_spec *payload;	/* the secret or config that it sends; else NULL */
 	enum payload_kind kind;	/* of `payload` */

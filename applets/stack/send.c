@@ -27,15 +27,26 @@ static void write_batch(const struct plan_step *steps, uint32_t n, struct buf *o
 
 int send_steps(struct cli *cli, const struct plan_step *steps, uint32_t n, struct errmsg *msg)
 {
+	struct cli_request request = { .method = "POST", .path = "/swarm/batch" };
+	const struct json *root, *same = NULL;
+	struct cli_answer answer;
 	struct buf body;
 	int err;
 
 	buf_init(&body, CLI_TEXT_MAX);
 	write_batch(steps, n, &body);
-	err = cli_send(cli, "POST", "/swarm/batch", buf_slice(&body), msg);
+	request.body = buf_slice(&body);
+	err = cli_call(cli, &request, cli->arena, &answer, msg);
 	buf_wipe(&body);
-	for (uint32_t i = 0; i < n && err == 0; i++)
-		buf_printf(&body, "%s\n", steps[i].line);
+	if (err == 0 && json_parse(cli->arena, answer.body, &root, NULL) == 0)
+		same = json_first(json_get(root, "Unchanged"));
+	for (uint32_t i = 0; i < n && err == 0; i++) {
+		if (json_is_true(same))
+			buf_printf(&body, "Keeping %s\n", steps[i].about);
+		else
+			buf_printf(&body, "%s\n", steps[i].line);
+		same = same ? json_next(same) : NULL;
+	}
 	if (body.len)
 		cli_write(cli, CLI_OUT, &body);
 	buf_done(&body);

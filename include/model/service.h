@@ -296,7 +296,7 @@ struct service {
 	struct update_status *update_status;
 	uint64_t spec_version;	/* internal: log index of the last change of spec; 0 in a proposal
 				 * stands for that proposal's own index */
-	/* internal: names of services that must be healthy before this one starts;
+	/* not in Docker's API: names of services that must be healthy before this service starts;
 	 * "NAME:completed": whose task must have ended with status 0 */
 	struct strings start_after;
 	/* internal: credentials for the image's registry, as in the header X-Registry-Auth; only

@@ -68,11 +68,12 @@ check "now web runs" eventually 20 is 3 tasks shop_web
 
 echo "-- changes"
 check "diff finds nothing" is "" sb 1 stack diff -c "$files/shop.yml" shop
+check "and a deploy keeps everything" is Keeping eval 'sb 1 stack deploy -d -c "$files/shop.yml" shop 2>/dev/null | cut -d" " -f1 | uniq'
 echo key-2 >"$files/key.txt"
 echo site-2 >"$files/site.conf"
 check "diff finds the new content" has 'config shop_site' sb 1 stack diff -c "$files/shop.yml" shop
 check "also a secret's" has 'secret shop_key' sb 1 stack diff -c "$files/shop.yml" shop
-check "it is deployed" sb 1 stack deploy -q -c "$files/shop.yml" shop
+check "it is deployed" has "Updating secret shop_key" sb 1 stack deploy -q -c "$files/shop.yml" shop
 check "all tasks have the new secret" is key-2 all_read /run/secrets/key
 check "and the new config" is site-2 all_read /etc/site.conf
 check "only one of each is listed" eventually 20 is "1 1" x 1 sh -c \

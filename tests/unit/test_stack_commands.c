@@ -114,6 +114,13 @@ TEST(diff_says_what_a_deploy_would_change)
 		  "diff -c a s");
 	CHECK(strstr(take_run_text(&fake.err), "s_default keeps its old settings") != NULL);
 	cli_fake_done(&fake);
+	run_stack(same, "services: {db: {image: i}, web: {image: i, depends_on: [db], scale: 0}}",
+		  "diff -c a s");
+	CHECK_STR(take_run_text(&fake.out), "Creating service s_db\n"
+		"Updating service s_web (id: id1)\n"
+		"  + Mode.Replicated.Replicas: 0\n"
+		"  + StartAfter: s_db\n");
+	cli_fake_done(&fake);
 	run_stack(gone, "services: {new: {image: i}}", "diff --prune -c a s");
 	CHECK_STR(take_run_text(&fake.out), "Removing service s_web\n"
 		"Creating network s_default\nCreating service s_new\n");

@@ -4,7 +4,8 @@
  *	{"Requests":[{"About":"service web","Method":"POST","Path":"/services/create","Body":{}}]}
  *
  * Each request is checked by its own handler, against a draft that has the changes of the earlier
- * ones. Implements batch_run of private.h. */
+ * ones. The answer says for each request whether its object has kept its settings:
+ * {"Unchanged":[false]}. Implements batch_run of private.h. */
 #include "applets/manager/api/private.h"
 #include "applets/manager/state/draft.h"
 
@@ -38,16 +39,57 @@ static enum api_outcome run_part(struct call *c, struct draft *draft, const stru
 	return call_run(&one);
 }
 
+/* Returns the id in a part's path, as in "/services/ID/update". */
+static const char *id_of_part(struct arena *a, const struct json *part)
+{
+	struct slice rest = json_string(json_get(part, "Path"));
+
+	slice_cut(&rest, '/');
+	slice_cut(&rest, '/');
+	return arena_str(a, slice_cut(&rest, '/'));
+}
+
+/* Returns 1 if a service, secret or config has the same settings in both states. */
+static int is_left_as_is(const struct state *before, const struct state *after, const char *id)
+{
+	const struct service *a = state_service(before, id), *b = state_service(after, id);
+	enum object_kind kind = state_find(before, OBJECT_SECRET, id) ? OBJECT_SECRET :
+				OBJECT_CONFIG;
+	const void *old = state_find(before, kind, id), *new = state_find(after, kind, id);
+
+	if (a && b)
+		return a->spec_version == b->spec_version &&
+		       strings_equal(&a->start_after, &b->start_after);
+	return old && new && model_equal(object_table(kind), old, new);
+}
+
+static enum api_outcome reply_to_batch(struct call *c, const struct draft *draft,
+				       const struct json *parts)
+{
+	struct arena *a = c->turn->arena;
+	const char *text;
+	struct body b;
+
+	_Static_assert(TXN_CHANGES_MAX * sizeof("false,") < ENTRY_BODY_MAX, "the answer must fit");
+	body_begin(&b);
+	json_open_array(&b.w);
+	for (const struct json *part = json_first(parts); part; part = json_next(part))
+		json_write_bool(&b.w, is_left_as_is(c->turn->state, &draft->state,
+						   id_of_part(a, part)));
+	json_close_array(&b.w);
+	text = arena_printf(a, "{\"Unchanged\":%s}\n", buf_str(&b.text));
+	buf_done(&b.text);
+	return reply_later(c, 200, text);
+}
+
 /* Releases the ports of a service that this part updates: services may exchange their ports. */
 static void release_ports(struct arena *a, struct draft *draft, const struct json *part)
 {
-	struct slice rest = json_string(json_get(part, "Path"));
 	const struct service *s;
 
-	if (!slice_has_prefix(rest, "/services/"))
+	if (!slice_has_prefix(json_string(json_get(part, "Path")), "/services/"))
 		return;
-	rest = (struct slice){ rest.data + 10, rest.len - 10 };
-	s = state_service(&draft->state, arena_str(a, slice_cut(&rest, '/')));
+	s = state_service(&draft->state, id_of_part(a, part));
 	if (s && s->endpoint.ports.count) {
 		struct service released = *s;
 
@@ -86,8 +128,10 @@ enum api_outcome batch_run(struct call *c)
 			       TXN_CHANGES_MAX);
 	if (outcome == API_PROPOSED)
 		draft_write(&draft, c->turn->txn);
-	draft_done(&draft);
 	if (outcome == API_PROPOSED && txn_is_full(c->turn->txn))
 		outcome = fail(c, 413, "the change is larger than %d bytes", TXN_TEXT_MAX);
-	return outcome == API_PROPOSED ? reply_later(c, 200, "{}\n") : outcome;
+	if (outcome == API_PROPOSED)
+		outcome = reply_to_batch(c, &draft, json_get(root, "Requests"));
+	draft_done(&draft);
+	return outcome;
 }
