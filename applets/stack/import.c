@@ -32,6 +32,9 @@ static struct tree *ask_docker(struct import *m, const char *path)
 	if (t)
 		return t;
 	m->err = ERR_IO;
+	/* cli_call's advice is for a host without swarmbox. */
+	if (strstr(m->msg.text, "swarmbox init"))
+		errmsg_set(&m->msg, ERR_IO, "%s does not manage Docker's swarm", m->cli->host);
 	return tree_new(m->arena);
 }
 
@@ -99,10 +102,14 @@ static void import_nodes(struct import *m)
 	for (const struct tree *n = m->nodes->first; n; n = n->next) {
 		const char *name = tree_text(n, "Description.Hostname");
 
+		if (strcmp(tree_text(n, "Status.State"), "down") == 0) {
+			write_plan(m, "#      not %: it is down\n", name, NULL);
+			continue;
+		}
 		write_plan(m, "#      % as a %\n", name, tree_text(n, "Spec.Role"));
 		plan_flag(m, "\nswarmbox node update --availability %", n, "Spec.Availability");
 		plan_pairs(m, " --label-add %=%", n, "Spec.Labels");
-		write_plan(m, " -- %", name, NULL);
+		write_plan(m, " -- % >/dev/null || :", name, NULL);
 	}
 }
 
@@ -118,6 +125,9 @@ static void import_networks(struct import *m)
 			continue;
 		}
 		write_plan(m, "\ncreate network %", name, NULL);
+		if (tree_is_true(n, "Attachable"))
+			write_plan(m, "# - %: containers of 'docker run' lose this network\n", name,
+				   NULL);
 		plan_flag(m, " --attachable", n, "Attachable");
 		plan_flag(m, " --internal", n, "Internal");
 		plan_flag(m, " --ipv6", n, "EnableIPv6");
@@ -150,22 +160,34 @@ static void import_payloads(struct import *m, int is_secret)
 	}
 }
 
-/* Names the nodes that have the service's volumes: the new swarm does not know them. */
-static void note_volumes(struct import *m, const char *name, const struct tree *spec)
+/* Keeps the service's old name in the sources of its mounts, and names the nodes with its data: the
+ * new swarm does not know them. */
+static void import_mounts(struct import *m, const char *name, const struct tree *spec)
 {
-	const struct tree *t = first_in(spec, "TaskTemplate.ContainerSpec.Mounts");
+	static const char field[] = ".Service.Name";
+	struct tree *t = first_in(spec, "TaskTemplate.ContainerSpec.Mounts");
+	int has_data = 0;
 
-	while (t && strcmp(tree_text(t, "Type"), "volume") != 0)
-		t = t->next;
-	if (!t || tree_find(spec, "Mode.Global"))
+	for (; t; t = t->next) {
+		const char *source = tree_text(t, "Source"), *at = strstr(source, field);
+
+		if (at && strstr(source, "{{"))
+			tree_set_text(m->arena, t, "Source", arena_printf(m->arena, "%.*s\"%s\"%s",
+				(int)(at - source), source, name, at + strlen(field)));
+		has_data |= strcmp(tree_text(t, "Type"), "tmpfs");
+	}
+	if (!has_data || tree_find(spec, "Mode.Global"))
 		return;
+	write_plan(m, "# - %: needs a constraint, or may start on a node without its data\n", name,
+		   NULL);
 	t = ask_docker(m, cli_path(m->arena, "/tasks?filters=%s", arena_printf(m->arena,
 		"{\"service\":[\"%s\"],\"desired-state\":[\"running\"]}", name)))->first;
 	for (; t; t = t->next)
 		for (const struct tree *n = m->nodes->first; n; n = n->next)
 			if (strcmp(tree_text(n, "ID"), tree_text(t, "NodeID")) == 0)
-				write_plan(m, "# - %: has a volume on %; add a constraint\n",
-					   name, tree_text(n, "Description.Hostname"));
+				write_plan(m, "#      slot % runs on %\n", arena_printf(m->arena,
+					"%jd", tree_number(t, "Slot")),
+					tree_text(n, "Description.Hostname"));
 }
 
 static void import_service(struct import *m, struct tree *service)
@@ -187,13 +209,13 @@ static void import_service(struct import *m, struct tree *service)
 		}
 	}
 	if (key == name)
-		write_plan(m, "# - %: becomes imported_%\n", name, name);
+		write_plan(m, "# - %: becomes imported_% in imported.yml\n", name, name);
 	if (tree_find(service, "JobStatus"))
 		write_plan(m, "# - %: this job runs again\n", name, NULL);
 	for (t = first_in(spec, "TaskTemplate.Placement.Constraints"); t; t = t->next)
 		if (strstr(tree_text(t, ""), "node.id"))
 			write_plan(m, "# - %: %: nodes get new ids\n", name, t->text);
-	note_volumes(m, name, spec);
+	import_mounts(m, name, spec);
 	/* The list of networks lacks the swarm's ids of "host" and "bridge". */
 	for (t = first_in(spec, "TaskTemplate.Networks"); t; t = t->next)
 		tree_set_text(a, t, "Target", tree_text(ask_docker(m,
@@ -246,11 +268,17 @@ static int import_run(struct cli *cli)
 
 	buf_init(&m.text, CLI_TEXT_MAX);
 	m.notes = m.steps = m.text;
-	buf_add_str(&m.notes, "# 1. Settle the notes below.\n"
-		"# 2. On each node: docker swarm leave --force. The services stop.\n"
+	buf_add_str(&m.notes, "# 1. Settle the notes below. 'sh plan.sh check' looks for "
+		"the secrets.\n"
+		"# 2. On each node: docker swarm leave --force, and restart Docker. "
+		"The services stop.\n"
 		"# 3. swarmbox init on one manager, swarmbox join on the other nodes:\n");
-	buf_add_str(&m.steps, "set -e\ncd \"$(dirname \"$0\")\"\ncreate() { k=$1; shift; "
-		"swarmbox $k inspect \"$1\" >/dev/null 2>&1 || swarmbox $k create \"$@\"; }\n");
+	buf_add_str(&m.steps, "set -e\ncd \"$(dirname \"$0\")\"\n"
+		"[ $# = 0 ] || swarmbox() { :; }\n"
+		"create() {\n\tk=$1; shift\n"
+		"\t[ $k = network ] || [ -s \"$2\" ] || { echo \"$2 is missing\"; exit 1; }\n"
+		"\t{ swarmbox $k inspect \"$1\" 2>&1 || swarmbox $k create \"$@\"; } >/dev/null\n"
+		"}\n");
 	import_nodes(&m);
 	write_plan(&m, "# 4. On a manager: sh %/plan.sh\n#\n"
 		"# - The settings of the swarm and its ingress network are not imported\n",

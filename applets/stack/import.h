@@ -10,8 +10,8 @@
 
 /* In cli->edge. */
 struct import_edge {
-	/* Writes a file that only its owner can read, and creates its folder. 0, or an error of
-	 * io/file.h with msg. */
+	/* Writes a new file that only its owner can read, and creates its folder. 0, ERR_EXISTS,
+	 * or an error of io/file.h with msg. */
 	int (*write)(const char *folder, const char *path, struct slice content,
 		     struct errmsg *msg);
 };

@@ -1,5 +1,6 @@
 /* Gives `import-swarm` its edge, see import.h. */
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "applets/cli/terminal.h"
 #include "applets/stack/import.h"
@@ -10,6 +11,8 @@ static int write_into_folder(const char *folder, const char *path, struct slice 
 {
 	int err = file_mkdirs(folder, 0700, msg);
 
+	if (access(path, F_OK) == 0)
+		return errmsg_set(msg, ERR_EXISTS, "%s exists: name a new folder", path);
 	return err < 0 ? err : file_write(path, content, 0600, FILE_DURABLE, msg);
 }
 

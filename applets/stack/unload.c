@@ -10,34 +10,41 @@
 /*
  * A rule is FROM:TO:HOW and a blank. FROM is a path in the API's object, TO a path in the file.
  * TO is FROM in snake case if it is empty, "." is the current mapping, and "-" drops the value.
- * HOW "{" applies the rules up to "}" to an object, or to each element of an array. For the other
- * words see convert_for_file. The rules are one text, because pointers would double their size.
+ * HOW "{" applies the rules up to "}" to an object, or to each element of an array. The rules are
+ * one text, because pointers would double their size.
  */
-#define AMOUNTS "NanoCPUs:cpus:nano MemoryBytes:memory:bytes "
-#define UPDATE "{ Parallelism Delay::time FailureAction Monitor::time MaxFailureRatio Order } "
-#define PAYLOAD_FILE "File:.:{ Name:target UID GID Mode::octal } } "
+enum how {
+	AS_TIME = 't', AS_NANO = 'n', AS_BYTES = 'b', AS_OCTAL = 'o', AS_HOSTS = 'h',
+	AS_KEY = 'k',		/* names its element: the list becomes a mapping */
+	/* These also declare the name at the file's top level: */
+	AS_SOURCE = 'v', AS_SECRET = 's', AS_CONFIG = 'c', AS_NETWORK = 'a',
+};
+
+#define AMOUNTS "NanoCPUs:cpus:n MemoryBytes:memory:b "
+#define UPDATE "{ Parallelism Delay::t FailureAction Monitor::t MaxFailureRatio Order } "
+#define PAYLOAD_FILE "File:.:{ Name:target UID GID Mode::o } } "
 
 static const char service_rules[] =
 	"Name:- TaskTemplate:.:{ ForceUpdate:- Runtime:- "
 	  "ContainerSpec:.:{ Image Command:entrypoint Args:command Env:environment Labels Hostname "
 	    "Dir:working_dir User Groups:group_add Init TTY OpenStdin:stdin_open ReadOnly "
-	    "StopSignal StopGracePeriod::time Hosts:extra_hosts:hosts Isolation:- Sysctls "
+	    "StopSignal StopGracePeriod::t Hosts:extra_hosts:h Isolation:- Sysctls "
 	    "CapabilityAdd:cap_add CapabilityDrop:cap_drop OomScoreAdj "
-	    "Ulimits::{ Name::key Soft Hard } "
+	    "Ulimits::{ Name::k Soft Hard } "
 	    "DNSConfig:.:{ Nameservers:dns Search:dns_search Options:dns_opt } "
-	    "Healthcheck::{ Test Interval::time Timeout::time StartPeriod::time "
-	      "StartInterval::time Retries } "
-	    "Mounts:volumes:{ Type Source::volume Target ReadOnly Consistency "
+	    "Healthcheck::{ Test Interval::t Timeout::t StartPeriod::t "
+	      "StartInterval::t Retries } "
+	    "Mounts:volumes:{ Type Source::v Target ReadOnly Consistency "
 	      "BindOptions:bind:{ Propagation } VolumeOptions:volume:{ NoCopy:nocopy Subpath } "
-	      "TmpfsOptions:tmpfs:{ SizeBytes:size Mode::octal } } "
-	    "Secrets::{ SecretID:- SecretName:source:secrets " PAYLOAD_FILE
-	    "Configs::{ ConfigID:- ConfigName:source:configs " PAYLOAD_FILE "} "
-	  "Networks::{ Target::attach Aliases DriverOpts } "
+	      "TmpfsOptions:tmpfs:{ SizeBytes:size Mode::o } } "
+	    "Secrets::{ SecretID:- SecretName:source:s " PAYLOAD_FILE
+	    "Configs::{ ConfigID:- ConfigName:source:c " PAYLOAD_FILE "} "
+	  "Networks::{ Target::a Aliases DriverOpts } "
 	  "LogDriver:logging:{ Name:driver Options } "
 	  ":deploy:{ "
 	    "Resources::{ Limits::{ " AMOUNTS "Pids } Reservations::{ " AMOUNTS
 	      "GenericResources::{ DiscreteResourceSpec::{ Kind Value } } } } "
-	    "RestartPolicy::{ Condition Delay::time MaxAttempts Window::time } "
+	    "RestartPolicy::{ Condition Delay::t MaxAttempts Window::t } "
 	    "Placement::{ Constraints MaxReplicas:max_replicas_per_node Platforms:- "
 	      "Preferences::{ Spread.SpreadDescriptor:spread } } } } "
 	":deploy:{ Mode:.:{ Replicated.Replicas:replicas ReplicatedJob.TotalCompletions:replicas } "
@@ -72,7 +79,7 @@ struct tree *unload_member(struct arena *a, struct tree *parent, const char *key
 	return *at;
 }
 
-/* "MaxFailureRatio" -> "max_failure_ratio", with '_' as the divider. */
+/* "MaxFailureRatio" -> "max_failure_ratio" or "max-failure-ratio". */
 static const char *snake_case(struct arena *a, const char *name, char divider)
 {
 	char *text = arena_new(a, 2 * strlen(name) + 1), *end = text;
@@ -106,36 +113,36 @@ static void convert_hosts(struct arena *a, struct tree *list)
 }
 
 /* Converts value, the copy of a member of `from`, for the mapping `to`. */
-static void convert_for_file(struct converter *c, const char *how, struct tree *value,
+static void convert_for_file(struct converter *c, enum how how, struct tree *value,
 			    struct tree *from, struct tree *to)
 {
 	struct arena *a = c->arena;
 	const char *text = tree_text(value, "");
 	intmax_t n = tree_number(value, "");
 
-	if (*how == 't') {		/* time */
+	if (how == AS_TIME) {
 		char *duration = arena_new(a, TIME_TEXT_MAX);
 
 		duration_format(n, duration);
 		value->text = duration;
-	} else if (*how == 'n') {	/* nano */
+	} else if (how == AS_NANO) {
 		value->text = arena_printf(a, "%jd.%03jd", n / 1000000000, n / 1000000 % 1000);
-	} else if (*how == 'b' && n % (1 << 20) == 0) {	/* bytes */
+	} else if (how == AS_BYTES && n % (1 << 20) == 0) {
 		value->text = arena_printf(a, "%jdM", n >> 20);
-	} else if (*how == 'o') {	/* octal */
+	} else if (how == AS_OCTAL) {
 		value->text = arena_printf(a, "0%o", (unsigned)n);
-	} else if (*how == 'h') {	/* hosts */
+	} else if (how == AS_HOSTS) {
 		convert_hosts(a, value);
-	} else if (*how == 'v' && strcmp(tree_text(to, "type"), "volume") == 0) {
+	} else if (how == AS_SOURCE && strcmp(tree_text(to, "type"), "volume") == 0) {
 		/* A name with a template cannot be a key. */
 		value->text = name_is_valid(slice_of(text)) ? text :
 			arena_printf(a, "%s.%u", c->service, ++c->volume_count);
 		apply_rules(c, SLICE(volume_rules), from, declare_in(c, "volumes", value->text));
 	}
-	if (*how == 'a' || *how == 's' || *how == 'c')	/* attach, secrets, configs */
-		tree_set_bool(a, declare_in(c, *how == 'a' ? "networks" : how, text), "external",
-			      1);
-	if (*how == 'a' || *how == 'k') {	/* key: the list becomes a mapping */
+	if (how == AS_NETWORK || how == AS_SECRET || how == AS_CONFIG)
+		tree_set_bool(a, declare_in(c, how == AS_NETWORK ? "networks" :
+			how == AS_SECRET ? "secrets" : "configs", text), "external", 1);
+	if (how == AS_NETWORK || how == AS_KEY) {
 		to->key = text;
 		value->type = JSON_NULL;
 	}
@@ -182,7 +189,7 @@ static struct slice apply_rules(struct converter *c, struct slice rules, struct 
 				tree_remove(to, key);
 		} else if (found) {
 			value = *found;
-			convert_for_file(c, part[2], &value, from, to);
+			convert_for_file(c, (enum how)*part[2], &value, from, to);
 			tree_remove(from, part[0]);
 			if (*key != '-' && value.type != JSON_NULL &&
 			    (value.first || value.type == JSON_BOOL || (value.text && *value.text)))

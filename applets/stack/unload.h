@@ -13,7 +13,8 @@ struct tree *unload_member(struct arena *a, struct tree *parent, const char *key
 /*
  * Moves the settings of spec into the file, as the service `name`, and declares its volumes,
  * networks, secrets and configs there. The targets of spec's networks must be names, not ids.
- * Afterwards spec has only the settings that a compose file cannot express.
+ * Afterwards spec has only the settings that a compose file cannot express. Those that
+ * a deploy sets (platforms, runtime) and isolation, which is for Windows, are dropped.
  */
 void unload_service(struct arena *a, struct tree *file, const char *name, struct tree *spec);
 #endif

@@ -35,7 +35,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct arena a;
 	struct cli cli = {
 		.command = import_commands, .path = "swarmbox import-swarm", .arena = &a,
-		.args = (char *[]){ "to" }, .edge = &edge, .world = &input,
+		.args = (char *[]){ "to" }, .edge = &edge, .world = &input, .host = "engine",
 		.exchange = answer_with_input, .write = drop_import_output,
 	};
 

@@ -36,37 +36,44 @@ in_task() { d "$1" exec "$(d "$1" ps -q --filter "name=$2" | head -n 1)" "${@:3}
 replicas() { "$1" 1 service ls --format '{{.Name}} {{.Replicas}}' | sort | xargs; }
 create() { d 1 service create -d --no-resolve-image "$@"; }
 
-check "without swarm mode, the engine's reason" fails "not a swarm manager" sb 1 import-swarm move
+check "without swarm mode, an error" fails "does not manage Docker's swarm" sb 1 import-swarm move
 check "and no folder" not test -e move
 check "Docker's swarm" d 1 swarm init --advertise-addr "$(address 1)"
 check "with a worker" d 2 swarm join --token "$(d 1 swarm join-token -q worker)" "$(address 1)"
 check "with labels" d 1 node update --label-add disk=big --label-add "odd=it's \$(touch hit)" h2
 check "a network" d 1 network create -d overlay --attachable --subnet 10.30.0.0/24 shared
 check "a stack" d 1 stack deploy --resolve-image never -c shop.yml shop
-check "a service in no stack" create --name cache --network shared --mount 'src=c.{{.Task.Slot}},dst=/c' lab/box
+check "a service in no stack" create --name cache --network shared --constraint node.hostname==h1 \
+	--mount 'src={{.Service.Name}}.{{.Task.Slot}},dst=/c' lab/box
 check "one in the host's network" create --name agent --mode global --network host lab/box sleep 1d
 check "a job" create --name once --mode replicated-job --replicas 3 --max-concurrent 1 lab/box true
 check "the database runs" eventually 90 has "shop_db 1/1" replicas d
 check "and has data" in_task 2 shop_db sh -c 'echo kept >/data/file'
+check "so has the cache" eventually 60 in_task 1 cache sh -c 'echo kept >/c/file'
 
-check "import-swarm" has "shop_db: has a volume on h2" sb 1 import-swarm move
+check "import-swarm" has "slot 1 runs on h2" sb 1 import-swarm move
+check "never overwrites a file" fails "name a new folder" sb 1 import-swarm move
+check "its check finds the missing secret" fails "shop_key.secret is missing" sh move/plan.sh check
 check "writes its files" is "imported.yml plan.sh shop.yml shop_site.config" sh -c 'LC_ALL=C ls move | xargs'
 check "for their owner" is "" find move -perm /077
 check "names the one setting that it loses" \
 	is '# - once: not imported: {"Mode":{"ReplicatedJob":{"MaxConcurrent":1}}}' grep ': not imported' move/plan.sh
 
 for i in 2 1; do check "host $i leaves" d $i swarm leave --force; done
+for i in 2 1; do "$LAB" stop $i && "$LAB" start $i; done
 check "init" sb 1 init --advertise-addr "$(address 1)"
 check "join" join 2 --token "$(token 1 worker)" "$(address 1)"
 plan() { x 1 env PATH="${SWARMBOX%/*}:$PATH" sh move/plan.sh; }
 check "the plan stops at a missing secret" has "shop_key.secret" plan
 check "before it deploys" is "" replicas sb
 cp key move/shop_key.secret
+check "the check is content" is "" sh move/plan.sh check
 check "and then continues" plan || lab_end
 check "all services run" eventually 90 is "imported_agent 2/2 imported_cache 1/1 \
 imported_once 0/3 (3/3 completed) shop_db 1/1 shop_web 2/2" replicas sb
 check "a label is only text" is "it's \$(touch hit)" sb 1 node inspect -f '{{.Spec.Labels.odd}}' h2
 check "the data" is kept in_task 2 shop_db cat /data/file
+check "also of the service with a new name" is kept in_task 1 imported_cache cat /c/file
 check "the secret" is word in_task 1 shop_web cat /run/secrets/key
 check "the config" has "$(md5sum <site | cut -c-32)" in_task 1 shop_web md5sum /site
 check "the environment" is $'010 $5 \'a\' "b"\nc' in_task 1 shop_web sh -c 'echo "$ZIP $PRICE"'

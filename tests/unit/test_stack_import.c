@@ -131,7 +131,21 @@ TEST(a_workers_name_cannot_add_a_command_to_the_plan)
 		"'drain'},'Description':{'Hostname':'a\\u0027\\nreboot'}}]"), 0);
 	CHECK(strstr(written, "a'?reboot as a worker\n"));
 	CHECK(strstr(written, "\nswarmbox node update --availability 'drain' -- "
-		     "'a'\\''\nreboot'\n"));
+		     "'a'\\''\nreboot' "));
+}
+
+TEST(a_node_that_is_down_does_not_drain_its_successor)
+{
+	CHECK_INT(import_answer("GET /nodes", 200, "[{'Spec':{'Availability':'drain'},"
+		"'Description':{'Hostname':'a'},'Status':{'State':'down'}}]"), 0);
+	CHECK(strstr(written, "not a: it is down") && !strstr(written, "drain"));
+}
+
+TEST(the_plan_warns_of_a_bind_mount_also_without_tasks)
+{
+	CHECK_INT(import_answer("GET /services", 200, "[{'Spec':{'Name':'a','TaskTemplate':"
+		"{'ContainerSpec':{'Mounts':[{'Type':'bind','Source':'/s'}]}}}}]"), 0);
+	CHECK(strstr(written, "a: needs a constraint"));
 }
 
 TEST(a_configs_name_cannot_leave_the_folder)

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Installs or upgrades swarmbox, and starts its service. Changes nothing before it has checked the
+# Installs swarmbox and starts its service, or upgrades it. Changes nothing before it has checked the
 # release's signature and sums.
 #
 #	sh install.sh [URL or FOLDER of the release]	SWARMBOX_KEY: the publisher's public key

@@ -33,7 +33,11 @@ service_enable() {
 
 # The daemon changes to the new file, and keeps its ports open. A stopped service stays stopped.
 service_upgrade() {
-	if service_do status >/dev/null 2>&1; then service_do reload; fi
+	if service_do status >/dev/null 2>&1; then
+		service_do reload
+	else
+		echo "swarmbox: its service does not run; a daemon that you started keeps the old version"
+	fi
 }
 
 service_disable() {

@@ -57,14 +57,19 @@ static uint64_t add_claim(struct placing *p, const struct candidate *c, const ch
 			  const char *name, uint64_t more)
 {
 	char key[512];		/* longer names count as equal */
-	uint64_t amount;
+	uint64_t *amount;
 
 	snprintf(key, sizeof(key), "%s/%s=%s", c->node->meta.id, kind ? kind : "",
 		 name ? name : "");
-	amount = (uintptr_t)map_get(&p->claims, slice_of(key));
-	if (more)
-		map_set(&p->claims, slice_of(key), (void *)(uintptr_t)(amount + more));
-	return amount;
+	amount = map_get(&p->claims, slice_of(key));
+	if (!amount && !more)
+		return 0;
+	if (!amount) {
+		amount = arena_new(p->turn->arena, sizeof(*amount));
+		map_set(&p->claims, slice_of(key), amount);
+	}
+	*amount += more;
+	return *amount - more;
 }
 
 /* Returns 1 if a host port of t is in use on the node. more: 1 claims the ports. */
