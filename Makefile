@@ -196,7 +196,9 @@ ifeq ($(notdir $(firstword $(CC))),musl-gcc)
 hash := \#
 CRT := $(patsubst %/Scrt1.o,%,$(shell $(CC) -pie '-$(hash)$(hash)$(hash)' -x c /dev/null 2>&1 | \
 	grep -o '[^" ]*/Scrt1\.o'))
-PIE_HEAD = -nostartfiles -Wl,-static,-pie,--no-dynamic-linker,-z,text $(CRT)/rcrt1.o $(CRT)/crti.o
+# For RISC-V, ld 2.40 takes each thread-local variable for a relocation in the code.
+TEXT = $(if $(filter riscv%,$(shell $(CC) -dumpmachine)),notext,text)
+PIE_HEAD = -nostartfiles -Wl,-static,-pie,--no-dynamic-linker,-z,$(TEXT) $(CRT)/rcrt1.o $(CRT)/crti.o
 PIE_TAIL = $(CRT)/crtn.o
 else
 PIE_HEAD := -static-pie
