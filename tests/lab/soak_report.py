@@ -4,6 +4,7 @@ the verdicts. Exit status 1 unless all hold. soak_load.py describes most lines; 
     start SEED VERSION
     fault KIND HOST         until `recovered` or `stuck`
     lost                    the host's tasks have vanished, since `losing` or the fault's start
+    back                    the fault is over
 """
 import collections
 import dataclasses
@@ -13,6 +14,7 @@ import statistics
 import sys
 
 NOTICE_S = 2            # the other nodes need so long to notice a loss
+RETURN_S = 5            # a host that is back needs so long for its networks
 GROWTH, SLACK_KB, SLACK_FDS = 1.1, 128, 2
 KINDS = {"port": "published port", "lb": "HTTP balancer", "vip": "virtual IP, encrypted", "dns": "DNS",
          "api": "API change"}
@@ -20,7 +22,7 @@ FAULTS = {"power": "power cut, boot in 1970", "blackout": "power cut of all", "k
           "cut": "cable pulled", "deaf": "receives nothing", "loss": "3 % packet loss", "full": "disk full",
           "slow": "disk slow", "clock": "clock jumps", "engine": "engine restarts", "crash": "engine killed",
           "update": "service update", "upgrade": "swarmbox upgrade"}
-AWAY, UNNOTICED, AVOIDABLE = CAUSES = ("client's host was out", f"within {NOTICE_S} s of a loss", "avoidable")
+AWAY, UNNOTICED, AVOIDABLE = CAUSES = ("client's host was out", "while tasks vanished", "avoidable")
 COLOURS = ["#0072b2", "#e69f00", "#009e73", "#cc79a7", "#555"]
 LEFT, WIDTH = 150, 780
 STYLE = """body{font:15px/1.5 system-ui,sans-serif;max-width:950px;margin:2em auto;padding:0 1em;color:#222}
@@ -38,6 +40,7 @@ class Fault:
     began: float
     losing: float
     lost: float = -math.inf
+    back: float = math.inf
     ended: float = math.inf
 
 
@@ -56,7 +59,7 @@ class Run:
             self.seconds = max(self.seconds, at)
             if what == "fault":
                 self.faults.append(Fault(*words, at, at))
-            elif what in ("losing", "lost", "recovered"):
+            elif what in ("losing", "lost", "back", "recovered"):
                 setattr(self.faults[-1], what.replace("recovered", "ended"), at)
             elif what == "process":
                 self.lives[tuple(words[:3])].append((at, int(words[3]), int(words[4])))
@@ -70,13 +73,14 @@ class Run:
 
     def cause(self, began, ended, kind, host):
         for fault in self.faults:
-            if ended < fault.began or began > fault.ended:
+            # After a power cut of all hosts, there is no healthy task until the swarm has recovered.
+            if ended < fault.began or began > (fault.ended if fault.kind == "blackout" else fault.back + RETURN_S):
                 continue
             takes_client = ["power", "blackout", "cut", "deaf"] + {
                 "api": ["kill", "full"], "dns": ["engine", "crash"], "vip": ["engine", "crash"]}.get(kind, [])
             if fault.host in (host, "all") and fault.kind in takes_client:
                 return AWAY
-            if ended >= fault.losing and began <= fault.lost + NOTICE_S:
+            if kind in ("port", "lb", "vip") and ended >= fault.losing and began <= fault.lost + NOTICE_S:
                 return UNNOTICED
         return AVOIDABLE
 
@@ -94,14 +98,14 @@ class Run:
                    "flat" if is_flat else "grows")
 
     def verdicts(self):
-        causes = collections.Counter(cause for cause, _, kind, *_ in self.failures if kind != "api")
+        causes = collections.Counter(cause for cause, *_ in self.failures)
         trends = [row[-1] for row in self.trends()]
         if self.lines["stuck"]:
             yield False, "The swarm recovers", "not from the last fault"
         yield (self.served["api"] and not self.lines["wrong"], "No acknowledged change is lost",
                f"{len(self.lines['wrong'])} of {self.served['api']:,} lost")
         yield (all(self.served[kind] for kind in KINDS) and not causes[AVOIDABLE], "No request fails avoidably",
-               f"{self.served.total() - self.served['api']:,} served, {causes[AVOIDABLE]:,} failed avoidably, "
+               f"{self.served.total():,} served, {causes[AVOIDABLE]:,} failed avoidably, "
                f"{causes[UNNOTICED]:,} {UNNOTICED}")
         yield (trends and "grows" not in trends, "Memory and file descriptors are flat",
                f"{trends.count('grows')} of {len(trends)} long-lived processes grow" if trends else
@@ -131,7 +135,7 @@ def timeline(run):
             for kind, text in FAULTS.items()}
     rows["certificate renewed"] = [(at, at, COLOURS[2]) for at, _ in run.lines["renewed"]]
     for cause, colour in zip(CAUSES, ("#999", COLOURS[1], "#c22")):
-        rows[cause] = {(int(f[1]), int(f[1]), colour) for f in run.failures if f[0] == cause and f[2] != "api"}
+        rows[cause] = {(int(f[1]), int(f[1]), colour) for f in run.failures if f[0] == cause}
     return frame(run, 18 * len(rows), [(18 * n + 9, text) for n, text in enumerate(rows)], [
         f'<rect x={place(run, began)} y={18 * n + 3} height=12 fill="{colour}" '
         f'width={max(place(run, ended) - place(run, began), 1.5):.1f} />'
@@ -165,9 +169,11 @@ def page(run, summary):
     yield table(["lost change", "second"], [(" ".join(why), int(at)) for at, *why in run.lines["wrong"][:20]])
     yield ("<h2>Faults</h2><p>A bar ends when all nodes and tasks are back. The last three rows are failed "
            "requests." + timeline(run))
-    yield ("<h2>Requests</h2><p>Clients ask at every host, and repeat no HTTP request. A failure counts as "
-           "avoidable unless the fault took the client's own host or container, or tasks had vanished without "
-           f"warning at most {NOTICE_S} s before. The API may refuse a change, but must keep what it acknowledges.")
+    window = max([0] + [fault.lost - fault.losing + NOTICE_S for fault in run.faults])
+    yield ("<h2>Requests</h2><p>Clients ask at every host, wait up to 10 s, and repeat no HTTP request. Two kinds "
+           "of failures do not count as avoidable. First, the fault took the client's own host or container, until "
+           f"{RETURN_S} s after its return. Second, a host or an engine was ending tasks without a warning, until "
+           f"{NOTICE_S} s after that (here at most {window:.0f} s in all); other tasks were healthy then.")
     yield table(["", "served", *CAUSES], [(text, run.served[kind], *(counts[kind, cause] for cause in CAUSES))
                                           for kind, text in KINDS.items()])
     for title, column in ("Served in 10 s", 2), ("Longest, ms", 3):

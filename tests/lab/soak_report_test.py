@@ -8,7 +8,7 @@ from soak_report import KINDS, Run
 def verdicts(*lines, kb=0, fds=0):
     """A good run with a pulled cable, and these lines. kb, fds: growth in 10 s."""
     with tempfile.NamedTemporaryFile("w") as file:
-        print("0 start 1 x", "100 fault cut 2", "101 lost", "120 recovered", *lines,
+        print("0 start 1 x", "100 fault cut 2", "101 lost", "112 back", "130 recovered", *lines,
               *(f"10 served {kind} 5 1" for kind in KINDS),
               *(f"{n * 10} process 1 lb 7 {1000 + n * kb} {10 + n * fds}" for n in range(60)),
               sep="\n", file=file, flush=True)
@@ -23,7 +23,7 @@ class Verdicts(unittest.TestCase):
         self.assertEqual(verdicts("50 wrong k1 x"), [False, True, True])
 
     def test_avoidable_failures(self):
-        for line in "104 failed lb 3 1 x", "121 failed dns 2 1 x", "50 failed port 2 1 x":
+        for line in "104 failed lb 3 1 x", "121 failed dns 2 1 x", "50 failed api 2 1 x":
             self.assertEqual(verdicts(line), [True, False, True])
 
     def test_leaks(self):
