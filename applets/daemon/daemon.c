@@ -756,6 +756,7 @@ int daemon_run(struct daemon_config *config)
 	else
 		run_daemon(&d);
 	datadir_close(&d.dir);
+	program_done(&d);
 	if (d.restart)
 		exec_again(&d);
 	return d.status;

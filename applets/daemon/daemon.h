@@ -54,8 +54,9 @@ int daemon_run(struct daemon_config *config);
 
 /* Returns 1 if a program answers at this unix socket. */
 int daemon_is_served(const char *path);
-/* Pings the engine at this unix socket. 0, or ERR_UNAVAILABLE with msg, which may be NULL. */
-int daemon_check_engine(const char *path, struct arena *a, struct errmsg *msg);
+/* Sends GET to a unix socket. Returns the HTTP status with *answer in a, or an error with msg. */
+int daemon_get(const char *path, struct arena *a, const char *target, struct slice *answer,
+	       struct errmsg *msg);
 
 /* Hides this process's memory from other processes of the same user, and forbids core files. Call
  * it before reading any key. */

@@ -88,6 +88,8 @@ static int doctor_run(struct cli *cli)
 	const struct doctor_options *o = cli->options;
 	const char *engine = o->engine ? o->engine : DAEMON_ENGINE;
 	struct sysinfo host = { 0 };
+	struct errmsg ignored = { "" };
+	struct slice info;
 	uint64_t memory_mb;
 	struct buf found;
 	int status;
@@ -97,8 +99,10 @@ static int doctor_run(struct cli *cli)
 	if (!slice_has_prefix(slice_of(engine), "unix://"))
 		return cli_usage(cli, "--engine %s: must be unix:///PATH", engine);
 	buf_init(&found, DOCTOR_OUTPUT_MAX);
-	if (daemon_check_engine(engine + strlen("unix://"), cli->arena, NULL) < 0)
+	if (daemon_get(engine + strlen("unix://"), cli->arena, "/info", &info, &ignored) != 200)
 		buf_printf(&found, "socket %s\n", engine);
+	else if (strstr(arena_str(cli->arena, info), "\"LocalNodeState\":\"active"))
+		buf_add_str(&found, "swarm\n");
 	check_folder(cli->arena, o->data_dir ? o->data_dir : DAEMON_DATA_DIR, 1, &found);
 	check_folder(cli->arena, o->run_dir ? o->run_dir : DAEMON_RUN_DIR, 0, &found);
 	(void)sysinfo(&host);	/* it fails only for a wrong pointer */

@@ -39,7 +39,8 @@ static void on_exit_of_child(struct loop_child *c, int status)
 {
 	struct helper_process *p = c->context;
 
-	p->has_crashed |= WIFSIGNALED(status) && !p->is_stopped;
+	if (!p->is_stopped)
+		p->failure = status;
 	restart_helper(p, WIFSIGNALED(status) ? "signal" : "status",
 		       WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status));
 }

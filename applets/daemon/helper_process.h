@@ -31,7 +31,7 @@ struct helper_process {
 	uint64_t started_ms;
 	pid_t pid;		/* 0: none runs */
 	int is_stopped;		/* do not start it again */
-	int has_crashed;	/* read: a signal has ended it, at least once */
+	int failure;		/* read: waitpid's status of its last unwanted end, or 0 */
 };
 
 /* Starts nothing yet. 0, or an error of file_watch_start. */

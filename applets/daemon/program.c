@@ -24,6 +24,7 @@ enum {
 	/* The old version must be back within 15 s, or the managers replace the node's tasks. */
 	TRIAL_MS = 12000,
 	PASSED_STATUS = 75,
+	CRASHES_MAX = 3, CRASH_MS = 600000,	/* in a row, each so soon after its start */
 };
 
 static const char *stored_path(struct daemon *d, const char *suffix)
@@ -51,9 +52,31 @@ static int is_only_ours(const char *path)
 	return stat(path, &s) == 0 && s.st_uid == geteuid() && !(s.st_mode & (S_IWGRP | S_IWOTH));
 }
 
-void program_choose(const char *data_dir, const char *command, char **args, struct arena *a)
+/* Counts a start of the stored binary. After CRASHES_MAX starts without an orderly end, returns 1
+ * once: the installed version may fail, too. */
+static int keeps_crashing(const char *path)
 {
-	const char *stored = arena_printf(a, "%s/swarmbox", data_dir), **argv;
+	struct { uint64_t count, last_ms; } starts = { 0 };
+	int fd = open(path, O_RDWR | O_CREAT | O_NOFOLLOW, 0600);
+	uint64_t now_ms = clock_now_ms();
+
+	(void)!read(fd, &starts, sizeof(starts));	/* else this is the first */
+	starts.count = now_ms - starts.last_ms < CRASH_MS ? starts.count + 1 : 1;
+	starts.last_ms = now_ms;
+	(void)!pwrite(fd, &starts, sizeof(starts), 0);
+	close(fd);
+	return starts.count % (CRASHES_MAX + 1) == 0;
+}
+
+void program_done(struct daemon *d)
+{
+	(void)unlink(arena_printf(&d->arena, "%s/starts", d->config->run_dir));
+}
+
+void program_choose(const struct daemon_config *c, const char *command, char **args,
+		    struct arena *a)
+{
+	const char *stored = arena_printf(a, "%s/swarmbox", c->data_dir), **argv;
 	char self[FILE_PATH_MAX] = "";
 	size_t count = 0;
 
@@ -62,7 +85,7 @@ void program_choose(const char *data_dir, const char *command, char **args, stru
 	(void)!readlink("/proc/self/exe", self, sizeof(self) - 1);
 	(void)setenv(INSTALLED_PATH, self, 1);
 	(void)setenv(INSTALLED_VERSION, version_text, 1);
-	if (!has_installed_version(arena_printf(a, "%s.base", stored)))
+	if (access(stored, F_OK) < 0 || !has_installed_version(arena_printf(a, "%s.base", stored)))
 		return;
 	while (args[count])
 		count++;
@@ -70,10 +93,13 @@ void program_choose(const char *data_dir, const char *command, char **args, stru
 	argv[0] = "swarmbox";
 	argv[1] = command;
 	memcpy(argv + 2, args, count * sizeof(*argv));
-	errno = EPERM;
-	if (is_only_ours(data_dir) && is_only_ours(stored))
+	(void)mkdir(c->run_dir, 0755);
+	if (is_only_ours(c->data_dir) && is_only_ours(stored) &&
+	    (daemon_is_served(c->api_path) ||
+	     !keeps_crashing(arena_printf(a, "%s/starts", c->run_dir))))
 		execv(stored, (char **)(uintptr_t)argv);
-	log_printf(LOG_WARNING, "%s: %s: running the installed version", stored, strerror(errno));
+	log_printf(LOG_ERROR, "%s keeps crashing, or may not run: using the installed version",
+		   stored);
 }
 
 /* ---- while the node runs ---- */
@@ -86,6 +112,8 @@ static void stop_for_next(struct loop_timer *t)
 		d->program.next = PROGRAM_SAME;
 		return;
 	}
+	if (getenv(ON_TRIAL))
+		d->program.next = PROGRAM_PASSED;
 	d->restart = 1;
 	daemon_stop(d);
 }
@@ -107,7 +135,6 @@ void program_init(struct daemon *d)
 void program_ready(struct daemon *d)
 {
 	if (getenv(ON_TRIAL)) {
-		d->program.next = PROGRAM_PASSED;
 		loop_timer_set(&d->loop, &d->program.timer, clock_now_ms() + PROOF_MS);
 		return;
 	}
@@ -147,6 +174,8 @@ void program_reload(struct daemon *d)
 		log_printf(LOG_INFO, "restarting with the installed version %s", v->text);
 		d->program.next = PROGRAM_INSTALLED;
 		stop_for_next(&d->program.timer);
+	} else {
+		log_printf(LOG_INFO, "SIGHUP: found no other installed version");
 	}
 	buf_done(&binary);
 }
@@ -155,7 +184,7 @@ void program_reload(struct daemon *d)
 
 static void exec_binary(struct daemon *d, const char *path, char **argv)
 {
-	signal(SIGHUP, SIG_IGN);	/* until the next program reads it from its loop */
+	sigaddset(&d->loop.old_mask, SIGHUP);	/* it waits for the next program's loop */
 	loop_signals_restore(&d->loop);
 	lock_bequeath(d);
 	if (d->config->ready_fd >= 0 && fcntl(d->config->ready_fd, F_SETFD, 0) == 0)
@@ -233,7 +262,8 @@ static int keep_binary(struct daemon *d, const char *path, struct errmsg *msg)
 /* Returns the exit status of a trial whose node became ready. */
 static int judge_trial(const struct daemon *d)
 {
-	if (d->lb.has_crashed || d->dns.has_crashed || d->tunnel.has_crashed)
+	/* On some kernels no version can start the tunnel. */
+	if (d->lb.failure || d->dns.failure || WIFSIGNALED(d->tunnel.failure))
 		return 1;
 	return worker_knows_engine(d->worker) ? PASSED_STATUS : 1;
 }

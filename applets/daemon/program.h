@@ -10,7 +10,8 @@
  * For the trial the old process stops its node, and runs the new binary as a child with the same
  * listeners. The child ends when it has worked in the swarm for a moment. Only then does the file
  * get its name, so the old version starts after any crash before. Either way the process keeps
- * its id, which the service manager watches.
+ * its id, which the service manager watches. If the stored binary keeps crashing later, the
+ * installed version runs; the file `starts` in the runtime folder counts.
  *
  * Two versions share these files, the environment variables and the exit status: keep them. A
  * version must not convert the data folder during its trial.
@@ -21,6 +22,7 @@
 #include "io/loop.h"
 
 struct daemon;
+struct daemon_config;
 
 struct program {
 	struct worker_program told;
@@ -31,9 +33,13 @@ struct program {
 
 /* Replaces this process by the data folder's binary, if that applies. args: of the command, which
  * is "init", "join", "manager" or "worker"; ended by NULL. */
-void program_choose(const char *data_dir, const char *command, char **args, struct arena *a);
+void program_choose(const struct daemon_config *c, const char *command, char **args,
+		    struct arena *a);
+/* Prepares d->program, and logs the failure of the trial that came before this program. */
 void program_init(struct daemon *d);
-/* Notes that the node is ready. */
+/* Notes that this program ends in order, not by a crash. */
+void program_done(struct daemon *d);
+/* The node is ready: begins the proof of a trial, or else removes outdated binaries. */
 void program_ready(struct daemon *d);
 /* Carries out EFFECT_UPGRADE. */
 void program_upgrade(struct daemon *d, struct slice binary);

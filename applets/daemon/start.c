@@ -262,19 +262,19 @@ static int ask_socket(const char *path, struct arena *a, const struct http_reque
 	return err < 0 ? err : x.status;
 }
 
-static int get_from(const char *path, struct arena *a, const char *target, struct slice *answer,
-		    struct errmsg *msg)
+int daemon_get(const char *path, struct arena *a, const char *target, struct slice *answer,
+	       struct errmsg *msg)
 {
 	const struct http_request request = { .method = SLICE("GET"), .target = slice_of(target) };
 
 	return ask_socket(path, a, &request, PING_MS, answer, msg);
 }
 
-int daemon_check_engine(const char *path, struct arena *a, struct errmsg *msg)
+static int check_engine(const char *path, struct arena *a, struct errmsg *msg)
 {
 	struct errmsg why = { { 0 } };
 	struct slice answer;
-	int status = get_from(path, a, "/_ping", &answer, &why);
+	int status = daemon_get(path, a, "/_ping", &answer, &why);
 
 	if (status == 200)
 		return 0;
@@ -293,7 +293,7 @@ static struct list find_leftovers(const char *path, struct arena *a)
 	struct errmsg ignored;
 	struct slice body;
 
-	if (get_from(path, a, "/containers/json?all=1&filters=%7B%22label%22%3A%5B%22"
+	if (daemon_get(path, a, "/containers/json?all=1&filters=%7B%22label%22%3A%5B%22"
 		     LABEL_NODE_ID "%22%5D%7D", &body, &ignored) != 200 ||
 	    container_list_parse(a, body, &found, &ignored) < 0)
 		found.count = 0;
@@ -476,7 +476,7 @@ static int tell_new_node(const struct daemon_config *c, struct arena *a, struct 
 {
 	const struct json *info, *keys;
 	struct slice body, key;
-	int status = get_from(c->api_path, a, "/info?scope=swarm", &body, msg);
+	int status = daemon_get(c->api_path, a, "/info?scope=swarm", &body, msg);
 	int err = status < 0 ? status : json_parse(a, body, &info, msg);
 
 	if (err < 0)
@@ -488,7 +488,7 @@ static int tell_new_node(const struct daemon_config *c, struct arena *a, struct 
 		return 0;
 	}
 	say_welcome(c, json_string(json_get(info, "NodeID")));
-	if (get_from(c->api_path, a, "/swarm/unlockkey", &body, msg) != 200 ||
+	if (daemon_get(c->api_path, a, "/swarm/unlockkey", &body, msg) != 200 ||
 	    json_parse(a, body, &keys, msg) < 0)
 		return ERR_UNAVAILABLE;
 	key = json_string(json_get(keys, "UnlockKey"));
@@ -580,7 +580,7 @@ static int check_new_node(const struct daemon_config *c, const struct start_opti
 				  "worker' on a manager prints the whole command");
 	if (address_advertised(a, o->advertise_addr, "0.0.0.0", &advertised, msg) < 0)
 		return ERR_INVALID;
-	if (!is_served && daemon_check_engine(c->engine_path, a, msg) < 0)
+	if (!is_served && check_engine(c->engine_path, a, msg) < 0)
 		return ERR_UNAVAILABLE;
 	return manager ? wait_manager(manager, msg) : 0;
 }
@@ -669,7 +669,7 @@ static int request_forced(struct daemon_config *c, const struct start_options *o
 
 	write_first_request(c, o, NULL, a);
 	if (request_node(c, a, &msg) < 0 ||
-	    get_from(c->api_path, a, "/info?scope=swarm", &info, &msg) < 0)
+	    daemon_get(c->api_path, a, "/info?scope=swarm", &info, &msg) < 0)
 		return fail_start("init", &msg);
 	return 0;
 }
@@ -750,7 +750,7 @@ static int start_node(const struct command *command, const char *path, int argc,
 	if (status == 0 && take_options(&r, &c, &msg) < 0)
 		status = fail_start(argv[0], &msg);
 	if (status == 0) {
-		program_choose(c.data_dir, strchr(path, ' ') + 1, argv + 1, &a);
+		program_choose(&c, strchr(path, ' ') + 1, argv + 1, &a);
 		status = start_with(command, &r, argv[0], &c, &a);
 	}
 	mem_wipe(c.unlock_key, sizeof(c.unlock_key));

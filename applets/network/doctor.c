@@ -41,6 +41,7 @@ static const struct finding {
 	  "and issues no certificate" },
 	{ "socket", "no engine answers at *",
 	  "Install and start Docker or Podman, or name its socket with --engine" },
+	{ "swarm", "its engine is in Docker's swarm mode", "See 'swarmbox import-swarm --help'" },
 	{ "folder", "it cannot write to *",
 	  "Name other folders: --data-dir on a disk, --run-dir in a tmpfs. All else may be "
 	  "read-only" },

@@ -11,10 +11,11 @@
 enum {
 	PIECE_BYTES = 64 << 10,
 	AGAIN_MS = 250,
+	CHECKS_MAX = 40,	/* a node that has just restarted gets 10 s to be listed as ready */
 	PATIENCE_MS = 60000,	/* without progress: a trial, and the old version's start */
 };
 
-/* Workers come last, so that they never report to an older manager. The leader hands over once. */
+/* Workers come last, as a new worker may need a new manager. The leader hands over once. */
 enum upgrade_turn { FOLLOWERS, LEADER, WORKERS, TURNS };
 
 struct upgrade_options {
@@ -29,6 +30,7 @@ struct upgrade_target {
 
 struct upgrade {
 	struct cli *cli;
+	struct arena *arena;		/* for requests and targets */
 	const char *version;
 	struct slice *binaries;		/* for each argument; empty: no swarmbox */
 	struct upgrade_target *targets;	/* the nodes that have another version */
@@ -72,19 +74,22 @@ static int add_upgrade_target(struct upgrade *u, const struct json *object)
 {
 	struct upgrade_target t = { 0 };
 	const struct node_description *d = &t.node.description;
-	int err = model_decode(u->cli->arena, &node_table, MODEL_API, object, &t.node, &u->msg);
+	int err = model_decode(u->arena, &node_table, MODEL_API, object, &t.node, &u->msg);
 	struct slice processor = slice_of(d->platform.architecture);
 
-	if (err < 0 || slice_is(slice_of(d->swarmbox_version), u->version))
+	if (err < 0)
 		return err;
-	t.name = d->hostname ? d->hostname : json_text(u->cli->arena, object, "ID");
+	t.name = d->hostname ? d->hostname : json_text(u->arena, object, "ID");
 	for (int i = 0; i < u->cli->arg_count; i++) {
 		if (version_runs_on(u->binaries[i], processor))
 			t.binary = u->binaries[i];
 	}
-	if (t.node.status.state != NODE_READY)
-		return errmsg_set(&u->msg, ERR_UNAVAILABLE, "%s is %s: bring it back", t.name,
-				  node_state_names[t.node.status.state]);
+	if (t.node.status.state != NODE_READY || (t.node.manager_status &&
+	    !slice_is(slice_of(t.node.manager_status->reachability), "reachable")))
+		return errmsg_set(&u->msg, ERR_UNAVAILABLE, "%s is not ready: see 'swarmbox node "
+				  "ls'", t.name);
+	if (slice_is(slice_of(d->swarmbox_version), u->version))
+		return 0;
 	if (!d->swarmbox_version)
 		return errmsg_set(&u->msg, ERR_UNSUPPORTED, "%s has a version without 'upgrade': "
 				  "install the new one there and restart it", t.name);
@@ -101,12 +106,12 @@ static int add_upgrade_target(struct upgrade *u, const struct json *object)
 static int call_shown(struct upgrade *u, const struct cli_request *r, const struct json **root)
 {
 	struct cli_answer answer;
-	int err = cli_call(u->cli, r, u->cli->arena, &answer, &u->msg);
+	int err = cli_call(u->cli, r, u->arena, &answer, &u->msg);
 
-	return err < 0 ? err : cli_parse_shown(u->cli->arena, answer.body, root, &u->msg);
+	return err < 0 ? err : cli_parse_shown(u->arena, answer.body, root, &u->msg);
 }
 
-/* Checks all nodes before the first node changes. Returns the exit status. */
+/* Checks the chosen nodes, and lists those that have another version. */
 static int plan_upgrade(struct upgrade *u)
 {
 	const struct strings *names = &((const struct upgrade_options *)u->cli->options)->nodes;
@@ -115,29 +120,47 @@ static int plan_upgrade(struct upgrade *u)
 	uint32_t count;
 
 	if (!names->count && call_shown(u, &r, &all) < 0)
-		return cli_failed(u->cli, &u->msg);
+		return ERR_UNAVAILABLE;
 	count = all ? (uint32_t)json_count(all) : names->count;
-	u->targets = arena_array(u->cli->arena, count, sizeof(*u->targets));
+	u->targets = arena_array(u->arena, count, sizeof(*u->targets));
 	for (uint32_t i = 0; i < count; i++) {
 		if (all) {
 			node = i ? json_next(node) : json_first(all);
 		} else {
-			r.path = cli_path(u->cli->arena, "/nodes/%s", names->items[i]);
+			r.path = cli_path(u->arena, "/nodes/%s", names->items[i]);
 			if (call_shown(u, &r, &node) < 0)
-				return cli_failed(u->cli, &u->msg);
+				return ERR_UNAVAILABLE;
 		}
 		if (add_upgrade_target(u, node) < 0)
-			return cli_fail(u->cli, "%s, or choose other nodes with --node",
-					u->msg.text);
+			return ERR_UNAVAILABLE;
 	}
 	return 0;
+}
+
+/* Checks the nodes again: the new version may have failed on a node after its trial. */
+static int check_nodes_again(struct upgrade *u)
+{
+	for (int i = 0;; i++) {
+		struct upgrade now = *u;
+		struct arena a;
+		int err;
+
+		arena_init(&a);
+		now.arena = &a;
+		now.count = 0;
+		err = plan_upgrade(&now);
+		arena_done(&a);
+		u->msg = now.msg;
+		if (err == 0 || i == CHECKS_MAX || u->cli->wait(u->cli, AGAIN_MS))
+			return err;
+	}
 }
 
 /* Sends the piece at offset; after the last piece, the checksum. Errors as cli_call. */
 static int send_binary_piece(struct upgrade *u, const struct upgrade_target *t, size_t offset,
 			     const char *sum, struct session_output *answer)
 {
-	struct arena *a = u->cli->arena;
+	struct arena *a = u->arena;
 	struct slice piece = slice_skip(t->binary, offset);
 	struct cli_request r = { "POST", .path = cli_path(a, "/nodes/%s/upgrade",
 							  t->node.meta.id) };
@@ -194,13 +217,11 @@ static int upgrade_node(struct upgrade *u, const struct upgrade_target *t)
 
 static int upgrade_run(struct cli *cli)
 {
-	struct upgrade u = { .cli = cli };
+	struct upgrade u = { .cli = cli, .arena = cli->arena };
 	uint32_t done = 0;
 
-	if (read_binaries(&u) < 0)
+	if (read_binaries(&u) < 0 || plan_upgrade(&u) < 0)
 		return cli_failed(cli, &u.msg);
-	if (plan_upgrade(&u) != 0)
-		return CLI_FAILED;
 	for (enum upgrade_turn turn = FOLLOWERS; turn < TURNS; turn++) {
 		for (const struct upgrade_target *t = u.targets; t < u.targets + u.count; t++) {
 			const struct manager_status *m = t->node.manager_status;
@@ -214,10 +235,10 @@ static int upgrade_run(struct cli *cli)
 			err = upgrade_node(&u, t);
 			cli_printf(cli, CLI_OUT, "%s\n", err == 0 ? "done" : err == ERR_DENIED ?
 				   "failed, keeps its version" : "unknown");
-			if (err < 0)
-				return cli_fail(cli, "stopped after %u of %u nodes: %s: %s", done,
-						u.count, t->name, u.msg.text);
-			done++;
+			done += err == 0;
+			if (err < 0 || check_nodes_again(&u) < 0)
+				return cli_fail(cli, "stopped after %u of %u nodes: %s", done,
+						u.count, u.msg.text);
 		}
 	}
 	if (!done)

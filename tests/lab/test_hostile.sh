@@ -46,7 +46,7 @@ check "the memory was enough" is "false 0" d 1 inspect -f '{{.State.OOMKilled}} 
 
 for i in 1 2; do x $i sh -c 'cat /dev/zero >/var/lib/swarmbox/fill 2>/dev/null; sync -f /var/lib/swarmbox'; done
 check "the doctor names a full disk" has "only [0-9] MB left in /var/lib/swarmbox" sb 2 doctor
-check "an upgrade stops there" has "h2: .*No space left" sb 1 upgrade --node h2 "$(version_new three)"
+check "an upgrade stops there" has "0 of 1 nodes: .*No space left" sb 1 upgrade --node h2 "$(version_new three)"
 check "a worker restarts with it" eval 'node_term 2 && node_start 2'
 check "a manager that restarts" d 1 restart node
 check "says why it cannot" eventually 20 has "raft/.*No space left" d 1 logs node
@@ -61,6 +61,9 @@ slow_doctor() {
 }
 check "the doctor names a slow disk" has "its disk needs [0-9]+ ms" slow_doctor
 "$LAB" slow 2 0
+
+check "an engine enters swarm mode" d 2 swarm init --advertise-addr 127.0.0.1 --listen-addr 127.0.0.1:2400
+check "the doctor names that" has "Docker's swarm mode" sb 2 doctor
 
 # The kernel leaves 64 MB of this memory.
 bare_kernel() (

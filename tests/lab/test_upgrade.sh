@@ -78,6 +78,9 @@ broken() {
 check "a binary that crashes stops it" has "after 0 of 4 nodes.*crashed .signal 6" upgrade "$(broken 'abort()')"
 check "so does one that ends" has "after 0 of 4 nodes.*failed" upgrade "$(broken 'exit(0)')"
 check "and one that hangs" has "did not work within" upgrade "$(broken 'pause()')" --node h4
+# This version starts its helpers with a wrong option.
+perl -0777 -pe 's/--netmap\0/--nutmap\0/' "$(version_new bad)" >"$LAB_TMP/nutmap"
+check "and one whose lb and dns fail" has "after 0 of 1 nodes.*failed" upgrade "$LAB_TMP/nutmap" --node h4
 check "  all nodes keep their version" is "two two two two" versions
 check "  and no file of the trial" not x 4 test -e /var/lib/swarmbox/swarmbox.new
 
@@ -99,6 +102,9 @@ check "during a trial" eventually 20 x 4 test -e /var/lib/swarmbox/swarmbox.new
 check "  the user stops the command" x 1 sh -c 'kill $(pgrep -f "swarmbox [u]pgrade")'
 check "  and the node is killed" x 4 systemctl kill -s KILL swarmbox
 check "  it starts with the last good version" eventually 20 is two version_running 4
+x 4 sh -c 'systemctl stop swarmbox; truncate -s 500000 /var/lib/swarmbox/swarmbox; systemctl start swarmbox'
+check "if that keeps crashing, the installed version runs" eventually 30 is one version_running 4
+check "  and takes an upgrade" eventually 30 upgrade "$(version_new four)" --node h4
 check "the swarm works" works last
 check "no container was touched" is "$before" containers
 check "a node that leaves" sb 4 leave
