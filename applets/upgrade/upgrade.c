@@ -243,6 +243,9 @@ static int upgrade_run(struct cli *cli)
 	}
 	if (!done)
 		cli_printf(cli, CLI_OUT, "The nodes run %s already.\n", u.version);
+	else
+		cli_printf(cli, CLI_OUT, "The daemons run %s; the installed commands keep their "
+			   "version.\n", u.version);
 	return 0;
 }
 

@@ -79,8 +79,8 @@ check "a binary that crashes stops it" has "after 0 of 4 nodes.*crashed .signal 
 check "so does one that ends" has "after 0 of 4 nodes.*failed" upgrade "$(broken 'exit(0)')"
 check "and one that hangs" has "did not work within" upgrade "$(broken 'pause()')" --node h4
 # This version starts its helpers with a wrong option.
-perl -0777 -pe 's/--netmap\0/--nutmap\0/' "$(version_new bad)" >"$LAB_TMP/nutmap"
-check "and one whose lb and dns fail" has "after 0 of 1 nodes.*failed" upgrade "$LAB_TMP/nutmap" --node h4
+perl -0777 -pe 's/--netmap\0/++netmap\0/' "$(version_new bad)" >"$LAB_TMP/helpless"
+check "and one whose lb and dns fail" has "after 0 of 1 nodes.*failed" upgrade "$LAB_TMP/helpless" --node h4
 check "  all nodes keep their version" is "two two two two" versions
 check "  and no file of the trial" not x 4 test -e /var/lib/swarmbox/swarmbox.new
 
