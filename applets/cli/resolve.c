@@ -106,7 +106,8 @@ int resolve_images(struct cli *cli, struct task_spec *const *tasks, uint32_t n, 
 	map_done(&r.known);
 	if (*r.failed)
 		cli->warning = arena_printf(cli->arena, "no registry gave the digest of %s: each "
-			"node uses the version that it finds (%s)", r.failed, r.why.text);
+			"node uses the version that it finds, or that of the last 'swarmbox image "
+			"push' (%s)", r.failed, r.why.text);
 	return err;
 }
 

@@ -17,9 +17,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "base/bytes.h"
+#include "io/entropy.h"
 #include "io/file.h"
 
-enum { SYNC_BLOCKS = 64 };	/* a broken transfer loses at most so many */
+enum {
+	SYNC_BLOCKS = 64,	/* a broken transfer loses at most so many */
+	SCRUB_BLOCKS = 8,	/* stored blocks that each fetch checks, from a random place on */
+};
 
 static struct buf last_manifest, unsynced;
 static int folder_fd;
@@ -103,8 +107,7 @@ struct slice blocks_read(const char *hash)
 
 	if (memcmp(hash_of_bytes(bytes).data, hash, SHA256_LEN) == 0)
 		return bytes;
-	if (job_state.order.what->action == TRANSFER_SEND)
-		(void)unlink(block_name(hash) + 1);	/* the next capture stores it again */
+	(void)unlink(block_name(hash) + 1);	/* the next copy stores it again */
 	job_fail(ERR_CORRUPT, "block %.12s is damaged", block_name(hash) + 1);
 }
 
@@ -221,7 +224,9 @@ void blocks_fetch(void)
 {
 	struct slice old = blocks_open(), manifest;
 	struct buf all, wanted;
+	size_t scrub_at;
 
+	entropy_fill(&scrub_at, sizeof(scrub_at));
 	job_send(hash_of_bytes(old));
 	manifest = job_receive(MANIFEST_MAX);
 	manifest = manifest.len ? arena_copy(&job_state.arena, manifest) : old;
@@ -235,9 +240,12 @@ void blocks_fetch(void)
 	for (size_t at = 0; at < all.len; at += SHA256_LEN) {
 		struct slice hash = { all.data + at, SHA256_LEN };
 
-		if ((!at || compare_hashes(hash.data - SHA256_LEN, hash.data)) &&
-		    !blocks_have(hash))
+		if (at && compare_hashes(hash.data - SHA256_LEN, hash.data) == 0)
+			continue;
+		if (!blocks_have(hash))
 			buf_add_slice(&wanted, hash);
+		else if ((at + scrub_at) % all.len < SCRUB_BLOCKS * SHA256_LEN)
+			blocks_read(hash.data);
 	}
 	sweep_blocks(&all);		/* of a transfer that broke */
 	job_send(buf_slice(&wanted));

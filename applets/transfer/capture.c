@@ -21,6 +21,7 @@
 
 /* Two changes within this time may have the same ctime. */
 #define SETTLED_NS (2 * SECOND_NS)
+enum { INNER_PATH_MAX = 3500 };	/* unpack.c uses whole paths, and Linux allows 4096 bytes */
 
 struct capture {
 	struct slice old;	/* the previous manifest */
@@ -132,6 +133,7 @@ static DIR *capture_entry(struct capture *c, int fd, const char *name, uint64_t 
 static void capture_tree(struct capture *c, const char *name, const char *path)
 {
 	DIR *folders[MANIFEST_DEPTH_MAX + 1];
+	size_t lengths[MANIFEST_DEPTH_MAX + 1] = { 0 };
 	unsigned depth = 1;
 
 	folders[0] = capture_entry(c, job_check(open(path, O_PATH | O_DIRECTORY), path), name, 0);
@@ -146,6 +148,9 @@ static void capture_tree(struct capture *c, const char *name, const char *path)
 			closedir(folders[--depth]);
 		if (!e || strcmp(e->d_name, ".") == 0 || strcmp(e->d_name, "..") == 0)
 			continue;
+		lengths[depth] = lengths[depth - 1] + 1 + strlen(e->d_name);
+		if (lengths[depth] > INNER_PATH_MAX)
+			job_fail(ERR_LIMIT, "a path is too long");
 		fd = openat(dirfd(folders[depth - 1]), e->d_name, O_PATH | O_NOFOLLOW);
 		if (fd < 0 && errno == ENOENT)
 			continue;
@@ -191,8 +196,11 @@ struct slice capture_volumes(struct slice old_manifest)
 	struct capture *c = arena_new(&job_state.arena, sizeof(*c));
 	struct slice first;
 
-	for (uint32_t i = 0; i < names->count; i++)
+	for (uint32_t i = 0; i < names->count; i++) {
 		paths[i] = job_volume(names->items[i]);
+		if (paths[i])
+			unpack_mark(paths[i]);
+	}
 	buf_init(&c->attributes, MANIFEST_MAX);
 	buf_init(&c->data, MANIFEST_MAX);
 	first = capture_pass(c, old_manifest, paths, 0);

@@ -17,7 +17,7 @@
 enum {
 	DEAD_HOST_MS = 30000,
 	SILENT_MS = 3600000,	/* the other end reads a whole volume or image before it sends */
-	RESERVE_BYTES = 256 << 20,	/* stays free; on a small disk, a twentieth */
+	RESERVE_BYTES = 256 << 20,	/* stays free; of a small disk, and of the inodes, 5 % */
 };
 
 struct job job_state;
@@ -190,6 +190,8 @@ void job_fail(int err, const char *format, ...)
 	vsnprintf(text, sizeof(text), format, args);
 	va_end(args);
 	freezer_thaw(job_state.frozen_link);
+	if (job_state.unfinished)
+		job_remove_tree(job_state.unfinished);
 	errmsg_set(&why, 0, "%s", text);
 	if (x->address)
 		errmsg_prefix(&why, 0, "from %s", x->address);
@@ -210,8 +212,8 @@ void job_write(int fd, struct slice bytes)
 {
 	struct statvfs disk;
 
-	if (fstatvfs(fd, &disk) == 0 && disk.f_bavail < disk.f_blocks / 20 &&
-	    disk.f_bavail * disk.f_frsize < RESERVE_BYTES)
+	if (fstatvfs(fd, &disk) == 0 && (disk.f_favail < disk.f_files / 20 ||
+	    (disk.f_bavail < disk.f_blocks / 20 && disk.f_bavail * disk.f_frsize < RESERVE_BYTES)))
 		job_fail(ERR_FULL, "the %s disk is almost full",
 			 job_state.order.what->action == TRANSFER_SEND ? "sender's" : "receiver's");
 	while (bytes.len)

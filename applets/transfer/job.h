@@ -32,6 +32,7 @@ struct job {
 	struct tls *tls;		/* its state; else NULL */
 	struct arena arena;
 	struct buf message;		/* the last received message */
+	const char *unfinished;		/* a folder to remove after a failure, or NULL */
 	const char *note;		/* for the node's log after a success, or NULL */
 	int is_accepted, is_frozen;
 };
@@ -87,7 +88,9 @@ void blocks_fetch(void);
 struct slice capture_volumes(struct slice old_manifest);
 /* Returns 1 for the extended attributes that a copy keeps; the others belong to the host. */
 int capture_keeps(const char *attribute);
-/* Replaces the volumes by the last whole copy, once in each generation. */
+/* Notes beside the volume's folder that its content is of the order's generation. */
+void unpack_mark(const char *root);
+/* Replaces volumes by the last whole copy: after a move, or if the engine has lost them. */
 void unpack_volumes(void);
 
 /* Freezes the order's container. Meanwhile frozen_link points to the cgroup's control file, so that

@@ -5,6 +5,9 @@
  *	receiver	the number of the first layer that it needs, u64
  *	sender		for this and each further layer: its size, u64, then its bytes in pieces
  *
+ * If the engine refuses a part, the last two steps repeat with all layers. Otherwise the receiver
+ * closes the connection, which ends the sender.
+ *
  * The receiver writes the archive for its engine itself (Docker Image Specification 1.2), so the
  * sender chooses no name and adds no other image. The image's id is the SHA-256 of the
  * configuration, which has the digest of each layer; the engine checks those.

@@ -2,10 +2,11 @@
  * Writes the last whole copy into the volumes. Implements unpack_volumes of job.h.
  *
  * A forged manifest cannot write outside the volume: each entry is created exclusively, in a folder
- * that this job has created. The file "restored" names the generation that the volumes have.
+ * that this job has created. That folder replaces the volume's folder only when it is whole.
+ *
+ * A file beside the volume's folder names its generation. The engine removes both together.
  */
 #include "applets/transfer/job.h"
-#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <sys/stat.h>
@@ -73,20 +74,44 @@ static void set_metadata(const struct manifest_entry *e, const char *path)
 		  path);
 }
 
-/* Keeps the volume's content under another name. If that name is in use, the content is from an
- * interrupted attempt. */
-static void set_aside(const char *root)
+/* Returns the volume's generation; 0: it has none. */
+static uint64_t read_mark(const char *root)
+{
+	int fd = open(arena_printf(&job_state.arena, "%s.generation", root), O_RDONLY);
+	char bytes[8] = "";
+
+	(void)!read(fd, bytes, 8);
+	close(fd);
+	return bytes_get_u64(bytes);
+}
+
+void unpack_mark(const char *root)
+{
+	uint64_t generation = job_state.order.what->generation;
+	struct errmsg why;
+	char bytes[8];
+
+	bytes_put(bytes, 8, generation);
+	if (read_mark(root) != generation &&
+	    file_write(arena_printf(&job_state.arena, "%s.generation", root),
+		       (struct slice){ bytes, 8 }, 0600, FILE_DURABLE, &why) < 0)
+		job_fail(ERR_IO, "%s", why.text);
+}
+
+/* Keeps the volume's content under another name. If that name is in use, an attempt was interrupted
+ * before its mark. */
+static void replace_volume(const char *root, const char *fresh)
 {
 	const char *aside = arena_printf(&job_state.arena, "%s.before-%ju", root,
 					 job_state.order.what->generation);
 
-	if (rmdir(root) == 0 || errno == ENOENT)
-		return;
-	if (rename(root, aside) == 0)
+	if (rmdir(root) < 0 && rename(root, aside) == 0)
 		job_state.note = arena_printf(&job_state.arena, "the volume's earlier content is "
 					      "kept in %s", aside);
-	else if (errno == ENOTEMPTY || errno == EEXIST)
+	else if (access(aside, F_OK) == 0)
 		job_remove_tree(root);
+	job_check(rename(fresh, root), root);
+	unpack_mark(root);
 }
 
 /* from: at the volume's own entry. Metadata comes last, because new files change their folder. */
@@ -99,7 +124,7 @@ static void unpack_tree(struct manifest_reader from, const char *root)
 
 	map_init(&links);
 	buf_init(&path, MANIFEST_MAX);
-	set_aside(root);
+	job_remove_tree(root);
 	for (int is_created = 0; is_created <= 1; is_created++) {
 		struct manifest_reader r = from;
 
@@ -123,15 +148,12 @@ void unpack_volumes(void)
 {
 	const struct transfer *x = job_state.order.what;
 	struct slice manifest = blocks_open();
-	struct slice mark = slice_of(arena_printf(&job_state.arena, "%ju\n", x->generation));
 	struct manifest_reader r = blocks_reader(manifest);
 	struct manifest_entry e;
-	struct errmsg why;
 
-	if (file_read("restored", mark.len, &job_state.message, NULL) == 0 &&
-	    slice_equal(buf_slice(&job_state.message), mark))
+	if (!x->restores && bytes_get_u64(manifest.data) != x->generation)
 		return;
-	if (bytes_get_u64(manifest.data) != x->restores)
+	if (x->restores && bytes_get_u64(manifest.data) != x->restores)
 		job_fail(ERR_NOT_FOUND, "this node has lost its copy");
 	for (struct manifest_reader at = r; blocks_next(&r, &e); at = r) {
 		const char *name, *root;
@@ -144,8 +166,13 @@ void unpack_volumes(void)
 		root = job_volume(name);
 		if (!root)
 			job_fail(ERR_IO, "the volume does not exist");
-		unpack_tree(at, root);
+		if (x->restores ? read_mark(root) == x->generation : read_mark(root) != 0)
+			continue;
+		if (json_count(job_ask("/containers/json?filters={\"volume\":[\"%s\"]}", name, 0)))
+			job_fail(ERR_IN_USE, "another container uses %s", name);
+		job_state.unfinished = arena_printf(&job_state.arena, "%s.new", root);
+		unpack_tree(at, job_state.unfinished);
+		job_state.note = arena_printf(&job_state.arena, "volume %s is restored", name);
+		replace_volume(root, job_state.unfinished);
 	}
-	if (file_write("./restored", mark, 0600, FILE_DURABLE, &why) < 0)
-		job_fail(ERR_IO, "%s", why.text);
 }

@@ -113,13 +113,18 @@ void duties_done(struct worker *w)
 	arena_done(&w->duties_arena);
 }
 
+const char *duties_slot(struct worker *w, const struct task *t)
+{
+	return arena_printf(&w->fx->arena, "%s.%ju", t->service_id, t->slot);
+}
+
 int worker_keeps_copy(const struct worker *w, const char *slot)
 {
 	for (struct map_entry *e = map_first(&w->duties); e; e = map_next(e)) {
 		if (slice_is(slice_of(((struct duty *)e->value)->what->slot), slot))
 			return 1;
 	}
-	return !w->synced;
+	return !w->settled;
 }
 
 /* Returns 1 if a container of another task may still write to the slot's volumes. */
@@ -130,8 +135,7 @@ static int has_other_writer(struct worker *w, const struct transfer *x)
 
 		if (t->container[0] && (t->phase != PHASE_DEAD || t->running) &&
 		    strcmp(t->id, x->task_id) != 0 &&
-		    (!t->spec || strcmp(x->slot, arena_printf(&w->fx->arena, "%s.%ju",
-				t->spec->service_id, t->spec->slot)) == 0))
+		    (!t->spec || strcmp(x->slot, duties_slot(w, t->spec)) == 0))
 			return 1;
 	}
 	return 0;

@@ -97,8 +97,9 @@ static void ask_processes(struct worker *w)
 	buf_done(&lines);
 }
 
-/* Marks the tasks whose process still runs. Returns their number. */
-static uint32_t mark_living(struct worker *w, struct slice living)
+/* Marks the tasks whose process still runs. Returns their number. Sets *has_copy if such a task's
+ * volumes are copied. */
+static uint32_t mark_living(struct worker *w, struct slice living, int *has_copy)
 {
 	uint32_t count = 0;
 
@@ -111,6 +112,7 @@ static uint32_t mark_living(struct worker *w, struct slice living)
 		if (!t || !is_wanted(t))
 			continue;
 		t->lives = 1;
+		*has_copy |= worker_keeps_copy(w, duties_slot(w, t->spec));
 		count++;
 	}
 	return count;
@@ -120,11 +122,13 @@ void engine_sync_processes(struct worker *w, struct slice living)
 {
 	uint64_t silence_ms = w->now_ms - w->silent_ms;
 	uint32_t count;
+	int has_copy = 0;
 
 	if (w->engine != ENGINE_DOWN)
 		return;		/* the engine answers again, and is more reliable */
-	count = mark_living(w, living);
-	if (count == 0 || silence_ms >= ENGINE_GRACE_LIVE_MS) {
+	count = mark_living(w, living, &has_copy);
+	/* That task cannot be stopped now: a move would lose all its writes since the last copy. */
+	if (count == 0 || (silence_ms >= ENGINE_GRACE_LIVE_MS && !has_copy)) {
 		effects_log(w->fx, LOG_WARNING, "the engine has been silent for %llu s: other "
 			    "nodes should run this node's tasks",
 			    (unsigned long long)silence_ms / 1000);

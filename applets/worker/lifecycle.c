@@ -508,8 +508,8 @@ static void ready_go(struct worker *w, struct worker_task *t)
 		end_as_asked(w, t);
 		return;
 	}
-	if (t->spec && t->spec->copy && t->spec->copy->restores && !t->is_restored)
-		return;		/* duties.c fills the volumes that the engine has just created */
+	if (t->spec && t->spec->copy && !t->is_restored)
+		return;		/* duties.c first restores volumes that are outdated or lost */
 	task_observe(w, t, TASK_READY);
 	if (task_desired(t) >= TASK_RUNNING)
 		task_to(w, t, PHASE_START);

@@ -495,6 +495,8 @@ void duties_assign(struct worker *w, const struct list *transfers, int is_new_se
 void duties_fetch(struct worker *w, struct worker_task *t);
 void duties_asked(struct worker *w, const struct event_transfer_asked *ev);
 void duties_ended(struct worker *w, const struct event_transfer_done *ev);
+/* Returns the task's `slot` of struct transfer, valid in this step. */
+const char *duties_slot(struct worker *w, const struct task *t);
 /* Starts the jobs that are due. */
 void duties_pump(struct worker *w);
 void duties_done(struct worker *w);

@@ -217,6 +217,7 @@ static const struct field cluster_fields[] = {
 	ROW(cluster, worker_token, "WorkerToken", FIELD_STRING, OMIT | FIELD_INTERNAL),
 	ROW(cluster, manager_token, "ManagerToken", FIELD_STRING, OMIT | FIELD_INTERNAL),
 	ROW(cluster, unlock_key, "UnlockKey", FIELD_STRING, OMIT | FIELD_INTERNAL),
+	ROW(cluster, homes, "Homes", FIELD_LABELS, OMIT | FIELD_INTERNAL),
 	ROW_TABLE(cluster, logins, "Logins", FIELD_LIST, OMIT | FIELD_INTERNAL, &web_login_table),
 	{ 0 },
 };

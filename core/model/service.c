@@ -1,5 +1,6 @@
 /* The tables of service.h, with the JSON keys and the omissions of Docker's API (definitions
  * ServiceSpec, TaskSpec, Service; docker-swarm facts 2.2). */
+#include "model/task.h"
 #include "model_private.h"
 #include "model/service.h"
 
@@ -413,6 +414,7 @@ static const struct field service_fields[] = {
 	ROW_TABLE(service, job_status, "JobStatus", FIELD_POINTER, OMIT, &job_status_table),
 	ROW(service, rebalancing_since, "RebalancingSince", FIELD_TIME, OMIT),
 	ROW(service, homes, "Homes", FIELD_STRINGS, OMIT | FIELD_INTERNAL),
+	ROW_TABLE(service, copies, "Copies", FIELD_LIST, OMIT | FIELD_INTERNAL, &volume_copy_table),
 	ROW(service, replaces_spec, "ReplacesSpec", FIELD_BOOL, OMIT | FIELD_INTERNAL),
 	{ 0 },
 };

@@ -75,10 +75,11 @@ static const struct field copy_fields[] = {
 	ROW(volume_copy, copied_at, "CopiedAt", FIELD_TIME, OMIT),
 	ROW(volume_copy, err, "Err", FIELD_STRING, OMIT),
 	ROW(volume_copy, is_final, "Final", FIELD_BOOL, OMIT),
+	ROW(volume_copy, lost_at, "LostAt", FIELD_TIME, OMIT),
 	ROW(volume_copy, restores, "Restores", FIELD_U64, OMIT),
 	{ 0 },
 };
-static const struct table copy_table = {
+const struct table volume_copy_table = {
 	"VolumeCopy", sizeof(struct volume_copy), TABLE_NO_EXTRA, copy_fields,
 };
 
@@ -105,7 +106,7 @@ static const struct field task_fields[] = {
 		  &generic_resource_table),
 	ROW(task, home, "Home", FIELD_STRING, OMIT | FIELD_INTERNAL),
 	ROW(task, move_to, "MoveTo", FIELD_STRING, OMIT | FIELD_INTERNAL),
-	ROW_TABLE(task, copy, "VolumeCopy", FIELD_POINTER, OMIT, &copy_table),
+	ROW_TABLE(task, copy, "VolumeCopy", FIELD_POINTER, OMIT, &volume_copy_table),
 	{ 0 },
 };
 const struct table task_table = { "Task", sizeof(struct task), TABLE_NO_EXTRA, task_fields };

@@ -135,6 +135,8 @@ struct cluster {
 	const char *worker_token, *manager_token;
 	const char *unlock_key;		/* internal: SWMKEY-1-...; NULL: autolock is off */
 	struct list logins;		/* internal: struct web_login (model/web.h) */
+	struct labels homes;		/* internal: "NAME.SLOT" of removed services with copies ->
+					 * id of the node with the newest data */
 };
 
 /* What a client sends to create a swarm (POST /swarm/init) or to join one (POST /swarm/join). */

@@ -308,6 +308,7 @@ struct service {
 	/* internal: for slots 1, 2, ... that scaling has removed, the id of the node with their
 	 * volume, or "" */
 	struct strings homes;
+	struct list copies;	/* internal: their struct volume_copy; generation 0: none */
 	/* internal, only in a transaction: the stored spec becomes the previous spec, so the log
 	 * entry does not contain it again */
 	int replaces_spec;

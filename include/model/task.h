@@ -56,8 +56,10 @@ struct volume_copy {
 	int64_t copied_at;	/* Unix ns: the peer has all that was written before; 0: no copy */
 	const char *err;	/* why the last attempt failed, or NULL */
 	int is_final;		/* no task has run since that copy */
-	uint64_t restores;	/* the task starts from the copy of this generation; 0: it has its
-				 * volumes */
+	int64_t lost_at;	/* Unix ns since when the slot's node is down; 0: it is not */
+	/* Not 0: the slot has moved, and no task has started since. The task needs the copy of this
+	 * generation, from copied_at; `peer` is the node that the slot has left. */
+	uint64_t restores;
 };
 
 struct task {
@@ -85,7 +87,7 @@ struct task {
 	struct volume_copy *copy;	/* NULL: its volumes are not copied */
 };
 
-extern const struct table task_table, task_status_table;
+extern const struct table task_table, task_status_table, volume_copy_table;
 extern const char *const task_state_names[];
 
 /* Returns 1 for a task that only keeps a user's container in a network of the swarm. Its node runs

@@ -91,11 +91,24 @@ check "from one moment" eventually 10 has '^[01]$' inside $B db 'cat /lead'
 check "with all files" is "$BEFORE" describe $B
 check "the node returns" eval '"$LAB" boot $A && start $A'
 check "as the peer" fresh "$A"
+check "the engine loses the volume" x $B sh -c 'docker rm -f $(docker ps -aq) && docker volume rm data.1 ||
+	{ sleep 1; docker rm -f $(docker ps -aq); docker volume rm data.1; }'
+check "the next task has the last copy" eventually 60 is "$BEFORE" describe $B
+check "a path that no restore could create" eventually 20 inside $B db 'cd /data; mkdir p
+	for i in $(seq 17); do mkdir u; mv p u/$(printf %0250d 0); mv u p; done'
+check "fails the copy" eventually 30 has "path is too long" copy
+x $B rm -r "$(volume $B)/p"
+check "until it is gone" fresh "$A"
 check "copies become rare" sb 1 service update -d --copy-every 1h db
 sleep 2
 check "a last write" inside $B db 'echo last >/data/last'
-check "a drain" sb 1 node update --availability drain --wait h$B
-check "loses nothing" eventually 10 is last inside "$A" db 'cat /data/last'
+x "$A" sh -c 'printf XX | dd conv=notrunc status=none of=$(find /var/lib/swarmbox/copies -size 2c)'
+d "$A" run -d --name other --network none -v data.1:/data lab/box sleep 1000 >/dev/null
+check "a drain" sb 1 node update --availability drain h$B
+check "takes no other container's volume" eventually 60 has "another container uses" \
+	sb 1 service ps --no-trunc db
+d "$A" rm -f other >/dev/null
+check "replaces a damaged block, and loses nothing" eventually 90 is last inside "$A" db 'cat /data/last'
 check "the node has kept its older data" x "$A" sh -c "ls $(volume "$A").before-*/t/big"
 check "a node that leaves" sb $B leave
 check "removes its copies" eventually 10 x $B test ! -e /var/lib/swarmbox/copies

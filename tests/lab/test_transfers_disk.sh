@@ -17,6 +17,12 @@ SUM=$(inside 'head -c 5000000 /dev/urandom >f; md5sum f')
 check "its peer joins" join 3 --token "$(token 1 worker)" "$(address 1)"
 x 3 fallocate -l 35M /var/lib/swarmbox/ballast
 check "and gets a copy" eventually 30 has "on h3" task '{{.VolumeCopy}}'
+check "the peer has few inodes" x 3 sh -c 'cd /var/lib/swarmbox; mkdir few; cd few
+	seq $(($(stat -fc %d .) - 100)) | xargs touch'
+check "a new file" inside 'echo new >n'
+check "does not get them" eventually 30 has "almost full" task '{{.Error}}'
+x 3 rm -r /var/lib/swarmbox/few
+check "until there are more" eventually 30 is "" task '{{.Error}}'
 check "the volume grows" inside 'head -c 30000000 /dev/urandom >g; : >f'
 check "beyond the peer's disk" eventually 30 has "receiver's disk is almost full" task '{{.Error}}'
 "$LAB" crash 3

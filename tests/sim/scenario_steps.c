@@ -439,6 +439,14 @@ static void host_builds_image(struct scenario *s, char *const *args)
 		host->engine.images[IMAGE_LOCAL] = 1;
 }
 
+static void host_cannot_restore(struct scenario *s, char *const *args)
+{
+	struct host *host = scenario_host(s, args[0]);
+
+	if (host)
+		host->restores_fail = strcmp(args[1], "cannot") == 0;
+}
+
 /* A compromised node knows each task and its generation. */
 static void host_asks_for_volumes(struct scenario *s, char *const *args)
 {
@@ -507,6 +515,7 @@ static const struct {
 	{ "the engine of * stops", engine_stops },
 	{ "the engine of * starts", engine_starts },
 	{ "each host gets * requests a second for *", hosts_get_requests },
+	{ "* * restore volumes", host_cannot_restore },
 	{ "* builds app6", host_builds_image },
 	{ "* asks * for all volumes", host_asks_for_volumes },
 	{ "* claims to have all copies", host_claims_copies },

@@ -8,7 +8,7 @@
 /* What a node has of a slot. */
 struct slot_store {
 	uint64_t starts;		/* the volume's content */
-	uint64_t restored;		/* generation, as in the file of that name */
+	uint64_t restored;		/* the volume's generation after a move */
 	uint64_t moved_in;		/* the last generation that must begin here from a copy */
 	struct stored_copy {
 		uint64_t generation, starts, at_us;
@@ -150,7 +150,11 @@ static void restore_ends(struct sim *sim, struct happening *h)
 	struct sim_job *job = job_of_host(h->host, h->id);
 	struct slot_store *s = store_of_slot(sim, job->host->node_id, job->what->slot);
 
-	if (!job->is_cancelled && s->restored != job->what->generation) {
+	if (job->what->restores && job->host->restores_fail) {
+		end_sim_job(job->host, job->id, ERR_FULL);
+		return;
+	}
+	if (!job->is_cancelled && job->what->restores && s->restored != job->what->generation) {
 		if (s->copy.generation != job->what->restores)
 			sim_fail(sim, "%s must restore a copy that it lacks", job->host->name);
 		scenario_event(sim, "%s is restored on %s: the copy is %ju s old, from run %ju",

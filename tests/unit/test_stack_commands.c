@@ -160,7 +160,7 @@ TEST(images_get_the_digests_that_the_registry_has)
 	CHECK_INT(count_requests("\"Platforms\":[{\"Architecture\":\"amd64\",\"OS\":\"linux\"},"
 				 "{\"OS\":\"linux\"}]"), 2);
 	CHECK_STR(fake.cli.warning, "no registry gave the digest of j:latest, k:latest: each node "
-		  "uses the version that it finds (no)");
+		  "uses the version that it finds, or that of the last 'swarmbox image push' (no)");
 	cli_fake_done(&fake);
 	run_stack(answers, text, "deploy -d --resolve-image changed -c a s");
 	CHECK_INT(count_requests("GET /distribution/"), 3);

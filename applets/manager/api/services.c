@@ -355,6 +355,7 @@ enum api_outcome service_remove(struct call *c)
 
 	if (!s)
 		return API_REPLIED;
+	copies_bequeath(c->turn->state, s, c->turn->arena, c->turn->txn);
 	txn_remove(c->turn->txn, OBJECT_SERVICE, s->meta.id, s->meta.version);
 	return reply_later(c, 200, NULL);
 }

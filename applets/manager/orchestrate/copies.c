@@ -11,6 +11,8 @@
 #include "base/mem.h"
 #include "model/session.h"
 
+enum { HOMES_MAX = 500 };	/* in cluster.homes: 50 KB */
+
 /* A peer's last report, until a pass has written it. */
 struct copy_news {
 	char peer[ID_LEN + 1];
@@ -32,6 +34,7 @@ int64_t copies_setting(const struct service *s, const char *label)
 int copies_check(struct arena *a, const struct service_spec *spec, struct errmsg *msg)
 {
 	static const char *const labels[] = { COPY_LABEL, COPY_WAIT_LABEL, COPY_AGE_LABEL };
+	const struct container_spec *c = spec->task_template.container_spec;
 	struct strings volumes;
 
 	if (!labels_get(&spec->labels, COPY_LABEL))
@@ -48,11 +51,16 @@ int copies_check(struct arena *a, const struct service_spec *spec, struct errmsg
 	if (spec->mode.global || spec->mode.replicated_job || spec->mode.global_job ||
 	    !volumes.count)
 		return errmsg_set(msg, ERR_INVALID, "copies need a replicated service with a "
-				  "volume for each slot: add volume-slot to a --mount");
-	for (uint32_t i = 0; i < volumes.count; i++) {
-		if (strstr(volumes.items[i], ".Node."))
+				  "volume for each slot (volume-slot; in a stack, slot: true). "
+				  "That is a new volume, NAME.1: first copy existing data into it");
+	for (uint32_t i = 0; i < c->mounts.count; i++) {
+		const struct mount *m = LIST_AT(&c->mounts, struct mount, i);
+
+		if (m->source && strings_have(&volumes, m->source) &&
+		    (strstr(m->source, ".Node.") ||
+		     strstr(arena_str(a, m->volume_options), "\"device\"")))
 			return errmsg_set(msg, ERR_INVALID, "a copied volume needs the same name "
-					  "on each node");
+					  "on each node, and no device");
 	}
 	return 0;
 }
@@ -82,17 +90,55 @@ void copies_report(struct orchestrator *c, const struct state *s, const char *no
 	orchestrator_due(c, t->service_id);
 }
 
+int copies_move_has_failed(const struct task *t)
+{
+	return t->copy && t->copy->restores && t->status.state == TASK_REJECTED && !t->running_at;
+}
+
 struct volume_copy *copies_inherit(const struct service_pass *sc, const struct slot *slot)
 {
-	struct volume_copy *c;
+	const struct task *t = slot->count ? slot->tasks[0] : NULL;
+	struct volume_copy c = { 0 };
 
-	if (!copies_setting(sc->service, COPY_LABEL) || !home_of_slot(sc, slot))
+	if (t && t->copy)
+		c = *t->copy;
+	else if (!t && slot->number - 1 < sc->service->copies.count)
+		c = *LIST_AT(&sc->service->copies, struct volume_copy, slot->number - 1);
+	if (t && copies_move_has_failed(t)) {
+		c.generation = c.restores;
+		c.peer = t->node_id;
+		c.restores = 0;
+	} else if (t && c.restores && (t->running_at || task_ended_by_itself(t))) {
+		c = (struct volume_copy){ .generation = c.generation, .peer = c.peer };
+	}
+	if ((!c.restores && !copies_setting(sc->service, COPY_LABEL)) || !home_of_slot(sc, slot))
 		return NULL;
-	c = arena_new(sc->turn->arena, sizeof(*c));
-	c->generation = sc->turn->state->applied;
-	if (slot->count && slot->tasks[0]->copy)
-		*c = *slot->tasks[0]->copy;
-	return c;
+	if (!c.generation)
+		c.generation = sc->turn->state->applied;
+	return model_copy(sc->turn->arena, &volume_copy_table, &c);
+}
+
+void copies_bequeath(const struct state *s, const struct service *service, struct arena *a,
+		     struct txn *txn)
+{
+	struct cluster c = *state_cluster(s);
+	struct state_tasks it;
+	int count = 0;
+
+	for (const struct task *t = state_service_tasks(s, service->meta.id, &it);
+	     t && count < HOMES_MAX; t = state_tasks_next(&it)) {
+		if (!t->copy || !task_is_active(t))
+			continue;
+		if (c.homes.count >= HOMES_MAX)
+			c.homes = (struct labels){ c.homes.items + 1, c.homes.count - 1 };
+		c.homes = labels_with(a, &c.homes, arena_printf(a, "%s.%ju", t->service_name,
+								t->slot),
+				      t->running_at ? t->node_id :
+				      t->copy->restores ? t->copy->peer : t->home);
+		count++;
+	}
+	if (count)
+		txn_put(txn, OBJECT_CLUSTER, &c);
 }
 
 /* A peer reads the data, and may have to run the task. */
@@ -114,13 +160,18 @@ static int has_peer_left(struct service_pass *sc, const struct node *n)
 	return sc->turn->wall_ns >= until;
 }
 
-/* Changes the peer only while the home can send a new copy. */
+/* Also notes when the home was lost: its object changes with each drain or label, too. Changes the
+ * peer only while the home can send a new copy. */
 static void choose_peer(struct service_pass *sc, struct placing *all, const char *home_id,
 			struct volume_copy *copy)
 {
 	struct candidate *home = placing_find(all, home_id), *old = placing_find(all, copy->peer);
 	struct candidate *best = NULL;
 
+	if (!home || home->node->status.state != NODE_DOWN)
+		copy->lost_at = 0;
+	else if (!copy->lost_at)
+		copy->lost_at = home->node->meta.updated_at;
 	if (!home || home->node->status.state != NODE_READY || copy->restores ||
 	    (may_be_peer(old) && !has_peer_left(sc, old->node)))
 		return;
@@ -174,7 +225,6 @@ void copies_run(struct service_pass *sc, struct map *news)
 			placing_group(&all, &group);
 		}
 		if (t.copy) {
-			t.copy->restores = t.running_at ? 0 : t.copy->restores;
 			take_copy_news(sc->turn->arena, map_get(news, slice_of(t.meta.id)), &t);
 			choose_peer(sc, &all, home_of_slot(sc, slot), t.copy);
 		}
@@ -194,10 +244,12 @@ static const char *forbid_failover(const struct pass *turn, const struct task *t
 				   const struct node *home, int64_t *wake_ns)
 {
 	const struct service *s = state_service(turn->state, t->service_id);
-	int64_t lost_at = home->meta.updated_at, age_max = copies_setting(s, COPY_AGE_LABEL);
+	int64_t lost_at = t->copy->lost_at ? t->copy->lost_at : home->meta.updated_at;
+	int64_t age_max = copies_setting(s, COPY_AGE_LABEL);
 	int64_t until = time_after(lost_at, copies_setting(s, COPY_WAIT_LABEL));
+	char wait[TIME_TEXT_MAX];
 
-	if (!t->copy->copied_at || !state_node(turn->state, t->copy->peer))
+	if (!t->copy->copied_at || t->copy->restores || !state_node(turn->state, t->copy->peer))
 		return "no copy exists";
 	if (age_max && lost_at - t->copy->copied_at > age_max)
 		return "the copy is older than " COPY_AGE_LABEL;
@@ -205,7 +257,8 @@ static const char *forbid_failover(const struct pass *turn, const struct task *t
 		return NULL;
 	if (!*wake_ns || until < *wake_ns)
 		*wake_ns = until;
-	return "may still return";
+	duration_format(until - lost_at, wait);
+	return arena_printf(turn->arena, "has %s to return", wait);
 }
 
 static const char *name_of_candidate(const struct candidate *c)
@@ -241,16 +294,25 @@ struct candidate *copies_place(const struct placing *all, const struct task *t, 
 void copies_assign(struct pass *turn, struct task *t)
 {
 	const struct volume_copy *old = t->copy;
+	char time[TIME_TEXT_MAX];
 
 	t->copy = arena_new(turn->arena, sizeof(*old));
 	if (slice_is(slice_of(t->home), t->node_id)) {
 		*t->copy = *old;
 		t->copy->is_final = 0;
+		t->copy->lost_at = 0;
 		return;
 	}
 	t->copy->generation = turn->state->applied;
 	t->copy->peer = t->home;
-	if (old->copied_at && slice_is(slice_of(old->peer), t->node_id))
-		t->copy->restores = old->generation;
 	t->home = t->node_id;
+	if (!old->copied_at || old->restores || !slice_is(slice_of(old->peer), t->node_id))
+		return;
+	t->copy->restores = old->generation;
+	t->copy->copied_at = old->copied_at;
+	t->copy->lost_at = old->lost_at;
+	time_format(old->copied_at, time);
+	effects_log(turn->fx, LOG_WARNING, "%s.%ju starts from its copy of %.19sZ: %s",
+		    t->service_name, t->slot, time,
+		    old->is_final ? "nothing is lost" : "later writes stay on the old node");
 }

@@ -48,11 +48,16 @@ const char *home_of_slot(const struct service_pass *sc, const struct slot *slot)
 
 		if (t->running_at || t->status.state == TASK_COMPLETE)
 			return t->node_id;
+		if (copies_move_has_failed(t))
+			return t->copy->peer;
 		if (t->home)
 			return t->home;
 	}
-	return slot->number <= homes->count && *homes->items[slot->number - 1] ?
-	       homes->items[slot->number - 1] : NULL;
+	if (slot->number <= homes->count && *homes->items[slot->number - 1])
+		return homes->items[slot->number - 1];
+	return !copies_setting(sc->service, COPY_LABEL) ? NULL :
+	       labels_get(&state_cluster(sc->turn->state)->homes, arena_printf(sc->turn->arena,
+			  "%s.%ju", sc->service->spec.name, slot->number));
 }
 
 void home_remember(struct service_pass *sc)
@@ -61,23 +66,29 @@ void home_remember(struct service_pass *sc)
 	uint64_t last = sc->slots[sc->slot_count - 1].number;
 	struct service changed = *sc->service;
 	struct strings *homes = &changed.homes;
+	struct volume_copy *copies;
 
 	if (sc->data != DATA_OF_SLOT || last > REPLICAS_MAX)
 		return;
 	homes->count = last > old->count ? (uint32_t)last : old->count;
 	homes->items = arena_array(sc->turn->arena, homes->count, sizeof(char *));
-	for (uint32_t i = 0; i < homes->count; i++)
+	copies = arena_array(sc->turn->arena, homes->count, sizeof(*copies));
+	for (uint32_t i = 0; i < homes->count; i++) {
 		homes->items[i] = i < old->count ? old->items[i] : "";
+		if (i < changed.copies.count)
+			copies[i] = *LIST_AT(&changed.copies, struct volume_copy, i);
+	}
 	for (uint32_t i = 0; i < sc->slot_count; i++) {
 		const char *home = home_of_slot(sc, &sc->slots[i]);
-		const struct task *t = sc->slots[i].tasks[0];
+		const struct volume_copy *copy = copies_inherit(sc, &sc->slots[i]);
 
-		if (t->copy && t->copy->restores && !t->running_at)
-			home = t->copy->peer;	/* the move has not ended */
 		if (home)
 			homes->items[sc->slots[i].number - 1] = home;
+		copies[sc->slots[i].number - 1] = copy ? *copy : (struct volume_copy){ 0 };
+		if (copy || changed.copies.count)
+			changed.copies = (struct list){ copies, homes->count };
 	}
-	if (!strings_equal(homes, old))
+	if (!model_equal(&service_table, &changed, sc->service))
 		txn_put(sc->turn->txn, OBJECT_SERVICE, &changed);
 }
 

@@ -65,6 +65,10 @@ struct session_copied;
 /* Notes a node's report of a copy; ignores it unless the node is that task's peer. */
 void copies_report(struct orchestrator *c, const struct state *s, const char *node_id,
 		   const struct session_copied *in, int64_t wall_ns);
+/* For the API, when it removes a service: stores the homes of its copied slots. A new service of
+ * that name must not start from the outdated volume of an earlier home. a: scratch memory. */
+void copies_bequeath(const struct state *s, const struct service *service, struct arena *a,
+		     struct txn *txn);
 /* Returns the ns of COPY_LABEL or one of its kin; 0: not set. s may be NULL. */
 int64_t copies_setting(const struct service *s, const char *label);
 /* For the API: returns 0, or ERR_INVALID with msg. a: scratch memory. */

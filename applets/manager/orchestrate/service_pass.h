@@ -113,7 +113,7 @@ void reap_slot(struct service_pass *sc, struct slot *slot);
 enum local_data home_data(struct arena *a, const struct task_spec *spec);
 /* Returns the id of the node with the slot's data, or NULL. */
 const char *home_of_slot(const struct service_pass *sc, const struct slot *slot);
-/* Before slots are removed: stores their homes in the service. Needs room for one change. */
+/* Before slots are removed: stores their homes and copies. Needs room for one change. */
 void home_remember(struct service_pass *sc);
 /* Returns the names of the slot's own volumes, as templates; the list is in a. */
 struct strings home_volumes(struct arena *a, const struct task_spec *spec);
@@ -123,6 +123,8 @@ int home_is_being_freed(const struct state *s, const struct task *t);
 /* ---- copies.c ---- */
 
 struct placing;
+/* Returns 1 if the task could not start on the slot's new node: the move is then undone. */
+int copies_move_has_failed(const struct task *t);
 /* Returns the copy for the slot's next task, in the pass's arena; NULL: it has none. */
 struct volume_copy *copies_inherit(const struct service_pass *sc, const struct slot *slot);
 /* Chooses the slots' peers, and stores their reports (orchestrator.copied). */

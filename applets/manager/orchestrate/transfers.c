@@ -56,8 +56,8 @@ static void add_transfer(struct transfer_plan *p, const char *node_id, const str
 		l = arena_new(&p->arena, sizeof(*l));
 		map_set(&p->nodes, slice_of(node_id), l);
 	}
-	if (l->count == SESSION_TRANSFERS_MAX)
-		return;
+	if (l->count >= SESSION_TRANSFERS_MAX && x->action != TRANSFER_RESTORE)
+		return;		/* the health rule "copy" names such slots */
 	l->items = arena_grow(&p->arena, l->items, l->count, sizeof(*x));
 	*LIST_AT(l, struct transfer, l->count++) =
 		*(struct transfer *)model_copy(&p->arena, &transfer_table, x);
@@ -126,7 +126,7 @@ static void plan_volumes(struct transfer_plan *p, const struct state *s, const s
 	    state_node(s, t->copy->peer) && add_both_ends(p, x, state_node(s, home), t->copy->peer))
 		return;
 	add_transfer(p, t->copy->peer, &x);
-	x.action = x.restores && t->node_id ? TRANSFER_RESTORE : TRANSFER_NONE;
+	x.action = t->node_id && !t->running_at ? TRANSFER_RESTORE : TRANSFER_NONE;
 	add_transfer(p, home, &x);
 }
 
