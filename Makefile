@@ -91,9 +91,10 @@ NO_GROWTH := $(if $(LTO),$(call if_known,-Werror $(addprefix -fno-,thread-jumps 
 $(BUILD)/obj/release/%.o: speed := $(NO_GROWTH)
 # The linker must see the entry point, which is written in assembler.
 $(BUILD)/obj/release/applets/box/start.o: speed := -fno-lto
-# Files that every write uses are compiled for speed.
+# Files that every write uses are compiled for speed. Four files of these folders run rarely.
 fast := core/base/% core/http/% core/raft/% core/crypt/chacha
 $(foreach f,release host,$(patsubst %,$(BUILD)/obj/$f/%.o,$(fast))): speed := -O2
+$(patsubst %,$(BUILD)/obj/release/core/%.o,base/cron raft/election raft/install raft/outdated): speed :=
 # Tests know their lines, which is a fifth faster to compile. DEBUG=-g adds variables, for a debugger.
 DEBUG ?= -g1
 # And the parsers, as far as that costs little room.
