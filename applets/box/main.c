@@ -191,5 +191,7 @@ int main(int argc, char **argv)
 		return run_applet(applet, argc, argv);
 	if (is_link && slice_is(name, "swarmbox"))
 		return run_plugin(argc, argv);
+	/* A release names its binaries swarmbox-linux-ARCH. */
+	is_link &= !slice_has_prefix(name, "linux-");
 	return is_link ? refuse_unknown(argv[0]) : run_box(argc, argv);
 }

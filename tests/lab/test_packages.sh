@@ -59,6 +59,11 @@ life install.sh 'curl -sf http://127.0.0.1:8000/$v/install.sh | sh' \
 	"systemctl disable --now swarmbox && rm /usr/local/bin/swarmbox /usr/local/lib/systemd/system/swarmbox.service" \
 	"systemctl is-enabled swarmbox"
 
+check "a daemon without the service" run /tmp/1/$name init
+check "is reported" has "the daemon still runs $old" run dpkg -i /tmp/2/$name.deb
+run 'swarmbox leave --force; dpkg -r swarmbox' >/dev/null
+sb_kill 1 TERM
+
 # From here on, the host pretends to have another init system.
 run 'for p in /opt/*.deb; do dpkg-deb --fsys-tarfile $p | tar -x --keep-directory-symlink -C /; done
 	rm -r /run/systemd/system /etc/init.d/*; mkdir -p /run/openrc /etc/runlevels/default; touch /etc/insserv.conf

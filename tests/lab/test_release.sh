@@ -23,6 +23,7 @@ umask 077
 TZ=EAST-13 check "once more" pack again
 check "has the same bytes" diff -r good again
 check "the sums are right" env -C good sha256sum -c SHA256SUMS
+check "the binary runs under its published name" good/$binary --version
 check "dpkg reads the package" is 1.2.3.4 dpkg-deb -f good/$binary.deb Version
 check "the SBOM has the libraries" has "bearssl cjson libtomcrypt libyaml.* musl" libraries
 check "install.sh has less than 60 lines" test "$(wc -l <good/install.sh)" -lt 60
@@ -35,6 +36,6 @@ check "a signature for another purpose" fails "publisher's signature" \
 	forged "rm *.sig; ssh-keygen -q -Y sign -n git -f ../key SHA256SUMS"
 check "no signature" not forged "rm *.sig"
 check "and has installed nothing" is "" ls local
-check "it installs the true release" install_from good
+check "it installs the true release" has "no daemon runs" install_from good
 check "with its binary" cmp "$SWARMBOX" local/bin/swarmbox
 lab_end

@@ -22,22 +22,34 @@ service_at_boot() {
 	fi
 }
 
-service_enable() {
-	service_at_boot enable add && service_do start ||
-		echo "swarmbox: its service did not start; 'swarmbox init' and 'join' start a daemon" >&2
-	# A 'swarmbox init' that finds no socket would start a second daemon.
-	for _ in 1 2 3 4 5; do
-		[ -S /run/swarmbox/docker.sock ] || [ ! -d /run/swarmbox ] || sleep 1
+# Waits until the daemon runs the installed version, or says what runs. Without the wait, a
+# 'swarmbox init' that finds no socket would start a second daemon.
+service_confirm() {
+	box=${bin:-/usr/bin}/swarmbox
+	[ "$box" = /usr/local/bin/swarmbox ] || [ ! -e /usr/local/bin/swarmbox ] ||
+		echo "swarmbox: /usr/local/bin/swarmbox hides this package: remove it and its service file"
+	problem="no daemon runs: start the service swarmbox"
+	for _ in 1 2 3 4 5 6 7 8; do
+		[ -d /run/swarmbox ] || break
+		if about=$(SWARMBOX_HOST='' "$box" info 2>/dev/null); then
+			running=$(echo "$about" | sed -n 's/^Version: //p')
+			[ -n "$running" ] && [ "swarmbox $running" != "$("$box" --version)" ] || return 0
+			problem="the daemon still runs $running: stop it and start the service, or run 'swarmbox upgrade $box'"
+		fi
+		sleep 1
 	done
+	echo "swarmbox: $problem"
+}
+
+service_enable() {
+	service_at_boot enable add && service_do start || true
+	service_confirm
 }
 
 # The daemon changes to the new file, and keeps its ports open. A stopped service stays stopped.
 service_upgrade() {
-	if service_do status >/dev/null 2>&1; then
-		service_do reload
-	else
-		echo "swarmbox: its service does not run; a daemon that you started keeps the old version"
-	fi
+	service_do status >/dev/null 2>&1 && service_do reload || true
+	service_confirm
 }
 
 service_disable() {
