@@ -63,6 +63,25 @@ TEST(the_differences_of_a_view_add_up_to_a_new_view)
 	scenario_free(s);
 }
 
+TEST(a_brief_view_has_one_whole_task_for_each_service)
+{
+	struct slice rest;
+	int whole = 0, brief = 0;
+
+	begin_watched_swarm();
+	scenario_do(s, "host1$ swarmbox service create -q --name db --replicas 2 app1");
+	rest = slice_of(ask_host("host2", "GET", "/swarm/view?tasks=1&brief=1", ""));
+	while (rest.len) {
+		const struct json *line;
+
+		CHECK_INT(json_parse(&s->arena, slice_cut(&rest, '\n'), &line, NULL), 0);
+		whole += slice_is(json_string(json_get(line, "type")), "task");
+		brief += json_type(line) == JSON_ARRAY && json_count(line) == 7;
+	}
+	CHECK(whole == 2 && brief == 3);
+	scenario_free(s);
+}
+
 TEST(a_view_ends_with_its_leadership)
 {
 	begin_watched_swarm();

@@ -32,6 +32,9 @@ enum api_outcome monitor_targets(struct call *c);
  * nodes and health every few seconds. The stream ends when the leader changes. With ?stale, a
  * manager without a leader answers. No line contains an environment, or a secret's or config's
  * data. Times are Unix milliseconds.
+ *
+ * With ?brief, a task that is otherwise like the last object is [id, slot, node, created, changed,
+ * started, since], with its times counted from that object's: a quarter of the bytes.
  */
 enum api_outcome view_open(struct call *c);
 /* Marks an object as changed in all views. */

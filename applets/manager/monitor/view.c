@@ -24,9 +24,9 @@ static const uint8_t summary_kinds[] = { OBJECT_NODE, OBJECT_SERVICE, OBJECT_NET
 
 struct viewer {
 	struct address request;
-	int follows, has_tasks, is_stale;
+	int follows, has_tasks, is_brief, is_stale;
 	size_t part;			/* in summary_kinds; beyond it: the summary is complete */
-	char after[ID_LEN + 2];		/* the smallest id of that part that is still due */
+	char after[2 * ID_LEN + 2];	/* the smallest key of that part that is still due */
 	struct map changed;		/* the kind as one byte, then the id */
 	int is_sent, is_lost;
 	uint64_t next_ms;		/* send no differences before then */
@@ -185,6 +185,27 @@ static void write_view_line(struct call *c, struct body *b, enum object_kind kin
 	buf_add_char(&b->text, '\n');
 }
 
+static int is_like_task(const struct task *a, const struct task *b)
+{
+	return strcmp(a->service_id, b->service_id) == 0 && a->spec_version == b->spec_version &&
+	       a->status.state == b->status.state && task_is_active(a) == task_is_active(b) &&
+	       slice_equal(slice_of(a->status.err), slice_of(b->status.err));
+}
+
+static int64_t ms_between(int64_t from_ns, int64_t to_ns)
+{
+	return to_ns / MS_NS - from_ns / MS_NS;
+}
+
+static void write_brief_line(struct body *b, const struct task *t, const struct task *like)
+{
+	json_printf(&b->w, "[%s,%ju,%s,%jd,%jd,%jd,%jd]\n", t->meta.id, t->slot, t->node_id,
+		    ms_between(like->meta.created_at, t->meta.created_at),
+		    ms_between(like->meta.updated_at, t->meta.updated_at),
+		    ms_between(like->running_at, t->running_at),
+		    ms_between(like->status.timestamp, t->status.timestamp));
+}
+
 /* ---- pieces ---- */
 
 static int has_summary(const struct viewer *v)
@@ -196,10 +217,19 @@ static void write_summary(struct call *c, struct viewer *v, struct body *b, size
 {
 	for (; !has_summary(v); v->part++, v->after[0] = '\0') {
 		enum object_kind kind = summary_kinds[v->part];
-		struct map_entry *e = map_from(&c->turn->state->objects[kind], slice_of(v->after));
+		const struct state *s = c->turn->state;
+		int is_brief = v->is_brief && kind == OBJECT_TASK;
+		struct map_entry *e = map_from(is_brief ? state_tasks_by(s, OBJECT_SERVICE) :
+					       &s->objects[kind], slice_of(v->after));
 
-		for (; e && b->text.len < bytes; e = map_next(e))
-			write_view_line(c, b, kind, e->key.data, state_entry(e), 1);
+		for (const void *whole = NULL; e && b->text.len < bytes; e = map_next(e)) {
+			if (is_brief && whole && is_like_task(state_entry(e), whole)) {
+				write_brief_line(b, state_entry(e), whole);
+				continue;
+			}
+			whole = state_entry(e);
+			write_view_line(c, b, kind, ((const struct meta *)whole)->id, whole, 1);
+		}
 		if (e) {
 			snprintf(v->after, sizeof(v->after), "%s", e->key.data);
 			return;
@@ -321,6 +351,7 @@ enum api_outcome view_open(struct call *c)
 	v->request = c->from;
 	v->follows = http_query_bool(c->query, "follow");
 	v->has_tasks = http_query_bool(c->query, "tasks");
+	v->is_brief = http_query_bool(c->query, "brief");
 	v->is_stale = !c->turn->dispatch;
 	v->next_ms = 1;
 	v->pulse_ms = next_multiple(c->turn->now_ms, SESSION_LOAD_MS);

@@ -86,10 +86,21 @@ function store(into, object) {
 	object.gone ? into[object.type].delete(object.id) : into[object.type].set(object.id, object);
 }
 
+const taskLike = (task, brief) => ({
+	...task,
+	id: brief[0],
+	slot: brief[1],
+	node: brief[2],
+	created: task.created + brief[3],
+	changed: task.changed + brief[4],
+	started: task.started + brief[5],
+	since: task.since + brief[6]
+});
+
 async function readView(query) {
 	const next = emptySwarm(),
 		isFirst = !health;
-	let watchdog;
+	let watchdog, whole;
 	// The manager sends something every five seconds.
 	const expect = () => {
 		clearTimeout(watchdog);
@@ -99,11 +110,13 @@ async function readView(query) {
 	expect();
 	try {
 		await readObjects(
-			await request(`swarm/view?follow=1&tasks=1${query}`, {signal: stream.signal}),
+			await request(`swarm/view?follow=1&tasks=1&brief=1${query}`, {signal: stream.signal}),
 			objects => {
 				expect();
 				for (const object of objects)
-					object.type === "ready" ? (next.isWhole = true) : store(next, object);
+					if (!object.type) next.task.set(object[0], taskLike(whole, object));
+					else if (object.type === "ready") next.isWhole = true;
+					else store(next, (whole = object));
 				if (next.isWhole || (isFirst && health && swarm !== next)) {
 					swarm = next;
 					trouble = "";

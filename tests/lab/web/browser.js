@@ -203,6 +203,8 @@ const parts = {
 		}
 		console.log(`10,000 tasks open in ${times.sort((a, b) => a - b).join(", ")} ms (goal: 300; not asserted)`);
 		await look("large");
+		await go("s1");
+		await see("Show more of 100");
 	},
 
 	async crowd() {
