@@ -563,3 +563,21 @@ TEST(a_login_for_the_registry_goes_to_the_tasks_alone)
 	CHECK(!strstr(fake.body, "eA=="));
 	api_fake_done(&fake);
 }
+
+TEST(a_service_keeps_a_misspelt_label_and_constraint_of_an_earlier_version)
+{
+	static const char spec[] = "{\"Name\":\"old\",\"Labels\":{\"swarmbox.x\":\"\"},"
+		"\"Mode\":{\"Replicated\":{\"Replicas\":1}},\"TaskTemplate\":{\"ContainerSpec\":"
+		"{\"Image\":\"a\"},\"Placement\":{\"Constraints\":[\"node.x==y\"]}}}";
+	struct api_fake api;
+	struct arena a;
+
+	arena_init(&a);
+	api_fake_init(&api);
+	CHECK_INT(api_fake_call(&api, "POST", "/services/create", spec), 400);
+	api_fake_put(&api, OBJECT_SERVICE, arena_printf(&a, "{\"ID\":\"s1\",\"Spec\":%s}", spec));
+	CHECK_INT(api_fake_call(&api, "POST", arena_printf(&a, "/services/old/update?version=%ju",
+							   api.state.applied), spec), 200);
+	api_fake_done(&api);
+	arena_done(&a);
+}

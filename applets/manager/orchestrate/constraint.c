@@ -147,13 +147,13 @@ int constraint_check(const char *text, struct errmsg *msg)
 	if (parse_constraint(text, &c, msg) < 0)
 		return ERR_INVALID;
 	if (slice_is_nocase(c.key, "node.ip")) {
-		if (parse_ip_value(c.value, &(uint32_t){ 0 }, &(uint64_t){ 0 }) < 0)
+		if (!c.negated && parse_ip_value(c.value, &(uint32_t){ 0 }, &(uint64_t){ 0 }) < 0)
 			why = "not an IPv4 address or subnet";
 	} else if (!node_value(&any, c.key)) {
 		why = "unknown key (use node.id, .hostname, .ip, .role, .platform.os, "
 		      ".platform.arch, .labels.NAME or engine.labels.NAME)";
 	} else if (slice_is_nocase(c.key, "node.role") && !slice_is_nocase(c.value, "manager") &&
-		   !slice_is_nocase(c.value, "worker")) {
+		   !slice_is_nocase(c.value, "worker") && !c.negated) {
 		why = "the role is neither manager nor worker";
 	}
 	return why ? errmsg_set(msg, ERR_INVALID, "%s", why) : 0;

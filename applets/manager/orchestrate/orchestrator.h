@@ -119,7 +119,7 @@ enum {
 	SPREAD_LEVELS_MAX = 8,	/* placement preferences: room, rack and host are three */
 };
 /* Returns 0, or ERR_INVALID with msg for an invalid constraint. Unlike Docker, also for a key, a
- * role or an address that no node can have. */
+ * role or an address with which no node can match. */
 int constraint_check(const char *text, struct errmsg *msg);
 
 /* Returns 0 if the service's tasks can be moved and its REBALANCE_LABEL, if any, is valid; else
