@@ -148,13 +148,14 @@ static int is_too_long(const struct table *table, const void *news, size_t max)
 
 static void note_status(struct reports *t, const char *node_id, const struct session_status *in)
 {
+	enum { STATUS_BYTES = 224 };	/* without an error; thousands may wait */
 	struct status_news *n;
 
 	n = map_get(&t->statuses, slice_of(in->task_id));
 	if (n ? in->status.state < n->status->state : t->statuses.count >= TURN_STATUSES_MAX)
 		return;		/* the observed state never goes back */
 	n = mem_new(sizeof(*n));
-	arena_init(&n->arena);
+	arena_init_sized(&n->arena, STATUS_BYTES);
 	n->node_id = arena_str(&n->arena, slice_of(node_id));
 	n->status = model_copy(&n->arena, &task_status_table, &in->status);
 	status_free(map_set(&t->statuses, slice_of(in->task_id), n));
@@ -731,7 +732,7 @@ void reports_write(struct reports *t, const struct api_context *view,
 /* Keeps the entry itself, which records what the node's session has said. */
 static void drop_news(struct node_news *n)
 {
-	arena_reset(&n->arena);
+	arena_done(&n->arena);
 	n->description = NULL;
 	n->state = NODE_UNKNOWN;
 	n->message = NULL;

@@ -27,13 +27,13 @@ static int is_spare_size(size_t n)
 	return n >= SPARE_MIN && n <= SPARE_MAX;
 }
 
-/* Returns a spare block of n bytes or more, NULL without a spare of that size. */
-static void *take_spare(size_t n)
+/* Returns a spare block of n to `most` bytes, NULL without a spare of that size. */
+static void *take_spare(size_t n, size_t most)
 {
 	for (int i = 0; is_spare_size(n) && i < SPARES; i++) {
 		void *p = spares[i];
 
-		if (p && malloc_usable_size(p) >= n) {
+		if (p && malloc_usable_size(p) >= n && malloc_usable_size(p) <= most) {
 			spares[i] = NULL;
 			return p;
 		}
@@ -59,7 +59,7 @@ static void *keep_spare(void *p)
 
 void *mem_new(size_t n)
 {
-	void *p = take_spare(n);
+	void *p = take_spare(n, 2 * n);	/* such a block may live long */
 
 	/* Below its own mappings, musl's calloc reads new pages first: two faults for each. */
 	if (!p && n < SPARE_MIN)
@@ -77,7 +77,7 @@ void *mem_new(size_t n)
 void *mem_resize(void *p, size_t n)
 {
 	size_t old = is_spare_size(n) ? malloc_usable_size(p) : 0;
-	void *q = old < n ? take_spare(n) : NULL;
+	void *q = old < n ? take_spare(n, SPARE_MAX) : NULL;
 
 	if (old >= n && is_spare_size(old))
 		return p;	/* a buffer grows within a spare block */

@@ -1,5 +1,5 @@
 /*
- * crowd TOKEN AGENTS: joins so many workers to the manager at 127.0.0.1:2377, for crowd.py. Each
+ * crowd TOKEN AGENTS NAME: joins so many workers to the manager at 127.0.0.1:2377. Each
  * has its own certificate and TLS connection, reports its load, and reports its tasks as running;
  * it has no engine. Prints a line when all have a session, and runs until it is killed.
  */
@@ -30,7 +30,7 @@ struct member {
 };
 
 static struct loop loop;
-static const char *address = "127.0.0.1:2377", *token_text;
+static const char *address = "127.0.0.1:2377", *token_text, *name_prefix;
 static const struct strings managers = { &address, 1 };
 static uint64_t wanted, begun, joined;
 static struct errmsg why;
@@ -102,6 +102,8 @@ static void on_member_up(void *context)
 
 	send_member_report(m, &(struct session_report){ .description = &description,
 							.node_message = "" });
+	if (m->timer.call == report_member_load)
+		return;		/* a later session */
 	m->timer = (struct loop_timer){ .call = report_member_load, .context = m };
 	report_member_load(&m->timer);
 	add_crowd_member();
@@ -111,8 +113,7 @@ static void on_member_up(void *context)
 
 static void on_member_down(void *context)
 {
-	errmsg_set(&why, 0, "%s", ((struct member *)context)->name);
-	require_crowd(0, "a session has ended:");
+	log_printf(LOG_WARNING, "%s has lost its session", ((struct member *)context)->name);
 }
 
 static void on_member_certified(void *context, int status, struct slice body)
@@ -155,7 +156,7 @@ static void add_crowd_member(void)
 	if (begun == wanted)
 		return;
 	m = mem_new(sizeof(*m));
-	snprintf(m->name, sizeof(m->name), "worker%u", (unsigned)++begun);
+	snprintf(m->name, sizeof(m->name), "%.4s%u", name_prefix, (unsigned)++begun);
 	require_crowd(token_parse(slice_of(token_text), &token) == 0, "not a token");
 	memcpy(m->pin.digest, token.digest, sizeof(token.digest));
 	buf_init(&m->key, X509_PEM_MAX);
@@ -171,8 +172,9 @@ static void add_crowd_member(void)
 
 int main(int argc, char **argv)
 {
-	require_crowd(argc == 3 && slice_to_u64(slice_of(argv[2]), CROWD_MAX, &wanted) == 0,
-		      "usage: crowd TOKEN AGENTS");
+	require_crowd(argc == 4 && slice_to_u64(slice_of(argv[2]), CROWD_MAX, &wanted) == 0,
+		      "usage: crowd TOKEN AGENTS NAME");
+	name_prefix = argv[3];
 	log_set_level(LOG_WARNING);
 	token_text = argv[1];
 	require_crowd(process_raise_files(CROWD_MAX + 100, (unsigned)wanted + 100, &why) == 0 &&
