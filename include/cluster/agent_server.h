@@ -34,7 +34,8 @@
 #include "io/loop.h"
 
 enum {
-	AGENTS_MAX = 16384,		/* a lower limit for descriptors may apply first */
+	AGENTS_MAX = 16384,		/* 700 MB if all stop within a record; a lower limit for
+					 * descriptors may apply first */
 	AGENTS_SHAKE_MS = 4,		/* CPU time that a manager needs for each new connection */
 	AGENTS_MESSAGE_US = 100,	/* so all agents together can send 10,000 messages a
 					 * second */

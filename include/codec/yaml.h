@@ -59,7 +59,8 @@ int yaml_is_null(const struct yaml *node);
  * ERR_INVALID. */
 int yaml_to_bool(const struct yaml *node, int *value);
 
-/* Only for libyaml, during yaml_parse: tools/deps renames its malloc, realloc, strdup and free. */
+/* Only for libyaml, during yaml_parse: tools/deps renames its malloc, realloc, strdup and free.
+ * It never passes NULL. */
 void *yaml_heap_new(size_t n);
 void *yaml_heap_resize(void *old, size_t n);
 char *yaml_heap_copy(const char *text);

@@ -19,6 +19,21 @@ static void write_wrapped(struct buf *out, const struct table *table, const void
 		json_close_array(&w);
 }
 
+static void check_brief(struct arena *a, const struct table *table, const void *object)
+{
+	void *decoded = arena_new(a, table->size);
+	struct json_writer w;
+	struct buf out;
+
+	buf_init(&out, JSON_TEXT_MAX);
+	json_begin(&w, &out);
+	model_encode(&w, table, MODEL_BRIEF, object);
+	fuzz_require(out.failed ||
+		     (model_parse(a, table, MODEL_STORE, buf_slice(&out), decoded, NULL) == 0 &&
+		      model_equal(table, object, decoded)));
+	buf_done(&out);
+}
+
 static void check_table(const struct table *table, enum model_form form, struct slice text)
 {
 	const struct json *node = NULL;
@@ -41,6 +56,7 @@ static void check_table(const struct table *table, enum model_form form, struct 
 		fuzz_require(!node ||
 			     model_decode(&a, table, MODEL_STORE, node, second, &msg) == 0);
 		fuzz_require(!node || model_equal(table, first, second));
+		check_brief(&a, table, first);
 		fuzz_require(model_equal(table, first, model_copy(&a, table, first)));
 	}
 	buf_done(&out);

@@ -232,6 +232,10 @@ TEST(our_memchr_and_strlen_see_only_their_own_bytes)
 			CHECK_INT(fast_strlen(at), len);
 			CHECK(!fast_memchr(at, 0, len) && fast_memchr(at, 0, len + 1) == at + len);
 			CHECK(fast_memchr(at, 0xe4, len) == (len ? at : NULL));
+			if (start)
+				continue;
+			at = unit_guard(at, len + 1);
+			CHECK(fast_strlen(at) == len && !fast_memchr(at, 'x', len + 1));
 		}
 	}
 }

@@ -308,3 +308,29 @@ TEST(finding_and_reading)
 	CHECK(!yaml_get(NULL, "x"));
 	arena_done(&a);
 }
+
+/* tools/libyaml.patch: runs of every length, also across the ends of libyaml's buffers. */
+TEST(a_run_of_ascii_keeps_its_text_and_the_next_position)
+{
+	enum { RUNS = 300 };
+	char run[RUNS];
+	struct yaml *root;
+	struct arena a;
+	struct buf text;
+	unsigned n = 0;
+
+	memset(run, 'x', sizeof(run));
+	arena_init(&a);
+	buf_init(&text, 1 << 20);
+	for (int i = 0; i < RUNS; i++)
+		buf_printf(&text, "- [%.*s\xc3\xa4#a:b,z]\n", i, run);
+	CHECK_INT(yaml_parse(&a, "F", buf_slice(&text), &root, NULL), 0);
+	for (const struct yaml *list = root->first; list; list = list->next, n++) {
+		CHECK_STR(list->first->text.data,
+			  arena_printf(&a, "%.*s\xc3\xa4#a:b", (int)n, run));
+		CHECK(list->first->next->line == n + 1 && list->first->next->column == n + 10);
+	}
+	CHECK_INT(n, RUNS);
+	buf_done(&text);
+	arena_done(&a);
+}

@@ -722,24 +722,33 @@ TEST(a_node_with_an_external_root_is_trusted)
 	buf_done(&node);
 }
 
-/* Returns 1 if the end was idle. */
+/* Returns 1 if the end was idle. It then uses the other of two buffers, and moves twice. */
 static int park_and_resume(struct end *e)
 {
+	static char buffers[2][TLS_BUFFER_FULL];
+	static unsigned turn;
 	struct tls_parked parked;
+	struct end *between;
 
 	if (!tls_is_idle(&e->tls))
 		return 0;
 	tls_park(&e->tls, &parked);
-	tls_resume(&e->tls, &parked, e->buffer);
+	between = mem_new(sizeof(*between));
+	tls_resume(&between->tls, &parked, between->buffer);
+	tls_park(&between->tls, &parked);
+	mem_free(between);
+	tls_resume(&e->tls, &parked, buffers[turn++ % 2]);
 	return 1;
 }
 
 TEST(a_connection_is_parked_only_between_records_and_loses_nothing)
 {
 	struct pair *p = pair_new();
+	struct tls_config c = tls_config_of(&p->own, &p->anchor, NOW_S, 1);
 	int parks = 0;
 
 	start_pair(p);
+	tls_init_client(&p->client.tls, &c, p->client.buffer, TLS_BUFFER_SMALL);
 	CHECK(!tls_is_idle(&p->server.tls));
 	talk_pair(p, SIZE_MAX);
 	for (int i = 0; i < 4; i++) {
@@ -749,6 +758,8 @@ TEST(a_connection_is_parked_only_between_records_and_loses_nothing)
 		CHECK_INT(tls_write(&from->tls, SLICE("text")), 4);
 		CHECK(!tls_is_idle(&from->tls));
 		tls_flush(&from->tls);
+		CHECK((uintptr_t)tls_out(&from->tls).data - (uintptr_t)p->server.buffer >
+		      TLS_BUFFER_FULL);
 		while (carry_records(from, to, 1))
 			parks += park_and_resume(&p->server);
 	}

@@ -497,7 +497,9 @@ TEST(many_new_tasks_get_each_slot_and_address_once_and_spread_evenly)
 		     NULL);
 	CHECK_INT(w->state.objects[OBJECT_TASK].count, 1000);
 	CHECK_INT(((struct node_load *)map_get(&w->state.loads, SLICE("n1")))->tasks, 500);
+	w->refuse = 2;
 	world_scale(w, "web", 1200);
+	world_new_leader(w);
 	CHECK_INT(((struct node_load *)map_get(&w->state.loads, SLICE("n1")))->tasks, 550);
 	world_node(w, "n3");
 	CHECK_INT(((struct node_load *)map_get(&w->state.loads, SLICE("n3")))->tasks, 100);

@@ -4,6 +4,9 @@
  *	{"Time":<wall ns>,"Changes":[{"Kind":"task","Put":{...}},
  *				     {"Kind":"task","Remove":"<id>","Version":7}]}
  *
+ * txn_apply expects exactly this text around the changes. A new member belongs into a change:
+ * elsewhere, managers of this version would refuse an entry that their leader applies.
+ *
  * An object's own Version.Index is the version that the change is based on. txn_apply checks all
  * changes before it makes the first one, so an entry takes effect completely or not at all.
  */
