@@ -100,7 +100,7 @@ static int on_agent_frame(struct channel *c, struct slice body)
 		return 0;
 	if (kind != 'M' && (body.len > 1 || (kind != 'B' && !(kind == 'R' && e->restarting))))
 		return errmsg_set(&c->why, ERR_CORRUPT, "it sent an invalid message");
-	channel_limit(c, (uint64_t)AGENTS_PERIODS * a->period_ms);
+	channel_expect(c, (uint64_t)AGENTS_PERIODS * a->period_ms);
 	loop_charge(a->loop, LANE_SESSIONS, AGENTS_MESSAGE_US + body.len / 1024 * AGENTS_KB_US);
 	if (kind == 'R')
 		begin_next_session(e);
@@ -145,7 +145,7 @@ int agent_server_take(struct agent_server *a, struct channel *c)
 	channel_enter(c, LANE_SESSIONS);
 	channel_share(c, &a->memory);
 	channel_keep(c, SESSION_REPORT_MAX + 1);
-	channel_limit(c, (uint64_t)AGENTS_PERIODS * a->period_ms);
+	channel_expect(c, (uint64_t)AGENTS_PERIODS * a->period_ms);
 	bytes_put(parameters, 4, a->period_ms);
 	bytes_put(parameters + 4, 4, a->window_ms + a->ends.count * AGENTS_SHAKE_MS);
 	send_kind(e, 'P', (struct slice){ parameters, sizeof(parameters) });

@@ -179,8 +179,15 @@ static void count_memory(struct channel *c)
 
 void channel_limit(struct channel *c, uint64_t limit_ms)
 {
+	c->patience_ms = 0;
 	if (!c->failed)
 		loop_timer_set(c->loop, &c->timer, loop_now_ms(c->loop) + limit_ms);
+}
+
+void channel_expect(struct channel *c, uint64_t limit_ms)
+{
+	channel_limit(c, limit_ms);
+	c->patience_ms = limit_ms;
 }
 
 void channel_dial(struct channel *c, uint32_t address, uint16_t port)
@@ -567,6 +574,11 @@ static void on_channel_deadline(struct loop_timer *t)
 {
 	struct channel *c = t->context;
 
+	if (!c->failed && c->patience_ms &&
+	    recv(c->watch.fd, &(char){ 0 }, 1, MSG_DONTWAIT | MSG_PEEK) > 0) {
+		channel_expect(c, c->patience_ms);
+		return;
+	}
 	if (!c->failed)
 		c->failed = errmsg_set(&c->why, ERR_TIMEOUT, "%s",
 				       c->stage == CHANNEL_CONNECTING ? "no answer" :

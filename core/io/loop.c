@@ -164,7 +164,7 @@ int loop_is_over(struct loop *l, enum lane lane)
 		add_debt(its, used_us - its->used_us);
 		its->used_us = used_us;
 	}
-	return its->debt_us >= LANE_SLICE_US;
+	return its->debt_us >= LANE_SLICE_US + its->extra_us;
 }
 
 void loop_charge(struct loop *l, enum lane lane, uint64_t us)
@@ -185,11 +185,14 @@ static void on_lane(struct loop_watch *w, uint32_t events)
 	struct loop *l = lane->loop;
 	enum lane which = (enum lane)(lane - l->lanes);
 	uint64_t rested_us = clock_now_us() - lane->at_us;
+	uint64_t others_us = clock_used_us() - lane->used_us;
 	struct epoll_event e;
 
 	(void)events;
 	lane->debt_us -= rested_us < lane->debt_us ? rested_us : lane->debt_us;
-	lane->used_us = clock_used_us();
+	if (lane->is_behind && which == LANE_SESSIONS)
+		lane->extra_us = others_us < LANE_EXTRA_MAX_US ? others_us : LANE_EXTRA_MAX_US;
+	lane->used_us += others_us;
 	lane->running = 1;
 	while (!loop_is_over(l, which) && epoll_wait(lane->epoll_fd, &e, 1, 0) == 1) {
 		struct loop_watch *inner = e.data.ptr;
@@ -197,6 +200,8 @@ static void on_lane(struct loop_watch *w, uint32_t events)
 		inner->call(inner, e.events);
 	}
 	lane->running = 0;
+	lane->is_behind = loop_is_over(l, which);
+	lane->extra_us = 0;
 	lane->at_us = clock_now_us();
 	if (lane->debt_us < LANE_SLICE_US)
 		return;

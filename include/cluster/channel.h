@@ -89,6 +89,7 @@ struct channel {
 	const struct channel_config *config;
 	struct loop_watch watch;
 	struct loop_timer timer;
+	uint64_t patience_ms;		/* of channel_expect; 0: the timer ends the channel */
 	struct channel_secret *secret;	/* NULL before the handshake, and while parked */
 	struct tls_parked *parked;
 	char peer_name[TLS_NAME_MAX + 1], peer_unit[TLS_NAME_MAX + 1];
@@ -122,6 +123,9 @@ void channel_keep(struct channel *c, uint32_t frame_max);
 /* Sets a time limit again: the channel ends with ERR_TIMEOUT after limit_ms, unless this is called
  * again. 0: as soon as the loop runs. */
 void channel_limit(struct channel *c, uint64_t limit_ms);
+/* The same, but the time begins again if bytes wait in the socket: then this process is late, not
+ * the other end. */
+void channel_expect(struct channel *c, uint64_t limit_ms);
 /* These return the common name and the unit in the other end's certificate, from `ready` on; ""
  * without a certificate. */
 const char *channel_peer_name(const struct channel *c);

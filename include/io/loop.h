@@ -20,6 +20,9 @@
 enum {
 	LOOP_BATCH = 128,	/* events from one epoll_wait: 1.5 KiB */
 	LANE_SLICE_US = 1000,	/* CPU time for a lane's callbacks in one iteration */
+	/* Sessions that have used up their slice next get as much more as the rest of the loop has
+	 * used since, up to this: else a busy leader reads only a few reports for each pass. */
+	LANE_EXTRA_MAX_US = 8000,
 	LANE_REST_MAX_US = 100000,	/* the longest pause of a lane */
 };
 
@@ -71,6 +74,8 @@ struct loop_lane {
 				 * debt_us */
 	uint64_t debt_us;	/* how long the lane must pause, from at_us on */
 	uint64_t at_us;
+	int is_behind;		/* its last slice was too short */
+	uint64_t extra_us;	/* while it runs: see LANE_EXTRA_MAX_US */
 };
 
 /* All fields are private. */

@@ -1,6 +1,7 @@
 """The memory of a real manager with many agents over TLS, and 100,000 running tasks: crowd.py SWARMBOX
 CROWD AGENTS, in a lab host. The services have no networks or ports. A thousand agents need 25 s of CPU
-time to join, so the figure for 10,000 is computed from the memory that the second half of them adds."""
+time to join, so the figure for 10,000 is computed from the memory that the second half of them adds.
+That is too much for few agents: their part of Raft's log, which has a limit, counts too."""
 import pathlib
 import re
 import socket
@@ -54,7 +55,8 @@ try:
     row(f"  and {SERVICES * REPLICAS:,} tasks (MB)", megabytes("VmRSS"), None, "", name="")
     row("  at its peak (MB)", megabytes("VmHWM"), None, "", name="")
     others = (sizes[1] - sizes[0]) / (AGENTS // 2) * (10000 - AGENTS)
-    row("  computed for 10,000 agents (MB)", megabytes("VmHWM") + others, None, "goal 200; no networks", name="")
+    row("computed for 10,000 agents (MB)", megabytes("VmRSS") + others, None, "goal 200; no networks", name="")
+    row("  at its peak (MB)", megabytes("VmHWM") + others, None, "", name="")
     row("  until all tasks run (CPU s)", cpu_seconds() - before, None, "", "%.1f", name="")
 finally:
     for crowd in crowds:

@@ -104,6 +104,22 @@ TEST(a_silent_session_is_closed_after_three_periods)
 	nodes_close(s);
 }
 
+TEST(a_session_stays_while_the_manager_has_no_time_to_read_it)
+{
+	struct nodes *s = nodes_with_period(QUICK_PERIOD_MS);
+	uint64_t until_ms = clock_now_ms() + 4 * QUICK_PERIOD_MS;
+
+	agent_client_send(&s->agent, SLICE("late"));
+	agent_client_flush(&s->agent);
+	while (clock_now_ms() < until_ms) {
+		s->loop.lanes[LANE_SESSIONS].debt_us = UINT32_MAX;
+		nodes_turn(s);
+	}
+	NODES_WAIT(s, s->managers[0].story.len > 12);
+	CHECK(strncmp(STORY(s, 0), "+1:worker1 1:late ", 18) == 0);
+	nodes_close(s);
+}
+
 TEST(a_new_session_can_use_the_same_connection)
 {
 	struct nodes *s = nodes_with_agent();

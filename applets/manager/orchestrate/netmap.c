@@ -681,13 +681,23 @@ void netmap_done(struct netmap_feed *f)
 	map_done(&f->due);
 }
 
+/* A task without networks does not give its service a record. */
+static int may_change_record(const struct netmap_feed *f, const struct change *change)
+{
+	const struct task *t = change->object;
+
+	return (t && t->networks_attachments.count) ||
+	       map_find(&f->records, slice_of(change->service_id));
+}
+
 void netmap_note(struct netmap_feed *f, const struct change *change)
 {
 	if (change->kind == OBJECT_NODE)
 		f->nodes_due = 1;
 	else if (change->kind == OBJECT_SERVICE)
 		map_set(&f->due, slice_of(change->id), NULL);
-	else if (change->kind == OBJECT_TASK && change->service_id)
+	else if (change->kind == OBJECT_TASK && change->service_id &&
+		 may_change_record(f, change))
 		map_set(&f->due, slice_of(change->service_id), NULL);
 }
 
