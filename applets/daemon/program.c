@@ -167,6 +167,8 @@ void program_reload(struct daemon *d)
 	const struct version *v = NULL;
 	struct buf binary;
 
+	if (d->program.next == PROGRAM_INSTALLED)
+		return;
 	buf_init(&binary, BINARY_MAX);
 	if (file_read(getenv(INSTALLED_PATH), BINARY_MAX, &binary, NULL) == 0)
 		v = version_find(buf_slice(&binary));

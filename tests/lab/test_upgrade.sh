@@ -85,7 +85,7 @@ check "  all nodes keep their version" is "two two two two" versions
 check "  and no file of the trial" not x 4 test -e /var/lib/swarmbox/swarmbox.new
 
 put 2 "$(version_new three)"
-check "a package reloads the daemon" x 2 systemctl reload swarmbox
+check "a package reloads the daemon, twice" x 2 sh -c "systemctl reload swarmbox && systemctl reload swarmbox"
 check "  and its version wins" eventually 20 is "two three two two" versions
 check "  the stored binary goes" eventually 20 not x 2 test -e /var/lib/swarmbox/swarmbox
 touch "$LAB_TMP/stop"
