@@ -249,7 +249,7 @@ done
 check "to join at a path" not sb 2 join --token "$worker" ../../evil
 check "to join with one for a token" not sb 2 join --token SWMTKN-1-../../evil "$(address 1)"
 # Other people's files in /tmp come and go.
-strays() { x 1 sh -c "find /etc /root /run /tmp /var/lib /usr/local -xdev -maxdepth 4 -name '*evil*' 2>/dev/null; true"; }
+strays() { x 1 sh -c "find /etc /root /run /tmp /var/lib /usr/local -xdev -maxdepth 4 -cmin -3 -name '*evil*' 2>/dev/null; true"; }
 check "no file has come of it" is "" strays
 check "and nothing has changed" unchanged
 

@@ -106,5 +106,6 @@ if [ -n "${SLOW:-}" ]; then
 	check "serves the renewed certificate" secure 2 root
 fi
 check "the service goes" sb 1 service rm shop_web
-check "and port 80 is free" eventually 10 has 'Failed to connect' ask 2 shop.test
+# A request that meets the ending task may take all of its 10 s.
+check "and port 80 is free" eventually 20 has 'Failed to connect' ask 2 shop.test
 lab_end

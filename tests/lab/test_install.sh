@@ -42,7 +42,7 @@ else
 fi
 
 # What the unit runs, with the rights that it leaves, and an exit status to look at.
-rights_left=$(sed -n 's/^CapabilityBoundingSet=//p' "$unit" | sed 's/CAP_/,+/g; s/ //g' | tr A-Z a-z)
+rights_left=$(sed -n 's/^CapabilityBoundingSet=//p' "$unit" | sed 's/CAP_/,+/g' | tr -d ' \n' | tr A-Z a-z)
 manager() {
 	x 1 sh -c "setsid -f sh -c 'setpriv --no-new-privs --bounding-set=-all$rights_left \
 		$bin/swarmbox manager >/run/out 2>&1; echo \$? >/run/status'"
