@@ -14,7 +14,7 @@ static const char enrol_magic[ENROL_HEAD] = { 'S', 'W', 'C', 'R' };
 
 void frames_init(struct frames *f, uint32_t max)
 {
-	buf_init(&f->held, (size_t)UINT32_MAX + FRAMES_HEAD);
+	buf_init(&f->held, SIZE_MAX / 2);	/* f->max is the limit */
 	f->max = max;
 }
 
@@ -82,7 +82,7 @@ int frames_next(struct frames *f, struct slice *in, struct slice *body)
 	if (f->held.len + in->len >= n / FRAMES_PROOF)
 		(void)buf_reserve(&f->held, FRAMES_HEAD + n - f->held.len);
 	hold_bytes(f, in, FRAMES_HEAD + n - f->held.len);
-	if (f->held.len < FRAMES_HEAD + n)
+	if (f->held.len - FRAMES_HEAD < n)
 		return 0;
 	*body = (struct slice){ f->held.data + FRAMES_HEAD, n };
 	return 1;
