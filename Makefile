@@ -248,6 +248,9 @@ $(BUILD)/asan/unit $(BUILD)/asan/swarmbox:
 
 # For other processors, which have no sanitizers here: the tests with the release's objects.
 $(call obj,release,$(UNIT)): speed := -O0 -g0 -fno-lto -w
+# For s390x, ld leaves relocations that musl's start does not apply: so a fixed address.
+$(BUILD)/unit: PIE_HEAD := -static
+$(BUILD)/unit: PIE_TAIL :=
 $(BUILD)/unit: $(call obj,release,$(UNIT)) $(BUILD)/obj/release/libswarmbox.a
 	$(call say,LD,$@)
 	$Q$(link_release)

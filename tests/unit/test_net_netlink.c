@@ -8,6 +8,8 @@
 #include "net/nft.h"
 #include "unit.h"
 
+/* Netlink uses the machine's byte order. */
+#if __BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__
 static const char *hex_words(const struct buf *bytes)
 {
 	static char text[1024];
@@ -23,7 +25,6 @@ static const char *hex_words(const struct buf *bytes)
 	return text;
 }
 
-/* On a little-endian machine. */
 TEST(a_neighbour_in_bytes)
 {
 	struct mac mac = { { 2, 0x42, 10, 0, 0, 3 } };
@@ -52,6 +53,7 @@ TEST(a_rule_in_bytes)
 			     "18000480 14000180 09000100 6d617371 00000000 04000280 ");
 	buf_done(&out);
 }
+#endif
 
 TEST(messages_are_read_up_to_where_they_end)
 {
