@@ -106,6 +106,6 @@ if [ -n "${SLOW:-}" ]; then
 	check "serves the renewed certificate" secure 2 root
 fi
 check "the service goes" sb 1 service rm shop_web
-# A request that meets the ending task may take all of its 10 s.
-check "and port 80 is free" eventually 20 has 'Failed to connect' ask 2 shop.test
+# A request that is under way when the service and its network end gets no answer.
+check "and port 80 is free" eventually 10 has 'Failed to connect' ask 2 shop.test -m 0.3
 lab_end
