@@ -3,6 +3,7 @@
  * networking needs neither, but reaches a machine only through ports of 127.0.0.1: one for SSH, one
  * for the engine, and the user's own. The engine has the same port inside.
  */
+#include <endian.h>
 #include <string.h>
 
 #include "applets/machine/driver.h"
@@ -66,7 +67,7 @@ static int choose_ports(struct machine *m, struct errmsg *msg)
 		int port;
 
 		m->world->random(m->world, &random, sizeof(random));
-		port = FIRST_PORT + 2 * ((random + i) % PORT_PAIRS);
+		port = FIRST_PORT + 2 * ((le16toh(random) + i) % PORT_PAIRS);
 		if (!is_port_free(m, port) || !is_port_free(m, port + 1))
 			continue;
 		driver_set_number(m, MACHINE_SSH_PORT, port);
