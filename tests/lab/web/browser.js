@@ -129,6 +129,7 @@ const parts = {
 		assert.throws(() => sb("service", "create", "-d", "--name", script, "lab/box"));
 		sb("service", "create", "-q", "--name", "evil", "--label", `${script}=1`, "lab/box", "sh", "-c", `echo 'log ${script}'; sleep 999`);
 		sb("service", "create", "-d", "--name", "broken", "--restart-condition", "none", "lab/box", script);
+		await role("link", "broken").waitFor(); // its row moves the others
 		await go("evil");
 		await see(`${script}=1`);
 		await see(`log ${script}`);
