@@ -349,10 +349,12 @@ static void saw_running(struct worker *w, struct worker_task *t, const struct co
 		task_observe(w, t, TASK_STARTING);
 	if (w->config.api_is_new && !t->is_new && find_api_mount(w, t->spec))
 		task_fail(w, t, "swarmbox has restarted: the mounted docker.sock is closed");
-	if (c->health == HEALTH_UNHEALTHY && !task_must_stop(t))
+	if (c->health == HEALTH_UNHEALTHY && !task_must_stop(t)) {
 		t->unhealthy = 1;
-	else if (c->health != HEALTH_STARTING && !task_has_failed(t))
+		task_changed(w, t);
+	} else if (c->health != HEALTH_STARTING && !task_has_failed(t)) {
 		task_observe(w, t, TASK_RUNNING);
+	}
 	task_to(w, t, must_check(w, t, c) ? PHASE_CHECK : PHASE_RUNNING);
 }
 
@@ -570,10 +572,7 @@ static void check_reply(struct worker *w, struct worker_task *t,
 /* Stops the container. The engine kills it after the grace period. */
 static void stop_go(struct worker *w, struct worker_task *t)
 {
-	const struct container_spec *s = t->spec ? t->spec->spec.container_spec : NULL;
-	int64_t grace = !s ? -1 : s->stop_grace_period ? *s->stop_grace_period : STOP_GRACE_DEFAULT;
-
-	ask_for_task(w, t, container_stop_request(&w->fx->arena, t->container, grace));
+	ask_for_task(w, t, container_stop_request(&w->fx->arena, t->container, task_grace_ns(t)));
 }
 
 static void stop_reply(struct worker *w, struct worker_task *t, const struct event_engine_reply *ev)

@@ -28,4 +28,6 @@ int task_has_failed(const struct worker_task *t);
 int task_desired(const struct worker_task *t);
 /* Returns 1 if the task's container must not run. */
 int task_must_stop(const struct worker_task *t);
+/* Returns the time between the stop signal and the kill; -1 if only the engine knows it. */
+int64_t task_grace_ns(const struct worker_task *t);
 #endif

@@ -64,6 +64,8 @@ static void status_of(struct worker *w, const struct worker_task *t, struct sess
 			.err = err, .port_status = { t->ports },
 		},
 	};
+	if (t->state == TASK_RUNNING && (t->unhealthy || t->signalled_ms))
+		out->status.message = SESSION_STOPPING;
 	if (t->container[0] || t->exit_code) {
 		struct container_status *c = arena_new(a, sizeof(*c));
 

@@ -2,6 +2,7 @@
  * events. The phases are in lifecycle.c. See private.h. */
 #include "applets/worker/lifecycle.h"
 #include <assert.h>
+#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <stdarg.h>
@@ -126,6 +127,13 @@ int task_must_stop(const struct worker_task *t)
 	return t->unhealthy || task_has_failed(t) || task_desired(t) >= TASK_SHUTDOWN;
 }
 
+int64_t task_grace_ns(const struct worker_task *t)
+{
+	const struct container_spec *s = t->spec ? t->spec->spec.container_spec : NULL;
+
+	return !s ? -1 : s->stop_grace_period ? *s->stop_grace_period : STOP_GRACE_DEFAULT;
+}
+
 void task_to(struct worker *w, struct worker_task *t, enum phase phase)
 {
 	t->phase = phase;
@@ -214,6 +222,12 @@ void task_retry(struct worker *w)
 
 		if (t->check_ms && t->phase == PHASE_RUNNING)
 			task_run(w, t);
+		if (t->signalled_ms > w->now_ms) {
+			worker_retry_at(w, t->signalled_ms);
+		} else if (t->signalled_ms) {
+			t->signalled_ms = 0;
+			task_changed(w, t);
+		}
 		if (!t->retry_ms)
 			continue;
 		if (t->retry_ms > w->now_ms) {
@@ -387,6 +401,22 @@ static void started_late(struct worker *w, struct worker_task *t)
 	task_hold(w, t);
 }
 
+/* Handles a signal from `docker stop`, `docker kill` or an engine that shuts down. Images choose
+ * their own stop signal, so each signal counts, except the usual ones for a reload. */
+static void got_signal(struct worker *w, struct worker_task *t, struct slice signal)
+{
+	enum { MARGIN_MS = 2000 };	/* for the engine to kill the container and say so */
+	uint64_t number = 0;
+
+	(void)slice_to_u64(signal, UINT8_MAX, &number);	/* 0: it may be any signal */
+	if (t->state != TASK_RUNNING || task_must_stop(t) || number == SIGHUP ||
+	    number == SIGUSR1 || number == SIGUSR2)
+		return;
+	t->signalled_ms = w->now_ms + (uint64_t)(task_grace_ns(t) / 1000000 + MARGIN_MS);
+	worker_retry_at(w, t->signalled_ms);
+	task_changed(w, t);
+}
+
 void task_event(struct worker *w, const struct docker_event *event)
 {
 	struct worker_task *t = task_get(w, event->task);
@@ -399,6 +429,10 @@ void task_event(struct worker *w, const struct docker_event *event)
 		return;
 	if (slice_is(event->action, "start")) {
 		started_late(w, t);
+		return;
+	}
+	if (slice_is(event->action, "kill")) {
+		got_signal(w, t, event->signal);
 		return;
 	}
 	if (slice_is(event->action, "destroy") && t->phase == PHASE_DEAD && !t->call) {

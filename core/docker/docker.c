@@ -203,7 +203,7 @@ struct docker_request docker_events_request(struct arena *a, int64_t since_s)
 {
 	static const char filters[] = "{\"type\":[\"container\",\"network\"],"
 		"\"event\":[\"create\",\"start\",\"die\",\"destroy\",\"disconnect\","
-		"\"health_status\"]}";
+		"\"kill\",\"health_status\"]}";
 
 	return docker_request(a, "GET", 0, "/events?since=%lld&filters=%s", (long long)since_s,
 			      docker_escape(a, filters));
@@ -229,6 +229,7 @@ int docker_event_parse(struct arena *a, struct slice line, struct docker_event *
 	out->container = json_string(json_get(json_get(root, "Actor"), "ID"));
 	out->node = json_string(json_get(attributes, LABEL_NODE_ID));
 	out->task = json_string(json_get(attributes, LABEL_TASK_ID));
+	out->signal = json_string(json_get(attributes, "signal"));
 	return out->container.len && out->action.len ? 0 : ERR_INVALID;
 }
 

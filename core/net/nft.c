@@ -95,11 +95,10 @@ static const char *name_of(const struct nft_set *set)
 	return set->name ? set->name : ANONYMOUS_NAME;
 }
 
-void nft_add_set(struct buf *out, const char *table, const struct nft_set *set)
+static size_t begin_set(struct buf *out, const char *table, const struct nft_set *set,
+			uint32_t flags)
 {
 	size_t begin = begin_message(out, NFT_MSG_NEWSET, NLM_F_CREATE);
-	uint32_t flags = (set->name ? 0 : NFT_SET_ANONYMOUS | NFT_SET_CONSTANT) |
-			 (set->data_bytes ? NFT_SET_MAP : 0);
 
 	netlink_put_str(out, NFTA_SET_TABLE, table);
 	netlink_put_str(out, NFTA_SET_NAME, name_of(set));
@@ -111,6 +110,28 @@ void nft_add_set(struct buf *out, const char *table, const struct nft_set *set)
 		netlink_put_be32(out, NFTA_SET_DATA_TYPE, (uint32_t)set->data_type);
 		netlink_put_be32(out, NFTA_SET_DATA_LEN, set->data_bytes);
 	}
+	return begin;
+}
+
+void nft_add_set(struct buf *out, const char *table, const struct nft_set *set)
+{
+	uint32_t flags = (set->name ? 0 : NFT_SET_ANONYMOUS | NFT_SET_CONSTANT) |
+			 (set->data_bytes ? NFT_SET_MAP : 0);
+
+	netlink_end(out, begin_set(out, table, set, flags));
+}
+
+void nft_add_dynamic_set(struct buf *out, const char *table, const struct nft_set *set,
+			 uint32_t max, uint32_t keep_ms)
+{
+	size_t begin = begin_set(out, table, set, NFT_SET_EVAL | NFT_SET_TIMEOUT), limits;
+	uint64_t timeout = htobe64(keep_ms);
+
+	netlink_put(out, NFTA_SET_TIMEOUT, &timeout, sizeof(timeout));
+	netlink_put_be32(out, NFTA_SET_GC_INTERVAL, keep_ms);
+	limits = netlink_open(out, NFTA_SET_DESC);
+	netlink_put_be32(out, NFTA_SET_DESC_SIZE, max);
+	netlink_close(out, limits);
 	netlink_end(out, begin);
 }
 
@@ -305,6 +326,34 @@ void nft_equal(struct nft_rule *rule, uint32_t from, const void *data, size_t n)
 	netlink_put_be32(rule->out, NFTA_CMP_SREG, from);
 	netlink_put_be32(rule->out, NFTA_CMP_OP, NFT_CMP_EQ);
 	put_value(rule->out, NFTA_CMP_DATA, data, n);
+	close_expression(rule, e);
+}
+
+void nft_has_bits(struct nft_rule *rule, uint32_t from, uint32_t bits)
+{
+	struct expression e = open_expression(rule, "bitwise");
+
+	netlink_put_be32(rule->out, NFTA_BITWISE_SREG, from);
+	netlink_put_be32(rule->out, NFTA_BITWISE_DREG, from);
+	netlink_put_be32(rule->out, NFTA_BITWISE_LEN, sizeof(bits));
+	put_value(rule->out, NFTA_BITWISE_MASK, &bits, sizeof(bits));
+	put_value(rule->out, NFTA_BITWISE_XOR, &(uint32_t){ 0 }, sizeof(bits));
+	close_expression(rule, e);
+	nft_equal(rule, from, &bits, sizeof(bits));
+}
+
+void nft_first_time(struct nft_rule *rule, const struct nft_set *set, uint32_t from)
+{
+	struct expression e = open_expression(rule, "lookup");
+
+	netlink_put_str(rule->out, NFTA_LOOKUP_SET, set->name);
+	netlink_put_be32(rule->out, NFTA_LOOKUP_SREG, from);
+	netlink_put_be32(rule->out, NFTA_LOOKUP_FLAGS, NFT_LOOKUP_F_INV);
+	close_expression(rule, e);
+	e = open_expression(rule, "dynset");
+	netlink_put_str(rule->out, NFTA_DYNSET_SET_NAME, set->name);
+	netlink_put_be32(rule->out, NFTA_DYNSET_SREG_KEY, from);
+	netlink_put_be32(rule->out, NFTA_DYNSET_OP, NFT_DYNSET_OP_ADD);
 	close_expression(rule, e);
 }
 

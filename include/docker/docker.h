@@ -84,7 +84,8 @@ struct docker_event {
 	struct slice container;	/* the engine's id; in a network's event: was disconnected */
 	struct slice node, task;	/* from the container's labels */
 	struct slice action;	/* "create", "start", "die", "destroy", "disconnect",
-				 * "health_status: x" */
+				 * "kill", "health_status: x" */
+	struct slice signal;	/* of "kill": its number. Podman names none */
 };
 
 /* Parses one line of the stream. 0, or ERR_INVALID. Slices point into a. */

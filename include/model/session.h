@@ -37,6 +37,9 @@ enum { SESSION_TRANSFERS_MAX = 2000 };	/* of one node: they travel in one messag
 
 /* The status message of a preparing task that wants its image from other nodes. */
 #define SESSION_FETCHING "fetching the image from other nodes"
+/* The status message of a running task that is likely to end, although no manager asked for it.
+ * The service's other tasks get the new connections. */
+#define SESSION_STOPPING "stopping"
 
 /* A peer has stored a copy durably, or has failed to. */
 struct session_copied {

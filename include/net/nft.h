@@ -14,7 +14,7 @@
  * only stores them. */
 enum nft_type {
 	NFT_TYPE_INTEGER = 4, NFT_TYPE_ADDRESS = 7, NFT_TYPE_MAC = 9, NFT_TYPE_PROTOCOL = 12,
-	NFT_TYPE_PORT = 13,
+	NFT_TYPE_PORT = 13, NFT_TYPE_MARK = 19,
 	NFT_TYPE_ADDRESS_PAIR = NFT_TYPE_ADDRESS << 6 | NFT_TYPE_ADDRESS,
 	NFT_TYPE_ADDRESS_PORT = NFT_TYPE_ADDRESS << 6 | NFT_TYPE_PORT,
 	NFT_TYPE_PROTOCOL_PORT = NFT_TYPE_PROTOCOL << 6 | NFT_TYPE_PORT,
@@ -51,6 +51,9 @@ void nft_remove_chain(struct buf *out, const char *table, const char *chain);
 void nft_flush_chain(struct buf *out, const char *table, const char *chain);
 
 void nft_add_set(struct buf *out, const char *table, const struct nft_set *set);
+/* Adds a set for nft_first_time, which keeps at most max values, each for keep_ms. */
+void nft_add_dynamic_set(struct buf *out, const char *table, const struct nft_set *set,
+			 uint32_t max, uint32_t keep_ms);
 /* data: set->data_bytes bytes for a map, NULL for a set. */
 void nft_add_element(struct buf *out, const char *table, const struct nft_set *set,
 		     const void *key, const void *data);
@@ -84,6 +87,10 @@ void nft_destination_type(struct nft_rule *rule, uint32_t to);
 void nft_destination_is_nearby(struct nft_rule *rule, uint32_t to);
 /* Continues with the rule only if the register holds these bytes (at most 16). */
 void nft_equal(struct nft_rule *rule, uint32_t from, const void *data, size_t n);
+/* Continues with the rule only if the register's first 32 bits include these. Clears the others. */
+void nft_has_bits(struct nft_rule *rule, uint32_t from, uint32_t bits);
+/* Adds the value to a dynamic set. Ends the rule if the set has the value already, or is full. */
+void nft_first_time(struct nft_rule *rule, const struct nft_set *set, uint32_t from);
 /* Continues with the rule only if the set contains the value. For a map, `to` gets the data;
  * NFT_REG_VERDICT: the verdict is executed. */
 void nft_lookup(struct nft_rule *rule, const struct nft_set *set, uint32_t from, uint32_t to);

@@ -40,7 +40,7 @@ struct derivation {
 	struct netmap map;
 	struct map nodes;	/* node id -> its struct netmap_node */
 	uint32_t task_count;	/* of the service */
-	int has_ready;		/* a task runs on a node whose engine answers */
+	int has_ready;		/* a task runs on a ready node, and is not stopping */
 };
 
 /* Returns the task's address in the ingress network or, if it has none there, its first address. */
@@ -135,11 +135,17 @@ static int should_run(const struct task *t)
 	return t->status.state == TASK_RUNNING && task_is_active(t);
 }
 
-/* Returns 1 if the task should get new connections. An engine that does not answer may be stopping,
- * and its containers with it: then the service's other tasks get them. */
+/* An engine that does not answer may be stopping, and its containers with it. */
+static int may_be_stopping(const struct task *t, const struct node *node)
+{
+	return node->status.state == NODE_DISCONNECTED ||
+	       slice_is(slice_of(t->status.message), SESSION_STOPPING);
+}
+
+/* Returns 1 if the task should get new connections. A doubtful task is better than none. */
 static int is_open_task(const struct derivation *d, const struct task *t, const struct node *node)
 {
-	return should_run(t) && !(d->has_ready && node->status.state == NODE_DISCONNECTED);
+	return should_run(t) && !(d->has_ready && may_be_stopping(t, node));
 }
 
 static void add_backends(struct netmap_port *port, struct derivation *d,
@@ -522,7 +528,8 @@ static void derive_service(struct netmap_feed *f, const struct state *s, const c
 		const struct node *node = t->node_id ? state_node(s, t->node_id) : NULL;
 
 		d.task_count++;
-		d.has_ready |= node && node->status.state == NODE_READY && should_run(t);
+		d.has_ready |= node && node->status.state == NODE_READY && should_run(t) &&
+			       !may_be_stopping(t, node);
 	}
 	d.map.nodes = arena_array(&a, d.task_count, sizeof(*d.map.nodes));
 	if (!service)

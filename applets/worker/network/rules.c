@@ -10,6 +10,7 @@
 #include <endian.h>
 #include <linux/if_arp.h>
 #include <linux/netfilter.h>
+#include <linux/netfilter/nf_conntrack_common.h>
 #include <linux/netfilter/nf_tables.h>
 #include <linux/rtnetlink.h>
 #include <stdio.h>
@@ -24,6 +25,9 @@ enum {
 	MAC_BYTES = 6, MAC_TO = 0, MAC_FROM = 6,	/* offsets in an Ethernet header */
 	ADDRESS_BYTES = 4, ADDRESS_FROM = 12, ADDRESS_TO = 16,	/* offsets in an IPv4 header */
 	PORT_TO = 2, VXLAN_ID_AT = 8 + 4,		/* offsets from a UDP header */
+	TCP_SEQUENCE = 4, TCP_ACKNOWLEDGED = 8, TCP_FLAGS = 13,	/* offsets in a TCP header */
+	TCP_RESET_ACK = 0x14,
+	REFUSED_MAX = 8192, REFUSED_MS = 5000,	/* clients repeat a SYN after 1 s, some after 3 */
 	ZONES = 65536,
 	/* Ids of sets without a name: for a virtual IP its address; the ids of ports are lower. */
 	TCP_SETS = 1, UDP_SETS = TCP_SETS + 65536,
@@ -41,6 +45,8 @@ static const struct nft_set self = { "self", 0, NFT_TYPE_ADDRESS_PAIR, 0, 8, 0 }
 /* The other nodes' addresses, and the pairs (VXLAN id, UDP port) of the plain networks. */
 static const struct nft_set nodes = { "nodes", 0, NFT_TYPE_ADDRESS, 0, 4, 0 };
 static const struct nft_set overlays = { "overlays", 0, NFT_TYPE_ADDRESS_PORT, 0, 8, 0 };
+/* Connections that a task has refused once, by the client's first sequence number. */
+static const struct nft_set refused = { "refused", 0, NFT_TYPE_MARK, 0, 4, 0 };
 
 /* ---- chains that do not depend on services ---- */
 
@@ -105,6 +111,29 @@ static void add_way_back(struct buf *out)
 	nft_ct(&rule, NFT_CT_ZONE, 1, NFT_REG_1);
 	nft_lookup(&rule, &gateway_of, NFT_REG_1, NFT_REG_1);
 	nft_payload_write(&rule, NFT_PAYLOAD_LL_HEADER, MAC_TO, MAC_BYTES, NFT_REG_1);
+	nft_rule_end(&rule);
+}
+
+/* Gives a refused connection a second try: its task may have ended a moment ago. The refusal
+ * (RFC 9293, 3.10.7.1) has removed the conntrack entry. We drop the refusal, so the client repeats
+ * its SYN, which is balanced again. A second refusal reaches the client. */
+static void add_second_try(struct buf *out)
+{
+	struct nft_rule rule;
+
+	nft_add_dynamic_set(out, TABLE, &refused, REFUSED_MAX, REFUSED_MS);
+	nft_rule_begin(&rule, out, TABLE, "back");
+	match_protocol(&rule, IPPROTO_TCP);
+	nft_payload(&rule, NFT_PAYLOAD_TRANSPORT_HEADER, TCP_FLAGS, 1, NFT_REG_1);
+	nft_equal(&rule, NFT_REG_1, &(uint8_t){ TCP_RESET_ACK }, 1);
+	nft_payload(&rule, NFT_PAYLOAD_TRANSPORT_HEADER, TCP_SEQUENCE, 4, NFT_REG_1);
+	nft_equal(&rule, NFT_REG_1, &(uint32_t){ 0 }, 4);
+	match_bridge(&rule, NFT_META_IIFNAME);
+	nft_ct(&rule, NFT_CT_STATUS, 0, NFT_REG_1);
+	nft_has_bits(&rule, NFT_REG_1, IPS_DST_NAT);
+	nft_payload(&rule, NFT_PAYLOAD_TRANSPORT_HEADER, TCP_ACKNOWLEDGED, 4, NFT_REG_1);
+	nft_first_time(&rule, &refused, NFT_REG_1);
+	nft_verdict(&rule, NF_DROP);
 	nft_rule_end(&rule);
 }
 
@@ -270,6 +299,7 @@ static void add_table(struct buf *out)
 	for (size_t i = 0; i < sizeof(sets) / sizeof(sets[0]); i++)
 		nft_add_set(out, TABLE, sets[i]);
 	add_way_back(out);
+	add_second_try(out);
 	/* Before the engine's own translation (-100). */
 	add_translation(out, "translate", (struct nft_hook){ "nat", NF_INET_PRE_ROUTING, -101 });
 	add_translation(out, "translate_own", (struct nft_hook){ "nat", NF_INET_LOCAL_OUT, -101 });
