@@ -91,6 +91,9 @@ NO_GROWTH := $(if $(LTO),$(call if_known,-Werror $(addprefix -fno-,thread-jumps 
 $(BUILD)/obj/release/%.o: speed := $(NO_GROWTH)
 # The linker must see the entry point, which is written in assembler.
 $(BUILD)/obj/release/applets/box/start.o: speed := -fno-lto
+# x86's string instructions are short, but slower than core/base/fast.c for small structs.
+NO_REP := $(call if_known,-mstringop-strategy=libcall)
+$(BUILD)/obj/release/applets/manager/state/%.o: speed := $(NO_GROWTH) $(NO_REP)
 # Files that every write uses are compiled for speed. Four files of these folders run rarely.
 fast := core/base/% core/http/% core/raft/% core/crypt/chacha
 $(foreach f,release host,$(patsubst %,$(BUILD)/obj/$f/%.o,$(fast))): speed := -O2
@@ -98,8 +101,9 @@ $(patsubst %,$(BUILD)/obj/release/core/%.o,base/cron raft/election raft/install 
 # Tests know their lines, which is a fifth faster to compile. DEBUG=-g adds variables, for a debugger.
 DEBUG ?= -g1
 # And the parsers, as far as that costs little room.
-parsers := $(addprefix core/,codec/json codec/json_scan codec/json_write codec/yaml model/encode)
-$(patsubst %,$(BUILD)/obj/release/%.o,$(parsers)): speed := -O2 -fno-inline-functions \
+parsers := $(addprefix core/,codec/json codec/json_scan codec/json_write codec/yaml model/encode \
+	model/decode model/copy)
+$(patsubst %,$(BUILD)/obj/release/%.o,$(parsers)): speed := -O2 $(NO_REP) -fno-inline-functions \
 	-fno-align-functions -fno-align-jumps -fno-align-loops -freorder-blocks-algorithm=simple
 # The compiler calls memcpy by itself, also after the link-time optimisation.
 $(BUILD)/obj/release/core/base/fast.o: speed := -O2 -fno-lto -ffreestanding -fno-stack-protector
@@ -184,7 +188,7 @@ $(BUILD)/obj/page.h: tools/embed $(wildcard applets/web/page/*)
 	@mkdir -p $(@D)
 	$Qtools/embed applets/web/page >$@
 
-$(DEPS)/stamp: tools/deps tools/libyaml.patch
+$(DEPS)/stamp: tools/deps $(wildcard tools/*.patch)
 	$Q CC='$(CC)' tools/deps --out $(DEPS) && touch $@
 
 # ---- the release ---------------------------------------------------------------

@@ -57,6 +57,24 @@ void *fast_memmove(void *target, const void *source, size_t n)
 /* tidy: typedef: gcc needs it */
 typedef char vector __attribute__((vector_size(16), may_alias));
 
+void *fast_memset(void *target, int c, size_t n)
+{
+	const vector v = (vector){ 0 } + (char)c;
+	char *to = target, *end = to + n;
+
+	if (n >= STRING_MOVE_MIN) {
+		__asm__ volatile("rep stosb" : "+D"(to), "+c"(n) : "a"(c) : "memory");
+	} else if (n >= sizeof(v)) {
+		for (end -= sizeof(v); to < end; to += sizeof(v))
+			__builtin_memcpy(to, &v, sizeof(v));
+		__builtin_memcpy(end, &v, sizeof(v));
+	} else {
+		while (to < end)
+			*to++ = (char)c;
+	}
+	return target;
+}
+
 /* Returns the index of the first c; n or more without a c in n bytes, n > 0. Reads whole aligned
  * vectors, which never reach into another page. */
 __attribute__((no_sanitize_address))
@@ -91,6 +109,7 @@ size_t fast_strlen(const char *text)
 #if defined(__x86_64__) && !defined(__GLIBC__)
 void *memcpy(void *, const void *, size_t) __attribute__((alias("fast_memmove")));
 void *memchr(const void *, int, size_t) __attribute__((alias("fast_memchr")));
+void *memset(void *, int, size_t) __attribute__((alias("fast_memset")));
 size_t strlen(const char *) __attribute__((alias("fast_strlen")));
 void *memmove(void *, const void *, size_t) __attribute__((alias("fast_memmove")));
 #endif

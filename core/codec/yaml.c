@@ -376,15 +376,20 @@ static int open_collection(struct parse *p, enum yaml_type type, const yaml_char
 	return 0;
 }
 
-/* Returns 1 if a child before this one has the same key. */
-static int has_twin(const struct yaml *map, const struct yaml *child)
+/* Returns 1 if a child before this one has the same key. *seen: one bit for each of their keys. */
+static int has_twin(const struct yaml *map, const struct yaml *child, uint64_t *seen)
 {
 	const struct yaml *other = map->first;
-	size_t n = child->key.len, last = n ? n - 1 : 0;
+	struct slice key = child->key;
+	/* Keys such as DB_HOST and DB_PORT differ at their ends. */
+	size_t end = key.len < 2 ? 0 : (size_t)(key.data[key.len - 2] * 11 + key.data[key.len - 1]);
+	uint64_t bit = UINT64_C(1) << (end + key.len) % 64;
 
-	/* Keys such as DB_HOST and DB_PORT differ at their ends. An empty key has its NUL. */
-	while (other->key.len != n || other->key.data[last] != child->key.data[last] ||
-	       !slice_equal(other->key, child->key))
+	if (!(*seen & bit)) {
+		*seen |= bit;
+		return 0;
+	}
+	while (!slice_equal(other->key, key))
 		other = other->next;
 	return other != child;
 }
@@ -393,9 +398,11 @@ static int has_twin(const struct yaml *map, const struct yaml *child)
 static int check_map_keys(struct parse *p, const struct frame *f)
 {
 	int is_short = f->node->count <= SHORT_MAP_MAX && !f->merge;
+	uint64_t seen = 0;
 
 	for (struct yaml *child = f->node->first; child; child = child->next) {
-		if (is_short ? !has_twin(f->node, child) : !map_set(&p->keys, child->key, child))
+		if (is_short ? !has_twin(f->node, child, &seen) :
+			       !map_set(&p->keys, child->key, child))
 			continue;
 		return fail_parse(p, ERR_INVALID, child->line, child->column, arena_printf(p->arena,
 			"the key \"%.*s\" occurs twice in a map", SLICE_SHOWN(child->key)));

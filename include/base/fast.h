@@ -8,6 +8,7 @@
 
 void *fast_memmove(void *target, const void *source, size_t n);
 #ifdef __x86_64__
+void *fast_memset(void *target, int c, size_t n);
 void *fast_memchr(const void *bytes, int c, size_t n);
 size_t fast_strlen(const char *text);
 #endif

@@ -219,6 +219,17 @@ TEST(our_memmove_equals_that_of_the_c_library)
 }
 
 #ifdef __x86_64__
+TEST(our_memset_fills_only_its_own_bytes)
+{
+	for (size_t n = 0; n < 1100; n++) {
+		char ours[1200] = "", theirs[1200] = "", *at = ours + 20 + n % 17;
+
+		CHECK(fast_memset(at, 0x1e4, n) == at);
+		memset(theirs + (at - ours), 0xe4, n);
+		CHECK(bcmp(ours, theirs, sizeof(ours)) == 0);
+	}
+}
+
 TEST(our_memchr_and_strlen_see_only_their_own_bytes)
 {
 	char text[100];

@@ -334,3 +334,18 @@ TEST(a_run_of_ascii_keeps_its_text_and_the_next_position)
 	buf_done(&text);
 	arena_done(&a);
 }
+
+TEST(a_run_of_ascii_includes_only_blanks_within_the_scalar)
+{
+	struct yaml *root;
+	struct arena a;
+
+	arena_init(&a);
+	CHECK_INT(yaml_parse(&a, "F", SLICE("a b : c - d  e #f\ng: [h i , j k ]\nl: m n \n o p "),
+			     &root, NULL), 0);
+	CHECK_STR(yaml_get(root, "a b")->text.data, "c - d  e");
+	CHECK_STR(yaml_get(root, "g")->first->text.data, "h i");
+	CHECK_STR(yaml_get(root, "g")->first->next->text.data, "j k");
+	CHECK_STR(yaml_get(root, "l")->text.data, "m n o p");
+	arena_done(&a);
+}
