@@ -88,6 +88,7 @@ void leadership_note(struct leadership *lead, const struct change *change)
 	orchestrator_note(&lead->orchestrator, change);
 	assignments_note(&lead->assignments, change);
 	autoscaler_note(&lead->autoscaler, change);
+	lead->changes++;
 	lead->pass_due = 1;
 }
 
@@ -173,11 +174,17 @@ static void run_pass(struct step *s)
 
 void leadership_run(struct step *s)
 {
+	enum { CHANGES_PER_STEP = 100 };	/* about a millisecond to apply them */
 	struct manager *m = s->m;
+	int is_long;
 
 	if (!m->lead)
 		return;
 	requests_reads(s);
+	is_long = m->lead->changes > CHANGES_PER_STEP;
+	m->lead->changes = 0;
+	if (is_long)
+		return;		/* send the replies first; pass_due causes the next step at once */
 	if (m->lead->users_first)
 		requests_held(s);
 	run_pass(s);

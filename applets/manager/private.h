@@ -121,6 +121,7 @@ struct leadership {
 	uint64_t own_index;		/* index of our own unfinished transaction; 0 = none */
 	int users_first;		/* the last transaction was our own: users come first now */
 	int pass_due;			/* something has changed since the control loops ran */
+	uint32_t changes;		/* objects that this step has changed */
 	uint64_t pass_ms;		/* when the control loops must run in any case; 0 = no
 					 * need */
 	uint64_t proof;			/* read ticket for assignments_proved; 0 = none */

@@ -770,16 +770,18 @@ void reports_settle(struct reports *t, const struct api_context *view,
 		    const struct manager_config *config, const struct state *s)
 {
 	struct map_entry *next;
+	uint32_t kept = 0;
 
 	settle_nodes(t, view, config);
-	for (struct map_entry *e = map_first(&t->statuses); e; e = next) {
+	/* A pass writes only the first statuses; the others may be many. */
+	for (struct map_entry *e = map_first(&t->statuses); e && kept < TXN_CHANGES_MAX; e = next) {
 		struct status_news *n = e->value;
 
 		next = map_next(e);
 		if (status_is_news(state_task(s, e->key.data), n->status))
-			continue;
-		(void)map_remove(&t->statuses, e->key);
-		status_free(n);
+			kept++;
+		else
+			status_free(map_remove(&t->statuses, e->key));
 	}
 	for (struct map_entry *e = map_first(&t->attachments); e; e = next) {
 		next = map_next(e);

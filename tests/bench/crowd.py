@@ -55,8 +55,9 @@ try:
     row(f"  and {SERVICES * REPLICAS:,} tasks (MB)", megabytes("VmRSS"), None, "", name="")
     row("  at its peak (MB)", megabytes("VmHWM"), None, "", name="")
     others = (sizes[1] - sizes[0]) / (AGENTS // 2) * (10000 - AGENTS)
-    row("computed for 10,000 agents (MB)", megabytes("VmRSS") + others, None, "goal 200; no networks", name="")
-    row("  at its peak (MB)", megabytes("VmHWM") + others, None, "", name="")
+    if AGENTS != 10000:
+        row("computed for 10,000 agents (MB)", megabytes("VmRSS") + others, None, "goal 200; no networks", name="")
+        row("  at its peak (MB)", megabytes("VmHWM") + others, None, "", name="")
     row("  until all tasks run (CPU s)", cpu_seconds() - before, None, "", "%.1f", name="")
 finally:
     for crowd in crowds:

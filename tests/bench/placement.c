@@ -90,8 +90,8 @@ static void require_even(uint64_t nodes, uint64_t tasks)
 {
 	uint64_t sum = 0;
 
-	for (struct map_entry *e = map_first(&state.loads); e; e = map_next(e)) {
-		const struct node_load *load = e->value;
+	for (struct map_entry *e = map_first(&state.node_tasks); e; e = map_next(e)) {
+		const struct node_load *load = &((struct task_group *)e->value)->load;
 
 		require_placement(load->active <= tasks / nodes + 1, "a node has too many tasks");
 		sum += load->active;

@@ -496,13 +496,13 @@ TEST(many_new_tasks_get_each_slot_and_address_once_and_spread_evenly)
 	world_create(w, "web", SERVICE(1000, "a", NET("net") PLACEMENT("\"MaxReplicas\":550"), ""),
 		     NULL);
 	CHECK_INT(w->state.objects[OBJECT_TASK].count, 1000);
-	CHECK_INT(((struct node_load *)map_get(&w->state.loads, SLICE("n1")))->tasks, 500);
+	CHECK_INT(state_tasks_of(&w->state, OBJECT_NODE, "n1")->load.tasks, 500);
 	w->refuse = 2;
 	world_scale(w, "web", 1200);
 	world_new_leader(w);
-	CHECK_INT(((struct node_load *)map_get(&w->state.loads, SLICE("n1")))->tasks, 550);
+	CHECK_INT(state_tasks_of(&w->state, OBJECT_NODE, "n1")->load.tasks, 550);
 	world_node(w, "n3");
-	CHECK_INT(((struct node_load *)map_get(&w->state.loads, SLICE("n3")))->tasks, 100);
+	CHECK_INT(state_tasks_of(&w->state, OBJECT_NODE, "n3")->load.tasks, 100);
 	map_init(&addresses);
 	map_init(&slots);
 	for (struct map_entry *e = state_first(&w->state, OBJECT_TASK); e; e = map_next(e)) {

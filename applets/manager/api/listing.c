@@ -6,7 +6,6 @@
  * per turn. So all long lists together use at most LISTINGS_STEP_BYTES per turn, regardless of the
  * number of clients, and each list has only one piece in memory.
  */
-#include <stdio.h>
 #include <string.h>
 #include "applets/manager/api/private.h"
 #include "base/mem.h"
@@ -213,13 +212,12 @@ void api_listings(struct api *api, struct api_context *turn)
  * listed exactly once. */
 static int write_objects(struct call *c, struct listing *l)
 {
-	const struct map *objects = l->owner_len ? state_tasks_by(c->turn->state, l->kind) :
-						   &c->turn->state->objects[l->kind];
+	const struct state *s = c->turn->state;
+	const struct map *objects = l->owner ? &state_tasks_of(s, l->kind, l->owner)->tasks :
+					       &s->objects[l->kind];
 	struct map_entry *e = map_from(objects, (struct slice){ l->after, l->after_len });
 
 	while (e && listing_has_room(l)) {
-		if (strncmp(e->key.data, l->after, l->owner_len) != 0)
-			return 0;
 		l->object(c, &l->body, state_entry(e), &l->filters);
 		/* The id with its NUL is the next larger key. */
 		l->after_len = e->key.len + 1;
@@ -244,7 +242,7 @@ struct listing *listing_objects(struct call *c, enum object_kind kind, const str
 void listing_only_of(struct listing *l, enum object_kind owner, const char *id)
 {
 	l->kind = owner;
-	l->after_len = l->owner_len = (size_t)snprintf(l->after, sizeof(l->after), "%s/", id);
+	l->owner = arena_str(&l->arena, slice_of(id));
 }
 
 enum api_outcome listing_of(struct call *c, enum object_kind kind, const struct filters *f,

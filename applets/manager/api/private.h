@@ -45,6 +45,7 @@ struct call {
 	const struct state *before;	/* the state without the batch's changes */
 	const char *about;		/* precedes each error text */
 	const struct json *body;
+	const struct json *shape;	/* shape_check's example, shared within a batch */
 };
 
 /* Finds and runs the handler. */
@@ -160,9 +161,9 @@ struct listing {
 	enum object_kind kind;
 	listing_object *object;
 	struct filters filters;
-	char after[2 * ID_LEN + 2];	/* all objects below this key are already in the list */
+	char after[ID_LEN + 1];	/* all objects below this key are already in the list */
 	size_t after_len;
-	size_t owner_len;	/* of the keys' common prefix; with one, kind is the owner's */
+	const char *owner;	/* NULL, or an id of that kind: lists only its tasks */
 	/* lists of pairs: kv.c */
 	struct kv_view view;
 	struct slice separator;

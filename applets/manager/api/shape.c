@@ -51,10 +51,11 @@ static const struct json *find_mistyped(const struct json *value, const struct j
 
 int shape_check(struct call *c, const struct json *spec)
 {
-	const struct json *example = NULL, *wrong;
+	const struct json *wrong;
 
-	(void)json_parse(c->turn->arena, SLICE(example_text), &example, NULL);	/* it is valid */
-	wrong = spec ? find_mistyped(spec, example) : NULL;
+	if (!c->shape)		/* the text is valid */
+		(void)json_parse(c->turn->arena, SLICE(example_text), &c->shape, NULL);
+	wrong = spec ? find_mistyped(spec, c->shape) : NULL;
 	if (wrong)
 		fail(c, 400, INVALID_ARGUMENT "%.*s: the value has the wrong type",
 		     SLICE_SHOWN(json_key(wrong)));

@@ -26,7 +26,8 @@ struct viewer {
 	struct address request;
 	int follows, has_tasks, is_brief, is_stale;
 	size_t part;			/* in summary_kinds; beyond it: the summary is complete */
-	char after[2 * ID_LEN + 2];	/* the smallest key of that part that is still due */
+	char after[ID_LEN + 1];		/* the smallest id of that part that is still due */
+	char service[ID_LEN + 1];	/* brief tasks come by services: the current one */
 	struct map changed;		/* the kind as one byte, then the id */
 	int is_sent, is_lost;
 	uint64_t next_ms;		/* send no differences before then */
@@ -213,27 +214,49 @@ static int has_summary(const struct viewer *v)
 	return v->part == sizeof(summary_kinds) - !v->has_tasks;
 }
 
+/* Continues with the objects from v->after. Returns 1 if more follow in the next piece. */
+static int write_summary_map(struct call *c, struct viewer *v, struct body *b, size_t bytes,
+			     const struct map *objects)
+{
+	enum object_kind kind = summary_kinds[v->part];
+	int is_brief = v->is_brief && kind == OBJECT_TASK;
+	struct map_entry *e = map_from(objects, slice_of(v->after));
+
+	for (const void *whole = NULL; e && b->text.len < bytes; e = map_next(e)) {
+		if (is_brief && whole && is_like_task(state_entry(e), whole)) {
+			write_brief_line(b, state_entry(e), whole);
+			continue;
+		}
+		whole = state_entry(e);
+		write_view_line(c, b, kind, ((const struct meta *)whole)->id, whole, 1);
+	}
+	snprintf(v->after, sizeof(v->after), "%s", e ? e->key.data : "");
+	return e != NULL;
+}
+
+/* The same for the tasks of each service from v->service. */
+static int write_brief_tasks(struct call *c, struct viewer *v, struct body *b, size_t bytes)
+{
+	const struct map *groups = &c->turn->state->service_tasks;
+
+	for (struct map_entry *e = map_from(groups, slice_of(v->service)); e; e = map_next(e)) {
+		if (!slice_is(e->key, v->service))
+			v->after[0] = '\0';
+		snprintf(v->service, sizeof(v->service), "%s", e->key.data);
+		if (write_summary_map(c, v, b, bytes, &((struct task_group *)e->value)->tasks))
+			return 1;
+	}
+	return 0;
+}
+
 static void write_summary(struct call *c, struct viewer *v, struct body *b, size_t bytes)
 {
-	for (; !has_summary(v); v->part++, v->after[0] = '\0') {
+	for (; !has_summary(v); v->part++, v->after[0] = v->service[0] = '\0') {
 		enum object_kind kind = summary_kinds[v->part];
-		const struct state *s = c->turn->state;
-		int is_brief = v->is_brief && kind == OBJECT_TASK;
-		struct map_entry *e = map_from(is_brief ? state_tasks_by(s, OBJECT_SERVICE) :
-					       &s->objects[kind], slice_of(v->after));
 
-		for (const void *whole = NULL; e && b->text.len < bytes; e = map_next(e)) {
-			if (is_brief && whole && is_like_task(state_entry(e), whole)) {
-				write_brief_line(b, state_entry(e), whole);
-				continue;
-			}
-			whole = state_entry(e);
-			write_view_line(c, b, kind, ((const struct meta *)whole)->id, whole, 1);
-		}
-		if (e) {
-			snprintf(v->after, sizeof(v->after), "%s", e->key.data);
+		if (v->is_brief && kind == OBJECT_TASK ? write_brief_tasks(c, v, b, bytes) :
+		    write_summary_map(c, v, b, bytes, &c->turn->state->objects[kind]))
 			return;
-		}
 	}
 	buf_add_str(&b->text, "{\"type\":\"ready\"}\n");
 }

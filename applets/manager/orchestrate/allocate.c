@@ -303,7 +303,8 @@ int allocate_subnet(const struct state *s, const struct cluster *cluster, struct
 struct pool {
 	struct prefix prefix;
 	uint32_t gateway;
-	unsigned char *used;	/* one bit for each address */
+	const struct state *state;	/* knows the addresses of stored tasks */
+	unsigned char *used;	/* one bit for each address: taken in another way */
 	uint32_t from, to;	/* the offsets between them may be free for tasks */
 };
 
@@ -320,27 +321,6 @@ static void take_address(struct pool *pool, uint32_t address)
 
 	if (prefix_contains(pool->prefix, address))
 		pool->used[at / 8] = (unsigned char)(pool->used[at / 8] | 1U << at % 8);
-}
-
-/* Marks the task's addresses as used while the task runs or should run. */
-static void take_task(struct pool *pool, const char *network_id, const struct task *t)
-{
-	const struct list *has = &t->networks_attachments;
-	struct prefix address;
-
-	if (!task_is_active(t) &&
-	    (task_is_dead(t) || t->status.state < TASK_ASSIGNED))
-		return;
-	for (uint32_t i = 0; i < has->count; i++) {
-		const struct network_attachment *n = LIST_AT(has, struct network_attachment, i);
-
-		if (strcmp(n->network.id, network_id) != 0)
-			continue;
-		for (uint32_t k = 0; k < n->addresses.count; k++) {
-			if (prefix_parse(n->addresses.items[k], &address) == 0)
-				take_address(pool, address.base);
-		}
-	}
 }
 
 static void take_virtual_ips(struct pool *pool, const char *network_id, const struct service *s)
@@ -371,6 +351,7 @@ static struct pool *pool_open(struct pools *p, const struct network *n)
 	    pool->prefix.bits < 16 || pool->prefix.bits > 30 ||
 	    check_range(config, pool->prefix, NULL) < 0)
 		return NULL;
+	pool->state = p->state;
 	pool->used = arena_new(p->arena, (size_of(pool->prefix) + 7) / 8);
 	if (prefix_parse(config->ip_range, &range) < 0)
 		range = pool->prefix;
@@ -386,8 +367,6 @@ static struct pool *pool_open(struct pools *p, const struct network *n)
 	if (config->gateway)
 		(void)gateway_parse(config->gateway, &pool->gateway);
 	take_address(pool, pool->gateway);
-	for (struct map_entry *e = state_first(p->state, OBJECT_TASK); e; e = map_next(e))
-		take_task(pool, n->meta.id, state_entry(e));
 	for (struct map_entry *e = state_first(p->state, OBJECT_SERVICE); e; e = map_next(e))
 		take_virtual_ips(pool, n->meta.id, state_entry(e));
 	map_set(&p->pools, slice_of(n->meta.id), pool);
@@ -410,10 +389,17 @@ void pools_free(struct pools *p)
 	map_done(&p->pools);
 }
 
+/* at: the offset in the subnet. */
+static int is_taken(const struct pool *pool, uint32_t at)
+{
+	return (pool->used[at / 8] >> at % 8 & 1) ||
+	       state_has_task_at(pool->state, pool->prefix.base + at);
+}
+
 /* Finds the lowest free address, without marking it as used. ERR_LIMIT: all are in use. */
 static int find_free(struct pool *pool, uint32_t *address)
 {
-	while (pool->from < pool->to && pool->used[pool->from / 8] >> pool->from % 8 & 1)
+	while (pool->from < pool->to && is_taken(pool, pool->from))
 		pool->from++;
 	*address = pool->prefix.base + pool->from;
 	return pool->from < pool->to ? 0 : ERR_LIMIT;
@@ -423,14 +409,11 @@ static int find_free(struct pool *pool, uint32_t *address)
 static int take_wanted(const struct pool *pool, const struct network *n, const char *wanted,
 		       uint32_t *address, struct errmsg *msg)
 {
-	uint32_t at;
-
 	if (ipv4_parse(slice_of(wanted), address) < 0 || !is_host(pool->prefix, *address))
 		return errmsg_set(msg, ERR_INVALID, "invalid address %s: it is not in the subnet "
 				  "of network %s (%s)", wanted, n->spec.name,
 				  ipam_of(&n->spec)->subnet);
-	at = *address - pool->prefix.base;
-	if (pool->used[at / 8] >> at % 8 & 1)
+	if (is_taken(pool, *address - pool->prefix.base))
 		return errmsg_set(msg, ERR_IN_USE, "address %s is already in use in network %s",
 				  wanted, n->spec.name);
 	return 0;

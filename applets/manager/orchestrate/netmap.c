@@ -596,35 +596,47 @@ static void mark_services_at(struct netmap_feed *f, const struct state *s, const
 			map_set(&f->due, slice_of(t->service_id), NULL);
 }
 
+/* Stores what the services' records need to know about the listed nodes. The list, the state and
+ * f->nodes are all sorted by id, so an unchanged node needs no search. */
+static void remember_nodes(struct netmap_feed *f, const struct state *s,
+			   const struct netmap_node *listed)
+{
+	struct map_entry *e = state_first(s, OBJECT_NODE), *known = map_first(&f->nodes);
+
+	while (e || known) {
+		int order = !e ? -1 : !known ? 1 : slice_compare(known->key, e->key);
+		struct map_entry *old = order <= 0 ? known : NULL;
+		struct known_node now;
+
+		known = old ? map_next(old) : known;
+		if (order < 0) {	/* the node was removed */
+			mark_services_at(f, s, old->key.data);
+			mem_free(map_remove(&f->nodes, old->key));
+			continue;
+		}
+		now = (struct known_node){ listed->address,
+					   ((const struct node *)state_entry(e))->status.state,
+					   route_hash(slice_of(listed->zone)) };
+		if (!old || memcmp(old->value, &now, sizeof(now)) != 0) {
+			mark_services_at(f, s, listed->id);
+			mem_free(map_set(&f->nodes, e->key,
+					 memcpy(mem_new(sizeof(now)), &now, sizeof(now))));
+		}
+		e = map_next(e);
+		listed++;
+	}
+}
+
 static void derive_nodes(struct netmap_feed *f, const struct state *s)
 {
 	struct netmap map = { .id = "" };
-	struct map before = f->nodes;
 	struct arena a;
 
 	arena_init(&a);
-	map_init(&f->nodes);
 	map.nodes = arena_array(&a, s->objects[OBJECT_NODE].count, sizeof(*map.nodes));
 	list_netmap_nodes(s, &map);
 	map.vxlan_port = state_cluster(s) ? (uint16_t)state_cluster(s)->data_path_port : 0;
-	for (uint32_t i = 0; i < map.node_count; i++) {
-		const struct netmap_node *from = &map.nodes[i];
-		struct known_node *old = map_remove(&before, slice_of(from->id));
-		struct known_node *new = mem_new(sizeof(*new));
-
-		new->address = from->address;
-		new->state = state_node(s, from->id)->status.state;
-		new->zone = route_hash(slice_of(from->zone));
-		if (!old || memcmp(old, new, sizeof(*new)) != 0)
-			mark_services_at(f, s, from->id);
-		mem_free(old);
-		map_set(&f->nodes, slice_of(from->id), new);
-	}
-	for (struct map_entry *e = map_first(&before); e; e = map_next(e)) {
-		mark_services_at(f, s, e->key.data);	/* the node was removed */
-		mem_free(e->value);
-	}
-	map_done(&before);
+	remember_nodes(f, s, map.nodes);
 	set_record(f, "", &map);
 	arena_done(&a);
 }

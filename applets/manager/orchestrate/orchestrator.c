@@ -13,6 +13,7 @@ void orchestrator_init(struct orchestrator *c)
 	*c = (struct orchestrator){ 0 };
 	map_init(&c->services);
 	map_init(&c->waiting);
+	map_init(&c->idle);
 	map_init(&c->followers);
 	map_init(&c->copied);
 }
@@ -23,6 +24,7 @@ void orchestrator_done(struct orchestrator *c)
 		mem_free(e->value);
 	map_done(&c->services);
 	map_done(&c->waiting);
+	map_done(&c->idle);
 	map_done(&c->followers);
 	for (struct map_entry *e = map_first(&c->copied); e; e = map_next(e))
 		mem_free(e->value);
@@ -70,12 +72,8 @@ static void all_services(struct orchestrator *c, const struct state *s)
 {
 	for (struct map_entry *e = state_first(s, OBJECT_SERVICE); e; e = map_next(e))
 		due_at(c, e->key.data, 0);
-	for (struct map_entry *e = state_first(s, OBJECT_TASK); e; e = map_next(e)) {
-		const struct task *t = state_entry(e);
-
-		if (task_is_attachment(t) || t->desired_state == TASK_REMOVE)
-			due_at(c, t->service_id, 0);
-	}
+	for (struct map_entry *e = map_first(&s->service_tasks); e; e = map_next(e))
+		due_at(c, e->key.data, 0);
 }
 
 static void note_waiting(struct orchestrator *c, const char *service_id, const char *id)
@@ -92,7 +90,6 @@ void orchestrator_all(struct orchestrator *c, const struct state *s)
 	for (struct map_entry *e = state_first(s, OBJECT_TASK); e; e = map_next(e)) {
 		const struct task *t = state_entry(e);
 
-		due_at(c, t->service_id, 0);	/* also for a removed service */
 		if (t->status.state <= TASK_PENDING)
 			note_waiting(c, t->service_id, t->meta.id);
 	}
@@ -177,6 +174,10 @@ static uint32_t run_service(struct orchestrator *c, struct service_pass *sc, con
 		job_scale(sc);
 	else
 		global_scale(sc);
+	if (sc->service->spec.mode.replicated && !*sc->service->spec.mode.replicated->replicas) {
+		map_set(&c->idle, slice_of(id), NULL);
+		c->placeable = 1;
+	}
 	if (!sc->service->job_status)
 		update_run(sc);
 	rebalance_run(sc);

@@ -37,6 +37,7 @@ struct orchestrator {
 	char next_service[ID_LEN + 1];	/* private: the service to start with; "" = the first */
 	struct map followers;	/* private: "ID ID": when the first service changes, check the
 				 * second, whose update waits for it */
+	struct map idle;	/* ids of services with 0 replicas that may lack virtual IPs */
 	struct map waiting;	/* private: "SERVICE TASK", ids: the task may need an address or a
 				 * node */
 	struct map copied;	/* private: task id -> its peer's last report (copies.c) */

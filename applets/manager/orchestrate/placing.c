@@ -8,7 +8,7 @@
 void placing_init(struct placing *p, struct pass *turn)
 {
 	const struct state *s = turn->state;
-	const struct map_entry *load = map_first(&s->loads);
+	const struct map_entry *load = map_first(&s->node_tasks);
 
 	*p = (struct placing){ .turn = turn };
 	map_init(&p->claims);
@@ -22,7 +22,7 @@ void placing_init(struct placing *p, struct pass *turn)
 		while (load && slice_compare(load->key, e->key) < 0)
 			load = map_next(load);
 		if (load && slice_equal(load->key, e->key))
-			c->load = *(const struct node_load *)load->value;
+			c->load = ((const struct task_group *)load->value)->load;
 	}
 	p->winners = arena_array(turn->arena, 2 * p->node_count + 2, sizeof(*p->winners));
 }

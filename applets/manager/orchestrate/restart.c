@@ -177,7 +177,7 @@ static int is_overbooked(const struct node *n, const struct node_load *load)
 	uint64_t cpus = (uint64_t)n->description.resources.nano_cpus;
 	uint64_t memory = (uint64_t)n->description.resources.memory_bytes;
 
-	return load && cpus && memory && (load->nano_cpus > cpus || load->memory_bytes > memory);
+	return cpus && memory && (load->nano_cpus > cpus || load->memory_bytes > memory);
 }
 
 /* Returns 1 if the node has shrunk, and has no room for t beside the tasks with lower ids. */
@@ -186,7 +186,8 @@ static int is_crowded_out(const struct state *s, const struct node *n, const str
 	struct node_load kept = { 0 };
 	struct state_tasks it;
 
-	if (!t->spec.resources || !is_overbooked(n, map_get(&s->loads, slice_of(t->node_id))))
+	if (!t->spec.resources ||
+	    !is_overbooked(n, &state_tasks_of(s, OBJECT_NODE, t->node_id)->load))
 		return 0;
 	for (const struct task *o = state_node_tasks(s, t->node_id, &it); o;
 	     o = state_tasks_next(&it)) {

@@ -14,8 +14,8 @@ enum { LOOKS_MAX = 300000 };
 struct scheduler {
 	struct pass *turn;
 	struct orchestrator *control;
-	struct placing nodes;
-	struct pools *pools;		/* NULL: no task has waited so far, and `nodes` is unused */
+	struct placing nodes;		/* all 0 until a task waits */
+	struct pools *pools;
 	int has_written;
 	/* For the current group: */
 	const char *too_early;		/* what the service must wait for, or NULL */
@@ -94,8 +94,8 @@ static const char *give_addresses(struct scheduler *p, struct task *t)
 	return NULL;
 }
 
-/* Gives the service virtual IPs before its first task is placed. Returns 0 if this must wait
- * because the transaction already changes the service. */
+/* Gives the service its virtual IPs. Returns 0 if this must wait because the
+ * transaction already changes the service. */
 static int give_virtual_ips(struct scheduler *p, const char *service_id)
 {
 	const struct service *stored = state_service(p->turn->state, service_id);
@@ -209,10 +209,8 @@ static int place_tasks(struct scheduler *p, const struct task **list, uint32_t c
 {
 	const struct state *s = p->turn->state;
 
-	if (!p->pools) {
-		p->pools = pools_new(s, p->turn->arena);
+	if (!p->nodes.turn)
 		placing_init(&p->nodes, p->turn);
-	}
 	if (!give_virtual_ips(p, list[0]->service_id))
 		return 1;
 	p->too_early = start_order_first(p->turn, state_service(s, list[0]->service_id));
@@ -246,13 +244,28 @@ static void write_new_tasks(struct scheduler *p)
 		txn_put(turn->txn, OBJECT_TASK, turn->unwritten[i]);
 }
 
+/* Gives virtual IPs to services without tasks, so that their names resolve. Returns 1 if some must
+ * wait for the next pass. */
+static int serve_idle_services(struct scheduler *p)
+{
+	struct map *idle = &p->control->idle;
+	struct map_entry *e;
+
+	while ((e = map_first(idle)) && txn_has_room(p->turn->txn, 1) &&
+	       give_virtual_ips(p, e->key.data))
+		map_remove(idle, e->key);
+	return e != NULL;
+}
+
 int schedule_run(struct orchestrator *c, struct pass *turn)
 {
 	struct scheduler p = { .turn = turn, .control = c };
 	struct map_entry *e = map_first(&c->waiting);
-	int must_repeat = 0;
+	int must_repeat;
 
 	c->placeable_ns = 0;
+	p.pools = pools_new(turn->state, turn->arena);
+	must_repeat = serve_idle_services(&p);
 	while (e && may_place_more(&p)) {
 		uint32_t count;
 		const struct task **list = waiting_tasks(&p, &e, &count);
@@ -262,9 +275,7 @@ int schedule_run(struct orchestrator *c, struct pass *turn)
 	}
 	if (turn->unwritten)
 		write_new_tasks(&p);
-	if (p.pools) {
-		pools_free(p.pools);
-		placing_done(&p.nodes);
-	}
+	pools_free(p.pools);
+	placing_done(&p.nodes);
 	return e || must_repeat;
 }

@@ -154,11 +154,10 @@ void service_pass_collect(struct service_pass *sc)
 	const char *id = sc->service->meta.id;
 	const struct task **tasks;
 	struct state_tasks it;
-	uint32_t count = 0, n = 0;
+	uint32_t n = 0;
 
-	for (const struct task *t = state_service_tasks(s, id, &it); t; t = state_tasks_next(&it))
-		count++;
-	tasks = arena_array(sc->turn->arena, count, sizeof(struct task *));
+	tasks = arena_array(sc->turn->arena, state_tasks_of(s, OBJECT_SERVICE, id)->tasks.count,
+			    sizeof(*tasks));
 	for (const struct task *t = state_service_tasks(s, id, &it); t; t = state_tasks_next(&it)) {
 		if (t->desired_state == TASK_REMOVE)
 			drop_task(sc, t);

@@ -5,8 +5,8 @@
 
 struct object {
 	enum object_kind kind;
-	struct arena arena;	/* owns this struct and everything that it points to, but `spec` */
-	struct shared_spec *spec;	/* owns what a task's spec points to; or NULL */
+	struct arena arena;	/* owns this struct and all that it points to, but `shared` */
+	struct shared_part *shared;	/* owns what one member of data points to; or NULL */
 	struct meta data[];	/* the start of a struct service, task, ... */
 };
 

@@ -7,6 +7,7 @@
 #include <assert.h>
 #include <string.h>
 #include "base/mem.h"
+#include "codec/netmap.h"
 #include "model/payload.h"
 
 const char *const object_kind_names[OBJECT_KINDS] = {
@@ -33,34 +34,58 @@ int object_kind_find(struct slice name)
 	return -1;
 }
 
-/* A spec is the larger part of a task, and equal in all tasks of one version of a service. */
-struct shared_spec {
+/* The larger part of an object, which is equal in many objects: the spec in the tasks of one
+ * version of a service, and the trusted certificates in nodes. */
+struct shared_part {
 	struct arena arena;
-	const struct task_spec *spec;
-	size_t tasks;
-	char key[ID_LEN + sizeof(uint64_t)];	/* in state.specs */
+	const struct table *table;
+	size_t offset;		/* in the object */
+	const void *data;
+	size_t users;
+	char key[ID_LEN + sizeof(uint64_t)];	/* in state.shared */
 };
 
-/* Counts t as a user of its version's spec. Returns NULL if t has another spec. */
-static struct shared_spec *share_spec(struct state *s, const struct task *t)
+/* Sets table, offset and key. Returns 0 if the object shares nothing. */
+static int locate_part(enum object_kind kind, const void *object, struct shared_part *part)
 {
-	struct shared_spec wanted = { 0 }, *shared;
+	const struct task *t = object;
+	const struct node *n = object;
+
+	if (kind == OBJECT_TASK && t->service_id) {
+		part->table = &task_spec_table;
+		part->offset = offsetof(struct task, spec);
+		memcpy(part->key, t->service_id, strnlen(t->service_id, ID_LEN));
+		memcpy(part->key + ID_LEN, &t->spec_version, sizeof(t->spec_version));
+	} else if (kind == OBJECT_NODE) {
+		const char *root = n->description.tls_info.trust_root;
+
+		part->table = &tls_info_table;
+		part->offset = offsetof(struct node, description.tls_info);
+		for (size_t i = 0; root && root[i]; i++)
+			part->key[i % sizeof(part->key)] ^= root[i];
+	}
+	return part->table != NULL;
+}
+
+/* Counts the object as a user of its shared part. Returns NULL if another part has that key. */
+static struct shared_part *share_part(struct state *s, enum object_kind kind, const char *object)
+{
+	struct shared_part wanted = { 0 }, *shared;
 	struct slice key = { wanted.key, sizeof(wanted.key) };
 
-	if (!t->service_id)
+	if (!locate_part(kind, object, &wanted))
 		return NULL;
-	memcpy(wanted.key, t->service_id, strnlen(t->service_id, ID_LEN));
-	memcpy(wanted.key + ID_LEN, &t->spec_version, sizeof(t->spec_version));
-	shared = map_get(&s->specs, key);
+	shared = map_get(&s->shared, key);
 	if (!shared) {
 		shared = mem_new(sizeof(*shared));
 		*shared = wanted;
-		shared->spec = model_copy(&shared->arena, &task_spec_table, &t->spec);
-		map_set(&s->specs, key, shared);
-	} else if (!model_equal(&task_spec_table, shared->spec, &t->spec)) {
+		shared->data = model_copy(&shared->arena, wanted.table, object + wanted.offset);
+		map_set(&s->shared, key, shared);
+	} else if (shared->table != wanted.table ||
+		   !model_equal(wanted.table, shared->data, object + wanted.offset)) {
 		return NULL;
 	}
-	shared->tasks++;
+	shared->users++;
 	return shared;
 }
 
@@ -76,21 +101,21 @@ struct object *object_copy(struct arena *a, enum object_kind kind, const void *d
 /* Copies data, which is all that s->scratch contains, into one block of its size. */
 static struct object *pack_object(struct state *s, enum object_kind kind, void *data)
 {
-	struct shared_spec *shared = kind == OBJECT_TASK ? share_spec(s, data) : NULL;
-	size_t size = s->scratch.used, spec_size = 0;
+	struct shared_part *shared = share_part(s, kind, data);
+	size_t size = s->scratch.used, shared_size = 0;
 	struct arena arena;
 	struct object *o;
 
 	if (shared) {
-		((struct task *)data)->spec = (struct task_spec){ 0 };
-		spec_size = shared->arena.used - sizeof(struct task_spec);
+		memset((char *)data + shared->offset, 0, shared->table->size);
+		shared_size = shared->arena.used - shared->table->size;
 	}
-	arena_init_sized(&arena, sizeof(*o) + (size > spec_size ? size - spec_size : 0));
+	arena_init_sized(&arena, sizeof(*o) + (size > shared_size ? size - shared_size : 0));
 	o = object_copy(&arena, kind, data);
 	o->arena = arena;
-	o->spec = shared;
+	o->shared = shared;
 	if (shared)
-		((struct task *)o->data)->spec = *shared->spec;
+		memcpy((char *)o->data + shared->offset, shared->data, shared->table->size);
 	return o;
 }
 
@@ -115,10 +140,10 @@ void object_free(struct state *s, struct object *o)
 
 	if (!o)
 		return;
-	if (o->spec && --o->spec->tasks == 0) {
-		arena_done(&o->spec->arena);
-		mem_free(map_remove(&s->specs,
-				    (struct slice){ o->spec->key, sizeof(o->spec->key) }));
+	if (o->shared && --o->shared->users == 0) {
+		arena_done(&o->shared->arena);
+		mem_free(map_remove(&s->shared,
+				    (struct slice){ o->shared->key, sizeof(o->shared->key) }));
 	}
 	arena = o->arena;
 	arena_done(&arena);
@@ -141,9 +166,18 @@ void state_init(struct state *s)
 	map_init(&s->ports);
 	map_init(&s->service_tasks);
 	map_init(&s->node_tasks);
-	map_init(&s->loads);
-	map_init(&s->specs);
+	map_init(&s->addresses);
+	map_init(&s->shared);
 	arena_init(&s->scratch);
+}
+
+static void free_task_groups(struct map *groups)
+{
+	for (struct map_entry *e = map_first(groups); e; e = map_next(e)) {
+		map_done(&((struct task_group *)e->value)->tasks);
+		mem_free(e->value);
+	}
+	map_done(groups);
 }
 
 void state_done(struct state *s)
@@ -155,12 +189,12 @@ void state_done(struct state *s)
 		map_done(&s->names[i]);
 	}
 	map_done(&s->ports);
-	map_done(&s->service_tasks);
-	map_done(&s->node_tasks);
-	for (struct map_entry *e = map_first(&s->loads); e; e = map_next(e))
+	free_task_groups(&s->service_tasks);
+	free_task_groups(&s->node_tasks);
+	for (struct map_entry *e = map_first(&s->addresses); e; e = map_next(e))
 		mem_free(e->value);
-	map_done(&s->loads);
-	assert(s->specs.count == 0);
+	map_done(&s->addresses);
+	assert(s->shared.count == 0);
 	arena_done(&s->scratch);
 	kv_done(&s->kv);
 	recent_done(&s->recent);
@@ -207,50 +241,81 @@ const char *state_name_holder(const struct state *s, const struct object *o)
 	return holder ? object_meta(holder)->id : NULL;
 }
 
-static struct slice owner_key(const char *owner, const char *id, char key[2 * ID_LEN + 2])
+/* Returns the key's value, which is new and zeroed if necessary. */
+static void *get_or_add(struct map *m, struct slice key, size_t size)
 {
-	size_t n = strlen(owner), m = strlen(id);
+	void *value = map_get(m, key);
 
-	assert(n <= ID_LEN && m <= ID_LEN);
-	memcpy(key, owner, n);
-	key[n] = '/';
-	memcpy(key + n + 1, id, m);
-	return (struct slice){ key, n + 1 + m };
+	if (!value)
+		map_set(m, key, value = mem_new(size));
+	return value;
 }
 
-static void index_task(struct map *m, const char *owner, struct object *o, int add)
+static void count_load(struct node_load *load, const struct task *t, int add)
 {
-	char text[2 * ID_LEN + 2];
-	struct slice key;
-
-	if (!owner || strlen(owner) > ID_LEN)
-		return;
-	key = owner_key(owner, object_meta(o)->id, text);
-	if (add)
-		map_set(m, key, o);
-	else
-		map_remove(m, key);
-}
-
-static void index_load(struct state *s, const struct task *t, int add)
-{
-	struct slice key = slice_of(t->node_id);
 	uint64_t sign = add ? 1 : UINT64_MAX;	/* unsigned, so that no input overflows */
-	struct node_load *load;
 
 	if (!task_occupies_node(t))
 		return;
-	load = map_get(&s->loads, key);
-	if (!load) {
-		load = mem_new(sizeof(*load));
-		map_set(&s->loads, key, load);
-	}
 	load->tasks += (uint32_t)sign;
 	load->active += task_is_active(t) ? (uint32_t)sign : 0;
 	load->nano_cpus += sign * (uint64_t)task_reservations(t)->nano_cpus;
 	load->memory_bytes += sign * (uint64_t)task_reservations(t)->memory_bytes;
-	if (load->tasks == 0)
-		mem_free(map_remove(&s->loads, key));
+}
+
+static void index_task(struct map *groups, const char *owner, struct object *o, int add)
+{
+	struct slice key = slice_of(owner), id = slice_of(object_meta(o)->id);
+	struct task_group *g;
+
+	if (key.len == 0 || key.len > ID_LEN)
+		return;
+	g = get_or_add(groups, key, sizeof(*g));
+	count_load(&g->load, (void *)o->data, add);
+	if (add)
+		map_set(&g->tasks, id, o);
+	else
+		map_remove(&g->tasks, id);
+	if (g->tasks.count == 0)
+		mem_free(map_remove(groups, key));
+}
+
+enum { BLOCK_ADDRESSES = 32 };
+
+/* How many tasks have each of some consecutive addresses. */
+struct address_block {
+	uint32_t sum, tasks[BLOCK_ADDRESSES];
+};
+
+static void index_addresses(struct state *s, const struct task *t, int add)
+{
+	const struct network_attachment *n = t->networks_attachments.items;
+
+	if (!task_is_active(t) && (task_is_dead(t) || t->status.state < TASK_ASSIGNED))
+		return;
+	for (uint32_t i = 0; i < t->networks_attachments.count; i++) {
+		struct slice text = slice_of(n[i].addresses.count ? n[i].addresses.items[0] : "");
+		struct address_block *b;
+		uint32_t address;
+		uint64_t number;
+
+		if (ipv4_parse(slice_cut(&text, '/'), &address) < 0)
+			continue;
+		number = address / BLOCK_ADDRESSES;
+		b = get_or_add(&s->addresses, map_id_key(&number), sizeof(*b));
+		b->tasks[address % BLOCK_ADDRESSES] += add ? 1U : -1U;
+		b->sum += add ? 1U : -1U;
+		if (b->sum == 0)
+			mem_free(map_remove(&s->addresses, map_id_key(&number)));
+	}
+}
+
+int state_has_task_at(const struct state *s, uint32_t address)
+{
+	uint64_t number = address / BLOCK_ADDRESSES;
+	const struct address_block *b = map_get(&s->addresses, map_id_key(&number));
+
+	return b && b->tasks[address % BLOCK_ADDRESSES];
 }
 
 enum { PORT_KEY = 3 };	/* bytes of protocol and port; the service's id follows */
@@ -300,7 +365,7 @@ static void index_object(struct state *s, struct object *o, int add)
 
 		index_task(&s->service_tasks, t->service_id, o, add);
 		index_task(&s->node_tasks, t->node_id, o, add);
-		index_load(s, t, add);
+		index_addresses(s, t, add);
 	}
 }
 
@@ -497,42 +562,35 @@ uint64_t state_port_of(const struct map_entry *e, int protocol)
 	return key && key[0] == protocol ? (uint64_t)key[1] << 8 | key[2] : 0;
 }
 
-static const struct task *tasks_current(struct state_tasks *it)
+const struct task_group *state_tasks_of(const struct state *s, enum object_kind owner,
+					const char *id)
 {
-	if (it->entry && !slice_has_prefix(it->entry->key, it->prefix))
-		it->entry = NULL;
-	return it->entry ? state_entry(it->entry) : NULL;
+	static const struct task_group none;
+	const struct task_group *g =
+		map_get(owner == OBJECT_SERVICE ? &s->service_tasks : &s->node_tasks, slice_of(id));
+
+	return g ? g : &none;
 }
 
-static const struct task *tasks_first(const struct map *m, const char *owner,
-				      struct state_tasks *it)
+static const struct task *visit_task(struct state_tasks *it, const struct map_entry *e)
 {
-	size_t n = owner ? strlen(owner) : 0;
-
-	*it = (struct state_tasks){ 0 };
-	if (n == 0 || n > ID_LEN)
-		return NULL;
-	memcpy(it->prefix, owner, n);
-	it->prefix[n] = '/';
-	it->entry = map_from(m, slice_of(it->prefix));
-	return tasks_current(it);
+	it->entry = e;
+	return e ? state_entry(e) : NULL;
 }
 
 const struct task *state_service_tasks(const struct state *s, const char *service_id,
 				       struct state_tasks *it)
 {
-	return tasks_first(&s->service_tasks, service_id, it);
+	return visit_task(it, map_first(&state_tasks_of(s, OBJECT_SERVICE, service_id)->tasks));
 }
 
 const struct task *state_node_tasks(const struct state *s, const char *node_id,
 				    struct state_tasks *it)
 {
-	return tasks_first(&s->node_tasks, node_id, it);
+	return visit_task(it, map_first(&state_tasks_of(s, OBJECT_NODE, node_id)->tasks));
 }
 
 const struct task *state_tasks_next(struct state_tasks *it)
 {
-	if (it->entry)
-		it->entry = map_next(it->entry);
-	return tasks_current(it);
+	return visit_task(it, it->entry ? map_next(it->entry) : NULL);
 }

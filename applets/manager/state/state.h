@@ -41,21 +41,27 @@ enum state_part {
 	STATE_PARTS,
 };
 
-/* The sum of a node's tasks that are assigned and have not ended. */
+/* The sum of the tasks that are assigned and have not ended. */
 struct node_load {
 	uint32_t tasks;
 	uint32_t active;		/* tasks that should keep running */
 	uint64_t nano_cpus, memory_bytes;	/* reserved */
 };
 
+/* The tasks of one service or node; never empty. */
+struct task_group {
+	struct node_load load;
+	struct map tasks;		/* id -> object, see state_entry */
+};
+
 struct state {
 	struct map objects[OBJECT_KINDS];	/* read: id -> object, see state_find */
 	struct map names[OBJECT_KINDS];		/* private: lower-case name -> id */
 	struct map ports;	/* private: published port and service id -> service object */
-	struct map service_tasks;	/* private: "service id/task id" -> task object */
-	struct map node_tasks;		/* private: "node id/task id" -> task object */
-	struct map loads;		/* read: id of a node with tasks -> struct node_load */
-	struct map specs;	/* private: service id, spec version -> what its tasks share */
+	struct map service_tasks;	/* read: service id -> struct task_group */
+	struct map node_tasks;		/* read: node id -> struct task_group */
+	struct map addresses;		/* private: see state_has_task_at */
+	struct map shared;	/* private: parts that are equal in many objects */
 	struct arena scratch;	/* private: empty between two calls */
 	struct kv kv;			/* read; note and note_context: set, see kv.h */
 	struct recent recent;		/* private: see state_recent */
@@ -110,19 +116,17 @@ const void *state_entry(const struct map_entry *e);
 /* Visits the tasks of one service or node, sorted by task id. */
 struct state_tasks {
 	const struct map_entry *entry;	/* private */
-	char prefix[ID_LEN + 2];	/* private: "id/" */
 };
 const struct task *state_service_tasks(const struct state *s, const char *service_id,
 				       struct state_tasks *it);
 const struct task *state_node_tasks(const struct state *s, const char *node_id,
 				    struct state_tasks *it);
 const struct task *state_tasks_next(struct state_tasks *it);
-/* Returns the map behind these: "OWNER-ID/TASK-ID" -> entry. owner: OBJECT_SERVICE or
- * OBJECT_NODE. */
-static inline const struct map *state_tasks_by(const struct state *s, enum object_kind owner)
-{
-	return owner == OBJECT_SERVICE ? &s->service_tasks : &s->node_tasks;
-}
+/* Returns the owner's group, or an empty group. owner: OBJECT_SERVICE or OBJECT_NODE. */
+const struct task_group *state_tasks_of(const struct state *s, enum object_kind owner,
+					const char *id);
+/* Returns 1 if a task that runs or should run has this IPv4 address. Subnets never overlap. */
+int state_has_task_at(const struct state *s, uint32_t address);
 
 /* Visit the ports that services publish, in order. state_port_from: returns the first entry with at
  * least this number, for map_next and state_entry (a struct service). state_port_of: returns an
