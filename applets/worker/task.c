@@ -403,7 +403,7 @@ static void started_late(struct worker *w, struct worker_task *t)
 
 /* Handles a signal from `docker stop`, `docker kill` or an engine that shuts down. Images choose
  * their own stop signal, so each signal counts, except the usual ones for a reload. */
-static void got_signal(struct worker *w, struct worker_task *t, struct slice signal)
+static void note_signal(struct worker *w, struct worker_task *t, struct slice signal)
 {
 	enum { MARGIN_MS = 2000 };	/* for the engine to kill the container and say so */
 	uint64_t number = 0;
@@ -432,7 +432,7 @@ void task_event(struct worker *w, const struct docker_event *event)
 		return;
 	}
 	if (slice_is(event->action, "kill")) {
-		got_signal(w, t, event->signal);
+		note_signal(w, t, event->signal);
 		return;
 	}
 	if (slice_is(event->action, "destroy") && t->phase == PHASE_DEAD && !t->call) {

@@ -127,6 +127,13 @@ check "a task in both networks knows both names" eventually 5 \
 check "a service whose task cannot start" sb 1 service create -d --name idle --constraint node.hostname==none \
 	--network name=shop,alias=later lab/box
 check "has its alias, and refuses at once" eventually 5 has refused in_task 1 web timeout 4 wget -q -O - http://later/
+check "a service with 0 replicas" sb 1 service create -d --name zero --replicas 0 --network shop lab/box
+check "has a name, too" eventually 5 has refused in_task 1 web timeout 4 wget -q -O - http://zero/
+in_task 2 web httpd -p 81 -h /etc
+check "if one task refuses a connection, the other gets it" in_task 2 api sh -ec \
+	'for n in 1 2; do timeout 4 wget -q -O /dev/null http://web:81/passwd; done'
+check "if both refuse, the client learns it" has refused in_task 2 api timeout 2 wget -q -O - http://web:82/
+check "a task's own address refuses at once" has refused in_task 2 api timeout 1 wget -q -O - "http://$(shop 1):82/"
 check "hostnames on other nodes resolve" has . name 2 api db1
 check "also the engine's default" has . name 2 api "$one"
 check "a task whose hostname is another service's name" sb 1 service create --name twin --hostname api \
@@ -168,7 +175,7 @@ x 3 nft delete table ip swarmbox
 x 3 iptables -D DOCKER-USER 1 2>/dev/null      # Podman has no such chain
 x 3 sh -c 'ip -br link | grep -o "^s[bv]-[a-z0-9]*" | xargs -I % ip link set % down'
 check "rules and interfaces that another program removes come back" eventually 10 is "$seen" outside 3
-check "the other services are removed" sb 1 service rm db api twin idle
+check "the other services are removed" sb 1 service rm db api twin idle zero
 
 check "a network for containers, too" sb 1 network create -d overlay --attachable --ipv6 \
 	--subnet 10.61.0.0/24 --subnet fd00:61::/64 open

@@ -2,7 +2,7 @@
 # No request fails where a healthy task exists: clients in a container (by name, virtual IP and task
 # address) and outside (by a published port) connect all the time, through a node without a task, while
 # tasks, nodes and programs come and go. SLOW=1: 10,000 requests of each kind in most phases.
-# When tasks end without a warning, failures must end within 2 s.
+# When tasks end without a warning, only connections that a task had accepted, or to its own address, fail.
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 lab_begin 3
@@ -87,15 +87,28 @@ engine() { "$LAB" stop "$1" && "$LAB" start "$1" && whole 3; }
 phase "inside outside" "the service is scaled up and down" scale
 phase "inside outside" "a node is drained" drain
 phase "inside outside" "all servers are replaced" sb 1 service update --force web
+# These servers ignore the signal, with which httpd's image stops.
+names() { d 1 exec "$(d 1 ps -q)" nslookup -type=a tasks.web | grep -c '^Address: 10'; }
+signal_tasks() { for i; do d "$i" ps -q | xargs -r "$LAB" d "$i" kill -s WINCH; done >/dev/null; }
+signal_tasks 2
+check "tasks that get a stop signal leave the names" eventually 3 is "$(running 3)" names
+signal_tasks 3
+check "unless all tasks have got one" eventually 3 is 3 names
+check "they return if they keep running" eventually 20 not has stopping \
+	x 1 curl -s --unix-socket /run/swarmbox/docker.sock http://swarm/tasks
 phase "inside outside" "lb, dns and two daemons are killed" programs
 COUNT=1
-# The engine ends its containers without a warning. Until the other nodes know, some requests meet one.
+# The engine ends its containers without a warning. Each of a client's 8 threads may be in a request.
+only_its_own() {
+	cat "$LAB_TMP/$1/result"
+	[ "$(result "$1" 5)" -le 8 ] && [ "$(result "$1" 6)" = 0 ] && [ $late -lt 2000 ]
+}
 stopped_engine() { stopped=$((${EPOCHREALTIME/[.,]/} / 1000)); engine 2; }
 under_traffic "inside outside" "an engine with servers restarts" stopped_engine
 for kind in inside outside; do
 	late=$(($(result $kind 4) - stopped))
-	check "  $kind: $(result $kind 2) requests failed, the last began after $((late < 0 ? 0 : late)) ms" \
-		[ $late -lt 2000 ]
+	check "  $kind: $(result $kind 2) of $(result $kind 1) requests failed, $(result $kind 5) of them balanced;\
+ the last began after $((late < 0 ? 0 : late)) ms" only_its_own $kind
 done
 phase outside "the engine restarts through whose node the clients connect" engine 1
 

@@ -8,7 +8,8 @@
                                 NAME or, every second time, tasks.NAME. Creates FOLDER/enough after
                                 COUNT requests. Prints the first failures; then the number of requests,
                                 of failures, the longest request in ms, and when the last request that
-                                failed began, in ms since 1970
+                                failed began, in ms since 1970; then the failures without those of tasks.NAME,
+                                and the refusals among these
 """
 import asyncio
 import os
@@ -98,7 +99,7 @@ class Clients:
         self.stop, self.enough = folder + "/stop", folder + "/enough"
         self.wanted, self.pause = int(count), CLIENTS / float(rate)
         self.name, self.port, self.server = name, int(port), server
-        self.count, self.slowest, self.failures = 0, 0, []
+        self.count, self.slowest, self.failures, self.balanced = 0, 0, [], []
         self.lock, self.begin = threading.Lock(), time.time()
 
     def request(self, number):
@@ -108,6 +109,8 @@ class Clients:
                 address = resolve(self.server, ("tasks." if number % 2 else "") + self.name)
             fetch(address, self.port)
         except OSError as e:
+            if not (self.server and number % 2):
+                self.balanced.append(e)
             return "%s: %s" % (address, e)
 
     def run(self):
@@ -134,7 +137,8 @@ class Clients:
         for at, took, why in sorted(self.failures)[:12]:
             print("after %.2f s, for %.0f ms: %s" % (at, took * 1000, why))
         last = max([self.begin + at for at, _, _ in self.failures], default=0)
-        print("%d %d %d %d" % (self.count, len(self.failures), self.slowest * 1000, last * 1000))
+        print("%d %d %d %d" % (self.count, len(self.failures), self.slowest * 1000, last * 1000),
+              len(self.balanced), sum(isinstance(e, ConnectionRefusedError) for e in self.balanced))
 
 
 if sys.argv[1] == "serve":

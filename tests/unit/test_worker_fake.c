@@ -279,7 +279,8 @@ void fake_event(struct fake *f, const char *action, const struct fake_container 
 	if (!f->events_call)
 		return;
 	snprintf(text, sizeof(text), "{'Action':'%s','Actor':{'ID':'%s','Attributes':{'"
-		 LABEL_NODE_ID "':'node1','" LABEL_TASK_ID "':'%s'}}}\n", action, c->id, c->task);
+		 LABEL_NODE_ID "':'node1','" LABEL_TASK_ID "':'%s','signal':'%d'}}}\n", action,
+		 c->id, c->task, c->signal);
 	arena_init(&a);
 	ev.engine_data.body = slice_of(quotes(&a, text));
 	step_worker(f, &ev);

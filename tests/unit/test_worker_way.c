@@ -361,6 +361,30 @@ TEST(health_decides_when_it_runs)
 	fake_done(&f);
 }
 
+TEST(a_signalled_task_is_stopping_until_it_outlives_its_grace_period)
+{
+	struct fake_container *c;
+	struct fake_status *t;
+
+	fake_init(&f);
+	t = one_task(TASK_RUNNING);
+	c = fake_container(&f, "t1");
+	c->signal = 1;		/* a reload */
+	fake_event(&f, "kill", c);
+	fake_run(&f, 500);
+	CHECK_STR(t->message, "started");
+	c->signal = 15;
+	fake_event(&f, "kill", c);
+	fake_run(&f, 10);
+	CHECK_STR(t->message, SESSION_STOPPING);
+	fake_run(&f, 10000);
+	CHECK_STR(t->message, SESSION_STOPPING);
+	fake_run(&f, 3000);
+	CHECK_STR(t->message, "started");
+	CHECK(t->state == TASK_RUNNING && c->stops == 0);
+	fake_done(&f);
+}
+
 TEST(vanished_container)
 {
 	struct fake_status *t;

@@ -17,6 +17,7 @@ struct fake_container {
 	const char *health;	/* NULL = no health check */
 	int exit_code, starts, stops;
 	int networks;
+	int signal;		/* for its events */
 };
 
 struct fake_network {
