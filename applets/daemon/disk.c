@@ -2,7 +2,7 @@
  * Recovers the manager, syncs the log, and starts the process that writes a snapshot; storage.c
  * does the rest. See private.h and base/step.h.
  *
- * Threads sync the log and the leader's snapshot (disk/syncer.h). The loop still waits for the
+ * Threads sync the log and the leader's snapshot (io/background.h). The loop still waits for the
  * syncs of the small files in the data folder, which seldom change.
  *
  * A forked copy of the process writes the snapshot: it has the state at the time of the effect,
@@ -76,14 +76,14 @@ static void await_syncs(void *context)
 {
 	struct daemon *d = context;
 
-	syncer_wait(&d->log_syncer);
-	syncer_wait(&d->store_syncer);
+	background_wait(&d->log_syncer);
+	background_wait(&d->store_syncer);
 }
 
 static void end_syncs(struct daemon *d)
 {
-	syncer_end(&d->log_syncer);
-	syncer_end(&d->store_syncer);
+	background_end(&d->log_syncer);
+	background_end(&d->store_syncer);
 }
 
 int disk_sync_log(struct daemon *d)
@@ -92,7 +92,7 @@ int disk_sync_log(struct daemon *d)
 
 	if (due <= 0)
 		return due < 0;
-	if (syncer_begin(&d->log_syncer) == 0)
+	if (background_begin(&d->log_syncer) == 0)
 		return 0;
 	on_log_synced(d, flush_log(d));		/* the system gives no thread */
 	return 1;
@@ -100,7 +100,7 @@ int disk_sync_log(struct daemon *d)
 
 void disk_store(struct daemon *d, const struct effect_snapshot_store *x)
 {
-	if (storage_store(&d->storage, x) && syncer_begin(&d->store_syncer) < 0)
+	if (storage_store(&d->storage, x) && background_begin(&d->store_syncer) < 0)
 		on_snapshot_published(d, publish_snapshot(d));
 }
 
@@ -138,8 +138,8 @@ int disk_recover(struct daemon *d, struct errmsg *msg)
 		.context = d, .deliver = deliver_to_manager, .log = log_text,
 		.await_syncs = await_syncs,
 	};
-	syncer_init(&d->log_syncer, &d->loop, flush_log, on_log_synced, d);
-	syncer_init(&d->store_syncer, &d->loop, publish_snapshot, on_snapshot_published, d);
+	background_init(&d->log_syncer, &d->loop, flush_log, on_log_synced, d);
+	background_init(&d->store_syncer, &d->loop, publish_snapshot, on_snapshot_published, d);
 	if (!d->is_manager) {
 		d->local = local_node_new(&d->config->node);
 		d->storage.failed = 1;	/* a worker has no log */

@@ -45,7 +45,7 @@
 #include "applets/daemon/local_node.h"
 #include "applets/worker/worker.h"
 #include "disk/datadir.h"
-#include "disk/syncer.h"
+#include "io/background.h"
 #include "io/engine_client.h"
 #include "io/connections.h"
 #include "io/netlink.h"
@@ -112,8 +112,8 @@ struct daemon {
 	struct loop loop;
 	struct datadir dir;
 	struct storage storage;
-	struct syncer log_syncer;
-	struct syncer store_syncer;	/* publishes the leader's snapshot */
+	struct background log_syncer;
+	struct background store_syncer;	/* publishes the leader's snapshot */
 	struct saving saving;		/* valid while storage.saving_index is set */
 	struct loop_timer probe_timer;	/* after a disk failure: tests whether the disk is writable
 					 * again */

@@ -1,72 +1,92 @@
 /* Implements io/connections.h. The kernel produces the next piece of its list with each recv. */
 #include "io/connections.h"
+#include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 #include "io/netlink.h"
 #include "net/conntrack.h"
 
-static void begin_search(struct connections *c)
+enum { IS_CONNECTED = 1 << 8 };	/* beside the actions: the result of CONNECTIONS_REPORT */
+
+/* Handles one piece of the list. */
+static void check_connections(struct map *wanted, struct slice rest)
 {
-	struct buf request;
-	int fd;
-
-	if (c->watch.events || !c->next.count)
-		return;
-	map_done(&c->now);
-	c->now = c->next;
-	map_init(&c->next);
-	buf_init(&request, 256);
-	conntrack_list(&request);
-	fd = netlink_request(NETLINK_RULES, buf_slice(&request), NULL);
-	buf_done(&request);
-	if (fd >= 0 && loop_watch(c->loop, &c->watch, fd, EPOLLIN) < 0)
-		close(fd);
-}
-
-static void check_connection(struct connections *c, const struct conntrack *entry,
-			     struct buf *removals)
-{
-	struct slice key = { (const char *)&entry->server, sizeof(entry->server) };
-	uintptr_t actions = (uintptr_t)map_get(&c->now, key);
-
-	if (actions & CONNECTIONS_REMOVE ||
-	    (actions & CONNECTIONS_REMOVE_UNANSWERED && !entry->answered)) {
-		conntrack_remove(removals, entry);
-	} else if (actions & CONNECTIONS_REPORT && entry->established) {
-		map_set(&c->now, key, (void *)(actions ^ CONNECTIONS_REPORT));
-		c->found(c->context, entry->server);
-	}
-}
-
-static void on_table_piece(struct loop_watch *w, uint32_t events)
-{
-	struct connections *c = w->context;
-	char data[NETLINK_RECEIVE_MAX];
-	ssize_t n = recv(w->fd, data, sizeof(data), 0);
-	struct slice rest = { data, n > 0 ? (size_t)n : 0 };
 	struct netlink_message m;
 	struct conntrack entry;
 	struct buf removals;
 
-	(void)events;
-	buf_init(&removals, sizeof(data));
+	buf_init(&removals, rest.len);
 	while (netlink_next(&rest, &m)) {
-		if (conntrack_parse(&m, &entry) == 0)
-			check_connection(c, &entry, &removals);
+		struct slice key = { (const char *)&entry.server, sizeof(entry.server) };
+		uintptr_t actions;
+
+		if (conntrack_parse(&m, &entry) < 0)
+			continue;
+		actions = (uintptr_t)map_get(wanted, key);
+		if (actions & CONNECTIONS_REMOVE ||
+		    (actions & CONNECTIONS_REMOVE_UNANSWERED && !entry.answered))
+			conntrack_remove(&removals, &entry);
+		else if (actions & CONNECTIONS_REPORT && entry.established)
+			map_set(wanted, key, (void *)(actions | IS_CONNECTED));
 	}
 	if (removals.len)	/* fails for connections that have ended meanwhile */
 		(void)netlink_send_buf(NETLINK_RULES, &removals, NULL);
-	if (n > 0 && recv(w->fd, data, 1, MSG_PEEK) > 0)
+}
+
+/* Runs in the thread. */
+static int search_table(void *context)
+{
+	struct connections *c = context;
+	char data[NETLINK_RECEIVE_MAX];
+	struct buf request;
+	ssize_t n;
+	int fd;
+
+	buf_init(&request, 256);
+	conntrack_list(&request);
+	fd = netlink_request(NETLINK_RULES, buf_slice(&request), NULL);
+	buf_done(&request);
+	if (fd < 0)
+		return fd;
+	while ((n = recv(fd, data, sizeof(data), 0)) > 0)
+		check_connections(&c->now, (struct slice){ data, (size_t)n });
+	close(fd);
+	return 0;
+}
+
+static void begin_search(struct connections *c)
+{
+	if (c->now.count || !c->next.count)
 		return;
-	loop_close(c->loop, w);
+	c->now = c->next;
+	map_init(&c->next);
+	if (background_begin(&c->search) == 0)
+		return;
+	/* The system gives no thread. Removals cannot wait; reports only postpone a task's stop. */
+	(void)search_table(c);
+	map_done(&c->now);
+}
+
+static void report_connected(void *context, int err)
+{
+	struct connections *c = context;
+	uint32_t address;
+
+	(void)err;	/* then nothing is connected */
+	for (struct map_entry *e = map_first(&c->now); e; e = map_next(e)) {
+		memcpy(&address, e->key.data, sizeof(address));
+		if ((uintptr_t)e->value & IS_CONNECTED)
+			c->found(c->context, address);
+	}
+	map_done(&c->now);
 	begin_search(c);
 }
 
 void connections_init(struct connections *c, struct loop *loop,
 		      void (*found)(void *context, uint32_t address), void *context)
 {
-	*c = (struct connections){ .loop = loop, .found = found, .context = context,
-				   .watch = { .call = on_table_piece, .context = c } };
+	*c = (struct connections){ .found = found, .context = context };
+	background_init(&c->search, loop, search_table, report_connected, c);
 	map_init(&c->now);
 	map_init(&c->next);
 }
@@ -83,7 +103,7 @@ void connections_search(struct connections *c, const struct effect_connections *
 
 void connections_done(struct connections *c)
 {
-	loop_close(c->loop, &c->watch);
+	background_end(&c->search);
 	map_done(&c->now);
 	map_done(&c->next);
 }

@@ -1,20 +1,19 @@
 /* connections.h - carries out EFFECT_CONNECTIONS: searches the kernel's table of connections. I/O.
  *
- * A busy node has some 100,000 connections, so the search reads one piece of the table in each
- * iteration of the loop. All effects that arrive meanwhile share the next search.
+ * The kernel needs up to 20 ms for one piece of its table, even of an empty table, so a thread
+ * searches. All effects that arrive meanwhile share the next search.
  */
 #ifndef SB_IO_CONNECTIONS_H
 #define SB_IO_CONNECTIONS_H
 #include "base/map.h"
 #include "base/step.h"
-#include "io/loop.h"
+#include "io/background.h"
 
 struct connections {
 	/* all private */
-	struct loop *loop;
 	void (*found)(void *context, uint32_t address);
 	void *context;
-	struct loop_watch watch;
+	struct background search;	/* owns `now` while it is busy */
 	struct map now, next;	/* address, 4 bytes -> set of enum connections_action */
 };
 

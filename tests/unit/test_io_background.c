@@ -1,10 +1,10 @@
 /* Syncs in a thread. */
-#include "disk/syncer.h"
+#include "io/background.h"
 #include "unit.h"
 
 struct told {
 	struct loop loop;
-	struct syncer syncer;
+	struct background syncer;
 	int syncs, count, error;
 };
 
@@ -28,9 +28,9 @@ TEST(the_loop_hears_of_each_sync)
 	struct told t = { 0 };
 
 	CHECK_INT(loop_init(&t.loop, NULL), 0);
-	syncer_init(&t.syncer, &t.loop, count_sync, note_sync, &t);
+	background_init(&t.syncer, &t.loop, count_sync, note_sync, &t);
 	for (int i = 1; i <= 3; i++) {
-		CHECK_INT(syncer_begin(&t.syncer), 0);
+		CHECK_INT(background_begin(&t.syncer), 0);
 		CHECK(t.syncer.busy);
 		while (t.syncer.busy)
 			CHECK_INT(loop_turn(&t.loop, 1000, NULL), 0);
@@ -38,13 +38,13 @@ TEST(the_loop_hears_of_each_sync)
 		CHECK_INT(t.error, i);
 	}
 	/* Who waits hears of it at once, and the loop does not report it again. */
-	CHECK_INT(syncer_begin(&t.syncer), 0);
-	syncer_wait(&t.syncer);
+	CHECK_INT(background_begin(&t.syncer), 0);
+	background_wait(&t.syncer);
 	CHECK_INT(t.count, 4);
 	CHECK_INT(loop_turn(&t.loop, 0, NULL), 0);
 	CHECK_INT(t.count, 4);
-	CHECK_INT(syncer_begin(&t.syncer), 0);
-	syncer_end(&t.syncer);
+	CHECK_INT(background_begin(&t.syncer), 0);
+	background_end(&t.syncer);
 	CHECK_INT(t.syncs, 5);
 	CHECK_INT(t.count, 4);
 	loop_done(&t.loop);

@@ -1,5 +1,5 @@
-/* Implements syncer.h. The eventfds also order the memory accesses of the two threads. */
-#include "disk/syncer.h"
+/* Implements background.h. The eventfds also order the memory accesses of the two threads. */
+#include "io/background.h"
 #include <assert.h>
 #include <errno.h>
 #include <limits.h>
@@ -7,7 +7,7 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
-enum { STACK_BYTES = 64 << 10 };
+enum { STACK_BYTES = 128 << 10 };
 
 static void signal_eventfd(int fd)
 {
@@ -25,44 +25,44 @@ static void await_eventfd(int fd)
 		;
 }
 
-static void *run_syncs(void *context)
+static void *run_background(void *context)
 {
-	struct syncer *s = context;
+	struct background *s = context;
 
 	for (;;) {
 		await_eventfd(s->begin_fd);
 		if (s->ending)
 			return NULL;
-		s->error = s->sync(s->context);
+		s->error = s->job(s->context);
 		signal_eventfd(s->end_fd);
 	}
 }
 
-static void finish_sync(struct syncer *s)
+static void await_job(struct background *s)
 {
 	await_eventfd(s->end_fd);
 	s->busy = 0;
 }
 
-static void on_sync_ended(struct loop_watch *w, uint32_t events)
+static void on_background_end(struct loop_watch *w, uint32_t events)
 {
-	struct syncer *s = w->context;
+	struct background *s = w->context;
 
 	(void)events;
 	if (!s->busy)
-		return;		/* syncer_wait was first */
-	finish_sync(s);
+		return;		/* background_wait was first */
+	await_job(s);
 	s->done(s->context, s->error);
 }
 
-void syncer_init(struct syncer *s, struct loop *l, int (*sync)(void *context),
-		 void (*done)(void *context, int error), void *context)
+void background_init(struct background *s, struct loop *l, int (*job)(void *context),
+		     void (*done)(void *context, int error), void *context)
 {
-	*s = (struct syncer){ .loop = l, .sync = sync, .done = done, .context = context };
-	s->watch = (struct loop_watch){ .call = on_sync_ended, .context = s };
+	*s = (struct background){ .loop = l, .job = job, .done = done, .context = context };
+	s->watch = (struct loop_watch){ .call = on_background_end, .context = s };
 }
 
-static void close_eventfds(struct syncer *s)
+static void close_eventfds(struct background *s)
 {
 	if (s->watch.events)
 		loop_unwatch(s->loop, &s->watch);
@@ -72,7 +72,7 @@ static void close_eventfds(struct syncer *s)
 		close(s->end_fd);
 }
 
-static int start_thread(struct syncer *s)
+static int start_thread(struct background *s)
 {
 	pthread_attr_t attributes;
 	int err;
@@ -83,7 +83,7 @@ static int start_thread(struct syncer *s)
 	if (!err) {
 		(void)pthread_attr_setstacksize(&attributes, STACK_BYTES);
 		err = loop_watch(s->loop, &s->watch, s->end_fd, EPOLLIN) < 0 ||
-		      pthread_create(&s->thread, &attributes, run_syncs, s) != 0;
+		      pthread_create(&s->thread, &attributes, run_background, s) != 0;
 		(void)pthread_attr_destroy(&attributes);
 	}
 	if (err) {
@@ -94,7 +94,7 @@ static int start_thread(struct syncer *s)
 	return 0;
 }
 
-int syncer_begin(struct syncer *s)
+int background_begin(struct background *s)
 {
 	assert(!s->busy);
 	if (!s->started && start_thread(s) < 0)
@@ -104,20 +104,20 @@ int syncer_begin(struct syncer *s)
 	return 0;
 }
 
-void syncer_wait(struct syncer *s)
+void background_wait(struct background *s)
 {
 	if (!s->busy)
 		return;
-	finish_sync(s);
+	await_job(s);
 	s->done(s->context, s->error);
 }
 
-void syncer_end(struct syncer *s)
+void background_end(struct background *s)
 {
 	if (!s->started)
 		return;
 	if (s->busy)
-		finish_sync(s);
+		await_job(s);
 	s->ending = 1;
 	signal_eventfd(s->begin_fd);
 	(void)pthread_join(s->thread, NULL);
