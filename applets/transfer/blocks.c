@@ -4,7 +4,7 @@
  * has a whole copy at every moment. Implements the blocks part of job.h.
  *
  *	receiver	the hash of its manifest
- *	sender		the new manifest; empty if it is the same
+ *	sender		the new manifest; empty if it is the same, or if the sender has no data
  *	receiver	the hashes of the blocks that it lacks
  *	sender		each of these blocks
  */
@@ -204,17 +204,19 @@ void blocks_commit(struct slice manifest)
 	if (file_write("./manifest", buf_slice(b), 0600, FILE_DURABLE, &why) < 0)
 		job_fail(ERR_IO, "%s", why.text);
 	b->len -= SHA256_LEN;
-	sweep_blocks(&unsynced);
+	sweep_blocks(&(struct buf){ .max = MANIFEST_MAX });
 }
 
 void blocks_send(void)
 {
 	struct slice known = job_receive(SHA256_LEN), manifest = blocks_open(), wanted;
 
-	sweep_blocks(&unsynced);	/* of a capture that failed */
+	sweep_blocks(&(struct buf){ .max = MANIFEST_MAX });	/* of a capture that failed */
 	manifest = capture_volumes(manifest);
 	blocks_commit(manifest);
-	job_send(slice_equal(known, hash_of_bytes(manifest)) ? SLICE("") : manifest);
+	job_send(slice_equal(known, hash_of_bytes(manifest)) ||
+		 bytes_get_u64(manifest.data) != job_state.order.what->generation ? SLICE("") :
+		 manifest);
 	wanted = job_receive(manifest.len);
 	for (; wanted.len >= SHA256_LEN; wanted = slice_skip(wanted, SHA256_LEN))
 		job_send(blocks_read(wanted.data));

@@ -208,7 +208,7 @@ int job_check(long result, const char *name)
 	return (int)result;
 }
 
-void job_write(int fd, struct slice bytes)
+void job_check_room(int fd)
 {
 	struct statvfs disk;
 
@@ -216,6 +216,11 @@ void job_write(int fd, struct slice bytes)
 	    (disk.f_bavail < disk.f_blocks / 20 && disk.f_bavail * disk.f_frsize < RESERVE_BYTES)))
 		job_fail(ERR_FULL, "the %s disk is almost full",
 			 job_state.order.what->action == TRANSFER_SEND ? "sender's" : "receiver's");
+}
+
+void job_write(int fd, struct slice bytes)
+{
+	job_check_room(fd);
 	while (bytes.len)
 		bytes = slice_skip(bytes, (size_t)job_check(write(fd, bytes.data, bytes.len),
 							    "write"));

@@ -44,7 +44,9 @@ _Noreturn void job_run(void);
 _Noreturn void job_fail(int err, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /* Returns the result of a system call on that file; fails if the result is negative. */
 int job_check(long result, const char *name);
-/* Writes to a file; fails before the disk is full, because the node's log needs room, too. */
+/* Fails if fd's disk is almost full, because the node's log needs room, too. fd may be -1. */
+void job_check_room(int fd);
+/* Writes to a file, after job_check_room. */
 void job_write(int fd, struct slice bytes);
 /* Removes a folder with its content, as far as possible. Works outside a job, too. */
 void job_remove_tree(const char *path);
@@ -57,7 +59,7 @@ int job_put(int fd, struct slice bytes);
 /* Reads from a non-blocking socket. Returns 0 at its end, or after an error. */
 size_t job_get(int fd, char *bytes, size_t size);
 /* Sends GET to the engine, with name in place of the format's %s. Returns the answer, or NULL for
- * the status 404. If to_fd is not 0, that file gets the answer instead. */
+ * the status 404. If to_fd is not 0, that file gets the answer, and the result is NULL. */
 const struct json *job_ask(const char *format, const char *name, int to_fd);
 /* Returns the folder of a volume; NULL: the engine has no such volume. */
 const char *job_volume(const char *name);
@@ -90,6 +92,8 @@ struct slice capture_volumes(struct slice old_manifest);
 int capture_keeps(const char *attribute);
 /* Notes beside the volume's folder that its content is of the order's generation. */
 void unpack_mark(const char *root);
+/* Returns 1 if the engine has lost a volume that has been copied. manifest: this node's last. */
+int unpack_is_needed(struct slice manifest);
 /* Replaces volumes by the last whole copy: after a move, or if the engine has lost them. */
 void unpack_volumes(void);
 

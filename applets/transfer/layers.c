@@ -18,9 +18,12 @@
 #include <unistd.h>
 #include "base/bytes.h"
 #include "docker/reference.h"
+#include "io/clock.h"
 #include "io/sock.h"
 
 enum {
+	WORKER_START_S = 300,	/* for a worker to read the image from its engine, */
+	WORKER_MB_S = 30,	/* and to send each MB */
 	TAR_BLOCK = 512,		/* then offsets in a header: POSIX, pax, "ustar" */
 	TAR_MODE = 100, TAR_SIZE = 124, TAR_SUM = 148, TAR_TYPE = 156, TAR_LINK = 157,
 	CONFIG_MAX = 1 << 20,
@@ -174,17 +177,49 @@ static void put_whole_member(int fd, const char *name, struct slice content)
 	end_member(fd, content.len);
 }
 
+/* Ends the job after so many seconds if its source is a worker, and else at the job's limit. */
+static void limit_worker(unsigned seconds)
+{
+	static uint64_t end_s;
+	uint64_t now_s = clock_now_ms() / 1000;
+
+	end_s = end_s ? end_s : now_s + IMAGE_MAX_S;
+	if (now_s >= end_s)
+		job_fail(ERR_TIMEOUT, "the image takes too long");
+	alarm(job_state.order.what->is_trusted ? (unsigned)(end_s - now_s) : seconds);
+}
+
+/* Passes a layer on to the engine, which checks it only at its end. So a worker might send junk:
+ * it may neither fill the engine's disk, nor keep this node from the next source. */
+static void pass_layer(int engine_fd, int disk_fd, uint64_t size)
+{
+	for (uint64_t done = 0, due = 0; done < size;) {
+		struct slice piece;
+
+		if (done >= due) {
+			limit_worker(WORKER_MB_S);
+			due = done + (1 << 20);
+		}
+		piece = job_receive(size - done < CONFIG_MAX ? (size_t)(size - done) : CONFIG_MAX);
+		job_check_room(disk_fd);
+		(void)job_put(engine_fd, piece);
+		done += piece.len;
+	}
+}
+
 /* Passes the layers from `first` on to the engine. Returns the engine's error, or NULL. */
 static const char *load_image(struct slice config, unsigned first, unsigned count)
 {
 	struct arena *a = &job_state.arena;
 	int fd = job_check(sock_connect_unix(job_state.engine_path, NULL), job_state.engine_path);
+	int disk_fd = open(json_text(a, job_ask("/%s", "info", 0), "DockerRootDir"), O_PATH);
 	const char *names = "", *error;
 	char *answer = arena_new(a, 4096);
 	size_t len = 0, n;
 
 	(void)job_put(fd, SLICE("POST /images/load?quiet=1 HTTP/1.1\r\nHost: localhost\r\n"
 				"Connection: close\r\nTransfer-Encoding: chunked\r\n"));
+	limit_worker(WORKER_MB_S);
 	send_number(first);
 	for (unsigned i = 0; i < count; i++) {
 		uint64_t size = i < first ? 0 : receive_number();
@@ -195,15 +230,10 @@ static const char *load_image(struct slice config, unsigned first, unsigned coun
 		if (size >= LAYER_MAX)
 			job_fail(ERR_LIMIT, "a layer has more than 8 GB");
 		begin_member(fd, arena_printf(a, "%u", i), size);
-		for (uint64_t left = size; left; left -= n) {
-			struct slice piece = job_receive(left < CONFIG_MAX ? (size_t)left :
-							 CONFIG_MAX);
-
-			(void)job_put(fd, piece);
-			n = piece.len;
-		}
+		pass_layer(fd, disk_fd, size);
 		end_member(fd, size);
 	}
+	alarm(IMAGE_MAX_S);	/* for the engine */
 	put_whole_member(fd, "config", config);
 	put_whole_member(fd, "manifest.json", slice_of(arena_printf(a,
 		"[{\"Config\":\"config\",\"RepoTags\":[\"%s\"],\"Layers\":[%s]}]",
@@ -229,7 +259,7 @@ void layers_fetch(void)
 	unsigned first, count;
 	struct slice config;
 
-	alarm(IMAGE_MAX_S);
+	limit_worker(WORKER_START_S);
 	config = arena_copy(a, job_receive(CONFIG_MAX));
 	sha256(config, hash);
 	sha256_hex(hash, id + 7);

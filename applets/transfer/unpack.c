@@ -121,6 +121,7 @@ static void unpack_tree(struct manifest_reader from, const char *root)
 	struct manifest_entry e;
 	struct map links;
 	struct buf path;
+	int fd = -1;
 
 	map_init(&links);
 	buf_init(&path, MANIFEST_MAX);
@@ -139,9 +140,48 @@ static void unpack_tree(struct manifest_reader from, const char *root)
 				set_metadata(&e, buf_str(&path));
 			else
 				create_entry(&e, buf_str(&path), &links);
+			fd = fd < 0 ? open(root, O_RDONLY) : fd;
+			job_check_room(fd);	/* an empty file takes an inode */
 		}
 	}
-	job_check(syncfs(open(root, O_RDONLY)), root);
+	job_check(syncfs(fd), root);
+}
+
+/* Returns the volume's name if the entry is the root of one of the order's volumes, else NULL. */
+static const char *volume_of_entry(const struct manifest_entry *e)
+{
+	const char *name = e->numbers[ENTRY_DEPTH] ? NULL : arena_str(&job_state.arena, e->name);
+
+	return name && strings_have(&job_state.order.what->volumes, name) ? name : NULL;
+}
+
+static int is_marked(const char *volume)
+{
+	const char *root = job_volume(volume);
+
+	return root && read_mark(root);
+}
+
+int unpack_is_needed(struct slice manifest)
+{
+	const struct transfer *x = job_state.order.what;
+	struct manifest_reader r = blocks_reader(manifest);
+	struct manifest_entry e;
+
+	if (bytes_get_u64(manifest.data) != x->generation) {
+		for (uint32_t i = 0; i < x->volumes.count; i++) {
+			if (is_marked(x->volumes.items[i]))
+				return 0;
+		}
+		return x->is_copied;
+	}
+	while (blocks_next(&r, &e)) {
+		const char *name = volume_of_entry(&e);
+
+		if (name && !is_marked(name))
+			return 1;
+	}
+	return 0;
 }
 
 void unpack_volumes(void)
@@ -151,17 +191,17 @@ void unpack_volumes(void)
 	struct manifest_reader r = blocks_reader(manifest);
 	struct manifest_entry e;
 
-	if (!x->restores && bytes_get_u64(manifest.data) != x->generation)
+	if (!x->restores && bytes_get_u64(manifest.data) != x->generation) {
+		if (unpack_is_needed(manifest))
+			job_fail(ERR_IO, "only the peer has the data: drain this node");
 		return;
+	}
 	if (x->restores && bytes_get_u64(manifest.data) != x->restores)
-		job_fail(ERR_NOT_FOUND, "this node has lost its copy");
+		job_fail(ERR_NOT_FOUND, SESSION_COPY_LOST);
 	for (struct manifest_reader at = r; blocks_next(&r, &e); at = r) {
-		const char *name, *root;
+		const char *name = volume_of_entry(&e), *root;
 
-		if (e.numbers[ENTRY_DEPTH])
-			continue;
-		name = arena_str(&job_state.arena, e.name);
-		if (!strings_have(&x->volumes, name))
+		if (!name)
 			continue;
 		root = job_volume(name);
 		if (!root)

@@ -41,6 +41,22 @@ static unsigned *jobs_like(struct worker *w, const struct duty *d)
 	return &w->jobs[d->what->action][d->what->image != NULL];
 }
 
+/* Returns 1 if the duty would give its peer all jobs of a kind. That peer may hang. */
+static int would_starve_others(struct worker *w, const struct duty *d)
+{
+	unsigned same = 0;
+
+	if (*jobs_like(w, d) < JOBS_MAX - 1 || !d->what->peer)
+		return 0;
+	for (struct map_entry *e = map_first(&w->duties); e; e = map_next(e)) {
+		const struct duty *o = e->value;
+
+		same += o->job && jobs_like(w, o) == jobs_like(w, d) &&
+			slice_is(slice_of(o->what->peer), d->what->peer);
+	}
+	return same == JOBS_MAX - 1;
+}
+
 static struct effect_transfer *begin_duty(struct worker *w, struct duty *d)
 {
 	struct effect_transfer *x = &effects_add(w->fx, EFFECT_TRANSFER)->transfer;
@@ -155,7 +171,7 @@ void duties_asked(struct worker *w, const struct event_transfer_asked *ev)
 			continue;
 		if (d->job || w->now_ms < d->due_ms || *jobs_like(w, d) == JOBS_MAX ||
 		    w->engine != ENGINE_UP || (freezes && !(t && t->running)) ||
-		    (x->slot && has_other_writer(w, x)))
+		    (x->slot && has_other_writer(w, x)) || would_starve_others(w, d))
 			return;
 		job = begin_duty(w, d);
 		job->container = freezes ? arena_str(&w->fx->arena, slice_of(t->container)) : NULL;
@@ -318,13 +334,15 @@ void duties_pump(struct worker *w)
 		}
 		if (!may_start_job(w, d))
 			continue;
-		if (w->now_ms >= d->due_ms)
-			begin_duty(w, d);
-		else
+		if (w->now_ms < d->due_ms)
 			worker_retry_at(w, d->due_ms);
+		else if (!would_starve_others(w, d))
+			begin_duty(w, d);
 	}
 	if (!w->fetcher[0] || sources)
 		return;
+	if (!w->session_up)
+		w->fetcher_ms = w->now_ms + SOURCES_MS;
 	if (is_answered || w->now_ms >= w->fetcher_ms)
 		end_fetching(w, 1, 0);
 	else

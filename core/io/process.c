@@ -51,15 +51,25 @@ void process_living(struct slice lines, struct buf *out)
 	}
 }
 
+static void close_files(unsigned first, unsigned last)
+{
+	struct rlimit limit = { 0 };
+
+	if (first > last || syscall(SYS_close_range, first, last, 0) == 0)
+		return;
+	(void)getrlimit(RLIMIT_NOFILE, &limit);		/* Linux before 5.9 */
+	for (; first <= last && first < limit.rlim_cur; first++)
+		close((int)first);
+}
+
 void process_be_copy(int a, int b)
 {
-	int low = a < b ? a : b, high = a < b ? b : a;
+	unsigned low = (unsigned)(a < b ? a : b), high = (unsigned)(a < b ? b : a);
 
 	(void)prctl(PR_SET_PDEATHSIG, SIGKILL);
-	(void)syscall(SYS_close_range, 3, low - 1, 0);
-	if (low < high)
-		(void)syscall(SYS_close_range, low + 1, high - 1, 0);
-	(void)syscall(SYS_close_range, high + 1, ~0U, 0);
+	close_files(3, low - 1);
+	close_files(low + 1, high - 1);
+	close_files(high + 1, ~0U);
 }
 
 int process_raise_files(unsigned wanted_files, unsigned least, struct errmsg *msg)

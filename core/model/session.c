@@ -16,6 +16,7 @@ static const struct field transfer_fields[] = {
 	ROW(transfer, generation, "Generation", FIELD_U64, OMIT),
 	ROW(transfer, restores, "Restores", FIELD_U64, OMIT),
 	ROW(transfer, every_ms, "Interval", FIELD_U64, OMIT),
+	ROW(transfer, is_copied, "Copied", FIELD_BOOL, OMIT),
 	ROW(transfer, is_final, "Final", FIELD_BOOL, OMIT),
 	{ 0 },
 };

@@ -29,6 +29,7 @@ struct transfer {
 	const char *slot;	/* "SERVICE-ID.SLOT" */
 	struct strings volumes;	/* their names in the engine */
 	uint64_t generation, restores;	/* as in struct volume_copy */
+	int is_copied;		/* the peer has a whole copy */
 	uint64_t every_ms;
 	int is_final;		/* the slot's tasks have ended, and the next task has no node */
 };
@@ -40,6 +41,9 @@ enum { SESSION_TRANSFERS_MAX = 2000 };	/* of one node: they travel in one messag
 /* The status message of a running task that is likely to end, although no manager asked for it.
  * The service's other tasks get the new connections. */
 #define SESSION_STOPPING "stopping"
+
+/* A part of the error of a task whose node should have had a copy of its volumes. */
+#define SESSION_COPY_LOST "this node has lost its copy"
 
 /* A peer has stored a copy durably, or has failed to. */
 struct session_copied {

@@ -29,4 +29,10 @@ check "beyond the peer's disk" eventually 30 has "receiver's disk is almost full
 "$LAB" crash 2
 check "both lose power, and the peer returns" eval '"$LAB" boot 3 && start 3'
 check "with the last whole copy" eventually 60 is "$SUM" inside 'md5sum f'
+# The engine's folder is on a disk with less room than the image needs.
+check "a large image on the manager" eval 'd 1 run --name big lab/box sh -c "head -c 30000000 /dev/zero >/big" &&
+	d 1 commit big lab/big'
+x 3 sh -c 'mount -t tmpfs -o size=20m none /var/lib/docker && mkdir /var/lib/docker/tmp'
+sb 1 service create -d --no-resolve-image --name big --constraint node.hostname==h3 lab/big >/dev/null
+check "does not fill the engine's disk" eventually 60 has "disk is almost full" sb 1 service ps --no-trunc big
 lab_end

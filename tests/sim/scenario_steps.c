@@ -444,7 +444,15 @@ static void host_cannot_restore(struct scenario *s, char *const *args)
 	struct host *host = scenario_host(s, args[0]);
 
 	if (host)
-		host->restores_fail = strcmp(args[1], "cannot") == 0;
+		host->restore_error = strcmp(args[1], "cannot") == 0 ? ERR_FULL : 0;
+}
+
+static void host_loses_copies(struct scenario *s, char *const *args)
+{
+	struct host *host = scenario_host(s, args[0]);
+
+	if (host)
+		host->restore_error = ERR_NOT_FOUND;
 }
 
 /* A compromised node knows each task and its generation. */
@@ -516,6 +524,7 @@ static const struct {
 	{ "the engine of * starts", engine_starts },
 	{ "each host gets * requests a second for *", hosts_get_requests },
 	{ "* * restore volumes", host_cannot_restore },
+	{ "* loses its copies", host_loses_copies },
 	{ "* builds app6", host_builds_image },
 	{ "* asks * for all volumes", host_asks_for_volumes },
 	{ "* claims to have all copies", host_claims_copies },

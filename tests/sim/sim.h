@@ -258,7 +258,7 @@ struct host {
 				 * after it */
 	struct worker_program program;
 	char version[48];	/* after an upgrade; else "" */
-	int restores_fail;	/* of volumes */
+	int restore_error;	/* of volumes */
 	char tunnel_key[32];	/* for encrypted networks */
 	struct map netmap;	/* as the worker published it: id of a record -> its text */
 	uint64_t requests, counted_us;	/* lb's counter, and when it was last read */

@@ -108,6 +108,8 @@ struct volume_copy *copies_inherit(const struct service_pass *sc, const struct s
 		c.generation = c.restores;
 		c.peer = t->node_id;
 		c.restores = 0;
+		if (t->status.err && strstr(t->status.err, SESSION_COPY_LOST))
+			c.copied_at = 0;
 	} else if (t && c.restores && (t->running_at || task_ended_by_itself(t))) {
 		c = (struct volume_copy){ .generation = c.generation, .peer = c.peer };
 	}
@@ -118,26 +120,36 @@ struct volume_copy *copies_inherit(const struct service_pass *sc, const struct s
 	return model_copy(sc->turn->arena, &volume_copy_table, &c);
 }
 
+/* Sets a slot's home. If the list is full, a slot of another service loses its home. */
+static void bequeath_home(struct arena *a, struct labels *homes, const char *service,
+			  uint64_t slot, const char *home)
+{
+	const char *prefix = arena_printf(a, "%s.", service);
+
+	if (slot > HOMES_MAX || !home || !*home)
+		return;
+	*homes = labels_with(a, homes, arena_printf(a, "%s%ju", prefix, slot), home);
+	if (homes->count <= HOMES_MAX)
+		return;
+	homes->items += !slice_has_prefix(slice_of(homes->items[0].key), prefix);
+	homes->count--;
+}
+
 void copies_bequeath(const struct state *s, const struct service *service, struct arena *a,
 		     struct txn *txn)
 {
 	struct cluster c = *state_cluster(s);
 	struct state_tasks it;
-	int count = 0;
 
-	for (const struct task *t = state_service_tasks(s, service->meta.id, &it);
-	     t && count < HOMES_MAX; t = state_tasks_next(&it)) {
-		if (!t->copy || !task_is_active(t))
-			continue;
-		if (c.homes.count >= HOMES_MAX)
-			c.homes = (struct labels){ c.homes.items + 1, c.homes.count - 1 };
-		c.homes = labels_with(a, &c.homes, arena_printf(a, "%s.%ju", t->service_name,
-								t->slot),
-				      t->running_at ? t->node_id :
-				      t->copy->restores ? t->copy->peer : t->home);
-		count++;
+	for (uint32_t i = 0; service->copies.count && i < service->homes.count; i++)
+		bequeath_home(a, &c.homes, service->spec.name, i + 1, service->homes.items[i]);
+	for (const struct task *t = state_service_tasks(s, service->meta.id, &it); t;
+	     t = state_tasks_next(&it)) {
+		if (t->copy && task_is_active(t))
+			bequeath_home(a, &c.homes, service->spec.name, t->slot, t->running_at ?
+				      t->node_id : t->copy->restores ? t->copy->peer : t->home);
 	}
-	if (count)
+	if (c.homes.items != state_cluster(s)->homes.items)
 		txn_put(txn, OBJECT_CLUSTER, &c);
 }
 
@@ -287,7 +299,9 @@ struct candidate *copies_place(const struct placing *all, const struct task *t, 
 	    (home->unfit == FILTER_NONE && home->node->spec.availability != AVAILABILITY_DRAIN))
 		return home;
 	if (!t->copy->is_final)
-		*why = arena_printf(a, "its volume is being copied to %s", name_of_candidate(peer));
+		*why = arena_printf(a, "its volume is being copied to %s%s%s",
+				    name_of_candidate(peer), t->copy->err ? ": " : "",
+				    t->copy->err ? t->copy->err : "");
 	return peer;
 }
 

@@ -7,7 +7,7 @@
 enum {
 	IMAGE_WORKERS = 2,	/* asked for a pushed image before the managers */
 	IMAGE_LOOKS = 64,	/* tasks of the service in which to look for them */
-	FETCHERS_MAX = 256,	/* nodes that fetch an image at once */
+	FETCHERS_MAX = 256,	/* nodes that fetch an image at once; further nodes' tasks retry */
 };
 
 void transfers_init(struct transfer_plan *p)
@@ -114,6 +114,7 @@ static void plan_volumes(struct transfer_plan *p, const struct state *s, const s
 		.volumes = home_volumes(&p->arena, &t->spec), .restores = t->copy->restores,
 		.every_ms = (uint64_t)(copies_setting(state_service(s, t->service_id), COPY_LABEL) /
 				       MS_NS),
+		.is_copied = t->copy->copied_at != 0,
 		.is_final = !t->node_id && home && !home_is_being_freed(s, t),
 	};
 
