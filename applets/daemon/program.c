@@ -265,9 +265,13 @@ static int keep_binary(struct daemon *d, const char *path, struct errmsg *msg)
 static int judge_trial(const struct daemon *d)
 {
 	/* On some kernels no version can start the tunnel. */
-	if (d->lb.failure || d->dns.failure || WIFSIGNALED(d->tunnel.failure))
-		return 1;
-	return worker_knows_engine(d->worker) ? PASSED_STATUS : 1;
+	int has_failed = d->lb.failure || d->dns.failure || WIFSIGNALED(d->tunnel.failure);
+
+	if (!has_failed && worker_knows_engine(d->worker))
+		return PASSED_STATUS;
+	log_printf(LOG_ERROR, "this version fails its trial: %s",
+		   has_failed ? "lb, dns or the tunnel has failed" : "the engine does not answer");
+	return 1;
 }
 
 void program_exec(struct daemon *d, char **argv)

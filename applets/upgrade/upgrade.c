@@ -138,7 +138,7 @@ static int plan_upgrade(struct upgrade *u)
 }
 
 /* Checks the nodes again: the new version may have failed on a node after its trial. */
-static int check_nodes_again(struct upgrade *u)
+static int check_nodes_again(struct upgrade *u, uint32_t done)
 {
 	for (int i = 0;; i++) {
 		struct upgrade now = *u;
@@ -149,6 +149,9 @@ static int check_nodes_again(struct upgrade *u)
 		now.arena = &a;
 		now.count = 0;
 		err = plan_upgrade(&now);
+		if (err == 0 && now.count > u->count - done)
+			err = errmsg_set(&now.msg, ERR_UNAVAILABLE, "a node has returned to its "
+					 "old version, or has joined with another version");
 		arena_done(&a);
 		u->msg = now.msg;
 		if (err == 0 || i == CHECKS_MAX || u->cli->wait(u->cli, AGAIN_MS))
@@ -236,7 +239,7 @@ static int upgrade_run(struct cli *cli)
 			cli_printf(cli, CLI_OUT, "%s\n", err == 0 ? "done" : err == ERR_DENIED ?
 				   "failed, keeps its version" : "unknown");
 			done += err == 0;
-			if (err < 0 || check_nodes_again(&u) < 0)
+			if (err < 0 || check_nodes_again(&u, done) < 0)
 				return cli_fail(cli, "stopped after %u of %u nodes: %s", done,
 						u.count, u.msg.text);
 		}
@@ -244,8 +247,8 @@ static int upgrade_run(struct cli *cli)
 	if (!done)
 		cli_printf(cli, CLI_OUT, "The nodes run %s already.\n", u.version);
 	else
-		cli_printf(cli, CLI_OUT, "The daemons run %s; the installed commands keep their "
-			   "version.\n", u.version);
+		cli_printf(cli, CLI_OUT, "These daemons run %s; the installed commands keep "
+			   "their version.\n", u.version);
 	return 0;
 }
 

@@ -271,10 +271,16 @@ static void finish_check(struct host *host, const struct effect_check *x)
 	host_deliver(host, 0, WORKER, &done);
 }
 
-/* Each version passes its trial, except "fails-on-HOST". */
+/* Each version passes its trial, except "fails-on-HOST". "brittle" lasts until the next trial. */
 static void try_version(struct host *host, const char *version)
 {
 	scenario_event(host->sim, "%s tries version %s", host->name, version);
+	for (struct host *other = host->sim->hosts; other < host->sim->hosts + HOSTS; other++) {
+		if (strcmp(other->version, "brittle") != 0)
+			continue;
+		snprintf(other->version, sizeof(other->version), "1");
+		finish_firewall(other);		/* after any event, the worker reports it */
+	}
 	if (strstr(version, host->name))
 		errmsg_set(&host->program.failure, 0, "the new version crashed");
 	else
