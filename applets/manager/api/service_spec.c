@@ -190,8 +190,10 @@ int service_endpoint(struct call *c, const struct service *old,
 	if (spec->endpoint_spec)
 		endpoint->spec = *spec->endpoint_spec;
 	err = allocate_ports(c->turn->state, c->turn->arena, old, spec, endpoint, &msg);
-	if (err == 0)
+	if (err == 0) {
+		allocate_virtual_ips(c->turn->state, c->turn->arena, spec, endpoint);
 		return check_ingress(c, endpoint);
+	}
 	if (err == ERR_LIMIT)
 		fail_text(c, 500, "rpc error: code = ResourceExhausted desc = ", &msg);
 	else

@@ -576,3 +576,14 @@ int pools_virtual_ips(struct pools *p, struct service *service, struct errmsg *m
 	service->endpoint.virtual_ips = wanted;
 	return kept != wanted.count || kept != had.count;
 }
+
+void allocate_virtual_ips(const struct state *s, struct arena *a, const struct service_spec *spec,
+			  struct endpoint *endpoint)
+{
+	struct service service = { .spec = *spec, .endpoint = *endpoint };
+	struct pools pools = { .state = s, .arena = a };
+
+	if (pools_virtual_ips(&pools, &service, NULL) > 0)
+		*endpoint = service.endpoint;
+	pools_free(&pools);
+}

@@ -13,7 +13,6 @@ void orchestrator_init(struct orchestrator *c)
 	*c = (struct orchestrator){ 0 };
 	map_init(&c->services);
 	map_init(&c->waiting);
-	map_init(&c->idle);
 	map_init(&c->followers);
 	map_init(&c->copied);
 }
@@ -24,7 +23,6 @@ void orchestrator_done(struct orchestrator *c)
 		mem_free(e->value);
 	map_done(&c->services);
 	map_done(&c->waiting);
-	map_done(&c->idle);
 	map_done(&c->followers);
 	for (struct map_entry *e = map_first(&c->copied); e; e = map_next(e))
 		mem_free(e->value);
@@ -116,6 +114,7 @@ void orchestrator_note(struct orchestrator *c, const struct change *change)
 	switch (change->kind) {
 	case OBJECT_SERVICE:
 		service_changed(c, change->id);
+		c->placeable |= change->action != CHANGE_CREATE;	/* it may free addresses */
 		c->payloads_due = 1;
 		break;
 	case OBJECT_TASK:
@@ -174,10 +173,6 @@ static uint32_t run_service(struct orchestrator *c, struct service_pass *sc, con
 		job_scale(sc);
 	else
 		global_scale(sc);
-	if (sc->service->spec.mode.replicated && !*sc->service->spec.mode.replicated->replicas) {
-		map_set(&c->idle, slice_of(id), NULL);
-		c->placeable = 1;
-	}
 	if (!sc->service->job_status)
 		update_run(sc);
 	rebalance_run(sc);

@@ -37,7 +37,6 @@ struct orchestrator {
 	char next_service[ID_LEN + 1];	/* private: the service to start with; "" = the first */
 	struct map followers;	/* private: "ID ID": when the first service changes, check the
 				 * second, whose update waits for it */
-	struct map idle;	/* ids of services with 0 replicas that may lack virtual IPs */
 	struct map waiting;	/* private: "SERVICE TASK", ids: the task may need an address or a
 				 * node */
 	struct map copied;	/* private: task id -> its peer's last report (copies.c) */
@@ -105,6 +104,10 @@ void orchestrator_refused(struct orchestrator *c, const struct state *s);
 int allocate_ports(const struct state *s, struct arena *a, const struct service *old,
 		   const struct service_spec *spec, struct endpoint *endpoint,
 		   struct errmsg *msg);
+/* For the API: makes endpoint->virtual_ips fit the spec's networks. A later write would outdate the
+ * version that the client has just read. Changes nothing if a network is full. */
+void allocate_virtual_ips(const struct state *s, struct arena *a, const struct service_spec *spec,
+			  struct endpoint *endpoint);
 /*
  * For a new network: chooses a free subnet from the cluster's pool and a gateway, or checks the
  * given subnet (format, size /16 to /29, overlap with other networks); the same for IPv6, if

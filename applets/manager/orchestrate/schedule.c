@@ -94,8 +94,8 @@ static const char *give_addresses(struct scheduler *p, struct task *t)
 	return NULL;
 }
 
-/* Gives the service its virtual IPs. Returns 0 if this must wait because the
- * transaction already changes the service. */
+/* Gives the service the virtual IPs that the API has not: after a rollback, or if a network was
+ * full. Returns 0 if this must wait because the transaction already changes the service. */
 static int give_virtual_ips(struct scheduler *p, const char *service_id)
 {
 	const struct service *stored = state_service(p->turn->state, service_id);
@@ -244,28 +244,14 @@ static void write_new_tasks(struct scheduler *p)
 		txn_put(turn->txn, OBJECT_TASK, turn->unwritten[i]);
 }
 
-/* Gives virtual IPs to services without tasks, so that their names resolve. Returns 1 if some must
- * wait for the next pass. */
-static int serve_idle_services(struct scheduler *p)
-{
-	struct map *idle = &p->control->idle;
-	struct map_entry *e;
-
-	while ((e = map_first(idle)) && txn_has_room(p->turn->txn, 1) &&
-	       give_virtual_ips(p, e->key.data))
-		map_remove(idle, e->key);
-	return e != NULL;
-}
-
 int schedule_run(struct orchestrator *c, struct pass *turn)
 {
 	struct scheduler p = { .turn = turn, .control = c };
 	struct map_entry *e = map_first(&c->waiting);
-	int must_repeat;
+	int must_repeat = 0;
 
 	c->placeable_ns = 0;
 	p.pools = pools_new(turn->state, turn->arena);
-	must_repeat = serve_idle_services(&p);
 	while (e && may_place_more(&p)) {
 		uint32_t count;
 		const struct task **list = waiting_tasks(&p, &e, &count);
