@@ -181,6 +181,7 @@ static void read_grace(struct reports *t, const struct state *s)
 	int64_t ms = c ? c->spec.dispatcher.heartbeat_period / MS_NS * 3 : 0;
 
 	t->grace_ms = ms > NODE_GRACE_MS ? (uint64_t)ms : NODE_GRACE_MS;
+	t->grace_ms += s->objects[OBJECT_NODE].count / NODES_PER_GRACE_S * 1000;
 }
 
 void reports_lead(struct reports *t, const struct state *s, uint64_t now_ms)

@@ -24,7 +24,9 @@ enum {
 	NODE_GRACE_MS = 15000,
 	/* The same after the host has been silent for CHANNEL_SILENT_MS: if the network had only a
 	 * short fault, the agent connects again within a second. */
-	NODE_SILENT_GRACE_MS = 2000,
+	NODE_SILENT_GRACE_MS = 1700,
+	/* Agents spread their new connections (AGENTS_SHAKE_MS): so many need one more second. */
+	NODES_PER_GRACE_S = 250,
 };
 
 /* Maximum of a node's CPUs (in 10^-9) and of its memory (in bytes). The scheduler subtracts what
@@ -60,7 +62,8 @@ int reports_report(struct reports *t, const struct state *s, const char *node_id
 void reports_session_begins(struct reports *t, const char *node_id, uint32_t address);
 void reports_session_ends(struct reports *t, const char *node_id, uint64_t now_ms);
 /* The host of a node without a session has stopped answering: shortens the node's grace period to
- * NODE_SILENT_GRACE_MS. The period stays long if the user has extended it, or if most nodes are
+ * NODE_SILENT_GRACE_MS. The period stays long if the user or a large swarm has extended it, or
+ * if most nodes are
  * missing: then the fault is more likely in the managers' network. */
 void reports_silent(struct reports *t, const char *node_id, uint64_t now_ms);
 /* The node leaves the swarm: it counts as down when its session ends. */

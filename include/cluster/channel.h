@@ -38,8 +38,8 @@ enum {
 					 * SYN */
 	CHANNEL_SHAKE_MS = 5000,	/* from then until channel_keep: some round trips and, on a
 					 * slow processor, 200 ms of arithmetic */
-	CHANNEL_SILENT_MS = 2000,	/* a host that does not answer for so long is considered
-					 * dead */
+	CHANNEL_SILENT_MS = 3000,	/* a host that does not answer for so long is dead. Two
+					 * probes fit into it, so one packet may be lost */
 	CHANNEL_UNFINISHED_MAX = 16 << 20,	/* 64 of the largest reports */
 	CHANNEL_READ_BYTES = 64 << 10,	/* read at once, into one buffer that all channels share */
 	CHANNEL_READ_TURNS = 8,		/* reads from one channel in an iteration of the loop */

@@ -24,7 +24,7 @@ under_load() {
 	check "$@"
 	touch "$LAB_TMP/stop"
 	wait $client
-	read -r requests failures _ failed_ms < <(tail -n 1 "$LAB_TMP/result")
+	read -r requests failures _ failed_ms _ < <(tail -n 1 "$LAB_TMP/result")
 }
 failed_before() { cat "$LAB_TMP/result" && [ "$requests" -gt 0 ] && [ "$failed_ms" -le "$1" ]; }
 planned() {
@@ -61,6 +61,13 @@ activate() { sb 1 node update --availability active h4 && even; }
 crash_engine() { "$LAB" kill 4 && sleep 8 && "$LAB" start 4 && eventually 30 is ready state 4 && even; }
 reconnect() { "$LAB" heal "$1" && even; }
 reboot() { "$LAB" boot "$1" && start "$1" && even; }
+# Of two probes in a row, at most one is lost.
+lose_probes() {
+	x 4 iptables -t raw -A PREROUTING -p tcp --sport 2377 -m statistic --mode nth --every 5 --packet 0 -j DROP &&
+		sleep 8 && x 4 iptables -t raw -F PREROUTING && sb 4 logs >"$LAB_TMP/log" &&
+		! grep "connection ended" "$LAB_TMP/log"
+}
+check "single lost packets end no session" lose_probes
 planned "a rolling update" update
 planned "a broken image is rolled back" has "was rolled back" sb 1 service update --image lab/none web
 planned "a version that never gets healthy, too" \

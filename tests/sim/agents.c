@@ -11,7 +11,7 @@ enum {
 	WINDOW_US = 1 * SECOND,		/* time in which agents whose manager failed reconnect */
 	RETRY_LEAST_US = 100 * MS, RETRY_MOST_US = 8 * SECOND,
 	HELD_US = 40 * MS,		/* until a blocked message is tried again */
-	SILENT_US = 2 * SECOND,		/* CHANNEL_SILENT_MS */
+	SILENT_US = 3 * SECOND,		/* CHANNEL_SILENT_MS */
 };
 
 enum { TO_AGENT, TO_MANAGER };

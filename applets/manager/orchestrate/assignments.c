@@ -601,8 +601,9 @@ static void make_message_lists(struct message *m)
 
 static int needs_node_list(const struct assignments *d, const struct recipient *s)
 {
-	return s->node_list == LIST_NONE || s->networks.count || d->netmap.published ||
-	       d->netmap.nodes.count <= NODES_TOLD_MAX;
+	/* The tasks of a new session may use networks. */
+	return (s->node_list == LIST_NONE && s->dirty.count) || s->networks.count ||
+	       d->netmap.published || d->netmap.nodes.count <= NODES_TOLD_MAX;
 }
 
 /* Adds a record, unless it is a list of nodes that can wait. */

@@ -135,14 +135,14 @@ static int should_run(const struct task *t)
 	return t->status.state == TASK_RUNNING && task_is_active(t);
 }
 
-/* An engine that does not answer may be stopping, and its containers with it. */
+/* Returns 1 if the worker expects the task to end, or its engine does not answer. */
 static int may_be_stopping(const struct task *t, const struct node *node)
 {
 	return node->status.state == NODE_DISCONNECTED ||
 	       slice_is(slice_of(t->status.message), SESSION_STOPPING);
 }
 
-/* Returns 1 if the task should get new connections. A doubtful task is better than none. */
+/* Returns 1 if the task should get new connections: a stopping task only without a ready task. */
 static int is_open_task(const struct derivation *d, const struct task *t, const struct node *node)
 {
 	return should_run(t) && !(d->has_ready && may_be_stopping(t, node));

@@ -48,7 +48,7 @@ struct node_load {
 	uint64_t nano_cpus, memory_bytes;	/* reserved */
 };
 
-/* The tasks of one service or node; never empty. */
+/* The tasks of one service or node. The state stores no empty group. */
 struct task_group {
 	struct node_load load;
 	struct map tasks;		/* id -> object, see state_entry */
