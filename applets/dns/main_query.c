@@ -125,12 +125,12 @@ int dns_query(const char *name, const char *netmap, uint32_t server, uint16_t po
 	struct dns_record record;
 	struct dns_query q;
 	size_t at = 0;
-	int fd, len = server ? 0 : find_server(netmap, &server, &msg);
+	int fd, is_own = !server, len = is_own ? find_server(netmap, &server, &msg) : 0;
 
 	if (len == 0 && make_query(name, &q) < 0)
 		len = errmsg_set(&msg, ERR_INVALID, "not a name");
 	if (len == 0) {
-		fd = sock_connect_tcp(server, port, &msg);
+		fd = (is_own ? sock_connect_own : sock_connect_tcp)(server, port, &msg);
 		len = fd < 0 ? fd : exchange_query(fd, &q, answer, &msg);
 		if (fd >= 0)
 			close(fd);

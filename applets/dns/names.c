@@ -1,6 +1,7 @@
 /* Implements names.h. The tables need some 200 bytes for each task. Each record of the netmap owns
  * its elements, in one block of memory. */
 #include "applets/dns/names.h"
+#include <netinet/in.h>
 #include <stdlib.h>
 #include <string.h>
 #include "base/mem.h"
@@ -483,11 +484,11 @@ struct view {
 };
 
 /* Finds the first network. Returns 0 if the asker sees none. The node itself sees all: only the
- * node can ask from the gateway's address. */
+ * node can ask from 127.0.0.1 or the gateway's address. */
 static int view_first(struct view *v, const struct names *n, const struct names_asker *asker)
 {
 	*v = (struct view){ .names = n, .network = asker->network };
-	v->all = asker->network == NAMES_ALL ||
+	v->all = asker->network == NAMES_ALL || asker->address == INADDR_LOOPBACK ||
 		 asker->address == n->networks[asker->network].gateway;
 	if (v->all)
 		v->network = 0;
@@ -760,7 +761,8 @@ enum names_result names_answer(struct names *n, const struct names_asker *asker,
 	const struct names_entry *e;
 	uint32_t address;
 
-	if (asker->network != NAMES_ALL && !is_inside(&n->networks[asker->network], asker->address))
+	if (asker->network != NAMES_ALL && asker->address != INADDR_LOOPBACK &&
+	    !is_inside(&n->networks[asker->network], asker->address))
 		return NAMES_STRANGER;
 	e = find_known(n, asker, &wanted);
 	wanted.is_container = !e;

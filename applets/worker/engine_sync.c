@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { EVENTS_OVERLAP_S = 2 };	/* earlier events do no harm: they only cause an inspection */
+enum { EVENTS_OVERLAP_S = 2 };	/* an old event causes an inspection, or a short "stopping" */
 
 static void ask_engine(struct worker *w, enum engine_state state, struct docker_request request)
 {

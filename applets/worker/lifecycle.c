@@ -339,6 +339,7 @@ static void saw_running(struct worker *w, struct worker_task *t, const struct co
 {
 	t->running = t->ran = 1;
 	t->pid = c->pid;
+	t->stop_signal = c->stop_signal;
 	t->exit_code = 0;
 	arena_reset(&t->seen);
 	t->ports.items = arena_array(&t->seen, c->ports.count, sizeof(struct port_config));

@@ -92,6 +92,7 @@ struct worker_task {
 					 * containers) */
 	int again;			/* an event arrived during the inspection: inspect again */
 	int unhealthy;			/* it is being stopped for being unhealthy */
+	int stop_signal;		/* as in struct container */
 	uint64_t signalled_ms;		/* the engine or a user has told it to end; if it still runs
 					 * at this time, it has ignored that. 0: no signal */
 	uint64_t stop_ms;		/* when to stop it: set once all nodes know that it will

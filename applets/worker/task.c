@@ -215,6 +215,13 @@ void task_pump(struct worker *w)
 		 effects_room(w->fx) >= EFFECTS_MAX / 4);
 }
 
+static void end_signalled(struct worker *w, struct worker_task *t)
+{
+	if (t->signalled_ms)
+		task_changed(w, t);
+	t->signalled_ms = 0;
+}
+
 void task_retry(struct worker *w)
 {
 	for (struct map_entry *e = map_first(&w->tasks); e; e = map_next(e)) {
@@ -222,12 +229,10 @@ void task_retry(struct worker *w)
 
 		if (t->check_ms && t->phase == PHASE_RUNNING)
 			task_run(w, t);
-		if (t->signalled_ms > w->now_ms) {
+		if (t->signalled_ms > w->now_ms)
 			worker_retry_at(w, t->signalled_ms);
-		} else if (t->signalled_ms) {
-			t->signalled_ms = 0;
-			task_changed(w, t);
-		}
+		else
+			end_signalled(w, t);
 		if (!t->retry_ms)
 			continue;
 		if (t->retry_ms > w->now_ms) {
@@ -401,16 +406,14 @@ static void started_late(struct worker *w, struct worker_task *t)
 	task_hold(w, t);
 }
 
-/* Handles a signal from `docker stop`, `docker kill` or an engine that shuts down. Images choose
- * their own stop signal, so each signal counts, except the usual ones for a reload. */
-static void note_signal(struct worker *w, struct worker_task *t, struct slice signal)
+/* Handles a signal from `docker stop`, `docker kill` or an engine that shuts down. */
+static void note_signal(struct worker *w, struct worker_task *t, int signal)
 {
 	enum { MARGIN_MS = 2000 };	/* for the engine to kill the container and say so */
-	uint64_t number = 0;
 
-	(void)slice_to_u64(signal, UINT8_MAX, &number);	/* 0: it may be any signal */
-	if (t->state != TASK_RUNNING || task_must_stop(t) || number == SIGHUP ||
-	    number == SIGUSR1 || number == SIGUSR2)
+	/* Other signals may ask for a reload. */
+	if (t->state != TASK_RUNNING || task_must_stop(t) || !signal ||
+	    (signal != SIGTERM && signal != SIGKILL && signal != t->stop_signal))
 		return;
 	t->signalled_ms = w->now_ms + (uint64_t)(task_grace_ns(t) / 1000000 + MARGIN_MS);
 	worker_retry_at(w, t->signalled_ms);
@@ -428,6 +431,7 @@ void task_event(struct worker *w, const struct docker_event *event)
 	if (!t || !slice_is(event->container, t->container))
 		return;
 	if (slice_is(event->action, "start")) {
+		end_signalled(w, t);	/* `docker restart` */
 		started_late(w, t);
 		return;
 	}

@@ -1,5 +1,6 @@
 /* Implements docker.h. */
 #include "docker/docker.h"
+#include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -209,6 +210,24 @@ struct docker_request docker_events_request(struct arena *a, int64_t since_s)
 			      docker_escape(a, filters));
 }
 
+int docker_signal(const struct json *text)
+{
+	static const struct { char name[11]; uint8_t number; } known[] = {
+		{ "SIGHUP", SIGHUP }, { "SIGINT", SIGINT }, { "SIGQUIT", SIGQUIT },
+		{ "SIGUSR1", SIGUSR1 }, { "SIGUSR2", SIGUSR2 }, { "SIGWINCH", SIGWINCH },
+		{ "SIGRTMIN+3", 37 },	/* systemd's, as the engine counts */
+	};
+	struct slice name = json_string(text);
+	uint64_t number;
+
+	for (size_t i = 0; i < sizeof(known) / sizeof(known[0]); i++) {
+		if (slice_is_nocase(name, known[i].name) ||
+		    slice_is_nocase(name, known[i].name + strlen("SIG")))
+			return known[i].number;
+	}
+	return slice_to_u64(name, UINT8_MAX, &number) < 0 ? 0 : (int)number;
+}
+
 int docker_event_parse(struct arena *a, struct slice line, struct docker_event *out)
 {
 	const struct json *root, *attributes;
@@ -229,7 +248,7 @@ int docker_event_parse(struct arena *a, struct slice line, struct docker_event *
 	out->container = json_string(json_get(json_get(root, "Actor"), "ID"));
 	out->node = json_string(json_get(attributes, LABEL_NODE_ID));
 	out->task = json_string(json_get(attributes, LABEL_TASK_ID));
-	out->signal = json_string(json_get(attributes, "signal"));
+	out->signal = docker_signal(json_get(attributes, "signal"));
 	return out->container.len && out->action.len ? 0 : ERR_INVALID;
 }
 

@@ -277,6 +277,18 @@ int sock_connect_tcp(uint32_t address, uint16_t port, struct errmsg *msg)
 	return connect_inet(SOCK_STREAM, address, port, 0, msg);
 }
 
+int sock_connect_own(uint32_t address, uint16_t port, struct errmsg *msg)
+{
+	struct sockaddr_in from = inet_address(INADDR_LOOPBACK, 0);
+	struct sockaddr_in to = inet_address(address, port);
+	int fd = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+
+	if (fd < 0)
+		return refuse_socket(msg, errno);
+	(void)bind(fd, (struct sockaddr *)&from, sizeof(from));	/* else the kernel chooses */
+	return connect_socket(fd, (struct sockaddr *)&to, sizeof(to), msg);
+}
+
 int sock_connect_udp(uint32_t address, uint16_t port, struct errmsg *msg)
 {
 	return connect_inet(SOCK_DGRAM, address, port, 0, msg);

@@ -12,7 +12,7 @@
 void *mem_new(size_t n);
 /* Resizes p (NULL allowed) to n bytes. New bytes are not zeroed. */
 void *mem_resize(void *p, size_t n);
-/* Frees p; NULL is allowed. Keeps a few large blocks, with their content, for the next allocations:
+/* Frees p; NULL is allowed. Keeps some blocks, with their content, for the next allocations:
  * wipe secrets before. */
 void mem_free(void *p);
 /* Overwrites n bytes, and the compiler cannot optimise that away: for keys and secrets. */

@@ -72,6 +72,7 @@ struct container {
 	/* the fields below are only set from an inspect answer */
 	enum container_health health;	/* HEALTH_NONE: the container has no health check */
 	struct slice checked;		/* when its last check began; empty: never */
+	int stop_signal;		/* 0: the default, or not known */
 	int64_t pid;
 	int64_t exit_code;
 	int out_of_memory;

@@ -85,9 +85,12 @@ struct docker_event {
 	struct slice node, task;	/* from the container's labels */
 	struct slice action;	/* "create", "start", "die", "destroy", "disconnect",
 				 * "kill", "health_status: x" */
-	struct slice signal;	/* of "kill": its number. Podman names none */
+	int signal;		/* of "kill"; 0 from Podman */
 };
 
+/* Returns the number of a signal such as "10", "usr1" or "SIGUSR1". 0: text is NULL, or no usual
+ * stop signal. */
+int docker_signal(const struct json *text);
 /* Parses one line of the stream. 0, or ERR_INVALID. Slices point into a. */
 int docker_event_parse(struct arena *a, struct slice line, struct docker_event *out);
 

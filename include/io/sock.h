@@ -49,6 +49,8 @@ int sock_accept_from(int listener, uint32_t *address);
  * result. ERR_LIMIT, ERR_UNAVAILABLE (refused or unreachable at once).
  */
 int sock_connect_tcp(uint32_t address, uint16_t port, struct errmsg *msg);
+/* The same to an address of this host, from 127.0.0.1: engines masquerade a bridge's address. */
+int sock_connect_own(uint32_t address, uint16_t port, struct errmsg *msg);
 /* Opens a datagram socket for one peer. Same errors. */
 int sock_connect_udp(uint32_t address, uint16_t port, struct errmsg *msg);
 /* The same two, with a DSCP (RFC 2474, 0-63) in each packet: a number that the other end can read

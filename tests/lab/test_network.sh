@@ -121,14 +121,17 @@ check "with a service of its own" sb 1 service create --name db --network back -
 check "and one in both" sb 1 service create --name api --network shop --network back \
 	--constraint node.hostname==h2 lab/box
 check "a service's name means its virtual IP" eventually 5 is "$vip" name 1 web web
+check "dns query says the same on a node" is "$vip" x 2 "$SWARMBOX" dns query web.shop
+check "also without the network" is "$vip" x 2 "$SWARMBOX" dns query web
 check "tasks.NAME means its tasks" eventually 5 is "$( (shop 1; shop 2) | sort | xargs)" name 2 web tasks.web
 check "a task in both networks knows both names" eventually 5 \
 	has . bash -c "$(declare -f name in_task task d); LAB='$LAB'; name 2 api db | grep . && name 2 api web | grep ."
 check "a service whose task cannot start" sb 1 service create -d --name idle --constraint node.hostname==none \
 	--network name=shop,alias=later lab/box
 check "has its alias, and refuses at once" eventually 5 has refused in_task 1 web timeout 4 wget -q -O - http://later/
-check "a service with 0 replicas" sb 1 service create -d --name zero --replicas 0 --network shop lab/box
+check "a service with 0 replicas" sb 1 service create -d --name zero --replicas 0 -p 96:80 --network shop lab/box
 check "has a name, too" eventually 5 has refused in_task 1 web timeout 4 wget -q -O - http://zero/
+check "and its port refuses" eventually 5 has refused x 0 bash -c ": </dev/tcp/$("$LAB" ip 3)/96"
 in_task 2 web httpd -p 81 -h /etc
 check "if one task refuses a connection, the other gets it" in_task 2 api sh -ec \
 	'for n in 1 2; do timeout 4 wget -q -O /dev/null http://web:81/passwd; done'

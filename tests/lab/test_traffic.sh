@@ -84,24 +84,31 @@ programs() {
 		sb_signal 2 KILL "$DAEMON" && sb_signal 1 KILL "$DAEMON" && sleep 1 && start 1 && start 2
 }
 engine() { "$LAB" stop "$1" && "$LAB" start "$1" && whole 3; }
+# A first process ignores these signals. haproxy's image stops with USR1.
+names() { d 1 exec "$(d 1 ps -q)" nslookup -type=a tasks.deaf | grep -c '^Address: 10'; }
+signal_task() { d "$1" kill -s "$2" "$(d "$1" ps -q -f name=deaf)" >/dev/null; }
+check "two tasks that ignore signals" sb 1 service create --name deaf --mode global --network shop \
+	--constraint node.hostname!=h1 --stop-signal SIGUSR1 --stop-grace-period 2s \
+	--health-cmd 'test ! -e /sick' --health-interval 1s --health-retries 1 lab/box sleep 1000
+signal_task 3 HUP && signal_task 2 USR1
+check "the task with its stop signal leaves the names" eventually 3 is 1 names
+check "and returns, as it keeps running" eventually 10 is 2 names
+signal_task 2 TERM && signal_task 3 TERM && sleep 0.3
+check "if all tasks get a signal, they stay" is 2 names
+sleep 4
+d 2 exec "$(d 2 ps -q -f name=deaf)" touch /sick
+leaves_first() { eventually 10 is 1 names && d 2 ps | grep unhealthy; }
+check "an unhealthy task leaves before it ends" leaves_first
+check "they are removed" sb 1 service rm deaf
 phase "inside outside" "the service is scaled up and down" scale
 phase "inside outside" "a node is drained" drain
 phase "inside outside" "all servers are replaced" sb 1 service update --force web
-# These servers ignore the signal, with which httpd's image stops.
-names() { d 1 exec "$(d 1 ps -q)" nslookup -type=a tasks.web | grep -c '^Address: 10'; }
-signal_tasks() { for i; do d "$i" ps -q | xargs -r "$LAB" d "$i" kill -s WINCH; done >/dev/null; }
-signal_tasks 2
-check "tasks that get a stop signal leave the names" eventually 3 is "$(running 3)" names
-signal_tasks 3
-check "unless all tasks have got one" eventually 3 is 3 names
-check "they return if they keep running" eventually 20 not has stopping \
-	x 1 curl -s --unix-socket /run/swarmbox/docker.sock http://swarm/tasks
 phase "inside outside" "lb, dns and two daemons are killed" programs
 COUNT=1
 # The engine ends its containers without a warning. Each of a client's 8 threads may be in a request.
 only_its_own() {
 	cat "$LAB_TMP/$1/result"
-	[ "$(result "$1" 5)" -le 8 ] && [ "$(result "$1" 6)" = 0 ] && [ $late -lt 2000 ]
+	[ "$(result "$1" 1)" -gt 0 ] && [ "$(result "$1" 5)" -le 8 ] && [ "$(result "$1" 6)" = 0 ] && [ $late -lt 2000 ]
 }
 stopped_engine() { stopped=$((${EPOCHREALTIME/[.,]/} / 1000)); engine 2; }
 under_traffic "inside outside" "an engine with servers restarts" stopped_engine

@@ -381,6 +381,12 @@ TEST(a_signalled_task_is_stopping_until_it_outlives_its_grace_period)
 	CHECK_STR(t->message, SESSION_STOPPING);
 	fake_run(&f, 3000);
 	CHECK_STR(t->message, "started");
+	fake_event(&f, "kill", c);
+	fake_event(&f, "start", c);
+	c->signal = 0;		/* Podman */
+	fake_event(&f, "kill", c);
+	fake_run(&f, 500);
+	CHECK_STR(t->message, "started");
 	CHECK(t->state == TASK_RUNNING && c->stops == 0);
 	fake_done(&f);
 }

@@ -26,7 +26,7 @@ enum {
 	ADDRESS_BYTES = 4, ADDRESS_FROM = 12, ADDRESS_TO = 16,	/* offsets in an IPv4 header */
 	PORT_TO = 2, VXLAN_ID_AT = 8 + 4,		/* offsets from a UDP header */
 	TCP_SEQUENCE = 4, TCP_ACKNOWLEDGED = 8, TCP_FLAGS = 13,	/* offsets in a TCP header */
-	TCP_RESET_ACK = 0x14,
+	TCP_SYN = 0x02, TCP_RESET_ACK = 0x14,
 	REFUSED_MAX = 8192, REFUSED_MS = 5000,	/* clients repeat a SYN after 1 s, some after 3 */
 	ZONES = 65536,
 	/* Ids of sets without a name: for a virtual IP its address; the ids of ports are lower. */
@@ -39,6 +39,8 @@ static const struct nft_set vips = { "vips", 0, NFT_TYPE_ADDRESS, NFT_TYPE_VERDI
 static const struct nft_set ports = { "ports", 0, NFT_TYPE_PROTOCOL_PORT, NFT_TYPE_VERDICT, 8, 4 };
 /* Virtual IPs without a healthy task: connections are refused at once. */
 static const struct nft_set idle = { "idle", 0, NFT_TYPE_ADDRESS, 0, 4, 0 };
+/* The same for published TCP ports, which lb would accept first. */
+static const struct nft_set idle_ports = { "idle_ports", 0, NFT_TYPE_PORT, 0, 2, 0 };
 /* Pairs (task, same task) for this node's tasks: a task may connect to its own service and reach
  * itself. */
 static const struct nft_set self = { "self", 0, NFT_TYPE_ADDRESS_PAIR, 0, 8, 0 };
@@ -85,6 +87,13 @@ static void match_protocol(struct nft_rule *rule, uint8_t protocol)
 	nft_equal(rule, NFT_REG_1, &protocol, sizeof(protocol));
 }
 
+static void match_tcp_flags(struct nft_rule *rule, uint8_t flags)
+{
+	match_protocol(rule, IPPROTO_TCP);
+	nft_payload(rule, NFT_PAYLOAD_TRANSPORT_HEADER, TCP_FLAGS, 1, NFT_REG_1);
+	nft_equal(rule, NFT_REG_1, &flags, 1);
+}
+
 static void load_address(struct nft_rule *rule, uint32_t offset, uint32_t to)
 {
 	nft_payload(rule, NFT_PAYLOAD_NETWORK_HEADER, offset, ADDRESS_BYTES, to);
@@ -123,9 +132,7 @@ static void add_second_try(struct buf *out)
 
 	nft_add_dynamic_set(out, TABLE, &refused, REFUSED_MAX, REFUSED_MS);
 	nft_rule_begin(&rule, out, TABLE, "back");
-	match_protocol(&rule, IPPROTO_TCP);
-	nft_payload(&rule, NFT_PAYLOAD_TRANSPORT_HEADER, TCP_FLAGS, 1, NFT_REG_1);
-	nft_equal(&rule, NFT_REG_1, &(uint8_t){ TCP_RESET_ACK }, 1);
+	match_tcp_flags(&rule, TCP_RESET_ACK);
 	nft_payload(&rule, NFT_PAYLOAD_TRANSPORT_HEADER, TCP_SEQUENCE, 4, NFT_REG_1);
 	nft_equal(&rule, NFT_REG_1, &(uint32_t){ 0 }, 4);
 	match_bridge(&rule, NFT_META_IIFNAME);
@@ -285,10 +292,23 @@ static void add_refusals(struct buf *out)
 	nft_rule_end(&rule);
 }
 
+/* Uses the chain that sees all packets to this node: each further chain costs time. */
+static void add_port_refusal(struct buf *out)
+{
+	struct nft_rule rule;
+
+	nft_rule_begin(&rule, out, TABLE, "strangers");
+	match_tcp_flags(&rule, TCP_SYN);
+	nft_payload(&rule, NFT_PAYLOAD_TRANSPORT_HEADER, PORT_TO, 2, NFT_REG_1);
+	nft_lookup(&rule, &idle_ports, NFT_REG_1, 0);
+	nft_reject(&rule, 1);
+	nft_rule_end(&rule);
+}
+
 static void add_table(struct buf *out)
 {
 	static const struct nft_set *const sets[] = {
-		&zone_of, &gateway_of, &vips, &ports, &idle, &self, &nodes, &overlays,
+		&zone_of, &gateway_of, &vips, &ports, &idle, &idle_ports, &self, &nodes, &overlays,
 	};
 
 	/* Removes the table of an earlier daemon. Removing requires that it exists, so create it
@@ -308,6 +328,7 @@ static void add_table(struct buf *out)
 	add_loopback_guard(out, ADDRESS_FROM);
 	add_loopback_guard(out, ADDRESS_TO);
 	add_stranger_guard(out, "strangers", NF_INET_LOCAL_IN);
+	add_port_refusal(out);
 	add_stranger_guard(out, "strangers_passing", NF_INET_FORWARD);
 }
 
@@ -545,6 +566,8 @@ static void want_port(struct data_plane *d, const struct netmap *map,
 		return;
 	for (uint32_t i = 0; i < port->backend_count; i++)
 		usable += is_usable(d, map, &port->backends[i]) ? 1 : 0;
+	if (is_tcp && !port->backend_count)
+		want_element(d, &idle_ports, &key.port, port->published, out);
 	if (!usable)
 		return;
 	snprintf(b.name, sizeof(b.name), "%s-%u", is_tcp ? "tcp" : "udp", port->published);
