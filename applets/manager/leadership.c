@@ -183,8 +183,10 @@ void leadership_run(struct step *s)
 	requests_reads(s);
 	is_long = m->lead->changes > CHANGES_PER_STEP;
 	m->lead->changes = 0;
-	if (is_long)
-		return;		/* send the replies first; pass_due causes the next step at once */
+	/* The timer's step follows at once. Before it, a large change gets its reply, and the loop
+	 * reads more reports: with a pass for each report, thousands of agents would wait. */
+	if (is_long || s->ev->kind == EVENT_SESSION_MESSAGE)
+		return;
 	if (m->lead->users_first)
 		requests_held(s);
 	run_pass(s);

@@ -24,7 +24,7 @@ enum {
 	NODE_GRACE_MS = 15000,
 	/* The same after the host has been silent for CHANNEL_SILENT_MS: if the network had only a
 	 * short fault, the agent connects again within a second. */
-	NODE_SILENT_GRACE_MS = 1700,
+	NODE_SILENT_GRACE_MS = 1300,
 	/* Agents spread their new connections (AGENTS_SHAKE_MS): so many need one more second. */
 	NODES_PER_GRACE_S = 250,
 };

@@ -22,7 +22,7 @@ enum {
 	LANE_SLICE_US = 1000,	/* CPU time for a lane's callbacks in one iteration */
 	/* Sessions that have used up their slice next get as much more as the rest of the loop has
 	 * used since, up to this: else a busy leader reads only a few reports for each pass. */
-	LANE_EXTRA_MAX_US = 8000,
+	LANE_EXTRA_MAX_US = 32000,
 	LANE_REST_MAX_US = 100000,	/* the longest pause of a lane */
 };
 

@@ -200,6 +200,8 @@ static void report_json(struct bench *b, const char *json)
 {
 	step_bench(b, (struct event){ .kind = EVENT_SESSION_MESSAGE,
 				      .session_message = { b->session, slice_of(json) } });
+	if (b->timer_ms == b->now_ms)
+		step_bench(b, (struct event){ .kind = EVENT_TIMER });
 }
 
 static uint64_t request_api(struct bench *b, const char *method, const char *target,

@@ -98,6 +98,10 @@ struct object *object_copy(struct arena *a, enum object_kind kind, const void *d
 	return o;
 }
 
+/* A task grows by about so much when it runs. With equal blocks, one task's next version reuses the
+ * block that another task has freed. */
+enum { RUNNING_BYTES = 72 };
+
 /* Copies data, which is all that s->scratch contains, into one block of its size. */
 static struct object *pack_object(struct state *s, enum object_kind kind, void *data)
 {
@@ -110,6 +114,8 @@ static struct object *pack_object(struct state *s, enum object_kind kind, void *
 		memset((char *)data + shared->offset, 0, shared->table->size);
 		shared_size = shared->arena.used - shared->table->size;
 	}
+	if (kind == OBJECT_TASK && !((struct task *)data)->status.container_status)
+		size += RUNNING_BYTES;
 	arena_init_sized(&arena, sizeof(*o) + (size > shared_size ? size - shared_size : 0));
 	o = object_copy(&arena, kind, data);
 	o->arena = arena;
