@@ -1,6 +1,6 @@
 """The memory of a real manager with many agents over TLS, and 100,000 running tasks: crowd.py SWARMBOX
 CROWD AGENTS, in a lab host. The services have no networks or ports. A thousand agents need 25 s of CPU
-time to join, so the figure for 10,000 is computed from the memory that the second half of them adds.
+time to join, so with fewer the figure for 10,000 is computed from the memory that the second half of them adds.
 That is too much for few agents: their part of Raft's log, which has a limit, counts too."""
 import pathlib
 import re
