@@ -37,7 +37,8 @@ static void on_job_ended(struct loop_child *child, int status)
 	if (status) {
 		ev.transfer_done.err = WIFEXITED(status) ? -WEXITSTATUS(status) : ERR_IO;
 		ev.transfer_done.why = n > 0 ? (struct slice){ why, (size_t)n } :
-				       SLICE("the transfer's process has failed");
+				       slice_of(status == SIGALRM ? "the transfer is too slow" :
+						"the transfer's process has failed");
 	} else if (n > 0) {
 		log_printf(LOG_INFO, "%.*s", (int)n, why);
 	}

@@ -176,16 +176,17 @@ void leadership_run(struct step *s)
 {
 	enum { CHANGES_PER_STEP = 100 };	/* about a millisecond to apply them */
 	struct manager *m = s->m;
-	int is_long;
+	int must_wait;
 
 	if (!m->lead)
 		return;
 	requests_reads(s);
-	is_long = m->lead->changes > CHANGES_PER_STEP;
+	must_wait = m->lead->changes > CHANGES_PER_STEP || m->lead->has_report;
+	m->lead->has_report = 0;
 	m->lead->changes = 0;
 	/* The timer's step follows at once. Before it, a large change gets its reply, and the loop
 	 * reads more reports: with a pass for each report, thousands of agents would wait. */
-	if (is_long || s->ev->kind == EVENT_SESSION_MESSAGE)
+	if (must_wait)
 		return;
 	if (m->lead->users_first)
 		requests_held(s);

@@ -122,6 +122,7 @@ struct leadership {
 	int users_first;		/* the last transaction was our own: users come first now */
 	int pass_due;			/* something has changed since the control loops ran */
 	uint32_t changes;		/* objects that this step has changed */
+	int has_report;			/* this step has read an agent's report */
 	uint64_t pass_ms;		/* when the control loops must run in any case; 0 = no
 					 * need */
 	uint64_t proof;			/* read ticket for assignments_proved; 0 = none */

@@ -205,6 +205,7 @@ static void take_session_report(struct step *s, struct agent_session *r, struct 
 
 	if (!r->to)
 		return;
+	m->lead->has_report = 1;
 	/* Docker's client prints a node's texts as they are. Line breaks occur in certificates. */
 	if (session_report_fits(body))
 		err = model_parse(&m->scratch, &session_report_table, MODEL_STORE,

@@ -4,7 +4,7 @@
  * has a whole copy at every moment. Implements the blocks part of job.h.
  *
  *	receiver	the hash of its manifest
- *	sender		the new manifest; empty if it is the same, or if the sender has no data
+ *	sender		the new manifest; empty if it is the same, or the sender has lost a volume
  *	receiver	the hashes of the blocks that it lacks
  *	sender		each of these blocks
  */
@@ -209,14 +209,19 @@ void blocks_commit(struct slice manifest)
 
 void blocks_send(void)
 {
+	const struct transfer *x = job_state.order.what;
 	struct slice known = job_receive(SHA256_LEN), manifest = blocks_open(), wanted;
+	/* Then the engine has an empty volume in its place, which must not replace the copies. */
+	int is_lost = x->is_final && unpack_is_needed(manifest);
 
 	sweep_blocks(&(struct buf){ .max = MANIFEST_MAX });	/* of a capture that failed */
-	manifest = capture_volumes(manifest);
+	if (is_lost)
+		job_state.note = "the engine has lost a volume: the slot moves with its last copy";
+	else
+		manifest = capture_volumes(manifest);
 	blocks_commit(manifest);
-	job_send(slice_equal(known, hash_of_bytes(manifest)) ||
-		 bytes_get_u64(manifest.data) != job_state.order.what->generation ? SLICE("") :
-		 manifest);
+	job_send((is_lost && x->is_copied) || slice_equal(known, hash_of_bytes(manifest)) ?
+		 SLICE("") : manifest);
 	wanted = job_receive(manifest.len);
 	for (; wanted.len >= SHA256_LEN; wanted = slice_skip(wanted, SHA256_LEN))
 		job_send(blocks_read(wanted.data));
@@ -235,7 +240,8 @@ void blocks_fetch(void)
 	buf_done(&job_state.message);
 	if (manifest.len < MANIFEST_HEAD ||
 	    bytes_get_u64(manifest.data) != job_state.order.what->generation)
-		job_fail(ERR_CORRUPT, "invalid manifest");
+		job_fail(ERR_CORRUPT, manifest.data == old.data ? SESSION_COPY_LOST :
+			 "invalid manifest");
 	buf_init(&all, 2 * MANIFEST_MAX);
 	buf_init(&wanted, MANIFEST_MAX);
 	list_hashes(manifest, &all);

@@ -196,11 +196,6 @@ struct slice capture_volumes(struct slice old_manifest)
 	struct capture *c = arena_new(&job_state.arena, sizeof(*c));
 	struct slice first;
 
-	/* The engine has an empty volume in its place, which must not replace both copies. */
-	if (job_state.order.what->is_final && unpack_is_needed(old_manifest)) {
-		job_state.note = "the engine has lost a volume: the slot moves with its last copy";
-		return old_manifest;
-	}
 	for (uint32_t i = 0; i < names->count; i++) {
 		paths[i] = job_volume(names->items[i]);
 		if (paths[i])

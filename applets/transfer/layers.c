@@ -190,7 +190,7 @@ static void limit_worker(unsigned seconds)
 }
 
 /* Passes a layer on to the engine, which checks it only at its end. So a worker might send junk:
- * it may neither fill the engine's disk, nor keep this node from the next source. */
+ * it may neither fill the engine's disk nor stall. Slow junk still takes IMAGE_MAX_S. */
 static void pass_layer(int engine_fd, int disk_fd, uint64_t size)
 {
 	for (uint64_t done = 0, due = 0; done < size;) {

@@ -170,10 +170,10 @@ int unpack_is_needed(struct slice manifest)
 
 	if (bytes_get_u64(manifest.data) != x->generation) {
 		for (uint32_t i = 0; i < x->volumes.count; i++) {
-			if (is_marked(x->volumes.items[i]))
-				return 0;
+			if (!is_marked(x->volumes.items[i]))
+				return x->is_copied;
 		}
-		return x->is_copied;
+		return 0;
 	}
 	while (blocks_next(&r, &e)) {
 		const char *name = volume_of_entry(&e);
@@ -193,7 +193,7 @@ void unpack_volumes(void)
 
 	if (!x->restores && bytes_get_u64(manifest.data) != x->generation) {
 		if (unpack_is_needed(manifest))
-			job_fail(ERR_IO, "only the peer has the data: drain this node");
+			job_fail(ERR_IO, SESSION_VOLUME_LOST);
 		return;
 	}
 	if (x->restores && bytes_get_u64(manifest.data) != x->restores)

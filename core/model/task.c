@@ -75,6 +75,7 @@ static const struct field copy_fields[] = {
 	ROW(volume_copy, copied_at, "CopiedAt", FIELD_TIME, OMIT),
 	ROW(volume_copy, err, "Err", FIELD_STRING, OMIT),
 	ROW(volume_copy, is_final, "Final", FIELD_BOOL, OMIT),
+	ROW(volume_copy, is_only, "Only", FIELD_BOOL, OMIT),
 	ROW(volume_copy, lost_at, "LostAt", FIELD_TIME, OMIT),
 	ROW(volume_copy, restores, "Restores", FIELD_U64, OMIT),
 	{ 0 },

@@ -329,7 +329,7 @@ void nft_equal(struct nft_rule *rule, uint32_t from, const void *data, size_t n)
 	close_expression(rule, e);
 }
 
-void nft_has_bits(struct nft_rule *rule, uint32_t from, uint32_t bits)
+void nft_mask(struct nft_rule *rule, uint32_t from, uint32_t bits)
 {
 	struct expression e = open_expression(rule, "bitwise");
 
@@ -339,7 +339,6 @@ void nft_has_bits(struct nft_rule *rule, uint32_t from, uint32_t bits)
 	put_value(rule->out, NFTA_BITWISE_MASK, &bits, sizeof(bits));
 	put_value(rule->out, NFTA_BITWISE_XOR, &(uint32_t){ 0 }, sizeof(bits));
 	close_expression(rule, e);
-	nft_equal(rule, from, &bits, sizeof(bits));
 }
 
 void nft_first_time(struct nft_rule *rule, const struct nft_set *set, uint32_t from)

@@ -42,8 +42,9 @@ enum { SESSION_TRANSFERS_MAX = 2000 };	/* of one node: they travel in one messag
  * The service's other tasks get the new connections. */
 #define SESSION_STOPPING "stopping"
 
-/* A part of the error of a task whose node should have had a copy of its volumes. */
+/* Parts of errors: a peer lacks its copy; a task's node lacks both a volume and its own copy. */
 #define SESSION_COPY_LOST "this node has lost its copy"
+#define SESSION_VOLUME_LOST "only the peer has the data: drain this node"
 
 /* A peer has stored a copy durably, or has failed to. */
 struct session_copied {

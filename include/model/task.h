@@ -56,6 +56,7 @@ struct volume_copy {
 	int64_t copied_at;	/* Unix ns: the peer has all that was written before; 0: no copy */
 	const char *err;	/* why the last attempt failed, or NULL */
 	int is_final;		/* no task has run since that copy */
+	int is_only;		/* the slot's node has lost the data, so the peer must stay */
 	int64_t lost_at;	/* Unix ns since when the slot's node is down; 0: it is not */
 	/* Not 0: the slot has moved, and no task has started since. The task needs the copy of this
 	 * generation, from copied_at; `peer` is the node that the slot has left. */

@@ -87,8 +87,8 @@ void nft_destination_type(struct nft_rule *rule, uint32_t to);
 void nft_destination_is_nearby(struct nft_rule *rule, uint32_t to);
 /* Continues with the rule only if the register holds these bytes (at most 16). */
 void nft_equal(struct nft_rule *rule, uint32_t from, const void *data, size_t n);
-/* Continues with the rule only if the register's first 32 bits include these. Clears the others. */
-void nft_has_bits(struct nft_rule *rule, uint32_t from, uint32_t bits);
+/* Keeps only these of the register's first 32 bits. */
+void nft_mask(struct nft_rule *rule, uint32_t from, uint32_t bits);
 /* Adds the value to a dynamic set. Ends the rule if the set has the value already, or is full. */
 void nft_first_time(struct nft_rule *rule, const struct nft_set *set, uint32_t from);
 /* Continues with the rule only if the set contains the value. For a map, `to` gets the data;

@@ -131,6 +131,7 @@ check "a service whose task cannot start" sb 1 service create -d --name idle --c
 check "has its alias, and refuses at once" eventually 5 has refused in_task 1 web timeout 4 wget -q -O - http://later/
 check "a service with 0 replicas" sb 1 service create -d --name zero --replicas 0 -p 96:80 --network shop lab/box
 check "has a name, too" eventually 5 has refused in_task 1 web timeout 4 wget -q -O - http://zero/
+x 0 sysctl -qw net.ipv4.tcp_ecn=1
 check "and its port refuses" eventually 5 has refused x 0 bash -c ": </dev/tcp/$("$LAB" ip 3)/96"
 in_task 2 web httpd -p 81 -h /etc
 check "if one task refuses a connection, the other gets it" in_task 2 api sh -ec \

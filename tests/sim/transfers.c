@@ -62,8 +62,9 @@ static void end_sim_job(struct host *host, uint64_t id, int err)
 	struct event ev = { .kind = EVENT_TRANSFER_DONE,
 			    .transfer_done = { id, err, slice_of(err ? err_text(err) : "") } };
 
-	if (err == ERR_NOT_FOUND && job_of_host(host, id)->what->restores)
-		ev.transfer_done.why = SLICE(SESSION_COPY_LOST);
+	if (err == ERR_NOT_FOUND && job_of_host(host, id)->what->slot)
+		ev.transfer_done.why = slice_of(job_of_host(host, id)->what->restores ?
+						SESSION_COPY_LOST : SESSION_VOLUME_LOST);
 	host_deliver(host, 1, WORKER, &ev);
 }
 
@@ -152,7 +153,7 @@ static void restore_ends(struct sim *sim, struct happening *h)
 	struct sim_job *job = job_of_host(h->host, h->id);
 	struct slot_store *s = store_of_slot(sim, job->host->node_id, job->what->slot);
 
-	if (job->what->restores && job->host->restore_error) {
+	if ((job->what->restores || job->what->is_copied) && job->host->restore_error) {
 		end_sim_job(job->host, job->id, job->host->restore_error);
 		return;
 	}

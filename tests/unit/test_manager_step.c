@@ -200,8 +200,7 @@ static void report_json(struct bench *b, const char *json)
 {
 	step_bench(b, (struct event){ .kind = EVENT_SESSION_MESSAGE,
 				      .session_message = { b->session, slice_of(json) } });
-	if (b->timer_ms == b->now_ms)
-		step_bench(b, (struct event){ .kind = EVENT_TIMER });
+	step_bench(b, (struct event){ .kind = EVENT_TIMER });
 }
 
 static uint64_t request_api(struct bench *b, const char *method, const char *target,
@@ -443,7 +442,6 @@ TEST(after_a_failed_write_nothing_is_written)
 	for (int i = 0; i < 10; i++) {
 		b->now_ms += 1000;
 		report_json(b, status_json("x", "running"));
-		step_bench(b, (struct event){ .kind = EVENT_TIMER });
 	}
 	CHECK(b->last == last);
 	CHECK_INT(b->exited, 0);

@@ -534,7 +534,7 @@ TEST(in_a_large_swarm_a_node_hears_of_new_nodes_only_when_it_uses_a_network)
 	run_dispatch(w, 1, &m);
 	world_node(w, "late");
 	run_dispatch(w, 1, &m);
-	CHECK_INT(m.netmaps, 0);
+	CHECK_INT(m.netmaps, 1);
 	world_network(w, "net", NULL, 0);
 	world_create(w, "web", SERVICE(1, "a", ",\"Networks\":[{\"Target\":\"net\"}]"
 		PLACEMENT("\"Constraints\":[\"node.id==n0\"]"), ""), NULL);

@@ -612,14 +612,21 @@ static void tell_record(const struct assignments *d, struct message *m,
 {
 	struct strings *list = &m->assign.netmap;
 	struct recipient *s = m->session;
+	const char *text = NULL;
 
 	if (r == netmap_of_nodes(&d->netmap)) {
+		int is_first = s->node_list == LIST_NONE;
+
 		s->node_list = needs_node_list(d, s) ? LIST_SENT : LIST_HELD_BACK;
-		if (s->node_list == LIST_HELD_BACK)
+		if (s->node_list == LIST_HELD_BACK && !is_first)
 			return;
+		/* Without any record, lb and dns would keep the netmap of an earlier daemon. */
+		if (s->node_list == LIST_HELD_BACK)
+			text = arena_printf(m->arena, "{\"node\":\"%s\",\"nodes\":"
+					    "[{\"id\":\"%s\"}]}", s->node_id, s->node_id);
 	}
 	list->items = arena_grow(m->arena, list->items, list->count, sizeof(*list->items));
-	list->items[list->count] = netmap_text(r, s->node_id, m->arena);
+	list->items[list->count] = text ? text : netmap_text(r, s->node_id, m->arena);
 	*m->payload_bytes += strlen(list->items[list->count++]);
 }
 

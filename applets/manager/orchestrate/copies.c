@@ -104,6 +104,10 @@ struct volume_copy *copies_inherit(const struct service_pass *sc, const struct s
 		c = *t->copy;
 	else if (!t && slot->number - 1 < sc->service->copies.count)
 		c = *LIST_AT(&sc->service->copies, struct volume_copy, slot->number - 1);
+	if (t && t->running_at)
+		c.is_only = 0;
+	else if (t && t->status.err && strstr(t->status.err, SESSION_VOLUME_LOST))
+		c.is_only = 1;
 	if (t && copies_move_has_failed(t)) {
 		c.generation = c.restores;
 		c.peer = t->node_id;
@@ -139,15 +143,23 @@ void copies_bequeath(const struct state *s, const struct service *service, struc
 		     struct txn *txn)
 {
 	struct cluster c = *state_cluster(s);
+	int64_t newest[HOMES_MAX + 1] = { 0 };	/* when each slot's last task was created */
 	struct state_tasks it;
 
-	for (uint32_t i = 0; service->copies.count && i < service->homes.count; i++)
+	/* A service without copies must still correct the homes of an earlier service. */
+	if (!copies_setting(service, COPY_LABEL) &&
+	    !labels_get(&c.homes, arena_printf(a, "%s.1", service->spec.name)))
+		return;
+	for (uint32_t i = 0; i < service->homes.count; i++)
 		bequeath_home(a, &c.homes, service->spec.name, i + 1, service->homes.items[i]);
 	for (const struct task *t = state_service_tasks(s, service->meta.id, &it); t;
 	     t = state_tasks_next(&it)) {
-		if (t->copy && task_is_active(t))
-			bequeath_home(a, &c.homes, service->spec.name, t->slot, t->running_at ?
-				      t->node_id : t->copy->restores ? t->copy->peer : t->home);
+		if (t->desired_state == TASK_REMOVE || t->slot > HOMES_MAX ||
+		    t->meta.created_at < newest[t->slot])
+			continue;
+		newest[t->slot] = t->meta.created_at;
+		bequeath_home(a, &c.homes, service->spec.name, t->slot, t->running_at ? t->node_id :
+			      t->copy && t->copy->restores ? t->copy->peer : t->home);
 	}
 	if (c.homes.items != state_cluster(s)->homes.items)
 		txn_put(txn, OBJECT_CLUSTER, &c);
@@ -185,6 +197,7 @@ static void choose_peer(struct service_pass *sc, struct placing *all, const char
 	else if (!copy->lost_at)
 		copy->lost_at = home->node->meta.updated_at;
 	if (!home || home->node->status.state != NODE_READY || copy->restores ||
+	    (copy->is_only && copy->copied_at && old) ||
 	    (may_be_peer(old) && !has_peer_left(sc, old->node)))
 		return;
 	for (struct candidate *c = all->nodes; c < all->nodes + all->node_count; c++) {
@@ -211,6 +224,8 @@ static void take_copy_news(struct arena *a, const struct copy_news *n, struct ta
 	if (!n || !is_current_peer(t->copy, n->peer, n->generation))
 		return;
 	t->copy->err = *n->err ? arena_str(a, slice_of(n->err)) : NULL;
+	if (strstr(n->err, SESSION_COPY_LOST))
+		t->copy->copied_at = 0;
 	if (*n->err || t->copy->is_final)
 		return;
 	t->copy->copied_at = n->copied_at;
@@ -325,8 +340,10 @@ void copies_assign(struct pass *turn, struct task *t)
 	t->copy->restores = old->generation;
 	t->copy->copied_at = old->copied_at;
 	t->copy->lost_at = old->lost_at;
+	t->copy->is_only = old->is_only;
 	time_format(old->copied_at, time);
 	effects_log(turn->fx, LOG_WARNING, "%s.%ju starts from its copy of %.19sZ: %s",
 		    t->service_name, t->slot, time,
-		    old->is_final ? "nothing is lost" : "later writes stay on the old node");
+		    old->is_final ? "the last that its node could send" :
+		    "later writes stay on the old node");
 }

@@ -175,6 +175,11 @@ static uint32_t run_service(struct orchestrator *c, struct service_pass *sc, con
 		global_scale(sc);
 	if (!sc->service->job_status)
 		update_run(sc);
+	if (sc->service->update_status &&
+	    sc->service->update_status->state >= UPDATE_ROLLBACK_STARTED) {
+		note_waiting(c, id, "");	/* for the old networks' virtual IPs */
+		c->placeable = 1;
+	}
 	rebalance_run(sc);
 	copies_run(sc, &c->copied);
 	for (uint32_t i = 0; i < sc->slot_count; i++)

@@ -253,11 +253,15 @@ int schedule_run(struct orchestrator *c, struct pass *turn)
 	c->placeable_ns = 0;
 	p.pools = pools_new(turn->state, turn->arena);
 	while (e && may_place_more(&p)) {
+		struct slice key = e->key;
+		const char *service_id = arena_str(turn->arena, slice_cut(&key, ' '));
 		uint32_t count;
 		const struct task **list = waiting_tasks(&p, &e, &count);
 
 		if (count)
 			must_repeat |= place_tasks(&p, list, count);
+		else	/* if it must wait, the service changes, and so gets another check */
+			(void)give_virtual_ips(&p, service_id);
 	}
 	if (turn->unwritten)
 		write_new_tasks(&p);

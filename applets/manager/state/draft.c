@@ -8,11 +8,10 @@ struct drafted {
 	const char *id;
 };
 
-/* Returns 1 if drafts may change this kind of object: services, networks, secrets and configs. */
+/* Returns 1 if drafts may change this kind of object. Removing a service may change the cluster. */
 static int draft_has(enum object_kind kind)
 {
-	return kind == OBJECT_SERVICE || kind == OBJECT_NETWORK || kind == OBJECT_SECRET ||
-	       kind == OBJECT_CONFIG;
+	return kind != OBJECT_NODE && kind != OBJECT_TASK;
 }
 
 static void copy_map(struct map *to, const struct map *from)

@@ -91,6 +91,7 @@ static void match_tcp_flags(struct nft_rule *rule, uint8_t flags)
 {
 	match_protocol(rule, IPPROTO_TCP);
 	nft_payload(rule, NFT_PAYLOAD_TRANSPORT_HEADER, TCP_FLAGS, 1, NFT_REG_1);
+	nft_mask(rule, NFT_REG_1, htole32(TCP_SYN | TCP_RESET_ACK));	/* ECN sets others */
 	nft_equal(rule, NFT_REG_1, &flags, 1);
 }
 
@@ -137,7 +138,8 @@ static void add_second_try(struct buf *out)
 	nft_equal(&rule, NFT_REG_1, &(uint32_t){ 0 }, 4);
 	match_bridge(&rule, NFT_META_IIFNAME);
 	nft_ct(&rule, NFT_CT_STATUS, 0, NFT_REG_1);
-	nft_has_bits(&rule, NFT_REG_1, IPS_DST_NAT);
+	nft_mask(&rule, NFT_REG_1, IPS_DST_NAT);
+	nft_equal(&rule, NFT_REG_1, &(uint32_t){ IPS_DST_NAT }, 4);
 	nft_payload(&rule, NFT_PAYLOAD_TRANSPORT_HEADER, TCP_ACKNOWLEDGED, 4, NFT_REG_1);
 	nft_first_time(&rule, &refused, NFT_REG_1);
 	nft_verdict(&rule, NF_DROP);
