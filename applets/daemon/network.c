@@ -41,7 +41,9 @@ static const char *const firewall_scripts[] = {
 	"exit 1; done; "
 	"if ! t -S $chain >/dev/null 2>&1; then chain=FORWARD; "
 	"elif t -S FORWARD | grep -m1 'j DOCKER' | grep -qv 'j DOCKER-USER'; then "
-	"t -D FORWARD -j DOCKER-USER; t -I FORWARD -j DOCKER-USER; fi; "
+	/* Without that jump, the engine is probably moving it just now. */
+	"t -D FORWARD -j DOCKER-USER || { sleep 1; t -D FORWARD -j DOCKER-USER; }; "
+	"t -I FORWARD -j DOCKER-USER; fi; "
 	EACH_RULE "t -C $chain $match -j ACCEPT 2>/dev/null && continue; "
 	"last=$(t -S $chain | grep -c '^-A'); "
 	"if [ $chain = FORWARD ]; then last=1; "
