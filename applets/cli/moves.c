@@ -52,7 +52,7 @@ static const char *read_object_text(struct moves *m, const char *kind, const cha
 static void show_new_task(struct moves *m, const struct task *t)
 {
 	const char *key = arena_printf(&m->look, "%s %d", t->meta.id, t->status.state);
-	const char *err = t->status.err ? t->status.err : "";
+	const char *err = t->status.err ? t->status.err : "", *service;
 	int runs = t->status.state == TASK_RUNNING, failed = task_ended_by_itself(t);
 
 	if (!runs && task_occupies_node(t))
@@ -62,12 +62,13 @@ static void show_new_task(struct moves *m, const struct task *t)
 	m->moved_ms = m->cli->now_ms(m->cli);
 	m->arrived += runs != 0;
 	m->failed += failed != 0;
-	if (!m->quiet)
-		cli_printf(m->cli, CLI_ERR, "%s.%u %s%s%s%.*s\n",
-			   read_object_text(m, "services", t->service_id, "Spec", "Name"),
-			   (unsigned)t->slot, runs ? "runs on " : failed ? "failed on " : "waits",
-			   read_object_text(m, "nodes", t->node_id, "Description", "Hostname"),
-			   *err ? ": " : "", (int)strcspn(err, "\r\n"), err);
+	if (m->quiet)
+		return;
+	service = read_object_text(m, "services", t->service_id, "Spec", "Name");
+	cli_printf(m->cli, CLI_ERR, "%s.%u %s%s%s%.*s\n", service, (unsigned)t->slot,
+		   runs ? "runs on " : failed ? "failed on " : "waits",
+		   read_object_text(m, "nodes", t->node_id, "Description", "Hostname"),
+		   *err ? ": " : "", (int)strcspn(err, "\r\n"), err);
 }
 
 /* poll returns 1 while tasks move, then 0; or an error with m->msg. */

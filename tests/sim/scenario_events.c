@@ -72,6 +72,9 @@ const char *scenario_readable(struct scenario *s, const char *text)
 		if (strncmp(text, key, sizeof(key) - 1) == 0) {
 			buf_add_str(&out, "KEY");
 			n = strcspn(text, " \n");
+		} else if (strncmp(text, "I/O error", strlen("I/O error")) == 0) {
+			buf_add_str(&out, "Input/output");	/* musl's words, as glibc's */
+			n = strlen("I/O");
 		} else if (n == ID_LEN) {
 			buf_add_str(&out, readable_name(s, arena_printf(&s->arena, "%.*s", ID_LEN,
 									text)));

@@ -1,5 +1,6 @@
 /* The kernel accepts the messages of core/net. Runs in its own network namespace; does nothing
  * where that is not allowed. */
+#include <errno.h>
 #include <linux/netfilter.h>
 #include <linux/netfilter/nf_tables.h>
 #include <linux/sockios.h>
@@ -162,8 +163,9 @@ static int use_kernel(void)
 	int failed;
 
 	buf_init(&out, 65536);
-	if (add_bridge("br0") < 0 || loop_init(&l, &msg) < 0 ||
-	    netlink_watch_start(&watch, &l, &msg) < 0)
+	if (add_bridge("br0") < 0)
+		return errno != ENOSYS && errno != ENOTTY;	/* qemu-user has no bridges */
+	if (loop_init(&l, &msg) < 0 || netlink_watch_start(&watch, &l, &msg) < 0)
 		return 1;
 	failed = use_links(&l, &seen, &out);
 	buf_reset(&out);

@@ -62,7 +62,7 @@ TEST(a_port_taken_free_and_refused)
 		a = sock_listen_tcp(0x7f000001, ++port, &msg);
 	CHECK(a >= 0);
 	CHECK_INT(sock_listen_tcp(0x7f000001, port, &msg), ERR_IN_USE);
-	CHECK_STR(msg.text, "address already in use");
+	CHECK(strstr(msg.text, "address ") && strstr(msg.text, " in use"));	/* by the libc */
 	CHECK_INT(sock_listen_tcp(0x08080808, port, &msg), ERR_INVALID);
 	CHECK_INT(sock_accept(a), ERR_MORE);
 	c = sock_connect_tcp(0x7f000001, port, &msg);
