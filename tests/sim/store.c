@@ -102,8 +102,9 @@ void store_copy(struct host *host)
 		return;
 	disk_copy(&s->disk, &c->disk);
 	c->raft_id = s->raft_id;
-	c->entries = host->log.durable_entries;
-	c->term = host->log.hard.term;
+	/* At most these: a sync may have ended, although the manager has not heard of it yet. */
+	c->entries = host->log.base + host->log.entry_count;
+	c->term = r->hard.term;
 	c->lock_version = s->lock_version;
 	c->contacts = s->contacts;
 	memcpy(c->lock, s->lock, sizeof(c->lock));
