@@ -5,6 +5,7 @@
 only_slow "other distributions"
 export LAB_INIT=systemd
 lab_begin 1
+check "the host has a root of its own" not test "/proc/$("$LAB" pid 1)/root/usr" -ef /usr || lab_end
 key=$(dirname "$("$LAB" dir 1)")/key
 export MACHINE_STORAGE_PATH=$LAB_TMP/store
 # Every sign that systemd or a shell would interpret.
