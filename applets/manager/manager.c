@@ -507,6 +507,9 @@ static int64_t swarm_time(struct manager *m, const struct event *ev)
 		m->time_ns = m->state.time_ns;
 	else
 		m->time_ns += (int64_t)(ev->now_ms - m->time_ms) * MS_NS;
+	/* Of two tasks with one time stamp, the older task might count as its slot's newest. */
+	if (m->time_ns == m->state.time_ns && ev->wall_ns < m->time_ns)
+		m->time_ns++;
 	m->time_ms = ev->now_ms;
 	m->ahead_ns = m->time_ns - ev->wall_ns;
 	return m->time_ns;
@@ -525,6 +528,7 @@ void manager_step(struct manager *m, const struct event *event, struct effects *
 	run_leave(&s);
 	if (m->leaving.ended)
 		return;
+	own.wall_ns = swarm_time(m, event);	/* the event may have applied later entries */
 	leadership_run(&s);
 	membership_run(&s);
 	if (m->forward_ms && own.now_ms >= m->forward_ms)

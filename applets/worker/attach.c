@@ -299,11 +299,6 @@ static void pass_attach(struct worker *w, struct attach_request *r)
 	for (uint32_t i = 0; i < r->tasks.count; i++) {
 		const struct worker_task *t = task_get(w, slice_of(r->tasks.items[i]));
 
-		if (t && task_has_failed(t)) {
-			refuse_attach(w, r, 403, t->err.text[0] ? t->err.text :
-				      arena_str(a, slice_of(t->spec->status.err)));
-			return;
-		}
 		if (!t || t->phase != PHASE_ATTACHED)
 			return;
 		items[i] = *LIST_AT(&t->spec->networks_attachments, struct network_attachment, 0);
@@ -327,6 +322,16 @@ static void run_attach(struct worker *w, struct attach_request *r)
 		refuse_attach(w, r, 503, "the managers have assigned no address for this "
 			      "container: 'swarmbox info' may say why");
 		return;
+	}
+	/* Also without an engine: the managers remove a refused task at once. */
+	for (uint32_t i = 0; i < r->tasks.count; i++) {
+		const struct worker_task *t = task_get(w, slice_of(r->tasks.items[i]));
+
+		if (t && task_has_failed(t)) {
+			refuse_attach(w, r, 403, t->err.text[0] ? t->err.text :
+				      arena_str(a, slice_of(t->spec->status.err)));
+			return;
+		}
 	}
 	worker_retry_at(w, r->end_ms);
 	if (w->engine != ENGINE_UP)

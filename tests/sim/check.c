@@ -496,7 +496,8 @@ int check_service(struct sim *sim, const struct service *s, char why[256])
 	check_explain(why, "%s runs %llu containers, %llu as it should be, and wants %llu",
 		 s->spec.name, (unsigned long long)all, (unsigned long long)right,
 		 (unsigned long long)wanted);
-	return all == right && right == wanted && check_tasks_settled(sim, s, why);
+	return (all == right && right == wanted && check_tasks_settled(sim, s, why)) ||
+	       check_tasks_stranded(sim, s->meta.id);
 }
 
 /* Returns 1 if the node has left the swarm. */
@@ -570,7 +571,7 @@ static int check_networks(struct sim *sim, int pushed, char why[256])
 	for (struct map_entry *e = state_first(state, OBJECT_NETWORK); e; e = map_next(e)) {
 		const struct network *n = state_entry(e);
 
-		if (n->pending_delete && pushed) {
+		if (n->pending_delete && pushed && !check_tasks_stranded(sim, n->meta.id)) {
 			check_explain(why, "network %s is not removed", n->spec.name);
 			return 0;
 		}

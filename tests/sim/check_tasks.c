@@ -273,3 +273,24 @@ void check_tasks_trace(struct sim *sim)
 				  t->status.err ? t->status.err : "no error");
 	}
 }
+
+int check_tasks_stranded(struct sim *sim, const char *id)
+{
+	for (struct map_entry *e = state_first(&sim->checks.shadow, OBJECT_TASK); e;
+	     e = map_next(e)) {
+		const struct task *t = state_entry(e);
+		const struct network_attachment *in = t->networks_attachments.items;
+		const struct node *n = state_node(&sim->checks.shadow,
+						  t->node_id ? t->node_id : t->home);
+
+		if (!n || n->status.state != NODE_DOWN || task_is_dead(t))
+			continue;
+		if (!t->node_id && t->copy && !t->copy->copied_at && strcmp(t->service_id, id) == 0)
+			return 1;
+		for (uint32_t i = 0; i < t->networks_attachments.count; i++) {
+			if (strcmp(in[i].network.id, id) == 0)
+				return 1;
+		}
+	}
+	return 0;
+}
