@@ -52,7 +52,7 @@ static const char *read_object_text(struct moves *m, const char *kind, const cha
 static void show_new_task(struct moves *m, const struct task *t)
 {
 	const char *key = arena_printf(&m->look, "%s %d", t->meta.id, t->status.state);
-	const char *err = t->status.err ? t->status.err : "", *service;
+	const char *err = t->status.err ? t->status.err : "";
 	int runs = t->status.state == TASK_RUNNING, failed = task_ended_by_itself(t);
 
 	if (!runs && task_occupies_node(t))
@@ -62,13 +62,12 @@ static void show_new_task(struct moves *m, const struct task *t)
 	m->moved_ms = m->cli->now_ms(m->cli);
 	m->arrived += runs != 0;
 	m->failed += failed != 0;
-	if (m->quiet)
-		return;
-	service = read_object_text(m, "services", t->service_id, "Spec", "Name");
-	cli_printf(m->cli, CLI_ERR, "%s.%u %s%s%s%.*s\n", service, (unsigned)t->slot,
-		   runs ? "runs on " : failed ? "failed on " : "waits",
-		   read_object_text(m, "nodes", t->node_id, "Description", "Hostname"),
-		   *err ? ": " : "", (int)strcspn(err, "\r\n"), err);
+	if (!m->quiet)
+		cli_printf(m->cli, CLI_ERR, "%s.%u %s%s%s%.*s\n",
+			   read_object_text(m, "services", t->service_id, "Spec", "Name"),
+			   (unsigned)t->slot, runs ? "runs on " : failed ? "failed on " : "waits",
+			   read_object_text(m, "nodes", t->node_id, "Description", "Hostname"),
+			   *err ? ": " : "", (int)strcspn(err, "\r\n"), err);
 }
 
 /* poll returns 1 while tasks move, then 0; or an error with m->msg. */
@@ -122,11 +121,17 @@ static int awaits_successor(struct moves *m, const struct task *old, const struc
 	return waits;
 }
 
-static int compare_by_service(const void *left, const void *right)
+static int compare_by_service(const struct task *a, const struct task *b)
+{
+	return slice_compare(slice_of(a->service_id), slice_of(b->service_id));
+}
+
+static int compare_by_slot(const void *left, const void *right)
 {
 	const struct task *a = left, *b = right;
+	int order = compare_by_service(a, b);
 
-	return slice_compare(slice_of(a->service_id), slice_of(b->service_id));
+	return order ? order : (a->slot > b->slot) - (a->slot < b->slot);
 }
 
 static int poll_drain(struct moves *m)
@@ -139,7 +144,7 @@ static int poll_drain(struct moves *m)
 	if (count <= 0)
 		return count;
 	m->on_node = (unsigned)count;
-	qsort(old, (size_t)count, sizeof(*old), compare_by_service);
+	qsort(old, (size_t)count, sizeof(*old), compare_by_slot);
 	for (const struct task *t = old; t < old + count; t++) {
 		int waits;
 
