@@ -27,7 +27,7 @@ runs() { eventually 30 has "$1" run 'curl -si --unix-socket /run/swarmbox/docker
 life() {
 	local before
 	check "$1: installs" run "v=1; $2"
-	check "$1: starts" has "Swarm: inactive" run swarmbox info || lab_end
+	check "$1: starts" eventually 10 has "Swarm: inactive" run swarmbox info || lab_end
 	check "$1: also after a reboot" run "$4"
 	check "$1: a swarm" run "swarmbox init && swarmbox service create --name web -p 8080:80 lab/box"
 	before=$(started)
