@@ -31,10 +31,10 @@ clock_set 1 0
 check "with the date it does" sb 1 init --advertise-addr "$(address 1)"
 node_start 2
 clock_set 1 $((-EPOCHSECONDS))
-check "a manager in 1970 issues no certificate" has "manager's clock is not set" \
+# If no daemon answers, `join` starts its own.
+CLOCK_STEP=$LAB_TMP/clock2 check "a manager in 1970 issues no certificate" has "manager's clock is not set" \
 	join 2 --token "$(token 1 worker)" "$(address 1)"
 clock_set 1 0
-# If no daemon answers, `join` starts its own.
 CLOCK_STEP=$LAB_TMP/clock2 check "a host in 1970 joins" join 2 --token "$(token 1 worker)" "$(address 1)"
 check "and is named" has "h2: its clock is not set" sb 1 network doctor
 check "a secret" eval 'echo word | sb 1 secret create key -'
