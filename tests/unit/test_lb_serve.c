@@ -255,8 +255,12 @@ TEST(a_connection_is_not_passed_round_in_circles)
 	struct stage s;
 	char c, text[512];
 	uint16_t other;
-	int fd, client;
+	int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0), client;
+	int err = getsockopt(fd, IPPROTO_IP, IP_PKTOPTIONS, text, &(socklen_t){ sizeof(text) });
 
+	close(fd);
+	if (err < 0)
+		return;		/* qemu-user cannot tell a connection's DSCP */
 	open_stage(&s, 0);
 	close(dial_lb(s.port));
 	close(listen_somewhere(&other));	/* a free port */
