@@ -238,8 +238,9 @@ TEST(the_templates_of_a_service_share_one_limit)
 #define WITH(env) "{\"Name\":\"t\",\"TaskTemplate\":{\"ContainerSpec\":{\"Image\":\"b\"," \
 	"\"Env\":[" env "]}}}"
 #define FOUR COSTLY "," COSTLY "," COSTLY "," COSTLY
+#define MANY FOUR "," FOUR "," FOUR "," FOUR	/* with 32 bits, a list needs half the memory */
 	api_fake_init(&fake);
-	CHECK_INT(api_fake_call(&fake, "POST", "/services/create", WITH(FOUR "," FOUR)), 400);
+	CHECK_INT(api_fake_call(&fake, "POST", "/services/create", WITH(MANY)), 400);
 	CHECK_INT(api_fake_call(&fake, "POST", "/services/create", WITH(COSTLY)), 201);
 	api_fake_done(&fake);
 }
