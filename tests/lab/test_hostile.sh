@@ -8,6 +8,7 @@ here=$(cd "$(dirname "$0")" && pwd)
 only_slow "hostile environments"
 if [[ $SWARMBOX != */clock/swarmbox ]]; then
 	SWARMBOX=${SWARMBOX%/*}/clock/swarmbox
+	NODE_COMMAND=("$SWARMBOX")
 	make -s -C "$LAB_TREE" BUILD="${SWARMBOX%/clock/*}" "$SWARMBOX" || exit 1
 fi
 LAB_DISK_MB=160 lab_begin 2
@@ -31,11 +32,10 @@ clock_set 1 0
 check "with the date it does" sb 1 init --advertise-addr "$(address 1)"
 node_start 2
 clock_set 1 $((-EPOCHSECONDS))
-# If no daemon answers, `join` starts its own.
-CLOCK_STEP=$LAB_TMP/clock2 check "a manager in 1970 issues no certificate" has "manager's clock is not set" \
+check "a manager in 1970 issues no certificate" has "manager's clock is not set" \
 	join 2 --token "$(token 1 worker)" "$(address 1)"
 clock_set 1 0
-CLOCK_STEP=$LAB_TMP/clock2 check "a host in 1970 joins" join 2 --token "$(token 1 worker)" "$(address 1)"
+check "a host in 1970 joins" join 2 --token "$(token 1 worker)" "$(address 1)"
 check "and is named" has "h2: its clock is not set" sb 1 network doctor
 check "a secret" eval 'echo word | sb 1 secret create key -'
 check "an encrypted network" sb 1 network create -d overlay --opt encrypted back
