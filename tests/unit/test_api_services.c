@@ -438,6 +438,31 @@ TEST(rollback)
 	api_fake_done(&fake);
 }
 
+/* docker's client sends rollback=none from version 29 on. */
+TEST(an_update_takes_every_option_that_docker_takes)
+{
+	static const char *const queries[] = {
+		"&rollback=none", "&rollback=", "&registryAuthFrom=spec&rollback=none",
+		"&registryAuthFrom=", "&registryAuthFrom=previous-spec",
+		"&registryAuthFrom=foo&registryAuth=e30=",
+	};
+
+	api_fake_init(&fake);
+	create_from(WEB);
+	for (size_t i = 0; i < sizeof(queries) / sizeof(queries[0]); i++) {
+		const char *image = arena_printf(&fake.arena, "b%zu", i);
+		const char *body = arena_printf(&fake.arena, "{\"Name\":\"web\",\"TaskTemplate\":{"
+						"\"ContainerSpec\":{\"Image\":\"%s\"}}}", image);
+
+		CHECK_INT(api_fake_call(&fake, "POST", update_target("web", queries[i]), body),
+			  200);
+		CHECK_STR(service_of_name("web")->spec.task_template.container_spec->image,
+			  arena_printf(&fake.arena, "b%zu", i));
+		CHECK(!service_of_name("web")->update_status);
+	}
+	api_fake_done(&fake);
+}
+
 TEST(update_refused)
 {
 	static const struct {
@@ -452,6 +477,9 @@ TEST(update_refused)
 		{ "?version=1", WEB, 500, "rpc error: code = Unknown desc = update out of "
 		  "sequence" },
 		{ "?version=4&rollback=foo", WEB, 500, "unrecognized rollback option foo" },
+		{ "?version=4&rollback=None", WEB, 500, "unrecognized rollback option None" },
+		{ "?version=4&registryAuthFrom=previous-spec", WEB, 500, "service does not have a "
+		  "previous spec" },
 		{ "?version=4&registryAuthFrom=foo", WEB, 500, "unsupported registryAuthFrom "
 		  "value" },
 		{ "?version=4", "{\"Name\":\"new\",\"TaskTemplate\":{\"ContainerSpec\":{"

@@ -236,17 +236,25 @@ static int wanted_spec(struct call *c, const struct service *stored, struct serv
 	return renew_payloads(c, spec);
 }
 
-static int check_update_options(struct call *c, int *rollback)
+/* Accepts the values that Docker accepts (moby, daemon/cluster/services.go). */
+static int check_update_options(struct call *c, const struct service *stored, int *rollback)
 {
 	const char *how = query_text(c, "rollback"), *from = query_text(c, "registryAuthFrom");
 
 	*rollback = strcmp(how, "previous") == 0;
-	if (*how && !*rollback) {
+	if (*how && !*rollback && strcmp(how, "none") != 0) {
 		fail(c, 500, "unrecognized rollback option %s", how);
 		return -1;
 	}
-	if (*from && strcmp(from, "spec") != 0 && strcmp(from, "previous-spec") != 0) {
+	/* registryAuthFrom counts only in a request without a login of its own. */
+	if (*query_text(c, "registryAuth") || !*from || strcmp(from, "spec") == 0)
+		return 0;
+	if (strcmp(from, "previous-spec") != 0) {
 		fail(c, 500, "unsupported registryAuthFrom value");
+		return -1;
+	}
+	if (!stored->previous_spec) {
+		fail(c, 500, "service does not have a previous spec");
 		return -1;
 	}
 	return 0;
@@ -315,7 +323,8 @@ enum api_outcome service_update(struct call *c)
 	int rollback;
 
 	if (!stored || check_version(c, "service", stored->meta.version) < 0 ||
-	    check_update_options(c, &rollback) < 0 || wanted_spec(c, stored, &spec, rollback) < 0 ||
+	    check_update_options(c, stored, &rollback) < 0 ||
+	    wanted_spec(c, stored, &spec, rollback) < 0 ||
 	    check_unchangeable(c, &stored->spec, &spec) < 0 ||
 	    service_endpoint(c, stored, &spec, &endpoint) < 0)
 		return API_REPLIED;
