@@ -5,23 +5,25 @@
 # host_pid I: sets REPLY to the outer pid of host I's pid 1, if that host runs. A recorded pid counts
 # only if the process lives in this host's net namespace, so a reused number is never taken for it.
 host_pid() {
-	local lab=${LAB_NAME:-lab}
-	{ read -r REPLY <"${SWARMBOX_LAB:-/tmp/swarmbox-lab}/$lab/h$1/init.pid"; } 2>/dev/null &&
-		[ "/proc/$REPLY/ns/net" -ef "/run/netns/$lab-h$1" ]
+	local lab=${LAB_NAME:-lab} dir=h$1 ns=${LAB_NAME:-lab}-h$1
+	[ "$1" != 0 ] || dir=wire ns=$lab
+	{ read -r REPLY <"${SWARMBOX_LAB:-/tmp/swarmbox-lab}/$lab/$dir/init.pid"; } 2>/dev/null &&
+		[ "/proc/$REPLY/ns/net" -ef "/run/netns/$ns" ]
 }
 
 host_is_off() {
 	echo "lab: host $1 is off" >&2
-	exit 1
+	exit 125
 }
 
 # host_enter I CMD...: becomes CMD in host I (0: on the wire). The pid namespace is the engine's own,
 # so a State.Pid from `docker inspect` is usable here.
 host_enter() {
-	[ "$1" != 0 ] || exec nsenter --net="/run/netns/${LAB_NAME:-lab}" -- "${@:2}"
+	local spaces=(-m -u -i -n -p -r)
+	[ "$1" != 0 ] || spaces=(-m -n)
 	host_pid "$1" || host_is_off "$1"
 	# cd after entering: a working folder from outside would lead past the host's mounts.
-	exec nsenter -t "$REPLY" -m -u -i -n -p -r -- \
+	exec nsenter -t "$REPLY" "${spaces[@]}" -- \
 		sh -c 'cd "$0" 2>/dev/null || cd /; exec "$@"' "$PWD" "${@:2}"
 }
 

@@ -29,7 +29,6 @@ lab_begin() {
 	trap 'exit 1' INT TERM
 	LAB_TMP=$(mktemp -d)
 	[ "$n" != 0 ] || return 0
-	# The shared host has this machine's own root: a test for systemd's hosts would change that.
 	if [ "$n" = 1 ] && [ $# = 0 ] && [ -n "${LAB_SHARED:-}" ] && [ -z "${LAB_INIT:-}${LAB_DISK_MB:-}" ]; then
 		export LAB_NAME=$LAB_SHARED
 		if "$LAB" pid 1 >/dev/null; then host_clean 1; else lab_new 1; fi && return

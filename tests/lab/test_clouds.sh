@@ -40,9 +40,9 @@ check "an unknown region" fails "no \"mars\" in regions" \
 	create --digitalocean-access-token good --digitalocean-region mars hote-digitalocean
 check "the command of the course" swarmbox-machine create --driver digitalocean \
 	--digitalocean-ssh-key-fingerprint 41:d9:07 --digitalocean-access-token good hote-digitalocean
-check "the droplet is an engine" has "^h1$" bash -c "eval \$(nsenter --net=/run/netns/$LAB_NAME \
+check "the droplet is an engine" has "^h1$" bash -c "eval \$('$LAB' x 0 \
 	'$SWARMBOX' machine env --shell bash hote-digitalocean)
-	nsenter --net=/run/netns/$LAB_NAME docker info --format '{{.Name}}'"
+	'$LAB' x 0 docker info --format '{{.Name}}'"
 check "it can be adopted over SSH" has "up and running: version 2" swarmbox-machine adopt h1 "ssh://root@$("$LAB" ip 1)"
 check "and forgotten" swarmbox-machine rm -y h1
 check "its name is used" fails "already exists" create --digitalocean-access-token good hote-digitalocean
@@ -97,7 +97,7 @@ check "a wrong token of Hetzner" fails "Unable to authenticate you" \
 	swarmbox-machine create -d hetzner --hetzner-api-token bad shop-1
 # shellcheck disable=SC2086 # several names
 check "$count machines become a swarm" swarmbox-machine create -d hetzner --swarm shop $names
-check "its managers: $managers" is $managers sh -c "nsenter --net=/run/netns/$LAB_NAME '$SWARMBOX' machine \
+check "its managers: $managers" is $managers sh -c "'$LAB' x 0 '$SWARMBOX' machine \
 	ssh shop-1 swarmbox node ls --format '{{.ManagerStatus}}' | grep -cE 'Leader|Reachable'"
 check "ls shows the swarm" has "^shop-1 .* shop \(manager\) " swarmbox-machine ls
 check "docker's CLI reaches it, whose nodes have the machines' names" has "shop-2 +Ready" \

@@ -25,7 +25,7 @@ check "names and virtual IPs work behind it" eventually 10 is ok client timeout 
 check "and the engine's own port" x 0 curl -sf -m 2 "http://$("$LAB" ip 5):8081/cgi-bin/who"
 
 # load NAME HOST WRK-OPTION...: requests in the background, until SIGINT.
-load() { exec ip netns exec "$LAB_NAME" wrk -t 1 -c 4 -d 300 --timeout 10 "${@:3}" "http://$("$LAB" ip "$2"):8080/" >"$LAB_TMP/$1"; }
+load() { host_enter 0 wrk -t 1 -c 4 -d 300 --timeout 10 "${@:3}" "http://$("$LAB" ip "$2"):8080/" >"$LAB_TMP/$1"; }
 load keep-alive 1 &
 loads=($!)
 load close 5 -H 'Connection: close' &

@@ -33,7 +33,7 @@ check "an address is needed" fails "generic driver requires the --generic-ip-add
 check "it ends with 3" is 3 sh -c "'$SWARMBOX' machine create -d generic m1 2>/dev/null; echo \$?"
 check "three at once" three
 check "they are listed" is "m1 m2 m3" sh -c "echo \$('$SWARMBOX' machine ls -q)"
-check "they run" is 3 sh -c "nsenter --net=/run/netns/$LAB_NAME '$SWARMBOX' machine ls | grep -c ' Running .* v2'"
+check "they run" is 3 sh -c "'$LAB' x 0 '$SWARMBOX' machine ls | grep -c ' Running .* v2'"
 check "a name is used once" fails "already exists" create 1 m1
 check "docker's CLI is accepted" has "^ *(Name: )?h2$" docker_at m2 info --format '{{.Name}}'
 check "it runs a container there" is hello docker_at m2 run --rm lab/box echo hello
@@ -77,8 +77,8 @@ check "provisioning repairs it" m provision m2
 check "then it is accepted" m config m2
 
 check "a command's output and status come back" is "h1 7" sh -c \
-	"nsenter --net=/run/netns/$LAB_NAME '$SWARMBOX' machine ssh m1 'hostname; exit 7' | xargs printf '%s '
-	nsenter --net=/run/netns/$LAB_NAME '$SWARMBOX' machine ssh m1 'exit 7'; echo \$?"
+	"'$LAB' x 0 '$SWARMBOX' machine ssh m1 'hostname; exit 7' | xargs printf '%s '
+	'$LAB' x 0 '$SWARMBOX' machine ssh m1 'exit 7'; echo \$?"
 before=$(engine 1)
 check "an engine that exists is adopted" has "up and running: version 2" \
 	m adopt --tls-certs "$store/machines/m1" a1 "tcp://$("$LAB" ip 1):2376"
