@@ -7,6 +7,7 @@
 #	make sim SEED=7 | SEEDS=1-1000	the simulator; without SEED also its scenarios
 #	make mutate		proof that it can fail: faults made on purpose, one by one
 #	make fuzz SECONDS_EACH=60	every fuzzer (RUNS=3000: the same inputs each time)
+#	make lint		the linters, on the files that tools/lint takes for new
 #	make cov		the unit tests' line coverage
 #	make install DESTDIR= PREFIX=/usr/local INIT=systemd|openrc|procd; make uninstall
 #	make release KEY= URL=	binaries and packages for all ARCHS: tools/release/README.md
@@ -302,7 +303,7 @@ $(BUILD)/fuzz/%: $(BUILD)/obj/fuzz/tests/fuzz/%.o $(BUILD)/obj/fuzz/libswarmbox.
 	@mkdir -p $(@D)
 	$Q$(FUZZCC) $(SAN) -fsanitize=fuzzer -o $@ $^ $(LIBS)
 
-.PHONY: FORCE all asan unit unit-bin cov fuzz fuzz-bin sim sim-bin mutate tidy purity size check check-slow \
+.PHONY: FORCE all asan unit unit-bin cov fuzz fuzz-bin sim sim-bin mutate tidy lint purity size check check-slow \
 	bench-bin lab-bin soak bench deps quickstart quickstart-down image man release install uninstall clean
 
 deps: $(DEPS)/stamp
@@ -335,6 +336,8 @@ mutate: $(call obj,host,$(SIM)) $(BUILD)/obj/host/libswarmbox.a
 
 tidy:
 	$Qtools/tidy
+lint:
+	$Q+BUILD='$(BUILD)' tools/lint
 
 purity: purity-bin
 	$Qtools/purity $(BUILD)/obj/asan $(DEPS)/lib $(PURE)
