@@ -88,6 +88,13 @@ skip() {
 	echo "SKIP  $1: $2"
 }
 
+# unavailable NAME WHY: a check lacks a program or a download. With CI=true that is a failure.
+unavailable() {
+	[ "${CI:-}" = true ] || { skip "$@"; return; }
+	lab_failed=$((lab_failed + 1))
+	echo "FAIL  $1: $2"
+}
+
 # only_slow WHAT: ends the test here, except in `make check-slow`. Comes before lab_begin.
 only_slow() {
 	[ -z "${SLOW:-}" ] || return 0

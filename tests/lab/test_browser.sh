@@ -6,7 +6,7 @@ out=$(readlink -f "${BUILD:-$LAB_TREE/build}")
 export NODE_PATH=$out/npm/node_modules
 command -v chromium >/dev/null && { [ -d "$NODE_PATH/axe-core" ] ||
 	npm install --silent --ignore-scripts --prefix "$out/npm" playwright-core@1.48.2 axe-core@4.10.2; } ||
-	{ skip "the web page in a browser" "needs chromium and npm"; lab_end; }
+	{ unavailable "the web page in a browser" "needs chromium and npm"; lab_end; }
 . "$LAB_TREE/tests/lab/web/swarm.sh"
 
 drive() { x 0 node "$tools/browser.js" "$LAB" "$SWARMBOX" "$out/screenshots" "$1"; }

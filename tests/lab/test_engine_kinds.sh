@@ -31,7 +31,8 @@ life() {
 check "a swarm" eval 'new_swarm && create old 8081'
 life "this machine's Docker"
 for engine in ${ENGINES:-26 28 podman4 podman5}; do
-	"$LAB_TREE/tools/engines" get "$engine" "$DIR/$engine" || { skip "$engine" "cannot be downloaded"; continue; }
+	"$LAB_TREE/tools/engines" get "$engine" "$DIR/$engine" ||
+		{ unavailable "$engine" "cannot be downloaded"; continue; }
 	if [[ $engine == podman* ]]; then
 		LAB_ENGINE=$DIR/$engine lab_new 2 && check "a swarm" new_swarm
 	else
