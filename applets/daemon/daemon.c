@@ -12,11 +12,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 #include "applets/manager/api/api.h"
 #include "applets/manager/authority.h"
 #include "applets/daemon/address.h"
+#include "applets/daemon/engine_socket.h"
 #include "applets/daemon/private.h"
 #include "applets/daemon/task_files.h"
 #include "base/mem.h"
@@ -376,6 +376,8 @@ static int create_node(struct daemon *d, struct errmsg *msg)
 		err = join_swarm(d, msg);
 	if (err == 0)
 		err = identity_save(d->trust, &d->dir, msg);
+	if (err == 0)
+		err = engine_socket_save(c, &d->dir, msg);
 	return err < 0 ? err : node_file_save(c->data_dir, &c->node, d->founder, msg);
 }
 
@@ -492,7 +494,6 @@ int daemon_listen(struct daemon *d, int (*serves)(struct slice method, struct sl
 		  struct errmsg *msg)
 {
 	int err = loop_signals(&d->loop, on_daemon_signal, d, msg);
-	struct stat engine;
 
 	if (err < 0)
 		return err;
@@ -504,9 +505,8 @@ int daemon_listen(struct daemon *d, int (*serves)(struct slice method, struct sl
 	event_merge_begin(d);
 	if (!adopt_listener(d, SERVER_UNIX))
 		err = api_server_listen(&d->server, d->config->api_path, 0660, msg);
-	/* The engine's group is root here anyway, and its members keep their tools. */
-	if (err == 0 && stat(d->config->engine_path, &engine) == 0 && (engine.st_mode & S_IWGRP))
-		(void)!lchown(d->config->api_path, (uid_t)-1, engine.st_gid);
+	if (err == 0)
+		engine_choice_begin(d);
 	if (err == 0 && d->config->tls_files[TLS_FILE_CA])
 		return api_tls_start(d, msg);
 	if (err == 0 && d->config->api_tcp[0] && !adopt_listener(d, SERVER_TCP))
@@ -593,6 +593,7 @@ static void end_api(struct daemon *d)
 	api_tls_stop(d);
 	engine_calls_end(d);
 	event_merge_end(d);
+	loop_timer_clear(&d->loop, &d->engine_timer);
 }
 
 static void end_daemon(struct daemon *d)
@@ -666,13 +667,16 @@ static void exec_again(struct daemon *d)
 	struct daemon_config *c = d->config;
 	char engine[FILE_PATH_MAX + 8], host[FILE_PATH_MAX + 8];
 	char *argv[24] = { "swarmbox", d->alone ? "init" : "manager", "--foreground",
-			   "--data-dir", c->data_dir, "--run-dir", c->run_dir,
-			   "--engine", engine, "--host", host };
-	int n = 11;
+			   "--data-dir", c->data_dir, "--run-dir", c->run_dir, "--host", host };
+	int n = 9;
 
 	snprintf(engine, sizeof(engine), "unix://%s", c->engine_path);
 	snprintf(host, sizeof(host), c->api_tcp[0] ? "tcp://%s" : "unix://%s",
 		 c->api_tcp[0] ? c->api_tcp : c->api_path);
+	if (c->engine_origin == ORIGIN_OPTION) {
+		argv[n++] = "--engine";
+		argv[n++] = engine;
+	}
 	for (int i = 0; i < TLS_FILES && c->tls_files[i]; i++) {
 		argv[n++] = (char *)(uintptr_t)api_tls_options[i];
 		argv[n++] = (char *)(uintptr_t)c->tls_files[i];

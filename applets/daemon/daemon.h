@@ -9,14 +9,26 @@
 /* Defaults of the options. */
 #define DAEMON_DATA_DIR "/var/lib/swarmbox"
 #define DAEMON_RUN_DIR "/run/swarmbox"
-#define DAEMON_ENGINE "unix:///var/run/docker.sock"
+#define DAEMON_DOCKER_SOCKET "/var/run/docker.sock"
+#define DAEMON_ENGINE_HELP \
+	"The container engine's socket, as unix:///PATH; without it, the node's own or the " \
+	"first of Docker, Podman and balenaEngine"
 
 enum { TLS_FILE_CA, TLS_FILE_CERT, TLS_FILE_KEY, TLS_FILES };
+
+/* Where the engine's socket comes from (engine_socket.h). */
+enum engine_origin {
+	ORIGIN_NONE,	/* no engine was found yet */
+	ORIGIN_FOUND,	/* the search among the usual sockets */
+	ORIGIN_NODE,	/* the data folder, or the request that creates the node */
+	ORIGIN_OPTION,	/* this process's --engine */
+};
 
 struct daemon_config {
 	char data_dir[FILE_PATH_MAX];
 	char run_dir[FILE_PATH_MAX];
 	char engine_path[FILE_PATH_MAX];	/* the engine's socket */
+	enum engine_origin engine_origin;
 	char api_path[FILE_PATH_MAX];		/* our own */
 	/* "127.0.0.1:2375": an address where the API is also served; "": none. */
 	char api_tcp[24];

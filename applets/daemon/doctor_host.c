@@ -3,12 +3,13 @@
 #include "applets/daemon/doctor.h"
 #include <errno.h>
 #include <fcntl.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/statvfs.h>
 #include <sys/sysinfo.h>
 #include <unistd.h>
-#include "applets/daemon/daemon.h"
+#include "applets/daemon/engine_socket.h"
 #include "applets/network/network.h"
 #include "io/clock.h"
 
@@ -83,12 +84,32 @@ static int has_iptables(struct arena *a)
 	return 0;
 }
 
+/* Returns the address of the running daemon's engine, or of the engine that a daemon would take.
+ * NULL with msg: the data folder cannot be read. */
+static const char *find_engine_address(struct cli *cli, struct errmsg *msg)
+{
+	const struct doctor_options *o = cli->options;
+	struct daemon_config *c = arena_new(cli->arena, sizeof(*c));
+	const char *host = cli->env(cli, "SWARMBOX_HOST"), *path;
+
+	snprintf(c->data_dir, FILE_PATH_MAX, "%s", o->data_dir ? o->data_dir : DAEMON_DATA_DIR);
+	if (!o->run_dir && slice_has_prefix(slice_of(host), "unix://"))
+		snprintf(c->api_path, FILE_PATH_MAX, "%s", host + strlen("unix://"));
+	else
+		snprintf(c->api_path, FILE_PATH_MAX, "%s/docker.sock",
+			 o->run_dir ? o->run_dir : DAEMON_RUN_DIR);
+	path = engine_socket_of_daemon(c->api_path, cli->arena);
+	if (!path && engine_socket_choose(c, msg) < 0)
+		return NULL;
+	return arena_printf(cli->arena, "unix://%s", path ? path : c->engine_path);
+}
+
 static int doctor_run(struct cli *cli)
 {
 	const struct doctor_options *o = cli->options;
-	const char *engine = o->engine ? o->engine : DAEMON_ENGINE;
+	const char *engine;
 	struct sysinfo host = { 0 };
-	struct errmsg ignored = { "" };
+	struct errmsg msg = { "" };
 	struct slice info;
 	uint64_t memory_mb;
 	struct buf found;
@@ -96,10 +117,13 @@ static int doctor_run(struct cli *cli)
 
 	if (geteuid() != 0)
 		return cli_fail(cli, "this needs root, as the daemon does");
+	engine = o->engine ? o->engine : find_engine_address(cli, &msg);
+	if (!engine)
+		return cli_failed(cli, &msg);
 	if (!slice_has_prefix(slice_of(engine), "unix://"))
 		return cli_usage(cli, "--engine %s: must be unix:///PATH", engine);
 	buf_init(&found, DOCTOR_OUTPUT_MAX);
-	if (daemon_get(engine + strlen("unix://"), cli->arena, "/info", &info, &ignored) != 200)
+	if (daemon_get(engine + strlen("unix://"), cli->arena, "/info", &info, &msg) != 200)
 		buf_printf(&found, "socket %s\n", engine);
 	else if (strstr(arena_str(cli->arena, info), "\"LocalNodeState\":\"active"))
 		buf_add_str(&found, "swarm\n");
@@ -127,7 +151,7 @@ static const struct option host_doctor_options[] = {
 	PLACE("data-dir", data_dir, "DIR", DAEMON_DATA_DIR, "Folder of the node's state"),
 	PLACE("run-dir", run_dir, "DIR", DAEMON_RUN_DIR,
 	      "Folder of its sockets and other runtime files"),
-	PLACE("engine", engine, "ADDRESS", DAEMON_ENGINE, "The container engine's socket"),
+	PLACE("engine", engine, "ADDRESS", NULL, DAEMON_ENGINE_HELP),
 	ROWS_FORMAT,
 	{ .name = NULL },
 };

@@ -51,8 +51,7 @@ static void take_own_report(struct local_node *n, const struct event *ev, struct
 			&report, NULL) < 0)
 		return;
 	api_self(&n->api, &report);
-	if (n->leaving.deadline_ms && report.left)
-		leaving_end(&n->leaving, fx);
+	(void)leaving_report(&n->leaving, &report, fx);	/* local_node_step reads `ended` */
 }
 
 void local_node_step(struct local_node *n, const struct event *ev, struct effects *fx)

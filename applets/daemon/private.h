@@ -13,6 +13,7 @@
  *	clients.c  the API's requests and answers; event_merge.c: the engine's events and ours
  *	api_tls.c  the API's port with TLS
  *	engine_calls.c    requests to the engine
+ *	engine_choice.c   which engine the running daemon uses; engine_socket.c finds and stores it
  *	network.c  the kernel's network settings, the firewall; lb, dns and the tunnel
  *	           (helper_process.c); the check of the network (doctor.c)
  *	local_api.c    requests that the daemon itself answers
@@ -133,6 +134,7 @@ struct daemon {
 	struct engine_question *questions;	/* engine_calls.c */
 	struct engine_client events_engine;	/* event_merge.c, as the next */
 	struct map event_streams;
+	struct loop_timer engine_timer;	/* engine_choice.c: searches while no engine is known */
 	struct manager_links peers;
 	struct agent_server agents;
 	struct agent_server_handler agents_handler;
@@ -310,6 +312,17 @@ void engine_calls_start(struct daemon *d, const struct effect_engine_call *x);
 int engine_calls_ask(struct daemon *d, uint64_t id, const struct http_head *head);
 /* The client of a request left. */
 void engine_calls_gone(struct daemon *d, uint64_t id);
+
+/* ---- engine_choice.c ---- */
+
+/* Gives the API's socket the engine's group, and searches for an engine until there is one. */
+void engine_choice_begin(struct daemon *d);
+/* Reads the parameter `engine` of a request that creates the node. *path: in d->arena; NULL if
+ * there is none. ERR_INVALID; ERR_IN_USE: the daemon's own --engine names another socket. */
+int engine_choice_check(struct daemon *d, struct slice target, const char **path,
+			struct errmsg *msg);
+/* Sets a new node's engine: that path, or for NULL the result of a new search. */
+void engine_choice_take(struct daemon *d, const char *path);
 
 /* ---- backup_sender.c ---- */
 

@@ -21,6 +21,7 @@
 #include "applets/cli/cli.h"
 #include "applets/daemon/address.h"
 #include "applets/daemon/commands.h"
+#include "applets/daemon/engine_socket.h"
 #include "applets/daemon/node_file.h"
 #include "applets/daemon/program.h"
 #include "applets/daemon/recover.h"
@@ -70,8 +71,7 @@ struct start_options {
 	       "Folder of the node's state"), \
 	OPTION(run_dir, "run-dir", OPTION_STRING, "DIR", DAEMON_RUN_DIR, \
 	       "Folder of its sockets and other runtime files"), \
-	OPTION(engine, "engine", OPTION_STRING, "ADDRESS", DAEMON_ENGINE, \
-	       "The container engine's socket"), \
+	OPTION(engine, "engine", OPTION_STRING, "ADDRESS", NULL, DAEMON_ENGINE_HELP), \
 	OPTION(tls_files[TLS_FILE_CA], "tlscacert", OPTION_STRING, "FILE", NULL, \
 	       "Serve --host tcp://ADDRESS:2376 with TLS, to clients of this authority"), \
 	OPTION(tls_files[TLS_FILE_CERT], "tlscert", OPTION_STRING, "FILE", NULL, \
@@ -233,9 +233,9 @@ static int take_options(const struct option_result *r, struct daemon_config *c, 
 		err = copy_path(o->record, "", c->record, msg);
 	if (err == 0)
 		err = copy_path(o->run_dir, DAEMON_RUN_DIR, c->run_dir, msg);
-	if (err == 0)
-		err = socket_path(o->engine ? o->engine : DAEMON_ENGINE,
-				  "--engine", c->engine_path, msg);
+	c->engine_origin = o->engine ? ORIGIN_OPTION : ORIGIN_NONE;
+	if (err == 0 && o->engine)
+		err = socket_path(o->engine, "--engine", c->engine_path, msg);
 	if (err == 0 && snprintf(c->api_path, FILE_PATH_MAX, "%s/docker.sock", c->run_dir) >=
 	    FILE_PATH_MAX)
 		err = errmsg_set(msg, ERR_INVALID, "path too long");
@@ -270,19 +270,15 @@ int daemon_get(const char *path, struct arena *a, const char *target, struct sli
 	return ask_socket(path, a, &request, PING_MS, answer, msg);
 }
 
-static int check_engine(const char *path, struct arena *a, struct errmsg *msg)
+static int check_engine(const struct daemon_config *c, struct arena *a, struct errmsg *msg)
 {
 	struct errmsg why = { { 0 } };
-	struct slice answer;
-	int status = daemon_get(path, a, "/_ping", &answer, &why);
 
-	if (status == 200)
+	if (engine_socket_ping(c->engine_path, a, &why) == 0)
 		return 0;
-	if (status > 0)
-		errmsg_set(&why, ERR_UNAVAILABLE, "unix://%s: it answers with status %d", path,
-			   status);
-	return errmsg_set(msg, ERR_UNAVAILABLE, "no container engine at %.440s: start one, or name "
-			  "its socket with --engine", why.text);
+	return errmsg_set(msg, ERR_UNAVAILABLE, "no container engine at %.380s: start %s, or name "
+			  "its socket with --engine", why.text, c->engine_origin == ORIGIN_NONE ?
+			  "Docker, podman.socket or balenaEngine" : "one");
 }
 
 /* Finds containers of tasks before this host has a node: an earlier node, whose data folder is
@@ -543,9 +539,12 @@ static void write_first_request(struct daemon_config *c, const struct start_opti
 /* Asks the daemon that runs on this host to create the node. */
 static int request_node(const struct daemon_config *c, struct arena *a, struct errmsg *msg)
 {
+	const char *query = c->engine_origin != ORIGIN_OPTION ? "" :
+		cli_path(a, "?engine=%s", engine_socket_absolute(a, c->engine_path));
 	const struct http_request request = {
 		.method = SLICE("POST"), .content_type = SLICE("application/json"),
-		.target = c->joins ? SLICE("/swarm/join") : SLICE("/swarm/init"),
+		.target = slice_of(arena_printf(a, "/swarm/%s%s", c->joins ? "join" : "init",
+						query)),
 		.body = c->request,
 	};
 	struct slice answer;
@@ -570,17 +569,16 @@ static int check_new_node(const struct daemon_config *c, const struct start_opti
 		return errmsg_set(msg, ERR_EXISTS, "this node is already part of a swarm: run it "
 				  "with 'swarmbox manager', or leave the swarm with 'swarmbox "
 				  "leave --force'");
-	if (is_served && (o->data_dir || o->engine || *c->tls_files || o->foreground > 0))
+	if (is_served && (o->data_dir || *c->tls_files || o->foreground > 0))
 		return errmsg_set(msg, ERR_IN_USE, "a daemon runs already, and answers at %s: stop "
-				  "it first, or omit --data-dir, --engine, --tls... and "
-				  "--foreground",
+				  "it first, or omit --data-dir, --tls... and --foreground",
 				  c->api_path);
 	if (manager && !o->token)
 		return errmsg_set(msg, ERR_INVALID, "a token is needed: 'swarmbox swarm join-token "
 				  "worker' on a manager prints the whole command");
 	if (address_advertised(a, o->advertise_addr, "0.0.0.0", &advertised, msg) < 0)
 		return ERR_INVALID;
-	if (!is_served && check_engine(c->engine_path, a, msg) < 0)
+	if (!is_served && check_engine(c, a, msg) < 0)
 		return ERR_UNAVAILABLE;
 	return manager ? wait_manager(manager, msg) : 0;
 }
@@ -614,6 +612,7 @@ static int start_new(struct daemon_config *c, const struct start_options *o, con
 	if (!is_served)
 		puts("\nAfter a reboot, start this node again with 'swarmbox manager "
 		     "--foreground=false', or enable the service swarmbox.");
+	engine_socket_tell(c, a);
 	tell_leftovers(&leftovers);
 	return 0;
 }
@@ -633,8 +632,10 @@ static int move_node(const struct daemon_config *c, const struct start_options *
 	if (err < 0)
 		return err;
 	err = node_file_load(a, c->data_dir, &node, &founder, msg);
-	if (node.raft_id == 0)	/* restored from a backup */
+	if (err == 0 && node.raft_id == 0) {	/* restored from a backup */
 		recover_draw_raft_id(&node);
+		err = engine_socket_save(c, &dir, msg);
+	}
 	if (err == 0)
 		err = address_full(a, "--listen-addr", o->listen_addr, node.listen_addr,
 				   &node.listen_addr, msg);
@@ -717,6 +718,8 @@ static int start_with(const struct command *command, const struct option_result 
 
 	if (c->core_dumps)
 		daemon_allow_dumps();
+	if (engine_socket_choose(c, &msg) < 0)
+		return fail_start(name, &msg);
 	take_hostname(&c->node);
 	c->node.engine_socket = c->engine_path;
 	c->node.data_dir = c->data_dir;

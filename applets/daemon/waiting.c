@@ -200,18 +200,21 @@ static void enter_from_outside(struct daemon *d, const struct api_context *turn,
 	const struct manager_config before = d->config->node;
 	const struct swarm_entry *e = turn->swarm;
 	struct errmsg msg = { { 0 } };
+	const char *engine = NULL;
 
 	if (d->config->create) {
 		api_error(turn->fx, address_here(ev->id), 503, "this node is already joining a "
 			  "swarm");
 		return;
 	}
-	if (describe_node(d, e, joins, ev->body, &msg) < 0) {
+	if (engine_choice_check(d, ev->target, &engine, &msg) < 0 ||
+	    describe_node(d, e, joins, ev->body, &msg) < 0) {
 		api_error(turn->fx, address_here(ev->id), 400, "%s", msg.text);
 		d->config->node = before;
 		arena_reset(&d->arena);
 		return;
 	}
+	engine_choice_take(d, engine);
 	d->config->create = 1;
 	d->starter = ev->id;
 	if (e->join_token)

@@ -29,30 +29,35 @@ void leaving_order(uint64_t session, struct effects *fx)
 	buf_done(&text);
 }
 
-int leaving_is_done(struct slice message, struct arena *a)
-{
-	struct session_report report;
+#define LEFTOVERS "the engine did not answer: containers of the swarm may be left on this node"
 
-	return model_parse(a, &session_report_table, MODEL_STORE, message, &report, NULL) == 0 &&
-	       report.left;
-}
-
-void leaving_end(struct leaving *l, struct effects *fx)
+static void end_leaving(struct leaving *l, int is_clean, struct effects *fx)
 {
+	struct effect_reply reply = { .to = address_here(l->request), .status = 200 };
+
 	if (l->ended)
 		return;
 	l->ended = 1;
+	if (!is_clean) {
+		effects_log(fx, LOG_WARNING, LEFTOVERS);
+		reply.type = SLICE("application/json");
+		reply.body = SLICE("{\"Warnings\":[\"" LEFTOVERS "\"]}\n");
+	}
 	effects_add(fx, EFFECT_WIPE);
-	effects_add(fx, EFFECT_REPLY)->reply =
-		(struct effect_reply){ .to = address_here(l->request), .status = 200 };
+	effects_add(fx, EFFECT_REPLY)->reply = reply;
 	effects_add(fx, EFFECT_EXIT);
+}
+
+int leaving_report(struct leaving *l, const struct session_report *report, struct effects *fx)
+{
+	if (!l->deadline_ms || !report->left)
+		return 0;
+	end_leaving(l, !report->gave_up, fx);
+	return 1;
 }
 
 void leaving_run(struct leaving *l, uint64_t now_ms, struct effects *fx)
 {
-	if (l->ended || !l->deadline_ms || now_ms < l->deadline_ms)
-		return;
-	effects_log(fx, LOG_WARNING, "the engine did not answer: containers of the swarm may be "
-		    "left on this node");
-	leaving_end(l, fx);
+	if (l->deadline_ms && now_ms >= l->deadline_ms)
+		end_leaving(l, 0, fx);
 }

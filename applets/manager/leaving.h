@@ -8,6 +8,8 @@
 
 enum { LEAVE_MS = 60000 };	/* for the agent; then the node leaves anyway */
 
+struct session_report;
+
 struct leaving {
 	uint64_t request;	/* gets the answer */
 	uint64_t deadline_ms;	/* 0 = not leaving */
@@ -19,10 +21,9 @@ struct leaving {
 int leaving_begin(struct leaving *l, const struct event *ev, uint64_t limit_ms, struct effects *fx);
 /* Orders the agent to remove everything. */
 void leaving_order(uint64_t session, struct effects *fx);
-/* Returns 1 if the agent's message says that it has done so. Uses a for parsing. */
-int leaving_is_done(struct slice message, struct arena *a);
-/* Removes the node's data, and answers the user. */
-void leaving_end(struct leaving *l, struct effects *fx);
+/* If the agent's report says that it has done so, removes the node's data, answers the user, and
+ * returns 1. If the engine did not answer, the answer is {"Warnings":[TEXT]} instead of empty. */
+int leaving_report(struct leaving *l, const struct session_report *report, struct effects *fx);
 /* Does the same, without the agent, if the deadline has passed. */
 void leaving_run(struct leaving *l, uint64_t now_ms, struct effects *fx);
 #endif

@@ -347,11 +347,12 @@ static void run_leave(struct step *s)
 static void on_session_message(struct step *s)
 {
 	struct manager *m = s->m;
+	struct session_report report;
 
-	if (m->leave_asked && sessions_is_own(m, s->ev->session_message.id) &&
-	    leaving_is_done(s->ev->session_message.body, &m->scratch))
-		leaving_end(&m->leaving, s->fx);
-	else
+	if (!m->leave_asked || !sessions_is_own(m, s->ev->session_message.id) ||
+	    model_parse(&m->scratch, &session_report_table, MODEL_STORE,
+			s->ev->session_message.body, &report, NULL) < 0 ||
+	    !leaving_report(&m->leaving, &report, s->fx))
 		sessions_message(s);
 }
 

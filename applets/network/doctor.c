@@ -40,7 +40,7 @@ static const struct finding {
 	  "Install chrony, or run 'date -s'. Until then it works as a node, but creates no swarm "
 	  "and issues no certificate" },
 	{ "socket", "no engine answers at *",
-	  "Install and start Docker or Podman, or name its socket with --engine" },
+	  "Install and start Docker or Podman (podman.socket), or name its socket with --engine" },
 	{ "swarm", "its engine is in Docker's swarm mode", "See 'swarmbox import-swarm --help'" },
 	{ "folder", "it cannot write to *",
 	  "Name other folders: --data-dir on a disk, --run-dir in a tmpfs. All else may be "

@@ -4,6 +4,9 @@
 #include "applets/swarm/private.h"
 #include "applets/swarm/swarm.h"
 
+/* Longer than a node waits for other managers and for its engine (manager/leaving.h). */
+enum { LEAVE_ANSWER_MS = 90000 };
+
 struct leave_options {
 	int force;
 };
@@ -11,12 +14,21 @@ struct leave_options {
 static int leave_swarm(struct cli *cli)
 {
 	const struct leave_options *o = cli->options;
+	const struct cli_request r = {
+		.method = "POST", .path = o->force > 0 ? "/swarm/leave?force=1" : "/swarm/leave",
+		.timeout_ms = LEAVE_ANSWER_MS,
+	};
 	struct errmsg msg = { "" };
+	struct cli_answer answer;
+	const struct json *root;
 
-	if (cli_send(cli, "POST", o->force > 0 ? "/swarm/leave?force=1" : "/swarm/leave",
-		     (struct slice){ NULL, 0 }, &msg) < 0)
+	if (cli_call(cli, &r, cli->arena, &answer, &msg) < 0)
 		return cli_failed(cli, &msg);
 	cli_printf(cli, CLI_OUT, "Node left the swarm.\n");
+	if (answer.body.len && cli_parse_shown(cli->arena, answer.body, &root, NULL) == 0 &&
+	    json_first(json_get(root, "Warnings")))
+		cli->warning = arena_str(cli->arena,
+					 json_string(json_first(json_get(root, "Warnings"))));
 	return 0;
 }
 

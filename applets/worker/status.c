@@ -152,8 +152,10 @@ void status_all(struct worker *w)
 static void report_left(struct worker *w)
 {
 	struct session_report report = { .left = 1 };
+	/* Without known tasks, waiting longer for a silent engine would only delay the user. */
+	int is_engine_done = w->gave_up ? w->engine == ENGINE_DOWN : w->engine == ENGINE_UP;
 
-	if (!w->leaving || w->left || !w->session_up || w->engine != ENGINE_UP ||
+	if (!w->leaving || w->left || !w->session_up || !is_engine_done ||
 	    w->tasks.count || w->networks.count || !kernel_is_clean(w))
 		return;
 	w->left = 1;

@@ -23,7 +23,8 @@
 /* Our files, in the order of their removal: without the key, nothing else can be read. The lock
  * goes last. A program that creates a file in the data folder must add its name here. */
 static const char *const ours[] = { "key", "key.tmp", "identity", "identity.tmp", "node.json",
-				    "node.json.tmp", "swarmbox.base", "swarmbox.base.tmp",
+				    "node.json.tmp", "engine", "engine.tmp",
+				    "swarmbox.base", "swarmbox.base.tmp",
 				    "swarmbox", "swarmbox.new", "swarmbox.new.tmp",
 				    MARKER, MARKER ".tmp", "lock" };
 /* What an interrupted creation can leave behind. */

@@ -241,6 +241,11 @@ void engine_client_done(struct engine_client *e)
 	for (struct map_entry *m = map_first(&e->calls); m; m = map_next(m))
 		free_engine_connection(m->value);
 	map_done(&e->calls);
+	engine_client_close_idle(e);
+}
+
+void engine_client_close_idle(struct engine_client *e)
+{
 	while (e->idle) {
 		struct engine_connection *c = e->idle;
 

@@ -7,6 +7,7 @@
  *	raft/		log segments (disk/wal.h) and snapshots (disk/snapshot.h)
  *	node.json	the node's id, role and addresses; the daemon writes it with file_write
  *	identity	its certificate and private key, sealed; likewise
+ *	engine		the path of its engine's socket, unless that is Docker's; likewise
  */
 #ifndef SB_DISK_DATADIR_H
 #define SB_DISK_DATADIR_H

@@ -51,6 +51,8 @@ void engine_client_init(struct engine_client *e, struct loop *l,
 			const struct engine_client_handler *handler, const char *path);
 /* Cancels all calls without informing the handler. */
 void engine_client_done(struct engine_client *e);
+/* Closes the kept connections, so that the next call connects to the path again. */
+void engine_client_close_idle(struct engine_client *e);
 /* Begins a call. handler->reply always reports its end, but never from inside this function. */
 void engine_client_call(struct engine_client *e, const struct engine_client_request *request);
 /* Carries out EFFECT_ENGINE_FLOW. Ignores a call that is not hijacked, or has ended. */

@@ -124,5 +124,6 @@ TEST(a_worker_leaves_without_its_agent_in_the_end)
 	effects_reset(&fx);
 	local_node_step(n, &timer, &fx);
 	CHECK(find_effect(EFFECT_REPLY) && find_effect(EFFECT_WIPE) && find_effect(EFFECT_EXIT));
+	CHECK(slice_has_prefix(find_effect(EFFECT_REPLY)->reply.body, "{\"Warnings\":[\"the eng"));
 	close_local_node(n);
 }
