@@ -347,9 +347,9 @@ size: $(BUILD)/swarmbox
 
 # tools/check runs the stages side by side, and adds their numbers up.
 check:
-	$Q+MAKE='$(MAKE)' BUILD='$(BUILD)' DEPS='$(DEPS)' tools/check
+	$Q+MAKE='$(MAKE)' BUILD='$(BUILD)' DEPS='$(DEPS)' tools/check $(STAGES)
 check-slow:
-	$Q+MAKE='$(MAKE)' BUILD='$(BUILD)' DEPS='$(DEPS)' tools/check --slow
+	$Q+MAKE='$(MAKE)' BUILD='$(BUILD)' DEPS='$(DEPS)' tools/check --slow $(STAGES)
 soak: $(BUILD)/clock/swarmbox
 	$QBUILD='$(abspath $(BUILD))' SWARMBOX='$(abspath $<)' tests/lab/soak
 bench: all $(BUILD)/kvload bench-bin
@@ -391,7 +391,7 @@ uninstall:
 
 # The libraries stay: tools/deps knows when they are stale. rm -rf build takes all.
 clean:
-	rm -rf $(BUILD)/obj $(BUILD)/asan $(BUILD)/cov $(BUILD)/fuzz $(BUILD)/sim $(BUILD)/check \
+	rm -rf $(BUILD)/obj $(BUILD)/asan $(BUILD)/cov $(BUILD)/fuzz $(BUILD)/sim $(BUILD)/check* \
 		$(BUILD)/kvload $(BUILD)/attack $(BUILD)/clock $(BUILD)/swarmbox $(BUILD)/swarmbox.debug
 
 -include $(foreach f,$(flavours),$(patsubst %.o,%.d, \
