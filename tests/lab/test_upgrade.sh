@@ -1,11 +1,15 @@
 #!/bin/bash
 # Upgrades of three managers and a worker under our systemd unit: by hand from the previous release,
 # then by `swarmbox upgrade` under traffic, with broken binaries, and as a package does it.
-# PREVIOUS names that release's binary; without it, the test builds it from git.
+# PREVIOUS names that release's binary; without it, the test builds PREVIOUS_COMMIT from git's history.
+# An upgrade does not replace the unit, so the hosts keep the released one.
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
-PREVIOUS_COMMIT=a135864
+RELEASE_COMMIT=7f8de1ea
+PREVIOUS_COMMIT=${PREVIOUS_COMMIT:-$RELEASE_COMMIT}
 [ -n "${PREVIOUS:-}" ] || only_slow "upgrades"
+unit=$(git -C "$LAB_TREE" show $RELEASE_COMMIT:tools/units/swarmbox.service) ||
+	{ unavailable "upgrades" "they need git's history ('git fetch --unshallow')"; lab_end; }
 LAB_INIT=systemd lab_begin 4
 PREVIOUS=${PREVIOUS:-${BUILD:-$LAB_TREE/build}/$PREVIOUS_COMMIT/build/swarmbox}
 build_previous() {
@@ -23,16 +27,18 @@ versions() { for i in 1 2 3 4; do version_running $i; done | xargs; }
 containers() { for i in 1 2 3 4; do d $i inspect -f '{{.Id}} {{.State.StartedAt}}' $(d $i ps -q | sort); done; }
 pids() { for i in 1 2 3 4; do x $i systemctl show -p MainPID swarmbox; done; }
 ready() { sb 1 node ls | grep -v Unreachable | grep -c ' Ready '; }
-# works NAME: all nodes run a task with a new secret.
+pages() { for i in 1 2 3 4; do x 0 curl -sSf -m 2 "http://$("$LAB" ip $i):8080/"; done | xargs; }
+# works NAME: all nodes serve the published port, and run a task with a new secret.
 works() {
-	eventually 30 is 4 ready && echo "$1" | sb 1 secret create "$1" - &&
+	eventually 30 is 4 ready && eventually 30 is "ok ok ok ok" pages &&
+		echo "$1" | sb 1 secret create "$1" - &&
 		sb 2 service create --name "$1" --mode global-job --restart-condition none --secret "$1" lab/box \
 			grep "$1" "/run/secrets/$1" && sb 3 service rm "$1"
 }
 
 for i in 1 2 3 4; do
 	put $i "$PREVIOUS"
-	sed s,@BIN@,/usr/local/bin, "$LAB_TREE/tools/units/swarmbox.service" |
+	sed s,@BIN@,/usr/local/bin, <<<"$unit" |
 		x $i sh -c 'cat >/etc/systemd/system/swarmbox.service; systemctl -q enable --now swarmbox'
 	check "host $i runs the previous release" eventually 20 has inactive sb $i info
 done
@@ -45,15 +51,22 @@ check "a server on each" sb 1 service create --name web --mode global --network 
 before=$(containers)
 
 one=$(version_new one)
+can_upgrade=$("$PREVIOUS" --list | grep -x upgrade)
+for i in ${can_upgrade:+4 3}; do
+	check "the previous release's command upgrades host $i" upgrade "$one" --node h$i
+	check "  which runs this version" is one version_running $i
+	check "  and the swarm works" works sent$i
+done
 for i in 2 4 1 3; do
-	[ $i != 3 ] || check "the command names a node that is too old" \
+	[ $i != 3 ] || [ -n "$can_upgrade" ] || check "the command names a node that is too old" \
 		fails "h3 has a version without 'upgrade'" upgrade "$one"
 	put $i "$one"
 	check "host $i restarts with this version" x $i systemctl restart swarmbox
 	check "  and the swarm works" works mixed$i
 done
 check "no container was touched" is "$before" containers
-check "the previous release is refused" fails "a version without 'upgrade'" upgrade "$PREVIOUS"
+[ -n "$can_upgrade" ] ||
+	check "the previous release is refused" fails "a version without 'upgrade'" upgrade "$PREVIOUS"
 
 # ---- swarmbox upgrade ----
 
