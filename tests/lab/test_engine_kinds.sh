@@ -30,16 +30,16 @@ life() {
 
 check "a swarm" eval 'new_swarm && create old 8081'
 life "this machine's Docker"
-for engine in ${ENGINES:-26 28 podman4 podman5}; do
+for engine in ${ENGINES:-26 sid podman4 podman5}; do
 	"$LAB_TREE/tools/engines" get "$engine" "$DIR/$engine" ||
 		{ unavailable "$engine" "cannot be downloaded"; continue; }
 	if [[ $engine == podman* ]]; then
 		LAB_ENGINE=$DIR/$engine lab_new 2 && check "a swarm" new_swarm
 	else
-		before=$(processes)
+		before=$(processes) major=$(grep -oE '[0-9]+' "$DIR/$engine/version" | head -n 1)
 		for i in 1 2; do
 			"$LAB" upgrade $i "$DIR/$engine"
-			check "host $i has Docker $engine" eventually 60 has "h$i .*Ready.* $engine\." sb 1 node ls
+			check "host $i has Docker $major" eventually 60 has "h$i .*Ready.* $major\." sb 1 node ls
 		done
 		check "the same processes run in the same tasks" always 5 is "$before" processes
 	fi
