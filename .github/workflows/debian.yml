@@ -1,0 +1,56 @@
+# Runs one command of the other workflows on a fresh Debian. The lab needs the rights, and for its
+# engines a folder that is not on the container's own overlay. The command installs Debian's packages.
+name: debian
+on:
+  workflow_call:
+    inputs:
+      name:
+        description: names the logs that a failure keeps
+        type: string
+        required: true
+      command:
+        type: string
+        required: true
+      minutes:
+        description: GitHub ends a job after 360
+        type: number
+        required: true
+permissions:
+  contents: read
+jobs:
+  run:
+    runs-on: ubuntu-latest
+    timeout-minutes: ${{ inputs.minutes }}
+    container:
+      image: debian:12
+      options: --privileged --cgroupns host --init
+      volumes:
+        - lab:/tmp/swarmbox-lab
+    steps:
+      - run: apt-get -qq update && apt-get -qq install -y git ca-certificates make
+      # tools/lint and the upgrade test need the history.
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
+      # For tools/pinned.
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+          generate-run-shell: false
+          post-cleanup: none
+      - run: bash -e -o pipefail -c "$COMMAND"
+        env:
+          COMMAND: ${{ inputs.command }}
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: ${{ inputs.name }}
+          path: |
+            build/check*/
+            !build/check*/bin/
+            build/fuzz/found/
+            build/screenshots/
+            build/soak/
