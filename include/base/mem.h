@@ -12,8 +12,7 @@
 void *mem_new(size_t n);
 /* Resizes p (NULL allowed) to n bytes. New bytes are not zeroed. */
 void *mem_resize(void *p, size_t n);
-/* Frees p; NULL is allowed. Keeps some blocks, with their content, for the next allocations:
- * wipe secrets before. */
+/* Frees p; NULL is allowed. Wipe secrets before. */
 void mem_free(void *p);
 /* Overwrites n bytes, and the compiler cannot optimise that away: for keys and secrets. */
 void mem_wipe(void *p, size_t n);
