@@ -10,14 +10,16 @@
 #	make lint		the linters, on the files that tools/lint takes for new
 #	make cov		the unit tests' line coverage
 #	make install DESTDIR= PREFIX=/usr/local INIT=systemd|openrc|procd; make uninstall
+#	make dist		a source archive that builds without a network
 #	make release KEY= URL=	binaries and packages for all ARCHS: tools/release/README.md
 #	make man		manual pages in $(BUILD)/man
 #	make compile_commands.json	for editors
 #	make quickstart | quickstart-down | image | bench | check-slow | soak | clean
 #
 # BUILD and DEPS may be set, so that several builds do not meet; V=1 shows commands.
-# CC is the compiler of the shipped binary, HOSTCC the one of the tests. Another
-# machine's binary: tools/release/cross arm64 swarmbox
+# CC (gcc or clang, also a cross compiler), CPPFLAGS, CFLAGS and LDFLAGS make the shipped binary;
+# HOSTCC makes the tests. SYSTEM_LIBS=1 links the system's libc and libraries instead of the pinned
+# ones. WERROR=1 makes warnings errors, as `make check` does. LTO= links in a moment.
 
 MAKEFLAGS += --no-builtin-rules --no-builtin-variables
 .DELETE_ON_ERROR:
@@ -30,14 +32,22 @@ INIT ?= systemd
 ARCHS ?= amd64 arm64 armv7 riscv64 386
 SECONDS_EACH ?= 10
 SEEDS ?= $(if $(SEED),$(SEED)-$(SEED),1-1000)
-ifeq ($(origin CC),default)
-CC := musl-gcc
+# `make install` installs what the last `make` built, also without being told its settings again.
+SETTINGS := CC CPPFLAGS CFLAGS LDFLAGS LTO SYSTEM_LIBS
+ifneq ($(filter default undefined,$(origin CC)),)
+undefine CC
 endif
-CC ?= musl-gcc
+ifeq ($(MAKECMDGOALS),install)
+$(eval $(file <$(BUILD)/obj/settings))
+endif
+CC ?= cc
 HOSTCC ?= gcc
 FUZZCC ?= clang
-VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
+VERSION ?= $(shell cat tools/sources/VERSION 2>/dev/null || \
+	git describe --tags --always --dirty 2>/dev/null || echo unknown)
 
+hash := \#
+quote = '$(subst ','\'',$(1))'
 Q := $(if $(V),,@)
 say = $(if $(V),,@printf '%-7s %s\n' '$(1)' '$(2)')
 
@@ -68,46 +78,51 @@ SCENARIOS := $(sort $(wildcard tests/sim/scenario/*.scenario))
 
 # ---- how it is compiled --------------------------------------------------------
 
-WARN := -Wall -Wextra -Wshadow -Wconversion -Wvla -Wmissing-prototypes -Werror
+WARN := -Wall -Wextra -Wshadow -Wconversion -Wvla -Wmissing-prototypes $(if $(WERROR),-Werror)
 BASE := -std=c11 -D_GNU_SOURCE -Iinclude -I. -Itests/unit -pipe -fno-common
 SAN := -fsanitize=address,undefined -fno-sanitize-recover=all
-LIBS := -L$(DEPS)/lib -lbearssl -ltomcrypt -lcjson -lyaml
+LIBS := -lbearssl -lsodium -ltomcrypt -lcjson -lyaml
+ifdef SYSTEM_LIBS
+LIBS_READY :=
+LIBS_INCLUDE := $(patsubst -I%,-isystem %,$(shell $(or $(PKG_CONFIG),pkg-config) --cflags libcjson))
+LIBC_INCLUDE := $(if $(findstring _FORTIFY_SOURCE,$(CPPFLAGS) $(CFLAGS)),,-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2)
+LIBC_HEAD := -pie -pthread
+else
+LIBS := -L$(DEPS)/lib $(LIBS)
+LIBS_READY := $(DEPS)/stamp
+LIBS_INCLUDE := -isystem $(DEPS)/include
+LIBC_INCLUDE := -nostdinc -isystem tools/fortify -isystem $(DEPS)/musl/include \
+	-isystem $(shell $(CC) -print-file-name=include)
+# gcc knows -static-pie only for some processors, so the parts are named here.
+# For RISC-V, ld 2.40 takes each thread-local variable for a relocation in the code.
+MUSL := $(DEPS)/musl/lib
+LIBC_HEAD = -nostdlib -pie -Wl,-static,--no-dynamic-linker $(MUSL)/rcrt1.o $(MUSL)/crti.o \
+	-Wl,-z,$(if $(filter riscv%,$(shell $(CC) -dumpmachine)),notext,text) \
+	$(if $(findstring pack-relative-relocs,$(shell $(CC) -Wl,--help 2>&1)),-z pack-relative-relocs)
+LIBC_TAIL = -Wl,--start-group $(MUSL)/libc.a $(shell $(CC) $(CFLAGS) -print-libgcc-file-name) \
+	-Wl,--end-group $(MUSL)/crtn.o
+endif
 
-# Each flavour: its compiler and flags.
+# Each flavour: its compiler and flags. `speed` follows them for some files.
 # The release keeps its assertions: a failed one stops the process.
 cc_release = $(CC)
-# The flag, if the compiler has it. These came with gcc 12.
-if_known = $(shell $(CC) $(1) -x c -c /dev/null -o /dev/null 2>/dev/null && echo $(1))
-SMALL := -Os $(call if_known,-Oz) $(call if_known,-malign-data=abi)
-# Variables that a function forgets to set are 0: 12 KB.
-ZERO_LOCALS := $(call if_known,-ftrivial-auto-var-init=zero)
-# Optimises the program as a whole. `make LTO=` links in a moment, for work on the code.
-LTO ?= -flto=auto
-flags_release := $(BASE) -isystem $(DEPS)/kernel-include $(WARN) $(SMALL) -g -ffunction-sections \
-	-fdata-sections -fstack-protector-strong -fPIE -fno-asynchronous-unwind-tables \
-	-fno-unwind-tables -fstack-clash-protection $(ZERO_LOCALS) $(LTO)
-# Even with -Oz, these optimisations make the code larger.
-NO_GROWTH := $(if $(LTO),$(call if_known,-Werror $(addprefix -fno-,thread-jumps caller-saves tree-sra \
-	expensive-optimizations move-loop-invariants code-hoisting)))
-$(BUILD)/obj/release/%.o: speed := $(NO_GROWTH)
-# The linker must see the entry point, which is written in assembler.
-$(BUILD)/obj/release/applets/box/start.o: speed := -fno-lto
-# x86's string instructions are short, but slower than core/base/fast.c for small structs.
-NO_REP := $(call if_known,-mstringop-strategy=libcall)
-$(BUILD)/obj/release/applets/manager/state/%.o: speed := $(NO_GROWTH) $(NO_REP)
-# Files that every write uses are compiled for speed. Four files of these folders run rarely.
-fast := core/base/% core/http/% core/raft/% core/crypt/chacha
-$(foreach f,release host,$(patsubst %,$(BUILD)/obj/$f/%.o,$(fast))): speed := -O2
-$(patsubst %,$(BUILD)/obj/release/core/%.o,base/cron raft/election raft/install raft/outdated): speed :=
-# Tests know their lines, which is a fifth faster to compile. DEBUG=-g adds variables, for a debugger.
-DEBUG ?= -g1
-# And the parsers, as far as that costs little room.
-parsers := $(addprefix core/,codec/json codec/json_scan codec/json_write codec/yaml model/encode \
-	model/decode model/copy)
-$(patsubst %,$(BUILD)/obj/release/%.o,$(parsers)): speed := -O2 $(NO_REP) -fno-inline-functions \
-	-fno-align-functions -fno-align-jumps -fno-align-loops -freorder-blocks-algorithm=simple
+# Optimises the program as a whole, if the linker can.
+ifeq ($(origin LTO),undefined)
+LTO := $(shell t=$$(mktemp) && echo 'int x;' | $(CC) $(LDFLAGS) -flto=auto -nostdlib -shared -x c -o $$t - \
+	2>/dev/null && echo -flto=auto; rm -f $$t)
+endif
+# The build id is a hash of the debugging information, too: that must not name this folder.
+flags_release := $(BASE) $(LIBC_INCLUDE) $(WARN) -Os -g -ffile-prefix-map=$(CURDIR)=. \
+	$(shell CC=$(call quote,$(CC)) tools/flags) $(LTO)
+last_release = $(CPPFLAGS) $(CFLAGS)
+# The folders that every request or packet passes are compiled for speed, all others for size.
+fast := $(addprefix core/,base codec crypt http model raft) \
+	$(addprefix applets/,dns lb tunnel manager/orchestrate manager/state)
+$(foreach f,release host,$(fast:%=$(BUILD)/obj/$f/%/%.o)): speed := -O2
 # The compiler calls memcpy by itself, also after the link-time optimisation.
 $(BUILD)/obj/release/core/base/fast.o: speed := -O2 -fno-lto -ffreestanding -fno-stack-protector
+# Tests know their lines, which is a fifth faster to compile. DEBUG=-g adds variables, for a debugger.
+DEBUG ?= -g1
 cc_asan = $(HOSTCC)
 # With sanitizers gcc's flow warnings are guesses; the other flavours keep them.
 flags_asan := $(BASE) $(WARN) -Wno-maybe-uninitialized -Og $(DEBUG) -fno-omit-frame-pointer $(SAN)
@@ -123,7 +138,7 @@ cc_fuzz = $(FUZZCC)
 flags_fuzz := $(BASE) -w $(if $(RUNS),-O0,-O1) $(DEBUG) -fno-omit-frame-pointer $(SAN) \
 	-fsanitize=fuzzer-no-link
 # The tests spend most of their time in these files, and fuzzers learn nothing from their branches.
-hot := $(addprefix core/base/,arena buf map mem rng) core/crypt/chacha
+hot := $(addprefix core/base/,arena buf map mem rng)
 $(patsubst %,$(BUILD)/obj/asan/%.o,$(hot) core/base/slice core/codec/json%): speed := -O2
 $(patsubst %,$(BUILD)/obj/fuzz/%.o,$(hot)): speed := -O2 -fno-sanitize=fuzzer-no-link
 
@@ -157,10 +172,10 @@ all: $(BUILD)/swarmbox
 # flavour NAME: objects and one archive of its parts that are no program's entry. It is
 # appended to (q), as r would take two files of one name for the same member.
 define flavour
-$(BUILD)/obj/$(1)/%.o: %.c $(DEPS)/stamp $(BUILD)/obj/flags_$(1)
+$(BUILD)/obj/$(1)/%.o: %.c $(LIBS_READY) $(BUILD)/obj/flags_$(1)
 	$$(call say,CC,$(1)/$$*)
 	@mkdir -p $$(@D)
-	$$Q$$(cc_$(1)) $$(flags_$(1)) $$(speed) $$(define_$$<) -isystem $(DEPS)/include \
+	$$Q$$(cc_$(1)) $$(flags_$(1)) $$(speed) $$(define_$$<) $(LIBS_INCLUDE) $$(last_$(1)) \
 		-MMD -MP -c $$< -o $$@
 $(BUILD)/obj/$(1)/applets/box/version.o: $(BUILD)/obj/version
 $(BUILD)/obj/$(1)/applets/web/files.o: $(BUILD)/obj/page.h
@@ -179,63 +194,53 @@ $(foreach f,$(flavours),$(eval $(call flavour,$f)))
 # ONLY, changes what is linked; a commit changes the version; other flags change a flavour's objects.
 $(BUILD)/obj/members: text = $(CORE) $(APPLETS) $(UNIT) $(SIM) $(parts_host) $(parts_fuzz)
 $(BUILD)/obj/version: text = $(VERSION)
-$(BUILD)/obj/flags_%: text = $(cc_$(@F:flags_%=%)) $(flags_$(@F:flags_%=%)) $(fast)
-$(BUILD)/obj/members $(BUILD)/obj/version $(addprefix $(BUILD)/obj/flags_,$(flavours)): FORCE
+$(BUILD)/obj/flags_%: text = $(filter-out -Werror,$(foreach v,cc flags last,$($v_$(@F:flags_%=%)))) $(fast)
+$(BUILD)/obj/flags_link: text = $(LDFLAGS)
+$(BUILD)/obj/flags_deps: text = $(CC) $(CPPFLAGS) $(CFLAGS)
+$(BUILD)/obj/members $(BUILD)/obj/version $(addprefix $(BUILD)/obj/flags_,$(flavours) link deps): FORCE
 	@mkdir -p $(@D)
-	@echo '$(text)' | cmp -s - $@ || echo '$(text)' >$@
+	@printf '%s\n' $(call quote,$(text)) | cmp -s - $@ || printf '%s\n' $(call quote,$(text)) >$@
 FORCE:
 
 $(BUILD)/obj/page.h: tools/embed $(wildcard applets/web/page/*)
 	@mkdir -p $(@D)
 	$Qtools/embed applets/web/page >$@
 
-$(DEPS)/stamp: tools/deps $(wildcard tools/*.patch)
-	$Q CC='$(CC)' tools/deps --out $(DEPS) && touch $@
+$(DEPS)/stamp: tools/deps tools/pins tools/flags $(wildcard tools/patches/* tools/fortify/*) \
+		$(BUILD)/obj/flags_deps
+	$Q$(foreach v,CC CPPFLAGS CFLAGS,$v=$(call quote,$($v))) tools/deps --out $(DEPS) && touch $@
 
 # ---- the release ---------------------------------------------------------------
 
-# A build id would depend on the folder, through the debugging information.
-# musl's own wrapper knows no -static-pie (its specs always take Scrt1.o), so its
-# start files are named here; a whole musl toolchain does it by itself.
-SHRINK := -Wl,--gc-sections,-z,relro,-z,now,-z,noexecstack,--build-id=none
-ifeq ($(notdir $(firstword $(CC))),musl-gcc)
-hash := \#
-CRT := $(patsubst %/Scrt1.o,%,$(shell $(CC) -pie '-$(hash)$(hash)$(hash)' -x c /dev/null 2>&1 | \
-	grep -o '[^" ]*/Scrt1\.o'))
-# For RISC-V, ld 2.40 takes each thread-local variable for a relocation in the code.
-TEXT = $(if $(filter riscv%,$(shell $(CC) -dumpmachine)),notext,text)
-PIE_HEAD = -nostartfiles -Wl,-static,-pie,--no-dynamic-linker,-z,$(TEXT) $(CRT)/rcrt1.o $(CRT)/crti.o
-PIE_TAIL = $(CRT)/crtn.o
-else
-PIE_HEAD := -static-pie
-PIE_TAIL :=
-endif
-
-# Addresses that depend on where the program is loaded, packed: 88 KB (applets/box/start.c).
-PACK := $(shell $(CC) -Wl,--help 2>/dev/null | grep -q pack-relative-relocs && \
-	echo -Wl,-z,pack-relative-relocs,-e,start_packed)
-
 # Across files, gcc's flow warnings are guesses.
-link_release = $(CC) $(filter-out $(WARN),$(flags_release)) $(SHRINK) $(PIE_HEAD) \
-	-Wl,-u,fast_memmove -o $@ $^ $(LIBS) $(PIE_TAIL)
-$(BUILD)/swarmbox.debug: $(call obj,release,$(MAIN)) $(BUILD)/obj/release/libswarmbox.a
+link_release = $(CC) $(filter-out $(WARN) $(LIBC_INCLUDE),$(flags_release)) $(CFLAGS) \
+	-Wl,--gc-sections,--build-id=sha1,-z,relro,-z,now,-z,noexecstack $(LIBC_HEAD) $(LDFLAGS) \
+	-o $@ $(filter %.o %.a,$^) $(LIBS) $(LIBC_TAIL)
+# Without an archive: not every ar can index what LTO has compiled.
+$(BUILD)/swarmbox.debug: $(call obj,release,$(CORE) $(APPLETS)) $(BUILD)/obj/members $(BUILD)/obj/flags_link
 	$(call say,LD,$@)
-	$Q$(link_release) $(PACK)
+	$Q$(link_release)
+	@printf '%s ?= %s\n' $(foreach v,$(SETTINGS),$v $(call quote,$(subst $$,$$$$,$($v)))) >$(BUILD)/obj/settings
 $(BUILD)/swarmbox: $(BUILD)/swarmbox.debug
 	$(call say,STRIP,$@)
-	$Q$$($(CC) -print-prog-name=strip) -o $@ $<
+	$Q$(or $(STRIP),$$($(CC) -print-prog-name=strip)) -o $@ $<
+
+dist:
+	$Qtools/download $(DEPS)/src
+	$Qtools/release/dist '$(VERSION)' $(DEPS)/src $(BUILD)
 
 release:
 	$QRELEASE=1 tools/packages
-	$Q$(MAKE) -s deps
+	$Q$(MAKE) -s dist
 	$Qfor a in $(ARCHS); do echo "release: building for $$a"; \
 		tools/release/cross $$a swarmbox VERSION='$(VERSION)' || exit; done
-	$Qtools/release/pack $(BUILD)/release '$(VERSION)' $(foreach a,$(ARCHS),$a=$(BUILD)/cross/$a/swarmbox)
+	$QSOURCE=$(BUILD)/swarmbox-$(VERSION).tar.gz tools/release/pack $(BUILD)/release \
+		'$(VERSION)' $(foreach a,$(ARCHS),$a=$(BUILD)/cross/$a/swarmbox)
 
 # ---- editors -------------------------------------------------------------------
 
 # For clangd and its like: how each file is compiled. No file needs to be built before.
-compile_commands.json: how = $(HOSTCC) $(BASE) $(WARN) $(patsubst %,-DSB_%=__FILE__,VERSION SYSTEMD OPENRC) -isystem $(DEPS)/include
+compile_commands.json: how = $(HOSTCC) $(BASE) $(WARN) $(patsubst %,-DSB_%=__FILE__,VERSION SYSTEMD OPENRC) $(LIBS_INCLUDE)
 compile_commands.json: FORCE
 	$Qseparator='['; for f in $(CORE) $(APPLETS) $(wildcard tests/*/*.c); do \
 		printf '%s\n{"directory": "%s", "file": "%s", "command": "%s"}' "$$separator" \
@@ -254,8 +259,7 @@ $(BUILD)/asan/unit $(BUILD)/asan/swarmbox:
 # For other processors, which have no sanitizers here: the tests with the release's objects.
 $(call obj,release,$(UNIT)): speed := -O0 -g0 -fno-lto -w
 # For s390x, ld leaves relocations that musl's start does not apply: so a fixed address.
-$(BUILD)/unit: PIE_HEAD := -static
-$(BUILD)/unit: PIE_TAIL :=
+$(BUILD)/unit: LIBC_HEAD = -nostdlib -static $(MUSL)/crt1.o $(MUSL)/crti.o
 $(BUILD)/unit: $(call obj,release,$(UNIT)) $(BUILD)/obj/release/libswarmbox.a
 	$(call say,LD,$@)
 	$Q$(link_release)
@@ -286,7 +290,7 @@ $(BUILD)/clock/swarmbox: $(call obj,release,$(MAIN) tests/lab/preload/clock.c) \
 		$(BUILD)/obj/release/libswarmbox.a
 	$(call say,LD,$@)
 	@mkdir -p $(@D)
-	$Q$(link_release) $(PACK) -s
+	$Q$(link_release) -s
 
 # Benchmarks of single parts.
 $(BUILD)/handshake: $(call obj,host,tests/bench/handshake.c tests/unit/devcert.c) \
@@ -304,9 +308,9 @@ $(BUILD)/fuzz/%: $(BUILD)/obj/fuzz/tests/fuzz/%.o $(BUILD)/obj/fuzz/libswarmbox.
 	$Q$(FUZZCC) $(SAN) -fsanitize=fuzzer -o $@ $^ $(LIBS)
 
 .PHONY: FORCE all asan unit unit-bin cov fuzz fuzz-bin sim sim-bin mutate tidy lint purity size check check-slow \
-	bench-bin lab-bin soak bench deps quickstart quickstart-down image man release install uninstall clean
+	bench-bin lab-bin soak bench deps dist quickstart quickstart-down image man release install uninstall clean
 
-deps: $(DEPS)/stamp
+deps: $(LIBS_READY)
 asan: $(BUILD)/asan/unit $(BUILD)/asan/swarmbox
 fuzz-bin: $(addprefix $(BUILD)/fuzz/,$(FUZZERS))
 sim-bin: $(BUILD)/sim
@@ -331,7 +335,7 @@ sim: sim-bin
 
 mutate: $(call obj,host,$(SIM)) $(BUILD)/obj/host/libswarmbox.a
 	$QBUILD='$(BUILD)' MUTATE_SIM='$(call obj,host,$(SIM))' \
-		MUTATE_CC='$(cc_host) $(flags_host) -isystem $(DEPS)/include' \
+		MUTATE_CC='$(cc_host) $(flags_host) $(LIBS_INCLUDE)' \
 		MUTATE_LINK='$(BUILD)/obj/host/libswarmbox.a $(LIBS)' tests/sim/mutate
 
 tidy:
@@ -368,14 +372,23 @@ BIN := $(DESTDIR)$(PREFIX)/bin
 SHARE := $(DESTDIR)$(PREFIX)/share/swarmbox
 PLUGIN := $(DESTDIR)$(PREFIX)/lib/docker/cli-plugins/docker-swarmbox
 MAN := $(DESTDIR)$(PREFIX)/share/man/man1
-man: all
-	$Qtools/man $(BUILD)/swarmbox $(BUILD)/man
-install: all
+# The binary lists its links and writes its manual pages. If it is for another processor, a second
+# one is built for this machine.
+$(BUILD)/native/runs: $(BUILD)/swarmbox
+	@mkdir -p $(@D)
+	$Qif $< --version >/dev/null 2>&1; then ln -sf ../swarmbox $@; else \
+		echo "$< does not run here: building one with $(HOSTCC) for the manual pages" && \
+		$(if $(SYSTEM_LIBS),,tools/download $(@D)/deps/src $(DEPS)/src &&) \
+		$(MAKE) BUILD=$(@D) DEPS=$(@D)/deps CC='$(HOSTCC)' CPPFLAGS= CFLAGS='-O0 -g0' LDFLAGS= LTO= STRIP= \
+			AR= PKG_CONFIG= SYSTEM_LIBS=$(SYSTEM_LIBS) VERSION='$(VERSION)' && ln -sf swarmbox $@; fi
+man: $(BUILD)/native/runs
+	$Qtools/man $< $(BUILD)/man
+install: $(BUILD)/native/runs
 	install -d $(BIN) $(SHARE)/openrc $(SHARE)/procd $(DESTDIR)$(PREFIX)/lib/systemd/system
 	install -m 755 $(BUILD)/swarmbox $(BIN)/swarmbox
-	$Qfor a in $$($(BUILD)/swarmbox --list); do ln -sf swarmbox $(BIN)/swarmbox-$$a; done
+	$Qfor a in $$($< --list); do ln -sf swarmbox $(BIN)/swarmbox-$$a; done
 	install -d $(dir $(PLUGIN)) && ln -sf ../../../bin/swarmbox $(PLUGIN)
-	tools/man $(BUILD)/swarmbox $(MAN)
+	tools/man $< $(MAN)
 	sed 's,@BIN@,$(PREFIX)/bin,' tools/units/swarmbox.service \
 		>$(DESTDIR)$(PREFIX)/lib/systemd/system/swarmbox.service
 	sed 's,@BIN@,$(PREFIX)/bin,' tools/units/openrc >$(SHARE)/openrc/swarmbox
@@ -392,7 +405,7 @@ uninstall:
 # The libraries stay: tools/deps knows when they are stale. rm -rf build takes all.
 clean:
 	rm -rf $(BUILD)/obj $(BUILD)/asan $(BUILD)/cov $(BUILD)/fuzz $(BUILD)/sim $(BUILD)/check* \
-		$(BUILD)/kvload $(BUILD)/attack $(BUILD)/clock $(BUILD)/swarmbox $(BUILD)/swarmbox.debug
+		$(BUILD)/kvload $(BUILD)/attack $(BUILD)/clock $(BUILD)/native $(BUILD)/swarmbox*
 
 -include $(foreach f,$(flavours),$(patsubst %.o,%.d, \
 	$(call obj,$f,$(CORE) $(APPLETS) $(UNIT) $(SIM) $(wildcard tests/fuzz/*.c tests/lab/*.c tests/bench/*.c))))

@@ -9,7 +9,9 @@
 #include "applets/box/applet.h"
 #include "applets/cli/cli.h"
 #include "applets/cli/terminal.h"
+#include "applets/box/start.h"
 #include "applets/box/version.h"
+#include "crypt/seal.h"
 
 enum { USAGE = 125, UNKNOWN = 127, HELP_MAX = 1 << 20 };
 
@@ -39,6 +41,7 @@ static int run_applet(const struct applet *applet, int argc, char **argv)
 	}
 	if (!applet->main)
 		return cli_main(applet, argc, argv);
+	seal_init();
 	if (argc < 2 || strcmp(argv[1], "--help") != 0 || !applet->commands)
 		return applet->main(argc, argv);
 	snprintf(path, sizeof(path), "swarmbox %s", applet->name);
@@ -187,6 +190,11 @@ int main(int argc, char **argv)
 	struct slice name = applet_called(argc > 0 ? argv[0] : NULL, &is_link);
 	const struct applet *applet = applet_find(applets, name);
 
+	if (start_protect() < 0) {
+		fprintf(stderr, "swarmbox: cannot protect its constants: %s: allow mprotect\n",
+			strerror(errno));
+		return 1;
+	}
 	if (applet)
 		return run_applet(applet, argc, argv);
 	if (is_link && slice_is(name, "swarmbox"))

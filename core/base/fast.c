@@ -4,7 +4,7 @@
  * The Makefile keeps the compiler from turning these loops into calls of themselves.
  */
 #include <stdint.h>
-#include <string.h>
+#include <stddef.h>
 #include "base/fast.h"
 
 enum { STRING_MOVE_MIN = 1024 };	/* bytes: from here on the string instruction is faster */

@@ -43,72 +43,6 @@ struct parse {
 	struct map keys;	/* of the map that is being completed: key -> child */
 };
 
-/* ---- libyaml's memory ----
- * libyaml allocates four strings for each scalar, and frees them at once. With malloc, that is half
- * of its time. */
-
-enum { HEAP_BLOCK_MIN = 32, HEAP_CLASSES = 27 };	/* up to 2 GB, libyaml's own limit */
-
-struct heap_block {
-	union {
-		uint64_t class;			/* it has HEAP_BLOCK_MIN << class bytes */
-		struct heap_block *next;	/* while it is free */
-	};
-};
-
-/* libyaml has one allocator for the whole process. */
-static struct {
-	struct arena arena;
-	struct heap_block *unused[HEAP_CLASSES];
-} heap;
-
-void *yaml_heap_new(size_t n)
-{
-	struct heap_block *b;
-	unsigned class = 0;
-
-	while ((size_t)HEAP_BLOCK_MIN << class < n)
-		if (++class == HEAP_CLASSES)
-			return NULL;
-	b = heap.unused[class];
-	if (!b)
-		b = arena_new(&heap.arena, sizeof(*b) + ((size_t)HEAP_BLOCK_MIN << class));
-	heap.unused[class] = b->next;
-	b->class = class;
-	return b + 1;
-}
-
-void yaml_heap_free(void *old)
-{
-	struct heap_block *b = (struct heap_block *)old - 1, **first = &heap.unused[b->class];
-
-	b->next = *first;
-	*first = b;
-}
-
-void *yaml_heap_resize(void *old, size_t n)
-{
-	size_t size = (size_t)HEAP_BLOCK_MIN << ((struct heap_block *)old)[-1].class;
-	void *larger;
-
-	if (n <= size)
-		return old;
-	larger = yaml_heap_new(n);
-	if (!larger)
-		return NULL;
-	memcpy(larger, old, size);
-	yaml_heap_free(old);
-	return larger;
-}
-
-char *yaml_heap_copy(const char *text)
-{
-	size_t n = strlen(text) + 1;
-	char *copy = yaml_heap_new(n);
-
-	return copy ? memcpy(copy, text, n) : NULL;
-}
-
 /* ---- the tree ---- */
 
 static int fail_parse(struct parse *p, int err, unsigned line, unsigned column, const char *what)
@@ -557,8 +491,7 @@ int yaml_parse(struct arena *a, const char *file, struct slice text, struct yaml
 	yaml_parser_set_input_string(&p->parser,
 				     (const yaml_char_t *)(text.data ? text.data : ""), text.len);
 	err = read_events(p, text);
-	arena_done(&heap.arena);	/* all memory of the parser */
-	memset(&heap, 0, sizeof(heap));
+	yaml_parser_delete(&p->parser);
 	map_done(&p->keys);
 	map_done(&p->anchors);
 	if (err >= 0)

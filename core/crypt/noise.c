@@ -1,13 +1,12 @@
 /* Implements noise.h. The names in the comments are those of the WireGuard paper, section 5.4. */
 #include "crypt/noise.h"
 #include <assert.h>
-#include <bearssl.h>
+#include <sodium.h>
 #include <string.h>
 #include <tomcrypt.h>
 #include "base/bytes.h"
 #include "base/err.h"
 #include "base/mem.h"
-#include "chacha.h"
 
 /* Offsets in the messages. */
 enum {
@@ -34,12 +33,10 @@ static struct slice bytes_slice(const void *bytes, size_t n)
 static int multiply_point(const struct noise_key *secret, const struct noise_key *point,
 			  struct noise_key *out)
 {
-	static const struct noise_key zero;
-
-	*out = *point;
-	(void)br_ec_c25519_i31.mul(out->bytes, sizeof(out->bytes), secret->bytes,
-				   sizeof(secret->bytes), BR_EC_curve25519);	/* any input fits */
-	return mem_equal_secret(out, &zero, sizeof(zero)) ? ERR_INVALID : 0;
+	*out = (struct noise_key){ 0 };
+	if (crypto_scalarmult_curve25519(out->bytes, secret->bytes, point->bytes) != 0)
+		return ERR_INVALID;
+	return 0;
 }
 
 void noise_identity(struct noise_identity *id, const struct noise_key *random)
@@ -314,59 +311,38 @@ void noise_cookie(const struct noise_key *secret, struct slice address,
 	compute_keyed(cookie, key_slice(secret), address);
 }
 
-/*
- * Derives the key for XChaCha20 (draft-irtf-cfrg-xchacha, section 2.2) from the first 16 bytes of
- * the nonce. HChaCha20 differs from a block of ChaCha20 in that it does not add the initial state,
- * so subtract that state again.
- */
-static void derive_cookie_key(const struct noise_key *peer, const uint8_t nonce[16],
-			      struct seal_key *out)
+static struct noise_key derive_cookie_key(const struct noise_key *peer)
 {
-	static const char constants[] = "expand 32-byte k";
-	uint8_t block[64] = { 0 };
 	struct noise_key key;
 
 	hash_pair(&key, SLICE("cookie--"), key_slice(peer));
-	(void)chacha_run(key.bytes, nonce + 4, bytes_get_u32(nonce), block, sizeof(block));
-	for (int i = 0; i < 16; i += 4) {
-		bytes_put(out->bytes + i, 4, bytes_get_u32(block + i) -
-					     bytes_get_u32(constants + i));
-		bytes_put(out->bytes + 16 + i, 4, bytes_get_u32(block + 48 + i) -
-						  bytes_get_u32(nonce + i));
-	}
-}
-
-/* Returns the rest of the nonce in the form of ChaCha20. */
-static void rest_of_nonce(const uint8_t *nonce, uint8_t out[SEAL_NONCE_LEN])
-{
-	seal_nonce(0, bytes_get_u64(nonce + 16), out);
+	return key;
 }
 
 void noise_send_cookie(const uint8_t *message, size_t n, const struct noise_key *own,
 		       const uint8_t cookie[NOISE_MAC_LEN],
 		       const uint8_t nonce[NOISE_COOKIE_NONCE_LEN], uint8_t out[NOISE_COOKIE_LEN])
 {
-	uint8_t rest[SEAL_NONCE_LEN];
-	struct seal_key key;
+	const struct noise_key key = derive_cookie_key(own);
 
 	memset(out, 0, NOISE_COOKIE_LEN);
 	out[0] = NOISE_COOKIE;
 	memcpy(out + COOKIE_RECEIVER, message + SENDER, 4);
 	memcpy(out + COOKIE_NONCE, nonce, NOISE_COOKIE_NONCE_LEN);
-	derive_cookie_key(own, nonce, &key);
-	rest_of_nonce(nonce, rest);
-	seal_close(&key, rest, bytes_slice(message + n - SIGNATURES, NOISE_MAC_LEN),
-		   bytes_slice(cookie, NOISE_MAC_LEN), out + COOKIE_TEXT);
+	(void)crypto_aead_xchacha20poly1305_ietf_encrypt(out + COOKIE_TEXT, NULL, cookie,
+		NOISE_MAC_LEN, message + n - SIGNATURES, NOISE_MAC_LEN, NULL, nonce, key.bytes);
 }
 
 int noise_read_cookie(const uint8_t in[NOISE_COOKIE_LEN], const struct noise_key *peer,
 		      const uint8_t signature[NOISE_MAC_LEN], uint8_t cookie[NOISE_MAC_LEN])
 {
-	uint8_t rest[SEAL_NONCE_LEN];
-	struct seal_key key;
+	const struct noise_key key = derive_cookie_key(peer);
+	uint8_t opened[NOISE_MAC_LEN];
 
-	derive_cookie_key(peer, in + COOKIE_NONCE, &key);
-	rest_of_nonce(in + COOKIE_NONCE, rest);
-	return seal_open(&key, rest, bytes_slice(signature, NOISE_MAC_LEN),
-			 bytes_slice(in + COOKIE_TEXT, NOISE_MAC_LEN + SEAL_TAG_LEN), cookie);
+	if (crypto_aead_xchacha20poly1305_ietf_decrypt(opened, NULL, NULL, in + COOKIE_TEXT,
+		NOISE_MAC_LEN + SEAL_TAG_LEN, signature, NOISE_MAC_LEN, in + COOKIE_NONCE,
+		key.bytes) != 0)
+		return ERR_CORRUPT;
+	memcpy(cookie, opened, sizeof(opened));
+	return 0;
 }

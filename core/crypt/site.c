@@ -57,7 +57,8 @@ static const char *read_site_cert(struct site_cert *c, struct slice chain, struc
 	br_x509_decoder_context d;
 
 	if (web_read_identity(&c->identity, chain, key) < 0)
-		return c->identity.count ? "no RSA or ECDSA key in PEM without a password" :
+		return c->identity.count ? "no RSA or ECDSA key in PEM without a password "
+			"(RSA: up to 4096 bits)" :
 			"no certificate in PEM";
 	br_x509_decoder_init(&d, NULL, NULL);
 	br_x509_decoder_push(&d, own->data, own->data_len);

@@ -12,7 +12,6 @@
 #include <bearssl.h>
 #include <string.h>
 #include "base/mem.h"
-#include "chacha.h"
 #include "crypt/token.h"
 #include "tls_private.h"
 
@@ -64,15 +63,6 @@ int tls_anchor_init(struct tls_anchor *a, struct slice der, struct errmsg *msg)
 
 /* ---- initialisation ---- */
 
-void tls_use_chacha(br_ssl_engine_context *e)
-{
-	br_poly1305_run poly = br_poly1305_ctmulq_get();
-
-	br_ssl_engine_set_chapol(e, &br_sslrec_in_chapol_vtable, &br_sslrec_out_chapol_vtable);
-	br_ssl_engine_set_chacha20(e, chacha_run);
-	br_ssl_engine_set_poly1305(e, poly ? poly : br_poly1305_ctmul_run);
-}
-
 /* Prefers the ciphers that are fastest on this machine. The client's order decides. */
 static void set_ciphers(br_ssl_engine_context *e)
 {
@@ -83,7 +73,7 @@ static void set_ciphers(br_ssl_engine_context *e)
 	const br_block_ctr_class *aes = br_aes_x86ni_ctr_get_vtable();
 	br_ghash ghash = br_ghash_pclmul_get();
 
-	tls_use_chacha(e);
+	br_ssl_engine_set_default_chapol(e);
 	/* AES in software that does not leak its key is slower than ChaCha20. */
 	if (!aes || !ghash) {
 		br_ssl_engine_set_suites(e, both + 1, 1);

@@ -67,6 +67,4 @@ void web_set_engine(br_ssl_engine_context *e);
 /* Makes a server demand a client's certificate, see struct site_config. Returns memory that the
  * caller frees after the connection. */
 void *web_check_client(struct state *s, const struct web_trust *trust, int64_t now_s);
-/* Enables ChaCha20-Poly1305 with chacha.h, so that the binary needs neither version of BearSSL. */
-void tls_use_chacha(br_ssl_engine_context *e);
 #endif

@@ -268,7 +268,7 @@ void web_set_engine(br_ssl_engine_context *e)
 	br_ssl_engine_set_ec(e, &br_ec_all_m31);
 	br_ssl_engine_add_flags(e, BR_OPT_NO_RENEGOTIATION);
 	br_ssl_engine_set_suites(e, suites, sizeof(suites) / sizeof(*suites));
-	tls_use_chacha(e);
+	br_ssl_engine_set_default_chapol(e);
 	br_ssl_engine_set_gcm(e, &br_sslrec_in_gcm_vtable, &br_sslrec_out_gcm_vtable);
 	br_ssl_engine_set_aes_ctr(e, aes ? aes : &br_aes_ct64_ctr_vtable);
 	br_ssl_engine_set_ghash(e, ghash ? ghash : br_ghash_ctmul64);

@@ -62,40 +62,25 @@ static const uint8_t order_less_one[X509_KEY_LEN] = {
 	0x25, 0x50,
 };
 
-/* Computes seed modulo (order - 1), + 1, bit by bit and without branching on the seed. */
+/* BearSSL's integers in constant time (its src/inner.h): a word of length, then 31 bits a word. */
+void br_i31_decode(uint32_t *x, const void *src, size_t len);
+void br_i31_decode_reduce(uint32_t *x, const void *src, size_t len, const uint32_t *m);
+uint32_t br_i31_add(uint32_t *a, const uint32_t *b, uint32_t ctl);
+void br_i31_encode(void *dst, size_t len, const uint32_t *x);
+
+/* Computes seed modulo (order - 1), + 1 (FIPS 186-4, B.4.1). All managers must get the same key
+ * from the same seed, whatever their version. */
 void x509_key(const uint8_t seed[X509_SEED_LEN], uint8_t key[X509_KEY_LEN])
 {
-	uint8_t rest[X509_KEY_LEN] = { 0 }, less[X509_KEY_LEN];
-	unsigned carry = 1;
+	enum { WORDS = 1 + (8 * X509_KEY_LEN + 30) / 31 };
+	uint32_t modulus[WORDS], rest[WORDS], one[WORDS] = { 0, 1 };
 
-	for (int bit = 0; bit < 8 * X509_SEED_LEN; bit++) {
-		unsigned in = (unsigned)seed[bit / 8] >> (7 - bit % 8) & 1u, borrow = 0;
-		uint8_t keep;
-
-		for (int i = X509_KEY_LEN - 1; i >= 0; i--) {
-			unsigned v = (unsigned)rest[i] << 1 | in;
-
-			rest[i] = (uint8_t)v;
-			in = v >> 8;
-		}
-		for (int i = X509_KEY_LEN - 1; i >= 0; i--) {
-			unsigned v = 0x100u + rest[i] - order_less_one[i] - borrow;
-
-			less[i] = (uint8_t)v;
-			borrow = 1 - (v >> 8);
-		}
-		/* If a bit was shifted out, the value certainly exceeds the modulus. */
-		keep = (uint8_t)(0u - (borrow & (1u - in)));
-		for (int i = 0; i < X509_KEY_LEN; i++)
-			rest[i] = (uint8_t)((rest[i] & keep) | (less[i] & (uint8_t)~keep));
-	}
-	for (int i = X509_KEY_LEN - 1; i >= 0; i--) {
-		carry += rest[i];
-		key[i] = (uint8_t)carry;
-		carry >>= 8;
-	}
+	br_i31_decode(modulus, order_less_one, sizeof(order_less_one));
+	br_i31_decode_reduce(rest, seed, X509_SEED_LEN, modulus);
+	one[0] = modulus[0];
+	(void)br_i31_add(rest, one, 1);	/* no carry: the sum is below the order */
+	br_i31_encode(key, X509_KEY_LEN, rest);
 	mem_wipe(rest, sizeof(rest));
-	mem_wipe(less, sizeof(less));
 }
 
 /* Returns 1 if key is between 1 and the curve's order - 1. */

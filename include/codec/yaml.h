@@ -58,11 +58,4 @@ int yaml_is_null(const struct yaml *node);
 /* Reads plain true/false/yes/no/on/off, in the three cases of YAML 1.1. 0 and *value, or
  * ERR_INVALID. */
 int yaml_to_bool(const struct yaml *node, int *value);
-
-/* Only for libyaml, during yaml_parse: tools/deps renames its malloc, realloc, strdup and free.
- * It never passes NULL. */
-void *yaml_heap_new(size_t n);
-void *yaml_heap_resize(void *old, size_t n);
-char *yaml_heap_copy(const char *text);
-void yaml_heap_free(void *old);
 #endif

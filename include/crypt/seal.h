@@ -15,6 +15,11 @@ struct seal_key {
 	uint8_t bytes[SEAL_KEY_LEN];
 };
 
+/* Lets libsodium choose the fastest code for this processor; before that, it runs portable code
+ * with the same results. Only for the edge, before a sandbox: libsodium asks the kernel for random
+ * bytes. */
+void seal_init(void);
+
 /* Derives the key for one purpose (a short text) and one salt. Wipe it with mem_wipe. */
 void seal_derive(const struct seal_key *master, const uint8_t salt[SEAL_SALT_LEN],
 		 const char *purpose, struct seal_key *key);

@@ -16,8 +16,8 @@ certify() {
 			-extfile <(printf 'extendedKeyUsage=%s\nsubjectAltName=IP:%s\n' "$4" "$("$LAB" ip 1)")
 }
 certificates() {
-	authority ca && authority other && certify server ca rsa:2048 serverAuth &&
-		certify rsa ca rsa:2048 clientAuth && certify ec ca "$EC" clientAuth &&
+	authority ca && authority other && certify server ca rsa:4096 serverAuth &&
+		certify rsa ca rsa:4096 clientAuth && certify ec ca "$EC" clientAuth &&
 		certify stranger other "$EC" clientAuth && certify expired ca "$EC" clientAuth -1 &&
 		authority servers -CA "$T/ca.pem" -CAkey "$T/ca.key" -subj /CN=servers -addext extendedKeyUsage=serverAuth &&
 		certify below servers "$EC" clientAuth && cat "$T/servers.pem" >>"$T/below/cert.pem"

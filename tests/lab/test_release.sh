@@ -15,6 +15,8 @@ install_from() {
 forged() { rm -rf bad && cp -r good bad && (cd bad && eval "$1") && install_from bad; }
 libraries() { python3 -c 'import json; print(*(c["name"] for c in json.load(open("good/swarmbox.cdx.json"))
 	["components"] if c.get("version")))'; }
+build_id() { readelf -n "$1" | grep 'Build ID'; }
+symbols_id() { zcat good/$binary.debug.gz >symbols && nm symbols | grep ' main$' >/dev/null && build_id symbols; }
 
 mkdir local
 for key in key other; do ssh-keygen -q -t ed25519 -N '' -f $key; done
@@ -25,7 +27,8 @@ check "has the same bytes" diff -r good again
 check "the sums are right" env -C good sha256sum -c SHA256SUMS
 check "the binary runs under its published name" good/$binary --version
 check "dpkg reads the package" is 1.2.3.4 dpkg-deb -f good/$binary.deb Version
-check "the SBOM has the libraries" has "bearssl cjson libtomcrypt libyaml.* musl" libraries
+check "the SBOM has the libraries" is "bearssl cjson libsodium libtomcrypt libyaml musl" libraries
+check "the symbols have the binary's build id" is "$(build_id "$SWARMBOX")" symbols_id
 check "install.sh has less than 60 lines" test "$(wc -l <good/install.sh)" -lt 60
 check "it refuses a changed binary" fails "$binary has a wrong sum" forged "echo >>$binary"
 check "a changed script" fails "service.sh has a wrong sum" forged "echo >>service.sh"

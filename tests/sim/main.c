@@ -19,6 +19,7 @@
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
+#include "crypt/seal.h"
 #include "base/mem.h"
 #include "scenario.h"
 #include "check_tasks.h"
@@ -223,6 +224,7 @@ int main(int argc, char **argv)
 	struct arguments o = { .lines = LINES_NONE };
 	struct totals t = { 0 };
 
+	seal_init();
 	if (read_arguments(argc, argv, &o) < 0) {
 		fprintf(stderr, "usage: sim [--scenario FILE... [--write]] [--seeds FIRST[-LAST]] "
 			"[--trace]\n       sim --replay FILE [--stop EVENT] [--trace]\n");

@@ -349,3 +349,14 @@ TEST(a_run_of_ascii_includes_only_blanks_within_the_scalar)
 	CHECK_STR(yaml_get(root, "l")->text.data, "m n o p");
 	arena_done(&a);
 }
+
+TEST(a_bracket_ends_a_list_also_after_an_explicit_key)
+{
+	struct yaml *root;
+	struct arena a;
+	struct errmsg msg;
+
+	arena_init(&a);
+	CHECK(yaml_parse(&a, "F", SLICE("a: [ ? ] ]"), &root, &msg) < 0);
+	arena_done(&a);
+}

@@ -40,20 +40,28 @@ TEST(the_rfc8439_test_vector)
 	CHECK(memcmp(out, expected, sizeof(out)) == 0);
 }
 
-/* Other implementations encrypt one block at a time. */
+/* BearSSL is the other implementation. libsodium has portable code, and after seal_init this
+ * processor's. */
 TEST(long_texts_are_encrypted_like_single_blocks)
 {
 	static uint8_t text[1100], expected[sizeof(text)], out[sizeof(text) + SEAL_TAG_LEN];
 	static const uint8_t nonce[SEAL_NONCE_LEN] = { 1, 2, 3 };
 	struct seal_key key = { { 9, 8, 7 } };
+	uint8_t tag[SEAL_TAG_LEN];
 
 	for (size_t i = 0; i < sizeof(text); i++)
 		text[i] = (uint8_t)(i * i);
 	memcpy(expected, text, sizeof(text));
 	(void)br_chacha20_ct_run(key.bytes, nonce, 1, expected, sizeof(expected));
-	for (size_t n = 0; n <= sizeof(text); n++) {
-		seal_close(&key, nonce, SLICE(""), (struct slice){ (char *)text, n }, out);
-		CHECK(memcmp(out, expected, n) == 0);
+	for (int is_chosen = 0; is_chosen < 2; is_chosen++) {
+		for (size_t n = 0; n <= sizeof(text); n++) {
+			seal_close(&key, nonce, SLICE(""), (struct slice){ (char *)text, n }, out);
+			CHECK(memcmp(out, expected, n) == 0);
+			br_poly1305_ctmul_run(key.bytes, nonce, out, n, "", 0, tag,
+						    br_chacha20_ct_run, 0);
+			CHECK(memcmp(out + n, tag, sizeof(tag)) == 0);
+		}
+		seal_init();
 	}
 }
 

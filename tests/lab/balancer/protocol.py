@@ -150,6 +150,14 @@ class Protocol(Stage):
         lb.send_signal(signal.SIGHUP)
         eventually(lambda: "GET /" in sh(curl + "ec.crt https://a.test"))
 
+    def test_tls_takes_rsa_keys_up_to_4096_bits(self):
+        for bits in 2048, 3072, 4096:
+            certificate(f"k{bits}", f"DNS:k{bits}.test", f"rsa:{bits}")
+        sh("openssl rsa -in k4096.key -traditional -out k4096.key")
+        self.lb("@1" + "".join(f" --certificate k{n}.crt:k{n}.key" for n in (2048, 3072, 4096)))
+        for bits in 2048, 3072, 4096:
+            self.assertIn("GET /", sh(f"curl -sS --connect-to ::127.0.0.1: --cacert k{bits}.crt https://k{bits}.test"))
+
     def test_tiny_tls_records_have_the_same_limits(self):
         certificate("ec", "DNS:a.test")
         self.lb("@1 --certificate ec.pem")
