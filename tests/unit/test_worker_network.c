@@ -328,6 +328,39 @@ TEST(a_silent_node_gets_no_connections_while_another_one_answers)
 	close_plane(&p);
 }
 
+/* The engine removes a bridge with its last container, while the network lives on elsewhere. */
+TEST(probes_leave_a_bridge_that_is_lost)
+{
+	static const char other[] = "{\"id\":\"S\",\"nodes\":[{\"id\":\"N2\",\"address\":"
+		"\"192.0.2.2\"}],\"networks\":[{\"id\":\"NET2\",\"name\":\"b\",\"subnet\":"
+		"\"10.0.1.0/24\",\"gateway\":\"10.0.1.1\",\"services\":[{\"name\":\"b\",\"tasks\":"
+		"[{\"id\":\"T3\",\"address\":\"10.0.1.9\",\"node\":0}]}]}]}";
+	enum { BRIDGE_GONE, DEVICE_GONE, DEVICE_OFF_BRIDGE, WAYS };
+	const struct probe_peer *peers;
+	struct plane p;
+	uint32_t count;
+
+	for (int way = 0; way < WAYS; way++) {
+		open_plane(&p);
+		make_network(&p);
+		take_records(&p, map_text, other);
+		tell_link(&p, 7, "sb-NET2", 0, 0);
+		tell_link(&p, 8, "sv-NET2", 7, 0);
+		run_plane(&p);
+		CHECK_INT(data_plane_peers(&p.d, &peers, &count), 1);
+		CHECK_INT(peers[0].link, 5);
+		if (way == BRIDGE_GONE)
+			tell_link(&p, 5, "sb-NET1", 0, 1);
+		else
+			tell_link(&p, 6, "sv-NET1", 0, way == DEVICE_GONE);
+		run_plane(&p);
+		CHECK_INT(data_plane_peers(&p.d, &peers, &count), 1);
+		CHECK_INT(count, 1);
+		CHECK_INT(peers[0].link, 7);
+		close_plane(&p);
+	}
+}
+
 TEST(connections_to_a_silent_or_ended_task_are_found)
 {
 	static const char silent[] = { 0x02, 0x5b, (char)192, 0, 2, 2 };

@@ -210,6 +210,7 @@ static void link_due(struct data_plane *d, const struct link *link, int lost)
 			     (n->is_encrypted && strcmp(link->name, TUNNEL_INTERFACE) == 0);
 		if (lost && is_own && n->bridge) {
 			n->bridge = n->vxlan = 0;
+			d->peers_due = 1;	/* the probes need another bridge */
 			network_records_due(d, n);
 		}
 	}
