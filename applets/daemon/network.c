@@ -58,9 +58,9 @@ static void on_link_news(void *context, struct slice messages)
 	daemon_deliver(context, WORKER, &ev);
 }
 
-static void on_connected(void *context, uint32_t address)
+static void on_connected(void *context, const struct event_connected *answer)
 {
-	struct event ev = { .kind = EVENT_CONNECTED, .connected = { address } };
+	struct event ev = { .kind = EVENT_CONNECTED, .connected = *answer };
 
 	daemon_deliver(context, WORKER, &ev);
 }

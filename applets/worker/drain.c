@@ -1,7 +1,7 @@
 /* Gives the clients of a healthy task time to leave before the task is stopped. See private.h.
  *
- * Each report of an open connection postpones the stop. So a kernel that reports nothing cannot
- * keep a task running. */
+ * Each report of an open connection postpones the stop, and so does a search that has not ended: a
+ * busy host needs long for it. Neither keeps a task running for more than DRAIN_MAX_MS. */
 #include "applets/worker/lifecycle.h"
 
 enum {
@@ -9,6 +9,7 @@ enum {
 	 * sending it connections. */
 	DRAIN_MS = 500,
 	DRAIN_CHECK_MS = DRAIN_MS / 2,
+	DRAIN_LATE_MS = 50,	/* between two looks while the search is late */
 	DRAIN_MAX_MS = 5000,	/* a client may keep an idle connection forever */
 };
 
@@ -34,12 +35,15 @@ int drain_must_wait(struct worker *w, struct worker_task *t)
 		if (data_plane_has_open_task(&w->plane, t->spec->service_id))
 			t->drain_end_ms = w->now_ms + DRAIN_MAX_MS;
 	}
-	if (w->now_ms >= t->stop_ms)
+	if (w->now_ms >= t->stop_ms && (!t->may_be_connected || w->now_ms >= t->drain_end_ms))
 		return 0;
 	t->retry_ms = t->stop_ms;
-	if (t->stop_ms < t->drain_end_ms && w->now_ms + DRAIN_CHECK_MS / 2 < t->stop_ms) {
-		t->retry_ms = w->now_ms + DRAIN_CHECK_MS;
+	if (w->now_ms >= t->stop_ms) {
+		t->retry_ms = w->now_ms + DRAIN_LATE_MS;
 		w->drain_check = 1;
+	} else if (t->stop_ms < t->drain_end_ms && w->now_ms + DRAIN_CHECK_MS / 2 < t->stop_ms) {
+		t->retry_ms = w->now_ms + DRAIN_CHECK_MS;
+		t->may_be_connected = w->drain_check = 1;
 	}
 	worker_retry_at(w, t->retry_ms);
 	return 1;
@@ -70,14 +74,17 @@ void drain_run(struct worker *w)
 		(struct effect_connections){ addresses, count, CONNECTIONS_REPORT };
 }
 
-void drain_connected(struct worker *w, uint32_t address)
+void drain_connected(struct worker *w, const struct event_connected *ev)
 {
 	for (struct map_entry *e = map_first(&w->tasks); e; e = map_next(e)) {
 		struct worker_task *t = e->value;
 		uint32_t networks = is_draining(t) ? t->spec->networks_attachments.count : 0;
 
 		for (uint32_t i = 0; i < networks; i++) {
-			if (address_in_network(t->spec, i) == address)
+			if (address_in_network(t->spec, i) != ev->address)
+				continue;
+			t->may_be_connected = !ev->is_idle;
+			if (!ev->is_idle)
 				t->stop_ms = w->now_ms + DRAIN_MS;
 		}
 	}

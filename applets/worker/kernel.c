@@ -7,13 +7,17 @@
 
 enum {
 	MESSAGES_MAX = 64 * 1024 * 1024,	/* for about 100,000 tasks */
-	RETRY_FIRST_MS = 250, RETRY_MAX_MS = 5 * 60 * 1000,
+	/* Nothing tells us that the cause of a refusal has ended, so the longest pause is how long
+	 * a node then lacks its virtual IPs. */
+	RETRY_FIRST_MS = 250, RETRY_MAX_MS = 10000,
+	/* The kernel refuses settings for an interface that the engine has just removed. Its news
+	 * of the removal arrive within this time, and end the refusal. */
+	LINK_NEWS_MS = 1000,
 };
 
 void kernel_netmap(struct worker *w)
 {
 	w->plane_due = 1;
-	w->plane_tries = 0;	/* the new settings may be accepted */
 }
 
 /* Notes what must be repaired after another program has removed rules, as a firewall's reload
@@ -53,8 +57,8 @@ void kernel_ports(struct worker *w, struct slice status, int whole)
 /* Tells dns whether virtual IPs work. */
 static void update_vips(struct worker *w)
 {
-	int no_vips = w->plane.is_blocked || w->refused[NETLINK_RULES] ||
-		      (w->refused[NETLINK_LINKS] && !data_plane_is_needed(&w->plane));
+	int no_vips = w->plane.is_blocked || w->refused[NETLINK_RULES].is_lasting ||
+		      (w->refused[NETLINK_LINKS].is_lasting && !data_plane_is_needed(&w->plane));
 
 	if (no_vips == w->plane.no_vips)
 		return;
@@ -63,22 +67,50 @@ static void update_vips(struct worker *w)
 	w->plane_due = 1;
 }
 
-void kernel_answered(struct worker *w, const struct event_network_done *ev)
+static void log_kernel_refusal(struct worker *w, const struct event_network_done *ev)
 {
-	w->refused[ev->family] = ev->why.len > 0;
-	update_vips(w);
-	if (!ev->why.len)
-		return;
 	effects_log(w->fx, LOG_WARNING, "%s: %.*s",
 		    ev->family == NETLINK_RULES ? "the kernel refused rules, so lb serves the "
 						  "published ports"
 						: "the kernel refused a setting, so a network may "
 						  "not reach other nodes",
 		    SLICE_ARGS(ev->why));
-	data_plane_repeat(&w->plane, (enum netlink_family)ev->family);
-	w->plane_retry_ms = w->now_ms + worker_backoff(w, w->plane_tries++, RETRY_FIRST_MS,
-						       RETRY_MAX_MS);
+}
+
+/* The pause grows with the age of the refusal, not with the number of attempts: each change of an
+ * interface or of the netmap causes an attempt. */
+static void plan_next_attempt(struct worker *w, uint64_t age_ms)
+{
+	uint64_t pause_ms = worker_backoff(w, 0, RETRY_FIRST_MS + age_ms / 2, RETRY_MAX_MS);
+	uint64_t at_ms = w->now_ms + pause_ms;
+
+	if (!w->plane_retry_ms || at_ms < w->plane_retry_ms)
+		w->plane_retry_ms = at_ms;
 	worker_retry_at(w, w->plane_retry_ms);
+}
+
+void kernel_answered(struct worker *w, const struct event_network_done *ev)
+{
+	struct kernel_refusal *r = &w->refused[ev->family];
+
+	if (!ev->why.len) {
+		if (r->is_lasting)
+			effects_log(w->fx, LOG_INFO, "the kernel accepts our %s again",
+				    ev->family == NETLINK_RULES ? "rules" : "settings");
+		*r = (struct kernel_refusal){ 0 };
+		update_vips(w);
+		return;
+	}
+	if (!r->is_open)
+		*r = (struct kernel_refusal){ .is_open = 1, .since_ms = w->now_ms };
+	if (!r->is_lasting &&
+	    (ev->family == NETLINK_RULES || w->now_ms - r->since_ms >= LINK_NEWS_MS)) {
+		r->is_lasting = 1;
+		log_kernel_refusal(w, ev);
+	}
+	update_vips(w);
+	data_plane_repeat(&w->plane, (enum netlink_family)ev->family);
+	plan_next_attempt(w, w->now_ms - r->since_ms);
 }
 
 void kernel_retry(struct worker *w)
@@ -245,6 +277,8 @@ void kernel_run(struct worker *w)
 	buf_init(&c.silent, MESSAGES_MAX);
 	repair_tunnel_rules(w);
 	data_plane_run(&w->plane, &c);
+	if (!c.links.len && !w->refused[NETLINK_LINKS].is_lasting)
+		w->refused[NETLINK_LINKS].is_open = 0;	/* the refused setting is needless now */
 	send_to_kernel(w, NETLINK_LINKS, &c.links);
 	send_to_kernel(w, NETLINK_RULES, &c.rules);
 	run_firewall(w);

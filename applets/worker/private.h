@@ -97,6 +97,7 @@ struct worker_task {
 					 * at this time, it has ignored that. 0: no signal */
 	uint64_t stop_ms;		/* when to stop it: set once all nodes know that it will
 					 * stop; 0: not yet */
+	int may_be_connected;		/* the kernel has not reported it idle since we asked */
 	uint64_t drain_end_ms;		/* open connections postpone stop_ms until then */
 	uint64_t check_ms;		/* when a health check is due, on Podman; 0: never */
 	char checked[64];		/* start of the last check, in the engine's format */
@@ -225,14 +226,17 @@ struct worker {
 	int plane_due;			/* recompute the kernel's settings */
 	uint64_t plane_retry_ms;	/* when to send settings again that the kernel refused; 0:
 					 * it refused none */
-	unsigned plane_tries;		/* how often it refused settings of this netmap */
 	enum firewall {
 		FIREWALL_UNKNOWN,	/* the engine has restarted and may have changed it */
 		FIREWALL_SHUT, FIREWALL_OPEN,
 	} firewall, firewall_asked;	/* firewall_asked UNKNOWN: no request is under way */
 	enum tunnel_state { TUNNEL_UNKNOWN, TUNNEL_STOPPED, TUNNEL_RUNS } tunnel;
 	int tunnel_rules_due;		/* another program has removed them */
-	int refused[NETLINK_RULES + 1];	/* by family: the kernel refused the last messages */
+	struct kernel_refusal {
+		int is_open;		/* the kernel refused the last messages */
+		int is_lasting;		/* and no removed interface explains that; it is logged */
+		uint64_t since_ms;
+	} refused[NETLINK_RULES + 1];	/* by family */
 	int drain_check;		/* ask the kernel for connections of stopping tasks */
 	int firewall_again;		/* the firewall has changed since the request */
 	uint64_t firewall_retry_ms;	/* when to repeat a failed request; 0: not needed */
@@ -460,7 +464,7 @@ int drain_must_wait(struct worker *w, struct worker_task *t);
 /* Asks the kernel about all waiting tasks at once. */
 void drain_run(struct worker *w);
 /* Handles EVENT_CONNECTED. */
-void drain_connected(struct worker *w, uint32_t address);
+void drain_connected(struct worker *w, const struct event_connected *ev);
 
 /* ---- log_streams.c: log streams ---- */
 

@@ -449,7 +449,7 @@ void worker_step(struct worker *w, const struct event *ev, struct effects *fx)
 		kernel_answered(w, &ev->network_done);
 		break;
 	case EVENT_CONNECTED:
-		drain_connected(w, ev->connected.address);
+		drain_connected(w, &ev->connected);
 		break;
 	case EVENT_SILENT:
 		kernel_silent(w, ev->silent.peers);

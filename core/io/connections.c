@@ -67,23 +67,33 @@ static void begin_search(struct connections *c)
 	map_done(&c->now);
 }
 
+static void report_addresses(struct connections *c, int is_idle)
+{
+	struct event_connected answer = { .is_idle = is_idle };
+
+	for (struct map_entry *e = map_first(&c->now); e; e = map_next(e)) {
+		uintptr_t actions = (uintptr_t)e->value;
+
+		memcpy(&answer.address, e->key.data, sizeof(answer.address));
+		if (actions & CONNECTIONS_REPORT && ((actions & IS_CONNECTED) == 0) == is_idle)
+			c->found(c->context, &answer);
+	}
+}
+
 static void report_connected(void *context, int err)
 {
 	struct connections *c = context;
-	uint32_t address;
 
 	(void)err;	/* then nothing is connected */
-	for (struct map_entry *e = map_first(&c->now); e; e = map_next(e)) {
-		memcpy(&address, e->key.data, sizeof(address));
-		if ((uintptr_t)e->value & IS_CONNECTED)
-			c->found(c->context, address);
-	}
+	report_addresses(c, 1);
+	report_addresses(c, 0);
 	map_done(&c->now);
 	begin_search(c);
 }
 
 void connections_init(struct connections *c, struct loop *loop,
-		      void (*found)(void *context, uint32_t address), void *context)
+		      void (*found)(void *context, const struct event_connected *ev),
+		      void *context)
 {
 	*c = (struct connections){ .found = found, .context = context };
 	background_init(&c->search, loop, search_table, report_connected, c);

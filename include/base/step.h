@@ -202,7 +202,8 @@ struct event_firewall {		/* the answer to EFFECT_FIREWALL */
 };
 
 struct event_connected {	/* an answer to CONNECTIONS_REPORT */
-	uint32_t address;	/* has an open TCP connection, as its server */
+	uint32_t address;	/* one event for each; those with connections come last */
+	int is_idle;		/* 0: it has an open TCP connection, as its server */
 };
 
 struct event_silent {		/* which peers of the last EFFECT_PROBE do not answer */

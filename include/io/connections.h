@@ -11,7 +11,7 @@
 
 struct connections {
 	/* all private */
-	void (*found)(void *context, uint32_t address);
+	void (*found)(void *context, const struct event_connected *ev);
 	void *context;
 	struct background search;	/* owns `now` while it is busy */
 	struct map now, next;	/* address, 4 bytes -> set of enum connections_action */
@@ -19,7 +19,8 @@ struct connections {
 
 /* found: for CONNECTIONS_REPORT, once for each address. loop and context: borrowed. */
 void connections_init(struct connections *c, struct loop *loop,
-		      void (*found)(void *context, uint32_t address), void *context);
+		      void (*found)(void *context, const struct event_connected *ev),
+		      void *context);
 /* Does nothing if the kernel has no such table, or denies access: then it translates nothing. */
 void connections_search(struct connections *c, const struct effect_connections *x);
 void connections_done(struct connections *c);

@@ -63,8 +63,8 @@ exec {owner}> >(x 1 nft -i >/dev/null)
 echo 'delete table ip swarmbox; add table ip swarmbox { flags owner; }' >&$owner
 check "without nftables, a name resolves to the tasks" eventually 10 is 2 addresses
 check "and lb serves the published port" eventually 10 both 0 "$port"
-exec {owner}>&-         # the node's pauses have doubled with each refusal
-check "with nftables, the virtual IP is back" eventually 60 is 1 addresses
+exec {owner}>&-         # the node tries again within 10 s
+check "with nftables, the virtual IP is back" eventually 20 is 1 addresses
 check "and the bridge has its neighbour entry" eventually 5 has 02:5b:ff:ff:ff:ff x 1 ip neigh
 
 x 1 mount --bind /bin/false "$(readlink -f "$(command -v iptables)")"

@@ -263,6 +263,17 @@ static void finish_firewall(struct host *host)
 	host_deliver(host, 0, WORKER, &done);
 }
 
+/* Simulated tasks have no connections. */
+static void finish_search(struct host *host, const struct effect_connections *x)
+{
+	for (uint32_t i = 0; i < x->count && x->action == CONNECTIONS_REPORT; i++) {
+		struct event idle = { .kind = EVENT_CONNECTED,
+				      .connected = { x->addresses[i], 1 } };
+
+		host_deliver(host, 0, WORKER, &idle);
+	}
+}
+
 /* The simulated network has no faults of this kind. */
 static void finish_check(struct host *host, const struct effect_check *x)
 {
@@ -594,8 +605,8 @@ static void carry_out_host_effect(struct host *host, enum who who, const struct 
 	case EFFECT_TASK_FILES: finish_task_files(host, &x->task_files); break;
 	case EFFECT_PUBLISH: publish_host_netmap(host, &x->publish); break;
 	case EFFECT_NETWORK:
-	case EFFECT_PROBE:
-	case EFFECT_CONNECTIONS: break;
+	case EFFECT_PROBE: break;
+	case EFFECT_CONNECTIONS: finish_search(host, &x->connections); break;
 	case EFFECT_UPGRADE: try_version(host, version_find(x->upgrade.binary)->text); break;
 	case EFFECT_TRANSFERS:
 	case EFFECT_TUNNEL: break;

@@ -113,8 +113,9 @@ static struct line event_line(const struct event *ev)
 		return (struct line){ .a = ev->transfer_asked.request };
 	case EVENT_TRANSFER_DONE:
 		return (struct line){ .a = ev->transfer_done.why };
-	case EVENT_NETWORK_DONE:
 	case EVENT_CONNECTED:
+		break;
+	case EVENT_NETWORK_DONE:
 		return (struct line){ .a = ev->network_done.why };
 	}
 	return (struct line){ 0 };
