@@ -49,6 +49,9 @@ static int status_error(struct machine *m, const struct call *c, struct slice bo
 	for (size_t i = 0; i < sizeof(codes) / sizeof(*codes); i++)
 		if (codes[i].status == c->status)
 			err = codes[i].err;
+	if (err == ERR_NOT_FOUND && !*text)
+		return errmsg_set(msg, ERR_INVALID, "%s: another server has answered (HTTP status "
+			"%d): check the address of the API", c->provider, c->status);
 	return errmsg_set(msg, err, "%s: %s (HTTP status %d)", c->provider,
 		*text ? text : err_text(err), c->status);
 }
@@ -82,6 +85,8 @@ static int send_call(struct machine *m, struct call *c, const struct world_reque
 		*answer = (struct world_answer){ .status = 0 };
 		err = m->world->exchange(m->world, r, m->arena, answer, msg);
 		c->status = err < 0 ? 0 : answer->status;
+		if (err == ERR_NOT_FOUND)	/* a host name or a file here, not the object */
+			return ERR_INVALID;
 		if (i == CALL_TRIES || !is_passing(c, err, c->status))
 			return err;
 		if (answer->retry_after_s > CALL_WAIT_MAX_S)

@@ -31,7 +31,8 @@ struct call {
 
 /*
  * Sends the request. 0 for 2xx: *answer is the body, or NULL if it is empty (answer may be NULL).
- * Else ERR_NOT_FOUND (404, 410), ERR_DENIED (401, 403), ERR_EXISTS (409), ERR_INVALID (other 4xx),
+ * Else ERR_NOT_FOUND (only 404 or 410 with the provider's message, which a proxy's page lacks),
+ * ERR_DENIED (401, 403), ERR_EXISTS (409), ERR_INVALID (other 4xx, an unknown host name),
  * ERR_LIMIT (429), ERR_UNAVAILABLE (5xx, no connection), ERR_TIMEOUT, ERR_CORRUPT (not JSON). msg:
  * one line with the provider's own "message".
  */
@@ -39,7 +40,8 @@ int call_provider(struct machine *m, struct call *c, struct tree **answer, struc
 
 /*
  * Sends c->form, and returns the answer's body, in m's arena, whatever its status. Such a request
- * must be repeatable, because it is repeated like a GET. 0, or an error of struct world's exchange.
+ * must be repeatable, because it is repeated like a GET. 0, or an error of struct world's exchange,
+ * but never ERR_NOT_FOUND.
  */
 int call_text(struct machine *m, struct call *c, struct slice *text, struct errmsg *msg);
 

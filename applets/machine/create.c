@@ -481,20 +481,51 @@ static int forget_machine(struct cli *cli, struct machine *m)
 	return 0;
 }
 
+/* Forgets a machine that its driver could not remove, and names what is left of it. */
+static int abandon_machine(struct cli *cli, struct machine *m)
+{
+	const char *address = driver_text(m, MACHINE_ADDRESS), *what = "machine", *id = "";
+	const char *provider = tree_text(m->config, "DriverName");
+	struct errmsg msg = { { 0 } };
+
+	if (m->driver && m->driver->noun) {
+		int64_t number = driver_number(m, m->driver->id_key);
+
+		what = m->driver->noun;
+		id = number ? arena_printf(m->arena, "%lld", (long long)number) :
+			driver_text(m, m->driver->id_key);
+	}
+	if (m->world->remove(m->world, m->folder, &msg) < 0)
+		return cli_failed(cli, &msg);
+	cli_printf(cli, CLI_ERR, "warning: %s is only forgotten: its %s %s%s%s may still run and "
+		"cost money. Delete it and its SSH key at %s\n", m->name, what, *id ? id : m->name,
+		*address ? " at " : "", address, *provider ? provider : "its provider");
+	return 0;
+}
+
+static int remove_at_provider(struct machine *m, int is_forced, struct errmsg *msg)
+{
+	if (!m->driver)
+		return commands_state(m, NULL, msg);
+	/* Without --force, prepare_removals has checked. Other errors may spare the removal. */
+	if (is_forced && driver_check_access(m, msg) == ERR_AMBIGUOUS)
+		return ERR_AMBIGUOUS;
+	return m->driver->remove(m, msg);
+}
+
 static int remove_job(void *context, uint32_t i, struct buf *out)
 {
 	struct cli *cli = context;
 	const struct machine_options *o = cli->options;
 	struct errmsg msg = { { 0 } };
 	struct machine m;
-	int err = machine_load(commands_world(cli), cli->arena, commands_store(cli), cli->args[i],
-		&m, &msg);
+	int is_gone, err = machine_load(commands_world(cli), cli->arena, commands_store(cli),
+		cli->args[i], &m, &msg);
 
 	(void)out;
-	if (err == 0 && !m.driver)
-		err = commands_state(&m, NULL, &msg);
-	else if (err == 0)
-		err = m.driver->remove(&m, &msg);
+	if (err == 0)
+		err = remove_at_provider(&m, o->force > 0, &msg);
+	is_gone = err == 0;
 	if (err == 0)
 		err = context_remove(&m, &msg);
 	if (err == 0)
@@ -502,7 +533,9 @@ static int remove_job(void *context, uint32_t i, struct buf *out)
 	cli_fail(cli, "Error removing host \"%s\": %s", cli->args[i], msg.text);
 	if (o->force <= 0)
 		return CLI_FAILED;
-	return m.config || err != ERR_NOT_FOUND ? forget_machine(cli, &m) : 0;
+	if (!m.config && err == ERR_NOT_FOUND)
+		return 0;
+	return is_gone ? forget_machine(cli, &m) : abandon_machine(cli, &m);
 }
 
 int create_remove(struct cli *cli)

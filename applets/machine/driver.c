@@ -92,6 +92,23 @@ const char *driver_text_or_default(const struct machine *m, const char *key)
 	return text && *text ? text : s->preset;
 }
 
+/* A provider does not know the machine: it is deleted, or the secret is another account's. */
+static int check_really_gone(struct machine *m, struct errmsg *msg)
+{
+	enum machine_state state;
+	int err = m->driver->find_key ? m->driver->find_key(m, msg) : 0;
+
+	if (err != ERR_NOT_FOUND)
+		return err;
+	(void)driver_dial(m, &state);	/* it cannot fail */
+	if (state == MACHINE_RUNNING)
+		return errmsg_set(msg, ERR_AMBIGUOUS, "this account has neither its %s nor its SSH "
+			"key, but %s answers", m->driver->noun, driver_text(m, MACHINE_ADDRESS));
+	machine_say(m, "This account has neither its %s nor its SSH key, and %s does not answer",
+		m->driver->noun, driver_text(m, MACHINE_ADDRESS));
+	return 0;
+}
+
 int driver_check_access(struct machine *m, struct errmsg *msg)
 {
 	const struct setting *s = m->driver->settings;
@@ -104,10 +121,14 @@ int driver_check_access(struct machine *m, struct errmsg *msg)
 	if (!s->flag || !*driver_text(m, MACHINE_ADDRESS))
 		return 0;
 	err = driver_secret(m, s->key, &secret, msg);
-	return err < 0 ? err : m->driver->state(m, &state, msg);
+	if (err == 0)
+		err = m->driver->state(m, &state, msg);
+	return err == ERR_NOT_FOUND ? check_really_gone(m, msg) : err;
 }
 
-int driver_secret(struct machine *m, const char *key, const char **value, struct errmsg *msg)
+/* As driver_secret, but a missing secret is ERR_NOT_FOUND. */
+static int find_given_secret(struct machine *m, const char *key, const char **value,
+			     struct errmsg *msg)
 {
 	const struct setting *s = setting_with_key(m, key);
 	const char *found = tree_text(m->secrets, key);
@@ -124,6 +145,35 @@ int driver_secret(struct machine *m, const char *key, const char **value, struct
 			s->variable, s->flag);
 	*value = found;
 	return 0;
+}
+
+int driver_secret(struct machine *m, const char *key, const char **value, struct errmsg *msg)
+{
+	int err = find_given_secret(m, key, value, msg);
+
+	return err == ERR_NOT_FOUND ? ERR_DENIED : err;	/* callers take that code for "deleted" */
+}
+
+int driver_lacks_secret(struct machine *m, const char *key)
+{
+	const char *value;
+
+	return find_given_secret(m, key, &value, NULL) == ERR_NOT_FOUND;
+}
+
+int driver_name_settings(const struct machine *m, const char *const *keys, int err,
+			 struct errmsg *msg)
+{
+	const char *text;
+
+	if (!msg || (err != ERR_INVALID && err != ERR_NOT_FOUND))
+		return err;
+	text = arena_printf(m->arena, "%.300s. The request had", msg->text);
+	for (; *keys; keys++)
+		if (*driver_text(m, *keys))
+			text = arena_printf(m->arena, "%s --%s %s", text,
+				setting_with_key(m, *keys)->flag, driver_text(m, *keys));
+	return errmsg_set(msg, err, "%s", text);
 }
 
 int driver_user_data(struct machine *m, const char **data, struct errmsg *msg)

@@ -63,13 +63,19 @@ struct driver {
 	 */
 	int (*create)(struct machine *m, struct errmsg *msg);
 	/* Removes everything that `create` created at the provider, also after a failure. Ignores
-	 * what is already gone. */
+	 * what the provider itself reports as gone. */
 	int (*remove)(struct machine *m, struct errmsg *msg);
+	/* Returns 0 if the secret belongs to the account that created the machine, because that has
+	 * the machine's SSH key. ERR_NOT_FOUND: it has not. NULL: the config names the account. */
+	int (*find_key)(struct machine *m, struct errmsg *msg);
 	/* Starts the action; the caller then waits for the state. ERR_UNSUPPORTED if the driver
 	 * cannot do it. After a start, the address may have changed: `state` updates it. */
 	int (*act)(struct machine *m, enum driver_act act, struct errmsg *msg);
 	/* Reads the machine's current state, and its address, if that has changed. */
 	int (*state)(struct machine *m, enum machine_state *state, struct errmsg *msg);
+	/* The provider's word for a machine, and the config's key of its id: "droplet",
+	 * "DropletID". NULL without a provider. */
+	const char *noun, *id_key;
 	/* 1: without SSH and provisioning: uses the existing engine as it is */
 	int engine_only;
 	/* 1: the host existed before: an SSH refusal will not disappear by waiting */
@@ -93,14 +99,17 @@ void driver_set_number(struct machine *m, const char *key, int64_t value);
 
 /*
  * Returns the value of a secret setting: from this command's flag, the environment, or config.json,
- * in this order; if that is "@PATH", from the file. ERR_NOT_FOUND: msg names the flag and the
- * variable. Never print the value.
+ * in this order; if that is "@PATH", from the file. ERR_DENIED: it is missing; msg names the
+ * file, or the flag and the variable. Never print the value.
  */
 int driver_secret(struct machine *m, const char *key, const char **value, struct errmsg *msg);
+/* Returns 1 if the user has given no such secret, or its file does not exist. */
+int driver_lacks_secret(struct machine *m, const char *key);
 
 /* Returns a setting, or else its variable or preset: docker-machine's configs lack our settings. */
 const char *driver_text_or_default(const struct machine *m, const char *key);
-/* Checks that the user has the provider's secret, and that this account has the machine. */
+/* Checks that the user has the provider's secret, and that this account has or had the machine.
+ * ERR_AMBIGUOUS: the provider does not know it, but it seems to run in another account. */
 int driver_check_access(struct machine *m, struct errmsg *msg);
 
 /* ---- steps that several drivers have ---- */
@@ -108,6 +117,11 @@ int driver_check_access(struct machine *m, struct errmsg *msg);
 /* Finds the text for cloud-init: the file that the setting "UserDataFile" names, or else a script
  * that installs the engine. */
 int driver_user_data(struct machine *m, const char **data, struct errmsg *msg);
+
+/* If the provider has refused to create a server (ERR_INVALID, ERR_NOT_FOUND), adds these settings
+ * (keys, ended by NULL) with their flags to msg. Returns err. */
+int driver_name_settings(const struct machine *m, const char *const *keys, int err,
+			 struct errmsg *msg);
 
 /* Stores the machine's address as a provider returned it in `field`. ERR_CORRUPT, with msg, if it
  * is not an address: it becomes a part of commands. */

@@ -91,7 +91,7 @@ class Amazon:
         del self.cloud.keys[self.key(form["KeyName"])]
 
     def DescribeImages(self, _):
-        return "<item><imageId>ami-1</imageId><name>debian-12-amd64-20260101</name></item>"
+        return "<item><imageId>ami-1</imageId><name>debian-13-amd64-20260101</name></item>"
 
     def DescribeSubnets(self, form):
         return "".join("<item><subnetId>%(subnet-id)s</subnetId><vpcId>%(vpc-id)s</vpcId></item>" % subnet

@@ -96,6 +96,7 @@ def fault(schema, value):
 class Provider:
     """Keys, servers, and what goes wrong with them. `routes` names the function for each request, which gets
     the words of the path, the query and the body, and returns the answer's status and its important members."""
+    images, unknown_image = (), ""
 
     def __init__(self, name=None):
         self.schemas, self.servers = name and schemas(name), {}
@@ -128,6 +129,8 @@ class Provider:
 
     def add_server(self, body):
         """The host's cloud-init writes the keys."""
+        if self.images and body["image"] not in self.images:
+            raise Refusal(422, self.unknown_image)
         number, address = next(numbers), free.pop(0)
         for key in body["ssh_keys"]:
             if key != 7:
@@ -157,6 +160,9 @@ class Provider:
 
 
 class DigitalOcean(Provider):
+    images = ("debian-13-x64", "ubuntu-24-04-x64")      # debian-12-x64 is retired
+    unknown_image = "You specified an invalid image for Droplet creation."
+
     def shown(self, server):
         v4 = [{"type": "private", "ip_address": "10.128.0.2"}]
         if server["state"] != "new":
@@ -192,6 +198,8 @@ class DigitalOcean(Provider):
 
 
 class Hetzner(Provider):
+    images, unknown_image = ("debian-12", "debian-13", "ubuntu-24.04"), "image not found"
+
     def shown(self, server):
         return {"id": server["id"], "name": server["name"], "public_net": {"ipv4": {"ip": server["address"]}},
                 "status": {"new": "initializing", "on": "running", "off": "off"}[server["state"]]}
@@ -215,6 +223,7 @@ class Hetzner(Provider):
         "POST /v1/servers/{id}/actions/reboot": lambda p, w, q, b: p.act(w[0], "on"),
         "GET /v1/ssh_keys": lambda p, w, q, b: p.named(q, "ssh_keys", list(p.keys.values())),
         "POST /v1/ssh_keys": lambda p, w, q, b: (201, {"ssh_key": p.add_key(b)}),
+        "GET /v1/ssh_keys/{id}": lambda p, w, q, b: (200, {"ssh_key": p.key(w[0])}),
         "DELETE /v1/ssh_keys/{id}": lambda p, w, q, b: (204, p.keys.pop(p.key(w[0])["id"]) and None),
     }
 

@@ -22,6 +22,7 @@ trap 'kill $provider $SSH_AGENT_PID; lab_leave' EXIT
 
 swarmbox-machine() { x 0 "$SWARMBOX" machine "$@"; }
 create() { swarmbox-machine create --driver digitalocean "$@"; }
+in_store() { MACHINE_STORAGE_PATH=$1 swarmbox-machine "${@:2}"; }
 # Servers, keys and wrong requests at the providers.
 left() { x 0 curl -sk "$DIGITALOCEAN_API_URL/left"; }
 # Ctrl-C as soon as the droplet starts.
@@ -38,6 +39,8 @@ check "a wrong token" fails "Unable to authenticate you" \
 	create --digitalocean-access-token bad hote-digitalocean
 check "an unknown region" fails "no \"mars\" in regions" \
 	create --digitalocean-access-token good --digitalocean-region mars hote-digitalocean
+check "a retired image is named with its flag" has "invalid image.*--digitalocean-image debian-12-x64" \
+	create --digitalocean-access-token good --digitalocean-image debian-12-x64 hote-digitalocean
 check "the command of the course" swarmbox-machine create --driver digitalocean \
 	--digitalocean-ssh-key-fingerprint 41:d9:07 --digitalocean-access-token good hote-digitalocean
 check "the droplet is an engine" has "^h1$" bash -c "eval \$('$LAB' x 0 \
@@ -46,6 +49,10 @@ check "the droplet is an engine" has "^h1$" bash -c "eval \$('$LAB' x 0 \
 check "it can be adopted over SSH" has "up and running: version 2" swarmbox-machine adopt h1 "ssh://root@$("$LAB" ip 1)"
 check "and forgotten" swarmbox-machine rm -y h1
 check "its name is used" fails "already exists" create --digitalocean-access-token good hote-digitalocean
+cp -a "$MACHINE_STORAGE_PATH" "$LAB_TMP/forced"
+cp -a "$MACHINE_STORAGE_PATH" "$LAB_TMP/stale"
+check "without the token, rm -f names the droplet that it leaves" has "droplet [0-9]+ at $("$LAB" ip 1) may still run" \
+	in_store "$LAB_TMP/forced" rm -f hote-digitalocean
 export DIGITALOCEAN_ACCESS_TOKEN=good
 check "a droplet stops" swarmbox-machine stop hote-digitalocean
 check "its state is the provider's" is Stopped swarmbox-machine status hote-digitalocean
@@ -65,6 +72,7 @@ check "an interrupted create ends" interrupted never
 check "and leaves nothing" is "[1, 0, 0]" left
 check "rm deletes the droplet" swarmbox-machine rm -y hote-digitalocean
 check "nothing is left" is "[0, 0, 0]" left
+check "rm succeeds for a droplet that is gone" in_store "$LAB_TMP/stale" rm -y hote-digitalocean
 
 if [ -n "${SLOW:-}" ]; then
 	export AWS_ENDPOINT=$DIGITALOCEAN_API_URL AWS_ACCESS_KEY_ID=AKID AWS_SECRET_ACCESS_KEY=good \

@@ -38,9 +38,9 @@ TEST(an_instance_is_created_and_removed)
 {
 	static const struct fake_answer answers[] = {
 		{ API, 400, "<Code>InvalidKeyPair.NotFound</Code><Message>x</Message>", 1, 0 },
-		{ API, 200, "<item><imageId>ami-1</imageId><name>debian-12-amd64-2024</name></item>"
-		  "<item><imageId>ami-2</imageId><name>debian-12-amd64-2026</name></item>"
-		  "<item><imageId>ami-3</imageId><name>debian-12-amd64-2025</name></item>", 1, 0 },
+		{ API, 200, "<item><imageId>ami-1</imageId><name>debian-13-amd64-2024</name></item>"
+		  "<item><imageId>ami-2</imageId><name>debian-13-amd64-2026</name></item>"
+		  "<item><imageId>ami-3</imageId><name>debian-13-amd64-2025</name></item>", 1, 0 },
 		{ API, 200, "<subnetId>subnet-1</subnetId><vpcId>vpc-1</vpcId>", 1, 0 },
 		{ "RUN ssh-keygen", 0, "ssh-ed25519 AAAA m\n", 0, 0 }, { API, 200, "", 1, 0 },
 		{ API, 200, "<groupId>sg-1</groupId>", 1, 0 },

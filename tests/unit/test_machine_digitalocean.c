@@ -58,7 +58,7 @@ TEST(a_droplet_is_created_with_a_key_of_the_account)
 	CHECK_STR(buf_str(&fake.cli.err), "");
 	CHECK_INT(fake.cli.status, 0);
 	expect_log("POST " API "droplets\n{\"name\":\"m\",\"region\":\"nyc3\","
-		"\"size\":\"s-1vcpu-1gb\",\"image\":\"debian-12-x64\",\"backups\":true,"
+		"\"size\":\"s-1vcpu-1gb\",\"image\":\"debian-13-x64\",\"backups\":true,"
 		"\"ipv6\":false,\"monitoring\":false,\"private_networking\":false,"
 		"\"ssh_keys\":[5],\"tags\":[\"a\",\"b\"],\"user_data\":\"#!/bin/sh");
 	/* The token is not saved. */
@@ -95,7 +95,8 @@ TEST(a_refused_droplet_leaves_no_key_behind)
 
 	run_create(answers, CREATE);
 	CHECK_STR(buf_str(&fake.cli.err), "swarmbox: test create: m: Error creating machine: "
-		"DigitalOcean: bad size (HTTP status 422)\n");
+		"DigitalOcean: bad size (HTTP status 422). The request had --digitalocean-image "
+		"debian-13-x64 --digitalocean-size s-1vcpu-1gb --digitalocean-region nyc3\n");
 	CHECK(strstr(buf_str(&fake.cli.log), "DELETE " API "droplets") == NULL);
 	expect_nothing_left();
 }
@@ -183,6 +184,7 @@ TEST(answers_with_the_wrong_types_name_what_is_missing)
 	static const struct fake_answer answers[] = {
 		BEGIN,
 		{ "POST " API "droplets", 202, "{\"droplet\":{\"id\":\"9\"}}", 0, 0 },
+		NO_DROPLETS,
 		DELETED,
 		LAST,
 	};
@@ -239,6 +241,6 @@ TEST(rm_keeps_a_droplet_that_this_account_does_not_have)
 		"\"Driver\":{\"IPAddress\":\"1.2.3.4\",\"AccessToken\":\"T\",\"DropletID\":9}}");
 	machine_fake_run(&fake, "rm -y m");
 	CHECK_INT(fake.cli.status, 1);
-	CHECK_STR(buf_str(&fake.cli.log), "GET " API "droplets/9\n");
+	CHECK_STR(buf_str(&fake.cli.log), "GET " API "droplets/9\nDIAL 1.2.3.4:22\n");
 	machine_fake_done(&fake);
 }

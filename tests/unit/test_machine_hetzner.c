@@ -40,7 +40,7 @@ TEST(a_hetzner_server_is_created_stopped_and_removed)
 	CHECK_STR(buf_str(&fake.cli.err), "");
 	CHECK_INT(fake.cli.status, 0);
 	expect_request("POST " API "servers\n{\"name\":\"m\",\"server_type\":\"cx23\","
-		"\"image\":\"debian-12\",\"location\":\"fsn1\",\"ssh_keys\":[5],"
+		"\"image\":\"debian-13\",\"location\":\"fsn1\",\"ssh_keys\":[5],"
 		"\"user_data\":\"#!/bin/sh");
 	fake.env = env;
 	machine_fake_run(&fake, "restart m");

@@ -21,7 +21,7 @@ static const struct setting settings[] = {
 	{ "amazonec2-access-key", "AWS_ACCESS_KEY_ID", "AccessKey", SETTING_TEXT, 0, NULL,
 	  "AWS access key" },
 	{ "amazonec2-ami", "AWS_AMI", "AMI", SETTING_TEXT, 0, NULL,
-	  "AWS machine image (default: the newest Debian 12)" },
+	  "AWS machine image (default: the newest Debian 13)" },
 	{ "amazonec2-device-name", "AWS_DEVICE_NAME", "DeviceName", SETTING_TEXT, 0, "/dev/xvda",
 	  "Root device of the image" },
 	{ "amazonec2-endpoint", "AWS_ENDPOINT", "Endpoint", SETTING_TEXT, 0, NULL,
@@ -156,7 +156,7 @@ static int choose_image(struct machine *m, struct errmsg *msg)
 	if (*driver_text(m, "AMI"))
 		return 0;
 	err = ask_amazon(m, "DescribeImages", "&Owner.1=" DEBIAN "&Filter.1.Name=name"
-		"&Filter.1.Value.1=debian-12-amd64-%2A", &answer, msg);
+		"&Filter.1.Value.1=debian-13-amd64-%2A", &answer, msg);
 	while (err == 0 && answer.len) {
 		const char *id = cut_xml_element(m, "imageId", &answer);
 		const char *name = cut_xml_element(m, "name", &answer);
@@ -169,7 +169,7 @@ static int choose_image(struct machine *m, struct errmsg *msg)
 		}
 	}
 	return err < 0 || *newest ? err : errmsg_set(msg, ERR_NOT_FOUND, "Amazon has no image of "
-		"Debian 12 in %s: name one with --amazonec2-ami", driver_text(m, "Region"));
+		"Debian 13 in %s: name one with --amazonec2-ami", driver_text(m, "Region"));
 }
 
 /* Completes the subnet and its VPC from what the user has named. */
@@ -308,7 +308,8 @@ static int run_instance(struct machine *m, const char *group, struct errmsg *msg
 	err = ask_amazon(m, "RunInstances", buf_str(&form), &answer, msg);
 	buf_done(&form);
 	if (err < 0)
-		return err;
+		return driver_name_settings(m, (const char *const[]){ "AMI", "InstanceType",
+			"Region", NULL }, err, msg);
 	if (!*find_xml_element(m, "instanceId", answer))
 		return errmsg_set(msg, ERR_CORRUPT, "Amazon: its answer has no instanceId");
 	driver_set_text(m, "InstanceId", find_xml_element(m, "instanceId", answer));
@@ -324,12 +325,12 @@ static int get_instance_state(struct machine *m, enum machine_state *state, stru
 		{ "pending", MACHINE_STARTING }, { "running", MACHINE_RUNNING },
 		{ "stopping", MACHINE_STOPPING }, { "stopped", MACHINE_STOPPED },
 	};
-	const char *name, *address, *secret;
+	const char *name, *address;
 	struct slice answer;
 	int err;
 
 	/* `ls` and `ip` work without the key, which is not saved. */
-	if (driver_secret(m, "SecretKey", &secret, NULL) == ERR_NOT_FOUND)
+	if (driver_lacks_secret(m, "SecretKey"))
 		return driver_dial(m, state);
 	err = ask_about(m, "DescribeInstances", "InstanceId.1", driver_text(m, "InstanceId"),
 			&answer, msg);
@@ -410,9 +411,11 @@ static int remove_amazonec2(struct machine *m, struct errmsg *msg)
 	if (!*id && *token) {
 		err = ask_about(m, "DescribeInstances",
 				"Filter.1.Name=client-token&Filter.1.Value.1", token, &answer, msg);
-		id = err == 0 ? find_xml_element(m, "instanceId", answer) : "";
+		if (err < 0)
+			return err;
+		id = find_xml_element(m, "instanceId", answer);
 	}
-	if (err == 0 && *id)
+	if (*id)
 		err = ask_about(m, "TerminateInstances", "InstanceId.1", id, &answer, msg);
 	if ((err == 0 || err == ERR_NOT_FOUND) && *driver_text(m, "KeyName") &&
 	    !driver_flag(m, "ExistingKey"))
@@ -436,5 +439,5 @@ static int act_on_instance(struct machine *m, enum driver_act act, struct errmsg
 const struct driver driver_amazonec2 = {
 	.name = "amazonec2", .settings = settings, .check = check_amazonec2,
 	.create = create_amazonec2, .remove = remove_amazonec2, .act = act_on_instance,
-	.state = get_instance_state,
+	.state = get_instance_state, .noun = "instance", .id_key = "InstanceId",
 };

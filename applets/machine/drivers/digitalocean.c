@@ -17,7 +17,7 @@ static const struct setting settings[] = {
 	  "https://api.digitalocean.com", "Address of the API" },
 	{ "digitalocean-backups", "DIGITALOCEAN_BACKUPS", "Backups", SETTING_FLAG, 0, NULL,
 	  "Enable backups for the droplet" },
-	{ "digitalocean-image", "DIGITALOCEAN_IMAGE", "Image", SETTING_TEXT, 0, "debian-12-x64",
+	{ "digitalocean-image", "DIGITALOCEAN_IMAGE", "Image", SETTING_TEXT, 0, "debian-13-x64",
 	  "Digital Ocean image" },
 	{ "digitalocean-ipv6", "DIGITALOCEAN_IPV6", "IPv6", SETTING_FLAG, 0, NULL,
 	  "Enable IPv6 for the droplet" },
@@ -63,7 +63,7 @@ struct search {
 	const char *target, *member, *key, *value;
 };
 
-/* Searches all pages of the list. ERR_NOT_FOUND. */
+/* Searches all pages of the list. ERR_NOT_FOUND: only if the whole list lacks the element. */
 static int search_pages(struct machine *m, const struct search *s, const struct tree **found,
 		       struct errmsg *msg)
 {
@@ -74,19 +74,23 @@ static int search_pages(struct machine *m, const struct search *s, const struct 
 			s->target, PAGE_SIZE, page), NULL, &answer, msg);
 
 		if (err < 0)
-			return err;
+			return err == ERR_NOT_FOUND ? ERR_INVALID : err;
 		items = tree_find(answer, s->member);
-		for (const struct tree *t = items ? items->first : NULL; t; t = t->next)
+		if (!items)
+			return errmsg_set(msg, ERR_CORRUPT, "DigitalOcean: its answer has no %s",
+				s->member);
+		for (const struct tree *t = items->first; t; t = t->next)
 			if (strcmp(tree_text(t, s->key), s->value) == 0) {
 				*found = t;
 				return 0;
 			}
 		/* The address there is not used: it could lead the token elsewhere. */
 		if (!*tree_text(answer, "links.pages.next"))
-			break;
+			return errmsg_set(msg, ERR_NOT_FOUND, "DigitalOcean has no \"%s\" in %s",
+				s->value, s->member);
 	}
-	return errmsg_set(msg, ERR_NOT_FOUND, "DigitalOcean has no \"%s\" in %s", s->value,
-		s->member);
+	return errmsg_set(msg, ERR_LIMIT, "DigitalOcean has more than %d %s: cannot search them",
+		PAGES_MAX * PAGE_SIZE, s->member);
 }
 
 static int find_droplet(struct machine *m, const struct tree **found, struct errmsg *msg)
@@ -207,6 +211,8 @@ static int create_droplet(struct machine *m, struct errmsg *msg)
 	if (err < 0)
 		return err;
 	err = ask_droplets(m, "POST", "/v2/droplets", body, &answer, msg);
+	err = driver_name_settings(m, (const char *const[]){ "Image", "Size", "Region", NULL }, err,
+		msg);
 	if (err == 0)
 		droplet = tree_find(answer, "droplet");
 	else if (call_may_have_arrived(err) && find_droplet(m, &droplet, NULL) == 0)
@@ -299,6 +305,14 @@ static int remove_account_key(struct machine *m, struct errmsg *msg)
 	return id ? delete_by_id(m, "/v2/account/keys", id, msg) : 0;
 }
 
+static int find_droplet_key(struct machine *m, struct errmsg *msg)
+{
+	int64_t id = driver_number(m, "SSHKeyID");
+
+	return !id ? ERR_NOT_FOUND : ask_droplets(m, "GET", arena_printf(m->arena,
+		"/v2/account/keys/%lld", (long long)id), NULL, NULL, msg);
+}
+
 static int remove_digitalocean(struct machine *m, struct errmsg *msg)
 {
 	int err = remove_droplet(m, msg);
@@ -345,11 +359,11 @@ static int get_droplet_state(struct machine *m, enum machine_state *state, struc
 		{ "archive", MACHINE_STOPPED },
 	};
 	struct tree *answer = NULL;
-	const char *status, *token;
+	const char *status;
 	int err;
 
 	/* `ls` and `ip` work without the token, which is not saved. */
-	if (driver_secret(m, "AccessToken", &token, NULL) == ERR_NOT_FOUND)
+	if (driver_lacks_secret(m, "AccessToken"))
 		return driver_dial(m, state);
 	err = ask_droplets(m, "GET", arena_printf(m->arena, "/v2/droplets/%lld",
 		(long long)driver_number(m, "DropletID")), NULL, &answer, msg);
@@ -366,5 +380,6 @@ static int get_droplet_state(struct machine *m, enum machine_state *state, struc
 const struct driver driver_digitalocean = {
 	.name = "digitalocean", .settings = settings, .check = check_digitalocean,
 	.create = create_digitalocean, .remove = remove_digitalocean, .act = act_on_droplet,
-	.state = get_droplet_state,
+	.state = get_droplet_state, .find_key = find_droplet_key, .noun = "droplet",
+	.id_key = "DropletID",
 };

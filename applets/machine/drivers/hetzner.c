@@ -18,7 +18,7 @@ static const struct setting settings[] = {
 	  "Id of an SSH key in the project (default: a new key)" },
 	{ "hetzner-existing-key-path", "HETZNER_EXISTING_KEY_PATH", "SSHKey", SETTING_TEXT, 0,
 	  NULL, "SSH private key for that id (default: your own keys)" },
-	{ "hetzner-image", "HETZNER_IMAGE", "Image", SETTING_TEXT, 0, "debian-12", "Image" },
+	{ "hetzner-image", "HETZNER_IMAGE", "Image", SETTING_TEXT, 0, "debian-13", "Image" },
 	{ "hetzner-server-location", "HETZNER_LOCATION", "Location", SETTING_TEXT, 0, NULL,
 	  "Location (default: chosen by Hetzner)" },
 	{ "hetzner-server-type", "HETZNER_TYPE", "Type", SETTING_TEXT, 0, "cx23", "Server type" },
@@ -52,6 +52,8 @@ static int find_named_id(struct machine *m, const char *list, int64_t *id, struc
 		call_encode(m, m->name)), NULL, &answer, msg);
 
 	found = err == 0 ? tree_find(answer, list) : NULL;
+	if (err == 0 && !found)
+		err = errmsg_set(msg, ERR_CORRUPT, "Hetzner: its answer has no %s", list);
 	found = found ? found->first : NULL;
 	/* Compare the name, in case the server ignores the query. */
 	while (found && strcmp(tree_text(found, "name"), m->name) != 0)
@@ -91,6 +93,9 @@ static int create_object(struct machine *m, const char *list, const struct tree 
 		err = ask_hetzner(m, "POST", arena_printf(m->arena, "/%s", list), body, &answer,
 				  msg);
 		id = tree_number(answer, member);
+		if (strcmp(list, "servers") == 0)
+			err = driver_name_settings(m, (const char *const[]){ "Image", "Type",
+				"Location", NULL }, err, msg);
 	}
 	if (id <= 0 && err == 0)
 		return errmsg_set(msg, ERR_CORRUPT, "Hetzner: its answer has no %s", member);
@@ -165,11 +170,19 @@ static int delete_object(struct machine *m, const char *list, const char *key, s
 	int64_t id = driver_number(m, key);
 	int err = !id && is_pending(m, key) ? find_named_id(m, list, &id, msg) : 0;
 
-	if (err == 0 && id)
-		err = ask_hetzner(m, "DELETE",
-				  arena_printf(m->arena, "/%s/%lld", list, (long long)id), NULL,
-				  NULL, msg);
+	if (err < 0 || !id)
+		return err;
+	err = ask_hetzner(m, "DELETE", arena_printf(m->arena, "/%s/%lld", list, (long long)id),
+			  NULL, NULL, msg);
 	return err == ERR_NOT_FOUND ? 0 : err;
+}
+
+static int find_hetzner_key(struct machine *m, struct errmsg *msg)
+{
+	int64_t id = driver_number(m, driver_number(m, "KeyID") ? "KeyID" : "OwnKeyID");
+
+	return !id ? ERR_NOT_FOUND : ask_hetzner(m, "GET", arena_printf(m->arena, "/ssh_keys/%lld",
+		(long long)id), NULL, NULL, msg);
 }
 
 static int remove_hetzner(struct machine *m, struct errmsg *msg)
@@ -202,11 +215,11 @@ static int get_hetzner_state(struct machine *m, enum machine_state *state, struc
 		{ "migrating", MACHINE_STARTING },
 	};
 	struct tree *answer = NULL;
-	const char *status, *address, *token;
+	const char *status, *address;
 	int err;
 
 	/* `ls` and `ip` work without the token, which is not saved. */
-	if (driver_secret(m, "AccessToken", &token, NULL) == ERR_NOT_FOUND)
+	if (driver_lacks_secret(m, "AccessToken"))
 		return driver_dial(m, state);
 	err = ask_hetzner(m, "GET", arena_printf(m->arena, "/servers/%lld",
 		(long long)driver_number(m, "ServerID")), NULL, &answer, msg);
@@ -224,5 +237,6 @@ static int get_hetzner_state(struct machine *m, enum machine_state *state, struc
 const struct driver driver_hetzner = {
 	.name = "hetzner", .settings = settings, .check = check_hetzner,
 	.create = create_hetzner, .remove = remove_hetzner, .act = act_on_hetzner,
-	.state = get_hetzner_state,
+	.state = get_hetzner_state, .find_key = find_hetzner_key, .noun = "server",
+	.id_key = "ServerID",
 };

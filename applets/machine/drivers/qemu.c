@@ -25,7 +25,7 @@ static const struct setting settings[] = {
 	{ "qemu-disk-size", "QEMU_DISK_SIZE", "DiskSize", SETTING_NUMBER, 0, "20000",
 	  "Size of the disk in MB" },
 	{ "qemu-image", "QEMU_IMAGE", "Image", SETTING_TEXT, 0, NULL,
-	  "Disk image with cloud-init, such as debian-12-generic-amd64.qcow2; is copied" },
+	  "Disk image with cloud-init, such as debian-13-generic-amd64.qcow2; is copied" },
 	{ "qemu-memory", "QEMU_MEMORY", "Memory", SETTING_NUMBER, 0, "1024",
 	  "Size of the memory in MB" },
 	{ "qemu-program", "QEMU_PROGRAM", "Program", SETTING_TEXT, 0, "qemu-system-x86_64",
@@ -150,7 +150,7 @@ static int check_qemu(struct machine *m, struct errmsg *msg)
 
 	if (!*driver_text(m, "Image"))
 		return errmsg_set(msg, ERR_INVALID, "qemu driver requires the --qemu-image option: "
-			"a disk image with cloud-init, such as debian-12-generic-amd64.qcow2");
+			"a disk image with cloud-init, such as debian-13-generic-amd64.qcow2");
 	buf_init(&rules, 64 << 10);
 	err = write_rules(m, &rules, msg);
 	buf_done(&rules);

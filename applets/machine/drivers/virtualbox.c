@@ -27,7 +27,7 @@ static const struct setting settings[] = {
 	{ "virtualbox-hostonly-cidr", "VIRTUALBOX_HOSTONLY_CIDR", "HostOnlyCIDR", SETTING_TEXT, 0,
 	  "192.168.56.1/24", "This computer's address in the host-only network, and its length" },
 	{ "virtualbox-image", "VIRTUALBOX_IMAGE", "Image", SETTING_TEXT, 0, NULL,
-	  "Raw disk image with cloud-init, such as debian-12-generic-amd64.raw; is copied" },
+	  "Raw disk image with cloud-init, such as debian-13-generic-amd64.raw; is copied" },
 	{ "virtualbox-memory", "VIRTUALBOX_MEMORY_SIZE", "Memory", SETTING_NUMBER, 0, "1024",
 	  "Size of the memory in MB" },
 	{ .flag = NULL },
@@ -316,7 +316,7 @@ static int check_virtualbox(struct machine *m, struct errmsg *msg)
 	if (!*driver_text(m, "Image"))
 		return errmsg_set(msg, ERR_INVALID, "virtualbox driver requires the "
 			"--virtualbox-image option: a raw disk image with cloud-init, such as "
-			"debian-12-generic-amd64.raw");
+			"debian-13-generic-amd64.raw");
 	if (m->folder[0] != '/')
 		return errmsg_set(msg, ERR_INVALID, "virtualbox driver requires an absolute path "
 			"of the store, not \"%s\"", m->store);
