@@ -127,8 +127,9 @@ void link_add_vxlan(struct buf *out, const struct vxlan *vxlan)
 {
 	uint16_t port = htobe16(vxlan->port);
 	/* The source port is a hash of the inner connection. 64 ports spread the load over paths
-	 * and cores; with all ports, each connection would cost two more conntrack entries. */
-	struct ifla_vxlan_port_range sources = { htobe16(61000), htobe16(61064) };
+	 * and cores; with all ports, each connection would cost two more conntrack entries. New
+	 * kernels use the range's last port, too; old ones do not. */
+	struct ifla_vxlan_port_range sources = { htobe16(61000), htobe16(61063) };
 	size_t begin = begin_link(out, RTM_NEWLINK, NLM_F_CREATE | NLM_F_EXCL, turned_on(0));
 	size_t info, data;
 

@@ -34,7 +34,10 @@ both() {
 port=$("$LAB" ip 1):8080
 check "both tasks answer by the service's name" eventually 10 both 1 web
 check "400 connections" is 400 x 0 sh -c "curl -s -I 'http://$port/?[1-400]' | grep -c ^HTTP"
-check "add few outer ones to conntrack" x 1 awk '/dport=7789/ { n++ } END { exit n < 2 || n > 128 }' /proc/net/nf_conntrack
+# The list may repeat an entry while the kernel's table changes. Fields 6 to 8: addresses and source port.
+check "add few outer ones to conntrack" x 1 awk '/dport=7789/ && !seen[$6, $7, $8]++ { n++ }
+	END { print n; exit n < 2 || n > 128 }' /proc/net/nf_conntrack
+check "since each host sends from 64 ports at most" has "srcport 61000 61063 " x 1 ip -d link
 in_task 2 sh -c 'mkdir /big; head -c 300000 /dev/zero >/big/file; httpd -p 81 -h /big'
 check "full packets pass" is 300000 in_task 1 sh -c "timeout 5 wget -q -O - $(d 2 ps --format '{{.Names}}'):81/file | wc -c"
 
