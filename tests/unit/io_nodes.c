@@ -191,6 +191,7 @@ struct nodes *nodes_open(void)
 	static const struct x509_name worker = { "worker1", "swarm-worker", "swarm1", "" };
 	struct nodes *s = mem_new(sizeof(*s));
 
+	io_clock_stop();
 	if (loop_init(&s->loop, NULL) < 0)
 		abort();
 	certify_fixture(s, &s->root, &root, 1);
@@ -227,6 +228,7 @@ void nodes_close(struct nodes *s)
 	buf_done(&s->manager.cert);
 	buf_done(&s->worker.cert);
 	loop_done(&s->loop);
+	io_clock_resume();
 	mem_free(s);
 }
 
@@ -235,5 +237,5 @@ void nodes_turn(struct nodes *s)
 	for (int i = 0; i < NODES_MANAGERS; i++)
 		agent_server_flush(&s->managers[i].agents);
 	agent_client_flush(&s->agent);
-	loop_turn(&s->loop, 10, NULL);
+	io_clock_turn(&s->loop, 10);
 }

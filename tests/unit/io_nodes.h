@@ -6,9 +6,9 @@
 #include "crypt/x509.h"
 #include "cluster/agent_client.h"
 #include "cluster/agent_server.h"
-#include "io/clock.h"
 #include "io/loop.h"
 #include "cluster/cluster_port.h"
+#include "io_clock.h"
 
 enum { NODES_MANAGERS = 2, NODES_WAIT_MS = 8000, NODES_PERIOD_MS = 2000, NODES_OWN_ID = 100 };
 
@@ -47,7 +47,8 @@ struct nodes {
 	struct channel *held;	/* the last channel from a manager */
 };
 
-/* Managers listen; the agent knows no managers yet. */
+/* Managers listen; the agent knows no managers yet. Until nodes_close, time passes only in
+ * nodes_turn (io_clock.h). */
 struct nodes *nodes_open(void);
 void nodes_close(struct nodes *s);
 uint32_t nodes_address(void);

@@ -20,8 +20,7 @@ enum { QUICK_PERIOD_MS = 100 };
 #define TEXTS(...) (&(struct strings){ (const char *[]){ __VA_ARGS__ }, \
 				       sizeof((const char *[]){ __VA_ARGS__ }) / sizeof(char *) })
 
-/* Connects the agent to manager 0. A session ends after three missed heartbeats, so a busy machine
- * needs long periods. */
+/* Connects the agent to manager 0. A session ends after three missed heartbeats. */
 static struct nodes *nodes_with_period(uint32_t period_ms)
 {
 	struct nodes *s = nodes_open();

@@ -6,11 +6,11 @@
 #include <unistd.h>
 #include "base/mem.h"
 #include "codec/netmap.h"
-#include "io/clock.h"
 #include "cluster/manager_links.h"
 #include "cluster/cluster_port.h"
 #include "io/sock.h"
 #include "devcert.h"
+#include "io_clock.h"
 #include "loopback.h"
 #include "unit.h"
 
@@ -78,6 +78,7 @@ static struct host *host_open(void)
 	char host[16];
 	int fd = -1;
 
+	io_clock_stop();
 	if (loop_init(&h->loop, NULL) < 0 ||
 	    tls_anchor_init(&h->anchor, devcert_authority(), NULL) < 0)
 		abort();
@@ -110,6 +111,7 @@ static void host_close(struct host *h)
 	cluster_port_done(&h->cluster);
 	manager_links_done(&h->peers);
 	loop_done(&h->loop);
+	io_clock_resume();
 	buf_done(&h->story);
 	mem_free(h);
 }
@@ -160,7 +162,7 @@ static struct guest *dial_guest(struct host *h, int i, const void *says, size_t 
 		bool holds;									\
 		while (!(holds = (condition)) && clock_now_ms() < end_ms) {			\
 			manager_links_flush(&(h)->peers);					\
-			loop_turn(&(h)->loop, 20, NULL);					\
+			io_clock_turn(&(h)->loop, 20);						\
 		}										\
 		unit_check(holds, #condition, __FILE__, __LINE__);				\
 	} while (0)

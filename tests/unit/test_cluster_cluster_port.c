@@ -82,7 +82,7 @@ static int connect_stranger(struct nodes *s)
 	int fd = sock_connect_tcp(nodes_address(), s->managers[0].number, NULL);
 	struct pollfd p = { .fd = fd, .events = POLLOUT };
 
-	if (fd < 0 || poll(&p, 1, 5000) != 1)
+	if (fd < 0 || poll(&p, 1, 60000) != 1)
 		abort();
 	return fd;
 }

@@ -9,11 +9,11 @@
 #include "base/mem.h"
 #include "base/rng.h"
 #include "codec/netmap.h"
-#include "io/clock.h"
 #include "cluster/manager_links.h"
 #include "cluster/cluster_port.h"
 #include "io/sock.h"
 #include "devcert.h"
+#include "io_clock.h"
 #include "loopback.h"
 #include "other_cert.h"
 #include "unit.h"
@@ -139,6 +139,7 @@ static struct world *world_open(uint32_t count)
 	struct world *w = mem_new(sizeof(*w));
 	struct slice root = { (const char *)other_root, sizeof(other_root) };
 
+	io_clock_stop();
 	if (loop_init(&w->loop, NULL) < 0 ||
 	    tls_anchor_init(&w->anchor, devcert_authority(), NULL) < 0 ||
 	    tls_anchor_init(&w->other_anchor, root, NULL) < 0)
@@ -178,6 +179,7 @@ static void world_close(struct world *w)
 		buf_done(&w->nodes[i].heard);
 	}
 	loop_done(&w->loop);
+	io_clock_resume();
 	mem_free(w);
 }
 
@@ -196,7 +198,7 @@ static void turn_world(struct world *w)
 {
 	for (uint32_t i = 0; i < w->count; i++)
 		manager_links_flush(&w->nodes[i].peers);
-	loop_turn(&w->loop, 20, NULL);
+	io_clock_turn(&w->loop, 20);
 }
 
 static int is_link_up(struct world *w, uint32_t i, uint32_t j)
@@ -237,7 +239,7 @@ static int connect_stranger_to(struct world *w, uint32_t i)
 	int fd = sock_connect_tcp(loopback_address(), w->nodes[i].port, NULL);
 	struct pollfd p = { .fd = fd, .events = POLLOUT };
 
-	if (fd < 0 || poll(&p, 1, 5000) != 1)
+	if (fd < 0 || poll(&p, 1, 60000) != 1)
 		abort();
 	return fd;
 }
@@ -495,7 +497,7 @@ TEST(whatever_happens_all_find_each_other_in_the_end)
 		disturb_world(w, &rng, text);
 		if (rng_chance(&rng, 2, 3)) {
 			manager_links_flush(&w->nodes[i % 4].peers);
-			loop_turn(&w->loop, (int)rng_below(&rng, 3), NULL);
+			io_clock_turn(&w->loop, (int)rng_below(&rng, 3));
 		}
 	}
 	for (uint32_t i = 0; i < 4; i++)

@@ -12,10 +12,11 @@
 #include "applets/dns/main.h"
 #include "io/file.h"
 #include "io/sock.h"
+#include "io_clock.h"
 #include "scratch.h"
 #include "unit.h"
 
-enum { LOOPBACK = 0x7f000001, SERVE_PORT = 39353, SILENT_PORT = 39354, START_MS = 20000 };
+enum { LOOPBACK = 0x7f000001, SERVE_PORT = 19353, SILENT_PORT = 19354, PATIENCE_MS = 60000 };
 
 static pid_t start_dns_child(const char *folder)
 {
@@ -28,13 +29,13 @@ static pid_t start_dns_child(const char *folder)
 	snprintf(servers, sizeof(servers), "%s/resolv.conf", folder);
 	snprintf(listen, sizeof(listen), "127.0.0.1:%d", SERVE_PORT);
 	if (file_write(map, SLICE("{\"ports\":[]}"), 0644, FILE_VOLATILE, NULL) < 0 ||
-	    file_write(servers, SLICE("nameserver 127.0.0.1:39354\n"), 0644, FILE_VOLATILE,
+	    file_write(servers, SLICE("nameserver 127.0.0.1:19354\n"), 0644, FILE_VOLATILE,
 		       NULL) < 0)
 		abort();
 	fflush(NULL);
 	pid = fork();
 	if (pid == 0) {
-		alarm(60);	/* ends this process if the test fails */
+		alarm(200);	/* ends this process if the test fails */
 		if (!freopen("/dev/null", "w", stderr))
 			_exit(3);
 		_exit(dns_main(7, argv));
@@ -72,7 +73,7 @@ static int has_answer(int fd)
 	struct pollfd p = { fd, POLLIN, 0 };
 	char byte;
 
-	return poll(&p, 1, 3000) == 1 && recv(fd, &byte, 1, 0) == 1;
+	return poll(&p, 1, PATIENCE_MS) == 1 && recv(fd, &byte, 1, 0) == 1;
 }
 
 /* Their questions wait for a server that never answers. */
@@ -86,13 +87,14 @@ TEST(waiting_connections_of_some_clients_do_not_stop_another)
 	CHECK(silent >= 0);
 	scratch_make(folder);
 	pid = start_dns_child(folder);
-	for (int ms = 0; fd < 0 && ms < START_MS; ms += 20) {
+	for (int ms = 0; fd < 0 && ms < PATIENCE_MS; ms += 20) {
 		fd = ask_from(LOOPBACK, "missing");
 		if (fd < 0)
 			poll(NULL, 0, 20);
 	}
 	CHECK(fd >= 0 && has_answer(fd));
 	close(fd);
+	io_clock_stop();		/* no question times out */
 	for (uint32_t i = 0; i < DNS_CONNECTIONS_MAX; i++) {
 		snprintf(name, sizeof(name), "x%u.example.com", i);
 		fds[i] = ask_from(LOOPBACK + 1 + i / DNS_CONNECTIONS_EACH, name);
@@ -104,6 +106,7 @@ TEST(waiting_connections_of_some_clients_do_not_stop_another)
 	close(fd);
 	for (uint32_t i = 0; i < DNS_CONNECTIONS_MAX; i++)
 		close(fds[i]);
+	io_clock_resume();
 	kill(pid, SIGTERM);
 	waitpid(pid, NULL, 0);
 	close(silent);

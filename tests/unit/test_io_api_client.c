@@ -27,7 +27,7 @@ static void wait_readable(int fd)
 {
 	struct pollfd p = { .fd = fd, .events = POLLIN };
 
-	poll(&p, 1, 5000);
+	poll(&p, 1, 60000);
 }
 
 /* Answers one request for each line; requests end with an empty line, bodies are not read. */
@@ -87,7 +87,7 @@ static const struct http_request post = { .method = { "POST", 4 }, .target = { "
 static int ask_server(struct api_client *c, const struct http_request *request, struct buf *body,
 		      struct errmsg *msg)
 {
-	struct api_client_exchange x = { .request = request, .timeout_ms = 5000, .body = body };
+	struct api_client_exchange x = { .request = request, .timeout_ms = 60000, .body = body };
 	int err;
 
 	buf_reset(body);

@@ -1,11 +1,11 @@
 /* Log lines that somebody else can cause repeatedly: they do not fill the log, but are not
  * suppressed completely. */
-#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 #include "base/slice.h"
 #include "io/log.h"
+#include "io_clock.h"
 #include "scratch.h"
 #include "unit.h"
 #include "unit_text.h"
@@ -48,9 +48,11 @@ TEST(lines_of_one_kind_are_limited_and_others_are_written)
 	char *text;
 
 	log_begin(&l);
+	io_clock_stop();
 	for (int i = 0; i < 1000; i++)
 		log_printf(LOG_WARNING, "node %d says nonsense", i);
 	log_printf(LOG_WARNING, "another kind");
+	io_clock_resume();
 	text = read_logged(&l, &len);
 	CHECK(unit_count(text, "says nonsense") <= LOG_BURST + 1);
 	CHECK(unit_count(text, "says nonsense") >= LOG_BURST - 1);
@@ -66,12 +68,14 @@ TEST(the_last_suppressed_line_is_printed_with_the_count)
 	char *text;
 
 	log_begin(&l);
+	io_clock_stop();
 	for (int i = 1; i <= LOG_BURST + 5; i++)
 		log_printf(LOG_WARNING, "told later: %d", i);
 	for (int i = 0; i < 12; i++) {	/* slightly more than LOG_EVERY_MS */
-		(void)poll(NULL, 0, 100);
+		io_clock_advance(100);
 		log_settle();
 	}
+	io_clock_resume();
 	text = read_logged(&l, &len);
 	CHECK(strstr(text, "told later: 15 (4 more like this)"));
 	CHECK_INT(unit_count(text, "told later"), LOG_BURST + 1);

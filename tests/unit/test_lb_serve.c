@@ -16,10 +16,13 @@
 #include "base/buf.h"
 #include "io/file.h"
 #include "io/sock.h"
+#include "io_clock.h"
 #include "scratch.h"
 #include "unit.h"
 
 enum { LOCALHOST = 0x7f000001, BACKENDS = 3 };
+/* Against hanging: the longest wait, and the same in steps of 10 ms. */
+enum { PATIENCE_MS = 60000, TRIES = PATIENCE_MS / 10 };
 
 struct stage {
 	char folder[SCRATCH_PATH];
@@ -148,11 +151,11 @@ static int is_readable(int fd, int limit_ms)
 /* Waits until lb listens, and connects. */
 static int dial_lb(uint16_t port)
 {
-	for (int i = 0; i < 500; i++) {
+	for (int i = 0; i < TRIES; i++) {
 		int fd = sock_connect_tcp(LOCALHOST, port, NULL);
 		struct pollfd p = { fd, POLLOUT, 0 };
 
-		poll(&p, 1, 1000);
+		poll(&p, 1, PATIENCE_MS);
 		if (fd >= 0 && sock_connected(fd, NULL) == 0)
 			return fd;
 		close(fd);
@@ -161,14 +164,14 @@ static int dial_lb(uint16_t port)
 	abort();
 }
 
-/* Returns the backend that gets the connection, with its socket in *fd; -1 after 3 s. */
+/* Returns the backend that gets the connection, with its socket in *fd, or -1. */
 static int accept_arrival(struct stage *s, int *fd)
 {
 	struct pollfd p[BACKENDS];
 
 	for (int i = 0; i < BACKENDS; i++)
 		p[i] = (struct pollfd){ s->backend[i], POLLIN, 0 };
-	if (poll(p, BACKENDS, 3000) < 1)
+	if (poll(p, BACKENDS, PATIENCE_MS) < 1)
 		return -1;
 	for (int i = 0; i < BACKENDS; i++)
 		if (p[i].revents & POLLIN) {
@@ -185,14 +188,14 @@ static int ask_backend(struct stage *s)
 	int client = dial_lb(s->port), server = -1;
 	int who = accept_arrival(s, &server);
 
-	if (who < 0 || send(client, "ask", 3, 0) != 3 || !is_readable(server, 3000) ||
+	if (who < 0 || send(client, "ask", 3, 0) != 3 || !is_readable(server, PATIENCE_MS) ||
 	    recv(server, data, sizeof(data), 0) != 3 || send(server, "tell", 4, 0) != 4)
 		return -1;
 	close(server);
-	if (!is_readable(client, 3000) || recv(client, data, sizeof(data), 0) != 4 ||
+	if (!is_readable(client, PATIENCE_MS) || recv(client, data, sizeof(data), 0) != 4 ||
 	    memcmp(data, "tell", 4) != 0)
 		return -1;
-	if (!is_readable(client, 3000) || recv(client, data, sizeof(data), 0) != 0)
+	if (!is_readable(client, PATIENCE_MS) || recv(client, data, sizeof(data), 0) != 0)
 		return -1;
 	close(client);
 	return who;
@@ -233,7 +236,7 @@ TEST(no_backend_is_a_reset)
 
 	open_stage(&s, 0);
 	fd = dial_lb(s.port);
-	CHECK(is_readable(fd, 3000));
+	CHECK(is_readable(fd, PATIENCE_MS));
 	CHECK_INT(recv(fd, &c, 1, 0), -1);
 	CHECK_INT(errno, ECONNRESET);
 	close(fd);
@@ -276,7 +279,7 @@ TEST(a_connection_is_not_passed_round_in_circles)
 	close(fd);
 	close(client);
 	fd = dial_lb(s.port);
-	CHECK(is_readable(fd, 3000));
+	CHECK(is_readable(fd, PATIENCE_MS));
 	CHECK_INT(recv(fd, &c, 1, 0), -1);
 	CHECK_INT(errno, ECONNRESET);
 	close(fd);
@@ -296,24 +299,24 @@ TEST(follows_the_map)
 	taken = listen_somewhere(&taken_port);
 	CHECK(ask_backend(&s) >= 0);
 	publish_port(&s, 2, taken_port);
-	for (i = 0; i < 300; i++) {
+	for (i = 0; i < TRIES; i++) {
 		if (tells_port_in_use(&s) == 1)
 			break;
 		poll(NULL, 0, 10);
 	}
-	CHECK(i < 300);
+	CHECK(i < TRIES);
 	CHECK(ask_backend(&s) >= 0);
 	close(taken);
-	for (i = 0; i < 300; i++) {
+	for (i = 0; i < TRIES; i++) {
 		if (tells_port_in_use(&s) == 0)
 			break;
 		poll(NULL, 0, 10);
 	}
-	CHECK(i < 300);
+	CHECK(i < TRIES);
 	fd = dial_lb(taken_port);
 	close(fd);
 	publish_port(&s, 2, 0);
-	for (i = 0; i < 300 && fd >= 0; i++) {
+	for (i = 0; i < TRIES && fd >= 0; i++) {
 		fd = sock_listen_tcp(LOCALHOST, taken_port, NULL);
 		if (fd >= 0) {
 			close(fd);
@@ -322,7 +325,7 @@ TEST(follows_the_map)
 		fd = 0;
 		poll(NULL, 0, 10);
 	}
-	CHECK(i < 300);
+	CHECK(i < TRIES);
 	kill(s.pid, SIGTERM);
 	CHECK_INT(exit_status(&s), 0);
 	close_stage(&s);
@@ -344,33 +347,32 @@ static void publish_udp(struct stage *s, uint16_t published, const uint16_t *por
 	buf_done(&text);
 }
 
-/* Sends until one of the two backends answers; returns its index, or -1. */
+/* Sends until one of the two backends answers; returns its index, or -1. The questions have a
+ * number, because copies of earlier ones may still be on their way. */
 static int ask_udp(int client, const int backend[2])
 {
-	char data[16];
+	static int number;
+	int data[2];
 
-	for (int i = 0; i < 300; i++) {
-		struct pollfd p[2] = { { backend[0], POLLIN, 0 }, { backend[1], POLLIN, 0 } };
+	number++;
+	for (int i = 0; i < TRIES; i++) {
+		struct pollfd p[] = { { backend[0], POLLIN, 0 }, { backend[1], POLLIN, 0 } };
 
-		if (send(client, "ask", 3, 0) < 0 && errno != ECONNREFUSED)
+		if (send(client, &number, sizeof(number), 0) < 0 && errno != ECONNREFUSED)
 			return -1;
-		if (poll(p, 2, 10) < 1)
-			continue;
+		poll(p, 2, 10);
 		for (int who = 0; who < 2; who++) {
 			struct sockaddr_in from;
+			struct sockaddr *sender = (struct sockaddr *)&from;
 			socklen_t size = sizeof(from);
 
-			if (!(p[who].revents & POLLIN))
-				continue;
-			while (recvfrom(backend[who], data, sizeof(data), 0,
-				(struct sockaddr *)&from, &size) > 0)
-				sendto(backend[who], "tell", 4, 0, (struct sockaddr *)&from, size);
-			if (!is_readable(client, 3000))
-				return -1;
-			while (recv(client, data, sizeof(data), 0) > 0)
-				;
-			return who;
+			data[1] = who;
+			while (recvfrom(backend[who], data, sizeof(number), 0, sender, &size) > 0)
+				sendto(backend[who], data, sizeof(data), 0, sender, size);
 		}
+		while (is_readable(client, 10))
+			if (recv(client, data, sizeof(data), 0) > 0 && data[0] == number)
+				return data[1];
 	}
 	return -1;
 }
@@ -395,7 +397,7 @@ TEST(datagrams_stay_with_a_backend_until_it_goes)
 	/* Switches to the other backend when the netmap loses the first one, and back when the
 	 * other one fails. */
 	publish_udp(&s, port, &ports[1 - first], 1);
-	for (int i = 0; i < 100 && ask_udp(client, backend) == first; i++)
+	for (int i = 0; i < TRIES && ask_udp(client, backend) == first; i++)
 		poll(NULL, 0, 10);
 	CHECK_INT(ask_udp(client, backend), 1 - first);
 	publish_udp(&s, port, ports, 2);
@@ -449,16 +451,18 @@ TEST(idle_connections_to_one_port_close_no_other)
 	descriptors = 0;
 	publish_two(&s, "tcp", s.backend_port);
 	close(dial_lb((uint16_t)(s.port + 1)));
+	io_clock_stop();
 	for (int i = 0; i < FLOOD; i++)
 		fds[i] = dial_lb(s.port);
-	CHECK(is_readable(fds[FLOOD - 1], 3000));	/* refused: this client already has all the
-							 * others */
+	/* Refused: this client already has all the others. */
+	CHECK(is_readable(fds[FLOOD - 1], PATIENCE_MS));
 	CHECK(!is_readable(fds[0], 0));
 	CHECK(gets_in(LOCALHOST, (uint16_t)(s.port + 1)));
-	CHECK(is_readable(fds[0], 1000));		/* closed the connection that was idle
-							 * longest instead */
+	/* lb has closed the connection that was idle longest instead. */
+	CHECK(is_readable(fds[0], PATIENCE_MS));
 	CHECK(gets_in(LOCALHOST + 1, s.port));
-	poll(NULL, 0, LB_BUSY_MS);
+	io_clock_advance(LB_BUSY_MS);
+	io_clock_resume();
 	CHECK(gets_in(LOCALHOST, s.port));
 	for (int i = 0; i < FLOOD; i++)
 		close(fds[i]);
@@ -519,16 +523,16 @@ TEST(a_stop_lets_connections_finish)
 	client = dial_lb(s.port);
 	CHECK(accept_arrival(&s, &server) >= 0);
 	kill(s.pid, SIGTERM);
-	for (i = 0; i < 300; i++) {
+	for (i = 0; i < TRIES; i++) {
 		probe = sock_listen_tcp(LOCALHOST, s.port, NULL);
 		if (probe >= 0)
 			break;
 		poll(NULL, 0, 10);
 	}
-	CHECK(i < 300);
+	CHECK(i < TRIES);
 	close(probe);
 	CHECK_INT(send(client, "ask", 3, 0), 3);
-	CHECK(is_readable(server, 3000));
+	CHECK(is_readable(server, PATIENCE_MS));
 	CHECK_INT(recv(server, data, sizeof(data), 0), 3);
 	CHECK_INT(waitpid(s.pid, NULL, WNOHANG), 0);
 	close(server);

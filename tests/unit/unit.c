@@ -26,6 +26,7 @@ struct guard {
 static struct unit_test *tests;
 static struct unit_test *running;
 static bool running_failed;
+static void (*after_test)(void);
 static struct guard *guards;
 static size_t guard_count;
 
@@ -38,6 +39,11 @@ void unit_register(struct unit_test *t)
 bool unit_failed(void)
 {
 	return running_failed;
+}
+
+void unit_after_test(void (*call)(void))
+{
+	after_test = call;
 }
 
 static void die_with_errno(const char *what)
@@ -195,7 +201,10 @@ static bool run_one_test(struct unit_test *t)
 
 	running = t;
 	running_failed = false;
+	after_test = NULL;
 	t->run();
+	if (after_test)
+		after_test();
 	guards_free();
 	running = NULL;
 	if (getenv("UNIT_VERBOSE") != NULL)

@@ -30,6 +30,9 @@ void unit_register(struct unit_test *t);
 
 /* Returns true if a check of the running test has failed. */
 bool unit_failed(void);
+/* Calls this function when the running test has ended, also by a failed check. Only the last one
+ * counts. */
+void unit_after_test(void (*call)(void));
 
 /*
  * Returns a copy of n bytes that ends directly before an inaccessible page: reading or writing byte
