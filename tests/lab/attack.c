@@ -7,7 +7,7 @@
  *	--as DIR	use the identity in this data folder, a copy of a node's
  *	--foreign NODE	use a manager's certificate for that node from another authority
  *	--token TOKEN	join token, for enrolments
- *	--for MS	listen for this time (1000)
+ *	--for MS	listen for this time (1000), from the first reaction on
  *
  *	connect			complete the handshake and listen
  *	manager [ID]		pretend to be a manager with that raft id; then request a service
@@ -141,18 +141,18 @@ static int come_in(struct end *e)
 
 static void listen_on(struct end *e)
 {
-	uint64_t end_ms = end_now_ms() + (uint64_t)listen_ms;
-	enum heard heard = HEARD_FRAME;
 	struct slice body;
+	enum heard heard = end_hear(e, END_WAIT_MS, &body);
+	uint64_t end_ms = end_now_ms() + (uint64_t)listen_ms;
 
 	while (heard == HEARD_FRAME) {
 		uint64_t now_ms = end_now_ms();
 
-		heard = end_hear(e, now_ms < end_ms ? (int)(end_ms - now_ms) : 0, &body);
-		if (heard == HEARD_FRAME && body.len && body.data[0] == 'P')
+		if (body.len && body.data[0] == 'P')
 			puts("told P");
-		else if (heard == HEARD_FRAME && body.len)
+		else if (body.len)
 			printf("told %c %.*s\n", body.data[0], (int)body.len - 1, body.data + 1);
+		heard = end_hear(e, now_ms < end_ms ? (int)(end_ms - now_ms) : 0, &body);
 	}
 	say_heard(heard, e);
 }

@@ -27,6 +27,7 @@ node_join() {
 	list=$(for i in $(seq "$1"); do echo "h$i=http://$("$LAB" ip "$i"):2380"; done | paste -sd,)
 	etcd_run "$1" existing "$list"
 }
+node_write() { x "$1" etcdctl --command-timeout 2s put alive x; }
 node_start() { etcd_run "$1" existing ""; }
 node_signal() { x "$1" sh -c 'p=$(pidof etcd) || exit 0; kill -'"$2"' $p'; }
 node_kill() { node_signal "$1" KILL && eventually 10 not x "$1" pidof etcd; }

@@ -1,6 +1,6 @@
 """kvfake.py FAULT SOCKET...: a register server of the kv dialect, in memory, on several sockets, that
 does one thing wrong now and then (or nothing: none). What kvload notes and lincheck finds is proved
-against it: a check that cannot fail is worth nothing."""
+against it: a check that cannot fail is worth nothing. Prints "enough" after ENOUGH changes."""
 import base64
 import http.server
 import json
@@ -23,6 +23,7 @@ FAULTS = {
 }
 EVERY = 40              # one in so many goes wrong
 LATE_S = 0.05
+ENOUGH = 2000
 
 
 class Store:
@@ -46,6 +47,8 @@ class Store:
     def change(self, key, value, cas):
         with self.lock:
             self.count += 1
+            if self.count == ENOUGH:
+                print("enough", flush=True)
             wrong = self.fault if self.count % EVERY == 0 else "none"
             now = self.keys.get(key)
             equal = cas is None or cas == (now[1] if now else 0)

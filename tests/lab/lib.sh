@@ -9,13 +9,17 @@
 #
 # Run it by itself or by tests/lab/run. Environment: SWARMBOX, the binary (build/swarmbox);
 # LAB_NAME, to keep labs of several people apart; LAB_SHARED, set by run: the name of a lab of one
-# host that stays up for all files that need no more.
+# host that stays up for all files that need no more; CI=true, see `unavailable`; BENCH=1, see `goal`.
+#
+# No test depends on the machine's speed. A limit on a wait is the time that a quiet machine should
+# need, plus PATIENCE_S. Only tests/bench/reactions holds the product to the time itself.
 set -u
 LAB_TREE=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 LAB=$LAB_TREE/tools/lab
 . "$LAB_TREE/tools/lab_hosts.sh"
 SWARMBOX=$(readlink -f "${SWARMBOX:-$LAB_TREE/build/swarmbox}")
 KVLOAD=${KVLOAD:-${BUILD:-$LAB_TREE/build}/kvload}
+PATIENCE_S=${LAB_PATIENCE_S:-60}
 LAB_TMP=                # a folder of the test's own, gone at the end
 lab_own=                # the name of the lab that this test brought up
 lab_passed=0 lab_failed=0 lab_skipped=0 lab_done=
@@ -82,17 +86,26 @@ check() {
 	return 1
 }
 
-# skip NAME WHY: a check that is not possible here.
+# goal NAME VALUE LIMIT: a measured time, which should be at most LIMIT. A check only in a benchmark.
+goal() {
+	if [ -n "${BENCH:-}" ]; then
+		check "$1: $2, at most $3" test "$2" -le "$3"
+	else
+		echo "time  $1: $2"
+	fi
+}
+
+# skip NAME WHY: a check that does not apply to this run, engine or processor.
 skip() {
 	lab_skipped=$((lab_skipped + 1))
 	echo "SKIP  $1: $2"
 }
 
-# unavailable NAME WHY: a check lacks a program or a download. With CI=true that is a failure.
+# unavailable NAME WHY: a check for which a program or an engine is missing. With CI=true that is a failure.
 unavailable() {
 	[ "${CI:-}" = true ] || { skip "$@"; return; }
 	lab_failed=$((lab_failed + 1))
-	echo "FAIL  $1: $2"
+	echo "FAIL  $1: $2, and with CI=true no check may be skipped for that"
 }
 
 # only_slow WHAT: ends the test here, except in `make check-slow`. Comes before lab_begin.
@@ -106,9 +119,10 @@ only_slow() {
 exec {lab_silence}<> <(:)
 lab_pause() { ! read -rt 0.1 -u "$lab_silence"; }
 
-# eventually SECONDS CMD...: repeats CMD until it succeeds; prints the last output.
+# eventually SECONDS CMD...: repeats CMD until it succeeds, which should take at most this time. Gives
+# up PATIENCE_S later, and prints the last output.
 eventually() {
-	local end=$((${EPOCHREALTIME/[.,]/} + $1 * 1000000))
+	local end=$((${EPOCHREALTIME/[.,]/} + ($1 + PATIENCE_S) * 1000000))
 	shift
 	until "$@" >"$LAB_TMP/last" 2>&1; do
 		if [ "${EPOCHREALTIME/[.,]/}" -gt $end ]; then
@@ -129,25 +143,62 @@ always() {
 	done
 }
 
-# not CMD...: CMD fails.
-not() { ! "$@"; }
-
-# is TEXT CMD...: CMD succeeds and prints exactly TEXT (newlines at the end aside).
-is() {
-	local want=$1 got
-	shift
-	got=$("$@" 2>&1) && [ "$got" = "$want" ] && return
-	printf 'wanted: %s\ngot:    %s\n' "$want" "$got"
-	return 1
+# not CMD...: CMD answers no, as test, grep, `is` and `has` do: with status 1 and without an error
+# message. Any other failure is no answer. For a command that must fail, see `fails` and `exits`.
+not() {
+	local errors status
+	{ errors=$("$@" 2>&1 >&3 3>&-); } 3>&1
+	status=$?
+	[ $status = 1 ] && [ -z "$errors" ] && return
+	printf 'wanted: no; got: status %s\n%s\n' $status "$errors"
+	return $((status == 0 ? 1 : 2))
 }
 
-# has REGEX CMD...: CMD prints a line that matches, whether it succeeds or not.
+# is TEXT CMD...: CMD succeeds and prints exactly TEXT (newlines at the end aside). Status 1: it prints
+# another text; 2: it fails. If TEXT is empty or 0, each command of its pipelines must succeed.
+is() {
+	local want=$1 got status
+	shift
+	got=$([ -n "${want#0}" ] || set -o pipefail; "$@" 2>&1)
+	status=$?
+	[ $status = 0 ] && [ "$got" = "$want" ] && return
+	printf 'wanted: %s\ngot:    %s\nstatus: %s\n' "$want" "$got" $status
+	return $((status == 0 ? 1 : 2))
+}
+
+# has REGEX CMD...: CMD prints a line that matches, whether it succeeds or not. Status 1: it succeeds
+# without such a line; 2: it fails without one.
 has() {
-	local want=$1 got
+	local want=$1 got status
 	shift
 	got=$("$@" 2>&1)
+	status=$?
 	grep -qE -- "$want" <<<"$got" && return
-	printf 'wanted: %s\ngot:    %s\n' "$want" "$got"
+	[ $? = 1 ] || return 2
+	printf 'wanted: %s\ngot:    %s\nstatus: %s\n' "$want" "$got" $status
+	return $((status == 0 ? 1 : 2))
+}
+
+# says REGEX SIGNAL PROGRAM...: a program that keeps running prints such a line, and then gets the signal.
+# Its output is in $LAB_TMP/said.
+says() {
+	local pid status
+	: >"$LAB_TMP/said"
+	timeout -k 5 $((20 + PATIENCE_S)) "${@:3}" >>"$LAB_TMP/said" 2>&1 &
+	pid=$!
+	eventually 10 has "$1" cat "$LAB_TMP/said"
+	status=$?
+	kill "-$2" $pid 2>/dev/null
+	wait $pid
+	return $status
+}
+
+# exits STATUS CMD...: CMD ends with this status, or with one of several, as in '7|28'.
+exits() {
+	"${@:2}"
+	local status=$?
+	[[ $status =~ ^($1)$ ]] && return
+	echo "wanted: status $1; got: $status"
 	return 1
 }
 
@@ -199,7 +250,7 @@ sb_kill() {
 		[ -z "$p" ] || kill -'"${2:-KILL}"' $p
 		# A dying process has lost its program, but not yet its sockets and locks.
 		dying() { for k in $p; do grep -qs "^State:[^Z]*$" /proc/$k/task/*/status && return; done; false; }
-		for n in $(seq 500); do dying || [ -n "$(pids)" ] || exit 0; sleep 0.02; done
+		for n in $(seq '$(((10 + PATIENCE_S) * 50))'); do dying || [ -n "$(pids)" ] || exit 0; sleep 0.02; done
 		echo "swarmbox does not stop"; exit 1'
 }
 
@@ -227,15 +278,38 @@ version_running() {
 
 # running I [FILTER...]: the number of host I's running containers.
 running() {
-	local i=$1
-	shift
-	d "$i" ps -q "$@" | wc -l
+	local ids
+	ids=$(d "$1" ps -q "${@:2}") && wc -w <<<"$ids"
+}
+
+# holders I OPTION PATTERN PATH...: host I's files that grep finds with this option (-E or -F). The paths
+# must exist; files below them may vanish meanwhile.
+holders() {
+	x "$1" sh -c 'option=$1 pattern=$2; shift 2
+		ls -d "$@" >/dev/null && { grep -rlas "$option" -e "$pattern" "$@"; [ $? -le 2 ]; }' - "${@:2}"
+}
+
+# attempts I ADDRESS CMD...: how many connections host I tries to open to ADDRESS while CMD succeeds
+# eight times.
+attempts() {
+	local status=0
+	x "$1" nft "add table ip attempts; add chain ip attempts c { type filter hook postrouting priority 0; }
+		add rule ip attempts c ip daddr $2 tcp flags & (syn | ack) == syn counter" || return 1
+	for _ in {1..8}; do "${@:3}" >/dev/null || status=1; done
+	x "$1" nft list table ip attempts | grep -oP 'packets \K\d+' || status=1
+	x "$1" nft delete table ip attempts && return $status
+}
+
+# ingress_address I SERVICE: where the service's task on host I gets the connections to published ports.
+ingress_address() {
+	d "$1" inspect -f '{{(index .NetworkSettings.Networks "0-ingress").IPAddress}}' \
+		"$(d "$1" ps -q --filter "label=com.docker.swarm.service.name=$2")"
 }
 
 # traffic_server OPTION...: creates a service of web servers that end gracefully (traffic.py).
 traffic_server() {
 	local mount=--mount=type=bind,readonly
-	sb 1 service create "$@" --stop-signal SIGTERM --health-interval 1s \
+	sb 1 service create "$@" --stop-signal SIGTERM --health-interval 1s --health-retries 60 \
 		--health-cmd 'wget -q -O /dev/null http://127.0.0.1/' \
 		$mount,source=/usr,target=/usr $mount,source=/lib,target=/lib $mount,source=/lib64,target=/lib64 \
 		"$mount,source=$LAB_TREE/tests/lab/traffic.py,target=/traffic.py" \

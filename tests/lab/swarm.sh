@@ -6,6 +6,7 @@ SWARM_SIZE=0            # hosts 1 to SWARM_SIZE are managers
 SWARM_RATE=${SWARM_RATE:-600}   # operations per second on the KV
 SWARM_KEEP=${SWARM_KEEP:-}      # a folder for histories that are wrong
 swarm_loads=()          # pids
+SWARM_PROVE=            # set: a fault of a minority lasts until the others have acknowledged a write
 SWARM_ALONE=            # the one manager that fault_force left
 swarm_prefix=0          # of keys: those of an earlier load are not in the history
 KV_ENDPOINTS=() SERVICE_ENDPOINTS=()
@@ -91,7 +92,7 @@ whole() {
 # The leader's host.
 leader() {
 	local n found
-	for n in $(seq 100); do
+	for n in $(seq $(((5 + PATIENCE_S) * 20))); do
 		found=$(managers | sed -n 's/^h\([0-9]*\) leader$/\1/p')
 		[ -z "$found" ] || { echo "$found"; return; }
 		sleep 0.05
@@ -108,9 +109,9 @@ followers() {
 
 # ---- load ----
 
-# under_load NAME GAP_MS CMD...: CMD while clients write and read at every manager. Then: the longest
-# time without an acknowledged write, all keys read once more, both histories checked. A swarm that
-# is not whole again ends the test: what comes after would only wait.
+# under_load NAME GAP_MS CMD...: CMD while clients write and read at every manager. Then all keys are
+# read once more, and both histories checked. GAP_MS is the goal for the longest time without a write.
+# A swarm that is not whole again ends the test: what comes after would only wait.
 under_load() {
 	local name=$1 limit=$2 failed=$lab_failed broken='' gap
 	shift 2
@@ -118,13 +119,28 @@ under_load() {
 	sleep 0.4
 	check "$name" "$@"
 	check "  and all $SWARM_SIZE managers are there" eventually 20 whole || broken=yes
+	[ -n "$broken" ] || check "  and writes go on" writes_without
 	sleep 0.4
 	load_end
 	gap=$(load_count kv gap_ms)
-	check "  no longer than $limit ms without a write ($gap ms)" [ "${gap%.*}" -le "$limit" ]
+	goal "  ms without a write" "${gap%.*}" "$limit"
 	check "  nothing is lost, reads are true ($(load_count kv writes) writes)" load_true
 	[ "$lab_failed" = "$failed" ] || node_logs
 	[ -z "$broken" ] || lab_end
+}
+
+# node_write I: host I acknowledges a write.
+node_write() {
+	x "$1" curl -sSf -m $((2 + PATIENCE_S)) -o /dev/null --unix-socket /run/swarmbox/docker.sock \
+		-X PUT -d x http://d/v1/kv/alive
+}
+
+# writes_without I...: waits until a manager other than these acknowledges a write.
+writes_without() {
+	local i
+	for i in ${SWARM_ALONE:-$(seq "$SWARM_SIZE")}; do
+		[[ " $* " == *" $i "* ]] || { eventually 10 node_write "$i"; return; }
+	done
 }
 
 # What the managers say, after a failure.
@@ -173,14 +189,20 @@ load_true() {
 
 # ---- faults ----
 
-fault_kill() { node_kill "$1" && sleep "${2:-1}" && node_start "$1"; }
-fault_term() { node_term "$1" && sleep 0.5 && node_start "$1"; }
+# lasts SECONDS I...: waits while these hosts have a fault.
+lasts() {
+	sleep "$1"
+	shift
+	[ -z "$SWARM_PROVE" ] || [ $((2 * $#)) -ge "$SWARM_SIZE" ] || writes_without "$@"
+}
+
+fault_kill() { node_kill "$1" && lasts "${2:-1}" "$1" && node_start "$1"; }
+fault_term() { node_term "$1" && lasts 0.5 "$1" && node_start "$1"; }
 
 # fault_stop I SECONDS: suspends host I's process.
 fault_stop() {
 	node_signal "$1" STOP
-	sleep "$2"
-	node_signal "$1" CONT
+	lasts "$2" "$1" && node_signal "$1" CONT
 }
 
 # fault_power I...: cuts the power of these hosts at the same time. Starts them at the same time,
@@ -188,7 +210,7 @@ fault_stop() {
 fault_power() {
 	local i starts=()
 	for i in "$@"; do "$LAB" crash "$i" || return 1; done
-	sleep 0.5
+	lasts 0.5 "$@" || return 1
 	for i in "$@"; do "$LAB" boot "$i" && endpoint "$i" || return 1; done
 	for i in "$@"; do
 		node_start "$i" &
@@ -202,7 +224,7 @@ fault_cut() {
 	local i seconds=$1
 	shift
 	for i in "$@"; do "$LAB" cut "$i"; done
-	sleep "$seconds"
+	lasts "$seconds" "$@" || return 1
 	for i in "$@"; do "$LAB" heal "$i"; done
 }
 
@@ -227,8 +249,7 @@ fault_split() {
 			deaf "$i" "$k" && deaf "$k" "$i" || return 1
 		done
 	done
-	sleep "$seconds"
-	hearing
+	lasts "$seconds" "$@" && hearing
 }
 
 # fault_one_way SECONDS I in|out: drops all packets to I, or all from I.
@@ -237,8 +258,7 @@ fault_one_way() {
 	for k in $(seq "$SWARM_SIZE" | grep -vx "$2"); do
 		if [ "$3" = in ]; then deaf "$k" "$2"; else deaf "$2" "$k"; fi || return 1
 	done
-	sleep "$1"
-	hearing
+	lasts "$1" "$2" && hearing
 }
 
 # fault_loss SECONDS CHANCE: loses packets between managers with this probability.
@@ -255,7 +275,7 @@ fault_loss() {
 # fault_full I SECONDS: its disk is full.
 fault_full() {
 	x "$1" sh -c 'cat /dev/zero >/var/lib/swarmbox/fill 2>/dev/null; sync /var/lib/swarmbox'
-	sleep "$2"
+	lasts "$2" "$1" || return 1
 	# Synced, or a power cut soon after would bring it back.
 	x "$1" sh -c 'rm /var/lib/swarmbox/fill; sync /var/lib/swarmbox'
 }
@@ -314,8 +334,10 @@ fault_flip() {
 # fault_cut_end I: removes the last synced bytes of the log.
 fault_set_back() {
 	local folder=${RAFT_FOLDER%/raft}
-	x "$1" sh -c "rm -rf /tmp/copy && cp -a $folder /tmp/copy" && sleep 1 && node_kill "$1" &&
-		x "$1" sh -c "rm -rf $folder/* && cp -a /tmp/copy/. $folder && sync -f $folder" &&
+	node_signal "$1" STOP           # or files would vanish during the copy
+	x "$1" sh -c "rm -rf /run/copy && cp -a $folder /run/copy" && node_signal "$1" CONT &&
+		sleep 1 && node_kill "$1" &&
+		x "$1" sh -c "rm -rf $folder/* && cp -a /run/copy/. $folder && sync -f $folder" &&
 		node_start "$1"
 }
 fault_cut_end() {

@@ -11,7 +11,7 @@ name() { sb "$1" info --format json | grep -oP '"NodeID": ?"\K[^"]*' | head -1; 
 attack() { x 0 "$ATTACK" --to "$(address 1)" --ca "$LAB_TMP/root" "$@"; }
 # identity I NAME: makes a copy of host I's data folder, as if it was stolen.
 identity() { x "$1" sh -c "mkdir '$2' && cp -p /var/lib/swarmbox/* '$2' 2>/dev/null; rm '$2/lock'"; }
-get() { x "$1" curl -s -m 5 --unix-socket /run/swarmbox/docker.sock "http://d$2"; }
+get() { x "$1" curl -sS -m $((5 + PATIENCE_S)) --unix-socket /run/swarmbox/docker.sock "http://d$2"; }
 
 # Prints everything that must not change: nodes, managers, tasks, services, networks; without times
 # and versions.
@@ -35,6 +35,8 @@ logged_since() { x 1 sh -c "tail -n +$(($1 + 1)) $LOG" | grep -qE -- "$2"; }
 refused() {
 	local name=$1 answer=$2 line=$3 at
 	shift 3
+	# These end with the connection.
+	case $answer in closed | *"told X") set -- --for $((1000 * (1 + PATIENCE_S))) "$@" ;; esac
 	while [ "${EPOCHREALTIME/[.,]/}" -lt $((attacked + 1100000)) ]; do sleep 0.05; done
 	at=$(log_lines)
 	check "$name" has "$answer" attack "$@"
@@ -66,7 +68,7 @@ own=$(get 1 /tasks | python3 -c "import json, sys
 print(next(t['ID'] for t in json.load(sys.stdin) if t.get('NodeID') == '$n2'))")
 other=$(get 1 /tasks | python3 -c "import json, sys
 print(next(t['ID'] for t in json.load(sys.stdin) if t.get('NodeID') == '$n1'))")
-check "tasks on the worker and on the manager" [ -n "$own" ] && [ -n "$other" ]
+check "tasks on the worker and on the manager" test -n "$own" -a -n "$other"
 state_save
 
 echo "-- certificates"
@@ -103,8 +105,9 @@ check "which is removed" sb 1 node rm --force \
 	"$(sed -n 's/^certificate \([0-9a-z]*\) .*/\1/p' "$LAB_TMP/replay")"
 
 echo "-- a node's session"
-attack --as "$LAB_TMP/id2" agent >"$LAB_TMP/told"
-check "a node is told of its own tasks" grep -q "$own" "$LAB_TMP/told"
+attack --as "$LAB_TMP/id2" --for $((1000 * (1 + PATIENCE_S))) agent >"$LAB_TMP/told" &
+check "a node is told of its own tasks" eventually 1 grep -q "$own" "$LAB_TMP/told"
+wait $!                 # the true node returns, which ends this session
 check "and of no other's" not grep -qE "\"NodeID\":\"($n1|$n3|$n4)\"|$other" "$LAB_TMP/told"
 check "and of no secret" not grep -qE 'SWMTKN|SWMKEY|PRIVATE' "$LAB_TMP/told"
 check "it finds its way back" eventually 10 unchanged
@@ -125,23 +128,23 @@ check "  gets neither its tasks nor its traffic" not grep -qE "lure|$claimed" "$
 check "  and the service is removed" sb 1 service rm lure
 check "  and nothing has changed" eventually 10 unchanged
 refused "two in a node's name" "^told P" "opened a new session" --as "$LAB_TMP/id2" agent
-x 1 timeout 20 "$SWARMBOX" service logs --follow web >"$LAB_TMP/logs" 2>&1 &
+x 1 timeout $((20 + PATIENCE_S)) "$SWARMBOX" service logs --follow web >"$LAB_TMP/logs" 2>&1 &
 follow=$!
 logs=()
 for i in $(seq 1 40); do
 	logs+=("{\"Log\":{\"ID\":$i,\"Stream\":\"stdout\",\"Data\":\"ZXZpbAo=\"},\"NodeMessage\":\"\"}")
 done
 sleep 0.5
-attack --as "$LAB_TMP/id3" agent "${logs[@]}" >/dev/null
-kill $follow
+check "a node sends lines for other nodes' tasks" has "^told P" attack --as "$LAB_TMP/id3" agent "${logs[@]}"
+check "  while a client follows the log" kill $follow
 wait $follow 2>/dev/null
 check "lines for another node's log are not heard" not grep -q "h1.*evil\|h2.*evil" "$LAB_TMP/logs"
 check "it finds its way back" eventually 10 unchanged
 
 echo "-- bytes"
-http() { x 0 curl -s -m 3 "http://$(address 1)/swarm"; }
+http() { x 0 curl -s -m $((3 + PATIENCE_S)) "http://$(address 1)/swarm"; }
 at=$(log_lines)
-check "plain HTTP is not answered" is "" eval 'http; true'
+check "plain HTTP is not answered" exits '1|52|56' http
 check "  and it is in the log" eventually 3 logged_since "$at" "does not use TLS"
 refused "another handshake on an open connection" closed "another handshake" \
 	--as "$LAB_TMP/id2" renegotiate
@@ -191,9 +194,9 @@ refused "a certificate whose time is over" closed "not valid now" --as "$LAB_TMP
 refused "nor is it renewed" closed "not valid now" --as "$LAB_TMP/id4" enrol
 check "the worker is removed" sb 1 node rm --force "$n2"
 raft_id=$(grep -oP '"RaftID": ?"\K[0-9]*' "$LAB_TMP/id3/node.json")
-attack --as "$LAB_TMP/id3" --for 6000 manager >"$LAB_TMP/stays" &
+attack --as "$LAB_TMP/id3" --for $((1000 * (6 + PATIENCE_S))) manager >"$LAB_TMP/stays" &
 stays=$!
-sleep 0.5
+check "a manager has a connection" eventually 1 grep -q hello "$LAB_TMP/stays"
 check "and so is the manager, demoted" sb 1 node demote "$n3"
 check "  it is none" eventually 15 not has "$n3.*Reachable" sb 1 node ls
 check "  but a worker" eventually 15 has "$n3 .*Ready +Active +[0-9]" sb 1 node ls
@@ -222,7 +225,7 @@ refused "its certificate is not renewed" "answer 403 .*no longer belongs to this
 echo "-- names that are paths"
 long=$(printf 'evil%.0s' $(seq 2000))
 post() {
-	x 1 curl -s -m 5 --path-as-is --unix-socket /run/swarmbox/docker.sock -o /dev/null \
+	x 1 curl -s -m $((5 + PATIENCE_S)) --path-as-is --unix-socket /run/swarmbox/docker.sock -o /dev/null \
 		-w '%{http_code}' -H 'Content-Type: application/json' -X "$1" -d "$3" "http://d$2"
 }
 for bad in ../../../tmp/evil /tmp/evil evil/../../evil 'evil\u0000' ..%2f..%2fevil "$long" . ..; do
@@ -242,29 +245,32 @@ for path in /%73warm/init //swarm/init /x/../swarm/init; do
 done
 printf 'version: "3"\nservices:\n  web:\n    image: lab/box\n' >"$LAB_TMP/c.yml"
 for bad in ../../tmp/evil /tmp/evil evil/../evil "$long" ''; do
-	check "a stack ${bad:0:24}" not sb 1 stack deploy -c "$LAB_TMP/c.yml" "$bad"
-	check "a service by the command line ${bad:0:16}" not sb 1 service create --detach \
+	check "a stack ${bad:0:24}" fails 'name' sb 1 stack deploy -c "$LAB_TMP/c.yml" "$bad"
+	check "a service by the command line ${bad:0:16}" fails 'name' sb 1 service create --detach \
 		--name "${bad:-.}" lab/box
 done
-check "to join at a path" not sb 2 join --token "$worker" ../../evil
-check "to join with one for a token" not sb 2 join --token SWMTKN-1-../../evil "$(address 1)"
+check "to join at a path" fails 'must be an IPv4 address' sb 2 join --token "$worker" ../../evil
 # Other people's files in /tmp come and go.
-strays() { x 1 sh -c "find /etc /root /run /tmp /var/lib /usr/local -xdev -maxdepth 4 -cmin -3 -name '*evil*' 2>/dev/null; true"; }
+strays() {
+	x 1 sh -c "find /etc /root /run /tmp /var/lib /usr/local -xdev -maxdepth 4 -cnewer '$LAB_TMP/root' \
+		-name '*evil*' 2>&1 | sed '\,^find: ./.*: No such file,d'"
+}
 check "no file has come of it" is "" strays
 check "and nothing has changed" unchanged
 
 echo "-- secrets"
 hosts='1 2 3 4'
 secret='SWMTKN-1|SWMKEY-1|PRIVATE KEY'
-everywhere() { local i; for i in $hosts; do x "$i" "$@"; done; }
-check "none is in a log" is "" everywhere sh -c "grep -aE '$secret' /run/swarmbox/*.log; true"
-check "none can be read in a file" is "" everywhere sh -c \
-	"grep -rlaE '$secret' /var/lib/swarmbox /run/swarmbox 2>/dev/null; true"
-check "none is in ps" is "" everywhere sh -c "for p in \$(pidof swarmbox); do
-		tr '\\0' '\\n' </proc/\$p/cmdline; tr '\\0' '\\n' </proc/\$p/environ
-	done | grep -aE '$secret'; true"
+everywhere() { local i; for i in $hosts; do "$1" "$i" "${@:2}" || return 1; done; }
+check "none is in a log" is "" everywhere holders -E "$secret" $LOG
+check "none can be read in a file" is "" everywhere holders -E "$secret" /var/lib/swarmbox /run/swarmbox
+check "none is in ps" not has "$secret" everywhere x sh -c 'pids=$(pidof swarmbox) &&
+	ps eww -o args= -p "$pids"'
 check "the API tells no key" not has 'PRIVATE KEY|SWMKEY' get 1 /swarm
-check "a worker's tells no token" not has "$secret" sh -c \
-	"for p in /swarm /info /nodes /tasks; do '$LAB' x 4 curl -s --unix-socket \
-		/run/swarmbox/docker.sock http://d\$p; done"
+check "a worker's tells no token" not has "$secret" \
+	x 4 curl -sS --fail-early --unix-socket /run/swarmbox/docker.sock 'http://d/{swarm,info,nodes,tasks}'
+
+check "the removed worker leaves" sb 2 leave --force
+check "to join with a path for a token" fails 'not a join token' sb 2 join --token SWMTKN-1-../../evil "$(address 1)"
+check "no file has come of it" is "" strays
 lab_end

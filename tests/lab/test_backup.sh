@@ -16,12 +16,12 @@ field() { look "$FILE" --format json | sed -n 's/.*"'"$1"'":"\([^"]*\)".*/\1/p';
 put() { # put N...: keys that are acknowledged when it returns
 	local n
 	for n in "$@"; do
-		x 1 curl -s -f -m 10 -o /dev/null --unix-socket /run/swarmbox/docker.sock -X PUT \
+		x 1 curl -s -f -m $((10 + PATIENCE_S)) -o /dev/null --unix-socket /run/swarmbox/docker.sock -X PUT \
 			-d "value $n" "http://d/v1/kv/before/$n" || return 1
 	done
 }
 got() { # got I N: what host I knows of that key
-	x "$1" curl -s -f -m 10 --unix-socket /run/swarmbox/docker.sock \
+	x "$1" curl -s -f -m $((10 + PATIENCE_S)) --unix-socket /run/swarmbox/docker.sock \
 		"http://d/v1/kv/before/$2?raw"
 }
 
@@ -48,7 +48,7 @@ load_begin
 swarm_loads+=($!)
 many() { # backups of each, one after the other, for 7 s and until the first snapshot has come
 	local i n=0 end=$((SECONDS + 7))
-	while [ $SECONDS -lt $end ] || ! x 1 ls $DATA/raft | grep -q '^snapshot-'; do
+	until [ $SECONDS -ge $end ] && has '^snapshot-' x 1 ls $DATA/raft >/dev/null; do
 		for i in 1 2 3; do
 			n=$((n + 1))
 			put "$n" && save "$i" || return 1
@@ -65,7 +65,7 @@ check "the index is told ($index)" [ "${index:-0}" -gt 1000 ]
 
 # Wrong files are refused with one line, and the folder stays unchanged.
 try() { x 4 "$SWARMBOX" restore --key-file "${2:-$KEY}" "$1"; }
-nothing() { x 4 sh -c "! ls -A $DATA 2>/dev/null | grep -vx lost+found"; }
+nothing() { is "" x 4 ls -A -I lost+found $DATA; }
 size=$(stat -c %s "$FILE")
 for at in 0 9 20 30 70 90 $((size / 3)) $((size - 1)); do
 	cp "$FILE" "$FILE.bad"

@@ -3,14 +3,14 @@
 . "$(dirname "$0")/lib.sh"
 lab_begin 1
 
-x 1 sh -c 'mkdir -p /tmp/other && echo hello >/tmp/other/file'
+x 1 sh -c 'mkdir -p /run/other && echo hello >/run/other/file'
 check "no engine socket" fails 'no container engine at unix:///nowhere.*--engine' \
 	sb 1 init --engine unix:///nowhere
 check "a socket that refuses" fails 'no container engine' x 1 bash -c "
 	python3 -c 'import socket; s = socket.socket(socket.AF_UNIX); s.bind(\"/run/dead\")'
 	'$SWARMBOX' init --engine unix:///run/dead"
-check "a data folder that is not ours" fails '/tmp/other' sb 1 init --data-dir /tmp/other
-check "which is left alone" is hello x 1 cat /tmp/other/file
+check "a data folder that is not ours" fails '/run/other' sb 1 init --data-dir /run/other
+check "which is left alone" is hello x 1 cat /run/other/file
 check "no manager" fails 'cannot reach the manager' sb 1 service ls
 check "too few file descriptors" fails 'may open 16 files only.*ulimit -n' \
 	x 1 setpriv --inh-caps=-sys_resource --bounding-set=-sys_resource \
@@ -23,13 +23,13 @@ check "a service to be in the way" sb 1 service create --name web --publish 8080
 state() { sb 1 service ls; sb 1 service ps web -q; sb 1 network ls; }
 before=$(state)
 # It takes 10 s, so it runs beside what follows.
-drip() { x 1 timeout 40 python3 - <<'P'
+drip() { x 1 timeout $((40 + PATIENCE_S)) python3 - <<'P'
 import socket, time
 s = socket.socket(socket.AF_UNIX)
 s.connect("/run/swarmbox/docker.sock")
 start = time.time()
 try:
-    for c in b"GET /info HTTP/1.1\r\nHost: dddddddddddddddddddddddddddddddd":
+    for c in b"GET /info HTTP/1.1\r\nHost: " + b"d" * 1000:	# outlasts the timeout
         s.sendall(bytes([c]))
         s.settimeout(0.4)
         try:
@@ -41,7 +41,7 @@ except BrokenPipeError:
     pass
 took = time.time() - start
 print("cut after %.0f s" % took)
-assert 8 < took < 20	# to send it all takes 25 s
+assert took > 8
 P
 }
 drip >"$LAB_TMP/drip" 2>&1 &
@@ -88,14 +88,13 @@ check "a name with forbidden characters" fails 'DNS|name' create --name 'a b' la
 check "a taken name" fails 'already exists|conflicts' create --name web lab/box
 check "too little memory" fails 'emory' create --name a --limit-memory 1k lab/box
 check "an unknown network" fails 'nope' create --name a --network nope lab/box
-check "an unknown flag" fails '' bash -c "! '$LAB' x 1 '$SWARMBOX' service create --nope x 2>&1 |
-	head -1; exit 1"
+check "an unknown flag" fails 'unknown option --nope' create --nope x
 check "an unknown service" fails 'nope' sb 1 service rm nope
 clean() { [ "$(state)" = "$before" ] || { diff <(echo "$before") <(state); return 1; }; }
 check "nothing of this left a trace" clean
 
 # Malformed requests to the API's socket.
-raw() { x 1 timeout 20 python3 - "$1" <<'P'
+raw() { x 1 timeout $((20 + PATIENCE_S)) python3 - "$1" <<'P'
 import socket, sys
 s = socket.socket(socket.AF_UNIX)
 s.connect("/run/swarmbox/docker.sock")
@@ -110,7 +109,7 @@ check "a body that is too large" has ' 413 ' raw 'POST /services/create HTTP/1.1
 check "no JSON" has 'HTTP/1.1 400' raw 'POST /services/create HTTP/1.1\r\nHost: d\r\nContent-Type: application/json\r\nContent-Length: 3\r\n\r\n{"a'
 dripped() { wait $drip || { cat "$LAB_TMP/drip"; return 1; }; }
 check "a drip feed is cut off after 10 s" dripped
-idle() { x 1 timeout 30 python3 - <<'P'
+idle() { x 1 timeout $((2 + PATIENCE_S)) python3 - <<'P'
 import socket, subprocess, os
 conns = []
 for i in range(1000):
@@ -118,10 +117,11 @@ for i in range(1000):
     s.connect("/run/swarmbox/docker.sock")
     conns.append(s)
 s = socket.socket(socket.AF_UNIX)
-s.settimeout(2)
 s.connect("/run/swarmbox/docker.sock")
 s.sendall(b"GET /_ping HTTP/1.1\r\nHost: d\r\n\r\n")
 assert b"200 OK" in s.recv(4096)
+conns[-1].sendall(b"GET /_ping HTTP/1.1\r\nHost: d\r\n\r\n")	# the answer did not wait for their end
+assert b"200 OK" in conns[-1].recv(4096)
 P
 }
 check "1,000 idle connections do not block others" idle
@@ -129,16 +129,16 @@ check "after all this the state is the same" clean
 check "and the daemon runs" has '1/1' sb 1 service ls
 check "leave" sb 1 leave --force
 check "another data folder needs another daemon" fails "a daemon runs already.*stop it first" \
-	sb 1 init --data-dir /tmp/small
+	sb 1 init --data-dir /run/small
 check "it is stopped" sb_kill 1 TERM
 
 # A full disk: a tmpfs of 3 MiB for the data.
-x 1 sh -c 'mkdir -p /tmp/small && mount -t tmpfs -o size=3m tmpfs /tmp/small'
-check "init on a small disk" sb 1 init --data-dir /tmp/small
+x 1 sh -c 'mkdir -p /run/small && mount -t tmpfs -o size=3m tmpfs /run/small'
+check "init on a small disk" sb 1 init --data-dir /run/small
 check "a service on it" sb 1 service create --detach --replicas 0 --name first lab/box
 fill() {
 	local i out
-	x 1 sh -c 'cat /dev/zero >/tmp/small/ballast 2>/dev/null; true'
+	x 1 sh -c 'cat /dev/zero >/run/small/ballast 2>/dev/null; true'
 	for i in $(seq 300); do
 		out=$(sb 1 service create --detach --replicas 0 --name "f$i" \
 			--label "pad=$(printf 'x%.0s' $(seq 20000))" lab/box 2>&1) && continue
@@ -152,8 +152,8 @@ check "a full disk is said in one line" fill
 acked=$(sb 1 service ls -q | wc -l)
 check "what runs is still shown" has first sb 1 service ls
 check "the node is stopped" sb_kill 1 TERM
-x 1 rm /tmp/small/ballast
-check "with space again it starts" sb 1 manager --foreground=false --data-dir /tmp/small
+x 1 rm /run/small/ballast
+check "with space again it starts" sb 1 manager --foreground=false --data-dir /run/small
 count() { sb 1 service ls -q | wc -l; }
 kept() { [ "$(count)" -ge "$acked" ]; }
 check "and has all it acknowledged" kept

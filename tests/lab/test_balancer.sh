@@ -18,7 +18,7 @@ certificate() {
 		-addext "subjectAltName=$2" -keyout - 2>/dev/null >"$LAB_TMP/$1"
 }
 # ask I ARGS...: curl from outside, through host I.
-ask() { x 0 curl -sS -i -m 10 --connect-to "::$("$LAB" ip "$1"):" "${@:2}"; }
+ask() { x 0 curl -sS -i -m $((10 + PATIENCE_S)) --connect-to "::$("$LAB" ip "$1"):" "${@:2}"; }
 tasks_seen() { ask "$1" 'http://shop.test/[1-6]' | grep X-Name | sort -u | wc -l; }
 secure() { eventually 40 has 'Proto: https' ask "$1" --cacert "$LAB_TMP/$2" https://shop.test; }
 label() { sb 1 service update --detach "${@/#/--label-add=}" shop_web; }
@@ -29,7 +29,7 @@ services:
     command: /usr/bin/python3 -S /backend.py 8000
     volumes: [/usr:/usr:ro, /lib:/lib:ro, /lib64:/lib64:ro, $here/balancer/backend.py:/backend.py:ro]
     stop_signal: SIGTERM
-    healthcheck: { test: "wget -q -O /dev/null http://127.0.0.1:8000", interval: 1s, retries: 30 }
+    healthcheck: { test: "wget -q -O /dev/null http://127.0.0.1:8000", interval: 1s, retries: 90 }
     deploy:
       replicas: 2
       labels: { swarmbox.http.host: shop.test, swarmbox.http.port: "8000" }

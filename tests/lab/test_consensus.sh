@@ -5,6 +5,7 @@
 . "$(dirname "$0")/lib.sh"
 . "$(dirname "$0")/swarm.sh"
 swarm_begin 5 3
+SWARM_PROVE=yes
 
 under_load "the leader is killed" 3000 fault_kill "$(leader)"
 under_load "a follower is killed" 1000 fault_kill "$(followers 1)"

@@ -5,7 +5,7 @@
 only_slow "Consul's clients"
 clients=$(readlink -f "${BUILD:-$LAB_TREE/build}")/consul-clients
 [ -x "$clients/bin/traefik" ] || micromamba create -qy -p "$clients" -c conda-forge prometheus traefik ||
-	{ skip "Consul's clients" "needs micromamba"; lab_end; }
+	{ unavailable "Consul's clients" "needs micromamba"; lab_end; }
 lab_begin 1
 cd "$LAB_TMP" || exit
 

@@ -24,7 +24,7 @@ daemon_kill() {
 				kill -9 ${p#/proc/}
 		done; true'
 }
-served() { x 1 curl -s -f -m 2 -o /dev/null localhost:8080/cgi-bin/who; }
+served() { x 1 curl -s -f -m $((2 + PATIENCE_S)) -o /dev/null localhost:8080/cgi-bin/who; }
 check "the daemon alone is killed" daemon_kill
 check "the port is served without it" always 2 served
 (while [ ! -e "$LAB_TMP/stop" ]; do served || echo lost; done >"$LAB_TMP/requests") &
@@ -51,16 +51,18 @@ x 1 bash -c '
 	n=0
 	while [ ! -e '"$LAB_TMP"'/stop ]; do
 		n=$((n + 1))
-		curl -s -m 5 -o /dev/null -w "%{http_code} c$n\n" --unix-socket /run/swarmbox/docker.sock \
+		curl -s -m 60 -o /dev/null -w "%{http_code} c$n\n" --unix-socket /run/swarmbox/docker.sock \
 			-H "Content-Type: application/json" -d "{\"Name\":\"c$n\",\"Labels\":{},
 			\"TaskTemplate\":{\"ContainerSpec\":{\"Image\":\"lab/box\"}},
 			\"Mode\":{\"Replicated\":{\"Replicas\":0}}}" http://d/services/create || sleep 0.01
 	done' >"$LAB_TMP/acks" 2>/dev/null &
 client=$!
+more_acks() { [ "$(grep -c ^201 "$LAB_TMP/acks")" -ge "$1" ]; }
 rounds() {
 	local i
 	for i in $(seq "$ROUNDS"); do
-		sb_kill 1 && sb 1 manager --foreground=false || { echo "round $i"; return 1; }
+		sb_kill 1 && sb 1 manager --foreground=false && eventually 5 more_acks "$i" ||
+			{ echo "round $i"; return 1; }
 		sleep 0.0$((RANDOM % 9 + 1))
 	done
 }

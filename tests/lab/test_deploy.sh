@@ -106,7 +106,7 @@ for n in 2 3 4 5 6 7; do
 	sleep "0.0$n"
 	sb_kill $i >/dev/null
 	wait $!
-	eventually 20 start $i >/dev/null
+	check "the killed leader starts" start $i
 	eventually 20 sb $i service ls >/dev/null
 	seen=$(versions $other)
 	case $seen in

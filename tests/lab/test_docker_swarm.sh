@@ -33,7 +33,7 @@ if command -v prometheus >/dev/null; then
 	x 1 prometheus --config.file "$T/prometheus.yml" --storage.tsdb.path /run/prometheus >"$T/log" 2>&1 &
 	check "Prometheus finds all" eventually 60 is "nodes nodes services tasks tasks" targets || tail -n 5 "$T/log"
 else
-	skip Prometheus "not installed"
+	unavailable Prometheus "not installed"
 fi
 if command -v traefik >/dev/null; then
 	check "Traefik as a service" sb 1 service create -q --name traefik --network front -p 8000:80 \
@@ -44,7 +44,7 @@ if command -v traefik >/dev/null; then
 	check "reaches both tasks" eventually 60 is 2 backends
 	check "and a third one" eval 'sb 1 service scale -q web=3 && eventually 30 is 3 backends'
 else
-	skip Traefik "not installed (conda-forge has it)"
+	unavailable Traefik "not installed (conda-forge has it)"
 fi
 if command -v docker-compose >/dev/null; then
 	compose() { x 1 env DOCKER_HOST=$API docker-compose -p c -f "$T/compose.yml" "$@"; }
@@ -57,7 +57,7 @@ if command -v docker-compose >/dev/null; then
 	done
 	check "a second up changes nothing" has 'c-a-1 +Running' compose up -d
 else
-	skip "docker compose" "not installed (conda-forge has it)"
+	unavailable "docker compose" "not installed (conda-forge has it)"
 fi
 
 for i in 1 2; do host_clean $i; done

@@ -15,7 +15,8 @@ behind_nat() {
 		add rule ip nat in oifname v3 ct state new drop'
 }
 check "a host is behind NAT" behind_nat
-check "the others cannot connect to it" not x 1 busybox ping -c 1 -W 1 10.78.0.3
+check "the others cannot connect to it" has '1 packets transmitted, 0 packets received' \
+	x 1 busybox ping -c 1 -W 1 10.78.0.3
 
 # task I: the service's container on host I. in_task I CMD...: runs in it.
 task() { d "$1" ps -q --filter label=com.docker.swarm.service.name=web | head -1; }
@@ -23,6 +24,9 @@ in_task() { d "$1" exec "$(task "$1")" "${@:2}"; }
 # at I NETWORK: the task's address there.
 at() { d "$1" inspect -f "{{(index .NetworkSettings.Networks \"$2\").IPAddress}}" "$(task "$1")"; }
 get() { in_task "$1" timeout 4 wget -q -O - "http://$2/cgi-bin/who${3:-}"; }
+unreachable() {
+	has "^status 143|can't connect" in_task "$1" sh -c "timeout 4 wget -q -O - http://$2/cgi-bin/who; echo status \$?"
+}
 
 check "init" sb 1 init --advertise-addr "$(address 1)"
 worker=$(token 1 worker)
@@ -57,7 +61,7 @@ while time.monotonic() < end:
 		break
 print("readable" if seen else "unreadable")' "$@"
 }
-spy_on() { spy Geheimnis "$LAB" d 1 exec "$(task 1)" timeout 4 wget -q -O - "http://$(at 2 "$1")/cgi-bin/who?Geheimnis"; }
+spy_on() { spy Geheimnis "$LAB" d 1 exec "$(task 1)" timeout $((4 + PATIENCE_S)) wget -q -O - "http://$(at 2 "$1")/cgi-bin/who?Geheimnis"; }
 check "between the hosts, a request in the plain network is readable" eventually 5 is readable spy_on plain
 check "in the encrypted one it is not" is unreadable spy_on secret
 x 1 nft delete table ip swarmbox-tunnel
@@ -85,7 +89,7 @@ check "a transfer goes on meanwhile" wait $slow
 check "and is complete" is 40 grep -c . "$LAB_TMP/slow"
 sum() { in_task "$1" sh -c "$2 | md5sum"; }
 check "20 MB arrive intact" is "$(sum 2 'cat /www/large')" sum 1 "wget -q -O - http://$(at 2 secret)/large"
-check "the hidden host still answers" has "^$(in_task 3 hostname)" get 2 "$(at 3 secret)"
+check "the hidden host still answers" eventually 4 has "^$(in_task 3 hostname)" get 2 "$(at 3 secret)"
 
 devices() { x 2 ip -o link | grep -o '^[0-9]*: sv-[a-z0-9]*'; }
 before=$(devices)
@@ -106,13 +110,13 @@ two=$(at 2 secret)
 x 2 kill -9 "$(daemon 2)"
 check "a node is removed" eventually 40 sb 1 node rm --force h2
 check "its key leaves the others" eventually 5 is 2 bash -c "'$LAB' x 1 tail -n +1 /run/swarmbox/netmap.json | grep '^{\"node\"' | tail -n 1 | grep -o '\"key\"' | wc -l"
-check "its task reaches no other" not get 2 "$(at 1 secret)"
-check "and is not reached" not get 1 "$two"
+check "its task reaches no other" unreachable 2 "$(at 1 secret)"
+check "and is not reached" unreachable 1 "$two"
 
 check "the service is removed" sb 1 service rm web
 check "and the networks" eventually 10 sb 1 network rm secret plain
-traces() { x 1 sh -c 'ip -o link | grep swarmbox0; nft list tables | grep tunnel; pgrep -f "^swarmbox tunnel"'; }
-check "nothing of the tunnel is left" eventually 5 is "" eval 'traces || true'
+check "nothing of the tunnel is left" eventually 5 not has 'swarmbox0|^table .*tunnel|^swarmbox tunnel' \
+	x 1 sh -c 'ip -br link && nft list tables && ps axo args'
 
 # A host that lost its data folder joins as another node, which has another address in the tunnel. The
 # process of the old one still runs then.
@@ -121,7 +125,7 @@ become_other() {
 	dir=$(mktemp -d)
 	be() { echo "{\"node\":\"$1\",\"nodes\":[{\"id\":\"$1\"}]}" >"$dir/new" && mv "$dir/new" "$dir/map"; }
 	be n1
-	unshare -n timeout 10 "$SWARMBOX" tunnel --netmap "$dir/map" 2>"$dir/log" &
+	x 0 unshare -n timeout $((10 + PATIENCE_S)) "$SWARMBOX" tunnel --netmap "$dir/map" 2>"$dir/log" &
 	until [ -s "$dir/map.key" ] || ! kill -0 $!; do sleep 0.1; done
 	be n2
 	wait $!

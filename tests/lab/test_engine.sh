@@ -1,6 +1,6 @@
 #!/bin/bash
 # One of two engines fails. If its containers end with it, they are replaced on the other host
-# within 20 s. With live-restore they stay until one ends. The node gets no new tasks, and `node ls`
+# at once. With live-restore they stay until one ends. The node gets no new tasks, and `node ls`
 # says why.
 . "$(dirname "$0")/lib.sh"
 lab_begin 2
@@ -18,7 +18,7 @@ check "four replicas" sb 1 service create --detach --name web --replicas 4 lab/b
 check "two on each host" eventually 10 is "2 2" spread
 
 check "an engine stops with its containers" "$LAB" stop 2
-check "all replicas run on the other host within 20 s" eventually 20 is "4 0" spread
+check "all replicas run on the other host" eventually 20 is "4 0" spread
 check "in as many containers" is 4 running 1
 check "node ls says why" has "Down \(engine does not answer" node
 check "a new service" sb 1 service create --detach --name more --replicas 3 lab/box
@@ -36,7 +36,7 @@ one=$(d 2 inspect -f '{{.State.Pid}}' "$(d 2 ps -q | head -1)")
 check "the engine stops, its containers live" "$LAB" stop 2
 check "node ls says so" eventually 5 has "Disconnected \(engine does not answer" node
 check "one of them ends" x 2 kill -9 "$one"
-check "it alone runs on the other host within 20 s" eventually 20 is "5 3" spread
+check "it alone runs on the other host" eventually 20 is "5 3" spread
 check "a new service" sb 1 service create --detach --name more --replicas 3 lab/box
 check "runs elsewhere" eventually 10 is 3 elsewhere more
 check "and has nothing there" not has " h2 " sb 1 service ps more

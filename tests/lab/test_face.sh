@@ -40,8 +40,8 @@ check "a client with an EC key" has Leader as ec node ls
 for name in stranger expired server below; do
 	check "the certificate '$name' is refused" has "EOF|reset by peer|broken pipe" as $name node ls
 done
-check "so is a client without one" not x 2 curl -sk "https${PORT#tcp}/_ping"
-check "and one without TLS" not x 2 curl -s "http${PORT#tcp}/_ping"
+check "so is a client without one" exits '35|52|55|56' x 2 curl -sk "https${PORT#tcp}/_ping"
+check "and one without TLS" exits '1|52|56' x 2 curl -s "http${PORT#tcp}/_ping"
 check "output follows a half-close" echoes as rsa run -i --rm --name run --log-driver none lab/box cat
 
 check "a worker" join 2 --token "$(token 1 worker)" "$(address 1)"
@@ -88,8 +88,8 @@ check "a container in both, as docker compose creates it" is 2 \
 	api 1 run --rm --network one --network two lab/box grep -c eth /proc/net/dev
 check "and in one of the swarm" has 10.9.0 api 1 run --rm --network one --network open lab/box ip addr
 check "a container with 100 KB of settings" api 1 create -e "A=$(printf %0100000d 0)" lab/box
-check "a refused network leaves no container" eval '! api 1 create --name half --network one \
-	--network name=two,ip=10.1.1.1 lab/box && ! d 1 inspect half && d 1 network rm one two'
+check "a refused network leaves no container" eval 'fails "10.1.1.1|subnets" api 1 create --name half --network one \
+	--network name=two,ip=10.1.1.1 lab/box && is "" d 1 ps -aq -f name=half && d 1 network rm one two'
 check "network disconnect" sb 1 network disconnect open here
 check "unused networks" eval 'sb 1 network create --label a=b wide && sb 1 network create -d bridge local'
 check "network ls --format" is "wide a=b" sb 1 network ls -f name=wide --format '{{.Name}} {{.Labels}}'

@@ -10,7 +10,7 @@ run_line() {
 	read -ra words <<<"$2"
 	[ "${words[0]}" = swarmbox ] && sb "$i" "${words[@]:1}"
 }
-served() { x 0 curl -sf -m 2 "http://$("$LAB" ip "$1"):$2/cgi-bin/who"; }
+served() { x 0 curl -sf -m $((2 + PATIENCE_S)) "http://$("$LAB" ip "$1"):$2/cgi-bin/who"; }
 ready() { sb 2 node ls --format json | grep -c '"Status":"Ready"'; }
 file() { printf 'services:\n  web:\n    image: lab/box\n    ports: ["%s:80"]\n    deploy: {replicas: 3}\n' "$1"; }
 

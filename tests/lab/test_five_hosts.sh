@@ -33,7 +33,7 @@ loads+=($!)
 check "a rolling update under wrk" sb 1 service update --force web
 kill -INT "${loads[@]}"
 wait "${loads[@]}"
-no_errors() { cat "$1"; grep -qE '[0-9]{4} requests in' "$1" && ! grep -qE 'errors|Non-2xx' "$1"; }
+no_errors() { cat "$1"; grep -qE '[0-9]{4} requests in' "$1" && not grep -qE 'errors|Non-2xx' "$1"; }
 for kind in keep-alive close; do
 	check "  $kind: no error in $(grep -oE '[0-9]+ requests' "$LAB_TMP/$kind")" no_errors "$LAB_TMP/$kind"
 done

@@ -1,7 +1,6 @@
 #!/bin/bash
-# Floods by unknown clients and by workers: other clients' writes take less than twice as long as
-# before (plus 15 ms, unless QUIET=1 says that the machine is idle), the leader stays,
-# and published ports answer.
+# Floods by unknown clients and by workers: other clients can write, the leader stays, and published
+# ports answer.
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 ATTACK=${BUILD:-$LAB_TREE/build}/attack
@@ -28,9 +27,9 @@ x 2 sh -c "mkdir '$LAB_TMP/id2' && cp -p /var/lib/swarmbox/* '$LAB_TMP/id2' 2>/d
 writes() { x 1 python3 "$here/writes.py" "$1"; }
 # Counts the changes of the leader.
 leaderships() { local i; for i in 1 3; do x $i cat $LOG; done | grep -c "leading the swarm in term"; }
-port_answers() { x 1 curl -s -m 1 -o /dev/null http://127.0.0.1:8081; }
-# flooded NAME ATTACK...: while the attack goes on, writes take less than twice as long as before it,
-# and nothing else suffers. The attacker yields the processors, as if it had its own.
+port_answers() { x 1 curl -s -m $((1 + PATIENCE_S)) -o /dev/null http://127.0.0.1:8081; }
+# flooded NAME ATTACK...: while the attack goes on, writes should take at most twice as long as
+# before it, and nothing else suffers. The attacker yields the processors, as if it had its own.
 flooded() {
 	local name=$1 usual now led flood
 	shift
@@ -40,7 +39,8 @@ flooded() {
 	flood=$!
 	sleep 0.5
 	now=$(writes 2)
-	check "$name: a write takes $now us, before it $usual" [ "$now" -lt $((2 * usual + (${QUIET:-0} ? 0 : 15000))) ]
+	check "$name: writes succeed" test -n "$now"
+	goal "  us for a write, before it $usual" "$now" $((2 * usual))
 	check "  a published port answers" port_answers
 	[ -z "$flood_busy" ] || busy=$(daemon_kb)
 	check "  the attack has run to its end" wait $flood

@@ -6,18 +6,17 @@ lab_begin 0
 here=$(dirname "$0")
 kvload_make || exit 1
 
-# fake FAULT: 1 s of load on a server with FAULT; 0 if all is well.
+# fake FAULT: two thousand changes at a server with FAULT; 0 if all is well.
 fake() {
-	local pid n result=1
-	python3 "$here/kvfake.py" "$1" "$LAB_TMP/a" "$LAB_TMP/b" &
+	local pid result=1
+	python3 "$here/kvfake.py" "$1" "$LAB_TMP/a" "$LAB_TMP/b" >"$LAB_TMP/fake" &
 	pid=$!
-	for n in $(seq 100); do
-		[ -S "$LAB_TMP/b" ] && break
-		sleep 0.05
-	done
-	"$KVLOAD" --seconds 1 --clients 6 --keys 4 --turn-ms 250 --settle 5 \
-		--history "$LAB_TMP/history" "$LAB_TMP/a" "$LAB_TMP/b" >"$LAB_TMP/counts" &&
-		python3 "$here/lincheck.py" "$LAB_TMP/history" && result=0
+	eventually 5 test -S "$LAB_TMP/b"
+	"$KVLOAD" --clients 6 --keys 4 --turn-ms 250 --settle $((5 + PATIENCE_S)) \
+		--history "$LAB_TMP/history" "$LAB_TMP/a" "$LAB_TMP/b" >"$LAB_TMP/counts" &
+	eventually 5 grep -q enough "$LAB_TMP/fake"
+	kill $!
+	wait $! && python3 "$here/lincheck.py" "$LAB_TMP/history" && result=0
 	kill $pid
 	wait $pid 2>/dev/null
 	rm -f "$LAB_TMP/a" "$LAB_TMP/b"
@@ -32,7 +31,7 @@ check "after some hundred writes" [ "$(count writes)" -ge 300 ]
 for fault in lost stale blind early undead twice; do
 	check "fault found: $fault" has 'NOT LINEARIZABLE' fake $fault
 done
-check "fault found: torn" not fake torn
+check "fault found: torn" exits 1 fake torn
 check "values that are cut are counted" [ "$(count torn)" -ge 1 ]
-check "no endpoint: what cannot be read is counted" not "$KVLOAD" --seconds 1 --settle 1 "$LAB_TMP/no"
+check "no endpoint: what cannot be read is counted" exits 1 "$KVLOAD" --seconds 1 --settle 1 "$LAB_TMP/no"
 lab_end

@@ -38,7 +38,7 @@ if command -v systemd-analyze >/dev/null; then
 	check "systemd takes the unit" \
 		is "" systemd-analyze verify --man=no "$LAB_TMP/swarmbox.service"
 else
-	skip "systemd takes the unit" "no systemd-analyze"
+	unavailable "systemd takes the unit" "no systemd-analyze"
 fi
 
 # What the unit runs, with the rights that it leaves, and an exit status to look at.
@@ -56,7 +56,7 @@ check "SIGTERM" terminate
 check "ends it" eventually 5 is 0 x 1 cat /run/status
 check "init tells how it starts again" has "After a reboot, start this node" x 1 "$bin/swarmbox-init"
 check "a second daemon ends after its wait for the lock" fails "in use by another swarmbox daemon" \
-	x 1 timeout 10 "$bin/swarmbox" manager
+	x 1 timeout $((10 + PATIENCE_S)) "$bin/swarmbox" manager
 check "a service" sb 1 service create --name web --publish 8080:80 lab/box
 before=$(started)
 sb_kill 1 TERM

@@ -39,14 +39,14 @@ check "the engine starts" "$LAB" start 1
 check "and finds its container" is "$first" pid 1
 
 check "cut" "$LAB" cut 2
-check "is silent" not who 1 h2
+check "is silent" exits '7|28' who 1 h2
 check "and not seen from inside" is 1 x 2 cat /sys/class/net/eth0/carrier
 check "heal" "$LAB" heal 2
 check "is heard again" eventually 5 who 1 h2
 
 x 2 sh -c 'echo kept >/var/lib/swarmbox/file; echo lost >/run/file'
 check "power off" "$LAB" crash 2
-check "is silent" not who 1 h2
+check "is silent" exits '7|28' who 1 h2
 check "power on" "$LAB" boot 2
 check "the disk is kept" is kept x 2 cat /var/lib/swarmbox/file
 check "and /run is not" not x 2 test -e /run/file
@@ -59,9 +59,8 @@ check "an empty disk" not x 2 test -e /var/lib/swarmbox/file
 check "the image is there" d 2 run --rm lab/box true
 
 left() {
-	ip netns list | grep -E "^$LAB_NAME(-h|\$| )"
-	ls -d /sys/fs/cgroup/*/"$LAB_NAME" "$("$LAB" dir 1)" 2>/dev/null
-	return 0
+	find /run/netns /sys/fs/cgroup -maxdepth 2 -ignore_readdir_race \( -name "$LAB_NAME" -o -name "$LAB_NAME-h*" \) &&
+		test ! -e "$("$LAB" dir 1)"
 }
 wire=$("$LAB" pid 0)
 check "down" "$LAB" down

@@ -15,19 +15,20 @@ logged() { x "$1" grep -q "$2" /run/swarmbox/swarmbox.log; }
 sealed() { x "$1" head -c 8 /var/lib/swarmbox/key; }
 replicas() { sb 1 service ls | awk '$2 == "web" {print $4}'; }
 containers() { d 1 ps -q --no-trunc | sort; }
-port_open() { x 0 timeout 2 bash -c "exec 3<>/dev/tcp/$("$LAB" ip "$1")/2377"; }
-page() { x 1 curl -s -f -m 2 -o /dev/null localhost:8080/cgi-bin/who; }
+port_open() { x 0 timeout $((2 + PATIENCE_S)) bash -c "exec 3<>/dev/tcp/$("$LAB" ip "$1")/2377"; }
+page() { x 1 curl -s -f -m $((2 + PATIENCE_S)) -o /dev/null localhost:8080/cgi-bin/who; }
 curl_1() { x 1 curl -s -S --unix-socket /run/swarmbox/docker.sock "$@"; }
 # shows LINE CMD...: CMD prints it.
 shows() { "${@:2}" 2>&1 | grep -qxF -- "$1"; }
 # seen I TEXT: succeeds if a file or a process's arguments on host I contain the text.
 seen() {
-	x "$1" grep -rqaF -- "$2" /var/lib/swarmbox /run/swarmbox ||
-		x "$1" sh -c 'cat /proc/[0-9]*/cmdline /proc/[0-9]*/environ' | grep -qaF -- "$2"
+	local found
+	found=$(holders "$1" -F "$2" /var/lib/swarmbox /run/swarmbox && x "$1" ps axeww) || return 2
+	grep -qE '^/(var|run)/' <<<"$found" || grep -qF -- "$2" <<<"$found"
 }
 # typed I KEY: unlocks at a terminal; prints what that shows.
 typed() {
-	x "$1" timeout 10 python3 -c 'import os, pty, sys
+	x "$1" timeout $((10 + PATIENCE_S)) python3 -c 'import os, pty, sys
 pid, fd = pty.fork()
 if pid == 0:
     os.execv(sys.argv[1], [sys.argv[1], "swarm", "unlock"])
@@ -47,15 +48,15 @@ while True:
 sys.stdout.write(seen.decode())
 sys.exit(os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1]))' "$SWARMBOX" "$2"
 }
-# sees_into COMMAND...: does another process of the same user, which may not trace what it likes, see
-# into it while it runs?
+# sees_into READY COMMAND...: does another process of the same user, which may not trace what it likes,
+# see into the command, once the shell line READY succeeds?
 sees_into() {
 	x 1 setpriv --bounding-set -sys_ptrace sh -c '"$@" >/dev/null 2>&1 &
-		sleep 1
+		until eval "$0" >/dev/null 2>&1; do kill -0 $! || exit 2; sleep 0.1; done
 		head -c 0 /proc/$!/mem
 		seen=$?
 		kill $!
-		exit $seen' sh "$@"
+		exit $seen' "$@"
 }
 locked_text='Swarm is encrypted and needs to be unlocked before it can be used. Please use "docker swarm unlock" to unlock it.'
 
@@ -84,7 +85,7 @@ check "nothing for docker's command" fails "$locked_text" api 1 service ls
 check "nothing of the engine's" fails "$locked_text" api 1 ps
 check "nothing of the store's" has "503" curl_1 -o /dev/null -w '%{http_code}' \
 	'http://d/v1/kv/a?stale'
-check "the cluster port is closed" not port_open 1
+check "the cluster port is closed" has "Connection refused" port_open 1
 check "_ping is answered" is OK curl_1 http://d/_ping
 check "its containers run" is 2 running 1
 check "and are served" page
@@ -193,7 +194,7 @@ check "it is in no swarm" is inactive state 3
 # ---- memory ----
 
 check "no core file is wanted" has "^Max core file size +0 +0 " x 1 cat "/proc/$(daemon 1)/limits"
-check "into another program one can see" sees_into sleep 9
+check "into another program one can see" sees_into 'grep sleep /proc/$!/comm' sleep 600
 sb_kill 1
-check "not into ours" fails "Permission denied" sees_into "$SWARMBOX" manager
+check "not into ours" fails "Permission denied" sees_into "'$SWARMBOX' info" "$SWARMBOX" manager
 lab_end

@@ -46,7 +46,7 @@ sb_signal 2 STOP "$DAEMON"
 check "a host whose daemon gets no CPU is not down" always 5 is ready state
 sb_signal 2 CONT "$DAEMON"
 "$LAB" crash 2
-check "a host without power is down long before the grace period ends" eventually 12 is down state
+check "a host without power is down" eventually 12 is down state
 check "and its task is replaced" eventually 30 is 2 of 1 shop_web
 check "the volume has survived" eventually 30 is "h2 h1" \
 	sb 1 service exec kept sh -c 'echo $(cat /data/hosts)'

@@ -47,11 +47,11 @@ seen=$(printf '%s\n' "$one $CLIENT" "$two $CLIENT" | sort)
 for i in 1 2 3; do
 	check "host $i answers the published port, and the tasks see the client" eventually 5 is "$seen" outside $i
 done
-check "so does 127.0.0.1" has . x 1 curl -s -m 2 http://127.0.0.1:8080/cgi-bin/who
+check "so does 127.0.0.1" has "^($one|$two) " x 1 curl -s -m $((2 + PATIENCE_S)) http://127.0.0.1:8080/cgi-bin/who
 
 check "a service with a UDP port" sb 1 service create --name udp --publish 9000:9000/udp \
 	--constraint node.hostname==h2 lab/box
-x 2 nsenter -t "$(d 2 inspect -f '{{.State.Pid}}' "$(task 2 udp)")" -n timeout 60 python3 -c '
+x 2 nsenter -t "$(d 2 inspect -f '{{.State.Pid}}' "$(task 2 udp)")" -n timeout $((60 + 3 * PATIENCE_S)) python3 -c '
 import socket
 s = socket.socket(socket.AF_INET, socket.SOCK_DGRAM); s.bind(("", 9000))
 while 1: a = s.recvfrom(99)[1]; s.sendto(a[0].encode(), a)' >/dev/null 2>&1 &
@@ -90,14 +90,16 @@ x 2 nft 'add table ip mine; add chain ip mine f { type filter hook forward prior
 check "and that a rule of the user drops packets" has "h1: its containers cannot reach those on h2" doctor
 x 2 nft delete table ip mine
 
-answers() { x 0 curl -sf -m 1 "http://$("$LAB" ip 1):8080/cgi-bin/who"; }
+answers() { x 0 curl -sf -m $((1 + PATIENCE_S)) "http://$("$LAB" ip 1):8080/cgi-bin/who"; }
 check "the managers are patient" sb 1 swarm update --dispatcher-heartbeat 60s
+far=$(ingress_address 2 web)
+check "connections go to the other host's task" has '^[1-9]' attempts 1 "$far" answers
 check "a host falls silent" "$LAB" cut 2
 at_once() {
-	x 0 bash -c 'for n in 1 2 3 4 5 6; do curl -sf -m 9 "http://$1:8080/cgi-bin/who" & done; wait' at_once "$("$LAB" ip 1)" | wc -l
+	x 0 bash -c 'for n in 1 2 3 4 5 6; do curl -sf -m '$((9 + PATIENCE_S))' "http://$1:8080/cgi-bin/who" & done; wait' at_once "$("$LAB" ip 1)" | wc -l
 }
 check "connections begun at that moment get another task" is 6 at_once
-check "soon no connection goes there" always 4 has "^$one" answers
+check "soon no connection goes there" eventually 1 is 0 attempts 1 "$far" answers
 check "it is back" "$LAB" heal 2
 check "and gets connections again" eventually 5 has "^$two" answers
 
@@ -135,9 +137,9 @@ x 0 sysctl -qw net.ipv4.tcp_ecn=1
 check "and its port refuses" eventually 5 has refused x 0 bash -c ": </dev/tcp/$("$LAB" ip 3)/96"
 in_task 2 web httpd -p 81 -h /etc
 check "if one task refuses a connection, the other gets it" in_task 2 api sh -ec \
-	'for n in 1 2; do timeout 4 wget -q -O /dev/null http://web:81/passwd; done'
-check "if both refuse, the client learns it" has refused in_task 2 api timeout 2 wget -q -O - http://web:82/
-check "a task's own address refuses at once" has refused in_task 2 api timeout 1 wget -q -O - "http://$(shop 1):82/"
+	"for n in 1 2; do timeout $((4 + PATIENCE_S)) wget -q -O /dev/null http://web:81/passwd; done"
+check "if both refuse, the client learns it" has refused in_task 2 api timeout $((2 + PATIENCE_S)) wget -q -O - http://web:82/
+check "a task's own address refuses at once" has refused in_task 2 api timeout $((1 + PATIENCE_S)) wget -q -O - "http://$(shop 1):82/"
 check "hostnames on other nodes resolve" has . name 2 api db1
 check "also the engine's default" has . name 2 api "$one"
 check "a task whose hostname is another service's name" sb 1 service create --name twin --hostname api \
@@ -154,12 +156,12 @@ check "a task reaches another by its service's name" eventually 5 \
 
 # within I SERVICE CMD...: runs a program of the host in the task's network, with all rights.
 within() { x "$1" nsenter -t "$(d "$1" inspect -f '{{.State.Pid}}' "$(task "$1" "$2")")" -n "${@:3}"; }
-check "a task in another network cannot use the virtual IP" not within 1 db curl -s -m 0.5 "http://$vip/"
+check "a task in another network cannot use the virtual IP" exits '7|28' within 1 db curl -s -m 0.5 "http://$vip/"
 x 0 ip route add "$vip" via "$("$LAB" ip 1)"
-check "nor can a neighbour of the host" not x 0 curl -s -m 0.5 "http://$vip/"
+check "nor can a neighbour of the host" exits '7|28' x 0 curl -s -m 0.5 "http://$vip/"
 x 1 busybox httpd -p 127.0.0.1:8099
 within 1 db sh -c 'sysctl -qw net.ipv4.conf.all.route_localnet=1; ip addr flush lo'
-check "a task cannot reach the host's 127.0.0.1" not within 1 db curl -s -m 0.5 http://127.0.0.1:8099/
+check "a task cannot reach the host's 127.0.0.1" exits '7|28' within 1 db curl -s -m 0.5 http://127.0.0.1:8099/
 # injected CMD...: how many of one VXLAN packet from there enter the network `back` on host 2.
 injected() {
 	local device=sv-$(sb 1 network inspect --format '{{.Id}}' back | cut -c1-12) id
@@ -218,9 +220,8 @@ check "other networks refuse containers" has 'network shop not manually attachab
 	api 1 run --rm --network shop lab/box true
 check "the containers are removed" eval 'd 1 rm -f c1 && d 2 rm -f c2'
 check "the service is removed" sb 1 service rm web site
-links() { x "$1" ip -o link | grep -E ': s[bv]-' | wc -l; }
 for i in 1 2; do
-	check "and with its last task the network, on host $i" eventually 10 is 0 links $i
+	check "and with its last task the network, on host $i" eventually 10 not has ': s[bv]-' x $i ip -o link
 done
 check "the swarm forgets it" eventually 5 sb 1 network rm shop back open
 check "workers leave" sb 3 leave

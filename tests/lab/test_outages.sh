@@ -17,10 +17,10 @@ state() { sb $ASK node inspect -f '{{.Status.State}}' "h$1"; }
 
 # under_load NAME CMD...: sets requests, failures, and failed_ms: when the last failure began.
 under_load() {
-	rm -f "$LAB_TMP/stop"
+	rm -f "$LAB_TMP"/{stop,begun}
 	x 0 python3 "$here/traffic.py" ask "$LAB_TMP" 1 100 "$("$LAB" ip $ENTRY)" 8080 >"$LAB_TMP/result" &
 	local client=$!
-	sleep 1
+	eventually 5 test -e "$LAB_TMP/begun"
 	check "$@"
 	touch "$LAB_TMP/stop"
 	wait $client
@@ -42,9 +42,10 @@ lose() {
 unplanned() {
 	down_ms=99999 replaced_ms=99999
 	under_load "$1" lose "$2" "$3"
-	check "  down after $down_ms ms" [ $down_ms -lt 5000 ]
-	check "  replaced after $replaced_ms ms" [ $replaced_ms -lt 7000 ]
-	check "  $failures of $requests requests failed, none after 2 s" failed_before $((lost_ms + 2000))
+	check "  $failures of $requests requests failed, none since it is down" failed_before $((lost_ms + down_ms))
+	goal "  ms until it is down" $down_ms 5000
+	goal "  ms until its task is replaced" $replaced_ms 7000
+	goal "  ms until the last failed request began" $((failed_ms > lost_ms ? failed_ms - lost_ms : 0)) 2000
 }
 
 check "init" sb 1 init --advertise-addr "$(address 1)"
@@ -65,7 +66,7 @@ reboot() { "$LAB" boot "$1" && start "$1" && even; }
 lose_probes() {
 	x 4 iptables -t raw -A PREROUTING -p tcp --sport 2377 -m statistic --mode nth --every 5 --packet 0 -j DROP &&
 		sleep 8 && x 4 iptables -t raw -F PREROUTING && sb 4 logs >"$LAB_TMP/log" &&
-		! grep "connection ended" "$LAB_TMP/log"
+		not grep "connection ended" "$LAB_TMP/log"
 }
 check "single lost packets end no session" lose_probes
 planned "a rolling update" update

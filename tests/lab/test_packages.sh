@@ -77,7 +77,7 @@ if [ -n "${APK:-}" ]; then
 	life apk "/tmp/apk add --initdb --force-non-repository --allow-untrusted /tmp/\$v/$name.apk" \
 		"/tmp/apk del swarmbox" "rc-update show default | grep swarmbox"
 else
-	skip apk 'no $APK'
+	skip apk 'only with $APK'
 fi
 if [ -n "${OPKG:-}" ]; then
 	cp "$OPKG" "$at/opkg"
@@ -95,6 +95,6 @@ if [ -n "${OPKG:-}" ]; then
 	END
 	life ipk "/tmp/opkg install /tmp/\$v/$name.ipk" "/tmp/opkg remove swarmbox" "test -e /etc/S99swarmbox"
 else
-	skip ipk 'no $OPKG'
+	skip ipk 'only with $OPKG'
 fi
 lab_end

@@ -3,7 +3,7 @@
 # dashboards of swarmprom.
 . "$(dirname "$0")/lib.sh"
 only_slow "Prometheus"
-command -v promtool >/dev/null || { skip "Prometheus" "not installed"; lab_end; }
+command -v promtool >/dev/null || { unavailable "Prometheus" "not installed"; lab_end; }
 . "$LAB_TREE/tests/lab/web/swarm.sh"
 cd "$LAB_TMP" || exit
 

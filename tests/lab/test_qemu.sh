@@ -5,7 +5,7 @@
 only_slow "a virtual machine"
 lab_begin 0
 for program in qemu-system-x86_64 qemu-img mmdebstrap syslinux mcopy; do
-	command -v $program >/dev/null || { skip "a virtual machine" "no $program"; lab_end; }
+	command -v $program >/dev/null || { unavailable "a virtual machine" "no $program"; lab_end; }
 done
 export MACHINE_STORAGE_PATH=$LAB_TMP/store
 m() { "$SWARMBOX" machine "$@"; }

@@ -4,7 +4,7 @@
 . "$(dirname "$0")/lib.sh"
 if ! command -v docker-registry >/dev/null; then
 	lab_begin 0
-	skip "images from a registry with a password" "no docker-registry"
+	unavailable "images from a registry with a password" "no docker-registry"
 	lab_end
 fi
 lab_begin 3 --insecure-registry 0.0.0.0/0
@@ -28,10 +28,7 @@ task() { d "$1" ps -q --filter label=com.docker.swarm.service.name="$2"; }
 # The password, also in base64 at each of the three offsets.
 forms="s3same|czNzYW1l|Mzc2FtZ|zM3NhbW"
 # traces I: files on host I that hold the login.
-traces() {
-	x "$1" grep -rlaE "$forms" /run /var/lib/swarmbox /var/lib/docker /var/log 2>/dev/null
-	true
-}
+traces() { holders "$1" -E "$forms" /run /var/lib/swarmbox /var/lib/docker /var/log; }
 
 check "the registry answers" eventually 10 has 401 x 1 curl -s -o /dev/null -w '%{http_code}' "http://$registry/v2/"
 check "docker logs in" x 1 sh -c "echo s3same | docker --config $login login -u me --password-stdin $registry"
@@ -62,7 +59,7 @@ x 2 docker rmi -f "$image" >/dev/null 2>&1
 check "a stack gives the login" with_login "$SWARMBOX" stack deploy --with-registry-auth -c "$LAB_TMP/shop.yml" shop
 # push_other TEXT: another image with the same tag.
 push_other() {
-	x 1 sh -c "c=\$(docker create lab/box); echo $1 >/tmp/$1; docker cp /tmp/$1 \$c:/version; rm /tmp/$1
+	x 1 sh -c "c=\$(docker create lab/box); echo $1 >/run/$1; docker cp /run/$1 \$c:/version; rm /run/$1
 		docker commit \$c $image && docker rm \$c && docker --config $login push $image"
 }
 deploy() { with_login "$SWARMBOX" stack deploy --with-registry-auth -c "$LAB_TMP/shop.yml" "$@" shop; }

@@ -37,7 +37,7 @@ check "another key" fails "publisher's signature" \
 	forged "rm *.sig; ssh-keygen -q -Y sign -n swarmbox-release -f ../other SHA256SUMS"
 check "a signature for another purpose" fails "publisher's signature" \
 	forged "rm *.sig; ssh-keygen -q -Y sign -n git -f ../key SHA256SUMS"
-check "no signature" not forged "rm *.sig"
+check "no signature" has "SHA256SUMS.sig" forged "rm *.sig"
 check "and has installed nothing" is "" ls local
 check "it installs the true release" has "no daemon runs" install_from good
 check "with its binary" cmp "$SWARMBOX" local/bin/swarmbox

@@ -20,7 +20,6 @@ check "rm" sb 1 service rm web
 
 check "max-attempts 2" sb 1 service create --detach --name three --restart-delay 100ms \
 	--restart-max-attempts 2 lab/box sh -c "exit 3"
-# With the default delay of 5 s the third would come after 10 s.
 check "makes three tasks" eventually 9 is 3 tasks three
 check "and no more" always 2 is 3 tasks three
 check "on-failure lets a finished one rest" sb 1 service create --detach --name once \
@@ -44,7 +43,7 @@ check "says so" eventually 10 has 'nope.invalid/x:1' sb 1 service ps --no-trunc 
 check "rm nope" sb 1 service rm nope
 
 check "a health check decides when it is ready" sb 1 service create --detach --name sick \
-	--health-cmd "test -e /tmp/ok" --health-interval 200ms --health-retries 100 lab/box
+	--health-cmd "test -e /tmp/ok" --health-interval 200ms --health-retries 10000 lab/box
 check "it starts" eventually 5 has 'Starting' sb 1 service ps sick
 check "its container runs" eventually 10 is 1 running 1
 check "and is not ready" always 1 has '0/1' sb 1 service ls --filter name=sick
@@ -61,7 +60,7 @@ check "service ps says that it does not answer" eventually 5 has 'engine' \
 	sb 1 service ps --no-trunc web
 check "the engine starts" "$LAB" start 1
 # `service ls` still counts the old two until the worker has asked the engine, so ask the engine.
-two_new() { [ "$(ids | wc -l)" = 2 ] && ! ids | grep -qxF "$old"; }
+two_new() { is 2 running 1 && not has "$old" d 1 ps -q; }
 if [ -n "$lives" ]; then
 	check "Podman's containers have outlived it" always 3 is "$old" ids
 else
@@ -80,7 +79,7 @@ ids_started() { d 1 inspect -f '{{.Id}} {{.State.StartedAt}}' $(d 1 ps -q) | sor
 before=$(ids_started)
 absence_s=$([ -n "${SLOW:-}" ] && echo 60 || echo 10)
 check "the engine is away" "$LAB" kill 1
-served() { x 1 curl -s -f -m 2 localhost:8080/cgi-bin/who; }
+served() { x 1 curl -s -f -m $((2 + PATIENCE_S)) localhost:8080/cgi-bin/who; }
 check "the port is served all the while" always "$absence_s" served
 check "it comes back" "$LAB" start 1
 check "no container was touched" always 3 is "$before" ids_started

@@ -9,7 +9,7 @@ root() { sb "$1" swarm ca; }
 rotate() { sb "$1" swarm ca --rotate "${@:2}"; }
 get() { x "$1" curl -s -f -S --unix-socket /run/swarmbox/docker.sock "http://d$2"; }
 # rotates I: is a rotation under way, says host I.
-rotates() { get "$1" /swarm | grep -q '"RootRotationInProgress":true'; }
+rotates() { has '"RootRotationInProgress":true' get "$1" /swarm; }
 # certs I, roots I: how many nodes tell of the right certificate, of the swarm's root and no other.
 certs() {
 	local key
@@ -41,8 +41,8 @@ check "all tell of the one root" is "5 5" echo "$(certs 1) $(roots 1)"
 
 first=$(root 1) ran=$(runs 1 2 3 4 5) ends=()
 for i in 1 2 3; do ends+=("/proc/$("$LAB" pid $i)/root/run/swarmbox/docker.sock"); done
-"$KVLOAD" --clients 12 --rate 2000 --seconds 10 "${ends[@]}" >"$LAB_TMP/counts" 2>&1 &
-load=$!
+"$KVLOAD" --clients 12 --rate 2000 --timeout-ms $((1000 * (5 + PATIENCE_S))) "${ends[@]}" >"$LAB_TMP/counts" 2>&1 &
+load=$! began=$SECONDS
 check "under load the root is replaced" has "certificates: 5/5 nodes, .* 5/5 nodes" rotate 1
 second=$(root 3)
 check "by another one" not [ "$first" = "$second" ]
@@ -50,8 +50,11 @@ check "which is every manager's" is "$second" root 1
 check "and again, from another manager" rotate 2
 check "and its certificates" rotate 3 --cert-expiry 24h
 check "all tell of it" is "5 5" echo "$(certs 2) $(roots 2)"
+while [ $((SECONDS - began)) -lt 10 ]; do sleep 1; done
+kill $load
 wait $load
-check "many requests were made" [ "$(count writes)" -gt 1000 ]
+check "writes were made" [ "$(count writes)" -gt 0 ]
+goal "ms between writes" $(((SECONDS - began) * 1000 / ($(count writes) + 1))) 10
 check "none failed" is "0 0 0" echo "$(count refused) $(count unknown) $(count unsent)"
 check "all is ready" is 5 ready
 check "no container was touched" is "$ran" runs 1 2 3 4 5
@@ -64,8 +67,9 @@ check "a worker is away: the root is replaced" rotate 1 -d
 check "for the others" eventually 10 is 4 certs 2
 check "it is waited for" always 2 rotates 3
 check "and so it is when it counts as down" eventually 30 is 4 ready
-check "whose name is told" has "it waits for $(x 4 hostname) \(down\)" \
-	timeout -s INT -k 5 3 "$LAB" x 1 "$SWARMBOX" swarm ca --rotate
+check "whose name is told" says "waiting for h4 \(down\)" INT \
+	"$LAB" x 1 "$SWARMBOX" swarm ca --rotate
+check "also after Ctrl-C" eventually 1 has "it waits for h4 \(down\)" cat "$LAB_TMP/said"
 check "the newest one is on its way" eventually 10 is 4 certs 2
 check "a token still lets in" join 6 --token "$worker" "$(address 2)"
 check "who has the right certificate" eventually 10 is 5 certs 2
@@ -74,7 +78,7 @@ sb_kill 1
 check "the leader is killed: it goes on" eventually 10 rotates 2
 check "the one that was away is back" start 4
 check "it was the last" eventually 10 not rotates 2
-check "the token is another one now" not [ "$worker" = "$(token 2 worker)" ]
+check "the token is another one now" not is "$worker" token 2 worker
 check "who is away at the end comes back" start 5
 check "and so does the manager" start 1
 check "they are ready" eventually 15 is 6 ready

@@ -25,15 +25,15 @@ task() { d "$1" ps -q --filter label=com.docker.swarm.service.name="$2"; }
 # read_in I SERVICE PATH: the file in the service's container on host I.
 read_in() { d "$1" exec "$(task "$1" "$2")" cat "$3"; }
 # traces I: files on host I that hold the secret, but for those of the log, which is sealed.
-traces() { x "$1" grep -rlaF -e "$text" -e "$(printf %s "$text" | base64)" /run /var/lib/swarmbox /var/lib/docker /etc 2>/dev/null; true; }
+traces() { holders "$1" -F "$text"$'\n'"$(printf %s "$text" | base64)" /run /var/lib/swarmbox /var/lib/docker /etc; }
 
 check "a swarm of two" sb 1 init --advertise-addr "$("$LAB" ip 1)"
 check "a worker" sb 2 join --token "$(sb 1 swarm join-token -q worker)" "$("$LAB" ip 1)"
 
 echo "-- making them"
 check "from standard input" x 1 sh -c "printf %s $text | $SWARMBOX secret create key - | grep -E '^[a-z0-9]{25}$'"
-check "by docker's client" x 1 sh -c "printf 'listen 80;' >/tmp/site.conf &&
-	DOCKER_HOST=unix:///run/swarmbox/docker.sock docker config create site /tmp/site.conf; rm /tmp/site.conf"
+check "by docker's client" x 1 sh -c "printf 'listen 80;' >/run/site.conf &&
+	DOCKER_HOST=unix:///run/swarmbox/docker.sock docker config create site /run/site.conf; rm /run/site.conf"
 check "they are listed" has 'key +.* ago' sb 1 secret ls
 check "by docker's client too" has ' site ' api 1 config ls
 check "a name is taken once" fails 'secret key already exists' x 1 sh -c "echo x | $SWARMBOX secret create key"
@@ -49,7 +49,7 @@ check "and at a path of its own" is "$text" read_in 2 web /var/run/my_key
 check "with owner and mode" is "65534 65534 400" d 2 exec "$(task 2 web)" stat -c '%u %g %a' /var/run/my_key
 check "the default mode is 444" is 444 d 2 exec "$(task 2 web)" stat -c %a /run/secrets/key
 check "its config too" is 'listen 80;' read_in 2 web /etc/site.conf
-check "the container cannot write it" not d 2 exec "$(task 2 web)" sh -c 'echo x >/run/secrets/key'
+check "the container cannot write it" fails "Read-only file system" d 2 exec "$(task 2 web)" sh -c 'echo x >/run/secrets/key'
 check "an unknown secret is refused" fails 'secret not found: nokey' sb 1 service create --secret nokey lab/box
 check "one in use stays" fails "secret 'key' is in use by the following service: web" sb 1 secret rm key
 
@@ -59,8 +59,7 @@ check "on the worker in the task's files alone" is "0 1" \
 	eval 'traces 2 | sed "s,^/run/swarmbox/tasks/[a-z0-9]*/,," | sort | xargs'
 check "which are in memory" is tmpfs x 2 stat -f -c %T /run/swarmbox/tasks
 check "not in what inspect shows" not has "$text" d 2 inspect "$(task 2 web)"
-check "not in arguments or environment" is "" x 2 sh -c \
-	"grep -la '[s]${text#s}' /proc/[0-9]*/cmdline /proc/[0-9]*/environ 2>/dev/null; true"
+check "not in arguments or environment" not has "$text" x 2 ps axeww
 if [ "$(cat /proc/sys/kernel/core_pattern)" = core ]; then
 	check "a task that knows the secret" sb 1 service create -q --name know --init --ulimit core=-1 --secret key \
 		--constraint node.role==worker --restart-condition none lab/box \

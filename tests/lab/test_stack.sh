@@ -67,9 +67,8 @@ networks: {frontend: }
 Y
 
 containers() { d 1 ps -aq | wc -l; }
-answers() { x 1 bash -c 'for i in $(seq 20); do curl -s -m 5 localhost:4000/cgi-bin/who; done' | sort -u | wc -l; }
+answers() { x 1 bash -c 'for i in $(seq 20); do curl -s -m 60 localhost:4000/cgi-bin/who; done' | sort -u | wc -l; }
 limits() { d 1 inspect -f '{{.HostConfig.NanoCpus}} {{.HostConfig.Memory}}' $(d 1 ps -q) | sort -u; }
-listening() { x 1 cat /proc/net/tcp | awk '$4 == "0A" {print $2}' | grep -ci ":$(printf %04X "$1")" || true; }
 networks() { d 1 network ls -q --filter label=com.docker.swarm.network.id | wc -l; }
 
 check "init" sb 1 init
@@ -88,7 +87,7 @@ check "and the containers stay" always 1 is "$ids" bash -c "'$LAB' d 1 ps -q | s
 check "stack rm" sb 1 stack rm s
 check "leaves no container" eventually 5 is 0 containers
 check "no network" eventually 5 is 0 networks
-check "and no listening port" eventually 3 is 0 listening 4000
+check "and no listening port" eventually 3 is "" x 1 ss -Htln 'sport = :4000'
 
 check "the voting app's shape is deployed" sb 1 stack deploy -c "$LAB_TMP/vote.yml" v
 check "six run" eventually 30 is 6 running 1
@@ -96,7 +95,7 @@ first() { d 1 ps -q --filter "name=$1" | head -1; }
 resolves() { d 1 exec "$(first v_vote)" nslookup redis; }
 check "a service name resolves on the shared network" eventually 5 has 'Address.*10\.' resolves
 hidden() { d 1 exec "$(first v_vote)" nslookup db; }
-check "and not on another" not hidden
+check "and not on another" has NXDOMAIN hidden
 check "the volume carries the stack's name" has v_db-data d 1 volume ls
 check "stack ls counts the services" has 'v +4' sb 1 stack ls
 check "pruning also removes a network that only the earlier file had" has 'Removing network v_backend' \

@@ -30,6 +30,7 @@ inside() {
 }
 
 # under_traffic KINDS NAME CMD...: CMD, again and again until each client has made COUNT requests.
+# Sets `over`: when CMD first returned, in ms.
 under_traffic() {
 	local kind kinds=$1 name=$2 clients=()
 	shift 2
@@ -39,8 +40,9 @@ under_traffic() {
 		$kind >"$LAB_TMP/$kind/result" 2>&1 &
 		clients+=($!)
 	done
-	sleep 0.5
+	for kind in $kinds; do eventually 5 test -e "$LAB_TMP/$kind/begun"; done
 	check "$name" "$@"
+	over=$((${EPOCHREALTIME/[.,]/} / 1000))
 	while [ "$(cd "$LAB_TMP" && ls -d {inside,outside}/enough 2>/dev/null | wc -l)" -lt ${#clients[@]} ]; do
 		"$@" >/dev/null
 	done
@@ -85,21 +87,31 @@ programs() {
 }
 engine() { "$LAB" stop "$1" && "$LAB" start "$1" && whole 3; }
 # A first process ignores these signals. haproxy's image stops with USR1.
-names() { d 1 exec "$(d 1 ps -q)" nslookup -type=a tasks.deaf | grep -c '^Address: 10'; }
-signal_task() { d "$1" kill -s "$2" "$(d "$1" ps -q -f name=deaf)" >/dev/null; }
-check "two tasks that ignore signals" sb 1 service create --name deaf --mode global --network shop \
-	--constraint node.hostname!=h1 --stop-signal SIGUSR1 --stop-grace-period 2s \
-	--health-cmd 'test ! -e /sick' --health-interval 1s --health-retries 1 lab/box sleep 1000
-signal_task 3 HUP && signal_task 2 USR1
-check "the task with its stop signal leaves the names" eventually 3 is 1 names
-check "and returns, as it keeps running" eventually 10 is 2 names
-signal_task 2 TERM && signal_task 3 TERM && sleep 0.3
-check "if all tasks get a signal, they stay" is 2 names
-sleep 4
-d 2 exec "$(d 2 ps -q -f name=deaf)" touch /sick
-leaves_first() { eventually 10 is 1 names && d 2 ps | grep unhealthy; }
+deaf() {
+	sb 1 service create --name "$1" --mode global --network shop --constraint node.hostname!=h1 \
+		--stop-signal SIGUSR1 --stop-grace-period "$2" --health-cmd 'test ! -e /sick' \
+		--health-interval 1s --health-retries 1 lab/box sleep 1000
+}
+names() { d 1 exec "$(d 1 ps -q)" nslookup -type=a "tasks.$1" | grep -c '^Address: 10'; }
+signal_task() { d "$1" kill -s "$3" "$(d "$1" ps -q -f "name=$2")" >/dev/null; }
+for name in deaf sick; do check "two tasks that ignore signals" deaf $name 1h; done
+check "and two with a short grace period" deaf brief 2s
+for name in deaf sick brief; do check "both have names" eventually 3 is 2 names $name; done
+signal_task 3 deaf HUP && signal_task 2 deaf USR1
+check "the task with its stop signal leaves the names" eventually 3 is 1 names deaf
+signal_task 3 deaf TERM
+check "if all tasks get a signal, they stay" eventually 1 is 2 names deaf
+# The client's own loop does not miss a short absence.
+d 1 exec "$(d 1 ps -q)" sh -c 'until [ -e /stop ]; do
+	nslookup -type=a tasks.brief | grep -c "^Address: 10"; sleep 0.1; done' >"$LAB_TMP/names" &
+eventually 3 grep -q 2 "$LAB_TMP/names" && signal_task 2 brief USR1
+check "a task that keeps running returns to the names" eventually 10 is $'2\n1\n2' uniq "$LAB_TMP/names"
+d 1 exec "$(d 1 ps -q)" touch /stop
+d 2 exec "$(d 2 ps -q -f name=sick)" touch /sick
+leaves_first() { eventually 10 is 1 names sick && d 2 ps | grep unhealthy; }
 check "an unhealthy task leaves before it ends" leaves_first
-check "they are removed" sb 1 service rm deaf
+check "they are removed" sb 1 service rm deaf sick brief
+for i in 2 3; do d $i ps -q -f name=deaf -f name=sick | xargs -r "$LAB" d $i kill >/dev/null; done
 phase "inside outside" "the service is scaled up and down" scale
 phase "inside outside" "a node is drained" drain
 phase "inside outside" "all servers are replaced" sb 1 service update --force web
@@ -108,21 +120,24 @@ COUNT=1
 # The engine ends its containers without a warning. Each of a client's 8 threads may be in a request.
 only_its_own() {
 	cat "$LAB_TMP/$1/result"
-	[ "$(result "$1" 1)" -gt 0 ] && [ "$(result "$1" 5)" -le 8 ] && [ "$(result "$1" 6)" = 0 ] && [ $late -lt 2000 ]
+	[ "$(result "$1" 1)" -gt 0 ] && [ "$(result "$1" 5)" -le 8 ] && [ "$(result "$1" 6)" = 0 ] &&
+		[ "$(result "$1" 4)" -le "$over" ]
 }
 stopped_engine() { stopped=$((${EPOCHREALTIME/[.,]/} / 1000)); engine 2; }
 under_traffic "inside outside" "an engine with servers restarts" stopped_engine
 for kind in inside outside; do
 	late=$(($(result $kind 4) - stopped))
-	check "  $kind: $(result $kind 2) of $(result $kind 1) requests failed, $(result $kind 5) of them balanced;\
- the last began after $((late < 0 ? 0 : late)) ms" only_its_own $kind
+	check "  $kind: $(result $kind 2) of $(result $kind 1) requests failed, $(result $kind 5) of them balanced" \
+		only_its_own $kind
+	goal "  ms until the last of them began" $((late < 0 ? 0 : late)) 2000
 done
 phase outside "the engine restarts through whose node the clients connect" engine 1
 
 # The nodes notice after 1 to 1.5 s that another one is silent.
-lose() { lost=${EPOCHREALTIME/[.,]/}; "$LAB" crash 3 && sleep 3; }
+lose() { lost=${EPOCHREALTIME/[.,]/}; "$LAB" crash 3 && eventually 10 has "h3 .*Down" sb 1 node ls; }
 under_traffic outside "a host loses power" lose
 late=$(($(result outside 4) - lost / 1000))
-check "  $(result outside 2) of $(result outside 1) requests failed, the last began after $((late < 0 ? 0 : late)) ms" \
-	[ $late -lt 1600 ]
+check "  $(result outside 2) of $(result outside 1) requests failed, none since it is down" \
+	[ "$(result outside 4)" -le "$over" ]
+goal "  ms until the last of them began" $((late < 0 ? 0 : late)) 1600
 lab_end

@@ -13,7 +13,7 @@ build() {
 inside() { d "$1" exec "$(d "$1" ps -q --filter "name=$2")" sh -c "$3"; }
 versions() { echo "$(inside 2 app 'cat /version') $(inside 3 app 'cat /version')"; }
 fetched() { sb 2 logs; sb 3 logs; }
-listens() { x "$1" ss -Hltn | grep -q :2377; }
+listens() { has :2377 x "$1" ss -Hltn; }
 
 check "init" sb 1 init --advertise-addr "$(address 1)"
 for i in 2 3; do check "worker $i joins" join $i --token "$(token 1 worker)" "$(address 1)"; done
@@ -26,7 +26,7 @@ check "a new version" build 1 two
 check "is pushed" is app sb 1 image push -q lab/app
 check "and runs" eventually 20 is "two two" versions
 check "one worker had it from the other" has "layers from .*\.1[23]:" fetched
-check "and has closed its port again" eventually 5 eval '! listens 2 && ! listens 3'
+check "and has closed its port again" eventually 5 eval 'not listens 2 && not listens 3'
 check "a third version" build 1 three
 check "is pushed" sb 1 image push -q lab/app
 check "and rolled back" sb 1 service rollback -d app

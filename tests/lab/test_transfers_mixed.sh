@@ -4,7 +4,7 @@
 . "$(dirname "$0")/lib.sh"
 only_slow "transfers beside an old node"
 PREVIOUS=${PREVIOUS:-${BUILD:-$LAB_TREE/build}/a135864/build/swarmbox}
-[ -x "$PREVIOUS" ] || { skip "an old node" "no $PREVIOUS"; PREVIOUS=; }
+[ -x "$PREVIOUS" ] || { unavailable "an old node" "no $PREVIOUS"; PREVIOUS=; }
 export LAB_INIT=systemd
 lab_begin 3
 

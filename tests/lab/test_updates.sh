@@ -32,7 +32,7 @@ check "remove them" api 1 service rm rollback pause
 subnet() { api 1 network inspect -f '{{range .IPAM.Config}}{{.Subnet}}{{end}}' "$1"; }
 old=$(subnet ingress)
 check "the ingress network is removed" sh -c "echo y | '$LAB' api 1 network rm ingress"
-check "and stays away" always 2 not api 1 network inspect ingress
+check "and stays away" always 2 not has ingress api 1 network ls
 check "no port can be published" fails "no ingress network" api 1 service create --detach -p 80:80 lab/box
 check "another one is made" api 1 network create --driver overlay --ingress --subnet 10.11.0.0/16 mine
 check "which is not as $old" is 10.11.0.0/16 subnet mine

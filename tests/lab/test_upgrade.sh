@@ -75,7 +75,7 @@ pids_before=$(pids)
 web=$(d 4 ps -q)
 x 0 python3 "$here/traffic.py" ask "$LAB_TMP" 1 20 "$("$LAB" ip 2)" 8080 >"$LAB_TMP/port" &
 clients=($!)
-nsenter --net="/proc/$("$LAB" pid 4)/root/proc/$(d 4 inspect -f '{{.State.Pid}}' "$web")/ns/net" \
+x 0 nsenter --net="/proc/$("$LAB" pid 4)/root/proc/$(d 4 inspect -f '{{.State.Pid}}' "$web")/ns/net" \
 	python3 "$here/traffic.py" ask "$LAB_TMP" 1 20 web 80 \
 	"$(d 4 exec "$web" sed -n 's/^nameserver //p' /etc/resolv.conf)" >"$LAB_TMP/name" &
 clients+=($!)

@@ -7,7 +7,7 @@ lab_begin 3
 for i in 1 2 3; do x $i iptables -P FORWARD DROP; done
 
 # Each service is the image's web server with a script of its own.
-ask='timeout 4 wget -q -O -'
+ask="timeout $((4 + PATIENCE_S)) wget -q -O -"
 cat >"$LAB_TMP/vote" <<END
 #!/bin/sh
 printf 'Content-Type: text/plain\n\n'
@@ -71,7 +71,7 @@ check "the stack" sb 1 stack deploy -c "$LAB_TMP/voting.yml" app
 ready() { sb 1 service ls | grep -oE '[0-9]+/[0-9]+' | sort | xargs; }
 check "all tasks run" eventually 40 is "1/1 1/1 1/1 1/1 2/2" ready
 
-get() { x 0 curl -sf -m 5 "http://$("$LAB" ip "$1"):$2"; }
+get() { x 0 curl -sf -m $((5 + PATIENCE_S)) "http://$("$LAB" ip "$1"):$2"; }
 for i in 1 2 3; do
 	check "a vote through host $i" eventually 5 has taken get $i "5000/cgi-bin/vote?cats"
 	check "and another" has taken get $i "5000/cgi-bin/vote?dogs"
@@ -81,7 +81,7 @@ for i in 1 2 3; do
 	check "host $i shows the result" eventually 10 has "^3 dogs" get $i 5001/cgi-bin/result
 done
 task() { d "$1" ps -q --filter "label=com.docker.swarm.service.name=app_$2" | head -1; }
-check "the result's service does not see the queue" not d 3 exec "$(task 3 result)" timeout 4 nslookup queue
+check "the result's service does not see the queue" has NXDOMAIN d 3 exec "$(task 3 result)" nslookup queue
 
 # Clients vote through every node while each task of the front end is replaced.
 votes() {
@@ -91,11 +91,12 @@ votes() {
 }
 before=$(d 1 ps -q; d 2 ps -q; d 3 ps -q)
 votes &
+eventually 5 test -s "$LAB_TMP/votes"
 check "the front end is replaced" sb 1 service update --force app_vote
 sleep 1
 touch "$LAB_TMP/stop"
 wait $!
 check "each of its tasks" is 2 bash -c "comm -13 <(sort <<<'$before') <((for i in 1 2 3; do '$LAB' d \$i ps -q; done) | sort) | wc -l"
-check "and no vote failed, of $(wc -l <"$LAB_TMP/votes")" not grep -qv 1 "$LAB_TMP/votes"
+check "and no vote failed, of $(wc -l <"$LAB_TMP/votes")" is 1 sort -u "$LAB_TMP/votes"
 check "the stack is removed" sb 1 stack rm app
 lab_end

@@ -6,7 +6,7 @@ lab_begin 2
 site=https://$("$LAB" ip 1):2378
 tools=$LAB_TREE/tests/lab/web
 
-ask() { x 0 curl -sS -m 30 --cacert "$LAB_TMP/ca.pem" "$site$1" "${@:2}"; }
+ask() { x 0 curl -sS -m $((30 + PATIENCE_S)) --cacert "$LAB_TMP/ca.pem" "$site$1" "${@:2}"; }
 status() { "$@" -o /dev/null -w '%{http_code}'; }
 # browser NAME PATH [ARG...]: a request of this person's browser.
 browser() {
@@ -22,7 +22,7 @@ check "the page is off at first" fails "swarm update --web" sb 1 web
 x 1 python3 "$tools/hook.py" "$LAB_TMP/hook" 2>/dev/null & disown
 check "it is turned on" sb 1 swarm update --web --notify http://127.0.0.1:8099/hook
 check "  at the loopback address" has '^https://127.0.0.1:2378/#login=[0-9a-f]{32}$' sb 1 web
-check "  only" not ask /
+check "  only" exits 7 ask /
 check "a wrong address is refused" fails "IPv4 address and a port" sb 1 swarm update --web-addr 2378
 check "another address" sb 1 swarm update --web-addr 0.0.0.0:2378
 check "  has the page, with a certificate of the swarm" eventually 10 has '<title>' ask / --compressed
@@ -37,7 +37,7 @@ link=$(sb 1 web --name ann)
 check "a link opens a session" is 200 log_in ann "$link"
 check "  once" is 401 log_in thief "$link"
 check "the view has the nodes' load" eventually 15 has '"name":"h2".*"load":\[\[' browser ann /swarm/view
-check "  and no environment" not has hush browser ann '/swarm/view?tasks=1'
+check "  and no environment" not has hush browser ann '/swarm/view?tasks=1' --fail
 check "the cookie alone opens nothing" is 401 status ask /swarm/view -b "$LAB_TMP/ann"
 check "the session does not open Docker's API" is 403 status browser ann /containers/json
 check "DNS rebinding is refused" is 403 status ask / -H "Host: evil.example:2378"
@@ -75,5 +75,5 @@ check "top follows the keys" x 1 python3 "$tools/keys.py" "$SWARMBOX"
 check "events" has 'service +update +web +replicas=1->2' sb 1 events --since 1h --until 0s
 check "the web hook gets the alert" eventually 30 grep -q 'critical: service nowhere' "$LAB_TMP/hook"
 check "the page is turned off" sb 1 swarm update --web=false --notify ''
-check "  at once" eventually 5 not ask /
+check "  at once" eventually 5 exits 7 ask /
 lab_end

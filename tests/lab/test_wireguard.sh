@@ -8,7 +8,7 @@ here=$(cd "$(dirname "$0")" && pwd)
 
 DEBIAN_FRONTEND=noninteractive apt-get -qq install -y --no-install-recommends wireguard-go \
 	wireguard-tools qemu-system-x86 kmod cpio >"$LAB_TMP/apt" 2>&1 ||
-	{ skip "WireGuard elsewhere" "its packages cannot be installed"; lab_end; }
+	{ unavailable "WireGuard elsewhere" "its packages cannot be installed"; lab_end; }
 
 # A copy, so that the script finds the program by its name.
 mkdir -p "$LAB_TMP/bin" && cp "$SWARMBOX" "$LAB_TMP/bin/swarmbox"
@@ -53,6 +53,6 @@ if make_machine >"$LAB_TMP/make" 2>&1; then
 	check "Linux answers" has "^all packets were answered" run_machine
 else
 	cat "$LAB_TMP/make"
-	skip "Linux answers" "its kernel cannot be downloaded"
+	unavailable "Linux answers" "its kernel cannot be downloaded"
 fi
 lab_end

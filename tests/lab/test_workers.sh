@@ -30,7 +30,7 @@ check "one is a manager" is 1 managers
 check "a worker knows what it is" has '"ControlAvailable": ?false' sb 2 info --format json
 check "and its managers" has "$(address 1)" sb 2 info --format json
 check "it does not speak for the swarm" fails "This node is not a swarm manager" sb 2 node ls
-check "it serves no cluster port" not x 2 sh -c 'ss -ltn 2>/dev/null | grep -q :2377'
+check "it serves no cluster port" not has :2377 x 2 ss -ltn
 check "managers join" join 4 --token "$manager" "$(address 1)"
 check "and another one, paused" join 5 --availability pause --token "$manager" "$(address 4)"
 check "five are ready" eventually 10 is 5 ready
@@ -38,20 +38,21 @@ check "three are managers" eventually 10 is 3 managers
 
 check "a service" sb 1 service create --name web --replicas 4 --publish 8080:80 lab/box
 check "is spread over those that may have tasks" eventually 10 is "1 1 1 1 0" everywhere
-# who I [COUNT]: who answers at host I's published port; requests that take over a second fail.
+# who I [COUNT]: who answers at host I's published port.
 who() {
 	x 0 bash -c 'for n in $(seq '"${2:-12}"'); do
-		curl -sf -m 1 http://'"$("$LAB" ip "$1")"':8080/cgi-bin/who || echo none
+		curl -sf -m '$((1 + PATIENCE_S))' http://'"$("$LAB" ip "$1")"':8080/cgi-bin/who ||
+			echo "a request failed" >&2
 	done' | cut -d " " -f 1 | sort -u | wc -l
 }
 whole() { echo "$(who 1) $(who 2) $(who 3) $(who 4) $(who 5)"; }
 check "each node answers the published port, and each task does" eventually 5 is "4 4 4 4 4" whole
-check "also when one host asks another" has . x 3 curl -sf -m 1 "http://$("$LAB" ip 5):8080/cgi-bin/who"
-one_answers() { x 0 curl -sf -m 1 "http://$("$LAB" ip 1):8080/cgi-bin/who" | grep -c .; }
+check "also when one host asks another" has . x 3 curl -sf -m $((1 + PATIENCE_S)) "http://$("$LAB" ip 5):8080/cgi-bin/who"
+answers() { x 0 curl -sf -m $((1 + PATIENCE_S)) "http://$("$LAB" ip 1):8080/cgi-bin/who"; }
+far=$(ingress_address 3 web)
 check "the managers are patient" sb 1 swarm update --dispatcher-heartbeat 60s
 check "a host falls silent" "$LAB" cut 3
-sleep 2                                 # io/probe.h: noticed after 1 to 1.5 s
-check "and soon no request waits for its task" always 3 is 1 one_answers
+check "and soon no request waits for its task" eventually 3 is 0 attempts 1 "$far" answers
 check "it is back" "$LAB" heal 3
 web=$(ids 1 2 3 4)
 check "service ps knows the nodes" has "$(x 2 hostname)" sb 1 service ps web
@@ -72,20 +73,20 @@ check "it comes back" start 1
 check "as a manager" eventually 10 is 3 managers
 check "the managers have their usual patience" sb 1 swarm update --dispatcher-heartbeat 5s
 
-renewals() { x "$1" sh -c 'grep -c "has a new certificate" /run/swarmbox/swarmbox.log; true'; }
-check "a worker keeps its certificate while its tasks change" is 0 renewals 3
+check "a worker keeps its certificate while its tasks change" \
+	not x 3 grep "has a new certificate" /run/swarmbox/swarmbox.log
 
-# ask I: its API, again and again, until host I has /tmp/enough; prints what was not answered.
+# ask I: its API, again and again, until host I has /run/enough; prints what was not answered.
 ask() {
-	x "$1" sh -c 'while [ ! -e /tmp/enough ]; do
-		curl -sSf -m 5 -o /dev/null --unix-socket /run/swarmbox/docker.sock http://d/_ping 2>&1
-	done; rm /tmp/enough'
+	x "$1" sh -c 'while [ ! -e /run/enough ]; do
+		curl -sSf -m '$((5 + PATIENCE_S))' -o /dev/null --unix-socket /run/swarmbox/docker.sock http://d/_ping 2>&1
+	done; rm /run/enough'
 }
 ask 2 >"$LAB_TMP/lost" &
 ask=$!
 check "a worker is promoted" sb 1 node promote "$(name 2)"
 check "and is a manager" eventually 15 is 4 managers
-x 2 touch /tmp/enough
+x 2 touch /run/enough
 wait $ask
 check "its API answered all the time" is "" cat "$LAB_TMP/lost"
 check "that speaks for the swarm" eventually 10 sb 2 node ls
@@ -94,7 +95,7 @@ check "it is demoted again" sb 2 node demote "$(name 2)"
 check "and is none" eventually 15 is 3 managers
 check "it speaks no more" eventually 10 fails "This node is not a swarm manager" sb 2 node ls
 check "and is ready" eventually 10 is 5 ready
-check "its log is gone" not x 2 sh -c 'ls /var/lib/swarmbox/raft | grep -q .'
+check "its log is gone" is "" x 2 find /var/lib/swarmbox -path '*/raft/*'
 leader() { sb 1 node ls --format json | grep '"Leader"' | grep -oP '"ID": ?"\K[^"]*'; }
 check "no container was touched" is "$web" ids 1 2 3 4
 old=$(leader)

@@ -5,8 +5,8 @@
     traffic.py ask FOLDER COUNT RATE NAME PORT [SERVER]
                                 connects to NAME, RATE times a second, each time with a new
                                 connection, until FOLDER/stop exists. With the address of a DNS SERVER it first resolves
-                                NAME or, every second time, tasks.NAME. Creates FOLDER/enough after
-                                COUNT requests. Prints the first failures; then the number of requests,
+                                NAME or, every second time, tasks.NAME. Creates FOLDER/begun after
+                                the first request, FOLDER/enough after COUNT. Prints the first failures; then the number of requests,
                                 of failures, the longest request in ms, and when the last request that
                                 failed began, in ms since 1970; then the failures without those of tasks.NAME,
                                 and the refusals among these
@@ -96,7 +96,7 @@ def fetch(address, port):
 
 class Clients:
     def __init__(self, folder, count, rate, name, port, server=None):
-        self.stop, self.enough = folder + "/stop", folder + "/enough"
+        self.stop, self.begun, self.enough = folder + "/stop", folder + "/begun", folder + "/enough"
         self.wanted, self.pause = int(count), CLIENTS / float(rate)
         self.name, self.port, self.server = name, int(port), server
         self.count, self.slowest, self.failures, self.balanced = 0, 0, [], []
@@ -124,6 +124,8 @@ class Clients:
                 self.slowest = max(self.slowest, took)
                 if why:
                     self.failures.append((begin - self.begin, took, why))
+                if self.count == 1:
+                    open(self.begun, "w").close()
                 if self.count == self.wanted:
                     open(self.enough, "w").close()
             time.sleep(max(0, self.pause - took))

@@ -11,7 +11,7 @@ class Api(http.client.HTTPConnection):
         self.sock.connect("/run/swarmbox/docker.sock")
 
 
-api, times, end = Api("d", timeout=10), [], time.monotonic() + float(sys.argv[1])
+api, times, end = Api("d", timeout=60), [], time.monotonic() + float(sys.argv[1])
 while time.monotonic() < end:
     since = time.monotonic()
     api.request("PUT", "/v1/kv/flood", b"x")

@@ -110,7 +110,7 @@ class Balance(Stage):
     def test_a_slow_page_ejects_no_backend(self):
         self.lb("@1 @2 --response-timeout 2s --balance round-robin")
         with load(path="/sleep?0.05"):
-            self.assertEqual(get("/sleep?9").status, 504)
+            self.assertEqual(get("/sleep?99").status, 504)
             self.assertEqual((state(0), state(1), stats()[0]["retries"]), ("up", "up", 0))
 
     def test_limits_count_for_each_client(self):
@@ -151,7 +151,7 @@ class Balance(Stage):
 
     def test_a_slow_backend_has_a_time_limit(self):
         self.lb("@1 --response-timeout 100ms")
-        self.assertEqual(get("/sleep?9").body, b"504 Gateway Timeout (backend_timeout)\n")
+        self.assertEqual(get("/sleep?99").body, b"504 Gateway Timeout (backend_timeout)\n")
 
     def test_changes_and_restarts_fail_no_request(self):
         lb = self.lb(self.routes('web: { backend: "@1" }'))

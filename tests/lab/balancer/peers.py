@@ -59,7 +59,7 @@ class Peers(Stage):
             time.sleep(2)
             change()
         self.assertEqual(wrk.wait(), 0)
-        print(sh("grep 'requests in' log"))
+        self.assertRegex(sh("cat log"), r"[1-9]\d* requests in")
         self.assertNotRegex(sh("cat log"), "Socket errors|Non-2xx")
 
     def host(self, n):

@@ -7,7 +7,7 @@ import ssl
 import subprocess
 import time
 
-from stage import Stage, certificate, dial, errors, eventually, get, raw, rest, sh, slow, stats, write
+from stage import PATIENCE_S, Stage, certificate, dial, errors, eventually, get, raw, rest, sh, slow, stats, write
 
 # "|" stands for CRLF.
 GET, POST = "GET / HTTP/1.1|Host: h|", "POST / HTTP/1.1|Host: h|"
@@ -178,7 +178,7 @@ class Protocol(Stage):
                   dial(): "GET /big?20000000 HTTP/1.1|Host: h||"}
         for s, text in starts.items():
             s.sendall(wire(text))
-        for _ in range(30):
+        for _ in range(5 * PATIENCE_S):
             time.sleep(0.2)
             if errors() == {"client_timeout": len(starts)}:
                 return
@@ -243,7 +243,7 @@ class Protocol(Stage):
     @slow
     def test_websockets_of_npm_survive_a_restart(self):
         if "function" not in sh("""node -p 'typeof require("ws")'"""):
-            self.skipTest("needs npm's package ws in NODE_PATH")
+            self.missing("needs npm's package ws in NODE_PATH")
         certificate("ec", "IP:127.0.0.1")
         self.lb("@7 --certificate ec.pem")
         write("ws.js", """

@@ -11,7 +11,7 @@ import unittest
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 SWARMBOX = os.environ["SWARMBOX"]
-PATIENCE_S = 20
+PATIENCE_S = 60
 socket.setdefaulttimeout(PATIENCE_S)
 slow = unittest.skipUnless(os.environ.get("SLOW"), "only in make check-slow")
 
@@ -124,7 +124,8 @@ class Stage(unittest.TestCase):
         write("log", "")
 
     def tearDown(self):
-        self.assertNotRegex(sh("cat log"), "Sanitizer|runtime error|Assertion")
+        with open("log", encoding="latin-1") as log:
+            self.assertNotRegex(log.read(), "Sanitizer|runtime error|Assertion")
 
     def lb(self, flags="@1", before="", **options):
         """@1 stands for the backend at port 1."""
@@ -133,6 +134,10 @@ class Stage(unittest.TestCase):
         eventually(lambda: p.poll() is not None or stats())
         self.assertIsNone(p.poll(), sh("cat log"))
         return p
+
+    def missing(self, why):
+        """Skips the test, as a program is missing. With CI=true that is a failure."""
+        (self.fail if os.environ.get("CI") == "true" else self.skipTest)(why)
 
     def routes(self, text):
         write("lb.yml", text.replace("@", "127.0.0.1:"))
