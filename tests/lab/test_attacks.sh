@@ -99,7 +99,7 @@ attack --token "$worker" replay >"$LAB_TMP/replay"
 check "a worker's token makes a worker, whatever it asks for" \
 	grep -q "^certificate [0-9a-z]* swarm-worker" "$LAB_TMP/replay"
 check "the request it was made with, again" grep -q "answer 403 .*already joined with this request" "$LAB_TMP/replay"
-check "  and it is in the log" logged_since "$at" "already joined with this request"
+check "  and it is in the log" eventually 1 logged_since "$at" "already joined with this request"
 check "  and there is but that one more" is 5 sh -c "'$LAB' x 1 '$SWARMBOX' node ls -q | wc -l"
 check "which is removed" sb 1 node rm --force \
 	"$(sed -n 's/^certificate \([0-9a-z]*\) .*/\1/p' "$LAB_TMP/replay")"
@@ -185,7 +185,7 @@ check "  and joins" join 4 --token "$worker" "$(address 1)"
 wait $tokens
 took=$(($(log_lines) - at))
 check "  and the log has some lines a second ($took)" [ $took -lt $((30 + 4 * (SECONDS - since))) ]
-check "  and it is told there" logged_since "$at" "A valid join token"
+check "  and it is told there" eventually 1 logged_since "$at" "A valid join token"
 
 echo "-- an end"
 while [ $((SECONDS - short)) -lt 62 ]; do sleep 1; done

@@ -40,7 +40,7 @@ volumes: {data: {}}
 Y
 }
 deploy() { sb "${1:-1}" stack deploy --detach -c "$files/shop.yml" shop; }
-tasks() { for i in 1 2 3; do d "$i" ps -q --filter "name=$1"; done | wc -l; }
+tasks() { for i in 1 2 3; do d "$i" ps -q --filter "name=$1" || exit; done | wc -l; }
 # versions: the labels that the stack's services have, each once.
 versions() {
 	sb "$1" service inspect --format '{{index .Spec.TaskTemplate.ContainerSpec.Labels "version"}}' \

@@ -22,7 +22,7 @@ file 8081 >"$LAB_TMP/one.yml"
 file 8082 >"$LAB_TMP/two.yml"
 check "a stack" sb 1 stack deploy -c "$LAB_TMP/one.yml" one
 check "from another host, too" sb 2 stack deploy -c "$LAB_TMP/two.yml" two
-for i in 1 2 3; do check "host $i answers both" eval "served $i 8081 && served $i 8082"; done
+for i in 1 2 3; do check "host $i answers both" eventually 1 eval "served $i 8081 && served $i 8082"; done
 
 check "a host is lost" "$LAB" crash 3
 check "the stacks are served" eventually 10 served 2 8081

@@ -50,6 +50,7 @@ check "and is not ready" always 1 has '0/1' sb 1 service ls --filter name=sick
 check "then it is well" d 1 exec "$(ids)" touch /tmp/ok
 check "and ready" eventually 5 has '1/1' sb 1 service ls --filter name=sick
 check "rm sick" sb 1 service rm sick
+check "its container ends" eventually 10 is 0 running 1
 
 check "two replicas" sb 1 service create --name web --replicas 2 --restart-delay 500ms lab/box
 old=$(ids)

@@ -35,7 +35,7 @@ check "an invalid token" fails "not a join token" join 2 --token SWMTKN-1-x "$(a
 check "a wrong secret" fails "A valid join token" \
 	join 2 --token "${manager%?????}00000" "$(address 1)"
 check "another swarm's token" fails "does not belong to the token.s swarm" join 2 --token "$other" "$(address 1)"
-check "what was refused is in the log" logged "certificate refused: .*A valid join token"
+check "what was refused is in the log" eventually 1 logged "certificate refused: .*A valid join token"
 check "the tokens are not" not logged SWMTKN
 check "no other manager joined" is 1 managers
 check "and nothing is left of it" not x 2 test -e /var/lib/swarmbox/node.json

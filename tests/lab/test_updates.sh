@@ -17,7 +17,7 @@ for action in rollback pause; do
 		--replicas 5 --update-failure-action $action --update-max-failure-ratio 0.25 \
 		--update-monitor 1s --restart-delay 200ms lab/box
 done
-check "they run" eventually 10 is "5/5" replicas pause
+for action in rollback pause; do check "they run" eventually 10 is "5/5" replicas $action; done
 check "an update to an image that is nowhere" \
 	api 1 service update --detach --image lab/badtag rollback
 check "the same with the action pause" api 1 service update --detach --image lab/badtag pause
@@ -28,6 +28,7 @@ check "a good update" api 1 service update --detach --image lab/next pause
 check "ends well" eventually 30 is "completed lab/next:latest" updated pause
 check "with all replicas" eventually 5 is "5/5" replicas pause
 check "remove them" api 1 service rm rollback pause
+check "their containers end" eventually 10 is 0 running 1
 
 subnet() { api 1 network inspect -f '{{range .IPAM.Config}}{{.Subnet}}{{end}}' "$1"; }
 old=$(subnet ingress)

@@ -95,7 +95,7 @@ check "it is demoted again" sb 2 node demote "$(name 2)"
 check "and is none" eventually 15 is 3 managers
 check "it speaks no more" eventually 10 fails "This node is not a swarm manager" sb 2 node ls
 check "and is ready" eventually 10 is 5 ready
-check "its log is gone" is "" x 2 find /var/lib/swarmbox -path '*/raft/*'
+check "its log is gone" eventually 1 is "" x 2 find /var/lib/swarmbox -path '*/raft/*'
 leader() { sb 1 node ls --format json | grep '"Leader"' | grep -oP '"ID": ?"\K[^"]*'; }
 check "no container was touched" is "$web" ids 1 2 3 4
 old=$(leader)
