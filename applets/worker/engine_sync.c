@@ -12,6 +12,10 @@ enum { EVENTS_OVERLAP_S = 2 };	/* an old event causes an inspection, or a short 
 
 static void ask_engine(struct worker *w, enum engine_state state, struct docker_request request)
 {
+	uint64_t silence_ms = w->silent_ms ? w->now_ms - w->silent_ms : 0;
+
+	if (silence_ms > request.timeout_ms)
+		request.timeout_ms = silence_ms < ENGINE_SLOW_MS ? silence_ms : ENGINE_SLOW_MS;
 	w->engine = state;
 	call_start(w, CALL_ENGINE, NULL, &request, 0);
 }
@@ -24,7 +28,7 @@ void engine_sync_probe(struct worker *w)
 
 void engine_sync_check(struct worker *w)
 {
-	struct docker_request request = docker_version_request(&w->fx->arena);
+	struct docker_request request = docker_check_request(&w->fx->arena, &w->versions);
 
 	w->engine_check_ms = w->now_ms + ENGINE_CHECK_MS;
 	if (w->now_ms - w->engine_heard_ms < ENGINE_CHECK_MS || call_find(w, w->check_call))

@@ -13,11 +13,14 @@
 enum {
 	ENGINE_RETRY_MAX_MS = 2000,	/* the longest pause between two attempts to reach a silent
 					 * engine */
-	/* An engine that has sent nothing for ENGINE_CHECK_MS is asked for its version. If it does
+	/* An engine that has sent nothing for ENGINE_CHECK_MS gets a request. If it does
 	 * not answer within ENGINE_HUNG_MS, it counts as silent: a hung engine keeps its
 	 * connections open. */
 	ENGINE_CHECK_MS = 5000,
 	ENGINE_HUNG_MS = 10000,
+	/* A silent engine may only be slow. It keeps working on abandoned requests, so repeating
+	 * them slows it further. A request waits as long as the silence has lasted, up to this. */
+	ENGINE_SLOW_MS = 30000,
 	/* A restarting engine is back within some seconds. If it is silent for longer, tasks whose
 	 * process has ended are replaced on other nodes. */
 	ENGINE_GRACE_MS = 6000,

@@ -69,6 +69,11 @@ struct docker_request docker_version_request(struct arena *a)
 	return docker_request(a, "GET", INFO_TIMEOUT_MS, "/version");
 }
 
+struct docker_request docker_check_request(struct arena *a, const struct docker_versions *engine)
+{
+	return docker_request(a, "GET", INFO_TIMEOUT_MS, engine->is_podman ? "/_ping" : "/version");
+}
+
 /* Parses "1.44" into 144; 0 if it is not a version. */
 static int version_of(struct arena *a, const struct json *text)
 {

@@ -68,6 +68,10 @@ struct docker_request docker_version_request(struct arena *a);
 int docker_version_parse(struct arena *a, struct slice body, struct docker_versions *out,
 			 struct errmsg *msg);
 
+/* Returns a request that shows whether the engine still works. Docker gets /version, which also
+ * involves containerd. Podman gets /_ping: its /version runs the package manager each time. */
+struct docker_request docker_check_request(struct arena *a, const struct docker_versions *engine);
+
 struct docker_request docker_info_request(struct arena *a);
 /*
  * Parses /info into a node's description, in a. hostname replaces the engine's name unless it is

@@ -185,6 +185,39 @@ TEST(an_engine_that_hangs_with_its_connections_open_is_silent)
 	fake_done(&f);
 }
 
+TEST(podman_is_checked_without_its_slow_version)
+{
+	fake_init(&f);
+	f.podman = 1;
+	fake_start(&f);
+	fake_complete(&f);
+	fake_run(&f, 1000);
+	f.log[0] = '\0';
+	fake_run(&f, 3 * ENGINE_CHECK_MS);
+	CHECK(strstr(f.log, "GET /_ping") != NULL);
+	CHECK(strstr(f.log, "GET /version") == NULL);
+	CHECK_STR(f.node_message, "");
+	f.hung = 1;
+	fake_run(&f, 2 * ENGINE_CHECK_MS + 1000);
+	CHECK(strstr(f.node_message, "engine does not answer") != NULL);
+	fake_done(&f);
+}
+
+TEST(a_slow_engine_gets_the_time_to_connect)
+{
+	fake_init(&f);
+	fake_task(&f, "t1", TASK_RUNNING);
+	f.podman = 1;
+	f.slow_ms = ENGINE_SLOW_MS - 1000;
+	fake_start(&f);
+	fake_complete(&f);
+	for (int i = 0; i < 10; i++)
+		fake_run(&f, ENGINE_SLOW_MS);
+	CHECK_STR(f.node_message, "");
+	CHECK_INT(f.created, 1);
+	fake_done(&f);
+}
+
 TEST(a_silent_engine_loses_its_tasks_after_a_short_grace_when_none_lives)
 {
 	struct fake_status *t;

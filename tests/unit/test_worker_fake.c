@@ -474,16 +474,8 @@ static int network_call(struct fake *f, const struct fake_call *c, char *out, si
 static int carry_out_call(struct fake *f, const struct fake_call *c, char *out, size_t size)
 {
 	*out = '\0';
-	if (strcmp(c->target, "/version") == 0) {
-		snprintf(out, size, "{'ApiVersion':'%s','MinAPIVersion':'1.12','Components':[{"
-			 "'Name':'%s'}]}", f->api_version, f->podman ? "Podman Engine" : "Engine");
+	if (fake_describe(f, c->target, out, size))
 		return 200;
-	}
-	if (strcmp(c->target, "/info") == 0) {
-		snprintf(out, size, "{'ServerVersion':'20.10','NCPU':2,'MemTotal':1000,"
-			 "'Architecture':'x86_64','OSType':'linux'}");
-		return 200;
-	}
 	if (strncmp(c->target, "/containers/json", 16) == 0) {
 		list_containers(f, out, size);
 		return 200;
@@ -525,7 +517,7 @@ static void take_fake_call(struct fake *f, const struct effect_engine_call *x)
 		return;
 	}
 	c = &f->calls[f->call_count++];
-	*c = (struct fake_call){ .id = x->id, .more = x->pieces };
+	*c = (struct fake_call){ .id = x->id, .timeout_ms = x->timeout_ms, .more = x->pieces };
 	snprintf(c->method, sizeof(c->method), "%.*s", SLICE_ARGS(x->method));
 	snprintf(c->target, sizeof(c->target), "%.*s", SLICE_ARGS(x->target));
 	c->body = calloc(1, x->body.len + 1);
@@ -673,14 +665,15 @@ static void answer_next_call(struct fake *f)
 	struct fake_call c = f->calls[0];
 	char *out = calloc(1, 16 * FAKE_TEXT);
 	int status, crashes = f->crash_at && ++f->calls_made == f->crash_at;
+	uint64_t takes_ms = strstr("/version /info", c.target) ? f->slow_ms : 0;
 	struct arena a;
 
 	f->calls[0].body = NULL;
 	drop_call(f, 0);
 	note_call(f, &c);
 	arena_init(&a);
-	if (f->down || f->hung) {
-		f->now_ms += f->hung ? ENGINE_HUNG_MS : 0;
+	f->now_ms += f->hung ? ENGINE_HUNG_MS : takes_ms < c.timeout_ms ? takes_ms : c.timeout_ms;
+	if (f->down || f->hung || takes_ms > c.timeout_ms) {
 		reply_to_call(f, &c, 0, "");
 	} else if (crashes && !f->crash_after) {
 		crash_worker(f, &c);

@@ -26,7 +26,7 @@ struct fake_network {
 };
 
 struct fake_call {
-	uint64_t id;
+	uint64_t id, timeout_ms;
 	int more;
 	char method[8], target[1024];
 	char *body;
@@ -58,6 +58,7 @@ struct fake {
 	/* engine: */
 	int down;		/* refuses connections */
 	int hung;		/* accepts calls but never answers */
+	uint64_t slow_ms;	/* the time that /version and /info take */
 	int live_restore;
 	const char *api_version;	/* at first that of Docker 20.10 */
 	int podman, checks;	/* Podman without systemd; number of health checks requested */
@@ -125,4 +126,7 @@ int fake_count(const struct fake *f, const char *state);
 int fake_network_count(const struct fake *f);
 /* Returns the number of logged calls that begin with this text. */
 int fake_logged(const struct fake *f, const char *begin);
+/* Writes the answer to /_ping, /version or /info, with ' instead of ". Returns 0 for others. */
+int fake_describe(const struct fake *f, const char *target, char *out, size_t size);
+
 #endif

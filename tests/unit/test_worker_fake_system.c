@@ -1,0 +1,21 @@
+/* What the fake engine says about itself, see worker_fake.h. */
+#include "worker_fake.h"
+#include <stdio.h>
+#include <string.h>
+
+int fake_describe(const struct fake *f, const char *target, char *out, size_t size)
+{
+	if (strcmp(target, "/_ping") == 0)
+		snprintf(out, size, "OK");
+	else if (strcmp(target, "/version") == 0)
+		snprintf(out, size,
+			 "{'ApiVersion':'%s','MinAPIVersion':'1.12','Components':[{'Name':'%s'}]}",
+			 f->api_version, f->podman ? "Podman Engine" : "Engine");
+	else if (strcmp(target, "/info") == 0)
+		snprintf(out, size,
+			 "{'ServerVersion':'20.10','NCPU':2,'MemTotal':1000,"
+			 "'Architecture':'x86_64','OSType':'linux'}");
+	else
+		return 0;
+	return 1;
+}
