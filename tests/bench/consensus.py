@@ -7,7 +7,7 @@ three nodes of each on the loopback, on the same disk, one system at a time, by 
     size      memory, a restart, and a new node, with 100,000 values of 1 KB
 
 Environment: ROUNDS (3) of writes, EACH_S (4) seconds of each, KILLS (50). etcd's own parts are shorter where
-its time limits of seconds would only be waited for."""
+its time limits of seconds would only be waited for. PREVIOUS names another swarmbox, which then takes etcd's place."""
 import os
 import signal
 import subprocess
@@ -15,7 +15,8 @@ import sys
 import time
 
 import nodes
-from table import middle, pauses, row
+import table
+from table import middle, pauses
 
 ROUNDS = int(os.environ.get("ROUNDS", "3"))
 EACH_S = int(os.environ.get("EACH_S", "4"))
@@ -25,6 +26,12 @@ KEYS, VALUE = 10000, "0123456789abcdef" * 16
 OBJECTS, OBJECT_BYTES = 100000, 1024
 TIMES = nodes.FOLDER + "-times"
 HISTORY = nodes.FOLDER + "-history"
+PREVIOUS = os.environ.get("PREVIOUS")
+PEER = "previous" if PREVIOUS else "etcd"
+
+
+def row(what, ours, peer, goal, form="%.0f"):
+    table.row(what, ours, peer, "" if PREVIOUS else goal, form, PEER)
 
 
 def write_load(system, clients, seconds):
@@ -35,7 +42,7 @@ def write_load(system, clients, seconds):
     leader = system.leader()
     arguments = system.h2load_arguments(leader, ["bench-%06d" % i for i in range(KEYS)], VALUE)
     open(TIMES, "w").close()
-    syncs = nodes.Syncs(system.name)
+    syncs = nodes.Syncs(type(system).name)
     cpu, revision = system.cpu_s(), system.revision(leader)
     subprocess.run(["h2load", "-c", str(clients), "-D", str(seconds), "--log-file", TIMES] + arguments,
                    check=True, capture_output=True)
@@ -87,7 +94,7 @@ def measure_writes(systems, rounds, delay_us=0, clients=CLIENTS):
 def print_writes(found, clients, field, what, goals, form="%.0f"):
     for count in clients:
         ours, peer = (middle([m[field] for m in found.get((name, count), [])])
-                      for name in ("swarmbox", "etcd"))
+                      for name in ("swarmbox", PEER))
         row(what % count, ours, peer, goals.get(count, ""), form)
 
 
@@ -107,7 +114,7 @@ def part_writes(systems):
         fill(system, 5000, len(VALUE))
         size[system.name] = (system.log_bytes(system.leader()) - before) / 5000
         system.end()
-    row("log bytes per write, 64 clients", size.get("swarmbox"), size.get("etcd"), "goal 320")
+    row("log bytes per write, 64 clients", size.get("swarmbox"), size.get(PEER), "goal 320")
 
 
 def part_disks(systems):
@@ -167,7 +174,7 @@ def part_failover(systems):
                 undo = system.start
             settle = 0.5 if system.name == "swarmbox" and sig != signal.SIGSTOP else 3
             found[system.name] = measure_failover(system, rounds, act, undo, settle)
-        values = [found.get(n, ((), None)) for n in ("swarmbox", "etcd")]
+        values = [found.get(n, ((), None)) for n in ("swarmbox", PEER)]
         which = 1 if sig == signal.SIGTERM else 0
         row("leader %s to a write (ms)" % name, *(middle([p[which] for p in v[0]]) for v in values), goal,
             "%.1f")
@@ -213,14 +220,14 @@ def part_size(systems):
             ("peak", "  at its peak (MiB)", "", "%.0f"),
             ("restart", "restart with them (s)", "goal 0.4", "%.2f"),
             ("join", "a new node has them, votes (s)", "goal 1", "%.2f")):
-        row(what, *(found.get(n, {}).get(field) for n in ("swarmbox", "etcd")), goal, form)
+        row(what, *(found.get(n, {}).get(field) for n in ("swarmbox", PEER)), goal, form)
 
 
 PARTS = {"writes": part_writes, "disks": part_disks, "failover": part_failover, "size": part_size}
 
 
 def main():
-    systems = [nodes.Etcd(), nodes.Swarmbox(SWARMBOX)]
+    systems = [nodes.Swarmbox(PREVIOUS, PEER) if PREVIOUS else nodes.Etcd(), nodes.Swarmbox(SWARMBOX)]
     only = os.environ.get("ONLY_SYSTEM")
     systems = [system for system in systems if only in (None, system.name)]
     try:

@@ -272,9 +272,9 @@ class Swarmbox(System):
     name, PORT, CLUSTER_PORT = "swarmbox", 23750, 23770
     DIALECT = "kv"
 
-    def __init__(self, binary):
+    def __init__(self, binary, name="swarmbox"):
         super().__init__()
-        self.binary = binary
+        self.binary, self.name = binary, name
 
     def command(self, node, name, *arguments):
         address = "127.0.0.1:%d" % (self.CLUSTER_PORT + node.number)
