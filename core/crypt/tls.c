@@ -663,3 +663,31 @@ void tls_resume(struct tls *t, struct tls_parked *parked, void *buffer)
 	s->size = e->ibuf_len + e->obuf_len;
 	s->opened = 1;
 }
+
+void tls_move_out(struct tls *t, struct tls_moved *moved)
+{
+	const br_ssl_engine_context *e = &state_of(t)->u.engine;
+
+	moved->is_gcm = e->igcm_in && e->in.vtable == &e->igcm_in->inner;
+	tls_park(t, &moved->parked);
+}
+
+/* The ciphers' contexts point to code of the process that made them. */
+void tls_move_in(struct tls *t, struct tls_moved *moved, void *buffer)
+{
+	br_ssl_engine_context *e = &state_of(t)->u.engine;
+
+	tls_resume(t, &moved->parked, buffer);
+	set_ciphers(e);
+	if (moved->is_gcm) {
+		e->in.gcm.vtable.in = e->igcm_in;
+		e->out.gcm.vtable.out = e->igcm_out;
+		e->in.gcm.bc.vtable = e->out.gcm.bc.vtable = e->iaes_ctr;
+		e->in.gcm.gh = e->out.gcm.gh = e->ighash;
+	} else {
+		e->in.chapol.vtable.in = e->ichapol_in;
+		e->out.chapol.vtable.out = e->ichapol_out;
+		e->in.chapol.ichacha = e->out.chapol.ichacha = e->ichacha;
+		e->in.chapol.ipoly = e->out.chapol.ipoly = e->ipoly;
+	}
+}

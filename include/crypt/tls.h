@@ -91,6 +91,12 @@ struct tls_parked {
 	uint64_t words[TLS_PARKED_WORDS];
 };
 
+/* Private. An idle connection on its way to another process: wipe it after use. */
+struct tls_moved {
+	struct tls_parked parked;
+	int is_gcm;
+};
+
 /* Reads an authority's own certificate. ERR_INVALID with msg: not a certificate, not an authority,
  * not a P-256 key, or a subject over TLS_DN_MAX. */
 int tls_anchor_init(struct tls_anchor *a, struct slice der, struct errmsg *msg);
@@ -109,6 +115,10 @@ void tls_park(struct tls *t, struct tls_parked *parked);
 /* Continues the connection in any zeroed struct and any buffer of the same size, and wipes *parked.
  * From then on the peer's names are "", tls_close sends no close_notify, and any alert closes. */
 void tls_resume(struct tls *t, struct tls_parked *parked, void *buffer);
+/* Like tls_park and tls_resume, but the connection may continue in another process that runs the
+ * same binary on this host, at other addresses. */
+void tls_move_out(struct tls *t, struct tls_moved *moved);
+void tls_move_in(struct tls *t, struct tls_moved *moved, void *buffer);
 
 /*
  * Returns 0 as long as the connection works. ERR_DENIED: the other end shows no certificate, we do
