@@ -71,3 +71,30 @@ const char *image_pull_error(struct arena *a, struct slice line)
 		text.len = DOCKER_ERROR_MAX;
 	return text.len ? arena_str(a, text) : NULL;
 }
+
+/* With containerd's image store, Docker reports a layer that it cannot unpack only in a line for
+ * the user, after it has reported the image as loaded. */
+const char *image_load_error(struct arena *a, int status, struct slice body)
+{
+	int is_loaded = 0;
+
+	if (status != 200)
+		return docker_error(a, status, body);
+	for (body = slice_trim(body); body.len;) {
+		const struct json *root;
+		struct slice text;
+
+		if (json_parse_first(a, body, &root, &body, NULL) < 0)
+			return docker_error(a, status, body);
+		text = json_string(json_get(root, "error"));
+		if (!text.len)
+			text = json_string(json_get(json_get(root, "errorDetail"), "message"));
+		if (text.len)
+			return docker_error(a, status, text);
+		text = json_string(json_get(root, "stream"));
+		if (slice_has_prefix(text, "Error unpacking"))
+			return docker_error(a, status, text);
+		is_loaded |= slice_has_prefix(text, "Loaded image");
+	}
+	return is_loaded ? NULL : "no image was loaded";
+}

@@ -14,4 +14,6 @@ struct docker_request image_pull_request(struct arena *a, const char *image,
 					 const char *registry_auth);
 /* Returns why the pull failed, if this line of the answer reports a failure; else NULL. In a. */
 const char *image_pull_error(struct arena *a, struct slice line);
+/* Returns why POST /images/load has failed, given its whole answer; else NULL. In a. */
+const char *image_load_error(struct arena *a, int status, struct slice body);
 #endif
