@@ -307,8 +307,6 @@ void disk_restart(struct daemon *d, const struct effect_restart *x)
 
 void disk_wipe(struct daemon *d)
 {
-	static const char *const files[] = { "netmap.json", "netmap.json.status" };
-	char path[FILE_PATH_MAX + 64];
 	struct errmsg msg = { { 0 } };
 
 	d->storage.failed = 1;	/* the log is removed below */
@@ -319,10 +317,7 @@ void disk_wipe(struct daemon *d)
 	if (datadir_wipe(&d->dir, &msg) < 0)
 		log_printf(LOG_ERROR, "%s", msg.text);
 	task_files_remove_all(d->config->run_dir);
-	for (size_t i = 0; i < sizeof(files) / sizeof(files[0]); i++) {
-		snprintf(path, sizeof(path), "%s/%s", d->config->run_dir, files[i]);
-		(void)unlink(path);	/* it may not exist */
-	}
+	network_wipe(d);
 }
 
 void disk_done(struct daemon *d)

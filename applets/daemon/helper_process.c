@@ -1,11 +1,8 @@
 /* Implements helper_process.h. */
 #include "applets/daemon/helper_process.h"
-#include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/file.h>
-#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -61,11 +58,11 @@ static void on_restart(struct loop_timer *t)
 
 static void read_status(struct helper_process *p)
 {
-	char path[sizeof(p->netmap) + 16];
+	char path[HELPER_PATH_MAX];
 	struct buf lines;
 	int whole, more;
 
-	snprintf(path, sizeof(path), "%s%s", p->netmap, p->status_suffix);
+	helper_own_path(p->netmap, p->applet, p->status_suffix, path);
 	buf_init(&lines, STATUS_PIECE);
 	more = file_tail_read(&p->status_tail, path, STATUS_PIECE, &lines, &whole, NULL);
 	if (more >= 0)
@@ -85,41 +82,12 @@ static void on_status_rest(struct loop_timer *t)
 	read_status(t->context);
 }
 
-/* Returns 1 if pid runs the same program file as we do; after an upgrade it does not. */
-static int is_same_program(pid_t pid)
-{
-	struct stat its, ours;
-	char path[64];
-
-	snprintf(path, sizeof(path), "/proc/%d/exe", (int)pid);
-	return stat(path, &its) == 0 && stat("/proc/self/exe", &ours) == 0 &&
-	       its.st_dev == ours.st_dev && its.st_ino == ours.st_ino;
-}
-
-/* Returns the pid of the helper that serves our netmap (it wrote the pid into its lock), or 0. */
-static pid_t find_running(const struct helper_process *p)
-{
-	char path[HELPER_LOCK_MAX], text[24] = "";
-	uint64_t pid = 0;
-	int fd;
-
-	helper_lock_path(p->netmap, p->applet, path);
-	fd = open(path, O_RDONLY | O_CLOEXEC);
-	if (fd < 0)
-		return 0;
-	if (flock(fd, LOCK_EX | LOCK_NB) == 0 || read(fd, text, sizeof(text) - 1) <= 0 ||
-	    slice_to_u64(slice_trim(slice_of(text)), 1 << 30, &pid) < 0)
-		pid = 0;
-	close(fd);
-	return (pid_t)pid;
-}
-
 static int adopt_running(struct helper_process *p)
 {
-	pid_t pid = find_running(p);
-	int fd;
+	int fd, is_same_program;
+	pid_t pid = helper_find(p->netmap, p->applet, &is_same_program);
 
-	if (pid <= 0 || !is_same_program(pid))
+	if (!is_same_program)
 		return 0;
 	fd = (int)syscall(SYS_pidfd_open, pid, 0);
 	if (fd < 0)
@@ -169,7 +137,7 @@ static void start_helper(struct helper_process *p)
 int helper_process_init(struct helper_process *p, struct loop *l, const char *run_dir,
 		    struct errmsg *msg)
 {
-	char path[sizeof(p->netmap) + 16];
+	char path[HELPER_PATH_MAX];
 
 	p->loop = l;
 	p->child.call = on_exit_of_child;
@@ -181,9 +149,12 @@ int helper_process_init(struct helper_process *p, struct loop *l, const char *ru
 	p->status_rest.call = on_status_rest;
 	p->status_rest.context = p;
 	snprintf(p->netmap, sizeof(p->netmap), "%s/netmap.json", run_dir);
-	if (!p->status)
+	if (!p->user)
 		return 0;
-	snprintf(path, sizeof(path), "%s%s", p->netmap, p->status_suffix);
+	if (helper_make_folder(p->netmap, p->applet, p->user, msg) < 0 ||
+	    helper_share(p->netmap, p->applet, 0, msg) < 0)
+		return ERR_IO;
+	helper_own_path(p->netmap, p->applet, p->status_suffix, path);
 	return file_watch_start(&p->status_watch, l, path, msg);
 }
 
@@ -206,7 +177,8 @@ void helper_process_notify(struct helper_process *p)
 
 void helper_process_stop(struct helper_process *p)
 {
-	pid_t pid = p->pid > 0 ? p->pid : find_running(p);
+	int is_same_program;
+	pid_t pid = p->pid > 0 ? p->pid : helper_find(p->netmap, p->applet, &is_same_program);
 
 	p->is_stopped = 1;
 	loop_timer_clear(p->loop, &p->restart);

@@ -9,13 +9,15 @@
 #include "base/slice.h"
 #include "io/file.h"
 #include "io/loop.h"
+#include "io/sandbox.h"
 
-/* The caller sets the first five fields. */
+/* The caller sets the first six fields. */
 struct helper_process {
 	const char *applet;	/* "lb", "acme", "dns" or "tunnel" */
-	/* Receives the new lines of the helper's status file, whose path is the netmap's and then
+	enum sandbox_user user;	/* of a helper with a folder of its own (io/helper.h); else 0 */
+	/* Receives the new lines of the status file in that folder, whose name ends with
 	 * status_suffix; maybe in pieces. whole: the file is a new one, so the earlier lines are
-	 * void. NULL: the helper writes none. */
+	 * void. NULL: the helper has no folder. */
 	void (*status)(void *context, struct slice lines, int whole);
 	const char *status_suffix;
 	void *context;
@@ -34,7 +36,7 @@ struct helper_process {
 	int failure;		/* read: waitpid's status of its last unwanted end, or 0 */
 };
 
-/* Starts nothing yet. 0, or an error of file_watch_start. */
+/* Prepares the helper's folder, and starts nothing yet. 0, or an error of io/file.h. */
 int helper_process_init(struct helper_process *p, struct loop *l, const char *run_dir,
 			struct errmsg *msg);
 /* Adopts or starts the process, and reports the present status at once. */

@@ -10,6 +10,7 @@
 #include "net/tunnel_rules.h"
 #include "applets/daemon/task_files.h"
 #include "io/file.h"
+#include "io/helper.h"
 #include "io/log.h"
 #include "net/device.h"
 
@@ -90,6 +91,7 @@ int network_init(struct daemon *d, struct errmsg *msg)
 
 	connections_init(&d->connections, &d->loop, on_connected, d);
 	d->lb.applet = "lb";
+	d->lb.user = SANDBOX_LB;
 	d->lb.status = on_ports_status;
 	d->lb.status_suffix = ".status";
 	d->lb.context = d;
@@ -97,6 +99,7 @@ int network_init(struct daemon *d, struct errmsg *msg)
 	d->acme.api_path = d->config->api_path;
 	d->dns.applet = "dns";
 	d->tunnel.applet = "tunnel";
+	d->tunnel.user = SANDBOX_TUNNEL;
 	d->tunnel.status = on_tunnel_key;
 	d->tunnel.status_suffix = ".key";
 	d->tunnel.context = d;
@@ -116,10 +119,29 @@ void network_stop_helpers(struct daemon *d)
 	helper_process_stop(&d->tunnel);
 }
 
+void network_wipe(struct daemon *d)
+{
+	char netmap[HELPER_PATH_MAX], status[HELPER_PATH_MAX];
+
+	/* Each of these files may not exist. */
+	snprintf(netmap, sizeof(netmap), "%s/netmap.json", d->config->run_dir);
+	(void)unlink(netmap);
+	(void)helper_share(netmap, "lb", 0, NULL);
+	(void)helper_share(netmap, "tunnel", 0, NULL);
+	helper_own_path(netmap, "lb", ".status", status);
+	(void)unlink(status);
+	snprintf(status, sizeof(status), "%s/netmap.json.status", d->config->run_dir);
+	(void)unlink(status);
+	task_files_remove_shared(netmap);
+}
+
 void network_start(struct daemon *d)
 {
 	struct errmsg msg = { { 0 } };
 
+	/* The previous daemon may be of a version that gave lb no keyring of its own. */
+	if (task_files_share_keyring(d->config->run_dir, d->lb.netmap, &msg) < 0)
+		log_printf(LOG_ERROR, "lb gets no certificates: %s", msg.text);
 	helper_process_start(&d->lb);
 	helper_process_start(&d->dns);
 	d->links_watch.call = on_link_news;
@@ -190,6 +212,8 @@ void network_keyring(struct daemon *d, const struct effect_node *x)
 	struct errmsg msg = { { 0 } };
 	int changed = task_files_keyring(d->config->run_dir, x->keyring, &msg);
 
+	if (changed >= 0)
+		changed = task_files_share_keyring(d->config->run_dir, d->lb.netmap, &msg);
 	if (changed < 0)
 		log_printf(LOG_ERROR, "lb gets no certificates: %s", msg.text);
 	if (changed > 0)
@@ -267,7 +291,9 @@ void network_publish(struct daemon *d, const struct effect_publish *x)
 
 	snprintf(path, sizeof(path), "%s/%.*s", d->config->run_dir, SLICE_ARGS(x->name));
 	if ((x->append ? file_append(path, x->body, &msg) :
-	     file_write(path, x->body, 0644, FILE_VOLATILE, &msg)) < 0)
+	     file_write(path, x->body, 0644, FILE_VOLATILE, &msg)) < 0 ||
+	    helper_share(path, d->lb.applet, x->append, &msg) < 0 ||
+	    helper_share(path, d->tunnel.applet, x->append, &msg) < 0)
 		log_printf(LOG_ERROR, "%s", msg.text);
 	ev.published.why = slice_of(msg.text);
 	daemon_deliver(d, WORKER, &ev);

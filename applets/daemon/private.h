@@ -382,6 +382,8 @@ int network_init(struct daemon *d, struct errmsg *msg);
 /* Starts lb and dns, and reports the kernel's interfaces to the worker from now on. */
 void network_start(struct daemon *d);
 void network_stop_helpers(struct daemon *d);
+/* Removes the netmap and lb's keyring: the node has left the swarm. */
+void network_wipe(struct daemon *d);
 /* EFFECT_NETWORK. */
 void network_tell(struct daemon *d, const struct effect_network *x);
 /* EFFECT_FIREWALL. */

@@ -14,6 +14,7 @@
 #include "base/mem.h"
 #include "applets/spec/keyring.h"
 #include "io/file.h"
+#include "io/helper.h"
 
 enum { PATH_MAX_LEN = FILE_PATH_MAX + 128 };
 
@@ -115,24 +116,98 @@ int task_files_apply(const char *run_dir, const struct effect_task_files *x, str
 	return err;
 }
 
+static int has_keyring(const char *path, struct slice keyring)
+{
+	struct buf old;
+	int is_same;
+
+	buf_init(&old, KEYRING_MAX);
+	is_same = file_read(path, KEYRING_MAX, &old, NULL) == 0 &&
+		  slice_equal(buf_slice(&old), keyring);
+	buf_wipe(&old);
+	return is_same;
+}
+
 int task_files_keyring(const char *run_dir, struct slice keyring, struct errmsg *msg)
 {
 	char all[PATH_MAX_LEN], path[PATH_MAX_LEN];
-	struct buf old;
-	int is_same;
 
 	snprintf(all, sizeof(all), "%s/tasks", run_dir);
 	snprintf(path, sizeof(path), "%s/" KEYRING_FILE, run_dir);
 	if (!keyring.len)
 		return unlink(path) == 0;
-	buf_init(&old, KEYRING_MAX);
-	is_same = file_read(path, KEYRING_MAX, &old, NULL) == 0 &&
-		  slice_equal(buf_slice(&old), keyring);
-	buf_wipe(&old);
-	if (is_same)
+	if (has_keyring(path, keyring))
 		return 0;
 	return file_mkdirs(all, 0700, msg) < 0 || need_memory(all, msg) < 0 ||
 	       file_write(path, keyring, 0600, FILE_VOLATILE, msg) < 0 ? ERR_IO : 1;
+}
+
+static void name_in_lb_folder(const char *netmap, const char *name, char path[PATH_MAX_LEN])
+{
+	char folder[HELPER_PATH_MAX];
+
+	helper_folder_path(netmap, "lb", folder);
+	snprintf(path, PATH_MAX_LEN, "%s/%s", folder, name);
+}
+
+/* The file has lb's group before it gets its name, so lb can read it at any time. */
+static int write_lb_keyring(const char *netmap, struct slice keyring, struct errmsg *msg)
+{
+	char folder[PATH_MAX_LEN], path[PATH_MAX_LEN], fresh[PATH_MAX_LEN];
+
+	name_in_lb_folder(netmap, KEYRING_LB_FOLDER, folder);
+	name_in_lb_folder(netmap, KEYRING_LB_FILE, path);
+	name_in_lb_folder(netmap, KEYRING_LB_FILE ".new", fresh);
+	if (file_mkdirs(folder, 0700, msg) < 0)
+		return ERR_IO;
+	if (!keyring.len)
+		return unlink(path) == 0;
+	if (has_keyring(path, keyring))
+		return 0;
+	if (need_memory(folder, msg) < 0 ||
+	    file_write(fresh, keyring, 0600, FILE_VOLATILE, msg) < 0)
+		return ERR_IO;
+	/* A daemon that may not change groups has an lb of its own user. */
+	if (chown(fresh, (uid_t)-1, SANDBOX_LB) == 0 &&
+	    (chmod(fresh, 0640) < 0 || chmod(folder, 0711) < 0))
+		return fail_path(msg, fresh);
+	return rename(fresh, path) < 0 ? fail_path(msg, path) : 1;
+}
+
+int task_files_share_keyring(const char *run_dir, const char *netmap, struct errmsg *msg)
+{
+	char path[PATH_MAX_LEN];
+	struct buf all, shared;
+	int result;
+
+	snprintf(path, sizeof(path), "%s/" KEYRING_FILE, run_dir);
+	buf_init(&all, KEYRING_MAX);
+	buf_init(&shared, KEYRING_MAX + 1);
+	result = file_read(path, KEYRING_MAX, &all, NULL);
+	for (struct slice rest = buf_slice(&all); rest.len;) {
+		struct slice line = slice_cut(&rest, '\n');
+
+		if (slice_has_prefix(line, KEYRING_ACCOUNT " "))
+			continue;
+		buf_add_slice(&shared, line);
+		buf_add_char(&shared, '\n');
+	}
+	if (result == 0 || result == ERR_NOT_FOUND)
+		result = write_lb_keyring(netmap, buf_slice(&shared), msg);
+	else
+		errmsg_set(msg, result, "%s: %s", path, err_text(result));
+	buf_wipe(&all);
+	buf_wipe(&shared);
+	return result;
+}
+
+void task_files_remove_shared(const char *netmap)
+{
+	char folder[PATH_MAX_LEN];
+
+	name_in_lb_folder(netmap, KEYRING_LB_FOLDER, folder);
+	(void)umount2(folder, MNT_DETACH | UMOUNT_NOFOLLOW);	/* see need_memory */
+	remove_folder(folder);
 }
 
 void task_files_list(const char *run_dir, struct buf *ids)

@@ -16,6 +16,11 @@ int task_files_apply(const char *run_dir, const struct effect_task_files *x, str
 /* Keeps lb's secrets (applets/spec/keyring.h) beside those of the tasks. Returns 1 if they have
  * changed, else 0, or an error with msg. */
 int task_files_keyring(const char *run_dir, struct slice keyring, struct errmsg *msg);
+/* Copies these secrets, except the ACME account's key, into the folder of the lb that serves this
+ * netmap (io/helper.h). Same results. */
+int task_files_share_keyring(const char *run_dir, const char *netmap, struct errmsg *msg);
+/* Removes that copy. */
+void task_files_remove_shared(const char *netmap);
 /* Appends the ids of all tasks that have files, each ended by a line break. */
 void task_files_list(const char *run_dir, struct buf *ids);
 /* Removes the files of all tasks: the node has left the swarm. */

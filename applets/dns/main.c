@@ -343,7 +343,7 @@ static void write_dns_metrics(struct loop_timer *t)
 
 static void open_dns_metrics(struct dns_app *app)
 {
-	char path[HELPER_LOCK_MAX];
+	char path[HELPER_PATH_MAX];
 
 	snprintf(path, sizeof(path), "%s.dns", app->netmap.path);
 	(void)unlink(path);	/* the previous process may still write */
@@ -420,8 +420,8 @@ static int start_dns(struct dns_app *app, struct errmsg *msg)
 		close(fd);	/* on failure, the timer still retries */
 	if (!app->alone)
 		open_dns_metrics(app);
-	helper_become_nobody();
-	helper_confine();
+	sandbox_become(SANDBOX_DNS);
+	sandbox_confine(SANDBOX_SERVE | SANDBOX_LOW_PORTS);
 	return err;
 }
 

@@ -390,8 +390,26 @@ static int find_closed_port(struct lb_app *app, struct errmsg *msg)
 	return 0;
 }
 
+/* Without a swarm, lb keeps its user if it has files to read again: only that user may be able to
+ * read them. */
+static void confine_lb(struct lb_app *app)
+{
+	const struct lb_settings *o = &app->options;
+	unsigned rights = SANDBOX_SERVE | SANDBOX_LOW_PORTS;
+
+	if (o->netmap) {
+		helper_confine(&app->netmap, rights);
+		return;
+	}
+	if (!o->config && !o->certificate.count && !o->acme_dir && sandbox_may_signal())
+		sandbox_become(SANDBOX_LB);
+	sandbox_confine(rights);
+}
+
 static int start_lb_app(struct lb_app *app, struct cli *cli, struct errmsg *msg)
 {
+	static const char *const outputs[] = { ".status", ".stats", ".metrics", ".access",
+					       ".access.1", NULL };
 	int err = init_lb_app(app, msg);
 	pid_t old;
 
@@ -402,7 +420,7 @@ static int start_lb_app(struct lb_app *app, struct cli *cli, struct errmsg *msg)
 		app->lock_fd = helper_take_over(app->netmap.path, "lb", msg);
 		if (app->lock_fd < 0)
 			return app->lock_fd;
-		app->netmap.path = helper_enter_folder(app->netmap.path);
+		helper_enter_folder(&app->netmap, SANDBOX_LB, outputs);
 	}
 	err = lb_follow(app, msg);
 	if (err == 0 && !app->options.netmap)
@@ -412,13 +430,14 @@ static int start_lb_app(struct lb_app *app, struct cli *cli, struct errmsg *msg)
 	for (struct map_entry *e = map_first(&app->inherited); e; e = map_next(e))
 		close((int)(intptr_t)e->value);
 	map_done(&app->inherited);
-	/* From now on, SO_PEERCRED names this process to the next lb. */
+	/* From now on, SO_PEERCRED names this process to the next lb, with the user that it has
+	 * before confine_lb. */
 	if (err == 0 && app->control.listener)
 		listen(((struct lb_listener *)app->control.listener)->watch.fd, SOCK_BACKLOG);
 	else if (err == 0)
 		log_printf(LOG_WARNING, "lb: another process has the control socket: no hand-over");
 	app->is_serving = 1;
-	helper_confine();
+	confine_lb(app);
 	return err;
 }
 

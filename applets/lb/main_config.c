@@ -145,8 +145,8 @@ int lb_read_secret(struct lb_app *app, const char *name, int is_acme, struct buf
 		snprintf(path, sizeof(path), "%s/%s", app->options.acme_dir, name);
 		return file_read(path, KEYRING_SECRET_MAX, out, msg);
 	}
-	snprintf(path, sizeof(path), "%.*s" KEYRING_FILE, slash ? (int)(slash + 1 - netmap) : 0,
-		 netmap);
+	snprintf(path, sizeof(path), "%.*s%s", slash ? (int)(slash + 1 - netmap) : 0, netmap,
+		 app->netmap.has_own_folder ? KEYRING_LB_FILE : KEYRING_FILE);
 	if (!app->keyring.len)
 		(void)file_read(path, KEYRING_MAX, &app->keyring, NULL);	/* or no secrets */
 	return keyring_find(buf_slice(&app->keyring), name, out) == 0 ? 0 :

@@ -12,6 +12,8 @@ struct service_spec;
 enum { KEYRING_MAX = 4 << 20, KEYRING_SECRET_MAX = 32 << 10 };	/* some 800 certificates */
 
 #define KEYRING_FILE "tasks/.keyring"		/* in the runtime folder */
+#define KEYRING_LB_FOLDER "keys"		/* in lb's own folder (io/helper.h) */
+#define KEYRING_LB_FILE KEYRING_LB_FOLDER "/keyring"	/* lacks KEYRING_ACCOUNT */
 #define KEYRING_ACCOUNT "acme_account"		/* the ACME account's key: only for managers */
 #define KEYRING_THUMBPRINT "acme_thumbprint"	/* its public hash: for all nodes */
 

@@ -308,6 +308,7 @@ static void init_tunnel(struct tunnel_app *app)
 /* Reads the netmap, which names this node, and follows it. */
 static int follow_netmap(struct tunnel_app *app, struct errmsg *msg)
 {
+	static const char *const outputs[] = { ".key", NULL };
 	int err;
 
 	app->netmap.begin = app->netmap.end = ignore_end;
@@ -315,6 +316,7 @@ static int follow_netmap(struct tunnel_app *app, struct errmsg *msg)
 	app->netmap.context = app;
 	app->netmap.applet = "tunnel";
 	app->netmap.only_nodes = 1;
+	helper_enter_folder(&app->netmap, SANDBOX_TUNNEL, outputs);
 	err = helper_follow(&app->netmap, &app->loop, msg);
 	if (err == 0)
 		err = helper_read(&app->netmap, msg);
@@ -349,10 +351,7 @@ static int start_tunnel(struct tunnel_app *app, struct errmsg *msg)
 	if (err < 0)
 		return err;
 	publish_key(app);
-	if (app->kernel.type)
-		return 0;	/* it handles no packets, and needs the right to change peers */
-	app->netmap.path = helper_enter_folder(app->netmap.path);
-	helper_confine();
+	helper_confine(&app->netmap, SANDBOX_SERVE | (app->kernel.type ? SANDBOX_INTERFACES : 0));
 	return 0;
 }
 

@@ -8,14 +8,12 @@
 
 enum { MESSAGES_MAX = 32 << 20 };	/* for NETMAP_NODES_MAX peers */
 
-/* Removes the interface of an earlier process. */
-static void remove_device(struct kernel_tunnel *k)
+/* index: 0 if there is no such interface. */
+static void remove_device(struct kernel_tunnel *k, int index)
 {
-	unsigned index = if_nametoindex(TUNNEL_INTERFACE);
-
 	if (!index)
 		return;
-	link_remove(&k->messages, (int)index);
+	link_remove(&k->messages, index);
 	/* After a failure, creating the interface fails, too. */
 	(void)netlink_send_buf(NETLINK_LINKS, &k->messages, NULL);
 }
@@ -29,7 +27,7 @@ int kernel_tunnel_open(struct kernel_tunnel *k, struct errmsg *msg)
 
 	buf_init(&k->messages, MESSAGES_MAX);
 	buf_init(&answer, 64 * 1024);
-	remove_device(k);
+	remove_device(k, (int)if_nametoindex(TUNNEL_INTERFACE));	/* of an earlier process */
 	device_add(&k->messages, TUNNEL_INTERFACE, "wireguard");
 	err = netlink_send_buf(NETLINK_LINKS, &k->messages, msg);	/* this loads the module */
 	device_ask_type(&k->messages);
@@ -67,6 +65,6 @@ void kernel_tunnel_apply(struct kernel_tunnel *k, const struct noise_identity *o
 void kernel_tunnel_close(struct kernel_tunnel *k)
 {
 	if (k->type)
-		remove_device(k);
+		remove_device(k, k->index);
 	buf_wipe(&k->messages);
 }

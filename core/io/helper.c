@@ -1,21 +1,12 @@
 /* Implements helper.h. */
 #include <errno.h>
 #include <fcntl.h>
-#include <grp.h>
-#include <linux/audit.h>
-#include <linux/capability.h>
-#include <linux/filter.h>
-#include <linux/seccomp.h>
 #include <poll.h>
 #include <signal.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/file.h>
-#include <sys/mman.h>
-#include <sys/prctl.h>
-#include <sys/socket.h>
-#include <sys/syscall.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/slice.h"
@@ -23,38 +14,35 @@
 #include "io/helper.h"
 #include "io/log.h"
 
-/* Test programs write files when they end, so only an optimised build without sanitizers is
- * confined. */
-#if defined(__OPTIMIZE__) && !defined(__SANITIZE_ADDRESS__)
-#define CONFINED 1
-#else
-#define CONFINED 0
-#endif
+/* The content of a lock file. Older versions write and read only the first field. */
+struct holder {
+	char pid[24];		/* decimal */
+	uint64_t program[2];	/* device and inode; /proc hides them once the user has changed */
+};
 
-#if defined(__x86_64__)
-#define FILTER_ARCH AUDIT_ARCH_X86_64
-#elif defined(__aarch64__)
-#define FILTER_ARCH AUDIT_ARCH_AARCH64
-#elif defined(__ARMEL__)
-#define FILTER_ARCH AUDIT_ARCH_ARM
-#elif defined(__i386__)
-#define FILTER_ARCH AUDIT_ARCH_I386
-#elif defined(__riscv) && __riscv_xlen == 64
-#define FILTER_ARCH AUDIT_ARCH_RISCV64
-#else
-#define FILTER_ARCH 0	/* no filter on other machines */
-#endif
-
-/* Reads the pid of the process that holds the lock; 0: it has not written its pid yet. */
-static pid_t lock_holder(int fd)
+static struct holder describe_this_process(void)
 {
-	char text[24] = "";
+	struct holder h = { "", { 0 } };
+	struct stat st;
+
+	snprintf(h.pid, sizeof(h.pid), "%d\n", (int)getpid());
+	if (stat("/proc/self/exe", &st) == 0) {
+		h.program[0] = st.st_dev;
+		h.program[1] = st.st_ino;
+	}
+	return h;
+}
+
+/* Returns the pid of the process that holds the lock; 0: it has not written its pid yet. */
+static pid_t lock_holder(int fd, struct holder *h)
+{
 	uint64_t pid;
 
-	if (pread(fd, text, sizeof(text) - 1, 0) <= 0 ||
-	    slice_to_u64(slice_trim(slice_of(text)), 1 << 30, &pid) < 0)
+	*h = (struct holder){ "", { 0 } };
+	if (pread(fd, h, sizeof(*h), 0) <= 0)
 		return 0;
-	return (pid_t)pid;
+	h->pid[sizeof(h->pid) - 1] = '\0';
+	return slice_to_u64(slice_trim(slice_of(h->pid)), 1 << 30, &pid) < 0 ? 0 : (pid_t)pid;
 }
 
 static int wait_for_lock(const char *path, int fd, struct errmsg *msg)
@@ -62,7 +50,8 @@ static int wait_for_lock(const char *path, int fd, struct errmsg *msg)
 	pid_t told = 0;
 
 	for (int i = 0; flock(fd, LOCK_EX | LOCK_NB) < 0; i++) {
-		pid_t pid = lock_holder(fd);
+		struct holder h;
+		pid_t pid = lock_holder(fd, &h);
 
 		if (pid > 0 && (pid != told || i == HELPER_TAKE_OVER_MS))
 			(void)kill(pid, i == HELPER_TAKE_OVER_MS ? SIGKILL : SIGTERM);
@@ -75,28 +64,49 @@ static int wait_for_lock(const char *path, int fd, struct errmsg *msg)
 	return 0;
 }
 
-void helper_lock_path(const char *netmap, const char *applet, char path[HELPER_LOCK_MAX])
+static void name_lock(const char *netmap, const char *applet, char path[HELPER_PATH_MAX])
 {
-	snprintf(path, HELPER_LOCK_MAX, "%s.%s.lock", netmap, applet);
+	snprintf(path, HELPER_PATH_MAX, "%s.%s.lock", netmap, applet);
 }
 
+/* The descriptor that stays open cannot write: the pid in the file gets root's signals. */
 int helper_take_over(const char *netmap, const char *applet, struct errmsg *msg)
 {
-	char path[HELPER_LOCK_MAX], text[24];
-	int fd, n, err;
+	struct holder h = describe_this_process();
+	char path[HELPER_PATH_MAX];
+	int fd, writer, err;
 
-	helper_lock_path(netmap, applet, path);
-	fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+	name_lock(netmap, applet, path);
+	fd = open(path, O_RDONLY | O_CREAT | O_CLOEXEC, 0600);
 	if (fd < 0)
 		return errmsg_set(msg, ERR_IO, "%s: %s", path, strerror(errno));
 	err = wait_for_lock(path, fd, msg);
-	n = snprintf(text, sizeof(text), "%d\n", (int)getpid());
-	if (err == 0 && (ftruncate(fd, 0) < 0 || pwrite(fd, text, (size_t)n, 0) != n))
+	writer = err < 0 ? -1 : open(path, O_WRONLY | O_TRUNC | O_CLOEXEC);
+	if (err == 0 && write(writer, &h, sizeof(h)) != (ssize_t)sizeof(h))
 		err = errmsg_set(msg, ERR_IO, "%s: %s", path, strerror(errno));
+	if (writer >= 0)
+		close(writer);
 	if (err == 0)
 		return fd;
 	close(fd);
 	return err;
+}
+
+pid_t helper_find(const char *netmap, const char *applet, int *is_same_program)
+{
+	struct holder ours = describe_this_process(), its;
+	char path[HELPER_PATH_MAX];
+	pid_t pid;
+	int fd;
+
+	name_lock(netmap, applet, path);
+	fd = open(path, O_RDONLY | O_CLOEXEC);
+	pid = fd < 0 || flock(fd, LOCK_EX | LOCK_NB) == 0 ? 0 : lock_holder(fd, &its);
+	if (fd >= 0)
+		close(fd);
+	*is_same_program = pid > 0 && ours.program[1] &&
+			   memcmp(ours.program, its.program, sizeof(its.program)) == 0;
+	return pid;
 }
 
 /* Passes on one line. The record of the nodes names the receiving node, for all records. */
@@ -167,138 +177,124 @@ int helper_follow(struct helper_netmap *n, struct loop *l, struct errmsg *msg)
 	return file_watch_start(&n->watch, l, n->path, msg);
 }
 
-const char *helper_enter_folder(const char *path)
+/* ---- the helper's own folder ---- */
+
+static const char *name_in_folder(const char *path)
 {
-	static char folder[FILE_PATH_MAX];
 	const char *slash = strrchr(path, '/');
-	int n = slash ? (int)(slash - path) : 0;
 
-	if (!CONFINED || n >= (int)sizeof(folder))
-		return path;
-	snprintf(folder, sizeof(folder), "%.*s", n, path);
-	if (chroot(slash ? n ? folder : "/" : ".") < 0 || chdir("/") < 0)
-		return path;
-	snprintf(folder, sizeof(folder), "/%s", slash ? slash + 1 : path);
-	return folder;
+	return slash ? slash + 1 : path;
 }
 
-void helper_become_nobody(void)
+void helper_own_path(const char *netmap, const char *applet, const char *suffix,
+		     char path[HELPER_PATH_MAX])
 {
-	enum { NOBODY = 65534 };
-
-	/* Keep the capabilities: helper_confine drops them later. */
-	if (CONFINED && prctl(PR_SET_KEEPCAPS, 1, 0, 0, 0) == 0 && setgroups(0, NULL) == 0 &&
-	    setresgid(NOBODY, NOBODY, NOBODY) == 0)
-		(void)!setresuid(NOBODY, NOBODY, NOBODY);
+	snprintf(path, HELPER_PATH_MAX, "%s.%s/%s%s", netmap, applet, name_in_folder(netmap),
+		 suffix);
 }
 
-/* Drops all capabilities but the right to bind ports below 1024, which a service may publish at any
- * time. */
-static void drop_capabilities(void)
+void helper_folder_path(const char *netmap, const char *applet, char path[HELPER_PATH_MAX])
 {
-	struct __user_cap_header_struct head = { .version = _LINUX_CAPABILITY_VERSION_3 };
-	struct __user_cap_data_struct sets[_LINUX_CAPABILITY_U32S_3] = { { 0 } };
-
-	if (syscall(SYS_capget, &head, sets) < 0)
-		return;
-	sets[0].permitted &= 1U << CAP_NET_BIND_SERVICE;
-	sets[0].effective = sets[0].permitted;
-	sets[0].inheritable = 0;
-	sets[1] = (struct __user_cap_data_struct){ 0 };
-	(void)syscall(SYS_capset, &head, sets);
+	snprintf(path, HELPER_PATH_MAX, "%s.%s", netmap, applet);
 }
 
-/* Allows a system call if its argument `arg`, under mask, equals value. */
-struct rule {
-	uint16_t call;
-	uint8_t arg;
-	int8_t mask;	/* the sign fills the upper 24 bits */
-	uint8_t value;
-};
-
-/* The most frequent calls come first: kernels before 5.11 search this list at every call. */
-static const struct rule rules[] = {
-	{ SYS_epoll_pwait, 0, 0, 0 }, { SYS_recvfrom, 0, 0, 0 }, { SYS_sendto, 0, 0, 0 },
-	{ SYS_splice, 0, 0, 0 }, { SYS_close, 0, 0, 0 }, { SYS_epoll_ctl, 0, 0, 0 },
-	{ SYS_recvmmsg, 0, 0, 0 }, { SYS_sendmmsg, 0, 0, 0 }, { SYS_getrandom, 0, 0, 0 },
-	{ SYS_accept4, 0, 0, 0 }, { SYS_connect, 0, 0, 0 }, { SYS_setsockopt, 0, 0, 0 },
-	{ SYS_getsockopt, 0, 0, 0 }, { SYS_shutdown, 0, 0, 0 }, { SYS_recvmsg, 0, 0, 0 },
-	/* Only IP sockets: others could reach the engine and the swarm's API. */
-	{ SYS_socket, 0, ~(AF_INET ^ AF_INET6), AF_INET },	/* they differ in one bit */
-	{ SYS_pipe2, 0, 0, 0 }, { SYS_bind, 0, 0, 0 }, { SYS_listen, 0, 0, 0 },
-	{ SYS_read, 0, 0, 0 }, { SYS_write, 0, 0, 0 },
-	{ SYS_writev, 0, 0, 0 }, { SYS_openat, 0, 0, 0 }, { SYS_fstat, 0, 0, 0 },
-	{ SYS_pread64, 0, 0, 0 }, { SYS_pwrite64, 0, 0, 0 }, { SYS_fcntl, 0, 0, 0 },
-	{ SYS_sendmsg, 0, 0, 0 }, { SYS_getsockname, 0, 0, 0 }, { SYS_getpeername, 0, 0, 0 },
-	{ SYS_ppoll, 0, 0, 0 }, { SYS_geteuid, 0, 0, 0 },
-	{ SYS_fchmod, 0, 0, 0 }, { SYS_unlinkat, 0, 0, 0 },
-	{ SYS_brk, 0, 0, 0 }, { SYS_munmap, 0, 0, 0 }, { SYS_mremap, 0, 0, 0 },
-	{ SYS_madvise, 0, 0, 0 },
-	/* No executable memory. */
-	{ SYS_mprotect, 2, PROT_EXEC, 0 },
-	{ SYS_rt_sigprocmask, 0, 0, 0 }, { SYS_rt_sigreturn, 0, 0, 0 },
-	{ SYS_restart_syscall, 0, 0, 0 }, { SYS_exit_group, 0, 0, 0 },
-#ifdef SYS_mmap2	/* 32 bits: other calls have the wide offsets, times and ids */
-	{ SYS_mmap2, 2, PROT_EXEC, 0 }, { SYS_clock_gettime64, 0, 0, 0 },
-	{ SYS_clock_gettime32, 0, 0, 0 }, { SYS_recvmmsg_time64, 0, 0, 0 }, { SYS_statx, 0, 0, 0 },
-	{ SYS_fstat64, 0, 0, 0 }, { SYS_fcntl64, 0, 0, 0 }, { SYS_geteuid32, 0, 0, 0 },
-	{ SYS_sigreturn, 0, 0, 0 },
-#else
-	{ SYS_mmap, 2, PROT_EXEC, 0 }, { SYS_clock_gettime, 0, 0, 0 },
-#endif
-#ifdef SYS_renameat
-	{ SYS_renameat, 0, 0, 0 },
-#else
-	{ SYS_renameat2, 0, 0, 0 },
-#endif
-#ifdef SYS_open
-	{ SYS_epoll_wait, 0, 0, 0 }, { SYS_open, 0, 0, 0 }, { SYS_rename, 0, 0, 0 },
-	{ SYS_unlink, 0, 0, 0 }, { SYS_poll, 0, 0, 0 },
-#endif
-};
-
-enum { RULE_OPS = 6, RULES = sizeof(rules) / sizeof(rules[0]) };
-
-#define STATEMENT(code, k) ((struct sock_filter)BPF_STMT(code, k))
-#define JUMP(k, yes, no) ((struct sock_filter)BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, k, yes, no))
-#define LOAD(field) STATEMENT(BPF_LD | BPF_W | BPF_ABS, (uint32_t)(field))
-#define ALLOW STATEMENT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW)
-#define REFUSE STATEMENT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | EPERM)
-
-static void filter_system_calls(void)
+int helper_make_folder(const char *netmap, const char *applet, enum sandbox_user user,
+		       struct errmsg *msg)
 {
-	struct sock_filter code[RULES * RULE_OPS + 5];
-	struct sock_fprog program = { .filter = code };
-	struct sock_filter *at = code;
+	char folder[HELPER_PATH_MAX];
+	int err;
 
-	*at++ = LOAD(offsetof(struct seccomp_data, arch));
-	*at++ = JUMP(FILTER_ARCH, 1, 0);
-	*at++ = REFUSE;
-	*at++ = LOAD(offsetof(struct seccomp_data, nr));
-	for (const struct rule *r = rules; r < rules + RULES; r++) {
-		*at++ = JUMP((uint32_t)r->call, 0, r->mask ? 5 : 1);
-		if (r->mask) {
-			/* These architectures are little-endian: the lower half comes first. */
-			*at++ = LOAD(offsetof(struct seccomp_data, args) + 8 * (size_t)r->arg);
-			*at++ = STATEMENT(BPF_ALU | BPF_AND | BPF_K, (uint32_t)r->mask);
-			*at++ = JUMP(r->value, 1, 0);
-			*at++ = REFUSE;
-		}
-		*at++ = ALLOW;
+	helper_folder_path(netmap, applet, folder);
+	err = file_mkdirs(folder, 0700, msg);
+	/* The sticky bit keeps the helper from replacing the daemon's files. */
+	if (err == 0 && chown(folder, (uid_t)-1, user) == 0 && chmod(folder, 01770) < 0)
+		return errmsg_set(msg, file_code(errno), "%s: %s", folder, strerror(errno));
+	return err;
+}
+
+int helper_share(const char *netmap, const char *applet, int is_appended, struct errmsg *msg)
+{
+	char path[HELPER_PATH_MAX], fresh[HELPER_PATH_MAX];
+	int fd, err = 0;
+
+	helper_own_path(netmap, applet, "", path);
+	/* inotify reports a write only to the folder of the name that was opened. */
+	fd = is_appended ? open(path, O_WRONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK) : -1;
+	if (fd >= 0) {
+		close(fd);
+		return 0;
 	}
-	*at++ = REFUSE;
-	program.len = (unsigned short)(at - code);
-	/* Without this flag, kernels before 5.16 slow down the whole process. */
-	if (syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER, SECCOMP_FILTER_FLAG_SPEC_ALLOW,
-		    &program) < 0)
-		(void)prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &program);
+	if (access(netmap, F_OK) < 0) {
+		(void)unlink(path);	/* it may not exist */
+		return 0;
+	}
+	helper_own_path(netmap, applet, ".tmp", fresh);
+	(void)unlink(fresh);
+	if (link(netmap, fresh) < 0 || rename(fresh, path) < 0)
+		err = errmsg_set(msg, file_code(errno), "%s: %s", path, strerror(errno));
+	(void)unlink(fresh);	/* rename leaves both names if they lead to the same file */
+	return err;
 }
 
-void helper_confine(void)
+/* Moves a file that the helper writes into its folder, and leaves a link beside the netmap. A
+ * helper without a folder of its own replaces that link by a file again. */
+static void adopt_output(const char *netmap, const char *applet, const char *suffix)
 {
-	if (!CONFINED)
+	char outside[HELPER_PATH_MAX], inside[HELPER_PATH_MAX];
+	struct stat st;
+
+	snprintf(outside, sizeof(outside), "%s%s", netmap, suffix);
+	helper_own_path(netmap, applet, suffix, inside);
+	/* After a failure, only those who look for the file beside the netmap miss it. */
+	if (lstat(outside, &st) == 0 && S_ISREG(st.st_mode))
+		(void)rename(outside, inside);
+	(void)!symlink(inside + (name_in_folder(netmap) - netmap), outside);
+}
+
+void helper_enter_folder(struct helper_netmap *n, enum sandbox_user user,
+			 const char *const *outputs)
+{
+	char path[HELPER_PATH_MAX];
+	const char *name = name_in_folder(n->path);
+	struct stat st;
+
+	helper_folder_path(n->path, n->applet, path);
+	n->has_own_folder = lstat(path, &st) == 0 && S_ISDIR(st.st_mode);
+	n->outputs = outputs;
+	for (; n->has_own_folder && *outputs; outputs++)
+		adopt_output(n->path, n->applet, *outputs);
+	if (!n->has_own_folder)
+		snprintf(path, sizeof(path), "%.*s.", (int)(name - n->path), n->path);
+	if (chdir(path) < 0) {
+		n->has_own_folder = 0;
 		return;
-	drop_capabilities();
-	if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 && FILTER_ARCH)
-		filter_system_calls();
+	}
+	n->path = name;
+	/* The daemon must be able to stop the helper, and the helper to write its files. */
+	n->user = n->has_own_folder && st.st_gid == user && sandbox_may_signal() ? user : 0;
+}
+
+/* The helper has written these files as root so far, and so may its predecessor have. In a sticky
+ * folder, it could not replace them afterwards. */
+static void give_outputs_to_user(const struct helper_netmap *n)
+{
+	char path[HELPER_PATH_MAX];
+
+	for (const char *const *suffix = n->outputs; *suffix; suffix++) {
+		snprintf(path, sizeof(path), "%s%s", n->path, *suffix);
+		(void)!lchown(path, n->user, n->user);	/* it may not exist */
+		snprintf(path, sizeof(path), "%s%s.tmp", n->path, *suffix);
+		(void)unlink(path);	/* of a file_write that was interrupted */
+	}
+}
+
+void helper_confine(const struct helper_netmap *n, unsigned rights)
+{
+	if (n->path == name_in_folder(n->path))
+		sandbox_enter();
+	if (n->user) {
+		give_outputs_to_user(n);
+		sandbox_become(n->user);
+	}
+	sandbox_confine(rights);
 }

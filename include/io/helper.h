@@ -9,23 +9,25 @@
 #include "base/id.h"
 #include "codec/netmap.h"
 #include "io/file.h"
+#include "io/sandbox.h"
 
 enum {
 	HELPER_TAKE_OVER_MS = 1000,	/* how long the old process may take to release the lock */
-	HELPER_LOCK_MAX = FILE_PATH_MAX + 16,
+	HELPER_PATH_MAX = FILE_PATH_MAX + 64,	/* of a file beside the netmap */
 	HELPER_NETMAP_MAX = 64 << 20,	/* size of the netmap file: some 150,000 backends, and as
 					 * much outdated text */
 };
 
-/* Names the lock file of the applet that serves this netmap. */
-void helper_lock_path(const char *netmap, const char *applet, char path[HELPER_LOCK_MAX]);
 /*
- * Locks that file and writes our process id into it. Sends SIGTERM to a process that holds the
- * lock: that process should close its listeners and the lock's descriptor, and may then finish its
- * work. Returns the descriptor, which the caller closes. ERR_IO, or ERR_LOCKED (the old process
- * does not end), with msg.
+ * Locks the file NETMAP.APPLET.lock and writes our process id into it. Sends SIGTERM to a process
+ * that holds the lock: that process should close its listeners and the lock's descriptor, and may
+ * then finish its work. Returns the descriptor, which the caller closes. ERR_IO, or ERR_LOCKED (the
+ * old process does not end), with msg.
  */
 int helper_take_over(const char *netmap, const char *applet, struct errmsg *msg);
+/* Returns the pid of the process that holds that lock, or 0. *is_same_program: 1 if it runs the
+ * same program file as we do; after an upgrade it does not. */
+pid_t helper_find(const char *netmap, const char *applet, int *is_same_program);
 
 /* The netmap file that a helper serves: one record (codec/netmap.h) a line. The worker appends new
  * records, and replaces the file when most of it is outdated. The caller sets the first seven
@@ -42,8 +44,11 @@ struct helper_netmap {
 	const char *applet;		/* begins the log lines */
 	const char *path;
 	int only_nodes;			/* leave out the records of services */
+	int has_own_folder;		/* read: helper_enter_folder has found it */
 	struct file_watch watch;	/* private, as are the following */
+	enum sandbox_user user;		/* 0: the user stays the same */
 	struct file_tail tail;
+	const char *const *outputs;	/* see helper_enter_folder */
 	int is_new;			/* `begin` is due */
 	char node[ID_LEN + 1];		/* the receiving node */
 };
@@ -56,17 +61,30 @@ void helper_load(struct helper_netmap *n);
 int helper_read(struct helper_netmap *n, struct errmsg *msg);
 
 /*
- * The functions below limit what an attacker gains from a bug in a helper, which handles traffic
- * from outside. If a kernel or a container refuses one of the restrictions, the helper runs without
- * it.
+ * The netmap's folder has the tasks' secrets. So the daemon gives lb and the tunnel a folder each,
+ * NETMAP.APPLET, which becomes the helper's root directory. It has a hard link to the netmap, and
+ * the files that the helper writes.
  */
 
-/* Changes the root directory to the folder of path. Returns the path below the new root, in static
- * memory; or path, if the root stays the same. */
-const char *helper_enter_folder(const char *path);
-/* Changes user and group to 65534: for a helper that must read files everywhere. */
-void helper_become_nobody(void);
-/* Drops all capabilities except binding ports below 1024, and all system calls that a server with
- * IPv4 sockets does not need. Call it last. */
-void helper_confine(void);
+/* Names that folder. */
+void helper_folder_path(const char *netmap, const char *applet, char path[HELPER_PATH_MAX]);
+/* Names a file in it: the netmap's name, then the suffix. */
+void helper_own_path(const char *netmap, const char *applet, const char *suffix,
+		     char path[HELPER_PATH_MAX]);
+/* For the daemon: creates the folder, in which the user's group may write if we may give it to that
+ * group. 0, or an error of io/file.h. */
+int helper_make_folder(const char *netmap, const char *applet, enum sandbox_user user,
+		       struct errmsg *msg);
+/* For the daemon: shows the helper that the netmap was appended to, or else replaced or removed. 0,
+ * or an error of io/file.h. */
+int helper_share(const char *netmap, const char *applet, int is_appended, struct errmsg *msg);
+/* Makes the helper's own folder the working directory; without a daemon there is none, and the
+ * netmap's folder serves. Sets n->path to the netmap there. outputs: the suffixes of the files that
+ * the helper writes, then NULL; borrowed. Each such file gets a symbolic link beside the daemon's
+ * netmap. Call it after helper_take_over, and before helper_follow. */
+void helper_enter_folder(struct helper_netmap *n, enum sandbox_user user,
+			 const char *const *outputs);
+/* Makes that folder the root directory, changes the user if the folder is the helper's own, and
+ * calls sandbox_confine. */
+void helper_confine(const struct helper_netmap *n, unsigned rights);
 #endif
