@@ -19,6 +19,7 @@
 #include "applets/stack/import.h"
 #include "applets/stack/stack.h"
 #include "applets/swarm/swarm.h"
+#include "applets/transfer/launch.h"
 #include "applets/tunnel/main.h"
 #include "applets/upgrade/upgrade.h"
 #include "applets/web/commands.h"
@@ -93,6 +94,8 @@ const struct applet applets[] = {
 	{ "swarm", "The swarm: tokens, keys, certificates, settings", NULL, swarm_commands },
 	{ "task", "Single tasks of services", NULL, task_commands },
 	{ "top", "Show nodes, services and tasks, live", NULL, top_commands },
+	{ "transfer", "Move an image or volumes between nodes (the daemon starts it)", launch_main,
+	  launch_commands },
 	{ "tunnel", "Encrypt the packets between nodes (the daemon starts it)", tunnel_main,
 	  tunnel_commands },
 	{ "upgrade", "Replace swarmbox on all nodes, one by one", NULL, upgrade_commands },

@@ -1,4 +1,4 @@
-/* Runs each transfer in a forked copy of the daemon (applets/transfer/job.h), so that neither disks
+/* Runs each transfer in a process of its own (applets/transfer/launch.h), so that neither disks
  * nor encryption delay the loop. See private.h. */
 #include <dirent.h>
 #include <fcntl.h>
@@ -9,6 +9,7 @@
 #include <unistd.h>
 #include "applets/daemon/private.h"
 #include "applets/transfer/job.h"
+#include "applets/transfer/launch.h"
 #include "base/mem.h"
 #include "io/log.h"
 #include "io/process.h"
@@ -49,8 +50,8 @@ static void on_job_ended(struct loop_child *child, int status)
 	daemon_deliver(d, WORKER, &ev);
 }
 
-/* Returns 1 in the new process, which keeps the descriptor `kept`; 0 in the daemon. */
-static int fork_job(struct daemon *d, uint64_t id, int kept)
+/* Returns the job in the new process, which keeps the descriptor `kept`; NULL in the daemon. */
+static const struct job_process *fork_job(struct daemon *d, uint64_t id, int kept)
 {
 	struct job_process *p = mem_new(sizeof(*p));
 	int ends[2] = { -1, -1 };
@@ -59,12 +60,10 @@ static int fork_job(struct daemon *d, uint64_t id, int kept)
 	snprintf(p->frozen_link, sizeof(p->frozen_link), "%s/frozen.%ju", d->config->run_dir, id);
 	if (pid == 0) {
 		process_be_copy(ends[1], kept < 0 ? ends[1] : kept);
-		job_state = (struct job){ .folder = d->copies_dir, .frozen_link = p->frozen_link,
-					  .engine_path = d->config->engine_path, .fd = kept,
-					  .channels = &d->channels, .result_fd = ends[1] };
+		p->result_fd = ends[1];
 		/* Without memory, the kernel should end this process first. */
 		(void)file_append("/proc/self/oom_score_adj", SLICE("1000\n"), NULL);
-		return 1;
+		return p;
 	}
 	close(ends[1]);
 	p->child = (struct loop_child){ .call = on_job_ended, .context = d };
@@ -76,7 +75,7 @@ static int fork_job(struct daemon *d, uint64_t id, int kept)
 		on_job_ended(&p->child, SIGKILL);
 	else
 		loop_child(&d->loop, &p->child, pid);
-	return 0;
+	return NULL;
 }
 
 void jobs_transfer(struct daemon *d, const struct effect_transfer *x)
@@ -91,11 +90,13 @@ void jobs_transfer(struct daemon *d, const struct effect_transfer *x)
 		return;
 	if (x->what->action == TRANSFER_SEND)
 		tls = channel_detach(d->asking, &fd);
-	if (fork_job(d, x->id, fd)) {
-		job_state.order = *x;
-		job_state.tls = tls;
-		job_run();
-	}
+	p = fork_job(d, x->id, fd);
+	if (p)
+		launch_job(&(struct launch){ .order = x, .folder = d->copies_dir,
+					     .frozen_link = p->frozen_link,
+					     .engine_path = d->config->engine_path,
+					     .channels = &d->channels, .result_fd = p->result_fd,
+					     .fd = fd, .tls = tls });
 	if (tls)
 		close(fd);
 }

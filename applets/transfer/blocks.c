@@ -60,14 +60,28 @@ int blocks_next(struct manifest_reader *r, struct manifest_entry *e)
 	return got;
 }
 
+void blocks_enter(void)
+{
+	const char *slot = job_state.order.what->slot;
+
+	(void)mkdir(slot, 0700);	/* it may exist */
+	job_check(chdir(slot), slot);
+	if (access("manifest", F_OK) == 0)
+		return;
+	for (int i = 0; i < 2; i++) {	/* both folders may be new */
+		int fd = open(i ? "../.." : "..", O_RDONLY);
+
+		(void)fsync(fd);
+		close(fd);
+	}
+}
+
 /* The file ends with the manifest's hash. A damaged manifest counts as none. */
 struct slice blocks_open(void)
 {
 	const char *slot = job_state.order.what->slot;
 	struct buf *b = &last_manifest;
 
-	(void)mkdir(slot, 0700);	/* it may exist */
-	job_check(chdir(slot), slot);
 	folder_fd = job_check(open(".", O_RDONLY), slot);
 	job_check(flock(folder_fd, LOCK_EX), slot);
 	buf_init(&unsynced, MANIFEST_MAX);
@@ -77,8 +91,6 @@ struct slice blocks_open(void)
 		if (memcmp(hash_of_bytes(buf_slice(b)).data, b->data + b->len, SHA256_LEN) == 0)
 			return buf_slice(b);
 	}
-	(void)fsync(open("..", O_RDONLY));	/* both folders may be new */
-	(void)fsync(open("../..", O_RDONLY));
 	buf_reset(b);
 	buf_add_uint(b, MANIFEST_HEAD, 0);
 	return buf_slice(b);
@@ -210,16 +222,23 @@ void blocks_commit(struct slice manifest)
 void blocks_send(void)
 {
 	const struct transfer *x = job_state.order.what;
-	struct slice known = job_receive(SHA256_LEN), manifest = blocks_open(), wanted;
-	/* Then the engine has an empty volume in its place, which must not replace the copies. */
-	int is_lost = x->is_final && unpack_is_needed(manifest);
+	struct slice manifest, known, wanted;
+	int is_lost;
 
+	blocks_enter();
+	manifest = blocks_open();
+	job_find_volumes();
+	rights_capture();
+	/* Then the engine has an empty volume in its place, which must not replace the copies. */
+	is_lost = x->is_final && unpack_is_needed(manifest);
 	sweep_blocks(&(struct buf){ .max = MANIFEST_MAX });	/* of a capture that failed */
 	if (is_lost)
 		job_state.note = "the engine has lost a volume: the slot moves with its last copy";
 	else
 		manifest = capture_volumes(manifest);
 	blocks_commit(manifest);
+	rights_move_blocks();
+	known = job_receive(SHA256_LEN);
 	job_send((is_lost && x->is_copied) || slice_equal(known, hash_of_bytes(manifest)) ?
 		 SLICE("") : manifest);
 	wanted = job_receive(manifest.len);
@@ -229,10 +248,15 @@ void blocks_send(void)
 
 void blocks_fetch(void)
 {
-	struct slice old = blocks_open(), manifest;
+	struct slice old, manifest;
 	struct buf all, wanted;
 	size_t scrub_at;
 
+	blocks_enter();
+	job_connect();
+	rights_move_blocks();
+	job_request();
+	old = blocks_open();
 	entropy_fill(&scrub_at, sizeof(scrub_at));
 	job_send(hash_of_bytes(old));
 	manifest = job_receive(MANIFEST_MAX);

@@ -197,7 +197,7 @@ struct slice capture_volumes(struct slice old_manifest)
 	struct slice first;
 
 	for (uint32_t i = 0; i < names->count; i++) {
-		paths[i] = job_volume(names->items[i]);
+		paths[i] = job_volume(names->items[i])->root;
 		if (paths[i])
 			unpack_mark(paths[i]);
 	}

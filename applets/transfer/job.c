@@ -1,5 +1,6 @@
 /* Implements the first part of job.h. */
 #include "applets/transfer/job.h"
+#include <assert.h>
 #include <errno.h>
 #include <ftw.h>
 #include <poll.h>
@@ -8,6 +9,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 #include "base/bytes.h"
+#include "base/mem.h"
 #include "io/api_client.h"
 #include "io/clock.h"
 #include "io/entropy.h"
@@ -17,6 +19,7 @@
 enum {
 	DEAD_HOST_MS = 30000,
 	SILENT_MS = 3600000,	/* the other end reads a whole volume or image before it sends */
+	HANDSHAKE_STACK_BYTES = 32 << 10,	/* BearSSL needs about 4 KB */
 	RESERVE_BYTES = 256 << 20,	/* stays free; of a small disk, and of the inodes, 5 % */
 };
 
@@ -150,12 +153,9 @@ struct slice job_receive(size_t max)
 	return body;
 }
 
-static void dial_sender(const struct transfer *x)
+void job_connect(void)
 {
-	const struct channel_config *c = job_state.channels;
-	struct tls_config config = { c->identity, c->anchors, c->anchor_count,
-				     .now_s = clock_wall_ns() / 1000000000 };
-	struct arena *a = &job_state.arena;
+	const struct transfer *x = job_state.order.what;
 	struct errmsg why = { "invalid address" };
 	uint32_t address;
 	uint16_t port;
@@ -169,14 +169,38 @@ static void dial_sender(const struct transfer *x)
 	if (fd < 0 || sock_connected(fd, &why) < 0)
 		job_fail(ERR_IO, "%s", why.text);
 	job_state.fd = fd;
+	sock_end_when_silent(fd, DEAD_HOST_MS);
+}
+
+/* Signing leaves parts of the key on the stack, below the caller's frame. */
+__attribute__((noinline))
+static void forget_node_key(void)
+{
+	char below[HANDSHAKE_STACK_BYTES];
+
+	mem_wipe(below, sizeof(below));
+	mem_wipe(job_state.identity.key, sizeof(job_state.identity.key));
+}
+
+void job_request(void)
+{
+	const struct transfer *x = job_state.order.what;
+	struct tls_config config = { &job_state.identity, job_state.anchors, job_state.anchor_count,
+				     .now_s = clock_wall_ns() / 1000000000 };
+	struct arena *a = &job_state.arena;
+
 	job_state.tls = arena_new(a, sizeof(struct tls));
 	entropy_fill(config.seed, sizeof(config.seed));
 	tls_init_client(job_state.tls, &config, arena_new(a, TLS_BUFFER_FULL), TLS_BUFFER_FULL);
+	while (!tls_is_open(job_state.tls))
+		move_records();
+	forget_node_key();
 	(void)receive_frame(HELLO_MAX);		/* only managers need the port's hello */
 	if (!slice_is(slice_of(x->peer), tls_peer_name(job_state.tls)))
 		job_fail(ERR_IO, "another node answers");
 	send_job_frame(SLICE(TRANSFER_GREETING), slice_of(job_state.order.request));
 	job_receive(0);
+	job_state.is_accepted = 1;
 }
 
 void job_fail(int err, const char *format, ...)
@@ -195,9 +219,12 @@ void job_fail(int err, const char *format, ...)
 	errmsg_set(&why, 0, "%s", text);
 	if (x->address)
 		errmsg_prefix(&why, 0, "from %s", x->address);
-	(void)!write(job_state.result_fd, why.text, strlen(why.text));
-	if (x->action == TRANSFER_SEND && job_state.tls)
+	(void)!write(STDOUT_FILENO, why.text, strlen(why.text));
+	if (x->action == TRANSFER_SEND && job_state.tls) {
 		send_job_frame((struct slice){ &code, 1 }, slice_of(text));
+		/* With unread bytes, the kernel would reset the connection and drop that frame. */
+		(void)recv(job_state.fd, text, sizeof(text), MSG_DONTWAIT);
+	}
 	_exit(code);
 }
 
@@ -270,14 +297,38 @@ const struct json *job_ask(const char *format, const char *name, int to_fd)
 	return answer;
 }
 
-const char *job_volume(const char *name)
+void job_find_volumes(void)
 {
-	const struct json *volume = job_ask("/volumes/%s", name, 0);
+	const struct transfer *x = job_state.order.what;
 
-	if (volume && (json_get(json_get(volume, "Options"), "device") ||
-		       !slice_is(json_string(json_get(volume, "Driver")), "local")))
+	job_state.volumes = arena_array(&job_state.arena, x->volumes.count,
+					sizeof(*job_state.volumes));
+	for (uint32_t i = 0; i < x->volumes.count; i++) {
+		const char *name = x->volumes.items[i];
+		const struct json *about = job_ask("/volumes/%s", name, 0);
+		struct job_volume *v = &job_state.volumes[i];
+
+		v->is_foreign = about && (json_get(json_get(about, "Options"), "device") ||
+			!slice_is(json_string(json_get(about, "Driver")), "local"));
+		if (!about || v->is_foreign)
+			continue;
+		v->root = json_text(&job_state.arena, about, "Mountpoint");
+		v->is_used = x->action == TRANSFER_RESTORE && json_count(
+			job_ask("/containers/json?filters={\"volume\":[\"%s\"]}", name, 0));
+	}
+}
+
+const struct job_volume *job_volume(const char *name)
+{
+	const struct strings *names = &job_state.order.what->volumes;
+	uint32_t i = 0;
+
+	while (i < names->count && strcmp(names->items[i], name) != 0)
+		i++;
+	assert(i < names->count);
+	if (job_state.volumes[i].is_foreign)
 		job_fail(ERR_UNSUPPORTED, "volume %s has a device or a driver", name);
-	return volume ? json_text(&job_state.arena, volume, "Mountpoint") : NULL;
+	return &job_state.volumes[i];
 }
 
 /* A job changes its working directory. '@': see io/sock.h. */
@@ -293,19 +344,14 @@ void job_run(void)
 {
 	const struct transfer *x = job_state.order.what;
 
-	arena_init(&job_state.arena);
 	make_absolute(&job_state.frozen_link);
 	make_absolute(&job_state.engine_path);
 	buf_init(&job_state.message, MANIFEST_MAX + 1);
-	if (x->action == TRANSFER_FETCH)
-		dial_sender(x);
 	if (x->action == TRANSFER_SEND) {
-		tls_taken(job_state.tls, tls_read(job_state.tls).len);		/* the request */
 		job_send(SLICE(""));
-	}
-	job_state.is_accepted = 1;
-	if (job_state.tls)
+		job_state.is_accepted = 1;
 		sock_end_when_silent(job_state.fd, DEAD_HOST_MS);
+	}
 	(void)mkdir(job_state.folder, 0700);	/* it may exist */
 	job_check(chdir(job_state.folder), job_state.folder);
 	if (x->action == TRANSFER_RESTORE)
@@ -314,6 +360,6 @@ void job_run(void)
 		(x->image ? layers_send : blocks_send)();
 	else
 		(x->image ? layers_fetch : blocks_fetch)();
-	(void)!write(job_state.result_fd, job_state.note, slice_of(job_state.note).len);
+	(void)!write(STDOUT_FILENO, job_state.note, slice_of(job_state.note).len);
 	_exit(0);
 }

@@ -1,4 +1,4 @@
-/* job.h - carries out one transfer, in a forked copy of the daemon. I/O.
+/* job.h - carries out one transfer, in a process of its own (launch.h). I/O.
  *
  * A job blocks, and its first error ends its process (job_fail): so the functions below return no
  * errors, and the process has one struct job. It may be killed at any moment.
@@ -8,6 +8,7 @@
  * 0; any other first byte is a negated error code, and the rest says why the sender gives up.
  *
  *	job.c       the connection, the engine, errors
+ *	rights.c    confines the process
  *	layers.c    sends and fetches an image
  *	blocks.c    a slot's folder in DATA/copies: stores, sends and fetches its blocks
  *	capture.c   from the volumes to that folder; freezer.c stops the container meanwhile
@@ -20,17 +21,26 @@
 #include "cluster/channel.h"
 #include "model/session.h"
 
-/* The caller sets the fields up to `arena`. */
+/* What the engine says about one of the order's volumes. */
+struct job_volume {
+	const char *root;		/* its folder; NULL: it has none that we can copy */
+	int is_foreign;			/* it has a device or a driver */
+	int is_used;			/* by a container; known only for TRANSFER_RESTORE */
+};
+
+/* launch.c sets the fields up to `arena`. */
 struct job {
 	struct effect_transfer order;
 	const char *folder;		/* DATA/copies */
 	const char *frozen_link;	/* see freezer_freeze */
 	const char *engine_path;
-	const struct channel_config *channels;
-	int result_fd;			/* gets the text of an error, or `note` */
+	struct tls_identity identity;	/* for TRANSFER_FETCH; job_request wipes the key */
+	struct tls_anchor anchors[TLS_ANCHORS_MAX];
+	uint32_t anchor_count;
 	int fd;				/* for TRANSFER_SEND: the accepted connection */
 	struct tls *tls;		/* its state; else NULL */
 	struct arena arena;
+	struct job_volume *volumes;	/* see job_find_volumes */
 	struct buf message;		/* the last received message */
 	const char *unfinished;		/* a folder to remove after a failure, or NULL */
 	const char *note;		/* for the node's log after a success, or NULL */
@@ -39,7 +49,8 @@ struct job {
 
 extern struct job job_state;
 
-/* Carries out the order. The exit status is the negated `err` of struct event_transfer_done. */
+/* Carries out the order. The exit status is the negated `err` of struct event_transfer_done. The
+ * standard output gets the text of an error, or `note`. */
 _Noreturn void job_run(void);
 _Noreturn void job_fail(int err, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /* Returns the result of a system call on that file; fails if the result is negative. */
@@ -51,6 +62,10 @@ void job_write(int fd, struct slice bytes);
 /* Removes a folder with its content, as far as possible. Works outside a job, too. */
 void job_remove_tree(const char *path);
 
+/* For a receiver: connects to the sender, and reads nothing yet. */
+void job_connect(void);
+/* Then makes the TLS handshake, sends the request, and waits until the sender accepts. */
+void job_request(void);
 void job_send(struct slice body);
 /* Returns the next message, of at most max bytes; valid until the next call. */
 struct slice job_receive(size_t max);
@@ -61,13 +76,32 @@ size_t job_get(int fd, char *bytes, size_t size);
 /* Sends GET to the engine, with name in place of the format's %s. Returns the answer, or NULL for
  * the status 404. If to_fd is not 0, that file gets the answer, and the result is NULL. */
 const struct json *job_ask(const char *format, const char *name, int to_fd);
-/* Returns the folder of a volume; NULL: the engine has no such volume. */
-const char *job_volume(const char *name);
+/* Asks the engine about all of the order's volumes, while the job may still do so. */
+void job_find_volumes(void);
+/* Returns one of them. Fails if it has a device or a driver. */
+const struct job_volume *job_volume(const char *name);
+
+/* Each of these leaves the job only what its next step needs. */
+/* The engine's socket, and no files but the open ones. */
+void rights_load_image(void);
+/* The same, until rights_send_image. The working directory must be the job's folder. */
+void rights_save_image(void);
+/* Only the open descriptors, in an empty root directory. */
+void rights_send_image(void);
+/* The slot's folder, the volumes and the freezer, until rights_move_blocks. No new sockets. Call
+ * blocks_enter and job_find_volumes first. */
+void rights_capture(void);
+/* The slot's folder and the volumes, with files of any owner; likewise. */
+void rights_restore(void);
+/* Only the slot's folder, which becomes the root directory. */
+void rights_move_blocks(void);
 
 void layers_send(void);
 void layers_fetch(void);
 
-/* Enters and locks the slot's folder. Returns the last whole manifest; at least its head. */
+/* Makes the slot's folder the working directory. */
+void blocks_enter(void);
+/* Then locks that folder. Returns the last whole manifest; at least its head. */
 struct slice blocks_open(void);
 /* Return a reader of the manifest's entries, and like manifest_next the next entry. */
 struct manifest_reader blocks_reader(struct slice manifest);

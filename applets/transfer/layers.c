@@ -17,7 +17,9 @@
 #include <stdio.h>
 #include <unistd.h>
 #include "base/bytes.h"
+#include "docker/image.h"
 #include "docker/reference.h"
+#include "http/fetch.h"
 #include "io/clock.h"
 #include "io/sock.h"
 
@@ -27,6 +29,7 @@ enum {
 	TAR_BLOCK = 512,		/* then offsets in a header: POSIX, pax, "ustar" */
 	TAR_MODE = 100, TAR_SIZE = 124, TAR_SUM = 148, TAR_TYPE = 156, TAR_LINK = 157,
 	CONFIG_MAX = 1 << 20,
+	ANSWER_MAX = 1 << 20,		/* to a load: a line for each layer, at most */
 	LAYERS_MAX = 256,		/* the engines allow about 128 */
 	IMAGES_MAX = 200,		/* the engine's newest images are searched for layers */
 	IMAGE_MAX_S = 3600,		/* as for a pull */
@@ -98,7 +101,9 @@ void layers_send(void)
 		job_fail(ERR_NOT_FOUND, "no such image");
 	alarm(IMAGE_MAX_S);
 	fd = job_check(open(".", O_RDWR | O_TMPFILE, 0600), job_state.folder);
+	rights_save_image();
 	job_ask("/images/%s/get", json_text(a, about, "Id"), fd);
+	rights_send_image();
 	if (json_parse(a, arena_copy(a, read_spool(fd, bytes, seek_member(fd, "manifest.json"),
 						   CONFIG_MAX)), &about, NULL) < 0)
 		job_fail(ERR_CORRUPT, "invalid manifest");
@@ -207,15 +212,44 @@ static void pass_layer(int engine_fd, int disk_fd, uint64_t size)
 	}
 }
 
-/* Passes the layers from `first` on to the engine. Returns the engine's error, or NULL. */
-static const char *load_image(struct slice config, unsigned first, unsigned count)
+/* Reads the answer to a load, and closes fd. Returns the engine's error, or NULL. */
+static const char *read_load_answer(int fd)
+{
+	struct http_request sent = { .method = SLICE("POST"), .target = SLICE("/images/load") };
+	struct http_fetch_event ev = { .kind = HTTP_FETCH_NONE };
+	struct http_fetch fetch;
+	const char *error;
+
+	/* load_image has written the request, because http_fetch cannot stream a body. */
+	http_fetch_init(&fetch, ANSWER_MAX);
+	http_fetch_start(&fetch, &sent, HTTP_FETCH_WHOLE);
+	http_fetch_sent(&fetch, http_fetch_out(&fetch).len);
+	while (ev.kind != HTTP_FETCH_DONE && ev.kind != HTTP_FETCH_ERROR) {
+		char bytes[4096];
+		size_t n;
+
+		if (http_fetch_next(&fetch, &ev) != HTTP_FETCH_NONE)
+			continue;
+		n = job_get(fd, bytes, sizeof(bytes));
+		if (n)
+			http_fetch_feed(&fetch, (struct slice){ bytes, n });
+		else
+			http_fetch_eof(&fetch);
+	}
+	error = ev.kind == HTTP_FETCH_ERROR ? ev.why :
+		image_load_error(&job_state.arena, ev.head.status, ev.body);
+	http_fetch_done(&fetch);
+	close(fd);
+	return error;
+}
+
+/* Passes the layers from `first` on to the engine. disk_fd: a file on the engine's disk, or -1.
+ * Returns the engine's error, or NULL. */
+static const char *load_image(struct slice config, unsigned first, unsigned count, int disk_fd)
 {
 	struct arena *a = &job_state.arena;
 	int fd = job_check(sock_connect_unix(job_state.engine_path, NULL), job_state.engine_path);
-	int disk_fd = open(json_text(a, job_ask("/%s", "info", 0), "DockerRootDir"), O_PATH);
-	const char *names = "", *error;
-	char *answer = arena_new(a, 4096);
-	size_t len = 0, n;
+	const char *names = "";
 
 	(void)job_put(fd, SLICE("POST /images/load?quiet=1 HTTP/1.1\r\nHost: localhost\r\n"
 				"Connection: close\r\nTransfer-Encoding: chunked\r\n"));
@@ -239,13 +273,7 @@ static const char *load_image(struct slice config, unsigned first, unsigned coun
 		"[{\"Config\":\"config\",\"RepoTags\":[\"%s\"],\"Layers\":[%s]}]",
 		reference_familiar(a, job_state.order.what->image), names + (count > 0))));
 	(void)job_put(fd, SLICE("\r\n0\r\n\r\n"));
-	do {
-		n = job_get(fd, answer + len, 4095 - len);
-		len += n;
-	} while (n);
-	error = strstr(answer, "\"message\":");
-	return error ? error + 10 : strstr(answer, "Loaded image") && !strstr(answer, "Error unp") ?
-	       NULL : answer;
+	return read_load_answer(fd);
 }
 
 void layers_fetch(void)
@@ -258,7 +286,11 @@ void layers_fetch(void)
 	const char *error, *made_for;
 	unsigned first, count;
 	struct slice config;
+	int disk_fd = open(json_text(a, job_ask("/%s", "info", 0), "DockerRootDir"), O_PATH);
 
+	job_connect();
+	rights_load_image();
+	job_request();
 	limit_worker(WORKER_START_S);
 	config = arena_copy(a, job_receive(CONFIG_MAX));
 	sha256(config, hash);
@@ -275,13 +307,13 @@ void layers_fetch(void)
 	if (count > LAYERS_MAX)
 		job_fail(ERR_LIMIT, "invalid manifest");
 	first = count_present(layers);
-	error = load_image(config, first, count);
+	error = load_image(config, first, count, disk_fd);
 	if (error && first) {		/* only Docker's classic store accepts a part */
 		first = 0;
-		error = load_image(config, first, count);
+		error = load_image(config, first, count, disk_fd);
 	}
 	if (error)
-		job_fail(ERR_IO, "the engine says: %.*s", (int)strcspn(error, "}\r"), error);
+		job_fail(ERR_IO, "the engine says: %s", error);
 	job_state.note = arena_printf(a, "image %s: fetched %u of %u layers from %s", x->image,
 				      count - first, count, x->address);
 }

@@ -157,7 +157,7 @@ static const char *volume_of_entry(const struct manifest_entry *e)
 
 static int is_marked(const char *volume)
 {
-	const char *root = job_volume(volume);
+	const char *root = job_volume(volume)->root;
 
 	return root && read_mark(root);
 }
@@ -187,10 +187,15 @@ int unpack_is_needed(struct slice manifest)
 void unpack_volumes(void)
 {
 	const struct transfer *x = job_state.order.what;
-	struct slice manifest = blocks_open();
-	struct manifest_reader r = blocks_reader(manifest);
+	struct manifest_reader r;
 	struct manifest_entry e;
+	struct slice manifest;
 
+	blocks_enter();
+	manifest = blocks_open();
+	job_find_volumes();
+	rights_restore();
+	r = blocks_reader(manifest);
 	if (!x->restores && bytes_get_u64(manifest.data) != x->generation) {
 		if (unpack_is_needed(manifest))
 			job_fail(ERR_IO, SESSION_VOLUME_LOST);
@@ -203,12 +208,12 @@ void unpack_volumes(void)
 
 		if (!name)
 			continue;
-		root = job_volume(name);
+		root = job_volume(name)->root;
 		if (!root)
 			job_fail(ERR_IO, "the volume does not exist");
 		if (x->restores ? read_mark(root) == x->generation : read_mark(root) != 0)
 			continue;
-		if (json_count(job_ask("/containers/json?filters={\"volume\":[\"%s\"]}", name, 0)))
+		if (job_volume(name)->is_used)
 			job_fail(ERR_IN_USE, "another container uses %s", name);
 		job_state.unfinished = arena_printf(&job_state.arena, "%s.new", root);
 		unpack_tree(at, job_state.unfinished);

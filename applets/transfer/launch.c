@@ -1,0 +1,189 @@
+/*
+ * Implements launch.h. The standard input is the order: struct order_head, then the texts and the
+ * node's certificates, each after its length. Both ends are the same binary, so the format is free
+ * to change.
+ */
+#include "applets/transfer/launch.h"
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <sys/mman.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include "applets/transfer/job.h"
+#include "base/mem.h"
+
+enum {
+	ORDER_MAX = JSON_TEXT_MAX, /* the managers' message had the transfer as JSON, too */
+	USAGE_STATUS = 125,
+};
+
+enum order_text {
+	TEXT_TRANSFER, /* JSON */
+	TEXT_REQUEST,
+	TEXT_CONTAINER,
+	TEXT_FOLDER,
+	TEXT_FROZEN_LINK,
+	TEXT_ENGINE_PATH,
+	TEXTS,
+};
+
+struct order_head {
+	int64_t pid;
+	int fd;
+	struct tls_moved connection; /* of a sender */
+	uint8_t key[TLS_KEY_LEN]; /* of a receiver, as are the following */
+	struct tls_anchor anchors[TLS_ANCHORS_MAX];
+	uint32_t anchor_count;
+};
+
+/* ---- in the copy of the daemon ---- */
+
+static _Noreturn void refuse_launch(const struct launch *l, const char *why)
+{
+	(void)dprintf(l->result_fd, "the transfer's process cannot start: %s", why);
+	_exit(-ERR_IO);
+}
+
+static void add_order_texts(const struct launch *l, struct buf *out)
+{
+	const char *texts[TEXTS] = {
+		[TEXT_REQUEST] = l->order->request,  [TEXT_CONTAINER] = l->order->container,
+		[TEXT_FOLDER] = l->folder,	     [TEXT_FROZEN_LINK] = l->frozen_link,
+		[TEXT_ENGINE_PATH] = l->engine_path,
+	};
+	struct json_writer writer;
+	struct buf transfer;
+
+	buf_init(&transfer, ORDER_MAX);
+	json_begin(&writer, &transfer);
+	model_encode(&writer, &transfer_table, MODEL_STORE, l->order->what);
+	texts[TEXT_TRANSFER] = buf_str(&transfer);
+	for (int i = 0; i < TEXTS; i++)
+		manifest_add_string(out, slice_of(texts[i]));
+	buf_done(&transfer);
+}
+
+static void add_order_keys(const struct launch *l, struct order_head *head, struct buf *out)
+{
+	const struct channel_config *c = l->channels;
+
+	if (l->order->what->action == TRANSFER_SEND) {
+		tls_taken(l->tls, tls_read(l->tls).len);
+		if (!tls_is_idle(l->tls))
+			refuse_launch(l, "the receiver has not waited for an answer");
+		tls_move_out(l->tls, &head->connection);
+	} else if (l->order->what->action == TRANSFER_FETCH) {
+		memcpy(head->key, c->identity->key, sizeof(head->key));
+		memcpy(head->anchors, c->anchors, c->anchor_count * sizeof(*c->anchors));
+		head->anchor_count = c->anchor_count;
+		for (uint32_t i = 0; i < c->identity->chain_count; i++)
+			manifest_add_string(out, c->identity->chain[i]);
+	}
+}
+
+void launch_job(const struct launch *l)
+{
+	struct order_head head = { .pid = l->order->pid, .fd = l->fd };
+	char *argv[] = { "swarmbox", "transfer", NULL }, *environment[] = { NULL };
+	int fd = memfd_create("order", MFD_CLOEXEC);
+	struct buf rest;
+
+	buf_init(&rest, ORDER_MAX);
+	add_order_texts(l, &rest);
+	add_order_keys(l, &head, &rest);
+	if (rest.failed)
+		refuse_launch(l, "its order is too long");
+	/* The job's output replaces the node's log, which the job could otherwise read. */
+	if (fd >= 0 && write(fd, &head, sizeof(head)) == (ssize_t)sizeof(head) &&
+	    write(fd, rest.data, rest.len) == (ssize_t)rest.len && dup2(fd, STDIN_FILENO) >= 0 &&
+	    dup2(l->result_fd, STDOUT_FILENO) >= 0 && dup2(l->result_fd, STDERR_FILENO) >= 0 &&
+	    (l->fd < 0 || fcntl(l->fd, F_SETFD, 0) == 0))
+		execve("/proc/self/exe", argv, environment);
+	refuse_launch(l, strerror(errno));
+}
+
+/* ---- in the new program ---- */
+
+/* Returns what follows the head, in the job's arena; empty if the input is no order. */
+static struct slice read_job_order(struct order_head *head)
+{
+	struct stat st;
+	size_t len;
+	char *rest;
+
+	if (fstat(STDIN_FILENO, &st) < 0 || st.st_nlink || st.st_size > ORDER_MAX ||
+	    st.st_size <= (off_t)sizeof(*head))
+		return SLICE("");
+	len = (size_t)st.st_size - sizeof(*head);
+	rest = arena_new(&job_state.arena, len);
+	if (pread(STDIN_FILENO, head, sizeof(*head), 0) != (ssize_t)sizeof(*head) ||
+	    pread(STDIN_FILENO, rest, len, sizeof(*head)) != (ssize_t)len)
+		return SLICE("");
+	return (struct slice){ rest, len };
+}
+
+/* Fills job_state. Returns 0 if the order is invalid. */
+static int take_order(struct order_head *head, struct slice rest)
+{
+	struct job *job = &job_state;
+	struct arena *a = &job->arena;
+	struct transfer *what = arena_new(a, sizeof(*what));
+	struct tls_identity *own = &job->identity;
+	const char *texts[TEXTS];
+	struct slice text;
+
+	for (int i = 0; i < TEXTS; i++) {
+		if (!manifest_cut_string(&rest, &text))
+			return 0;
+		texts[i] = arena_str(a, text);
+	}
+	if (model_parse(a, &transfer_table, MODEL_STORE, slice_of(texts[TEXT_TRANSFER]), what,
+			NULL) < 0)
+		return 0;
+	job->order = (struct effect_transfer){
+		.what = what,
+		.request = texts[TEXT_REQUEST],
+		.container = *texts[TEXT_CONTAINER] ? texts[TEXT_CONTAINER] : NULL,
+		.pid = head->pid,
+	};
+	job->folder = texts[TEXT_FOLDER];
+	job->frozen_link = texts[TEXT_FROZEN_LINK];
+	job->engine_path = texts[TEXT_ENGINE_PATH];
+	job->fd = head->fd;
+	while (own->chain_count < TLS_CHAIN_MAX && manifest_cut_string(&rest, &text))
+		own->chain[own->chain_count++] = text;
+	memcpy(own->key, head->key, sizeof(own->key));
+	memcpy(job->anchors, head->anchors, sizeof(job->anchors));
+	job->anchor_count = head->anchor_count;
+	if (what->action == TRANSFER_SEND) {
+		job->tls = arena_new(a, sizeof(*job->tls));
+		tls_move_in(job->tls, &head->connection, arena_new(a, TLS_BUFFER_FULL));
+	}
+	return 1;
+}
+
+const struct command launch_commands[] = {
+	{ .name = "", .summary = "Move an image or volumes between nodes", .arguments = "" },
+	{ .name = NULL },
+};
+
+int launch_main(int argc, char **argv)
+{
+	struct order_head head = { 0 };
+
+	(void)argv;
+	(void)prctl(PR_SET_DUMPABLE, 0); /* this process has keys in its memory */
+	arena_init(&job_state.arena);
+	if (argc != 1 || !take_order(&head, read_job_order(&head))) {
+		fputs("swarmbox: transfer: only the daemon starts this command: see 'swarmbox "
+		      "image push --help'\n",
+		      stderr);
+		return USAGE_STATUS;
+	}
+	mem_wipe(&head, sizeof(head));
+	/* This closes the order, and so frees it. No later file may get the number 0. */
+	job_check(dup2(STDOUT_FILENO, STDIN_FILENO), "dup2");
+	job_run();
+}

@@ -1,0 +1,31 @@
+/* launch.h - starts a job (job.h) in a new program, `swarmbox transfer`. I/O.
+ *
+ * That program has none of the daemon's memory. Of all keys, a sender gets those of its connection,
+ * and a receiver the node's own for its handshake. They travel in a file in memory, which the
+ * program closes at once. Its environment is empty.
+ */
+#ifndef SB_APPLETS_TRANSFER_LAUNCH_H
+#define SB_APPLETS_TRANSFER_LAUNCH_H
+#include "applets/cli/option.h"
+
+struct channel_config;
+struct effect_transfer;
+struct tls;
+
+struct launch {
+	const struct effect_transfer *order;
+	const char *folder, *frozen_link, *engine_path; /* as in struct job */
+	const struct channel_config *channels;
+	int result_fd; /* gets the text of an error, or a note for the log */
+	int fd; /* for TRANSFER_SEND: the accepted connection; else -1 */
+	struct tls *tls; /* its state, in which the request is still unread; else NULL */
+};
+
+/* Replaces a forked copy of the daemon by the job. It runs the daemon's own binary, even if that
+ * file has been replaced. The exit status is as for job_run. */
+_Noreturn void launch_job(const struct launch *l);
+
+/* The applet; its only command provides the help. */
+extern const struct command launch_commands[];
+int launch_main(int argc, char **argv);
+#endif

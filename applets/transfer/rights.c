@@ -1,0 +1,115 @@
+/*
+ * Confines each kind of job (io/sandbox.h). Implements the rights part of job.h.
+ *
+ * A job keeps the daemon's user, who owns the copies and may use the engine. Easy to get wrong: no
+ * job may read from its connection before the last of these calls.
+ */
+#include "applets/transfer/job.h"
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include "io/file.h"
+#include "io/sandbox.h"
+
+/* Returns the right that a file of another user needs, or 0. */
+static unsigned right_for_owner(const char *path)
+{
+	struct stat st;
+
+	return stat(path, &st) == 0 && st.st_uid != geteuid() ? SANDBOX_ANY_OWNER : 0;
+}
+
+/* Returns "" for a name in the root directory. */
+static const char *folder_above(const char *path)
+{
+	const char *slash = strrchr(path, '/');
+
+	return arena_str(&job_state.arena,
+			 (struct slice){ path, slash ? (size_t)(slash - path) : 0 });
+}
+
+/* The socket of a rootless engine, and the folders above it, belong to another user. */
+static unsigned rights_to_reach_engine(void)
+{
+	char real[FILE_PATH_MAX];
+	unsigned rights = SANDBOX_ENGINE;
+
+	if (!realpath(job_state.engine_path, real))
+		return rights;
+	for (const char *path = real; *path; path = folder_above(path))
+		rights |= right_for_owner(path);
+	return rights;
+}
+
+void rights_load_image(void)
+{
+	sandbox_confine(rights_to_reach_engine());
+}
+
+void rights_save_image(void)
+{
+	const char *name = arena_printf(&job_state.arena, ".empty.%d", (int)getpid());
+
+	/* No file can be created in a removed folder. */
+	(void)mkdir(name, 0700); /* a killed job may have left it */
+	job_check(chdir(name), job_state.folder);
+	job_check(rmdir(arena_printf(&job_state.arena, "../%s", name)), job_state.folder);
+	sandbox_confine(rights_to_reach_engine() | SANDBOX_NARROW);
+}
+
+void rights_send_image(void)
+{
+	sandbox_enter();
+	sandbox_confine(0);
+}
+
+/* Leaves the job the slot's folder and its volumes, and for a capture what freezer.c needs. */
+static void limit_to_volumes(int captures)
+{
+	enum { OTHER_FOLDERS = 4 };
+	uint32_t count = job_state.order.what->volumes.count;
+	struct sandbox_folder *folders =
+		arena_array(&job_state.arena, 2 * (size_t)count + OTHER_FOLDERS, sizeof(*folders));
+	size_t n = 0;
+
+	folders[n++] = (struct sandbox_folder){ ".", SANDBOX_ALL };
+	for (uint32_t i = 0; i < count; i++) {
+		const char *root = job_state.volumes[i].root;
+
+		if (!root)
+			continue;
+		/* The folder above has the mark. The volume's own may be a link to elsewhere. */
+		folders[n++] = (struct sandbox_folder){ folder_above(root), SANDBOX_ALL };
+		folders[n++] = (struct sandbox_folder){ root, SANDBOX_READ };
+	}
+	if (captures) {
+		folders[n++] = (struct sandbox_folder){ "/proc", SANDBOX_READ };
+		folders[n++] = (struct sandbox_folder){ "/sys/fs/cgroup", SANDBOX_WRITE };
+		folders[n++] = (struct sandbox_folder){ folder_above(job_state.frozen_link),
+							SANDBOX_LINK };
+	}
+	sandbox_limit_files(folders, n);
+}
+
+void rights_capture(void)
+{
+	limit_to_volumes(1);
+	sandbox_confine(SANDBOX_STORE | SANDBOX_ANY_OWNER | SANDBOX_CAPTURE | SANDBOX_NARROW);
+}
+
+void rights_restore(void)
+{
+	limit_to_volumes(0);
+	sandbox_confine(SANDBOX_STORE | SANDBOX_ANY_OWNER | SANDBOX_RESTORE);
+}
+
+void rights_move_blocks(void)
+{
+	unsigned rights = SANDBOX_STORE | right_for_owner(".");
+
+	/* This holds also where the root directory cannot change. A sender has such a limit. */
+	if (job_state.order.what->action == TRANSFER_FETCH)
+		sandbox_limit_files(&(struct sandbox_folder){ ".", SANDBOX_ALL }, 1);
+	sandbox_enter();
+	sandbox_confine(rights);
+}
