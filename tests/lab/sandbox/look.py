@@ -1,0 +1,94 @@
+"""Describes this host's one process `swarmbox APPLET`: look.py APPLET WHAT [ARG]."""
+import base64
+import os
+import re
+import subprocess
+import sys
+
+CAPABILITIES = {0: "chown", 1: "dac_override", 3: "fowner", 4: "fsetid", 10: "net_bind_service",
+                12: "net_admin", 18: "sys_chroot"}
+PEM_KEY = re.compile(rb"-----BEGIN[A-Z ]+KEY-----\n([A-Za-z0-9+/=\n]+)-----END[A-Z ]+-----")
+
+
+def read(path):
+    with open(path, "rb") as f:
+        return f.read()
+
+
+def find(applet):
+    pids = subprocess.check_output(["pgrep", "-f", f"^[^ ]*swarmbox {applet}( |$)"], text=True)
+    (pid,) = pids.split()
+    return f"/proc/{pid}"
+
+
+def rights(process):
+    """Its users, groups and capabilities, and whether its system calls are filtered."""
+    status = dict(line.split(":", 1) for line in read(process + "/status").decode().splitlines())
+    ids = sorted(set((status["Uid"] + status["Gid"]).split()))
+    if ids != ["0"]:
+        ids += status["Groups"].split()
+    held = int(status["CapPrm"], 16) | int(status["CapEff"], 16) | int(status["CapAmb"], 16)
+    names = [CAPABILITIES.get(bit, str(bit)) for bit in range(64) if held >> bit & 1]
+    filtered = (status["NoNewPrivs"].strip(), status["Seccomp"].strip()) == ("1", "2")
+    return ids + names + ["filtered" if filtered else "unfiltered"]
+
+
+def root(process):
+    """Its root directory, which must be its working directory, too."""
+    assert os.path.samefile(process + "/root", process + "/cwd")
+    return [os.readlink(process + "/root")]
+
+
+def holders(process, text):
+    """The files below its root directory that have this text."""
+    assert not os.path.samefile(process + "/root", "/")
+    top = process + "/root/"
+    paths = [os.path.join(folder, name) for folder, _, names in os.walk(top) for name in names]
+    assert paths
+    return sorted(path[len(top):] for path in paths if text.encode() in read(path))
+
+
+def descriptors(process):
+    """The kinds of its open files, or their paths; sorted, and without numbers and ids."""
+    paths = [os.readlink(f"{process}/fd/{fd}") for fd in os.listdir(process + "/fd")]
+    return sorted(re.sub(r":\[\d+\]|#\d+ \(deleted\)|[a-z0-9]{25}", "", path) for path in paths)
+
+
+def command(process):
+    """Its arguments and its environment."""
+    return (read(process + "/cmdline") + read(process + "/environ")).decode().split("\0")[:-1]
+
+
+def program(process):
+    return [os.readlink(process + "/exe")]
+
+
+def memory(process):
+    pieces = []
+    with open(process + "/mem", "rb", buffering=0) as f:
+        for line in read(process + "/maps").decode().splitlines():
+            span, mode = line.split()[:2]
+            begin, end = (int(n, 16) for n in span.split("-"))
+            if mode.startswith("rw"):
+                pieces.append(os.pread(f.fileno(), end - begin, begin))
+    return b"".join(pieces)
+
+
+def openssl(arguments, text):
+    return subprocess.run(["openssl", *arguments.split()], input=text, capture_output=True,
+                          check=True).stdout
+
+
+def authority(process, certificate):
+    """Whether its memory has the key of that root certificate, as text or as a number. The daemon
+    of the test's manager has that key."""
+    public = openssl("x509 -noout -pubkey", read(certificate))
+    keys = PEM_KEY.finditer(memory(find("manager")))
+    key = next(key for key in keys if openssl("pkey -pubout", key[0]) == public)
+    der = base64.b64decode(key[1])
+    number = der[der.index(b"\x02\x01\x01\x04\x20") + 5:][:32]  # RFC 5915, 3
+    its = memory(process)
+    return ["present" if number in its or key[1][:60] in its else "absent"]
+
+
+print(*globals()[sys.argv[2]](find(sys.argv[1]), *sys.argv[3:]))
