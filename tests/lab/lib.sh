@@ -81,6 +81,7 @@ check() {
 		return 0
 	fi
 	lab_failed=$((lab_failed + 1))
+	PATIENCE_S=0                    # the file has failed; later waits may be in vain
 	echo "FAIL  $name: $*"
 	sed 's/^/      /' "$LAB_TMP/out"
 	return 1
