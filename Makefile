@@ -112,15 +112,13 @@ LTO := $(shell t=$$(mktemp) && echo 'int x;' | $(CC) $(LDFLAGS) -flto=auto -nost
 	2>/dev/null && echo -flto=auto; rm -f $$t)
 endif
 # The build id is a hash of the debugging information, too: that must not name this folder.
-flags_release := $(BASE) $(LIBC_INCLUDE) $(WARN) -Os -g -ffile-prefix-map=$(CURDIR)=. \
+flags_release := $(BASE) $(LIBC_INCLUDE) $(WARN) -Os -gdwarf-4 -ffile-prefix-map=$(CURDIR)=. \
 	$(shell CC=$(call quote,$(CC)) tools/flags) $(LTO)
 last_release = $(CPPFLAGS) $(CFLAGS)
 # The folders that every request or packet passes are compiled for speed, all others for size.
 fast := $(addprefix core/,base codec crypt http model raft) \
 	$(addprefix applets/,dns lb tunnel manager/orchestrate manager/state)
 $(foreach f,release host,$(fast:%=$(BUILD)/obj/$f/%/%.o)): speed := -O2
-# The compiler calls memcpy by itself, also after the link-time optimisation.
-$(BUILD)/obj/release/core/base/fast.o: speed := -O2 -fno-lto -ffreestanding -fno-stack-protector
 # Tests know their lines, which is a fifth faster to compile. DEBUG=-g adds variables, for a debugger.
 DEBUG ?= -g1
 cc_asan = $(HOSTCC)

@@ -11,7 +11,6 @@
 #include "applets/cli/terminal.h"
 #include "applets/box/start.h"
 #include "applets/box/version.h"
-#include "crypt/seal.h"
 
 enum { USAGE = 125, UNKNOWN = 127, HELP_MAX = 1 << 20 };
 
@@ -41,7 +40,6 @@ static int run_applet(const struct applet *applet, int argc, char **argv)
 	}
 	if (!applet->main)
 		return cli_main(applet, argc, argv);
-	seal_init();
 	if (argc < 2 || strcmp(argv[1], "--help") != 0 || !applet->commands)
 		return applet->main(argc, argv);
 	snprintf(path, sizeof(path), "swarmbox %s", applet->name);

@@ -17,6 +17,7 @@
 #include "applets/tunnel/main_kernel.h"
 #include "applets/tunnel/tunnel.h"
 #include "codec/base64.h"
+#include "crypt/seal.h"
 #include "io/entropy.h"
 #include "io/helper.h"
 #include "io/log.h"
@@ -375,6 +376,7 @@ int tunnel_main(int argc, char **argv)
 		arena_done(&arena);
 		return err;
 	}
+	seal_init();
 	err = start_tunnel(&app, &msg);
 	if (err == 0)
 		err = loop_run(&app.loop, &msg);

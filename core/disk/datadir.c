@@ -315,6 +315,7 @@ int datadir_open(struct datadir *d, const char *path, struct errmsg *msg)
 {
 	int err = open_locked(d, path, msg);
 
+	seal_init();
 	if (err >= 0)
 		err = err ? marker_check(d, msg) : make_key_file(d, msg);
 	if (err == 0)

@@ -6,7 +6,6 @@
 #include "base/bytes.h"
 #include "base/err.h"
 #include "base/mem.h"
-#include "base/fast.h"
 #include "base/rng.h"
 #include "unit.h"
 
@@ -199,55 +198,3 @@ TEST(numbers_in_bytes)
 	CHECK_INT(b[1], 0xaa);
 	CHECK_INT(b[2], 6);
 }
-
-TEST(our_memmove_equals_that_of_the_c_library)
-{
-	enum { SIZE = 4000, FROM = 1200 };
-	static char start[SIZE], ours[SIZE], theirs[SIZE];
-
-	for (unsigned i = 0; i < SIZE; i++)
-		start[i] = (char)(i * 2654435761u >> 24);
-	for (size_t n = 0; n < 1100; n += n == 100 ? 920 : 1) {
-		for (int by = -1100; by <= 1100; by += by >= -40 && by < 40 ? 1 : 53) {
-			memcpy(ours, start, SIZE);
-			memcpy(theirs, start, SIZE);
-			CHECK(fast_memmove(ours + FROM + by, ours + FROM, n) == ours + FROM + by);
-			memmove(theirs + FROM + by, theirs + FROM, n);
-			CHECK(bcmp(ours, theirs, SIZE) == 0);
-		}
-	}
-}
-
-#ifdef __x86_64__
-TEST(our_memset_fills_only_its_own_bytes)
-{
-	for (size_t n = 0; n < 1100; n++) {
-		char ours[1200] = "", theirs[1200] = "", *at = ours + 20 + n % 17;
-
-		CHECK(fast_memset(at, 0x1e4, n) == at);
-		memset(theirs + (at - ours), 0xe4, n);
-		CHECK(bcmp(ours, theirs, sizeof(ours)) == 0);
-	}
-}
-
-TEST(our_memchr_and_strlen_see_only_their_own_bytes)
-{
-	char text[100];
-
-	for (size_t start = 0; start < 20; start++) {
-		for (size_t len = 0; len < 60; len++) {
-			char *at = text + start;
-
-			memset(text, 0, sizeof(text));
-			memset(at, 0xe4, len);
-			CHECK_INT(fast_strlen(at), len);
-			CHECK(!fast_memchr(at, 0, len) && fast_memchr(at, 0, len + 1) == at + len);
-			CHECK(fast_memchr(at, 0xe4, len) == (len ? at : NULL));
-			if (start)
-				continue;
-			at = unit_guard(at, len + 1);
-			CHECK(fast_strlen(at) == len && !fast_memchr(at, 'x', len + 1));
-		}
-	}
-}
-#endif
