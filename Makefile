@@ -79,6 +79,9 @@ SCENARIOS := $(sort $(wildcard tests/sim/scenario/*.scenario))
 # ---- how it is compiled --------------------------------------------------------
 
 WARN := -Wall -Wextra -Wshadow -Wconversion -Wvla -Wmissing-prototypes $(if $(WERROR),-Werror)
+# clang means more by these than gcc: each enum that is kept in an int, each { 0 } within a struct.
+WARN_CC := $(WARN) $(if $(findstring clang,$(shell $(CC) --version 2>&1)), \
+	-Wno-conversion -Wno-missing-field-initializers -Wno-string-plus-int)
 BASE := -std=c11 -D_GNU_SOURCE -Iinclude -I. -Itests/unit -pipe -fno-common
 SAN := -fsanitize=address,undefined -fno-sanitize-recover=all
 LIBS := -lbearssl -lsodium -ltomcrypt -lcjson -lyaml
@@ -112,7 +115,7 @@ LTO := $(shell t=$$(mktemp) && echo 'int x;' | $(CC) $(LDFLAGS) -flto=auto -nost
 	2>/dev/null && echo -flto=auto; rm -f $$t)
 endif
 # The build id is a hash of the debugging information, too: that must not name this folder.
-flags_release := $(BASE) $(LIBC_INCLUDE) $(WARN) -Os -gdwarf-4 -ffile-prefix-map=$(CURDIR)=. \
+flags_release := $(BASE) $(LIBC_INCLUDE) $(WARN_CC) -Os -gdwarf-4 -ffile-prefix-map=$(CURDIR)=. \
 	$(shell CC=$(call quote,$(CC)) tools/flags) $(LTO)
 last_release = $(CPPFLAGS) $(CFLAGS)
 # The folders that every request or packet passes are compiled for speed, all others for size.
@@ -211,7 +214,7 @@ $(DEPS)/stamp: tools/deps tools/pins tools/flags $(wildcard tools/patches/* tool
 # ---- the release ---------------------------------------------------------------
 
 # Across files, gcc's flow warnings are guesses.
-link_release = $(CC) $(filter-out $(WARN) $(LIBC_INCLUDE),$(flags_release)) $(CFLAGS) \
+link_release = $(CC) $(filter-out $(WARN_CC) $(LIBC_INCLUDE),$(flags_release)) $(CFLAGS) \
 	-Wl,--gc-sections,--build-id=sha1,-z,relro,-z,now,-z,noexecstack $(LIBC_HEAD) $(LDFLAGS) \
 	-o $@ $(filter %.o %.a,$^) $(LIBS) $(LIBC_TAIL)
 # Without an archive: not every ar can index what LTO has compiled.
