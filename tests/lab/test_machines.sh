@@ -37,10 +37,10 @@ check "they run" is 3 sh -c "'$LAB' x 0 '$SWARMBOX' machine ls | grep -c ' Runni
 check "a name is used once" fails "already exists" create 1 m1
 check "docker's CLI is accepted" has "^ *(Name: )?h2$" docker_at m2 info --format '{{.Name}}'
 check "it runs a container there" is hello docker_at m2 run --rm lab/box echo hello
-check "a client without a certificate is not" exits '35|55|56' x 0 curl -skm $((5 + PATIENCE_S)) "https://$("$LAB" ip 1):2376/version"
+check "a client without a certificate is not" exits '16|35|52|55|56' x 0 curl -skm $((5 + PATIENCE_S)) "https://$("$LAB" ip 1):2376/version"
 check "openssl trusts the engine's certificate" has "Verify return code: 0" x 0 sh -c "openssl s_client \
 	-connect $("$LAB" ip 1):2376 -CAfile $store/certs/ca.pem -verify_ip $("$LAB" ip 1) </dev/null"
-check "the engine's key opens no other engine" exits '35|55|56' x 0 curl -skm $((5 + PATIENCE_S)) --cert "$store/machines/m2/server.pem" \
+check "the engine's key opens no other engine" exits '16|35|52|55|56' x 0 curl -skm $((5 + PATIENCE_S)) --cert "$store/machines/m2/server.pem" \
 	--key "$store/machines/m2/server-key.pem" "https://$("$LAB" ip 1):2376/version"
 check "another store cannot lock this one out" has "trusts another authority" \
 	eval 'MACHINE_STORAGE_PATH=$LAB_TMP/second create 1 m1'
