@@ -112,6 +112,7 @@ x 1 systemctl stop alone
 
 sb 1 swarm ca | x 1 sh -c 'cat >/root/root.crt'
 check "the manager's daemon has the authority's key" is present look 1 manager authority /root/root.crt
+check "  and the node's" is present look 1 manager node_key
 check "the manager's binary is replaced by another program" install_on 1 /bin/false
 PROGRAM=/usr/local/bin/client
 install_on 1 "$SWARMBOX"
@@ -123,6 +124,7 @@ examine() {
 	check "  it has no options or environment" is "swarmbox transfer" look "$1" transfer command
 	[ "$1" = 1 ] || return 0
 	check "  it lacks the authority's key" is absent look 1 transfer authority /root/root.crt
+	check "  and the node's" eventually 10 is absent look 1 transfer node_key
 	check "  it runs the daemon's binary" is "/usr/local/bin/swarmbox (deleted)" look 1 transfer program
 }
 SLOT=/var/lib/swarmbox/copies/.1 OUTPUT="pipe pipe pipe"

@@ -8,6 +8,8 @@ import sys
 CAPABILITIES = {0: "chown", 1: "dac_override", 3: "fowner", 4: "fsetid", 10: "net_bind_service",
                 12: "net_admin", 18: "sys_chroot"}
 PEM_KEY = re.compile(rb"-----BEGIN[A-Z ]+KEY-----\n([A-Za-z0-9+/=\n]+)-----END[A-Z ]+-----")
+# struct tls_identity with 64 bits: one or two certificates, their number, and the key.
+IDENTITY = re.compile(rb"[\1-\4]\0{6}.{16}\0{32}[\1\2]\0\0\0(?=(.{32}))", re.DOTALL)
 
 
 def read(path):
@@ -89,6 +91,19 @@ def authority(process, certificate):
     number = der[der.index(b"\x02\x01\x01\x04\x20") + 5:][:32]  # RFC 5915, 3
     its = memory(process)
     return ["present" if number in its or key[1][:60] in its else "absent"]
+
+
+def public_point(number):
+    der = bytes.fromhex("30310201010420") + number + bytes.fromhex("a00a06082a8648ce3d030107")
+    return openssl("ec -inform DER -pubout -outform DER", der)[-65:]
+
+
+def node_key(process):
+    """Whether its memory has the node's own key: the one that fits a certificate in the daemon."""
+    daemon = memory(find("manager"))
+    numbers = [number for number in IDENTITY.findall(daemon) if len(set(number)) > 20]
+    number = next(number for number in numbers if public_point(number) in daemon)
+    return ["present" if number in memory(process) else "absent"]
 
 
 print(*globals()[sys.argv[2]](find(sys.argv[1]), *sys.argv[3:]))
