@@ -3,7 +3,9 @@
 . "$(dirname "$0")/lib.sh"
 lab_begin 1
 
-# As applets/README.md says it. The capabilities are for ports below 1024 and for owners of secrets.
+# As applets/README.md says it, but only with the capabilities for ports below 1024 and for owners of
+# secrets. CONFINING has the others.
+CONFINING=(--cap-add SETUID --cap-add SETGID --cap-add SYS_CHROOT --cap-add KILL)
 node() {
 	d 1 "$@" -d --net host --pid host --read-only --cap-drop ALL --cap-add NET_BIND_SERVICE \
 		--cap-add CHOWN --security-opt no-new-privileges \
@@ -40,8 +42,13 @@ check "it is the same swarm" eventually 10 has web sb 1 service ls
 check "its task was not touched" is "$before" started
 
 check "an upgrade" sb 1 upgrade "$(version_new two)"
-check "outlasts the container" eval 'd 1 rm -f node && node run --name node'
+check "outlasts the container" eval 'd 1 rm -f node && node run --name node "${CONFINING[@]}"'
 check "  with its read-only image" eventually 20 is two version_running 1
+look_at_lb() { x 1 python3 "$LAB_TREE/tests/lab/sandbox/look.py" lb "$1"; }
+check "with four more capabilities, lb has its own user" \
+	eventually 10 is "65520 net_bind_service filtered" look_at_lb rights
+check "  and root folder" has 'netmap.json.lb$' look_at_lb root
+check "  and serves" eventually 5 has . x 1 curl -sf -m 2 http://127.0.0.1/cgi-bin/who
 check "its task was not touched" is "$before" started
 
 check "leave" sb 1 leave --force
