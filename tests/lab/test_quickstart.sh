@@ -1,5 +1,6 @@
 #!/bin/bash
-# tools/quickstart in a host: with an engine that runs, without one, twice, and back.
+# tools/quickstart in a host: with an engine that runs, without one, twice, and back. In
+# `make check-slow` also on a bare Debian 13 and 12, where it installs its packages and compiles.
 . "$(dirname "$0")/lib.sh"
 lab_begin 1
 
@@ -57,4 +58,67 @@ check "three containers" is 3 running 1
 check "down stops its engine" has "engine +stopped" quick down
 check "no engine" not x 1 pidof dockerd
 check "nothing to take down" has "nothing" quick down
+
+only_slow "a bare Debian"
+export LAB_INIT=systemd LAB_NAME=${LAB_NAME%-own}-own
+lab_own=$LAB_NAME
+
+# The lab has no way out, so a system brings a small archive: the packages of $2, and what they need.
+cat >"$LAB_TMP/archive" <<'END'
+set -e
+mkdir -p "$1/opt/archive/partial"
+chroot "$1" apt-get -qq install --download-only --no-install-recommends -o Dir::Cache::Archives=/opt/archive $2
+cd "$1/opt/archive"
+for deb in *.deb; do
+	dpkg-deb --field "$deb"
+	printf 'Filename: ./%s\nSize: %s\nSHA256: %.64s\n\n' "$deb" "$(wc -c <"$deb")" "$(sha256sum <"$deb")"
+done >Packages
+END
+# bare RELEASE PACKAGE...: host 1 is that Debian, with make, our sources and the libraries' tarballs.
+bare() {
+	local offered="gcc linux-libc-dev patch xz-utils curl ca-certificates busybox-static ${*:2}"
+	export LAB_ROOT=${BUILD:-$LAB_TREE/build}/bare-$1
+	[ "$(cat "$LAB_ROOT/opt/offered" 2>/dev/null)" = "$offered" ] || {
+		rm -rf --one-file-system "$LAB_ROOT"
+		"$LAB_TREE/tools/bootstrap" "$1" "$LAB_ROOT" --include=dbus,make,systemd-sysv \
+			--customize-hook="sh $LAB_TMP/archive \"\$1\" '$offered'" && echo "$offered" >"$LAB_ROOT/opt/offered"
+	} || return
+	"$LAB" down && "$LAB" up 1 && eventually 120 has '^(running|degraded)$' x 1 systemctl is-system-running &&
+		x 1 sh -c 'echo "deb [trusted=yes] file:/opt/archive ./" >/etc/apt/sources.list; mkdir -p /src/build/deps' &&
+		(cd "$LAB_TREE" && git ls-files -z --cached --others --exclude-standard | tar --null -T - -c) |
+		x 1 tar -C /src -x && (cd "$LAB_TREE" && tar -C "${DEPS:-build/deps}" -c src) | x 1 tar -C /src/build/deps -x
+}
+# As in a new login, without the variables of the make that runs this test.
+as_root() { x 1 env -i -C /src HOME=/root PATH=/usr/local/bin:/usr/sbin:/usr/bin "$@"; }
+quick() { as_root make quickstart; }
+cli() { PATH=${CLI%/*}:$PATH api 1 "$@"; }
+# The distinct answers to twelve requests, with their number: "3 Hello" are three tasks that say Hello.
+answers() {
+	x 1 sh -c 'for n in $(seq 12); do curl -sS -m 10 http://127.0.0.1:8080/; done' |
+		sort -u | cut -d ' ' -f 1 | uniq -c | xargs
+}
+
+# newcomer NAME RELEASE PACKAGE...: the README's first command, and then a service's life.
+newcomer() {
+	check "$1: a bare system" bare "${@:2}" || return
+	check "$1: without a compiler or an engine" is none as_root sh -c 'command -v gcc || command -v dockerd || echo none'
+	check "$1: make quickstart" up "packages +installed.* ${*: -1}" || return
+	check "$1: ten pages, by three tasks" is "10 demo_web.1 demo_web.2 demo_web.3 " pages
+	check "$1: its docker lists the service" has "demo_web .* 3/3" \
+		as_root DOCKER_HOST=unix:///run/swarmbox/docker.sock docker service ls
+	check "$1: CLI 29 scales it" cli service scale demo_web=4
+	check "$1: to four tasks" eventually 60 is "4 Hello" answers
+	check "$1: updates it" cli service update --args \
+		"sh -c 'echo Welcome \$HOSTNAME >index.html && exec httpd -f -p 80'" demo_web
+	check "$1: to another page" eventually 60 is "4 Welcome" answers
+	check "$1: and rolls it back" cli service rollback demo_web
+	check "$1: to the first" eventually 60 is "4 Hello" answers
+	check "$1: make quickstart-down" has "engine +stopped" as_root make quickstart-down
+	check "$1: leaves no process" eventually 60 is none x 1 sh -c 'pidof swarmbox dockerd || echo none'
+}
+
+CLI=$("$LAB_TREE/tools/pinned" docker 2>&1) || { unavailable "CLI 29" "$CLI"; lab_end; }
+check "docker's CLI has version 29" has '^Docker version 29\.' "$CLI" --version || lab_end
+newcomer "Debian 13" trixie docker.io docker-cli
+newcomer "Debian 12" bookworm docker.io
 lab_end
