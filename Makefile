@@ -131,7 +131,7 @@ flags_asan := $(BASE) $(WARN) -Wno-maybe-uninitialized -Og $(DEBUG) -fno-omit-fr
 $(BUILD)/obj/asan/tests/%.o: speed := -O0 --param asan-instrumentation-with-call-threshold=0
 $(BUILD)/obj/asan/tests/unit/test_io_splice.o: speed := -O1	# except this: it compares many MB
 cc_cov = $(HOSTCC)
-flags_cov := $(BASE) $(WARN) -O0 -g --coverage -fprofile-update=atomic
+flags_cov := $(BASE) $(WARN) -O0 -g -DSB_COVERAGE --coverage -fprofile-update=atomic
 cc_host = $(HOSTCC)
 flags_host := $(BASE) $(WARN) -O1 $(DEBUG)
 cc_fuzz = $(FUZZCC)

@@ -1,4 +1,4 @@
-/* Implements sandbox.h. A system call that is missing in `rules` fails only in an optimised build,
+/* Implements sandbox.h. A system call that is missing in `rules` fails only in the shipped build,
  * and the C library chooses other calls on other architectures. */
 #include "io/sandbox.h"
 #include <errno.h>
@@ -15,9 +15,9 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-/* Test programs write files when they end, so only an optimised build without sanitizers is
+/* Test programs write files when they end, so builds with sanitizers or coverage are not
  * confined. */
-#if defined(__OPTIMIZE__) && !defined(__SANITIZE_ADDRESS__)
+#if !defined(SB_COVERAGE) && !defined(__SANITIZE_ADDRESS__)
 #define CONFINED 1
 #else
 #define CONFINED 0
