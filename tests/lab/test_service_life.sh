@@ -16,10 +16,6 @@ page() { x 0 curl -sSf -m 2 "http://$("$LAB" ip "$1"):8080/"; }
 replicas() { cli service ls --format '{{.Replicas}}'; }
 logged() { cli service logs --raw web | grep -c "^serving $1"; }
 containers() { echo "$(running 1) $(running 2)"; }
-port_is_closed() {
-	page "$1"
-	[ $? = 7 ] # curl could not connect
-}
 
 # serves TEXT: from outside, the published port of both hosts answers with TEXT, from every task.
 serves() {
@@ -52,20 +48,20 @@ life() {
 		--no-resolve-image --update-monitor 1s --rollback-monitor 1s lab/box \
 		sh -c 'echo $TEXT >/www/index.html; echo serving $TEXT; exec httpd -f -h /www' || return
 	check "  a task runs on each host" is "1 1" containers
-	check "  the published port answers" eventually 60 serves one
+	check "  the published port answers" eventually 10 serves one
 	check "scale" cli service scale web=4
 	check "  four tasks run" is 4/4 replicas
 	check "update" cli service update -q --env-add TEXT=two web
-	check "  all tasks serve the new text" eventually 60 serves two
-	check "logs come from all tasks" eventually 60 is 4 logged two
+	check "  all tasks serve the new text" eventually 10 serves two
+	check "logs come from all tasks" eventually 10 is 4 logged two
 	check "rollback" cli service rollback -q web
-	check "  all tasks serve the old text" eventually 60 serves one
-	check "  and are still four" eventually 60 is 4/4 replicas
+	check "  all tasks serve the old text" eventually 10 serves one
+	check "  and are still four" eventually 10 is 4/4 replicas
 	check "rm" cli service rm web
 	check "  the service is gone" is "" replicas
 	for host in 1 2; do
-		check "  host $host keeps no container" eventually 60 is "" d $host ps -aq
-		check "  and closes the port" eventually 60 port_is_closed $host
+		check "  host $host keeps no container" eventually 10 is "" d $host ps -aq
+		check "  and closes the port" eventually 10 exits 7 page $host
 	done
 }
 
