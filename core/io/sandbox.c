@@ -267,7 +267,10 @@ static const struct rule rules[] = {
 #else
 	{ SYS_mmap, ANY, 2, PROT_EXEC, 0 },
 	CALL(clock_gettime, ANY),
-	CALL(newfstatat, STORE),
+	CALL(newfstatat, FILES), /* also the fstat of some versions of glibc */
+#endif
+#ifdef SYS_alarm /* for glibc; musl calls setitimer */
+	CALL(alarm, ANY),
 #endif
 #ifdef SYS_sync_file_range2
 	CALL(sync_file_range2, STORE),

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <unistd.h>
 #include "io/sandbox.h"
 
@@ -41,6 +42,11 @@ int main(int argc, char **argv)
 	report_attempt("outside", open(argv[2], O_RDONLY));
 	report_attempt("inside", argc > 3 ? open("inside", O_RDONLY) : -1);
 	report_attempt("signal", kill(pid, 0));
+	/* These must work, and glibc makes other system calls for them than musl. */
+	if (alarm(0) != 0)
+		printf("no-alarm ");
+	if (rights & SANDBOX_SERVE && fstat(STDOUT_FILENO, &(struct stat){ 0 }) < 0)
+		printf("no-fstat ");
 	puts("end");
 	return 0;
 }
