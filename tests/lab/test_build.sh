@@ -42,7 +42,8 @@ check "as shared libraries" has 'NEEDED.*libbearssl' readelf -d "$tree/system/sw
 check "its commands work" cli system
 check "and its swarm" swarm system
 
-check "a cross compiler builds it" build arm CC=aarch64-linux-gnu-gcc
+check "a cross compiler builds it, with a distribution's -flto" build arm CC=aarch64-linux-gnu-gcc \
+	CFLAGS='-flto=auto -ffat-lto-objects'
 check "make install remembers that" build arm install DESTDIR="$tree/root"
 check "it installs the other processor's binary" has AArch64 readelf -h "$tree/root/usr/local/bin/swarmbox"
 check "its links" is swarmbox readlink "$tree/root/usr/local/bin/swarmbox-machine"

@@ -3,7 +3,7 @@
 #define SB_FORTIFY_FORTIFY_H
 
 /* The bytes from p to the end of its object, SIZE_MAX if unknown. Does not evaluate p. */
-#if __has_builtin(__builtin_dynamic_object_size)
+#if __GNUC__ >= 12 || __clang_major__ >= 9
 #define FORTIFY_ROOM(p) __builtin_dynamic_object_size(p, 0)
 #else
 #define FORTIFY_ROOM(p) __builtin_object_size(p, 0)
