@@ -44,7 +44,7 @@ jobs:
       - run: bash -e -o pipefail -c "$COMMAND"
         env:
           COMMAND: ${{ inputs.command }}
-      - if: failure()
+      - if: failure() || cancelled()
         uses: actions/upload-artifact@v4
         with:
           name: ${{ inputs.name }}

@@ -1,4 +1,4 @@
-"""tools/download against a server on the loopback, which plays a mirror and the permanent archive."""
+"""tools/download against a local server, which plays a mirror and the permanent archive."""
 
 import hashlib
 import http.server
@@ -63,8 +63,8 @@ class Anywhere:
         self.env = {"PATH": str(self.folder / "bin"), "DEPS_MIRRORS": self.url + "/debian",
                     "DEPS_ARCHIVE": self.url + "/file", "APT_CONFIG": str(self.folder / "apt.conf")}
         (self.folder / "apt.conf").write_text(
-            f'Dir::Etc "{self.folder}"; Dir::Etc::main "/dev/null"; Dir::State::lists "{self.folder}";\n'
-            f'Dir::Cache "{self.folder}";\n')
+            f'Dir::Etc "{self.folder}"; Dir::Etc::main "/dev/null";\n'
+            f'Dir::State::lists "{self.folder}"; Dir::Cache "{self.folder}";\n')
 
     def download(self, files, *more):
         self.server.files = files
