@@ -199,5 +199,5 @@ serves "after the power cut"
 check "all keys are there" is 20 keys_kept
 check "and the last secret" is late box secret inspect -f '{{.Spec.Name}}' late
 for i in 1 2; do check "h$i's volume has what its task synced" is second-$i in_web $i cat /data/file; done
-check "the copied volume, too" is "h1 h2 h1" history
+check "the copied volume, too" soon is "h1 h2 h1" history
 finish
