@@ -9,6 +9,7 @@ alone() {
 	SWARMBOX=$SWARMBOX PYTHONPATH=$here/balancer unshare -n -p -f --kill-child --mount-proc \
 		sh -c 'ip link set lo up && python3 -B -W ignore -m unittest "$0"' "$1"
 }
+[ -z "${SLOW:-}" ] || { ws=$("$LAB_TREE/tools/pinned" ws) && export NODE_PATH=${ws%/ws}; }
 check "alone: HTTP, TLS, PROXY headers, hostile clients" alone protocol
 check "alone: routes, balancing, failures under load" alone balance
 [ -z "${SLOW:-}" ] || check "alone: Pebble, keepalived, HAProxy, nginx, wrk" alone peers

@@ -3,9 +3,8 @@
 # conda-forge: Debian has no Traefik, and its Prometheus lacks Consul's discovery.
 . "$(dirname "$0")/lib.sh"
 only_slow "Consul's clients"
-clients=$(readlink -f "${BUILD:-$LAB_TREE/build}")/consul-clients
-[ -x "$clients/bin/traefik" ] || micromamba create -qy -p "$clients" -c conda-forge prometheus traefik ||
-	{ unavailable "Consul's clients" "needs micromamba"; lab_end; }
+clients=$("$LAB_TREE/tools/pinned" traefik 2>&1) || { unavailable "Consul's clients" "$clients"; lab_end; }
+clients=${clients%/bin/traefik}
 lab_begin 1
 cd "$LAB_TMP" || exit
 

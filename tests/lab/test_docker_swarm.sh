@@ -35,19 +35,19 @@ if command -v prometheus >/dev/null; then
 else
 	unavailable Prometheus "not installed"
 fi
-if command -v traefik >/dev/null; then
+if traefik=$("$LAB_TREE/tools/pinned" traefik 2>&1); then
 	check "Traefik as a service" sb 1 service create -q --name traefik --network front -p 8000:80 \
 		--constraint node.role==manager --mount type=bind,src=/var/run/docker.sock,dst=/var/run/docker.sock \
-		--mount "type=bind,src=$(command -v traefik),dst=/traefik" \
+		--mount "type=bind,src=$traefik,dst=/traefik" \
 		$(for dir in /lib /lib64; do echo --mount type=bind,ro,src=$dir,dst=$dir; done) \
 		lab/box /traefik --global.checknewversion=false --providers.swarm.refreshSeconds=1
 	check "reaches both tasks" eventually 60 is 2 backends
 	check "and a third one" eval 'sb 1 service scale -q web=3 && eventually 30 is 3 backends'
 else
-	unavailable Traefik "not installed (conda-forge has it)"
+	unavailable Traefik "$traefik"
 fi
-if command -v docker-compose >/dev/null; then
-	compose() { x 1 env DOCKER_HOST=$API docker-compose -p c -f "$T/compose.yml" "$@"; }
+if program=$("$LAB_TREE/tools/pinned" docker-compose 2>&1); then
+	compose() { x 1 env DOCKER_HOST=$API "$program" -p c -f "$T/compose.yml" "$@"; }
 	echo '{services: {a: {image: lab/box, networks: [default, open]}, b: {image: lab/box, scale: 20}},
 	  networks: {open: {external: true}}}' | tr -d '\t' >"$T/compose.yml"
 	check "docker compose up" eval 'sb 1 network create --attachable open &&
@@ -57,7 +57,7 @@ if command -v docker-compose >/dev/null; then
 	done
 	check "a second up changes nothing" has 'c-a-1 +Running' compose up -d
 else
-	unavailable "docker compose" "not installed (conda-forge has it)"
+	unavailable "docker compose" "$program"
 fi
 
 for i in 1 2; do host_clean $i; done

@@ -1,13 +1,12 @@
 #!/bin/bash
-# lb, the tunnel, dns and transfers have only what they need. The hosts run the systemd unit. If there
-# is a binary of 7f8de1ea, which RELEASED names or test_upgrade.sh has built, host 2 begins with that
-# version, and returns to it at the end.
+# lb, the tunnel, dns and transfers have only what they need. The hosts run the systemd unit. With
+# SLOW=1, host 2 begins with the release 7f8de1ea, and returns to it at the end.
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/lib.sh"
 export LAB_INIT=systemd
 lab_begin 2
-RELEASED=${RELEASED:-${BUILD:-$LAB_TREE/build}/7f8de1ea/build/swarmbox}
-[ -x "$RELEASED" ] || RELEASED=
+RELEASED=${SLOW:+${BUILD:-$LAB_TREE/build}/7f8de1ea/build/swarmbox}
+[ -z "$RELEASED" ] || check "the release builds" "$LAB_TREE/tests/lab/previous" 7f8de1ea || lab_end
 
 LB=65520 TUNNEL=65521 DNS=65534
 PROGRAM=/usr/local/bin/swarmbox

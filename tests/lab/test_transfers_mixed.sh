@@ -1,12 +1,11 @@
 #!/bin/bash
-# Transfers under our systemd unit, beside a manager of a version without them (a135864), which
-# PREVIOUS names or test_upgrade.sh has built.
+# Transfers under our systemd unit, beside a manager of a version without them (a135864, or PREVIOUS).
 . "$(dirname "$0")/lib.sh"
 only_slow "transfers beside an old node"
 PREVIOUS=${PREVIOUS:-${BUILD:-$LAB_TREE/build}/a135864/build/swarmbox}
-[ -x "$PREVIOUS" ] || { unavailable "an old node" "no $PREVIOUS"; PREVIOUS=; }
 export LAB_INIT=systemd
 lab_begin 3
+[ -x "$PREVIOUS" ] || check "the old version builds" "$LAB_TREE/tests/lab/previous" a135864 || PREVIOUS=
 
 sb() { x "$1" /usr/local/bin/swarmbox "${@:2}"; }
 run_unit() {

@@ -12,15 +12,7 @@ unit=$(git -C "$LAB_TREE" show $RELEASE_COMMIT:tools/units/swarmbox.service) ||
 	{ unavailable "upgrades" "they need git's history ('git fetch --unshallow')"; lab_end; }
 LAB_INIT=systemd lab_begin 4
 PREVIOUS=${PREVIOUS:-${BUILD:-$LAB_TREE/build}/$PREVIOUS_COMMIT/build/swarmbox}
-# Its own download works only while Debian 12's mirrors have those files, and newer compilers warn more.
-build_previous() {
-	local tree=${PREVIOUS%/build/swarmbox}
-	mkdir -p "$tree" && git -C "$LAB_TREE" archive $PREVIOUS_COMMIT | tar -x -C "$tree" &&
-		cp "$LAB_TREE/tools/download" "$tree/tools" && cp "$here/released.pins" "$tree/tools/pins" &&
-		"$tree/tools/download" "$tree/build/deps/src" &&
-		env -u BUILD -u DEPS -u MAKEFLAGS make -C "$tree" -j2 CC=musl-gcc LTO= WARN= VERSION=$PREVIOUS_COMMIT
-}
-[ -x "$PREVIOUS" ] || check "the previous release builds" build_previous || lab_end
+[ -x "$PREVIOUS" ] || check "the previous release builds" "$here/previous" $PREVIOUS_COMMIT || lab_end
 
 # These hosts have their own files.
 sb() { x "$1" /usr/local/bin/swarmbox "${@:2}"; }
