@@ -162,12 +162,18 @@ check "the service ends" sb 1 service rm db
 for i in 1 2; do check "host $i has no transfer left" eventually 20 is 0 x $i sh -c 'pgrep -cf "^swarmbox [t]ransfer"; true'; done
 
 d 1 tag lab/box lab/next
-x 1 systemctl kill --kill-whom=main -s STOP docker
-sb 1 service create -d --name next --constraint node.hostname==h2 --stop-signal KILL lab/next sleep 1000 &>/dev/null
+# The engine waits when it saves the image's one layer. A stopped engine would soon count as down, and
+# then be no source.
+parts=$(x 1 sh -c 'ls /var/lib/docker/image/*/layerdb/sha256/*/tar-split.json.gz')
+check "the manager's engine is held up" x 1 sh -c \
+	"mv $parts $parts.kept && mkfifo $parts && ln $parts $parts.fifo"
+check "a service needs its image" sb 1 service create -d --name next --constraint node.hostname==h2 \
+	--stop-signal KILL lab/next sleep 1000
 examine 2 "the receiver of an image has no capability" "0 filtered" "$(d 2 info -f '{{.DockerRootDir}}') $OUTPUT socket"
 receiver=$(x 2 pgrep -f '^swarmbox transfer')
 x 2 kill -STOP "$receiver"
-x 1 systemctl kill --kill-whom=main -s CONT docker
+check "the engine continues" x 1 timeout $((10 + PATIENCE_S)) sh -c \
+	"mv $parts.kept $parts && cat $parts >$parts.fifo && rm $parts.fifo"
 examine 1 "nor has its sender" "0 filtered" "/var/lib/swarmbox/copies/ $OUTPUT socket"
 check "  whose root folder is a removed one" has '/\.empty\.[0-9]+ \(deleted\)$' look 1 transfer root
 x 2 kill -CONT "$receiver"
