@@ -1,6 +1,7 @@
 /* Implements the first part of job.h. */
 #include "applets/transfer/job.h"
 #include <assert.h>
+#include <dirent.h>
 #include <errno.h>
 #include <ftw.h>
 #include <poll.h>
@@ -253,9 +254,18 @@ void job_write(int fd, struct slice bytes)
 							    "write"));
 }
 
+/* On an overlay file system, files have another device than their folder, so FTW_MOUNT passes over
+ * them. Each folder is therefore emptied here; unlink leaves what is really mounted. */
 static int remove_visited(const char *path, const struct stat *st, int kind, struct FTW *at)
 {
-	(void)st, (void)kind, (void)at;
+	DIR *names = kind == FTW_DP ? opendir(path) : NULL;
+
+	(void)st, (void)at;
+	if (names) {
+		for (const struct dirent *e = readdir(names); e; e = readdir(names))
+			(void)unlinkat(dirfd(names), e->d_name, 0);
+		closedir(names);
+	}
 	(void)remove(path);
 	return 0;
 }
