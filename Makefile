@@ -95,7 +95,7 @@ LIBS := -L$(DEPS)/lib $(LIBS)
 LIBS_READY := $(DEPS)/stamp
 LIBS_INCLUDE := -isystem $(DEPS)/include
 LIBC_INCLUDE := -nostdinc -isystem tools/fortify -isystem $(DEPS)/musl/include \
-	-isystem $(shell $(CC) -print-file-name=include)
+	-isystem $(shell $(CC) -print-file-name=include 2>/dev/null)
 # gcc knows -static-pie only for some processors, so the parts are named here.
 # For RISC-V, ld 2.40 takes each thread-local variable for a relocation in the code.
 MUSL := $(DEPS)/musl/lib

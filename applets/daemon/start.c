@@ -274,7 +274,7 @@ static int check_engine(const struct daemon_config *c, struct arena *a, struct e
 {
 	struct errmsg why = { { 0 } };
 
-	if (engine_socket_ping(c->engine_path, a, &why) == 0)
+	if (engine_socket_ping(engine_socket_absolute(a, c->engine_path), a, &why) == 0)
 		return 0;
 	return errmsg_set(msg, ERR_UNAVAILABLE, "no container engine at %.380s: start %s, or name "
 			  "its socket with --engine", why.text, c->engine_origin == ORIGIN_NONE ?
@@ -301,7 +301,8 @@ static void tell_leftovers(const struct list *found)
 	if (!found->count)
 		return;
 	printf("\nThis host has %u containers of an earlier node, which the swarm does not know. "
-	       "To remove them:\n\n    docker rm -f", (unsigned)found->count);
+	       "Their networks can keep new tasks from starting. To remove them:\n\n"
+	       "    docker rm -f", (unsigned)found->count);
 	for (uint32_t i = 0; i < found->count; i++)
 		printf(" %.12s", LIST_AT(found, struct container, i)->id);
 	putchar('\n');

@@ -63,7 +63,11 @@ static const char *read_site_cert(struct site_cert *c, struct slice chain, struc
 	br_x509_decoder_init(&d, NULL, NULL);
 	br_x509_decoder_push(&d, own->data, own->data_len);
 	if (!br_x509_decoder_get_pkey(&d))
-		return "the certificate is damaged";
+		return "the certificate is damaged, or its RSA key has more than 4096 bits";
+	/* A system's BearSSL may lack the fix in tools/patches. */
+	if (br_skey_decoder_get_rsa(&c->identity.key) &&
+	    !br_rsa_i31_compute_modulus(NULL, br_skey_decoder_get_rsa(&c->identity.key)))
+		return "the RSA key is too large for this build's BearSSL: use 3072 bits, or ECDSA";
 	if (!is_key_of(&c->identity.key, br_x509_decoder_get_pkey(&d)))
 		return "the key does not belong to the first certificate";
 	c->names = web_find_names((struct slice){ (const char *)own->data, own->data_len });
