@@ -97,9 +97,11 @@ LIBS_INCLUDE := -isystem $(DEPS)/include
 LIBC_INCLUDE := -nostdinc -isystem tools/fortify -isystem $(DEPS)/musl/include \
 	-isystem $(shell $(CC) -print-file-name=include 2>/dev/null)
 # gcc knows -static-pie only for some processors, so the parts are named here.
-# For RISC-V, ld 2.40 takes each thread-local variable for a relocation in the code.
+# For RISC-V, ld 2.40 takes each thread-local variable for a relocation in the code. Without
+# --exclude-libs it also leaves relocations by a symbol's name, which musl's start does not apply.
 MUSL := $(DEPS)/musl/lib
-LIBC_HEAD = -nostdlib -pie -Wl,-static,--no-dynamic-linker $(MUSL)/rcrt1.o $(MUSL)/crti.o \
+LIBC_HEAD = -nostdlib -pie -Wl,-static,--no-dynamic-linker,--exclude-libs,ALL \
+	$(MUSL)/rcrt1.o $(MUSL)/crti.o \
 	-Wl,-z,$(if $(filter riscv%,$(shell $(CC) -dumpmachine)),notext,text) \
 	$(if $(findstring pack-relative-relocs,$(shell $(CC) -Wl,--help 2>&1)),-z pack-relative-relocs)
 LIBC_TAIL = -Wl,--start-group $(MUSL)/libc.a $(shell $(CC) $(CFLAGS) -print-libgcc-file-name) \
