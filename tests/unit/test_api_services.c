@@ -373,6 +373,21 @@ TEST(task_filters)
 	api_fake_done(&fake);
 }
 
+TEST(a_task_is_outdated_if_its_node_does_not_meet_a_new_constraint)
+{
+	for (int is_met = 0; is_met < 2; is_met++) {
+		api_fake_init(&fake);
+		create_from(arena_printf(&fake.arena, "{\"Name\":\"web\",\"TaskTemplate\":{"
+			"\"ContainerSpec\":{\"Image\":\"busybox\"},\"Placement\":{\"Constraints\":"
+			"[\"node.hostname==%s\"]}}}", is_met ? "host1" : "other"));
+		put_web_task("t1", "running", "running", "busybox");
+		CHECK_INT(api_fake_call(&fake, "GET",
+			"/tasks?filters={%22_up-to-date%22:[%22true%22]}", NULL), 200);
+		CHECK_INT(strstr(fake.body, "\"ID\":\"t1\"") != NULL, is_met);
+		api_fake_done(&fake);
+	}
+}
+
 TEST(update)
 {
 	uint64_t spec_version, version;

@@ -1,6 +1,7 @@
 /* /tasks. Implements private.h. */
 #include <string.h>
 #include "applets/manager/api/private.h"
+#include "applets/manager/orchestrate/service_pass.h"
 
 /* Replaces names in the service and node filters by ids. Returns 0, or -1 after replying with an
  * error. */
@@ -24,17 +25,22 @@ static int resolve_filter(struct call *c, struct filters *f, const char *key,
 	return 0;
 }
 
-/* Scaling or new placement rules change a service's spec, but do not make its tasks outdated. */
-static int is_task_up_to_date(const struct service *s, const struct task *t)
+/* Scaling changes a service's spec, but does not make its tasks outdated. New placement rules do so
+ * only for a task whose node does not meet them: a client must wait for its replacement. */
+static int is_task_up_to_date(const struct state *state, const struct service *s,
+			      const struct task *t)
 {
+	const struct node *n = state_node(state, t->node_id);
 	struct task_spec wanted;
 
 	if (!s || !task_is_of_run(s, t))
 		return 0;
 	wanted = s->spec.task_template;
-	wanted.placement = t->spec.placement;
-	return s->spec_version == t->spec_version ||
-	       model_equal(&task_spec_table, &wanted, &t->spec);
+	if (s->spec_version == t->spec_version)
+		return 1;
+	if (!n || constraints_match(state, wanted.placement, n))
+		wanted.placement = t->spec.placement;
+	return model_equal(&task_spec_table, &wanted, &t->spec);
 }
 
 static int is_task_listed(struct call *c, const struct task *t, const struct filters *f)
@@ -50,7 +56,7 @@ static int is_task_listed(struct call *c, const struct task *t, const struct fil
 		filters_prefix(f, "name", task_name(c->turn->arena, t))) &&
 	       (!filters_have(f, "label") ||
 		(s && filters_labels(f, "label", &s->spec.labels))) &&
-	       (!filters_have(f, "_up-to-date") || is_task_up_to_date(s, t));
+	       (!filters_have(f, "_up-to-date") || is_task_up_to_date(c->turn->state, s, t));
 }
 
 static void write_task(struct call *c, struct body *b, const void *object, const struct filters *f)
