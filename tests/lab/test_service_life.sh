@@ -13,6 +13,7 @@ cli() {
 	timeout 120 "$docker" -H "unix:///proc/$("$LAB" pid 1)/root/run/swarmbox/docker.sock" "$@"
 }
 page() { x 0 curl -sSf -m 2 "http://$("$LAB" ip "$1"):8080/"; }
+ready() { cli node ls --format '{{.Status}}' | grep -cx Ready; }
 replicas() { cli service ls --format '{{.Replicas}}'; }
 logged() { cli service logs --raw web | grep -c "^serving $1"; }
 containers() { echo "$(running 1) $(running 2)"; }
@@ -44,6 +45,7 @@ life() {
 	local host
 	check "init" sb 1 init --advertise-addr "$(address 1)" || return
 	check "a worker joins" join 2 --token "$(token 1 worker)" "$(address 1)"
+	check "  and is ready" eventually 10 is 2 ready
 	check "create" cli service create -q --name web --replicas 2 -p 8080:80 --env TEXT=one \
 		--no-resolve-image --update-monitor 1s --rollback-monitor 1s lab/box \
 		sh -c 'echo $TEXT >/www/index.html; echo serving $TEXT; exec httpd -f -h /www' || return
