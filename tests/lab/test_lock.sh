@@ -12,7 +12,8 @@ unlock() { sb "$1" swarm unlock <<<"$2"; }
 state() { sb "$1" info --format json | grep -o '"LocalNodeState":"[a-z]*"' | cut -d'"' -f4; }
 managers() { sb 1 node ls --format json | grep -o '"ManagerStatus":"[LR]e[a-z]*"' | wc -l; }
 logged() { x "$1" grep -q "$2" /run/swarmbox/swarmbox.log; }
-sealed() { x "$1" head -c 8 /var/lib/swarmbox/key; }
+# An open key is random, and the shell warns about a zero byte in it.
+sealed() (set -o pipefail; x "$1" head -c 8 /var/lib/swarmbox/key | tr '\0' .)
 replicas() { sb 1 service ls | awk '$2 == "web" {print $4}'; }
 containers() { d 1 ps -q --no-trunc | sort; }
 port_open() { x 0 timeout $((2 + PATIENCE_S)) bash -c "exec 3<>/dev/tcp/$("$LAB" ip "$1")/2377"; }
