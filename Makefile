@@ -155,7 +155,7 @@ parts_fuzz := $(addprefix core/,base/% codec/% crypt/% docker/% http/% model/% n
 	applets/manager/% applets/spec/% applets/worker/% \
 	$(filter applets/stack/% applets/lb/% applets/transfer/%,$(PURE)) \
 	applets/cli/option.c applets/cli/tree.c \
-	$(addprefix applets/,backup/read.c box/version.c cli/cli.c cli/format.c cli/rows.c cli/words.c \
+	$(addprefix applets/,backup/read.c cli/cli.c cli/format.c cli/rows.c cli/words.c \
 	daemon/identity.c daemon/node_file.c dns/names.c tunnel/tunnel.c web/files.c web/gate.c) \
 	$(addprefix applets/machine/,call.c driver.c drivers/% machine.c seed.c sigv4.c ssh.c \
 	script.c world.c)
@@ -163,7 +163,7 @@ parts_fuzz := $(addprefix core/,base/% codec/% crypt/% docker/% http/% model/% n
 # What a few files get from here.
 # A service file's lines without comments, as a C string: `machine create --swarm` writes them, too.
 unit_text = "$(shell sed -n 's/"/\\"/g; s,@BIN@,/usr/local/bin,; /^[^$(hash)]/s/$$/\\n/p' tools/units/$(1) | tr -d '\n')"
-define_applets/box/version.c = -DSB_VERSION='"$(VERSION)"'
+define_core/model/version.c = -DSB_VERSION='"$(VERSION)"'
 define_applets/web/files.c = -DSB_PAGE='"$(BUILD)/obj/page.h"'
 define_applets/machine/swarm.c = -DSB_SYSTEMD='$(call unit_text,swarmbox.service)' \
 	-DSB_OPENRC='$(call unit_text,openrc)'
@@ -180,7 +180,7 @@ $(BUILD)/obj/$(1)/%.o: %.c $(LIBS_READY) $(BUILD)/obj/flags_$(1)
 	@mkdir -p $$(@D)
 	$$Q$$(cc_$(1)) $$(flags_$(1)) $$(speed) $$(define_$$<) $(LIBS_INCLUDE) $$(last_$(1)) \
 		-MMD -MP -c $$< -o $$@
-$(BUILD)/obj/$(1)/applets/box/version.o: $(BUILD)/obj/version
+$(BUILD)/obj/$(1)/core/model/version.o: $(BUILD)/obj/version
 $(BUILD)/obj/$(1)/applets/web/files.o: $(BUILD)/obj/page.h
 $(BUILD)/obj/$(1)/applets/machine/swarm.o: tools/units/swarmbox.service tools/units/openrc
 $(BUILD)/obj/$(1)/libswarmbox.a: $(call obj,$(1),$(filter $(or $(parts_$(1)),%), \

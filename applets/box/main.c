@@ -10,7 +10,7 @@
 #include "applets/cli/cli.h"
 #include "applets/cli/terminal.h"
 #include "applets/box/start.h"
-#include "applets/box/version.h"
+#include "model/version.h"
 
 enum { USAGE = 125, UNKNOWN = 127, HELP_MAX = 1 << 20 };
 

@@ -2,7 +2,7 @@
  * answers back. Implements the clients part of private.h. */
 #include <stdio.h>
 #include <string.h>
-#include "applets/box/version.h"
+#include "model/version.h"
 #include "applets/daemon/private.h"
 #include "applets/manager/api/api.h"
 #include "http/url.h"

@@ -9,7 +9,7 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
-#include "applets/box/version.h"
+#include "model/version.h"
 #include "io/clock.h"
 #include "io/log.h"
 

@@ -2,7 +2,7 @@
  * docker-machine, because scripts evaluate them. */
 #include <string.h>
 
-#include "applets/box/version.h"
+#include "model/version.h"
 #include "applets/cli/format.h"
 #include "applets/machine/commands.h"
 #include "applets/machine/swarm.h"

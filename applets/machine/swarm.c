@@ -2,7 +2,7 @@
 #include "applets/machine/swarm.h"
 #include <string.h>
 
-#include "applets/box/version.h"
+#include "model/version.h"
 #include "applets/cli/words.h"
 #include "applets/machine/driver.h"
 #include "applets/machine/script.h"

@@ -2,7 +2,7 @@
  * own change (applets/daemon/program.h), and the same command continues with the rest. */
 #include "applets/upgrade/upgrade.h"
 #include <string.h>
-#include "applets/box/version.h"
+#include "model/version.h"
 #include "applets/cli/cli.h"
 #include "codec/base64.h"
 #include "crypt/sha256.h"

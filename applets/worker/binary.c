@@ -2,7 +2,7 @@
  * Implements the binary part of private.h. A follower may repeat a request, so each order must be
  * harmless the second time. */
 #include "applets/worker/private.h"
-#include "applets/box/version.h"
+#include "model/version.h"
 #include "codec/base64.h"
 #include "crypt/sha256.h"
 

@@ -15,6 +15,8 @@
 	{ .name = (json), .kind = FIELD_ENUM, .flags = (flags_), \
 	  .offset = offsetof(struct type, member), .names = (names_) }
 #define OMIT FIELD_OMIT_EMPTY
+/* A flag: the level that has added the field. Such a field is omitted while it is empty. */
+#define SINCE(level) (OMIT | (level) << FIELD_LEVEL_SHIFT)
 
 /* ID, Version, CreatedAt, UpdatedAt: the first, flat member of every object. */
 extern const struct table meta_table, version_table, platform_table, driver_table;

@@ -219,6 +219,7 @@ static const struct field cluster_fields[] = {
 	ROW(cluster, unlock_key, "UnlockKey", FIELD_STRING, OMIT | FIELD_INTERNAL),
 	ROW(cluster, homes, "Homes", FIELD_LABELS, OMIT | FIELD_INTERNAL),
 	ROW_TABLE(cluster, logins, "Logins", FIELD_LIST, OMIT | FIELD_INTERNAL, &web_login_table),
+	ROW(cluster, level, "SwarmboxLevel", FIELD_U64, SINCE(2)),
 	{ 0 },
 };
 const struct table cluster_table = {

@@ -137,6 +137,7 @@ struct cluster {
 	struct list logins;		/* internal: struct web_login (model/web.h) */
 	struct labels homes;		/* internal: "NAME.SLOT" of removed services with copies ->
 					 * id of the node with the newest data */
+	uint64_t level;			/* see state_level; 0: LEVEL_FIRST */
 };
 
 /* What a client sends to create a swarm (POST /swarm/init) or to join one (POST /swarm/join). */

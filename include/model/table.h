@@ -41,6 +41,8 @@ enum field_flags {
 				 * ignored when a client sends it */
 	FIELD_HIDDEN = 4,	/* accepted from clients and kept, but never written to API
 				 * answers */
+	FIELD_LEVEL_SHIFT = 8,	/* the higher bits: the level that has added the field
+				 * (model/level.h); 0 stands for 1 */
 };
 
 struct field {

@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "applets/manager/authority.h"
-#include "applets/box/version.h"
+#include "model/version.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
 #include "codec/netmap.h"

@@ -11,7 +11,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "applets/box/applet.h"
-#include "applets/box/version.h"
+#include "model/version.h"
 #include "applets/cli/cli.h"
 #include "applets/network/network.h"
 #include "applets/node/node.h"

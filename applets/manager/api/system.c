@@ -4,7 +4,7 @@
 #include "applets/manager/api/private.h"
 #include "applets/manager/authority.h"
 #include "applets/manager/monitor/private.h"
-#include "applets/box/version.h"
+#include "model/version.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
 #include "net/device.h"

@@ -7,7 +7,7 @@
 #include <stddef.h>
 #include <stdio.h>
 #include <string.h>
-#include "applets/box/version.h"
+#include "model/version.h"
 #include "base/bytes.h"
 #include "base/mem.h"
 

@@ -485,6 +485,13 @@ const struct cluster *state_cluster(const struct state *s)
 	return e ? state_entry(e) : NULL;
 }
 
+uint32_t state_level(const struct state *s)
+{
+	const struct cluster *c = state_cluster(s);
+
+	return c && c->level ? (uint32_t)c->level : LEVEL_FIRST;
+}
+
 const void *state_find_name(const struct state *s, enum object_kind kind, const char *name)
 {
 	char text[NAME_KEY_MAX];

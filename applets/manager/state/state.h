@@ -13,6 +13,7 @@
 #include "base/map.h"
 #include "base/sink.h"
 #include "base/step.h"
+#include "model/level.h"
 #include "model/node.h"
 #include "model/task.h"
 
@@ -95,6 +96,8 @@ const struct node *state_node_at(const struct state *s, const char *address);
 const struct node *state_node_keyed(const struct state *s, const char *key);
 /* Returns the cluster object; NULL before the first entry. */
 const struct cluster *state_cluster(const struct state *s);
+/* Returns the swarm's level (model/level.h): the state has nothing above it. */
+uint32_t state_level(const struct state *s);
 /* Finds a service or network by name, in any case; NULL if the name is unused. */
 const void *state_find_name(const struct state *s, enum object_kind kind, const char *name);
 /*

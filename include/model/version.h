@@ -1,6 +1,6 @@
 /* version.h - the version of this binary, and of other swarmbox binaries. Pure. */
-#ifndef SB_APPLETS_BOX_VERSION_H
-#define SB_APPLETS_BOX_VERSION_H
+#ifndef SB_MODEL_VERSION_H
+#define SB_MODEL_VERSION_H
 #include <stdint.h>
 #include "base/slice.h"
 

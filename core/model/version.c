@@ -1,6 +1,6 @@
 /* Implements version.h. The only file that uses SB_VERSION, so that a new commit recompiles only
  * this file. */
-#include "applets/box/version.h"
+#include "model/version.h"
 #include <string.h>
 #include "codec/frames.h"
 
