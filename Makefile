@@ -147,7 +147,7 @@ $(patsubst %,$(BUILD)/obj/fuzz/%.o,$(hot)): speed := -O2 -fno-sanitize=fuzzer-no
 
 # The parts that a flavour's programs link, if not all. Another file that they need is an undefined
 # symbol. host: the simulator and benchmarks.
-parts_host := core/% applets/box/% applets/cli/% applets/manager/% applets/network/% applets/node/% \
+parts_host := core/% applets/cli/% applets/manager/% applets/network/% applets/node/% \
 	applets/secret/% applets/service/% applets/spec/% applets/swarm/% applets/worker/% \
 	applets/upgrade/% applets/web/% $(addprefix applets/daemon/,local_node.c recover.c storage.c)
 parts_fuzz := $(addprefix core/,base/% codec/% crypt/% docker/% http/% model/% net/% raft/% \

@@ -1,7 +1,7 @@
 /* The table of all applets. */
 #include <string.h>
 
-#include "applets/box/applet.h"
+#include "applets/box/applets.h"
 #include "applets/cli/cli.h"
 #include "applets/lb/main.h"
 #include "applets/logs/logs.h"

@@ -6,7 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "applets/box/applet.h"
+#include "applets/box/applets.h"
 #include "applets/cli/cli.h"
 #include "applets/cli/terminal.h"
 #include "applets/box/start.h"
@@ -193,6 +193,7 @@ int main(int argc, char **argv)
 			strerror(errno));
 		return 1;
 	}
+	cli_suggest_from(applets);
 	if (applet)
 		return run_applet(applet, argc, argv);
 	if (is_link && slice_is(name, "swarmbox"))

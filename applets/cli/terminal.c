@@ -21,6 +21,7 @@
 enum { SILENT_S = 3 };		/* without an answer, before the command says that it waits */
 
 static volatile sig_atomic_t interrupted;
+static const struct applet *suggestions;
 
 static void on_interrupt(int signal)
 {
@@ -331,7 +332,8 @@ static int refuse_command(const struct applet *applet, const char *name)
 	struct buf meant;
 
 	buf_init(&meant, CLI_TEXT_MAX);
-	applet_suggest(applets, name, &meant);
+	if (suggestions)
+		applet_suggest(suggestions, name, &meant);
 	fprintf(stderr, "swarmbox: %s: there is no command \"%s\": ", applet->name, name);
 	if (meant.len)
 		fprintf(stderr, "did you mean %s\n", buf_str(&meant));
@@ -339,6 +341,11 @@ static int refuse_command(const struct applet *applet, const char *name)
 		fprintf(stderr, "see 'swarmbox %s --help'\n", applet->name);
 	buf_done(&meant);
 	return CLI_USAGE;
+}
+
+void cli_suggest_from(const struct applet *table)
+{
+	suggestions = table;
 }
 
 int cli_main(const struct applet *applet, int argc, char **argv)

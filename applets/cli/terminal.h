@@ -1,10 +1,12 @@
 /* terminal.h - runs commands in a process, with the terminal, signals and the API's socket. I/O. */
 #ifndef SB_APPLETS_CLI_TERMINAL_H
 #define SB_APPLETS_CLI_TERMINAL_H
-#include "applets/box/applet.h"
+#include "applets/cli/applet.h"
 
 #define CLI_HOST_DEFAULT "unix:///run/swarmbox/docker.sock"
 
+/* Names the applets among which cli_main looks for an unknown command; borrows the table. */
+void cli_suggest_from(const struct applet *table);
 /*
  * Runs the applet's command that argv[1] names (without subcommands, argv itself); -H ADDRESS may
  * precede it. Returns the exit status.

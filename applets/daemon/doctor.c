@@ -460,12 +460,13 @@ static void read_netmap(struct doctor *d, const char *path)
 
 int doctor_main(int argc, char **argv)
 {
+	static const struct applet applet = { .name = "doctor", .commands = doctor_commands };
 	static struct doctor d;
 	struct buf found;
 	int device;
 
 	if (argc < 4 || strcmp(argv[1], DOCTOR_OF_DAEMON) != 0)
-		return cli_main(applet_find(applets, SLICE("doctor")), argc, argv);
+		return cli_main(&applet, argc, argv);
 	buf_init(&found, DOCTOR_OUTPUT_MAX);
 	arena_init(&d.arena);
 	data_plane_init(&d.plane);

@@ -17,7 +17,6 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 #include <netinet/in.h>
-#include "applets/box/applet.h"
 #include "applets/cli/cli.h"
 #include "applets/daemon/address.h"
 #include "applets/daemon/commands.h"

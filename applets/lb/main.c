@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "applets/cli/cli.h"
+#include "applets/cli/terminal.h"
 #include "applets/lb/foreign.h"
 #include "applets/lb/main.h"
 #include "applets/lb/traffic.h"
@@ -527,3 +528,16 @@ const struct command lb_commands[] = {
 	  .alone = 1 },
 	{ .name = NULL },
 };
+
+/* `swarmbox lb OPTIONS` means `swarmbox lb run OPTIONS`. */
+int lb_main(int argc, char **argv)
+{
+	struct command run[2] = { lb_commands[0] };
+	struct applet applet = { .name = "lb", .summary = "Balance HTTP, TCP and UDP",
+				 .commands = lb_commands };
+
+	run->name = "";
+	if (argc > 1 && argv[1][0] == '-' && strcmp(argv[1], "--help") != 0)
+		applet.commands = run;
+	return cli_main(&applet, argc, argv);
+}

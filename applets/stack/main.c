@@ -18,8 +18,9 @@ static int write_into_folder(const char *folder, const char *path, struct slice 
 
 int import_main(int argc, char **argv)
 {
+	static const struct applet applet = { .name = "import-swarm", .commands = import_commands };
 	static struct import_edge edge = { write_into_folder };
 
 	setenv("SWARMBOX_HOST", "unix:///var/run/docker.sock", 0);
-	return cli_main_edge(applet_find(applets, SLICE("import-swarm")), &edge, argc, argv);
+	return cli_main_edge(&applet, &edge, argc, argv);
 }

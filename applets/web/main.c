@@ -23,10 +23,14 @@ static struct web_edge edge = { entropy_fill, post_to_hook };
 
 int web_main(int argc, char **argv)
 {
-	return cli_main_edge(applet_find(applets, SLICE("web")), &edge, argc, argv);
+	static const struct applet applet = { .name = "web", .commands = web_commands };
+
+	return cli_main_edge(&applet, &edge, argc, argv);
 }
 
 int health_main(int argc, char **argv)
 {
-	return cli_main_edge(applet_find(applets, SLICE("health")), &edge, argc, argv);
+	static const struct applet applet = { .name = "health", .commands = health_commands };
+
+	return cli_main_edge(&applet, &edge, argc, argv);
 }

@@ -10,7 +10,7 @@
  */
 #include <stdio.h>
 #include <string.h>
-#include "applets/box/applet.h"
+#include "applets/cli/applet.h"
 #include "model/version.h"
 #include "applets/cli/cli.h"
 #include "applets/network/network.h"

@@ -1,6 +1,6 @@
 #include <string.h>
 
-#include "applets/box/applet.h"
+#include "applets/cli/applet.h"
 #include "cli_fake.h"
 
 static int fake_exchange(struct cli *cli, const struct cli_request *r, struct arena *a,

@@ -1,6 +1,6 @@
 #include <string.h>
 
-#include "applets/box/applet.h"
+#include "applets/cli/applet.h"
 #include "unit.h"
 
 struct values {

@@ -1,7 +1,7 @@
 /* Finds an applet by the program's name, and prints the help of all applets. */
 #include <string.h>
 
-#include "applets/box/applet.h"
+#include "applets/cli/applet.h"
 
 const struct applet *applet_find(const struct applet *table, struct slice name)
 {

@@ -1,9 +1,9 @@
 /* applet.h - the programs in this binary, called applets. Pure.
  *
- * To add an applet, write applets/NAME/ and add a row to applets/box/applets.c.
+ * A table of applets is sorted by name and ended by name = NULL. applets/box/applets.c lists all.
  */
-#ifndef SB_APPLETS_BOX_APPLET_H
-#define SB_APPLETS_BOX_APPLET_H
+#ifndef SB_APPLETS_CLI_APPLET_H
+#define SB_APPLETS_CLI_APPLET_H
 #include "applets/cli/option.h"
 #include "base/slice.h"
 
@@ -20,9 +20,6 @@ struct applet {
 	int (*main)(int argc, char **argv);
 	const struct command *commands;
 };
-
-/* Sorted by name, ended by name = NULL. */
-extern const struct applet applets[];
 
 /* Returns NULL if there is no such applet. */
 const struct applet *applet_find(const struct applet *table, struct slice name);
