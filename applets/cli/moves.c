@@ -3,7 +3,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include "applets/cli/progress.h"
-#include "applets/spec/mounts.h"
 #include "base/map.h"
 #include "model/task.h"
 

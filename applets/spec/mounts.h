@@ -10,9 +10,6 @@
 #include "base/err.h"
 #include "model/service.h"
 
-/* Begins the error of a task that waits for the node with its volume. */
-#define MOUNTS_AWAITED "its volume is on "
-
 enum mount_type { MOUNT_VOLUME, MOUNT_BIND, MOUNT_TMPFS };
 extern const char *const mounts_types[];	/* ended by NULL */
 

@@ -23,6 +23,9 @@ struct port_status {
 				 * engine chose */
 };
 
+/* Begins the error of a task that waits for the node with its volume. */
+#define MOUNTS_AWAITED "its volume is on "
+
 struct task_status {
 	int64_t timestamp;
 	int state;		/* enum task_state */

@@ -7,7 +7,6 @@
  */
 #include "applets/manager/orchestrate/placing.h"
 #include <stdio.h>
-#include "applets/spec/mounts.h"
 #include "base/mem.h"
 #include "model/session.h"
 

@@ -6,7 +6,6 @@
 #include "applets/manager/orchestrate/placing.h"
 #include <stdlib.h>
 #include <string.h>
-#include "applets/spec/mounts.h"
 
 /* Of struct placing in one pass, some ms of work; the next pass places the other tasks. */
 enum { LOOKS_MAX = 300000 };
