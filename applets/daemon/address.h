@@ -5,9 +5,6 @@
 #include "base/arena.h"
 #include "base/err.h"
 
-/* 192.0.2.1, RFC 5737: packets to it take the default route. */
-#define ADDRESS_ANYWHERE UINT32_C(0xc0000201)
-
 enum { CLUSTER_PORT = 2377 };
 
 /* Completes "HOST", "HOST:PORT" or NULL (then uses the fallback) to "ADDRESS:PORT" in a. HOST is an

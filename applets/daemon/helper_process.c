@@ -185,37 +185,3 @@ void helper_process_stop(struct helper_process *p)
 	if (pid > 0)
 		(void)kill(pid, SIGTERM);	/* it may have ended already */
 }
-
-/* ---- the helper's side ---- */
-
-const struct option helper_options[] = {
-	{ "netmap", 0, OPTION_STRING, "file", NULL,
-	  "File with the nodes, ports and tasks; reread when it changes",
-	  offsetof(struct helper_options, netmap), NULL },
-	{ .name = NULL },
-};
-
-const char *helper_process_netmap(const struct command *commands, const char *applet,
-				  struct arena *a, int argc, char **argv, int *status)
-{
-	struct option_result r = { 0 };
-	struct errmsg msg = { { 0 } };
-	const struct helper_options *given;
-	struct buf help;
-	int err = option_parse(commands, a, argc, argv, &r, &msg);
-
-	if (err == 0 && r.help) {
-		buf_init(&help, 4096);
-		option_help(commands, arena_printf(a, "swarmbox %s", applet), &help);
-		*status = fputs(buf_str(&help), stdout) < 0;
-		buf_done(&help);
-		return NULL;
-	}
-	given = r.values;
-	if (err == 0 && given->netmap)
-		return given->netmap;
-	fprintf(stderr, "swarmbox: %s: %s\n", applet,
-		err < 0 ? msg.text : "--netmap FILE is needed");
-	*status = 125;
-	return NULL;
-}

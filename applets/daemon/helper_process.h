@@ -5,7 +5,6 @@
  */
 #ifndef SB_APPLETS_DAEMON_HELPER_PROCESS_H
 #define SB_APPLETS_DAEMON_HELPER_PROCESS_H
-#include "applets/cli/option.h"
 #include "base/slice.h"
 #include "io/file.h"
 #include "io/loop.h"
@@ -46,14 +45,4 @@ void helper_process_notify(struct helper_process *p);
 /* Sends SIGTERM, also to a process that was not adopted, and does not wait: the helper's open
  * connections may finish. */
 void helper_process_stop(struct helper_process *p);
-
-/* For the helper itself: parses the arguments that helper_process_start gives it. Returns the path
- * of the netmap, or NULL with the exit status if there is nothing else to do. */
-const char *helper_process_netmap(const struct command *commands, const char *applet,
-				  struct arena *a, int argc, char **argv, int *status);
-/* The helper's only option. */
-struct helper_options {
-	const char *netmap;
-};
-extern const struct option helper_options[];
 #endif

@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <unistd.h>
 #include "applets/cli/cli.h"
-#include "applets/daemon/helper_process.h"
+#include "applets/cli/helper_options.h"
 #include "applets/lb/acme.h"
 #include "applets/spec/keyring.h"
 #include "applets/lb/main.h"

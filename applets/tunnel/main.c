@@ -11,8 +11,7 @@
 #include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
-#include "applets/daemon/address.h"
-#include "applets/daemon/helper_process.h"
+#include "applets/cli/helper_options.h"
 #include "net/tunnel_rules.h"
 #include "applets/tunnel/main_kernel.h"
 #include "applets/tunnel/tunnel.h"
@@ -362,6 +361,31 @@ const struct command tunnel_commands[] = {
 	{ .name = NULL },
 };
 
+/* Parses the arguments. Returns the path of the netmap, or NULL with the exit status if there is
+ * nothing else to do. */
+static const char *parse_netmap_option(struct arena *a, int argc, char **argv, int *status)
+{
+	struct option_result r = { 0 };
+	struct errmsg msg = { { 0 } };
+	const struct helper_options *given;
+	struct buf help;
+	int err = option_parse(tunnel_commands, a, argc, argv, &r, &msg);
+
+	if (err == 0 && r.help) {
+		buf_init(&help, 4096);
+		option_help(tunnel_commands, "swarmbox tunnel", &help);
+		*status = fputs(buf_str(&help), stdout) < 0;
+		buf_done(&help);
+		return NULL;
+	}
+	given = r.values;
+	if (err == 0 && given->netmap)
+		return given->netmap;
+	fprintf(stderr, "swarmbox: tunnel: %s\n", err < 0 ? msg.text : "--netmap FILE is needed");
+	*status = 125;
+	return NULL;
+}
+
 int tunnel_main(int argc, char **argv)
 {
 	static struct tunnel_app app;
@@ -370,8 +394,7 @@ int tunnel_main(int argc, char **argv)
 	int err = 0;
 
 	arena_init(&arena);
-	app.netmap.path = helper_process_netmap(tunnel_commands, "tunnel", &arena, argc, argv,
-						&err);
+	app.netmap.path = parse_netmap_option(&arena, argc, argv, &err);
 	if (!app.netmap.path) {
 		arena_done(&arena);
 		return err;

@@ -68,6 +68,8 @@ ssize_t sock_receive(int fd, void *data, size_t size, struct sockaddr_in *from, 
 /* Sends datagrams with as few system calls as possible; a datagram that cannot be sent is lost. The
  * caller has zeroed the structs, with all padding, before filling them in. */
 void sock_send_batch(int fd, struct mmsghdr *datagrams, unsigned count);
+/* 192.0.2.1, RFC 5737: packets to it take the default route. */
+#define ADDRESS_ANYWHERE UINT32_C(0xc0000201)
 /* Returns the source address of packets to `to`, without sending one; 0: no route. */
 uint32_t sock_own_address(uint32_t to);
 /* Returns the IPv4 address of the other end of a connection, or 0. */
