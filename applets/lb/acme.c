@@ -15,7 +15,7 @@ static const char *encode_for_jws(struct acme *a, const void *bytes, size_t n)
 	struct buf text;
 	char *copy;
 
-	buf_init(&text, WORLD_OUTPUT_MAX);
+	buf_init(&text, REMOTE_BODY_MAX);
 	base64_encode((struct slice){ bytes, n }, &text);
 	copy = arena_str(a->arena, buf_slice(&text));
 	for (size_t i = 0; i < text.len; i++)
@@ -38,11 +38,11 @@ static const char *public_jwk(struct acme *a)
 			    encode_for_jws(a, point + 1 + X509_KEY_LEN, X509_KEY_LEN));
 }
 
-void acme_new_key(struct world *w, uint8_t key[X509_KEY_LEN])
+void acme_new_key(const struct acme *a, uint8_t key[X509_KEY_LEN])
 {
 	uint8_t seed[X509_SEED_LEN];
 
-	w->random(w, seed, sizeof(seed));
+	a->random(seed, sizeof(seed));
 	x509_key(seed, key);
 	mem_wipe(seed, sizeof(seed));
 }
@@ -98,7 +98,7 @@ static struct slice sign_acme_request(struct acme *a, const char *url, const cha
 /* Sends a request, and sets a->answer and a->json. payload: NULL for GET, "" for POST-as-GET. */
 static void ask_authority(struct acme *a, const char *url, const char *payload)
 {
-	struct world_request r = { .method = payload ? "POST" : "GET", .url = url,
+	struct remote_request r = { .method = payload ? "POST" : "GET", .url = url,
 		.headers = "User-Agent: swarmbox\r\n", .content_type = "application/jose+json" };
 
 	if (!a->why.text[0] && (strncmp(url, "https://", 8) != 0 || strpbrk(url, "\"\\")))
@@ -106,7 +106,7 @@ static void ask_authority(struct acme *a, const char *url, const char *payload)
 	for (int tries = 1; !a->why.text[0]; tries++) {
 		if (payload)
 			r.body = sign_acme_request(a, url, payload);
-		if (a->world->exchange(a->world, &r, a->arena, &a->answer, &a->why) < 0)
+		if (a->exchange(a->client, &r, a->arena, &a->answer, &a->why) < 0)
 			return;
 		a->nonce = answer_header(a, "replay-nonce");
 		if (json_parse(a->arena, a->answer.body, &a->json, NULL) < 0)
@@ -140,11 +140,12 @@ static void await_acme_status(struct acme *a, const char *url, const char *wante
 		challenge = find_http_challenge(a);
 		if (a->why.text[0] || strcmp(status, wanted) == 0)
 			return;
-		if (polls == ACME_POLLS || strcmp(status, "invalid") == 0 ||
-		    a->world->wait(a->world, polls * POLL_STEP_MS))
+		if (polls == ACME_POLLS || strcmp(status, "invalid") == 0)
 			errmsg_set(&a->why, 0, "the authority says \"%s\": %s", status,
 				   json_text(a->arena, json_get(challenge ? challenge : a->json,
 								"error"), "detail"));
+		else
+			a->wait(polls * POLL_STEP_MS);
 	}
 }
 
@@ -187,7 +188,7 @@ int acme_order(struct acme *a, const char *host, struct buf *pem, struct errmsg 
 	prove_host(a);
 	await_acme_status(a, order, "ready");
 
-	acme_new_key(a->world, key);
+	acme_new_key(a, key);
 	buf_init(&request, X509_DER_MAX);
 	(void)x509_request_host(key, host, &request);	/* key and name are valid */
 	ask_authority(a, answer_member(a, "finalize"), arena_printf(a->arena, "{\"csr\":\"%s\"}",

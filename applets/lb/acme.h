@@ -5,26 +5,33 @@
  */
 #ifndef SB_APPLETS_LB_ACME_H
 #define SB_APPLETS_LB_ACME_H
-/* tidy: include: a second interface for blocking HTTPS requests would be a copy of this one */
-#include "applets/machine/world.h"
+#include "base/arena.h"
 #include "crypt/x509.h"
+#include "http/remote.h"
 
 enum { ACME_POLLS = 40 };	/* with growing pauses: three minutes */
 
+struct remote_client;
+
 struct acme {
-	struct world *world;		/* exchange, wait and random are used */
+	/* As remote_client_exchange, which gets `client`. */
+	int (*exchange)(struct remote_client *c, const struct remote_request *r, struct arena *a,
+			struct remote_answer *answer, struct errmsg *msg);
+	struct remote_client *client;
+	void (*wait)(uint64_t ms);
+	void (*random)(void *out, size_t n);
 	struct arena *arena;
 	uint8_t key[X509_KEY_LEN];	/* of the account */
 	const char *url;		/* of the directory; NULL: Let's Encrypt */
 	const char *email;		/* or NULL */
 	const char *account, *nonce;	/* private, as are the following; zero at first */
-	struct world_answer answer;
+	struct remote_answer answer;
 	const struct json *json;
 	struct errmsg why;
 };
 
 /* Makes a random key. */
-void acme_new_key(struct world *w, uint8_t key[X509_KEY_LEN]);
+void acme_new_key(const struct acme *a, uint8_t key[X509_KEY_LEN]);
 /* Returns the thumbprint of the account's key (RFC 7638), in the arena. */
 const char *acme_thumbprint(struct acme *a);
 /* Orders a certificate for a host that route.h has checked, and appends the chain and a new key in

@@ -11,12 +11,14 @@
 #include "applets/lb/acme.h"
 #include "applets/spec/keyring.h"
 #include "applets/lb/main.h"
-#include "applets/machine/edge/edge.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
 #include "codec/base64.h"
 #include "io/clock.h"
+#include "io/entropy.h"
+#include "io/file.h"
 #include "io/log.h"
+#include "io/remote_client.h"
 
 enum {
 	RENEW_PERCENT = 66,	/* of the lifetime, as Let's Encrypt recommends */
@@ -30,7 +32,8 @@ enum {
 struct keeper {
 	struct lb_app *app;
 	struct cli *cli;	/* NULL: no swarm */
-	struct edge edge;
+	struct remote_client client;
+	struct arena authorities;	/* the client's */
 	struct arena arena;
 	struct map attempts;	/* host -> struct attempt */
 	struct errmsg why;
@@ -41,12 +44,9 @@ struct attempt {
 	unsigned count;
 };
 
-/* Unlike the wait of `machine`, leaves the signals alone. */
-static int pause_keeper(struct world *w, uint64_t ms)
+static void pause_keeper(uint64_t ms)
 {
-	(void)w;
 	poll(NULL, 0, (int)ms);
-	return 0;
 }
 
 static int store_swarm_secret(struct keeper *k, const char *name, struct slice data)
@@ -71,21 +71,25 @@ static int store_swarm_secret(struct keeper *k, const char *name, struct slice d
 	return err;
 }
 
+static int store_acme_file(struct keeper *k, const char *name, struct slice data)
+{
+	const char *folder = k->app->options.acme_dir;
+	int err = file_mkdirs(folder, 0700, &k->why);
+
+	return err < 0 ? err : file_write(arena_printf(&k->arena, "%s/%s", folder, name), data,
+					  0600, FILE_DURABLE, &k->why);
+}
+
 /* Stores a secret or a file, and gives every lb time to read it. */
 static int store_for_lb(struct keeper *k, const char *name, struct slice data)
 {
-	struct world *w = &k->edge.world;
 	int err = ERR_IO;
 
 	for (int i = 0; i < STORE_TRIES && err < 0; i++) {
-		err = k->cli ? store_swarm_secret(k, name, data)
-			     : w->write_file(w,
-					     arena_printf(&k->arena, "%s/%s",
-							  k->app->options.acme_dir, name),
-					     data, 0600, &k->why);
+		err = k->cli ? store_swarm_secret(k, name, data) : store_acme_file(k, name, data);
 		if (!k->cli && err == 0)
 			kill(k->app->pid, SIGHUP);
-		pause_keeper(w, SPREAD_MS);
+		pause_keeper(SPREAD_MS);
 	}
 	buf_wipe(&k->app->keyring);
 	return err;
@@ -96,7 +100,7 @@ static int open_acme_account(struct keeper *k, struct acme *a, struct buf *text)
 	int err = lb_read_secret(k->app, KEYRING_ACCOUNT, 1, text, &k->why);
 
 	if (err == ERR_NOT_FOUND) {
-		acme_new_key(a->world, a->key);
+		acme_new_key(a, a->key);
 		pem_write_key(text, a->key);
 		err = store_for_lb(k, KEYRING_ACCOUNT, buf_slice(text));
 	} else if (err == 0 && pem_read_key(buf_slice(text), a->key) < 0) {
@@ -112,8 +116,9 @@ static int open_acme_account(struct keeper *k, struct acme *a, struct buf *text)
 
 static void order_for_host(struct keeper *k, const struct lb_settings *s, const char *host)
 {
-	struct acme a = { .world = &k->edge.world, .arena = &k->arena, .url = s->acme_url,
-			  .email = s->acme_email };
+	struct acme a = { .exchange = remote_client_exchange, .client = &k->client,
+			  .wait = pause_keeper, .random = entropy_fill, .arena = &k->arena,
+			  .url = s->acme_url, .email = s->acme_email };
 	struct buf pem;
 
 	buf_init(&pem, KEYRING_SECRET_MAX);
@@ -205,8 +210,8 @@ int lb_keep_certificates(struct lb_app *app, struct cli *cli, struct errmsg *msg
 {
 	struct keeper k = { .app = app, .cli = cli };
 
-	edge_init(&k.edge);
-	k.edge.world.wait = pause_keeper;
+	arena_init(&k.authorities);
+	remote_client_init(&k.client, &k.authorities);
 	arena_init(&k.arena);
 	map_init(&k.attempts);
 	if (cli)

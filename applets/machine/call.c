@@ -74,15 +74,15 @@ static int take_call_answer(struct machine *m, const struct call *c, struct slic
 	return 0;
 }
 
-static int send_call(struct machine *m, struct call *c, const struct world_request *r,
-		     struct world_answer *answer, struct errmsg *msg)
+static int send_call(struct machine *m, struct call *c, const struct remote_request *r,
+		     struct remote_answer *answer, struct errmsg *msg)
 {
 	uint64_t pause_s = 1;
 
 	for (int i = 1;; i++, pause_s *= 2) {
 		int err;
 
-		*answer = (struct world_answer){ .status = 0 };
+		*answer = (struct remote_answer){ .status = 0 };
 		err = m->world->exchange(m->world, r, m->arena, answer, msg);
 		c->status = err < 0 ? 0 : answer->status;
 		if (err == ERR_NOT_FOUND)	/* a host name or a file here, not the object */
@@ -102,11 +102,11 @@ static int send_call(struct machine *m, struct call *c, const struct world_reque
 
 int call_text(struct machine *m, struct call *c, struct slice *text, struct errmsg *msg)
 {
-	const struct world_request r = {
+	const struct remote_request r = {
 		.method = "POST", .url = c->url, .headers = c->headers, .body = slice_of(c->form),
 		.content_type = CALL_FORM,
 	};
-	struct world_answer got;
+	struct remote_answer got;
 	int err = send_call(m, c, &r, &got, msg);
 
 	*text = got.body;
@@ -115,8 +115,8 @@ int call_text(struct machine *m, struct call *c, struct slice *text, struct errm
 
 int call_provider(struct machine *m, struct call *c, struct tree **answer, struct errmsg *msg)
 {
-	struct world_request r = { .method = c->method ? c->method : "GET", .url = c->url };
-	struct world_answer got;
+	struct remote_request r = { .method = c->method ? c->method : "GET", .url = c->url };
+	struct remote_answer got;
 	struct buf body;
 	int err;
 

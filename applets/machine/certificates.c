@@ -407,10 +407,10 @@ int certificates_ask(struct machine *m, const struct certificates *c, const char
 		     struct errmsg *msg)
 {
 	const char *url = machine_url(m);
-	const struct world_trust trust = { c->authority, c->cert, c->key };
-	struct world_request r = { .method = "GET", .timeout_ms = ASK_MS,
+	const struct remote_trust trust = { c->authority, c->cert, c->key };
+	struct remote_request r = { .method = "GET", .timeout_ms = ASK_MS,
 				   .trust = *c->authority ? &trust : NULL };
-	struct world_answer answer = { .status = 0 };
+	struct remote_answer answer = { .status = 0 };
 	const struct tree *body;
 	int err;
 

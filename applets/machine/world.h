@@ -12,32 +12,8 @@
 #include "base/buf.h"
 #include "base/err.h"
 #include "base/slice.h"
+#include "http/remote.h"
 #include "model/table.h"
-
-/* The authority that must have signed a server's certificate. All texts are PEM; NULL trust: the
- * system's authorities. */
-struct world_trust {
-	const char *authority;
-	const char *cert, *key;		/* the client's own; NULL: none */
-};
-
-struct world_request {
-	const char *method;	/* "GET" */
-	const char *url;	/* "https://api.example.com/v2/x?y=z", percent-encoded (http/url.h)
-				 * */
-	const char *headers;	/* each "Name: value\r\n", or NULL */
-	const char *content_type;	/* of the body; NULL: application/json */
-	struct slice body;
-	uint64_t timeout_ms;	/* 0: WORLD_TIMEOUT_MS */
-	const struct world_trust *trust;
-};
-
-struct world_answer {
-	int status;
-	struct slice body;		/* in the arena passed to the call */
-	uint32_t retry_after_s;		/* from the header Retry-After, or 0 */
-	struct slice headers;		/* a line "NAME:VALUE" for each, in the arena */
-};
 
 struct world_program {
 	const char *const *argv;	/* ended by NULL; not interpreted by a shell */
@@ -52,8 +28,8 @@ struct world_program {
 };
 
 enum {
-	WORLD_TIMEOUT_MS = 30000,	/* even slow providers answer within 10 s */
-	WORLD_OUTPUT_MAX = 4 << 20,	/* limit for a program's output, and for an answer */
+	WORLD_TIMEOUT_MS = 30000,	/* for a program */
+	WORLD_OUTPUT_MAX = 4 << 20,	/* limit for a program's output */
 };
 
 /*
@@ -76,10 +52,10 @@ enum { WORLD_OUT = 1, WORLD_ERR = 2 };
 
 struct world {
 	const char *command_line;	/* the words that the user typed: "docker-machine env m" */
-	/* Sends an HTTP request. 0 with any status, or an error of io/api_client.h, with msg. For
-	 * requests to a provider use call_provider (call.h), which also retries. */
-	int (*exchange)(struct world *w, const struct world_request *r, struct arena *a,
-			struct world_answer *answer, struct errmsg *msg);
+	/* Sends an HTTP request. 0 with any status, or an error of io/remote_client.h, with msg.
+	 * For requests to a provider use call_provider (call.h), which also retries. */
+	int (*exchange)(struct world *w, const struct remote_request *r, struct arena *a,
+			struct remote_answer *answer, struct errmsg *msg);
 	/* Runs a program until it ends. *status: its exit status, 128 + n after signal n. out (may
 	 * be NULL): stdout and stderr together. ERR_NOT_FOUND: no such program. ERR_TIMEOUT. */
 	int (*run)(struct world *w, const struct world_program *p, int *status, struct buf *out,

@@ -1,19 +1,21 @@
 /* Gives `web` and `health` their edge, see commands.h. */
 #include "applets/cli/terminal.h"
-#include "applets/machine/edge/edge.h"
 #include "applets/web/commands.h"
 #include "io/entropy.h"
+#include "io/remote_client.h"
 
 static int post_to_hook(const char *url, struct slice body, struct errmsg *msg)
 {
-	const struct world_request request = { .method = "POST", .url = url, .body = body };
-	struct world_answer answer;
-	struct edge e;
+	const struct remote_request request = { .method = "POST", .url = url, .body = body };
+	struct remote_answer answer;
+	struct remote_client client;
+	struct arena a;
 	int err;
 
-	edge_init(&e);
-	err = e.world.exchange(&e.world, &request, &e.arena, &answer, msg);
-	edge_done(&e);
+	arena_init(&a);
+	remote_client_init(&client, &a);
+	err = remote_client_exchange(&client, &request, &a, &answer, msg);
+	arena_done(&a);
 	if (err == 0 && answer.status / 100 != 2)
 		return errmsg_set(msg, ERR_IO, "status %d", answer.status);
 	return err;

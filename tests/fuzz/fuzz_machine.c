@@ -45,8 +45,8 @@ static int is_address(const char *text)
 		"ABCDEFGHIJKLMNOPQRSTUVWXYZ.:-") == strlen(text);
 }
 
-static int answer_request(struct world *w, const struct world_request *r, struct arena *a,
-			  struct world_answer *answer, struct errmsg *msg)
+static int answer_request(struct world *w, const struct remote_request *r, struct arena *a,
+			  struct remote_answer *answer, struct errmsg *msg)
 {
 	static const int statuses[] = { 200, 201, 204, 400, 401, 404, 429, 500, ERR_TIMEOUT,
 					ERR_IO };

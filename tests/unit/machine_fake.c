@@ -24,8 +24,8 @@ static const struct fake_answer *find_fake_answer(struct machine_fake *f, const 
 	return NULL;
 }
 
-static int exchange_fake_request(struct world *w, const struct world_request *r, struct arena *a,
-				 struct world_answer *answer, struct errmsg *msg)
+static int exchange_fake_request(struct world *w, const struct remote_request *r, struct arena *a,
+				 struct remote_answer *answer, struct errmsg *msg)
 {
 	struct machine_fake *f = fake_of(w);
 	const char *request = arena_printf(a, "%s %s", r->method, r->url);

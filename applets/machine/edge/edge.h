@@ -2,13 +2,13 @@
 #ifndef SB_MACHINE_EDGE_H
 #define SB_MACHINE_EDGE_H
 #include "applets/machine/world.h"
-#include "crypt/web.h"
+#include "io/remote_client.h"
 
 /* struct world with the data that it keeps between calls. */
 struct edge {
 	struct world world;	/* the functions; must be the first member */
 	struct arena arena;
-	struct web_trust trust;	/* the system's authorities, loaded when needed */
+	struct remote_client client;
 	int lock_fd;
 };
 

@@ -1,0 +1,26 @@
+/* remote_client.h - blocking HTTP and HTTPS requests to other people's servers, by URL. I/O.
+ *
+ * For cloud providers, certificate authorities and web hooks. Each request has its own connection.
+ */
+#ifndef SB_IO_REMOTE_CLIENT_H
+#define SB_IO_REMOTE_CLIENT_H
+#include "crypt/web.h"
+#include "http/remote.h"
+
+struct remote_client {
+	struct web_trust trust; /* private: the system's authorities, loaded when needed */
+};
+
+/* Prepares a client. a: keeps the system's authorities, and must live as long as the client. */
+void remote_client_init(struct remote_client *c, struct arena *a);
+/*
+ * Sends the request and waits for the answer, which is in a. Follows no redirection. The system's
+ * authorities are those of the file $SSL_CERT_FILE, or else the distribution's.
+ *
+ * 0 with any status. With msg: ERR_UNSUPPORTED (neither https:// nor http://), ERR_INVALID (the
+ * rest of the URL), ERR_NOT_FOUND or ERR_INVALID (no authorities), or an error of
+ * api_client_exchange.
+ */
+int remote_client_exchange(struct remote_client *c, const struct remote_request *r, struct arena *a,
+			   struct remote_answer *answer, struct errmsg *msg);
+#endif

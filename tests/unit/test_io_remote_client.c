@@ -1,0 +1,154 @@
+/* Requests by URL, with a server on the loopback interface that echoes them. */
+#include <netinet/in.h>
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "io/remote_client.h"
+#include "io/sock.h"
+#include "scratch.h"
+#include "unit.h"
+
+enum { PATIENCE_MS = 60000, TEXT_MAX = 1024 };
+
+struct asked {
+	int err, status;
+	uint32_t retry_after_s;
+	char body[TEXT_MAX], headers[TEXT_MAX];
+	struct errmsg msg;
+};
+
+static struct asked ask_remote(const struct remote_request *r)
+{
+	struct remote_answer answer = { .body = SLICE(""), .headers = SLICE("") };
+	struct remote_client client;
+	struct asked got = { 0 };
+	struct arena a;
+
+	arena_init(&a);
+	remote_client_init(&client, &a);
+	got.err = remote_client_exchange(&client, r, &a, &answer, &got.msg);
+	got.status = answer.status;
+	got.retry_after_s = answer.retry_after_s;
+	snprintf(got.body, TEXT_MAX, "%.*s", SLICE_ARGS(answer.body));
+	snprintf(got.headers, TEXT_MAX, "%.*s", SLICE_ARGS(answer.headers));
+	arena_done(&a);
+	return got;
+}
+
+static struct asked get_url(const char *url)
+{
+	return ask_remote(&(struct remote_request){ .method = "GET", .url = url });
+}
+
+/* Answers one request, which ends with `end`, with the status 429 and the request as its body. */
+static _Noreturn void echo_request(int listener, const char *end)
+{
+	struct pollfd p = { .fd = listener, .events = POLLIN };
+	char request[TEXT_MAX] = "";
+	size_t len = 0;
+
+	poll(&p, 1, PATIENCE_MS);
+	p.fd = sock_accept(listener);
+	while (!strstr(request, end) && poll(&p, 1, PATIENCE_MS) > 0) {
+		ssize_t n = read(p.fd, request + len, sizeof(request) - 1 - len);
+
+		if (n <= 0)
+			_exit(1);
+		len += (size_t)n;
+	}
+	dprintf(p.fd, "HTTP/1.1 429 Slow\r\nRetry-After: 7\r\nContent-Length: %zu\r\n\r\n%s", len,
+		request);
+	_exit(0);
+}
+
+/* host: gets the server's address and port. */
+static struct asked ask_echo(struct remote_request r, const char *target, char host[32])
+{
+	int listener = sock_listen_tcp(INADDR_LOOPBACK, 0, NULL);
+	struct sockaddr_in own = { 0 };
+	socklen_t size = sizeof(own);
+	struct asked got = { .err = ERR_IO };
+	char url[TEXT_MAX];
+	pid_t server;
+
+	if (listener < 0 || getsockname(listener, (struct sockaddr *)&own, &size) < 0)
+		return got;
+	snprintf(host, 32, "127.0.0.1:%u", ntohs(own.sin_port));
+	snprintf(url, sizeof(url), "http://%s%s", host, target);
+	server = fork();
+	if (server == 0)
+		echo_request(listener, r.body.len ? r.body.data : "\r\n\r\n");
+	close(listener);
+	r.url = url;
+	got = ask_remote(&r);
+	waitpid(server, NULL, 0);
+	return got;
+}
+
+TEST(a_request_goes_to_the_port_and_the_target_of_its_url)
+{
+	const struct remote_request post = {
+		.method = "POST",
+		.headers = "X-Mine: 1\r\n",
+		.body = SLICE("{\"a\":1}"),
+	};
+	char host[32], line[64];
+	struct asked got = ask_echo(post, "/v2/x?y=z", host);
+
+	CHECK_INT(got.err, 0);
+	CHECK(slice_has_prefix(slice_of(got.body), "POST /v2/x?y=z HTTP/1.1\r\n"));
+	snprintf(line, sizeof(line), "\r\nHost: %s\r\n", host);
+	CHECK(strstr(got.body, line));
+	CHECK(strstr(got.body, "\r\nX-Mine: 1\r\n"));
+	CHECK(strstr(got.body, "\r\nContent-Type: application/json\r\n"));
+	CHECK(strstr(got.body, "\r\n\r\n{\"a\":1}"));
+}
+
+TEST(an_answer_with_any_status_arrives_with_its_headers)
+{
+	char host[32];
+	struct asked got = ask_echo((struct remote_request){ .method = "GET" }, "", host);
+
+	CHECK_INT(got.err, 0);
+	CHECK_INT(got.status, 429);
+	CHECK_INT(got.retry_after_s, 7);
+	CHECK(strstr(got.headers, "Retry-After:7\n"));
+	CHECK(slice_has_prefix(slice_of(got.body), "GET / HTTP/1.1\r\n"));
+}
+
+TEST(a_wrong_url_is_refused_before_any_connection)
+{
+	static const char *const invalid[] = {
+		"http://127.0.0.1:1/a b",  "http://127.0.0.1:1/a\r\nX: y",
+		"http://127.0.0.1:1/\xe4", "http:///x",
+		"http://127.0.0.1:0/",	   "http://127.0.0.1:65536/",
+		"https://127.0.0.1:x/",
+	};
+
+	for (size_t i = 0; i < sizeof(invalid) / sizeof(*invalid); i++)
+		CHECK_INT(get_url(invalid[i]).err, ERR_INVALID);
+	CHECK_INT(get_url("ftp://127.0.0.1:1/").err, ERR_UNSUPPORTED);
+}
+
+TEST(https_without_authorities_says_what_to_install)
+{
+	struct asked missing, useless;
+	char folder[SCRATCH_PATH];
+
+	scratch_make(folder);
+	setenv("SSL_CERT_FILE", scratch_file(folder, "ca.pem"), 1);
+	missing = get_url("https://127.0.0.1:1/");
+	scratch_write(scratch_file(folder, "ca.pem"), "text\n", 5);
+	useless = get_url("https://127.0.0.1:1/");
+	unsetenv("SSL_CERT_FILE");
+	scratch_remove(folder);
+	CHECK_INT(missing.err, ERR_NOT_FOUND);
+	CHECK_INT(useless.err, ERR_INVALID);
+	CHECK(strstr(missing.msg.text, "install ca-certificates"));
+	CHECK_STR(useless.msg.text, missing.msg.text);
+}
