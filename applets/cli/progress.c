@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "applets/cli/progress.h"
+#include "model/settings.h"
 #include "model/task.h"
 
 static void copy_first_line(char out[ERRMSG_MAX], const char *text)
@@ -85,7 +86,7 @@ static int runs_once(const struct service *s)
 /* Returns 1 if the change of that time has not started a run: the service's schedule will. */
 static int runs_later(const struct service *s, int64_t changed_ns)
 {
-	return labels_get(&s->spec.labels, SCHEDULE_LABEL) && s->job_status &&
+	return settings_of_service(&s->spec).schedule.is_set && s->job_status &&
 		(!s->job_status->iteration || s->job_status->last_execution < changed_ns);
 }
 

@@ -3,6 +3,7 @@
 #include <string.h>
 #include "applets/cli/registry_auth.h"
 #include "base/map.h"
+#include "model/settings.h"
 
 struct resolver {
 	struct cli *cli;

@@ -4,6 +4,7 @@
 #include "applets/cli/service_table.h"
 #include "applets/cli/task_table.h"
 #include "model/service.h"
+#include "model/settings.h"
 
 static const struct column columns[] = {
 	{ "ID", "ID" }, { "NAME", "Name" }, { "MODE", "Mode" }, { "REPLICAS", "Replicas" },
@@ -38,10 +39,9 @@ static const char *replicas_text(struct arena *a, const struct line *l)
 	const char *text = arena_printf(a, "%llu/%llu", (unsigned long long)l->running,
 		(unsigned long long)l->desired);
 	uint64_t wanted = l->desired + l->completed;
-	struct slice targets = slice_of(labels_get(&l->service.spec.labels, AUTOSCALE_LABEL));
-	struct slice scale = slice_cut(&targets, ':');
+	const struct settings set = settings_of_service(&l->service.spec);
 
-	if (labels_get(&l->service.spec.labels, SCHEDULE_LABEL) && l->service.job_status &&
+	if (set.schedule.is_set && l->service.job_status &&
 	    l->service.job_status->iteration == 0 && l->running + l->completed == 0)
 		return "0/0 (not run yet)";
 	if (mode->replicated_job && mode->replicated_job->total_completions)
@@ -49,8 +49,8 @@ static const char *replicas_text(struct arena *a, const struct line *l)
 	if (mode->replicated_job || mode->global_job)
 		text = arena_printf(a, "%s (%llu/%llu completed)", text,
 			(unsigned long long)l->completed, (unsigned long long)wanted);
-	if (scale.len)
-		text = arena_printf(a, "%s (%.*s)", text, SLICE_ARGS(scale));
+	if (set.autoscale.max)
+		text = arena_printf(a, "%s (%ju-%ju)", text, set.autoscale.min, set.autoscale.max);
 	if (!p || !p->max_replicas)
 		return text;
 	return arena_printf(a, "%s (max %llu per node)", text,

@@ -17,6 +17,7 @@
 #include "io/log.h"
 #include "io/sock.h"
 #include "model/payload.h"
+#include "model/settings.h"
 
 /* Unanswered requests. The rest of the connections, views and log streams is for other people. */
 enum {
@@ -102,7 +103,7 @@ static void on_page_client(void *context, int fd, uint32_t address)
 static int renew_page_cert(struct daemon *d, const struct cluster *c, struct arena *a,
 			   struct errmsg *msg)
 {
-	const char *name = web_setting(&c->spec.labels, WEB_CERT_LABEL);
+	const char *name = settings_of_swarm(&c->spec).web_cert;
 	const struct payload *secret = !name ? NULL :
 		state_find_name(manager_state(d->manager), OBJECT_SECRET, name);
 	int64_t now_s = clock_wall_ns() / SECOND_NS;
@@ -235,17 +236,19 @@ void page_follow(struct daemon *d, int is_due)
 	const struct cluster *c = d->manager && d->announced ?
 				  state_cluster(manager_state(d->manager)) : NULL;
 	struct page *p = &d->page;
+	struct settings set;
 
 	if (!c || (!is_due && c->meta.version == p->version))
 		return;
 	p->version = c->meta.version;
-	follow_port(d, c, d->config->node.error ? NULL : web_address(&c->spec.labels));
+	set = settings_of_swarm(&c->spec);
+	follow_port(d, c, d->config->node.error || !set.has_web ? NULL : set.web_address);
 	for (struct page_request *r = p->requests; r < p->requests + SERVER_PUBLIC_MAX && r->id;
 	     r++) {
 		if (!web_login_find(&c->logins, r->login, clock_wall_ns()))
 			api_server_break(&p->server, r->id);
 	}
-	if (d->config->node.error || !web_setting(&c->spec.labels, NOTIFY_LABEL))
+	if (d->config->node.error || !set.notify_url)
 		stop_notifier(d);
 	else if (!p->is_notifying)
 		start_notifier(d);

@@ -7,6 +7,7 @@
 #include "crypt/sha256.h"
 #include "io/entropy.h"
 #include "io/log.h"
+#include "model/settings.h"
 
 enum { SESSIONS_MS = 12 * 3600 * 1000 };	/* RFC 5246 F.1.4 allows a session 24 hours */
 
@@ -151,7 +152,7 @@ int lb_read_secret(struct lb_app *app, const char *name, int is_acme, struct buf
 		(void)file_read(path, KEYRING_MAX, &app->keyring, NULL);	/* or no secrets */
 	return keyring_find(buf_slice(&app->keyring), name, out) == 0 ? 0 :
 		errmsg_set(msg, ERR_NOT_FOUND, "secret %s: does not exist, or this node is a "
-			   "worker without the label " LABELLED_TLS "=true", name);
+			   "worker without the label " TLS_LABEL "=true", name);
 }
 
 /* Moves a certificate from `old` to app->certificates, and updates it. name: CHAIN or CHAIN:KEY. */

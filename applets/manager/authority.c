@@ -8,6 +8,7 @@
 #include "base/timefmt.h"
 #include "codec/base64.h"
 #include "crypt/sha256.h"
+#include "model/settings.h"
 #include "model/web.h"
 
 const char authority_manager_unit[] = "swarm-manager";
@@ -390,9 +391,10 @@ int authority_certify(const struct cluster *c, const struct ca_request *what, st
 int authority_certify_page(const struct cluster *c, const struct manager_config *config,
 			   int64_t now_s, struct buf *pem, struct errmsg *msg)
 {
-	const char *name = web_setting(&c->spec.labels, WEB_NAME_LABEL);
+	const struct settings set = settings_of_swarm(&c->spec);
+	const char *name = set.web_name;
 	struct slice own = slice_of(config->advertise_addr);
-	struct slice listening = slice_of(web_address(&c->spec.labels));
+	struct slice listening = slice_of(set.has_web ? set.web_address : NULL);
 	int64_t from_s = now_s / CA_PAGE_S * CA_PAGE_S;
 	struct arena a = { NULL, 0 };
 	const char *host = arena_str(&a, slice_cut(&listening, ':'));

@@ -6,6 +6,7 @@
 #include "base/cron.h"
 #include "base/timefmt.h"
 #include "model/service.h"
+#include "model/settings.h"
 
 const struct option service_inspect_options[] = {
 	INSPECT_FORMAT, INSPECT_PRETTY, { .name = NULL },
@@ -194,16 +195,14 @@ static void put_setting(struct buf *out, const char *title, const struct service
 		buf_printf(out, " %s:\t%s%s\n", title, value, unit);
 }
 
-static void put_next_run(struct buf *out, const struct labels *labels, int64_t now_ns)
+static void put_next_run(struct buf *out, const struct service_spec *spec, int64_t now_ns)
 {
-	const char *schedule = labels_get(labels, SCHEDULE_LABEL);
-	struct slice zone = slice_of(labels_get(labels, SCHEDULE_ZONE_LABEL));
+	const struct schedule schedule = settings_of_service(spec).schedule;
 	char text[TIME_TEXT_MAX];
-	struct cron cron;
 
-	if (!schedule || cron_parse(slice_of(schedule), zone, &cron, NULL) < 0)
+	if (!schedule.is_set)
 		return;
-	time_format(cron_next(&cron, now_ns), text);
+	time_format(cron_next(&schedule.cron, now_ns), text);
 	buf_printf(out, " Next run:\t%s\n", text);
 }
 
@@ -224,7 +223,7 @@ static int print_service(struct cli *cli, const struct json *object, struct buf 
 	put_setting(out, "Autoscale", &s, AUTOSCALE_LABEL, "");
 	put_setting(out, "Rebalance", &s, REBALANCE_LABEL, " a minute");
 	put_setting(out, "Schedule", &s, SCHEDULE_LABEL, "");
-	put_next_run(out, &s.spec.labels, cli->wall_ns(cli));
+	put_next_run(out, &s.spec, cli->wall_ns(cli));
 	put_update_status(cli, out, s.update_status);
 	buf_add_str(out, "Placement:\n");
 	if (t->placement)

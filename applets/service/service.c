@@ -12,6 +12,7 @@
 #include "applets/cli/task_table.h"
 #include "docker/reference.h"
 #include "model/session.h"
+#include "model/settings.h"
 
 /* ---- environment ------------------------------------------------------------- */
 
@@ -388,7 +389,7 @@ static int apply_scale(struct cli *cli, void *context, struct service_spec *spec
 	if (!spec->mode.replicated)
 		return errmsg_set(msg, ERR_INVALID,
 			"%s: only a replicated service can be scaled", spec->name);
-	if (labels_get(&spec->labels, AUTOSCALE_LABEL))
+	if (settings_of_service(spec).autoscale.max)
 		return errmsg_set(msg, ERR_INVALID, "%s scales by itself; to end "
 			"that: 'swarmbox service update --autoscale \"\" %s'", spec->name,
 			spec->name);

@@ -5,6 +5,7 @@
 #include "applets/service/spec.h"
 #include "applets/cli/words.h"
 #include "docker/reference.h"
+#include "model/settings.h"
 
 static void set_text(const char **to, const char *value)
 {

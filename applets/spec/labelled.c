@@ -4,6 +4,7 @@
 #include "applets/spec/route.h"
 #include "base/map.h"
 #include "http/parse.h"
+#include "model/settings.h"
 
 #define ROUTERS "traefik.http.routers."
 
@@ -16,16 +17,25 @@ struct conversion {
 	struct errmsg why;	/* the first error */
 };
 
-int labelled_is_route_key(struct slice key)
+int labelled_is_route_key(const char *key)
 {
-	return slice_has_prefix(key, "swarmbox.http.") || slice_has_prefix(key, "swarmbox.tcp.") ||
-	       slice_has_prefix(key, "swarmbox.udp.");
+	const struct setting *s = settings_find(key, SETTING_OF_SERVICE);
+
+	return s && s->type == SETTING_ROUTES;
+}
+
+int64_t labelled_http_port(const struct service_spec *spec)
+{
+	struct slice text = slice_of(labels_get(&spec->labels, "swarmbox.http.port"));
+	uint64_t port;
+
+	return slice_to_u64(text, UINT16_MAX, &port) < 0 ? -1 : (int64_t)port;
 }
 
 static int has_own_route_label(const struct labels *labels)
 {
 	for (uint32_t i = 0; i < labels->count; i++)
-		if (labelled_is_route_key(slice_of(labels->items[i].key)))
+		if (labelled_is_route_key(labels->items[i].key))
 			return 1;
 	return 0;
 }
@@ -44,7 +54,7 @@ static struct slice route_prefix_of(const struct labels *labels, const char *key
 {
 	const char *dot = strrchr(key, '.');
 
-	if (labelled_is_route_key(slice_of(key)) ||
+	if (labelled_is_route_key(key) ||
 	    (slice_has_prefix(slice_of(key), ROUTERS) && dot > key + strlen(ROUTERS) &&
 	     strcmp(dot, ".rule") == 0 &&
 	     slice_is(slice_of(labels_get(labels, "traefik.enable")), "true")))
@@ -238,7 +248,7 @@ static void convert_route(struct conversion *c, const char *prefix)
 	if (e && e->ports.count == 1)	/* a later line overrides this one */
 		buf_printf(&c->text, "port=%u\n",
 			   (unsigned)LIST_AT(&e->ports, struct port_config, 0)->target_port);
-	if (labelled_is_route_key(slice_of(prefix)))
+	if (labelled_is_route_key(prefix))
 		convert_own_labels(c, prefix);
 	else
 		convert_traefik_labels(c, prefix);
@@ -279,13 +289,32 @@ int labelled_routes(struct arena *a, const struct service_spec *spec, struct str
 			*texts = strings_with(a, texts, arena_str(a, buf_slice(&c.text)));
 		else if (err == 0)
 			err = errmsg_set(msg,
-					 labelled_is_route_key(slice_of(prefix)) ? ERR_INVALID : 0,
+					 labelled_is_route_key(prefix) ? ERR_INVALID : 0,
 					 "label %s%s", prefix, c.why.text);
 		buf_done(&c.text);
-		own = labelled_is_route_key(slice_of(prefix)) ? texts->count : own;
+		own = labelled_is_route_key(prefix) ? texts->count : own;
 		is_whole &= !c.why.text[0];
 	}
 	if (!is_whole)		/* another router could take the requests of the missing one */
 		texts->count = own;
 	return err;
+}
+
+unsigned labelled_level(struct arena *a, const struct service_spec *spec)
+{
+	struct lb_route *route;
+	struct strings texts;
+	unsigned level = 0;
+
+	(void)labelled_routes(a, spec, &texts, NULL);	/* no node gets a wrong route */
+	for (uint32_t i = 0; i < texts.count && route_parse(texts.items[i], &route, NULL) == 0;
+	     i++) {
+		for (size_t k = 0; route_options[k].name; k++) {
+			if (route_levels[k] > level &&
+			    route_is_given(&route->set, &route_options[k]))
+				level = route_levels[k];
+		}
+		route_free(route);
+	}
+	return level;
 }

@@ -12,18 +12,20 @@ enum { LABELLED_ROUTES_MAX = 32, LABELLED_TEXT_MAX = 16 << 10 };	/* every node g
 
 /* Ends the name of a route from Traefik's labels. */
 #define LABELLED_TRAEFIK ".traefik"
-/* Labels of nodes: the node's zone; "true" gives a worker the certificates and their keys. */
-#define LABELLED_ZONE "swarmbox.zone"
-#define LABELLED_TLS "swarmbox.tls"
 
 /* Returns 1 if a label's key begins with swarmbox.MODE. */
-int labelled_is_route_key(struct slice key);
+int labelled_is_route_key(const char *key);
+/* Returns the port of the tasks in the service's own label for its first HTTP route, or -1. */
+int64_t labelled_http_port(const struct service_spec *spec);
 /* Returns 1 if the service may have routes: its tasks then need the ingress network. */
 int labelled_has_routes(const struct service_spec *spec);
 /* Lists the texts of the valid routes, in a. ERR_INVALID with msg: one of swarmbox's own labels is
  * wrong. After 0, a text in msg says why Traefik's routers were left out. */
 int labelled_routes(struct arena *a, const struct service_spec *spec, struct strings *texts,
 		    struct errmsg *msg);
+/* Returns the highest level among the settings of the service's valid routes; 0 without a route.
+ * a: scratch memory. */
+unsigned labelled_level(struct arena *a, const struct service_spec *spec);
 /* Returns 1 if the service may be Traefik, by its image or its port 80. lb leaves its labels to
  * it. */
 int labelled_is_traefik(const struct service_spec *spec);

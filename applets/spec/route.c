@@ -13,53 +13,62 @@ static const char *const balances[] = { "least", "round-robin", "two-choices", "
 static const char *const proxies[] = { "off", "v1", "v2", NULL };
 static const char *const logs[] = { "off", "common", "json", NULL };
 
-#define ROW(name, member, kind, value, usual, help) \
-	{ name, 0, OPTION_##kind, value, usual, help, offsetof(struct lb_settings, member), NULL }
-#define CHOICE(name, member, choices, help) \
-	{ name, 0, OPTION_CHOICE, NULL, NULL, help, offsetof(struct lb_settings, member), choices }
+/* Each row begins with the level (model/level.h) that first applies the setting. */
+#define ROUTE_SETTINGS(ROW, CHOICE) \
+	ROW(1, "config", config, STRING, "file", NULL, "Routes in YAML; reread when they change") \
+	ROW(1, "netmap", netmap, STRING, "file", NULL, \
+	    "A swarm's ports and routes, from its daemon") \
+	ROW(1, "metrics", metrics, STRING, "address", NULL, "Serve /metrics and /stats there") \
+	ROW(1, "acme-dir", acme_dir, STRING, "folder", NULL, "Keep automatic certificates there") \
+	ROW(1, "replace", replace, FLAG, NULL, NULL, "Take over the sockets of the running lb") \
+	ROW(1, "name", name, STRING, NULL, NULL, "The route's name in logs and metrics") \
+	CHOICE(1, "mode", mode, modes, "What to balance") \
+	ROW(1, "listen", listen, LIST, "address", ":80", "Accept clients there") \
+	ROW(1, "listen-tls", listen_tls, LIST, "address", ":443", "Accept HTTPS there") \
+	ROW(1, "backend", backend, LIST, "address", NULL, \
+	    "IP:PORT[,weight=N][,zone=NAME][,backup]") \
+	ROW(1, "port", port, COUNT, NULL, NULL, "Port of tasks, and of backends without a port") \
+	ROW(1, "host", host, LIST, "name", NULL, "Only this host, or *.DOMAIN") \
+	ROW(1, "path", path, LIST, "prefix", NULL, "Only this path and those below it") \
+	ROW(1, "header", header, LIST, "name:value", NULL, "Only requests with this header") \
+	ROW(1, "method", method, LIST, "name", NULL, "Only this method") \
+	ROW(1, "strip-path", strip_path, FLAG, NULL, NULL, "Remove the prefix from the path") \
+	ROW(1, "certificate", certificate, LIST, "file", NULL, "Chain and key in PEM, or 'acme'") \
+	ROW(1, "redirect", redirect, FLAG, NULL, "true", "With a certificate, send HTTP to HTTPS") \
+	ROW(1, "acme-email", acme_email, STRING, "address", NULL, "Contact for the authority") \
+	ROW(1, "acme-url", acme_url, STRING, "url", "Let's Encrypt", "The authority's directory") \
+	CHOICE(1, "balance", balance, balances, "How to choose a backend") \
+	ROW(1, "weight", weight, COUNT, NULL, "1", "Each backend's share; 0 drains it") \
+	ROW(1, "backup", backup, FLAG, NULL, NULL, "Use these backends only if the others fail") \
+	ROW(1, "sticky", sticky, STRING, "cookie", NULL, "Keep a browser at its backend") \
+	ROW(1, "slow-start", slow_start, DURATION, NULL, NULL, \
+	    "Time until a backend has its share") \
+	ROW(1, "zone", zone, LIST, "net=zone:...", NULL, "The nearest zones for these clients") \
+	ROW(1, "check", check, STRING, "tcp|/path", NULL, "Check the backends") \
+	ROW(1, "check-interval", check_interval, DURATION, NULL, "2s", "Time for each check") \
+	ROW(1, "backend-limit", backend_limit, COUNT, NULL, NULL, "Requests at a backend at once") \
+	ROW(1, "client-limit", client_limit, COUNT, NULL, NULL, "Connections of one address") \
+	ROW(1, "client-rate", client_rate, COUNT, NULL, NULL, \
+	    "Requests of one address in a second") \
+	ROW(1, "header-timeout", header_timeout, DURATION, NULL, "10s", "For a request's head") \
+	ROW(1, "connect-timeout", connect_timeout, DURATION, NULL, "2s", "For reaching a backend") \
+	ROW(1, "response-timeout", response_timeout, DURATION, NULL, "1m", \
+	    "For a response's head") \
+	ROW(1, "idle-timeout", idle_timeout, DURATION, NULL, "1m", "For silence at other times") \
+	ROW(1, "accept-proxy", accept_proxy, LIST, "net", NULL, \
+	    "These clients send a PROXY header") \
+	CHOICE(1, "send-proxy", send_proxy, proxies, "Send backends a PROXY header") \
+	ROW(1, "trust", trust, LIST, "net", NULL, "Keep X-Forwarded-* of these clients") \
+	CHOICE(1, "access-log", access_log, logs, "Print each request")
 
-const struct option route_options[] = {
-	ROW("config", config, STRING, "file", NULL, "Routes in YAML; reread when they change"),
-	ROW("netmap", netmap, STRING, "file", NULL, "A swarm's ports and routes, from its daemon"),
-	ROW("metrics", metrics, STRING, "address", NULL, "Serve /metrics and /stats there"),
-	ROW("acme-dir", acme_dir, STRING, "folder", NULL, "Keep automatic certificates there"),
-	ROW("replace", replace, FLAG, NULL, NULL, "Take over the sockets of the running lb"),
-	ROW("name", name, STRING, NULL, NULL, "The route's name in logs and metrics"),
-	CHOICE("mode", mode, modes, "What to balance"),
-	ROW("listen", listen, LIST, "address", ":80", "Accept clients there"),
-	ROW("listen-tls", listen_tls, LIST, "address", ":443", "Accept HTTPS there"),
-	ROW("backend", backend, LIST, "address", NULL, "IP:PORT[,weight=N][,zone=NAME][,backup]"),
-	ROW("port", port, COUNT, NULL, NULL, "Port of tasks, and of backends without a port"),
-	ROW("host", host, LIST, "name", NULL, "Only this host, or *.DOMAIN"),
-	ROW("path", path, LIST, "prefix", NULL, "Only this path and those below it"),
-	ROW("header", header, LIST, "name:value", NULL, "Only requests with this header"),
-	ROW("method", method, LIST, "name", NULL, "Only this method"),
-	ROW("strip-path", strip_path, FLAG, NULL, NULL, "Remove the prefix from the path"),
-	ROW("certificate", certificate, LIST, "file", NULL, "Chain and key in PEM, or 'acme'"),
-	ROW("redirect", redirect, FLAG, NULL, "true", "With a certificate, send HTTP to HTTPS"),
-	ROW("acme-email", acme_email, STRING, "address", NULL, "Contact for the authority"),
-	ROW("acme-url", acme_url, STRING, "url", "Let's Encrypt", "The authority's directory"),
-	CHOICE("balance", balance, balances, "How to choose a backend"),
-	ROW("weight", weight, COUNT, NULL, "1", "Each backend's share; 0 drains it"),
-	ROW("backup", backup, FLAG, NULL, NULL, "Use these backends only if the others fail"),
-	ROW("sticky", sticky, STRING, "cookie", NULL, "Keep a browser at its backend"),
-	ROW("slow-start", slow_start, DURATION, NULL, NULL, "Time until a backend has its share"),
-	ROW("zone", zone, LIST, "net=zone:...", NULL, "The nearest zones for these clients"),
-	ROW("check", check, STRING, "tcp|/path", NULL, "Check the backends"),
-	ROW("check-interval", check_interval, DURATION, NULL, "2s", "Time for each check"),
-	ROW("backend-limit", backend_limit, COUNT, NULL, NULL, "Requests at a backend at once"),
-	ROW("client-limit", client_limit, COUNT, NULL, NULL, "Connections of one address"),
-	ROW("client-rate", client_rate, COUNT, NULL, NULL, "Requests of one address in a second"),
-	ROW("header-timeout", header_timeout, DURATION, NULL, "10s", "For a request's head"),
-	ROW("connect-timeout", connect_timeout, DURATION, NULL, "2s", "For reaching a backend"),
-	ROW("response-timeout", response_timeout, DURATION, NULL, "1m", "For a response's head"),
-	ROW("idle-timeout", idle_timeout, DURATION, NULL, "1m", "For silence at other times"),
-	ROW("accept-proxy", accept_proxy, LIST, "net", NULL, "These clients send a PROXY header"),
-	CHOICE("send-proxy", send_proxy, proxies, "Send backends a PROXY header"),
-	ROW("trust", trust, LIST, "net", NULL, "Keep X-Forwarded-* of these clients"),
-	CHOICE("access-log", access_log, logs, "Print each request"),
-	{ .name = NULL },
-};
+#define AS_ROW(level, name, member, kind, value, usual, help) \
+	{ name, 0, OPTION_##kind, value, usual, help, offsetof(struct lb_settings, member), NULL },
+#define AS_CHOICE(level, name, member, choices, help) \
+	{ name, 0, OPTION_CHOICE, NULL, NULL, help, offsetof(struct lb_settings, member), choices },
+#define AS_LEVEL(level, ...) level,
+
+const struct option route_options[] = { ROUTE_SETTINGS(AS_ROW, AS_CHOICE) { .name = NULL } };
+const uint8_t route_levels[] = { ROUTE_SETTINGS(AS_LEVEL, AS_LEVEL) };
 
 const struct lb_route route_default = { .set = {
 	.name = "-", .weight = { 1 }, .check_interval = { 2000 }, .header_timeout = { 10000 },

@@ -40,6 +40,7 @@ struct lb_settings {
 };
 
 extern const struct option route_options[];
+extern const uint8_t route_levels[];	/* of each of these rows */
 
 struct lb_listen {
 	uint32_t address;

@@ -6,6 +6,7 @@
 #include "http/url.h"
 #include "model/payload.h"
 #include "model/service.h"
+#include "model/settings.h"
 
 struct planner {
 	struct arena *arena;
@@ -342,7 +343,7 @@ static struct plan_step *update_service(struct planner *p, const struct service_
 					const struct service *s, const struct json *services)
 {
 	const struct container_spec *old = s->spec.task_template.container_spec;
-	const char *pushed = old && old->image ? labels_get(&old->labels, PUSHED_LABEL) : NULL;
+	const char *pushed = old && old->image ? settings_of_container(old).pushed_image : NULL;
 	struct container_spec container = *want->task_template.container_spec;
 	struct placement placement = *want->task_template.placement;
 	struct service_spec spec = *want;

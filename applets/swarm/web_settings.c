@@ -1,5 +1,6 @@
 /* Implements web_settings.h. */
 #include "applets/swarm/web_settings.h"
+#include "model/settings.h"
 
 struct labels web_settings_labels(struct arena *a, const struct web_settings *s)
 {

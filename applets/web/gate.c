@@ -6,6 +6,7 @@
 #include "codec/netmap.h"
 #include "crypt/sha256.h"
 #include "http/url.h"
+#include "model/settings.h"
 
 /* Browsers accept this name only over TLS, and for one host (RFC 6265bis, 4.1.3.2). */
 #define COOKIE "__Host-swarmbox="
@@ -52,8 +53,7 @@ static int is_own_host(const struct gate_request *r, struct slice host)
 
 	return name.len && (ipv4_parse(name, &address) == 0 || slice_is_nocase(name, "localhost") ||
 			    slice_is_nocase(name, r->hostname) ||
-			    slice_is_nocase(name, web_setting(&r->cluster->spec.labels,
-							      WEB_NAME_LABEL)));
+			    slice_is_nocase(name, settings_of_swarm(&r->cluster->spec).web_name));
 }
 
 static struct slice find_cookie(const struct http_head *head)

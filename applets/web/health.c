@@ -7,6 +7,8 @@
  * to. Managers without a leader all post: none of them knows whether another can.
  */
 #include "applets/web/commands.h"
+#include "model/node.h"
+#include "model/settings.h"
 #include "model/web.h"
 
 enum {
@@ -138,6 +140,7 @@ static int post_alerts(struct cli *cli, const char *url, struct health *now, str
 	struct arena *a = &now->arena;
 	const char *leader = json_text(a, now->root, "leader");
 	const struct json *swarm;
+	struct cluster cluster;
 	int err;
 
 	if (strcmp(url, "swarm") == 0) {
@@ -147,8 +150,12 @@ static int post_alerts(struct cli *cli, const char *url, struct health *now, str
 		swarm = json_get(swarm, "Swarm");
 		if (*leader && strcmp(leader, json_text(a, swarm, "NodeID")) != 0)
 			return 0;
-		url = json_text(a, json_get(json_get(json_get(swarm, "Cluster"), "Spec"), "Labels"),
-				NOTIFY_LABEL);
+		err = model_decode(a, &cluster_table, MODEL_API, json_get(swarm, "Cluster"),
+				   &cluster, msg);
+		if (err < 0)
+			return err;
+		url = settings_of_swarm(&cluster.spec).notify_url;
+		url = url ? url : "";
 	}
 	err = edge->post(url, body, msg);
 	return err < 0 ? errmsg_prefix(msg, err, "the web hook") : 0;

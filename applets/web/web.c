@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "crypt/sha256.h"
 #include "model/node.h"
+#include "model/settings.h"
 #include "model/web.h"
 
 struct login_options {
@@ -19,7 +20,7 @@ static int find_page_address(struct cli *cli, const char **address, struct errms
 	struct cluster cluster;
 	const struct json *info;
 	struct slice port, host;
-	const char *name;
+	struct settings set;
 	int err = cli_get(cli, cli->arena, "/swarm", &info, msg);
 
 	if (err == 0)
@@ -28,16 +29,16 @@ static int find_page_address(struct cli *cli, const char **address, struct errms
 		err = cli_get(cli, cli->arena, "/v1/web", &info, msg);
 	if (err < 0)
 		return err;
-	port = slice_of(web_address(&cluster.spec.labels));
-	if (!port.len)
+	set = settings_of_swarm(&cluster.spec);
+	port = slice_of(set.web_address);
+	if (!set.has_web)
 		return errmsg_set(msg, ERR_UNAVAILABLE, "the web page is off: run 'swarmbox swarm "
 				  "update --web'");
 	if (json_string(json_get(info, "Error")).len)
 		return errmsg_set(msg, ERR_IO, "%s", json_text(cli->arena, info, "Error"));
 	host = slice_cut(&port, ':');
-	name = web_setting(&cluster.spec.labels, WEB_NAME_LABEL);
-	if (name)
-		host = slice_of(name);
+	if (set.web_name)
+		host = slice_of(set.web_name);
 	else if (slice_is(host, "0.0.0.0"))
 		host = json_string(json_get(info, "NodeAddr"));
 	*address = arena_printf(cli->arena, "%.*s:%s", SLICE_ARGS(host), port.data);

@@ -1,6 +1,7 @@
 /* The tables of task.h. */
 #include "model/task.h"
 #include <string.h>
+#include "model/settings.h"
 #include "model_private.h"
 
 const char *const task_state_names[] = {
@@ -156,7 +157,8 @@ const struct resource_limits *task_reservations(const struct task *t)
 const char *task_image_id(const struct task *t)
 {
 	const struct container_spec *c = t->spec.container_spec;
-	struct slice id = slice_of(c ? labels_get(&c->labels, PUSHED_LABEL) : NULL);
+	struct slice id = slice_of(c && c->labels.count ? settings_of_container(c).pushed_image :
+				   NULL);
 	struct slice name = slice_cut(&id, '@');
 
 	return id.len && slice_equal(name, slice_of(c->image)) ? id.data : NULL;

@@ -17,22 +17,6 @@ const struct table web_login_table = {
 	"Login", sizeof(struct web_login), TABLE_NO_EXTRA, login_fields,
 };
 
-const char *web_setting(const struct labels *labels, const char *key)
-{
-	const char *value = labels_get(labels, key);
-
-	return value && *value ? value : NULL;
-}
-
-const char *web_address(const struct labels *labels)
-{
-	const char *address = web_setting(labels, WEB_ADDRESS_LABEL);
-
-	if (!slice_is(slice_of(labels_get(labels, WEB_LABEL)), "true"))
-		return NULL;
-	return address ? address : WEB_ADDRESS_DEFAULT;
-}
-
 const struct web_login *web_login_find(const struct list *logins, const char *hash, int64_t now_ns)
 {
 	for (uint32_t i = 0; i < logins->count && slice_of(hash).len == WEB_HASH_LEN; i++) {

@@ -184,6 +184,8 @@ struct task_spec {
 
 #define RUNTIME_ATTACHMENT "attachment"
 
+enum { REPLICAS_MAX = 10000 };	/* of a service: ten times those of Docker's tested clusters */
+
 struct replicated_mode {
 	uint64_t *replicas;	/* never NULL once stored */
 };
@@ -254,34 +256,8 @@ struct update_status {
 	const char *message;
 };
 
-/* Labels of a job that runs by a schedule (base/cron.h). */
-#define SCHEDULE_LABEL "swarmbox.schedule"
-#define SCHEDULE_ZONE_LABEL "swarmbox.schedule.zone"
-/* When a run is due before the last one has ended: "skip" it (the default), or "replace" the last
- * one. */
-#define SCHEDULE_OVERLAP_LABEL "swarmbox.schedule.overlap"
-/* After a time without managers, a run that is late: "run" it once (the default), or "skip". */
-#define SCHEDULE_MISSED_LABEL "swarmbox.schedule.missed"
-
-/* Label of a service that scales by itself: "2-10:cpu=60" is 2 to 10 replicas, so that they use
- * 60 % of their CPU limit on average; or memory=60, or requests=100 a second for each task. */
-#define AUTOSCALE_LABEL "swarmbox.autoscale"
-
-/* Label of a service that spreads evenly again by itself: it moves at most so many tasks a
- * minute. */
-#define REBALANCE_LABEL "swarmbox.rebalance"
-
 /* A volume with this template in its name belongs to one slot. */
 #define SLOT_TEMPLATE ".Task.Slot"
-
-/* Labels of a service whose slots' volumes are copied to a second node, all durations: how often;
- * how long a lost node may take to return; the age above which no task starts from a copy. */
-#define COPY_LABEL "swarmbox.copy"
-#define COPY_WAIT_LABEL "swarmbox.copy.wait"
-#define COPY_AGE_LABEL "swarmbox.copy.max-age"
-
-/* A container label from `image push`: "IMAGE@ID". It counts while IMAGE is the spec's image. */
-#define PUSHED_LABEL "swarmbox.image"
 
 struct job_status {
 	uint64_t iteration;	/* number of the current run; each update begins the next */

@@ -1,19 +1,9 @@
-/* web.h - the settings of the web page and of alerts, and the page's logins. Pure. */
+/* web.h - the web page's limits and logins. Pure. */
 #ifndef SB_MODEL_WEB_H
 #define SB_MODEL_WEB_H
 #include "model/table.h"
 
-/* Labels of the swarm's spec; an empty one counts as absent. */
-#define WEB_LABEL "swarmbox.web"		/* "true": every manager serves the page */
-#define WEB_ADDRESS_LABEL "swarmbox.web.addr"	/* "ADDRESS:PORT" to listen at */
-#define WEB_NAME_LABEL "swarmbox.web.name"	/* the managers' name in the DNS */
-#define WEB_CERT_LABEL "swarmbox.web.cert"	/* a secret with certificates and key in PEM */
-#define NOTIFY_LABEL "swarmbox.notify"		/* URL of a web hook for alerts */
 #define WEB_ADDRESS_DEFAULT "127.0.0.1:2378"
-/* Label of a service: how long it may lack replicas without an alert, such as "10m". */
-#define ALERT_AFTER_LABEL "swarmbox.alert-after"
-/* Label of a service: the port that Consul's catalog gives for its tasks. */
-#define CATALOG_PORT_LABEL "swarmbox.catalog.port"
 
 enum {
 	WEB_LOGINS_MAX = 100,		/* each login rewrites the whole list */
@@ -39,10 +29,6 @@ struct web_login {
 extern const struct table web_login_table;
 extern const char *const web_role_names[];
 
-/* Returns the value of one of the labels above, or NULL. */
-const char *web_setting(const struct labels *labels, const char *key);
-/* Returns the address of the page; NULL: the page is off. */
-const char *web_address(const struct labels *labels);
 /* Returns the login with that hash, unless it has expired; else NULL. logins: struct web_login. */
 const struct web_login *web_login_find(const struct list *logins, const char *hash, int64_t now_ns);
 #endif

@@ -3,6 +3,7 @@
 #include "check_tasks.h"
 #include <stdio.h>
 #include <string.h>
+#include "model/settings.h"
 
 enum { SLOTS = 64 };	/* a bit for each */
 

@@ -4,6 +4,7 @@
 #include <string.h>
 #include "scenario.h"
 #include "check_tasks.h"
+#include "model/settings.h"
 
 enum {
 	BODY_MAX = 8192,

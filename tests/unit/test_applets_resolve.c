@@ -1,6 +1,7 @@
 /* Time zones by their names. */
 #include "applets/cli/resolve.h"
 #include "cli_fake.h"
+#include "model/settings.h"
 #include "unit.h"
 
 TEST(the_name_of_a_zone_becomes_the_last_line_of_its_file)

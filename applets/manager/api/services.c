@@ -160,7 +160,7 @@ static struct job_status *next_run(struct call *c, const struct service *stored,
 
 	if (!spec->mode.replicated_job && !spec->mode.global_job)
 		return NULL;
-	if (stored && (labels_get(&spec->labels, SCHEDULE_LABEL) ?
+	if (stored && (settings_of_service(spec).schedule.is_set ?
 		       stored->spec.task_template.force_update == spec->task_template.force_update :
 		       model_equal(&task_spec_table, &stored->spec.task_template,
 				   &spec->task_template) &&
@@ -334,7 +334,7 @@ enum api_outcome service_update(struct call *c)
 		return API_REPLIED;
 	service_change(c, &service, &spec, &endpoint, rollback);
 	/* As after `docker service scale`. */
-	if (!c->before && labels_get(&spec.labels, AUTOSCALE_LABEL) &&
+	if (!c->before && settings_of_service(&spec).autoscale.max &&
 	    model_equal(&service_spec_table, &spec, &stored->spec))
 		return reply_later(c, 200, "{\"Warnings\":[\"nothing has changed: the label "
 				   AUTOSCALE_LABEL " sets the replicas\"]}\n");

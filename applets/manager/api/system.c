@@ -436,6 +436,9 @@ static int brings_authority(struct call *c, const struct ca_config *config)
 
 static int check_spec(struct call *c, struct cluster_spec *spec)
 {
+	const struct labels *stored = &state_cluster(c->turn->state)->spec.labels;
+	struct errmsg msg = { "" };
+
 	/* docker-py sends no name. */
 	if (!*text_or(spec->name, ""))
 		spec->name = "default";
@@ -457,7 +460,11 @@ static int check_spec(struct call *c, struct cluster_spec *spec)
 		fail(c, 400, INVALID_ARGUMENT "maximum certificate expiry time is: 175200h0m0s");
 		return -1;
 	}
-	return check_web_settings(c, &spec->labels);
+	if (settings_check(&spec->labels, SETTING_OF_SWARM, stored, &msg) < 0) {
+		fail_text(c, 400, "", &msg);
+		return -1;
+	}
+	return 0;
 }
 
 /* Keeps the values that the client did not send, as Docker does. */

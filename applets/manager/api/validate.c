@@ -7,9 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "applets/manager/api/private.h"
-#include "applets/manager/monitor/private.h"
 #include "applets/spec/labelled.h"
-#include "base/cron.h"
 #include "base/timefmt.h"
 #include "docker/reference.h"
 #include "docker/template.h"
@@ -234,29 +232,70 @@ static const struct service_spec *replaced_spec(const struct call *c)
 	return &((const struct service *)found)->spec;
 }
 
-/* A job with a misspelt schedule would run at once. */
-static int check_own_labels(struct call *c, const struct labels *labels, struct errmsg *msg)
+/* The rules that join a setting to the rest of a spec. Each returns 0, or ERR_INVALID with why. */
+
+static int check_scaling(struct arena *a, const struct service_spec *spec, struct errmsg *why)
 {
-	static const char *const known[] = {
-		ALERT_AFTER_LABEL, AUTOSCALE_LABEL, CATALOG_PORT_LABEL, COPY_LABEL, COPY_AGE_LABEL,
-		COPY_WAIT_LABEL, REBALANCE_LABEL, SCHEDULE_LABEL, SCHEDULE_MISSED_LABEL,
-		SCHEDULE_OVERLAP_LABEL, SCHEDULE_ZONE_LABEL,
+	(void)a;
+	return autoscale_check(spec, why);
+}
+
+static int check_moving(struct arena *a, const struct service_spec *spec, struct errmsg *why)
+{
+	return settings_of_service(spec).moves_per_minute ? rebalance_check(a, spec, why) : 0;
+}
+
+static int check_scheduling(struct arena *a, const struct service_spec *spec, struct errmsg *why)
+{
+	(void)a;
+	if (!settings_of_service(spec).schedule.is_set || spec->mode.replicated_job ||
+	    spec->mode.global_job)
+		return 0;
+	return errmsg_set(why, ERR_INVALID, "only a job can have a schedule (label "
+			  SCHEDULE_LABEL "): its mode must be replicated-job or global-job");
+}
+
+static int check_routing(struct arena *a, const struct service_spec *spec, struct errmsg *why)
+{
+	return labelled_routes(a, spec, &(struct strings){ 0 }, why);
+}
+
+/* Returns 1 if the stored labels have each of swarmbox's labels, with the same value. */
+static int has_no_new_setting(const struct labels *labels, const struct labels *stored)
+{
+	for (uint32_t i = 0; i < labels->count; i++) {
+		const struct label *l = &labels->items[i];
+		const char *old;
+
+		if (!settings_find(l->key, SETTING_OF_SERVICE))
+			continue;
+		old = labels_get(stored, l->key);
+		if (!old || strcmp(old, l->value) != 0)
+			return 0;
+	}
+	return 1;
+}
+
+/* A rule that the stored spec breaks, too, blocks only an update that brings a new setting. */
+static int check_settings(struct call *c, const struct service_spec *spec, struct errmsg *msg)
+{
+	static int (*const rules[])(struct arena *, const struct service_spec *,
+				    struct errmsg *) = {
+		check_scaling, copies_check, check_moving, check_scheduling, check_routing,
 	};
 	const struct service_spec *old = replaced_spec(c);
+	struct arena *a = c->turn->arena;
+	struct errmsg why = { "" };
 
-	for (uint32_t i = 0; i < labels->count; i++) {
-		struct slice key = slice_of(labels->items[i].key);
-		int is_fine = !slice_has_prefix(key, "swarmbox.") || labelled_is_route_key(key) ||
-			      (old && labels_get(&old->labels, key.data));
-		const char *list = "";
-
-		for (size_t k = 0; !is_fine && k < sizeof(known) / sizeof(*known); k++) {
-			is_fine = slice_is(key, known[k]);
-			list = arena_printf(c->turn->arena, "%s%s, ", list, strchr(known[k], '.'));
-		}
-		if (!is_fine)
-			return INVALID(msg, "unknown label %.64s: a service may have swarmbox%s"
-				       ".http.*, .tcp.* and .udp.*", key.data, list);
+	if (settings_check(&spec->labels, SETTING_OF_SERVICE, old ? &old->labels : NULL, &why) < 0)
+		return INVALID(msg, "%s", why.text);
+	for (size_t i = 0; i < sizeof(rules) / sizeof(*rules); i++) {
+		if (rules[i](a, spec, &why) < 0 &&
+		    !(old && rules[i](a, old, NULL) < 0 &&
+		      has_no_new_setting(&spec->labels, &old->labels) &&
+		      has_no_new_setting(&spec->task_template.container_spec->labels,
+					 &old->task_template.container_spec->labels)))
+			return INVALID(msg, "%s", why.text);
 	}
 	return 0;
 }
@@ -302,45 +341,12 @@ static int check_task(struct call *c, const struct task_spec *t, struct errmsg *
 	return check_placement(c, t->placement, msg);
 }
 
-static int check_label_choice(const struct labels *labels, const char *key, const char *a,
-			      const char *b, struct errmsg *msg)
-{
-	const char *value = labels_get(labels, key);
-
-	if (!value || strcmp(value, a) == 0 || strcmp(value, b) == 0)
-		return 0;
-	return INVALID(msg, "label %s: \"%.64s\" is neither %s nor %s", key, value, a, b);
-}
-
-static int check_schedule(const struct service_spec *spec, int is_job, struct errmsg *msg)
-{
-	const char *text = labels_get(&spec->labels, SCHEDULE_LABEL);
-	const char *zone = labels_get(&spec->labels, SCHEDULE_ZONE_LABEL);
-	struct errmsg why = { "" };
-	struct cron cron;
-	int status;
-
-	if (!text)
-		return 0;
-	if (!is_job)
-		return INVALID(msg, "only a job can have a schedule (label "
-			       SCHEDULE_LABEL "): its mode must be replicated-job or global-job");
-	if (cron_parse(slice_of(text), slice_of(zone), &cron, &why) < 0)
-		return INVALID(msg, "schedule: %s", why.text);
-	if (!cron_next(&cron, 0))
-		return INVALID(msg, "schedule: no year has that day");
-	status = check_label_choice(&spec->labels, SCHEDULE_OVERLAP_LABEL, "skip", "replace", msg);
-	return status ? status :
-	       check_label_choice(&spec->labels, SCHEDULE_MISSED_LABEL, "run", "skip", msg);
-}
-
 static int check_job(const struct service_spec *spec, struct errmsg *msg)
 {
 	const struct job_mode *job = spec->mode.replicated_job;
-	int status = check_schedule(spec, job || spec->mode.global_job, msg);
 
-	if (status || (!job && !spec->mode.global_job))
-		return status;
+	if (!job && !spec->mode.global_job)
+		return 0;
 	if (job && (*job->max_concurrent == 0 || *job->max_concurrent > REPLICAS_MAX))
 		return INVALID(msg, "Maximum concurrent jobs must be 1 to %d", REPLICAS_MAX);
 	if (job && *job->total_completions > REPLICAS_MAX)
@@ -431,26 +437,18 @@ static int check_task_room(struct call *c, const struct service_spec *spec, stru
 
 int validate_service(struct call *c, const struct service_spec *spec, struct errmsg *msg)
 {
-	struct errmsg why = { "" };
 	int status;
 
-	if (autoscale_check(spec, &why) < 0 || check_watch_labels(&spec->labels, &why) < 0 ||
-	    copies_check(c->turn->arena, spec, &why) < 0 ||
-	    (labels_get(&spec->labels, REBALANCE_LABEL) &&
-	     rebalance_check(c->turn->arena, spec, &why) < 0))
-		return INVALID(msg, "%s", why.text);
 	if ((status = check_service_mode(&spec->mode, msg)) ||
 	    (status = check_job(spec, msg)) ||
 	    (status = validate_name(spec->name, msg)) ||
 	    (status = check_labels(&spec->labels, msg)) ||
-	    (status = check_own_labels(c, &spec->labels, msg)) ||
 	    (status = check_task(c, &spec->task_template, msg)) ||
+	    (status = check_settings(c, spec, msg)) ||
 	    (status = check_templates(c->turn->arena, spec->task_template.container_spec, msg)) ||
 	    (status = check_update(spec->update_config, msg)) ||
 	    (status = check_update(spec->rollback_config, msg)) ||
 	    (status = check_task_room(c, spec, msg)))
 		return status;
-	if (labelled_routes(c->turn->arena, spec, &(struct strings){ 0 }, &why) < 0)
-		return INVALID(msg, "%s", why.text);
 	return check_endpoint(spec->endpoint_spec, msg);
 }

@@ -31,7 +31,7 @@ static enum api_outcome act_on_service(struct call *c, const struct service *s, 
 		spec->task_template.force_update++;
 	else if (strcmp(act, "scale") != 0)
 		return fail(c, 400, "do: must be scale, restart, rollback, drain, pause or active");
-	else if (!spec->mode.replicated || labels_get(&spec->labels, AUTOSCALE_LABEL))
+	else if (!spec->mode.replicated || settings_of_service(spec).autoscale.max)
 		return fail(c, 400, "service %s has no fixed number of replicas", spec->name);
 	else if (slice_to_u64(slice_of(query_text(c, "replicas")), REPLICAS_MAX,
 			      spec->mode.replicated->replicas) < 0)

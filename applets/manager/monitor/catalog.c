@@ -11,6 +11,7 @@
  */
 #include <stdio.h>
 #include "applets/manager/monitor/private.h"
+#include "applets/spec/labelled.h"
 
 #define ANY_SERVICE "*"
 
@@ -71,10 +72,10 @@ static const char *instance_address(struct call *c, const struct instance *in, u
 	const struct list *networks = &in->task->networks_attachments;
 	const struct list *ports = own->count ? own : &in->service->endpoint.ports;
 	const struct port_config *first = ports->count ? ports->items : NULL;
-	const char *named = labels_get(&in->service->spec.labels, CATALOG_PORT_LABEL);
+	int64_t named = settings_of_service(&in->service->spec).catalog_port;
 
-	if (!named)
-		named = labels_get(&in->service->spec.labels, "swarmbox.http.port");
+	if (named < 0)
+		named = labelled_http_port(&in->service->spec);
 	for (uint32_t i = 0; i < networks->count && !own->count; i++) {
 		const struct network_attachment *a = LIST_AT(networks, struct network_attachment,
 							     i);
@@ -83,8 +84,7 @@ static const char *instance_address(struct call *c, const struct instance *in, u
 
 		if (!n || (n->spec.ingress && (first || networks->count > 1)) || !address.len)
 			continue;
-		*port = first ? first->target_port : 0;
-		(void)slice_to_u64(slice_of(named), PORT_NUMBER_MAX, port);	/* if any */
+		*port = named >= 0 ? (uint64_t)named : first ? first->target_port : 0;
 		return arena_str(c->turn->arena, slice_cut(&address, '/'));
 	}
 	*port = first ? first->published_port : 0;
@@ -107,7 +107,7 @@ static void put_consul_service(struct call *c, struct json_writer *w, const stru
 	put_tags(c, w, is_flat ? "ServiceTags" : "Tags", in->service);
 	json_printf(w, "%s:{'stack':%s,'slot':'%ju','zone':%s,'container':%s},'ModifyIndex':%ju",
 		    is_flat ? "ServiceMeta" : "Meta", monitor_stack(labels), in->task->slot,
-		    labels_get(&in->node->spec.labels, "swarmbox.zone"),
+		    settings_of_node(&in->node->spec).zone,
 		    container ? container->container_id : NULL, in->task->meta.version);
 }
 
@@ -304,18 +304,6 @@ static enum api_outcome reply_consul_list(struct call *c, enum topic topic, cons
 		listing_only_of(l, topic == HEALTH_NODE ? OBJECT_NODE : OBJECT_SERVICE,
 				owner ? owner->id : ANY_SERVICE);
 	return listing_reply(c, l, kv_headers(c, index, ""));
-}
-
-int check_watch_labels(const struct labels *labels, struct errmsg *msg)
-{
-	const char *after = labels_get(labels, ALERT_AFTER_LABEL);
-	const char *port = labels_get(labels, CATALOG_PORT_LABEL);
-
-	if (after && duration_parse(slice_of(after), &(int64_t){ 0 }) < 0)
-		return errmsg_set(msg, ERR_INVALID, ALERT_AFTER_LABEL ": must be as in 10m");
-	if (port && slice_to_u64(slice_of(port), PORT_NUMBER_MAX, &(uint64_t){ 0 }) < 0)
-		return errmsg_set(msg, ERR_INVALID, CATALOG_PORT_LABEL ": must be a port");
-	return 0;
 }
 
 enum api_outcome catalog_read(struct call *c)

@@ -12,7 +12,6 @@
 
 enum {
 	PROBLEMS_MAX = 100,		/* listed of each severity; the status counts all */
-	ALERT_AFTER_S = 120,		/* without ALERT_AFTER_LABEL */
 	STEADY_S = 60,			/* a task that ran so long had started well */
 	FAILURES_MIN = 3,		/* a service keeps failing with so many ends */
 	FAILURES_S = 300,		/* within this time */
@@ -56,7 +55,7 @@ static const char *as_reason(const struct findings *f, const char *text)
 static void judge_managers(struct findings *f)
 {
 	const struct state *state = f->turn->state;
-	const char *secret = web_setting(&state_cluster(state)->spec.labels, WEB_CERT_LABEL);
+	const char *secret = settings_of_swarm(&state_cluster(state)->spec).web_cert;
 	int all, reachable;
 
 	if (secret && !state_find_name(state, OBJECT_SECRET, secret))
@@ -194,7 +193,7 @@ static void judge_service(struct findings *f, const struct service *s)
 	const struct service_counts n = service_count(state, s);
 	/* A slot's history includes its living task. */
 	int64_t kept = state_cluster(state)->spec.orchestration.task_history_retention_limit - 1;
-	int64_t after_ns = ALERT_AFTER_S * SECOND_NS;
+	int64_t after_ns = settings_of_service(&s->spec).alert_after_ns;
 	struct record r;
 
 	if (s->update_status)
@@ -202,8 +201,6 @@ static void judge_service(struct findings *f, const struct service *s)
 	if (n.running >= n.desired && n.running == n.active && !n.ended)
 		return;
 	r = read_task_record(f->turn, s);
-	/* Without the label, the default stays. */
-	(void)duration_parse(slice_of(labels_get(&s->spec.labels, ALERT_AFTER_LABEL)), &after_ns);
 	if (s->job_status && has_job_failed(state, s))
 		add_problem(f, WARNING, "job", "job %s has failed%s", s->spec.name,
 			    as_reason(f, r.error));
@@ -226,7 +223,7 @@ static void judge_service(struct findings *f, const struct service *s)
 /* A copy may be late by one interval and a minute. */
 static void judge_copies(struct findings *f, const struct service *s)
 {
-	int64_t every_ns = copies_setting(s, COPY_LABEL);
+	int64_t every_ns = settings_of_service(&s->spec).copy_every_ns;
 	struct state_tasks it;
 
 	for (const struct task *t = state_service_tasks(f->turn->state, s->meta.id, &it);

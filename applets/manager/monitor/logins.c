@@ -94,24 +94,3 @@ enum api_outcome logins_remove(struct call *c)
 {
 	return change_logins(c, NULL);
 }
-
-int check_web_settings(struct call *c, const struct labels *labels)
-{
-	struct slice port = slice_of(web_setting(labels, WEB_ADDRESS_LABEL));
-	const char *name = web_setting(labels, WEB_NAME_LABEL);
-	const char *url = web_setting(labels, NOTIFY_LABEL);
-	uint64_t number = 0;
-	uint32_t address;
-
-	if (port.len && (ipv4_parse(slice_cut(&port, ':'), &address) < 0 ||
-			 slice_to_u64(port, PORT_NUMBER_MAX, &number) < 0 || !number))
-		fail(c, 400, "--web-addr: must be an IPv4 address and a port, as in 0.0.0.0:2378");
-	else if (name && (strlen(name) > WEB_NAME_MAX ||
-			  name[strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789-.")]))
-		fail(c, 400, "--web-name: must be a name in lower case, as in swarm.example.org");
-	else if (url && strncmp(url, "https://", 8) != 0 && strncmp(url, "http://", 7) != 0)
-		fail(c, 400, "--notify: must begin with https:// or http://");
-	else
-		return 0;
-	return -1;
-}

@@ -68,8 +68,4 @@ enum api_outcome logins_create(struct call *c);
 enum api_outcome logins_redeem(struct call *c);
 /* DELETE /swarm/logins/ID or NAME. */
 enum api_outcome logins_remove(struct call *c);
-/* Checks the labels of model/web.h. Returns 0, or -1 after replying with an error. */
-int check_web_settings(struct call *c, const struct labels *labels);
-/* Checks a service's labels for alerts and the catalog. 0, or ERR_INVALID with msg. */
-int check_watch_labels(const struct labels *labels, struct errmsg *msg);
 #endif

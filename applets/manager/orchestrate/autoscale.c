@@ -26,12 +26,8 @@ enum {
 	CALM_PERIODS = 20, PERCENT = 100,
 	NODES_PER_PASS = 256,	/* get an order to measure: effects are limited */
 	FINE = 100,		/* sums count hundredths of a percent, or of a request a second */
-	TARGET_MAX = 1000000,
-	USAGE_MAX = TARGET_MAX * FINE,	/* of one task or node, so that no sum overflows */
+	USAGE_MAX = SCALE_TARGET_MAX * FINE,	/* of one task or node, so that no sum overflows */
 };
-
-enum metric { METRIC_CPU, METRIC_MEMORY, METRIC_REQUESTS, METRICS };
-static const char *const metric_names[] = { "cpu", "memory", "requests" };
 
 struct task_usage {
 	int64_t at_ns, cpu_ns;		/* the last sample */
@@ -46,12 +42,6 @@ struct node_traffic {
 	uint64_t rate;		/* a second, times FINE */
 };
 
-struct scale_range {
-	uint64_t min, max;
-	uint64_t target[METRICS];	/* percent of the task's limit, or requests a second for
-					 * each task; 0 = does not matter */
-};
-
 struct scaled_service {
 	struct scale_range range;
 	struct map traffic;		/* node id -> struct node_traffic */
@@ -59,50 +49,15 @@ struct scaled_service {
 	uint32_t next;
 };
 
-/* ---- the range: "2-10:cpu=60,memory=80" ---- */
-
-static int parse_target(struct slice text, struct scale_range *r)
-{
-	struct slice value = text, name = slice_cut(&value, '=');
-
-	for (int i = 0; i < METRICS; i++) {
-		uint64_t max = i == METRIC_REQUESTS ? TARGET_MAX : 10 * PERCENT;
-
-		if (slice_is(name, metric_names[i]))
-			return slice_to_u64(value, max, &r->target[i]) < 0 || !r->target[i] ?
-				ERR_INVALID : 0;
-	}
-	return ERR_INVALID;
-}
-
-static int parse_scale_range(struct slice text, struct scale_range *r)
-{
-	struct slice targets = text, max = slice_cut(&targets, ':'), min = slice_cut(&max, '-');
-
-	*r = (struct scale_range){ 0 };
-	if (slice_to_u64(min, REPLICAS_MAX, &r->min) < 0 || r->min == 0 ||
-	    slice_to_u64(max, REPLICAS_MAX, &r->max) < 0 || r->max < r->min)
-		return ERR_INVALID;
-	do {
-		if (parse_target(slice_cut(&targets, ','), r) < 0)
-			return ERR_INVALID;
-	} while (targets.data);
-	return 0;
-}
+/* ---- the range ---- */
 
 int autoscale_check(const struct service_spec *spec, struct errmsg *msg)
 {
-	const char *text = labels_get(&spec->labels, AUTOSCALE_LABEL);
+	const struct scale_range range = settings_of_service(spec).autoscale;
 	const struct resources *resources = spec->task_template.resources;
-	struct scale_range range;
 
-	if (!text)
+	if (!range.max)
 		return 0;
-	if (parse_scale_range(slice_of(text), &range) < 0)
-		return errmsg_set(msg, ERR_INVALID, "autoscale: \"%.64s\" is not "
-				  "MIN-MAX:TARGET, such as \"2-10:cpu=60\" (1 to %d replicas; "
-				  "cpu=PERCENT, memory=PERCENT or requests=PER_SECOND)",
-				  text, REPLICAS_MAX);
 	if (!spec->mode.replicated)
 		return errmsg_set(msg, ERR_INVALID, "autoscale: only a replicated service can be "
 				  "scaled");
@@ -118,10 +73,9 @@ int autoscale_check(const struct service_spec *spec, struct errmsg *msg)
 
 uint64_t autoscale_limit(const struct service_spec *spec, uint64_t replicas)
 {
-	struct scale_range range;
-	const char *text = labels_get(&spec->labels, AUTOSCALE_LABEL);
+	const struct scale_range range = settings_of_service(spec).autoscale;
 
-	if (!text || parse_scale_range(slice_of(text), &range) < 0)
+	if (!range.max)
 		return replicas;
 	return replicas < range.min ? range.min : replicas > range.max ? range.max : replicas;
 }
@@ -130,8 +84,8 @@ void autoscale_keep(struct arena *a, const struct service_spec *stored, struct s
 {
 	uint64_t *replicas = arena_new(a, sizeof(*replicas));
 
-	if (!labels_get(&spec->labels, AUTOSCALE_LABEL) || !stored->mode.replicated ||
-	    !labels_get(&stored->labels, AUTOSCALE_LABEL))
+	if (!settings_of_service(spec).autoscale.max || !stored->mode.replicated ||
+	    !settings_of_service(stored).autoscale.max)
 		return;
 	*replicas = autoscale_limit(spec, *stored->mode.replicated->replicas);
 	spec->mode.replicated = arena_new(a, sizeof(*spec->mode.replicated));
@@ -169,7 +123,7 @@ void autoscaler_done(struct autoscaler *a)
 
 static int has_scale_label(const struct service *s)
 {
-	return s && labels_get(&s->spec.labels, AUTOSCALE_LABEL);
+	return s && settings_of_service(&s->spec).autoscale.max;
 }
 
 void autoscaler_note(struct autoscaler *a, const struct change *change)
@@ -360,12 +314,10 @@ static void find_services(struct autoscaler *a, const struct state *s)
 	map_init(&a->services);
 	for (struct map_entry *e = state_first(s, OBJECT_SERVICE); e; e = map_next(e)) {
 		const struct service *service = state_entry(e);
-		const char *text = labels_get(&service->spec.labels, AUTOSCALE_LABEL);
+		const struct scale_range range = settings_of_service(&service->spec).autoscale;
 		struct scaled_service *past;
-		struct scale_range range;
 
-		if (!text || parse_scale_range(slice_of(text), &range) < 0 ||
-		    !service->spec.mode.replicated)
+		if (!range.max || !service->spec.mode.replicated)
 			continue;
 		past = map_remove(&old, e->key);
 		if (!past) {

@@ -21,31 +21,13 @@ struct copy_news {
 	char err[200];
 };
 
-int64_t copies_setting(const struct service *s, const char *label)
-{
-	int64_t ns = strcmp(label, COPY_WAIT_LABEL) == 0 ? HOME_WAIT_NS : 0;
-
-	if (s)		/* without the label, the default stays */
-		(void)duration_parse(slice_of(labels_get(&s->spec.labels, label)), &ns);
-	return ns;
-}
-
 int copies_check(struct arena *a, const struct service_spec *spec, struct errmsg *msg)
 {
-	static const char *const labels[] = { COPY_LABEL, COPY_WAIT_LABEL, COPY_AGE_LABEL };
 	const struct container_spec *c = spec->task_template.container_spec;
 	struct strings volumes;
 
-	if (!labels_get(&spec->labels, COPY_LABEL))
+	if (!settings_of_service(spec).copy_every_ns)
 		return 0;
-	for (int i = 0; i < 3; i++) {
-		const char *text = labels_get(&spec->labels, labels[i]);
-		int64_t ns;
-
-		if (text && (duration_parse(slice_of(text), &ns) < 0 || ns < SECOND_NS))
-			return errmsg_set(msg, ERR_INVALID, "%s must be a duration of 1s or more",
-					  labels[i]);
-	}
 	volumes = home_volumes(a, &spec->task_template);
 	if (spec->mode.global || spec->mode.replicated_job || spec->mode.global_job ||
 	    !volumes.count)
@@ -116,7 +98,7 @@ struct volume_copy *copies_inherit(const struct service_pass *sc, const struct s
 	} else if (t && c.restores && (t->running_at || task_ended_by_itself(t))) {
 		c = (struct volume_copy){ .generation = c.generation, .peer = c.peer };
 	}
-	if ((!c.restores && !copies_setting(sc->service, COPY_LABEL)) || !home_of_slot(sc, slot))
+	if ((!c.restores && !sc->settings.copy_every_ns) || !home_of_slot(sc, slot))
 		return NULL;
 	if (!c.generation)
 		c.generation = sc->turn->state->applied;
@@ -146,7 +128,7 @@ void copies_bequeath(const struct state *s, const struct service *service, struc
 	struct state_tasks it;
 
 	/* A service without copies must still correct the homes of an earlier service. */
-	if (!copies_setting(service, COPY_LABEL) &&
+	if (!settings_of_service(&service->spec).copy_every_ns &&
 	    !labels_get(&c.homes, arena_printf(a, "%s.1", service->spec.name)))
 		return;
 	for (uint32_t i = 0; i < service->homes.count; i++)
@@ -173,8 +155,7 @@ static int may_be_peer(const struct candidate *c)
 /* Returns 1 if the peer is drained, or has been down for too long. */
 static int has_peer_left(struct service_pass *sc, const struct node *n)
 {
-	int64_t until = time_after(n->meta.updated_at,
-				   copies_setting(sc->service, COPY_WAIT_LABEL));
+	int64_t until = time_after(n->meta.updated_at, sc->settings.copy_wait_ns);
 
 	if (n->status.state != NODE_DOWN)
 		return n->spec.availability == AVAILABILITY_DRAIN;
@@ -271,8 +252,9 @@ static const char *forbid_failover(const struct pass *turn, const struct task *t
 {
 	const struct service *s = state_service(turn->state, t->service_id);
 	int64_t lost_at = t->copy->lost_at ? t->copy->lost_at : home->meta.updated_at;
-	int64_t age_max = copies_setting(s, COPY_AGE_LABEL);
-	int64_t until = time_after(lost_at, copies_setting(s, COPY_WAIT_LABEL));
+	const struct settings set = settings_of_service(s ? &s->spec : &(struct service_spec){ 0 });
+	int64_t age_max = set.copy_age_max_ns;
+	int64_t until = time_after(lost_at, set.copy_wait_ns);
 	char wait[TIME_TEXT_MAX];
 
 	if (!t->copy->copied_at || t->copy->restores || !state_node(turn->state, t->copy->peer))

@@ -55,7 +55,7 @@ const char *home_of_slot(const struct service_pass *sc, const struct slot *slot)
 	}
 	if (slot->number <= homes->count && *homes->items[slot->number - 1])
 		return homes->items[slot->number - 1];
-	return !copies_setting(sc->service, COPY_LABEL) ? NULL :
+	return !sc->settings.copy_every_ns ? NULL :
 	       labels_get(&state_cluster(sc->turn->state)->homes, arena_printf(sc->turn->arena,
 			  "%s.%ju", sc->service->spec.name, slot->number));
 }

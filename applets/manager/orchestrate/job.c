@@ -48,11 +48,6 @@ void job_scale(struct service_pass *sc)
 
 /* ---- schedules ---- */
 
-static int is_label_set_to(const struct service *s, const char *key, const char *value)
-{
-	return slice_is(slice_of(labels_get(&s->spec.labels, key)), value);
-}
-
 /* Returns when the last run ended, or its service changed. *is_running: 1 if that run has not
  * ended. */
 static int64_t last_change(const struct service_pass *sc, int *is_running)
@@ -95,22 +90,20 @@ static int64_t next_by_clock(const struct service_pass *sc, const struct cron *c
 int job_schedule(struct service_pass *sc)
 {
 	const struct service *s = sc->service;
-	struct slice text = slice_of(labels_get(&s->spec.labels, SCHEDULE_LABEL));
-	struct slice zone = slice_of(labels_get(&s->spec.labels, SCHEDULE_ZONE_LABEL));
+	const struct settings *set = &sc->settings;
 	int64_t now = sc->turn->wall_ns, due, since;
-	struct cron cron;
 	int is_running;
 
-	if (text.len == 0 || cron_parse(text, zone, &cron, NULL) < 0)
+	if (!set->schedule.is_set)
 		return 1;
 	since = last_change(sc, &is_running);
-	if (is_running && is_label_set_to(s, SCHEDULE_OVERLAP_LABEL, "replace"))
+	if (is_running && set->schedule_overlap == OVERLAP_REPLACE)
 		since = s->meta.updated_at;
 	else if (is_running)
 		return 1;	/* its end causes the next check */
-	if (is_label_set_to(s, SCHEDULE_MISSED_LABEL, "skip") && since < now - MISSED_NS)
+	if (set->schedule_missed == MISSED_SKIP && since < now - MISSED_NS)
 		since = now - MISSED_NS;
-	due = next_by_clock(sc, &cron, since);
+	due = next_by_clock(sc, &set->schedule.cron, since);
 	if (due > now)
 		service_pass_wake(sc, due);
 	else if (due && service_pass_room(sc, 1) &&

@@ -76,7 +76,7 @@ static struct netmap_node *netmap_node_of(struct derivation *d, const struct nod
 	to = &d->map.nodes[d->map.node_count++];
 	to->id = node->meta.id;
 	to->address = known ? known->address : 0;
-	to->zone = labels_get(&node->spec.labels, LABELLED_ZONE);
+	to->zone = settings_of_node(&node->spec).zone;
 	map_set(&d->nodes, slice_of(to->id), to);
 	return to;
 }
@@ -107,10 +107,12 @@ static int is_reachable_address(const struct node *node, uint32_t address)
  * operator has set another address. 0 = not known yet. */
 static uint32_t address_of_node(const struct node *node)
 {
+	int64_t set = settings_of_node(&node->spec).address;
 	uint32_t address = 0;
 
-	if (ipv4_parse(slice_of(labels_get(&node->spec.labels, ADDRESS_LABEL)), &address) < 0)
-		(void)ipv4_parse(slice_of(node->status.addr), &address);
+	if (set >= 0)
+		return (uint32_t)set;
+	(void)ipv4_parse(slice_of(node->status.addr), &address);
 	return address;
 }
 
@@ -415,7 +417,7 @@ struct session_keyring *netmap_keyring(const struct netmap_feed *f, const struct
 {
 	struct session_keyring *keyring = arena_new(a, sizeof(*keyring));
 	int is_manager = node->spec.role == ROLE_MANAGER;
-	int is_trusted = slice_is(slice_of(labels_get(&node->spec.labels, LABELLED_TLS)), "true");
+	int is_trusted = settings_of_node(&node->spec).has_tls_keys;
 	struct map names;
 	struct buf text;
 
@@ -568,7 +570,7 @@ static void list_netmap_nodes(const struct state *s, struct netmap *map)
 
 		to->id = node->meta.id;
 		to->key = node->description.tunnel_key;
-		to->zone = labels_get(&node->spec.labels, LABELLED_ZONE);
+		to->zone = settings_of_node(&node->spec).zone;
 		to->address = address_of_node(node);
 		if (!is_reachable_address(node, to->address)) {
 			to->address = other_address(to);
@@ -651,7 +653,7 @@ static uint64_t most_tasks(const struct service_spec *spec, uint64_t nodes)
 		return *job->max_concurrent;
 	if (!replicated || !replicated->replicas)
 		return nodes;
-	return labels_get(&spec->labels, AUTOSCALE_LABEL) ? autoscale_limit(spec, REPLICAS_MAX) :
+	return settings_of_service(spec).autoscale.max ? autoscale_limit(spec, REPLICAS_MAX) :
 	       *replicated->replicas;
 }
 

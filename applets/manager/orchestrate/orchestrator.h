@@ -30,6 +30,7 @@
 #include "applets/manager/state/state.h"
 #include "base/rng.h"
 #include "base/step.h"
+#include "model/settings.h"
 
 struct orchestrator {
 	struct map services;	/* private: ids of services to check -> when (wall ns; 0 = at
@@ -69,8 +70,6 @@ void copies_report(struct orchestrator *c, const struct state *s, const char *no
  * that name must not start from the outdated volume of an earlier home. a: scratch memory. */
 void copies_bequeath(const struct state *s, const struct service *service, struct arena *a,
 		     struct txn *txn);
-/* Returns the ns of COPY_LABEL or one of its kin; 0: not set. s may be NULL. */
-int64_t copies_setting(const struct service *s, const char *label);
 /* For the API: returns 0, or ERR_INVALID with msg. a: scratch memory. */
 int copies_check(struct arena *a, const struct service_spec *spec, struct errmsg *msg);
 
@@ -119,15 +118,13 @@ int allocate_subnet(const struct state *s, const struct cluster *cluster, struct
 /* Returns 1 if each text is an IPv4 prefix with room for a subnet of that prefix length. */
 int allocate_pools_fit(const struct strings *pools, uint64_t bits);
 enum {
-	REPLICAS_MAX = 10000,	/* of a service: ten times those of Docker's tested clusters */
 	SPREAD_LEVELS_MAX = 8,	/* placement preferences: room, rack and host are three */
 };
 /* Returns 0, or ERR_INVALID with msg for an invalid constraint. Unlike Docker, also for a key, a
  * role or an address with which no node can match. */
 int constraint_check(const char *text, struct errmsg *msg);
 
-/* Returns 0 if the service's tasks can be moved and its REBALANCE_LABEL, if any, is valid; else
- * ERR_INVALID with msg. a: scratch memory. */
+/* Returns 0 if the service's tasks can be moved, else ERR_INVALID with msg. a: scratch memory. */
 int rebalance_check(struct arena *a, const struct service_spec *spec, struct errmsg *msg);
 
 /* Returns the spec's references to secrets or to configs: struct payload_reference. An empty list
@@ -178,7 +175,7 @@ const struct netmap_record *netmap_of_nodes(const struct netmap_feed *f);
 /* Returns the record's text for this node: borrowed, or in a. */
 const char *netmap_text(const struct netmap_record *r, const char *node_id, struct arena *a);
 /* Returns the secrets of all routes that the node may have, in a; NULL: none. Managers get all,
- * workers with LABELLED_TLS the certificates, and the others only what is public. */
+ * workers with TLS_LABEL the certificates, and the others only what is public. */
 struct session_keyring *netmap_keyring(const struct netmap_feed *f, const struct state *s,
 				       const struct node *node, struct arena *a);
 /* Deletes the records that only remove an earlier one. Every session must have them. */
@@ -275,9 +272,6 @@ void autoscale_keep(struct arena *a, const struct service_spec *stored, struct s
 /* Returns the number of replicas within the label's range; without the label, replicas. */
 uint64_t autoscale_limit(const struct service_spec *spec, uint64_t replicas);
 
-/* A node's label: the address at which other nodes reach it, if that is not the address that its
- * agent connects from. */
-#define ADDRESS_LABEL "swarmbox.address"
-/* Sets that label of a new node, if the text is an IPv4 address. */
+/* Sets ADDRESS_LABEL of a new node, if the text is an IPv4 address. */
 void netmap_set_address(struct arena *a, struct node *node, struct slice text);
 #endif

@@ -8,25 +8,10 @@
  */
 #include "applets/manager/orchestrate/placing.h"
 
-enum { MOVES_MAX = 600 };	/* a minute; no container starts faster */
 #define MINUTE_NS (60 * SECOND_NS)
-
-/* Returns the moves a minute; 0 without a valid label. */
-static int64_t rate_of_moves(const struct service_spec *spec)
-{
-	uint64_t rate;
-
-	return slice_to_u64(slice_of(labels_get(&spec->labels, REBALANCE_LABEL)), MOVES_MAX,
-			    &rate) < 0 ? 0 : (int64_t)rate;
-}
 
 int rebalance_check(struct arena *a, const struct service_spec *spec, struct errmsg *msg)
 {
-	const char *text = labels_get(&spec->labels, REBALANCE_LABEL);
-
-	if (text && !rate_of_moves(spec))
-		return errmsg_set(msg, ERR_INVALID, "rebalance: \"%.64s\" is not a number of tasks "
-				  "a minute, 1 to %d", text, MOVES_MAX);
 	if (!spec->mode.replicated)
 		return errmsg_set(msg, ERR_INVALID, "only a replicated service can be rebalanced");
 	if (home_data(a, &spec->task_template) != DATA_NONE)
@@ -139,7 +124,7 @@ void rebalance_run(struct service_pass *sc)
 {
 	struct service s = *sc->service;
 	int update = s.update_status ? s.update_status->state : UPDATE_NONE;
-	int64_t rate = rate_of_moves(&s.spec), due;
+	int64_t rate = sc->settings.moves_per_minute, due;
 	struct past_moves past = { 0 };
 
 	if ((!rate && !s.rebalancing_since) ||

@@ -33,6 +33,7 @@ struct service_pass {
 	int run_state;		/* desired state of a task that should run: COMPLETE in a job, else
 				 * RUNNING */
 	enum local_data data;	/* of the service's current spec */
+	struct settings settings;	/* of that spec, too */
 	int64_t wake_ns;	/* check again then even if nothing changes; 0 = no need */
 	int cut;		/* the transaction had no room for all changes */
 	const char *awaited;	/* id of the service that its update waits for; NULL: none */
@@ -105,9 +106,6 @@ void rebalance_run(struct service_pass *sc);
 void reap_slot(struct service_pass *sc, struct slot *slot);
 
 /* ---- home.c ---- */
-
-/* A task waits so long for the lost node that has its slot's volume: enough for a reboot. */
-#define HOME_WAIT_NS (120 * SECOND_NS)
 
 /* a: scratch memory. */
 enum local_data home_data(struct arena *a, const struct task_spec *spec);

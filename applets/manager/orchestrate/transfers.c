@@ -108,12 +108,13 @@ static void plan_volumes(struct transfer_plan *p, const struct state *s, const s
 {
 	const struct template_values values = { .task = t, .node = &(struct template_node){ 0 } };
 	const char *home = t->node_id ? t->node_id : t->home;
+	const struct service *service = state_service(s, t->service_id);
+	int64_t every_ns = service ? settings_of_service(&service->spec).copy_every_ns : 0;
 	struct transfer x = {
 		.task_id = t->meta.id, .generation = t->copy->generation,
 		.slot = arena_printf(&p->arena, "%s.%ju", t->service_id, t->slot),
 		.volumes = home_volumes(&p->arena, &t->spec), .restores = t->copy->restores,
-		.every_ms = (uint64_t)(copies_setting(state_service(s, t->service_id), COPY_LABEL) /
-				       MS_NS),
+		.every_ms = (uint64_t)(every_ns / MS_NS),
 		.is_copied = t->copy->copied_at != 0,
 		.is_final = !t->node_id && home && !home_is_being_freed(s, t),
 	};

@@ -1,0 +1,420 @@
+/* Implements settings.h. Control loops read settings in each pass, so reading allocates nothing,
+ * and skips other labels at their first letters. */
+#include "model/settings.h"
+#include <stddef.h>
+#include <string.h>
+#include "codec/netmap.h"
+#include "model/node.h"
+#include "model/service.h"
+#include "model/web.h"
+
+#define OWN_PREFIX "swarmbox."
+
+enum {
+	PERCENT_MAX = 1000, /* of a limit: without one, a task can use ten CPUs */
+	TYPED_MAX = 64, /* bytes of a wrong name or value in a message */
+	TYPOS_MAX = 2, /* between a wrong name and the name that is suggested for it */
+};
+
+static const char *const missed_names[] = { "run", "skip", NULL };
+static const char *const overlap_names[] = { "skip", "replace", NULL };
+static const char *const metric_names[] = { "cpu", "memory", "requests" };
+
+#define SETTING(label, place, level_, type_, member) \
+	.name = (label), .places = SETTING_OF_##place, .level = (level_), .type = SETTING_##type_, \
+	.offset = offsetof(struct settings, member)
+#define ROUTES(prefix, level_) \
+	.name = (prefix), .places = SETTING_OF_SERVICE | SETTING_OF_CONTAINER, .level = (level_), \
+	.type = SETTING_ROUTES
+
+const struct setting settings_table[] = {
+	{ SETTING(ALERT_AFTER_LABEL, SERVICE, 1, DURATION, alert_after_ns),
+	  .usual = 120 * SECOND_NS, .refusal = ALERT_AFTER_LABEL ": must be as in 10m",
+	  .help = "How long the service may lack replicas without an alert" },
+	{ SETTING(AUTOSCALE_LABEL, SERVICE, 1, SCALE, autoscale), .min = 1, .max = REPLICAS_MAX,
+	  .refusal = "autoscale: \"$\" is not MIN-MAX:TARGET, such as \"2-10:cpu=60\" (1 to 10000 "
+		     "replicas; cpu=PERCENT, memory=PERCENT or requests=PER_SECOND)",
+	  .help = "The range of replicas, and the average usage at which the service aims" },
+	{ SETTING(CATALOG_PORT_LABEL, SERVICE, 1, COUNT, catalog_port), .usual = -1,
+	  .max = UINT16_MAX, .refusal = CATALOG_PORT_LABEL ": must be a port",
+	  .help = "The port that Consul's catalog gives for the tasks" },
+	{ SETTING(COPY_LABEL, SERVICE, 1, DURATION, copy_every_ns), .min = SECOND_NS,
+	  .refusal = COPY_LABEL " must be a duration of 1s or more",
+	  .help = "How often each slot's volumes are copied to a second node" },
+	{ SETTING(COPY_AGE_LABEL, SERVICE, 1, DURATION, copy_age_max_ns), .min = SECOND_NS,
+	  .needs = COPY_LABEL, .refusal = COPY_AGE_LABEL " must be a duration of 1s or more",
+	  .help = "The age above which no task starts from a copy" },
+	{ SETTING(COPY_WAIT_LABEL, SERVICE, 1, DURATION, copy_wait_ns), .usual = HOME_WAIT_NS,
+	  .min = SECOND_NS, .needs = COPY_LABEL,
+	  .refusal = COPY_WAIT_LABEL " must be a duration of 1s or more",
+	  .help = "How long a lost node may take to return before its copy is used" },
+	/* No container starts faster than ten times a second. */
+	{ SETTING(REBALANCE_LABEL, SERVICE, 1, COUNT, moves_per_minute), .min = 1, .max = 600,
+	  .refusal = "rebalance: \"$\" is not a number of tasks a minute, 1 to 600",
+	  .help = "How many tasks a minute may move, so that the service spreads evenly again" },
+	{ SETTING(SCHEDULE_LABEL, SERVICE, 1, SCHEDULE, schedule), .refusal = "schedule",
+	  .help = "When the job runs, as in crontab(5)" },
+	{ SETTING(SCHEDULE_MISSED_LABEL, SERVICE, 1, CHOICE, schedule_missed),
+	  .choices = missed_names, .needs = SCHEDULE_LABEL,
+	  .refusal = "label " SCHEDULE_MISSED_LABEL ": \"$\" is neither run nor skip",
+	  .help = "What becomes of a run that was due while the swarm had no leader" },
+	{ SETTING(SCHEDULE_OVERLAP_LABEL, SERVICE, 1, CHOICE, schedule_overlap),
+	  .choices = overlap_names, .needs = SCHEDULE_LABEL,
+	  .refusal = "label " SCHEDULE_OVERLAP_LABEL ": \"$\" is neither skip nor replace",
+	  .help = "Whether a run that is due before the last one has ended replaces that one" },
+	{ SETTING(SCHEDULE_ZONE_LABEL, SERVICE, 1, TEXT, schedule_zone), .needs = SCHEDULE_LABEL,
+	  .help = "The schedule's time zone, as in the variable TZ; without it, UTC" },
+	{ ROUTES("swarmbox.http.", 1), .help = "A route of the load balancer, for HTTP" },
+	{ ROUTES("swarmbox.tcp.", 1), .help = "A route of the load balancer, for TCP" },
+	{ ROUTES("swarmbox.udp.", 1), .help = "A route of the load balancer, for UDP" },
+
+	{ SETTING(PUSHED_LABEL, CONTAINER, 1, TEXT, pushed_image),
+	  .help = "IMAGE@ID, from 'image push'; it counts while IMAGE is the service's image" },
+
+	{ SETTING(ADDRESS_LABEL, NODE, 1, IPV4, address), .usual = -1,
+	  .help = "Where other nodes reach the node, if its agent connects from another address" },
+	{ SETTING(TLS_LABEL, NODE, 1, BOOL, has_tls_keys),
+	  .help = "Gives a worker the load balancer's certificates and their keys" },
+	{ SETTING(ZONE_LABEL, NODE, 1, TEXT, zone),
+	  .help = "The node's zone, for the load balancer and the catalog" },
+
+	{ SETTING(NOTIFY_LABEL, SWARM, 1, URL, notify_url),
+	  .refusal = "--notify: must begin with https:// or http://",
+	  .help = "The web hook for alerts" },
+	{ SETTING(WEB_LABEL, SWARM, 1, BOOL, has_web),
+	  .help = "Every manager serves the web page" },
+	{ SETTING(WEB_ADDRESS_LABEL, SWARM, 1, LISTEN, web_address),
+	  .usual_text = WEB_ADDRESS_DEFAULT,
+	  .refusal = "--web-addr: must be an IPv4 address and a port, as in 0.0.0.0:2378",
+	  .help = "Where the web page listens" },
+	{ SETTING(WEB_CERT_LABEL, SWARM, 1, TEXT, web_cert),
+	  .help = "The secret with the web page's certificates and key, in PEM" },
+	{ SETTING(WEB_NAME_LABEL, SWARM, 1, HOST, web_name), .max = WEB_NAME_MAX,
+	  .refusal = "--web-name: must be a name in lower case, as in swarm.example.org",
+	  .help = "The managers' name in the DNS" },
+	{ .name = NULL },
+};
+
+static int is_own_label(const char *key)
+{
+	return key[0] == OWN_PREFIX[0] && strncmp(key, OWN_PREFIX, strlen(OWN_PREFIX)) == 0;
+}
+
+const struct setting *settings_find(const char *key, unsigned places)
+{
+	if (!is_own_label(key))
+		return NULL;
+	for (const struct setting *s = settings_table; s->name; s++) {
+		if ((s->places & places) &&
+		    (s->type == SETTING_ROUTES ? strncmp(key, s->name, strlen(s->name)) :
+						 strcmp(key, s->name)) == 0)
+			return s;
+	}
+	return NULL;
+}
+
+/* ---- values: each function returns 1 for a valid text, and sets *out if it can be used ---- */
+
+static int read_choice(const char *const *choices, struct slice text, int *out)
+{
+	for (int i = 0; choices[i]; i++) {
+		if (slice_is(text, choices[i])) {
+			*out = i;
+			return 1;
+		}
+	}
+	return 0;
+}
+
+static int read_count(const struct setting *s, struct slice text, int64_t *out)
+{
+	uint64_t count;
+
+	if (slice_to_u64(text, s->max ? (uint64_t)s->max : INT64_MAX, &count) < 0)
+		return 0;
+	*out = (int64_t)count;
+	return *out >= s->min;
+}
+
+static int read_ipv4(struct slice text, int64_t *out)
+{
+	uint32_t address;
+
+	if (ipv4_parse(text, &address) < 0)
+		return 0;
+	*out = address;
+	return 1;
+}
+
+static int read_scale_target(struct slice value, struct scale_range *out)
+{
+	struct slice name = slice_cut(&value, '=');
+
+	for (int i = 0; i < METRICS; i++) {
+		uint64_t max = i == METRIC_REQUESTS ? SCALE_TARGET_MAX : PERCENT_MAX;
+
+		if (slice_is(name, metric_names[i]))
+			return slice_to_u64(value, max, &out->target[i]) == 0 && out->target[i];
+	}
+	return 0;
+}
+
+static int read_scale_range(const struct setting *s, struct slice targets, struct scale_range *out)
+{
+	struct slice max = slice_cut(&targets, ':'), min = slice_cut(&max, '-');
+	struct scale_range r = { 0 };
+
+	if (slice_to_u64(min, (uint64_t)s->max, &r.min) < 0 || r.min < (uint64_t)s->min ||
+	    slice_to_u64(max, (uint64_t)s->max, &r.max) < 0 || r.max < r.min)
+		return 0;
+	do {
+		if (!read_scale_target(slice_cut(&targets, ','), &r))
+			return 0;
+	} while (targets.data);
+	*out = r;
+	return 1;
+}
+
+/* Looks for the schedule's next day only if the caller asks why: that search takes long. */
+static int read_schedule(struct slice text, const struct labels *all, struct schedule *out,
+			 struct errmsg *why)
+{
+	struct slice zone = slice_of(labels_get(all, SCHEDULE_ZONE_LABEL));
+
+	out->is_set = cron_parse(text, zone, &out->cron, why) == 0;
+	if (!out->is_set || !why || cron_next(&out->cron, 0))
+		return out->is_set;
+	errmsg_set(why, 0, "no year has that day");
+	return 0;
+}
+
+static int is_listen_address(struct slice text)
+{
+	uint32_t address;
+	uint64_t port;
+
+	return ipv4_parse(slice_cut(&text, ':'), &address) == 0 &&
+	       slice_to_u64(text, UINT16_MAX, &port) == 0 && port;
+}
+
+static int is_text_type(enum setting_type type)
+{
+	return type >= SETTING_TEXT && type <= SETTING_URL;
+}
+
+/* why: NULL, or receives what a schedule's parser has to say. */
+static int read_setting(const struct setting *s, const char *value, const struct labels *all,
+			struct settings *out, struct errmsg *why)
+{
+	static const char *const bool_names[] = { "false", "true", NULL };
+	struct slice text = slice_of(value);
+	void *at = (char *)out + s->offset;
+
+	if (s->places == SETTING_OF_SWARM && !text.len)
+		return 1;
+	if (is_text_type(s->type))
+		*(const char **)at = value;
+	switch (s->type) {
+	case SETTING_BOOL:
+		return read_choice(bool_names, text, at);
+	case SETTING_CHOICE:
+		return read_choice(s->choices, text, at);
+	case SETTING_COUNT:
+		return read_count(s, text, at);
+	case SETTING_DURATION:
+		return duration_parse(text, at) == 0 && *(int64_t *)at >= s->min;
+	case SETTING_IPV4:
+		return read_ipv4(text, at);
+	case SETTING_SCALE:
+		return read_scale_range(s, text, at);
+	case SETTING_SCHEDULE:
+		return read_schedule(text, all, at, why);
+	case SETTING_HOST:
+		return text.len <= (size_t)s->max &&
+		       !value[strspn(value, "abcdefghijklmnopqrstuvwxyz0123456789-.")];
+	case SETTING_LISTEN:
+		return is_listen_address(text);
+	case SETTING_URL:
+		return slice_has_prefix(text, "https://") || slice_has_prefix(text, "http://");
+	case SETTING_TEXT:
+	case SETTING_ROUTES:
+		break;
+	}
+	return 1;
+}
+
+static struct settings read_all_settings(const struct labels *labels, enum setting_place place)
+{
+	struct settings out = { 0 };
+
+	for (const struct setting *s = settings_table; s->name; s++) {
+		if (s->usual)
+			memcpy((char *)&out + s->offset, &s->usual, sizeof(s->usual));
+		else if (s->usual_text)
+			memcpy((char *)&out + s->offset, &s->usual_text, sizeof(s->usual_text));
+	}
+	for (uint32_t i = 0; i < labels->count; i++) {
+		const struct setting *s = settings_find(labels->items[i].key, place);
+
+		if (s) /* after a wrong value, the default stays */
+			(void)read_setting(s, labels->items[i].value, labels, &out, NULL);
+	}
+	return out;
+}
+
+struct settings settings_of_service(const struct service_spec *spec)
+{
+	return read_all_settings(&spec->labels, SETTING_OF_SERVICE);
+}
+
+struct settings settings_of_container(const struct container_spec *spec)
+{
+	return read_all_settings(&spec->labels, SETTING_OF_CONTAINER);
+}
+
+struct settings settings_of_node(const struct node_spec *spec)
+{
+	return read_all_settings(&spec->labels, SETTING_OF_NODE);
+}
+
+struct settings settings_of_swarm(const struct cluster_spec *spec)
+{
+	return read_all_settings(&spec->labels, SETTING_OF_SWARM);
+}
+
+/* ---- what is wrong ---- */
+
+/* Returns how many letters must be added, removed or replaced to make b of a (Levenshtein). */
+static unsigned count_typos(struct slice a, const char *b)
+{
+	unsigned row[TYPED_MAX + 1];
+
+	if (a.len > TYPED_MAX)
+		return TYPED_MAX;
+	for (unsigned i = 0; i <= a.len; i++)
+		row[i] = i;
+	for (; *b; b++) {
+		unsigned diagonal = row[0]++;
+
+		for (size_t i = 1; i <= a.len; i++) {
+			unsigned replaced = diagonal + !slice_same_nocase(&a.data[i - 1], b, 1);
+			unsigned added = (row[i] < row[i - 1] ? row[i] : row[i - 1]) + 1;
+
+			diagonal = row[i];
+			row[i] = replaced < added ? replaced : added;
+		}
+	}
+	return row[a.len];
+}
+
+static const char *name_of_place(unsigned places)
+{
+	if (places & SETTING_OF_SERVICE)
+		return "a service";
+	if (places & SETTING_OF_CONTAINER)
+		return "a container";
+	return places & SETTING_OF_NODE ? "a node" : "the swarm";
+}
+
+/* Writes in brackets where the label belongs, or the name that is nearest to it, if any. */
+static void hint_at_setting(const char *key, enum setting_place place, struct errmsg *hint)
+{
+	const struct setting *elsewhere = settings_find(key, ~0U);
+	struct slice rest = slice_of(key), prefix = rest;
+	unsigned fewest = TYPOS_MAX + 1;
+
+	(void)slice_cut(&rest, '.'); /* a route's prefix is two words */
+	(void)slice_cut(&rest, '.');
+	prefix.len -= rest.len;
+	if (elsewhere) {
+		errmsg_set(hint, 0, " (it belongs to %s)", name_of_place(elsewhere->places));
+		return;
+	}
+	for (const struct setting *s = settings_table; s->name; s++) {
+		struct slice typed = s->type == SETTING_ROUTES ? prefix : slice_of(key);
+		unsigned typos = count_typos(typed, s->name);
+
+		if (!(s->places & place) || typos >= fewest)
+			continue;
+		fewest = typos;
+		errmsg_set(hint, 0, " (did you mean %s%.*s?)", s->name, TYPED_MAX, key + typed.len);
+	}
+}
+
+static int refuse_setting_name(const char *key, enum setting_place place, struct errmsg *msg)
+{
+	struct errmsg hint = { "" }, known = { "" };
+	const struct setting *last = NULL;
+
+	for (const struct setting *s = settings_table; s->name; s++)
+		last = s->places & place ? s : last;
+	for (const struct setting *s = settings_table; s->name; s++) {
+		struct errmsg before = known;
+		const char *between = s == last ? " and " : ", ";
+
+		if (s->places & place)
+			errmsg_set(&known, 0, "%s%s%s%s", before.text, *before.text ? between : "",
+				   strchr(s->name, '.'), s->type == SETTING_ROUTES ? "*" : "");
+	}
+	hint_at_setting(key, place, &hint);
+	return errmsg_set(msg, ERR_INVALID, "unknown label %.*s: %s may have swarmbox%s%s",
+			  TYPED_MAX, key, name_of_place(place), known.text, hint.text);
+}
+
+static int check_setting_value(const struct setting *s, const char *value, const struct labels *all,
+			       struct errmsg *msg)
+{
+	struct slice rest = slice_of(s->refusal), start = slice_cut(&rest, '$');
+	struct errmsg why = { "" };
+	struct settings scratch;
+
+	if ((s->needs && !labels_get(all, s->needs)) || read_setting(s, value, all, &scratch, &why))
+		return 0;
+	if (!s->refusal)
+		return errmsg_set(msg, ERR_INVALID, "label %s: \"%.*s\" is not %s", s->name,
+				  TYPED_MAX, value,
+				  s->type == SETTING_BOOL ? "true or false" : "an IPv4 address");
+	return errmsg_set(msg, ERR_INVALID, "%.*s%.*s%.*s%s%s", SLICE_ARGS(start),
+			  rest.data ? TYPED_MAX : 0, value, SLICE_ARGS(rest), *why.text ? ": " : "",
+			  why.text);
+}
+
+/* Returns 1 if the stored labels have the same wrong value, and it was as wrong there. */
+static int is_stored_mistake(const struct setting *s, const char *value,
+			     const struct labels *stored)
+{
+	const char *old = stored ? labels_get(stored, s->name) : NULL;
+
+	return old && strcmp(old, value) == 0 && check_setting_value(s, old, stored, NULL) < 0;
+}
+
+int settings_check(const struct labels *labels, enum setting_place place,
+		   const struct labels *stored, struct errmsg *msg)
+{
+	for (uint32_t i = 0; i < labels->count; i++) {
+		const struct label *l = &labels->items[i];
+		const struct setting *s = settings_find(l->key, place);
+
+		/* A job with a misspelt schedule would run at once. */
+		if (!s && place == SETTING_OF_SERVICE && is_own_label(l->key) &&
+		    !(stored && labels_get(stored, l->key)))
+			return refuse_setting_name(l->key, place, msg);
+		if (s && s->refusal && !is_stored_mistake(s, l->value, stored) &&
+		    check_setting_value(s, l->value, labels, msg) < 0)
+			return ERR_INVALID;
+	}
+	return 0;
+}
+
+int settings_find_ignored(const struct labels *labels, enum setting_place place, struct errmsg *msg)
+{
+	for (uint32_t i = 0; i < labels->count; i++) {
+		const struct label *l = &labels->items[i];
+		const struct setting *s = settings_find(l->key, place);
+
+		if (s ? check_setting_value(s, l->value, labels, msg) < 0 :
+			is_own_label(l->key) && refuse_setting_name(l->key, place, msg) < 0)
+			return 1;
+	}
+	return 0;
+}

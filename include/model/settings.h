@@ -1,0 +1,146 @@
+/* settings.h - the labels "swarmbox.*" that users write: one table, and their values. Pure.
+ *
+ * Docker's clients know no fields for what swarmbox adds, so these settings travel as labels. Code
+ * reads them from a `struct settings`, never by name. The names are for those who write or show
+ * a label. The settings of lb's routes have their own table (applets/spec/route.h).
+ *
+ * Reading never fails: a release may have stored any text, and the object must keep working.
+ */
+#ifndef SB_MODEL_SETTINGS_H
+#define SB_MODEL_SETTINGS_H
+#include "base/cron.h"
+#include "base/timefmt.h"
+#include "model/table.h"
+
+#define ALERT_AFTER_LABEL      "swarmbox.alert-after"
+#define AUTOSCALE_LABEL	       "swarmbox.autoscale"
+#define CATALOG_PORT_LABEL     "swarmbox.catalog.port"
+#define COPY_LABEL	       "swarmbox.copy"
+#define COPY_AGE_LABEL	       "swarmbox.copy.max-age"
+#define COPY_WAIT_LABEL	       "swarmbox.copy.wait"
+#define REBALANCE_LABEL	       "swarmbox.rebalance"
+#define SCHEDULE_LABEL	       "swarmbox.schedule"
+#define SCHEDULE_MISSED_LABEL  "swarmbox.schedule.missed"
+#define SCHEDULE_OVERLAP_LABEL "swarmbox.schedule.overlap"
+#define SCHEDULE_ZONE_LABEL    "swarmbox.schedule.zone"
+#define PUSHED_LABEL	       "swarmbox.image"
+#define ADDRESS_LABEL	       "swarmbox.address"
+#define TLS_LABEL	       "swarmbox.tls"
+#define ZONE_LABEL	       "swarmbox.zone"
+#define NOTIFY_LABEL	       "swarmbox.notify"
+#define WEB_LABEL	       "swarmbox.web"
+#define WEB_ADDRESS_LABEL      "swarmbox.web.addr"
+#define WEB_CERT_LABEL	       "swarmbox.web.cert"
+#define WEB_NAME_LABEL	       "swarmbox.web.name"
+
+/* A task waits so long for the lost node that has its slot's volume: enough for a reboot. */
+#define HOME_WAIT_NS (120 * SECOND_NS)
+
+enum metric { METRIC_CPU, METRIC_MEMORY, METRIC_REQUESTS, METRICS };
+enum { SCALE_TARGET_MAX = 1000000 }; /* requests a second for each task; no sum overflows */
+
+/* "2-10:cpu=60,memory=80" */
+struct scale_range {
+	uint64_t min, max; /* replicas; 0: the service does not scale by itself */
+	/* percent of the task's limit, or requests a second for each task; 0: does not matter */
+	uint64_t target[METRICS];
+};
+
+struct schedule {
+	int is_set;
+	struct cron cron;
+};
+
+enum schedule_missed { MISSED_RUN, MISSED_SKIP };
+enum schedule_overlap { OVERLAP_SKIP, OVERLAP_REPLACE };
+
+/* The values of one object. The table says what they mean. Texts belong to the object's labels. */
+struct settings {
+	/* of a service */
+	int64_t alert_after_ns;
+	struct scale_range autoscale;
+	int64_t catalog_port; /* -1: not set */
+	int64_t copy_every_ns, copy_age_max_ns, copy_wait_ns;
+	int64_t moves_per_minute;
+	struct schedule schedule;
+	int schedule_missed, schedule_overlap; /* the enums above */
+	const char *schedule_zone;
+	/* of a service's container */
+	const char *pushed_image;
+	/* of a node */
+	int64_t address; /* -1: not set */
+	int has_tls_keys;
+	const char *zone;
+	/* of the swarm */
+	const char *notify_url;
+	int has_web;
+	const char *web_address, *web_cert, *web_name;
+};
+
+/* Whose labels. Among the swarm's, an empty one counts as absent. */
+enum setting_place {
+	SETTING_OF_SERVICE = 1,
+	SETTING_OF_CONTAINER = 2,
+	SETTING_OF_NODE = 4,
+	SETTING_OF_SWARM = 8,
+};
+
+/* Each with the type of its member in struct settings. */
+enum setting_type {
+	SETTING_BOOL, /* int: "true" or "false" */
+	SETTING_CHOICE, /* int: an index into `choices` */
+	SETTING_COUNT, /* int64_t */
+	SETTING_DURATION, /* int64_t, in ns */
+	SETTING_IPV4, /* int64_t */
+	SETTING_SCALE, /* struct scale_range; `max` limits the replicas */
+	SETTING_SCHEDULE, /* struct schedule, in the zone of SCHEDULE_ZONE_LABEL */
+	SETTING_TEXT, /* const char *, as are the next three */
+	SETTING_HOST, /* a name of the DNS in lower case, of at most `max` bytes */
+	SETTING_LISTEN, /* "IP:PORT" */
+	SETTING_URL, /* of HTTP or HTTPS */
+	SETTING_ROUTES, /* no member: the name is the prefix of the labels of lb's routes */
+};
+
+struct setting {
+	const char *name;
+	uint8_t places; /* enum setting_place, as bits */
+	uint8_t level; /* the first level that applies the setting */
+	uint16_t offset; /* in struct settings */
+	enum setting_type type;
+	int64_t usual; /* the default of a number */
+	const char *usual_text; /* the default of a text; may be NULL */
+	int64_t min, max; /* of a number; max 0: no limit */
+	const char *const *choices; /* the first is the default; ends with NULL */
+	const char *needs; /* the label without which this one has no effect, or NULL */
+	/* The API's answer to a wrong value, for which "$" stands. NULL: a release accepted any
+	 * value, so only settings_find_ignored names a wrong one. */
+	const char *refusal;
+	const char *help;
+};
+
+/* Ends with name = NULL. */
+extern const struct setting settings_table[];
+
+struct service_spec;
+struct container_spec;
+struct node_spec;
+struct cluster_spec;
+
+/* These return an object's settings. A label that is absent or cannot be read has its default. A
+ * text, or a number below its minimum, counts although the API would refuse it. */
+struct settings settings_of_service(const struct service_spec *spec);
+struct settings settings_of_container(const struct container_spec *spec);
+struct settings settings_of_node(const struct node_spec *spec);
+struct settings settings_of_swarm(const struct cluster_spec *spec);
+
+/* Returns the row of a label at one of these places, or NULL. */
+const struct setting *settings_find(const char *key, unsigned places);
+
+/* For the API: returns 0, or ERR_INVALID with msg for a wrong value, and for an unknown label of a
+ * service. stored: the labels that these replace, or NULL; what they contain is not refused. */
+int settings_check(const struct labels *labels, enum setting_place place,
+		   const struct labels *stored, struct errmsg *msg);
+/* Returns 1, with msg, if a label "swarmbox.*" is unknown at this place or has a wrong value. */
+int settings_find_ignored(const struct labels *labels, enum setting_place place,
+			  struct errmsg *msg);
+#endif
