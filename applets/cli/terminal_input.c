@@ -1,16 +1,15 @@
 /* A child process reads the input, so that input and output never wait for each other. The parent
  * restores the terminal, also when a signal ends it. */
 #include "applets/cli/terminal_input.h"
-#include <errno.h>
 #include <poll.h>
 #include <signal.h>
 #include <string.h>
 #include <sys/ioctl.h>
-#include <sys/prctl.h>
 #include <sys/signalfd.h>
 #include <sys/wait.h>
 #include <termios.h>
 #include <unistd.h>
+#include "io/spawn.h"
 
 /* xterm's second screen, without a cursor and without wrapping lines. */
 #define SCREEN_ON "\033[?1049h\033[?25l\033[?7l"
@@ -99,10 +98,9 @@ int terminal_input_pass(struct cli *cli, const struct cli_input *input, struct e
 		return 0;
 	if (input->reads && input->is_raw && tcgetattr(STDIN_FILENO, &cooked) == 0)
 		make_terminal_raw();
-	reader = fork();
+	reader = spawn_fork(&(struct spawn_copy){ .death_signal = SIGKILL }, msg);
 	if (reader)
-		return reader < 0 ? errmsg_set(msg, ERR_IO, "fork: %s", strerror(errno)) : 0;
-	prctl(PR_SET_PDEATHSIG, SIGKILL);
+		return reader < 0 ? ERR_IO : 0;
 	read_input(input, parent);
 	_exit(0);
 }

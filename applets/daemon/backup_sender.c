@@ -15,7 +15,7 @@
 #include "applets/daemon/export.h"
 #include "applets/daemon/private.h"
 #include "io/log.h"
-#include "io/process.h"
+#include "io/spawn.h"
 
 enum { CLIENT_MS = 60000 };	/* a client that reads nothing for so long is considered gone */
 
@@ -58,7 +58,6 @@ static void run_backup_copy(const struct daemon *d, int fd)
 	struct sink sink = { send_backup_chunk, &fd };
 	int err;
 
-	process_be_copy(fd, fd);
 	err = send_bytes(fd, SLICE("HTTP/1.1 200 OK\r\nContent-Type: application/octet-stream\r\n"
 				   "Transfer-Encoding: chunked\r\nConnection: close\r\n\r\n"));
 	if (err == 0)
@@ -105,11 +104,12 @@ static int start_copy(struct daemon *d, int fd, struct errmsg *msg)
 		return errmsg_set(msg, 409, "this manager has no state yet");
 	if (d->exporting.is_running)
 		return errmsg_set(msg, 409, "another backup is in progress");
-	pid = fork();
+	pid = spawn_fork(&(struct spawn_copy){ .closes_others = true, .kept = { fd },
+					       .death_signal = SIGKILL }, msg);
 	if (pid == 0)
 		run_backup_copy(d, fd);
 	if (pid < 0)
-		return errmsg_set(msg, 500, "%s", strerror(errno));
+		return 500;
 	loop_copied(&d->loop, 1);
 	d->exporting.is_running = 1;
 	d->exporting.child = (struct loop_child){ .call = on_backup_ended, .context = d };

@@ -22,7 +22,7 @@
 #include "base/mem.h"
 #include "io/clock.h"
 #include "io/log.h"
-#include "io/process.h"
+#include "io/spawn.h"
 
 enum { PROBE_MS = 1000, LOCK_WAIT_MS = 2000, LOCK_RETRY_MS = 10 };
 
@@ -173,7 +173,6 @@ static void copy_main(struct daemon *d, int fd)
 	uint64_t length = 0;
 	int err;
 
-	process_be_copy(fd, d->dir.raft.fd);
 	err = storage_write(&d->storage, fill_snapshot, d->manager, &length, &msg);
 	if (err < 0)
 		(void)!write(fd, msg.text, strlen(msg.text));
@@ -224,13 +223,14 @@ void disk_save(struct daemon *d, const struct effect_snapshot_save *x)
 		end_saving(d, 0, &msg);
 		return;
 	}
-	pid = fork();
+	pid = spawn_fork(&(struct spawn_copy){ .closes_others = true,
+					       .kept = { fds[1], d->dir.raft.fd },
+					       .death_signal = SIGKILL }, &msg);
 	if (pid == 0)
 		copy_main(d, fds[1]);
 	close(fds[1]);
 	if (pid < 0) {
 		close(fds[0]);
-		errmsg_set(&msg, ERR_IO, "%s", strerror(errno));
 		end_saving(d, 0, &msg);
 		return;
 	}

@@ -8,6 +8,7 @@
 #include <unistd.h>
 #include "io/helper.h"
 #include "io/log.h"
+#include "io/spawn.h"
 
 enum {
 	RESTART_MS = 1000,	/* between two starts */
@@ -102,32 +103,27 @@ static int adopt_running(struct helper_process *p)
 	return 1;
 }
 
-static void exec_helper(struct helper_process *p)
+static void start_helper(struct helper_process *p)
 {
 	char host[FILE_PATH_MAX + 16];
-	char *argv[] = { "swarmbox", (char *)p->applet, "--netmap", p->netmap,
-			 p->api_path ? host : NULL, NULL };
+	const char *argv[] = { "swarmbox", p->applet, "--netmap", p->netmap,
+			       p->api_path ? host : NULL, NULL };
+	/* SIGHUP is ignored until the helper blocks it, and reads it from its loop. */
+	const struct spawn_program helper = { .path = SPAWN_SELF, .argv = argv, .loop = p->loop,
+					      .closes_others = true, .ignored_signal = SIGHUP };
+	struct errmsg msg = { { 0 } };
+	pid_t pid;
 
 	if (p->api_path)
 		snprintf(host, sizeof(host), "--host=unix://%s", p->api_path);
-	signal(SIGHUP, SIG_IGN);	/* until the helper blocks it, and reads it from its loop */
-	loop_signals_restore(p->loop);
-	(void)syscall(SYS_close_range, 3, ~0U, 0);
-	execv("/proc/self/exe", argv);
-	_exit(127);
-}
-
-/* Starts the helper. As long as the child holds copies of our sockets, epoll still watches those
- * that we close. So the child closes them first, and vfork returns only after that. */
-static void start_helper(struct helper_process *p)
-{
-	pid_t pid = vfork();
-
-	if (pid == 0)
-		exec_helper(p);
+	pid = spawn_start(&helper, &msg);
 	p->started_ms = loop_now_ms(p->loop);
 	if (pid < 0) {
-		restart_helper(p, "fork", -1);
+		log_printf(LOG_ERROR, "%s cannot start: %s", p->applet, msg.text);
+		if (pid != ERR_LIMIT)	/* a lack of processes is not the binary's fault */
+			p->failure = SPAWN_FAILED << 8;
+		p->pid = 0;
+		loop_timer_set(p->loop, &p->restart, p->started_ms + RESTART_MS);
 		return;
 	}
 	p->pid = pid;

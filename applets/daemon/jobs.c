@@ -12,7 +12,7 @@
 #include "applets/transfer/launch.h"
 #include "base/mem.h"
 #include "io/log.h"
-#include "io/process.h"
+#include "io/spawn.h"
 
 enum {
 	SWEEP_MS = 3600000,
@@ -55,16 +55,21 @@ static const struct job_process *fork_job(struct daemon *d, uint64_t id, int kep
 {
 	struct job_process *p = mem_new(sizeof(*p));
 	int ends[2] = { -1, -1 };
-	pid_t pid = pipe2(ends, O_CLOEXEC | O_NONBLOCK) < 0 ? -1 : fork();
+	struct errmsg msg = { { 0 } };
+	pid_t pid = pipe2(ends, O_CLOEXEC | O_NONBLOCK) < 0 ? -1 :
+		    spawn_fork(&(struct spawn_copy){ .closes_others = true,
+						     .kept = { ends[1], kept },
+						     .death_signal = SIGKILL }, &msg);
 
 	snprintf(p->frozen_link, sizeof(p->frozen_link), "%s/frozen.%ju", d->config->run_dir, id);
 	if (pid == 0) {
-		process_be_copy(ends[1], kept < 0 ? ends[1] : kept);
 		p->result_fd = ends[1];
 		/* Without memory, the kernel should end this process first. */
 		(void)file_append("/proc/self/oom_score_adj", SLICE("1000\n"), NULL);
 		return p;
 	}
+	if (pid < 0)
+		(void)dprintf(ends[1], "%s", msg.text);	/* for on_job_ended */
 	close(ends[1]);
 	p->child = (struct loop_child){ .call = on_job_ended, .context = d };
 	p->id = id;

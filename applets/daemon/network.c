@@ -1,10 +1,8 @@
 /* The node's network: passes changes of its interfaces to the worker, and the worker's messages to
  * the kernel, the firewall, lb and dns. Implements the network part of private.h. */
 #include "applets/daemon/private.h"
-#include <fcntl.h>
 #include <stdio.h>
 #include <sys/mman.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 #include "applets/daemon/doctor.h"
 #include "net/tunnel_rules.h"
@@ -12,6 +10,7 @@
 #include "io/file.h"
 #include "io/helper.h"
 #include "io/log.h"
+#include "io/spawn.h"
 #include "net/device.h"
 
 /*
@@ -178,20 +177,16 @@ static void on_firewall_done(struct loop_child *c, int status)
 /* Starts a program and watches it for its exit. out: its output; -1: it is discarded. Returns 0 if
  * it cannot start. */
 static int start_program(struct daemon *d, struct loop_child *child, const char *path,
-			 char *const *argv, int out)
+			 const char *const *argv, int out)
 {
-	pid_t pid = vfork();
-	int null;
+	const int streams[] = { SPAWN_OURS, out < 0 ? SPAWN_NULL : out, SPAWN_NULL };
+	const struct spawn_program program = { .path = path, .argv = argv, .streams = streams,
+					       .closes_others = true, .loop = &d->loop };
+	struct errmsg msg = { { 0 } };
+	pid_t pid = spawn_start(&program, &msg);
 
-	if (pid == 0) {
-		loop_signals_restore(&d->loop);
-		null = open("/dev/null", O_WRONLY);
-		(void)dup2(out < 0 ? null : out, 1);
-		(void)dup2(null, 2);
-		(void)syscall(SYS_close_range, 3, ~0U, 0);
-		execv(path, argv);
-		_exit(127);
-	}
+	if (pid < 0)
+		log_printf(LOG_WARNING, "cannot run %s", msg.text);
 	child->context = d;
 	if (pid > 0)
 		loop_child(&d->loop, child, pid);
@@ -200,7 +195,7 @@ static int start_program(struct daemon *d, struct loop_child *child, const char 
 
 void network_firewall(struct daemon *d, int open_it)
 {
-	char *argv[] = { "sh", "-c", (char *)firewall_scripts[open_it], NULL };
+	const char *argv[] = { "sh", "-c", firewall_scripts[open_it], NULL };
 
 	d->firewall.call = on_firewall_done;
 	if (!start_program(d, &d->firewall, "/bin/sh", argv, -1))
@@ -267,11 +262,11 @@ static void on_check_done(struct loop_child *c, int status)
 void network_check(struct daemon *d, const struct effect_check *x)
 {
 	const struct strings *managers = &d->config->node.contacts;
-	char *argv[DOCTOR_MANAGERS_MAX + 6] = { "swarmbox", "doctor", DOCTOR_OF_DAEMON,
-						d->lb.netmap, (char *)x->tasks };
+	const char *argv[DOCTOR_MANAGERS_MAX + 6] = { "swarmbox", "doctor", DOCTOR_OF_DAEMON,
+						      d->lb.netmap, x->tasks };
 
 	for (uint32_t i = 0; i < managers->count && i < DOCTOR_MANAGERS_MAX; i++)
-		argv[5 + i] = (char *)managers->items[i];
+		argv[5 + i] = managers->items[i];
 	if (d->check_id) {
 		answer_check(d, x->id, SLICE(""), "another check is running");
 		return;
@@ -279,7 +274,7 @@ void network_check(struct daemon *d, const struct effect_check *x)
 	d->check_id = x->id;
 	d->check_output = memfd_create("check", MFD_CLOEXEC);
 	d->check.call = on_check_done;
-	if (!start_program(d, &d->check, "/proc/self/exe", argv, d->check_output))
+	if (!start_program(d, &d->check, SPAWN_SELF, argv, d->check_output))
 		on_check_done(&d->check, -1);
 }
 

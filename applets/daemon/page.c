@@ -2,8 +2,6 @@
  * decides about each request. */
 #include <signal.h>
 #include <stdio.h>
-#include <sys/prctl.h>
-#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 #include "applets/daemon/private.h"
@@ -16,6 +14,7 @@
 #include "io/entropy.h"
 #include "io/log.h"
 #include "io/sock.h"
+#include "io/spawn.h"
 #include "model/payload.h"
 #include "model/settings.h"
 
@@ -199,19 +198,17 @@ static void on_notifier_end(struct loop_child *c, int status)
 static void start_notifier(struct daemon *d)
 {
 	char host[FILE_PATH_MAX + 16];
-	char *argv[] = { "swarmbox", "health", "--notify=swarm", host, NULL };
+	const char *argv[] = { "swarmbox", "health", "--notify=swarm", host, NULL };
+	const struct spawn_program notifier = { .path = SPAWN_SELF, .argv = argv, .loop = &d->loop,
+						.closes_others = true, .death_signal = SIGKILL };
+	struct errmsg msg = { { 0 } };
 	struct page *p = &d->page;
 	pid_t pid;
 
 	snprintf(host, sizeof(host), "--host=unix://%s", d->config->api_path);
-	pid = vfork();
-	if (pid == 0) {
-		loop_signals_restore(&d->loop);
-		(void)prctl(PR_SET_PDEATHSIG, SIGKILL);
-		(void)syscall(SYS_close_range, 3, ~0U, 0);
-		execv("/proc/self/exe", argv);
-		_exit(127);
-	}
+	pid = spawn_start(&notifier, &msg);
+	if (pid < 0)
+		log_printf(LOG_ERROR, "no alerts are sent: %s", msg.text);
 	p->notifier = (struct loop_child){ .call = on_notifier_end, .context = p };
 	p->is_notifying = pid > 0;
 	if (pid > 0)

@@ -5,13 +5,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 #include "model/version.h"
 #include "io/clock.h"
 #include "io/log.h"
+#include "io/spawn.h"
 
 /* Environment variables for the next programs of this process. */
 #define INSTALLED_PATH "SWARMBOX_INSTALLED"
@@ -97,7 +97,7 @@ void program_choose(const struct daemon_config *c, const char *command, char **a
 	if (is_only_ours(c->data_dir) && is_only_ours(stored) &&
 	    (daemon_is_served(c->api_path) ||
 	     !keeps_crashing(arena_printf(a, "%s/starts", c->run_dir))))
-		execv(stored, (char **)(uintptr_t)argv);
+		(void)spawn_replace(&(struct spawn_program){ .path = stored, .argv = argv }, NULL);
 	log_printf(LOG_ERROR, "%s keeps crashing, or may not run: using the installed version",
 		   stored);
 }
@@ -186,13 +186,16 @@ void program_reload(struct daemon *d)
 
 static void exec_binary(struct daemon *d, const char *path, char **argv)
 {
+	const struct spawn_program next = { .path = path, .argv = (const char *const *)argv,
+					    .loop = &d->loop };
+	struct errmsg msg = { { 0 } };
+
 	sigaddset(&d->loop.old_mask, SIGHUP);	/* it waits for the next program's loop */
-	loop_signals_restore(&d->loop);
 	lock_bequeath(d);
 	if (d->config->ready_fd >= 0 && fcntl(d->config->ready_fd, F_SETFD, 0) == 0)
 		daemon_bequeath(DAEMON_READY_NAME, d->config->ready_fd);
-	execv(path, argv);
-	path = arena_printf(&d->arena, "cannot run %s: %s", path, strerror(errno));
+	(void)spawn_replace(&next, &msg);	/* always an error */
+	path = arena_printf(&d->arena, "cannot run %s", msg.text);
 	log_printf(LOG_ERROR, "%s", path);
 	daemon_tell(d, path);
 }
@@ -224,12 +227,14 @@ static int try_binary(struct daemon *d, const char *path, char **argv, struct er
 {
 	char said[ERRMSG_MAX] = "";
 	int fds[2], status;
-	pid_t child = pipe2(fds, O_CLOEXEC | O_NONBLOCK) < 0 ? -1 : fork();
+	pid_t child;
 
+	if (pipe2(fds, O_CLOEXEC | O_NONBLOCK) < 0)
+		return errmsg_set(msg, ERR_IO, "pipe: %s", strerror(errno));
+	child = spawn_fork(&(struct spawn_copy){ .death_signal = SIGKILL }, msg);
 	if (child < 0)
-		return errmsg_set(msg, ERR_IO, "fork: %s", strerror(errno));
+		return child;
 	if (child == 0) {
-		(void)prctl(PR_SET_PDEATHSIG, SIGKILL);
 		(void)setenv(ON_TRIAL, "1", 1);
 		d->config->ready_fd = fds[1];
 		exec_binary(d, path, argv);
@@ -300,6 +305,6 @@ void program_exec(struct daemon *d, char **argv)
 		(void)setenv(FAILURE, msg.text, 1);
 		break;
 	}
-	exec_binary(d, "/proc/self/exe", argv);
+	exec_binary(d, SPAWN_SELF, argv);
 	d->status = 1;
 }

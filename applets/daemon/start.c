@@ -37,6 +37,7 @@
 #include "disk/datadir.h"
 #include "io/log.h"
 #include "io/sock.h"
+#include "io/spawn.h"
 #include "model/node.h"
 
 enum {
@@ -361,7 +362,6 @@ static int run_detached(struct daemon_config *c)
 	struct errmsg msg = { { 0 } };
 	int null;
 
-	(void)setsid();		/* fails only for a session leader, which a forked child is not */
 	snprintf(path, sizeof(path), "%s/swarmbox.log", c->run_dir);
 	if (file_mkdirs(c->run_dir, 0755, &msg) < 0 || log_open(path, &msg) < 0) {
 		(void)!write(c->ready_fd, msg.text, strlen(msg.text));
@@ -414,10 +414,13 @@ static int start_detached(struct daemon_config *c, const char *what)
 	int fds[2], said;
 	pid_t pid;
 
-	if (pipe2(fds, O_CLOEXEC) < 0 || (pid = fork()) < 0) {
+	if (pipe2(fds, O_CLOEXEC) < 0) {
 		errmsg_set(&msg, ERR_IO, "%s", strerror(errno));
 		return fail_start(what, &msg);
 	}
+	pid = spawn_fork(&(struct spawn_copy){ .has_own_session = true }, &msg);
+	if (pid < 0)
+		return fail_start(what, &msg);
 	if (pid == 0) {
 		close(fds[0]);
 		c->ready_fd = fds[1];

@@ -15,6 +15,7 @@
 #include "io/helper.h"
 #include "io/log.h"
 #include "io/sock.h"
+#include "io/spawn.h"
 
 /* ---- counting errors ---------------------------------------------------------- */
 
@@ -372,11 +373,11 @@ static int fork_dns_workers(struct dns_app *app, struct errmsg *msg)
 		close(fd);
 	}
 	if (app->workers > 1 && pipe(ends) < 0)
-		pid = -1;
-	for (uint32_t i = 1; i < app->workers && pid > 0; i++)
-		pid = fork();
-	if (pid < 0)
 		return errmsg_set(msg, ERR_LIMIT, "cannot start a worker: %s", strerror(errno));
+	for (uint32_t i = 1; i < app->workers && pid > 0; i++)
+		pid = spawn_fork(&(struct spawn_copy){ 0 }, msg);
+	if (pid < 0)
+		return pid;
 	err = loop_init(&app->loop, msg);
 	if (err < 0 || pid > 0)
 		return err;

@@ -5,7 +5,6 @@
 #include <netinet/tcp.h>
 #include <poll.h>
 #include <stdio.h>
-#include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/sysinfo.h>
 #include <unistd.h>
@@ -19,6 +18,7 @@
 #include "io/entropy.h"
 #include "io/log.h"
 #include "io/sock.h"
+#include "io/spawn.h"
 
 enum { LOG_WAITING_MAX = 1 << 20 };
 
@@ -449,14 +449,17 @@ static int run_lb(struct cli *cli)
 {
 	struct lb_app *app = the_app = mem_new(sizeof(*app));
 	struct errmsg msg = { "" };
+	pid_t keeper = 1;
 
 	app->pid = getpid();
 	app->options = *(const struct lb_settings *)cli->options;
 	if (lb_configure(app, &msg) < 0)
 		return cli_usage(cli, "%s", msg.text);
-	if (app->options.acme_dir && fork() == 0) {
-		if (prctl(PR_SET_PDEATHSIG, SIGTERM) < 0 || getppid() != app->pid)
-			return CLI_FAILED;
+	if (app->options.acme_dir)
+		keeper = spawn_fork(&(struct spawn_copy){ .death_signal = SIGTERM }, &msg);
+	if (keeper < 0)
+		log_printf(LOG_ERROR, "acme: no certificates are ordered: %s", msg.text);
+	if (keeper == 0) {
 		(void)lb_keep_certificates(app, NULL, &msg);	/* always an error */
 		return cli_failed(cli, &msg);
 	}

@@ -13,6 +13,7 @@
 #include <unistd.h>
 #include "applets/transfer/job.h"
 #include "base/mem.h"
+#include "io/spawn.h"
 
 enum {
 	ORDER_MAX = JSON_TEXT_MAX, /* the managers' message had the transfer as JSON, too */
@@ -86,8 +87,15 @@ static void add_order_keys(const struct launch *l, struct order_head *head, stru
 void launch_job(const struct launch *l)
 {
 	struct order_head head = { .pid = l->order->pid, .fd = l->fd };
-	char *argv[] = { "swarmbox", "transfer", NULL }, *environment[] = { NULL };
 	int fd = memfd_create("order", MFD_CLOEXEC);
+	const struct spawn_program job = {
+		.path = SPAWN_SELF,
+		.argv = (const char *[]){ "swarmbox", "transfer", NULL },
+		.environment = (const char *[]){ NULL },
+		/* The job's output replaces the node's log, which the job could otherwise read. */
+		.streams = (const int[]){ fd, l->result_fd, l->result_fd },
+	};
+	struct errmsg msg = { { 0 } };
 	struct buf rest;
 
 	buf_init(&rest, ORDER_MAX);
@@ -95,13 +103,12 @@ void launch_job(const struct launch *l)
 	add_order_keys(l, &head, &rest);
 	if (rest.failed)
 		refuse_launch(l, "its order is too long");
-	/* The job's output replaces the node's log, which the job could otherwise read. */
-	if (fd >= 0 && write(fd, &head, sizeof(head)) == (ssize_t)sizeof(head) &&
-	    write(fd, rest.data, rest.len) == (ssize_t)rest.len && dup2(fd, STDIN_FILENO) >= 0 &&
-	    dup2(l->result_fd, STDOUT_FILENO) >= 0 && dup2(l->result_fd, STDERR_FILENO) >= 0 &&
-	    (l->fd < 0 || fcntl(l->fd, F_SETFD, 0) == 0))
-		execve("/proc/self/exe", argv, environment);
-	refuse_launch(l, strerror(errno));
+	if (fd < 0 || write(fd, &head, sizeof(head)) != (ssize_t)sizeof(head) ||
+	    write(fd, rest.data, rest.len) != (ssize_t)rest.len ||
+	    (l->fd >= 0 && fcntl(l->fd, F_SETFD, 0) < 0))
+		refuse_launch(l, strerror(errno));
+	(void)spawn_replace(&job, &msg); /* always an error */
+	refuse_launch(l, msg.text);
 }
 
 /* ---- in the new program ---- */

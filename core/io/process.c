@@ -1,12 +1,8 @@
 /* Implements process.h. A pid alone does not identify a container: after a reboot it may belong to
  * another process. */
 #include "io/process.h"
-#include <signal.h>
 #include <stdio.h>
-#include <sys/prctl.h>
 #include <sys/resource.h>
-#include <sys/syscall.h>
-#include <unistd.h>
 #include "io/file.h"
 
 enum { CGROUP_TEXT_MAX = 64 * 1024 };	/* a dozen lines, each with a path */
@@ -49,27 +45,6 @@ void process_living(struct slice lines, struct buf *out)
 		buf_add_slice(out, line);
 		buf_add_char(out, '\n');
 	}
-}
-
-static void close_files(unsigned first, unsigned last)
-{
-	struct rlimit limit = { 0 };
-
-	if (first > last || syscall(SYS_close_range, first, last, 0) == 0)
-		return;
-	(void)getrlimit(RLIMIT_NOFILE, &limit);		/* Linux before 5.9 */
-	for (; first <= last && first < limit.rlim_cur; first++)
-		close((int)first);
-}
-
-void process_be_copy(int a, int b)
-{
-	unsigned low = (unsigned)(a < b ? a : b), high = (unsigned)(a < b ? b : a);
-
-	(void)prctl(PR_SET_PDEATHSIG, SIGKILL);
-	close_files(3, low - 1);
-	close_files(low + 1, high - 1);
-	close_files(high + 1, ~0U);
 }
 
 int process_raise_files(unsigned wanted_files, unsigned least, struct errmsg *msg)

@@ -160,7 +160,7 @@ void loop_before_sleep(struct loop *l, void (*call)(void *context), void *contex
  */
 int loop_signals(struct loop *l, void (*call)(void *context, int signal), void *context,
 	struct errmsg *msg);
-/* Restores the signal mask and SIGPIPE in a child process, between fork and exec. */
+/* Restores the signal mask and SIGPIPE for another program (io/spawn.h). */
 void loop_signals_restore(const struct loop *l);
 /* Watches a child process for its exit. Call loop_signals before the fork. */
 void loop_child(struct loop *l, struct loop_child *c, pid_t pid);

@@ -1,5 +1,4 @@
-/* process.h - finds running containers without the engine; limits; forked copies of this process.
- * I/O. */
+/* process.h - finds running containers without the engine; limits. I/O. */
 #ifndef SB_IO_PROCESS_H
 #define SB_IO_PROCESS_H
 #include "base/buf.h"
@@ -15,8 +14,4 @@ void process_living(struct slice lines, struct buf *out);
 /* Raises the limit for open files to `wanted`, or as far as possible: clients soon use up a shell's
  * 1,024. Root may exceed its own hard limit. ERR_LIMIT with msg: the limit stays below `least`. */
 int process_raise_files(unsigned wanted, unsigned least, struct errmsg *msg);
-/* Prepares a forked copy of this process: it will end when its parent does. Closes all descriptors
- * above 2 except a and b (which may be equal), so that other nodes notice at once when the parent
- * ends. */
-void process_be_copy(int a, int b);
 #endif

@@ -14,6 +14,7 @@
 #include "applets/machine/edge/edge.h"
 #include "base/mem.h"
 #include "io/clock.h"
+#include "io/spawn.h"
 
 enum { READ_MAX = 16384, JOBS_MAX = 200 };	/* 200 jobs need one descriptor each, of the usual
 						 * 1,024 */
@@ -65,34 +66,6 @@ struct child {
 	uint64_t deadline_ms;
 };
 
-static void restore_signals(void)
-{
-	struct sigaction how = { .sa_handler = SIG_DFL };
-
-	sigaction(SIGINT, &how, NULL);
-	sigaction(SIGTERM, &how, NULL);
-	sigaction(SIGPIPE, &how, NULL);
-}
-
-/* Starts the program, in the child process. error_fd tells the parent why exec failed; it closes if
- * exec succeeds. */
-static void exec_program(const struct world_program *p, int in, int out, int error_fd)
-{
-	int error;
-
-	restore_signals();
-	if (!p->inherit) {
-		dup2(in, STDIN_FILENO);
-		dup2(out, STDOUT_FILENO);
-		dup2(out, STDERR_FILENO);
-	}
-	execvp(p->argv[0], (char *const *)(uintptr_t)p->argv);
-	error = errno;
-	if (write(error_fd, &error, sizeof(error)) < 0)
-		_exit(126);
-	_exit(127);
-}
-
 static void close_pair(int pair[2])
 {
 	close(pair[0]);
@@ -101,8 +74,8 @@ static void close_pair(int pair[2])
 
 static int start_child(struct child *c, struct errmsg *msg)
 {
-	int in[2], out[2], why[2], error = 0;
-	ssize_t n;
+	struct spawn_program program = { .argv = c->program->argv, .default_signal = SIGPIPE };
+	int in[2], out[2];
 
 	if (pipe2(in, O_CLOEXEC) < 0)
 		return errmsg_set(msg, ERR_LIMIT, "pipe: %s", strerror(errno));
@@ -110,33 +83,17 @@ static int start_child(struct child *c, struct errmsg *msg)
 		close_pair(in);
 		return errmsg_set(msg, ERR_LIMIT, "pipe: %s", strerror(errno));
 	}
-	if (pipe2(why, O_CLOEXEC) < 0) {
-		close_pair(in);
-		close_pair(out);
-		return errmsg_set(msg, ERR_LIMIT, "pipe: %s", strerror(errno));
-	}
-	c->pid = fork();
-	if (c->pid == 0)
-		exec_program(c->program, in[0], out[1], why[1]);
-	error = c->pid < 0 ? errno : 0;
+	program.streams = c->program->inherit ? NULL : (const int[]){ in[0], out[1], out[1] };
+	c->pid = spawn_start(&program, msg);
 	close(in[0]);
 	close(out[1]);
-	close(why[1]);
 	c->to = in[1];
 	c->from = out[0];
-	do
-		n = c->pid < 0 ? 0 : read(why[0], &error, sizeof(error));
-	while (n < 0 && errno == EINTR);
-	close(why[0]);
-	if (error == 0)
+	if (c->pid > 0)
 		return 0;
 	close(c->to);
 	close(c->from);
-	if (c->pid > 0)
-		waitpid(c->pid, NULL, 0);
-	return errmsg_set(msg, error == ENOENT ? ERR_NOT_FOUND : ERR_IO, "%s: %s",
-		c->program->argv[0], error == ENOENT ? "no such program" :
-		strerror(error));
+	return c->pid;
 }
 
 static void close_end(int *fd)
@@ -283,7 +240,7 @@ static void start_job(const struct world_jobs *jobs, uint32_t i, struct job *job
 	*job = (struct job){ -1, -1 };
 	if (pipe2(pipes, O_CLOEXEC) < 0)
 		return;
-	job->pid = fork();
+	job->pid = spawn_fork(&(struct spawn_copy){ 0 }, NULL);
 	if (job->pid == 0) {
 		result = jobs->call(jobs->context, i, &jobs->outs[i]);
 		write_all_text(pipes[1], buf_slice(&jobs->outs[i]));
