@@ -6,7 +6,6 @@
  */
 #ifndef SB_APPLETS_SPEC_ROUTE_H
 #define SB_APPLETS_SPEC_ROUTE_H
-/* tidy: include: the settings are options, so that flags, files and labels have one parser */
 #include "applets/cli/option.h"
 
 enum {

@@ -1,6 +1,6 @@
 /* Implements files.h. */
 #include "applets/web/files.h"
-#include SB_PAGE
+#include SB_PAGE	/* tidy: include: tools/embed writes this file into the build folder */
 
 int files_find(struct slice path, struct http_reply *reply)
 {

@@ -1,0 +1,129 @@
+"""tools/tidy in a scratch tree: folders depend one way, and only one file starts programs."""
+
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+TREE = Path(__file__).resolve().parents[2]
+
+
+def header(guard, body=""):
+    return f"/* Pure. */\n#ifndef SB_{guard}_H\n#define SB_{guard}_H\n{body}#endif\n"
+
+
+def function(name, body=""):
+    return f"void {name}(void)\n{{\n{body}}}\n"
+
+
+CLEAN = {
+    "include/base/buf.h": header("BASE_BUF"),
+    "include/io/spawn.h": header("IO_SPAWN", '#include "base/buf.h"\n'),
+    "core/io/spawn.c": function("spawn_start", "\tfork();\n"),
+    "tests/unit/unit.h": header("UNIT"),
+    "tests/unit/test.c": '#include "applets/box/all.h"\n' + function("test_all", "\tfork();\n"),
+    "applets/box/all.h": header("ALL", '#include "applets/lb/lb.h"\nextern const int all[];\n'),
+    "applets/box/all.c": "const int all[] = { 0 };\n" + function("all_run", "\tlb_run();\n"),
+    "applets/cli/cli.h": header("CLI"),
+    "applets/spec/spec.h": header("SPEC", '#include "applets/cli/cli.h"\n'),
+    "applets/machine/world.h": header("WORLD"),
+    "applets/lb/lb.h": header("LB", "struct lb {\n\tint all, (*all_run)(void);\n};\n"),
+    "applets/lb/lb.c": '#include <stdio.h>\n#include "lb.h"\n#include "applets/spec/spec.h"\n'
+    + function("lb_run", '\tint all = lb->fork + lb.all_run();\t/* fork() */\n\tputs("fork()");\n'),
+}
+WRONG_DIRECTION = [
+    ("applets/lb/x.c", '#include "applets/box/all.h"'),
+    ("applets/lb/x.c", '#include "applets/machine/world.h"'),
+    ("applets/lb/main.c", '#include "applets/machine/world.h"'),
+    ("applets/daemon/x.c", '#include "applets/box/all.h"'),
+    ("applets/cli/x.c", '#include "applets/spec/spec.h"'),
+    ("applets/new/x.c", '#include "applets/lb/lb.h"'),
+    ("applets/lb/x.c", "#include <applets/machine/world.h>"),
+    ("applets/lb/x.c", '#include "../machine/world.h"'),
+    ("applets/lb/deep/x.c", '#include "../../machine/world.h"'),
+    ("applets/lb/x.c", '#include "applets/lb/../machine/world.h"'),
+    ("applets/lb/x.c", "#include <base/../../applets/machine/world.h>"),
+    ("applets/lb/x.c", ' #  include"./applets//machine/world.h"'),
+    ("applets/lb/x.c", '#inc\\\nlude <applets/machine/world.h>'),
+    ("applets/lb/x.c", '#include "applets/machine/world.h" /* tidy: direction: only once */'),
+    ("applets/lb/x.c", "#include <io/spawn.h>"),
+    ("core/io/x.c", '#include "applets/cli/cli.h"'),
+    ("core/base/x.c", "#include <io/spawn.h>"),
+    ("applets/lb/x.c", "extern const int all[];"),
+    ("applets/lb/x.c", "extern const int other[],\n\tall[];"),
+    ("applets/lb/x.c", "void all_run(void);"),
+    ("applets/lb/x.c", "void (all_run)(void);"),
+    ("applets/lb/x.c", "void x_run(void)\n{\n\tvoid all_run(void);\n}"),
+    ("core/base/x.c", "void lb_run(void);"),
+]
+HIDDEN = [
+    "#include HEADER",
+    "#include_next <applets/machine/world.h>",
+    "%:include <applets/machine/world.h>",
+    '#/**/include "applets/machine/world.h"',
+    '#include "applets/box/all.c"',
+    "#include <unit.h>",
+]
+STARTS = [
+    "fork()", "vfork ()", "(fork)()", "start = fork", "clone(f, s, 0, 0)", "daemon(0, 0)",
+    "posix_spawn(p)", "posix_spawnp(p)", "execl(p)", "execlp(p)", "execv(p)", "execve(p)",
+    "execvpe(p)", "fexecve(p)", "execveat(p)", "syscall(SYS_clone3)", "syscall(__NR_execve)",
+    "fork(); /* tidy: spawn: only once */",
+]
+
+
+class Tidy(unittest.TestCase):
+    def setUp(self):
+        self.top = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        for name, text in CLEAN.items():
+            self.write(name, text)
+        (self.top / "tools").mkdir()
+        shutil.copy(TREE / "tools/tidy", self.top / "tools/tidy")
+
+    def write(self, name, text):
+        (self.top / name).parent.mkdir(parents=True, exist_ok=True)
+        (self.top / name).write_text(text)
+
+    def tidy(self, *names):
+        return subprocess.run([sys.executable, self.top / "tools/tidy", *names],
+                              capture_output=True, text=True, check=False)
+
+    def assert_refused(self, name, text, rule, *names):
+        self.write(name, text + "\n")
+        done = self.tidy(*names)
+        (self.top / name).unlink()
+        self.assertRegex(done.stdout, rf"(?m)^{name}:\d+: .* \[{rule}\]$", text + done.stderr)
+        self.assertEqual(done.returncode, 1)
+
+    def test_the_allowed_direction_passes(self):
+        done = self.tidy()
+        self.assertEqual(done.stdout, f"{len(CLEAN) + 1} passed, 0 failed\n")
+        self.assertEqual(done.returncode, 0)
+
+    def test_a_wrong_include_or_declaration_fails_however_it_is_written(self):
+        for name, text in WRONG_DIRECTION:
+            self.assert_refused(name, text, "direction")
+
+    def test_a_link_does_not_hide_the_folder_of_a_header(self):
+        (self.top / "applets/lb/world.h").symlink_to("../machine/world.h")
+        self.assert_refused("applets/lb/x.c", '#include "world.h"', "direction")
+
+    def test_a_single_file_is_checked_against_the_whole_tree(self):
+        name = "applets/lb/x.c"
+        self.assert_refused(name, "void all_run(void);", "direction", f"./{name}")
+
+    def test_an_include_that_cannot_be_followed_fails(self):
+        for text in HIDDEN:
+            self.assert_refused("applets/lb/x.c", text, "include")
+
+    def test_a_cycle_fails_even_if_the_table_allows_it(self):
+        tool = (TREE / "tools/tidy").read_text()
+        self.write("tools/tidy", tool.replace('"cli": "",', '"cli": "lb",'))
+        self.assert_refused("applets/cli/x.c", '#include "applets/lb/lb.h"', "cycle")
+
+    def test_only_one_file_starts_processes(self):
+        for text in STARTS:
+            self.assert_refused("applets/daemon/x.c", function("x_run", f"\t{text};\n"), "spawn")
+        self.assert_refused("core/io/x.c", "#define START fork", "spawn")
