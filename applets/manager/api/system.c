@@ -436,7 +436,9 @@ static int brings_authority(struct call *c, const struct ca_config *config)
 
 static int check_spec(struct call *c, struct cluster_spec *spec)
 {
-	const struct labels *stored = &state_cluster(c->turn->state)->spec.labels;
+	/* A host that creates a swarm has no state yet. */
+	const struct cluster *cluster = c->turn->state ? state_cluster(c->turn->state) : NULL;
+	const struct labels *stored = cluster ? &cluster->spec.labels : NULL;
 	struct errmsg msg = { "" };
 
 	/* docker-py sends no name. */
