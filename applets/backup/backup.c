@@ -140,20 +140,6 @@ static int ask_daemon(struct cli *cli, int (*piece)(void *context, struct slice 
 	return err;
 }
 
-static int ignore_save(void *context, struct errmsg *msg)
-{
-	(void)context;
-	(void)msg;
-	return 0;
-}
-
-static void ignore_line(void *context, enum log_level level, const char *text)
-{
-	(void)context;
-	(void)level;
-	(void)text;
-}
-
 /* Loads the manager as its daemon would, but without writing. */
 static int export_folder(struct cli *cli, const struct datadir *dir, struct sink *to,
 			 struct errmsg *msg)
@@ -163,7 +149,7 @@ static int export_folder(struct cli *cli, const struct datadir *dir, struct sink
 	struct manager_config config = { .begin = RAFT_FORCE, .hostname = "", .engine_socket = "",
 					 .data_dir = "" };
 	struct recovery r = { .folder = &dir->raft, .key = &dir->key, .config = &config,
-			      .wal = &wal, .save = ignore_save, .log = ignore_line };
+			      .wal = &wal };
 	int founder, err = node_file_load(cli->arena, dir->folder.path, &config, &founder, msg);
 
 	if (err == 0)
@@ -173,7 +159,7 @@ static int export_folder(struct cli *cli, const struct datadir *dir, struct sink
 				 "command on a manager", dir->folder.path);
 	config.raft_id = 1;	/* a restored node may not have an id yet */
 	if (err == 0)
-		err = recover_manager(&r, msg);
+		err = backup_recover(&r, msg);
 	if (err == 0) {
 		err = export_write(&config, &identity, r.manager, to);
 		wal_close(&wal);
@@ -428,6 +414,9 @@ static int check_backup(struct cli *cli, enum rows_form form)
 	err = rows_finish(&(struct rows_options){ .format = o->format }, cli->arena, &out, &msg);
 	cli_write(cli, CLI_OUT, &out);
 	buf_done(&out);
+	if (b.seen.is_locked)
+		cli_printf(cli, CLI_ERR, "swarmbox: backup: the file is whole, but its content is "
+			   "locked with the swarm's unlock key, and was not checked\n");
 	return err < 0 ? cli_failed(cli, &msg) : 0;
 }
 

@@ -2,13 +2,19 @@
  *
  * A backup is a sealed file (disk/sealed.h; its number is the time in seconds) with the text of
  * export.h: the node, its identity, and a snapshot of everything that its manager had recorded.
+ * Backups of format 1 can be read, too (folder_copy.h).
  */
 #ifndef SB_APPLETS_BACKUP_BACKUP_H
 #define SB_APPLETS_BACKUP_BACKUP_H
+#include "applets/backup/folder_copy.h"
 #include "applets/backup/format.h"
 #include "applets/cli/cli.h"
 #include "applets/daemon/identity.h"
 #include "disk/sealed.h"
+
+enum { BACKUP_KEY_FILE_MAX = 256 };	/* a locked one has 88 bytes */
+
+struct recovery;
 
 extern const struct sealed_kind backup_kind;
 extern const struct command backup_commands[], restore_commands[];
@@ -19,22 +25,26 @@ struct backup {
 	struct manager_config node;	/* read: from node.json */
 	struct identity identity;	/* read */
 	struct backup_seen seen;	/* read */
+	struct folder_copy copy;	/* read: of format 1; else its count is 0 */
 	struct sealed_reader file;	/* private */
 	uint64_t state_at;		/* private: offset of the snapshot */
 };
 
 /*
  * Reads the whole file, and starts a manager from it in memory as --force-new-cluster does: so
- * everything that this function accepts can be restored. Strings are in a. place: an open file,
- * which the caller owns. ERR_CORRUPT: not a backup, damaged, truncated, or made with another key.
- * ERR_UNSUPPORTED: made by another version. On failure all keys are wiped.
+ * everything that this function accepts can be restored. If seen.is_locked, it has checked only
+ * that the file is whole. Strings are in a. place: an open file, which the caller owns.
+ * ERR_CORRUPT: not a backup, damaged, truncated, or made with another key.
+ * ERR_UNSUPPORTED: made by a newer version. On failure all keys are wiped.
  */
 int backup_open(struct backup *b, const struct sealed_place *place, const struct seal_key *key,
 		struct arena *a, struct errmsg *msg);
 /* Returns the next piece of the snapshot from offset, valid until the next call; empty at the
- * end. */
+ * end. Not for format 1. */
 int backup_read_state(struct backup *b, uint64_t offset, struct slice *piece, struct errmsg *msg);
 void backup_close(struct backup *b);
+/* Calls recover_manager for a folder that discards all writes: saves and logs nothing. */
+int backup_recover(struct recovery *r, struct errmsg *msg);
 
 /*
  * Splits a path: opens its folder, and writes the last part to place->name. ERR_INVALID: no last

@@ -16,9 +16,9 @@ static struct column count_column(struct arena *a, const char *kind)
 	return (struct column){ title, field };
 }
 
-static const char *count_text(struct arena *a, uint64_t n)
+static const char *count_text(struct arena *a, const struct backup_seen *seen, uint64_t n)
 {
-	return arena_printf(a, "%llu", (unsigned long long)n);
+	return seen->is_locked ? "" : arena_printf(a, "%llu", (unsigned long long)n);
 }
 
 void backup_seen_write(const struct backup_seen *seen, enum rows_form form, struct arena *a,
@@ -41,11 +41,11 @@ void backup_seen_write(const struct backup_seen *seen, enum rows_form form, stru
 	time_format(seen->time_ns, time);
 	row[SWARM] = seen->swarm_id;
 	row[NODE] = seen->node_id;
-	row[INDEX] = count_text(a, seen->index);
+	row[INDEX] = count_text(a, seen, seen->index);
 	row[CREATED] = arena_str(a, slice_of(time));
 	for (int kind = OBJECT_NODE; kind < OBJECT_KINDS; kind++)
-		row[FIRST_COUNT + kind - OBJECT_NODE] = count_text(a, seen->counts[kind]);
-	row[width - 1] = count_text(a, seen->pairs);
+		row[FIRST_COUNT + kind - OBJECT_NODE] = count_text(a, seen, seen->counts[kind]);
+	row[width - 1] = count_text(a, seen, seen->pairs);
 	rows_write(&r, form, out);
 }
 
@@ -54,6 +54,9 @@ const char *backup_seen_text(const struct backup_seen *seen, struct arena *a)
 	const char *text = arena_printf(a, "node %s of swarm %s at index %llu (", seen->node_id,
 					seen->swarm_id, (unsigned long long)seen->index);
 
+	if (seen->is_locked)
+		return arena_printf(a, "node %s, whose content is locked with the swarm's unlock "
+				    "key", seen->node_id);
 	for (int kind = OBJECT_NODE; kind < OBJECT_KINDS; kind++)
 		text = arena_printf(a, "%s%zu %s%s, ", text, seen->counts[kind],
 				    object_kind_names[kind], seen->counts[kind] == 1 ? "" : "s");

@@ -7,6 +7,8 @@
 struct backup_seen {
 	const char *node_id, *swarm_id;
 	int64_t time_ns;		/* when it was made */
+	int is_locked;			/* format 1 with autolock: swarm_id is "", and the fields
+					 * below are not known */
 	uint64_t index;			/* the last entry in the log */
 	size_t counts[OBJECT_KINDS];
 	size_t pairs;			/* in the key-value store */

@@ -8,6 +8,7 @@
 #include "applets/backup/backup.h"
 #include "applets/daemon/export.h"
 #include "applets/daemon/node_file.h"
+#include "applets/daemon/recover.h"
 #include "applets/manager/authority.h"
 #include "base/bytes.h"
 #include "base/mem.h"
@@ -60,7 +61,7 @@ static void step_trial(struct trial *t, struct event *ev)
 /* Runs the manager until it leads and has applied everything. */
 static int run_trial(struct trial *t)
 {
-	struct event start = { .kind = EVENT_START };
+	struct event start = { .kind = EVENT_START, .start.record = t->durable };
 
 	effects_init(&t->fx);
 	step_trial(t, &start);
@@ -124,6 +125,53 @@ static int try_state(struct backup *b, struct errmsg *msg)
 	return err;
 }
 
+static int ignore_save(void *context, struct errmsg *msg)
+{
+	(void)context;
+	(void)msg;
+	return 0;
+}
+
+static void ignore_line(void *context, enum log_level level, const char *text)
+{
+	(void)context;
+	(void)level;
+	(void)text;
+}
+
+int backup_recover(struct recovery *r, struct errmsg *msg)
+{
+	r->save = ignore_save;
+	r->log = ignore_line;
+	return recover_manager(r, msg);
+}
+
+/* Like try_state, for the log and the snapshot of format 1. */
+static int try_copied_log(struct backup *b, const struct seal_key *key, struct errmsg *msg)
+{
+	static struct wal wal;
+	struct folder view;
+	struct recovery r = { .folder = &view, .key = key, .config = &b->node, .wal = &wal };
+	struct errmsg why = { { 0 } };
+	int err;
+
+	folder_copy_view(&b->copy, b->place.name, &view);
+	err = backup_recover(&r, &why);
+	if (err == 0) {
+		const struct raft *raft = manager_raft(r.manager);
+		struct trial t = { .manager = r.manager, .now_ms = 1, .appended = wal.last,
+				   .durable = wal.last };
+
+		wal_close(&wal);
+		b->seen.index = raft->snapshot_index + raft_tail_count(raft);
+		err = run_trial(&t);
+		count_objects(r.manager, &b->seen);
+	}
+	if (r.manager)
+		manager_free(r.manager);
+	return err < 0 ? refuse_damaged(b, "no manager can start from it", msg) : 0;
+}
+
 /* ---- reading ------------------------------------------------------------------------------ */
 
 /* Reads, and so authenticates, every byte. */
@@ -146,21 +194,6 @@ static int read_every_byte(struct backup *b, struct errmsg *msg)
 	return err;
 }
 
-/* Appends up to n bytes from offset to out. */
-static int read_bytes(struct backup *b, uint64_t offset, uint64_t n, struct buf *out,
-		      struct errmsg *msg)
-{
-	struct slice piece = { .len = 1 };
-	int err = 0;
-
-	for (uint64_t at = 0; err == 0 && at < n && piece.len; at += piece.len) {
-		err = sealed_read(&b->file, offset + at, (size_t)(n - at), &piece, msg);
-		if (err == 0)
-			buf_add_slice(out, piece);
-	}
-	return err;
-}
-
 /* Reads the part at b->state_at, and moves that to the next part. */
 static int read_part(struct backup *b, struct buf *out, struct errmsg *msg)
 {
@@ -170,12 +203,12 @@ static int read_part(struct backup *b, struct buf *out, struct errmsg *msg)
 	int err;
 
 	buf_init(&head, sizeof(length));
-	err = read_bytes(b, b->state_at, sizeof(length), &head, msg);
+	err = sealed_append(&b->file, b->state_at, sizeof(length), &head, msg);
 	if (head.len == sizeof(length))
 		n = bytes_get_u32(head.data);
 	buf_done(&head);
 	if (err == 0)
-		err = read_bytes(b, b->state_at + sizeof(length), n, out, msg);
+		err = sealed_append(&b->file, b->state_at + sizeof(length), n, out, msg);
 	b->state_at += sizeof(length) + n;
 	if (err == 0 && (out->failed || out->len != n || n == 0))
 		err = refuse_damaged(b, "unexpected content", msg);
@@ -188,7 +221,8 @@ static int read_node_part(struct backup *b, struct arena *a, struct errmsg *msg)
 	int founder, err;
 
 	buf_init(&text, EXPORT_NODE_MAX);
-	err = read_part(b, &text, msg);
+	err = b->copy.count ? folder_copy_read(&b->copy, COPIED_NODE, &text, msg) :
+			      read_part(b, &text, msg);
 	b->node = (struct manager_config){ .begin = RAFT_FORCE, .hostname = "",
 					   .engine_socket = "", .data_dir = "" };
 	if (err == 0 && node_file_parse(a, buf_slice(&text), &b->node, &founder, NULL) < 0)
@@ -200,15 +234,19 @@ static int read_node_part(struct backup *b, struct arena *a, struct errmsg *msg)
 	return err;
 }
 
-static int read_identity(struct backup *b, struct arena *a, struct errmsg *msg)
+/* key: of the data folder, in format 1; else NULL. */
+static int read_identity(struct backup *b, const struct seal_key *key, struct arena *a,
+			 struct errmsg *msg)
 {
 	const struct x509_name *subject = &b->identity.cert.subject;
 	struct buf text;
 	int err;
 
-	buf_init(&text, TRUST_TEXT_MAX + 1024);
-	err = read_part(b, &text, msg);
-	if (err == 0 && (identity_parse(&b->identity, buf_slice(&text)) < 0 ||
+	buf_init(&text, TRUST_TEXT_MAX + 2048);
+	err = key ? folder_copy_read(&b->copy, COPIED_IDENTITY, &text, msg) :
+		    read_part(b, &text, msg);
+	if (err == 0 && ((key ? identity_unseal(&b->identity, key, &text) :
+				identity_parse(&b->identity, buf_slice(&text))) < 0 ||
 			 strcmp(subject->common_name, b->node.node_id) != 0 ||
 			 strcmp(subject->unit, authority_manager_unit) != 0))
 		err = refuse_damaged(b, "its certificate is invalid", msg);
@@ -220,22 +258,66 @@ static int read_identity(struct backup *b, struct arena *a, struct errmsg *msg)
 	return err;
 }
 
+/* Reads the data folder's key of format 1, unless it is locked. */
+static int read_copied_key(struct backup *b, struct seal_key *key, struct errmsg *msg)
+{
+	struct buf file;
+	int err;
+
+	buf_init(&file, BACKUP_KEY_FILE_MAX);
+	err = folder_copy_read(&b->copy, COPIED_KEY, &file, msg);
+	if (err == 0) {
+		err = file.failed ? ERR_CORRUPT : datadir_key_parse(buf_slice(&file), key);
+		b->seen.is_locked = err == 1;
+		err = err < 0 ? refuse_damaged(b, "its data folder's key is invalid", msg) : 0;
+	}
+	buf_wipe(&file);
+	return err;
+}
+
+static int read_folder_copy(struct backup *b, struct arena *a, struct errmsg *msg)
+{
+	struct seal_key key;
+	int err = folder_copy_open(&b->copy, &b->file, a, msg);
+
+	if (err == ERR_INVALID)
+		return refuse_damaged(b, "unexpected content", msg);
+	if (err == 0)
+		err = read_node_part(b, a, msg);
+	if (err == 0)
+		err = read_copied_key(b, &key, msg);
+	if (err == 0 && !b->seen.is_locked)
+		err = read_identity(b, &key, a, msg);
+	if (err == 0 && !b->seen.is_locked)
+		err = try_copied_log(b, &key, msg);
+	mem_wipe(&key, sizeof(key));
+	return err;
+}
+
+static int read_export(struct backup *b, struct arena *a, struct errmsg *msg)
+{
+	int err = read_node_part(b, a, msg);
+
+	if (err == 0)
+		err = read_identity(b, NULL, a, msg);
+	return err < 0 ? err : try_state(b, msg);
+}
+
 int backup_open(struct backup *b, const struct sealed_place *place, const struct seal_key *key,
 		struct arena *a, struct errmsg *msg)
 {
-	int err;
+	int err, is_copy;
 
 	*b = (struct backup){ .place = *place };
 	err = sealed_open(&b->file, &backup_kind, place, key, msg);
+	is_copy = err == ERR_UNSUPPORTED;
+	if (is_copy)
+		err = sealed_open(&b->file, &folder_copy_kind, place, key, msg);
 	if (err < 0)
 		return err;
 	err = read_every_byte(b, msg);
 	if (err == 0)
-		err = read_node_part(b, a, msg);
-	if (err == 0)
-		err = read_identity(b, a, msg);
-	if (err == 0)
-		err = try_state(b, msg);
+		err = is_copy ? read_folder_copy(b, a, msg) : read_export(b, a, msg);
 	if (err < 0)
 		backup_close(b);
 	return err;

@@ -57,6 +57,26 @@ static int write_data_folder(struct backup *b, const struct datadir *dir, struct
 	return err < 0 ? err : datadir_finish(dir, msg);
 }
 
+/* Does the same for format 1. The folder keeps its key, so a locked one stays locked. */
+static int write_folder_copy(struct backup *b, struct datadir *dir, struct errmsg *msg)
+{
+	struct buf key_file;
+	int err = folder_copy_write(&b->copy, dir, msg);
+
+	buf_init(&key_file, BACKUP_KEY_FILE_MAX);
+	b->node.raft_id = 0;
+	if (err == 0)
+		err = node_file_save(dir->folder.path, &b->node, 0, msg);
+	if (err == 0)
+		err = folder_copy_read(&b->copy, COPIED_KEY, &key_file, msg);
+	dir->key_file = buf_slice(&key_file);
+	if (err == 0)
+		err = datadir_finish(dir, msg);
+	dir->key_file = (struct slice){ 0 };
+	buf_wipe(&key_file);
+	return err;
+}
+
 static int restore_node(struct backup *b, const char *data_dir, struct errmsg *msg)
 {
 	static struct datadir dir;
@@ -64,7 +84,7 @@ static int restore_node(struct backup *b, const char *data_dir, struct errmsg *m
 
 	if (err < 0)
 		return err;
-	err = write_data_folder(b, &dir, msg);
+	err = b->copy.count ? write_folder_copy(b, &dir, msg) : write_data_folder(b, &dir, msg);
 	if (err < 0)
 		(void)datadir_wipe(&dir, NULL);		/* what remains is not a valid data
 							 * folder */

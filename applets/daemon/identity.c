@@ -324,10 +324,16 @@ int identity_parse(struct identity *t, struct slice text)
 										    0;
 }
 
+int identity_unseal(struct identity *t, const struct seal_key *key, struct buf *file)
+{
+	struct slice text;
+
+	return unseal_file(key, file, &text) < 0 ? ERR_CORRUPT : identity_parse(t, text);
+}
+
 int identity_load(struct identity *t, const struct datadir *dir, struct errmsg *msg)
 {
 	char path[FILE_PATH_MAX];
-	struct slice text;
 	struct buf file;
 	int err = identity_path(dir, path, msg);
 
@@ -335,7 +341,7 @@ int identity_load(struct identity *t, const struct datadir *dir, struct errmsg *
 		return err;
 	buf_init(&file, FILE_MAX + HEAD_LEN + SEAL_TAG_LEN);
 	err = file_read(path, FILE_MAX, &file, msg);
-	if (err == 0 && (unseal_file(&dir->key, &file, &text) < 0 || identity_parse(t, text) < 0))
+	if (err == 0 && identity_unseal(t, &dir->key, &file) < 0)
 		err = errmsg_set(msg, ERR_CORRUPT, "%s: damaged, or from another data folder: "
 				 "restore it from a backup, or leave the swarm and join again",
 				 path);

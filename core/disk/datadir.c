@@ -162,7 +162,7 @@ int datadir_finish(const struct datadir *d, struct errmsg *msg)
 {
 	struct slice key = { (const char *)d->key.bytes, SEAL_KEY_LEN };
 	char path[PATH_SIZE], text[64];
-	int err = key_write(d, key, msg);
+	int err = key_write(d, d->key_file.len ? d->key_file : key, msg);
 
 	snprintf(text, sizeof(text), MARKER_HEAD "%d}\n", DATADIR_FORMAT);
 	write_path(path, d, MARKER);
@@ -175,8 +175,7 @@ static int make_key_file(struct datadir *d, struct errmsg *msg)
 	return datadir_finish(d, msg);
 }
 
-/* Parses the content of a key file: 0 with the key; 1: locked; or ERR_CORRUPT. */
-static int parse_key(struct slice bytes, struct seal_key *key)
+int datadir_key_parse(struct slice bytes, struct seal_key *key)
 {
 	if (bytes.len == LOCKED_LEN && memcmp(bytes.data, LOCKED, 8) == 0)
 		return 1;
@@ -196,7 +195,7 @@ static int key_file(const struct datadir *d, uint8_t bytes[LOCKED_LEN], size_t *
 
 	buf_init(&b, MARKER_MAX);
 	err = folder_read(&d->folder, "key", &b, msg);
-	if (err == 0 && parse_key(buf_slice(&b), &key) < 0)
+	if (err == 0 && datadir_key_parse(buf_slice(&b), &key) < 0)
 		err = ERR_CORRUPT;
 	mem_wipe(&key, sizeof(key));
 	if (err == 0)
@@ -219,7 +218,7 @@ static int read_datadir_key(struct datadir *d, struct errmsg *msg)
 	int err = key_file(d, bytes, &len, msg);
 
 	if (err == 0)
-		d->locked = parse_key((struct slice){ (char *)bytes, len }, &d->key);
+		d->locked = datadir_key_parse((struct slice){ (char *)bytes, len }, &d->key);
 	mem_wipe(bytes, sizeof(bytes));
 	return err;
 }

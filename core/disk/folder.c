@@ -164,7 +164,7 @@ static int reader_sync_names(void *context)
 	return 0;
 }
 
-static const struct folder_ops reader_ops = {
+const struct folder_ops folder_discarding_ops = {
 	.create = reader_create, .open = reader_open, .read = system_read, .write = reader_write,
 	.sync = reader_sync, .close = system_close, .rename = reader_rename,
 	.remove = reader_remove, .sync_names = reader_sync_names, .each = system_each,
@@ -213,7 +213,7 @@ static int open_existing(struct folder *f, const char *path, const struct folder
 
 int folder_open_to_read(struct folder *f, const char *path, struct errmsg *msg)
 {
-	return open_existing(f, path, &reader_ops, msg);
+	return open_existing(f, path, &folder_discarding_ops, msg);
 }
 
 int folder_open(struct folder *f, const char *path, struct errmsg *msg)

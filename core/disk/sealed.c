@@ -237,6 +237,20 @@ int sealed_read(struct sealed_reader *r, uint64_t offset, size_t n, struct slice
 	return 0;
 }
 
+int sealed_append(struct sealed_reader *r, uint64_t offset, uint64_t n, struct buf *out,
+		  struct errmsg *msg)
+{
+	struct slice piece = { .len = 1 };
+	int err = 0;
+
+	for (uint64_t at = 0; err == 0 && at < n && piece.len; at += piece.len) {
+		err = sealed_read(r, offset + at, (size_t)(n - at), &piece, msg);
+		if (err == 0)
+			buf_add_slice(out, piece);
+	}
+	return err;
+}
+
 void sealed_close(struct sealed_reader *r)
 {
 	mem_wipe(&r->key, sizeof(r->key));

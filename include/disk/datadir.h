@@ -23,6 +23,7 @@ struct datadir {
 	struct seal_key key;		/* read; zeros while the folder is locked */
 	int locked;			/* read */
 	int in_use;			/* read, after datadir_look: a daemon uses the folder */
+	struct slice key_file;		/* if set, datadir_finish writes it instead of `key` */
 	int lock;			/* private */
 };
 
@@ -47,6 +48,8 @@ int datadir_finish(const struct datadir *d, struct errmsg *msg);
  * data folder. Other errors as datadir_open.
  */
 int datadir_look(struct datadir *d, const char *path, struct errmsg *msg);
+/* Parses the content of a key file: 0 with the key; 1: it is locked; or ERR_CORRUPT. */
+int datadir_key_parse(struct slice bytes, struct seal_key *key);
 /* Decrypts the key of a locked folder. ERR_DENIED: wrong unlock key. Other errors as
  * folder_read. */
 int datadir_unlock(struct datadir *d, const struct seal_key *unlock, struct errmsg *msg);

@@ -39,6 +39,9 @@ struct folder_ops {
 	int (*each)(void *context, int (*each)(void *arg, const char *name), void *arg);
 };
 
+/* The calls of folder_open_to_read, as a base for others that discard all writes. */
+extern const struct folder_ops folder_discarding_ops;
+
 enum { FOLDER_PROBE_BYTES = 2 << 20 };	/* space that opening a short log may need (disk/wal.h) */
 
 struct folder {

@@ -91,6 +91,9 @@ int sealed_next(struct sealed_reader *r, struct slice *piece, struct errmsg *msg
  * next call, empty at the end. Does not affect sealed_next. ERR_CORRUPT as above. */
 int sealed_read(struct sealed_reader *r, uint64_t offset, size_t n, struct slice *bytes,
 		struct errmsg *msg);
+/* Appends up to n bytes of the text from offset to out. Errors as sealed_read. */
+int sealed_append(struct sealed_reader *r, uint64_t offset, uint64_t n, struct buf *out,
+		  struct errmsg *msg);
 /* Wipes r; the file stays open. */
 void sealed_close(struct sealed_reader *r);
 #endif

@@ -1,7 +1,7 @@
 /*
- * Backups. Uses the input twice: as a whole file, sealed with the seeds' key; and as the content of
- * a file that this program seals. Each must be refused, or a manager must run from it and its state
- * must be readable to the end.
+ * Backups. Uses the input as a whole file, sealed with the seeds' key; and as the content of a file
+ * of each format that this program seals. Each must be refused or locked, or a manager must run
+ * from it and its state must be readable to the end.
  */
 #include <stdint.h>
 #include <stdlib.h>
@@ -36,9 +36,10 @@ static void try_backup(const struct sealed_place *place)
 
 	arena_init(&a);
 	if (backup_open(&b, place, &key, &a, NULL) == 0) {
-		for (uint64_t at = 0; piece.len; at += piece.len)
+		for (uint64_t at = 0; piece.len && !b.copy.count; at += piece.len)
 			fuzz_require(backup_read_state(&b, at, &piece, NULL) == 0);
-		fuzz_require(b.seen.index > 0 && *b.seen.node_id && *b.seen.swarm_id);
+		fuzz_require(*b.seen.node_id);
+		fuzz_require(b.seen.is_locked || (b.seen.index > 0 && *b.seen.swarm_id));
 		backup_close(&b);
 	}
 	arena_done(&a);
@@ -56,11 +57,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	place.fd = memfd_create("backup", 0);
 	fuzz_require(place.fd >= 0 && pwrite(place.fd, data, size, 0) == (ssize_t)size);
 	try_backup(&place);
-	fuzz_require(ftruncate(place.fd, 0) == 0);
-	sealed_begin(&w, &backup_kind, &place, &key, 1);
-	(void)sealed_put(&w, bytes);
-	fuzz_require(sealed_finish(&w, NULL) == 0);
-	try_backup(&place);
+	for (int i = 0; i < 2; i++) {
+		fuzz_require(ftruncate(place.fd, 0) == 0);
+		sealed_begin(&w, i ? &folder_copy_kind : &backup_kind, &place, &key, 1);
+		(void)sealed_put(&w, bytes);
+		fuzz_require(sealed_finish(&w, NULL) == 0);
+		try_backup(&place);
+	}
 	close(place.fd);
 	return 0;
 }

@@ -349,3 +349,92 @@ TEST(a_locked_node_is_backed_up_with_the_unlock_key)
 	datadir_close(&n.dir);
 	place_end(&n);
 }
+
+/* ---- format 1 ----------------------------------------------------------------------- */
+
+#define GOLDEN "tests/golden/formats/backup-1"
+#define GOLDEN_KEY "SWMKEY-1-AQAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA"
+
+static void restore_golden(struct cli_fake *f, struct place *n, const char *file)
+{
+	char words[4 * SCRATCH_PATH];
+
+	snprintf(words, sizeof(words), " --data-dir %s --key-file k %s", n->path, file);
+	cli_fake_init(f, NULL);
+	f->file = GOLDEN_KEY;
+	cli_fake_run(f, restore_commands, words);
+}
+
+static void check_golden_restores(const char *file, const char *unlock, const char *said)
+{
+	static struct identity identity;
+	static struct place n;
+	const struct state *state;
+	struct cli_fake f;
+
+	memset(&n, 0, sizeof(n));
+	scratch_make(n.path);
+	scratch_make(n.out);
+	restore_golden(&f, &n, file);
+	CHECK_INT(f.status, 0);
+	CHECK(strstr(buf_str(&f.out), said) != NULL);
+	cli_fake_done(&f);
+	CHECK_INT(datadir_look(&n.dir, n.path, NULL), 0);
+	CHECK_INT(n.dir.locked, unlock != NULL);
+	datadir_close(&n.dir);
+	place_open(&n, RAFT_FORCE, unlock);
+	CHECK_INT(identity_load(&identity, &n.dir, NULL), 0);
+	identity_done(&identity);
+	place_start(&n);
+	state = manager_state(n.manager);
+	CHECK(state_find_name(state, OBJECT_SERVICE, "web") != NULL);
+	CHECK(slice_is(pair_value(pairs_find(&state->kv.pairs, SLICE("color"))), "red"));
+	place_end(&n);
+}
+
+TEST(a_backup_of_format_1_restores)
+{
+	check_golden_restores(GOLDEN, NULL, "at index 16 (1 node, 1 service, 0 tasks, 1 network");
+}
+
+TEST(a_locked_backup_of_format_1_restores_as_a_locked_folder)
+{
+	size_t n = 0;
+	char *text = scratch_read("tests/golden/folder/2026-12-17-locked/unlock-key", &n);
+	char key[UNLOCK_TEXT_LEN + 1];
+
+	snprintf(key, sizeof(key), "%.*s", UNLOCK_TEXT_LEN, text);
+	free(text);
+	check_golden_restores(GOLDEN "-locked", key, "locked with the swarm's unlock key");
+}
+
+/* Those names would become files. */
+TEST(a_backup_of_format_1_with_a_foreign_name_is_refused_and_nothing_is_written)
+{
+	static const struct seal_key key = { { 1 } };
+	static struct sealed_writer w;
+	static struct place n;
+	struct sealed_place place;
+	struct folder folder;
+	struct cli_fake f;
+	size_t len = 0;
+	char *text = scratch_read("tests/fuzz/seeds/backup/text-1", &len);
+
+	scratch_make(n.path);
+	scratch_make(n.out);
+	memcpy(memmem(text, len, "wal-0000", 8), "../x", 4);
+	CHECK_INT(backup_place(scratch_file(n.out, "b"), &folder, &place, NULL), 0);
+	place.fd = openat(folder.fd, "b", O_RDWR | O_CREAT, 0600);
+	sealed_begin(&w, &folder_copy_kind, &place, &key, 1);
+	CHECK_INT(sealed_put(&w, (struct slice){ text, len }), 0);
+	CHECK_INT(sealed_finish(&w, NULL), 0);
+	close(place.fd);
+	folder_close(&folder);
+	free(text);
+	restore_golden(&f, &n, scratch_file(n.out, "b"));
+	CHECK(f.status == 1 && strstr(buf_str(&f.err), "unexpected content") != NULL);
+	CHECK_INT(scratch_count(n.path, "", NULL), 2);	/* . and .. */
+	cli_fake_done(&f);
+	scratch_remove(n.path);
+	scratch_remove(n.out);
+}

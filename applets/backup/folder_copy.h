@@ -1,0 +1,45 @@
+/* folder_copy.h - reads a backup of format 1, which the commit 44a9554 wrote. I/O.
+ *
+ * Its text is a copy of a data folder's files, followed by their table. Little endian:
+ *
+ *	table	for each file: length of its name u8, name, size u64
+ *	end	number of files u32, length of the table u32
+ *
+ * The files are node.json, identity and key; the log's segments, oldest first; and the newest
+ * snapshot, if there is one. With autolock, everything but node.json needs the unlock key, too.
+ */
+#ifndef SB_APPLETS_BACKUP_FOLDER_COPY_H
+#define SB_APPLETS_BACKUP_FOLDER_COPY_H
+#include "base/arena.h"
+#include "disk/datadir.h"
+#include "disk/sealed.h"
+
+extern const struct sealed_kind folder_copy_kind;
+
+enum copied_part { COPIED_NODE, COPIED_IDENTITY, COPIED_KEY, COPIED_PARTS };
+
+struct copied_file {
+	char name[32]; /* "snapshot-" and 16 digits fit */
+	uint64_t offset, size; /* in the text */
+};
+
+struct folder_copy {
+	struct sealed_reader *text;
+	struct copied_file *files;
+	uint32_t count;
+};
+
+/* Reads the table into a. c borrows text. ERR_INVALID, without msg: these are not such files.
+ * Other errors as sealed_read. */
+int folder_copy_open(struct folder_copy *c, struct sealed_reader *text, struct arena *a,
+		     struct errmsg *msg);
+/* Appends a whole file to out; if it is too large for that, out->failed is set. The caller wipes
+ * out. Errors as sealed_read. */
+int folder_copy_read(const struct folder_copy *c, enum copied_part part, struct buf *out,
+		     struct errmsg *msg);
+/* Opens the log and the snapshot as a folder that discards all writes. It borrows c. */
+void folder_copy_view(struct folder_copy *c, const char *path, struct folder *view);
+/* Writes the log, the snapshot and the identity into dir, durably. Errors as sealed_read and
+ * disk/folder.h. */
+int folder_copy_write(const struct folder_copy *c, const struct datadir *dir, struct errmsg *msg);
+#endif
