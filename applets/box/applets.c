@@ -55,7 +55,7 @@ static int completion_run(struct cli *cli)
 
 static const struct command completion_commands[] = {
 	{ .name = "", .summary = "Print a shell's completion script",
-	  .arguments = "bash|zsh|fish", .alone = 1,
+	  .arguments = "bash|zsh|fish",
 	  .run = completion_run, .args_min = 1, .args_max = 1 },
 	{ .name = NULL },
 };

@@ -445,6 +445,22 @@ static int start_lb_app(struct lb_app *app, struct cli *cli, struct errmsg *msg)
 /* The end of the process closes everything that is still open. */
 static struct lb_app *the_app;
 
+/* Scripts may give every command the API's address as --host. lb does not need it, and no HTTP host
+ * has such a name. */
+static void drop_api_hosts(struct strings *hosts)
+{
+	uint32_t n = 0;
+
+	for (uint32_t i = 0; i < hosts->count; i++) {
+		struct slice text = slice_of(hosts->items[i]);
+
+		if (!slice_has_prefix(text, "unix://") && !slice_has_prefix(text, "tcp://") &&
+		    !slice_has_prefix(text, "ssh://") && !slice_has_prefix(text, "/"))
+			hosts->items[n++] = hosts->items[i];
+	}
+	hosts->count = n;
+}
+
 static int run_lb(struct cli *cli)
 {
 	struct lb_app *app = the_app = mem_new(sizeof(*app));
@@ -453,6 +469,7 @@ static int run_lb(struct cli *cli)
 
 	app->pid = getpid();
 	app->options = *(const struct lb_settings *)cli->options;
+	drop_api_hosts(&app->options.host);
 	if (lb_configure(app, &msg) < 0)
 		return cli_usage(cli, "%s", msg.text);
 	if (app->options.acme_dir)
@@ -540,6 +557,7 @@ int lb_main(int argc, char **argv)
 				 .commands = lb_commands };
 
 	run->name = "";
+	run->alone = 0;		/* it accepts -H, see drop_api_hosts */
 	if (argc > 1 && argv[1][0] == '-' && strcmp(argv[1], "--help") != 0)
 		applet.commands = run;
 	return cli_main(&applet, argc, argv);

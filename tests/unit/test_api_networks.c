@@ -51,6 +51,15 @@ static void put_attached(const char *id, const char *node, const char *state, co
 		id, node, runtime, state, id, network_of_name("back")->meta.id));
 }
 
+TEST(a_network_without_a_name_is_refused_whatever_its_driver)
+{
+	api_fake_init(&fake);
+	CHECK_INT(api_fake_call(&fake, "POST", "/networks/create", "{}"), 400);
+	CHECK_INT(api_fake_call(&fake, "POST", "/networks/create", "{\"Name\":\"\"}"), 400);
+	CHECK_INT(api_fake_call(&fake, "POST", "/networks/create", OVERLAY("")), 400);
+	api_fake_done(&fake);
+}
+
 TEST(a_network_names_its_containers_on_this_node)
 {
 	api_fake_init(&fake);

@@ -98,6 +98,8 @@ TEST(versions)
 	api_fake_call(&fake, "GET", "/version", "{\"Version\":\"28.5\",\"ApiVersion\":\"1.51\"}");
 	CHECK(slice_is(json_string(json_get(api_fake_json(&fake), "ApiVersion")), "1.51"));
 	CHECK(slice_is(json_string(json_get(api_fake_json(&fake), "Version")), "28.5"));
+	api_fake_call(&fake, "GET", "/version", "{\"Version\":\"1\",\"Platform\":{\"Name\":\"\"}}");
+	CHECK(strstr(fake.body, "{\"Platform\":{\"Name\":\"swarmbox\"},\"Version\":\"1\",\"Comp"));
 	api_fake_done(&fake);
 }
 

@@ -368,9 +368,13 @@ static int read_network_spec(struct call *c, struct network_spec *spec)
 		fail_text(c, 400, INVALID_ARGUMENT, &msg);
 		return -1;
 	}
+	if (!spec->name || !*spec->name) {	/* the engines answer that with 500 */
+		fail_text(c, validate_name(spec->name, &msg), "", &msg);
+		return -1;
+	}
 	if (is_left_to_engine(c, spec)) {
 		/* The engine needs a swarm network's name for its bridge. */
-		if (!c->turn->state || !spec->name || network_is_engines(spec->name) ||
+		if (!c->turn->state || network_is_engines(spec->name) ||
 		    check_name_free(c, spec) == 0)
 			ask_engine_instead(c);
 		return -1;

@@ -61,8 +61,8 @@ static const struct node *this_node(struct call *c)
 /* Writes the members of the engine's answer, except for those that we answer. */
 static void write_engines_members(struct json_writer *w, const struct json *engine)
 {
-	static const char ours[][14] = { "ApiVersion", "Components", "MinAPIVersion", "Swarm",
-					 "Swarmbox", "Warnings" };
+	static const char ours[][14] = { "ApiVersion", "Components", "MinAPIVersion", "Platform",
+					 "Swarm", "Swarmbox", "Warnings" };
 
 	for (const struct json *e = json_first(engine); e; e = json_next(e)) {
 		int is_ours = 0;
@@ -76,7 +76,8 @@ static void write_engines_members(struct json_writer *w, const struct json *engi
 	}
 }
 
-/* Tools choose features by the engine's version, so swarmbox is only one more component. */
+/* Tools choose features by the engine's version, so swarmbox is only the platform and one more
+ * component. */
 enum api_outcome system_version(struct call *c)
 {
 	struct arena *a = c->turn->arena;
@@ -91,6 +92,8 @@ enum api_outcome system_version(struct call *c)
 	version = slice_of(arena_printf(a, "/v%s/", json_text(a, engine, "ApiVersion")));
 	body_begin(&b);
 	json_open_object(w);
+	json_write_key(w, "Platform");
+	json_write_raw(w, SLICE("{\"Name\":\"swarmbox\"}"));
 	if (json_get(engine, "Version"))
 		write_engines_members(w, engine);
 	else
