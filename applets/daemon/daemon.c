@@ -341,6 +341,7 @@ static void carry_out_effect(struct daemon *d, enum who who, const struct effect
 	case EFFECT_TRAFFIC: network_traffic(d); break;
 	case EFFECT_PROCESSES: look_at_processes(d, &x->processes); break;
 	case EFFECT_TASK_FILES: write_task_files(d, &x->task_files); break;
+	case EFFECT_RESOLVER: task_files_resolver(&x->resolver); break;
 	case EFFECT_PUBLISH: network_publish(d, &x->publish); break;
 	case EFFECT_NETWORK: network_tell(d, &x->network); break;
 	case EFFECT_FIREWALL: network_firewall(d, x->firewall.open); break;

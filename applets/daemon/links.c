@@ -4,6 +4,7 @@
 #include <string.h>
 #include "applets/daemon/private.h"
 #include "applets/manager/authority.h"
+#include "applets/manager/early.h"
 #include "base/mem.h"
 #include "io/log.h"
 
@@ -30,16 +31,52 @@ static void on_peer_up(void *context, uint64_t id, const char *name, uint64_t nu
 
 static void on_peer_down(void *context, uint64_t id, int is_silent)
 {
-	struct event ev = { .kind = EVENT_PEER_DOWN, .peer_down = { id, is_silent } };
+	struct daemon *d = context;
+	int is_early = manager_links_is_refused(&d->peers, id);
+	struct event ev = { .kind = EVENT_PEER_DOWN, .peer_down = { id, is_silent, is_early } };
 
-	daemon_deliver(context, MANAGER, &ev);
+	daemon_deliver(d, MANAGER, &ev);
+}
+
+/* Returns 1 if the managers that are not refused are too few to elect a leader. */
+static int has_refused_half(const struct daemon *d)
+{
+	const struct raft_config *c = &manager_raft(d->manager)->config;
+	uint32_t voters = 0, refused = 0;
+
+	for (uint32_t i = 0; i < c->count; i++) {
+		voters += c->members[i].votes != 0;
+		refused += c->members[i].votes &&
+			   manager_links_is_refused(&d->peers, c->members[i].id);
+	}
+	return 2 * refused >= voters;
+}
+
+static void refuse_early_manager(struct daemon *d, uint64_t id, enum early_sign sign)
+{
+	const struct raft_member *member = raft_member(manager_raft(d->manager), id);
+	const char *address = member ? strchr(member->about, ' ') : NULL;
+	struct errmsg line;
+
+	manager_links_refuse(&d->peers, id);
+	errmsg_set(&line, 0, "the manager%s%s runs a swarmbox that is too old to work with this "
+		   "one: install this version on all managers, and restart them together",
+		   address ? " at" : " that answers", address ? address : "");
+	log_printf(LOG_ERROR, "%s", line.text);
+	/* The command that started this node would wait in vain. */
+	if (sign == EARLY_LEADER || has_refused_half(d))
+		daemon_tell(d, line.text);
 }
 
 static void on_peer_body(void *context, uint64_t id, struct slice body)
 {
 	struct event ev = { .kind = EVENT_PEER_MESSAGE, .peer_message = { id, body } };
+	enum early_sign sign = early_manager_sign(body);
 
-	daemon_deliver(context, MANAGER, &ev);
+	if (sign == EARLY_NO_SIGN)
+		daemon_deliver(context, MANAGER, &ev);
+	else
+		refuse_early_manager(context, id, sign);
 }
 
 /* ---- certificates ---- */
@@ -294,10 +331,23 @@ static void set_managers(struct daemon *d, const struct effect_peers *x)
 		(void)links_remember(d, x->managers, x->count);
 }
 
+static void send_to_manager(struct daemon *d, const struct effect_peer_send *x)
+{
+	if (early_needs_probe(x->body)) {
+		struct buf probe;
+
+		buf_init(&probe, HELLO_MAX);
+		early_probe_build(&probe);
+		manager_links_send(&d->peers, x->id, buf_slice(&probe));
+		buf_done(&probe);
+	}
+	manager_links_send(&d->peers, x->id, x->body);
+}
+
 void links_effect(struct daemon *d, const struct effect *x)
 {
 	if (x->kind == EFFECT_PEER_SEND)
-		manager_links_send(&d->peers, x->peer_send.id, x->peer_send.body);
+		send_to_manager(d, &x->peer_send);
 	else if (x->kind == EFFECT_PEER_DROP)
 		manager_links_drop(&d->peers, x->peer_drop.id);
 	else if (x->kind == EFFECT_PEER_DIAL)

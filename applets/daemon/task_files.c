@@ -15,6 +15,7 @@
 #include "applets/spec/keyring.h"
 #include "io/file.h"
 #include "io/helper.h"
+#include "io/log.h"
 
 enum { PATH_MAX_LEN = FILE_PATH_MAX + 128 };
 
@@ -114,6 +115,21 @@ int task_files_apply(const char *run_dir, const struct effect_task_files *x, str
 	if (err < 0)
 		remove_folder(folder);
 	return err;
+}
+
+/* Truncates last, so that the container never reads an empty file. */
+void task_files_resolver(const struct effect_resolver *x)
+{
+	char path[PATH_MAX_LEN];
+	int fd;
+
+	snprintf(path, sizeof(path), "%.*s", SLICE_ARGS(x->path));
+	fd = open(path, O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+	if (fd < 0 || write_all(fd, x->text) < 0 || ftruncate(fd, (off_t)x->text.len) < 0)
+		log_printf(LOG_WARNING, "%s: %s: that container finds no new tasks by name until "
+			   "'swarmbox service update --force' replaces it", path, strerror(errno));
+	if (fd >= 0)
+		close(fd);
 }
 
 static int has_keyring(const char *path, struct slice keyring)

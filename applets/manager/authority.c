@@ -380,8 +380,9 @@ int authority_certify(const struct cluster *c, const struct ca_request *what, st
 		 what->node_id);
 	snprintf(cert.subject.unit, sizeof(cert.subject.unit), "%s", what->unit);
 	snprintf(cert.subject.organisation, sizeof(cert.subject.organisation), "%s", c->meta.id);
-	snprintf(cert.subject.serial_number, sizeof(cert.subject.serial_number), "%llu",
-		 (unsigned long long)what->index);
+	if (strcmp(what->unit, authority_manager_unit) == 0)
+		snprintf(cert.subject.serial_number, sizeof(cert.subject.serial_number), "%llu",
+			 (unsigned long long)what->index);
 	draw_serial(rng, cert.serial);
 	err = issue_signed_cert(c, &cert, pem, msg);
 	mem_wipe(&cert, sizeof(cert));

@@ -170,11 +170,33 @@ static void ask_peer(struct step *s, uint64_t peer, enum peer_kind kind)
 	step_send(s, peer, &message);
 }
 
+static void note_early(struct manager *m, uint64_t peer, int is_early)
+{
+	for (uint32_t i = 0; i < RAFT_MEMBERS_MAX; i++) {
+		uint64_t *id = &m->members.early[i];
+
+		if (*id && *id != peer && raft_member(&m->raft, *id))
+			continue;
+		*id = is_early ? peer : 0;
+		is_early = 0;
+	}
+}
+
+static int is_early_member(const struct membership *v, uint64_t id)
+{
+	uint32_t i = 0;
+
+	while (i < RAFT_MEMBERS_MAX && v->early[i] != id)
+		i++;
+	return i < RAFT_MEMBERS_MAX;
+}
+
 void membership_up(struct step *s, uint64_t peer)
 {
 	struct membership *v = &s->m->members;
 	uint32_t i = up_at(v, peer);
 
+	note_early(s->m, peer, 0);
 	if (i == PEERS_MAX)
 		return;
 	v->up_count += i == v->up_count;
@@ -195,6 +217,7 @@ void membership_down(struct step *s, uint64_t peer)
 	struct membership *v = &s->m->members;
 	uint32_t i = up_at(v, peer);
 
+	note_early(s->m, peer, s->ev->peer_down.is_early);
 	if (i < v->up_count)
 		v->up[i] = v->up[--v->up_count];
 }
@@ -240,7 +263,9 @@ static void show_member(struct manager *m, const struct raft_member *member)
 	*shown = (struct api_manager){ .node_id = text, .addr = "", .votes = member->votes,
 		.leader = member->id == m->raft.leader,
 		.reachable = is_reachable(m, member->id) && !raft_is_outdated(&m->raft, member->id),
-		.outdated = raft_is_outdated(&m->raft, member->id) };
+		.outdated = raft_is_outdated(&m->raft, member->id) ? OUTDATED_LOG : 0 };
+	if (is_early_member(v, member->id))
+		shown->outdated = OUTDATED_BINARY;
 	if (blank) {
 		*blank = '\0';
 		shown->addr = blank + 1;

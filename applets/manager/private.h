@@ -39,6 +39,7 @@ struct agent_session {
 	uint64_t leadership;	/* if the agent is connected to us: the leadership that was last
 				 * told about the session */
 	int announced;
+	int is_early;		/* at the leader: see early.h */
 	int told_leave;		/* own agent: it got the order to leave */
 };
 
@@ -74,6 +75,7 @@ struct peer_up {
 struct membership {
 	struct peer_up up[PEERS_MAX];
 	uint32_t up_count;
+	uint64_t early[RAFT_MEMBERS_MAX];	/* ids of refused members (early.h), or 0 */
 	int purge_due;			/* check `up` again: a node may have lost its role */
 	int admitted;			/* we are or were a member */
 	char about[RAFT_ABOUT_MAX];	/* our text in the configuration: "NODE-ID ADDRESS:PORT" */

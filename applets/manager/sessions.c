@@ -10,6 +10,7 @@
  */
 #include <string.h>
 #include <stdio.h>
+#include "applets/manager/early.h"
 #include "applets/manager/private.h"
 #include "base/mem.h"
 #include "codec/json.h"
@@ -195,6 +196,26 @@ static int runs_task(const struct state *s, const char *node_id, const char *tas
 	return t && t->node_id && strcmp(t->node_id, node_id) == 0;
 }
 
+/* Keeps new tasks away from an early agent: its node does not count as ready. */
+static void check_agent_version(struct step *s, struct agent_session *r, struct slice body,
+				struct session_report *report)
+{
+	struct manager *m = s->m;
+
+	if (report->description) {
+		int is_early = !report->description->swarmbox_version &&
+			       early_is_report(&m->scratch, body);
+
+		if (is_early && !r->is_early)
+			effects_log(s->fx, LOG_WARNING, "node %s: " EARLY_AGENT_MESSAGE,
+				    r->node_id);
+		r->is_early = is_early;
+		assignments_described(&m->lead->assignments, r->to, is_early);
+	}
+	if (r->is_early && report->node_message)
+		report->node_message = EARLY_AGENT_MESSAGE;
+}
+
 static void take_session_report(struct step *s, struct agent_session *r, struct slice body)
 {
 	struct manager *m = s->m;
@@ -222,6 +243,7 @@ static void take_session_report(struct step *s, struct agent_session *r, struct 
 		return;
 	}
 	limit_times(&report, s->ev->wall_ns);
+	check_agent_version(s, r, body, &report);
 	err = reports_report(&m->lead->reports, &m->state, r->node_id, &report);
 	if (err < 0)
 		effects_log(s->fx, LOG_WARNING, "node %s: ignoring a part of its report: %s",

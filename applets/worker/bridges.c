@@ -46,7 +46,7 @@ void bridge_assign(struct worker *w, const struct network *spec)
 	}
 	arena_reset(&n->arena);
 	n->spec = model_copy(&n->arena, &network_table, spec);
-	n->name = bridge_name(&n->arena, n->spec);
+	n->name = n->is_early ? n->spec->spec.name : bridge_name(&n->arena, n->spec);
 	n->generation = w->generation;
 	n->removed = w->leaving;
 	w->net_check = 1;
@@ -58,13 +58,19 @@ void bridge_remove(struct worker *w, struct task_bridge *n)
 	w->net_check = 1;
 }
 
+/* An early network that is no longer needed is removed like any other. */
+static int is_being_replaced(const struct task_bridge *n)
+{
+	return n->is_early && n->spec && !n->removed;
+}
+
 int bridge_need(struct worker *w, struct slice id)
 {
 	struct task_bridge *n = bridge_get(w, id);
 
 	if (!n || (!n->spec && n->presence != NET_PRESENT))
 		return ERR_NOT_FOUND;
-	if (n->presence == NET_PRESENT)
+	if (n->presence == NET_PRESENT && !is_being_replaced(n))
 		return 1;
 	n->wanted = 1;
 	w->net_check = 1;
@@ -150,9 +156,12 @@ static void tell_waiting(struct worker *w, const struct task_bridge *n, const ch
 	for (struct map_entry *e = map_first(&w->tasks); e; e = map_next(e)) {
 		struct worker_task *t = e->value;
 
-		if (t->phase != PHASE_NETWORK || !task_attaches(t->spec, n))
+		if (t->phase == PHASE_REJOIN ? !early_task_waits_for(t, n) :
+		    t->phase != PHASE_NETWORK || !task_attaches(t->spec, n))
 			continue;
-		if (err)
+		if (err && t->phase == PHASE_REJOIN)
+			early_task_fail(w, t, err);
+		else if (err)
 			task_fail(w, t, "network %s: %s", n->name, err);
 		else
 			task_run(w, t);
@@ -162,7 +171,7 @@ static void tell_waiting(struct worker *w, const struct task_bridge *n, const ch
 static void bridge_arrived(struct worker *w, struct task_bridge *n, const char *err)
 {
 	n->presence = err ? NET_UNKNOWN : NET_PRESENT;
-	n->wanted = 0;
+	n->wanted = n->replaces_early = 0;
 	n->tries = 0;
 	tell_waiting(w, n, err);
 }
@@ -177,6 +186,7 @@ static int ask_for_bridge(struct worker *w, struct task_bridge *n, enum net_call
 			  struct docker_request request)
 {
 	w->net_busy = n;
+	w->net_is_early = is_being_replaced(n);
 	n->asked = call;
 	call_start(w, CALL_NETWORK, n, &request, 0);
 	return 1;
@@ -216,7 +226,7 @@ static int create_bridge(struct worker *w, struct task_bridge *n)
 	uint32_t mtu = data_plane_mtu(&w->plane, network_mtu(spec), network_is_encrypted(n->spec),
 				      spec->enable_ipv6);
 
-	if (!interface)
+	if (!interface || n->replaces_early)
 		return ask_for_bridge(w, n, NET_CREATE, bridge_create_request(
 			&w->fx->arena, n->spec, w->config.node_id, mtu, podman_version(w)));
 	bridge_refused(w, n, arena_printf(&w->fx->arena, "the host's interface %s is in %s, too: "
@@ -234,6 +244,10 @@ static int next_bridge_call(struct worker *w, struct task_bridge *n)
 		worker_retry_at(w, n->retry_ms);
 		return 0;
 	}
+	/* Its containers can only return when their tasks are known. */
+	if (is_being_replaced(n))
+		return w->settled &&
+		       ask_for_bridge(w, n, n->early_step, early_bridge_request(a, n));
 	if (n->removed && n->presence == NET_ABSENT) {
 		bridge_gone(w, n);
 		return 0;
@@ -329,11 +343,48 @@ static void bridge_removed(struct worker *w, struct task_bridge *n,
 		bridge_arrived(w, n, NULL);	/* the manager has assigned it again */
 }
 
+/* Fails the tasks that wait for the network; its containers stay in it. */
+static void postpone_replacement(struct worker *w, struct task_bridge *n, const char *why)
+{
+	unsigned tries = n->tries;
+
+	if (!tries)
+		effects_log(w->fx, LOG_WARNING, "network %s: %s", n->name, why);
+	bridge_arrived(w, n, why);
+	n->tries = tries;
+	try_later(w, n);
+}
+
+static void early_bridge_reply(struct worker *w, struct task_bridge *n,
+			       const struct event_engine_reply *ev)
+{
+	int is_done = ev->status == 200 || ev->status == 204;
+	const char *why = NULL;
+	struct bridge b;
+
+	n->early_step = NET_INSPECT;
+	if (n->asked != NET_DISCONNECT &&
+	    (ev->status == 404 || (is_done && n->asked == NET_REMOVE)))
+		early_bridge_gone(w, n);
+	else if (!is_done || (n->asked == NET_INSPECT &&
+			      bridge_parse(&w->fx->arena, ev->body, &b, NULL) < 0))
+		try_later(w, n);
+	else if (n->asked == NET_INSPECT &&
+		 (!b.is_early || !slice_is(slice_of(b.network_id), n->id)))
+		early_bridge_gone(w, n);	/* another network has its name */
+	else if (n->asked == NET_INSPECT)
+		why = early_bridge_plan(w, n, &b);
+	if (why)
+		postpone_replacement(w, n, why);
+}
+
 void bridge_reply(struct worker *w, struct task_bridge *n, const struct event_engine_reply *ev)
 {
 	w->net_busy = NULL;
 	w->net_check = 1;
-	if (n->asked == NET_INSPECT)
+	if (w->net_is_early)
+		early_bridge_reply(w, n, ev);
+	else if (n->asked == NET_INSPECT)
 		bridge_checked(w, n, ev);
 	else if (n->asked == NET_REMOVE)
 		bridge_removed(w, n, ev);

@@ -231,6 +231,11 @@ static void got_networks(struct worker *w, const struct event_engine_reply *ev)
 		if (!n)
 			continue;
 		n->presence = NET_PRESENT;
+		if (b->is_early && !w->versions.is_podman) {
+			n->is_early = 1;
+			n->early_step = NET_INSPECT;
+			n->name = arena_str(&n->arena, slice_of(b->name));
+		}
 		if (w->settled && n->generation != w->generation)
 			n->removed = 1;
 	}

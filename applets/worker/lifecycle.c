@@ -150,16 +150,15 @@ static void fetch_go(struct worker *w, struct worker_task *t)
 		duties_fetch(w, t);
 }
 
-/* Fills in what the container's create call needs: the network's name in the engine, and its
- * gateway, where dns answers. */
-static void describe_network(struct worker_task *t, struct network_attachment *n,
-			     const struct task_bridge *bridge)
+void lifecycle_describe_network(struct worker_task *t, struct network_attachment *n,
+				const struct task_bridge *bridge)
 {
 	const struct list *config = bridge->spec ? &bridge->spec->spec.ipam.config : NULL;
 	struct slice gateway;
 
-	n->network.spec.name = arena_str(&t->arena, slice_of(bridge->name));
-	if (!config || !config->count)
+	if (!slice_is(slice_of(n->network.spec.name), bridge->name))
+		n->network.spec.name = arena_str(&t->arena, slice_of(bridge->name));
+	if (!config || !config->count || n->gateway)
 		return;
 	gateway = slice_of(LIST_AT(config, struct ipam_config, 0)->gateway);
 	n->gateway = arena_str(&t->arena, slice_cut(&gateway, '/'));
@@ -185,7 +184,7 @@ static void network_go(struct worker *w, struct worker_task *t)
 				  n->network.spec.name ? n->network.spec.name : n->network.id);
 			return;
 		}
-		describe_network(t, n, have);
+		lifecycle_describe_network(t, n, have);
 		missing += !got;
 	}
 	if (!missing)
@@ -356,7 +355,8 @@ static void saw_running(struct worker *w, struct worker_task *t, const struct co
 	} else if (c->health != HEALTH_STARTING && !task_has_failed(t)) {
 		task_observe(w, t, TASK_RUNNING);
 	}
-	task_to(w, t, must_check(w, t, c) ? PHASE_CHECK : PHASE_RUNNING);
+	if (!early_task_check(w, t, c))
+		task_to(w, t, must_check(w, t, c) ? PHASE_CHECK : PHASE_RUNNING);
 }
 
 static void saw_exited(struct worker *w, struct worker_task *t, const struct container *c)
@@ -633,6 +633,7 @@ const struct wphase_row lifecycle_table[PHASE_COUNT] = {
 	[PHASE_READY] = { ready_go, no_reply },
 	[PHASE_START] = { start_go, start_reply },
 	[PHASE_RUNNING] = { running_go, no_reply },
+	[PHASE_REJOIN] = { early_rejoin_go, early_rejoin_reply },
 	[PHASE_CHECK] = { check_go, check_reply },
 	[PHASE_STOP] = { stop_go, stop_reply },
 	[PHASE_DEAD] = { dead_go, no_reply },

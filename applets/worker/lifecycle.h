@@ -16,6 +16,19 @@ struct wphase_row {
 
 extern const struct wphase_row lifecycle_table[PHASE_COUNT];
 
+/* Fills in what the engine's calls need: the network's name in the engine, and its gateway, where
+ * dns answers. */
+void lifecycle_describe_network(struct worker_task *t, struct network_attachment *n,
+				const struct task_bridge *bridge);
+
+/* Checks the networks of a running container, which may be one of the early version. Returns 1 if
+ * that has chosen the task's next phase. */
+int early_task_check(struct worker *w, struct worker_task *t, const struct container *c);
+/* The functions of PHASE_REJOIN, which connects the network number t->attached. */
+void early_rejoin_go(struct worker *w, struct worker_task *t);
+void early_rejoin_reply(struct worker *w, struct worker_task *t,
+			const struct event_engine_reply *ev);
+
 /* Advances the observed state; ignores an earlier state. */
 void task_observe(struct worker *w, struct worker_task *t, int state);
 /* Moves to a phase, whose `go` runs as soon as there is room. */

@@ -43,6 +43,10 @@ enum {
 	PROCESSES_TEXT_MAX = WORKER_TASKS_MAX * 160,	/* two ids and a number for each task */
 };
 
+#define WORKER_EARLY_LEADER "the managers' swarmbox is too old for this node, which only keeps " \
+	"its containers running: install this node's version on all managers, and restart them " \
+	"together"
+
 /* The state of a task's container, which determines the next call (table in lifecycle.c). */
 enum phase {
 	PHASE_HELD,	/* the engine's containers are not listed yet, or the task is not assigned
@@ -59,6 +63,7 @@ enum phase {
 	PHASE_READY,	/* created; waits for the desired state RUNNING */
 	PHASE_START,
 	PHASE_RUNNING,	/* runs, healthy or not yet */
+	PHASE_REJOIN,	/* runs, and waits to be connected to a network again (early_bridges.c) */
 	PHASE_CHECK,	/* runs, with a health check in progress: only on Podman */
 	PHASE_STOP,
 	PHASE_DEAD,	/* ended; the container may be kept as history */
@@ -106,6 +111,8 @@ struct worker_task {
 	int has_resolver;	/* its files include a resolv.conf */
 	int writing_files;	/* waits for EVENT_TASK_FILES */
 	uint32_t attached;		/* number of connected networks, in the order of the spec */
+	int may_lack_network;		/* it is or was in an early bridge (early_bridges.c) */
+	uint32_t rejoins;		/* how often it was connected again */
 	struct lines *pull;		/* stream of a pull in progress */
 	struct errmsg why;		/* error of that pull */
 	int has_fetched;		/* another node has sent its image */
@@ -126,7 +133,7 @@ struct worker_task {
 
 enum presence { NET_ABSENT, NET_UNKNOWN, NET_PRESENT };
 
-enum net_call { NET_CREATE, NET_INSPECT, NET_REMOVE };
+enum net_call { NET_CREATE, NET_INSPECT, NET_REMOVE, NET_DISCONNECT };
 
 struct task_bridge {
 	char id[WORKER_ID_MAX + 1];
@@ -140,6 +147,10 @@ struct task_bridge {
 	int removed;
 	int has_interface;	/* on Podman: its bridge exists */
 	int checking;		/* a network of that name exists: check whether it is ours */
+	int is_early;		/* the engine's network must be replaced (early_bridges.c) */
+	enum net_call early_step;	/* the next call for that, */
+	char early_container[WORKER_ID_MAX + 1];	/* and whom it disconnects */
+	int replaces_early;	/* the kernel may not have reported that bridge's removal yet */
 	uint64_t retry_ms;
 	unsigned tries;
 };
@@ -209,11 +220,13 @@ struct worker {
 	struct run_queue quick_run, slow_run;
 	struct task_bridge *net_busy;		/* the network with a call in progress: only one at
 						 * a time */
+	int net_is_early;		/* that call is one of early_bridge_request */
 	int net_check;			/* networks may need a call */
 	/* the manager: */
 	int session_up, synced;
 	uint64_t session, version, generation;
 	int settled;			/* the complete first assignment has arrived */
+	int has_early_leader;		/* its assignments are refused */
 	int leaving, left;
 	/* published ports that lb cannot serve on this node: */
 	struct map ports_errors;	/* "SERVICE-ID tcp/80" -> struct errmsg */
@@ -346,6 +359,21 @@ void bridge_event(struct worker *w, const struct docker_event *event);
 void bridge_pump(struct worker *w);
 void bridge_reply(struct worker *w, struct task_bridge *n, const struct event_engine_reply *ev);
 
+/* ---- early_bridges.c: replaces the networks of the early version ---- */
+
+struct bridge;
+/* Sets n->early_step from the network's inspection. Returns why it cannot be replaced now, or
+ * NULL. */
+const char *early_bridge_plan(struct worker *w, struct task_bridge *n, const struct bridge *b);
+/* Returns the call of n->early_step. */
+struct docker_request early_bridge_request(struct arena *a, const struct task_bridge *n);
+/* The engine no longer has the early network: ours is wanted, and its tasks are inspected. */
+void early_bridge_gone(struct worker *w, struct task_bridge *n);
+/* Returns 1 if a task in PHASE_REJOIN waits for that network. */
+int early_task_waits_for(const struct worker_task *t, const struct task_bridge *n);
+/* Fails and stops a task whose container cannot get back into a network. */
+void early_task_fail(struct worker *w, struct worker_task *t, const char *why);
+
 /* ---- attach.c: users' containers in the swarm's networks ---- */
 
 /* Handles a client's request for which worker_serves returned 1. */
@@ -456,6 +484,9 @@ int kernel_is_clean(const struct worker *w);
 const char *resolver_text(struct worker *w, const struct task *t);
 /* Adds the file to the mounts of t, a shallow copy of the task for its create request. */
 void resolver_mount(struct worker *w, struct task *t);
+/* Makes a running container that was created without our DNS server use it, unless the user has
+ * chosen how it resolves names. */
+void resolver_replace(struct worker *w, const struct worker_task *t);
 
 /* ---- drain.c: lets the connections of a task end before it is stopped ---- */
 

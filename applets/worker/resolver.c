@@ -30,6 +30,12 @@ static int has_own_resolver(const struct container_spec *c)
 	       has_resolv_conf(&c->secrets) || has_resolv_conf(&c->configs);
 }
 
+static const char *text_for_server(struct worker *w, const char *server)
+{
+	return arena_printf(&w->fx->arena, "nameserver %s\n%s\noptions ndots:0\n", server,
+			    w->config.search_line ? w->config.search_line : "");
+}
+
 const char *resolver_text(struct worker *w, const struct task *t)
 {
 	const struct network_attachment *n = t->networks_attachments.items;
@@ -47,8 +53,21 @@ const char *resolver_text(struct worker *w, const struct task *t)
 	if (!has_ingress || !server || w->versions.is_podman ||
 	    has_own_resolver(t->spec.container_spec))
 		return NULL;
-	return arena_printf(&w->fx->arena, "nameserver %s\n%s\noptions ndots:0\n", server,
-			    w->config.search_line ? w->config.search_line : "");
+	return text_for_server(w, server);
+}
+
+/* The engine mounts this file, and leaves it alone once another program has changed it. */
+void resolver_replace(struct worker *w, const struct worker_task *t)
+{
+	const struct network_attachment *n = t->spec->networks_attachments.items;
+
+	if (!n->gateway || has_own_resolver(t->spec->spec.container_spec))
+		return;
+	effects_add(w->fx, EFFECT_RESOLVER)->resolver = (struct effect_resolver){
+		slice_of(arena_printf(&w->fx->arena, "%s/containers/%s/resolv.conf", w->engine_dir,
+				      t->container)),
+		slice_of(text_for_server(w, n->gateway)),
+	};
 }
 
 void resolver_mount(struct worker *w, struct task *t)

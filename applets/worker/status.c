@@ -14,6 +14,8 @@ static int send_report(struct worker *w, struct session_report *report)
 
 	if (w->described || w->engine_why.text[0])
 		report->node_message = w->engine_why.text;
+	if (w->has_early_leader && !w->engine_why.text[0])
+		report->node_message = WORKER_EARLY_LEADER;
 	report->gave_up = w->gave_up;
 	buf_init(&b, SESSION_REPORT_MAX);
 	json_begin(&writer, &b);

@@ -2,6 +2,7 @@
  * sends reports. See worker.h and private.h. */
 #include "applets/worker/private.h"
 #include "base/mem.h"
+#include "codec/json.h"
 
 /* The previous process may have ended after it wrote a task's secrets, and before it created the
  * container. If the task was removed since, only these files tell of it: treats them like a
@@ -109,7 +110,7 @@ static void session_down(struct worker *w, const struct event_session_down *ev)
 /* Removes all tasks and networks that the complete assignment did not contain. */
 static void remove_unassigned(struct worker *w)
 {
-	w->settled = 1;
+	w->settled = w->net_check = 1;
 	for (struct map_entry *e = map_first(&w->tasks); e; e = map_next(e)) {
 		struct worker_task *t = e->value;
 
@@ -168,6 +169,8 @@ static void take_assignment(struct worker *w, const struct session_assign *m)
 		w->generation++;
 		w->settled = 0;
 		w->synced = 1;
+		w->news |= w->has_early_leader;
+		w->has_early_leader = 0;
 	}
 	w->version = m->results_in;
 	if (m->complete || m->has_transfers)
@@ -229,6 +232,27 @@ static void tell_node(struct worker *w, const struct session_node *node,
 	};
 }
 
+/* Returns 1 if a manager of the early version (applets/manager/early.h) sent the order. Its netmap
+ * is one object, without networks: tasks would find no names here. */
+static int is_early_order(struct arena *a, struct slice text)
+{
+	const struct json *order, *netmap;
+
+	if (json_parse(a, text, &order, NULL) < 0)
+		return 0;
+	netmap = json_get(json_get(order, "Assign"), "Netmap");
+	return netmap && json_type(netmap) == JSON_OBJECT;
+}
+
+/* Keeps the containers as they are. Asking again would only bring the same message. */
+static void refuse_early_order(struct worker *w)
+{
+	if (!w->has_early_leader)
+		effects_log(w->fx, LOG_ERROR, WORKER_EARLY_LEADER);
+	w->has_early_leader = w->news = 1;
+	w->synced = 0;
+}
+
 static void session_message(struct worker *w, const struct event_session_message *ev)
 {
 	struct arena *a = &w->fx->arena;
@@ -238,6 +262,10 @@ static void session_message(struct worker *w, const struct event_session_message
 	if (!w->session_up || ev->id != w->session)
 		return;
 	if (model_parse(a, &session_order_table, MODEL_STORE, ev->body, &order, &msg) < 0) {
+		if (is_early_order(a, ev->body)) {
+			refuse_early_order(w);
+			return;
+		}
 		effects_log(w->fx, LOG_ERROR, "invalid message from the manager: %s", msg.text);
 		status_resync(w);
 		return;

@@ -3,6 +3,8 @@
 #include <stdio.h>
 #include "codec/json.h"
 
+#define INTERFACE_OPTION "com.docker.network.bridge.name"
+
 enum { BRIDGE_TIMEOUT_MS = 60000 };
 
 static void put_label_members(struct json_writer *w, const struct labels *labels)
@@ -53,7 +55,7 @@ static void put_docker_settings(struct json_writer *w, const struct network *n,
 	json_put_bool(w, "EnableIPv6", n->spec.enable_ipv6);
 	json_write_key(w, "Options");
 	json_open_object(w);
-	json_put_str(w, "com.docker.network.bridge.name", interface);
+	json_put_str(w, INTERFACE_OPTION, interface);
 	json_put_str(w, "com.docker.network.driver.mtu", mtu);
 	json_close_object(w);
 	json_write_key(w, "IPAM");
@@ -129,7 +131,8 @@ struct docker_request bridge_list_request(struct arena *a, const char *node_id)
 
 static void bridge_read(struct arena *a, const struct json *node, struct bridge *out)
 {
-	const struct json *labels = json_get(node, "Labels");
+	const struct json *labels = json_get(node, "Labels"), *options = json_get(node, "Options");
+	const struct json *members = json_get(node, "Containers");
 	struct slice network = json_string(json_get(labels, LABEL_NETWORK_ID));
 	struct slice owner = json_string(json_get(labels, LABEL_NODE_ID));
 
@@ -137,7 +140,13 @@ static void bridge_read(struct arena *a, const struct json *node, struct bridge 
 		.name = arena_str(a, json_string(json_get(node, "Name"))),
 		.network_id = network.len ? arena_str(a, network) : NULL,
 		.node_id = owner.len ? arena_str(a, owner) : NULL,
+		.is_early = options && !json_get(options, INTERFACE_OPTION),
 	};
+	if (!out->is_early)
+		return;
+	out->containers.items = arena_array(a, json_count(members), sizeof(char *));
+	for (const struct json *m = json_first(members); m; m = json_next(m))
+		out->containers.items[out->containers.count++] = arena_str(a, json_key(m));
 }
 
 int bridge_parse(struct arena *a, struct slice body, struct bridge *out, struct errmsg *msg)

@@ -1,6 +1,7 @@
 /* Implements the create request of container.h. The other requests are in container_calls.c,
  * parsing of answers is in container_answers.c. */
 #include "docker/container.h"
+#include <stdio.h>
 #include <string.h>
 #include "codec/json.h"
 #include "codec/netmap.h"
@@ -18,6 +19,7 @@ struct create {
 	size_t template_work;
 	struct errmsg *msg;
 	int err;
+	int with_aliases;	/* for container_reconnect_request */
 };
 
 static const char *fill_template(struct create *c, const char *text, int json)
@@ -410,18 +412,27 @@ void container_mac(uint32_t address, uint8_t mac[6])
 		mac[2 + i] = (uint8_t)(address >> (24 - 8 * i));
 }
 
-/* Engines before 28 make the same one from the address, and ignore this. */
-static void put_mac(struct create *c, const char *address_text)
+int container_mac_text(const char *address_text, char mac[CONTAINER_MAC_TEXT])
 {
 	struct slice rest = slice_of(address_text);
 	uint32_t address;
 	uint8_t m[6];
 
 	if (ipv4_parse(slice_cut(&rest, '/'), &address) < 0)
-		return;
+		return ERR_INVALID;
 	container_mac(address, m);
-	json_put_str(c->w, "MacAddress", arena_printf(c->a, "%02x:%02x:%02x:%02x:%02x:%02x", m[0],
-						      m[1], m[2], m[3], m[4], m[5]));
+	snprintf(mac, CONTAINER_MAC_TEXT, "%02x:%02x:%02x:%02x:%02x:%02x", m[0], m[1], m[2], m[3],
+		 m[4], m[5]);
+	return 0;
+}
+
+/* Engines before 28 make the same one from the address, and ignore this. */
+static void put_mac(struct create *c, const char *address)
+{
+	char mac[CONTAINER_MAC_TEXT];
+
+	if (container_mac_text(address, mac) == 0)
+		json_put_str(c->w, "MacAddress", mac);
 }
 
 /* Writes the address that the manager chose, without its prefix length. dns resolves the aliases:
@@ -442,6 +453,8 @@ static void put_endpoint(struct create *c, const struct network_attachment *n)
 		json_close_object(c->w);
 		put_mac(c, n->addresses.items[0]);
 	}
+	if (c->with_aliases)
+		put_filled_strings(c, "Aliases", &n->aliases);
 	json_close_object(c->w);
 }
 
@@ -522,14 +535,15 @@ int container_create_request(struct arena *a, const struct task *t,
 	return c.err;
 }
 
-struct docker_request container_connect_request(struct arena *a, const char *container,
-						const struct network_attachment *attachment)
+static struct docker_request build_connect(struct arena *a, const char *container,
+					   const struct network_attachment *attachment,
+					   int with_aliases)
 {
 	struct docker_request r = docker_request(a, "POST", CREATE_TIMEOUT_MS,
 		"/networks/%s/connect", docker_escape(a, attachment->network.spec.name));
 	struct json_writer w;
 	struct buf b;
-	struct create c = { .a = a, .w = &w };
+	struct create c = { .a = a, .w = &w, .with_aliases = with_aliases };
 
 	buf_init(&b, DOCKER_BODY_MAX);
 	json_begin(&w, &b);
@@ -541,6 +555,18 @@ struct docker_request container_connect_request(struct arena *a, const char *con
 	r.body = arena_copy(a, buf_slice(&b));
 	buf_done(&b);
 	return r;
+}
+
+struct docker_request container_connect_request(struct arena *a, const char *container,
+						const struct network_attachment *attachment)
+{
+	return build_connect(a, container, attachment, 0);
+}
+
+struct docker_request container_reconnect_request(struct arena *a, const char *container,
+						  const struct network_attachment *attachment)
+{
+	return build_connect(a, container, attachment, 1);
 }
 
 static void copy_members(struct create *c, const struct json *object, const struct strings *without)

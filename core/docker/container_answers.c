@@ -107,6 +107,7 @@ static void read_networks(struct arena *a, const struct json *all, struct contai
 {
 	out->networks.items = arena_array(a, json_count(all), sizeof(char *));
 	out->addresses.items = arena_array(a, json_count(all), sizeof(char *));
+	out->macs.items = arena_array(a, json_count(all), sizeof(char *));
 	for (const struct json *n = json_first(all); n; n = json_next(n)) {
 		struct slice address = json_string(json_get(n, "IPAddress"));
 
@@ -114,6 +115,7 @@ static void read_networks(struct arena *a, const struct json *all, struct contai
 			address = json_string(json_get(json_get(n, "IPAMConfig"), "IPv4Address"));
 		out->networks.items[out->networks.count++] = arena_str(a, json_key(n));
 		out->addresses.items[out->addresses.count++] = arena_str(a, address);
+		out->macs.items[out->macs.count++] = json_text(a, n, "MacAddress");
 	}
 }
 
@@ -126,7 +128,7 @@ static void read_labels(struct arena *a, const struct json *labels, struct conta
 int container_parse(struct arena *a, struct slice body, struct container *out,
 		    struct errmsg *msg)
 {
-	const struct json *root, *state, *net;
+	const struct json *root, *state, *net, *host;
 	int err = json_parse(a, body, &root, msg);
 
 	if (err < 0)
@@ -145,6 +147,9 @@ int container_parse(struct arena *a, struct slice body, struct container *out,
 		.name = arena_str(a, json_string(json_get(root, "Name"))),
 	};
 	read_networks(a, json_get(net, "Networks"), out);
+	host = json_get(root, "HostConfig");
+	if (host)
+		out->first_dns = arena_str(a, json_string(json_first(json_get(host, "Dns"))));
 	json_to_i64(json_get(state, "Pid"), &out->pid);
 	json_to_i64(json_get(state, "ExitCode"), &out->exit_code);
 	read_labels(a, json_get(json_get(root, "Config"), "Labels"), out);

@@ -110,6 +110,7 @@ struct event_peer_up {		/* connected */
 struct event_peer_down {	/* the connection ended or failed */
 	uint64_t id;
 	int is_silent;		/* because the other host's kernel stopped answering */
+	int is_early;		/* because its version is too old (applets/manager/early.h) */
 };
 
 struct event_peer_message {
@@ -335,6 +336,7 @@ enum effect_kind {
 	EFFECT_PROCESSES,
 	EFFECT_TRAFFIC,		/* no data: read lb's counters, and answer with EVENT_TRAFFIC */
 	EFFECT_TASK_FILES,
+	EFFECT_RESOLVER,
 	EFFECT_PUBLISH,
 	EFFECT_NETWORK,
 	EFFECT_FIREWALL,
@@ -519,6 +521,12 @@ struct effect_task_files {
 	uint32_t count;		/* 0: remove the task's files; no event answers this */
 };
 
+/* Overwrite a container's resolv.conf in the engine's folder. The file must stay the same one,
+ * because the container has it mounted. */
+struct effect_resolver {
+	struct slice path, text;
+};
+
 struct effect_publish {		/* answered by EVENT_PUBLISHED */
 	struct slice name;	/* of a file in the daemon's runtime folder */
 	struct slice body;	/* its new content, whole lines */
@@ -628,6 +636,7 @@ struct effect {
 		struct effect_engine_versions engine_versions;
 		struct effect_processes processes;
 		struct effect_task_files task_files;
+		struct effect_resolver resolver;
 		struct effect_publish publish;
 		struct effect_network network;
 		struct effect_firewall firewall;

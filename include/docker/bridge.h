@@ -32,6 +32,9 @@ struct bridge {
 	const char *name;
 	const char *network_id;	/* from our label; NULL: not labelled */
 	const char *node_id;
+	int is_early;		/* its options name no interface, as the commit 44a9554 created it.
+				 * Podman does not show that option */
+	struct strings containers;	/* of an early one, from an inspect answer: their ids */
 };
 
 /* Parses an inspect answer. 0, or ERR_INVALID with msg. */

@@ -17,9 +17,16 @@ int container_create_request(struct arena *a, const struct task *t,
 			     struct docker_request *out, struct errmsg *msg);
 /* Derives a container's MAC address from its IPv4 address, as Docker does. */
 void container_mac(uint32_t address, uint8_t mac[6]);
+enum { CONTAINER_MAC_TEXT = 18 };	/* with its NUL */
+/* Does the same with texts; a prefix length may follow the address. 0, or ERR_INVALID. */
+int container_mac_text(const char *address, char mac[CONTAINER_MAC_TEXT]);
 /* Connects a created container to one more network, with the address that the manager chose. */
 struct docker_request container_connect_request(struct arena *a, const char *container,
 						const struct network_attachment *attachment);
+/* The same for a running container that was created without our DNS server. The engine also gets
+ * the task's aliases, for programs that keep asking the engine's server. */
+struct docker_request container_reconnect_request(struct arena *a, const char *container,
+						  const struct network_attachment *attachment);
 /*
  * Builds a client's request to create a container, so that the container gets the addresses that
  * the managers chose. query: of the client's target; body: of its request. attachments: struct
@@ -82,6 +89,9 @@ struct container {
 	const char *name;
 	struct strings networks;	/* names of its networks, */
 	struct strings addresses;	/* and its address in each; "" = not known */
+	struct strings macs;		/* likewise, its MAC address in each */
+	const char *first_dns;		/* the first DNS server that it was created with; "": none;
+					 * NULL: not known */
 };
 
 /* Parses an inspect answer into a. 0, or ERR_INVALID with msg. */

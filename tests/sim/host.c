@@ -609,6 +609,7 @@ static void carry_out_host_effect(struct host *host, enum who who, const struct 
 	case EFFECT_CONNECTIONS: finish_search(host, &x->connections); break;
 	case EFFECT_UPGRADE: try_version(host, version_find(x->upgrade.binary)->text); break;
 	case EFFECT_TRANSFERS:
+	case EFFECT_RESOLVER:
 	case EFFECT_TUNNEL: break;
 	case EFFECT_TRANSFER: transfers_effect(host, &x->transfer); break;
 	case EFFECT_FIREWALL: finish_firewall(host); break;

@@ -37,7 +37,7 @@ static const char *const effect_names[] = {
 	[EFFECT_TRAFFIC] = "traffic",
 	[EFFECT_NETWORK] = "network", [EFFECT_FIREWALL] = "firewall",
 	[EFFECT_PROBE] = "probe", [EFFECT_CONNECTIONS] = "connections",
-	[EFFECT_TUNNEL] = "tunnel", [EFFECT_UPGRADE] = "upgrade",
+	[EFFECT_RESOLVER] = "resolver", [EFFECT_TUNNEL] = "tunnel", [EFFECT_UPGRADE] = "upgrade",
 	[EFFECT_TRANSFER] = "transfer", [EFFECT_TRANSFERS] = "transfers",
 	[EFFECT_CHECK] = "check", [EFFECT_ENGINE_FLOW] = "flow",
 	[EFFECT_WIPE] = "wipe", [EFFECT_EXIT] = "exit", [EFFECT_LOG] = "log",

@@ -75,18 +75,23 @@ static void take_report(struct fake *f, struct slice body)
 	arena_done(&a);
 }
 
-void fake_message(struct fake *f, const struct session_order *order)
+void fake_text(struct fake *f, const char *order)
 {
 	struct event ev = { .kind = EVENT_SESSION_MESSAGE,
-			    .session_message = { .id = f->session } };
+			    .session_message = { f->session, slice_of(order) } };
+
+	step_worker(f, &ev);
+}
+
+void fake_message(struct fake *f, const struct session_order *order)
+{
 	struct json_writer w;
 	struct buf b;
 
 	buf_init(&b, (size_t)4 << 20);
 	json_begin(&w, &b);
 	model_encode(&w, &session_order_table, MODEL_STORE, order);
-	ev.session_message.body = buf_slice(&b);
-	step_worker(f, &ev);
+	fake_text(f, buf_str(&b));
 	buf_done(&b);
 }
 
@@ -127,6 +132,7 @@ static struct task make_task(struct arena *a, const struct fake_status *s)
 
 static void add_network(struct arena *a, struct list *list, const char *id)
 {
+	static struct ipam_config config = { .subnet = "10.0.1.0/24", .gateway = "10.0.1.1" };
 	struct network *n = list->items;
 
 	for (uint32_t i = 0; id && i < list->count; i++) {
@@ -137,6 +143,7 @@ static void add_network(struct arena *a, struct list *list, const char *id)
 		return;
 	n += list->count++;
 	n->meta.id = id;
+	n->spec.ipam.config = (struct list){ &config, 1 };
 	n->spec.name = arena_printf(a, "name-%s", id);
 }
 
@@ -229,19 +236,6 @@ int fake_network_count(const struct fake *f)
 	return n;
 }
 
-int fake_logged(const struct fake *f, const char *begin)
-{
-	int n = 0;
-
-	for (const char *line = f->log; line && *line; line = strchr(line, '\n')) {
-		line += *line == '\n';
-		n += strncmp(line, begin, strlen(begin)) == 0;
-		if (!*line)
-			break;
-	}
-	return n;
-}
-
 static void reply_to_call(struct fake *f, const struct fake_call *c, int status, const char *body)
 {
 	struct event ev = { .kind = EVENT_ENGINE_REPLY,
@@ -316,8 +310,9 @@ static void list_networks(struct fake *f, char *out, size_t size)
 	for (int i = 0; i < FAKE_MAX; i++) {
 		if (f->networks[i].used)
 			n += (size_t)snprintf(out + n, size - n, "%s{'Name':'%s','Labels':{"
-				"'" LABEL_NETWORK_ID "':'%s'}}", n > 1 ? "," : "",
-				f->networks[i].name, f->networks[i].id);
+				"'" LABEL_NETWORK_ID "':'%s'}%s}", n > 1 ? "," : "",
+				f->networks[i].name, f->networks[i].id,
+				f->has_early_network && i == 0 ? ",'Options':{}" : "");
 	}
 	snprintf(out + n, size - n, "]");
 }
@@ -370,14 +365,18 @@ static int create_container(struct fake *f, const struct fake_call *c, char *out
 
 static int inspect_container(const struct fake_container *c, char *out, size_t size)
 {
-	char health[64] = "";
+	char health[64] = "", network[64] = "";
 
+	if (c->is_connected)
+		snprintf(network, sizeof(network), "'name-n1':{'MacAddress':'%s'}",
+			 c->mac ? c->mac : "");
 	if (c->health)
 		snprintf(health, sizeof(health), ",'Health':{'Status':'%s'}", c->health);
 	snprintf(out, size, "{'Id':'%s','State':{'Status':'%s','Pid':%d,'ExitCode':%d%s},"
 		 "'Config':{'Labels':{'" LABEL_TASK_ID "':'%s'}},'NetworkSettings':{"
-		 "'Ports':{},'Networks':{}}}", c->id, c->state,
-		 strcmp(c->state, "running") ? 0 : 77, c->exit_code, health, c->task);
+		 "'Ports':{},'Networks':{%s}}%s}", c->id, c->state,
+		 strcmp(c->state, "running") ? 0 : 77, c->exit_code, health, c->task, network,
+		 c->is_early ? ",'HostConfig':{'Dns':null}" : "");
 	return 200;
 }
 
@@ -430,8 +429,10 @@ static int network_call(struct fake *f, const struct fake_call *c, char *out, si
 	struct arena a;
 	int status = 404;
 
-	if (strstr(c->target, "/connect"))
-		return 200;
+	if (strstr(c->target, "connect"))
+		return fake_connect(f, c);
+	if (f->has_early_network && strcmp(c->target, "/networks/name-n1") == 0)
+		return fake_early_network(f, c, out, size);
 	if (strncmp(c->target, "/networks?", 10) == 0) {
 		list_networks(f, out, size);
 		return 200;
@@ -610,6 +611,8 @@ static void step_worker(struct fake *f, struct event *ev)
 				 SLICE_ARGS(x->node.managers->address));
 		else if (x->kind == EFFECT_TASK_FILES)
 			fake_files(f, &x->task_files, &answers[2]);
+		else if (x->kind == EFFECT_RESOLVER)
+			fake_resolver(f, &x->resolver);
 		else if (x->kind == EFFECT_EXIT)
 			f->exited = 1;
 	}

@@ -19,3 +19,16 @@ int fake_describe(const struct fake *f, const char *target, char *out, size_t si
 		return 0;
 	return 1;
 }
+
+int fake_logged(const struct fake *f, const char *begin)
+{
+	int n = 0;
+
+	for (const char *line = f->log; line && *line; line = strchr(line, '\n')) {
+		line += *line == '\n';
+		n += strncmp(line, begin, strlen(begin)) == 0;
+		if (!*line)
+			break;
+	}
+	return n;
+}

@@ -18,6 +18,9 @@ struct fake_container {
 	int exit_code, starts, stops;
 	int networks;
 	int signal;		/* for its events */
+	int is_early;		/* the commit 44a9554 created it, for the network name-n1 */
+	int is_connected;	/* of an early one: to that network */
+	const char *mac;	/* of an early one; NULL: not shown */
 };
 
 struct fake_network {
@@ -68,6 +71,9 @@ struct fake {
 	int call_count, calls_made, created;
 	uint64_t events_call;
 	struct fake_rule rule;
+	int has_early_network;	/* networks[0] is name-n1, as the commit 44a9554 created it */
+	const char *guest;	/* a user's container in the early network, or NULL */
+	char resolvers[FAKE_TEXT];	/* path and text of each EFFECT_RESOLVER */
 	int have_image;
 	const char *health;	/* for new containers: "starting" or NULL */
 	const char *left_files;	/* task ids, one per line: their files exist at the start */
@@ -110,6 +116,11 @@ void fake_forget(struct fake *f, struct fake_status *t);
 /* Notes the files of a task, and answers. */
 void fake_files(struct fake *f, const struct effect_task_files *x, struct event *done);
 void fake_message(struct fake *f, const struct session_order *order);
+/* Connects or disconnects a container; inspects or removes the early network. Return the status. */
+int fake_connect(struct fake *f, const struct fake_call *c);
+int fake_early_network(struct fake *f, const struct fake_call *c, char *out, size_t size);
+void fake_resolver(struct fake *f, const struct effect_resolver *x);
+void fake_text(struct fake *f, const char *order);
 /* Runs until no call is open, and no timer is due within ms. */
 void fake_run(struct fake *f, uint64_t ms);
 /* Answers the next n calls, if there are that many. */

@@ -110,7 +110,9 @@ struct api_manager {
 	int leader;
 	int reachable;	/* from this manager */
 	int votes;	/* 0 = it is still catching up */
-	int outdated;	/* its log is outdated (raft/raft.h): it will join again as a new member */
+	/* OUTDATED_LOG (raft/raft.h): it will join again as a new member. OUTDATED_BINARY
+	 * (early.h): it is refused. */
+	enum { OUTDATED_NOTHING, OUTDATED_LOG, OUTDATED_BINARY } outdated;
 };
 
 struct api_context {

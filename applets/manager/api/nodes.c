@@ -1,6 +1,7 @@
 /* /nodes. Implements private.h. */
 #include <string.h>
 #include "applets/manager/api/private.h"
+#include "applets/manager/early.h"
 
 const struct api_manager *api_manager_find(const struct api_context *turn, const char *node_id)
 {
@@ -44,8 +45,9 @@ const char *managers_away(const struct api_context *turn)
 		const struct api_manager *m = &turn->managers[i];
 
 		if (!m->reachable && api_manager_find(turn, m->node_id) == m)
-			away = arena_printf(turn->arena, "%s%s%s", away, *away ? ", " : "",
-					    m->addr);
+			away = arena_printf(turn->arena, "%s%s%s%s", away, *away ? ", " : "",
+					    m->addr, m->outdated == OUTDATED_BINARY ?
+					    " (" EARLY_MANAGER_MESSAGE ")" : "");
 	}
 	return away;
 }
@@ -71,7 +73,9 @@ static void write_node(struct call *c, struct body *b, const struct node *stored
 		status = (struct manager_status){ m->leader,
 			m->reachable ? "reachable" : "unreachable", m->addr };
 		node.manager_status = &status;
-		if (m->outdated)
+		if (m->outdated == OUTDATED_BINARY)
+			node.status.message = EARLY_MANAGER_MESSAGE;
+		if (m->outdated == OUTDATED_LOG)
 			node.status.message = "its log is outdated";
 	}
 	body_object(b, &node_table, &node, (struct slice){ NULL, 0 });

@@ -66,6 +66,7 @@ struct recipient {
 				 * not in the list */
 	int is_left_out;	/* in neither the list nor the map of nodes */
 	int node_due;		/* the node's role or certificate may need a change */
+	enum { AGENT_UNKNOWN, AGENT_EARLY, AGENT_CURRENT } agent;	/* assignments_described */
 	enum doubt doubt;
 	uint64_t version;	/* of the last message */
 	int complete_due;
@@ -209,6 +210,13 @@ struct address assignments_session(const struct assignments *d, const char *node
 	const struct recipient *s = map_get(&d->nodes, slice_of(node_id));
 
 	return s ? s->session : address_here(0);
+}
+
+void assignments_described(struct assignments *d, struct recipient *s, int is_early)
+{
+	if (s->agent == AGENT_UNKNOWN && !s->is_left_out && s->complete_due)
+		mark_due(d, s);
+	s->agent = is_early ? AGENT_EARLY : AGENT_CURRENT;
 }
 
 void assignments_resync(struct assignments *d, struct recipient *s)
@@ -456,6 +464,9 @@ static void tell_task(struct message *m, const struct task *t)
 	struct told *told = map_get(&m->session->tasks, slice_of(t->meta.id));
 	int is_orphaned = t->status.state == TASK_ORPHANED;
 
+	if (m->session->agent == AGENT_EARLY && t->status.state == TASK_ASSIGNED &&
+	    t->desired_state <= TASK_COMPLETE)
+		return;
 	if (told && task_is_dead(t))
 		drop_payloads(m->session, told);
 	if (told && told->desired_state == t->desired_state && told->is_orphaned == is_orphaned)
@@ -638,7 +649,8 @@ static int fill_netmap(const struct assignments *d, struct message *m)
 	size_t end = *m->payload_bytes + NETMAP_PIECE;
 
 	while (r && *m->payload_bytes < end && m->assign.netmap.count < NETMAP_PIECE_RECORDS) {
-		tell_record(d, m, r);
+		if (m->session->agent != AGENT_EARLY)
+			tell_record(d, m, r);
 		r = netmap_next(r, &m->session->netmap_version);
 	}
 	return r != NULL;
@@ -664,6 +676,15 @@ static void fill_transfers(const struct assignments *d, struct message *m)
 		m->assign.transfers = *all;
 }
 
+/* Returns 1 if the agent may be an early one. That would take the first piece of a long netmap for
+ * the whole assignment, and remove all its containers. */
+static int may_be_early(const struct recipient *s, const struct state *state)
+{
+	const struct node *n = s->agent == AGENT_UNKNOWN ? state_node(state, s->node_id) : NULL;
+
+	return n && n->description.engine.engine_version && !n->description.swarmbox_version;
+}
+
 /* Returns 1 if another message must follow. */
 static int run_session(struct assignments *d, struct recipient *s, const struct state *state,
 		       struct effects *fx, size_t *payload_bytes)
@@ -673,6 +694,8 @@ static int run_session(struct assignments *d, struct recipient *s, const struct 
 
 	if (!s->complete_due && !s->more_due && !s->dirty.count && !s->lost_networks.count &&
 	    !s->transfers_due && s->netmap_version == d->netmap.version)
+		return 0;
+	if (s->complete_due && may_be_early(s, state))
 		return 0;
 	if (s->complete_due)
 		begin_complete(&m);

@@ -85,6 +85,14 @@ static void note_waiting(struct orchestrator *c, const char *service_id, const c
 void orchestrator_all(struct orchestrator *c, const struct state *s)
 {
 	all_services(c, s);
+	for (struct map_entry *e = state_first(s, OBJECT_SERVICE); e; e = map_next(e)) {
+		const struct service *service = state_entry(e);
+
+		/* Services of the commit 44a9554 lack their virtual IPs. */
+		if (service->spec.task_template.networks.count &&
+		    !service->endpoint.virtual_ips.count)
+			note_waiting(c, service->meta.id, "");
+	}
 	for (struct map_entry *e = state_first(s, OBJECT_TASK); e; e = map_next(e)) {
 		const struct task *t = state_entry(e);
 

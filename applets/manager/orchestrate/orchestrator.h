@@ -223,6 +223,9 @@ struct recipient *assignments_up(struct assignments *d, struct address session,
 void assignments_down(struct assignments *d, struct recipient *s);
 /* Returns the session of a node; id 0 = none. */
 struct address assignments_session(const struct assignments *d, const char *node_id);
+/* The agent has described its node; a node that never named its version gets no assignments
+ * before. An early agent (early.h) gets no netmap, and no task that it has yet to accept. */
+void assignments_described(struct assignments *d, struct recipient *s, int is_early);
 /* The agent missed a message: sends everything again. */
 void assignments_resync(struct assignments *d, struct recipient *s);
 void assignments_note(struct assignments *d, const struct change *change);

@@ -1,0 +1,201 @@
+/*
+ * Replaces the networks that the early version (the commit 44a9554) left in the engine, while their
+ * containers keep running. See private.h and lifecycle.h.
+ *
+ * Such a network has an interface, an MTU and a name that our data plane cannot use, and the engine
+ * allows no second network in its subnet. So its containers are disconnected, it is removed, and
+ * bridges.c creates ours. Each task then connects its container again, with the same address.
+ *
+ * Every step follows from an inspection, so another process can continue after a crash: the
+ * containers of that version are those that lack our DNS server.
+ */
+#include <string.h>
+#include "applets/worker/lifecycle.h"
+#include "docker/bridge.h"
+
+enum { REJOIN_SPARE_TRIES = 3, REJOIN_PAUSE_MS = 500 };
+
+/* ---- networks ---- */
+
+static struct worker_task *find_container_task(struct worker *w, const char *container)
+{
+	for (struct map_entry *e = map_first(&w->tasks); e; e = map_next(e)) {
+		struct worker_task *t = e->value;
+
+		if (strcmp(t->container, container) == 0)
+			return t;
+	}
+	return NULL;
+}
+
+const char *early_bridge_plan(struct worker *w, struct task_bridge *n, const struct bridge *b)
+{
+	n->early_step = NET_REMOVE;
+	for (uint32_t i = 0; i < b->containers.count; i++) {
+		struct worker_task *t = find_container_task(w, b->containers.items[i]);
+
+		if (!t) {
+			n->early_step = NET_INSPECT;
+			return arena_printf(
+				&w->fx->arena,
+				"an older swarmbox created it, so it must be replaced, "
+				"but container %.12s is in it: remove or disconnect that",
+				b->containers.items[i]);
+		}
+		t->may_lack_network = 1;
+		n->early_step = NET_DISCONNECT;
+		memcpy(n->early_container, t->container, sizeof(n->early_container));
+	}
+	return NULL;
+}
+
+struct docker_request early_bridge_request(struct arena *a, const struct task_bridge *n)
+{
+	if (n->early_step == NET_DISCONNECT)
+		return container_disconnect_request(a, n->early_container, n->name);
+	return n->early_step == NET_REMOVE ? bridge_remove_request(a, n->name) :
+					     bridge_inspect_request(a, n->name);
+}
+
+void early_bridge_gone(struct worker *w, struct task_bridge *n)
+{
+	n->is_early = 0;
+	n->replaces_early = n->wanted = 1;
+	n->presence = NET_ABSENT;
+	n->tries = 0;
+	n->name = bridge_name(&n->arena, n->spec);
+	effects_log(w->fx, LOG_INFO, "network %s: replacing the bridge of an older swarmbox",
+		    n->spec->spec.name);
+	for (struct map_entry *e = map_first(&w->tasks); e; e = map_next(e)) {
+		struct worker_task *t = e->value;
+
+		if (!t->may_lack_network)
+			continue;
+		if (t->call)
+			t->again = t->phase == PHASE_INSPECT;
+		else if (t->phase == PHASE_RUNNING || t->phase == PHASE_REJOIN)
+			task_to(w, t, PHASE_INSPECT);
+	}
+}
+
+/* ---- tasks ---- */
+
+static struct network_attachment *attachment_at(const struct worker_task *t, uint32_t i)
+{
+	return LIST_AT(&t->spec->networks_attachments, struct network_attachment, i);
+}
+
+/* Returns 1 if the container's first DNS server is not the gateway of one of its networks. */
+static int lacks_our_dns(const struct worker_task *t, const struct container *c)
+{
+	int has_gateway = 0;
+
+	for (uint32_t i = 0; c->first_dns && i < t->spec->networks_attachments.count; i++) {
+		const char *gateway = attachment_at(t, i)->gateway;
+
+		if (gateway && strcmp(gateway, c->first_dns) == 0)
+			return 0;
+		has_gateway |= gateway && *gateway;
+	}
+	return has_gateway;
+}
+
+/* Returns 1 unless the engine shows another MAC address than other nodes derive. */
+static int has_derived_mac(const struct network_attachment *n, const char *mac)
+{
+	char text[CONTAINER_MAC_TEXT];
+
+	return !*mac || !n->addresses.count ||
+	       container_mac_text(n->addresses.items[0], text) < 0 || strcmp(text, mac) == 0;
+}
+
+int early_task_waits_for(const struct worker_task *t, const struct task_bridge *n)
+{
+	return !t->call && strcmp(attachment_at(t, t->attached)->network.id, n->id) == 0;
+}
+
+void early_task_fail(struct worker *w, struct worker_task *t, const char *why)
+{
+	task_fail(w, t, "network %s: %s", attachment_at(t, t->attached)->network.spec.name, why);
+	task_to(w, t, PHASE_RUNNING); /* which stops the container */
+}
+
+/* Returns 0 if one of the task's networks is no longer assigned. */
+static int describe_all_networks(struct worker *w, struct worker_task *t)
+{
+	for (uint32_t i = 0; i < t->spec->networks_attachments.count; i++) {
+		struct network_attachment *n = attachment_at(t, i);
+		const struct task_bridge *bridge = bridge_get(w, slice_of(n->network.id));
+
+		if (!bridge || !bridge->spec)
+			return 0;
+		lifecycle_describe_network(t, n, bridge);
+	}
+	return 1;
+}
+
+int early_task_check(struct worker *w, struct worker_task *t, const struct container *c)
+{
+	int is_done = 1;
+
+	if (!t->spec || task_must_stop(t) || w->versions.is_podman || !describe_all_networks(w, t))
+		return 0;
+	t->may_lack_network |= lacks_our_dns(t, c);
+	for (uint32_t i = 0; t->may_lack_network && i < t->spec->networks_attachments.count; i++) {
+		const struct network_attachment *n = attachment_at(t, i);
+		uint32_t k = 0;
+
+		while (k < c->networks.count &&
+		       strcmp(c->networks.items[k], n->network.spec.name) != 0)
+			k++;
+		t->attached = i;
+		if (k == c->networks.count) {
+			task_to(w, t, PHASE_REJOIN);
+			return 1;
+		}
+		if (bridge_get(w, slice_of(n->network.id))->is_early) {
+			is_done = 0;
+		} else if (!has_derived_mac(n, c->macs.items[k])) {
+			early_task_fail(w, t,
+					"the engine cannot give a running container the MAC "
+					"address that other nodes expect");
+			return 1;
+		}
+	}
+	if (t->may_lack_network)
+		task_changed(w, t); /* its ports may have been missing in the last report */
+	if (is_done && lacks_our_dns(t, c))
+		resolver_replace(w, t);
+	return 0;
+}
+
+void early_rejoin_go(struct worker *w, struct worker_task *t)
+{
+	const struct network_attachment *n;
+	struct docker_request request;
+
+	if (task_must_stop(t) || !describe_all_networks(w, t)) {
+		task_to(w, t, PHASE_RUNNING);
+		return;
+	}
+	n = attachment_at(t, t->attached);
+	if (bridge_need(w, slice_of(n->network.id)) == 0)
+		return;
+	request = container_reconnect_request(&w->fx->arena, t->container, n);
+	t->call = call_start(w, CALL_TASK, t, &request, 0);
+}
+
+/* Only the next inspection shows whether the container is connected. */
+void early_rejoin_reply(struct worker *w, struct worker_task *t,
+			const struct event_engine_reply *ev)
+{
+	if (++t->rejoins > t->spec->networks_attachments.count + REJOIN_SPARE_TRIES) {
+		early_task_fail(w, t, docker_error(&w->fx->arena, ev->status, ev->body));
+		return;
+	}
+	if (ev->status != 200) {
+		bridge_doubt(w, t->spec);
+		t->retry_ms = w->now_ms + REJOIN_PAUSE_MS;
+	}
+	task_to(w, t, PHASE_INSPECT);
+}
