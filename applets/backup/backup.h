@@ -26,6 +26,7 @@ struct backup {
 	struct identity identity;	/* read */
 	struct backup_seen seen;	/* read */
 	struct folder_copy copy;	/* read: of format 1; else its count is 0 */
+	uint32_t level;			/* read: of the state (model/level.h) */
 	struct sealed_reader file;	/* private */
 	uint64_t state_at;		/* private: offset of the snapshot */
 };

@@ -84,6 +84,7 @@ static int restore_node(struct backup *b, const char *data_dir, struct errmsg *m
 
 	if (err < 0)
 		return err;
+	dir.level = level_of_number(b->level);
 	err = b->copy.count ? write_folder_copy(b, &dir, msg) : write_data_folder(b, &dir, msg);
 	if (err < 0)
 		(void)datadir_wipe(&dir, NULL);		/* what remains is not a valid data

@@ -324,6 +324,7 @@ static void carry_out_effect(struct daemon *d, enum who who, const struct effect
 	case EFFECT_SNAPSHOT_READ: storage_read(&d->storage, &x->snapshot_read); break;
 	case EFFECT_SNAPSHOT_STORE: disk_store(d, &x->snapshot_store); break;
 	case EFFECT_LOCK: lock_seal(d, &x->lock); break;
+	case EFFECT_LEVEL: disk_mark(d, &x->level); break;
 	case EFFECT_RESTART: disk_restart(d, &x->restart); break;
 	case EFFECT_PEERS:
 	case EFFECT_PEER_DIAL:

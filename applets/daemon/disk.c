@@ -98,6 +98,14 @@ int disk_sync_log(struct daemon *d)
 	return 1;
 }
 
+void disk_mark(struct daemon *d, const struct effect_level *x)
+{
+	struct errmsg msg = { { 0 } };
+
+	if (!d->storage.failed && datadir_mark(&d->dir, x->level, &msg) < 0)
+		storage_failed(&d->storage, &msg);
+}
+
 void disk_store(struct daemon *d, const struct effect_snapshot_store *x)
 {
 	if (storage_store(&d->storage, x) && background_begin(&d->store_syncer) < 0)

@@ -10,6 +10,7 @@
 #include "crypt/seal.h"
 #include "io/entropy.h"
 #include "io/file.h"
+#include "model/level.h"
 
 #define MAGIC "SWBXIDN1"
 #define PURPOSE "swarmbox identity"
@@ -140,6 +141,7 @@ void identity_request(struct buf *key, const struct trust_joiner *joiner, struct
 	if (joiner) {
 		json_put_str(&w, "Token", joiner->token);
 		json_put_str(&w, "Hostname", joiner->hostname);
+		json_put_u64(&w, "Level", LEVEL_OWN);
 	}
 	if (joiner && joiner->data_path_addr)
 		json_put_str(&w, "DataPathAddr", joiner->data_path_addr);

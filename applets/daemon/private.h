@@ -272,8 +272,9 @@ int disk_recover(struct daemon *d, struct errmsg *msg);
 /* Syncs the log in a thread; the loop reports the result. Returns 1 if the manager has already
  * heard of it, because the system gives no thread or the log cannot be written. */
 int disk_sync_log(struct daemon *d);
-/* Carry out EFFECT_SNAPSHOT_STORE, EFFECT_SNAPSHOT_SAVE and EFFECT_RESTART; storage.h has the other
- * effects on the disk. */
+/* Carry out EFFECT_SNAPSHOT_STORE, EFFECT_SNAPSHOT_SAVE, EFFECT_LEVEL and EFFECT_RESTART; storage.h
+ * has the other effects on the disk. */
+void disk_mark(struct daemon *d, const struct effect_level *x);
 void disk_store(struct daemon *d, const struct effect_snapshot_store *x);
 void disk_save(struct daemon *d, const struct effect_snapshot_save *x);
 void disk_restart(struct daemon *d, const struct effect_restart *x);

@@ -1,5 +1,6 @@
 /* Implements program.h. */
 #include "applets/daemon/private.h"
+#include "applets/daemon/unit.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -125,6 +126,8 @@ void program_init(struct daemon *d)
 	p->timer = (struct loop_timer){ .call = stop_for_next, .context = d };
 	p->told.version = version_text;
 	p->told.is_changing = 1;
+	p->told.is_on_trial = getenv(ON_TRIAL) != NULL;
+	p->told.unit_lacks = unit_lacks(&d->arena);
 	if (getenv(FAILURE)) {
 		errmsg_set(&p->told.failure, 0, "%s", getenv(FAILURE));
 		log_printf(LOG_ERROR, "the upgrade failed: %s", p->told.failure.text);
@@ -172,12 +175,16 @@ void program_reload(struct daemon *d)
 	buf_init(&binary, BINARY_MAX);
 	if (file_read(getenv(INSTALLED_PATH), BINARY_MAX, &binary, NULL) == 0)
 		v = version_find(buf_slice(&binary));
-	if (v && !slice_is(slice_of(getenv(INSTALLED_VERSION)), v->text) && !getenv(ON_TRIAL)) {
+	if (!v || slice_is(slice_of(getenv(INSTALLED_VERSION)), v->text) || getenv(ON_TRIAL)) {
+		log_printf(LOG_INFO, "SIGHUP: found no other installed version");
+	} else if (version_level(v) < d->dir.level) {
+		log_printf(LOG_ERROR, "the installed version %s is too old for this manager's "
+			   "data, which has level %u: install a newer one before the next restart",
+			   v->text, d->dir.level);
+	} else {
 		log_printf(LOG_INFO, "restarting with the installed version %s", v->text);
 		d->program.next = PROGRAM_INSTALLED;
 		stop_for_next(&d->program.timer);
-	} else {
-		log_printf(LOG_INFO, "SIGHUP: found no other installed version");
 	}
 	buf_done(&binary);
 }

@@ -183,6 +183,8 @@ static int store_piece_part(struct storage *s, const struct effect_snapshot_stor
 {
 	int err = 0;
 
+	if (s->failed)	/* the folder may lack the mark of the snapshot's level */
+		return errmsg_set(msg, ERR_IO, "the disk has failed");
 	if (x->offset == 0 && s->storing_index)
 		snapshot_abandon(&s->storing);
 	if (x->offset == 0)

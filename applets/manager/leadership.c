@@ -125,10 +125,15 @@ static void propose_pass(struct step *s, struct txn *txn)
 	struct leadership *lead = s->m->lead;
 	struct slice entry;
 	uint64_t index;
+	int err;
 
 	if (txn->count == 0)
 		return;
-	if (txn_finish(txn, &entry) == 0 && step_propose(s, entry, &index) == 0)
+	err = txn_finish(txn, &entry);
+	if (err == ERR_UNSUPPORTED)
+		effects_log(s->fx, LOG_ERROR, "the leader's own change is not stored: %s needs "
+			    "level %u", txn->need.what, txn->need.level);
+	if (err == 0 && step_propose(s, entry, &index) == 0)
 		lead->own_index = index;
 	else
 		orchestrator_refused(&lead->orchestrator, &s->m->state);
@@ -150,6 +155,7 @@ static void run_pass(struct step *s)
 	step_api_turn(s, &view, NULL);
 	reports_settle(&lead->reports, &view, m->config, &m->state);
 	txn_init(&txn, s->ev->wall_ns);
+	txn_limit(&txn, &m->state);
 	view.txn = &txn;
 	reports_write(&lead->reports, &view, m->config, s->ev->now_ms);
 	pass = (struct pass){
@@ -165,6 +171,7 @@ static void run_pass(struct step *s)
 		orchestrator_run(&lead->orchestrator, &pass);
 		autoscaler_run(&lead->autoscaler, &lead->assignments, &pass);
 	}
+	levels_raise(s, &view);
 	lead->pass_ms = step_sooner(next_pass_ms(s, &pass), reports_deadline_ms(&lead->reports));
 	propose_pass(s, &txn);
 	txn_done(&txn);

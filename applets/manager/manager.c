@@ -64,6 +64,7 @@ int manager_recover_record(struct manager *m, uint64_t number, struct slice reco
 	if (raft_load_record(&m->raft, number, record) < 0)
 		return errmsg_set(msg, ERR_CORRUPT, "log record %llu does not match the previous "
 				  "one", (unsigned long long)number);
+	levels_note_record(m, record);
 	return 0;
 }
 
@@ -131,6 +132,13 @@ static void apply_entry(struct step *s, const struct raft_entry *e)
 		err = state_apply(&m->state, e->index, e->data, note_change, m, &msg);
 	else
 		m->state.applied = e->index;
+	if (err == ERR_UNSUPPORTED) {
+		levels_stop(s, &msg);
+		return;
+	}
+	if (err == ERR_INVALID)
+		effects_log(s->fx, LOG_ERROR, "log entry %ju is invalid, and has no effect: %s",
+			    e->index, msg.text);
 	if (m->lead)
 		leadership_applied(m, e->index, err);
 	unlock_key_run(s);	/* before the reply: after "autolock is on" this manager must be
@@ -142,7 +150,8 @@ static void apply_entry(struct step *s, const struct raft_entry *e)
 static void take_sends(struct step *s, const struct raft_send *send)
 {
 	for (; send; send = send->next) {
-		if (membership_is_up(s->m, send->message.to))
+		if (membership_is_up(s->m, send->message.to) &&
+		    levels_may_send(s->m, &send->message))
 			step_send_raft(s, &send->message);
 	}
 }
@@ -154,15 +163,18 @@ void step_take(struct step *s)
 	const struct raft_update u = s->update;
 
 	s->update = (struct raft_update){ 0 };
-	for (struct raft_append *a = u.append; a; a = a->next)
+	for (struct raft_append *a = u.append; a; a = a->next) {
+		levels_note_record(m, a->body);
+		levels_mark(s);
 		effects_add(s->fx, EFFECT_WAL_APPEND)->wal_append =
 			(struct effect_wal_append){ a->number, a->body };
+	}
 	take_sends(s, u.send);
 	if (m->raft.flush_due && !m->flushing) {
 		m->flushing = 1;
 		effects_add(s->fx, EFFECT_FLUSH);
 	}
-	for (uint32_t i = 0; i < u.committed_count; i++)
+	for (uint32_t i = 0; i < u.committed_count && !m->levels.is_stopped; i++)
 		apply_entry(s, &u.committed[i]);
 	if (u.piece_drop)
 		snapshots_drop(s);
@@ -230,6 +242,7 @@ static void on_peer_message(struct step *s)
 
 	if (peer_message_parse(s->ev->peer_message.body, &p) < 0 || !membership_hears(s, &p))
 		return;
+	levels_heard(s, p.kind);
 	switch (p.kind) {
 	case PEER_RAFT:
 		if (raft_message_parse(&s->fx->arena, p.body, &message) < 0)
@@ -248,6 +261,9 @@ static void on_peer_message(struct step *s)
 		break;
 	case PEER_MEMBERS:
 		outdated_told(s, &p);
+		break;
+	case PEER_LEVEL:
+		levels_told(s, &p);
 		break;
 	case PEER_LEADING:
 		if (s->ev->peer_message.id == m->leader)
@@ -539,6 +555,7 @@ void manager_step(struct manager *m, const struct event *event, struct effects *
 	sessions_run(&s);
 	run_api(&s);
 	unlock_key_run(&s);
+	levels_mark(&s);
 	snapshots_save(&s);
 	requests_outgoing(&s);
 	run_stop(&s);

@@ -57,6 +57,7 @@ struct manager_config {		/* all borrowed for the manager's life */
 	uint32_t snapshot_entries;	/* save a snapshot after so many entries; 0:
 					 * MANAGER_LOG_ENTRIES_MAX */
 	uint32_t list_piece_bytes;	/* bytes in each piece of a long answer; 0: 64 KB */
+	uint32_t level;			/* 0: LEVEL_OWN; the simulator also runs older binaries */
 };
 
 struct manager;
@@ -67,8 +68,8 @@ void manager_free(struct manager *m);
 
 /*
  * For recovery, before EVENT_START: pass the newest snapshot (if any) in pieces of any size, call
- * manager_recovered, then pass every log record in order. Returns 0, or ERR_CORRUPT or ERR_INVALID
- * with msg: then the node must not start.
+ * manager_recovered, then pass every log record in order. Returns 0, or ERR_CORRUPT, ERR_INVALID
+ * or ERR_UNSUPPORTED (written by a newer version) with msg: then the node must not start.
  */
 int manager_recover_snapshot(struct manager *m, struct slice piece, struct errmsg *msg);
 /* Ends the snapshot. To be called before the records, also without a snapshot. */
@@ -79,7 +80,7 @@ int manager_recover_record(struct manager *m, uint64_t number, struct slice reco
 /* Events: START, TIMER, STOP, FLUSH, WAL_DONE, WAL_FAILED, SNAPSHOT_*, PEER_*, REQUEST,
  * REQUEST_SENT, REQUEST_GONE, SESSION_UP/DOWN/MESSAGE. Effects: TIMER, LOG, EXIT, FLUSH,
  * WAL_APPEND, SNAPSHOT_*, PEERS, PEER_*, REPLY, REPLY_CHUNK, SESSION_SEND, SESSION_DROP, LOCK,
- * RESTART, NODE, WIPE. */
+ * LEVEL, RESTART, NODE, WIPE. */
 void manager_step(struct manager *m, const struct event *ev, struct effects *fx);
 /* Writes the snapshot after EFFECT_SNAPSHOT_SAVE; to be called before the next step. Returns 0, or
  * the sink's error. */
@@ -87,7 +88,8 @@ int manager_snapshot(const struct manager *m, struct sink *sink);
 /*
  * Writes a snapshot with everything in this manager's log, committed or not, for a folder without a
  * log. m must be recovered, and cannot be used afterwards. ERR_NOT_FOUND: the log is empty.
- * Otherwise returns the sink's result.
+ * ERR_UNSUPPORTED: it has an entry that is too new for this version. Otherwise returns the sink's
+ * result.
  */
 int manager_snapshot_all(struct manager *m, struct sink *sink);
 

@@ -200,14 +200,14 @@ void membership_up(struct step *s, uint64_t peer)
 	if (i == PEERS_MAX)
 		return;
 	v->up_count += i == v->up_count;
-	v->up[i].id = peer;
+	v->up[i] = (struct peer_up){ .id = peer };
 	snprintf(v->up[i].node_id, sizeof(v->up[i].node_id), "%.*s",
 		 SLICE_ARGS(s->ev->peer_up.node_id));
 	v->up[i].certified = s->ev->peer_up.certified;
-	v->up[i].awaited = 0;
 	v->up[i].awaited = outdated_listens(s->m, v->up[i].node_id);
 	v->purge_due = 1;	/* its role may have changed since the handshake */
 	outdated_tell(s, peer);
+	levels_up(s, peer);
 	if (v->ask_ms && !s->m->leaving.deadline_ms)
 		ask_peer(s, peer, PEER_JOIN);
 }
@@ -235,7 +235,7 @@ static int is_reachable(const struct manager *m, uint64_t id)
 {
 	const struct raft_peer *p = raft_peer(&m->raft, id);
 
-	return id == m->raft.id || (p && p->up);
+	return id == m->raft.id || (p && p->up && levels_follows(m, id));
 }
 
 /* Tells every node's agent the managers' addresses. */
@@ -270,6 +270,7 @@ static void show_member(struct manager *m, const struct raft_member *member)
 		*blank = '\0';
 		shown->addr = blank + 1;
 	}
+	shown->level = levels_of_member(m, member->id, text);
 }
 
 void membership_raft(struct step *s, uint64_t peer, const struct raft_message *message)
@@ -422,6 +423,8 @@ void membership_wish(struct step *s, const struct peer_message *message)
 	}
 	if (is_refused)
 		return;		/* demote_members removes it */
+	if (message->kind == PEER_JOIN && !levels_follows(m, message->id))
+		return;
 	w = find_wish(lead, message->id);
 	if (!w && lead->wish_count == WISHES_MAX)
 		return;		/* the sender retries */

@@ -13,6 +13,7 @@ enum standing peer_message_needs(enum peer_kind kind)
 	case PEER_JOIN:
 	case PEER_LEAVE:
 	case PEER_MEMBERS:
+	case PEER_LEVEL:
 		return STANDING_NONE;
 	/* A follower that was disconnected while the managers changed needs messages from members
 	 * that its state does not contain yet. */

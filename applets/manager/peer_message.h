@@ -46,7 +46,10 @@ enum peer_kind {
 	PEER_ASK_LEADER,	/* id = the leader's raft id; body = its about text */
 	/* to each member, first on each connection: several managers vote (outdated.c) */
 	PEER_MEMBERS,		/* id = index in the log; body = its term u64, the configuration */
-	PEER_KIND_LAST = PEER_MEMBERS,
+	/* next on each connection, and when the log's level changes (levels.c); a manager of
+	 * level 1 neither sends nor reads it */
+	PEER_LEVEL,		/* id = the level of the sender's binary; status = of its log */
+	PEER_KIND_LAST = PEER_LEVEL,
 };
 
 /*

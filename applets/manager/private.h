@@ -5,6 +5,7 @@
  *	requests.c     API requests: here, for the leader, for other managers
  *	sessions.c     agents' sessions, of our own agent and through other managers
  *	membership.c   who is a manager: joining, leaving, promoting
+ *	levels.c       the levels of our log and of the other managers; raises the swarm's
  *	outdated.c     ends the leadership of an old copy of the first manager
  *	snapshots.c    snapshots: our own, from the leader, for followers
  *	unlock_key.c   what the data folder's key is sealed with
@@ -70,6 +71,8 @@ struct peer_up {
 	uint64_t certified;		/* log index in it: when it became a manager */
 	int awaited;			/* it has no rights; its first message may be PEER_MEMBERS
 					 * (outdated.c) */
+	uint32_t level, log_level;	/* from PEER_LEVEL; 0 = none has arrived */
+	int is_reported;		/* we have logged that one of us is too old */
 };
 
 struct membership {
@@ -146,6 +149,15 @@ struct unlock_key {
 	uint64_t after;
 };
 
+struct levels {
+	/* The log has entries of this level, which is above the state's, until this entry is
+	 * applied. */
+	uint32_t ahead;
+	uint64_t ahead_index;
+	uint32_t marked;		/* of the last EFFECT_LEVEL; 0 = none yet */
+	int is_stopped;			/* we have met an entry that is too new for us */
+};
+
 struct manager {
 	const struct manager_config *config;
 	struct rng rng;
@@ -160,6 +172,7 @@ struct manager {
 	struct membership members;
 	struct snapshots snapshots;
 	struct unlock_key unlock_key;
+	struct levels levels;
 	struct arena scratch;		/* scratch memory of one step */
 	struct buf out;			/* the message that is being built */
 	uint64_t last_forwarded;	/* newest number of a request sent to another manager */
@@ -328,6 +341,33 @@ void membership_connect(struct step *s);
 void membership_run(struct step *s);
 /* Asks the leader to remove us. Returns 1 when that is done. */
 int membership_leave(struct step *s);
+
+/* ---- levels.c ---- */
+
+/* Returns the level of a member's binary; 0: it is not connected. A node that has lost its log, and
+ * is too old to become a member again, counts under its old id. */
+uint32_t levels_of_member(const struct manager *m, uint64_t id, const char *node_id);
+/* Returns 1 if that manager is connected and understands all of our log. */
+int levels_follows(const struct manager *m, uint64_t id);
+int levels_may_send(const struct manager *m, const struct raft_message *message);
+/* Returns the level that this binary lacks to take part in the swarm; 0: none. */
+uint32_t levels_lacking(const struct manager *m);
+/* To be called for each record of our log, in order. */
+void levels_note_record(struct manager *m, struct slice record);
+/* To be called before the leader's snapshot is stored completely. */
+void levels_note_snapshot(struct step *s, const struct state *incoming);
+/* Tells the driver and the other managers if the log's level has changed. To be called before
+ * records are written, and after each step. */
+void levels_mark(struct step *s);
+/* We have met data that is too new: stops Raft for the life of this process. */
+void levels_stop(struct step *s, const struct errmsg *why);
+/* To be called for a new connection, and for each message. */
+void levels_up(struct step *s, uint64_t peer);
+void levels_heard(struct step *s, enum peer_kind kind);
+/* Handles PEER_LEVEL. */
+void levels_told(struct step *s, const struct peer_message *message);
+/* At the leader, at the end of a pass: raises the swarm's level in view->txn if it may. */
+void levels_raise(struct step *s, const struct api_context *view);
 
 /* ---- outdated.c ---- */
 

@@ -431,6 +431,8 @@ static void write_basics(const struct manager_config *config, const struct state
 					   config->default_pool : "10.0.0.0/8");
 	if (config->wishes)
 		take_wishes(&c, config->wishes, arena);
+	if (!cluster_holds_level(&c.spec) && config->level != LEVEL_FIRST)
+		c.level = config->level ? config->level : LEVEL_OWN;
 	if (config->root_cert && authority_token(config, rng, config->root_cert, worker) == 0 &&
 	    authority_token(config, rng, config->root_cert, manager) == 0) {
 		c.root_cert = config->root_cert;

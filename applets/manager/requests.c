@@ -13,6 +13,7 @@
 #include <assert.h>
 #include <stdio.h>
 #include <string.h>
+#include "applets/manager/api/rise.h"
 #include "applets/manager/private.h"
 #include "base/bytes.h"
 
@@ -116,6 +117,11 @@ static void await_commit(struct step *s, struct request *r, struct api_context *
 		if (err == 0)
 			err = txn_finish(turn->txn, &entry);
 	}
+	if (err == ERR_UNSUPPORTED) {
+		api_error(s->fx, r->from, 400, "%s", rise_refusal(turn, &turn->txn->need));
+		finish_request(s, r);
+		return;
+	}
 	if (err == 0)
 		err = step_propose(s, entry, &index);
 	if (err < 0) {
@@ -161,8 +167,10 @@ static void run_request(struct step *s, struct request *r)
 	r->ev.now_ms = s->ev->now_ms;
 	r->ev.wall_ns = s->ev->wall_ns;
 	one.ev = &r->ev;
-	if (is_txn)
+	if (is_txn) {
 		txn_init(&txn, s->ev->wall_ns);
+		txn_limit(&txn, &s->m->state);
+	}
 	step_api_turn(&one, &turn, is_txn ? &txn : NULL);
 	turn.manager = r->from.manager;
 	turn.request_id = r->uid;

@@ -94,6 +94,8 @@ int manager_recovered(struct manager *m, struct errmsg *msg)
 	err = state_load_end(&m->loader, msg);
 	if (err == 0 && m->state.applied != m->raft.snapshot_index)
 		err = errmsg_set(msg, ERR_CORRUPT, "its state belongs to another log entry");
+	if (err == ERR_UNSUPPORTED)
+		return err;
 	return err < 0 ? errmsg_prefix(msg, ERR_CORRUPT, "snapshot") : 0;
 }
 
@@ -184,12 +186,15 @@ int manager_snapshot_all(struct manager *m, struct sink *sink)
 
 	if (m->raft.commit == 0)
 		return ERR_NOT_FOUND;
+	if (m->levels.is_stopped)
+		return ERR_UNSUPPORTED;
+	/* An entry that is refused otherwise has no effect. */
 	for (uint32_t i = 0; i < count; i++) {
-		if (e[i].kind == RAFT_COMMAND)	/* a refused one has no effect */
-			(void)state_apply(&m->state, e[i].index, e[i].data, ignore_change, NULL,
-					  NULL);
-		else
+		if (e[i].kind != RAFT_COMMAND)
 			m->state.applied = e[i].index;
+		else if (state_apply(&m->state, e[i].index, e[i].data, ignore_change, NULL, NULL) ==
+			 ERR_UNSUPPORTED)
+			return ERR_UNSUPPORTED;
 	}
 	raft_snapshot_meta(&m->raft, &meta);
 	meta.wal_keep = 1;	/* the first record number of a new log */
@@ -309,11 +314,16 @@ void snapshots_piece(struct step *s, const struct raft_message *piece)
 	}
 	if (err == 0 && !piece->more && in->state.applied != piece->index)
 		err = errmsg_set(&msg, ERR_CORRUPT, "its state belongs to another log entry");
-	if (err < 0) {
+	if (err == ERR_UNSUPPORTED) {
+		incoming_end(in);
+		levels_stop(s, &msg);
+	} else if (err < 0) {
 		effects_log(s->fx, LOG_ERROR, "the leader's snapshot is invalid: %s", msg.text);
 		raft_not_stored(&s->m->raft);
 		incoming_end(in);
 	} else {
+		if (!piece->more)
+			levels_note_snapshot(s, &in->state);
 		store_snapshot_piece(s, piece, body);
 	}
 	buf_done(&bytes);

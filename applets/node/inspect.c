@@ -3,6 +3,7 @@
 
 #include "applets/cli/inspect.h"
 #include "applets/node/node.h"
+#include "model/level.h"
 #include "model/node.h"
 
 const struct option node_inspect_options[] = { INSPECT_FORMAT, INSPECT_PRETTY, { .name = NULL } };
@@ -73,6 +74,8 @@ static int print_node(struct cli *cli, const struct json *object, struct buf *ou
 	buf_printf(out, "Engine Version:\t\t%s\n", or_empty(d->engine.engine_version));
 	if (d->swarmbox_version)
 		buf_printf(out, "Swarmbox Version:\t%s\n", d->swarmbox_version);
+	if (d->level)
+		buf_printf(out, "Swarmbox Level:\t\t%u\n", level_of_number(d->level));
 	put_tls(out, json_get(json_get(object, "Description"), "TLSInfo"));
 	return 0;
 }

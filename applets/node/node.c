@@ -11,7 +11,7 @@
 static const struct column columns[] = {
 	{ "ID", "ID" }, { "HOSTNAME", "Hostname" }, { "STATUS", "Status" },
 	{ "AVAILABILITY", "Availability" }, { "MANAGER STATUS", "ManagerStatus" },
-	{ "ENGINE VERSION", "EngineVersion" },
+	{ "ENGINE VERSION", "EngineVersion" }, { "SWARMBOX VERSION", "SwarmboxVersion" },
 };
 enum { COLUMNS = sizeof(columns) / sizeof(*columns) };
 
@@ -50,6 +50,20 @@ static void fill_node_row(struct arena *a, const struct node *n, const char *sel
 	row[5] = n->description.engine.engine_version ? n->description.engine.engine_version : "";
 }
 
+static int has_mixed_versions(const struct node *all, size_t n)
+{
+	const char *seen = "";
+
+	for (size_t i = 0; i < n; i++) {
+		const char *version = node_version(&all[i]);
+
+		if (*seen && *version && strcmp(seen, version) != 0)
+			return 1;
+		seen = *version ? version : seen;
+	}
+	return 0;
+}
+
 static int compare_nodes(const void *a, const void *b)
 {
 	const struct node *x = a, *y = b;
@@ -66,7 +80,7 @@ static int write_node_list(struct cli *cli, const struct json *array, enum rows_
 	const char *self = NULL;
 	struct rows rows;
 	size_t n = 0;
-	int err = 0;
+	int err = 0, has_version;
 
 	for (const struct json *e = json_first(array); err == 0 && e; e = json_next(e))
 		err = model_decode(cli->arena, &node_table, MODEL_API, e, &all[n++], msg);
@@ -75,9 +89,16 @@ static int write_node_list(struct cli *cli, const struct json *array, enum rows_
 	if (err < 0)
 		return err;
 	qsort(all, n, sizeof(*all), compare_nodes);
-	rows_init(&rows, cli->arena, columns, COLUMNS);
-	for (size_t i = 0; i < n; i++)
-		fill_node_row(cli->arena, &all[i], self, rows_add(&rows));
+	/* The table is Docker's, unless the nodes run different versions. */
+	has_version = form != ROWS_TABLE || has_mixed_versions(all, n);
+	rows_init(&rows, cli->arena, columns, has_version ? COLUMNS : COLUMNS - 1);
+	for (size_t i = 0; i < n; i++) {
+		const char **row = rows_add(&rows);
+
+		fill_node_row(cli->arena, &all[i], self, row);
+		if (has_version)
+			row[COLUMNS - 1] = node_version(&all[i]);
+	}
 	rows_write(&rows, form, out);
 	return 0;
 }

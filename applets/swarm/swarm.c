@@ -3,6 +3,7 @@
 #include "applets/cli/format.h"
 #include "applets/swarm/private.h"
 #include "applets/swarm/swarm.h"
+#include "model/level.h"
 
 /* Longer than a node waits for other managers and for its engine (manager/leaving.h). */
 enum { LEAVE_ANSWER_MS = 90000 };
@@ -75,6 +76,9 @@ static void put_swarm(struct buf *out, const struct json *swarm)
 		buf_printf(out, "  ClusterID: %.*s\n  Managers: %lld\n  Nodes: %lld\n",
 			SLICE_ARGS(member_text(json_get(swarm, "Cluster"), "ID")),
 			member_number(swarm, "Managers"), member_number(swarm, "Nodes"));
+	if (is_manager)
+		buf_printf(out, "  Level: %u\n", level_of_number((uint64_t)member_number(
+			json_get(swarm, "Cluster"), "SwarmboxLevel")));
 	buf_printf(out, "  Node Address: %.*s\n", SLICE_ARGS(member_text(swarm, "NodeAddr")));
 	print_managers(out, json_get(swarm, "RemoteManagers"));
 }

@@ -9,5 +9,8 @@
 	"key in a password manager, since without it you\nwill not be able to restart the " \
 	"manager.\n"
 
+/* Keeps the swarm's level from rising (model/level.h). Errors as cli_call. */
+int swarm_hold_level(struct cli *cli, struct errmsg *msg);
+
 extern const struct command swarm_commands[], swarm_leave_commands[], swarm_info_commands[];
 #endif

@@ -3,6 +3,8 @@
  * as received, unknown members too, and changes only the requested members.
  */
 #include "applets/swarm/private.h"
+#include "applets/swarm/swarm.h"
+#include "model/settings.h"
 
 static int has_section(const struct swarm_edit *edits, struct slice section)
 {
@@ -128,9 +130,22 @@ int swarm_change(struct cli *cli, const struct swarm_edit *edits, enum swarm_rot
 	return err;
 }
 
+static struct swarm_edit hold_edit(int holds)
+{
+	return (struct swarm_edit){ "Labels", LEVEL_HOLD_LABEL, EDIT_TEXT, 0,
+				    holds ? "true" : "" };
+}
+
+int swarm_hold_level(struct cli *cli, struct errmsg *msg)
+{
+	const struct swarm_edit edits[] = { hold_edit(1), { .section = NULL } };
+
+	return swarm_change(cli, edits, ROTATE_NONE, NULL, msg);
+}
+
 /* ---- swarm update ------------------------------------------------------------------ */
 
-enum { EDITS_MAX = 6 + WEB_SETTINGS_MAX };	/* one for each option */
+enum { EDITS_MAX = 7 + WEB_SETTINGS_MAX };	/* one for each option */
 
 static void add_number(struct swarm_edit **next, const char *section, const char *key,
 		       const struct option_number *n)
@@ -150,6 +165,8 @@ static size_t collect_edits(struct arena *a, const struct update_options *o,
 	for (uint32_t i = 0; i < web.count; i++)
 		*next++ = (struct swarm_edit){ "Labels", web.items[i].key, EDIT_TEXT, 0,
 					       web.items[i].value };
+	if (o->hold_level)
+		*next++ = hold_edit(o->hold_level == OPTION_YES);
 	if (o->autolock)
 		*next++ = (struct swarm_edit){ "EncryptionConfig", "AutoLockManagers", EDIT_BOOL,
 			o->autolock == OPTION_YES, NULL };
@@ -190,6 +207,8 @@ const struct option swarm_update_options[] = {
 	ROW("cert-expiry", OPTION_DURATION, cert_expiry, "Lifetime of nodes' certificates"),
 	ROW("dispatcher-heartbeat", OPTION_DURATION, dispatcher_heartbeat,
 	    "How often a node reports to the managers"),
+	ROW("hold-level", OPTION_FLAG, hold_level,
+	    "Whether the swarm keeps its level, so that managers can return to their old version"),
 	ROW("max-snapshots", OPTION_COUNT, max_snapshots, "Number of old snapshots to keep"),
 	ROW("snapshot-interval", OPTION_COUNT, snapshot_interval,
 	    "Log entries between two snapshots"),

@@ -1,12 +1,15 @@
-/* Implements upgrade.h. The swarm stores nothing about an upgrade: each node finishes or undoes its
- * own change (applets/daemon/program.h), and the same command continues with the rest. */
+/* Implements upgrade.h. The swarm stores nothing about an upgrade's progress: each node finishes or
+ * undoes its own change (applets/daemon/program.h), and the same command continues with the
+ * rest. */
 #include "applets/upgrade/upgrade.h"
 #include <string.h>
-#include "model/version.h"
 #include "applets/cli/cli.h"
+#include "applets/swarm/swarm.h"
 #include "codec/base64.h"
 #include "crypt/sha256.h"
+#include "model/level.h"
 #include "model/session.h"
+#include "model/version.h"
 
 enum {
 	PIECE_BYTES = 64 << 10,
@@ -20,6 +23,7 @@ enum upgrade_turn { FOLLOWERS, LEADER, WORKERS, TURNS };
 
 struct upgrade_options {
 	struct strings nodes;
+	int hold_level;
 };
 
 struct upgrade_target {
@@ -32,6 +36,7 @@ struct upgrade {
 	struct cli *cli;
 	struct arena *arena;		/* for requests and targets */
 	const char *version;
+	uint32_t level;
 	struct slice *binaries;		/* for each argument; empty: no swarmbox */
 	struct upgrade_target *targets;	/* the nodes that have another version */
 	uint32_t count;
@@ -64,6 +69,7 @@ static int read_binaries(struct upgrade *u)
 			return errmsg_set(&u->msg, ERR_INVALID, "the files have two versions, %s "
 					  "and %s: name only one", u->version, v->text);
 		u->version = v->text;
+		u->level = version_level(v);
 		u->binaries[i] = bytes;
 	}
 	return u->version ? 0 : errmsg_set(&u->msg, ERR_INVALID, "%s is no swarmbox binary, or a "
@@ -137,6 +143,43 @@ static int plan_upgrade(struct upgrade *u)
 	return 0;
 }
 
+/* Refuses a version that is too old for the swarm's managers. For a newer level, holds the level if
+ * the user wants that, and says whether the way back stays open. */
+static int plan_level(struct upgrade *u)
+{
+	int holds = ((const struct upgrade_options *)u->cli->options)->hold_level == OPTION_YES;
+	const struct upgrade_target *manager = NULL;
+	const struct json *root;
+	struct cluster swarm;
+	uint32_t level;
+
+	if (call_shown(u, &(struct cli_request){ .path = "/swarm" }, &root) < 0 ||
+	    model_decode(u->arena, &cluster_table, MODEL_API, root, &swarm, &u->msg) < 0)
+		return ERR_UNAVAILABLE;
+	level = level_of_number(swarm.level);
+	for (const struct upgrade_target *t = u->targets; t < u->targets + u->count; t++) {
+		if (t->node.manager_status || t->node.spec.role == ROLE_MANAGER)
+			manager = t;
+	}
+	if (manager && u->level < level)
+		return errmsg_set(&u->msg, ERR_UNSUPPORTED, "%s is too old for manager %s: it has "
+				  "level %u, and the swarm's data level %u. Only a backup from "
+				  "before the upgrade leads back", u->version, manager->name,
+				  u->level, level);
+	if (holds && !cluster_holds_level(&swarm.spec) && swarm_hold_level(u->cli, &u->msg) < 0)
+		return ERR_UNAVAILABLE;
+	if (!holds && (!manager || u->level == level))
+		return 0;
+	if (holds || cluster_holds_level(&swarm.spec))
+		cli_printf(u->cli, CLI_ERR, "The swarm is held at level %u, so you can go back. "
+			   "'swarmbox swarm update --hold-level=false' lets it rise.\n", level);
+	else
+		cli_printf(u->cli, CLI_ERR, "When all managers run %s, the swarm rises from level "
+			   "%u to %u, and they cannot go back. --hold-level keeps that way open.\n",
+			   u->version, level, u->level);
+	return 0;
+}
+
 /* Checks the nodes again: the new version may have failed on a node after its trial. */
 static int check_nodes_again(struct upgrade *u, uint32_t done)
 {
@@ -178,7 +221,7 @@ static int send_binary_piece(struct upgrade *u, const struct upgrade_target *t, 
 	base64_encode(piece, &text);
 	json_begin(&w, &body);
 	model_encode(&w, &session_upgrade_table, MODEL_API, &(struct session_upgrade){
-		NULL, u->version, offset, buf_str(&text), piece.len ? NULL : sum });
+		NULL, u->version, offset, buf_str(&text), piece.len ? NULL : sum, 0 });
 	r.body = buf_slice(&body);
 	err = call_shown(u, &r, &root);
 	buf_done(&text);
@@ -223,7 +266,7 @@ static int upgrade_run(struct cli *cli)
 	struct upgrade u = { .cli = cli, .arena = cli->arena };
 	uint32_t done = 0;
 
-	if (read_binaries(&u) < 0 || plan_upgrade(&u) < 0)
+	if (read_binaries(&u) < 0 || plan_upgrade(&u) < 0 || plan_level(&u) < 0)
 		return cli_failed(cli, &u.msg);
 	for (enum upgrade_turn turn = FOLLOWERS; turn < TURNS; turn++) {
 		for (const struct upgrade_target *t = u.targets; t < u.targets + u.count; t++) {
@@ -253,6 +296,9 @@ static int upgrade_run(struct cli *cli)
 }
 
 static const struct option upgrade_options[] = {
+	{ "hold-level", 0, OPTION_FLAG, NULL, NULL,
+	  "Keep the swarm's level, so that the managers can return to their old version",
+	  offsetof(struct upgrade_options, hold_level), NULL },
 	{ "node", 0, OPTION_LIST, "NODE", NULL, "Upgrade only this node",
 	  offsetof(struct upgrade_options, nodes), NULL },
 	{ .name = NULL },

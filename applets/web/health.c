@@ -27,6 +27,47 @@ struct health {
 	const struct json *root;	/* NULL: not asked yet */
 };
 
+static void copy_problems(struct json_writer *w, const struct json *root, int only_versions)
+{
+	for (const struct json *p = json_first(json_get(root, "problems")); p; p = json_next(p)) {
+		struct slice rule = json_string(json_get(p, "rule"));
+
+		if (!only_versions || slice_is(rule, "version") || slice_is(rule, "level"))
+			json_write_node(w, p);
+	}
+}
+
+/* A leader of level 1 says nothing about versions. Adds those notices of the manager here. */
+static void add_versions(struct cli *cli, struct health *h)
+{
+	const struct json *here;
+	struct errmsg ignored;
+	struct json_writer w;
+	struct buf text;
+
+	if (cli_get(cli, &h->arena, "/swarm/health?stale", &here, &ignored) < 0)
+		return;
+	buf_init(&text, CLI_TEXT_MAX);
+	json_begin(&w, &text);
+	json_open_object(&w);
+	for (const struct json *m = json_first(h->root); m; m = json_next(m)) {
+		json_write_key_slice(&w, json_key(m));
+		if (!slice_is(json_key(m), "problems")) {
+			json_write_node(&w, m);
+			continue;
+		}
+		json_open_array(&w);
+		copy_problems(&w, h->root, 0);
+		copy_problems(&w, here, 1);
+		json_close_array(&w);
+	}
+	json_close_object(&w);
+	buf_add_char(&text, '\n');
+	if (!text.failed && cli_parse_shown(&h->arena, buf_slice(&text), &h->root, &ignored) == 0)
+		h->text = arena_copy(&h->arena, buf_slice(&text));
+	buf_done(&text);
+}
+
 /* Without a leader, takes what the manager here knows. */
 static int ask_health(struct cli *cli, struct health *h, struct errmsg *msg)
 {
@@ -232,10 +273,13 @@ static int run_health(struct cli *cli)
 		return cli_usage(cli, "--notify: must begin with https:// or http://");
 	if (o->notify)
 		return notify_forever(cli, o->notify);
-	if (ask_health(cli, &h, &msg) < 0)
+	if (ask_health(cli, &h, &msg) < 0) {
 		cli_failed(cli, &msg);
-	else
+	} else {
+		if (!json_get(h.root, "level"))
+			add_versions(cli, &h);
 		status = print_health(cli, &h, o->format.value != 0);
+	}
 	arena_done(&h.arena);
 	return status;
 }

@@ -2,9 +2,15 @@
  * Implements the binary part of private.h. A follower may repeat a request, so each order must be
  * harmless the second time. */
 #include "applets/worker/private.h"
-#include "model/version.h"
 #include "codec/base64.h"
 #include "crypt/sha256.h"
+#include "model/level.h"
+#include "model/version.h"
+
+uint32_t binary_level(const struct worker *w)
+{
+	return w->config.program && w->config.program->level ? w->config.program->level : LEVEL_OWN;
+}
 
 /* Returns why the received file must not run, or NULL. */
 static const char *refuse_binary(struct slice binary, const struct session_upgrade *order)
@@ -21,6 +27,9 @@ static const char *refuse_binary(struct slice binary, const struct session_upgra
 	if (v->managers_protocol != version_own.managers_protocol ||
 	    v->agents_protocol != version_own.agents_protocol)
 		return "these two versions cannot talk to each other: NEWS says how to upgrade";
+	if (version_level(v) < order->level)
+		return "that version is too old: a manager needs the swarm's level, and a worker "
+		       "that of its tasks, so demote and drain the node first";
 	return NULL;
 }
 

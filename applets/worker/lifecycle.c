@@ -78,6 +78,8 @@ static void held_go(struct worker *w, struct worker_task *t)
 		task_to(w, t, PHASE_NETWORK);
 	else if (is_attachment(t) || t->state >= TASK_READY)
 		container_vanished(w, t);
+	else if (t->spec->level > binary_level(w))
+		task_fail(w, t, "this node's swarmbox is too old for the service's settings");
 	else
 		task_to(w, t, PHASE_IMAGE);
 }

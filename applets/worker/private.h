@@ -511,6 +511,8 @@ void log_stream_end_all(struct worker *w, const char *err);
 
 /* ---- binary.c: upgrades ---- */
 
+/* Returns the level of the binary that runs (model/level.h). */
+uint32_t binary_level(const struct worker *w);
 void binary_order(struct worker *w, const struct session_upgrade *order);
 
 /* ---- commands.c: users' commands in tasks ---- */

@@ -184,8 +184,12 @@ void status_describe(struct worker *w, const struct node_description *d)
 	if (w->config.tls)
 		now.tls_info = *w->config.tls;
 	now.tunnel_key = w->config.tunnel_key;
-	if (w->config.program)
+	now.level = binary_level(w);
+	if (w->config.program) {
 		now.swarmbox_version = w->config.program->version;
+		now.is_on_trial = w->config.program->is_on_trial;
+		now.unit_lacks = w->config.program->unit_lacks;
+	}
 	now.transfer_port = w->config.transfer_port;
 	if (w->described && model_equal(&node_description_table, &now, &w->description))
 		return;

@@ -32,7 +32,10 @@ enum {
 /* The swarmbox that runs the worker. The driver may change this between two steps. */
 struct worker_program {
 	const char *version;
+	uint32_t level;		/* 0: LEVEL_OWN; the simulator also runs older binaries */
 	int is_changing;	/* it starts, stops for an upgrade, or is on trial */
+	int is_on_trial;
+	struct strings unit_lacks;	/* as in struct node_description */
 	struct errmsg failure;	/* of the last EFFECT_UPGRADE, or "" */
 };
 

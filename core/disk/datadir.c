@@ -12,6 +12,7 @@
 #include <unistd.h>
 #include "base/mem.h"
 #include "io/entropy.h"
+#include "model/level.h"
 
 #define MARKER "swarmbox.json"
 #define MARKER_HEAD "{\"DataFormat\":"
@@ -77,7 +78,7 @@ static int examine_folder(const struct datadir *d, struct errmsg *msg)
 	return 0;
 }
 
-static int marker_check(const struct datadir *d, struct errmsg *msg)
+static int marker_check(struct datadir *d, struct errmsg *msg)
 {
 	struct slice text, number;
 	uint64_t format = 0;
@@ -93,17 +94,18 @@ static int marker_check(const struct datadir *d, struct errmsg *msg)
 		text.data += strlen(MARKER_HEAD);
 		text.len -= strlen(MARKER_HEAD);
 		number = slice_cut(&text, '}');
-		err = slice_to_u64(number, UINT32_MAX, &format) < 0 || text.len > 0 ?
+		err = slice_to_u64(number, UINT32_MAX, &format) < 0 || text.len > 0 || !format ?
 			ERR_CORRUPT : 0;
 	}
 	buf_done(&b);
 	if (err == ERR_CORRUPT)
 		return errmsg_set(msg, err, "%s/" MARKER ": damaged; its content should be "
-				  MARKER_HEAD "%d}", d->folder.path, DATADIR_FORMAT);
-	if (err == 0 && format != DATADIR_FORMAT)
+				  MARKER_HEAD "%d}", d->folder.path, LEVEL_FIRST);
+	if (err == 0 && format > LEVEL_OWN)
 		return errmsg_set(msg, ERR_UNSUPPORTED, "%s: created by a newer version of "
 				  "swarmbox (data format %llu); use that version", d->folder.path,
 				  (unsigned long long)format);
+	d->level = (uint32_t)format;
 	return err;
 }
 
@@ -158,15 +160,30 @@ static int key_write(const struct datadir *d, struct slice content, struct errms
 	return file_write(path, content, 0600, FILE_DURABLE, msg);
 }
 
+static int marker_write(const struct datadir *d, uint32_t level, struct errmsg *msg)
+{
+	char path[PATH_SIZE], text[64];
+
+	snprintf(text, sizeof(text), MARKER_HEAD "%u}\n", level);
+	write_path(path, d, MARKER);
+	return file_write(path, slice_of(text), 0600, FILE_DURABLE, msg);
+}
+
+int datadir_mark(struct datadir *d, uint32_t level, struct errmsg *msg)
+{
+	int err = d->level == level ? 0 : marker_write(d, level, msg);
+
+	if (err == 0)
+		d->level = level;
+	return err;
+}
+
 int datadir_finish(const struct datadir *d, struct errmsg *msg)
 {
 	struct slice key = { (const char *)d->key.bytes, SEAL_KEY_LEN };
-	char path[PATH_SIZE], text[64];
 	int err = key_write(d, d->key_file.len ? d->key_file : key, msg);
 
-	snprintf(text, sizeof(text), MARKER_HEAD "%d}\n", DATADIR_FORMAT);
-	write_path(path, d, MARKER);
-	return err < 0 ? err : file_write(path, slice_of(text), 0600, FILE_DURABLE, msg);
+	return err < 0 ? err : marker_write(d, d->level, msg);
 }
 
 static int make_key_file(struct datadir *d, struct errmsg *msg)
@@ -291,7 +308,7 @@ static int open_locked(struct datadir *d, const char *path, struct errmsg *msg)
 {
 	int err;
 
-	*d = (struct datadir){ .folder.fd = -1, .raft.fd = -1, .lock = -1 };
+	*d = (struct datadir){ .folder.fd = -1, .raft.fd = -1, .lock = -1, .level = LEVEL_FIRST };
 	err = folder_open(&d->folder, path, msg);
 	if (err == 0)
 		err = examine_folder(d, msg);
@@ -408,7 +425,9 @@ int datadir_wipe_log(struct datadir *d, struct errmsg *msg)
 	struct wipe w = { &d->raft, msg };
 	int err = folder_each(&d->raft, raft_remove, &w, msg);
 
-	return err < 0 ? err : folder_sync(&d->raft, msg);
+	if (err >= 0)
+		err = folder_sync(&d->raft, msg);
+	return err < 0 ? err : datadir_mark(d, LEVEL_FIRST, msg);
 }
 
 int datadir_wipe(struct datadir *d, struct errmsg *msg)

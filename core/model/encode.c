@@ -5,14 +5,14 @@
 #include <assert.h>
 #include <string.h>
 #include "base/timefmt.h"
-#include "model/table.h"
+#include "model_private.h"
 
 static void encode_members(struct json_writer *w, const struct table *table, enum model_form form,
 			   const void *in);
 
 static int is_empty_struct(const struct table *table, const void *at);
 
-static int is_empty_field(const struct field *f, const void *at)
+int model_is_empty(const struct field *f, const void *at)
 {
 	switch (f->kind) {
 	case FIELD_STRING: {
@@ -51,7 +51,7 @@ static int is_empty_field(const struct field *f, const void *at)
 static int is_empty_struct(const struct table *table, const void *at)
 {
 	for (const struct field *f = table->fields; f->name || f->table; f++) {
-		if (!is_empty_field(f, (const char *)at + f->offset))
+		if (!model_is_empty(f, (const char *)at + f->offset))
 			return 0;
 	}
 	return table->extra == TABLE_NO_EXTRA ||
@@ -81,8 +81,8 @@ static int is_field_written(const struct field *f, enum model_form form, const v
 		return 0;
 	/* "" is not NULL, and a struct may contain "". */
 	if (form == MODEL_BRIEF && f->kind != FIELD_STRING && f->kind != FIELD_STRUCT)
-		return !is_empty_field(f, at);
-	return !is_absent(f, at) && !((f->flags & FIELD_OMIT_EMPTY) && is_empty_field(f, at));
+		return !model_is_empty(f, at);
+	return !is_absent(f, at) && !((f->flags & FIELD_OMIT_EMPTY) && model_is_empty(f, at));
 }
 
 static void encode_labels(struct json_writer *w, const struct labels *l)

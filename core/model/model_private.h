@@ -18,6 +18,9 @@
 /* A flag: the level that has added the field. Such a field is omitted while it is empty. */
 #define SINCE(level) (OMIT | (level) << FIELD_LEVEL_SHIFT)
 
+/* Returns 1 if the field, which lies at `at`, is zero, NULL or empty. */
+int model_is_empty(const struct field *f, const void *at);
+
 /* ID, Version, CreatedAt, UpdatedAt: the first, flat member of every object. */
 extern const struct table meta_table, version_table, platform_table, driver_table;
 #endif

@@ -1,6 +1,8 @@
 /* The tables of node.h: nodes, the cluster, networks. */
 #include <string.h>
+#include "model/level.h"
 #include "model/node.h"
+#include "model/settings.h"
 #include "model/web.h"
 #include "model_private.h"
 
@@ -17,6 +19,23 @@ int availability_parse(struct slice text, int *availability)
 		return 0;
 	}
 	return ERR_INVALID;
+}
+
+int cluster_holds_level(const struct cluster_spec *spec)
+{
+	return settings_of_swarm(spec).holds_level;
+}
+
+const char *node_version(const struct node *n)
+{
+	if (n->description.swarmbox_version)
+		return n->description.swarmbox_version;
+	return n->description.engine.engine_version && node_level(n) == LEVEL_FIRST ? "old" : "";
+}
+
+uint32_t node_level(const struct node *n)
+{
+	return level_of_number(n->description.level);
 }
 
 static const struct field node_spec_fields[] = {
@@ -71,6 +90,10 @@ static const struct field description_fields[] = {
 	ROW(node_description, swarmbox_version, "SwarmboxVersion", FIELD_STRING, OMIT),
 	ROW(node_description, tunnel_key, "TunnelKey", FIELD_STRING, OMIT | FIELD_INTERNAL),
 	ROW(node_description, transfer_port, "TransferPort", FIELD_U64, OMIT | FIELD_INTERNAL),
+	ROW(node_description, level, "SwarmboxLevel", FIELD_U64, SINCE(2) | FIELD_CARRIED),
+	ROW(node_description, is_on_trial, "SwarmboxTrial", FIELD_BOOL, SINCE(2) | FIELD_CARRIED),
+	ROW(node_description, unit_lacks, "SwarmboxUnitLacks", FIELD_STRINGS,
+	    SINCE(2) | FIELD_CARRIED),
 	{ 0 },
 };
 const struct table node_description_table = {

@@ -132,6 +132,7 @@ static const struct field session_upgrade_fields[] = {
 	ROW(session_upgrade, offset, "Offset", FIELD_U64, OMIT),
 	ROW(session_upgrade, data, "Data", FIELD_STRING, OMIT),
 	ROW(session_upgrade, sha256, "SHA256", FIELD_STRING, OMIT),
+	ROW(session_upgrade, level, "Level", FIELD_U64, SINCE(2) | FIELD_INTERNAL),
 	{ 0 },
 };
 const struct table session_upgrade_table = {

@@ -78,6 +78,10 @@ const struct setting settings_table[] = {
 	{ SETTING(ZONE_LABEL, NODE, 1, TEXT, zone),
 	  .help = "The node's zone, for the load balancer and the catalog" },
 
+	/* Level 1 only stores it: such a leader never raises the level. */
+	{ SETTING(LEVEL_HOLD_LABEL, SWARM, 1, BOOL, holds_level),
+	  .refusal = LEVEL_HOLD_LABEL ": must be true or false",
+	  .help = "Keeps the swarm's level, so that managers can return to their old version" },
 	{ SETTING(NOTIFY_LABEL, SWARM, 1, URL, notify_url),
 	  .refusal = "--notify: must begin with https:// or http://",
 	  .help = "The web hook for alerts" },

@@ -3,13 +3,14 @@
 #include "model/version.h"
 #include <string.h>
 #include "codec/frames.h"
+#include "model/level.h"
 
 enum { ELF_MACHINE = 18 };	/* offset of e_machine's low byte */
 
 _Static_assert(sizeof(SB_VERSION) <= sizeof(version_text), "the version is too long");
 /* Weak, so that the compiler keeps the struct whole and copies no part of it. */
 __attribute__((weak)) const struct version version_own = {
-	"@(#)swarmbox ", HELLO_VERSION, AGENT_VERSION, SB_VERSION,
+	"@(#)swarmbox ", HELLO_VERSION, AGENT_VERSION, SB_VERSION, "level ", LEVEL_OWN,
 };
 
 const struct version *version_find(struct slice binary)
@@ -22,6 +23,13 @@ const struct version *version_find(struct slice binary)
 			return v;
 	}
 	return NULL;
+}
+
+uint32_t version_level(const struct version *v)
+{
+	if (memcmp(v->level_mark, version_own.level_mark, sizeof(v->level_mark)) != 0)
+		return LEVEL_FIRST;
+	return level_of_number(v->level);
 }
 
 /* Docker names a processor as `uname -m` does, Podman as Go does. */

@@ -327,6 +327,7 @@ enum effect_kind {
 	EFFECT_PEER_SEND,
 	EFFECT_ASK_REMOVED,
 	EFFECT_LOCK,
+	EFFECT_LEVEL,
 	EFFECT_RESTART,
 	/* worker */
 	EFFECT_ENGINE_CALL,
@@ -465,6 +466,12 @@ struct effect_ask_removed {
 struct effect_lock {		/* encrypt the data folder's key; sent only when the unlock key
 				 * changed */
 	struct slice unlock_key;	/* as text; empty: the swarm has no unlock key */
+};
+
+/* Mark the data folder with the log's level (model/level.h), durably, before the next effect. If
+ * that fails, write no more: answer with EVENT_WAL_FAILED. */
+struct effect_level {
+	uint32_t level;
 };
 
 /* Wait until the disk is writable, stop as after EVENT_STOP, and start again from the disk's
@@ -629,6 +636,7 @@ struct effect {
 		struct effect_peer_send peer_send;
 		struct effect_ask_removed ask_removed;
 		struct effect_lock lock;
+		struct effect_level level;
 		struct effect_restart restart;
 		struct effect_engine_call engine_call;
 		struct effect_engine_cancel engine_cancel;

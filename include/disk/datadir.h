@@ -1,6 +1,7 @@
 /* datadir.h - creates, locks and unlocks the data folder. I/O.
  *
- *	swarmbox.json	the marker: {"DataFormat":1}
+ *	swarmbox.json	the marker: {"DataFormat":N}. N is the level (model/level.h) that a
+ *			binary needs for this folder: that of the log, and 1 without one
  *	lock		locked by the running daemon, and contains its pid
  *	key		32 random bytes, mode 0600: the master key of all sealed files here.
  *			With autolock, sealed with an unlock key (crypt/token.h)
@@ -15,12 +16,11 @@
 #include "crypt/seal.h"
 #include "disk/folder.h"
 
-enum { DATADIR_FORMAT = 1 };
-
 struct datadir {
 	struct folder folder;		/* read */
 	struct folder raft;		/* read */
 	struct seal_key key;		/* read; zeros while the folder is locked */
+	uint32_t level;			/* read; set it before datadir_finish */
 	int locked;			/* read */
 	int in_use;			/* read, after datadir_look: a daemon uses the folder */
 	struct slice key_file;		/* if set, datadir_finish writes it instead of `key` */
@@ -42,6 +42,8 @@ int datadir_open(struct datadir *d, const char *path, struct errmsg *msg);
 int datadir_begin(struct datadir *d, const char *path, struct errmsg *msg);
 /* Writes key and marker, once everything else is durable. Errors of file_write. */
 int datadir_finish(const struct datadir *d, struct errmsg *msg);
+/* Writes the marker durably, unless it has that level. Errors of file_write. */
+int datadir_mark(struct datadir *d, uint32_t level, struct errmsg *msg);
 /*
  * Opens a data folder for reading: changes nothing, and prevents a daemon from starting on it until
  * datadir_close. If in_use is set, the files may change while they are read. ERR_NOT_FOUND: not a
@@ -59,7 +61,8 @@ int datadir_unlock(struct datadir *d, const struct seal_key *unlock, struct errm
 int datadir_lock(const struct datadir *d, const struct seal_key *unlock, struct errmsg *msg);
 /* Wipes the key from memory and releases the lock. */
 void datadir_close(struct datadir *d);
-/* Removes the log and the snapshots of a node that is no longer a manager. */
+/* Removes the log and the snapshots of a node that is no longer a manager, and with them the
+ * need for a level. */
 int datadir_wipe_log(struct datadir *d, struct errmsg *msg);
 /* Removes our own files by name, the key first and the lock last. Keeps other files and the folder
  * itself, which may be a mount. Afterwards only datadir_close may be called. */

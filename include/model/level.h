@@ -1,9 +1,38 @@
-/* level.h - levels: which versions of swarmbox understand an object. Pure. */
+/* level.h - levels: which versions of swarmbox understand an object. Pure.
+ *
+ * Each field, enum value, object kind and label belongs to the level that has added it. A binary
+ * has a level, and understands everything up to it. A swarm has a level, too: its leader stores
+ * nothing above it, and raises it when every manager's binary has the next one
+ * (applets/manager/api/rise.h).
+ *
+ * To add something, give it LEVEL_OWN; if that level is released, first raise LEVEL_OWN.
+ * tests/golden/schema.txt lists what each level has.
+ */
 #ifndef SB_MODEL_LEVEL_H
 #define SB_MODEL_LEVEL_H
+#include <stdint.h>
 
 enum {
 	LEVEL_FIRST = 1, /* of the versions that report no level */
-	LEVEL_OWN = 2,   /* of this binary */
+	LEVEL_OWN = 2, /* of this binary */
+	LEVEL_MAX = 255, /* a byte holds it */
 };
+
+struct field;
+struct table;
+
+struct level_need {
+	uint32_t level;
+	const char *what; /* the field, value or label that needs it; NULL for LEVEL_FIRST */
+};
+
+/* Returns the level that a stored or reported number stands for: LEVEL_FIRST for 0, which is what
+ * an absent field gives, and at most LEVEL_MAX. */
+uint32_t level_of_number(uint64_t number);
+/* Returns the level that has added a field, and one of an enum's values. */
+uint32_t level_of_field(const struct field *f);
+uint32_t level_of_value(const struct field *f, int value);
+/* Returns the highest level among the fields, values and labels that the struct uses. An empty
+ * field needs none, nor does one with FIELD_CARRIED. `what` is static or borrowed from `in`. */
+struct level_need level_needed(const struct table *table, const void *in);
 #endif

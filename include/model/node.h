@@ -53,6 +53,9 @@ struct node_description {
 	const char *swarmbox_version;	/* NULL: from before `swarmbox upgrade` */
 	const char *tunnel_key;	/* internal: for encrypted networks (`key` in codec/netmap.h) */
 	uint64_t transfer_port;	/* internal: its cluster port; 0: its version has no transfers */
+	uint64_t level;		/* of its binary, see node_level */
+	int is_on_trial;	/* that binary may still be replaced by the previous one */
+	struct strings unit_lacks;	/* capabilities that the service's unit withholds */
 	struct slice extra;
 };
 
@@ -181,6 +184,13 @@ struct network {
 	int pending_delete;	/* internal: a user removed the network; it is deleted once no task
 				 * uses it */
 };
+
+/* Returns 1 if the operator keeps the swarm's level from rising. */
+int cluster_holds_level(const struct cluster_spec *spec);
+/* Returns the version of the node's binary, to show it; "" until the node has reported. */
+const char *node_version(const struct node *n);
+/* Returns the level of the node's binary (model/level.h). */
+uint32_t node_level(const struct node *n);
 
 /* Returns 1 if the packets of the network are encrypted between nodes. */
 int network_is_encrypted(const struct network *n);

@@ -130,6 +130,7 @@ struct session_upgrade {
 	uint64_t offset;	/* in the file */
 	const char *data;	/* base64 */
 	const char *sha256;	/* of the file, in hex: the file is complete, try it */
+	uint64_t level;		/* internal: the lowest level that the file may have */
 };
 
 /* Answers struct session_exec with output, or `written`, or `end`; and struct session_upgrade. */

@@ -27,6 +27,7 @@
 #define ADDRESS_LABEL	       "swarmbox.address"
 #define TLS_LABEL	       "swarmbox.tls"
 #define ZONE_LABEL	       "swarmbox.zone"
+#define LEVEL_HOLD_LABEL       "swarmbox.level.hold"
 #define NOTIFY_LABEL	       "swarmbox.notify"
 #define WEB_LABEL	       "swarmbox.web"
 #define WEB_ADDRESS_LABEL      "swarmbox.web.addr"
@@ -72,6 +73,7 @@ struct settings {
 	int has_tls_keys;
 	const char *zone;
 	/* of the swarm */
+	int holds_level;
 	const char *notify_url;
 	int has_web;
 	const char *web_address, *web_cert, *web_name;

@@ -41,6 +41,8 @@ enum field_flags {
 				 * ignored when a client sends it */
 	FIELD_HIDDEN = 4,	/* accepted from clients and kept, but never written to API
 				 * answers */
+	FIELD_CARRIED = 8,	/* may be stored at any level: older managers keep it among the
+				 * extras, and need not understand it */
 	FIELD_LEVEL_SHIFT = 8,	/* the higher bits: the level that has added the field
 				 * (model/level.h); 0 stands for 1 */
 };
@@ -54,6 +56,7 @@ struct field {
 		const char *const *names;	/* for ENUM: [0] is the value when the field is
 						 * absent; ends with NULL */
 	};
+	const uint8_t *levels;	/* for ENUM: the level of each name; NULL: the field's */
 };
 
 struct table {

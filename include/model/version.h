@@ -7,11 +7,13 @@
 enum { BINARY_MAX = 4 << 20 };	/* bytes of a binary: room for builds that are not optimised */
 
 /* Each binary contains these bytes, so a node knows a file before it runs the file. The layout
- * never changes. */
+ * only grows at its end. */
 struct version {
 	char magic[15];
 	uint8_t managers_protocol, agents_protocol;	/* codec/frames.h */
 	char text[48];		/* from `git describe` at build time, or make's $VERSION */
+	char level_mark[7];	/* private, as the next: a binary of level 1 has other bytes here */
+	uint8_t level;
 };
 extern const struct version version_own;
 #define version_text (version_own.text)
@@ -19,6 +21,8 @@ extern const struct version version_own;
 /* Finds the version in a file's content. NULL: the file is no swarmbox, or one from before
  * `swarmbox upgrade`. */
 const struct version *version_find(struct slice binary);
+/* Returns the binary's level (model/level.h). */
+uint32_t version_level(const struct version *v);
 /* Returns what `uname -m` prints where this ELF program runs, or "unknown". */
 const char *version_processor(struct slice binary);
 /* Returns 1 if this ELF program is for the processor that an engine reports. */

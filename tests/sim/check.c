@@ -221,7 +221,6 @@ static void note_service(struct sim *sim, const struct change *change)
 static void note_state_change(void *context, const struct change *change)
 {
 	struct sim *sim = context;
-	const struct node *n;
 
 	admins_note(sim, change);
 	check_nodes_note(sim, change);
@@ -232,7 +231,8 @@ static void note_state_change(void *context, const struct change *change)
 	if (change->kind == OBJECT_SERVICE)
 		note_service(sim, change);
 	if (change->kind == OBJECT_NODE) {
-		n = state_node(&sim->checks.shadow, change->id);
+		const struct node *n = change->object;
+
 		sim->marks[MARK_DRAIN] += n && n->spec.availability == AVAILABILITY_DRAIN;
 	}
 }

@@ -4,6 +4,7 @@
 #include "codec/netmap.h"
 #include "scenario.h"
 #include "sim.h"
+#include "versions.h"
 
 /* Time in which earlier reports that wait at a stopped leader arrive. */
 enum { LATE_US = 10 * SECOND };
@@ -71,6 +72,7 @@ void check_nodes_note(struct sim *sim, const struct change *change)
 		state_task(&sim->checks.shadow, change->id) : NULL;
 	const struct host *removed = t ? removed_host_of(sim, t->node_id) : NULL;
 
+	versions_changed(sim, change);
 	if (change->kind == OBJECT_NODE && change->action == CHANGE_CREATE)
 		check_joined(sim, state_node(&sim->checks.shadow, change->id));
 	if (!removed || sim->now_us < removed->removed_us + LATE_US)

@@ -166,6 +166,8 @@ static void write_random_spec(struct sim *sim, struct buf *b, int slot, uint64_t
 		buf_add_str(b, ",\"Healthcheck\":{\"Test\":[\"CMD\",\"true\"]}");
 	if (rng_chance(&sim->rng, 1, 3))
 		buf_add_str(b, ",\"StopGracePeriod\":2500000000");
+	if (sim->plan.is_mixed && !easy && mark % 2)	/* see versions.h */
+		buf_add_str(b, ",\"DNSConfig\":{\"Search\":[\"test\"],\"Options\":[\"rotate\"]}");
 	if (slot == SERVICE_WITH_VOLUME)
 		buf_add_str(b, ",\"Mounts\":[{\"Type\":\"volume\",\"Target\":\"/data\","
 			    "\"Source\":\"data.{{.Task.Slot}}\"}]");

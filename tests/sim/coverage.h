@@ -90,6 +90,15 @@
 	X(MARK_ATTACK_MEMBER, "removal of a manager refused") \
 	X(MARK_ATTACK_LAST, "demotion of the last manager refused") \
 	X(MARK_IMPOSTOR, "another's raft id refused") \
+	/* levels */ \
+	X(MARK_UPGRADED, "host upgraded") \
+	X(MARK_DOWNGRADED, "host downgraded") \
+	X(MARK_TRIAL_FAILED, "host back at its old version after a trial") \
+	X(MARK_LEVEL_ROSE, "level risen") \
+	X(MARK_FOLDER_REFUSED, "data folder refused by an old binary") \
+	X(MARK_UNMARKED, "data folder's level lowered with its log") \
+	X(MARK_OLD_JOIN, "old binary refused as a new manager") \
+	X(MARK_NEW_SETTING, "task with a new setting placed") \
 	/* users of the store */ \
 	X(MARK_PUT, "value put") \
 	X(MARK_CAS, "value compared and set") \

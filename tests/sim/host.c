@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "applets/manager/authority.h"
+#include "applets/manager/peer_message.h"
 #include "model/version.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
@@ -11,6 +12,7 @@
 #include "scenario.h"
 #include "sim.h"
 #include "transfers.h"
+#include "versions.h"
 
 #define WALL_BASE (INT64_C(1767225600) * 1000000000)	/* 2026-01-01 */
 enum { MILLION = 1000000, LONG_US = 100 * MS };
@@ -283,8 +285,10 @@ static void finish_check(struct host *host, const struct effect_check *x)
 }
 
 /* Each version passes its trial, except "fails-on-HOST". "brittle" lasts until the next trial. */
-static void try_version(struct host *host, const char *version)
+static void try_version(struct host *host, const struct version *v)
 {
+	const char *version = v->text;
+
 	scenario_event(host->sim, "%s tries version %s", host->name, version);
 	for (struct host *other = host->sim->hosts; other < host->sim->hosts + HOSTS; other++) {
 		if (strcmp(other->version, "brittle") != 0)
@@ -292,10 +296,12 @@ static void try_version(struct host *host, const char *version)
 		snprintf(other->version, sizeof(other->version), "1");
 		finish_firewall(other);		/* after any event, the worker reports it */
 	}
-	if (strstr(version, host->name))
+	if (strstr(version, host->name)) {
 		errmsg_set(&host->program.failure, 0, "the new version crashed");
-	else
+	} else {
 		snprintf(host->version, sizeof(host->version), "%s", version);
+		host->binary.level = version_level(v);
+	}
 	host->program.is_changing = 1;
 	host_stop(host);
 }
@@ -333,6 +339,9 @@ static void step_host(struct host *host, enum who who, struct event *ev)
 	struct effects *fx = &host->fx[who];
 	struct sim *sim = host->sim;
 
+	if (host->config.level == LEVEL_FIRST && ev->kind == EVENT_PEER_MESSAGE &&
+	    ev->peer_message.body.len && ev->peer_message.body.data[0] == PEER_LEVEL)
+		return;
 	ev->now_ms = host_now_ms(host);
 	ev->wall_ns = host_wall_ns(host);
 	trace_event(host, who, ev);
@@ -345,12 +354,15 @@ static void step_host(struct host *host, enum who who, struct event *ev)
 	}
 	if (ev->kind == EVENT_PEER_DOWN)
 		seen_down(host, ev->peer_down.id);
-	if (who == WORKER) {
+	versions_enter(host);
+	if (who == WORKER)
 		worker_step(host->worker, ev, fx);
-	} else if (host->is_worker) {
+	else if (host->is_worker)
 		local_node_step(host->local, ev, fx);
-	} else {
+	else
 		manager_step(host->manager, ev, fx);
+	versions_leave(host);
+	if (who == MANAGER && !host->is_worker) {
 		if (fx->arena.used > host->longest_bytes)
 			host->longest_bytes = fx->arena.used;
 		look_at_step(host, fx);
@@ -522,6 +534,8 @@ static void drop_sim_session(struct host *host, const struct effect_session_drop
 
 static void send_peer(struct host *host, const struct effect_peer_send *x)
 {
+	if (host->config.level == LEVEL_FIRST && x->body.len && x->body.data[0] == PEER_LEVEL)
+		return;		/* a released binary has no such message */
 	seen_send(host, x);
 	net_send(host, x->id, x->body);
 }
@@ -588,6 +602,7 @@ static void carry_out_host_effect(struct host *host, enum who who, const struct 
 	case EFFECT_SNAPSHOT_READ: storage_read(&host->store.storage, &x->snapshot_read); break;
 	case EFFECT_SNAPSHOT_STORE: store_piece(host, &x->snapshot_store); break;
 	case EFFECT_LOCK: store_lock(host, x->lock.unlock_key); break;
+	case EFFECT_LEVEL: versions_marked(host, x->level.level); break;
 	case EFFECT_RESTART: store_restart(host, &x->restart); break;
 	case EFFECT_PEERS: set_peers(host, &x->peers); break;
 	case EFFECT_PEER_DIAL: net_dial(host, x->peer_dial.address); break;
@@ -607,7 +622,7 @@ static void carry_out_host_effect(struct host *host, enum who who, const struct 
 	case EFFECT_NETWORK:
 	case EFFECT_PROBE: break;
 	case EFFECT_CONNECTIONS: finish_search(host, &x->connections); break;
-	case EFFECT_UPGRADE: try_version(host, version_find(x->upgrade.binary)->text); break;
+	case EFFECT_UPGRADE: try_version(host, version_find(x->upgrade.binary)); break;
 	case EFFECT_TRANSFERS:
 	case EFFECT_RESOLVER:
 	case EFFECT_TUNNEL: break;
@@ -638,11 +653,14 @@ static void start_due(struct sim *sim, struct happening *h)
 		nodes_join(host);
 		return;
 	}
+	if (!versions_boot(host))
+		return;
 	sim_trace(sim, "---- %s starts, %u", host->name, host->life);
 	host->up = 1;
 	host->deadline[MANAGER] = host->deadline[WORKER] = 0;
 	snprintf(host->tunnel_key, sizeof(host->tunnel_key), "key of %s", host->name);
-	host->program.version = *host->version ? host->version : "1";
+	host->program.version = host->binary.level == LEVEL_FIRST ? "first" :
+				*host->version ? host->version : "1";
 	host->program.is_changing = 0;
 	host->worker = worker_new(&worker, rng_next(&sim->rng));
 	host->is_worker = !nodes_is_manager(host);
@@ -695,6 +713,7 @@ void host_init(struct host *host, int number)
 	if (number == 0)
 		found_sim_swarm(host);
 	host->life = 1;
+	host->binary.level = LEVEL_OWN;
 	host->waiting_last = &host->waiting;
 	effects_init(&host->fx[MANAGER]);
 	effects_init(&host->fx[WORKER]);

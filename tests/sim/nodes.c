@@ -10,6 +10,7 @@
 #include "crypt/x509.h"
 #include "model/session.h"
 #include "scenario.h"
+#include "versions.h"
 #include "sim.h"
 
 enum {
@@ -147,7 +148,7 @@ static const char *token_of(struct sim *sim, enum node_role role)
 	return c ? role == ROLE_MANAGER ? c->manager_token : c->worker_token : NULL;
 }
 
-struct slice nodes_request(int request, const char *token, struct buf *out)
+static struct slice build_request(int request, const char *token, uint32_t level, struct buf *out)
 {
 	struct json_writer w;
 
@@ -157,8 +158,15 @@ struct slice nodes_request(int request, const char *token, struct buf *out)
 	json_put_str(&w, "CSR", authority_request(request));
 	if (token)
 		json_put_str(&w, "Token", token);
+	if (token && level > LEVEL_FIRST)
+		json_put_u64(&w, "Level", level);
 	json_close_object(&w);
 	return buf_slice(out);
+}
+
+struct slice nodes_request(int request, const char *token, struct buf *out)
+{
+	return build_request(request, token, LEVEL_OWN, out);
 }
 
 /* Notes which answer is correct at this moment. */
@@ -184,8 +192,9 @@ static void send_certificate_request(struct host *host, struct host *to)
 	if (!own->enrolled && !own->request)
 		own->request = nodes_new_request(host->sim);
 	note_facts(host);
-	text = nodes_request(own->enrolled ? AUTHORITY_RENEWAL : own->request,
-			     own->enrolled ? NULL : own->token, &body);
+	own->asked_level = host->binary.level;
+	text = build_request(own->enrolled ? AUTHORITY_RENEWAL : own->request,
+			     own->enrolled ? NULL : own->token, own->asked_level, &body);
 	snprintf(target, sizeof(target), "/swarm/enrol%s%s", own->enrolled ? "/" : "",
 		 own->enrolled ? host->node_id : "");
 	r = clients_send(host->sim, to, REQUEST_ENROL, "POST", target, text);
@@ -378,6 +387,13 @@ static void certificate_refused(struct host *host, int status)
 		nodes_removed(host);
 	} else if (own->enrolled) {
 		ask_over(host);
+	} else if (own->wanted == ROLE_MANAGER &&
+		   own->asked_level < state_level(&host->sim->checks.shadow)) {
+		host->sim->marks[MARK_OLD_JOIN]++;
+		scenario_event(host->sim, "%s may not join", host->name);
+		own->request = 0;
+		if (!host->sim->scenario)
+			versions_install(host, LEVEL_OWN);
 	} else {
 		if (status == 400 && own->token_fits && token && strcmp(token, own->token) == 0)
 			sim_fail(host->sim, "%s has the token, and may not join", host->name);

@@ -34,6 +34,7 @@ struct identity {
 	int tried;		/* number of managers asked so far */
 	/* when the request was sent: */
 	int token_fits, was_removed;
+	uint32_t asked_level;	/* that its request named */
 	uint64_t version;	/* version of its node object */
 };
 

@@ -305,7 +305,8 @@ static int pass_time(struct cli *cli, uint64_t ms)
 	return shell->is_stopped || shell->s->sim->failed;
 }
 
-/* Writes a swarmbox of two pieces. The version "alien" has another protocol. */
+/* Writes a swarmbox of two pieces.
+ * The version "alien" has another protocol, "first" has no level. */
 static void add_binary(struct buf *out, int elf_machine, const char *version)
 {
 	struct version v = version_own;
@@ -314,6 +315,8 @@ static void add_binary(struct buf *out, int elf_machine, const char *version)
 	snprintf(v.text, sizeof(v.text), "%s", version);
 	if (strcmp(version, "alien") == 0)
 		v.agents_protocol++;
+	if (strcmp(version, "first") == 0)
+		memset(v.level_mark, 0, sizeof(v.level_mark));
 	buf_printf(out, "%-18s%-70000c", "\177ELF", elf_machine);
 	buf_add(out, &v, sizeof(v));
 }

@@ -4,6 +4,7 @@
 #include <string.h>
 #include "scenario.h"
 #include "transfers.h"
+#include "versions.h"
 
 enum { READY_WITHIN_US = 20 * SECOND, LOOK_US = 10 * MS };
 #define NEVER_US (1000 * 3600 * (uint64_t)SECOND)
@@ -487,6 +488,20 @@ static void host_claims_copies(struct scenario *s, char *const *args)
 	}
 }
 
+static void hosts_are_old(struct scenario *s, char *const *args)
+{
+	(void)args;
+	versions_mix(s->sim);
+}
+
+static void host_gets_level(struct scenario *s, char *const *args)
+{
+	struct host *host = scenario_host(s, args[0]);
+
+	if (host)
+		versions_install(host, strcmp(args[1], "1") == 0 ? LEVEL_FIRST : LEVEL_OWN);
+}
+
 /* ---- the list ---- */
 
 static const struct {
@@ -495,6 +510,8 @@ static const struct {
 } steps[] = {
 	{ "a swarm of * managers", begin_swarm },
 	{ "a swarm of * managers and * workers", begin_swarm },
+	{ "all hosts have level 1", hosts_are_old },
+	{ "* is installed with level *", host_gets_level },
 	{ "after * *", wait_some_time },
 	{ "the client of request * disconnects", client_disconnects },
 	{ "* joins as *", join_as },

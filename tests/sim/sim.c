@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "check_tasks.h"
 #include "transfers.h"
+#include "versions.h"
 
 enum {
 	STEPS_MAX = 200000,	/* in one run: more steps mean an endless loop */
@@ -299,7 +300,8 @@ static void converge_to(struct sim *sim, const struct goal *goal)
 
 static int has_agreed(struct sim *sim, char why[256])
 {
-	return kv_users_served(sim, why) && check_agreed(sim, why);
+	return kv_users_served(sim, why) && check_agreed(sim, why) &&
+	       versions_have_settled(sim, why);
 }
 
 static int is_resting(struct sim *sim, char why[256])
@@ -360,6 +362,7 @@ static void phase_two(struct sim *sim)
 	if (sim->plan.force)
 		(void)faults_force(sim);
 	faults_end(sim);
+	versions_end(sim);
 	converge_to(sim, &agree);
 	if (!sim->failed && !sim->plan.services && sim->plan.hosts > 1 && sim->seed % 4 == 0)
 		change_roles(sim);
@@ -405,6 +408,7 @@ void sim_run(struct sim *sim)
 			nodes_set_contacts(&sim->hosts[i], &first, 1);
 		host_start(&sim->hosts[i], i ? sim_between(sim, 0, 200 * MS) : 0);
 	}
+	versions_start(sim);
 	clients_start(sim);
 	kv_users_start(sim);
 	admins_start(sim);
@@ -446,4 +450,5 @@ void sim_done(struct sim *sim)
 	kv_users_done(sim);
 	check_done(sim);
 	seen_done(sim);
+	versions_done();
 }

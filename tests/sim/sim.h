@@ -13,6 +13,7 @@
  *	authority.c     the swarm's root certificate; certificate requests
  *	faults.c        faults that a timer causes
  *	operators.c     administrators: roles, removals, lost machines, tokens
+ *	versions.c      hosts with different levels, and their checks (versions.h)
  *	log_observer.c  records the hosts' logs and checks Raft's guarantees
  *	durability.c    checks messages against what is on disk
  *	engine.c        containers, networks and their faults; engine_calls.c: the engine's API
@@ -196,6 +197,7 @@ struct store {
 	 * that set it. */
 	char lock[UNLOCK_TEXT_LEN + 1];
 	uint64_t lock_version;
+	uint32_t level;		/* the folder's mark; 0 = none */
 };
 
 /* A copy of a host's data folder. */
@@ -205,6 +207,7 @@ struct copy {
 	struct contacts contacts;
 	char lock[UNLOCK_TEXT_LEN + 1];
 	uint64_t lock_version;
+	uint32_t level;
 	int alone;		/* it was the only voter */
 };
 
@@ -258,6 +261,11 @@ struct host {
 				 * after it */
 	struct worker_program program;
 	char version[48];	/* after an upgrade; else "" */
+	struct {
+		uint32_t level;
+		int is_on_trial;
+		int was_new, was_settled;	/* it has run LEVEL_OWN; also without a trial */
+	} binary;		/* for its next start */
 	int restore_error;	/* of volumes */
 	char tunnel_key[32];	/* for encrypted networks */
 	struct map netmap;	/* as the worker published it: id of a record -> its text */
@@ -426,6 +434,7 @@ struct plan {
 	uint64_t nemesis_us;	/* pause between two faults that a timer causes */
 	int blocking;		/* a sync blocks the process, as in a daemon without threads */
 	int force;		/* only one manager survives in the end */
+	int is_mixed;		/* hosts have different levels */
 	size_t piece_bytes;	/* bytes of a snapshot's piece for a follower */
 	uint32_t snapshot_entries;
 	uint32_t segment_bytes;	/* size of a log segment */

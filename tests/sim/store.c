@@ -7,6 +7,7 @@
 #include "base/mem.h"
 #include "disk/snapshot.h"
 #include "scenario.h"
+#include "versions.h"
 #include "sim.h"
 
 enum { SNAPSHOT_TEXT_MAX = 64 << 20, PROBE_US = 100 * MS, ID_BITS = 62 };
@@ -106,6 +107,7 @@ void store_copy(struct host *host)
 	c->entries = host->log.base + host->log.entry_count;
 	c->term = r->hard.term;
 	c->lock_version = s->lock_version;
+	c->level = s->level;
 	c->contacts = s->contacts;
 	memcpy(c->lock, s->lock, sizeof(c->lock));
 }
@@ -118,6 +120,7 @@ void store_set_back(struct host *host)
 	disk_set_back(&s->disk, &c->disk);
 	host->rival = c->alone;
 	s->lock_version = c->lock_version;
+	s->level = c->level;
 	s->contacts = c->contacts;
 	memcpy(s->lock, c->lock, sizeof(s->lock));
 }
@@ -303,7 +306,9 @@ static int recover_store(struct host *host, struct errmsg *msg)
 	/* The log lost everything, or the process ended after cutting off the damaged part. */
 	s->cut = host->damaged == LOST || ((host->damaged == ROTTEN || host->damaged == SET_BACK) &&
 					   s->raft_id != host->damaged_id);
+	versions_enter(host);
 	err = recover_manager(r, msg);
+	versions_leave(host);
 	host->manager = r->manager;
 	s->open = err == 0;
 	return err;
@@ -359,6 +364,7 @@ void store_wipe(struct host *host)
 	s->raft_id = host->config.raft_id = draw_sim_raft_id(host);
 	s->created = 1;
 	s->founder = s->forced = 0;
+	s->level = 0;
 }
 
 /* ---- the log --------------------------------------------------------------------- */
@@ -367,6 +373,7 @@ void store_append(struct host *host, const struct effect_wal_append *x)
 {
 	struct storage *s = &host->store.storage;
 
+	versions_written(host, x->body);
 	if (!s->failed && x->record != s->wal.last + 1)
 		sim_fail(host->sim, "%s: record %llu does not follow record %llu", host->name,
 			 (unsigned long long)x->record, (unsigned long long)s->wal.last);

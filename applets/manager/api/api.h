@@ -9,6 +9,7 @@
  *	filters.c       ?filters=; listing.c: long lists, in pieces
  *	certificate.c   nodes that want to join; logs.c: log streams
  *	events.c        the stream of changes; exec.c: commands in tasks
+ *	rise.c          what keeps the swarm's level down
  *	batch.c         several changes as one
  *	containers.c    which of the engine's containers are tasks
  *	kv.c            /v1/kv/, like Consul's; kv_watch.c: reads that wait for a change
@@ -113,6 +114,7 @@ struct api_manager {
 	/* OUTDATED_LOG (raft/raft.h): it will join again as a new member. OUTDATED_BINARY
 	 * (early.h): it is refused. */
 	enum { OUTDATED_NOTHING, OUTDATED_LOG, OUTDATED_BINARY } outdated;
+	uint32_t level;	/* of the binary that runs there now; 0: it is not connected */
 };
 
 struct api_context {
@@ -130,6 +132,7 @@ struct api_context {
 				 * with their clocks */
 	int ready;		/* 0 = recovering: most requests get 503 */
 	const char *disk_error;	/* why this manager cannot write its log; NULL: it can */
+	uint32_t lacks_level;	/* this binary is too old for the swarm, which has that level */
 	int locked;		/* the data folder is locked: there is no state, and only few
 				 * requests are served */
 	uint64_t manager;	/* whose client sent the request (struct address); 0 = ours */

@@ -2,6 +2,7 @@
  * A node that wants to join connects to the cluster port without a certificate (links.c), so only
  * its token proves that it may. */
 #include "applets/manager/api/private.h"
+#include "applets/manager/api/rise.h"
 #include "applets/manager/authority.h"
 #include "base/timefmt.h"
 #include "codec/netmap.h"
@@ -97,6 +98,15 @@ static const char *read_hostname(struct call *c, const struct json *body)
 	return name.len && name.len <= HOSTNAME_MAX ? arena_str(c->turn->arena, name) : NULL;
 }
 
+/* Returns the level of the binary that asks; 0 if it names none. */
+static uint64_t read_level(const struct json *body)
+{
+	uint64_t level = 0;
+
+	(void)json_to_u64(json_get(body, "Level"), &level);	/* else it stays 0 */
+	return level;
+}
+
 /* Returns the node that joined with this key before, or NULL. */
 static const struct node *find_asked(struct call *c, const char *key)
 {
@@ -137,6 +147,7 @@ static int make_node(struct call *c, const struct json *body, enum node_role rol
 	err = authority_request_key(json_string(json_get(body, "CSR")), &key, &msg);
 	*node = (struct node){ .spec.role = role,
 			       .description.hostname = read_hostname(c, body),
+			       .description.level = read_level(body),
 			       .join_key = arena_str(c->turn->arena, buf_slice(&key)) };
 	buf_done(&key);
 	if (err < 0) {
@@ -163,6 +174,7 @@ enum api_outcome swarm_enrol(struct call *c)
 	const struct cluster *cluster = state_cluster(c->turn->state);
 	enum node_role role = ROLE_MANAGER;
 	const struct json *root;
+	const char *too_old;
 	struct slice token;
 	struct node node;
 	struct body b;
@@ -175,6 +187,10 @@ enum api_outcome swarm_enrol(struct call *c)
 	else if (!authority_token_fits(cluster->manager_token, token))
 		return fail(c, 400, INVALID_ARGUMENT "A valid join token is necessary to join "
 			    "this cluster");
+	too_old = rise_excludes(c->turn, level_of_number(read_level(root)));
+	if (role == ROLE_MANAGER && too_old)
+		return fail(c, 400, "this node cannot join as a manager: %s. Install a newer "
+			    "version, or join as a worker", too_old);
 	if (make_node(c, root, role, &node) < 0 ||
 	    certify_node(c, root, &node, c->turn->next_index, &b) < 0)
 		return API_REPLIED;

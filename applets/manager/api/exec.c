@@ -8,6 +8,7 @@
  */
 #include <string.h>
 #include "applets/manager/api/private.h"
+#include "applets/manager/api/rise.h"
 #include "base/mem.h"
 
 enum { EXECS_MAX = 256 };	/* one step may have to end all, with two effects each */
@@ -278,6 +279,7 @@ enum api_outcome exec_upgrade(struct call *c)
 	x->is_upgrade = 1;
 	x->credit = 1;
 	order.id = x->id;
+	order.level = rise_floor(c->turn, node);
 	order_node(c->turn->fx, session, &(struct session_order){ .upgrade = &order });
 	return API_WAITS;
 }

@@ -1,6 +1,7 @@
 /* /nodes. Implements private.h. */
 #include <string.h>
 #include "applets/manager/api/private.h"
+#include "applets/manager/api/rise.h"
 #include "applets/manager/early.h"
 
 const struct api_manager *api_manager_find(const struct api_context *turn, const char *node_id)
@@ -56,6 +57,10 @@ void api_no_leader(const struct api_context *turn, struct address request)
 {
 	const char *away = managers_away(turn);
 
+	if (turn->lacks_level) {
+		api_error(turn->fx, request, 503, "%s", rise_lacking(turn));
+		return;
+	}
 	api_error(turn->fx, request, 503, "The swarm does not have a leader. It's possible that "
 		  "too few managers are online. Make sure more than half of the managers are "
 		  "online.%s%s", *away ? " These do not answer: " : "", away);
@@ -180,6 +185,16 @@ static int check_role_change(struct call *c, const struct node *stored,
 	return -1;
 }
 
+static int check_promotion(struct call *c, const struct node *stored, const struct node_spec *spec)
+{
+	const char *too_old = rise_excludes(c->turn, node_level(stored));
+
+	if (spec->role == stored->spec.role || spec->role != ROLE_MANAGER || !too_old)
+		return 0;
+	fail(c, 400, "node %s cannot become a manager: %s. Upgrade it first", c->ref, too_old);
+	return -1;
+}
+
 enum api_outcome node_update(struct call *c)
 {
 	const struct node *stored = find_object(c, OBJECT_NODE);
@@ -187,7 +202,8 @@ enum api_outcome node_update(struct call *c)
 	struct node node;
 
 	if (!stored || check_version(c, "node", stored->meta.version) < 0 ||
-	    read_node_spec(c, &spec) < 0 || check_role_change(c, stored, &spec) < 0)
+	    read_node_spec(c, &spec) < 0 || check_role_change(c, stored, &spec) < 0 ||
+	    check_promotion(c, stored, &spec) < 0)
 		return API_REPLIED;
 	node = *stored;
 	node.spec = spec;

@@ -6,7 +6,9 @@
  */
 #include <stdarg.h>
 #include <stdio.h>
+#include "applets/manager/api/rise.h"
 #include "applets/manager/monitor/private.h"
+#include "applets/manager/monitor/versions.h"
 #include "applets/spec/keyring.h"
 #include "applets/spec/labelled.h"
 
@@ -60,7 +62,9 @@ static void judge_managers(struct findings *f)
 
 	if (secret && !state_find_name(state, OBJECT_SECRET, secret))
 		add_problem(f, WARNING, "certificate", "--web-cert: secret %s not found", secret);
-	if (f->turn->disk_error)
+	if (f->turn->lacks_level)
+		add_problem(f, CRITICAL, "version", "%s", rise_lacking(f->turn));
+	else if (f->turn->disk_error)
 		add_problem(f, CRITICAL, "disk", "the log cannot be written: %s",
 			    f->turn->disk_error);
 	count_managers(f->turn, &all, &reachable);
@@ -75,6 +79,29 @@ static void judge_managers(struct findings *f)
 	else if (all == 2)
 		add_problem(f, WARNING, "quorum", "the swarm has two managers, and needs both: "
 			    "promote a third node");
+}
+
+static void judge_versions(struct findings *f)
+{
+	const char *mixed = versions_mixed(f->turn), *waiting = versions_waiting(f->turn);
+
+	if (mixed)
+		add_problem(f, NOTICE, "version", "%s", mixed);
+	if (waiting)
+		add_problem(f, NOTICE, "level", "%s", waiting);
+}
+
+static void judge_binary(struct findings *f, const struct node *n)
+{
+	const struct api_manager *m = api_manager_find(f->turn, n->meta.id);
+	const char *too_old = m && m->level ? rise_excludes(f->turn, m->level) : NULL;
+	const char *lacks = versions_unit_lacks(f->turn, n);
+
+	if (too_old)
+		add_problem(f, WARNING, "version", "manager %s takes no part: %s. Install a newer "
+			    "version there, or demote it", monitor_node_name(n), too_old);
+	if (lacks)
+		add_problem(f, WARNING, "unit", "%s", lacks);
 }
 
 static void judge_node(struct findings *f, const struct node *n, const struct load_history *l)
@@ -297,8 +324,10 @@ void health_write(struct call *c, struct json_writer *w)
 	json_write_key(w, "problems");
 	json_open_array(w);
 	judge_managers(&f);
+	judge_versions(&f);
 	for (struct map_entry *e = state_first(state, OBJECT_NODE); e; e = map_next(e)) {
 		f.object = e->key.data;
+		judge_binary(&f, state_entry(e));
 		judge_node(&f, state_entry(e), monitor_load_of(&c->api->monitor, state_entry(e)));
 	}
 	for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e; e = map_next(e)) {
@@ -308,6 +337,7 @@ void health_write(struct call *c, struct json_writer *w)
 		judge_copies(&f, state_entry(e));
 	}
 	json_close_array(w);
+	json_put_u64(w, "level", state_level(state));
 	json_printf(w, "'status':%s,'summary':%s,'leader':%s",
 		    f.counts[CRITICAL] ? "critical" : f.counts[WARNING] ? "warning" : "ok",
 		    arena_printf(c->turn->arena, "%zu node%s, %zu service%s", nodes,

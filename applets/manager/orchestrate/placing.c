@@ -333,7 +333,8 @@ void placing_group(struct placing *p, const struct task *t)
 		c->of_service = c->leaving = c->failures = 0;
 		c->unfit = !drivers_match(a, &volumes, log, c->node) ? FILTER_PLUGIN :
 			   !constraints_match(s, placement, c->node) ? FILTER_CONSTRAINT :
-			   !platforms_match(placement, c->node) ? FILTER_PLATFORM : FILTER_NONE;
+			   !platforms_match(placement, c->node) ? FILTER_PLATFORM :
+			   t->level > node_level(c->node) ? FILTER_LEVEL : FILTER_NONE;
 		if (p->spread.levels)
 			find_branches(p, c, &branches);
 	}
@@ -376,6 +377,7 @@ static const char *explain_one(struct arena *a, int filter, uint32_t n)
 		[FILTER_PLUGIN] = "missing plugin",
 		[FILTER_CONSTRAINT] = "scheduling constraints not satisfied",
 		[FILTER_PLATFORM] = "unsupported platform",
+		[FILTER_LEVEL] = "swarmbox is too old for the service's settings",
 		[FILTER_HOST_PORT] = "host-mode port already in use",
 	};
 	const char *nodes = n == 1 ? "node" : "nodes";

@@ -16,7 +16,7 @@ enum { FAILURES_MAX = 5 };
 /* Why a node cannot take a task, in the order of the checks. */
 enum filter {
 	FILTER_CLOSED, FILTER_CPU, FILTER_MEMORY, FILTER_GENERIC, FILTER_PLUGIN, FILTER_CONSTRAINT,
-	FILTER_PLATFORM, FILTER_HOST_PORT, FILTER_MAX_REPLICAS, FILTER_NONE,
+	FILTER_PLATFORM, FILTER_LEVEL, FILTER_HOST_PORT, FILTER_MAX_REPLICAS, FILTER_NONE,
 };
 
 /* The nodes with equal values for the labels of the first placement preferences. */

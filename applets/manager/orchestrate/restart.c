@@ -204,9 +204,9 @@ static int is_crowded_out(const struct state *s, const struct node *n, const str
 }
 
 /*
- * Returns 1 if the task must leave its node: the node is drained, down or too small, or its labels
- * no longer match the constraints. If the service's constraints changed, the updater replaces the
- * task instead; global services remove it themselves.
+ * Returns 1 if the task must leave its node: the node is drained, down or too small, has returned
+ * to an older version, or its labels no longer match the constraints. If the service's constraints
+ * changed, the updater replaces the task instead; global services remove it themselves.
  */
 static int is_misplaced(const struct service_pass *sc, const struct slot *slot,
 			const struct task *t)
@@ -216,6 +216,8 @@ static int is_misplaced(const struct service_pass *sc, const struct slot *slot,
 	if (!t->node_id)
 		return 0;
 	if (!n || n->status.state == NODE_DOWN || n->spec.availability == AVAILABILITY_DRAIN)
+		return 1;
+	if (t->status.state >= TASK_ASSIGNED && t->level > node_level(n))
 		return 1;
 	if (n->spec.availability != AVAILABILITY_ACTIVE || t->status.state < TASK_ASSIGNED)
 		return 0;

@@ -233,6 +233,18 @@ const struct network *ingress_network(const struct state *s)
 	return NULL;
 }
 
+/* A service may use more than the swarm's level, see txn_limit; that part is not promised yet. */
+static uint64_t task_level(const struct state *s, const struct service *service)
+{
+	uint32_t level = state_level(s), needed = LEVEL_FIRST;
+
+	if (level > LEVEL_FIRST)
+		needed = level_needed(&service_spec_table, &service->spec).level;
+	if (needed == LEVEL_FIRST)
+		return 0;
+	return needed < level ? needed : level;
+}
+
 struct task service_pass_task(const struct service_pass *sc)
 {
 	const struct service *service = sc->service;
@@ -245,6 +257,7 @@ struct task service_pass_task(const struct service_pass *sc)
 		.ports = service_host_ports(sc->turn->arena, service),
 		.registry_auth = service->registry_auth,
 		.job_iteration = service->job_status ? &service->job_status->iteration : NULL,
+		.level = task_level(sc->turn->state, service),
 	};
 
 	if (t.spec.container_spec && template_needs_labels(t.spec.container_spec))

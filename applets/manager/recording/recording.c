@@ -105,6 +105,7 @@ static const struct member effect_fields[] = {
 	TEXT(effect, EFFECT_PEER_SEND, peer_send.body),
 	TEXT(effect, EFFECT_ASK_REMOVED, ask_removed.address),
 	TEXT(effect, EFFECT_LOCK, lock.unlock_key),
+	NUMBER(effect, EFFECT_LEVEL, level.level),
 	TEXT(effect, EFFECT_RESTART, restart.why),
 	NUMBER(effect, EFFECT_RESTART, restart.outdated),
 	NUMBER(effect, EFFECT_RESTART, restart.is_other),

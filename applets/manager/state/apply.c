@@ -11,6 +11,12 @@ const struct outcome *state_recent(const struct state *s, struct request_id id)
 	return request_id_is_none(id) ? NULL : recent_find(&s->recent, id);
 }
 
+int state_too_new(uint64_t level, struct errmsg *msg)
+{
+	return errmsg_set(msg, ERR_UNSUPPORTED, "the swarm's data has level %ju, and this version "
+			  "of swarmbox only level %d: use a newer version", level, LEVEL_OWN);
+}
+
 int state_apply(struct state *s, uint64_t index, struct slice entry, state_watch *watch,
 		void *context, struct errmsg *msg)
 {
@@ -19,6 +25,8 @@ int state_apply(struct state *s, uint64_t index, struct slice entry, state_watch
 	int err = 0;
 
 	assert(index > s->applied);
+	if (entry_level(entry) > LEVEL_OWN)
+		return state_too_new(entry_level(entry), msg);
 	s->applied = index;
 	s->outcome = (struct outcome){ 0 };
 	s->repeated = 0;

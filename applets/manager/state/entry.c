@@ -4,6 +4,7 @@
 #include <string.h>
 #include "base/bytes.h"
 #include "base/err.h"
+#include "model/level.h"
 
 enum { AT_ID = 1, AT_STATUS = AT_ID + REQUEST_ID_LEN };
 
@@ -36,26 +37,40 @@ static void copy_if_any(char *to, struct slice s)
 
 struct slice entry_build(struct arena *a, const struct entry *e)
 {
-	char *p = arena_new(a, ENTRY_HEAD_MAX + e->outcome.body.len + e->payload.len);
+	char *all = arena_new(a, ENTRY_HEAD_MAX + e->outcome.body.len + e->payload.len), *p = all;
 	size_t n = AT_STATUS;
 
 	assert(e->outcome.body.len <= ENTRY_BODY_MAX);
 	assert(status_fits(e->type, e->id, (uint64_t)e->outcome.status));
+	if (e->level > LEVEL_FIRST) {
+		*p++ = ENTRY_LEVEL;
+		*p++ = (char)e->level;
+	}
 	p[0] = (char)e->type;
 	memcpy(p + AT_ID, e->id.bytes, REQUEST_ID_LEN);
 	n += bytes_put_varint(p + n, (uint64_t)e->outcome.status);
 	n += bytes_put_varint(p + n, e->outcome.body.len);
 	copy_if_any(p + n, e->outcome.body);
 	copy_if_any(p + n + e->outcome.body.len, e->payload);
-	return (struct slice){ p, n + e->outcome.body.len + e->payload.len };
+	return (struct slice){ all, (size_t)(p - all) + n + e->outcome.body.len + e->payload.len };
+}
+
+uint32_t entry_level(struct slice bytes)
+{
+	if (bytes.len < 2 || bytes.data[0] != ENTRY_LEVEL)
+		return LEVEL_FIRST;
+	return level_of_number((uint8_t)bytes.data[1]);
 }
 
 int entry_parse(struct slice bytes, struct entry *e)
 {
 	struct request_id id;
 	uint64_t status, length;
+	uint32_t level = entry_level(bytes);
 	size_t at = AT_STATUS, n;
 
+	if (level > LEVEL_FIRST)
+		bytes = slice_skip(bytes, 2);
 	if (bytes.len < AT_STATUS)
 		return ERR_INVALID;
 	n = bytes_get_varint(bytes.data + at, bytes.len - at, &status);
@@ -74,6 +89,7 @@ int entry_parse(struct slice bytes, struct entry *e)
 	if (length > ENTRY_BODY_MAX || length > bytes.len - at)
 		return ERR_INVALID;
 	e->type = (enum entry_type)bytes.data[0];
+	e->level = level;
 	e->id = id;
 	e->outcome.status = (int)status;
 	e->outcome.body = (struct slice){ bytes.data + at, (size_t)length };

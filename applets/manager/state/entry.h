@@ -5,6 +5,9 @@
  *	type u8, request id 16 bytes, status, length of body (varints, base/bytes.h), body,
  *	payload (the rest)
  *
+ * In a swarm above level 1 (model/level.h), two bytes come before a transaction: ENTRY_LEVEL, and
+ * the level. All later versions keep these two, whatever follows them.
+ *
  * The entry contains the answer so that every manager can give it: if a manager fails, its client
  * can repeat the request at another one and gets the same answer.
  */
@@ -23,7 +26,8 @@ enum {
 	REQUEST_ID_LEN = 16,	/* 128 random bits, so that two requests never have the same id by
 				 * chance */
 	ENTRY_BODY_MAX = 8192,	/* a node's certificates and the managers' addresses */
-	ENTRY_HEAD_MAX = 1 + REQUEST_ID_LEN + 2 + 2,
+	ENTRY_LEVEL = 3,
+	ENTRY_HEAD_MAX = 2 + 1 + REQUEST_ID_LEN + 2 + 2,
 	ENTRY_OVERHEAD_MAX = ENTRY_HEAD_MAX + ENTRY_BODY_MAX,
 };
 
@@ -45,6 +49,7 @@ struct entry {
 	 * empty. */
 	struct outcome outcome;
 	struct slice payload;
+	uint32_t level;		/* that it needs; 0 counts as 1 */
 };
 
 int request_id_is_none(struct request_id id);
@@ -54,6 +59,8 @@ int outcome_status_is_valid(uint64_t status);
 /* Returns the entry's bytes, in a. Asserts that the body has at most ENTRY_BODY_MAX bytes and that
  * the status is valid; 0 is valid for an ENTRY_KV, and for a transaction without a request id. */
 struct slice entry_build(struct arena *a, const struct entry *e);
+/* Returns the level that an entry needs; also if this version cannot parse it. */
+uint32_t entry_level(struct slice bytes);
 /* Slices are borrowed from bytes. Returns 0, or ERR_INVALID for an unknown type or an invalid
  * length or status; then *e is unchanged. */
 int entry_parse(struct slice bytes, struct entry *e);

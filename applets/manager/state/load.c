@@ -24,14 +24,26 @@ static size_t get_len(const char *p, unsigned n, size_t max)
 
 /* ---- one item ---- */
 
+static int check_format(const struct json *head, struct errmsg *msg)
+{
+	uint64_t format = 0, level = LEVEL_FIRST;
+
+	if (json_to_u64(json_get(head, "Format"), &format) < 0 || format < SAVED_FORMAT)
+		return refuse_corrupt(msg, "the state's header is damaged");
+	if (json_to_u64(json_get(head, "Level"), &level) == 0 && level > LEVEL_OWN)
+		return state_too_new(level, msg);
+	if (format > SAVED_FORMAT_LEVEL)
+		return errmsg_set(msg, ERR_UNSUPPORTED, "the state was saved by a newer version of "
+				  "swarmbox (format %ju): use that version", format);
+	return 0;
+}
+
 static int load_head(struct state_loader *l, struct slice line, struct errmsg *msg)
 {
-	uint64_t format = 0;
 	const struct {
 		const char *key;
 		uint64_t *value;
 	} numbers[] = {
-		{ "Format", &format },
 		{ "Applied", &l->applied },
 		{ "Objects", &l->left[STATE_OBJECTS] },
 		{ "Pairs", &l->left[STATE_PAIRS] },
@@ -45,11 +57,11 @@ static int load_head(struct state_loader *l, struct slice line, struct errmsg *m
 
 	arena_init(&a);
 	err = json_parse(&a, line, &root, msg);
+	if (err == 0)
+		err = check_format(root, msg);
 	for (size_t i = 0; i < sizeof(numbers) / sizeof(numbers[0]) && err == 0; i++) {
 		if (json_to_u64(json_get(root, numbers[i].key), numbers[i].value) < 0)
 			err = refuse_corrupt(msg, "the state's header is damaged");
-		else if (i == 0 && format != SAVED_FORMAT)
-			err = errmsg_set(msg, ERR_INVALID, "the state has an unknown format");
 	}
 	if (err == 0 && (l->left[STATE_RECENT] > RECENT_MAX ||
 			 l->left[STATE_GRAVES] >= KV_GRAVES_MAX))

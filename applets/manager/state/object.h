@@ -30,6 +30,8 @@ struct object *state_take(struct state *s, enum object_kind kind, const char *id
 const char *state_name_holder(const struct state *s, const struct object *o);
 /* Returns 1 if the object reserves its name. */
 int state_has_name(const struct object *o);
+/* Returns ERR_UNSUPPORTED, with the message for data of a level above this binary's. */
+int state_too_new(uint64_t level, struct errmsg *msg);
 /* Applies the payload of an ENTRY_TXN. Returns the same values as state_apply. */
 int txn_apply(struct state *s, uint64_t index, struct slice payload, state_watch *watch,
 	      void *context, struct errmsg *msg);

@@ -11,6 +11,8 @@
  *							p of these, sorted by key
  *	length of key u16, index u64, key		g of these, sorted by key
  *	request id 16 bytes, status u16, length u16, body		r of these, oldest first
+ *
+ * Above level 1 the first line begins with {"Format":3,"Level":n, which binaries of level 1 refuse.
  */
 #include <assert.h>
 #include "applets/manager/state/object.h"
@@ -129,7 +131,10 @@ static void save_head(struct buf *out, const struct state *s)
 		count += s->objects[k].count;
 	json_begin(&w, out);
 	json_open_object(&w);
-	json_put_u64(&w, "Format", SAVED_FORMAT);
+	json_put_u64(&w, "Format",
+		     state_level(s) > LEVEL_FIRST ? SAVED_FORMAT_LEVEL : SAVED_FORMAT);
+	if (state_level(s) > LEVEL_FIRST)
+		json_put_u64(&w, "Level", state_level(s));
 	json_put_u64(&w, "Applied", s->applied);
 	json_put_u64(&w, "Objects", count);
 	json_put_u64(&w, "Pairs", s->kv.pairs.count);

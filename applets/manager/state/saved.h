@@ -5,6 +5,7 @@
 
 enum {
 	SAVED_FORMAT = 2,
+	SAVED_FORMAT_LEVEL = 3,		/* the same with a level above 1 */
 	SAVED_PAIR = 2 + 4 + 3 * 8,	/* before key and value */
 	SAVED_GRAVE = 2 + 8,		/* before the key */
 	SAVED_RECENT = REQUEST_ID_LEN + 2 + 2,	/* before the body */

@@ -14,6 +14,8 @@ const char *const object_kind_names[OBJECT_KINDS] = {
 	"cluster", "node", "service", "task", "network", "secret", "config",
 };
 
+const uint8_t object_kind_levels[OBJECT_KINDS] = { 1, 1, 1, 1, 1, 1, 1 };
+
 const struct table *object_table(enum object_kind kind)
 {
 	static const struct table *const tables[OBJECT_KINDS] = {
@@ -489,7 +491,7 @@ uint32_t state_level(const struct state *s)
 {
 	const struct cluster *c = state_cluster(s);
 
-	return c && c->level ? (uint32_t)c->level : LEVEL_FIRST;
+	return level_of_number(c ? c->level : 0);
 }
 
 const void *state_find_name(const struct state *s, enum object_kind kind, const char *name)

@@ -31,6 +31,8 @@ enum object_kind {
 /* "cluster", "node", ...: used in log entries, messages and event types. */
 extern const char *const object_kind_names[OBJECT_KINDS];
 const struct table *object_table(enum object_kind kind);
+/* The level that has added each kind (model/level.h). */
+extern const uint8_t object_kind_levels[OBJECT_KINDS];
 
 /* The parts of a saved state, in this order. */
 enum state_part {
@@ -150,6 +152,8 @@ struct txn {
 	struct entry entry;	/* private */
 	struct map touched;	/* private: id and kind of every changed object */
 	uint32_t count;		/* read: number of changes */
+	const struct state *checked;	/* private: see txn_limit */
+	struct level_need need;	/* read: the highest level above the swarm's that a change needs */
 };
 
 enum {
@@ -161,6 +165,13 @@ enum {
 /* wall_ns: the leader's clock, stored as the time of every change. */
 void txn_init(struct txn *t, int64_t wall_ns);
 void txn_done(struct txn *t);
+/*
+ * Limits the transaction to the swarm's level, which its entry then names; s is borrowed. A change
+ * of the cluster object may raise that level. An object may keep a higher level that it has
+ * already, and a task that of its service: an older version has stored that member or label
+ * without knowing it.
+ */
+void txn_limit(struct txn *t, const struct state *s);
 /*
  * Puts an object. Its meta.version is the version that the change is based on: 0 = the object must
  * not exist yet; otherwise this must still be the stored version when the entry is applied, or the
@@ -181,7 +192,7 @@ int txn_is_full(const struct txn *t);
  */
 int txn_reply(struct txn *t, struct request_id id, const struct outcome *outcome);
 /* Completes the transaction and returns the entry's bytes, valid until txn_done. ERR_LIMIT: too
- * large. */
+ * large. ERR_UNSUPPORTED: it needs a higher level than the swarm has, see t->need. */
 int txn_finish(struct txn *t, struct slice *entry);
 
 struct change {
@@ -205,7 +216,8 @@ typedef void state_watch(void *context, const struct change *change);
  * 1, and s->outcome is the answer. After an error the entry has no effect and is not recorded, so
  * its request may be tried again: ERR_STALE (a version differs), ERR_EXISTS (the id or name is
  * taken), ERR_INVALID (malformed), ERR_LIMIT (the key-value store is full), each with msg.
- * `applied` grows in every case.
+ * Every manager refuses such an entry, and `applied` grows. But ERR_UNSUPPORTED means that only
+ * this binary is too old for the entry: `applied` stays, and no later entry may be applied.
  */
 int state_apply(struct state *s, uint64_t index, struct slice entry, state_watch *watch,
 		void *context, struct errmsg *msg);
@@ -229,9 +241,9 @@ struct state_loader {
 };
 
 /* Load into an empty state, from pieces split anywhere: call begin, then feed for each piece, then
- * end, also after an error. feed and end return 0, or ERR_INVALID or ERR_CORRUPT with msg: then the
- * state is unusable, and only state_done may be called. end also fails if the data is
- * incomplete. */
+ * end, also after an error. feed and end return 0, or ERR_INVALID, ERR_CORRUPT or ERR_UNSUPPORTED
+ * (written by a newer version) with msg: then the state is unusable, and only state_done may be
+ * called. end also fails if the data is incomplete. */
 void state_load_begin(struct state_loader *l, struct state *s);
 int state_load_feed(struct state_loader *l, struct slice piece, struct errmsg *msg);
 int state_load_end(struct state_loader *l, struct errmsg *msg);

@@ -38,6 +38,36 @@ void txn_done(struct txn *t)
 	arena_done(&t->arena);
 }
 
+void txn_limit(struct txn *t, const struct state *s)
+{
+	t->entry.level = state_level(s);
+	t->checked = t->entry.level < LEVEL_OWN ? s : NULL;
+}
+
+/* Returns the level of a stored object; 0 if there is none. */
+static uint32_t stored_level(const struct state *s, enum object_kind kind, const char *id)
+{
+	const void *stored = id ? state_find(s, kind, id) : NULL;
+
+	return stored ? level_needed(object_table(kind), stored).level : 0;
+}
+
+static void check_level(struct txn *t, enum object_kind kind, const void *object)
+{
+	struct level_need need = level_needed(object_table(kind), object);
+
+	if (object_kind_levels[kind] > need.level)
+		need = (struct level_need){ object_kind_levels[kind], object_kind_names[kind] };
+	if (kind == OBJECT_CLUSTER && ((const struct cluster *)object)->level > t->entry.level)
+		t->entry.level = level_of_number(((const struct cluster *)object)->level);
+	if (need.level <= t->entry.level || need.level <= t->need.level ||
+	    need.level <= stored_level(t->checked, kind, ((const struct meta *)object)->id) ||
+	    (kind == OBJECT_TASK && need.level <= stored_level(t->checked, OBJECT_SERVICE,
+						((const struct task *)object)->service_id)))
+		return;
+	t->need = (struct level_need){ need.level, arena_str(&t->arena, slice_of(need.what)) };
+}
+
 static struct slice touch_key(enum object_kind kind, const char *id, char text[ID_LEN + 4])
 {
 	size_t n = strlen(id);
@@ -90,6 +120,8 @@ void txn_put(struct txn *t, enum object_kind kind, const void *object)
 		draft_put(t->draft, kind, object);
 		return;
 	}
+	if (t->checked)
+		check_level(t, kind, object);
 	if (kind == OBJECT_SERVICE && ((const struct service *)object)->replaces_spec) {
 		short_form = *(const struct service *)object;
 		short_form.previous_spec = NULL;
@@ -134,6 +166,8 @@ int txn_finish(struct txn *t, struct slice *entry)
 	json_close_object(&t->writer);
 	if (txn_is_full(t))
 		return ERR_LIMIT;
+	if (t->need.level > t->entry.level)
+		return ERR_UNSUPPORTED;
 	t->entry.payload = buf_slice(&t->text);
 	*entry = entry_build(&t->arena, &t->entry);
 	return 0;

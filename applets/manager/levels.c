@@ -1,0 +1,232 @@
+/*
+ * Keeps a log away from binaries that do not understand it. Implements the levels part of
+ * private.h; see also model/level.h.
+ *
+ * A binary of level 1 does not know levels: it would drop fields and skip entries. Two rules
+ * protect it, and both follow the level of our log, which counts entries that are not committed
+ * yet:
+ *
+ *  - We send no entry or snapshot to a manager below that level, and do not ask for its vote. We
+ *    still answer it: it can only win an election while the higher entry is not committed, and then
+ *    replaces that entry.
+ *  - The data folder is marked with that level before the entry is written, so that such a binary
+ *    refuses the folder.
+ */
+#include <string.h>
+#include "applets/manager/api/rise.h"
+#include "applets/manager/private.h"
+#include "base/mem.h"
+#include "raft/record.h"
+
+static uint32_t own_level(const struct manager *m)
+{
+	return m->config->level ? m->config->level : LEVEL_OWN;
+}
+
+static uint32_t log_level(const struct manager *m)
+{
+	uint32_t applied = state_level(&m->state);
+
+	if (m->state.applied < m->levels.ahead_index && m->levels.ahead > applied)
+		return m->levels.ahead;
+	return applied;
+}
+
+/* ---- our log ---- */
+
+static void note_entry(struct manager *m, uint64_t index, uint32_t level)
+{
+	struct levels *l = &m->levels;
+
+	if (level > state_level(&m->state)) {
+		l->ahead = level > log_level(m) ? level : log_level(m);
+		l->ahead_index = index;
+	} else if (index < l->ahead_index) {
+		l->ahead_index = index; /* it replaces the higher entry, once it is committed */
+	}
+}
+
+void levels_note_record(struct manager *m, struct slice record)
+{
+	struct raft_record r;
+
+	if (raft_record_parse(record, &r) == 0 && r.type == RAFT_RECORD_ENTRY)
+		note_entry(m, r.entry.index,
+			   r.entry.kind == RAFT_COMMAND ? entry_level(r.entry.data) : LEVEL_FIRST);
+}
+
+void levels_note_snapshot(struct step *s, const struct state *incoming)
+{
+	note_entry(s->m, incoming->applied, state_level(incoming));
+	levels_mark(s);
+}
+
+static void tell_level(struct step *s, uint64_t peer)
+{
+	step_send(s, peer,
+		  &(struct peer_message){ .kind = PEER_LEVEL,
+					  .id = own_level(s->m),
+					  .status = (int)log_level(s->m) });
+}
+
+void levels_mark(struct step *s)
+{
+	struct manager *m = s->m;
+	int is_first = !m->levels.marked;
+
+	if (m->levels.marked == log_level(m))
+		return;
+	m->levels.marked = log_level(m);
+	effects_add(s->fx, EFFECT_LEVEL)->level.level = m->levels.marked;
+	for (uint32_t i = 0; i < m->members.up_count && !is_first; i++)
+		tell_level(s, m->members.up[i].id);
+}
+
+void levels_stop(struct step *s, const struct errmsg *why)
+{
+	struct manager *m = s->m;
+
+	m->levels.is_stopped = 1;
+	mem_free(m->disk_error);
+	m->disk_error = mem_new(strlen(why->text) + 1);
+	memcpy(m->disk_error, why->text, strlen(why->text));
+	effects_log(s->fx, LOG_ERROR, "this manager has stopped following the log: %s", why->text);
+	raft_disk_failed(&m->raft, step_update(s));
+	step_take(s);
+}
+
+/* ---- other managers ---- */
+
+static struct peer_up *find_up_peer(const struct manager *m, uint64_t id)
+{
+	for (uint32_t i = 0; i < m->members.up_count; i++) {
+		if (m->members.up[i].id == id)
+			return (struct peer_up *)(uintptr_t)&m->members.up[i];
+	}
+	return NULL;
+}
+
+/* Returns 0 if that manager is not connected. */
+static uint32_t level_of_peer(const struct manager *m, uint64_t id)
+{
+	const struct peer_up *p = find_up_peer(m, id);
+
+	if (id == m->raft.id)
+		return own_level(m);
+	return p ? level_of_number(p->level) : 0;
+}
+
+uint32_t levels_of_member(const struct manager *m, uint64_t id, const char *node_id)
+{
+	uint32_t level = level_of_peer(m, id);
+
+	for (uint32_t i = 0; i < m->members.up_count && !level; i++) {
+		const struct peer_up *p = &m->members.up[i];
+
+		if (strcmp(p->node_id, node_id) == 0 && !levels_follows(m, p->id))
+			level = level_of_peer(m, p->id);
+	}
+	return level;
+}
+
+int levels_follows(const struct manager *m, uint64_t id)
+{
+	return level_of_peer(m, id) >= log_level(m);
+}
+
+int levels_may_send(const struct manager *m, const struct raft_message *message)
+{
+	switch (message->type) {
+	case RAFT_VOTE:
+	case RAFT_APPEND:
+	case RAFT_SNAPSHOT:
+	case RAFT_LEAD_NOW:
+		return levels_follows(m, message->to);
+	case RAFT_VOTE_REPLY:
+	case RAFT_APPEND_REPLY:
+	case RAFT_SNAPSHOT_REPLY:
+	case RAFT_HAD:
+	case RAFT_OUTDATED:
+		break;
+	}
+	return 1;
+}
+
+void levels_up(struct step *s, uint64_t peer)
+{
+	tell_level(s, peer);
+}
+
+void levels_told(struct step *s, const struct peer_message *message)
+{
+	struct manager *m = s->m;
+	uint64_t id = s->ev->peer_message.id;
+	struct peer_up *p = find_up_peer(m, id);
+	int followed = levels_follows(m, id);
+
+	if (!p)
+		return;
+	p->level = level_of_number(message->id);
+	p->log_level = level_of_number((uint64_t)message->status);
+	if (p->log_level > own_level(m) && !p->is_reported &&
+	    membership_standing(m, id) > STANDING_NONE) {
+		p->is_reported = 1;
+		effects_log(s->fx, LOG_ERROR,
+			    "managers: the log of node %s has level %u, and this version of "
+			    "swarmbox only level %u: install a newer version here",
+			    p->node_id, p->log_level, own_level(m));
+	}
+	/* Raft takes what it has sent so far as lost. */
+	if (!followed && levels_follows(m, id)) {
+		raft_peer_up(&m->raft, id, step_update(s));
+		step_take(s);
+	}
+	membership_view(s);
+}
+
+void levels_heard(struct step *s, enum peer_kind kind)
+{
+	struct manager *m = s->m;
+	struct peer_up *p = find_up_peer(m, s->ev->peer_message.id);
+
+	/* Only these two may come before PEER_LEVEL. */
+	if (!p || kind == PEER_MEMBERS || kind == PEER_LEVEL || p->is_reported ||
+	    levels_follows(m, p->id))
+		return;
+	p->is_reported = 1;
+	effects_log(s->fx, LOG_ERROR,
+		    "managers: node %s runs a version of level %u, but the swarm needs level %u: "
+		    "install a newer version there, or demote the node",
+		    p->node_id, level_of_number(p->level), log_level(m));
+}
+
+uint32_t levels_lacking(const struct manager *m)
+{
+	uint32_t level = m->levels.is_stopped ? log_level(m) : 0;
+
+	for (uint32_t i = 0; i < m->members.up_count && !m->leader; i++) {
+		const struct peer_up *p = &m->members.up[i];
+
+		if (p->log_level > level && raft_member(&m->raft, p->id))
+			level = p->log_level;
+	}
+	return level > own_level(m) ? level : 0;
+}
+
+/* ---- the leader ---- */
+
+void levels_raise(struct step *s, const struct api_context *view)
+{
+	const struct cluster *stored = state_cluster(view->state);
+	uint32_t next = state_level(view->state) + 1;
+	struct cluster raised;
+
+	if (!stored || next > own_level(s->m) || cluster_holds_level(&stored->spec) ||
+	    txn_touches(view->txn, OBJECT_CLUSTER, stored->meta.id) ||
+	    !txn_has_room(view->txn, 1) || rise_obstacle(view, next))
+		return;
+	raised = *stored;
+	raised.level = next;
+	txn_put(view->txn, OBJECT_CLUSTER, &raised);
+	effects_log(s->fx, LOG_INFO, "all managers have level %u: the swarm rises to it", next);
+}

@@ -1,0 +1,80 @@
+/* Implements versions.h. Nodes choose their own texts, so each text has a limit here. */
+#include "applets/manager/monitor/versions.h"
+#include "applets/manager/api/rise.h"
+#include "applets/manager/monitor/private.h"
+
+enum { NAMES_MAX = 3, VERSIONS_MAX = 4, LACKS_MAX = 12 };
+
+struct version_users {
+	const char *names; /* of the first NAMES_MAX nodes */
+	uint32_t count;
+};
+
+static void count_user(struct arena *a, struct map *versions, const struct node *n)
+{
+	struct version_users *u = map_get(versions, slice_of(node_version(n)));
+
+	if (!u) {
+		u = arena_new(a, sizeof(*u));
+		u->names = "";
+		map_set(versions, slice_of(node_version(n)), u);
+	}
+	if (u->count++ < NAMES_MAX)
+		u->names = arena_printf(a, "%s%s%.40s", u->names, *u->names ? ", " : "",
+					monitor_node_name(n));
+}
+
+const char *versions_mixed(const struct api_context *turn)
+{
+	struct arena *a = turn->arena;
+	const char *text = "the nodes run different versions:";
+	struct map versions;
+	uint32_t shown = 0;
+
+	map_init(&versions);
+	for (struct map_entry *e = state_first(turn->state, OBJECT_NODE); e; e = map_next(e)) {
+		if (*node_version(state_entry(e)))
+			count_user(a, &versions, state_entry(e));
+	}
+	for (struct map_entry *e = map_first(&versions); e && shown < VERSIONS_MAX;
+	     e = map_next(e)) {
+		const struct version_users *u = e->value;
+
+		text = arena_printf(a, "%s%s %.48s on %s", text, shown++ ? ";" : "", e->key.data,
+				    u->names);
+		if (u->count > NAMES_MAX)
+			text = arena_printf(a, "%s and %u more", text, u->count - NAMES_MAX);
+	}
+	map_done(&versions);
+	return shown > 1 ? text : NULL;
+}
+
+const char *versions_waiting(const struct api_context *turn)
+{
+	uint32_t level = state_level(turn->state), highest = 0;
+	const char *why;
+
+	for (struct map_entry *e = state_first(turn->state, OBJECT_NODE); e; e = map_next(e)) {
+		if (node_level(state_entry(e)) > highest)
+			highest = node_level(state_entry(e));
+	}
+	why = highest > level ? rise_obstacle(turn, level + 1) : NULL;
+	return why ? arena_printf(turn->arena, "the swarm stays at level %u; %s", level, why) :
+		     NULL;
+}
+
+const char *versions_unit_lacks(const struct api_context *turn, const struct node *n)
+{
+	const struct strings *lacks = &n->description.unit_lacks;
+	const char *list = "";
+
+	if (!lacks->count)
+		return NULL;
+	for (uint32_t i = 0; i < lacks->count && i < LACKS_MAX; i++)
+		list = arena_printf(turn->arena, "%s%s%.24s", list, i ? ", " : "", lacks->items[i]);
+	return arena_printf(turn->arena,
+			    "the systemd unit of node %.64s withholds %s, which version %.48s "
+			    "needs: install that version's package or swarmbox.service there, and "
+			    "restart the service",
+			    monitor_node_name(n), list, node_version(n));
+}

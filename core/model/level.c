@@ -1,0 +1,71 @@
+/* Implements level.h. The walk follows the static tables, which contain no cycle. */
+#include "model/level.h"
+#include "model/settings.h"
+#include "model_private.h"
+
+uint32_t level_of_number(uint64_t number)
+{
+	if (number > LEVEL_MAX)
+		return LEVEL_MAX;
+	return number ? (uint32_t)number : LEVEL_FIRST;
+}
+
+uint32_t level_of_field(const struct field *f)
+{
+	return level_of_number(f->flags >> FIELD_LEVEL_SHIFT);
+}
+
+uint32_t level_of_value(const struct field *f, int value)
+{
+	uint32_t of_value = f->levels ? f->levels[value] : 0;
+
+	return of_value > level_of_field(f) ? of_value : level_of_field(f);
+}
+
+static void raise_need(struct level_need *need, uint32_t level, const char *what)
+{
+	if (level > need->level)
+		*need = (struct level_need){ level, what };
+}
+
+static void walk_labels(const struct labels *labels, struct level_need *need)
+{
+	for (uint32_t i = 0; i < labels->count; i++) {
+		const struct setting *s = settings_find(labels->items[i].key, ~0U);
+
+		if (s)
+			raise_need(need, s->level, labels->items[i].key);
+	}
+}
+
+/* NOLINTNEXTLINE(misc-no-recursion): as deep as the tables */
+static void walk_struct(const struct table *table, const char *in, struct level_need *need)
+{
+	for (const struct field *f = table->fields; f->name || f->table; f++) {
+		const void *at = in + f->offset;
+		const struct list *list = at;
+
+		if ((f->flags & FIELD_CARRIED) || model_is_empty(f, at))
+			continue;
+		raise_need(need, level_of_field(f), f->name);
+		if (f->kind == FIELD_ENUM)
+			raise_need(need, level_of_value(f, *(const int *)at),
+				   f->names[*(const int *)at]);
+		else if (f->kind == FIELD_LABELS)
+			walk_labels(at, need);
+		else if (f->kind == FIELD_STRUCT || f->kind == FIELD_FLAT)
+			walk_struct(f->table, at, need);
+		else if (f->kind == FIELD_POINTER)
+			walk_struct(f->table, *(const char *const *)at, need);
+		for (uint32_t i = 0; f->kind == FIELD_LIST && i < list->count; i++)
+			walk_struct(f->table, (const char *)list->items + i * f->table->size, need);
+	}
+}
+
+struct level_need level_needed(const struct table *table, const void *in)
+{
+	struct level_need need = { LEVEL_FIRST, NULL };
+
+	walk_struct(table, in, &need);
+	return need;
+}

@@ -1,0 +1,37 @@
+/* versions.h - hosts with different levels: upgrades, downgrades, and their checks. Pure.
+ *
+ * A host of level 1 runs today's code with the tables of level 1: during its steps, the newer rows
+ * are missing. So it drops and keeps members exactly as a released binary does.
+ *
+ * Level 2 has no setting for users yet. In a mixed run, DNSConfig.Options plays that part.
+ */
+#ifndef SB_TESTS_SIM_VERSIONS_H
+#define SB_TESTS_SIM_VERSIONS_H
+#include "sim.h"
+
+/* Makes this a mixed run, in which all hosts begin with level 1. */
+void versions_mix(struct sim *sim);
+/* In some seeds: a mixed run whose operator upgrades, downgrades and holds the level at random. To
+ * be called before the hosts start. */
+void versions_start(struct sim *sim);
+/* Starts phase 2: the operator upgrades all hosts, and releases the level. */
+void versions_end(struct sim *sim);
+/* Returns 1 if the swarm has the level that its hosts allow; else explains in why. */
+int versions_have_settled(const struct sim *sim, char why[256]);
+/* Restores the tables. */
+void versions_done(void);
+
+/* Restarts the host with a binary of that level. */
+void versions_install(struct host *host, uint32_t level);
+/* To be called when the host's process starts. A binary of level 1 refuses a newer data folder;
+ * then this returns 0, and the operator of a random run installs a newer binary. */
+int versions_boot(struct host *host);
+/* Switch to the tables of the host's binary, and back. */
+void versions_enter(const struct host *host);
+void versions_leave(const struct host *host);
+
+/* Check an EFFECT_LEVEL, a record before it is written, and a committed change. */
+void versions_marked(struct host *host, uint32_t level);
+void versions_written(struct host *host, struct slice record);
+void versions_changed(struct sim *sim, const struct change *change);
+#endif
