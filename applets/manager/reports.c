@@ -406,6 +406,7 @@ static void take_wishes(struct cluster *c, const char *wishes, struct arena *a)
 		to->ca.node_cert_expiry = from->ca.node_cert_expiry;
 	to->ca.force_rotate = from->ca.force_rotate;
 	to->labels = from->labels;
+	to->task_defaults_text = from->task_defaults_text;
 	to->task_defaults = from->task_defaults;
 }
 

@@ -12,8 +12,6 @@
 #include "applets/spec/payloads.h"
 #include "applets/spec/ports.h"
 
-enum { PREFERENCES_MAX = 65536 };	/* size of the placement preferences as JSON */
-
 /* Returns 1 if both items have the same key. */
 typedef int same_fn(const char *a, const char *b);
 
@@ -377,46 +375,26 @@ static void merge_dns(struct arena *a, struct container_spec *c, const struct se
 	c->dns_config = d;
 }
 
-/* Converts [{"Spread":{"SpreadDescriptor":"node.labels.rack"}}] to "spread=...". */
-static struct strings read_preferences(struct arena *a, struct slice text)
+/* Returns the preferences as "spread=...". */
+static struct strings read_preferences(struct arena *a, const struct list *all)
 {
-	struct errmsg ignored = { "" };
-	struct strings out = { NULL, 0 };
-	const struct json *root;
+	struct strings out = { arena_array(a, all->count, sizeof(*out.items)), all->count };
 
-	if (!text.len || json_parse(a, text, &root, &ignored) < 0)
-		return out;
-	out.items = arena_array(a, json_count(root) + 1, sizeof(*out.items));
-	for (const struct json *e = json_first(root); e; e = json_next(e))
-		out.items[out.count++] = arena_printf(a, "spread=%.*s",
-			SLICE_ARGS(json_string(json_get(json_get(e, "Spread"),
-				"SpreadDescriptor"))));
+	for (uint32_t i = 0; i < all->count; i++) {
+		const char *label = LIST_AT(all, struct preference, i)->spread.label;
+
+		out.items[i] = arena_printf(a, "spread=%s", label ? label : "");
+	}
 	return out;
 }
 
-static struct slice write_preferences(struct arena *a, const struct strings *list)
+static struct list write_preferences(struct arena *a, const struct strings *texts)
 {
-	struct json_writer w;
-	struct slice done;
-	struct buf out;
+	struct preference *all = arena_array(a, texts->count, sizeof(*all));
 
-	if (!list->count)
-		return (struct slice){ NULL, 0 };
-	buf_init(&out, PREFERENCES_MAX);
-	json_begin(&w, &out);
-	json_open_array(&w);
-	for (uint32_t i = 0; i < list->count; i++) {
-		json_open_object(&w);
-		json_write_key(&w, "Spread");
-		json_open_object(&w);
-		json_put_str(&w, "SpreadDescriptor", strchr(list->items[i], '=') + 1);
-		json_close_object(&w);
-		json_close_object(&w);
-	}
-	json_close_array(&w);
-	done = arena_copy(a, buf_slice(&out));
-	buf_done(&out);
-	return done;
+	for (uint32_t i = 0; i < texts->count; i++)
+		all[i].spread.label = strchr(texts->items[i], '=') + 1;
+	return (struct list){ all, texts->count };
 }
 
 static int merge_placement(struct arena *a, struct task_spec *t, const struct service_flags *f,
@@ -441,8 +419,9 @@ static int merge_placement(struct arena *a, struct task_spec *t, const struct se
 		p->max_replicas = (uint64_t)f->replicas_max_per_node.value;
 	if (!f->placement_pref.count && !f->placement_pref_rm.count)
 		return 0;
-	preferences = read_preferences(a, p->preferences);
+	preferences = read_preferences(a, &p->preferences);
 	merge_texts(a, &preferences, f->placement_pref, f->placement_pref_rm);
+	p->preferences_text.len = 0;
 	p->preferences = write_preferences(a, &preferences);
 	return 0;
 }

@@ -168,44 +168,8 @@ int mounts_parse_flag(struct arena *a, const char *text, struct mount *out, stru
 
 /* ---- what the API gets --------------------------------------------------------- */
 
-static void put_volume(const struct mount_draft *d, struct json_writer *w)
-{
-	if (d->no_copy)
-		json_put_bool(w, "NoCopy", 1);
-	if (d->labels.count)
-		model_write_labels(w, "Labels", &d->labels);
-	if (d->subpath)
-		json_put_str(w, "Subpath", d->subpath);
-	if (!d->driver && !d->driver_options.count)
-		return;
-	json_write_key(w, "DriverConfig");
-	json_open_object(w);
-	if (d->driver)
-		json_put_str(w, "Name", d->driver);
-	if (d->driver_options.count)
-		model_write_labels(w, "Options", &d->driver_options);
-	json_close_object(w);
-}
-
-static void put_bind(const struct mount_draft *d, struct json_writer *w)
-{
-	if (d->propagation)
-		json_put_str(w, "Propagation", d->propagation);
-	if (d->non_recursive)
-		json_put_bool(w, "NonRecursive", 1);
-}
-
-static void put_tmpfs(const struct mount_draft *d, struct json_writer *w)
-{
-	if (d->tmpfs_size)
-		json_put_i64(w, "SizeBytes", d->tmpfs_size);
-	if (d->tmpfs_mode)
-		json_put_u64(w, "Mode", d->tmpfs_mode);
-}
-
-typedef void put_fn(const struct mount_draft *d, struct json_writer *w);
-
-static int write_options(struct arena *a, const struct mount_draft *d, put_fn *put,
+/* Sets *to to the JSON of the options; without a table, they are a string. */
+static int write_options(struct arena *a, const struct table *table, const void *options,
 			 struct slice *to, struct errmsg *msg)
 {
 	struct json_writer w;
@@ -214,9 +178,10 @@ static int write_options(struct arena *a, const struct mount_draft *d, put_fn *p
 
 	buf_init(&out, OPTIONS_MAX);
 	json_begin(&w, &out);
-	json_open_object(&w);
-	put(d, &w);
-	json_close_object(&w);
+	if (table)
+		model_encode(&w, table, MODEL_API, options);
+	else
+		json_write_str(&w, options);
 	if (out.failed)
 		err = errmsg_set(msg, ERR_LIMIT, "a mount's options have more than %d bytes",
 			OPTIONS_MAX);
@@ -226,9 +191,26 @@ static int write_options(struct arena *a, const struct mount_draft *d, put_fn *p
 	return err;
 }
 
-static void put_consistency(const struct mount_draft *d, struct json_writer *w)
+static int set_mount_options(struct arena *a, const struct mount_draft *d, struct mount *m,
+			     struct errmsg *msg)
 {
-	json_put_str(w, "Consistency", d->consistency);
+	struct bind_options bind = { .propagation = d->propagation,
+				     .non_recursive = d->non_recursive };
+	struct tmpfs_options tmpfs = { .size_bytes = d->tmpfs_size, .mode = d->tmpfs_mode };
+	struct driver_config driver = { d->driver, d->driver_options };
+	struct volume_options volume = { d->no_copy, d->labels, d->subpath,
+					 d->driver || d->driver_options.count ? &driver : NULL };
+
+	if (d->type == MOUNT_BIND) {
+		m->bind_options = model_copy(a, &bind_options_table, &bind);
+		return write_options(a, &bind_options_table, &bind, &m->bind_options_text, msg);
+	}
+	if (d->type == MOUNT_TMPFS) {
+		m->tmpfs_options = model_copy(a, &tmpfs_options_table, &tmpfs);
+		return write_options(a, &tmpfs_options_table, &tmpfs, &m->tmpfs_options_text, msg);
+	}
+	m->volume_options = model_copy(a, &volume_options_table, &volume);
+	return write_options(a, &volume_options_table, &volume, &m->volume_options_text, msg);
 }
 
 static int has_options(const struct mount_draft *d, int type)
@@ -276,17 +258,11 @@ int mounts_finish(struct arena *a, const struct mount_draft *d, struct mount *ou
 	if (d->of_slot)
 		out->source = arena_printf(a, "%s.{{" SLOT_TEMPLATE "}}", d->source);
 	if (d->consistency) {
-		err = write_options(a, d, put_consistency, &out->extra, msg);
+		err = write_options(a, NULL, d->consistency, &out->extra, msg);
 		if (err < 0)
 			return err;
-		/* `extra` holds members without the braces around them. */
-		out->extra = (struct slice){ out->extra.data + 1, out->extra.len - 2 };
+		out->extra = slice_of(arena_printf(a, "\"Consistency\":%.*s",
+						   SLICE_ARGS(out->extra)));
 	}
-	if (!has_options(d, d->type))
-		return 0;
-	if (d->type == MOUNT_BIND)
-		return write_options(a, d, put_bind, &out->bind_options, msg);
-	if (d->type == MOUNT_TMPFS)
-		return write_options(a, d, put_tmpfs, &out->tmpfs_options, msg);
-	return write_options(a, d, put_volume, &out->volume_options, msg);
+	return has_options(d, d->type) ? set_mount_options(a, d, out, msg) : 0;
 }

@@ -1,8 +1,7 @@
 /* mounts.h - mounts as text, for --mount and compose files. Pure.
  *
  * --mount has "type=,source=,target=,...", a compose file "data:/data:ro" or a mapping. Each fills
- * a draft; mounts_finish checks it and writes what only the engine reads (BindOptions,
- * VolumeOptions, TmpfsOptions: JSON in the model).
+ * a draft; mounts_finish checks it and makes the model's mount.
  */
 #ifndef SB_APPLETS_SPEC_MOUNTS_H
 #define SB_APPLETS_SPEC_MOUNTS_H

@@ -221,48 +221,24 @@ static int load_update(struct loader *l, const struct yaml *value, void *to)
 
 /* ---- placement ----------------------------------------------------------------- */
 
-struct preference {
-	const char *spread;
-};
-
 static const struct key preference_keys[] = {
-	{ "spread", value_text, offsetof(struct preference, spread), KEY_LOAD },
+	{ "spread", value_text, offsetof(struct preference, spread.label), KEY_LOAD },
 	{ NULL },
 };
 
-static int put_preference(struct loader *l, const struct yaml *item, struct json_writer *w)
-{
-	struct preference p = { NULL };
-	int err = load_map(l, item, preference_keys, &p);
-
-	if (err < 0)
-		return err;
-	if (!p.spread)
-		return load_fail(l, item, "a preference needs \"spread\"");
-	json_open_object(w);
-	json_write_key(w, "Spread");
-	json_open_object(w);
-	json_put_str(w, "SpreadDescriptor", p.spread);
-	json_close_object(w);
-	json_close_object(w);
-	return 0;
-}
-
 static int load_preferences(struct loader *l, const struct yaml *value, void *to)
 {
-	struct json_writer w;
-	struct buf out;
+	struct list *all = to;
 	int err = load_check_list(l, value);
 
-	buf_init(&out, STACK_TEXT_MAX);
-	json_begin(&w, &out);
-	json_open_array(&w);
-	for (const struct yaml *item = value->first; item && err == 0; item = item->next)
-		err = put_preference(l, item, &w);
-	json_close_array(&w);
-	if (err == 0 && value->count)
-		*(struct slice *)to = arena_copy(l->arena, buf_slice(&out));
-	buf_done(&out);
+	*all = (struct list){ arena_array(l->arena, value->count, sizeof(struct preference)), 0 };
+	for (const struct yaml *item = value->first; item && err == 0; item = item->next) {
+		struct preference *p = LIST_AT(all, struct preference, all->count++);
+
+		err = load_map(l, item, preference_keys, p);
+		if (err == 0 && !p->spread.label)
+			err = load_fail(l, item, "a preference needs \"spread\"");
+	}
 	return err;
 }
 

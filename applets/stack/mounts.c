@@ -237,7 +237,8 @@ static int finish_mount(struct loader *l, const struct yaml *item, struct mount_
 		return err;
 	err = mounts_finish(l->arena, d, m, l->msg);
 	/* A volume's labels come again with each mount. */
-	return err < 0 ? load_placed(l, err, item) : load_spend(l, item, m->volume_options.len);
+	return err < 0 ? load_placed(l, err, item) :
+	       load_spend(l, item, m->volume_options_text.len);
 }
 
 int mounts_load(struct loader *l, const struct yaml *value, void *to)

@@ -320,7 +320,7 @@ static int finish_container(struct loader *l, const struct yaml *node, struct dr
 	if (err == 0)
 		err = payloads_attach(l, d->configs, PAYLOAD_CONFIG, &d->c.configs);
 	d->c.labels = load_stack_labels(l, &d->c.labels);
-	d->c.privileges = SLICE(PRIVILEGES);
+	d->c.privileges_text = SLICE(PRIVILEGES);
 	d->c.healthcheck = d->health ? &d->health->config : NULL;
 	if (d->dns.nameservers.count || d->dns.search.count || d->dns.options.count)
 		d->c.dns_config = &d->dns;

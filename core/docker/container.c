@@ -227,9 +227,9 @@ static void put_mounts(struct create *c)
 		put_filled(c, "Source", m->source ? fill_template(c, m->source, 0) : NULL);
 		put_filled(c, "Target", m->target ? fill_template(c, m->target, 0) : NULL);
 		json_put_bool(c->w, "ReadOnly", m->read_only);
-		put_raw(c, "BindOptions", m->bind_options);
-		put_raw(c, "VolumeOptions", m->volume_options);
-		put_raw(c, "TmpfsOptions", m->tmpfs_options);
+		put_raw(c, "BindOptions", m->bind_options_text);
+		put_raw(c, "VolumeOptions", m->volume_options_text);
+		put_raw(c, "TmpfsOptions", m->tmpfs_options_text);
 		json_close_object(c->w);
 	}
 	put_payloads(c, &c->spec->secrets, "/run/secrets", 0);
@@ -291,32 +291,34 @@ static void put_resources(struct create *c)
 		put_nonzero(c, "MemoryReservation", r->reservations->memory_bytes);
 }
 
-/* Writes the privileges, which are stored as received, as the engine's security options. */
+static void put_selinux_label(struct create *c, const char *name, const char *value)
+{
+	if (value && *value)
+		json_write_str(c->w, arena_printf(c->a, "label=%s:%s", name, value));
+}
+
+/* Writes the privileges as the engine's security options. */
 static void put_security(struct create *c)
 {
-	static const char *const parts[] = { "User", "Role", "Type", "Level" };
-	static const char *const names[] = { "user", "role", "type", "level" };
-	const struct json *p, *se;
+	const struct privileges *p = c->spec->privileges;
 
-	if (!c->spec->privileges.len || json_parse(c->a, c->spec->privileges, &p, NULL) < 0)
+	if (!p)
 		return;
-	se = json_get(p, "SELinuxContext");
 	json_write_key(c->w, "SecurityOpt");
 	json_open_array(c->w);
-	if (json_is_true(json_get(se, "Disable")))
-		json_write_str(c->w, "label=disable");
-	for (size_t i = 0; i < 4; i++) {
-		struct slice value = json_string(json_get(se, parts[i]));
-
-		if (value.len)
-			json_write_str(c->w, arena_printf(c->a, "label=%s:%.*s", names[i],
-							  SLICE_ARGS(value)));
+	if (p->selinux) {
+		if (p->selinux->disable)
+			json_write_str(c->w, "label=disable");
+		put_selinux_label(c, "user", p->selinux->user);
+		put_selinux_label(c, "role", p->selinux->role);
+		put_selinux_label(c, "type", p->selinux->type);
+		put_selinux_label(c, "level", p->selinux->level);
 	}
-	if (slice_is(json_string(json_get(json_get(p, "Seccomp"), "Mode")), "unconfined"))
+	if (p->seccomp && slice_is(slice_of(p->seccomp->mode), "unconfined"))
 		json_write_str(c->w, "seccomp=unconfined");
-	if (slice_is(json_string(json_get(json_get(p, "AppArmor"), "Mode")), "disabled"))
+	if (p->apparmor && slice_is(slice_of(p->apparmor->mode), "disabled"))
 		json_write_str(c->w, "apparmor=unconfined");
-	if (json_is_true(json_get(p, "NoNewPrivileges")))
+	if (p->no_new_privileges)
 		json_write_str(c->w, "no-new-privileges=true");
 	json_close_array(c->w);
 }

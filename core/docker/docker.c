@@ -122,45 +122,33 @@ static struct labels info_labels(struct arena *a, const struct json *list)
 	return out;
 }
 
-static int plugin_before(const struct label *x, const struct label *y)
+static int plugin_before(const struct engine_plugin *x, const struct engine_plugin *y)
 {
-	int order = strcmp(x->key, y->key);
+	int order = strcmp(x->type, y->type);
 
-	return order ? order < 0 : strcmp(x->value, y->value) < 0;
+	return order ? order < 0 : strcmp(x->name, y->name) < 0;
 }
 
-/* Returns [{"Type":..,"Name":..}], sorted as in the API's node description. */
-static struct slice info_plugins(struct arena *a, const struct json *plugins)
+/* Returns struct engine_plugin, sorted as in the API's node description. */
+static struct list info_plugins(struct arena *a, const struct json *plugins)
 {
-	struct label items[128];	/* an engine has about twenty */
-	size_t count = 0;
-	struct buf b;
-	struct json_writer w;
-	struct slice out;
+	enum { PLUGINS_MAX = 128, PLUGIN_NAME_MAX = 400 };	/* an engine has about twenty */
+	struct engine_plugin *items = arena_array(a, PLUGINS_MAX, sizeof(*items));
+	struct list out = { items, 0 };
 
 	for (const struct json *t = json_first(plugins); t; t = json_next(t)) {
-		for (const struct json *n = json_first(t); n && count < 128; n = json_next(n)) {
-			struct label x = { arena_str(a, json_key(t)),
-					   arena_str(a, json_string(n)) };
-			size_t at = count++;
+		for (const struct json *n = json_first(t); n; n = json_next(n)) {
+			struct engine_plugin x = { arena_str(a, json_key(t)),
+						   arena_str(a, json_string(n)) };
+			uint32_t at = out.count;
 
-			for (; at > 0 && plugin_before(&x, &items[at - 1]); at--)
+			if (at == PLUGINS_MAX || strlen(x.type) + strlen(x.name) > PLUGIN_NAME_MAX)
+				continue;
+			for (out.count++; at > 0 && plugin_before(&x, &items[at - 1]); at--)
 				items[at] = items[at - 1];
 			items[at] = x;
 		}
 	}
-	buf_init(&b, 64 * 1024);
-	json_begin(&w, &b);
-	json_open_array(&w);
-	for (size_t i = 0; i < count; i++) {
-		json_open_object(&w);
-		json_put_str(&w, "Type", items[i].key);
-		json_put_str(&w, "Name", items[i].value);
-		json_close_object(&w);
-	}
-	json_close_array(&w);
-	out = b.failed ? SLICE("[]") : arena_copy(a, buf_slice(&b));
-	buf_done(&b);
 	return out;
 }
 

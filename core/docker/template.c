@@ -147,9 +147,15 @@ const char *template_expand(struct arena *a, const struct template_values *value
 	return result;
 }
 
+static int may_use_labels(struct slice template)
+{
+	return template.len && memmem(template.data, template.len, "{{", 2) &&
+	       memmem(template.data, template.len, "Labels", 6);
+}
+
 static int mentions_labels(const char *text)
 {
-	return text && strstr(text, "{{") && strstr(text, "Labels");
+	return may_use_labels(slice_of(text));
 }
 
 int template_needs_labels(const struct container_spec *spec)
@@ -164,8 +170,7 @@ int template_needs_labels(const struct container_spec *spec)
 		const struct mount *m = LIST_AT(&spec->mounts, struct mount, i);
 
 		if (mentions_labels(m->source) || mentions_labels(m->target) ||
-		    (m->volume_options.len &&
-		     memmem(m->volume_options.data, m->volume_options.len, "Labels", 6)))
+		    may_use_labels(m->volume_options_text))
 			return 1;
 	}
 	return 0;

@@ -1,6 +1,7 @@
 /* Copies and compares structs by their tables, see table.h. */
 #include <string.h>
 #include "model/table.h"
+#include "model_private.h"
 
 static void copy_pointers(struct arena *a, const struct table *table, void *at);
 
@@ -51,6 +52,8 @@ static void copy_field(struct arena *a, const struct field *f, void *at)
 {
 	void **pointer = at;
 
+	if (f->flags & FIELD_KEPT)
+		copy_slice(a, (struct slice *)at - 1);
 	switch (f->kind) {
 	case FIELD_STRING:
 		if (*pointer)
@@ -156,8 +159,28 @@ static int equal_optional(const void *a, const void *b, size_t n)
 	return x && y ? memcmp(x, y, n) == 0 : x == y;
 }
 
+/* One side has a text, and the other may have only the value. */
+static int equal_kept(const struct field *f, const void *a, const void *b)
+{
+	struct slice x = model_kept_text(f, a), y = model_kept_text(f, b);
+	struct buf other;
+	int is_equal;
+
+	if (x.len && y.len)
+		return slice_equal(x, y);
+	buf_init(&other, JSON_TEXT_MAX);
+	model_field_text(&other, f, x.len ? b : a);
+	is_equal = slice_equal(x.len ? x : y, buf_slice(&other));
+	buf_done(&other);
+	return is_equal;
+}
+
 static int equal_field(const struct field *f, const void *a, const void *b)
 {
+	if (f->flags & FIELD_IN_EXTRA)
+		return 1;
+	if (model_kept_text(f, a).len || model_kept_text(f, b).len)
+		return equal_kept(f, a, b);
 	switch (f->kind) {
 	case FIELD_STRING:
 		return equal_text(*(const char *const *)a, *(const char *const *)b);

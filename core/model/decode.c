@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "base/timefmt.h"
+#include "model_private.h"
 
 /* Bytes of a wrong value in a message; more would leave no room for the allowed values. */
 enum { SHOWN_MAX = 64 };
@@ -20,6 +21,10 @@ struct decoder {
 	enum model_form form;
 	struct errmsg *msg;
 	struct errmsg path;	/* path of the wrong member; each caller adds its part in front */
+	const struct table *request;	/* the table of a client's request; else NULL */
+	const void *stored;	/* what that request replaces, or NULL */
+	unsigned within;	/* the flags of the lenient field around the value, or 0 */
+	int forgives;		/* a wrong value counts as absent */
 };
 
 static int decode_struct(struct decoder *d, const struct table *table, const struct json *node,
@@ -55,6 +60,16 @@ static int decode_i64(struct decoder *d, const struct json *node, int64_t *out)
 static int decode_u64(struct decoder *d, const struct json *node, uint64_t *out)
 {
 	return json_to_u64(node, out) < 0 ? refuse_value(d, "an integer, not negative") : 0;
+}
+
+static int decode_u32(struct decoder *d, const struct json *node, uint64_t *out)
+{
+	uint64_t value;
+
+	if (json_to_u64(node, &value) < 0 || value > UINT32_MAX)
+		return refuse_value(d, "an integer from 0 to 4294967295");
+	*out = value;
+	return 0;
 }
 
 static int decode_bool(struct decoder *d, const struct json *node, int *out)
@@ -114,9 +129,16 @@ static int decode_time(struct decoder *d, const struct json *node, int64_t *out)
 	return 0;
 }
 
+/* Go's decoder takes null for an empty element. */
+static int is_kept_null(const struct decoder *d, const struct json *element)
+{
+	return d->within && json_type(element) == JSON_NULL;
+}
+
+/* In a lenient field, only the limits of the JSON text apply. */
 static int list_size(struct decoder *d, const struct json *node, uint32_t *count)
 {
-	if (json_count(node) > MODEL_LIST_MAX)
+	if (json_count(node) > MODEL_LIST_MAX && !d->within)
 		return errmsg_set(d->msg, ERR_LIMIT, "more than %d elements", MODEL_LIST_MAX);
 	*count = (uint32_t)json_count(node);
 	return 0;
@@ -135,8 +157,10 @@ static int decode_strings(struct decoder *d, const struct json *node, struct str
 	out->items = arena_array(d->arena, out->count, sizeof(*out->items));
 	for (const struct json *c = json_first(node); c; c = json_next(c), i++) {
 		err = decode_string(d, c, &out->items[i]);
-		if (err < 0)
+		if (err < 0 && !d->forgives && !is_kept_null(d, c))
 			return at_element(d, err, i);
+		if (err < 0)
+			out->items[i] = "";
 	}
 	return 0;
 }
@@ -163,7 +187,7 @@ static int decode_labels(struct decoder *d, const struct json *node, struct labe
 		if (json_type(c) == JSON_NULL)
 			continue;
 		err = decode_string(d, c, &out->items[i].value);
-		if (err < 0)
+		if (err < 0 && !d->forgives)
 			return at_member(d, err, out->items[i].key);
 	}
 	if (out->count)
@@ -185,7 +209,7 @@ static int decode_list(struct decoder *d, const struct field *f, const struct js
 	out->items = arena_array(d->arena, out->count, f->table->size);
 	for (const struct json *c = json_first(node); c; c = json_next(c), i++) {
 		err = decode_struct(d, f->table, c, (char *)out->items + i * f->table->size);
-		if (err < 0)
+		if (err < 0 && !d->forgives && !is_kept_null(d, c))
 			return at_element(d, err, i);
 	}
 	return 0;
@@ -253,7 +277,8 @@ static int decode_field(struct decoder *d, const struct field *f, const struct j
 	case FIELD_STRING: return decode_string(d, node, at);
 	case FIELD_BOOL: return decode_bool(d, node, at);
 	case FIELD_I64: return decode_i64(d, node, at);
-	case FIELD_U64: return decode_u64(d, node, at);
+	case FIELD_U64:
+		return f->flags & FIELD_32_BITS ? decode_u32(d, node, at) : decode_u64(d, node, at);
 	case FIELD_TIME: return decode_time(d, node, at);
 	case FIELD_ENUM: return decode_enum(d, f, node, at);
 	case FIELD_STRINGS: return decode_strings(d, node, at);
@@ -281,6 +306,75 @@ static int decode_field(struct decoder *d, const struct field *f, const struct j
 	assert(0);	/* unreachable: find_member returns the members of a flat struct, not the
 			 * struct */
 	return ERR_INVALID;
+}
+
+/* Returns 1 if the struct keeps this text for the field, at any depth. */
+static int has_kept_text(const struct table *table, const char *in, const struct field *wanted,
+			 struct slice text)
+{
+	for (const struct field *f = table->fields; in && (f->name || f->table); f++) {
+		const void *at = in + f->offset;
+		const struct list *l = at;
+
+		if (f == wanted && (f->flags & FIELD_KEPT))
+			return slice_equal(text, model_kept_text(f, at));
+		if (f == wanted)
+			return slice_equal(*(const struct slice *)(const void *)(in + table->extra),
+					   text);
+		if ((f->kind == FIELD_STRUCT && has_kept_text(f->table, at, wanted, text)) ||
+		    (f->kind == FIELD_POINTER &&
+		     has_kept_text(f->table, *(const char *const *)at, wanted, text)))
+			return 1;
+		for (uint32_t i = 0; f->kind == FIELD_LIST && i < l->count; i++) {
+			if (has_kept_text(f->table, (const char *)l->items + i * f->table->size,
+					  wanted, text))
+				return 1;
+		}
+	}
+	return 0;
+}
+
+/* Decodes a lenient field. text: the JSON that keeps it, or empty. */
+static int decode_lenient(struct decoder *d, const struct field *f, const struct json *node,
+			  struct slice text, void *at)
+{
+	struct errmsg *msg = d->msg;
+	int err = 0;
+
+	assert(!d->within);
+	d->within = f->flags;
+	if (d->request)
+		err = decode_field(d, f, node, at);
+	if (!d->request ||
+	    (err < 0 && text.len && has_kept_text(d->request, d->stored, f, text))) {
+		d->msg = NULL;
+		d->forgives = 1;
+		(void)decode_field(d, f, node, at);	/* a wrong value counts as absent */
+		d->msg = msg;
+		d->forgives = err = d->path.text[0] = 0;
+	}
+	d->within = 0;
+	return err;
+}
+
+/* Decodes a member of an object into the field that has its name. */
+static int decode_member(struct decoder *d, const struct field *f, const struct json *node,
+			 void *at)
+{
+	struct slice text = { NULL, 0 };
+	int err;
+
+	if ((d->within & FIELD_EXACT) && !slice_is(json_key(node), f->name))
+		at = arena_new(d->arena, sizeof(struct list));	/* only to check its type */
+	if (!(f->flags & FIELD_LENIENT))
+		return decode_field(d, f, node, at);
+	if (f->flags & FIELD_KEPT) {
+		err = decode_raw(d, node, &text);
+		if (err < 0)
+			return err;
+		((struct slice *)at)[-1] = text;
+	}
+	return decode_lenient(d, f, node, text, at);
 }
 
 /* Finds the field with that name, also inside flat structs; *offset: its offset in the struct.
@@ -330,7 +424,9 @@ static int decode_extra(struct decoder *d, const struct table *table, const stru
 	json_begin(&w, &b);
 	json_open_object(&w);
 	for (const struct json *c = json_first(node); c; c = json_next(c)) {
-		if (json_type(c) == JSON_NULL || find_field(table, c, &offset))
+		const struct field *f = find_field(table, c, &offset);
+
+		if (json_type(c) == JSON_NULL || (f && !(f->flags & FIELD_IN_EXTRA)))
 			continue;
 		json_write_key_slice(&w, json_key(c));
 		json_write_node(&w, c);
@@ -341,11 +437,33 @@ static int decode_extra(struct decoder *d, const struct table *table, const stru
 	return err;
 }
 
+/* Keeps the extras, and decodes the fields among them. */
+static int decode_others(struct decoder *d, const struct table *table, const struct json *node,
+			 char *out)
+{
+	struct slice *extra = (void *)(out + table->extra);
+	int err = decode_extra(d, table, node, extra);
+
+	for (const struct json *c = json_first(node); c && err == 0; c = json_next(c)) {
+		size_t offset = 0;
+		const struct field *f = find_field(table, c, &offset);
+
+		if (!f || !(f->flags & FIELD_IN_EXTRA) || json_type(c) == JSON_NULL)
+			continue;
+		err = decode_lenient(d, f, c, *extra, out + offset);
+		if (err < 0)
+			return at_member(d, err, f->name);
+	}
+	return err;
+}
+
 static int decode_struct(struct decoder *d, const struct table *table, const struct json *node,
 			 void *out)
 {
 	int unknown = 0;
 
+	if (model_is_bare(table))
+		return decode_field(d, table->fields, node, (char *)out + table->fields->offset);
 	if (json_type(node) != JSON_OBJECT)
 		return refuse_value(d, "an object");
 	for (const struct json *c = json_first(node); c; c = json_next(c)) {
@@ -353,33 +471,52 @@ static int decode_struct(struct decoder *d, const struct table *table, const str
 		const struct field *f = find_field(table, c, &offset);
 		int err;
 
+		if (f && (f->flags & FIELD_IN_EXTRA))
+			f = NULL;
 		if (!f)
 			unknown = 1;
 		if (!f || json_type(c) == JSON_NULL ||
 		    (d->form == MODEL_API && (f->flags & FIELD_INTERNAL)))
 			continue;
-		err = decode_field(d, f, c, (char *)out + offset);
-		if (err < 0)
+		err = decode_member(d, f, c, (char *)out + offset);
+		if (err < 0 && !d->forgives)
 			return at_member(d, err, f->name);
 	}
 	if (!unknown || table->extra == TABLE_NO_EXTRA)
 		return 0;
-	return decode_extra(d, table, node, (void *)((char *)out + table->extra));
+	return decode_others(d, table, node, out);
+}
+
+static int decode_root(struct decoder *d, const struct table *table, const struct json *node,
+		       void *out)
+{
+	int err;
+
+	memset(out, 0, table->size);
+	if (!node)
+		return errmsg_set(d->msg, ERR_INVALID, "%s: missing", table->name);
+	err = decode_struct(d, table, node, out);
+	if (err < 0)
+		errmsg_prefix(d->msg, err, "%s", *d->path.text ? d->path.text : table->name);
+	return err;
 }
 
 int model_decode(struct arena *a, const struct table *table, enum model_form form,
 		 const struct json *node, void *out, struct errmsg *msg)
 {
 	struct decoder d = { .arena = a, .form = form, .msg = msg };
-	int err;
 
-	memset(out, 0, table->size);
-	if (!node)
-		return errmsg_set(msg, ERR_INVALID, "%s: missing", table->name);
-	err = decode_struct(&d, table, node, out);
-	if (err < 0)
-		errmsg_prefix(msg, err, "%s", *d.path.text ? d.path.text : table->name);
-	return err;
+	return decode_root(&d, table, node, out);
+}
+
+int model_decode_request(struct arena *a, const struct table *table, const struct json *node,
+			 const void *stored, void *out, struct errmsg *msg)
+{
+	struct decoder d = {
+		.arena = a, .form = MODEL_API, .msg = msg, .request = table, .stored = stored,
+	};
+
+	return decode_root(&d, table, node, out);
 }
 
 int model_parse(struct arena *a, const struct table *table, enum model_form form,

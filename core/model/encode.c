@@ -14,6 +14,10 @@ static int is_empty_struct(const struct table *table, const void *at);
 
 int model_is_empty(const struct field *f, const void *at)
 {
+	if (f->flags & FIELD_IN_EXTRA)
+		return 1;
+	if (model_kept_text(f, at).len)
+		return 0;
 	switch (f->kind) {
 	case FIELD_STRING: {
 		const char *s = *(const char *const *)at;
@@ -79,6 +83,8 @@ static int is_field_written(const struct field *f, enum model_form form, const v
 {
 	if (form == MODEL_API && (f->flags & (FIELD_INTERNAL | FIELD_HIDDEN)))
 		return 0;
+	if (f->flags & (FIELD_KEPT | FIELD_IN_EXTRA))
+		return !model_is_empty(f, at);
 	/* "" is not NULL, and a struct may contain "". */
 	if (form == MODEL_BRIEF && f->kind != FIELD_STRING && f->kind != FIELD_STRUCT)
 		return !model_is_empty(f, at);
@@ -126,6 +132,10 @@ static void encode_field(struct json_writer *w, const struct field *f, enum mode
 	const void *pointer = f->kind == FIELD_POINTER ? *(void *const *)at : NULL;
 	char text[TIME_TEXT_MAX];
 
+	if (model_kept_text(f, at).len) {
+		json_write_raw(w, model_kept_text(f, at));
+		return;
+	}
 	switch (f->kind) {
 	case FIELD_STRING: json_write_str(w, *(const char *const *)at); break;
 	case FIELD_BOOL: json_write_bool(w, *(const int *)at); break;
@@ -164,6 +174,15 @@ static void encode_members(struct json_writer *w, const struct table *table, enu
 	}
 }
 
+void model_field_text(struct buf *out, const struct field *f, const void *at)
+{
+	struct json_writer w;
+
+	json_begin(&w, out);
+	if (!model_is_empty(f, at))
+		encode_field(&w, f, MODEL_STORE, at);
+}
+
 void model_write_labels(struct json_writer *w, const char *key, const struct labels *labels)
 {
 	json_write_key(w, key);
@@ -176,6 +195,10 @@ void model_write_labels(struct json_writer *w, const char *key, const struct lab
 void model_encode(struct json_writer *w, const struct table *table, enum model_form form,
 		  const void *in)
 {
+	if (model_is_bare(table)) {
+		encode_field(w, table->fields, form, (const char *)in + table->fields->offset);
+		return;
+	}
 	json_open_object(w);
 	encode_members(w, table, form, in);
 	if (table->extra != TABLE_NO_EXTRA)

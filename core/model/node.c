@@ -60,10 +60,19 @@ static const struct table node_resources_table = {
 	"Resources", sizeof(struct node_resources), TABLE_NO_EXTRA, resources_fields,
 };
 
+static const struct field plugin_fields[] = {
+	ROW(engine_plugin, type, "Type", FIELD_STRING, 0),
+	ROW(engine_plugin, name, "Name", FIELD_STRING, 0),
+	{ 0 },
+};
+static const struct table plugin_table = {
+	"Plugin", sizeof(struct engine_plugin), TABLE_NO_EXTRA, plugin_fields,
+};
+
 static const struct field engine_fields[] = {
 	ROW(engine_description, engine_version, "EngineVersion", FIELD_STRING, OMIT),
 	ROW(engine_description, labels, "Labels", FIELD_LABELS, OMIT),
-	ROW(engine_description, plugins, "Plugins", FIELD_RAW, OMIT),
+	ROW_KEPT(engine_description, plugins, "Plugins", FIELD_LIST, 0, &plugin_table),
 	{ 0 },
 };
 static const struct table engine_table = {
@@ -166,6 +175,9 @@ static const struct table dispatcher_table = {
 static const struct field ca_config_fields[] = {
 	ROW(ca_config, node_cert_expiry, "NodeCertExpiry", FIELD_I64, OMIT),
 	ROW(ca_config, force_rotate, "ForceRotate", FIELD_U64, OMIT),
+	ROW(ca_config, signing_cert, "SigningCACert", FIELD_STRING, IN_EXTRA),
+	ROW(ca_config, signing_key, "SigningCAKey", FIELD_STRING, IN_EXTRA),
+	ROW_TABLE(ca_config, external, "ExternalCAs", FIELD_LIST, IN_EXTRA, &unread_table),
 	{ 0 },
 };
 static const struct table ca_config_table = {
@@ -180,6 +192,14 @@ static const struct table encryption_table = {
 	"EncryptionConfig", sizeof(struct encryption_config), TABLE_NO_EXTRA, encryption_fields,
 };
 
+static const struct field task_defaults_fields[] = {
+	ROW_TABLE(task_defaults, log_driver, "LogDriver", FIELD_POINTER, OMIT, &driver_table),
+	{ 0 },
+};
+static const struct table task_defaults_table = {
+	"TaskDefaults", sizeof(struct task_defaults), TABLE_NO_EXTRA, task_defaults_fields,
+};
+
 static const struct field cluster_spec_fields[] = {
 	ROW(cluster_spec, name, "Name", FIELD_STRING, OMIT),
 	ROW(cluster_spec, labels, "Labels", FIELD_LABELS, 0),
@@ -188,7 +208,8 @@ static const struct field cluster_spec_fields[] = {
 	ROW_TABLE(cluster_spec, raft, "Raft", FIELD_STRUCT, 0, &raft_table),
 	ROW_TABLE(cluster_spec, dispatcher, "Dispatcher", FIELD_STRUCT, 0, &dispatcher_table),
 	ROW_TABLE(cluster_spec, ca, "CAConfig", FIELD_STRUCT, 0, &ca_config_table),
-	ROW(cluster_spec, task_defaults, "TaskDefaults", FIELD_RAW, OMIT),
+	ROW_KEPT(cluster_spec, task_defaults, "TaskDefaults", FIELD_POINTER, 0,
+		 &task_defaults_table),
 	ROW_TABLE(cluster_spec, encryption, "EncryptionConfig", FIELD_STRUCT, 0,
 		  &encryption_table),
 	{ 0 },
@@ -270,6 +291,14 @@ static const struct table ipam_table = {
 	"IPAM", sizeof(struct ipam), TABLE_NO_EXTRA, ipam_fields,
 };
 
+static const struct field config_from_fields[] = {
+	ROW(config_from, network, "Network", FIELD_STRING, 0),
+	{ 0 },
+};
+static const struct table config_from_table = {
+	"ConfigFrom", sizeof(struct config_from), TABLE_NO_EXTRA, config_from_fields,
+};
+
 static const struct field network_spec_fields[] = {
 	ROW(network_spec, name, "Name", FIELD_STRING, 0),
 	ROW(network_spec, driver, "Driver", FIELD_STRING, OMIT),
@@ -280,6 +309,11 @@ static const struct field network_spec_fields[] = {
 	ROW(network_spec, ingress, "Ingress", FIELD_BOOL, OMIT),
 	ROW(network_spec, enable_ipv6, "EnableIPv6", FIELD_BOOL, OMIT),
 	ROW_TABLE(network_spec, ipam, "IPAM", FIELD_STRUCT, 0, &ipam_table),
+	ROW(network_spec, scope, "Scope", FIELD_STRING, IN_EXTRA),
+	ROW(network_spec, enable_ipv4, "EnableIPv4", FIELD_BOOL_OPT, IN_EXTRA),
+	ROW(network_spec, config_only, "ConfigOnly", FIELD_BOOL, IN_EXTRA),
+	ROW_TABLE(network_spec, config_from, "ConfigFrom", FIELD_STRUCT, IN_EXTRA,
+		  &config_from_table),
 	{ 0 },
 };
 const struct table network_spec_table = {

@@ -70,14 +70,79 @@ const struct table health_config_table = {
 	health_fields,
 };
 
+static const struct field no_fields[] = { { 0 } };
+const struct table unread_table = {
+	"Object", sizeof(struct unread), offsetof(struct unread, extra), no_fields,
+};
+
+/* The order and the omissions of the kept fields' members give the text that our commands send.
+ * Another text would replace the tasks of an unchanged stack. */
+static const struct field bind_options_fields[] = {
+	ROW(bind_options, propagation, "Propagation", FIELD_STRING, 0),
+	ROW(bind_options, non_recursive, "NonRecursive", FIELD_BOOL, OMIT),
+	ROW(bind_options, create_mountpoint, "CreateMountpoint", FIELD_BOOL, OMIT),
+	ROW(bind_options, read_only_non_recursive, "ReadOnlyNonRecursive", FIELD_BOOL, OMIT),
+	ROW(bind_options, read_only_force_recursive, "ReadOnlyForceRecursive", FIELD_BOOL, OMIT),
+	{ 0 },
+};
+const struct table bind_options_table = {
+	"BindOptions", sizeof(struct bind_options), TABLE_NO_EXTRA, bind_options_fields,
+};
+
+static const struct field volume_driver_fields[] = {
+	ROW(driver_config, name, "Name", FIELD_STRING, 0),
+	ROW(driver_config, options, "Options", FIELD_LABELS, OMIT),
+	{ 0 },
+};
+static const struct table volume_driver_table = {
+	"DriverConfig", sizeof(struct driver_config), TABLE_NO_EXTRA, volume_driver_fields,
+};
+
+static const struct field volume_options_fields[] = {
+	ROW(volume_options, no_copy, "NoCopy", FIELD_BOOL, OMIT),
+	ROW(volume_options, labels, "Labels", FIELD_LABELS, OMIT),
+	ROW(volume_options, subpath, "Subpath", FIELD_STRING, 0),
+	ROW_TABLE(volume_options, driver, "DriverConfig", FIELD_POINTER, OMIT,
+	    &volume_driver_table),
+	{ 0 },
+};
+const struct table volume_options_table = {
+	"VolumeOptions", sizeof(struct volume_options), TABLE_NO_EXTRA, volume_options_fields,
+};
+
+static const struct field tmpfs_option_fields[] = { { .name = "", .kind = FIELD_STRINGS }, { 0 } };
+static const struct table tmpfs_option_table = {
+	"TmpfsOption", sizeof(struct strings), TABLE_NO_EXTRA, tmpfs_option_fields,
+};
+
+static const struct field tmpfs_options_fields[] = {
+	ROW(tmpfs_options, size_bytes, "SizeBytes", FIELD_I64, OMIT),
+	ROW(tmpfs_options, mode, "Mode", FIELD_U64, OMIT | FIELD_32_BITS),
+	ROW_TABLE(tmpfs_options, options, "Options", FIELD_LIST, OMIT, &tmpfs_option_table),
+	{ 0 },
+};
+const struct table tmpfs_options_table = {
+	"TmpfsOptions", sizeof(struct tmpfs_options), TABLE_NO_EXTRA, tmpfs_options_fields,
+};
+
+static const struct field image_options_fields[] = {
+	ROW(image_options, subpath, "Subpath", FIELD_STRING, 0),
+	{ 0 },
+};
+static const struct table image_options_table = {
+	"ImageOptions", sizeof(struct image_options), TABLE_NO_EXTRA, image_options_fields,
+};
+
 static const struct field mount_fields[] = {
 	ROW(mount, type, "Type", FIELD_STRING, OMIT),
 	ROW(mount, source, "Source", FIELD_STRING, OMIT),
 	ROW(mount, target, "Target", FIELD_STRING, OMIT),
 	ROW(mount, read_only, "ReadOnly", FIELD_BOOL, OMIT),
-	ROW(mount, bind_options, "BindOptions", FIELD_RAW, OMIT),
-	ROW(mount, volume_options, "VolumeOptions", FIELD_RAW, OMIT),
-	ROW(mount, tmpfs_options, "TmpfsOptions", FIELD_RAW, OMIT),
+	ROW_KEPT(mount, bind_options, "BindOptions", FIELD_POINTER, 0, &bind_options_table),
+	ROW_KEPT(mount, volume_options, "VolumeOptions", FIELD_POINTER, 0, &volume_options_table),
+	ROW_KEPT(mount, tmpfs_options, "TmpfsOptions", FIELD_POINTER, 0, &tmpfs_options_table),
+	ROW_TABLE(mount, image_options, "ImageOptions", FIELD_POINTER, IN_EXTRA,
+		  &image_options_table),
 	{ 0 },
 };
 const struct table mount_table = {
@@ -138,6 +203,50 @@ static const struct table config_reference_table = {
 	config_reference_fields,
 };
 
+static const struct field credential_fields[] = {
+	ROW(credential_spec, config, "Config", FIELD_STRING, 0),
+	ROW(credential_spec, file, "File", FIELD_STRING, 0),
+	ROW(credential_spec, registry, "Registry", FIELD_STRING, 0),
+	{ 0 },
+};
+static const struct table credential_table = {
+	"CredentialSpec", sizeof(struct credential_spec), TABLE_NO_EXTRA, credential_fields,
+};
+
+static const struct field selinux_fields[] = {
+	ROW(selinux_context, disable, "Disable", FIELD_BOOL, OMIT),
+	ROW(selinux_context, user, "User", FIELD_STRING, 0),
+	ROW(selinux_context, role, "Role", FIELD_STRING, 0),
+	ROW(selinux_context, type, "Type", FIELD_STRING, 0),
+	ROW(selinux_context, level, "Level", FIELD_STRING, 0),
+	{ 0 },
+};
+static const struct table selinux_table = {
+	"SELinuxContext", sizeof(struct selinux_context), TABLE_NO_EXTRA, selinux_fields,
+};
+
+static const struct field confinement_fields[] = {
+	ROW(confinement, mode, "Mode", FIELD_STRING, 0),
+	ROW(confinement, profile, "Profile", FIELD_STRING, 0),
+	{ 0 },
+};
+static const struct table confinement_table = {
+	"Confinement", sizeof(struct confinement), TABLE_NO_EXTRA, confinement_fields,
+};
+
+static const struct field privileges_fields[] = {
+	ROW_TABLE(privileges, credential_spec, "CredentialSpec", FIELD_POINTER, OMIT,
+	    &credential_table),
+	ROW_TABLE(privileges, selinux, "SELinuxContext", FIELD_POINTER, OMIT, &selinux_table),
+	ROW_TABLE(privileges, seccomp, "Seccomp", FIELD_POINTER, OMIT, &confinement_table),
+	ROW_TABLE(privileges, apparmor, "AppArmor", FIELD_POINTER, OMIT, &confinement_table),
+	ROW(privileges, no_new_privileges, "NoNewPrivileges", FIELD_BOOL, OMIT),
+	{ 0 },
+};
+static const struct table privileges_table = {
+	"Privileges", sizeof(struct privileges), TABLE_NO_EXTRA, privileges_fields,
+};
+
 static const struct field container_fields[] = {
 	ROW(container_spec, image, "Image", FIELD_STRING, OMIT),
 	ROW(container_spec, labels, "Labels", FIELD_LABELS, OMIT),
@@ -148,7 +257,9 @@ static const struct field container_fields[] = {
 	ROW(container_spec, dir, "Dir", FIELD_STRING, OMIT),
 	ROW(container_spec, user, "User", FIELD_STRING, OMIT),
 	ROW(container_spec, groups, "Groups", FIELD_STRINGS, OMIT),
-	ROW(container_spec, privileges, "Privileges", FIELD_RAW, OMIT),
+	/* Exact: a stored name that the first release ignored must not begin to grant a right. */
+	ROW_KEPT(container_spec, privileges, "Privileges", FIELD_POINTER, FIELD_EXACT,
+		 &privileges_table),
 	ROW(container_spec, init, "Init", FIELD_BOOL_OPT, OMIT),
 	ROW(container_spec, stop_signal, "StopSignal", FIELD_STRING, OMIT),
 	ROW(container_spec, tty, "TTY", FIELD_BOOL, OMIT),
@@ -208,8 +319,8 @@ static const struct field limits_fields[] = {
 	ROW(resource_limits, nano_cpus, "NanoCPUs", FIELD_I64, OMIT),
 	ROW(resource_limits, memory_bytes, "MemoryBytes", FIELD_I64, OMIT),
 	ROW(resource_limits, pids, "Pids", FIELD_I64, OMIT),
-	ROW_TABLE(resource_limits, generic_resources, "GenericResources", FIELD_LIST, OMIT,
-		  &generic_resource_table),
+	ROW_TABLE(resource_limits, generic_resources, "GenericResources", FIELD_LIST,
+		  OMIT | FIELD_LENIENT, &generic_resource_table),
 	{ 0 },
 };
 static const struct table limits_table = {
@@ -246,9 +357,25 @@ const struct table platform_table = {
 	"Platform", sizeof(struct platform), TABLE_NO_EXTRA, platform_fields,
 };
 
+static const struct field spread_fields[] = {
+	ROW(spread_over, label, "SpreadDescriptor", FIELD_STRING, 0),
+	{ 0 },
+};
+static const struct table spread_table = {
+	"Spread", sizeof(struct spread_over), TABLE_NO_EXTRA, spread_fields,
+};
+
+static const struct field preference_fields[] = {
+	ROW_TABLE(preference, spread, "Spread", FIELD_STRUCT, 0, &spread_table),
+	{ 0 },
+};
+static const struct table preference_table = {
+	"PlacementPreference", sizeof(struct preference), TABLE_NO_EXTRA, preference_fields,
+};
+
 static const struct field placement_fields[] = {
 	ROW(placement, constraints, "Constraints", FIELD_STRINGS, OMIT),
-	ROW(placement, preferences, "Preferences", FIELD_RAW, OMIT),
+	ROW_KEPT(placement, preferences, "Preferences", FIELD_LIST, 0, &preference_table),
 	ROW(placement, max_replicas, "MaxReplicas", FIELD_U64, OMIT),
 	ROW_TABLE(placement, platforms, "Platforms", FIELD_LIST, OMIT, &platform_table),
 	{ 0 },
@@ -290,6 +417,9 @@ static const struct field task_spec_fields[] = {
 	ROW_TABLE(task_spec, log_driver, "LogDriver", FIELD_POINTER, OMIT, &driver_table),
 	ROW(task_spec, force_update, "ForceUpdate", FIELD_U64, 0),
 	ROW(task_spec, runtime, "Runtime", FIELD_STRING, OMIT),
+	ROW_TABLE(task_spec, plugin_spec, "PluginSpec", FIELD_POINTER, IN_EXTRA, &unread_table),
+	ROW_TABLE(task_spec, attachment_spec, "NetworkAttachmentSpec", FIELD_POINTER, IN_EXTRA,
+		  &unread_table),
 	{ 0 },
 };
 const struct table task_spec_table = {
@@ -304,9 +434,8 @@ static const struct table replicated_table = {
 	"Replicated", sizeof(struct replicated_mode), TABLE_NO_EXTRA, replicated_fields,
 };
 
-static const struct field global_fields[] = { { 0 } };
 static const struct table global_table = {
-	"Global", sizeof(struct global_mode), TABLE_NO_EXTRA, global_fields,
+	"Global", sizeof(struct global_mode), TABLE_NO_EXTRA, no_fields,
 };
 
 static const struct field job_fields[] = {

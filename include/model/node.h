@@ -25,10 +25,15 @@ struct node_spec {
 	struct slice extra;
 };
 
+struct engine_plugin {
+	const char *type, *name;	/* "Volume", "local" */
+};
+
 struct engine_description {
 	const char *engine_version;
 	struct labels labels;
-	struct slice plugins;
+	struct slice plugins_text;	/* as received (FIELD_KEPT) */
+	struct list plugins;		/* struct engine_plugin */
 };
 
 struct node_resources {
@@ -99,11 +104,18 @@ struct dispatcher_config {
 struct ca_config {
 	int64_t node_cert_expiry;	/* ns; default 2160 h */
 	uint64_t force_rotate;		/* each increase replaces the root */
+	const char *signing_cert, *signing_key;	/* the API refuses these, and the next */
+	struct list external;		/* struct unread */
 	struct slice extra;
 };
 
 struct encryption_config {
 	int auto_lock_managers;
+};
+
+/* Only stored and returned. */
+struct task_defaults {
+	struct driver_config *log_driver;
 };
 
 struct cluster_spec {
@@ -113,7 +125,8 @@ struct cluster_spec {
 	struct raft_settings raft;
 	struct dispatcher_config dispatcher;
 	struct ca_config ca;
-	struct slice task_defaults;	/* JSON, kept as received */
+	struct slice task_defaults_text;	/* as received (FIELD_KEPT) */
+	const struct task_defaults *task_defaults;
 	struct encryption_config encryption;
 	struct slice extra;
 };
@@ -175,6 +188,13 @@ struct network_spec {
 	int internal, attachable, ingress, enable_ipv6;
 	struct ipam ipam;	/* once stored: one subnet with its gateway; if enable_ipv6 is set,
 				 * also one of IPv6 (codec/ipv6.h) */
+	/* Only in a request. */
+	const char *scope;
+	int *enable_ipv4;
+	int config_only;
+	struct config_from {
+		const char *network;
+	} config_from;
 	struct slice extra;
 };
 

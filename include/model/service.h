@@ -43,14 +43,74 @@ struct health_config {
 	struct slice extra;
 };
 
+/* An object whose presence matters, but not its members. */
+struct unread {
+	struct slice extra;
+};
+
+struct driver_config {
+	const char *name;
+	struct labels options;
+};
+
+struct bind_options {
+	const char *propagation;
+	int non_recursive, create_mountpoint, read_only_non_recursive, read_only_force_recursive;
+};
+
+struct volume_options {
+	int no_copy;
+	struct labels labels;
+	const char *subpath;
+	struct driver_config *driver;
+};
+
+struct tmpfs_options {
+	int64_t size_bytes;
+	uint64_t mode;
+	struct list options;	/* struct strings: a name, and perhaps a value */
+};
+
+struct image_options {
+	const char *subpath;
+};
+
+/* Each MEMBER_text in this header is the member's JSON as it was received (FIELD_KEPT). The engine
+ * gets the texts of a mount's options, so it also gets the members that we do not know. */
 struct mount {
 	const char *type;	/* bind, volume, tmpfs */
 	const char *source;
 	const char *target;
 	int read_only;
-	struct slice bind_options, volume_options, tmpfs_options;	/* JSON, passed on to the
-									 * engine */
+	struct slice bind_options_text;
+	const struct bind_options *bind_options;
+	struct slice volume_options_text;
+	const struct volume_options *volume_options;
+	struct slice tmpfs_options_text;
+	const struct tmpfs_options *tmpfs_options;
+	const struct image_options *image_options;	/* the API refuses such mounts */
 	struct slice extra;
+};
+
+struct credential_spec {	/* for Windows */
+	const char *config, *file, *registry;
+};
+
+struct selinux_context {
+	int disable;
+	const char *user, *role, *type, *level;
+};
+
+struct confinement {
+	const char *mode;	/* "unconfined" ends seccomp, "disabled" AppArmor */
+	const char *profile;	/* of seccomp */
+};
+
+struct privileges {
+	struct credential_spec *credential_spec;
+	struct selinux_context *selinux;
+	struct confinement *seccomp, *apparmor;
+	int no_new_privileges;
 };
 
 struct ulimit {
@@ -88,7 +148,8 @@ struct container_spec {
 	const char *dir;
 	const char *user;
 	struct strings groups;
-	struct slice privileges;
+	struct slice privileges_text;
+	const struct privileges *privileges;
 	int *init;
 	const char *stop_signal;
 	int tty;
@@ -150,9 +211,16 @@ struct platform {
 	const char *architecture, *os;
 };
 
+struct preference {
+	struct spread_over {
+		const char *label;	/* "node.labels.rack" */
+	} spread;
+};
+
 struct placement {
 	struct strings constraints;
-	struct slice preferences;
+	struct slice preferences_text;
+	struct list preferences;	/* struct preference */
 	uint64_t max_replicas;
 	struct list platforms;	/* struct platform */
 	struct slice extra;
@@ -165,11 +233,6 @@ struct network_target {
 	const char *address;	/* IPv4, that a user wants for a container; NULL: any */
 };
 
-struct driver_config {
-	const char *name;
-	struct labels options;
-};
-
 struct task_spec {
 	struct container_spec *container_spec;
 	struct resources *resources;
@@ -179,6 +242,7 @@ struct task_spec {
 	struct driver_config *log_driver;
 	uint64_t force_update;
 	const char *runtime;	/* "container", or RUNTIME_ATTACHMENT */
+	const struct unread *plugin_spec, *attachment_spec;	/* the API refuses them */
 	struct slice extra;
 };
 
@@ -294,4 +358,5 @@ extern const struct table service_table, service_spec_table, task_spec_table,
 	container_spec_table, endpoint_spec_table, port_config_table, update_config_table,
 	mount_table, health_config_table, resources_table, restart_policy_table,
 	update_status_table, generic_resource_table, service_mode_table;
+extern const struct table bind_options_table, volume_options_table, tmpfs_options_table;
 #endif

@@ -43,7 +43,18 @@ enum field_flags {
 				 * answers */
 	FIELD_CARRIED = 8,	/* may be stored at any level: older managers keep it among the
 				 * extras, and need not understand it */
-	FIELD_LEVEL_SHIFT = 8,	/* the higher bits: the level that has added the field
+	/* Only model_decode_request refuses a wrong value in or below the field. Otherwise that
+	 * value counts as absent: a release has stored the field without looking into it. */
+	FIELD_LENIENT = 256,
+	/* The `struct slice` in front of the member has the JSON as it was received. That text is
+	 * encoded and compared, so all versions agree byte for byte, and clients get back what they
+	 * sent; the member is its meaning. Without a text, the member is encoded. Code that
+	 * changes the member empties the text. */
+	FIELD_KEPT = 16,
+	FIELD_IN_EXTRA = 32,	/* only decoded: its JSON stays in the struct's `extra` */
+	FIELD_EXACT = 64,	/* below the field, a name in another case has no effect */
+	FIELD_32_BITS = 128,	/* of FIELD_U64: the limit of the value */
+	FIELD_LEVEL_SHIFT = 9,	/* the higher bits: the level that has added the field
 				 * (model/level.h); 0 stands for 1 */
 };
 
@@ -65,7 +76,8 @@ struct table {
 	size_t extra;			/* offset of its `struct slice extra`, or TABLE_NO_EXTRA.
 					 * `extra` keeps the members that a newer client sent, to
 					 * return them unchanged */
-	const struct field *fields;	/* ends with name = NULL */
+	const struct field *fields;	/* ends with name = NULL. A single field named "" is the
+					 * whole value, without an object around it */
 };
 #define TABLE_NO_EXTRA ((size_t)-1)
 
@@ -110,6 +122,10 @@ enum {
  */
 int model_decode(struct arena *a, const struct table *table, enum model_form form,
 		 const struct json *node, void *out, struct errmsg *msg);
+/* Decodes a client's request (MODEL_API), and also refuses wrong values in lenient fields. stored:
+ * the struct that the request replaces, or NULL; JSON that it keeps is not refused. */
+int model_decode_request(struct arena *a, const struct table *table, const struct json *node,
+			 const void *stored, void *out, struct errmsg *msg);
 /* Decodes JSON text, like model_decode. */
 int model_parse(struct arena *a, const struct table *table, enum model_form form,
 		struct slice text, void *out, struct errmsg *msg);

@@ -42,8 +42,15 @@ TEST(info)
 		->discrete->value, 3);
 	CHECK_STR(d.engine.engine_version, "20.10.24");
 	CHECK_STR(labels_get(&d.engine.labels, "a"), "1=x");
-	CHECK_STR(arena_str(&a, d.engine.plugins), quotes(&a, "[{'Type':'Network','Name':'bridge'},"
-		  "{'Type':'Network','Name':'host'},{'Type':'Volume','Name':'local'}]"));
+	CHECK_INT(d.engine.plugins.count, 3);
+	for (uint32_t i = 0; i < 3; i++) {
+		static const char *const sorted[] = {
+			"Network bridge", "Network host", "Volume local",
+		};
+		const struct engine_plugin *p = LIST_AT(&d.engine.plugins, struct engine_plugin, i);
+
+		CHECK_STR(arena_printf(&a, "%s %s", p->type, p->name), sorted[i]);
+	}
 	CHECK_INT(docker_info_parse(&a, Q(text), "mine", &d, &msg), 0);
 	CHECK_STR(d.hostname, "mine");
 	CHECK(docker_info_parse(&a, SLICE("{}"), NULL, &d, &msg) < 0);

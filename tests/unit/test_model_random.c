@@ -132,7 +132,9 @@ static void make_field(struct maker *m, const struct field *f, void *at)
 	case FIELD_BOOL: *(int *)at = (int)random_below(m, 2); break;
 	case FIELD_I64:
 	case FIELD_U64:
-	case FIELD_NANO: *(uint64_t *)at = make_number(m); break;
+	case FIELD_NANO:
+		*(uint64_t *)at = make_number(m) >> (f->flags & FIELD_32_BITS ? 32 : 0);
+		break;
 	case FIELD_TIME: *(int64_t *)at = make_time(m); break;
 	case FIELD_ENUM: *(int *)at = make_enum(m, f->names); break;
 	case FIELD_STRINGS: *(struct strings *)at = make_strings(m); break;
@@ -216,6 +218,8 @@ static void check_each_field_counts(const struct table *table)
 		struct maker m = { .arena = &a };
 		void *left, *right;
 
+		if (f->flags & FIELD_IN_EXTRA)	/* `extra` is compared in its place */
+			continue;
 		arena_init(&a);
 		left = arena_new(&a, table->size);
 		right = arena_new(&a, table->size);
@@ -242,6 +246,7 @@ TEST(every_field_counts_in_a_comparison)
 struct place {
 	const char *before, *after, *path;
 	struct arena *arena;
+	int is_lenient;		/* only a request is refused */
 };
 
 static void check_refused(const struct table *root, const struct place *p, const char *value,
@@ -252,7 +257,14 @@ static void check_refused(const struct table *root, const struct place *p, const
 	struct errmsg msg = { { 0 } };
 	void *out = arena_new(p->arena, root->size);
 
-	CHECK_INT(model_parse(p->arena, root, MODEL_STORE, text, out, &msg), ERR_INVALID);
+	CHECK_INT(model_parse(p->arena, root, MODEL_STORE, text, out, &msg),
+		  p->is_lenient ? 0 : ERR_INVALID);
+	if (p->is_lenient) {
+		const struct json *node = NULL;
+
+		CHECK_INT(json_parse(p->arena, text, &node, NULL), 0);
+		CHECK_INT(model_decode_request(p->arena, root, node, NULL, out, &msg), ERR_INVALID);
+	}
 	if (!slice_has_prefix(slice_of(msg.text), expected))
 		CHECK_STR(msg.text, expected);
 }
@@ -283,7 +295,8 @@ static void check_wrong_values(const struct table *root, const struct field *f,
 		check_refused(root, p, "{\"a\":\"b\",\"k\":7}", ".k");
 		break;
 	case FIELD_LIST:
-		check_refused(root, p, "[{},7]", "[1]");
+		check_refused(root, p, f->table->fields->name && !*f->table->fields->name ?
+			      "[[],7]" : "[{},7]", "[1]");
 		break;
 	default:
 		break;
@@ -301,6 +314,11 @@ static void check_table_fields(const struct table *root, const struct table *tab
 			check_table_fields(root, f->table, up);
 			continue;
 		}
+		if (!*f->name) {
+			check_wrong_values(root, f, up);
+			continue;
+		}
+		p.is_lenient |= f->flags & FIELD_LENIENT;
 		p.before = arena_printf(p.arena, "%s{\"%s\":", up->before, f->name);
 		p.after = arena_printf(p.arena, "}%s", up->after);
 		p.path = arena_printf(p.arena, "%s%s%s", up->path, *up->path ? "." : "", f->name);
@@ -320,7 +338,7 @@ TEST(every_wrong_value_is_refused_with_its_path)
 {
 	for (unsigned i = 0; i < ROOTS && !unit_failed(); i++) {
 		struct arena a;
-		struct place top = { "", "", "", &a };
+		struct place top = { "", "", "", &a, 0 };
 
 		arena_init(&a);
 		check_table_fields(roots[i], roots[i], &top);

@@ -163,7 +163,7 @@ TEST(members_kept_as_text_have_a_depth_limit)
 			      SLICE("{\"Placement\":{\"Preferences\":"
 				    "\"\\\"[[[[[[[[[[[[[[[[[[[[\"}}"), &spec, &msg), 0);
 	placement = *spec.placement;
-	CHECK_INT(placement.preferences.len, 24);
+	CHECK_INT(placement.preferences_text.len, 24);
 	arena_done(&a);
 }
 

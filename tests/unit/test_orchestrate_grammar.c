@@ -25,11 +25,11 @@ static const struct {
 	{ "Source", "'v'|'v.{{.Task.Slot}}'|'/etc'" },
 	{ "Target", "'/a'|'/b'|'ingress'|'host'" },
 	{ "Runtime", "'container'|''|'attachment'" },
+	{ "SpreadDescriptor", "'node.labels.a'|'engine.labels.b'|'x'" },
 	{ "Test", "['CMD','true']|['NONE']" },
 	{ "Env", "['A=1']|['B={{.Node.ID}}','C']" },
 	{ "Constraints", "['node.role==manager']|['node.ip!=10.0.0.0/8','node.labels.a!=b']" },
-	{ "Preferences", "[{'Spread':{'SpreadDescriptor':'node.labels.a'}},{'Spread':7}]" },
-	{ "VolumeOptions", "{'DriverConfig':{'Name':'local','Options':{'device':':/'}}}|{}" },
+	{ "Options", "{'device':':/'}|{'a':'b'}" },
 	{ "Labels", "{}|{'a':'b'}|{'swarmbox.autoscale':'1-3:cpu=5'}|{'swarmbox.rebalance':'9'}|"
 		    "{'swarmbox.schedule':'* * * * *'}|{'swarmbox.autoscale':'3-1:requests=0'}" },
 };
@@ -103,6 +103,10 @@ static void add_random_object(struct grammar *g, const struct table *table)
 	const struct strings usual = { needed, sizeof(needed) / sizeof(*needed) };
 	int n = 0;
 
+	if (table->fields->name && !*table->fields->name) {
+		add_random_value(g, table->fields);
+		return;
+	}
 	buf_add_char(&g->text, '{');
 	for (const struct field *f = table->fields; f->name; f++) {
 		if (!rng_chance(&g->rng, strings_have(&usual, f->name) ? 98 : 28, 100))

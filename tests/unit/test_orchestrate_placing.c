@@ -134,8 +134,9 @@ TEST(a_node_has_the_drivers_that_its_tasks_need)
 	world_node(w, "n1");
 	world_node(w, "n2");
 	n = *state_node(&w->state, "n2");
-	n.description.engine.plugins = SLICE("[{\"Type\":\"Log\",\"Name\":\"syslog\"},"
-		"{\"Type\":\"Volume\",\"Name\":\"x/nfs:latest\"}]");
+	n.description.engine.plugins = (struct list){
+		(struct engine_plugin[]){ { "Log", "syslog" }, { "Volume", "x/nfs:latest" } }, 2,
+	};
 	world_put_node(w, &n);
 	world_create(w, "any", VOLUME("local"), NULL);
 	world_create(w, "nfs", VOLUME("x/nfs"), NULL);

@@ -71,15 +71,16 @@ static void forgive_differences(struct service_spec *spec, const struct service_
 	const struct container_spec *ours = our_spec->task_template.container_spec;
 
 	docker->oom_score_adj = ours->oom_score_adj;
-	if (json_has(docker->privileges, "\"CredentialSpec\":{")) {
-		docker->privileges = ours->privileges;
+	if (json_has(docker->privileges_text, "\"CredentialSpec\":{")) {
+		docker->privileges_text = ours->privileges_text;
 		docker->configs = ours->configs;
 	}
 	for (uint32_t i = 0; i < docker->mounts.count && i < ours->mounts.count; i++) {
 		struct mount *m = LIST_AT(&docker->mounts, struct mount, i);
 
-		if (json_has(m->volume_options, "\"DriverConfig\":{}"))
-			m->volume_options = LIST_AT(&ours->mounts, struct mount, i)->volume_options;
+		if (json_has(m->volume_options_text, "\"DriverConfig\":{}"))
+			m->volume_options_text =
+				LIST_AT(&ours->mounts, struct mount, i)->volume_options_text;
 	}
 	if (docker->hosts.count && strstr(docker->hosts.items[0], "%!s"))
 		docker->hosts = ours->hosts;

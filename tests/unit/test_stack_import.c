@@ -25,8 +25,8 @@ static const char *encode_loaded(struct arena *a, const struct stack *stack, uin
 	((struct container_spec *)spec->task_template.container_spec)->isolation = NULL;
 	/* A volume that was external gets the stack's label. */
 	for (uint32_t k = 0; k < mounts->count; k++)
-		if (slice_is(LIST_AT(mounts, struct mount, k)->volume_options, "{}"))
-			LIST_AT(mounts, struct mount, k)->volume_options =
+		if (slice_is(LIST_AT(mounts, struct mount, k)->volume_options_text, "{}"))
+			LIST_AT(mounts, struct mount, k)->volume_options_text =
 				SLICE("{\"Labels\":{\"" STACK_LABEL "\":\"S\"}}");
 	buf_init(&out, CLI_TEXT_MAX);
 	json_begin(&w, &out);

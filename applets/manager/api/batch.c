@@ -31,15 +31,12 @@ static enum api_outcome run_part(struct call *c, struct draft *draft, const stru
 	struct call one = {
 		.api = c->api, .turn = &turn, .request = &request, .from = c->from,
 		.before = c->turn->state, .about = json_text(a, part, "About"),
-		.body = json_get(part, "Body"), .shape = c->shape,
+		.body = json_get(part, "Body"),
 	};
-	enum api_outcome outcome;
 
 	turn.state = &draft->state;
 	turn.txn = &txn;
-	outcome = call_run(&one);
-	c->shape = one.shape;
-	return outcome;
+	return call_run(&one);
 }
 
 /* Returns the id in a part's path, as in "/services/ID/update". */

@@ -315,38 +315,3 @@ int check_version(struct call *c, const char *noun, uint64_t stored)
 	fail(c, 500, "%s", OUT_OF_SEQUENCE);
 	return -1;
 }
-
-static int is_empty_json(const struct json *node)
-{
-	switch (json_type(node)) {
-	case JSON_NULL: return 1;
-	case JSON_BOOL: return !json_is_true(node);
-	case JSON_NUMBER: return 0;
-	case JSON_STRING: return json_string(node).len == 0;
-	case JSON_ARRAY:
-	case JSON_OBJECT: return json_count(node) == 0;
-	}
-	return 0;
-}
-
-const struct json *extra_member(struct call *c, struct slice extra, const char *name)
-{
-	struct arena *a = c->turn->arena;
-	const struct json *root = NULL;
-	struct buf text;
-
-	if (extra.len == 0)
-		return NULL;
-	buf_init(&text, JSON_TEXT_MAX);
-	buf_add_char(&text, '{');
-	buf_add_slice(&text, extra);
-	buf_add_char(&text, '}');
-	if (json_parse(a, buf_slice(&text), &root, NULL) < 0)
-		root = NULL;
-	buf_done(&text);	/* the JSON nodes belong to the arena */
-	for (const struct json *m = json_first(root); m; m = json_next(m)) {
-		if (slice_is_nocase(json_key(m), name) && !is_empty_json(m))
-			return m;
-	}
-	return NULL;
-}

@@ -294,29 +294,23 @@ static int refuse_network(struct call *c, const char *what)
 
 /* Returns 1 if the engine should create the network: as in Docker, the default driver is
  * "bridge". */
-static int is_left_to_engine(struct call *c, const struct network_spec *spec)
+static int is_left_to_engine(const struct network_spec *spec)
 {
-	const struct json *scope = extra_member(c, spec->extra, "Scope");
-
 	return !(spec->driver && strcmp(spec->driver, "overlay") == 0) &&
-	       !(scope && slice_is(json_string(scope), "swarm"));
+	       !slice_is(slice_of(spec->scope), "swarm");
 }
 
 /* Refuses unsupported options instead of ignoring them. */
 static int check_network_options(struct call *c, const struct network_spec *spec)
 {
-	const struct json *scope = extra_member(c, spec->extra, "Scope");
-
 	if (!spec->driver || strcmp(spec->driver, "overlay") != 0) {
 		fail(c, 501, UNIMPLEMENTED "network driver \"%s\" is not supported for networks "
 		     "of the swarm: use overlay", spec->driver ? spec->driver : "");
 		return -1;
 	}
-	if (scope && !slice_is(json_string(scope), "swarm"))
+	if (spec->scope && *spec->scope && strcmp(spec->scope, "swarm") != 0)
 		return refuse_network(c, "only networks of scope swarm can be created here");
-	if (extra_member(c, spec->extra, "ConfigOnly") ||
-	    (extra_member(c, spec->extra, "ConfigFrom") &&
-	     json_string(json_get(extra_member(c, spec->extra, "ConfigFrom"), "Network")).len))
+	if (spec->config_only || slice_of(spec->config_from.network).len)
 		return refuse_network(c, "configuration-only networks are not supported");
 	if (labels_get(&spec->options, NETWORK_MTU_OPTION) && !network_mtu(spec))
 		return refuse_network(c, NETWORK_MTU_OPTION " must be a number from 576 to 65000");
@@ -364,7 +358,7 @@ static int read_network_spec(struct call *c, struct network_spec *spec)
 
 	if (read_body(c, &root) < 0)
 		return -1;
-	if (model_decode(c->turn->arena, &network_spec_table, MODEL_API, root, spec, &msg) < 0) {
+	if (model_decode_request(c->turn->arena, &network_spec_table, root, NULL, spec, &msg) < 0) {
 		fail_text(c, 400, INVALID_ARGUMENT, &msg);
 		return -1;
 	}
@@ -372,7 +366,7 @@ static int read_network_spec(struct call *c, struct network_spec *spec)
 		fail_text(c, validate_name(spec->name, &msg), "", &msg);
 		return -1;
 	}
-	if (is_left_to_engine(c, spec)) {
+	if (is_left_to_engine(spec)) {
 		/* The engine needs a swarm network's name for its bridge. */
 		if (!c->turn->state || network_is_engines(spec->name) ||
 		    check_name_free(c, spec) == 0)
@@ -384,8 +378,7 @@ static int read_network_spec(struct call *c, struct network_spec *spec)
 		     "the network from a manager node.");
 		return -1;
 	}
-	if (json_get(root, "EnableIPv4") && json_type(json_get(root, "EnableIPv4")) == JSON_BOOL &&
-	    !json_is_true(json_get(root, "EnableIPv4")))
+	if (spec->enable_ipv4 && !*spec->enable_ipv4)
 		return refuse_network(c, "IPv4 cannot be disabled in a Swarm scoped network");
 	status = validate_name(spec->name, &msg);
 	if (status) {

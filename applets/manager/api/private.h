@@ -45,7 +45,6 @@ struct call {
 	const struct state *before;	/* the state without the batch's changes */
 	const char *about;		/* precedes each error text */
 	const struct json *body;
-	const struct json *shape;	/* shape_check's example, shared within a batch */
 };
 
 /* Finds and runs the handler. */
@@ -102,11 +101,6 @@ int read_body(struct call *c, const struct json **root);
 int check_version(struct call *c, const char *noun, uint64_t stored);
 /* Returns a query parameter, or "". In the arena. */
 const char *query_text(struct call *c, const char *name);
-/*
- * Returns a member that the tables do not know, in any case; NULL if it does not exist or is empty
- * (null, false, "", [], {}).
- */
-const struct json *extra_member(struct call *c, struct slice extra, const char *name);
 
 /* ---- filters.c ---- */
 
@@ -194,12 +188,9 @@ void listings_gone(struct listings *all, struct address request);
 /* Return 0, or an HTTP status with the whole error text in msg. */
 int validate_name(const char *name, struct errmsg *msg);
 int validate_service(struct call *c, const struct service_spec *spec, struct errmsg *msg);
-
-/* ---- shape.c ---- */
-
-/* Checks the types that model_decode does not know; spec may be NULL. Returns 0, or -1 after
- * replying with an error. */
-int shape_check(struct call *c, const struct json *spec);
+/* Returns the spec that the request replaces, or NULL. Earlier versions accepted mistakes, such as
+ * misspelt labels and constraints, which must not block an update. */
+const struct service_spec *replaced_spec(const struct call *c);
 
 /* ---- service_spec.c ---- */
 

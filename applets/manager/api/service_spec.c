@@ -155,12 +155,11 @@ int service_spec_read(struct call *c, struct service_spec *spec)
 
 	if (read_body(c, &root) < 0)
 		return -1;
-	if (model_decode(c->turn->arena, &service_spec_table, MODEL_API, root, spec, &msg) < 0) {
+	if (model_decode_request(c->turn->arena, &service_spec_table, root, replaced_spec(c), spec,
+				 &msg) < 0) {
 		fail_text(c, 400, INVALID_ARGUMENT, &msg);
 		return -1;
 	}
-	if (shape_check(c, root) < 0)
-		return -1;
 	fill_in(c, spec);
 	if (!c->ref && (!spec->name || !*spec->name))
 		spec->name = free_name(c);

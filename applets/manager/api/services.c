@@ -350,7 +350,7 @@ enum api_outcome service_rebalance(struct call *c)
 
 	if (!stored)
 		return API_REPLIED;
-	if (rebalance_check(c->turn->arena, &stored->spec, &why) < 0)
+	if (rebalance_check(&stored->spec, &why) < 0)
 		return fail(c, 400, FAILED_PRECONDITION "%s: %s", stored->spec.name, why.text);
 	service = *stored;
 	service.rebalancing_since = c->turn->wall_ns;

@@ -430,11 +430,10 @@ static void set_unlock_key(struct call *c, struct cluster *cluster, int rotate_i
 }
 
 /* Returns 1 if the spec contains a certificate authority. */
-static int brings_authority(struct call *c, const struct ca_config *config)
+static int brings_authority(const struct ca_config *config)
 {
-	return json_string(extra_member(c, config->extra, "SigningCACert")).len > 0 ||
-	       json_string(extra_member(c, config->extra, "SigningCAKey")).len > 0 ||
-	       json_count(extra_member(c, config->extra, "ExternalCAs")) > 0;
+	return slice_of(config->signing_cert).len || slice_of(config->signing_key).len ||
+	       config->external.count;
 }
 
 static int check_spec(struct call *c, struct cluster_spec *spec)
@@ -451,7 +450,7 @@ static int check_spec(struct call *c, struct cluster_spec *spec)
 		fail(c, 400, "swarm spec must be named \"default\"");
 		return -1;
 	}
-	if (brings_authority(c, &spec->ca)) {
+	if (brings_authority(&spec->ca)) {
 		fail(c, 501, UNIMPLEMENTED "external root certificates and certificate authorities "
 		     "are not supported yet");
 		return -1;
@@ -516,10 +515,10 @@ enum api_outcome swarm_update(struct call *c)
 	if (unlock_key < 0 || check_version(c, "swarm", cluster.meta.version) < 0 ||
 	    rotate_tokens(c, &cluster) < 0 || read_body(c, &root) < 0)
 		return API_REPLIED;
-	if (model_decode(c->turn->arena, &cluster_spec_table, MODEL_API, root, &cluster.spec,
-			 &msg) < 0)
+	if (model_decode_request(c->turn->arena, &cluster_spec_table, root, &stored, &cluster.spec,
+				 &msg) < 0)
 		return fail_text(c, 400, INVALID_ARGUMENT, &msg);
-	if (shape_check(c, root) < 0 || check_spec(c, &cluster.spec) < 0)
+	if (check_spec(c, &cluster.spec) < 0)
 		return API_REPLIED;
 	keep_unnamed(&cluster.spec, &stored, root);
 	set_unlock_key(c, &cluster, unlock_key);
@@ -576,15 +575,14 @@ static enum api_outcome enter_swarm(struct call *c, enum api_outcome how)
 	c->turn->swarm = arena_new(c->turn->arena, sizeof(*c->turn->swarm));
 	if (read_body(c, &root) < 0)
 		return API_REPLIED;
-	if (model_decode(c->turn->arena, &swarm_entry_table, MODEL_API, root, c->turn->swarm,
-			 &msg) < 0)
+	if (model_decode_request(c->turn->arena, &swarm_entry_table, root, NULL, c->turn->swarm,
+				 &msg) < 0)
 		return fail_text(c, 400, "", &msg);
 	if (c->turn->swarm->force_new_cluster && how == API_INIT)
 		return start_alone(c);
 	if (!is_outside(c))
 		return refuse_second(c);
-	if (how == API_INIT && (shape_check(c, json_get(root, "Spec")) < 0 ||
-				check_wishes(c, c->turn->swarm) < 0))
+	if (how == API_INIT && check_wishes(c, c->turn->swarm) < 0)
 		return API_REPLIED;
 	return how;
 }

@@ -204,11 +204,16 @@ static int check_limits(const struct resource_limits *r, struct errmsg *msg)
 	return 0;
 }
 
-static int check_resources(const struct resources *r, struct errmsg *msg)
+static int check_resources(struct call *c, const struct resources *r, struct errmsg *msg)
 {
-	int status = r ? check_limits(r->limits, msg) : 0;
+	const struct service_spec *old = replaced_spec(c);
+	const struct resources *had = old ? old->task_template.resources : NULL;
+	int status;
 
-	return status || !r ? status : check_limits(r->reservations, msg);
+	if (!r || (had && model_equal(&resources_table, r, had)))
+		return 0;
+	status = check_limits(r->limits, msg);
+	return status ? status : check_limits(r->reservations, msg);
 }
 
 static int check_restart(const struct restart_policy *p, struct errmsg *msg)
@@ -220,9 +225,7 @@ static int check_restart(const struct restart_policy *p, struct errmsg *msg)
 	return 0;
 }
 
-/* Returns the spec that the request replaces, or NULL. Earlier versions accepted misspelt labels
- * and constraints, which must not block an update. */
-static const struct service_spec *replaced_spec(const struct call *c)
+const struct service_spec *replaced_spec(const struct call *c)
 {
 	const void *found = NULL;
 
@@ -242,7 +245,8 @@ static int check_scaling(struct arena *a, const struct service_spec *spec, struc
 
 static int check_moving(struct arena *a, const struct service_spec *spec, struct errmsg *why)
 {
-	return settings_of_service(spec).moves_per_minute ? rebalance_check(a, spec, why) : 0;
+	(void)a;
+	return settings_of_service(spec).moves_per_minute ? rebalance_check(spec, why) : 0;
 }
 
 static int check_scheduling(struct arena *a, const struct service_spec *spec, struct errmsg *why)
@@ -305,7 +309,6 @@ static int check_placement(struct call *c, const struct placement *p, struct err
 {
 	const struct service_spec *old = replaced_spec(c);
 	const struct placement *had = old ? old->task_template.placement : NULL;
-	const struct json *root;
 	struct errmsg why = { "" };
 
 	for (uint32_t i = 0; p && i < p->constraints.count; i++) {
@@ -314,8 +317,8 @@ static int check_placement(struct call *c, const struct placement *p, struct err
 			return refuse_spec(msg, 500, UNKNOWN "%s: %s", why.text,
 					   p->constraints.items[i]);
 	}
-	if (p && p->preferences.len && json_parse(c->turn->arena, p->preferences, &root, NULL) == 0
-	    && json_count(root) > SPREAD_LEVELS_MAX)
+	if (p && p->preferences.count > SPREAD_LEVELS_MAX &&
+	    !(had && p->preferences.count <= had->preferences.count))
 		return INVALID(msg, "Placement: more than %d preferences", SPREAD_LEVELS_MAX);
 	return 0;
 }
@@ -328,14 +331,14 @@ static int check_task(struct call *c, const struct task_spec *t, struct errmsg *
 		return refuse_spec(msg, 501,
 				   UNIMPLEMENTED "TaskSpec: runtime \"%s\" is not supported: "
 				   "must be container", t->runtime);
-	if (extra_member(c, t->extra, "PluginSpec") ||
-	    extra_member(c, t->extra, "NetworkAttachmentSpec"))
+	if ((t->plugin_spec && t->plugin_spec->extra.len) ||
+	    (t->attachment_spec && t->attachment_spec->extra.len))
 		return refuse_spec(msg, 501,
 				   UNIMPLEMENTED "TaskSpec: only containers are supported");
 	if (!t->container_spec)
 		return refuse_spec(msg, 400, "mismatched Runtime and *Spec fields");
 	if ((status = check_container(t->container_spec, msg)) ||
-	    (status = check_resources(t->resources, msg)) ||
+	    (status = check_resources(c, t->resources, msg)) ||
 	    (status = check_restart(t->restart_policy, msg)))
 		return status;
 	return check_placement(c, t->placement, msg);

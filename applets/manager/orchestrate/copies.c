@@ -36,10 +36,11 @@ int copies_check(struct arena *a, const struct service_spec *spec, struct errmsg
 				  "That is a new volume, NAME.1: first copy existing data into it");
 	for (uint32_t i = 0; i < c->mounts.count; i++) {
 		const struct mount *m = LIST_AT(&c->mounts, struct mount, i);
+		const struct volume_options *o = m->volume_options;
 
 		if (m->source && strings_have(&volumes, m->source) &&
 		    (strstr(m->source, ".Node.") ||
-		     strstr(arena_str(a, m->volume_options), "\"device\"")))
+		     (o && o->driver && labels_get(&o->driver->options, "device"))))
 			return errmsg_set(msg, ERR_INVALID, "a copied volume needs the same name "
 					  "on each node, and no device");
 	}

@@ -3,27 +3,25 @@
  * lose the task that ran there. */
 #include "applets/manager/orchestrate/service_pass.h"
 #include <string.h>
-#include "codec/json.h"
 
 /* Other drivers keep their data elsewhere, and so does the local driver if it mounts a device
  * outside the host's own tree: ":/export" (NFS), "//host/share" (CIFS), "tmpfs". */
-static int is_local_volume(struct arena *a, const struct mount *m)
+static int is_local_volume(const struct mount *m)
 {
-	const struct json *options, *driver;
+	const struct driver_config *driver = m->volume_options ? m->volume_options->driver : NULL;
 	struct slice name, device;
 
 	if (!m->source || !*m->source || (m->type && *m->type && strcmp(m->type, "volume") != 0))
 		return 0;
-	if (!m->volume_options.len || json_parse(a, m->volume_options, &options, NULL) < 0)
+	if (!driver)
 		return 1;
-	driver = json_get(options, "DriverConfig");
-	name = json_string(json_get(driver, "Name"));
-	device = json_string(json_get(json_get(driver, "Options"), "device"));
+	name = slice_of(driver->name);
+	device = slice_of(labels_get(&driver->options, "device"));
 	return (!name.len || slice_is(name, "local")) &&
 	       (!device.len || (*device.data == '/' && !slice_has_prefix(device, "//")));
 }
 
-enum local_data home_data(struct arena *a, const struct task_spec *spec)
+enum local_data home_data(const struct task_spec *spec)
 {
 	const struct container_spec *c = spec->container_spec;
 	enum local_data data = DATA_NONE;
@@ -31,7 +29,7 @@ enum local_data home_data(struct arena *a, const struct task_spec *spec)
 	for (uint32_t i = 0; c && i < c->mounts.count && data != DATA_OF_SLOT; i++) {
 		const struct mount *m = LIST_AT(&c->mounts, struct mount, i);
 
-		if (is_local_volume(a, m))
+		if (is_local_volume(m))
 			data = strstr(m->source, SLOT_TEMPLATE) ? DATA_OF_SLOT : DATA_OF_NODE;
 	}
 	return data;
@@ -113,7 +111,7 @@ struct strings home_volumes(struct arena *a, const struct task_spec *spec)
 	for (uint32_t i = 0; c && i < c->mounts.count; i++) {
 		const struct mount *m = LIST_AT(&c->mounts, struct mount, i);
 
-		if (is_local_volume(a, m) && strstr(m->source, SLOT_TEMPLATE) &&
+		if (is_local_volume(m) && strstr(m->source, SLOT_TEMPLATE) &&
 		    !strings_have(&names, m->source))
 			names = strings_with(a, &names, m->source);
 	}

@@ -124,8 +124,8 @@ enum {
  * role or an address with which no node can match. */
 int constraint_check(const char *text, struct errmsg *msg);
 
-/* Returns 0 if the service's tasks can be moved, else ERR_INVALID with msg. a: scratch memory. */
-int rebalance_check(struct arena *a, const struct service_spec *spec, struct errmsg *msg);
+/* Returns 0 if the service's tasks can be moved, else ERR_INVALID with msg. */
+int rebalance_check(const struct service_spec *spec, struct errmsg *msg);
 
 /* Returns the spec's references to secrets or to configs: struct payload_reference. An empty list
  * may be shared: do not add to it. */

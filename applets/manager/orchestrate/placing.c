@@ -327,11 +327,11 @@ void placing_group(struct placing *p, const struct task *t)
 
 	p->group = t;
 	drivers_read(a, &t->spec, &volumes, &log);
-	spread_read(a, placement, &p->spread);
+	spread_read(placement, &p->spread);
 	map_init(&branches);
 	for (struct candidate *c = p->nodes; c < p->nodes + p->node_count; c++) {
 		c->of_service = c->leaving = c->failures = 0;
-		c->unfit = !drivers_match(a, &volumes, log, c->node) ? FILTER_PLUGIN :
+		c->unfit = !drivers_match(&volumes, log, c->node) ? FILTER_PLUGIN :
 			   !constraints_match(s, placement, c->node) ? FILTER_CONSTRAINT :
 			   !platforms_match(placement, c->node) ? FILTER_PLATFORM :
 			   t->level > node_level(c->node) ? FILTER_LEVEL : FILTER_NONE;

@@ -6,23 +6,21 @@
  */
 #include "applets/manager/orchestrate/service_pass.h"
 #include <string.h>
-#include "codec/json.h"
 
 /* Returns 1 if the engine lists this driver; *of_type = 1 if it lists any driver of that type. */
-static int has_driver(struct arena *a, const struct json *plugins, const char *type,
-		      const char *name, int *of_type)
+static int has_driver(const struct list *plugins, const char *type, const char *name, int *of_type)
 {
-	/* "vieux/sshfs" is installed as "vieux/sshfs:latest". */
-	struct slice latest = slice_of(arena_printf(a, "%s:latest", name));
-
 	*of_type = 0;
-	for (const struct json *p = json_first(plugins); p; p = json_next(p)) {
-		struct slice have = json_string(json_get(p, "Name"));
+	for (uint32_t i = 0; i < plugins->count; i++) {
+		const struct engine_plugin *p = LIST_AT(plugins, struct engine_plugin, i);
+		struct slice have = slice_of(p->name);
 
-		if (!slice_is(json_string(json_get(p, "Type")), type))
+		if (!slice_is(slice_of(p->type), type))
 			continue;
 		*of_type = 1;
-		if (slice_is(have, name) || slice_equal(have, latest))
+		/* "vieux/sshfs" is installed as "vieux/sshfs:latest". */
+		if (slice_is(have, name) ||
+		    (slice_has_prefix(have, name) && slice_is(slice_after(have, name), ":latest")))
 			return 1;
 	}
 	return 0;
@@ -32,7 +30,6 @@ void drivers_read(struct arena *a, const struct task_spec *spec, struct strings 
 		  const char **log)
 {
 	const struct container_spec *c = spec->container_spec;
-	const struct json *options;
 
 	*volumes = (struct strings){ 0 };
 	*log = spec->log_driver ? spec->log_driver->name : NULL;
@@ -41,32 +38,24 @@ void drivers_read(struct arena *a, const struct task_spec *spec, struct strings 
 		*log = NULL;
 	for (uint32_t i = 0; c && i < c->mounts.count; i++) {
 		const struct mount *m = LIST_AT(&c->mounts, struct mount, i);
-		struct slice name;
+		const struct volume_options *o = m->volume_options;
+		const char *name = o && o->driver ? o->driver->name : NULL;
 
-		if (!m->volume_options.len || !slice_is(slice_of(m->type), "volume") ||
-		    json_parse(a, m->volume_options, &options, NULL) < 0)
-			continue;
-		name = json_string(json_get(json_get(options, "DriverConfig"), "Name"));
-		if (name.len && !slice_is(name, "local"))
-			*volumes = strings_with(a, volumes, arena_str(a, name));
+		if (slice_is(slice_of(m->type), "volume") && name && *name &&
+		    strcmp(name, "local") != 0)
+			*volumes = strings_with(a, volumes, name);
 	}
 }
 
-int drivers_match(struct arena *a, const struct strings *volumes, const char *log,
-		  const struct node *node)
+int drivers_match(const struct strings *volumes, const char *log, const struct node *node)
 {
-	const struct json *plugins = NULL;
+	const struct list *plugins = &node->description.engine.plugins;
 	int of_type;
 
-	if (!volumes->count && !log)
-		return 1;
-	if (node->description.engine.plugins.len &&
-	    json_parse(a, node->description.engine.plugins, &plugins, NULL) < 0)
-		plugins = NULL;
 	for (uint32_t i = 0; i < volumes->count; i++) {
-		if (!has_driver(a, plugins, "Volume", volumes->items[i], &of_type))
+		if (!has_driver(plugins, "Volume", volumes->items[i], &of_type))
 			return 0;
 	}
 	/* Old engines do not list their log drivers. */
-	return !log || has_driver(a, plugins, "Log", log, &of_type) || !of_type;
+	return !log || has_driver(plugins, "Log", log, &of_type) || !of_type;
 }

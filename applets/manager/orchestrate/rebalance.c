@@ -10,11 +10,11 @@
 
 #define MINUTE_NS (60 * SECOND_NS)
 
-int rebalance_check(struct arena *a, const struct service_spec *spec, struct errmsg *msg)
+int rebalance_check(const struct service_spec *spec, struct errmsg *msg)
 {
 	if (!spec->mode.replicated)
 		return errmsg_set(msg, ERR_INVALID, "only a replicated service can be rebalanced");
-	if (home_data(a, &spec->task_template) != DATA_NONE)
+	if (home_data(&spec->task_template) != DATA_NONE)
 		return errmsg_set(msg, ERR_INVALID, "a service with local volumes cannot be "
 				  "rebalanced: its tasks would leave their data behind");
 	return 0;
@@ -128,7 +128,7 @@ void rebalance_run(struct service_pass *sc)
 	struct past_moves past = { 0 };
 
 	if ((!rate && !s.rebalancing_since) ||
-	    rebalance_check(sc->turn->arena, &s.spec, NULL) < 0 ||
+	    rebalance_check(&s.spec, NULL) < 0 ||
 	    update == UPDATE_UPDATING || update == UPDATE_ROLLBACK_STARTED ||
 	    txn_touches(sc->turn->txn, OBJECT_SERVICE, s.meta.id) || !is_at_rest(sc, &past) ||
 	    !service_pass_room(sc, 1))

@@ -31,7 +31,7 @@ static int must_stay_home(struct scheduler *p, const struct task *t, const struc
 
 	if (home->unfit != FILTER_NONE)
 		return 0;
-	if (home_data(p->turn->arena, &t->spec) != DATA_OF_SLOT)
+	if (home_data(&t->spec) != DATA_OF_SLOT)
 		return home->filter != FILTER_CLOSED && home->failures < FAILURES_MAX &&
 		       (home->filter == FILTER_NONE || home_is_being_freed(p->turn->state, t));
 	if (home->node->status.state != NODE_DOWN || is_drained)

@@ -107,8 +107,7 @@ void reap_slot(struct service_pass *sc, struct slot *slot);
 
 /* ---- home.c ---- */
 
-/* a: scratch memory. */
-enum local_data home_data(struct arena *a, const struct task_spec *spec);
+enum local_data home_data(const struct task_spec *spec);
 /* Returns the id of the node with the slot's data, or NULL. */
 const char *home_of_slot(const struct service_pass *sc, const struct slot *slot);
 /* Before slots are removed: stores their homes and copies. Needs room for one change. */
@@ -183,8 +182,8 @@ struct spread {
 	const char *labels[SPREAD_LEVELS_MAX];
 	int of_engine[SPREAD_LEVELS_MAX];	/* 1: an engine label; 0: a node label */
 };
-/* Reads the placement preferences. NULL: no levels. Strings are in a. */
-void spread_read(struct arena *a, const struct placement *placement, struct spread *out);
+/* Reads the placement preferences. NULL: no levels. The strings are the placement's. */
+void spread_read(const struct placement *placement, struct spread *out);
 /* Returns a key for the node's branch: nodes in the same branch have equal values for the label of
  * this level and of all levels above (a missing label is ""). In a. */
 struct slice spread_branch(const struct spread *s, uint32_t level, const struct node *n,
@@ -199,6 +198,5 @@ int platforms_match(const struct placement *placement, const struct node *node);
 void drivers_read(struct arena *a, const struct task_spec *spec, struct strings *volumes,
 		  const char **log);
 /* Returns 1 if the node's engine has these drivers. */
-int drivers_match(struct arena *a, const struct strings *volumes, const char *log,
-		  const struct node *node);
+int drivers_match(const struct strings *volumes, const char *log, const struct node *node);
 #endif

@@ -7,28 +7,22 @@
  * equal tasks the result is the same.
  */
 #include "applets/manager/orchestrate/service_pass.h"
-#include "codec/json.h"
 
-void spread_read(struct arena *a, const struct placement *placement, struct spread *out)
+void spread_read(const struct placement *placement, struct spread *out)
 {
 	static const char node[] = "node.labels.", engine[] = "engine.labels.";
-	const struct json *root = NULL;
 
 	*out = (struct spread){ 0 };
-	if (!placement || !placement->preferences.len ||
-	    json_parse(a, placement->preferences, &root, NULL) < 0)
-		return;
-	for (const struct json *e = json_first(root); e && out->levels < SPREAD_LEVELS_MAX;
-	     e = json_next(e)) {
-		struct slice key = json_string(json_get(json_get(e, "Spread"),
-							"SpreadDescriptor"));
+	for (uint32_t i = 0; placement && i < placement->preferences.count &&
+	     out->levels < SPREAD_LEVELS_MAX; i++) {
+		const struct preference *p = LIST_AT(&placement->preferences, struct preference, i);
+		struct slice key = slice_of(p->spread.label);
 		int of_engine = slice_has_prefix(key, engine);
 
 		if (!of_engine && !slice_has_prefix(key, node))
 			continue;	/* Docker also ignores unknown keys */
 		out->of_engine[out->levels] = of_engine;
-		out->labels[out->levels++] = arena_str(a,
-						       slice_after(key, of_engine ? engine : node));
+		out->labels[out->levels++] = slice_after(key, of_engine ? engine : node).data;
 	}
 }
 
