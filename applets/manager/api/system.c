@@ -436,11 +436,9 @@ static int brings_authority(const struct ca_config *config)
 	       config->external.count;
 }
 
-static int check_spec(struct call *c, struct cluster_spec *spec)
+/* stored: the labels of the spec that this one replaces; NULL for a new swarm. */
+static int check_spec(struct call *c, struct cluster_spec *spec, const struct labels *stored)
 {
-	/* A host that creates a swarm has no state yet. */
-	const struct cluster *cluster = c->turn->state ? state_cluster(c->turn->state) : NULL;
-	const struct labels *stored = cluster ? &cluster->spec.labels : NULL;
 	struct errmsg msg = { "" };
 
 	/* docker-py sends no name. */
@@ -518,7 +516,7 @@ enum api_outcome swarm_update(struct call *c)
 	if (model_decode_request(c->turn->arena, &cluster_spec_table, root, &stored, &cluster.spec,
 				 &msg) < 0)
 		return fail_text(c, 400, INVALID_ARGUMENT, &msg);
-	if (check_spec(c, &cluster.spec) < 0)
+	if (check_spec(c, &cluster.spec, &stored.labels) < 0)
 		return API_REPLIED;
 	keep_unnamed(&cluster.spec, &stored, root);
 	set_unlock_key(c, &cluster, unlock_key);
@@ -546,7 +544,7 @@ static int check_wishes(struct call *c, struct swarm_entry *e)
 	else if (!allocate_pools_fit(&e->default_addr_pool, bits))
 		fail(c, 400, "invalid address pool: must be an IPv4 prefix such as 10.0.0.0/8, "
 		     "with room for a subnet of /%llu", (unsigned long long)bits);
-	else if (check_spec(c, &e->spec) == 0)
+	else if (check_spec(c, &e->spec, NULL) == 0)
 		return 0;
 	return -1;
 }

@@ -288,6 +288,7 @@ static int check_settings(struct call *c, const struct service_spec *spec, struc
 		check_scaling, copies_check, check_moving, check_scheduling, check_routing,
 	};
 	const struct service_spec *old = replaced_spec(c);
+	const struct container_spec *container = spec->task_template.container_spec;
 	struct arena *a = c->turn->arena;
 	struct errmsg why = { "" };
 
@@ -295,9 +296,9 @@ static int check_settings(struct call *c, const struct service_spec *spec, struc
 		return INVALID(msg, "%s", why.text);
 	for (size_t i = 0; i < sizeof(rules) / sizeof(*rules); i++) {
 		if (rules[i](a, spec, &why) < 0 &&
-		    !(old && rules[i](a, old, NULL) < 0 &&
+		    !(old && container && rules[i](a, old, NULL) < 0 &&
 		      has_no_new_setting(&spec->labels, &old->labels) &&
-		      has_no_new_setting(&spec->task_template.container_spec->labels,
+		      has_no_new_setting(&container->labels,
 					 &old->task_template.container_spec->labels)))
 			return INVALID(msg, "%s", why.text);
 	}
@@ -446,8 +447,8 @@ int validate_service(struct call *c, const struct service_spec *spec, struct err
 	    (status = check_job(spec, msg)) ||
 	    (status = validate_name(spec->name, msg)) ||
 	    (status = check_labels(&spec->labels, msg)) ||
-	    (status = check_task(c, &spec->task_template, msg)) ||
 	    (status = check_settings(c, spec, msg)) ||
+	    (status = check_task(c, &spec->task_template, msg)) ||
 	    (status = check_templates(c->turn->arena, spec->task_template.container_spec, msg)) ||
 	    (status = check_update(spec->update_config, msg)) ||
 	    (status = check_update(spec->rollback_config, msg)) ||
