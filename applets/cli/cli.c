@@ -209,9 +209,21 @@ const char *cli_error_text(struct arena *a, int status, struct slice body)
 	return name_our_commands(a, arena_str(a, text));
 }
 
-static int error_of_status(int status, const char *text)
+enum refusal { REFUSAL_OTHER, REFUSAL_STALE, REFUSAL_NO_LEADER, REFUSAL_NO_SWARM };
+
+/* The only reader of the API's error texts: Docker's API has no codes for these cases. */
+static enum refusal read_refusal(int status, const char *text)
 {
 	if (strstr(text, "update out of sequence"))
+		return REFUSAL_STALE;
+	if (status == 503 && strstr(text, "does not have a leader"))
+		return REFUSAL_NO_LEADER;
+	return strstr(text, "swarmbox init") ? REFUSAL_NO_SWARM : REFUSAL_OTHER;
+}
+
+static int error_of_status(int status, enum refusal refusal)
+{
+	if (refusal == REFUSAL_STALE)
 		return ERR_STALE;
 	switch (status) {
 	case 404:
@@ -254,22 +266,25 @@ int cli_call(struct cli *cli, const struct cli_request *r, struct arena *a,
 	     struct cli_answer *answer, struct errmsg *msg)
 {
 	const char *text;
+	enum refusal refusal;
 	int err = cli->no_leader ? exchange_old(cli, r, a, answer, msg) :
 		cli->exchange(cli, r, a, answer, msg);
 
+	answer->is_outside = err == ERR_NOT_FOUND || err == ERR_UNAVAILABLE;
 	if (err < 0)
 		return explain_unreachable(err, msg);
 	if (answer->status / 100 == 2)
 		return 0;
 	text = cli_error_text(a, answer->status, answer->body);
-	if (cli->command->shows && !cli->no_leader && answer->status == 503 &&
-	    strstr(text, "does not have a leader")) {
+	refusal = read_refusal(answer->status, text);
+	answer->is_outside = refusal == REFUSAL_NO_SWARM;
+	if (cli->command->shows && !cli->no_leader && refusal == REFUSAL_NO_LEADER) {
 		cli_printf(cli, CLI_ERR, "WARNING: %s\nThis is what the manager here knows. It may "
 			   "be old:\n", text);
 		cli->no_leader = 1;
 		return cli_call(cli, r, a, answer, msg);
 	}
-	return errmsg_set(msg, error_of_status(answer->status, text), "%s", text);
+	return errmsg_set(msg, error_of_status(answer->status, refusal), "%s", text);
 }
 
 int cli_get(struct cli *cli, struct arena *a, const char *path, const struct json **root,

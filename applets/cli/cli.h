@@ -44,6 +44,7 @@ struct cli_request {
 struct cli_answer {
 	int status;
 	struct slice body;	/* in the arena passed to the call */
+	int is_outside;		/* after cli_call has failed: no manager or no swarm is there */
 };
 
 struct cli_input {

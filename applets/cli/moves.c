@@ -112,7 +112,7 @@ static int awaits_successor(struct moves *m, const struct task *old, const struc
 		show_new_task(m, t);
 		failures += task_ended_by_itself(t) && t->status.state != TASK_COMPLETE;
 		waits |= task_is_active(t) && t->status.state != TASK_RUNNING &&
-			 !slice_has_prefix(slice_of(t->status.err), MOUNTS_AWAITED);
+			 !(causes_of_status(&t->status) & CAUSE_HOME_AWAITED);
 	}
 	if (waits && (failures >= PROGRESS_ERRORS || m->failed > PROGRESS_ERRORS * m->on_node))
 		return errmsg_set(&m->msg, ERR_IO, "replacements keep failing (the node stays "

@@ -104,6 +104,14 @@ static const char *find_engine_address(struct cli *cli, struct errmsg *msg)
 	return arena_printf(cli->arena, "unix://%s", path ? path : c->engine_path);
 }
 
+static int is_in_dockers_swarm(struct arena *a, struct slice info)
+{
+	const struct json *root;
+
+	return json_parse(a, info, &root, NULL) == 0 &&
+	       slice_is(json_string(json_get(json_get(root, "Swarm"), "LocalNodeState")), "active");
+}
+
 static int doctor_run(struct cli *cli)
 {
 	const struct doctor_options *o = cli->options;
@@ -125,7 +133,7 @@ static int doctor_run(struct cli *cli)
 	buf_init(&found, DOCTOR_OUTPUT_MAX);
 	if (daemon_get(engine + strlen("unix://"), cli->arena, "/info", &info, &msg) != 200)
 		buf_printf(&found, "socket %s\n", engine);
-	else if (strstr(arena_str(cli->arena, info), "\"LocalNodeState\":\"active"))
+	else if (is_in_dockers_swarm(cli->arena, info))
 		buf_add_str(&found, "swarm\n");
 	check_folder(cli->arena, o->data_dir ? o->data_dir : DAEMON_DATA_DIR, 1, &found);
 	check_folder(cli->arena, o->run_dir ? o->run_dir : DAEMON_RUN_DIR, 0, &found);

@@ -72,9 +72,11 @@ static void on_question_reply(void *context, uint64_t id, int status, struct sli
 static void on_engine_reply(void *context, uint64_t id, int status, struct slice body,
 			    const char *why)
 {
+	const struct daemon *d = context;
 	struct event ev = {
 		.kind = EVENT_ENGINE_REPLY,
-		.engine_reply = { .id = id, .status = status, .body = body, .why = slice_of(why) }
+		.engine_reply = { .id = id, .status = status, .body = body, .why = slice_of(why),
+				  .is_timeout = engine_client_is_timeout(&d->engine) }
 	};
 
 	log_printf(LOG_DEBUG, "engine call %llu: answered %d %s", (unsigned long long)id, status,

@@ -59,7 +59,8 @@ static void add_route_rows(struct screen *s, const struct json *route)
 
 	for (b = json_first(backends); b; b = json_next(b)) {
 		active += traffic_number(json_get(b, "active"));
-		up += strstr(json_text(&s->arena, b, "state"), "up") != NULL;	/* or "backup" */
+		up += slice_is(json_string(json_get(b, "state")), "up") ||
+		      slice_is(json_string(json_get(b, "state")), "backup");
 	}
 	row[ROUTE] = name;
 	row[STATE] = arena_printf(&s->arena, "%u/%zu up", up, json_count(backends));

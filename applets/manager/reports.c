@@ -146,7 +146,8 @@ static int is_too_long(const struct table *table, const void *news, size_t max)
 	return failed;
 }
 
-static void note_status(struct reports *t, const char *node_id, const struct session_status *in)
+static void note_status(struct reports *t, const char *node_id, const struct session_status *in,
+			uint32_t level)
 {
 	enum { STATUS_BYTES = 224 };	/* without an error; thousands may wait */
 	struct status_news *n;
@@ -158,6 +159,7 @@ static void note_status(struct reports *t, const char *node_id, const struct ses
 	arena_init_sized(&n->arena, STATUS_BYTES);
 	n->node_id = arena_str(&n->arena, slice_of(node_id));
 	n->status = model_copy(&n->arena, &task_status_table, &in->status);
+	n->status->causes = causes_to_store(in->status.causes, level);
 	status_free(map_set(&t->statuses, slice_of(in->task_id), n));
 }
 
@@ -215,7 +217,7 @@ static int note_statuses(struct reports *t, const struct state *s, const char *n
 		else if (is_too_long(&task_status_table, &in->status, TURN_NEWS_MAX))
 			err = ERR_LIMIT;
 		else
-			note_status(t, node_id, in);
+			note_status(t, node_id, in, state_level(s));
 	}
 	return err;
 }

@@ -24,7 +24,7 @@ struct import {
 static struct tree *ask_docker(struct import *m, const char *path)
 {
 	const struct cli_request request = { .path = path };
-	struct cli_answer answer;
+	struct cli_answer answer = { 0 };
 	struct tree *t = NULL;
 
 	if (m->err == 0 && cli_call(m->cli, &request, m->arena, &answer, &m->msg) == 0)
@@ -33,7 +33,7 @@ static struct tree *ask_docker(struct import *m, const char *path)
 		return t;
 	m->err = ERR_IO;
 	/* cli_call's advice is for a host without swarmbox. */
-	if (strstr(m->msg.text, "swarmbox init"))
+	if (answer.is_outside)
 		errmsg_set(&m->msg, ERR_IO, "%s does not manage Docker's swarm", m->cli->host);
 	return tree_new(m->arena);
 }

@@ -264,8 +264,8 @@ void blocks_fetch(void)
 	buf_done(&job_state.message);
 	if (manifest.len < MANIFEST_HEAD ||
 	    bytes_get_u64(manifest.data) != job_state.order.what->generation)
-		job_fail(ERR_CORRUPT, manifest.data == old.data ? SESSION_COPY_LOST :
-			 "invalid manifest");
+		job_fail(manifest.data == old.data ? ERR_NO_COPY : ERR_CORRUPT,
+			 manifest.data == old.data ? SESSION_COPY_LOST : "invalid manifest");
 	buf_init(&all, 2 * MANIFEST_MAX);
 	buf_init(&wanted, MANIFEST_MAX);
 	list_hashes(manifest, &all);

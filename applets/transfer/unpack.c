@@ -198,11 +198,11 @@ void unpack_volumes(void)
 	r = blocks_reader(manifest);
 	if (!x->restores && bytes_get_u64(manifest.data) != x->generation) {
 		if (unpack_is_needed(manifest))
-			job_fail(ERR_IO, SESSION_VOLUME_LOST);
+			job_fail(ERR_NO_VOLUME, SESSION_VOLUME_LOST);
 		return;
 	}
 	if (x->restores && bytes_get_u64(manifest.data) != x->restores)
-		job_fail(ERR_NOT_FOUND, SESSION_COPY_LOST);
+		job_fail(ERR_NO_COPY, SESSION_COPY_LOST);
 	for (struct manifest_reader at = r; blocks_next(&r, &e); at = r) {
 		const char *name = volume_of_entry(&e), *root;
 

@@ -189,6 +189,7 @@ void duties_fetch(struct worker *w, struct worker_task *t)
 	memcpy(w->fetcher, t->id, sizeof(t->id));
 	w->fetcher_ms = w->now_ms + SOURCES_MS;
 	t->message = SESSION_FETCHING;
+	t->is_fetching = 1;
 	task_changed(w, t);
 }
 
@@ -206,6 +207,7 @@ static void end_fetching(struct worker *w, int is_over, int has_image)
 	w->fetcher[0] = '\0';
 	if (fetcher && fetcher->state == TASK_PREPARING) {
 		fetcher->message = "preparing";
+		fetcher->is_fetching = 0;
 		task_changed(w, fetcher);
 	}
 	for (struct map_entry *e = map_first(&w->tasks); e; e = map_next(e)) {
@@ -241,12 +243,19 @@ static void image_job_ended(struct worker *w, struct duty *d, const struct event
 
 /* ---- jobs ---- */
 
+static uint64_t cause_of_job(int err)
+{
+	if (err == ERR_NO_COPY || err == ERR_NO_VOLUME)
+		return err == ERR_NO_COPY ? CAUSE_COPY_LOST : CAUSE_VOLUME_LOST;
+	return err < 0 ? (uint64_t)CAUSE_OTHER : 0;
+}
+
 static void volume_job_ended(struct worker *w, struct duty *d, const struct event_transfer_done *ev)
 {
 	const struct transfer *x = d->what;
 	uint64_t took_ms = w->now_ms - d->started_ms, lead_ms = 2 * took_ms + x->every_ms / 10;
 	struct session_copied copied = { x->task_id, x->generation, took_ms, x->is_final,
-					 arena_str(&w->fx->arena, ev->why) };
+					 arena_str(&w->fx->arena, ev->why), cause_of_job(ev->err) };
 
 	/* The next copy should be complete before this copy is one interval old. */
 	if (ev->err == 0) {
@@ -267,6 +276,8 @@ static void restore_ended(struct worker *w, struct duty *d, const struct event_t
 	if (!t || t->phase != PHASE_READY)
 		return;
 	t->is_restored = ev->err == 0;
+	if (!task_has_failed(t))
+		t->err_causes = cause_of_job(ev->err);
 	if (t->is_restored)
 		task_run(w, t);
 	else

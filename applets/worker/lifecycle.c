@@ -497,8 +497,8 @@ static void connect_reply(struct worker *w, struct worker_task *t,
 {
 	const char *err = engine_error_text(w, ev);
 
-	/* "endpoint with name ... already exists in network ...": done before a crash. */
-	if (ev->status == 200 || (ev->status == 403 && strstr(err, "already exists"))) {
+	/* The call may have been made before a crash. */
+	if (ev->status == 200 || container_was_connected(ev->status, err)) {
 		t->attached++;
 		task_to(w, t, PHASE_CONNECT);
 		return;

@@ -14,7 +14,7 @@ static void report_tasks(struct worker *w, const char *service_id)
 		if (t->state != TASK_RUNNING || !t->spec || !t->spec->service_id)
 			continue;
 		if (service_id ? strcmp(t->spec->service_id, service_id) == 0 :
-		    port_errors_error(w, t) != NULL)
+		    port_errors_error(w, t, NULL) != NULL)
 			task_changed(w, t);
 	}
 }
@@ -123,7 +123,8 @@ void port_errors_published(struct worker *w, struct slice why)
 	report_tasks(w, NULL);
 }
 
-const char *port_errors_error(const struct worker *w, const struct worker_task *t)
+const char *port_errors_error(const struct worker *w, const struct worker_task *t,
+			      uint64_t *causes)
 {
 	struct slice service = slice_of(t->spec ? t->spec->service_id : NULL);
 	const struct map_entry *e;
@@ -133,6 +134,9 @@ const char *port_errors_error(const struct worker *w, const struct worker_task *
 	if (w->netmap_why.text[0] && data_plane_has_ports(&w->plane, service.data))
 		return w->netmap_why.text;
 	e = map_from(&w->ports_errors, service);
-	return e && slice_has_prefix(e->key, service.data) ?
-		((const struct errmsg *)e->value)->text : NULL;
+	if (!e || !slice_has_prefix(e->key, service.data))
+		return NULL;
+	if (causes)
+		*causes = CAUSE_PORT_CLOSED;
+	return ((const struct errmsg *)e->value)->text;
 }

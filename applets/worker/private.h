@@ -124,7 +124,9 @@ struct worker_task {
 	int end_known;			/* the manager knows that it has ended: do not report
 					 * that */
 	const char *message;		/* a string literal */
+	int is_fetching;		/* while it prepares: it wants other nodes' image */
 	struct errmsg err;
+	uint64_t err_causes;		/* enum cause; 0 stands for CAUSE_OTHER */
 	int64_t timestamp;
 	int64_t pid, exit_code;
 	struct arena seen;		/* owns ports */
@@ -429,8 +431,10 @@ void port_errors_publish(struct worker *w);
 void port_errors_retry(struct worker *w);
 /* Handles EVENT_PUBLISHED. why: the error, or empty. */
 void port_errors_published(struct worker *w, struct slice why);
-/* Returns why a port of the task's service is not served, or NULL. */
-const char *port_errors_error(const struct worker *w, const struct worker_task *t);
+/* Returns why a port of the task's service is not served, or NULL. *causes: set if another program
+ * has the port; may be NULL. */
+const char *port_errors_error(const struct worker *w, const struct worker_task *t,
+			      uint64_t *causes);
 
 /* ---- payloads.c: secrets and configs ---- */
 

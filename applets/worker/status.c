@@ -54,20 +54,27 @@ static void status_of(struct worker *w, const struct worker_task *t, struct sess
 {
 	struct arena *a = &w->fx->arena;
 	const char *err = t->err.text[0] ? t->err.text : NULL;
+	uint64_t causes = t->err_causes;
 
 	if (w->engine_why.text[0] && t->state < TASK_COMPLETE)
 		err = w->engine_why.text;
 	else if (!err && t->state == TASK_RUNNING)
-		err = port_errors_error(w, t);
+		err = port_errors_error(w, t, &causes);
+	if (err && !causes)
+		causes = CAUSE_OTHER;
+	if (t->state == TASK_PREPARING && t->is_fetching)
+		causes |= CAUSE_FETCHING;
 	*out = (struct session_status){
 		.task_id = t->id,
 		.status = {
 			.timestamp = t->timestamp, .state = t->state, .message = t->message,
-			.err = err, .port_status = { t->ports },
+			.err = err, .port_status = { t->ports }, .causes = causes,
 		},
 	};
-	if (t->state == TASK_RUNNING && (t->unhealthy || t->signalled_ms))
+	if (t->state == TASK_RUNNING && (t->unhealthy || t->signalled_ms)) {
 		out->status.message = SESSION_STOPPING;
+		out->status.causes |= CAUSE_STOPPING;
+	}
 	if (t->container[0] || t->exit_code) {
 		struct container_status *c = arena_new(a, sizeof(*c));
 

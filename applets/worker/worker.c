@@ -292,12 +292,12 @@ static void session_message(struct worker *w, const struct event_session_message
 
 /* Returns 1 if a call about one container has timed out (io/engine_client.h). The engine may work
  * all the same: engine_sync_check finds that out. */
-static int is_stuck_container(const struct call *c, struct slice why)
+static int is_stuck_container(const struct call *c, const struct event_engine_reply *ev)
 {
 	const struct worker_task *t =
 		c->kind == CALL_TASK || c->kind == CALL_USAGE ? c->owner : NULL;
 
-	return t && t->container[0] && slice_is(why, "no answer in time");
+	return t && t->container[0] && ev->is_timeout;
 }
 
 static void engine_reply(struct worker *w, const struct event_engine_reply *ev)
@@ -307,7 +307,7 @@ static void engine_reply(struct worker *w, const struct event_engine_reply *ev)
 	if (!found)
 		return;		/* cancelled while the answer was on its way */
 	c = call_end(w, found);
-	if (ev->status == 0 && is_stuck_container(&c, ev->why)) {
+	if (ev->status == 0 && is_stuck_container(&c, ev)) {
 		effects_log(w->fx, LOG_WARNING, "container %.12s hangs: asking the engine again",
 			    ((struct worker_task *)c.owner)->container);
 		if (c.kind == CALL_TASK)

@@ -187,3 +187,9 @@ const char *container_created_id(struct arena *a, struct slice body)
 
 	return json_parse(a, body, &root, NULL) == 0 ? text_or_null(a, json_get(root, "Id")) : NULL;
 }
+
+/* "endpoint with name ... already exists in network ...". Other refusals have that status, too. */
+int container_was_connected(int status, const char *error)
+{
+	return status == 403 && strstr(error, "already exists") != NULL;
+}

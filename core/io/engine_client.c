@@ -25,6 +25,7 @@ struct engine_connection {
 	struct buf input;	/* of a hijacked connection, not written yet */
 	struct buf error;	/* the body of a streaming call that failed */
 	struct errmsg failed;	/* connecting failed: the timer reports it */
+	int is_timeout;
 };
 
 static void free_engine_connection(struct engine_connection *c)
@@ -74,6 +75,7 @@ static void finish_call(struct engine_connection *c, int status, struct slice bo
 	struct buf copy;
 	struct errmsg text = { { 0 } };
 
+	e->is_timeout = c->is_timeout;
 	errmsg_set(&text, 0, "%s", why);
 	buf_init(&copy, ENGINE_BODY_MAX);
 	buf_add_slice(&copy, body);
@@ -225,8 +227,14 @@ static void on_engine_deadline(struct loop_timer *t)
 {
 	struct engine_connection *c = t->context;
 
-	finish_call(c, 0, (struct slice){ NULL, 0 }, c->failed.text[0] ? c->failed.text :
-		    "no answer in time");
+	c->is_timeout = !c->failed.text[0];
+	finish_call(c, 0, (struct slice){ NULL, 0 },
+		    c->is_timeout ? "no answer in time" : c->failed.text);
+}
+
+int engine_client_is_timeout(const struct engine_client *e)
+{
+	return e->is_timeout;
 }
 
 void engine_client_init(struct engine_client *e, struct loop *l,

@@ -30,6 +30,7 @@ static const struct field copied_fields[] = {
 	ROW(session_copied, age_ms, "Age", FIELD_U64, OMIT),
 	ROW(session_copied, is_final, "Final", FIELD_BOOL, OMIT),
 	ROW(session_copied, err, "Err", FIELD_STRING, OMIT),
+	ROW(session_copied, causes, "Causes", FIELD_U64, SINCE(CAUSES_LEVEL)),
 	{ 0 },
 };
 static const struct table copied_table = {

@@ -36,6 +36,7 @@ static const struct field task_status_fields[] = {
 	ROW_TABLE(task_status, container_status, "ContainerStatus", FIELD_POINTER, OMIT,
 		  &container_status_table),
 	ROW_TABLE(task_status, port_status, "PortStatus", FIELD_STRUCT, 0, &port_status_table),
+	ROW(task_status, causes, "SwarmboxCauses", FIELD_U64, SINCE(CAUSES_LEVEL)),
 	{ 0 },
 };
 const struct table task_status_table = {

@@ -22,7 +22,9 @@
 	X(ERR_TIMEOUT, -14, "timed out") \
 	X(ERR_UNSUPPORTED, -15, "not supported") \
 	X(ERR_AMBIGUOUS, -16, "ambiguous") \
-	X(ERR_IN_USE, -17, "in use")
+	X(ERR_IN_USE, -17, "in use") \
+	X(ERR_NO_COPY, -18, "the copy is lost") \
+	X(ERR_NO_VOLUME, -19, "the volume is lost")
 
 enum err {
 #define X(name, value, text) name = (value),

@@ -159,6 +159,7 @@ struct event_engine_reply {
 	int status;		/* HTTP; 0: the engine cannot be reached */
 	struct slice body;	/* empty if it came in pieces */
 	struct slice why;	/* only with status 0 */
+	int is_timeout;		/* the same: the engine has not answered in time */
 };
 
 struct event_engine_data {	/* a piece of a body, before EVENT_ENGINE_REPLY */
@@ -226,7 +227,8 @@ struct event_transfer_asked {
 
 struct event_transfer_done {	/* the answer to EFFECT_TRANSFER */
 	uint64_t id;
-	int err;		/* ERR_DENIED: refused for now. ERR_NOT_FOUND: no such image */
+	int err;		/* ERR_DENIED: refused for now. ERR_NOT_FOUND: no such image.
+				 * ERR_NO_COPY, ERR_NO_VOLUME: this node lacks that data */
 	struct slice why;
 };
 

@@ -20,6 +20,8 @@ void container_mac(uint32_t address, uint8_t mac[6]);
 enum { CONTAINER_MAC_TEXT = 18 };	/* with its NUL */
 /* Does the same with texts; a prefix length may follow the address. 0, or ERR_INVALID. */
 int container_mac_text(const char *address, char mac[CONTAINER_MAC_TEXT]);
+/* Returns 1 if the error of a request to connect says that the container is connected already. */
+int container_was_connected(int status, const char *error);
 /* Connects a created container to one more network, with the address that the manager chose. */
 struct docker_request container_connect_request(struct arena *a, const char *container,
 						const struct network_attachment *attachment);

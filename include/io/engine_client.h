@@ -30,6 +30,7 @@ struct engine_client_handler {
 
 struct engine_client {		/* all private */
 	struct loop *loop;
+	int is_timeout;
 	const struct engine_client_handler *handler;
 	const char *path;
 	struct map calls;
@@ -59,4 +60,6 @@ void engine_client_call(struct engine_client *e, const struct engine_client_requ
 void engine_client_flow(struct engine_client *e, const struct effect_engine_flow *flow);
 /* Cancels a call: the handler is not called for it again. Ignores unknown ids. */
 void engine_client_cancel(struct engine_client *e, uint64_t id);
+/* During `reply`: returns 1 if the call has ended because the engine did not answer in time. */
+int engine_client_is_timeout(const struct engine_client *e);
 #endif

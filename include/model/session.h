@@ -36,16 +36,6 @@ struct transfer {
 
 enum { SESSION_TRANSFERS_MAX = 2000 };	/* of one node: they travel in one message */
 
-/* The status message of a preparing task that wants its image from other nodes. */
-#define SESSION_FETCHING "fetching the image from other nodes"
-/* The status message of a running task that is likely to end, although no manager asked for it.
- * The service's other tasks get the new connections. */
-#define SESSION_STOPPING "stopping"
-
-/* Parts of errors: a peer lacks its copy; a task's node lacks both a volume and its own copy. */
-#define SESSION_COPY_LOST "this node has lost its copy"
-#define SESSION_VOLUME_LOST "only the peer has the data: drain this node"
-
 /* A peer has stored a copy durably, or has failed to. */
 struct session_copied {
 	const char *task_id;	/* as in the transfer, like generation and is_final */
@@ -53,6 +43,7 @@ struct session_copied {
 	uint64_t age_ms;
 	int is_final;
 	const char *err;
+	uint64_t causes;	/* enum cause; read them with causes_of_copy */
 };
 
 struct session_assign {
@@ -186,10 +177,6 @@ struct session_order {
 	int count_requests;	/* the manager wants `traffic` */
 	int leave;		/* remove every container and network of ours, then report `left` */
 };
-
-/* Begins the error of a running task whose published port lb cannot serve on the task's node,
- * because another program uses the port. Other nodes must not send connections there. */
-#define SESSION_PORT_CLOSED "port "
 
 struct session_status {
 	const char *task_id;

@@ -1,6 +1,7 @@
 /* task.h - tasks: each runs once, on one node, and its state only moves forward. Pure. */
 #ifndef SB_MODEL_TASK_H
 #define SB_MODEL_TASK_H
+#include "model/causes.h"
 #include "model/service.h"
 
 /* In order of time; the observed state never goes back (as in swarmkit's task model). The JSON text
@@ -23,9 +24,6 @@ struct port_status {
 				 * engine chose */
 };
 
-/* Begins the error of a task that waits for the node with its volume. */
-#define MOUNTS_AWAITED "its volume is on "
-
 struct task_status {
 	int64_t timestamp;
 	int state;		/* enum task_state */
@@ -33,6 +31,7 @@ struct task_status {
 	const char *err;
 	struct container_status *container_status;
 	struct port_status port_status;
+	uint64_t causes;	/* enum cause; read them with causes_of_status */
 };
 
 struct attached_network_spec {

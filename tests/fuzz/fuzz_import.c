@@ -11,7 +11,7 @@ static int answer_with_input(struct cli *cli, const struct cli_request *r, struc
 			     struct cli_answer *answer, struct errmsg *msg)
 {
 	(void)r, (void)a, (void)msg;
-	*answer = (struct cli_answer){ 200, *(const struct slice *)cli->world };
+	*answer = (struct cli_answer){ .status = 200, .body = *(const struct slice *)cli->world };
 	return 0;
 }
 

@@ -104,6 +104,8 @@ static void say_pieces(struct host *host, struct ecall *c, struct slice text)
 	}
 }
 
+static const char timeout_text[] = "no answer in time";
+
 static void say_end(struct host *host, struct ecall *c, int status, struct slice body,
 		    const char *why)
 {
@@ -113,7 +115,8 @@ static void say_end(struct host *host, struct ecall *c, int status, struct slice
 			    .engine_reply = { .id = c->id,
 					      .status = status,
 					      .body = body,
-					      .why = slice_of(why) } };
+					      .why = slice_of(why),
+					      .is_timeout = why == timeout_text } };
 
 	if (e->away && (!e->told_us || e->told_life != c->life)) {
 		e->told_us = sim->now_us;
@@ -299,7 +302,7 @@ static void call_timed_out(struct sim *sim, struct happening *h)
 
 	(void)sim;
 	if (c)
-		break_call(host, c, "no answer in time");
+		break_call(host, c, timeout_text);
 }
 
 void engine_call_sim(struct host *host, const struct effect_engine_call *x)

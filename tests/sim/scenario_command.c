@@ -265,7 +265,7 @@ static int exchange_in_sim(struct cli *cli, const struct cli_request *r, struct 
 	if (!host_runs(shell->host))
 		return errmsg_set(msg, ERR_UNAVAILABLE, "%s does not run", shell->host->name);
 	if (strncmp(r->path, "/distribution/", 14) == 0) {	/* there is no registry */
-		*answer = (struct cli_answer){ 200, SLICE("{}") };
+		*answer = (struct cli_answer){ .status = 200, .body = SLICE("{}") };
 		return 0;
 	}
 	call = send_step_call(shell, r->method ? r->method : "GET", r->path, r->body, 1);

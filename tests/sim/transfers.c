@@ -62,9 +62,12 @@ static void end_sim_job(struct host *host, uint64_t id, int err)
 	struct event ev = { .kind = EVENT_TRANSFER_DONE,
 			    .transfer_done = { id, err, slice_of(err ? err_text(err) : "") } };
 
-	if (err == ERR_NOT_FOUND && job_of_host(host, id)->what->slot)
-		ev.transfer_done.why = slice_of(job_of_host(host, id)->what->restores ?
-						SESSION_COPY_LOST : SESSION_VOLUME_LOST);
+	if (err == ERR_NOT_FOUND && job_of_host(host, id)->what->slot) {
+		int restores = job_of_host(host, id)->what->restores != 0;
+
+		ev.transfer_done.err = restores ? ERR_NO_COPY : ERR_NO_VOLUME;
+		ev.transfer_done.why = slice_of(restores ? SESSION_COPY_LOST : SESSION_VOLUME_LOST);
+	}
 	host_deliver(host, 1, WORKER, &ev);
 }
 

@@ -54,6 +54,16 @@ static const char *as_reason(const struct findings *f, const char *text)
 	return text && *text ? arena_printf(f->turn->arena, ": %.300s", text) : "";
 }
 
+/* The API accepts some wrong labels, because earlier versions did. */
+static void judge_labels(struct findings *f, const struct labels *labels, enum setting_place place,
+			 const char *owner)
+{
+	struct errmsg why = { "" };
+
+	if (settings_find_ignored(labels, place, &why))
+		add_problem(f, NOTICE, "label", "%s: %s", owner, why.text);
+}
+
 static void judge_managers(struct findings *f)
 {
 	const struct state *state = f->turn->state;
@@ -110,6 +120,7 @@ static void judge_node(struct findings *f, const struct node *n, const struct lo
 	const char *name = monitor_node_name(n);
 	char left[TIME_TEXT_MAX];
 
+	judge_labels(f, &n->spec.labels, SETTING_OF_NODE, name);
 	/* Operators drain a node before they switch it off. */
 	if (n->status.state != NODE_READY)
 		add_problem(f, n->status.state == NODE_UNKNOWN ||
@@ -217,12 +228,16 @@ static void judge_update(struct findings *f, const struct service *s, const stru
 static void judge_service(struct findings *f, const struct service *s)
 {
 	const struct state *state = f->turn->state;
+	const struct container_spec *container = s->spec.task_template.container_spec;
 	const struct service_counts n = service_count(state, s);
 	/* A slot's history includes its living task. */
 	int64_t kept = state_cluster(state)->spec.orchestration.task_history_retention_limit - 1;
 	int64_t after_ns = settings_of_service(&s->spec).alert_after_ns;
 	struct record r;
 
+	judge_labels(f, &s->spec.labels, SETTING_OF_SERVICE, s->spec.name);
+	if (container)
+		judge_labels(f, &container->labels, SETTING_OF_CONTAINER, s->spec.name);
 	if (s->update_status)
 		judge_update(f, s, s->update_status);
 	if (n.running >= n.desired && n.running == n.active && !n.ended)
@@ -325,6 +340,7 @@ void health_write(struct call *c, struct json_writer *w)
 	json_open_array(w);
 	judge_managers(&f);
 	judge_versions(&f);
+	judge_labels(&f, &state_cluster(state)->spec.labels, SETTING_OF_SWARM, "the swarm");
 	for (struct map_entry *e = state_first(state, OBJECT_NODE); e; e = map_next(e)) {
 		f.object = e->key.data;
 		judge_binary(&f, state_entry(e));

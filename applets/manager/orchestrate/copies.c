@@ -18,6 +18,7 @@ struct copy_news {
 	uint64_t generation;
 	int64_t copied_at;
 	int is_final;
+	uint64_t causes;	/* of the error; 0: the copy is stored */
 	char err[200];
 };
 
@@ -68,6 +69,7 @@ void copies_report(struct orchestrator *c, const struct state *s, const char *no
 	n->generation = in->generation;
 	n->copied_at = wall_ns - (int64_t)in->age_ms * MS_NS;
 	n->is_final = in->is_final;
+	n->causes = causes_of_copy(in);
 	mem_free(map_set(&c->copied, slice_of(t->meta.id), n));
 	orchestrator_due(c, t->service_id);
 }
@@ -88,13 +90,13 @@ struct volume_copy *copies_inherit(const struct service_pass *sc, const struct s
 		c = *LIST_AT(&sc->service->copies, struct volume_copy, slot->number - 1);
 	if (t && t->running_at)
 		c.is_only = 0;
-	else if (t && t->status.err && strstr(t->status.err, SESSION_VOLUME_LOST))
+	else if (t && (causes_of_status(&t->status) & CAUSE_VOLUME_LOST))
 		c.is_only = 1;
 	if (t && copies_move_has_failed(t)) {
 		c.generation = c.restores;
 		c.peer = t->node_id;
 		c.restores = 0;
-		if (t->status.err && strstr(t->status.err, SESSION_COPY_LOST))
+		if (causes_of_status(&t->status) & CAUSE_COPY_LOST)
 			c.copied_at = 0;
 	} else if (t && c.restores && (t->running_at || task_ended_by_itself(t))) {
 		c = (struct volume_copy){ .generation = c.generation, .peer = c.peer };
@@ -205,9 +207,9 @@ static void take_copy_news(struct arena *a, const struct copy_news *n, struct ta
 	if (!n || !is_current_peer(t->copy, n->peer, n->generation))
 		return;
 	t->copy->err = *n->err ? arena_str(a, slice_of(n->err)) : NULL;
-	if (strstr(n->err, SESSION_COPY_LOST))
+	if (n->causes & CAUSE_COPY_LOST)
 		t->copy->copied_at = 0;
-	if (*n->err || t->copy->is_final)
+	if (n->causes || t->copy->is_final)
 		return;
 	t->copy->copied_at = n->copied_at;
 	t->copy->is_final = n->is_final && !t->node_id;
@@ -276,7 +278,7 @@ static const char *name_of_candidate(const struct candidate *c)
 }
 
 struct candidate *copies_place(const struct placing *all, const struct task *t, const char **why,
-			       int64_t *wake_ns)
+			       uint64_t *causes, int64_t *wake_ns)
 {
 	struct candidate *home = placing_find(all, t->home);
 	struct candidate *peer = placing_find(all, t->copy->peer);
@@ -287,9 +289,11 @@ struct candidate *copies_place(const struct placing *all, const struct task *t, 
 	if (home->node->status.state == NODE_DOWN) {
 		const char *reason = forbid_failover(all->turn, t, home->node, wake_ns);
 
-		if (reason)
-			*why = arena_printf(a, MOUNTS_AWAITED "%s: that node is down, and %s",
-					    name_of_candidate(home), reason);
+		if (!reason)
+			return peer;
+		*why = arena_printf(a, MOUNTS_AWAITED "%s: that node is down, and %s",
+				    name_of_candidate(home), reason);
+		*causes = CAUSE_HOME_AWAITED;
 		return peer;
 	}
 	if (!peer || peer->filter != FILTER_NONE || t->copy->restores ||

@@ -129,7 +129,7 @@ void netmap_set_address(struct arena *a, struct node *node, struct slice text)
 static int is_closed_to_others(const struct task *t, const struct node *node)
 {
 	return node->status.state == NODE_DOWN ||
-	       (t->status.err && slice_has_prefix(slice_of(t->status.err), SESSION_PORT_CLOSED));
+	       (causes_of_status(&t->status) & CAUSE_PORT_CLOSED);
 }
 
 static int should_run(const struct task *t)
@@ -141,7 +141,7 @@ static int should_run(const struct task *t)
 static int may_be_stopping(const struct task *t, const struct node *node)
 {
 	return node->status.state == NODE_DISCONNECTED ||
-	       slice_is(slice_of(t->status.message), SESSION_STOPPING);
+	       (causes_of_status(&t->status) & CAUSE_STOPPING);
 }
 
 /* Returns 1 if the task should get new connections: a stopping task only without a ready task. */

@@ -378,7 +378,7 @@ static const char *explain_one(struct arena *a, int filter, uint32_t n)
 		[FILTER_CONSTRAINT] = "scheduling constraints not satisfied",
 		[FILTER_PLATFORM] = "unsupported platform",
 		[FILTER_LEVEL] = "swarmbox is too old for the service's settings",
-		[FILTER_HOST_PORT] = "host-mode port already in use",
+		[FILTER_HOST_PORT] = PLACING_HOST_PORT,
 	};
 	const char *nodes = n == 1 ? "node" : "nodes";
 
@@ -388,7 +388,7 @@ static const char *explain_one(struct arena *a, int filter, uint32_t n)
 		return arena_printf(a, "%u %s insufficient %s", n, n == 1 ? "has" : "have",
 				    texts[filter]);
 	if (filter == FILTER_MAX_REPLICAS)
-		return "max replicas per node limit exceed";
+		return PLACING_MAX_REPLICAS;
 	return arena_printf(a, "%s on %u %s", texts[filter], n, nodes);
 }
 
@@ -415,4 +415,14 @@ const char *placing_explain(const struct placing *p, const struct candidate *nod
 		left[most] = 0;
 	}
 	return text ? arena_printf(a, "no suitable node (%s)", text) : "no suitable node";
+}
+
+uint64_t placing_causes(const struct candidate *nodes, uint32_t count)
+{
+	uint64_t causes = 0;
+
+	for (uint32_t i = 0; i < count; i++)
+		causes |= nodes[i].filter == FILTER_MAX_REPLICAS ? CAUSE_MAX_REPLICAS :
+			  nodes[i].filter == FILTER_HOST_PORT ? CAUSE_HOST_PORT : 0;
+	return causes;
 }

@@ -68,4 +68,6 @@ void placing_assign(struct placing *p, struct candidate *c, struct task *t);
 /* Returns "no suitable node (...; ...)" with the reasons of count nodes, the most frequent reason
  * first; in the pass's arena. */
 const char *placing_explain(const struct placing *p, const struct candidate *nodes, uint32_t count);
+/* Returns those of the reasons that have a code (enum cause). */
+uint64_t placing_causes(const struct candidate *nodes, uint32_t count);
 #endif

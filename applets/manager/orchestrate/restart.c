@@ -227,15 +227,14 @@ static int is_misplaced(const struct service_pass *sc, const struct slot *slot,
 	       !constraints_match(sc->turn->state, sc->service->spec.task_template.placement, n);
 }
 
-/* Returns 1 if the successor of a start-first update can get a node only after t has stopped. The
- * texts are those of placing.c. */
+/* Returns 1 if the successor of a start-first update can get a node only after t has stopped. */
 static int is_in_the_way(const struct task *t, const struct task *successor)
 {
-	const char *why = successor->status.err;
+	uint64_t causes = causes_of_status(&successor->status);
 
-	return why && successor->status.state == TASK_PENDING && !successor->move_to &&
-	       (strstr(why, "max replicas") ||
-		(strstr(why, "host-mode port") &&
+	return successor->status.state == TASK_PENDING && !successor->move_to &&
+	       ((causes & CAUSE_MAX_REPLICAS) ||
+		((causes & CAUSE_HOST_PORT) &&
 		 model_equal_lists(&port_config_table, &t->ports, &successor->ports)));
 }
 

@@ -19,6 +19,7 @@ struct scheduler {
 	/* For the current group: */
 	const char *too_early;		/* what the service must wait for, or NULL */
 	const char *hopeless;		/* why no node fits, or NULL */
+	uint64_t hopeless_causes;	/* the same, as enum cause */
 };
 
 /* Returns 1 if t may run only on the node with its data. If that ends at some time, asks for a
@@ -54,28 +55,33 @@ static const char *explain_home(const struct scheduler *p, const struct task *t,
 			    placing_explain(&p->nodes, home, 1));
 }
 
-/* Returns the node for t; NULL with *why if t must wait. */
-static struct candidate *choose_node(struct scheduler *p, const struct task *t, const char **why)
+/* Returns the node for t; NULL with *why, and perhaps *causes, if t must wait. */
+static struct candidate *choose_node(struct scheduler *p, const struct task *t, const char **why,
+				     uint64_t *causes)
 {
 	struct placing *all = &p->nodes;
 	struct candidate *c = placing_find(all, t->node_id ? t->node_id : t->home);
 
 	if (t->copy)
-		c = copies_place(all, t, why, &p->control->placeable_ns);
+		c = copies_place(all, t, why, causes, &p->control->placeable_ns);
 	if (*why)
 		return NULL;
 	if (t->node_id || (c && (t->copy || must_stay_home(p, t, c)))) {
 		if (c && c->filter == FILTER_NONE)
 			return c;
 		*why = t->node_id ? placing_explain(all, c, c ? 1 : 0) : explain_home(p, t, c);
+		*causes = placing_causes(c, c ? 1 : 0) | (t->node_id ? 0 : CAUSE_HOME_AWAITED);
 		return NULL;
 	}
 	c = placing_find(all, t->move_to);
 	if (!c || c->filter != FILTER_NONE)
 		c = placing_best(all);
-	if (!c && !p->hopeless)
+	if (!c && !p->hopeless) {
 		p->hopeless = placing_explain(all, all->nodes, all->node_count);
+		p->hopeless_causes = placing_causes(all->nodes, all->node_count);
+	}
 	*why = p->hopeless;
+	*causes = p->hopeless_causes;
 	return c;
 }
 
@@ -117,13 +123,14 @@ static void place_task(struct scheduler *p, const struct task *stored)
 	struct task t = *stored;
 	const char *why = give_addresses(p, &t);
 	struct candidate *c = NULL;
+	uint64_t causes = 0;
 
 	if (!why)
 		why = p->too_early;
 	if (!why && task_is_attachment(&t))
 		c = placing_find(&p->nodes, t.node_id);
 	else if (!why)
-		c = choose_node(p, &t, &why);
+		c = choose_node(p, &t, &why, &causes);
 	else if (task_is_attachment(&t))
 		t.status.state = TASK_REJECTED;		/* a client waits for the answer */
 	if (c) {
@@ -151,6 +158,8 @@ static void place_task(struct scheduler *p, const struct task *stored)
 			    t.meta.id, t.service_id, why);
 	p->has_written = 1;
 	t.status.err = why;
+	t.status.causes = !why ? 0 : causes_to_store(causes ? causes : CAUSE_OTHER,
+						     state_level(p->turn->state));
 	t.status.timestamp = p->turn->wall_ns;
 	txn_put(p->turn->txn, OBJECT_TASK, &t);
 }

@@ -127,9 +127,10 @@ struct volume_copy *copies_inherit(const struct service_pass *sc, const struct s
 /* Chooses the slots' peers, and stores their reports (orchestrator.copied). */
 void copies_run(struct service_pass *sc, struct map *news);
 /* For a waiting task with a copy: returns the only node that may run it; NULL: any. Sets *why if
- * the task must wait even for a node with room; then may set *wake_ns to an earlier time. */
+ * the task must wait even for a node with room; then may set *causes, and *wake_ns to an earlier
+ * time. */
 struct candidate *copies_place(const struct placing *all, const struct task *t, const char **why,
-			       int64_t *wake_ns);
+			       uint64_t *causes, int64_t *wake_ns);
 /* Notes that such a task has got its node. Another node than its home begins a generation. */
 void copies_assign(struct pass *turn, struct task *t);
 

@@ -28,7 +28,7 @@ void transfers_done(struct transfer_plan *p)
 static int wants_image(const struct task *t)
 {
 	return t->status.state == TASK_PREPARING && t->spec.container_spec &&
-	       slice_is(slice_of(t->status.message), SESSION_FETCHING);
+	       (causes_of_status(&t->status) & CAUSE_FETCHING);
 }
 
 static void note_transfer_task(struct transfer_plan *p, const char *id, const struct task *t)

@@ -1,0 +1,53 @@
+/* causes.h - why a task or a volume's copy is in its state, as codes. Pure.
+ *
+ * A status has a text for people and codes for decisions. Nodes and stored states of level 1 have
+ * only the text, so causes.c derives their codes from it; no other code reads such a text. Managers
+ * of level 1 still do, so the texts below must stay as they are.
+ */
+#ifndef SB_MODEL_CAUSES_H
+#define SB_MODEL_CAUSES_H
+#include <stdint.h>
+
+/* Bits, because several causes can hold at once. They are stored and sent: never change one. */
+enum cause {
+	/* An error without another cause. Its text, which may quote anything, is not searched. */
+	CAUSE_OTHER = 1 << 0,
+	CAUSE_FETCHING = 1 << 1, /* a preparing task wants its image from other nodes */
+	/* A running task is likely to end, although no manager asked for it. The service's other
+	 * tasks get the new connections. */
+	CAUSE_STOPPING = 1 << 2,
+	/* Another program has a published port on the running task's node. Other nodes must not
+	 * send connections there. */
+	CAUSE_PORT_CLOSED = 1 << 3,
+	CAUSE_COPY_LOST = 1 << 4, /* a peer lacks its copy */
+	CAUSE_VOLUME_LOST = 1 << 5, /* a task's node lacks both a volume and its own copy */
+	/* The scheduler's causes, of a pending task. */
+	CAUSE_HOME_AWAITED = 1 << 6, /* it waits for the node with its volume */
+	CAUSE_MAX_REPLICAS = 1 << 7, /* a node has as many tasks of the service as it may */
+	CAUSE_HOST_PORT = 1 << 8, /* a node's host-mode port is in use */
+	CAUSES_KNOWN = (1 << 9) - 1,
+};
+
+enum { CAUSES_LEVEL = 2 }; /* from this level on, the swarm stores them */
+
+/* Whole messages. */
+#define SESSION_FETCHING "fetching the image from other nodes"
+#define SESSION_STOPPING "stopping"
+/* Beginnings of errors. */
+#define SESSION_PORT_CLOSED "port "
+#define MOUNTS_AWAITED	    "its volume is on "
+/* Parts of errors. */
+#define SESSION_COPY_LOST    "this node has lost its copy"
+#define SESSION_VOLUME_LOST  "only the peer has the data: drain this node"
+#define PLACING_MAX_REPLICAS "max replicas per node limit exceed"
+#define PLACING_HOST_PORT    "host-mode port already in use"
+
+struct task_status;
+struct session_copied;
+
+/* These return the causes of a status, or of a copy's error, that was written at any level. */
+uint64_t causes_of_status(const struct task_status *status);
+uint64_t causes_of_copy(const struct session_copied *copied);
+/* Returns what a swarm of this level stores of these causes: none that this binary lacks. */
+uint64_t causes_to_store(uint64_t causes, uint32_t level);
+#endif
