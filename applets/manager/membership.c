@@ -421,10 +421,8 @@ void membership_wish(struct step *s, const struct peer_message *message)
 		tell_left(s, message->id);
 		return;
 	}
-	if (is_refused)
-		return;		/* demote_members removes it */
-	if (message->kind == PEER_JOIN && !levels_follows(m, message->id))
-		return;
+	if (is_refused || (message->kind == PEER_JOIN && !levels_follows(m, message->id)))
+		return;		/* demote_members removes it, or it is too old */
 	w = find_wish(lead, message->id);
 	if (!w && lead->wish_count == WISHES_MAX)
 		return;		/* the sender retries */

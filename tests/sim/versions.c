@@ -47,8 +47,7 @@ static void note_table(const struct table *table)
 	for (const struct field *f = table->fields; f->name || f->table; f++, count++) {
 		assert(count + 1 < ROWS_MAX);
 		c->shipped[count] = c->own[count] = *f;
-		if (strcmp(table->name, "DNSConfig") == 0 &&
-		    slice_is(slice_of(f->name), "Options"))
+		if (strcmp(table->name, "DNSConfig") == 0 && slice_is(slice_of(f->name), "Options"))
 			c->own[count].flags |= 2 << FIELD_LEVEL_SHIFT;
 		if (level_of_field(&c->own[count]) == LEVEL_FIRST)
 			c->first[kept++] = *f;

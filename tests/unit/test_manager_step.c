@@ -149,14 +149,11 @@ static void carry_out_bench_effect(struct bench *b, const struct effect *x)
 		buf_add_slice(&b->sent, x->session_send.body);
 		buf_add_char(&b->sent, '\n');
 		break;
-	case EFFECT_PEERS:
-		if (x->peers.count)
-			abort();
-		break;
 	case EFFECT_SESSION_DROP: b->dropped = x->session_drop.to.id; break;
 	case EFFECT_RESTART: b->restarts++; break;
 	default:
-		abort();
+		if (x->kind != EFFECT_LEVEL && (x->kind != EFFECT_PEERS || x->peers.count))
+			abort();
 	}
 }
 

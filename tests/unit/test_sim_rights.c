@@ -159,6 +159,7 @@ TEST(each_speaks_of_itself_alone)
 	const struct raft *r = manager_raft(trio_leader(s)->manager);
 	char manager[64], worker[64], about[RAFT_ABOUT_MAX];
 	struct peer_message join = { .kind = PEER_JOIN, .id = PEER };
+	const struct peer_message level = { .kind = PEER_LEVEL, .id = LEVEL_OWN };
 
 	enrol_as(s, ROLE_MANAGER, manager);
 	enrol_as(s, ROLE_WORKER, worker);
@@ -173,10 +174,15 @@ TEST(each_speaks_of_itself_alone)
 	CHECK(raft_member(r, other));
 	/* With another node's name; then with its own. */
 	come_as_peer(trio_leader(s), PEER, worker);
+	scenario_say(trio_leader(s), PEER, &level);
 	scenario_say(trio_leader(s), PEER, &join);
 	(void)scenario_do(s, "after 100 ms");
 	CHECK(!raft_member(r, PEER));
 	come_as_peer(trio_leader(s), PEER, manager);
+	scenario_say(trio_leader(s), PEER, &join);
+	(void)scenario_do(s, "after 100 ms");
+	CHECK(!raft_member(r, PEER));	/* it has named no level, so it is too old */
+	scenario_say(trio_leader(s), PEER, &level);
 	scenario_say(trio_leader(s), PEER, &join);
 	(void)scenario_do(s, "after 100 ms");
 	CHECK(raft_member(r, PEER));
@@ -248,7 +254,7 @@ static const char *const kind_names[PEER_KIND_LAST + 1] = {
 	[PEER_SESSION_DOWN] = "SESSION_DOWN", [PEER_REPORT] = "REPORT", [PEER_ORDER] = "ORDER",
 	[PEER_SESSION_DROP] = "SESSION_DROP", [PEER_LEADING] = "LEADING", [PEER_LEFT] = "LEFT",
 	[PEER_READ] = "READ", [PEER_INDEX] = "INDEX", [PEER_SENT] = "SENT",
-	[PEER_ASK_LEADER] = "ASK_LEADER", [PEER_MEMBERS] = "MEMBERS",
+	[PEER_ASK_LEADER] = "ASK_LEADER", [PEER_MEMBERS] = "MEMBERS", "LEVEL",
 };
 
 struct party {

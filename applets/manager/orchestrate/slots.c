@@ -234,12 +234,12 @@ const struct network *ingress_network(const struct state *s)
 }
 
 /* A service may use more than the swarm's level, see txn_limit; that part is not promised yet. */
-static uint64_t task_level(const struct state *s, const struct service *service)
+static uint64_t task_level(const struct pass *turn, const struct service *service)
 {
-	uint32_t level = state_level(s), needed = LEVEL_FIRST;
+	uint32_t level = state_level(turn->state), needed = LEVEL_FIRST;
 
 	if (level > LEVEL_FIRST)
-		needed = level_needed(&service_spec_table, &service->spec).level;
+		needed = txn_spec_need(turn->arena, &service->spec).level;
 	if (needed == LEVEL_FIRST)
 		return 0;
 	return needed < level ? needed : level;
@@ -257,7 +257,7 @@ struct task service_pass_task(const struct service_pass *sc)
 		.ports = service_host_ports(sc->turn->arena, service),
 		.registry_auth = service->registry_auth,
 		.job_iteration = service->job_status ? &service->job_status->iteration : NULL,
-		.level = task_level(sc->turn->state, service),
+		.level = task_level(sc->turn, service),
 	};
 
 	if (t.spec.container_spec && template_needs_labels(t.spec.container_spec))

@@ -14,6 +14,7 @@
 #include "applets/manager/state/object.h"
 #include <assert.h>
 #include <string.h>
+#include "applets/spec/labelled.h"
 #include "base/mem.h"
 #include "model/payload.h"
 
@@ -44,25 +45,41 @@ void txn_limit(struct txn *t, const struct state *s)
 	t->checked = t->entry.level < LEVEL_OWN ? s : NULL;
 }
 
-/* Returns the level of a stored object; 0 if there is none. */
-static uint32_t stored_level(const struct state *s, enum object_kind kind, const char *id)
+struct level_need txn_spec_need(struct arena *a, const struct service_spec *spec)
 {
-	const void *stored = id ? state_find(s, kind, id) : NULL;
+	struct level_need need = level_needed(&service_spec_table, spec);
+	uint32_t of_routes = labelled_level(a, spec);
 
-	return stored ? level_needed(object_table(kind), stored).level : 0;
+	return of_routes > need.level ? (struct level_need){ of_routes, "a route" } : need;
+}
+
+static struct level_need need_of_object(struct txn *t, enum object_kind kind, const void *object)
+{
+	struct level_need need = level_needed(object_table(kind), object), more = {
+		object_kind_levels[kind], object_kind_names[kind] };
+
+	if (kind == OBJECT_SERVICE)
+		more = txn_spec_need(&t->arena, &((const struct service *)object)->spec);
+	return more.level > need.level ? more : need;
+}
+
+/* Returns the level of a stored object; 0 if there is none. */
+static uint32_t stored_level(struct txn *t, enum object_kind kind, const char *id)
+{
+	const void *stored = id ? state_find(t->checked, kind, id) : NULL;
+
+	return stored ? need_of_object(t, kind, stored).level : 0;
 }
 
 static void check_level(struct txn *t, enum object_kind kind, const void *object)
 {
-	struct level_need need = level_needed(object_table(kind), object);
+	struct level_need need = need_of_object(t, kind, object);
 
-	if (object_kind_levels[kind] > need.level)
-		need = (struct level_need){ object_kind_levels[kind], object_kind_names[kind] };
 	if (kind == OBJECT_CLUSTER && ((const struct cluster *)object)->level > t->entry.level)
 		t->entry.level = level_of_number(((const struct cluster *)object)->level);
 	if (need.level <= t->entry.level || need.level <= t->need.level ||
-	    need.level <= stored_level(t->checked, kind, ((const struct meta *)object)->id) ||
-	    (kind == OBJECT_TASK && need.level <= stored_level(t->checked, OBJECT_SERVICE,
+	    need.level <= stored_level(t, kind, ((const struct meta *)object)->id) ||
+	    (kind == OBJECT_TASK && need.level <= stored_level(t, OBJECT_SERVICE,
 						((const struct task *)object)->service_id)))
 		return;
 	t->need = (struct level_need){ need.level, arena_str(&t->arena, slice_of(need.what)) };

@@ -1,0 +1,219 @@
+/* The schema: every field, enum value, object kind and label has a line in tests/golden/schema.txt,
+ * which begins with its level. */
+#include <stdio.h>
+#include <string.h>
+#include "applets/manager/state/state.h"
+#include "applets/spec/route.h"
+#include "crypt/sha256.h"
+#include "io/file.h"
+#include "model/session.h"
+#include "model/settings.h"
+#include "unit.h"
+
+#define SCHEMA_PATH "tests/golden/schema.txt"
+
+enum { SCHEMA_MAX = 1 << 20, TABLES_MAX = 256 };
+
+/* The SHA-256 of each released level's lines. Add one with each release that has a new level; never
+ * change one. */
+static const char *const released[] = {
+	[1] = "a6f9af89eb44bf801352c94b63e34614fea12ca0f00d3bdce02eecba4738e3a4",
+};
+
+struct schema {
+	struct arena arena;
+	struct strings lines;
+	const struct table *tables[TABLES_MAX];
+	uint32_t table_count;
+};
+
+static void list_line(struct schema *s, uint32_t level, const char *text)
+{
+	s->lines =
+		strings_with(&s->arena, &s->lines, arena_printf(&s->arena, "%u %s", level, text));
+}
+
+static void list_table(struct schema *s, const struct table *table);
+
+/* NOLINTNEXTLINE(misc-no-recursion): as deep as the tables */
+static void list_field(struct schema *s, const struct table *table, const struct field *f)
+{
+	static const char *const kinds[] = {
+		[FIELD_STRING] = "string", [FIELD_BOOL] = "bool",	[FIELD_BOOL_OPT] = "bool?",
+		[FIELD_I64] = "i64",	   [FIELD_I64_OPT] = "i64?",	[FIELD_U64] = "u64",
+		[FIELD_U64_OPT] = "u64?",  [FIELD_NANO] = "nano",	[FIELD_TIME] = "time",
+		[FIELD_ENUM] = "enum",	   [FIELD_STRINGS] = "strings", [FIELD_LABELS] = "labels",
+		[FIELD_STRUCT] = "struct", [FIELD_POINTER] = "struct?", [FIELD_LIST] = "list",
+		[FIELD_FLAT] = "flat",	   [FIELD_RAW] = "raw",
+	};
+	const struct table *inner = f->kind == FIELD_ENUM ? NULL : f->table;
+	const char *name = arena_printf(&s->arena, "%s.%s", table->name, f->name ? f->name : "");
+
+	list_line(s, level_of_field(f),
+		  arena_printf(&s->arena, "field %s %s%s%s%s%s%s", name, kinds[f->kind],
+			       inner ? " " : "", inner ? inner->name : "",
+			       f->flags & FIELD_INTERNAL ? " internal" : "",
+			       f->flags & FIELD_HIDDEN ? " hidden" : "",
+			       f->flags & FIELD_CARRIED ? " carried" : ""));
+	for (int i = 0; f->kind == FIELD_ENUM && f->names[i]; i++)
+		list_line(s, level_of_value(f, i),
+			  arena_printf(&s->arena, "value %s \"%s\"%s", name, f->names[i],
+				       i ? "" : " default"));
+	/* Otherwise an older manager would drop it. */
+	CHECK(!(f->flags & FIELD_CARRIED) || table->extra != TABLE_NO_EXTRA);
+	if (inner)
+		list_table(s, inner);
+}
+
+/* NOLINTNEXTLINE(misc-no-recursion): as deep as the tables */
+static void list_table(struct schema *s, const struct table *table)
+{
+	for (uint32_t i = 0; i < s->table_count; i++) {
+		if (s->tables[i] == table)
+			return;
+	}
+	CHECK(s->table_count < TABLES_MAX);
+	s->tables[s->table_count++] = table;
+	for (const struct field *f = table->fields; f->name || f->table; f++)
+		list_field(s, table, f);
+}
+
+static void add_labels(struct schema *s)
+{
+	for (const struct setting *l = settings_table; l->name; l++) {
+		list_line(s, l->level,
+			  arena_printf(&s->arena, "label %s%s%s%s%s", l->name,
+				       l->places & SETTING_OF_SERVICE ? " service" : "",
+				       l->places & SETTING_OF_CONTAINER ? " container" : "",
+				       l->places & SETTING_OF_NODE ? " node" : "",
+				       l->places & SETTING_OF_SWARM ? " swarm" : ""));
+		for (int i = 0; l->choices && l->choices[i]; i++)
+			list_line(
+				s, l->level,
+				arena_printf(&s->arena, "value %s \"%s\"", l->name, l->choices[i]));
+	}
+	for (int i = 0; route_options[i].name; i++) {
+		const struct option *o = &route_options[i];
+
+		list_line(s, route_levels[i], arena_printf(&s->arena, "route %s", o->name));
+		for (int k = 0; o->choices && o->choices[k]; k++)
+			list_line(
+				s, route_levels[i],
+				arena_printf(&s->arena, "route %s \"%s\"", o->name, o->choices[k]));
+	}
+}
+
+static void list_schema(struct schema *s)
+{
+	*s = (struct schema){ 0 };
+	arena_init(&s->arena);
+	for (int kind = 0; kind < OBJECT_KINDS; kind++) {
+		const struct table *table = object_table((enum object_kind)kind);
+
+		list_line(s, object_kind_levels[kind],
+			  arena_printf(&s->arena, "kind %s %s", object_kind_names[kind],
+				       table->name));
+		list_table(s, table);
+	}
+	list_table(s, &session_order_table);
+	list_table(s, &session_report_table);
+	add_labels(s);
+	strings_sort(&s->lines);
+}
+
+static struct strings read_golden_lines(struct arena *a)
+{
+	struct strings lines = { 0 };
+	struct buf text;
+
+	buf_init(&text, SCHEMA_MAX);
+	(void)file_read(SCHEMA_PATH, SCHEMA_MAX, &text, NULL); /* then every line is missing */
+	for (struct slice rest = buf_slice(&text); rest.len;) {
+		struct slice line = slice_cut(&rest, '\n');
+
+		if (line.len && line.data[0] != '#')
+			lines = strings_with(a, &lines, arena_str(a, line));
+	}
+	buf_done(&text);
+	strings_sort(&lines);
+	return lines;
+}
+
+/* Prints what differs between two sorted lists, and returns the number of such lines. */
+static uint32_t print_differences(const struct strings *code, const struct strings *file)
+{
+	uint32_t i = 0, k = 0, count = 0;
+
+	while (i < code->count || k < file->count) {
+		int order = i == code->count ? 1 : -1;
+
+		if (i < code->count && k < file->count)
+			order = strcmp(code->items[i], file->items[k]);
+		if (order)
+			printf(SCHEMA_PATH " %s: %s\n",
+			       order < 0 ? "lacks" : "has, but the code lacks",
+			       order < 0 ? code->items[i] : file->items[k]);
+		count += order != 0;
+		i += order <= 0;
+		k += order >= 0;
+	}
+	return count;
+}
+
+TEST(the_golden_schema_lists_what_the_code_has)
+{
+	struct strings golden;
+	struct schema s;
+	uint32_t differences;
+
+	list_schema(&s);
+	golden = read_golden_lines(&s.arena);
+	differences = print_differences(&s.lines, &golden);
+	arena_done(&s.arena);
+	CHECK_INT(differences, 0);
+}
+
+TEST(a_released_level_never_changes)
+{
+	for (uint32_t level = LEVEL_FIRST; level < sizeof(released) / sizeof(*released); level++) {
+		uint8_t hash[SHA256_LEN];
+		char sum[SHA256_HEX];
+		struct schema s;
+		struct buf text;
+
+		list_schema(&s);
+		buf_init(&text, SCHEMA_MAX);
+		for (uint32_t i = 0; i < s.lines.count; i++) {
+			if (slice_has_prefix(slice_of(s.lines.items[i]),
+					     arena_printf(&s.arena, "%u ", level)))
+				buf_printf(&text, "%s\n", s.lines.items[i]);
+		}
+		sha256(buf_slice(&text), hash);
+		sha256_hex(hash, sum);
+		buf_done(&text);
+		arena_done(&s.arena);
+		if (strcmp(sum, released[level]) != 0)
+			printf("level %u is released: give what is new a higher level, and remove "
+			       "nothing (include/model/level.h)\n",
+			       level);
+		CHECK_STR(sum, released[level]);
+	}
+}
+
+TEST(nothing_has_a_level_above_the_binarys)
+{
+	uint64_t highest = 0;
+	struct schema s;
+
+	list_schema(&s);
+	for (uint32_t i = 0; i < s.lines.count; i++) {
+		struct slice rest = slice_of(s.lines.items[i]);
+		uint64_t level = 0;
+
+		(void)slice_to_u64(slice_cut(&rest, ' '), LEVEL_MAX,
+				   &level); /* list_line wrote it */
+		highest = level > highest ? level : highest;
+	}
+	arena_done(&s.arena);
+	CHECK_INT(highest, LEVEL_OWN);
+}
