@@ -23,10 +23,10 @@ static int check_manager(struct channel *c, const char *unit, struct slice body)
 	struct hello h;
 	int err = hello_parse(body, &h);
 
+	if (err == ERR_UNSUPPORTED)
+		return hello_refuse(&c->why, "managers", h.version, HELLO_VERSION);
 	if (err < 0)
-		return errmsg_set(&c->why, err, err == ERR_UNSUPPORTED ?
-				  "it uses another version of the managers' protocol" :
-				  "it is not a manager");
+		return errmsg_set(&c->why, err, "it is not a manager");
 	if (unit && strcmp(channel_peer_unit(c), unit) != 0)
 		return errmsg_set(&c->why, ERR_DENIED, "it does not have a manager's certificate");
 	return 0;

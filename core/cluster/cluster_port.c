@@ -4,7 +4,6 @@
  */
 #include "cluster/cluster_port.h"
 #include <assert.h>
-#include <inttypes.h>
 #include <string.h>
 #include <unistd.h>
 #include "base/buf.h"
@@ -185,14 +184,12 @@ static int on_guest_frame(struct channel *c, struct slice body)
 	if (err == 0)
 		return take_agent(g);
 	if (err == ERR_UNSUPPORTED)
-		return errmsg_set(&c->why, err, "it uses version %" PRIu32 " of the agents' "
-				  "protocol, this node version %d", version, AGENT_VERSION);
+		return hello_refuse(&c->why, "agents", version, AGENT_VERSION);
 	err = hello_parse(body, &h);
 	if (err == 0)
 		return take_manager(g, &h);
 	if (err == ERR_UNSUPPORTED)
-		return errmsg_set(&c->why, err, "it uses version %" PRIu32 " of the managers' "
-				  "protocol, this node version %d", h.version, HELLO_VERSION);
+		return hello_refuse(&c->why, "managers", h.version, HELLO_VERSION);
 	return errmsg_set(&c->why, err, "it is neither a manager nor a node");
 }
 

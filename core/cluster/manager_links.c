@@ -334,8 +334,7 @@ static int greet_peer(struct peer_link *link, struct slice body)
 	int err = hello_parse(body, &h);
 
 	if (err == ERR_UNSUPPORTED)
-		return errmsg_set(why, err, "it uses version %" PRIu32 " of the managers' "
-				  "protocol, this node version %d", h.version, HELLO_VERSION);
+		return hello_refuse(why, "managers", h.version, HELLO_VERSION);
 	if (err < 0)
 		return errmsg_set(why, err, "it is not a manager");
 	if (p->unit && strcmp(channel_peer_unit(link->channel), p->unit) != 0)

@@ -155,6 +155,13 @@ int agent_hello_parse(struct slice body, uint32_t *version)
 	return *version == AGENT_VERSION ? 0 : ERR_UNSUPPORTED;
 }
 
+int hello_refuse(struct errmsg *msg, const char *protocol, uint32_t version, uint32_t own_version)
+{
+	return errmsg_set(msg, ERR_UNSUPPORTED, "it uses version %u of the %s' protocol, this node "
+			  "version %u: install the newer swarmbox on %s node", version, protocol,
+			  own_version, version > own_version ? "this" : "that");
+}
+
 void enrol_build(struct buf *out, struct slice request)
 {
 	buf_add(out, enrol_magic, sizeof(enrol_magic));

@@ -79,6 +79,9 @@ void agent_hello_build(uint8_t out[AGENT_LEN]);
  * to. */
 int agent_hello_parse(struct slice body, uint32_t *version);
 
+/* Says what to do about a node with another version of a protocol. Returns ERR_UNSUPPORTED. */
+int hello_refuse(struct errmsg *msg, const char *protocol, uint32_t version, uint32_t own_version);
+
 /* Write a request for a certificate, and the answer to it, as bodies of frames. */
 void enrol_build(struct buf *out, struct slice request);
 void enrol_answer_build(struct buf *out, int status, struct slice answer);
