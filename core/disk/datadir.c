@@ -94,8 +94,10 @@ static int marker_check(struct datadir *d, struct errmsg *msg)
 		text.data += strlen(MARKER_HEAD);
 		text.len -= strlen(MARKER_HEAD);
 		number = slice_cut(&text, '}');
-		err = slice_to_u64(number, UINT32_MAX, &format) < 0 || text.len > 0 || !format ?
-			ERR_CORRUPT : 0;
+		/* A newer version's marker may have more members. */
+		if (slice_to_u64(slice_cut(&number, ','), UINT32_MAX, &format) < 0 || !format ||
+		    (format <= LEVEL_OWN && (number.len > 0 || text.len > 0)))
+			err = ERR_CORRUPT;
 	}
 	buf_done(&b);
 	if (err == ERR_CORRUPT)
@@ -312,6 +314,9 @@ static int open_locked(struct datadir *d, const char *path, struct errmsg *msg)
 	err = folder_open(&d->folder, path, msg);
 	if (err == 0)
 		err = examine_folder(d, msg);
+	/* Not even the lock changes in a newer version's folder. */
+	if (err > 0 && marker_check(d, NULL) == ERR_UNSUPPORTED)
+		err = marker_check(d, msg);
 	if (err >= 0)
 		err = take_lock(d, msg);
 	/* Examine again: before we had the lock, another process may have been creating or wiping
