@@ -292,7 +292,8 @@ int identity_save(const struct identity *t, const struct datadir *dir, struct er
 	return err;
 }
 
-/* Decrypts the file in place. 0 or ERR_CORRUPT. */
+/* Decrypts the file in place. 0, ERR_CORRUPT, or ERR_UNSUPPORTED: the magic ends with a higher
+ * number. That number is only damaged if the tag is right for ours. */
 static int unseal_file(const struct seal_key *master, struct buf *file, struct slice *text)
 {
 	static const uint8_t nonce[SEAL_NONCE_LEN];
@@ -300,13 +301,15 @@ static int unseal_file(const struct seal_key *master, struct buf *file, struct s
 	struct seal_key key;
 	int err;
 
-	if (file->len < HEAD_LEN + SEAL_TAG_LEN || memcmp(file->data, MAGIC, MAGIC_LEN) != 0)
+	if (file->len < HEAD_LEN + SEAL_TAG_LEN || memcmp(file->data, MAGIC, MAGIC_LEN - 1) != 0)
 		return ERR_CORRUPT;
 	seal_derive(master, (const uint8_t *)file->data + MAGIC_LEN, PURPOSE, &key);
 	err = seal_open(&key, nonce, SLICE(MAGIC), sealed, (uint8_t *)file->data + HEAD_LEN);
 	mem_wipe(&key, sizeof(key));
 	*text = (struct slice){ sealed.data, sealed.len - SEAL_TAG_LEN };
-	return err;
+	if (err < 0 && file->data[MAGIC_LEN - 1] > MAGIC[MAGIC_LEN - 1])
+		return ERR_UNSUPPORTED;
+	return file->data[MAGIC_LEN - 1] == MAGIC[MAGIC_LEN - 1] ? err : ERR_CORRUPT;
 }
 
 int identity_parse(struct identity *t, struct slice text)
@@ -329,8 +332,9 @@ int identity_parse(struct identity *t, struct slice text)
 int identity_unseal(struct identity *t, const struct seal_key *key, struct buf *file)
 {
 	struct slice text;
+	int err = unseal_file(key, file, &text);
 
-	return unseal_file(key, file, &text) < 0 ? ERR_CORRUPT : identity_parse(t, text);
+	return err < 0 ? err : identity_parse(t, text);
 }
 
 int identity_load(struct identity *t, const struct datadir *dir, struct errmsg *msg)
@@ -343,7 +347,15 @@ int identity_load(struct identity *t, const struct datadir *dir, struct errmsg *
 		return err;
 	buf_init(&file, FILE_MAX + HEAD_LEN + SEAL_TAG_LEN);
 	err = file_read(path, FILE_MAX, &file, msg);
-	if (err == 0 && identity_unseal(t, &dir->key, &file) < 0)
+	if (err < 0) {
+		buf_wipe(&file);
+		return err;
+	}
+	err = identity_unseal(t, &dir->key, &file);
+	if (err == ERR_UNSUPPORTED)
+		errmsg_set(msg, err, "%s: made by a newer version of swarmbox; use that version",
+			   path);
+	else if (err < 0)
 		err = errmsg_set(msg, ERR_CORRUPT, "%s: damaged, or from another data folder: "
 				 "restore it from a backup, or leave the swarm and join again",
 				 path);

@@ -59,9 +59,9 @@ int identity_save(const struct identity *t, const struct datadir *dir, struct er
 void identity_build(const struct identity *t, struct buf *out);
 /* Parses that text. ERR_CORRUPT: malformed. */
 int identity_parse(struct identity *t, struct slice text);
-/* Parses the content of the file, which it decrypts in place. ERR_CORRUPT as below. */
+/* Parses the content of the file, which it decrypts in place. Errors as below. */
 int identity_unseal(struct identity *t, const struct seal_key *key, struct buf *file);
 /* Loads the identity. ERR_NOT_FOUND: no such file. ERR_CORRUPT: damaged, or sealed with another
- * key. */
+ * key. ERR_UNSUPPORTED: made by a newer version. */
 int identity_load(struct identity *t, const struct datadir *dir, struct errmsg *msg);
 #endif

@@ -173,7 +173,8 @@ static int read_config(struct machine *m, struct buf *text, struct errmsg *msg)
 	version = tree_number(m->config, "ConfigVersion");
 	if (version > MACHINE_VERSION)
 		return errmsg_set(msg, ERR_UNSUPPORTED, "%s: config version is from the future -- "
-			"you should upgrade your Docker Machine client", path);
+			"made by a newer version of swarmbox or docker-machine; use that version",
+			path);
 	tree_remove(m->config, "RawDriver");
 	old = tree_text(m->config, "Driver.StorePath");
 	if (*old && strcmp(old, m->store) != 0)

@@ -11,7 +11,8 @@
 #include "crypt/seal.h"
 #include "crypt/token.h"
 
-#define MAGIC "swarmbox machine 1\n"
+#define MAGIC_WORDS "swarmbox machine "
+#define MAGIC MAGIC_WORDS "1\n"
 
 enum {
 	HEAD_LEN = sizeof(MAGIC) - 1 + SEAL_SALT_LEN,
@@ -123,6 +124,10 @@ static int open_shared(struct buf *file, const struct seal_key *master, struct s
 	struct seal_key key;
 	int err;
 
+	if (slice_has_prefix(buf_slice(file), MAGIC_WORDS) && file->len >= HEAD_LEN &&
+	    !slice_has_prefix(buf_slice(file), MAGIC))
+		return errmsg_set(msg, ERR_UNSUPPORTED,
+				  "made by a newer version of swarmbox; use that version");
 	if (file->len < HEAD_LEN || !slice_has_prefix(buf_slice(file), MAGIC))
 		return errmsg_set(msg, ERR_CORRUPT, "not a file of 'swarmbox machine export'");
 	sealed = slice_skip(buf_slice(file), HEAD_LEN);
