@@ -1,18 +1,19 @@
 #!/bin/bash
-# Upgrades of three managers and a worker under our systemd unit: by hand from the previous release,
-# then by `swarmbox upgrade` under traffic, with broken binaries, and as a package does it.
-# PREVIOUS names that release's binary; without it, the test builds PREVIOUS_COMMIT from git's history.
+# Upgrades of three managers and a worker under our systemd unit: by `swarmbox upgrade` under traffic,
+# with broken binaries, and as a package does it. test_levels.sh has the way from the release.
+# With PREVIOUS (a binary) or PREVIOUS_COMMIT (built from git's history), the hosts begin with that
+# version, which has no `upgrade`, and get this one by hand.
 # An upgrade does not replace the unit, so the hosts keep the released one.
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 RELEASE_COMMIT=7f8de1ea
-PREVIOUS_COMMIT=${PREVIOUS_COMMIT:-$RELEASE_COMMIT}
 [ -n "${PREVIOUS:-}" ] || only_slow "upgrades"
 unit=$(git -C "$LAB_TREE" show $RELEASE_COMMIT:tools/units/swarmbox.service) ||
 	{ unavailable "upgrades" "they need git's history ('git fetch --unshallow')"; lab_end; }
 LAB_INIT=systemd lab_begin 4
-PREVIOUS=${PREVIOUS:-${BUILD:-$LAB_TREE/build}/$PREVIOUS_COMMIT/build/swarmbox}
-[ -x "$PREVIOUS" ] || check "the previous release builds" "$here/previous" $PREVIOUS_COMMIT || lab_end
+PREVIOUS=${PREVIOUS:-${PREVIOUS_COMMIT:+${BUILD:-$LAB_TREE/build}/$PREVIOUS_COMMIT/build/swarmbox}}
+one=$(version_new one)
+[ -x "${PREVIOUS:-$one}" ] || check "the previous version builds" "$here/previous" $PREVIOUS_COMMIT || lab_end
 
 # These hosts have their own files.
 sb() { x "$1" /usr/local/bin/swarmbox "${@:2}"; }
@@ -32,10 +33,10 @@ works() {
 }
 
 for i in 1 2 3 4; do
-	put $i "$PREVIOUS"
+	put $i "${PREVIOUS:-$one}"
 	sed s,@BIN@,/usr/local/bin, <<<"$unit" |
 		x $i sh -c 'cat >/etc/systemd/system/swarmbox.service; systemctl -q enable --now swarmbox'
-	check "host $i runs the previous release" eventually 20 has inactive sb $i info
+	check "host $i runs the unit" eventually 20 has inactive sb $i info
 done
 check "init" sb 1 init --advertise-addr "$(address 1)"
 for i in 2 3; do check "a manager joins" join $i --token "$(token 1 manager)" "$(address 1)"; done
@@ -45,23 +46,17 @@ check "a server on each" sb 1 service create --name web --mode global --network 
 	lab/box sh -c 'echo ok >/www/index.html; exec httpd -f -h /www'
 before=$(containers)
 
-one=$(version_new one)
-can_upgrade=$("$PREVIOUS" --list | grep -x upgrade)
-for i in ${can_upgrade:+4 3}; do
-	check "the previous release's command upgrades host $i" upgrade "$one" --node h$i
-	check "  which runs this version" is one version_running $i
-	check "  and the swarm works" works sent$i
-done
-for i in 2 4 1 3; do
-	[ $i != 3 ] || [ -n "$can_upgrade" ] || check "the command names a node that is too old" \
-		fails "h3 has a version without 'upgrade'" upgrade "$one"
-	put $i "$one"
-	check "host $i restarts with this version" x $i systemctl restart swarmbox
-	check "  and the swarm works" works mixed$i
-done
-check "no container was touched" is "$before" containers
-[ -n "$can_upgrade" ] ||
-	check "the previous release is refused" fails "a version without 'upgrade'" upgrade "$PREVIOUS"
+if [ -n "$PREVIOUS" ]; then
+	for i in 2 4 1 3; do
+		[ $i != 3 ] || check "the command names a node that is too old" \
+			fails "h3 has a version without 'upgrade'" upgrade "$one"
+		put $i "$one"
+		check "host $i restarts with this version" x $i systemctl restart swarmbox
+		check "  and the swarm works" works mixed$i
+	done
+	check "no container was touched" is "$before" containers
+	check "the previous version is refused" fails "a version without 'upgrade'" upgrade "$PREVIOUS"
+fi
 
 # ---- swarmbox upgrade ----
 

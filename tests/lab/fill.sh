@@ -1,0 +1,112 @@
+# shellcheck shell=bash
+# Fills a swarm with every kind of object, and with as many settings as can coexist. Uses only what
+# 7f8de1ea has. Sourced after lib.sh, by test_levels.sh and tests/golden/record.
+
+# rest I METHOD PATH [CURL OPTION...]: a request to host I's API, which must succeed.
+rest() {
+	x "$1" curl -sS --fail-with-body -m $((10 + PATIENCE_S)) --unix-socket /run/swarmbox/docker.sock \
+		-H 'Content-Type: application/json' -X "$2" "${@:4}" "http://swarm$3"
+}
+
+# fill_keys PREFIX: uses each command of the key-value store.
+fill_keys() {
+	local key
+	for key in kept 'flagged?flags=18446744073709551615' 'first?cas=0' gone tree/a tree/b; do
+		rest 1 PUT "/v1/kv/$1/$key" -d "value of ${key%\?*}" || return
+	done
+	rest 1 DELETE "/v1/kv/$1/gone" && rest 1 DELETE "/v1/kv/$1/kept?cas=1" &&
+		rest 1 DELETE "/v1/kv/$1/tree/?recurse"
+}
+
+fill_settings() {
+	sb 1 swarm update --task-history-limit 3 --cert-expiry 8760h --max-snapshots 2 \
+		--snapshot-interval 5000 --web --web-name swarm.example.org &&
+		sb 1 web token metrics && sb 1 web --read-only --name visitor &&
+		sb 1 node update --label-add rack=a --label-add swarmbox.zone=eu h1
+}
+
+fill_networks() {
+	sb 1 network create --attachable --label tier=front shop &&
+		sb 1 network create --internal -o encrypted -o com.docker.network.driver.mtu=1300 --ipv6 \
+			--subnet 10.9.0.0/24 --subnet fd00:9::/64 --gateway 10.9.0.254 \
+			--ip-range 10.9.0.0/25 --aux-address printer=10.9.0.9 private
+}
+
+fill_payloads() {
+	echo -n 'not a real password' | sb 1 secret create -l owner=shop password - &&
+		echo -n '{{.Service.Name}}' | sb 1 config create -l owner=shop --template-driver golang site -
+}
+
+# A server on each node: at the published port 8080, as `web` in its network, and behind lb as host x.
+fill_web() {
+	sb 1 service create --name web --mode global --network name=shop,alias=www -p 8080:80 \
+		--secret password --config source=site,target=/site,uid=1,gid=2,mode=0440 \
+		-l swarmbox.http.host=x -l swarmbox.http.port=80 -l swarmbox.catalog.port=80 \
+		--stop-grace-period 10ms --update-monitor 1ms --update-parallelism 0 \
+		lab/box sh -c 'echo ok >/www/index.html; exec httpd -f -h /www'
+}
+
+# fill_copied HOST PEER: the service db, whose volume is on one node and has a copy on the other.
+fill_copied() {
+	sb 1 node update --label-add data=yes "h$1" &&
+		sb 1 service create --name db --constraint node.labels.data==yes --copy-every 1s \
+			-l swarmbox.copy.wait=10m -l swarmbox.copy.max-age=24h --network shop \
+			--mount source=data,target=/data,volume-slot --stop-grace-period 10ms \
+			--update-monitor 1ms lab/box sleep 100000 &&
+		sb 1 service exec db sh -c 'cd /data && echo first >rows && mkdir -m 750 folder &&
+			ln rows folder/same && ln -s ../rows folder/link && mkfifo pipe && : >empty &&
+			truncate -s 131072 long && echo end >>long && chown 1:2 long && chmod 4640 long &&
+			touch -hd "2020-02-03 04:05:06" rows folder/link folder pipe empty long .' &&
+		x "$1" python3 -c 'import os; os.setxattr("/var/lib/docker/volumes/data.1/_data/rows", "user.a", b"b")' &&
+		sb 1 node update --label-add data=yes "h$2" &&
+		eventually 20 has "on h$2, " sb 1 service ps db
+}
+
+fill_jobs() {
+	sb 1 service create --name once --mode replicated-job --max-concurrent 1 lab/box true &&
+		sb 1 service create -d --name yearly --mode global-job --schedule '0 0 29 2 *' \
+			-l swarmbox.schedule.zone=UTC lab/box true
+}
+
+# No node meets this service's constraint, so its settings need not work in the lab. The update leaves
+# a previous spec.
+fill_options() {
+	sb 1 service create -d --name options --constraint node.labels.rack==none \
+		--placement-pref spread=node.labels.rack --replicas-max-per-node 2 \
+		--autoscale 1-3:cpu=60 -l swarmbox.alert-after=1h --container-label c=d \
+		--cap-add NET_ADMIN --cap-drop MKNOD --dns 192.0.2.53 --dns-option ndots:2 \
+		--dns-search example.org --endpoint-mode dnsrr --entrypoint /entry -e 'A=ü "b"' \
+		--generic-resource GPU=2 --group wheel --health-cmd true --health-interval 5s \
+		--health-retries 4 --health-start-interval 1s --health-start-period 2s \
+		--health-timeout 3s --host db:192.0.2.9 --hostname 'h-{{.Task.Slot}}' --init \
+		--isolation default --limit-cpu 0.5 --limit-memory 64m --limit-pids 64 \
+		--reserve-cpu 0.1 --reserve-memory 16m --log-driver json-file --log-opt max-size=1m \
+		--mount type=bind,source=/srv,target=/b,readonly,bind-propagation=rslave \
+		--mount source=v,target=/v,volume-nocopy,volume-label=x=y,volume-driver=local,volume-opt=o=ro \
+		--mount type=tmpfs,target=/t,tmpfs-size=1m,tmpfs-mode=1777 \
+		--network name=private,alias=all,driver-opt=o=p --oom-score-adj -5 \
+		-p mode=host,published=5353,target=53,protocol=udp --read-only -t -u 1:2 -w /srv \
+		--restart-condition on-failure --restart-delay 1s --restart-max-attempts 3 \
+		--restart-window 2m --stop-signal SIGQUIT --stop-grace-period 0s \
+		--sysctl net.core.somaxconn=1024 --ulimit nofile=1024:4096 \
+		--update-delay 1s --update-failure-action rollback --update-max-failure-ratio 0.25 \
+		--update-monitor 9s --update-order start-first --update-parallelism 2 \
+		--rollback-delay 2s --rollback-failure-action continue --rollback-max-failure-ratio 0.5 \
+		--rollback-monitor 8s --rollback-order start-first --rollback-parallelism 3 \
+		lab/box -c 'x y' &&
+		sb 1 service update -d --label-add updated=yes options &&
+		rest 1 POST /services/create -d '{"Name":"raw","Labels":{"swarmbox.rebalance":"2"},"Unknown":{"kept":[1,null]},
+			"Mode":{"Replicated":{"Replicas":0}},"TaskTemplate":{"Runtime":"container",
+			"Placement":{"Platforms":[{"Architecture":"amd64","OS":"linux"}]},
+			"ContainerSpec":{"Image":"lab/box","OpenStdin":true,"Privileges":{"CredentialSpec":null,
+			"SELinuxContext":{"Disable":true,"User":"","Role":"","Type":"","Level":""},
+			"NoNewPrivileges":true}}}}'
+}
+
+# fill_swarm HOST PEER: all of these, as checks. The hosts are for fill_copied.
+fill_swarm() {
+	local part
+	check "keys" fill_keys shop
+	for part in settings networks payloads web jobs options; do check "$part" fill_$part; done
+	check "a copied volume" fill_copied "$1" "$2"
+}

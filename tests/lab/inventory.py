@@ -1,0 +1,43 @@
+"""inventory.py SOCKET: prints what a manager stores, from its own state, for test_levels.sh.
+
+Each value of each object is one line, "KIND ID PATH VALUE", and the lines are sorted by bytes. What
+changes while a swarm only runs, or with a node's version, is left out.
+"""
+import json
+import re
+import sys
+
+sys.path.insert(0, f"{sys.path[0]}/docker")
+import unix  # noqa: E402 (needs that path)
+
+SOURCES = {
+    "configs": "/configs", "keys": "/v1/kv/shop/?recurse", "logins": "/swarm/logins",
+    "networks": "/networks?scope=swarm", "nodes": "/nodes", "secrets": "/secrets",
+    "services": "/services", "swarm": "/swarm", "tasks": "/tasks",
+}
+CHANGING = re.compile(
+    r"(nodes|swarm|tasks) \S+ \.(Version|UpdatedAt)"
+    r"|nodes \S+ \.(ManagerStatus|Status|Description\.Swarmbox)"
+    r"|swarm \S+ \.Spec\.EncryptionConfig"      # the test switches autolock
+    r"|tasks \S+ \.(VolumeCopy\.CopiedAt|Status\.Timestamp)")
+
+
+def flatten(value, path):
+    if isinstance(value, dict | list):
+        for name, member in value.items() if isinstance(value, dict) else enumerate(value):
+            yield from flatten(member, f"{path}.{name}")
+    else:
+        yield f"{path} {json.dumps(value)}"
+
+
+unix.API = sys.argv[1]
+lines = []
+for kind, target in SOURCES.items():
+    status, answer = unix.ask("GET", target + ("&stale" if "?" in target else "?stale"))
+    if status != 200:
+        sys.exit(f"{target}: {status} {answer}")
+    for item in answer if isinstance(answer, list) else [answer]:
+        if not item.get("Link"):    # a link to log in expires
+            name = next(item[key] for key in ("ID", "Id", "Key", "Name") if key in item)
+            lines += flatten(item, f"{kind} {name} ")
+print(*sorted(line for line in lines if not CHANGING.match(line)), sep="\n")
