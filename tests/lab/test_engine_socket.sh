@@ -32,6 +32,8 @@ check "a restart without an engine" restart
 move_to $PODMAN
 check "the node finds an engine that appears later" eventually 30 is Ready state
 check "at Podman's socket" is $PODMAN engine
+check "  which it stores as the golden file has it" \
+	is "$(cat "$LAB_TREE/tests/golden/folder/engine")" x 1 cat /var/lib/swarmbox/engine
 check "and runs a task there" sb 1 service create --name web lab/box
 check "the doctor checks that engine" doctor_is_content
 

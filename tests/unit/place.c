@@ -6,6 +6,7 @@
 #include "applets/daemon/recover.h"
 #include "crypt/token.h"
 #include "disk/snapshot.h"
+#include "golden.h"
 #include "unit.h"
 
 static int ignore_node_saved(void *context, struct errmsg *msg)
@@ -52,6 +53,8 @@ static void step_place(struct place *n, struct event *ev)
 			write_node_snapshot(n, &x->snapshot_save, &next);
 		n->flush |= x->kind == EFFECT_FLUSH;
 		n->replied |= x->kind == EFFECT_REPLY && x->reply.status == 200;
+		if (x->kind == EFFECT_REPLY)
+			n->answer = arena_copy(&n->arena, x->reply.body);
 	}
 	if (next.kind == EVENT_SNAPSHOT_SAVED) {
 		next.now_ms = ev->now_ms;
@@ -78,17 +81,34 @@ static void place_run(struct place *n, struct event *first)
 	}
 }
 
-void place_put(struct place *n, const char *target)
+struct slice place_ask(struct place *n, const char *method, const char *target, struct slice body)
 {
 	struct event ev = { .kind = EVENT_REQUEST,
 			    .request = { .id = n->now_ms,
-					 .method = SLICE("PUT"),
+					 .method = slice_of(method),
 					 .target = slice_of(target),
-					 .body = SLICE("value") } };
+					 .type = SLICE("application/json"),
+					 .body = body } };
 
 	n->replied = 0;
+	n->answer = SLICE("");
 	place_run(n, &ev);
-	CHECK(n->replied);
+	(void)unit_check(n->replied, arena_printf(&n->arena, "%s %s: %.*s", method, target,
+						  SLICE_ARGS(n->answer)), __FILE__, __LINE__);
+	return n->answer;
+}
+
+void place_put(struct place *n, const char *target)
+{
+	(void)place_ask(n, "PUT", target, SLICE("value"));
+}
+
+void place_copy(struct place *n, const char *golden)
+{
+	memset(n, 0, sizeof(*n));
+	scratch_make(n->path);
+	scratch_make(n->out);
+	golden_copy(golden, n->path);
 }
 
 /* Creates the manager from n->config and the open folder. */

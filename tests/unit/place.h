@@ -16,10 +16,13 @@ struct place {
 	struct effects fx;
 	uint64_t now_ms;
 	int flush, replied;
+	struct slice answer;		/* to the last request, in arena */
 };
 
 /* Creates a manager of a new swarm with three key-value pairs, one of them only in the log. */
 void place_make(struct place *n);
+/* Prepares n with a copy of a data folder in tests/golden. */
+void place_copy(struct place *n, const char *golden);
 /* Opens the data folder n->path, and creates the manager from its content. unlock: the swarm's
  * unlock key, or NULL. */
 void place_open(struct place *n, int begin, const char *unlock);
@@ -27,6 +30,8 @@ void place_open(struct place *n, int begin, const char *unlock);
 void place_start(struct place *n);
 /* Sets a key to "value". Fails if the request does. */
 void place_put(struct place *n, const char *target);
+/* Returns the answer to any request, until place_stop. Fails unless its status is 200. */
+struct slice place_ask(struct place *n, const char *method, const char *target, struct slice body);
 /* Stops its daemon. */
 void place_stop(struct place *n);
 /* Removes both folders, too. */

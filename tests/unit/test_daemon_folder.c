@@ -1,38 +1,13 @@
 /* Data folders that an earlier version made: tests/golden/folder/README.md says how. */
-#include <glob.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include "applets/daemon/identity.h"
 #include "applets/manager/state/state.h"
 #include "place.h"
 #include "unit.h"
 
 #define FIXTURES "tests/golden/folder/"
-
-/* Copies the files of a fixture's folder into ours. */
-static void copy_files(const char *from, const char *to)
-{
-	char pattern[SCRATCH_PATH];
-	glob_t files;
-
-	snprintf(pattern, sizeof(pattern), "%s/*", from);
-	CHECK_INT(glob(pattern, 0, NULL, &files), 0);
-	for (size_t i = 0; i < files.gl_pathc; i++) {
-		const char *name = strrchr(files.gl_pathv[i], '/') + 1;
-		struct stat st;
-		size_t n = 0;
-		char *bytes;
-
-		if (stat(files.gl_pathv[i], &st) != 0 || !S_ISREG(st.st_mode))
-			continue;
-		bytes = scratch_read(files.gl_pathv[i], &n);
-		scratch_write(scratch_file(to, name), bytes, n);
-		free(bytes);
-	}
-	globfree(&files);
-}
 
 static void check_service_and_pairs(const struct place *n, uint64_t pairs)
 {
@@ -49,18 +24,8 @@ static void open_folder(const char *fixture, const char *unlock)
 {
 	static struct identity identity;
 	static struct place n;
-	char from[SCRATCH_PATH], raft[SCRATCH_PATH];
 
-	memset(&n, 0, sizeof(n));
-	scratch_make(n.path);
-	scratch_make(n.out);
-	snprintf(from, sizeof(from), "%s%s", FIXTURES, fixture);
-	copy_files(from, n.path);
-	snprintf(raft, sizeof(raft), "%s", scratch_file(n.path, "raft"));
-	CHECK_INT(mkdir(raft, 0700), 0);
-	snprintf(from, sizeof(from), "%s%s/raft", FIXTURES, fixture);
-	copy_files(from, raft);
-
+	place_copy(&n, fixture);
 	place_open(&n, RAFT_JOIN, unlock);
 	CHECK(!unit_failed());
 	CHECK_INT(identity_load(&identity, &n.dir, NULL), 0);
@@ -78,7 +43,7 @@ static void open_folder(const char *fixture, const char *unlock)
 
 TEST(a_data_folder_of_the_version_before_opens)
 {
-	open_folder("2026-12-17", NULL);
+	open_folder("folder/2026-12-17", NULL);
 }
 
 TEST(a_locked_data_folder_of_the_version_before_opens)
@@ -90,5 +55,5 @@ TEST(a_locked_data_folder_of_the_version_before_opens)
 	CHECK(text != NULL);
 	snprintf(key, sizeof(key), "%.*s", (int)strcspn(text, "\n"), text);
 	free(text);
-	open_folder("2026-12-17-locked", key);
+	open_folder("folder/2026-12-17-locked", key);
 }

@@ -1,0 +1,32 @@
+/* golden.h - the files that released versions have written: tests/golden/README.md. I/O.
+ *
+ * A name is a path below tests/golden. Returned bytes end with a zero that does not count, and are
+ * valid until the test ends. A missing file fails the test, and is returned as empty.
+ */
+#ifndef SB_UNIT_GOLDEN_H
+#define SB_UNIT_GOLDEN_H
+#include "base/arena.h"
+#include "base/buf.h"
+
+#define GOLDEN "tests/golden/"
+enum { GOLDEN_MAX = 1 << 20 }; /* bytes of a file */
+
+struct slice golden_read(const char *name);
+/* The same for any path. */
+struct slice golden_read_path(const char *path);
+/* The same, but with $GOLDEN_NEW a missing file is first created with these bytes. */
+struct slice golden_keep(const char *name, struct slice bytes);
+/* Fails, and says what to do, unless today's bytes equal the golden ones. what: for the message. */
+void golden_compare(const char *what, struct slice golden, struct slice today);
+/* Compares the bytes with the result of golden_keep, and returns that. */
+struct slice golden_check(const char *name, struct slice bytes);
+
+/* Name a message's file by the number of its protocol. Valid until the next call. */
+const char *golden_of_managers(const char *message);
+const char *golden_of_agents(const char *message);
+
+/* Copies a golden folder's content into another folder. */
+void golden_copy(const char *name, const char *to);
+/* Returns a line "SHA256  PATH" for each file in the folder, sorted by path, as sha256sum does. */
+const char *golden_sums(struct arena *a, const char *folder);
+#endif

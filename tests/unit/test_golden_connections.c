@@ -1,0 +1,375 @@
+/* An agent's connection and the transfers have their released bytes, and a released copy of a
+ * volume is restored: tests/golden/README.md. Both ends are today's code, around a relay. */
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <fcntl.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <sys/xattr.h>
+#include <unistd.h>
+#include "applets/transfer/job.h"
+#include "base/bytes.h"
+#include "golden.h"
+#include "io/sock.h"
+#include "relay.h"
+#include "scratch.h"
+#include "unit.h"
+#include "unit_text.h"
+
+#define COPY "7f8de1ea/copy"
+
+static struct relay relay;
+
+TEST(an_agents_connection_has_its_golden_bytes)
+{
+	const char *address = relay.address;
+	struct agent_server *server;
+	struct nodes *s;
+	size_t said;
+
+	relay_open(&relay);
+	s = relay.nodes;
+	server = &s->managers[0].agents;
+	agent_client_managers(&s->agent, &(struct strings){ &address, 1 });
+	RELAY_WAIT(&relay, s->heard.len);
+	agent_client_send(&s->agent, SLICE("report"));
+	RELAY_WAIT(&relay, strstr(buf_str(&s->managers[0].story), "1:report"));
+	said = relay.client.said.len;
+	loop_timer_set(&s->loop, &s->agent.timer, loop_now_ms(&s->loop)); /* the heartbeat */
+	RELAY_WAIT(&relay, relay.client.said.len > said);
+	agent_server_send(server, 1, SLICE("order"));
+	agent_server_restart(server, 1);
+	RELAY_WAIT(&relay, strstr(buf_str(&s->managers[0].story), "+2"));
+	agent_server_refuse(server, 2);
+	RELAY_WAIT(&relay, s->agent.removed);
+	(void)unit_check_str(buf_str(&s->heard), "+ order|- + - removed ", "heard", __FILE__,
+			     __LINE__);
+	relay_check(&relay, "session");
+	relay_close(&relay);
+}
+
+/* ---- an engine with one volume and one image ---- */
+
+enum { TAR_BLOCK = 512, TAR_SIZE = 124, TAR_TYPE = 156 };
+
+static struct {
+	char folder[SCRATCH_PATH];
+	struct arena arena;
+	struct transfer sending;
+	pid_t engine, sender;
+} bench;
+
+static const char *bench_path(const char *name)
+{
+	return arena_printf(&bench.arena, "%s/%s", bench.folder, name);
+}
+
+static void add_tar_member(struct buf *tar, const char *name, const char *text)
+{
+	char block[TAR_BLOCK] = "";
+
+	(void)snprintf(block, TAR_SIZE, "%s", name);
+	(void)snprintf(block + TAR_SIZE, TAR_TYPE - TAR_SIZE, "%011zo", strlen(text));
+	block[TAR_TYPE] = '0';
+	buf_add(tar, block, TAR_BLOCK);
+	memset(block, 0, TAR_BLOCK);
+	(void)snprintf(block, TAR_BLOCK, "%s", text);
+	buf_add(tar, block, TAR_BLOCK);
+}
+
+/* The receiver has the first of the image's two layers. */
+static void write_engine_answer(struct slice request, struct buf *body)
+{
+	if (slice_has_prefix(request, "GET /volumes/data.1 ")) {
+		buf_printf(body, "{\"Driver\":\"local\",\"Mountpoint\":\"%s\"}",
+			   bench_path("_data"));
+	} else if (slice_has_prefix(request, "GET /images/shop/json")) {
+		buf_add_str(body, "{\"Id\":\"shop\",\"RootFS\":{\"Layers\":[\"sha256:01\"]}}");
+	} else if (slice_has_prefix(request, "GET /images/json")) {
+		buf_add_str(body, "[{\"Id\":\"shop\"}]");
+	} else if (slice_has_prefix(request, "GET /images/shop/get")) {
+		add_tar_member(body, "manifest.json",
+			       "[{\"Config\":\"c\",\"Layers\":[\"a\",\"b\"]}]");
+		add_tar_member(body, "c",
+			       "{\"architecture\":\"amd64\","
+			       "\"rootfs\":{\"diff_ids\":[\"sha256:01\",\"sha256:02\"]}}");
+		add_tar_member(body, "a", "first layer");
+		add_tar_member(body, "b", "second layer");
+	} else if (slice_has_prefix(request, "POST /images/load")) {
+		scratch_write(bench_path("loaded"), request.data, request.len);
+		buf_add_str(body, "{\"stream\":\"Loaded image: shop:latest\\n\"}\n");
+	} else if (!slice_has_prefix(request, "GET /images/")) {
+		buf_add_str(body, slice_has_prefix(request, "GET /containers") ?
+					  "[]" :
+					  "{\"Arch\":\"amd64\"}");
+	}
+}
+
+static int has_ending(struct slice text, const char *end)
+{
+	return text.len >= strlen(end) && slice_is(slice_skip(text, text.len - strlen(end)), end);
+}
+
+static _Noreturn void answer_a_job(int fd)
+{
+	struct buf request, body;
+	const char *end = "\r\n\r\n";
+	char byte;
+
+	buf_init(&request, GOLDEN_MAX);
+	buf_init(&body, GOLDEN_MAX);
+	while (!has_ending(buf_slice(&request), end) && read(fd, &byte, 1) == 1) {
+		buf_add_char(&request, byte);
+		end = *request.data == 'P' ? "\r\n0\r\n\r\n" : end;
+	}
+	write_engine_answer(buf_slice(&request), &body);
+	dprintf(fd, "HTTP/1.1 %d X\r\nContent-Length: %zu\r\nConnection: close\r\n\r\n",
+		body.len ? 200 : 404, body.len);
+	(void)!write(fd, body.data, body.len); /* or the job fails */
+	_exit(0);
+}
+
+static void end_process(pid_t pid)
+{
+	if (pid > 0 && kill(pid, SIGKILL) == 0)
+		(void)waitpid(pid, NULL, 0);
+}
+
+static void end_bench(void)
+{
+	end_process(bench.engine);
+	end_process(bench.sender);
+	scratch_remove(bench.folder);
+	arena_done(&bench.arena);
+}
+
+static void begin_bench(void)
+{
+	static const char *const folders[] = { "_data", "sender", "sender/slot.1" };
+	int listener;
+
+	memset(&bench, 0, sizeof(bench));
+	arena_init(&bench.arena);
+	scratch_make(bench.folder);
+	for (size_t i = 0; i < sizeof(folders) / sizeof(*folders); i++)
+		CHECK_INT(mkdir(bench_path(folders[i]), 0700), 0);
+	listener = sock_listen_unix(bench_path("engine"), 0600, NULL);
+	if (listener < 0 || fcntl(listener, F_SETFL, 0) < 0)
+		abort();
+	bench.engine = fork();
+	while (bench.engine == 0) {
+		int fd = accept(listener, NULL, NULL);
+
+		if (fork() == 0)
+			answer_a_job(fd);
+		close(fd);
+	}
+	close(listener);
+}
+
+/* ---- jobs ---- */
+
+/* A sender gets the connection. The job's last words go to the file "said". */
+static pid_t fork_test_job(const struct transfer *x, const char *folder, struct channel *c)
+{
+	int fd = -1;
+	struct tls *tls = c ? channel_detach(c, &fd) : NULL;
+	pid_t pid = fflush(stdout) == 0 ? fork() : -1;
+
+	if (pid != 0) {
+		close(fd);
+		return pid;
+	}
+	job_state = (struct job){ .order = { .what = x, .request = "task1 7 1" },
+				  .folder = bench_path(folder),
+				  .frozen_link = bench_path("frozen"),
+				  .engine_path = bench_path("engine"),
+				  .fd = fd,
+				  .tls = tls };
+	arena_init(&job_state.arena);
+	fd = open(bench_path("said"), O_WRONLY | O_CREAT | O_APPEND, 0600);
+	if (fd < 0 || dup2(fd, STDOUT_FILENO) < 0)
+		abort();
+	if (tls)
+		tls_taken(tls, tls_read(tls).len);
+	if (x->action == TRANSFER_FETCH) {
+		job_state.identity = relay.nodes->worker.identity;
+		job_state.anchors[job_state.anchor_count++] = relay.nodes->anchor;
+	}
+	job_run();
+}
+
+static void on_transfer_asked(void *context, struct channel *c, struct slice request)
+{
+	(void)context;
+	CHECK_MEM(request.data, request.len, "task1 7 1");
+	bench.sender = fork_test_job(&bench.sending, "sender", c);
+}
+
+/* Returns the receiver's result. name: of the golden frames, or NULL. */
+static int run_transfer(struct transfer x, const char *name)
+{
+	int status = -1;
+	pid_t receiver;
+
+	relay_open(&relay);
+	relay.nodes->managers[0].port_handler.transfer = on_transfer_asked;
+	bench.sending = x;
+	bench.sending.action = TRANSFER_SEND;
+	x.action = TRANSFER_FETCH;
+	x.peer = "manager1";
+	x.address = relay.address;
+	receiver = fork_test_job(&x, "receiver", NULL);
+	RELAY_WAIT(&relay, waitpid(receiver, &status, WNOHANG) == receiver);
+	if (status == -1)
+		end_process(receiver);
+	if (name)
+		relay_check(&relay, name);
+	relay_close(&relay);
+	return WIFEXITED(status) ? -WEXITSTATUS(status) : 1;
+}
+
+static void with_bench(void (*test)(void))
+{
+	begin_bench();
+	if (!unit_failed())
+		test();
+	if (unit_failed() && access(bench_path("said"), F_OK) == 0)
+		printf("the jobs said: %s\n", golden_read_path(bench_path("said")).data);
+	end_bench();
+}
+
+static void transfer_image(void)
+{
+	struct slice loaded;
+
+	CHECK_INT(run_transfer((struct transfer){ .image = "shop", .is_trusted = 1 }, "image"), 0);
+	loaded = golden_read_path(bench_path("loaded"));
+	CHECK(memmem(loaded.data, loaded.len, "second layer", 12) != NULL);
+	CHECK(memmem(loaded.data, loaded.len, "first layer", 11) == NULL);
+}
+
+TEST(an_images_transfer_has_its_golden_bytes)
+{
+	with_bench(transfer_image);
+}
+
+static void transfer_no_image(void)
+{
+	CHECK_INT(run_transfer((struct transfer){ .image = "none" }, "refusal"), ERR_NOT_FOUND);
+}
+
+TEST(a_senders_refusal_has_its_golden_bytes)
+{
+	with_bench(transfer_no_image);
+}
+
+/* ---- a volume's copy ---- */
+
+static struct transfer order_for_copy(void)
+{
+	static const char *volume = "data.1";
+	struct slice mark = golden_read("7f8de1ea/volume.generation");
+
+	return (struct transfer){ .slot = "slot.1",
+				  .volumes = { &volume, 1 },
+				  .generation = mark.len == 8 ? bytes_get_u64(mark.data) : 0,
+				  .is_final = 1 };
+}
+
+/* The engine's volume is empty, so the sender sends the copy that it has stored. */
+static void transfer_copy(void)
+{
+	golden_copy(COPY, bench_path("sender/slot.1"));
+	CHECK_INT(run_transfer(order_for_copy(), "copy"), 0);
+	golden_compare(COPY, slice_of(golden_sums(&bench.arena, GOLDEN COPY)),
+		       slice_of(golden_sums(&bench.arena, bench_path("receiver/slot.1"))));
+}
+
+TEST(a_copys_transfer_and_its_folder_have_their_golden_bytes)
+{
+	with_bench(transfer_copy);
+}
+
+/* Returns a sorted line for each entry, without what depends on the file system. */
+static const char *list_manifest(struct slice file)
+{
+	struct manifest_reader r = { { file.data + MANIFEST_HEAD, 0 }, 0 };
+	struct strings lines = { 0 };
+	struct manifest_entry e;
+	const char *all = "";
+
+	if (file.len > MANIFEST_HEAD + SHA256_LEN)
+		r.rest.len = file.len - MANIFEST_HEAD - SHA256_LEN;
+	while (manifest_next(&r, &e) > 0) {
+		const uint64_t *n = e.numbers;
+		int is_file = S_ISREG(n[ENTRY_MODE]);
+
+		lines = strings_with(
+			&bench.arena, &lines,
+			arena_printf(
+				&bench.arena, "%ju %.*s %jo %ju:%ju %ju.%ju %ju %ju [%s] %.16s\n",
+				n[ENTRY_DEPTH], SLICE_ARGS(e.name), n[ENTRY_MODE], n[ENTRY_UID],
+				n[ENTRY_GID], n[ENTRY_MTIME_S], n[ENTRY_MTIME_NS],
+				is_file ? n[ENTRY_SIZE] : 0, is_file ? n[ENTRY_LINKS] : 0,
+				unit_hex(&bench.arena, e.attributes),
+				unit_hex(&bench.arena, e.data)));
+	}
+	strings_sort(&lines);
+	for (uint32_t i = 0; i < lines.count; i++)
+		all = arena_printf(&bench.arena, "%s%s", all, lines.items[i]);
+	return all;
+}
+
+static void check_restored_files(void)
+{
+	struct slice text = golden_read_path(bench_path("_data/long"));
+	char value[16] = "";
+	struct stat st;
+
+	CHECK(text.len == MANIFEST_BLOCK + 4 && has_ending(text, "end\n") && !*text.data);
+	CHECK_STR(golden_read_path(bench_path("_data/folder/link")).data, "first\n");
+	CHECK_INT(getxattr(bench_path("_data/rows"), "user.a", value, sizeof(value)), 1);
+	CHECK_INT(lstat(bench_path("_data/long"), &st), 0);
+	CHECK(st.st_mode == (S_IFREG | 04640) && st.st_uid == 1 && st.st_gid == 2);
+	golden_compare("a volume's generation", golden_read("7f8de1ea/volume.generation"),
+		       golden_read_path(bench_path("_data.generation")));
+}
+
+/* Today's copy of the restored volume must describe the same files. */
+static void restore_copy(void)
+{
+	const char *listed = list_manifest(golden_read(COPY "/manifest"));
+	struct transfer x = order_for_copy();
+	int status = -1;
+
+	CHECK_STR(listed,
+		  "0 data.1 40755 0:0 1580702706.0 0 0 [] \n"
+		  "1 empty 100644 0:0 1580702706.0 0 1 [] \n"
+		  "1 folder 40750 0:0 1580702706.0 0 0 [] \n"
+		  "1 long 104640 1:2 1580702706.0 131076 1 [] fa43239bcee7b97c\n"
+		  "1 pipe 10644 0:0 1580702706.0 0 0 [] \n"
+		  "1 rows 100644 0:0 1580702706.0 6 2 [06757365722e610162] b640e840b19d3786\n"
+		  "2 link 120777 0:0 1580702706.0 0 0 [] 2e2e2f726f7773\n"
+		  "2 same 100644 0:0 1580702706.0 6 2 [06757365722e610162] b640e840b19d3786\n");
+	/* Only root restores owners, and not every file system has attributes. */
+	if (lchown(bench_path("_data"), 1, 2) < 0 ||
+	    setxattr(bench.folder, "user.a", "b", 1, 0) < 0)
+		return;
+	golden_copy(COPY, bench_path("sender/slot.1"));
+	x.action = TRANSFER_RESTORE;
+	CHECK(waitpid(fork_test_job(&x, "sender", NULL), &status, 0) > 0);
+	CHECK_INT(status, 0);
+	check_restored_files();
+	scratch_remove(bench_path("sender"));
+	CHECK_INT(run_transfer(x, NULL), 0);
+	CHECK_STR(list_manifest(golden_read_path(bench_path("receiver/slot.1/manifest"))), listed);
+}
+
+TEST(a_released_copy_restores_every_file)
+{
+	with_bench(restore_copy);
+}

@@ -1,0 +1,316 @@
+/* A session's orders and reports, and the requests for certificates, have their released bytes:
+ * tests/golden/README.md. Tasks, networks and nodes come from the release's saved state. */
+#include <stdio.h>
+#include <string.h>
+#include "applets/daemon/identity.h"
+#include "applets/manager/state/state.h"
+#include "codec/frames.h"
+#include "golden.h"
+#include "model/session.h"
+#include "place.h"
+#include "unit.h"
+
+#define TEXTS(...) \
+	{ (const char *[]){ __VA_ARGS__ }, \
+	  sizeof((const char *[]){ __VA_ARGS__ }) / sizeof(char *) }
+
+static struct arena arena;
+static struct state state;
+static const char *members_seen; /* of all golden messages so far: "|Assign||Node|" */
+
+static void end_session_test(void)
+{
+	state_done(&state);
+	arena_done(&arena);
+}
+
+static void begin_session_test(void)
+{
+	arena_init(&arena);
+	state_init(&state);
+	members_seen = "";
+	unit_after_test(end_session_test);
+	CHECK_INT(state_load(&state, golden_read("7f8de1ea/manager.state"), NULL), 0);
+}
+
+static struct list list_objects(enum object_kind kind)
+{
+	size_t size = object_table(kind)->size;
+	char *items = arena_array(&arena, state.objects[kind].count, size);
+	uint32_t n = 0;
+
+	for (struct map_entry *e = state_first(&state, kind); e; e = map_next(e))
+		memcpy(items + size * n++, state_entry(e), size);
+	return (struct list){ items, n };
+}
+
+static void check_message(const char *name, const struct table *table, const void *sent)
+{
+	void *got = arena_new(&arena, table->size);
+	const struct json *root;
+	struct json_writer w;
+	struct slice golden;
+	struct buf out;
+
+	buf_init(&out, GOLDEN_MAX);
+	json_begin(&w, &out);
+	model_encode(&w, table, MODEL_STORE, sent);
+	golden = golden_check(golden_of_agents(name), buf_slice(&out));
+	buf_done(&out);
+	CHECK_INT(json_parse(&arena, golden, &root, NULL), 0);
+	CHECK_INT(model_decode(&arena, table, MODEL_STORE, root, got, NULL), 0);
+	CHECK(model_equal(table, got, sent));
+	for (const struct json *m = json_first(root); m; m = json_next(m))
+		members_seen =
+			arena_printf(&arena, "%s|%.*s|", members_seen, SLICE_ARGS(json_key(m)));
+}
+
+/* Each member of an order or a report is a kind of message. */
+static void check_all_kinds_seen(const struct table *table)
+{
+	for (const struct field *f = table->fields; f->name; f++) {
+		const char *seen = strstr(members_seen, arena_printf(&arena, "|%s|", f->name));
+
+		if (!seen)
+			printf("%s.%s needs a level, a sample here and a golden file\n",
+			       table->name, f->name);
+		CHECK(seen);
+	}
+}
+
+#define ORDER(name, ...) \
+	check_message("order-" name ".json", &session_order_table, \
+		      &(struct session_order){ __VA_ARGS__ })
+#define REPORT(name, ...) \
+	check_message("report-" name ".json", &session_report_table, \
+		      &(struct session_report){ __VA_ARGS__ })
+
+/* clang-format off */
+static void check_assignments(void)
+{
+	struct transfer transfers[TRANSFER_ACTIONS] = {
+		{ .action = TRANSFER_NONE, .slot = "service1.1", .is_copied = 1 },
+		{ .action = TRANSFER_SEND, .task_id = "task1", .peer = "node2",
+		  .slot = "service1.1", .volumes = TEXTS("data.1", "logs.1"), .generation = 7,
+		  .every_ms = 30000, .is_final = 1 },
+		{ .action = TRANSFER_FETCH, .task_id = "task2", .peer = "node3",
+		  .address = "192.0.2.3:2377", .image = "shop:1", .image_id = "sha256:00",
+		  .is_trusted = 1 },
+		{ .action = TRANSFER_RESTORE, .slot = "service1.2",
+		  .generation = 9, .restores = 8 },
+	};
+
+	ORDER("assign-all", .assign = &(struct session_assign){
+		.complete = 1, .results_in = 1, .tasks = list_objects(OBJECT_TASK),
+		.networks = list_objects(OBJECT_NETWORK),
+		.transfers = { transfers, TRANSFER_ACTIONS } });
+	ORDER("assign-more", .assign = &(struct session_assign){
+		.more = 1, .applies_to = 1, .results_in = 2, .removed = TEXTS("task3"),
+		.networks_removed = TEXTS("network4"), .has_transfers = 1 });
+	ORDER("assign-netmap", .assign = &(struct session_assign){
+		.netmap = TEXTS("{\"id\":\"service5\"}"), .netmap_more = 1 });
+}
+
+static void check_stream_orders(void)
+{
+	ORDER("logs", .logs = &(struct session_logs){
+		.id = 1, .task_id = "task1", .stdout_too = 1, .follow = 1, .since = "12.5",
+		.tail = "all" });
+	ORDER("logs-details", .logs = &(struct session_logs){
+		.id = 2, .stdout_too = 1, .stderr_too = 1, .details = 1 });
+	ORDER("logs-cancel", .logs = &(struct session_logs){ .id = 3, .cancel = 1 });
+	ORDER("check", .logs = &(struct session_logs){ .id = 4, .check = 1 });
+	ORDER("metrics", .logs = &(struct session_logs){ .id = 5, .metrics = 1 });
+	ORDER("exec", .exec = &(struct session_exec){
+		.id = "exec1", .task_id = "task1", .credit = 8,
+		.command = { .cmd = TEXTS("sh", "-c"), .env = TEXTS("A=b"), .user = "1:2",
+			     .working_dir = "/srv", .tty = 1, .attach_stdin = 1,
+			     .attach_stdout = 1, .attach_stderr = 1 } });
+	ORDER("exec-input", .exec = &(struct session_exec){
+		.id = "exec1", .data = "aW4=", .close = 1, .height = 24, .width = 80 });
+	ORDER("exec-cancel", .exec = &(struct session_exec){ .id = "exec1", .cancel = 1 });
+	ORDER("upgrade", .upgrade = &(struct session_upgrade){
+		.id = "upgrade1", .version = "1.2.0", .offset = 65536, .data = "f0VMRg==",
+		.sha256 = "00ff" });
+}
+
+TEST(each_order_has_its_golden_bytes)
+{
+	begin_session_test();
+	check_assignments();
+	check_stream_orders();
+	ORDER("node", .node = &(struct session_node){
+		.role = ROLE_MANAGER, .managers = TEXTS("192.0.2.1:2377"),
+		.manager_ids = TEXTS("node1"), .trust = "-----BEGIN CERTIFICATE-----\n",
+		.renew = 1 });
+	ORDER("keyring", .keyring = &(struct session_keyring){ .data = "site a2V5\n", .acme = 1 });
+	ORDER("payload", .payload = &(struct session_payload){
+		.id = "secret1", .data = "e3t9fQ==", .is_template = 1 });
+	ORDER("measure", .measure = TEXTS("task1", "task2"));
+	ORDER("count-requests", .count_requests = 1);
+	ORDER("leave", .leave = 1);
+	check_all_kinds_seen(&session_order_table);
+}
+
+static void check_state_reports(void)
+{
+	struct list tasks = list_objects(OBJECT_TASK), nodes = list_objects(OBJECT_NODE);
+	struct session_status *statuses = arena_array(&arena, tasks.count + 1, sizeof(*statuses));
+	struct network_attachment network = { .network.id = "network1" };
+
+	for (uint32_t i = 0; i < tasks.count; i++) {
+		const struct task *t = LIST_AT(&tasks, struct task, i);
+
+		statuses[i] = (struct session_status){ .task_id = t->meta.id, .status = t->status };
+	}
+	statuses[tasks.count] = (struct session_status){
+		.task_id = "task9",
+		.status = { .timestamp = 1800000000123456789, .state = TASK_FAILED,
+			    .message = "started", .err = "task: non-zero exit (3)",
+			    .container_status = &(struct container_status){ "c1", 0, 3 } } };
+	REPORT("statuses", .statuses = { statuses, tasks.count + 1 }, .node_message = "");
+	CHECK(nodes.count > 0);
+	REPORT("description", .description = &LIST_AT(&nodes, struct node, 0)->description);
+	REPORT("attach", .attach = { &(struct task){
+		.meta.id = "task8", .service_name = "guest",
+		.networks_attachments = { &network, 1 } }, 1 });
+}
+
+TEST(each_report_has_its_golden_bytes)
+{
+	begin_session_test();
+	check_state_reports();
+	REPORT("gave-up", .node_message = "the engine does not answer", .gave_up = 1);
+	REPORT("log", .log = &(struct session_log){
+		.id = 1, .stream = "stderr", .data = "bGluZQo=", .end = 1, .err = "why" });
+	REPORT("output", .output = &(struct session_output){
+		.id = "exec1", .stream = "stdout", .data = "b3V0", .written = 1 });
+	REPORT("output-end", .output = &(struct session_output){
+		.id = "exec1", .end = 1, .exit_code = &(int64_t){ 3 }, .err = "why", .offset = 4 });
+	REPORT("usage", .usage = &(struct session_usage){
+		.task_id = "task1", .cpu_ns = 5000000000, .memory_bytes = 4096 });
+	REPORT("copied", .copied = &(struct session_copied){
+		.task_id = "task1", .generation = 7, .age_ms = 250, .is_final = 1, .err = "why" });
+	REPORT("traffic", .traffic = { &(struct session_traffic){
+		.service_id = "service1", .requests = 12 }, 1 });
+	REPORT("load", .load = &(struct session_load){
+		.cpu_percent = 1, .memory_used = 2, .memory_bytes = 3, .disk_used = 4,
+		.disk_bytes = 5, .cert_left_s = 6 });
+	REPORT("resync", .resync = 1);
+	REPORT("left", .left = 1);
+	check_all_kinds_seen(&session_report_table);
+}
+/* clang-format on */
+
+/* ---- certificates ---- */
+
+/* Returns the text without the value of that member. */
+static struct slice without_value(struct slice text, const char *key)
+{
+	const char *head = arena_printf(&arena, "\"%s\":\"", key);
+	const char *from = memmem(text.data, text.len, head, strlen(head)), *to;
+	struct buf out;
+
+	if (!from)
+		return text;
+	from += strlen(head);
+	to = memchr(from, '"', (size_t)(text.data + text.len - from));
+	buf_init(&out, GOLDEN_MAX);
+	buf_add(&out, text.data, (size_t)(from - text.data));
+	buf_add_slice(&out, slice_skip(text, to ? (size_t)(to - text.data) : text.len));
+	text = arena_copy(&arena, buf_slice(&out));
+	buf_done(&out);
+	return text;
+}
+
+static struct slice without_random(struct slice text)
+{
+	return without_value(without_value(without_value(text, "CSR"), "Certificate"), "NodeID");
+}
+
+static struct slice check_but_random(const char *name, struct buf *today)
+{
+	struct slice golden = golden_keep(golden_of_agents(name), buf_slice(today));
+
+	golden_compare(name, without_random(golden), without_random(buf_slice(today)));
+	buf_done(today);
+	return golden;
+}
+
+/* Returns what other nodes read in the certificate of an answer: the serial number only in a
+ * manager's. */
+static const char *describe_certificate(struct slice answer)
+{
+	const struct json *root = NULL;
+	struct x509_cert cert = { 0 };
+	struct slice pem;
+	struct buf der;
+
+	(void)json_parse(&arena, answer, &root, NULL); /* or the result is empty */
+	pem = json_string(json_get(root, "Certificate"));
+	buf_init(&der, X509_DER_MAX);
+	if (pem_next(&pem, "CERTIFICATE", &der) == 0)
+		(void)x509_read(buf_slice(&der), &cert, NULL);
+	buf_done(&der);
+	return arena_printf(
+		&arena, "%zu %s %s %d %s %jd", strlen(cert.subject.common_name), cert.subject.unit,
+		cert.subject.organisation,
+		*cert.subject.serial_number && !strcmp(cert.subject.unit, "swarm-manager"),
+		cert.issuer.common_name, (intmax_t)(cert.not_after_s - cert.not_before_s));
+}
+
+/* Sends the release's request to today's manager, which runs on the release's data folder. */
+static void check_enrolment(const char *name, const struct trust_joiner *joiner, const char *target)
+{
+	static struct place n;
+	struct slice golden, request, answer;
+	struct buf key, text, frame;
+	int status;
+
+	buf_init(&key, X509_PEM_MAX);
+	buf_init(&text, GOLDEN_MAX);
+	buf_init(&frame, GOLDEN_MAX);
+	identity_request(&key, joiner, &text);
+	enrol_build(&frame, buf_slice(&text));
+	buf_done(&key);
+	buf_done(&text);
+	/* From level 2 on, a joining node names its level. */
+	(void)check_but_random(joiner ? "join-level-2" : name, &frame);
+	CHECK_INT(enrol_parse(golden_read(golden_of_agents(name)), &request), 1);
+
+	place_copy(&n, "7f8de1ea/manager");
+	place_open(&n, RAFT_JOIN, NULL);
+	CHECK(!unit_failed());
+	place_start(&n);
+	answer = arena_copy(&arena, place_ask(&n, "POST", target, request));
+	place_end(&n);
+	buf_init(&frame, GOLDEN_MAX);
+	enrol_answer_build(&frame, 200, answer);
+	golden = check_but_random(arena_printf(&arena, "%s-answer", name), &frame);
+	CHECK_INT(enrol_answer_parse(golden, &status, &golden), 0);
+	CHECK_INT(status, 200);
+	CHECK(strstr(describe_certificate(golden),
+		     joiner ? "25 swarm-manager " : "25 swarm-worker ") != NULL);
+	CHECK_STR(describe_certificate(answer), describe_certificate(golden));
+}
+
+TEST(a_join_and_its_answer_have_their_golden_bytes)
+{
+	begin_session_test();
+	CHECK(!unit_failed());
+	check_enrolment("join",
+			&(struct trust_joiner){ .token = state_cluster(&state)->manager_token,
+						.availability = "pause",
+						.hostname = "h3",
+						.data_path_addr = "198.51.100.3" },
+			"/swarm/enrol");
+}
+
+TEST(a_renewal_and_its_answer_have_their_golden_bytes)
+{
+	begin_session_test();
+	CHECK(!unit_failed());
+	check_enrolment(
+		"renewal", NULL,
+		arena_printf(&arena, "/swarm/enrol/%s", state_node_named(&state, "h2")->meta.id));
+}
