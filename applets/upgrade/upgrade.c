@@ -37,6 +37,7 @@ struct upgrade {
 	struct arena *arena;		/* for requests and targets */
 	const char *version;
 	uint32_t level;
+	int raises_level;		/* a manager gets a higher level than the swarm has */
 	struct slice *binaries;		/* for each argument; empty: no swarmbox */
 	struct upgrade_target *targets;	/* the nodes that have another version */
 	uint32_t count;
@@ -166,10 +167,14 @@ static int plan_level(struct upgrade *u)
 				  "level %u, and the swarm's data level %u. Only a backup from "
 				  "before the upgrade leads back", u->version, manager->name,
 				  u->level, level);
+	if (holds && u->level <= level)
+		cli_printf(u->cli, CLI_ERR, "The swarm has level %u already: --hold-level has "
+			   "nothing to hold.\n", level);
+	if (u->level <= level || (!holds && !manager))
+		return 0;
 	if (holds && !cluster_holds_level(&swarm.spec) && swarm_hold_level(u->cli, &u->msg) < 0)
 		return ERR_UNAVAILABLE;
-	if (!holds && (!manager || u->level == level))
-		return 0;
+	u->raises_level = manager != NULL;
 	if (holds || cluster_holds_level(&swarm.spec))
 		cli_printf(u->cli, CLI_ERR, "The swarm is held at level %u, so you can go back. "
 			   "'swarmbox swarm update --hold-level=false' lets it rise.\n", level);
@@ -292,6 +297,9 @@ static int upgrade_run(struct cli *cli)
 	else
 		cli_printf(cli, CLI_OUT, "These daemons run %s; the installed commands keep "
 			   "their version.\n", u.version);
+	if (u.raises_level)
+		cli_printf(cli, CLI_ERR, "Install %s on the managers, too: once the level has "
+			   "risen, an older 'swarmbox backup' refuses their data.\n", u.version);
 	return 0;
 }
 

@@ -60,9 +60,12 @@ static void print_failure(const struct sim *sim, const char *why)
 static void on_abort(int signal)
 {
 	char seed[24];
+	sigset_t none;
 
 	(void)signal;
 	if (!running->tracing) {
+		sigemptyset(&none);
+		sigprocmask(SIG_SETMASK, &none, NULL);	/* else the same signal ends the new run */
 		snprintf(seed, sizeof(seed), "%llu", (unsigned long long)running->seed);
 		execl("/proc/self/exe", "sim", "--seeds", seed, "--last", (char *)NULL);
 	}

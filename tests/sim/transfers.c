@@ -206,7 +206,7 @@ void transfers_changed(struct sim *sim, const struct change *change)
 	if (t->copy->copied_at > old->copy->copied_at &&
 	    store_of_task(sim, t->copy->peer, t)->copy.generation != t->copy->generation)
 		sim_fail(sim, "task %s counts on a copy that its peer lacks", t->meta.id);
-	if (old->node_id || !t->node_id || strcmp(old->home, t->node_id) == 0)
+	if (old->node_id || !t->node_id || !old->home || strcmp(old->home, t->node_id) == 0)
 		return;
 	s = store_of_task(sim, t->node_id, t);
 	if (t->copy->generation <= old->copy->generation)

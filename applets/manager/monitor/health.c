@@ -104,7 +104,10 @@ static void judge_versions(struct findings *f)
 static void judge_binary(struct findings *f, const struct node *n)
 {
 	const struct api_manager *m = api_manager_find(f->turn, n->meta.id);
-	const char *too_old = m && m->level ? rise_excludes(f->turn, m->level) : NULL;
+	/* A node that was promoted while it was down may be too old to become a member. */
+	uint32_t level = m ? m->level : n->spec.role == ROLE_MANAGER && *node_version(n) ?
+					node_level(n) : 0;
+	const char *too_old = level ? rise_excludes(f->turn, level) : NULL;
 	const char *lacks = versions_unit_lacks(f->turn, n);
 
 	if (too_old)
