@@ -625,9 +625,11 @@ TEST(each_formats_current_number_has_a_golden_file)
 {
 	begin_stored_test();
 	check_has_file("*/swarmbox.json", number_in_text, LEVEL_FIRST);
+	check_has_file("*/swarmbox.json", number_in_text, LEVEL_OWN);
 	check_has_file("*/raft/snapshot-*", number_in_header, SNAPSHOT_VERSION);
 	check_has_file("*/raft/wal-*", number_in_header, WALSEGMENT_VERSION);
 	check_has_file("*.state", number_in_text, SAVED_FORMAT);
+	check_has_file("*.state", number_in_text, SAVED_FORMAT_LEVEL);
 	check_has_file("*.backup", number_in_header, backup_kind.version);
 	check_has_file("machine/machines/*/config.json", number_in_text, MACHINE_VERSION);
 }

@@ -1,0 +1,83 @@
+/* What a swarm of level 2 stores: the entry that raises it, the saved state, and the data folder's
+ * marker. */
+#include "applets/manager/state/state.h"
+#include "golden.h"
+#include "place.h"
+#include "unit.h"
+
+static void pass_over_change(void *context, const struct change *change)
+{
+	(void)context;
+	(void)change;
+}
+
+static int collect_state(void *context, struct slice piece)
+{
+	buf_add_slice(context, piece);
+	return 0;
+}
+
+static void check_second_level(const struct state *s)
+{
+	CHECK_INT(state_level(s), 2);
+	CHECK_INT(node_level(state_node(s, "node")), 2);
+	CHECK(state_node(s, "node")->description.is_on_trial);
+	CHECK_INT(state_task(s, "task")->level, 2);
+	CHECK_INT(state_task(s, "task")->status.causes, CAUSE_HOST_PORT);
+}
+
+TEST(the_entry_and_the_state_of_the_second_level_keep_their_bytes)
+{
+	struct state applied, loaded;
+	struct slice entry;
+	struct buf saved;
+	struct txn t;
+
+	state_init(&applied);
+	state_init(&loaded);
+	buf_init(&saved, GOLDEN_MAX);
+	txn_init(&t, 1);
+	txn_limit(&t, &applied);
+	txn_put(&t, OBJECT_CLUSTER, &(struct cluster){ .meta.id = "swarm", .level = 2 });
+	txn_put(&t, OBJECT_NODE,
+		&(struct node){ .meta.id = "node",
+				.description = { .level = 2, .is_on_trial = 1 } });
+	txn_put(&t, OBJECT_TASK,
+		&(struct task){ .meta.id = "task",
+				.service_id = "service",
+				.level = 2,
+				.status.causes = CAUSE_HOST_PORT });
+	CHECK_INT(txn_finish(&t, &entry), 0);
+	CHECK_INT(state_apply(&applied, 1, golden_check("level-2/entry", entry), pass_over_change,
+			      NULL, NULL),
+		  0);
+	check_second_level(&applied);
+	CHECK_INT(state_save(&applied, &(struct sink){ collect_state, &saved }), 0);
+	CHECK_INT(
+		state_load(&loaded, golden_check("level-2/manager.state", buf_slice(&saved)), NULL),
+		0);
+	check_second_level(&loaded);
+	txn_done(&t);
+	buf_done(&saved);
+	state_done(&loaded);
+	state_done(&applied);
+}
+
+TEST(a_folder_has_the_marker_of_its_level_until_its_log_is_removed)
+{
+	static struct place node;
+
+	place_copy(&node, "7f8de1ea/manager");
+	CHECK_INT(datadir_open(&node.dir, node.path, NULL), 0);
+	CHECK_INT(datadir_mark(&node.dir, 2, NULL), 0);
+	datadir_close(&node.dir);
+	golden_compare("the marker", golden_read("level-2/manager/swarmbox.json"),
+		       golden_read_path(scratch_file(node.path, "swarmbox.json")));
+	CHECK_INT(datadir_open(&node.dir, node.path, NULL), 0);
+	CHECK_INT(node.dir.level, 2);
+	CHECK_INT(datadir_wipe_log(&node.dir, NULL), 0);
+	golden_compare("a worker's marker", golden_read("7f8de1ea/worker/swarmbox.json"),
+		       golden_read_path(scratch_file(node.path, "swarmbox.json")));
+	datadir_close(&node.dir);
+	place_end(&node);
+}
