@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
+#include "model/level.h"
 #include "model/version.h"
 #include "io/clock.h"
 #include "io/log.h"
@@ -119,6 +120,18 @@ static void stop_for_next(struct loop_timer *t)
 	daemon_stop(d);
 }
 
+/* Returns the version in the installed file, or NULL. Notes its level for the node's report. */
+static const struct version *read_installed(struct daemon *d, struct buf *binary)
+{
+	const struct version *v = NULL;
+
+	buf_init(binary, BINARY_MAX);
+	if (file_read(getenv(INSTALLED_PATH), BINARY_MAX, binary, NULL) == 0)
+		v = version_find(buf_slice(binary));
+	d->program.told.installed_level = v && version_level(v) < LEVEL_OWN ? version_level(v) : 0;
+	return v;
+}
+
 void program_init(struct daemon *d)
 {
 	struct program *p = &d->program;
@@ -128,6 +141,13 @@ void program_init(struct daemon *d)
 	p->told.is_changing = 1;
 	p->told.is_on_trial = getenv(ON_TRIAL) != NULL;
 	p->told.unit_lacks = unit_lacks(&d->arena);
+	if (getenv(INSTALLED_PATH) &&
+	    !slice_is(slice_of(getenv(INSTALLED_VERSION)), version_text)) {
+		struct buf binary;
+
+		(void)read_installed(d, &binary);	/* only for its level */
+		buf_done(&binary);
+	}
 	if (getenv(FAILURE)) {
 		errmsg_set(&p->told.failure, 0, "%s", getenv(FAILURE));
 		log_printf(LOG_ERROR, "the upgrade failed: %s", p->told.failure.text);
@@ -167,14 +187,12 @@ void program_upgrade(struct daemon *d, struct slice binary)
 
 void program_reload(struct daemon *d)
 {
-	const struct version *v = NULL;
+	const struct version *v;
 	struct buf binary;
 
 	if (d->program.next == PROGRAM_INSTALLED)
 		return;
-	buf_init(&binary, BINARY_MAX);
-	if (file_read(getenv(INSTALLED_PATH), BINARY_MAX, &binary, NULL) == 0)
-		v = version_find(buf_slice(&binary));
+	v = read_installed(d, &binary);
 	if (!v || slice_is(slice_of(getenv(INSTALLED_VERSION)), v->text) || getenv(ON_TRIAL)) {
 		log_printf(LOG_INFO, "SIGHUP: found no other installed version");
 	} else if (version_level(v) < d->dir.level) {

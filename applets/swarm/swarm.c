@@ -4,6 +4,7 @@
 #include "applets/swarm/private.h"
 #include "applets/swarm/swarm.h"
 #include "model/level.h"
+#include "model/node.h"
 
 /* Longer than a node waits for other managers and for its engine (manager/leaving.h). */
 enum { LEAVE_ANSWER_MS = 90000 };
@@ -57,6 +58,18 @@ static void print_managers(struct buf *out, const struct json *list)
 		buf_printf(out, "   %.*s\n", SLICE_ARGS(member_text(e, "Addr")));
 }
 
+static void print_level(struct buf *out, const struct json *cluster)
+{
+	struct cluster c;
+	struct arena a;
+
+	arena_init(&a);
+	if (model_decode(&a, &cluster_table, MODEL_API, cluster, &c, NULL) == 0)
+		buf_printf(out, "  Level: %u%s\n", level_of_number(c.level),
+			   cluster_holds_level(&c.spec) ? " (held)" : "");
+	arena_done(&a);
+}
+
 static void put_swarm(struct buf *out, const struct json *swarm)
 {
 	int is_manager = json_is_true(json_get(swarm, "ControlAvailable"));
@@ -77,8 +90,7 @@ static void put_swarm(struct buf *out, const struct json *swarm)
 			SLICE_ARGS(member_text(json_get(swarm, "Cluster"), "ID")),
 			member_number(swarm, "Managers"), member_number(swarm, "Nodes"));
 	if (is_manager)
-		buf_printf(out, "  Level: %u\n", level_of_number((uint64_t)member_number(
-			json_get(swarm, "Cluster"), "SwarmboxLevel")));
+		print_level(out, json_get(swarm, "Cluster"));
 	buf_printf(out, "  Node Address: %.*s\n", SLICE_ARGS(member_text(swarm, "NodeAddr")));
 	print_managers(out, json_get(swarm, "RemoteManagers"));
 }

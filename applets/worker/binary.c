@@ -28,8 +28,8 @@ static const char *refuse_binary(struct slice binary, const struct session_upgra
 	    v->agents_protocol != version_own.agents_protocol)
 		return "these two versions cannot talk to each other: NEWS says how to upgrade";
 	if (version_level(v) < order->level)
-		return "that version is too old: a manager needs the swarm's level, and a worker "
-		       "that of its tasks, so demote and drain the node first";
+		return "that version is too old for this node: the swarm's level has risen. See "
+		       "\"Levels\" in the manual for the way back";
 	return NULL;
 }
 

@@ -195,6 +195,7 @@ void status_describe(struct worker *w, const struct node_description *d)
 	if (w->config.program) {
 		now.swarmbox_version = w->config.program->version;
 		now.is_on_trial = w->config.program->is_on_trial;
+		now.installed_level = w->config.program->installed_level;
 		now.unit_lacks = w->config.program->unit_lacks;
 	}
 	now.transfer_port = w->config.transfer_port;

@@ -35,7 +35,8 @@ struct worker_program {
 	uint32_t level;		/* 0: LEVEL_OWN; the simulator also runs older binaries */
 	int is_changing;	/* it starts, stops for an upgrade, or is on trial */
 	int is_on_trial;
-	struct strings unit_lacks;	/* as in struct node_description */
+	uint32_t installed_level;	/* as in struct node_description, like the next */
+	struct strings unit_lacks;
 	struct errmsg failure;	/* of the last EFFECT_UPGRADE, or "" */
 };
 

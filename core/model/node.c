@@ -23,7 +23,10 @@ int availability_parse(struct slice text, int *availability)
 
 int cluster_holds_level(const struct cluster_spec *spec)
 {
-	return settings_of_swarm(spec).holds_level;
+	const char *text = labels_get(&spec->labels, LEVEL_HOLD_LABEL);
+
+	/* A rise cannot be undone, so a wrong value, which level 1 accepts, holds the level. */
+	return text && *text && strcmp(text, "false") != 0;
 }
 
 const char *node_version(const struct node *n)
@@ -101,6 +104,8 @@ static const struct field description_fields[] = {
 	ROW(node_description, transfer_port, "TransferPort", FIELD_U64, OMIT | FIELD_INTERNAL),
 	ROW(node_description, level, "SwarmboxLevel", FIELD_U64, SINCE(2) | FIELD_CARRIED),
 	ROW(node_description, is_on_trial, "SwarmboxTrial", FIELD_BOOL, SINCE(2) | FIELD_CARRIED),
+	ROW(node_description, installed_level, "SwarmboxInstalledLevel", FIELD_U64,
+	    SINCE(2) | FIELD_CARRIED),
 	ROW(node_description, unit_lacks, "SwarmboxUnitLacks", FIELD_STRINGS,
 	    SINCE(2) | FIELD_CARRIED),
 	{ 0 },

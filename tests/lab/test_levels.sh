@@ -131,6 +131,9 @@ check "  the level is still held" is 1 level
 check "the hold ends" new 1 swarm update --hold-level=false --autolock=false
 check "  and the level rises" eventually 20 is 2 level
 check "  as info says" has 'Level: 2' new 2 info
+check "  health names a manager whose installed command is old" eventually 10 \
+	has "installed on manager h1 is too old" new 1 health
+check "  but not the one with the package" not has "installed on manager h3" new 1 health
 check "  node ls shows both versions" has "h4 .*$RELEASE" new 1 node ls
 is_whole level-2
 

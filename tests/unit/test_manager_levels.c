@@ -125,6 +125,18 @@ TEST(a_nodes_own_level_can_be_stored_at_any_level)
 	CHECK_INT(level_needed(&node_table, &n).level, LEVEL_FIRST);
 }
 
+TEST(only_false_or_no_value_releases_the_level)
+{
+	static const char *const values[] = { "", "false", "true", "yes", "True" };
+
+	for (int i = 0; i < 5; i++) {
+		struct label hold = { "swarmbox.level.hold", values[i] };
+
+		CHECK_INT(cluster_holds_level(&(struct cluster_spec){ .labels = { &hold, 1 } }),
+			  i > 1);
+	}
+}
+
 TEST(an_enum_value_in_a_list_needs_its_own_level)
 {
 	static const char *const names[] = { "old", "new", NULL };

@@ -108,11 +108,16 @@ static void judge_binary(struct findings *f, const struct node *n)
 	uint32_t level = m ? m->level : n->spec.role == ROLE_MANAGER && *node_version(n) ?
 					node_level(n) : 0;
 	const char *too_old = level ? rise_excludes(f->turn, level) : NULL;
-	const char *lacks = versions_unit_lacks(f->turn, n);
+	const char *lacks = n->status.state == NODE_DOWN ? NULL : versions_unit_lacks(f->turn, n);
 
 	if (too_old)
 		add_problem(f, WARNING, "version", "manager %s takes no part: %s. Install a newer "
 			    "version there, or demote it", monitor_node_name(n), too_old);
+	if (m && n->description.installed_level &&
+	    n->description.installed_level < state_level(f->turn->state))
+		add_problem(f, NOTICE, "installed", "the swarmbox that is installed on manager %s "
+			    "is too old for its data, so 'swarmbox backup' fails there: install "
+			    "version %s", monitor_node_name(n), node_version(n));
 	if (lacks)
 		add_problem(f, WARNING, "unit", "%s", lacks);
 }

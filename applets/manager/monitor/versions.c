@@ -33,8 +33,10 @@ const char *versions_mixed(const struct api_context *turn)
 
 	map_init(&versions);
 	for (struct map_entry *e = state_first(turn->state, OBJECT_NODE); e; e = map_next(e)) {
-		if (*node_version(state_entry(e)))
-			count_user(a, &versions, state_entry(e));
+		const struct node *n = state_entry(e);
+
+		if (*node_version(n) && n->status.state != NODE_DOWN)
+			count_user(a, &versions, n);
 	}
 	for (struct map_entry *e = map_first(&versions); e && shown < VERSIONS_MAX;
 	     e = map_next(e)) {
