@@ -104,7 +104,7 @@ size_t dns_read_name(const void *message, size_t len, size_t at, uint8_t out[DNS
 				return 0;
 			to = get_u16(m + at) & 0x3fff;
 			end = end ? end : at + 2;
-			if (to >= start)
+			if (to >= start || to < DNS_HEADER)	/* a relay rewrites the header */
 				return 0;
 			start = at = to;
 			continue;
@@ -466,15 +466,18 @@ static uint8_t *copy_records(uint8_t *out, const uint8_t *m, size_t len, size_t 
 
 	memcpy(out + at, m + at, len - at);
 	for (; at < len; count++) {
-		at = read_record(m, len, at, &r);
-		if (at == 0)
-			break;	/* cannot happen: the message was checked when it arrived */
-		put_u32(out + (r.data - m) - 6, r.ttl > age ? min_of(r.ttl - age, DNS_TTL_MAX) : 0);
+		size_t end = read_record(out, len, at, &r);
+
+		if (end == 0)
+			break;	/* its name points into a TTL, which has just changed */
+		put_u32(out + (r.data - out) - 6,
+			r.ttl > age ? min_of(r.ttl - age, DNS_TTL_MAX) : 0);
+		at = end;
 	}
 	/* The last records may have been left out. */
 	answers = answers < count ? answers : count;
 	put_u16(put_u16(out + 6, answers), count - answers);
-	return out + len;
+	return out + at;
 }
 
 size_t dns_relay(void *to, const struct dns_query *q, struct slice message, uint32_t age_s)
