@@ -151,11 +151,12 @@ parts_host := core/% applets/cli/% applets/manager/% applets/network/% applets/n
 	applets/secret/% applets/service/% applets/spec/% applets/swarm/% applets/worker/% \
 	applets/upgrade/% applets/web/% $(addprefix applets/daemon/,local_node.c recover.c storage.c)
 parts_fuzz := $(addprefix core/,base/% codec/% crypt/% docker/% http/% model/% net/% raft/% \
-	disk/folder.c disk/sealed.c io/clock.c io/entropy.c io/file.c io/loop.c) \
+	disk/% io/clock.c io/entropy.c io/file.c io/loop.c) \
 	applets/manager/% applets/spec/% applets/worker/% \
 	$(filter applets/stack/% applets/lb/% applets/transfer/%,$(PURE)) \
 	applets/cli/option.c applets/cli/tree.c \
-	$(addprefix applets/,backup/read.c cli/cli.c cli/format.c cli/rows.c cli/words.c \
+	$(addprefix applets/,backup/read.c backup/folder_copy.c cli/cli.c cli/format.c cli/rows.c \
+	cli/words.c daemon/recover.c \
 	daemon/identity.c daemon/node_file.c dns/names.c tunnel/tunnel.c web/files.c web/gate.c) \
 	$(addprefix applets/machine/,call.c driver.c drivers/% machine.c seed.c sigv4.c ssh.c \
 	script.c world.c)

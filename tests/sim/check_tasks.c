@@ -137,7 +137,8 @@ void check_tasks_change(struct sim *sim, const struct task *t, int state, int de
 	if (s->spec.mode.replicated_job)
 		check_job_tasks(sim, s);
 	if (s->spec.mode.replicated && t->status.state == TASK_RUNNING && desired == TASK_RUNNING &&
-	    t->desired_state == TASK_SHUTDOWN && is_usable_node(sim, t->node_id))
+	    t->desired_state == TASK_SHUTDOWN && is_usable_node(sim, t->node_id) &&
+	    t->level <= node_level(state_node(&sim->checks.shadow, t->node_id)))
 		check_parallelism(sim, s, t);
 	if (is_placed && !sim->scenario)
 		check_placed_task(sim, t);

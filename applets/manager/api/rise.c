@@ -32,7 +32,8 @@ static void find_blockers(const struct api_context *turn, uint32_t level, struct
 
 		if (manages && (node_level(n) < level || (m && m->level && m->level < level)))
 			list_name(turn, &b->old, monitor_node_name(n));
-		else if (manages && !(m && m->level))
+		/* Until its first report, a node has only the level with which it joined. */
+		else if (manages && !(m && m->level && n->description.swarmbox_version))
 			list_name(turn, &b->silent, monitor_node_name(n));
 		else if (n->description.is_on_trial && (manages || is_ready))
 			list_name(turn, &b->trying, monitor_node_name(n));

@@ -30,7 +30,9 @@ static int must_stay_home(struct scheduler *p, const struct task *t, const struc
 	int is_drained = home->node->spec.availability == AVAILABILITY_DRAIN;
 	int64_t *wake = &p->control->placeable_ns;
 
-	if (home->unfit != FILTER_NONE)
+	if (home->filter == FILTER_LEVEL)	/* its upgrade is no reason to leave the data */
+		return 1;
+	if (home->unfit != FILTER_NONE && home->unfit != FILTER_LEVEL)
 		return 0;
 	if (home_data(&t->spec) != DATA_OF_SLOT)
 		return home->filter != FILTER_CLOSED && home->failures < FAILURES_MAX &&
