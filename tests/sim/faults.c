@@ -124,7 +124,7 @@ static int is_missed(const struct host *host)
 
 		if (other == host || !other->used || other->exited || other->is_worker)
 			continue;
-		if (other->store.disk.full || other->store.storage.wal.failed)
+		if (other->store.disk.full || other->store.storage.wal.failed || other->stopping)
 			return 0;	/* it restarts, and forgets */
 		p = host_runs(other) ? raft_peer(manager_raft(other->manager), c->raft_id) : NULL;
 		if (!p || (p->had_index <= c->entries && p->had_term <= c->term))

@@ -129,6 +129,10 @@ static void end_trial(struct sim *sim, struct happening *h)
 
 	if (!h->host->binary.is_on_trial)
 		return;
+	if (sim->faults && sim->now_us < sim->calm_us) {
+		sim_at_host(h->host, 1, 100 * MS, end_trial, NULL);
+		return;
+	}
 	sim->marks[MARK_TRIAL_FAILED] += (uint64_t)fails;
 	versions_install(h->host, fails ? LEVEL_FIRST : LEVEL_OWN);
 }
@@ -181,7 +185,7 @@ static void operate_versions(struct sim *sim, struct happening *h)
 	       operate_versions, NULL);
 	if (what < 3) {
 		send_hold(sim, what == 0);
-	} else if (host->exited || host->binary.is_on_trial) {
+	} else if (host->exited || host->binary.is_on_trial || sim->now_us < sim->calm_us) {
 		return;
 	} else if (host->binary.level == LEVEL_FIRST) {
 		sim->marks[MARK_UPGRADED]++;
