@@ -1,4 +1,4 @@
-/* `service exec` and `task exec`. README.md in this folder describes their requests. */
+/* `service exec` and `task exec`. docs/api.md describes their requests. */
 #include <string.h>
 
 #include "applets/service/service.h"

@@ -2,7 +2,7 @@
  *
  * Labels, files and flags have the same settings, from one table. Labels and files first become a
  * route's text, a line "KEY=VALUE" for each setting; the netmap carries that text.
- * applets/lb/README.md explains the settings.
+ * docs/load-balancer.md explains the settings.
  */
 #ifndef SB_APPLETS_SPEC_ROUTE_H
 #define SB_APPLETS_SPEC_ROUTE_H

@@ -149,7 +149,7 @@ static void write_device_metrics(const struct host_files *f, struct metrics *m)
 	}
 }
 
-/* node_exporter puts the fields into the names, which Prometheus' conventions forbid: README.md
+/* node_exporter puts the fields into the names, which Prometheus' conventions forbid: the manual
  * has the rule that restores them. */
 void host_metrics(const struct host_files *f, struct metrics *m)
 {
