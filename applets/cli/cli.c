@@ -60,7 +60,7 @@ int cli_usage(struct cli *cli, const char *format, ...)
 	vsnprintf(text, sizeof(text), format, args);
 	va_end(args);
 	cli_printf(cli, CLI_ERR, "swarmbox: %s: %s: see '%s --help'\n", command_name(cli), text,
-		   cli->path);
+		   cli->typed ? cli->typed : cli->path);
 	return CLI_USAGE;
 }
 

@@ -59,6 +59,7 @@ struct cli_input {
 struct cli {
 	const struct command *command;
 	const char *path;	/* "swarmbox service create" */
+	const char *typed;	/* the words that start the command, if `path` may not; or NULL */
 	struct arena *arena;	/* freed after the command */
 	const void *options;	/* the command's own struct */
 	char *const *args;

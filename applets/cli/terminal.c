@@ -237,8 +237,8 @@ static int prepare_clients(struct cli *cli, struct world *w, struct errmsg *msg)
 	int err = 0;
 
 	api_client_init(&w->client, cli->host);
-	if (!folder || !*folder || http_address_parse(slice_of(cli->host), &to, NULL) < 0 ||
-	    to.kind != HTTP_ADDRESS_TCP)
+	if (!folder || !*folder || cli->command->alone ||
+	    http_address_parse(slice_of(cli->host), &to, NULL) < 0 || to.kind != HTTP_ADDRESS_TCP)
 		return 0;
 	for (int i = 0; i < 3; i++) {
 		struct buf text;
@@ -258,6 +258,14 @@ static int prepare_clients(struct cli *cli, struct world *w, struct errmsg *msg)
 	return err;
 }
 
+static const char *applet_title, *applet_typed;	/* see cli_name_applet */
+
+void cli_name_applet(const char *title, const char *typed)
+{
+	applet_title = title;
+	applet_typed = typed;
+}
+
 static int run_parsed(struct cli *cli, int argc, char **argv)
 {
 	struct option_result words;
@@ -270,7 +278,8 @@ static int run_parsed(struct cli *cli, int argc, char **argv)
 		return cli_usage(cli, "%s", msg.text);
 	if (words.help) {
 		buf_init(&help, CLI_TEXT_MAX);
-		option_help(cli->command, cli->path, &help);
+		option_help(cli->command, !applet_title ? cli->path :
+			arena_printf(cli->arena, "%s %s", applet_title, cli->command->name), &help);
 		return print_and_free(&help);
 	}
 	cli->options = words.values;
@@ -311,6 +320,8 @@ static int run_command(const struct applet *applet, const struct command *comman
 	arena_init(&arena);
 	cli.path = arena_printf(&arena, "swarmbox %s%s%s", applet->name, *command->name ? " " : "",
 		command->name);
+	if (applet_typed)
+		cli.typed = arena_printf(&arena, "%s %s", applet_typed, command->name);
 	status = run_parsed(&cli, argc, argv);
 	arena_done(&arena);
 	return status;
@@ -323,7 +334,7 @@ static int help_of(const struct applet *applet)
 
 	snprintf(path, sizeof(path), "swarmbox %s", applet->name);
 	buf_init(&help, CLI_TEXT_MAX);
-	applet_help(applet, path, &help);
+	applet_help(applet, applet_title ? applet_title : path, &help);
 	return print_and_free(&help);
 }
 
@@ -332,11 +343,14 @@ static int refuse_command(const struct applet *applet, const char *name)
 	struct buf meant;
 
 	buf_init(&meant, CLI_TEXT_MAX);
-	if (suggestions)
+	/* Under its own name an applet may be installed without the others. */
+	if (suggestions && (!applet_title || strncmp(applet_title, "swarmbox ", 9) == 0))
 		applet_suggest(suggestions, name, &meant);
 	fprintf(stderr, "swarmbox: %s: there is no command \"%s\": ", applet->name, name);
 	if (meant.len)
 		fprintf(stderr, "did you mean %s\n", buf_str(&meant));
+	else if (applet_typed)
+		fprintf(stderr, "see '%s --help'\n", applet_typed);
 	else
 		fprintf(stderr, "see 'swarmbox %s --help'\n", applet->name);
 	buf_done(&meant);

@@ -8,6 +8,11 @@
 /* Names the applets among which cli_main looks for an unknown command; borrows the table. */
 void cli_suggest_from(const struct applet *table);
 /*
+ * Makes help and hints follow the name under which the applet was started; borrows both texts.
+ * title: for the help's heading, "docker-machine". typed: words that start it, "./docker-machine".
+ */
+void cli_name_applet(const char *title, const char *typed);
+/*
  * Runs the applet's command that argv[1] names (without subcommands, argv itself); -H ADDRESS may
  * precede it. Returns the exit status.
  */

@@ -210,8 +210,8 @@ static int open_store(struct maker *k, struct pair *client, struct errmsg *msg)
 		err = make_authority(k, msg);
 	else if (err == 0 && time_left(k, k->authority.cert) <= 0)
 		return errmsg_set(msg, ERR_DENIED, "the authority of this store has expired (%s). "
-			"Renew it: swarmbox machine regenerate-certs --client-certs NAME...",
-			path_in(k, "ca.pem"));
+			"Renew it: %s regenerate-certs --client-certs $(%s ls -q)",
+			path_in(k, "ca.pem"), k->world->program, k->world->program);
 	if (err == 0 && (!*client->cert || (time_left(k, client->cert) <
 			 CERTIFICATES_RENEW_DAYS * DAY_S && *k->authority.key)))
 		err = make_client(k, client, msg);
@@ -279,7 +279,7 @@ int certificates_read(struct machine *m, struct certificates *out, struct errmsg
 	if (err < 0 || *out->cert || (m->driver && m->driver->engine_only))
 		return err;
 	return errmsg_set(msg, ERR_NOT_FOUND, "it has no "
-		"certificates: run 'swarmbox machine provision %s'", m->name);
+		"certificates: run '%s provision %s'", m->world->program, m->name);
 }
 
 int certificates_are_ours(struct machine *m)

@@ -107,7 +107,8 @@ static int run_and_remind(struct cli *cli, int (*job)(struct cli *cli, struct ma
 
 	if (status == 0)
 		cli_printf(cli, CLI_OUT, "%s machines may have new IP addresses. You may need to "
-			"re-run the `machine env` command.\n", done);
+			"re-run the `%s env %s` command.\n", done, commands_world(cli)->program,
+			cli->arg_count ? cli->args[0] : "default");
 	return status;
 }
 
@@ -151,8 +152,8 @@ static int provision_with(struct cli *cli, struct machine *m, unsigned flags)
 		return cli_fail(cli, "%s: its driver \"%s\" cannot provision it", m->name,
 			tree_text(m->config, "DriverName"));
 	if (!(flags & PROVISION_FRESH_CERTS) && !certificates_are_ours(m))
-		return cli_fail(cli, "%s trusts another authority: 'regenerate-certs' replaces it",
-			m->name);
+		return cli_fail(cli, "%s trusts another authority: '%s regenerate-certs %s' "
+			"replaces it", m->name, m->world->program, m->name);
 	if (provision_run(m, flags, &msg) < 0 ||
 	    (flags & PROVISION_UPGRADE && *swarm_name(m) && swarm_install(m, &msg) < 0))
 		return commands_failed(cli, m, &msg);

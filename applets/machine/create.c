@@ -5,6 +5,7 @@
 #include "applets/machine/commands.h"
 #include "applets/machine/context.h"
 #include "applets/machine/provision.h"
+#include "applets/machine/several.h"
 #include "applets/machine/swarm.h"
 
 static const char *const roles[] = { "worker", "manager", NULL };
@@ -101,7 +102,8 @@ const struct command *create_command(struct arena *a, const struct driver *drive
 		const struct setting *s = setting_at(driver, i);
 
 		o[OWN_OPTIONS + i] = (struct option){
-			s->flag, 0, kinds[s->kind], NULL, s->preset, s->variable ?
+			s->flag, 0, s->flags & SETTING_EACH ? OPTION_LIST : kinds[s->kind], NULL,
+			s->preset, s->variable ?
 			arena_printf(a, "%s [$%s]", s->help, s->variable) : s->help,
 			offset_of(i), NULL,
 		};
@@ -162,8 +164,24 @@ static void take_setting(struct cli *cli, struct machine *m, const struct settin
 static void take_settings(struct cli *cli, struct machine *m)
 {
 	for (size_t i = 0; setting_at(m->driver, i)->flag; i++)
-		take_setting(cli, m, setting_at(m->driver, i),
-			     (const void *)((const char *)cli->options + offset_of(i)));
+		if (!(setting_at(m->driver, i)->flags & SETTING_EACH))
+			take_setting(cli, m, setting_at(m->driver, i),
+				     (const void *)((const char *)cli->options + offset_of(i)));
+}
+
+/* Stores the settings that differ for the command's name number `index`. */
+static int take_own_settings(struct cli *cli, struct machine *m, uint32_t index, struct errmsg *msg)
+{
+	int err = 0;
+
+	for (size_t i = 0; err == 0 && setting_at(m->driver, i)->flag; i++) {
+		const union value *v = (const void *)((const char *)cli->options + offset_of(i));
+
+		if (setting_at(m->driver, i)->flags & SETTING_EACH)
+			err = several_take(m, setting_at(m->driver, i), v->list,
+				(struct several_place){ index, (uint32_t)cli->arg_count }, msg);
+	}
+	return err;
 }
 
 /* Removes everything that a failed `create` created, and then the machine's folder. */
@@ -179,8 +197,8 @@ static void take_back(struct cli *cli, struct machine *m)
 	if (err == 0)
 		err = m->world->remove(m->world, m->folder, &msg);
 	if (err < 0)
-		cli_fail(cli, "%s: cannot remove what was created: %s. Remove it with 'swarmbox "
-			"machine rm %s'", m->name, msg.text, m->name);
+		cli_fail(cli, "%s: cannot remove what was created: %s. Remove it with '%s rm %s'",
+			m->name, msg.text, m->world->program, m->name);
 }
 
 static int write_adopted_context(struct machine *m, struct errmsg *msg)
@@ -219,7 +237,8 @@ static int create_one(struct cli *cli, struct machine *m)
 	if (err == 0 && o->swarm)
 		err = swarm_install(m, &msg);
 	if (err == 0 && !m->driver->engine_only)
-		machine_say(m, "To connect docker to it: eval $(swarmbox machine env %s%s)",
+		machine_say(m, "To connect docker to it: eval $(%s env %s%s%s)", m->world->program,
+			slice_of(cli->env(cli, "SHELL")).len ? "" : "--shell sh ",
 			o->swarm ? "--swarm " : "", m->name);
 	if (err == 0)
 		return 0;
@@ -270,7 +289,25 @@ static int create_job(void *context, uint32_t i, struct buf *out)
 	if (status)
 		return status;
 	take_settings(c->cli, &m);
+	(void)take_own_settings(c->cli, &m, i, NULL);	/* check_several has tried it */
 	return create_one(c->cli, &m);
+}
+
+/* Refuses names whose jobs would work on one machine or one host at the same time. */
+static int check_several(struct cli *cli, const struct driver *driver)
+{
+	struct machine *all = arena_array(cli->arena, (size_t)cli->arg_count, sizeof(*all));
+	struct errmsg msg = { { 0 } };
+	int err = 0;
+
+	for (int i = 0; err == 0 && i < cli->arg_count; i++) {
+		machine_new(commands_world(cli), cli->arena, commands_store(cli), cli->args[i],
+			driver, &all[i]);
+		err = take_own_settings(cli, &all[i], (uint32_t)i, &msg);
+	}
+	if (err == 0)
+		err = several_check(all, (uint32_t)cli->arg_count, &msg);
+	return err < 0 ? cli_usage(cli, "%s", msg.text) : 0;
 }
 
 /* `adopt` is `create` with the driver `none`, and refuses an engine that does not answer. */
@@ -421,7 +458,9 @@ int create_run(struct cli *cli)
 	if (!c.driver->engine_only && certificates_open(commands_world(cli), cli->arena,
 		commands_store(cli), &msg) < 0)
 		return cli_failed(cli, &msg);
-	status = check_swarm(cli, &c);
+	status = check_several(cli, c.driver);
+	if (status == 0)
+		status = check_swarm(cli, &c);
 	if (status == 0)
 		status = commands_parallel(cli, (uint32_t)cli->arg_count, create_job, &c);
 	return status || !o->swarm ? status : form_swarm(cli);

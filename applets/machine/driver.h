@@ -35,6 +35,9 @@ enum setting_kind {
 enum { SETTING_SECRET = 1 };	/* only written to config.json if the user asks for it. A value
 				 * "@PATH" names a file with the secret, and is saved */
 
+enum { SETTING_EACH = 64 };	/* a text or a number that may be given once for each name of
+				 * `create`: see several.h */
+
 /* One flag of `create`, and its place in the config. */
 struct setting {
 	const char *flag;	/* "digitalocean-region" */

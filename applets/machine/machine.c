@@ -162,7 +162,7 @@ static int read_config(struct machine *m, struct buf *text, struct errmsg *msg)
 
 	if (err == ERR_NOT_FOUND)
 		return errmsg_set(msg, err, "Docker machine \"%s\" does not exist. "
-			"\"swarmbox machine ls\" lists all machines", m->name);
+			"\"%s ls\" lists all machines", m->name, m->world->program);
 	if (err < 0)
 		return err;
 	m->config = tree_parse(m->arena, buf_slice(text), msg);

@@ -86,6 +86,7 @@ static int write_script(struct machine *m, const struct certificates *c, unsigne
 	write_variable(m, out, "install_url", tree_text(m->config, ENGINE "InstallURL"));
 	write_variable(m, out, "upgrade", flags & PROVISION_UPGRADE ? "upgrade" : "");
 	write_variable(m, out, "fresh", flags & PROVISION_FRESH_CERTS ? "1" : "");
+	write_variable(m, out, "machine", m->world->program);
 	write_variable(m, out, "ca", c->authority);
 	write_variable(m, out, "cert", c->server);
 	write_variable(m, out, "key", c->server_key);

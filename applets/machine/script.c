@@ -162,7 +162,8 @@ const char script_setup[] =
 "	mkdir -p /etc/docker\n"
 "	cd /etc/docker\n"
 "	[ \"$fresh\" ] || [ ! -f ca.pem ] || [ \"$(cat ca.pem)\" = \"$(printf %s \"$ca\")\" ] ||\n"
-"		die \"the host trusts another authority: use 'adopt', or remove $PWD/ca.pem\"\n"
+"		die \"the host trusts another authority: remove $PWD/ca.pem there, "
+"or see '$machine adopt --help'\"\n"
 /* dockerd refuses a flag whose setting is in its file, too. */
 "	! grep -qs '\"labels\"' daemon.json || "
 "options=$(printf %s \"$options\" | sed /=provider=/d)\n"

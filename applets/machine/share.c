@@ -108,9 +108,9 @@ int share_export(struct cli *cli)
 	mem_wipe(text, sizeof(text));
 	cli_printf(cli, CLI_ERR,
 		   "%s has the machine's SSH key, and your client key, which opens ALL "
-		   "machines of this store.\n'swarmbox machine import' asks for the "
+		   "machines of this store.\n'%s import %s' asks for the "
 		   "key above: send it another way.\n",
-		   cli->args[1]);
+		   cli->args[1], m.world->program, cli->args[1]);
 	return 0;
 }
 

@@ -150,13 +150,13 @@ static int open_connected(struct cli *cli, struct machine *m, int *has_certifica
 	/* A new certificate restarts the engine, so the user chooses the time. */
 	if (err == 0 && certificates_are_due(m))
 		cli_printf(cli, CLI_ERR, "warning: the engine's certificate expires soon: "
-			"'swarmbox machine provision %s' renews it\n", m->name);
+			"'%s provision %s' renews it\n", m->world->program, m->name);
 	if (err == 0)
 		return 0;
-	return cli_fail(cli, "%s: Error checking TLS connection: %s. To %s %s'", m->name, msg.text,
-		err == ERR_DENIED ?
-		"replace the certificates, run 'swarmbox machine regenerate-certs" :
-		"see whether it runs, use 'swarmbox machine status", m->name);
+	return cli_fail(cli, "%s: Error checking TLS connection: %s. To %s '%s %s %s'", m->name,
+		msg.text, err == ERR_DENIED ? "replace the certificates, run" :
+		"see whether it runs, use", m->world->program,
+		err == ERR_DENIED ? "regenerate-certs" : "status", m->name);
 }
 
 /* Returns the URL of the engine, or with --swarm that of the node. */
@@ -249,6 +249,21 @@ static void put_no_proxy(struct cli *cli, const struct shell *s, const char *add
 	put_shell_variable(cli, s, name, value);
 }
 
+/* Directs swarmbox's own commands to the swarm. Without --swarm, empties what an earlier `env
+ * --swarm` has set, so that swarmbox and docker never use different machines. */
+static void put_swarm_variables(struct cli *cli, const struct shell *s, const char *url,
+				const char *folder)
+{
+	const struct machine_options *o = cli->options;
+	struct slice own = slice_of(cli->env(cli, "SWARMBOX_HOST"));
+
+	if (o->swarm <= 0 && !(own.len && slice_is(own, cli->env(cli, "DOCKER_HOST")) &&
+			       cli->env(cli, "DOCKER_MACHINE_NAME")))
+		return;
+	put_shell_variable(cli, s, "SWARMBOX_HOST", o->swarm > 0 ? url : "");
+	put_shell_variable(cli, s, "SWARMBOX_CERT_PATH", o->swarm > 0 ? folder : "");
+}
+
 int show_env(struct cli *cli)
 {
 	const struct machine_options *o = cli->options;
@@ -277,6 +292,7 @@ int show_env(struct cli *cli)
 	put_shell_variable(cli, s, "DOCKER_HOST", url);
 	put_shell_variable(cli, s, "DOCKER_CERT_PATH", m.folder);
 	put_shell_variable(cli, s, "DOCKER_MACHINE_NAME", m.name);
+	put_swarm_variables(cli, s, url, m.folder);
 	if (o->no_proxy > 0)
 		put_no_proxy(cli, s, address);
 	cli_printf(cli, CLI_OUT, "%s Run this command to configure your shell: \n%s %s%s%s\n",

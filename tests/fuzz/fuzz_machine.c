@@ -218,6 +218,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	static const char *const names[] = { "digitalocean", "hetzner", "amazonec2", "virtualbox",
 					     "qemu" };
 	struct outside o = { .world = {
+		.program = "swarmbox machine",
 		.command_line = "", .exchange = answer_request, .run = answer_program,
 		.dial = refuse_dial, .wait = wait_some, .now_ms = tell_now_ms,
 		.wall_ns = tell_wall_ns, .random = fill_with_count, .env = find_no_variable,

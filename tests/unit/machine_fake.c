@@ -208,6 +208,7 @@ static void run_fake_jobs(struct world *w, const struct world_jobs *jobs)
 void machine_fake_init(struct machine_fake *f, const struct fake_answer *answers)
 {
 	*f = (struct machine_fake){ .world = {
+		.program = "swarmbox machine",
 		.command_line = "docker-machine env m", .ask = answer_fake_question,
 		.forget_interrupt = forget_fake_interrupt,
 		.exchange = exchange_fake_request, .run = run_program, .dial = dial_fake_host,

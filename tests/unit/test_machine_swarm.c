@@ -4,14 +4,16 @@
 #include "machine_fake.h"
 #include "unit.h"
 
-#define CREATE(names) "create " names " -d generic --generic-ip-address 1.2.3.4 --swarm shop"
+#define AT(addresses, names) \
+	"create " names " -d generic --swarm shop --generic-ip-address " addresses
+#define CREATE(name) AT("1.2.3.4", name)
 
 static struct machine_fake fake;
 
 /* A host whose processor is x86_64, and that gives a join token. */
 static const struct fake_answer hosts[] = {
 	{ "RUN ssh", 0, "@processor x86_64\n@sum 0\n@token SWMTKN-1-a\n", 0, 0 },
-	{ "GET https://1.2.3.4:2376/version", 200, "{\"Version\":\"27\"}", 0, 0 },
+	{ "GET https://1.2.3.", 200, "{\"Version\":\"27\"}", 0, 0 },
 	{ NULL, 0, NULL, 0, 0 },
 };
 
@@ -32,12 +34,12 @@ static void expect_printed(const char *text)
 TEST(three_machines_become_three_managers)
 {
 	begin_swarm_test(PROGRAM);
-	machine_fake_run(&fake, CREATE("a b c"));
+	machine_fake_run(&fake, AT("1.2.3.4,1.2.3.5 --generic-ip-address 1.2.3.6", "a b c"));
 	CHECK_STR(buf_str(&fake.cli.err), "");
 	expect_printed("(a) Creating the swarm shop...\n");
 	expect_printed("(b) Joining the swarm shop as a manager...\n");
 	expect_printed("(c) Joining the swarm shop as a manager...\n");
-	CHECK(strstr(buf_str(&fake.cli.log), "\nnode b join --advertise-addr '1.2.3.4' --token "
+	CHECK(strstr(buf_str(&fake.cli.log), "\nnode b join --advertise-addr '1.2.3.5' --token "
 		"'SWMTKN-1-a' '1.2.3.4'\n") != NULL);
 	machine_fake_run(&fake, CREATE("d"));
 	expect_printed("(d) Joining the swarm shop as a worker...\n");
@@ -52,10 +54,90 @@ TEST(three_machines_become_three_managers)
 TEST(two_machines_have_one_manager)
 {
 	begin_swarm_test(PROGRAM);
-	machine_fake_run(&fake, CREATE("a b"));
+	machine_fake_run(&fake, AT("1.2.3.4,1.2.3.5", "a b"));
 	expect_printed("(b) Joining the swarm shop as a worker...\n");
-	machine_fake_run(&fake, CREATE("a b") " --resume");
+	machine_fake_run(&fake, AT("1.2.3.4,1.2.3.5", "a b") " --resume");
 	CHECK(strstr(buf_str(&fake.cli.out), "the swarm") == NULL);
+	machine_fake_done(&fake);
+}
+
+static void expect_login(const char *name, const char *login)
+{
+	struct machine m;
+
+	CHECK_INT(machine_load(&fake.world, &fake.cli.arena, "/s", name, &m, NULL), 0);
+	CHECK_STR(arena_printf(m.arena, "%s@%s:%d", driver_text(&m, MACHINE_SSH_USER),
+		driver_text(&m, MACHINE_ADDRESS), (int)driver_number(&m, MACHINE_SSH_PORT)), login);
+}
+
+TEST(each_name_gets_its_own_address_user_and_port)
+{
+	static const char *const env[] = { "GENERIC_IP_ADDRESS=1.2.3.8, 1.2.3.9", NULL };
+
+	begin_swarm_test(PROGRAM);
+	machine_fake_run(&fake, AT("1.2.3.4,1.2.3.5", "a b") " --generic-ssh-user pi,admin "
+		"--generic-ssh-port 2222");
+	expect_login("a", "pi@1.2.3.4:2222");
+	expect_login("b", "admin@1.2.3.5:2222");
+	machine_fake_run(&fake, AT("1.2.3.6", "c d") " --generic-ssh-port 1 --generic-ssh-port 2");
+	expect_login("c", "root@1.2.3.6:1");
+	expect_login("d", "root@1.2.3.6:2");
+	machine_fake_run(&fake, AT("1.2.3.7", "e") " --generic-ssh-user x --generic-ssh-user y");
+	expect_login("e", "y@1.2.3.7:22");
+	fake.env = env;
+	machine_fake_run(&fake, "create f g -d generic");
+	expect_login("g", "root@1.2.3.9:22");
+	machine_fake_done(&fake);
+}
+
+TEST(names_that_do_not_pair_with_hosts_are_refused_before_any_host_is_touched)
+{
+	static const char *const cases[][2] = {
+		{ AT("1.2.3.4", "a b"), "a and b would both be the host 1.2.3.4: give one "
+		  "--generic-ip-address for each name" },
+		{ AT("x,y,X", "a b c"), "a and c would both be the host x" },
+		{ AT("x,y", "a b c"), "--generic-ip-address has 2 values for 3 names" },
+		{ AT("x,y", "a"), "--generic-ip-address has 2 values for 1 name:" },
+		{ AT("x,", "a b"), "--generic-ip-address: the value for b is empty" },
+		{ AT("x,y", "a a"), "the name a is given twice" },
+		{ AT("x,y", "a b") " --generic-ssh-user p,q,r", "-user has 3 values for 2 names" },
+		{ AT("x,y", "a b") " --generic-ssh-port 22,65536", "\"65536\" is not a port" },
+	};
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+		const char *said;
+
+		begin_swarm_test(PROGRAM);
+		machine_fake_run(&fake, cases[i][0]);
+		said = buf_str(&fake.cli.err);
+		CHECK_STR(strstr(said, cases[i][1]) ? cases[i][1] : said, cases[i][1]);
+		CHECK_INT(fake.cli.status, CLI_USAGE);
+		CHECK_STR(buf_str(&fake.cli.log), "");
+		machine_fake_done(&fake);
+	}
+}
+
+TEST(env_directs_swarmbox_to_the_swarm_and_later_away_from_it)
+{
+	static const char *const set[] = {
+		"SWARMBOX_HOST=tcp://h:3376", "DOCKER_HOST=tcp://h:3376", "DOCKER_MACHINE_NAME=a",
+		NULL,
+	};
+	static const char *const own[] = { "SWARMBOX_HOST=ssh://h", "DOCKER_MACHINE_NAME=a", NULL };
+
+	begin_swarm_test(PROGRAM);
+	machine_fake_run(&fake, CREATE("a"));
+	machine_fake_run(&fake, "env --shell sh --swarm a");
+	expect_printed("\nexport SWARMBOX_HOST=\"tcp://1.2.3.4:3376\"\n"
+		"export SWARMBOX_CERT_PATH=\"/s/machines/a\"\n");
+	fake.env = set;
+	machine_fake_run(&fake, "env --shell sh a");
+	expect_printed("\nexport SWARMBOX_HOST=\"\"\nexport SWARMBOX_CERT_PATH=\"\"\n");
+	machine_fake_run(&fake, "env --shell sh -u");
+	expect_printed("\nunset SWARMBOX_HOST\nunset SWARMBOX_CERT_PATH\n");
+	fake.env = own;
+	machine_fake_run(&fake, "env --shell sh a");
+	expect_printed("DOCKER_MACHINE_NAME=\"a\"\n# Run");
 	machine_fake_done(&fake);
 }
 

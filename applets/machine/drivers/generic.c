@@ -2,16 +2,17 @@
 #include "applets/machine/driver.h"
 
 static const struct setting settings[] = {
-	{ "generic-engine-port", "GENERIC_ENGINE_PORT", "EnginePort", SETTING_NUMBER, 0, "2376",
-	  "Docker engine port" },
-	{ "generic-ip-address", "GENERIC_IP_ADDRESS", MACHINE_ADDRESS, SETTING_TEXT, 0, NULL,
-	  "IP address of machine" },
-	{ "generic-ssh-key", "GENERIC_SSH_KEY", "SSHKey", SETTING_TEXT, 0, NULL,
-	  "SSH private key path (if not provided, default SSH key will be used)" },
-	{ "generic-ssh-port", "GENERIC_SSH_PORT", MACHINE_SSH_PORT, SETTING_NUMBER, 0, "22",
-	  "SSH port" },
-	{ "generic-ssh-user", "GENERIC_SSH_USER", MACHINE_SSH_USER, SETTING_TEXT, 0, "root",
-	  "SSH user" },
+	{ "generic-engine-port", "GENERIC_ENGINE_PORT", "EnginePort", SETTING_NUMBER, SETTING_EACH,
+	  "2376", "Docker engine port; one for all names, or one for each" },
+	{ "generic-ip-address", "GENERIC_IP_ADDRESS", MACHINE_ADDRESS, SETTING_TEXT, SETTING_EACH,
+	  NULL, "IP address of machine; one for each name" },
+	{ "generic-ssh-key", "GENERIC_SSH_KEY", "SSHKey", SETTING_TEXT, SETTING_EACH, NULL,
+	  "SSH private key path (if not provided, default SSH key will be used); one for all "
+	  "names, or one for each" },
+	{ "generic-ssh-port", "GENERIC_SSH_PORT", MACHINE_SSH_PORT, SETTING_NUMBER, SETTING_EACH,
+	  "22", "SSH port; one for all names, or one for each" },
+	{ "generic-ssh-user", "GENERIC_SSH_USER", MACHINE_SSH_USER, SETTING_TEXT, SETTING_EACH,
+	  "root", "SSH user; one for all names, or one for each" },
 	{ .flag = NULL },
 };
 

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "applets/cli/terminal.h"
+#include "applets/cli/words.h"
 #include "applets/machine/commands.h"
 #include "applets/machine/edge/edge.h"
 #include "io/file.h"
@@ -90,44 +91,108 @@ static void add_dashes(struct arena *a, const struct command *c, int argc, char 
 	}
 }
 
-/* Reads the words that the user typed, for the hint that `env` prints. */
-static const char *read_command_line(struct arena *a)
+/* Appends a word to a command line, with quotes if a shell would interpret it. */
+static const char *add_typed_word(struct arena *a, const char *line, const char *word)
 {
+	static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
+		"0123456789_+-=.,:/@";
+
+	return arena_printf(a, "%s%s%s", line, *line ? " " : "",
+		*word && !word[strspn(word, plain)] ? word : words_quote(a, word));
+}
+
+/* Reads all of the process's arguments: the applet gets only the last `argc`. */
+static struct strings read_own_words(struct arena *a)
+{
+	struct strings words = { NULL, 0 };
 	struct buf text;
-	const char *line;
 
 	buf_init(&text, COMMAND_LINE_MAX);
-	/* Without /proc, the hint is incomplete. */
+	/* Without /proc there are none, and hints name the usual program. */
 	(void)file_read("/proc/self/cmdline", COMMAND_LINE_MAX, &text, NULL);
-	for (size_t i = 0; i + 1 < text.len; i++)
-		if (text.data[i] == '\0')
-			text.data[i] = ' ';
-	line = arena_str(a, buf_slice(&text));
+	for (struct slice rest = buf_slice(&text); rest.len;) {
+		words.items = arena_grow(a, words.items, words.count, sizeof(*words.items));
+		words.items[words.count++] = arena_str(a, slice_cut(&rest, '\0'));
+	}
 	buf_done(&text);
-	return line;
+	return words;
+}
+
+static const char *file_name_of(const char *path)
+{
+	return strrchr(path, '/') ? strrchr(path, '/') + 1 : path;
+}
+
+/*
+ * Finds the words that have started the applet, for help and hints. Returns the number of words
+ * after argv[0] that are among them: `docker --debug machine ls` runs the plug-in as
+ * "docker-machine --debug machine ls".
+ */
+static int name_program(struct edge *e, int argc, char **argv)
+{
+	const char *docker = getenv("DOCKER_CLI_PLUGIN_ORIGINAL_CLI_COMMAND"), *typed = "", *title;
+	struct strings words = read_own_words(&e->arena);
+	int before = (int)words.count - argc, more = 0;
+
+	e->world.program = "swarmbox machine";
+	if (before < 0)
+		return 0;
+	title = file_name_of(words.items[0]);
+	if (strncmp(title, "docker-", 7) != 0)
+		docker = NULL;
+	for (int i = 1; docker && !before && !more && i < argc; i++)
+		more = strcmp(argv[i], "machine") == 0 ? i : 0;
+	if (docker && before + more) {
+		words.items[0] = docker;
+		title = before ? "docker swarmbox" : "docker";
+	}
+	for (int i = 0; i <= before + more; i++)
+		typed = add_typed_word(&e->arena, typed, words.items[i]);
+	e->world.program = typed;
+	cli_name_applet(before + more ? arena_printf(&e->arena, "%s machine", title) : title,
+		typed);
+	return more;
+}
+
+/* Takes the options before the command, and returns the number of their words. Hints repeat those
+ * that select the store or its certificates, but no token. */
+static int take_globals(struct edge *e, int argc, char **argv)
+{
+	int at = 0;
+
+	for (int n = 1; n > 0 && at + 1 < argc; at += n) {
+		const char *name = argv[at + 1] + strspn(argv[at + 1], "-");
+
+		n = take_global(argc - at, argv + at);
+		for (int i = 1; i <= n && (name[0] == 's' || name[0] == 't'); i++)
+			e->world.program = add_typed_word(&e->arena, e->world.program,
+				argv[at + i]);
+	}
+	e->world.command_line = e->world.program;
+	for (int i = at + 1; i < argc; i++)
+		e->world.command_line = add_typed_word(&e->arena, e->world.command_line, argv[i]);
+	return at;
 }
 
 int machine_main(int argc, char **argv)
 {
-	struct applet applet = { "machine", "Docker hosts", NULL, machine_commands };
+	struct applet applet = { "machine", "Create, provision and remove Docker hosts, like "
+		"docker-machine", NULL, machine_commands };
 	struct command only[2] = { { .name = NULL }, { .name = NULL } };
 	static const char metadata[] = "{\"SchemaVersion\":\"0.1.0\",\"Vendor\":\"swarmbox\","
 		"\"ShortDescription\":\"Create and manage Docker hosts\"}";
 	static char help[] = "--help", version[] = "version";
 	const struct command *command;
 	struct edge edge;
-	int status;
+	int status, taken;
 
 	if (argc > 1 && strcmp(argv[1], "docker-cli-plugin-metadata") == 0)
 		return puts(metadata) < 0;
-	/* `docker --debug machine ls` runs the plug-in "docker-machine --debug machine ls". */
-	if (getenv("DOCKER_CLI_PLUGIN_ORIGINAL_CLI_COMMAND"))
-		for (int found = 0; !found && argc > 1; argc--, argv++)
-			found = strcmp(argv[1], "machine") == 0;
 	edge_init(&edge);
-	edge.world.command_line = read_command_line(&edge.arena);
-	for (int n = 1; n > 0 && argc > 1; argc -= n, argv += n)
-		n = take_global(argc, argv);
+	taken = name_program(&edge, argc, argv);
+	taken += take_globals(&edge, argc - taken, argv + taken);
+	argc -= taken;
+	argv += taken;
 	if (argc > 1 && (strcmp(argv[1], "-v") == 0 || strcmp(argv[1], "--version") == 0))
 		argv[1] = version;
 	if (argc > 1 && (strcmp(argv[1], "help") == 0 || strcmp(argv[1], "-h") == 0)) {
