@@ -9,7 +9,7 @@ command -v chromium >/dev/null && { [ -d "$NODE_PATH/axe-core" ] ||
 	{ unavailable "the web page in a browser" "needs chromium and npm"; lab_end; }
 . "$LAB_TREE/tests/lab/web/swarm.sh"
 
-drive() { x 0 node "$tools/browser.js" "$LAB" "$SWARMBOX" "$out/screenshots" "$1"; }
+drive() { x 0 node "$tools/browser.js" "$LAB" "$SWARMBOX" "$out/screenshots" "$1" "$LAB_TMP/hook"; }
 check "a global service" sb 1 service create -q --name agent --mode global lab/box
 check "a job" sb 1 service create -d --name backup --schedule @yearly lab/box true
 for part in ${PARTS:-views keyboard acts shell attacks failures crowd large}; do

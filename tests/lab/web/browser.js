@@ -1,8 +1,8 @@
-// browser.js LAB SWARMBOX SCREENSHOTS PART: one part of test_browser.sh. It finds elements by their
+// browser.js LAB SWARMBOX SCREENSHOTS PART HOOK: one part of test_browser.sh. It finds elements by their
 // roles and names, as a screen reader does, and axe checks each view against WCAG 2.1 AA.
-const assert = require("assert"), {execFileSync} = require("child_process"), http = require("http");
+const assert = require("assert"), {execFileSync} = require("child_process"), http = require("http"), fs = require("fs");
 const {chromium} = require("playwright-core"), axe = require("axe-core");
-const [labPath, swarmbox, screenshots, part] = process.argv.slice(2);
+const [labPath, swarmbox, screenshots, part, hook] = process.argv.slice(2);
 
 const lab = (...words) => execFileSync(labPath, words.map(String), {encoding: "utf8", stdio: "pipe"}).trim();
 const sb = (...words) => lab("x", 2, swarmbox, ...words);
@@ -13,6 +13,14 @@ let browser, page;
 const role = (kind, name) => page.getByRole(kind, {name, exact: true}).first();
 const see = text => page.getByText(text).locator("visible=true").first().waitFor();
 const daemon = host => lab("x", host, "pgrep", "-of", "swarmbox (init|join|manager)");
+
+// The hook hears only of a change that lasts, so each state lasts until the hook has heard of it.
+async function heard(text) {
+	for (let i = 0; !fs.existsSync(hook) || !fs.readFileSync(hook, "utf8").includes(text); i++) {
+		assert(i < 900, `the hook has not heard "${text}"`);
+		await sleep(100);
+	}
+}
 
 async function open(link) {
 	const context = await browser.newContext({ignoreHTTPSErrors: true, viewport: {width: 1360, height: 860}});
@@ -172,14 +180,15 @@ const parts = {
 		await go("agent");
 		await see("Logs are missing from h1");
 		await go("Overview");
-		await sleep(12000);
+		await heard("node h1 is down");
 		lab("cut", 3);
 		await see("the swarm accepts no changes");
 		await look("no-quorum");
+		await heard("critical: only 1 of 3");
 		lab("heal", 1);
 		lab("heal", 3);
 		await see("All is well");
-		await sleep(12000);
+		await heard("resolved: node h1");
 		lab("x", 2, "kill", "-9", daemon(2));
 		await see("The manager does not answer");
 		sb("manager", "--foreground=false");
