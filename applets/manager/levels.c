@@ -18,9 +18,9 @@
 #include "base/mem.h"
 #include "raft/record.h"
 
-static uint32_t own_level(const struct manager *m)
+uint32_t manager_level(const struct manager_config *config)
 {
-	return m->config->level ? m->config->level : LEVEL_OWN;
+	return config->level ? config->level : LEVEL_OWN;
 }
 
 static uint32_t log_level(const struct manager *m)
@@ -61,11 +61,11 @@ void levels_note_snapshot(struct step *s, const struct state *incoming)
 	levels_mark(s);
 }
 
-static void tell_level(struct step *s, uint64_t peer)
+void levels_tell(struct step *s, uint64_t peer)
 {
 	step_send(s, peer,
 		  &(struct peer_message){ .kind = PEER_LEVEL,
-					  .id = own_level(s->m),
+					  .id = manager_level(s->m->config),
 					  .status = (int)log_level(s->m) });
 }
 
@@ -79,7 +79,7 @@ void levels_mark(struct step *s)
 	m->levels.marked = log_level(m);
 	effects_add(s->fx, EFFECT_LEVEL)->level.level = m->levels.marked;
 	for (uint32_t i = 0; i < m->members.up_count && !is_first; i++)
-		tell_level(s, m->members.up[i].id);
+		levels_tell(s, m->members.up[i].id);
 }
 
 void levels_stop(struct step *s, const struct errmsg *why)
@@ -97,22 +97,13 @@ void levels_stop(struct step *s, const struct errmsg *why)
 
 /* ---- other managers ---- */
 
-static struct peer_up *find_up_peer(const struct manager *m, uint64_t id)
-{
-	for (uint32_t i = 0; i < m->members.up_count; i++) {
-		if (m->members.up[i].id == id)
-			return (struct peer_up *)(uintptr_t)&m->members.up[i];
-	}
-	return NULL;
-}
-
 /* Returns 0 if that manager is not connected. */
 static uint32_t level_of_peer(const struct manager *m, uint64_t id)
 {
-	const struct peer_up *p = find_up_peer(m, id);
+	const struct peer_up *p = membership_peer(m, id);
 
 	if (id == m->raft.id)
-		return own_level(m);
+		return manager_level(m->config);
 	return p ? level_of_number(p->level) : 0;
 }
 
@@ -152,29 +143,24 @@ int levels_may_send(const struct manager *m, const struct raft_message *message)
 	return 1;
 }
 
-void levels_up(struct step *s, uint64_t peer)
-{
-	tell_level(s, peer);
-}
-
 void levels_told(struct step *s, const struct peer_message *message)
 {
 	struct manager *m = s->m;
 	uint64_t id = s->ev->peer_message.id;
-	struct peer_up *p = find_up_peer(m, id);
+	struct peer_up *p = membership_peer(m, id);
 	int followed = levels_follows(m, id);
 
 	if (!p)
 		return;
 	p->level = level_of_number(message->id);
 	p->log_level = level_of_number((uint64_t)message->status);
-	if (p->log_level > own_level(m) && !p->is_reported &&
+	if (p->log_level > manager_level(m->config) && !p->is_reported &&
 	    membership_standing(m, id) > STANDING_NONE) {
 		p->is_reported = 1;
 		effects_log(s->fx, LOG_ERROR,
 			    "managers: the log of node %s has level %u, and this version of "
 			    "swarmbox only level %u: install a newer version here",
-			    p->node_id, p->log_level, own_level(m));
+			    p->node_id, p->log_level, manager_level(m->config));
 	}
 	/* Raft takes what it has sent so far as lost. */
 	if (!followed && levels_follows(m, id)) {
@@ -187,7 +173,7 @@ void levels_told(struct step *s, const struct peer_message *message)
 void levels_heard(struct step *s, enum peer_kind kind)
 {
 	struct manager *m = s->m;
-	struct peer_up *p = find_up_peer(m, s->ev->peer_message.id);
+	struct peer_up *p = membership_peer(m, s->ev->peer_message.id);
 
 	/* Only these two may come before PEER_LEVEL. */
 	if (!p || kind == PEER_MEMBERS || kind == PEER_LEVEL || p->is_reported ||
@@ -210,7 +196,7 @@ uint32_t levels_lacking(const struct manager *m)
 		if (p->log_level > level && raft_member(&m->raft, p->id))
 			level = p->log_level;
 	}
-	return level > own_level(m) ? level : 0;
+	return level > manager_level(m->config) ? level : 0;
 }
 
 /* ---- the leader ---- */
@@ -221,7 +207,7 @@ void levels_raise(struct step *s, const struct api_context *view)
 	uint32_t next = state_level(view->state) + 1;
 	struct cluster raised;
 
-	if (!stored || next > own_level(s->m) || cluster_holds_level(&stored->spec) ||
+	if (!stored || next > manager_level(s->m->config) || cluster_holds_level(&stored->spec) ||
 	    txn_touches(view->txn, OBJECT_CLUSTER, stored->meta.id) ||
 	    !txn_has_room(view->txn, 1) || rise_obstacle(view, next))
 		return;

@@ -101,6 +101,8 @@ int manager_welcomes(const struct manager *m, uint64_t raft_id, const char *node
 /* Returns 1 when this manager has recovered its state, knows a leader, and votes, and has replaced
  * any older member with its address. Then the next host may be installed again. */
 int manager_is_ready(const struct manager *m);
+/* Returns the level of the manager's binary (model/level.h). */
+uint32_t manager_level(const struct manager_config *config);
 /* Returns the applied state; for tests/sim, which compares it. Borrowed until the next step. */
 const struct state *manager_state(const struct manager *m);
 /* Returns Raft's state; for the driver and tests/sim. Borrowed until the next step. */

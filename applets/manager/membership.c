@@ -71,18 +71,18 @@ void membership_init(struct manager *m)
 /* ---- connections ---------------------------------------------------------------- */
 
 /* Returns the index of a connected peer in v->up, or up_count. */
-static uint32_t up_at(const struct membership *v, uint64_t peer)
+struct peer_up *membership_peer(const struct manager *m, uint64_t peer)
 {
-	uint32_t i = 0;
-
-	while (i < v->up_count && v->up[i].id != peer)
-		i++;
-	return i;
+	for (uint32_t i = 0; i < m->members.up_count; i++) {
+		if (m->members.up[i].id == peer)
+			return (struct peer_up *)(uintptr_t)&m->members.up[i];
+	}
+	return NULL;
 }
 
 int membership_is_up(const struct manager *m, uint64_t peer)
 {
-	return up_at(&m->members, peer) < m->members.up_count;
+	return membership_peer(m, peer) != NULL;
 }
 
 /*
@@ -108,11 +108,9 @@ static enum standing standing_of(const struct manager *m, uint64_t raft_id, cons
 
 enum standing membership_standing(const struct manager *m, uint64_t peer)
 {
-	const struct membership *v = &m->members;
-	uint32_t i = up_at(v, peer);
+	const struct peer_up *p = membership_peer(m, peer);
 
-	return i == v->up_count ? STANDING_NONE :
-		standing_of(m, peer, v->up[i].node_id, v->up[i].certified);
+	return p ? standing_of(m, peer, p->node_id, p->certified) : STANDING_NONE;
 }
 
 int membership_hears(struct step *s, const struct peer_message *message)
@@ -194,20 +192,18 @@ static int is_early_member(const struct membership *v, uint64_t id)
 void membership_up(struct step *s, uint64_t peer)
 {
 	struct membership *v = &s->m->members;
-	uint32_t i = up_at(v, peer);
+	struct peer_up *p = membership_peer(s->m, peer);
 
 	note_early(s->m, peer, 0);
-	if (i == PEERS_MAX)
+	if (!p && v->up_count == PEERS_MAX)
 		return;
-	v->up_count += i == v->up_count;
-	v->up[i] = (struct peer_up){ .id = peer };
-	snprintf(v->up[i].node_id, sizeof(v->up[i].node_id), "%.*s",
-		 SLICE_ARGS(s->ev->peer_up.node_id));
-	v->up[i].certified = s->ev->peer_up.certified;
-	v->up[i].awaited = outdated_listens(s->m, v->up[i].node_id);
+	p = p ? p : &v->up[v->up_count++];
+	*p = (struct peer_up){ .id = peer, .certified = s->ev->peer_up.certified };
+	snprintf(p->node_id, sizeof(p->node_id), "%.*s", SLICE_ARGS(s->ev->peer_up.node_id));
+	p->awaited = outdated_listens(s->m, p->node_id);
 	v->purge_due = 1;	/* its role may have changed since the handshake */
 	outdated_tell(s, peer);
-	levels_up(s, peer);
+	levels_tell(s, peer);
 	if (v->ask_ms && !s->m->leaving.deadline_ms)
 		ask_peer(s, peer, PEER_JOIN);
 }
@@ -215,11 +211,11 @@ void membership_up(struct step *s, uint64_t peer)
 void membership_down(struct step *s, uint64_t peer)
 {
 	struct membership *v = &s->m->members;
-	uint32_t i = up_at(v, peer);
+	struct peer_up *p = membership_peer(s->m, peer);
 
 	note_early(s->m, peer, s->ev->peer_down.is_early);
-	if (i < v->up_count)
-		v->up[i] = v->up[--v->up_count];
+	if (p)
+		*p = v->up[--v->up_count];
 }
 
 void membership_connect(struct step *s)
@@ -370,12 +366,11 @@ static int is_about(struct slice text)
 /* Returns 1 if the message names its sender's own raft id and node. */
 static int is_about_itself(struct step *s, const struct peer_message *message)
 {
-	const struct membership *v = &s->m->members;
-	uint32_t i = up_at(v, s->ev->peer_message.id);
+	const struct peer_up *p = membership_peer(s->m, s->ev->peer_message.id);
 
-	return i < v->up_count && message->id == s->ev->peer_message.id &&
+	return p && message->id == s->ev->peer_message.id &&
 	       is_about(message->body) &&
-	       slice_is(about_word(arena_str(&s->m->scratch, message->body), 0), v->up[i].node_id);
+	       slice_is(about_word(arena_str(&s->m->scratch, message->body), 0), p->node_id);
 }
 
 /* Tells the sender who leads. The sender must ask the leader itself, because a manager accepts such

@@ -309,6 +309,8 @@ void sessions_done(struct manager *m);
 void membership_init(struct manager *m);
 void membership_up(struct step *s, uint64_t peer);
 void membership_down(struct step *s, uint64_t peer);
+/* Returns the entry of a connected manager, or NULL. */
+struct peer_up *membership_peer(const struct manager *m, uint64_t peer);
 int membership_is_up(const struct manager *m, uint64_t peer);
 /* Returns the current standing of a peer (peer_message.h). */
 enum standing membership_standing(const struct manager *m, uint64_t peer);
@@ -362,7 +364,7 @@ void levels_mark(struct step *s);
 /* We have met data that is too new: stops Raft for the life of this process. */
 void levels_stop(struct step *s, const struct errmsg *why);
 /* To be called for a new connection, and for each message. */
-void levels_up(struct step *s, uint64_t peer);
+void levels_tell(struct step *s, uint64_t peer);
 void levels_heard(struct step *s, enum peer_kind kind);
 /* Handles PEER_LEVEL. */
 void levels_told(struct step *s, const struct peer_message *message);

@@ -435,7 +435,7 @@ static void write_basics(const struct manager_config *config, const struct state
 	if (config->wishes)
 		take_wishes(&c, config->wishes, arena);
 	if (!cluster_holds_level(&c.spec) && config->level != LEVEL_FIRST)
-		c.level = config->level ? config->level : LEVEL_OWN;
+		c.level = manager_level(config);
 	if (config->root_cert && authority_token(config, rng, config->root_cert, worker) == 0 &&
 	    authority_token(config, rng, config->root_cert, manager) == 0) {
 		c.root_cert = config->root_cert;
