@@ -33,7 +33,7 @@ void backup_seen_write(const struct backup_seen *seen, enum rows_form form, stru
 	const char **row;
 	struct rows r;
 
-	for (int kind = OBJECT_NODE; kind < OBJECT_KINDS; kind++)
+	for (int kind = OBJECT_NODE; kind <= OBJECT_CONFIG; kind++)
 		columns[width++] = count_column(a, object_kind_names[kind]);
 	columns[width++] = (struct column){ "PAIRS", "Pairs" };
 	rows_init(&r, a, columns, width);
@@ -43,7 +43,7 @@ void backup_seen_write(const struct backup_seen *seen, enum rows_form form, stru
 	row[NODE] = seen->node_id;
 	row[INDEX] = count_text(a, seen, seen->index);
 	row[CREATED] = arena_str(a, slice_of(time));
-	for (int kind = OBJECT_NODE; kind < OBJECT_KINDS; kind++)
+	for (int kind = OBJECT_NODE; kind <= OBJECT_CONFIG; kind++)
 		row[FIRST_COUNT + kind - OBJECT_NODE] = count_text(a, seen, seen->counts[kind]);
 	row[width - 1] = count_text(a, seen, seen->pairs);
 	rows_write(&r, form, out);
@@ -57,7 +57,7 @@ const char *backup_seen_text(const struct backup_seen *seen, struct arena *a)
 	if (seen->is_locked)
 		return arena_printf(a, "node %s, whose content is locked with the swarm's unlock "
 				    "key", seen->node_id);
-	for (int kind = OBJECT_NODE; kind < OBJECT_KINDS; kind++)
+	for (int kind = OBJECT_NODE; kind <= OBJECT_CONFIG; kind++)
 		text = arena_printf(a, "%s%zu %s%s, ", text, seen->counts[kind],
 				    object_kind_names[kind], seen->counts[kind] == 1 ? "" : "s");
 	return arena_printf(a, "%s%zu pair%s)", text, seen->pairs, seen->pairs == 1 ? "" : "s");

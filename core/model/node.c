@@ -143,6 +143,7 @@ static const struct field node_fields[] = {
 	ROW_TABLE(node, manager_status, "ManagerStatus", FIELD_POINTER, OMIT,
 		  &manager_status_table),
 	ROW(node, join_key, "JoinKey", FIELD_STRING, OMIT | FIELD_INTERNAL),
+	ROW(node, counted_era, "CountedEra", FIELD_U64, SINCE(2) | FIELD_INTERNAL),
 	{ 0 },
 };
 const struct table node_table = { "Node", sizeof(struct node), TABLE_NO_EXTRA, node_fields };

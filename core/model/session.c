@@ -2,9 +2,12 @@
 #include "model/session.h"
 #include "model_private.h"
 
-static const char *const action_names[] = { "none", "send", "fetch", "restore", NULL };
+static const char *const action_names[] = { "none", "send", "fetch", "restore", "clear", "check",
+					    "remove", "keep", "list", NULL };
+static const uint8_t action_levels[TRANSFER_ACTIONS] = { 1, 1, 1, 1, 2, 2, 2, 2, 2 };
 static const struct field transfer_fields[] = {
-	ROW_ENUM(transfer, action, "Action", action_names, 0),
+	{ .name = "Action", .kind = FIELD_ENUM, .offset = offsetof(struct transfer, action),
+	  .names = action_names, .levels = action_levels },
 	ROW(transfer, task_id, "TaskID", FIELD_STRING, OMIT),
 	ROW(transfer, peer, "NodeID", FIELD_STRING, OMIT),
 	ROW(transfer, address, "Addr", FIELD_STRING, OMIT),
@@ -18,10 +21,34 @@ static const struct field transfer_fields[] = {
 	ROW(transfer, every_ms, "Interval", FIELD_U64, OMIT),
 	ROW(transfer, is_copied, "Copied", FIELD_BOOL, OMIT),
 	ROW(transfer, is_final, "Final", FIELD_BOOL, OMIT),
+	ROW(transfer, marked, "Marked", FIELD_STRINGS, SINCE(2)),
+	ROW(transfer, labels, "Labels", FIELD_LABELS, SINCE(2)),
 	{ 0 },
 };
 const struct table transfer_table = {
 	"Transfer", sizeof(struct transfer), TABLE_NO_EXTRA, transfer_fields,
+};
+
+static const struct field holding_fields[] = {
+	ROW(session_holding, name, "Name", FIELD_STRING, 0),
+	ROW(session_holding, generation, "Generation", FIELD_U64, OMIT),
+	ROW(session_holding, is_empty, "Empty", FIELD_BOOL, OMIT),
+	ROW(session_holding, is_shared, "Shared", FIELD_BOOL, OMIT),
+	ROW(session_holding, bytes, "Bytes", FIELD_U64_OPT, OMIT),
+	{ 0 },
+};
+const struct table session_holding_table = {
+	"Holding", sizeof(struct session_holding), TABLE_NO_EXTRA, holding_fields,
+};
+
+static const struct field holdings_fields[] = {
+	ROW_TABLE(session_holdings, items, "Items", FIELD_LIST, OMIT, &session_holding_table),
+	ROW(session_holdings, more, "More", FIELD_BOOL, OMIT),
+	ROW(session_holdings, is_measured, "Measured", FIELD_BOOL, OMIT),
+	{ 0 },
+};
+const struct table session_holdings_table = {
+	"Holdings", sizeof(struct session_holdings), TABLE_NO_EXTRA, holdings_fields,
 };
 
 static const struct field copied_fields[] = {
@@ -79,6 +106,7 @@ static const struct field node_fields[] = {
 	ROW(session_node, managers, "Managers", FIELD_STRINGS, OMIT),
 	ROW(session_node, manager_ids, "ManagerIDs", FIELD_STRINGS, OMIT),
 	ROW(session_node, trust, "Trust", FIELD_STRING, OMIT),
+	ROW(session_node, wants_holdings, "WantsHoldings", FIELD_BOOL, SINCE(2)),
 	ROW(session_node, renew, "Renew", FIELD_BOOL, OMIT),
 	{ 0 },
 };
@@ -175,6 +203,7 @@ static const struct field order_fields[] = {
 	ROW_TABLE(session_order, payload, "Payload", FIELD_POINTER, OMIT, &payload_table),
 	ROW(session_order, measure, "Measure", FIELD_STRINGS, OMIT),
 	ROW(session_order, count_requests, "CountRequests", FIELD_BOOL, OMIT),
+	ROW(session_order, measure_volumes, "MeasureVolumes", FIELD_BOOL, SINCE(2)),
 	ROW(session_order, leave, "Leave", FIELD_BOOL, OMIT),
 	{ 0 },
 };
@@ -246,6 +275,8 @@ static const struct field report_fields[] = {
 	ROW_TABLE(session_report, output, "Output", FIELD_POINTER, OMIT, &session_output_table),
 	ROW_TABLE(session_report, usage, "Usage", FIELD_POINTER, OMIT, &usage_table),
 	ROW_TABLE(session_report, copied, "Copied", FIELD_POINTER, OMIT, &copied_table),
+	ROW_TABLE(session_report, holdings, "Holdings", FIELD_POINTER, SINCE(2),
+		  &session_holdings_table),
 	ROW_TABLE(session_report, traffic, "Traffic", FIELD_LIST, OMIT, &traffic_table),
 	ROW_TABLE(session_report, load, "Load", FIELD_POINTER, OMIT, &load_table),
 	ROW_TABLE(session_report, attach, "Attach", FIELD_LIST, OMIT, &task_table),

@@ -18,6 +18,7 @@ enum {
 
 static const char *const missed_names[] = { "run", "skip", NULL };
 static const char *const overlap_names[] = { "skip", "replace", NULL };
+static const char *const volumes_names[] = { "wait", "leave", NULL };
 static const char *const metric_names[] = { "cpu", "memory", "requests" };
 
 #define SETTING(label, place, level_, type_, member) \
@@ -40,7 +41,7 @@ const struct setting settings_table[] = {
 	  .help = "The port that Consul's catalog gives for the tasks" },
 	{ SETTING(COPY_LABEL, SERVICE, 1, DURATION, copy_every_ns), .min = SECOND_NS,
 	  .refusal = COPY_LABEL " must be a duration of 1s or more",
-	  .help = "How often each slot's volumes are copied to a second node" },
+	  .help = "How often the service's volumes are copied to a second node" },
 	{ SETTING(COPY_AGE_LABEL, SERVICE, 1, DURATION, copy_age_max_ns), .min = SECOND_NS,
 	  .needs = COPY_LABEL, .refusal = COPY_AGE_LABEL " must be a duration of 1s or more",
 	  .help = "The age above which no task starts from a copy" },
@@ -64,6 +65,9 @@ const struct setting settings_table[] = {
 	  .help = "Whether a run that is due before the last one has ended replaces that one" },
 	{ SETTING(SCHEDULE_ZONE_LABEL, SERVICE, 1, TEXT, schedule_zone), .needs = SCHEDULE_LABEL,
 	  .help = "The schedule's time zone, as in the variable TZ; without it, UTC" },
+	{ SETTING(VOLUME_WAIT_LABEL, SERVICE, 2, DURATION, volume_wait_ns), .usual = -1,
+	  .refusal = VOLUME_WAIT_LABEL ": must be as in 30s or 10m",
+	  .help = "How long a task waits for its volume's node before it starts empty elsewhere" },
 	{ ROUTES("swarmbox.http.", 1), .help = "A route of the load balancer, for HTTP" },
 	{ ROUTES("swarmbox.tcp.", 1), .help = "A route of the load balancer, for TCP" },
 	{ ROUTES("swarmbox.udp.", 1), .help = "A route of the load balancer, for UDP" },
@@ -85,6 +89,9 @@ const struct setting settings_table[] = {
 	{ SETTING(NOTIFY_LABEL, SWARM, 1, URL, notify_url),
 	  .refusal = "--notify: must begin with https:// or http://",
 	  .help = "The web hook for alerts" },
+	{ SETTING(VOLUMES_LABEL, SWARM, 2, CHOICE, volumes_mode), .choices = volumes_names,
+	  .refusal = "--volumes: \"$\" is neither wait nor leave",
+	  .help = "Whether a task waits for its volume's node, or leaves its data as in Docker" },
 	{ SETTING(WEB_LABEL, SWARM, 1, BOOL, has_web),
 	  .help = "Every manager serves the web page" },
 	{ SETTING(WEB_ADDRESS_LABEL, SWARM, 1, LISTEN, web_address),

@@ -111,6 +111,7 @@ static const struct field task_fields[] = {
 	ROW(task, move_to, "MoveTo", FIELD_STRING, OMIT | FIELD_INTERNAL),
 	ROW_TABLE(task, copy, "VolumeCopy", FIELD_POINTER, OMIT, &volume_copy_table),
 	ROW(task, level, "Level", FIELD_U64, SINCE(2) | FIELD_INTERNAL),
+	ROW(task, awaits_check, "AwaitsCheck", FIELD_BOOL, SINCE(2) | FIELD_INTERNAL),
 	{ 0 },
 };
 const struct table task_table = { "Task", sizeof(struct task), TABLE_NO_EXTRA, task_fields };

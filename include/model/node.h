@@ -84,6 +84,9 @@ struct node {
 	struct node_status status;
 	struct manager_status *manager_status;
 	const char *join_key;	/* internal: the public key of its join request, in base64 */
+	/* internal: the era in which the swarm has learned which volumes it holds; 0: never. An era
+	 * ends when the managers return to a backup, or continue without their majority. */
+	uint64_t counted_era;
 };
 
 struct orchestration_config {

@@ -13,12 +13,30 @@
 #include "model/node.h"
 #include "model/task.h"
 
+/*
+ * With volumes, task_id names the duty: it is a task's id only if a task takes part. A node refuses
+ * each action on data whose mark or copy is newer than `generation`.
+ */
 enum transfer_action {
 	TRANSFER_NONE,		/* keep the slot's copy; or: the image's sources are all listed */
-	TRANSFER_SEND, TRANSFER_FETCH, TRANSFER_RESTORE, TRANSFER_ACTIONS,
+	TRANSFER_SEND, TRANSFER_FETCH,
+	/* With a task that has `copy`: before it starts, as at level 1. Without such a task, once no
+	 * container uses the volume: creates it if needed, gives it the content of the copy in
+	 * `slot`, whose generation is at least `restores`, and marks it. A volume that has this
+	 * mark is left alone. The node reports its holdings, or an error in `copied`. */
+	TRANSFER_RESTORE,
+	/* The others are of level 2, and have no `slot`. */
+	TRANSFER_CLEAR,		/* like RESTORE without a task, but the volume becomes empty */
+	/* Before a task with awaits_check starts: marks its volumes. The task is rejected with
+	 * CAUSE_VOLUME_LOST if one of `marked` has no mark. */
+	TRANSFER_CHECK,
+	TRANSFER_REMOVE,	/* deletes the volume; reported like RESTORE */
+	TRANSFER_KEEP,		/* no job: services need `volumes`, so a prune must spare them */
+	TRANSFER_LIST,		/* never sent: the node's own job that finds its holdings */
+	TRANSFER_ACTIONS,
 };
 
-/* A node's part in moving a task's image or volumes. It has either `image` or `slot`. */
+/* A node's part in moving a task's image or volumes. It has either `image` or `volumes`. */
 struct transfer {
 	int action;		/* enum transfer_action */
 	const char *task_id;
@@ -26,17 +44,35 @@ struct transfer {
 	const char *address;	/* to fetch: "ADDRESS:PORT" of that node */
 	const char *image, *image_id;	/* image_id: see task_image_id */
 	int is_trusted;		/* the image's sender is a manager */
-	const char *slot;	/* "SERVICE-ID.SLOT" */
+	const char *slot;	/* the folder of the copies; at level 1, "SERVICE-ID.SLOT" */
 	struct strings volumes;	/* their names in the engine */
 	uint64_t generation, restores;	/* as in struct volume_copy */
 	int is_copied;		/* the peer has a whole copy */
 	uint64_t every_ms;
-	int is_final;		/* the slot's tasks have ended, and the next task has no node */
+	int is_final;		/* the tasks have ended, and the next task has no node */
+	struct strings marked;	/* see TRANSFER_CHECK */
+	struct labels labels;	/* for a volume that the node must create */
 };
 
 enum { SESSION_TRANSFERS_MAX = 2000 };	/* of one node: they travel in one message */
 
-/* A peer has stored a copy durably, or has failed to. */
+/* A named volume of the node's engine. */
+struct session_holding {
+	const char *name;
+	uint64_t generation;	/* this and the next two: as in struct volume_holder */
+	int is_empty, is_shared;
+	uint64_t *bytes;	/* on the disk; only after `measure_volumes`, and if it is known */
+};
+
+/* All of them, in one or more reports in a row. Sent to a leader that has `wants_holdings`: in each
+ * session, after each change, and after `measure_volumes`. */
+struct session_holdings {
+	struct list items;	/* struct session_holding */
+	int more;		/* the next report continues the list */
+	int is_measured;	/* it answers `measure_volumes` */
+};
+
+/* A peer has stored a copy durably, or a job with volumes has failed. */
 struct session_copied {
 	const char *task_id;	/* as in the transfer, like generation and is_final */
 	uint64_t generation;
@@ -143,6 +179,7 @@ struct session_node {
 	struct strings managers;	/* "ADDRESS:PORT" */
 	struct strings manager_ids;	/* node ids of those managers */
 	const char *trust;		/* PEM of the roots */
+	int wants_holdings;		/* the swarm stores volumes */
 	int renew;			/* renew the certificate: its issuer is being replaced */
 };
 
@@ -175,6 +212,7 @@ struct session_order {
 	struct session_payload *payload;
 	struct strings measure;	/* ids of this node's tasks whose usage the manager wants */
 	int count_requests;	/* the manager wants `traffic` */
+	int measure_volumes;	/* the manager wants `holdings` with their sizes */
 	int leave;		/* remove every container and network of ours, then report `left` */
 };
 
@@ -215,6 +253,7 @@ struct session_report {
 	struct session_output *output;
 	struct session_usage *usage;
 	struct session_copied *copied;
+	struct session_holdings *holdings;
 	struct list traffic;	/* struct session_traffic */
 	struct list attach;	/* struct task: wanted attachments (task_is_attachment). Only their
 				 * id, which the agent chooses, their service_name and one network
@@ -240,5 +279,5 @@ int session_report_fits(struct slice report);
 extern const struct table session_order_table, session_report_table, session_node_table;
 extern const struct table exec_command_table, session_exec_table, session_output_table;
 extern const struct table session_upgrade_table;
-extern const struct table transfer_table;
+extern const struct table transfer_table, session_holding_table, session_holdings_table;
 #endif

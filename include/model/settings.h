@@ -23,18 +23,20 @@
 #define SCHEDULE_MISSED_LABEL  "swarmbox.schedule.missed"
 #define SCHEDULE_OVERLAP_LABEL "swarmbox.schedule.overlap"
 #define SCHEDULE_ZONE_LABEL    "swarmbox.schedule.zone"
+#define VOLUME_WAIT_LABEL      "swarmbox.volume.wait"
 #define PUSHED_LABEL	       "swarmbox.image"
 #define ADDRESS_LABEL	       "swarmbox.address"
 #define TLS_LABEL	       "swarmbox.tls"
 #define ZONE_LABEL	       "swarmbox.zone"
 #define LEVEL_HOLD_LABEL       "swarmbox.level.hold"
 #define NOTIFY_LABEL	       "swarmbox.notify"
+#define VOLUMES_LABEL	       "swarmbox.volumes"
 #define WEB_LABEL	       "swarmbox.web"
 #define WEB_ADDRESS_LABEL      "swarmbox.web.addr"
 #define WEB_CERT_LABEL	       "swarmbox.web.cert"
 #define WEB_NAME_LABEL	       "swarmbox.web.name"
 
-/* A task waits so long for the lost node that has its slot's volume: enough for a reboot. */
+/* The usual time that a lost node has to return before it is given up: enough for a reboot. */
 #define HOME_WAIT_NS (120 * SECOND_NS)
 
 enum metric { METRIC_CPU, METRIC_MEMORY, METRIC_REQUESTS, METRICS };
@@ -52,6 +54,7 @@ struct schedule {
 	struct cron cron;
 };
 
+enum volumes_mode { VOLUMES_WAIT, VOLUMES_LEAVE };
 enum schedule_missed { MISSED_RUN, MISSED_SKIP };
 enum schedule_overlap { OVERLAP_SKIP, OVERLAP_REPLACE };
 
@@ -66,6 +69,7 @@ struct settings {
 	struct schedule schedule;
 	int schedule_missed, schedule_overlap; /* the enums above */
 	const char *schedule_zone;
+	int64_t volume_wait_ns; /* -1: no limit */
 	/* of a service's container */
 	const char *pushed_image;
 	/* of a node */
@@ -75,6 +79,7 @@ struct settings {
 	/* of the swarm */
 	int holds_level;
 	const char *notify_url;
+	int volumes_mode; /* enum volumes_mode */
 	int has_web;
 	const char *web_address, *web_cert, *web_name;
 };

@@ -89,6 +89,7 @@ struct task {
 	const char *move_to;	/* internal: id of the node that rebalancing chose, or NULL */
 	struct volume_copy *copy;	/* NULL: its volumes are not copied */
 	uint64_t level;		/* internal: what its node must have (model/level.h); 0: any */
+	int awaits_check;	/* internal: it starts only after TRANSFER_CHECK (session.h) */
 };
 
 extern const struct table task_table, task_status_table, volume_copy_table;

@@ -165,7 +165,9 @@ void api_changed(struct api *api, const struct change *change)
 	struct arena a;
 	struct body b;
 
-	if (change->kind == OBJECT_CLUSTER || (is_task && !all->task_listeners))
+	/* Events of the type "volume" are the engine's. */
+	if (change->kind == OBJECT_CLUSTER || change->kind == OBJECT_VOLUME ||
+	    (is_task && !all->task_listeners))
 		return;
 	arena_init(&a);
 	body_begin(&b);

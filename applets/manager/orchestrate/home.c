@@ -4,37 +4,6 @@
 #include "applets/manager/orchestrate/service_pass.h"
 #include <string.h>
 
-/* Other drivers keep their data elsewhere, and so does the local driver if it mounts a device
- * outside the host's own tree: ":/export" (NFS), "//host/share" (CIFS), "tmpfs". */
-static int is_local_volume(const struct mount *m)
-{
-	const struct driver_config *driver = m->volume_options ? m->volume_options->driver : NULL;
-	struct slice name, device;
-
-	if (!m->source || !*m->source || (m->type && *m->type && strcmp(m->type, "volume") != 0))
-		return 0;
-	if (!driver)
-		return 1;
-	name = slice_of(driver->name);
-	device = slice_of(labels_get(&driver->options, "device"));
-	return (!name.len || slice_is(name, "local")) &&
-	       (!device.len || (*device.data == '/' && !slice_has_prefix(device, "//")));
-}
-
-enum local_data home_data(const struct task_spec *spec)
-{
-	const struct container_spec *c = spec->container_spec;
-	enum local_data data = DATA_NONE;
-
-	for (uint32_t i = 0; c && i < c->mounts.count && data != DATA_OF_SLOT; i++) {
-		const struct mount *m = LIST_AT(&c->mounts, struct mount, i);
-
-		if (is_local_volume(m))
-			data = strstr(m->source, SLOT_TEMPLATE) ? DATA_OF_SLOT : DATA_OF_NODE;
-	}
-	return data;
-}
-
 const char *home_of_slot(const struct service_pass *sc, const struct slot *slot)
 {
 	const struct strings *homes = &sc->service->homes;
@@ -105,15 +74,14 @@ int home_is_being_freed(const struct state *s, const struct task *t)
 
 struct strings home_volumes(struct arena *a, const struct task_spec *spec)
 {
-	const struct container_spec *c = spec->container_spec;
+	const struct list all = mounted_by_task(a, &(struct task){ .meta.id = "", .spec = *spec, .slot = 1 });
 	struct strings names = { 0 };
 
-	for (uint32_t i = 0; c && i < c->mounts.count; i++) {
-		const struct mount *m = LIST_AT(&c->mounts, struct mount, i);
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct mounted *m = LIST_AT(&all, struct mounted, i);
 
-		if (is_local_volume(m) && strstr(m->source, SLOT_TEMPLATE) &&
-		    !strings_have(&names, m->source))
-			names = strings_with(a, &names, m->source);
+		if (m->is_of_slot)
+			names = strings_with(a, &names, m->mount->source);
 	}
 	return names;
 }

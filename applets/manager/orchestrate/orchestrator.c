@@ -151,6 +151,7 @@ void orchestrator_note(struct orchestrator *c, const struct change *change)
 	case OBJECT_CONFIG:
 		c->payloads_due = 1;
 		break;
+	case OBJECT_VOLUME:
 	case OBJECT_KINDS:
 		break;
 	}
@@ -167,7 +168,7 @@ static uint32_t run_service(struct orchestrator *c, struct service_pass *sc, con
 		return 0;
 	}
 	sc->settings = settings_of_service(&sc->service->spec);
-	sc->data = home_data(&sc->service->spec.task_template);
+	sc->data = mounted_data(&sc->service->spec.task_template);
 	sc->run_state = sc->service->job_status ? TASK_COMPLETE : TASK_RUNNING;
 	service_pass_collect(sc);
 	for (uint32_t i = 0; i < sc->slot_count; i++)

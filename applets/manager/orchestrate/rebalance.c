@@ -14,7 +14,7 @@ int rebalance_check(const struct service_spec *spec, struct errmsg *msg)
 {
 	if (!spec->mode.replicated)
 		return errmsg_set(msg, ERR_INVALID, "only a replicated service can be rebalanced");
-	if (home_data(&spec->task_template) != DATA_NONE)
+	if (mounted_data(&spec->task_template) != DATA_NONE)
 		return errmsg_set(msg, ERR_INVALID, "a service with local volumes cannot be "
 				  "rebalanced: its tasks would leave their data behind");
 	return 0;

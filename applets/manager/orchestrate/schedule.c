@@ -34,7 +34,7 @@ static int must_stay_home(struct scheduler *p, const struct task *t, const struc
 		return 1;
 	if (home->unfit != FILTER_NONE && home->unfit != FILTER_LEVEL)
 		return 0;
-	if (home_data(&t->spec) != DATA_OF_SLOT)
+	if (mounted_data(&t->spec) != DATA_OF_SLOT)
 		return home->filter != FILTER_CLOSED && home->failures < FAILURES_MAX &&
 		       (home->filter == FILTER_NONE || home_is_being_freed(p->turn->state, t));
 	if (home->node->status.state != NODE_DOWN || is_drained)

@@ -6,6 +6,7 @@
 #ifndef SB_APPLETS_MANAGER_ORCHESTRATE_SERVICE_PASS_H
 #define SB_APPLETS_MANAGER_ORCHESTRATE_SERVICE_PASS_H
 #include "applets/manager/orchestrate/orchestrator.h"
+#include "applets/manager/orchestrate/volumes.h"
 #include "base/timefmt.h"
 
 struct slot {
@@ -16,13 +17,6 @@ struct slot {
 	const char *move_to;	/* for slot_add: see struct task */
 	int busy;		/* this pass has changed it: no more changes until they are
 				 * applied */
-};
-
-/* What a task leaves on its node's disk. */
-enum local_data {
-	DATA_NONE,
-	DATA_OF_NODE,	/* a named volume: the task's successor prefers that node */
-	DATA_OF_SLOT,	/* a volume of its slot: the successor waits for that node */
 };
 
 struct service_pass {
@@ -107,7 +101,6 @@ void reap_slot(struct service_pass *sc, struct slot *slot);
 
 /* ---- home.c ---- */
 
-enum local_data home_data(const struct task_spec *spec);
 /* Returns the id of the node with the slot's data, or NULL. */
 const char *home_of_slot(const struct service_pass *sc, const struct slot *slot);
 /* Before slots are removed: stores their homes and copies. Needs room for one change. */

@@ -6,21 +6,22 @@
 #include "applets/manager/state/object.h"
 #include <assert.h>
 #include <string.h>
+#include "applets/manager/state/mounted.h"
 #include "base/mem.h"
 #include "codec/netmap.h"
 #include "model/payload.h"
 
 const char *const object_kind_names[OBJECT_KINDS] = {
-	"cluster", "node", "service", "task", "network", "secret", "config",
+	"cluster", "node", "service", "task", "network", "secret", "config", "volume",
 };
 
-const uint8_t object_kind_levels[OBJECT_KINDS] = { 1, 1, 1, 1, 1, 1, 1 };
+const uint8_t object_kind_levels[OBJECT_KINDS] = { 1, 1, 1, 1, 1, 1, 1, VOLUMES_LEVEL };
 
 const struct table *object_table(enum object_kind kind)
 {
 	static const struct table *const tables[OBJECT_KINDS] = {
 		&cluster_table, &node_table, &service_table, &task_table, &network_table,
-		&secret_table, &config_table,
+		&secret_table, &config_table, &volume_table,
 	};
 
 	assert(kind < OBJECT_KINDS);
@@ -173,6 +174,7 @@ void state_init(struct state *s)
 	recent_init(&s->recent);
 	map_init(&s->ports);
 	map_init(&s->service_tasks);
+	map_init(&s->volume_tasks);
 	map_init(&s->node_tasks);
 	map_init(&s->addresses);
 	map_init(&s->shared);
@@ -198,6 +200,7 @@ void state_done(struct state *s)
 	}
 	map_done(&s->ports);
 	free_task_groups(&s->service_tasks);
+	free_task_groups(&s->volume_tasks);
 	free_task_groups(&s->node_tasks);
 	for (struct map_entry *e = map_first(&s->addresses); e; e = map_next(e))
 		mem_free(e->value);
@@ -288,6 +291,18 @@ static void index_task(struct map *groups, const char *owner, struct object *o, 
 		mem_free(map_remove(groups, key));
 }
 
+static void index_volumes(struct state *s, struct object *o, int add)
+{
+	struct list all;
+	struct arena a;
+
+	arena_init(&a);
+	all = mounted_by_task(&a, (void *)o->data);
+	for (uint32_t i = 0; i < all.count; i++)
+		index_task(&s->volume_tasks, LIST_AT(&all, struct mounted, i)->id, o, add);
+	arena_done(&a);
+}
+
 enum { BLOCK_ADDRESSES = 32 };
 
 /* How many tasks have each of some consecutive addresses. */
@@ -373,6 +388,7 @@ static void index_object(struct state *s, struct object *o, int add)
 
 		index_task(&s->service_tasks, t->service_id, o, add);
 		index_task(&s->node_tasks, t->node_id, o, add);
+		index_volumes(s, o, add);
 		index_addresses(s, t, add);
 	}
 }
@@ -413,6 +429,14 @@ const void *state_find(const struct state *s, enum object_kind kind, const char 
 const struct service *state_service(const struct state *s, const char *id)
 {
 	return state_find(s, OBJECT_SERVICE, id);
+}
+
+const struct volume *state_volume(const struct state *s, const char *name)
+{
+	char id[ID_LEN + 1];
+
+	volume_id(name, id);
+	return state_find(s, OBJECT_VOLUME, id);
 }
 
 const struct task *state_task(const struct state *s, const char *id)
@@ -603,6 +627,14 @@ const struct task *state_node_tasks(const struct state *s, const char *node_id,
 				    struct state_tasks *it)
 {
 	return visit_task(it, map_first(&state_tasks_of(s, OBJECT_NODE, node_id)->tasks));
+}
+
+const struct task *state_volume_tasks(const struct state *s, const char *volume_id,
+				      struct state_tasks *it)
+{
+	const struct task_group *g = map_get(&s->volume_tasks, slice_of(volume_id));
+
+	return visit_task(it, g ? map_first(&g->tasks) : NULL);
 }
 
 const struct task *state_tasks_next(struct state_tasks *it)

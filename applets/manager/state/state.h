@@ -15,7 +15,7 @@
 #include "base/step.h"
 #include "model/level.h"
 #include "model/node.h"
-#include "model/task.h"
+#include "model/volume.h"
 
 enum object_kind {
 	OBJECT_CLUSTER,		/* struct cluster: exactly one */
@@ -25,6 +25,7 @@ enum object_kind {
 	OBJECT_NETWORK,
 	OBJECT_SECRET,		/* struct payload, like OBJECT_CONFIG */
 	OBJECT_CONFIG,
+	OBJECT_VOLUME,
 	OBJECT_KINDS,
 };
 
@@ -51,7 +52,7 @@ struct node_load {
 	uint64_t nano_cpus, memory_bytes;	/* reserved */
 };
 
-/* The tasks of one service or node. The state stores no empty group. */
+/* The tasks of one service, node or volume. The state stores no empty group. */
 struct task_group {
 	struct node_load load;
 	struct map tasks;		/* id -> object, see state_entry */
@@ -63,6 +64,7 @@ struct state {
 	struct map ports;	/* private: published port and service id -> service object */
 	struct map service_tasks;	/* read: service id -> struct task_group */
 	struct map node_tasks;		/* read: node id -> struct task_group */
+	struct map volume_tasks;	/* read: volume id -> struct task_group (mounted.h) */
 	struct map addresses;		/* private: see state_has_task_at */
 	struct map shared;	/* private: parts that are equal in many objects */
 	struct arena scratch;	/* private: empty between two calls */
@@ -90,6 +92,8 @@ const struct service *state_service(const struct state *s, const char *id);
 const struct task *state_task(const struct state *s, const char *id);
 const struct node *state_node(const struct state *s, const char *id);
 const struct network *state_network(const struct state *s, const char *id);
+/* Finds a volume by its name, in exactly that case. */
+const struct volume *state_volume(const struct state *s, const char *name);
 /* Returns the node with that hostname (in any case) or address, or NULL. A node may report the
  * hostname or address of another node; then the node that joined first wins. */
 const struct node *state_node_named(const struct state *s, const char *hostname);
@@ -118,7 +122,7 @@ int state_lookup(const struct state *s, enum object_kind kind, const char *ref,
 struct map_entry *state_first(const struct state *s, enum object_kind kind);
 const void *state_entry(const struct map_entry *e);
 
-/* Visits the tasks of one service or node, sorted by task id. */
+/* Visits the tasks of one service or node, or those that mount a volume, sorted by task id. */
 struct state_tasks {
 	const struct map_entry *entry;	/* private */
 };
@@ -126,6 +130,8 @@ const struct task *state_service_tasks(const struct state *s, const char *servic
 				       struct state_tasks *it);
 const struct task *state_node_tasks(const struct state *s, const char *node_id,
 				    struct state_tasks *it);
+const struct task *state_volume_tasks(const struct state *s, const char *volume_id,
+				      struct state_tasks *it);
 const struct task *state_tasks_next(struct state_tasks *it);
 /* Returns the owner's group, or an empty group. owner: OBJECT_SERVICE or OBJECT_NODE. */
 const struct task_group *state_tasks_of(const struct state *s, enum object_kind owner,

@@ -1,0 +1,32 @@
+/* volumes.h - what the swarm's volumes (model/volume.h) mean for tasks and users. Pure.
+ *
+ * A task is bound to a volume if it must run where that volume's data is. That holds for the
+ * volumes of a slot, and for the other local volumes of a service that runs one task at a time.
+ * Several replicas and global services have a volume of that name on each node.
+ *
+ *	census.c    what the nodes hold: sorts their reports into the volumes' holders
+ *	keeper.c    each volume's home and group, and the commands' wishes
+ *	moves.c     copies, moves, failovers and imports
+ *	bound.c     these questions, and the node for a bound task
+ *	homes.c     the records of level 1, which has no volumes, and their adoption
+ */
+#ifndef SB_APPLETS_MANAGER_ORCHESTRATE_VOLUMES_H
+#define SB_APPLETS_MANAGER_ORCHESTRATE_VOLUMES_H
+#include "applets/manager/state/mounted.h"
+#include "applets/manager/state/state.h"
+
+/* Returns 1 if the tasks of a service with this spec are bound to that volume of theirs. */
+int bound_by_spec(const struct state *s, const struct service_spec *spec, const struct mounted *m);
+/* Returns the volumes to which the task is bound: struct mounted, in a. */
+struct list bound_volumes(struct arena *a, const struct state *s, const struct task *t);
+/* Returns the copy of the task's volumes, at any level, as the API shows it; in a. NULL: they are
+ * not copied. */
+struct volume_copy *bound_copy(struct arena *a, const struct state *s, const struct task *t);
+/* Returns 1 if the node meets the spec's constraints and platforms. */
+int bound_fits(const struct state *s, const struct task_spec *spec, const struct node *n);
+/* Returns the question to the operator if a task that should run cannot know which host's data is
+ * the newest, with the commands that answer it; in a. Else NULL. */
+const char *bound_question(struct arena *a, const struct state *s, const struct volume *v);
+/* Returns the name of a holder's host. */
+const char *bound_host(const struct state *s, const struct volume_holder *h);
+#endif

@@ -1,0 +1,124 @@
+/* Implements mounted.h. */
+#include "applets/manager/state/mounted.h"
+#include <string.h>
+#include "docker/template.h"
+
+#define PLAIN_SLOT "{{" SLOT_TEMPLATE "}}"
+
+/* The local driver keeps the data elsewhere if it mounts a device outside the host's own tree:
+ * ":/export" (NFS), "//host/share" (CIFS), "tmpfs". */
+static int is_local_volume(const struct mount *m)
+{
+	const struct driver_config *driver = m->volume_options ? m->volume_options->driver : NULL;
+	struct slice name, device;
+
+	if (!m->source || !*m->source || (m->type && *m->type && strcmp(m->type, "volume") != 0) ||
+	    strstr(m->source, ".Task.ID") || strstr(m->source, ".Task.Name"))
+		return 0;
+	if (!driver)
+		return 1;
+	name = slice_of(driver->name);
+	device = slice_of(labels_get(&driver->options, "device"));
+	return (!name.len || slice_is(name, "local")) &&
+	       (!device.len || (*device.data == '/' && !slice_has_prefix(device, "//")));
+}
+
+enum local_data mounted_data(const struct task_spec *spec)
+{
+	const struct container_spec *c = spec->container_spec;
+	enum local_data data = DATA_NONE;
+
+	for (uint32_t i = 0; c && i < c->mounts.count && data != DATA_OF_SLOT; i++) {
+		const struct mount *m = LIST_AT(&c->mounts, struct mount, i);
+
+		if (is_local_volume(m))
+			data = strstr(m->source, SLOT_TEMPLATE) ? DATA_OF_SLOT : DATA_OF_NODE;
+	}
+	return data;
+}
+
+/* The state indexes each task by this, so the usual template does without the interpreter. */
+static const char *name_of_source(struct arena *a, const struct task *t, const char *source)
+{
+	static const struct template_node any = { "{{.Node.ID}}", "{{.Node.Hostname}}",
+						  "{{.Node.Platform.OS}}",
+						  "{{.Node.Platform.Architecture}}" };
+	const char *at = strstr(source, "{{");
+
+	if (!at)
+		return source;
+	if (t->slot && slice_has_prefix(slice_of(at), PLAIN_SLOT) && !strstr(at + 1, "{{"))
+		return arena_printf(a, "%.*s%ju%s", (int)(at - source), source, t->slot,
+				    at + strlen(PLAIN_SLOT));
+	return template_expand(a, &(struct template_values){ .task = t, .node = &any }, source,
+			       NULL);
+}
+
+struct list mounted_by_task(struct arena *a, const struct task *t)
+{
+	const struct container_spec *c = t->spec.container_spec;
+	struct mounted *all = NULL;
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; c && i < c->mounts.count; i++) {
+		const struct mount *m = LIST_AT(&c->mounts, struct mount, i);
+		const char *name = is_local_volume(m) ? name_of_source(a, t, m->source) : NULL;
+		uint32_t same = 0;
+
+		if (!name || !*name || strlen(name) > VOLUME_NAME_MAX)
+			continue; /* the engine refuses the task */
+		while (same < count && strcmp(all[same].name, name) != 0)
+			same++;
+		if (same < count)
+			continue;
+		all = arena_grow(a, all, count, sizeof(*all));
+		all[count] = (struct mounted){ .name = name, .mount = m };
+		all[count].is_of_slot = t->slot && strstr(m->source, SLOT_TEMPLATE);
+		volume_id(name, all[count++].id);
+	}
+	return (struct list){ all, count };
+}
+
+struct list mounted_by_slot(struct arena *a, const struct service *s, uint64_t slot)
+{
+	const struct task t = { .meta.id = "",
+				.spec = s->spec.task_template,
+				.service_id = s->meta.id ? s->meta.id : "",
+				.service_name = s->spec.name,
+				.service_labels = s->spec.labels,
+				.slot = slot };
+
+	return mounted_by_task(a, &t);
+}
+
+static const struct mounted *mounted_as(const struct list *all, const char *name)
+{
+	for (uint32_t i = 0; i < all->count; i++) {
+		if (strcmp(LIST_AT(all, struct mounted, i)->name, name) == 0)
+			return LIST_AT(all, struct mounted, i);
+	}
+	return NULL;
+}
+
+/* A slot's number is in its volume's name, so only the numbers in that name are tried. */
+int mounted_by_service(struct arena *a, const struct service *s, const char *name, uint64_t *slot)
+{
+	enum local_data data = mounted_data(&s->spec.task_template);
+	struct list all = data == DATA_NONE ? (struct list){ 0 } : mounted_by_slot(a, s, 1);
+	const struct mounted *found = mounted_as(&all, name);
+	uint64_t number = 1;
+
+	for (const char *from = name; *from && !found && data == DATA_OF_SLOT; from++) {
+		number = 0;
+		for (const char *at = from; !found && *at >= '0' && *at <= '9'; at++) {
+			number = 10 * number + (uint64_t)(*at - '0');
+			if (!number || number > REPLICAS_MAX)
+				break;
+			all = mounted_by_slot(a, s, number);
+			found = mounted_as(&all, name);
+		}
+	}
+	if (found && slot)
+		*slot = found->is_of_slot ? number : 0;
+	return found != NULL;
+}

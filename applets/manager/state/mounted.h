@@ -1,0 +1,33 @@
+/* mounted.h - the named volumes that a task leaves on its node's disk. Pure.
+ *
+ * Other drivers, NFS and CIFS, binds, anonymous volumes and volumes named after a task's id are not
+ * among them. A name that depends on the node keeps that part of its template: no engine has such a
+ * volume, but its home is known like any other.
+ */
+#ifndef SB_APPLETS_MANAGER_STATE_MOUNTED_H
+#define SB_APPLETS_MANAGER_STATE_MOUNTED_H
+#include "model/volume.h"
+
+struct mounted {
+	const char *name; /* with its template evaluated */
+	char id[ID_LEN + 1]; /* volume_id(name) */
+	const struct mount *mount; /* borrowed from the task */
+	int is_of_slot; /* each slot has its own */
+};
+
+/* What the tasks of a spec leave on their nodes. */
+enum local_data {
+	DATA_NONE,
+	DATA_OF_NODE, /* only volumes whose name is the same in all slots */
+	DATA_OF_SLOT,
+};
+
+enum local_data mounted_data(const struct task_spec *spec);
+/* Returns a list of struct mounted, each name once; in a. */
+struct list mounted_by_task(struct arena *a, const struct task *t);
+/* The same for the task that this slot of the service would get. */
+struct list mounted_by_slot(struct arena *a, const struct service *s, uint64_t slot);
+/* Returns 1 if a slot of the service mounts the volume, or would after scaling up. Sets *slot to
+ * that slot; to 0 if all slots do. slot may be NULL. a: scratch memory. */
+int mounted_by_service(struct arena *a, const struct service *s, const char *name, uint64_t *slot);
+#endif

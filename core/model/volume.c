@@ -1,0 +1,142 @@
+/* The tables of volume.h, and its questions. */
+#include "model/volume.h"
+#include <string.h>
+#include "crypt/sha256.h"
+#include "model_private.h"
+
+enum { ANONYMOUS_LEN = 64 }; /* hex digits */
+
+const char *const holder_standing_names[] = { "unsorted", "home", "own", "left", "doomed", NULL };
+static const char *const loss_names[] = { "failover", "waited", "forgotten", "vanished", NULL };
+
+static const struct field holder_fields[] = {
+	ROW(volume_holder, node_id, "NodeID", FIELD_STRING, 0),
+	ROW(volume_holder, host, "Host", FIELD_STRING, OMIT),
+	ROW_ENUM(volume_holder, standing, "Standing", holder_standing_names, 0),
+	ROW(volume_holder, generation, "Generation", FIELD_U64, OMIT),
+	ROW(volume_holder, is_seen, "Seen", FIELD_BOOL, OMIT),
+	ROW(volume_holder, is_empty, "Empty", FIELD_BOOL, OMIT),
+	ROW(volume_holder, is_shared, "Shared", FIELD_BOOL, OMIT),
+	ROW(volume_holder, err, "Err", FIELD_STRING, OMIT),
+	{ 0 },
+};
+static const struct table holder_table = { "VolumeHolder", sizeof(struct volume_holder),
+					   TABLE_NO_EXTRA, holder_fields };
+
+static const struct field arrival_fields[] = {
+	ROW(volume_arrival, folder, "Folder", FIELD_STRING, OMIT),
+	ROW(volume_arrival, generation, "Generation", FIELD_U64, OMIT),
+	ROW(volume_arrival, from, "From", FIELD_STRING, OMIT),
+	{ 0 },
+};
+static const struct table arrival_table = { "VolumeArrival", sizeof(struct volume_arrival),
+					    TABLE_NO_EXTRA, arrival_fields };
+
+static const struct field move_fields[] = {
+	ROW(volume_move, to, "To", FIELD_STRING, 0),
+	ROW(volume_move, is_automatic, "Automatic", FIELD_BOOL, OMIT),
+	ROW(volume_move, failures, "Failures", FIELD_U64, OMIT),
+	ROW_TABLE(volume_move, copy, "Copy", FIELD_STRUCT, 0, &volume_copy_table),
+	{ 0 },
+};
+static const struct table move_table = { "VolumeMove", sizeof(struct volume_move), TABLE_NO_EXTRA,
+					 move_fields };
+
+static const struct field loss_fields[] = {
+	ROW_ENUM(volume_loss, cause, "Cause", loss_names, 0),
+	ROW(volume_loss, at, "At", FIELD_TIME, 0),
+	ROW(volume_loss, host, "Host", FIELD_STRING, OMIT),
+	ROW(volume_loss, copied_at, "CopiedAt", FIELD_TIME, OMIT),
+	{ 0 },
+};
+static const struct table loss_table = { "VolumeLoss", sizeof(struct volume_loss), TABLE_NO_EXTRA,
+					 loss_fields };
+
+static const struct field volume_fields[] = {
+	ROW_TABLE(volume, meta, NULL, FIELD_FLAT, 0, &meta_table),
+	ROW(volume, name, "Name", FIELD_STRING, 0),
+	ROW(volume, labels, "Labels", FIELD_LABELS, OMIT),
+	ROW(volume, options, "Options", FIELD_LABELS, OMIT | FIELD_INTERNAL),
+	ROW_TABLE(volume, holders, "Holders", FIELD_LIST, OMIT, &holder_table),
+	ROW(volume, generation, "Generation", FIELD_U64, OMIT),
+	ROW(volume, since, "Since", FIELD_U64, OMIT | FIELD_INTERNAL),
+	ROW(volume, era, "Era", FIELD_U64, OMIT | FIELD_INTERNAL),
+	ROW(volume, turn, "Turn", FIELD_U64, OMIT | FIELD_INTERNAL),
+	ROW(volume, group, "Group", FIELD_STRINGS, OMIT),
+	ROW(volume, is_released, "Released", FIELD_BOOL, OMIT | FIELD_INTERNAL),
+	ROW(volume, folder, "Folder", FIELD_STRING, OMIT | FIELD_INTERNAL),
+	ROW_TABLE(volume, copy, "Copy", FIELD_POINTER, OMIT, &volume_copy_table),
+	ROW_TABLE(volume, move, "Move", FIELD_POINTER, OMIT, &move_table),
+	ROW(volume, import, "Import", FIELD_STRING, OMIT),
+	ROW_TABLE(volume, arrival, "Arrival", FIELD_POINTER, OMIT, &arrival_table),
+	ROW_TABLE(volume, loss, "Loss", FIELD_POINTER, OMIT, &loss_table),
+	ROW(volume, err, "Err", FIELD_STRING, OMIT),
+	ROW(volume, failed_at, "FailedAt", FIELD_TIME, OMIT),
+	{ 0 },
+};
+const struct table volume_table = { "Volume", sizeof(struct volume), TABLE_NO_EXTRA,
+				    volume_fields };
+
+void volume_id(const char *name, char id[ID_LEN + 1])
+{
+	static const char digits[] = "0123456789abcdefghijklmnopqrstuv";
+	uint8_t hash[SHA256_LEN];
+
+	sha256(slice_of(name), hash);
+	for (int i = 0; i < ID_LEN; i++)
+		id[i] = digits[hash[i] % (sizeof(digits) - 1)];
+	id[ID_LEN] = '\0';
+}
+
+int volume_name_is_valid(const char *name)
+{
+	static const char allowed[] = "_.-0123456789abcdefghijklmnopqrstuvwxyz"
+				      "ABCDEFGHIJKLMNOPQRSTUVWXYZ";
+	size_t len = name ? strlen(name) : 0;
+
+	return len > 0 && len <= VOLUME_NAME_MAX && strspn(name, allowed) == len &&
+	       !strchr("_.-", name[0]) &&
+	       (len != ANONYMOUS_LEN || strspn(name, "0123456789abcdef") != len);
+}
+
+struct volume_holder *volume_home(const struct volume *v)
+{
+	struct volume_holder *all = v ? v->holders.items : NULL;
+
+	for (uint32_t i = 0; all && i < v->holders.count; i++) {
+		if (all[i].standing == HOLDER_HOME)
+			return &all[i];
+	}
+	return NULL;
+}
+
+struct volume_holder *volume_holder(const struct volume *v, const char *node_id)
+{
+	struct volume_holder *all = v && node_id ? v->holders.items : NULL;
+
+	for (uint32_t i = 0; all && i < v->holders.count; i++) {
+		if (slice_is(slice_of(all[i].node_id), node_id))
+			return &all[i];
+	}
+	return NULL;
+}
+
+int volume_is_rival(const struct volume_holder *h)
+{
+	return h->standing == HOLDER_UNSORTED && !h->is_empty && !h->is_shared;
+}
+
+int volume_is_shared(const struct volume *v)
+{
+	const struct volume_holder *home = volume_home(v), *all = v ? v->holders.items : NULL;
+	int is_shared = 0;
+
+	if (home && home->is_seen)
+		return home->is_shared;
+	for (uint32_t i = 0; all && i < v->holders.count; i++) {
+		if (volume_is_rival(&all[i]))
+			return 0;
+		is_shared |= all[i].is_shared;
+	}
+	return is_shared && !home;
+}

@@ -1,0 +1,113 @@
+/* volume.h - a named volume as the swarm knows it: which hosts have data of that name, and whose
+ * data counts. Pure.
+ *
+ * A volume outlives tasks, services and stacks. Nodes report what their engines hold, and the
+ * leader decides (applets/manager/orchestrate/volumes.h). A user's command only stores a wish: it
+ * sets `move` or `import`, or changes a holder's standing.
+ *
+ * A generation orders the data of one name on different hosts. It is the swarm's time in ms, so it
+ * also grows when the managers have returned to a backup. A node keeps it in a file beside the
+ * volume's folder, the mark. Volumes that tasks use together have one home and one generation.
+ */
+#ifndef SB_MODEL_VOLUME_H
+#define SB_MODEL_VOLUME_H
+#include "base/id.h"
+#include "model/task.h"
+
+enum {
+	VOLUMES_LEVEL = 2, /* from this level on, the swarm stores volumes, and nodes report them */
+	VOLUME_NAME_MAX = 255, /* a file's name */
+	VOLUMES_OF_NODE_MAX = 10000, /* that a node reports */
+	VOLUME_HOLDERS_MAX = 2000,
+};
+
+/* A volume's loss is named for so long, unless the data that was left is removed before. */
+#define VOLUME_LOSS_NS (86400 * INT64_C(1000000000))
+
+/* What a host's data means for the swarm. */
+enum holder_standing {
+	HOLDER_UNSORTED, /* found there; nobody knows whether it is older or newer than others */
+	HOLDER_HOME, /* the data that counts; at most one holder */
+	HOLDER_OWN, /* of the tasks that have a volume on each node */
+	HOLDER_LEFT, /* older than the home's, or given up by the operator */
+	HOLDER_DOOMED, /* the node must delete it */
+};
+
+struct volume_holder {
+	const char *node_id; /* the node may have been removed */
+	const char *host; /* its hostname */
+	int standing; /* enum holder_standing */
+	uint64_t generation; /* of its mark; 0: it has none */
+	int is_seen; /* the node has reported the volume; 0: a task will create it */
+	int is_empty;
+	int is_shared; /* its engine keeps the data elsewhere: another driver, NFS, CIFS */
+	const char *err; /* why it could not be deleted */
+};
+
+/* The home must get its content before a task starts. */
+struct volume_arrival {
+	const char *folder; /* in the node's DATA/copies; NULL: the volume begins empty */
+	uint64_t generation; /* the least that the copy in that folder may have */
+	const char *from; /* id of the node that is the home again if this fails; may be NULL */
+};
+
+struct volume_move {
+	const char *to; /* id of a node: all that a user's command sets */
+	int is_automatic; /* for a drain or a constraint: it ends with its reason */
+	uint64_t failures; /* of copies in a row */
+	/* At the target. The tasks run until it has a whole copy, and stop for the final one. */
+	struct volume_copy copy;
+};
+
+enum volume_loss_cause {
+	LOSS_FAILOVER, /* the home was lost, and tasks continue from the copy */
+	LOSS_WAITED, /* a label or the swarm's setting let a task start without the data */
+	LOSS_FORGOTTEN, /* the operator gave the home up */
+	LOSS_VANISHED, /* the home's engine has lost the volume */
+};
+
+/* Tasks continue without the newest data. */
+struct volume_loss {
+	int cause; /* enum volume_loss_cause */
+	int64_t at; /* Unix ns */
+	const char *host; /* that had the newest data */
+	int64_t copied_at; /* of the copy from which tasks continue; 0: they start empty */
+};
+
+struct volume {
+	struct meta meta; /* the id is volume_id(name) */
+	const char *name;
+	struct labels labels; /* of the last mount, like `options`; for creating it on a new home */
+	struct labels options; /* of the local driver */
+	struct list holders; /* struct volume_holder, in no order */
+	uint64_t generation; /* 0: it has never had a home */
+	uint64_t since; /* this state has given all generations from here on; older ones may fork */
+	uint64_t era; /* see struct node; of the last generation */
+	uint64_t turn; /* log index at which a task was last assigned to it */
+	struct strings group; /* names of the volumes that move with it, sorted, with its own */
+	int is_released; /* no service has used it since its last task */
+	const char *folder; /* of its group's copies, in each node's DATA/copies */
+	struct volume_copy *copy; /* NULL: it is not copied. `restores` is not used */
+	struct volume_move *move; /* NULL: it stays */
+	const char *import; /* a user's wish: the home's folder in DATA/copies with new content */
+	struct volume_arrival *arrival; /* NULL: the home has the data */
+	struct volume_loss *loss;
+	const char *err; /* why the last move, import or failover has failed; NULL: it has not */
+	int64_t failed_at; /* Unix ns */
+};
+
+extern const struct table volume_table;
+extern const char *const holder_standing_names[];
+
+/* Writes the id of the volume with this name. */
+void volume_id(const char *name, char id[ID_LEN + 1]);
+/* Returns 1 for a name that the engines accept, and that is not that of an anonymous volume. */
+int volume_name_is_valid(const char *name);
+/* Return the holder with HOLDER_HOME, and that of a node; or NULL. v may be NULL. */
+struct volume_holder *volume_home(const struct volume *v);
+struct volume_holder *volume_holder(const struct volume *v, const char *node_id);
+/* Returns 1 if the holder may have newer data than the home: the operator must choose. */
+int volume_is_rival(const struct volume_holder *h);
+/* Returns 1 if the data is not on any one host, so that tasks may run anywhere. */
+int volume_is_shared(const struct volume *v);
+#endif
