@@ -22,6 +22,7 @@
 #include "applets/transfer/launch.h"
 #include "applets/tunnel/main.h"
 #include "applets/upgrade/upgrade.h"
+#include "applets/volume/volume.h"
 #include "applets/web/commands.h"
 
 /* Each script asks `swarmbox --complete` with the words up to the cursor. */
@@ -99,6 +100,7 @@ const struct applet applets[] = {
 	{ "tunnel", "Encrypt the packets between nodes (the daemon starts it)", tunnel_main,
 	  tunnel_commands },
 	{ "upgrade", "Replace swarmbox on all nodes, one by one", NULL, upgrade_commands },
+	{ "volume", "The volumes of all hosts: where the data is", NULL, volume_commands },
 	{ "web", "Print a login link for the web page", web_main, web_commands },
 	{ "worker", "Run this node: the same as manager", worker_main, worker_commands },
 	{ NULL, NULL, NULL, NULL },

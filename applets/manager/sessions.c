@@ -262,6 +262,8 @@ static void take_session_report(struct step *s, struct agent_session *r, struct 
 	if (report.copied)
 		copies_report(&m->lead->orchestrator, &m->state, r->node_id, report.copied,
 			      s->ev->wall_ns);
+	if (report.holdings)
+		sizes_report(&m->api.monitor.sizes, r->node_id, report.holdings, s->ev->now_ms);
 	if (report.resync)
 		assignments_resync(&m->lead->assignments, r->to);
 	m->lead->pass_due = 1;

@@ -20,6 +20,7 @@ static const struct gate_route {
 	uint8_t kind, roles;
 } gate_routes[] = {
 	{ "/swarm/view", READS, PEOPLE },
+	{ "/swarm/volumes", READS, PEOPLE },
 	{ "/services/{}/logs", READS, PEOPLE },
 	{ "/tasks/{}/logs", READS, PEOPLE },
 	{ "/configs/{}", READS, OPERATOR },

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "applets/manager/api/private.h"
+#include "applets/manager/api/volumes.h"
 #include "applets/manager/monitor/private.h"
 
 struct route {
@@ -40,6 +41,8 @@ static const struct route routes[] = {
 	{ "POST", "/swarm/unlock", swarm_unlock, API_HERE },
 	{ "POST", "/swarm/batch", batch_run, API_CHANGE },
 	{ "POST", "/swarm/exec/{}", exec_input, API_AGENTS },
+	{ "GET", "/swarm/volumes", volumes_list, API_AGENTS },
+	{ "GET", "/swarm/volumes/{}", volumes_inspect, API_AGENTS },
 	{ "GET", "/nodes", node_list, API_READ },
 	{ "GET", "/nodes/{}", node_inspect, API_READ },
 	{ "POST", "/nodes/{}/update", node_update, API_CHANGE },
@@ -415,6 +418,13 @@ void api_session_down(struct api *api, struct api_context *turn, struct address 
 
 /* ---- the key-value store ---- */
 
+/* Returns 1 for a request that the leader answers only because it knows more than the state. */
+static int only_shows(const struct route *r)
+{
+	return r->run == view_open || r->run == health_read || r->run == volumes_list ||
+	       r->run == volumes_inspect;
+}
+
 enum api_place api_place(const struct event_request *request)
 {
 	enum api_place place = API_HERE;
@@ -426,8 +436,8 @@ enum api_place api_place(const struct event_request *request)
 		place = asked.route->place;
 		if (asked.route->run == kv_read)
 			place = API_READ;
-		if ((place == API_READ || asked.route->run == view_open ||
-		     asked.route->run == health_read) && slice_is(request->method, "GET") &&
+		if ((place == API_READ || only_shows(asked.route)) &&
+		    slice_is(request->method, "GET") &&
 		    has_parameter(asked.query, "stale"))
 			place = API_HERE;
 	}

@@ -10,6 +10,7 @@
  *	certificate.c   nodes that want to join; logs.c: log streams
  *	events.c        the stream of changes; exec.c: commands in tasks
  *	rise.c          what keeps the swarm's level down
+ *	volumes.c       the volumes of all hosts; volume_use.c: their users and states
  *	batch.c         several changes as one
  *	containers.c    which of the engine's containers are tasks
  *	kv.c            /v1/kv/, like Consul's; kv_watch.c: reads that wait for a change

@@ -9,6 +9,7 @@
 
 void monitor_init(struct monitor *m)
 {
+	sizes_init(&m->sizes);
 	map_init(&m->loads);
 	map_init(&m->restarts);
 	map_init(&m->viewers);
@@ -19,6 +20,7 @@ void monitor_reset(struct monitor *m)
 {
 	while (m->loads.count)
 		mem_free(map_remove(&m->loads, map_first(&m->loads)->key));
+	sizes_reset(&m->sizes);
 	m->catalog_index = 0;
 	view_lose_all(m);
 }
@@ -76,6 +78,7 @@ void monitor_note(struct api *api, const struct state *state, const struct chang
 		map_set(&m->restarts, slice_of(service_id),
 			(void *)(restarts_of(m, service_id) + 1));
 	if (change->action == CHANGE_REMOVE && !service_id) {
+		sizes_forget(&m->sizes, change->id);
 		map_remove(&m->restarts, slice_of(change->id));
 		mem_free(map_remove(&m->loads, slice_of(change->id)));
 	}

@@ -3,6 +3,7 @@
  *	monitor.c	keeps what the state lacks: the nodes' load, counts of restarts; metrics
  *	view.c		GET /swarm/view: a summary of everything, then the differences
  *	health.c	GET /swarm/health: what is wrong now
+ *	sizes.c		the sizes of the nodes' volumes
  *	catalog.c	GET /v1/catalog/, /v1/health/: services and tasks, like Consul's
  *	acts.c		POST /swarm/act/: the few changes that the web page may make
  *	logins.c	/swarm/logins: the logins of the web page
@@ -12,6 +13,7 @@
  */
 #ifndef SB_APPLETS_MANAGER_MONITOR_H
 #define SB_APPLETS_MANAGER_MONITOR_H
+#include "applets/manager/monitor/sizes.h"
 #include "applets/manager/state/state.h"
 #include "model/session.h"
 
@@ -19,7 +21,8 @@ struct api;
 struct api_context;
 struct metrics;
 
-struct monitor {		/* all private */
+struct monitor {
+	struct sizes sizes;	/* of the nodes' volumes; all below is private */
 	struct map loads;	/* node id -> struct load_history */
 	struct map restarts;	/* service id -> number */
 	struct map viewers;	/* struct address -> struct viewer */

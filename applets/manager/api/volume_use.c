@@ -1,0 +1,166 @@
+/* Implements volume_use.h. The state does not store a volume's users: each question looks at all
+ * services, so it compares texts before it evaluates a template. */
+#include "applets/manager/api/volume_use.h"
+#include <string.h>
+#include "base/timefmt.h"
+
+enum { NAMES_SHOWN = 3 };
+
+/* Returns 0 if no source of the spec's mounts can become that name. */
+static int may_mount(const struct task_spec *spec, const char *name)
+{
+	const struct container_spec *c = spec->container_spec;
+
+	for (uint32_t i = 0; c && i < c->mounts.count; i++) {
+		const char *source = LIST_AT(&c->mounts, struct mount, i)->source;
+		const char *template = source ? strstr(source, "{{") : NULL;
+
+		if (template ? strncmp(source, name, (size_t)(template - source)) == 0 :
+			       slice_is(slice_of(source), name))
+			return 1;
+	}
+	return 0;
+}
+
+struct list volume_use_users(struct arena *a, const struct state *s, const char *name)
+{
+	struct volume_user *all = NULL;
+	uint32_t count = 0;
+
+	for (struct map_entry *e = state_first(s, OBJECT_SERVICE); e; e = map_next(e)) {
+		const struct service *service = state_entry(e);
+		const struct service_mode *mode = &service->spec.mode;
+		struct mounted m = { .name = name };
+		uint64_t slot = 0;
+
+		if (!may_mount(&service->spec.task_template, name) ||
+		    !mounted_by_service(a, service, name, &slot))
+			continue;
+		volume_id(name, m.id);
+		m.is_of_slot = slot != 0;
+		all = arena_grow(a, all, count, sizeof(*all));
+		all[count++] = (struct volume_user){
+			.service = service,
+			.slot = slot,
+			.is_bound = bound_by_spec(s, &service->spec, &m),
+			.is_scaled_down = mode->replicated && mode->replicated->replicas &&
+					  *mode->replicated->replicas < (slot ? slot : 1),
+		};
+	}
+	return (struct list){ all, count };
+}
+
+const char *volume_use_names(struct arena *a, const struct list *users)
+{
+	const char *text = "";
+
+	for (uint32_t i = 0; i < users->count && i < NAMES_SHOWN; i++) {
+		const struct volume_user *u = LIST_AT(users, struct volume_user, i);
+
+		text = arena_printf(a, "%s%s%s", text, i ? ", " : "", u->service->spec.name);
+		if (u->slot)
+			text = arena_printf(a, "%s.%ju", text, u->slot);
+	}
+	if (users->count > NAMES_SHOWN)
+		return arena_printf(a, "%s and %u more", text, users->count - NAMES_SHOWN);
+	return text;
+}
+
+int volume_use_is_awaited(const struct task *t)
+{
+	return task_is_active(t) && t->status.state <= TASK_PENDING &&
+	       (causes_of_status(&t->status) & CAUSE_HOME_AWAITED);
+}
+
+const struct task *volume_use_task(const struct state *s, const struct volume *v,
+				   const char *node_id)
+{
+	struct state_tasks it;
+
+	for (const struct task *t = state_volume_tasks(s, v->meta.id, &it); t;
+	     t = state_tasks_next(&it)) {
+		if (task_occupies_node(t) && (!node_id || slice_is(slice_of(t->node_id), node_id)))
+			return t;
+	}
+	return NULL;
+}
+
+int volume_use_is_left(const struct state *s, const struct volume_holder *h)
+{
+	return h->standing == HOLDER_LEFT && !h->is_shared && state_node(s, h->node_id);
+}
+
+const char *volume_use_state(struct arena *a, const struct state *s, const struct volume *v,
+			     const struct list *users)
+{
+	uint32_t doomed = 0;
+	struct state_tasks it;
+
+	for (uint32_t i = 0; i < v->holders.count; i++)
+		doomed += LIST_AT(&v->holders, struct volume_holder, i)->standing == HOLDER_DOOMED;
+	if (bound_question(a, s, v))
+		return "undecided";
+	if (v->move || (v->arrival && v->arrival->from && !v->import && !v->loss))
+		return "moving";
+	if (v->arrival || v->import)
+		return "restoring";
+	if (doomed && doomed == v->holders.count)
+		return "removing";
+	for (const struct task *t = state_volume_tasks(s, v->meta.id, &it); t;
+	     t = state_tasks_next(&it)) {
+		if (volume_use_is_awaited(t))
+			return "waiting";
+	}
+	if (volume_use_task(s, v, NULL))
+		return "in use";
+	return users->count ? "stopped" : "unused";
+}
+
+const char *volume_use_host(const struct state *s, const struct volume *v, const char *node_id)
+{
+	const struct volume_holder *h = volume_holder(v, node_id);
+
+	return bound_host(s, h ? h : &(struct volume_holder){ .node_id = node_id });
+}
+
+/* Returns where the data is that the loss has left behind. */
+static const char *tell_remains(struct arena *a, const struct state *s, const struct volume *v,
+				const char *host)
+{
+	for (uint32_t i = 0; v->loss->cause != LOSS_VANISHED && i < v->holders.count; i++) {
+		const struct volume_holder *h = LIST_AT(&v->holders, struct volume_holder, i);
+
+		if (volume_use_is_left(s, h) && strcmp(bound_host(s, h), host) == 0)
+			return arena_printf(a,
+					    "The newer data is still on %s: 'swarmbox volume rm %s "
+					    "--node %s' deletes it",
+					    host, v->name, host);
+	}
+	return arena_printf(a, "'swarmbox volume forget %s --node %s' ends this warning", v->name,
+			    host);
+}
+
+const char *volume_use_loss(struct arena *a, const struct state *s, const struct volume *v)
+{
+	static const char *const causes[] = {
+		[LOSS_FAILOVER] = "was lost",
+		[LOSS_WAITED] = "did not return in time",
+		[LOSS_FORGOTTEN] = "was given up",
+		[LOSS_VANISHED] = "no longer has the volume",
+	};
+	const struct list users = volume_use_users(a, s, v->name);
+	const struct volume_holder *home = volume_home(v);
+	const char *host = v->loss->host ? v->loss->host : "its host";
+	const char *from = "an empty volume";
+	char when[TIME_TEXT_MAX];
+
+	if (v->loss->copied_at) {
+		time_format(v->loss->copied_at / SECOND_NS * SECOND_NS, when);
+		from = arena_printf(a, "the copy of %s", when);
+	}
+	return arena_printf(a, "volume %s: %s %s, so %s %s from %s%s%s. %s", v->name, host,
+			    causes[v->loss->cause],
+			    users.count ? volume_use_names(a, &users) : "the next task",
+			    users.count > 1 ? "continue" : "continues", from, home ? " on " : "",
+			    home ? bound_host(s, home) : "", tell_remains(a, s, v, host));
+}

@@ -1,0 +1,35 @@
+/* volume_use.h - who uses a volume, and its state in words; for the API and `health`. Pure.
+ *
+ * Results are in the arena `a`, or borrowed from the state.
+ */
+#ifndef SB_APPLETS_MANAGER_API_VOLUME_USE_H
+#define SB_APPLETS_MANAGER_API_VOLUME_USE_H
+#include "applets/manager/orchestrate/volumes.h"
+
+struct volume_user {
+	const struct service *service;
+	uint64_t slot; /* 0: all slots have this volume */
+	int is_bound; /* its tasks run where the data is */
+	int is_scaled_down; /* the service does not have that slot now, or has no replicas */
+};
+
+/* Returns the services that mount the volume, or would after scaling up: struct volume_user. */
+struct list volume_use_users(struct arena *a, const struct state *s, const char *name);
+/* Returns "db, etcd.2" for a list of struct volume_user; at most a few names. */
+const char *volume_use_names(struct arena *a, const struct list *users);
+/* Returns 1 if the task should run, and waits for the data of a volume. */
+int volume_use_is_awaited(const struct task *t);
+/* Returns a task that has the volume on that node and has not ended, or NULL. node_id NULL: any. */
+const struct task *volume_use_task(const struct state *s, const struct volume *v,
+				   const char *node_id);
+/* Returns 1 if the holder has data that no task will use again. */
+int volume_use_is_left(const struct state *s, const struct volume_holder *h);
+/* Returns "undecided", "moving", "restoring", "removing", "waiting", "in use", "stopped" or
+ * "unused". */
+const char *volume_use_state(struct arena *a, const struct state *s, const struct volume *v,
+			     const struct list *users);
+/* Returns v->loss as a sentence: who continues from what, and where the newer data is. */
+const char *volume_use_loss(struct arena *a, const struct state *s, const struct volume *v);
+/* Returns the hostname of a node, which may have been removed. */
+const char *volume_use_host(const struct state *s, const struct volume *v, const char *node_id);
+#endif

@@ -1,0 +1,191 @@
+/* GET /swarm/volumes. Implements the first part of volumes.h. Viewers of the web page may ask, so
+ * no answer has a volume's options: they may contain a password. */
+#include "applets/manager/api/volumes.h"
+#include "applets/manager/api/rise.h"
+#include "applets/manager/api/volume_use.h"
+
+int volumes_check_level(struct call *c)
+{
+	const struct level_need need = { VOLUMES_LEVEL, "the swarm's list of volumes" };
+
+	if (state_level(c->turn->state) >= VOLUMES_LEVEL)
+		return 0;
+	fail(c, 400, "%s", rise_refusal(c->turn, &need));
+	return -1;
+}
+
+const struct volume *volumes_find(struct call *c)
+{
+	const struct volume *v;
+
+	if (volumes_check_level(c) < 0)
+		return NULL;
+	v = state_volume(c->turn->state, c->ref);
+	if (!v)
+		fail(c, 404, "volume %s not found: see 'swarmbox volume ls'", c->ref);
+	return v;
+}
+
+/* Asks each node that can answer; with v, only its holders. */
+static void order_measuring(struct call *c, const struct volume *v)
+{
+	const struct api_context *turn = c->turn;
+
+	if (!turn->dispatch || !http_query_bool(c->query, "measure"))
+		return;
+	for (struct map_entry *e = state_first(turn->state, OBJECT_NODE);
+	     e && effects_room(turn->fx) > EFFECTS_MAX / 4; e = map_next(e)) {
+		const struct node *n = state_entry(e);
+		struct address session = assignments_session(turn->dispatch, n->meta.id);
+
+		if (session.id && n->status.state == NODE_READY && node_level(n) >= VOLUMES_LEVEL &&
+		    (!v || volume_holder(v, n->meta.id)) &&
+		    sizes_ask(&c->api->monitor.sizes, n->meta.id, turn->now_ms))
+			order_node(turn->fx, session,
+				   &(struct session_order){ .measure_volumes = 1 });
+	}
+}
+
+static void write_holders(struct call *c, struct json_writer *w, const struct volume *v)
+{
+	const struct sizes *sizes = &c->api->monitor.sizes;
+	int is_measuring = 0;
+
+	json_write_key(w, "Holders");
+	json_open_array(w);
+	for (uint32_t i = 0; i < v->holders.count; i++) {
+		const struct volume_holder *h = LIST_AT(&v->holders, struct volume_holder, i);
+		const struct node *n = state_node(c->turn->state, h->node_id);
+		int64_t bytes = sizes_find(sizes, h->node_id, v->name);
+
+		json_open_object(w);
+		json_printf(w,
+			    "'NodeID':%s,'Host':%s,'NodeState':%s,'Standing':%s,'Generation':%ju",
+			    h->node_id, bound_host(c->turn->state, h),
+			    n ? node_state_names[n->status.state] : "removed",
+			    holder_standing_names[h->standing], h->generation);
+		json_put_bool(w, "Seen", h->is_seen);
+		json_put_bool(w, "Empty", h->is_empty);
+		json_put_bool(w, "Shared", h->is_shared);
+		if (bytes >= 0)
+			json_put_i64(w, "Bytes", bytes);
+		if (h->err)
+			json_put_str(w, "Err", h->err);
+		json_close_object(w);
+		is_measuring |= n && n->status.state == NODE_READY &&
+				sizes_is_awaited(sizes, h->node_id, c->turn->now_ms);
+	}
+	json_close_array(w);
+	json_put_bool(w, "Measuring", is_measuring);
+}
+
+static void write_users(struct json_writer *w, const struct list *users)
+{
+	json_write_key(w, "Users");
+	json_open_array(w);
+	for (uint32_t i = 0; i < users->count; i++) {
+		const struct volume_user *u = LIST_AT(users, struct volume_user, i);
+
+		json_open_object(w);
+		json_printf(w, "'ServiceID':%s,'Name':%s,'Slot':%ju", u->service->meta.id,
+			    u->service->spec.name, u->slot);
+		json_put_bool(w, "Bound", u->is_bound);
+		json_put_bool(w, "ScaledDown", u->is_scaled_down);
+		json_close_object(w);
+	}
+	json_close_array(w);
+}
+
+static void write_volume(struct call *c, struct body *b, const struct volume *v,
+			 const struct list *users)
+{
+	const struct state *s = c->turn->state;
+	struct arena *a = c->turn->arena;
+	const struct volume_holder *home = volume_home(v);
+	const char *question = bound_question(a, s, v);
+	struct volume shown = *v;
+	struct body more;
+
+	body_begin(&more);
+	json_open_object(&more.w);
+	json_put_str(&more.w, "State", volume_use_state(a, s, v, users));
+	if (home)
+		json_printf(&more.w, "'NodeID':%s,'Host':%s", home->node_id, bound_host(s, home));
+	write_users(&more.w, users);
+	write_holders(c, &more.w, v);
+	if (v->copy && v->copy->peer)
+		json_put_str(&more.w, "CopyHost", volume_use_host(s, v, v->copy->peer));
+	if (v->move && v->move->to)
+		json_put_str(&more.w, "MoveHost", volume_use_host(s, v, v->move->to));
+	if (question)
+		json_put_str(&more.w, "Question", question);
+	if (v->loss)
+		json_put_str(&more.w, "LossText", volume_use_loss(a, s, v));
+	shown.holders.count = 0;
+	body_object(b, &volume_table, &shown, slice_skip(buf_slice(&more.text), 1));
+	b->text.failed |= more.text.failed;
+	buf_done(&more.text);
+}
+
+static int is_on_listed_node(const struct state *s, const struct volume *v, const struct filters *f)
+{
+	for (uint32_t i = 0; i < v->holders.count; i++) {
+		const struct volume_holder *h = LIST_AT(&v->holders, struct volume_holder, i);
+
+		if (filters_exact(f, "node", h->node_id) ||
+		    filters_exact(f, "node", bound_host(s, h)))
+			return 1;
+	}
+	return !filters_have(f, "node");
+}
+
+static int has_listed_user(const struct list *users, const struct filters *f)
+{
+	for (uint32_t i = 0; i < users->count; i++) {
+		const struct service *service = LIST_AT(users, struct volume_user, i)->service;
+
+		if (filters_exact(f, "service", service->meta.id) ||
+		    filters_exact(f, "service", service->spec.name))
+			return 1;
+	}
+	return !filters_have(f, "service");
+}
+
+static void write_listed_volume(struct call *c, struct body *b, const void *object,
+				const struct filters *f)
+{
+	const struct volume *v = object;
+	struct list users;
+
+	if (!filters_prefix(f, "name", v->name) || !is_on_listed_node(c->turn->state, v, f))
+		return;
+	users = volume_use_users(c->turn->arena, c->turn->state, v->name);
+	if (has_listed_user(&users, f))
+		write_volume(c, b, v, &users);
+}
+
+enum api_outcome volumes_list(struct call *c)
+{
+	static const char *const keys[] = { "name", "node", "service", NULL };
+	struct filters f;
+
+	if (volumes_check_level(c) < 0 || filters_read(c, keys, &f) < 0)
+		return API_REPLIED;
+	order_measuring(c, NULL);
+	return listing_of(c, OBJECT_VOLUME, &f, write_listed_volume);
+}
+
+enum api_outcome volumes_inspect(struct call *c)
+{
+	const struct volume *v = volumes_find(c);
+	struct list users;
+	struct body b;
+
+	if (!v)
+		return API_REPLIED;
+	order_measuring(c, v);
+	users = volume_use_users(c->turn->arena, c->turn->state, v->name);
+	body_begin(&b);
+	write_volume(c, &b, v, &users);
+	return body_send(c, 200, &b);
+}

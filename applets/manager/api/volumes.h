@@ -1,0 +1,29 @@
+/* volumes.h - the handlers of /swarm/volumes. Pure. Only for the API.
+ *
+ * /volumes belongs to the local engine, as in Docker. Below level 2 each handler refuses with 400.
+ *
+ * A volume is a struct volume (model/volume.h), with these members added:
+ *
+ *	State		see volume_use_state
+ *	NodeID, Host	its home; absent without one
+ *	Users		[{ServiceID, Name, Slot, Bound, ScaledDown}], see struct volume_user
+ *	Holders[]	NodeState: that of the node, or "removed"; Bytes, if they are known
+ *	Measuring	true: a holder has yet to answer ?measure
+ *	CopyHost, MoveHost	the hostnames of Copy.Peer and Move.To
+ *	Question, LossText	sentences for the operator; absent if there is nothing to say
+ */
+#ifndef SB_APPLETS_MANAGER_API_VOLUMES_H
+#define SB_APPLETS_MANAGER_API_VOLUMES_H
+#include "applets/manager/api/private.h"
+
+/* GET /swarm/volumes: an array, in no order. Filters: name (a prefix), node (a holder), service.
+ * With ?measure, the nodes are asked for the sizes, which a later request shows. */
+enum api_outcome volumes_list(struct call *c);
+/* GET /swarm/volumes/NAME, also with ?measure. */
+enum api_outcome volumes_inspect(struct call *c);
+
+/* Returns 0 if the swarm's level has volumes, or -1 after replying with an error. */
+int volumes_check_level(struct call *c);
+/* Returns the volume that c->ref names; NULL after replying with an error. */
+const struct volume *volumes_find(struct call *c);
+#endif

@@ -1,0 +1,295 @@
+/* Implements show.h. The leader has sizes only after it has asked the nodes, so both commands first
+ * order a measurement and then read until it has ended. */
+#include "applets/volume/show.h"
+#include <stdlib.h>
+#include <string.h>
+#include "applets/cli/inspect.h"
+
+enum { POLL_FIRST_MS = 20, POLL_MAX_MS = 400, HOSTS_SHOWN = 3, THOUSAND = 1000 };
+enum { NAME, HOST, SIZE, USERS, COPY, STATE, LEFT, COLUMNS };
+
+static const struct column columns[COLUMNS] = {
+	{ "NAME", "Name" },
+	{ "HOST", "Host" },
+	{ "SIZE", "Size" },
+	{ "USED BY", "UsedBy" },
+	{ "COPY", "Copy" },
+	{ "STATE", "State" },
+	{ "LEFT BEHIND", "LeftBehind" },
+};
+
+const char *show_size(struct arena *a, uint64_t bytes)
+{
+	static const char *const units[] = { "kB", "MB", "GB", "TB", "PB", "EB" };
+	uint64_t tenths = bytes / (THOUSAND / 10);
+	size_t unit = 0;
+
+	if (bytes < THOUSAND)
+		return arena_printf(a, "%juB", bytes);
+	for (; tenths / 10 >= THOUSAND; unit++)
+		tenths /= THOUSAND;
+	return arena_printf(a, "%ju.%ju%s", tenths / 10, tenths % 10, units[unit]);
+}
+
+static int decode_volume(struct arena *a, const struct json *object, struct shown_volume *out,
+			 struct errmsg *msg)
+{
+	out->json = object;
+	return model_decode(a, &volume_table, MODEL_API, object, &out->v, msg);
+}
+
+int show_read(struct cli *cli, struct arena *a, const char *name, struct shown_volume *out,
+	      struct errmsg *msg)
+{
+	struct cli_request r = { .path = cli_path(a, "/swarm/volumes/%s", name) };
+	struct cli_answer answer;
+	const struct json *object = NULL;
+	int err = cli_call(cli, &r, a, &answer, msg);
+
+	if (err == 0)
+		err = cli_parse_shown(a, answer.body, &object, msg);
+	return err < 0 ? err : decode_volume(a, object, out, msg);
+}
+
+/* answer: a volume, or an array of them. */
+static int is_measuring(const struct json *answer)
+{
+	int found = json_is_true(json_get(answer, "Measuring"));
+
+	for (const struct json *e = json_first(answer); e; e = json_next(e))
+		found |= json_is_true(json_get(e, "Measuring"));
+	return found;
+}
+
+/* Has the nodes measure the volumes at that path, and waits a moment for them. An error is left to
+ * the request that follows. */
+static void await_sizes(struct cli *cli, const char *path)
+{
+	const char *asked = arena_printf(cli->arena, "%s?measure=1", path);
+	uint64_t end_ms = cli->now_ms(cli) + SHOW_SIZES_MS, pause_ms = POLL_FIRST_MS;
+	const struct json *answer = NULL;
+	struct errmsg ignored = { "" };
+	struct arena look;
+
+	arena_init(&look);
+	while (cli_get(cli, &look, asked, &answer, &ignored) == 0 && is_measuring(answer) &&
+	       cli->now_ms(cli) < end_ms && !cli->wait(cli, pause_ms)) {
+		arena_reset(&look);
+		asked = path;
+		pause_ms = 2 * pause_ms < POLL_MAX_MS ? 2 * pause_ms : POLL_MAX_MS;
+	}
+	arena_done(&look);
+}
+
+/* ---- the words for a volume ---- */
+
+static int member_is(const struct json *object, const char *key, const char *text)
+{
+	return slice_is(json_string(json_get(object, key)), text);
+}
+
+static const char *join_word(struct arena *a, const char *list, const char *word)
+{
+	return *list ? arena_printf(a, "%s, %s", list, word) : word;
+}
+
+/* Returns "h2", "h2 (down)" or "h2 (12.3MB)". */
+static const char *name_holder(struct arena *a, const struct json *h, int with_size)
+{
+	const char *host = json_text(a, h, "Host");
+	uint64_t bytes = 0;
+
+	if (!member_is(h, "NodeState", "ready"))
+		return arena_printf(a, "%s (%s)", host, json_text(a, h, "NodeState"));
+	if (member_is(h, "Standing", "doomed"))
+		return arena_printf(a, "%s (removing)", host);
+	if (with_size && json_to_u64(json_get(h, "Bytes"), &bytes) == 0)
+		return arena_printf(a, "%s (%s)", host, show_size(a, bytes));
+	return host;
+}
+
+struct hosts {
+	const char *text;
+	uint32_t count;
+	int is_measured;
+	uint64_t bytes;
+};
+
+static void count_host(struct arena *a, struct hosts *to, const struct json *h, int with_size)
+{
+	uint64_t bytes = 0;
+
+	if (to->count++ < HOSTS_SHOWN)
+		to->text = join_word(a, to->text, name_holder(a, h, with_size));
+	if (json_to_u64(json_get(h, "Bytes"), &bytes) == 0) {
+		to->is_measured = 1;
+		to->bytes = bytes > UINT64_MAX - to->bytes ? UINT64_MAX : to->bytes + bytes;
+	}
+}
+
+static const char *name_hosts(struct arena *a, const struct hosts *h)
+{
+	if (h->count <= HOSTS_SHOWN)
+		return h->text;
+	return arena_printf(a, "%s and %u more", h->text, h->count - HOSTS_SHOWN);
+}
+
+/* Sorts the holders into those whose data counts, and those that were left behind. */
+static void fill_hosts(struct arena *a, const struct shown_volume *s, const char **row)
+{
+	struct hosts counted = { .text = "" }, left = { .text = "" };
+	int has_home = volume_home(&s->v) != NULL;
+
+	for (const struct json *h = json_first(json_get(s->json, "Holders")); h; h = json_next(h)) {
+		int is_home = member_is(h, "Standing", "home");
+		int is_given_up =
+			member_is(h, "Standing", "left") || member_is(h, "Standing", "doomed");
+		int has_data =
+			!json_is_true(json_get(h, "Empty")) && !json_is_true(json_get(h, "Shared"));
+
+		if (!is_home && member_is(h, "NodeState", "removed"))
+			continue;
+		if (is_home || member_is(h, "Standing", "own") || (!has_home && !is_given_up))
+			count_host(a, &counted, h, 0);
+		else if (has_data || member_is(h, "Standing", "doomed"))
+			count_host(a, &left, h, 1);
+	}
+	row[HOST] = name_hosts(a, &counted);
+	row[SIZE] = counted.is_measured ? show_size(a, counted.bytes) : "";
+	row[LEFT] = name_hosts(a, &left);
+}
+
+static const char *name_users(struct arena *a, const struct json *volume)
+{
+	const char *text = "";
+
+	for (const struct json *u = json_first(json_get(volume, "Users")); u; u = json_next(u)) {
+		const char *name = json_text(a, u, "Name");
+		uint64_t slot = 0;
+
+		if (json_to_u64(json_get(u, "Slot"), &slot) == 0 && slot)
+			name = arena_printf(a, "%s.%ju", name, slot);
+		text = join_word(a, text, name);
+	}
+	return text;
+}
+
+static const char *describe_copy(struct cli *cli, const struct shown_volume *s)
+{
+	const struct volume_copy *copy = s->v.copy;
+	const char *failing = copy && copy->err && *copy->err ? " (failing)" : "";
+	struct arena *a = cli->arena;
+
+	if (!copy)
+		return "";
+	if (!copy->peer || !copy->copied_at)
+		return arena_printf(a, "none yet%s", failing);
+	return arena_printf(a, "%s, %s%s", json_text(a, s->json, "CopyHost"),
+			    copy->is_final ? "up to date" :
+					     rows_ago(a, copy->copied_at, cli->wall_ns(cli)),
+			    failing);
+}
+
+static void fill_volume_row(struct cli *cli, const struct shown_volume *s, const char **row)
+{
+	struct arena *a = cli->arena;
+
+	row[NAME] = s->v.name ? s->v.name : "";
+	row[USERS] = name_users(a, s->json);
+	row[COPY] = describe_copy(cli, s);
+	row[STATE] = json_text(a, s->json, "State");
+	if (s->v.move && member_is(s->json, "State", "moving"))
+		row[STATE] = arena_printf(a, "moving to %s", json_text(a, s->json, "MoveHost"));
+	fill_hosts(a, s, row);
+}
+
+/* ---- ls ---- */
+
+static int compare_volumes(const void *left, const void *right)
+{
+	const struct shown_volume *a = left, *b = right;
+
+	return rows_compare_names(a->v.name ? a->v.name : "", b->v.name ? b->v.name : "");
+}
+
+static int write_volume_list(struct cli *cli, const struct json *array, enum rows_form form,
+			     struct buf *out, struct errmsg *msg)
+{
+	struct shown_volume *all = arena_array(cli->arena, json_count(array) + 1, sizeof(*all));
+	struct rows rows;
+	size_t n = 0;
+
+	for (const struct json *e = json_first(array); e; e = json_next(e)) {
+		int err = decode_volume(cli->arena, e, &all[n++], msg);
+
+		if (err < 0)
+			return err;
+	}
+	qsort(all, n, sizeof(*all), compare_volumes);
+	rows_init(&rows, cli->arena, columns, COLUMNS);
+	for (size_t i = 0; i < n; i++)
+		fill_volume_row(cli, &all[i], rows_add(&rows));
+	rows_write(&rows, form, out);
+	return 0;
+}
+
+int show_list(struct cli *cli)
+{
+	static const char *const keys[] = { "name", "node", "service", NULL };
+	const struct rows_options *o = cli->options;
+
+	if (o->quiet <= 0)
+		await_sizes(cli, "/swarm/volumes");
+	return cli_list(cli, "/swarm/volumes", keys, write_volume_list);
+}
+
+/* ---- inspect ---- */
+
+static const char *measured_path(struct cli *cli, const char *name)
+{
+	const char *path = cli_path(cli->arena, "/swarm/volumes/%s", name);
+
+	await_sizes(cli, path);
+	return path;
+}
+
+static void write_fact(struct buf *out, const char *title, const char *text)
+{
+	if (text && *text)
+		buf_printf(out, "%-14s%s\n", title, text);
+}
+
+static int write_volume_summary(struct cli *cli, const struct json *object, struct buf *out,
+				struct errmsg *msg)
+{
+	struct arena *a = cli->arena;
+	const char *row[COLUMNS], *group = "";
+	struct shown_volume s;
+	int err = decode_volume(a, object, &s, msg);
+
+	if (err < 0)
+		return err;
+	fill_volume_row(cli, &s, row);
+	for (uint32_t i = 0; i < s.v.group.count; i++) {
+		if (strcmp(s.v.group.items[i], row[NAME]) != 0)
+			group = join_word(a, group, s.v.group.items[i]);
+	}
+	write_fact(out, "Name:", row[NAME]);
+	write_fact(out, "State:", row[STATE]);
+	write_fact(out, "Host:", row[HOST]);
+	write_fact(out, "Size:", row[SIZE]);
+	write_fact(out, "Used by:", row[USERS]);
+	write_fact(out, "Moves with:", group);
+	write_fact(out, "Copy:", row[COPY]);
+	write_fact(out, "Copy error:", s.v.copy ? s.v.copy->err : NULL);
+	write_fact(out, "Left behind:", row[LEFT]);
+	write_fact(out, "Question:", json_text(a, object, "Question"));
+	write_fact(out, "Loss:", json_text(a, object, "LossText"));
+	write_fact(out, "Last error:", s.v.err);
+	return 0;
+}
+
+int show_details(struct cli *cli)
+{
+	return inspect_run(cli, measured_path, write_volume_summary);
+}

@@ -1,0 +1,24 @@
+/* show.h - `volume ls` and `volume inspect`, and a volume as the API shows it. Pure. */
+#ifndef SB_APPLETS_VOLUME_SHOW_H
+#define SB_APPLETS_VOLUME_SHOW_H
+#include "applets/cli/cli.h"
+#include "model/volume.h"
+
+enum { SHOW_SIZES_MS = 3000 }; /* the longest wait for the nodes' measurements */
+
+/* An object of GET /swarm/volumes (applets/manager/api/volumes.h). */
+struct shown_volume {
+	struct volume v;
+	const struct json *json; /* with the members that the API adds */
+};
+
+/* The commands. Their options are struct rows_options and struct inspect_options. */
+int show_list(struct cli *cli);
+int show_details(struct cli *cli);
+
+/* Reads one volume into a. Errors as cli_get: ERR_NOT_FOUND for an unknown name. */
+int show_read(struct cli *cli, struct arena *a, const char *name, struct shown_volume *out,
+	      struct errmsg *msg);
+/* Returns "12.3MB", as docker writes sizes; in a. */
+const char *show_size(struct arena *a, uint64_t bytes);
+#endif

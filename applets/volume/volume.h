@@ -1,0 +1,11 @@
+/* volume.h - the commands of `swarmbox volume`: the swarm's volumes on all hosts. Pure.
+ *
+ *	volume.c	the table of the commands
+ *	show.c		ls, inspect
+ */
+#ifndef SB_APPLETS_VOLUME_VOLUME_H
+#define SB_APPLETS_VOLUME_VOLUME_H
+#include "applets/cli/cli.h"
+
+extern const struct command volume_commands[];
+#endif
