@@ -3,6 +3,7 @@
 #include <dirent.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <time.h>
@@ -24,22 +25,40 @@ struct job_process {
 	struct loop_child child;	/* first */
 	uint64_t id;
 	int result_fd;
+	int has_result;			/* its output is a list, in a file in memory */
 	char frozen_link[JOB_PATH_MAX];
 };
+
+static struct slice read_result(struct arena *a, int fd)
+{
+	struct stat st;
+	char *text;
+
+	if (fstat(fd, &st) < 0 || st.st_size > JSON_TEXT_MAX)
+		return SLICE("");
+	text = arena_new(a, (size_t)st.st_size + 1);
+	return pread(fd, text, (size_t)st.st_size, 0) == st.st_size ?
+	       (struct slice){ text, (size_t)st.st_size } : SLICE("");
+}
 
 static void on_job_ended(struct loop_child *child, int status)
 {
 	struct job_process *p = (struct job_process *)child;
 	struct daemon *d = child->context;
 	char why[ERRMSG_MAX];
-	ssize_t n = read(p->result_fd, why, sizeof(why));
+	ssize_t n = p->has_result ? pread(p->result_fd, why, sizeof(why), 0) :
+		    read(p->result_fd, why, sizeof(why));
+	struct arena a;
 	struct event ev = { .kind = EVENT_TRANSFER_DONE, .transfer_done.id = p->id };
 
+	arena_init(&a);
 	if (status) {
 		ev.transfer_done.err = WIFEXITED(status) ? -WEXITSTATUS(status) : ERR_IO;
 		ev.transfer_done.why = n > 0 ? (struct slice){ why, (size_t)n } :
 				       slice_of(status == SIGALRM ? "the transfer is too slow" :
 						"the transfer's process has failed");
+	} else if (p->has_result) {
+		ev.transfer_done.result = read_result(&a, p->result_fd);
 	} else if (n > 0) {
 		log_printf(LOG_INFO, "%.*s", (int)n, why);
 	}
@@ -48,15 +67,26 @@ static void on_job_ended(struct loop_child *child, int status)
 	close(p->result_fd);
 	mem_free(map_remove(&d->jobs, map_id_key(&p->id)));
 	daemon_deliver(d, WORKER, &ev);
+	arena_done(&a);
+}
+
+/* The daemon reads only after the job has ended, and a pipe has no room for a long list. */
+static int open_result(int ends[2], int has_result)
+{
+	if (!has_result)
+		return pipe2(ends, O_CLOEXEC | O_NONBLOCK);
+	ends[0] = memfd_create("result", MFD_CLOEXEC);
+	ends[1] = fcntl(ends[0], F_DUPFD_CLOEXEC, 0);
+	return ends[1];
 }
 
 /* Returns the job in the new process, which keeps the descriptor `kept`; NULL in the daemon. */
-static const struct job_process *fork_job(struct daemon *d, uint64_t id, int kept)
+static const struct job_process *fork_job(struct daemon *d, uint64_t id, int kept, int has_result)
 {
 	struct job_process *p = mem_new(sizeof(*p));
 	int ends[2] = { -1, -1 };
 	struct errmsg msg = { { 0 } };
-	pid_t pid = pipe2(ends, O_CLOEXEC | O_NONBLOCK) < 0 ? -1 :
+	pid_t pid = open_result(ends, has_result) < 0 ? -1 :
 		    spawn_fork(&(struct spawn_copy){ .closes_others = true,
 						     .kept = { ends[1], kept },
 						     .death_signal = SIGKILL }, &msg);
@@ -73,6 +103,7 @@ static const struct job_process *fork_job(struct daemon *d, uint64_t id, int kep
 	close(ends[1]);
 	p->child = (struct loop_child){ .call = on_job_ended, .context = d };
 	p->id = id;
+	p->has_result = has_result;
 	p->result_fd = ends[0];
 	map_set(&d->jobs, map_id_key(&id), p);
 	loop_copied(&d->loop, 1);
@@ -95,7 +126,7 @@ void jobs_transfer(struct daemon *d, const struct effect_transfer *x)
 		return;
 	if (x->what->action == TRANSFER_SEND)
 		tls = channel_detach(d->asking, &fd);
-	p = fork_job(d, x->id, fd);
+	p = fork_job(d, x->id, fd, x->what->action == TRANSFER_LIST);
 	if (p)
 		launch_job(&(struct launch){ .order = x, .folder = d->copies_dir,
 					     .frozen_link = p->frozen_link,
@@ -151,7 +182,7 @@ static void on_sweep_timer(struct loop_timer *t)
 
 	loop_timer_set(&d->loop, t, loop_now_ms(&d->loop) + SWEEP_MS);
 	if (!d->began || access(d->copies_dir, F_OK) < 0 || map_get(&d->jobs, map_id_key(&id)) ||
-	    !fork_job(d, id, -1))
+	    !fork_job(d, id, -1, 0))
 		return;
 	visit_folder(d, d->copies_dir, "", sweep_copy);
 	_exit(0);

@@ -11,15 +11,18 @@
 #include <unistd.h>
 #include "base/bytes.h"
 #include "base/mem.h"
+#include "docker/docker.h"
 #include "io/api_client.h"
 #include "io/clock.h"
 #include "io/entropy.h"
 #include "io/file.h"
 #include "io/sock.h"
+#include "model/volume.h"
 
 enum {
 	DEAD_HOST_MS = 30000,
 	SILENT_MS = 3600000,	/* the other end reads a whole volume or image before it sends */
+	PROMPT_MS = 120000,	/* for a list or a check, which others wait for */
 	HANDSHAKE_STACK_BYTES = 32 << 10,	/* BearSSL needs about 4 KB */
 	RESERVE_BYTES = 256 << 20,	/* stays free; of a small disk, and of the inodes, 5 % */
 };
@@ -281,30 +284,82 @@ static int spool_piece(void *fd, struct slice bytes)
 	return 0;
 }
 
+/* Returns the answer's body; its data is NULL for the status 404. */
+static struct slice call_engine(const struct http_request *request, int to_fd)
+{
+	int action = job_state.order.what->action;
+	int is_prompt = action == TRANSFER_LIST || action == TRANSFER_CHECK;
+	struct arena *a = &job_state.arena;
+	struct buf body;
+	struct api_client_exchange x = { request, is_prompt ? PROMPT_MS : SILENT_MS,
+					 to_fd ? spool_piece : NULL, &to_fd, .body = &body };
+	struct slice answer = { NULL, 0 };
+	struct api_client engine;
+	struct errmsg why;
+
+	buf_init(&body, CLIENT_BODY_MAX);
+	api_client_init(&engine, arena_printf(a, "unix://%s", job_state.engine_path));
+	if (api_client_exchange(&engine, &x, &why) < 0)
+		job_fail(ERR_IO, "%s", why.text);
+	if (x.status / 100 == 2)
+		answer = slice_of(arena_str(a, buf_slice(&body)));
+	else if (x.status != 404)
+		job_fail(ERR_IO, "the engine says: %s",
+			 docker_error(a, x.status, buf_slice(&body)));
+	api_client_done(&engine);
+	buf_done(&body);
+	return answer;
+}
+
 const struct json *job_ask(const char *format, const char *name, int to_fd)
 {
 	struct arena *a = &job_state.arena;
 	struct http_request request = { .method = SLICE("GET"),
 					.target = slice_of(arena_printf(a, format, name)) };
-	struct buf body;
-	struct api_client_exchange x = { &request, SILENT_MS, to_fd ? spool_piece : NULL, &to_fd,
-					 .body = &body };
 	const struct json *answer = NULL;
-	struct api_client engine;
-	struct errmsg why;
+	struct slice body;
 
 	if (strpbrk(name, "\r\n ?"))
 		job_fail(ERR_INVALID, "%s: invalid name", name);
-	buf_init(&body, CLIENT_BODY_MAX);
-	api_client_init(&engine, arena_printf(a, "unix://%s", job_state.engine_path));
-	if (api_client_exchange(&engine, &x, &why) < 0)
-		job_fail(ERR_IO, "%s", why.text);
-	if (x.status != 404 && (x.status != 200 ||
-	    (!to_fd && json_parse(a, arena_copy(a, buf_slice(&body)), &answer, NULL) < 0)))
-		job_fail(ERR_IO, "the engine says: %s", buf_str(&body));
-	api_client_done(&engine);
-	buf_done(&body);
+	body = call_engine(&request, to_fd);
+	if (body.data && !to_fd && json_parse(a, body, &answer, NULL) < 0)
+		job_fail(ERR_IO, "the engine says: %s", body.data);
 	return answer;
+}
+
+void job_tell(const char *method, const char *target, struct slice body)
+{
+	(void)call_engine(&(struct http_request){
+		.method = slice_of(method), .target = slice_of(target), .body = body,
+		.content_type = slice_of(body.len ? "application/json" : "") }, 0);
+}
+
+struct job_volume job_read_volume(const struct json *about)
+{
+	struct slice driver = json_string(json_get(about, "Driver"));
+	const struct json *device = json_get(json_get(about, "Options"), "device");
+	const char *folder = json_text(&job_state.arena, about, "Mountpoint");
+	struct job_volume v = { .exists = about != NULL };
+
+	if (!about)
+		return v;
+	v.is_foreign = device || !slice_is(driver, "local");
+	v.place = volume_is_local(driver, json_string(device)) ? folder : NULL;
+	v.root = v.is_foreign ? NULL : folder;
+	return v;
+}
+
+const struct json *job_volume_users(const char *name, int all)
+{
+	return job_ask(all ? "/containers/json?all=1&filters={\"volume\":[\"%s\"]}" :
+		       "/containers/json?filters={\"volume\":[\"%s\"]}", name, 0);
+}
+
+const char *job_user_name(const struct json *container)
+{
+	struct slice name = json_string(json_first(json_get(container, "Names")));
+
+	return arena_str(&job_state.arena, slice_skip(name, slice_has_prefix(name, "/") ? 1 : 0));
 }
 
 void job_find_volumes(void)
@@ -315,16 +370,15 @@ void job_find_volumes(void)
 					sizeof(*job_state.volumes));
 	for (uint32_t i = 0; i < x->volumes.count; i++) {
 		const char *name = x->volumes.items[i];
-		const struct json *about = job_ask("/volumes/%s", name, 0);
 		struct job_volume *v = &job_state.volumes[i];
+		const struct json *user = NULL;
 
-		v->is_foreign = about && (json_get(json_get(about, "Options"), "device") ||
-			!slice_is(json_string(json_get(about, "Driver")), "local"));
-		if (!about || v->is_foreign)
-			continue;
-		v->root = json_text(&job_state.arena, about, "Mountpoint");
-		v->is_used = x->action == TRANSFER_RESTORE && json_count(
-			job_ask("/containers/json?filters={\"volume\":[\"%s\"]}", name, 0));
+		if (strstr(name, "{{"))
+			continue;	/* the leader cannot evaluate what depends on the node */
+		*v = job_read_volume(job_ask("/volumes/%s", name, 0));
+		if (v->place && (x->action == TRANSFER_RESTORE || x->action == TRANSFER_CLEAR))
+			user = json_first(job_volume_users(name, 0));
+		v->user = user ? job_user_name(user) : NULL;
 	}
 }
 
@@ -350,8 +404,26 @@ static void make_absolute(const char **path)
 		*path = arena_printf(&job_state.arena, "%s/%s", folder, *path);
 }
 
+static void move_data(void)
+{
+	const struct transfer *x = job_state.order.what;
+
+	(void)mkdir(job_state.folder, 0700);	/* it may exist */
+	job_check(chdir(job_state.folder), job_state.folder);
+	if (x->action == TRANSFER_RESTORE)
+		unpack_volumes();
+	else if (x->action == TRANSFER_SEND)
+		(x->image ? layers_send : blocks_send)();
+	else
+		(x->image ? layers_fetch : blocks_fetch)();
+}
+
 void job_run(void)
 {
+	static void (*const actions[TRANSFER_ACTIONS])(void) = {
+		[TRANSFER_CLEAR] = chores_clear, [TRANSFER_CHECK] = chores_check,
+		[TRANSFER_REMOVE] = chores_remove, [TRANSFER_LIST] = survey_volumes,
+	};
 	const struct transfer *x = job_state.order.what;
 
 	make_absolute(&job_state.frozen_link);
@@ -362,14 +434,7 @@ void job_run(void)
 		job_state.is_accepted = 1;
 		sock_end_when_silent(job_state.fd, DEAD_HOST_MS);
 	}
-	(void)mkdir(job_state.folder, 0700);	/* it may exist */
-	job_check(chdir(job_state.folder), job_state.folder);
-	if (x->action == TRANSFER_RESTORE)
-		unpack_volumes();
-	else if (x->action == TRANSFER_SEND)
-		(x->image ? layers_send : blocks_send)();
-	else
-		(x->image ? layers_fetch : blocks_fetch)();
+	(actions[x->action] ? actions[x->action] : move_data)();
 	(void)!write(STDOUT_FILENO, job_state.note, slice_of(job_state.note).len);
 	_exit(0);
 }

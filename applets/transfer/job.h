@@ -13,6 +13,9 @@
  *	blocks.c    a slot's folder in DATA/copies: stores, sends and fetches its blocks
  *	capture.c   from the volumes to that folder; freezer.c stops the container meanwhile
  *	unpack.c    from that folder to the volumes
+ *	marks.c     a volume's generation; replaces its content
+ *	chores.c    checks, clears and removes volumes
+ *	survey.c    lists the engine's volumes
  */
 #ifndef SB_APPLETS_TRANSFER_JOB_H
 #define SB_APPLETS_TRANSFER_JOB_H
@@ -24,8 +27,12 @@
 /* What the engine says about one of the order's volumes. */
 struct job_volume {
 	const char *root;		/* its folder; NULL: it has none that we can copy */
+	const char *place;		/* where it has its mark: also the folder on which its
+					 * device is mounted; NULL: its data is not on this host */
+	int exists;
 	int is_foreign;			/* it has a device or a driver */
-	int is_used;			/* by a container; known only for TRANSFER_RESTORE */
+	const char *user;		/* name of a running container that mounts it; known only
+					 * for TRANSFER_RESTORE and TRANSFER_CLEAR */
 };
 
 /* launch.c sets the fields up to `arena`. */
@@ -50,7 +57,7 @@ struct job {
 extern struct job job_state;
 
 /* Carries out the order. The exit status is the negated `err` of struct event_transfer_done. The
- * standard output gets the text of an error, or `note`. */
+ * standard output gets the text of an error, or `note`, or the result of TRANSFER_LIST. */
 _Noreturn void job_run(void);
 _Noreturn void job_fail(int err, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /* Returns the result of a system call on that file; fails if the result is negative. */
@@ -76,6 +83,14 @@ size_t job_get(int fd, char *bytes, size_t size);
 /* Sends GET to the engine, with name in place of the format's %s. Returns the answer, or NULL for
  * the status 404. If to_fd is not 0, that file gets the answer, and the result is NULL. */
 const struct json *job_ask(const char *format, const char *name, int to_fd);
+/* Sends a request that changes something. Fails unless the status is 2xx or 404. */
+void job_tell(const char *method, const char *target, struct slice body);
+/* Reads the engine's description of a volume; about may be NULL. */
+struct job_volume job_read_volume(const struct json *about);
+/* Returns the engine's list of the containers that mount the volume: all, or the running ones. */
+const struct json *job_volume_users(const char *name, int all);
+/* Returns the name of a container in that list. */
+const char *job_user_name(const struct json *container);
 /* Asks the engine about all of the order's volumes, while the job may still do so. */
 void job_find_volumes(void);
 /* Returns one of them. Fails if it has a device or a driver. */
@@ -93,6 +108,10 @@ void rights_send_image(void);
 void rights_capture(void);
 /* The slot's folder and the volumes, with files of any owner; likewise. */
 void rights_restore(void);
+/* Only the folders of the order's volumes, with files of any owner. */
+void rights_mark(void);
+/* Reads these volumes' folders, and nothing else. */
+void rights_survey(const struct job_volume *volumes, size_t count);
 /* Only the slot's folder, which becomes the root directory. */
 void rights_move_blocks(void);
 
@@ -124,12 +143,44 @@ void blocks_fetch(void);
 struct slice capture_volumes(struct slice old_manifest);
 /* Returns 1 for the extended attributes that a copy keeps; the others belong to the host. */
 int capture_keeps(const char *attribute);
-/* Notes beside the volume's folder that its content is of the order's generation. */
+/* Notes beside the volume's folder that its content is of the order's generation. Fails if it is
+ * newer. */
 void unpack_mark(const char *root);
 /* Returns 1 if the engine has lost a volume that has been copied. manifest: this node's last. */
 int unpack_is_needed(struct slice manifest);
 /* Replaces volumes by the last whole copy: after a move, or if the engine has lost them. */
 void unpack_volumes(void);
+
+/* Each of these takes a volume's `place`. Returns its generation; 0: it has none. */
+uint64_t marks_read(const char *place);
+/* Fails with ERR_STALE if that generation is newer than the order's. */
+void marks_refuse_newer(const char *place);
+/* Writes the order's generation, durably. 0, or an error of file_write with msg. */
+int marks_write(const char *place, struct errmsg *msg);
+/* Returns 1 if a job replaces the volume's content, or was interrupted while it did so. */
+int marks_is_replacing(const char *place);
+/* Locks the volume until the next call, and finishes or undoes what an interrupted job has left.
+ * Returns 0 if this process cannot see the volume's folders. */
+int marks_settle(const char *place);
+/* Returns the name of the folder for new content, which a failure or marks_settle removes. */
+const char *marks_fresh(const char *place);
+/* Makes that folder, which must be durable, the volume's content, of the order's generation. Keeps
+ * the earlier content beside it. */
+void marks_replace(const char *place);
+
+/* Creates the order's volume in the engine, unless it exists. */
+void chores_create(void);
+/* Returns the volume's root if it needs the content of the order's generation; NULL if it has that.
+ * Fails if the content cannot be replaced. Call marks_settle first. */
+const char *chores_outdated(const char *name);
+/* Replaces the content by an empty folder. */
+void chores_empty(const char *name, const char *root);
+/* Each carries out the action of its name. */
+void chores_check(void);
+void chores_clear(void);
+void chores_remove(void);
+/* Carries out TRANSFER_LIST. */
+void survey_volumes(void);
 
 /* Freezes the order's container. Meanwhile frozen_link points to the cgroup's control file, so that
  * the daemon can thaw the container if the job is killed. */

@@ -1,7 +1,7 @@
 /*
- * Implements launch.h. The standard input is the order: struct order_head, then the texts and the
- * node's certificates, each after its length. Both ends are the same binary, so the format is free
- * to change.
+ * Implements launch.h. The standard input is the order: struct order_head, then the texts, the
+ * writers and the node's certificates, each after its length. Both ends are the same binary, so the
+ * format is free to change.
  */
 #include "applets/transfer/launch.h"
 #include <errno.h>
@@ -23,7 +23,6 @@ enum {
 enum order_text {
 	TEXT_TRANSFER, /* JSON */
 	TEXT_REQUEST,
-	TEXT_CONTAINER,
 	TEXT_FOLDER,
 	TEXT_FROZEN_LINK,
 	TEXT_ENGINE_PATH,
@@ -31,7 +30,8 @@ enum order_text {
 };
 
 struct order_head {
-	int64_t pid;
+	uint32_t writer_count;
+	int is_ordered, measures;
 	int fd;
 	struct tls_moved connection; /* of a sender */
 	uint8_t key[TLS_KEY_LEN]; /* of a receiver, as are the following */
@@ -50,8 +50,9 @@ static _Noreturn void refuse_launch(const struct launch *l, const char *why)
 static void add_order_texts(const struct launch *l, struct buf *out)
 {
 	const char *texts[TEXTS] = {
-		[TEXT_REQUEST] = l->order->request,  [TEXT_CONTAINER] = l->order->container,
-		[TEXT_FOLDER] = l->folder,	     [TEXT_FROZEN_LINK] = l->frozen_link,
+		[TEXT_REQUEST] = l->order->request,
+		[TEXT_FOLDER] = l->folder,
+		[TEXT_FROZEN_LINK] = l->frozen_link,
 		[TEXT_ENGINE_PATH] = l->engine_path,
 	};
 	struct json_writer writer;
@@ -64,6 +65,12 @@ static void add_order_texts(const struct launch *l, struct buf *out)
 	for (int i = 0; i < TEXTS; i++)
 		manifest_add_string(out, slice_of(texts[i]));
 	buf_done(&transfer);
+	for (uint32_t i = 0; i < l->order->writer_count; i++) {
+		const struct volume_writer *w = &l->order->writers[i];
+
+		manifest_add_string(out, slice_of(w->container));
+		manifest_add_string(out, (struct slice){ (const char *)&w->pid, sizeof(w->pid) });
+	}
 }
 
 static void add_order_keys(const struct launch *l, struct order_head *head, struct buf *out)
@@ -86,7 +93,10 @@ static void add_order_keys(const struct launch *l, struct order_head *head, stru
 
 void launch_job(const struct launch *l)
 {
-	struct order_head head = { .pid = l->order->pid, .fd = l->fd };
+	struct order_head head = { .writer_count = l->order->writer_count,
+				   .is_ordered = l->order->is_ordered,
+				   .measures = l->order->measures,
+				   .fd = l->fd };
 	int fd = memfd_create("order", MFD_CLOEXEC);
 	const struct spawn_program job = {
 		.path = SPAWN_SELF,
@@ -131,6 +141,29 @@ static struct slice read_job_order(struct order_head *head)
 	return (struct slice){ rest, len };
 }
 
+/* Returns 0 if *rest has fewer. */
+static int take_writers(uint32_t count, struct slice *rest)
+{
+	struct effect_transfer *order = &job_state.order;
+	struct volume_writer *all = NULL;
+	struct slice id;
+	struct slice pid;
+
+	for (uint32_t i = 0; i < count; i++) {
+		if (!manifest_cut_string(rest, &id) || !manifest_cut_string(rest, &pid) ||
+		    pid.len != sizeof(all->pid))
+			return 0;
+		all = arena_grow(&job_state.arena, all, i, sizeof(*all));
+		all[i].container = arena_str(&job_state.arena, id);
+		memcpy(&all[i].pid, pid.data, pid.len);
+	}
+	order->writers = all;
+	order->writer_count = count;
+	order->container = count ? all->container : NULL;
+	order->pid = count ? all->pid : 0;
+	return 1;
+}
+
 /* Fills job_state. Returns 0 if the order is invalid. */
 static int take_order(struct order_head *head, struct slice rest)
 {
@@ -152,9 +185,11 @@ static int take_order(struct order_head *head, struct slice rest)
 	job->order = (struct effect_transfer){
 		.what = what,
 		.request = texts[TEXT_REQUEST],
-		.container = *texts[TEXT_CONTAINER] ? texts[TEXT_CONTAINER] : NULL,
-		.pid = head->pid,
+		.is_ordered = head->is_ordered,
+		.measures = head->measures,
 	};
+	if (!take_writers(head->writer_count, &rest))
+		return 0;
 	job->folder = texts[TEXT_FOLDER];
 	job->frozen_link = texts[TEXT_FROZEN_LINK];
 	job->engine_path = texts[TEXT_ENGINE_PATH];

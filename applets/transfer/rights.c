@@ -72,9 +72,10 @@ static void limit_to_volumes(int captures)
 		arena_array(&job_state.arena, 2 * (size_t)count + OTHER_FOLDERS, sizeof(*folders));
 	size_t n = 0;
 
-	folders[n++] = (struct sandbox_folder){ ".", SANDBOX_ALL };
+	if (job_state.order.what->slot)
+		folders[n++] = (struct sandbox_folder){ ".", SANDBOX_ALL };
 	for (uint32_t i = 0; i < count; i++) {
-		const char *root = job_state.volumes[i].root;
+		const char *root = job_state.volumes[i].place;
 
 		if (!root)
 			continue;
@@ -101,6 +102,27 @@ void rights_restore(void)
 {
 	limit_to_volumes(0);
 	sandbox_confine(SANDBOX_STORE | SANDBOX_ANY_OWNER | SANDBOX_RESTORE);
+}
+
+void rights_mark(void)
+{
+	limit_to_volumes(0);
+	sandbox_confine(SANDBOX_STORE | SANDBOX_ANY_OWNER);
+}
+
+void rights_survey(const struct job_volume *volumes, size_t count)
+{
+	struct sandbox_folder *folders = arena_array(&job_state.arena, 2 * count, sizeof(*folders));
+	size_t n = 0;
+
+	for (const struct job_volume *v = volumes; v < volumes + count; v++) {
+		if (!v->place)
+			continue;
+		folders[n++] = (struct sandbox_folder){ folder_above(v->place), SANDBOX_READ };
+		folders[n++] = (struct sandbox_folder){ v->place, SANDBOX_READ };
+	}
+	sandbox_limit_files(folders, n);
+	sandbox_confine(SANDBOX_STORE | SANDBOX_ANY_OWNER);
 }
 
 void rights_move_blocks(void)

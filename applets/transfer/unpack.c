@@ -3,8 +3,6 @@
  *
  * A forged manifest cannot write outside the volume: each entry is created exclusively, in a folder
  * that this job has created. That folder replaces the volume's folder only when it is whole.
- *
- * A file beside the volume's folder names its generation. The engine removes both together.
  */
 #include "applets/transfer/job.h"
 #include <fcntl.h>
@@ -74,44 +72,15 @@ static void set_metadata(const struct manifest_entry *e, const char *path)
 		  path);
 }
 
-/* Returns the volume's generation; 0: it has none. */
-static uint64_t read_mark(const char *root)
-{
-	int fd = open(arena_printf(&job_state.arena, "%s.generation", root), O_RDONLY);
-	char bytes[8] = "";
-
-	(void)!read(fd, bytes, 8);
-	close(fd);
-	return bytes_get_u64(bytes);
-}
-
 void unpack_mark(const char *root)
 {
-	uint64_t generation = job_state.order.what->generation;
 	struct errmsg why;
-	char bytes[8];
 
-	bytes_put(bytes, 8, generation);
-	if (read_mark(root) != generation &&
-	    file_write(arena_printf(&job_state.arena, "%s.generation", root),
-		       (struct slice){ bytes, 8 }, 0600, FILE_DURABLE, &why) < 0)
+	if (marks_is_replacing(root))
+		(void)marks_settle(root);
+	marks_refuse_newer(root);
+	if (marks_write(root, &why) < 0)
 		job_fail(ERR_IO, "%s", why.text);
-}
-
-/* Keeps the volume's content under another name. If that name is in use, an attempt was interrupted
- * before its mark. */
-static void replace_volume(const char *root, const char *fresh)
-{
-	const char *aside = arena_printf(&job_state.arena, "%s.before-%ju", root,
-					 job_state.order.what->generation);
-
-	if (rmdir(root) < 0 && rename(root, aside) == 0)
-		job_state.note = arena_printf(&job_state.arena, "the volume's earlier content is "
-					      "kept in %s", aside);
-	else if (access(aside, F_OK) == 0)
-		job_remove_tree(root);
-	job_check(rename(fresh, root), root);
-	unpack_mark(root);
 }
 
 /* from: at the volume's own entry. Metadata comes last, because new files change their folder. */
@@ -125,7 +94,6 @@ static void unpack_tree(struct manifest_reader from, const char *root)
 
 	map_init(&links);
 	buf_init(&path, MANIFEST_MAX);
-	job_remove_tree(root);
 	for (int is_created = 0; is_created <= 1; is_created++) {
 		struct manifest_reader r = from;
 
@@ -159,7 +127,7 @@ static int is_marked(const char *volume)
 {
 	const char *root = job_volume(volume)->root;
 
-	return root && read_mark(root);
+	return root && marks_read(root);
 }
 
 int unpack_is_needed(struct slice manifest)
@@ -184,40 +152,63 @@ int unpack_is_needed(struct slice manifest)
 	return 0;
 }
 
+static void restore_volume(struct manifest_reader from, const char *name, const char *root)
+{
+	unpack_tree(from, marks_fresh(root));
+	job_state.note = arena_printf(&job_state.arena, "volume %s is restored", name);
+	marks_replace(root);
+}
+
+/* Returns 1 if the order can use this copy. */
+static int is_wanted_copy(struct slice manifest)
+{
+	const struct transfer *x = job_state.order.what;
+	uint64_t generation = bytes_get_u64(manifest.data);
+
+	if (job_state.order.is_ordered && generation > x->generation)
+		job_fail(ERR_STALE, "this node has a newer copy than the managers know");
+	if (x->restores ? generation >= x->restores : generation == x->generation)
+		return 1;
+	if (x->restores || session_is_volume_duty(x))
+		job_fail(ERR_NO_COPY, SESSION_COPY_LOST);
+	return 0;
+}
+
 void unpack_volumes(void)
 {
 	const struct transfer *x = job_state.order.what;
+	int is_alone = session_is_volume_duty(x), is_in_copy = 0;
 	struct manifest_reader r;
 	struct manifest_entry e;
 	struct slice manifest;
 
 	blocks_enter();
 	manifest = blocks_open();
+	if (is_alone && is_wanted_copy(manifest))
+		chores_create();
 	job_find_volumes();
 	rights_restore();
 	r = blocks_reader(manifest);
-	if (!x->restores && bytes_get_u64(manifest.data) != x->generation) {
+	for (uint32_t i = 0; i < x->volumes.count; i++) {
+		if (job_state.volumes[i].root && marks_settle(job_state.volumes[i].root))
+			marks_refuse_newer(job_state.volumes[i].root);
+	}
+	if (!is_wanted_copy(manifest)) {
 		if (unpack_is_needed(manifest))
 			job_fail(ERR_NO_VOLUME, SESSION_VOLUME_LOST);
 		return;
 	}
-	if (x->restores && bytes_get_u64(manifest.data) != x->restores)
-		job_fail(ERR_NO_COPY, SESSION_COPY_LOST);
 	for (struct manifest_reader at = r; blocks_next(&r, &e); at = r) {
 		const char *name = volume_of_entry(&e), *root;
 
-		if (!name)
+		if (!name || (!x->restores && !is_alone && is_marked(name)))
 			continue;
-		root = job_volume(name)->root;
-		if (!root)
-			job_fail(ERR_IO, "the volume does not exist");
-		if (x->restores ? read_mark(root) == x->generation : read_mark(root) != 0)
-			continue;
-		if (job_volume(name)->is_used)
-			job_fail(ERR_IN_USE, "another container uses %s", name);
-		job_state.unfinished = arena_printf(&job_state.arena, "%s.new", root);
-		unpack_tree(at, job_state.unfinished);
-		job_state.note = arena_printf(&job_state.arena, "volume %s is restored", name);
-		replace_volume(root, job_state.unfinished);
+		is_in_copy = 1;
+		root = chores_outdated(name);
+		if (root)
+			restore_volume(at, name, root);
 	}
+	/* The volume has joined its group after this copy, or its last home never created it. */
+	if (is_alone && !is_in_copy && chores_outdated(x->volumes.items[0]))
+		chores_empty(x->volumes.items[0], job_state.volumes[0].root);
 }

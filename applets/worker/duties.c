@@ -1,5 +1,6 @@
 /*
- * Decides when this node fetches, sends or restores an image or a slot's volumes. See private.h.
+ * Decides when this node fetches or sends an image or volumes, and when it checks, restores, clears
+ * or removes volumes. See private.h.
  *
  * A duty is one entry of the leader's list of transfers. A job is one attempt, which the driver
  * carries out. A duty that leaves the list loses its job at once: that fences a former home or
@@ -18,6 +19,9 @@ enum {
 	SOURCES_MS = 10000,	/* for the leader to name sources; an older version never does */
 	REST_MAX_MS = 20000,	/* between two captures */
 	TOO_SLOW_MS = 300000,	/* after a capture that froze the task for too long */
+	CHECK_TRIES = 5,	/* then the task is rejected */
+	CHANGE_AGAIN_MS = 2500,	/* the leader withdraws a failed duty, if it gets the report */
+	CHANGE_AGAIN_MAX_MS = 60000,
 };
 
 struct duty {
@@ -26,6 +30,8 @@ struct duty {
 	uint64_t due_ms, started_ms;
 	unsigned tries;
 	int is_listed, is_over;
+	int is_change;			/* restores, clears or removes a volume, without a task */
+	int has_marked;			/* a job has sent the volumes, and so has marked them */
 	int has_failed;			/* the last report had an error, which says more than a
 					 * refusal */
 };
@@ -66,11 +72,25 @@ static struct effect_transfer *begin_duty(struct worker *w, struct duty *d)
 	x->id = d->job = ++w->last_call;
 	x->what = d->what;
 	x->request = request_of_transfer(w, d->what);
+	x->is_ordered = w->stores_volumes;
 	return x;
+}
+
+/* Runs the tasks that duties_hold_task may have held. */
+static void wake_held_tasks(struct worker *w)
+{
+	for (struct map_entry *e = map_first(&w->tasks); e; e = map_next(e)) {
+		struct worker_task *t = e->value;
+
+		if (t->phase == PHASE_CREATE || t->phase == PHASE_READY)
+			task_run(w, t);
+	}
 }
 
 static void drop_unlisted(struct worker *w)
 {
+	int wakes = 0;
+
 	for (struct map_entry *e = map_first(&w->duties), *next; e; e = next) {
 		struct duty *d = e->value;
 
@@ -83,8 +103,34 @@ static void drop_unlisted(struct worker *w)
 			--*jobs_like(w, d);
 			effects_add(w->fx, EFFECT_TRANSFER)->transfer.id = d->job;
 		}
+		wakes |= d->is_change || (d->job && d->what->is_final);
 		mem_free(map_remove(&w->duties, e->key));
 	}
+	if (wakes)
+		wake_held_tasks(w);
+}
+
+static int is_valid_duty(const struct transfer *x)
+{
+	if (x->action == TRANSFER_KEEP)
+		return !x->image;
+	if (x->action == TRANSFER_CHECK)
+		return x->task_id && !x->image;
+	if (x->action == TRANSFER_CLEAR || x->action == TRANSFER_REMOVE)
+		return session_is_volume_duty(x) && !x->image;
+	return x->action != TRANSFER_LIST && x->task_id && !x->image != !x->slot;
+}
+
+/* Workers come before managers. index: in the leader's list. */
+static struct slice key_of_duty(struct worker *w, const struct transfer *x, uint32_t index)
+{
+	struct arena *a = &w->fx->arena;
+
+	if (x->action == TRANSFER_KEEP)
+		return slice_of(arena_printf(a, "keep %u", index));
+	return slice_of(arena_printf(a, "%d %d %s %s %s %ju", x->is_trusted, x->action,
+				     request_of_transfer(w, x), x->peer ? x->peer : "",
+				     x->slot ? x->slot : "", x->restores));
 }
 
 void duties_assign(struct worker *w, const struct list *transfers, int is_new_session)
@@ -100,16 +146,18 @@ void duties_assign(struct worker *w, const struct list *transfers, int is_new_se
 		struct slice key;
 		struct duty *d;
 
-		if (!x->task_id || !x->image == !x->slot)
+		if (!is_valid_duty(x))
 			continue;
-		/* Workers come before managers. */
-		key = slice_of(arena_printf(&w->fx->arena, "%d %d %s %s", x->is_trusted, x->action,
-					    request_of_transfer(w, x), x->peer ? x->peer : ""));
+		key = key_of_duty(w, x, i);
 		d = map_get(&w->duties, key);
 		if (!d) {
 			d = mem_new(sizeof(*d));
+			d->is_change = session_is_volume_duty(x);
 			map_set(&w->duties, key, d);
 		}
+		if (d->what && x->action == TRANSFER_CHECK &&
+		    !model_equal(&transfer_table, d->what, x))
+			d->is_over = 0;
 		if (!d->what || is_new_session || d->what->every_ms != x->every_ms)
 			d->due_ms = x->action == TRANSFER_FETCH ? w->now_ms + FIRST_TRY_MS : 0;
 		d->what = model_copy(&w->duties_arena, &transfer_table, x);
@@ -129,11 +177,6 @@ void duties_done(struct worker *w)
 	arena_done(&w->duties_arena);
 }
 
-const char *duties_slot(struct worker *w, const struct task *t)
-{
-	return arena_printf(&w->fx->arena, "%s.%ju", t->service_id, t->slot);
-}
-
 int worker_keeps_copy(const struct worker *w, const char *slot)
 {
 	for (struct map_entry *e = map_first(&w->duties); e; e = map_next(e)) {
@@ -143,18 +186,48 @@ int worker_keeps_copy(const struct worker *w, const char *slot)
 	return !w->settled;
 }
 
-/* Returns 1 if a container of another task may still write to the slot's volumes. */
-static int has_other_writer(struct worker *w, const struct transfer *x)
+int duties_copy_task(struct worker *w, const struct task *t)
 {
-	for (struct map_entry *e = map_first(&w->tasks); e; e = map_next(e)) {
-		const struct worker_task *t = e->value;
+	for (struct map_entry *e = map_first(&w->duties); e; e = map_next(e)) {
+		const struct transfer *x = ((struct duty *)e->value)->what;
 
-		if (t->container[0] && (t->phase != PHASE_DEAD || t->running) &&
-		    strcmp(t->id, x->task_id) != 0 &&
-		    (!t->spec || strcmp(x->slot, duties_slot(w, t->spec)) == 0))
+		if (x->slot && writers_mounts(w, t, &x->volumes))
 			return 1;
 	}
 	return 0;
+}
+
+/* A change that waits for a running task holds no other task: that one may be its successor. */
+int duties_hold_task(struct worker *w, const struct worker_task *t)
+{
+	int is_checked = 0;
+
+	if (!t->spec)
+		return 0;
+	for (struct map_entry *e = map_first(&w->duties); e; e = map_next(e)) {
+		const struct duty *d = e->value;
+		const struct transfer *x = d->what;
+		int is_next = d->is_change && !d->is_over && !d->has_failed;
+		int is_final = x->action == TRANSFER_SEND && x->is_final;
+		int is_busy = d->job && (d->is_change || is_final);
+
+		if (x->action == TRANSFER_CHECK && strcmp(x->task_id, t->id) == 0)
+			is_checked = d->is_over;
+		if ((is_busy || is_next) && writers_mounts(w, t->spec, &x->volumes) &&
+		    (is_busy || !writers_block(w, x)))
+			return 1;
+	}
+	return t->phase == PHASE_READY && t->spec->awaits_check && !is_checked;
+}
+
+void duties_doubt(struct worker *w)
+{
+	for (struct map_entry *e = map_first(&w->duties); e; e = map_next(e)) {
+		struct duty *d = e->value;
+
+		if (d->what->action == TRANSFER_CHECK)
+			d->is_over = 0;
+	}
 }
 
 void duties_asked(struct worker *w, const struct event_transfer_asked *ev)
@@ -171,11 +244,11 @@ void duties_asked(struct worker *w, const struct event_transfer_asked *ev)
 			continue;
 		if (d->job || w->now_ms < d->due_ms || *jobs_like(w, d) == JOBS_MAX ||
 		    w->engine != ENGINE_UP || (freezes && !(t && t->running)) ||
-		    (x->slot && has_other_writer(w, x)) || would_starve_others(w, d))
+		    (x->slot && writers_block(w, x)) || would_starve_others(w, d))
 			return;
 		job = begin_duty(w, d);
-		job->container = freezes ? arena_str(&w->fx->arena, slice_of(t->container)) : NULL;
-		job->pid = freezes ? t->pid : 0;
+		if (freezes)
+			writers_list(w, t, job);
 		return;
 	}
 }
@@ -284,6 +357,40 @@ static void restore_ended(struct worker *w, struct duty *d, const struct event_t
 		task_fail(w, t, "its volume cannot be restored: %.*s", SLICE_ARGS(ev->why));
 }
 
+static void check_ended(struct worker *w, struct duty *d, const struct event_transfer_done *ev)
+{
+	struct worker_task *t = task_get(w, slice_of(d->what->task_id));
+
+	d->is_over = ev->err == 0;
+	if (!t || t->phase != PHASE_READY)
+		return;
+	if (d->is_over) {
+		task_run(w, t);
+	} else if (ev->err != ERR_NO_VOLUME && ev->err != ERR_STALE && ++d->tries < CHECK_TRIES) {
+		d->due_ms = w->now_ms + worker_backoff(w, d->tries, FIRST_TRY_MS, AGAIN_MAX_MS);
+	} else {
+		if (!task_has_failed(t))
+			t->err_causes = cause_of_job(ev->err);
+		task_fail(w, t, "%.*s", SLICE_ARGS(ev->why));
+	}
+}
+
+static void change_ended(struct worker *w, struct duty *d, const struct event_transfer_done *ev)
+{
+	struct session_copied copied = { .task_id = d->what->task_id,
+					 .generation = d->what->generation,
+					 .err = arena_str(&w->fx->arena, ev->why),
+					 .causes = cause_of_job(ev->err) };
+
+	d->is_over = ev->err == 0;
+	wake_held_tasks(w);
+	if (d->is_over || w->engine != ENGINE_UP)
+		return;		/* the engine's failure is not the volume's */
+	d->has_failed = 1;
+	d->due_ms = w->now_ms + worker_backoff(w, ++d->tries, CHANGE_AGAIN_MS, CHANGE_AGAIN_MAX_MS);
+	status_usage(w, &(struct session_report){ .copied = &copied });
+}
+
 /* Neither a greedy peer nor a large volume may keep the task frozen most of the time. */
 static void rest_after_sending(struct worker *w, struct duty *d, int err)
 {
@@ -293,25 +400,61 @@ static void rest_after_sending(struct worker *w, struct duty *d, int err)
 				 REST_MAX_MS);
 }
 
+static void sending_ended(struct worker *w, struct duty *d, int err)
+{
+	rest_after_sending(w, d, err);
+	if (!d->what->slot)
+		return;
+	if (err < 0 || !d->has_marked)		/* each further copy leaves the marks as they are */
+		holdings_changed(w, 0);
+	d->has_marked = err == 0;
+	if (d->what->is_final)
+		wake_held_tasks(w);
+}
+
+static void duty_job_ended(struct worker *w, struct duty *d, const struct event_transfer_done *ev)
+{
+	d->job = 0;
+	--*jobs_like(w, d);
+	if (d->what->action == TRANSFER_SEND) {
+		sending_ended(w, d, ev->err);
+	} else if (d->what->action == TRANSFER_FETCH) {
+		d->due_ms = w->now_ms + worker_backoff(w, ++d->tries, FIRST_TRY_MS,
+			ev->err == ERR_DENIED ? AGAIN_MAX_MS : d->what->every_ms);
+		(d->what->image ? image_job_ended : volume_job_ended)(w, d, ev);
+	} else {
+		holdings_changed(w, d->what->action != TRANSFER_CHECK || ev->err < 0);
+		(d->is_change ? change_ended : d->what->action == TRANSFER_CHECK ? check_ended :
+		 restore_ended)(w, d, ev);
+	}
+}
+
 void duties_ended(struct worker *w, const struct event_transfer_done *ev)
 {
 	for (struct map_entry *e = map_first(&w->duties); e; e = map_next(e)) {
 		struct duty *d = e->value;
 
-		if (d->job != ev->id)
-			continue;
-		d->job = 0;
-		--*jobs_like(w, d);
-		if (d->what->action == TRANSFER_RESTORE)
-			restore_ended(w, d, ev);
-		if (d->what->action == TRANSFER_SEND)
-			rest_after_sending(w, d, ev->err);
-		if (d->what->action != TRANSFER_FETCH)
+		if (d->job == ev->id) {
+			duty_job_ended(w, d, ev);
 			return;
-		d->due_ms = w->now_ms + worker_backoff(w, ++d->tries, FIRST_TRY_MS,
-			ev->err == ERR_DENIED ? AGAIN_MAX_MS : d->what->every_ms);
-		(d->what->image ? image_job_ended : volume_job_ended)(w, d, ev);
+		}
 	}
+	holdings_changed(w, 0);		/* a cancelled job may have done a part of its work */
+}
+
+/* Returns 1 if the marks of a check would hide that the volumes still need their content. */
+static int awaits_content(struct worker *w, const struct worker_task *t)
+{
+	for (struct map_entry *e = map_first(&w->duties); e; e = map_next(e)) {
+		const struct duty *d = e->value;
+		const struct transfer *x = d->what;
+
+		if (d->is_change ? !d->is_over && x->action != TRANSFER_REMOVE &&
+				   writers_mounts(w, t->spec, &x->volumes) :
+		    x->action == TRANSFER_RESTORE && !t->is_restored && !strcmp(x->task_id, t->id))
+			return 1;
+	}
+	return 0;
 }
 
 static int may_start_job(struct worker *w, const struct duty *d)
@@ -321,10 +464,15 @@ static int may_start_job(struct worker *w, const struct duty *d)
 
 	if (d->job || d->is_over || *jobs_like(w, d) >= (x->image ? 1 : JOBS_MAX))
 		return 0;
-	if (x->action != TRANSFER_RESTORE)
+	if (d->is_change)
+		return w->engine == ENGINE_UP && w->settled && !writers_block(w, x);
+	if (x->action != TRANSFER_RESTORE && x->action != TRANSFER_CHECK)
 		return x->action == TRANSFER_FETCH;
 	t = task_get(w, slice_of(x->task_id));
-	return t && t->phase == PHASE_READY && !t->is_restored && !has_other_writer(w, x);
+	if (!t || !t->spec || t->phase != PHASE_READY)
+		return 0;
+	return x->action == TRANSFER_CHECK ? !awaits_content(w, t) :
+	       !t->is_restored && !writers_block(w, x);
 }
 
 void duties_pump(struct worker *w)

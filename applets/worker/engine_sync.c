@@ -101,9 +101,9 @@ static void ask_processes(struct worker *w)
 	buf_done(&lines);
 }
 
-/* Marks the tasks whose process still runs. Returns their number. Sets *has_copy if such a task's
- * volumes are copied. */
-static uint32_t mark_living(struct worker *w, struct slice living, int *has_copy)
+/* Marks the tasks whose process still runs. Returns their number. Sets *is_bound if such a task is
+ * bound to its volumes. */
+static uint32_t mark_living(struct worker *w, struct slice living, int *is_bound)
 {
 	uint32_t count = 0;
 
@@ -116,7 +116,7 @@ static uint32_t mark_living(struct worker *w, struct slice living, int *has_copy
 		if (!t || !is_wanted(t))
 			continue;
 		t->lives = 1;
-		*has_copy |= worker_keeps_copy(w, duties_slot(w, t->spec));
+		*is_bound |= t->spec->awaits_check || t->spec->copy || duties_copy_task(w, t->spec);
 		count++;
 	}
 	return count;
@@ -126,13 +126,13 @@ void engine_sync_processes(struct worker *w, struct slice living)
 {
 	uint64_t silence_ms = w->now_ms - w->silent_ms;
 	uint32_t count;
-	int has_copy = 0;
+	int is_bound = 0;
 
 	if (w->engine != ENGINE_DOWN)
 		return;		/* the engine answers again, and is more reliable */
-	count = mark_living(w, living, &has_copy);
+	count = mark_living(w, living, &is_bound);
 	/* That task cannot be stopped now: a move would lose all its writes since the last copy. */
-	if (count == 0 || (silence_ms >= ENGINE_GRACE_LIVE_MS && !has_copy)) {
+	if (count == 0 || (silence_ms >= ENGINE_GRACE_LIVE_MS && !is_bound)) {
 		effects_log(w->fx, LOG_WARNING, "the engine has been silent for %llu s: other "
 			    "nodes should run this node's tasks",
 			    (unsigned long long)silence_ms / 1000);
@@ -273,6 +273,8 @@ static void engine_up(struct worker *w)
 	w->engine_up_ms = w->now_ms;
 	w->engine_check_ms = w->now_ms + ENGINE_CHECK_MS;
 	kernel_check_firewall(w);
+	duties_doubt(w);
+	holdings_changed(w, 0);
 	for (struct map_entry *e = map_first(&w->tasks); e; e = map_next(e)) {
 		struct worker_task *t = e->value;
 
@@ -342,6 +344,10 @@ void engine_sync_events(struct worker *w, struct slice piece)
 	while (lines_next(&w->events, &line)) {
 		if (docker_event_parse(&w->fx->arena, line, &event) < 0)
 			continue;
+		if (event.volume.len) {
+			holdings_event(w, event.volume);
+			continue;
+		}
 		if (event.network.len)
 			bridge_event(w, &event);
 		else if (slice_is(event.node, w->config.node_id))

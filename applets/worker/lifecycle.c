@@ -259,6 +259,8 @@ static void create_go(struct worker *w, struct worker_task *t)
 	struct docker_request request;
 	struct errmsg msg = { { 0 } };
 
+	if (!task_must_stop(t) && duties_hold_task(w, t))
+		return;
 	if (t->has_resolver)
 		resolver_mount(w, &task);
 	t->is_new = 1;
@@ -513,8 +515,10 @@ static void ready_go(struct worker *w, struct worker_task *t)
 		end_as_asked(w, t);
 		return;
 	}
-	if (t->spec && t->spec->copy && !t->is_restored)
+	if (t->spec && !t->spec->awaits_check && t->spec->copy && !t->is_restored)
 		return;		/* duties.c first restores volumes that are outdated or lost */
+	if (duties_hold_task(w, t))
+		return;
 	task_observe(w, t, TASK_READY);
 	if (task_desired(t) >= TASK_RUNNING)
 		task_to(w, t, PHASE_START);

@@ -9,6 +9,7 @@
 #include "applets/worker/network/data_plane.h"
 #include "applets/worker/worker.h"
 #include "base/map.h"
+#include "crypt/sha256.h"
 #include "docker/container.h"
 #include "docker/logmux.h"
 
@@ -190,6 +191,19 @@ struct run_queue {
 	struct worker_task *first, *last;
 };
 
+/* What the leader has heard of the engine's volumes, and what it must hear (holdings.c). */
+struct holdings {
+	int is_wanted;			/* in this session */
+	uint64_t list_job, measure_job;	/* 0: none runs */
+	int is_outdated;		/* the result of list_job may miss a change of ours */
+	uint64_t due_ms, listed_ms;	/* start of the next list, and of the last */
+	unsigned tries;
+	uint8_t sent[SHA256_LEN];	/* digest of the last list; zeros: always send the next */
+	enum { SIZES_UNWANTED, SIZES_WANTED, SIZES_KNOWN } sizing;
+	struct arena sizes_arena;
+	struct list sizes;		/* struct session_holding, by name */
+};
+
 struct worker {
 	struct worker_config config;
 	struct rng rng;
@@ -273,6 +287,8 @@ struct worker {
 	unsigned jobs[TRANSFER_ACTIONS][2];	/* how many run: for volumes, for images */
 	char fetcher[WORKER_ID_MAX + 1];	/* id of the task that fetches its image, or "" */
 	uint64_t fetcher_ms;		/* when it gives up, unless the leader has answered */
+	int stores_volumes;		/* the last leader had wants_holdings */
+	struct holdings holdings;
 	/* reports and the timer: */
 	unsigned dirty;
 	int news;			/* the description or the engine's state must be sent */
@@ -400,7 +416,7 @@ void attach_done(struct worker *w);
 void status_resync(struct worker *w);
 void status_log(struct worker *w, const struct session_log *log);
 void status_output(struct worker *w, struct session_output *output);
-/* Sends a report with `usage`, `traffic` or `copied`. */
+/* Sends a report with `usage`, `traffic`, `copied` or `holdings`. */
 void status_usage(struct worker *w, struct session_report *report);
 /* Asks for attachments: struct task (model/session.h). */
 void status_attach(struct worker *w, const struct list *attach);
@@ -539,11 +555,44 @@ void duties_assign(struct worker *w, const struct list *transfers, int is_new_se
 void duties_fetch(struct worker *w, struct worker_task *t);
 void duties_asked(struct worker *w, const struct event_transfer_asked *ev);
 void duties_ended(struct worker *w, const struct event_transfer_done *ev);
-/* Returns the task's `slot` of struct transfer, valid in this step. */
-const char *duties_slot(struct worker *w, const struct task *t);
+/* Returns 1 if the task must not create or start its container yet; duties.c then runs it again. */
+int duties_hold_task(struct worker *w, const struct worker_task *t);
+/* Returns 1 if the swarm copies a volume of the task. */
+int duties_copy_task(struct worker *w, const struct task *t);
+/* Repeats the checks of tasks that have not started: the engine may have lost volumes. */
+void duties_doubt(struct worker *w);
 /* Starts the jobs that are due. */
 void duties_pump(struct worker *w);
 void duties_done(struct worker *w);
+
+/* ---- writers.c: the tasks that use volumes ---- */
+
+/* Returns the engine's names of the task's named volumes, valid in this step. */
+struct strings writers_volumes(struct worker *w, const struct task *t);
+/* Returns 1 if the task mounts one of these volumes. */
+int writers_mounts(struct worker *w, const struct task *t, const struct strings *names);
+/* Returns 1 if a container of another task is in the way of a job with the duty's volumes. */
+int writers_block(struct worker *w, const struct transfer *x);
+/* Sets the containers that a copy must freeze, with `first` in front. */
+void writers_list(struct worker *w, const struct worker_task *first, struct effect_transfer *job);
+
+/* ---- holdings.c: tells the leader which volumes the engine has ---- */
+
+void holdings_init(struct worker *w);
+void holdings_done(struct worker *w);
+/* Handles wants_holdings; 0 also when a session begins or ends. */
+void holdings_want(struct worker *w, int is_wanted);
+/* Handles measure_volumes. */
+void holdings_measure(struct worker *w);
+/* Lists the volumes again, and drops the result of a list that has begun. must_send: the leader
+ * waits for the list, even if it is the same. */
+void holdings_changed(struct worker *w, int must_send);
+/* Handles an engine's event about a volume. */
+void holdings_event(struct worker *w, struct slice name);
+/* Handles EVENT_TRANSFER_DONE. Returns 0 for the job of a duty. */
+int holdings_ended(struct worker *w, const struct event_transfer_done *ev);
+/* Starts the jobs that are due. */
+void holdings_pump(struct worker *w);
 
 /* ---- worker.c ---- */
 

@@ -30,6 +30,7 @@ struct worker *worker_new(const struct worker_config *config, uint64_t seed)
 	map_init(&w->payloads);
 	map_init(&w->duties);
 	arena_init(&w->duties_arena);
+	holdings_init(w);
 	data_plane_init(&w->plane);
 	add_left_files(w, config->left_files);
 	return w;
@@ -52,6 +53,7 @@ void worker_free(struct worker *w)
 	buf_done(&w->binary);
 	payloads_done(w);
 	duties_done(w);
+	holdings_done(w);
 	arena_done(&w->description_arena);
 	arena_done(&w->measure_arena);
 	port_errors_done(w);
@@ -92,6 +94,7 @@ static void session_up(struct worker *w, const struct event_session_up *ev)
 	w->description_due = w->described;
 	w->report_ms = w->sent_ms = 0;
 	w->left = 0;
+	holdings_want(w, 0);
 	for (struct map_entry *e = map_first(&w->tasks); e; e = map_next(e))
 		task_changed(w, e->value);
 }
@@ -105,6 +108,7 @@ static void session_down(struct worker *w, const struct event_session_down *ev)
 	log_stream_end_all(w, NULL);
 	commands_end_all(w, NULL);
 	buf_done(&w->binary);
+	holdings_want(w, 0);
 }
 
 /* Removes all tasks and networks that the complete assignment did not contain. */
@@ -272,8 +276,11 @@ static void session_message(struct worker *w, const struct event_session_message
 	}
 	if (order.leave && !w->leaving)
 		leave_node(w);
-	if (order.node)
+	if (order.node) {
 		tell_node(w, order.node, order.keyring);
+		w->stores_volumes = order.node->wants_holdings;
+		holdings_want(w, w->stores_volumes && w->config.transfer_port);
+	}
 	if (order.payload)
 		payloads_take(w, order.payload);
 	if (order.assign)
@@ -288,6 +295,8 @@ static void session_message(struct worker *w, const struct event_session_message
 		effects_add(w->fx, EFFECT_TRAFFIC);
 	if (order.measure.count)
 		usage_order(w, &order.measure);
+	if (order.measure_volumes)
+		holdings_measure(w);
 }
 
 /* Returns 1 if a call about one container has timed out (io/engine_client.h). The engine may work
@@ -368,6 +377,12 @@ static void engine_data(struct worker *w, const struct event_engine_data *ev)
 		commands_data(w, c->owner, ev->body);
 }
 
+static void transfer_ended(struct worker *w, const struct event_transfer_done *ev)
+{
+	if (!holdings_ended(w, ev))
+		duties_ended(w, ev);
+}
+
 static void timer_due(struct worker *w)
 {
 	w->timer_ms = 0;
@@ -417,6 +432,7 @@ static void continue_work(struct worker *w)
 	attach_pump(w);
 	commands_pump(w);
 	duties_pump(w);
+	holdings_pump(w);
 	bridge_pump(w);
 	engine_sync_settled(w);
 	payloads_sweep(w);
@@ -487,7 +503,7 @@ void worker_step(struct worker *w, const struct event *ev, struct effects *fx)
 		break;
 	case EVENT_CHECKED: log_stream_checked(w, &ev->checked); break;
 	case EVENT_TRANSFER_ASKED: duties_asked(w, &ev->transfer_asked); break;
-	case EVENT_TRANSFER_DONE: duties_ended(w, &ev->transfer_done); break;
+	case EVENT_TRANSFER_DONE: transfer_ended(w, &ev->transfer_done); break;
 	case EVENT_REQUEST:
 		attach_take(w, &ev->request);
 		break;

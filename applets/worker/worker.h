@@ -73,7 +73,7 @@ const struct task *worker_next_running(const struct worker *w, const char *after
 const char *worker_engine_dir(const struct worker *w);
 /* Returns 1 if the engine has described itself. */
 int worker_knows_engine(const struct worker *w);
-/* Returns 1 if the swarm may need this node's copy of a slot (struct transfer). */
+/* Returns 1 if the swarm may need this node's copy in that folder: `slot` of struct transfer. */
 int worker_keeps_copy(const struct worker *w, const char *slot);
 
 /* Returns 1 for requests of clients that the worker answers, with EVENT_REQUEST and EFFECT_REPLY:

@@ -64,7 +64,10 @@ static size_t list_slices(struct event *ev, struct slice *slices[SLICES_MAX])
 		slices[n++] = &ev->transfer_asked.node_id;
 		slices[n++] = &ev->transfer_asked.request;
 		break;
-	case EVENT_TRANSFER_DONE: slices[n++] = &ev->transfer_done.why; break;
+	case EVENT_TRANSFER_DONE:
+		slices[n++] = &ev->transfer_done.why;
+		slices[n++] = &ev->transfer_done.result;
+		break;
 	case EVENT_NETWORK_DONE: slices[n++] = &ev->network_done.why; break;
 	}
 	return n;

@@ -195,9 +195,9 @@ int docker_info_parse(struct arena *a, struct slice body, const char *hostname,
 /* A filter for the node's label would omit all networks: their events have no labels. */
 struct docker_request docker_events_request(struct arena *a, int64_t since_s)
 {
-	static const char filters[] = "{\"type\":[\"container\",\"network\"],"
+	static const char filters[] = "{\"type\":[\"container\",\"network\",\"volume\"],"
 		"\"event\":[\"create\",\"start\",\"die\",\"destroy\",\"disconnect\","
-		"\"kill\",\"health_status\"]}";
+		"\"kill\",\"health_status\",\"unmount\",\"remove\"]}";
 
 	return docker_request(a, "GET", 0, "/events?since=%lld&filters=%s", (long long)since_s,
 			      docker_escape(a, filters));
@@ -229,6 +229,15 @@ int docker_event_parse(struct arena *a, struct slice line, struct docker_event *
 		return ERR_INVALID;
 	attributes = json_get(json_get(root, "Actor"), "Attributes");
 	*out = (struct docker_event){ .action = json_string(json_get(root, "Action")) };
+	if (slice_is(json_string(json_get(root, "Type")), "volume")) {
+		out->volume = json_string(json_get(attributes, "name"));	/* Podman */
+		if (!out->volume.len)
+			out->volume = json_string(json_get(json_get(root, "Actor"), "ID"));
+		return out->volume.len && out->action.len ? 0 : ERR_INVALID;
+	}
+	/* Podman has these for containers and networks, too. */
+	if (slice_is(out->action, "unmount") || slice_is(out->action, "remove"))
+		return ERR_INVALID;
 	if (slice_is(json_string(json_get(root, "Type")), "network")) {
 		out->network = json_string(json_get(attributes, "name"));
 		out->container = json_string(json_get(attributes, "container"));

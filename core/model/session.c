@@ -1,5 +1,6 @@
 /* The tables of session.h. */
 #include "model/session.h"
+#include "model/volume.h"
 #include "model_private.h"
 
 static const char *const action_names[] = { "none", "send", "fetch", "restore", "clear", "check",
@@ -304,4 +305,15 @@ int session_report_fits(struct slice report)
 			values += c == ',' || c == '[' || c == '{';
 	}
 	return report.len <= SESSION_REPORT_MAX && values <= SESSION_VALUES_MAX;
+}
+
+int session_is_volume_duty(const struct transfer *x)
+{
+	char id[ID_LEN + 1];
+
+	if (x->volumes.count != 1 || (x->action != TRANSFER_RESTORE &&
+	    x->action != TRANSFER_CLEAR && x->action != TRANSFER_REMOVE))
+		return 0;
+	volume_id(x->volumes.items[0], id);
+	return slice_is(slice_of(x->task_id), id);
 }

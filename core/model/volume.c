@@ -99,6 +99,14 @@ int volume_name_is_valid(const char *name)
 	       (len != ANONYMOUS_LEN || strspn(name, "0123456789abcdef") != len);
 }
 
+/* The local driver keeps the data elsewhere if it mounts a device outside the host's own tree:
+ * ":/export" (NFS), "//host/share" (CIFS), "tmpfs". */
+int volume_is_local(struct slice driver, struct slice device)
+{
+	return (!driver.len || slice_is(driver, "local")) &&
+	       (!device.len || (*device.data == '/' && !slice_has_prefix(device, "//")));
+}
+
 struct volume_holder *volume_home(const struct volume *v)
 {
 	struct volume_holder *all = v ? v->holders.items : NULL;

@@ -228,8 +228,10 @@ struct event_transfer_asked {
 struct event_transfer_done {	/* the answer to EFFECT_TRANSFER */
 	uint64_t id;
 	int err;		/* ERR_DENIED: refused for now. ERR_NOT_FOUND: no such image.
-				 * ERR_NO_COPY, ERR_NO_VOLUME: this node lacks that data */
+				 * ERR_NO_COPY, ERR_NO_VOLUME: this node lacks that data.
+				 * ERR_STALE: it has newer data */
 	struct slice why;
+	struct slice result;	/* of TRANSFER_LIST: the JSON of session_holdings_table */
 };
 
 struct event {
@@ -606,12 +608,22 @@ struct effect_upgrade {
 	struct slice binary;
 };
 
+struct volume_writer {		/* a running container */
+	const char *container;
+	int64_t pid;
+};
+
 struct effect_transfer {	/* start a job, which EVENT_TRANSFER_DONE ends */
 	uint64_t id;
 	const struct transfer *what;	/* model/session.h; NULL: cancel the job */
 	const char *request;	/* for the sender */
 	const char *container;	/* freeze it while its volumes are read; may be NULL */
 	int64_t pid;		/* of that container */
+	const struct volume_writer *writers;	/* all that must be frozen, beginning with that */
+	uint32_t writer_count;
+	int is_ordered;		/* generations only grow: refuse data that is newer than the
+				 * order. At level 1, a manager's restore turns them back */
+	int measures;		/* TRANSFER_LIST adds the volumes' sizes */
 };
 
 struct effect_transfers {

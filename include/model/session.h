@@ -54,6 +54,9 @@ struct transfer {
 	struct labels labels;	/* for a volume that the node must create */
 };
 
+/* Returns 1 for a RESTORE, CLEAR or REMOVE without a task: task_id is the id of its volume. */
+int session_is_volume_duty(const struct transfer *x);
+
 enum { SESSION_TRANSFERS_MAX = 2000 };	/* of one node: they travel in one message */
 
 /* A named volume of the node's engine. */

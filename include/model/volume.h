@@ -103,6 +103,9 @@ extern const char *const holder_standing_names[];
 void volume_id(const char *name, char id[ID_LEN + 1]);
 /* Returns 1 for a name that the engines accept, and that is not that of an anonymous volume. */
 int volume_name_is_valid(const char *name);
+/* Returns 1 if a volume with this driver and this option `device` has its data on its host. Either
+ * may be empty. */
+int volume_is_local(struct slice driver, struct slice device);
 /* Return the holder with HOLDER_HOME, and that of a node; or NULL. v may be NULL. */
 struct volume_holder *volume_home(const struct volume *v);
 struct volume_holder *volume_holder(const struct volume *v, const char *node_id);

@@ -5,22 +5,15 @@
 
 #define PLAIN_SLOT "{{" SLOT_TEMPLATE "}}"
 
-/* The local driver keeps the data elsewhere if it mounts a device outside the host's own tree:
- * ":/export" (NFS), "//host/share" (CIFS), "tmpfs". */
 static int is_local_volume(const struct mount *m)
 {
 	const struct driver_config *driver = m->volume_options ? m->volume_options->driver : NULL;
-	struct slice name, device;
 
 	if (!m->source || !*m->source || (m->type && *m->type && strcmp(m->type, "volume") != 0) ||
 	    strstr(m->source, ".Task.ID") || strstr(m->source, ".Task.Name"))
 		return 0;
-	if (!driver)
-		return 1;
-	name = slice_of(driver->name);
-	device = slice_of(labels_get(&driver->options, "device"));
-	return (!name.len || slice_is(name, "local")) &&
-	       (!device.len || (*device.data == '/' && !slice_has_prefix(device, "//")));
+	return !driver || volume_is_local(slice_of(driver->name),
+					  slice_of(labels_get(&driver->options, "device")));
 }
 
 enum local_data mounted_data(const struct task_spec *spec)

@@ -1,0 +1,160 @@
+/* The jobs that move no data: they check, clear and remove volumes. Implements the chores part of
+ * job.h.
+ *
+ * Easy to get wrong: swarmbox may run in a container that does not see the engine's folders. A
+ * check must then let the task start, and nothing may count as lost. */
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include "applets/transfer/job.h"
+#include "docker/docker.h"
+#include "model/volume.h"
+
+/* The name becomes a part of a request's path. */
+static const char *name_of_chore(void)
+{
+	const char *name = job_state.order.what->volumes.items[0];
+
+	if (!volume_name_is_valid(name))
+		job_fail(ERR_INVALID, "%s: invalid name", name);
+	return name;
+}
+
+void chores_check(void)
+{
+	const struct transfer *x = job_state.order.what;
+	struct errmsg why;
+
+	job_find_volumes();
+	rights_mark();
+	for (uint32_t i = 0; i < x->volumes.count; i++) {
+		struct job_volume *v = &job_state.volumes[i];
+		const char *name = x->volumes.items[i];
+
+		if (v->place && !marks_settle(v->place))
+			v->place = NULL;
+		if (v->place)
+			marks_refuse_newer(v->place);
+		if (strings_have(&x->marked, name) &&
+		    (!v->exists || (v->place && !marks_read(v->place))))
+			job_fail(ERR_NO_VOLUME, "the engine has lost the volume %s", name);
+	}
+	for (uint32_t i = 0; i < x->volumes.count; i++) {
+		const char *place = job_state.volumes[i].place;
+
+		if (place && marks_settle(place) && marks_write(place, &why) < 0)
+			job_state.note =
+				arena_printf(&job_state.arena, "cannot mark the volume %s: %s",
+					     x->volumes.items[i], why.text);
+	}
+}
+
+void chores_create(void)
+{
+	const char *name = name_of_chore();
+	struct json_writer writer;
+	struct buf body;
+
+	if (job_ask("/volumes/%s", name, 0))
+		return;
+	buf_init(&body, DOCKER_BODY_MAX);
+	json_begin(&writer, &body);
+	json_open_object(&writer);
+	json_put_str(&writer, "Name", name);
+	model_write_labels(&writer, "Labels", &job_state.order.what->labels);
+	json_close_object(&writer);
+	job_tell("POST", "/volumes/create", buf_slice(&body));
+	buf_done(&body);
+}
+
+const char *chores_outdated(const char *name)
+{
+	const struct job_volume *v = job_volume(name);
+	const char *slash = v->root ? strrchr(v->root, '/') : NULL;
+
+	if (!slash)
+		job_fail(ERR_IO, "the volume does not exist");
+	if (access(arena_str(&job_state.arena,
+			     (struct slice){ v->root, (size_t)(slash - v->root) }),
+		   F_OK) < 0)
+		job_fail(ERR_UNSUPPORTED,
+			 "swarmbox cannot see %s: mount the engine's volumes there", v->root);
+	if (marks_read(v->root) == job_state.order.what->generation)
+		return NULL;
+	if (v->user)
+		job_fail(ERR_IN_USE, "another container uses %s: stop %s", name, v->user);
+	return v->root;
+}
+
+/* The engine creates a volume's folder with this mode. A rootless engine owns the folder above. */
+void chores_empty(const char *name, const char *root)
+{
+	const char *fresh = marks_fresh(root);
+	struct stat above;
+
+	job_check(mkdir(fresh, 0700), fresh);
+	job_check(stat(arena_printf(&job_state.arena, "%s/..", fresh), &above), fresh);
+	job_check(lchown(fresh, above.st_uid, above.st_gid), fresh);
+	job_check(chmod(fresh, 0755), fresh);
+	job_check(fsync(job_check(open(fresh, O_RDONLY), fresh)), fresh);
+	job_state.note = arena_printf(&job_state.arena, "volume %s begins empty", name);
+	marks_replace(root);
+}
+
+void chores_clear(void)
+{
+	const char *name = name_of_chore();
+	struct errmsg why;
+
+	chores_create();
+	job_find_volumes();
+	rights_restore();
+	const struct job_volume *v = job_state.volumes;
+	int is_seen = v->place && marks_settle(v->place);
+
+	if (is_seen)
+		marks_refuse_newer(v->place);
+	if (is_seen && v->is_foreign) { /* its device is the user's */
+		if (marks_write(v->place, &why) < 0)
+			job_fail(ERR_IO, "%s", why.text);
+		job_state.note = arena_printf(
+			&job_state.arena, "volume %s has a device, so it keeps its content", name);
+	} else if (chores_outdated(name)) {
+		chores_empty(name, v->root);
+	}
+}
+
+static int is_ended_task(const struct json *container)
+{
+	struct slice state = json_string(json_get(container, "State"));
+
+	return json_get(json_get(container, "Labels"), LABEL_TASK_ID) &&
+	       (slice_is(state, "exited") || slice_is(state, "dead") || slice_is(state, "stopped"));
+}
+
+void chores_remove(void)
+{
+	const char *name = name_of_chore();
+	struct arena *a = &job_state.arena;
+
+	job_find_volumes();
+	if (!job_state.volumes->exists)
+		return;
+	if (job_state.volumes->place)
+		marks_refuse_newer(job_state.volumes->place);
+	rights_load_image();
+	const struct json *users = job_volume_users(name, 1);
+
+	for (const struct json *c = json_first(users); c; c = json_next(c)) {
+		if (!is_ended_task(c))
+			job_fail(ERR_IN_USE, "another container uses %s: remove %s", name,
+				 job_user_name(c));
+	}
+	for (const struct json *c = json_first(users); c; c = json_next(c)) {
+		const char *id = docker_escape(a, json_text(a, c, "Id"));
+
+		job_tell("DELETE", arena_printf(a, "/containers/%s?v=1", id), SLICE(""));
+	}
+	job_tell("DELETE", arena_printf(a, "/volumes/%s", name), SLICE(""));
+	job_state.note = arena_printf(a, "volume %s is removed", name);
+}

@@ -1,0 +1,113 @@
+/* Lists the engine's named volumes for the leader. Implements survey_volumes of job.h.
+ *
+ * Easy to get wrong: the swarm may pass over an empty volume, so a folder that cannot be read is
+ * not empty. Containers change their files during a walk, and may replace any name by a link. */
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <sys/resource.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include "applets/transfer/job.h"
+#include "model/volume.h"
+
+enum { WALK_DEPTH_MAX = 256, STAT_BLOCK = 512, NICEST = 19 };
+
+/* Returns the next name but "." and "..". NULL: the end, or an error with errno. */
+static const char *next_name(DIR *folder)
+{
+	const struct dirent *e;
+
+	do {
+		errno = 0;
+		e = readdir(folder);
+	} while (e && (strcmp(e->d_name, ".") == 0 || strcmp(e->d_name, "..") == 0));
+	return e ? e->d_name : NULL;
+}
+
+static int is_empty_folder(const char *path)
+{
+	DIR *folder = opendir(path);
+
+	if (!folder)
+		return 0;
+	int is_empty = !next_name(folder) && errno == 0;
+
+	closedir(folder);
+	return is_empty;
+}
+
+/* Returns the bytes on the disk, or NULL. Each name of a file counts its share. */
+static uint64_t *measure_folder(const char *path)
+{
+	DIR *folders[WALK_DEPTH_MAX] = { opendir(path) };
+	uint64_t *bytes = arena_new(&job_state.arena, sizeof(*bytes));
+	int is_whole = folders[0] != NULL;
+
+	for (int depth = is_whole; depth;) {
+		int fd = dirfd(folders[depth - 1]);
+		const char *name = next_name(folders[depth - 1]);
+		struct stat st;
+
+		if (!name || fd < 0) {
+			closedir(folders[--depth]);
+			continue;
+		}
+		if (fstatat(fd, name, &st, AT_SYMLINK_NOFOLLOW) < 0)
+			continue;
+		*bytes += (uint64_t)st.st_blocks * STAT_BLOCK /
+			  (S_ISDIR(st.st_mode) || !st.st_nlink ? 1 : st.st_nlink);
+		if (!S_ISDIR(st.st_mode))
+			continue;
+		is_whole &= depth < WALK_DEPTH_MAX;
+		if (depth == WALK_DEPTH_MAX)
+			continue;
+		fd = openat(fd, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW);
+		folders[depth] = fd < 0 ? NULL : fdopendir(fd);
+		depth += folders[depth] != NULL;
+	}
+	return is_whole ? bytes : NULL;
+}
+
+static void look_at_volume(const struct job_volume *v, struct session_holding *h)
+{
+	h->is_shared = !v->place;
+	h->generation = v->place ? marks_read(v->place) : 0;
+	if (!v->root)
+		return;
+	h->is_empty = is_empty_folder(v->root) && !marks_is_replacing(v->root);
+	if (job_state.order.measures)
+		h->bytes = measure_folder(v->root);
+}
+
+void survey_volumes(void)
+{
+	struct arena *a = &job_state.arena;
+	const struct json *answer = job_ask("/volumes%s", "", 0);
+	const struct json *list = json_get(answer, "Volumes");
+	struct job_volume *volumes = arena_array(a, json_count(list), sizeof(*volumes));
+	struct session_holding *items = arena_array(a, json_count(list), sizeof(*items));
+	struct json_writer writer;
+	struct buf text;
+	uint32_t count = 0;
+
+	if (!answer)
+		job_fail(ERR_UNSUPPORTED, "the engine does not know that request");
+	for (const struct json *about = json_first(list); about; about = json_next(about)) {
+		items[count].name = json_text(a, about, "Name");
+		if (volume_name_is_valid(items[count].name))
+			volumes[count++] = job_read_volume(about);
+	}
+	if (job_state.order.measures)
+		(void)setpriority(PRIO_PROCESS, 0, NICEST); /* the tasks come first */
+	rights_survey(volumes, count);
+	for (uint32_t i = 0; i < count; i++)
+		look_at_volume(&volumes[i], &items[i]);
+	buf_init(&text, JSON_TEXT_MAX);
+	json_begin(&writer, &text);
+	model_encode(&writer, &session_holdings_table, MODEL_STORE,
+		     &(struct session_holdings){ .items = { items, count } });
+	if (text.failed)
+		job_fail(ERR_LIMIT, "there are too many: remove some");
+	job_state.note = buf_str(&text);
+}

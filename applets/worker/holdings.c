@@ -1,0 +1,229 @@
+/* Tells the leader which named volumes the engine has. See private.h.
+ *
+ * Easy to get wrong: the leader takes each list for the whole and present truth. So a list that may
+ * miss one of this node's own changes is dropped. Measuring may take minutes, so its job only
+ * provides the sizes for the next list. */
+#include <stdlib.h>
+#include "applets/worker/private.h"
+#include "model/volume.h"
+
+enum {
+	BURST_MS = 200, /* after an engine's event, further ones may follow */
+	PAUSE_MS = 1000, /* at least, from one list to the next that events cause */
+	EMPTY_AGAIN_MS = 60000, /* no event tells that a volume has got its first file */
+	RARELY_MS = 1800000,
+	FAILED_FIRST_MS = 500,
+	PIECE_ITEMS = 500, /* so many of the longest names fit into a report */
+};
+
+static const struct transfer list_order = { .action = TRANSFER_LIST, .task_id = "" };
+
+void holdings_init(struct worker *w)
+{
+	arena_init(&w->holdings.sizes_arena);
+}
+
+void holdings_done(struct worker *w)
+{
+	arena_done(&w->holdings.sizes_arena);
+}
+
+static void forget_sizes(struct holdings *h)
+{
+	arena_done(&h->sizes_arena);
+	arena_init(&h->sizes_arena);
+	h->sizes = (struct list){ 0 };
+	h->sizing = SIZES_UNWANTED;
+}
+
+void holdings_changed(struct worker *w, int must_send)
+{
+	struct holdings *h = &w->holdings;
+
+	h->is_outdated = 1;
+	h->due_ms = 0;
+	if (must_send)
+		memset(h->sent, 0, sizeof(h->sent));
+}
+
+void holdings_want(struct worker *w, int is_wanted)
+{
+	if (w->holdings.is_wanted == is_wanted)
+		return;
+	w->holdings.is_wanted = is_wanted;
+	forget_sizes(&w->holdings);
+	holdings_changed(w, 1);
+}
+
+void holdings_measure(struct worker *w)
+{
+	if (w->holdings.is_wanted && w->holdings.sizing == SIZES_UNWANTED)
+		w->holdings.sizing = SIZES_WANTED;
+}
+
+static void list_again_by(struct holdings *h, uint64_t when_ms)
+{
+	if (when_ms < h->due_ms)
+		h->due_ms = when_ms;
+}
+
+void holdings_event(struct worker *w, struct slice name)
+{
+	uint64_t soon_ms = w->now_ms + BURST_MS;
+	uint64_t rested_ms = w->holdings.listed_ms + PAUSE_MS;
+
+	if (volume_name_is_valid(arena_str(&w->fx->arena, name)))
+		list_again_by(&w->holdings, soon_ms > rested_ms ? soon_ms : rested_ms);
+}
+
+static int compare_holdings(const void *a, const void *b)
+{
+	return strcmp(((const struct session_holding *)a)->name,
+		      ((const struct session_holding *)b)->name);
+}
+
+/* Parses a job's result into a list that is sorted by name; in a. 0, or an error with msg. */
+static int read_holdings(struct arena *a, const struct event_transfer_done *ev, struct list *items,
+			 struct errmsg *msg)
+{
+	struct session_holdings found;
+
+	if (ev->err < 0)
+		return errmsg_set(msg, ev->err, "%.*s", SLICE_ARGS(ev->why));
+	int err = model_parse(a, &session_holdings_table, MODEL_STORE, ev->result, &found, msg);
+
+	if (err < 0)
+		return err;
+	if (found.items.count > VOLUMES_OF_NODE_MAX)
+		return errmsg_set(msg, ERR_LIMIT, "it has more than %d: remove some",
+				  VOLUMES_OF_NODE_MAX);
+	for (uint32_t i = 0; i < found.items.count; i++) {
+		if (!volume_name_is_valid(LIST_AT(&found.items, struct session_holding, i)->name))
+			return errmsg_set(msg, ERR_INVALID, "one has an invalid name");
+	}
+	if (found.items.count)
+		qsort(found.items.items, found.items.count, sizeof(struct session_holding),
+		      compare_holdings);
+	*items = found.items;
+	return 0;
+}
+
+/* Returns 1 if the list differs from the last list that was sent, and notes it as sent. */
+static int note_holdings(struct worker *w, const struct list *items)
+{
+	uint8_t digest[SHA256_LEN];
+	struct buf text;
+
+	buf_init(&text, JSON_TEXT_MAX);
+	for (uint32_t i = 0; i < items->count; i++) {
+		const struct session_holding *v = LIST_AT(items, struct session_holding, i);
+
+		buf_printf(&text, "%s %ju %d %d\n", v->name, v->generation, v->is_empty,
+			   v->is_shared);
+	}
+	sha256(buf_slice(&text), digest);
+	buf_done(&text);
+	int differs = memcmp(digest, w->holdings.sent, sizeof(digest)) != 0;
+
+	memcpy(w->holdings.sent, digest, sizeof(digest));
+	return differs;
+}
+
+static void send_holdings(struct worker *w, const struct list *items)
+{
+	struct holdings *h = &w->holdings;
+	struct session_holding *all = items->items;
+	uint32_t at = 0;
+
+	for (uint32_t i = 0; i < items->count && h->sizes.count; i++) {
+		const struct session_holding *measured = bsearch(
+			&all[i], h->sizes.items, h->sizes.count, sizeof(*all), compare_holdings);
+
+		all[i].bytes = measured ? measured->bytes : NULL;
+	}
+	status_all(w); /* the node's description and the tasks' states are older than the list */
+	do {
+		uint32_t n = items->count - at < PIECE_ITEMS ? items->count - at : PIECE_ITEMS;
+		struct session_holdings piece = { .items = { n ? all + at : NULL, n },
+						  .more = at + n < items->count,
+						  .is_measured = h->sizing == SIZES_KNOWN };
+
+		status_usage(w, &(struct session_report){ .holdings = &piece });
+		at += n;
+	} while (at < items->count);
+	if (h->sizing == SIZES_KNOWN)
+		forget_sizes(h);
+}
+
+static void list_ended(struct worker *w, const struct event_transfer_done *ev)
+{
+	struct holdings *h = &w->holdings;
+	struct errmsg msg = { { 0 } };
+	struct list items = { 0 };
+
+	h->list_job = 0;
+	if (h->is_outdated || w->engine != ENGINE_UP)
+		return;
+	if (read_holdings(&w->fx->arena, ev, &items, &msg) < 0) {
+		if (h->tries == 1) /* a single failure is usual while the engine stops */
+			effects_log(w->fx, LOG_WARNING, "cannot list the engine's volumes: %s",
+				    msg.text);
+		list_again_by(h, w->now_ms + worker_backoff(w, h->tries++, FAILED_FIRST_MS,
+							    EMPTY_AGAIN_MS));
+		return;
+	}
+	h->tries = 0;
+	for (uint32_t i = 0; i < items.count; i++) {
+		if (LIST_AT(&items, struct session_holding, i)->is_empty)
+			list_again_by(h, w->now_ms + EMPTY_AGAIN_MS);
+	}
+	if (note_holdings(w, &items) || h->sizing == SIZES_KNOWN)
+		send_holdings(w, &items);
+}
+
+int holdings_ended(struct worker *w, const struct event_transfer_done *ev)
+{
+	struct holdings *h = &w->holdings;
+
+	if (ev->id == h->list_job) {
+		list_ended(w, ev);
+		return 1;
+	}
+	if (ev->id != h->measure_job)
+		return 0;
+	h->measure_job = 0;
+	if (h->sizing != SIZES_WANTED)
+		return 1;
+	(void)read_holdings(&h->sizes_arena, ev, &h->sizes, NULL); /* else no size is known */
+	h->sizing = SIZES_KNOWN;
+	h->due_ms = 0;
+	return 1;
+}
+
+static uint64_t begin_list(struct worker *w, int measures)
+{
+	effects_add(w->fx, EFFECT_TRANSFER)->transfer = (struct effect_transfer){
+		.id = ++w->last_call, .what = &list_order, .request = "", .measures = measures
+	};
+	return w->last_call;
+}
+
+void holdings_pump(struct worker *w)
+{
+	struct holdings *h = &w->holdings;
+
+	if (!h->is_wanted || w->engine != ENGINE_UP || w->leaving)
+		return;
+	if (h->sizing == SIZES_WANTED && !h->measure_job)
+		h->measure_job = begin_list(w, 1);
+	if (h->list_job)
+		return;
+	if (w->now_ms < h->due_ms) {
+		worker_retry_at(w, h->due_ms);
+		return;
+	}
+	h->list_job = begin_list(w, 0);
+	h->is_outdated = 0;
+	h->listed_ms = w->now_ms;
+	h->due_ms = w->now_ms + RARELY_MS;
+}

@@ -1,0 +1,109 @@
+/* Finds the tasks that use a duty's volumes, by the volumes' names. See private.h.
+ *
+ * Easy to get wrong: a container whose task the leader has not named yet may mount anything. */
+#include "applets/worker/lifecycle.h"
+
+struct strings writers_volumes(struct worker *w, const struct task *t)
+{
+	const struct container_spec *c = t->spec.container_spec;
+	const struct template_node node = task_template_node(w);
+	struct arena *a = &w->fx->arena;
+	struct strings names = { 0 };
+
+	for (uint32_t i = 0; c && i < c->mounts.count; i++) {
+		const struct mount *m = LIST_AT(&c->mounts, struct mount, i);
+		const char *name = m->source;
+
+		if (!name || (m->type && *m->type && strcmp(m->type, "volume") != 0))
+			continue;
+		if (strstr(name, "{{")) {
+			const struct template_values values = { .task = t,
+								.task_name = task_name(a, t),
+								.node = &node };
+
+			name = template_expand(a, &values, name, NULL);
+		}
+		if (!name || !*name)
+			continue;
+		names.items = (const char **)arena_grow(a, (void *)names.items, names.count,
+							sizeof(*names.items));
+		names.items[names.count++] = name;
+	}
+	return names;
+}
+
+int writers_mounts(struct worker *w, const struct task *t, const struct strings *names)
+{
+	struct strings own = writers_volumes(w, t);
+
+	for (uint32_t i = 0; i < own.count; i++) {
+		if (strings_have(names, own.items[i]))
+			return 1;
+	}
+	return 0;
+}
+
+static int has_living_container(const struct worker_task *t)
+{
+	return t->container[0] && (t->phase != PHASE_DEAD || t->running) &&
+	       !(t->spec && task_is_attachment(t->spec));
+}
+
+/* Returns 1 if the container is known to wait for its start, or for its removal. */
+static int is_idle_container(const struct worker_task *t)
+{
+	return !t->running &&
+	       (t->phase == PHASE_CONNECT || t->phase == PHASE_READY || t->phase == PHASE_REMOVE);
+}
+
+/* At level 1, services that share a volume do not stop together: only the same service counts. */
+static int would_disturb_job(struct worker *w, const struct transfer *x,
+			     const struct worker_task *t)
+{
+	const struct worker_task *own = task_get(w, slice_of(x->task_id));
+
+	if (x->action == TRANSFER_SEND && !x->is_final) /* it freezes the running containers */
+		return !is_idle_container(t) && !(t->running && t->pid > 0);
+	if (x->action == TRANSFER_SEND)
+		return w->stores_volumes ||
+		       slice_has_prefix(slice_of(x->slot), t->spec->service_id);
+	if (own && own->spec)
+		return slice_equal(slice_of(own->spec->service_id), slice_of(t->spec->service_id));
+	return x->action == TRANSFER_REMOVE || !is_idle_container(t);
+}
+
+int writers_block(struct worker *w, const struct transfer *x)
+{
+	for (struct map_entry *e = map_first(&w->tasks); e; e = map_next(e)) {
+		const struct worker_task *t = e->value;
+
+		if (!has_living_container(t) || strcmp(t->id, x->task_id) == 0)
+			continue;
+		if (!t->spec ||
+		    (would_disturb_job(w, x, t) && writers_mounts(w, t->spec, &x->volumes)))
+			return 1;
+	}
+	return 0;
+}
+
+void writers_list(struct worker *w, const struct worker_task *first, struct effect_transfer *job)
+{
+	struct arena *a = &w->fx->arena;
+	struct volume_writer *all = arena_array(a, w->tasks.count, sizeof(*all));
+	uint32_t count = 0;
+
+	all[count++] =
+		(struct volume_writer){ arena_str(a, slice_of(first->container)), first->pid };
+	for (struct map_entry *e = map_first(&w->tasks); e; e = map_next(e)) {
+		const struct worker_task *t = e->value;
+
+		if (t != first && t->running && t->spec &&
+		    writers_mounts(w, t->spec, &job->what->volumes))
+			all[count++] = (struct volume_writer){ arena_str(a, slice_of(t->container)),
+							       t->pid };
+	}
+	job->writers = all;
+	job->writer_count = count;
+	job->container = all->container;
+	job->pid = all->pid;
+}
