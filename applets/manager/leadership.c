@@ -19,6 +19,8 @@ static void begin_leadership(struct step *s)
 	orchestrator_init(&m->lead->orchestrator);
 	orchestrator_all(&m->lead->orchestrator, &m->state);
 	assignments_init(&m->lead->assignments);
+	m->lead->orchestrator.era = m->lead->assignments.transfers.era =
+		m->raft.hard.term / RAFT_FORCE_TERMS + 1;
 	autoscaler_init(&m->lead->autoscaler);
 	reports_init(&m->lead->reports, &m->lead->assignments);
 	reports_lead(&m->lead->reports, &m->state, s->ev->now_ms);

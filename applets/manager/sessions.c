@@ -123,6 +123,7 @@ static void stop_serving(struct step *s, struct agent_session *r)
 		return;
 	effects_log(s->fx, LOG_DEBUG, "session %llx of node %s ends",
 		    (unsigned long long)r->at.id, r->node_id);
+	census_forget(&m->lead->orchestrator, r->node_id);
 	reports_session_ends(&m->lead->reports, r->node_id, s->ev->now_ms);
 	step_api_turn(s, &turn, NULL);
 	api_session_down(&m->api, &turn, r->at);
@@ -264,6 +265,8 @@ static void take_session_report(struct step *s, struct agent_session *r, struct 
 			      s->ev->wall_ns);
 	if (report.holdings)
 		sizes_report(&m->api.monitor.sizes, r->node_id, report.holdings, s->ev->now_ms);
+	if (report.holdings && state_level(&m->state) >= VOLUMES_LEVEL)
+		census_report(&m->lead->orchestrator, r->node_id, report.holdings);
 	if (report.resync)
 		assignments_resync(&m->lead->assignments, r->to);
 	m->lead->pass_due = 1;

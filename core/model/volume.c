@@ -35,7 +35,7 @@ static const struct table arrival_table = { "VolumeArrival", sizeof(struct volum
 static const struct field move_fields[] = {
 	ROW(volume_move, to, "To", FIELD_STRING, 0),
 	ROW(volume_move, is_automatic, "Automatic", FIELD_BOOL, OMIT),
-	ROW(volume_move, failures, "Failures", FIELD_U64, OMIT),
+	ROW(volume_move, failed_at, "FailedAt", FIELD_TIME, OMIT),
 	ROW_TABLE(volume_move, copy, "Copy", FIELD_STRUCT, 0, &volume_copy_table),
 	{ 0 },
 };

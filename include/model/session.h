@@ -20,8 +20,8 @@
 enum transfer_action {
 	TRANSFER_NONE,		/* keep the slot's copy; or: the image's sources are all listed */
 	TRANSFER_SEND, TRANSFER_FETCH,
-	/* With a task that has `copy`: before it starts, as at level 1. Without such a task, once no
-	 * container uses the volume: creates it if needed, gives it the content of the copy in
+	/* With a task that has `copy`: before it starts, as at level 1. Without such a task, once
+	 * no container uses the volume: creates it if needed, gives it the content of the copy in
 	 * `slot`, whose generation is at least `restores`, and marks it. A volume that has this
 	 * mark is left alone. The node reports its holdings, or an error in `copied`. */
 	TRANSFER_RESTORE,

@@ -26,7 +26,7 @@ enum {
 
 /* What a host's data means for the swarm. */
 enum holder_standing {
-	HOLDER_UNSORTED, /* found there; nobody knows whether it is older or newer than others */
+	HOLDER_UNSORTED, /* found there; it may be older or newer than the others */
 	HOLDER_HOME, /* the data that counts; at most one holder */
 	HOLDER_OWN, /* of the tasks that have a volume on each node */
 	HOLDER_LEFT, /* older than the home's, or given up by the operator */
@@ -54,7 +54,7 @@ struct volume_arrival {
 struct volume_move {
 	const char *to; /* id of a node: all that a user's command sets */
 	int is_automatic; /* for a drain or a constraint: it ends with its reason */
-	uint64_t failures; /* of copies in a row */
+	int64_t failed_at; /* Unix ns since when its copies fail; 0: they do not */
 	/* At the target. The tasks run until it has a whole copy, and stop for the final one. */
 	struct volume_copy copy;
 };

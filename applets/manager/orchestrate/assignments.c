@@ -586,6 +586,8 @@ static int run_node(struct assignments *d, struct recipient *s, const struct sta
 	}
 	if (!node || !cluster || !cluster->root_cert)
 		return 0;	/* not written yet: a later change triggers this again */
+	told.wants_holdings = state_level(state) >= VOLUMES_LEVEL &&
+			      node_level(node) >= VOLUMES_LEVEL;
 	told.role = authority_role(node, member);
 	told.trust = authority_trust(cluster, &fx->arena);
 	told.renew = authority_wanted(cluster, &fx->arena, &wanted) == 0 &&

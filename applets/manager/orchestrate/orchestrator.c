@@ -1,6 +1,6 @@
 /* Chooses the services to check, and calls the control loops in order. Implements orchestrator.h.
  */
-#include "applets/manager/orchestrate/service_pass.h"
+#include "applets/manager/orchestrate/keeper.h"
 #include <stdio.h>
 #include <string.h>
 #include "base/mem.h"
@@ -14,6 +14,8 @@ void orchestrator_init(struct orchestrator *c)
 	map_init(&c->services);
 	map_init(&c->waiting);
 	map_init(&c->followers);
+	map_init(&c->volumes);
+	map_init(&c->lists);
 	map_init(&c->copied);
 }
 
@@ -27,6 +29,8 @@ void orchestrator_done(struct orchestrator *c)
 	for (struct map_entry *e = map_first(&c->copied); e; e = map_next(e))
 		mem_free(e->value);
 	map_done(&c->copied);
+	map_done(&c->volumes);
+	census_done(c);
 }
 
 /* Checks the service at that time or earlier. */
@@ -103,6 +107,9 @@ void orchestrator_all(struct orchestrator *c, const struct state *s)
 	c->networks_due = 1;
 	c->payloads_due = 1;
 	c->newcomers_due = 1;
+	c->volumes_changed = 1;
+	c->has_adopted = 0;
+	c->next_volume[0] = '\0';
 }
 
 void orchestrator_refused(struct orchestrator *c, const struct state *s)
@@ -119,6 +126,7 @@ static int is_only_placed(const struct task *old, const struct task *t)
 
 void orchestrator_note(struct orchestrator *c, const struct change *change)
 {
+	keeper_note(c, change);
 	switch (change->kind) {
 	case OBJECT_SERVICE:
 		service_changed(c, change->id);
@@ -129,7 +137,7 @@ void orchestrator_note(struct orchestrator *c, const struct change *change)
 		if (!is_only_placed(change->old, change->object))
 			service_changed(c, change->service_id);
 		if (change->action == CHANGE_REMOVE)
-			mem_free(map_remove(&c->copied, slice_of(change->id)));
+			copies_forget_news(c, change->id);
 		if (change->action == CHANGE_CREATE &&
 		    ((const struct task *)change->object)->status.state <= TASK_PENDING)
 			note_waiting(c, change->service_id, change->id);
@@ -152,6 +160,8 @@ void orchestrator_note(struct orchestrator *c, const struct change *change)
 		c->payloads_due = 1;
 		break;
 	case OBJECT_VOLUME:
+		c->placeable = 1;
+		break;
 	case OBJECT_KINDS:
 		break;
 	}
@@ -191,7 +201,7 @@ static uint32_t run_service(struct orchestrator *c, struct service_pass *sc, con
 		c->placeable = 1;
 	}
 	rebalance_run(sc);
-	copies_run(sc, &c->copied);
+	copies_run(sc, c);
 	for (uint32_t i = 0; i < sc->slot_count; i++)
 		reap_slot(sc, &sc->slots[i]);
 	return tasks;
@@ -335,6 +345,12 @@ static void forget_unwritten(struct orchestrator *c, struct pass *turn)
 void orchestrator_run(struct orchestrator *c, struct pass *turn)
 {
 	turn->next_ns = 0;
+	turn->awaited = NULL;
+	turn->knows_awaited = 0;
+	if (keeper_run(c, turn)) {
+		turn->next_ns = turn->wall_ns;
+		return;
+	}
 	if (c->nodes_changed)
 		all_services(c, turn->state);
 	c->nodes_changed = 0;
@@ -349,13 +365,12 @@ void orchestrator_run(struct orchestrator *c, struct pass *turn)
 		}
 	}
 	run_services(c, turn);
-	if (c->placeable || turn->unwritten ||
-	    (c->placeable_ns && turn->wall_ns >= c->placeable_ns))
+	if (c->placeable || turn->unwritten)
 		c->placeable = schedule_run(c, turn);
 	if (turn->unwritten)
 		forget_unwritten(c, turn);
-	if (c->placeable_ns && (!turn->next_ns || c->placeable_ns < turn->next_ns))
-		turn->next_ns = c->placeable_ns;
+	if (c->volumes_ns && (!turn->next_ns || c->volumes_ns < turn->next_ns))
+		turn->next_ns = c->volumes_ns;
 	run_networks(c, turn);
 	run_when_due(turn, payloads_run, &c->payloads_due, &c->payloads_ns);
 	run_when_due(turn, newcomers_run, &c->newcomers_due, &c->newcomers_ns);

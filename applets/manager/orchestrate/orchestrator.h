@@ -12,8 +12,7 @@
  *	restart.c     replaces tasks that ended
  *	update.c      rolling updates
  *	rebalance.c   moves tasks from full nodes to empty nodes
- *	home.c        remembers the node that has a slot's volumes
- *	copies.c      keeps a copy of these volumes on a second node, and moves the slot there
+ *	keeper.c      volumes: where their data is, its copies and moves; see volumes.h
  *	transfers.c   which node may fetch which image or copy
  *	reap.c        removes old ended tasks
  *	start_order.c services that start after others
@@ -40,10 +39,16 @@ struct orchestrator {
 				 * second, whose update waits for it */
 	struct map waiting;	/* private: "SERVICE TASK", ids: the task may need an address or a
 				 * node */
-	struct map copied;	/* private: task id -> its peer's last report (copies.c) */
+	uint64_t era;		/* set: see struct node */
+	struct map volumes;	/* private, as the next six: ids of volumes to check */
+	char next_volume[ID_LEN + 1];	/* the one to start with */
+	int volumes_changed;	/* check every volume */
+	int64_t volumes_ns;	/* do that then; 0 = never */
+	int has_adopted;	/* each volume has been checked once */
+	struct map lists;	/* node id -> what it holds (census.c) */
+	struct map copied;	/* nodes' reports of their jobs (copies.c) */
 	int placeable;		/* private: something changed that may allow placing a waiting
 				 * task */
-	int64_t placeable_ns;	/* private: when a task stops waiting for a lost node; 0 = never */
 	int nodes_changed;	/* private: check every service */
 	int networks_due;	/* private: a network may have lost its last task */
 	int payloads_due;	/* private: a secret or config may have lost its last task */
@@ -62,12 +67,17 @@ void orchestrator_note(struct orchestrator *c, const struct change *change);
 /* Checks the service in the next pass. */
 void orchestrator_due(struct orchestrator *c, const char *service_id);
 
+struct session_holdings;
+/* Notes what a node holds; copies *in. */
+void census_report(struct orchestrator *c, const char *node_id, const struct session_holdings *in);
+/* Forgets that list, also if it is incomplete: the node's session has ended. */
+void census_forget(struct orchestrator *c, const char *node_id);
 struct session_copied;
-/* Notes a node's report of a copy; ignores it unless the node is that task's peer. */
+/* Notes a node's report of a job with volumes; ignores it unless the node takes part. */
 void copies_report(struct orchestrator *c, const struct state *s, const char *node_id,
 		   const struct session_copied *in, int64_t wall_ns);
-/* For the API, when it removes a service: stores the homes of its copied slots. A new service of
- * that name must not start from the outdated volume of an earlier home. a: scratch memory. */
+/* For the API, when it removes a service at level 1: stores its slots' homes for a new service of
+ * that name. a: scratch memory. */
 void copies_bequeath(const struct state *s, const struct service *service, struct arena *a,
 		     struct txn *txn);
 /* For the API: returns 0, or ERR_INVALID with msg. a: scratch memory. */
@@ -85,6 +95,8 @@ struct pass {
 	/* private, at first zero: new tasks of one service, which schedule_run has yet to write */
 	const struct task **unwritten;
 	uint32_t unwritten_count;
+	const struct node *awaited;	/* private, at first zero: see census_awaited */
+	int knows_awaited;
 };
 
 /* Runs all loops once. Writes at most TXN_CHANGES_MAX changes; the rest follows in the next
@@ -191,7 +203,9 @@ struct session_usage;
 struct transfer_plan {
 	struct map nodes;	/* read: node id -> struct list of struct transfer */
 	int is_due;		/* call transfers_run */
+	uint64_t era;		/* set: see struct node */
 	struct map tasks;	/* private, as all below: ids of the tasks that need transfers */
+	int has_volumes;	/* the state has some */
 	int has_read;		/* `tasks` covers the whole state */
 	struct arena arena;
 };
@@ -202,7 +216,7 @@ struct assignments {
 	struct strings manager_ids, managers;	/* private, in managers_arena */
 	struct arena managers_arena;
 	struct netmap_feed netmap;	/* private */
-	struct transfer_plan transfers;	/* private */
+	struct transfer_plan transfers;
 	int doubts;		/* read: call assignments_prove */
 };
 

@@ -10,6 +10,7 @@ enum { BULK_MIN = 100 };
 struct candidate {
 	struct slot *slot;
 	int running;
+	int is_at_home;		/* its node has the data of the last replica's volume */
 	const char *node_id;	/* NULL: no task, or more than one */
 	uint32_t copy;		/* number of this copy on its node; slots without a node come
 				 * last */
@@ -19,6 +20,8 @@ static int compare_candidates(const void *left, const void *right)
 {
 	const struct candidate *a = left, *b = right;
 
+	if (a->is_at_home != b->is_at_home)
+		return a->is_at_home ? -1 : 1;
 	if (a->copy != b->copy)
 		return a->copy < b->copy ? -1 : 1;
 	if (a->running != b->running)
@@ -26,7 +29,7 @@ static int compare_candidates(const void *left, const void *right)
 	return a->slot->number < b->slot->number ? -1 : 1;
 }
 
-static void describe_candidate(struct candidate *c, struct slot *slot)
+static void describe_candidate(struct service_pass *sc, struct candidate *c, struct slot *slot)
 {
 	uint32_t active = 0;
 
@@ -38,6 +41,7 @@ static void describe_candidate(struct candidate *c, struct slot *slot)
 			continue;
 		active++;
 		c->running |= t->status.state == TASK_RUNNING;
+		c->is_at_home |= bound_is_at_home(sc->turn->arena, sc->turn->state, t);
 		c->node_id = t->node_id;
 	}
 	if (active != 1)
@@ -74,7 +78,7 @@ static void scale_down(struct service_pass *sc, uint32_t occupied, uint32_t want
 
 	for (uint32_t i = 0; i < sc->slot_count; i++) {
 		if (slot_is_occupied(sc, &sc->slots[i]))
-			describe_candidate(&list[n++], &sc->slots[i]);
+			describe_candidate(sc, &list[n++], &sc->slots[i]);
 	}
 	home_remember(sc);
 	number_copies(list, occupied);

@@ -109,25 +109,32 @@ static void replace_task(struct service_pass *sc, struct slot *slot, const struc
 {
 	enum node_fitness fitness = t->node_id ? node_fitness(sc->turn, t->node_id) : NODE_FITS;
 	int64_t now = sc->turn->wall_ns, due;
+	/* That is no failure of the task, so the restart policy does not apply. */
+	int is_for_volume = !task_is_dead(t) && fitness == NODE_FITS &&
+			    bound_must_stop(sc->turn->arena, sc->turn->state, t);
 
 	/* A task that fails while it waits for its start time must not shorten the delay. */
-	if (t->desired_state == TASK_READY && fitness == NODE_FITS && now < t->start_after) {
+	if (t->desired_state == TASK_READY && fitness == NODE_FITS && now < t->start_after &&
+	    !is_for_volume) {
 		service_pass_wake(sc, t->start_after);
 		return;
 	}
 	if (!service_pass_room(sc, 2))
 		return;
 	slot_desire(sc, slot, t, TASK_SHUTDOWN);
-	if (t != slot_active(slot) || has_better(sc, slot, t) || !restart_wanted(slot, t))
+	if (t != slot_active(slot) || has_better(sc, slot, t) ||
+	    !(is_for_volume || restart_wanted(slot, t)))
 		return;
 	if (slot->node_id && fitness != NODE_FITS)
 		return;		/* a global task cannot move to another node */
-	due = start_time(t, fitness, now);
+	due = is_for_volume ? now : start_time(t, fitness, now);
 	effects_log(sc->turn->fx, LOG_DEBUG, "restart: task %s of service %s, slot %llu, is %s: "
 		    "its successor starts in %lld ms", t->meta.id, t->service_id,
 		    (unsigned long long)slot->number, task_state_names[t->status.state],
 		    (long long)((due - now) / 1000000));
+	slot->move_to = is_for_volume ? t->node_id : NULL;
 	slot_add(sc, slot, TASK_READY, due);
+	slot->move_to = NULL;
 }
 
 /* Returns 1 if an older task of the slot should have stopped but still runs. */
@@ -205,8 +212,9 @@ static int is_crowded_out(const struct state *s, const struct node *n, const str
 
 /*
  * Returns 1 if the task must leave its node: the node is drained, down or too small, has returned
- * to an older version, or its labels no longer match the constraints. If the service's constraints
- * changed, the updater replaces the task instead; global services remove it themselves.
+ * to an older version, its labels no longer match the constraints, or the task's volume leaves it.
+ * If the service's constraints changed, the updater replaces the task instead; global services
+ * remove it themselves.
  */
 static int is_misplaced(const struct service_pass *sc, const struct slot *slot,
 			const struct task *t)
@@ -217,7 +225,8 @@ static int is_misplaced(const struct service_pass *sc, const struct slot *slot,
 		return 0;
 	if (!n || n->status.state == NODE_DOWN || n->spec.availability == AVAILABILITY_DRAIN)
 		return 1;
-	if (t->status.state >= TASK_ASSIGNED && t->level > node_level(n))
+	if ((t->status.state >= TASK_ASSIGNED && t->level > node_level(n)) ||
+	    bound_must_stop(sc->turn->arena, sc->turn->state, t))
 		return 1;
 	if (n->spec.availability != AVAILABILITY_ACTIVE || t->status.state < TASK_ASSIGNED)
 		return 0;

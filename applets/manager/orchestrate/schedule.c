@@ -3,7 +3,7 @@
  *
  * Writes both in one change where possible, and handles the tasks of one service together.
  */
-#include "applets/manager/orchestrate/placing.h"
+#include "applets/manager/orchestrate/keeper.h"
 #include <stdlib.h>
 #include <string.h>
 
@@ -22,57 +22,43 @@ struct scheduler {
 	uint64_t hopeless_causes;	/* the same, as enum cause */
 };
 
-/* Returns 1 if t may run only on the node with its data. If that ends at some time, asks for a
- * pass then. */
-static int must_stay_home(struct scheduler *p, const struct task *t, const struct candidate *home)
+/* Returns 1 if t, which has a volume on each node, should return to that of its last node. */
+static int prefers_home(struct scheduler *p, const struct task *t, const struct candidate *home)
 {
-	int64_t until = time_after(home->node->meta.updated_at, HOME_WAIT_NS);
-	int is_drained = home->node->spec.availability == AVAILABILITY_DRAIN;
-	int64_t *wake = &p->control->placeable_ns;
-
 	if (home->filter == FILTER_LEVEL)	/* its upgrade is no reason to leave the data */
 		return 1;
-	if (home->unfit != FILTER_NONE && home->unfit != FILTER_LEVEL)
-		return 0;
-	if (mounted_data(&t->spec) != DATA_OF_SLOT)
-		return home->filter != FILTER_CLOSED && home->failures < FAILURES_MAX &&
-		       (home->filter == FILTER_NONE || home_is_being_freed(p->turn->state, t));
-	if (home->node->status.state != NODE_DOWN || is_drained)
-		return 1;
-	if (p->turn->wall_ns < until && (!*wake || until < *wake))
-		*wake = until;
-	return p->turn->wall_ns < until;
+	return home->unfit == FILTER_NONE && home->filter != FILTER_CLOSED &&
+	       home->failures < FAILURES_MAX &&
+	       (home->filter == FILTER_NONE || home_is_being_freed(p->turn->state, t));
 }
 
-static const char *explain_home(const struct scheduler *p, const struct task *t,
-				const struct candidate *home)
-{
-	const struct node *n = home->node;
-
-	return arena_printf(p->turn->arena, MOUNTS_AWAITED "%s: %s",
-			    n->description.hostname ? n->description.hostname : n->meta.id,
-			    n->spec.availability == AVAILABILITY_DRAIN ? "that node is drained" :
-			    n->status.state == NODE_DOWN && !t->copy ?
-			    "that node is down, and has two minutes to return" :
-			    placing_explain(&p->nodes, home, 1));
-}
-
-/* Returns the node for t; NULL with *why, and perhaps *causes, if t must wait. */
-static struct candidate *choose_node(struct scheduler *p, const struct task *t, const char **why,
+/* Returns the node for t; NULL with *why, and perhaps *causes, if t must wait; NULL alone if the
+ * next pass decides. */
+static struct candidate *choose_node(struct scheduler *p, struct task *t, const char **why,
 				     uint64_t *causes)
 {
+	const struct list volumes = bound_volumes(p->turn->arena, p->turn->state, t);
+	int has_objects = state_level(p->turn->state) >= VOLUMES_LEVEL;
 	struct placing *all = &p->nodes;
 	struct candidate *c = placing_find(all, t->node_id ? t->node_id : t->home);
 
-	if (t->copy)
-		c = copies_place(all, t, why, causes, &p->control->placeable_ns);
-	if (*why)
-		return NULL;
-	if (t->node_id || (c && (t->copy || must_stay_home(p, t, c)))) {
+	if (volumes.count && (has_objects || t->home)) {
+		struct homing h = has_objects ? homing_place(p->control, all, t, &volumes) :
+						homes_place(all, t);
+
+		*why = h.why;
+		*causes = h.causes;
+		return h.node;
+	}
+	if (t->node_id || (c && prefers_home(p, t, c))) {
 		if (c && c->filter == FILTER_NONE)
 			return c;
-		*why = t->node_id ? placing_explain(all, c, c ? 1 : 0) : explain_home(p, t, c);
+		*why = placing_explain(all, c, c ? 1 : 0);
 		*causes = placing_causes(c, c ? 1 : 0) | (t->node_id ? 0 : CAUSE_HOME_AWAITED);
+		if (!t->node_id)
+			*why = arena_printf(p->turn->arena, MOUNTS_AWAITED "%s: %s",
+					    c->node->description.hostname ?
+					    c->node->description.hostname : t->home, *why);
 		return NULL;
 	}
 	c = placing_find(all, t->move_to);
@@ -135,17 +121,18 @@ static void place_task(struct scheduler *p, const struct task *stored)
 		c = choose_node(p, &t, &why, &causes);
 	else if (task_is_attachment(&t))
 		t.status.state = TASK_REJECTED;		/* a client waits for the answer */
+	if (!c && !why && !task_is_attachment(&t))
+		return;
 	if (c) {
 		t.status.state = TASK_ASSIGNED;
 		t.status.message = t.node_id ?
 			"scheduler confirmed task can run on preassigned node" :
 			"scheduler assigned task to node";
 		placing_assign(&p->nodes, c, &t);
-		if (t.home && strcmp(t.home, t.node_id) != 0)
+		if (t.home && strcmp(t.home, t.node_id) != 0 &&
+		    !bound_volumes(p->turn->arena, p->turn->state, &t).count)
 			effects_log(p->turn->fx, LOG_WARNING, "%s.%u leaves its volume on node %s",
 				    t.service_name, (unsigned)t.slot, t.home);
-		if (t.copy)
-			copies_assign(p->turn, &t);
 	}
 	if (t.status.state == stored->status.state &&
 	    slice_equal(slice_of(why), slice_of(stored->status.err)))
@@ -260,7 +247,6 @@ int schedule_run(struct orchestrator *c, struct pass *turn)
 	struct map_entry *e = map_first(&c->waiting);
 	int must_repeat = 0;
 
-	c->placeable_ns = 0;
 	p.pools = pools_new(turn->state, turn->arena);
 	while (e && may_place_more(&p)) {
 		struct slice key = e->key;

@@ -99,33 +99,20 @@ void update_run(struct service_pass *sc);
 void rebalance_run(struct service_pass *sc);
 void reap_slot(struct service_pass *sc, struct slot *slot);
 
-/* ---- home.c ---- */
+/* ---- homes.c ---- */
 
-/* Returns the id of the node with the slot's data, or NULL. */
+/* Returns the id of the node where the slot last ran with local data, or NULL. */
 const char *home_of_slot(const struct service_pass *sc, const struct slot *slot);
 /* Before slots are removed: stores their homes and copies. Needs room for one change. */
 void home_remember(struct service_pass *sc);
-/* Returns the names of the slot's own volumes, as templates; the list is in a. */
-struct strings home_volumes(struct arena *a, const struct task_spec *spec);
 /* Returns 1 if an earlier task of t's slot has yet to end on t's home. */
 int home_is_being_freed(const struct state *s, const struct task *t);
-
-/* ---- copies.c ---- */
-
-struct placing;
 /* Returns 1 if the task could not start on the slot's new node: the move is then undone. */
 int copies_move_has_failed(const struct task *t);
 /* Returns the copy for the slot's next task, in the pass's arena; NULL: it has none. */
 struct volume_copy *copies_inherit(const struct service_pass *sc, const struct slot *slot);
 /* Chooses the slots' peers, and stores their reports (orchestrator.copied). */
-void copies_run(struct service_pass *sc, struct map *news);
-/* For a waiting task with a copy: returns the only node that may run it; NULL: any. Sets *why if
- * the task must wait even for a node with room; then may set *causes, and *wake_ns to an earlier
- * time. */
-struct candidate *copies_place(const struct placing *all, const struct task *t, const char **why,
-			       uint64_t *causes, int64_t *wake_ns);
-/* Notes that such a task has got its node. Another node than its home begins a generation. */
-void copies_assign(struct pass *turn, struct task *t);
+void copies_run(struct service_pass *sc, struct orchestrator *c);
 
 /* ---- start_order.c ---- */
 

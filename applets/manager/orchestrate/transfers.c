@@ -1,7 +1,6 @@
 /* Derives from the state which node may fetch what from which other node. Implements the transfers
  * part of orchestrator.h. These lists are the only permission that a node has. */
-#include "applets/manager/orchestrate/service_pass.h"
-#include "docker/template.h"
+#include "applets/manager/orchestrate/keeper.h"
 #include "model/session.h"
 
 enum {
@@ -33,7 +32,8 @@ static int wants_image(const struct task *t)
 
 static void note_transfer_task(struct transfer_plan *p, const char *id, const struct task *t)
 {
-	if (t && task_is_active(t) && (t->copy || wants_image(t)))
+	if (t && task_is_active(t) &&
+	    (t->copy || wants_image(t) || (t->awaits_check && !t->running_at)))
 		map_set(&p->tasks, slice_of(id), p);
 	else if (!map_remove(&p->tasks, slice_of(id)) && !(t && t->copy))
 		return;
@@ -42,13 +42,18 @@ static void note_transfer_task(struct transfer_plan *p, const char *id, const st
 
 void transfers_note(struct transfer_plan *p, const struct change *change)
 {
-	if (change->kind == OBJECT_TASK)
+	const struct task *t = change->kind != OBJECT_TASK ? NULL :
+			       change->object ? change->object : change->old;
+
+	if (t)
 		note_transfer_task(p, change->id, change->object);
+	p->is_due |= change->kind == OBJECT_VOLUME ||
+		     (p->has_volumes && (t ? mounted_data(&t->spec) != DATA_NONE : 1));
 	p->is_due |= p->tasks.count && (change->kind != OBJECT_TASK || !change->object ||
 					task_is_dead(change->object));
 }
 
-static void add_transfer(struct transfer_plan *p, const char *node_id, const struct transfer *x)
+void transfers_add(struct transfer_plan *p, const char *node_id, const struct transfer *x)
 {
 	struct list *l = map_get(&p->nodes, slice_of(node_id));
 
@@ -56,28 +61,27 @@ static void add_transfer(struct transfer_plan *p, const char *node_id, const str
 		l = arena_new(&p->arena, sizeof(*l));
 		map_set(&p->nodes, slice_of(node_id), l);
 	}
-	if (l->count >= SESSION_TRANSFERS_MAX && x->action != TRANSFER_RESTORE)
+	if (l->count >= SESSION_TRANSFERS_MAX && x->action < TRANSFER_RESTORE)
 		return;		/* the health rule "copy" names such slots */
 	l->items = arena_grow(&p->arena, l->items, l->count, sizeof(*x));
 	*LIST_AT(l, struct transfer, l->count++) =
 		*(struct transfer *)model_copy(&p->arena, &transfer_table, x);
 }
 
-/* Tells both ends. Returns 0 if `from` cannot send. */
-static int add_both_ends(struct transfer_plan *p, struct transfer x, const struct node *from,
-			 const char *to)
+int transfers_add_both(struct transfer_plan *p, struct transfer x, const struct node *from,
+		       const char *to)
 {
 	if (!from || !to || from->status.state != NODE_READY || !from->status.addr ||
 	    !from->description.transfer_port || strcmp(from->meta.id, to) == 0)
 		return 0;
 	x.action = TRANSFER_SEND;
 	x.peer = to;
-	add_transfer(p, from->meta.id, &x);
+	transfers_add(p, from->meta.id, &x);
 	x.action = TRANSFER_FETCH;
 	x.peer = from->meta.id;
 	x.address = arena_printf(&p->arena, "%s:%ju", from->status.addr,
 				 from->description.transfer_port);
-	add_transfer(p, to, &x);
+	transfers_add(p, to, &x);
 	return 1;
 }
 
@@ -91,45 +95,46 @@ static void plan_image(struct transfer_plan *p, const struct state *s, const str
 	struct state_tasks it;
 	const struct task *o = state_service_tasks(s, t->service_id, &it);
 
-	add_transfer(p, t->node_id, &x);
+	transfers_add(p, t->node_id, &x);
 	for (int i = 0, n = 0; x.image_id && o && i < IMAGE_LOOKS && n < IMAGE_WORKERS; i++) {
 		if (o->running_at && o->running_at <= t->meta.created_at &&
 		    slice_is(slice_of(task_image_id(o)), x.image_id) &&
 		    !strings_have(managers, o->node_id))
-			n += add_both_ends(p, x, state_node(s, o->node_id), t->node_id);
+			n += transfers_add_both(p, x, state_node(s, o->node_id), t->node_id);
 		o = state_tasks_next(&it);
 	}
 	x.is_trusted = 1;
 	for (uint32_t i = 0; i < managers->count; i++)
-		add_both_ends(p, x, state_node(s, managers->items[i]), t->node_id);
+		transfers_add_both(p, x, state_node(s, managers->items[i]), t->node_id);
 }
 
-static void plan_volumes(struct transfer_plan *p, const struct state *s, const struct task *t)
+/* At level 1. */
+static void plan_slot(struct transfer_plan *p, const struct state *s, const struct task *t)
 {
-	const struct template_values values = { .task = t, .node = &(struct template_node){ 0 } };
+	const struct list all = mounted_by_task(&p->arena, t);
 	const char *home = t->node_id ? t->node_id : t->home;
 	const struct service *service = state_service(s, t->service_id);
 	int64_t every_ns = service ? settings_of_service(&service->spec).copy_every_ns : 0;
 	struct transfer x = {
 		.task_id = t->meta.id, .generation = t->copy->generation,
 		.slot = arena_printf(&p->arena, "%s.%ju", t->service_id, t->slot),
-		.volumes = home_volumes(&p->arena, &t->spec), .restores = t->copy->restores,
-		.every_ms = (uint64_t)(every_ns / MS_NS),
+		.restores = t->copy->restores, .every_ms = (uint64_t)(every_ns / MS_NS),
 		.is_copied = t->copy->copied_at != 0,
 		.is_final = !t->node_id && home && !home_is_being_freed(s, t),
 	};
 
-	for (uint32_t i = 0; i < x.volumes.count; i++) {
-		const char *name = template_expand(&p->arena, &values, x.volumes.items[i], NULL);
-
-		x.volumes.items[i] = name ? name : "";
+	for (uint32_t i = 0; i < all.count; i++) {
+		if (LIST_AT(&all, struct mounted, i)->is_of_slot)
+			x.volumes = strings_with(&p->arena, &x.volumes,
+						 LIST_AT(&all, struct mounted, i)->name);
 	}
 	if (!x.restores && x.every_ms && !t->copy->is_final && (x.is_final || t->running_at) &&
-	    state_node(s, t->copy->peer) && add_both_ends(p, x, state_node(s, home), t->copy->peer))
+	    state_node(s, t->copy->peer) &&
+	    transfers_add_both(p, x, state_node(s, home), t->copy->peer))
 		return;
-	add_transfer(p, t->copy->peer, &x);
+	transfers_add(p, t->copy->peer, &x);
 	x.action = t->node_id && !t->running_at ? TRANSFER_RESTORE : TRANSFER_NONE;
-	add_transfer(p, home, &x);
+	transfers_add(p, home, &x);
 }
 
 static void plan_transfers(struct transfer_plan *p, const struct state *s,
@@ -144,13 +149,17 @@ static void plan_transfers(struct transfer_plan *p, const struct state *s,
 	for (struct map_entry *e = map_first(&p->tasks); e; e = map_next(e)) {
 		const struct task *t = state_task(s, e->key.data);
 
-		if (t && t->copy)
-			plan_volumes(p, s, t);
+		if (t && t->copy && state_level(s) < VOLUMES_LEVEL)
+			plan_slot(p, s, t);
+		else if (t && (t->copy || t->awaits_check) && t->node_id && !t->running_at)
+			errands_of_task(p, s, t);
 		if (t && wants_image(t) && fetchers.count < FETCHERS_MAX &&
 		    !map_set(&fetchers, slice_of(t->node_id), p))
 			plan_image(p, s, t, managers);
 	}
 	map_done(&fetchers);
+	errands_of_volumes(p, s);
+	p->has_volumes = s->objects[OBJECT_VOLUME].count > 0;
 }
 
 void transfers_run(struct assignments *d, const struct state *s,

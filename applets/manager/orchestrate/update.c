@@ -229,9 +229,9 @@ static int stop_on_failure(struct update *u)
 static void replace_slot(struct update *u, struct slot *slot)
 {
 	struct service_pass *sc = u->scene;
-	/* Two tasks must not use a slot's volume at the same time. */
+	/* Two tasks must not use a slot's volume, or a copied one, at the same time. */
 	int start_first = u->config.order == ORDER_START_FIRST && slot_active(slot) &&
-			  sc->data != DATA_OF_SLOT;
+			  sc->data != DATA_OF_SLOT && !sc->settings.copy_every_ns;
 
 	slot->busy = 1;
 	for (uint32_t i = 0; i < slot->count && !start_first; i++) {

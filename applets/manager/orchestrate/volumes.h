@@ -7,7 +7,10 @@
  *	census.c    what the nodes hold: sorts their reports into the volumes' holders
  *	keeper.c    each volume's home and group, and the commands' wishes
  *	moves.c     copies, moves, failovers and imports
- *	bound.c     these questions, and the node for a bound task
+ *	copies.c    the peer that keeps a copy, and its reports
+ *	errands.c   the jobs that follow for the nodes
+ *	homing.c    the node for a bound task
+ *	bound.c     the questions below; edits.c: the changes of one pass
  *	homes.c     the records of level 1, which has no volumes, and their adoption
  */
 #ifndef SB_APPLETS_MANAGER_ORCHESTRATE_VOLUMES_H
@@ -22,6 +25,11 @@ struct list bound_volumes(struct arena *a, const struct state *s, const struct t
 /* Returns the copy of the task's volumes, at any level, as the API shows it; in a. NULL: they are
  * not copied. */
 struct volume_copy *bound_copy(struct arena *a, const struct state *s, const struct task *t);
+/* Returns 1 if the task must stop for its volume: that is replaced or moves, or its node's data no
+ * longer counts. a: scratch memory, as in the next. */
+int bound_must_stop(struct arena *a, const struct state *s, const struct task *t);
+/* Returns 1 if the task is on the home of a volume to which it is bound. */
+int bound_is_at_home(struct arena *a, const struct state *s, const struct task *t);
 /* Returns 1 if the node meets the spec's constraints and platforms. */
 int bound_fits(const struct state *s, const struct task_spec *spec, const struct node *n);
 /* Returns the question to the operator if a task that should run cannot know which host's data is

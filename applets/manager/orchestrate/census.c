@@ -1,0 +1,267 @@
+/* Sorts what the nodes hold into the volumes' holders. Implements the census parts of keeper.h and
+ * orchestrator.h.
+ *
+ * A node's list is kept only until the state agrees with it. After that it may be outdated. */
+#include "applets/manager/orchestrate/keeper.h"
+#include <string.h>
+#include "base/mem.h"
+#include "model/session.h"
+
+enum {
+	LOOKS_PER_PASS = 20000, /* at volumes: some ms */
+	WEIGHT_PER_PASS = 4000, /* holders in the changed volumes, and ten for each volume */
+	VOLUME_WEIGHT = 10,
+};
+/* A node that has never reported delays new volumes only for so long. */
+#define FIRST_COUNT_NS (30 * SECOND_NS)
+#define GENERATION_MAX (UINT64_C(1) << 53)
+
+struct node_list {
+	struct arena arena;
+	struct map holdings; /* name -> struct session_holding */
+	int is_whole;
+};
+
+static void free_node_list(struct node_list *l)
+{
+	if (!l)
+		return;
+	map_done(&l->holdings);
+	arena_done(&l->arena);
+	mem_free(l);
+}
+
+void census_done(struct orchestrator *c)
+{
+	for (struct map_entry *e = map_first(&c->lists); e; e = map_next(e))
+		free_node_list(e->value);
+	map_done(&c->lists);
+}
+
+void census_forget(struct orchestrator *c, const char *node_id)
+{
+	free_node_list(map_remove(&c->lists, slice_of(node_id)));
+}
+
+void census_report(struct orchestrator *c, const char *node_id, const struct session_holdings *in)
+{
+	struct node_list *l = map_get(&c->lists, slice_of(node_id));
+
+	if (!l || l->is_whole) {
+		l = mem_new(sizeof(*l));
+		arena_init(&l->arena);
+		map_init(&l->holdings);
+		free_node_list(map_set(&c->lists, slice_of(node_id), l));
+	}
+	for (uint32_t i = 0; i < in->items.count && l->holdings.count < VOLUMES_OF_NODE_MAX; i++) {
+		const struct session_holding *h = LIST_AT(&in->items, struct session_holding, i);
+
+		if (volume_name_is_valid(h->name) && h->generation < GENERATION_MAX &&
+		    !map_find(&l->holdings, slice_of(h->name)))
+			map_set(&l->holdings, slice_of(h->name),
+				model_copy(&l->arena, &session_holding_table, h));
+	}
+	l->is_whole = !in->more;
+}
+
+/* The home's engine no longer has the data. */
+static void note_vanished(struct pass *turn, struct volume *v, struct volume_holder *home)
+{
+	int64_t copied_at = v->copy && v->folder ? v->copy->copied_at : 0;
+
+	*home = (struct volume_holder){ .node_id = home->node_id,
+					.host = home->host,
+					.standing = HOLDER_HOME };
+	if (v->arrival)
+		return;
+	v->move = NULL;
+	if (v->is_released) { /* the user wants to start afresh */
+		v->copy = NULL;
+		v->loss = NULL;
+		edits_drop_holder(v, home);
+		return;
+	}
+	edits_note_loss(turn, v, LOSS_VANISHED, copied_at);
+	if (!copied_at)
+		return;
+	v->arrival = arena_new(turn->arena, sizeof(*v->arrival));
+	*v->arrival = (struct volume_arrival){ v->folder, v->copy->generation, NULL };
+}
+
+static void note_holding(struct pass *turn, struct volume *v, const char *node_id,
+			 const struct session_holding *in)
+{
+	struct volume_holder *h = volume_holder(v, node_id);
+	int is_news;
+
+	if (h && h->standing == HOLDER_HOME && h->generation && !in->generation) {
+		note_vanished(turn, v, h); /* and a task has created it again */
+		h = volume_holder(v, node_id);
+	}
+	is_news = !h || in->generation > h->generation;
+	h = edits_holder(turn, v, node_id);
+	h->generation = in->generation;
+	h->is_seen = 1;
+	h->is_empty = in->is_empty;
+	h->is_shared = in->is_shared;
+	h->host = bound_host(turn->state, h);
+	if (is_news && h->standing != HOLDER_HOME) {
+		int is_older = h->generation >= v->since && h->generation < v->generation;
+
+		if (!is_older || h->standing != HOLDER_DOOMED)
+			h->standing = is_older ? HOLDER_LEFT : HOLDER_UNSORTED;
+	}
+}
+
+static int knows_holding(const struct volume_holder *h, const struct session_holding *in)
+{
+	return h && h->is_seen && h->generation == in->generation && h->is_empty == in->is_empty &&
+	       h->is_shared == in->is_shared;
+}
+
+/* A task that is on its way creates the volume. */
+static int knows_absence(const struct state *s, const struct volume *v,
+			 const struct volume_holder *h)
+{
+	return !h || (!h->is_seen &&
+		      (h->standing == HOLDER_HOME || bound_writer(s, v->meta.id, h->node_id)));
+}
+
+struct census {
+	struct edits edits;
+	size_t looks, weight;
+};
+
+/* Returns NULL if the volume must wait for the next pass. */
+static struct volume *begin_edit(struct census *c, const char *name)
+{
+	struct pass *turn = c->edits.turn;
+	struct volume *v;
+	char id[ID_LEN + 1];
+
+	volume_id(name, id);
+	if (txn_touches(turn->txn, OBJECT_VOLUME, id))
+		return NULL;
+	if (map_find(&c->edits.volumes, slice_of(id)))
+		return edits_volume(&c->edits, name);
+	if (c->weight > WEIGHT_PER_PASS ||
+	    !txn_has_room(turn->txn, (uint32_t)c->edits.volumes.count + 1))
+		return NULL;
+	v = edits_volume(&c->edits, name);
+	c->weight += VOLUME_WEIGHT + v->holders.count;
+	return v;
+}
+
+/* Returns 1 if the state agrees with the list. */
+static int sort_list(struct census *c, const char *node_id, const struct node_list *l)
+{
+	struct pass *turn = c->edits.turn;
+	int agrees = 1;
+
+	for (struct map_entry *e = map_first(&l->holdings); e; e = map_next(e), c->looks++) {
+		const struct volume *stored = state_volume(turn->state, e->key.data);
+		const struct volume_holder *h = volume_holder(stored, node_id);
+		struct volume *v;
+
+		if (knows_holding(h, e->value) ||
+		    (!h && stored && stored->holders.count >= VOLUME_HOLDERS_MAX))
+			continue;
+		agrees = 0;
+		v = begin_edit(c, e->key.data);
+		if (v)
+			note_holding(turn, v, node_id, e->value);
+	}
+	for (struct map_entry *e = state_first(turn->state, OBJECT_VOLUME); e;
+	     e = map_next(e), c->looks++) {
+		const struct volume *stored = state_entry(e);
+		struct volume *v;
+
+		if (knows_absence(turn->state, stored, volume_holder(stored, node_id)) ||
+		    map_find(&l->holdings, slice_of(stored->name)))
+			continue;
+		agrees = 0;
+		v = begin_edit(c, stored->name);
+		if (v && volume_holder(v, node_id)->standing == HOLDER_HOME)
+			note_vanished(turn, v, volume_holder(v, node_id));
+		else if (v)
+			edits_drop_holder(v, volume_holder(v, node_id));
+	}
+	return agrees;
+}
+
+/* Returns 1 if the state says so already. */
+static int mark_counted(struct census *c, const struct node *stored, uint64_t era)
+{
+	struct txn *txn = c->edits.turn->txn;
+	struct node n = *stored;
+
+	if (n.counted_era == era)
+		return 1;
+	n.counted_era = era;
+	if (!txn_touches(txn, OBJECT_NODE, n.meta.id) &&
+	    txn_has_room(txn, (uint32_t)c->edits.volumes.count + 1))
+		txn_put(txn, OBJECT_NODE, &n);
+	return 0;
+}
+
+int census_run(struct orchestrator *c, struct pass *turn)
+{
+	struct census all = { .looks = 0 };
+	struct map_entry *e, *next;
+
+	edits_init(&all.edits, turn);
+	for (e = map_first(&c->lists); e && all.looks < LOOKS_PER_PASS; e = next) {
+		const struct node *n = state_node(turn->state, e->key.data);
+		const struct node_list *l = e->value;
+
+		next = map_next(e);
+		/* A manager's first report may come before its node is stored. */
+		if (n && l->is_whole && sort_list(&all, n->meta.id, l) &&
+		    mark_counted(&all, n, c->era))
+			census_forget(c, n->meta.id);
+	}
+	edits_write(&all.edits);
+	return e != NULL;
+}
+
+/* Returns 1 if the node's host has joined again, and has reported under its new id. */
+static int has_counted_heir(const struct state *s, const struct node *old, uint64_t era)
+{
+	for (struct map_entry *e = state_first(s, OBJECT_NODE); e; e = map_next(e)) {
+		const struct node *n = state_entry(e);
+
+		if (n->counted_era == era && n->description.hostname &&
+		    slice_is(slice_of(old->description.hostname), n->description.hostname) &&
+		    slice_equal(slice_of(old->status.addr), slice_of(n->status.addr)))
+			return 1;
+	}
+	return 0;
+}
+
+const struct node *census_awaited(struct orchestrator *c, struct pass *turn)
+{
+	const struct state *s = turn->state;
+	int64_t raised_at = state_cluster(s)->meta.updated_at;
+
+	if (turn->knows_awaited)
+		return turn->awaited;
+	turn->knows_awaited = 1;
+	for (struct map_entry *e = state_first(s, OBJECT_NODE); e && !turn->awaited;
+	     e = map_next(e)) {
+		const struct node *n = state_entry(e);
+		int64_t from = n->meta.created_at > raised_at ? n->meta.created_at : raised_at;
+
+		if (n->counted_era == c->era || node_level(n) < VOLUMES_LEVEL ||
+		    !n->description.transfer_port)
+			continue;
+		if (n->counted_era) {
+			if (n->status.state != NODE_DOWN || !has_counted_heir(s, n, c->era))
+				turn->awaited = n;
+		} else if (n->status.state == NODE_READY &&
+			   turn->wall_ns < time_after(from, FIRST_COUNT_NS)) {
+			turn->awaited = n;
+			keeper_wake(c, time_after(from, FIRST_COUNT_NS));
+		}
+	}
+	return turn->awaited;
+}

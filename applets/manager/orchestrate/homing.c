@@ -1,0 +1,279 @@
+/* Gives a bound task the node of its data, or says why it waits and what the operator can do.
+ * Implements the homing part of keeper.h. */
+#include "applets/manager/orchestrate/keeper.h"
+#include <string.h>
+
+#define FORGET "give up the data with 'swarmbox volume forget %s'"
+#define MOVE   "run 'swarmbox volume move %s NODE'"
+
+static const struct volume *volume_at(const struct state *s, const struct list *volumes, uint32_t i)
+{
+	return state_find(s, OBJECT_VOLUME, LIST_AT(volumes, struct mounted, i)->id);
+}
+
+static struct homing keep_waiting(const char *why)
+{
+	return (struct homing){ NULL, why, CAUSE_HOME_AWAITED };
+}
+
+static const char *explain_lost(struct placing *all, const struct task *t, const struct volume *v,
+				const struct volume_holder *h, int is_removed)
+{
+	struct pass *turn = all->turn;
+	const struct settings set =
+		settings_of_service(&state_service(turn->state, t->service_id)->spec);
+	const char *more = NULL;
+	char wait[TIME_TEXT_MAX];
+	int64_t until_ns = 0;
+
+	if (v->copy && h == volume_home(v)) {
+		more = moves_forbid_failover(turn, v, &set, &until_ns);
+		more = more || !v->err ? more : v->err;
+	} else if (set.volume_wait_ns >= 0 || (bound_may_leave(turn->state) && !is_removed)) {
+		duration_format(set.volume_wait_ns >= 0 ? set.volume_wait_ns : HOME_WAIT_NS, wait);
+		more = arena_printf(turn->arena, "has %s to return", wait);
+	}
+	return arena_printf(turn->arena, "that node %s%s%s; %s, or " FORGET,
+			    is_removed ? "was removed" : "is down", more ? ", and " : "",
+			    more ? more : "", is_removed ? "let its host join again" : "start it",
+			    v->name);
+}
+
+/* The holder's node cannot take the task. c: that node; NULL if it was removed. */
+static struct homing explain_holder(struct placing *all, const struct task *t,
+				    const struct volume *v, const struct volume_holder *h,
+				    const struct candidate *c)
+{
+	struct arena *a = all->turn->arena;
+	const char *why;
+
+	if (!c || c->node->status.state == NODE_DOWN)
+		why = explain_lost(all, t, v, h, !c);
+	else if (c->node->spec.availability != AVAILABILITY_ACTIVE)
+		why = arena_printf(a, "that node is %s; activate it, or " MOVE,
+				   c->node->spec.availability == AVAILABILITY_DRAIN ? "drained" :
+										      "paused",
+				   v->name);
+	else if (c->node->status.state != NODE_READY)
+		why = "that node's engine does not answer";
+	else
+		why = arena_printf(a, "%s; change that, or " MOVE, placing_explain(all, c, 1),
+				   v->name);
+	return (struct homing){ NULL,
+				arena_printf(a, MOUNTS_AWAITED "%s: %s",
+					     bound_host(all->turn->state, h), why),
+				CAUSE_HOME_AWAITED | placing_causes(c, c ? 1 : 0) };
+}
+
+/* Returns what happens to the volume that a task must wait for, or NULL. */
+static const char *explain_change(const struct pass *turn, const struct volume *v)
+{
+	const struct volume_holder *home = volume_home(v);
+	const struct node *n = home ? state_node(turn->state, home->node_id) : NULL;
+	const char *err = v && v->move ? v->move->copy.err : v ? v->err : NULL, *what;
+
+	if (!n || n->status.state == NODE_DOWN)
+		return NULL;
+	if (v->move)
+		what = arena_printf(
+			turn->arena, "copied to %s",
+			bound_host(turn->state, &(struct volume_holder){ .node_id = v->move->to }));
+	else if (v->import)
+		what = "imported";
+	else if (v->arrival && node_level(n) >= VOLUMES_LEVEL)
+		what = arena_printf(turn->arena, "%s on %s",
+				    v->arrival->folder ? "restored" : "emptied",
+				    bound_host(turn->state, home));
+	else
+		return NULL;
+	return arena_printf(turn->arena, "its volume is being %s%s%s", what, err ? ": " : "",
+			    err ? err : "");
+}
+
+static const char *explain_census(const struct pass *turn, const struct node *n)
+{
+	const char *host =
+		bound_host(turn->state, &(struct volume_holder){ .node_id = n->meta.id });
+
+	if (n->status.state != NODE_DOWN)
+		return arena_printf(turn->arena, "%s has yet to say which volumes it holds", host);
+	return arena_printf(
+		turn->arena,
+		"the managers were restored, and %s, which is down, may have newer data "
+		"of its volume: start it, or run 'swarmbox node rm %s'",
+		host, n->meta.id);
+}
+
+/* Returns how well a node suits volumes that have no data yet; less than 0: not at all. A volume
+ * that was created by hand may have filled since its node's last report. */
+static int rate_for_volumes(const struct placing *all, const struct list *volumes,
+			    const struct node *n)
+{
+	const struct state *s = all->turn->state;
+	int rating = 1;
+
+	for (uint32_t i = 0; i < volumes->count && !bound_may_leave(s); i++) {
+		const struct volume_holder *h = volume_holder(volume_at(s, volumes, i), n->meta.id);
+
+		if (h && (h->standing == HOLDER_DOOMED ||
+			  (h->standing == HOLDER_LEFT && node_level(n) < VOLUMES_LEVEL)))
+			return -1;
+		if (h && h->standing == HOLDER_LEFT)
+			rating = 0;
+		else if (h && rating)
+			rating = 2;
+	}
+	return rating;
+}
+
+/* Prefers a node that fits the other tasks of these volumes, too. */
+static struct candidate *choose_first_home(struct placing *all, const struct task *t,
+					   const struct list *volumes)
+{
+	enum { FITS_OTHERS = 4 };
+	const struct state *s = all->turn->state;
+	const struct task **others = NULL, *o;
+	struct candidate *best = NULL;
+	uint32_t count = 0;
+	int best_rating = 0, is_known = 0;
+
+	for (uint32_t i = 0; i < volumes->count; i++) {
+		const char *id = LIST_AT(volumes, struct mounted, i)->id;
+		struct bound_tasks it = { 0 };
+
+		is_known |= volume_at(s, volumes, i) != NULL;
+		while ((o = bound_next(all->turn->arena, s, id, &it))) {
+			others = arena_grow(all->turn->arena, others, count, sizeof(*others));
+			others[count] = o;
+			count += strcmp(o->meta.id, t->meta.id) != 0;
+		}
+	}
+	if (!count && !is_known)
+		return placing_best(all);
+	for (struct candidate *c = all->nodes; c < all->nodes + all->node_count; c++) {
+		int rating =
+			c->filter == FILTER_NONE ? rate_for_volumes(all, volumes, c->node) : -1;
+		uint32_t fit = 0;
+
+		while (rating >= 0 && fit < count && bound_fits(s, &others[fit]->spec, c->node))
+			fit++;
+		rating += rating >= 0 && fit == count ? FITS_OTHERS : 0;
+		if (rating >= 0 && (!best || rating > best_rating ||
+				    (rating == best_rating && placing_is_better(all, c, best)))) {
+			best = c;
+			best_rating = rating;
+		}
+	}
+	all->looks += all->node_count;
+	return best;
+}
+
+/* Makes the node the home of the volumes that have none. Returns 1 if one must be emptied first. */
+static int settle_volumes(struct orchestrator *c, struct edits *e, const struct list *volumes,
+			  const struct node *n)
+{
+	uint64_t next = 0;
+	int must_wait = 0;
+
+	for (uint32_t i = 0; i < volumes->count; i++)
+		next = edits_next_generation(
+			e->turn, edits_volume(e, LIST_AT(volumes, struct mounted, i)->name), next);
+	for (uint32_t i = 0; i < volumes->count; i++) {
+		struct volume *v = edits_volume(e, LIST_AT(volumes, struct mounted, i)->name);
+		const struct volume_holder *h = volume_holder(v, n->meta.id);
+
+		if (volume_home(v))
+			continue;
+		if (h && h->standing >= HOLDER_LEFT && node_level(n) >= VOLUMES_LEVEL &&
+		    !bound_may_leave(e->turn->state)) {
+			v->arrival = arena_new(e->turn->arena, sizeof(*v->arrival));
+			must_wait = 1;
+		}
+		edits_set_home(e->turn, v, n->meta.id);
+		edits_begin(v, next);
+		v->era = c->era;
+	}
+	return must_wait;
+}
+
+static struct homing assign_volumes(struct orchestrator *c, struct placing *all, struct task *t,
+				    const struct list *volumes, struct candidate *to)
+{
+	const struct node *n = to->node;
+	struct pass *turn = all->turn;
+	struct edits e;
+	int must_wait;
+
+	edits_init(&e, turn);
+	must_wait = settle_volumes(c, &e, volumes, n);
+	t->copy = NULL;
+	for (uint32_t i = 0; i < volumes->count && !must_wait; i++) {
+		struct volume *v = edits_volume(&e, LIST_AT(volumes, struct mounted, i)->name);
+
+		if (strcmp(volume_home(v)->node_id, n->meta.id) != 0)
+			continue;
+		v->turn = turn->state->applied;
+		if (v->copy)
+			v->copy->is_final = 0;
+		if (node_level(n) < VOLUMES_LEVEL)
+			t->copy = bound_copy(turn->arena, turn->state, t);
+		else if (n->description.transfer_port && volume_name_is_valid(v->name))
+			t->awaits_check = 1;
+	}
+	edits_write(&e);
+	return (struct homing){ .node = must_wait ? NULL : to };
+}
+
+/* Returns 1 if keeper.c has yet to look at one of the volumes, or the pass has changed it. */
+static int is_unsettled(const struct orchestrator *c, const struct pass *turn,
+			const struct list *volumes)
+{
+	for (uint32_t i = 0; i < volumes->count; i++) {
+		const char *id = LIST_AT(volumes, struct mounted, i)->id;
+
+		if (map_find(&c->volumes, slice_of(id)) ||
+		    txn_touches(turn->txn, OBJECT_VOLUME, id))
+			return 1;
+	}
+	return 0;
+}
+
+struct homing homing_place(struct orchestrator *c, struct placing *all, struct task *t,
+			   const struct list *volumes)
+{
+	struct pass *turn = all->turn;
+	const struct volume_holder *target = NULL;
+	const struct volume *of_target = NULL;
+	struct candidate *to;
+
+	if (is_unsettled(c, turn, volumes) || !txn_has_room(turn->txn, volumes->count + 1))
+		return (struct homing){ .node = NULL };
+	for (uint32_t i = 0; i < volumes->count; i++) {
+		const struct volume *v = volume_at(turn->state, volumes, i);
+		const char *why = explain_change(turn, v);
+		int is_open;
+		const struct volume_holder *h = bound_target(turn->state, v, t, &is_open);
+
+		if ((!volume_home(v) || v->era != c->era) && census_awaited(c, turn))
+			return keep_waiting(explain_census(turn, census_awaited(c, turn)));
+		if (why || is_open)
+			return keep_waiting(why ? why :
+						  bound_question(turn->arena, turn->state, v));
+		if (h && target && strcmp(h->node_id, target->node_id) != 0)
+			return keep_waiting(arena_printf(
+				turn->arena, MOUNTS_AWAITED "%s, but its volume %s is on %s: " MOVE,
+				bound_host(turn->state, target), v->name,
+				bound_host(turn->state, h), v->name));
+		if (h && !target) {
+			target = h;
+			of_target = v;
+		}
+	}
+	to = target ? placing_find(all, target->node_id) : choose_first_home(all, t, volumes);
+	if (to && to->filter == FILTER_NONE)
+		return assign_volumes(c, all, t, volumes, to);
+	if (target)
+		return explain_holder(all, t, of_target, target, to);
+	return (struct homing){ NULL, placing_explain(all, all->nodes, all->node_count),
+				placing_causes(all->nodes, all->node_count) };
+}
