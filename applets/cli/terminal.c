@@ -252,8 +252,8 @@ static int prepare_clients(struct cli *cli, struct world *w, struct errmsg *msg)
 	}
 	web_trust_init(&w->trust, a);
 	web_trust_add(&w->trust, pem[0]);
-	w->web = (struct api_client_web){ arena_str(a, to.host), to.port, &w->trust, pem[1],
-					  pem[2] };
+	w->web = (struct api_client_web){ .name = arena_str(a, to.host), .port = to.port,
+					  .trust = &w->trust, .cert = pem[1], .key = pem[2] };
 	api_client_init_web(&w->client, cli->host, &w->web);
 	return err;
 }

@@ -99,7 +99,7 @@ static struct slice sign_acme_request(struct acme *a, const char *url, const cha
 static void ask_authority(struct acme *a, const char *url, const char *payload)
 {
 	struct remote_request r = { .method = payload ? "POST" : "GET", .url = url,
-		.headers = "User-Agent: swarmbox\r\n", .content_type = "application/jose+json" };
+		.content_type = "application/jose+json" };
 
 	if (!a->why.text[0] && (strncmp(url, "https://", 8) != 0 || strpbrk(url, "\"\\")))
 		errmsg_set(&a->why, 0, "the authority's answer has no usable address");

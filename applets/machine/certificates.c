@@ -408,7 +408,8 @@ int certificates_ask(struct machine *m, const struct certificates *c, const char
 {
 	const char *url = machine_url(m);
 	const struct remote_trust trust = { c->authority, c->cert, c->key };
-	struct remote_request r = { .method = "GET", .timeout_ms = ASK_MS,
+	/* The engine is where SSH reaches it; a proxy seldom allows its port. */
+	struct remote_request r = { .method = "GET", .timeout_ms = ASK_MS, .is_direct = 1,
 				   .trust = *c->authority ? &trust : NULL };
 	struct remote_answer answer = { .status = 0 };
 	const struct tree *body;

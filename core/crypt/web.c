@@ -1,30 +1,35 @@
 /*
- * Implements web.h. BearSSL looks for names in a certificate, but not for IP addresses. So for a
- * server that is addressed by IP, this module keeps the server's certificate and looks itself.
+ * Implements web.h. A server's certificates are collected, and then checked by chain.h. A client's
+ * go to BearSSL as they arrive: anybody may connect, and gets neither a buffer nor a search.
  */
 #include "crypt/web.h"
 #include <assert.h>
 #include <string.h>
 #include "base/buf.h"
 #include "base/mem.h"
+#include "chain.h"
+#include "codec/ipv6.h"
+#include "codec/netmap.h"
 #include "crypt/x509.h"
 #include "der.h"
 #include "tls_private.h"
 
-enum { ADDRESS_LEN = 4, EXTENSION_NAMES = 17, EXTENSION_USAGES = 37 };
-
 struct inside {
 	const br_x509_class *class;	/* the class that the engine calls */
 	struct state *tls;
-	int of_client;			/* 1: a server checks its client's certificate */
-	int is_misused;			/* one of the client's certificates is not for clients */
-	int by_address;			/* 1: the server is addressed by IP, and this is its
-					 * address */
-	uint8_t address[ADDRESS_LEN];
-	uint8_t shown[WEB_CERT_MAX];	/* the server's certificate */
-	size_t shown_len;
-	uint32_t count;
+	const struct web_trust *trust;	/* for a client, as the next two */
+	struct chain_host host;
+	struct buf sent;		/* the server's certificates */
 	struct web_identity own;
+};
+
+/* For a server that checks its client. */
+struct client_check {
+	const br_x509_class *class;	/* as in struct inside */
+	struct state *tls;
+	int is_misused;			/* one of the client's certificates is not for clients */
+	uint8_t shown[WEB_CERT_MAX];	/* the certificate that arrives */
+	size_t shown_len;
 };
 
 _Static_assert(sizeof(struct inside) <= sizeof(((struct web *)0)->words), "WEB_WORDS is too small");
@@ -66,7 +71,7 @@ static void copy_public_key(struct arena *a, const br_x509_pkey *from, br_x509_p
 	}
 }
 
-static void add_anchor(struct web_trust *t, struct slice der)
+static void add_anchor(struct web_trust *t, struct slice der, int is_system)
 {
 	struct name name = { .len = 0 };
 	br_x509_decoder_context d;
@@ -76,6 +81,10 @@ static void add_anchor(struct web_trust *t, struct slice der)
 	br_x509_decoder_init(&d, add_name_bytes, &name);
 	br_x509_decoder_push(&d, der.data, der.len);
 	key = br_x509_decoder_get_pkey(&d);
+	if (key && !br_x509_decoder_isCA(&d) && is_system) {
+		t->servers = arena_grow(t->arena, t->servers, t->server_count, sizeof(*t->servers));
+		t->servers[t->server_count++] = arena_copy(t->arena, der);
+	}
 	if (!key || !br_x509_decoder_isCA(&d) || name.len == sizeof(name.bytes))
 		return;
 	if (t->count == t->capacity) {
@@ -98,7 +107,7 @@ void web_trust_init(struct web_trust *t, struct arena *a)
 	*t = (struct web_trust){ .arena = a };
 }
 
-uint32_t web_trust_add(struct web_trust *t, struct slice pem)
+static void add_anchors(struct web_trust *t, struct slice pem, int is_system)
 {
 	struct buf der;
 	int err;
@@ -108,10 +117,26 @@ uint32_t web_trust_add(struct web_trust *t, struct slice pem)
 		buf_reset(&der);
 		err = pem_next(&pem, "CERTIFICATE", &der);
 		if (err == 0 && !der.failed)
-			add_anchor(t, buf_slice(&der));
+			add_anchor(t, buf_slice(&der), is_system);
 	} while (err != ERR_NOT_FOUND);
 	buf_done(&der);
+}
+
+uint32_t web_trust_add(struct web_trust *t, struct slice pem)
+{
+	add_anchors(t, pem, 0);
 	return t->count;
+}
+
+void web_trust_add_system(struct web_trust *t, struct slice pem)
+{
+	t->is_system = 1;
+	add_anchors(t, pem, 1);
+}
+
+int web_trust_is_empty(const struct web_trust *t)
+{
+	return t->count == 0 && t->server_count == 0;
 }
 
 /* ---- the server's certificate ---------------------------------------------------------- */
@@ -121,84 +146,95 @@ static struct inside *of_class(const br_x509_class **class)
 	return (struct inside *)(void *)class;	/* `class` is its first member */
 }
 
+static void start_collecting(const br_x509_class **class, const char *server_name)
+{
+	(void)server_name;
+	buf_reset(&of_class(class)->sent);
+}
+
+static void start_collected(const br_x509_class **class, uint32_t length)
+{
+	(void)class;
+	(void)length;
+}
+
+/* Bytes beyond the maximum are dropped: the certificates before them may be enough. */
+static void collect_bytes(const br_x509_class **class, const unsigned char *bytes, size_t n)
+{
+	buf_add(&of_class(class)->sent, bytes, n);
+}
+
+static void end_collected(const br_x509_class **class)
+{
+	(void)class;
+}
+
+static unsigned check_collected(const br_x509_class **class)
+{
+	struct inside *in = of_class(class);
+
+	return chain_check(&in->tls->x509, in->trust, &in->host, buf_slice(&in->sent));
+}
+
+static const br_x509_pkey *get_server_key(const br_x509_class *const *class, unsigned *usages)
+{
+	const br_x509_minimal_context *x =
+		&of_class((const br_x509_class **)(uintptr_t)class)->tls->x509;
+
+	return x->vtable->get_pkey(&x->vtable, usages);
+}
+
+static const br_x509_class server_class = {
+	sizeof(struct inside), start_collecting, start_collected, collect_bytes, end_collected,
+	check_collected, get_server_key,
+};
+
+struct slice web_find_names(struct slice der)
+{
+	return chain_find_list(der, CHAIN_NAMES);
+}
+
+/* ---- a client's certificate -------------------------------------------------------------- */
+
+static struct client_check *check_of(const br_x509_class **class)
+{
+	return (struct client_check *)(void *)class;
+}
+
 static const br_x509_class **minimal_of(const br_x509_class **class)
 {
-	return &of_class(class)->tls->x509.vtable;
+	return &check_of(class)->tls->x509.vtable;
 }
 
 static void start_chain(const br_x509_class **class, const char *server_name)
 {
-	of_class(class)->count = 0;
-	of_class(class)->shown_len = 0;
 	(*minimal_of(class))->start_chain(minimal_of(class), server_name);
 }
 
 static void start_cert(const br_x509_class **class, uint32_t length)
 {
-	of_class(class)->count++;
-	if (of_class(class)->of_client)		/* then each certificate is checked */
-		of_class(class)->shown_len = 0;
+	check_of(class)->shown_len = 0;
 	(*minimal_of(class))->start_cert(minimal_of(class), length);
 }
 
 static void append_shown(const br_x509_class **class, const unsigned char *bytes, size_t n)
 {
-	struct inside *in = of_class(class);
+	struct client_check *in = check_of(class);
 
 	/* A truncated certificate does not parse, and is refused. */
-	if ((in->count == 1 || in->of_client) && n <= sizeof(in->shown) - in->shown_len) {
+	if (n <= sizeof(in->shown) - in->shown_len) {
 		memcpy(in->shown + in->shown_len, bytes, n);
 		in->shown_len += n;
 	}
 	(*minimal_of(class))->append(minimal_of(class), bytes, n);
 }
 
-static struct slice next_any(struct slice *in, uint8_t *tag)
-{
-	struct slice content = { NULL, 0 };
-
-	*tag = in->len ? (uint8_t)in->data[0] : 0;
-	if (der_next(in, *tag, &content) < 0)
-		*in = content;
-	return content;
-}
-
-/* Returns the list in the certificate's extension 2.5.29.number, or the empty slice. */
-static struct slice find_extension(struct slice der, char number)
-{
-	const char wanted[] = { 0x55, 0x1d, number };
-	struct slice none = { NULL, 0 }, cert, body, outer, list, one, oid, value, names;
-	uint8_t tag = 0;
-
-	if (der_next(&der, DER_SEQUENCE, &cert) < 0 || der_next(&cert, DER_SEQUENCE, &body) < 0)
-		return none;
-	while (body.len && tag != (DER_CONTEXT | 3))
-		outer = next_any(&body, &tag);
-	if (tag != (DER_CONTEXT | 3) || der_next(&outer, DER_SEQUENCE, &list) < 0)
-		return none;
-	while (der_next(&list, DER_SEQUENCE, &one) == 0) {
-		if (der_next(&one, DER_OID, &oid) < 0 ||
-		    !slice_equal(oid, (struct slice){ wanted, sizeof(wanted) }))
-			continue;
-		do
-			value = next_any(&one, &tag);
-		while (one.len && tag != DER_OCTET_STRING);
-		return der_next(&value, DER_SEQUENCE, &names) < 0 ? none : names;
-	}
-	return none;
-}
-
-struct slice web_find_names(struct slice der)
-{
-	return find_extension(der, EXTENSION_NAMES);
-}
-
 /* BearSSL ignores the extended key usage (RFC 5280, 4.2.1.12). Without this check, each server of
  * an authority could be a client of all other servers. */
-static int shows_client_usage(const struct inside *in)
+static int shows_client_usage(const struct client_check *in)
 {
 	struct slice der = { (const char *)in->shown, in->shown_len }, oid;
-	struct slice usages = find_extension(der, EXTENSION_USAGES);
+	struct slice usages = chain_find_list(der, CHAIN_USAGES);
 	int allowed = !usages.data && der_next(&der, DER_SEQUENCE, &oid) == 0;
 
 	while (der_next(&usages, DER_OID, &oid) == 0)
@@ -206,37 +242,18 @@ static int shows_client_usage(const struct inside *in)
 	return allowed;
 }
 
-static int shows_address(const struct inside *in)
-{
-	struct slice names = web_find_names((struct slice){ (char *)in->shown, in->shown_len });
-	struct slice wanted = { (const char *)in->address, ADDRESS_LEN };
-
-	while (names.len) {
-		uint8_t tag;
-		struct slice name = next_any(&names, &tag);
-
-		if (tag == DER_ADDRESS && slice_equal(name, wanted))
-			return 1;
-	}
-	return 0;
-}
-
 static void end_cert(const br_x509_class **class)
 {
 	(*minimal_of(class))->end_cert(minimal_of(class));
-	if (of_class(class)->of_client && !shows_client_usage(of_class(class)))
-		of_class(class)->is_misused = 1;
+	if (!shows_client_usage(check_of(class)))
+		check_of(class)->is_misused = 1;
 }
 
 static unsigned end_chain(const br_x509_class **class)
 {
 	unsigned err = (*minimal_of(class))->end_chain(minimal_of(class));
 
-	if (err == 0 && of_class(class)->by_address && !shows_address(of_class(class)))
-		return BR_ERR_X509_BAD_SERVER_NAME;
-	if (err == 0 && of_class(class)->is_misused)
-		return BR_ERR_X509_FORBIDDEN_KEY_USAGE;
-	return err;
+	return err == 0 && check_of(class)->is_misused ? BR_ERR_X509_FORBIDDEN_KEY_USAGE : err;
 }
 
 static const br_x509_pkey *get_pkey(const br_x509_class *const *class, unsigned *usages)
@@ -246,8 +263,9 @@ static const br_x509_pkey *get_pkey(const br_x509_class *const *class, unsigned 
 	return (*x)->get_pkey(x, usages);
 }
 
-static const br_x509_class web_class = {
-	sizeof(struct inside), start_chain, start_cert, append_shown, end_cert, end_chain, get_pkey,
+static const br_x509_class client_class = {
+	sizeof(struct client_check), start_chain, start_cert, append_shown, end_cert, end_chain,
+	get_pkey,
 };
 
 /* ---- initialisation ---------------------------------------------------------------------- */
@@ -355,19 +373,38 @@ static int set_web_identity(struct inside *in, const struct web_config *c)
 	return 0;
 }
 
-/* Parses host as an address such as "192.0.2.1". Returns 1 if it is one. */
-static int read_host_address(const char *host, uint8_t address[ADDRESS_LEN])
+/* Prepares the check of a server's certificates. */
+static void expect_server(struct inside *in, struct state *s, const struct web_config *c)
 {
-	struct slice rest = slice_of(host);
+	uint32_t ipv4;
 
-	for (int i = 0; i < ADDRESS_LEN; i++) {
-		uint64_t value;
-
-		if (slice_to_u64(slice_cut(&rest, '.'), 255, &value) < 0)
-			return 0;
-		address[i] = (uint8_t)value;
+	in->class = &server_class;
+	in->tls = s;
+	in->trust = c->trust;
+	buf_init(&in->sent, CHAIN_BYTES_MAX);
+	if (ipv4_parse(slice_of(c->host), &ipv4) == 0) {
+		for (in->host.address_len = 0; in->host.address_len < 4; ipv4 <<= 8)
+			in->host.address[in->host.address_len++] = (uint8_t)(ipv4 >> 24);
+	} else if (ipv6_parse(slice_of(c->host), in->host.address) == 0) {
+		in->host.address_len = sizeof(in->host.address);
+	} else {
+		in->host.name = c->host;
 	}
-	return rest.data == NULL;
+	set_web_checks(s, c);
+	set_hashes(&s->u.engine, &s->x509);
+}
+
+/* Also offers AES-256, last: some servers have nothing else. Our own servers have no use for it. */
+static void set_client_suites(br_ssl_engine_context *e)
+{
+	uint16_t suites[BR_MAX_CIPHER_SUITES];
+	size_t n = e->suites_num;
+
+	memcpy(suites, e->suites_buf, n * sizeof(*suites));
+	suites[n++] = BR_TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384;
+	suites[n++] = BR_TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384;
+	br_ssl_engine_set_suites(e, suites, n);
+	br_ssl_engine_set_prf_sha384(e, &br_tls12_sha384_prf);
 }
 
 int web_init(struct web *w, const struct web_config *c, void *buffer, struct errmsg *msg)
@@ -378,9 +415,7 @@ int web_init(struct web *w, const struct web_config *c, void *buffer, struct err
 
 	memset(w, 0, sizeof(*w));
 	br_ssl_client_zero(&s->u.client);
-	in->class = &web_class;
-	in->tls = s;
-	in->by_address = read_host_address(c->host, in->address);
+	expect_server(in, s, c);
 	if (c->cert.len && set_web_identity(in, c) < 0) {
 		web_done(w);
 		return errmsg_set(msg, ERR_INVALID, "our own certificate or its key cannot be "
@@ -391,24 +426,22 @@ int web_init(struct web *w, const struct web_config *c, void *buffer, struct err
 	br_ssl_engine_set_ecdsa(e, br_ecdsa_i31_vrfy_asn1);
 	br_ssl_engine_set_rsavrfy(e, br_rsa_i31_pkcs1_vrfy);
 	web_set_engine(e);
-	set_web_checks(s, c);
-	set_hashes(e, &s->x509);
+	set_client_suites(e);
 	br_ssl_engine_set_x509(e, &in->class);
 	br_ssl_engine_set_buffers_bidi(e, buffer, 16384 + 325, (char *)buffer + 16384 + 325,
 				       16384 + 85);
 	br_ssl_engine_inject_entropy(e, c->seed, sizeof(c->seed));
-	br_ssl_client_reset(&s->u.client, in->by_address ? NULL : c->host, 0);
+	br_ssl_client_reset(&s->u.client, in->host.name, 0);
 	return 0;
 }
 
 void *web_check_client(struct state *s, const struct web_trust *trust, int64_t now_s)
 {
-	struct inside *in = mem_new(sizeof(*in));
+	struct client_check *in = mem_new(sizeof(*in));
 	br_ssl_engine_context *e = &s->u.engine;
 
-	in->class = &web_class;
+	in->class = &client_class;
 	in->tls = s;
-	in->of_client = 1;
 	br_ssl_engine_set_ecdsa(e, br_ecdsa_i31_vrfy_asn1);
 	br_ssl_engine_set_rsavrfy(e, br_rsa_i31_pkcs1_vrfy);
 	set_web_checks(s, &(struct web_config){ .trust = trust, .now_s = now_s });
@@ -423,6 +456,7 @@ void web_done(struct web *w)
 	struct inside *in = inside_of(w);
 
 	buf_done(&in->own.der);
+	buf_done(&in->sent);
 	mem_wipe(w->words, sizeof(w->words));
 	tls_done(&w->tls);
 }
@@ -445,55 +479,112 @@ int64_t web_end_s(struct slice pem)
 	return end_s;
 }
 
-static int error_of(int err, struct errmsg *msg)
+/* ---- errors ------------------------------------------------------------------------------ */
+
+/* Returns what is wrong with the server's certificate, or NULL if it cannot be read. */
+static const char *explain_certificate(unsigned err)
 {
 	switch (err) {
 	case BR_ERR_X509_EXPIRED:
-		return errmsg_set(msg, ERR_DENIED, "the server's certificate has expired or is not "
-				  "valid yet (or the clock of this host is wrong)");
+		return "has expired or is not valid yet (or the clock of this host is wrong)";
 	case BR_ERR_X509_NOT_TRUSTED:
 	case BR_ERR_X509_BAD_SIGNATURE:
-		return errmsg_set(msg, ERR_DENIED, "the server's certificate is from an authority "
-				  "that is not trusted here");
+	case BR_ERR_X509_WRONG_KEY_TYPE:
+		return "is from an authority that is not trusted here";
+	case CHAIN_ERR_SELF_SIGNED:
+		return "is self-signed, and so from an authority that is not trusted here";
 	case BR_ERR_X509_BAD_SERVER_NAME:
-		return errmsg_set(msg, ERR_DENIED, "the server's certificate is for another name "
-				"or address");
+		return "is for another name or address";
+	case CHAIN_ERR_OUTSIDE:
+		return "is from an authority that may not sign for this name or address";
+	case BR_ERR_X509_NOT_CA:
+		return "is signed by a certificate that may not act as an authority there";
+	case BR_ERR_X509_FORBIDDEN_KEY_USAGE:
+		return "or its authority's is for another purpose than a TLS server";
+	case BR_ERR_X509_CRITICAL_EXTENSION:
+		return "or its authority's has a critical extension that swarmbox cannot check";
+	case BR_ERR_X509_WEAK_PUBLIC_KEY:
+		return "or its authority's has an RSA key of less than 1024 bits";
+	case BR_ERR_X509_LIMIT_EXCEEDED:
+		return "or its authority's has a key that is too large: RSA may have 4096 bits";
+	case BR_ERR_X509_UNSUPPORTED:
+		return "or its authority's uses an algorithm that swarmbox lacks, such as SHA-1, "
+			"RSA-PSS or Ed25519: it needs RSA or ECDSA with SHA-2";
+	case BR_ERR_X509_EMPTY_CHAIN:
+		return "is missing";
 	default:
-		return 0;
+		return NULL;
 	}
+}
+
+static int refuse_certificate(const struct web_trust *trust, unsigned err, struct errmsg *msg)
+{
+	const char *why = explain_certificate(err), *advice = "";
+
+	if (trust->is_system && err == CHAIN_ERR_SELF_SIGNED)
+		advice = ": to trust it, name a file with it in $SSL_CERT_FILE";
+	if (trust->is_system && err == BR_ERR_X509_NOT_TRUSTED)
+		advice = ": name a private authority's file in $SSL_CERT_FILE; else the server may "
+			"omit an intermediate certificate, or ca-certificates is old";
+	return errmsg_set(msg, ERR_DENIED, "the server's certificate %s%s",
+		why ? why : "is damaged", advice);
 }
 
 int web_check(struct slice pem, const struct web_config *c, struct errmsg *msg)
 {
 	struct web w = { .words = { 0 } };
 	struct inside *in = inside_of(&w);
-	const br_x509_class **class = &in->class;
-	struct buf der;
-	unsigned err = BR_ERR_X509_EMPTY_CHAIN;
+	unsigned err;
 
-	in->class = &web_class;
-	in->tls = state_of(&w.tls);
-	in->by_address = read_host_address(c->host, in->address);
-	set_web_checks(in->tls, c);
-	set_hashes(&in->tls->u.engine, &in->tls->x509);
-	buf_init(&der, WEB_CERT_MAX);
-	if (pem_next(&pem, "CERTIFICATE", &der) == 0) {
-		start_chain(class, in->by_address ? NULL : c->host);
-		start_cert(class, (uint32_t)der.len);
-		append_shown(class, (const unsigned char *)der.data, der.len);
-		end_cert(class);
-		err = end_chain(class);
-	}
-	buf_done(&der);
+	expect_server(in, state_of(&w.tls), c);
+	while (pem_next(&pem, "CERTIFICATE", &in->sent) == 0)
+		;
+	err = check_collected(&in->class);
+	buf_done(&in->sent);
 	if (err == 0)
 		return 0;
-	return error_of((int)err, msg) < 0 ? ERR_DENIED :
+	return explain_certificate(err) && err != BR_ERR_X509_EMPTY_CHAIN ?
+		refuse_certificate(c->trust, err, msg) :
 		errmsg_set(msg, ERR_INVALID, "the certificate cannot be read");
+}
+
+/* RFC 5246, 7.2.2; RFC 6066, 3; RFC 8446, 6.2. */
+static int explain_alert(int alert, int has_certificate, struct errmsg *msg)
+{
+	switch (alert) {
+	case 70:
+		return errmsg_set(msg, ERR_UNSUPPORTED, "the server refuses TLS 1.2, the only "
+			"version that swarmbox has: allow it there");
+	case 40:
+	case 71:
+		return errmsg_set(msg, ERR_UNSUPPORTED, "the server refuses the handshake: it has "
+			"no cipher in common with swarmbox (TLS 1.2, ECDHE, AES-GCM or ChaCha20)%s",
+			has_certificate ? "" : ", or wants a client's certificate");
+	case 42: case 43: case 44: case 45: case 46: case 48: case 49: case 116:
+		return errmsg_set(msg, ERR_DENIED, !has_certificate ? "the server wants a client's "
+			"certificate" : alert == 45 ? "the server says that our certificate has "
+			"expired" : "the server does not accept our certificate");
+	case 80:
+	case 112:
+		return errmsg_set(msg, ERR_DENIED, "the server has no certificate for this name%s",
+			alert == 80 ? ", or an internal error" : "");
+	default:
+		return errmsg_set(msg, ERR_DENIED, "the server ends the handshake, because it does "
+			"not understand or accept our messages (TLS alert %d)", alert);
+	}
 }
 
 int web_error(const struct web *w, struct errmsg *msg)
 {
-	int err = error_of(br_ssl_engine_last_error(&state_in(&w->tls)->u.engine), msg);
+	const struct inside *in = (const void *)w->words;
+	int err = br_ssl_engine_last_error(&state_in(&w->tls)->u.engine);
 
-	return err < 0 ? err : tls_error(&w->tls, msg);
+	if (err >= BR_ERR_RECV_FATAL_ALERT && err < BR_ERR_SEND_FATAL_ALERT)
+		return explain_alert(err - BR_ERR_RECV_FATAL_ALERT, in->own.count > 0, msg);
+	if (err > BR_ERR_X509_OK && err <= CHAIN_ERR_OUTSIDE)
+		return refuse_certificate(in->trust, (unsigned)err, msg);
+	if (err == BR_ERR_UNSUPPORTED_VERSION || err == BR_ERR_BAD_VERSION)
+		return errmsg_set(msg, ERR_CORRUPT, "the other end does not use TLS 1.2: it has an "
+			"older version, or this is a port for plain HTTP");
+	return tls_error(&w->tls, msg);
 }

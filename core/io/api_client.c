@@ -81,10 +81,10 @@ static int wait_for(int fd, short events, uint64_t deadline_ms)
 	}
 }
 
-static int connect_address(uint32_t address, uint16_t port, uint64_t timeout_ms,
-			   struct errmsg *msg)
+/* Waits for a socket that connects. fd: the socket, or the error of creating it. */
+static int await_connection(int fd, uint64_t timeout_ms, struct errmsg *msg)
 {
-	int fd = sock_connect_tcp(address, port, msg), err;
+	int err;
 
 	if (fd < 0)
 		return fd;
@@ -101,7 +101,7 @@ static int connect_address(uint32_t address, uint16_t port, uint64_t timeout_ms,
 
 int api_client_connect(const char *name, uint16_t port, uint64_t timeout_ms, struct errmsg *msg)
 {
-	struct addrinfo want = { .ai_family = AF_INET, .ai_socktype = SOCK_STREAM }, *found;
+	struct addrinfo want = { .ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM }, *found;
 	/* tidy: banned: this program does nothing else while it waits */
 	int err = getaddrinfo(name, NULL, &want, &found), fd = ERR_NOT_FOUND;
 
@@ -111,7 +111,23 @@ int api_client_connect(const char *name, uint16_t port, uint64_t timeout_ms, str
 	for (struct addrinfo *a = found; a && fd < 0; a = a->ai_next) {
 		const struct sockaddr_in *in = (const void *)a->ai_addr;
 
-		fd = connect_address(ntohl(in->sin_addr.s_addr), port, timeout_ms, msg);
+		if (a->ai_family == AF_INET)
+			fd = await_connection(sock_connect_tcp(ntohl(in->sin_addr.s_addr), port,
+				msg), timeout_ms, msg);
+	}
+	/* Many hosts have no way out by IPv6. So it comes second, and IPv4's error counts. */
+	for (struct addrinfo *a = found; a && fd < 0; a = a->ai_next) {
+		const struct sockaddr_in6 *in = (const void *)a->ai_addr;
+		struct errmsg *why = fd == ERR_NOT_FOUND ? msg : NULL;
+		int other;
+
+		if (a->ai_family != AF_INET6)
+			continue;
+		other = sock_connect_ipv6(in->sin6_addr.s6_addr, port, 1);
+		other = other >= 0 ? await_connection(other, timeout_ms, why) :
+			errmsg_set(why, ERR_UNAVAILABLE, "it has only an IPv6 address, which "
+				"cannot be reached from here");
+		fd = other >= 0 || fd == ERR_NOT_FOUND ? other : fd;
 	}
 	freeaddrinfo(found);
 	return fd;
@@ -127,7 +143,8 @@ static int connect_tcp(const struct http_address *to, struct errmsg *msg)
 	memcpy(text, to->host.data, to->host.len);
 	if (inet_pton(AF_INET, strcmp(text, "localhost") ? text : "127.0.0.1", &address) != 1)
 		return errmsg_set(msg, ERR_UNSUPPORTED, "the host must be an IPv4 address");
-	return connect_address(ntohl(address.s_addr), to->port, CLIENT_CONNECT_MS, msg);
+	return await_connection(sock_connect_tcp(ntohl(address.s_addr), to->port, msg),
+		CLIENT_CONNECT_MS, msg);
 }
 
 static int connect_unix(const struct http_address *to, struct errmsg *msg)
@@ -170,12 +187,16 @@ static int start_tls(struct api_client *c, struct errmsg *msg)
 	return err;
 }
 
-static int dial_api(struct api_client *c, struct errmsg *msg)
+static int open_tunnel(struct api_client *c, uint64_t deadline_ms, struct errmsg *msg);
+
+static int dial_api(struct api_client *c, uint64_t deadline_ms, struct errmsg *msg)
 {
 	struct http_address to;
 	int fd, err;
 
-	if (c->web) {
+	if (c->web && c->web->proxy) {
+		fd = open_tunnel(c, deadline_ms, msg);
+	} else if (c->web) {
 		fd = api_client_connect(c->web->name, c->web->port, CLIENT_CONNECT_MS, msg);
 	} else {
 		fd = http_address_parse(slice_of(c->host), &to, msg);
@@ -235,6 +256,51 @@ static int receive_some(struct api_client *c, char *bytes, size_t size, uint64_t
 	}
 }
 
+/* Sends the request for a tunnel on c->fd, and returns the answer's status. The server says
+ * nothing before our first TLS record, so no byte that is read here can be one of its own. */
+static int ask_for_tunnel(struct api_client *c, uint64_t deadline_ms)
+{
+	struct slice request = c->web->tunnel;
+	char bytes[HTTP_HEAD_MAX];
+	struct http_head head;
+	size_t len = 0;
+	int n;
+
+	for (; request.len; request = slice_skip(request, (size_t)n)) {
+		n = send_some(c, request, deadline_ms);
+		if (n < 0)
+			return n;
+	}
+	do {
+		n = receive_some(c, bytes + len, sizeof(bytes) - len, deadline_ms);
+		if (n <= 0)
+			return n < 0 ? n : ERR_IO;
+		len += (size_t)n;
+		n = http_parse_response((struct slice){ bytes, len }, 0, &head);
+	} while (n == ERR_MORE && len < sizeof(bytes));
+	return n < 0 ? ERR_CORRUPT : head.status;
+}
+
+/* Connects to the proxy, and for TLS through it (RFC 9110, 9.3.6). Returns the descriptor. After an
+ * error the request has certainly not arrived. */
+static int open_tunnel(struct api_client *c, uint64_t deadline_ms, struct errmsg *msg)
+{
+	const struct proxy *p = c->web->proxy;
+	int status, fd = api_client_connect(p->name, p->port, CLIENT_CONNECT_MS, msg);
+
+	if (fd < 0)
+		return errmsg_prefix(msg, ERR_UNAVAILABLE, "%s", p->shown);
+	if (!c->web->trust)
+		return fd;
+	c->fd = fd;
+	status = ask_for_tunnel(c, deadline_ms);
+	c->fd = -1;
+	if (status / 100 == 2)
+		return fd;
+	close(fd);
+	return proxy_explain(p, status, msg);
+}
+
 /* Makes progress on a TLS connection: sends what waits, or else receives. 0, or an error with msg;
  * ERR_UNAVAILABLE: the server closed the connection in good order. */
 static int move_tls(struct api_client *c, uint64_t deadline_ms, struct errmsg *msg)
@@ -245,12 +311,19 @@ static int move_tls(struct api_client *c, uint64_t deadline_ms, struct errmsg *m
 
 	if (out.len) {
 		n = send_some(c, out, deadline_ms);
+		/* A server that ends the handshake may have sent an alert that says why. */
+		if (n == ERR_IO && !tls_is_open(&s->web.tls))
+			n = (int)out.len;
 		if (n < 0)
 			return explain_broken(c, msg, n);
 		tls_sent(&s->web.tls, (size_t)n);
 	} else {
 		if (s->wire_at == s->wire_len) {
 			n = receive_some(c, s->wire, sizeof(s->wire), deadline_ms);
+			if ((n == 0 || n == ERR_IO) && !tls_is_open(&s->web.tls))
+				return errmsg_set(msg, ERR_IO, "%s: the connection broke during "
+					"the TLS handshake: the server may not accept TLS 1.2, or "
+					"a firewall interferes", c->host);
 			if (n <= 0)
 				return explain_broken(c, msg, n < 0 ? n : ERR_IO);
 			s->wire_at = 0;
@@ -403,7 +476,7 @@ int api_client_exchange(struct api_client *c, struct api_client_exchange *x, str
 	for (;;) {
 		int again = c->fd >= 0;
 
-		err = again ? 0 : dial_api(c, msg);
+		err = again ? 0 : dial_api(c, deadline_ms, msg);
 		if (err < 0)
 			return err;
 		x->status = 0;

@@ -2,8 +2,8 @@
  *
  * tls.h connects the swarm's own nodes and knows one kind of certificate. Use this for servers that
  * others set up: a provider's API, an engine's port. TLS 1.2, ECDHE with ECDSA or RSA certificates,
- * AES-128-GCM or ChaCha20-Poly1305. After web_init, call the functions of tls.h with &w->tls,
- * except tls_init_* and tls_error.
+ * AES-GCM or ChaCha20-Poly1305. The server's certificates may come in any order after its own.
+ * After web_init, call the functions of tls.h with &w->tls, except tls_init_* and tls_error.
  */
 #ifndef SB_CRYPT_WEB_H
 #define SB_CRYPT_WEB_H
@@ -24,17 +24,24 @@ struct web_trust {
 	struct arena *arena;	/* private, as all fields */
 	void *anchors;
 	uint32_t count, capacity;
+	struct slice *servers;	/* certificates that are trusted by themselves, in DER */
+	uint32_t server_count;
+	int is_system;
 };
 
 void web_trust_init(struct web_trust *t, struct arena *a);
 /* Adds the authorities in a PEM text. Skips other certificates and damaged ones. Returns the number
  * of authorities in t. */
 uint32_t web_trust_add(struct web_trust *t, struct slice pem);
+/* Adds a text of this host's trust store. A certificate there that is no authority's is trusted for
+ * the server that shows exactly that one. Errors then say how to add to the store. */
+void web_trust_add_system(struct web_trust *t, struct slice pem);
+int web_trust_is_empty(const struct web_trust *t);
 
 struct web_config {
 	const struct web_trust *trust;	/* borrowed until web_done */
-	const char *host;		/* name or IPv4 address that the certificate must be valid
-					 * for */
+	const char *host;		/* name or IP address that the certificate must be valid
+					 * for; borrowed likewise */
 	struct slice cert, key;		/* PEM: our own certificate and key; empty: we show no
 					 * certificate */
 	int64_t now_s;			/* Unix time at which certificates must be valid */
@@ -55,11 +62,11 @@ void web_done(struct web *w);
 /* Returns the Unix time at which the first certificate in a PEM text expires; 0: no certificate
  * found. */
 int64_t web_end_s(struct slice pem);
-/* Checks a server's certificate as a connection would. c: trust, host and now_s count. 0,
+/* Checks a server's certificates as a connection would. c: trust, host and now_s count. 0,
  * ERR_DENIED or ERR_INVALID, with msg. */
 int web_check(struct slice pem, const struct web_config *c, struct errmsg *msg);
 
-/* Returns the state of the connection like tls_error. With ERR_DENIED, msg tells whether the
- * certificate's authority, time or name is wrong. */
+/* Returns the state of the connection like tls_error. msg says in words what is wrong
+ * with the certificate, or what the server refuses. */
 int web_error(const struct web *w, struct errmsg *msg);
 #endif

@@ -28,6 +28,7 @@ struct remote_request {
 	struct slice body;
 	uint64_t timeout_ms;	/* 0: REMOTE_TIMEOUT_MS */
 	const struct remote_trust *trust;
+	int is_direct;		/* 1: without a proxy, whatever the environment says */
 };
 
 struct remote_answer {

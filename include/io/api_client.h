@@ -10,6 +10,7 @@
 #include "base/err.h"
 #include "crypt/web.h"
 #include "http/fetch.h"
+#include "http/proxy.h"
 
 enum {
 	CLIENT_CONNECT_MS = 5000,	/* a manager on the same host or network answers faster */
@@ -18,11 +19,12 @@ enum {
 
 /* A server that is addressed by its name, with TLS. */
 struct api_client_web {
-	const char *name;		/* name or IPv4 address; the certificate must be valid for
-					 * it */
+	const char *name;		/* name or address; the certificate must be valid for it */
 	uint16_t port;
 	const struct web_trust *trust;	/* NULL: plain HTTP */
 	struct slice cert, key;		/* PEM: our own certificate and key; empty: none */
+	const struct proxy *proxy;	/* NULL: connect directly */
+	struct slice tunnel;		/* with a proxy and TLS: the whole CONNECT request */
 };
 
 struct api_client {
@@ -55,7 +57,7 @@ void api_client_init(struct api_client *c, const char *host);
 void api_client_init_web(struct api_client *c, const char *host, const struct api_client_web *web);
 void api_client_done(struct api_client *c);
 
-/* Opens a TCP connection to a name or an IPv4 address. Returns a descriptor (>= 0), which the
+/* Opens a TCP connection to a name or an IP address. Returns a descriptor (>= 0), which the
  * caller closes. ERR_NOT_FOUND: the name does not exist. ERR_UNAVAILABLE: refused, or no DNS server
  * answers. ERR_TIMEOUT, after timeout_ms for each address of the name. */
 int api_client_connect(const char *name, uint16_t port, uint64_t timeout_ms, struct errmsg *msg);
@@ -63,8 +65,9 @@ int api_client_connect(const char *name, uint16_t port, uint64_t timeout_ms, str
 /*
  * Sends the request and waits for the answer. 0 with any status; ERR_INVALID, ERR_UNSUPPORTED (the
  * address), ERR_NOT_FOUND, ERR_DENIED, ERR_UNAVAILABLE (refused), ERR_LIMIT (body), ERR_TIMEOUT,
- * ERR_IO (interrupted), ERR_CORRUPT (not HTTP, not TLS). With TLS also errors of web_error. msg:
- * one line that names the address; the caller adds what the user can do.
+ * ERR_IO (interrupted), ERR_CORRUPT (not HTTP, not TLS). With TLS also errors of web_error, with
+ * a proxy of proxy_explain. msg: one line that names the address; the caller adds what the user
+ * can do.
  */
 int api_client_exchange(struct api_client *c, struct api_client_exchange *x, struct errmsg *msg);
 #endif

@@ -14,11 +14,11 @@ struct remote_client {
 /* Prepares a client. a: keeps the system's authorities, and must live as long as the client. */
 void remote_client_init(struct remote_client *c, struct arena *a);
 /*
- * Sends the request and waits for the answer, which is in a. Follows no redirection. The system's
- * authorities are those of the file $SSL_CERT_FILE, or else the distribution's.
+ * Sends the request, with a User-Agent, and waits for the answer, which is in a. Follows no
+ * redirection. Uses the environment's proxy (http/proxy.h), and the system's authorities
+ * (io/trust_store.h).
  *
- * 0 with any status. With msg: ERR_UNSUPPORTED (neither https:// nor http://), ERR_INVALID (the
- * rest of the URL), ERR_NOT_FOUND or ERR_INVALID (no authorities), or an error of
+ * 0 with any status. With msg: errors of proxy_split_url, proxy_choose, trust_store_load and
  * api_client_exchange.
  */
 int remote_client_exchange(struct remote_client *c, const struct remote_request *r, struct arena *a,

@@ -104,6 +104,7 @@ TEST(a_request_goes_to_the_port_and_the_target_of_its_url)
 	CHECK(slice_has_prefix(slice_of(got.body), "POST /v2/x?y=z HTTP/1.1\r\n"));
 	snprintf(line, sizeof(line), "\r\nHost: %s\r\n", host);
 	CHECK(strstr(got.body, line));
+	CHECK(strstr(got.body, "\r\nUser-Agent: swarmbox/"));
 	CHECK(strstr(got.body, "\r\nX-Mine: 1\r\n"));
 	CHECK(strstr(got.body, "\r\nContent-Type: application/json\r\n"));
 	CHECK(strstr(got.body, "\r\n\r\n{\"a\":1}"));
@@ -135,12 +136,13 @@ TEST(a_wrong_url_is_refused_before_any_connection)
 	CHECK_INT(get_url("ftp://127.0.0.1:1/").err, ERR_UNSUPPORTED);
 }
 
-TEST(https_without_authorities_says_what_to_install)
+TEST(a_trust_store_that_is_missing_or_empty_is_named)
 {
 	struct asked missing, useless;
 	char folder[SCRATCH_PATH];
 
 	scratch_make(folder);
+	unsetenv("SSL_CERT_DIR");
 	setenv("SSL_CERT_FILE", scratch_file(folder, "ca.pem"), 1);
 	missing = get_url("https://127.0.0.1:1/");
 	scratch_write(scratch_file(folder, "ca.pem"), "text\n", 5);
@@ -149,6 +151,64 @@ TEST(https_without_authorities_says_what_to_install)
 	scratch_remove(folder);
 	CHECK_INT(missing.err, ERR_NOT_FOUND);
 	CHECK_INT(useless.err, ERR_INVALID);
-	CHECK(strstr(missing.msg.text, "install ca-certificates"));
-	CHECK_STR(useless.msg.text, missing.msg.text);
+	CHECK(strstr(missing.msg.text, "$SSL_CERT_FILE: ") && strstr(missing.msg.text, "/ca.pem"));
+	CHECK(strstr(useless.msg.text, "/ca.pem has no certificate"));
+}
+
+/* Asks through a proxy that sends this text after the request, and closes. NULL: no proxy listens.
+ * The server's name is never resolved. */
+static struct asked ask_through_proxy(const char *text)
+{
+	const struct remote_trust trust = { .authority = "" };
+	int listener = sock_listen_tcp(INADDR_LOOPBACK, 0, NULL);
+	struct sockaddr_in own = { 0 };
+	socklen_t size = sizeof(own);
+	struct asked got = { .err = ERR_IO };
+	char line[TEXT_MAX];
+	pid_t proxy;
+
+	if (listener < 0 || getsockname(listener, (struct sockaddr *)&own, &size) < 0)
+		return got;
+	proxy = text ? fork() : -1;
+	if (proxy == 0) {
+		struct pollfd p = { .fd = listener, .events = POLLIN };
+
+		poll(&p, 1, PATIENCE_MS);
+		p.fd = sock_accept(listener);
+		poll(&p, 1, PATIENCE_MS);
+		_exit(read(p.fd, line, sizeof(line)) < 0 || dprintf(p.fd, "%s", text) < 0);
+	}
+	close(listener);
+	snprintf(line, sizeof(line), "127.0.0.1:%u", ntohs(own.sin_port));
+	setenv("HTTPS_PROXY", line, 1);
+	setenv("NO_PROXY", "other.invalid", 1);
+	got = ask_remote(&(struct remote_request){ .method = "POST", .url = "https://api.invalid/",
+						   .trust = &trust });
+	unsetenv("HTTPS_PROXY");
+	unsetenv("NO_PROXY");
+	if (proxy > 0)
+		waitpid(proxy, NULL, 0);
+	return got;
+}
+
+TEST(a_proxy_that_fails_is_named_and_the_request_counts_as_not_sent)
+{
+	static const struct {
+		const char *answer, *said;
+		int err;
+	} cases[] = {
+		{ NULL, "of $HTTPS_PROXY: ", ERR_UNAVAILABLE },
+		{ "HTTP/1.1 200 O", "has closed the connection", ERR_UNAVAILABLE },
+		{ "HTTP/1.0 504 Late\r\n\r\n", "cannot reach it now", ERR_UNAVAILABLE },
+		{ "HTTP/1.1 404 No\r\n\r\n", "refuses to connect", ERR_DENIED },
+		{ "SSH-2.0-OpenSSH\r\n\r\n", "does not speak HTTP", ERR_DENIED },
+	};
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+		struct asked got = ask_through_proxy(cases[i].answer);
+
+		CHECK(slice_has_prefix(slice_of(got.msg.text), "api.invalid: the proxy 127.0.0."));
+		CHECK(strstr(got.msg.text, cases[i].said));
+		CHECK_INT(got.err, cases[i].err);
+	}
 }

@@ -1,0 +1,84 @@
+/* Implements trust_store.h. A place may exist and be empty, or be a link that leads nowhere. */
+#include "io/trust_store.h"
+#include <dirent.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include "io/file.h"
+
+enum { BUNDLE_MAX = 4 << 20 }; /* Mozilla's list has 220 KB */
+
+static const char *const bundles[] = {
+	"/etc/ssl/certs/ca-certificates.crt", /* Debian, Ubuntu, Alpine, Arch, OpenWrt */
+	"/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem", /* Fedora, RHEL, Amazon Linux */
+	"/etc/pki/tls/certs/ca-bundle.crt", /* their older versions */
+	"/etc/ssl/ca-bundle.pem", /* SUSE */
+	"/var/lib/ca-certificates/ca-bundle.pem", /* the target of that link */
+	"/etc/ssl/cert.pem", /* systems with LibreSSL */
+};
+static const char usual_folders[] = "/etc/ssl/certs:/etc/pki/tls/certs";
+
+static int add_bundle(struct web_trust *trust, const char *path, struct errmsg *msg)
+{
+	struct buf text;
+	int err;
+
+	buf_init(&text, BUNDLE_MAX);
+	err = file_read(path, BUNDLE_MAX, &text, msg);
+	if (err == 0)
+		web_trust_add_system(trust, buf_slice(&text));
+	buf_done(&text);
+	return err;
+}
+
+/* Skips what cannot be read, as OpenSSL does. */
+static void add_bundle_folders(struct web_trust *trust, struct slice folders)
+{
+	while (folders.len) {
+		struct slice name = slice_cut(&folders, ':');
+		char path[PATH_MAX];
+		DIR *folder;
+
+		(void)snprintf(path, sizeof(path), "%.*s", SLICE_ARGS(name));
+		folder = opendir(path);
+		if (!folder)
+			continue;
+		for (const struct dirent *e = readdir(folder); e; e = readdir(folder))
+			if (snprintf(path, sizeof(path), "%.*s/%s", SLICE_ARGS(name), e->d_name) <
+			    PATH_MAX)
+				(void)add_bundle(trust, path, NULL);
+		closedir(folder);
+	}
+}
+
+static void add_usual_trust(struct web_trust *trust)
+{
+	for (size_t i = 0; i < sizeof(bundles) / sizeof(*bundles) && web_trust_is_empty(trust); i++)
+		(void)add_bundle(trust, bundles[i], NULL); /* the next place may have them */
+	if (web_trust_is_empty(trust))
+		add_bundle_folders(trust, SLICE(usual_folders));
+}
+
+int trust_store_load(struct web_trust *trust, struct errmsg *msg)
+{
+	struct slice file = slice_of(getenv("SSL_CERT_FILE"));
+	int err = file.len ? add_bundle(trust, file.data, msg) : 0;
+
+	if (err < 0)
+		return errmsg_prefix(msg, err, "$SSL_CERT_FILE");
+	if (!file.len)
+		add_usual_trust(trust);
+	add_bundle_folders(trust, slice_of(getenv("SSL_CERT_DIR")));
+	if (!web_trust_is_empty(trust))
+		return 0;
+	if (file.len)
+		return errmsg_set(
+			msg, ERR_INVALID,
+			"$SSL_CERT_FILE: %s has no certificate in PEM format: correct the "
+			"variable, or unset it",
+			file.data);
+	return errmsg_set(
+		msg, ERR_NOT_FOUND,
+		"no list of trusted authorities on this host: install ca-certificates, or "
+		"name one in $SSL_CERT_FILE; in a container, mount the host's");
+}
