@@ -167,6 +167,11 @@ static const struct option scp_options[] = {
 	OPTION('r', "recursive", OPTION_FLAG, recursive, "Copy folders with their content"), END,
 };
 
+static const struct option upgrade_options[] = {
+	OPTION(0, "swarm-binary", OPTION_LIST, binaries,
+		"swarmbox for hosts with another processor, or a release's folder"), END,
+};
+
 #define COMMAND(name_, summary_, arguments_, options_, run_, min_, max_) \
 	{ .name = name_, .summary = summary_, .arguments = arguments_, .options = options_, \
 	  .size = sizeof(struct machine_options), .run = run_, .args_min = min_, .args_max = max_, \
@@ -209,7 +214,7 @@ const struct command machine_commands[] = {
 	COMMAND("status", "Print the state of a machine", "[NAME]", NULL, show_status, 0, 1),
 	COMMAND("stop", "Stop machines", "[NAME...]", NULL, control_stop, 0, -1),
 	COMMAND("upgrade", "Install the newest engine, and this swarmbox, on machines",
-		"[NAME...]", NULL, control_upgrade, 0, -1),
+		"[NAME...]", upgrade_options, control_upgrade, 0, -1),
 	COMMAND("url", "Print the URL of a machine's engine", "[NAME]", NULL, show_url, 0, 1),
 	COMMAND("version", "Print the version of this program, or of a machine's engine", "[NAME]",
 		NULL, show_version, 0, 1),

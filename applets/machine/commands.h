@@ -17,7 +17,7 @@ extern const struct command machine_commands[];
 /* The options of all commands but `create`; each command uses some of them. */
 struct machine_options {
 	const char *format, *shell;
-	struct strings filter;
+	struct strings filter, binaries;
 	struct option_number timeout_s;
 	int quiet, yes, force, unset, no_proxy, client_certs, recursive, delta, swarm;
 };
@@ -27,6 +27,7 @@ struct create_options {
 	const char *driver;
 	int context, keep, resume, save_secrets;
 	const char *swarm, *tls_certs;
+	struct strings binaries;
 	int swarm_init;
 	struct option_number swarm_join;
 };

@@ -4,6 +4,7 @@
 
 #include "applets/machine/commands.h"
 #include "applets/machine/provision.h"
+#include "applets/machine/release.h"
 #include "applets/machine/ssh.h"
 #include "applets/machine/swarm.h"
 
@@ -146,6 +147,7 @@ static int provision_each(struct cli *cli, int (*job)(struct cli *cli, struct ma
 
 static int provision_with(struct cli *cli, struct machine *m, unsigned flags)
 {
+	const struct machine_options *o = cli->options;
 	struct errmsg msg = { { 0 } };
 
 	if (!m->driver || m->driver->engine_only)
@@ -155,7 +157,8 @@ static int provision_with(struct cli *cli, struct machine *m, unsigned flags)
 		return cli_fail(cli, "%s trusts another authority: '%s regenerate-certs %s' "
 			"replaces it", m->name, m->world->program, m->name);
 	if (provision_run(m, flags, &msg) < 0 ||
-	    (flags & PROVISION_UPGRADE && *swarm_name(m) && swarm_install(m, &msg) < 0))
+	    (flags & PROVISION_UPGRADE && *swarm_name(m) &&
+	     swarm_install(m, o->binaries, &msg) < 0))
 		return commands_failed(cli, m, &msg);
 	return 0;
 }
@@ -196,5 +199,10 @@ int control_renew(struct cli *cli)
 
 int control_upgrade(struct cli *cli)
 {
+	const struct machine_options *o = cli->options;
+	struct errmsg msg = { { 0 } };
+
+	if (release_check(commands_world(cli), cli->arena, o->binaries, &msg) < 0)
+		return cli_failed(cli, &msg);
 	return provision_each(cli, upgrade_machine);
 }

@@ -5,6 +5,7 @@
 #include "applets/machine/commands.h"
 #include "applets/machine/context.h"
 #include "applets/machine/provision.h"
+#include "applets/machine/release.h"
 #include "applets/machine/several.h"
 #include "applets/machine/swarm.h"
 
@@ -24,6 +25,8 @@ const struct option create_options[] = {
 	ROW("swarm", 0, OPTION_STRING, swarm,
 	    "Make the machines nodes of this swarm; if no "
 	    "machine belongs to it yet, create it on the first one"),
+	ROW("swarm-binary", 0, OPTION_LIST, binaries,
+	    "swarmbox for hosts with another processor, or a release's folder"),
 	ROW("swarm-init", 0, OPTION_FLAG, swarm_init, "Create the swarm; fail if it exists"),
 	{ "swarm-join", 0, OPTION_CHOICE, NULL, NULL,
 	  "Role in the swarm: by default, three "
@@ -235,7 +238,7 @@ static int create_one(struct cli *cli, struct machine *m)
 	else if (err == 0)
 		err = provision_run(m, m->driver->existing ? 0 : PROVISION_NEW, &msg);
 	if (err == 0 && o->swarm)
-		err = swarm_install(m, &msg);
+		err = swarm_install(m, o->binaries, &msg);
 	if (err == 0 && !m->driver->engine_only)
 		machine_say(m, "To connect docker to it: eval $(%s env %s%s%s)", m->world->program,
 			slice_of(cli->env(cli, "SHELL")).len ? "" : "--shell sh ",
@@ -382,11 +385,14 @@ static struct members find_members(struct cli *cli, const char *name, int others
 static int check_swarm(struct cli *cli, const struct creation *c)
 {
 	const struct create_options *o = cli->options;
+	struct errmsg msg = { { 0 } };
 	struct members found;
 
 	if (!o->swarm)
-		return o->swarm_init > 0 || o->swarm_join.given ?
+		return o->swarm_init > 0 || o->swarm_join.given || o->binaries.count ?
 			cli_usage(cli, "--swarm NAME is needed, too") : 0;
+	if (release_check(commands_world(cli), cli->arena, o->binaries, &msg) < 0)
+		return cli_failed(cli, &msg);
 	if (c->driver->secluded)
 		return cli_usage(cli, "--swarm: the machines of this driver cannot reach each "
 			"other");
@@ -461,8 +467,12 @@ int create_run(struct cli *cli)
 	status = check_several(cli, c.driver);
 	if (status == 0)
 		status = check_swarm(cli, &c);
-	if (status == 0)
-		status = commands_parallel(cli, (uint32_t)cli->arg_count, create_job, &c);
+	if (status)
+		return status;
+	status = commands_parallel(cli, (uint32_t)cli->arg_count, create_job, &c);
+	if (status && o->swarm && cli->arg_count > 1)
+		cli_fail(cli, "none of these machines has joined the swarm yet: correct the error, "
+			"and repeat the command with --resume");
 	return status || !o->swarm ? status : form_swarm(cli);
 }
 

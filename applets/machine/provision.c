@@ -12,6 +12,7 @@ enum {
 	SCRIPT_MAX = 1 << 20,		/* with options and certificates */
 	SCRIPT_MS = 900000,		/* enough for a package manager on a slow board */
 	ANSWER_TRIES = 20, ANSWER_PAUSE_MS = 250,
+	RESTARTED = 256,		/* beside enum provision_flags: the run after a restart */
 };
 
 #define ENGINE "HostOptions.EngineOptions."
@@ -86,6 +87,10 @@ static int write_script(struct machine *m, const struct certificates *c, unsigne
 	write_variable(m, out, "install_url", tree_text(m->config, ENGINE "InstallURL"));
 	write_variable(m, out, "upgrade", flags & PROVISION_UPGRADE ? "upgrade" : "");
 	write_variable(m, out, "fresh", flags & PROVISION_FRESH_CERTS ? "1" : "");
+	write_variable(m, out, "may_restart", flags & PROVISION_NEW && !(flags & RESTARTED) ?
+		"1" : "");
+	write_variable(m, out, "restarted", flags & RESTARTED ? "1" : "");
+	buf_printf(out, "addresses=%s\n", script_addresses(m));
 	write_variable(m, out, "machine", m->world->program);
 	write_variable(m, out, "ca", c->authority);
 	write_variable(m, out, "cert", c->server);
@@ -96,10 +101,18 @@ static int write_script(struct machine *m, const struct certificates *c, unsigne
 	return err;
 }
 
+struct progress {
+	struct machine *machine;
+	int must_restart;	/* the script has installed a new kernel */
+};
+
 static void say_step_line(void *context, struct slice line)
 {
+	struct progress *p = context;
+
 	if (slice_has_prefix(line, "== "))
-		machine_say(context, "%.*s", (int)line.len - 3, line.data + 3);
+		machine_say(p->machine, "%.*s", (int)line.len - 3, line.data + 3);
+	p->must_restart |= slice_is(line, "@restart");
 }
 
 /* Waits for the engine, which listens shortly after its service has started. */
@@ -116,25 +129,43 @@ static int wait_for_engine(struct machine *m, const struct certificates *c, stru
 	}
 	if (err == 0)
 		machine_say(m, "Docker is up and running: version %s", version);
+	if ((err == ERR_TIMEOUT || err == ERR_UNAVAILABLE) && msg)
+		return errmsg_set(msg, err, "%s", arena_printf(m->arena, "the engine's port: %s. "
+			"Each firewall on the way must allow %s", msg->text, machine_url(m)));
 	return err < 0 ? errmsg_prefix(msg, err, "the engine's port") : 0;
+}
+
+static int run_setup_script(struct progress *p, const struct certificates *c, unsigned flags,
+			    struct errmsg *msg)
+{
+	struct ssh_script script = { .timeout_ms = SCRIPT_MS, .line = say_step_line, .context = p,
+				     .patient = (flags & PROVISION_NEW) != 0 };
+	struct buf text;
+	int err;
+
+	buf_init(&text, SCRIPT_MAX);
+	err = write_script(p->machine, c, flags, &text, msg);
+	script.text = buf_slice(&text);
+	if (err == 0)
+		err = ssh_run(p->machine, &script, msg);
+	buf_wipe(&text);
+	return err;
 }
 
 int provision_run(struct machine *m, unsigned flags, struct errmsg *msg)
 {
-	struct ssh_script script = { .timeout_ms = SCRIPT_MS, .line = say_step_line, .context = m,
-				     .patient = (flags & PROVISION_NEW) != 0 };
+	struct progress p = { m, 0 };
 	struct certificates c;
-	struct buf text;
 	int err = certificates_server(m, (flags & PROVISION_FRESH_CERTS) != 0, &c, msg);
 
-	if (err < 0)
-		return err;
-	buf_init(&text, SCRIPT_MAX);
-	err = write_script(m, &c, flags, &text, msg);
-	script.text = buf_slice(&text);
 	if (err == 0)
-		err = ssh_run(m, &script, msg);
-	buf_wipe(&text);
+		err = run_setup_script(&p, &c, flags, msg);
+	if (err == 0 && p.must_restart) {
+		machine_say(m, "Restarting with a new kernel...");
+		err = driver_shut_down(m, 1, msg);
+	}
+	if (err == 0 && p.must_restart)
+		err = run_setup_script(&p, &c, flags | RESTARTED, msg);
 	if (err == 0)
 		err = wait_for_engine(m, &c, msg);
 	return err < 0 ? err : context_write(m, &c, msg);

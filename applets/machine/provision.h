@@ -10,7 +10,7 @@
 #include "applets/machine/machine.h"
 
 enum provision_flags {
-	PROVISION_NEW = 1,		/* the host may still be booting */
+	PROVISION_NEW = 1,		/* the host may still be booting, and may be restarted */
 	PROVISION_FRESH_CERTS = 2,
 	PROVISION_UPGRADE = 4,		/* install the newest engine in the host's packages */
 };

@@ -8,6 +8,7 @@
  * docker.socket starts it and on its own port.
  */
 #include "applets/cli/words.h"
+#include "applets/machine/driver.h"
 #include "applets/machine/script.h"
 #include "applets/machine/ssh.h"
 
@@ -88,10 +89,47 @@ const char script_setup[] =
 "for_unit() { printf %s \"$1\" | "
 "sed 's/[\\\\\"]/\\\\&/g; s/%/%%/g; s/.*/\"&\"/' | tr '\\n' ' '; }\n"
 "for_shell() { printf %s \"$1\" | sed \"s/'/'\\\\\\\\''/g; s/.*/'&'/\" | tr '\\n' ' '; }\n"
-/* Opens ports in firewalld, which Fedora, RHEL and SUSE start by default. */
+/* Prints firewalld's zones of the interfaces that have our addresses; behind NAT, of the one with
+ * the default route. */
+"zones() {\n"
+"	devices=$(for a in $addresses; do ip -o addr show to $a | awk '{ print $2 }'; done)\n"
+"	[ \"$devices\" ] ||\n"
+"		devices=$(ip route show default | sed -n 's/.* dev \\([^ ]*\\).*/\\1/p')\n"
+"	for d in $devices; do firewall-cmd --get-zone-of-interface=$d || :; done\n"
+"}\n"
+/* Opens ports in firewalld, which Fedora, RHEL and SUSE start by default. An interface without a
+ * zone is in the default one, as is the tunnel's. */
 "allow() {\n"
 "	has firewall-cmd && firewall-cmd -q --state || return 0\n"
-"	for p; do firewall-cmd -q --add-port=$p; firewall-cmd -q --permanent --add-port=$p; done\n"
+"	ports=$(printf ' --add-port=%s' \"$@\")\n"
+"	for z in '' $([ -z \"$addresses\" ] || zones 2>/dev/null | sort -u); do\n"
+"		firewall-cmd -q $ports ${z:+--zone=$z}\n"
+"		firewall-cmd -q --permanent $ports ${z:+--zone=$z}\n"
+"	done\n"
+"}\n"
+/* From version 10 on, the RHEL family has the engine's netfilter modules in a package that nothing
+ * installs. Its archives drop old kernels: then only a new kernel helps. */
+"modules() {\n"
+"	case \" $ID ${ID_LIKE:-} \" in *' amzn '*) return ;; *' rhel '*|*' centos '*|*' ol '*) ;; "
+"*) return ;; esac\n"
+"	case ${VERSION_ID:-} in [1-9][0-9]*) ;; *) return ;; esac\n"
+"	! { modprobe -qn xt_addrtype && modprobe -qn br_netfilter; } 2>/dev/null || return 0\n"
+"	! systemctl -q is-active docker || return 0\n"
+"	kernel=$(uname -r) package=kernel-modules-extra\n"
+"	case $kernel in\n"
+"	*uek*) package=kernel-uek-modules-extra-netfilter ;;\n"
+"	*+64k) package=kernel-64k-modules-extra ;;\n"
+"	esac\n"
+"	say \"Installing $package...\"\n"
+"	! (pkg yum -y install $package-${kernel%+*}) 2>/dev/null || return 0\n"
+/* A container has no kernel of its own. */
+"	[ -d /lib/modules/$kernel ] || return 0\n"
+"	pkg yum -y install $package\n"
+"	[ \"$may_restart\" ] || die \"$package is not offered for the kernel $kernel, "
+"so a newer one is installed: restart the host, and repeat the command\"\n"
+"	: >" SCRIPT_RESTARTS "\n"
+"	echo @restart\n"
+"	exit\n"
 "}\n"
 /* Finds the host's own way to start its engine: the last ExecStart in its unit and drop-ins,
  * which may continue over several lines. */
@@ -122,7 +160,7 @@ const char script_setup[] =
 /* start SERVICE: restarts it if a file has changed. */
 "start() {\n"
 "	[ -z \"$changed\" ] || say \"Restarting $1...\"\n"
-"	has systemctl || { rc-service $1 ${changed:+re}start; return; }\n"
+"	has systemctl || { rc-service $1 ${changed:+re}start 9>&-; return; }\n"
 "	[ -z \"$changed\" ] || { systemctl daemon-reload; systemctl reset-failed \"$1.*\"; }\n"
 "	systemctl ${changed:+re}start $1\n"
 "}\n"
@@ -153,12 +191,19 @@ const char script_setup[] =
 "}\n"
 "provision() {\n"
 "	[ \"$(id -u)\" = 0 ] || die 'root is needed'\n"
+"	[ ! -e " SCRIPT_RESTARTS " ] || [ -z \"$restarted\" ] || "
+"{ echo 'it does not restart'; exit 255; }\n"
+/* Two runs at once would restore each other's old files. */
+"	(umask 077; : >>/run/machine-lock)\n"
+"	exec 9>/run/machine-lock\n"
+"	! has flock || flock 9\n"
 "	say \"Provisioning with ${PRETTY_NAME:-$ID}...\"\n"
 "	if has cloud-init && [ -d /run/cloud-init ] && [ ! -e /run/cloud-init/result.json ]; then\n"
 "		say 'Waiting for cloud-init...'\n"
 "		timeout 600 cloud-init status --wait >/dev/null || :\n"
 "	fi\n"
-"	engine\n"
+"	modules\n"
+"	engine 9>&-\n"
 "	mkdir -p /etc/docker\n"
 "	cd /etc/docker\n"
 "	[ \"$fresh\" ] || [ ! -f ca.pem ] || [ \"$(cat ca.pem)\" = \"$(printf %s \"$ca\")\" ] ||\n"
@@ -167,11 +212,19 @@ const char script_setup[] =
 /* dockerd refuses a flag whose setting is in its file, too. */
 "	! grep -qs '\"labels\"' daemon.json || "
 "options=$(printf %s \"$options\" | sed /=provider=/d)\n"
+/* Later the zones are the administrator's, who may have restricted the port. */
+"	[ ! -f ca.pem ] || addresses=\n"
 "	allow $port/tcp\n"
 "	configure\n"
 /* swarmbox serves the same certificate. */
 "	[ -z \"$changed\" ] || [ ! -e /var/lib/swarmbox/node.json ] || start swarmbox || :\n"
 "}\n";
+
+const char *script_addresses(struct machine *m)
+{
+	return words_quote(m->arena, arena_printf(m->arena, "%s %s",
+		driver_text(m, MACHINE_ADDRESS), driver_text(m, "PrivateIPAddress")));
+}
 
 const char *script_for_first_boot(struct machine *m)
 {

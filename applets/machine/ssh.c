@@ -248,16 +248,24 @@ static int is_refusal(const char *line)
 
 static int is_final(const char *line)
 {
-	return strstr(line, "Host key verification") || strstr(line, "sudo:");
+	return strstr(line, "Host key verification") != NULL;
 }
+
+/* Starts a shell as root. Any login shell must read this alike, also fish and csh. Alpine's user
+ * has doas, and perhaps a sudo that is not configured. */
+static const char as_root[] = "sh -c '[ $(id -u) = 0 ] && exec sh -s; for p in sudo doas; do "
+	"command -v $p >/dev/null || continue; "
+	"why=$($p -n sh -s 2>&1 </dev/null) && exec $p -n sh -s; done; "
+	"echo $(id -un) cannot become root: log in as root, or allow it without a password in sudo "
+	"or doas${why:+. }$why; exit 1'";
 
 /* Runs the script once. */
 static int run_once(struct machine *m, const struct ssh_script *s, struct reader *r,
 		    struct errmsg *msg)
 {
 	const char *user = driver_text(m, MACHINE_SSH_USER);
-	int is_enough = s->as_user || !*user || strcmp(user, "root") == 0;
-	const char *const words[] = { is_enough ? "sh -s" : "sudo -n sh -s", NULL };
+	int is_enough = s->as_user || strcmp(user, "root") == 0;
+	const char *const words[] = { is_enough ? "sh -s" : as_root, NULL };
 	struct world_program p = { .input = s->text, .timeout_ms = s->timeout_ms,
 				   .piece = take_output_piece, .context = r };
 	int status = 0, err = run_either(m, &p, words, &status, msg);

@@ -28,8 +28,8 @@ int ssh_terminal(struct machine *m, const char *const *words, int *status, struc
 const char *ssh_host(const struct machine *m);
 
 struct ssh_script {
-	struct slice text;	/* for sh as root; other users need sudo */
-	int as_user;		/* 1: as the SSH user, without sudo */
+	struct slice text;	/* for sh as root; other users need sudo or doas */
+	int as_user;		/* 1: as the SSH user, not as root */
 	uint64_t timeout_ms;
 	int patient;		/* 1: the host may still be booting: try for SSH_WAIT_MS */
 	/* Receives each line of output, without its line break. */

@@ -5,6 +5,7 @@
 #include "model/version.h"
 #include "applets/cli/words.h"
 #include "applets/machine/driver.h"
+#include "applets/machine/release.h"
 #include "applets/machine/script.h"
 #include "applets/machine/ssh.h"
 #include "codec/base64.h"
@@ -13,7 +14,7 @@
 #define SCHEME "swarmbox://"
 #define OPTIONS "HostOptions.SwarmOptions."
 
-enum { STEP_MS = 180000, LINE_BYTES = 3072, SCRIPT_MAX = 4 << 20 };
+enum { STEP_MS = 180000, LINE_BYTES = 3072, SCRIPT_MAX = 2 * BINARY_MAX };
 
 /* The service manager starts and stops the daemon, with the files that `make install` installs,
  * too: the Makefile passes their text. */
@@ -23,7 +24,9 @@ static const char functions[] =
 "[ -w /usr/local ] || program=/opt/bin/swarmbox\n"
 "identify() {\n"
 "	echo \"@processor $(uname -m)\"\n"
-"	[ ! -f $program ] || echo \"@sum $(sha256sum $program | cut -d ' ' -f 1)\"\n"
+"	[ -f $program ] || return 0\n"
+"	echo \"@sum $(sha256sum $program | cut -d ' ' -f 1)\"\n"
+"	echo \"@version $($program --version 2>/dev/null | cut -d ' ' -f 2)\"\n"
 "}\n"
 /* Gives a service file the program's path, and the API a port with the engine's certificate. */
 "adapt() {\n"
@@ -42,12 +45,13 @@ static const char functions[] =
 "	fi\n"
 "	start swarmbox\n"
 "}\n"
-/* node NAME WORD...: names the host, and runs `swarmbox WORD...` unless it already is a node. */
+/* node NAME WORD...: names the host, and runs `swarmbox WORD...` unless it already is a node.
+ * 4790 is VXLAN inside the tunnel: firewalld sees it there, and our own rules drop it elsewhere. */
 "node() {\n"
 "	echo $1 | tee /etc/hostname >/proc/sys/kernel/hostname\n"
 "	grep -qw $1 /etc/hosts || echo 127.0.1.1 $1 >>/etc/hosts\n"
 "	shift\n"
-"	allow 2377/tcp 2377/udp " SWARM_API_PORT "/tcp 4789/udp\n"
+"	allow 2377/tcp 2377/udp " SWARM_API_PORT "/tcp 4789/udp 4790/udp\n"
 "	service\n"
 "	for n in $(seq 100); do $program info >/dev/null 2>&1 && break; sleep 0.2; done\n"
 "	$program info >/dev/null || die 'the service swarmbox does not start'\n"
@@ -75,7 +79,7 @@ static const char functions[] =
 /* The values that a script reports in lines that begin with '@'. */
 struct report {
 	struct machine *machine;
-	const char *processor, *sum, *token, *node;
+	const char *processor, *sum, *token, *node, *version;
 };
 
 static void take_report_line(void *context, struct slice line)
@@ -86,7 +90,7 @@ static void take_report_line(void *context, struct slice line)
 		const char *key, **value;
 	} known[] = {
 		{ "@processor", &r->processor }, { "@sum", &r->sum }, { "@token", &r->token },
-		{ "@node", &r->node },
+		{ "@node", &r->node }, { "@version", &r->version },
 	};
 
 	for (size_t i = 0; i < sizeof(known) / sizeof(*known); i++)
@@ -102,8 +106,9 @@ static int run_step(struct machine *m, const char *end, struct report *report, s
 	struct buf text;
 	int err;
 
-	*report = (struct report){ m, "", "", "", "" };
+	*report = (struct report){ m, "", "", "", "", "" };
 	buf_init(&text, SCRIPT_MAX);
+	buf_printf(&text, "addresses=%s\n", script_addresses(m));
 	buf_add_str(&text, script_engine);
 	buf_add_str(&text, script_setup);
 	buf_add_str(&text, functions);
@@ -131,8 +136,10 @@ static int send_program(struct machine *m, struct slice program, struct errmsg *
 		buf_add_char(&text, '\n');
 		program = slice_skip(program, n);
 	}
-	buf_add_str(&text, "END\n\tchmod 755 $program.new\n\tmv $program.new $program\n}\n"
-		"mkdir -p ${program%/*}\ninstall\n");
+	buf_add_str(&text, "END\n\tchmod 755 $program.new\n"
+		"\t$program.new --version >/dev/null || { rm $program.new; "
+		"die \"$program would not run on this host\"; }\n"
+		"\tmv $program.new $program\n}\nmkdir -p ${program%/*}\ninstall\n");
 	if (*swarm_name(m))
 		buf_add_str(&text, "changed=1\nservice\n");
 	err = run_step(m, buf_str(&text), &report, msg);
@@ -140,7 +147,7 @@ static int send_program(struct machine *m, struct slice program, struct errmsg *
 	return err;
 }
 
-int swarm_install(struct machine *m, struct errmsg *msg)
+int swarm_install(struct machine *m, struct strings binaries, struct errmsg *msg)
 {
 	uint8_t hash[SHA256_LEN];
 	char sum[SHA256_HEX];
@@ -148,16 +155,15 @@ int swarm_install(struct machine *m, struct errmsg *msg)
 	struct buf program;
 	int err;
 
-	buf_init(&program, SWARM_PROGRAM_MAX);
-	err = m->world->read_file(m->world, "/proc/self/exe", SWARM_PROGRAM_MAX, &program, msg);
-	if (err == 0)
-		err = run_step(m, "identify\n", &report, msg);
-	if (err == 0 && strcmp(report.processor, version_processor(buf_slice(&program))) != 0)
-		err = errmsg_set(msg, ERR_UNSUPPORTED,
-				 "this program is for %s, and the host is %s: "
-				 "install swarmbox for %s there, and run 'swarmbox join'",
-				 version_processor(buf_slice(&program)), report.processor,
-				 report.processor);
+	err = run_step(m, "identify\n", &report, msg);
+	if (err < 0)
+		return err;
+	buf_init(&program, BINARY_MAX);
+	err = release_read(m, report.processor, binaries, &program, msg);
+	if (err == ERR_NOT_FOUND && strcmp(report.version, version_text) == 0) {
+		buf_done(&program);
+		return 0;
+	}
 	if (err == 0) {
 		sha256(buf_slice(&program), hash);
 		sha256_hex(hash, sum);

@@ -13,12 +13,12 @@
 
 enum {
 	SWARM_MANAGERS = 3,	/* of a swarm that has as many machines: survives the loss of one */
-	SWARM_PROGRAM_MAX = 2 << 20,
 };
 
-/* Copies this program to the host, if it has another one; a node restarts with it. ERR_UNSUPPORTED:
- * the host has another processor. Errors of ssh_run. */
-int swarm_install(struct machine *m, struct errmsg *msg);
+/* Copies swarmbox to the host, if it has another one; a node restarts with it. Without a binary for
+ * its processor, a host may keep its own of this version. binaries and errors: as release_read.
+ * Errors of ssh_run. */
+int swarm_install(struct machine *m, struct strings binaries, struct errmsg *msg);
 /* Creates the swarm on this machine. */
 int swarm_init(struct machine *m, const char *name, struct errmsg *msg);
 /* Lets the machine join the swarm of another one, which is a manager. */

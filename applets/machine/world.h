@@ -53,6 +53,7 @@ enum { WORLD_OUT = 1, WORLD_ERR = 2 };
 struct world {
 	/* The words that start a command on this store, for hints: "docker-machine -s ./other" */
 	const char *program;
+	const char *program_folder;	/* the folder of this program's file, or NULL */
 	const char *command_line;	/* the words that the user typed: "docker-machine env m" */
 	/* Sends an HTTP request. 0 with any status, or an error of io/remote_client.h, with msg.
 	 * For requests to a provider use call_provider (call.h), which also retries. */

@@ -19,7 +19,8 @@ static const struct finding {
 	{ "containers", "its containers cannot reach those on *",
 	  "A firewall rule on one of both drops them: see 'nft list ruleset', 'iptables -vnL'" },
 	{ "encrypted", "its containers in encrypted networks cannot reach those on *",
-	  "Open UDP port 2377 on both and between the hosts (with ufw: ufw allow 2377/udp)" },
+	  "Open UDP port 2377 on both and between the hosts (with ufw: ufw allow 2377/udp; "
+	  "firewalld also needs 4790/udp)" },
 	{ "names", "its containers get no answer from dns in the network *",
 	  "A firewall rule drops their questions: allow port 53 from its interfaces sb-*" },
 	{ "iptables", "its firewall cannot be opened for containers",
@@ -31,8 +32,8 @@ static const struct finding {
 	  "Run 'modprobe vxlan' (OpenWrt: install kmod-vxlan; Ubuntu: linux-modules-extra). Until "
 	  "then published ports work, but networks connect only containers on the same node" },
 	{ "bridge", "its kernel lacks br_netfilter",
-	  "Run 'modprobe br_netfilter' (OpenWrt: install kmod-br-netfilter). Until then names "
-	  "resolve to tasks, not to virtual IPs" },
+	  "Run 'modprobe br_netfilter' (OpenWrt: install kmod-br-netfilter; RHEL 10: "
+	  "kernel-modules-extra). Until then names resolve to tasks, not to virtual IPs" },
 	{ "tun", "its kernel has neither WireGuard nor /dev/net/tun",
 	  "Run 'modprobe wireguard' (OpenWrt: install kmod-wireguard). Only encrypted networks "
 	  "need it" },

@@ -1,6 +1,7 @@
 #!/bin/bash
 # Provisioning on a host that poses as one distribution after the other. Real: sshd, the shells, systemd and
-# dockerd. Imitated: /etc/os-release, the engine's ExecStart, the package managers, firewalld and OpenRC.
+# dockerd. Imitated: /etc/os-release, the engine's ExecStart, the package managers, firewalld, the kernel's
+# modules and OpenRC.
 . "$(dirname "$0")/lib.sh"
 only_slow "other distributions"
 export LAB_INIT=systemd
@@ -16,6 +17,12 @@ create() {
 	m rm -f m >/dev/null
 	m create -d generic --generic-ip-address "$("$LAB" ip 1)" --generic-ssh-key "$key" \
 		--engine-label "odd=$odd" --engine-env "ODD=$odd" "$@" m
+}
+# `restart` provisions a host as `create` does a provider's new server. This one ignores the first request.
+restart_m() {
+	program shutdown <<<'rm /root/first 2>/dev/null && rm /run/swarmbox-machine-restarts || systemctl reboot'
+	x 1 touch /root/first
+	m restart m
 }
 # program NAME...: standard input becomes these programs of the host.
 program() { x 1 sh -c 'cd /usr/local/bin && { echo "#!/bin/sh"; cat; } | tee "$@" >/dev/null && chmod +x "$@"' - "$@"; }
@@ -43,6 +50,10 @@ x 1 sh -c 'cp /usr/sbin/dockerd /root; mkdir -p /etc/yum.repos.d /etc/systemd/sy
 program apt-get yum dnf apk pacman zypper <<'END'
 ! rm /root/locked 2>/dev/null || { echo 'E: Could not get lock /var/lib/apt/lists/lock'; exit 100; }
 echo "${0##*/} $*" >>/root/calls
+case $* in
+*modules-extra-*) [ -e /root/offered ] && : >/root/modules; exit ;;
+*modules-extra) : >/root/next-kernel; exit ;;
+esac
 ln -f /root/dockerd /usr/sbin && cp /root/start.conf /etc/systemd/system/docker.service.d
 END
 program curl <<<'echo "apt-get from $2 with umask \$(umask)" >"$4"'
@@ -60,6 +71,23 @@ check "upgrade" m upgrade m
 check "asks for the newest package" has 'dnf -y upgrade moby-engine' x 1 cat /root/calls
 pose almalinux 'rhel centos fedora' '-H fd://'
 provisioned AlmaLinux 'yum -y install docker-ce'
+check "AlmaLinux 9 needs no more modules" not x 1 grep modules /root/calls
+# pose_10: Rocky Linux 10, whose kernel lacks the engine's modules. A new kernel has them after a restart.
+pose_10() {
+	pose rocky 'rhel centos fedora' '-H fd://'
+	x 1 sh -c 'systemctl stop docker.socket docker; echo VERSION_ID=10.1 >>/etc/os-release
+		mkdir -p "/lib/modules/$(uname -r)"; rm -f /root/modules /root/offered /root/next-kernel; : >/run/old-kernel'
+}
+program modprobe <<<'[ -e /root/modules ] || { [ -e /root/next-kernel ] && [ ! -e /run/old-kernel ]; }'
+x 1 ln -s ../bin/modprobe /usr/local/sbin/modprobe
+pose_10
+x 1 touch /root/offered
+provisioned "Rocky Linux 10" "yum -y install kernel-modules-extra-$(uname -r | sed 's/+.*//')$"
+pose_10
+check "a host that existed is not restarted for a new kernel" has "restart the host, and repeat" create --keep
+check "a new server is" has "Restarting with a new kernel" restart_m
+check "and then has its engine" has "^m .* Running .* v2" m ls
+x 1 rm /usr/local/{bin,sbin}/modprobe
 pose amzn fedora '-H fd:// $OPTIONS'
 provisioned "Amazon Linux" 'yum -y install docker$'
 pose arch '' '-H fd://'

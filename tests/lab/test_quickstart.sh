@@ -63,28 +63,11 @@ only_slow "a bare Debian"
 export LAB_INIT=systemd LAB_NAME=${LAB_NAME%-own}-own
 lab_own=$LAB_NAME
 
-# The lab has no way out, so a system brings a small archive: the packages of $2, and what they need.
-cat >"$LAB_TMP/archive" <<'END'
-set -e
-mkdir -p "$1/opt/archive/partial"
-chroot "$1" apt-get -qq install --download-only --no-install-recommends -o Dir::Cache::Archives=/opt/archive $2
-cd "$1/opt/archive"
-for deb in *.deb; do
-	dpkg-deb --field "$deb"
-	printf 'Filename: ./%s\nSize: %s\nSHA256: %.64s\n\n' "$deb" "$(wc -c <"$deb")" "$(sha256sum <"$deb")"
-done >Packages
-END
+. "$LAB_TREE/tests/lab/bare.sh"
 # bare RELEASE PACKAGE...: host 1 is that Debian, with make, our sources and the libraries' tarballs.
 bare() {
 	local offered="gcc linux-libc-dev patch xz-utils curl ca-certificates busybox-static ${*:2}"
-	export LAB_ROOT=${BUILD:-$LAB_TREE/build}/bare-$1
-	[ "$(cat "$LAB_ROOT/opt/offered" 2>/dev/null)" = "$offered" ] || {
-		rm -rf --one-file-system "$LAB_ROOT"
-		"$LAB_TREE/tools/bootstrap" "$1" "$LAB_ROOT" --include=dbus,make,systemd-sysv \
-			--customize-hook="sh $LAB_TMP/archive \"\$1\" '$offered'" && echo "$offered" >"$LAB_ROOT/opt/offered"
-	} || return
-	"$LAB" down && "$LAB" up 1 && eventually 120 has '^(running|degraded)$' x 1 systemctl is-system-running &&
-		x 1 sh -c 'echo "deb [trusted=yes] file:/opt/archive ./" >/etc/apt/sources.list; mkdir -p /src/build/deps' &&
+	bare_system "bare-$1" "$1" "dbus make systemd-sysv" "$offered" && bare_boot 1 && x 1 mkdir -p /src/build/deps &&
 		(cd "$LAB_TREE" && git ls-files -z --cached --others --exclude-standard | tar --null -T - -c) |
 		x 1 tar -C /src -x && (cd "$LAB_TREE" && tar -C "${DEPS:-build/deps}" -c src) | x 1 tar -C /src/build/deps -x
 }

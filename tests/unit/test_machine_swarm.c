@@ -1,7 +1,10 @@
+#include <stdio.h>
 #include <string.h>
 
 #include "applets/machine/swarm.h"
+#include "codec/base64.h"
 #include "machine_fake.h"
+#include "model/version.h"
 #include "unit.h"
 
 #define AT(addresses, names) \
@@ -172,12 +175,107 @@ TEST(rm_lets_a_manager_remove_the_node_of_a_deleted_machine)
 	machine_fake_done(&fake);
 }
 
-TEST(another_processor_is_an_error)
+/* Writes a swarmbox of this version for the processor with that number in ELF, and returns the
+ * line that sends it to a host. */
+static const char *put_binary(const char *path, char processor, const char *version, size_t size)
 {
-	begin_swarm_test("ELF---------------" "(" "-");
+	char *bytes = arena_new(&fake.cli.arena, size);
+	struct version v = version_own;
+	const char *line;
+	struct buf text;
+
+	memset(v.text, 0, sizeof(v.text));
+	memcpy(v.text, version, strlen(version));
+	memcpy(bytes, "\177ELF", 4);
+	bytes[18] = processor;
+	memcpy(bytes + 32, &v, sizeof(v));
+	fake.world.write_file(&fake.world, path, (struct slice){ bytes, size }, 0755, NULL);
+	buf_init(&text, 1024);
+	base64_encode((struct slice){ bytes, 96 }, &text);
+	line = arena_str(&fake.cli.arena, buf_slice(&text));
+	buf_done(&text);
+	return line;
+}
+
+static int was_sent(const char *line)
+{
+	return strstr(buf_str(&fake.cli.log), line) != NULL;
+}
+
+static void expect_error(const char *text)
+{
+	CHECK_STR(strstr(buf_str(&fake.cli.err), text) ? text : buf_str(&fake.cli.err), text);
+	CHECK_INT(fake.cli.status, 1);
+}
+
+#define FOR_ARM "ELF---------------" "(" "-"
+
+TEST(a_host_with_another_processor_gets_the_release_file_beside_the_program)
+{
+	const char *line;
+
+	begin_swarm_test(FOR_ARM);
+	fake.world.program_folder = "/bin";
 	machine_fake_run(&fake, CREATE("a"));
-	CHECK_STR(buf_str(&fake.cli.err), "swarmbox: test create: a: Error creating machine: this "
-		"program is for armv7l, and the host is x86_64: install swarmbox for x86_64 "
-		"there, and run 'swarmbox join'\n");
+	expect_error("a: Error creating machine: the host's processor is x86_64: put "
+		"swarmbox-linux-amd64 of the release ");
+	line = put_binary("/bin/swarmbox-linux-amd64", '>', "v0", 256);
+	machine_fake_run(&fake, CREATE("a"));
+	expect_error("/bin/swarmbox-linux-amd64 has the version v0, and this program ");
+	CHECK(!was_sent(line));
+	put_binary("/bin/swarmbox-linux-amd64", '(', version_text, 256);
+	machine_fake_run(&fake, CREATE("a"));
+	expect_error("/bin/swarmbox-linux-amd64 is not a swarmbox for x86_64");
+	line = put_binary("/bin/swarmbox-linux-amd64", '>', version_text, 256);
+	machine_fake_put(&fake, "/bin/SHA256SUMS", "1  install.sh\n2  swarmbox-linux-amd64\n");
+	machine_fake_run(&fake, CREATE("a"));
+	expect_error("/bin/swarmbox-linux-amd64 differs from SHA256SUMS");
+	machine_fake_put(&fake, "/bin/SHA256SUMS", "1  swarmbox-linux-amd64.deb\n");
+	machine_fake_run(&fake, CREATE("a"));
+	CHECK_STR(buf_str(&fake.cli.err), "");
+	CHECK(was_sent(line));
+	machine_fake_done(&fake);
+}
+
+TEST(create_and_upgrade_take_binaries_as_files_or_folders)
+{
+	const char *arm, *own, *next;
+
+	begin_swarm_test(FOR_ARM);
+	arm = put_binary("/r/swarmbox-linux-armv7", '(', "v1", 256);
+	own = put_binary("/r/swarmbox-linux-amd64", '>', "v1", 256);
+	next = put_binary("/n/any", '>', "v2", 256);
+	machine_fake_put(&fake, "/n/text", "text");
+	machine_fake_run(&fake, CREATE("a") " --swarm-binary /r --swarm-binary /n/text");
+	expect_error("--swarm-binary: /n/text is not a binary of swarmbox");
+	machine_fake_run(&fake, CREATE("a") " --swarm-binary /missing");
+	expect_error("--swarm-binary: /missing: no such file");
+	CHECK_STR(buf_str(&fake.cli.log), "");
+	machine_fake_run(&fake, CREATE("a") " --swarm-binary /r");
+	CHECK(was_sent(own) && !was_sent(next));
+	machine_fake_run(&fake, "upgrade a --swarm-binary /r/swarmbox-linux-armv7 "
+		"--swarm-binary /n/any");
+	CHECK_STR(buf_str(&fake.cli.err), "");
+	CHECK(was_sent(next) && !was_sent(arm));
+	machine_fake_done(&fake);
+}
+
+TEST(a_host_keeps_its_own_swarmbox_of_this_version_if_there_is_no_other)
+{
+	static struct fake_answer answers[3];
+	static char said[128];
+
+	snprintf(said, sizeof(said), "@processor aarch64\n@sum 0\n@version %s\n", version_text);
+	answers[0] = (struct fake_answer){ "RUN ssh", 0, said, 0, 0 };
+	answers[1] = hosts[1];
+	machine_fake_init(&fake, answers);
+	machine_fake_put(&fake, "/proc/self/exe", PROGRAM);
+	machine_fake_run(&fake, CREATE("a"));
+	CHECK_STR(buf_str(&fake.cli.err), "");
+	CHECK(!was_sent("base64 -d") && was_sent("\nnode a init"));
+	snprintf(said, sizeof(said), "@processor armv6l\n");
+	machine_fake_run(&fake, AT("1.2.3.5,1.2.3.6", "b c"));
+	expect_error("processor is armv6l, for which there is no release");
+	expect_error("none of these machines has joined the swarm yet");
 	machine_fake_done(&fake);
 }

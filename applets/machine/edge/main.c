@@ -3,9 +3,11 @@
  * with one dash, the command `help`, flags of `create` that depend on the driver, and docker's way
  * to call plug-ins.
  */
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "applets/cli/terminal.h"
 #include "applets/cli/words.h"
@@ -174,6 +176,16 @@ static int take_globals(struct edge *e, int argc, char **argv)
 	return at;
 }
 
+static const char *find_program_folder(struct arena *a)
+{
+	char path[PATH_MAX] = "";
+
+	if (readlink("/proc/self/exe", path, sizeof(path) - 1) <= 0 || path[0] != '/')
+		return NULL;
+	*strrchr(path, '/') = '\0';
+	return arena_str(a, slice_of(path));
+}
+
 int machine_main(int argc, char **argv)
 {
 	struct applet applet = { "machine", "Create, provision and remove Docker hosts, like "
@@ -189,6 +201,7 @@ int machine_main(int argc, char **argv)
 	if (argc > 1 && strcmp(argv[1], "docker-cli-plugin-metadata") == 0)
 		return puts(metadata) < 0;
 	edge_init(&edge);
+	edge.world.program_folder = find_program_folder(&edge.arena);
 	taken = name_program(&edge, argc, argv);
 	taken += take_globals(&edge, argc - taken, argv + taken);
 	argc -= taken;

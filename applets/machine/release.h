@@ -1,0 +1,19 @@
+/* release.h - finds the swarmbox that runs on a host's processor. Pure. */
+#ifndef SB_MACHINE_RELEASE_H
+#define SB_MACHINE_RELEASE_H
+#include "applets/machine/machine.h"
+
+/* Checks the values of --swarm-binary: each is a swarmbox, or a folder. ERR_INVALID with msg. */
+int release_check(struct world *w, struct arena *a, struct strings given, struct errmsg *msg);
+/*
+ * Reads the binary for a processor, as `uname -m` names it, into out (at most BINARY_MAX bytes).
+ * It is the first of: a file in `given`; swarmbox-linux-ARCH in a folder in `given`; this program;
+ * swarmbox-linux-ARCH of this version beside it.
+ *
+ * With msg: ERR_NOT_FOUND (none of them; msg names the file to get), ERR_UNSUPPORTED (no release
+ * has that processor), ERR_CORRUPT (the file differs from SHA256SUMS beside it, or from its name),
+ * ERR_STALE (the one beside this program has another version).
+ */
+int release_read(struct machine *m, const char *processor, struct strings given, struct buf *out,
+		 struct errmsg *msg);
+#endif

@@ -1,0 +1,34 @@
+# shellcheck shell=bash
+# Sourced by lab tests that need a minimal Debian, after lab_begin. The lab has no way out, so such a
+# system brings a small archive of the packages that a test may install.
+
+# bare_system FOLDER RELEASE INSTALLED OFFERED: bootstraps that Debian below the build's folder, unless
+# it is there, and sets LAB_ROOT. INSTALLED and OFFERED are lists of packages, separated by blanks.
+bare_system() {
+	export LAB_ROOT=${BUILD:-$LAB_TREE/build}/$1
+	[ "$(cat "$LAB_ROOT/opt/offered" 2>/dev/null)" != "$3: $4" ] || return 0
+	cat >"$LAB_TMP/archive" <<'END'
+set -e
+[ -n "$2" ] || exit 0
+mkdir -p "$1/opt/archive/partial"
+chroot "$1" apt-get -qq install --download-only --no-install-recommends -o Dir::Cache::Archives=/opt/archive $2
+cd "$1/opt/archive"
+for deb in *.deb; do
+	dpkg-deb --field "$deb"
+	printf 'Filename: ./%s\nSize: %s\nSHA256: %.64s\n\n' "$deb" "$(wc -c <"$deb")" "$(sha256sum <"$deb")"
+done >Packages
+END
+	rm -rf --one-file-system "$LAB_ROOT"
+	"$LAB_TREE/tools/bootstrap" "$2" "$LAB_ROOT" --include="${3// /,}" \
+		--customize-hook="sh $LAB_TMP/archive \"\$1\" '$4'" && echo "$3: $4" >"$LAB_ROOT/opt/offered"
+}
+
+# bare_boot N: starts N hosts of that system, whose apt uses its archive.
+bare_boot() {
+	local i
+	"$LAB" down && "$LAB" up "$1" || return
+	for i in $(seq "$1"); do
+		eventually 120 has '^(running|degraded)$' x "$i" systemctl is-system-running &&
+			x "$i" sh -c 'echo "deb [trusted=yes] file:/opt/archive ./" >/etc/apt/sources.list' || return
+	done
+}
