@@ -149,7 +149,8 @@ $(patsubst %,$(BUILD)/obj/fuzz/%.o,$(hot)): speed := -O2 -fno-sanitize=fuzzer-no
 # symbol. host: the simulator and benchmarks.
 parts_host := core/% applets/cli/% applets/manager/% applets/network/% applets/node/% \
 	applets/secret/% applets/service/% applets/spec/% applets/swarm/% applets/worker/% \
-	applets/upgrade/% applets/web/% $(addprefix applets/daemon/,local_node.c recover.c storage.c)
+	applets/upgrade/% applets/volume/% applets/web/% \
+	$(addprefix applets/daemon/,local_node.c recover.c storage.c)
 parts_fuzz := $(addprefix core/,base/% codec/% crypt/% docker/% http/% model/% net/% raft/% \
 	disk/% io/clock.c io/entropy.c io/file.c io/loop.c) \
 	applets/manager/% applets/spec/% applets/worker/% \

@@ -8,7 +8,7 @@
 #include "raft/raft.h"
 #include "scenario.h"
 #include "check_tasks.h"
-#include "transfers.h"
+#include "check_volumes.h"
 
 enum { HASH_EVERY = 40 };	/* entries */
 #define STOP_WAIT_NS (INT64_C(60) * 1000000000)
@@ -139,7 +139,7 @@ static void note_delay(struct sim *sim, const struct task *t, struct seen_task *
 		state_node(&sim->checks.shadow, before->node_id) : NULL;
 
 	/* When clocks are changed, the delay is only approximate. */
-	if (!before || t->move_to || sim->options[OPT_CLOCK] || sim->plan.hosts > 1 ||
+	if (!before || t->move_to || sim->options[OPT_CLOCK] || !sim_is_one_node(sim) ||
 	    before->spec_version != t->spec_version ||
 	    before->desired_state != TASK_SHUTDOWN || !n ||
 	    n->spec.availability != AVAILABILITY_ACTIVE || n->meta.version + 5 > t->meta.version ||
@@ -225,7 +225,7 @@ static void note_state_change(void *context, const struct change *change)
 	admins_note(sim, change);
 	check_nodes_note(sim, change);
 	scenario_changed(sim, change);
-	transfers_changed(sim, change);
+	check_volumes_changed(sim, change);
 	if (change->kind == OBJECT_TASK)
 		check_task_change(sim, change);
 	if (change->kind == OBJECT_SERVICE)
@@ -385,12 +385,10 @@ void check_start(struct host *host, const struct container *c)
 	if (c->starts && !c->unasked)
 		sim_fail(host->sim, "container %s is started a second time", c->name);
 	/* With several managers, a report from before the restart may still be on its way. */
-	if (t && task_is_dead(t) && host->sim->plan.hosts == 1)
+	if (t && task_is_dead(t) && sim_is_one_node(host->sim))
 		sim_fail(host->sim, "container %s is started and its task is dead", c->name);
 	if (t)
 		check_start_order(host, t);
-	if (t)
-		transfers_check_start(host, t);
 }
 
 void check_address(struct host *host, const struct container *c, const struct container *other)
@@ -496,8 +494,7 @@ int check_service(struct sim *sim, const struct service *s, char why[256])
 	check_explain(why, "%s runs %llu containers, %llu as it should be, and wants %llu",
 		 s->spec.name, (unsigned long long)all, (unsigned long long)right,
 		 (unsigned long long)wanted);
-	return (all == right && right == wanted && check_tasks_settled(sim, s, why)) ||
-	       check_tasks_stranded(sim, s->meta.id);
+	return all == right && right == wanted && check_tasks_settled(sim, s, why);
 }
 
 /* Returns 1 if the node has left the swarm. */

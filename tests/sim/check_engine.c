@@ -17,7 +17,8 @@ static uint64_t known_us(const struct host *host)
 	const struct engine *e = &host->engine;
 	uint64_t since = e->told_us > host->resumed_us ? e->told_us : host->resumed_us;
 
-	if (host->sim->plan.hosts > 1 || !host_runs(host) || !e->away || e->told_life != host->life)
+	if (!sim_is_one_node(host->sim) || !host_runs(host) || !e->away ||
+	    e->told_life != host->life)
 		return 0;
 	return host->sim->now_us - since;
 }

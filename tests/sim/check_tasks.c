@@ -3,6 +3,7 @@
 #include "check_tasks.h"
 #include <stdio.h>
 #include <string.h>
+#include "applets/manager/state/mounted.h"
 #include "model/settings.h"
 
 enum { SLOTS = 64 };	/* a bit for each */
@@ -54,6 +55,23 @@ static void check_parallelism(struct sim *sim, const struct service *s, const st
 			 __builtin_popcountll(wanted & ~excused));
 }
 
+/* Returns 1 if a volume of the task is about to leave its node, or no longer counts there. */
+static int loses_volume(struct sim *sim, const struct task *t)
+{
+	const struct list mounts = mounted_by_task(&sim->data, t);
+
+	for (uint32_t i = 0; i < mounts.count; i++) {
+		const struct volume *v = state_volume(&sim->checks.shadow,
+						      LIST_AT(&mounts, struct mounted, i)->name);
+		const struct volume_holder *h = volume_holder(v, t->node_id);
+
+		if (v && (v->move || v->import || v->arrival || (h && h->standing >= HOLDER_LEFT) ||
+			  v->meta.version == sim->checks.shadow.applied))
+			return 1;
+	}
+	return 0;
+}
+
 static void check_job_tasks(struct sim *sim, const struct service *s)
 {
 	uint64_t active = 0, taken = 0;
@@ -72,27 +90,6 @@ static void check_job_tasks(struct sim *sim, const struct service *s)
 	}
 	if (active > *s->spec.mode.replicated_job->max_concurrent)
 		sim_fail(sim, "job %s has %u tasks at once", s->spec.name, (unsigned)active);
-}
-
-/* A task with a volume has got its node: it must be where its slot last ran, if that node lives. */
-static void check_volume_node(struct sim *sim, const struct task *placed)
-{
-	const struct task *last = NULL;
-	struct state_tasks it;
-
-	EACH_TASK(t, sim, placed->service_id, &it) {
-		if (t->slot == placed->slot && t != placed &&
-		    (!last || t->meta.created_at > last->meta.created_at))
-			last = t;
-	}
-	/* A start that was reported late may have come after the decision. */
-	if (!last || !last->running_at || !is_usable_node(sim, last->node_id) ||
-	    last->running_at + 5 * INT64_C(1000000000) > placed->meta.created_at)
-		return;
-	sim->marks[MARK_AT_HOME]++;
-	if (strcmp(last->node_id, placed->node_id) != 0)
-		sim_fail(sim, "task %s leaves its volume on node %s", placed->meta.id,
-			 last->node_id);
 }
 
 static uint64_t host_port_of(const struct task *t)
@@ -138,12 +135,11 @@ void check_tasks_change(struct sim *sim, const struct task *t, int state, int de
 		check_job_tasks(sim, s);
 	if (s->spec.mode.replicated && t->status.state == TASK_RUNNING && desired == TASK_RUNNING &&
 	    t->desired_state == TASK_SHUTDOWN && is_usable_node(sim, t->node_id) &&
-	    t->level <= node_level(state_node(&sim->checks.shadow, t->node_id)))
+	    t->level <= node_level(state_node(&sim->checks.shadow, t->node_id)) &&
+	    !loses_volume(sim, t))
 		check_parallelism(sim, s, t);
 	if (is_placed && !sim->scenario)
 		check_placed_task(sim, t);
-	if (is_placed && !sim->scenario && t->spec.container_spec->mounts.count)
-		check_volume_node(sim, t);
 }
 
 uint32_t check_tasks_ports(const struct service *s, int mode)
@@ -282,13 +278,10 @@ int check_tasks_stranded(struct sim *sim, const char *id)
 	     e = map_next(e)) {
 		const struct task *t = state_entry(e);
 		const struct network_attachment *in = t->networks_attachments.items;
-		const struct node *n = state_node(&sim->checks.shadow,
-						  t->node_id ? t->node_id : t->home);
+		const struct node *n = state_node(&sim->checks.shadow, t->node_id);
 
 		if (!n || n->status.state != NODE_DOWN || task_is_dead(t))
 			continue;
-		if (!t->node_id && t->copy && !t->copy->copied_at && strcmp(t->service_id, id) == 0)
-			return 1;
 		for (uint32_t i = 0; i < t->networks_attachments.count; i++) {
 			if (strcmp(in[i].network.id, id) == 0)
 				return 1;

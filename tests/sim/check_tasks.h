@@ -12,8 +12,7 @@ void check_tasks_change(struct sim *sim, const struct task *t, int state, int de
 void check_tasks_service(struct sim *sim, const struct service *s);
 /* Returns 1 if a job has completed, and if a service that rebalances is spread evenly. */
 int check_tasks_settled(struct sim *sim, const struct service *s, char why[256]);
-/* Returns 1 if a service or network waits for `node rm`: a node that is down has the only data of a
- * slot, or a task in that network. */
+/* Returns 1 if a network waits for `node rm`: a node that is down has a task in it. */
 int check_tasks_stranded(struct sim *sim, const char *id);
 /* After a long time under steady load: checks the size of SERVICE_SCALED. */
 void check_tasks_scaled(struct sim *sim);

@@ -619,6 +619,7 @@ static void client_answered(struct sim *sim, struct client_request *r, const str
 		break;
 	case REQUEST_LIST:
 	case REQUEST_SWARM:
+	case REQUEST_VOLUME:
 	case REQUEST_LOGS:
 	case REQUEST_NONE:
 		break;
@@ -649,6 +650,8 @@ void clients_reply(struct host *host, const struct effect_reply *x)
 		kv_users_listed(sim, r, x->body, x->more);
 	else if (r->kind == REQUEST_LIST && r->id == sim->kv.list_request)
 		sim->kv.list_request = 0;
+	if (r->kind == REQUEST_VOLUME && x->status >= 400)
+		sim_trace(sim, "client: refused: %.*s", SLICE_ARGS(x->body));
 	sim->marks[MARK_REFUSED] += x->status >= 400;
 	client_answered(sim, r, x);
 	piece_taken(host, r, x->more);

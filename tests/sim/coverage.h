@@ -112,6 +112,22 @@
 	X(MARK_WAITED, "blocking read woken") \
 	X(MARK_READ_HELD, "read sent to a former leader") \
 	X(MARK_TWICE, "request asked again, applied once") \
+	/* volumes */ \
+	X(MARK_AT_HOME, "task started on the newest data") \
+	X(MARK_FOUND, "task started on data that was found") \
+	X(MARK_DATA_LEFT, "task allowed to start without the newest data") \
+	X(MARK_AFRESH, "new service started afresh") \
+	X(MARK_COPIED, "volume copied") \
+	X(MARK_VOLUME_MOVED, "volume moved") \
+	X(MARK_FAILOVER, "failover to a copy") \
+	X(MARK_WAITED_OUT, "wait for a volume ended by a setting") \
+	X(MARK_FORGOTTEN, "home given up by the operator") \
+	X(MARK_VANISHED, "vanished volume noticed") \
+	X(MARK_FOLLOWED, "command of a waiting task followed") \
+	X(MARK_JOB_FAILED, "job with volumes failed") \
+	X(MARK_OFF_LONG, "machine off for minutes") \
+	X(MARK_RESTORED, "backup restored") \
+	X(MARK_REJOINED, "machine joined again with its volumes") \
 	/* engines and services */ \
 	X(MARK_ERROR, "engine error") \
 	X(MARK_ERROR_DONE, "engine error for what was done") \
@@ -129,7 +145,6 @@
 	X(MARK_SESSION, "session cut") \
 	X(MARK_STOP_FIRST, "update stopped a running task first") \
 	X(MARK_MOVED, "task moved by rebalancing") \
-	X(MARK_AT_HOME, "task placed at its volume") \
 	X(MARK_JOB_TASK, "task of a job completed") \
 	X(MARK_DRAIN, "node drained") \
 	X(MARK_LOCKED, "data folder sealed with an unlock key") \

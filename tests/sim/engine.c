@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "scenario.h"
 #include "check_tasks.h"
+#include "contents.h"
 
 /* A call that is not finished. */
 struct ecall {
@@ -140,29 +141,42 @@ static struct ecall *events_call(struct host *host)
 	return map_get(&host->engine.calls, sim_key(host->engine.events_call, key));
 }
 
-void engine_event(struct host *host, const struct container *c, const char *action)
+static void publish_event(struct host *host, struct slice text)
 {
-	struct sim *sim = host->sim;
 	struct engine *e = &host->engine;
-	char text[512];
-	int n = snprintf(text, sizeof(text), "{\"Type\":\"container\",\"Action\":\"%s\",\"Actor\":{"
-			 "\"ID\":\"%s\",\"Attributes\":{\"com.docker.swarm.node.id\":\"%s\","
-			 "\"com.docker.swarm.task.id\":\"%s\"}}}\n",
-			 action, c->id, *c->task ? host->node_id : "", c->task);
 	struct ecall *call = events_call(host);
 
-	sim_trace(sim, "engine: %s %s %d", action, c->name, c->exit_code);
 	if (e->away)
 		return;
 	if (e->past_count == e->past_capacity) {
 		e->past_capacity = e->past_capacity ? 2 * e->past_capacity : 64;
 		e->past = mem_resize(e->past, e->past_capacity * sizeof(*e->past));
 	}
-	e->past[e->past_count++] = (struct past_event){
-		host_wall_ns(host), copy_of((struct slice){ text, (size_t)n }),
-	};
+	e->past[e->past_count++] = (struct past_event){ host_wall_ns(host), copy_of(text) };
 	if (call)
-		say_pieces(host, call, (struct slice){ text, (size_t)n });
+		say_pieces(host, call, text);
+}
+
+void engine_event(struct host *host, const struct container *c, const char *action)
+{
+	char text[512];
+
+	snprintf(text, sizeof(text), "{\"Type\":\"container\",\"Action\":\"%s\",\"Actor\":{"
+		 "\"ID\":\"%s\",\"Attributes\":{\"com.docker.swarm.node.id\":\"%s\","
+		 "\"com.docker.swarm.task.id\":\"%s\"}}}\n",
+		 action, c->id, *c->task ? host->node_id : "", c->task);
+	sim_trace(host->sim, "engine: %s %s %d", action, c->name, c->exit_code);
+	publish_event(host, slice_of(text));
+}
+
+void engine_volume_event(struct host *host, const char *name, const char *action)
+{
+	char text[512];
+
+	snprintf(text, sizeof(text), "{\"Type\":\"volume\",\"Action\":\"%s\",\"Actor\":{"
+		 "\"ID\":\"%s\",\"Attributes\":{\"driver\":\"local\"}}}\n", action, name);
+	sim_trace(host->sim, "engine: %s volume %s on %s", action, name, host->name);
+	publish_event(host, slice_of(text));
 }
 
 static void open_events(struct host *host, struct ecall *c)
@@ -574,6 +588,7 @@ void engine_started(struct host *host, struct container *c)
 	struct sim *sim = host->sim;
 	const struct scenario_image *end = scenario_end_of(sim, c->image);
 
+	contents_started(host, c);
 	c->state = RUNNING;
 	c->starts++;
 	if (sim_fault(sim, OPT_DEATH, 10000))

@@ -5,6 +5,7 @@
 #include "http/url.h"
 #include "scenario.h"
 #include "check_tasks.h"
+#include "contents.h"
 #include "transfers.h"
 
 enum { IMAGE_NEVER = 7 };	/* pulling this image fails while there are faults */
@@ -155,6 +156,26 @@ static void read_container_spec(struct answer *r, struct container *c)
 		attach_container(c, json_key(n), n);
 }
 
+/* The engine creates the named volumes with the container. */
+static void mount_volumes(struct answer *r, struct container *c)
+{
+	const struct json *m = json_first(json_get(json_get(r->body, "HostConfig"), "Mounts"));
+
+	for (; m && c->volume_count < CONTAINER_VOLUMES; m = json_next(m)) {
+		const struct json *driver = json_get(json_get(m, "VolumeOptions"), "DriverConfig");
+		struct slice type = json_string(json_get(json_get(driver, "Options"), "type"));
+		struct slice source = json_string(json_get(m, "Source"));
+		char *name = c->volumes[c->volume_count];
+
+		if (!slice_is(json_string(json_get(m, "Type")), "volume") || !source.len)
+			continue;
+		COPY(c->volumes[c->volume_count], source);
+		c->volume_count++;
+		if (!contents_find(r->host, name))
+			contents_create(r->host, name)->is_shared = slice_is(type, "nfs");
+	}
+}
+
 static int container_create(struct answer *r)
 {
 	struct engine *e = &r->host->engine;
@@ -181,6 +202,7 @@ static int container_create(struct answer *r)
 		return status;
 	}
 	check_create(r->host, c);
+	mount_volumes(r, c);
 	c->next = e->containers;
 	e->containers = c;
 	sim_trace(r->sim, "engine: create %s", c->name);

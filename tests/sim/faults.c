@@ -5,7 +5,7 @@
  */
 #include <stdio.h>
 #include <string.h>
-#include "sim.h"
+#include "contents.h"
 
 enum {
 	VOTERS_MIN = 3,	/* of which one may lose its disk, or leave a larger swarm */
@@ -423,12 +423,13 @@ static void nemesis_due(struct sim *sim, struct happening *h)
 static void engine_second(struct sim *sim, struct happening *h)
 {
 	struct host *host = h->host;
-	int one_node = sim->plan.hosts == 1;	/* then check_engine.c checks it */
+	int one_node = sim_is_one_node(sim);	/* then check_engine.c checks it */
 
 	sim_at_host(host, 1, SECOND, engine_second, NULL);
 	if (host->to_leave && !host->exited)
 		faults_tell_to_leave(host);
 	admins_look(host);
+	contents_sweep(host);
 	if (!sim->faults)
 		return;
 	if (!host->engine.away && sim_fault(sim, OPT_AWAY, one_node ? 100 : 600) && host->used) {

@@ -9,6 +9,7 @@
 #include "base/timefmt.h"
 #include "codec/netmap.h"
 #include "raft/record.h"
+#include "check_volumes.h"
 #include "scenario.h"
 #include "sim.h"
 #include "transfers.h"
@@ -352,6 +353,8 @@ static void step_host(struct host *host, enum who who, struct event *ev)
 		check_nodes_heard(host, &ev->peer_message);
 		seen_receive(host, &ev->peer_message);
 	}
+	if (ev->kind == EVENT_REQUEST)
+		check_volumes_request(sim, &ev->request);
 	if (ev->kind == EVENT_PEER_DOWN)
 		seen_down(host, ev->peer_down.id);
 	versions_enter(host);
@@ -658,7 +661,7 @@ static void start_due(struct sim *sim, struct happening *h)
 	sim_trace(sim, "---- %s starts, %u", host->name, host->life);
 	host->up = 1;
 	host->deadline[MANAGER] = host->deadline[WORKER] = 0;
-	snprintf(host->tunnel_key, sizeof(host->tunnel_key), "key of %s", host->name);
+	snprintf(host->tunnel_key, sizeof(host->tunnel_key), "key of host%d", host->number + 1);
 	host->program.version = host->binary.level == LEVEL_FIRST ? "first" :
 				*host->version ? host->version : "1";
 	host->program.is_changing = 0;

@@ -19,6 +19,7 @@
 #include "applets/service/service.h"
 #include "applets/swarm/swarm.h"
 #include "applets/upgrade/upgrade.h"
+#include "applets/volume/volume.h"
 #include "applets/web/commands.h"
 #include "base/mem.h"
 #include "scenario.h"
@@ -39,6 +40,7 @@ static const struct applet commands[] = {
 	{ "service", NULL, NULL, service_commands },
 	{ "swarm", NULL, NULL, swarm_commands },
 	{ "upgrade", NULL, NULL, upgrade_commands },
+	{ "volume", NULL, NULL, volume_commands },
 	{ NULL, NULL, NULL, NULL },
 };
 

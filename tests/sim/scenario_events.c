@@ -3,6 +3,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+#include "model/causes.h"
 #include "model/payload.h"
 #include "scenario.h"
 
@@ -102,15 +103,28 @@ static const char *first_line(struct scenario *s, const char *text)
 	return arena_printf(&s->arena, "%.*s", (int)strcspn(text, "\r\n"), text);
 }
 
+/* Returns 1 if the task waits for its volume, for another reason than before. */
+static int has_new_wait(struct scenario *s, const struct task *t, const char *err)
+{
+	struct slice key = slice_of(arena_printf(&s->arena, "wait %s", t->meta.id));
+	const char *before;
+
+	if (t->status.state != TASK_PENDING || !(causes_of_status(&t->status) & CAUSE_HOME_AWAITED))
+		return 0;
+	before = map_set(&s->seen, key, arena_str(&s->arena, slice_of(err)));
+	return err && !slice_is(slice_of(before), err);
+}
+
 static void observe_task(struct scenario *s, const struct task *t)
 {
 	const char *err = t->status.err && *t->status.err ? first_line(s, t->status.err) : NULL;
 	const char *name = short_task_name(s, t), *host = host_name(s->sim, t->node_id);
-	int state = t->status.state;
+	int state = t->status.state, waits_anew;
 
 	if (state < TASK_RUNNING && !(state == TASK_PENDING && err))
 		return;
-	if (!is_news(s, t->meta.id, state))
+	waits_anew = has_new_wait(s, t, err);
+	if (!is_news(s, t->meta.id, state) && !waits_anew)
 		return;
 	if (state == TASK_PENDING)
 		scenario_event(s->sim, "%s waits: %s", name, err);

@@ -2,12 +2,14 @@
  * part of scenario.h. */
 #include <stdio.h>
 #include <string.h>
+#include "applets/manager/orchestrate/volumes.h"
+#include "backups.h"
+#include "contents.h"
 #include "scenario.h"
 #include "transfers.h"
 #include "versions.h"
 
 enum { READY_WITHIN_US = 20 * SECOND, LOOK_US = 10 * MS };
-#define NEVER_US (1000 * 3600 * (uint64_t)SECOND)
 
 struct host *scenario_host(struct scenario *s, const char *name)
 {
@@ -327,6 +329,14 @@ static void engine_stops(struct scenario *s, char *const *args)
 		engine_leave(host, NEVER_US, 0);
 }
 
+static void engine_restarts(struct scenario *s, char *const *args)
+{
+	struct host *host = scenario_host(s, args[0]);
+
+	if (host && !host->engine.away)
+		engine_leave(host, 12 * SECOND, 1);
+}
+
 static void engine_starts(struct scenario *s, char *const *args)
 {
 	struct host *host = scenario_host(s, args[0]);
@@ -448,12 +458,89 @@ static void host_cannot_restore(struct scenario *s, char *const *args)
 		host->restore_error = strcmp(args[1], "cannot") == 0 ? ERR_FULL : 0;
 }
 
+static void host_dies_restoring(struct scenario *s, char *const *args)
+{
+	struct host *host = scenario_host(s, args[0]);
+
+	if (host)
+		host->dies_restoring = 1;
+}
+
 static void host_loses_copies(struct scenario *s, char *const *args)
 {
 	struct host *host = scenario_host(s, args[0]);
 
 	if (host)
-		host->restore_error = ERR_NOT_FOUND;
+		map_done(&host->copies);
+}
+
+static void host_has_data(struct scenario *s, char *const *args)
+{
+	struct host *host = scenario_host(s, args[0]);
+
+	if (host)
+		contents_fill(host, args[1]);
+}
+
+static void volume_is_pruned(struct scenario *s, char *const *args)
+{
+	struct host *host = scenario_host(s, args[1]);
+
+	if (host && !contents_prune(host, args[0]))
+		errmsg_set(&s->error, 0, "volume %s is in use, or does not exist", args[0]);
+}
+
+static void show_contents(struct scenario *s, char *const *args)
+{
+	(void)args;
+	for (const struct host *host = s->sim->hosts; host < s->sim->hosts + HOSTS; host++) {
+		for (struct map_entry *e = map_first(&host->volumes); e; e = map_next(e)) {
+			const struct content *c = e->value;
+
+			scenario_event(s->sim, "%s on %s is from run %ju", c->name, host->name,
+				       c->last ? c->last->runs : 0);
+		}
+	}
+}
+
+static void backup_is_made(struct scenario *s, char *const *args)
+{
+	(void)args;
+	if (!backups_take(s->sim))
+		errmsg_set(&s->error, 0, "the leader's log is not at rest");
+}
+
+static void backup_is_restored(struct scenario *s, char *const *args)
+{
+	(void)args;
+	if (!backups_restore(s->sim))
+		errmsg_set(&s->error, 0, "there is no backup, or its manager has left");
+}
+
+static void host_joins_again(struct scenario *s, char *const *args)
+{
+	struct host *host = scenario_host(s, args[0]);
+
+	if (host && !backups_rejoin(host))
+		errmsg_set(&s->error, 0, "there are no more hosts");
+}
+
+/* Their hostnames are ambiguous, and their ids differ from run to run. */
+static void remove_former_nodes(struct scenario *s, char *const *args)
+{
+	struct host *leader = scenario_host(s, "leader");
+
+	(void)args;
+	for (struct host *old = s->sim->hosts; leader && old < s->sim->hosts + HOSTS; old++) {
+		char *demote[] = { "swarmbox", "node", "demote", old->node_id };
+		char *remove[] = { "swarmbox", "node", "rm", old->node_id };
+
+		if (!old->has_rejoined || old->removed_index)
+			continue;
+		if (nodes_is_manager(old))
+			scenario_command(s, leader, demote, 4);
+		scenario_command(s, leader, remove, 4);
+	}
 }
 
 /* A compromised node knows each task and its generation. */
@@ -464,11 +551,12 @@ static void host_asks_for_volumes(struct scenario *s, char *const *args)
 
 	for (; e && thief && home; e = map_next(e)) {
 		const struct task *t = state_entry(e);
+		const struct volume_copy *copy = bound_copy(&s->arena, &s->sim->checks.shadow, t);
 
-		if (t->copy && task_is_active(t))
+		if (copy && task_is_active(t))
 			scenario_event(s->sim, "%s is %s", t->meta.id, transfers_ask(home, thief,
 				arena_printf(&s->arena, "%s %ju 0", t->meta.id,
-					     t->copy->generation)) ? "sent" : "refused");
+					     copy->generation)) ? "sent" : "refused");
 	}
 }
 
@@ -479,12 +567,13 @@ static void host_claims_copies(struct scenario *s, char *const *args)
 
 	for (; e && liar; e = map_next(e)) {
 		const struct task *t = state_entry(e);
+		const struct volume_copy *copy = bound_copy(&s->arena, &s->sim->checks.shadow, t);
 
-		if (t->copy)
+		if (copy)
 			agents_send_up(liar, &(struct effect_session_send){ { 0, liar->session },
 				slice_of(arena_printf(&s->arena, "{\"Copied\":{\"TaskID\":\"%s\","
 					"\"Generation\":%ju}}", t->meta.id,
-					t->copy->generation - (args[1] != NULL))) });
+					copy->generation - (args[1] != NULL))) });
 	}
 }
 
@@ -539,9 +628,18 @@ static const struct {
 	{ "the log of * is lost", log_is_lost },
 	{ "the engine of * stops", engine_stops },
 	{ "the engine of * starts", engine_starts },
+	{ "the engine of * restarts", engine_restarts },
 	{ "each host gets * requests a second for *", hosts_get_requests },
 	{ "* * restore volumes", host_cannot_restore },
+	{ "* loses power when it restores a volume", host_dies_restoring },
 	{ "* loses its copies", host_loses_copies },
+	{ "* has data in volume *", host_has_data },
+	{ "volume * of * is pruned", volume_is_pruned },
+	{ "the machines show their volumes", show_contents },
+	{ "a backup is made", backup_is_made },
+	{ "the backup is restored", backup_is_restored },
+	{ "* leaves and joins again", host_joins_again },
+	{ "the former nodes are removed", remove_former_nodes },
 	{ "* builds app6", host_builds_image },
 	{ "* asks * for all volumes", host_asks_for_volumes },
 	{ "* claims to have all copies", host_claims_copies },

@@ -3,9 +3,12 @@
 #include <stdio.h>
 #include <string.h>
 #include "base/mem.h"
+#include "backups.h"
 #include "check_tasks.h"
+#include "check_volumes.h"
 #include "transfers.h"
 #include "versions.h"
+#include "volume_users.h"
 
 enum {
 	STEPS_MAX = 200000,	/* in one run: more steps mean an endless loop */
@@ -137,6 +140,11 @@ uint64_t sim_between(struct sim *sim, uint64_t low, uint64_t high)
 	return sim->scenario ? low : low + rng_below(&sim->rng, high - low + 1);
 }
 
+int sim_is_one_node(const struct sim *sim)
+{
+	return sim->plan.hosts + sim->plan.workers == 1;
+}
+
 struct slice sim_key(uint64_t id, char key[8])
 {
 	for (int i = 7; i >= 0; i--, id >>= 8)
@@ -192,7 +200,10 @@ static void draw_plan(struct sim *sim)
 	p->piece_bytes = (size_t)sim_between(sim, 200, 4000);
 	p->segment_bytes = UINT32_C(16384) << rng_below(&sim->rng, 5);
 	p->user_us = 5 * SECOND;
-	if (sim->seed > ORCHESTRATION_SEEDS || kind >= 98) {
+	if (sim->seed > VOLUME_SEEDS ||
+	    (sim->seed <= ORCHESTRATION_SEEDS && kind >= 31 && kind < 41)) {
+		volume_users_plan(sim);
+	} else if (sim->seed > ORCHESTRATION_SEEDS || kind >= 98) {
 		plan_orchestration(sim);
 	} else if (kind < 7) {		/* one node with services */
 		p->hosts = 1;
@@ -224,6 +235,8 @@ static void draw_plan(struct sim *sim)
 	}
 	if (!p->short_lives)
 		sim->options[OPT_AWAY_LONG] = 0;
+	if (p->has_volumes)
+		return;
 	p->force = p->hosts > 1 && !p->services && rng_chance(&sim->rng, 1, 12);
 	if (p->hosts > 1 && !p->services && rng_chance(&sim->rng, 1, 3))
 		sim->options[OPT_ERROR] = sim->options[OPT_HANG] = 0;
@@ -291,7 +304,7 @@ static void converge_to(struct sim *sim, const struct goal *goal)
 			return;
 		if (sim->now_us < begin + within)
 			continue;
-		if (sim->plan.services)
+		if (sim->plan.services || sim->plan.has_volumes)
 			check_tasks_trace(sim);
 		sim_fail(sim, "not so %llu s after the last fault: %s",
 			 (unsigned long long)(within / SECOND), why);
@@ -306,6 +319,7 @@ static int has_agreed(struct sim *sim, char why[256])
 
 static int is_resting(struct sim *sim, char why[256])
 {
+	volume_users_follow(sim);
 	return check_converged(sim, 0, why);
 }
 
@@ -313,7 +327,8 @@ static int has_converged(struct sim *sim, char why[256])
 {
 	if (clients_quiet(sim))
 		clients_push(sim);
-	return check_converged(sim, 1, why);
+	volume_users_follow(sim);
+	return check_converged(sim, 1, why) && check_volumes_settled(sim, why);
 }
 
 static int has_left(struct sim *sim, char why[256])
@@ -363,7 +378,12 @@ static void phase_two(struct sim *sim)
 		(void)faults_force(sim);
 	faults_end(sim);
 	versions_end(sim);
+	volume_users_end(sim);
 	converge_to(sim, &agree);
+	if (sim->plan.has_volumes) {
+		converge_to(sim, &all);
+		return;
+	}
 	if (!sim->failed && !sim->plan.services && sim->plan.hosts > 1 && sim->seed % 4 == 0)
 		change_roles(sim);
 	if (sim->failed || !sim->plan.services)
@@ -396,7 +416,8 @@ void sim_run(struct sim *sim)
 	check_init(sim);
 	seen_init(sim);
 	map_init(&sim->jobs);
-	map_init(&sim->slot_stores);
+	contents_init(sim);
+	check_volumes_init(sim);
 	sim->faults = 1;
 	sim->host_count = sim->plan.hosts + sim->plan.workers;
 	for (int i = 0; i < HOSTS; i++) {
@@ -410,6 +431,7 @@ void sim_run(struct sim *sim)
 	}
 	versions_start(sim);
 	clients_start(sim);
+	volume_users_start(sim);
 	kv_users_start(sim);
 	admins_start(sim);
 	faults_start(sim);
@@ -427,7 +449,8 @@ void sim_begin(struct sim *sim)
 	check_init(sim);
 	seen_init(sim);
 	map_init(&sim->jobs);
-	map_init(&sim->slot_stores);
+	contents_init(sim);
+	check_volumes_init(sim);
 	for (int i = 0; i < HOSTS; i++) {
 		sim->hosts[i].sim = sim;
 		host_init(&sim->hosts[i], i);
@@ -447,6 +470,9 @@ void sim_done(struct sim *sim)
 		mem_free(sim->heap[i]);
 	mem_free(sim->heap);
 	transfers_free(sim);
+	check_volumes_done(sim);
+	contents_done(sim);
+	backups_done(sim);
 	kv_users_done(sim);
 	check_done(sim);
 	seen_done(sim);

@@ -17,11 +17,16 @@
  *	log_observer.c  records the hosts' logs and checks Raft's guarantees
  *	durability.c    checks messages against what is on disk
  *	engine.c        containers, networks and their faults; engine_calls.c: the engine's API
+ *	contents.c      what volumes and copies contain (contents.h)
+ *	transfers.c     jobs (transfers.h); volume_jobs.c: those with volumes
+ *	backups.c       a backup and its restore; machines that join again (backups.h)
+ *	volume_users.c  runs about volumes: users, faults, the operator (volume_users.h)
  *	clients.c       users of services and networks
  *	kv_users.c      users of the key-value store, and checks of their answers
  *	check.c         invariants of the state, and conditions at the end
  *	check_nodes.c   invariants about nodes and their roles
  *	check_tasks.c   invariants of updates, jobs, placement and scaling (check_tasks.h)
+ *	check_volumes.c the invariant of volumes (check_volumes.h)
  *	check_engine.c  invariants while an engine does not answer
  *	scenario.c      plays files of tests/sim/scenario; scenario_steps.c, scenario_command.c and
  *	                scenario_events.c are its parts (scenario.h)
@@ -49,6 +54,7 @@
 enum { SIM_TRACE_LINES = 80, SIM_TRACE_WIDTH = 240 };
 
 enum { US = 1, MS = 1000 * US, SECOND = 1000 * MS, MINUTE = 60 * SECOND };
+#define NEVER_US (1000 * 3600 * (uint64_t)SECOND)
 
 enum who { MANAGER, WORKER };
 
@@ -74,7 +80,7 @@ struct happening {
 enum life { CREATED, RUNNING, EXITED };
 enum health { NO_CHECK, STARTING, HEALTHY, UNHEALTHY };
 
-enum { CONTAINER_NETWORKS = 4, TEXT = 64, CONTAINER_PID = 1000 };
+enum { CONTAINER_NETWORKS = 4, CONTAINER_VOLUMES = 4, TEXT = 64, CONTAINER_PID = 1000 };
 
 struct attachment {
 	char network[TEXT];	/* name of its network */
@@ -99,6 +105,8 @@ struct container {
 	uint64_t serial;
 	struct attachment networks[CONTAINER_NETWORKS];
 	int network_count;
+	char volumes[CONTAINER_VOLUMES][TEXT];	/* names */
+	int volume_count;
 	int runs_cat;		/* the last command that a user ran in it */
 };
 
@@ -267,6 +275,7 @@ struct host {
 		int was_new, was_settled;	/* it has run LEVEL_OWN; also without a trial */
 	} binary;		/* for its next start */
 	int restore_error;	/* of volumes */
+	int dies_restoring;	/* it loses power before its next restore of a volume ends */
 	char tunnel_key[32];	/* for encrypted networks */
 	struct map netmap;	/* as the worker published it: id of a record -> its text */
 	uint64_t requests, counted_us;	/* lb's counter, and when it was last read */
@@ -279,6 +288,9 @@ struct host {
 	struct store store;
 	struct copy copy;
 	struct engine engine;
+	struct map volumes, copies;	/* contents.h: by name, and by folder */
+	int is_unheard;		/* since a restore, the swarm has not learned its volumes */
+	int has_rejoined;	/* the machine is another host now */
 	struct peer_end peers[HOSTS];
 	struct log_seen log, log_before;	/* log_before: the log before an unfinished
 						 * recovery */
@@ -336,7 +348,7 @@ struct client_network {
 enum request_kind {
 	REQUEST_NONE, REQUEST_CREATE, REQUEST_UPDATE, REQUEST_REMOVE, REQUEST_NET_CREATE,
 	REQUEST_NET_REMOVE, REQUEST_NODE, REQUEST_SWARM, REQUEST_READ, REQUEST_LOGS,
-	REQUEST_LEAVE, REQUEST_MEMBER, REQUEST_ATTACH,
+	REQUEST_LEAVE, REQUEST_MEMBER, REQUEST_ATTACH, REQUEST_VOLUME,
 	/* by administrators: */
 	REQUEST_ROLE, REQUEST_REMOVE_NODE, REQUEST_SETTINGS, REQUEST_ENROL, REQUEST_ATTACK,
 	/* by users of the key-value store, from here on: */
@@ -402,6 +414,7 @@ struct checks {
 	struct map tasks;	/* id -> struct seen_task */
 	struct map services;	/* ids of services that ever used start-first */
 	struct map removed;	/* ids of removed nodes */
+	struct map lines, placed;	/* check_volumes.c: by a volume's name; by a task's id */
 	struct map out;		/* raft ids of former members */
 	struct raft_config config;	/* the newest committed configuration */
 	struct map leaders;	/* term -> host and raft id of its leader */
@@ -428,6 +441,8 @@ struct plan {
 	uint64_t faults_us;	/* length of phase 1 */
 	uint64_t load;		/* percent of a CPU that SERVICE_SCALED needs; 0: no scaling */
 	int services;		/* with users of services */
+	int has_volumes;	/* with the users of volume_users.c */
+	uint64_t habits;	/* of those users, as bits */
 	uint64_t user_us;	/* longest pause between two of their requests */
 	uint64_t kv_us;		/* pause between two requests; 0 = no users of the key-value
 				 * store */
@@ -441,8 +456,10 @@ struct plan {
 };
 
 struct sim {
-	struct map jobs, slot_stores;	/* transfers.c, as the next */
+	struct map jobs;	/* transfers.c, as the next */
 	uint64_t accepted_job;
+	struct arena data;	/* for contents.c and check_volumes.c */
+	struct backup *backup;	/* NULL: there is none */
 	uint64_t seed;
 	struct scenario *scenario;	/* NULL: the run follows from its seed */
 	struct rng rng;
@@ -505,6 +522,8 @@ struct happening *sim_at_host(struct host *host, int any, uint64_t delay_us,
 void sim_again(struct sim *sim, struct happening *h);
 /* Returns 1 with the probability (value of the option) / of; always 0 after phase 1. */
 int sim_fault(struct sim *sim, enum sim_option option, uint64_t of);
+/* Returns 1 in a run whose swarm has only one node. */
+int sim_is_one_node(const struct sim *sim);
 /* Seeds the simulated io/entropy.h. */
 void entropy_seed(uint64_t seed);
 /* Returns a uniformly distributed number from low to high; in a scenario always low. */
@@ -686,6 +705,7 @@ int engine_quiet(const struct host *host);
 
 /* For engine_calls.c. */
 void engine_event(struct host *host, const struct container *c, const char *action);
+void engine_volume_event(struct host *host, const char *name, const char *action);
 void engine_started(struct host *host, struct container *c);
 void engine_ended(struct host *host, struct container *c, int code);
 void engine_free(struct host *host, struct container *c);

@@ -327,7 +327,7 @@ static void store_recovered(struct host *host)
 	/* If the flipped bit is not missed, it was in an unused place. */
 	if (s->cut)
 		host->damaged = REBUILDING;
-	else if (host->damaged == ROTTEN)
+	else if (host->damaged == ROTTEN || (host->damaged == SET_BACK && s->forced))
 		host->damaged = WHOLE;
 }
 

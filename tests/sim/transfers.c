@@ -1,74 +1,67 @@
-/* Implements transfers.h. A volume's content is the number of containers that have started on it,
- * and a copy also has its time. */
+/* Implements transfers.h. A job takes effect at its end, unless it is cancelled before. */
 #include "transfers.h"
 #include <stdio.h>
 #include "base/mem.h"
 #include "scenario.h"
+#include "volume_jobs.h"
 
-/* What a node has of a slot. */
-struct slot_store {
-	uint64_t starts;		/* the volume's content */
-	uint64_t restored;		/* the volume's generation after a move */
-	uint64_t moved_in;		/* the last generation that must begin here from a copy */
-	struct stored_copy {
-		uint64_t generation, starts, at_us;
-	} copy;
-};
+enum { RESULT_MAX = 1 << 20 };
 
 struct sim_job {
 	struct host *host, *sender;
 	unsigned sender_life;
 	uint64_t id, sender_id;
 	int is_cancelled;
-	struct arena arena;
-	struct transfer *what;
-	const char *request;
-	struct stored_copy sent;
+	int err;			/* of a sender's capture */
+	struct effect_transfer order;	/* without the writers */
+	const struct transfer *what;
+	struct content_copy *sent;
 };
-
-static void *find_or_add(struct map *m, const char *key, size_t size)
-{
-	if (!map_get(m, slice_of(key)))
-		map_set(m, slice_of(key), mem_new(size));
-	return map_get(m, slice_of(key));
-}
-
-static struct slot_store *store_of_slot(struct sim *sim, const char *node_id, const char *slot)
-{
-	char key[128];
-
-	snprintf(key, sizeof(key), "%s %s", node_id, slot);
-	return find_or_add(&sim->slot_stores, key, sizeof(struct slot_store));
-}
-
-static struct slot_store *store_of_task(struct sim *sim, const char *node_id, const struct task *t)
-{
-	char slot[64];
-
-	snprintf(slot, sizeof(slot), "%s.%ju", t->service_id, t->slot);
-	return store_of_slot(sim, node_id, slot);
-}
 
 static struct sim_job *job_of_host(struct host *host, uint64_t id)
 {
+	struct sim *sim = host->sim;
 	char key[64];
 
 	snprintf(key, sizeof(key), "%d %u %ju", host->number, host->life, id);
-	return find_or_add(&host->sim->jobs, key, sizeof(struct sim_job));
+	if (!map_get(&sim->jobs, slice_of(key)))
+		map_set(&sim->jobs, slice_of(key), arena_new(&sim->data, sizeof(struct sim_job)));
+	return map_get(&sim->jobs, slice_of(key));
 }
 
-static void end_sim_job(struct host *host, uint64_t id, int err)
+static void end_sim_job(struct sim_job *job, int err, struct slice result)
 {
+	const char *why = err == ERR_NO_COPY ? SESSION_COPY_LOST : err ? err_text(err) : "";
 	struct event ev = { .kind = EVENT_TRANSFER_DONE,
-			    .transfer_done = { id, err, slice_of(err ? err_text(err) : "") } };
+			    .transfer_done = { job->id, err, slice_of(why), result } };
 
-	if (err == ERR_NOT_FOUND && job_of_host(host, id)->what->slot) {
-		int restores = job_of_host(host, id)->what->restores != 0;
+	if (err == ERR_NO_VOLUME && job->what->action == TRANSFER_RESTORE)
+		ev.transfer_done.why = SLICE(SESSION_VOLUME_LOST);
+	sim_trace(job->host->sim, "%s: job %ju, action %d, %s, generation %ju: %s", job->host->name,
+		  job->id, job->what->action, job->what->volumes.count ?
+		  job->what->volumes.items[0] : "-", job->what->generation % 1000000,
+		  err ? why : "done");
+	host_deliver(job->host, 1, WORKER, &ev);
+}
 
-		ev.transfer_done.err = restores ? ERR_NO_COPY : ERR_NO_VOLUME;
-		ev.transfer_done.why = slice_of(restores ? SESSION_COPY_LOST : SESSION_VOLUME_LOST);
-	}
-	host_deliver(host, 1, WORKER, &ev);
+/* Jobs ask the engine for their volumes, and may fail for other reasons. */
+static int fault_of_job(const struct sim_job *job)
+{
+	struct sim *sim = job->host->sim;
+
+	if (job->host->engine.away && job->what->action != TRANSFER_FETCH)
+		return ERR_IO;
+	if (!sim_fault(sim, OPT_ERROR, 5000))
+		return 0;
+	sim->marks[MARK_JOB_FAILED]++;
+	return rng_chance(&sim->rng, 1, 2) ? ERR_IO : ERR_FULL;
+}
+
+static uint64_t time_of_job(struct sim *sim, uint64_t least_us)
+{
+	uint64_t times = sim_fault(sim, OPT_DISK_SLOW, 1000) ? 30 : 2;
+
+	return sim_between(sim, least_us, times * least_us);
 }
 
 static int can_transfer(const struct host *a, const struct host *b)
@@ -103,8 +96,9 @@ static int receive_sim_image(struct sim_job *job)
 static void fetch_ends(struct sim *sim, struct happening *h)
 {
 	struct sim_job *job = job_of_host(h->host, h->id);
-	int err = 0;
+	int err;
 
+	(void)sim;
 	if (job->is_cancelled || job->sender->life != job->sender_life ||
 	    !can_transfer(job->sender, job->host) ||
 	    job_of_host(job->sender, job->sender_id)->is_cancelled)
@@ -112,8 +106,10 @@ static void fetch_ends(struct sim *sim, struct happening *h)
 	else if (job->what->image)
 		err = receive_sim_image(job);
 	else
-		store_of_slot(sim, job->host->node_id, job->what->slot)->copy = job->sent;
-	end_sim_job(job->host, job->id, err);
+		err = job_of_host(job->sender, job->sender_id)->err ? ERR_IO : fault_of_job(job);
+	if (!err && !job->what->image)
+		err = volume_jobs_receive(job->host, &job->order, job->sent);
+	end_sim_job(job, err, SLICE(""));
 }
 
 static void fetch_begins(struct sim *sim, struct happening *h)
@@ -125,118 +121,79 @@ static void fetch_begins(struct sim *sim, struct happening *h)
 			job->sender = other;
 	}
 	if (job->sender)
-		job->sender_id = transfers_ask(job->sender, job->host, job->request);
+		job->sender_id = transfers_ask(job->sender, job->host, job->order.request);
 	if (!job->sender || !job->sender_id) {
-		end_sim_job(job->host, job->id, job->sender ? ERR_DENIED : ERR_IO);
+		end_sim_job(job, job->sender ? ERR_DENIED : ERR_IO, SLICE(""));
 		return;
 	}
 	job->sender_life = job->sender->life;
 	job->sent = job_of_host(job->sender, job->sender_id)->sent;
-	sim_at_host(job->host, 0, 200 * MS, fetch_ends, NULL)->id = job->id;
+	sim_at_host(job->host, 0, time_of_job(sim, 200 * MS), fetch_ends, NULL)->id = job->id;
 }
 
 static void send_ends(struct sim *sim, struct happening *h)
 {
+	struct sim_job *job = job_of_host(h->host, h->id);
+
 	(void)sim;
-	end_sim_job(h->host, h->id, 0);
+	end_sim_job(job, job->err, SLICE(""));
 }
 
-/* A capture replaces the sender's own copy, too. */
-static void capture_sim_volume(struct sim *sim, struct sim_job *job)
+static void begin_sending(struct sim *sim, struct sim_job *job)
 {
-	struct slot_store *s = store_of_slot(sim, job->host->node_id, job->what->slot);
-
-	if (s->moved_in == job->what->generation && s->restored != s->moved_in)
-		sim_fail(sim, "%s sends a volume that it has not restored", job->host->name);
-	s->copy = job->sent = (struct stored_copy){ job->what->generation, s->starts, sim->now_us };
+	sim->accepted_job = job->id;
+	job->sent = arena_new(&sim->data, sizeof(*job->sent));
+	if (job->what->slot)
+		job->err = fault_of_job(job);
+	if (job->what->slot && !job->err)
+		job->err = volume_jobs_capture(job->host, &job->order, job->sent);
+	sim_at_host(job->host, 0, 200 * MS, send_ends, NULL)->id = job->id;
 }
 
-static void restore_ends(struct sim *sim, struct happening *h)
+/* A job that fails may have done its work. */
+static void local_job_ends(struct sim *sim, struct happening *h)
 {
 	struct sim_job *job = job_of_host(h->host, h->id);
-	struct slot_store *s = store_of_slot(sim, job->host->node_id, job->what->slot);
+	int fault = job->is_cancelled ? ERR_IO : fault_of_job(job), err = 0;
+	struct buf result;
 
-	if ((job->what->restores || job->what->is_copied) && job->host->restore_error) {
-		end_sim_job(job->host, job->id, job->host->restore_error);
+	if (job->what->action == TRANSFER_RESTORE && h->host->dies_restoring) {
+		h->host->dies_restoring = 0;
+		host_crash_for(h->host, 1, NEVER_US);
+		engine_leave(h->host, NEVER_US, 1);
 		return;
 	}
-	if (!job->is_cancelled && job->what->restores && s->restored != job->what->generation) {
-		if (s->copy.generation != job->what->restores)
-			sim_fail(sim, "%s must restore a copy that it lacks", job->host->name);
-		scenario_event(sim, "%s is restored on %s: the copy is %ju s old, from run %ju",
-			       job->what->task_id, job->host->name,
-			       (sim->now_us - s->copy.at_us) / SECOND, s->copy.starts);
-		s->starts = s->copy.starts;
-		s->restored = job->what->generation;
-	}
-	end_sim_job(job->host, job->id, 0);
+	buf_init(&result, RESULT_MAX);
+	if (!fault || (!job->is_cancelled && !h->host->engine.away && rng_chance(&sim->rng, 1, 4)))
+		err = volume_jobs_run(job->host, &job->order, &result);
+	end_sim_job(job, err ? err : fault, buf_slice(&result));
+	buf_done(&result);
 }
 
 void transfers_effect(struct host *host, const struct effect_transfer *x)
 {
 	struct sim_job *job = job_of_host(host, x->id);
+	struct sim *sim = host->sim;
 
 	job->is_cancelled = !x->what;
 	if (!x->what)
 		return;
 	job->host = host;
 	job->id = x->id;
-	arena_init(&job->arena);
-	job->what = model_copy(&job->arena, &transfer_table, x->what);
-	job->request = arena_str(&job->arena, slice_of(x->request));
-	if (x->what->action == TRANSFER_FETCH) {
+	job->what = model_copy(&sim->data, &transfer_table, x->what);
+	job->order = (struct effect_transfer){ .what = job->what, .is_ordered = x->is_ordered,
+					       .measures = x->measures };
+	job->order.request = arena_str(&sim->data, slice_of(x->request));
+	if (x->what->action == TRANSFER_FETCH)
 		sim_at_host(host, 0, 1 * MS, fetch_begins, NULL)->id = x->id;
-	} else if (x->what->action == TRANSFER_RESTORE) {
-		sim_at_host(host, 0, 300 * MS, restore_ends, NULL)->id = x->id;
-	} else {
-		host->sim->accepted_job = x->id;
-		if (x->what->slot)
-			capture_sim_volume(host->sim, job);
-		sim_at_host(host, 0, 200 * MS, send_ends, NULL)->id = x->id;
-	}
-}
-
-void transfers_changed(struct sim *sim, const struct change *change)
-{
-	const struct task *old = change->old, *t = change->object;
-	struct slot_store *s;
-
-	if (change->kind != OBJECT_TASK || !old || !t || !old->copy || !t->copy)
-		return;
-	if (t->copy->copied_at > old->copy->copied_at &&
-	    store_of_task(sim, t->copy->peer, t)->copy.generation != t->copy->generation)
-		sim_fail(sim, "task %s counts on a copy that its peer lacks", t->meta.id);
-	if (old->node_id || !t->node_id || !old->home || strcmp(old->home, t->node_id) == 0)
-		return;
-	s = store_of_task(sim, t->node_id, t);
-	if (t->copy->generation <= old->copy->generation)
-		sim_fail(sim, "task %s moves within its generation", t->meta.id);
-	if (!t->copy->restores && state_node(&sim->checks.shadow, old->home))
-		sim_fail(sim, "task %s leaves its data behind", t->meta.id);
-	if (old->copy->is_final && t->copy->restores &&
-	    s->copy.starts != store_of_task(sim, old->home, t)->starts)
-		sim_fail(sim, "task %s moves with a final copy that is outdated", t->meta.id);
-	if (t->copy->restores)
-		s->moved_in = t->copy->generation;
-}
-
-void transfers_check_start(struct host *host, const struct task *t)
-{
-	struct slot_store *s = store_of_task(host->sim, host->node_id, t);
-
-	s->starts++;
-	if (t->copy && t->copy->generation == s->moved_in && s->restored != s->moved_in)
-		sim_fail(host->sim, "task %s starts on a volume of another generation", t->meta.id);
+	else if (x->what->action == TRANSFER_SEND)
+		begin_sending(sim, job);
+	else
+		sim_at_host(host, 0, time_of_job(sim, x->what->slot ? 300 * MS : 10 * MS),
+			    local_job_ends, NULL)->id = x->id;
 }
 
 void transfers_free(struct sim *sim)
 {
-	for (struct map_entry *e = map_first(&sim->jobs); e; e = map_next(e)) {
-		arena_done(&((struct sim_job *)e->value)->arena);
-		mem_free(e->value);
-	}
-	for (struct map_entry *e = map_first(&sim->slot_stores); e; e = map_next(e))
-		mem_free(e->value);
 	map_done(&sim->jobs);
-	map_done(&sim->slot_stores);
 }

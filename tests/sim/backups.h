@@ -1,0 +1,23 @@
+/* backups.h - a backup of the managers and its restore, and machines that join again. Pure. */
+#ifndef SB_TESTS_SIM_BACKUPS_H
+#define SB_TESTS_SIM_BACKUPS_H
+#include "sim.h"
+
+struct backup {
+	struct host *host;
+	struct disk_image disk;
+	uint64_t entries;
+	uint32_t level;
+};
+
+void backups_done(struct sim *sim);
+/* Replaces the backup with one of the leader. Returns 0 if that is not possible now. */
+int backups_take(struct sim *sim);
+/* As the manual says: all managers stop, and the backup's manager starts a new cluster from it. The
+ * other managers, and the nodes that the backup lacks, leave. The checks return to the backup's
+ * last entry. Returns 0 if that is not possible now. */
+int backups_restore(struct sim *sim);
+/* A machine that has left joins as a new worker, with its name, address and volumes. Returns that
+ * host; NULL: there are no more hosts. */
+struct host *backups_rejoin(struct host *old);
+#endif

@@ -1,0 +1,567 @@
+/*
+ * Implements check_volumes.h.
+ *
+ * Easy to get wrong: a node that is cut off may still start a task that the swarm has given up.
+ * Such a start is not checked, and its writes count only if they continue the newest content.
+ */
+#include "check_volumes.h"
+#include <string.h>
+#include "applets/manager/monitor/private.h"
+#include "applets/manager/state/mounted.h"
+#include "model/settings.h"
+
+enum {
+	COMMAND_US = 30 * SECOND, /* a request is carried out within this time, or never */
+	HEALTH_MAX = 1 << 20,
+};
+
+/* Tasks that are assigned from an entry on may start once without the newest data. */
+struct excuse {
+	uint64_t from; /* 0: there is none */
+	int is_told; /* health must say so */
+	const struct write *least; /* the copy from which they must continue */
+};
+
+/* The history of a name that counts. */
+struct line {
+	const char *name;
+	int is_known; /* `newest` is; else the next bound task begins the history */
+	const struct write *newest;
+	int is_free; /* a service has that volume on each of its nodes */
+	uint64_t free_until; /* the last entry for which that was so */
+	int was_released; /* no service has used it at some time since the last start */
+	int has_vanished; /* the volume with `newest` was removed since the last start */
+	uint64_t commanded_us; /* when the operator last gave a command for it; 0: never */
+	struct excuse excuse;
+};
+
+/* A task as it was assigned. */
+struct placed {
+	uint64_t index;
+	/* For each name whose data the swarm knew on another node: the content there. */
+	struct content_copy elsewhere;
+};
+
+void check_volumes_init(struct sim *sim)
+{
+	map_init(&sim->checks.lines);
+	map_init(&sim->checks.placed);
+}
+
+void check_volumes_done(struct sim *sim)
+{
+	map_done(&sim->checks.lines);
+	map_done(&sim->checks.placed);
+}
+
+/* ---- which services use a name ---- */
+
+struct uses {
+	int count;
+	int is_free, may_wait, is_copied; /* for one of them */
+};
+
+static int leaves_volumes(const struct state *state)
+{
+	const struct cluster *c = state_cluster(state);
+
+	return c && slice_is(slice_of(labels_get(&c->spec.labels, VOLUMES_LABEL)), "leave");
+}
+
+static struct uses uses_of_name(const struct state *state, const char *name)
+{
+	struct uses uses = { 0 };
+	struct arena a;
+
+	arena_init(&a);
+	for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e; e = map_next(e)) {
+		const struct service *s = state_entry(e);
+		int is_copied = labels_get(&s->spec.labels, COPY_LABEL) != NULL;
+		uint64_t slot = 0;
+
+		if (!mounted_by_service(&a, s, name, &slot))
+			continue;
+		uses.count++;
+		uses.is_copied |= is_copied;
+		uses.may_wait |= labels_get(&s->spec.labels, VOLUME_WAIT_LABEL) != NULL;
+		uses.is_free |= !s->spec.mode.replicated ||
+				(!slot && (*s->spec.mode.replicated->replicas > 1 ||
+					   (leaves_volumes(state) && !is_copied)));
+	}
+	arena_done(&a);
+	return uses;
+}
+
+/* A swarm of level 1 knows only where the tasks of one service have run. */
+static void review_line(struct sim *sim, struct line *line)
+{
+	const struct state *state = &sim->checks.shadow;
+	struct uses uses = uses_of_name(state, line->name);
+	int is_free = uses.is_free || (uses.count != 1 && state_level(state) < VOLUMES_LEVEL);
+
+	if (is_free || line->is_free) {
+		line->is_known = 0;
+		line->free_until = state->applied;
+	}
+	line->is_free = is_free;
+	line->was_released |= !uses.count;
+}
+
+static struct line *line_of_name(struct sim *sim, const char *name)
+{
+	struct line *line = map_get(&sim->checks.lines, slice_of(name));
+
+	if (line)
+		return line;
+	line = arena_new(&sim->data, sizeof(*line));
+	line->name = arena_str(&sim->data, slice_of(name));
+	map_set(&sim->checks.lines, slice_of(name), line);
+	review_line(sim, line);
+	return line;
+}
+
+static struct host *machine_of_node(struct sim *sim, const char *node_id)
+{
+	for (struct host *host = sim->hosts; node_id && host < sim->hosts + HOSTS; host++) {
+		if (host->used && strcmp(host->node_id, node_id) == 0)
+			return host;
+	}
+	return NULL;
+}
+
+static int has_newest(const struct host *host, const struct line *line)
+{
+	const struct content *volume = contents_find(host, line->name);
+
+	return line->is_known && volume && contents_include(volume->last, line->newest);
+}
+
+/* ---- excuses ---- */
+
+static void grant_excuse(struct sim *sim, struct line *line, int is_told, const struct write *least)
+{
+	sim_trace(sim, "volumes: tasks may continue without the newest data of %s", line->name);
+	line->excuse = (struct excuse){ sim->checks.shadow.applied, is_told, least };
+}
+
+static int was_commanded(const struct sim *sim, const struct line *line)
+{
+	return line->commanded_us && sim->now_us < line->commanded_us + COMMAND_US;
+}
+
+/* Returns the content of the volume's copy, if the swarm knows one and a node has it. */
+static const struct write *copied_content(struct sim *sim, const struct volume *v)
+{
+	const struct host *peer;
+	const struct content *copied;
+
+	if (!v || !v->copy || !v->copy->copied_at)
+		return NULL;
+	peer = machine_of_node(sim, v->copy->peer);
+	if (!peer || peer->exited || peer->removed_index || peer->restore_error)
+		return NULL;
+	copied = contents_in_copy(contents_copy(peer, v->folder), v->name);
+	return copied ? copied->last : NULL;
+}
+
+/* Returns why the leader may not declare this loss, or NULL. */
+static const char *refute_loss(struct sim *sim, const struct line *line, const struct volume *old,
+			       enum volume_loss_cause cause)
+{
+	const struct state *state = &sim->checks.shadow;
+	const struct volume_holder *home = volume_home(old);
+	const struct node *n = home ? state_node(state, home->node_id) : NULL;
+	struct uses uses = uses_of_name(state, line->name);
+
+	switch (cause) {
+	case LOSS_FAILOVER:
+		if (n && n->status.state == NODE_READY && n->meta.version < state->applied)
+			return "its home is ready";
+		return old && old->copy ? NULL : "it is not copied";
+	case LOSS_WAITED:
+		return uses.may_wait || leaves_volumes(state) ? NULL : "nothing limits the wait";
+	case LOSS_FORGOTTEN:
+		return line->commanded_us ? NULL : "nobody has given a command";
+	case LOSS_VANISHED:
+		return home && has_newest(machine_of_node(sim, home->node_id), line) ?
+			       "its home has it" :
+			       NULL;
+	}
+	return "the cause is unknown";
+}
+
+static void note_loss(struct sim *sim, struct line *line, const struct volume *old,
+		      const struct volume *v)
+{
+	static const enum mark marks[] = {
+		[LOSS_FAILOVER] = MARK_FAILOVER,
+		[LOSS_WAITED] = MARK_WAITED_OUT,
+		[LOSS_FORGOTTEN] = MARK_FORGOTTEN,
+		[LOSS_VANISHED] = MARK_VANISHED,
+	};
+	enum volume_loss_cause cause = (enum volume_loss_cause)v->loss->cause;
+	const char *wrong = refute_loss(sim, line, old, cause);
+	int has_copy = cause == LOSS_FAILOVER || cause == LOSS_VANISHED;
+
+	if (wrong) {
+		sim_fail(sim, "the data of volume %s is given up, but %s", v->name, wrong);
+		return;
+	}
+	sim->marks[marks[cause]]++;
+	grant_excuse(sim, line, 1, has_copy ? copied_content(sim, old) : NULL);
+}
+
+static int is_given_up(const struct volume_holder *h)
+{
+	return !h || h->standing == HOLDER_LEFT || h->standing == HOLDER_DOOMED;
+}
+
+/* The operator may give up newer data than the home's, or replace the content. */
+static void note_command(struct sim *sim, struct line *line, const struct volume *old,
+			 const struct volume *v)
+{
+	if (!old || !was_commanded(sim, line))
+		return;
+	if (v && v->import && !old->import)
+		grant_excuse(sim, line, 0, NULL);
+	if (old->loss && !(v && v->loss))
+		line->excuse.is_told = 0;
+	for (uint32_t i = 0; i < old->holders.count; i++) {
+		const struct volume_holder *h = LIST_AT(&old->holders, struct volume_holder, i);
+		const struct volume_holder *now = v ? volume_holder(v, h->node_id) : NULL;
+
+		if (h->standing != HOLDER_HOME && !is_given_up(h) && is_given_up(now) &&
+		    has_newest(machine_of_node(sim, h->node_id), line))
+			grant_excuse(sim, line, 0, NULL);
+	}
+}
+
+/* A restored swarm cannot wait for a machine that it does not know, or whose node the operator has
+ * removed before it could report. */
+static void excuse_unheard(struct sim *sim)
+{
+	for (const struct host *host = sim->hosts; host < sim->hosts + HOSTS; host++) {
+		if (!host->is_unheard || state_node(&sim->checks.shadow, host->node_id))
+			continue;
+		for (struct map_entry *e = map_first(&sim->checks.lines); e; e = map_next(e)) {
+			if (has_newest(host, e->value))
+				grant_excuse(sim, e->value, 0, NULL);
+		}
+	}
+}
+
+/* ---- committed changes ---- */
+
+static void check_copy_exists(struct sim *sim, const struct volume_copy *old,
+			      const struct volume_copy *copy, const char *folder)
+{
+	const struct host *peer = copy ? machine_of_node(sim, copy->peer) : NULL;
+
+	if (!peer || !old || copy->copied_at <= old->copied_at || peer->exited)
+		return;
+	sim->marks[MARK_COPIED]++;
+	if (!contents_copy(peer, folder))
+		sim_fail(sim, "the swarm counts on a copy that %s lacks", peer->name);
+}
+
+static void trace_volume(struct sim *sim, const struct volume *v)
+{
+	const char *holders = "";
+
+	for (uint32_t i = 0; i < v->holders.count; i++) {
+		const struct volume_holder *h = LIST_AT(&v->holders, struct volume_holder, i);
+		const struct host *host = machine_of_node(sim, h->node_id);
+
+		holders = arena_printf(&sim->data, "%s %s:%s:%ju%s%s", holders,
+				       host ? host->name : "?", holder_standing_names[h->standing],
+				       h->generation % 1000000, h->is_seen ? "" : ":unseen",
+				       h->is_empty ? ":empty" : "");
+	}
+	sim_trace(sim, "volumes: %s, generation %ju, era %ju, group %u,%s%s%s%s%s%s %s", v->name,
+		  v->generation % 1000000, v->era, v->group.count, holders,
+		  !v->copy	     ? "" :
+		  v->copy->is_final  ? " final" :
+		  v->copy->copied_at ? " copied" :
+				       " uncopied",
+		  v->move ? " moves" : "", v->arrival ? " arrives" : "", v->loss ? " loss" : "",
+		  v->is_released ? " released" : "", v->err ? v->err : "");
+}
+
+static void note_volume_change(struct sim *sim, const struct volume *old, const struct volume *v)
+{
+	struct line *line = line_of_name(sim, v ? v->name : old->name);
+	const struct volume_loss *before = old ? old->loss : NULL;
+
+	if (v && sim->tracing)
+		trace_volume(sim, v);
+	note_command(sim, line, old, v);
+	if (!v)
+		return;
+	if (v->loss && (!before || before->at != v->loss->at || before->cause != v->loss->cause ||
+			before->copied_at != v->loss->copied_at))
+		note_loss(sim, line, old, v);
+	if (old && v->generation < old->generation)
+		sim_fail(sim, "the generation of volume %s falls", v->name);
+	check_copy_exists(sim, old ? old->copy : NULL, v->copy, v->folder);
+	sim->marks[MARK_VOLUME_MOVED] += old && old->move && v->arrival && !old->arrival;
+}
+
+static const struct content *known_elsewhere(struct sim *sim, const struct task *t,
+					     const char *name)
+{
+	const struct volume *v = state_volume(&sim->checks.shadow, name);
+
+	for (uint32_t i = 0; v && i < v->holders.count; i++) {
+		const struct volume_holder *h = LIST_AT(&v->holders, struct volume_holder, i);
+		const struct content *there = contents_find(machine_of_node(sim, h->node_id), name);
+
+		if (h->is_seen && !h->is_empty && !is_given_up(h) && there && there->last &&
+		    strcmp(h->node_id, t->node_id) != 0)
+			return there;
+	}
+	return NULL;
+}
+
+static void note_placed(struct sim *sim, const struct task *t)
+{
+	struct list mounts = mounted_by_task(&sim->data, t);
+	struct placed *placed;
+
+	if (!mounts.count)
+		return;
+	sim_trace(sim, "volumes: task %s.%ju.%s is assigned to %s", t->service_name, t->slot,
+		  t->meta.id, t->node_id);
+	placed = arena_new(&sim->data, sizeof(*placed));
+	placed->index = sim->checks.shadow.applied;
+	map_set(&sim->checks.placed, slice_of(t->meta.id), placed);
+	for (uint32_t i = 0; i < mounts.count && i < COPY_VOLUMES; i++) {
+		const char *name =
+			line_of_name(sim, LIST_AT(&mounts, struct mounted, i)->name)->name;
+		const struct content *there = known_elsewhere(sim, t, name);
+
+		if (there)
+			placed->elsewhere.volumes[placed->elsewhere.count++] = *there;
+	}
+}
+
+static void note_task_of_volume(struct sim *sim, const struct task *old, const struct task *t)
+{
+	if (t->node_id && !(old && old->node_id))
+		note_placed(sim, t);
+	if (old && old->copy && t->copy && t->copy->copied_at > old->copy->copied_at)
+		check_copy_exists(sim, old->copy, t->copy,
+				  arena_printf(&sim->data, "%s.%ju", t->service_id, t->slot));
+}
+
+static void note_counted(struct sim *sim, const struct node *old, const struct node *n)
+{
+	struct host *host = n ? machine_of_node(sim, n->meta.id) : NULL;
+
+	if (!n)
+		excuse_unheard(sim);
+	else if (host && n->counted_era != (old ? old->counted_era : 0))
+		host->is_unheard = 0;
+}
+
+static void review_lines(struct sim *sim)
+{
+	for (struct map_entry *e = map_first(&sim->checks.lines); e; e = map_next(e))
+		review_line(sim, e->value);
+}
+
+void check_volumes_changed(struct sim *sim, const struct change *change)
+{
+	if (change->kind == OBJECT_SERVICE || change->kind == OBJECT_CLUSTER)
+		review_lines(sim);
+	if (change->kind == OBJECT_VOLUME)
+		note_volume_change(sim, change->old, change->object);
+	if (change->kind == OBJECT_TASK && change->object)
+		note_task_of_volume(sim, change->old, change->object);
+	if (change->kind == OBJECT_NODE)
+		note_counted(sim, change->old, change->object);
+}
+
+void check_volumes_request(struct sim *sim, const struct event_request *request)
+{
+	static const char routes[] = "/swarm/volumes/";
+	struct slice name = request->target;
+
+	if (slice_is(request->method, "GET") || !slice_has_prefix(name, routes))
+		return;
+	name = slice_skip(name, sizeof(routes) - 1);
+	name = slice_cut(&name, '?');
+	name = slice_cut(&name, '/');
+	line_of_name(sim, arena_str(&sim->data, name))->commanded_us = sim->now_us;
+}
+
+/* The log's indexes begin again at the backup's. */
+void check_volumes_restored(struct sim *sim)
+{
+	map_done(&sim->checks.placed);
+	for (struct map_entry *e = map_first(&sim->checks.lines); e; e = map_next(e)) {
+		struct line *line = e->value;
+
+		line->free_until = 0;
+		if (line->excuse.from || line->has_vanished)
+			grant_excuse(sim, line, 0, NULL);
+	}
+	review_lines(sim);
+	for (struct host *host = sim->hosts; host < sim->hosts + HOSTS; host++)
+		host->is_unheard = 1;
+	excuse_unheard(sim);
+}
+
+/* ---- what happens on the machines ---- */
+
+const char *check_volumes_health(struct sim *sim, struct arena *a)
+{
+	static const struct api_manager leader = { .leader = 1, .node_id = "" };
+	struct api_context turn = { .state = &sim->checks.shadow,
+				    .managers = &leader,
+				    .arena = a,
+				    .wall_ns = sim->checks.shadow.time_ns,
+				    .ready = 1 };
+	struct api *api = arena_new(a, sizeof(*api));
+	struct json_writer w;
+	const char *text;
+	struct buf out;
+
+	api_init(api, &sim->hosts[0].config);
+	buf_init(&out, HEALTH_MAX);
+	json_begin(&w, &out);
+	health_write(&(struct call){ .api = api, .turn = &turn }, &w);
+	text = arena_str(a, buf_slice(&out));
+	buf_done(&out);
+	api_done(api);
+	return text;
+}
+
+static int health_tells_loss(struct sim *sim, const char *name)
+{
+	const struct json *root = NULL, *problem;
+	char id[ID_LEN + 1];
+	struct arena a;
+	int tells = 0;
+
+	volume_id(name, id);
+	arena_init(&a);
+	(void)json_parse(&a, slice_of(check_volumes_health(sim, &a)), &root, NULL); /* else none */
+	for (problem = json_first(json_get(root, "problems")); problem;
+	     problem = json_next(problem))
+		tells |= slice_is(json_string(json_get(problem, "rule")), "volume-loss") &&
+			 slice_is(json_string(json_get(problem, "object")), id);
+	arena_done(&a);
+	return tells;
+}
+
+/* The task lacks a write that counts. */
+static void check_excused(struct host *host, const struct container *c, const struct line *line,
+			  const struct content *volume)
+{
+	struct sim *sim = host->sim;
+
+	if (line->has_vanished && line->was_released) {
+		sim->marks[MARK_AFRESH]++;
+		return;
+	}
+	if (!line->excuse.from)
+		sim_fail(sim, "%s starts on %s without the newest data of volume %s", c->name,
+			 host->name, line->name);
+	else if (!contents_include(volume->last, line->excuse.least))
+		sim_fail(sim, "%s starts on %s with older data than the copy of volume %s", c->name,
+			 host->name, line->name);
+	else if (line->excuse.is_told && !health_tells_loss(sim, line->name))
+		sim_fail(sim, "%s starts without the newest data of volume %s, and health hides it",
+			 c->name, line->name);
+	sim->marks[MARK_DATA_LEFT]++;
+}
+
+void check_volumes_start(struct host *host, const struct container *c, const struct content *volume)
+{
+	struct sim *sim = host->sim;
+	const struct task *t = state_task(&sim->checks.shadow, c->task);
+	const struct placed *placed = map_get(&sim->checks.placed, slice_of(c->task));
+	struct line *line = line_of_name(sim, volume->name);
+	uint64_t index = placed ? placed->index : 0;
+	int ignores_data =
+		placed && !volume->last && contents_in_copy(&placed->elsewhere, line->name);
+
+	sim_trace(sim, "volumes: %s starts on %s of %s, from run %ju", c->name, line->name,
+		  host->name, volume->last ? volume->last->runs : 0);
+	if (!t || !task_is_active(t) || volume->is_shared || line->is_free ||
+	    (line->free_until && index <= line->free_until))
+		return;
+	if (line->is_known ? !contents_include(volume->last, line->newest) : ignores_data)
+		check_excused(host, c, line, volume);
+	else
+		sim->marks[MARK_AT_HOME] += line->is_known != 0;
+	sim->marks[MARK_FOUND] += !line->is_known && volume->last;
+	if (index >= line->excuse.from)
+		line->excuse = (struct excuse){ 0 };
+	line->is_known = 1;
+	line->newest = volume->last;
+	line->has_vanished = line->was_released = 0;
+}
+
+void check_volumes_written(struct host *host, const struct content *volume)
+{
+	struct line *line = line_of_name(host->sim, volume->name);
+
+	if (line->is_known && volume->last->before == line->newest)
+		line->newest = volume->last;
+}
+
+void check_volumes_removed(struct host *host, const struct content *volume)
+{
+	struct line *line = line_of_name(host->sim, volume->name);
+
+	line->has_vanished |= line->is_known && contents_include(volume->last, line->newest);
+}
+
+/* ---- the end ---- */
+
+static int knows_holdings(const struct host *host, char why[256])
+{
+	for (struct map_entry *e = map_first(&host->volumes); e; e = map_next(e)) {
+		const struct content *volume = e->value;
+		const struct volume *v = state_volume(&host->sim->checks.shadow, volume->name);
+		const struct volume_holder *h = v ? volume_holder(v, host->node_id) : NULL;
+
+		if (!h || !h->is_seen || h->generation != volume->mark) {
+			check_explain(why, "the swarm does not know volume %s of %s", volume->name,
+				      host->name);
+			return 0;
+		}
+	}
+	return 1;
+}
+
+static int has_settled_volume(struct sim *sim, const struct volume *v, char why[256])
+{
+	for (uint32_t i = 0; i < v->holders.count; i++) {
+		const struct volume_holder *h = LIST_AT(&v->holders, struct volume_holder, i);
+		const struct host *host = machine_of_node(sim, h->node_id);
+
+		check_explain(why, "the swarm is wrong about volume %s of node %s", v->name,
+			      h->node_id);
+		if (host && !host->exited &&
+		    (h->standing == HOLDER_DOOMED || (h->is_seen && !contents_find(host, v->name))))
+			return 0;
+	}
+	check_explain(why, "volume %s is still on its way", v->name);
+	return v->is_released || (!v->move && !v->arrival);
+}
+
+int check_volumes_settled(struct sim *sim, char why[256])
+{
+	for (const struct host *host = sim->hosts; host < sim->hosts + HOSTS; host++) {
+		if (host->used && !host->exited && !knows_holdings(host, why))
+			return 0;
+	}
+	for (struct map_entry *e = state_first(&sim->checks.shadow, OBJECT_VOLUME); e;
+	     e = map_next(e)) {
+		if (!has_settled_volume(sim, state_entry(e), why))
+			return 0;
+	}
+	return 1;
+}

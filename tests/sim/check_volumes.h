@@ -1,0 +1,32 @@
+/* check_volumes.h - the invariant of volumes. Pure.
+ *
+ * No bound task starts on content that lacks a write of an earlier bound task, unless a label, the
+ * swarm's setting, a failover or a command has allowed it, or the volume has vanished. And then
+ * `health` says so. The check follows the writes (contents.h), and compares each loss that the
+ * leader declares with what has really happened.
+ */
+#ifndef SB_TESTS_SIM_CHECK_VOLUMES_H
+#define SB_TESTS_SIM_CHECK_VOLUMES_H
+#include "contents.h"
+
+void check_volumes_init(struct sim *sim);
+void check_volumes_done(struct sim *sim);
+
+/* Observe a committed change, and a client's request before a manager gets it. */
+void check_volumes_changed(struct sim *sim, const struct change *change);
+void check_volumes_request(struct sim *sim, const struct event_request *request);
+/* The managers have returned to a backup, and the shadow state with them. */
+void check_volumes_restored(struct sim *sim);
+
+/* For contents.c: a container is about to start; a volume has a new last write; it is gone. */
+void check_volumes_start(struct host *host, const struct container *c,
+			 const struct content *volume);
+void check_volumes_written(struct host *host, const struct content *volume);
+void check_volumes_removed(struct host *host, const struct content *volume);
+
+/* Returns 1 if the swarm knows each volume of its members, has finished all moves, and has each
+ * copy that it can have; else explains in why. */
+int check_volumes_settled(struct sim *sim, char why[256]);
+/* Returns the answer of GET /swarm/health for the committed state; in a. */
+const char *check_volumes_health(struct sim *sim, struct arena *a);
+#endif

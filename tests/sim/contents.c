@@ -1,0 +1,175 @@
+/* Implements contents.h. */
+#include "contents.h"
+#include <assert.h>
+#include <string.h>
+#include "check_volumes.h"
+
+/* Shorter than the daemon's, so that runs reach it; longer than any wait of the leader's. */
+#define UNUSED_US (10 * (uint64_t)MINUTE)
+
+void contents_init(struct sim *sim)
+{
+	arena_init(&sim->data);
+	for (struct host *host = sim->hosts; host < sim->hosts + HOSTS; host++) {
+		map_init(&host->volumes);
+		map_init(&host->copies);
+	}
+}
+
+void contents_done(struct sim *sim)
+{
+	for (struct host *host = sim->hosts; host < sim->hosts + HOSTS; host++) {
+		map_done(&host->volumes);
+		map_done(&host->copies);
+	}
+	arena_done(&sim->data);
+}
+
+int contents_include(const struct write *content, const struct write *wanted)
+{
+	while (content && content != wanted)
+		content = content->before;
+	return content == wanted;
+}
+
+struct content *contents_find(const struct host *host, const char *name)
+{
+	return host ? map_get(&host->volumes, slice_of(name)) : NULL;
+}
+
+struct content_copy *contents_copy(const struct host *host, const char *folder)
+{
+	return host && folder ? map_get(&host->copies, slice_of(folder)) : NULL;
+}
+
+const struct content *contents_in_copy(const struct content_copy *copy, const char *name)
+{
+	for (uint32_t i = 0; copy && i < copy->count; i++) {
+		if (strcmp(copy->volumes[i].name, name) == 0)
+			return &copy->volumes[i];
+	}
+	return NULL;
+}
+
+static int mounts_content(const struct container *c, const char *name)
+{
+	for (int i = 0; i < c->volume_count; i++) {
+		if (strcmp(c->volumes[i], name) == 0)
+			return 1;
+	}
+	return 0;
+}
+
+int contents_are_used(const struct host *host, const char *name, int runs)
+{
+	for (const struct container *c = host->engine.containers; c; c = c->next) {
+		if ((!runs || c->state == RUNNING) && mounts_content(c, name))
+			return 1;
+	}
+	return 0;
+}
+
+struct content *contents_create(struct host *host, const char *name)
+{
+	struct content *volume = contents_find(host, name);
+
+	if (volume)
+		return volume;
+	volume = arena_new(&host->sim->data, sizeof(*volume));
+	volume->name = arena_str(&host->sim->data, slice_of(name));
+	map_set(&host->volumes, slice_of(name), volume);
+	engine_volume_event(host, name, "create");
+	return volume;
+}
+
+void contents_remove(struct host *host, const char *name)
+{
+	const struct content *volume = map_remove(&host->volumes, slice_of(name));
+
+	if (!volume)
+		return;
+	check_volumes_removed(host, volume);
+	engine_volume_event(host, name, "destroy");
+}
+
+static void add_write(struct host *host, struct content *volume, int is_start)
+{
+	struct write *w = arena_new(&host->sim->data, sizeof(*w));
+
+	w->before = volume->last;
+	w->runs = (w->before ? w->before->runs : 0) + (uint64_t)is_start;
+	volume->last = w;
+	check_volumes_written(host, volume);
+}
+
+void contents_fill(struct host *host, const char *name)
+{
+	add_write(host, contents_create(host, name), 1);
+}
+
+int contents_prune(struct host *host, const char *name)
+{
+	if (host->engine.away || !contents_find(host, name) || contents_are_used(host, name, 1))
+		return 0;
+	for (struct container *c = host->engine.containers, *next; c; c = next) {
+		next = c->next;
+		if (!mounts_content(c, name))
+			continue;
+		engine_event(host, c, "destroy");
+		engine_free(host, c);
+	}
+	contents_remove(host, name);
+	return 1;
+}
+
+void contents_started(struct host *host, const struct container *c)
+{
+	for (int i = 0; i < c->volume_count; i++) {
+		struct content *volume = contents_create(host, c->volumes[i]);
+
+		check_volumes_start(host, c, volume);
+		add_write(host, volume, 1);
+	}
+}
+
+void contents_capture(struct host *host, struct content *volume, struct content_copy *copy)
+{
+	assert(copy->count < COPY_VOLUMES);
+	copy->volumes[copy->count++] = *volume;
+	if (contents_are_used(host, volume->name, 1))
+		add_write(host, volume, 0);
+}
+
+void contents_store(struct host *host, const char *folder, const struct content_copy *copy)
+{
+	struct content_copy *stored = contents_copy(host, folder);
+
+	if (!stored) {
+		stored = arena_new(&host->sim->data, sizeof(*stored));
+		map_set(&host->copies, slice_of(folder), stored);
+	}
+	*stored = *copy;
+	stored->needed_us = host->sim->now_us;
+}
+
+void contents_sweep(struct host *host)
+{
+	for (struct map_entry *e = map_first(&host->copies), *next; e; e = next) {
+		struct content_copy *copy = e->value;
+
+		next = map_next(e);
+		if (!host->worker || worker_keeps_copy(host->worker, e->key.data))
+			copy->needed_us = host->sim->now_us;
+		else if (host->sim->now_us > copy->needed_us + UNUSED_US)
+			(void)map_remove(&host->copies, e->key);
+	}
+}
+
+void contents_inherit(struct host *to, struct host *from)
+{
+	for (struct map_entry *e = map_first(&from->volumes); e; e = map_next(e))
+		map_set(&to->volumes, e->key, e->value);
+	map_done(&from->volumes);
+	map_done(&from->copies);
+	to->is_unheard = from->is_unheard;
+}

@@ -1,0 +1,207 @@
+/* Implements volume_jobs.h. */
+#include "volume_jobs.h"
+#include <string.h>
+#include "model/volume.h"
+#include "scenario.h"
+
+enum { BYTES_PER_RUN = 1000000 };
+
+static uint64_t mark_of_content(const struct host *host, const char *name)
+{
+	const struct content *volume = contents_find(host, name);
+
+	return volume ? volume->mark : 0;
+}
+
+static int has_newer_mark(const struct host *host, const struct effect_transfer *job)
+{
+	const struct transfer *x = job->what;
+
+	for (uint32_t i = 0; i < x->volumes.count && job->is_ordered; i++) {
+		if (mark_of_content(host, x->volumes.items[i]) > x->generation)
+			return 1;
+	}
+	return 0;
+}
+
+static int has_newer_copy(const struct host *host, const struct effect_transfer *job)
+{
+	const struct content_copy *copy = contents_copy(host, job->what->slot);
+
+	return job->is_ordered && copy && copy->generation > job->what->generation;
+}
+
+/* Returns 1 if the engine has lost a volume that a copy has. */
+static int has_lost_content(const struct host *host, const struct transfer *x)
+{
+	const struct content_copy *own = contents_copy(host, x->slot);
+	int is_current = own && own->generation == x->generation;
+
+	for (uint32_t i = 0; i < x->volumes.count; i++) {
+		const char *name = x->volumes.items[i];
+
+		if (!mark_of_content(host, name) &&
+		    (is_current ? contents_in_copy(own, name) != NULL : x->is_copied))
+			return 1;
+	}
+	return 0;
+}
+
+int volume_jobs_capture(struct host *host, const struct effect_transfer *job,
+			struct content_copy *sent)
+{
+	const struct transfer *x = job->what;
+	const struct content_copy *own = contents_copy(host, x->slot);
+
+	if (has_newer_mark(host, job) || has_newer_copy(host, job))
+		return ERR_STALE;
+	if (x->is_final && has_lost_content(host, x)) {
+		*sent = own && !x->is_copied ? *own : (struct content_copy){ 0 };
+		return 0;
+	}
+	*sent = (struct content_copy){ .generation = x->generation, .at_us = host->sim->now_us };
+	for (uint32_t i = 0; i < x->volumes.count; i++) {
+		struct content *volume = contents_find(host, x->volumes.items[i]);
+
+		if (!volume)
+			continue;
+		volume->mark = x->generation;
+		contents_capture(host, volume, sent);
+	}
+	if (!sent->count)
+		return ERR_IO;
+	contents_store(host, x->slot, sent);
+	return 0;
+}
+
+/* A sender that has lost a volume sends nothing: the receiver's copy must do. */
+int volume_jobs_receive(struct host *host, const struct effect_transfer *job,
+			const struct content_copy *sent)
+{
+	const struct content_copy *copy = sent->count ? sent : contents_copy(host, job->what->slot);
+
+	if (has_newer_copy(host, job))
+		return ERR_STALE;
+	if (!copy || copy->generation != job->what->generation)
+		return copy == sent ? ERR_CORRUPT : ERR_NO_COPY;
+	contents_store(host, job->what->slot, copy);
+	return 0;
+}
+
+static void list_contents(const struct host *host, int measures, struct buf *out)
+{
+	struct session_holdings all = { 0 };
+	struct session_holding *items;
+	struct json_writer w;
+	struct arena a;
+
+	arena_init(&a);
+	all.items.items = items = arena_array(&a, host->volumes.count, sizeof(*items));
+	for (struct map_entry *e = map_first(&host->volumes); e; e = map_next(e)) {
+		const struct content *volume = e->value;
+		uint64_t *bytes = arena_new(&a, sizeof(*bytes));
+
+		*bytes = volume->last ? volume->last->runs * BYTES_PER_RUN : 0;
+		items[all.items.count++] = (struct session_holding){
+			.name = volume->name,
+			.generation = volume->mark,
+			.is_empty = !volume->last,
+			.is_shared = volume->is_shared,
+			.bytes = measures ? bytes : NULL,
+		};
+	}
+	json_begin(&w, out);
+	model_encode(&w, &session_holdings_table, MODEL_STORE, &all);
+	arena_done(&a);
+}
+
+static int check_marks(struct host *host, const struct transfer *x)
+{
+	for (uint32_t i = 0; i < x->marked.count; i++) {
+		if (!mark_of_content(host, x->marked.items[i]))
+			return ERR_NO_VOLUME;
+	}
+	for (uint32_t i = 0; i < x->volumes.count; i++) {
+		struct content *volume = contents_find(host, x->volumes.items[i]);
+
+		if (volume)
+			volume->mark = x->generation;
+	}
+	return 0;
+}
+
+/* copy: NULL for an empty volume. */
+static int replace_content(struct host *host, const struct transfer *x, const char *name,
+			   const struct content_copy *copy)
+{
+	const struct content *copied = contents_in_copy(copy, name);
+	struct content *volume;
+
+	if (contents_are_used(host, name, 1))
+		return ERR_IN_USE;
+	volume = contents_create(host, name);
+	volume->last = copied ? copied->last : NULL;
+	volume->mark = x->generation;
+	if (volume->last)
+		scenario_event(host->sim,
+			       "%s is restored on %s: the copy is %ju s old, from run %ju", name,
+			       host->name, (host->sim->now_us - copy->at_us) / SECOND,
+			       volume->last->runs);
+	else
+		scenario_event(host->sim, "%s begins empty on %s", name, host->name);
+	return 0;
+}
+
+static int restore_for_task(struct host *host, const struct transfer *x)
+{
+	const struct content_copy *copy = contents_copy(host, x->slot);
+	int err = 0;
+
+	if (!copy ||
+	    (x->restores ? copy->generation < x->restores : copy->generation != x->generation))
+		return x->restores ? ERR_NO_COPY : has_lost_content(host, x) ? ERR_NO_VOLUME : 0;
+	for (uint32_t i = 0; i < x->volumes.count && err == 0; i++) {
+		const char *name = x->volumes.items[i];
+		uint64_t mark = mark_of_content(host, name);
+
+		if (contents_in_copy(copy, name) && (x->restores ? mark != x->generation : !mark))
+			err = replace_content(host, x, name, copy);
+	}
+	return err;
+}
+
+static int change_content(struct host *host, const struct transfer *x)
+{
+	const struct content_copy *copy = contents_copy(host, x->slot);
+	const char *name = x->volumes.items[0];
+
+	if (x->action == TRANSFER_REMOVE) {
+		if (!contents_find(host, name))
+			return 0;
+		if (!contents_prune(host, name))
+			return ERR_IN_USE;
+		scenario_event(host->sim, "%s is removed on %s", name, host->name);
+		return 0;
+	}
+	if (x->action == TRANSFER_RESTORE && (!copy || copy->generation < x->restores))
+		return ERR_NO_COPY;
+	return mark_of_content(host, name) == x->generation ? 0 :
+							      replace_content(host, x, name, copy);
+}
+
+int volume_jobs_run(struct host *host, const struct effect_transfer *job, struct buf *out)
+{
+	const struct transfer *x = job->what;
+
+	if (x->action == TRANSFER_LIST) {
+		list_contents(host, job->measures, out);
+		return 0;
+	}
+	if (has_newer_mark(host, job) || has_newer_copy(host, job))
+		return ERR_STALE;
+	if (x->action == TRANSFER_CHECK)
+		return check_marks(host, x);
+	if (x->action == TRANSFER_RESTORE && x->restores && host->restore_error)
+		return host->restore_error;
+	return session_is_volume_duty(x) ? change_content(host, x) : restore_for_task(host, x);
+}

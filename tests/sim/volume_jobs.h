@@ -1,0 +1,17 @@
+/* volume_jobs.h - what the jobs of applets/transfer do with a machine's volumes and copies, as
+ * model/session.h describes it. Pure. */
+#ifndef SB_TESTS_SIM_VOLUME_JOBS_H
+#define SB_TESTS_SIM_VOLUME_JOBS_H
+#include "contents.h"
+
+/* These return 0, or the error of EVENT_TRANSFER_DONE. */
+
+/* TRANSFER_SEND: replaces the sender's own copy, and sets *sent. */
+int volume_jobs_capture(struct host *host, const struct effect_transfer *job,
+			struct content_copy *sent);
+/* TRANSFER_FETCH. */
+int volume_jobs_receive(struct host *host, const struct effect_transfer *job,
+			const struct content_copy *sent);
+/* Any other action. TRANSFER_LIST appends its result to out. */
+int volume_jobs_run(struct host *host, const struct effect_transfer *job, struct buf *out);
+#endif

@@ -1,0 +1,475 @@
+/*
+ * Implements volume_users.h. Each request describes a whole spec, so a lost answer needs no care.
+ *
+ * The services: `single` has a volume of its own, `slots` one for each slot, and `front` and `back`
+ * share one.
+ */
+#include "volume_users.h"
+#include <stdio.h>
+#include <string.h>
+#include "backups.h"
+#include "check_volumes.h"
+#include "model/causes.h"
+#include "model/settings.h"
+#include "model/volume.h"
+
+enum {
+	SPEC_MAX = 4096,
+	TARGET_MAX = 200,
+	PATIENCE_S = 20, /* of the operator, who reads a message only if a task waits so long */
+};
+
+enum { SINGLE, SLOTS, FRONT, BACK, KEEPERS };
+
+static const char *const keeper_names[KEEPERS] = { "single", "slots", "front", "back" };
+static const char *const content_names[] = { "own", "part.1", "part.2", "common", "extra" };
+enum { NAMES = sizeof(content_names) / sizeof(*content_names) };
+
+void volume_users_plan(struct sim *sim)
+{
+	static const enum sim_option off[] = { OPT_ROT,	  OPT_MISDIRECT, OPT_LOSE,
+					       OPT_ROLES, OPT_SET_BACK,	 OPT_TOKENS };
+	struct plan *p = &sim->plan;
+
+	p->has_volumes = 1;
+	p->hosts = rng_chance(&sim->rng, 1, 6) ? 3 : 1;
+	p->workers = p->hosts == 1 ? (int)sim_between(sim, 2, 3) : 1;
+	p->spare = 0;
+	p->kv_us = 0;
+	p->faults_us = sim_between(sim, 40, p->hosts == 1 ? 150 : 50) * SECOND;
+	p->nemesis_us = sim_between(sim, 4, 30) * SECOND;
+	p->user_us = sim_between(sim, 3, 12) * SECOND;
+	p->snapshot_entries = 150;
+	p->habits = rng_next(&sim->rng);
+	for (size_t i = 0; i < sizeof(off) / sizeof(*off); i++)
+		sim->options[off[i]] = 0;
+	/* Managers that crash all the time would move no volume. */
+	sim->options[OPT_CRASH] /= 4;
+	sim->options[OPT_DISK_DIES] /= 8;
+}
+
+/* What the users of a run do; each in half of the runs. */
+enum habit {
+	HABIT_COPIES,
+	HABIT_WAIT_LABEL,
+	HABIT_REPLICAS,
+	HABIT_CONSTRAINTS,
+	HABIT_MOUNTS,
+	HABIT_LEAVE,
+	HABIT_PRUNE,
+	HABIT_BACKUP,
+	HABIT_GIVE_UP,
+	HABIT_EARLIER_DATA,
+};
+
+static int has_habit(const struct sim *sim, enum habit habit)
+{
+	return (int)(sim->plan.habits >> habit & 1);
+}
+
+static int does_sometimes(struct sim *sim, enum habit habit, uint64_t of)
+{
+	return sim->faults && has_habit(sim, habit) && rng_chance(&sim->rng, 1, of);
+}
+
+static void send_wish(struct sim *sim, const char *method, const char *target, const char *body)
+{
+	(void)clients_send(sim, NULL, REQUEST_VOLUME, method, target, slice_of(body));
+}
+
+static struct host *draw_machine(struct sim *sim)
+{
+	struct host *host;
+
+	do
+		host = &sim->hosts[rng_below(&sim->rng, (uint64_t)sim->host_count)];
+	while (host->has_rejoined);
+	return host;
+}
+
+static const char *draw_content_name(struct sim *sim)
+{
+	return content_names[rng_below(&sim->rng, NAMES)];
+}
+
+/* ---- services ---- */
+
+static void add_keeper_mounts(struct sim *sim, struct buf *b, int keeper)
+{
+	static const char *const sources[KEEPERS] = { "own", "part.{{.Task.Slot}}", "common",
+						      "common" };
+	static const char mount[] = "{\"Type\":\"volume\",\"Source\":\"%s\",\"Target\":\"/%s\"}";
+
+	buf_add_str(b, ",\"Mounts\":[");
+	buf_printf(b, mount, sources[keeper], "data");
+	if (keeper == FRONT ? !does_sometimes(sim, HABIT_MOUNTS, 3) :
+			      keeper == SINGLE && does_sometimes(sim, HABIT_MOUNTS, 4)) {
+		buf_add_char(b, ',');
+		buf_printf(b, mount, "extra", "extra");
+	}
+	buf_add_char(b, ']');
+}
+
+static void write_keeper_spec(struct sim *sim, struct buf *b, int keeper)
+{
+	uint64_t replicas = keeper == SLOTS ? sim_between(sim, 1, 2) : 1;
+
+	if (sim->faults && rng_chance(&sim->rng, 1, 6))
+		replicas = does_sometimes(sim, HABIT_REPLICAS, 2) ? 2 : 0;
+	buf_printf(b, "{\"Name\":\"%s\",\"Labels\":{\"kind\":\"keeper\"", keeper_names[keeper]);
+	if (has_habit(sim, HABIT_COPIES) && rng_chance(&sim->rng, 3, 4))
+		buf_add_str(b, ",\"" COPY_LABEL "\":\"5s\",\"" COPY_WAIT_LABEL "\":\"3s\"");
+	if (does_sometimes(sim, HABIT_WAIT_LABEL, 4))
+		buf_add_str(b, ",\"" VOLUME_WAIT_LABEL "\":\"5s\"");
+	buf_printf(b, "},\"Mode\":{\"Replicated\":{\"Replicas\":%ju}},", replicas);
+	buf_printf(b, "\"UpdateConfig\":{\"Monitor\":1000000000,\"FailureAction\":\"continue\",");
+	buf_printf(b, "\"Order\":\"%s\"},",
+		   rng_chance(&sim->rng, 1, 6) ? "start-first" : "stop-first");
+	buf_add_str(b, "\"TaskTemplate\":{\"RestartPolicy\":{\"Delay\":1000000000},");
+	if (does_sometimes(sim, HABIT_CONSTRAINTS, 3))
+		buf_printf(b, "\"Placement\":{\"Constraints\":[\"node.hostname!=%s\"]},",
+			   draw_machine(sim)->name);
+	buf_printf(b, "\"ContainerSpec\":{\"Image\":\"app0\",\"Env\":[\"SIM_MARK=%ju\"]",
+		   ++sim->clients.last_mark);
+	add_keeper_mounts(sim, b, keeper);
+	buf_add_str(b, "}}}");
+}
+
+static const struct service *find_keeper(const struct sim *sim, int keeper)
+{
+	return state_find_name(&sim->checks.shadow, OBJECT_SERVICE, keeper_names[keeper]);
+}
+
+static void deploy_keeper(struct sim *sim, int keeper, const char *query)
+{
+	const struct service *s = find_keeper(sim, keeper);
+	char target[TARGET_MAX] = "/services/create";
+	struct buf b;
+
+	if (s)
+		snprintf(target, sizeof(target), "/services/%s/update?version=%ju%s", s->meta.id,
+			 s->meta.version, query);
+	buf_init(&b, SPEC_MAX);
+	write_keeper_spec(sim, &b, keeper);
+	send_wish(sim, "POST", target, buf_str(&b));
+	buf_done(&b);
+}
+
+static void change_keeper(struct sim *sim)
+{
+	int keeper = (int)rng_below(&sim->rng, KEEPERS);
+	uint64_t what = rng_below(&sim->rng, 6);
+	char target[TARGET_MAX];
+
+	snprintf(target, sizeof(target), "/services/%s", keeper_names[keeper]);
+	if (what == 0 && find_keeper(sim, keeper))
+		send_wish(sim, "DELETE", target, "");
+	else
+		deploy_keeper(sim, keeper, what == 1 ? "&rollback=previous" : "");
+}
+
+/* ---- nodes and the swarm ---- */
+
+static void set_availability(struct sim *sim, const struct node *n, int role, const char *to)
+{
+	char target[TARGET_MAX], body[TARGET_MAX];
+
+	snprintf(target, sizeof(target), "/nodes/%s/update?version=%ju", n->meta.id,
+		 n->meta.version);
+	snprintf(body, sizeof(body), "{\"Role\":\"%s\",\"Availability\":\"%s\"}",
+		 role == ROLE_MANAGER ? "manager" : "worker", to);
+	send_wish(sim, "POST", target, body);
+}
+
+static void toggle_drain(struct sim *sim)
+{
+	const struct node *n = state_node(&sim->checks.shadow, draw_machine(sim)->node_id);
+
+	if (n)
+		set_availability(sim, n, n->spec.role,
+				 n->spec.availability == AVAILABILITY_ACTIVE ? "drain" : "active");
+}
+
+/* Removes the node of a machine that has left; a manager's needs two calls. */
+static int remove_former_node(struct sim *sim, const struct host *host)
+{
+	const struct node *n = state_node(&sim->checks.shadow, host->node_id);
+	char target[TARGET_MAX];
+
+	if (!n || !host->exited || check_nodes_member(sim, host->store.raft_id))
+		return 0;
+	snprintf(target, sizeof(target), "/nodes/%s?force=1", n->meta.id);
+	if (n->spec.role == ROLE_MANAGER)
+		set_availability(sim, n, ROLE_WORKER, "active");
+	else
+		send_wish(sim, "DELETE", target, "");
+	return 1;
+}
+
+static void tend_former_hosts(struct sim *sim)
+{
+	for (struct host *host = sim->hosts; host < sim->hosts + sim->host_count; host++) {
+		if (host->exited && !host->has_rejoined && rng_chance(&sim->rng, 1, 3))
+			(void)backups_rejoin(host);
+		if (rng_chance(&sim->rng, 1, 4))
+			(void)remove_former_node(sim, host);
+	}
+}
+
+static void toggle_leaving(struct sim *sim)
+{
+	const struct cluster *c = state_cluster(&sim->checks.shadow);
+	char target[TARGET_MAX];
+
+	if (!c || !does_sometimes(sim, HABIT_LEAVE, 2))
+		return;
+	snprintf(target, sizeof(target), "/swarm/update?version=%ju", c->meta.version);
+	send_wish(sim, "POST", target,
+		  labels_get(&c->spec.labels, VOLUMES_LABEL) ? "{\"Labels\":{}}" :
+							       "{\"Labels\":{\"" VOLUMES_LABEL
+							       "\":\"leave\"}}");
+}
+
+/* A backup of level 1 knows no volumes, and a node of level 1 reports none. */
+static void use_backup(struct sim *sim)
+{
+	if (!has_habit(sim, HABIT_BACKUP) || sim->plan.is_mixed)
+		return;
+	if (sim->backup && rng_chance(&sim->rng, 1, 2))
+		(void)backups_restore(sim);
+	else if (!sim->backup || rng_chance(&sim->rng, 1, 3))
+		(void)backups_take(sim);
+}
+
+/* ---- volumes ---- */
+
+/* rest: the path after the name, and the beginning of the query, which ends with the node. */
+static void send_volume_command(struct sim *sim, const char *name, const char *rest,
+				const char *node)
+{
+	char target[TARGET_MAX];
+
+	snprintf(target, sizeof(target), "/swarm/volumes/%s%s%s", name, rest, node);
+	send_wish(sim, *rest == '/' ? "POST" : "DELETE", target, "");
+}
+
+static void move_some_volume(struct sim *sim)
+{
+	const char *name = draw_content_name(sim);
+
+	if (rng_chance(&sim->rng, 1, 8))
+		send_volume_command(sim, name, "/move?cancel=1", "");
+	else
+		send_volume_command(sim, name, "/move?node=", draw_machine(sim)->node_id);
+}
+
+static void give_up_some_data(struct sim *sim)
+{
+	static const char *const commands[] = {
+		"/forget",
+		"/forget?force=1",
+		"/forget?node=",
+		"/forget?keep=",
+		"/forget?force=1&keep=",
+		"",
+		"?force=1",
+		"?node=",
+		"?force=1&node=",
+	};
+	const char *rest = commands[rng_below(&sim->rng, sizeof(commands) / sizeof(*commands))];
+	const char *node = *rest && rest[strlen(rest) - 1] == '=' ? draw_machine(sim)->node_id : "";
+
+	if (has_habit(sim, HABIT_GIVE_UP))
+		send_volume_command(sim, draw_content_name(sim), rest, node);
+}
+
+/* Only a node of level 2 notices the loss. */
+static void prune_some_machine(struct sim *sim)
+{
+	struct host *host = draw_machine(sim);
+
+	for (int i = 0; i < NAMES && has_habit(sim, HABIT_PRUNE) && !sim->plan.is_mixed; i++)
+		(void)contents_prune(host, content_names[i]);
+}
+
+/* ---- faults ---- */
+
+static void switch_machine_off(struct sim *sim)
+{
+	struct host *host = draw_machine(sim);
+	uint64_t for_us = sim_between(sim, 1, rng_chance(&sim->rng, 1, 4) ? 200 : 20) * SECOND;
+
+	if (!host->up || host->engine.away)
+		return;
+	if (nodes_is_manager(host))
+		for_us = for_us / 10;
+	sim->marks[MARK_OFF_LONG] += for_us > 2 * MINUTE;
+	host_crash_for(host, 1, for_us);
+	host_forget_netmap(host);
+	engine_leave(host, for_us, 1);
+}
+
+static void cut_for_long(struct sim *sim)
+{
+	net_partition(sim, sim_between(sim, 1, 20) * SECOND);
+	for (struct host *host = sim->hosts; host < sim->hosts + HOSTS; host++) {
+		if (host->agent.epoch && (sim->cut[host->number][host->agent.at->number] ||
+					  sim->cut[host->agent.at->number][host->number]))
+			agents_cut(host);
+	}
+}
+
+static void crash_some_task(struct sim *sim)
+{
+	struct host *host = draw_machine(sim);
+
+	for (struct container *c = host->engine.containers; c; c = c->next) {
+		if (c->state == RUNNING && rng_chance(&sim->rng, 1, 2))
+			engine_ended(host, c, 1);
+	}
+	if (rng_chance(&sim->rng, 1, 3))
+		prune_some_machine(sim);
+}
+
+static void volume_user_acts(struct sim *sim, struct happening *h)
+{
+	static void (*const acts[])(struct sim *) = {
+		change_keeper,	    change_keeper,	change_keeper,	    change_keeper,
+		toggle_drain,	    toggle_drain,	toggle_leaving,	    use_backup,
+		use_backup,	    move_some_volume,	move_some_volume,   give_up_some_data,
+		prune_some_machine, switch_machine_off, switch_machine_off, cut_for_long,
+		crash_some_task,    crash_some_task,
+	};
+
+	(void)h;
+	if (!sim->faults)
+		return;
+	sim_at(sim, sim_between(sim, 10 * MS, sim->plan.user_us), volume_user_acts, NULL);
+	tend_former_hosts(sim);
+	acts[rng_below(&sim->rng, sizeof(acts) / sizeof(*acts))](sim);
+}
+
+static void deploy_first(struct sim *sim, struct happening *h)
+{
+	deploy_keeper(sim, (int)h->id, "");
+}
+
+void volume_users_start(struct sim *sim)
+{
+	if (!sim->plan.has_volumes)
+		return;
+	for (int i = 0; i < NAMES; i++) {
+		if (does_sometimes(sim, HABIT_EARLIER_DATA, 3))
+			contents_fill(draw_machine(sim), content_names[i]);
+	}
+	for (uint64_t keeper = 0; keeper < KEEPERS; keeper++) {
+		if (rng_chance(&sim->rng, 2, 3))
+			sim_at(sim, sim_between(sim, 1000, 3000) * MS, deploy_first, NULL)->id =
+				keeper;
+	}
+	sim_at(sim, 3 * SECOND, volume_user_acts, NULL);
+}
+
+/* ---- phase 2 ---- */
+
+void volume_users_end(struct sim *sim)
+{
+	for (struct host *host = sim->hosts; sim->plan.has_volumes && host < sim->hosts + HOSTS;
+	     host++) {
+		if (host->identity.enrolled)
+			host_start(host, 0);
+	}
+}
+
+/* Returns the volume of the command that begins like this in the text, or NULL. */
+static const struct volume *volume_of_advice(struct sim *sim, const char *text, const char *begin)
+{
+	const char *name = strstr(text, begin);
+
+	if (!name)
+		return NULL;
+	name += strlen(begin);
+	return state_volume(&sim->checks.shadow,
+			    arena_str(&sim->data, (struct slice){ name, strcspn(name, " '") }));
+}
+
+static int has_living_machine(const struct sim *sim, const struct volume_holder *h)
+{
+	for (const struct host *host = sim->hosts; h && host < sim->hosts + HOSTS; host++) {
+		if (!host->exited && strcmp(host->node_id, h->node_id) == 0)
+			return 1;
+	}
+	return 0;
+}
+
+/* The operator gives up data only if its machine is gone, or if the swarm asks for a choice. */
+static int follow_advice(struct sim *sim, const char *text)
+{
+	const struct volume *forgotten = volume_of_advice(sim, text, "'swarmbox volume forget ");
+	const struct volume *moved = volume_of_advice(sim, text, "'swarmbox volume move ");
+
+	if (forgotten && strstr(text, " --keep HOST'")) {
+		uint64_t i = rng_below(&sim->rng, forgotten->holders.count);
+
+		send_volume_command(sim, forgotten->name, "/forget?force=1&keep=",
+				    LIST_AT(&forgotten->holders, struct volume_holder, i)->node_id);
+	} else if (forgotten && !has_living_machine(sim, volume_home(forgotten))) {
+		send_volume_command(sim, forgotten->name, "/forget", "");
+	} else if (moved && strstr(text, ", but its volume ")) {
+		struct slice host = slice_of(text + strlen(MOUNTS_AWAITED));
+
+		send_volume_command(sim, moved->name,
+				    "/move?node=", arena_str(&sim->data, slice_cut(&host, ',')));
+	} else {
+		return 0;
+	}
+	sim->marks[MARK_FOLLOWED]++;
+	return 1;
+}
+
+static int lift_constraint(struct sim *sim)
+{
+	char why[256];
+
+	for (int keeper = 0; keeper < KEEPERS; keeper++) {
+		const struct service *s = find_keeper(sim, keeper);
+		const struct placement *p = s ? s->spec.task_template.placement : NULL;
+
+		if (p && p->constraints.count && !check_service(sim, s, why)) {
+			deploy_keeper(sim, keeper, "");
+			return 1;
+		}
+	}
+	return 0;
+}
+
+static int repair_nodes(struct sim *sim)
+{
+	for (const struct host *host = sim->hosts; host < sim->hosts + HOSTS; host++) {
+		const struct node *n = state_node(&sim->checks.shadow, host->node_id);
+
+		if (n && !host->exited && n->spec.availability != AVAILABILITY_ACTIVE) {
+			set_availability(sim, n, n->spec.role, "active");
+			return 1;
+		}
+		if (remove_former_node(sim, host))
+			return 1;
+	}
+	return 0;
+}
+
+void volume_users_follow(struct sim *sim)
+{
+	if (!clients_quiet(sim) || (sim->plan.has_volumes && repair_nodes(sim)) ||
+	    sim->now_us < sim->kv.whole_us + (uint64_t)PATIENCE_S * SECOND)
+		return;
+	for (struct map_entry *e = state_first(&sim->checks.shadow, OBJECT_TASK); e;
+	     e = map_next(e)) {
+		const struct task *t = state_entry(e);
+
+		if (!t->node_id && task_is_active(t) && t->status.err &&
+		    follow_advice(sim, t->status.err))
+			return;
+	}
+	(void)lift_constraint(sim);
+}

@@ -1,0 +1,17 @@
+/* volume_users.h - runs about volumes: their plan, their users and faults, and an operator who does
+ * what the swarm's messages say. Pure. */
+#ifndef SB_TESTS_SIM_VOLUME_USERS_H
+#define SB_TESTS_SIM_VOLUME_USERS_H
+#include "sim.h"
+
+enum { VOLUME_SEEDS = 2000000 }; /* all higher seeds are such runs */
+
+/* Makes this such a run. */
+void volume_users_plan(struct sim *sim);
+void volume_users_start(struct sim *sim);
+/* Phase 2: starts the machines that are off. */
+void volume_users_end(struct sim *sim);
+/* Phase 2, each second and in any run: answers one question of `service ps` or `health` that has
+ * been open for a while. */
+void volume_users_follow(struct sim *sim);
+#endif
