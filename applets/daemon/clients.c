@@ -27,6 +27,9 @@ void daemon_request(struct daemon *d, struct event *ev)
 	if (d->began)
 		daemon_deliver(d, worker_serves(ev->request.method, ev->request.target) ?
 			       WORKER : MANAGER, ev);
+	else if (d->dir.locked && worker_prunes(ev->request.method, ev->request.target))
+		daemon_refuse(d, ev->request.id, 503, "this node is locked, and cannot know which "
+			      "volumes services need: run 'swarmbox swarm unlock' first");
 	else
 		waiting_request(d, &ev->request);
 }

@@ -63,7 +63,7 @@ static void free_attach(struct worker *w, struct attach_request *r)
 	mem_free(r);
 }
 
-static void answer_client(struct worker *w, uint64_t client, int status, struct slice body)
+void attach_answer(struct worker *w, uint64_t client, int status, struct slice body)
 {
 	effects_add(w->fx, EFFECT_REPLY)->reply = (struct effect_reply){
 		.to = address_here(client), .status = status,
@@ -72,7 +72,7 @@ static void answer_client(struct worker *w, uint64_t client, int status, struct 
 	};
 }
 
-static void send_refusal(struct worker *w, uint64_t client, int status, const char *why)
+void attach_refuse(struct worker *w, uint64_t client, int status, const char *why)
 {
 	struct json_writer writer;
 	struct buf text;
@@ -82,7 +82,7 @@ static void send_refusal(struct worker *w, uint64_t client, int status, const ch
 	json_open_object(&writer);
 	json_put_str(&writer, "message", why);
 	json_close_object(&writer);
-	answer_client(w, client, status, buf_slice(&text));
+	attach_answer(w, client, status, buf_slice(&text));
 	buf_done(&text);
 }
 
@@ -96,7 +96,7 @@ static void refuse_attach(struct worker *w, struct attach_request *r, int status
 			attach_end(w, t);
 	}
 	if (why)
-		send_refusal(w, r->client, status, why);
+		attach_refuse(w, r->client, status, why);
 	free_attach(w, r);
 }
 
@@ -135,7 +135,7 @@ int worker_serves(struct slice method, struct slice target)
 	arena_init(&a);
 	serves = match_attach(&a, method, target, &query, &network) != NULL;
 	arena_done(&a);
-	return serves;
+	return serves || worker_prunes(method, target);
 }
 
 static void want_attach(struct attach_request *r, const char *network)
@@ -406,7 +406,7 @@ static void finish_attach(struct worker *w, struct attach_request *r,
 	const char *id = r->container ? r->container :
 			 container_created_id(&w->fx->arena, ev->body);
 
-	answer_client(w, r->client, ev->status, ev->body);
+	attach_answer(w, r->client, ev->status, ev->body);
 	if (ev->status >= 300 || !id || strlen(id) > WORKER_ID_MAX) {
 		refuse_attach(w, r, 0, NULL);
 		return;

@@ -220,6 +220,19 @@ int duties_hold_task(struct worker *w, const struct worker_task *t)
 	return t->phase == PHASE_READY && t->spec->awaits_check && !is_checked;
 }
 
+void duties_volumes(struct worker *w, struct map *names)
+{
+	for (struct map_entry *e = map_first(&w->duties); e; e = map_next(e)) {
+		const struct transfer *x = ((struct duty *)e->value)->what;
+
+		/* A peer has the copy in its own folder, and needs no volume of that name. */
+		if (x->action == TRANSFER_REMOVE || x->action == TRANSFER_FETCH)
+			continue;
+		for (uint32_t i = 0; i < x->volumes.count; i++)
+			map_set(names, slice_of(x->volumes.items[i]), w);
+	}
+}
+
 void duties_doubt(struct worker *w)
 {
 	for (struct map_entry *e = map_first(&w->duties); e; e = map_next(e)) {

@@ -41,6 +41,7 @@ static void forget_calls(struct worker *w)
 {
 	call_cancel_all(w);
 	attach_lost(w);		/* before the queues are emptied: it may queue a task */
+	prune_lost(w);
 	w->quick_run = w->slow_run = (struct run_queue){ 0 };
 	w->net_busy = NULL;
 	for (struct map_entry *e = map_first(&w->tasks); e; e = map_next(e)) {

@@ -26,7 +26,7 @@ enum {
 	WORKER_MEASURES_MAX = 8,
 	WORKER_CALLS_ALL = WORKER_CALLS_MAX + WORKER_SLOW_MAX + WORKER_LOGS_MAX +
 			   2 * WORKER_COMMANDS_MAX +
-			   WORKER_ATTACHES_MAX + WORKER_MEASURES_MAX + 4,
+			   WORKER_ATTACHES_MAX + WORKER_MEASURES_MAX + 5,
 	WORKER_TASKS_MAX = 20000,	/* on one node, including tasks being removed */
 	WORKER_NETWORKS_MAX = 4096,
 	WORKER_ID_MAX = 64,		/* length of a container's id in hex; a task's id has 25
@@ -167,7 +167,7 @@ struct log_stream {
 
 enum call_kind {
 	CALL_NONE, CALL_ENGINE, CALL_EVENTS, CALL_TASK, CALL_NETWORK, CALL_LOG, CALL_USAGE,
-	CALL_ATTACH, CALL_COMMAND,
+	CALL_ATTACH, CALL_COMMAND, CALL_PRUNE,
 };
 
 struct call {
@@ -289,6 +289,7 @@ struct worker {
 	uint64_t fetcher_ms;		/* when it gives up, unless the leader has answered */
 	int stores_volumes;		/* the last leader had wants_holdings */
 	struct holdings holdings;
+	struct prune *prune;		/* a client's request, or NULL */
 	/* reports and the timer: */
 	unsigned dirty;
 	int news;			/* the description or the engine's state must be sent */
@@ -394,7 +395,10 @@ void early_task_fail(struct worker *w, struct worker_task *t, const char *why);
 
 /* ---- attach.c: users' containers in the swarm's networks ---- */
 
-/* Handles a client's request for which worker_serves returned 1. */
+/* Answer a client: with JSON, and with an error's text. */
+void attach_answer(struct worker *w, uint64_t client, int status, struct slice body);
+void attach_refuse(struct worker *w, uint64_t client, int status, const char *why);
+/* Handles a client's request for which worker_serves returned 1, except a prune. */
 void attach_take(struct worker *w, const struct event_request *ev);
 /* Makes the next step for each waiting request. */
 void attach_pump(struct worker *w);
@@ -559,6 +563,8 @@ void duties_ended(struct worker *w, const struct event_transfer_done *ev);
 int duties_hold_task(struct worker *w, const struct worker_task *t);
 /* Returns 1 if the swarm copies a volume of the task. */
 int duties_copy_task(struct worker *w, const struct task *t);
+/* Adds the names of the volumes that the swarm needs here to the map, as its keys. */
+void duties_volumes(struct worker *w, struct map *names);
 /* Repeats the checks of tasks that have not started: the engine may have lost volumes. */
 void duties_doubt(struct worker *w);
 /* Starts the jobs that are due. */
@@ -593,6 +599,17 @@ void holdings_event(struct worker *w, struct slice name);
 int holdings_ended(struct worker *w, const struct event_transfer_done *ev);
 /* Starts the jobs that are due. */
 void holdings_pump(struct worker *w);
+
+/* ---- prune.c: a client prunes volumes ---- */
+
+/* Handles a client's request for which worker_prunes returned 1. */
+void prune_take(struct worker *w, const struct event_request *ev);
+/* Begins or refuses a request that waits. */
+void prune_pump(struct worker *w);
+void prune_reply(struct worker *w, const struct event_engine_reply *ev);
+/* After losing the engine: refuses a request that has begun. */
+void prune_lost(struct worker *w);
+void prune_done(struct worker *w);
 
 /* ---- worker.c ---- */
 

@@ -54,6 +54,7 @@ void worker_free(struct worker *w)
 	payloads_done(w);
 	duties_done(w);
 	holdings_done(w);
+	prune_done(w);
 	arena_done(&w->description_arena);
 	arena_done(&w->measure_arena);
 	port_errors_done(w);
@@ -357,6 +358,9 @@ static void engine_reply(struct worker *w, const struct event_engine_reply *ev)
 	case CALL_COMMAND:
 		commands_reply(w, c.owner, ev);
 		break;
+	case CALL_PRUNE:
+		prune_reply(w, ev);
+		break;
 	case CALL_NONE:
 		break;
 	}
@@ -381,6 +385,11 @@ static void transfer_ended(struct worker *w, const struct event_transfer_done *e
 {
 	if (!holdings_ended(w, ev))
 		duties_ended(w, ev);
+}
+
+static void take_client_request(struct worker *w, const struct event_request *ev)
+{
+	(worker_prunes(ev->method, ev->target) ? prune_take : attach_take)(w, ev);
 }
 
 static void timer_due(struct worker *w)
@@ -430,6 +439,7 @@ static void continue_work(struct worker *w)
 	bridge_pump(w);
 	task_pump(w);
 	attach_pump(w);
+	prune_pump(w);
 	commands_pump(w);
 	duties_pump(w);
 	holdings_pump(w);
@@ -505,7 +515,7 @@ void worker_step(struct worker *w, const struct event *ev, struct effects *fx)
 	case EVENT_TRANSFER_ASKED: duties_asked(w, &ev->transfer_asked); break;
 	case EVENT_TRANSFER_DONE: transfer_ended(w, &ev->transfer_done); break;
 	case EVENT_REQUEST:
-		attach_take(w, &ev->request);
+		take_client_request(w, &ev->request);
 		break;
 	default:		/* for the manager */
 		return;

@@ -77,8 +77,10 @@ int worker_knows_engine(const struct worker *w);
 int worker_keeps_copy(const struct worker *w, const char *slot);
 
 /* Returns 1 for requests of clients that the worker answers, with EVENT_REQUEST and EFFECT_REPLY:
- * they may put a container into a network of the swarm, or out of it. */
+ * they may put a container into a network of the swarm, or out of it; or they prune volumes. */
 int worker_serves(struct slice method, struct slice target);
+/* Returns 1 for a request that prunes volumes. */
+int worker_prunes(struct slice method, struct slice target);
 
 /*
  * One event in, effects out (added to fx, which the caller has reset). Events it takes:

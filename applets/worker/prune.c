@@ -1,0 +1,364 @@
+/* Answers a client's POST /volumes/prune, and spares the volumes that services need. See private.h.
+ *
+ * No filter lets the engine spare a volume by its name. So this file lists the unused volumes,
+ * chooses among them by the engine's rules, and removes them one by one. The engine itself gets
+ * each prune that cannot take a needed volume. */
+#include "applets/worker/private.h"
+#include "base/mem.h"
+#include "http/url.h"
+#include "model/volume.h"
+
+enum {
+	API_PRUNE_ALL = 142, /* from this version on, Docker spares named volumes without `all` */
+	PRUNE_WAIT_MS = 10000, /* for the engine and the assignments, after a start */
+};
+
+struct prune {
+	struct arena arena; /* owns all that follows */
+	uint64_t client, end_ms;
+	int version; /* of the API in the request; 0: none */
+	const struct json *filters;
+	enum { PRUNE_WAIT, PRUNE_LIST, PRUNE_MEASURE, PRUNE_REMOVE } step;
+	struct strings chosen, removed;
+	uint64_t *bytes; /* of each chosen volume */
+	uint32_t next; /* index in `chosen` */
+	uint64_t reclaimed_bytes;
+};
+
+int worker_prunes(struct slice method, struct slice target)
+{
+	struct http_url url;
+	struct slice path;
+	struct arena a;
+
+	if (!slice_is(method, "POST") || http_url_split(target, &url) < 0)
+		return 0;
+	arena_init(&a);
+	int is_prune = http_path_normal(&a, url.path, &path) == 0;
+
+	if (is_prune) {
+		(void)http_path_version(&path);
+		is_prune = slice_is(path, "/volumes/prune");
+	}
+	arena_done(&a);
+	return is_prune;
+}
+
+void prune_done(struct worker *w)
+{
+	if (!w->prune)
+		return;
+	arena_done(&w->prune->arena);
+	mem_free(w->prune);
+	w->prune = NULL;
+}
+
+static void refuse_prune(struct worker *w, int status, const char *why)
+{
+	attach_refuse(w, w->prune->client, status, why);
+	prune_done(w);
+}
+
+/* ---- filters: {"KEY":{"VALUE":true}}, or from old clients {"KEY":["VALUE"]} ---- */
+
+static struct slice filter_value(const struct json *item)
+{
+	return json_type(item) == JSON_STRING ? json_string(item) : json_key(item);
+}
+
+/* Returns 1 if the volume has each label of the filter: KEY or KEY=VALUE. */
+static int has_filter_labels(struct arena *a, const struct json *volume, const struct json *filter)
+{
+	for (const struct json *f = json_first(filter); f; f = json_next(f)) {
+		struct slice value = filter_value(f);
+		int has_value = slice_find(value, '=') < value.len;
+		const struct json *label =
+			json_get(json_get(volume, "Labels"), arena_str(a, slice_cut(&value, '=')));
+
+		if (!label || (has_value && !slice_equal(json_string(label), value)))
+			return 0;
+	}
+	return 1;
+}
+
+/* Returns 1 or 0 as Go reads a boolean; -1 for any other filter. */
+static int truth_of_filter(const struct json *filter)
+{
+	static const char *const words[] = { "0",     "1",    "f",     "t",    "F",	"T",
+					     "false", "true", "False", "True", "FALSE", "TRUE" };
+
+	for (size_t i = 0; i < sizeof(words) / sizeof(words[0]) && json_count(filter) == 1; i++) {
+		if (slice_is(filter_value(json_first(filter)), words[i]))
+			return (int)(i % 2);
+	}
+	return -1;
+}
+
+/* Returns the name of a filter that the engine would refuse, or NULL. */
+static const char *find_bad_filter(struct worker *w, const struct json *filters)
+{
+	for (const struct json *f = json_first(filters); f; f = json_next(f)) {
+		struct slice key = json_key(f);
+		int is_known = slice_is(key, "label") || slice_is(key, "label!") ||
+			       (slice_is(key, "until") && w->versions.is_podman) ||
+			       (slice_is(key, "all") && truth_of_filter(f) >= 0);
+
+		if (!is_known || (json_type(f) != JSON_OBJECT && json_type(f) != JSON_ARRAY))
+			return arena_str(&w->fx->arena, key);
+	}
+	return NULL;
+}
+
+/* The engine gets the request with a version that it knows. Podman has no such rule. */
+static int takes_named_volumes(const struct worker *w)
+{
+	const struct json *all = json_get(w->prune->filters, "all");
+	int version = w->prune->version;
+
+	if (!version || version > w->versions.highest)
+		version = w->versions.highest;
+	if (version < w->versions.lowest)
+		version = w->versions.lowest;
+	return w->versions.is_podman || version < API_PRUNE_ALL ||
+	       (all && truth_of_filter(all) != 0);
+}
+
+/* ---- the steps ---- */
+
+void prune_take(struct worker *w, const struct event_request *ev)
+{
+	struct slice filters;
+	struct slice path;
+	struct http_url url;
+
+	if (w->prune) {
+		attach_refuse(w, ev->id, 409, "a prune operation is already running");
+		return;
+	}
+	struct prune *p = mem_new(sizeof(*p));
+
+	w->prune = p;
+	arena_init(&p->arena);
+	p->client = ev->id;
+	p->end_ms = w->now_ms + PRUNE_WAIT_MS;
+	(void)http_url_split(ev->target, &url); /* worker_prunes has checked both */
+	(void)http_path_normal(&p->arena, url.path, &path);
+	p->version = http_path_version(&path);
+	int err = http_query_find(url.query, "filters", &p->arena, &filters);
+
+	if (err == ERR_NOT_FOUND || (err >= 0 && !filters.len))
+		return;
+	if (err < 0 ||
+	    json_parse(&p->arena, arena_copy(&p->arena, filters), &p->filters, NULL) < 0 ||
+	    (json_type(p->filters) != JSON_OBJECT && json_type(p->filters) != JSON_NULL))
+		refuse_prune(w, 400, "invalid filter");
+}
+
+/* Fills the map with the names of the volumes that the swarm needs here. */
+static void find_needed_volumes(struct worker *w, struct map *needed)
+{
+	map_init(needed);
+	duties_volumes(w, needed);
+	for (struct map_entry *e = map_first(&w->tasks); e; e = map_next(e)) {
+		const struct worker_task *t = e->value;
+		struct strings names = { 0 };
+
+		if (t->spec && !t->removed)
+			names = writers_volumes(w, t->spec);
+		for (uint32_t i = 0; i < names.count; i++)
+			map_set(needed, slice_of(names.items[i]), w);
+	}
+}
+
+/* Large volumes may take any time, and a timeout would count as a silent engine. */
+static void ask_for_prune(struct worker *w, const char *method, const char *target)
+{
+	struct docker_request request = docker_request(&w->fx->arena, method, 0, "%s", target);
+
+	(void)call_start(w, CALL_PRUNE, NULL, &request, 0);
+}
+
+static void list_unused_volumes(struct worker *w)
+{
+	const struct json *until = json_get(w->prune->filters, "until");
+	struct json_writer writer;
+	struct buf filters;
+
+	buf_init(&filters, DOCKER_BODY_MAX);
+	json_begin(&writer, &filters);
+	json_open_object(&writer);
+	json_write_key(&writer, "dangling");
+	json_write_raw(&writer, SLICE("[\"true\"]"));
+	if (until) {
+		json_write_key(&writer, "until");
+		json_write_node(&writer, until);
+	}
+	json_close_object(&writer);
+	w->prune->step = PRUNE_LIST;
+	if (filters.len > DOCKER_TARGET_MAX / 4) /* escaping may triple it */
+		refuse_prune(w, 400, "invalid filter 'until'");
+	else
+		ask_for_prune(w, "GET",
+			      arena_printf(&w->fx->arena, "/volumes?filters=%s",
+					   docker_escape(&w->fx->arena, buf_str(&filters))));
+	buf_done(&filters);
+}
+
+static void begin_prune(struct worker *w)
+{
+	const char *bad = find_bad_filter(w, w->prune->filters);
+	struct map needed;
+
+	find_needed_volumes(w, &needed);
+	if (!needed.count)
+		refuse_prune(w, REPLY_BY_ENGINE, "");
+	else if (bad)
+		refuse_prune(w, 400, arena_printf(&w->fx->arena, "invalid filter '%.99s'", bad));
+	else
+		list_unused_volumes(w);
+	map_done(&needed);
+}
+
+void prune_pump(struct worker *w)
+{
+	const struct prune *p = w->prune;
+
+	if (!p || p->step != PRUNE_WAIT)
+		return;
+	if (w->engine == ENGINE_UP && !takes_named_volumes(w))
+		refuse_prune(w, REPLY_BY_ENGINE, "");
+	else if (w->engine == ENGINE_UP && w->settled)
+		begin_prune(w);
+	else if (w->now_ms < p->end_ms)
+		worker_retry_at(w, p->end_ms);
+	else if (w->engine != ENGINE_UP)
+		refuse_prune(w, 503, "the engine does not answer");
+	else
+		refuse_prune(
+			w, 503,
+			"the managers have not said yet which volumes services need: try again "
+			"later, or name the volumes with 'docker volume rm'");
+}
+
+/* Docker takes only local volumes without options. */
+static int matches_prune(struct worker *w, const struct json *volume)
+{
+	const struct json *spared = json_get(w->prune->filters, "label!");
+	struct arena *a = &w->fx->arena;
+
+	return (w->versions.is_podman ||
+		(slice_is(json_string(json_get(volume, "Driver")), "local") &&
+		 !json_count(json_get(volume, "Options")))) &&
+	       has_filter_labels(a, volume, json_get(w->prune->filters, "label")) &&
+	       !(json_count(spared) && has_filter_labels(a, volume, spared));
+}
+
+static void choose_volumes(struct worker *w, const struct json *volumes)
+{
+	struct prune *p = w->prune;
+	size_t count = json_count(volumes);
+
+	p->chosen.items = (const char **)arena_array(&p->arena, count, sizeof(char *));
+	p->removed.items = (const char **)arena_array(&p->arena, count, sizeof(char *));
+	p->bytes = arena_array(&p->arena, count, sizeof(*p->bytes));
+	for (const struct json *v = json_first(volumes); v; v = json_next(v)) {
+		struct slice name = json_string(json_get(v, "Name"));
+
+		if (name.len && name.len <= VOLUME_NAME_MAX && matches_prune(w, v))
+			p->chosen.items[p->chosen.count++] = arena_str(&p->arena, name);
+	}
+	strings_sort(&p->chosen);
+}
+
+static void note_sizes(struct prune *p, const struct json *volumes)
+{
+	struct map sizes;
+
+	map_init(&sizes);
+	for (uint32_t i = 0; i < p->chosen.count; i++)
+		map_set(&sizes, slice_of(p->chosen.items[i]), &p->bytes[i]);
+	for (const struct json *v = json_first(volumes); v; v = json_next(v)) {
+		uint64_t *bytes = map_get(&sizes, json_string(json_get(v, "Name")));
+
+		if (bytes) /* -1 stands for an unknown size */
+			(void)json_to_u64(json_get(json_get(v, "UsageData"), "Size"), bytes);
+	}
+	map_done(&sizes);
+}
+
+static void answer_prune(struct worker *w)
+{
+	const struct prune *p = w->prune;
+	struct json_writer writer;
+	struct buf text;
+
+	buf_init(&text, JSON_TEXT_MAX);
+	json_begin(&writer, &text);
+	json_open_object(&writer);
+	json_write_key(&writer, "VolumesDeleted");
+	json_open_array(&writer);
+	for (uint32_t i = 0; i < p->removed.count; i++)
+		json_write_str(&writer, p->removed.items[i]);
+	json_close_array(&writer);
+	json_put_u64(&writer, "SpaceReclaimed", p->reclaimed_bytes);
+	json_close_object(&writer);
+	attach_answer(w, p->client, 200, buf_slice(&text));
+	buf_done(&text);
+	prune_done(w);
+}
+
+/* Asks what is needed before each removal: a service may have been deployed meanwhile. */
+static void remove_next_volume(struct worker *w)
+{
+	struct arena *a = &w->fx->arena;
+	struct prune *p = w->prune;
+	struct map needed;
+
+	find_needed_volumes(w, &needed);
+	while (p->next < p->chosen.count && map_get(&needed, slice_of(p->chosen.items[p->next])))
+		p->next++;
+	map_done(&needed);
+	if (p->next == p->chosen.count || !w->settled) {
+		answer_prune(w);
+	} else if (p->step == PRUNE_LIST) {
+		p->step = PRUNE_MEASURE;
+		ask_for_prune(w, "GET", "/system/df?type=volume");
+	} else {
+		p->step = PRUNE_REMOVE;
+		ask_for_prune(
+			w, "DELETE",
+			arena_printf(a, "/volumes/%s", docker_escape(a, p->chosen.items[p->next])));
+	}
+}
+
+void prune_reply(struct worker *w, const struct event_engine_reply *ev)
+{
+	const struct json *answer = NULL;
+	struct prune *p = w->prune;
+
+	if (p->step == PRUNE_LIST && ev->status != 200) {
+		attach_answer(w, p->client, ev->status, ev->body);
+		prune_done(w);
+		return;
+	}
+	if (p->step != PRUNE_REMOVE)
+		(void)json_parse(&w->fx->arena, ev->body, &answer,
+				 NULL); /* else it lists nothing */
+	if (p->step == PRUNE_LIST) {
+		choose_volumes(w, json_get(answer, "Volumes"));
+	} else if (p->step == PRUNE_MEASURE) {
+		note_sizes(p, json_get(answer, "Volumes"));
+	} else if (ev->status < 300) {
+		p->reclaimed_bytes += p->bytes[p->next];
+		p->removed.items[p->removed.count++] = p->chosen.items[p->next];
+	}
+	p->next +=
+		p->step == PRUNE_REMOVE; /* the engine, too, passes over a volume that it keeps */
+	remove_next_volume(w);
+}
+
+void prune_lost(struct worker *w)
+{
+	if (w->prune && w->prune->step != PRUNE_WAIT)
+		refuse_prune(w, 503, "the engine has failed during this request");
+}
