@@ -294,6 +294,7 @@ static void name_networks(struct worker *w, struct worker_task *t)
 void task_assign(struct worker *w, struct worker_task *t, const struct task *spec)
 {
 	int is_new = !t->spec;
+	int is_forgotten = t->end_known && !task_is_dead(spec);	/* the managers were restored */
 
 	t->generation = w->generation;
 	t->removed = w->leaving;
@@ -310,8 +311,8 @@ void task_assign(struct worker *w, struct worker_task *t, const struct task *spe
 	if (t->phase == PHASE_DEAD && !task_has_failed(t))
 		t->phase = PHASE_HELD;	/* it was considered a container without a task */
 	task_observe(w, t, TASK_ACCEPTED);
-	if (is_new)	/* the manager's last status may be outdated, for example an error of an
-			 * engine that is back */
+	/* The manager's last status may be outdated: an error of an engine that is back, say. */
+	if (is_new || is_forgotten)
 		task_changed(w, t);
 	if (!t->spec->spec.container_spec && !task_has_failed(t) && !task_is_attachment(spec))
 		task_fail(w, t, "the task has no container specification");
