@@ -132,6 +132,8 @@ int backups_restore(struct sim *sim)
 	first->store.level = b->level;
 	first->store.forced = 1;
 	for (struct host *host = sim->hosts; host < sim->hosts + HOSTS; host++) {
+		for (struct container *c = host->engine.containers; c; c = c->next)
+			c->predates_restore = 1;
 		if (host == first || !host->used)
 			continue;
 		if (nodes_is_manager(host) || host->removed_index ||

@@ -86,7 +86,7 @@ void check_stop(struct host *host, const struct container *c)
 	const struct task *t = state_task(&host->sim->checks.shadow, c->task);
 
 	if (c->health == UNHEALTHY || c->disowned || host->sim->clients.leaving || host->to_leave ||
-	    host->removed_index)
+	    host->removed_index || c->predates_restore)
 		return;
 	if (t && !task_is_dead(t) && t->desired_state <= TASK_RUNNING)
 		sim_fail(host->sim, "container %s is stopped and its task is to run", c->name);

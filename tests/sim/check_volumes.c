@@ -488,7 +488,9 @@ void check_volumes_start(struct host *host, const struct container *c, const str
 
 	sim_trace(sim, "volumes: %s starts on %s of %s, from run %ju", c->name, line->name,
 		  host->name, volume->last ? volume->last->runs : 0);
-	if (!t || !task_is_active(t) || volume->is_shared || line->is_free ||
+	if (!t || !task_is_active(t) || !slice_is(slice_of(t->node_id), host->node_id))
+		return;
+	if (volume->is_shared || line->is_free ||
 	    (line->free_until && index <= line->free_until))
 		return;
 	if (line->is_known ? !contents_include(volume->last, line->newest) : ignores_data)
@@ -552,6 +554,58 @@ static int has_settled_volume(struct sim *sim, const struct volume *v, char why[
 	return v->is_released || (!v->move && !v->arrival);
 }
 
+static int has_other_member(const struct sim *sim, const struct task *t)
+{
+	for (const struct host *host = sim->hosts; host < sim->hosts + HOSTS; host++) {
+		if (host->used && !host->exited && strcmp(host->node_id, t->node_id) != 0)
+			return 1;
+	}
+	return 0;
+}
+
+/* Returns 1 if the peer has each bound volume of the running task, from the present run. */
+static int has_fresh_copies(struct sim *sim, const struct task *t, char why[256])
+{
+	const struct list mounts = mounted_by_task(&sim->data, t);
+
+	for (uint32_t i = 0; i < mounts.count; i++) {
+		const char *name = LIST_AT(&mounts, struct mounted, i)->name;
+		const struct uses uses = uses_of_name(&sim->checks.shadow, name);
+		const struct content *volume = contents_find(machine_of_node(sim, t->node_id), name);
+		const struct write *copied =
+			copied_content(sim, state_volume(&sim->checks.shadow, name));
+
+		check_explain(why, "volume %s has no fresh copy", name);
+		if (uses.is_copied && !uses.is_free && volume && volume->last &&
+		    (!copied || copied->runs != volume->last->runs))
+			return 0;
+	}
+	return 1;
+}
+
+/* A constraint may leave no peer. */
+static int are_copies_fresh(struct sim *sim, char why[256])
+{
+	const struct state *state = &sim->checks.shadow;
+	struct map_entry *e;
+
+	for (e = state_first(state, OBJECT_SERVICE); e; e = map_next(e)) {
+		const struct service *s = state_entry(e);
+		const struct placement *p = s->spec.task_template.placement;
+
+		if (p && p->constraints.count && mounted_data(&s->spec.task_template) != DATA_NONE)
+			return 1;
+	}
+	for (e = state_first(state, OBJECT_TASK); e; e = map_next(e)) {
+		const struct task *t = state_entry(e);
+
+		if (t->status.state == TASK_RUNNING && task_is_active(t) &&
+		    has_other_member(sim, t) && !has_fresh_copies(sim, t, why))
+			return 0;
+	}
+	return 1;
+}
+
 int check_volumes_settled(struct sim *sim, char why[256])
 {
 	for (const struct host *host = sim->hosts; host < sim->hosts + HOSTS; host++) {
@@ -563,5 +617,5 @@ int check_volumes_settled(struct sim *sim, char why[256])
 		if (!has_settled_volume(sim, state_entry(e), why))
 			return 0;
 	}
-	return 1;
+	return are_copies_fresh(sim, why);
 }

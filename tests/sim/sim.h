@@ -102,6 +102,7 @@ struct container {
 	unsigned life;		/* life of the process that started it */
 	int unasked;		/* the process that started it had already ended */
 	int disowned;		/* the start succeeded, but the engine reported an error */
+	int predates_restore;	/* the managers may have forgotten that its task ever ran */
 	uint64_t serial;
 	struct attachment networks[CONTAINER_NETWORKS];
 	int network_count;
