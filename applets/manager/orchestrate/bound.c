@@ -133,8 +133,7 @@ static int may_run_at(const struct state *s, const struct task *t, const struct 
 	return !t || !n || bound_fits(s, &t->spec, n);
 }
 
-/* Returns 1 if the task's user would rather lose the data than be asked. */
-static int minds_no_data(const struct state *s, const struct task *t)
+int bound_minds_no_data(const struct state *s, const struct task *t)
 {
 	const struct service *service = t ? state_service(s, t->service_id) : NULL;
 
@@ -171,15 +170,14 @@ const struct volume_holder *bound_target(const struct state *s, const struct vol
 		any = h;
 		count++;
 		if (may_run_at(s, t, h)) {
-			fitting = h;
+			if (!fitting || !bound_is_open(state_node(s, fitting->node_id)))
+				fitting = h;
 			fit++;
 		}
 	}
 	*is_open = 0;
-	if (!home && minds_no_data(s, t))
-		return fitting && bound_is_open(state_node(s, fitting->node_id)) ? fitting : NULL;
-	if (count <= 1 || minds_no_data(s, t))
-		return home ? home : any;
+	if (count <= 1 || bound_minds_no_data(s, t))
+		return home ? home : fitting ? fitting : any;
 	if (fit == 1 && (!home || fitting == home || has_other_user(s, v, t)))
 		return fitting;
 	*is_open = 1;

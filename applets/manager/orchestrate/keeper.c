@@ -223,6 +223,20 @@ static int is_scaling_down(struct keeping *k, const struct volume *v)
 	return is_shared;
 }
 
+/* Only a home is given up after some time. So the data for which such a task must wait becomes
+ * the home at once, and not only when the task is assigned. */
+static void elect_awaited(struct keeping *k, struct volume *v, const struct task *t)
+{
+	const struct state *s = k->turn->state;
+	int is_open;
+	const struct volume_holder *h = bound_target(s, v, t, &is_open);
+	const struct node *n = h ? state_node(s, h->node_id) : NULL;
+
+	if (h && bound_minds_no_data(s, t) && !(bound_is_open(n) && bound_fits(s, &t->spec, n)) &&
+	    !census_awaited(k->control, k->turn))
+		elect_home(k, v, h->node_id);
+}
+
 /* A task that runs stays. If it is not on the home, its data is of unknown order. */
 static void follow_task(struct keeping *k, struct volume *v, const struct task *t)
 {
@@ -230,6 +244,8 @@ static void follow_task(struct keeping *k, struct volume *v, const struct task *
 
 	if (!v->generation && !volume_home(v) && homes_adopt_task(k->turn, v, t))
 		return;
+	if (!t->node_id && !volume_home(v))
+		elect_awaited(k, v, t);
 	if (!task_occupies_node(t) || !state_node(k->turn->state, t->node_id) ||
 	    (h && h->standing != HOLDER_UNSORTED && h->standing != HOLDER_OWN))
 		return;

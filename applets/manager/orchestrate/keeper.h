@@ -124,6 +124,8 @@ const struct task *bound_next(struct arena *a, const struct state *s, const char
 const struct task *bound_writer(const struct state *s, const char *volume_id, const char *node_id);
 /* Returns 1 if the swarm's setting lets tasks leave their data, as in Docker. */
 int bound_may_leave(const struct state *s);
+/* Returns 1 if the task's user would rather lose the data than be asked. t may be NULL. */
+int bound_minds_no_data(const struct state *s, const struct task *t);
 /* Returns 1 for a node that takes new tasks. n may be NULL. */
 int bound_is_open(const struct node *n);
 
