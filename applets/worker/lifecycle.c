@@ -617,7 +617,10 @@ static void remove_reply(struct worker *w, struct worker_task *t,
 	}
 	t->container[0] = '\0';
 	t->tries = 0;
-	task_to(w, t, PHASE_DEAD);
+	if (t->spec && !t->removed && !task_has_failed(t))
+		container_vanished(w, t);	/* restored managers have assigned it meanwhile */
+	else
+		task_to(w, t, PHASE_DEAD);
 }
 
 static void no_reply(struct worker *w, struct worker_task *t, const struct event_engine_reply *ev)
