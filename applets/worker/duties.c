@@ -238,7 +238,8 @@ void duties_doubt(struct worker *w)
 	for (struct map_entry *e = map_first(&w->duties); e; e = map_next(e)) {
 		struct duty *d = e->value;
 
-		if (d->what->action == TRANSFER_CHECK)
+		if (d->what->action == TRANSFER_CHECK ||
+		    (d->is_change && d->what->action != TRANSFER_REMOVE))
 			d->is_over = 0;
 	}
 }

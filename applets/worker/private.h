@@ -565,7 +565,7 @@ int duties_hold_task(struct worker *w, const struct worker_task *t);
 int duties_copy_task(struct worker *w, const struct task *t);
 /* Adds the names of the volumes that the swarm needs here to the map, as its keys. */
 void duties_volumes(struct worker *w, struct map *names);
-/* Repeats the checks of tasks that have not started: the engine may have lost volumes. */
+/* Repeats the checks and restores that are still listed: the engine may have lost volumes. */
 void duties_doubt(struct worker *w);
 /* Starts the jobs that are due. */
 void duties_pump(struct worker *w);
