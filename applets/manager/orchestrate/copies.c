@@ -64,8 +64,11 @@ static const struct volume *volume_of_ticket(const struct state *s, const char *
 		return state_find(s, OBJECT_VOLUME, id);
 	arena_init(&a);
 	all = bound_volumes(&a, s, t);
-	for (uint32_t i = 0; i < all.count && !(v && v->folder); i++)
+	for (uint32_t i = 0; i < all.count && !(v && v->folder); i++) {
 		v = state_find(s, OBJECT_VOLUME, LIST_AT(&all, struct mounted, i)->id);
+		if (!volume_home(v) || !slice_is(slice_of(t->node_id), volume_home(v)->node_id))
+			v = NULL; /* the task has run beside that home since level 1 */
+	}
 	arena_done(&a);
 	return v && v->group.count ? state_volume(s, v->group.items[0]) : NULL;
 }
