@@ -156,6 +156,21 @@ static int has_other_user(const struct state *s, const struct volume *v, const s
 	return 0;
 }
 
+/* Returns 1 if a service keeps its own data of that name on each node. No choice would last. */
+static int is_used_on_each_node(const struct state *s, const struct volume *v)
+{
+	struct state_tasks it;
+	struct arena a;
+	const struct task *t = state_volume_tasks(s, v->meta.id, &it);
+
+	arena_init(&a);
+	while (t && !(task_is_active(t) && state_service(s, t->service_id) &&
+		      !bound_to(&a, s, t, v->meta.id)))
+		t = state_tasks_next(&it);
+	arena_done(&a);
+	return t != NULL;
+}
+
 const struct volume_holder *bound_target(const struct state *s, const struct volume *v,
 					 const struct task *t, int *is_open)
 {
@@ -176,7 +191,7 @@ const struct volume_holder *bound_target(const struct state *s, const struct vol
 		}
 	}
 	*is_open = 0;
-	if (count <= 1 || bound_minds_no_data(s, t))
+	if (count <= 1 || bound_minds_no_data(s, t) || (t && !home && is_used_on_each_node(s, v)))
 		return home ? home : fitting ? fitting : any;
 	if (fit == 1 && (!home || fitting == home || has_other_user(s, v, t)))
 		return fitting;
