@@ -238,6 +238,13 @@ static int is_unsettled(const struct orchestrator *c, const struct pass *turn,
 	return 0;
 }
 
+static int is_holder_lost(const struct state *s, const struct volume_holder *h)
+{
+	const struct node *n = state_node(s, h->node_id);
+
+	return !n || n->status.state == NODE_DOWN;
+}
+
 struct homing homing_place(struct orchestrator *c, struct placing *all, struct task *t,
 			   const struct list *volumes)
 {
@@ -259,6 +266,8 @@ struct homing homing_place(struct orchestrator *c, struct placing *all, struct t
 		if (why || is_open)
 			return keep_waiting(why ? why :
 						  bound_question(turn->arena, turn->state, v));
+		if (h && is_holder_lost(turn->state, h))
+			return explain_holder(all, t, v, h, placing_find(all, h->node_id));
 		if (h && target && strcmp(h->node_id, target->node_id) != 0)
 			return keep_waiting(arena_printf(
 				turn->arena, MOUNTS_AWAITED "%s, but its volume %s is on %s: " MOVE,

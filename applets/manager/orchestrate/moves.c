@@ -86,6 +86,7 @@ static void hand_over(struct group *g, const struct volume_copy *copy, int can_u
 		g->members[i]->import = NULL;
 	}
 	begin_generation(g);
+	note_failure(g, NULL);
 	effects_log(g->turn->fx, LOG_INFO, "volume %s moves to %s", g->members[0]->name,
 		    host_with_id(g->turn->state, copy->peer));
 }
