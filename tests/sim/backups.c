@@ -127,13 +127,12 @@ int backups_restore(struct sim *sim)
 	sim->marks[MARK_RESTORED]++;
 	host_crash(first, 0, "to be restored");
 	rewind_checks(sim, b->entries);
+	sim->checks.restored_ns = sim->checks.shadow.time_ns;
 	faults_damage(first, SET_BACK);
 	disk_set_back(&first->store.disk, &b->disk);
 	first->store.level = b->level;
 	first->store.forced = 1;
 	for (struct host *host = sim->hosts; host < sim->hosts + HOSTS; host++) {
-		for (struct container *c = host->engine.containers; c; c = c->next)
-			c->predates_restore = 1;
 		if (host == first || !host->used)
 			continue;
 		if (nodes_is_manager(host) || host->removed_index ||

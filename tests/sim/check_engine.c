@@ -86,8 +86,10 @@ void check_stop(struct host *host, const struct container *c)
 	const struct task *t = state_task(&host->sim->checks.shadow, c->task);
 
 	if (c->health == UNHEALTHY || c->disowned || host->sim->clients.leaving || host->to_leave ||
-	    host->removed_index || c->predates_restore)
+	    host->removed_index)
 		return;
+	if (t && t->meta.created_at <= host->sim->checks.restored_ns)
+		return;		/* the worker may have been told that it is unknown */
 	if (t && !task_is_dead(t) && t->desired_state <= TASK_RUNNING)
 		sim_fail(host->sim, "container %s is stopped and its task is to run", c->name);
 	for (struct map_entry *e = map_first(&host->netmap); e; e = map_next(e))

@@ -177,7 +177,7 @@ static const char *refute_loss(struct sim *sim, const struct line *line, const s
 	case LOSS_FAILOVER:
 		if (n && n->status.state == NODE_READY && n->meta.version < state->applied)
 			return "its home is ready";
-		return old && old->copy ? NULL : "it is not copied";
+		return uses.is_copied || (old && old->copy) ? NULL : "it is not copied";
 	case LOSS_WAITED:
 		return uses.may_wait || leaves_volumes(state) ? NULL : "nothing limits the wait";
 	case LOSS_FORGOTTEN:
@@ -567,16 +567,19 @@ static int has_other_member(const struct sim *sim, const struct task *t)
 static int has_fresh_copies(struct sim *sim, const struct task *t, char why[256])
 {
 	const struct list mounts = mounted_by_task(&sim->data, t);
+	const struct service *s = state_service(&sim->checks.shadow, t->service_id);
 
-	for (uint32_t i = 0; i < mounts.count; i++) {
+	for (uint32_t i = 0; s && labels_get(&s->spec.labels, COPY_LABEL) && i < mounts.count; i++) {
 		const char *name = LIST_AT(&mounts, struct mounted, i)->name;
+		const struct volume *v = state_volume(&sim->checks.shadow, name);
 		const struct uses uses = uses_of_name(&sim->checks.shadow, name);
 		const struct content *volume = contents_find(machine_of_node(sim, t->node_id), name);
-		const struct write *copied =
-			copied_content(sim, state_volume(&sim->checks.shadow, name));
+		const struct write *copied = copied_content(sim, v);
 
+		if (volume_home(v) && strcmp(volume_home(v)->node_id, t->node_id) != 0)
+			continue; /* it has run there since before the volume had a home */
 		check_explain(why, "volume %s has no fresh copy", name);
-		if (uses.is_copied && !uses.is_free && volume && volume->last &&
+		if (!uses.is_free && volume && volume->last &&
 		    (!copied || copied->runs != volume->last->runs))
 			return 0;
 	}

@@ -545,10 +545,10 @@ static void container_dies(struct sim *sim, struct happening *h)
 static void container_ends(struct sim *sim, struct happening *h)
 {
 	struct container *c = by_serial(h->host, h->id);
+	const struct scenario_image *end = c ? scenario_end_of(sim, c->image) : NULL;
 
-	if (c && c->state == RUNNING)
-		engine_ended(h->host, c,
-			     sim->scenario ? scenario_end_of(sim, c->image)->exit_code : 0);
+	if (c && c->state == RUNNING && (end || !sim->scenario))
+		engine_ended(h->host, c, end ? end->exit_code : 0);
 }
 
 static void gets_well(struct sim *sim, struct happening *h)

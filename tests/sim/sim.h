@@ -102,7 +102,6 @@ struct container {
 	unsigned life;		/* life of the process that started it */
 	int unasked;		/* the process that started it had already ended */
 	int disowned;		/* the start succeeded, but the engine reported an error */
-	int predates_restore;	/* the managers may have forgotten that its task ever ran */
 	uint64_t serial;
 	struct attachment networks[CONTAINER_NETWORKS];
 	int network_count;
@@ -430,6 +429,7 @@ struct checks {
 	int retired_count;
 	uint64_t scaled_to;	/* replicas of SERVICE_SCALED */
 	int has_shrunk;		/* that service, since the faults have ended */
+	int64_t restored_ns;	/* the time of the last backup that was restored; 0: none was */
 	uint64_t hashed;	/* newest index in hashes */
 };
 
