@@ -1,13 +1,20 @@
 /*
- * Freezes a container through its cgroup (cgroups(7)). Implements the freezer part of job.h.
+ * Freezes containers through their cgroups (cgroups(7)). Implements the freezer part of job.h.
  *
  * The engine's own pause is slower, and Docker calls a paused container unhealthy.
+ *
+ * Easy to get wrong: a copy and an export may want the same container, and one must not thaw it
+ * while the other reads. So each locks the control files, all in the same order.
  */
 #include "applets/transfer/job.h"
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/file.h>
 #include <sys/prctl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 #include "io/file.h"
 
@@ -23,6 +30,13 @@ static const struct freezer {
 	{ ":freezer:", "/freezer", "freezer.state", "FROZEN", "freezer.state", "FROZEN" },
 };
 
+static struct frozen {
+	const struct freezer *kind;
+	const char *control, *status;
+	int locked_fd;
+} *frozen;
+static uint32_t locked_count;
+
 static long write_control(const char *path, const char *text)
 {
 	int fd = open(path, O_WRONLY | O_CLOEXEC);
@@ -33,11 +47,32 @@ static long write_control(const char *path, const char *text)
 	return n;
 }
 
+/* Returns the link for container number i, until the next call: LINK, LINK.1, LINK.2 ... */
+static const char *numbered_link(const char *link, uint32_t i)
+{
+	static char name[2 * FILE_PATH_MAX];
+
+	snprintf(name, sizeof(name), "%s.%u", link, i);
+	return i ? name : link;
+}
+
+/* The last one first: if this process is killed, the remaining numbers have no gap. */
 void freezer_thaw(const char *link)
 {
-	if (write_control(link, "0") < 0)
-		(void)write_control(link, "THAWED");	/* the container may be gone */
-	(void)unlink(link);
+	struct stat st;
+	uint32_t count = 1;
+
+	while (lstat(numbered_link(link, count), &st) == 0)
+		count++;
+	while (count--) {
+		const char *name = numbered_link(link, count);
+
+		if (write_control(name, "0") < 0)
+			(void)write_control(name, "THAWED");	/* the container may be gone */
+		(void)unlink(name);
+	}
+	while (locked_count)
+		close(frozen[--locked_count].locked_fd);
 }
 
 static void on_freeze_end(int signal)
@@ -58,43 +93,74 @@ static char *find_in_file(const char *path, const char *text)
 }
 
 /* Returns the container's cgroup, or NULL. The process may be in a cgroup below that. */
-static const char *find_cgroup(struct arena *a, const struct freezer *f)
+static const char *find_cgroup(struct arena *a, const struct freezer *f,
+			       const struct volume_writer *w)
 {
-	char *id, *path = find_in_file(arena_printf(a, "/proc/%jd/cgroup", job_state.order.pid),
-				       f->line);
+	char *id, *path = find_in_file(arena_printf(a, "/proc/%jd/cgroup", w->pid), f->line);
 
 	if (!path)
 		return NULL;
 	path[strcspn(path, "\n")] = '\0';
-	id = strstr(path, job_state.order.container);
+	id = strstr(path, w->container);
 	if (!id)
 		return NULL;
 	id[strcspn(id, "/")] = '\0';
 	return arena_printf(a, "/sys/fs/cgroup%s%s", f->root, path + strlen(f->line));
 }
 
-void freezer_freeze(void)
+static struct frozen find_freezer(const struct volume_writer *w)
 {
 	struct arena *a = &job_state.arena;
 
 	for (const struct freezer *f = freezers; f < freezers + 3; f++) {
-		const char *cgroup = find_cgroup(a, f), *control, *status;
+		const char *cgroup = find_cgroup(a, f, w);
+		const char *control = cgroup ? arena_printf(a, "%s/%s", cgroup, f->control) : "";
 
-		control = cgroup ? arena_printf(a, "%s/%s", cgroup, f->control) : "";
-		if (access(control, W_OK) < 0)
-			continue;
-		status = arena_printf(a, "%s/%s", cgroup, f->status);
-		if (find_in_file(status, f->frozen))
-			job_fail(ERR_IO, "the container is paused");
-		signal(SIGALRM, on_freeze_end);
-		(void)prctl(PR_SET_PDEATHSIG, SIGALRM);
-		alarm(FROZEN_MAX_S);
-		job_check(symlink(control, job_state.frozen_link), job_state.frozen_link);
-		job_state.is_frozen = 1;
-		do		/* version 1 may need the order again */
-			job_check(write_control(control, f->order), control);
-		while (!find_in_file(status, f->frozen) && poll(NULL, 0, 1) == 0);
-		return;
+		if (access(control, W_OK) == 0)
+			return (struct frozen){ f, control,
+						arena_printf(a, "%s/%s", cgroup, f->status), -1 };
 	}
+	if (access(arena_printf(a, "/proc/%jd", w->pid), F_OK) < 0)
+		job_fail(ERR_IO, "container %.12s has ended before it was frozen", w->container);
 	job_fail(ERR_UNSUPPORTED, "the container's cgroup cannot be frozen");
+}
+
+static int compare_controls(const void *a, const void *b)
+{
+	return strcmp(((const struct frozen *)a)->control, ((const struct frozen *)b)->control);
+}
+
+static void lock_controls(uint32_t count)
+{
+	frozen = arena_array(&job_state.arena, count, sizeof(*frozen));
+	for (uint32_t i = 0; i < count; i++)
+		frozen[i] = find_freezer(&job_state.order.writers[i]);
+	qsort(frozen, count, sizeof(*frozen), compare_controls);
+	for (struct frozen *f = frozen; f < frozen + count; f++, locked_count++) {
+		f->locked_fd = job_check(open(f->control, O_RDONLY | O_CLOEXEC), f->control);
+		job_check(flock(f->locked_fd, LOCK_EX), f->control);
+		if (find_in_file(f->status, f->kind->frozen))
+			job_fail(ERR_IO, "the container is paused");
+	}
+}
+
+void freezer_freeze(void)
+{
+	uint32_t count = job_state.order.writer_count;
+
+	signal(SIGALRM, on_freeze_end);
+	(void)prctl(PR_SET_PDEATHSIG, SIGALRM);
+	alarm(2 * FROZEN_MAX_S);	/* another job holds a lock only while it freezes */
+	lock_controls(count);
+	alarm(FROZEN_MAX_S);
+	job_state.is_frozen = 1;
+	for (uint32_t i = 0; i < count; i++) {
+		const struct frozen *f = &frozen[i];
+
+		job_check(symlink(f->control, numbered_link(job_state.frozen_link, i)),
+			  job_state.frozen_link);
+		do		/* version 1 may need the order again */
+			job_check(write_control(f->control, f->kind->order), f->control);
+		while (!find_in_file(f->status, f->kind->frozen) && poll(NULL, 0, 1) == 0);
+	}
 }
