@@ -2,69 +2,71 @@
 #include "codec/base64.h"
 #include <string.h>
 #include "base/err.h"
+#include "base/mem.h"
 
 static const char alphabet[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 
 void base64_encode(struct slice bytes, struct buf *out)
 {
 	const unsigned char *p = (const unsigned char *)bytes.data;
+	size_t len = (bytes.len + 2) / 3 * 4;
+	char *text = len ? buf_reserve(out, len) : NULL;
 
-	for (size_t i = 0; i < bytes.len; i += 3) {
-		size_t n = bytes.len - i < 3 ? bytes.len - i : 3;
-		unsigned v = (unsigned)p[i] << 16;
-		char text[4] = { '=', '=', '=', '=' };
+	if (!text)
+		return;
+	for (size_t i = 0; i < bytes.len; i += 3, text += 4) {
+		size_t n = bytes.len - i;
+		unsigned v = (unsigned)p[i] << 16 | (n > 1 ? (unsigned)p[i + 1] << 8 : 0) |
+			     (n > 2 ? p[i + 2] : 0U);
 
-		if (n > 1)
-			v |= (unsigned)p[i + 1] << 8;
-		if (n > 2)
-			v |= p[i + 2];
-		for (size_t k = 0; k <= n; k++)
-			text[k] = alphabet[v >> (18 - 6 * k) & 63];
-		buf_add(out, text, sizeof(text));
+		text[0] = alphabet[v >> 18];
+		text[1] = alphabet[v >> 12 & 63];
+		text[2] = n > 1 ? alphabet[v >> 6 & 63] : '=';
+		text[3] = n > 2 ? alphabet[v & 63] : '=';
 	}
+	out->len += len;
 }
 
-static int digit_value(char c)
+enum { NO_DIGIT = 64, RUN_BYTES = 3 * 256 };
+
+/* Decodes a group of four characters, the last `pad` of which are '='. Returns 0 if it is
+ * invalid. */
+static int decode_group(const uint8_t *values, const char *text, size_t pad, unsigned char *bytes)
 {
-	const char *p = c ? strchr(alphabet, c) : NULL;
+	const unsigned char *p = (const unsigned char *)text;
+	unsigned a = values[p[0]], b = values[p[1]];
+	unsigned c = pad < 2 ? values[p[2]] : 0, d = pad < 1 ? values[p[3]] : 0;
+	unsigned v = a << 18 | b << 12 | c << 6 | d;
 
-	return p ? (int)(p - alphabet) : ERR_INVALID;
-}
-
-/* Decodes a group of four characters, the last `pad` of which are '='. */
-static int decode_group(const char *text, size_t pad, struct buf *out)
-{
-	unsigned v = 0;
-	char bytes[3];
-
-	for (size_t k = 0; k < 4; k++) {
-		int d = k < 4 - pad ? digit_value(text[k]) : 0;
-
-		if (d < 0)
-			return ERR_INVALID;
-		v = v << 6 | (unsigned)d;
-	}
-	for (size_t k = 0; k < 3; k++)
-		bytes[k] = (char)(unsigned char)(v >> (16 - 8 * k) & 255);
-	for (size_t k = 3 - pad; k < 3; k++) {
-		if (bytes[k])
-			return ERR_INVALID;
-	}
-	buf_add(out, bytes, 3 - pad);
-	return 0;
+	bytes[0] = (unsigned char)(v >> 16);
+	bytes[1] = (unsigned char)(v >> 8);
+	bytes[2] = (unsigned char)v;
+	return !((a | b | c | d) & NO_DIGIT) && !(v & ((1U << 8 * pad) - 1));
 }
 
 int base64_decode(struct slice text, struct buf *out)
 {
-	if (text.len % 4)
-		return ERR_INVALID;
-	for (size_t i = 0; i < text.len; i += 4) {
+	unsigned char run[RUN_BYTES];
+	uint8_t values[256];
+	size_t len = 0;
+	int err = text.len % 4 ? ERR_INVALID : 0;
+
+	memset(values, NO_DIGIT, sizeof(values));
+	for (uint8_t i = 0; i < NO_DIGIT; i++)
+		values[(unsigned char)alphabet[i]] = i;
+	for (size_t i = 0; i < text.len && err == 0; i += 4) {
 		size_t pad = 0;
 
 		if (i + 4 == text.len && text.data[i + 3] == '=')
 			pad = text.data[i + 2] == '=' ? 2 : 1;
-		if (decode_group(text.data + i, pad, out) < 0)
-			return ERR_INVALID;
+		if (!decode_group(values, text.data + i, pad, run + len))
+			err = ERR_INVALID;
+		len += 3 - pad;
+		if (err == 0 && (len == RUN_BYTES || i + 4 == text.len)) {
+			buf_add(out, run, len);
+			len = 0;
+		}
 	}
-	return out->failed;
+	mem_wipe(run, sizeof(run));	/* it may have a part of a key */
+	return err < 0 ? err : out->failed;
 }
