@@ -99,6 +99,7 @@ struct cli {
 	 * byte or an enum cli_key; 0 after `ms` without a key, -1 for Ctrl-C or at the end. */
 	int (*read_key)(struct cli *cli, uint64_t ms);
 	const char *(*env)(struct cli *cli, const char *name);	/* returns NULL if not set */
+	const struct cli_stream *stream;	/* applets/cli/stream.h */
 	const char *(*folder)(struct cli *cli);	/* returns the working directory, absolute */
 };
 

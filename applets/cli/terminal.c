@@ -13,6 +13,7 @@
 #include "applets/cli/terminal.h"
 #include "applets/cli/terminal_input.h"
 #include "applets/cli/terminal_ssh.h"
+#include "applets/cli/terminal_stream.h"
 #include "http/url.h"
 #include "io/api_client.h"
 #include "io/clock.h"
@@ -313,7 +314,7 @@ static int run_command(const struct applet *applet, const struct command *comman
 		.wait = wait_ms, .read_file = read_whole, .read_secret = read_secret,
 		.env = get_environment, .folder = current_folder,
 		.window = terminal_input_window, .pass_input = terminal_input_pass,
-		.read_key = terminal_input_key,
+		.read_key = terminal_input_key, .stream = &terminal_stream,
 	};
 	int status;
 

@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <sys/mman.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <time.h>
@@ -18,8 +19,12 @@
 enum {
 	SWEEP_MS = 3600000,
 	UNUSED_S = 86400,	/* a copy outlives its service for so long */
+	ARCHIVE_SWEEP_MS = 2000,	/* while the folder of an archive exists */
+	STAGED_S = 600,		/* a staged archive waits so long for its import */
 	JOB_PATH_MAX = FILE_PATH_MAX + 300,
 };
+
+#define SPENT_FOLDER "spent."	/* replaces ARCHIVE_FOLDER in the name */
 
 struct job_process {
 	struct loop_child child;	/* first */
@@ -27,6 +32,7 @@ struct job_process {
 	int result_fd;
 	int has_result;			/* its output is a list, in a file in memory */
 	char frozen_link[JOB_PATH_MAX];
+	char archive[sizeof(ARCHIVE_FOLDER) + ID_LEN];	/* the folder of its archive, or "" */
 };
 
 static struct slice read_result(struct arena *a, int fd)
@@ -114,9 +120,36 @@ static const struct job_process *fork_job(struct daemon *d, uint64_t id, int kep
 	return NULL;
 }
 
+static void sweep_soon(struct daemon *d)
+{
+	loop_timer_set(&d->loop, &d->archive_timer, loop_now_ms(&d->loop) + ARCHIVE_SWEEP_MS);
+}
+
+/* Returns the job's end of a connection that the worker uses like a call with the job's id. */
+static int connect_archive(struct daemon *d, uint64_t id)
+{
+	int ends[2];
+
+	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) < 0)
+		return -1;	/* then the job fails */
+	engine_client_adopt(&d->engine, id, ends[0]);
+	return ends[1];
+}
+
+/* Notes that a staged archive no longer waits for its import. */
+static void claim_archive(const struct daemon *d, const char *slot)
+{
+	char path[JOB_PATH_MAX];
+
+	snprintf(path, sizeof(path), "%s/%s/claimed", d->copies_dir, slot);
+	(void)close(open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600));	/* else it stays longer */
+}
+
 void jobs_transfer(struct daemon *d, const struct effect_transfer *x)
 {
 	const struct job_process *p = map_get(&d->jobs, map_id_key(&x->id));
+	int has_archive = x->what && slice_has_prefix(slice_of(x->what->slot), ARCHIVE_FOLDER);
+	struct job_process *started;
 	struct tls *tls = NULL;
 	int fd = -1;
 
@@ -126,6 +159,10 @@ void jobs_transfer(struct daemon *d, const struct effect_transfer *x)
 		return;
 	if (x->what->action == TRANSFER_SEND)
 		tls = channel_detach(d->asking, &fd);
+	else if (x->what->action == TRANSFER_EXPORT || x->what->action == TRANSFER_STAGE)
+		fd = connect_archive(d, x->id);
+	else if (has_archive)
+		claim_archive(d, x->what->slot);
 	p = fork_job(d, x->id, fd, x->what->action == TRANSFER_LIST);
 	if (p)
 		launch_job(&(struct launch){ .order = x, .folder = d->copies_dir,
@@ -133,8 +170,13 @@ void jobs_transfer(struct daemon *d, const struct effect_transfer *x)
 					     .engine_path = d->config->engine_path,
 					     .channels = &d->channels, .result_fd = p->result_fd,
 					     .fd = fd, .tls = tls });
-	if (tls)
+	if (fd >= 0)
 		close(fd);
+	started = map_get(&d->jobs, map_id_key(&x->id));
+	if (started && has_archive) {
+		snprintf(started->archive, sizeof(started->archive), "%s", x->what->slot);
+		sweep_soon(d);
+	}
 }
 
 void jobs_asked(void *context, struct channel *c, struct slice request)
@@ -148,50 +190,130 @@ void jobs_asked(void *context, struct channel *c, struct slice request)
 	d->asking = NULL;
 }
 
-/* Calls `visit` for the names in a folder that have this prefix, except hidden names. */
-static void visit_folder(const struct daemon *d, const char *folder, const char *prefix,
-			 void (*visit)(const struct daemon *d, const char *path))
+/* Calls `visit` for the names in a folder that have this prefix, except hidden names. Returns 1
+ * if one of these calls has. */
+static int visit_folder(const struct daemon *d, const char *folder, const char *prefix,
+			int (*visit)(const struct daemon *d, const char *path))
 {
 	DIR *names = opendir(folder);
 	char path[JOB_PATH_MAX];
+	int found = 0;
 
 	if (!names)
-		return;
+		return 0;
 	for (const struct dirent *e = readdir(names); e; e = readdir(names)) {
 		snprintf(path, sizeof(path), "%s/%s", folder, e->d_name);
 		if (*e->d_name != '.' && slice_has_prefix(slice_of(e->d_name), prefix))
-			visit(d, path);
+			found |= visit(d, path);
 	}
 	closedir(names);
+	return found;
 }
 
-static void sweep_copy(const struct daemon *d, const char *path)
+/* Returns 1 if a job uses that folder; for NULL, the folder of any archive. */
+static int has_archive_job(const struct daemon *d, const char *name)
 {
+	for (struct map_entry *e = map_first(&d->jobs); e; e = map_next(e)) {
+		const struct job_process *p = e->value;
+
+		if (name ? strcmp(p->archive, name) == 0 : p->archive[0] != '\0')
+			return 1;
+	}
+	return 0;
+}
+
+/* Only a staged archive has a manifest, and outlives its job. */
+static int is_archive_needed(const struct daemon *d, const char *path)
+{
+	const char *name = strrchr(path, '/') + 1;
+	char file[JOB_PATH_MAX + sizeof("/manifest")];
 	struct stat st;
 
-	if (worker_keeps_copy(d->worker, strrchr(path, '/') + 1))
+	if (has_archive_job(d, name))
+		return 1;
+	snprintf(file, sizeof(file), "%s/manifest", path);
+	if (stat(file, &st) < 0)
+		return 0;
+	snprintf(file, sizeof(file), "%s/claimed", path);
+	return worker_keeps_copy(d->worker, name) ||
+	       (access(file, F_OK) < 0 && time(NULL) - st.st_mtime <= STAGED_S);
+}
+
+/* Renames a spent folder: the process that removes it does not know the jobs that start later. */
+static int retire_archive(const struct daemon *d, const char *path)
+{
+	char spent[JOB_PATH_MAX];
+
+	snprintf(spent, sizeof(spent), "%s/" SPENT_FOLDER "%s", d->copies_dir,
+		 strrchr(path, '.') + 1);
+	if (!is_archive_needed(d, path))
+		(void)rename(path, spent);	/* or the next time */
+	return 1;
+}
+
+static int note_spent(const struct daemon *d, const char *path)
+{
+	(void)d, (void)path;
+	return 1;
+}
+
+static int remove_spent(const struct daemon *d, const char *path)
+{
+	(void)d;
+	job_remove_tree(path);
+	return 0;
+}
+
+/* Returns 1 in a new copy of the daemon, unless the last one still sweeps. */
+static int fork_sweeper(struct daemon *d)
+{
+	uint64_t id = UINT64_MAX;	/* the worker has no such job */
+
+	return !map_get(&d->jobs, map_id_key(&id)) && fork_job(d, id, -1, 0);
+}
+
+static void on_archive_timer(struct loop_timer *t)
+{
+	struct daemon *d = t->context;
+	int has_any = !d->began || visit_folder(d, d->copies_dir, ARCHIVE_FOLDER, retire_archive);
+	int has_spent = d->began && visit_folder(d, d->copies_dir, SPENT_FOLDER, note_spent);
+
+	if (has_any || has_spent || has_archive_job(d, NULL))
+		sweep_soon(d);
+	if (!has_spent || !fork_sweeper(d))
+		return;
+	visit_folder(d, d->copies_dir, SPENT_FOLDER, remove_spent);
+	_exit(0);
+}
+
+static int sweep_copy(const struct daemon *d, const char *path)
+{
+	const char *name = strrchr(path, '/') + 1;
+	struct stat st;
+
+	if (worker_keeps_copy(d->worker, name) || has_archive_job(d, name))
 		(void)utimensat(AT_FDCWD, path, NULL, 0);
 	else if (stat(path, &st) == 0 && time(NULL) - st.st_mtime > UNUSED_S)
 		job_remove_tree(path);
+	return 0;
 }
 
 static void on_sweep_timer(struct loop_timer *t)
 {
 	struct daemon *d = t->context;
-	uint64_t id = UINT64_MAX;	/* the worker has no such job */
 
 	loop_timer_set(&d->loop, t, loop_now_ms(&d->loop) + SWEEP_MS);
-	if (!d->began || access(d->copies_dir, F_OK) < 0 || map_get(&d->jobs, map_id_key(&id)) ||
-	    !fork_job(d, id, -1, 0))
+	if (!d->began || access(d->copies_dir, F_OK) < 0 || !fork_sweeper(d))
 		return;
 	visit_folder(d, d->copies_dir, "", sweep_copy);
 	_exit(0);
 }
 
-static void thaw_left(const struct daemon *d, const char *path)
+static int thaw_left(const struct daemon *d, const char *path)
 {
 	(void)d;
 	freezer_thaw(path);
+	return 0;
 }
 
 void jobs_init(struct daemon *d)
@@ -200,6 +322,8 @@ void jobs_init(struct daemon *d)
 	d->copies_dir = arena_printf(&d->arena, "%s/copies", d->config->data_dir);
 	d->sweep_timer = (struct loop_timer){ .call = on_sweep_timer, .context = d };
 	loop_timer_set(&d->loop, &d->sweep_timer, loop_now_ms(&d->loop) + SWEEP_MS);
+	d->archive_timer = (struct loop_timer){ .call = on_archive_timer, .context = d };
+	sweep_soon(d);
 	visit_folder(d, d->config->run_dir, "frozen.", thaw_left);
 }
 

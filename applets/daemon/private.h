@@ -122,7 +122,7 @@ struct daemon {
 	struct map jobs;		/* jobs.c, as the next three: id -> struct job_process */
 	struct channel *asking;		/* during EVENT_TRANSFER_ASKED */
 	const char *copies_dir;
-	struct loop_timer sweep_timer;
+	struct loop_timer sweep_timer, archive_timer;
 	struct recorder recorder;
 	struct exporter exporter;
 	struct page page;

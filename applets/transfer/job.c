@@ -412,6 +412,8 @@ static void move_data(void)
 	job_check(chdir(job_state.folder), job_state.folder);
 	if (x->action == TRANSFER_RESTORE)
 		unpack_volumes();
+	else if (x->action == TRANSFER_EXPORT || x->action == TRANSFER_STAGE)
+		(x->action == TRANSFER_EXPORT ? tar_jobs_export : tar_jobs_stage)();
 	else if (x->action == TRANSFER_SEND)
 		(x->image ? layers_send : blocks_send)();
 	else

@@ -16,6 +16,7 @@
  *	marks.c     a volume's generation; replaces its content
  *	chores.c    checks, clears and removes volumes
  *	survey.c    lists the engine's volumes
+ *	tar_jobs.c  from a volume to a tar archive, and from an archive to a copy
  */
 #ifndef SB_APPLETS_TRANSFER_JOB_H
 #define SB_APPLETS_TRANSFER_JOB_H
@@ -44,7 +45,8 @@ struct job {
 	struct tls_identity identity;	/* for TRANSFER_FETCH; job_request wipes the key */
 	struct tls_anchor anchors[TLS_ANCHORS_MAX];
 	uint32_t anchor_count;
-	int fd;				/* for TRANSFER_SEND: the accepted connection */
+	int fd;				/* for TRANSFER_SEND: the accepted connection; for an
+					 * archive: a blocking socket to the daemon */
 	struct tls *tls;		/* its state; else NULL */
 	struct arena arena;
 	struct job_volume *volumes;	/* see job_find_volumes */
@@ -144,7 +146,7 @@ struct slice capture_volumes(struct slice old_manifest);
 /* Returns 1 for the extended attributes that a copy keeps; the others belong to the host. */
 int capture_keeps(const char *attribute);
 /* Notes beside the volume's folder that its content is of the order's generation. Fails if it is
- * newer. */
+ * newer. An export leaves the mark as it is. */
 void unpack_mark(const char *root);
 /* Returns 1 if the engine has lost a volume that has been copied. manifest: this node's last. */
 int unpack_is_needed(struct slice manifest);
@@ -182,9 +184,14 @@ void chores_remove(void);
 /* Carries out TRANSFER_LIST. */
 void survey_volumes(void);
 
-/* Freezes the order's container. Meanwhile frozen_link points to the cgroup's control file, so that
- * the daemon can thaw the container if the job is killed. */
+/* Carry out TRANSFER_EXPORT and TRANSFER_STAGE. */
+void tar_jobs_export(void);
+void tar_jobs_stage(void);
+
+/* Freezes the order's writers. Meanwhile frozen_link, and for further containers that name with a
+ * number, points to the cgroup's control file, so that the daemon can thaw them if the job is
+ * killed. */
 void freezer_freeze(void);
-/* Thaws the container, if the link exists. Works outside a job, too. */
+/* Thaws the containers whose links exist. Works outside a job, too. */
 void freezer_thaw(const char *link);
 #endif

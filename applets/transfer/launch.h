@@ -17,7 +17,7 @@ struct launch {
 	const char *folder, *frozen_link, *engine_path; /* as in struct job */
 	const struct channel_config *channels;
 	int result_fd; /* gets the text of an error, or a note for the log */
-	int fd; /* for TRANSFER_SEND: the accepted connection; else -1 */
+	int fd; /* as in struct job; else -1 */
 	struct tls *tls; /* its state, in which the request is still unread; else NULL */
 };
 

@@ -130,7 +130,8 @@ void rights_move_blocks(void)
 	unsigned rights = SANDBOX_STORE | right_for_owner(".");
 
 	/* This holds also where the root directory cannot change. A sender has such a limit. */
-	if (job_state.order.what->action == TRANSFER_FETCH)
+	if (job_state.order.what->action == TRANSFER_FETCH ||
+	    job_state.order.what->action == TRANSFER_STAGE)
 		sandbox_limit_files(&(struct sandbox_folder){ ".", SANDBOX_ALL }, 1);
 	sandbox_enter();
 	sandbox_confine(rights);

@@ -78,6 +78,8 @@ void unpack_mark(const char *root)
 
 	if (marks_is_replacing(root))
 		(void)marks_settle(root);
+	if (job_state.order.what->action == TRANSFER_EXPORT)
+		return;
 	marks_refuse_newer(root);
 	if (marks_write(root, &why) < 0)
 		job_fail(ERR_IO, "%s", why.text);

@@ -1,6 +1,7 @@
 /* volume.h - the commands of `swarmbox volume`: the swarm's volumes on all hosts. Pure.
  *
  *	volume.c	the table of the commands
+ *	archive.c	export, import
  *	show.c		ls, inspect
  */
 #ifndef SB_APPLETS_VOLUME_VOLUME_H

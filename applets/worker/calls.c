@@ -2,17 +2,24 @@
 #include "applets/worker/private.h"
 #include <assert.h>
 
-uint64_t call_start(struct worker *w, enum call_kind kind, void *owner,
-		    const struct docker_request *request, int more)
+struct call *call_add(struct worker *w, enum call_kind kind, void *owner)
 {
 	struct call *c = w->calls;
-	struct effect_engine_call *x;
 
 	while (c->id) {
 		c++;
 		assert(c < w->calls + WORKER_CALLS_ALL);
 	}
 	*c = (struct call){ .id = ++w->last_call, .kind = kind, .owner = owner };
+	return c;
+}
+
+uint64_t call_start(struct worker *w, enum call_kind kind, void *owner,
+		    const struct docker_request *request, int more)
+{
+	struct call *c = call_add(w, kind, owner);
+	struct effect_engine_call *x;
+
 	c->slow = kind == CALL_TASK && task_is_slow(owner);
 	if (kind == CALL_TASK)
 		c->slow ? w->slow++ : w->quick++;

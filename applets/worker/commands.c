@@ -2,6 +2,9 @@
  * Runs users' commands in the containers of tasks (struct session_exec; Engine API: ContainerExec,
  * ExecStart, ExecResize, ExecInspect). Implements the commands part of private.h.
  *
+ * The job of an archive (archives.c) takes the place of the engine's command. It has ended when
+ * both its connection and its process have.
+ *
  * Orders and answers only change a command's fields; continue_command does what has become
  * possible. So input may arrive before the command has started.
  */
@@ -32,12 +35,15 @@ struct task_command {
 	uint64_t height, width;		/* not yet set in the engine; else 0 */
 	uint64_t inspect_ms;
 	int inspects;
+	struct archive_job *archive;	/* NULL: a command in a container */
+	uint64_t job;			/* of the archive, while its process runs; else 0 */
 };
 
 static void forget_command(struct worker *w, struct task_command *c)
 {
 	map_remove(&w->commands, slice_of(c->id));
 	buf_wipe(&c->input);
+	archives_free(c->archive);
 	mem_free(c);
 }
 
@@ -46,6 +52,8 @@ static void close_command(struct worker *w, struct task_command *c, int64_t *exi
 {
 	status_output(w, &(struct session_output){ c->id, .end = 1, .exit_code = exit_code,
 						   .err = why });
+	if (c->job)	/* first, or the job would see the end of its input */
+		effects_add(w->fx, EFFECT_TRANSFER)->transfer.id = c->job;
 	call_forget(w, c);
 	forget_command(w, c);
 }
@@ -86,6 +94,39 @@ static void steer_command(struct worker *w, struct task_command *c)
 	c->is_paused = pauses;
 }
 
+/* An export has no output before its capture is complete. */
+static void continue_archive(struct worker *w, struct task_command *c)
+{
+	int64_t exit_code = 0;
+
+	if (c->stage == CREATED && c->credit && archives_may_start(w, c->archive)) {
+		c->job = c->call = call_add(w, CALL_ARCHIVE, c)->id;
+		c->stage = RUNNING;
+		archives_start(w, c->archive, c->job);
+	}
+	if (c->stage == RUNNING && !c->pieces && archives_has_new_writer(w, c->archive))
+		close_command(w, c, NULL, "a task has started during the capture: try again");
+	else if (c->stage == RUNNING)
+		steer_command(w, c);
+	else if (c->stage == ENDED && !c->job)
+		close_command(w, c, &exit_code, NULL);
+}
+
+int commands_job_ended(struct worker *w, const struct event_transfer_done *ev)
+{
+	for (struct map_entry *e = map_first(&w->commands); e; e = map_next(e)) {
+		struct task_command *c = e->value;
+
+		if (!c->job || c->job != ev->id)
+			continue;
+		c->job = 0;
+		if (ev->err < 0)
+			close_command(w, c, NULL, arena_str(&w->fx->arena, ev->why));
+		return 1;
+	}
+	return 0;
+}
+
 static void continue_command(struct worker *w, struct task_command *c)
 {
 	struct arena *a = &w->fx->arena;
@@ -111,8 +152,48 @@ static void continue_command(struct worker *w, struct task_command *c)
 
 void commands_pump(struct worker *w)
 {
+	for (struct map_entry *e = map_first(&w->commands), *next; e; e = next) {
+		struct task_command *c = e->value;
+
+		next = map_next(e);
+		(c->archive ? continue_archive : continue_command)(w, c);
+	}
+}
+
+static struct task_command *add_command(struct worker *w, const struct session_exec *order)
+{
+	struct task_command *c = mem_new(sizeof(*c));
+
+	snprintf(c->id, sizeof(c->id), "%s", order->id);
+	logmux_init(&c->mux, order->command.tty);
+	buf_init(&c->input, ARCHIVE_REQUEST_MAX);
+	map_set(&w->commands, slice_of(c->id), c);
+	return c;
+}
+
+static void begin_archive_job(struct worker *w, const struct session_exec *order)
+{
+	struct session_output refusal = { order->id, .end = 1 };
+	struct archive_job *job = archives_new(order);
+	unsigned archives = 0;
+	struct task_command *c;
+
 	for (struct map_entry *e = map_first(&w->commands); e; e = map_next(e))
-		continue_command(w, e->value);
+		archives += ((const struct task_command *)e->value)->archive != NULL;
+	if (!job || !w->config.transfer_port)
+		refusal.err = "this node cannot run that job";
+	else if (w->engine != ENGINE_UP)
+		refusal.err = "the engine does not answer";
+	else if (archives >= WORKER_ARCHIVES_MAX || w->commands.count >= WORKER_COMMANDS_MAX)
+		refusal.err = "too many exports, imports or commands run there: end one first";
+	if (refusal.err) {
+		archives_free(job);
+		status_output(w, &refusal);
+		return;
+	}
+	c = add_command(w, order);
+	c->archive = job;
+	c->stage = CREATED;
 }
 
 static void request_command(struct worker *w, const struct session_exec *order,
@@ -120,17 +201,13 @@ static void request_command(struct worker *w, const struct session_exec *order,
 {
 	struct docker_request r = docker_request(&w->fx->arena, "POST", ANSWER_MS,
 						 "/containers/%s/exec", t->container);
-	struct task_command *c = mem_new(sizeof(*c));
+	struct task_command *c = add_command(w, order);
 	struct exec_command command = order->command;
 	struct json_writer json;
 	struct buf body;
 
-	snprintf(c->id, sizeof(c->id), "%s", order->id);
-	logmux_init(&c->mux, command.tty);
-	buf_init(&c->input, EXEC_REQUEST_MAX);
 	c->height = order->height;
 	c->width = order->width;
-	map_set(&w->commands, slice_of(c->id), c);
 	command.attach_stdout = command.attach_stderr = 1;
 	buf_init(&body, DOCKER_BODY_MAX);
 	json_begin(&json, &body);
@@ -162,8 +239,8 @@ void commands_order(struct worker *w, const struct session_exec *order)
 	struct task_command *c = map_get(&w->commands, slice_of(order->id));
 
 	if (!c) {
-		if (order->task_id && slice_of(order->id).len == ID_LEN)
-			begin_command(w, order);
+		if ((order->task_id || order->archive) && slice_of(order->id).len == ID_LEN)
+			(order->archive ? begin_archive_job : begin_command)(w, order);
 	} else if (order->cancel) {
 		close_command(w, c, NULL, NULL);
 	} else if (order->credit) {
@@ -220,6 +297,10 @@ void commands_reply(struct worker *w, struct task_command *c, const struct event
 		return;
 	}
 	c->call = 0;
+	if (c->archive) {
+		c->stage = ENDED;
+		return;
+	}
 	(void)json_parse(a, ev->body, &root, NULL);	/* else the members are missing */
 	if (ev->status >= 300) {
 		close_command(w, c, NULL, docker_error(a, ev->status, ev->body));

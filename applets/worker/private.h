@@ -21,6 +21,7 @@ enum {
 	WORKER_SLOW_MAX = 64,
 	WORKER_LOGS_MAX = 64,		/* simultaneous log streams, with one connection each */
 	WORKER_COMMANDS_MAX = 32,	/* users' commands in tasks, with two calls each */
+	WORKER_ARCHIVES_MAX = 8,	/* of these, exports and imports, with a process each */
 	WORKER_ATTACHES_MAX = 16,	/* calls for clients' containers */
 	/* Measurements of tasks at once. An engine before API 1.41 takes a second for each. */
 	WORKER_MEASURES_MAX = 8,
@@ -168,6 +169,7 @@ struct log_stream {
 enum call_kind {
 	CALL_NONE, CALL_ENGINE, CALL_EVENTS, CALL_TASK, CALL_NETWORK, CALL_LOG, CALL_USAGE,
 	CALL_ATTACH, CALL_COMMAND, CALL_PRUNE,
+	CALL_ARCHIVE,	/* not to the engine: the connection of an archive's job */
 };
 
 struct call {
@@ -305,6 +307,8 @@ struct worker {
 /* Sends a request. more: the body arrives in pieces. Returns the call's id. There must be room. */
 uint64_t call_start(struct worker *w, enum call_kind kind, void *owner,
 		    const struct docker_request *request, int more);
+/* Only enters a call into the table. There must be room. */
+struct call *call_add(struct worker *w, enum call_kind kind, void *owner);
 void call_cancel(struct worker *w, uint64_t id);
 /* Cancels all calls for this owner, which is about to be freed. */
 void call_forget(struct worker *w, const void *owner);
@@ -549,7 +553,22 @@ void commands_reply(struct worker *w, struct task_command *c, const struct event
 void commands_pump(struct worker *w);
 /* Disconnects from all commands, and tells the manager why if there is a session. */
 void commands_end_all(struct worker *w, const char *why);
+/* Handles EVENT_TRANSFER_DONE. Returns 0 if the job was not that of an archive. */
+int commands_job_ended(struct worker *w, const struct event_transfer_done *ev);
 void commands_done(struct worker *w);
+
+/* ---- archives.c: the jobs that export a volume or stage an archive ---- */
+
+struct archive_job;
+/* Returns NULL if the order's `archive` is invalid. */
+struct archive_job *archives_new(const struct session_exec *order);
+void archives_free(struct archive_job *j);	/* j may be NULL */
+/* Returns 1 if the job may start now: no task of an exported volume is just starting. */
+int archives_may_start(struct worker *w, const struct archive_job *j);
+/* Starts the job. Its connection is the call with the same id. */
+void archives_start(struct worker *w, struct archive_job *j, uint64_t id);
+/* Returns 1 if a task that the export does not freeze may write to its volume. */
+int archives_has_new_writer(struct worker *w, const struct archive_job *j);
 
 /* ---- duties.c: images and volumes between nodes ---- */
 

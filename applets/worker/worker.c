@@ -317,6 +317,10 @@ static void engine_reply(struct worker *w, const struct event_engine_reply *ev)
 	if (!found)
 		return;		/* cancelled while the answer was on its way */
 	c = call_end(w, found);
+	if (c.kind == CALL_ARCHIVE) {	/* says nothing about the engine */
+		commands_reply(w, c.owner, ev);
+		return;
+	}
 	if (ev->status == 0 && is_stuck_container(&c, ev)) {
 		effects_log(w->fx, LOG_WARNING, "container %.12s hangs: asking the engine again",
 			    ((struct worker_task *)c.owner)->container);
@@ -361,6 +365,7 @@ static void engine_reply(struct worker *w, const struct event_engine_reply *ev)
 	case CALL_PRUNE:
 		prune_reply(w, ev);
 		break;
+	case CALL_ARCHIVE:
 	case CALL_NONE:
 		break;
 	}
@@ -370,20 +375,21 @@ static void engine_data(struct worker *w, const struct event_engine_data *ev)
 {
 	const struct call *c = call_find(w, ev->id);
 
-	w->engine_heard_ms = w->now_ms;
+	if (!c || c->kind != CALL_ARCHIVE)
+		w->engine_heard_ms = w->now_ms;
 	if (c && c->kind == CALL_EVENTS)
 		engine_sync_events(w, ev->body);
 	else if (c && c->kind == CALL_TASK)
 		task_data(w, c->owner, ev->body);
 	else if (c && c->kind == CALL_LOG)
 		log_stream_data(w, c->owner, ev->body);
-	else if (c && c->kind == CALL_COMMAND)
+	else if (c && (c->kind == CALL_COMMAND || c->kind == CALL_ARCHIVE))
 		commands_data(w, c->owner, ev->body);
 }
 
 static void transfer_ended(struct worker *w, const struct event_transfer_done *ev)
 {
-	if (!holdings_ended(w, ev))
+	if (!holdings_ended(w, ev) && !commands_job_ended(w, ev))
 		duties_ended(w, ev);
 }
 

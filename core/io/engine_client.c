@@ -80,8 +80,8 @@ static void finish_call(struct engine_connection *c, int status, struct slice bo
 	buf_init(&copy, ENGINE_BODY_MAX);
 	buf_add_slice(&copy, body);
 	(void)map_remove(&e->calls, map_id_key(&id));
-	if (status && http_fetch_reusable(&c->http) && e->idle_count < ENGINE_IDLE_MAX &&
-	    loop_rewatch(e->loop, &c->watch, EPOLLIN) == 0)
+	if (status && !c->is_hijacked && http_fetch_reusable(&c->http) &&
+	    e->idle_count < ENGINE_IDLE_MAX && loop_rewatch(e->loop, &c->watch, EPOLLIN) == 0)
 		keep_idle(c);
 	else
 		free_engine_connection(c);
@@ -262,10 +262,10 @@ void engine_client_close_idle(struct engine_client *e)
 	}
 }
 
-static struct engine_connection *new_engine_connection(struct engine_client *e)
+/* fd < 0: connects to the engine. */
+static struct engine_connection *new_engine_connection(struct engine_client *e, int fd)
 {
 	struct engine_connection *c = mem_new(sizeof(*c));
-	int fd;
 
 	c->engine = e;
 	c->watch.call = on_engine_event;
@@ -275,7 +275,8 @@ static struct engine_connection *new_engine_connection(struct engine_client *e)
 	http_fetch_init(&c->http, ENGINE_BODY_MAX);
 	buf_init(&c->error, ENGINE_ERROR_MAX);
 	buf_init(&c->input, ENGINE_BODY_MAX);
-	fd = sock_connect_unix(e->path, &c->failed);
+	if (fd < 0)
+		fd = sock_connect_unix(e->path, &c->failed);
 	if (fd >= 0 && loop_watch(e->loop, &c->watch, fd, EPOLLIN) < 0) {
 		errmsg_set(&c->failed, ERR_LIMIT, "too many descriptors");
 		close(fd);
@@ -297,7 +298,7 @@ static struct engine_connection *send_engine_request(struct engine_client *e,
 		if (c)
 			leave_idle(c);
 		else
-			c = new_engine_connection(e);
+			c = new_engine_connection(e, -1);
 		if (c->failed.text[0])
 			return c;
 		http_fetch_start(&c->http, http, mode);
@@ -334,6 +335,19 @@ void engine_client_call(struct engine_client *e, const struct engine_client_requ
 		loop_timer_set(e->loop, &c->timer, loop_now_ms(e->loop));
 	else if (request->timeout_ms)
 		loop_timer_set(e->loop, &c->timer, loop_now_ms(e->loop) + request->timeout_ms);
+}
+
+void engine_client_adopt(struct engine_client *e, uint64_t id, int fd)
+{
+	struct engine_connection *c = new_engine_connection(e, fd);
+
+	c->id = id;
+	c->busy = c->pieces = c->hijacks = 1;
+	c->is_hijacked = !c->failed.text[0];
+	c->status = 200;
+	map_set(&e->calls, map_id_key(&c->id), c);
+	if (c->failed.text[0])
+		loop_timer_set(e->loop, &c->timer, loop_now_ms(e->loop));
 }
 
 void engine_client_cancel(struct engine_client *e, uint64_t id)

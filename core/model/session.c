@@ -4,8 +4,8 @@
 #include "model_private.h"
 
 static const char *const action_names[] = { "none", "send", "fetch", "restore", "clear", "check",
-					    "remove", "keep", "list", NULL };
-static const uint8_t action_levels[TRANSFER_ACTIONS] = { 1, 1, 1, 1, 2, 2, 2, 2, 2 };
+					    "remove", "keep", "list", "export", "stage", NULL };
+static const uint8_t action_levels[TRANSFER_ACTIONS] = { 1, 1, 1, 1, 2, 2, 2, 2, 2, 2, 2 };
 static const struct field transfer_fields[] = {
 	{ .name = "Action", .kind = FIELD_ENUM, .offset = offsetof(struct transfer, action),
 	  .names = action_names, .levels = action_levels },
@@ -24,6 +24,7 @@ static const struct field transfer_fields[] = {
 	ROW(transfer, is_final, "Final", FIELD_BOOL, OMIT),
 	ROW(transfer, marked, "Marked", FIELD_STRINGS, SINCE(2)),
 	ROW(transfer, labels, "Labels", FIELD_LABELS, SINCE(2)),
+	ROW(transfer, strip, "Strip", FIELD_U64, SINCE(2)),
 	{ 0 },
 };
 const struct table transfer_table = {
@@ -146,6 +147,8 @@ static const struct field session_exec_fields[] = {
 	ROW(session_exec, credit, "Credit", FIELD_U64, OMIT | FIELD_INTERNAL),
 	ROW(session_exec, cancel, "Cancel", FIELD_BOOL, OMIT | FIELD_INTERNAL),
 	ROW_TABLE(session_exec, command, "", FIELD_FLAT, 0, &exec_command_table),
+	ROW_TABLE(session_exec, archive, "Archive", FIELD_POINTER, SINCE(2) | FIELD_INTERNAL,
+		  &transfer_table),
 	ROW(session_exec, data, "Data", FIELD_STRING, OMIT),
 	ROW(session_exec, close, "Close", FIELD_BOOL, OMIT),
 	ROW(session_exec, height, "Height", FIELD_U64, OMIT),

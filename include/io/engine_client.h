@@ -56,6 +56,9 @@ void engine_client_done(struct engine_client *e);
 void engine_client_close_idle(struct engine_client *e);
 /* Begins a call. handler->reply always reports its end, but never from inside this function. */
 void engine_client_call(struct engine_client *e, const struct engine_client_request *request);
+/* Takes over a connected socket, and treats it as a call that has been hijacked. Its end is
+ * reported like that of any call. */
+void engine_client_adopt(struct engine_client *e, uint64_t id, int fd);
 /* Carries out EFFECT_ENGINE_FLOW. Ignores a call that is not hijacked, or has ended. */
 void engine_client_flow(struct engine_client *e, const struct effect_engine_flow *flow);
 /* Cancels a call: the handler is not called for it again. Ignores unknown ids. */

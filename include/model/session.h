@@ -33,6 +33,9 @@ enum transfer_action {
 	TRANSFER_REMOVE,	/* deletes the volume; reported like RESTORE */
 	TRANSFER_KEEP,		/* no job: services need `volumes`, so a prune must spare them */
 	TRANSFER_LIST,		/* never sent: the node's own job that finds its holdings */
+	/* These are no duties: they come in struct session_exec, with one volume. */
+	TRANSFER_EXPORT,	/* the output is a tar archive of the volume */
+	TRANSFER_STAGE,		/* stores the input, a tar archive, as a copy in ARCHIVE_FOLDER */
 	TRANSFER_ACTIONS,
 };
 
@@ -52,6 +55,7 @@ struct transfer {
 	int is_final;		/* the tasks have ended, and the next task has no node */
 	struct strings marked;	/* see TRANSFER_CHECK */
 	struct labels labels;	/* for a volume that the node must create */
+	uint64_t strip;		/* TRANSFER_STAGE removes so many parts from each path */
 };
 
 /* Returns 1 for a RESTORE, CLEAR or REMOVE without a task: task_id is the id of its volume. */
@@ -140,13 +144,23 @@ enum {
 	EXEC_WINDOW = 8,	/* pieces of output, of up to 64 KB, that may wait for the client */
 };
 
-/* Runs a command in a task's container. The first order has task_id and command. Each later order
- * has credit, or cancel, or else is input, which the agent confirms with `written`. */
+/* The folder of an archive's job in DATA/copies; the id of its struct session_exec follows. */
+#define ARCHIVE_FOLDER "archive."
+enum {
+	ARCHIVE_GENERATION = 1,		/* of a staged copy */
+	ARCHIVE_PIECE_MAX = 192 << 10,	/* bytes of input in one request: each is a round trip */
+	ARCHIVE_REQUEST_MAX = ARCHIVE_PIECE_MAX / 3 * 4 + 1024,
+};
+
+/* Runs a command in a task's container, or an archive's job. The first order has task_id and
+ * command, or `archive`. Each later order has credit, or cancel, or else is input, which the agent
+ * confirms with `written`. */
 struct session_exec {
 	const char *id, *task_id;	/* internal, as the next two */
 	uint64_t credit;	/* how many pieces of output the agent may send in all */
 	int cancel;		/* the client has disconnected */
 	struct exec_command command;
+	struct transfer *archive;	/* internal */
 	const char *data;	/* base64 of standard input */
 	int close;		/* standard input ends after the data */
 	uint64_t height, width;	/* of the terminal; 0: unchanged */

@@ -30,6 +30,7 @@ struct rig {
 	/* the driver: */
 	struct rig_job jobs[RIG_MAX];
 	int job_count;
+	uint64_t cancelled_job;
 	int status;
 	const char *answer;
 	/* the leader: */
@@ -40,6 +41,7 @@ struct rig {
 	struct buf lists; /* "NAME:GENERATION ", with a line break after each whole list */
 	int pieces, gave_up;
 	const char *copy_err;
+	struct session_output output; /* the last one */
 };
 
 static const char *with_quotes(struct rig *r, const char *text)
@@ -112,6 +114,8 @@ static void take_rig_report(struct rig *r, struct slice body)
 				   arena_copy(&r->arena, body), &report, NULL),
 		       0, "a report", __FILE__, __LINE__);
 	r->gave_up = report.gave_up;
+	if (report.output)
+		r->output = *report.output;
 	if (report.copied)
 		r->copy_err = report.copied->err;
 	for (uint32_t i = 0; i < report.statuses.count; i++) {
@@ -148,6 +152,8 @@ static void take_rig_effect(struct rig *r, const struct effect *e)
 	if (e->kind == EFFECT_TRANSFER && x->what)
 		r->jobs[r->job_count++] = (struct rig_job){ x->id, x->what->action, x->measures,
 							    x->is_ordered, x->writer_count };
+	if (e->kind == EFFECT_TRANSFER && !x->what)
+		r->cancelled_job = x->id;
 	if (e->kind == EFFECT_REPLY) {
 		r->status = e->reply.status;
 		r->answer = arena_str(&r->arena, e->reply.body);
@@ -695,5 +701,84 @@ TEST(a_prune_waits_for_the_first_assignment)
 	CHECK(!prune_rig(r, "/v1.41", ""));
 	assign_rig(r);
 	CHECK_INT(r->status, REPLY_BY_ENGINE);
+	free_rig(r);
+}
+
+/* ---- archives ---- */
+
+#define ARCHIVE_ID "abcdefghijklmnopqrstuvwxy"
+
+/* Returns the id of the job and of its connection; 0 if none has started. */
+static uint64_t order_rig_archive(struct rig *r, const char *id, int action)
+{
+	struct transfer x = { .action = action };
+	int before = r->job_count;
+
+	x.volumes = strings_with(&r->arena, &x.volumes, "a");
+	order_rig(r,
+		  &(struct session_order){ .exec = &(struct session_exec){ id, .archive = &x } });
+	order_rig(r, &(struct session_order){ .exec = &(struct session_exec){ id, .credit = 8 } });
+	return r->job_count > before ? r->jobs[before].id : 0;
+}
+
+static void send_rig_output(struct rig *r, uint64_t id)
+{
+	step_rig(r, (struct event){ .kind = EVENT_ENGINE_DATA,
+				    .engine_data = { id, SLICE("\1\0\0\0\0\0\0\3tar") } });
+}
+
+TEST(an_archive_has_ended_only_when_both_its_connection_and_its_job_have)
+{
+	struct rig *r = new_rig(0);
+	uint64_t id = order_rig_archive(r, ARCHIVE_ID, TRANSFER_EXPORT);
+
+	CHECK(end_job(r, open_job(r, TRANSFER_EXPORT, 0), 0, NULL));
+	send_rig_output(r, id);
+	CHECK_STR(r->output.data, "dGFy");
+	step_rig(r, (struct event){ .kind = EVENT_ENGINE_REPLY, .engine_reply = { id, 200 } });
+	CHECK(r->output.end && r->output.exit_code && !r->output.err);
+	r->output.end = 0;
+	id = order_rig_archive(r, ARCHIVE_ID, TRANSFER_STAGE);
+	step_rig(r, (struct event){ .kind = EVENT_ENGINE_REPLY, .engine_reply = { id, 200 } });
+	CHECK(!r->output.end);
+	CHECK(end_job(r, open_job(r, TRANSFER_STAGE, 0), ERR_FULL, "no room"));
+	CHECK_STR(r->output.err, "no room");
+	free_rig(r);
+}
+
+TEST(a_task_that_starts_ends_an_export_only_during_the_capture)
+{
+	struct rig *r = new_rig(0);
+	uint64_t id;
+
+	add_rig_task(r, "db", "a");
+	assign_rig(r);
+	id = order_rig_archive(r, ARCHIVE_ID, TRANSFER_EXPORT);
+	add_rig_task(r, "other", "b");
+	assign_rig(r);
+	CHECK(id && !r->output.end);
+	add_rig_task(r, "side", "a");
+	assign_rig(r);
+	CHECK_STR(r->output.err, "a task has started during the capture: try again");
+	CHECK_INT(r->cancelled_job, id);
+	send_rig_output(r, order_rig_archive(r, ARCHIVE_ID, TRANSFER_EXPORT));
+	add_rig_task(r, "late", "a");
+	assign_rig(r);
+	CHECK_STR(r->output.data, "dGFy");
+	free_rig(r);
+}
+
+TEST(archives_are_limited_and_end_with_their_session)
+{
+	struct rig *r = new_rig(0);
+	char id[] = ARCHIVE_ID;
+
+	CHECK(!order_rig_archive(r, id, TRANSFER_REMOVE));
+	for (id[0] = '0'; order_rig_archive(r, id, TRANSFER_STAGE);)
+		id[0]++;
+	CHECK_INT(r->job_count, 8);
+	CHECK(strstr(r->output.err, "too many"));
+	step_rig(r, (struct event){ .kind = EVENT_SESSION_DOWN, .session_down.id = r->session });
+	CHECK_INT(r->cancelled_job, r->jobs[7].id);
 	free_rig(r);
 }

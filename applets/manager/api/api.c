@@ -3,6 +3,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+#include "applets/manager/api/archive.h"
 #include "applets/manager/api/private.h"
 #include "applets/manager/api/volumes.h"
 #include "applets/manager/monitor/private.h"
@@ -43,6 +44,9 @@ static const struct route routes[] = {
 	{ "POST", "/swarm/exec/{}", exec_input, API_AGENTS },
 	{ "GET", "/swarm/volumes", volumes_list, API_AGENTS },
 	{ "GET", "/swarm/volumes/{}", volumes_inspect, API_AGENTS },
+	{ "POST", "/swarm/volumes/{}/export", archive_export, API_AGENTS },
+	{ "POST", "/swarm/volumes/{}/stage", archive_stage, API_AGENTS },
+	{ "POST", "/swarm/volumes/{}/import", archive_import, API_CHANGE },
 	{ "GET", "/nodes", node_list, API_READ },
 	{ "GET", "/nodes/{}", node_inspect, API_READ },
 	{ "POST", "/nodes/{}/update", node_update, API_CHANGE },

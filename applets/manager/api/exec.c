@@ -1,7 +1,8 @@
 /*
  * Runs a command in a task's container: the leader passes input and output between the client and
  * the task's node. docs/api.md describes the requests. Implements the exec part of
- * api.h and private.h. A piece of an upgrade takes the same way, and has a single answer.
+ * api.h and private.h. A piece of an upgrade takes the same way, and has a single answer. So does
+ * the archive of a volume (archive.h), as a job's output or input.
  *
  * Easy to get wrong: a follower repeats an unanswered request at the next leader. So the node
  * starts the command only with its first credit, which proves that the client has the answer.
@@ -21,7 +22,7 @@ struct exec {
 	struct address session;
 	uint64_t pieces;	/* of output, received so far */
 	uint64_t credit;	/* as last sent */
-	int is_upgrade;
+	int is_upgrade, is_archive;
 };
 
 static void order_exec(struct effects *fx, const struct exec *x, struct session_exec *order)
@@ -102,12 +103,14 @@ void exec_gone(struct api *api, struct effects *fx, struct address request)
 
 void exec_lost(struct api *api, struct effects *fx, const struct address *session)
 {
-	const struct session_output end = { .end = 1, .err = session ?
-		"the connection to the task's node broke" : "the swarm's leader changed" };
 	struct map_entry *next;
 
 	for (struct map_entry *e = map_first(&api->execs); e; e = next) {
 		struct exec *x = e->value;
+		const struct session_output end = { .end = 1, .err =
+			!session ? "the swarm's leader changed" :
+			x->is_archive ? "the connection to this node broke" :
+			"the connection to the task's node broke" };
 
 		next = map_next(e);
 		if (session && !address_equal(&x->session, session))
@@ -131,13 +134,13 @@ void exec_done(struct api *api)
 /* ---- requests ---- */
 
 /* Returns 0, or -1 after replying with an error. */
-static int read_order(struct call *c, const struct table *table, void *order)
+static int read_order(struct call *c, const struct table *table, int max, void *order)
 {
 	struct errmsg msg = { "" };
 	const struct json *root;
 
-	if (c->request->body.len > EXEC_REQUEST_MAX)
-		fail(c, 413, "the request is longer than %d bytes", EXEC_REQUEST_MAX);
+	if (c->request->body.len > (size_t)max)
+		fail(c, 413, "the request is longer than %d bytes", max);
 	else if (read_body(c, &root) < 0)
 		return -1;
 	else if (model_decode(c->turn->arena, table, MODEL_API, root, order, &msg) < 0)
@@ -164,6 +167,16 @@ static struct exec *open_exec(struct call *c, struct address session)
 	return x;
 }
 
+static enum api_outcome reply_first_line(struct call *c, const char *line)
+{
+	struct effects *fx = c->turn->fx;
+
+	effects_add(fx, EFFECT_REPLY)->reply = (struct effect_reply){
+		.to = c->from, .status = 200, .type = SLICE("application/x-ndjson"), .more = 1,
+		.body = slice_of(arena_printf(&fx->arena, "%s\n", line)) };
+	return API_REPLIED;
+}
+
 static int can_exec(const struct call *c, const struct task *t)
 {
 	return t->status.state >= TASK_STARTING && !task_is_dead(t) && t->node_id &&
@@ -176,7 +189,7 @@ static enum api_outcome begin_exec(struct call *c, const struct task *t)
 	struct session_exec order;
 	struct exec *x;
 
-	if (read_order(c, &session_exec_table, &order) < 0)
+	if (read_order(c, &session_exec_table, EXEC_REQUEST_MAX, &order) < 0)
 		return API_REPLIED;
 	if (!order.command.cmd.count)
 		return fail(c, 400, "No exec command specified");
@@ -191,9 +204,26 @@ static enum api_outcome begin_exec(struct call *c, const struct task *t)
 	order.task_id = t->meta.id;
 	order_exec(fx, x, &order);
 	effects_log(fx, LOG_INFO, "a client runs a command in task %s", t->meta.id);
-	effects_add(fx, EFFECT_REPLY)->reply = (struct effect_reply){
-		.to = c->from, .status = 200, .type = SLICE("application/x-ndjson"), .more = 1,
-		.body = slice_of(arena_printf(&fx->arena, "{\"ID\":\"%s\"}\n", x->id)) };
+	return reply_first_line(c, arena_printf(c->turn->arena, "{\"ID\":\"%s\"}", x->id));
+}
+
+enum api_outcome exec_archive(struct call *c, const struct node *node, struct transfer *job)
+{
+	struct exec *x = open_exec(c, assignments_session(c->turn->dispatch, node->meta.id));
+	const char *host = node->description.hostname ? node->description.hostname : node->meta.id;
+	struct body b;
+
+	if (!x)
+		return API_REPLIED;
+	x->is_archive = 1;
+	order_exec(c->turn->fx, x, &(struct session_exec){ .archive = job });
+	effects_log(c->turn->fx, LOG_INFO, "a client %s volume %s on node %s",
+		    job->action == TRANSFER_EXPORT ? "exports" : "stages an archive for",
+		    job->volumes.items[0], node->meta.id);
+	body_begin(&b);
+	json_printf(&b.w, "{'ID':%s,'NodeID':%s,'Host':%s}", x->id, node->meta.id, host);
+	reply_first_line(c, buf_str(&b.text));
+	buf_done(&b.text);
 	return API_REPLIED;
 }
 
@@ -254,7 +284,8 @@ enum api_outcome exec_input(struct call *c)
 		return fail(c, 404, "No such exec instance: %s", c->ref);
 	if (x->input.id)
 		return fail(c, 409, "the command has not read its last input yet");
-	if (read_order(c, &session_exec_table, &order) < 0)
+	if (read_order(c, &session_exec_table,
+		       x->is_archive ? ARCHIVE_REQUEST_MAX : EXEC_REQUEST_MAX, &order) < 0)
 		return API_REPLIED;
 	x->input = c->from;
 	order_exec(c->turn->fx, x, &order);
@@ -268,7 +299,7 @@ enum api_outcome exec_upgrade(struct call *c)
 	struct address session;
 	struct exec *x;
 
-	if (!node || read_order(c, &session_upgrade_table, &order) < 0)
+	if (!node || read_order(c, &session_upgrade_table, EXEC_REQUEST_MAX, &order) < 0)
 		return API_REPLIED;
 	session = assignments_session(c->turn->dispatch, node->meta.id);
 	if (!session.id || !node->description.swarmbox_version)

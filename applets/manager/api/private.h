@@ -278,6 +278,8 @@ enum api_outcome exec_in_task(struct call *c);
 enum api_outcome exec_in_service(struct call *c);
 enum api_outcome exec_input(struct call *c);
 enum api_outcome exec_upgrade(struct call *c);
+/* Runs an archive's job on a connected node, like a command. */
+enum api_outcome exec_archive(struct call *c, const struct node *node, struct transfer *job);
 /* Gives the node credit for more output. */
 void exec_sent(struct api *api, struct effects *fx, struct address request);
 void exec_gone(struct api *api, struct effects *fx, struct address request);

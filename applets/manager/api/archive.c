@@ -1,0 +1,216 @@
+/* Implements archive.h. Staging may take hours, so the import checks everything again. */
+#include "applets/manager/api/archive.h"
+#include "applets/manager/api/volume_use.h"
+#include "applets/manager/api/volumes.h"
+
+enum { STRIP_MAX = 64 };
+
+/* Returns the only holder with data, or the only one at all; else NULL. */
+static const struct volume_holder *find_only_holder(const struct volume *v)
+{
+	const struct volume_holder *found[2] = { NULL, NULL };
+	uint32_t counts[2] = { 0, 0 };
+
+	for (uint32_t i = 0; v && i < v->holders.count; i++) {
+		const struct volume_holder *h = LIST_AT(&v->holders, struct volume_holder, i);
+
+		if (h->standing == HOLDER_LEFT || h->standing == HOLDER_DOOMED)
+			continue;
+		found[h->is_empty != 0] = h;
+		counts[h->is_empty != 0]++;
+	}
+	if (counts[0])
+		return counts[0] == 1 ? found[0] : NULL;
+	return counts[1] == 1 ? found[1] : NULL;
+}
+
+/* Returns the id of the node that ?node names, or else of the only candidate; NULL after
+ * replying with an error. v may be NULL. */
+static const char *choose_archive_node(struct call *c, const struct volume *v)
+{
+	const struct volume_holder *h = volume_home(v) ? volume_home(v) : find_only_holder(v);
+	const struct state *s = c->turn->state;
+	const char *named = query_text(c, "node");
+	struct errmsg msg = { "" };
+	const struct node *n;
+	int status = 0;
+
+	if (*named) {
+		n = resolve(c, OBJECT_NODE, named, &status, &msg);
+		if (!n)
+			fail_text(c, status, "", &msg);
+		return n ? n->meta.id : NULL;
+	}
+	if (h)
+		return h->node_id;
+	if (s->objects[OBJECT_NODE].count == 1) {
+		n = state_entry(state_first(s, OBJECT_NODE));
+		return n->meta.id;
+	}
+	fail(c, 400, "volume %s has no single host: choose one with --node HOST", c->ref);
+	return NULL;
+}
+
+/* Returns 0 if the node can run the job, or -1 after replying with an error. way_out: for a node
+ * that is away. */
+static int check_archive_node(struct call *c, const struct volume *v, const char *node_id,
+			      const char *way_out)
+{
+	const struct node *n = state_node(c->turn->state, node_id);
+	const struct volume_holder *h = volume_holder(v, node_id);
+	const char *host = h ? bound_host(c->turn->state, h) : n->description.hostname;
+
+	if (!host)
+		host = node_id;
+	if (h && h->is_shared)
+		fail(c, 400, "volume %s has a device or a driver: use the tools of that storage",
+		     c->ref);
+	else if (!n || !assignments_session(c->turn->dispatch, node_id).id)
+		fail(c, 409, "%s, the host for volume %s, is not connected: %s", host, c->ref,
+		     way_out);
+	else if (node_level(n) < VOLUMES_LEVEL)
+		fail(c, 409, "the swarmbox of %s is too old for archives: run 'swarmbox upgrade'",
+		     host);
+	else if (h && h->standing == HOLDER_DOOMED)
+		fail(c, 409, "volume %s is being removed from %s", c->ref, host);
+	else
+		return 0;
+	return -1;
+}
+
+static enum api_outcome begin_archive(struct call *c, const char *node_id, struct transfer *x)
+{
+	x->volumes = (struct strings){ &c->ref, 1 };
+	return exec_archive(c, state_node(c->turn->state, node_id), x);
+}
+
+enum api_outcome archive_export(struct call *c)
+{
+	const struct volume *v = volumes_find(c);
+	const char *node_id = v ? choose_archive_node(c, v) : NULL;
+	const struct volume_holder *h = volume_holder(v, node_id);
+
+	if (!node_id || check_archive_node(c, v, node_id, "bring it back, or use --node HOST") < 0)
+		return API_REPLIED;
+	if (h && h->standing == HOLDER_HOME && v->arrival)
+		return fail(c, 409, "volume %s is getting its content: try again afterwards",
+			    c->ref);
+	if (!h)
+		return fail(c, 404, "that host has no volume %s: see 'swarmbox volume inspect %s'",
+			    c->ref, c->ref);
+	return begin_archive(c, node_id, &(struct transfer){ .action = TRANSFER_EXPORT });
+}
+
+/* Returns a service that has a volume of that name on each node, or NULL. The leader does not stop
+ * its tasks for an import. */
+static const struct service *find_unbound_user(struct call *c)
+{
+	struct list users = volume_use_users(c->turn->arena, c->turn->state, c->ref);
+
+	for (uint32_t i = 0; i < users.count; i++) {
+		const struct volume_user *u = LIST_AT(&users, struct volume_user, i);
+
+		if (!u->is_bound && !u->is_scaled_down)
+			return u->service;
+	}
+	return NULL;
+}
+
+/* Returns the id of the node that may get new content; NULL after replying with an error. */
+static const char *choose_import_node(struct call *c)
+{
+	const struct volume *v = state_volume(c->turn->state, c->ref);
+	const struct volume_holder *home = volume_home(v);
+	const struct service *user;
+	const char *node_id;
+
+	if (volumes_check_level(c) < 0)
+		return NULL;
+	if (!volume_name_is_valid(c->ref)) {
+		fail(c, 400,
+		     "\"%.80s\" is no name for a volume: use letters, digits, '_', '.' and '-'",
+		     c->ref);
+		return NULL;
+	}
+	node_id = choose_archive_node(c, v);
+	if (!node_id)
+		return NULL;
+	user = find_unbound_user(c);
+	if (home && strcmp(home->node_id, node_id) != 0)
+		fail(c, 409,
+		     "volume %s is on %s: omit --node, or first use 'swarmbox volume move' or "
+		     "'swarmbox volume forget'",
+		     c->ref, bound_host(c->turn->state, home));
+	else if (v && (v->move || v->import || v->arrival))
+		fail(c, 409, "volume %s is moving or getting new content: try again afterwards",
+		     c->ref);
+	else if (user && !volume_is_shared(v))
+		fail(c, 409,
+		     "service %s is not bound to one volume %s, so its tasks would not stop for "
+		     "the import: give it one replica, or import before you deploy it",
+		     user->spec.name, c->ref);
+	else if (check_archive_node(
+			 c, v, node_id,
+			 home ? "bring it back, or give it up with 'swarmbox volume forget'" :
+				"choose another one with --node HOST") == 0)
+		return node_id;
+	return NULL;
+}
+
+enum api_outcome archive_stage(struct call *c)
+{
+	struct transfer x = { .action = TRANSFER_STAGE };
+	const char *strip = query_text(c, "strip"), *node_id;
+
+	if (*strip && slice_to_u64(slice_of(strip), STRIP_MAX, &x.strip) < 0)
+		return fail(c, 400, "the number of components to strip must be 0 to %d", STRIP_MAX);
+	node_id = choose_import_node(c);
+	return node_id ? begin_archive(c, node_id, &x) : API_REPLIED;
+}
+
+static void make_first_home(struct call *c, struct volume *v, const char *node_id)
+{
+	struct volume_holder *h = volume_holder(v, node_id);
+
+	if (!h) {
+		struct volume_holder *all =
+			arena_array(c->turn->arena, v->holders.count + 1, sizeof(*all));
+
+		if (v->holders.count)
+			memcpy(all, v->holders.items, v->holders.count * sizeof(*all));
+		v->holders.items = all;
+		h = &all[v->holders.count++];
+		h->node_id = node_id;
+		h->host = state_node(c->turn->state, node_id)->description.hostname;
+	}
+	h->standing = HOLDER_HOME;
+}
+
+enum api_outcome archive_import(struct call *c)
+{
+	const struct volume *stored = state_volume(c->turn->state, c->ref);
+	const char *staged = query_text(c, "staged"), *node_id;
+	struct arena *a = c->turn->arena;
+	struct volume *v;
+
+	if (strlen(staged) != ID_LEN || !name_is_valid(slice_of(staged)))
+		return fail(c, 400, "staged: give the ID from the answer of the request 'stage'");
+	node_id = choose_import_node(c);
+	if (!node_id)
+		return API_REPLIED;
+	v = stored ? model_copy(a, &volume_table, stored) : arena_new(a, sizeof(*v));
+	if (!stored) {
+		char *id = arena_new(a, ID_LEN + 1);
+
+		volume_id(c->ref, id);
+		v->meta.id = id;
+		v->name = c->ref;
+	}
+	if (!volume_home(v))
+		make_first_home(c, v, node_id);
+	v->import = arena_printf(a, ARCHIVE_FOLDER "%s", staged);
+	v->err = NULL;
+	v->failed_at = 0;
+	txn_put(c->turn->txn, OBJECT_VOLUME, v);
+	return reply_later(c, 202, NULL);
+}

@@ -1,0 +1,18 @@
+/* archive.h - exports and imports a volume as a tar archive. Pure. Only for the API.
+ *
+ * An archive travels like the output or input of a command in a task (exec.c). docs/api.md
+ * describes the requests. Each takes ?node, a hostname or an id.
+ */
+#ifndef SB_APPLETS_MANAGER_API_ARCHIVE_H
+#define SB_APPLETS_MANAGER_API_ARCHIVE_H
+#include "applets/manager/api/private.h"
+
+/* POST /swarm/volumes/NAME/export */
+enum api_outcome archive_export(struct call *c);
+/* POST /swarm/volumes/NAME/stage, also with ?strip: the node stores the input as a copy. Changes
+ * neither the volume nor the swarm's state. */
+enum api_outcome archive_stage(struct call *c);
+/* POST /swarm/volumes/NAME/import?staged=ID: stores the wish to replace the volume's content by
+ * that copy. */
+enum api_outcome archive_import(struct call *c);
+#endif

@@ -1,0 +1,216 @@
+/*
+ * Exports a volume, or stages an archive as a copy. Implements the tar part of job.h.
+ *
+ * Both jobs use a folder of their own, which the daemon removes (applets/daemon/jobs.c). Their
+ * connection leads to the daemon, and looks like that of a command in a container: plain input, and
+ * output in frames (docker/logmux.h).
+ *
+ * Easy to get wrong: the client may stall at any time, so nothing is sent during the capture.
+ */
+#include <errno.h>
+#include <inttypes.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/time.h>
+#include <unistd.h>
+#include "applets/transfer/job.h"
+#include "applets/transfer/tar_tree.h"
+#include "applets/transfer/tar_walk.h"
+
+enum {
+	STALLED_S = 600, /* a client that moves no byte for so long loses its job */
+	PIECE_BYTES = 64 << 10,
+	OUTPUT_MAX = PIECE_BYTES + MANIFEST_BLOCK + 2 * TAR_EXTENSION_MAX,
+	NEW_VOLUME_MODE = 0755, /* as the engines create it */
+};
+
+enum frame_stream { FRAME_ARCHIVE = 1, FRAME_REMARK = 2 };
+
+static void limit_stalls(void)
+{
+	const struct timeval limit = { .tv_sec = STALLED_S };
+
+	job_check(setsockopt(job_state.fd, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof(limit)),
+		  "socket");
+	job_check(setsockopt(job_state.fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof(limit)),
+		  "socket");
+}
+
+static _Noreturn void lose_client(void)
+{
+	if (errno == EAGAIN)
+		job_fail(ERR_TIMEOUT, "the archive has not moved for %d minutes", STALLED_S / 60);
+	job_fail(ERR_IO, "the connection broke");
+}
+
+static void send_tar_frame(enum frame_stream stream, struct slice bytes)
+{
+	unsigned char head[8] = { (unsigned char)stream };
+
+	for (int i = 0; i < 4; i++)
+		head[7 - i] = (unsigned char)(bytes.len >> 8 * i);
+	if (job_put(job_state.fd, (struct slice){ (char *)head, sizeof(head) }) < 0 ||
+	    job_put(job_state.fd, bytes) < 0)
+		lose_client();
+}
+
+/* ---- export ---- */
+
+/* Asks the engine, because containers outside the swarm write to volumes, too. A paused
+ * container needs no freezing. */
+static void find_all_writers(const char *volume)
+{
+	const struct json *list = job_volume_users(volume, 0);
+	struct effect_transfer *order = &job_state.order;
+	struct arena *a = &job_state.arena;
+	struct volume_writer *all = arena_array(a, json_count(list) + 1, sizeof(*all));
+
+	for (const struct json *c = json_first(list); c; c = json_next(c)) {
+		struct volume_writer w = { .container = json_text(a, c, "Id") };
+		const struct json *state =
+			json_get(job_ask("/containers/%s/json", w.container, 0), "State");
+
+		if (json_to_i64(json_get(state, "Pid"), &w.pid) == 0 && w.pid > 0 &&
+		    !json_is_true(json_get(state, "Paused")))
+			all[order->writer_count++] = w;
+	}
+	order->writers = all;
+	order->container = all->container;
+	order->pid = all->pid;
+}
+
+static void send_when_full(struct buf *out, size_t bytes_min)
+{
+	if (out->failed)
+		job_fail(ERR_LIMIT, "a file has too many attributes");
+	if (out->len < bytes_min)
+		return;
+	send_tar_frame(FRAME_ARCHIVE, buf_slice(out));
+	buf_reset(out);
+}
+
+static void send_tar_archive(struct slice manifest)
+{
+	struct manifest_reader r = blocks_reader(manifest);
+	struct manifest_entry e;
+	struct tar_walk walk;
+	struct buf out;
+
+	tar_walk_init(&walk);
+	buf_init(&out, OUTPUT_MAX);
+	while (blocks_next(&r, &e)) {
+		if (tar_walk_next(&walk, &e, &out)) {
+			for (size_t at = 0; at < e.data.len; at += SHA256_LEN) {
+				buf_add_slice(&out, blocks_read(e.data.data + at));
+				send_when_full(&out, PIECE_BYTES);
+			}
+			tar_write_padding(&out, e.numbers[ENTRY_SIZE]);
+		}
+		send_when_full(&out, PIECE_BYTES);
+	}
+	tar_write_end(&out);
+	send_when_full(&out, 0);
+	buf_done(&out);
+	tar_walk_done(&walk);
+}
+
+void tar_jobs_export(void)
+{
+	struct slice manifest;
+
+	limit_stalls();
+	blocks_enter();
+	manifest = blocks_open();
+	job_find_volumes();
+	find_all_writers(job_state.order.what->volumes.items[0]);
+	rights_capture();
+	manifest = capture_volumes(manifest);
+	rights_move_blocks();
+	send_tar_archive(manifest);
+}
+
+/* ---- import ---- */
+
+/* An archive without the volume's own folder must not lock the task out of it. */
+static void take_present_owner(struct tar_tree_config *config)
+{
+	const char *root = job_volume(config->volume)->root;
+	struct stat st;
+
+	if (!root || stat(root, &st) < 0)
+		return;
+	config->mode = st.st_mode & 07777;
+	config->uid = st.st_uid;
+	config->gid = st.st_gid;
+}
+
+static void send_remark(const char *text)
+{
+	send_tar_frame(FRAME_REMARK, slice_of(text));
+}
+
+static void tell_omissions(const struct tar_tree *t)
+{
+	struct slice wrapper = tar_tree_wrapper(t);
+	struct arena *a = &job_state.arena;
+
+	if (t->devices)
+		send_remark(arena_printf(a, "device files are not imported: %" PRIu64 " skipped\n",
+					 t->devices));
+	if (t->attributes)
+		send_remark(arena_printf(a,
+					 "extended attributes that belong to a host are not "
+					 "imported: %" PRIu64 " skipped\n",
+					 t->attributes));
+	if (wrapper.len)
+		send_remark(arena_printf(a,
+					 "everything is in the folder %.*s: if that is the volume "
+					 "itself, import again with --strip-components %" PRIu64
+					 "\n",
+					 SLICE_SHOWN(wrapper), job_state.order.what->strip + 1));
+}
+
+static void receive_tar_archive(struct tar_tree *t, struct buf *manifest)
+{
+	static char bytes[PIECE_BYTES];
+	struct errmsg why = { "" };
+	ssize_t n;
+	int err;
+
+	do {
+		n = read(job_state.fd, bytes, sizeof(bytes));
+		if (n < 0)
+			lose_client();
+		err = n ? tar_tree_feed(t, (struct slice){ bytes, (size_t)n }, &why) :
+			  tar_tree_finish(t, manifest, &why);
+	} while (n && err == 0);
+	if (err < 0)
+		job_fail(err, "%s", why.text);
+}
+
+void tar_jobs_stage(void)
+{
+	const struct transfer *x = job_state.order.what;
+	struct tar_tree *t = arena_new(&job_state.arena, sizeof(*t));
+	struct tar_tree_config config = { .volume = x->volumes.items[0],
+					  .generation = ARCHIVE_GENERATION,
+					  .strip = x->strip,
+					  .mode = NEW_VOLUME_MODE,
+					  .store = blocks_add,
+					  .keeps = capture_keeps };
+	struct buf manifest;
+
+	limit_stalls();
+	blocks_enter();
+	job_find_volumes();
+	take_present_owner(&config);
+	rights_move_blocks();
+	(void)blocks_open(); /* the folder is new */
+	tar_tree_init(t, &config);
+	buf_init(&manifest, MANIFEST_MAX);
+	receive_tar_archive(t, &manifest);
+	tell_omissions(t);
+	tar_tree_done(t);
+	blocks_commit(buf_slice(&manifest));
+	buf_done(&manifest);
+}

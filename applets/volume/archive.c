@@ -1,0 +1,375 @@
+/*
+ * Implements archive.h. docs/api.md describes the requests.
+ *
+ * An export reads the archive while it writes it: so it knows whether the archive is whole, and how
+ * to mark a broken one in a pipe. An import sends its input from inside the answer's first piece,
+ * over a second connection. The node says nothing meanwhile, unless it gives up.
+ */
+#include "applets/volume/archive.h"
+#include "applets/cli/stream.h"
+#include "applets/volume/show.h"
+#include "codec/base64.h"
+#include "codec/tar.h"
+#include "docker/docker.h"
+#include "model/session.h"
+
+enum {
+	REDRAW_MS = 200,
+	LINE_MS = 10000, /* between two lines of progress, without a terminal */
+	POLL_FIRST_MS = 20,
+	POLL_MAX_MS = 500,
+	UNANSWERED_MS = 60000, /* the managers may elect a leader while the import goes on */
+};
+
+#define ROW(letter_, name_, kind_, member, placeholder_, help_) \
+	{ name_, \
+	  letter_, \
+	  kind_, \
+	  placeholder_, \
+	  NULL, \
+	  help_, \
+	  offsetof(struct archive_options, member), \
+	  NULL }
+
+const struct option archive_export_options[] = {
+	ROW('f', "force", OPTION_FLAG, force, NULL, "Replace an existing file"),
+	ROW(0, "node", OPTION_STRING, node, "HOST",
+	    "Export that host's data (default: the volume's host)"),
+	ROW('o', "output", OPTION_STRING, output, "FILE", "The same as the argument FILE"),
+	ROW('q', "quiet", OPTION_FLAG, quiet, NULL, "Do not show progress"),
+	{ .name = NULL },
+};
+
+const struct option archive_import_options[] = {
+	ROW(0, "node", OPTION_STRING, node, "HOST", "The host for a volume that has none yet"),
+	ROW('q', "quiet", OPTION_FLAG, quiet, NULL, "Do not show progress"),
+	ROW(0, "strip-components", OPTION_COUNT, strip, NULL,
+	    "Remove so many folders from the start of each name"),
+	{ .name = NULL },
+};
+
+struct archive_run {
+	struct cli *cli;
+	const struct archive_options *options;
+	const char *volume;
+	int imports;
+	const char *id, *node_id, *host; /* from the answer's first line; NULL before it */
+	struct lines lines;
+	struct buf bytes; /* of one piece, encoded or decoded */
+	struct tar_reader reader; /* of an export */
+	uint64_t done, size; /* bytes; size 0: not known */
+	uint64_t shown_ms;
+	int is_drawn; /* the terminal's last line shows progress */
+	int has_ended; /* with success */
+	int is_written; /* the stream has taken all that the reader has seen */
+	struct errmsg why; /* the first error */
+};
+
+static void erase_progress(struct archive_run *x)
+{
+	if (x->is_drawn)
+		x->cli->write(x->cli, CLI_ERR, SLICE("\r\033[K"));
+	x->is_drawn = 0;
+}
+
+static void tell_stage(struct archive_run *x, const char *text)
+{
+	erase_progress(x);
+	if (x->options->quiet <= 0)
+		cli_printf(x->cli, CLI_ERR, "%s: %s\n", x->volume, text);
+	x->shown_ms = x->cli->now_ms(x->cli);
+}
+
+static void count_archive_bytes(struct archive_run *x, size_t n)
+{
+	struct cli *cli = x->cli;
+	struct arena a;
+
+	x->done += n;
+	if (x->options->quiet > 0 ||
+	    cli->now_ms(cli) - x->shown_ms < (cli->err_is_tty ? REDRAW_MS : LINE_MS))
+		return;
+	x->shown_ms = cli->now_ms(cli);
+	erase_progress(x);
+	arena_init(&a);
+	cli_printf(cli, CLI_ERR, "%s: %s%s%s%s", x->volume, show_size(&a, x->done),
+		   x->size ? " of " : "", x->size ? show_size(&a, x->size) : "",
+		   cli->err_is_tty ? "" : "\n");
+	arena_done(&a);
+	x->is_drawn = cli->err_is_tty;
+}
+
+/* ---- the two directions ---- */
+
+static int write_archive_piece(struct archive_run *x, struct slice bytes)
+{
+	int err = 0;
+
+	for (struct slice rest = bytes; rest.len && err >= 0;)
+		err = tar_read_next(&x->reader, &rest, &x->why);
+	if (err >= 0)
+		err = x->cli->stream->write(bytes, &x->why);
+	x->is_written = err == 0;
+	count_archive_bytes(x, bytes.len);
+	return err;
+}
+
+static int ignore_answer(void *context, struct slice bytes)
+{
+	(void)context;
+	(void)bytes;
+	return 0;
+}
+
+/* Sends a piece of the archive; an empty one ends it. Errors as cli_call. */
+static int post_archive_piece(struct archive_run *x, struct slice bytes, struct errmsg *msg)
+{
+	/* With `piece` there is no time limit: the node's disk may be slow. */
+	struct cli_request r = { .method = "POST", .piece = ignore_answer };
+	struct cli_answer answer;
+	struct arena a;
+	int err;
+
+	buf_reset(&x->bytes);
+	buf_add_str(&x->bytes, "{\"Data\":\"");
+	base64_encode(bytes, &x->bytes);
+	buf_add_str(&x->bytes, bytes.len ? "\"}" : "\",\"Close\":true}");
+	arena_init(&a);
+	r.path = cli_path(&a, "/swarm/exec/%s", x->id);
+	r.body = buf_slice(&x->bytes);
+	err = cli_call(x->cli, &r, &a, &answer, msg);
+	arena_done(&a);
+	return err;
+}
+
+static int send_whole_input(struct archive_run *x)
+{
+	struct errmsg msg = { "" };
+	struct slice bytes = { 0 };
+	int err;
+
+	do {
+		err = x->cli->stream->read(ARCHIVE_PIECE_MAX, &bytes, &msg);
+		if (err == 0)
+			err = post_archive_piece(x, bytes, &msg);
+		count_archive_bytes(x, bytes.len);
+	} while (err == 0 && bytes.len);
+	if (err == 0 || err == ERR_NOT_FOUND) /* not found: the answer says why the job has ended */
+		return 0;
+	x->why = msg;
+	return err;
+}
+
+/* ---- the answer ---- */
+
+static int take_first_line(struct archive_run *x, struct slice line)
+{
+	struct arena *a = x->cli->arena;
+	const struct json *first = NULL;
+	int err = cli_parse_shown(a, arena_copy(a, line), &first, &x->why);
+
+	if (err < 0)
+		return err;
+	x->id = json_text(a, first, "ID");
+	x->node_id = json_text(a, first, "NodeID");
+	x->host = json_text(a, first, "Host");
+	tell_stage(x, arena_printf(a, x->imports ? "sending to %s" : "capturing on %s", x->host));
+	return x->imports ? send_whole_input(x) : 0;
+}
+
+static void show_remarks(struct archive_run *x, struct slice text)
+{
+	erase_progress(x);
+	while (text.len) {
+		struct slice line = slice_cut(&text, '\n');
+		struct errmsg shown = { "" };
+
+		errmsg_set(&shown, 0, "%.*s", SLICE_ARGS(line));
+		cli_printf(x->cli, CLI_ERR, "warning: %s\n", shown.text);
+	}
+}
+
+static int take_archive_line(struct archive_run *x, struct arena *a, struct slice line)
+{
+	struct session_output output;
+	int err = model_parse(a, &session_output_table, MODEL_STORE, line, &output, &x->why);
+
+	if (err < 0)
+		return err;
+	if (output.err)
+		return errmsg_set(&x->why, ERR_IO, "%s: %s", x->host, output.err);
+	x->has_ended = output.exit_code && *output.exit_code == 0;
+	buf_reset(&x->bytes);
+	if (base64_decode(slice_of(output.data), &x->bytes) < 0)
+		return errmsg_set(&x->why, ERR_CORRUPT, "%s: the answer is not base64", x->host);
+	if (!x->imports && slice_is(slice_of(output.stream), "stdout"))
+		return write_archive_piece(x, buf_slice(&x->bytes));
+	if (x->bytes.len)
+		show_remarks(x, buf_slice(&x->bytes));
+	return 0;
+}
+
+static int take_archive_answer(void *context, struct slice bytes)
+{
+	struct archive_run *x = context;
+	struct slice line;
+	struct arena a;
+	int err = 0;
+
+	arena_init(&a);
+	lines_feed(&x->lines, bytes);
+	while (err == 0 && lines_next(&x->lines, &line))
+		err = x->id ? take_archive_line(x, &a, line) : take_first_line(x, line);
+	arena_done(&a);
+	return err;
+}
+
+/* Runs the node's job to its end. Returns 0, or an error with x->why. */
+static int run_archive_job(struct archive_run *x, const char *path)
+{
+	struct cli_request r = {
+		.method = "POST", .path = path, .piece = take_archive_answer, .context = x
+	};
+	struct errmsg msg = { "the connection to the manager broke" };
+	struct cli_answer answer;
+
+	lines_init(&x->lines);
+	buf_init(&x->bytes, CLI_TEXT_MAX);
+	(void)cli_call(x->cli, &r, x->cli->arena, &answer, &msg); /* only the last line counts */
+	lines_done(&x->lines);
+	buf_done(&x->bytes);
+	erase_progress(x);
+	if (!x->why.text[0] && !x->has_ended)
+		x->why = msg;
+	return x->why.text[0] ? ERR_IO : 0;
+}
+
+/* ---- export ---- */
+
+static int export_archive(struct archive_run *x)
+{
+	struct cli *cli = x->cli;
+	const char *node = x->options->node ? x->options->node : "";
+	struct buf mark;
+	int err;
+
+	tar_read_init(&x->reader);
+	err = run_archive_job(
+		x, cli_path(cli->arena, "/swarm/volumes/%s/export?node=%s", x->volume, node));
+	/* The end marker comes last, so whatever fails after it takes nothing from the archive. */
+	if (x->is_written && tar_read_end(&x->reader, err < 0 ? NULL : &x->why) == 0)
+		err = 0;
+	else
+		err = x->why.text[0] ? ERR_IO : errmsg_set(&x->why, ERR_IO, "the answer is empty");
+	buf_init(&mark, (size_t)2 * TAR_BLOCK);
+	tar_read_spoil(&x->reader, &mark);
+	(void)cli->stream->write(buf_slice(&mark), NULL); /* the export has failed already */
+	buf_done(&mark);
+	tar_read_done(&x->reader);
+	return err;
+}
+
+int archive_export_run(struct cli *cli)
+{
+	const struct archive_options *o = cli->options;
+	struct archive_run x = { .cli = cli, .options = o, .volume = cli->args[0] };
+	const char *file = cli->arg_count > 1 ? cli->args[1] : o->output;
+	int err;
+
+	if (cli->arg_count > 1 && o->output)
+		return cli_usage(cli, "give either FILE or --output");
+	err = cli->stream->open(file ? file : "-",
+				o->force > 0 ? CLI_STREAM_REPLACE : CLI_STREAM_CREATE, &x.size,
+				&x.why);
+	if (err < 0)
+		return err == ERR_INVALID ? cli_usage(cli, "%s", x.why.text) :
+					    cli_failed(cli, &x.why);
+	err = export_archive(&x);
+	if (cli->stream->close(err == 0, &x.why) < 0 || err < 0)
+		return cli_fail(cli, "%s%s", x.why.text,
+				x.done ? "; the archive is not complete" : "");
+	tell_stage(&x, arena_printf(cli->arena, "exported %s from %s",
+				    show_size(cli->arena, x.done), x.host));
+	return 0;
+}
+
+/* ---- import ---- */
+
+/* Returns 1 while the import goes on, 0 when the volume has the content, or an error with x->why.
+ * ERR_UNAVAILABLE: there is no answer. */
+static int look_at_import(struct archive_run *x, struct arena *a)
+{
+	struct shown_volume s;
+	int err = show_read(x->cli, a, x->volume, &s, &x->why), is_away = 0;
+
+	if (err < 0)
+		return err;
+	if (!s.v.import && !s.v.arrival)
+		return s.v.err ? errmsg_set(&x->why, ERR_INVALID, "%s", s.v.err) : 0;
+	for (const struct json *h = json_first(json_get(s.json, "Holders")); h; h = json_next(h)) {
+		if (slice_is(json_string(json_get(h, "NodeID")), x->node_id))
+			is_away = slice_is(json_string(json_get(h, "NodeState")), "down");
+	}
+	if (is_away)
+		return errmsg_set(
+			&x->why, ERR_IO,
+			"%s is down, and has the old or the new content, never a mix: when "
+			"it is back, see 'swarmbox volume inspect %s'",
+			x->host, x->volume);
+	return 1;
+}
+
+static int await_import(struct archive_run *x)
+{
+	struct cli *cli = x->cli;
+	uint64_t heard_ms = cli->now_ms(cli), pause_ms = POLL_FIRST_MS;
+	int got;
+	struct arena a;
+
+	arena_init(&a);
+	do {
+		arena_reset(&a);
+		got = look_at_import(x, &a);
+		if (got != ERR_UNAVAILABLE)
+			heard_ms = cli->now_ms(cli);
+		else if (cli->now_ms(cli) - heard_ms < UNANSWERED_MS)
+			got = 1;
+		if (got > 0 && cli->wait(cli, pause_ms))
+			got = errmsg_set(&x->why, ERR_UNAVAILABLE, "interrupted");
+		pause_ms = 2 * pause_ms < POLL_MAX_MS ? 2 * pause_ms : POLL_MAX_MS;
+	} while (got > 0);
+	arena_done(&a);
+	if (got == ERR_UNAVAILABLE)
+		return cli_fail(cli, "%s; the import goes on: see 'swarmbox volume inspect %s'",
+				x->why.text, x->volume);
+	return got < 0 ? cli_failed(cli, &x->why) : 0;
+}
+
+int archive_import_run(struct cli *cli)
+{
+	const struct archive_options *o = cli->options;
+	struct archive_run x = { .cli = cli, .options = o, .volume = cli->args[0], .imports = 1 };
+	struct arena *a = cli->arena;
+	int err = cli->stream->open(cli->arg_count > 1 ? cli->args[1] : "-", CLI_STREAM_READ,
+				    &x.size, &x.why);
+
+	if (err < 0)
+		return err == ERR_INVALID ? cli_usage(cli, "%s", x.why.text) :
+					    cli_failed(cli, &x.why);
+	err = run_archive_job(&x, cli_path(a, "/swarm/volumes/%s/stage?node=%s&strip=%s", x.volume,
+					   o->node ? o->node : "",
+					   arena_printf(a, "%jd", (intmax_t)o->strip.value)));
+	(void)cli->stream->close(0, NULL); /* it was only read */
+	if (err < 0)
+		return cli_fail(cli, "%s%s", x.why.text, x.id ? "; the volume is unchanged" : "");
+	if (cli_send(cli, "POST",
+		     cli_path(a, "/swarm/volumes/%s/import?node=%s&staged=%s", x.volume, x.node_id,
+			      x.id),
+		     SLICE(""), &x.why) < 0)
+		return cli_failed(cli, &x.why);
+	tell_stage(&x, "the archive is whole: stopping the tasks, and unpacking");
+	if (await_import(&x) != 0)
+		return CLI_FAILED;
+	tell_stage(&x, arena_printf(a, "imported %s on %s", show_size(a, x.done), x.host));
+	return 0;
+}

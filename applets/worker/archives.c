@@ -1,0 +1,91 @@
+/*
+ * The jobs that export a volume or stage an archive. commands.c moves their bytes, like those of a
+ * command in a container. See private.h.
+ *
+ * Easy to get wrong: an export freezes the containers that ran when it began. A task that starts
+ * during the capture would write unnoticed.
+ */
+#include "applets/worker/lifecycle.h"
+#include "base/mem.h"
+#include "model/volume.h"
+
+struct archive_job {
+	struct arena arena; /* owns all below */
+	struct transfer what;
+	struct strings writers; /* ids of the tasks that ran when the job began */
+};
+
+struct archive_job *archives_new(const struct session_exec *order)
+{
+	const struct transfer *x = order->archive;
+	struct archive_job *j;
+
+	if ((x->action != TRANSFER_EXPORT && x->action != TRANSFER_STAGE) ||
+	    x->volumes.count != 1 || !volume_name_is_valid(x->volumes.items[0]) ||
+	    !name_is_valid(slice_of(order->id)))
+		return NULL;
+	j = mem_new(sizeof(*j));
+	arena_init(&j->arena);
+	x = model_copy(&j->arena, &transfer_table, x);
+	j->what =
+		(struct transfer){ .action = x->action,
+				   .task_id = arena_str(&j->arena, slice_of(order->id)),
+				   .slot = arena_printf(&j->arena, ARCHIVE_FOLDER "%s", order->id),
+				   .volumes = x->volumes,
+				   .strip = x->strip };
+	return j;
+}
+
+void archives_free(struct archive_job *j)
+{
+	if (!j)
+		return;
+	arena_done(&j->arena);
+	mem_free(j);
+}
+
+static int is_exported_task(struct worker *w, const struct archive_job *j,
+			    const struct worker_task *t)
+{
+	int may_write = t->running || t->phase == PHASE_START ||
+			(t->phase == PHASE_INSPECT && t->state <= TASK_RUNNING);
+
+	return j->what.action == TRANSFER_EXPORT && may_write && t->spec &&
+	       writers_mounts(w, t->spec, &j->what.volumes);
+}
+
+int archives_may_start(struct worker *w, const struct archive_job *j)
+{
+	for (struct map_entry *e = map_first(&w->tasks); e; e = map_next(e)) {
+		const struct worker_task *t = e->value;
+
+		if (!t->running && is_exported_task(w, j, t))
+			return 0;
+	}
+	return 1;
+}
+
+void archives_start(struct worker *w, struct archive_job *j, uint64_t id)
+{
+	struct strings *writers = &j->writers;
+
+	for (struct map_entry *e = map_first(&w->tasks); e; e = map_next(e)) {
+		if (!is_exported_task(w, j, e->value))
+			continue;
+		writers->items = (const char **)arena_grow(&j->arena, (void *)writers->items,
+							   writers->count, sizeof(*writers->items));
+		writers->items[writers->count++] = arena_str(&j->arena, e->key);
+	}
+	effects_add(w->fx, EFFECT_TRANSFER)->transfer = (struct effect_transfer){
+		.id = id, .what = model_copy(&w->fx->arena, &transfer_table, &j->what)
+	};
+}
+
+int archives_has_new_writer(struct worker *w, const struct archive_job *j)
+{
+	for (struct map_entry *e = map_first(&w->tasks); e; e = map_next(e)) {
+		if (!strings_have(&j->writers, e->key.data) && is_exported_task(w, j, e->value))
+			return 1;
+	}
+	return 0;
+}
