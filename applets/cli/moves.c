@@ -3,8 +3,16 @@
 #include <stdlib.h>
 #include <string.h>
 #include "applets/cli/progress.h"
+#include "applets/cli/staying.h"
 #include "base/map.h"
+#include "model/settings.h"
 #include "model/task.h"
+
+enum {
+	MOVE_BEGINS_MS = 3000,	/* the leader needs a moment to begin a volume's move */
+	MOVE_FAILS_MS = 20000,	/* after copies have failed for so long, the volume counts as
+				 * staying */
+};
 
 struct moves {
 	struct cli *cli;
@@ -15,6 +23,9 @@ struct moves {
 	uint64_t moved_ms;	/* when a task last made progress */
 	int64_t since_ns;	/* rebalancing: tasks that were created later are new */
 	unsigned on_node;	/* draining: number of tasks on the node */
+	struct staying staying;	/* draining: the node's volumes, in `look` */
+	unsigned held;		/* draining: tasks that wait for one of them */
+	uint64_t copying_ms;	/* draining: when a volume was last on its way */
 	unsigned arrived, failed;	/* new tasks */
 	struct errmsg msg;
 };
@@ -111,8 +122,13 @@ static int awaits_successor(struct moves *m, const struct task *old, const struc
 			continue;
 		show_new_task(m, t);
 		failures += task_ended_by_itself(t) && t->status.state != TASK_COMPLETE;
-		waits |= task_is_active(t) && t->status.state != TASK_RUNNING &&
-			 !(causes_of_status(&t->status) & CAUSE_HOME_AWAITED);
+		if (!task_is_active(t) || t->status.state == TASK_RUNNING)
+			continue;
+		if ((causes_of_status(&t->status) & CAUSE_HOME_AWAITED) &&
+		    staying_holds(&m->staying, t))
+			m->held++;
+		else
+			waits = 1;
 	}
 	if (waits && (failures >= PROGRESS_ERRORS || m->failed > PROGRESS_ERRORS * m->on_node))
 		return errmsg_set(&m->msg, ERR_IO, "replacements keep failing (the node stays "
@@ -133,15 +149,34 @@ static int compare_by_slot(const void *left, const void *right)
 	return order ? order : (a->slot > b->slot) - (a->slot < b->slot);
 }
 
+/* Returns 1 while volumes leave the node, 0, or an error. A large one may take hours. */
+static int poll_drained_volumes(struct moves *m, int is_down)
+{
+	const struct staying *s = &m->staying;
+	uint64_t now_ms = m->cli->now_ms(m->cli);
+	int err = staying_read(m->cli, &m->look, m->subject, &m->staying, &m->msg);
+
+	if (err < 0)
+		return err;
+	if (s->moving > s->failing && !is_down) {
+		m->moved_ms = m->copying_ms = now_ms;
+		return 1;
+	}
+	return !is_down && ((s->failing && now_ms < m->copying_ms + MOVE_FAILS_MS) ||
+			    (s->copied && now_ms < m->copying_ms + MOVE_BEGINS_MS));
+}
+
 static int poll_drain(struct moves *m)
 {
 	int is_down = strcmp(read_object_text(m, "nodes", m->subject, "Status", "State"),
 			     "down") == 0;
 	struct task *old = NULL, *all = NULL;
-	int count = read_moving_tasks(m, "node", m->subject, &old), moving = 0, n = 0;
+	int moving = poll_drained_volumes(m, is_down), n = 0;
+	int count = moving < 0 ? moving : read_moving_tasks(m, "node", m->subject, &old);
 
+	m->held = 0;
 	if (count <= 0)
-		return count;
+		return count < 0 ? count : moving;
 	m->on_node = (unsigned)count;
 	qsort(old, (size_t)count, sizeof(*old), compare_by_slot);
 	for (const struct task *t = old; t < old + count; t++) {
@@ -165,13 +200,28 @@ static int poll_drain(struct moves *m)
 	return moving;
 }
 
+static int is_leaving_data(struct moves *m)
+{
+	const struct json *swarm;
+
+	return cli_get(m->cli, &m->look, "/swarm", &swarm, &m->msg) == 0 &&
+	       slice_is(json_string(json_get(json_get(json_get(swarm, "Spec"), "Labels"),
+					     VOLUMES_LABEL)), "leave");
+}
+
 int moves_wait_drained(struct cli *cli, const char *node_id)
 {
-	struct moves m = { .cli = cli, .subject = node_id };
+	struct moves m = { .cli = cli, .subject = node_id, .copying_ms = cli->now_ms(cli) };
 	int status;
 
 	arena_init(&m.look);
 	status = wait_for_moves(&m, poll_drain);
+	if (status == 0 && (m.staying.count || m.held) && !is_leaving_data(&m)) {
+		staying_print(cli, &m.staying);
+		(void)cli_fail(cli, "the node is drained, but services need the data on it: their "
+			       "tasks wait until it is active again");
+		status = MOVES_DATA_STAYS;
+	}
 	arena_done(&m.look);
 	return status;
 }

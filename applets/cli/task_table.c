@@ -216,10 +216,25 @@ static void fill_task_row(struct arena *a, const struct line *l, const struct ta
 		row[6] = task_error_text(a, arena_printf(a, "copy: %s", t->copy->err), o->no_trunc);
 }
 
+/* The table cuts an error short, but this one has the ways out. */
+static void note_waiting_tasks(const struct line *lines, size_t n, struct buf *notes)
+{
+	for (const struct line *l = lines; l < lines + n; l++) {
+		if (!task_is_active(&l->task) || !l->task.status.err ||
+		    !(causes_of_status(&l->task.status) & CAUSE_HOME_AWAITED))
+			continue;
+		rows_add_text(notes, l->name);
+		buf_add_str(notes, " waits: ");
+		rows_add_text(notes, l->task.status.err);
+		buf_add_char(notes, '\n');
+	}
+}
+
 /* Writes the list in the form that o requests: sorted by name, the newest task of a slot first. 0,
- * or an error of model_decode or rows_form with msg. */
+ * or an error of model_decode or rows_form with msg. notes: for stderr. */
 static int task_table_write(struct arena *a, const struct tasklist *list,
-			    const struct rows_options *o, struct buf *out, struct errmsg *msg)
+			    const struct rows_options *o, struct buf *out, struct buf *notes,
+			    struct errmsg *msg)
 {
 	size_t count = json_count(list->tasks), n = 0;
 	struct line *lines = arena_array(a, count + 1, sizeof(*lines));
@@ -249,6 +264,8 @@ static int task_table_write(struct arena *a, const struct tasklist *list,
 			row[1] = arena_printf(a, " \\_ %s", lines[i].name);
 	}
 	rows_write(&rows, form, out);
+	if (form == ROWS_TABLE && o->no_trunc <= 0)
+		note_waiting_tasks(lines, n, notes);
 	return 0;
 }
 
@@ -258,7 +275,7 @@ int task_table_print(struct cli *cli, const char *path, const struct rows_option
 	struct tasklist list = { .now_ns = cli->wall_ns(cli) };
 	struct errmsg msg = { "" };
 	enum rows_form form;
-	struct buf out;
+	struct buf out, notes;
 	int err;
 
 	if (rows_form(o, &form, &msg) < 0)
@@ -276,10 +293,14 @@ int task_table_print(struct cli *cli, const char *path, const struct rows_option
 		return 0;
 	}
 	buf_init(&out, CLI_TEXT_MAX);
-	err = task_table_write(cli->arena, &list, o, &out, &msg);
+	buf_init(&notes, CLI_TEXT_MAX);
+	err = task_table_write(cli->arena, &list, o, &out, &notes, &msg);
 	if (err == 0)
 		err = rows_finish(o, cli->arena, &out, &msg);
 	cli_write(cli, CLI_OUT, &out);
+	if (notes.len)
+		cli_write(cli, CLI_ERR, &notes);
+	buf_done(&notes);
 	buf_done(&out);
 	return err < 0 ? cli_failed(cli, &msg) : 0;
 }

@@ -5,6 +5,7 @@
 #include "applets/cli/moves.h"
 #include "applets/node/node.h"
 #include "applets/cli/rows.h"
+#include "applets/cli/staying.h"
 #include "applets/cli/task_table.h"
 #include "model/node.h"
 
@@ -167,8 +168,10 @@ struct remove_options {
 static int remove_nodes(struct cli *cli)
 {
 	const struct remove_options *o = cli->options;
+	int status = cli_delete(cli, o->force > 0 ? "/nodes/%s?force=1" : "/nodes/%s");
 
-	return cli_delete(cli, o->force > 0 ? "/nodes/%s?force=1" : "/nodes/%s");
+	staying_print_removed(cli);
+	return status;
 }
 
 /* ---- update ---------------------------------------------------------------------- */

@@ -27,7 +27,7 @@ static const char *const service_modes[] = {
 	ROW("cap-drop", 0, OPTION_LIST, cap_drop, NULL, \
 	    "Drop a Linux capability", NULL), \
 	ROW("copy-every", 0, OPTION_STRING, copy_every, NULL, \
-	    "Copy each slot's volumes to another node so often (30s); \"\" = never", NULL), \
+	    "Copy the tasks' volumes to another node so often (30s); \"\" = never", NULL), \
 	ROW("detach", 'd', OPTION_FLAG, detach, NULL, \
 	    "Do not wait until the service runs", NULL), \
 	ROW("endpoint-mode", 0, OPTION_CHOICE, endpoint_mode, "vip", \

@@ -28,7 +28,7 @@ static void write_batch(const struct plan_step *steps, uint32_t n, struct buf *o
 int send_steps(struct cli *cli, const struct plan_step *steps, uint32_t n, struct errmsg *msg)
 {
 	struct cli_request request = { .method = "POST", .path = "/swarm/batch" };
-	const struct json *root, *same = NULL;
+	const struct json *root = NULL, *same = NULL;
 	struct cli_answer answer;
 	struct buf body;
 	int err;
@@ -50,6 +50,8 @@ int send_steps(struct cli *cli, const struct plan_step *steps, uint32_t n, struc
 	if (body.len)
 		cli_write(cli, CLI_OUT, &body);
 	buf_done(&body);
+	for (const struct json *w = json_first(json_get(root, "Warnings")); w; w = json_next(w))
+		cli_printf(cli, CLI_ERR, "warning: %.*s\n", SLICE_ARGS(json_string(w)));
 	return err;
 }
 

@@ -2,6 +2,8 @@
 #include "applets/swarm/web_settings.h"
 #include "model/settings.h"
 
+const char *const web_settings_volumes[] = { "wait", "leave", NULL };
+
 struct labels web_settings_labels(struct arena *a, const struct web_settings *s)
 {
 	static const char *const keys[] = { NOTIFY_LABEL, WEB_ADDRESS_LABEL, WEB_CERT_LABEL,
@@ -12,6 +14,10 @@ struct labels web_settings_labels(struct arena *a, const struct web_settings *s)
 		if (s->texts[i])
 			labels = labels_with(a, &labels, keys[i], s->texts[i]);
 	}
+	/* The default needs no label, so every level accepts it. */
+	if (s->volumes.given)
+		labels = labels_with(a, &labels, VOLUMES_LABEL,
+				     s->volumes.value == VOLUMES_LEAVE ? "leave" : "");
 	return !s->is_on ? labels :
 	       labels_with(a, &labels, WEB_LABEL, s->is_on == OPTION_YES ? "true" : "");
 }

@@ -1,20 +1,26 @@
-/* web_settings.h - the options of `init` and `swarm update` for the web page and alerts. Pure. */
+/* web_settings.h - the options of `init` and `swarm update` that set the swarm's labels. Pure. */
 #ifndef SB_APPLETS_SWARM_WEB_SETTINGS_H
 #define SB_APPLETS_SWARM_WEB_SETTINGS_H
 #include "applets/cli/option.h"
 #include "model/web.h"
 
-enum { WEB_SETTINGS_MAX = 5 };
+enum { WEB_SETTINGS_MAX = 6 };
 
 struct web_settings {
-	const char *texts[WEB_SETTINGS_MAX - 1];
+	const char *texts[WEB_SETTINGS_MAX - 2];
 	int is_on;
+	struct option_number volumes;	/* enum volumes_mode */
 };
+
+extern const char *const web_settings_volumes[];
 
 /* Rows for a command whose struct has a struct web_settings named `web`. */
 #define WEB_SETTINGS_OPTIONS(type) \
 	{ "notify", 0, OPTION_STRING, "URL", NULL, "Post alerts to this web hook", \
 	  offsetof(type, web.texts[0]), NULL }, \
+	{ "volumes", 0, OPTION_CHOICE, NULL, "wait", \
+	  "Whether a task waits for its volume's node, or leaves its data as in Docker", \
+	  offsetof(type, web.volumes), web_settings_volumes }, \
 	{ "web", 0, OPTION_FLAG, NULL, NULL, "Managers serve the web page, metrics and catalog", \
 	  offsetof(type, web.is_on), NULL }, \
 	{ "web-addr", 0, OPTION_STRING, "ADDRESS:PORT", WEB_ADDRESS_DEFAULT, \

@@ -103,6 +103,8 @@ static const char *name_holder(struct arena *a, const struct json *h, int with_s
 		return arena_printf(a, "%s (%s)", host, json_text(a, h, "NodeState"));
 	if (member_is(h, "Standing", "doomed"))
 		return arena_printf(a, "%s (removing)", host);
+	if (with_size && member_is(h, "Standing", "unsorted"))
+		return arena_printf(a, "%s (may be newer)", host);
 	if (with_size && json_to_u64(json_get(h, "Bytes"), &bytes) == 0)
 		return arena_printf(a, "%s (%s)", host, show_size(a, bytes));
 	return host;

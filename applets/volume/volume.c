@@ -2,7 +2,45 @@
 #include "applets/volume/volume.h"
 #include "applets/cli/inspect.h"
 #include "applets/volume/archive.h"
+#include "applets/volume/change.h"
 #include "applets/volume/show.h"
+
+#define CHANGE(name_, letter_, kind_, member, placeholder_, help_) \
+	{ \
+		name_, \
+		letter_, \
+		kind_, \
+		placeholder_, \
+		NULL, \
+		help_, \
+		offsetof(struct change_options, member), \
+		NULL \
+	}
+
+static const struct option forget_options[] = {
+	CHANGE("force", 'f', OPTION_FLAG, force, NULL,
+	       "Also if a task runs on that data: it is stopped"),
+	CHANGE("keep", 0, OPTION_STRING, keep, "HOST", "Give up the data of all other hosts"),
+	CHANGE("node", 0, OPTION_STRING, node, "HOST", "Give up only this host's data"),
+	CHANGE("warnings", 0, OPTION_FLAG, warnings, NULL,
+	       "Give up no data: end the warnings about a loss or a failed move"),
+	{ .name = NULL },
+};
+
+static const struct option move_options[] = {
+	CHANGE("cancel", 0, OPTION_FLAG, cancel, NULL,
+	       "End the move: the volume stays where it is"),
+	CHANGE("detach", 'd', OPTION_FLAG, detach, NULL, "Do not wait until the data has arrived"),
+	CHANGE("quiet", 'q', OPTION_FLAG, quiet, NULL, "Do not show the progress"),
+	{ .name = NULL },
+};
+
+static const struct option remove_options[] = {
+	CHANGE("force", 'f', OPTION_FLAG, force, NULL,
+	       "Also on hosts that are down, or that have data of their own"),
+	CHANGE("node", 0, OPTION_STRING, node, "HOST", "Delete only what was left on this host"),
+	{ .name = NULL },
+};
 
 static const struct option inspect_options[] = {
 	INSPECT_FORMAT,
@@ -26,6 +64,14 @@ const struct command volume_commands[] = {
 	  .run = archive_export_run,
 	  .args_min = 1,
 	  .args_max = 2 },
+	{ .name = "forget",
+	  .summary = "Give up a volume's data, so that its tasks stop waiting; deletes nothing",
+	  .arguments = "VOLUME",
+	  .options = forget_options,
+	  .size = sizeof(struct change_options),
+	  .run = change_forget,
+	  .args_min = 1,
+	  .args_max = 1 },
 	{ .name = "import",
 	  .summary = "Replace a volume's content by a tar archive, from a file or standard input",
 	  .arguments = "VOLUME [FILE]",
@@ -50,5 +96,21 @@ const struct command volume_commands[] = {
 	  .size = sizeof(struct rows_options),
 	  .run = show_list,
 	  .shows = 1 },
+	{ .name = "move",
+	  .summary = "Move a volume and its tasks to another node",
+	  .arguments = "VOLUME NODE",
+	  .options = move_options,
+	  .size = sizeof(struct change_options),
+	  .run = change_move,
+	  .args_min = 1,
+	  .args_max = 2 },
+	{ .name = "rm",
+	  .summary = "Delete volumes that no service uses, on all hosts",
+	  .arguments = "VOLUME [VOLUME...]",
+	  .options = remove_options,
+	  .size = sizeof(struct change_options),
+	  .run = change_remove,
+	  .args_min = 1,
+	  .args_max = -1 },
 	{ .name = NULL },
 };

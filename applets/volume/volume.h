@@ -3,6 +3,7 @@
  *	volume.c	the table of the commands
  *	archive.c	export, import
  *	show.c		ls, inspect
+ *	change.c	move, forget, rm
  */
 #ifndef SB_APPLETS_VOLUME_VOLUME_H
 #define SB_APPLETS_VOLUME_VOLUME_H

@@ -11,6 +11,7 @@
  *	events.c        the stream of changes; exec.c: commands in tasks
  *	rise.c          what keeps the swarm's level down
  *	volumes.c       the volumes of all hosts; volume_use.c: their users and states
+ *	volume_move.c volume_holders.c    their changes; sharing.c: what a deploy means for them
  *	batch.c         several changes as one
  *	containers.c    which of the engine's containers are tasks
  *	kv.c            /v1/kv/, like Consul's; kv_watch.c: reads that wait for a change

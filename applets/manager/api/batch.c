@@ -5,8 +5,9 @@
  *
  * Each request is checked by its own handler, against a draft that has the changes of the earlier
  * ones. The answer says for each request whether its object has kept its settings:
- * {"Unchanged":[false]}. Implements batch_run of private.h. */
+ * {"Unchanged":[false]}, with "Warnings" if it has any. Implements batch_run of private.h. */
 #include "applets/manager/api/private.h"
+#include "applets/manager/api/sharing.h"
 #include "applets/manager/state/draft.h"
 
 /* Memory for all parts. A part of some bytes may copy a large service, or all of them, and the
@@ -63,21 +64,48 @@ static int is_left_as_is(const struct state *before, const struct state *after, 
 	return old && new && model_equal(object_table(kind), old, new);
 }
 
+/* Services that share a volume may change their constraints together, so only the last state
+ * counts. Returns 0, or -1 after replying with an error. */
+static int check_shared_volumes(struct call *c, struct sharing *sh)
+{
+	for (struct map_entry *e = state_first(sh->after, OBJECT_SERVICE); e; e = map_next(e)) {
+		const struct service *s = state_entry(e);
+		const char *conflict;
+
+		if (s == state_service(sh->before, s->meta.id))
+			continue;
+		conflict = sharing_conflict(sh, s);
+		if (conflict) {
+			fail(c, 400, INVALID_ARGUMENT "%s", conflict);
+			return -1;
+		}
+		sharing_warn(sh, s);
+	}
+	return 0;
+}
+
 static enum api_outcome reply_to_batch(struct call *c, const struct draft *draft,
 				       const struct json *parts)
 {
 	struct arena *a = c->turn->arena;
-	const char *text;
+	struct sharing sh = { .arena = a, .before = c->turn->state, .after = &draft->state };
+	const char *text, *warnings;
 	struct body b;
 
-	_Static_assert(TXN_CHANGES_MAX * sizeof("false,") < ENTRY_BODY_MAX, "the answer must fit");
+	_Static_assert(TXN_CHANGES_MAX * (sizeof("false,") - 1) + SHARING_WARNINGS_BYTES +
+		       sizeof("{'Unchanged':[],'Warnings':}\n") < ENTRY_BODY_MAX,
+		       "the answer must fit");
+	if (check_shared_volumes(c, &sh) < 0)
+		return API_REPLIED;
+	warnings = sharing_warnings(&sh);
 	body_begin(&b);
 	json_open_array(&b.w);
 	for (const struct json *part = json_first(parts); part; part = json_next(part))
 		json_write_bool(&b.w, is_left_as_is(c->turn->state, &draft->state,
 						   id_of_part(a, part)));
 	json_close_array(&b.w);
-	text = arena_printf(a, "{\"Unchanged\":%s}\n", buf_str(&b.text));
+	text = arena_printf(a, "{\"Unchanged\":%s%s%s}\n", buf_str(&b.text),
+			    warnings ? ",\"Warnings\":" : "", warnings ? warnings : "");
 	buf_done(&b.text);
 	return reply_later(c, 200, text);
 }

@@ -1,6 +1,7 @@
 /* /services. Implements private.h. */
 #include <string.h>
 #include "applets/manager/api/private.h"
+#include "applets/manager/api/sharing.h"
 #include "base/ascii.h"
 
 /* ---- reading ---- */
@@ -172,9 +173,29 @@ static struct job_status *next_run(struct call *c, const struct service *stored,
 	return run;
 }
 
+/* Checks what the service means for its volumes; a batch does so after its last part. Returns 0 and
+ * the warnings as JSON or NULL, or -1 after replying with an error. */
+static int check_volumes(struct call *c, const struct service *s, int may_refuse,
+			 const char **warnings)
+{
+	struct sharing sh = { .arena = c->turn->arena, .before = c->turn->state,
+			      .after = c->turn->state };
+	const char *conflict = may_refuse && !c->before ? sharing_conflict(&sh, s) : NULL;
+
+	if (conflict) {
+		fail(c, 400, INVALID_ARGUMENT "%s", conflict);
+		return -1;
+	}
+	if (!c->before)
+		sharing_warn(&sh, s);
+	*warnings = sharing_warnings(&sh);
+	return 0;
+}
+
 enum api_outcome service_create(struct call *c)
 {
 	struct service service = { 0 };
+	const char *warnings;
 	char id[ID_LEN + 1];
 
 	if (service_spec_read(c, &service.spec) < 0 ||
@@ -186,11 +207,14 @@ enum api_outcome service_create(struct call *c)
 			    "service %s already exists", service.spec.name);
 	id_new(c->turn->rng, id);
 	service.meta.id = id;
-	if (service_endpoint(c, NULL, &service.spec, &service.endpoint) < 0)
+	if (service_endpoint(c, NULL, &service.spec, &service.endpoint) < 0 ||
+	    check_volumes(c, &service, 1, &warnings) < 0)
 		return API_REPLIED;
 	service.job_status = next_run(c, NULL, &service.spec);
 	txn_put(c->turn->txn, OBJECT_SERVICE, &service);
-	return reply_later(c, 201, arena_printf(c->turn->arena, "{\"ID\":\"%s\"}\n", id));
+	return reply_later(c, 201, arena_printf(c->turn->arena, "{\"ID\":\"%s\"%s%s}\n", id,
+						warnings ? ",\"Warnings\":" : "",
+						warnings ? warnings : ""));
 }
 
 static int same_mode(const struct service_mode *a, const struct service_mode *b)
@@ -320,6 +344,7 @@ enum api_outcome service_update(struct call *c)
 	struct service_spec spec;
 	struct service service;
 	struct endpoint endpoint;
+	const char *warnings;
 	int rollback;
 
 	if (!stored || check_version(c, "service", stored->meta.version) < 0 ||
@@ -327,6 +352,11 @@ enum api_outcome service_update(struct call *c)
 	    wanted_spec(c, stored, &spec, rollback) < 0 ||
 	    check_unchangeable(c, &stored->spec, &spec) < 0 ||
 	    service_endpoint(c, stored, &spec, &endpoint) < 0)
+		return API_REPLIED;
+	service = *stored;
+	service.spec = spec;
+	/* The way back stays open. */
+	if (check_volumes(c, &service, !rollback, &warnings) < 0)
 		return API_REPLIED;
 	service = *stored;
 	if (read_start_order(c, &service.start_after) < 0 ||
@@ -338,7 +368,8 @@ enum api_outcome service_update(struct call *c)
 	    model_equal(&service_spec_table, &spec, &stored->spec))
 		return reply_later(c, 200, "{\"Warnings\":[\"nothing has changed: the label "
 				   AUTOSCALE_LABEL " sets the replicas\"]}\n");
-	return reply_later(c, 200, "{\"Warnings\":null}\n");
+	return reply_later(c, 200, arena_printf(c->turn->arena, "{\"Warnings\":%s}\n",
+						warnings ? warnings : "null"));
 }
 
 /* Not in Docker's API. The service has the member RebalancingSince until the moves have ended. */

@@ -2,6 +2,7 @@
 #include <string.h>
 #include "applets/manager/api/private.h"
 #include "applets/manager/orchestrate/service_pass.h"
+#include "applets/manager/orchestrate/volumes.h"
 
 /* Replaces names in the service and node filters by ids. Returns 0, or -1 after replying with an
  * error. */
@@ -69,6 +70,7 @@ static void write_task(struct call *c, struct body *b, const void *object, const
 	 * 0, and would wait forever for slot 0. */
 	if (t.job_iteration && t.slot && filters_have(f, "_up-to-date"))
 		t.slot--;
+	t.copy = bound_copy(c->turn->arena, c->turn->state, object);
 	body_object(b, &task_table, &t, (struct slice){ NULL, 0 });
 }
 
@@ -91,11 +93,14 @@ enum api_outcome task_list(struct call *c)
 enum api_outcome task_inspect(struct call *c)
 {
 	const struct task *t = find_object(c, OBJECT_TASK);
+	struct task shown;
 	struct body b;
 
 	if (!t)
 		return API_REPLIED;
+	shown = *t;
+	shown.copy = bound_copy(c->turn->arena, c->turn->state, t);
 	body_begin(&b);
-	body_object(&b, &task_table, t, (struct slice){ NULL, 0 });
+	body_object(&b, &task_table, &shown, (struct slice){ NULL, 0 });
 	return body_send(c, 200, &b);
 }

@@ -72,6 +72,16 @@ int volume_use_is_awaited(const struct task *t)
 	       (causes_of_status(&t->status) & CAUSE_HOME_AWAITED);
 }
 
+int volume_use_has_waiter(const struct state *s, const struct volume *v)
+{
+	struct state_tasks it;
+	const struct task *t = state_volume_tasks(s, v->meta.id, &it);
+
+	while (t && !volume_use_is_awaited(t))
+		t = state_tasks_next(&it);
+	return t != NULL;
+}
+
 const struct task *volume_use_task(const struct state *s, const struct volume *v,
 				   const char *node_id)
 {
@@ -85,6 +95,33 @@ const struct task *volume_use_task(const struct state *s, const struct volume *v
 	return NULL;
 }
 
+struct volume_holder *volume_use_source(const struct volume *v)
+{
+	struct volume_holder *all = v->holders.items, *full = NULL, *any = NULL;
+	uint32_t fulls = 0, anys = 0;
+
+	for (uint32_t i = 0; i < v->holders.count; i++) {
+		if (all[i].standing == HOLDER_HOME)
+			return &all[i];
+		if (all[i].standing == HOLDER_LEFT || all[i].standing == HOLDER_DOOMED)
+			continue;
+		any = &all[i];
+		anys++;
+		full = any->is_empty ? full : any;
+		fulls += !any->is_empty;
+	}
+	if (fulls)
+		return fulls == 1 ? full : NULL;
+	return anys == 1 ? any : NULL;
+}
+
+int volume_use_has_lost(const struct state *s, const struct volume *v,
+			const struct volume_holder *h)
+{
+	return v->loss && v->loss->cause != LOSS_VANISHED && h->standing == HOLDER_LEFT &&
+	       slice_is(slice_of(v->loss->host), bound_host(s, h));
+}
+
 int volume_use_is_left(const struct state *s, const struct volume_holder *h)
 {
 	return h->standing == HOLDER_LEFT && !h->is_shared && state_node(s, h->node_id);
@@ -94,7 +131,6 @@ const char *volume_use_state(struct arena *a, const struct state *s, const struc
 			     const struct list *users)
 {
 	uint32_t doomed = 0;
-	struct state_tasks it;
 
 	for (uint32_t i = 0; i < v->holders.count; i++)
 		doomed += LIST_AT(&v->holders, struct volume_holder, i)->standing == HOLDER_DOOMED;
@@ -106,11 +142,8 @@ const char *volume_use_state(struct arena *a, const struct state *s, const struc
 		return "restoring";
 	if (doomed && doomed == v->holders.count)
 		return "removing";
-	for (const struct task *t = state_volume_tasks(s, v->meta.id, &it); t;
-	     t = state_tasks_next(&it)) {
-		if (volume_use_is_awaited(t))
-			return "waiting";
-	}
+	if (volume_use_has_waiter(s, v))
+		return "waiting";
 	if (volume_use_task(s, v, NULL))
 		return "in use";
 	return users->count ? "stopped" : "unused";
@@ -123,21 +156,22 @@ const char *volume_use_host(const struct state *s, const struct volume *v, const
 	return bound_host(s, h ? h : &(struct volume_holder){ .node_id = node_id });
 }
 
-/* Returns where the data is that the loss has left behind. */
-static const char *tell_remains(struct arena *a, const struct state *s, const struct volume *v,
-				const char *host)
+/* Returns where the data is that the loss has left behind, and what ends the warning. */
+static const char *tell_remains(struct arena *a, const struct state *s, const struct volume *v)
 {
-	for (uint32_t i = 0; v->loss->cause != LOSS_VANISHED && i < v->holders.count; i++) {
+	for (uint32_t i = 0; i < v->holders.count; i++) {
 		const struct volume_holder *h = LIST_AT(&v->holders, struct volume_holder, i);
+		const char *host = bound_host(s, h);
 
-		if (volume_use_is_left(s, h) && strcmp(bound_host(s, h), host) == 0)
-			return arena_printf(a,
-					    "The newer data is still on %s: 'swarmbox volume rm %s "
-					    "--node %s' deletes it",
-					    host, v->name, host);
+		if (volume_use_is_left(s, h) && volume_use_has_lost(s, v, h))
+			return arena_printf(
+				a,
+				"The data on %s is still there: return to it with "
+				"'swarmbox volume forget %s --keep %s', or delete it with "
+				"'swarmbox volume rm %s --node %s'",
+				host, v->name, host, v->name, host);
 	}
-	return arena_printf(a, "'swarmbox volume forget %s --node %s' ends this warning", v->name,
-			    host);
+	return arena_printf(a, "'swarmbox volume forget %s --warnings' ends this warning", v->name);
 }
 
 const char *volume_use_loss(struct arena *a, const struct state *s, const struct volume *v)
@@ -151,16 +185,17 @@ const char *volume_use_loss(struct arena *a, const struct state *s, const struct
 	const struct list users = volume_use_users(a, s, v->name);
 	const struct volume_holder *home = volume_home(v);
 	const char *host = v->loss->host ? v->loss->host : "its host";
-	const char *from = "an empty volume";
+	const char *from =
+		v->loss->cause == LOSS_FORGOTTEN ? "without that data" : "with an empty volume";
 	char when[TIME_TEXT_MAX];
 
 	if (v->loss->copied_at) {
 		time_format(v->loss->copied_at / SECOND_NS * SECOND_NS, when);
-		from = arena_printf(a, "the copy of %s", when);
+		from = arena_printf(a, "from the copy of %s", when);
 	}
-	return arena_printf(a, "volume %s: %s %s, so %s %s from %s%s%s. %s", v->name, host,
+	return arena_printf(a, "volume %s: %s %s, so %s %s%s%s %s. %s", v->name, host,
 			    causes[v->loss->cause],
 			    users.count ? volume_use_names(a, &users) : "the next task",
-			    users.count > 1 ? "continue" : "continues", from, home ? " on " : "",
-			    home ? bound_host(s, home) : "", tell_remains(a, s, v, host));
+			    users.count > 1 ? "continue" : "continues", home ? " on " : "",
+			    home ? bound_host(s, home) : "", from, tell_remains(a, s, v));
 }

@@ -19,9 +19,16 @@ struct list volume_use_users(struct arena *a, const struct state *s, const char 
 const char *volume_use_names(struct arena *a, const struct list *users);
 /* Returns 1 if the task should run, and waits for the data of a volume. */
 int volume_use_is_awaited(const struct task *t);
+/* Returns 1 if such a task mounts this volume. */
+int volume_use_has_waiter(const struct state *s, const struct volume *v);
 /* Returns a task that has the volume on that node and has not ended, or NULL. node_id NULL: any. */
 const struct task *volume_use_task(const struct state *s, const struct volume *v,
 				   const char *node_id);
+/* Returns the home; without a home, the only holder that could become it; else NULL. */
+struct volume_holder *volume_use_source(const struct volume *v);
+/* Returns 1 if the holder has the newer data that v->loss has left behind. */
+int volume_use_has_lost(const struct state *s, const struct volume *v,
+			const struct volume_holder *h);
 /* Returns 1 if the holder has data that no task will use again. */
 int volume_use_is_left(const struct state *s, const struct volume_holder *h);
 /* Returns "undecided", "moving", "restoring", "removing", "waiting", "in use", "stopped" or

@@ -22,6 +22,20 @@ enum api_outcome volumes_list(struct call *c);
 /* GET /swarm/volumes/NAME, also with ?measure. */
 enum api_outcome volumes_inspect(struct call *c);
 
+/* The changes refuse with 409 and a text that says what to do. A HOST is a hostname or a node's id,
+ * also of a removed node. */
+
+/* POST /swarm/volumes/NAME/move?node=NODE -> {NodeID, Host, From, Unchanged}; or ?cancel=1. The
+ * move has ended when the volume has neither Move nor Arrival; Err says why it has failed. */
+enum api_outcome volumes_move(struct call *c);
+/* POST /swarm/volumes/NAME/forget -> {Text}: gives up the home's data, with ?node=HOST that host's,
+ * with ?keep=HOST all others'. ?force=1: also under a running task. ?warnings=1 only clears Loss
+ * and Err. */
+enum api_outcome volumes_forget(struct call *c);
+/* DELETE /swarm/volumes/NAME, with ?node=HOST only on that host. The holders vanish, or get an Err.
+ * ?force=1: also on hosts that are down, and data that no other data has superseded. */
+enum api_outcome volumes_remove(struct call *c);
+
 /* Returns 0 if the swarm's level has volumes, or -1 after replying with an error. */
 int volumes_check_level(struct call *c);
 /* Returns the volume that c->ref names; NULL after replying with an error. */

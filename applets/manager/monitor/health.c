@@ -7,8 +7,10 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include "applets/manager/api/rise.h"
+#include "applets/manager/api/volume_use.h"
 #include "applets/manager/monitor/private.h"
 #include "applets/manager/monitor/versions.h"
+#include "applets/manager/monitor/volume_rules.h"
 #include "applets/spec/keyring.h"
 #include "applets/spec/labelled.h"
 
@@ -21,7 +23,8 @@ enum {
 	DISK_WARNING = 90, DISK_CRITICAL = 97, MEMORY_WARNING = 95,	/* percent used */
 };
 
-enum severity { NOTICE, WARNING, CRITICAL, SEVERITIES };
+enum severity { NOTICE = HEALTH_NOTICE, WARNING = HEALTH_WARNING, CRITICAL = HEALTH_CRITICAL,
+		SEVERITIES };
 static const char *const severity_names[] = { "notice", "warning", "critical" };
 
 struct findings {
@@ -30,13 +33,14 @@ struct findings {
 	int has_traefik;	/* a service serves Traefik's labels itself */
 	const char *object;	/* id of the object that the rules look at */
 	int counts[SEVERITIES];
+	struct volume_rules volumes;
 };
 
 __attribute__((format(printf, 4, 5)))
 static void add_problem(struct findings *f, enum severity severity, const char *rule,
 			const char *format, ...)
 {
-	char text[ERRMSG_MAX];
+	char text[2 * ERRMSG_MAX];	/* a task's error, and what it means */
 	va_list args;
 
 	if (f->counts[severity]++ >= PROBLEMS_MAX)
@@ -46,6 +50,12 @@ static void add_problem(struct findings *f, enum severity severity, const char *
 	va_end(args);
 	json_printf(f->w, "{'severity':%s,'rule':%s,'object':%s,'text':%s}",
 		    severity_names[severity], rule, f->object, text);
+}
+
+static void add_volume_problem(void *context, enum health_severity severity, const char *rule,
+			       const char *text)
+{
+	add_problem(context, (enum severity)severity, rule, "%s", text);
 }
 
 /* Returns ": text", or "" without a text. */
@@ -177,7 +187,8 @@ static struct record read_task_record(const struct api_context *turn, const stru
 
 		if (!task_is_of_run(s, t))
 			continue;
-		if (t->status.err && *t->status.err && at_ns >= error_ns) {
+		if (t->status.err && *t->status.err && at_ns >= error_ns &&
+		    !volume_use_is_awaited(t)) {
 			error_ns = at_ns;
 			r.error = t->status.err;
 		}
@@ -192,7 +203,7 @@ static struct record read_task_record(const struct api_context *turn, const stru
 			r.failures += t->meta.created_at >= s->meta.updated_at &&
 				      now_ns - at_ns < FAILURES_S * SECOND_NS;
 		else if (t->status.state <= TASK_PENDING && task_is_active(t) &&
-			 now_ns - t->meta.created_at > r.waiting_ns)
+			 !volume_use_is_awaited(t) && now_ns - t->meta.created_at > r.waiting_ns)
 			r.waiting_ns = now_ns - t->meta.created_at;
 	}
 	return r;
@@ -241,6 +252,7 @@ static void judge_service(struct findings *f, const struct service *s)
 	/* A slot's history includes its living task. */
 	int64_t kept = state_cluster(state)->spec.orchestration.task_history_retention_limit - 1;
 	int64_t after_ns = settings_of_service(&s->spec).alert_after_ns;
+	uint64_t awaiting = volume_rules_service(&f->volumes, s, n.running);
 	struct record r;
 
 	judge_labels(f, &s->spec.labels, SETTING_OF_SERVICE, s->spec.name);
@@ -260,7 +272,7 @@ static void judge_service(struct findings *f, const struct service *s)
 		add_problem(f, r.has_steady ? WARNING : CRITICAL, "replicas",
 			    "the tasks of service %s keep failing%s", s->spec.name,
 			    as_reason(f, r.error));
-	else if (!s->job_status && n.running + r.finished < n.desired)
+	else if (!s->job_status && n.running + r.finished + awaiting < n.desired)
 		add_problem(f, f->turn->wall_ns - r.since_ns < after_ns ? NOTICE :
 			    n.running ? WARNING : CRITICAL, "replicas",
 			    "service %s runs %ju of %ju replicas%s", s->spec.name, n.running,
@@ -268,24 +280,6 @@ static void judge_service(struct findings *f, const struct service *s)
 	else if (r.waiting_ns)
 		add_problem(f, r.waiting_ns < after_ns ? NOTICE : WARNING, "waiting",
 			    "a task of %s cannot start%s", s->spec.name, as_reason(f, r.error));
-}
-
-/* A copy may be late by one interval and a minute. */
-static void judge_copies(struct findings *f, const struct service *s)
-{
-	int64_t every_ns = settings_of_service(&s->spec).copy_every_ns;
-	struct state_tasks it;
-
-	for (const struct task *t = state_service_tasks(f->turn->state, s->meta.id, &it);
-	     t && every_ns; t = state_tasks_next(&it)) {
-		const struct volume_copy *c = task_is_active(t) && t->running_at ? t->copy : NULL;
-		int64_t late_ns = f->turn->wall_ns - STEADY_S * SECOND_NS;
-
-		if (c && (c->copied_at ? (late_ns - c->copied_at) / 2 > every_ns :
-			  t->running_at < late_ns))
-			add_problem(f, WARNING, "copy", "the volume of %s.%ju has no recent copy%s",
-				    s->spec.name, t->slot, as_reason(f, c->err));
-	}
 }
 
 /* Sets `why` if the route lacks a secret or a port. */
@@ -340,6 +334,7 @@ void health_write(struct call *c, struct json_writer *w)
 	size_t services = state->objects[OBJECT_SERVICE].count;
 	struct findings f = { .turn = c->turn, .w = w };
 
+	f.volumes = (struct volume_rules){ c->turn, add_volume_problem, &f };
 	for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e; e = map_next(e))
 		f.has_traefik |=
 			labelled_is_traefik(&((const struct service *)state_entry(e))->spec);
@@ -348,6 +343,7 @@ void health_write(struct call *c, struct json_writer *w)
 	json_open_array(w);
 	judge_managers(&f);
 	judge_versions(&f);
+	volume_rules_level(&f.volumes);
 	judge_labels(&f, &state_cluster(state)->spec.labels, SETTING_OF_SWARM, "the swarm");
 	for (struct map_entry *e = state_first(state, OBJECT_NODE); e; e = map_next(e)) {
 		f.object = e->key.data;
@@ -358,7 +354,10 @@ void health_write(struct call *c, struct json_writer *w)
 		f.object = e->key.data;
 		judge_service(&f, state_entry(e));
 		judge_routes(&f, state_entry(e));
-		judge_copies(&f, state_entry(e));
+	}
+	for (struct map_entry *e = state_first(state, OBJECT_VOLUME); e; e = map_next(e)) {
+		f.object = e->key.data;
+		volume_rules_volume(&f.volumes, state_entry(e));
 	}
 	json_close_array(w);
 	json_put_u64(w, "level", state_level(state));

@@ -2,6 +2,7 @@
  * monitor.h. */
 #include <stdio.h>
 #include "applets/manager/monitor/private.h"
+#include "applets/manager/orchestrate/volumes.h"
 #include "base/mem.h"
 #include "codec/metrics.h"
 
@@ -181,21 +182,27 @@ static void write_service_metrics(const struct monitor *m, const struct state *s
 
 static void write_copy_metrics(const struct state *state, struct metrics *out)
 {
+	struct arena scratch;
 	int count = 0;
 
+	arena_init(&scratch);
 	for (struct map_entry *e = state_first(state, OBJECT_TASK); e; e = map_next(e)) {
 		const struct task *t = state_entry(e);
+		const struct volume_copy *copy;
 		char slot[24];
 
-		if (!t->copy || !task_is_active(t))
+		arena_reset(&scratch);
+		copy = task_is_active(t) ? bound_copy(&scratch, state, t) : NULL;
+		if (!copy)
 			continue;
 		if (!count++)
 			metrics_family(out, "swarm_volume_copy_timestamp_seconds gauge Of the last "
 				       "whole copy; 0: none.");
 		snprintf(slot, sizeof(slot), "%ju", t->slot);
-		metrics_sample(out, t->copy->copied_at > 0 ? t->copy->copied_at / 1000 : 0,
+		metrics_sample(out, copy->copied_at > 0 ? copy->copied_at / 1000 : 0,
 			       "service slot", t->service_name, slot);
 	}
+	arena_done(&scratch);
 }
 
 /* Docker's gauges end in _total, which the conventions allow only without a type. */

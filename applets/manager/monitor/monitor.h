@@ -2,7 +2,7 @@
  *
  *	monitor.c	keeps what the state lacks: the nodes' load, counts of restarts; metrics
  *	view.c		GET /swarm/view: a summary of everything, then the differences
- *	health.c	GET /swarm/health: what is wrong now
+ *	health.c	GET /swarm/health: what is wrong now; volume_rules.c: with volumes
  *	sizes.c		the sizes of the nodes' volumes
  *	catalog.c	GET /v1/catalog/, /v1/health/: services and tasks, like Consul's
  *	acts.c		POST /swarm/act/: the few changes that the web page may make

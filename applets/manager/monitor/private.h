@@ -49,6 +49,7 @@ void view_free_all(struct monitor *m);
  * and object (an id) identify a problem, whose text may change. status: the worst severity, or "ok"
  * with notices only. leader: its node id, or "".
  */
+enum health_severity { HEALTH_NOTICE, HEALTH_WARNING, HEALTH_CRITICAL };
 enum api_outcome health_read(struct call *c);
 void health_write(struct call *c, struct json_writer *w);
 

@@ -159,6 +159,32 @@ int constraint_check(const char *text, struct errmsg *msg)
 	return why ? errmsg_set(msg, ERR_INVALID, "%s", why) : 0;
 }
 
+/* Subnets may overlap, and an architecture has several names: their texts prove nothing. */
+static int is_contradiction(const char *first, const char *second)
+{
+	struct constraint a, b;
+
+	if (parse_constraint(first, &a, NULL) < 0 || parse_constraint(second, &b, NULL) < 0 ||
+	    !slice_equal(a.key, b.key) || (a.negated && b.negated))
+		return 0;
+	if (a.value.len == b.value.len &&
+	    slice_same_nocase(a.value.data, b.value.data, a.value.len))
+		return a.negated != b.negated;
+	return !a.negated && !b.negated && !slice_is_nocase(a.key, "node.ip") &&
+	       !slice_is_nocase(a.key, "node.platform.arch");
+}
+
+int constraint_excludes(const struct placement *a, const struct placement *b)
+{
+	for (uint32_t i = 0; a && b && i < a->constraints.count; i++) {
+		for (uint32_t k = 0; k < b->constraints.count; k++) {
+			if (is_contradiction(a->constraints.items[i], b->constraints.items[k]))
+				return 1;
+		}
+	}
+	return 0;
+}
+
 /* A task's environment may contain passwords. So a node must not get tasks meant for another node
  * just by reporting that node's name or address. */
 static int matches_node(const struct state *s, const struct constraint *c, const struct node *n)

@@ -111,8 +111,6 @@ void copies_forget_news(struct orchestrator *c, const char *id);
  * must choose first. t may be NULL: a task without constraints. */
 const struct volume_holder *bound_target(const struct state *s, const struct volume *v,
 					 const struct task *t, int *is_open);
-/* Returns 1 if the task is bound to the volume with that id. a: scratch memory. */
-int bound_to(struct arena *a, const struct state *s, const struct task *t, const char *id);
 /* Visits the tasks that should run and are bound to the volume. `it` begins as { 0 }. */
 struct bound_tasks {
 	struct state_tasks all;
@@ -122,8 +120,6 @@ const struct task *bound_next(struct arena *a, const struct state *s, const char
 			      struct bound_tasks *it);
 /* Returns a task on that node that may write to the volume, or NULL. */
 const struct task *bound_writer(const struct state *s, const char *volume_id, const char *node_id);
-/* Returns 1 if the swarm's setting lets tasks leave their data, as in Docker. */
-int bound_may_leave(const struct state *s);
 /* Returns 1 if the task's user would rather lose the data than be asked. t may be NULL. */
 int bound_minds_no_data(const struct state *s, const struct task *t);
 /* Returns 1 for a node that takes new tasks. n may be NULL. */

@@ -135,6 +135,8 @@ enum {
 /* Returns 0, or ERR_INVALID with msg for an invalid constraint. Unlike Docker, also for a key, a
  * role or an address with which no node can match. */
 int constraint_check(const char *text, struct errmsg *msg);
+/* Returns 1 if no node can ever meet the constraints of both. Either may be NULL. */
+int constraint_excludes(const struct placement *a, const struct placement *b);
 
 /* Returns 0 if the service's tasks can be moved, else ERR_INVALID with msg. */
 int rebalance_check(const struct service_spec *spec, struct errmsg *msg);

@@ -30,6 +30,10 @@ struct volume_copy *bound_copy(struct arena *a, const struct state *s, const str
 int bound_must_stop(struct arena *a, const struct state *s, const struct task *t);
 /* Returns 1 if the task is on the home of a volume to which it is bound. */
 int bound_is_at_home(struct arena *a, const struct state *s, const struct task *t);
+/* Returns 1 if the task is bound to the volume with that id. a: scratch memory. */
+int bound_to(struct arena *a, const struct state *s, const struct task *t, const char *id);
+/* Returns 1 if the swarm's setting lets tasks leave their data, as in Docker. */
+int bound_may_leave(const struct state *s);
 /* Returns 1 if the node meets the spec's constraints and platforms. */
 int bound_fits(const struct state *s, const struct task_spec *spec, const struct node *n);
 /* Returns the question to the operator if a task that should run cannot know which host's data is

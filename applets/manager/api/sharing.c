@@ -1,0 +1,260 @@
+/* Implements sharing.h. Sharing is transitive: a service with two volumes joins the users of both.
+ * The state may still have the old version of the service in question, so that one is skipped. */
+#include "applets/manager/api/sharing.h"
+#include <string.h>
+#include "applets/manager/api/volume_use.h"
+#include "applets/manager/orchestrate/orchestrator.h"
+
+enum {
+	/* These limit the work for one request. Beyond them, a task's status names the conflict. */
+	SHARERS_MAX = 64,
+	SLOTS_CHECKED = 16,
+	WARNINGS_MAX = 32,
+};
+
+/* The services that must run on one node. */
+struct sharers {
+	const struct service *services[SHARERS_MAX];
+	const char *through[SHARERS_MAX]; /* the volume by which each was found */
+	uint32_t count;
+	struct strings volumes;
+};
+
+static uint64_t count_slots(const struct service *s)
+{
+	const struct replicated_mode *r = s->spec.mode.replicated;
+
+	if (mounted_data(&s->spec.task_template) != DATA_OF_SLOT || !r || !r->replicas)
+		return 1;
+	return *r->replicas ? *r->replicas : 1;
+}
+
+static void add_sharer(struct arena *a, const struct state *state, struct sharers *all,
+		       const struct volume_user *u, const char *through)
+{
+	const struct list mounts = mounted_by_slot(a, u->service, u->slot ? u->slot : 1);
+
+	for (uint32_t i = 0; i < all->count; i++) {
+		if (strcmp(all->services[i]->meta.id, u->service->meta.id) == 0)
+			return;
+	}
+	if (all->count == SHARERS_MAX)
+		return;
+	all->through[all->count] = through;
+	all->services[all->count++] = u->service;
+	for (uint32_t i = 0; i < mounts.count && all->volumes.count < SHARERS_MAX; i++) {
+		const struct mounted *m = LIST_AT(&mounts, struct mounted, i);
+
+		if (bound_by_spec(state, &u->service->spec, m) &&
+		    !strings_have(&all->volumes, m->name))
+			all->volumes = strings_with(a, &all->volumes, m->name);
+	}
+}
+
+static void find_sharers(struct arena *a, const struct state *state, const struct service *s,
+			 uint64_t slot, struct sharers *all)
+{
+	add_sharer(a, state, all, &(struct volume_user){ .service = s, .slot = slot }, NULL);
+	for (uint32_t i = 0; i < all->volumes.count; i++) {
+		const char *name = all->volumes.items[i];
+		const struct list users = volume_use_users(a, state, name);
+
+		for (uint32_t k = 0; k < users.count; k++) {
+			const struct volume_user *u = LIST_AT(&users, struct volume_user, k);
+
+			if (u->is_bound)
+				add_sharer(a, state, all, u, name);
+		}
+	}
+}
+
+/* Returns 1 if a node meets the constraints of the sharers from `first` up to before `end`. */
+static int has_common_node(const struct state *state, const struct sharers *all, uint32_t first,
+			   uint32_t end)
+{
+	for (struct map_entry *e = state_first(state, OBJECT_NODE); e; e = map_next(e)) {
+		uint32_t i = first;
+
+		while (i < end &&
+		       bound_fits(state, &all->services[i]->spec.task_template, state_entry(e)))
+			i++;
+		if (i == end)
+			return 1;
+	}
+	return 0;
+}
+
+static int is_in_conflict(const struct state *state, const struct sharers *all)
+{
+	int can_each_run = 1;
+
+	if (all->count < 2 || has_common_node(state, all, 0, all->count))
+		return 0;
+	for (uint32_t i = 0; i < all->count; i++) {
+		for (uint32_t k = 0; k < i; k++) {
+			if (constraint_excludes(all->services[i]->spec.task_template.placement,
+						all->services[k]->spec.task_template.placement))
+				return 1;
+		}
+		can_each_run &= has_common_node(state, all, i, i + 1);
+	}
+	return can_each_run;
+}
+
+/* Returns "db (node.role==manager) and app (node.hostname==h2)". */
+static const char *name_sharers(struct arena *a, const struct sharers *all)
+{
+	const char *text = "";
+
+	for (uint32_t i = 0; i < all->count; i++) {
+		const struct placement *p = all->services[i]->spec.task_template.placement;
+
+		text = arena_printf(a, "%s%s%s", text,
+				    !i		       ? "" :
+				    i + 1 < all->count ? ", " :
+							 " and ",
+				    all->services[i]->spec.name);
+		for (uint32_t k = 0; p && k < p->constraints.count && strlen(text) < ERRMSG_MAX;
+		     k++)
+			text = arena_printf(a, "%s%s%s%s", text, k ? ", " : " (",
+					    p->constraints.items[k],
+					    k + 1 < p->constraints.count ? "" : ")");
+	}
+	return text;
+}
+
+static const char *find_conflict(struct arena *a, const struct state *state,
+				 const struct service *s)
+{
+	for (uint64_t slot = 1; slot <= count_slots(s) && slot <= SLOTS_CHECKED; slot++) {
+		struct sharers all = { .count = 0 };
+
+		find_sharers(a, state, s, slot, &all);
+		if (is_in_conflict(state, &all))
+			return arena_printf(
+				a,
+				"services %.300s share the volume %s, so they must run on "
+				"one node, but no node meets all their constraints: "
+				"change these, or give each service its own volume",
+				name_sharers(a, &all), all.through[1]);
+	}
+	return NULL;
+}
+
+const char *sharing_conflict(struct sharing *sh, const struct service *s)
+{
+	const struct service *old = state_service(sh->before, s->meta.id);
+	const char *conflict;
+
+	/* A lower level could not even store the setting that allows the conflict. */
+	if (mounted_data(&s->spec.task_template) == DATA_NONE ||
+	    state_level(sh->after) < VOLUMES_LEVEL || bound_may_leave(sh->after))
+		return NULL;
+	conflict = find_conflict(sh->arena, sh->after, s);
+	return conflict && old && find_conflict(sh->arena, sh->before, old) ? NULL : conflict;
+}
+
+/* ---- warnings ---- */
+
+static int has_several_replicas(const struct service *s)
+{
+	const struct replicated_mode *r = s ? s->spec.mode.replicated : NULL;
+
+	return r && r->replicas && *r->replicas > 1;
+}
+
+static const char *warn_of_replicas(struct sharing *sh, const struct service *s,
+				    const struct mounted *m)
+{
+	const struct service *old = state_service(sh->before, s->meta.id);
+
+	if (!has_several_replicas(s) || bound_may_leave(sh->after) ||
+	    volume_is_shared(state_volume(sh->after, m->name)) ||
+	    (has_several_replicas(old) && mounted_by_service(sh->arena, old, m->name, NULL)))
+		return NULL;
+	return arena_printf(sh->arena,
+			    "service %s has several replicas, so each node keeps its own "
+			    "volume %s, with its own data",
+			    s->spec.name, m->name);
+}
+
+static int fits_other_user(struct sharing *sh, const struct service *s, const char *name,
+			   const struct node *n)
+{
+	const struct list users = volume_use_users(sh->arena, sh->after, name);
+
+	for (uint32_t i = 0; i < users.count; i++) {
+		const struct volume_user *u = LIST_AT(&users, struct volume_user, i);
+
+		if (u->is_bound && !u->is_scaled_down &&
+		    strcmp(u->service->meta.id, s->meta.id) != 0 &&
+		    bound_fits(sh->after, &u->service->spec.task_template, n))
+			return 1;
+	}
+	return 0;
+}
+
+/* The leader itself moves a volume with copies, and one whose users would otherwise be apart. */
+static const char *warn_of_home(struct sharing *sh, const struct service *s,
+				const struct mounted *m)
+{
+	const struct volume *v = state_volume(sh->after, m->name);
+	const struct volume_holder *h = v ? volume_use_source(v) : NULL;
+	const struct node *n = h ? state_node(sh->after, h->node_id) : NULL;
+
+	if (!n || (h->standing != HOLDER_HOME && h->is_empty) || v->move ||
+	    settings_of_service(&s->spec).copy_every_ns || bound_may_leave(sh->after) ||
+	    bound_fits(sh->after, &s->spec.task_template, n) || fits_other_user(sh, s, m->name, n))
+		return NULL;
+	return arena_printf(sh->arena,
+			    "volume %s is on %s, which the constraints of service %s "
+			    "exclude: its task waits until you run 'swarmbox volume move %s NODE'",
+			    m->name, bound_host(sh->after, h), s->spec.name, m->name);
+}
+
+void sharing_warn(struct sharing *sh, const struct service *s)
+{
+	const struct placement *p = s->spec.task_template.placement;
+	uint64_t slots = p && p->constraints.count ? count_slots(s) : 1;
+
+	for (uint64_t slot = 1; slot <= slots && slot <= SLOTS_CHECKED; slot++) {
+		const struct list mounts = mounted_by_slot(sh->arena, s, slot);
+
+		for (uint32_t i = 0; i < mounts.count && sh->warnings.count < WARNINGS_MAX; i++) {
+			const struct mounted *m = LIST_AT(&mounts, struct mounted, i);
+			const char *text = NULL;
+
+			if (bound_by_spec(sh->after, &s->spec, m))
+				text = warn_of_home(sh, s, m);
+			else if (!m->is_of_slot && !strstr(m->name, "{{"))
+				text = warn_of_replicas(sh, s, m);
+			if (!text || strings_have(&sh->warned, m->name))
+				continue;
+			sh->warned = strings_with(sh->arena, &sh->warned, m->name);
+			sh->warnings = strings_with(sh->arena, &sh->warnings, text);
+		}
+	}
+}
+
+const char *sharing_warnings(const struct sharing *sh)
+{
+	const char *text = NULL;
+	struct buf out;
+
+	buf_init(&out, SHARING_WARNINGS_BYTES);
+	for (uint32_t count = sh->warnings.count; count && !text; count--) {
+		struct json_writer w;
+
+		buf_reset(&out);
+		json_begin(&w, &out);
+		json_open_array(&w);
+		for (uint32_t i = 0; i < count; i++)
+			json_write_str(&w, sh->warnings.items[i]);
+		if (count < sh->warnings.count)
+			json_write_str(&w, "further volumes have such warnings");
+		json_close_array(&w);
+		text = out.failed ? NULL : arena_str(sh->arena, buf_slice(&out));
+	}
+	buf_done(&out);
+	return text;
+}

@@ -1,0 +1,27 @@
+/* sharing.h - what a new or changed service means for its volumes. Pure.
+ *
+ * Services that are bound to one volume run on one node, so one node must meet all their
+ * constraints. A request must not add such a conflict; an existing conflict blocks no update.
+ */
+#ifndef SB_APPLETS_MANAGER_API_SHARING_H
+#define SB_APPLETS_MANAGER_API_SHARING_H
+#include "applets/manager/state/state.h"
+#include "codec/json.h"
+
+enum { SHARING_WARNINGS_BYTES = 1900 }; /* as JSON: with a batch's answer, they fit a log entry */
+
+struct sharing {
+	struct arena *arena; /* for the results */
+	const struct state *before; /* without the request's changes */
+	const struct state *after; /* has at least the changes of all other services */
+	struct strings warnings; /* read */
+	struct strings warned; /* private: names of the volumes that have a warning */
+};
+
+/* Returns the error if the service adds a conflict, else NULL. s: as the request leaves it. */
+const char *sharing_conflict(struct sharing *sh, const struct service *s);
+/* Adds the warnings for the service, at most one for each volume. */
+void sharing_warn(struct sharing *sh, const struct service *s);
+/* Returns the warnings as a JSON array of at most SHARING_WARNINGS_BYTES; NULL without any. */
+const char *sharing_warnings(const struct sharing *sh);
+#endif

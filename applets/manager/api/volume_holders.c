@@ -1,0 +1,342 @@
+/* POST /swarm/volumes/NAME/forget and DELETE /swarm/volumes/NAME, see volumes.h. Both only change
+ * the standing of holders; the leader and the nodes do the rest. */
+#include <string.h>
+#include "applets/manager/api/volume_use.h"
+#include "applets/manager/api/volumes.h"
+#include "base/timefmt.h"
+
+/* Returns the holder with that node id or hostname, or a prefix of the id; NULL after replying
+ * with an error. A host that has joined again has two holders: the name means the present node. */
+static struct volume_holder *resolve_holder(struct call *c, const struct volume *v, const char *ref)
+{
+	enum { BY_PREFIX = 1, BY_OLD_NAME, BY_NAME, BY_ID };
+	const struct state *s = c->turn->state;
+	struct volume_holder *found = NULL;
+	int best = 0, ties = 0;
+
+	for (uint32_t i = 0; i < v->holders.count; i++) {
+		struct volume_holder *h = LIST_AT(&v->holders, struct volume_holder, i);
+		int rank = slice_has_prefix(slice_of(h->node_id), ref) ? BY_PREFIX : 0;
+
+		if (slice_is_nocase(slice_of(bound_host(s, h)), ref))
+			rank = state_node(s, h->node_id) ? BY_NAME : BY_OLD_NAME;
+		if (strcmp(h->node_id, ref) == 0)
+			rank = BY_ID;
+		ties += rank == best;
+		if (rank > best) {
+			best = rank;
+			found = h;
+			ties = 0;
+		}
+	}
+	if (!found)
+		fail(c, 404, "%s has no volume %s: see 'swarmbox volume ls'", ref, v->name);
+	else if (ties)
+		fail(c, 400, "%s names several nodes: use a NodeID of 'swarmbox volume inspect %s'",
+		     ref, v->name);
+	return ties ? NULL : found;
+}
+
+/* Reads a parameter that names a host; "" if it is absent. An empty name, as from an unset variable
+ * of a script, must not count as absent. Returns 0, or -1 after replying with an error. */
+static int read_host_parameter(struct call *c, const char *key, const char **host)
+{
+	struct slice ignored = { 0 };
+
+	*host = query_text(c, key);
+	if (**host || http_query_find(c->query, key, c->turn->arena, &ignored) == ERR_NOT_FOUND)
+		return 0;
+	fail(c, 400, "%s: must be a hostname or a node's id", key);
+	return -1;
+}
+
+/* ---- forget ---- */
+
+/* Returns 0, or -1 after replying with an error. */
+static int give_up_holder(struct call *c, struct volume *v, struct volume_holder *h)
+{
+	const struct state *s = c->turn->state;
+	const struct task *t = volume_use_task(s, v, h->node_id);
+	const struct node *n = state_node(s, h->node_id);
+
+	if (h->standing == HOLDER_LEFT || h->standing == HOLDER_DOOMED)
+		return 0;
+	if (t && task_is_active(t) && n && n->status.state == NODE_READY &&
+	    !http_query_bool(c->query, "force")) {
+		fail(c, 409, "service %s is running on the data on %s: --force stops it there",
+		     t->service_name, bound_host(s, h));
+		return -1;
+	}
+	if (h->standing == HOLDER_HOME) {
+		v->loss = arena_new(c->turn->arena, sizeof(*v->loss));
+		*v->loss = (struct volume_loss){ LOSS_FORGOTTEN, c->turn->wall_ns, bound_host(s, h),
+						 0 };
+	}
+	h->standing = HOLDER_LEFT;
+	return 0;
+}
+
+static int keep_holder(struct call *c, struct volume *v, struct volume_holder *kept)
+{
+	const struct state *s = c->turn->state;
+
+	if (kept->standing == HOLDER_DOOMED ||
+	    (kept->standing != HOLDER_HOME && !state_node(s, kept->node_id))) {
+		fail(c, 409, "%s %s: choose another host", bound_host(s, kept),
+		     kept->standing == HOLDER_DOOMED ? "is deleting that data" : "was removed");
+		return -1;
+	}
+	for (uint32_t i = 0; i < v->holders.count; i++) {
+		struct volume_holder *h = LIST_AT(&v->holders, struct volume_holder, i);
+
+		if (h != kept && give_up_holder(c, v, h) < 0)
+			return -1;
+	}
+	if (kept->standing != HOLDER_HOME)
+		kept->standing = HOLDER_UNSORTED;
+	return 0;
+}
+
+/* Returns the data with which tasks continue, in the order in which the leader looks for it. */
+static const char *tell_what_follows(struct arena *a, const struct state *s, const struct volume *v,
+				     const char *who)
+{
+	const struct volume_holder *next = volume_home(v);
+	uint32_t rivals = 0;
+	char when[TIME_TEXT_MAX];
+
+	for (uint32_t i = 0; i < v->holders.count; i++) {
+		const struct volume_holder *h = LIST_AT(&v->holders, struct volume_holder, i);
+
+		if (!volume_is_rival(h) &&
+		    (volume_home(v) || h->standing != HOLDER_OWN || h->is_empty))
+			continue;
+		rivals++;
+		next = next ? next : h;
+	}
+	if (rivals > (volume_home(v) ? 0 : 1))
+		return arena_printf(a,
+				    "Several hosts still have data of unknown order: choose with "
+				    "'swarmbox volume forget %s --keep HOST'.",
+				    v->name);
+	if (next)
+		return arena_printf(a, "%s will use the data on %s.", who, bound_host(s, next));
+	if (!v->copy || !v->copy->copied_at || !state_node(s, v->copy->peer))
+		return arena_printf(a, "%s will start with an empty volume.", who);
+	time_format(v->copy->copied_at / SECOND_NS * SECOND_NS, when);
+	return arena_printf(a, "%s will continue on %s, from the copy of %s.", who,
+			    volume_use_host(s, v, v->copy->peer), when);
+}
+
+static enum api_outcome reply_to_forget(struct call *c, const struct volume *v,
+					const struct list *users)
+{
+	struct arena *a = c->turn->arena;
+	const struct state *s = c->turn->state;
+	const char *text = tell_what_follows(
+		a, s, v, users->count ? volume_use_names(a, users) : "The next task");
+	const char *left = NULL;
+	struct body b;
+
+	for (uint32_t i = 0; i < v->holders.count; i++) {
+		const struct volume_holder *h = LIST_AT(&v->holders, struct volume_holder, i);
+
+		if (volume_use_is_left(s, h))
+			left = left ? "HOST" : bound_host(s, h);
+	}
+	if (left)
+		text = arena_printf(a,
+				    "%s\nNothing was deleted: 'swarmbox volume rm %s --node %s' "
+				    "does that.",
+				    text, v->name, left);
+	txn_put(c->turn->txn, OBJECT_VOLUME, v);
+	body_begin(&b);
+	json_printf(&b.w, "{'Text':%s}", text);
+	return body_later(c, 200, &b);
+}
+
+static int has_bound_user(const struct list *users)
+{
+	for (uint32_t i = 0; i < users->count; i++) {
+		if (LIST_AT(users, struct volume_user, i)->is_bound)
+			return 1;
+	}
+	return 0;
+}
+
+enum api_outcome volumes_forget(struct call *c)
+{
+	const struct volume *stored = volumes_find(c);
+	const char *node = NULL, *keep = NULL;
+	int ends_warnings = http_query_bool(c->query, "warnings");
+	struct volume_holder *h;
+	struct list users;
+	struct volume *v;
+
+	if (!stored || read_host_parameter(c, "node", &node) < 0 ||
+	    read_host_parameter(c, "keep", &keep) < 0)
+		return API_REPLIED;
+	if (!!*node + !!*keep + !!ends_warnings > 1)
+		return fail(c, 400, "node, keep and warnings exclude each other");
+	v = model_copy(c->turn->arena, &volume_table, stored);
+	if (ends_warnings) {
+		v->loss = NULL;
+		v->err = NULL;
+		v->failed_at = 0;
+		txn_put(c->turn->txn, OBJECT_VOLUME, v);
+		return reply_later(c, 200, "{}");
+	}
+	users = volume_use_users(c->turn->arena, c->turn->state, v->name);
+	if (users.count && !has_bound_user(&users) && volume_use_task(c->turn->state, v, NULL))
+		return fail(c, 409, "the tasks of %s do not follow %s: each uses what its node has",
+			    volume_use_names(c->turn->arena, &users), v->name);
+	h = *node || *keep ? resolve_holder(c, v, *node ? node : keep) : volume_use_source(v);
+	if (!h && !*node && !*keep)
+		return fail(c, 409,
+			    "%s has no single host whose data counts: name one with --node or "
+			    "--keep",
+			    v->name);
+	if (!h)
+		return API_REPLIED;
+	if (volume_use_has_lost(c->turn->state, v, h))
+		v->loss = NULL;
+	if ((*keep ? keep_holder(c, v, h) : give_up_holder(c, v, h)) < 0)
+		return API_REPLIED;
+	return reply_to_forget(c, v, &users);
+}
+
+/* ---- rm ---- */
+
+/* Returns 1 if the holder has data that nothing has superseded. */
+static int has_valid_data(const struct state *s, const struct volume_holder *h)
+{
+	return h->standing != HOLDER_LEFT && h->standing != HOLDER_DOOMED && !h->is_empty &&
+	       state_node(s, h->node_id);
+}
+
+/* Returns why that holder's data must stay, or NULL. */
+static const char *refuse_deleting(struct call *c, const struct volume *v,
+				   const struct volume_holder *h)
+{
+	struct arena *a = c->turn->arena;
+	const struct node *n = state_node(c->turn->state, h->node_id);
+	const struct task *t = volume_use_task(c->turn->state, v, h->node_id);
+	const char *host = bound_host(c->turn->state, h);
+
+	if (!n)
+		return NULL;
+	if (node_level(n) < VOLUMES_LEVEL)
+		return arena_printf(a,
+				    "%s runs an older version of swarmbox: upgrade it, or run "
+				    "'docker volume rm %s' there",
+				    host, v->name);
+	if (t && n->status.state == NODE_READY)
+		return arena_printf(a,
+				    "a task of %s still uses %s on %s: try again when it has ended",
+				    t->service_name, v->name, host);
+	if (v->move && slice_is(slice_of(v->move->to), h->node_id))
+		return arena_printf(a, "%s is moving to %s: try again afterwards", v->name, host);
+	if (v->arrival && slice_is(slice_of(v->arrival->from), h->node_id))
+		return arena_printf(a,
+				    "%s needs the data on %s until it is unpacked on its new host: "
+				    "try again afterwards",
+				    v->name, host);
+	if (http_query_bool(c->query, "force") || h->standing == HOLDER_DOOMED)
+		return NULL;
+	if (n->status.state != NODE_READY)
+		return arena_printf(a, "%s is not ready: --force has it delete %s when it returns",
+				    host, v->name);
+	if (h->is_shared)
+		return arena_printf(a,
+				    "%s keeps the data of %s elsewhere, and its driver may delete "
+				    "that for all hosts: --force removes it nevertheless",
+				    host, v->name);
+	return NULL;
+}
+
+static const char *refuse_one(struct call *c, const struct volume *v, const struct volume_holder *h)
+{
+	struct arena *a = c->turn->arena;
+	const struct state *s = c->turn->state;
+	const char *why = refuse_deleting(c, v, h);
+
+	if (h->standing == HOLDER_HOME)
+		return arena_printf(a,
+				    "%s has the data that counts: 'swarmbox volume rm %s' deletes "
+				    "the volume on all hosts",
+				    bound_host(s, h), v->name);
+	if (!why && has_valid_data(s, h) && !http_query_bool(c->query, "force"))
+		return arena_printf(a,
+				    "the data on %s was not left behind, and may be the newest: "
+				    "--force deletes it nevertheless",
+				    bound_host(s, h));
+	return why;
+}
+
+static const char *refuse_all(struct call *c, const struct volume *v)
+{
+	struct arena *a = c->turn->arena;
+	const struct state *s = c->turn->state;
+	const struct list users = volume_use_users(a, s, v->name);
+	const char *why = NULL;
+	uint32_t valid = 0;
+
+	if (users.count)
+		return arena_printf(a,
+				    "%s is used by %s: first remove the service, or its mount. "
+				    "--node deletes only what was left on one host",
+				    v->name, volume_use_names(a, &users));
+	if (v->move || v->import)
+		return arena_printf(a, "%s is being %s: try again afterwards", v->name,
+				    v->move ? "moved" : "imported");
+	for (uint32_t i = 0; !why && i < v->holders.count; i++) {
+		const struct volume_holder *h = LIST_AT(&v->holders, struct volume_holder, i);
+
+		why = refuse_deleting(c, v, h);
+		valid += has_valid_data(s, h) != 0;
+	}
+	if (!why && valid > 1 && !http_query_bool(c->query, "force"))
+		return arena_printf(a,
+				    "%u hosts have their own data named %s: --force deletes all of "
+				    "it",
+				    valid, v->name);
+	return why;
+}
+
+enum api_outcome volumes_remove(struct call *c)
+{
+	const struct volume *stored = volumes_find(c);
+	const struct state *s = c->turn->state;
+	struct volume_holder *one = NULL, *all;
+	const char *node = NULL, *why;
+	uint32_t count = 0;
+	struct volume *v;
+
+	if (!stored || read_host_parameter(c, "node", &node) < 0)
+		return API_REPLIED;
+	v = model_copy(c->turn->arena, &volume_table, stored);
+	one = *node ? resolve_holder(c, v, node) : NULL;
+	if (*node && !one)
+		return API_REPLIED;
+	why = one ? refuse_one(c, v, one) : refuse_all(c, v);
+	if (why)
+		return fail(c, 409, "%s", why);
+	if (!one || volume_use_has_lost(s, v, one))
+		v->loss = NULL;
+	all = v->holders.items;
+	for (uint32_t i = 0; i < v->holders.count; i++) {
+		if (!one || one == &all[i]) {
+			if (!state_node(s, all[i].node_id))
+				continue; /* out of reach */
+			all[i].standing = HOLDER_DOOMED;
+			all[i].err = NULL;
+		}
+		all[count++] = all[i];
+	}
+	v->holders.count = count;
+	if (count || one)
+		txn_put(c->turn->txn, OBJECT_VOLUME, v);
+	else
+		txn_remove(c->turn->txn, OBJECT_VOLUME, v->meta.id, v->meta.version);
+	return reply_later(c, 200, NULL);
+}

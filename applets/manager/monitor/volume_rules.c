@@ -1,0 +1,165 @@
+/* Implements volume_rules.h. A task that waits for its data may wait forever, so it counts at
+ * once, unless the data is on its way. Data that a move has left behind is no problem. */
+#include "applets/manager/monitor/volume_rules.h"
+#include "applets/manager/api/rise.h"
+#include "applets/manager/api/volume_use.h"
+
+#define GRACE_NS	 (60 * SECOND_NS) /* for a copy that is due */
+#define FAILURE_SHOWN_NS (3600 * SECOND_NS) /* of a move, as of an update */
+
+static const char *give_reason(const struct volume_rules *r, const char *text)
+{
+	return text && *text ? arena_printf(r->turn->arena, ": %.300s", text) : "";
+}
+
+/* Returns 1 if a move or an import is bringing one of the task's volumes and has not failed, or if
+ * no node has reported that volume yet. */
+static int is_data_coming(const struct volume_rules *r, const struct task *t)
+{
+	const struct state *s = r->turn->state;
+	const struct list all = bound_volumes(r->turn->arena, s, t);
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct volume *v = state_volume(s, LIST_AT(&all, struct mounted, i)->name);
+		const struct volume_holder *home = volume_home(v);
+		const struct node *n = home ? state_node(s, home->node_id) : NULL;
+
+		if (state_level(s) >= VOLUMES_LEVEL && (!v || !v->holders.count))
+			return 1;
+		if (n && n->status.state == NODE_READY &&
+		    (v->move ? !v->move->copy.err : v->arrival || v->import))
+			return 1;
+	}
+	return 0;
+}
+
+/* A copy may be late by one interval; after an error, only by the grace period. */
+static void judge_task_copy(const struct volume_rules *r, const struct service *s,
+			    const struct task *t, int64_t every_ns)
+{
+	const struct volume_copy *c = bound_copy(r->turn->arena, r->turn->state, t);
+	int64_t late_ns = r->turn->wall_ns - GRACE_NS;
+	int is_late;
+
+	if (!c)
+		return;
+	is_late = c->copied_at ? (late_ns - c->copied_at) / (c->err ? 1 : 2) > every_ns :
+				 t->running_at < late_ns;
+	if (is_late || c->err)
+		r->found(r->context, is_late ? HEALTH_WARNING : HEALTH_NOTICE, "copy",
+			 arena_printf(r->turn->arena, "the volume of %s.%ju %s%s", s->spec.name,
+				      t->slot,
+				      is_late ? "has no recent copy" : "could not be copied",
+				      give_reason(r, c->err)));
+}
+
+uint64_t volume_rules_service(const struct volume_rules *r, const struct service *s,
+			      uint64_t running)
+{
+	struct settings settings;
+	struct state_tasks it;
+	uint64_t waiting = 0;
+
+	if (mounted_data(&s->spec.task_template) == DATA_NONE)
+		return 0;
+	settings = settings_of_service(&s->spec);
+	for (const struct task *t = state_service_tasks(r->turn->state, s->meta.id, &it); t;
+	     t = state_tasks_next(&it)) {
+		enum health_severity severity =
+			running || s->job_status ? HEALTH_WARNING : HEALTH_CRITICAL;
+
+		if (settings.copy_every_ns && task_is_active(t) && t->running_at)
+			judge_task_copy(r, s, t, settings.copy_every_ns);
+		if (!volume_use_is_awaited(t))
+			continue;
+		if (r->turn->wall_ns - t->meta.created_at < settings.alert_after_ns &&
+		    is_data_coming(r, t))
+			severity = HEALTH_NOTICE;
+		r->found(r->context, severity, "volume",
+			 arena_printf(r->turn->arena, "%s.%ju waits: %s", s->spec.name, t->slot,
+				      t->status.err ? t->status.err : "its volume is elsewhere"));
+		waiting++;
+	}
+	return waiting;
+}
+
+/* Returns when the volume's last task has ended, as far as the state tells; 0: one should run. */
+static int64_t find_stop_time(const struct state *s, const struct volume *v)
+{
+	int64_t stopped_ns = 0;
+	struct state_tasks it;
+
+	for (const struct task *t = state_volume_tasks(s, v->meta.id, &it); t;
+	     t = state_tasks_next(&it)) {
+		if (task_is_active(t))
+			return 0;
+		stopped_ns = t->meta.updated_at > stopped_ns ? t->meta.updated_at : stopped_ns;
+	}
+	return stopped_ns ? stopped_ns : v->meta.updated_at;
+}
+
+static void judge_last_copy(const struct volume_rules *r, const struct volume *v)
+{
+	int64_t stopped_ns = find_stop_time(r->turn->state, v);
+
+	if (!stopped_ns || (!v->copy->err && r->turn->wall_ns - stopped_ns < GRACE_NS))
+		return;
+	r->found(r->context, HEALTH_WARNING, "copy",
+		 arena_printf(r->turn->arena,
+			      "the stopped volume %s has no copy of its last writes%s", v->name,
+			      give_reason(r, v->copy->err)));
+}
+
+void volume_rules_volume(const struct volume_rules *r, const struct volume *v)
+{
+	const struct state *s = r->turn->state;
+	struct arena *a = r->turn->arena;
+	const char *question = bound_question(a, s, v);
+
+	/* A task that waits has the question as its error. */
+	if (question && !volume_use_has_waiter(s, v))
+		r->found(r->context, HEALTH_WARNING, "volume-choice", question);
+	if (v->loss)
+		r->found(r->context, HEALTH_WARNING, "volume-loss", volume_use_loss(a, s, v));
+	if (v->move && v->move->copy.err)
+		r->found(r->context, HEALTH_WARNING, "volume-move",
+			 arena_printf(a, "volume %s cannot be copied to %s%s", v->name,
+				      volume_use_host(s, v, v->move->to),
+				      give_reason(r, v->move->copy.err)));
+	else if (v->err && r->turn->wall_ns - v->failed_at < FAILURE_SHOWN_NS)
+		r->found(r->context, HEALTH_WARNING, "volume-move",
+			 arena_printf(
+				 a,
+				 "volume %s%s. 'swarmbox volume forget %s --warnings' ends this "
+				 "warning",
+				 v->name, give_reason(r, v->err), v->name));
+	if (v->copy && !v->copy->is_final && !v->move && !v->arrival)
+		judge_last_copy(r, v);
+}
+
+/* Returns 1 if a task has a copy to fail over to, or waits for its volume. */
+static int needs_volume_level(const struct state *s)
+{
+	for (struct map_entry *e = state_first(s, OBJECT_TASK); e; e = map_next(e)) {
+		const struct task *t = state_entry(e);
+
+		if (volume_use_is_awaited(t) || (t->copy && task_is_active(t)))
+			return 1;
+	}
+	return 0;
+}
+
+void volume_rules_level(const struct volume_rules *r)
+{
+	const char *why;
+
+	if (state_level(r->turn->state) >= VOLUMES_LEVEL || !needs_volume_level(r->turn->state))
+		return;
+	why = rise_obstacle(r->turn, VOLUMES_LEVEL);
+	if (why)
+		r->found(r->context, HEALTH_NOTICE, "volume-level",
+			 arena_printf(r->turn->arena,
+				      "until the swarm has level %d, tasks stay with "
+				      "their volumes, and moves and failovers wait; %s",
+				      VOLUMES_LEVEL, why));
+}

@@ -1,0 +1,22 @@
+/* volume_rules.h - the rules of `health` about volumes and their copies. Pure. */
+#ifndef SB_APPLETS_MANAGER_MONITOR_VOLUME_RULES_H
+#define SB_APPLETS_MANAGER_MONITOR_VOLUME_RULES_H
+#include "applets/manager/monitor/private.h"
+
+struct volume_rules {
+	const struct api_context *turn;
+	/* Gets each problem; the text is in the turn's arena. */
+	void (*found)(void *context, enum health_severity severity, const char *rule,
+		      const char *text);
+	void *context;
+};
+
+/* Finds the service's tasks that wait for their data, and their late copies. Returns how many such
+ * tasks wait: no other rule needs to name them. running: its tasks that run. */
+uint64_t volume_rules_service(const struct volume_rules *r, const struct service *s,
+			      uint64_t running);
+/* Finds open questions, losses, failed moves, and missing last copies. */
+void volume_rules_volume(const struct volume_rules *r, const struct volume *v);
+/* Says what waits if the swarm's level is too low for volumes. */
+void volume_rules_level(const struct volume_rules *r);
+#endif

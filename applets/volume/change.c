@@ -1,0 +1,251 @@
+/* Implements change.h. A move may take hours and outlive a leader, so its watch has no time limit
+ * and bears a minute without an answer. */
+#include "applets/volume/change.h"
+#include <string.h>
+#include "applets/cli/progress.h"
+#include "applets/volume/show.h"
+#include "base/timefmt.h"
+
+enum { REMINDER_MS = 30000 }; /* between two lines about the same step */
+
+struct watch {
+	struct cli *cli;
+	const char *name;
+	const char *node_id, *host; /* of a move's target */
+	struct arena look; /* emptied before each request */
+	uint64_t begin_ms, told_ms;
+	struct errmsg told, msg;
+};
+
+/* Shows a step when it begins, and now and then while it lasts. */
+static void tell_step(struct watch *w, const char *text)
+{
+	const struct change_options *o = w->cli->options;
+	uint64_t now_ms = w->cli->now_ms(w->cli);
+	int is_new = strncmp(text, w->told.text, sizeof(w->told.text) - 1) != 0;
+	char spent[TIME_TEXT_MAX];
+
+	if (o->quiet == OPTION_YES || (!is_new && now_ms < w->told_ms + REMINDER_MS))
+		return;
+	errmsg_set(&w->told, 0, "%s", text);
+	w->told_ms = now_ms;
+	duration_format((int64_t)(now_ms - w->begin_ms) * MS_NS / SECOND_NS * SECOND_NS, spent);
+	if (is_new)
+		cli_printf(w->cli, CLI_ERR, "%s: %s\n", w->name, text);
+	else
+		cli_printf(w->cli, CLI_ERR, "%s: %s (%s so far)\n", w->name, text, spent);
+}
+
+/* judge gets NULL if the volume is gone. It returns 1 to continue, 0, or an error with w->msg. */
+static int watch_volume(struct watch *w, int (*judge)(struct watch *, const struct shown_volume *))
+{
+	struct cli *cli = w->cli;
+	uint64_t pause_ms = PROGRESS_POLL_FIRST_MS, answered_ms = cli->now_ms(cli);
+	int result = 1;
+
+	w->begin_ms = answered_ms;
+	arena_init(&w->look);
+	while (result > 0) {
+		struct shown_volume s;
+
+		arena_reset(&w->look);
+		result = show_read(cli, &w->look, w->name, &s, &w->msg);
+		if (result == 0 || result == ERR_NOT_FOUND) {
+			answered_ms = cli->now_ms(cli);
+			result = judge(w, result == 0 ? &s : NULL);
+		} else if (result == ERR_UNAVAILABLE &&
+			   cli->now_ms(cli) < answered_ms + PROGRESS_STALL_MS) {
+			result = 1;
+		}
+		if (result > 0 && cli->wait(cli, pause_ms))
+			result = errmsg_set(
+				&w->msg, ERR_UNAVAILABLE,
+				"interrupted (the managers continue: see 'swarmbox volume "
+				"ls')");
+		pause_ms =
+			2 * pause_ms < PROGRESS_POLL_MAX_MS ? 2 * pause_ms : PROGRESS_POLL_MAX_MS;
+	}
+	arena_done(&w->look);
+	return result < 0 ? cli_failed(cli, &w->msg) : 0;
+}
+
+static int post_wish(struct cli *cli, const char *path, const struct json **answer,
+		     struct errmsg *msg)
+{
+	const struct cli_request r = { .method = "POST", .path = path };
+	struct cli_answer got;
+	int err = cli_call(cli, &r, cli->arena, &got, msg);
+
+	*answer = NULL;
+	return err < 0 || !got.body.len ?
+		       err :
+		       json_parse(cli->arena, json_shown(cli->arena, got.body, 1), answer, msg);
+}
+
+/* ---- move ---- */
+
+static const char *describe_move(struct watch *w, const struct shown_volume *s)
+{
+	const struct volume_copy *copy = &s->v.move->copy;
+
+	if (copy->err && *copy->err)
+		return arena_printf(&w->look, "a copy has failed, trying again: %s", copy->err);
+	if (copy->copied_at)
+		return "stopping its tasks, and copying the last changes";
+	return arena_printf(&w->look, "copying to %s", w->host);
+}
+
+static int judge_move(struct watch *w, const struct shown_volume *s)
+{
+	const struct volume_holder *home = s ? volume_home(&s->v) : NULL;
+	int is_there = home && slice_is(slice_of(home->node_id), w->node_id);
+
+	if (!s)
+		return errmsg_set(&w->msg, ERR_IO, "%s has vanished", w->name);
+	if (s->v.move && slice_is(slice_of(s->v.move->to), w->node_id)) {
+		tell_step(w, describe_move(w, s));
+		return 1;
+	}
+	if (is_there && s->v.arrival) {
+		tell_step(w, arena_printf(&w->look, "unpacking on %s", w->host));
+		return 1;
+	}
+	if (is_there)
+		return 0;
+	return errmsg_set(&w->msg, ERR_IO, "%s %s%s: %s", w->name,
+			  home ? "stays on " : "has not moved",
+			  json_text(&w->look, s->json, "Host"),
+			  s->v.err ? s->v.err : "the move was cancelled");
+}
+
+int change_move(struct cli *cli)
+{
+	const struct change_options *o = cli->options;
+	struct watch w = { .cli = cli, .name = cli->args[0] };
+	int cancels = o->cancel == OPTION_YES, status = 0;
+	struct arena *a = cli->arena;
+	const struct json *answer = NULL;
+	const char *from;
+
+	if (cli->arg_count != (cancels ? 1 : 2))
+		return cli_usage(cli, cancels ? "--cancel takes no node" : "the node is missing");
+	if (post_wish(cli,
+		      cancels ? cli_path(a, "/swarm/volumes/%s/move?cancel=1", w.name) :
+				cli_path(a, "/swarm/volumes/%s/move?node=%s", w.name, cli->args[1]),
+		      &answer, &w.msg) < 0)
+		return cli_failed(cli, &w.msg);
+	w.node_id = json_text(a, answer, "NodeID");
+	w.host = json_text(a, answer, "Host");
+	from = json_text(a, answer, "From");
+	if (json_is_true(json_get(answer, "Unchanged"))) {
+		tell_step(&w, arena_printf(a, "is already on %s", w.host));
+	} else if (*w.node_id && o->detach != OPTION_YES) {
+		status = watch_volume(&w, judge_move);
+		if (status == 0)
+			tell_step(&w,
+				  arena_printf(a,
+					       "is on %s. The old data remains on %s: 'swarmbox "
+					       "volume rm %s --node %s' deletes it",
+					       w.host, from, w.name, from));
+	}
+	if (status == 0)
+		cli_printf(cli, CLI_OUT, "%s\n", w.name);
+	return status;
+}
+
+/* ---- forget ---- */
+
+int change_forget(struct cli *cli)
+{
+	const struct change_options *o = cli->options;
+	const char *key = o->node ? "node" : "keep", *value = o->node ? o->node : o->keep;
+	const struct json *answer = NULL;
+	struct errmsg msg = { "" };
+	const char *text;
+
+	if (!!o->node + !!o->keep + (o->warnings == OPTION_YES) > 1)
+		return cli_usage(cli, "--node, --keep and --warnings cannot be combined");
+	if (post_wish(cli,
+		      cli_path(cli->arena, "/swarm/volumes/%s/forget?force=%s&%s=%s", cli->args[0],
+			       o->force == OPTION_YES ? "1" : "0", value ? key : "warnings",
+			       value			 ? value :
+			       o->warnings == OPTION_YES ? "1" :
+							   "0"),
+		      &answer, &msg) < 0)
+		return cli_failed(cli, &msg);
+	text = json_text(cli->arena, answer, "Text");
+	cli_printf(cli, CLI_OUT, "%s\n", *text ? text : cli->args[0]);
+	return 0;
+}
+
+/* ---- rm ---- */
+
+/* Returns 1 if the holder is one of those that the command has addressed. */
+static int is_addressed(const struct change_options *o, const struct volume_holder *h)
+{
+	return !o->node || slice_is_nocase(slice_of(h->host), o->node) ||
+	       slice_has_prefix(slice_of(h->node_id), o->node);
+}
+
+static int judge_removal(struct watch *w, const struct shown_volume *s)
+{
+	const struct json *shown = s ? json_first(json_get(s->json, "Holders")) : NULL;
+	const struct volume_holder *busy = NULL, *failed = NULL;
+	const char *later = "";
+
+	for (uint32_t i = 0; shown; i++, shown = json_next(shown)) {
+		const struct volume_holder *h = LIST_AT(&s->v.holders, struct volume_holder, i);
+
+		if (!is_addressed(w->cli->options, h))
+			continue;
+		if (h->standing != HOLDER_DOOMED)
+			failed = h->err ? h : failed;
+		else if (slice_is(json_string(json_get(shown, "NodeState")), "ready"))
+			busy = h;
+		else
+			later = arena_printf(&w->look, "%s%s%s", later, *later ? ", " : "",
+					     h->host);
+	}
+	if (busy && w->cli->now_ms(w->cli) >= w->begin_ms + PROGRESS_STABLE_MS)
+		tell_step(w, arena_printf(&w->look, "deleting on %s", busy->host));
+	if (busy)
+		return 1;
+	if (failed)
+		return errmsg_set(&w->msg, ERR_IO, "%s remains on %s: %s", w->name, failed->host,
+				  failed->err);
+	if (*later)
+		tell_step(w, arena_printf(&w->look, "remains on %s until the host returns", later));
+	return 0;
+}
+
+static int remove_volume(struct cli *cli, const char *name)
+{
+	const struct change_options *o = cli->options;
+	const char *force = o->force == OPTION_YES ? "1" : "0";
+	struct watch w = { .cli = cli, .name = name };
+	const char *path = o->node ?
+				   cli_path(cli->arena, "/swarm/volumes/%s?force=%s&node=%s", name,
+					    force, o->node) :
+				   cli_path(cli->arena, "/swarm/volumes/%s?force=%s", name, force);
+
+	if (cli_send(cli, "DELETE", path, (struct slice){ NULL, 0 }, &w.msg) < 0)
+		return cli_failed(cli, &w.msg);
+	if (watch_volume(&w, judge_removal) != 0)
+		return CLI_FAILED;
+	cli_printf(cli, CLI_OUT, "%s\n", name);
+	return 0;
+}
+
+int change_remove(struct cli *cli)
+{
+	int status = 0;
+
+	/* After Ctrl-C, no further volume is deleted. */
+	for (int i = 0; i < cli->arg_count; i++) {
+		if (i && cli->wait(cli, 0))
+			return CLI_FAILED;
+		if (remove_volume(cli, cli->args[i]) != 0)
+			status = CLI_FAILED;
+	}
+	return status;
+}

@@ -1,0 +1,19 @@
+/* change.h - `volume move`, `forget` and `rm`. Pure.
+ *
+ * The API checks and stores a wish, and the leader carries it out. The commands watch the volume
+ * until then; Ctrl-C ends only the watching.
+ */
+#ifndef SB_APPLETS_VOLUME_CHANGE_H
+#define SB_APPLETS_VOLUME_CHANGE_H
+#include "applets/cli/cli.h"
+
+struct change_options {
+	int cancel, detach, force, quiet, warnings;
+	const char *node, *keep;
+};
+
+/* The commands. Each returns its exit status. */
+int change_move(struct cli *cli);
+int change_forget(struct cli *cli);
+int change_remove(struct cli *cli);
+#endif
