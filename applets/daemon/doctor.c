@@ -250,14 +250,18 @@ static void try_managers(struct doctor *d, char **addresses)
 	}
 }
 
-/* Asks dns for a name without a dot: the answer does not depend on other servers. */
-static void try_dns(struct doctor *d, const struct netmap_network *network)
+/* Asks dns for a name without a dot: the answer does not depend on other servers. From outside a
+ * container, only connects: the engine masquerades the node's own packets, and dns answers no
+ * address outside the network. */
+static void try_dns(struct doctor *d, const struct netmap_network *network, int is_inside)
 {
 	static const char question[] = "ok\0\0\0\1\0\0\0\0\0\0\5check\0\0\1\0\1";
-	struct try t = { .check = "names", .where = network->name, .events = POLLIN };
+	struct try t = { .check = "names", .where = network->name };
 
-	t.fd = begin_connect(SOCK_DGRAM, network->gateway, 53);
-	(void)!send(t.fd, question, sizeof(question) - 1, MSG_NOSIGNAL);
+	t.events = is_inside ? POLLIN : POLLOUT;
+	t.fd = begin_connect(is_inside ? SOCK_DGRAM : SOCK_STREAM, network->gateway, 53);
+	if (is_inside)
+		(void)!send(t.fd, question, sizeof(question) - 1, MSG_NOSIGNAL);
 	add_try(d, &t);
 }
 
@@ -318,10 +322,12 @@ static void try_container(struct doctor *d, const struct netmap_network *network
  * enter the container, as under our systemd unit, tries from the node's address in the network. */
 static void try_network(struct doctor *d, const struct netmap_network *to, uint64_t pid)
 {
-	if (enter_network_of(pid) < 0 && errno != EACCES && errno != EPERM)
+	int is_inside = enter_network_of(pid) >= 0;
+
+	if (!is_inside && errno != EACCES && errno != EPERM)
 		return;
 	if (!to->ingress && !map_find(&d->tried, slice_of(to->id)))
-		try_dns(d, to);
+		try_dns(d, to, is_inside);
 	map_set(&d->tried, slice_of(to->id), d);
 	for (uint32_t i = 0; i < to->service_count; i++) {
 		for (uint32_t k = 0; k < to->services[i].task_count; k++)
