@@ -46,15 +46,20 @@ static const char *const logs[] = { "off", "common", "json", NULL };
 	ROW(1, "zone", zone, LIST, "net=zone:...", NULL, "The nearest zones for these clients") \
 	ROW(1, "check", check, STRING, "tcp|/path", NULL, "Check the backends") \
 	ROW(1, "check-interval", check_interval, DURATION, NULL, "2s", "Time for each check") \
-	ROW(1, "backend-limit", backend_limit, COUNT, NULL, NULL, "Requests at a backend at once") \
-	ROW(1, "client-limit", client_limit, COUNT, NULL, NULL, "Connections of one address") \
+	ROW(1, "backend-limit", backend_limit, COUNT, NULL, NULL, \
+	    "Maximum of concurrent requests at each backend") \
+	ROW(1, "client-limit", client_limit, COUNT, NULL, NULL, \
+	    "Maximum of connections from one address") \
 	ROW(1, "client-rate", client_rate, COUNT, NULL, NULL, \
-	    "Requests of one address in a second") \
-	ROW(1, "header-timeout", header_timeout, DURATION, NULL, "10s", "For a request's head") \
-	ROW(1, "connect-timeout", connect_timeout, DURATION, NULL, "2s", "For reaching a backend") \
+	    "Maximum of requests a second from one address") \
+	ROW(1, "header-timeout", header_timeout, DURATION, NULL, "10s", \
+	    "Time limit for the TLS handshake and a request's head") \
+	ROW(1, "connect-timeout", connect_timeout, DURATION, NULL, "2s", \
+	    "Time limit for connecting to a backend") \
 	ROW(1, "response-timeout", response_timeout, DURATION, NULL, "1m", \
-	    "For a response's head") \
-	ROW(1, "idle-timeout", idle_timeout, DURATION, NULL, "1m", "For silence at other times") \
+	    "Time limit for a response's head, and in the queue") \
+	ROW(1, "idle-timeout", idle_timeout, DURATION, NULL, "1m", \
+	    "Time limit for silence between requests and in bodies") \
 	ROW(1, "accept-proxy", accept_proxy, LIST, "net", NULL, \
 	    "These clients send a PROXY header") \
 	CHOICE(1, "send-proxy", send_proxy, proxies, "Send backends a PROXY header") \
