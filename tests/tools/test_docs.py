@@ -1,0 +1,84 @@
+"""The manual is current and has no dead link; tools/docs notices, in a scratch tree, if not."""
+
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+TREE = Path(__file__).resolve().parents[2]
+
+
+def docs(tree, *options):
+    done = subprocess.run([sys.executable, tree / "tools/docs", *options], check=False, text=True,
+                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+    return done.returncode, done.stdout
+
+
+class Manual(unittest.TestCase):
+    def test_references_are_current_and_links_lead_somewhere(self):
+        self.assertEqual(docs(TREE, "--check"), (0, ""))
+
+
+class Scratch(unittest.TestCase):
+    def setUp(self):
+        self.tree = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        for folder in ("applets/cli", "applets/spec", "applets/stack", "core/model"):
+            shutil.copytree(TREE / folder, self.tree / folder)
+        (self.tree / "include").symlink_to(TREE / "include")
+        self.write("tools/docs", (TREE / "tools/docs").read_text())
+        pages = {"labels": "labels", "routes": "load-balancer", "compose": "compose"}
+        for name, page in pages.items():
+            self.write(f"docs/{page}.md", f"# It's `{name}`\n## All settings\n"
+                                          f"<!-- tools/docs: {name} -->\n<!-- end -->\nThe end.\n")
+        self.write("docs/upgrades.md", "# Levels\n")
+        self.write("README.md", "".join(f"[a](docs/{page}.md)\n"
+                                        for page in (*pages.values(), "upgrades")))
+
+    def write(self, path, text):
+        (self.tree / path).parent.mkdir(exist_ok=True)
+        (self.tree / path).write_text(text)
+
+    def read(self, path):
+        return (self.tree / path).read_text()
+
+    def add_row(self, path, array, row):
+        self.write(path, self.read(path).replace(f"{array}[] = {{", f"{array}[] = {{ {row},"))
+
+    def test_a_new_row_makes_its_page_stale_until_it_is_written(self):
+        self.assertEqual(docs(self.tree), (0, ""))
+        self.add_row("core/model/settings.c", "settings_table",
+                     '{ SETTING("swarmbox.new", NODE, 2, DURATION, zone), .min = SECOND_NS,'
+                     '.usual = 90 * SECOND_NS, .help = "One, " "two" }')
+        self.add_row("applets/stack/ports.c", "port_keys", '{ "aa ab", NULL, 0, KEY_IGNORED }')
+        self.write("applets/spec/route.c", self.read("applets/spec/route.c").replace(
+            'FLAG, NULL, "true"', 'FLAG, NULL, "maybe"'))
+        status, said = docs(self.tree, "--check")
+        self.assertEqual((status, said.count("stale: run tools/docs")), (1, 3))
+        self.assertNotIn("swarmbox.new", self.read("docs/labels.md"))
+
+        self.assertEqual(docs(self.tree), (0, ""))
+        self.assertIn("| `swarmbox.new` | duration, at least 1s | `90s` | One, two. The swarm "
+                      "needs [level](upgrades.md#levels) 2. |", self.read("docs/labels.md"))
+        self.assertRegex(self.read("docs/compose.md"), r"`ports\[\]` \| [^|]* \| `aa`, `ab`, ")
+        self.assertIn("| `redirect` | `true` or `false` | maybe |",
+                      self.read("docs/load-balancer.md"))
+        self.assertTrue(self.read("docs/labels.md").endswith("<!-- end -->\nThe end.\n"))
+
+    def test_a_new_section_of_compose_files_needs_its_place(self):
+        self.write("applets/stack/new.c", "static const struct key new_keys[] = { { 0 } };\n")
+        self.assertEqual(docs(self.tree), (1, "add the table new_keys to SECTIONS in tools/docs\n"))
+
+    def test_dead_links_and_misplaced_pages_are_named(self):
+        self.write("applets/README.md", "")
+        self.write("docs/more.md", "# More\n[a](#more) [b](labels.md#its-labels)\n"
+                                   "[c](https://example.org) `[d](code)`\n\n"
+                                   "    [e](code)\n    # Comment\n"
+                                   "[f](gone.md) [g](labels.md#gone)\n[h](#comment)\n")
+        self.assertEqual(docs(self.tree), (1, (
+            "applets/README.md: manuals belong in docs/\n"
+            "docs/more.md:7: gone.md: no such file\n"
+            "docs/more.md:7: labels.md#gone: no such heading\n"
+            "docs/more.md:8: #comment: no such heading\n"
+            "README.md: the table of pages lacks docs/more.md\n")))
