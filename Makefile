@@ -11,7 +11,7 @@
 #	make cov		the unit tests' line coverage
 #	make install DESTDIR= PREFIX=/usr/local INIT=systemd|openrc|procd; make uninstall
 #	make dist		a source archive that builds without a network
-#	make release KEY= URL=	binaries and packages for all ARCHS: tools/release/README.md
+#	make release KEY= URL=	binaries and packages for all ARCHS: docs/releasing.md
 #	make man		manual pages in $(BUILD)/man
 #	make compile_commands.json	for editors
 #	make quickstart | quickstart-down | image | bench | check-slow | soak | clean
@@ -376,6 +376,7 @@ BIN := $(DESTDIR)$(PREFIX)/bin
 SHARE := $(DESTDIR)$(PREFIX)/share/swarmbox
 PLUGIN := $(DESTDIR)$(PREFIX)/lib/docker/cli-plugins/docker-swarmbox
 MAN := $(DESTDIR)$(PREFIX)/share/man/man1
+DOC := $(DESTDIR)$(PREFIX)/share/doc/swarmbox
 # The binary lists its links and writes its manual pages. If it is for another processor, a second
 # one is built for this machine.
 $(BUILD)/native/runs: $(BUILD)/swarmbox
@@ -393,6 +394,8 @@ install: $(BUILD)/native/runs
 	$Qfor a in $$($< --list); do ln -sf swarmbox $(BIN)/swarmbox-$$a; done
 	install -d $(dir $(PLUGIN)) && ln -sf ../../../bin/swarmbox $(PLUGIN)
 	tools/man $< $(MAN)
+	install -d $(DOC)/docs && install -m 644 README.md tools/release/NEWS $(DOC)
+	install -m 644 docs/*.md docs/*.png $(DOC)/docs
 	sed 's,@BIN@,$(PREFIX)/bin,' tools/units/swarmbox.service \
 		>$(DESTDIR)$(PREFIX)/lib/systemd/system/swarmbox.service
 	sed 's,@BIN@,$(PREFIX)/bin,' tools/units/openrc >$(SHARE)/openrc/swarmbox
@@ -404,7 +407,7 @@ install: $(BUILD)/native/runs
 uninstall:
 	rm -f $(BIN)/swarmbox $(BIN)/swarmbox-* $(DESTDIR)/etc/init.d/swarmbox \
 		$(DESTDIR)$(PREFIX)/lib/systemd/system/swarmbox.service
-	rm -rf $(SHARE) $(PLUGIN) $(MAN)/swarmbox*.1
+	rm -rf $(SHARE) $(DOC) $(PLUGIN) $(MAN)/swarmbox*.1
 
 # The libraries stay: tools/deps knows when they are stale. rm -rf build takes all.
 clean:

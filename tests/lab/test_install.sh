@@ -23,6 +23,7 @@ links() {
 
 check "install" install_it
 check "the binary" cmp "$SWARMBOX" "$bin/swarmbox"
+check "the manual" diff -r "$LAB_TREE/docs" "$root/usr/share/doc/swarmbox/docs"
 check "each link is its applet" is "" links
 check "no mark is left in a unit" not grep -r @BIN@ "$root/usr"
 check "the units name the binary" is 3 sh -c "grep -rl /usr/bin/swarmbox $root/usr/lib $rc | wc -l"

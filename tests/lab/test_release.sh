@@ -17,6 +17,7 @@ libraries() { python3 -c 'import json; print(*(c["name"] for c in json.load(open
 	["components"] if c.get("version")))'; }
 build_id() { readelf -n "$1" | grep 'Build ID'; }
 symbols_id() { zcat good/$binary.debug.gz >symbols && nm symbols | grep ' main$' >/dev/null && build_id symbols; }
+package_files() { case $1 in *.deb) dpkg-deb -c "$1" ;; *) tar -tzif "$1" ;; esac; }
 
 mkdir local
 for key in key other; do ssh-keygen -q -t ed25519 -N '' -f $key; done
@@ -27,6 +28,9 @@ check "has the same bytes" diff -r good again
 check "the sums are right" env -C good sha256sum -c SHA256SUMS
 check "the binary runs under its published name" good/$binary --version
 check "dpkg reads the package" is 1.2.3.4 dpkg-deb -f good/$binary.deb Version
+for format in deb apk; do
+	check "the .$format has the manual" has '/doc/swarmbox/docs/tutorial.md$' package_files "good/$binary.$format"
+done
 check "the SBOM has the libraries" is "bearssl cjson libsodium libtomcrypt libyaml musl" libraries
 check "the symbols have the binary's build id" is "$(build_id "$SWARMBOX")" symbols_id
 check "install.sh has less than 60 lines" test "$(wc -l <good/install.sh)" -lt 60
