@@ -158,8 +158,8 @@ parts_fuzz := $(addprefix core/,base/% codec/% crypt/% docker/% http/% model/% n
 	$(addprefix applets/,backup/read.c backup/folder_copy.c cli/cli.c cli/format.c cli/rows.c \
 	cli/words.c daemon/recover.c \
 	daemon/identity.c daemon/node_file.c dns/names.c tunnel/tunnel.c web/files.c web/gate.c) \
-	$(addprefix applets/machine/,call.c driver.c drivers/% machine.c seed.c sigv4.c ssh.c \
-	script.c world.c)
+	$(addprefix applets/machine/,call.c cloud.c driver.c drivers/% machine.c pace.c rest.c \
+	seed.c sigv4.c ssh.c xml.c script.c world.c)
 
 # What a few files get from here.
 # A service file's lines without comments, as a C string: `machine create --swarm` writes them, too.

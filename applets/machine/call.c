@@ -1,7 +1,11 @@
 /* Implements call.h. */
 #include "applets/machine/call.h"
 #include <string.h>
+#include "applets/machine/driver.h"
+#include "base/timefmt.h"
 #include "http/url.h"
+
+enum { PAUSE_MAX_S = 30 };
 
 const char *call_encode(struct machine *m, const char *text)
 {
@@ -21,57 +25,94 @@ static int may_repeat(const struct call *c)
 	return c->form || !c->method || strcmp(c->method, "POST") != 0;
 }
 
-/* Returns 1 if the error may disappear by itself. */
-static int is_passing(const struct call *c, int err, int status)
+/* Returns 1 unless the provider has refused the request, or cannot have received it. */
+static int may_have_worked(const struct call *c, int err)
 {
-	if (err == ERR_UNAVAILABLE || status == 429)
-		return 1;
-	return may_repeat(c) && (err == ERR_IO || err == ERR_TIMEOUT || status >= 500);
+	return err == 0 || err == ERR_IO || err == ERR_TIMEOUT || err == ERR_CORRUPT ||
+		(err == ERR_LIMIT && !c->status);
+}
+
+/* Returns the number of attempts that this error deserves. */
+static int tries_for(const struct call *c, int err)
+{
+	int tries = c->tries ? c->tries : CALL_TRIES;
+
+	if (c->status && (err == ERR_LIMIT || err == ERR_LOCKED))
+		return tries == 1 ? 1 : 2 * tries;
+	if (err == ERR_UNAVAILABLE ||
+	    (may_repeat(c) && (err == ERR_IO || err == ERR_TIMEOUT || err == ERR_CORRUPT)))
+		return tries;
+	return 1;
 }
 
 /* Converts a provider's error to one of ours, with the provider's own text: "message", or
  * "error.message". */
-static int status_error(struct machine *m, const struct call *c, struct slice body,
-			struct errmsg *msg)
+static int status_error(struct machine *m, struct call *c, struct slice body, struct errmsg *msg)
 {
+	/* The last row that matches counts. The codes are Hetzner's. */
 	static const struct {
 		int status, err;
-	} codes[] = {
-		{ 401, ERR_DENIED }, { 403, ERR_DENIED }, { 404, ERR_NOT_FOUND },
-		{ 409, ERR_EXISTS }, { 410, ERR_NOT_FOUND }, { 429, ERR_LIMIT },
+		const char *code;
+	} errors[] = {
+		{ 401, ERR_DENIED, NULL }, { 403, ERR_DENIED, NULL }, { 404, ERR_NOT_FOUND, NULL },
+		{ 409, ERR_EXISTS, NULL }, { 410, ERR_NOT_FOUND, NULL }, { 429, ERR_LIMIT, NULL },
+		{ 0, ERR_LOCKED, "conflict" }, { 0, ERR_LOCKED, "locked" },
+		{ 0, ERR_FULL, "resource_unavailable" }, { 0, ERR_FULL, "placement_error" },
+		{ 0, ERR_INVALID, "resource_limit_exceeded" },
+		{ 0, ERR_INVALID, "deprecated_api_endpoint" },
 	};
 	const struct tree *answer = tree_parse(m->arena, body, NULL);
 	const char *text = tree_text(answer, "message");
-	int err = c->status >= 500 ? ERR_UNAVAILABLE : ERR_INVALID;
+	int err = c->status >= 500 ? ERR_IO :
+		c->status == c->busy_status ? ERR_LOCKED : ERR_INVALID;
 
 	if (!*text)
 		text = tree_text(answer, "error.message");
-	for (size_t i = 0; i < sizeof(codes) / sizeof(*codes); i++)
-		if (codes[i].status == c->status)
-			err = codes[i].err;
+	c->code = tree_text(answer, "error.code");
+	for (size_t i = 0; i < sizeof(errors) / sizeof(*errors); i++)
+		if (errors[i].code ? strcmp(errors[i].code, c->code) == 0 :
+				     errors[i].status == c->status)
+			err = errors[i].err;
 	if (err == ERR_NOT_FOUND && !*text)
-		return errmsg_set(msg, ERR_INVALID, "%s: another server has answered (HTTP status "
-			"%d): check the address of the API", c->provider, c->status);
-	return errmsg_set(msg, err, "%s: %s (HTTP status %d)", c->provider,
-		*text ? text : err_text(err), c->status);
+		return errmsg_set(msg, ERR_INVALID, "another server has answered (HTTP status %d): "
+			"check the address of the API", c->status);
+	return errmsg_set(msg, err, "%s (HTTP status %d)", *text ? text : err_text(err), c->status);
 }
 
-static int take_call_answer(struct machine *m, const struct call *c, struct slice body,
-			    struct tree **answer, struct errmsg *msg)
+static int parse_json_answer(struct machine *m, struct call *c, struct slice body,
+			     struct errmsg *msg)
 {
-	struct tree *found = NULL;
+	if (!slice_trim(body).len)
+		return 0;
+	c->answer = tree_parse(m->arena, body, msg);
+	return c->answer ? 0 : errmsg_prefix(msg, ERR_CORRUPT, "its answer is not JSON");
+}
 
-	if (c->status / 100 != 2)
-		return status_error(m, c, body, msg);
-	if (answer && slice_trim(body).len) {
-		found = tree_parse(m->arena, body, msg);
-		if (!found)
-			return errmsg_prefix(msg, ERR_CORRUPT, "%s: its answer is not JSON",
-				c->provider);
+/* Makes one attempt. Saves the intent first: this process may not live to read the answer. */
+static int attempt_call(struct machine *m, struct call *c, const struct remote_request *r,
+			struct remote_answer *answer, struct errmsg *msg)
+{
+	int64_t was_pending = c->pending ? driver_number(m, c->pending) : 0;
+	int err;
+
+	if (c->pending) {
+		driver_set_number(m, c->pending, 1);
+		driver_set_number(m, CALL_TIME, m->world->wall_ns(m->world) / SECOND_NS);
+		if (machine_save(m, msg) < 0) {
+			driver_set_number(m, c->pending, was_pending);
+			return ERR_INVALID;
+		}
 	}
-	if (answer)
-		*answer = found;
-	return 0;
+	err = m->world->exchange(m->world, r, m->arena, answer, msg);
+	c->status = err < 0 ? 0 : answer->status;
+	c->is_unknown_host = err == ERR_NOT_FOUND;
+	if (err == ERR_NOT_FOUND)	/* a host name or a file here, not the object */
+		err = ERR_INVALID;
+	if (err == 0)
+		err = (c->status / 100 == 2 ? c->parse : c->explain)(m, c, answer->body, msg);
+	if (c->pending && !may_have_worked(c, err))
+		driver_set_number(m, c->pending, was_pending);
+	return err;
 }
 
 static int send_call(struct machine *m, struct call *c, const struct remote_request *r,
@@ -79,38 +120,37 @@ static int send_call(struct machine *m, struct call *c, const struct remote_requ
 {
 	uint64_t pause_s = 1;
 
-	for (int i = 1;; i++, pause_s *= 2) {
+	for (int i = 1;; i++, pause_s = 2 * pause_s < PAUSE_MAX_S ? 2 * pause_s : PAUSE_MAX_S) {
 		int err;
 
 		*answer = (struct remote_answer){ .status = 0 };
-		err = m->world->exchange(m->world, r, m->arena, answer, msg);
-		c->status = err < 0 ? 0 : answer->status;
-		if (err == ERR_NOT_FOUND)	/* a host name or a file here, not the object */
-			return ERR_INVALID;
-		if (i == CALL_TRIES || !is_passing(c, err, c->status))
-			return err;
-		if (answer->retry_after_s > CALL_WAIT_MAX_S)
-			return err;
+		c->status = 0;
+		c->code = "";
+		c->answer = NULL;
+		if (c->pace && !m->is_unpaced && pace_wait(m, c->pace))
+			break;
+		err = attempt_call(m, c, r, answer, msg);
+		if (i >= tries_for(c, err) || answer->retry_after_s > CALL_WAIT_MAX_S)
+			return err < 0 ? errmsg_prefix(msg, err, "%s", c->provider) : 0;
 		if (answer->retry_after_s > pause_s)
 			machine_say(m, "%s asks us to wait for %u s", c->provider,
 				answer->retry_after_s);
 		if (m->world->wait(m->world, 1000 * (answer->retry_after_s > pause_s ?
 						     answer->retry_after_s : pause_s)))
-			return errmsg_set(msg, ERR_UNAVAILABLE, "interrupted");
+			break;
 	}
+	return errmsg_set(msg, ERR_UNAVAILABLE, "interrupted");
 }
 
-int call_text(struct machine *m, struct call *c, struct slice *text, struct errmsg *msg)
+int call_form(struct machine *m, struct call *c, struct errmsg *msg)
 {
 	const struct remote_request r = {
 		.method = "POST", .url = c->url, .headers = c->headers, .body = slice_of(c->form),
 		.content_type = CALL_FORM,
 	};
 	struct remote_answer got;
-	int err = send_call(m, c, &r, &got, msg);
 
-	*text = got.body;
-	return err < 0 ? errmsg_prefix(msg, err, "%s", c->provider) : 0;
+	return send_call(m, c, &r, &got, msg);
 }
 
 int call_provider(struct machine *m, struct call *c, struct tree **answer, struct errmsg *msg)
@@ -121,7 +161,7 @@ int call_provider(struct machine *m, struct call *c, struct tree **answer, struc
 	int err;
 
 	if (c->token && c->token[strcspn(c->token, "\r\n")])
-		return errmsg_set(msg, ERR_INVALID, "%s: the token has more than one line",
+		return errmsg_set(msg, ERR_DENIED, "%s: the token has more than one line",
 			c->provider);
 	buf_init(&body, WORLD_OUTPUT_MAX);
 	if (c->body)
@@ -129,13 +169,11 @@ int call_provider(struct machine *m, struct call *c, struct tree **answer, struc
 	r.body = buf_slice(&body);
 	if (c->token)
 		r.headers = arena_printf(m->arena, "Authorization: Bearer %s\r\n", c->token);
+	c->parse = parse_json_answer;
+	c->explain = status_error;
 	err = send_call(m, c, &r, &got, msg);
 	buf_done(&body);
-	return err < 0 ? errmsg_prefix(msg, err, "%s", c->provider) :
-		take_call_answer(m, c, got.body, answer, msg);
-}
-
-int call_may_have_arrived(int err)
-{
-	return err == ERR_IO || err == ERR_TIMEOUT || err == ERR_UNAVAILABLE || err == ERR_CORRUPT;
+	if (err == 0 && answer)
+		*answer = c->answer;
+	return err;
 }

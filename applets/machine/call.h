@@ -1,12 +1,15 @@
-/* call.h - sends JSON requests to a provider's API, and retries them where that can help. Pure.
+/* call.h - sends requests to a provider's API, and retries them where that can help. Pure.
  *
- * - No connection, an interrupted one, or 5xx: retries, but a POST only if it cannot have arrived.
- * - 429: retries after Retry-After, at most CALL_WAIT_MAX_S.
- * - Waits 1, 2, 4, 8 s between attempts. After CALL_TRIES, or Ctrl-C, returns the last error.
+ * - No connection, an interrupted one, a damaged answer, or 5xx: tries CALL_TRIES times, but a POST
+ *   only if it cannot have arrived.
+ * - A rate limit, or an object that is busy: tries twice as often, and obeys Retry-After up to
+ *   CALL_WAIT_MAX_S.
+ * - Waits 1, 2, 4, 8, 16, then 30 s between attempts. After the last one, returns its error.
  */
 #ifndef SB_MACHINE_CALL_H
 #define SB_MACHINE_CALL_H
 #include "applets/machine/machine.h"
+#include "applets/machine/pace.h"
 #include "applets/cli/tree.h"
 
 enum {
@@ -16,6 +19,9 @@ enum {
 
 /* The content type of struct call's `form`. */
 #define CALL_FORM "application/x-www-form-urlencoded; charset=utf-8"
+/* Member of "Driver": the Unix time of the last request that creates something, until the machine
+ * has run. */
+#define CALL_TIME "RequestTime"
 
 struct call {
 	const char *provider;	/* for messages: "DigitalOcean" */
@@ -25,28 +31,40 @@ struct call {
 				 * printed */
 	const struct tree *body;	/* JSON, or NULL */
 	const char *headers;	/* more headers, each with "\r\n"; or NULL */
-	const char *form;	/* for call_text: the body, as an HTML form sends it */
+	const char *form;	/* for call_form: the body, as an HTML form sends it */
+	const struct pace *pace;	/* or NULL */
+	/*
+	 * For a request that creates something: a member of "Driver". It is saved as 1, with
+	 * CALL_TIME, before each attempt. It is 0 again, in memory, if no attempt can have created
+	 * anything.
+	 */
+	const char *pending;
+	int tries;		/* 0: CALL_TRIES; 1: nothing is repeated */
+	int busy_status;	/* another status that means ERR_LOCKED; 0: none */
+	/* For call_form: `parse` reads an answer with 2xx into `answer`, or returns ERR_CORRUPT;
+	 * `explain` converts another to an error like call_provider's. */
+	int (*parse)(struct machine *m, struct call *c, struct slice body, struct errmsg *msg);
+	int (*explain)(struct machine *m, struct call *c, struct slice body, struct errmsg *msg);
+	struct tree *answer;	/* out */
 	int status;		/* out: of the last answer; 0: no answer */
+	int is_unknown_host;	/* out: 1 if the URL's name does not exist */
+	const char *code;	/* out: the provider's name of the error, or "" */
 };
 
 /*
  * Sends the request. 0 for 2xx: *answer is the body, or NULL if it is empty (answer may be NULL).
  * Else ERR_NOT_FOUND (only 404 or 410 with the provider's message, which a proxy's page lacks),
- * ERR_DENIED (401, 403), ERR_EXISTS (409), ERR_INVALID (other 4xx, an unknown host name),
- * ERR_LIMIT (429), ERR_UNAVAILABLE (5xx, no connection), ERR_TIMEOUT, ERR_CORRUPT (not JSON). msg:
+ * ERR_DENIED (401, 403), ERR_EXISTS (409), ERR_LOCKED (the object is busy), ERR_FULL (sold out),
+ * ERR_INVALID (other 4xx, an unknown host name), ERR_LIMIT (429), ERR_IO (5xx, a broken
+ * connection), ERR_UNAVAILABLE (no connection, Ctrl-C), ERR_TIMEOUT, ERR_CORRUPT (not JSON). msg:
  * one line with the provider's own "message".
  */
 int call_provider(struct machine *m, struct call *c, struct tree **answer, struct errmsg *msg);
 
-/*
- * Sends c->form, and returns the answer's body, in m's arena, whatever its status. Such a request
- * must be repeatable, because it is repeated like a GET. 0, or an error of struct world's exchange,
- * but never ERR_NOT_FOUND.
- */
-int call_text(struct machine *m, struct call *c, struct slice *text, struct errmsg *msg);
+/* Sends c->form. Such a request must be repeatable, because it is repeated like a GET. Errors as
+ * above, and those of c->explain. */
+int call_form(struct machine *m, struct call *c, struct errmsg *msg);
 
 /* Returns text encoded as a path segment or query value, in the machine's arena. */
 const char *call_encode(struct machine *m, const char *text);
-/* Returns 1 if a request with this error may have arrived, although it has no proper answer. */
-int call_may_have_arrived(int err);
 #endif

@@ -85,10 +85,16 @@ int commands_each(struct cli *cli, int (*job)(struct cli *cli, struct machine *m
 int commands_state(struct machine *m, enum machine_state *state, struct errmsg *msg)
 {
 	const char *name = tree_text(m->config, "DriverName");
+	int err;
 
-	return m->driver ? m->driver->state(m, state, msg) :
-		errmsg_set(msg, ERR_UNSUPPORTED, "there is no driver \"%s\"; programs named "
+	if (!m->driver)
+		return errmsg_set(msg, ERR_UNSUPPORTED, "there is no driver \"%s\"; programs named "
 			"docker-machine-driver-%s cannot be used", name, name);
+	/* One question should not wait behind a large `create`, nor write to the store. */
+	m->is_unpaced = 1;
+	err = m->driver->state(m, state, msg);
+	m->is_unpaced = 0;
+	return err;
 }
 
 int commands_confirm(struct cli *cli, const char *question)

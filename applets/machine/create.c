@@ -2,6 +2,7 @@
 #include <stddef.h>
 #include <string.h>
 
+#include "applets/machine/cloud.h"
 #include "applets/machine/commands.h"
 #include "applets/machine/context.h"
 #include "applets/machine/provision.h"
@@ -21,7 +22,7 @@ const struct option create_options[] = {
 	ROW("keep", 0, OPTION_FLAG, keep, "Keep everything that was created if the command fails"),
 	ROW("resume", 0, OPTION_FLAG, resume, "Continue a create that failed"),
 	ROW("save-secrets", 0, OPTION_FLAG, save_secrets,
-	    "Write tokens to config.json, as docker-machine does"),
+	    "Write tokens to config.json (default: only under the name docker-machine)"),
 	ROW("swarm", 0, OPTION_STRING, swarm,
 	    "Make the machines nodes of this swarm; if no "
 	    "machine belongs to it yet, create it on the first one"),
@@ -91,7 +92,7 @@ const struct command *create_command(struct arena *a, const struct driver *drive
 	static const enum option_kind kinds[] = {
 		[SETTING_TEXT] = OPTION_STRING, [SETTING_NUMBER] = OPTION_COUNT,
 		[SETTING_FLAG] = OPTION_FLAG, [SETTING_LIST] = OPTION_LIST,
-		[SETTING_WORDS] = OPTION_STRING,
+		[SETTING_WORDS] = OPTION_LIST,
 	};
 	struct command *c = arena_new(a, sizeof(*c));
 	struct option *o;
@@ -105,7 +106,8 @@ const struct command *create_command(struct arena *a, const struct driver *drive
 		const struct setting *s = setting_at(driver, i);
 
 		o[OWN_OPTIONS + i] = (struct option){
-			s->flag, 0, s->flags & SETTING_EACH ? OPTION_LIST : kinds[s->kind], NULL,
+			s->flag, 0, s->flags & SETTING_EACH ? OPTION_LIST :
+			s->flags & SETTING_SIGNED ? OPTION_INT : kinds[s->kind], NULL,
 			s->preset, s->variable ?
 			arena_printf(a, "%s [$%s]", s->help, s->variable) : s->help,
 			offset_of(i), NULL,
@@ -119,27 +121,80 @@ const struct command *create_command(struct arena *a, const struct driver *drive
 	return c;
 }
 
+static const union value *value_at(const struct cli *cli, size_t i)
+{
+	return (const void *)((const char *)cli->options + offset_of(i));
+}
+
+/* Returns the value of a setting's variable; NULL if it is not set, or is another key's secret. */
+static const char *variable_for(struct cli *cli, const struct machine *m, const struct setting *s)
+{
+	for (size_t i = 0; (s->flags & SETTING_SECRET) && setting_at(m->driver, i)->flag; i++) {
+		const struct setting *id = setting_at(m->driver, i);
+		const char *other = id->flags & SETTING_KEY_ID ? cli->env(cli, id->variable) : NULL;
+
+		if (other && *other && slice_of(value_at(cli, i)->text).len &&
+		    strcmp(value_at(cli, i)->text, other) != 0)
+			return NULL;
+	}
+	return s->variable ? m->world->env(m->world, s->variable) : NULL;
+}
+
+static int saves_secrets(const struct cli *cli)
+{
+	const struct create_options *o = cli->options;
+
+	return o->save_secrets ? o->save_secrets > 0 : commands_world(cli)->is_docker_machine;
+}
+
+static void take_secret(struct cli *cli, struct machine *m, const struct setting *s,
+			const char *text)
+{
+	if (text[0] == '@' && text[1] != '/')
+		text = arena_printf(m->arena, "@%s/%s", cli->folder(cli), text + 1);
+	tree_set_text(m->arena, m->secrets, s->key, text);
+	if (*text == '@' || (*text && saves_secrets(cli)))
+		driver_set_text(m, s->key, text);
+}
+
+/* Returns the items that are not empty: those of the flags, or else of the variable's "a,b". */
+static struct strings gather_items(struct arena *a, struct strings flags, const char *variable)
+{
+	struct slice rest = slice_of(flags.count ? NULL : variable);
+	struct strings all = { arena_array(a, flags.count + rest.len + 1, sizeof(*all.items)), 0 };
+
+	for (uint32_t i = 0; i < flags.count || rest.len; i++) {
+		all.items[all.count] = flags.count ? flags.items[i] :
+			arena_str(a, slice_trim(slice_cut(&rest, ',')));
+		all.count += *all.items[all.count] != 0;
+	}
+	return all;
+}
+
 /* Stores a setting from its flag, or else from the environment. */
 static void take_setting(struct cli *cli, struct machine *m, const struct setting *s,
 			 const union value *v)
 {
-	const struct create_options *o = cli->options;
 	const char *path = strchr(s->key, '.') ? s->key :
 		arena_printf(m->arena, "Driver.%s", s->key);
-	const char *text = s->variable ? m->world->env(m->world, s->variable) : NULL;
+	const char *text = variable_for(cli, m, s);
+	struct strings items;
 	int64_t number;
 
 	switch (s->kind) {
 	case SETTING_TEXT:
+		text = v->text ? v->text : text && *text ? text : NULL;
+		if (text && (s->flags & SETTING_SECRET))
+			take_secret(cli, m, s, text);
+		else if (text)
+			tree_set_text(m->arena, m->config, path, text);
+		break;
 	case SETTING_WORDS:
-		text = v->text ? v->text : text;
-		if (!text)
-			break;
-		if ((s->flags & SETTING_SECRET) && text[0] == '@' && text[1] != '/')
-			text = arena_printf(m->arena, "@%s/%s", cli->folder(cli), text + 1);
-		if ((s->flags & SETTING_SECRET) && o->save_secrets <= 0 && *text != '@')
-			tree_set_text(m->arena, m->secrets, s->key, text);
-		else
+		items = gather_items(m->arena, v->list, NULL);
+		text = v->list.count ? "" : text;
+		for (uint32_t i = 0; i < items.count; i++)
+			text = arena_printf(m->arena, "%s%s%s", text, i ? "," : "", items.items[i]);
+		if (text)
 			tree_set_text(m->arena, m->config, path, text);
 		break;
 	case SETTING_NUMBER:
@@ -154,10 +209,9 @@ static void take_setting(struct cli *cli, struct machine *m, const struct settin
 				strcmp(text, "0") != 0 && strcmp(text, "false") != 0);
 		break;
 	case SETTING_LIST:
-		if (v->list.count)
-			tree_set_list(m->arena, m->config, path, v->list);
-		else if (text && *text)
-			tree_set_list(m->arena, m->config, path, (struct strings){ &text, 1 });
+		items = gather_items(m->arena, v->list, text);
+		if (items.count)
+			tree_set_list(m->arena, m->config, path, items);
 		break;
 	}
 }
@@ -168,8 +222,7 @@ static void take_settings(struct cli *cli, struct machine *m)
 {
 	for (size_t i = 0; setting_at(m->driver, i)->flag; i++)
 		if (!(setting_at(m->driver, i)->flags & SETTING_EACH))
-			take_setting(cli, m, setting_at(m->driver, i),
-				     (const void *)((const char *)cli->options + offset_of(i)));
+			take_setting(cli, m, setting_at(m->driver, i), value_at(cli, i));
 }
 
 /* Stores the settings that differ for the command's name number `index`. */
@@ -178,7 +231,7 @@ static int take_own_settings(struct cli *cli, struct machine *m, uint32_t index,
 	int err = 0;
 
 	for (size_t i = 0; err == 0 && setting_at(m->driver, i)->flag; i++) {
-		const union value *v = (const void *)((const char *)cli->options + offset_of(i));
+		const union value *v = value_at(cli, i);
 
 		if (setting_at(m->driver, i)->flags & SETTING_EACH)
 			err = several_take(m, setting_at(m->driver, i), v->list,
@@ -212,7 +265,59 @@ static int write_adopted_context(struct machine *m, struct errmsg *msg)
 	return err < 0 ? err : context_write(m, &c, msg);
 }
 
-static int create_one(struct cli *cli, struct machine *m)
+/* Says where later commands find the provider's secret. */
+static void say_where_secret_is(struct machine *m)
+{
+	const struct setting *s = m->driver->settings, *id = NULL;
+	const char *saved;
+
+	for (; s->flag && !(s->flags & SETTING_SECRET); s++)
+		id = s->flags & SETTING_KEY_ID ? s : id;
+	if (!s->flag || !*tree_text(m->secrets, s->key))
+		return;
+	saved = driver_text(m, s->key);
+	if (*saved == '@')
+		machine_say(m, "Later commands read the secret from %s", saved + 1);
+	else if (strcmp(saved, tree_text(m->secrets, s->key)) == 0)
+		machine_say(m, "The secret is kept for later commands in %s",
+			machine_path(m, "config.json"));
+	else
+		machine_say(m, "The secret is not saved: stop, start and rm will need %s%s%s$%s. "
+			"--save-secrets would keep it", id ? "$" : "", id ? id->variable : "",
+			id ? " and " : "", s->variable);
+}
+
+/* Saves the machine for the first time, unless another command has taken its name meanwhile: that
+ * command's record of its server must stay. */
+static int claim_name(struct cli *cli, struct machine *m, struct errmsg *msg)
+{
+	const struct create_options *o = cli->options;
+	struct machine other;
+	int err;
+
+	m->world->lock(m->world, arena_printf(m->arena, "%s/machines", m->store));
+	if (o->resume <= 0 &&
+	    machine_load(m->world, m->arena, m->store, m->name, &other, NULL) == 0)
+		err = errmsg_set(msg, ERR_EXISTS, "Docker machine \"%s\" already exists", m->name);
+	else
+		err = machine_save(m, msg);
+	m->world->lock(m->world, NULL);
+	return err;
+}
+
+/* is_chosen: the machine has the results of its cloud's `choose` already. */
+static int check_machine(struct machine *m, int is_chosen, struct errmsg *msg)
+{
+	const struct cloud *cloud = m->driver->cloud;
+	int err = cloud_check_account(m, msg);
+
+	/* Once the server exists, it no longer matters what is on sale. */
+	if (err == 0 && cloud && !is_chosen && !cloud_may_exist(m, &cloud->server))
+		err = cloud->choose(m, msg);
+	return err < 0 ? err : m->driver->check(m, msg);
+}
+
+static int create_one(struct cli *cli, struct machine *m, int is_chosen)
 {
 	const struct create_options *o = cli->options;
 	struct errmsg msg = { { 0 } };
@@ -221,16 +326,20 @@ static int create_one(struct cli *cli, struct machine *m)
 	/* From now on Ctrl-C ends the waiting, not the process, which must clean up. */
 	if (m->world->wait(m->world, 0))
 		return CLI_FAILED;
-	err = m->driver->check(m, &msg);
+	err = check_machine(m, is_chosen, &msg);
 	if (err == 0 && o->context > 0)
 		err = context_claim(m, &msg);
 	if (err < 0) {
 		cli_fail(cli, "%s: Error with pre-create check: %s", m->name, msg.text);
 		return COMMANDS_CHECK_FAILED;
 	}
-	err = machine_save(m, &msg);
-	if (err == 0)
+	err = claim_name(cli, m, &msg);
+	if (err == ERR_EXISTS)
+		return cli_failed(cli, &msg);
+	if (err == 0) {
+		say_where_secret_is(m);
 		err = m->driver->create(m, &msg);
+	}
 	if (err == 0)
 		err = machine_save(m, &msg);
 	if (err == 0 && m->driver->engine_only)
@@ -249,6 +358,9 @@ static int create_one(struct cli *cli, struct machine *m)
 	/* A machine that existed before may be in use. */
 	if (o->keep <= 0 && o->resume <= 0)
 		take_back(cli, m);
+	else if (m->driver->cloud)
+		cli_printf(cli, CLI_ERR, "%s is kept, and may cost money: repeat the command with "
+			"--resume, or run '%s rm %s'\n", m->name, m->world->program, m->name);
 	return CLI_FAILED;
 }
 
@@ -280,7 +392,55 @@ static int begin_machine(struct cli *cli, const struct driver *driver, const cha
 struct creation {
 	struct cli *cli;
 	const struct driver *driver;
+	const struct machine *model;	/* has the cloud's choices for all machines; or NULL */
 };
+
+/* Refuses a flag that would make --resume look elsewhere for what exists. */
+static int check_fixed_settings(struct cli *cli, struct machine *m)
+{
+	if (!cloud_has_objects(m))
+		return 0;
+	for (size_t i = 0; setting_at(m->driver, i)->flag; i++) {
+		const struct setting *s = setting_at(m->driver, i);
+		const char *text = !(s->flags & SETTING_FIXED) ? NULL : value_at(cli, i)->text ?
+			value_at(cli, i)->text : variable_for(cli, m, s);
+
+		if (text && (*text || value_at(cli, i)->text) &&
+		    strcmp(text, driver_text(m, s->key)) != 0)
+			return cli_fail(cli, "%s: it was begun with --%s \"%s\", which --resume "
+				"cannot change", m->name, s->flag, driver_text(m, s->key));
+	}
+	return 0;
+}
+
+/* Asks the provider once for all names, so that a wrong flag gives one line. */
+static int choose_for_all(struct cli *cli, struct creation *c)
+{
+	const struct create_options *o = cli->options;
+	struct errmsg msg = { { 0 } };
+	struct machine *m;
+
+	if (!c->driver->cloud || cli->arg_count == 1 || o->resume > 0)
+		return 0;
+	m = arena_new(cli->arena, sizeof(*m));
+	machine_new(commands_world(cli), cli->arena, commands_store(cli), cli->args[0], c->driver,
+		m);
+	take_settings(cli, m);
+	c->model = m;
+	if (c->driver->cloud->choose(m, &msg) == 0)
+		return 0;
+	cli_fail(cli, "Error with pre-create check: %s", msg.text);
+	return COMMANDS_CHECK_FAILED;
+}
+
+static void copy_choices(const struct machine *model, struct machine *m)
+{
+	for (const struct tree *t = tree_find(model->config, "Driver")->first; t; t = t->next)
+		if (strcmp(t->key, "MachineName") != 0)
+			tree_set(m->arena, m->config, arena_printf(m->arena, "Driver.%s", t->key),
+				t);
+	m->secrets = model->secrets;
+}
 
 static int create_job(void *context, uint32_t i, struct buf *out)
 {
@@ -289,11 +449,15 @@ static int create_job(void *context, uint32_t i, struct buf *out)
 	int status = begin_machine(c->cli, c->driver, c->cli->args[i], &m);
 
 	(void)out;
+	if (status == 0)
+		status = check_fixed_settings(c->cli, &m);
 	if (status)
 		return status;
 	take_settings(c->cli, &m);
+	if (c->model)
+		copy_choices(c->model, &m);
 	(void)take_own_settings(c->cli, &m, i, NULL);	/* check_several has tried it */
-	return create_one(c->cli, &m);
+	return create_one(c->cli, &m, c->model != NULL);
 }
 
 /* Refuses names whose jobs would work on one machine or one host at the same time. */
@@ -327,7 +491,7 @@ int create_adopt(struct cli *cli)
 		return status;
 	driver_set_text(&m, "URL", cli->args[1]);
 	driver_set_text(&m, "TLSCerts", o->tls_certs ? o->tls_certs : "");
-	status = create_one(cli, &m);
+	status = create_one(cli, &m, 0);
 	if (status)
 		return status;
 	if (certificates_read(&m, &c, &msg) == 0 && certificates_ask(&m, &c, &version, &msg) == 0) {
@@ -455,7 +619,7 @@ int create_run(struct cli *cli)
 {
 	const struct create_options *o = cli->options;
 	const char *name = o->driver ? o->driver : cli->env(cli, "MACHINE_DRIVER");
-	struct creation c = { cli, driver_find(name && *name ? name : "virtualbox") };
+	struct creation c = { cli, driver_find(name && *name ? name : "virtualbox"), NULL };
 	struct errmsg msg = { { 0 } };
 	int status;
 
@@ -467,6 +631,8 @@ int create_run(struct cli *cli)
 	status = check_several(cli, c.driver);
 	if (status == 0)
 		status = check_swarm(cli, &c);
+	if (status == 0)
+		status = choose_for_all(cli, &c);
 	if (status)
 		return status;
 	status = commands_parallel(cli, (uint32_t)cli->arg_count, create_job, &c);
@@ -511,7 +677,7 @@ static int prepare_removals(struct cli *cli)
 			&m, NULL) < 0 || !m.driver)
 			continue;
 		/* With the token of another account, a server would seem to be deleted. */
-		if (o->force <= 0 && driver_check_access(&m, &msg) < 0)
+		if (o->force <= 0 && cloud_check_account(&m, &msg) < 0)
 			return cli_fail(cli, "%s: %s. Check the token; --force forgets the machine",
 					m.name, msg.text);
 		if (*swarm_name(&m))
@@ -533,22 +699,28 @@ static int forget_machine(struct cli *cli, struct machine *m)
 /* Forgets a machine that its driver could not remove, and names what is left of it. */
 static int abandon_machine(struct cli *cli, struct machine *m)
 {
-	const char *address = driver_text(m, MACHINE_ADDRESS), *what = "machine", *id = "";
+	const struct cloud *cloud = m->driver ? m->driver->cloud : NULL;
+	const char *address = driver_text(m, MACHINE_ADDRESS);
 	const char *provider = tree_text(m->config, "DriverName");
+	const char *region = driver_text(m, "Region"), *key = "";
 	struct errmsg msg = { { 0 } };
 
-	if (m->driver && m->driver->noun) {
-		int64_t number = driver_number(m, m->driver->id_key);
-
-		what = m->driver->noun;
-		id = number ? arena_printf(m->arena, "%lld", (long long)number) :
-			driver_text(m, m->driver->id_key);
-	}
 	if (m->world->remove(m->world, m->folder, &msg) < 0)
 		return cli_failed(cli, &msg);
-	cli_printf(cli, CLI_ERR, "warning: %s is only forgotten: its %s %s%s%s may still run and "
-		"cost money. Delete it and its SSH key at %s\n", m->name, what, *id ? id : m->name,
-		*address ? " at " : "", address, *provider ? provider : "its provider");
+	if (*region)
+		provider = arena_printf(m->arena, "%s, region %s", provider, region);
+	if (cloud && !cloud_may_exist(m, &cloud->server)) {
+		cli_printf(cli, CLI_ERR, "warning: %s is only forgotten: it has no %s, but its %s "
+			"may be left. Delete it at %s\n", m->name, cloud->server.noun,
+			cloud_describe(m, &cloud->key), provider);
+		return 0;
+	}
+	if (cloud && cloud_may_exist(m, &cloud->key))
+		key = arena_printf(m->arena, " and its %s", cloud_describe(m, &cloud->key));
+	cli_printf(cli, CLI_ERR, "warning: %s is only forgotten: its %s%s%s may still run and "
+		"cost money. Delete it%s at %s\n", m->name, cloud ?
+		cloud_describe(m, &cloud->server) : arena_printf(m->arena, "machine %s", m->name),
+		*address ? " at " : "", address, key, *provider ? provider : "its provider");
 	return 0;
 }
 
@@ -557,7 +729,7 @@ static int remove_at_provider(struct machine *m, int is_forced, struct errmsg *m
 	if (!m->driver)
 		return commands_state(m, NULL, msg);
 	/* Without --force, prepare_removals has checked. Other errors may spare the removal. */
-	if (is_forced && driver_check_access(m, msg) == ERR_AMBIGUOUS)
+	if (is_forced && cloud_check_account(m, msg) == ERR_AMBIGUOUS)
 		return ERR_AMBIGUOUS;
 	return m->driver->remove(m, msg);
 }
@@ -582,8 +754,12 @@ static int remove_job(void *context, uint32_t i, struct buf *out)
 	cli_fail(cli, "Error removing host \"%s\": %s", cli->args[i], msg.text);
 	if (o->force <= 0)
 		return CLI_FAILED;
-	if (!m.config && err == ERR_NOT_FOUND)
+	if (!m.config && err == ERR_NOT_FOUND) {
+		/* A command that was killed may have left a folder without a config. */
+		if (machine_name_is_valid(m.name))
+			(void)m.world->remove(m.world, m.folder, NULL);
 		return 0;
+	}
 	return is_gone ? forget_machine(cli, &m) : abandon_machine(cli, &m);
 }
 

@@ -1,12 +1,13 @@
 /* Implements driver.h. */
 #include "applets/machine/driver.h"
+#include <stdio.h>
 #include <string.h>
 #include "applets/machine/script.h"
 #include "applets/machine/ssh.h"
 
 enum {
 	DIAL_MS = 5000, SHUT_DOWN_MS = 30000, WAIT_MS = 600000, PAUSE_MS = 2000,
-	USER_DATA_MAX = 64 << 10,
+	USER_DATA_MAX = 64 << 10, SECRET_MAX = 16 << 10,
 };
 
 extern const struct driver driver_amazonec2, driver_digitalocean, driver_generic, driver_hetzner,
@@ -60,20 +61,24 @@ void driver_set_number(struct machine *m, const char *key, int64_t value)
 	tree_set_number(m->arena, m->config, path_of(m, key), value);
 }
 
-static int load_secret(struct machine *m, const char *path, const char **value, struct errmsg *msg)
+int driver_read_secret(struct machine *m, const char *text, const char **value, struct errmsg *msg)
 {
-	struct buf text;
+	struct buf file;
 	int err;
 
-	buf_init(&text, ERRMSG_MAX * 8);
-	err = m->world->read_file(m->world, path, ERRMSG_MAX * 8, &text, msg);
+	if (*text != '@') {
+		*value = text;
+		return 0;
+	}
+	buf_init(&file, SECRET_MAX);
+	err = m->world->read_file(m->world, text + 1, SECRET_MAX, &file, msg);
 	if (err == 0)
-		*value = arena_str(m->arena, slice_trim(buf_slice(&text)));
-	buf_done(&text);
+		*value = arena_str(m->arena, slice_trim(buf_slice(&file)));
+	buf_wipe(&file);
 	return err;
 }
 
-static const struct setting *setting_with_key(const struct machine *m, const char *key)
+const struct setting *driver_setting(const struct machine *m, const char *key)
 {
 	const struct setting *s = m->driver->settings;
 
@@ -82,9 +87,23 @@ static const struct setting *setting_with_key(const struct machine *m, const cha
 	return s;
 }
 
+int driver_refuse(const struct machine *m, const char *key, struct errmsg *msg,
+		  const char *format, ...)
+{
+	const struct tree *value = tree_find(settings_of(m), key);
+	char text[ERRMSG_MAX];
+	va_list args;
+
+	va_start(args, format);
+	vsnprintf(text, sizeof(text), format, args);
+	va_end(args);
+	return errmsg_set(msg, ERR_INVALID, "--%s %.100s: %s", driver_setting(m, key)->flag,
+		value && value->text && *value->text ? value->text : "\"\"", text);
+}
+
 const char *driver_text_or_default(const struct machine *m, const char *key)
 {
-	const struct setting *s = setting_with_key(m, key);
+	const struct setting *s = driver_setting(m, key);
 	const char *text = driver_text(m, key);
 
 	if (!*text)
@@ -92,59 +111,27 @@ const char *driver_text_or_default(const struct machine *m, const char *key)
 	return text && *text ? text : s->preset;
 }
 
-/* A provider does not know the machine: it is deleted, or the secret is another account's. */
-static int check_really_gone(struct machine *m, struct errmsg *msg)
-{
-	enum machine_state state;
-	int err = m->driver->find_key ? m->driver->find_key(m, msg) : 0;
-
-	if (err != ERR_NOT_FOUND)
-		return err;
-	(void)driver_dial(m, &state);	/* it cannot fail */
-	if (state == MACHINE_RUNNING)
-		return errmsg_set(msg, ERR_AMBIGUOUS, "this account has neither its %s nor its SSH "
-			"key, but %s answers", m->driver->noun, driver_text(m, MACHINE_ADDRESS));
-	machine_say(m, "This account has neither its %s nor its SSH key, and %s does not answer",
-		m->driver->noun, driver_text(m, MACHINE_ADDRESS));
-	return 0;
-}
-
-int driver_check_access(struct machine *m, struct errmsg *msg)
-{
-	const struct setting *s = m->driver->settings;
-	enum machine_state state;
-	const char *secret;
-	int err;
-
-	while (s->flag && !(s->flags & SETTING_SECRET))
-		s++;
-	if (!s->flag || !*driver_text(m, MACHINE_ADDRESS))
-		return 0;
-	err = driver_secret(m, s->key, &secret, msg);
-	if (err == 0)
-		err = m->driver->state(m, &state, msg);
-	return err == ERR_NOT_FOUND ? check_really_gone(m, msg) : err;
-}
-
 /* As driver_secret, but a missing secret is ERR_NOT_FOUND. */
 static int find_given_secret(struct machine *m, const char *key, const char **value,
 			     struct errmsg *msg)
 {
-	const struct setting *s = setting_with_key(m, key);
-	const char *found = tree_text(m->secrets, key);
+	const struct setting *s = driver_setting(m, key);
+	const char *found = tree_text(m->secrets, key), *saved = driver_text(m, key);
+	int err;
 
+	if (!*found && *saved && !m->is_saved_secret_refused &&
+	    driver_read_secret(m, saved, value, NULL) == 0)
+		return 0;
 	if (!*found && s->variable)
 		found = m->world->env(m->world, s->variable);
 	if (!found || !*found)
-		found = driver_text(m, key);
-	if (*found == '@')
-		return load_secret(m, found + 1, value, msg);
+		found = saved;
 	if (!*found)
 		return errmsg_set(msg, ERR_NOT_FOUND, "%s driver requires a secret in $%s, or "
 			"in --%s of 'create' (\"@FILE\" reads it from a file)", m->driver->name,
 			s->variable, s->flag);
-	*value = found;
-	return 0;
+	err = driver_read_secret(m, found, value, msg);
+	return err < 0 ? errmsg_prefix(msg, err, "--%s", s->flag) : 0;
 }
 
 int driver_secret(struct machine *m, const char *key, const char **value, struct errmsg *msg)
@@ -172,7 +159,7 @@ int driver_name_settings(const struct machine *m, const char *const *keys, int e
 	for (; *keys; keys++)
 		if (*driver_text(m, *keys))
 			text = arena_printf(m->arena, "%s --%s %s", text,
-				setting_with_key(m, *keys)->flag, driver_text(m, *keys));
+				driver_setting(m, *keys)->flag, driver_text(m, *keys));
 	return errmsg_set(msg, err, "%s", text);
 }
 
@@ -191,6 +178,25 @@ int driver_user_data(struct machine *m, const char **data, struct errmsg *msg)
 		*data = arena_str(m->arena, buf_slice(&text));
 	buf_done(&text);
 	return err;
+}
+
+int driver_check_files(struct machine *m, const char *key, struct errmsg *msg)
+{
+	const char *const keys[] = { "UserDataFile", key };
+
+	for (size_t i = 0; i < sizeof(keys) / sizeof(*keys); i++) {
+		const char *path = driver_text(m, keys[i]);
+		struct buf text;
+		int err;
+
+		buf_init(&text, USER_DATA_MAX);
+		err = *path ? m->world->read_file(m->world, path, USER_DATA_MAX, &text, msg) : 0;
+		buf_wipe(&text);
+		if (err < 0)
+			return errmsg_prefix(msg, ERR_INVALID, "--%s",
+				driver_setting(m, keys[i])->flag);
+	}
+	return 0;
 }
 
 int driver_take_address(struct machine *m, const char *address, const char *field,
@@ -230,15 +236,22 @@ int driver_shut_down(struct machine *m, int restart, struct errmsg *msg)
 
 int driver_wait(struct machine *m, enum machine_state wanted, struct errmsg *msg)
 {
+	return driver_watch(m, m->driver->state, wanted, 0, msg);
+}
+
+int driver_watch(struct machine *m, driver_look look, enum machine_state wanted, uint64_t known_ms,
+		 struct errmsg *msg)
+{
 	uint64_t until_ms = m->world->now_ms(m->world) + WAIT_MS;
 
 	for (;;) {
 		enum machine_state state = MACHINE_NONE;
-		int err = m->driver->state(m, &state, msg);
+		int is_known = m->world->now_ms(m->world) >= known_ms;
+		int err = look(m, &state, msg);
 
-		if (err < 0)
+		if (err < 0 && (err != ERR_NOT_FOUND || is_known))
 			return err;
-		if (state == wanted &&
+		if (err == 0 && state == wanted &&
 		    (state != MACHINE_RUNNING || *driver_text(m, MACHINE_ADDRESS)))
 			return 0;
 		if (m->world->now_ms(m->world) >= until_ms)

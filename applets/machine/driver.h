@@ -10,12 +10,9 @@
  * m->world (world.h). So its test can provide answers and check the requests:
  * tests/unit/test_machine_store.c and machine_fake.h.
  *
- * Rules for `create`, so that nothing that costs money is forgotten:
+ * Rules for `create`; a driver whose machines cost money follows cloud.h, too:
  *
- * - Save (machine_save) each id as soon as the provider has returned it.
  * - Do not create again what the config lists as existing: --resume calls `create` again.
- * - A failed POST may still have created something (call_may_have_arrived). Only then search for
- *   it by name, in `create` and `remove`; otherwise that name is another owner's.
  * - On failure just return. The caller then calls `remove`, which handles every incomplete state.
  * - m->world->wait returns 1 after Ctrl-C: then return ERR_UNAVAILABLE.
  */
@@ -29,11 +26,18 @@ enum setting_kind {
 	SETTING_NUMBER,
 	SETTING_FLAG,
 	SETTING_LIST,		/* the flag may be repeated */
-	SETTING_WORDS,		/* one text, "a,b", in both flag and config */
+	SETTING_WORDS,		/* one text, "a,b"; repeated flags are joined so */
 };
 
 enum { SETTING_SECRET = 1 };	/* only written to config.json if the user asks for it. A value
 				 * "@PATH" names a file with the secret, and is saved */
+
+enum {
+	SETTING_KEY_ID = 2,	/* names the key that the secrets belong to: if the flag names
+				 * another key than the variable, their variables are ignored */
+	SETTING_FIXED = 4,	/* a text that --resume must not change: `rm` relies on it */
+	SETTING_SIGNED = 8,	/* a number that may be negative */
+};
 
 enum { SETTING_EACH = 64 };	/* a text or a number that may be given once for each name of
 				 * `create`: see several.h */
@@ -52,6 +56,11 @@ struct setting {
 
 enum driver_act { DRIVER_START, DRIVER_STOP, DRIVER_KILL, DRIVER_RESTART };
 
+struct cloud;
+
+/* Reads the machine's current state, and its address, if that has changed. */
+typedef int (*driver_look)(struct machine *m, enum machine_state *state, struct errmsg *msg);
+
 struct driver {
 	const char *name;
 	const struct setting *settings;		/* ended by flag = NULL */
@@ -68,17 +77,11 @@ struct driver {
 	/* Removes everything that `create` created at the provider, also after a failure. Ignores
 	 * what the provider itself reports as gone. */
 	int (*remove)(struct machine *m, struct errmsg *msg);
-	/* Returns 0 if the secret belongs to the account that created the machine, because that has
-	 * the machine's SSH key. ERR_NOT_FOUND: it has not. NULL: the config names the account. */
-	int (*find_key)(struct machine *m, struct errmsg *msg);
 	/* Starts the action; the caller then waits for the state. ERR_UNSUPPORTED if the driver
 	 * cannot do it. After a start, the address may have changed: `state` updates it. */
 	int (*act)(struct machine *m, enum driver_act act, struct errmsg *msg);
-	/* Reads the machine's current state, and its address, if that has changed. */
-	int (*state)(struct machine *m, enum machine_state *state, struct errmsg *msg);
-	/* The provider's word for a machine, and the config's key of its id: "droplet",
-	 * "DropletID". NULL without a provider. */
-	const char *noun, *id_key;
+	driver_look state;
+	const struct cloud *cloud;	/* NULL without a provider */
 	/* 1: without SSH and provisioning: uses the existing engine as it is */
 	int engine_only;
 	/* 1: the host existed before: an SSH refusal will not disappear by waiting */
@@ -100,10 +103,18 @@ int driver_flag(const struct machine *m, const char *key);
 void driver_set_text(struct machine *m, const char *key, const char *value);
 void driver_set_number(struct machine *m, const char *key, int64_t value);
 
+/* Returns the driver's setting with this key, which must exist. */
+const struct setting *driver_setting(const struct machine *m, const char *key);
+/* Sets msg to "--FLAG VALUE: text" (printf rules) for that setting. Returns ERR_INVALID. */
+int driver_refuse(const struct machine *m, const char *key, struct errmsg *msg,
+		  const char *format, ...) __attribute__((format(printf, 4, 5)));
+
+/* Returns text, or for "@PATH" that file's content. Errors of struct world's read_file. */
+int driver_read_secret(struct machine *m, const char *text, const char **value, struct errmsg *msg);
 /*
- * Returns the value of a secret setting: from this command's flag, the environment, or config.json,
- * in this order; if that is "@PATH", from the file. ERR_DENIED: it is missing; msg names the
- * file, or the flag and the variable. Never print the value.
+ * Returns the value of a secret setting: what `create` is given, else the saved one, else the
+ * environment's; that also replaces a saved secret after the provider's refusal. ERR_DENIED: it is
+ * missing; msg names the file, or the flag and the variable. Never print the value.
  */
 int driver_secret(struct machine *m, const char *key, const char **value, struct errmsg *msg);
 /* Returns 1 if the user has given no such secret, or its file does not exist. */
@@ -111,15 +122,14 @@ int driver_lacks_secret(struct machine *m, const char *key);
 
 /* Returns a setting, or else its variable or preset: docker-machine's configs lack our settings. */
 const char *driver_text_or_default(const struct machine *m, const char *key);
-/* Checks that the user has the provider's secret, and that this account has or had the machine.
- * ERR_AMBIGUOUS: the provider does not know it, but it seems to run in another account. */
-int driver_check_access(struct machine *m, struct errmsg *msg);
 
 /* ---- steps that several drivers have ---- */
 
 /* Finds the text for cloud-init: the file that the setting "UserDataFile" names, or else a script
  * that installs the engine. */
 int driver_user_data(struct machine *m, const char **data, struct errmsg *msg);
+/* Checks that this file, and the file in the setting `key`, can be read. msg names the flag. */
+int driver_check_files(struct machine *m, const char *key, struct errmsg *msg);
 
 /* If the provider has refused to create a server (ERR_INVALID, ERR_NOT_FOUND), adds these settings
  * (keys, ended by NULL) with their flags to msg. Returns err. */
@@ -137,4 +147,8 @@ int driver_shut_down(struct machine *m, int restart, struct errmsg *msg);
 /* Waits until the machine has this state, and, if it runs, an address. ERR_TIMEOUT, ERR_UNAVAILABLE
  * (Ctrl-C), or an error of the driver's `state`. */
 int driver_wait(struct machine *m, enum machine_state wanted, struct errmsg *msg);
+/* The same with another function for the state, whose ERR_NOT_FOUND counts only from known_ms on
+ * (by the world's now_ms). */
+int driver_watch(struct machine *m, driver_look look, enum machine_state wanted, uint64_t known_ms,
+		 struct errmsg *msg);
 #endif

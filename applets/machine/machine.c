@@ -257,6 +257,9 @@ int machine_make_key(struct machine *m, const char **public_key, struct errmsg *
 
 	buf_init(&text, ERRMSG_MAX * 8);
 	err = w->read_file(w, public_path, ERRMSG_MAX * 8, &text, msg);
+	/* A command that was killed may have left the private half of a key that was never used. */
+	if (err == ERR_NOT_FOUND && !*driver_text(m, MACHINE_SSH_KEY))
+		(void)w->remove(w, path, NULL);
 	if (err == ERR_NOT_FOUND)
 		err = w->run(w, &program, &status, &text, msg);
 	if (err == ERR_NOT_FOUND) {

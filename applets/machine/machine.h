@@ -33,10 +33,12 @@ struct machine {
 	const char *store;		/* "/root/.docker/machine" */
 	const char *folder;		/* STORE/machines/NAME */
 	struct tree *config;		/* the whole config.json */
-	struct tree *secrets;		/* flags that must not be saved, by config key */
+	struct tree *secrets;		/* those that this command was given, by config key */
 	const struct driver *driver;	/* NULL: unknown driver */
 	struct arena *arena;		/* owns everything above */
 	struct world *world;
+	int is_saved_secret_refused;	/* 1: prefer any other secret to the saved one */
+	int is_unpaced;			/* 1: requests skip the queue of pace.h */
 };
 
 /* Members of "Driver" that all drivers share, for driver_text and driver_number. */

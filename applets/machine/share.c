@@ -111,6 +111,10 @@ int share_export(struct cli *cli)
 		   "machines of this store.\n'%s import %s' asks for the "
 		   "key above: send it another way.\n",
 		   cli->args[1], m.world->program, cli->args[1]);
+	for (const struct setting *s = m.driver ? m.driver->settings : NULL; s && s->flag; s++)
+		if ((s->flags & SETTING_SECRET) && !strchr("@", *driver_text(&m, s->key)))
+			cli_printf(cli, CLI_ERR, "It also has the saved --%s, which opens your "
+				"account at the provider.\n", s->flag);
 	return 0;
 }
 
@@ -176,7 +180,7 @@ static void distrust_config(struct machine *m)
 {
 	static const char *const paths[] = {
 		"Driver.APIURL", "Driver.Endpoint", "Driver.Program", "Driver.UserDataFile",
-		CONTEXT_MEMBER,
+		"Driver.Profile", "Driver.DisableSSL", CONTEXT_MEMBER,
 	};
 
 	for (size_t i = 0; i < sizeof(paths) / sizeof(*paths); i++)

@@ -55,6 +55,7 @@ struct world {
 	const char *program;
 	const char *program_folder;	/* the folder of this program's file, or NULL */
 	const char *command_line;	/* the words that the user typed: "docker-machine env m" */
+	int is_docker_machine;		/* 1: the program was started under that name */
 	/* Sends an HTTP request. 0 with any status, or an error of io/remote_client.h, with msg.
 	 * For requests to a provider use call_provider (call.h), which also retries. */
 	int (*exchange)(struct world *w, const struct remote_request *r, struct arena *a,

@@ -1,13 +1,15 @@
 /*
  * Hostile answers of providers, of VBoxManage and QEMU's programs, and hostile config.json files.
- * The first byte chooses the driver, or 's': a store. Then follow the answers, separated by form
- * feeds; each begins with a digit for its status. Whatever they say, requests stay well-formed, an
- * address that reaches ssh is an address, and the terminal gets no control character.
+ * The first byte chooses the driver, 's' a store, or 'p' a file of ~/.aws. The answers follow,
+ * separated by form feeds; each begins with a digit for its status. Whatever they say, requests
+ * stay well-formed, an address that reaches ssh is an address, and the terminal gets no control
+ * character.
  */
 #include <stdint.h>
 #include <string.h>
 
-#include "applets/machine/driver.h"
+#include "applets/machine/cloud.h"
+#include "applets/machine/drivers/amazon_keys.h"
 #include "fuzz.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -178,6 +180,12 @@ static int remove_nothing(struct world *w, const char *path, struct errmsg *msg)
 	return 0;
 }
 
+static void lock_no_folder(struct world *w, const char *folder)
+{
+	(void)w;
+	(void)folder;
+}
+
 /* What was stored can be loaded, and storing it again changes nothing. */
 static void check_stored(struct outside *o, struct arena *a)
 {
@@ -199,15 +207,17 @@ static void use_driver(struct outside *o, struct arena *a, const struct driver *
 
 	machine_new(&o->world, a, "/s", "m", driver, &m);
 	for (int i = 0; i < 2; i++) {
-		if (!*driver_text(&m, texts[i]))
+		if (!*driver_text(&m, texts[i]) && (i || !driver->cloud))
 			driver_set_text(&m, texts[i], "x");
 		tree_set_text(a, m.secrets, secrets[i], "T");
 	}
-	if (driver->check(&m, &msg) == 0 && driver->create(&m, &msg) == 0)
+	if ((!driver->cloud || driver->cloud->choose(&m, &msg) == 0) &&
+	    driver->check(&m, &msg) == 0 && driver->create(&m, &msg) == 0)
 		fuzz_require(is_address(driver_text(&m, MACHINE_ADDRESS)));
 	(void)driver->state(&m, &state, &msg);
 	for (int act = DRIVER_START; act <= DRIVER_RESTART; act++)
 		(void)driver->act(&m, (enum driver_act)act, &msg);
+	(void)cloud_check_account(&m, &msg);
 	(void)driver->remove(&m, &msg);
 	if (machine_save(&m, &msg) == 0)
 		check_stored(o, a);
@@ -223,7 +233,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		.dial = refuse_dial, .wait = wait_some, .now_ms = tell_now_ms,
 		.wall_ns = tell_wall_ns, .random = fill_with_count, .env = find_no_variable,
 		.write = check_printed, .read_file = read_stored, .write_file = store_file,
-		.list = list_nothing, .remove = remove_nothing,
+		.list = list_nothing, .remove = remove_nothing, .lock = lock_no_folder,
 	} };
 	struct machine m;
 	struct arena a;
@@ -233,7 +243,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	arena_init(&a);
 	buf_init(&o.config, CONFIG_MAX);
 	o.answers = (struct slice){ (const char *)data + 1, size - 1 };
-	if (data[0] != 's') {
+	if (data[0] == 'p') {
+		(void)amazon_keys_section(&a, o.answers, "profile a");
+	} else if (data[0] != 's') {
 		use_driver(&o, &a, driver_find(names[data[0] % 5]));
 	} else {
 		buf_add_slice(&o.config, o.answers);

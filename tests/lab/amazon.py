@@ -4,6 +4,7 @@ import base64
 import fnmatch
 import threading
 from urllib.parse import parse_qsl
+from xml.etree import ElementTree
 
 import botocore.session
 from botocore.auth import SigV4Auth
@@ -48,6 +49,23 @@ def check_parameters(action, form):
         if not {"string": value, "blob": value, "integer": value.isdigit(), "boolean": value in ("true", "false")}.get(
                 shape.type_name):
             raise Refusal("InvalidParameterValue " + key)
+        # The list of instance types is older than some types.
+        if getattr(shape, "enum", None) and shape.name != "InstanceType" and value not in shape.enum:
+            raise Refusal("InvalidParameterValue " + key)
+
+
+def check_answer(shape, element):
+    """Each element of our answer must be one of Amazon's, at that place."""
+    for inner in element:
+        if shape.type_name == "list":
+            known = {shape.member.serialization["name"]: shape.member}
+        else:
+            known = {member.serialization["name"]: member for member in shape.members.values()}
+        check_answer(known[inner.tag], inner)
+
+
+def listed(name, items):
+    return "<{0}>{1}</{0}>".format(name, "".join("<item>%s</item>" % item for item in items))
 
 
 def filtered(form, items):
@@ -71,7 +89,9 @@ class Amazon:
                 raise Refusal("NoSuchVersion")
             check_parameters(action, form)
             with self.lock:
-                return 200, "<{0}Response>{1}</{0}Response>".format(action, getattr(self, action)(form) or "")
+                text = "<{0}Response>{1}</{0}Response>".format(action, getattr(self, action)(form) or "")
+            check_answer(MODEL.operation_model(action).output_shape, ElementTree.fromstring(text))
+            return 200, text
         except Refusal as why:
             return 400, "<Response><Errors><Error><Code>%s</Code><Message>no</Message></Error></Errors></Response>" % why
 
@@ -82,7 +102,8 @@ class Amazon:
         raise Refusal("InvalidKeyPair.NotFound")
 
     def DescribeKeyPairs(self, form):
-        return "<keyPairId>%d</keyPairId>" % self.key(form["KeyName.1"])
+        return listed("keySet", ["<keyPairId>{id}</keyPairId><publicKey>{public_key}</publicKey>".format(
+            **self.cloud.keys[self.key(form["KeyName.1"])])])
 
     def ImportKeyPair(self, form):
         self.cloud.add_key({"name": form["KeyName"], "public_key": base64.b64decode(form["PublicKeyMaterial"]).decode()})
@@ -90,15 +111,35 @@ class Amazon:
     def DeleteKeyPair(self, form):
         del self.cloud.keys[self.key(form["KeyName"])]
 
+    def DescribeInstanceTypeOfferings(self, form):
+        return listed("instanceTypeOfferingSet", [
+            "<instanceType>t3.micro</instanceType><location>%(availability-zone)s</location>" % subnet
+            for subnet in SUBNETS if filtered(form, [{"instance-type": "t3.micro"}])])
+
+    def DescribeInstanceTypes(self, _):
+        return listed("instanceTypeSet", [
+            "<processorInfo>%s</processorInfo>" % listed("supportedArchitectures", ["x86_64"])])
+
     def DescribeImages(self, _):
-        return "<item><imageId>ami-1</imageId><name>debian-13-amd64-20260101</name></item>"
+        return listed("imagesSet", [
+            "<imageId>ami-1</imageId><name>debian-13-amd64-20260101-1</name><architecture>x86_64</architecture>"
+            "<rootDeviceName>/dev/xvda</rootDeviceName>" + listed("blockDeviceMapping", [
+                "<deviceName>/dev/xvda</deviceName>"
+                "<ebs><volumeSize>8</volumeSize><deleteOnTermination>true</deleteOnTermination></ebs>"])])
 
     def DescribeSubnets(self, form):
-        return "".join("<item><subnetId>%(subnet-id)s</subnetId><vpcId>%(vpc-id)s</vpcId></item>" % subnet
-                       for subnet in filtered(form, SUBNETS))
+        return listed("subnetSet", [
+            "<subnetId>%(subnet-id)s</subnetId><vpcId>%(vpc-id)s</vpcId><availabilityZone>%(availability-zone)s"
+            "</availabilityZone><defaultForAz>%(default-for-az)s</defaultForAz>"
+            "<mapPublicIpOnLaunch>true</mapPublicIpOnLaunch>" % subnet for subnet in filtered(form, SUBNETS)])
 
     def DescribeSecurityGroups(self, form):
-        return "".join("<item><groupId>sg-%(vpc-id)s</groupId></item>" % group for group in filtered(form, self.groups))
+        rules = listed("ipPermissions", [
+            "<ipProtocol>tcp</ipProtocol><fromPort>22</fromPort><toPort>22</toPort><groups/><prefixListIds/>" +
+            listed("ipRanges", ["<cidrIp>0.0.0.0/0</cidrIp>"])])
+        return listed("securityGroupInfo", [
+            "<groupId>sg-%s</groupId><groupDescription>x</groupDescription>%s" % (group["vpc-id"], rules)
+            for group in filtered(form, self.groups)])
 
     def CreateSecurityGroup(self, form):
         group = {"group-name": form["GroupName"], "vpc-id": form["VpcId"]}
@@ -115,16 +156,19 @@ class Amazon:
         subnet = next(s for s in SUBNETS if s["subnet-id"] == form["NetworkInterface.1.SubnetId"])
         if form["NetworkInterface.1.SecurityGroupId.1"] != "sg-" + subnet["vpc-id"]:
             raise Refusal("InvalidParameter: the group belongs to another VPC")
-        name = form["TagSpecification.1.Tag.1.Value"]
+        name = next(form[key.replace(".Key", ".Value")] for key in form if key.endswith(".Key") and form[key] == "Name")
         if form["ClientToken"] not in self.tokens:
             self.tokens[form["ClientToken"]] = name
             self.cloud.add_server({"name": name, "ssh_keys": [self.key(form["KeyName"])]})
-        return "<instanceId>%d</instanceId>" % next(s["id"] for s in self.cloud.servers.values() if s["name"] == name)
+        return listed("instancesSet", ["<instanceId>%d</instanceId><subnetId>%s</subnetId>" % (s["id"], subnet["subnet-id"])
+                                       for s in self.cloud.servers.values() if s["name"] == name])
 
     def DescribeInstances(self, form):
         server = self.cloud.ask(form["InstanceId.1"])
-        return "<instanceState><name>%s</name></instanceState><ipAddress>%s</ipAddress>" % (
-            {"new": "pending", "on": "running", "off": "stopped"}[server["state"]], server["address"])
+        return listed("reservationSet", [listed("instancesSet", [
+            "<instanceState><name>%s</name></instanceState><stateReason><message/></stateReason><clientToken/>"
+            "<ipAddress>%s</ipAddress>" % (
+                {"new": "pending", "on": "running", "off": "stopped"}[server["state"]], server["address"])])])
 
     def StartInstances(self, form):
         self.cloud.server(form["InstanceId.1"])["state"] = "on"

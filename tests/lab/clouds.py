@@ -137,7 +137,8 @@ class Provider:
                 subprocess.run(["ssh", "-i", ssh_key, "-o", "StrictHostKeyChecking=no", "-o", "LogLevel=ERROR",
                                 "-o", "UserKnownHostsFile=/dev/null", "root@" + address, "cat >>.ssh/authorized_keys"],
                                input=self.keys[key]["public_key"].encode() + b"\n", check=True)
-        self.servers[number] = {"id": number, "name": body["name"], "state": "new", "address": address, "asked": 0}
+        self.servers[number] = {"id": number, "name": body["name"], "state": "new", "address": address, "asked": 0,
+                                "labels": body.get("labels", {})}
         if body["name"] == "lost":
             raise ConnectionError
         return self.servers[number]
@@ -170,6 +171,11 @@ class DigitalOcean(Provider):
         return {"id": server["id"], "name": server["name"], "networks": {"v4": v4},
                 "status": {"new": "new", "on": "active", "off": "off"}[server["state"]]}
 
+    def image(self, slug):
+        if slug not in self.images:
+            raise Refusal(404, "no such image")
+        return {"slug": slug, "public": True, "status": "available"}
+
     def page(self, query, member, values):
         """One on each page, so that the client must read them all."""
         page = int(query["page"])
@@ -181,7 +187,12 @@ class DigitalOcean(Provider):
         return 201, {"action": {"type": kind}}
 
     routes = {
-        "GET /v2/regions": lambda p, w, q, b: p.page(q, "regions", [{"slug": "ams3"}, {"slug": "nyc3"}]),
+        "GET /v2/regions": lambda p, w, q, b: p.page(q, "regions", [
+            {"slug": slug, "available": True, "sizes": ["s-1vcpu-1gb"]} for slug in ("ams3", "nyc3")]),
+        "GET /v2/sizes": lambda p, w, q, b: p.page(q, "sizes", [
+            {"slug": "s-1vcpu-1gb", "available": True, "price_monthly": 6.0}]),
+        "GET /v2/images": lambda p, w, q, b: p.page(q, "images", [p.image(slug) for slug in p.images]),
+        "GET /v2/images/{image_id}": lambda p, w, q, b: (200, {"image": p.image(w[0])}),
         "GET /v2/account/keys": lambda p, w, q, b: p.page(q, "ssh_keys", list(p.keys.values())),
         "POST /v2/account/keys": lambda p, w, q, b: (201, {"ssh_key": p.add_key(b)}),
         "GET /v2/account/keys/{ssh_key_identifier}": lambda p, w, q, b: (200, {"ssh_key": p.key(w[0])}),
@@ -202,6 +213,7 @@ class Hetzner(Provider):
 
     def shown(self, server):
         return {"id": server["id"], "name": server["name"], "public_net": {"ipv4": {"ip": server["address"]}},
+                "labels": server["labels"],
                 "status": {"new": "initializing", "on": "running", "off": "off"}[server["state"]]}
 
     def named(self, query, member, values):
@@ -209,14 +221,20 @@ class Hetzner(Provider):
 
     def act(self, word, state):
         self.server(word)["state"] = state
-        return 201, {}
+        return 201, self.action("running")
+
+    def action(self, status):
+        return {"action": {"id": 1, "status": status}}
 
     routes = {
-        "GET /v1/server_types": lambda p, w, q, b: p.named(q, "server_types", [{"name": "cx23"}]),
+        "GET /v1/server_types": lambda p, w, q, b: (200, {"server_types": [
+            {"name": "cx23", "architecture": "x86", "locations": [{"name": "fsn1", "available": True}]}]}),
+        "GET /v1/images": lambda p, w, q, b: (200, {"images": [{"name": name} for name in p.images]}),
+        "GET /v1/actions/{id}": lambda p, w, q, b: (200, p.action("success")),
         "GET /v1/servers": lambda p, w, q, b: p.named(q, "servers", [p.shown(s) for s in p.servers.values()]),
-        "POST /v1/servers": lambda p, w, q, b: (201, {"server": p.shown(p.add_server(b))}),
+        "POST /v1/servers": lambda p, w, q, b: (201, dict(p.action("running"), server=p.shown(p.add_server(b)))),
         "GET /v1/servers/{id}": lambda p, w, q, b: (200, {"server": p.shown(p.ask(w[0]))}),
-        "DELETE /v1/servers/{id}": lambda p, w, q, b: (200, p.delete_server(w[0])),
+        "DELETE /v1/servers/{id}": lambda p, w, q, b: (200, p.delete_server(w[0]) or p.action("running")),
         "POST /v1/servers/{id}/actions/poweron": lambda p, w, q, b: p.act(w[0], "on"),
         "POST /v1/servers/{id}/actions/poweroff": lambda p, w, q, b: p.act(w[0], "off"),
         "POST /v1/servers/{id}/actions/shutdown": lambda p, w, q, b: p.act(w[0], "off"),

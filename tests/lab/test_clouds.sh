@@ -9,7 +9,7 @@ lab_begin "$([ -n "${SLOW:-}" ] && echo 3 || echo 2)"
 key=$(dirname "$("$LAB" dir 1)")/key
 export MACHINE_STORAGE_PATH=$LAB_TMP/store DIGITALOCEAN_API_URL=https://10.77.0.1:4443
 export HETZNER_API_URL=$DIGITALOCEAN_API_URL
-export SSL_CERT_FILE=$LAB_TMP/ca.pem
+export AWS_EC2_METADATA_DISABLED=true SSL_CERT_FILE=$LAB_TMP/ca.pem
 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2 -subj /CN=provider \
 	-addext subjectAltName=IP:10.77.0.1 -keyout "$LAB_TMP/key.pem" -out "$LAB_TMP/ca.pem" 2>/dev/null
 mapfile -t addresses < <(for i in $("$LAB" hosts); do "$LAB" ip "$i"; done)
@@ -37,9 +37,9 @@ interrupted() {
 check "the provider answers" eventually 60 is "[0, 0, 0]" left
 check "a wrong token" fails "Unable to authenticate you" \
 	create --digitalocean-access-token bad hote-digitalocean
-check "an unknown region" fails "no \"mars\" in regions" \
+check "an unknown region" fails "region mars: .* ams3 nyc3" \
 	create --digitalocean-access-token good --digitalocean-region mars hote-digitalocean
-check "a retired image is named with its flag" has "invalid image.*--digitalocean-image debian-12-x64" \
+check "a retired image is named with its flag" has "digitalocean-image debian-12-x64: .* debian-13-x64" \
 	create --digitalocean-access-token good --digitalocean-image debian-12-x64 hote-digitalocean
 check "the command of the course" swarmbox-machine create --driver digitalocean \
 	--digitalocean-ssh-key-fingerprint 41:d9:07 --digitalocean-access-token good hote-digitalocean
@@ -80,7 +80,10 @@ if [ -n "${SLOW:-}" ]; then
 	amazon() { swarmbox-machine create -d amazonec2 "$@"; }
 	check "a wrong key of Amazon" fails AuthFailure amazon --amazonec2-secret-key bad a
 	check "a zone without a subnet" fails "no such subnet" amazon --amazonec2-zone b a
-	check "two instances, one with a lost answer" amazon --amazonec2-vpc-id vpc-2 --amazonec2-root-size 30 a lost
+	check "two instances, one with a lost answer" amazon --amazonec2-vpc-id vpc-2 --amazonec2-root-size 30 \
+		--amazonec2-volume-type gp3 --amazonec2-tags a,1 --amazonec2-open-port 53/udp --amazonec2-monitoring \
+		--amazonec2-request-spot-instance --amazonec2-iam-instance-profile ci --amazonec2-metadata-token required \
+		--amazonec2-metadata-token-response-hop-limit 2 --amazonec2-use-ebs-optimized-instance a lost
 	check "each exists once" is "[2, 2, 0]" left
 	check "an instance is killed" swarmbox-machine kill a
 	check "and started" swarmbox-machine start a
@@ -101,6 +104,13 @@ deploy() {
 		secrets: [{source: key, uid: '7'}]}}, secrets: {key: {environment: HOME}}}" |
 		x 0 "$SWARMBOX" machine ssh shop-1 swarmbox stack deploy -c - shop
 }
+ln -s "$SWARMBOX" "$LAB_TMP/docker-machine"
+docker-machine() { env -u HETZNER_API_TOKEN "$LAB" x 0 "$LAB_TMP/docker-machine" "$@"; }
+if [ -n "${SLOW:-}" ]; then
+	check "docker-machine keeps the token" has "kept for later commands in .*/runner/config.json" \
+		docker-machine create -d hetzner --hetzner-api-token=good runner
+	check "for rm" docker-machine rm -y runner
+fi
 check "a wrong token of Hetzner" fails "Unable to authenticate you" \
 	swarmbox-machine create -d hetzner --hetzner-api-token bad shop-1
 # shellcheck disable=SC2086 # several names

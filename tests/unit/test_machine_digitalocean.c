@@ -9,12 +9,15 @@
 	"{\"v4\":[{\"type\":\"private\",\"ip_address\":\"10.0.0.2\"}," \
 	"{\"type\":\"public\",\"ip_address\":\"" address "\"}]}}}"
 
-#define REGIONS { "GET " API "regions", 200, "{\"regions\":[{\"slug\":\"nyc3\"}]}", 0, 0 }
+#define REGIONS { "GET " API "regions", 200, "{\"regions\":[{\"slug\":\"nyc3\"," \
+	"\"available\":true,\"sizes\":[\"s-1vcpu-1gb\"]}]}", 0, 0 }, { "GET " API "images", 200, \
+	"{\"images\":[{\"slug\":\"debian-13-x64\",\"status\":\"available\"}]}", 0, 0 }
 #define NO_DROPLETS { "GET " API "droplets?", 200, "{\"droplets\":[]}", 1, 0 }
 #define ONE_DROPLET { "GET " API "droplets?", 200, \
 	"{\"droplets\":[{\"id\":9,\"name\":\"m\"}]}", 0, 0 }
 #define KEYGEN { "RUN ssh-keygen", 0, "ssh-ed25519 AAAA m\n", 0, 0 }
-#define KEY_MADE { "POST " API "account/keys", 201, "{\"ssh_key\":{\"id\":5}}", 0, 0 }
+#define KEY_MADE { "POST " API "account/keys", 201, "{\"ssh_key\":{\"id\":5}}", 0, 0 }, \
+	{ "GET " API "account/keys/5", 200, "{}", 0, 0 }
 /* The answers up to the request that creates the droplet. */
 #define BEGIN REGIONS, NO_DROPLETS, KEYGEN, KEY_MADE
 #define DELETED { "DELETE " API, 204, "", 0, 0 }
@@ -184,14 +187,14 @@ TEST(answers_with_the_wrong_types_name_what_is_missing)
 	static const struct fake_answer answers[] = {
 		BEGIN,
 		{ "POST " API "droplets", 202, "{\"droplet\":{\"id\":\"9\"}}", 0, 0 },
-		NO_DROPLETS,
+		{ "GET " API "droplets?", 200, "{\"droplets\":[]}", 0, 0 },
 		DELETED,
 		LAST,
 	};
 
 	run_create(answers, CREATE);
 	CHECK_STR(buf_str(&fake.cli.err), "swarmbox: test create: m: Error creating machine: "
-		"DigitalOcean: its answer has no id for DropletID\n");
+		"DigitalOcean: its answer has no id for the droplet\n");
 	expect_nothing_left();
 }
 
@@ -206,7 +209,8 @@ TEST(nothing_is_created_if_the_check_fails)
 	run_create(denied, CREATE);
 	CHECK_INT(fake.cli.status, 3);
 	CHECK_STR(buf_str(&fake.cli.err), "swarmbox: test create: m: Error with pre-create check: "
-		"DigitalOcean: Unable to authenticate you (HTTP status 401)\n");
+		"the token of --digitalocean-access-token or $DIGITALOCEAN_ACCESS_TOKEN is "
+		"refused: DigitalOcean: Unable to authenticate you (HTTP status 401)\n");
 	machine_fake_done(&fake);
 	run_create(taken, CREATE);
 	CHECK_INT(fake.cli.status, 3);
@@ -221,7 +225,8 @@ TEST(nothing_is_created_if_the_check_fails)
 TEST(resume_finds_the_droplet_whose_answer_was_lost)
 {
 	static const struct fake_answer answers[] = {
-		BEGIN, { "POST " API "droplets", 503, "", 0, 0 }, NO_DROPLETS, ONE_DROPLET,
+		BEGIN, { "POST " API "droplets", 503, "", 0, 0 },
+		{ "GET " API "droplets?", 401, "", 1, 0 }, ONE_DROPLET,
 		{ "GET " API "droplets/9", 200, DROPLET("active", "5.6.7.8"), 0, 0 }, HOST, LAST,
 	};
 

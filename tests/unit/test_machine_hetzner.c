@@ -8,13 +8,19 @@
 #define SERVER(status, ip) { "GET " API "servers/9", 200, "{\"server\":{\"status\":\"" status \
 	"\",\"public_net\":{\"ipv4\":{\"ip\":\"" ip "\"}}}}", 0, 0 }
 #define BEGIN \
-	{ "GET " API "server_types?name=cx23", 200, "{\"server_types\":[{\"id\":1}]}", 0, 0 }, \
+	{ "GET " API "server_types?", 200, "{\"server_types\":[{\"name\":\"cx23\"," \
+	  "\"locations\":[{\"name\":\"fsn1\"}]}]}", 0, 0 }, \
+		{ "GET " API "images?", 200, "{\"images\":[{\"name\":\"debian-13\"}]}", 0, 0 }, \
+		{ "GET " API "ssh_keys/5", 200, "{}", 0, 0 }, \
 		{ "GET " API "servers?name=m", 200, "{\"servers\":[]}", 1, 0 }, \
 		{ "GET " API "ssh_keys?name=m", 200, "{\"ssh_keys\":[]}", 0, 0 }, \
 		{ "RUN ssh-keygen", 0, "ssh-ed25519 AAAA m\n", 0, 0 }, \
 	{ \
 		"POST " API "ssh_keys", 201, "{\"ssh_key\":{\"id\":5}}", 0, 0 \
 	}
+/* Its label has the fake's random bytes. */
+#define OUR_SERVER { "GET " API "servers?name=m", 200, "{\"servers\":[{\"name\":\"m\",\"id\":9," \
+	"\"labels\":{\"swarmbox-request\":\"0b30557a9fc4e90e33587da2c7ec1136\"}}]}", 0, 0 }
 #define HOST { "RUN ssh", 0, "", 0, 0 }, \
 	{ "GET https://5.6.7.8:2376/version", 200, "{\"Version\":\"27\"}", 0, 0 }
 #define LAST { NULL, 0, NULL, 0, 0 }
@@ -57,8 +63,7 @@ TEST(a_hetzner_server_without_an_answer_is_found_by_its_name)
 	static const struct fake_answer answers[] = {
 		BEGIN,
 		{ "POST " API "servers", ERR_IO, "broken", 0, 0 },
-		{ "GET " API "servers?name=m", 200, "{\"servers\":[{\"name\":\"m\",\"id\":9}]}", 0,
-		  0 },
+		OUR_SERVER,
 		SERVER("running", "5.6.7.8"),
 		HOST,
 		LAST,
@@ -75,9 +80,8 @@ TEST(a_hetzner_server_that_appears_late_is_deleted)
 	static const struct fake_answer answers[] = {
 		BEGIN,
 		{ "POST " API "servers", ERR_IO, "broken", 0, 0 },
-		{ "GET " API "servers?name=m", 200, "{\"servers\":[]}", 1, 0 },
-		{ "GET " API "servers?name=m", 200, "{\"servers\":[{\"name\":\"m\",\"id\":9}]}", 0,
-		  0 },
+		{ "GET " API "servers?name=m", 401, "", 1, 0 },
+		OUR_SERVER,
 		{ "DELETE " API, 200, "{}", 0, 0 },
 		LAST,
 	};
@@ -108,6 +112,7 @@ TEST(the_key_and_the_server_of_another_owner_stay)
 {
 	static const struct fake_answer answers[] = {
 		{ "GET " API "ssh_keys?", 200, "{\"ssh_keys\":[{\"name\":\"m\",\"id\":7}]}", 1, 0 },
+		{ "GET " API "servers?", 200, "{\"servers\":[]}", 1, 0 },
 		BEGIN, { "POST " API "servers", 409, "{}", 0, 0 },
 		{ "GET " API "servers?", 200, "{\"servers\":[{\"name\":\"m\",\"id\":7}]}", 0, 0 },
 		LAST,

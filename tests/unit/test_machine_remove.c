@@ -19,9 +19,11 @@ static const struct cloud {
 	{ "hetzner", "\"ServerID\":9,\"OwnKeyID\":5", "\"ServerIDPending\":1", "HETZNER_API_TOKEN",
 	  "server 9 at 1.2.3.4", "GET https://api.hetzner.cloud/v1/ssh_keys/5", 404,
 	  "{\"error\":{\"code\":\"not_found\",\"message\":\"server not found\"}}" },
-	{ "amazonec2", "\"InstanceId\":\"i-9\",\"Region\":\"r\"", "\"ClientToken\":\"c\"",
-	  "AWS_SECRET_ACCESS_KEY", "instance i-9 at 1.2.3.4", NULL, 400,
-	  "<Code>InvalidInstanceID.NotFound</Code><Message>x</Message>" },
+	{ "amazonec2", "\"InstanceId\":\"i-9\",\"Region\":\"r\",\"AccessKey\":\"A\"",
+	  "\"ClientToken\":\"c\",\"Region\":\"r\",\"AccessKey\":\"A\"", "AWS_SECRET_ACCESS_KEY",
+	  "instance i-9 at 1.2.3.4", NULL, 400,
+	  "<Response><Errors><Error><Code>InvalidInstanceID.NotFound</Code></Error></Errors>"
+	  "</Response>" },
 };
 
 enum { CLOUDS = sizeof(clouds) / sizeof(clouds[0]) };

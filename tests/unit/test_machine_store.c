@@ -122,11 +122,11 @@ TEST(a_provider_is_asked_again_where_that_can_help)
 	CHECK_INT(call_provider(&m, &get, &answer, &msg), 0);
 	CHECK_STR(tree_text(answer, "a"), "b");
 	CHECK_INT(fake.cli.waits, 2);
-	CHECK_INT(call_provider(&m, &post, &answer, &msg), ERR_UNAVAILABLE);
+	CHECK_INT(call_provider(&m, &post, &answer, &msg), ERR_IO);
 	CHECK_INT(fake.cli.waits, 2);
 	CHECK_STR(msg.text, "A: no (HTTP status 500)");
 	CHECK_INT(call_provider(&m, &limited, &answer, &msg), ERR_LIMIT);
-	CHECK_INT(fake.cli.waits, 2 + CALL_TRIES - 1);
+	CHECK_INT(fake.cli.waits, 2 + 2 * CALL_TRIES - 1);
 	CHECK_STR(msg.text, "A: slow (HTTP status 429)");
 	machine_fake_done(&fake);
 }

@@ -1,14 +1,13 @@
 /*
  * The driver `digitalocean`: droplets, with DigitalOcean's API version 2. The config has
- * docker-machine's members, and DropletPending: 1 while a request to create the droplet may have
- * arrived without an answer. Then, and only then, the droplet is found by its name.
+ * docker-machine's members. After a request without an answer (cloud.h), the droplet is found by
+ * its name, which no other droplet had before, and the key by its text.
  */
 #include <string.h>
 
-#include "applets/machine/call.h"
-#include "applets/machine/driver.h"
+#include "applets/machine/rest.h"
 
-enum { PAGE_SIZE = 200, PAGES_MAX = 50 };
+enum { UNLOCK_TRIES = 100, UNLOCK_PAUSE_MS = 3000 };
 
 static const struct setting settings[] = {
 	{ "digitalocean-access-token", "DIGITALOCEAN_ACCESS_TOKEN", "AccessToken", SETTING_TEXT,
@@ -17,8 +16,8 @@ static const struct setting settings[] = {
 	  "https://api.digitalocean.com", "Address of the API" },
 	{ "digitalocean-backups", "DIGITALOCEAN_BACKUPS", "Backups", SETTING_FLAG, 0, NULL,
 	  "Enable backups for the droplet" },
-	{ "digitalocean-image", "DIGITALOCEAN_IMAGE", "Image", SETTING_TEXT, 0, "debian-13-x64",
-	  "Digital Ocean image" },
+	{ "digitalocean-image", "DIGITALOCEAN_IMAGE", "Image", SETTING_TEXT, 0, NULL,
+	  "Digital Ocean image (default: the newest Debian)" },
 	{ "digitalocean-ipv6", "DIGITALOCEAN_IPV6", "IPv6", SETTING_FLAG, 0, NULL,
 	  "Enable IPv6 for the droplet" },
 	{ "digitalocean-monitoring", "DIGITALOCEAN_MONITORING", "Monitoring", SETTING_FLAG, 0, NULL,
@@ -30,7 +29,7 @@ static const struct setting settings[] = {
 	{ "digitalocean-size", "DIGITALOCEAN_SIZE", "Size", SETTING_TEXT, 0, "s-1vcpu-1gb",
 	  "Digital Ocean size" },
 	{ "digitalocean-ssh-key-fingerprint", "DIGITALOCEAN_SSH_KEY_FINGERPRINT",
-	  "SSHKeyFingerprint", SETTING_TEXT, 0, NULL,
+	  "SSHKeyFingerprint", SETTING_TEXT, SETTING_FIXED, NULL,
 	  "Fingerprint of an SSH key in the account (default: a new key)" },
 	{ "digitalocean-ssh-key-path", "DIGITALOCEAN_SSH_KEY_PATH", "SSHKey", SETTING_TEXT, 0, NULL,
 	  "SSH private key for that fingerprint (default: your own keys)" },
@@ -45,120 +44,171 @@ static const struct setting settings[] = {
 	{ .flag = NULL },
 };
 
-/* ---- requests ---------------------------------------------------------------------------- */
+/* ---- region, size and image ---------------------------------------------------------------- */
 
-/* Sends a request; target: "/v2/regions". */
-static int ask_droplets(struct machine *m, const char *method, const char *target,
-			const struct tree *body, struct tree **answer, struct errmsg *msg)
+/* Refuses the size, and names those that the region sells with at least as much memory. */
+static int refuse_droplet_size(struct machine *m, const struct tree *region, struct errmsg *msg)
 {
-	struct call c = { .provider = "DigitalOcean", .method = method, .body = body };
-	int err = driver_secret(m, "AccessToken", &c.token, msg);
+	const struct tree *sizes, *wanted;
+	struct rest_offers offers = { .count = 0 };
+	int err = rest_list(m, "/sizes", "sizes", &sizes, msg);
 
-	c.url = arena_printf(m->arena, "%s%s", driver_text_or_default(m, "APIURL"), target);
-	return err < 0 ? err : call_provider(m, &c, answer, msg);
+	if (err < 0)
+		return err;
+	wanted = rest_find(sizes, "slug", driver_text(m, "Size"));
+	for (const struct tree *t = sizes; t; t = t->next)
+		if (tree_is_true(t, "available") &&
+		    rest_find(rest_items(region, "sizes"), "", tree_text(t, "slug")) &&
+		    tree_number(t, "memory") >= tree_number(wanted, "memory"))
+			rest_offer(&offers, tree_text(t, "slug"),
+				rest_hundredths(t, "price_monthly"));
+	return driver_refuse(m, "Size", msg, "%s. On sale in %s, in dollars: %s",
+		wanted ? "DigitalOcean does not sell it there now" :
+			 "DigitalOcean has no such size",
+		driver_text(m, "Region"), rest_offers_text(m, &offers));
 }
 
-/* An element of a list: { "/v2/droplets", "droplets", "name", "shop" }. */
-struct search {
-	const char *target, *member, *key, *value;
-};
-
-/* Searches all pages of the list. ERR_NOT_FOUND: only if the whole list lacks the element. */
-static int search_pages(struct machine *m, const struct search *s, const struct tree **found,
-		       struct errmsg *msg)
+static int check_region_and_size(struct machine *m, struct errmsg *msg)
 {
-	for (int page = 1; page <= PAGES_MAX; page++) {
-		struct tree *answer = NULL;
-		const struct tree *items;
-		int err = ask_droplets(m, "GET", arena_printf(m->arena, "%s?per_page=%d&page=%d",
-			s->target, PAGE_SIZE, page), NULL, &answer, msg);
+	const struct tree *regions, *region;
+	const char *open = "";
+	int err = rest_list(m, "/regions", "regions", &regions, msg);
 
-		if (err < 0)
-			return err == ERR_NOT_FOUND ? ERR_INVALID : err;
-		items = tree_find(answer, s->member);
-		if (!items)
-			return errmsg_set(msg, ERR_CORRUPT, "DigitalOcean: its answer has no %s",
-				s->member);
-		for (const struct tree *t = items->first; t; t = t->next)
-			if (strcmp(tree_text(t, s->key), s->value) == 0) {
-				*found = t;
-				return 0;
-			}
-		/* The address there is not used: it could lead the token elsewhere. */
-		if (!*tree_text(answer, "links.pages.next"))
-			return errmsg_set(msg, ERR_NOT_FOUND, "DigitalOcean has no \"%s\" in %s",
-				s->value, s->member);
+	if (err < 0)
+		return err;
+	region = rest_find(regions, "slug", driver_text(m, "Region"));
+	if (tree_is_true(region, "available"))
+		return rest_find(rest_items(region, "sizes"), "", driver_text(m, "Size")) ? 0 :
+			refuse_droplet_size(m, region, msg);
+	for (const struct tree *t = regions; t && strlen(open) < ERRMSG_MAX; t = t->next)
+		if (tree_is_true(t, "available"))
+			open = arena_printf(m->arena, "%s %s", open, tree_text(t, "slug"));
+	return driver_refuse(m, "Region", msg, "%s. Its regions are:%s", region ?
+		"DigitalOcean creates no droplets there now" : "DigitalOcean has no such region",
+		open);
+}
+
+/* Finds the newest Debian that is not retired; *slug = "" if there is no Debian. */
+static int find_droplet_debian(struct machine *m, const char **slug, struct errmsg *msg)
+{
+	const struct tree *images = NULL;
+	int err = rest_list(m, "/images?type=distribution", "images", &images, msg);
+
+	*slug = "";
+	for (const struct tree *t = images; t; t = t->next)
+		if (strcmp(tree_text(t, "status"), "available") == 0 &&
+		    rest_debian_version(tree_text(t, "slug"), "-x64") >
+		    rest_debian_version(*slug, "-x64"))
+			*slug = tree_text(t, "slug");
+	return err;
+}
+
+static int check_droplet_image(struct machine *m, struct errmsg *msg)
+{
+	struct tree *answer = NULL;
+	const char *status, *debian;
+	int err = rest_get(m, arena_printf(m->arena, "/images/%s",
+		call_encode(m, driver_text(m, "Image"))), &answer, msg);
+
+	if (err < 0 && err != ERR_NOT_FOUND)
+		return err;
+	status = tree_text(answer, "image.status");
+	if (err < 0 || strcmp(status, "retired") == 0 || strcmp(status, "deleted") == 0) {
+		(void)find_droplet_debian(m, &debian, NULL);	/* it only adds advice */
+		return driver_refuse(m, "Image", msg, "DigitalOcean %s%s%s", err < 0 ?
+			"has no such image" : "has retired that image",
+			*debian ? ". Its newest Debian is " : "", debian);
 	}
-	return errmsg_set(msg, ERR_LIMIT, "DigitalOcean has more than %d %s: cannot search them",
-		PAGES_MAX * PAGE_SIZE, s->member);
+	if (!tree_is_true(answer, "image.public") && rest_items(answer, "image.regions") &&
+	    !rest_find(rest_items(answer, "image.regions"), "", driver_text(m, "Region")))
+		return driver_refuse(m, "Image", msg, "it is not in %s: transfer it there, or "
+			"change --digitalocean-region", driver_text(m, "Region"));
+	return 0;
 }
 
-static int find_droplet(struct machine *m, const struct tree **found, struct errmsg *msg)
+static int choose_droplet_image(struct machine *m, struct errmsg *msg)
 {
-	const struct search s = { "/v2/droplets", "droplets", "name", m->name };
+	const char *debian;
+	int err;
 
-	return search_pages(m, &s, found, msg);
-}
-
-static int find_account_key(struct machine *m, const char *text, const struct tree **found,
-			    struct errmsg *msg)
-{
-	const struct search s = { "/v2/account/keys", "ssh_keys", "public_key", text };
-
-	return search_pages(m, &s, found, msg);
-}
-
-/* Stores the id of something that was created. */
-static int store_new_id(struct machine *m, const char *key, const struct tree *object,
-		   struct errmsg *msg)
-{
-	int64_t id = tree_number(object, "id");
-
-	if (id <= 0)
-		return errmsg_set(msg, ERR_CORRUPT, "DigitalOcean: its answer has no id for %s",
-				  key);
-	driver_set_number(m, key, id);
-	return machine_save(m, msg);
+	if (*driver_text(m, "Image"))
+		return check_droplet_image(m, msg);
+	err = find_droplet_debian(m, &debian, msg);
+	driver_set_text(m, "Image", debian);
+	return err < 0 || *debian ? err : errmsg_set(msg, ERR_INVALID, "DigitalOcean lists no "
+		"Debian: name an image with --digitalocean-image");
 }
 
 /* ---- SSH key ----------------------------------------------------------------------------- */
 
-static const char *fingerprint_target(struct machine *m)
+static int has_fingerprint(const struct machine *m)
 {
-	return arena_printf(m->arena, "/v2/account/keys/%s",
-		call_encode(m, driver_text(m, "SSHKeyFingerprint")));
+	return *driver_text(m, "SSHKeyFingerprint") != 0;
 }
 
-static int use_account_key(struct machine *m, struct errmsg *msg)
+static int find_borrowed_key(struct machine *m, struct errmsg *msg)
 {
 	struct tree *answer = NULL;
-	int err = ask_droplets(m, "GET", fingerprint_target(m), NULL, &answer, msg);
+	int err = rest_get(m, arena_printf(m->arena, "/account/keys/%s",
+		call_encode(m, driver_text(m, "SSHKeyFingerprint"))), &answer, msg);
 
-	if (err == 0)
-		err = store_new_id(m, "SSHKeyID", tree_find(answer, "ssh_key"), msg);
-	return err < 0 ? err : machine_copy_key(m, driver_text(m, "SSHKey"), msg);
+	if (err < 0 && err != ERR_NOT_FOUND)
+		return err;
+	rest_take_id(m, "SSHKeyID", tree_find(answer, "ssh_key"));
+	return err == 0 && driver_number(m, "SSHKeyID") ? 0 :
+		driver_refuse(m, "SSHKeyFingerprint", msg, "the account has no such SSH key");
 }
 
-static int create_account_key(struct machine *m, struct errmsg *msg)
+static int request_account_key(struct machine *m, struct errmsg *msg)
 {
 	struct tree *body = tree_new(m->arena), *answer = NULL;
-	const struct tree *key = NULL;
 	const char *text;
 	int err = machine_make_key(m, &text, msg);
 
-	if (err < 0 || driver_number(m, "SSHKeyID"))
+	if (err < 0)
 		return err;
 	tree_set_text(m->arena, body, "name", m->name);
 	tree_set_text(m->arena, body, "public_key", text);
-	err = ask_droplets(m, "POST", "/v2/account/keys", body, &answer, msg);
+	err = rest_send(m, (struct call){ .method = "POST", .url = "/account/keys", .body = body,
+					  .pending = "SSHKeyPending" }, &answer, msg);
+	rest_take_id(m, "SSHKeyID", tree_find(answer, "ssh_key"));
+	return err;
+}
+
+static int search_account_key(struct machine *m, struct errmsg *msg)
+{
+	const struct tree *keys;
+	const char *text;
+	int err = cloud_public_key(m, &text, msg);
+
 	if (err == 0)
-		key = tree_find(answer, "ssh_key");
-	else if (find_account_key(m, text, &key, NULL) == 0)
-		err = 0;	/* an earlier request has created it */
-	return err < 0 ? err : store_new_id(m, "SSHKeyID", key, msg);
+		err = rest_list(m, "/account/keys", "ssh_keys", &keys, msg);
+	if (err < 0)
+		return err;
+	for (; keys; keys = keys->next)
+		if (cloud_is_same_key(tree_text(keys, "public_key"), text))
+			rest_take_id(m, "SSHKeyID", keys);
+	return driver_number(m, "SSHKeyID") ? 0 : ERR_NOT_FOUND;
+}
+
+static int find_droplet_key(struct machine *m, struct errmsg *msg)
+{
+	return !driver_number(m, "SSHKeyID") ? ERR_NOT_FOUND :
+		rest_get(m, rest_target(m, "/account/keys", "SSHKeyID"), NULL, msg);
+}
+
+static int delete_account_key(struct machine *m, struct errmsg *msg)
+{
+	return rest_send(m, (struct call){ .method = "DELETE",
+		.url = rest_target(m, "/account/keys", "SSHKeyID") }, NULL, msg);
 }
 
 /* ---- droplet ----------------------------------------------------------------------------- */
+
+static const char *droplet_target(struct machine *m)
+{
+	return rest_target(m, "/droplets", "DropletID");
+}
 
 static void add_tags(struct machine *m, struct tree *body)
 {
@@ -195,129 +245,116 @@ static int write_droplet(struct machine *m, struct tree *body, struct errmsg *ms
 	return err;
 }
 
-static int create_droplet(struct machine *m, struct errmsg *msg)
+static int request_droplet(struct machine *m, struct errmsg *msg)
 {
 	struct tree *body = tree_new(m->arena), *answer = NULL;
-	const struct tree *droplet = NULL;
+	struct errmsg now = { { 0 } };
 	int err = write_droplet(m, body, msg);
 
-	if (err < 0 || driver_number(m, "DropletID"))
-		return err;
-	err = driver_number(m, "DropletPending") ? find_droplet(m, &droplet, msg) : ERR_NOT_FOUND;
-	if (err != ERR_NOT_FOUND)
-		return err < 0 ? err : store_new_id(m, "DropletID", droplet, msg);
-	driver_set_number(m, "DropletPending", 1);
-	err = machine_save(m, msg);
 	if (err < 0)
 		return err;
-	err = ask_droplets(m, "POST", "/v2/droplets", body, &answer, msg);
-	err = driver_name_settings(m, (const char *const[]){ "Image", "Size", "Region", NULL }, err,
-		msg);
-	if (err == 0)
-		droplet = tree_find(answer, "droplet");
-	else if (call_may_have_arrived(err) && find_droplet(m, &droplet, NULL) == 0)
-		err = 0;
-	if (err == 0)
-		err = store_new_id(m, "DropletID", droplet, msg);
-	if (call_may_have_arrived(err))
-		return err;
-	driver_set_number(m, "DropletPending", 0);
-	if (err == 0)
-		return machine_save(m, msg);
-	/* The first error counts. */
-	(void)machine_save(m, NULL);
+	err = rest_send(m, (struct call){ .method = "POST", .url = "/droplets", .body = body,
+					  .pending = "DropletPending" }, &answer, msg);
+	rest_take_id(m, "DropletID", tree_find(answer, "droplet"));
+	/* The size may have sold out since the check. */
+	if (err == ERR_INVALID && check_region_and_size(m, &now) == ERR_INVALID)
+		return errmsg_set(msg, err, "%s", now.text);
+	return driver_name_settings(m, (const char *const[]){ "Image", "Size", "Region", NULL },
+		err, msg);
+}
+
+/* Finds the droplet with the machine's name; *found = NULL if there is no such droplet. */
+static int find_named_droplet(struct machine *m, const struct tree **found, struct errmsg *msg)
+{
+	const struct tree *droplets = NULL;
+	int err = rest_list(m, arena_printf(m->arena, "/droplets?name=%s", call_encode(m, m->name)),
+		"droplets", &droplets, msg);
+
+	*found = rest_find(droplets, "name", m->name);
 	return err;
+}
+
+static int search_droplet(struct machine *m, struct errmsg *msg)
+{
+	const struct tree *found;
+	int err = find_named_droplet(m, &found, msg);
+
+	if (err < 0 || !found)
+		return err < 0 ? err : ERR_NOT_FOUND;
+	if (rest_find(found->next, "name", m->name))
+		return errmsg_set(msg, ERR_AMBIGUOUS, "DigitalOcean has several droplets \"%s\": "
+			"rename those that belong to others", m->name);
+	rest_take_id(m, "DropletID", found);
+	return driver_number(m, "DropletID") ? 0 :
+		errmsg_set(msg, ERR_CORRUPT, "DigitalOcean: its list has a droplet without an id");
+}
+
+/* While an event is pending, such as its creation, a droplet answers 422. */
+static int delete_droplet(struct machine *m, struct errmsg *msg)
+{
+	return rest_send(m, (struct call){ .method = "DELETE", .url = droplet_target(m),
+					   .busy_status = 422 }, NULL, msg);
 }
 
 /* ---- the driver -------------------------------------------------------------------------- */
 
-static int check_digitalocean(struct machine *m, struct errmsg *msg)
+static int choose_droplet(struct machine *m, struct errmsg *msg)
 {
-	const struct search region = { "/v2/regions", "regions", "slug", driver_text(m, "Region") };
-	int has_key = *driver_text(m, "SSHKeyFingerprint") != 0, err;
-	const struct tree *found;
+	int err;
 
-	if (!has_key && *driver_text(m, "SSHKey"))
+	if (!has_fingerprint(m) && *driver_text(m, "SSHKey"))
 		return errmsg_set(msg, ERR_INVALID, "--digitalocean-ssh-key-path needs "
 			"--digitalocean-ssh-key-fingerprint");
-	err = search_pages(m, &region, &found, msg);
-	if (err == 0 && has_key) {
-		err = ask_droplets(m, "GET", fingerprint_target(m), NULL, NULL, msg);
-		if (err == ERR_NOT_FOUND)
-			errmsg_set(msg, err, "DigitalOcean has no SSH key with fingerprint %s",
-				driver_text(m, "SSHKeyFingerprint"));
-	}
-	if (err < 0 || driver_number(m, "DropletID") || driver_number(m, "DropletPending"))
-		return err;
-	err = find_droplet(m, &found, msg);
-	return err == 0 ? errmsg_set(msg, ERR_EXISTS, "DigitalOcean already has a droplet \"%s\"",
-		m->name) : err == ERR_NOT_FOUND ? 0 : err;
+	err = driver_check_files(m, "SSHKey", msg);
+	if (err == 0)
+		err = check_region_and_size(m, msg);
+	if (err == 0)
+		err = choose_droplet_image(m, msg);
+	return err < 0 || !has_fingerprint(m) ? err : find_borrowed_key(m, msg);
+}
+
+static int check_digitalocean(struct machine *m, struct errmsg *msg)
+{
+	const struct tree *found;
+	int err;
+
+	if (cloud_may_exist(m, &m->driver->cloud->server))
+		return 0;
+	err = find_named_droplet(m, &found, msg);
+	return err < 0 || !found ? err : errmsg_set(msg, ERR_EXISTS, "DigitalOcean already has a "
+		"droplet \"%s\"", m->name);
 }
 
 static int create_digitalocean(struct machine *m, struct errmsg *msg)
 {
-	int err = *driver_text(m, "SSHKeyFingerprint") ? use_account_key(m, msg) :
-		create_account_key(m, msg);
+	const struct cloud *cloud = m->driver->cloud;
+	int err = has_fingerprint(m) ? machine_copy_key(m, driver_text(m, "SSHKey"), msg) :
+		cloud_create(m, &cloud->key, msg);
 
+	/* A droplet with a key that is not known everywhere yet would be refused. */
+	if (err == 0 && !has_fingerprint(m) && !cloud_has_id(m, &cloud->server))
+		err = cloud_insist(m, find_droplet_key, msg);
 	if (err == 0)
-		err = create_droplet(m, msg);
+		err = cloud_create(m, &cloud->server, msg);
 	if (err < 0)
 		return err;
 	machine_say(m, "Droplet %lld is starting...", (long long)driver_number(m, "DropletID"));
-	return driver_wait(m, MACHINE_RUNNING, msg);
+	return cloud_wait(m, m->driver->state, msg);
 }
 
-/* Deletes "/v2/droplets/ID". What is already gone is no error. */
-static int delete_by_id(struct machine *m, const char *folder, int64_t id, struct errmsg *msg)
+/* A droplet is locked while an event is pending, and then refuses another. */
+static int wait_until_unlocked(struct machine *m, struct errmsg *msg)
 {
-	int err = ask_droplets(m, "DELETE", arena_printf(m->arena, "%s/%lld", folder,
-		(long long)id), NULL, NULL, msg);
+	for (int i = 0; i < UNLOCK_TRIES; i++) {
+		struct tree *answer = NULL;
+		int err = rest_get(m, droplet_target(m), &answer, msg);
 
-	return err == ERR_NOT_FOUND ? 0 : err;
-}
-
-static int remove_droplet(struct machine *m, struct errmsg *msg)
-{
-	int64_t id = driver_number(m, "DropletID");
-	const struct tree *droplet = NULL;
-	int err = 0;
-
-	if (!id && driver_number(m, "DropletPending"))
-		err = find_droplet(m, &droplet, msg);
-	if (err < 0)
-		return err == ERR_NOT_FOUND ? 0 : err;
-	id = id ? id : tree_number(droplet, "id");
-	return id ? delete_by_id(m, "/v2/droplets", id, msg) : 0;
-}
-
-static int remove_account_key(struct machine *m, struct errmsg *msg)
-{
-	int64_t id = driver_number(m, "SSHKeyID");
-	const struct tree *key = NULL;
-	const char *text;
-
-	if (*driver_text(m, "SSHKeyFingerprint"))
-		return 0;
-	/* The request that created the key may have had no answer. */
-	if (!id && *driver_text(m, MACHINE_SSH_KEY) && machine_make_key(m, &text, NULL) == 0 &&
-	    find_account_key(m, text, &key, NULL) == 0)
-		id = tree_number(key, "id");
-	return id ? delete_by_id(m, "/v2/account/keys", id, msg) : 0;
-}
-
-static int find_droplet_key(struct machine *m, struct errmsg *msg)
-{
-	int64_t id = driver_number(m, "SSHKeyID");
-
-	return !id ? ERR_NOT_FOUND : ask_droplets(m, "GET", arena_printf(m->arena,
-		"/v2/account/keys/%lld", (long long)id), NULL, NULL, msg);
-}
-
-static int remove_digitalocean(struct machine *m, struct errmsg *msg)
-{
-	int err = remove_droplet(m, msg);
-
-	return err < 0 ? err : remove_account_key(m, msg);
+		if (err < 0 || !tree_is_true(answer, "droplet.locked"))
+			return err;
+		if (m->world->wait(m->world, UNLOCK_PAUSE_MS))
+			return errmsg_set(msg, ERR_UNAVAILABLE, "interrupted");
+	}
+	return errmsg_set(msg, ERR_LOCKED, "DigitalOcean keeps the droplet locked");
 }
 
 static int act_on_droplet(struct machine *m, enum driver_act act, struct errmsg *msg)
@@ -329,10 +366,11 @@ static int act_on_droplet(struct machine *m, enum driver_act act, struct errmsg 
 		[DRIVER_RESTART] = "reboot",
 	};
 	struct tree *body = tree_new(m->arena);
+	int err = wait_until_unlocked(m, msg);
 
 	tree_set_text(m->arena, body, "type", types[act]);
-	return ask_droplets(m, "POST", arena_printf(m->arena, "/v2/droplets/%lld/actions",
-		(long long)driver_number(m, "DropletID")), body, NULL, msg);
+	return err < 0 ? err : rest_send(m, (struct call){ .method = "POST", .body = body,
+		.url = arena_printf(m->arena, "%s/actions", droplet_target(m)) }, NULL, msg);
 }
 
 /* Finds the public address in networks.v4. Until there is one, the machine has no address. */
@@ -362,11 +400,10 @@ static int get_droplet_state(struct machine *m, enum machine_state *state, struc
 	const char *status;
 	int err;
 
-	/* `ls` and `ip` work without the token, which is not saved. */
+	/* `ls` and `ip` work without the token, which may not be saved. */
 	if (driver_lacks_secret(m, "AccessToken"))
 		return driver_dial(m, state);
-	err = ask_droplets(m, "GET", arena_printf(m->arena, "/v2/droplets/%lld",
-		(long long)driver_number(m, "DropletID")), NULL, &answer, msg);
+	err = rest_get(m, droplet_target(m), &answer, msg);
 	if (err < 0)
 		return err;
 	*state = MACHINE_ERROR;
@@ -377,9 +414,20 @@ static int get_droplet_state(struct machine *m, enum machine_state *state, struc
 	return take_droplet_address(m, tree_find(answer, "droplet"), msg);
 }
 
+static const struct cloud digitalocean = {
+	.name = "DigitalOcean",
+	.server = { "droplet", "DropletID", "DropletPending", request_droplet, search_droplet,
+		    delete_droplet, NULL, NULL },
+	.key = { "SSH key", "SSHKeyID", "SSHKeyPending", request_account_key, search_account_key,
+		 delete_account_key, has_fingerprint, MACHINE_SSH_KEY },
+	.choose = choose_droplet, .find_key = find_droplet_key, .secret = rest_secret,
+	/* The limits are 250 requests in a minute, and 5,000 in an hour. */
+	.pace = { "digitalocean", 140, 750 },
+	.prefix = "/v2", .next_page = "links.pages.next", .page_size = 200,
+};
+
 const struct driver driver_digitalocean = {
 	.name = "digitalocean", .settings = settings, .check = check_digitalocean,
-	.create = create_digitalocean, .remove = remove_digitalocean, .act = act_on_droplet,
-	.state = get_droplet_state, .find_key = find_droplet_key, .noun = "droplet",
-	.id_key = "DropletID",
+	.create = create_digitalocean, .remove = cloud_remove, .act = act_on_droplet,
+	.state = get_droplet_state, .cloud = &digitalocean,
 };

@@ -1,13 +1,17 @@
 /*
- * The driver `hetzner`: servers, with the API of Hetzner Cloud, version 1. Names of servers and of
- * SSH keys are unique in a project, so what a request without an answer may have created is found
- * by the machine's name. ServerIDPending and OwnKeyIDPending are 1 until such an answer is known.
- * The other members of the config are those of docker-machine-driver-hetzner.
+ * The driver `hetzner`: servers, with the API of Hetzner Cloud, version 1. The config has the
+ * members of docker-machine-driver-hetzner. Names of servers and of SSH keys are unique in a
+ * project. After a request without an answer (cloud.h), the object with the machine's name is ours
+ * if it has the machine's public key, or the label with the config's RequestID.
  */
 #include <string.h>
 
-#include "applets/machine/call.h"
-#include "applets/machine/driver.h"
+#include "applets/machine/rest.h"
+#include "base/timefmt.h"
+
+enum { ACTION_MS = 600000, ACTION_PAUSE_MS = 2000 };
+
+#define LABEL "swarmbox-request"
 
 static const struct setting settings[] = {
 	{ "hetzner-api-token", "HETZNER_API_TOKEN", "AccessToken", SETTING_TEXT, SETTING_SECRET,
@@ -18,9 +22,10 @@ static const struct setting settings[] = {
 	  "Id of an SSH key in the project (default: a new key)" },
 	{ "hetzner-existing-key-path", "HETZNER_EXISTING_KEY_PATH", "SSHKey", SETTING_TEXT, 0,
 	  NULL, "SSH private key for that id (default: your own keys)" },
-	{ "hetzner-image", "HETZNER_IMAGE", "Image", SETTING_TEXT, 0, "debian-13", "Image" },
+	{ "hetzner-image", "HETZNER_IMAGE", "Image", SETTING_TEXT, 0, NULL,
+	  "Image (default: the newest Debian)" },
 	{ "hetzner-server-location", "HETZNER_LOCATION", "Location", SETTING_TEXT, 0, NULL,
-	  "Location (default: chosen by Hetzner)" },
+	  "Location (default: one with the type on sale)" },
 	{ "hetzner-server-type", "HETZNER_TYPE", "Type", SETTING_TEXT, 0, "cx23", "Server type" },
 	{ "hetzner-ssh-port", "HETZNER_SSH_PORT", MACHINE_SSH_PORT, SETTING_NUMBER, 0, "22",
 	  "SSH port" },
@@ -31,122 +36,249 @@ static const struct setting settings[] = {
 	{ .flag = NULL },
 };
 
-/* Sends a request; target: "/servers". */
-static int ask_hetzner(struct machine *m, const char *method, const char *target,
-		       const struct tree *body, struct tree **answer, struct errmsg *msg)
-{
-	struct call c = { .provider = "Hetzner", .method = method, .body = body };
-	int err = driver_secret(m, "AccessToken", &c.token, msg);
+/* ---- type, location and image -------------------------------------------------------------- */
 
-	c.url = arena_printf(m->arena, "%s/v1%s", driver_text_or_default(m, "APIURL"), target);
-	return err < 0 ? err : call_provider(m, &c, answer, msg);
+/* Returns 1 if a type can be ordered in this element of its "locations". */
+static int is_on_sale(struct machine *m, const struct tree *place)
+{
+	const char *end = tree_text(place, "deprecation.unavailable_after");
+	int64_t end_ns;
+
+	if (time_parse(slice_of(end), &end_ns) == 0 && end_ns <= m->world->wall_ns(m->world))
+		return 0;
+	return place && (!tree_find(place, "available") || tree_is_true(place, "available"));
 }
 
-/* Finds the id of the server or key with the machine's name; list: "servers" or "ssh_keys".
- * *id = 0: there is no such object. */
-static int find_named_id(struct machine *m, const char *list, int64_t *id, struct errmsg *msg)
+static int64_t price_in(const struct tree *type, const struct tree *place)
 {
-	struct tree *answer = NULL;
-	const struct tree *found;
-	int err = ask_hetzner(m, "GET", arena_printf(m->arena, "/%s?name=%s", list,
-		call_encode(m, m->name)), NULL, &answer, msg);
-
-	found = err == 0 ? tree_find(answer, list) : NULL;
-	if (err == 0 && !found)
-		err = errmsg_set(msg, ERR_CORRUPT, "Hetzner: its answer has no %s", list);
-	found = found ? found->first : NULL;
-	/* Compare the name, in case the server ignores the query. */
-	while (found && strcmp(tree_text(found, "name"), m->name) != 0)
-		found = found->next;
-	*id = tree_number(found, "id");
-	return err;
+	return rest_hundredths(rest_find(rest_items(type, "prices"), "location",
+		tree_text(place, "name")), "price_monthly.net");
 }
 
-static void set_pending(struct machine *m, const char *key, int pending)
+/* Returns the cheapest location that sells the type, or NULL. only: the user's location, or "". */
+static const struct tree *find_cheapest_place(struct machine *m, const struct tree *type,
+					      const char *only)
 {
-	driver_set_number(m, arena_printf(m->arena, "%sPending", key), pending);
+	const struct tree *best = NULL;
+
+	for (const struct tree *p = rest_items(type, "locations"); p; p = p->next)
+		if (is_on_sale(m, p) && (!*only || strcmp(tree_text(p, "name"), only) == 0) &&
+		    (!best || price_in(type, p) < price_in(type, best)))
+			best = p;
+	return best;
 }
 
-static int is_pending(struct machine *m, const char *key)
+/* Refuses the type, and names what is on sale: other types, and the type's other locations. */
+static int refuse_server_type(struct machine *m, const struct tree *types, struct errmsg *msg)
 {
-	return driver_number(m, arena_printf(m->arena, "%sPending", key)) != 0;
-}
+	const struct tree *wanted = rest_find(types, "name", driver_text(m, "Type"));
+	const char *location = driver_text(m, "Location");
+	struct rest_offers others = { .count = 0 }, places = { .count = 0 };
 
-/* Sends a POST that creates an object, and stores its id under `key`. If the answer is lost, finds
- * the object by its name. */
-static int create_object(struct machine *m, const char *list, const struct tree *body,
-			 const char *key, struct errmsg *msg)
-{
-	const char *member = strcmp(list, "servers") == 0 ? "server.id" : "ssh_key.id";
-	struct tree *answer = NULL;
-	int64_t id = 0;
-	int err = find_named_id(m, list, &id, msg);
+	for (const struct tree *t = types; t; t = t->next) {
+		const struct tree *place = find_cheapest_place(m, t, location);
 
-	if (err < 0)
-		return err;
-	if (id && !is_pending(m, key))
-		return errmsg_set(msg, ERR_EXISTS, "Hetzner already has \"%s\" in its %s", m->name,
-				  list);
-	set_pending(m, key, 1);
-	err = machine_save(m, msg);
-	if (err == 0 && !id) {
-		err = ask_hetzner(m, "POST", arena_printf(m->arena, "/%s", list), body, &answer,
-				  msg);
-		id = tree_number(answer, member);
-		if (strcmp(list, "servers") == 0)
-			err = driver_name_settings(m, (const char *const[]){ "Image", "Type",
-				"Location", NULL }, err, msg);
+		if (place && t != wanted &&
+		    2 * (uint64_t)rest_hundredths(t, "memory") >=
+		    (uint64_t)rest_hundredths(wanted, "memory"))
+			rest_offer(&others, tree_text(t, "name"), price_in(t, place));
 	}
-	if (id <= 0 && err == 0)
-		return errmsg_set(msg, ERR_CORRUPT, "Hetzner: its answer has no %s", member);
-	if (call_may_have_arrived(err))
-		(void)find_named_id(m, list, &id, NULL);	/* the first error counts */
-	driver_set_number(m, key, id > 0 ? id : 0);
-	set_pending(m, key, id <= 0 && call_may_have_arrived(err));
-	if (id > 0)
-		return machine_save(m, msg);
-	(void)machine_save(m, NULL);	/* the first error counts */
-	return err;
+	for (const struct tree *p = rest_items(wanted, "locations"); p; p = p->next)
+		if (is_on_sale(m, p) && strcmp(tree_text(p, "name"), location) != 0)
+			rest_offer(&places, tree_text(p, "name"), price_in(wanted, p));
+	return driver_refuse(m, "Type", msg, "%s%s%s. On sale, without tax: %s%s%s",
+		wanted ? "sold out" : "Hetzner has no such type", *location ? " in " : "", location,
+		rest_offers_text(m, &others),
+		places.count ? ". --hetzner-server-location finds it in " : "",
+		places.count ? rest_offers_text(m, &places) : "");
 }
 
-static int check_hetzner(struct machine *m, struct errmsg *msg)
+static int check_hetzner_location(struct machine *m, const struct tree *types, struct errmsg *msg)
 {
-	const char *type = driver_text(m, "Type");
-	struct tree *answer = NULL;
-	int err = ask_hetzner(m, "GET", arena_printf(m->arena, "/server_types?name=%s",
-		call_encode(m, type)), NULL, &answer, msg);
+	const char *names = " ";
 
+	for (const struct tree *t = types; t; t = t->next)
+		for (const struct tree *p = rest_items(t, "locations"); p; p = p->next) {
+			const char *word = arena_printf(m->arena, " %s ", tree_text(p, "name"));
+
+			if (strcmp(tree_text(p, "name"), driver_text(m, "Location")) == 0)
+				return 0;
+			if (!strstr(names, word) && strlen(names) < ERRMSG_MAX)
+				names = arena_printf(m->arena, "%s%s", names, word + 1);
+		}
+	return driver_refuse(m, "Location", msg, "Hetzner has no such location. Its locations "
+		"are:%.*s", (int)strlen(names) - 1, names);
+}
+
+/* Checks the type and the location. If the user has left the location open and the type is sold out
+ * in some, sets ChosenLocation, but not to one with a higher price than the type's lowest. */
+static int choose_type_and_place(struct machine *m, const struct tree **type, struct errmsg *msg)
+{
+	const char *location = driver_text(m, "Location");
+	const struct tree *types, *place;
+	int err = rest_list(m, "/server_types", "server_types", &types, msg);
+
+	if (err == 0 && *location)
+		err = check_hetzner_location(m, types, msg);
 	if (err < 0)
 		return err;
-	if (!tree_find(answer, "server_types") || !tree_find(answer, "server_types")->first)
-		return errmsg_set(msg, ERR_NOT_FOUND, "Hetzner has no server type \"%s\"", type);
+	*type = rest_find(types, "name", driver_text(m, "Type"));
+	place = find_cheapest_place(m, *type, location);
+	if (!place)
+		return refuse_server_type(m, types, msg);
+	driver_set_text(m, "ChosenLocation", "");
+	for (const struct tree *p = rest_items(*type, "locations"); p && !*location; p = p->next) {
+		if (price_in(*type, p) && price_in(*type, p) < price_in(*type, place))
+			return refuse_server_type(m, types, msg);
+		if (!is_on_sale(m, p))
+			driver_set_text(m, "ChosenLocation", tree_text(place, "name"));
+	}
 	return 0;
 }
 
-static int create_hetzner_key(struct machine *m, struct errmsg *msg)
+/* Checks the image for this processor, or chooses the newest Debian. */
+static int choose_hetzner_image(struct machine *m, const char *processor, struct errmsg *msg)
 {
-	struct tree *body = tree_new(m->arena);
-	const char *text;
+	const char *image = driver_text(m, "Image"), *debian = "";
+	const struct tree *images;
+	struct tree *answer = NULL;
+	int64_t id;
 	int err;
 
-	if (driver_number(m, "KeyID"))
-		return machine_copy_key(m, driver_text(m, "SSHKey"), msg);
-	err = machine_make_key(m, &text, msg);
-	if (err < 0 || driver_number(m, "OwnKeyID"))
+	if (slice_to_i64(slice_of(image), &id) == 0) {
+		err = rest_get(m, arena_printf(m->arena, "/images/%s", image), &answer, msg);
+		if (err == 0 && strcmp(tree_text(answer, "image.architecture"), processor) == 0)
+			return 0;
+		if (err < 0 && err != ERR_NOT_FOUND)
+			return err;
+	}
+	err = rest_list(m, arena_printf(m->arena, "/images?type=system&type=app&architecture=%s"
+		"&include_deprecated=true", call_encode(m, processor)), "images", &images, msg);
+	if (err < 0 || (*image && rest_find(images, "name", image)))
+		return err;
+	for (const struct tree *t = images; t; t = t->next)
+		if (!*tree_text(t, "deprecated") &&
+		    rest_debian_version(tree_text(t, "name"), "") > rest_debian_version(debian, ""))
+			debian = tree_text(t, "name");
+	if (*image)
+		return driver_refuse(m, "Image", msg, "Hetzner has no such image for %s%s%s",
+			processor, *debian ? ". Its newest Debian is " : "", debian);
+	driver_set_text(m, "Image", debian);
+	return *debian ? 0 : errmsg_set(msg, ERR_INVALID, "Hetzner lists no Debian: name an image "
+		"with --hetzner-image");
+}
+
+static int find_hetzner_key(struct machine *m, struct errmsg *msg)
+{
+	const char *key = driver_number(m, "KeyID") ? "KeyID" : "OwnKeyID";
+
+	return !driver_number(m, key) ? ERR_NOT_FOUND :
+		rest_get(m, rest_target(m, "/ssh_keys", key), NULL, msg);
+}
+
+static int choose_hetzner(struct machine *m, struct errmsg *msg)
+{
+	const struct tree *type = NULL;
+	int err = driver_check_files(m, "SSHKey", msg);
+
+	if (err == 0)
+		err = choose_type_and_place(m, &type, msg);
+	if (err == 0)
+		err = choose_hetzner_image(m, tree_text(type, "architecture"), msg);
+	if (err < 0 || !driver_number(m, "KeyID"))
+		return err;
+	err = find_hetzner_key(m, msg);
+	return err != ERR_NOT_FOUND ? err :
+		driver_refuse(m, "KeyID", msg, "the project has no such SSH key");
+}
+
+/* ---- key and server ------------------------------------------------------------------------ */
+
+/* Finds the server or key with the machine's name; list: "servers" or "ssh_keys". *found = NULL:
+ * there is no such object. */
+static int find_named_object(struct machine *m, const char *list, const struct tree **found,
+			     struct errmsg *msg)
+{
+	const struct tree *first = NULL;
+	int err = rest_list(m, arena_printf(m->arena, "/%s?name=%s", list, call_encode(m, m->name)),
+		list, &first, msg);
+
+	/* Compare the name, in case the server ignores the query. */
+	*found = rest_find(first, "name", m->name);
+	return err;
+}
+
+/* Waits for the end of the action in an answer. ERR_INVALID: the action has failed. */
+static int wait_for_action(struct machine *m, const struct tree *answer, struct errmsg *msg)
+{
+	uint64_t until_ms = m->world->now_ms(m->world) + ACTION_MS;
+	const char *target = arena_printf(m->arena, "/actions/%lld",
+		(long long)tree_number(answer, "action.id"));
+
+	while (strcmp(tree_text(answer, "action.status"), "running") == 0) {
+		struct tree *next = NULL;
+		int err;
+
+		if (m->world->now_ms(m->world) >= until_ms)
+			return errmsg_set(msg, ERR_TIMEOUT, "Hetzner has not finished %s after %d "
+				"minutes", tree_text(answer, "action.command"), ACTION_MS / 60000);
+		if (m->world->wait(m->world, ACTION_PAUSE_MS))
+			return errmsg_set(msg, ERR_UNAVAILABLE, "interrupted");
+		err = rest_get(m, target, &next, msg);
+		if (err < 0 && err != ERR_NOT_FOUND)	/* a new action may be unknown, too */
+			return err;
+		answer = tree_find(next, "action") ? next : answer;
+	}
+	if (strcmp(tree_text(answer, "action.status"), "error") != 0)
+		return 0;
+	return errmsg_set(msg, ERR_INVALID, "Hetzner: %s has failed: %s (%s)",
+		tree_text(answer, "action.command"), tree_text(answer, "action.error.message"),
+		tree_text(answer, "action.error.code"));
+}
+
+static int request_hetzner_key(struct machine *m, struct errmsg *msg)
+{
+	struct tree *body = tree_new(m->arena), *answer = NULL;
+	const char *text;
+	int err = machine_make_key(m, &text, msg);
+
+	if (err < 0)
 		return err;
 	tree_set_text(m->arena, body, "name", m->name);
 	tree_set_text(m->arena, body, "public_key", text);
-	return create_object(m, "ssh_keys", body, "OwnKeyID", msg);
+	err = rest_send(m, (struct call){ .method = "POST", .url = "/ssh_keys", .body = body,
+					  .pending = "OwnKeyIDPending" }, &answer, msg);
+	rest_take_id(m, "OwnKeyID", tree_find(answer, "ssh_key"));
+	return err;
 }
 
-static int create_hetzner(struct machine *m, struct errmsg *msg)
+static int search_hetzner_key(struct machine *m, struct errmsg *msg)
 {
-	struct tree *body = tree_new(m->arena);
-	const char *location = driver_text(m, "Location"), *data;
-	int err = create_hetzner_key(m, msg);
+	const struct tree *found;
+	const char *text;
+	int err = cloud_public_key(m, &text, msg);
 
 	if (err == 0)
-		err = driver_user_data(m, &data, msg);
+		err = find_named_object(m, "ssh_keys", &found, msg);
+	if (err < 0)
+		return err;
+	if (cloud_is_same_key(tree_text(found, "public_key"), text))
+		rest_take_id(m, "OwnKeyID", found);
+	return driver_number(m, "OwnKeyID") ? 0 : ERR_NOT_FOUND;
+}
+
+static int delete_hetzner_key(struct machine *m, struct errmsg *msg)
+{
+	return rest_send(m, (struct call){ .method = "DELETE",
+		.url = rest_target(m, "/ssh_keys", "OwnKeyID") }, NULL, msg);
+}
+
+static int write_hetzner_server(struct machine *m, struct tree *body, struct errmsg *msg)
+{
+	const char *location = driver_text(m, *driver_text(m, "Location") ? "Location" :
+		"ChosenLocation"), *data;
+	int err = driver_user_data(m, &data, msg);
+
 	if (err < 0)
 		return err;
 	tree_set_text(m->arena, body, "name", m->name);
@@ -157,39 +289,101 @@ static int create_hetzner(struct machine *m, struct errmsg *msg)
 	tree_set_only(m->arena, body, "ssh_keys", tree_find(m->config, driver_number(m, "KeyID") ?
 		"Driver.KeyID" : "Driver.OwnKeyID"));
 	tree_set_text(m->arena, body, "user_data", data);
-	if (!driver_number(m, "ServerID"))
-		err = create_object(m, "servers", body, "ServerID", msg);
+	tree_set_text(m->arena, body, "labels." LABEL, cloud_new_token(m, "RequestID"));
+	return 0;
+}
+
+static int request_hetzner_server(struct machine *m, struct errmsg *msg)
+{
+	struct tree *body = tree_new(m->arena), *answer = NULL;
+	const struct tree *types;
+	int err = write_hetzner_server(m, body, msg);
+
+	if (err < 0)
+		return err;
+	err = rest_send(m, (struct call){ .method = "POST", .url = "/servers", .body = body,
+					  .pending = "ServerIDPending" }, &answer, msg);
+	rest_take_id(m, "ServerID", tree_find(answer, "server"));
+	if (tree_number(answer, "action.id") > 0)
+		driver_set_number(m, "ActionID", tree_number(answer, "action.id"));
+	if (err == ERR_FULL && rest_list(m, "/server_types", "server_types", &types, NULL) == 0)
+		return refuse_server_type(m, types, msg);
+	return driver_name_settings(m, (const char *const[]){ "Image", "Type", "Location", NULL },
+		err, msg);
+}
+
+static int search_hetzner_server(struct machine *m, struct errmsg *msg)
+{
+	const struct tree *found;
+	int err = find_named_object(m, "servers", &found, msg);
+
+	if (err < 0)
+		return err;
+	/* The first release has neither a RequestID nor the label. */
+	if (strcmp(tree_text(found, "labels." LABEL), driver_text(m, "RequestID")) == 0)
+		rest_take_id(m, "ServerID", found);
+	return driver_number(m, "ServerID") ? 0 : ERR_NOT_FOUND;
+}
+
+static int delete_hetzner_server(struct machine *m, struct errmsg *msg)
+{
+	struct tree *answer = NULL;
+	int err = rest_send(m, (struct call){ .method = "DELETE",
+		.url = rest_target(m, "/servers", "ServerID") }, &answer, msg);
+
+	return err < 0 ? err : wait_for_action(m, answer, msg);
+}
+
+/* ---- the driver -------------------------------------------------------------------------- */
+
+static int check_hetzner(struct machine *m, struct errmsg *msg)
+{
+	const struct cloud *cloud = m->driver->cloud;
+	const struct tree *found = NULL;
+	const char *list = "servers";
+	int err = cloud_may_exist(m, &cloud->server) ? 0 : find_named_object(m, list, &found, msg);
+
+	if (err == 0 && !found && !driver_number(m, "KeyID") && !cloud_may_exist(m, &cloud->key)) {
+		list = "ssh_keys";
+		err = find_named_object(m, list, &found, msg);
+	}
+	return err < 0 || !found ? err :
+		errmsg_set(msg, ERR_EXISTS, "Hetzner already has \"%s\" in its %s", m->name, list);
+}
+
+/* Waits for the action that creates the server: only that tells why a server does not start. */
+static int wait_for_creation(struct machine *m, struct errmsg *msg)
+{
+	struct tree *known = tree_new(m->arena);
+	int err;
+
+	if (!driver_number(m, "ActionID"))
+		return 0;
+	tree_set_number(m->arena, known, "action.id", driver_number(m, "ActionID"));
+	tree_set_text(m->arena, known, "action.status", "running");
+	tree_set_text(m->arena, known, "action.command", "create_server");
+	err = wait_for_action(m, known, msg);
+	tree_remove(m->config, "Driver.ActionID");
+	return driver_name_settings(m, (const char *const[]){ "Image", "Type", "Location", NULL },
+		err, msg);
+}
+
+static int create_hetzner(struct machine *m, struct errmsg *msg)
+{
+	const struct cloud *cloud = m->driver->cloud;
+	int err = driver_number(m, "KeyID") ? machine_copy_key(m, driver_text(m, "SSHKey"), msg) :
+		cloud_create(m, &cloud->key, msg);
+
+	/* A server with a key that is not known everywhere yet would be refused. */
+	if (err == 0 && !driver_number(m, "KeyID") && !cloud_has_id(m, &cloud->server))
+		err = cloud_insist(m, find_hetzner_key, msg);
+	if (err == 0)
+		err = cloud_create(m, &cloud->server, msg);
 	if (err < 0)
 		return err;
 	machine_say(m, "Server %lld is starting...", (long long)driver_number(m, "ServerID"));
-	return driver_wait(m, MACHINE_RUNNING, msg);
-}
-
-static int delete_object(struct machine *m, const char *list, const char *key, struct errmsg *msg)
-{
-	int64_t id = driver_number(m, key);
-	int err = !id && is_pending(m, key) ? find_named_id(m, list, &id, msg) : 0;
-
-	if (err < 0 || !id)
-		return err;
-	err = ask_hetzner(m, "DELETE", arena_printf(m->arena, "/%s/%lld", list, (long long)id),
-			  NULL, NULL, msg);
-	return err == ERR_NOT_FOUND ? 0 : err;
-}
-
-static int find_hetzner_key(struct machine *m, struct errmsg *msg)
-{
-	int64_t id = driver_number(m, driver_number(m, "KeyID") ? "KeyID" : "OwnKeyID");
-
-	return !id ? ERR_NOT_FOUND : ask_hetzner(m, "GET", arena_printf(m->arena, "/ssh_keys/%lld",
-		(long long)id), NULL, NULL, msg);
-}
-
-static int remove_hetzner(struct machine *m, struct errmsg *msg)
-{
-	int err = delete_object(m, "servers", "ServerID", msg);
-
-	return err < 0 ? err : delete_object(m, "ssh_keys", "OwnKeyID", msg);
+	err = wait_for_creation(m, msg);
+	return err < 0 ? err : cloud_wait(m, m->driver->state, msg);
 }
 
 static int act_on_hetzner(struct machine *m, enum driver_act act, struct errmsg *msg)
@@ -198,9 +392,12 @@ static int act_on_hetzner(struct machine *m, enum driver_act act, struct errmsg 
 		[DRIVER_START] = "poweron", [DRIVER_STOP] = "shutdown", [DRIVER_KILL] = "poweroff",
 		[DRIVER_RESTART] = "reboot",
 	};
+	struct tree *answer = NULL;
+	int err = rest_send(m, (struct call){ .method = "POST", .url = arena_printf(m->arena,
+		"%s/actions/%s", rest_target(m, "/servers", "ServerID"), names[act]) }, &answer,
+		msg);
 
-	return ask_hetzner(m, "POST", arena_printf(m->arena, "/servers/%lld/actions/%s",
-		(long long)driver_number(m, "ServerID"), names[act]), NULL, NULL, msg);
+	return err < 0 ? err : wait_for_action(m, answer, msg);
 }
 
 static int get_hetzner_state(struct machine *m, enum machine_state *state, struct errmsg *msg)
@@ -212,17 +409,16 @@ static int get_hetzner_state(struct machine *m, enum machine_state *state, struc
 		{ "initializing", MACHINE_STARTING }, { "starting", MACHINE_STARTING },
 		{ "running", MACHINE_RUNNING }, { "stopping", MACHINE_STOPPING },
 		{ "off", MACHINE_STOPPED }, { "rebuilding", MACHINE_STARTING },
-		{ "migrating", MACHINE_STARTING },
+		{ "migrating", MACHINE_STARTING }, { "deleting", MACHINE_STOPPING },
 	};
 	struct tree *answer = NULL;
 	const char *status, *address;
 	int err;
 
-	/* `ls` and `ip` work without the token, which is not saved. */
+	/* `ls` and `ip` work without the token, which may not be saved. */
 	if (driver_lacks_secret(m, "AccessToken"))
 		return driver_dial(m, state);
-	err = ask_hetzner(m, "GET", arena_printf(m->arena, "/servers/%lld",
-		(long long)driver_number(m, "ServerID")), NULL, &answer, msg);
+	err = rest_get(m, rest_target(m, "/servers", "ServerID"), &answer, msg);
 	if (err < 0)
 		return err;
 	*state = MACHINE_ERROR;
@@ -234,9 +430,20 @@ static int get_hetzner_state(struct machine *m, enum machine_state *state, struc
 	return *address ? driver_take_address(m, address, "Hetzner's public_net.ipv4.ip", msg) : 0;
 }
 
+static const struct cloud hetzner = {
+	.name = "Hetzner",
+	.server = { "server", "ServerID", "ServerIDPending", request_hetzner_server,
+		    search_hetzner_server, delete_hetzner_server, NULL, NULL },
+	.key = { "SSH key", "OwnKeyID", "OwnKeyIDPending", request_hetzner_key, search_hetzner_key,
+		 delete_hetzner_key, NULL, NULL },
+	.choose = choose_hetzner, .find_key = find_hetzner_key, .secret = rest_secret,
+	/* A project has 3,600 requests, and regains one each second. Others may need some. */
+	.pace = { "hetzner", 600, 1000 },
+	.prefix = "/v1", .next_page = "meta.pagination.next_page", .page_size = 50,
+};
+
 const struct driver driver_hetzner = {
 	.name = "hetzner", .settings = settings, .check = check_hetzner,
-	.create = create_hetzner, .remove = remove_hetzner, .act = act_on_hetzner,
-	.state = get_hetzner_state, .find_key = find_hetzner_key, .noun = "server",
-	.id_key = "ServerID",
+	.create = create_hetzner, .remove = cloud_remove, .act = act_on_hetzner,
+	.state = get_hetzner_state, .cloud = &hetzner,
 };

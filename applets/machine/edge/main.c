@@ -140,6 +140,7 @@ static int name_program(struct edge *e, int argc, char **argv)
 	if (before < 0)
 		return 0;
 	title = file_name_of(words.items[0]);
+	e->world.is_docker_machine = strcmp(title, "docker-machine") == 0;
 	if (strncmp(title, "docker-", 7) != 0)
 		docker = NULL;
 	for (int i = 1; docker && !before && !more && i < argc; i++)

@@ -1,0 +1,20 @@
+/* amazon_choice.h - checks an instance's type, image and subnet, and chooses what is open. Pure.
+ *
+ * A policy that was written for docker-machine may forbid asking for types and images. Then those
+ * checks are left to RunInstances.
+ */
+#ifndef SB_MACHINE_AMAZON_CHOICE_H
+#define SB_MACHINE_AMAZON_CHOICE_H
+#include "applets/machine/machine.h"
+
+/* Member of "Driver": the subnets to try in turn, one for each zone that offers the type. */
+#define AMAZON_SUBNETS "Subnets"
+/* Member of "Driver": true if the image would keep its root disk after the instance's end. */
+#define AMAZON_KEEPS_ROOT "ImageKeepsRoot"
+
+/* Sets AMAZON_SUBNETS, VpcId, AMI, and the image's SSHUser and DeviceName. msg names the flag at
+ * fault. */
+int amazon_choice_make(struct machine *m, struct errmsg *msg);
+/* Adds to the message of a sold-out type what else the region offers. Returns ERR_FULL. */
+int amazon_choice_sold_out(struct machine *m, struct errmsg *msg);
+#endif

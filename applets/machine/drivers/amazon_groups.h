@@ -1,0 +1,16 @@
+/* amazon_groups.h - an instance's security groups. Pure.
+ *
+ * The machines of a VPC share their groups, which cost nothing and are never deleted. The group
+ * "docker-machine", and any that `create` makes, opens SSH and the ports with TLS to all, and every
+ * port to its members. A port that has a rule already keeps it, however narrow. Other groups only
+ * get the ports of --amazonec2-open-port.
+ */
+#ifndef SB_MACHINE_AMAZON_GROUPS_H
+#define SB_MACHINE_AMAZON_GROUPS_H
+#include "applets/machine/machine.h"
+
+/* Checks the flags for groups and ports in the config's VpcId; changes nothing at Amazon. */
+int amazon_groups_check(struct machine *m, struct errmsg *msg);
+/* Finds or creates the groups, opens their ports, and sets SecurityGroupIds. */
+int amazon_groups_prepare(struct machine *m, struct errmsg *msg);
+#endif

@@ -1,0 +1,421 @@
+/* Implements amazon_keys.h. Each source returns ERR_NOT_FOUND to pass on to the next. */
+#include "applets/machine/drivers/amazon_keys.h"
+
+#include <string.h>
+
+#include "applets/machine/driver.h"
+
+enum {
+	FILE_MAX = 1 << 20,
+	METADATA_MS = 2000,
+	METADATA_TRIES = 3,
+	PROCESS_MS = 120000, /* it may ask for a second factor */
+};
+
+#define FOUND "Found." /* in m->secrets */
+
+static const char *read_aws_variable(struct machine *m, const char *name)
+{
+	const char *value = m->world->env(m->world, name);
+
+	return value ? value : "";
+}
+
+/* Takes three values, of which the last two may be "@PATH". */
+static int take_given_keys(struct machine *m, struct amazon_keys given, struct amazon_keys *keys,
+			   struct errmsg *msg)
+{
+	if (!*given.secret)
+		return ERR_NOT_FOUND;
+	*keys = given;
+	if (driver_read_secret(m, given.secret, &keys->secret, msg) < 0 ||
+	    driver_read_secret(m, given.token, &keys->token, msg) < 0)
+		return ERR_DENIED;
+	if (!*given.id)
+		return errmsg_set(msg, ERR_DENIED,
+				  "the secret key needs its --amazonec2-access-key, or "
+				  "$AWS_ACCESS_KEY_ID");
+	return 0;
+}
+
+/* from: m->secrets, or the config's "Driver". The id is always in the config. */
+static int take_own_keys(struct machine *m, const struct tree *from, struct amazon_keys *keys,
+			 struct errmsg *msg)
+{
+	const struct amazon_keys given = {
+		driver_text(m, "AccessKey"), tree_text(from, "SecretKey"),
+		tree_text(from, "SessionToken"), "",
+		from == m->secrets ? "--amazonec2-access-key and --amazonec2-secret-key, or their "
+				     "variables" :
+				     "the saved --amazonec2-access-key and --amazonec2-secret-key"
+	};
+
+	return take_given_keys(m, given, keys, msg);
+}
+
+/* A secret without an id belongs to the machine's own key. */
+static int take_environment_keys(struct machine *m, struct amazon_keys *keys, struct errmsg *msg)
+{
+	const char *id = read_aws_variable(m, "AWS_ACCESS_KEY_ID");
+	const struct amazon_keys given = { *id ? id : driver_text(m, "AccessKey"),
+					   read_aws_variable(m, "AWS_SECRET_ACCESS_KEY"),
+					   read_aws_variable(m, "AWS_SESSION_TOKEN"), "",
+					   "$AWS_ACCESS_KEY_ID and $AWS_SECRET_ACCESS_KEY" };
+
+	return take_given_keys(m, given, keys, msg);
+}
+
+/* Reads the JSON of a program, or of the metadata service, which calls the token "Token". */
+static int take_json_keys(struct machine *m, struct slice text, struct amazon_keys *keys,
+			  struct errmsg *msg)
+{
+	size_t end = text.len;
+
+	/* A program's warnings may surround it. */
+	while (end > 0 && text.data[end - 1] != '}')
+		end--;
+	text.len = end;
+	const struct tree *t =
+		end ? tree_parse(m->arena, slice_skip(text, slice_find(text, '{')), NULL) : NULL;
+
+	keys->id = tree_text(t, "AccessKeyId");
+	keys->secret = tree_text(t, "SecretAccessKey");
+	keys->token = tree_text(t, tree_find(t, "Token") ? "Token" : "SessionToken");
+	if (*keys->id && *keys->secret)
+		return 0;
+	return errmsg_set(msg, ERR_DENIED, "%s gives no AccessKeyId and SecretAccessKey",
+			  keys->source);
+}
+
+/* ---- profiles ---------------------------------------------------------------------------- */
+
+static struct slice cut_section_word(struct slice *rest)
+{
+	struct slice word = { rest->data, 0 };
+
+	while (word.len < rest->len && rest->data[word.len] != ' ' && rest->data[word.len] != '\t')
+		word.len++;
+	*rest = slice_trim(slice_skip(*rest, word.len));
+	if (word.len && word.data[0] == '"')
+		word = slice_skip(word, 1);
+	if (word.len && word.data[word.len - 1] == '"')
+		word.len--;
+	return word;
+}
+
+static int is_section_named(struct slice line, struct slice name)
+{
+	line = slice_skip(line, 1);
+	line = slice_trim(slice_cut(&line, ']'));
+	while (line.len && name.len)
+		if (!slice_equal(cut_section_word(&line), cut_section_word(&name)))
+			return 0;
+	return !line.len && !name.len;
+}
+
+/* Stores "name = value" or "name: value"; names have no case. */
+static void take_profile_line(struct arena *a, struct tree *section, struct slice line)
+{
+	size_t equals = slice_find(line, '='), colon = slice_find(line, ':');
+	char *name = arena_str(a, slice_trim(slice_cut(&line, equals < colon ? '=' : ':')));
+
+	for (char *c = name; *c; c++)
+		*c = *c >= 'A' && *c <= 'Z' ? (char)(*c - 'A' + 'a') : *c;
+	if (*name && !strchr(name, '.'))
+		tree_set_text(a, section, name, arena_str(a, slice_trim(line)));
+}
+
+struct tree *amazon_keys_section(struct arena *a, struct slice text, const char *name)
+{
+	struct tree *section = NULL;
+	size_t outer_indent = SIZE_MAX;
+	int is_inside = 0;
+
+	if (slice_has_prefix(text, "\xef\xbb\xbf"))
+		text = slice_skip(text, 3);
+	while (text.len) {
+		struct slice whole = slice_cut(&text, '\n'), line = slice_trim(whole);
+
+		if (!line.len || line.data[0] == '#' || line.data[0] == ';')
+			continue;
+		size_t indent = (size_t)(line.data - whole.data);
+
+		if (line.data[0] == '[') {
+			is_inside = is_section_named(line, slice_of(name));
+			section = is_inside && !section ? tree_new(a) : section;
+			outer_indent = SIZE_MAX;
+		} else if (is_inside && indent <= outer_indent) {
+			/* Deeper lines belong to a setting without a value, such as "s3 =". */
+			outer_indent = line.data[line.len - 1] == '=' ? indent : SIZE_MAX;
+			take_profile_line(a, section, line);
+		}
+	}
+	return section;
+}
+
+/* Reads a section of the file that the variable names, or else of ~/.aws/FILE. */
+static int read_aws_section(struct machine *m, const char *const file[2], const char *name,
+			    struct tree **section, struct errmsg *msg)
+{
+	const char *path = read_aws_variable(m, file[0]), *home = read_aws_variable(m, "HOME");
+	struct buf text;
+
+	if (!*path)
+		path = arena_printf(m->arena, "~/.aws/%s", file[1]);
+	if (slice_has_prefix(slice_of(path), "~/"))
+		path = arena_printf(m->arena, "%s%s", home, path + 1);
+	buf_init(&text, FILE_MAX);
+	int err = m->world->read_file(m->world, path, FILE_MAX, &text, msg);
+
+	*section = err == 0 ? amazon_keys_section(m->arena, buf_slice(&text), name) : NULL;
+	buf_wipe(&text);
+	return err < 0 && err != ERR_NOT_FOUND ? ERR_DENIED : 0;
+}
+
+/* Runs a program that prints credentials. Its output is not shown: it may contain them. */
+static int run_keys_program(struct machine *m, const char *const *argv, struct amazon_keys *keys,
+			    struct errmsg *msg)
+{
+	const struct world_program program = { .argv = argv, .timeout_ms = PROCESS_MS };
+	struct buf out;
+	int status = 0;
+
+	buf_init(&out, FILE_MAX);
+	int err = m->world->run(m->world, &program, &status, &out, msg);
+
+	if (err == 0 && status == 0)
+		err = take_json_keys(m, buf_slice(&out), keys, msg);
+	else if (err == 0)
+		err = errmsg_set(msg, ERR_DENIED, "it ends with status %d: run it to see why",
+				 status);
+	buf_wipe(&out);
+	return err < 0 ? ERR_DENIED : 0;
+}
+
+static int use_aws_profile(struct machine *m, const struct tree *own, const struct tree *config,
+			   struct amazon_keys *keys, struct errmsg *msg)
+{
+	const struct tree *fixed = *tree_text(own, "aws_access_key_id") ? own : config;
+	const char *process = tree_text(tree_find(own, "credential_process") ? own : config,
+					"credential_process");
+	const char *const shell[] = { "sh", "-c", process, NULL };
+	const char *const aws[] = { "aws",	 "configure",	"export-credentials",
+				    "--profile", keys->profile, "--format",
+				    "process",	 NULL };
+
+	if (tree_find(own, "role_arn") || tree_find(config, "role_arn") ||
+	    tree_find(config, "sso_account_id") || tree_find(config, "login_session"))
+		return run_keys_program(m, aws, keys, msg) == 0 ?
+			       0 :
+			       errmsg_prefix(msg, ERR_DENIED,
+					     "%s has a role or a login, which needs 'aws configure "
+					     "export-credentials --profile %s'",
+					     keys->source, keys->profile);
+	if (*process && (fixed != own || !own))
+		return run_keys_program(m, shell, keys, msg) == 0 ?
+			       0 :
+			       errmsg_prefix(msg, ERR_DENIED, "the credential_process of %s",
+					     keys->source);
+	keys->id = tree_text(fixed, "aws_access_key_id");
+	keys->secret = tree_text(fixed, "aws_secret_access_key");
+	keys->token = tree_text(fixed, "aws_session_token");
+	if (!*keys->id != !*keys->secret)
+		return errmsg_set(msg, ERR_DENIED,
+				  "%s needs both aws_access_key_id and aws_secret_access_key",
+				  keys->source);
+	return *keys->id ? 0 : ERR_NOT_FOUND;
+}
+
+/* is_named: the user has asked for this profile, so it must exist. */
+static int take_profile_keys(struct machine *m, const char *name, int is_named,
+			     struct amazon_keys *keys, struct errmsg *msg)
+{
+	static const char *const credentials[] = { "AWS_SHARED_CREDENTIALS_FILE", "credentials" };
+	static const char *const configs[] = { "AWS_CONFIG_FILE", "config" };
+	struct tree *own = NULL, *config = NULL;
+	int err = read_aws_section(m, credentials, name, &own, msg);
+
+	if (err == 0)
+		err = read_aws_section(m, configs, arena_printf(m->arena, "profile %s", name),
+				       &config, msg);
+	if (err == 0 && !config && strcmp(name, "default") == 0)
+		err = read_aws_section(m, configs, name, &config, msg);
+	if (err < 0)
+		return err;
+	if (is_named && !own && !config)
+		return errmsg_set(msg, ERR_DENIED,
+				  "$AWS_PROFILE: neither ~/.aws/credentials nor ~/.aws/config has "
+				  "the profile \"%s\"",
+				  name);
+	keys->profile = name;
+	keys->source = arena_printf(m->arena, "the profile \"%s\"", name);
+	return use_aws_profile(m, own, config, keys, msg);
+}
+
+/* ---- roles ------------------------------------------------------------------------------- */
+
+/* Returns the body of an answer with 200, or NULL. */
+static const char *ask_metadata(struct machine *m, const char *method, const char *url,
+				const char *headers)
+{
+	const struct remote_request r = {
+		.method = method, .url = url, .headers = headers, .timeout_ms = METADATA_MS
+	};
+
+	for (int i = 0; i < METADATA_TRIES && !(i && m->world->wait(m->world, METADATA_MS)); i++) {
+		struct remote_answer answer = { .status = 0 };
+
+		if (m->world->exchange(m->world, &r, m->arena, &answer, NULL) < 0)
+			return NULL;
+		if (answer.status == 200)
+			return arena_str(m->arena, slice_trim(answer.body));
+		if (answer.status != 429 && answer.status < 500)
+			return NULL;
+	}
+	return NULL;
+}
+
+/* Other clouds have other services at the same address, and other hosts would wait for it. */
+static int is_host_of_ec2(struct machine *m)
+{
+	static const char *const signs[][2] = {
+		{ "/sys/devices/virtual/dmi/id/sys_vendor", "Amazon EC2" },
+		{ "/sys/hypervisor/uuid", "ec2" },
+	};
+	int found = 0;
+
+	for (size_t i = 0; i < sizeof(signs) / sizeof(*signs) && !found; i++) {
+		struct buf text;
+
+		buf_init(&text, FILE_MAX);
+		found = m->world->read_file(m->world, signs[i][0], FILE_MAX, &text, NULL) == 0 &&
+			slice_has_prefix(buf_slice(&text), signs[i][1]);
+		buf_done(&text);
+	}
+	return found;
+}
+
+static int is_plain_word(const char *text)
+{
+	for (const char *c = text; c && *c; c++)
+		if (*c <= ' ' || *c > '~')
+			return 0;
+	return text && *text;
+}
+
+/* Asks version 2 of the instance metadata service. */
+static const char *ask_instance_role(struct machine *m)
+{
+	struct slice base = slice_of(read_aws_variable(m, "AWS_EC2_METADATA_SERVICE_ENDPOINT"));
+
+	if (slice_is_nocase(slice_of(read_aws_variable(m, "AWS_EC2_METADATA_DISABLED")), "true") ||
+	    (!base.len && !is_host_of_ec2(m)))
+		return NULL;
+	base = base.len ? base : SLICE("http://169.254.169.254");
+	base.len -= base.data[base.len - 1] == '/';
+	const char *url = arena_printf(m->arena, "%.*s/latest/api/token", SLICE_ARGS(base));
+	const char *token =
+		ask_metadata(m, "PUT", url, "X-aws-ec2-metadata-token-ttl-seconds: 60\r\n");
+
+	if (!is_plain_word(token))
+		return NULL;
+	const char *header = arena_printf(m->arena, "X-aws-ec2-metadata-token: %s\r\n", token);
+
+	url = arena_printf(m->arena, "%.*s/latest/meta-data/iam/security-credentials/",
+			   SLICE_ARGS(base));
+	const char *role = ask_metadata(m, "GET", url, header);
+
+	if (!is_plain_word(role))
+		return NULL;
+	return ask_metadata(m, "GET", arena_printf(m->arena, "%s%s", url, role), header);
+}
+
+static int take_role_keys(struct machine *m, struct amazon_keys *keys, struct errmsg *msg)
+{
+	const char *path = read_aws_variable(m, "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI");
+	const char *url = arena_printf(m->arena, "http://169.254.170.2%s", path);
+	const char *text = *path == '/' ? ask_metadata(m, "GET", url, NULL) : ask_instance_role(m);
+
+	keys->profile = "";
+	keys->source = *path == '/' ? "this container's role" : "this instance's role";
+	return text ? take_json_keys(m, slice_of(text), keys, msg) : ERR_NOT_FOUND;
+}
+
+/* ---- the search -------------------------------------------------------------------------- */
+
+static int take_saved_keys(struct machine *m, struct amazon_keys *keys, struct errmsg *msg)
+{
+	int err = take_own_keys(m, tree_find(m->config, "Driver"), keys, msg);
+
+	if (err == ERR_NOT_FOUND && *driver_text(m, "Profile"))
+		err = take_profile_keys(m, driver_text(m, "Profile"), 0, keys, msg);
+	return err;
+}
+
+static int search_keys(struct machine *m, struct amazon_keys *keys, struct errmsg *msg)
+{
+	const char *profile = read_aws_variable(m, "AWS_PROFILE");
+	int err = take_own_keys(m, m->secrets, keys, msg);
+
+	if (err == ERR_NOT_FOUND && !m->is_saved_secret_refused &&
+	    take_saved_keys(m, keys, NULL) == 0)
+		return 0;
+	if (err == ERR_NOT_FOUND)
+		err = take_environment_keys(m, keys, msg);
+	if (err == ERR_NOT_FOUND)
+		err = take_profile_keys(m, *profile ? profile : "default", *profile != 0, keys,
+					msg);
+	if (err == ERR_NOT_FOUND)
+		err = take_role_keys(m, keys, msg);
+	/* With no other source: the saved one's error, or its new keys. */
+	return err == ERR_NOT_FOUND ? take_saved_keys(m, keys, msg) : err;
+}
+
+int amazon_keys_find(struct machine *m, struct amazon_keys *keys, struct errmsg *msg)
+{
+	static const char *const names[] = { FOUND "Id", FOUND "Secret", FOUND "Token",
+					     FOUND "Profile", FOUND "Source" };
+	const char **const texts[] = { &keys->id, &keys->secret, &keys->token, &keys->profile,
+				       &keys->source };
+	int is_known = *tree_text(m->secrets, names[0]) != 0;
+	int err = is_known ? 0 : search_keys(m, keys, msg);
+
+	if (err == ERR_NOT_FOUND)
+		return errmsg_set(msg, err,
+				  "amazonec2 driver requires credentials: $AWS_ACCESS_KEY_ID and "
+				  "$AWS_SECRET_ACCESS_KEY, --amazonec2-access-key and "
+				  "--amazonec2-secret-key of 'create', a profile in ~/.aws, or an "
+				  "instance's role");
+	if (err < 0)
+		return err;
+	if (!is_known &&
+	    (!is_plain_word(keys->id) || (*keys->token && !is_plain_word(keys->token))))
+		return errmsg_set(msg, ERR_DENIED, "%s: a key has blanks or more than one line",
+				  keys->source);
+	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++)
+		if (is_known)
+			*texts[i] = tree_text(m->secrets, names[i]);
+		else
+			tree_set_text(m->arena, m->secrets, names[i], *texts[i]);
+	return 0;
+}
+
+static int has_other_keys(struct machine *m, const struct amazon_keys *refused)
+{
+	struct amazon_keys keys;
+
+	tree_remove(m->secrets, FOUND "Id");
+	return amazon_keys_find(m, &keys, NULL) == 0 &&
+	       (strcmp(keys.secret, refused->secret) != 0 ||
+		strcmp(keys.token, refused->token) != 0 || strcmp(keys.id, refused->id) != 0);
+}
+
+int amazon_keys_renew(struct machine *m, const struct amazon_keys *refused)
+{
+	if (has_other_keys(m, refused))
+		return 1;
+	if (m->is_saved_secret_refused)
+		return 0;
+	m->is_saved_secret_refused = 1;
+	return has_other_keys(m, refused);
+}
