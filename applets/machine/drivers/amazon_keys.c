@@ -258,9 +258,11 @@ static int take_profile_keys(struct machine *m, const char *name, int is_named,
 static const char *ask_metadata(struct machine *m, const char *method, const char *url,
 				const char *headers)
 {
-	const struct remote_request r = {
-		.method = method, .url = url, .headers = headers, .timeout_ms = METADATA_MS
-	};
+	const struct remote_request r = { .method = method,
+					  .url = url,
+					  .headers = headers,
+					  .timeout_ms = METADATA_MS,
+					  .is_direct = 1 };
 
 	for (int i = 0; i < METADATA_TRIES && !(i && m->world->wait(m->world, METADATA_MS)); i++) {
 		struct remote_answer answer = { .status = 0 };
