@@ -114,7 +114,9 @@ static void build_image(const struct seed_file *files, struct buf *out)
 	add_directory_record(out, SLICE("\1"), FOLDER_AT, SECTOR, 1);
 	sector = FILES_AT;
 	for (int i = 0; i < FILES; i++) {
-		add_directory_record(out, slice_of(files[i].name), sector, files[i].text.len, 0);
+		if (files[i].text.len)	/* an empty file is no valid network-config */
+			add_directory_record(out, slice_of(files[i].name), sector,
+				files[i].text.len, 0);
 		sector += sectors_of(files[i].text);
 	}
 	for (int i = 0; i < FILES; i++) {
@@ -127,8 +129,9 @@ static void build_image(const struct seed_file *files, struct buf *out)
 int seed_write(struct machine *m, const char *network, struct errmsg *msg)
 {
 	struct seed_file files[FILES] = {
-		{ "meta-data", slice_of(arena_printf(m->arena, "instance-id: %s\n"
-			"local-hostname: %s\n", m->name, m->name)) },
+		/* Without quotes, YAML takes a name like 1.10 or "no" for another type. */
+		{ "meta-data", slice_of(arena_printf(m->arena, "instance-id: \"%s\"\n"
+			"local-hostname: \"%s\"\n", m->name, m->name)) },
 		{ "network-config", slice_of(network) },
 	};
 	const char *key;

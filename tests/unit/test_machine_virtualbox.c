@@ -1,4 +1,5 @@
-/* VBoxManage 7.2.22 gave these answers to the same commands. */
+/* VBoxManage 7.2.22 gave these answers to the same commands; those for paused and saved machines,
+ * refused addresses and `list hostinfo` follow its manual and its source. */
 #include <string.h>
 
 #include "base/bytes.h"
@@ -32,6 +33,8 @@
 	"natnet1=\"nat\"\nmacaddress1=\"080027975BB4\"\nnic1=\"nat\"\n" \
 	"hostonlyadapter2=\"vboxnet0\"\nmacaddress2=\"080027822543\"\nnic2=\"hostonly\"\n"
 #define COMPLETE(state) STATE(state, "/s/machines/m/seed.iso")
+
+#define ONCE(state) { INFO, 0, COMPLETE(state), 1, 0 }
 
 #define VERSION { VBOX "--version", 0, "7.2.22_Debianr175245\n", 0, 0 }
 #define NO_MACHINE { INFO, 1, ERROR "Could not find a registered machine named '" SETTINGS "'\n" \
@@ -98,7 +101,7 @@ TEST(a_virtualbox_machine_is_created_with_the_commands_that_vboxmanage_accepted)
 		{ INFO, 0, COMPLETE("running"), 0, 0 }, HOST, LAST,
 	};
 	static const char *const commands[] = {
-		VBOX "--version\n" INFO "\n"
+		VBOX "--version\n" INFO "\n" VBOX "list hostonlyifs\n"
 		VBOX "convertfromraw /i/debian.raw /s/machines/m/disk.vdi --format VDI\n"
 		VBOX "modifymedium disk /s/machines/m/disk.vdi --resizebyte 20971520000\n"
 		VBOX "createvm --basefolder /s/machines/m --name m --register\n"
@@ -106,7 +109,8 @@ TEST(a_virtualbox_machine_is_created_with_the_commands_that_vboxmanage_accepted)
 		"--ioapic on --rtcuseutc on --boot1 disk\n"
 		VBOX "modifyvm " SETTINGS " --uart1 0x3F8 4 --uartmode1 file "
 		"/s/machines/m/console.log\n"
-		VBOX "modifyvm " SETTINGS " --nic1 nat --nictype1 82540EM --cableconnected1 on\n"
+		VBOX "modifyvm " SETTINGS " --nic1 nat --nictype1 82540EM --cableconnected1 on "
+		"--natdnshostresolver1 off\n"
 		VBOX "storagectl " SETTINGS " --name SATA --add sata --hostiocache on\n"
 		VBOX "storageattach " SETTINGS " --storagectl SATA --port 1 --device 0 --type hdd "
 		"--medium /s/machines/m/disk.vdi\n"
@@ -121,7 +125,7 @@ TEST(a_virtualbox_machine_is_created_with_the_commands_that_vboxmanage_accepted)
 	CHECK_STR(buf_str(&fake.cli.err), "");
 	CHECK_INT(fake.cli.status, 0);
 	expect_commands(commands);
-	expect_seed("meta-data", "instance-id: m\nlocal-hostname: m\n");
+	expect_seed("meta-data", "instance-id: \"m\"\nlocal-hostname: \"m\"\n");
 	expect_seed("network-config", "version: 1\nconfig:\n"
 		"- type: physical\n  name: eth0\n  mac_address: \"08:00:27:97:5b:b4\"\n"
 		"  subnets: [{type: dhcp}]\n"
@@ -135,8 +139,8 @@ TEST(a_virtualbox_machine_is_created_with_the_commands_that_vboxmanage_accepted)
 TEST(a_virtualbox_machine_is_stopped_killed_started_and_removed)
 {
 	static const struct fake_answer answers[] = {
-		{ INFO, 0, COMPLETE("running"), 1, 0 }, { INFO, 0, COMPLETE("poweroff"), 1, 0 },
-		{ INFO, 0, COMPLETE("running"), 1, 0 }, { INFO, 0, COMPLETE("poweroff"), 1, 0 },
+		ONCE("running"), ONCE("running"), ONCE("poweroff"),
+		ONCE("running"), ONCE("running"), ONCE("poweroff"),
 		{ INFO, 0, COMPLETE("poweroff"), 1, 0 }, { INFO, 0, COMPLETE("poweroff"), 1, 0 },
 		{ INFO, 0, COMPLETE("running"), 0, 0 }, { VBOX "controlvm", 0, PROGRESS, 0, 0 },
 		NETWORK, { VBOX "modifyvm", 0, "", 0, 0 }, STARTED, KEY, HOST,
@@ -242,4 +246,125 @@ TEST(virtualbox_without_its_kernel_module_is_refused_before_anything_is_created)
 		"VirtualBox cannot start machines: The character device /dev/vboxdrv does not "
 		"exist.\n");
 	machine_fake_done(&fake);
+}
+
+TEST(docker_machines_flags_reach_vboxmanage)
+{
+	static const struct fake_answer answers[] = {
+		VERSION, NO_MACHINE, NETWORK, BUILT, KEY, ONCE("poweroff"), ONCE("poweroff"),
+		{ VBOX "list hostinfo", 0, "Processor online count: 6\nProcessor count: 8\n",
+		  0, 0 },
+		{ VBOX "sharedfolder", 0, "", 0, 0 }, { VBOX "setextradata", 0, "", 0, 0 }, STARTED,
+		{ INFO, 0, COMPLETE("running"), 0, 0 }, HOST, LAST,
+	};
+	static const char *const commands[] = {
+		" --cpus 6 ", " --nictype1 virtio --cableconnected1 on --natdnshostresolver1 on\n",
+		VBOX "sharedfolder add " SETTINGS " --name my/src --hostpath /h/a:b\n",
+		"SharedFoldersEnableSymlinksCreate/my/src 1\n",
+		" --nictype2 Am79C973 --nicpromisc2 allow-vms ", " --type gui\n",
+		"\nn=my/src\n", "mount -t vboxsf $n /$n\n", NULL,
+	};
+
+	machine_fake_init(&fake, answers);
+	machine_fake_put(&fake, "/h/a:b/file", "");
+	machine_fake_run(&fake, CREATE " --virtualbox-cpu-count=-1 --virtualbox-host-dns-resolver "
+		"--virtualbox-nat-nictype virtio --virtualbox-hostonly-nictype Am79C973 "
+		"--virtualbox-hostonly-nicpromisc allow-vms --virtualbox-ui-type gui "
+		"--virtualbox-share-folder /h/a:b:/my/src --virtualbox-hostonly-no-dhcp "
+		"--virtualbox-no-dns-proxy --virtualbox-no-vtx-check");
+	CHECK_STR(buf_str(&fake.cli.err), "");
+	expect_commands(commands);
+	machine_fake_done(&fake);
+	machine_fake_init(&fake, answers);
+	machine_fake_run(&fake, CREATE " --virtualbox-share-folder /h:h --virtualbox-no-share");
+	CHECK_STR(buf_str(&fake.cli.err), "");
+	CHECK(!strstr(buf_str(&fake.cli.log), "sharedfolder"));
+	machine_fake_done(&fake);
+}
+
+TEST(a_wrong_virtualbox_flag_is_refused_with_its_reason_before_anything_runs)
+{
+	static const char *const cases[][3] = {
+		{ "boot2docker-url", "https://x/b.iso", "boot2docker has ended" },
+		{ "import-boot2docker-vm", "old", "boot2docker has ended" },
+		{ "nat-nictype", "e1000", "choose one of 82540EM" },
+		{ "hostonly-nictype", "virt", "choose one of 82540EM" },
+		{ "hostonly-nicpromisc", "allow", "deny, allow-vms, allow-all" },
+		{ "ui-type", "none", "gui, sdl, headless, separate" },
+		{ "hostonly-cidr", "192.168.56.0/24", "this computer's address" },
+		{ "hostonly-cidr", "192.168.63.255/21", "this computer's address" },
+		{ "share-folder", "/h", "a name, like" }, { "share-folder", "h:h", "absolute" },
+		{ "share-folder", "/h:a;b", "only letters" },
+		{ "share-folder", "/:", "only letters" },
+		{ "share-folder", "/missing:m", "/missing: no such folder" },
+		{ "image", "/i/a.img", "it is qcow2" }, { "image", "/i/a.xz", "unpack it" },
+	};
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+		const char *flag, *said;
+
+		machine_fake_init(&fake, NULL);
+		machine_fake_put(&fake, "/i/a.img", "QFI\xfb....");
+		machine_fake_put(&fake, "/i/a.xz", "\xfd" "7zXZ");
+		flag = arena_printf(&fake.cli.arena, "--virtualbox-%s", cases[i][0]);
+		machine_fake_run(&fake, arena_printf(&fake.cli.arena, CREATE " %s %s", flag,
+			cases[i][1]));
+		said = buf_str(&fake.cli.err);
+		CHECK_STR(strstr(said, flag) && strstr(said, cases[i][2]) ? flag : said, flag);
+		CHECK_INT(fake.cli.status, 3);
+		CHECK_STR(buf_str(&fake.cli.log), "");
+		machine_fake_done(&fake);
+	}
+}
+
+TEST(an_address_that_virtualbox_forbids_leaves_no_interface)
+{
+	static const struct fake_answer answers[] = {
+		VERSION, NO_MACHINE, NO_MACHINE, NETWORK,
+		{ VBOX "hostonlyif create", 0, "Interface 'vboxnet1' was successfully created\n",
+		  0, 0 },
+		{ VBOX "hostonlyif ipconfig", 1, ERROR "Code E_ACCESSDENIED (0x80070005)\n", 0, 0 },
+		{ VBOX "hostonlyif remove", 0, PROGRESS, 0, 0 }, LAST,
+	};
+
+	machine_fake_init(&fake, answers);
+	machine_fake_run(&fake, CREATE " --virtualbox-hostonly-cidr 192.168.99.1/24");
+	CHECK_STR(buf_str(&fake.cli.err), "swarmbox: test create: m: Error creating machine: "
+		"--virtualbox-hostonly-cidr 192.168.99.1/24: VirtualBox allows 192.168.56.0/21, or "
+		"else the ranges in /etc/vbox/networks.conf: VBoxManage: Code E_ACCESSDENIED "
+		"(0x80070005)\n");
+	CHECK(strstr(buf_str(&fake.cli.log), VBOX "hostonlyif remove vboxnet1\n"));
+	CHECK(!strstr(buf_str(&fake.cli.log), "convertfromraw"));
+	machine_fake_done(&fake);
+}
+
+TEST(paused_and_saved_machines_get_the_commands_that_their_state_allows)
+{
+#define CONTROL(action) VBOX "controlvm " SETTINGS " " action "\n"
+#define START VBOX "list hostonlyifs\n" VBOX "startvm " SETTINGS " --type headless\n"
+	static const struct {
+		const char *info, *commands;
+		enum driver_act act;
+	} cases[] = {
+		{ COMPLETE("paused"), INFO "\n" CONTROL("resume"), DRIVER_START },
+		{ COMPLETE("paused"), INFO "\n" CONTROL("resume") CONTROL("acpipowerbutton"),
+		  DRIVER_STOP },
+		{ COMPLETE("saved"), INFO "\n" START CONTROL("acpipowerbutton"), DRIVER_STOP },
+		{ COMPLETE("aborted-saved"), INFO "\n" START, DRIVER_START },
+		{ COMPLETE("saved"), INFO "\n" VBOX "discardstate " SETTINGS "\n", DRIVER_KILL },
+		{ COMPLETE("gurumeditation"), INFO "\n" CONTROL("poweroff"), DRIVER_KILL },
+	};
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+		const struct fake_answer answers[] = {
+			{ INFO, 0, cases[i].info, 0, 0 }, NETWORK, { VBOX, 0, "", 0, 0 }, LAST,
+		};
+		struct machine m;
+
+		machine_fake_init(&fake, answers);
+		machine_fake_new(&fake, "virtualbox", &m);
+		CHECK_INT(m.driver->act(&m, cases[i].act, NULL), 0);
+		CHECK_STR(buf_str(&fake.cli.log), cases[i].commands);
+		machine_fake_done(&fake);
+	}
 }

@@ -11,25 +11,53 @@
 
 #include "applets/machine/driver.h"
 #include "applets/machine/seed.h"
+#include "applets/machine/ssh.h"
 #include "codec/netmap.h"
 
 enum {
 	RUN_MS = 900000,		/* enough to copy an image on a slow disk */
 	FIRST_HOST = 2, HOSTS = 98,	/* VirtualBox's DHCP server has 100 and above */
+	PROCESSORS_MAX = 32,		/* for "as many as this computer has" */
+	MOUNT_MS = 60000, IMAGE_HEAD_MAX = 16 << 10,
 	CLAIMS_MAX = 500, UNLOCK_TRIES = 10, UNLOCK_PAUSE_MS = 500,
 };
 
 static const struct setting settings[] = {
-	{ "virtualbox-cpu-count", "VIRTUALBOX_CPU_COUNT", "CPU", SETTING_NUMBER, 0, "1",
-	  "Number of processors" },
+	{ "virtualbox-boot2docker-url", NULL, "Boot2DockerURL", SETTING_TEXT, 0, NULL,
+	  "Refused: use --virtualbox-image" },
+	{ "virtualbox-cpu-count", "VIRTUALBOX_CPU_COUNT", "CPU", SETTING_NUMBER, SETTING_SIGNED,
+	  "1", "Number of processors; -1: as many as this computer has" },
 	{ "virtualbox-disk-size", "VIRTUALBOX_DISK_SIZE", "DiskSize", SETTING_NUMBER, 0, "20000",
 	  "Size of the disk in MB" },
+	{ "virtualbox-host-dns-resolver", "VIRTUALBOX_HOST_DNS_RESOLVER", "HostDNSResolver",
+	  SETTING_FLAG, 0, NULL, "Resolve names with this computer's resolver" },
 	{ "virtualbox-hostonly-cidr", "VIRTUALBOX_HOSTONLY_CIDR", "HostOnlyCIDR", SETTING_TEXT, 0,
 	  "192.168.56.1/24", "This computer's address in the host-only network, and its length" },
+	{ "virtualbox-hostonly-nicpromisc", "VIRTUALBOX_HOSTONLY_NIC_PROMISC",
+	  "HostOnlyPromiscMode", SETTING_TEXT, 0, "deny",
+	  "Promiscuous mode in the host-only network: deny, allow-vms or allow-all" },
+	{ "virtualbox-hostonly-nictype", "VIRTUALBOX_HOSTONLY_NIC_TYPE", "HostOnlyNicType",
+	  SETTING_TEXT, 0, "82540EM", "Type of the host-only interface, such as virtio" },
+	{ "virtualbox-hostonly-no-dhcp", "VIRTUALBOX_HOSTONLY_NO_DHCP", "HostOnlyNoDHCP",
+	  SETTING_FLAG, 0, NULL, "Always so: the address is static, and no DHCP server is made" },
 	{ "virtualbox-image", "VIRTUALBOX_IMAGE", "Image", SETTING_TEXT, 0, NULL,
 	  "Raw disk image with cloud-init, such as debian-13-generic-amd64.raw; is copied" },
+	{ "virtualbox-import-boot2docker-vm", NULL, "Boot2DockerImportVM", SETTING_TEXT, 0, NULL,
+	  "Refused: use --virtualbox-image" },
 	{ "virtualbox-memory", "VIRTUALBOX_MEMORY_SIZE", "Memory", SETTING_NUMBER, 0, "1024",
 	  "Size of the memory in MB" },
+	{ "virtualbox-nat-nictype", "VIRTUALBOX_NAT_NICTYPE", "NatNicType", SETTING_TEXT, 0,
+	  "82540EM", "Type of the NAT interface, such as virtio" },
+	{ "virtualbox-no-dns-proxy", "VIRTUALBOX_NO_DNS_PROXY", "NoDNSProxy", SETTING_FLAG, 0, NULL,
+	  "Always so: VirtualBox's DNS proxy is not switched on" },
+	{ "virtualbox-no-share", "VIRTUALBOX_NO_SHARE", "NoShare", SETTING_FLAG, 0, NULL,
+	  "Share no folder, even with --virtualbox-share-folder" },
+	{ "virtualbox-no-vtx-check", "VIRTUALBOX_NO_VTX_CHECK", "NoVTXCheck", SETTING_FLAG, 0, NULL,
+	  "Always so: VirtualBox itself reports a processor without virtualization" },
+	{ "virtualbox-share-folder", "VIRTUALBOX_SHARE_FOLDER", "ShareFolder", SETTING_TEXT, 0,
+	  NULL, "FOLDER:NAME: mount a folder of this computer at /NAME in the machine" },
+	{ "virtualbox-ui-type", "VIRTUALBOX_UI_TYPE", "UIType", SETTING_TEXT, 0, "headless",
+	  "How the machine starts: gui, sdl, headless or separate" },
 	{ .flag = NULL },
 };
 
@@ -38,12 +66,12 @@ static const struct setting settings[] = {
 #define WORDS(...) (const char *const[]){ "VBoxManage", __VA_ARGS__, NULL }
 
 /* Takes the message from lines like "VBoxManage: error: TEXT". What follows "Details:" is for
- * VirtualBox's developers. */
+ * VirtualBox's developers; only its code is not translated. */
 static int explain_failure(struct slice output, struct errmsg *msg)
 {
 	static const char prefix[] = "VBoxManage: error: ";
 	struct buf text;
-	int err;
+	int err = ERR_IO;
 
 	buf_init(&text, WORLD_OUTPUT_MAX);
 	while (output.len) {
@@ -52,18 +80,18 @@ static int explain_failure(struct slice output, struct errmsg *msg)
 		if (!slice_has_prefix(line, prefix))
 			continue;
 		line = slice_after(line, prefix);
-		if (slice_has_prefix(line, "Details:"))
+		if (memmem(line.data, line.len, "(0x80bb0001)", 12))	/* OBJECT_NOT_FOUND */
+			err = ERR_NOT_FOUND;
+		if (slice_has_prefix(line, "Details:") || err == ERR_NOT_FOUND)
 			break;
 		buf_printf(&text, "%s%.*s", text.len ? ": " : "", SLICE_ARGS(line));
 	}
-	err = strstr(buf_str(&text), "Could not find a registered machine") ? ERR_NOT_FOUND :
-		ERR_IO;
 	errmsg_set(msg, err, "VBoxManage: %s", buf_str(&text));
 	buf_done(&text);
 	return err;
 }
 
-/* Runs VBoxManage. answer may be NULL. ERR_NOT_FOUND: no such machine. */
+/* Runs VBoxManage. answer may be NULL. ERR_NOT_FOUND: no such machine or other object. */
 static int run_vbox(struct machine *m, const char *const *words, const char **answer,
 		    struct errmsg *msg)
 {
@@ -133,6 +161,9 @@ static int parse_hostonly(struct machine *m, struct network *n, struct errmsg *m
 	    n->bits < 8)
 		return errmsg_set(msg, ERR_INVALID, "--virtualbox-hostonly-cidr: \"%s\" is not an "
 			"address with a length from 8 to 24, like 192.168.56.1/24", text);
+	if (n->address << n->bits == 0 || ~n->address << n->bits == 0)
+		return driver_refuse(m, "HostOnlyCIDR", msg, "name this computer's address in the "
+			"network, like 192.168.56.1/24, not the network's first or last one");
 	ipv4_format(n->address, n->address_text);
 	ipv4_format(~(uint32_t)0 << (32 - n->bits), n->mask_text);
 	return 0;
@@ -153,9 +184,7 @@ static int find_interface(struct machine *m, struct network *n, struct errmsg *m
 	return err;
 }
 
-/* Finds or creates the interface. Machines that are created in parallel may each create one: all
- * then use the first. */
-static int prepare_interface(struct machine *m, struct network *n, struct errmsg *msg)
+static int find_or_create_interface(struct machine *m, struct network *n, struct errmsg *msg)
 {
 	const char *answer, *created;
 	int err = find_interface(m, n, msg);
@@ -169,10 +198,28 @@ static int prepare_interface(struct machine *m, struct network *n, struct errmsg
 	created = arena_str(m->arena, (struct slice){ created, strcspn(created, "'") });
 	err = run_vbox(m, WORDS("hostonlyif", "ipconfig", created, "--ip", n->address_text,
 		"--netmask", n->mask_text), NULL, msg);
-	if (err == 0)
-		err = find_interface(m, n, msg);
+	if (err < 0) {
+		/* Each try would leave one more; the first error is the one to report. */
+		(void)run_vbox(m, WORDS("hostonlyif", "remove", created), NULL, NULL);
+		return errmsg_prefix(msg, ERR_INVALID, "--virtualbox-hostonly-cidr %s: VirtualBox "
+			"allows 192.168.56.0/21, or else the ranges in /etc/vbox/networks.conf",
+			driver_text(m, "HostOnlyCIDR"));
+	}
+	err = find_interface(m, n, msg);
 	return err < 0 || *n->interface ? err : errmsg_set(msg, ERR_CORRUPT, "VBoxManage lists no "
 		"host-only interface with the address %s", n->address_text);
+}
+
+/* Machines that are created in parallel take turns: of two interfaces with one address, the one
+ * without machines might get the route. */
+static int prepare_interface(struct machine *m, struct network *n, struct errmsg *msg)
+{
+	int err;
+
+	m->world->lock(m->world, m->store);
+	err = find_or_create_interface(m, n, msg);
+	m->world->lock(m->world, NULL);
+	return err;
 }
 
 /* Connects the machine to the network. That is needed before each start, too: the interface may be
@@ -182,7 +229,8 @@ static int connect_machine(struct machine *m, struct network *n, struct errmsg *
 	int err = prepare_interface(m, n, msg);
 
 	return err < 0 ? err : run_vbox(m, WORDS("modifyvm", settings_path(m), "--nic2", "hostonly",
-		"--nictype2", "82540EM", "--nicpromisc2", "deny", "--hostonlyadapter2",
+		"--nictype2", driver_text_or_default(m, "HostOnlyNicType"), "--nicpromisc2",
+		driver_text_or_default(m, "HostOnlyPromiscMode"), "--hostonlyadapter2",
 		n->interface, "--cableconnected2", "on"), NULL, msg);
 }
 
@@ -265,6 +313,81 @@ static const char *number_text(struct machine *m, const char *key)
 	return arena_printf(m->arena, "%lld", (long long)driver_number(m, key));
 }
 
+static int count_processors(struct machine *m, struct errmsg *msg)
+{
+	const char *info;
+	uint64_t count;
+	int err = run_vbox(m, WORDS("list", "hostinfo"), &info, msg);
+
+	if (err < 0)
+		return err;
+	if (slice_to_u64(slice_of(find_value(m, info, "Processor online count:")), UINT32_MAX,
+			 &count) < 0)
+		return driver_refuse(m, "CPU", msg, "VBoxManage tells no number: give one");
+	driver_set_number(m, "CPU", count < PROCESSORS_MAX ? (int64_t)count : PROCESSORS_MAX);
+	return 0;
+}
+
+/* A shared folder; `folder` is NULL without one. */
+struct share {
+	const char *folder, *name;
+};
+
+/* Parses "FOLDER:NAME". As in docker-machine, an empty name is the folder's path. */
+static int parse_share(struct machine *m, struct share *s, struct errmsg *msg)
+{
+	const char *text = driver_text(m, "ShareFolder"), *colon = strrchr(text, ':');
+
+	*s = (struct share){ NULL, NULL };
+	if (!*text || driver_flag(m, "NoShare"))
+		return 0;
+	if (!colon || text[0] != '/')
+		return driver_refuse(m, "ShareFolder", msg, "write an absolute path and a name, "
+			"like /home/me/src:src");
+	s->folder = arena_str(m->arena, (struct slice){ text, (size_t)(colon - text) });
+	s->name = colon[1] ? colon + 1 : s->folder;
+	s->name += strspn(s->name, "/");
+	/* The name becomes a part of a script, and of /etc/fstab. */
+	if (!*s->name || strchr("-.", *s->name) || strstr(s->name, "..") ||
+	    s->name[strspn(s->name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
+			   "0123456789._-/")])
+		return driver_refuse(m, "ShareFolder", msg, "the name may have only letters, "
+			"digits, and . _ - / between them");
+	return 0;
+}
+
+static int add_share(struct machine *m, struct errmsg *msg)
+{
+	struct share s;
+	int err = parse_share(m, &s, msg);
+
+	if (err < 0 || !s.folder)
+		return err;
+	err = run_vbox(m, WORDS("sharedfolder", "add", settings_path(m), "--name", s.name,
+		"--hostpath", s.folder), NULL, msg);
+	return err < 0 ? err : run_vbox(m, WORDS("setextradata", settings_path(m),
+		arena_printf(m->arena, "VBoxInternal2/SharedFoldersEnableSymlinksCreate/%s",
+			s.name), "1"), NULL, msg);
+}
+
+/* Linux has the file system since 5.6, so a cloud image needs no guest additions. */
+static int mount_share(struct machine *m, struct errmsg *msg)
+{
+	struct ssh_script script = { .timeout_ms = MOUNT_MS, .patient = 1 };
+	struct share s;
+	int err = parse_share(m, &s, msg);
+
+	if (err < 0 || !s.folder)
+		return err;
+	script.text = slice_of(arena_printf(m->arena, "set -e\nn=%s\nmkdir -p /$n\n"
+		"grep -q \"^$n /$n vboxsf \" /etc/fstab ||\n"
+		"\techo \"$n /$n vboxsf nofail,x-systemd.before=docker.service 0 0\" >>/etc/fstab\n"
+		"grep -q \" /$n vboxsf \" /proc/mounts || mount -t vboxsf $n /$n\n", s.name));
+	err = ssh_run(m, &script, msg);
+	return err != ERR_IO ? err : errmsg_prefix(msg, err, "--virtualbox-share-folder needs an "
+		"image whose kernel has vboxsf");
+}
+
 static int build_virtual_machine(struct machine *m, struct errmsg *msg)
 {
 	const char *path = settings_path(m), *disk = machine_path(m, "disk.vdi");
@@ -273,6 +396,10 @@ static int build_virtual_machine(struct machine *m, struct errmsg *msg)
 	struct network n;
 	int err = parse_hostonly(m, &n, msg);
 
+	if (err == 0 && driver_number(m, "CPU") < 1)
+		err = count_processors(m, msg);
+	if (err == 0)	/* before the long copy, because VirtualBox may refuse the address */
+		err = prepare_interface(m, &n, msg);
 	if (err == 0)
 		err = claim_address(m, &n, msg);
 	/* An interrupted copy may have left a part. */
@@ -292,8 +419,9 @@ static int build_virtual_machine(struct machine *m, struct errmsg *msg)
 		/* Some cloud images do not boot without a serial port. */
 		WORDS("modifyvm", path, "--uart1", "0x3F8", "4", "--uartmode1", "file",
 			machine_path(m, "console.log")),
-		WORDS("modifyvm", path, "--nic1", "nat", "--nictype1", "82540EM",
-			"--cableconnected1", "on"),
+		WORDS("modifyvm", path, "--nic1", "nat", "--nictype1",
+			driver_text_or_default(m, "NatNicType"), "--cableconnected1", "on",
+			"--natdnshostresolver1", driver_flag(m, "HostDNSResolver") ? "on" : "off"),
 		WORDS("storagectl", path, "--name", "SATA", "--add", "sata", "--hostiocache", "on"),
 		WORDS("storageattach", path, "--storagectl", "SATA", "--port", "1", "--device", "0",
 			"--type", "hdd", "--medium", disk),
@@ -301,8 +429,72 @@ static int build_virtual_machine(struct machine *m, struct errmsg *msg)
 	for (size_t i = 0; i < sizeof(steps) / sizeof(*steps) && err == 0; i++)
 		err = run_vbox(m, steps[i], NULL, msg);
 	if (err == 0)
+		err = add_share(m, msg);
+	if (err == 0)
 		err = connect_machine(m, &n, msg);
 	return err < 0 ? err : attach_seed(m, &n, msg);
+}
+
+/* Checks that a setting has one of the values in a list like "a, b". */
+static int check_vbox_choice(struct machine *m, const char *key, const char *list,
+			     struct errmsg *msg)
+{
+	for (struct slice rest = slice_of(list); rest.len;)
+		if (slice_is_nocase(slice_trim(slice_cut(&rest, ',')),
+				    driver_text_or_default(m, key)))
+			return 0;
+	return driver_refuse(m, key, msg, "choose one of %s", list);
+}
+
+static int check_vbox_flags(struct machine *m, struct errmsg *msg)
+{
+	static const char types[] = "82540EM, 82543GC, 82545EM, Am79C970A, Am79C973, virtio";
+	static const char *const retired[] = { "Boot2DockerURL", "Boot2DockerImportVM" };
+	struct strings names;
+	struct share s;
+	int err;
+
+	for (size_t i = 0; i < sizeof(retired) / sizeof(*retired); i++)
+		if (*driver_text(m, retired[i]))
+			return driver_refuse(m, retired[i], msg, "boot2docker has ended with "
+				"Docker 19.03, and cannot be provisioned: name a raw disk image "
+				"with cloud-init in --virtualbox-image");
+	err = check_vbox_choice(m, "NatNicType", types, msg);
+	if (err == 0)
+		err = check_vbox_choice(m, "HostOnlyNicType", types, msg);
+	if (err == 0)
+		err = check_vbox_choice(m, "HostOnlyPromiscMode", "deny, allow-vms, allow-all",
+			msg);
+	if (err == 0)
+		err = check_vbox_choice(m, "UIType", "gui, sdl, headless, separate", msg);
+	if (err == 0)
+		err = parse_share(m, &s, msg);
+	if (err == 0 && s.folder && m->world->list(m->world, s.folder, m->arena, &names, msg) < 0)
+		return errmsg_prefix(msg, ERR_INVALID, "--virtualbox-share-folder");
+	return err;
+}
+
+/* VBoxManage takes any bytes for a raw image; such a machine would never boot. */
+static int check_image_format(struct machine *m, struct errmsg *msg)
+{
+	static const char *const formats[][2] = {
+		{ "QFI\xfb", "qcow2" }, { "KDMV", "VMDK" }, { "<<< ", "VDI" },
+		{ "conectix", "VHD" }, { "vhdxfile", "VHDX" },
+		{ "\xfd" "7zXZ", NULL }, { "\x1f\x8b", NULL }, { "PK\3\4", NULL },
+	};
+	struct buf head;
+	int err = 0;
+
+	buf_init(&head, IMAGE_HEAD_MAX);
+	/* Only the beginning fits. VBoxManage reports a file that it cannot read. */
+	(void)m->world->read_file(m->world, driver_text(m, "Image"), IMAGE_HEAD_MAX, &head, NULL);
+	for (size_t i = 0; i < sizeof(formats) / sizeof(*formats); i++)
+		if (slice_has_prefix(buf_slice(&head), formats[i][0]))
+			err = !formats[i][1] ? driver_refuse(m, "Image", msg, "it is compressed: "
+				"unpack it") : driver_refuse(m, "Image", msg, "it is %s, not a raw "
+				"image: convert it with qemu-img", formats[i][1]);
+	buf_done(&head);
+	return err;
 }
 
 static int check_virtualbox(struct machine *m, struct errmsg *msg)
@@ -311,6 +503,10 @@ static int check_virtualbox(struct machine *m, struct errmsg *msg)
 	struct network n;
 	int err = parse_hostonly(m, &n, msg);
 
+	if (err == 0)
+		err = check_vbox_flags(m, msg);
+	if (err == 0)
+		err = check_image_format(m, msg);
 	if (err < 0)
 		return err;
 	if (!*driver_text(m, "Image"))
@@ -336,6 +532,8 @@ static int get_virtualbox_state(struct machine *m, enum machine_state *state, st
 		{ "saved", MACHINE_SAVED }, { "poweroff", MACHINE_STOPPED },
 		{ "aborted", MACHINE_STOPPED }, { "starting", MACHINE_STARTING },
 		{ "restoring", MACHINE_STARTING }, { "stopping", MACHINE_STOPPING },
+		{ "aborted-saved", MACHINE_SAVED }, { "saving", MACHINE_STOPPING },
+		{ "livesnapshotting", MACHINE_RUNNING }, { "onlinesnapshotting", MACHINE_PAUSED },
 	};
 	const char *info, *name;
 	int err = show_info(m, &info, msg);
@@ -350,36 +548,47 @@ static int get_virtualbox_state(struct machine *m, enum machine_state *state, st
 	return 0;
 }
 
-static int start_virtualbox(struct machine *m, struct errmsg *msg)
+static int control_vm(struct machine *m, const char *action, struct errmsg *msg)
 {
-	enum machine_state state = MACHINE_NONE;
-	struct network n;
-	int err = get_virtualbox_state(m, &state, msg);
+	return run_vbox(m, WORDS("controlvm", settings_path(m), action), NULL, msg);
+}
 
+static int start_virtualbox(struct machine *m, enum machine_state state, struct errmsg *msg)
+{
+	struct network n;
+	int err;
+
+	if (state == MACHINE_PAUSED)
+		return control_vm(m, "resume", msg);
+	err = parse_hostonly(m, &n, msg);
 	/* VirtualBox changes no machine whose memory it has saved. */
-	if (err == 0 && state == MACHINE_STOPPED)
-		err = parse_hostonly(m, &n, msg);
-	if (err == 0 && state == MACHINE_STOPPED)
-		err = connect_machine(m, &n, msg);
-	return err < 0 ? err : run_vbox(m, WORDS("startvm", settings_path(m), "--type", "headless"),
-		NULL, msg);
+	if (err == 0)
+		err = state == MACHINE_STOPPED ? connect_machine(m, &n, msg) :
+			prepare_interface(m, &n, msg);
+	return err < 0 ? err : run_vbox(m, WORDS("startvm", settings_path(m), "--type",
+		driver_text_or_default(m, "UIType")), NULL, msg);
 }
 
 static int act_on_virtualbox(struct machine *m, enum driver_act act, struct errmsg *msg)
 {
-	const char *path = settings_path(m);
+	enum machine_state state = MACHINE_NONE;
+	int err = get_virtualbox_state(m, &state, msg);
 
-	switch (act) {
-	case DRIVER_START:
-		return start_virtualbox(m, msg);
-	case DRIVER_STOP:
-		return run_vbox(m, WORDS("controlvm", path, "acpipowerbutton"), NULL, msg);
-	case DRIVER_KILL:
-		return run_vbox(m, WORDS("controlvm", path, "poweroff"), NULL, msg);
-	case DRIVER_RESTART:
-		break;
-	}
-	return driver_shut_down(m, 1, msg);
+	if (err < 0)
+		return err;
+	if (act == DRIVER_KILL && state == MACHINE_SAVED)
+		return run_vbox(m, WORDS("discardstate", settings_path(m)), NULL, msg);
+	if (act == DRIVER_KILL)
+		return control_vm(m, "poweroff", msg);
+	/* Only a running system can shut down. */
+	if (state == MACHINE_SAVED || state == MACHINE_PAUSED ||
+	    (state == MACHINE_STOPPED && act != DRIVER_STOP))
+		err = start_virtualbox(m, state, msg);
+	if (err < 0 || act == DRIVER_START)
+		return err;
+	if (act == DRIVER_STOP && state != MACHINE_STOPPED)
+		return control_vm(m, "acpipowerbutton", msg);
+	return state == MACHINE_STOPPED ? 0 : driver_shut_down(m, 1, msg);
 }
 
 static int remove_virtualbox(struct machine *m, struct errmsg *msg)
@@ -388,7 +597,7 @@ static int remove_virtualbox(struct machine *m, struct errmsg *msg)
 	int err = get_virtualbox_state(m, &state, msg);
 
 	if (err == 0 && state != MACHINE_STOPPED && state != MACHINE_SAVED)
-		err = act_on_virtualbox(m, DRIVER_KILL, msg);
+		err = control_vm(m, "poweroff", msg);
 	/* The process that ran the machine may keep its lock for a moment. */
 	for (int i = 0; err == 0; i++) {
 		err = run_vbox(m, WORDS("unregistervm", settings_path(m), "--delete"), NULL, msg);
@@ -412,7 +621,9 @@ static int create_virtualbox(struct machine *m, struct errmsg *msg)
 		err = build_virtual_machine(m, msg);
 	if (err == 0 && strcmp(find_value(m, info, "VMState="), "running") != 0)
 		err = act_on_virtualbox(m, DRIVER_START, msg);
-	return err < 0 ? err : driver_wait(m, MACHINE_RUNNING, msg);
+	if (err == 0)
+		err = driver_wait(m, MACHINE_RUNNING, msg);
+	return err < 0 ? err : mount_share(m, msg);
 }
 
 const struct driver driver_virtualbox = {
