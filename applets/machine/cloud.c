@@ -38,11 +38,13 @@ const char *cloud_describe(const struct machine *m, const struct cloud_object *o
 	return arena_printf(m->arena, "%s %s", o->noun, cloud_has_id(m, o) ? id->text : m->name);
 }
 
-const char *cloud_new_token(struct machine *m, const char *key)
+const char *cloud_request_token(struct machine *m, const char *key)
 {
 	uint8_t bytes[SHA256_LEN];
 	char text[SHA256_HEX];
 
+	if (*driver_text(m, key))
+		return driver_text(m, key);
 	m->world->random(m->world, bytes, sizeof(bytes));
 	sha256_hex(bytes, text);
 	text[TOKEN_LEN] = '\0';
@@ -103,6 +105,14 @@ int cloud_insist(struct machine *m, cloud_step step, struct errmsg *msg)
 	}
 }
 
+/* Accepts a provider's "not found". The command has checked the account before, but that check may
+ * have failed, or have used a secret that was refused since. */
+static int accept_absence(struct machine *m, struct errmsg *msg)
+{
+	return m->is_saved_secret_refused || m->is_account_unproven ? cloud_check_account(m, msg) :
+								      0;
+}
+
 /* Learns the result of a request without an answer. Afterwards the object has an id, or has not
  * been created. */
 static int settle_pending(struct machine *m, const struct cloud_object *o, struct errmsg *msg)
@@ -111,7 +121,9 @@ static int settle_pending(struct machine *m, const struct cloud_object *o, struc
 		return 0;
 	int err = cloud_has_id(m, o) ? 0 : cloud_insist(m, o->search, msg);
 
-	if (err < 0 && err != ERR_NOT_FOUND)
+	if (err == ERR_NOT_FOUND)
+		err = accept_absence(m, msg);
+	if (err < 0)
 		return err;
 	driver_set_number(m, o->pending_key, 0);
 	return 0;
@@ -180,6 +192,8 @@ int cloud_wait(struct machine *m, driver_look look, struct errmsg *msg)
 
 static int remove_object(struct machine *m, const struct cloud_object *o, struct errmsg *msg)
 {
+	const char *mark;
+
 	if (!cloud_may_exist(m, o))
 		return 0;
 	int err = settle_pending(m, o, msg);
@@ -187,7 +201,11 @@ static int remove_object(struct machine *m, const struct cloud_object *o, struct
 	if (err < 0 || !cloud_has_id(m, o))
 		return err;
 	err = cloud_insist(m, o->delete, msg);
-	if (err < 0 && err != ERR_NOT_FOUND)
+	if (err == 0 && find_secret_mark(m, &mark, NULL) == 0)
+		driver_set_text(m, SECRET_MARK, mark); /* this secret has shown its account */
+	if (err == ERR_NOT_FOUND)
+		err = accept_absence(m, msg);
+	if (err < 0)
 		return err;
 	tree_remove(m->config, arena_printf(m->arena, "Driver.%s", o->id_key));
 	/* A full disk must not stop a removal. The id that stays is merely deleted again. */

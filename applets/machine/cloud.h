@@ -66,8 +66,8 @@ int cloud_has_objects(const struct machine *m);
 /* Returns "droplet 9", or "droplet NAME" without an id, in m's arena. */
 const char *cloud_describe(const struct machine *m, const struct cloud_object *o);
 
-/* Sets the config's member to a new random text that identifies a request, and returns it. */
-const char *cloud_new_token(struct machine *m, const char *key);
+/* Returns the config's member that identifies a request; if it is empty, makes a random one. */
+const char *cloud_request_token(struct machine *m, const char *key);
 /* Like machine_make_key, but never ERR_NOT_FOUND: for a search. */
 int cloud_public_key(struct machine *m, const char **text, struct errmsg *msg);
 /* Compares two lines of public keys without their comments, which providers change. */

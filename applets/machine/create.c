@@ -188,6 +188,8 @@ static void take_setting(struct cli *cli, struct machine *m, const struct settin
 			take_secret(cli, m, s, text);
 		else if (text)
 			tree_set_text(m->arena, m->config, path, text);
+		else if ((s->flags & SETTING_SECRET) && m->secrets->first)
+			driver_set_text(m, s->key, "");	/* it belonged to the earlier secret */
 		break;
 	case SETTING_WORDS:
 		items = gather_items(m->arena, v->list, NULL);
@@ -726,12 +728,14 @@ static int abandon_machine(struct cli *cli, struct machine *m)
 
 static int remove_at_provider(struct machine *m, int is_forced, struct errmsg *msg)
 {
+	int err;
+
 	if (!m->driver)
 		return commands_state(m, NULL, msg);
 	/* Without --force, prepare_removals has checked. Other errors may spare the removal. */
-	if (is_forced && cloud_check_account(m, msg) == ERR_AMBIGUOUS)
-		return ERR_AMBIGUOUS;
-	return m->driver->remove(m, msg);
+	err = is_forced ? cloud_check_account(m, msg) : 0;
+	m->is_account_unproven = err < 0;
+	return err == ERR_AMBIGUOUS ? err : m->driver->remove(m, msg);
 }
 
 static int remove_job(void *context, uint32_t i, struct buf *out)

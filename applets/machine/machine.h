@@ -38,6 +38,7 @@ struct machine {
 	struct arena *arena;		/* owns everything above */
 	struct world *world;
 	int is_saved_secret_refused;	/* 1: prefer any other secret to the saved one */
+	int is_account_unproven;	/* 1: cloud_check_account has failed */
 	int is_unpaced;			/* 1: requests skip the queue of pace.h */
 };
 

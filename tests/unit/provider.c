@@ -192,7 +192,10 @@ static int run_simulated(struct world *w, const struct world_program *program, i
 
 static void ask_provider(struct provider *p, struct provider_call *c, int trouble)
 {
-	if (strcmp(p->driver, "digitalocean") == 0)
+	if (p->weather.is_read_only && *c->request->method != 'G' &&
+	    strstr(c->request->headers, " good"))
+		provider_answer(c, 403, "{\"message\":\"the token may only read\"}");
+	else if (strcmp(p->driver, "digitalocean") == 0)
 		provider_digitalocean(p, c, trouble);
 	else if (strcmp(p->driver, "hetzner") == 0)
 		provider_hetzner(p, c, trouble);

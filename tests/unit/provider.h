@@ -36,6 +36,7 @@ struct provider_weather {
 	int newest_debian; /* 0: 13 */
 	const char *sold_out; /* "cx23": everywhere; "cx23@fsn1 cx23@nbg1": in those places */
 	int is_stock_hidden; /* 1: only the order shows what is sold out */
+	int is_read_only; /* 1: the token "good" may only ask DigitalOcean and Hetzner */
 	int has_narrow_policy; /* 1: Amazon's key may not ask for types and images */
 	uint32_t role_ms; /* the keys of the instance's role expire after this time */
 };

@@ -276,6 +276,16 @@ TEST(a_new_key_in_the_environment_brings_its_own_id)
 	expect_removed();
 }
 
+TEST(resume_with_a_new_key_drops_the_saved_session_token)
+{
+	begin_amazon(NULL);
+	amazon->fake.world.is_docker_machine = 1;
+	expect_created("--amazonec2-access-key ROLE0 --amazonec2-secret-key ROLE0-secret "
+		       "--amazonec2-session-token ROLE0-token");
+	expect_created("--resume --amazonec2-access-key AKID --amazonec2-secret-key good");
+	expect_removed();
+}
+
 TEST(flags_and_variables_of_different_keys_are_not_mixed)
 {
 	begin_amazon("other");

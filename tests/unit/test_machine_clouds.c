@@ -322,6 +322,30 @@ TEST(another_account_cannot_make_rm_forget_a_stopped_server_and_force_names_it)
 	}
 }
 
+TEST(a_secret_that_replaces_a_refused_one_must_show_its_account_too)
+{
+	for (const struct cloud_flags *c = clouds; c < clouds + 2; c++) {
+		begin_cloud(c->driver, CALM);
+		CHECK_INT(create_with("m --save-secrets"), 0);
+		cloud->weather.is_read_only = 1;
+		provider_use_secret(cloud, "other");
+		CHECK_INT(provider_run(cloud, "rm -y m"), 1);
+		CHECK_INT(tree_number(provider_config(cloud, "m"),
+				      c->driver[0] == 'd' ? "DropletID" : "ServerID"),
+			  110);
+	}
+}
+
+TEST(force_does_not_take_a_failed_check_of_the_account_for_a_passed_one)
+{
+	begin_cloud("amazonec2", CALM);
+	CHECK_INT(create_with("m --amazonec2-retries -1"), 0);
+	provider_use_secret(cloud, "other");
+	cloud->buckets[0].whole_ms = cloud->now_ms + 1000000; /* questions are refused */
+	CHECK_INT(provider_run(cloud, "rm -f m"), 0);
+	expect_in(provider_err(cloud), "its instance i-111 at 192.0.2.111 may still run");
+}
+
 TEST(rm_accepts_that_server_and_key_are_gone_although_the_address_has_a_new_owner)
 {
 	EACH_CLOUD(c)

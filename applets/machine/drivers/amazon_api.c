@@ -173,6 +173,7 @@ int amazon_api_send(struct machine *m, struct amazon_request *r, const struct tr
 		strcmp(r->action, "RunInstances") == 0 || strcmp(r->action, "StartInstances") == 0;
 	struct call c = {
 		.provider = "Amazon",
+		.url = "",
 		.form = arena_printf(m->arena, "Action=%s&Version=2016-11-15%s", r->action,
 				     r->parameters),
 		.pace = is_launch ? &launches : &m->driver->cloud->pace,

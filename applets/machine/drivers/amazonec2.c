@@ -302,10 +302,9 @@ static int run_in_subnet(struct machine *m, const char *form, const char *subnet
 	const struct tree *answer = NULL;
 	int err;
 
-	if (!*driver_text(m, "ClientToken"))
-		cloud_new_token(m, "ClientToken");
 	form = amazon_api_add(m, form, "NetworkInterface.1.SubnetId", subnet);
-	r.parameters = amazon_api_add(m, form, "ClientToken", driver_text(m, "ClientToken"));
+	r.parameters = amazon_api_add(m, form, "ClientToken",
+		cloud_request_token(m, "ClientToken"));
 	err = amazon_api_send(m, &r, &answer, msg);
 	take_instance_id(m, xml_items(answer, "instancesSet"));
 	/* Amazon refuses a token that it has seen with other parameters. */

@@ -289,7 +289,7 @@ static int write_hetzner_server(struct machine *m, struct tree *body, struct err
 	tree_set_only(m->arena, body, "ssh_keys", tree_find(m->config, driver_number(m, "KeyID") ?
 		"Driver.KeyID" : "Driver.OwnKeyID"));
 	tree_set_text(m->arena, body, "user_data", data);
-	tree_set_text(m->arena, body, "labels." LABEL, cloud_new_token(m, "RequestID"));
+	tree_set_text(m->arena, body, "labels." LABEL, cloud_request_token(m, "RequestID"));
 	return 0;
 }
 
