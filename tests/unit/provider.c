@@ -25,7 +25,7 @@ struct provider_job {
 
 static struct provider *provider_of(struct world *w)
 {
-	return (struct provider *)(void *)w;
+	return (struct provider *)w;
 }
 
 /* ---- time and jobs ----------------------------------------------------------------------- */

@@ -327,6 +327,18 @@ TEST(a_profile_gives_the_keys_and_is_remembered_without_them)
 	expect_removed();
 }
 
+TEST(a_profiles_keys_may_have_quotes_and_comments_but_must_be_complete)
+{
+	begin_amazon(NULL);
+	machine_fake_put(&amazon->fake, "/home/u/.aws/credentials",
+			 "[default]\naws_secret_access_key = good\n");
+	expect_refused("", "needs both aws_access_key_id and");
+	machine_fake_put(&amazon->fake, "/home/u/.aws/credentials",
+			 "[default]\raws_access_key_id = \"AKID\" # ours\r"
+			 "aws_secret_access_key = good\xc2\xa0\r");
+	expect_created("");
+}
+
 TEST(a_profile_may_name_a_program_a_role_or_a_login)
 {
 	static const char *const cases[][2] = {

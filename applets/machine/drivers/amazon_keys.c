@@ -113,6 +113,19 @@ static int is_section_named(struct slice line, struct slice name)
 	return !line.len && !name.len;
 }
 
+/* Returns a key without the quotes, the comment or the no-break space that people write or copy
+ * around it. No key contains such characters. */
+static struct slice clean_key_value(struct slice value)
+{
+	value = slice_trim(slice_cut(&value, '#'));
+	value = slice_trim(slice_cut(&value, ';'));
+	while (value.len && strchr("\"' \xc2\xa0", value.data[0]))
+		value = slice_skip(value, 1);
+	while (value.len && strchr("\"' \xc2\xa0", value.data[value.len - 1]))
+		value.len--;
+	return value;
+}
+
 /* Stores "name = value" or "name: value"; names have no case. */
 static void take_profile_line(struct arena *a, struct tree *section, struct slice line)
 {
@@ -121,8 +134,17 @@ static void take_profile_line(struct arena *a, struct tree *section, struct slic
 
 	for (char *c = name; *c; c++)
 		*c = *c >= 'A' && *c <= 'Z' ? (char)(*c - 'A' + 'a') : *c;
+	if (strncmp(name, "aws_", 4) == 0)
+		line = clean_key_value(line);
 	if (*name && !strchr(name, '.'))
 		tree_set_text(a, section, name, arena_str(a, slice_trim(line)));
+}
+
+static struct slice cut_profile_line(struct slice *text)
+{
+	struct slice rest = *text, line = slice_cut(&rest, '\n');
+
+	return slice_cut(text, slice_find(line, '\r') < line.len ? '\r' : '\n');
 }
 
 struct tree *amazon_keys_section(struct arena *a, struct slice text, const char *name)
@@ -134,7 +156,7 @@ struct tree *amazon_keys_section(struct arena *a, struct slice text, const char 
 	if (slice_has_prefix(text, "\xef\xbb\xbf"))
 		text = slice_skip(text, 3);
 	while (text.len) {
-		struct slice whole = slice_cut(&text, '\n'), line = slice_trim(whole);
+		struct slice whole = cut_profile_line(&text), line = slice_trim(whole);
 
 		if (!line.len || line.data[0] == '#' || line.data[0] == ';')
 			continue;
@@ -195,7 +217,10 @@ static int run_keys_program(struct machine *m, const char *const *argv, struct a
 static int use_aws_profile(struct machine *m, const struct tree *own, const struct tree *config,
 			   struct amazon_keys *keys, struct errmsg *msg)
 {
-	const struct tree *fixed = *tree_text(own, "aws_access_key_id") ? own : config;
+	const struct tree *fixed =
+		tree_find(own, "aws_access_key_id") || tree_find(own, "aws_secret_access_key") ?
+			own :
+			config;
 	const char *process = tree_text(tree_find(own, "credential_process") ? own : config,
 					"credential_process");
 	const char *const shell[] = { "sh", "-c", process, NULL };
