@@ -251,7 +251,9 @@ static int make_backup(struct cli *cli, const struct sealed_place *place,
 	int err = datadir_look(&dir, data_dir(cli), msg);
 
 	if (err == ERR_NOT_FOUND || err == ERR_INVALID)
-		return errmsg_set(msg, err, "%.300s does not contain a manager", data_dir(cli));
+		return errmsg_set(msg, err, "%.300s does not contain a manager%s", data_dir(cli),
+				  slice_has_prefix(slice_of(cli->host), "unix://") ? "" :
+				  ": a backup reads that folder, so run it on a manager's host");
 	if (err < 0)
 		return err;
 	err = write_backup(cli, &dir, place, key, msg);
