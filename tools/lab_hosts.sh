@@ -22,6 +22,7 @@ host_enter() {
 	local spaces=(-m -u -i -n -p -r)
 	[ "$1" != 0 ] || spaces=(-m -n)
 	host_pid "$1" || host_is_off "$1"
+	unset {http,https,no}_proxy {HTTP,HTTPS,NO}_PROXY       # the lab reaches no proxy
 	# cd after entering: a working folder from outside would lead past the host's mounts.
 	exec nsenter -t "$REPLY" "${spaces[@]}" -- \
 		sh -c 'cd "$0" 2>/dev/null || cd /; exec "$@"' "$PWD" "${@:2}"
