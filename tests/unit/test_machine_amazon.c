@@ -234,8 +234,8 @@ TEST(gitlabs_runner_configurations_work)
 	static const char *const more[] = {
 		"--amazonec2-zone=b",
 		"--amazonec2-request-spot-instance=true --amazonec2-spot-price=",
-		"--amazonec2-request-spot-instance=true --amazonec2-spot-price=0.03 "
-		"--amazonec2-block-duration-minutes=60",
+		("--amazonec2-request-spot-instance=true --amazonec2-spot-price=0.03 "
+		 "--amazonec2-block-duration-minutes=60"),
 		"--engine-registry-mirror=http://10.11.12.13:12345"
 	};
 

@@ -20,7 +20,7 @@ static const struct cloud_flags {
 	  "ami-debian-14-amd64-20261101-3", "instance i-111 at 192.0.2.111" },
 };
 
-#define EACH_CLOUD(c) for (const struct cloud_flags *c = clouds; (c) < clouds + 3; (c)++)
+enum { CLOUDS = sizeof(clouds) / sizeof(*clouds) };
 
 static struct provider *cloud;
 
@@ -137,8 +137,7 @@ TEST(twenty_machines_stay_within_the_rate_limit)
 {
 	static const char names[] = "a b c d e f g h i j k l m n o p q r s t";
 
-	EACH_CLOUD(c)
-	{
+	for (const struct cloud_flags *c = clouds; c < clouds + CLOUDS; c++) {
 		begin_cloud(c->driver,
 			    (struct provider_weather){ .lag_ms = 10000, .boot_ms = 300000 });
 		CHECK_INT(create_with(names), 0);
@@ -154,8 +153,7 @@ TEST(twenty_machines_stay_within_the_rate_limit)
 
 TEST(create_succeeds_at_a_provider_that_lags_and_loses_its_answer)
 {
-	EACH_CLOUD(c)
-	{
+	for (const struct cloud_flags *c = clouds; c < clouds + CLOUDS; c++) {
 		for (uint64_t seed = 0; seed < 10; seed++) {
 			begin_cloud(c->driver,
 				    (struct provider_weather){ .lag_ms = 110000,
@@ -172,8 +170,7 @@ TEST(create_succeeds_at_a_provider_that_lags_and_loses_its_answer)
 
 TEST(a_calm_provider_makes_create_and_rm_wait_for_nothing)
 {
-	EACH_CLOUD(c)
-	{
+	for (const struct cloud_flags *c = clouds; c < clouds + CLOUDS; c++) {
 		begin_cloud(c->driver, CALM);
 		CHECK_INT(create_with("m"), 0);
 		provider_named(cloud, PROVIDER_SERVER, "m")->known_ms = UINT64_MAX;
@@ -184,8 +181,7 @@ TEST(a_calm_provider_makes_create_and_rm_wait_for_nothing)
 
 TEST(the_default_image_is_the_newest_stable_debian)
 {
-	EACH_CLOUD(c)
-	{
+	for (const struct cloud_flags *c = clouds; c < clouds + CLOUDS; c++) {
 		begin_cloud(c->driver,
 			    (struct provider_weather){ .newest_debian = 14, .page_size = 1 });
 		CHECK_INT(create_with("m n"), 0);
@@ -237,8 +233,7 @@ TEST(a_server_that_cannot_start_is_deleted_with_the_providers_reason)
 					       "create_server has failed: no disk",
 					       "has ended the instance: Server.InternalError" };
 
-	EACH_CLOUD(c)
-	{
+	for (const struct cloud_flags *c = clouds; c < clouds + CLOUDS; c++) {
 		begin_cloud(c->driver, (struct provider_weather){ .doomed_percent = 100 });
 		CHECK_INT(create_with("m"), 1);
 		expect_in(provider_err(cloud), reasons[c - clouds]);
@@ -248,8 +243,7 @@ TEST(a_server_that_cannot_start_is_deleted_with_the_providers_reason)
 
 TEST(as_docker_machine_the_secret_of_create_serves_later_commands)
 {
-	EACH_CLOUD(c)
-	{
+	for (const struct cloud_flags *c = clouds; c < clouds + CLOUDS; c++) {
 		begin_cloud(c->driver, CALM);
 		cloud->fake.world.is_docker_machine = 1;
 		provider_use_secret(cloud, "other");
@@ -273,8 +267,7 @@ TEST(as_docker_machine_the_secret_of_create_serves_later_commands)
 
 TEST(otherwise_create_says_what_later_commands_need)
 {
-	EACH_CLOUD(c)
-	{
+	for (const struct cloud_flags *c = clouds; c < clouds + CLOUDS; c++) {
 		for (int is_docker_machine = 0; is_docker_machine < 2; is_docker_machine++) {
 			begin_cloud(c->driver, CALM);
 			cloud->fake.world.is_docker_machine = is_docker_machine;
@@ -290,8 +283,7 @@ TEST(otherwise_create_says_what_later_commands_need)
 
 TEST(a_secret_in_a_file_is_read_by_each_command)
 {
-	EACH_CLOUD(c)
-	{
+	for (const struct cloud_flags *c = clouds; c < clouds + CLOUDS; c++) {
 		begin_cloud(c->driver, CALM);
 		provider_use_secret(cloud, NULL);
 		machine_fake_put(&cloud->fake, "/here/token", "good\n");
@@ -304,8 +296,7 @@ TEST(a_secret_in_a_file_is_read_by_each_command)
 
 TEST(another_account_cannot_make_rm_forget_a_stopped_server_and_force_names_it)
 {
-	EACH_CLOUD(c)
-	{
+	for (const struct cloud_flags *c = clouds; c < clouds + CLOUDS; c++) {
 		begin_cloud(c->driver, CALM);
 		CHECK_INT(create_with("m"), 0);
 		provider_use_secret(cloud, "other");
@@ -348,8 +339,7 @@ TEST(force_does_not_take_a_failed_check_of_the_account_for_a_passed_one)
 
 TEST(rm_accepts_that_server_and_key_are_gone_although_the_address_has_a_new_owner)
 {
-	EACH_CLOUD(c)
-	{
+	for (const struct cloud_flags *c = clouds; c < clouds + CLOUDS; c++) {
 		begin_cloud(c->driver, CALM);
 		CHECK_INT(create_with("m"), 0);
 		cloud->object_count = 8;
@@ -359,14 +349,13 @@ TEST(rm_accepts_that_server_and_key_are_gone_although_the_address_has_a_new_owne
 
 TEST(the_objects_of_another_owner_with_the_machines_name_stay)
 {
-	EACH_CLOUD(c)
-	{
+	for (const struct cloud_flags *c = clouds; c < clouds + CLOUDS; c++) {
 		begin_cloud(c->driver, CALM);
 		create_with("own");
 		expect_one_line("already has");
 	}
 	/* Names are unique at these two, so the request shows an object that the list lacks. */
-	for (const struct cloud_flags *c = clouds + 1; c < clouds + 3; c++) {
+	for (const struct cloud_flags *c = clouds + 1; c < clouds + CLOUDS; c++) {
 		begin_cloud(c->driver, CALM);
 		struct provider_object *key = provider_named(cloud, PROVIDER_KEY, "own");
 
@@ -390,12 +379,11 @@ TEST(rm_finds_what_the_first_release_has_left_pending)
 	static const char *const settings[] = {
 		"\"DropletPending\":1,\"SSHKeyPath\":\"/s/machines/m/id_ed25519\"",
 		"\"ServerIDPending\":1,\"OwnKeyIDPending\":1",
-		"\"ClientToken\":\"c/+\",\"KeyName\":\"m\",\"AccessKey\":\"OLD\","
-		"\"Region\":\"us-east-1\""
+		("\"ClientToken\":\"c/+\",\"KeyName\":\"m\",\"AccessKey\":\"OLD\","
+		 "\"Region\":\"us-east-1\"")
 	};
 
-	EACH_CLOUD(c)
-	{
+	for (const struct cloud_flags *c = clouds; c < clouds + CLOUDS; c++) {
 		begin_cloud(c->driver, CALM);
 		provider_add(cloud, PROVIDER_KEY, "m", "ssh-ed25519 CCCC m");
 		provider_add(cloud, PROVIDER_SERVER, "m", c->driver[0] == 'a' ? "c/+" : "");
