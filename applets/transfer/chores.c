@@ -20,12 +20,45 @@ static const char *name_of_chore(void)
 	return name;
 }
 
+static struct slice label_of_container(const struct json *container, const char *key)
+{
+	return json_string(json_get(json_get(container, "Labels"), key));
+}
+
+/* A host that has joined again, or comes from Docker's swarm, may still run a task of its earlier
+ * node. No worker stops that container, and two databases on one folder destroy it. */
+static void refuse_earlier_tasks(const char *name)
+{
+	const struct json *users = job_volume_users(name, 1);
+	struct slice own = { NULL, 0 };
+
+	for (const struct json *c = json_first(users); c; c = json_next(c)) {
+		if (slice_is(label_of_container(c, LABEL_TASK_ID), job_state.order.what->task_id))
+			own = label_of_container(c, LABEL_NODE_ID);
+	}
+	for (const struct json *c = json_first(users); c && own.len; c = json_next(c)) {
+		struct slice node = label_of_container(c, LABEL_NODE_ID);
+		struct slice state = json_string(json_get(c, "State"));
+
+		if (node.len && !slice_equal(node, own) &&
+		    (slice_is(state, "running") || slice_is(state, "paused")))
+			job_fail(ERR_IN_USE,
+				 "a task of this host's earlier node still uses %s: there, run "
+				 "'docker stop %s'",
+				 name, job_user_name(c));
+	}
+}
+
 void chores_check(void)
 {
 	const struct transfer *x = job_state.order.what;
 	struct errmsg why;
 
 	job_find_volumes();
+	for (uint32_t i = 0; i < x->volumes.count; i++) {
+		if (job_state.volumes[i].exists)
+			refuse_earlier_tasks(x->volumes.items[i]);
+	}
 	rights_mark();
 	for (uint32_t i = 0; i < x->volumes.count; i++) {
 		struct job_volume *v = &job_state.volumes[i];

@@ -17,7 +17,7 @@ links() {
 	for a in $("$SWARMBOX" --list); do
 		[ "$(readlink "$bin/swarmbox-$a")" = swarmbox ] || echo "swarmbox-$a: no link"
 		"$bin/swarmbox-$a" --help >"$LAB_TMP/help" || echo "swarmbox-$a --help: $?"
-		grep -q "^Usage: *swarmbox $a" "$LAB_TMP/help" || head -n 1 "$LAB_TMP/help"
+		grep -q "^Usage: *swarmbox[ -]$a" "$LAB_TMP/help" || head -n 1 "$LAB_TMP/help"
 	done
 }
 

@@ -72,7 +72,7 @@ static const char *explain_change(const struct pass *turn, const struct volume *
 	const struct node *n = home ? state_node(turn->state, home->node_id) : NULL;
 	const char *err = v && v->move ? v->move->copy.err : v ? v->err : NULL, *what;
 
-	if (!n || n->status.state == NODE_DOWN)
+	if (!v || !n || n->status.state == NODE_DOWN)
 		return NULL;
 	if (v->move)
 		what = arena_printf(
