@@ -218,6 +218,27 @@ static int judge_removal(struct watch *w, const struct shown_volume *s)
 	return 0;
 }
 
+/* Waits for the tasks of a service that was just removed. Errors as cli_call. */
+static int send_removal(struct watch *w, const char *path)
+{
+	enum { LOCKED = 423 };
+	const struct cli_request r = { .method = "DELETE", .path = path };
+	struct cli *cli = w->cli;
+	struct cli_answer answer = { 0 };
+	int err;
+
+	w->begin_ms = cli->now_ms(cli);
+	for (;;) {
+		err = cli_call(cli, &r, cli->arena, &answer, &w->msg);
+		if (err != ERR_INVALID || answer.status != LOCKED ||
+		    cli->now_ms(cli) >= w->begin_ms + PROGRESS_STALL_MS)
+			return err;
+		tell_step(w, "waiting for its tasks to end");
+		if (cli->wait(cli, PROGRESS_POLL_MAX_MS))
+			return err;
+	}
+}
+
 static int remove_volume(struct cli *cli, const char *name)
 {
 	const struct change_options *o = cli->options;
@@ -228,7 +249,7 @@ static int remove_volume(struct cli *cli, const char *name)
 					    force, o->node) :
 				   cli_path(cli->arena, "/swarm/volumes/%s?force=%s", name, force);
 
-	if (cli_send(cli, "DELETE", path, (struct slice){ NULL, 0 }, &w.msg) < 0)
+	if (send_removal(&w, path) < 0)
 		return cli_failed(cli, &w.msg);
 	if (watch_volume(&w, judge_removal) != 0)
 		return CLI_FAILED;

@@ -282,6 +282,9 @@ TEST(forgetting_the_home_notes_the_loss_and_says_what_follows)
 		  "'swarmbox volume rm data --node host4'" },
 		{ HOME(9), COPIED,
 		  "db will continue on host3, from the copy of 2026-11-24T00:00:00Z.'" },
+		{ HOME(9) LEFT(2), "",
+		  "host2 has older data: 'swarmbox volume forget data --keep "
+		  "host2 --force' uses that instead.'}" },
 		{ HOME(4) UNSORTED(1), COPIED, "db will use the data on host1." },
 		{ HOME(4) UNSORTED(1) UNSORTED(2), "", "Several hosts still have data" },
 	};
@@ -373,6 +376,15 @@ TEST(removing_a_volume_everywhere_needs_force_where_that_may_surprise)
 	}
 	volume_fake_node(&f, 3, "ready", "active", 1);
 	DELETE(DATA "?force=1", 409, "run 'docker volume rm data' there");
+	api_fake_done(&f);
+}
+
+TEST(a_volume_is_deleted_only_after_the_last_task_has_ended)
+{
+	begin_with_db("", "");
+	DELETE("/services/db", 200, "");
+	DELETE(DATA, 423, "a task of db is still stopping on host2");
+	CHECK_STR(standings_of_data(), "home");
 	api_fake_done(&f);
 }
 

@@ -200,6 +200,16 @@ TEST(rm_waits_for_the_nodes_and_tells_what_remains)
 	expect_end(0, "data\n", "data: remains on h2 until the host returns\n");
 }
 
+TEST(rm_waits_for_tasks_that_are_stopping)
+{
+	run_with(volume_commands, "rm data",
+		 ANSWERS({ "DELETE", 423, "{}", 1, 0 }, ALWAYS("DELETE", "")));
+	expect_end(0, "data\n", "data: waiting for its tasks to end\n");
+	run_with(volume_commands, "rm data",
+		 ANSWERS({ "DELETE", 423, "{'message':'stopping'}", 0, 0 }));
+	expect_end(CLI_FAILED, "", "stopping");
+}
+
 /* ---- other commands ---- */
 
 #define DRAIN "update --availability drain --wait n2"

@@ -135,15 +135,25 @@ static enum api_outcome reply_to_forget(struct call *c, const struct volume *v,
 	const struct state *s = c->turn->state;
 	const char *text = tell_what_follows(
 		a, s, v, users->count ? volume_use_names(a, users) : "The next task");
-	const char *left = NULL;
+	const struct volume *stored = state_volume(s, v->name);
+	const char *left = NULL, *older = NULL;
 	struct body b;
 
 	for (uint32_t i = 0; i < v->holders.count; i++) {
 		const struct volume_holder *h = LIST_AT(&v->holders, struct volume_holder, i);
 
-		if (volume_use_is_left(s, h))
+		if (!volume_use_is_left(s, h) || h->is_empty)
+			continue;
+		if (volume_holder(stored, h->node_id)->standing != HOLDER_LEFT)
 			left = left ? "HOST" : bound_host(s, h);
+		else
+			older = bound_host(s, h);
 	}
+	if (older && !volume_use_source(v))
+		text = arena_printf(a,
+				    "%s\n%s has older data: 'swarmbox volume forget %s --keep %s "
+				    "--force' uses that instead.",
+				    text, older, v->name, older);
 	if (left)
 		text = arena_printf(a,
 				    "%s\nNothing was deleted: 'swarmbox volume rm %s --node %s' "
@@ -214,6 +224,26 @@ static int has_valid_data(const struct state *s, const struct volume_holder *h)
 	       state_node(s, h->node_id);
 }
 
+static int is_task_ending(const struct state *s, const struct task *t)
+{
+	return !task_is_active(t) || !state_service(s, t->service_id);
+}
+
+/* Returns a task that has yet to end on a node that must delete. only: that holder, or NULL. */
+static const struct task *find_last_writer(const struct state *s, const struct volume *v,
+					   const struct volume_holder *only)
+{
+	for (uint32_t i = 0; i < v->holders.count; i++) {
+		const struct volume_holder *h = LIST_AT(&v->holders, struct volume_holder, i);
+		const struct task *t = volume_use_task(s, v, h->node_id);
+		const struct node *n = state_node(s, h->node_id);
+
+		if (t && n && n->status.state == NODE_READY && (!only || h == only))
+			return t;
+	}
+	return NULL;
+}
+
 /* Returns why that holder's data must stay, or NULL. */
 static const char *refuse_deleting(struct call *c, const struct volume *v,
 				   const struct volume_holder *h)
@@ -230,9 +260,8 @@ static const char *refuse_deleting(struct call *c, const struct volume *v,
 				    "%s runs an older version of swarmbox: upgrade it, or run "
 				    "'docker volume rm %s' there",
 				    host, v->name);
-	if (t && n->status.state == NODE_READY)
-		return arena_printf(a,
-				    "a task of %s still uses %s on %s: try again when it has ended",
+	if (t && !is_task_ending(c->turn->state, t) && n->status.state == NODE_READY)
+		return arena_printf(a, "service %s uses %s on %s: stop its task there first",
 				    t->service_name, v->name, host);
 	if (v->move && slice_is(slice_of(v->move->to), h->node_id))
 		return arena_printf(a, "%s is moving to %s: try again afterwards", v->name, host);
@@ -309,6 +338,7 @@ enum api_outcome volumes_remove(struct call *c)
 	const struct state *s = c->turn->state;
 	struct volume_holder *one = NULL, *all;
 	const char *node = NULL, *why;
+	const struct task *writer;
 	uint32_t count = 0;
 	struct volume *v;
 
@@ -321,6 +351,11 @@ enum api_outcome volumes_remove(struct call *c)
 	why = one ? refuse_one(c, v, one) : refuse_all(c, v);
 	if (why)
 		return fail(c, 409, "%s", why);
+	writer = find_last_writer(s, v, one);
+	if (writer)
+		return fail(c, 423,
+			    "a task of %s is still stopping on %s: try again when it has ended",
+			    writer->service_name, volume_use_host(s, v, writer->node_id));
 	if (!one || volume_use_has_lost(s, v, one))
 		v->loss = NULL;
 	all = v->holders.items;

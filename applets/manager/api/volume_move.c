@@ -53,7 +53,7 @@ static const char *refuse_source(struct arena *a, const struct state *s, const s
 				    v->name, v->name);
 	if (!n || n->status.state != NODE_READY)
 		return arena_printf(a,
-				    "the data of %s is on %s, which %s: bring it back, or give the "
+				    "volume %s is on %s, which %s: bring it back, or give the "
 				    "data up with 'swarmbox volume forget %s'",
 				    v->name, bound_host(s, from),
 				    !n				 ? "was removed" :

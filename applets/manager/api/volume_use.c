@@ -1,6 +1,7 @@
 /* Implements volume_use.h. The state does not store a volume's users: each question looks at all
  * services, so it compares texts before it evaluates a template. */
 #include "applets/manager/api/volume_use.h"
+#include <stdlib.h>
 #include <string.h>
 #include "base/timefmt.h"
 
@@ -20,6 +21,13 @@ static int may_mount(const struct task_spec *spec, const char *name)
 			return 1;
 	}
 	return 0;
+}
+
+static int compare_users(const void *left, const void *right)
+{
+	const struct volume_user *a = left, *b = right;
+
+	return strcmp(a->service->spec.name, b->service->spec.name);
 }
 
 struct list volume_use_users(struct arena *a, const struct state *s, const char *name)
@@ -47,6 +55,8 @@ struct list volume_use_users(struct arena *a, const struct state *s, const char 
 					  *mode->replicated->replicas < (slot ? slot : 1),
 		};
 	}
+	if (count > 1)
+		qsort(all, count, sizeof(*all), compare_users);
 	return (struct list){ all, count };
 }
 

@@ -13,7 +13,8 @@ struct volume_user {
 	int is_scaled_down; /* the service does not have that slot now, or has no replicas */
 };
 
-/* Returns the services that mount the volume, or would after scaling up: struct volume_user. */
+/* Returns the services that mount the volume, or would after scaling up: struct volume_user,
+ * sorted by name. */
 struct list volume_use_users(struct arena *a, const struct state *s, const char *name);
 /* Returns "db, etcd.2" for a list of struct volume_user; at most a few names. */
 const char *volume_use_names(struct arena *a, const struct list *users);

@@ -1,6 +1,8 @@
 /* GET /swarm/volumes. Implements the first part of volumes.h. Viewers of the web page may ask, so
  * no answer has a volume's options: they may contain a password. */
 #include "applets/manager/api/volumes.h"
+#include <stdlib.h>
+#include <string.h>
 #include "applets/manager/api/rise.h"
 #include "applets/manager/api/volume_use.h"
 
@@ -46,23 +48,44 @@ static void order_measuring(struct call *c, const struct volume *v)
 	}
 }
 
+static int compare_holders(const void *left, const void *right)
+{
+	const struct volume_holder *a = left, *b = right;
+	int order = strcmp(a->host, b->host);
+
+	return order ? order : strcmp(a->node_id, b->node_id);
+}
+
+/* Returns the holders with their nodes' present hostnames, and sorted by these. */
+static const struct volume_holder *sort_holders(struct call *c, const struct volume *v)
+{
+	struct volume_holder *all = arena_array(c->turn->arena, v->holders.count + 1, sizeof(*all));
+
+	for (uint32_t i = 0; i < v->holders.count; i++) {
+		all[i] = *LIST_AT(&v->holders, struct volume_holder, i);
+		all[i].host = bound_host(c->turn->state, &all[i]);
+	}
+	qsort(all, v->holders.count, sizeof(*all), compare_holders);
+	return all;
+}
+
 static void write_holders(struct call *c, struct json_writer *w, const struct volume *v)
 {
 	const struct sizes *sizes = &c->api->monitor.sizes;
+	const struct volume_holder *all = sort_holders(c, v);
 	int is_measuring = 0;
 
 	json_write_key(w, "Holders");
 	json_open_array(w);
 	for (uint32_t i = 0; i < v->holders.count; i++) {
-		const struct volume_holder *h = LIST_AT(&v->holders, struct volume_holder, i);
+		const struct volume_holder *h = &all[i];
 		const struct node *n = state_node(c->turn->state, h->node_id);
 		int64_t bytes = sizes_find(sizes, h->node_id, v->name);
 
 		json_open_object(w);
 		json_printf(w,
 			    "'NodeID':%s,'Host':%s,'NodeState':%s,'Standing':%s,'Generation':%ju",
-			    h->node_id, bound_host(c->turn->state, h),
-			    n ? node_state_names[n->status.state] : "removed",
+			    h->node_id, h->host, n ? node_state_names[n->status.state] : "removed",
 			    holder_standing_names[h->standing], h->generation);
 		json_put_bool(w, "Seen", h->is_seen);
 		json_put_bool(w, "Empty", h->is_empty);

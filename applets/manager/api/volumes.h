@@ -33,7 +33,8 @@ enum api_outcome volumes_move(struct call *c);
  * and Err. */
 enum api_outcome volumes_forget(struct call *c);
 /* DELETE /swarm/volumes/NAME, with ?node=HOST only on that host. The holders vanish, or get an Err.
- * ?force=1: also on hosts that are down, and data that no other data has superseded. */
+ * ?force=1: also on hosts that are down, and data that no other data has superseded.
+ * 423: a task that uses the data is still stopping, so the client should try again. */
 enum api_outcome volumes_remove(struct call *c);
 
 /* Returns 0 if the swarm's level has volumes, or -1 after replying with an error. */
