@@ -126,28 +126,56 @@ static int rate_for_volumes(const struct placing *all, const struct list *volume
 	return rating;
 }
 
-/* Prefers a node that fits the other tasks of these volumes, too. */
+/* Returns the specs of those who share the volumes with t: const struct task_spec *. A service that
+ * was deployed together with t's may have no task yet. */
+static struct list find_other_specs(struct pass *turn, const struct task *t,
+				    const struct list *volumes)
+{
+	const struct state *s = turn->state;
+	const struct task_spec **all = NULL;
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; i < volumes->count; i++) {
+		const struct mounted *m = LIST_AT(volumes, struct mounted, i);
+		struct bound_tasks it = { 0 };
+		const struct task *o;
+
+		while ((o = bound_next(turn->arena, s, m->id, &it))) {
+			all = arena_grow(turn->arena, all, count, sizeof(*all));
+			all[count] = &o->spec;
+			count += strcmp(o->meta.id, t->meta.id) != 0;
+		}
+		for (struct map_entry *e = state_first(s, OBJECT_SERVICE); e && !m->is_of_slot;
+		     e = map_next(e)) {
+			const struct service *other = state_entry(e);
+			const struct placement *p = other->spec.task_template.placement;
+
+			if (!p || !p->constraints.count ||
+			    strcmp(other->meta.id, t->service_id) == 0 ||
+			    !mounted_by_service(turn->arena, other, m->name, NULL) ||
+			    !bound_by_spec(s, &other->spec, m))
+				continue;
+			all = arena_grow(turn->arena, all, count, sizeof(*all));
+			all[count++] = &other->spec.task_template;
+		}
+	}
+	return (struct list){ all, count };
+}
+
+/* Prefers a node that fits the other users of these volumes, too. */
 static struct candidate *choose_first_home(struct placing *all, const struct task *t,
 					   const struct list *volumes)
 {
 	enum { FITS_OTHERS = 4 };
 	const struct state *s = all->turn->state;
-	const struct task **others = NULL, *o;
+	const struct list specs = find_other_specs(all->turn, t, volumes);
+	const struct task_spec *const *others = specs.items;
+	const uint32_t count = specs.count;
 	struct candidate *best = NULL;
-	uint32_t count = 0;
 	int best_rating = 0, is_known = 0;
 
-	for (uint32_t i = 0; i < volumes->count; i++) {
-		const char *id = LIST_AT(volumes, struct mounted, i)->id;
-		struct bound_tasks it = { 0 };
-
+	for (uint32_t i = 0; i < volumes->count; i++)
 		is_known |= volume_at(s, volumes, i) != NULL;
-		while ((o = bound_next(all->turn->arena, s, id, &it))) {
-			others = arena_grow(all->turn->arena, others, count, sizeof(*others));
-			others[count] = o;
-			count += strcmp(o->meta.id, t->meta.id) != 0;
-		}
-	}
 	if (!count && !is_known)
 		return placing_best(all);
 	for (struct candidate *c = all->nodes; c < all->nodes + all->node_count; c++) {
@@ -155,7 +183,7 @@ static struct candidate *choose_first_home(struct placing *all, const struct tas
 			c->filter == FILTER_NONE ? rate_for_volumes(all, volumes, c->node) : -1;
 		uint32_t fit = 0;
 
-		while (rating >= 0 && fit < count && bound_fits(s, &others[fit]->spec, c->node))
+		while (rating >= 0 && fit < count && bound_fits(s, others[fit], c->node))
 			fit++;
 		rating += rating >= 0 && fit == count ? FITS_OTHERS : 0;
 		if (rating >= 0 && (!best || rating > best_rating ||
