@@ -71,6 +71,15 @@ int bound_fits(const struct state *s, const struct task_spec *spec, const struct
 	return n && constraints_match(s, spec->placement, n) && platforms_match(spec->placement, n);
 }
 
+const struct task_spec *bound_spec(const struct state *s, const struct task *t)
+{
+	const struct service *service = state_service(s, t->service_id);
+
+	if (service && bound_fits(s, &service->spec.task_template, state_node(s, t->node_id)))
+		return &service->spec.task_template;
+	return &t->spec;
+}
+
 const char *bound_host(const struct state *s, const struct volume_holder *h)
 {
 	const struct node *n = state_node(s, h->node_id);

@@ -158,7 +158,9 @@ int copies_need_peer(const struct pass *turn, const struct task_spec *spec, int6
 static int may_be_peer(const struct placing *all, const struct candidate *c,
 		       const struct task *const *tasks, uint32_t count)
 {
-	while (c && count && bound_fits(all->turn->state, &tasks[count - 1]->spec, c->node))
+	const struct state *s = all->turn->state;
+
+	while (c && count && bound_fits(s, bound_spec(s, tasks[count - 1]), c->node))
 		count--;
 	return c && !count && c->unfit == FILTER_NONE && c->node->description.transfer_port;
 }

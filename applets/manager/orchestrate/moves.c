@@ -24,7 +24,7 @@ static int is_node_lost(const struct node *n)
 static int fits_all_tasks(const struct group *g, const struct node *n)
 {
 	for (uint32_t i = 0; i < g->task_count; i++) {
-		if (!bound_fits(g->turn->state, &g->tasks[i]->spec, n))
+		if (!bound_fits(g->turn->state, bound_spec(g->turn->state, g->tasks[i]), n))
 			return 0;
 	}
 	return n != NULL;
@@ -266,6 +266,7 @@ static void keep_copy(struct group *g, const struct node *home)
 	int is_ready = home && home->status.state == NODE_READY;
 	int64_t wake_ns = 0;
 	struct placing all;
+	struct task next;
 
 	if (g->task_count && is_ready && !g->settings.copy_every_ns)
 		first->copy = NULL;
@@ -278,12 +279,14 @@ static void keep_copy(struct group *g, const struct node *home)
 	copies_note_home(home, first->copy);
 	if (!is_ready || !g->task_count)
 		return;
-	if (copies_need_peer(g->turn, &g->tasks[0]->spec, g->settings.copy_wait_ns, first->copy,
+	next = *g->tasks[0];
+	next.spec = *bound_spec(g->turn->state, &next);
+	if (copies_need_peer(g->turn, &next.spec, g->settings.copy_wait_ns, first->copy,
 			     &wake_ns) ||
 	    strcmp(first->copy->peer, home->meta.id) == 0 ||
 	    !fits_all_tasks(g, state_node(g->turn->state, first->copy->peer))) {
 		placing_init(&all, g->turn);
-		placing_group(&all, g->tasks[0]);
+		placing_group(&all, &next);
 		copies_choose_peer(&all, home, g->tasks, g->task_count, first->copy);
 		placing_done(&all);
 	}
