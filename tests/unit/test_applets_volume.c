@@ -45,7 +45,7 @@ static void prepare_answers(const struct fake_answer *answers)
 	f.answers = all;
 }
 
-static void run_with(const struct command *commands, const char *words,
+static void run_fake(const struct command *commands, const char *words,
 		     const struct fake_answer *answers)
 {
 	prepare_answers(answers);
@@ -94,7 +94,7 @@ TEST(the_list_shows_where_the_data_is_and_what_was_left)
 		"'Copy':{'NodeID':'n3','CopiedAt':'2026-11-24T00:00:06Z'},"
 		"'Holders':[" LEFT_1 "," HOME_2 "," LEFT_GONE "]}]";
 
-	run_with(volume_commands, "ls", ANSWERS(ALWAYS("GET /swarm/volumes", list)));
+	run_fake(volume_commands, "ls", ANSWERS(ALWAYS("GET /swarm/volumes", list)));
 	expect_end(0,
 		   "NAME      HOST           SIZE      USED BY   COPY                "
 		   "STATE          LEFT BEHIND\n"
@@ -109,13 +109,13 @@ TEST(the_list_shows_where_the_data_is_and_what_was_left)
 
 TEST(the_list_waits_for_sizes_but_not_for_long)
 {
-	run_with(volume_commands, "ls --format {{.Size}}",
+	run_fake(volume_commands, "ls --format {{.Size}}",
 		 ANSWERS(ONCE("GET /swarm/volumes?measure=1", "[{'Measuring':true}]"),
 			 ALWAYS("GET /swarm/volumes",
 				"[{'Holders':[" HOLDER(1, "ready", "home", ",'Bytes':7") "]}]")));
 	CHECK_INT(f.waits, 1);
 	expect_end(0, "7B\n", "");
-	run_with(volume_commands, "ls --format {{.Name}}",
+	run_fake(volume_commands, "ls --format {{.Name}}",
 		 ANSWERS(ALWAYS("GET /swarm/volumes", "[{'Name':'a','Measuring':true}]")));
 	CHECK(f.now_ms >= SHOW_SIZES_MS && f.now_ms < SHOW_SIZES_MS + 1000);
 	expect_end(0, "a\n", "");
@@ -128,7 +128,7 @@ TEST(the_list_waits_for_sizes_but_not_for_long)
 
 TEST(a_move_shows_each_step_and_outlasts_an_election)
 {
-	run_with(volume_commands, "move data h3",
+	run_fake(volume_commands, "move data h3",
 		 ANSWERS(MOVE_TO_H3, ONCE(READ, COPYING), ONCE(READ, COPYING),
 			 { READ, 503, "{'message':'no leader'}", 1, 0 }, ONCE(READ, COPIED_ONCE),
 			 ONCE(READ, "{" HOME(3) ",'Arrival':{'From':'n2'}}"),
@@ -141,14 +141,14 @@ TEST(a_move_shows_each_step_and_outlasts_an_election)
 
 TEST(a_move_that_does_not_arrive_fails)
 {
-	run_with(volume_commands, "move -q data h3",
+	run_fake(volume_commands, "move -q data h3",
 		 ANSWERS(MOVE_TO_H3, ONCE(READ, COPYING),
 			 ALWAYS(READ, "{" HOME(2) ",'Err':'disk full'}")));
 	expect_end(CLI_FAILED, "", "data stays on h2: disk full\n");
-	run_with(volume_commands, "move data h3",
+	run_fake(volume_commands, "move data h3",
 		 ANSWERS(MOVE_TO_H3, ALWAYS(READ, "{" HOME(2) "}")));
 	expect_end(CLI_FAILED, "", "the move was cancelled");
-	run_with(volume_commands, "move data h3",
+	run_fake(volume_commands, "move data h3",
 		 ANSWERS(MOVE_TO_H3, ALWAYS(READ, "{'Name':'data'}")));
 	expect_end(CLI_FAILED, "", "data has not moved");
 	prepare_answers(ANSWERS(MOVE_TO_H3, ALWAYS(READ, COPYING)));
@@ -160,22 +160,22 @@ TEST(a_move_that_does_not_arrive_fails)
 
 TEST(a_move_can_be_detached_or_cancelled)
 {
-	run_with(volume_commands, "move -d data h3", ANSWERS(MOVE_TO_H3));
+	run_fake(volume_commands, "move -d data h3", ANSWERS(MOVE_TO_H3));
 	expect_end(0, "data\n", "");
-	run_with(volume_commands, "move --cancel data",
+	run_fake(volume_commands, "move --cancel data",
 		 ANSWERS(ALWAYS("POST /swarm/volumes/data/move?cancel=1", "")));
 	expect_end(0, "data\n", "");
-	run_with(volume_commands, "move data", ANSWERS(MOVE_TO_H3));
+	run_fake(volume_commands, "move data", ANSWERS(MOVE_TO_H3));
 	expect_end(CLI_USAGE, "", "the node is missing");
 }
 
 TEST(forget_sends_one_choice_and_prints_what_follows)
 {
-	run_with(volume_commands, "forget data --keep h3",
+	run_fake(volume_commands, "forget data --keep h3",
 		 ANSWERS(ALWAYS("POST /swarm/volumes/data/forget?force=0&keep=h3",
 				"{'Text':'a\\nb'}")));
 	expect_end(0, "a\nb\n", "");
-	run_with(volume_commands, "forget data --keep h3 --node h2", ANSWERS(MOVE_TO_H3));
+	run_fake(volume_commands, "forget data --keep h3 --node h2", ANSWERS(MOVE_TO_H3));
 	expect_end(CLI_USAGE, "", "cannot be combined");
 }
 
@@ -183,18 +183,18 @@ TEST(forget_sends_one_choice_and_prints_what_follows)
 
 TEST(rm_waits_for_the_nodes_and_tells_what_remains)
 {
-	run_with(volume_commands, "rm data",
+	run_fake(volume_commands, "rm data",
 		 ANSWERS(ALWAYS("DELETE /swarm/volumes/data?force=0", ""),
 			 ONCE(READ, HOLDERS(HOLDER(2, "ready", "doomed", "")))));
 	CHECK_INT(f.waits, 1);
 	expect_end(0, "data\n", "");
-	run_with(volume_commands, "rm data --node h2",
+	run_fake(volume_commands, "rm data --node h2",
 		 ANSWERS(ALWAYS("DELETE /swarm/volumes/data?force=0&node=h2", ""),
 			 ALWAYS(READ,
 				HOLDERS(HOLDER(2, "ready", "left", ",'Err':'in use'") "," HOLDER(
 					3, "ready", "doomed", "")))));
 	expect_end(CLI_FAILED, "", "data remains on h2: in use\n");
-	run_with(volume_commands, "rm -f data",
+	run_fake(volume_commands, "rm -f data",
 		 ANSWERS(ALWAYS("DELETE /swarm/volumes/data?force=1", ""),
 			 ALWAYS(READ, HOLDERS(HOLDER(2, "down", "doomed", "")))));
 	expect_end(0, "data\n", "data: remains on h2 until the host returns\n");
@@ -202,10 +202,10 @@ TEST(rm_waits_for_the_nodes_and_tells_what_remains)
 
 TEST(rm_waits_for_tasks_that_are_stopping)
 {
-	run_with(volume_commands, "rm data",
+	run_fake(volume_commands, "rm data",
 		 ANSWERS({ "DELETE", 423, "{}", 1, 0 }, ALWAYS("DELETE", "")));
 	expect_end(0, "data\n", "data: waiting for its tasks to end\n");
-	run_with(volume_commands, "rm data",
+	run_fake(volume_commands, "rm data",
 		 ANSWERS({ "DELETE", 423, "{'message':'stopping'}", 0, 0 }));
 	expect_end(CLI_FAILED, "", "stopping");
 }
@@ -229,14 +229,14 @@ TEST(rm_waits_for_tasks_that_are_stopping)
 
 TEST(a_drain_names_the_volumes_that_stay_unless_the_swarm_leaves_data)
 {
-	run_with(node_commands, DRAIN,
+	run_fake(node_commands, DRAIN,
 		 ANSWERS(NODE_H2,
 			 ALWAYS(VOLUMES, "[{" OF_DB HOME(2) "},{'Name':'unused'," HOME(2) "}]"),
 			 ALWAYS("GET /tasks", "[]")));
 	CHECK(!strstr(buf_str(&f.err), "unused"));
 	expect_end(MOVES_DATA_STAYS, "n2\n",
 		   "volume data of db stays on h2: 'swarmbox volume move data NODE' moves it\n");
-	run_with(node_commands, DRAIN,
+	run_fake(node_commands, DRAIN,
 		 ANSWERS(NODE_H2, ALWAYS(VOLUMES, "[{" OF_DB HOME(2) "}]"),
 			 ALWAYS("GET /tasks", "[]"),
 			 ALWAYS("GET /swarm", "{'Spec':{'Labels':{'swarmbox.volumes':'leave'}}}")));
@@ -245,7 +245,7 @@ TEST(a_drain_names_the_volumes_that_stay_unless_the_swarm_leaves_data)
 
 TEST(a_drain_does_not_claim_success_for_a_task_that_waits_at_the_first_level)
 {
-	run_with(node_commands, DRAIN,
+	run_fake(node_commands, DRAIN,
 		 ANSWERS(NODE_H2, { VOLUMES, 400, "{}", 0, 0 }, TASKS_OF_NODE,
 			 ALWAYS("GET /tasks", "[" WAITING "]")));
 	expect_end(MOVES_DATA_STAYS, "n2\n", "db.1 waits: its volume is on h2");
@@ -253,7 +253,7 @@ TEST(a_drain_does_not_claim_success_for_a_task_that_waits_at_the_first_level)
 
 TEST(a_drain_waits_for_a_copied_volume_and_then_for_its_task)
 {
-	run_with(node_commands, DRAIN,
+	run_fake(node_commands, DRAIN,
 		 ANSWERS(NODE_H2, ONCE(VOLUMES, "[{" OF_DB HOME(2) ",'Copy':{}}]"),
 			 ONCE(VOLUMES, "[" COPYING "]"),
 			 ONCE(VOLUMES, "[{" OF_DB HOME(3) ",'Arrival':{'From':'n2'}}]"),
@@ -267,7 +267,7 @@ TEST(a_drain_waits_for_a_copied_volume_and_then_for_its_task)
 
 TEST(a_drain_ends_when_a_move_keeps_failing)
 {
-	run_with(node_commands, DRAIN,
+	run_fake(node_commands, DRAIN,
 		 ANSWERS(NODE_H2,
 			 ALWAYS(VOLUMES,
 				"[{" OF_DB HOME(
@@ -282,17 +282,17 @@ TEST(removing_a_home_says_what_waits)
 	const struct fake_answer *answers =
 		ANSWERS(ALWAYS("DELETE /nodes/", ""), ALWAYS("GET /swarm/volumes", list));
 
-	run_with(node_commands, "rm h9", answers);
+	run_fake(node_commands, "rm h9", answers);
 	expect_end(0, "h9\n",
 		   "warning: volume data is on h9: db waits until that host joins again, or until "
 		   "'swarmbox volume forget data' gives the data up\n");
-	run_with(node_commands, "rm h3", answers);
+	run_fake(node_commands, "rm h3", answers);
 	expect_end(0, "h3\n", "");
 }
 
 TEST(the_list_of_tasks_has_the_whole_reason_why_one_waits_for_its_volume)
 {
-	run_with(service_commands, "ps db",
+	run_fake(service_commands, "ps db",
 		 ANSWERS(ALWAYS("GET /services/db", "{'ID':'db'}"),
 			 ALWAYS("GET /tasks", "[" WAITING "]"),
 			 ALWAYS("GET /services", "[{'ID':'db','Spec':{'Name':'db'}}]"),
@@ -319,10 +319,10 @@ TEST(only_the_setting_leave_needs_a_label)
 		ALWAYS("GET /swarm",
 		       "{'Version':{'Index':1},'Spec':{'Labels':{'swarmbox.volumes':'old'}}}"));
 
-	run_with(swarm_commands, "update --volumes leave", answers);
+	run_fake(swarm_commands, "update --volumes leave", answers);
 	CHECK(strstr(buf_str(&f.log), "{\"Labels\":{\"swarmbox.volumes\":\"leave\"}}"));
 	expect_end(0, "Swarm updated.\n", "");
-	run_with(swarm_commands, "update --volumes wait", answers);
+	run_fake(swarm_commands, "update --volumes wait", answers);
 	CHECK(strstr(buf_str(&f.log), "{\"Labels\":{}}"));
 	expect_end(0, "Swarm updated.\n", "");
 }

@@ -122,8 +122,8 @@ const struct task *bound_next(struct arena *a, const struct state *s, const char
 const struct task *bound_writer(const struct state *s, const char *volume_id, const char *node_id);
 /* Returns 1 if the task's user would rather lose the data than be asked. t may be NULL. */
 int bound_minds_no_data(const struct state *s, const struct task *t);
-/* Returns the spec that says which nodes may get the task's data. A task keeps running, with its old
- * spec, if its node meets the service's new constraints; then these count. */
+/* Returns the spec that says which nodes may get the task's data. A task keeps running, with its
+ * old spec, if its node meets the service's new constraints; then these count. */
 const struct task_spec *bound_spec(const struct state *s, const struct task *t);
 /* Returns 1 for a node that takes new tasks. n may be NULL. */
 int bound_is_open(const struct node *n);
