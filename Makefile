@@ -68,8 +68,8 @@ EDGE := core/io/% core/disk/% core/cluster/% $(addprefix applets/box/,main.c app
 	applets/daemon/% applets/backup/% applets/cli/terminal% applets/lb/main% applets/dns/main% \
 	applets/stack/main% applets/machine/edge/% applets/tunnel/main% applets/web/main% \
 	applets/transfer/%
-PURE := applets/backup/format.c applets/daemon/local_node.c applets/transfer/manifest.c \
-	applets/transfer/tar_tree.c applets/transfer/tar_walk.c \
+PURE := applets/backup/format.c applets/daemon/local_node.c \
+	$(addprefix applets/transfer/,lookup.c manifest.c outline.c pack.c tar_tree.c tar_walk.c) \
 	$(filter-out $(EDGE),$(CORE) $(APPLETS))
 FUZZERS := $(patsubst tests/fuzz/%.c,%,$(sort $(wildcard tests/fuzz/fuzz_*.c)))
 SIM := $(sort $(wildcard tests/sim/*.c))

@@ -7,8 +7,8 @@
 #include <poll.h>
 #include <stdio.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
+#include "applets/transfer/room.h"
 #include "base/bytes.h"
 #include "base/mem.h"
 #include "docker/docker.h"
@@ -24,7 +24,6 @@ enum {
 	SILENT_MS = 3600000,	/* the other end reads a whole volume or image before it sends */
 	PROMPT_MS = 120000,	/* for a list or a check, which others wait for */
 	HANDSHAKE_STACK_BYTES = 32 << 10,	/* BearSSL needs about 4 KB */
-	RESERVE_BYTES = 256 << 20,	/* stays free; of a small disk, and of the inodes, 5 % */
 };
 
 struct job job_state;
@@ -99,7 +98,7 @@ static void write_plain(struct slice text)
 	}
 }
 
-static void send_job_frame(struct slice head, struct slice body)
+static void write_job_frame(struct slice head, struct slice body)
 {
 	char length[FRAMES_HEAD];
 
@@ -107,6 +106,11 @@ static void send_job_frame(struct slice head, struct slice body)
 	write_plain((struct slice){ length, FRAMES_HEAD });
 	write_plain(head);
 	write_plain(body);
+}
+
+static void send_job_frame(struct slice head, struct slice body)
+{
+	write_job_frame(head, body);
 	tls_flush(job_state.tls);
 	while (tls_out(job_state.tls).len)
 		move_records();
@@ -115,6 +119,11 @@ static void send_job_frame(struct slice head, struct slice body)
 void job_send(struct slice body)
 {
 	send_job_frame((struct slice){ "", 1 }, body);
+}
+
+void job_queue(struct slice body)
+{
+	write_job_frame((struct slice){ "", 1 }, body);
 }
 
 static struct slice read_plain(size_t n)
@@ -220,6 +229,7 @@ void job_fail(int err, const char *format, ...)
 	freezer_thaw(job_state.frozen_link);
 	if (job_state.unfinished)
 		job_remove_tree(job_state.unfinished);
+	blocks_abandon(err);
 	errmsg_set(&why, 0, "%s", text);
 	if (x->address)
 		errmsg_prefix(&why, 0, "from %s", x->address);
@@ -235,18 +245,9 @@ void job_fail(int err, const char *format, ...)
 int job_check(long result, const char *name)
 {
 	if (result < 0)
-		job_fail(ERR_IO, "%s: %s", name, strerror(errno));
+		job_fail(errno == ENOSPC || errno == EDQUOT ? ERR_FULL : ERR_IO, "%s: %s", name,
+			 strerror(errno));
 	return (int)result;
-}
-
-void job_check_room(int fd)
-{
-	struct statvfs disk;
-
-	if (fstatvfs(fd, &disk) == 0 && (disk.f_favail < disk.f_files / 20 ||
-	    (disk.f_bavail < disk.f_blocks / 20 && disk.f_bavail * disk.f_frsize < RESERVE_BYTES)))
-		job_fail(ERR_FULL, "the %s disk is almost full",
-			 job_state.order.what->action == TRANSFER_SEND ? "sender's" : "receiver's");
 }
 
 void job_write(int fd, struct slice bytes)
@@ -430,6 +431,7 @@ void job_run(void)
 
 	make_absolute(&job_state.frozen_link);
 	make_absolute(&job_state.engine_path);
+	room_init(job_state.folder);
 	buf_init(&job_state.message, MANIFEST_MAX + 1);
 	if (x->action == TRANSFER_SEND) {
 		job_send(SLICE(""));

@@ -76,6 +76,8 @@ void job_connect(void);
 /* Then makes the TLS handshake, sends the request, and waits until the sender accepts. */
 void job_request(void);
 void job_send(struct slice body);
+/* Likewise, but the message may wait for the next job_send. */
+void job_queue(struct slice body);
 /* Returns the next message, of at most max bytes; valid until the next call. */
 struct slice job_receive(size_t max);
 /* Writes to a non-blocking socket. 0, or ERR_IO. */
@@ -136,8 +138,13 @@ struct slice blocks_read(const char *hash);
 /* Adds a block, which counts as stored after blocks_sync. Returns its hash, until the next call. */
 struct slice blocks_add(struct slice bytes);
 void blocks_sync(void);
-/* Makes the manifest the last whole one, durably, and removes the blocks that it does not use. */
+/* Makes the manifest the last whole one, durably, and removes the blocks that it does not use.
+ * Fails with ERR_STALE if the last one has a newer generation. */
 void blocks_commit(struct slice manifest);
+/* For job_fail: removes the blocks of a failed copy, unless the next fetch can use them. */
+void blocks_abandon(int err);
+/* Returns how many bytes the folder may still take (room.h). */
+uint64_t blocks_room(void);
 void blocks_send(void);
 void blocks_fetch(void);
 

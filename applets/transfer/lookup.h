@@ -1,0 +1,24 @@
+/* lookup.h - a hash table from 64-bit keys to positions in the caller's array. Pure.
+ *
+ * It takes 11 to 21 bytes for each item, a fifth of base/map.h: a copy has up to a million blocks.
+ * It keeps only a part of each key, so the caller compares each candidate with what it seeks.
+ */
+#ifndef SB_APPLETS_TRANSFER_LOOKUP_H
+#define SB_APPLETS_TRANSFER_LOOKUP_H
+#include <stdint.h>
+
+#define LOOKUP_NONE UINT32_MAX
+
+/* Zeroed, it is empty. */
+struct lookup {
+	struct lookup_slot *slots; /* private, as are the following */
+	uint32_t capacity, count;
+};
+
+/* Frees the memory, and leaves the table empty. */
+void lookup_done(struct lookup *l);
+/* Adds a position, also if the key has one. The caller limits the count to less than 2^30. */
+void lookup_add(struct lookup *l, uint64_t key, uint32_t position);
+/* Returns the key's next candidate, or LOOKUP_NONE. *probes is 0 for the first one. */
+uint32_t lookup_next(const struct lookup *l, uint64_t key, uint32_t *probes);
+#endif

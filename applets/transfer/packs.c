@@ -1,0 +1,304 @@
+/* Implements packs.h. Easy to get wrong: after a crash in a rewrite, two packs have one block.
+ * Only the first that was read counts, so a sweep removes the other. */
+#include "applets/transfer/packs.h"
+#include <dirent.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include "applets/transfer/job.h"
+#include "applets/transfer/lookup.h"
+#include "applets/transfer/pack.h"
+#include "applets/transfer/room.h"
+#include "base/bytes.h"
+#include "base/mem.h"
+#include "io/entropy.h"
+
+enum {
+	NAME_LENGTH = 2 * (size_t)SHA256_LEN + sizeof(PACK_SUFFIX) - 1,
+	INDEX_MAX = 1 << 30, /* bytes; a manifest names far fewer blocks */
+};
+
+struct packed {
+	char hash[SHA256_LEN];
+	uint32_t pack, offset, length;
+};
+
+struct pack {
+	char name[1 + NAME_LENGTH + 1]; /* "+", then its final name */
+	uint32_t first, count; /* its blocks */
+	uint32_t size_bytes; /* of these */
+};
+
+static struct {
+	int folder_fd;
+	struct buf packs, blocks; /* arrays of struct pack and struct packed */
+	struct lookup hashes; /* positions in `blocks` */
+	struct buf table; /* of the unfinished pack, which is the last one; else empty */
+	int writing_fd; /* that pack */
+	uint32_t reading; /* 1 + the number of the pack that reading_fd is; 0: none */
+	int reading_fd;
+} store;
+
+static uint32_t count_packs(void)
+{
+	return (uint32_t)(store.packs.len / sizeof(struct pack));
+}
+
+static struct pack *pack_at(uint32_t number)
+{
+	return (struct pack *)store.packs.data + number;
+}
+
+static struct packed *packed_at(uint32_t position)
+{
+	return (struct packed *)store.blocks.data + position;
+}
+
+static uint32_t find_packed(const char *hash)
+{
+	uint32_t probes = 0;
+	uint32_t at;
+
+	do
+		at = lookup_next(&store.hashes, bytes_get_u64(hash), &probes);
+	while (at != LOOKUP_NONE && memcmp(packed_at(at)->hash, hash, SHA256_LEN) != 0);
+	return at;
+}
+
+static void add_to_index(struct buf *array, const void *item, size_t size)
+{
+	buf_add(array, item, size);
+	if (array->failed)
+		job_fail(ERR_LIMIT, "%s has too many blocks", job_state.folder);
+}
+
+static void note_pack(const char *name)
+{
+	struct pack p = { .name = "+",
+			  .first = (uint32_t)(store.blocks.len / sizeof(struct packed)) };
+
+	memcpy(p.name + 1, name, NAME_LENGTH);
+	add_to_index(&store.packs, &p, sizeof(p));
+}
+
+/* The block is the next of the last pack. */
+static void note_packed(const char *hash, uint32_t length)
+{
+	struct pack *p = pack_at(count_packs() - 1);
+	struct packed b = { .pack = count_packs() - 1, .offset = p->size_bytes, .length = length };
+
+	memcpy(b.hash, hash, SHA256_LEN);
+	add_to_index(&store.blocks, &b, sizeof(b));
+	if (find_packed(b.hash) == LOOKUP_NONE)
+		lookup_add(&store.hashes, bytes_get_u64(b.hash), p->first + p->count);
+	p->count++;
+	p->size_bytes += length;
+}
+
+/* tail: room for PACK_TAIL_MAX bytes. */
+static void read_pack_table(const char *name, char *tail)
+{
+	int fd = job_check(open(name, O_RDONLY | O_CLOEXEC), job_state.folder);
+	struct slice rows;
+	struct stat st;
+	size_t n;
+
+	job_check(fstat(fd, &st), job_state.folder);
+	n = st.st_size < PACK_TAIL_MAX ? (size_t)st.st_size : PACK_TAIL_MAX;
+	if (pread(fd, tail, n, st.st_size - (off_t)n) == (ssize_t)n &&
+	    pack_parse((struct slice){ tail, n }, (uint64_t)st.st_size, &rows) == 0) {
+		note_pack(name);
+		for (; rows.len; rows = slice_skip(rows, PACK_ROW))
+			note_packed(rows.data, bytes_get_u32(rows.data + SHA256_LEN));
+	} else {
+		(void)unlink(name); /* the next copy stores its blocks again */
+	}
+	close(fd);
+}
+
+int packs_is_name(const char *name)
+{
+	return strlen(name) == NAME_LENGTH &&
+	       strcmp(name + 2 * (size_t)SHA256_LEN, PACK_SUFFIX) == 0;
+}
+
+void packs_open(int folder_fd)
+{
+	DIR *names = opendir(".");
+	char *tail;
+
+	if (!names)
+		job_fail(ERR_IO, "%s cannot be listed", job_state.folder);
+	if (store.reading)
+		close(store.reading_fd);
+	if (store.table.len)
+		close(store.writing_fd);
+	store.folder_fd = folder_fd;
+	store.reading = 0;
+	buf_done(&store.packs);
+	buf_done(&store.blocks);
+	buf_done(&store.table);
+	lookup_done(&store.hashes);
+	buf_init(&store.packs, INDEX_MAX);
+	buf_init(&store.blocks, INDEX_MAX);
+	buf_init(&store.table, PACK_TAIL_MAX);
+	tail = mem_new(PACK_TAIL_MAX);
+	for (const struct dirent *e = readdir(names); e; e = readdir(names)) {
+		if (packs_is_name(e->d_name))
+			read_pack_table(e->d_name, tail);
+	}
+	mem_free(tail);
+	closedir(names);
+}
+
+int packs_have(const char *hash)
+{
+	return find_packed(hash) != LOOKUP_NONE;
+}
+
+static struct slice read_packed(const struct packed *b, char *bytes)
+{
+	if (store.reading != b->pack + 1) {
+		int is_finished = !store.table.len || b->pack + 1 < count_packs();
+
+		if (store.reading)
+			close(store.reading_fd);
+		store.reading_fd = open(pack_at(b->pack)->name + is_finished, O_RDONLY | O_CLOEXEC);
+		store.reading = b->pack + 1;
+	}
+	if (pread(store.reading_fd, bytes, b->length, b->offset) != (ssize_t)b->length)
+		return SLICE("");
+	return (struct slice){ bytes, b->length };
+}
+
+struct slice packs_read(const char *hash, char *bytes)
+{
+	return read_packed(packed_at(find_packed(hash)), bytes);
+}
+
+static void begin_pack(void)
+{
+	uint8_t random[SHA256_LEN];
+	char name[NAME_LENGTH + 1];
+
+	entropy_fill(random, sizeof(random));
+	sha256_hex(random, name);
+	memcpy(name + 2 * (size_t)SHA256_LEN, PACK_SUFFIX, sizeof(PACK_SUFFIX));
+	note_pack(name);
+	store.writing_fd = job_check(open(pack_at(count_packs() - 1)->name,
+					  O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600),
+				     job_state.folder);
+}
+
+int packs_add(const char *hash, struct slice bytes)
+{
+	if (!store.table.len)
+		begin_pack();
+	if (pack_at(count_packs() - 1)->count == PACK_BLOCKS_MAX ||
+	    pack_at(count_packs() - 1)->size_bytes + bytes.len > PACK_BYTES_MAX)
+		return 0;
+	pack_add_row(&store.table, hash, (uint32_t)bytes.len);
+	job_write(store.writing_fd, bytes);
+	note_packed(hash, (uint32_t)bytes.len);
+	return 1;
+}
+
+void packs_sync(void)
+{
+	const char *name;
+
+	if (!store.table.len)
+		return;
+	name = pack_at(count_packs() - 1)->name;
+	pack_end_table(&store.table);
+	job_write(store.writing_fd, buf_slice(&store.table));
+	job_check(fdatasync(store.writing_fd), job_state.folder);
+	job_check(rename(name, name + 1), job_state.folder);
+	close(store.writing_fd);
+	buf_reset(&store.table);
+}
+
+/* ---- removing blocks ---- */
+
+struct choice {
+	int (*is_used)(const void *context, const char *hash);
+	const void *context;
+};
+
+static int is_kept_block(const struct choice *c, uint32_t position)
+{
+	const char *hash = packed_at(position)->hash;
+
+	return find_packed(hash) == position && c->is_used(c->context, hash);
+}
+
+/* Returns the size of a pack of only the kept blocks, without its end. */
+static uint64_t measure_kept(const struct choice *c, const struct pack *p)
+{
+	uint64_t bytes = 0;
+
+	for (uint32_t i = p->first; i < p->first + p->count; i++)
+		bytes += is_kept_block(c, i) ? packed_at(i)->length + PACK_ROW : 0;
+	return bytes;
+}
+
+static int has_room_to_rewrite(void)
+{
+	return room_left(store.folder_fd) > PACK_BYTES_MAX + PACK_TAIL_MAX;
+}
+
+/* Writes a new pack with the kept blocks. The index is outdated afterwards. */
+static void copy_kept(const struct choice *c, const struct pack *p)
+{
+	static char bytes[MANIFEST_BLOCK];
+
+	for (uint32_t i = p->first; i < p->first + p->count; i++) {
+		struct packed b = *packed_at(i);
+		struct slice block = is_kept_block(c, i) ? read_packed(&b, bytes) : SLICE("");
+
+		if (block.len)
+			(void)packs_add(b.hash, block); /* they all came from one pack */
+	}
+	packs_sync();
+	job_check(fsync(store.folder_fd), job_state.folder);
+}
+
+void packs_sweep(int (*is_used)(const void *context, const char *hash), const void *context)
+{
+	const struct choice c = { is_used, context };
+	uint32_t count = count_packs();
+	int has_changed = 0;
+
+	for (uint32_t i = 0; i < count; i++) {
+		struct pack p = *pack_at(i);
+		uint64_t kept = measure_kept(&c, &p);
+		uint64_t all = p.size_bytes + (uint64_t)p.count * PACK_ROW;
+
+		if (kept && (4 * kept >= 3 * all || !has_room_to_rewrite()))
+			continue;
+		if (kept)
+			copy_kept(&c, &p);
+		(void)unlink(p.name + 1); /* or the next sweep removes it */
+		has_changed = 1;
+	}
+	if (has_changed)
+		packs_open(store.folder_fd);
+}
+
+static int is_other_block(const void *dropped, const char *hash)
+{
+	return memcmp(dropped, hash, SHA256_LEN) != 0;
+}
+
+void packs_drop(const char *hash)
+{
+	struct pack p;
+
+	packs_sync();
+	p = *pack_at(packed_at(find_packed(hash))->pack);
+	if (has_room_to_rewrite())
+		copy_kept(&(struct choice){ is_other_block, hash }, &p);
+	(void)unlink(p.name + 1); /* or the next read finds the damage again */
+	packs_open(store.folder_fd);
+}

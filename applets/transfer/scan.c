@@ -1,0 +1,498 @@
+/*
+ * Implements scan.h, and capture_keeps of job.h.
+ *
+ * Easy to get wrong: the container may replace any name by a link or a device at any time. So a
+ * name that has changed is opened once, with O_PATH, and everything else goes through that
+ * descriptor.
+ */
+#include "applets/transfer/scan.h"
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <linux/magic.h>
+#include <stdio.h>
+#include <sys/stat.h>
+#include <sys/vfs.h>
+#include <sys/xattr.h>
+#include <unistd.h>
+#include "applets/transfer/job.h"
+#include "applets/transfer/room.h"
+#include "base/bytes.h"
+#include "base/mem.h"
+#include "base/timefmt.h"
+#include "io/clock.h"
+
+/* Two changes within this time may have the same ctime. */
+#define SETTLED_NS (2 * SECOND_NS)
+
+enum {
+	INNER_PATH_MAX = 3500, /* unpack.c uses whole paths, and Linux allows 4096 bytes */
+	SINGLE_SYNCS = 64, /* after so many files, a sync of their file system is faster */
+	STAT_BLOCK = 512, /* the unit of st_blocks */
+};
+
+/* A folder that the pass is in. */
+struct level {
+	int fd;
+	DIR *names; /* NULL: the folder is unchanged, so the base has its names */
+	uint32_t next, end; /* those entries of the base */
+	int has_moved; /* they have another depth there */
+	size_t path_length;
+	int is_in_memory; /* tmpfs does not note a write through mmap in the ctime */
+};
+
+struct walk {
+	struct scan *scan;
+	uint32_t volume; /* its entry in the base, or LOOKUP_NONE */
+	uint32_t depth; /* the number of open levels */
+	struct level levels[MANIFEST_DEPTH_MAX + 1];
+	struct buf attributes, data;
+	uint32_t sync_count;
+	dev_t synced_device;
+	int64_t synced_ns; /* when the last sync of that file system began; 0: never */
+	struct lookup counted; /* the blocks that SCAN_COUNT has seen */
+	int has_zeros;
+	char zeros_hash[SHA256_LEN]; /* of a whole block of zeros */
+	char bytes[MANIFEST_BLOCK];
+};
+
+struct span {
+	size_t from, to;
+};
+
+int capture_keeps(const char *attribute)
+{
+	return strncmp(attribute, "user.", 5) == 0 || strncmp(attribute, "system.posix", 12) == 0;
+}
+
+static int64_t ctime_ns_of(const struct stat *st)
+{
+	return st->st_ctim.tv_sec * SECOND_NS + st->st_ctim.tv_nsec;
+}
+
+static int matches_stamp(const struct manifest_entry *e, const struct stat *st)
+{
+	const uint64_t *n = e->numbers;
+
+	return n[ENTRY_STAMP] && n[ENTRY_STAMP] == (uint64_t)ctime_ns_of(st) &&
+	       n[ENTRY_INODE] == st->st_ino && n[ENTRY_MODE] == st->st_mode &&
+	       n[ENTRY_SIZE] == (uint64_t)st->st_size && n[ENTRY_LINKS] == st->st_nlink;
+}
+
+/* Returns 1 if the base's entry still describes the file. */
+static int is_entry_current(const struct walk *w, const struct manifest_entry *old,
+			    const struct stat *st)
+{
+	if (!matches_stamp(old, st))
+		return 0;
+	return !S_ISREG(st->st_mode) || (!w->levels[w->depth - 1].is_in_memory &&
+					 (w->scan->kind != SCAN_FIRST || blocks_have(old->data)));
+}
+
+/* ---- a file's content ---- */
+
+static void capture_attributes(struct walk *w, const char *path)
+{
+	char *value = w->bytes + MANIFEST_BLOCK / 2; /* Linux allows 64 KiB for either */
+	ssize_t size = listxattr(path, w->bytes, MANIFEST_BLOCK / 2);
+
+	for (const char *name = w->bytes; name - w->bytes < size; name += strlen(name) + 1) {
+		ssize_t n = getxattr(path, name, value, MANIFEST_BLOCK / 2);
+
+		if (n < 0 || !capture_keeps(name))
+			continue;
+		manifest_add_string(&w->attributes, slice_of(name));
+		manifest_add_string(&w->attributes, (struct slice){ value, (size_t)n });
+	}
+}
+
+/*
+ * Returns 1 if each write that the next read misses will alter the file's ctime.
+ *
+ * A write through mmap alters it only if the page was clean, so the pages are written back first.
+ * A write(2) alters it at its beginning, and may last long; SEEK_DATA waits for the inode's lock.
+ */
+static int earn_stamp(struct walk *w, int fd, const struct stat *st)
+{
+	if (job_state.is_frozen || w->levels[w->depth - 1].is_in_memory)
+		return 0;
+	if (!st->st_size || w->scan->kind == SCAN_COUNT)
+		return 1;
+	(void)lseek(fd, 0, SEEK_DATA); /* the position does not matter */
+	if (w->synced_ns && w->synced_device == st->st_dev &&
+	    ctime_ns_of(st) < w->synced_ns - SETTLED_NS)
+		return 1;
+	if (++w->sync_count % SINGLE_SYNCS == 0) {
+		int64_t began_ns = clock_wall_ns();
+
+		w->synced_ns = syncfs(fd) == 0 ? began_ns : 0;
+		w->synced_device = st->st_dev;
+	}
+	return fdatasync(fd) == 0;
+}
+
+static void count_block(struct walk *w, struct slice block, char hash[SHA256_LEN])
+{
+	uint32_t probes = 0;
+
+	sha256(block, (uint8_t *)hash);
+	if (lookup_next(&w->counted, bytes_get_u64(hash), &probes) != LOOKUP_NONE)
+		return;
+	lookup_add(&w->counted, bytes_get_u64(hash), 0);
+	w->scan->needed_bytes += blocks_have((struct slice){ hash, SHA256_LEN }) ? 0 : block.len;
+	if (w->scan->needed_bytes > w->scan->room_bytes)
+		room_refuse(0, w->scan->room_bytes);
+}
+
+/* Adds the block's hash to w->data. Comparing is several times as fast as hashing. */
+static void capture_block(struct walk *w, struct slice block, struct slice old_hashes)
+{
+	int is_zeros = block.len == MANIFEST_BLOCK && !*block.data &&
+		       memcmp(block.data, block.data + 1, block.len - 1) == 0;
+	char hash[SHA256_LEN];
+
+	if (is_zeros && w->has_zeros) {
+		memcpy(hash, w->zeros_hash, SHA256_LEN);
+	} else if (w->data.len < old_hashes.len &&
+		   slice_equal(block, blocks_peek(old_hashes.data + w->data.len))) {
+		memcpy(hash, old_hashes.data + w->data.len, SHA256_LEN);
+	} else if (w->scan->kind == SCAN_COUNT) {
+		count_block(w, block, hash);
+	} else {
+		memcpy(hash, blocks_add(block).data, SHA256_LEN);
+		w->scan->work++;
+	}
+	if (is_zeros)
+		memcpy(w->zeros_hash, hash, SHA256_LEN);
+	w->has_zeros |= is_zeros;
+	buf_add(&w->data, hash, SHA256_LEN);
+}
+
+/* Puts the file's hashes into w->data. old: the base's entry of that inode, or zeroed. */
+static void capture_file(struct walk *w, const char *path, const struct stat *st,
+			 const struct manifest_entry *old, struct manifest_entry *e)
+{
+	struct slice old_hashes = S_ISREG(old->numbers[ENTRY_MODE]) ? old->data : SLICE("");
+	uint64_t *size = &e->numbers[ENTRY_SIZE];
+	uint64_t done = 0;
+	int fd;
+
+	if (w->scan->kind == SCAN_MEASURE) {
+		uint64_t bytes = (uint64_t)st->st_blocks * STAT_BLOCK;
+
+		bytes = bytes < *size ? bytes : *size;
+		if (bytes > old->numbers[ENTRY_SIZE])
+			w->scan->needed_bytes += bytes - old->numbers[ENTRY_SIZE];
+		return;
+	}
+	fd = job_check(open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC), e->name.data);
+	w->scan->work++;
+	if (e->numbers[ENTRY_STAMP] && !earn_stamp(w, fd, st))
+		e->numbers[ENTRY_STAMP] = 0;
+	while (done < *size && done % MANIFEST_BLOCK == 0 && !w->data.failed) {
+		int n = job_check(pread(fd, w->bytes, MANIFEST_BLOCK, (off_t)done), e->name.data);
+
+		if (!n)
+			break;
+		done += (uint64_t)n;
+		capture_block(w, (struct slice){ w->bytes, (size_t)n }, old_hashes);
+	}
+	if (done != *size && job_state.is_frozen)
+		job_fail(ERR_IO, "%s: changes outside the task, or cannot be read", e->name.data);
+	*size = done;
+	close(fd);
+}
+
+/* ---- entries ---- */
+
+static void check_manifest_limits(const struct walk *w, int is_too_deep)
+{
+	if (w->scan->out.failed || w->data.failed || is_too_deep)
+		job_fail(ERR_LIMIT, "the volume is too large, or its folders are too deep");
+}
+
+/* Takes fd. known: the base's entry if that has the folder's names, else LOOKUP_NONE. */
+static void enter_folder(struct walk *w, int fd, const char *name, uint32_t known)
+{
+	struct level *l = &w->levels[w->depth];
+	struct statfs disk;
+
+	job_check(fstatfs(fd, &disk), name);
+	*l = (struct level){
+		.fd = fd,
+		.path_length = w->depth ? l[-1].path_length + 1 + strlen(name) : 0,
+		.is_in_memory = (uint32_t)disk.f_type == TMPFS_MAGIC ||
+				(uint32_t)disk.f_type == RAMFS_MAGIC,
+	};
+	w->depth++;
+	if (known != LOOKUP_NONE) {
+		l->next = known + 1;
+		l->end = w->scan->base->nodes[known].end;
+		l->has_moved =
+			outline_entry(w->scan->base, known).numbers[ENTRY_DEPTH] + 1 != w->depth;
+		return;
+	}
+	l->fd = job_check(openat(fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC), name);
+	close(fd);
+	l->names = fdopendir(l->fd);
+	job_check(l->names ? 0 : -1, name);
+}
+
+static void leave_folder(struct walk *w)
+{
+	const struct level *l = &w->levels[--w->depth];
+
+	if (l->names)
+		closedir(l->names);
+	else
+		close(l->fd);
+}
+
+static struct manifest_entry describe_file(const struct stat *st, const char *name, uint32_t depth)
+{
+	int is_settled = imaxabs(clock_wall_ns() - ctime_ns_of(st)) > SETTLED_NS;
+
+	return (struct manifest_entry){
+		.name = slice_of(name),
+		.numbers = { depth, st->st_mode, st->st_uid, st->st_gid,
+			     (uint64_t)st->st_mtim.tv_sec, (uint64_t)st->st_mtim.tv_nsec,
+			     (uint64_t)st->st_size, st->st_nlink, st->st_ino,
+			     is_settled ? (uint64_t)ctime_ns_of(st) : 0 },
+	};
+}
+
+/* Adds the file at fd, and takes fd. Enters it if it is a folder. */
+static void capture_entry(struct walk *w, int fd, const char *name)
+{
+	struct scan *s = w->scan;
+	struct manifest_entry old = { 0 };
+	struct manifest_entry e;
+	struct stat st;
+	char path[32];
+	uint32_t known;
+	int is_current;
+
+	job_check(fstat(fd, &st), name);
+	e = describe_file(&st, name, w->depth);
+	known = outline_find(s->base, w->volume, st.st_ino, &old);
+	is_current = is_entry_current(w, &old, &st);
+	(void)snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
+	buf_reset(&w->data);
+	buf_reset(&w->attributes);
+	s->is_unsettled |= !e.numbers[ENTRY_STAMP];
+	if (is_current && s->kind != SCAN_FIRST)
+		buf_add_slice(&w->attributes, old.attributes);
+	else if (!S_ISLNK(st.st_mode) && s->kind != SCAN_MEASURE)
+		capture_attributes(w, path);
+	if (is_current)
+		buf_add_slice(&w->data, old.data);
+	else if (S_ISLNK(st.st_mode))
+		buf_add(&w->data, w->bytes,
+			(size_t)job_check(readlinkat(fd, "", w->bytes, MANIFEST_BLOCK), name));
+	else if (S_ISREG(st.st_mode))
+		capture_file(w, path, &st, &old, &e);
+	e.attributes = buf_slice(&w->attributes);
+	e.data = buf_slice(&w->data);
+	if (!S_ISSOCK(st.st_mode) && !S_ISCHR(st.st_mode) && !S_ISBLK(st.st_mode))
+		manifest_add(&s->out, &e);
+	check_manifest_limits(w, S_ISDIR(st.st_mode) && w->depth == MANIFEST_DEPTH_MAX);
+	if (S_ISDIR(st.st_mode))
+		enter_folder(w, fd, name, is_current && s->kind > SCAN_FIRST ? known : LOOKUP_NONE);
+	else
+		close(fd);
+}
+
+static void assume_tree(struct walk *w, uint32_t known)
+{
+	struct scan *s = w->scan;
+	struct span span = { .from = s->out.len };
+	struct span last = { 0 };
+
+	buf_add_slice(&s->out, outline_tree(s->base, known));
+	span.to = s->out.len;
+	if (s->assumed.len)
+		memcpy(&last, s->assumed.data + s->assumed.len - sizeof(last), sizeof(last));
+	if (last.to == span.from) {
+		s->assumed.len -= sizeof(last);
+		span.from = last.from;
+	}
+	buf_add(&s->assumed, &span, sizeof(span));
+	check_manifest_limits(w, s->assumed.failed);
+}
+
+static int is_assumed_entry(const struct walk *w, uint32_t known)
+{
+	return w->scan->kind == SCAN_CHOSEN && !w->scan->base->nodes[known].is_chosen;
+}
+
+/* Adds a name of the open folder. old: what the base probably has for it, or NULL. */
+static void visit_name(struct walk *w, const char *name, struct manifest_entry *old)
+{
+	const struct level *l = &w->levels[w->depth - 1];
+	uint64_t mode = old ? old->numbers[ENTRY_MODE] : 0;
+	/* 7f8de1ea has left out the capabilities of programs. */
+	int may_lack_attributes = w->scan->kind == SCAN_FIRST && S_ISREG(mode) && (mode & 0111);
+	struct stat st;
+	int fd;
+
+	if (l->path_length + 1 + strlen(name) > INNER_PATH_MAX)
+		job_fail(ERR_LIMIT, "a path is too long");
+	if (old && !S_ISDIR(mode) && !may_lack_attributes &&
+	    fstatat(l->fd, name, &st, AT_SYMLINK_NOFOLLOW) == 0 && is_entry_current(w, old, &st)) {
+		old->name = slice_of(name);
+		old->numbers[ENTRY_DEPTH] = w->depth;
+		manifest_add(&w->scan->out, old);
+		check_manifest_limits(w, 0);
+		return;
+	}
+	fd = openat(l->fd, name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
+	if (fd >= 0 || errno != ENOENT)
+		capture_entry(w, job_check(fd, name), name);
+}
+
+static void copy_entry_name(const struct manifest_entry *e, char name[NAME_MAX + 1])
+{
+	memcpy(name, e->name.data, e->name.len);
+	name[e->name.len] = '\0';
+}
+
+/* Takes the next name of an unchanged folder. */
+static void step_by_base(struct walk *w, struct level *l)
+{
+	uint32_t known = l->next;
+	struct manifest_entry old;
+	char name[NAME_MAX + 1];
+
+	l->next = w->scan->base->nodes[known].end;
+	if (!l->has_moved && is_assumed_entry(w, known)) {
+		assume_tree(w, known);
+		return;
+	}
+	old = outline_entry(w->scan->base, known);
+	copy_entry_name(&old, name);
+	visit_name(w, name, &old);
+}
+
+static void step_by_listing(struct walk *w, const struct dirent *found)
+{
+	struct manifest_entry old;
+	uint32_t known;
+
+	if (strcmp(found->d_name, ".") == 0 || strcmp(found->d_name, "..") == 0)
+		return;
+	known = outline_find(w->scan->base, w->volume, found->d_ino, &old);
+	if (known == LOOKUP_NONE)
+		visit_name(w, found->d_name, NULL);
+	else if (is_assumed_entry(w, known) && old.numbers[ENTRY_DEPTH] == w->depth &&
+		 slice_is(old.name, found->d_name))
+		assume_tree(w, known);
+	else
+		visit_name(w, found->d_name, &old);
+}
+
+static void capture_tree(struct walk *w, const char *name, const char *root)
+{
+	w->volume = outline_volume(w->scan->base, name);
+	capture_entry(w, job_check(open(root, O_PATH | O_DIRECTORY | O_CLOEXEC), root), name);
+	while (w->depth) {
+		struct level *l = &w->levels[w->depth - 1];
+		const struct dirent *found;
+
+		errno = 0;
+		found = l->names ? readdir(l->names) : NULL;
+		job_check(found ? 0 : -errno, root);
+		if (found)
+			step_by_listing(w, found);
+		else if (l->next < l->end)
+			step_by_base(w, l);
+		else
+			leave_folder(w);
+	}
+}
+
+void scan_init(struct scan *s)
+{
+	size_t likely = s->base->manifest.len;
+
+	buf_init(&s->assumed, MANIFEST_MAX);
+	buf_init(&s->out, MANIFEST_MAX);
+	if (s->kind == SCAN_CHOSEN && buf_reserve(&s->out, likely))
+		memset(s->out.data, 0, likely); /* for the page faults */
+	buf_add_uint(&s->out, MANIFEST_HEAD, job_state.order.what->generation);
+}
+
+void scan_run(struct scan *s)
+{
+	const struct strings *names = &job_state.order.what->volumes;
+	struct walk *w = mem_new(sizeof(*w));
+
+	w->scan = s;
+	buf_init(&w->attributes, MANIFEST_MAX);
+	buf_init(&w->data, MANIFEST_MAX);
+	for (uint32_t i = 0; i < names->count; i++) {
+		if (s->roots[i])
+			capture_tree(w, names->items[i], s->roots[i]);
+	}
+	buf_done(&w->attributes);
+	buf_done(&w->data);
+	lookup_done(&w->counted);
+	mem_free(w);
+}
+
+/* ---- after the thaw ---- */
+
+static int open_volume_root(const struct scan *s, const char *name)
+{
+	const struct strings *names = &job_state.order.what->volumes;
+
+	for (uint32_t i = 0; i < names->count; i++) {
+		if (s->roots[i] && strcmp(names->items[i], name) == 0)
+			return open(s->roots[i], O_PATH | O_DIRECTORY | O_CLOEXEC);
+	}
+	return -1;
+}
+
+/* Each assumed entry in a folder that cannot be opened is a doubt. */
+uint32_t scan_doubts(struct scan *s)
+{
+	struct manifest_reader r = blocks_reader(buf_slice(&s->out));
+	struct slice spans = buf_slice(&s->assumed);
+	int folders[MANIFEST_DEPTH_MAX + 1];
+	uint64_t depth = 0;
+	uint32_t doubts = 0;
+
+	while (spans.len) {
+		size_t at = s->out.len - r.rest.len;
+		struct manifest_entry e;
+		char name[NAME_MAX + 1];
+		struct span span;
+		struct stat st;
+		int fd;
+
+		memcpy(&span, spans.data, sizeof(span));
+		if (at >= span.to) {
+			spans = slice_skip(spans, sizeof(span));
+			continue;
+		}
+		blocks_next(&r, &e);
+		copy_entry_name(&e, name);
+		while (depth > e.numbers[ENTRY_DEPTH])
+			close(folders[--depth]);
+		if (!depth) {
+			folders[depth++] = open_volume_root(s, name);
+			continue;
+		}
+		fd = folders[depth - 1];
+		if (at >= span.from)
+			doubts += fd < 0 || fstatat(fd, name, &st, AT_SYMLINK_NOFOLLOW) < 0 ||
+				  !matches_stamp(&e, &st);
+		if (S_ISDIR(e.numbers[ENTRY_MODE]))
+			folders[depth++] = fd < 0 ? -1 : openat(fd, name, O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+	}
+	while (depth)
+		close(folders[--depth]);
+	buf_done(&s->assumed);
+	return doubts;
+}
