@@ -370,7 +370,7 @@ static void refuse_older(uint64_t generation)
 {
 	uint64_t stored = bytes_get_u64(last_manifest.data);
 
-	if (generation < stored)
+	if (job_state.order.is_ordered && generation < stored)
 		job_fail(ERR_STALE, "the %s has a copy of generation %ju, which is newer than the "
 			 "managers' generation %ju", job_state.order.what->action == TRANSFER_SEND ?
 			 "sender" : "receiver", stored, generation);

@@ -156,5 +156,6 @@ static void thaw_containers(void)
 struct slice capture_volumes(struct slice old_manifest)
 {
 	return capture_with(old_manifest, &(struct capture_pause){
-		job_state.order.container ? freezer_freeze : NULL, thaw_containers, RECENT_MAX });
+		job_state.order.writer_count ? freezer_freeze : NULL, thaw_containers,
+		RECENT_MAX });
 }

@@ -11,7 +11,9 @@
  *	rights.c    confines the process
  *	layers.c    sends and fetches an image
  *	blocks.c    a slot's folder in DATA/copies: stores, sends and fetches its blocks
- *	capture.c   from the volumes to that folder; freezer.c stops the container meanwhile
+ *	capture.c   from the volumes to that folder; freezer.c stops the containers meanwhile
+ *	scan.c      one of its passes over the volumes
+ *	room.c      keeps the disks from filling
  *	unpack.c    from that folder to the volumes
  *	marks.c     a volume's generation; replaces its content
  *	chores.c    checks, clears and removes volumes
@@ -139,7 +141,7 @@ struct slice blocks_read(const char *hash);
 struct slice blocks_add(struct slice bytes);
 void blocks_sync(void);
 /* Makes the manifest the last whole one, durably, and removes the blocks that it does not use.
- * Fails with ERR_STALE if the last one has a newer generation. */
+ * Fails with ERR_STALE if the last one has a newer generation, and the order is_ordered. */
 void blocks_commit(struct slice manifest);
 /* For job_fail: removes the blocks of a failed copy, unless the next fetch can use them. */
 void blocks_abandon(int err);
@@ -195,10 +197,10 @@ void survey_volumes(void);
 void tar_jobs_export(void);
 void tar_jobs_stage(void);
 
-/* Freezes the order's writers. Meanwhile frozen_link, and for further containers that name with a
- * number, points to the cgroup's control file, so that the daemon can thaw them if the job is
- * killed. */
+/* Freezes the order's writers. Meanwhile frozen_link points to the first cgroup's control file, and
+ * links with the endings ".1", ".2" to the others, so that the daemon can thaw the containers if
+ * the job is killed. */
 void freezer_freeze(void);
-/* Thaws the containers whose links exist. Works outside a job, too. */
+/* Thaws the containers, if the link exists. Works outside a job, too. */
 void freezer_thaw(const char *link);
 #endif

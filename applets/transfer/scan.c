@@ -489,7 +489,10 @@ uint32_t scan_doubts(struct scan *s)
 			doubts += fd < 0 || fstatat(fd, name, &st, AT_SYMLINK_NOFOLLOW) < 0 ||
 				  !matches_stamp(&e, &st);
 		if (S_ISDIR(e.numbers[ENTRY_MODE]))
-			folders[depth++] = fd < 0 ? -1 : openat(fd, name, O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+			folders[depth++] =
+				fd < 0 ? -1 :
+					 openat(fd, name,
+						O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
 	}
 	while (depth)
 		close(folders[--depth]);

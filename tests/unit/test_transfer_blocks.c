@@ -82,7 +82,9 @@ static int run_on_blocks(void (*job)(void), int first, int end)
 		entropy_fill(drawn, sizeof(drawn));
 	if (pid != 0)
 		return waitpid(pid, &status, 0) > 0 && WIFEXITED(status) ? -WEXITSTATUS(status) : 1;
-	job_state = (struct job){ .order.what = &order, .folder = folder, .frozen_link = "frozen" };
+	job_state = (struct job){ .order = { .what = &order, .is_ordered = 1 },
+				  .folder = folder,
+				  .frozen_link = "frozen" };
 	arena_init(&job_state.arena);
 	fd = open("/dev/null", O_WRONLY);
 	if (fd < 0 || chdir(folder) < 0 || dup2(fd, STDOUT_FILENO) < 0)
