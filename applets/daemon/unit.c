@@ -6,18 +6,19 @@
 #include <sys/prctl.h>
 
 const struct unit_capability unit_capabilities[] = {
-	{ "CAP_NET_ADMIN", CAP_NET_ADMIN },
-	{ "CAP_NET_RAW", CAP_NET_RAW },
-	{ "CAP_NET_BIND_SERVICE", CAP_NET_BIND_SERVICE },
-	{ "CAP_SYS_CHROOT", CAP_SYS_CHROOT },
-	{ "CAP_SETUID", CAP_SETUID },
-	{ "CAP_SETGID", CAP_SETGID },
-	{ "CAP_KILL", CAP_KILL },
-	{ "CAP_CHOWN", CAP_CHOWN },
-	{ "CAP_DAC_OVERRIDE", CAP_DAC_OVERRIDE },
-	{ "CAP_FOWNER", CAP_FOWNER },
-	{ "CAP_FSETID", CAP_FSETID },
-	{ NULL, 0 },
+	{ "CAP_NET_ADMIN", CAP_NET_ADMIN, 0 },
+	{ "CAP_NET_RAW", CAP_NET_RAW, 0 },
+	{ "CAP_NET_BIND_SERVICE", CAP_NET_BIND_SERVICE, 0 },
+	{ "CAP_SYS_CHROOT", CAP_SYS_CHROOT, 0 },
+	{ "CAP_SETUID", CAP_SETUID, 0 },
+	{ "CAP_SETGID", CAP_SETGID, 0 },
+	{ "CAP_KILL", CAP_KILL, 0 },
+	{ "CAP_CHOWN", CAP_CHOWN, 0 },
+	{ "CAP_DAC_OVERRIDE", CAP_DAC_OVERRIDE, 0 },
+	{ "CAP_FOWNER", CAP_FOWNER, 0 },
+	{ "CAP_FSETID", CAP_FSETID, 0 },
+	{ "CAP_SETFCAP", CAP_SETFCAP, 1 },
+	{ NULL, 0, 0 },
 };
 
 struct strings unit_lacks(struct arena *a)
@@ -28,7 +29,7 @@ struct strings unit_lacks(struct arena *a)
 	if (!getenv("INVOCATION_ID"))
 		return lacks;
 	for (const struct unit_capability *c = unit_capabilities; c->name; c++) {
-		if (prctl(PR_CAPBSET_READ, c->number, 0, 0, 0) == 0)
+		if (!c->is_optional && prctl(PR_CAPBSET_READ, c->number, 0, 0, 0) == 0)
 			lacks = strings_with(a, &lacks, c->name);
 	}
 	return lacks;

@@ -11,12 +11,13 @@
 struct unit_capability {
 	const char *name;
 	int number;
+	int is_optional; /* few nodes need it: the code that does says so itself */
 };
 
 /* Those of tools/units/swarmbox.service; ends with name = NULL. */
 extern const struct unit_capability unit_capabilities[];
 
-/* Returns the names of those that this process can never have, in a; none unless systemd has
- * started it. */
+/* Returns the names of those that are not optional and that this process can never have, in a;
+ * none unless systemd has started it. */
 struct strings unit_lacks(struct arena *a);
 #endif

@@ -152,6 +152,7 @@ void blocks_fetch(void);
 
 /* Stores the volumes as they are at one moment, and returns their manifest. */
 struct slice capture_volumes(struct slice old_manifest);
+#define CAPTURE_CAPABILITY "security.capability"
 /* Returns 1 for the extended attributes that a copy keeps; the others belong to the host. */
 int capture_keeps(const char *attribute);
 /* Notes beside the volume's folder that its content is of the order's generation. Fails if it is

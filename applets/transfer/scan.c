@@ -64,7 +64,8 @@ struct span {
 
 int capture_keeps(const char *attribute)
 {
-	return strncmp(attribute, "user.", 5) == 0 || strncmp(attribute, "system.posix", 12) == 0;
+	return strncmp(attribute, "user.", 5) == 0 || strncmp(attribute, "system.posix", 12) == 0 ||
+	       strcmp(attribute, CAPTURE_CAPABILITY) == 0;
 }
 
 static int64_t ctime_ns_of(const struct stat *st)

@@ -5,6 +5,7 @@
  * that this job has created. That folder replaces the volume's folder only when it is whole.
  */
 #include "applets/transfer/job.h"
+#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <sys/stat.h>
@@ -52,6 +53,22 @@ static void create_entry(const struct manifest_entry *e, const char *path, struc
 	}
 }
 
+/* The first file that has lost its capabilities, and why; else NULL. */
+static const char *lost_capability;
+
+/* Data matters more than these. A unit of 7f8de1ea withholds the right to set them. */
+static void set_capability(const struct manifest_entry *e, const char *path, struct slice value)
+{
+	if (lsetxattr(path, CAPTURE_CAPABILITY, value.data, value.len, 0) == 0 || lost_capability)
+		return;
+	lost_capability = arena_printf(&job_state.arena,
+		"files such as %.*s have lost their capabilities: %s; set them with setcap",
+		e->name.len < 64 ? (int)e->name.len : 64, e->name.data,
+		errno == EPERM ? "swarmbox lacks CAP_SETFCAP, which this version's "
+				 "swarmbox.service grants" : strerror(errno));
+}
+
+/* Attributes follow the owner, because chown removes capabilities. */
 static void set_metadata(const struct manifest_entry *e, const char *path)
 {
 	const uint64_t *n = e->numbers;
@@ -63,7 +80,9 @@ static void set_metadata(const struct manifest_entry *e, const char *path)
 	while (manifest_cut_string(&rest, &name) && manifest_cut_string(&rest, &value)) {
 		const char *text = arena_str(&job_state.arena, name);
 
-		if (capture_keeps(text))
+		if (strcmp(text, CAPTURE_CAPABILITY) == 0)
+			set_capability(e, path, value);
+		else if (capture_keeps(text))
 			job_check(lsetxattr(path, text, value.data, value.len, 0), path);
 	}
 	if (!S_ISLNK(n[ENTRY_MODE]))
@@ -159,6 +178,9 @@ static void restore_volume(struct manifest_reader from, const char *name, const 
 	unpack_tree(from, marks_fresh(root));
 	job_state.note = arena_printf(&job_state.arena, "volume %s is restored", name);
 	marks_replace(root);
+	if (lost_capability)
+		job_state.note = arena_printf(&job_state.arena, "%s; %s", job_state.note,
+					      lost_capability);
 }
 
 /* Returns 1 if the order can use this copy. */

@@ -75,6 +75,7 @@ static void drop_capabilities(unsigned rights)
 		{ SANDBOX_INTERFACES, 1U << CAP_NET_ADMIN },
 		{ SANDBOX_ANY_OWNER, 1U << CAP_DAC_OVERRIDE },
 		{ SANDBOX_RESTORE, 1U << CAP_CHOWN | 1U << CAP_FOWNER | 1U << CAP_FSETID },
+		{ SANDBOX_RESTORE, 1U << CAP_SETFCAP },
 		{ SANDBOX_NARROW, 1U << CAP_SYS_CHROOT },
 	};
 	struct __user_cap_header_struct head = { .version = _LINUX_CAPABILITY_VERSION_3 };
