@@ -79,7 +79,11 @@ uint64_t room_left(int fd)
 
 static const char *whose_disk(void)
 {
-	return job_state.order.what->action == TRANSFER_SEND ? "sender's" : "receiver's";
+	int action = job_state.order.what->action;
+
+	if (action == TRANSFER_EXPORT || action == TRANSFER_STAGE)
+		return "node's";
+	return action == TRANSFER_SEND ? "sender's" : "receiver's";
 }
 
 void room_refuse(uint64_t needed_bytes, uint64_t left_bytes)
