@@ -27,6 +27,7 @@ struct line {
 	const char *name;
 	int is_known; /* `newest` is; else the next bound task begins the history */
 	const struct write *newest;
+	const struct write *imported; /* it may take the place of `newest`; NULL: nothing may */
 	int is_free; /* a service has that volume on each of its nodes */
 	uint64_t free_until; /* the last entry for which that was so */
 	int was_released; /* no service has used it at some time since the last start */
@@ -216,14 +217,12 @@ static int is_given_up(const struct volume_holder *h)
 	return !h || h->standing == HOLDER_LEFT || h->standing == HOLDER_DOOMED;
 }
 
-/* The operator may give up newer data than the home's, or replace the content. */
+/* The operator may give up newer data than the home's. */
 static void note_command(struct sim *sim, struct line *line, const struct volume *old,
 			 const struct volume *v)
 {
 	if (!old || !was_commanded(sim, line))
 		return;
-	if (v && v->import && !old->import)
-		grant_excuse(sim, line, 0, NULL);
 	if (old->loss && !(v && v->loss))
 		line->excuse.is_told = 0;
 	for (uint32_t i = 0; i < old->holders.count; i++) {
@@ -287,6 +286,24 @@ static void trace_volume(struct sim *sim, const struct volume *v)
 		  v->is_released ? " released" : "", v->err ? v->err : "");
 }
 
+static void note_import(struct sim *sim, struct line *line, const struct volume *old,
+			const struct volume *v)
+{
+	const struct volume_holder *home = volume_home(v);
+	const struct content *volume =
+		home ? contents_find(machine_of_node(sim, home->node_id), v->name) : NULL;
+
+	if (!old || !old->import || !old->arrival || v->import || !line->imported || !volume ||
+	    volume->last != line->imported || home->generation != v->generation || line->is_free)
+		return;
+	sim->marks[MARK_IMPORTED]++;
+	line->is_known = 1;
+	line->newest = line->imported;
+	line->imported = NULL;
+	line->has_vanished = 0;
+	line->excuse = (struct excuse){ 0 };
+}
+
 static void note_volume_change(struct sim *sim, const struct volume *old, const struct volume *v)
 {
 	struct line *line = line_of_name(sim, v ? v->name : old->name);
@@ -297,6 +314,7 @@ static void note_volume_change(struct sim *sim, const struct volume *old, const 
 	note_command(sim, line, old, v);
 	if (!v)
 		return;
+	note_import(sim, line, old, v);
 	if (v->loss && (!before || before->at != v->loss->at || before->cause != v->loss->cause ||
 			before->copied_at != v->loss->copied_at))
 		note_loss(sim, line, old, v);
@@ -493,7 +511,9 @@ void check_volumes_start(struct host *host, const struct container *c, const str
 	if (volume->is_shared || line->is_free ||
 	    (line->free_until && index <= line->free_until))
 		return;
-	if (line->is_known ? !contents_include(volume->last, line->newest) : ignores_data)
+	if (line->imported && contents_include(volume->last, line->imported))
+		line->imported = NULL;
+	else if (line->is_known ? !contents_include(volume->last, line->newest) : ignores_data)
 		check_excused(host, c, line, volume);
 	else
 		sim->marks[MARK_AT_HOME] += line->is_known != 0;
@@ -511,6 +531,12 @@ void check_volumes_written(struct host *host, const struct content *volume)
 
 	if (line->is_known && volume->last->before == line->newest)
 		line->newest = volume->last;
+}
+
+/* Until the swarm has heard of it, the import may yet be undone. */
+void check_volumes_imported(struct host *host, const struct content *volume)
+{
+	line_of_name(host->sim, volume->name)->imported = volume->last;
 }
 
 void check_volumes_removed(struct host *host, const struct content *volume)

@@ -18,10 +18,12 @@ void check_volumes_request(struct sim *sim, const struct event_request *request)
 /* The managers have returned to a backup, and the shadow state with them. */
 void check_volumes_restored(struct sim *sim);
 
-/* For contents.c: a container is about to start; a volume has a new last write; it is gone. */
+/* For contents.c: a container is about to start; a volume has a new last write; it has the
+ * content of an archive; it is gone. */
 void check_volumes_start(struct host *host, const struct container *c,
 			 const struct content *volume);
 void check_volumes_written(struct host *host, const struct content *volume);
+void check_volumes_imported(struct host *host, const struct content *volume);
 void check_volumes_removed(struct host *host, const struct content *volume);
 
 /* Returns 1 if the swarm knows each volume of its members, has finished all moves, and has each

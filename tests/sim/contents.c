@@ -152,6 +152,17 @@ void contents_store(struct host *host, const char *folder, const struct content_
 	stored->needed_us = host->sim->now_us;
 }
 
+void contents_stage(struct host *host, const char *name, const char *id)
+{
+	struct arena *a = &host->sim->data;
+	struct write *w = arena_new(a, sizeof(*w));
+	struct content_copy copy = { ARCHIVE_GENERATION, host->sim->now_us, .count = 1 };
+
+	w->is_imported = 1;
+	copy.volumes[0] = (struct content){ .name = arena_str(a, slice_of(name)), .last = w };
+	contents_store(host, arena_printf(a, ARCHIVE_FOLDER "%s", id), &copy);
+}
+
 void contents_sweep(struct host *host)
 {
 	for (struct map_entry *e = map_first(&host->copies), *next; e; e = next) {

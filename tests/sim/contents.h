@@ -13,6 +13,7 @@ enum { COPY_VOLUMES = 8 }; /* of one group */
 struct write {
 	const struct write *before;
 	uint64_t runs; /* containers that have started on this content */
+	int is_imported; /* it is an archive's whole content */
 };
 
 /* A named volume of an engine. Like all structs here, it lives until the run ends. */
@@ -55,6 +56,8 @@ void contents_started(struct host *host, const struct container *c);
 /* Adds a volume to a copy. */
 void contents_capture(struct host *host, struct content *volume, struct content_copy *copy);
 void contents_store(struct host *host, const char *folder, const struct content_copy *copy);
+/* As TRANSFER_STAGE: stores an archive's content in the folder of that id. */
+void contents_stage(struct host *host, const char *name, const char *id);
 /* To be called each second: as the daemon, removes the copies that the worker has long not kept. */
 void contents_sweep(struct host *host);
 /* `to` is the same machine as a new node: it has the volumes, but no copies. */

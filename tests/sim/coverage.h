@@ -119,6 +119,7 @@
 	X(MARK_AFRESH, "new service started afresh") \
 	X(MARK_COPIED, "volume copied") \
 	X(MARK_VOLUME_MOVED, "volume moved") \
+	X(MARK_IMPORTED, "archive imported") \
 	X(MARK_FAILOVER, "failover to a copy") \
 	X(MARK_WAITED_OUT, "wait for a volume ended by a setting") \
 	X(MARK_FORGOTTEN, "home given up by the operator") \

@@ -1,6 +1,7 @@
 /* Implements volume_jobs.h. */
 #include "volume_jobs.h"
 #include <string.h>
+#include "check_volumes.h"
 #include "model/volume.h"
 #include "scenario.h"
 
@@ -142,6 +143,8 @@ static int replace_content(struct host *host, const struct transfer *x, const ch
 	volume = contents_create(host, name);
 	volume->last = copied ? copied->last : NULL;
 	volume->mark = x->generation;
+	if (volume->last && volume->last->is_imported && copy->generation == ARCHIVE_GENERATION)
+		check_volumes_imported(host, volume);
 	if (volume->last)
 		scenario_event(host->sim,
 			       "%s is restored on %s: the copy is %ju s old, from run %ju", name,

@@ -60,6 +60,7 @@ enum habit {
 	HABIT_BACKUP,
 	HABIT_GIVE_UP,
 	HABIT_EARLIER_DATA,
+	HABIT_IMPORT,
 };
 
 static int has_habit(const struct sim *sim, enum habit habit)
@@ -263,6 +264,26 @@ static void move_some_volume(struct sim *sim)
 		send_volume_command(sim, name, "/move?node=", draw_machine(sim)->node_id);
 }
 
+/* The archive's way to the node is not simulated. */
+static void import_some_archive(struct sim *sim)
+{
+	const char *name = draw_content_name(sim);
+	const struct volume_holder *home = volume_home(state_volume(&sim->checks.shadow, name));
+	struct host *host = draw_machine(sim);
+	char id[ID_LEN + 1];
+
+	if (!has_habit(sim, HABIT_IMPORT))
+		return;
+	for (struct host *other = sim->hosts; home && other < sim->hosts + HOSTS; other++) {
+		if (strcmp(other->node_id, home->node_id) == 0)
+			host = other;
+	}
+	id_new(&sim->rng, id);
+	contents_stage(host, name, id);
+	send_volume_command(sim, name, arena_printf(&sim->data, "/import?staged=%s&node=", id),
+			    host->node_id);
+}
+
 static void give_up_some_data(struct sim *sim)
 {
 	static const char *const commands[] = {
@@ -338,7 +359,7 @@ static void volume_user_acts(struct sim *sim, struct happening *h)
 		toggle_drain,	    toggle_drain,	toggle_leaving,	    use_backup,
 		use_backup,	    move_some_volume,	move_some_volume,   give_up_some_data,
 		prune_some_machine, switch_machine_off, switch_machine_off, cut_for_long,
-		crash_some_task,    crash_some_task,
+		crash_some_task,    crash_some_task, import_some_archive,
 	};
 
 	(void)h;
