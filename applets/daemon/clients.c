@@ -27,11 +27,13 @@ void daemon_request(struct daemon *d, struct event *ev)
 	if (d->began)
 		daemon_deliver(d, worker_serves(ev->request.method, ev->request.target) ?
 			       WORKER : MANAGER, ev);
-	else if (d->dir.locked && worker_prunes(ev->request.method, ev->request.target))
+	else if (!worker_prunes(ev->request.method, ev->request.target))
+		waiting_request(d, &ev->request);
+	else if (d->dir.locked)
 		daemon_refuse(d, ev->request.id, 503, "this node is locked, and cannot know which "
 			      "volumes services need: run 'swarmbox swarm unlock' first");
 	else
-		waiting_request(d, &ev->request);
+		api_server_pass(&d->server, ev->request.id);
 }
 
 void clients_request(void *context, uint64_t id, const struct http_head *head, struct slice body)

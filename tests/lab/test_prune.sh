@@ -1,0 +1,25 @@
+#!/bin/bash
+# A prune through swarmbox's socket spares the volumes that services need. API version 1.41 takes
+# named volumes on each engine.
+# shellcheck source=tests/lab/lib.sh
+. "$(dirname "$0")/lib.sh"
+lab_begin 1
+
+prune() { x 1 curl -sSg -X POST --unix-socket /run/swarmbox/docker.sock "http://swarm/v1.41/volumes/prune${1:-}"; }
+
+check "the service starts" start 1
+check "a volume" d 1 volume create early
+check "outside a swarm, the engine prunes" has '"early"' prune
+check "init" sb 1 init
+check "a service" sb 1 service create -q --name db --mount source=data,target=/d lab/box sleep 999
+check "  writes" sb 1 service exec db touch /d/mark
+check "  and is scaled to 0" sb 1 service scale db=0
+check "  so no container has its volume" eventually 20 is "" d 1 ps -aq
+check "other volumes" eval 'd 1 volume create --label k=v labelled && d 1 volume create plain'
+check "  one with data" x 1 sh -c 'head -c 5000 /dev/zero >/var/lib/docker/volumes/labelled/_data/f'
+check "a filter chooses" is '{"VolumesDeleted":["labelled"],"SpaceReclaimed":5000}' prune '?filters={"label":["k=v"]}'
+check "a wrong filter is refused" has "invalid filter 'name'" prune '?filters={"name":["plain"]}'
+check "a prune takes the rest" is '{"VolumesDeleted":["plain"],"SpaceReclaimed":0}' prune
+check "the service starts again" sb 1 service scale db=1
+check "  with its data" sb 1 service exec db ls /d/mark
+lab_end
