@@ -257,8 +257,10 @@ static void take_session_report(struct step *s, struct agent_session *r, struct 
 	}
 	if (report.output)
 		api_output(&m->api, s->fx, r->at, report.output);
-	if (report.usage && runs_task(&m->state, r->node_id, report.usage->task_id))
+	if (report.usage && runs_task(&m->state, r->node_id, report.usage->task_id)) {
 		autoscaler_measured(&m->lead->autoscaler, report.usage, s->ev->wall_ns);
+		monitor_usage(&m->api.monitor, report.usage, s->ev->now_ms);
+	}
 	autoscaler_counted(&m->lead->autoscaler, r->node_id, &report.traffic, s->ev->wall_ns);
 	if (report.copied)
 		copies_report(&m->lead->orchestrator, &m->state, r->node_id, report.copied,

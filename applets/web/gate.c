@@ -21,6 +21,8 @@ static const struct gate_route {
 } gate_routes[] = {
 	{ "/swarm/view", READS, PEOPLE },
 	{ "/swarm/volumes", READS, PEOPLE },
+	{ "/swarm/usage/{}", READS, PEOPLE },
+	{ "/swarm/changes", READS, PEOPLE },
 	{ "/services/{}/logs", READS, PEOPLE },
 	{ "/tasks/{}/logs", READS, PEOPLE },
 	{ "/configs/{}", READS, OPERATOR },
@@ -184,6 +186,9 @@ void gate_decide(struct arena *a, const struct gate_request *r, struct gate_verd
 		v->target = slice_of(arena_printf(a, "/swarm/logins/%s", v->login->hash));
 	} else if (!passes_gate(a, path, v)) {
 		REFUSE(v, 403, "not offered at this port, or not to this role");
+	} else if (slice_has_prefix(path, "/swarm/act/")) {	/* the first `by` counts */
+		v->target = slice_of(arena_printf(a, "%.*s?by=%s&%.*s", SLICE_ARGS(path),
+						  v->login->name, SLICE_ARGS(query)));
 	} else if (slice_is(path, "/metrics")) {
 		v->target = path;
 	} else if (slice_is(path, "/metrics/targets")) {

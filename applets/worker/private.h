@@ -438,7 +438,7 @@ void status_all(struct worker *w);
 
 /* ---- usage.c: what tasks use ---- */
 
-/* Measures what these tasks use, and reports each. Replaces an order that is not finished. */
+/* Measures what these tasks use, and reports each. Tasks of earlier orders come first. */
 void usage_order(struct worker *w, const struct strings *task_ids);
 /* Handles EVENT_TRAFFIC: reports the requests of each service. */
 void usage_traffic(struct worker *w, struct slice lines);

@@ -1,4 +1,4 @@
-/* Measures what tasks use, when the manager asks: it scales services accordingly. See private.h. */
+/* Measures what tasks use, when the manager asks: to scale or show a service. See private.h. */
 #include "applets/worker/private.h"
 #include "base/id.h"
 
@@ -26,12 +26,22 @@ static void measure_next(struct worker *w)
 
 void usage_order(struct worker *w, const struct strings *task_ids)
 {
-	arena_reset(&w->measure_arena);
-	w->to_measure = (struct strings){
-		arena_array(&w->measure_arena, task_ids->count, sizeof(char *)), task_ids->count };
+	struct arena old = w->measure_arena;
+	struct strings rest = w->to_measure;
+	struct strings *all = &w->to_measure;
+
+	arena_init(&w->measure_arena);
+	*all = (struct strings){
+		arena_array(&w->measure_arena, task_ids->count + rest.count, sizeof(char *)), 0 };
+	for (uint32_t i = w->measured; i < rest.count; i++) {
+		if (task_get(w, slice_of(rest.items[i])) && !strings_have(task_ids, rest.items[i]))
+			all->items[all->count++] = arena_str(&w->measure_arena,
+							     slice_of(rest.items[i]));
+	}
 	for (uint32_t i = 0; i < task_ids->count; i++)
-		w->to_measure.items[i] = arena_str(&w->measure_arena,
-						   slice_of(task_ids->items[i]));
+		all->items[all->count++] = arena_str(&w->measure_arena,
+						     slice_of(task_ids->items[i]));
+	arena_done(&old);
 	w->measured = 0;
 	measure_next(w);
 }

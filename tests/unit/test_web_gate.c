@@ -54,6 +54,7 @@ TEST(each_role_may_send_only_its_own_requests)
 		{ "POST /tasks/t/exec", 0, 1, 0 }, { "POST /swarm/exec/x", 0, 1, 0 },
 		{ "GET /nodes/h2/metrics", 0, 0, 1 }, { "GET /v1/health/service/web", 0, 0, 1 },
 		{ "GET /v1/kv/shop/color", 0, 0, 1 }, { "GET /swarm/volumes", 1, 1, 0 },
+		{ "GET /swarm/usage/web", 1, 1, 0 }, { "GET /swarm/changes", 1, 1, 0 },
 	};
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {

@@ -108,6 +108,24 @@ TEST(a_link_works_once_in_the_whole_swarm)
 	scenario_free(s);
 }
 
+TEST(a_page_gets_the_usage_of_tasks_and_the_authors_of_changes)
+{
+	const char *changes;
+
+	begin_watched_swarm();
+	CHECK(!strstr(ask_host("host2", "GET", "/swarm/usage/web", ""), "memory"));
+	scenario_do(s, "after 3 s");
+	CHECK(strstr(ask_host("host2", "GET", "/swarm/usage/web", ""), "\"memory\":"));
+	scenario_do(s, "after 3 s");
+	CHECK(strstr(ask_host("host2", "GET", "/swarm/usage/web", ""), "\"cpu\":"));
+	ask_host("host2", "POST", "/swarm/act/web?by=ann&do=scale&replicas=2&by=bob", "");
+	ask_host("host2", "POST", "/swarm/act/web?by=cid&do=scale&replicas=x", "");
+	changes = ask_host("host3", "GET", "/swarm/changes", "");
+	CHECK(strstr(changes, "\"replicas.new\":\"2\"") && strstr(changes, "\"by\":\"ann\""));
+	CHECK(!strstr(changes, "bob") && !strstr(changes, "cid"));
+	scenario_free(s);
+}
+
 static size_t count_instances(const char *path)
 {
 	const struct json *root;

@@ -88,6 +88,8 @@ static const struct route routes[] = {
 	{ "DELETE", "/configs/{}", payload_remove, API_CHANGE },
 	{ "GET", "/swarm/view", view_open, API_AGENTS },
 	{ "GET", "/swarm/health", health_read, API_AGENTS },
+	{ "GET", "/swarm/usage/{}", recent_usage, API_AGENTS },
+	{ "GET", "/swarm/changes", recent_changes, API_AGENTS },
 	{ "POST", "/swarm/act/{}", acts_run, API_CHANGE },
 	{ "GET", "/swarm/logins", logins_list, API_READ },
 	{ "POST", "/swarm/logins", logins_create, API_CHANGE },

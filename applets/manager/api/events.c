@@ -281,6 +281,12 @@ static void add_recent_events(struct arena *a, const struct events *all, struct 
 	}
 }
 
+void events_write_recent(const struct events *all, struct buf *out)
+{
+	for (uint64_t i = 0; i < EVENTS_KEPT; i++)
+		buf_add_slice(out, slice_of(all->recent[(all->count + i) % EVENTS_KEPT]));
+}
+
 enum api_outcome events_listen(struct call *c)
 {
 	struct events *all = &c->api->events;

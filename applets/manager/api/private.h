@@ -264,6 +264,8 @@ void logs_session_down(struct api *api, struct api_context *turn, struct address
 /* ---- events.c ---- */
 
 enum api_outcome events_listen(struct call *c);
+/* Appends the lines of the past, the oldest first. */
+void events_write_recent(const struct events *all, struct buf *out);
 /* Sends the waiting events, and ends the streams whose time is up. */
 void events_send(struct events *all, struct api_context *turn);
 /* Breaks all streams, because a snapshot has replaced the state. */

@@ -44,14 +44,18 @@ enum api_outcome acts_run(struct call *c)
 	const char *act = query_text(c, "do");
 	int availability, is_node = availability_parse(slice_of(act), &availability) == 0;
 	const void *object = find_object(c, is_node ? OBJECT_NODE : OBJECT_SERVICE);
+	enum api_outcome outcome;
 	struct node node;
 
 	if (!object)
 		return API_REPLIED;
-	if (!is_node)
-		return act_on_service(c, object, act);
-	node = *(const struct node *)object;
-	node.spec.availability = availability;
-	txn_put(c->turn->txn, OBJECT_NODE, &node);
-	return reply_later(c, 200, NULL);
+	if (is_node) {
+		node = *(const struct node *)object;
+		node.spec.availability = availability;
+		txn_put(c->turn->txn, OBJECT_NODE, &node);
+	}
+	outcome = is_node ? reply_later(c, 200, NULL) : act_on_service(c, object, act);
+	if (outcome == API_PROPOSED)
+		recent_note_act(c, ((const struct meta *)object)->id);
+	return outcome;
 }

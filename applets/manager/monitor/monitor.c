@@ -13,6 +13,8 @@ void monitor_init(struct monitor *m)
 	sizes_init(&m->sizes);
 	map_init(&m->loads);
 	map_init(&m->restarts);
+	map_init(&m->usages);
+	buf_init(&m->acts, API_BODY_MAX);
 	map_init(&m->viewers);
 	buf_init(&m->health, API_BODY_MAX);
 }
@@ -21,6 +23,8 @@ void monitor_reset(struct monitor *m)
 {
 	while (m->loads.count)
 		mem_free(map_remove(&m->loads, map_first(&m->loads)->key));
+	while (m->usages.count)
+		mem_free(map_remove(&m->usages, map_first(&m->usages)->key));
 	sizes_reset(&m->sizes);
 	m->catalog_index = 0;
 	view_lose_all(m);
@@ -31,6 +35,7 @@ void monitor_done(struct monitor *m)
 	monitor_reset(m);
 	view_free_all(m);
 	map_done(&m->restarts);
+	buf_done(&m->acts);
 	buf_done(&m->health);
 }
 
@@ -78,6 +83,8 @@ void monitor_note(struct api *api, const struct state *state, const struct chang
 	if (service_id && is_live && ends_unasked(change) && state_service(state, service_id))
 		map_set(&m->restarts, slice_of(service_id),
 			(void *)(restarts_of(m, service_id) + 1));
+	if (change->action == CHANGE_REMOVE && change->kind == OBJECT_TASK)
+		mem_free(map_remove(&m->usages, slice_of(change->id)));
 	if (change->action == CHANGE_REMOVE && !service_id) {
 		sizes_forget(&m->sizes, change->id);
 		map_remove(&m->restarts, slice_of(change->id));

@@ -4,6 +4,7 @@
  *	view.c		GET /swarm/view: a summary of everything, then the differences
  *	health.c	GET /swarm/health: what is wrong now; volume_rules.c: with volumes
  *	sizes.c		the sizes of the nodes' volumes
+ *	recent.c	the tasks' usage and the last changes, for the web page
  *	catalog.c	GET /v1/catalog/, /v1/health/: services and tasks, like Consul's
  *	acts.c		POST /swarm/act/: the few changes that the web page may make
  *	logins.c	/swarm/logins: the logins of the web page
@@ -25,6 +26,9 @@ struct monitor {
 	struct sizes sizes;	/* of the nodes' volumes; all below is private */
 	struct map loads;	/* node id -> struct load_history */
 	struct map restarts;	/* service id -> number */
+	struct map usages;	/* id of a task that a page has shown -> what it uses */
+	struct buf acts;	/* the last lines of recent_note_act, */
+	uint32_t act_count;	/* and their number */
 	struct map viewers;	/* struct address -> struct viewer */
 	uint64_t catalog_index;	/* log index of the catalog's last change; 0: not known */
 	struct buf health;	/* the viewers share one evaluation of the rules, */
@@ -40,6 +44,8 @@ void monitor_note(struct api *api, const struct state *state, const struct chang
 void monitor_reset(struct monitor *m);
 /* Stores a report of a node that the state has. Ignores impossible numbers. */
 void monitor_load(struct monitor *m, const char *node_id, const struct session_load *load);
+/* Stores what a task uses, if a page has asked for it. */
+void monitor_usage(struct monitor *m, const struct session_usage *usage, uint64_t now_ms);
 /* Writes the metrics of the swarm as a whole. */
 void monitor_metrics(const struct monitor *m, const struct state *state, struct metrics *out);
 

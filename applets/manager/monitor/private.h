@@ -58,8 +58,17 @@ enum api_outcome catalog_read(struct call *c);
 void catalog_changed(struct api *api, const char *service_id);
 
 /* POST /swarm/act/SERVICE?do=restart, rollback, or scale&replicas=N; POST /swarm/act/NODE?do=drain,
- * pause, or active. A restart runs a job. */
+ * pause, or active. A restart runs a job. ?by=NAME: who asks. */
 enum api_outcome acts_run(struct call *c);
+
+/* GET /swarm/usage/SERVICE: {TASK-ID: {"memory": bytes, "cpu": thousandths of a CPU}} of running
+ * tasks, as far as it is known. Each request makes the nodes measure for the next request. */
+enum api_outcome recent_usage(struct call *c);
+/* GET /swarm/changes: the lines that GET /events has of the past. Then lines of the type "act",
+ * with "by": the page's last requests to this leader. */
+enum api_outcome recent_changes(struct call *c);
+/* Notes the accepted request to /swarm/act/ for the object with that id. */
+void recent_note_act(struct call *c, const char *id);
 
 /* GET /swarm/logins: [struct web_login]. */
 enum api_outcome logins_list(struct call *c);

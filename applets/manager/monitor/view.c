@@ -7,6 +7,9 @@
  */
 #include "applets/manager/monitor/private.h"
 #include <stdio.h>
+#include "applets/manager/state/mounted.h"
+#include "applets/spec/labelled.h"
+#include "applets/spec/route.h"
 #include "base/mem.h"
 #include "model/payload.h"
 
@@ -78,6 +81,53 @@ static void put_payload_ids(struct json_writer *w, const struct list *references
 		json_write_str(w, LIST_AT(references, struct payload_reference, i)->id);
 }
 
+static void put_words(struct json_writer *w, const char *key, const struct strings *words)
+{
+	json_write_key(w, key);
+	json_open_array(w);
+	for (uint32_t i = 0; i < words->count; i++)
+		json_write_str(w, words->items[i]);
+	json_close_array(w);
+}
+
+static void put_route_row(struct json_writer *w, const struct lb_route *route)
+{
+	static const char *const schemes[] = { [LB_HTTP] = "http", [LB_TCP] = "tcp",
+					       [LB_UDP] = "udp", [LB_HTTPS] = "https" };
+
+	json_open_object(w);
+	put_words(w, "hosts", &route->set.host);
+	put_words(w, "paths", &route->set.path);
+	json_write_key(w, "listens");
+	json_open_array(w);
+	for (const struct lb_listen *l = route->listens; l < route->listens + route->listen_count;
+	     l++) {
+		if (l->kind <= LB_HTTPS)
+			json_printf(w, "[%s,%d]", schemes[l->kind], l->port);
+	}
+	json_close_array(w);
+	json_close_object(w);
+}
+
+static void put_routes(struct arena *a, struct json_writer *w, const struct service_spec *spec)
+{
+	struct errmsg ignored = { { 0 } };	/* the API has refused invalid labels */
+	struct strings texts = { 0 };
+	struct lb_route *route;
+
+	if (!labelled_has_routes(spec) || labelled_routes(a, spec, &texts, &ignored) < 0)
+		return;
+	json_write_key(w, "routes");
+	json_open_array(w);
+	for (uint32_t i = 0; i < texts.count; i++) {
+		if (route_parse(texts.items[i], &route, &ignored) < 0)
+			continue;
+		put_route_row(w, route);
+		route_free(route);
+	}
+	json_close_array(w);
+}
+
 static void put_service_row(struct call *c, struct json_writer *w, const struct service *s)
 {
 	const struct service_counts n = service_count(c->turn->state, s);
@@ -89,6 +139,9 @@ static void put_service_row(struct call *c, struct json_writer *w, const struct 
 		    s->job_status ? n.active : n.desired, n.completed, s->previous_spec != NULL);
 	put_image(w, t);
 	model_write_labels(w, "labels", &s->spec.labels);
+	put_routes(c->turn->arena, w, &s->spec);
+	if (mounted_data(t) != DATA_NONE)
+		json_put_bool(w, "volumes", 1);
 	if (u)
 		json_printf(w, "'update':%s,'message':%s,'started':%jd,'ended':%jd",
 			    update_state_names[u->state], u->message, u->started_at / MS_NS,
@@ -99,11 +152,8 @@ static void put_service_row(struct call *c, struct json_writer *w, const struct 
 		model_encode(w, &port_config_table, MODEL_API,
 			     LIST_AT(&s->endpoint.ports, struct port_config, i));
 	json_close_array(w);
-	json_write_key(w, "constraints");
-	json_open_array(w);
-	for (uint32_t i = 0; t->placement && i < t->placement->constraints.count; i++)
-		json_write_str(w, t->placement->constraints.items[i]);
-	json_close_array(w);
+	put_words(w, "constraints", t->placement ? &t->placement->constraints :
+		  &(struct strings){ 0 });
 	json_write_key(w, "uses");
 	json_open_array(w);
 	for (uint32_t i = 0; i < t->networks.count; i++)
@@ -387,6 +437,8 @@ enum api_outcome view_open(struct call *c)
 
 void view_note(struct monitor *m, enum object_kind kind, const char *id)
 {
+	if (kind == OBJECT_VOLUME)
+		return;		/* GET /swarm/volumes has them */
 	for (struct map_entry *e = map_first(&m->viewers); e; e = map_next(e)) {
 		struct viewer *v = e->value;
 

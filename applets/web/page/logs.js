@@ -3,6 +3,16 @@
 
 const LOG_LINES = 1000;
 
+// Many programs write all of their log to the standard error, so only a line's level colours it.
+const lookOfLine = text =>
+	/\b(ERROR|FATAL|PANIC|CRIT(ICAL)?|EMERG)\b|(\[|level\W{1,3})(error|fatal|panic|crit|emerg)|^(error|fatal|panic):/.test(
+		text
+	)
+		? "span.c1"
+		: /\bWARN(ING)?\b|(\[|level\W{1,3})warn|^warning:/.test(text)
+			? "span.c3"
+			: "span";
+
 // Docker's frames have eight bytes of head; a task with a terminal sends none.
 function readLogLines(answer, take) {
 	const isRaw = answer.headers.get("Content-Type").includes("raw"),
@@ -19,7 +29,7 @@ function readLogLines(answer, take) {
 				? bytes.indexOf(10, at) + 1 || bytes.length
 				: at + 8 + view.getUint32(at + 4);
 			if (end > bytes.length) break;
-			take(decoder.decode(bytes.subarray(isRaw ? at : at + 8, end)), bytes[at] === 2);
+			take(decoder.decode(bytes.subarray(isRaw ? at : at + 8, end)));
 			at = end;
 		}
 		rest = bytes.subarray(at);
@@ -38,12 +48,13 @@ async function followLogs(object, element, signal) {
 		if (isAtEnd) element.scrollTop = element.scrollHeight;
 		isDue = false;
 	};
-	const take = (raw, isError) => {
+	const take = raw => {
 		const [, stamp, id, text] = raw.match(/^(\S+) \S*task\.id=(\w+)\S* (.*)/s) ?? [];
 		const task = swarm.task.get(id),
 			time = Date.parse(stamp);
 		let at = lines.length;
 		if (!time) return;
+		const plain = text.replace(/\x1b\[[\d;]*m/g, "").trimEnd();
 		// After a new connection, the last lines come again.
 		for (let i = at; i-- && lines[i].time >= time;) {
 			if (lines[i].raw === raw) return;
@@ -56,7 +67,7 @@ async function followLogs(object, element, signal) {
 				`span.c${2 + ((task?.slot || parseInt(id[0], 36)) % 5)}`,
 				` ${task ? `${nameOf(task)}@${nodeOf(task)?.name}` : id.slice(0, 12)} `
 			),
-			h(isError ? "span.c1" : "span", text.replace(/\x1b\[[\d;]*m/g, "").trimEnd())
+			h(lookOfLine(plain), plain)
 		]);
 		if (lines.length > LOG_LINES) lines.shift().element.remove();
 		isDue ||= setTimeout(element.draw, 50);

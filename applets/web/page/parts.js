@@ -31,7 +31,11 @@ const matches = (...texts) =>
 		.every(word => texts.join(" ").toLowerCase().includes(word));
 const count = (n, noun) => `${n.toLocaleString("en")} ${noun}${n === 1 ? "" : "s"}`;
 const size = bytes =>
-	bytes >= 2 ** 30 ? `${+(bytes / 2 ** 30).toFixed(1)} GB` : `${bytes >> 20} MB`;
+	bytes >= 2 ** 30
+		? `${+(bytes / 2 ** 30).toFixed(1)} GB`
+		: bytes >= 2 ** 20
+			? `${bytes >> 20} MB`
+			: `${Math.ceil(bytes / 1024)} KB`;
 const clock = ms => new Date(ms).toTimeString().slice(0, 8);
 
 function groups(list, keyOf) {
@@ -140,7 +144,9 @@ const table = (rows, columns) =>
 						rows.slice(0, rowsMax).map(row =>
 							h(
 								"tr",
-								Object.values(columns).map(cell => h("td", cell(row)))
+								Object.entries(columns).map(([heading, cell]) =>
+									h("td", {"data-heading": heading}, cell(row))
+								)
 							)
 						)
 					)
@@ -182,9 +188,47 @@ const ports = service =>
 				);
 	});
 
+// The addresses at which lb serves a route. With HTTPS, they leave plain HTTP out.
+const addressesOf = ({hosts, paths, listens}) =>
+	listens
+		.filter(([scheme]) => scheme !== "http" || !listens.some(([other]) => other === "https"))
+		.flatMap(([scheme, port]) =>
+			(hosts.length ? hosts : ["*"]).flatMap(host =>
+				(paths.length ? paths : [""]).map(path => {
+					const isUsual = port === {http: 80, https: 443}[scheme];
+					return `${scheme}://${host}${isUsual ? "" : `:${port}`}${path}`;
+				})
+			)
+		);
+const routesOf = service => [...new Set(service.routes?.flatMap(addressesOf))];
+const routeLink = address =>
+	/^https?:\/\/[^*]+$/.test(address)
+		? h("a", {href: address, target: "_blank"}, `${address.replace(/^http:../, "")} ↗`)
+		: h("span", address);
+
+const routeTable = () =>
+	table(
+		sorted("service")
+			.flatMap(s => [
+				...routesOf(s).map(address => [s, routeLink(address), "load balancer", address]),
+				...ports(s).map((shown, i) => {
+					const {PublishedPort, PublishMode, TargetPort} = s.ports[i];
+					const way = PublishMode === "host" ? "its tasks' nodes" : "every node";
+					return [s, shown, `${way}, to port ${TargetPort}`, PublishedPort];
+				})
+			])
+			.filter(([s, , way, address]) => matches(s.name, way, address)),
+		{
+			Address: row => row[1],
+			Replicas: ([s]) => replicas(s),
+			Service: ([s]) => link(s),
+			Through: row => row[2]
+		}
+	);
+
 const serviceTable = services =>
 	table(
-		services.filter(s => matches(s.name, s.image, s.mode, s.update)),
+		services.filter(s => matches(s.name, s.image, s.mode, s.update, ...routesOf(s))),
 		{
 			Service: link,
 			Replicas: s => [
@@ -193,12 +237,20 @@ const serviceTable = services =>
 				s.mode !== "replicated" && h("small", isJob(s) ? "job" : "global")
 			],
 			Image: s => h("code.cut", s.image),
-			Ports: ports,
+			Addresses: s => [
+				routesOf(s).slice(0, 3).map(routeLink),
+				routesOf(s).length > 3 && h("small", `and ${routesOf(s).length - 3} more`),
+				ports(s)
+			],
 			Changed: s => ago(s.changed)
 		}
 	);
 
-const taskTable = tasks =>
+// cpu: in thousandths of a CPU.
+const cpuShare = cpu => cpu >= 0 && `${+(cpu / 10).toFixed(cpu < 100 ? 1 : 0)}%`;
+
+// usage: the answer to /swarm/usage, if the table has those columns.
+const taskTable = (tasks, usage) =>
 	table(
 		tasks
 			.filter(taskMatches)
@@ -210,6 +262,10 @@ const taskTable = tasks =>
 			Task: link,
 			State: t => badge(stateOf(t)),
 			Node: t => link(nodeOf(t)),
+			...(usage && {
+				CPU: t => cpuShare(usage[t.id]?.cpu),
+				Memory: t => usage[t.id]?.memory > 0 && size(usage[t.id].memory)
+			}),
 			Image: t => h("code.cut", t.image),
 			Since: t => ago(t.since),
 			Error: t => t.error && h("span.error.tone.bad", t.error)
@@ -317,6 +373,41 @@ function nodeCards(max) {
 	];
 }
 
+const ACTS = {
+	scale: "scaling",
+	restart: "a restart",
+	rollback: "a rollback",
+	drain: "a drain",
+	pause: "a pause",
+	active: "activation"
+};
+const UPDATES = {
+	updating: "began an update",
+	completed: "completed its update",
+	paused: "paused its update",
+	rollback_started: "began a rollback",
+	rollback_completed: "completed its rollback",
+	rollback_paused: "paused its rollback"
+};
+
+// Returns the events in a line of /swarm/changes. Each object has its own creation.
+function eventsOfChange({Type, Action, Actor: {ID, Attributes: facts = {}}, by, timeNano}) {
+	const object = Type === "act" ? (swarm.service.get(ID) ?? swarm.node.get(ID)) : swarm[Type]?.get(ID);
+	const [image, update, state] = ["image", "updatestate", "state"].map(key => facts[`${key}.new`]);
+	return [
+		[by && object && `got a request for ${ACTS[Action]} from ${by}`],
+		[Action === "remove" && "was removed", "idle"],
+		[image && `got the image ${image.split("@")[0]}`],
+		[facts["replicas.old"] && `was scaled from ${facts["replicas.old"]} to ${facts["replicas.new"]}`],
+		[UPDATES[update], tones[update]],
+		[state && `is ${state}`, tones[state]],
+		[facts["role.new"] && `is now a ${facts["role.new"]}`],
+		[facts["availability.new"] && `was set to ${facts["availability.new"]}`]
+	].flatMap(([text, tone]) =>
+		text ? [[timeNano / 1e6, object ?? {name: facts.name}, text, tone]] : []
+	);
+}
+
 // An event is [time, object, text, tone].
 function eventList(max) {
 	const ends = {
@@ -325,7 +416,15 @@ function eventList(max) {
 		complete: "completed",
 		shutdown: "stopped"
 	};
-	const events = [...witnessed];
+	const {poller, value: changes = []} = polled(
+		"swarm/changes",
+		round => (!round || Date.now() - lastChange < 10000) && "",
+		async answer => JSON.parse(`[${(await answer.text()).split("\n").filter(Boolean)}]`)
+	);
+	const events = changes.flatMap(eventsOfChange);
+	const updated = new Set(
+		changes.filter(c => c.Actor.Attributes?.["updatestate.new"]).map(c => c.Actor.ID)
+	);
 	for (const type of ["node", "service", "network", "secret", "config"]) {
 		for (const object of all(type)) {
 			events.push([
@@ -333,7 +432,7 @@ function eventList(max) {
 				object,
 				type === "node" ? "joined the swarm" : `is a new ${type}`
 			]);
-			if (object.update)
+			if (object.update && !updated.has(object.id))
 				events.push([
 					object.ended || object.started,
 					object,
@@ -356,12 +455,17 @@ function eventList(max) {
 		.sort((a, b) => b[0] - a[0]);
 	return h(
 		".card.flush",
+		poller,
 		h(
 			"ul.events",
 			found
 				.slice(0, max)
 				.map(([time, object, text, tone]) =>
-					h(`li.mark.${tone || "info"}`, h("span", link(object), " ", text), ago(time))
+					h(
+						`li.mark.${tone || "info"}`,
+						h("span", object.id ? link(object) : h("b", object.name), " ", text),
+						ago(time)
+					)
 				)
 		),
 		!found.length ? empty() : max === rowsMax && more(found)

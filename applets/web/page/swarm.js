@@ -16,9 +16,8 @@ let swarm = emptySwarm(),
 	login,
 	trouble = "",
 	clockOffset = 0,
+	lastChange = 0,
 	stream;
-// Events that leave no time stamp in an object.
-let witnessed = [];
 const now = () => Date.now() + clockOffset;
 
 // A session needs its cookie and this key. Browsers send a cookie to all ports of a host, and so to
@@ -41,6 +40,30 @@ async function readPieces(body, take) {
 	for (let piece; !(piece = await reader.read()).done;) take(piece.value);
 }
 
+// Repeats a request as long as `poller` is in the document, and returns {poller, value, error} of
+// its last answer. moreOf(round): further parameters; false if the last answer still holds.
+const polls = new Map();
+function polled(path, moreOf = () => "", read = answer => answer.json()) {
+	async function mount(_, signal) {
+		for (let round = 0; !signal.aborted; await sleep(round > 2 ? 3000 : 1000)) {
+			const more = !document.hidden && moreOf(round);
+			if (more === false) continue;
+			round++;
+			const result = await request(path + more, {signal})
+				.then(read)
+				.then(
+					value => ({value}),
+					error => ({...polls.get(path), error: error.message})
+				);
+			if (signal.aborted) break;
+			polls.set(path, result);
+			render();
+		}
+	}
+	if (polls.size > 20) polls.delete(polls.keys().next().value);
+	return {poller: h("span", {key: path, hidden: "", mount}), ...polls.get(path)};
+}
+
 // Passes the objects of a stream of JSON lines on, as lists.
 function readObjects(answer, take) {
 	let rest = "";
@@ -51,28 +74,9 @@ function readObjects(answer, take) {
 	});
 }
 
-function witness(old, object) {
-	const text = object.gone
-		? "was removed"
-		: old.state !== object.state
-			? `is ${object.state}`
-			: old.role !== object.role
-				? `is now ${object.role}`
-				: old.availability !== object.availability
-					? `was set to ${object.availability}`
-					: old.mode === "replicated" &&
-						old.desired !== object.desired &&
-						`was scaled to ${object.desired}`;
-	if (text)
-		witnessed = [
-			[now(), old, text, old.state !== object.state && tones[object.state]],
-			...witnessed.slice(0, 99)
-		];
-}
-
 function store(into, object) {
 	const old = swarm[object.type].get(object.id);
-	if (old && object.type !== "task") witness(old, object);
+	if (object.type !== "task" && old?.changed !== object.changed) lastChange = Date.now();
 	if (object.health) {
 		health = object.health;
 		clockOffset = object.now - Date.now();

@@ -96,13 +96,19 @@ const lists = {
 	Networks: () => objectTable("network", {Subnet: n => [h("code", n.subnet), traits(n)]}),
 	Secrets: () => objectTable("secret"),
 	Configs: () => objectTable("config"),
-	Events: () => eventList(rowsMax)
+	Events: () => eventList(rowsMax),
+	Volumes: volumeList,
+	Routes: routeTable
 };
 
 const details = {
 	service(s) {
 		const tasks = all("task").filter(t => t.service === s.id);
+		const {poller, value: usage = {}} = polled(`swarm/usage/${s.id}`);
+		const total = key => Object.values(usage).reduce((sum, task) => sum + task[key], 0);
+		const isWhole = s.running > 0 && Object.keys(usage).length >= s.running;
 		return [
+			poller,
 			title(
 				s,
 				replicas(s),
@@ -142,13 +148,17 @@ const details = {
 				Stack: stackOf(s),
 				Mode: s.mode,
 				Constraints: s.constraints.map(text => h("pre", text)),
+				Routes: routesOf(s).map(routeLink),
 				Ports: ports(s),
 				Uses: usedBy(s).map(link),
 				Changed: ago(s.changed),
-				Labels: labelsOf(s)
+				Labels: labelsOf(s),
+				CPU: isWhole && cpuShare(total("cpu")),
+				Memory: isWhole && total("memory") > 0 && size(total("memory"))
 			}),
 			section("Roll-out", timeLine(s, tasks)),
-			section("Tasks", taskTable(tasks)),
+			section("Tasks", taskTable(tasks, usage)),
+			h("", {hidden: !s.volumes}, volumesOfService(s)),
 			logs(s, tasks)
 		];
 	},
@@ -190,7 +200,12 @@ const details = {
 			n.availability !== "active" &&
 				act(n, "Activate", "active", "The node may get tasks again."),
 			n.availability !== "drain" &&
-				act(n, "Drain", "drain", "The node's tasks move to other nodes.")
+				act(
+					n,
+					"Drain",
+					"drain",
+					"The node's tasks move to other nodes. A task whose volume has no copy waits for it."
+				)
 		),
 		facts({
 			Role: n.role,
@@ -275,7 +290,7 @@ function page() {
 						"a",
 						{
 							href: `#/${name.toLowerCase()}`,
-							title: `Key: ${i + 1}`,
+							title: `Key: ${(i + 1) % 10}`,
 							"aria-current": name === current && "page"
 						},
 						name
@@ -356,7 +371,7 @@ onkeydown = event => {
 		event.preventDefault();
 		$("header input")?.focus();
 	}
-	if (event.key > 0) $("nav")?.children[event.key - 1]?.click();
+	if (/^\d$/.test(event.key)) $("nav")?.children[(+event.key + 9) % 10]?.click();
 };
 
 document.onvisibilitychange = () => {

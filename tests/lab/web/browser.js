@@ -64,6 +64,7 @@ const parts = {
 			["nodes", "3 nodes", "Nodes"], ["node", "Load in the last", "h1"], ["stacks", "network shop_back", "Stacks"],
 			["networks", "10.0.0.0/24", "Networks"], ["network", "shop_db", "shop_back"], ["secrets", "shop_password", "Secrets"],
 			["config", "listen 80;", "Configs", "shop_site"], ["events", "joined the swarm", "Events"],
+			["routes", "shop.example.org", "Routes"], ["volumes", /^\d+ KB$/, "Volumes"], ["database", "shop_data", "shop_db"],
 			["service", "shop_web.4@h", "Services", "shop_web"]]) {
 			await go(...links);
 			await see(text);
@@ -81,6 +82,13 @@ const parts = {
 		await page.emulateMedia({colorScheme: "light"});
 		await go("shop_web");
 		await look("phone-service");
+		await go("Volumes");
+		await see("shop_data");
+		await look("phone-volumes");
+		await go("shop_db");
+		await page.getByRole("definition").getByText(/^[\d.]+%$/).waitFor();
+		assert.equal(await page.getByText("LOG: ready").getAttribute("class"), null);
+		assert.equal(await page.getByText("ERROR: no such table").getAttribute("class"), "c1");
 	},
 
 	async keyboard() {
@@ -103,6 +111,9 @@ const parts = {
 		await look("roll-out");
 		await act("Roll back");
 		await see("rollback completed");
+		await go("Events");
+		for (const text of ["scaled from 4 to 3", "began an update", /request for a restart from \w/]) await see(text);
+		await look("changes");
 		await go("Services", "backup");
 		await act("Run");
 		await see("1 completed");

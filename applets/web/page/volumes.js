@@ -1,0 +1,124 @@
+// The swarm's volumes (GET /swarm/volumes), in the list of all and on a service's page.
+
+/* global h, ago, badge, collator, link, matches, polled, section, size, swarm, table */
+
+const VOLUME_TONES = {
+	"in use": "ok",
+	stopped: "idle",
+	unused: "idle",
+	waiting: "bad",
+	undecided: "bad"
+};
+
+function hostOf(id, name) {
+	return link(swarm.node.get(id)) ?? h("span", name);
+}
+
+function sizeOf(holder) {
+	if (holder.Empty) return "empty";
+	return holder.Bytes >= 0 && size(holder.Bytes);
+}
+
+function holderLine(holder, ...more) {
+	return h(
+		".row",
+		hostOf(holder.NodeID, holder.Host),
+		h("small", holder.Shared ? "shared storage" : sizeOf(holder)),
+		holder.NodeState !== "ready" && badge(holder.NodeState, "bad"),
+		more
+	);
+}
+
+// Beside a home, all other data is left behind.
+function isLeft(volume, holder) {
+	return (
+		["left", "doomed"].includes(holder.Standing) ||
+		(holder.Standing === "unsorted" && Boolean(volume.NodeID) && !volume.Question)
+	);
+}
+
+function copyOf(volume) {
+	const copy = volume.Copy;
+	if (!copy) return h("small", "none");
+	return [
+		copy.CopiedAt
+			? h(".row", hostOf(copy.NodeID, volume.CopyHost), ago(Date.parse(copy.CopiedAt)))
+			: badge("no copy yet"),
+		copy.Err && h("span.error.tone.bad", copy.Err)
+	];
+}
+
+function stateOfVolume(volume) {
+	return [
+		badge(volume.State, VOLUME_TONES[volume.State]),
+		volume.MoveHost && h("span", "to ", hostOf(volume.Move.To, volume.MoveHost)),
+		volume.Move?.Copy?.Err && h("span.error.tone.bad", volume.Move.Copy.Err)
+	];
+}
+
+function usersOfVolume(volume) {
+	return volume.Users.map(user =>
+		h(
+			"a",
+			{href: `#/services/${user.ServiceID}`},
+			user.Slot ? `${user.Name}.${user.Slot}` : user.Name
+		)
+	);
+}
+
+// What the operator must decide or know comes before the table.
+function remarksOf(volume) {
+	return [
+		[volume.Question, "bad"],
+		[volume.LossText, "busy"],
+		[volume.Err, "busy"],
+		...volume.Holders.map(holder => [holder.Err, "busy"])
+	].map(
+		([text, tone]) => text && h(`p.card.banner.${tone}`, h("b", `${volume.Name}: `), text)
+	);
+}
+
+function volumeTable(volumes) {
+	const shown = volumes
+		.filter(v =>
+			matches(v.Name, v.State, ...v.Holders.map(o => o.Host), ...v.Users.map(u => u.Name))
+		)
+		.sort((a, b) => collator.compare(a.Name, b.Name));
+	return h(
+		".stack",
+		shown.map(remarksOf),
+		table(shown, {
+			Volume: v => h("span.name", v.Name),
+			State: stateOfVolume,
+			"Host and size": v => v.Holders.filter(o => !isLeft(v, o)).map(o => holderLine(o)),
+			"Used by": usersOfVolume,
+			Copy: copyOf,
+			"Left behind": v =>
+				v.Holders.filter(o => isLeft(v, o) && !o.Empty && !o.Shared).map(o =>
+					holderLine(o, o.Standing === "doomed" && badge("removing"))
+				)
+		})
+	);
+}
+
+// Measuring reads all of a volume's folders, so only each hundredth request asks for it.
+function pollVolumes(filters) {
+	const query = `filters=${encodeURIComponent(JSON.stringify(filters))}`;
+	return polled(`swarm/volumes?${query}`, round => (round % 100 ? "" : "&measure=1"));
+}
+
+// eslint-disable-next-line no-unused-vars -- views.js is in the same script
+function volumeList() {
+	const {poller, value, error} = pollVolumes({});
+	return [poller, value ? volumeTable(value) : h("p.card.empty", error ?? "Loading…")];
+}
+
+// eslint-disable-next-line no-unused-vars -- as above
+function volumesOfService(service) {
+	if (!service.volumes) return false;
+	const {poller, value, error} = pollVolumes({service: [service.id]});
+	return [
+		poller,
+		section("Volumes", value ? volumeTable(value) : h("p.card.empty", error ?? "Loading…"))
+	];
+}
