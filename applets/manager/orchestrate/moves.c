@@ -164,6 +164,8 @@ static void undo_arrivals(struct group *g, const char *from, const struct progre
 	for (uint32_t i = 0; i < g->count; i++) {
 		struct volume *v = g->members[i];
 
+		if (!v->arrival || !slice_is(slice_of(v->arrival->from), from))
+			continue; /* it has joined the group since, and its data is on the target */
 		edits_set_home(g->turn, v, from);
 		v->arrival = NULL;
 		if (v->loss && v->loss->cause == LOSS_FAILOVER)
