@@ -83,7 +83,11 @@ int home_is_being_freed(const struct state *s, const struct task *t)
 
 int copies_move_has_failed(const struct task *t)
 {
-	return t->copy && t->copy->restores && t->status.state == TASK_REJECTED && !t->running_at;
+	const struct container_status *c = t->status.container_status;
+
+	/* A node that has restarted also rejects a task whose container has run and failed. */
+	return t->copy && t->copy->restores && t->status.state == TASK_REJECTED && !t->running_at &&
+	       !(c && c->exit_code);
 }
 
 struct volume_copy *copies_inherit(const struct service_pass *sc, const struct slot *slot)
