@@ -224,6 +224,24 @@ static int settle_volumes(struct orchestrator *c, struct edits *e, const struct 
 	return must_wait;
 }
 
+/* A task whose label spares the question may begin on an empty home beside data that was found. */
+static void note_ignored_data(struct pass *turn, struct volume *v)
+{
+	const struct volume_holder *home = volume_home(v);
+
+	if (v->loss || home->generation || (home->is_seen && !home->is_empty))
+		return;
+	for (uint32_t i = 0; i < v->holders.count && !v->loss; i++) {
+		const struct volume_holder *h = LIST_AT(&v->holders, struct volume_holder, i);
+
+		if (!volume_is_rival(h))
+			continue;
+		v->loss = arena_new(turn->arena, sizeof(*v->loss));
+		*v->loss = (struct volume_loss){ LOSS_WAITED, turn->wall_ns,
+						 bound_host(turn->state, h), 0 };
+	}
+}
+
 static struct homing assign_volumes(struct orchestrator *c, struct placing *all, struct task *t,
 				    const struct list *volumes, struct candidate *to)
 {
@@ -241,6 +259,8 @@ static struct homing assign_volumes(struct orchestrator *c, struct placing *all,
 		if (strcmp(volume_home(v)->node_id, n->meta.id) != 0)
 			continue;
 		v->turn = turn->state->applied;
+		if (node_level(n) >= VOLUMES_LEVEL && bound_minds_no_data(turn->state, t))
+			note_ignored_data(turn, v);
 		if (v->copy)
 			v->copy->is_final = 0;
 		if (node_level(n) < VOLUMES_LEVEL)
