@@ -362,10 +362,32 @@ static void note_placed(struct sim *sim, const struct task *t)
 	}
 }
 
+/* At level 1, nodes report no volumes: a name's history begins with the first task that is known to
+ * run. */
+static void note_first_run(struct sim *sim, const struct task *t)
+{
+	const struct placed *placed = map_get(&sim->checks.placed, slice_of(t->meta.id));
+	const struct list mounts = placed ? mounted_by_task(&sim->data, t) : (struct list){ 0 };
+
+	for (uint32_t i = 0; i < mounts.count; i++) {
+		struct line *line = line_of_name(sim, LIST_AT(&mounts, struct mounted, i)->name);
+		const struct content *volume =
+			contents_find(machine_of_node(sim, t->node_id), line->name);
+
+		if (!volume || line->is_known || line->is_free || placed->index <= line->free_until)
+			continue;
+		line->is_known = 1;
+		line->newest = volume->last;
+	}
+}
+
 static void note_task_of_volume(struct sim *sim, const struct task *old, const struct task *t)
 {
 	if (t->node_id && !(old && old->node_id))
 		note_placed(sim, t);
+	if (old && !old->running_at && t->running_at && task_is_active(t) &&
+	    state_level(&sim->checks.shadow) < VOLUMES_LEVEL)
+		note_first_run(sim, t);
 	if (old && old->copy && t->copy && t->copy->copied_at > old->copy->copied_at)
 		check_copy_exists(sim, old->copy, t->copy,
 				  arena_printf(&sim->data, "%s.%ju", t->service_id, t->slot));
@@ -511,6 +533,8 @@ void check_volumes_start(struct host *host, const struct container *c, const str
 	if (volume->is_shared || line->is_free ||
 	    (line->free_until && index <= line->free_until))
 		return;
+	if (!line->is_known && state_level(&sim->checks.shadow) < VOLUMES_LEVEL)
+		return; /* see note_first_run */
 	if (line->imported && contents_include(volume->last, line->imported))
 		line->imported = NULL;
 	else if (line->is_known ? !contents_include(volume->last, line->newest) : ignores_data)
