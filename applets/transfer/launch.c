@@ -159,8 +159,6 @@ static int take_writers(uint32_t count, struct slice *rest)
 	}
 	order->writers = all;
 	order->writer_count = count;
-	order->container = count ? all->container : NULL;
-	order->pid = count ? all->pid : 0;
 	return 1;
 }
 

@@ -75,8 +75,6 @@ static void find_all_writers(const char *volume)
 			all[order->writer_count++] = w;
 	}
 	order->writers = all;
-	order->container = all->container;
-	order->pid = all->pid;
 }
 
 static void send_when_full(struct buf *out, size_t bytes_min)

@@ -104,6 +104,4 @@ void writers_list(struct worker *w, const struct worker_task *first, struct effe
 	}
 	job->writers = all;
 	job->writer_count = count;
-	job->container = all->container;
-	job->pid = all->pid;
 }

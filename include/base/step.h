@@ -617,9 +617,7 @@ struct effect_transfer {	/* start a job, which EVENT_TRANSFER_DONE ends */
 	uint64_t id;
 	const struct transfer *what;	/* model/session.h; NULL: cancel the job */
 	const char *request;	/* for the sender */
-	const char *container;	/* freeze it while its volumes are read; may be NULL */
-	int64_t pid;		/* of that container */
-	const struct volume_writer *writers;	/* all that must be frozen, beginning with that */
+	const struct volume_writer *writers;	/* freeze them while the volumes are read */
 	uint32_t writer_count;
 	int is_ordered;		/* generations only grow: refuse data that is newer than the
 				 * order. At level 1, a manager's restore turns them back */
