@@ -34,7 +34,7 @@ const size = bytes =>
 	bytes >= 2 ** 30
 		? `${+(bytes / 2 ** 30).toFixed(1)} GB`
 		: bytes >= 2 ** 20
-			? `${bytes >> 20} MB`
+			? `${+(bytes / 2 ** 20).toFixed(bytes < 10 * 2 ** 20 ? 1 : 0)} MB`
 			: `${Math.ceil(bytes / 1024)} KB`;
 const clock = ms => new Date(ms).toTimeString().slice(0, 8);
 
@@ -432,7 +432,8 @@ function eventList(max) {
 				object,
 				type === "node" ? "joined the swarm" : `is a new ${type}`
 			]);
-			if (object.update && !updated.has(object.id))
+			// The message of a paused update says why.
+			if (object.update && (!updated.has(object.id) || /paused/.test(object.update)))
 				events.push([
 					object.ended || object.started,
 					object,

@@ -66,16 +66,13 @@ function usersOfVolume(volume) {
 	);
 }
 
-// What the operator must decide or know comes before the table.
+// What the operator must decide or know comes before the table. A question names its volume.
 function remarksOf(volume) {
+	const notes = [volume.LossText, volume.Err, ...volume.Holders.map(holder => holder.Err)];
 	return [
-		[volume.Question, "bad"],
-		[volume.LossText, "busy"],
-		[volume.Err, "busy"],
-		...volume.Holders.map(holder => [holder.Err, "busy"])
-	].map(
-		([text, tone]) => text && h(`p.card.banner.${tone}`, h("b", `${volume.Name}: `), text)
-	);
+		volume.Question && h("p.card.banner.bad", volume.Question),
+		notes.map(text => text && h("p.card.banner.busy", h("b", `${volume.Name}: `), text))
+	];
 }
 
 function volumeTable(volumes) {
