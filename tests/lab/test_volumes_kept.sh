@@ -45,6 +45,7 @@ deploy() { sb 1 stack deploy -c "$LAB_TMP/compose.yml" app; }
 task() { sb 1 service ps --no-trunc -f desired-state=running --format "$2" "app_$1"; }
 host_of() { sb 1 volume ls --format '{{.Name}} {{.Host}}' | sed -n "s/^app_$1-data h//p"; }
 id_of() { sb "$1" info --format '{{.Swarm.NodeID}}'; }
+save() { (umask 077 && sb 1 backup -q "$LAB_TMP/backup" >"$LAB_TMP/key"); }
 folder_on() { d "$1" volume inspect -f '{{.Mountpoint}}' app_db-data; }
 # waits HOST WHY: the database's task waits, and `service ps` and `health` name that host.
 waits() {
@@ -84,7 +85,7 @@ kept "the engines restart"
 
 check "a drain" sb 1 node update --availability drain "h$home"
 check "  makes the task wait" eventually 30 waits "$home" "is drained"
-check "  a backup of the managers" sb 1 backup "$LAB_TMP/backup"
+check "  a backup of the managers" save
 check "  until its volume moves" sb 1 volume move app_db-data h$other
 check "  and the drain ends" sb 1 node update --availability active "h$home"
 kept "a drain and a move"
@@ -122,7 +123,7 @@ sb_kill 1
 sb_kill $home
 x 1 sh -c 'rm -rf /var/lib/swarmbox/*'
 x $home sh -c 'rm -rf /var/lib/swarmbox/*'
-check "restore" sb 1 restore "$LAB_TMP/backup"
+check "restore" sb 1 restore --key-file "$LAB_TMP/key" "$LAB_TMP/backup"
 check "  a new swarm from it" sb 1 init --force-new-cluster --advertise-addr "$(address 1)"
 check "  whose drain ends" sb 1 node update --availability active "h$other"
 check "  tasks wait for the host that is away" \

@@ -63,6 +63,53 @@ TEST(the_entry_and_the_state_of_the_second_level_keep_their_bytes)
 	state_done(&applied);
 }
 
+TEST(a_volume_keeps_its_id_and_its_bytes)
+{
+	struct volume_holder holders[] = {
+		{ "node1", "h1", HOLDER_HOME, 9, .is_seen = 1 },
+		{ "node2", "h2", HOLDER_LEFT, 7, .is_empty = 1, .is_shared = 1, .err = "in use" },
+	};
+	const struct volume sent = {
+		.meta.id = "volume",
+		.name = "data",
+		.labels = { &(struct label){ "team", "shop" }, 1 },
+		.options = { &(struct label){ "device", "/srv" }, 1 },
+		.holders = { holders, 2 },
+		.generation = 9,
+		.since = 5,
+		.era = 2,
+		.turn = 40,
+		.group = { (const char *[]){ "data", "logs" }, 2 },
+		.is_released = 1,
+		.folder = "folder",
+		.copy = &(struct volume_copy){ .generation = 8, .peer = "node2", .copied_at = 3 },
+		.move = &(struct volume_move){ "node3", 1, 4, .copy.peer = "node3" },
+		.import = "staged",
+		.arrival = &(struct volume_arrival){ "folder", 8, "node2" },
+		.loss = &(struct volume_loss){ LOSS_VANISHED, 5, "h1", 3 },
+		.err = "why",
+		.failed_at = 6,
+	};
+	char id[ID_LEN + 1];
+	struct json_writer w;
+	struct volume got;
+	struct arena a;
+	struct buf out;
+
+	arena_init(&a);
+	buf_init(&out, GOLDEN_MAX);
+	json_begin(&w, &out);
+	model_encode(&w, &volume_table, MODEL_STORE, &sent);
+	CHECK_INT(model_parse(&a, &volume_table, MODEL_STORE,
+			      golden_check("level-2/volume.json", buf_slice(&out)), &got, NULL),
+		  0);
+	CHECK(model_equal(&volume_table, &got, &sent));
+	volume_id("data", id);
+	CHECK_STR(id, "qegpfpc79fomitcthe8h02199");
+	buf_done(&out);
+	arena_done(&a);
+}
+
 TEST(a_folder_has_the_marker_of_its_level_until_its_log_is_removed)
 {
 	static struct place node;

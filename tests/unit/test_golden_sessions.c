@@ -88,7 +88,7 @@ static void check_all_kinds_seen(const struct table *table)
 /* clang-format off */
 static void check_assignments(void)
 {
-	struct transfer transfers[TRANSFER_ACTIONS] = {
+	struct transfer transfers[TRANSFER_RESTORE + 1] = {
 		{ .action = TRANSFER_NONE, .slot = "service1.1", .is_copied = 1 },
 		{ .action = TRANSFER_SEND, .task_id = "task1", .peer = "node2",
 		  .slot = "service1.1", .volumes = TEXTS("data.1", "logs.1"), .generation = 7,
@@ -103,7 +103,15 @@ static void check_assignments(void)
 	ORDER("assign-all", .assign = &(struct session_assign){
 		.complete = 1, .results_in = 1, .tasks = list_objects(OBJECT_TASK),
 		.networks = list_objects(OBJECT_NETWORK),
-		.transfers = { transfers, TRANSFER_ACTIONS } });
+		.transfers = { transfers, TRANSFER_RESTORE + 1 } });
+	ORDER("assign-volumes", .assign = &(struct session_assign){
+		.has_transfers = 1, .transfers = { (struct transfer[]){
+		{ .action = TRANSFER_CLEAR, .task_id = "volume1", .volumes = TEXTS("data"),
+		  .generation = 9, .labels = { &(struct label){ "team", "shop" }, 1 } },
+		{ .action = TRANSFER_CHECK, .task_id = "task1", .volumes = TEXTS("data", "logs"),
+		  .marked = TEXTS("data"), .generation = 9 },
+		{ .action = TRANSFER_REMOVE, .task_id = "volume2", .volumes = TEXTS("old") },
+		{ .action = TRANSFER_KEEP, .task_id = "keep", .volumes = TEXTS("data") } }, 4 } });
 	ORDER("assign-more", .assign = &(struct session_assign){
 		.more = 1, .applies_to = 1, .results_in = 2, .removed = TEXTS("task3"),
 		.networks_removed = TEXTS("network4"), .has_transfers = 1 });
@@ -148,6 +156,8 @@ TEST(each_order_has_its_golden_bytes)
 		.id = "secret1", .data = "e3t9fQ==", .is_template = 1 });
 	ORDER("measure", .measure = TEXTS("task1", "task2"));
 	ORDER("count-requests", .count_requests = 1);
+	ORDER("node-holdings", .node = &(struct session_node){ .wants_holdings = 1 });
+	ORDER("measure-volumes", .measure_volumes = 1);
 	ORDER("leave", .leave = 1);
 	check_all_kinds_seen(&session_order_table);
 }
@@ -196,6 +206,9 @@ TEST(each_report_has_its_golden_bytes)
 	REPORT("load", .load = &(struct session_load){
 		.cpu_percent = 1, .memory_used = 2, .memory_bytes = 3, .disk_used = 4,
 		.disk_bytes = 5, .cert_left_s = 6 });
+	REPORT("holdings", .holdings = &(struct session_holdings){
+		.more = 1, .is_measured = 1, .items = { &(struct session_holding){
+		"data", 9, .is_empty = 1, .is_shared = 1, .bytes = &(uint64_t){ 4096 } }, 1 } });
 	REPORT("resync", .resync = 1);
 	REPORT("left", .left = 1);
 	check_all_kinds_seen(&session_report_table);

@@ -24,6 +24,7 @@ struct schema {
 	struct arena arena;
 	struct strings lines;
 	const struct table *tables[TABLES_MAX];
+	uint8_t levels[TABLES_MAX]; /* the lowest from which each table is reached */
 	uint32_t table_count;
 };
 
@@ -33,10 +34,33 @@ static void list_line(struct schema *s, uint32_t level, const char *text)
 		strings_with(&s->arena, &s->lines, arena_printf(&s->arena, "%u %s", level, text));
 }
 
-static void list_table(struct schema *s, const struct table *table);
+static uint32_t higher_level(uint32_t a, uint32_t b)
+{
+	return a > b ? a : b;
+}
 
 /* NOLINTNEXTLINE(misc-no-recursion): as deep as the tables */
-static void list_field(struct schema *s, const struct table *table, const struct field *f)
+static void reach_table(struct schema *s, const struct table *table, uint32_t level)
+{
+	uint32_t i = 0;
+
+	while (i < s->table_count && s->tables[i] != table)
+		i++;
+	if (i < s->table_count && s->levels[i] <= level)
+		return;
+	CHECK(i < TABLES_MAX);
+	s->table_count += i == s->table_count;
+	s->tables[i] = table;
+	s->levels[i] = (uint8_t)level;
+	for (const struct field *f = table->fields; f->name || f->table; f++) {
+		if (f->kind != FIELD_ENUM && f->table)
+			reach_table(s, f->table, higher_level(level, level_of_field(f)));
+	}
+}
+
+/* level: the table's. */
+static void list_field(struct schema *s, const struct table *table, const struct field *f,
+		       uint32_t level)
 {
 	static const char *const kinds[] = {
 		[FIELD_STRING] = "string", [FIELD_BOOL] = "bool",	[FIELD_BOOL_OPT] = "bool?",
@@ -49,33 +73,18 @@ static void list_field(struct schema *s, const struct table *table, const struct
 	const struct table *inner = f->kind == FIELD_ENUM ? NULL : f->table;
 	const char *name = arena_printf(&s->arena, "%s.%s", table->name, f->name ? f->name : "");
 
-	list_line(s, level_of_field(f),
+	list_line(s, higher_level(level, level_of_field(f)),
 		  arena_printf(&s->arena, "field %s %s%s%s%s%s%s", name, kinds[f->kind],
 			       inner ? " " : "", inner ? inner->name : "",
 			       f->flags & FIELD_INTERNAL ? " internal" : "",
 			       f->flags & FIELD_HIDDEN ? " hidden" : "",
 			       f->flags & FIELD_CARRIED ? " carried" : ""));
 	for (int i = 0; f->kind == FIELD_ENUM && f->names[i]; i++)
-		list_line(s, level_of_value(f, i),
+		list_line(s, higher_level(level, level_of_value(f, i)),
 			  arena_printf(&s->arena, "value %s \"%s\"%s", name, f->names[i],
 				       i ? "" : " default"));
 	/* Otherwise an older manager would drop it. */
 	CHECK(!(f->flags & FIELD_CARRIED) || table->extra != TABLE_NO_EXTRA);
-	if (inner)
-		list_table(s, inner);
-}
-
-/* NOLINTNEXTLINE(misc-no-recursion): as deep as the tables */
-static void list_table(struct schema *s, const struct table *table)
-{
-	for (uint32_t i = 0; i < s->table_count; i++) {
-		if (s->tables[i] == table)
-			return;
-	}
-	CHECK(s->table_count < TABLES_MAX);
-	s->tables[s->table_count++] = table;
-	for (const struct field *f = table->fields; f->name || f->table; f++)
-		list_field(s, table, f);
 }
 
 static void add_labels(struct schema *s)
@@ -113,10 +122,14 @@ static void list_schema(struct schema *s)
 		list_line(s, object_kind_levels[kind],
 			  arena_printf(&s->arena, "kind %s %s", object_kind_names[kind],
 				       table->name));
-		list_table(s, table);
+		reach_table(s, table, object_kind_levels[kind]);
 	}
-	list_table(s, &session_order_table);
-	list_table(s, &session_report_table);
+	reach_table(s, &session_order_table, LEVEL_FIRST);
+	reach_table(s, &session_report_table, LEVEL_FIRST);
+	for (uint32_t i = 0; i < s->table_count; i++) {
+		for (const struct field *f = s->tables[i]->fields; f->name || f->table; f++)
+			list_field(s, s->tables[i], f, s->levels[i]);
+	}
 	add_labels(s);
 	strings_sort(&s->lines);
 }
