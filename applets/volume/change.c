@@ -77,6 +77,8 @@ static int post_wish(struct cli *cli, const char *path, const struct json **answ
 	int err = cli_call(cli, &r, cli->arena, &got, msg);
 
 	*answer = NULL;
+	if (err == ERR_NOT_FOUND)
+		(void)show_check_version(cli, msg); /* only improves the message */
 	return err < 0 || !got.body.len ?
 		       err :
 		       json_parse(cli->arena, json_shown(cli->arena, got.body, 1), answer, msg);
@@ -230,6 +232,8 @@ static int send_removal(struct watch *w, const char *path)
 	w->begin_ms = cli->now_ms(cli);
 	for (;;) {
 		err = cli_call(cli, &r, cli->arena, &answer, &w->msg);
+		if (err == ERR_NOT_FOUND)
+			(void)show_check_version(cli, &w->msg); /* only improves the message */
 		if (err != ERR_INVALID || answer.status != LOCKED ||
 		    cli->now_ms(cli) >= w->begin_ms + PROGRESS_STALL_MS)
 			return err;

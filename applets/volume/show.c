@@ -51,6 +51,19 @@ int show_read(struct cli *cli, struct arena *a, const char *name, struct shown_v
 	return err < 0 ? err : decode_volume(a, object, out, msg);
 }
 
+int show_check_version(struct cli *cli, struct errmsg *msg)
+{
+	const char *path = cli_path(cli->arena, "/swarm/volumes?filters=%s", "{\"name\":[\"-\"]}");
+	const struct json *none = NULL;
+	struct errmsg ignored = { "" };
+
+	if (cli_get(cli, cli->arena, path, &none, &ignored) != ERR_NOT_FOUND)
+		return 0;
+	return errmsg_set(
+		msg, ERR_UNSUPPORTED,
+		"a manager runs a version of swarmbox that does not know the swarm's volumes: upgrade all managers");
+}
+
 /* answer: a volume, or an array of them. */
 static int is_measuring(const struct json *answer)
 {
@@ -61,24 +74,29 @@ static int is_measuring(const struct json *answer)
 	return found;
 }
 
-/* Has the nodes measure the volumes at that path, and waits a moment for them. An error is left to
- * the request that follows. */
-static void await_sizes(struct cli *cli, const char *path)
+/* Has the nodes measure the volumes at that path, and waits a moment for them. Returns the last
+ * result of cli_get. */
+static int await_sizes(struct cli *cli, const char *path)
 {
 	const char *asked = arena_printf(cli->arena, "%s?measure=1", path);
 	uint64_t end_ms = cli->now_ms(cli) + SHOW_SIZES_MS, pause_ms = POLL_FIRST_MS;
 	const struct json *answer = NULL;
 	struct errmsg ignored = { "" };
 	struct arena look;
+	int err;
 
 	arena_init(&look);
-	while (cli_get(cli, &look, asked, &answer, &ignored) == 0 && is_measuring(answer) &&
-	       cli->now_ms(cli) < end_ms && !cli->wait(cli, pause_ms)) {
+	for (;;) {
+		err = cli_get(cli, &look, asked, &answer, &ignored);
+		if (err < 0 || !is_measuring(answer) || cli->now_ms(cli) >= end_ms ||
+		    cli->wait(cli, pause_ms))
+			break;
 		arena_reset(&look);
 		asked = path;
 		pause_ms = 2 * pause_ms < POLL_MAX_MS ? 2 * pause_ms : POLL_MAX_MS;
 	}
 	arena_done(&look);
+	return err;
 }
 
 /* ---- the words for a volume ---- */
@@ -99,10 +117,10 @@ static const char *name_holder(struct arena *a, const struct json *h, int with_s
 	const char *host = json_text(a, h, "Host");
 	uint64_t bytes = 0;
 
+	if (member_is(h, "Standing", "doomed"))
+		return arena_printf(a, "%s (to be deleted)", host);
 	if (!member_is(h, "NodeState", "ready"))
 		return arena_printf(a, "%s (%s)", host, json_text(a, h, "NodeState"));
-	if (member_is(h, "Standing", "doomed"))
-		return arena_printf(a, "%s (removing)", host);
 	if (with_size && member_is(h, "Standing", "unsorted"))
 		return arena_printf(a, "%s (may be newer)", host);
 	if (with_size && json_to_u64(json_get(h, "Bytes"), &bytes) == 0)
@@ -146,8 +164,11 @@ static void fill_hosts(struct arena *a, const struct shown_volume *s, const char
 		int is_home = member_is(h, "Standing", "home");
 		int is_given_up =
 			member_is(h, "Standing", "left") || member_is(h, "Standing", "doomed");
-		int has_data =
-			!json_is_true(json_get(h, "Empty")) && !json_is_true(json_get(h, "Shared"));
+		uint64_t mark = 0;
+		/* After a task has run there, the last report may be too old to tell. */
+		int is_marked = json_to_u64(json_get(h, "Generation"), &mark) == 0 && mark;
+		int has_data = (is_marked || !json_is_true(json_get(h, "Empty"))) &&
+			       !json_is_true(json_get(h, "Shared"));
 
 		if (!is_home && member_is(h, "NodeState", "removed"))
 			continue;
@@ -239,9 +260,11 @@ int show_list(struct cli *cli)
 {
 	static const char *const keys[] = { "name", "node", "service", NULL };
 	const struct rows_options *o = cli->options;
+	struct errmsg msg = { "" };
 
-	if (o->quiet <= 0)
-		await_sizes(cli, "/swarm/volumes");
+	if ((o->quiet > 0 || await_sizes(cli, "/swarm/volumes") == ERR_NOT_FOUND) &&
+	    show_check_version(cli, &msg) < 0)
+		return cli_failed(cli, &msg);
 	return cli_list(cli, "/swarm/volumes", keys, write_volume_list);
 }
 
@@ -251,7 +274,7 @@ static const char *measured_path(struct cli *cli, const char *name)
 {
 	const char *path = cli_path(cli->arena, "/swarm/volumes/%s", name);
 
-	await_sizes(cli, path);
+	(void)await_sizes(cli, path); /* the request that follows has the error */
 	return path;
 }
 
@@ -293,5 +316,9 @@ static int write_volume_summary(struct cli *cli, const struct json *object, stru
 
 int show_details(struct cli *cli)
 {
+	struct errmsg msg = { "" };
+
+	if (show_check_version(cli, &msg) < 0)
+		return cli_failed(cli, &msg);
 	return inspect_run(cli, measured_path, write_volume_summary);
 }

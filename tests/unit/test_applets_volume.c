@@ -81,7 +81,7 @@ TEST(sizes_have_dockers_units)
 #define HOME_2	  HOLDER(2, "ready", "home", ",'Bytes':12345678")
 #define HOME_GONE HOLDER(9, "removed", "home", "")
 #define FOUND_1	  HOLDER(1, "ready", "unsorted", "")
-#define LEFT_1	  HOLDER(1, "ready", "left", ",'Bytes':2000")
+#define LEFT_1	  HOLDER(1, "ready", "left", ",'Bytes':2000,'Empty':true,'Generation':5")
 #define LEFT_GONE HOLDER(8, "removed", "left", "")
 
 TEST(the_list_shows_where_the_data_is_and_what_was_left)
@@ -119,6 +119,21 @@ TEST(the_list_waits_for_sizes_but_not_for_long)
 		 ANSWERS(ALWAYS("GET /swarm/volumes", "[{'Name':'a','Measuring':true}]")));
 	CHECK(f.now_ms >= SHOW_SIZES_MS && f.now_ms < SHOW_SIZES_MS + 1000);
 	expect_end(0, "a\n", "");
+}
+
+TEST(a_manager_without_volumes_is_told_from_an_unknown_volume)
+{
+	static const char *const commands[] = { "ls",	     "ls -q",	 "inspect v",
+						"move v h3", "forget v", "rm v" };
+
+	for (size_t i = 0; i < sizeof(commands) / sizeof(commands[0]); i++) {
+		run_fake(volume_commands, commands[i], ANSWERS(ALWAYS("GET /info", "{}")));
+		expect_end(CLI_FAILED, "", "upgrade all managers");
+	}
+	run_fake(volume_commands, "rm v",
+		 ANSWERS(ALWAYS("GET /swarm/volumes?", "[]"),
+			 { "DELETE", 404, "{'message':'no v'}", 0, 0 }));
+	expect_end(CLI_FAILED, "", "no v");
 }
 
 #define MOVE_TO_H3 \

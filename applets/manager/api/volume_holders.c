@@ -142,7 +142,7 @@ static enum api_outcome reply_to_forget(struct call *c, const struct volume *v,
 	for (uint32_t i = 0; i < v->holders.count; i++) {
 		const struct volume_holder *h = LIST_AT(&v->holders, struct volume_holder, i);
 
-		if (!volume_use_is_left(s, h) || h->is_empty)
+		if (!volume_use_is_left(s, h) || volume_use_is_blank(h))
 			continue;
 		if (volume_holder(stored, h->node_id)->standing != HOLDER_LEFT)
 			left = left ? "HOST" : bound_host(s, h);
@@ -220,8 +220,8 @@ enum api_outcome volumes_forget(struct call *c)
 /* Returns 1 if the holder has data that nothing has superseded. */
 static int has_valid_data(const struct state *s, const struct volume_holder *h)
 {
-	return h->standing != HOLDER_LEFT && h->standing != HOLDER_DOOMED && !h->is_empty &&
-	       state_node(s, h->node_id);
+	return h->standing != HOLDER_LEFT && h->standing != HOLDER_DOOMED &&
+	       !volume_use_is_blank(h) && state_node(s, h->node_id);
 }
 
 static int is_task_ending(const struct state *s, const struct task *t)

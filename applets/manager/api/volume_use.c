@@ -132,6 +132,11 @@ int volume_use_has_lost(const struct state *s, const struct volume *v,
 	       slice_is(slice_of(v->loss->host), bound_host(s, h));
 }
 
+int volume_use_is_blank(const struct volume_holder *h)
+{
+	return h->is_empty && !h->generation;
+}
+
 int volume_use_is_left(const struct state *s, const struct volume_holder *h)
 {
 	return h->standing == HOLDER_LEFT && !h->is_shared && state_node(s, h->node_id);
