@@ -59,9 +59,9 @@ int show_check_version(struct cli *cli, struct errmsg *msg)
 
 	if (cli_get(cli, cli->arena, path, &none, &ignored) != ERR_NOT_FOUND)
 		return 0;
-	return errmsg_set(
-		msg, ERR_UNSUPPORTED,
-		"a manager runs a version of swarmbox that does not know the swarm's volumes: upgrade all managers");
+	return errmsg_set(msg, ERR_UNSUPPORTED,
+			  "a manager runs a version of swarmbox that does not "
+			  "know the swarm's volumes: upgrade all managers");
 }
 
 /* answer: a volume, or an array of them. */
