@@ -332,7 +332,7 @@ static void begin_case(const char *folder)
 	write_into("v/c/other", "other");
 	write_into(IDLE, "idle");
 	now.fd = open(IDLE, O_RDWR);
-	REQUIRE(ftruncate(now.fd, FILE_BYTES) == 0 && link(IDLE, "outside") == 0);
+	REQUIRE(now.fd >= 0 && ftruncate(now.fd, FILE_BYTES) == 0 && link(IDLE, "outside") == 0);
 	REQUIRE(fsync(now.fd) == 0); /* or ext4's next commit would clean the page */
 	now.mapped = mmap(NULL, FILE_BYTES, PROT_READ | PROT_WRITE, MAP_SHARED, now.fd, 0);
 	REQUIRE(now.mapped != MAP_FAILED);
