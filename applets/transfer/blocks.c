@@ -12,7 +12,6 @@
 #include "applets/transfer/job.h"
 #include <dirent.h>
 #include <fcntl.h>
-#include <linux/magic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/file.h>
@@ -31,6 +30,7 @@ enum {
 	SYNC_MS = 5000,		/* a broken transfer loses the blocks of so long */
 	SINGLE_SYNCS_MAX = 64,	/* for more files, one sync of the file system is faster */
 	LOOSE_BLOCKS = 64,	/* the first short blocks of a job get files: they may be busy */
+	FUSE_TYPE = 0x65735546,	/* statfs(2); the headers have it only since Linux 5.17 */
 	SCRUB_BLOCKS = 8,	/* stored blocks that each fetch checks, from a random place on */
 };
 
@@ -195,7 +195,7 @@ static int sync_at_once(void)
 	struct statfs disk;
 
 	return unsynced.len > SINGLE_SYNCS_MAX * SHA256_LEN && fstatfs(folder_fd, &disk) == 0 &&
-	       disk.f_type != FUSE_SUPER_MAGIC && syncfs(folder_fd) == 0;
+	       disk.f_type != FUSE_TYPE && syncfs(folder_fd) == 0;
 }
 
 /* Three rounds, so that all blocks share one commit of the file system's journal. Before Linux 5.8,
