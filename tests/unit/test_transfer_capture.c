@@ -332,7 +332,8 @@ static void begin_case(const char *folder)
 	write_into("v/c/other", "other");
 	write_into(IDLE, "idle");
 	now.fd = open(IDLE, O_RDWR);
-	REQUIRE(ftruncate(now.fd, FILE_BYTES) == 0 && link(IDLE, "outside") == 0);
+	REQUIRE(now.fd >= 0 && ftruncate(now.fd, FILE_BYTES) == 0 && link(IDLE, "outside") == 0);
+	REQUIRE(fsync(now.fd) == 0); /* or ext4's next commit would clean the page */
 	now.mapped = mmap(NULL, FILE_BYTES, PROT_READ | PROT_WRITE, MAP_SHARED, now.fd, 0);
 	REQUIRE(now.mapped != MAP_FAILED);
 	by_dirty_page();
@@ -349,7 +350,8 @@ static void on_thaw(void)
 {
 	if (now.freezes == 1 && now.moment == AFTER_THAW)
 		now.way->write();
-	write_into("v/busy", arena_printf(&job_state.arena, "thaw %d", now.freezes));
+	if (now.moment == EXPECTED)
+		write_into("v/busy", "3");
 }
 
 static struct slice copy_and_compare(struct slice old, void (*thaw)(void), uint32_t recent_max)
