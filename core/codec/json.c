@@ -322,10 +322,17 @@ struct slice json_shown(struct arena *a, struct slice text, int keep_lines)
 	size_t n = 0;
 
 	while (text.len) {
-		/* Keep the line breaks between values. */
-		size_t control = (unsigned char)text.data[0] < ' ' ? 0 : slice_control(text);
-		size_t step = control ? control : escaped_control(text, keep_lines);
+		size_t step = 0;
 
+		/* Keep the line breaks between values. */
+		while (step < text.len && (unsigned char)text.data[step] <= '~' &&
+		       text.data[step] != '\\')
+			shown[n++] = text.data[step++];
+		text = slice_skip(text, step);
+		if (!text.len)
+			break;
+		step = slice_control(text);
+		step = step ? step : escaped_control(text, keep_lines);
 		if (step) {
 			shown[n++] = '?';
 		} else {

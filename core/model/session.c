@@ -295,17 +295,18 @@ const struct table session_report_table = {
 int session_report_fits(struct slice report)
 {
 	size_t values = 1;
-	int quoted = 0;
 
 	for (size_t i = 0; i < report.len; i++) {
 		char c = report.data[i];
 
-		if (c == '"')
-			quoted = !quoted;
-		else if (quoted)
-			i += c == '\\';
-		else
+		if (c != '"') {
 			values += c == ',' || c == '[' || c == '{';
+			continue;
+		}
+		for (i++; i < report.len && report.data[i] != '"'; i++) {
+			if (report.data[i] == '\\')
+				i++;
+		}
 	}
 	return report.len <= SESSION_REPORT_MAX && values <= SESSION_VALUES_MAX;
 }
