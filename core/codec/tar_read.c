@@ -157,7 +157,7 @@ static int has_right_checksum(const struct tar_header *h)
 static int collect_next(struct tar_reader *r, enum reader_state state, size_t wanted)
 {
 	buf_reset(&r->held);
-	r->state = state;
+	r->state = (int)state;
 	r->wanted = wanted;
 	return TAR_HUNGRY;
 }
