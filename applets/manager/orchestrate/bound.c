@@ -236,6 +236,14 @@ const char *bound_question(struct arena *a, const struct state *s, const struct 
 			    v->name, hosts, v->name);
 }
 
+static int is_disputed(const struct state *s, const struct volume *v, const struct task *t)
+{
+	int is_open;
+
+	(void)bound_target(s, v, t, &is_open); /* only the question matters */
+	return is_open;
+}
+
 int bound_must_stop(struct arena *a, const struct state *s, const struct task *t)
 {
 	struct list all = { 0 };
@@ -251,6 +259,8 @@ int bound_must_stop(struct arena *a, const struct state *s, const struct task *t
 			return 1;
 		if (!h || h->standing != HOLDER_HOME)
 			continue;
+		if (t->awaits_check && t->status.state < TASK_STARTING && is_disputed(s, v, t))
+			return 1;
 		if (v->import || (v->arrival && !t->copy) ||
 		    (v->move && (v->move->copy.copied_at || t->status.state != TASK_RUNNING)))
 			return 1;
