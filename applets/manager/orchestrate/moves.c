@@ -154,6 +154,22 @@ static void end_arrivals(struct group *g)
 	note_failure(g, NULL);
 }
 
+/* That node's engine may have lost the volume meanwhile. The node still has the copy it sent. */
+static void return_to_former_home(struct group *g, struct volume *v, const char *from)
+{
+	const struct volume_arrival *undone = v->arrival;
+	int has_vanished = !volume_holder(v, from);
+
+	edits_set_home(g->turn, v, from);
+	v->arrival = NULL;
+	if (!has_vanished)
+		return;
+	edits_note_loss(g->turn, v, LOSS_VANISHED,
+			v->copy && v->copy->copied_at ? v->copy->copied_at : g->turn->wall_ns);
+	v->arrival = arena_new(g->turn->arena, sizeof(*v->arrival));
+	*v->arrival = (struct volume_arrival){ undone->folder, undone->generation, NULL };
+}
+
 static void undo_arrivals(struct group *g, const char *from, const struct progress *p)
 {
 	struct volume_copy *copy = g->members[0]->copy;
@@ -166,10 +182,9 @@ static void undo_arrivals(struct group *g, const char *from, const struct progre
 
 		if (!v->arrival || !slice_is(slice_of(v->arrival->from), from))
 			continue; /* it has joined the group since, and its data is on the target */
-		edits_set_home(g->turn, v, from);
-		v->arrival = NULL;
 		if (v->loss && v->loss->cause == LOSS_FAILOVER)
 			v->loss = NULL;
+		return_to_former_home(g, v, from);
 	}
 	begin_generation(g);
 	note_failure(g, arena_printf(g->turn->arena, "the move to %s is undone: %s",
