@@ -72,6 +72,8 @@ static int leaves_volumes(const struct state *state)
 static struct uses uses_of_name(const struct state *state, const char *name)
 {
 	struct uses uses = { 0 };
+	struct state_tasks it;
+	char id[ID_LEN + 1];
 	struct arena a;
 
 	arena_init(&a);
@@ -88,6 +90,13 @@ static struct uses uses_of_name(const struct state *state, const char *name)
 		uses.is_free |= !s->spec.mode.replicated ||
 				(!slot && (*s->spec.mode.replicated->replicas > 1 ||
 					   (leaves_volumes(state) && !is_copied)));
+	}
+	/* An update may have added the label, and removed the mount. */
+	volume_id(name, id);
+	for (const struct task *t = state_volume_tasks(state, id, &it); t; t = state_tasks_next(&it)) {
+		const struct service *s = state_service(state, t->service_id);
+
+		uses.may_wait |= s && task_is_active(t) && labels_get(&s->spec.labels, VOLUME_WAIT_LABEL);
 	}
 	arena_done(&a);
 	return uses;
@@ -184,6 +193,8 @@ static const char *refute_loss(struct sim *sim, const struct line *line, const s
 	case LOSS_FORGOTTEN:
 		return line->commanded_us ? NULL : "nobody has given a command";
 	case LOSS_VANISHED:
+		if (line->has_vanished)
+			return NULL;
 		return home && has_newest(machine_of_node(sim, home->node_id), line) ?
 			       "its home has it" :
 			       NULL;
