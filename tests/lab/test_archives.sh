@@ -13,7 +13,7 @@ make_tree() (
 	mkdir -p "tree/$long/$long" tree/empty tree/sticky
 	cd tree
 	head -c 300000 /dev/urandom >big
-	for i in 1 3 5 7 9 11; do echo $i | dd of=holes bs=64K seek=$i conv=notrunc status=none; done
+	for i in 1 3 5 7 9 11; do echo "$i" | dd of=holes bs=64K seek="$i" conv=notrunc status=none; done
 	truncate -s 1M holes
 	echo deep >"$long/$long/ü$long"
 	touch nothing $'new\nline' $'latin-\xe9' ' blank' ./-dash capable
