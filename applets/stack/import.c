@@ -178,8 +178,8 @@ static void import_mounts(struct import *m, const char *name, const struct tree 
 	}
 	if (!has_data || tree_find(spec, "Mode.Global"))
 		return;
-	write_plan(m, "# - %: needs a constraint, or may start on a node without its data\n", name,
-		   NULL);
+	write_plan(m, "# - %: its host must join first, and a bind mount needs a constraint\n",
+		   name, NULL);
 	t = ask_docker(m, cli_path(m->arena, "/tasks?filters=%s", arena_printf(m->arena,
 		"{\"service\":[\"%s\"],\"desired-state\":[\"running\"]}", name)))->first;
 	for (; t; t = t->next)

@@ -8,8 +8,8 @@
 #include "model/volume.h"
 
 enum {
-	BURST_MS = 200, /* after an engine's event, further ones may follow */
-	PAUSE_MS = 1000, /* at least, from one list to the next that events cause */
+	BURST_MS = 20, /* after an engine's event, further ones may follow */
+	PAUSE_MS = 250, /* at least, from one list to the next that events cause */
 	EMPTY_AGAIN_MS = 60000, /* no event tells that a volume has got its first file */
 	RARELY_MS = 1800000,
 	FAILED_FIRST_MS = 500,

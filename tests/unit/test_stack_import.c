@@ -145,7 +145,7 @@ TEST(the_plan_warns_of_a_bind_mount_also_without_tasks)
 {
 	CHECK_INT(import_answer("GET /services", 200, "[{'Spec':{'Name':'a','TaskTemplate':"
 		"{'ContainerSpec':{'Mounts':[{'Type':'bind','Source':'/s'}]}}}}]"), 0);
-	CHECK(strstr(written, "a: needs a constraint"));
+	CHECK(strstr(written, "a: its host must join first"));
 }
 
 TEST(a_configs_name_cannot_leave_the_folder)
