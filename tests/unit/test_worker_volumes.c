@@ -735,11 +735,13 @@ TEST(an_archive_has_ended_only_when_both_its_connection_and_its_job_have)
 	CHECK(end_job(r, open_job(r, TRANSFER_EXPORT, 0), 0, NULL));
 	send_rig_output(r, id);
 	CHECK_STR(r->output.data, "dGFy");
-	step_rig(r, (struct event){ .kind = EVENT_ENGINE_REPLY, .engine_reply = { id, 200 } });
+	step_rig(r, (struct event){ .kind = EVENT_ENGINE_REPLY,
+				    .engine_reply = { .id = id, .status = 200 } });
 	CHECK(r->output.end && r->output.exit_code && !r->output.err);
 	r->output.end = 0;
 	id = order_rig_archive(r, ARCHIVE_ID, TRANSFER_STAGE);
-	step_rig(r, (struct event){ .kind = EVENT_ENGINE_REPLY, .engine_reply = { id, 200 } });
+	step_rig(r, (struct event){ .kind = EVENT_ENGINE_REPLY,
+				    .engine_reply = { .id = id, .status = 200 } });
 	CHECK(!r->output.end);
 	CHECK(end_job(r, open_job(r, TRANSFER_STAGE, 0), ERR_FULL, "no room"));
 	CHECK_STR(r->output.err, "no room");
