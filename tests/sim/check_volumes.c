@@ -93,10 +93,12 @@ static struct uses uses_of_name(const struct state *state, const char *name)
 	}
 	/* An update may have added the label, and removed the mount. */
 	volume_id(name, id);
-	for (const struct task *t = state_volume_tasks(state, id, &it); t; t = state_tasks_next(&it)) {
+	for (const struct task *t = state_volume_tasks(state, id, &it); t;
+	     t = state_tasks_next(&it)) {
 		const struct service *s = state_service(state, t->service_id);
 
-		uses.may_wait |= s && task_is_active(t) && labels_get(&s->spec.labels, VOLUME_WAIT_LABEL);
+		uses.may_wait |=
+			s && task_is_active(t) && labels_get(&s->spec.labels, VOLUME_WAIT_LABEL);
 	}
 	arena_done(&a);
 	return uses;
@@ -541,8 +543,7 @@ void check_volumes_start(struct host *host, const struct container *c, const str
 		  host->name, volume->last ? volume->last->runs : 0);
 	if (!t || !task_is_active(t) || !slice_is(slice_of(t->node_id), host->node_id))
 		return;
-	if (volume->is_shared || line->is_free ||
-	    (line->free_until && index <= line->free_until))
+	if (volume->is_shared || line->is_free || (line->free_until && index <= line->free_until))
 		return;
 	if (!line->is_known && state_level(&sim->checks.shadow) < VOLUMES_LEVEL)
 		return; /* see note_first_run */
@@ -630,11 +631,13 @@ static int has_fresh_copies(struct sim *sim, const struct task *t, char why[256]
 	const struct list mounts = mounted_by_task(&sim->data, t);
 	const struct service *s = state_service(&sim->checks.shadow, t->service_id);
 
-	for (uint32_t i = 0; s && labels_get(&s->spec.labels, COPY_LABEL) && i < mounts.count; i++) {
+	for (uint32_t i = 0; s && labels_get(&s->spec.labels, COPY_LABEL) && i < mounts.count;
+	     i++) {
 		const char *name = LIST_AT(&mounts, struct mounted, i)->name;
 		const struct volume *v = state_volume(&sim->checks.shadow, name);
 		const struct uses uses = uses_of_name(&sim->checks.shadow, name);
-		const struct content *volume = contents_find(machine_of_node(sim, t->node_id), name);
+		const struct content *volume =
+			contents_find(machine_of_node(sim, t->node_id), name);
 		const struct write *copied = copied_content(sim, v);
 
 		if (volume_home(v) && strcmp(volume_home(v)->node_id, t->node_id) != 0)

@@ -355,11 +355,11 @@ static void crash_some_task(struct sim *sim)
 static void volume_user_acts(struct sim *sim, struct happening *h)
 {
 	static void (*const acts[])(struct sim *) = {
-		change_keeper,	    change_keeper,	change_keeper,	    change_keeper,
-		toggle_drain,	    toggle_drain,	toggle_leaving,	    use_backup,
-		use_backup,	    move_some_volume,	move_some_volume,   give_up_some_data,
-		prune_some_machine, switch_machine_off, switch_machine_off, cut_for_long,
-		crash_some_task,    crash_some_task, import_some_archive,
+		change_keeper,	    change_keeper,	change_keeper,	     change_keeper,
+		toggle_drain,	    toggle_drain,	toggle_leaving,	     use_backup,
+		use_backup,	    move_some_volume,	move_some_volume,    give_up_some_data,
+		prune_some_machine, switch_machine_off, switch_machine_off,  cut_for_long,
+		crash_some_task,    crash_some_task,	import_some_archive,
 	};
 
 	(void)h;
