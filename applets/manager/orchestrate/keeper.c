@@ -468,7 +468,7 @@ static int compare_members(const void *a, const void *b)
 }
 
 /* Without tasks, the volumes that were last used together stay together. */
-static int find_group(struct keeping *k, struct group *g, const char *name)
+static int gather_group(struct keeping *k, struct group *g, const char *name)
 {
 	if (!add_to_group(k, g, name, 0))
 		return 0;
@@ -594,7 +594,7 @@ static void run_group(struct keeping *k, const char *id)
 	const char *name = name_of_volume(k, id);
 
 	edits_init(&k->edits, k->turn);
-	if (name && !find_group(k, &g, name)) {
+	if (name && !gather_group(k, &g, name)) {
 		map_done(&k->edits.volumes);
 		return;
 	}
