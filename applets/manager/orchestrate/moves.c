@@ -350,6 +350,10 @@ static void fail_over(struct group *g)
 	}
 	if (must_rest(g) || !fits_all_tasks(g, state_node(g->turn->state, copy->peer)))
 		return;
+	for (uint32_t i = 0; i < g->count; i++) {
+		if (bound_writer(g->turn->state, g->members[i]->meta.id, copy->peer))
+			return; /* the copy could not be unpacked under that task */
+	}
 	for (uint32_t i = 0; i < g->count && !copy->is_final; i++)
 		edits_note_loss(g->turn, g->members[i], LOSS_FAILOVER, copy->copied_at);
 	hand_over(g, copy, 1);
