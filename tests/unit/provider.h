@@ -18,7 +18,7 @@ struct provider_object {
 	enum provider_kind kind;
 	int id;
 	const char *name;
-	const char *text; /* a public key, a label, a client token, or a group's description */
+	const char *text; /* a public key, a size, a label, a client token, or a description */
 	const char *place; /* a server's zone or location; a group's rules, as XML */
 	uint64_t known_ms, listed_ms; /* before these times, it is not found by id, or in lists */
 	uint64_t busy_ms; /* until then it starts, stops or is deleted */

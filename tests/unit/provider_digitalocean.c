@@ -1,5 +1,6 @@
 /* DigitalOcean for provider.h, after its OpenAPI description. Names of droplets need not be unique,
- * and a droplet with a pending event refuses another with 422. */
+ * and a droplet with a pending event refuses another with 422. Only ams3 sells GPUs, and
+ * a droplet with one is listed only on request. */
 #include <string.h>
 
 #include "provider.h"
@@ -10,10 +11,9 @@ static const struct {
 	const char *slug, *price;
 	int memory;
 } droplet_sizes[] = {
-	{ "s-2vcpu-4gb", "24.0", 4096 },
-	{ "s-1vcpu-512mb-10gb", "4.0", 512 },
-	{ "s-1vcpu-1gb", "6.0", 1024 },
-	{ "s-1vcpu-2gb", "12.0", 2048 },
+	{ "s-2vcpu-4gb", "24.0", 4096 },	  { "s-1vcpu-512mb-10gb", "4.0", 512 },
+	{ "s-1vcpu-1gb", "6.0", 1024 },		  { "s-1vcpu-2gb", "12.0", 2048 },
+	{ "gpu-h100x1-80gb", "2522.16", 245760 },
 };
 
 enum { SIZES = sizeof(droplet_sizes) / sizeof(*droplet_sizes) };
@@ -41,6 +41,18 @@ static void answer_ocean_page(struct provider *p, struct provider_call *c, const
 			list.count);
 }
 
+static int has_gpu(const char *size)
+{
+	return strncmp(size, "gpu-", 4) == 0;
+}
+
+static int is_size_listed(const struct provider *p, const char *size, const char *region)
+{
+	if (has_gpu(size))
+		return strcmp(region, "ams3") == 0;
+	return !provider_is_sold_out(p, size, region) || p->weather.is_stock_hidden;
+}
+
 static void list_ocean_regions(struct provider *p, struct provider_call *c)
 {
 	static const char *const slugs[] = { "ams2", "ams3", "nyc3" };
@@ -50,8 +62,7 @@ static void list_ocean_regions(struct provider *p, struct provider_call *c)
 		const char *sizes = "";
 
 		for (size_t k = 0; k < SIZES; k++)
-			if (!provider_is_sold_out(p, droplet_sizes[k].slug, slugs[i]) ||
-			    p->weather.is_stock_hidden)
+			if (is_size_listed(p, droplet_sizes[k].slug, slugs[i]))
 				sizes = arena_printf(c->arena, "%s%s\"%s\"", sizes,
 						     *sizes ? "," : "", droplet_sizes[k].slug);
 		provider_append(c, &list,
@@ -128,11 +139,12 @@ static const char *write_ocean_object(struct provider *p, struct provider_call *
 static void list_ocean_objects(struct provider *p, struct provider_call *c, enum provider_kind kind)
 {
 	const char *name = provider_parameter(c, "name");
+	int wants_gpus = strcmp(provider_parameter(c, "type"), "gpus") == 0;
 	struct strings list = { NULL, 0 };
 
 	for (const struct provider_object *o = p->objects; o < p->objects + p->object_count; o++)
 		if (o->kind == kind && provider_is_listed(p, c, o) &&
-		    (!*name || strcmp(name, o->name) == 0))
+		    has_gpu(o->text) == wants_gpus && (!*name || strcmp(name, o->name) == 0))
 			provider_append(c, &list, write_ocean_object(p, c, o));
 	answer_ocean_page(p, c, kind == PROVIDER_KEY ? "ssh_keys" : "droplets", list);
 }
@@ -168,8 +180,8 @@ static void create_ocean_droplet(struct provider *p, struct provider_call *c,
 	} else if (!key || key->is_deleted) {
 		refuse_at_ocean(c, 422, "invalid key identifiers for Droplet creation.");
 	} else {
-		struct provider_object *o =
-			provider_add(p, PROVIDER_SERVER, tree_text(body, "name"), "");
+		struct provider_object *o = provider_add(
+			p, PROVIDER_SERVER, tree_text(body, "name"), tree_text(body, "size"));
 
 		provider_answer(c, 202, "{\"droplet\":%s}", write_ocean_object(p, c, o));
 	}

@@ -168,6 +168,16 @@ TEST(create_succeeds_at_a_provider_that_lags_and_loses_its_answer)
 	}
 }
 
+TEST(a_droplet_with_a_gpu_is_found_after_a_lost_answer)
+{
+	begin_cloud("digitalocean", (struct provider_weather){ .lost_creations = 1 });
+	CHECK_INT(create_with("m --digitalocean-region ams3 --digitalocean-size gpu-h100x1-80gb"),
+		  0);
+	expect_left(1, 1);
+	CHECK_INT(provider_run(cloud, "rm -y m"), 0);
+	expect_left(0, 0);
+}
+
 TEST(a_calm_provider_makes_create_and_rm_wait_for_nothing)
 {
 	for (const struct cloud_flags *c = clouds; c < clouds + CLOUDS; c++) {

@@ -253,6 +253,8 @@ static int request_droplet(struct machine *m, struct errmsg *msg)
 
 	if (err < 0)
 		return err;
+	/* For the search: `create --resume` may change Size. */
+	driver_set_text(m, "OrderedSize", driver_text(m, "Size"));
 	err = rest_send(m, (struct call){ .method = "POST", .url = "/droplets", .body = body,
 					  .pending = "DropletPending" }, &answer, msg);
 	rest_take_id(m, "DropletID", tree_find(answer, "droplet"));
@@ -263,12 +265,15 @@ static int request_droplet(struct machine *m, struct errmsg *msg)
 		err, msg);
 }
 
-/* Finds the droplet with the machine's name; *found = NULL if there is no such droplet. */
-static int find_named_droplet(struct machine *m, const struct tree **found, struct errmsg *msg)
+/* Finds the droplet with the machine's name; *found = NULL if there is no such droplet. Droplets
+ * with a GPU have a list of their own, which the size selects. */
+static int find_named_droplet(struct machine *m, const char *size, const struct tree **found,
+			      struct errmsg *msg)
 {
+	const char *type = slice_has_prefix(slice_of(size), "gpu-") ? "&type=gpus" : "";
 	const struct tree *droplets = NULL;
-	int err = rest_list(m, arena_printf(m->arena, "/droplets?name=%s", call_encode(m, m->name)),
-		"droplets", &droplets, msg);
+	int err = rest_list(m, arena_printf(m->arena, "/droplets?name=%s%s",
+		call_encode(m, m->name), type), "droplets", &droplets, msg);
 
 	*found = rest_find(droplets, "name", m->name);
 	return err;
@@ -276,8 +281,10 @@ static int find_named_droplet(struct machine *m, const struct tree **found, stru
 
 static int search_droplet(struct machine *m, struct errmsg *msg)
 {
+	/* The first release has no OrderedSize. */
+	const char *size = driver_text(m, *driver_text(m, "OrderedSize") ? "OrderedSize" : "Size");
 	const struct tree *found;
-	int err = find_named_droplet(m, &found, msg);
+	int err = find_named_droplet(m, size, &found, msg);
 
 	if (err < 0 || !found)
 		return err < 0 ? err : ERR_NOT_FOUND;
@@ -320,7 +327,7 @@ static int check_digitalocean(struct machine *m, struct errmsg *msg)
 
 	if (cloud_may_exist(m, &m->driver->cloud->server))
 		return 0;
-	err = find_named_droplet(m, &found, msg);
+	err = find_named_droplet(m, driver_text(m, "Size"), &found, msg);
 	return err < 0 || !found ? err : errmsg_set(msg, ERR_EXISTS, "DigitalOcean already has a "
 		"droplet \"%s\"", m->name);
 }
