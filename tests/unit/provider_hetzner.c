@@ -51,10 +51,11 @@ static void list_server_types(struct provider *p, struct provider_call *c)
 			int is_out = provider_is_sold_out(p, server_types[i].name, locations[k]) &&
 				     !p->weather.is_stock_hidden;
 
-			places = arena_printf(
-				c->arena,
-				"%s%s{\"name\":\"%s\",\"available\":%s,\"deprecation\":null}",
-				places, k ? "," : "", locations[k], is_out ? "false" : "true");
+			places = arena_printf(c->arena,
+					      "%s%s{\"id\":%d,\"name\":\"%s\",\"available\":%s,"
+					      "\"deprecation\":null}",
+					      places, k ? "," : "", k + 1, locations[k],
+					      is_out ? "false" : "true");
 			prices = arena_printf(c->arena,
 					      "%s%s{\"location\":\"%s\",\"price_monthly\":{\"net\":"
 					      "\"%d.%02d00000000\"}}",

@@ -237,6 +237,15 @@ TEST(hetzner_takes_another_location_only_at_the_same_price)
 	CHECK_INT(create_with("m --hetzner-server-location sin"), 0);
 }
 
+TEST(a_location_of_hetzner_may_be_given_by_its_id)
+{
+	begin_cloud("hetzner", CALM);
+	create_with("m --hetzner-server-location 9");
+	expect_one_line("--hetzner-server-location 9: Hetzner has no such location");
+	CHECK_INT(create_with("m --hetzner-server-location 2"), 0);
+	CHECK_STR(provider_named(cloud, PROVIDER_SERVER, "m")->place, "nbg1");
+}
+
 TEST(a_server_that_cannot_start_is_deleted_with_the_providers_reason)
 {
 	static const char *const reasons[] = { "after 10 minutes it is still Starting",

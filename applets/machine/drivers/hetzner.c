@@ -93,14 +93,19 @@ static int refuse_server_type(struct machine *m, const struct tree *types, struc
 		places.count ? rest_offers_text(m, &places) : "");
 }
 
+/* The API accepts a location's id, too: then Location becomes the name. */
 static int check_hetzner_location(struct machine *m, const struct tree *types, struct errmsg *msg)
 {
 	const char *names = " ";
+	int64_t id = 0;
 
+	(void)slice_to_i64(slice_of(driver_text(m, "Location")), &id);	/* or a name */
 	for (const struct tree *t = types; t; t = t->next)
 		for (const struct tree *p = rest_items(t, "locations"); p; p = p->next) {
 			const char *word = arena_printf(m->arena, " %s ", tree_text(p, "name"));
 
+			if (id > 0 && tree_number(p, "id") == id)
+				driver_set_text(m, "Location", tree_text(p, "name"));
 			if (strcmp(tree_text(p, "name"), driver_text(m, "Location")) == 0)
 				return 0;
 			if (!strstr(names, word) && strlen(names) < ERRMSG_MAX)
@@ -114,14 +119,15 @@ static int check_hetzner_location(struct machine *m, const struct tree *types, s
  * in some, sets ChosenLocation, but not to one with a higher price than the type's lowest. */
 static int choose_type_and_place(struct machine *m, const struct tree **type, struct errmsg *msg)
 {
-	const char *location = driver_text(m, "Location");
 	const struct tree *types, *place;
+	const char *location;
 	int err = rest_list(m, "/server_types", "server_types", &types, msg);
 
-	if (err == 0 && *location)
+	if (err == 0 && *driver_text(m, "Location"))
 		err = check_hetzner_location(m, types, msg);
 	if (err < 0)
 		return err;
+	location = driver_text(m, "Location");
 	*type = rest_find(types, "name", driver_text(m, "Type"));
 	place = find_cheapest_place(m, *type, location);
 	if (!place)
