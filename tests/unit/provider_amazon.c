@@ -345,23 +345,32 @@ static const char *find_name_tag(struct provider_call *c)
 	}
 }
 
+static const char *zone_of_subnet(const char *subnet)
+{
+	for (size_t i = 0; i < COUNT(subnets); i++)
+		if (strcmp(subnets[i].id, subnet) == 0)
+			return subnets[i].zone;
+	return "";
+}
+
+/* With a subnet, a client token holds only within its zone: in another, it starts an instance. */
 static void run_instances(struct provider *p, struct provider_call *c)
 {
-	const char *token = provider_parameter(c, "ClientToken"), *zone = "";
+	const char *token = provider_parameter(c, "ClientToken");
 	const char *subnet = provider_parameter(c, "NetworkInterface.1.SubnetId");
-	const char *type = provider_parameter(c, "InstanceType");
+	const char *type = provider_parameter(c, "InstanceType"), *zone = zone_of_subnet(subnet);
+	int is_spot = *provider_parameter(c, "InstanceMarketOptions.MarketType") != 0;
 
 	p->order = arena_str(c->arena, c->query);
 	for (struct provider_object *o = p->objects; o < p->objects + p->object_count; o++)
-		if (o->kind == PROVIDER_SERVER && strcmp(o->text, token) == 0) {
+		if (o->kind == PROVIDER_SERVER && strcmp(o->text, token) == 0 &&
+		    strcmp(zone_of_subnet(o->place), zone) == 0) {
 			if (strcmp(o->place, subnet) == 0)
 				answer_action(c, write_amazon_instance(p, c, o));
 			else
 				refuse_at_amazon(c, 400, "IdempotentParameterMismatch");
 			return;
 		}
-	for (size_t i = 0; i < COUNT(subnets); i++)
-		zone = strcmp(subnets[i].id, subnet) == 0 ? subnets[i].zone : zone;
 	if (!find_known_pair(p, c, "KeyName")) {
 		refuse_at_amazon(c, 400, "InvalidKeyPair.NotFound");
 	} else if (!find_by_parameter(p, c, PROVIDER_GROUP,
@@ -373,7 +382,9 @@ static void run_instances(struct provider *p, struct provider_call *c)
 	} else if (!is_offered(type, zone)) {
 		refuse_at_amazon(c, 400, "Unsupported");
 	} else if (provider_is_sold_out(p, type, zone)) {
-		refuse_at_amazon(c, 500, "InsufficientInstanceCapacity");
+		refuse_at_amazon(c, is_spot ? 400 : 500,
+				 is_spot ? "UnfulfillableCapacity" :
+					   "InsufficientInstanceCapacity");
 	} else {
 		struct provider_object *o =
 			provider_add(p, PROVIDER_SERVER, find_name_tag(c), token);

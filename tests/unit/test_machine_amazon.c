@@ -157,6 +157,14 @@ TEST(the_zone_has_the_type_and_capacity)
 	}
 }
 
+TEST(a_spot_instance_takes_a_zone_with_spare_capacity)
+{
+	begin_amazon("good");
+	amazon->weather.sold_out = "t3.micro@us-east-1a";
+	expect_created("--amazonec2-request-spot-instance");
+	expect_setting("SubnetId", "subnet-b");
+}
+
 TEST(user_and_disk_follow_the_image_and_the_programs_name)
 {
 	static const struct {

@@ -55,6 +55,7 @@ static int explain_amazon_error(struct machine *m, struct call *c, struct slice 
 		{ "InsufficientInstanceCapacity", ERR_FULL },
 		{ "InsufficientFreeAddressesInSubnet", ERR_FULL },
 		{ "SpotMaxPriceTooLow", ERR_FULL },
+		{ "UnfulfillableCapacity", ERR_FULL },
 		{ "Unsupported", ERR_FULL },
 		{ "AuthFailure", ERR_DENIED },
 		{ "ExpiredToken", ERR_DENIED },
