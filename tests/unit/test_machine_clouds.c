@@ -168,6 +168,16 @@ TEST(create_succeeds_at_a_provider_that_lags_and_loses_its_answer)
 	}
 }
 
+TEST(a_droplet_with_a_gpu_is_found_after_a_lost_answer)
+{
+	begin_cloud("digitalocean", (struct provider_weather){ .lost_creations = 1 });
+	CHECK_INT(create_with("m --digitalocean-region ams3 --digitalocean-size gpu-h100x1-80gb"),
+		  0);
+	expect_left(1, 1);
+	CHECK_INT(provider_run(cloud, "rm -y m"), 0);
+	expect_left(0, 0);
+}
+
 TEST(a_calm_provider_makes_create_and_rm_wait_for_nothing)
 {
 	for (const struct cloud_flags *c = clouds; c < clouds + CLOUDS; c++) {
@@ -225,6 +235,15 @@ TEST(hetzner_takes_another_location_only_at_the_same_price)
 	create_with("m");
 	expect_one_line("--hetzner-server-location finds it in sin (6.98 a month)\n");
 	CHECK_INT(create_with("m --hetzner-server-location sin"), 0);
+}
+
+TEST(a_location_of_hetzner_may_be_given_by_its_id)
+{
+	begin_cloud("hetzner", CALM);
+	create_with("m --hetzner-server-location 9");
+	expect_one_line("--hetzner-server-location 9: Hetzner has no such location");
+	CHECK_INT(create_with("m --hetzner-server-location 2"), 0);
+	CHECK_STR(provider_named(cloud, PROVIDER_SERVER, "m")->place, "nbg1");
 }
 
 TEST(a_server_that_cannot_start_is_deleted_with_the_providers_reason)
