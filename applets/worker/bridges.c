@@ -5,7 +5,7 @@
 #include "base/mem.h"
 #include "docker/bridge.h"
 
-enum { NET_RETRY_FIRST_MS = 250, NET_RETRY_MAX_MS = 10000 };
+enum { NET_EARLIER_TRIES = 5, NET_RETRY_FIRST_MS = 250, NET_RETRY_MAX_MS = 10000 };
 
 struct task_bridge *bridge_get(struct worker *w, struct slice id)
 {
@@ -315,9 +315,13 @@ static void bridge_checked(struct worker *w, struct task_bridge *n,
 		try_later(w, n);
 	} else if (b.network_id && strcmp(b.network_id, n->id) != 0 &&
 		   (bridge_get(w, slice_of(b.network_id)) || remove_earlier(w, &b))) {
-		n->presence = NET_ABSENT;	/* an old network with the same name is being
-						 * removed */
-		try_later(w, n);
+		/* An old network with the same name is being removed. */
+		if (n->tries >= NET_EARLIER_TRIES && !bridge_get(w, slice_of(b.network_id))->spec)
+			bridge_refused(w, n, "containers of this host's earlier node still use a "
+				       "network of this name: stop them there");
+		else
+			try_later(w, n);
+		n->presence = NET_ABSENT;
 	} else if (!b.network_id || strcmp(b.network_id, n->id) != 0) {
 		bridge_refused(w, n, "a network of this name exists on the node, but does not "
 			       "belong to the swarm");

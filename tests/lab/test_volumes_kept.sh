@@ -129,9 +129,13 @@ check "  whose drain ends" sb 1 node update --availability active "h$other"
 check "  tasks wait for the host that is away" \
 	eventually 60 has "h$home, which is down, may have newer data" sb 1 service ps --no-trunc app_db
 check "  it joins again" join $home --token "$(token 1 worker)" "$(address 1)"
-check "  no second server starts beside its old container" \
+left=$(d $home ps -q --filter label=com.docker.swarm.service.name=app_db)
+check "  its old container is named as the cause" \
+	eventually 60 has "earlier node still use a network" sb 1 service ps --no-trunc app_db
+d $home network disconnect app_default "$left"
+check "  no second server starts beside it" \
 	eventually 60 has "earlier node still uses app_db-data" sb 1 service ps --no-trunc app_db
-d $home ps -q --filter label=com.docker.swarm.service.name=app_db | xargs "$LAB" d $home stop >/dev/null
+d $home stop "$left" >/dev/null
 kept "a restore"
 check "the database is where its newest data is" is $home host_of db
 lab_end
