@@ -2,6 +2,7 @@
  * regenerate-certs. */
 #include <string.h>
 
+#include "applets/machine/cloud.h"
 #include "applets/machine/commands.h"
 #include "applets/machine/provision.h"
 #include "applets/machine/release.h"
@@ -35,12 +36,22 @@ static int wait_until_ready(struct machine *m, struct errmsg *msg)
 		ssh_run(m, &nothing, msg);
 }
 
+/* Reads the state for a command that acts on it. Without its secret, a cloud's driver only guesses
+ * the state, and would call a silent server stopped. */
+static int read_certain_state(struct machine *m, enum machine_state *state, struct errmsg *msg)
+{
+	const char *secret;
+	int err = m->driver && m->driver->cloud ? m->driver->cloud->secret(m, &secret, msg) : 0;
+
+	return err < 0 ? err : commands_state(m, state, msg);
+}
+
 static int stop_machine(struct cli *cli, struct machine *m, enum driver_act act)
 {
 	struct errmsg msg = { { 0 } };
 	enum machine_state state = MACHINE_NONE;
 
-	if (commands_state(m, &state, &msg) < 0)
+	if (read_certain_state(m, &state, &msg) < 0)
 		return commands_failed(cli, m, &msg);
 	if (state == MACHINE_STOPPED)
 		return cli_fail(cli, "Machine \"%s\" is already stopped.", m->name);
@@ -145,6 +156,18 @@ static int provision_each(struct cli *cli, int (*job)(struct cli *cli, struct ma
 	return commands_each(cli, job);
 }
 
+/* Asks the provider for the address of a server whose `create` was killed before it knew one. */
+static int learn_address(struct machine *m, struct errmsg *msg)
+{
+	enum machine_state state = MACHINE_NONE;
+	int err = read_certain_state(m, &state, msg);
+
+	if (err == 0 && state == MACHINE_STOPPED)
+		return errmsg_set(msg, ERR_UNAVAILABLE, "it is stopped: run '%s start %s'",
+			m->world->program, m->name);
+	return err < 0 ? err : wait_and_save(m, MACHINE_RUNNING, msg);
+}
+
 static int provision_with(struct cli *cli, struct machine *m, unsigned flags)
 {
 	const struct machine_options *o = cli->options;
@@ -156,6 +179,11 @@ static int provision_with(struct cli *cli, struct machine *m, unsigned flags)
 	if (!(flags & PROVISION_FRESH_CERTS) && !certificates_are_ours(m))
 		return cli_fail(cli, "%s trusts another authority: '%s regenerate-certs %s' "
 			"replaces it", m->name, m->world->program, m->name);
+	if (m->driver->cloud && !*driver_text(m, MACHINE_ADDRESS)) {
+		if (learn_address(m, &msg) < 0)
+			return commands_failed(cli, m, &msg);
+		flags |= PROVISION_NEW;
+	}
 	if (provision_run(m, flags, &msg) < 0 ||
 	    (flags & PROVISION_UPGRADE && *swarm_name(m) &&
 	     swarm_install(m, o->binaries, &msg) < 0))

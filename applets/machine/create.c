@@ -379,7 +379,9 @@ static int begin_machine(struct cli *cli, const struct driver *driver, const cha
 			"are: 0-9a-zA-Z . -", name);
 	err = machine_load(commands_world(cli), cli->arena, commands_store(cli), name, m, &msg);
 	if (err == 0 && o->resume <= 0)
-		return cli_fail(cli, "Docker machine \"%s\" already exists", name);
+		return cli_fail(cli, "Docker machine \"%s\" already exists%s", name,
+			m->driver != driver || driver->engine_only ? "" :
+			". If its create has not finished, repeat that with --resume");
 	if (err < 0 && err != ERR_NOT_FOUND)
 		return cli_failed(cli, &msg);
 	/* The flags are those of this driver. */
