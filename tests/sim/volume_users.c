@@ -305,12 +305,36 @@ static void give_up_some_data(struct sim *sim)
 }
 
 /* Only a node of level 2 notices the loss. */
-static void prune_some_machine(struct sim *sim)
+static void prune_machine(struct host *host)
 {
-	struct host *host = draw_machine(sim);
+	const struct sim *sim = host->sim;
 
 	for (int i = 0; i < NAMES && has_habit(sim, HABIT_PRUNE) && !sim->plan.is_mixed; i++)
 		(void)contents_prune(host, content_names[i]);
+}
+
+static void prune_some_machine(struct sim *sim)
+{
+	prune_machine(draw_machine(sim));
+}
+
+static void prune_and_deploy(struct sim *sim, struct happening *h)
+{
+	if (!sim->faults)
+		return;
+	for (int i = 0; i < sim->host_count; i++)
+		prune_machine(&sim->hosts[i]);
+	deploy_keeper(sim, (int)h->id, "");
+}
+
+/* As `stack rm`, `docker volume rm` and a new deploy. */
+static void start_afresh(struct sim *sim)
+{
+	uint64_t keeper = rng_below(&sim->rng, KEEPERS);
+
+	send_wish(sim, "DELETE", arena_printf(&sim->data, "/services/%s", keeper_names[keeper]),
+		  "");
+	sim_at(sim, sim_between(sim, 2, 6) * SECOND, prune_and_deploy, NULL)->id = keeper;
 }
 
 /* ---- faults ---- */
@@ -348,8 +372,7 @@ static void crash_some_task(struct sim *sim)
 		if (c->state == RUNNING && rng_chance(&sim->rng, 1, 2))
 			engine_ended(host, c, 1);
 	}
-	if (rng_chance(&sim->rng, 1, 3))
-		prune_some_machine(sim);
+	prune_machine(host);
 }
 
 static void volume_user_acts(struct sim *sim, struct happening *h)
@@ -359,7 +382,7 @@ static void volume_user_acts(struct sim *sim, struct happening *h)
 		toggle_drain,	    toggle_drain,	toggle_leaving,	     use_backup,
 		use_backup,	    move_some_volume,	move_some_volume,    give_up_some_data,
 		prune_some_machine, switch_machine_off, switch_machine_off,  cut_for_long,
-		crash_some_task,    crash_some_task,	import_some_archive,
+		crash_some_task,    crash_some_task,	import_some_archive, start_afresh,
 	};
 
 	(void)h;
