@@ -420,6 +420,9 @@ void blocks_send(void)
 	refuse_older(x->generation);
 	/* Then the engine has an empty volume in its place, which must not replace the copies. */
 	is_lost = x->is_final && unpack_is_needed(manifest);
+	/* Another task of the group still runs. The leader will restore that volume from a copy. */
+	if (!x->is_final && job_state.order.is_ordered && unpack_is_needed(manifest))
+		job_fail(ERR_NO_VOLUME, "the engine has lost a volume that the last copy has");
 	sweep_unused();		/* of a capture that was killed */
 	if (is_lost)
 		job_state.note = "the engine has lost a volume: the slot moves with its last copy";

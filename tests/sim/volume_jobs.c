@@ -56,6 +56,8 @@ int volume_jobs_capture(struct host *host, const struct effect_transfer *job,
 
 	if (has_newer_mark(host, job) || has_newer_copy(host, job))
 		return ERR_STALE;
+	if (!x->is_final && job->is_ordered && has_lost_content(host, x))
+		return ERR_NO_VOLUME;
 	if (x->is_final && has_lost_content(host, x)) {
 		*sent = own && !x->is_copied ? *own : (struct content_copy){ 0 };
 		return 0;
