@@ -384,7 +384,8 @@ static void check_users(struct keeping *k, struct volume *v)
 			continue;
 		if (task_is_active(t) && (!first || strcmp(t->service_id, first->service_id) < 0))
 			first = t;
-		if (t->running_at)
+		if (t->running_at || t->status.state == TASK_COMPLETE ||
+		    t->status.state == TASK_FAILED)
 			v->is_released = 0;
 	}
 	if (first && home)
