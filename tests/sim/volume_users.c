@@ -322,6 +322,7 @@ static void prune_and_deploy(struct sim *sim, struct happening *h)
 {
 	if (!sim->faults)
 		return;
+	sim->plan.habits |= UINT64_C(1) << HABIT_PRUNE;
 	for (int i = 0; i < sim->host_count; i++)
 		prune_machine(&sim->hosts[i]);
 	deploy_keeper(sim, (int)h->id, "");
@@ -334,7 +335,7 @@ static void start_afresh(struct sim *sim)
 
 	send_wish(sim, "DELETE", arena_printf(&sim->data, "/services/%s", keeper_names[keeper]),
 		  "");
-	sim_at(sim, sim_between(sim, 2, 6) * SECOND, prune_and_deploy, NULL)->id = keeper;
+	sim_at(sim, sim_between(sim, 4, 7) * SECOND, prune_and_deploy, NULL)->id = keeper;
 }
 
 /* ---- faults ---- */
@@ -512,7 +513,7 @@ void volume_users_follow(struct sim *sim)
 		const struct task *t = state_entry(e);
 
 		if (!t->node_id && task_is_active(t) && t->status.err &&
-		    follow_advice(sim, t->status.err))
+		    rng_chance(&sim->rng, 1, 2) && follow_advice(sim, t->status.err))
 			return;
 	}
 	(void)lift_constraint(sim);
