@@ -317,6 +317,12 @@ static void note_import(struct sim *sim, struct line *line, const struct volume 
 	line->excuse = (struct excuse){ 0 };
 }
 
+/* The leader renews a loss that expires before a task has run. */
+static int is_later_loss(const struct volume_loss *before, const struct volume_loss *loss)
+{
+	return loss->at != before->at && loss->at - before->at < VOLUME_LOSS_NS;
+}
+
 static void note_volume_change(struct sim *sim, const struct volume *old, const struct volume *v)
 {
 	struct line *line = line_of_name(sim, v ? v->name : old->name);
@@ -328,8 +334,8 @@ static void note_volume_change(struct sim *sim, const struct volume *old, const 
 	if (!v)
 		return;
 	note_import(sim, line, old, v);
-	if (v->loss && (!before || before->at != v->loss->at || before->cause != v->loss->cause ||
-			before->copied_at != v->loss->copied_at))
+	if (v->loss && (!before || is_later_loss(before, v->loss) ||
+			before->cause != v->loss->cause || before->copied_at != v->loss->copied_at))
 		note_loss(sim, line, old, v);
 	if (old && v->generation < old->generation)
 		sim_fail(sim, "the generation of volume %s falls", v->name);

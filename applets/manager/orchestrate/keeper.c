@@ -397,6 +397,20 @@ static void check_users(struct keeping *k, struct volume *v)
 		v->copy = NULL;
 }
 
+/* The warning lasts until a task has run without the data, however late it starts. */
+static void expire_loss(struct keeping *k, struct volume *v)
+{
+	struct state_tasks it;
+	const struct task *t = state_volume_tasks(k->turn->state, v->meta.id, &it);
+
+	while (t && t->running_at < v->loss->at)
+		t = state_tasks_next(&it);
+	if (t || v->is_released)
+		v->loss = NULL;
+	else
+		v->loss->at = k->turn->wall_ns;
+}
+
 static void check_volume(struct keeping *k, struct volume *v)
 {
 	check_holders(k, v);
@@ -406,7 +420,7 @@ static void check_volume(struct keeping *k, struct volume *v)
 		settle_home(k, v);
 	check_users(k, v);
 	if (v->loss && k->turn->wall_ns >= time_after(v->loss->at, VOLUME_LOSS_NS))
-		v->loss = NULL;
+		expire_loss(k, v);
 	if (v->err && k->turn->wall_ns >= time_after(v->failed_at, VOLUME_LOSS_NS))
 		v->err = NULL;
 	if (v->loss)
