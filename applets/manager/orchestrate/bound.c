@@ -117,6 +117,12 @@ const struct task *bound_next(struct arena *a, const struct state *s, const char
 	return t;
 }
 
+int bound_has_started(const struct task *t)
+{
+	return t->running_at || t->status.state == TASK_STARTING ||
+	       t->status.state == TASK_COMPLETE || t->status.state == TASK_FAILED;
+}
+
 const struct task *bound_writer(const struct state *s, const char *volume_id, const char *node_id)
 {
 	struct state_tasks it;

@@ -74,6 +74,21 @@ static void plan_copy(struct transfer_plan *p, const struct state *s, const stru
 	transfers_add(p, home, &x);
 }
 
+/* Returns 1 if the home must have a mark. Its list may not have told of the first task yet. */
+static int expects_mark(const struct state *s, const struct volume *v)
+{
+	const struct volume_holder *home = volume_home(v);
+	struct state_tasks it;
+	const struct task *t = home->is_seen || v->loss || (v->copy && v->copy->copied_at) ?
+				       NULL :
+				       state_volume_tasks(s, v->meta.id, &it);
+
+	while (t &&
+	       !(t->awaits_check && bound_has_started(t) && strcmp(t->node_id, home->node_id) == 0))
+		t = state_tasks_next(&it);
+	return !v->is_released && (home->generation || t);
+}
+
 void errands_of_task(struct transfer_plan *p, const struct state *s, const struct task *t)
 {
 	const struct list all = bound_volumes(&p->arena, s, t);
@@ -91,7 +106,7 @@ void errands_of_task(struct transfer_plan *p, const struct state *s, const struc
 			continue;
 		x.volumes = strings_with(&p->arena, &x.volumes, v->name);
 		x.generation = v->generation > x.generation ? v->generation : x.generation;
-		if (!t->copy && home->generation && !v->is_released)
+		if (!t->copy && expects_mark(s, v))
 			x.marked = strings_with(&p->arena, &x.marked, v->name);
 		if (t->copy && v->folder) {
 			x.slot = v->folder;

@@ -123,6 +123,46 @@ static int pass_on_holder(const struct state *s, struct volume *v, struct volume
 	       (old->standing != HOLDER_LEFT || !(knows_any || v->loss));
 }
 
+/* Returns 1 if the home has no volume, and staying there would harm: a move finds nothing to copy,
+ * or other hosts have data. A node's report may lag behind its tasks, so they count, too. */
+static int is_home_void(const struct keeping *k, const struct volume *v)
+{
+	const struct state *s = k->turn->state;
+	const struct volume_holder *home = volume_home(v), *all = v->holders.items;
+	const struct node *n = home ? state_node(s, home->node_id) : NULL;
+	struct state_tasks it;
+	int has_other_data = 0;
+
+	if (!n || home->is_seen || v->arrival || v->import || (v->copy && v->copy->copied_at) ||
+	    n->status.state != NODE_READY || n->counted_era != k->control->era ||
+	    node_level(n) < VOLUMES_LEVEL || bound_writer(s, v->meta.id, n->meta.id))
+		return 0;
+	if (v->move && v->move->is_automatic && v->move->copy.err)
+		return 1;
+	for (uint32_t i = 0; i < v->holders.count; i++)
+		has_other_data |= all[i].standing == HOLDER_OWN && !all[i].is_empty;
+	for (const struct task *t = state_volume_tasks(s, v->meta.id, &it); t && has_other_data;
+	     t = state_tasks_next(&it))
+		has_other_data = !bound_has_started(t) || strcmp(t->node_id, n->meta.id) != 0;
+	return has_other_data && !v->loss;
+}
+
+/* A node that was cut off may have gained and lost a volume between two of its lists. */
+static void note_unseen_loss(struct keeping *k, struct volume *v)
+{
+	const struct volume_holder *home = volume_home(v);
+	struct state_tasks it;
+
+	if (!home || home->is_seen || v->arrival || v->is_released)
+		return;
+	for (const struct task *t = state_volume_tasks(k->turn->state, v->meta.id, &it);
+	     t && !v->loss; t = state_tasks_next(&it)) {
+		if (t->awaits_check && strcmp(t->node_id, home->node_id) == 0 &&
+		    (causes_of_status(&t->status) & CAUSE_VOLUME_LOST))
+			edits_note_loss(k->turn, v, LOSS_VANISHED, 0);
+	}
+}
+
 static void check_holders(struct keeping *k, struct volume *v)
 {
 	const struct state *s = k->turn->state;
@@ -138,6 +178,12 @@ static void check_holders(struct keeping *k, struct volume *v)
 		}
 		if (pass_on_holder(s, v, h))
 			edits_drop_holder(v, h);
+	}
+	note_unseen_loss(k, v);
+	if (is_home_void(k, v)) {
+		edits_drop_holder(v, volume_home(v));
+		v->move = NULL;
+		v->copy = NULL;
 	}
 }
 
@@ -384,8 +430,7 @@ static void check_users(struct keeping *k, struct volume *v)
 			continue;
 		if (task_is_active(t) && (!first || strcmp(t->service_id, first->service_id) < 0))
 			first = t;
-		if (t->running_at || t->status.state == TASK_COMPLETE ||
-		    t->status.state == TASK_FAILED)
+		if (bound_has_started(t))
 			v->is_released = 0;
 	}
 	if (first && home)

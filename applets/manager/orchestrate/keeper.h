@@ -118,6 +118,8 @@ struct bound_tasks {
 };
 const struct task *bound_next(struct arena *a, const struct state *s, const char *volume_id,
 			      struct bound_tasks *it);
+/* Returns 1 if the task may have written to its volumes. */
+int bound_has_started(const struct task *t);
 /* Returns a task on that node that may write to the volume, or NULL. */
 const struct task *bound_writer(const struct state *s, const char *volume_id, const char *node_id);
 /* Returns 1 if the task's user would rather lose the data than be asked. t may be NULL. */
