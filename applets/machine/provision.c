@@ -119,13 +119,17 @@ static void say_step_line(void *context, struct slice line)
 static int wait_for_engine(struct machine *m, const struct certificates *c, struct errmsg *msg)
 {
 	const char *version;
-	int err;
+	int err, timeouts = 0;
 
 	for (int i = 0;; i++) {
 		err = certificates_ask(m, c, &version, msg);
 		if (err == 0 || err == ERR_DENIED || i == ANSWER_TRIES ||
 		    m->world->wait(m->world, ANSWER_PAUSE_MS))
 			break;
+		/* A firewall that drops the packets makes these tries last for minutes. */
+		if (err == ERR_TIMEOUT && timeouts++ == 0)
+			machine_say(m, "Waiting for %s, which a firewall may block...",
+				machine_url(m));
 	}
 	if (err == 0)
 		machine_say(m, "Docker is up and running: version %s", version);

@@ -99,6 +99,23 @@ TEST(env_adds_the_machine_to_the_hosts_without_a_proxy_only_once)
 	machine_fake_done(&fake);
 }
 
+TEST(create_names_the_engines_port_as_soon_as_it_times_out)
+{
+	static const struct fake_answer blocked[] = {
+		{ "RUN ssh", 0, "", 0, 0 },
+		{ "GET https://1.2.3.4:2376/version", ERR_TIMEOUT, "timed out", 3, 0 },
+		{ "GET https://1.2.3.4:2376/version", 200, "{\"Version\":\"27.3.1\"}", 0, 0 },
+		{ NULL, 0, NULL, 0, 0 },
+	};
+	const char *hint;
+
+	begin_with_machine(blocked);
+	hint = strstr(buf_str(&fake.cli.out), "Waiting for tcp://1.2.3.4:2376");
+	CHECK(hint != NULL);
+	CHECK(strstr(hint + 1, "Waiting for") == NULL);
+	machine_fake_done(&fake);
+}
+
 TEST(config_prints_the_options_of_docker)
 {
 	begin_with_machine(willing);
