@@ -319,6 +319,16 @@ static int check_machine(struct machine *m, int is_chosen, struct errmsg *msg)
 	return err < 0 ? err : m->driver->check(m, msg);
 }
 
+/* With --swarm, m must be a manager. */
+static void say_how_to_connect(struct cli *cli, struct machine *m)
+{
+	const struct create_options *o = cli->options;
+
+	machine_say(m, "To connect docker to it: eval $(%s env %s%s%s)", m->world->program,
+		slice_of(cli->env(cli, "SHELL")).len ? "" : "--shell sh ",
+		o->swarm ? "--swarm " : "", m->name);
+}
+
 static int create_one(struct cli *cli, struct machine *m, int is_chosen)
 {
 	const struct create_options *o = cli->options;
@@ -350,10 +360,8 @@ static int create_one(struct cli *cli, struct machine *m, int is_chosen)
 		err = provision_run(m, m->driver->existing ? 0 : PROVISION_NEW, &msg);
 	if (err == 0 && o->swarm)
 		err = swarm_install(m, o->binaries, &msg);
-	if (err == 0 && !m->driver->engine_only)
-		machine_say(m, "To connect docker to it: eval $(%s env %s%s%s)", m->world->program,
-			slice_of(cli->env(cli, "SHELL")).len ? "" : "--shell sh ",
-			o->swarm ? "--swarm " : "", m->name);
+	if (err == 0 && !m->driver->engine_only && !o->swarm)
+		say_how_to_connect(cli, m);
 	if (err == 0)
 		return 0;
 	cli_fail(cli, "%s: Error creating machine: %s", m->name, msg.text);
@@ -603,6 +611,8 @@ static int form_swarm(struct cli *cli)
 			found.manager = m;
 		found.managers += found.managers == 0 || as_manager;
 	}
+	if (found.managers)
+		say_how_to_connect(cli, &found.manager);
 	return 0;
 }
 

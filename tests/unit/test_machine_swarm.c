@@ -58,7 +58,9 @@ TEST(two_machines_have_one_manager)
 {
 	begin_swarm_test(PROGRAM);
 	machine_fake_run(&fake, AT("1.2.3.4,1.2.3.5", "a b"));
-	expect_printed("(b) Joining the swarm shop as a worker...\n");
+	expect_printed("(b) Joining the swarm shop as a worker...\n(a) To connect docker to it: ");
+	expect_printed("--swarm a)\n");
+	CHECK(strstr(buf_str(&fake.cli.out), "--swarm b)") == NULL);
 	machine_fake_run(&fake, AT("1.2.3.4,1.2.3.5", "a b") " --resume");
 	CHECK(strstr(buf_str(&fake.cli.out), "the swarm") == NULL);
 	machine_fake_done(&fake);
