@@ -145,6 +145,11 @@ void doctor_check_kernel(struct buf *found)
 	drop_device();
 }
 
+int doctor_can_encrypt(void)
+{
+	return access("/dev/net/tun", F_OK) == 0 || access("/sys/module/wireguard", F_OK) == 0;
+}
+
 /* ---- packets between the nodes --------------------------------------------------- */
 
 /* Sends each node a small and a full packet, as the kernel would: VXLAN (RFC 7348, section 5), with
@@ -430,6 +435,8 @@ static void run_tries(struct doctor *d, int device)
 
 static void report_problems(const struct doctor *d, int device)
 {
+	int can_encrypt = doctor_can_encrypt(), lacks_tunnel = 0;
+
 	for (uint32_t i = 0; i < d->peer_count && device >= 0; i++) {
 		const struct peer *p = &d->peers[i];
 
@@ -443,11 +450,17 @@ static void report_problems(const struct doctor *d, int device)
 			continue;	/* the missing packets are the cause */
 		if (t->fd < 0 && !t->error)
 			continue;
+		if (t->is_encrypted && !can_encrypt) {
+			lacks_tunnel = 1;	/* the cause is here, not in a firewall */
+			continue;
+		}
 		printf("%s %s", t->check, t->where);
 		if (t->is_manager)
 			printf(": %s", t->fd >= 0 ? "no answer" : strerror(t->error));
 		puts("");
 	}
+	if (lacks_tunnel)
+		puts("tun");
 }
 
 static void read_netmap(struct doctor *d, const char *path)

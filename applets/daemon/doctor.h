@@ -8,6 +8,7 @@
  *	mtu NODE-ID			only small packets arrive from that node
  *	containers NODE-ID		packets arrive, but containers here cannot reach those there
  *	encrypted NODE-ID		the same in encrypted networks
+ *	tun				in their place, if this kernel cannot encrypt networks
  *	names NETWORK			containers in that network get no answer from dns
  *	vxlan REASON			this kernel lacks VXLAN
  *	nftables REASON			this kernel lacks nftables
@@ -33,6 +34,8 @@ extern const struct command doctor_commands[];
 
 /* Appends the lines about the kernel and the clock. */
 void doctor_check_kernel(struct buf *found);
+/* Returns 1 if the kernel has WireGuard or a TUN device, one of which encrypted networks need. */
+int doctor_can_encrypt(void);
 /* The applet. The daemon's arguments: DOCTOR_OF_DAEMON, the netmap file, "TASK-ID PID ..." (running
  * containers of this node) and the managers' addresses; then the exit status is 0, also if it finds
  * problems. */

@@ -143,7 +143,7 @@ static int doctor_run(struct cli *cli)
 		buf_printf(&found, "memory %ju\n", memory_mb);
 	if (!has_iptables(cli->arena))
 		buf_add_str(&found, "iptables\n");
-	if (access("/dev/net/tun", F_OK) < 0 && access("/sys/module/wireguard", F_OK) < 0)
+	if (!doctor_can_encrypt())
 		buf_add_str(&found, "tun\n");
 	doctor_check_kernel(&found);
 	status = network_doctor_host(cli, buf_slice(&found));

@@ -103,6 +103,15 @@ x 2 iptables -I INPUT -p udp --dport 2377 -j DROP
 check "the doctor finds that the tunnel's port is closed" \
 	has "^h1: its containers in encrypted networks cannot reach those on h2" \
 	eval 'sb 1 network doctor || true'
+if [ -e /sys/module/wireguard ]; then
+	skip "a host without a TUN device" "this kernel has WireGuard"
+else
+	x 2 mount -t tmpfs none /dev/net
+	check "it blames no firewall on a host without a TUN device" \
+		is "h2: its kernel has neither WireGuard nor /dev/net/tun" \
+		eval 'sb 1 network doctor | grep -E "^h2: its (kernel has neither|containers in encrypted)"'
+	x 2 umount /dev/net
+fi
 x 2 iptables -D INPUT -p udp --dport 2377 -j DROP
 
 # The removed host does not notice: only its daemon is dead.
