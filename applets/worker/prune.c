@@ -10,6 +10,7 @@
 
 enum {
 	API_PRUNE_ALL = 142, /* from this version on, Docker spares named volumes without `all` */
+	PODMAN_PRUNE_ALL = 6, /* from this version on, Podman spares them */
 	PRUNE_WAIT_MS = 10000, /* for the engine and the assignments, after a start */
 };
 
@@ -66,19 +67,34 @@ static struct slice filter_value(const struct json *item)
 	return json_type(item) == JSON_STRING ? json_string(item) : json_key(item);
 }
 
-/* Returns 1 if the volume has each label of the filter: KEY or KEY=VALUE. */
-static int has_filter_labels(struct arena *a, const struct json *volume, const struct json *filter)
+/* Counts the filter's labels that the volume has: KEY or KEY=VALUE. To Podman, KEY= means KEY. */
+static size_t count_filter_labels(struct worker *w, const struct json *volume,
+				  const struct json *filter)
+{
+	size_t count = 0;
+
+	for (const struct json *f = json_first(filter); f; f = json_next(f)) {
+		struct slice value = filter_value(f);
+		int has_sign = slice_find(value, '=') < value.len;
+		const char *key = arena_str(&w->fx->arena, slice_cut(&value, '='));
+		const struct json *label = json_get(json_get(volume, "Labels"), key);
+		int has_value = w->versions.is_podman ? value.len > 0 : has_sign;
+
+		count += label && (!has_value || slice_equal(json_string(label), value));
+	}
+	return count;
+}
+
+/* Podman takes a key with '*' for a pattern. This file has no patterns. */
+static int has_label_pattern(const struct json *filter)
 {
 	for (const struct json *f = json_first(filter); f; f = json_next(f)) {
 		struct slice value = filter_value(f);
-		int has_value = slice_find(value, '=') < value.len;
-		const struct json *label =
-			json_get(json_get(volume, "Labels"), arena_str(a, slice_cut(&value, '=')));
 
-		if (!label || (has_value && !slice_equal(json_string(label), value)))
-			return 0;
+		if (slice_find(value, '*') < slice_find(value, '='))
+			return 1;
 	}
-	return 1;
+	return 0;
 }
 
 /* Returns 1 or 0 as Go reads a boolean; -1 for any other filter. */
@@ -94,7 +110,7 @@ static int truth_of_filter(const struct json *filter)
 	return -1;
 }
 
-/* Returns the name of a filter that the engine would refuse, or NULL. */
+/* Returns the name of a filter that the engine would refuse or this file lacks, or NULL. */
 static const char *find_bad_filter(struct worker *w, const struct json *filters)
 {
 	for (const struct json *f = json_first(filters); f; f = json_next(f)) {
@@ -103,24 +119,28 @@ static const char *find_bad_filter(struct worker *w, const struct json *filters)
 			       (slice_is(key, "until") && w->versions.is_podman) ||
 			       (slice_is(key, "all") && truth_of_filter(f) >= 0);
 
-		if (!is_known || (json_type(f) != JSON_OBJECT && json_type(f) != JSON_ARRAY))
+		if (!is_known || (json_type(f) != JSON_OBJECT && json_type(f) != JSON_ARRAY) ||
+		    (w->versions.is_podman && has_label_pattern(f)))
 			return arena_str(&w->fx->arena, key);
 	}
 	return NULL;
 }
 
-/* The engine gets the request with a version that it knows. Podman has no such rule. */
+/* The engine gets the request with a version that it knows. Podman goes by its own version. */
 static int takes_named_volumes(const struct worker *w)
 {
 	const struct json *all = json_get(w->prune->filters, "all");
 	int version = w->prune->version;
 
+	if (all)
+		return truth_of_filter(all) != 0;
+	if (w->versions.is_podman)
+		return w->versions.podman_major < PODMAN_PRUNE_ALL;
 	if (!version || version > w->versions.highest)
 		version = w->versions.highest;
 	if (version < w->versions.lowest)
 		version = w->versions.lowest;
-	return w->versions.is_podman || version < API_PRUNE_ALL ||
-	       (all && truth_of_filter(all) != 0);
+	return version < API_PRUNE_ALL;
 }
 
 /* ---- the steps ---- */
@@ -144,6 +164,12 @@ void prune_take(struct worker *w, const struct event_request *ev)
 	(void)http_url_split(ev->target, &url); /* worker_prunes has checked both */
 	(void)http_path_normal(&p->arena, url.path, &path);
 	p->version = http_path_version(&path);
+	/* Docker also reads them from a form in the body, and Podman also as "Filters". */
+	if (http_query_find(ev->body, "filters", &p->arena, &filters) != ERR_NOT_FOUND ||
+	    http_query_find(url.query, "Filters", &p->arena, &filters) != ERR_NOT_FOUND) {
+		refuse_prune(w, 400, "invalid filter: give it in the query parameter 'filters'");
+		return;
+	}
 	int err = http_query_find(url.query, "filters", &p->arena, &filters);
 
 	if (err == ERR_NOT_FOUND || (err >= 0 && !filters.len))
@@ -178,6 +204,8 @@ static void ask_for_prune(struct worker *w, const char *method, const char *targ
 	(void)call_start(w, CALL_PRUNE, NULL, &request, 0);
 }
 
+/* Before version 6, Podman lists what matches any filter, so `until` must stand alone. The engine
+ * refuses to remove a volume that is in use. */
 static void list_unused_volumes(struct worker *w)
 {
 	const struct json *until = json_get(w->prune->filters, "until");
@@ -187,12 +215,11 @@ static void list_unused_volumes(struct worker *w)
 	buf_init(&filters, DOCKER_BODY_MAX);
 	json_begin(&writer, &filters);
 	json_open_object(&writer);
-	json_write_key(&writer, "dangling");
-	json_write_raw(&writer, SLICE("[\"true\"]"));
-	if (until) {
-		json_write_key(&writer, "until");
+	json_write_key(&writer, until ? "until" : "dangling");
+	if (until)
 		json_write_node(&writer, until);
-	}
+	else
+		json_write_raw(&writer, SLICE("[\"true\"]"));
 	json_close_object(&writer);
 	w->prune->step = PRUNE_LIST;
 	if (filters.len > DOCKER_TARGET_MAX / 4) /* escaping may triple it */
@@ -225,7 +252,8 @@ void prune_pump(struct worker *w)
 
 	if (!p || p->step != PRUNE_WAIT)
 		return;
-	if (w->engine == ENGINE_UP && !takes_named_volumes(w))
+	/* With any other filter, Podman takes named volumes also without `all`. */
+	if (w->engine == ENGINE_UP && !w->versions.is_podman && !takes_named_volumes(w))
 		refuse_prune(w, REPLY_BY_ENGINE, "");
 	else if (w->engine == ENGINE_UP && w->settled)
 		begin_prune(w);
@@ -240,17 +268,23 @@ void prune_pump(struct worker *w)
 			"later, or name the volumes with 'docker volume rm'");
 }
 
-/* Docker takes only local volumes without options. */
+/* Docker takes only local volumes without options. It spares those with all labels of `label!`,
+ * and Podman those with any. */
 static int matches_prune(struct worker *w, const struct json *volume)
 {
+	const struct json *wanted = json_get(w->prune->filters, "label");
 	const struct json *spared = json_get(w->prune->filters, "label!");
-	struct arena *a = &w->fx->arena;
+	size_t sparing = count_filter_labels(w, volume, spared);
 
-	return (w->versions.is_podman ||
-		(slice_is(json_string(json_get(volume, "Driver")), "local") &&
-		 !json_count(json_get(volume, "Options")))) &&
-	       has_filter_labels(a, volume, json_get(w->prune->filters, "label")) &&
-	       !(json_count(spared) && has_filter_labels(a, volume, spared));
+	if (count_filter_labels(w, volume, wanted) < json_count(wanted))
+		return 0;
+	if (w->versions.is_podman)
+		return !sparing &&
+		       (takes_named_volumes(w) ||
+			!volume_name_is_valid(json_text(&w->fx->arena, volume, "Name")));
+	return slice_is(json_string(json_get(volume, "Driver")), "local") &&
+	       !json_count(json_get(volume, "Options")) &&
+	       (!sparing || sparing < json_count(spared));
 }
 
 static void choose_volumes(struct worker *w, const struct json *volumes)

@@ -96,9 +96,16 @@ int docker_version_parse(struct arena *a, struct slice body, struct docker_versi
 	if (!found.highest || found.lowest > found.highest)
 		return errmsg_set(msg, ERR_INVALID, "the engine's /version has no ApiVersion");
 	component = json_first(json_get(root, "Components"));
-	for (; component; component = json_next(component))
-		found.is_podman |= slice_is(json_string(json_get(component, "Name")),
-					    "Podman Engine");
+	for (; component; component = json_next(component)) {
+		struct slice version = json_string(json_get(component, "Version"));
+		uint64_t major;
+
+		if (!slice_is(json_string(json_get(component, "Name")), "Podman Engine"))
+			continue;
+		found.is_podman = 1;
+		if (slice_to_u64(slice_cut(&version, '.'), INT16_MAX, &major) == 0)
+			found.podman_major = (int)major;
+	}
 	*out = found;
 	return 0;
 }

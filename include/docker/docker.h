@@ -61,6 +61,7 @@ enum { API_MANY_NETWORKS = 144 };
 struct docker_versions {
 	int lowest, highest;
 	int is_podman;
+	int podman_major;	/* the first number of its own version; 0: unknown */
 };
 
 struct docker_request docker_version_request(struct arena *a);

@@ -23,7 +23,7 @@ struct rig {
 	struct event queue[RIG_MAX]; /* the engine's answers */
 	int queued;
 	/* the engine: a container is named like its task, by one digit */
-	const char *version, *unused;
+	const char *version, *unused, *other_unused;
 	const char *states[10];
 	int is_down;
 	struct buf calls;
@@ -627,6 +627,7 @@ static const char *prune_rig(struct rig *r, const char *version, const char *fil
 		    "{'Name':'x','Driver':'local','Labels':{'k':'v'},'UsageData':{'Size':5}},"
 		    "{'Name':'y','Driver':'local','UsageData':{'Size':-1}},"
 		    "{'Name':'nfs','Driver':'local','Options':{'device':':/'}}]}";
+	r->unused = r->other_unused ? r->other_unused : r->unused;
 	step_rig(r, (struct event){ .kind = EVENT_REQUEST,
 				    .request = { .id = 1,
 						 .method = SLICE("POST"),
@@ -688,6 +689,68 @@ TEST(old_engines_and_podman_prune_named_volumes_for_any_client)
 	need_two_volumes(r);
 	CHECK(strstr(prune_rig(r, "/v1.44", "{'until':['1h']}"), "[\"nfs\",\"x\",\"y\"]"));
 	CHECK(strstr(buf_str(&r->calls), "until"));
+	/* Podman 5 would list each unused volume for these two filters. */
+	CHECK(!strstr(buf_str(&r->calls), "dangling"));
+	free_rig(r);
+}
+
+#define ANONYMOUS "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"
+
+TEST(a_prune_takes_nothing_that_podman_would_spare)
+{
+	static const struct {
+		const char *podman, *filters, *answer;
+	} cases[] = {
+		{ "5.4.2", "", "['" ANONYMOUS "','x']" },
+		{ "6.0.0", "", "['" ANONYMOUS "']" },
+		{ "10.1.0", "", "['" ANONYMOUS "']" },
+		{ "6.0.0", "{'all':['true']}", "['" ANONYMOUS "','x']" },
+		{ "5.4.2", "{'all':['false']}", "['" ANONYMOUS "']" },
+		{ "5.4.2", "{'label!':['k=']}", "['" ANONYMOUS "']" },
+		{ "6.0.0", "{'all':['1'],'label!':['k','other']}", "['" ANONYMOUS "']" },
+		{ "5.4.2", "{'label!':['k*']}", "invalid filter" },
+	};
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		char version[200];
+
+		(void)snprintf(version, sizeof(version),
+			       "{'ApiVersion':'1.41','MinAPIVersion':'1.24',"
+			       "'Components':[{'Name':'Podman Engine','Version':'%s'}]}",
+			       cases[i].podman);
+		struct rig *r = new_rig_of(version, 1);
+
+		r->other_unused = "{'Volumes':[{'Name':'kept'},{'Name':'x','Labels':{'k':'v'}},"
+				  "{'Name':'" ANONYMOUS "'}]}";
+		need_two_volumes(r);
+		CHECK(strstr(prune_rig(r, "/v1.41", cases[i].filters),
+			     with_quotes(r, cases[i].answer)));
+		free_rig(r);
+	}
+}
+
+TEST(a_prune_ignores_no_filter)
+{
+	static const char *const requests[][2] = {
+		{ "/v1.41/volumes/prune", "filters={\"label\":[\"k\"]}" },
+		{ "/v1.47/volumes/prune", "filters={\"all\":[\"1\"]}" },
+		{ "/v1.41/volumes/prune?Filters=%7B%7D", "" },
+	};
+	struct rig *r = new_rig(1);
+
+	need_two_volumes(r);
+	prune_rig(r, "/v1.41", "{'all':['false']}");
+	CHECK_INT(r->status, REPLY_BY_ENGINE);
+	for (size_t i = 0; i < sizeof(requests) / sizeof(requests[0]); i++) {
+		r->status = 0;
+		step_rig(r, (struct event){ .kind = EVENT_REQUEST,
+					    .request = { .id = 1,
+							 .method = SLICE("POST"),
+							 .target = slice_of(requests[i][0]),
+							 .body = slice_of(requests[i][1]) } });
+		CHECK_INT(r->status, 400);
+	}
+	CHECK(!strstr(buf_str(&r->calls), "DELETE"));
 	free_rig(r);
 }
 
