@@ -346,7 +346,8 @@ void engine_sync_events(struct worker *w, struct slice piece)
 		if (docker_event_parse(&w->fx->arena, line, &event) < 0)
 			continue;
 		if (event.volume.len) {
-			if (slice_is(event.action, "destroy"))
+			if (slice_is(event.action, "destroy") ||
+			    slice_is(event.action, "remove"))	/* Podman */
 				duties_doubt(w);
 			holdings_event(w, event.volume);
 			continue;

@@ -529,6 +529,29 @@ TEST(a_change_waits_for_running_tasks_and_new_tasks_wait_for_it)
 	}
 }
 
+TEST(a_change_is_repeated_if_its_volume_is_removed_before_the_leader_knows)
+{
+	static const char *const events[] = {
+		"{'Type':'volume','Action':'destroy','Actor':{'ID':'a'}}\n",
+		"{'Type':'volume','Action':'remove','Actor':{'Attributes':{'name':'a'}}}\n",
+	};
+
+	for (size_t i = 0; i < sizeof(events) / sizeof(events[0]); i++) {
+		struct rig *r = new_rig(1);
+		struct slice line = slice_of(with_quotes(r, events[i]));
+
+		add_rig_duty(r, TRANSFER_RESTORE, NULL, "a");
+		assign_rig(r);
+		CHECK(end_duty(r, TRANSFER_RESTORE, 0));
+		CHECK(!open_job(r, TRANSFER_RESTORE, 0));
+		step_rig(r, (struct event){ .kind = EVENT_ENGINE_DATA,
+					    .engine_data = { r->events_call, line } });
+		advance_rig(r, SOON_MS);
+		CHECK(open_job(r, TRANSFER_RESTORE, 0));
+		free_rig(r);
+	}
+}
+
 TEST(a_failed_change_is_reported_again_to_the_next_leader)
 {
 	struct rig *r = new_rig(1);
