@@ -292,6 +292,8 @@ static void keep_copy(struct group *g, const struct node *home)
 	if (!first->copy)
 		return;
 	need_folder(g);
+	if (group_writer(g)) /* also a task that does not follow the volume */
+		first->copy->is_final = 0;
 	take_group_news(g, first->copy);
 	copies_note_home(home, first->copy);
 	if (!is_ready || !g->task_count)
@@ -471,10 +473,11 @@ static const char *find_obstacle(const struct group *g, const struct node *home)
 	return NULL;
 }
 
+/* Each move takes its own final copy: a container outside the swarm may have written since the
+ * peer's. */
 static const char *advance_move(struct group *g, struct volume_move *move)
 {
 	const struct node *target = state_node(g->turn->state, move->to);
-	const struct volume_copy *kept = g->members[0]->copy;
 
 	if (is_node_lost(target))
 		return target ? "that node is down" : "that node was removed";
@@ -482,9 +485,6 @@ static const char *advance_move(struct group *g, struct volume_move *move)
 	if (!move->copy.peer)
 		note_failure(g, NULL);
 	move->copy.peer = move->to;
-	if (move->is_automatic && kept && kept->is_final &&
-	    slice_is(slice_of(kept->peer), move->to))
-		move->copy = *kept;
 	take_group_news(g, &move->copy);
 	if (move->copy.is_final && !group_writer(g)) {
 		hand_over(g, &move->copy, 1);
