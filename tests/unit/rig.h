@@ -1,0 +1,67 @@
+/* rig.h - a worker between an engine, a driver and a leader, for tests of volumes. Pure.
+ *
+ * The engine answers at once, and each test ends the jobs itself. JSON is written with ' in place
+ * of ".
+ */
+#ifndef SB_UNIT_RIG_H
+#define SB_UNIT_RIG_H
+#include "applets/worker/worker.h"
+#include "model/session.h"
+
+enum { RIG_MAX = 64, SOON_MS = 2000, MINUTE_MS = 60000 };
+
+struct rig_job {
+	uint64_t id;
+	int action, measures, is_ordered;
+	uint32_t writers;
+};
+
+struct rig {
+	struct worker *worker;
+	struct arena arena;
+	uint64_t now_ms, timer_ms, session, events_call;
+	struct event queue[RIG_MAX]; /* the engine's answers */
+	int queued;
+	/* the engine: a container is named like its task, by one digit */
+	const char *version, *unused, *other_unused;
+	const char *states[10];
+	int is_down;
+	struct buf calls;
+	/* the driver: */
+	struct rig_job jobs[RIG_MAX];
+	int job_count;
+	uint64_t cancelled_job;
+	int status;
+	const char *answer;
+	/* the leader: */
+	struct task tasks[10];
+	struct transfer duties[RIG_MAX];
+	uint32_t task_count, duty_count;
+	struct task_status statuses[10];
+	struct buf lists; /* "NAME:GENERATION ", with a line break after each whole list */
+	int pieces, gave_up;
+	const char *copy_err;
+	struct session_output output; /* the last one */
+};
+
+const char *rig_quote(struct rig *r, const char *text);
+void rig_step(struct rig *r, struct event ev);
+void rig_advance(struct rig *r, uint64_t ms);
+void rig_order(struct rig *r, const struct session_order *order);
+void rig_assign(struct rig *r);
+void rig_open_session(struct rig *r, int wants_holdings);
+struct rig *rig_new_of(const char *version, int wants_holdings);
+struct rig *rig_new(int wants_holdings);
+void rig_free(struct rig *r);
+/* Returns the newest job of that action that has not ended, or NULL. */
+struct rig_job *rig_open_job(struct rig *r, int action, int measures);
+/* Returns 0 if there is no job. text: the items of a list, or why it has failed. */
+int rig_end_job(struct rig *r, struct rig_job *job, int err, const char *text);
+int rig_end_list(struct rig *r, const char *items);
+int rig_end_duty(struct rig *r, int action, int err);
+struct task *rig_add_task(struct rig *r, const char *service, const char *volume);
+/* task_id: NULL for a duty of the volume itself. */
+struct transfer *rig_add_duty(struct rig *r, int action, const char *task_id, const char *volume);
+void rig_tell_volume_event(struct rig *r, const char *name);
+void rig_lose_engine(struct rig *r);
+#endif
