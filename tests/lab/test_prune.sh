@@ -22,4 +22,11 @@ check "a wrong filter is refused" has "invalid filter 'name'" prune '?filters={"
 check "a prune takes the rest" is '{"VolumesDeleted":["plain"],"SpaceReclaimed":0}' prune
 check "the service starts again" sb 1 service scale db=1
 check "  with its data" sb 1 service exec db ls /d/mark
+check "the service is removed" sb 1 service rm db
+check "  with its container" eventually 20 is "" d 1 ps -aq
+check "a new one" sb 1 service create -d --name db --constraint node.labels.db==1 --mount source=data,target=/d lab/box sleep 999
+check "  waits for the volume's host" eventually 20 has "its volume is on" sb 1 service ps --no-trunc db
+check "  and the node has heard of it" sb 1 service create -q --name later lab/box sleep 999
+check "a prune spares that volume, too" has '"SpaceReclaimed":0' prune
+check "  with its data" x 1 test -e /var/lib/docker/volumes/data/_data/mark
 lab_end

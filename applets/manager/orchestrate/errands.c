@@ -123,6 +123,17 @@ static void plan_arrival(struct transfer_plan *p, const struct state *s, const s
 			      .labels = v->labels });
 }
 
+/* A volume is still released while the first task of a new service waits for it. */
+static int is_unneeded(struct transfer_plan *p, const struct state *s, const struct volume *v,
+		       const struct volume_holder *h)
+{
+	struct bound_tasks it = { 0 };
+
+	return v->is_released && !v->move && !v->arrival &&
+	       !bound_writer(s, v->meta.id, h->node_id) &&
+	       !bound_next(&p->arena, s, v->meta.id, &it);
+}
+
 /* needed: node id -> struct transfer with TRANSFER_KEEP. */
 static void plan_holders(struct transfer_plan *p, const struct state *s, const struct volume *v,
 			 struct map *needed)
@@ -146,10 +157,7 @@ static void plan_holders(struct transfer_plan *p, const struct state *s, const s
 									    &(struct strings){ 0 },
 									    v->name) });
 		if (h->standing == HOLDER_DOOMED ||
-		    (h->standing == HOLDER_LEFT ?
-			     !v->arrival :
-			     v->is_released && !bound_writer(s, v->meta.id, h->node_id) &&
-				     !v->move && !v->arrival))
+		    (h->standing == HOLDER_LEFT ? !v->arrival : is_unneeded(p, s, v, h)))
 			continue;
 		if (!keep) {
 			keep = arena_new(&p->arena, sizeof(*keep));

@@ -74,7 +74,7 @@ struct keeping {
 	struct edits edits;
 	/* Of all services, if has_users: */
 	int has_users;
-	struct map names; /* the volumes of their first slots */
+	struct map names; /* a volume of its first slot -> struct service */
 	struct map slotted; /* id -> struct service that has volumes for each slot */
 };
 
@@ -332,25 +332,34 @@ static void find_users(struct keeping *k)
 		for (uint32_t i = 0; i < all.count; i++) {
 			const struct mounted *m = LIST_AT(&all, struct mounted, i);
 
-			map_set(&k->names, slice_of(m->name), NULL);
+			map_set(&k->names, slice_of(m->name), (void *)(uintptr_t)s);
 			if (m->is_of_slot)
 				map_set(&k->slotted, e->key, (void *)(uintptr_t)s);
 		}
 	}
 }
 
-static int is_named_by_service(struct keeping *k, const char *name)
+/* Returns one of the services that mount the volume, or NULL. */
+static const struct service *find_naming_service(struct keeping *k, const char *name)
 {
 	if (!k->has_users)
 		find_users(k);
 	if (map_find(&k->names, slice_of(name)))
-		return 1;
+		return map_get(&k->names, slice_of(name));
 	for (struct map_entry *e = map_first(&k->slotted); e && strpbrk(name, "123456789");
 	     e = map_next(e)) {
 		if (mounted_by_service(k->turn->arena, e->value, name, NULL))
-			return 1;
+			return e->value;
 	}
-	return 0;
+	return NULL;
+}
+
+/* Returns 1 if the service has changed, and has yet to get its tasks for that. */
+static int is_service_due(const struct orchestrator *c, const struct service *s)
+{
+	const int64_t *at_ns = map_get(&c->services, slice_of(s->meta.id));
+
+	return at_ns && !*at_ns;
 }
 
 static void take_mount_options(struct arena *a, struct volume *v, const struct task *t)
@@ -376,6 +385,7 @@ static void check_users(struct keeping *k, struct volume *v)
 	const struct volume_holder *home = volume_home(v);
 	const struct node *n = home ? state_node(s, home->node_id) : NULL;
 	const struct task *first = NULL;
+	const struct service *user;
 	struct state_tasks it;
 
 	for (const struct task *t = state_volume_tasks(s, v->meta.id, &it); t;
@@ -390,10 +400,15 @@ static void check_users(struct keeping *k, struct volume *v)
 	}
 	if (first && home)
 		take_mount_options(k->turn->arena, v, first);
-	if (!first)
-		v->is_released = !is_named_by_service(k, v->name);
+	if (first)
+		return;
+	user = find_naming_service(k, v->name);
+	if (user && v->is_released && is_service_due(k->control, user))
+		keeper_wake(k->control, k->turn->wall_ns);
+	else
+		v->is_released = !user;
 	/* A node of level 1 would restore a volume that the user has removed. */
-	if (!first && v->is_released && n && node_level(n) < VOLUMES_LEVEL)
+	if (!user && n && node_level(n) < VOLUMES_LEVEL)
 		v->copy = NULL;
 }
 
