@@ -154,11 +154,22 @@ static const char *name_hosts(struct arena *a, const struct hosts *h)
 	return arena_printf(a, "%s and %u more", h->text, h->count - HOSTS_SHOWN);
 }
 
+/* Returns 1 if the volume has users, and all follow its home: none has a volume on each node. */
+static int has_only_bound_users(const struct json *volume)
+{
+	const struct json *first = json_first(json_get(volume, "Users")), *u = first;
+
+	while (u && json_is_true(json_get(u, "Bound")))
+		u = json_next(u);
+	return first && !u;
+}
+
 /* Sorts the holders into those whose data counts, and those that were left behind. */
 static void fill_hosts(struct arena *a, const struct shown_volume *s, const char **row)
 {
 	struct hosts counted = { .text = "" }, left = { .text = "" };
 	int has_home = volume_home(&s->v) != NULL;
+	int own_counts = !has_home || !has_only_bound_users(s->json);
 
 	for (const struct json *h = json_first(json_get(s->json, "Holders")); h; h = json_next(h)) {
 		int is_home = member_is(h, "Standing", "home");
@@ -172,7 +183,8 @@ static void fill_hosts(struct arena *a, const struct shown_volume *s, const char
 
 		if (!is_home && member_is(h, "NodeState", "removed"))
 			continue;
-		if (is_home || member_is(h, "Standing", "own") || (!has_home && !is_given_up))
+		if (is_home || (own_counts && member_is(h, "Standing", "own")) ||
+		    (!has_home && !is_given_up))
 			count_host(a, &counted, h, 0);
 		else if (has_data || member_is(h, "Standing", "doomed"))
 			count_host(a, &left, h, 1);

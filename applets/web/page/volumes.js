@@ -31,8 +31,10 @@ function holderLine(holder, ...more) {
 
 // Beside a home, all other data is left behind.
 function isLeft(volume, holder) {
+	const followed = volume.Users.length > 0 && volume.Users.every(user => user.Bound);
 	return (
 		["left", "doomed"].includes(holder.Standing) ||
+		(holder.Standing === "own" && Boolean(volume.NodeID) && followed) ||
 		(holder.Standing === "unsorted" && Boolean(volume.NodeID) && !volume.Question)
 	);
 }
