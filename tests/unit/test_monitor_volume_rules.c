@@ -77,7 +77,7 @@ TEST(a_loss_says_who_continues_from_what_and_where_the_rest_is)
 	CHECK_STR(problems_at(1),
 		  "warning volume-loss: volume data: host4 was lost, so db continues on host2 "
 		  "from the copy of 2026-11-24T00:00:00Z. The data on host4 is still there: "
-		  "return to it with 'swarmbox volume forget data --keep host4', or "
+		  "return to it with 'swarmbox volume forget data --keep host4 --force', or "
 		  "delete it with 'swarmbox volume rm data --node host4'\n");
 	volume_fake_volume(&f, "data", HOME(2), ",'Loss':{'Cause':'vanished','Host':'host2'}");
 	CHECK_STR(
@@ -103,8 +103,10 @@ TEST(an_old_or_failing_copy_is_a_problem)
 	CHECK_STR(problems_at(80), "");
 	CHECK_STR(problems_at(82), "warning copy: the volume of db.1 has no recent copy\n");
 	volume_fake_volume(&f, "data", HOME(2), COPY(",'Err':'full'"));
-	CHECK_STR(problems_at(70), "notice copy: the volume of db.1 could not be copied: full\n");
-	CHECK_STR(problems_at(72), "warning copy: the volume of db.1 has no recent copy: full\n");
+	CHECK_STR(problems_at(70),
+		  "notice copy: the volume of db.1 could not be copied to host3: full\n");
+	CHECK_STR(problems_at(72),
+		  "warning copy: the volume of db.1 has no recent copy on host3: full\n");
 	api_fake_done(&f);
 }
 

@@ -174,6 +174,8 @@ const char *volume_use_host(const struct state *s, const struct volume *v, const
 /* Returns where the data is that the loss has left behind, and what ends the warning. */
 static const char *tell_remains(struct arena *a, const struct state *s, const struct volume *v)
 {
+	const char *force = volume_use_task(s, v, NULL) ? " --force" : "";
+
 	for (uint32_t i = 0; i < v->holders.count; i++) {
 		const struct volume_holder *h = LIST_AT(&v->holders, struct volume_holder, i);
 		const char *host = bound_host(s, h);
@@ -182,9 +184,9 @@ static const char *tell_remains(struct arena *a, const struct state *s, const st
 			return arena_printf(
 				a,
 				"The data on %s is still there: return to it with "
-				"'swarmbox volume forget %s --keep %s', or delete it with "
+				"'swarmbox volume forget %s --keep %s%s', or delete it with "
 				"'swarmbox volume rm %s --node %s'",
-				host, v->name, host, v->name, host);
+				host, v->name, host, force, v->name, host);
 	}
 	return arena_printf(a, "'swarmbox volume forget %s --warnings' ends this warning", v->name);
 }

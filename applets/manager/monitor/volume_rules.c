@@ -12,6 +12,16 @@ static const char *give_reason(const struct volume_rules *r, const char *text)
 	return text && *text ? arena_printf(r->turn->arena, ": %.300s", text) : "";
 }
 
+/* A node's error names no host. word: "to" or "on". */
+static const char *give_copy_error(const struct volume_rules *r, const char *word,
+				   const struct volume_copy *c)
+{
+	if (!c->err || !c->peer)
+		return give_reason(r, c->err);
+	return arena_printf(r->turn->arena, " %s %s%s", word,
+			    volume_use_host(r->turn->state, NULL, c->peer), give_reason(r, c->err));
+}
+
 /* Returns 1 if a move or an import is bringing one of the task's volumes and has not failed, or if
  * no node has reported that volume yet. */
 static int is_data_coming(const struct volume_rules *r, const struct task *t)
@@ -50,7 +60,7 @@ static void judge_task_copy(const struct volume_rules *r, const struct service *
 			 arena_printf(r->turn->arena, "the volume of %s.%ju %s%s", s->spec.name,
 				      t->slot,
 				      is_late ? "has no recent copy" : "could not be copied",
-				      give_reason(r, c->err)));
+				      give_copy_error(r, is_late ? "on" : "to", c)));
 }
 
 uint64_t volume_rules_service(const struct volume_rules *r, const struct service *s,
@@ -107,7 +117,7 @@ static void judge_last_copy(const struct volume_rules *r, const struct volume *v
 	r->found(r->context, HEALTH_WARNING, "copy",
 		 arena_printf(r->turn->arena,
 			      "the stopped volume %s has no copy of its last writes%s", v->name,
-			      give_reason(r, v->copy->err)));
+			      give_copy_error(r, "on", v->copy)));
 }
 
 void volume_rules_volume(const struct volume_rules *r, const struct volume *v)
