@@ -126,9 +126,9 @@ examine() {
 	check "  and the node's" eventually 10 is absent look 1 transfer node_key
 	check "  it runs the daemon's binary" is "/usr/local/bin/swarmbox (deleted)" look 1 transfer program
 }
-SLOT=/var/lib/swarmbox/copies/.1 OUTPUT="pipe pipe pipe"
+SLOT=/var/lib/swarmbox/copies/ OUTPUT="pipe pipe pipe"
 # hold I: locks the slot's folder, so that a receiver waits after its handshake.
-hold() { x "$1" sh -c 'systemd-run -q --unit hold flock /var/lib/swarmbox/copies/*.1 sleep 1000'; }
+hold() { x "$1" sh -c 'systemd-run -q --unit hold flock /var/lib/swarmbox/copies/?* sleep 1000'; }
 # block I: a job waits when it opens the volume's mark.
 mark() { echo "$(d "$1" volume inspect -f '{{.Mountpoint}}' db.1).generation"; }
 block() {
@@ -139,9 +139,9 @@ unblock() { x "$1" sh -c "rm $(mark "$1"); : 3<>$(mark "$1").fifo; rm $(mark "$1
 
 hold 2
 examine 2 "the receiver of a volume has no capability" "0 filtered" "$SLOT $OUTPUT socket"
-check "  and only the slot's folder" has '^/var/lib/swarmbox/copies/[a-z0-9]+\.1$' look 2 transfer root
+check "  and only the slot's folder" has '^/var/lib/swarmbox/copies/[a-z0-9]{25}$' look 2 transfer root
 examine 1 "nor has its sender" "0 filtered" "$SLOT $OUTPUT socket"
-check "  which has only that folder, too" has '^/var/lib/swarmbox/copies/[a-z0-9]+\.1$' look 1 transfer root
+check "  which has only that folder, too" has '^/var/lib/swarmbox/copies/[a-z0-9]{25}$' look 1 transfer root
 block 1
 x 2 systemctl stop hold
 examine 1 "before that, it may read any owner's files" "0 dac_override sys_chroot filtered" "$SLOT $OUTPUT socket"
