@@ -149,7 +149,9 @@ unblock 1
 
 block 2
 sb 1 service update -d --constraint-add node.hostname==h2 db >/dev/null
-examine 2 "a restore may give files their owners" "0 chown dac_override fowner fsetid setfcap filtered" "$SLOT $OUTPUT"
+# It locks the folder that has the volume's mark.
+examine 2 "a restore may give files their owners" "0 chown dac_override fowner fsetid setfcap filtered" \
+	"/var/lib/docker/volumes/db.1 $SLOT $OUTPUT"
 unblock 2
 check "the task has moved with its data" eventually 30 has "^h2.* h1.* h2$" hosts
 check "  and its owners" is "70 70" eval 'sb 1 service exec db stat -c %u /data /data/hosts | xargs'
