@@ -23,13 +23,16 @@ static void address_request(struct arena *a, const struct proxy_url *to, struct 
 	request->host = slice_of(to->host);
 	request->target = to->target;
 	request->headers = slice_of(arena_printf(a, "%s%s%.*s", agent, to->is_secure ? "" : login,
-		SLICE_ARGS(request->headers)));
+						 SLICE_ARGS(request->headers)));
 	if (web->proxy && to->is_secure)
-		web->tunnel = slice_of(arena_printf(a, "CONNECT %s HTTP/1.1\r\nHost: %s\r\n"
-			"%s%s\r\n", to->host_and_port, to->host_and_port, agent, login));
+		web->tunnel =
+			slice_of(arena_printf(a,
+					      "CONNECT %s HTTP/1.1\r\nHost: %s\r\n"
+					      "%s%s\r\n",
+					      to->host_and_port, to->host_and_port, agent, login));
 	else if (web->proxy)
-		request->target = slice_of(arena_printf(a, "http://%s%.*s", to->host,
-			SLICE_ARGS(to->target)));
+		request->target = slice_of(
+			arena_printf(a, "http://%s%.*s", to->host, SLICE_ARGS(to->target)));
 }
 
 void remote_client_init(struct remote_client *c, struct arena *a)
@@ -41,15 +44,20 @@ int remote_client_exchange(struct remote_client *c, const struct remote_request 
 			   struct remote_answer *answer, struct errmsg *msg)
 {
 	struct http_request request = {
-		.method = slice_of(r->method), .headers = slice_of(r->headers), .body = r->body,
+		.method = slice_of(r->method),
+		.headers = slice_of(r->headers),
+		.body = r->body,
 		.content_type = slice_of(r->content_type ? r->content_type :
-					 r->body.len ? "application/json" : ""),
+					 r->body.len	 ? "application/json" :
+							   ""),
 	};
 	struct api_client_web web = { .trust = NULL };
 	struct web_trust own;
 	struct buf body, headers;
 	struct api_client_exchange x = {
-		.request = &request, .body = &body, .headers = &headers,
+		.request = &request,
+		.body = &body,
+		.headers = &headers,
 		.timeout_ms = r->timeout_ms ? r->timeout_ms : REMOTE_TIMEOUT_MS,
 	};
 	struct api_client client;

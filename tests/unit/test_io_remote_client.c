@@ -182,8 +182,8 @@ static struct asked ask_through_proxy(const char *text)
 	snprintf(line, sizeof(line), "127.0.0.1:%u", ntohs(own.sin_port));
 	setenv("HTTPS_PROXY", line, 1);
 	setenv("NO_PROXY", "other.invalid", 1);
-	got = ask_remote(&(struct remote_request){ .method = "POST", .url = "https://api.invalid/",
-						   .trust = &trust });
+	got = ask_remote(&(struct remote_request){
+		.method = "POST", .url = "https://api.invalid/", .trust = &trust });
 	unsetenv("HTTPS_PROXY");
 	unsetenv("NO_PROXY");
 	if (proxy > 0)

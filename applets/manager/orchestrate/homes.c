@@ -11,7 +11,7 @@
 #include <string.h>
 #include "base/mem.h"
 
-enum { HOMES_MAX = 500 };	/* in cluster.homes: 50 KB */
+enum { HOMES_MAX = 500 }; /* in cluster.homes: 50 KB */
 
 const char *home_of_slot(const struct service_pass *sc, const struct slot *slot)
 {
@@ -31,8 +31,9 @@ const char *home_of_slot(const struct service_pass *sc, const struct slot *slot)
 	}
 	if (slot->number <= homes->count && *homes->items[slot->number - 1])
 		return homes->items[slot->number - 1];
-	return labels_get(&state_cluster(sc->turn->state)->homes, arena_printf(sc->turn->arena,
-			  "%s.%ju", sc->service->spec.name, slot->number));
+	return labels_get(
+		&state_cluster(sc->turn->state)->homes,
+		arena_printf(sc->turn->arena, "%s.%ju", sc->service->spec.name, slot->number));
 }
 
 void home_remember(struct service_pass *sc)
@@ -58,7 +59,7 @@ void home_remember(struct service_pass *sc)
 		const char *home = home_of_slot(sc, &sc->slots[i]);
 		const struct volume_copy *copy = copies_inherit(sc, &sc->slots[i]);
 
-		if (home)	/* an only replica returns as slot 1 */
+		if (home) /* an only replica returns as slot 1 */
 			homes->items[sc->data == DATA_OF_SLOT ? sc->slots[i].number - 1 : 0] = home;
 		copies[sc->slots[i].number - 1] = copy ? *copy : (struct volume_copy){ 0 };
 		if (copy || changed.copies.count)
@@ -123,8 +124,8 @@ struct volume_copy *copies_inherit(const struct service_pass *sc, const struct s
 }
 
 /* Sets a slot's home. If the list is full, a slot of another service loses its home. */
-static void bequeath_home(struct arena *a, struct labels *homes, const char *service,
-			  uint64_t slot, const char *home)
+static void bequeath_home(struct arena *a, struct labels *homes, const char *service, uint64_t slot,
+			  const char *home)
 {
 	const char *prefix = arena_printf(a, "%s.", service);
 
@@ -141,7 +142,7 @@ void copies_bequeath(const struct state *s, const struct service *service, struc
 		     struct txn *txn)
 {
 	struct cluster c = *state_cluster(s);
-	int64_t newest[HOMES_MAX + 1] = { 0 };	/* when each slot's last task was created */
+	int64_t newest[HOMES_MAX + 1] = { 0 }; /* when each slot's last task was created */
 	struct state_tasks it;
 
 	if (state_level(s) >= VOLUMES_LEVEL || !service->spec.mode.replicated ||
@@ -155,8 +156,10 @@ void copies_bequeath(const struct state *s, const struct service *service, struc
 		    t->meta.created_at < newest[t->slot])
 			continue;
 		newest[t->slot] = t->meta.created_at;
-		bequeath_home(a, &c.homes, service->spec.name, t->slot, t->running_at ? t->node_id :
-			      t->copy && t->copy->restores ? t->copy->peer : t->home);
+		bequeath_home(a, &c.homes, service->spec.name, t->slot,
+			      t->running_at		   ? t->node_id :
+			      t->copy && t->copy->restores ? t->copy->peer :
+							     t->home);
 	}
 	if (c.homes.items != state_cluster(s)->homes.items)
 		txn_put(txn, OBJECT_CLUSTER, &c);
@@ -225,9 +228,10 @@ struct homing homes_place(struct placing *all, struct task *t)
 			t->copy->lost_at = t->copy->is_final = 0;
 		return (struct homing){ .node = c };
 	}
-	why = !n ? "that node was removed" : n->status.state == NODE_DOWN ? "that node is down" :
+	why = !n					 ? "that node was removed" :
+	      n->status.state == NODE_DOWN		 ? "that node is down" :
 	      n->spec.availability == AVAILABILITY_DRAIN ? "that node is drained" :
-	      placing_explain(all, c, 1);
+							   placing_explain(all, c, 1);
 	why = arena_printf(
 		a,
 		MOUNTS_AWAITED "%s: %s; volumes move only when the swarm's level has "
@@ -266,7 +270,8 @@ static void adopt_slot(struct pass *turn, struct volume *v, const struct task *t
 		edits_holder(turn, v, copy->peer)->standing = HOLDER_LEFT;
 	v->arrival = arena_new(turn->arena, sizeof(*v->arrival));
 	*v->arrival = (struct volume_arrival){ v->folder, copy->restores, copy->peer };
-	*v->copy = (struct volume_copy){ .generation = copy->restores, .peer = home,
+	*v->copy = (struct volume_copy){ .generation = copy->restores,
+					 .peer = home,
 					 .copied_at = copy->copied_at };
 }
 
@@ -277,8 +282,10 @@ int homes_adopt_task(struct pass *turn, struct volume *v, const struct task *t)
 	const struct node *n = state_node(turn->state, home);
 
 	/* The slot's last node says nothing about a volume that the service has gained since. */
-	if (!home || (!t->copy && (t->node_id || (h ? h->standing >= HOLDER_LEFT :
-	    n ? n->counted_era != 0 : !(causes_of_status(&t->status) & CAUSE_HOME_AWAITED)))))
+	if (!home || (!t->copy &&
+		      (t->node_id || (h ? h->standing >= HOLDER_LEFT :
+				      n ? n->counted_era != 0 :
+					  !(causes_of_status(&t->status) & CAUSE_HOME_AWAITED)))))
 		return 0;
 	adopt_slot(turn, v, t, home, t->copy);
 	return 1;
@@ -289,8 +296,11 @@ static void adopt_stopped_slot(struct edits *e, const struct service *s, uint32_
 	const struct state *state = e->turn->state;
 	const struct volume_copy *copy =
 		index < s->copies.count ? LIST_AT(&s->copies, struct volume_copy, index) : NULL;
-	const struct task t = { .meta.id = "", .spec = s->spec.task_template, .slot = index + 1,
-				.service_id = s->meta.id, .service_name = s->spec.name,
+	const struct task t = { .meta.id = "",
+				.spec = s->spec.task_template,
+				.slot = index + 1,
+				.service_id = s->meta.id,
+				.service_name = s->spec.name,
 				.service_labels = s->spec.labels };
 	const struct list all = bound_volumes(e->turn->arena, state, &t);
 
