@@ -41,9 +41,12 @@ static const char *const firewall_scripts[] = {
 	"exit 1; done; "
 	"if ! t -S $chain >/dev/null 2>&1; then chain=FORWARD; "
 	"elif t -S FORWARD | grep -m1 'j DOCKER' | grep -qv 'j DOCKER-USER'; then "
-	/* Without that jump, the engine is probably moving it just now. */
-	"t -D FORWARD -j DOCKER-USER || { sleep 1; t -D FORWARD -j DOCKER-USER; }; "
-	"t -I FORWARD -j DOCKER-USER; fi; "
+	/* The engine moves that jump, too, and adds one if it finds none: so it must move in one
+	 * step. Without the jump, the engine is probably moving it just now. */
+	"j='FORWARD -j DOCKER-USER'; "
+	"m() { printf '*filter\\n-D %s\\n-I %s\\nCOMMIT\\n' \"$j\" \"$j\" | "
+	"iptables-restore -w 10 -n 2>/dev/null; }; "
+	"m || { sleep 1; m; } || { t -D $j; t -I $j; }; fi; "
 	EACH_RULE "t -C $chain $match -j ACCEPT 2>/dev/null && continue; "
 	"last=$(t -S $chain | grep -c '^-A'); "
 	"if [ $chain = FORWARD ]; then last=1; "
