@@ -113,18 +113,12 @@ check "the node has kept its older data" x "$A" sh -c "ls $(volume "$A").before-
 check "copies go to the other node again" eval 'sb 1 node update --availability active h$B &&
 	sb 1 service update -d --copy-every 1s db && fresh $B'
 check "the volume is lost while no task runs" eval 'sb 1 service scale db=0 && eventually 20 d $A volume rm data.1'
-d "$A" run -d --name other --network none -v data.1:/data lab/box sleep 1000 >/dev/null
-check "and cannot be restored" eval 'sb 1 service scale -d db=1 &&
-	eventually 30 has "another container uses" sb 1 service ps --no-trunc db'
-check "a drain then" sb 1 node update --availability drain "h$A"
-check "moves the last copy, not the empty volume" eventually 60 is last inside $B db 'cat /data/last'
-d "$A" rm -f other >/dev/null
-check "the copies continue" eval 'sb 1 node update --availability active h$A && fresh $A'
-check "a node loses the volume and its own copy" eval 'sb 1 service scale db=0 &&
-	eventually 20 d $B volume rm data.1 && x $B rm -r /var/lib/swarmbox/copies && sb 1 service scale -d db=1'
-check "the task does not start empty" eventually 30 has "drain this node" sb 1 service ps --no-trunc db
-check "that drain" sb 1 node update --availability drain h$B
-check "starts it from the peer's copy" eventually 60 is last inside "$A" db 'cat /data/last'
+check "it comes back from the node's own copy" eventually 60 is last eval 'x $A cat $(volume $A)/last'
+check "and gets a last copy" eventually 60 has '"Final": true' sb 1 volume inspect data.1
+check "a node loses the volume and its own copy" eval 'x $A rm -r /var/lib/swarmbox/copies &&
+	eventually 20 d $A volume rm data.1 && sb 1 service scale -d db=1'
+check "the task starts from the peer's copy" eventually 60 is last inside $B db 'cat /data/last'
+check "and health says so" has "data.1.*copy" sb 1 health
 check "a node that leaves" sb $B leave
 check "removes its copies" eventually 10 x $B test ! -e /var/lib/swarmbox/copies
 lab_end

@@ -59,6 +59,9 @@ static struct homing explain_holder(struct placing *all, const struct task *t,
 	else
 		why = arena_printf(a, "%s; change that, or " MOVE, placing_explain(all, c, 1),
 				   v->name);
+	/* The swarm tries that move again by itself, so its failure is why the task still waits. */
+	if (c && c->node->status.state != NODE_DOWN && v->copy && v->err)
+		why = arena_printf(a, "%s (%s)", why, v->err);
 	return (struct homing){ NULL,
 				arena_printf(a, MOUNTS_AWAITED "%s: %s",
 					     bound_host(all->turn->state, h), why),
