@@ -14,7 +14,7 @@ struct shown {
 };
 
 struct extension {
-	struct slice list; /* data NULL: there is none */
+	struct slice list; /* data NULL: the certificate lacks it */
 	const char *critical; /* the byte that marks it as critical, or NULL */
 };
 

@@ -17,7 +17,7 @@ enum {
 
 /* Tasks that are assigned from an entry on may start once without the newest data. */
 struct excuse {
-	uint64_t from; /* 0: there is none */
+	uint64_t from; /* 0: not set */
 	int is_told; /* health must say so */
 	const struct write *least; /* the copy from which they must continue */
 };
@@ -193,7 +193,7 @@ static const char *refute_loss(struct sim *sim, const struct line *line, const s
 	case LOSS_WAITED:
 		return uses.may_wait || leaves_volumes(state) ? NULL : "nothing limits the wait";
 	case LOSS_FORGOTTEN:
-		return line->commanded_us ? NULL : "nobody has given a command";
+		return line->commanded_us ? NULL : "the operator has given no command";
 	case LOSS_VANISHED:
 		if (line->has_vanished)
 			return NULL;

@@ -37,7 +37,7 @@ void contents_done(struct sim *sim);
 
 /* Returns 1 if `content` has the write `wanted`, which may be NULL. */
 int contents_include(const struct write *content, const struct write *wanted);
-/* Return NULL if there is none. host, folder and copy may be NULL. */
+/* Return NULL if it is absent. host, folder and copy may be NULL. */
 struct content *contents_find(const struct host *host, const char *name);
 struct content_copy *contents_copy(const struct host *host, const char *folder);
 const struct content *contents_in_copy(const struct content_copy *copy, const char *name);

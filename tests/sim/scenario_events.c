@@ -119,12 +119,12 @@ static void observe_task(struct scenario *s, const struct task *t)
 {
 	const char *err = t->status.err && *t->status.err ? first_line(s, t->status.err) : NULL;
 	const char *name = short_task_name(s, t), *host = host_name(s->sim, t->node_id);
-	int state = t->status.state, waits_anew;
+	int state = t->status.state, has_new_reason;
 
 	if (state < TASK_RUNNING && !(state == TASK_PENDING && err))
 		return;
-	waits_anew = has_new_wait(s, t, err);
-	if (!is_news(s, t->meta.id, state) && !waits_anew)
+	has_new_reason = has_new_wait(s, t, err);
+	if (!is_news(s, t->meta.id, state) && !has_new_reason)
 		return;
 	if (state == TASK_PENDING)
 		scenario_event(s->sim, "%s waits: %s", name, err);

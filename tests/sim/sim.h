@@ -460,7 +460,7 @@ struct sim {
 	struct map jobs;	/* transfers.c, as the next */
 	uint64_t accepted_job;
 	struct arena data;	/* for contents.c and check_volumes.c */
-	struct backup *backup;	/* NULL: there is none */
+	struct backup *backup;	/* NULL: no backup was made */
 	uint64_t seed;
 	struct scenario *scenario;	/* NULL: the run follows from its seed */
 	struct rng rng;

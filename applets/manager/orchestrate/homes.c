@@ -242,7 +242,7 @@ struct homing homes_place(struct placing *all, struct task *t)
 
 /* ---- adoption ---- */
 
-/* t: stands for the slot. copy: NULL, or with a generation of 0, if there is none. */
+/* t: stands for the slot. copy: NULL, or with a generation of 0, if it is not copied. */
 static void adopt_slot(struct pass *turn, struct volume *v, const struct task *t, const char *home,
 		       const struct volume_copy *copy)
 {

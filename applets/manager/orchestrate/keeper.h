@@ -92,7 +92,7 @@ const char *moves_ticket(struct arena *a, const struct volume *v);
 /* Returns 1 if the copy needs another peer. *wake_ns: as in service_pass_wake. */
 int copies_need_peer(const struct pass *turn, const struct task_spec *spec, int64_t wait_ns,
 		     const struct volume_copy *copy, int64_t *wake_ns);
-/* Chooses one among the rated nodes, or says in copy->err why there is none. tasks: their
+/* Chooses a peer among the rated nodes, or says in copy->err why no node fits. tasks: their
  * constraints count, too. */
 void copies_choose_peer(struct placing *all, const struct node *home,
 			const struct task *const *tasks, uint32_t count, struct volume_copy *copy);
