@@ -85,7 +85,7 @@ WARN_CC := $(WARN) $(if $(findstring clang,$(shell $(CC) --version 2>&1)), \
 	-Wno-conversion -Wno-missing-field-initializers -Wno-string-plus-int)
 BASE := -std=c11 -D_GNU_SOURCE -Iinclude -I. -Itests/unit -pipe -fno-common
 SAN := -fsanitize=address,undefined -fno-sanitize-recover=all
-LIBS := -lbearssl -lsodium -ltomcrypt -lcjson -lyaml
+LIBS := -lbearssl -lsodium -ltomcrypt -lcjson -lyaml -lnghttp2 -lz
 ifdef SYSTEM_LIBS
 LIBS_READY :=
 LIBS_INCLUDE := $(patsubst -I%,-isystem %,$(shell $(or $(PKG_CONFIG),pkg-config) --cflags libcjson))

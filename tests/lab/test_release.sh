@@ -31,7 +31,10 @@ check "dpkg reads the package" is 1.2.3.4 dpkg-deb -f good/$binary.deb Version
 for format in deb apk; do
 	check "the .$format has the manual" has '/doc/swarmbox/docs/tutorial.md$' package_files "good/$binary.$format"
 done
-check "the SBOM has the libraries" is "bearssl cjson libsodium libtomcrypt libyaml musl" libraries
+check "the SBOM has the libraries" is "bearssl cjson libsodium libtomcrypt libyaml musl nghttp2 zlib" libraries
+for author in 'Tatsuhiro Tsujikawa' 'Jean-loup Gailly'; do
+	check "the licences name $author" has "$author" cat good/LICENSES
+done
 check "the symbols have the binary's build id" is "$(build_id "$SWARMBOX")" symbols_id
 check "install.sh has less than 60 lines" test "$(wc -l <good/install.sh)" -lt 60
 check "it refuses a changed binary" fails "$binary has a wrong sum" forged "echo >>$binary"
