@@ -473,7 +473,8 @@ static void make_machines(struct daemon *d)
 		.api_path = *d->config->api_path == '/' ? d->config->api_path : NULL,
 		.api_is_new = d->api_is_new, .program = &d->program.told, .transfer_port = port,
 		.left_files = buf_slice(&left_files), .tls = &d->tls_info,
-		.tunnel_key = d->tunnel_key, .load = &d->exporter.load }, seed);
+		.tunnel_key = d->tunnel_key, .load = &d->exporter.load,
+		.problems = &d->exporter.problems }, seed);
 	buf_done(&left_files);
 	for (int i = MANAGER; i <= WORKER; i++) {
 		d->machines[i].daemon = d;

@@ -183,6 +183,7 @@ struct daemon {
 	int status;
 	struct loop_timer turn_timer;	/* set when an iteration has more to do than it may */
 	struct helper_process lb, acme, dns, tunnel;
+	struct problems problems;	/* those that the daemon finds itself */
 	struct netlink_watch links_watch;
 	int rules_fd;			/* of netlink_send_kept */
 	struct connections connections;

@@ -110,6 +110,7 @@ static void serve_session(struct step *s, struct agent_session *r, uint32_t addr
 	effects_log(s->fx, LOG_DEBUG, "session %llx of node %s begins",
 		    (unsigned long long)r->at.id, r->node_id);
 	r->to = assignments_up(&lead->assignments, r->at, r->node_id);
+	node_problems_forget(&s->m->api.monitor.problems, r->node_id);
 	reports_session_begins(&lead->reports, r->node_id, address);
 	lead->pass_due = 1;
 }
@@ -241,6 +242,12 @@ static void take_session_report(struct step *s, struct agent_session *r, struct 
 	if (report.load) {
 		if (state_node(&m->state, r->node_id))
 			monitor_load(&m->api.monitor, r->node_id, report.load);
+		return;
+	}
+	if (report.problems) {
+		if (state_node(&m->state, r->node_id))
+			node_problems_take(&m->api.monitor.problems, r->node_id,
+					   &report.problems->items);
 		return;
 	}
 	limit_times(&report, s->ev->wall_ns);

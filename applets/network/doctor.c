@@ -3,61 +3,7 @@
 #include "applets/network/network.h"
 #include <string.h>
 #include "base/map.h"
-
-/* What the nodes report (applets/daemon/doctor.h). The rest of their line replaces the '*'; for a
- * node's id, its name. */
-static const struct finding {
-	const char *check, *problem, *advice;
-} findings[] = {
-	{ "engine", "its *", "Start the engine there" },
-	{ "tcp", "it cannot connect to the manager at *",
-	  "Open TCP port 2377 there and between the hosts (with ufw: ufw allow 2377/tcp)" },
-	{ "udp", "it receives no packets of the swarm's networks from *",
-	  "Open UDP port 4789, or init's --data-path-port, between the hosts: ufw allow 4789/udp" },
-	{ "mtu", "it receives small packets from *, but no full ones",
-	  "Give both hosts' interfaces the MTU of the path, and create the networks again" },
-	{ "containers", "its containers cannot reach those on *",
-	  "A firewall rule on one of both drops them: see 'nft list ruleset', 'iptables -vnL'" },
-	{ "encrypted", "its containers in encrypted networks cannot reach those on *",
-	  "Open UDP port 2377 on both and between the hosts (with ufw: ufw allow 2377/udp; "
-	  "firewalld also needs 4790/udp)" },
-	{ "names", "its containers get no answer from dns in the network *",
-	  "A firewall rule drops their questions: allow port 53 from its interfaces sb-*" },
-	{ "iptables", "its firewall cannot be opened for containers",
-	  "Install iptables, or see 'swarmbox logs' there. Until then there are no virtual IPs" },
-	{ "nftables", "its kernel refuses nftables: *",
-	  "Run 'modprobe nf_tables' (OpenWrt: install kmod-nft-nat, kmod-nft-fib). Until then lb "
-	  "relays published ports, and there are no virtual IPs or encrypted networks" },
-	{ "vxlan", "its kernel refuses VXLAN: *",
-	  "Run 'modprobe vxlan' (OpenWrt: install kmod-vxlan; Ubuntu: linux-modules-extra). Until "
-	  "then published ports work, but networks connect only containers on the same node" },
-	{ "bridge", "its kernel lacks br_netfilter",
-	  "Run 'modprobe br_netfilter' (OpenWrt: install kmod-br-netfilter; RHEL 10: "
-	  "kernel-modules-extra). Until then names resolve to tasks, not to virtual IPs" },
-	{ "tun", "its kernel has neither WireGuard nor /dev/net/tun",
-	  "Run 'modprobe wireguard' (OpenWrt: install kmod-wireguard). Only encrypted networks "
-	  "need it" },
-	{ "clock", "its clock is not set",
-	  "Install chrony, or run 'date -s'. Until then it works as a node, but creates no swarm "
-	  "and issues no certificate" },
-	{ "socket", "no engine answers at *",
-	  "Install and start Docker or Podman (podman.socket), or name its socket with --engine" },
-	{ "swarm", "its engine is in Docker's swarm mode", "See 'swarmbox import-swarm --help'" },
-	{ "folder", "it cannot write to *",
-	  "Name other folders: --data-dir on a disk, --run-dir in a tmpfs. All else may be "
-	  "read-only" },
-	{ "full", "it has only *",
-	  "Make room: 'docker system prune'. On a full disk containers keep running, but a manager "
-	  "stores no changes" },
-	{ "slow", "its disk needs * ms for a sync",
-	  "Use it as a worker, or a faster disk: each change waits for most managers' disks" },
-	{ "noexec", "it cannot run programs in *",
-	  "Mount it without noexec. Only 'swarmbox upgrade' needs that" },
-	{ "memory", "it has only * MB of memory",
-	  "That is enough for swarmbox, but hardly for dockerd: add swap, or use Podman" },
-	{ "failed", "it was not checked: *", "Try again" },
-	{ "down", "it is *, and was not checked", "Start swarmbox there: swarmbox manager" },
-};
+#include "model/problem.h"
 
 static const struct column columns[] = {
 	{ "NODE", "Node" }, { "PROBLEM", "Problem" }, { "WHAT TO DO", "Advice" },
@@ -88,22 +34,20 @@ static const char *host_of_id(const struct checkup *c, struct slice id)
 		      arena_str(c->cli->arena, id);
 }
 
-static void add_finding(struct checkup *c, const char *host, struct slice check,
-			struct slice detail)
+/* rest: of the problem's line, after its kind. */
+static void add_finding(struct checkup *c, const char *host, struct slice kind, struct slice rest)
 {
-	for (size_t i = 0; i < sizeof(findings) / sizeof(findings[0]); i++) {
-		const struct finding *f = &findings[i];
-		struct slice after = slice_of(f->problem), before = slice_cut(&after, '*');
-		const char **row;
+	struct arena *a = c->cli->arena;
+	const struct problem_words *words = problem_words(arena_str(a, kind));
+	const char *subject = host_of_id(c, slice_cut(&rest, '\t')), *detail = arena_str(a, rest);
+	const char **row;
 
-		if (!slice_is(check, f->check))
-			continue;
-		row = rows_add(&c->rows);
-		row[0] = host;
-		row[1] = arena_printf(c->cli->arena, "%.*s%s%.*s", SLICE_ARGS(before), after.data ?
-				      host_of_id(c, detail) : "", SLICE_ARGS(after));
-		row[2] = f->advice;
-	}
+	if (!kind.len || slice_is(kind, "checked"))
+		return;
+	row = rows_add(&c->rows);
+	row[0] = host;
+	row[1] = problem_fill(a, words->cause, subject, detail);
+	row[2] = problem_fill(a, words->remedy, subject, detail);
 }
 
 /* Reads the lines "NODE-ID CHECK DETAIL". A node that is down sends no packets, so the others'

@@ -124,6 +124,7 @@ static const struct json *find_problem(const struct health *h, const struct json
 	const struct json *p = first_problem(h);
 
 	while (p && !(is_same_member(p, like, "object") &&
+		      (!json_get(p, "subject") || is_same_member(p, like, "subject")) &&
 		      slice_equal(json_string(json_get(p, "rule")), rule)))
 		p = json_next(p);
 	return p;

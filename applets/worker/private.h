@@ -293,6 +293,9 @@ struct worker {
 	struct holdings holdings;
 	struct prune *prune;		/* a client's request, or NULL */
 	/* reports and the timer: */
+	struct problems problems;	/* those that the worker finds itself */
+	uint64_t problems_sent;		/* the changes of both lists that this session knows */
+	int has_sent_problems;		/* the leader has a list that is not empty */
 	unsigned dirty;
 	int news;			/* the description or the engine's state must be sent */
 	int description_due;
@@ -301,6 +304,11 @@ struct worker {
 	uint64_t retry_ms;		/* the earliest retry of a task or network; 0: none */
 	uint64_t timer_ms;		/* the last deadline set */
 };
+
+/* ---- problems.c: the node's list of problems ---- */
+
+/* Sends the leader the worker's and the driver's problems, if they have changed. */
+void problems_report(struct worker *w);
 
 /* ---- calls.c: engine calls in progress ---- */
 

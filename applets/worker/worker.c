@@ -61,6 +61,7 @@ void worker_free(struct worker *w)
 	attach_done(w);
 	lines_done(&w->events);
 	data_plane_done(&w->plane);
+	problems_done(&w->problems);
 	mem_free(w);
 }
 
@@ -95,6 +96,8 @@ static void session_up(struct worker *w, const struct event_session_up *ev)
 	w->description_due = w->described;
 	w->report_ms = w->sent_ms = 0;
 	w->left = 0;
+	w->problems_sent = 0;
+	w->has_sent_problems = 0;
 	holdings_want(w, 0);
 	for (struct map_entry *e = map_first(&w->tasks); e; e = map_next(e))
 		task_changed(w, e->value);
@@ -455,6 +458,7 @@ static void continue_work(struct worker *w)
 	drain_run(w);
 	kernel_run(w);
 	status_flush(w);
+	problems_report(w);
 	set_worker_timer(w);
 }
 

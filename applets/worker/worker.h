@@ -55,6 +55,7 @@ struct worker_config {
 	const char *search_line;	/* "search ..." of the host's resolv.conf; may be NULL */
 	const char *tunnel_key;		/* public, in base64; "": none yet */
 	const struct session_load *load;	/* reported when its number changes; may be NULL */
+	const struct problems *problems;	/* of the driver, likewise; may be NULL */
 	const struct worker_program *program;	/* NULL: no upgrades */
 	uint16_t transfer_port;		/* the cluster port; 0: the driver has no transfers */
 };

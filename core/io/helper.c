@@ -12,6 +12,7 @@
 #include "base/slice.h"
 #include "io/file.h"
 #include "io/helper.h"
+#include "io/helper_problems.h"
 #include "io/log.h"
 
 /* The content of a lock file. Older versions write and read only the first field. */
@@ -86,8 +87,10 @@ int helper_take_over(const char *netmap, const char *applet, struct errmsg *msg)
 		err = errmsg_set(msg, ERR_IO, "%s: %s", path, strerror(errno));
 	if (writer >= 0)
 		close(writer);
-	if (err == 0)
+	if (err == 0) {
+		helper_problems_open(netmap, applet);
 		return fd;
+	}
 	close(fd);
 	return err;
 }

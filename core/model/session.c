@@ -268,6 +268,24 @@ static const struct table load_table = {
 	"SessionLoad", sizeof(struct session_load), TABLE_NO_EXTRA, load_fields,
 };
 
+static const struct field problem_fields[] = {
+	ROW(problem, kind, "Kind", FIELD_STRING, 0),
+	ROW(problem, subject, "Subject", FIELD_STRING, OMIT),
+	ROW(problem, detail, "Detail", FIELD_STRING, OMIT),
+	{ 0 },
+};
+static const struct table problem_table = {
+	"Problem", sizeof(struct problem), TABLE_NO_EXTRA, problem_fields,
+};
+
+static const struct field problems_fields[] = {
+	ROW_TABLE(session_problems, items, "Items", FIELD_LIST, OMIT, &problem_table),
+	{ 0 },
+};
+static const struct table problems_table = {
+	"SessionProblems", sizeof(struct session_problems), TABLE_NO_EXTRA, problems_fields,
+};
+
 /* NodeMessage is written even if empty: "" means that the engine answers. */
 static const struct field report_fields[] = {
 	ROW_TABLE(session_report, statuses, "Statuses", FIELD_LIST, OMIT, &status_table),
@@ -283,6 +301,7 @@ static const struct field report_fields[] = {
 		  &session_holdings_table),
 	ROW_TABLE(session_report, traffic, "Traffic", FIELD_LIST, OMIT, &traffic_table),
 	ROW_TABLE(session_report, load, "Load", FIELD_POINTER, OMIT, &load_table),
+	ROW_TABLE(session_report, problems, "Problems", FIELD_POINTER, SINCE(2), &problems_table),
 	ROW_TABLE(session_report, attach, "Attach", FIELD_LIST, OMIT, &task_table),
 	ROW(session_report, resync, "Resync", FIELD_BOOL, OMIT),
 	ROW(session_report, left, "Left", FIELD_BOOL, OMIT),

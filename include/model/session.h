@@ -11,6 +11,7 @@
 #ifndef SB_MODEL_SESSION_H
 #define SB_MODEL_SESSION_H
 #include "model/node.h"
+#include "model/problem.h"
 #include "model/task.h"
 
 /*
@@ -258,6 +259,11 @@ struct session_load {
 	uint64_t cert_left_s;	/* of a certificate whose renewal is overdue; else 0 */
 };
 
+/* All present problems of the node. Sent after each change, and in a new session if it has any. */
+struct session_problems {
+	struct list items;	/* struct problem */
+};
+
 struct session_report {
 	struct list statuses;	/* struct session_status; only the newest one of each task */
 	struct node_description *description;	/* when it changed */
@@ -267,6 +273,7 @@ struct session_report {
 				 * should run elsewhere */
 	struct session_log *log;
 	const struct session_load *load;	/* such a report has nothing else */
+	struct session_problems *problems;	/* likewise */
 	struct session_output *output;
 	struct session_usage *usage;
 	struct session_copied *copied;

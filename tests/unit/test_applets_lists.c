@@ -262,13 +262,15 @@ TEST(the_doctor_says_what_is_wrong_and_what_to_do)
 		"h2: it cannot connect to the manager at 192.0.2.1:2377: no answer?\n"
 		"    Open TCP port 2377 there and between the hosts (with ufw: ufw allow "
 		"2377/tcp)\n"
+		"h2: its newer swarmbox reports a problem: x \n"
+		"    Run 'swarmbox doctor' there\n"
 		"h3: it is down, and was not checked\n"
 		"    Start swarmbox there: swarmbox manager\n"
-		"2 nodes checked, 3 problems found\n");
+		"2 nodes checked, 4 problems found\n");
 	CHECK_INT(f.status, NETWORK_UNHEALTHY);
 	cli_fake_done(&f);
 	run_words(&f, network_commands, "doctor --format {{.Node}}", checked_nodes);
-	CHECK_STR(buf_str(&f.out), "h2\nh2\nh3\n");
+	CHECK_STR(buf_str(&f.out), "h2\nh2\nh2\nh3\n");
 	cli_fake_done(&f);
 }
 

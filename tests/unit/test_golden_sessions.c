@@ -209,6 +209,8 @@ TEST(each_report_has_its_golden_bytes)
 	REPORT("holdings", .holdings = &(struct session_holdings){
 		.more = 1, .is_measured = 1, .items = { &(struct session_holding){
 		"data", 9, .is_empty = 1, .is_shared = 1, .bytes = &(uint64_t){ 4096 } }, 1 } });
+	REPORT("problems", .problems = &(struct session_problems){
+		.items = { &(struct problem){ "folder", "/data", "Read-only file system" }, 1 } });
 	REPORT("resync", .resync = 1);
 	REPORT("left", .left = 1);
 	check_all_kinds_seen(&session_report_table);

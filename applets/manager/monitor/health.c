@@ -58,6 +58,16 @@ static void add_volume_problem(void *context, enum health_severity severity, con
 	add_problem(context, (enum severity)severity, rule, "%s", text);
 }
 
+/* Alerts tell such problems apart by their subject, too. */
+static void add_node_problem(void *context, const struct node_finding *n)
+{
+	struct findings *f = context;
+
+	if (f->counts[n->severity]++ < PROBLEMS_MAX)
+		json_printf(f->w, "{'severity':%s,'rule':%s,'object':%s,'subject':%s,'text':%s}",
+			    severity_names[n->severity], n->kind, n->node_id, n->subject, n->text);
+}
+
 /* Returns ": text", or "" without a text. */
 static const char *as_reason(const struct findings *f, const char *text)
 {
@@ -350,6 +360,7 @@ void health_write(struct call *c, struct json_writer *w)
 		judge_binary(&f, state_entry(e));
 		judge_node(&f, state_entry(e), monitor_load_of(&c->api->monitor, state_entry(e)));
 	}
+	node_problems_judge(&c->api->monitor.problems, c->turn, add_node_problem, &f);
 	for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e; e = map_next(e)) {
 		f.object = e->key.data;
 		judge_service(&f, state_entry(e));

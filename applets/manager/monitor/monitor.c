@@ -26,6 +26,7 @@ void monitor_reset(struct monitor *m)
 	while (m->usages.count)
 		mem_free(map_remove(&m->usages, map_first(&m->usages)->key));
 	sizes_reset(&m->sizes);
+	node_problems_done(&m->problems);
 	m->catalog_index = 0;
 	view_lose_all(m);
 }
@@ -87,6 +88,7 @@ void monitor_note(struct api *api, const struct state *state, const struct chang
 		mem_free(map_remove(&m->usages, slice_of(change->id)));
 	if (change->action == CHANGE_REMOVE && !service_id) {
 		sizes_forget(&m->sizes, change->id);
+		node_problems_forget(&m->problems, change->id);
 		map_remove(&m->restarts, slice_of(change->id));
 		mem_free(map_remove(&m->loads, slice_of(change->id)));
 	}
@@ -232,6 +234,7 @@ void monitor_metrics(const struct monitor *m, const struct state *state, struct 
 	write_states(state, OBJECT_TASK, task_state_names, out);
 	write_service_metrics(m, state, out);
 	write_copy_metrics(state, out);
+	node_problems_metrics(&m->problems, state, out);
 }
 
 /* This manager's own metrics need no leader. */

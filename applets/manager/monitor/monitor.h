@@ -14,6 +14,7 @@
  */
 #ifndef SB_APPLETS_MANAGER_MONITOR_H
 #define SB_APPLETS_MANAGER_MONITOR_H
+#include "applets/manager/monitor/node_problems.h"
 #include "applets/manager/monitor/sizes.h"
 #include "applets/manager/state/state.h"
 #include "model/session.h"
@@ -23,6 +24,7 @@ struct api_context;
 struct metrics;
 
 struct monitor {
+	struct node_problems problems;
 	struct sizes sizes;	/* of the nodes' volumes; all below is private */
 	struct map loads;	/* node id -> struct load_history */
 	struct map restarts;	/* service id -> number */

@@ -1,0 +1,173 @@
+/* Implements node_problems.h. */
+#include "applets/manager/monitor/node_problems.h"
+#include <stdio.h>
+#include "applets/manager/monitor/private.h"
+#include "base/mem.h"
+#include "codec/metrics.h"
+
+enum {
+	NAMED_NODES_MAX = 3, /* in a finding; the others are counted */
+	FINDINGS_MAX = 1000, /* `health` lists fewer, and a step must stay short */
+};
+
+/* The nodes that report one problem. */
+struct shared_problem {
+	const struct problem *problem;
+	const struct node *nodes[NAMED_NODES_MAX];
+	uint32_t count;
+};
+
+void node_problems_forget(struct node_problems *p, const char *node_id)
+{
+	struct problems *list = map_remove(&p->lists, slice_of(node_id));
+
+	if (list)
+		problems_done(list);
+	mem_free(list);
+}
+
+void node_problems_done(struct node_problems *p)
+{
+	while (p->lists.count)
+		node_problems_forget(p, map_first(&p->lists)->key.data);
+	map_done(&p->lists);
+}
+
+void node_problems_take(struct node_problems *p, const char *node_id, const struct list *items)
+{
+	struct problems *list;
+
+	node_problems_forget(p, node_id);
+	if (!items->count)
+		return;
+	list = mem_new(sizeof(*list));
+	map_set(&p->lists, slice_of(node_id), list);
+	for (uint32_t i = 0; i < items->count && i < PROBLEMS_OF_NODE_MAX; i++)
+		problems_add(list, LIST_AT(items, struct problem, i));
+}
+
+/* Returns the first problem of a list that counts, or NULL. */
+static struct map_entry *first_counted_problem(const struct state *state, struct map_entry *list)
+{
+	const struct node *n = state_node(state, list->key.data);
+
+	if (!n || n->status.state == NODE_DOWN)
+		return NULL;
+	return map_first(&((const struct problems *)list->value)->items);
+}
+
+static bool is_about_absent_node(const struct state *state, const struct problem *problem)
+{
+	const struct node *other = state_node(state, problem->subject);
+
+	return other && other->status.state != NODE_READY;
+}
+
+static const char *show_subject(const struct state *state, const char *subject)
+{
+	const struct node *n = state_node(state, subject);
+	const struct service *s = state_service(state, subject);
+	const struct network *network = state_network(state, subject);
+
+	if (n)
+		return monitor_node_name(n);
+	if (s)
+		return s->spec.name;
+	return network ? network->spec.name : subject;
+}
+
+static const char *name_reporters(struct arena *a, const struct shared_problem *s)
+{
+	const char *text = s->count > 1 ? "nodes" : "node";
+
+	for (uint32_t i = 0; i < s->count && i < NAMED_NODES_MAX; i++)
+		text = arena_printf(a, "%s%s %s", text, i ? "," : "",
+				    monitor_node_name(s->nodes[i]));
+	if (s->count > NAMED_NODES_MAX)
+		text = arena_printf(a, "%s and %u more", text, s->count - NAMED_NODES_MAX);
+	return s->count > 1 ? arena_printf(a, "each of the %s", text) : text;
+}
+
+static struct node_finding word_finding(const struct api_context *turn,
+					const struct shared_problem *s)
+{
+	const struct problem *problem = s->problem;
+	const struct problem_words *words = problem_words(problem->kind);
+	const char *subject = show_subject(turn->state, problem->subject);
+	struct arena *a = turn->arena;
+
+	return (struct node_finding){
+		.severity = words->severity,
+		.kind = problem->kind,
+		.subject = problem->subject,
+		.node_id = s->nodes[0]->meta.id,
+		.text = arena_printf(a, "%s: %s. %s", name_reporters(a, s),
+				     problem_fill(a, words->cause, subject, problem->detail),
+				     problem_fill(a, words->remedy, subject, problem->detail)),
+	};
+}
+
+static void share_problem(struct map *shared, struct arena *a, const struct node *n,
+			  const struct problem *problem)
+{
+	char text[sizeof(struct errmsg) + PROBLEM_SUBJECT_MAX + PROBLEM_DETAIL_MAX];
+	struct shared_problem *s;
+
+	(void)snprintf(text, sizeof(text), "%s %s\t%s", problem->kind, problem->subject,
+		       problem->detail); /* it fits */
+	s = map_get(shared, slice_of(text));
+	if (!s && shared->count < FINDINGS_MAX) {
+		s = arena_new(a, sizeof(*s));
+		s->problem = problem;
+		map_set(shared, slice_of(text), s);
+	}
+	if (s && s->count++ < NAMED_NODES_MAX)
+		s->nodes[s->count - 1] = n;
+}
+
+void node_problems_judge(const struct node_problems *p, const struct api_context *turn,
+			 void (*found)(void *context, const struct node_finding *f), void *context)
+{
+	const struct state *state = turn->state;
+	struct map shared;
+
+	map_init(&shared);
+	for (struct map_entry *list = map_first(&p->lists); list; list = map_next(list)) {
+		for (struct map_entry *e = first_counted_problem(state, list); e; e = map_next(e)) {
+			if (!is_about_absent_node(state, e->value))
+				share_problem(&shared, turn->arena,
+					      state_node(state, list->key.data), e->value);
+		}
+	}
+	for (struct map_entry *e = map_first(&shared); e; e = map_next(e)) {
+		struct node_finding finding = word_finding(turn, e->value);
+
+		found(context, &finding);
+	}
+	map_done(&shared);
+}
+
+void node_problems_metrics(const struct node_problems *p, const struct state *state,
+			   struct metrics *out)
+{
+	static const char *const severities[] = { "notice", "warning", "critical" };
+	int count = 0;
+
+	for (struct map_entry *list = map_first(&p->lists); list; list = map_next(list)) {
+		for (struct map_entry *e = first_counted_problem(state, list);
+		     e && count < FINDINGS_MAX; e = map_next(e)) {
+			const struct problem *problem = e->value;
+
+			if (is_about_absent_node(state, problem))
+				continue;
+			if (!count++)
+				metrics_family(out,
+					       "swarm_node_problem gauge A present fault of a "
+					       "node; 'swarmbox health' has cause and remedy.");
+			metrics_sample(out, 1, "node rule subject severity",
+				       monitor_node_name(state_node(state, list->key.data)),
+				       problem->kind, show_subject(state, problem->subject),
+				       severities[problem_words(problem->kind)->severity]);
+		}
+	}
+}

@@ -1,0 +1,35 @@
+/* node_problems.h - the problems that the nodes have reported to this leader. Pure. */
+#ifndef SB_APPLETS_MANAGER_MONITOR_NODE_PROBLEMS_H
+#define SB_APPLETS_MANAGER_MONITOR_NODE_PROBLEMS_H
+#include "model/session.h"
+
+struct api_context;
+struct metrics;
+struct state;
+
+/* Zeroed at first. */
+struct node_problems {
+	struct map lists; /* private: node id -> struct problems */
+};
+
+/* A problem in words. Nodes that report the very same problem share a finding. */
+struct node_finding {
+	enum problem_severity severity;
+	const char *kind, *subject;
+	const char *node_id; /* of the first node */
+	const char *text; /* the nodes, the cause and the remedy */
+};
+
+/* Forgets all lists. */
+void node_problems_done(struct node_problems *p);
+/* Replaces the node's list. items: struct problem. */
+void node_problems_take(struct node_problems *p, const char *node_id, const struct list *items);
+void node_problems_forget(struct node_problems *p, const char *node_id);
+/* Passes on each finding, with texts in the turn's arena. Leaves out what a node that is down has
+ * reported, and what others report about such a node. */
+void node_problems_judge(const struct node_problems *p, const struct api_context *turn,
+			 void (*found)(void *context, const struct node_finding *f), void *context);
+/* Writes the same problems as a gauge. */
+void node_problems_metrics(const struct node_problems *p, const struct state *state,
+			   struct metrics *out);
+#endif

@@ -1,0 +1,75 @@
+/* Implements io/helper_problems.h. A confined helper can neither replace nor shorten the file, so
+ * it writes the whole list at the file's start, and a NUL ends the list. */
+#include "io/helper_problems.h"
+#include <fcntl.h>
+#include <stdio.h>
+#include <unistd.h>
+#include "io/helper.h"
+
+static struct problems own_problems;
+static int problems_fd = -1;
+
+static void name_problems_file(const char *netmap, const char *applet, char path[HELPER_PATH_MAX])
+{
+	(void)snprintf(path, HELPER_PATH_MAX, "%s.%s.problems", netmap, applet); /* it fits */
+}
+
+static bool store_own_problems(uint64_t changes_before)
+{
+	struct buf lines;
+
+	if (own_problems.changes == changes_before)
+		return false;
+	buf_init(&lines, PROBLEMS_TEXT_MAX);
+	problems_write(&own_problems, &lines);
+	if (problems_fd >= 0) /* after a failure, the next change tries again */
+		(void)!pwrite(problems_fd, buf_str(&lines), lines.len + 1, 0);
+	buf_done(&lines);
+	return true;
+}
+
+void helper_problems_open(const char *netmap, const char *applet)
+{
+	char path[HELPER_PATH_MAX];
+
+	name_problems_file(netmap, applet, path);
+	(void)unlink(path); /* it may not exist */
+	if (problems_fd >= 0)
+		close(problems_fd);
+	problems_fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	(void)store_own_problems(0);
+}
+
+bool helper_problem_set(enum problem_kind kind, const char *subject, const char *detail)
+{
+	uint64_t changes = own_problems.changes;
+
+	problems_set(&own_problems, kind, subject, detail);
+	return store_own_problems(changes);
+}
+
+bool helper_problem_clear(enum problem_kind kind, const char *subject)
+{
+	uint64_t changes = own_problems.changes;
+
+	problems_clear(&own_problems, kind, subject);
+	return store_own_problems(changes);
+}
+
+void helper_problems_read(const char *netmap, const char *applet, struct buf *lines)
+{
+	char path[HELPER_PATH_MAX];
+	struct slice rest, list;
+	struct buf text;
+
+	name_problems_file(netmap, applet, path);
+	buf_init(&text, PROBLEMS_TEXT_MAX);
+	if (file_read(path, PROBLEMS_TEXT_MAX, &text, NULL) == 0) {
+		rest = buf_slice(&text);
+		list = slice_cut(&rest, '\0');
+		buf_add_slice(lines, list);
+		if (list.len)
+			buf_add_char(lines, '\n');
+	}
+	buf_done(&text);
+}

@@ -1,0 +1,101 @@
+/* The words of each kind of problem, see model/problem.h. */
+#include "model/problem.h"
+
+/* clang-format off */
+const struct problem_words problem_kinds[PROBLEM_KINDS] = {
+	/* The host, before it runs a node */
+	[PROBLEM_SOCKET] = { "socket", PROBLEM_WARNING,
+		"no engine answers at $1",
+		"Install and start Docker or Podman (podman.socket), or name its socket with "
+		"--engine" },
+	[PROBLEM_SWARM] = { "swarm", PROBLEM_WARNING,
+		"its engine is in Docker's swarm mode",
+		"See 'swarmbox import-swarm --help'" },
+	[PROBLEM_FOLDER] = { "folder", PROBLEM_WARNING,
+		"it cannot write to $1",
+		"Name other folders: --data-dir on a disk, --run-dir in a tmpfs. All else may "
+		"be read-only" },
+	[PROBLEM_FULL] = { "full", PROBLEM_WARNING,
+		"it has only $1",
+		"Make room: 'docker system prune'. On a full disk containers keep running, but "
+		"a manager stores no changes" },
+	[PROBLEM_SLOW] = { "slow", PROBLEM_NOTICE,
+		"its disk needs $1 ms for a sync",
+		"Use it as a worker, or a faster disk: each change waits for most managers' "
+		"disks" },
+	[PROBLEM_NOEXEC] = { "noexec", PROBLEM_NOTICE,
+		"it cannot run programs in $1",
+		"Mount it without noexec. Only 'swarmbox upgrade' needs that" },
+	[PROBLEM_MEMORY] = { "memory", PROBLEM_NOTICE,
+		"it has only $1 MB of memory",
+		"That is enough for swarmbox, but hardly for dockerd: add swap, or use Podman" },
+	[PROBLEM_CLOCK] = { "clock", PROBLEM_WARNING,
+		"its clock is not set",
+		"Install chrony, or run 'date -s'. Until then it works as a node, but creates "
+		"no swarm and issues no certificate" },
+
+	/* The daemon, its rights and its processes */
+	[PROBLEM_ENGINE] = { "engine", PROBLEM_WARNING,
+		"its $1",
+		"Start the engine there" },
+
+	/* The kernel and the firewall */
+	[PROBLEM_IPTABLES] = { "iptables", PROBLEM_WARNING,
+		"its firewall cannot be opened for containers",
+		"Install iptables, or see 'swarmbox logs' there. Until then there are no "
+		"virtual IPs" },
+	[PROBLEM_NFTABLES] = { "nftables", PROBLEM_WARNING,
+		"its kernel refuses nftables: $1",
+		"Run 'modprobe nf_tables' (OpenWrt: install kmod-nft-nat, kmod-nft-fib). Until "
+		"then lb relays published ports, and there are no virtual IPs or encrypted "
+		"networks" },
+	[PROBLEM_VXLAN] = { "vxlan", PROBLEM_WARNING,
+		"its kernel refuses VXLAN: $1",
+		"Run 'modprobe vxlan' (OpenWrt: install kmod-vxlan; Ubuntu: "
+		"linux-modules-extra). Until then published ports work, but networks connect "
+		"only containers on the same node" },
+	[PROBLEM_BRIDGE] = { "bridge", PROBLEM_WARNING,
+		"its kernel lacks br_netfilter",
+		"Run 'modprobe br_netfilter' (OpenWrt: install kmod-br-netfilter; RHEL 10: "
+		"kernel-modules-extra). Until then names resolve to tasks, not to virtual IPs" },
+
+	/* Names and the tunnel */
+	[PROBLEM_TUN] = { "tun", PROBLEM_WARNING,
+		"its kernel has neither WireGuard nor /dev/net/tun",
+		"Run 'modprobe wireguard' (OpenWrt: install kmod-wireguard). Only encrypted "
+		"networks need it" },
+
+	/* Images and transfers */
+
+	/* lb and certificates */
+
+	/* What a node's probes find */
+	[PROBLEM_TCP] = { "tcp", PROBLEM_WARNING,
+		"it cannot connect to the manager at $1",
+		"Open TCP port 2377 there and between the hosts (with ufw: ufw allow 2377/tcp)" },
+	[PROBLEM_UDP] = { "udp", PROBLEM_WARNING,
+		"it receives no packets of the swarm's networks from $1",
+		"Open UDP port 4789, or init's --data-path-port, between the hosts: ufw allow "
+		"4789/udp" },
+	[PROBLEM_MTU] = { "mtu", PROBLEM_WARNING,
+		"it receives small packets from $1, but no full ones",
+		"Give both hosts' interfaces the MTU of the path, and create the networks again" },
+	[PROBLEM_CONTAINERS] = { "containers", PROBLEM_WARNING,
+		"its containers cannot reach those on $1",
+		"A firewall rule on one of both drops them: see 'nft list ruleset', 'iptables "
+		"-vnL'" },
+	[PROBLEM_ENCRYPTED] = { "encrypted", PROBLEM_WARNING,
+		"its containers in encrypted networks cannot reach those on $1",
+		"Open UDP port 2377 on both and between the hosts (with ufw: ufw allow "
+		"2377/udp; firewalld also needs 4790/udp)" },
+	[PROBLEM_NAMES] = { "names", PROBLEM_WARNING,
+		"its containers get no answer from dns in the network $1",
+		"A firewall rule drops their questions: allow port 53 from its interfaces sb-*" },
+	[PROBLEM_FAILED] = { "failed", PROBLEM_NOTICE,
+		"it was not checked: $1",
+		"Try again" },
+	[PROBLEM_DOWN] = { "down", PROBLEM_WARNING,
+		"it is $1, and was not checked",
+		"Start swarmbox there: swarmbox manager" },
+};
+/* clang-format on */
