@@ -104,6 +104,7 @@ static uint32_t count_range(const struct port_config *p, uint32_t count)
 
 	while (n < count && p[n].protocol == p->protocol &&
 	       p[n].published_port == p->published_port + n &&
+	       slice_equal(slice_of(p[n].host_ip), slice_of(p->host_ip)) &&
 	       p[n].target_port == p->target_port + n * (p[1].target_port != p->target_port))
 		n++;
 	return n;
@@ -129,8 +130,11 @@ const char *task_table_ports(struct arena *a, const struct list *ports, int host
 	}
 	qsort(p, count, sizeof(*p), compare_ports);
 	for (uint32_t i = 0; i < count; i += n) {
+		const char *at = p[i].host_ip ? p[i].host_ip : "*";
+
 		n = count_range(p + i, count - i);
-		text = arena_printf(a, "%s%s*:%s->%s/%s", text, *text ? ", " : "",
+		text = arena_printf(a, "%s%s%s:%s->%s/%s", text, *text ? ", " : "",
+			strchr(at, ':') ? arena_printf(a, "[%s]", at) : at,
 			range_text(a, p[i].published_port, p[i + n - 1].published_port),
 			range_text(a, p[i].target_port, p[i + n - 1].target_port),
 			protocols[p[i].protocol]);

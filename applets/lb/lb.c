@@ -84,11 +84,13 @@ static void update_backends(struct lb_port *p, const struct netmap_port *from,
 		const struct netmap_backend *b = &from->backends[i];
 		uint8_t elsewhere = b->node && b->node != own;
 
-		if (!elsewhere || (b->node->address && !b->closed))
-			list[count++] = (struct lb_target){ .task = b->task, .weight = 1,
-				.address = elsewhere ? b->node->address : b->address,
-				.port = elsewhere ? from->published : b->port,
-				.elsewhere = elsewhere };
+		if (elsewhere && (!b->node->address || b->closed))
+			continue;
+		elsewhere &= !from->address;	/* the other lb does not listen for us */
+		list[count++] = (struct lb_target){ .task = b->task, .weight = 1,
+			.address = elsewhere ? b->node->address : b->address,
+			.port = elsewhere ? from->published : b->port,
+			.elsewhere = elsewhere };
 	}
 	pool_set(p->pool, list, count);
 	mem_free(list);
@@ -160,7 +162,8 @@ void lb_update(struct lb *lb, const struct netmap *map)
 	for (uint32_t i = 0; i < map->port_count; i++) {
 		const struct netmap_port *from = &map->ports[i];
 
-		p = want_lb_port(lb, id, p, (struct lb_listen){ 0, from->published,
+		p = want_lb_port(lb, id, from->address ? NULL : p, (struct lb_listen){
+			from->address, from->published,
 			from->protocol == NETMAP_UDP ? LB_UDP : LB_TCP });
 		update_backends(p, from, own);
 	}
@@ -197,6 +200,7 @@ static int is_also_published(const struct lb *lb, struct lb_listen at)
 {
 	for (struct lb_port *p = NULL; (p = lb_next(lb, p)) != NULL;)
 		if (p->wanted && p->at.port == at.port &&
+		    (!p->at.address || !at.address || p->at.address == at.address) &&
 		    (p->at.kind == LB_UDP) == (at.kind == LB_UDP) && is_service_port(p))
 			return 1;
 	return 0;
@@ -325,6 +329,8 @@ static void write_port_status(struct lb_port *p, struct buf *out)
 	json_open_object(&w);
 	json_put_str(&w, "protocol", p->at.kind == LB_TCP ? "tcp" : "udp");
 	json_put_u64(&w, "published", p->at.port);
+	if (p->at.address)
+		json_put_u64(&w, "address", p->at.address);
 	json_put_str(&w, "service", p->record->entry->key.data);
 	if (!p->wanted)
 		json_put_bool(&w, "closed", 1);

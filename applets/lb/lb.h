@@ -97,7 +97,8 @@ uint32_t lb_choose_leavers(struct lb_user *users, uint32_t count, uint32_t most,
  * Writes a line for each published port whose state has changed since the last call (whole: all):
  * {"protocol":"tcp","published":4000,"service":"ID","error":"address already in use"}
  * "service" is the id of its record, "error" exists only after a failure, and "closed":true says
- * that the port was removed. Call it before lb_sweep.
+ * that the port was removed. A port with an address has "address", as a number. Call it before
+ * lb_sweep.
  */
 void lb_status(struct lb *lb, int whole, struct buf *out);
 #endif

@@ -49,7 +49,10 @@ static int bind_port(struct lb_app *app, struct lb_listen at, struct errmsg *msg
 {
 	int fd = lb_inherited(app, at), defer_s = at.kind != LB_TCP;
 
-	if (fd < 0)
+	/* In a swarm, the address may be another node's, or come later with a VPN. */
+	if (fd < 0 && at.address && app->options.netmap)
+		fd = sock_bind_ahead(at.address, at.port, at.kind != LB_UDP, msg);
+	else if (fd < 0)
 		fd = at.kind == LB_UDP ? sock_bind_udp(at.address, at.port, msg) :
 			sock_listen_tcp(at.address, at.port, msg);
 	if (fd < 0)

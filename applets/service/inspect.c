@@ -160,11 +160,14 @@ static void print_ports(struct buf *out, const struct service *s)
 		s->endpoint.spec.mode == ENDPOINT_DNSRR ? "dnsrr" : "vip");
 	if (s->endpoint.ports.count)
 		buf_add_str(out, "Ports:\n");
-	for (uint32_t i = 0; i < s->endpoint.ports.count; i++)
+	for (uint32_t i = 0; i < s->endpoint.ports.count; i++) {
 		buf_printf(out, " PublishedPort = %llu\n  Protocol = %s\n  TargetPort = %llu\n"
 			"  PublishMode = %s\n", (unsigned long long)p[i].published_port,
 			protocols[p[i].protocol], (unsigned long long)p[i].target_port,
 			p[i].publish_mode == PUBLISH_HOST ? "host" : "ingress");
+		if (p[i].host_ip)
+			buf_printf(out, "  HostIP = %s\n", p[i].host_ip);
+	}
 }
 
 /* A service stores the networks' ids. */

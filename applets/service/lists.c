@@ -280,8 +280,7 @@ static int is_removed(struct arena *a, const struct port_config *p, const struct
 		for (uint32_t k = 0; k < ports.count; k++) {
 			const struct port_config *r = (struct port_config *)ports.items + k;
 
-			if (same_port(p, r) && (!r->published_port ||
-			    r->published_port == p->published_port))
+			if (same_port(p, r) && (!r->published_port || ports_collide(r, p)))
 				return 1;
 		}
 	}
@@ -314,10 +313,11 @@ static int add_ports(struct arena *a, const struct strings *add, struct list *to
 static int merge_ports(struct arena *a, struct service_spec *spec, const struct service_flags *f,
 		       struct errmsg *msg)
 {
-	struct endpoint_spec *e;
+	struct endpoint_spec *e, *stored = spec->endpoint_spec;
 	const struct port_config *before;
 	struct port_config *kept;
 	struct list ports = { NULL, 0 };
+	int err;
 
 	if (!f->publish.count && !f->publish_rm.count && !f->endpoint_mode.given)
 		return 0;
@@ -339,7 +339,9 @@ static int merge_ports(struct arena *a, struct service_spec *spec, const struct 
 			kept[ports.count++] = before[i];
 	}
 	e->ports = ports;
-	return add_ports(a, &f->publish, &e->ports, msg);
+	err = add_ports(a, &f->publish, &e->ports, msg);
+	ports_open_addresses(a, stored, &spec->endpoint_spec);
+	return err;
 }
 
 /* Applies --cap-add and --cap-drop: adding a capability removes it from the dropped ones, and vice

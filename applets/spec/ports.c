@@ -3,6 +3,8 @@
 
 #include "applets/cli/words.h"
 #include "applets/spec/ports.h"
+#include "codec/ipv6.h"
+#include "codec/netmap.h"
 
 const char *const ports_protocols[] = { "tcp", "udp", "sctp", NULL };
 const char *const ports_modes[] = { "ingress", "host", NULL };
@@ -41,13 +43,38 @@ static int parse_choice(struct slice text, const char *const *names, int *index)
 	return ERR_INVALID;
 }
 
-/* Digits and dots, or an IPv6 address in or out of brackets. */
-static int is_port_address(struct slice s)
+int ports_parse_address(struct arena *a, struct slice text, const char **out, struct errmsg *msg)
 {
-	for (size_t i = 0; i < s.len; i++)
-		if (!memchr("0123456789abcdefABCDEF.:[]%", s.data[i], 27))
-			return 0;
-	return s.len >= 2;
+	enum { MULTICAST = 224 };	/* the first byte from which no host has an address */
+	struct slice bare = text;
+	char usual[IPV6_TEXT_MAX] = "::";
+	uint8_t ipv6[16];
+	uint32_t ipv4 = 0;
+
+	if (text.len >= 2 && text.data[0] == '[' && text.data[text.len - 1] == ']')
+		bare = (struct slice){ text.data + 1, text.len - 2 };
+	if (ipv4_parse(bare, &ipv4) == 0)
+		ipv4_format(ipv4, usual);
+	else if (ipv6_parse(bare, ipv6) == 0)
+		ipv6_format(ipv6, usual);
+	else if (text.len)
+		return port_error(msg, text, "is not an IP address");
+	if (ipv4 >> 24 >= MULTICAST || (ipv4 && ipv4 >> 24 == 0))
+		return port_error(msg, text, "cannot be an address of a host");
+	*out = strcmp(usual, "0.0.0.0") == 0 || strcmp(usual, "::") == 0 ? NULL :
+	       arena_str(a, slice_of(usual));
+	return 0;
+}
+
+int ports_is_ipv6(const struct port_config *p)
+{
+	return p->host_ip && strchr(p->host_ip, ':');
+}
+
+int ports_collide(const struct port_config *a, const struct port_config *b)
+{
+	return a->published_port == b->published_port && a->protocol == b->protocol &&
+	       (!a->host_ip || !b->host_ip || strcmp(a->host_ip, b->host_ip) == 0);
 }
 
 /* What stands behind the last c, which is cut off *rest; all of it without a c. */
@@ -81,47 +108,45 @@ static int check_ranges(struct slice text, const struct range *published,
 }
 
 static void list_ports(struct arena *a, const struct range *published, const struct range *target,
-		       int protocol, struct list *out)
+		       const struct port_config *rest, struct list *out)
 {
 	uint64_t count = published->count > target->count ? published->count : target->count;
 	struct port_config *p = arena_array(a, (size_t)count, sizeof(*p));
 
 	for (uint64_t i = 0; i < count; i++) {
-		p[i].protocol = protocol;
+		p[i] = *rest;
 		p[i].target_port = target->first + (target->count > 1 ? i : 0);
 		p[i].published_port = published->first ? published->first + i : 0;
 	}
 	*out = (struct list){ p, (uint32_t)count };
 }
 
-int ports_parse(struct arena *a, struct slice text, struct list *out, struct slice *address,
-		struct errmsg *msg)
+int ports_parse(struct arena *a, struct slice text, struct list *out, struct errmsg *msg)
 {
 	struct slice name = text, rest = slice_cut(&name, '/');
 	struct slice target_text = cut_last(&rest, ':'), published_text = cut_last(&rest, ':');
 	struct range target = { 0, 0 }, published = { 0, 0 };
-	int protocol = PROTOCOL_TCP, err;
+	struct port_config all = { .protocol = PROTOCOL_TCP };
+	int err = ports_parse_address(a, rest, &all.host_ip, msg);
 
-	if (rest.len && !is_port_address(rest))
-		return port_error(msg, rest, "is not an IP address");
-	err = parse_range(target_text, 1, &target, msg);
+	if (err == 0)
+		err = parse_range(target_text, 1, &target, msg);
 	if (err == 0 && published_text.len)
 		err = parse_range(published_text, 0, &published, msg);
-	if (err == 0 && name.data && parse_choice(name, ports_protocols, &protocol) < 0)
+	if (err == 0 && name.data && parse_choice(name, ports_protocols, &all.protocol) < 0)
 		err = port_error(msg, name, "is not a protocol: tcp, udp or sctp");
 	if (err == 0)
 		err = check_ranges(text, &published, &target, msg);
 	if (err < 0)
 		return err;
-	*address = rest;
-	list_ports(a, &published, &target, protocol, out);
+	list_ports(a, &published, &target, &all, out);
 	return 0;
 }
 
 /* ---- the long form of --publish ------------------------------------------------ */
 
-static int set_port_field(struct port_config *p, struct slice key, struct slice value,
-		     struct errmsg *msg)
+static int set_port_field(struct arena *a, struct port_config *p, struct slice key,
+			  struct slice value, struct errmsg *msg)
 {
 	if (slice_is(key, "target")) {
 		if (slice_to_u64(value, 65535, &p->target_port) < 0 || p->target_port == 0)
@@ -135,6 +160,8 @@ static int set_port_field(struct port_config *p, struct slice key, struct slice 
 	} else if (slice_is(key, "mode")) {
 		if (parse_choice(value, ports_modes, &p->publish_mode) < 0)
 			return port_error(msg, value, "is not ingress or host");
+	} else if (slice_is(key, "host_ip")) {
+		return ports_parse_address(a, value, &p->host_ip, msg);
 	} else {
 		return errmsg_set(msg, ERR_INVALID, "unknown field \"%.*s\"", SLICE_SHOWN(key));
 	}
@@ -143,28 +170,84 @@ static int set_port_field(struct port_config *p, struct slice key, struct slice 
 
 int ports_parse_flag(struct arena *a, const char *text, struct list *out, struct errmsg *msg)
 {
-	struct slice address = { NULL, 0 };
 	struct port_config *p;
 	struct strings fields;
 	int err;
 
-	if (!strchr(text, '=')) {
-		err = ports_parse(a, slice_of(text), out, &address, msg);
-		if (err == 0 && address.len)
-			err = errmsg_set(msg, ERR_INVALID, "\"%.*s\": a service publishes on all "
-				"addresses of a node: leave \"%.*s:\" out",
-				SLICE_SHOWN(slice_of(text)), SLICE_SHOWN(address));
-		return err;
-	}
+	if (!strchr(text, '='))
+		return ports_parse(a, slice_of(text), out, msg);
 	err = words_csv(a, text, &fields, msg);
 	p = arena_new(a, sizeof(*p));
 	for (uint32_t i = 0; err == 0 && i < fields.count; i++) {
 		struct slice value = slice_of(fields.items[i]), key = slice_cut(&value, '=');
 
-		err = set_port_field(p, key, value, msg);
+		err = set_port_field(a, p, key, value, msg);
 	}
 	if (err == 0 && p->target_port == 0)
 		err = port_error(msg, slice_of(text), "needs target=");
 	*out = (struct list){ p, 1 };
 	return err;
+}
+
+/* ---- addresses in an update ---------------------------------------------------- */
+
+static int is_same_publication(const struct port_config *a, const struct port_config *b)
+{
+	return a->protocol == b->protocol && a->published_port == b->published_port &&
+	       (a->published_port || a->target_port == b->target_port);
+}
+
+/* Returns the address that ports[i] has in the stored list, or NULL. A number may be published at
+ * several addresses: then the order counts. */
+static const char *find_stored_address(const struct list *stored, const struct port_config *ports,
+				       uint32_t i)
+{
+	const char *found = NULL;
+	uint32_t earlier = 0, seen = 0;
+
+	for (uint32_t k = 0; k < i; k++)
+		earlier += is_same_publication(&ports[k], &ports[i]) ? 1 : 0;
+	for (uint32_t k = 0; k < stored->count && seen <= earlier; k++) {
+		const struct port_config *p = LIST_AT(stored, struct port_config, k);
+
+		if (!is_same_publication(p, &ports[i]))
+			continue;
+		found = p->host_ip;
+		seen++;
+	}
+	return found;
+}
+
+/* instead: NULL, or what a port gets in place of its stored address. */
+static void fill_addresses(struct arena *a, const struct endpoint_spec *stored,
+			   struct endpoint_spec **spec, const char *instead)
+{
+	struct port_config *ports;
+	int has_address = 0;
+
+	for (uint32_t i = 0; stored && i < stored->ports.count; i++)
+		has_address |= LIST_AT(&stored->ports, struct port_config, i)->host_ip != NULL;
+	if (!has_address || !*spec)
+		return;
+	*spec = model_copy(a, &endpoint_spec_table, *spec);
+	ports = (*spec)->ports.items;
+	for (uint32_t i = 0; i < (*spec)->ports.count; i++) {
+		const char *had = ports[i].host_ip ? NULL :
+				  find_stored_address(&stored->ports, ports, i);
+
+		if (had)
+			ports[i].host_ip = instead ? instead : arena_str(a, slice_of(had));
+	}
+}
+
+void ports_keep_addresses(struct arena *a, const struct endpoint_spec *stored,
+			  struct endpoint_spec **spec)
+{
+	fill_addresses(a, stored, spec, NULL);
+}
+
+void ports_open_addresses(struct arena *a, const struct endpoint_spec *stored,
+			  struct endpoint_spec **spec)
+{
+	fill_addresses(a, stored, spec, "0.0.0.0");
 }

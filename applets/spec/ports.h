@@ -18,12 +18,27 @@ extern const char *const ports_protocols[], *const ports_modes[];
 
 /*
  * The short form: *out becomes one struct port_config or, for ranges, up to MODEL_LIST_MAX.
- * *address is what stands before the published port, or the empty slice: a service listens on all
- * addresses of a node, so the caller refuses or warns. 0, ERR_INVALID or ERR_LIMIT, with msg.
+ * 0, ERR_INVALID or ERR_LIMIT, with msg.
  */
-int ports_parse(struct arena *a, struct slice text, struct list *out, struct slice *address,
-		struct errmsg *msg);
-/* --publish: the short form without an address, or "published=,target=,protocol=,mode=". As
- * ports_parse. */
+int ports_parse(struct arena *a, struct slice text, struct list *out, struct errmsg *msg);
+/* --publish: the short form, or "published=,target=,protocol=,mode=,host_ip=". As ports_parse. */
 int ports_parse_flag(struct arena *a, const char *text, struct list *out, struct errmsg *msg);
+/* Reads a port's host_ip: an address of IPv4, or of IPv6 with or without brackets. *out: its usual
+ * text in a; NULL for "", 0.0.0.0 and ::, which mean all addresses. 0, or ERR_INVALID with msg. */
+int ports_parse_address(struct arena *a, struct slice text, const char **out, struct errmsg *msg);
+/* Returns 1 if the port's address is of IPv6. Only host mode can open such a port. */
+int ports_is_ipv6(const struct port_config *p);
+/* Returns 1 if both ports have the same number and protocol, and an address in common. */
+int ports_collide(const struct port_config *a, const struct port_config *b);
+
+/*
+ * Docker's clients drop host_ip when they update a service. So in an update, a port without it
+ * keeps the address that it has in the stored spec, which may be NULL. The API calls
+ * ports_keep_addresses for that. A client that means all addresses calls ports_open_addresses,
+ * which says "0.0.0.0" for those ports. Both replace *spec by a copy in a, if anything changes.
+ */
+void ports_keep_addresses(struct arena *a, const struct endpoint_spec *stored,
+			  struct endpoint_spec **spec);
+void ports_open_addresses(struct arena *a, const struct endpoint_spec *stored,
+			  struct endpoint_spec **spec);
 #endif

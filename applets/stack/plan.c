@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "applets/spec/ports.h"
 #include "applets/stack/plan.h"
 #include "http/url.h"
 #include "model/payload.h"
@@ -353,6 +354,7 @@ static struct plan_step *update_service(struct planner *p, const struct service_
 	spec.task_template.placement = &placement;
 	spec.task_template.force_update = s->spec.task_template.force_update;
 	keep_image(&spec.task_template, want, s);
+	ports_open_addresses(p->arena, s->spec.endpoint_spec, &spec.endpoint_spec);
 	if (pushed && strcmp(container.image, old->image) == 0)
 		container.labels = labels_with(p->arena, &container.labels, PUSHED_LABEL, pushed);
 	step = add_step(p, arena_printf(p->arena, "/services/%s/update?version=%llu", s->meta.id,

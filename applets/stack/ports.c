@@ -9,6 +9,7 @@
 static int claim_port(struct loader *l, const struct yaml *at, const struct port_config *p)
 {
 	const char *key, *service = arena_str(l->arena, l->path[1]), *other;
+	const struct map_entry *any;
 
 	if (l->port_count++ == STACK_PORTS_MAX)
 		return load_error(l, ERR_LIMIT, at, "the file has more than %d ports",
@@ -22,7 +23,13 @@ static int claim_port(struct loader *l, const struct yaml *at, const struct port
 		return 0;
 	key = arena_printf(l->arena, "%u/%s", (unsigned)p->published_port,
 		ports_protocols[p->protocol]);
-	other = map_set(&l->published, slice_of(key), (void *)(uintptr_t)service);
+	/* The claim for all addresses sorts first, before those for single ones. */
+	any = map_from(&l->published, slice_of(key));
+	other = any && (p->host_ip ? slice_is(any->key, key) : slice_has_prefix(any->key, key)) ?
+		any->value :
+		map_set(&l->published, slice_of(arena_printf(l->arena, "%s%s", key,
+							     p->host_ip ? p->host_ip : "")),
+			(void *)(uintptr_t)service);
 	if (other)
 		return load_fail(l, at, "port %s is already published by service \"%.*s\"", key,
 			SLICE_SHOWN(slice_of(other)));
@@ -36,6 +43,11 @@ static int add_port(struct loader *l, const struct yaml *at, const struct port_c
 
 	if (ports->count == MODEL_LIST_MAX)
 		return load_error(l, ERR_LIMIT, at, "more than %d ports", MODEL_LIST_MAX);
+	if (ports_is_ipv6(p) && p->publish_mode == PUBLISH_INGRESS) {
+		load_warn(l, at, "port %u is not published at %s: an IPv6 address needs "
+			"\"mode: host\"", (unsigned)p->target_port, p->host_ip);
+		return 0;
+	}
 	item = load_item(l, ports, sizeof(*item));
 	*item = *p;
 	return claim_port(l, at, p);
@@ -43,15 +55,11 @@ static int add_port(struct loader *l, const struct yaml *at, const struct port_c
 
 static int load_short_port(struct loader *l, const struct yaml *item, struct list *ports)
 {
-	struct slice address = { NULL, 0 };
 	struct list found = { NULL, 0 };
-	int err = ports_parse(l->arena, item->text, &found, &address, l->msg);
+	int err = ports_parse(l->arena, item->text, &found, l->msg);
 
 	if (err < 0)
 		return load_placed(l, err, item);
-	if (address.len && !slice_is(address, "0.0.0.0") && !slice_is(address, "[::]"))
-		load_warn(l, item, "the address in \"%.*s\" is ignored: the service listens on all",
-			SLICE_SHOWN(item->text));
 	for (uint32_t i = 0; i < found.count && err == 0; i++)
 		err = add_port(l, item, LIST_AT(&found, struct port_config, i), ports);
 	return err;
@@ -91,6 +99,15 @@ static int load_published(struct loader *l, const struct yaml *value, void *to)
 	return load_port(l, &first, to);
 }
 
+static int load_host_ip(struct loader *l, const struct yaml *value, void *to)
+{
+	if (value->type != YAML_SCALAR)
+		return load_fail(l, value, "must be an IP address");
+	if (ports_parse_address(l->arena, value->text, to, l->msg) < 0)
+		return load_placed(l, ERR_INVALID, value);
+	return 0;
+}
+
 static const struct key port_keys[] = {
 	{ "target", load_port, offsetof(struct port_config, target_port), KEY_LOAD },
 	{ "published", load_published, offsetof(struct port_config, published_port), KEY_LOAD },
@@ -98,7 +115,7 @@ static const struct key port_keys[] = {
 	{ "mode", load_mode, offsetof(struct port_config, publish_mode), KEY_LOAD },
 	{ "name", NULL, 0, KEY_IGNORED },
 	{ "app_protocol", NULL, 0, KEY_IGNORED },
-	{ "host_ip", NULL, 0, KEY_IGNORED },
+	{ "host_ip", load_host_ip, offsetof(struct port_config, host_ip), KEY_LOAD },
 	{ NULL },
 };
 

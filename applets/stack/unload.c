@@ -51,7 +51,7 @@ static const char service_rules[] =
 	  "Labels EndpointSpec.Mode:endpoint_mode UpdateConfig::" UPDATE "RollbackConfig::" UPDATE
 	"} "
 	"EndpointSpec.Ports:ports:{ TargetPort:target PublishedPort:published Protocol "
-	  "PublishMode:mode } ";
+	  "PublishMode:mode HostIP:host_ip } ";
 
 static const char volume_rules[] =
 	"Source:name VolumeOptions:.:{ Labels DriverConfig:.:{ Name:driver Options:driver_opts } }";

@@ -26,13 +26,14 @@ static void take_port_status(struct worker *w, const struct json *port)
 	struct slice error = json_string(json_get(port, "error"));
 	const char *service = arena_str(&w->fx->arena, json_string(json_get(port, "service")));
 	struct errmsg *why = NULL;
-	uint64_t published;
+	uint64_t published, address = 0;
 	char *key;
 
 	if (json_to_u64(json_get(port, "published"), &published) < 0)
 		return;
-	key = arena_printf(&w->fx->arena, "%s %.*s/%llu", service, SLICE_ARGS(protocol),
-			   (unsigned long long)published);
+	(void)json_to_u64(json_get(port, "address"), &address);	/* most ports have none */
+	key = arena_printf(&w->fx->arena, "%s %.*s/%llu %x", service, SLICE_ARGS(protocol),
+			   (unsigned long long)published, (unsigned)address);
 	if (error.len) {
 		why = mem_new(sizeof(*why));
 		errmsg_set(why, 0, SESSION_PORT_CLOSED "%llu/%.*s is not served on this node: %.*s",

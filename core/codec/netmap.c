@@ -95,6 +95,8 @@ static void build_port(const struct netmap *map, const struct netmap_port *port,
 	json_open_object(w);
 	json_put_str(w, "protocol", protocol_names[port->protocol]);
 	json_put_u64(w, "published", port->published);
+	if (port->address)
+		put_address(w, "address", port->address);
 	json_put_str(w, "service", port->service);
 	json_write_key(w, "backends");
 	json_open_array(w);
@@ -212,6 +214,24 @@ static void build_network(const struct netmap *map, const struct netmap_network 
 	json_close_object(w);
 }
 
+static void build_port_list(const struct netmap *map, const char *key, int is_bound,
+			    struct json_writer *w)
+{
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; i < map->port_count; i++) {
+		if ((map->ports[i].address != 0) != is_bound)
+			continue;
+		if (count++ == 0) {
+			json_write_key(w, key);
+			json_open_array(w);
+		}
+		build_port(map, &map->ports[i], w);
+	}
+	if (count)
+		json_close_array(w);
+}
+
 void netmap_build(const struct netmap *map, struct buf *out)
 {
 	struct json_writer w;
@@ -229,13 +249,8 @@ void netmap_build(const struct netmap *map, struct buf *out)
 	put_name_list(&w, "routes", map->routes, map->route_count);
 	if (map->is_traefik)
 		json_put_bool(&w, "traefik", 1);
-	if (map->port_count) {
-		json_write_key(&w, "ports");
-		json_open_array(&w);
-		for (uint32_t i = 0; i < map->port_count; i++)
-			build_port(map, &map->ports[i], &w);
-		json_close_array(&w);
-	}
+	build_port_list(map, "ports", 0, &w);
+	build_port_list(map, "bound_ports", 1, &w);
 	if (map->network_count) {
 		json_write_key(&w, "networks");
 		json_open_array(&w);
@@ -503,19 +518,52 @@ static int parse_networks(struct parse *p, const struct json *list, struct netma
 	return err;
 }
 
-/* Returns less than 0 if a precedes b in a netmap. */
-static int compare_netmap_ports(const struct netmap_port *a, const struct netmap_port *b)
+int netmap_compare_ports(const void *left, const void *right)
 {
+	const struct netmap_port *a = left, *b = right;
+
+	if (a->address != b->address)
+		return a->address < b->address ? -1 : 1;
 	if (a->protocol != b->protocol)
 		return a->protocol < b->protocol ? -1 : 1;
 	return (int)a->published - (int)b->published;
+}
+
+static int parse_port_lists(struct parse *p, const struct json *root, struct netmap *map)
+{
+	const struct json *lists[] = { json_get(root, "ports"), json_get(root, "bound_ports") };
+	size_t count = json_count(lists[0]) + json_count(lists[1]);
+
+	for (int i = 0; i < 2; i++) {
+		if (lists[i] && json_type(lists[i]) != JSON_ARRAY)
+			return errmsg_set(p->msg, ERR_INVALID, "netmap: ports: no list");
+	}
+	if (count > NETMAP_PORTS_MAX)
+		return errmsg_set(p->msg, ERR_LIMIT, "netmap: too many ports");
+	map->ports = arena_array(p->arena, count, sizeof(*map->ports));
+	for (int i = 0; i < 2; i++)
+		for (const struct json *e = json_first(lists[i]); e; e = json_next(e), p->place++) {
+			struct netmap_port *port = &map->ports[p->place];
+			int err = parse_port(p, e, port);
+
+			if (err < 0)
+				return err;
+			if (i && (ipv4_parse(json_string(json_get(e, "address")),
+					     &port->address) < 0 || !port->address))
+				return fail_port(p, ERR_INVALID, "a bound port without address");
+			if (p->place > 0 && netmap_compare_ports(port - 1, port) >= 0)
+				return fail_port(p, ERR_INVALID, "not sorted by protocol and port, "
+						 "or duplicate");
+		}
+	map->port_count = p->place;
+	return 0;
 }
 
 int netmap_parse(struct arena *a, struct slice text, struct netmap *map, struct errmsg *msg)
 {
 	struct netmap result = { 0 };
 	struct parse p = { .arena = a, .msg = msg, .map = &result, .list = "ports" };
-	const struct json *root, *list, *node;
+	const struct json *root;
 	int err = json_parse(a, text, &root, msg);
 
 	if (err < 0)
@@ -529,24 +577,9 @@ int netmap_parse(struct arena *a, struct slice text, struct netmap *map, struct 
 	err = parse_nodes(&p, json_get(root, "nodes"), &result);
 	if (err < 0)
 		return err;
-	list = json_get(root, "ports");
-	if (list && json_type(list) != JSON_ARRAY)
-		return errmsg_set(msg, ERR_INVALID, "netmap: ports: no list");
-	if (json_count(list) > NETMAP_PORTS_MAX)
-		return errmsg_set(msg, ERR_LIMIT, "netmap: too many ports");
-	result.ports = arena_array(a, json_count(list), sizeof(*result.ports));
-	for (node = json_first(list); node; node = json_next(node)) {
-		struct netmap_port *port = &result.ports[p.place];
-
-		err = parse_port(&p, node, port);
-		if (err < 0)
-			return err;
-		if (p.place > 0 && compare_netmap_ports(port - 1, port) >= 0)
-			return fail_port(&p, ERR_INVALID, "not sorted by protocol and port, or "
-					 "duplicate");
-		p.place++;
-	}
-	result.port_count = p.place;
+	err = parse_port_lists(&p, root, &result);
+	if (err < 0)
+		return err;
 	err = parse_networks(&p, json_get(root, "networks"), &result);
 	if (err == 0)
 		err = parse_names(&p, json_get(root, "routes"), &result.routes,

@@ -177,6 +177,8 @@ static void put_port_members(struct create *c, const char *key, int bind)
 			if (!same_target(p, q))
 				continue;
 			json_open_object(c->w);
+			if (q->host_ip)
+				json_put_str(c->w, "HostIp", q->host_ip);
 			json_put_str(c->w, "HostPort", q->published_port
 				? arena_printf(c->a, "%u", (unsigned)q->published_port) : "");
 			json_close_object(c->w);

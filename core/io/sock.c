@@ -82,18 +82,25 @@ static struct sockaddr_in inet_address(uint32_t address, uint16_t port)
 }
 
 /* Opens and binds a socket. share: SO_REUSEADDR, SO_REUSEPORT, or 0. */
-static int bind_socket(uint32_t address, uint16_t port, int type, int share, struct errmsg *msg)
+static int bind_new_socket(struct sockaddr_in to, int type, int share, int is_ahead,
+			   struct errmsg *msg)
 {
-	struct sockaddr_in to = inet_address(address, port);
 	int fd = socket(AF_INET, type | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 
 	if (fd < 0)
 		return refuse_socket(msg, errno);
 	if (share)
 		switch_on(fd, SOL_SOCKET, share);
+	if (is_ahead)
+		switch_on(fd, IPPROTO_IP, IP_FREEBIND);
 	if (bind(fd, (struct sockaddr *)&to, sizeof(to)) < 0)
 		return close_and_refuse(fd, msg, errno);
 	return fd;
+}
+
+static int bind_socket(uint32_t address, uint16_t port, int type, int share, struct errmsg *msg)
+{
+	return bind_new_socket(inet_address(address, port), type, share, 0, msg);
 }
 
 int sock_parse_address(struct slice text, uint32_t *address, uint16_t *port)
@@ -126,6 +133,14 @@ int sock_bind_udp(uint32_t address, uint16_t port, struct errmsg *msg)
 {
 	/* With SO_REUSEADDR a second process could steal the port. */
 	return bind_socket(address, port, SOCK_DGRAM, 0, msg);
+}
+
+int sock_bind_ahead(uint32_t address, uint16_t port, int is_tcp, struct errmsg *msg)
+{
+	int fd = bind_new_socket(inet_address(address, port), is_tcp ? SOCK_STREAM : SOCK_DGRAM,
+				 is_tcp ? SO_REUSEADDR : 0, 1, msg);
+
+	return is_tcp ? start_listening(fd, msg) : fd;
 }
 
 int sock_bind_shared(uint32_t address, uint16_t port, int is_tcp, struct errmsg *msg)

@@ -39,6 +39,7 @@ static const struct field port_fields[] = {
 	ROW(port_config, target_port, "TargetPort", FIELD_U64, OMIT),
 	ROW(port_config, published_port, "PublishedPort", FIELD_U64, OMIT),
 	ROW_ENUM(port_config, publish_mode, "PublishMode", publish_names, 0),
+	ROW(port_config, host_ip, "HostIP", FIELD_STRING, SINCE(2) | FIELD_LENIENT),
 	{ 0 },
 };
 const struct table port_config_table = {

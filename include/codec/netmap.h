@@ -54,6 +54,8 @@ struct netmap_port {
 	const char *service;	/* service name */
 	struct netmap_backend *backends;
 	uint32_t backend_count;
+	uint32_t address;	/* the only one at which the port is open; 0: all. No node can reach
+				 * such a port through another node */
 };
 
 /* A task or a standalone container in one network. It is listed as soon as it has an address, so
@@ -112,7 +114,7 @@ struct netmap_network {
 /* A record. */
 struct netmap {
 	const char *id;			/* the service's id; "": none */
-	struct netmap_port *ports;	/* ordered by protocol, published; no duplicates */
+	struct netmap_port *ports;	/* ordered by netmap_compare_ports; no duplicates */
 	uint32_t port_count;
 	const char *node;		/* id of the receiving node; NULL: not stated */
 	struct netmap_node *nodes;	/* without an id, all nodes; else those of the tasks */
@@ -139,8 +141,12 @@ struct netmap {
  *  "services":[{"name":"s_web","aliases":["web"],"vip":"10.0.1.2",
  *   "ports":[{"name":"http","protocol":"tcp","port":80}],
  *   "tasks":[{"id":"ID","address":"10.0.1.3","node":0,"closed":true,"names":["s_web.1.ID"]}]}]}]
- * "node" is an index into "nodes" everywhere. Members that are NULL, 0 or empty are left out. */
+ * "node" is an index into "nodes" everywhere. Members that are NULL, 0 or empty are left out.
+ * Ports with an "address" are in a list "bound_ports": a node of level 1 would open them at all
+ * addresses, and ignores that list. */
 void netmap_build(const struct netmap *map, struct buf *out);
+/* Compares two struct netmap_port by address, protocol and number, as qsort wants it. */
+int netmap_compare_ports(const void *left, const void *right);
 /* Returns 1 if the record only removes the earlier record of its service. */
 int netmap_is_removal(const struct netmap *map);
 /* Appends `text`, a record without "node", with "node" added as its first member. */

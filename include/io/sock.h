@@ -28,6 +28,8 @@ int sock_parse_address(struct slice text, uint32_t *address, uint16_t *port);
 int sock_listen_tcp(uint32_t address, uint16_t port, struct errmsg *msg);
 /* Binds a datagram socket; same errors. */
 int sock_bind_udp(uint32_t address, uint16_t port, struct errmsg *msg);
+/* Opens either kind at an address that the host need not have yet (IP_FREEBIND). */
+int sock_bind_ahead(uint32_t address, uint16_t port, int is_tcp, struct errmsg *msg);
 /* Opens either kind so that the next process of the same user can bind the port before this one
  * releases it (SO_REUSEPORT). */
 int sock_bind_shared(uint32_t address, uint16_t port, int is_tcp, struct errmsg *msg);

@@ -26,6 +26,7 @@ struct port_config {
 	uint64_t target_port;
 	uint64_t published_port;	/* 0: swarmbox chooses a port */
 	int publish_mode;	/* enum publish_mode */
+	const char *host_ip;	/* the only address at which the port is open; NULL: all */
 	struct slice extra;
 };
 

@@ -186,8 +186,9 @@ TEST(a_bad_value_is_one_line_and_changes_nothing)
 	static const char *const pairs[][2] = {
 		{ "-p 70000 x",
 		  "--publish: \"70000\" is not a port or a range of ports (1 to 65535)" },
-		{ "-p 1.2.3.4:80:80 x", "--publish: \"1.2.3.4:80:80\": a service publishes on all "
-		  "addresses of a node: leave \"1.2.3.4:\" out" },
+		{ "-p 1.2.3:80:80 x", "--publish: \"1.2.3\" is not an IP address" },
+		{ "-p target=80,host_ip=224.0.0.1 x",
+		  "--publish: \"224.0.0.1\" cannot be an address of a host" },
 		{ "-p 80/xyz x", "--publish: \"xyz\" is not a protocol: tcp, udp or sctp" },
 		{ "-p 1-3:80-81 x", "--publish: \"1-3:80-81\": the two ranges differ in length" },
 		{ "-p target=80,colour=red x",

@@ -21,7 +21,7 @@ static void set_backends(struct world *w, int from, int n)
 		w->backends[i] = (struct netmap_backend){ .task = w->names[i],
 			.address = 0x0a000000u + (uint32_t)(from + i), .port = 80 };
 	}
-	w->port = (struct netmap_port){ NETMAP_TCP, 4000, "web", w->backends, (uint32_t)n };
+	w->port = (struct netmap_port){ NETMAP_TCP, 4000, "web", w->backends, (uint32_t)n, 0 };
 	w->map = (struct netmap){ .ports = &w->port, .port_count = 1 };
 	lb_update(&w->lb, &w->map);
 }
@@ -311,8 +311,8 @@ TEST(the_fullest_port_makes_room)
 {
 	struct world w;
 	struct netmap_port ports[3] = {
-		{ NETMAP_TCP, 80, "a", NULL, 0 }, { NETMAP_TCP, 81, "b", NULL, 0 },
-		{ NETMAP_UDP, 53, "c", NULL, 0 },
+		{ NETMAP_TCP, 80, "a", NULL, 0, 0 }, { NETMAP_TCP, 81, "b", NULL, 0, 0 },
+		{ NETMAP_UDP, 53, "c", NULL, 0, 0 },
 	};
 	struct netmap map = { .ports = ports, .port_count = 3 };
 
@@ -332,8 +332,8 @@ TEST(ports_come_and_go_in_order)
 {
 	struct world w;
 	struct netmap_port ports[4] = {
-		{ NETMAP_TCP, 80, "a", NULL, 0 }, { NETMAP_TCP, 4000, "b", NULL, 0 },
-		{ NETMAP_TCP, 5000, "c", NULL, 0 }, { NETMAP_UDP, 53, "d", NULL, 0 },
+		{ NETMAP_TCP, 80, "a", NULL, 0, 0 }, { NETMAP_TCP, 4000, "b", NULL, 0, 0 },
+		{ NETMAP_TCP, 5000, "c", NULL, 0, 0 }, { NETMAP_UDP, 53, "d", NULL, 0, 0 },
 	};
 	struct netmap map = { .ports = ports, .port_count = 4 };
 	struct lb_port *old;

@@ -87,6 +87,11 @@ static void forgive_differences(struct service_spec *spec, const struct service_
 	if (docker->dns_config && !docker->dns_config->nameservers.count &&
 	    !docker->dns_config->search.count)
 		docker->dns_config = NULL;
+	/* It also drops the addresses of ports. */
+	for (uint32_t i = 0; spec->endpoint_spec && i < spec->endpoint_spec->ports.count &&
+			     i < our_spec->endpoint_spec->ports.count; i++)
+		LIST_AT(&spec->endpoint_spec->ports, struct port_config, i)->host_ip =
+			LIST_AT(&our_spec->endpoint_spec->ports, struct port_config, i)->host_ip;
 	forget_ids(&docker->secrets);
 	forget_ids(&docker->configs);
 }
@@ -266,7 +271,9 @@ static void compare_create(const char *flags, struct slice recorded)
 		     arena_printf(&f.arena, "create -d --no-resolve-image %s", flags));
 	body = buf_slice(&f.log);
 	slice_cut(&body, '\n');
-	if (slice_has_prefix(recorded, "refused: ")) {
+	if (json_has(recorded, "hostip is not supported")) {
+		CHECK(json_has(body, "\"HostIP\":\"127.0.0.1\""));
+	} else if (slice_has_prefix(recorded, "refused: ")) {
 		CHECK_INT(f.status, CLI_USAGE);
 	} else {
 		slice_cut(&recorded, ' ');

@@ -2,6 +2,7 @@
  * service_spec part of private.h. */
 #include <string.h>
 #include "applets/manager/api/private.h"
+#include "applets/spec/ports.h"
 
 /* ---- names for services without one ---- */
 
@@ -84,6 +85,26 @@ static void fill_in(struct call *c, struct service_spec *spec)
 		t->container_spec->isolation = "default";
 }
 
+/* Gives the ports their addresses in the usual text. Returns 0, or -1 after replying with an
+ * error. */
+static int fill_port_addresses(struct call *c, struct service_spec *spec)
+{
+	const struct service_spec *old = replaced_spec(c);
+	struct errmsg msg = { "" };
+
+	ports_keep_addresses(c->turn->arena, old ? old->endpoint_spec : NULL, &spec->endpoint_spec);
+	for (uint32_t i = 0; spec->endpoint_spec && i < spec->endpoint_spec->ports.count; i++) {
+		struct port_config *p = LIST_AT(&spec->endpoint_spec->ports, struct port_config, i);
+
+		if (ports_parse_address(c->turn->arena, slice_of(p->host_ip), &p->host_ip,
+					&msg) == 0)
+			continue;
+		fail_text(c, 400, INVALID_ARGUMENT "EndpointSpec: HostIP ", &msg);
+		return -1;
+	}
+	return 0;
+}
+
 static int has_mesh_port(const struct service_spec *spec)
 {
 	const struct list *ports = spec->endpoint_spec ? &spec->endpoint_spec->ports : NULL;
@@ -161,6 +182,8 @@ int service_spec_read(struct call *c, struct service_spec *spec)
 		return -1;
 	}
 	fill_in(c, spec);
+	if (fill_port_addresses(c, spec) < 0)
+		return -1;
 	if (!c->ref && (!spec->name || !*spec->name))
 		spec->name = free_name(c);
 	status = validate_service(c, spec, &msg);

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "applets/manager/api/private.h"
+#include "applets/spec/ports.h"
 #include "applets/spec/labelled.h"
 #include "base/timefmt.h"
 #include "docker/reference.h"
@@ -402,6 +403,9 @@ static int check_port_config(const struct endpoint_spec *e, const struct port_co
 	if (e->mode == ENDPOINT_DNSRR)
 		return INVALID(msg, "EndpointSpec: port published with ingress mode can't be "
 				   "used with dnsrr mode");
+	if (ports_is_ipv6(p))
+		return INVALID(msg, "EndpointSpec: a port at the IPv6 address %s can only be "
+				   "published in host mode", p->host_ip);
 	if (p->protocol == PROTOCOL_SCTP)
 		return refuse_spec(msg, 501,
 				   UNIMPLEMENTED "EndpointSpec: sctp ports can only be published "
@@ -421,7 +425,7 @@ static int check_endpoint(const struct endpoint_spec *e, struct errmsg *msg)
 		for (uint32_t j = 0; j < i && p->published_port; j++) {
 			const struct port_config *q = LIST_AT(&e->ports, struct port_config, j);
 
-			if (q->published_port == p->published_port && q->protocol == p->protocol)
+			if (ports_collide(p, q))
 				return INVALID(msg, "EndpointSpec: duplicate published ports "
 						   "provided: %llu",
 						   (unsigned long long)p->published_port);

@@ -175,22 +175,13 @@ static void add_backends(struct netmap_port *port, struct derivation *d,
 	}
 }
 
-static int compare_port_rows(const void *left, const void *right)
-{
-	const struct netmap_port *a = left, *b = right;
-
-	if (a->protocol != b->protocol)
-		return a->protocol < b->protocol ? -1 : 1;
-	return (int)a->published - (int)b->published;
-}
-
 /* Removes duplicates: a spec may list a port twice. */
 static void drop_doubles(struct netmap *map)
 {
 	uint32_t n = 0;
 
 	for (uint32_t i = 0; i < map->port_count; i++) {
-		if (n == 0 || compare_port_rows(&map->ports[n - 1], &map->ports[i]) != 0)
+		if (n == 0 || netmap_compare_ports(&map->ports[n - 1], &map->ports[i]) != 0)
 			map->ports[n++] = map->ports[i];
 	}
 	map->port_count = n;
@@ -207,7 +198,8 @@ static void add_published_ports(struct derivation *d, const struct service *serv
 		struct netmap_port *port = &map->ports[map->port_count];
 
 		if (p->publish_mode != PUBLISH_INGRESS || p->published_port == 0 ||
-		    p->protocol == PROTOCOL_SCTP || map->port_count == NETMAP_PORTS_MAX)
+		    p->protocol == PROTOCOL_SCTP || map->port_count == NETMAP_PORTS_MAX ||
+		    (p->host_ip && ipv4_parse(slice_of(p->host_ip), &port->address) < 0))
 			continue;
 		port->protocol = p->protocol == PROTOCOL_UDP ? NETMAP_UDP : NETMAP_TCP;
 		port->published = (uint16_t)p->published_port;
@@ -216,7 +208,7 @@ static void add_published_ports(struct derivation *d, const struct service *serv
 		map->port_count++;
 	}
 	if (map->port_count)
-		qsort(map->ports, map->port_count, sizeof(*map->ports), compare_port_rows);
+		qsort(map->ports, map->port_count, sizeof(*map->ports), netmap_compare_ports);
 	drop_doubles(map);
 }
 

@@ -1,7 +1,8 @@
-/* Published ports: each belongs to one service only. Implements allocate_ports of
- * orchestrator.h. */
+/* Published ports: at each address, a port belongs to one service only. Implements allocate_ports
+ * of orchestrator.h. */
 #include "applets/manager/orchestrate/orchestrator.h"
 #include <string.h>
+#include "applets/spec/ports.h"
 
 enum { PORT_FIRST = 30000, PORT_LAST = 32767, PROTOCOLS = 3 };
 
@@ -29,15 +30,15 @@ static int is_old_version(const struct choice *c, const struct service *s)
 	return c->old && strcmp(s->meta.id, c->old->meta.id) == 0;
 }
 
-static int is_ingress_port(const struct service *service, const struct port_config *p)
+/* mode: enum publish_mode. */
+static int has_port_in_mode(const struct service *service, const struct port_config *p, int mode)
 {
 	const struct list *ports = &service->endpoint.ports;
 
 	for (uint32_t i = 0; i < ports->count; i++) {
 		const struct port_config *q = LIST_AT(ports, struct port_config, i);
 
-		if (q->protocol == p->protocol && q->published_port == p->published_port &&
-		    q->publish_mode == PUBLISH_INGRESS)
+		if (ports_collide(p, q) && q->publish_mode == mode)
 			return 1;
 	}
 	return 0;
@@ -53,7 +54,11 @@ static const struct service *find_holder(const struct choice *c, const struct po
 	for (; state_port_of(e, p->protocol) == p->published_port; e = map_next(e)) {
 		const struct service *s = state_entry(e);
 
-		if (!is_old_version(c, s) && (!holder || !is_ingress_port(holder, p)))
+		if (is_old_version(c, s))
+			continue;
+		if (has_port_in_mode(s, p, PUBLISH_INGRESS))
+			return s;
+		if (has_port_in_mode(s, p, PUBLISH_HOST))
 			holder = s;
 	}
 	return holder;
@@ -63,7 +68,7 @@ static const struct service *find_holder(const struct choice *c, const struct po
 static int check_port_free(const struct choice *c, const struct port_config *p, struct errmsg *msg)
 {
 	const struct service *holder = find_holder(c, p);
-	int ingress = holder && is_ingress_port(holder, p);
+	int ingress = holder && has_port_in_mode(holder, p, PUBLISH_INGRESS);
 
 	if (!holder || (!ingress && p->publish_mode == PUBLISH_HOST))
 		return 0;

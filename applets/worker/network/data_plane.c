@@ -555,13 +555,15 @@ static void take_port(struct data_plane *d, const struct json *p)
 {
 	struct plane_record *r = map_get(&d->records, json_string(json_get(p, "service")));
 	struct slice protocol = json_string(json_get(p, "protocol"));
-	uint64_t published;
-	char key[32];
+	uint64_t published, address = 0;
+	char key[CHAIN_NAME_MAX];
 
 	if (json_to_u64(json_get(p, "published"), &published) < 0)
 		return;
-	snprintf(key, sizeof(key), "%.*s/%u", (int)(protocol.len < 8 ? protocol.len : 8),
-		 protocol.data, (unsigned)published);
+	(void)json_to_u64(json_get(p, "address"), &address);	/* most ports have none */
+	port_chain_name(&(struct netmap_port){
+		.protocol = slice_is(protocol, "tcp") ? NETMAP_TCP : NETMAP_UDP,
+		.published = (uint16_t)published, .address = (uint32_t)address }, key);
 	if (json_get(p, "error") || json_is_true(json_get(p, "closed")))
 		map_remove(&d->served, slice_of(key));
 	else

@@ -43,7 +43,7 @@ struct data_plane {
 	struct netmap nodes;	/* the record that lists all nodes */
 	int nodes_due;		/* it has changed */
 	uint32_t own;		/* this node's address; 0 = not known yet */
-	struct map served;	/* "tcp/8080": ports that lb serves on this node */
+	struct map served;	/* "tcp-8080": ports that lb serves on this node */
 	struct wanted entries;	/* of bridges and VXLAN devices */
 	struct wanted rules;
 	struct wanted_group rules_of_nodes;

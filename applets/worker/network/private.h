@@ -78,6 +78,9 @@ void overlay_record(struct data_plane *d, struct plane_record *r, const struct n
 
 /* ---- rules.c ---- */
 
+enum { CHAIN_NAME_MAX = 40 };
+/* Writes "tcp-8080", or "tcp-8080-127.0.0.1" for a port with an address. */
+void port_chain_name(const struct netmap_port *port, char name[CHAIN_NAME_MAX]);
 /* Begins a transaction: creates or removes the table, and updates its nodes. Returns the length of
  * an empty transaction, for rules_end. */
 size_t rules_begin(struct data_plane *d, struct buf *out);

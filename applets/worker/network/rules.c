@@ -37,6 +37,10 @@ static const struct nft_set zone_of = { "zone_of", 0, NFT_TYPE_MAC, NFT_TYPE_INT
 static const struct nft_set gateway_of = { "gateway_of", 0, NFT_TYPE_INTEGER, NFT_TYPE_MAC, 2, 6 };
 static const struct nft_set vips = { "vips", 0, NFT_TYPE_ADDRESS, NFT_TYPE_VERDICT, 4, 4 };
 static const struct nft_set ports = { "ports", 0, NFT_TYPE_PROTOCOL_PORT, NFT_TYPE_VERDICT, 8, 4 };
+/* The ports that are open at one address only. */
+static const struct nft_set bound = {
+	"bound", 0, NFT_TYPE_PROTOCOL_PORT_ADDRESS, NFT_TYPE_VERDICT, 12, 4,
+};
 /* Virtual IPs without a healthy task: connections are refused at once. */
 static const struct nft_set idle = { "idle", 0, NFT_TYPE_ADDRESS, 0, 4, 0 };
 /* The same for published TCP ports, which lb would accept first. */
@@ -224,6 +228,19 @@ static void add_translation(struct buf *out, const char *chain, struct nft_hook 
 	nft_meta(&rule, NFT_META_L4PROTO, NFT_REG_1);
 	nft_payload(&rule, NFT_PAYLOAD_TRANSPORT_HEADER, PORT_TO, 2, NFT_REG32_01);
 	nft_lookup(&rule, &ports, NFT_REG_1, NFT_REG_VERDICT);
+	/* A neighbour can send packets for 127.0.0.1, too. */
+	if (hook.hook == NF_INET_PRE_ROUTING) {
+		next_rule(&rule, out, chain);
+		match_loopback(&rule, ADDRESS_TO);
+		nft_verdict(&rule, NF_ACCEPT);
+	}
+	next_rule(&rule, out, chain);
+	nft_destination_type(&rule, NFT_REG_1);
+	nft_equal(&rule, NFT_REG_1, &local, sizeof(local));
+	nft_meta(&rule, NFT_META_L4PROTO, NFT_REG_1);
+	nft_payload(&rule, NFT_PAYLOAD_TRANSPORT_HEADER, PORT_TO, 2, NFT_REG32_01);
+	load_address(&rule, ADDRESS_TO, NFT_REG32_02);
+	nft_lookup(&rule, &bound, NFT_REG_1, NFT_REG_VERDICT);
 	nft_rule_end(&rule);
 }
 
@@ -311,6 +328,7 @@ static void add_table(struct buf *out)
 {
 	static const struct nft_set *const sets[] = {
 		&zone_of, &gateway_of, &vips, &ports, &idle, &idle_ports, &self, &nodes, &overlays,
+		&bound,
 	};
 
 	/* Removes the table of an earlier daemon. Removing requires that it exists, so create it
@@ -426,7 +444,7 @@ static void want_nodes(struct data_plane *d, struct buf *out)
 /* A chain that distributes connections over addresses, or over addresses and ports. */
 struct balancer {
 	struct wanted *wanted;
-	char name[40];
+	char name[CHAIN_NAME_MAX];
 	struct nft_set targets;
 	uint32_t count;
 };
@@ -551,34 +569,54 @@ static int is_usable(const struct data_plane *d, const struct netmap *map,
 	       !is_node_silent(d, backend->node, n->encrypted);
 }
 
+void port_chain_name(const struct netmap_port *port, char name[CHAIN_NAME_MAX])
+{
+	char address[16] = "";
+
+	if (port->address)
+		ipv4_format(port->address, address);
+	snprintf(name, CHAIN_NAME_MAX, "%s-%u%s%s", port->protocol == NETMAP_TCP ? "tcp" : "udp",
+		 port->published, *address ? "-" : "", address);
+}
+
+/* Returns the id of the port's set. Ports with different addresses may have the same number: they
+ * get a hash among the reserved addresses, which no virtual IP has. */
+static uint32_t port_set_id(const struct netmap_port *port)
+{
+	uint32_t id = (uint32_t)(port->protocol == NETMAP_TCP ? TCP_SETS : UDP_SETS) +
+		      port->published;
+
+	return port->address ? (port->address * 2654435761U + id) | 0xf0000000 : id;
+}
+
 /* Translates a port only after lb has opened it, so that no other program on this host loses its
  * port. If the kernel cannot reach any task, lb serves the port. */
 static void want_port(struct data_plane *d, const struct netmap *map,
 		      const struct netmap_port *port, struct buf *out)
 {
 	int is_tcp = port->protocol == NETMAP_TCP;
-	struct { uint8_t protocol, zero[3]; uint16_t port, zero_too; } key = {
+	struct { uint8_t protocol, zero[3]; uint16_t port, zero_too; uint32_t address; } key = {
 		is_tcp ? IPPROTO_TCP : IPPROTO_UDP, { 0 }, htobe16(port->published), 0,
+		htobe32(port->address),
 	};
 	uint32_t usable = 0;
 	struct balancer b;
 
-	snprintf(b.name, sizeof(b.name), "%s/%u", is_tcp ? "tcp" : "udp", port->published);
+	port_chain_name(port, b.name);
 	if (!map_find(&d->served, slice_of(b.name)))
 		return;
 	for (uint32_t i = 0; i < port->backend_count; i++)
 		usable += is_usable(d, map, &port->backends[i]) ? 1 : 0;
-	if (is_tcp && !port->backend_count)
+	if (is_tcp && !port->backend_count && !port->address)
 		want_element(d, &idle_ports, &key.port, port->published, out);
 	if (!usable)
 		return;
-	snprintf(b.name, sizeof(b.name), "%s-%u", is_tcp ? "tcp" : "udp", port->published);
-	begin_balancer(&b, d, (uint32_t)((is_tcp ? TCP_SETS : UDP_SETS) + port->published), 1);
+	begin_balancer(&b, d, port_set_id(port), 1);
 	for (uint32_t i = 0; i < port->backend_count; i++) {
 		if (is_usable(d, map, &port->backends[i]))
 			add_balanced(&b, port->backends[i].address, port->backends[i].port);
 	}
-	end_balancer(&b, &ports, &key, out);
+	end_balancer(&b, port->address ? &bound : &ports, &key, out);
 }
 
 /* ---- the table ---- */
