@@ -15,7 +15,7 @@ static const struct service *service_named(const char *name)
 }
 
 /* Creates the service, or updates it. Returns the status. */
-static int publish_ports(const char *name, const char *ports)
+static int post_with_ports(const char *name, const char *ports)
 {
 	const struct service *s = service_named(name);
 
@@ -40,8 +40,8 @@ static const char *address_of_port(const char *name, uint32_t i)
 TEST(a_client_that_does_not_know_a_ports_address_keeps_it)
 {
 	api_fake_init(&fake);
-	CHECK_INT(publish_ports("a", PORT_AT("127.0.0.1") "," PORT_AT("192.0.2.1")), 201);
-	CHECK_INT(publish_ports("a", "{\"TargetPort\":81}," PORT("") "," PORT("")), 200);
+	CHECK_INT(post_with_ports("a", PORT_AT("127.0.0.1") "," PORT_AT("192.0.2.1")), 201);
+	CHECK_INT(post_with_ports("a", "{\"TargetPort\":81}," PORT("") "," PORT("")), 200);
 	CHECK_STR(address_of_port("a", 0), "all");
 	CHECK_STR(address_of_port("a", 1), "127.0.0.1");
 	CHECK_STR(address_of_port("a", 2), "192.0.2.1");
@@ -54,10 +54,10 @@ TEST(a_client_opens_a_port_again_by_naming_all_addresses)
 	struct endpoint_spec wish = { .ports = { &port, 1 } }, *sent = &wish;
 
 	api_fake_init(&fake);
-	CHECK_INT(publish_ports("a", PORT_AT("127.0.0.1")), 201);
+	CHECK_INT(post_with_ports("a", PORT_AT("127.0.0.1")), 201);
 	ports_open_addresses(&fake.arena, service_named("a")->spec.endpoint_spec, &sent);
 	CHECK_STR(LIST_AT(&sent->ports, struct port_config, 0)->host_ip, "0.0.0.0");
-	CHECK_INT(publish_ports("a", PORT_AT("0.0.0.0")), 200);
+	CHECK_INT(post_with_ports("a", PORT_AT("0.0.0.0")), 200);
 	CHECK_STR(address_of_port("a", 0), "all");
 	api_fake_done(&fake);
 }
@@ -65,23 +65,24 @@ TEST(a_client_opens_a_port_again_by_naming_all_addresses)
 TEST(services_share_a_port_only_at_different_addresses)
 {
 	api_fake_init(&fake);
-	CHECK_INT(publish_ports("a", PORT_AT("127.0.0.1")), 201);
-	CHECK_INT(publish_ports("b", PORT_AT("127.0.0.1")), 400);
-	CHECK_INT(publish_ports("b", PORT("")), 400);
-	CHECK_INT(publish_ports("b", PORT_AT("192.0.2.1") "," PORT("")), 400);
-	CHECK_INT(publish_ports("b", PORT_AT("192.0.2.1")), 201);
+	CHECK_INT(post_with_ports("a", PORT_AT("127.0.0.1")), 201);
+	CHECK_INT(post_with_ports("b", PORT_AT("127.0.0.1")), 400);
+	CHECK_INT(post_with_ports("b", PORT("")), 400);
+	CHECK_INT(post_with_ports("b", PORT_AT("192.0.2.1") "," PORT("")), 400);
+	CHECK_INT(post_with_ports("b", PORT_AT("192.0.2.1")), 201);
 	api_fake_done(&fake);
 }
 
 TEST(a_port_is_refused_at_an_address_where_it_cannot_be_opened)
 {
 	api_fake_init(&fake);
-	CHECK_INT(publish_ports("a", PORT_AT("localhost")), 400);
+	CHECK_INT(post_with_ports("a", PORT_AT("localhost")), 400);
 	CHECK(strstr(fake.body, "is not an IP address"));
-	CHECK_INT(publish_ports("a", PORT(",\"HostIP\":1")), 400);
-	CHECK_INT(publish_ports("a", PORT_AT("::1")), 400);
+	CHECK_INT(post_with_ports("a", PORT(",\"HostIP\":1")), 400);
+	CHECK_INT(post_with_ports("a", PORT_AT("::1")), 400);
 	CHECK(strstr(fake.body, "only be published in host mode"));
-	CHECK_INT(publish_ports("a", PORT(",\"PublishMode\":\"host\",\"HostIP\":\"[0::1]\"")), 201);
+	CHECK_INT(post_with_ports("a", PORT(",\"PublishMode\":\"host\",\"HostIP\":\"[0::1]\"")),
+		  201);
 	CHECK_STR(address_of_port("a", 0), "::1");
 	api_fake_done(&fake);
 }
