@@ -11,10 +11,12 @@
 
 #include "applets/cli/cli.h"
 #include "applets/cli/terminal.h"
+#include "applets/lb/certificates.h"
 #include "applets/lb/foreign.h"
 #include "applets/lb/main.h"
 #include "applets/lb/traffic.h"
 #include "base/mem.h"
+#include "crypt/seal.h"
 #include "io/entropy.h"
 #include "io/log.h"
 #include "io/sock.h"
@@ -140,7 +142,7 @@ static void write_status(struct lb_app *app)
 static int should_be_open(const struct lb_app *app, const struct lb_port *p)
 {
 	return p->wanted &&
-	       (p->at.kind != LB_HTTPS || app->has_certificate || !app->options.netmap);
+	       (p->at.kind != LB_HTTPS || !app->options.netmap || lb_has_certificate(app, p->at));
 }
 
 /* Opens and closes listeners according to the configuration. */
@@ -183,6 +185,8 @@ static void write_counters(struct lb_app *app, int as_metrics)
 	snprintf(path, sizeof(path), "%s.%s", app->netmap.path, as_metrics ? "metrics" : "stats");
 	buf_reset(&app->out);
 	(as_metrics ? report_metrics : report_stats)(&app->lb.router, &app->totals, &app->out);
+	if (as_metrics)
+		certificates_metrics(&app->certificates, &app->out);
 	/* The next tick tries again. */
 	(void)file_write(path, buf_slice(&app->out), 0644, FILE_VOLATILE, NULL);
 }
@@ -334,6 +338,7 @@ static int init_lb_app(struct lb_app *app, struct errmsg *msg)
 		return err;
 	entropy_fill(&seed, sizeof(seed));
 	rng_init(&app->rng, seed);
+	seal_init();	/* chooses the fastest X25519 */
 	app->settle = settle_listeners;
 	app->retry = (struct loop_timer){ .call = retry_ports, .context = app };
 	app->drain = (struct loop_timer){ .call = look_at_drain, .context = app };
@@ -441,7 +446,10 @@ static int start_lb_app(struct lb_app *app, struct cli *cli, struct errmsg *msg)
 	else if (err == 0)
 		log_printf(LOG_WARNING, "lb: another process has the control socket: no hand-over");
 	app->is_serving = 1;
+	if (app->options.netmap || app->options.config || app->options.certificate.count)
+		lb_start_signer(app);
 	confine_lb(app);
+	lb_confine_signer(app);
 	return err;
 }
 

@@ -4,7 +4,7 @@
 #include "applets/lb/lb.h"
 #include "applets/lb/report.h"
 #include "base/rng.h"
-#include "crypt/site.h"
+#include "crypt/channel.h"
 #include "io/helper.h"
 #include "io/loop.h"
 #include "io/splice.h"
@@ -85,7 +85,8 @@ struct lb_app {
 	int64_t log_room;		/* bytes until the next file, in a swarm */
 
 	struct map certificates;	/* name -> struct lb_certificate */
-	int has_certificate;		/* one of them is loaded */
+	struct loop_timer dates;	/* for judging them again */
+	struct lb_signer *signer;	/* NULL: the loop itself signs */
 	struct site_sessions *sessions;
 	uint64_t sessions_ms;		/* when they were last cleared */
 	struct buf keyring;		/* lb_read_secret fills it; its caller wipes it */
@@ -111,7 +112,7 @@ int lb_main(int argc, char **argv);
 /* Sets the timer, unless it is already set to an earlier time. */
 void lb_wake_by(struct lb_app *app, struct loop_timer *t, uint64_t deadline_ms);
 
-/* ---- main_config.c: flags, the file, the netmap, certificates ---- */
+/* ---- main_config.c: flags, the file, the netmap, secrets ---- */
 
 /* Reads the routes of the flags and the file, or prepares app->netmap. An error with msg. */
 int lb_configure(struct lb_app *app, struct errmsg *msg);
@@ -123,10 +124,19 @@ void lb_reload(struct lb_app *app);
  * file_read. */
 int lb_read_secret(struct lb_app *app, const char *name, int is_acme, struct buf *out,
 	struct errmsg *msg);
+
+/* ---- main_certificates.c, main_signer.c ---- */
+
 /* Loads the certificates that have changed. A damaged one does not replace a good one. Returns the
  * last error, with msg. */
 int lb_load_certificates(struct lb_app *app, struct errmsg *msg);
-struct tls *lb_start_tls(struct lb_app *app);
+/* Returns 1 if a route of that port has a certificate. */
+int lb_has_certificate(const struct lb_app *app, struct lb_listen at);
+/* Begins the server's side of TLS, with the certificates of the client's port. Borrows c. */
+struct channel *lb_accept_tls(struct lb_client *c, int has_http2);
+/* Start the thread for RSA signatures before lb is confined, and confine the thread afterwards. */
+void lb_start_signer(struct lb_app *app);
+void lb_confine_signer(struct lb_app *app);
 
 /* ---- main_clients.c: accepting, and limits ---- */
 

@@ -1,20 +1,11 @@
-/* Where the routes and the certificates come from: flags, a file, or the swarm. */
+/* Where the routes and the secrets come from: flags, a file, or the swarm. */
 #include <stdio.h>
 #include "applets/spec/keyring.h"
 #include "applets/spec/labelled.h"
 #include "applets/lb/main.h"
 #include "base/mem.h"
-#include "crypt/sha256.h"
-#include "io/entropy.h"
 #include "io/log.h"
 #include "model/settings.h"
-
-enum { SESSIONS_MS = 12 * 3600 * 1000 };	/* RFC 5246 F.1.4 allows a session 24 hours */
-
-struct lb_certificate {
-	struct site_cert *cert;
-	uint8_t hash[SHA256_LEN];	/* of its texts */
-};
 
 static void begin_lb_netmap(void *context)
 {
@@ -130,7 +121,7 @@ int lb_follow(struct lb_app *app, struct errmsg *msg)
 	return err;
 }
 
-/* ---- certificates ---- */
+/* ---- secrets ---- */
 
 int lb_read_secret(struct lb_app *app, const char *name, int is_acme, struct buf *out,
 	struct errmsg *msg)
@@ -153,108 +144,4 @@ int lb_read_secret(struct lb_app *app, const char *name, int is_acme, struct buf
 	return keyring_find(buf_slice(&app->keyring), name, out) == 0 ? 0 :
 		errmsg_set(msg, ERR_NOT_FOUND, "secret %s: does not exist, or this node is a "
 			   "worker without the label " TLS_LABEL "=true", name);
-}
-
-/* Moves a certificate from `old` to app->certificates, and updates it. name: CHAIN or CHAIN:KEY. */
-static int load_certificate(struct lb_app *app, struct map *old, char *name, int is_acme,
-	struct errmsg *msg)
-{
-	struct lb_certificate *c = map_remove(old, slice_of(name)), now = { 0 };
-	char *key = strchr(name, ':');
-	struct errmsg why = { "" };
-	struct buf pem;
-	int err;
-
-	if (map_find(&app->certificates, slice_of(name)))
-		return 0;
-	c = c ? c : mem_new(sizeof(*c));
-	map_set(&app->certificates, slice_of(name), c);
-	buf_init(&pem, 2 * KEYRING_SECRET_MAX);
-	if (key)
-		*key++ = '\0';
-	err = lb_read_secret(app, name, is_acme, &pem, &why);
-	buf_add_char(&pem, '\n');
-	if (err == 0 && key)
-		err = lb_read_secret(app, key, 0, &pem, &why);
-	sha256(buf_slice(&pem), now.hash);
-	if (err == 0 && memcmp(now.hash, c->hash, sizeof(now.hash)) != 0 &&
-	    site_cert_new(buf_slice(&pem), buf_slice(&pem), &now.cert, &why) < 0)
-		err = errmsg_prefix(&why, ERR_INVALID, "%s", name);
-	buf_wipe(&pem);
-	if (now.cert || (err == ERR_NOT_FOUND && app->options.netmap)) {
-		site_cert_free(c->cert);
-		*c = now;
-	}
-	app->has_certificate |= c->cert != NULL;
-	return err == 0 || (is_acme && err == ERR_NOT_FOUND) ? 0 :
-		errmsg_set(msg, err, "certificate: %s", why.text);
-}
-
-int lb_load_certificates(struct lb_app *app, struct errmsg *msg)
-{
-	struct map old = app->certificates;
-	struct arena a;
-	int failed = 0;
-
-	arena_init(&a);
-	map_init(&app->certificates);
-	app->has_certificate = 0;
-	for (struct map_entry *e = map_first(&app->lb.router.pools); e; e = map_next(e)) {
-		const struct lb_settings *s = &((struct lb_pool *)e->value)->route->set;
-
-		for (uint32_t i = 0; i < s->certificate.count; i++) {
-			char *name = arena_str(&a, slice_of(s->certificate.items[i]));
-			int is_acme = strcmp(name, ROUTE_ACME) == 0;
-
-			for (uint32_t k = 0; k < (is_acme ? s->host.count : 1); k++)
-				failed |= load_certificate(app, &old, !is_acme ? name :
-					keyring_acme_name(&a, s->host.items[k]), is_acme, msg);
-		}
-	}
-	for (struct map_entry *e = map_first(&old); e; e = map_next(e)) {
-		site_cert_free(((struct lb_certificate *)e->value)->cert);
-		mem_free(e->value);
-	}
-	map_done(&old);
-	arena_done(&a);
-	buf_reset(&app->thumbprint);
-	(void)lb_read_secret(app, KEYRING_THUMBPRINT, 1, &app->thumbprint, NULL); /* or none */
-	buf_wipe(&app->keyring);
-	return failed ? ERR_INVALID : 0;
-}
-
-/* Prefers the name itself to a wildcard, and that to any other certificate; then the later end. */
-static struct site_cert *choose_certificate(void *context, struct slice name)
-{
-	struct lb_app *app = context;
-	struct site_cert *best = NULL;
-	int64_t best_score = INT64_MIN;
-
-	for (struct map_entry *e = map_first(&app->certificates); e; e = map_next(e)) {
-		struct site_cert *c = ((struct lb_certificate *)e->value)->cert;
-		int64_t score = !c ? INT64_MIN :
-			((int64_t)site_cert_covers(c, name) << 48) + site_cert_age_s(c, 100);
-
-		if (score > best_score) {
-			best = c;
-			best_score = score;
-		}
-	}
-	return best;
-}
-
-struct tls *lb_start_tls(struct lb_app *app)
-{
-	struct site_config config = { .choose = choose_certificate, .context = app };
-
-	if (!app->sessions)
-		app->sessions = site_sessions_new();
-	if (loop_now_ms(&app->loop) - app->sessions_ms > SESSIONS_MS) {
-		site_sessions_clear(app->sessions);
-		app->sessions_ms = loop_now_ms(&app->loop);
-	}
-	config.sessions = app->sessions;
-	entropy_fill(config.seed, sizeof(config.seed));
-	app->held += SITE_BYTES;	/* until wire_close */
-	return site_new(&config);
 }

@@ -6,6 +6,7 @@
  * sets a timer. A client that closes after one request never enters epoll.
  */
 #include <stdio.h>
+#include "applets/lb/certificates.h"
 #include "applets/lb/main_wire.h"
 #include "applets/lb/rewrite.h"
 #include "base/mem.h"
@@ -476,6 +477,8 @@ static void find_own_answer(struct visitor *v, const struct lb_asked *a, struct 
 			report_stats(&app->lb.router, &others, text);
 		else if (slice_is(q->path, "/sockets") && q->at.kind == LB_CONTROL)
 			lb_hand_over(app, v->wire.watch.fd);
+		if (slice_is(q->path, "/metrics"))
+			certificates_metrics(&app->certificates, text);
 		*reply = (struct http_reply){ .status = text->len ? 200 : 404,
 					      .body = buf_slice(text) };
 	} else if (app->thumbprint.len && slice_has_prefix(q->path, CHALLENGES) &&
@@ -738,7 +741,7 @@ void lb_serve_http(const struct lb_client *client, int fd, const struct origin *
 	v->wire.watch = (struct loop_watch){ .call = on_visitor_event, .context = v, .fd = fd };
 	v->wire.readable = 1;
 	if (client->port->at.kind == LB_HTTPS)
-		v->wire.tls = lb_start_tls(client->app);
+		wire_accept_tls(&v->client, &v->wire, 0);
 	v->timer = (struct loop_timer){ .call = on_visitor_timer, .context = v };
 	v->from = *from;
 	v->idle_ms = (uint32_t)route_default.set.idle_timeout.value;

@@ -1,10 +1,16 @@
-/* Implements main_wire.h. TLS keeps nothing here: each read is decrypted completely, and each send
- * is encrypted completely. */
+/* Implements main_wire.h. Each read is decrypted completely, and each send is encrypted completely.
+ * While the signer's thread may have a wire's channel, nothing here touches that channel. */
 #include "applets/lb/main_wire.h"
 #include <errno.h>
 #include <sys/socket.h>
 #include <unistd.h>
 #include "base/mem.h"
+#include "base/timefmt.h"
+#include "crypt/web.h"
+#include "io/clock.h"
+#include "io/entropy.h"
+
+_Static_assert(RELAY_BUFFER - LB_READ_MAX >= CHANNEL_RECORD_MAX, "text would overtake records");
 
 static void hold_more(struct lb_app *app, char **data, uint32_t *len, struct slice bytes)
 {
@@ -35,7 +41,7 @@ static struct slice offer_bytes(struct wire *w, struct slice bytes, int flags)
 	ssize_t n = w->broken ? -1 : send(w->watch.fd, bytes.data, bytes.len, MSG_NOSIGNAL | flags);
 
 	if (n >= 0) {
-		w->has_sent = 1;
+		w->has_sent |= !w->tls || channel_phase(w->tls) == CHANNEL_OPEN;
 		return slice_skip(bytes, (size_t)n);
 	}
 	if (!w->broken && errno == EAGAIN)
@@ -51,82 +57,99 @@ static void send_or_hold(struct lb_app *app, struct wire *w, struct slice bytes,
 	hold_more(app, &w->out, &w->out_len, bytes);
 }
 
-int wire_event(struct lb_app *app, struct wire *w, uint32_t events)
+static void count_tls_bytes(struct lb_app *app, struct wire *w)
 {
-	uint32_t before = w->out_len;
-
-	w->hangup |= (events & (EPOLLRDHUP | EPOLLHUP | EPOLLERR)) != 0;
-	w->readable |= (events & ~(uint32_t)EPOLLOUT) != 0;
-	if (before)
-		hold_last(app, &w->out, &w->out_len,
-			  offer_bytes(w, (struct slice){ w->out, before }, 0).len);
-	return w->out_len < before;
+	app->held -= w->tls_bytes;
+	w->tls_bytes = (uint32_t)channel_bytes(w->tls);
+	app->held += w->tls_bytes;
 }
 
-/* Moves the finished records to app->cipher. Returns their size. */
-static size_t collect_records(struct lb_app *app, struct tls *t)
+/* Sends app->cipher, which has records of the handshake, before the text that waits for its end. */
+static void send_handshake(struct lb_app *app, struct wire *w)
 {
-	size_t n = 0;
+	enum channel_phase phase = channel_phase(w->tls);
+	size_t records_len = w->out_len - w->early_len;
+	char *all = w->out;
+	struct slice early = { w->early_len ? all + records_len : NULL, w->early_len };
 
-	for (struct slice s = tls_out(t); s.len; s = tls_out(t)) {
-		buf_add_slice(&app->cipher, s);
-		tls_sent(t, s.len);
-		n += s.len;
+	if (early.len) {
+		app->held -= w->out_len;
+		w->out = NULL;
+		w->out_len = w->early_len = 0;
+		hold_more(app, &w->out, &w->out_len, (struct slice){ all, records_len });
 	}
-	return n;
-}
-
-void wire_send(struct lb_app *app, struct wire *w, struct slice bytes, int is_last)
-{
-	if (w->tls) {
-		buf_reset(&app->cipher);
-		while (bytes.len && !w->broken) {
-			bytes = slice_skip(bytes, tls_write(w->tls, bytes));
-			tls_flush(w->tls);
-			w->broken = !collect_records(app, w->tls);
-		}
-		if (is_last) {
-			tls_close(w->tls);
-			collect_records(app, w->tls);
-		}
-		bytes = buf_slice(&app->cipher);
+	if (early.len && phase != CHANNEL_HANDSHAKE)
+		(void)channel_encrypt(w->tls, early, 0, &app->cipher);	/* wire_read tells */
+	send_or_hold(app, w, buf_slice(&app->cipher), 0);
+	if (early.len && phase == CHANNEL_HANDSHAKE && !w->broken) {
+		hold_more(app, &w->out, &w->out_len, early);
+		w->early_len = (uint32_t)early.len;
 	}
-	send_or_hold(app, w, bytes, is_last);
+	if (early.len)
+		mem_free(all);
 }
 
 /* Decrypts records from the shared buffer's second half into its beginning, and answers handshakes.
- * The text cannot overtake the records: the engine holds at most 16 KiB from before. */
-static size_t decrypt_records(struct lb_app *app, struct wire *w, struct slice records)
+ * Returns the text. */
+static struct slice decrypt_records(struct lb_app *app, struct wire *w, size_t n)
 {
-	size_t len = 0, moved = 1;
+	char *text = app->pool.buffer, *records = text + RELAY_BUFFER - LB_READ_MAX;
+	size_t len;
 
 	buf_reset(&app->cipher);
-	while (moved) {
-		size_t taken = tls_feed(w->tls, records);
-		struct slice text = tls_read(w->tls);
-
-		records = slice_skip(records, taken);
-		if (text.len)
-			memcpy(app->pool.buffer + len, text.data, text.len);
-		len += text.len;
-		tls_taken(w->tls, text.len);
-		moved = taken + text.len + collect_records(app, w->tls);
+	len = channel_decrypt(w->tls, records, n, text, &app->cipher);
+	if (channel_phase(w->tls) == CHANNEL_SIGNING && !app->signer) {
+		channel_sign(w->tls);
+		len += channel_decrypt(w->tls, records, 0, text + len, &app->cipher);
 	}
-	send_or_hold(app, w, buf_slice(&app->cipher), 0);
-	return len;
+	if (app->cipher.len || w->early_len)
+		send_handshake(app, w);
+	count_tls_bytes(app, w);
+	if (channel_phase(w->tls) == CHANNEL_SIGNING)
+		signer_add(app->signer, w);
+	return (struct slice){ text, len };
 }
 
-int wire_read(struct lb_app *app, struct wire *w, struct slice *bytes)
+void wire_resume_handshake(struct lb_app *app, struct wire *w)
+{
+	hold_more(app, &w->in, &w->in_len, decrypt_records(app, w, 0));
+}
+
+void wire_accept_tls(struct lb_client *c, struct wire *w, int has_http2)
+{
+	w->tls = lb_accept_tls(c, has_http2);
+	count_tls_bytes(c->app, w);
+}
+
+int wire_connect_tls(struct lb_app *app, struct wire *w, const struct web_config *peer,
+		     struct errmsg *msg)
+{
+	struct web_config config = *peer;
+	int err;
+
+	config.now_s = clock_wall_ns() / SECOND_NS;
+	entropy_fill(config.seed, sizeof(config.seed));
+	buf_reset(&app->cipher);
+	err = channel_connect(&config, &app->cipher, &w->tls, msg);
+	mem_wipe(config.seed, sizeof(config.seed));
+	if (err < 0)
+		return err;
+	w->is_calling = 1;
+	send_handshake(app, w);
+	count_tls_bytes(app, w);
+	return 0;
+}
+
+/* Returns 1 and the text of new bytes, or else as wire_read. */
+static int receive_on_wire(struct lb_app *app, struct wire *w, struct slice *text)
 {
 	char *to = app->pool.buffer + (w->tls ? RELAY_BUFFER - LB_READ_MAX : 0);
 	ssize_t n, room = w->tls ? LB_READ_MAX : RELAY_BUFFER;
-	int err = w->tls ? tls_error(w->tls, NULL) : 0;
 
-	*bytes = (struct slice){ w->in, w->in_len };
-	if (w->in_len > w->seen)
-		return 1;
-	if (err < 0)
-		return err == ERR_UNAVAILABLE ? err : ERR_CORRUPT;
+	if (w->signing)
+		return w->hangup ? ERR_UNAVAILABLE : 0;
+	if (w->tls && channel_phase(w->tls) >= CHANNEL_ENDED)
+		return channel_phase(w->tls) == CHANNEL_ENDED ? ERR_UNAVAILABLE : ERR_CORRUPT;
 	if (!w->readable)
 		return 0;
 	n = recv(w->watch.fd, to, (size_t)room, 0);
@@ -135,14 +158,55 @@ int wire_read(struct lb_app *app, struct wire *w, struct slice *bytes)
 	w->readable = n == room || (n > 0 && w->hangup);
 	if (n < 0)
 		return 0;
-	*bytes = (struct slice){ to, (size_t)n };
-	if (w->tls)
-		*bytes = (struct slice){ app->pool.buffer, decrypt_records(app, w, *bytes) };
-	if (w->in_len) {
+	*text = w->tls ? decrypt_records(app, w, (size_t)n) : (struct slice){ to, (size_t)n };
+	return 1;
+}
+
+int wire_event(struct lb_app *app, struct wire *w, uint32_t events)
+{
+	uint32_t before = w->out_len, records_len = before - w->early_len;
+	struct slice text;
+
+	w->hangup |= (events & (EPOLLRDHUP | EPOLLHUP | EPOLLERR)) != 0;
+	w->readable |= (events & ~(uint32_t)EPOLLOUT) != 0;
+	if (records_len)
+		hold_last(app, &w->out, &w->out_len, w->early_len +
+			  offer_bytes(w, (struct slice){ w->out, records_len }, 0).len);
+	while (w->is_calling && channel_phase(w->tls) == CHANNEL_HANDSHAKE &&
+	       receive_on_wire(app, w, &text) > 0)
+		hold_more(app, &w->in, &w->in_len, text);
+	return w->out_len < before;
+}
+
+void wire_send(struct lb_app *app, struct wire *w, struct slice bytes, int is_last)
+{
+	if (w->is_calling && channel_phase(w->tls) == CHANNEL_HANDSHAKE) {
+		hold_more(app, &w->out, &w->out_len, bytes);
+		w->early_len += (uint32_t)bytes.len;
+		return;
+	}
+	if (w->tls) {
+		buf_reset(&app->cipher);
+		if (w->signing || channel_encrypt(w->tls, bytes, is_last, &app->cipher) < 0)
+			w->broken |= bytes.len > 0;
+		bytes = buf_slice(&app->cipher);
+	}
+	send_or_hold(app, w, bytes, is_last);
+}
+
+int wire_read(struct lb_app *app, struct wire *w, struct slice *bytes)
+{
+	int got;
+
+	*bytes = (struct slice){ w->in, w->in_len };
+	if (w->in_len > w->seen)
+		return 1;
+	got = receive_on_wire(app, w, bytes);
+	if (got > 0 && w->in_len) {
 		hold_more(app, &w->in, &w->in_len, *bytes);
 		*bytes = (struct slice){ w->in, w->in_len };
 	}
-	return 1;
+	return got;
 }
 
 void wire_keep(struct lb_app *app, struct wire *w, struct slice rest, int needs_more)
@@ -179,6 +243,7 @@ void wire_close(struct lb_app *app, struct wire *w)
 		close(w->watch.fd);
 	hold_last(app, &w->in, &w->in_len, 0);
 	hold_last(app, &w->out, &w->out_len, 0);
-	app->held -= w->tls ? SITE_BYTES : 0;
-	site_free(w->tls);
+	app->held -= w->tls_bytes;
+	if (!w->signing || !signer_remove(w))
+		channel_free(w->tls);
 }

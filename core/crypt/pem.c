@@ -12,7 +12,7 @@
 
 enum {
 	LINE_BYTES = 48,	/* 64 characters (RFC 7468, 2) */
-	TEXT_MAX = 4 * X509_PEM_MAX,	/* length of a block's base64 */
+	TEXT_MAX = 88 << 10,	/* length of a block's base64, for WEB_DER_MAX bytes */
 	KEY_DER_MAX = 192,
 };
 

@@ -10,6 +10,8 @@
 enum {
 	IN_BYTES = 16384 + 325,		/* a client may send records of the full size */
 	OUT_BYTES = 8192 + 85,
+	HANDSHAKE_BYTES = 4096 + 325,	/* in each direction; unencrypted records pass in pieces */
+	LOG_TEXT_MAX = 14,
 	SESSION_BYTES = 100,		/* of BearSSL's cache */
 };
 
@@ -30,10 +32,12 @@ struct site {
 	const br_ssl_server_policy_class *policy;
 	struct site_config config;	/* cert: the chosen certificate */
 	void *client_check;		/* from web_check_client, or NULL */
-	unsigned char in[IN_BYTES], out[OUT_BYTES];
+	struct site_signature *signature;	/* or NULL */
+	size_t size;
+	unsigned char buffers[];
 };
 
-_Static_assert(sizeof(struct site) <= SITE_BYTES, "SITE_BYTES is too small");
+_Static_assert(sizeof(struct site) + 2 * HANDSHAKE_BYTES <= SITE_HANDSHAKE_BYTES, "too small");
 
 static int is_key_of(const br_skey_decoder_context *key, const br_x509_pkey *public)
 {
@@ -51,15 +55,11 @@ static int is_key_of(const br_skey_decoder_context *key, const br_x509_pkey *pub
 	return n == public->key.ec.qlen && memcmp(bytes, public->key.ec.q, n) == 0;
 }
 
-static const char *read_site_cert(struct site_cert *c, struct slice chain, struct slice key)
+static const char *read_site_cert(struct site_cert *c)
 {
 	const br_x509_certificate *own = c->identity.chain;
 	br_x509_decoder_context d;
 
-	if (web_read_identity(&c->identity, chain, key) < 0)
-		return c->identity.count ? "no RSA or ECDSA key in PEM without a password "
-			"(RSA: up to 4096 bits)" :
-			"no certificate in PEM";
 	br_x509_decoder_init(&d, NULL, NULL);
 	br_x509_decoder_push(&d, own->data, own->data_len);
 	if (!br_x509_decoder_get_pkey(&d))
@@ -79,12 +79,13 @@ static const char *read_site_cert(struct site_cert *c, struct slice chain, struc
 int site_cert_new(struct slice chain, struct slice key, struct site_cert **cert, struct errmsg *msg)
 {
 	struct site_cert *c = mem_new(sizeof(*c));
-	const char *why = read_site_cert(c, chain, key);
+	int err = web_read_identity(&c->identity, chain, key, msg);
+	const char *why = err < 0 ? NULL : read_site_cert(c);
 
 	c->users = 1;
-	if (why) {
+	if (err < 0 || why) {
 		site_cert_free(c);
-		return errmsg_set(msg, ERR_INVALID, "%s", why);
+		return why ? errmsg_set(msg, ERR_INVALID, "%s", why) : err;
 	}
 	*cert = c;
 	return 0;
@@ -115,7 +116,8 @@ int site_cert_covers(const struct site_cert *cert, struct slice name)
 
 		if (der_next(&rest, tag, &listed) < 0)
 			break;
-		if (tag != DER_DNS_NAME)
+		covers |= tag == DER_ADDRESS && !name.len;
+		if (tag != DER_DNS_NAME || !name.len)
 			continue;
 		if (is_same_dns_name(listed, name))
 			return 2;
@@ -123,6 +125,19 @@ int site_cert_covers(const struct site_cert *cert, struct slice name)
 			  is_same_dns_name(slice_skip(listed, 2), parent);
 	}
 	return covers;
+}
+
+int64_t site_cert_rank(const struct site_cert *cert, const struct site_hello *hello, int64_t now_s)
+{
+	const br_ec_private_key *ec = br_skey_decoder_get_ec(&cert->identity.key);
+	int covers = site_cert_covers(cert, hello->name);
+	int64_t rank = covers > 0;
+
+	rank = 2 * rank + (ec ? hello->curves >> ec->curve & 1 : hello->takes_rsa != 0);
+	rank = 2 * rank + (cert->begin_s <= now_s && now_s < cert->end_s);
+	rank = 2 * rank + (covers == 2);
+	rank = 2 * rank + (ec != NULL);
+	return (rank << 48) + cert->end_s;
 }
 
 int64_t site_cert_age_s(const struct site_cert *cert, int percent)
@@ -150,47 +165,114 @@ void site_sessions_free(struct site_sessions *s)
 	mem_free(s);
 }
 
+static struct site *site_of_policy(const br_ssl_server_policy_class **policy)
+{
+	return (struct site *)(void *)((char *)policy - offsetof(struct site, policy));
+}
+
+static struct site_hello read_site_hello(const br_ssl_server_context *server)
+{
+	struct site_hello hello = { .name = slice_of(server->eng.server_name) };
+	size_t count;
+	const br_suite_translated *suites = br_ssl_server_get_client_suites(server, &count);
+
+	/* The engine has left out the suites whose signatures the client cannot check. */
+	for (size_t i = 0; i < count; i++)
+		if (suites[i][1] >> 12 == BR_SSLKEYX_ECDHE_RSA)
+			hello.takes_rsa = 1;
+		else
+			hello.curves = br_ssl_server_get_client_curves(server);
+	return hello;
+}
+
+/* The 62-bit code needs a compiler with 128-bit numbers. */
+static br_rsa_pkcs1_sign best_rsa_sign(void)
+{
+	br_rsa_pkcs1_sign wide = br_rsa_i62_pkcs1_sign_get();
+
+	return wide ? wide : br_rsa_i31_pkcs1_sign;
+}
+
 static int choose_site_cert(const br_ssl_server_policy_class **policy,
 			    const br_ssl_server_context *hello, br_ssl_server_choices *choices)
 {
-	struct site *s = (struct site *)(void *)((char *)policy - offsetof(struct site, policy));
+	struct site *s = site_of_policy(policy);
 	br_ssl_server_context *server = &state_of(&s->tls)->u.server;
 	struct site_config *c = &s->config;
 	const struct web_identity *own;
+	int is_rsa, is_chosen;
 
 	if (!c->cert) {
-		c->cert = c->choose(c->context, slice_of(hello->eng.server_name));
+		struct site_hello wish = read_site_hello(hello);
+
+		c->cert = c->choose(c->context, &wish);
 		if (!c->cert)
 			return 0;
 		c->cert->users++;
 	}
 	own = &c->cert->identity;
-	if (br_skey_decoder_key_type(&own->key) == BR_KEYTYPE_RSA)
+	is_rsa = br_skey_decoder_key_type(&own->key) == BR_KEYTYPE_RSA;
+	if (is_rsa)
 		br_ssl_server_set_single_rsa(server, own->chain, own->count, &own->key.key.rsa,
-					     BR_KEYTYPE_SIGN, NULL, br_rsa_i31_pkcs1_sign);
+					     BR_KEYTYPE_SIGN, NULL, best_rsa_sign());
 	else
 		br_ssl_server_set_single_ec(server, own->chain, own->count, &own->key.key.ec,
 					    BR_KEYTYPE_SIGN, 0, &br_ec_all_m31,
 					    br_ecdsa_i31_sign_asn1);
-	return (*server->policy_vtable)->choose(server->policy_vtable, hello, choices);
+	is_chosen = (*server->policy_vtable)->choose(server->policy_vtable, hello, choices);
+	if (is_rsa && s->signature)
+		br_ssl_server_set_policy(server, policy);
+	return is_chosen;
 }
 
-struct tls *site_new(const struct site_config *c)
+/* Replaces the hash in `data` by its signature, if that is ready. Else notes the hash. */
+static size_t take_site_signature(const br_ssl_server_policy_class **policy, unsigned algorithm,
+				  unsigned char *data, size_t hash_len, size_t room)
 {
-	static const br_ssl_server_policy_class policy = { .choose = choose_site_cert };
-	static const char *protocols[] = { "http/1.1" };
-	struct site *s = mem_new(sizeof(*s));
+	struct site *s = site_of_policy(policy);
+	struct site_signature *g = s->signature;
+
+	if (g->is_made && g->len <= room && hash_len == g->hash_len &&
+	    memcmp(data, g->hash, hash_len) == 0) {
+		memcpy(data, g->bytes, g->len);
+		return g->len;
+	}
+	if (g->cert || hash_len > sizeof(g->hash))
+		return 0;
+	*g = (struct site_signature){ s->config.cert, algorithm, .hash_len = hash_len };
+	g->cert->users++;
+	memcpy(g->hash, data, hash_len);
+	return 0;
+}
+
+void site_sign(struct site_signature *g)
+{
+	const br_rsa_private_key *key = &g->cert->identity.key.key.rsa;
+	const unsigned char *oid = (g->algorithm & 0xff) == br_sha384_ID ? BR_HASH_OID_SHA384 :
+									   BR_HASH_OID_SHA256;
+	size_t len = (key->n_bitlen + 7) / 8;
+
+	if (len <= sizeof(g->bytes) && best_rsa_sign()(oid, g->hash, g->hash_len, key, g->bytes))
+		g->len = len;
+	g->is_made = 1;
+}
+
+static struct site *new_site(const struct site_config *c, size_t in_bytes, size_t out_bytes)
+{
+	static const br_ssl_server_policy_class policy = { .choose = choose_site_cert,
+							   .do_sign = take_site_signature };
+	struct site *s = mem_new(sizeof(*s) + in_bytes + out_bytes);
 	struct state *state = state_of(&s->tls);
 	br_ssl_engine_context *e = &state->u.engine;
 
 	s->config = *c;
 	s->policy = &policy;
+	s->size = sizeof(*s) + in_bytes + out_bytes;
 	if (c->cert)
 		c->cert->users++;
-	web_set_engine(e);
-	br_ssl_engine_set_hash(e, br_sha256_ID, &br_sha256_vtable);
-	br_ssl_engine_set_protocol_names(e, protocols, 1);
-	br_ssl_engine_set_buffers_bidi(e, s->in, sizeof(s->in), s->out, sizeof(s->out));
+	web_set_engine(state, SITE_HTTP1 | (c->has_http2 ? SITE_HTTP2 : 0));
+	br_ssl_engine_add_flags(e, BR_OPT_ENFORCE_SERVER_PREFERENCES);
+	br_ssl_engine_set_buffers_bidi(e, s->buffers, in_bytes, s->buffers + in_bytes, out_bytes);
 	br_ssl_engine_inject_entropy(e, c->seed, sizeof(c->seed));
 	br_ssl_server_set_policy(&state->u.server, &s->policy);
 	if (c->sessions)
@@ -198,6 +280,21 @@ struct tls *site_new(const struct site_config *c)
 	if (c->clients)
 		s->client_check = web_check_client(state, c->clients, c->now_s);
 	br_ssl_server_reset(&state->u.server);
+	return s;
+}
+
+struct tls *site_new(const struct site_config *c)
+{
+	return &new_site(c, IN_BYTES, OUT_BYTES)->tls;
+}
+
+struct tls *site_new_handshake(const struct site_config *c, struct site_signature *signature)
+{
+	struct site *s = new_site(c, HANDSHAKE_BYTES, HANDSHAKE_BYTES);
+
+	s->signature = signature;
+	/* Later records have the full size: so grant any wish for smaller ones (RFC 6066, 4). */
+	state_of(&s->tls)->u.engine.log_max_frag_len = LOG_TEXT_MAX;
 	return &s->tls;
 }
 
@@ -209,6 +306,6 @@ void site_free(struct tls *t)
 		return;
 	site_cert_free(s->config.cert);
 	mem_free(s->client_check);
-	mem_wipe(s, sizeof(*s));
+	mem_wipe(s, s->size);
 	mem_free(s);
 }

@@ -3,6 +3,7 @@
 #define SB_CRYPT_TLS_PRIVATE_H
 #include <bearssl.h>
 #include "base/buf.h"
+#include "crypt/site.h"
 #include "crypt/web.h"
 
 enum { COMMON_NAME, UNIT, ORGANISATION, SERIAL_NUMBER, NAMES };
@@ -23,6 +24,7 @@ struct state {
 	struct buf cert;		/* the peer's certificate, while it arrives */
 	br_x509_minimal_context x509;
 	br_ec_private_key key;
+	br_ec_impl curves;		/* see curves_set */
 	br_x509_certificate chain[TLS_CHAIN_MAX];
 	br_x509_trust_anchor anchors[TLS_ANCHORS_MAX];
 	br_name_element names[NAMES];
@@ -58,13 +60,32 @@ struct web_identity {
 	struct buf der;		/* the chain's bytes */
 };
 
-/* Reads PEM texts into a zeroed struct; the caller frees `der`. 0 or ERR_INVALID. */
-int web_read_identity(struct web_identity *own, struct slice chain, struct slice key);
+/* Reads PEM texts into a zeroed struct; the caller frees `der`. ERR_INVALID with msg. */
+int web_read_identity(struct web_identity *own, struct slice chain, struct slice key,
+		      struct errmsg *msg);
 /* Returns the certificate's alternative names (RFC 5280, 4.2.1.6), or the empty slice. */
 struct slice web_find_names(struct slice der);
-/* Sets the version, the curves and the ciphers for connections with other people's programs. */
-void web_set_engine(br_ssl_engine_context *e);
+/* Sets the version, the curves and the ciphers for connections with other people's programs.
+ * protocols: a set of enum site_protocol. */
+void web_set_engine(struct state *s, unsigned protocols);
+void curves_set(struct state *s);
 /* Makes a server demand a client's certificate, see struct site_config. Returns memory that the
  * caller frees after the connection. */
 void *web_check_client(struct state *s, const struct web_trust *trust, int64_t now_s);
+
+enum { SITE_HANDSHAKE_BYTES = 18 << 10 };
+
+/* An RSA signature that is computed between two runs of a handshake: see channel_bearssl.c. */
+struct site_signature {
+	struct site_cert *cert;		/* NULL: none is needed yet. The owner frees it */
+	unsigned algorithm;
+	uint8_t hash[br_sha384_SIZE], bytes[4096 / 8];
+	size_t hash_len, len;
+	int is_made;
+};
+
+/* Like site_new, with buffers only for a handshake. With an RSA key the handshake fails and fills
+ * *signature, unless site_sign has made that. */
+struct tls *site_new_handshake(const struct site_config *c, struct site_signature *signature);
+void site_sign(struct site_signature *signature);
 #endif

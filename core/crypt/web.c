@@ -112,7 +112,7 @@ static void add_anchors(struct web_trust *t, struct slice pem, int is_system)
 	struct buf der;
 	int err;
 
-	buf_init(&der, WEB_CERT_MAX);
+	buf_init(&der, WEB_DER_MAX);
 	do {
 		buf_reset(&der);
 		err = pem_next(&pem, "CERTIFICATE", &der);
@@ -169,10 +169,40 @@ static void end_collected(const br_x509_class **class)
 	(void)class;
 }
 
+/* Takes the key of the first certificate, and checks nothing. */
+static unsigned take_unchecked_key(br_x509_minimal_context *x, struct slice sent)
+{
+	struct slice rest = sent, content;
+	br_x509_decoder_context d;
+	const br_x509_pkey *key;
+
+	if (der_next(&rest, DER_SEQUENCE, &content) < 0)
+		return BR_ERR_X509_EMPTY_CHAIN;
+	br_x509_decoder_init(&d, NULL, NULL);
+	br_x509_decoder_push(&d, sent.data, sent.len - rest.len);
+	key = br_x509_decoder_get_pkey(&d);
+	if (!key)
+		return (unsigned)br_x509_decoder_last_error(&d);
+	_Static_assert(sizeof(d.pkey_data) == sizeof(x->ee_pkey_data), "the key must fit");
+	memcpy(x->ee_pkey_data, d.pkey_data, sizeof(d.pkey_data));
+	x->pkey = *key;
+	if (key->key_type == BR_KEYTYPE_RSA) {
+		x->pkey.key.rsa.n = x->ee_pkey_data + (key->key.rsa.n - d.pkey_data);
+		x->pkey.key.rsa.e = x->ee_pkey_data + (key->key.rsa.e - d.pkey_data);
+	} else {
+		x->pkey.key.ec.q = x->ee_pkey_data + (key->key.ec.q - d.pkey_data);
+	}
+	x->key_usages = BR_KEYTYPE_SIGN;
+	x->err = BR_ERR_X509_OK;
+	return 0;
+}
+
 static unsigned check_collected(const br_x509_class **class)
 {
 	struct inside *in = of_class(class);
 
+	if (!in->trust)
+		return take_unchecked_key(&in->tls->x509, buf_slice(&in->sent));
 	return chain_check(&in->tls->x509, in->trust, &in->host, buf_slice(&in->sent));
 }
 
@@ -270,26 +300,46 @@ static const br_x509_class client_class = {
 
 /* ---- initialisation ---------------------------------------------------------------------- */
 
-void web_set_engine(br_ssl_engine_context *e)
+/* AES in software that does not leak its key is slower than ChaCha20. */
+static void set_web_ciphers(br_ssl_engine_context *e)
 {
 	static const uint16_t suites[] = {
+		BR_TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256,
+		BR_TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256,
 		BR_TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256,
 		BR_TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256,
+		BR_TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384,
+		BR_TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384,
 		BR_TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256,
 		BR_TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256,
 	};
 	const br_block_ctr_class *aes = br_aes_x86ni_ctr_get_vtable();
 	br_ghash ghash = br_ghash_pclmul_get();
 
-	br_ssl_engine_set_versions(e, BR_TLS12, BR_TLS12);
-	br_ssl_engine_set_prf_sha256(e, &br_tls12_sha256_prf);
-	br_ssl_engine_set_ec(e, &br_ec_all_m31);
-	br_ssl_engine_add_flags(e, BR_OPT_NO_RENEGOTIATION);
-	br_ssl_engine_set_suites(e, suites, sizeof(suites) / sizeof(*suites));
+	br_ssl_engine_set_suites(e, suites + (aes && ghash ? 2 : 0),
+				 sizeof(suites) / sizeof(*suites) - 2);
 	br_ssl_engine_set_default_chapol(e);
 	br_ssl_engine_set_gcm(e, &br_sslrec_in_gcm_vtable, &br_sslrec_out_gcm_vtable);
 	br_ssl_engine_set_aes_ctr(e, aes ? aes : &br_aes_ct64_ctr_vtable);
 	br_ssl_engine_set_ghash(e, ghash ? ghash : br_ghash_ctmul64);
+}
+
+void web_set_engine(struct state *s, unsigned protocols)
+{
+	static const char *names[] = { "h2", "http/1.1" };
+	br_ssl_engine_context *e = &s->u.engine;
+	size_t has_http2 = (protocols & SITE_HTTP2) != 0;
+
+	br_ssl_engine_set_versions(e, BR_TLS12, BR_TLS12);
+	br_ssl_engine_set_hash(e, br_sha256_ID, &br_sha256_vtable);
+	br_ssl_engine_set_hash(e, br_sha384_ID, &br_sha384_vtable);
+	br_ssl_engine_set_prf_sha256(e, &br_tls12_sha256_prf);
+	br_ssl_engine_set_prf_sha384(e, &br_tls12_sha384_prf);
+	br_ssl_engine_add_flags(e, BR_OPT_NO_RENEGOTIATION);
+	br_ssl_engine_set_protocol_names(e, names + !has_http2,
+					 has_http2 + ((protocols & SITE_HTTP1) != 0));
+	curves_set(s);
+	set_web_ciphers(e);
 }
 
 static void set_hashes(br_ssl_engine_context *e, br_x509_minimal_context *x)
@@ -313,7 +363,8 @@ static void set_web_checks(struct state *s, const struct web_config *c)
 	int64_t now_s = c->now_s > 0 ? c->now_s : 0;
 	br_x509_minimal_context *x = &s->x509;
 
-	br_x509_minimal_init(x, &br_sha256_vtable, c->trust->anchors, c->trust->count);
+	br_x509_minimal_init(x, &br_sha256_vtable, c->trust ? c->trust->anchors : NULL,
+			     c->trust ? c->trust->count : 0);
 	br_x509_minimal_set_ecdsa(x, &br_ec_prime_i31, br_ecdsa_i31_vrfy_asn1);
 	br_x509_minimal_set_rsa(x, br_rsa_i31_pkcs1_vrfy);
 	br_x509_minimal_set_time(x, (uint32_t)(now_s / DAY_S) + DAYS_TO_1970,
@@ -340,15 +391,29 @@ static int read_key(struct web_identity *in, struct slice pem)
 	return err == 0 && br_skey_decoder_last_error(&in->key) == 0 ? 0 : ERR_INVALID;
 }
 
-int web_read_identity(struct web_identity *own, struct slice chain, struct slice key)
+int web_read_identity(struct web_identity *own, struct slice chain, struct slice key,
+		      struct errmsg *msg)
 {
 	size_t ends[WEB_CHAIN_MAX], begin = 0;
 
-	buf_init(&own->der, WEB_CERT_MAX * WEB_CHAIN_MAX);
-	while (own->count < WEB_CHAIN_MAX && pem_next(&chain, "CERTIFICATE", &own->der) == 0)
+	buf_init(&own->der, WEB_DER_MAX);
+	for (;;) {
+		size_t before = own->der.len;
+		int err = pem_next(&chain, "CERTIFICATE", &own->der);
+
+		if (own->der.failed || (err == 0 && own->count == WEB_CHAIN_MAX))
+			return errmsg_set(msg, ERR_INVALID, "the chain has more than %d "
+				"certificates or %d KiB: keep only the server's own and its "
+				"issuers", WEB_CHAIN_MAX, WEB_DER_MAX >> 10);
+		if (err < 0 || own->der.len == before)
+			break;
 		ends[own->count++] = own->der.len;
-	if (own->der.len == 0 || own->count == 0 || own->der.failed || read_key(own, key) < 0)
-		return ERR_INVALID;
+	}
+	if (own->count == 0)
+		return errmsg_set(msg, ERR_INVALID, "no certificate in PEM");
+	if (read_key(own, key) < 0)
+		return errmsg_set(msg, ERR_INVALID, "no RSA or ECDSA key in PEM without a password "
+			"(RSA: up to 4096 bits)");
 	for (size_t i = 0; i < own->count; begin = ends[i++])
 		own->chain[i] = (br_x509_certificate){ (unsigned char *)own->der.data + begin,
 						       ends[i] - begin };
@@ -361,7 +426,7 @@ static int set_web_identity(struct inside *in, const struct web_config *c)
 	br_ssl_client_context *client = &in->tls->u.client;
 	struct web_identity *own = &in->own;
 
-	if (web_read_identity(own, c->cert, c->key) < 0)
+	if (web_read_identity(own, c->cert, c->key, NULL) < 0)
 		return ERR_INVALID;
 	if (br_skey_decoder_key_type(&own->key) == BR_KEYTYPE_RSA)
 		br_ssl_client_set_single_rsa(client, own->chain, own->count, &own->key.key.rsa,
@@ -394,19 +459,6 @@ static void expect_server(struct inside *in, struct state *s, const struct web_c
 	set_hashes(&s->u.engine, &s->x509);
 }
 
-/* Also offers AES-256, last: some servers have nothing else. Our own servers have no use for it. */
-static void set_client_suites(br_ssl_engine_context *e)
-{
-	uint16_t suites[BR_MAX_CIPHER_SUITES];
-	size_t n = e->suites_num;
-
-	memcpy(suites, e->suites_buf, n * sizeof(*suites));
-	suites[n++] = BR_TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384;
-	suites[n++] = BR_TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384;
-	br_ssl_engine_set_suites(e, suites, n);
-	br_ssl_engine_set_prf_sha384(e, &br_tls12_sha384_prf);
-}
-
 int web_init(struct web *w, const struct web_config *c, void *buffer, struct errmsg *msg)
 {
 	struct inside *in = inside_of(w);
@@ -425,8 +477,7 @@ int web_init(struct web *w, const struct web_config *c, void *buffer, struct err
 	s->size = TLS_BUFFER_FULL;
 	br_ssl_engine_set_ecdsa(e, br_ecdsa_i31_vrfy_asn1);
 	br_ssl_engine_set_rsavrfy(e, br_rsa_i31_pkcs1_vrfy);
-	web_set_engine(e);
-	set_client_suites(e);
+	web_set_engine(s, c->protocols);
 	br_ssl_engine_set_x509(e, &in->class);
 	br_ssl_engine_set_buffers_bidi(e, buffer, 16384 + 325, (char *)buffer + 16384 + 325,
 				       16384 + 85);
@@ -467,7 +518,7 @@ int64_t web_end_s(struct slice pem)
 	int64_t end_s = 0;
 	struct buf der;
 
-	buf_init(&der, WEB_CERT_MAX);
+	buf_init(&der, WEB_DER_MAX);
 	br_x509_decoder_init(&d, NULL, NULL);
 	if (pem_next(&pem, "CERTIFICATE", &der) == 0) {
 		br_x509_decoder_push(&d, der.data, der.len);
@@ -521,9 +572,9 @@ static int refuse_certificate(const struct web_trust *trust, unsigned err, struc
 {
 	const char *why = explain_certificate(err), *advice = "";
 
-	if (trust->is_system && err == CHAIN_ERR_SELF_SIGNED)
+	if (trust && trust->is_system && err == CHAIN_ERR_SELF_SIGNED)
 		advice = ": to trust it, name a file with it in $SSL_CERT_FILE";
-	if (trust->is_system && err == BR_ERR_X509_NOT_TRUSTED)
+	if (trust && trust->is_system && err == BR_ERR_X509_NOT_TRUSTED)
 		advice = ": name a private authority's file in $SSL_CERT_FILE; else the server may "
 			"omit an intermediate certificate, or ca-certificates is old";
 	return errmsg_set(msg, ERR_DENIED, "the server's certificate %s%s",

@@ -215,6 +215,7 @@ static const struct rule rules[] = {
 	CALL(madvise, ANY),
 	/* No executable memory. */
 	{ SYS_mprotect, ANY, 2, PROT_EXEC, 0 },
+	CALL(futex, ANY), /* the lock of the heap, for a process with two threads */
 	CALL(rt_sigprocmask, ANY),
 	CALL(rt_sigreturn, ANY),
 	CALL(restart_syscall, ANY),

@@ -68,6 +68,25 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 	/* Images and transfers */
 
 	/* lb and certificates */
+	[PROBLEM_CERTIFICATE_UNUSABLE] = { "certificate_unusable", PROBLEM_WARNING,
+		"the certificate $1 cannot be loaded: $2",
+		"Give it the chain and its key in PEM, with 'swarmbox secret rotate'. Until then "
+		"lb shows the last good certificate, if it has had any" },
+	[PROBLEM_CERTIFICATE_ENDING] = { "certificate_expiring", PROBLEM_WARNING,
+		"the certificate $1 expires at $2",
+		"Replace it with 'swarmbox secret rotate'. For an automatic certificate, see why "
+		"its renewal fails" },
+	[PROBLEM_CERTIFICATE_ENDED] = { "certificate_expired", PROBLEM_CRITICAL,
+		"the certificate $1 expired at $2",
+		"Clients refuse it. Replace it with 'swarmbox secret rotate'. For an automatic "
+		"certificate, see why its renewal fails" },
+	[PROBLEM_CERTIFICATE_EARLY] = { "certificate_early", PROBLEM_WARNING,
+		"the certificate $1 is not valid before $2",
+		"Check the clock there. If it is right, clients refuse it until then" },
+	[PROBLEM_RENEWAL] = { "renewal", PROBLEM_WARNING,
+		"it gets no automatic certificate for $1: $2",
+		"The name must lead to this swarm, and its port 80 must be open to the internet. "
+		"A change of the route's settings makes swarmbox try again at once" },
 
 	/* What a node's probes find */
 	[PROBLEM_TCP] = { "tcp", PROBLEM_WARNING,

@@ -14,8 +14,9 @@
 #include "crypt/tls.h"
 
 enum {
-	WEB_CHAIN_MAX = 4,	/* certificates that we show */
-	WEB_CERT_MAX = 4096,	/* size of one certificate in DER */
+	WEB_CHAIN_MAX = 16,	/* certificates that we show; public chains have up to 5 */
+	WEB_CERT_MAX = 4096,	/* size of a key, or of a client's certificate, in DER */
+	WEB_DER_MAX = 64 << 10,	/* size of a chain; a certificate with 1,000 names has 25 KB */
 	WEB_WORDS = 1400,	/* web.c checks it at compile time */
 };
 
@@ -39,11 +40,13 @@ void web_trust_add_system(struct web_trust *t, struct slice pem);
 int web_trust_is_empty(const struct web_trust *t);
 
 struct web_config {
-	const struct web_trust *trust;	/* borrowed until web_done */
+	const struct web_trust *trust;	/* borrowed until web_done. NULL: any certificate will do,
+					 * which protects only from those who cannot intercept */
 	const char *host;		/* name or IP address that the certificate must be valid
 					 * for; borrowed likewise */
 	struct slice cert, key;		/* PEM: our own certificate and key; empty: we show no
 					 * certificate */
+	unsigned protocols;		/* to offer: a set of enum site_protocol; 0: no ALPN */
 	int64_t now_s;			/* Unix time at which certificates must be valid */
 	uint8_t seed[TLS_SEED_LEN];	/* fresh from io/entropy.h */
 };

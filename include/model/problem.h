@@ -47,6 +47,11 @@ enum problem_kind {
 	/* Images and transfers */
 
 	/* lb and certificates */
+	PROBLEM_CERTIFICATE_UNUSABLE,
+	PROBLEM_CERTIFICATE_ENDING,
+	PROBLEM_CERTIFICATE_ENDED,
+	PROBLEM_CERTIFICATE_EARLY,
+	PROBLEM_RENEWAL,
 
 	/* What a node's probes find */
 	PROBLEM_TCP,

@@ -1,0 +1,26 @@
+/* channel_private.h - what the libraries behind channel.h have in common. Pure. */
+#ifndef SB_CRYPT_CHANNEL_PRIVATE_H
+#define SB_CRYPT_CHANNEL_PRIVATE_H
+#include "crypt/channel.h"
+
+/* The first member of each library's struct. */
+struct channel {
+	const struct channel_kind *kind;
+	enum channel_phase phase;
+	enum site_protocol protocol;
+	int is_closed; /* our close_notify is written */
+	struct errmsg *fault; /* on the heap, or NULL */
+};
+
+/* As the functions of channel.h, which check the phase and free the struct. */
+struct channel_kind {
+	size_t (*decrypt)(struct channel *c, char *records, size_t n, char *text, struct buf *out);
+	int (*encrypt)(struct channel *c, struct slice text, int is_last, struct buf *out);
+	void (*sign)(struct channel *c);
+	size_t (*bytes)(const struct channel *c);
+	void (*done)(struct channel *c);
+};
+
+/* Enters CHANNEL_FAILED. The first reason stays. */
+void channel_fail(struct channel *c, const char *why);
+#endif

@@ -1,0 +1,59 @@
+/* channel.h - a TLS connection of lb, to a client or to a backend. Pure.
+ *
+ * Unlike tls.h, a channel takes and gives whole buffers, and owns no buffer once it is open: it
+ * keeps only its keys, and the beginning of a record that is incomplete. The library behind it is
+ * BearSSL with TLS 1.2, as site.h and web.h describe.
+ */
+#ifndef SB_CRYPT_CHANNEL_H
+#define SB_CRYPT_CHANNEL_H
+#include "base/buf.h"
+#include "crypt/site.h"
+
+enum {
+	CHANNEL_TEXT_MAX = 16384, /* in one record (RFC 5246, 6.2.1) */
+	CHANNEL_RECORD_MAX = 5 + CHANNEL_TEXT_MAX + 256, /* with header and tag (RFC 8446, 5.2) */
+	CHANNEL_HELLO_MAX = 32 << 10, /* a client's first flight; browsers send 2 KB */
+};
+
+enum channel_phase {
+	CHANNEL_HANDSHAKE,
+	CHANNEL_SIGNING, /* waits for channel_sign, and then channel_decrypt */
+	CHANNEL_OPEN,
+	CHANNEL_ENDED, /* the peer has closed in good order; we may still send */
+	CHANNEL_FAILED,
+};
+
+struct channel;
+struct web_config;
+
+/* Begins a connection as server. Copies c, whose `cert` and `clients` must be NULL. */
+struct channel *channel_accept(const struct site_config *c);
+/* Begins a connection as client, and appends the first records to `out`. Copies c and its host, and
+ * borrows its trust until the handshake ends. ERR_INVALID with msg: see web_init. */
+int channel_connect(const struct web_config *c, struct buf *out, struct channel **channel,
+		    struct errmsg *msg);
+/* Wipes and frees the channel. NULL is allowed. */
+void channel_free(struct channel *c);
+
+enum channel_phase channel_phase(const struct channel *c);
+/* Returns why the channel has failed, or "". */
+const char *channel_fault(const struct channel *c);
+/* Returns the protocol that both ends agreed on, or 0: none, or the handshake has not ended. */
+enum site_protocol channel_protocol(const struct channel *c);
+/* Returns about how many bytes of the heap the channel has now. */
+size_t channel_bytes(const struct channel *c);
+
+/*
+ * Takes all n received bytes, and overwrites them. Writes their text to `text` and returns its
+ * length, at most n + CHANNEL_RECORD_MAX. `text` may begin so many bytes, or more, before `records`
+ * in the same memory. Appends to `out` what the handshake has to send.
+ */
+size_t channel_decrypt(struct channel *c, char *records, size_t n, char *text, struct buf *out);
+/* Appends the records for a text. is_last: also a close_notify, after which it appends nothing.
+ * ERR_UNAVAILABLE: the phase is not CHANNEL_OPEN or CHANNEL_ENDED. ERR_LIMIT: `out` is full. */
+int channel_encrypt(struct channel *c, struct slice text, int is_last, struct buf *out);
+/* Computes the RSA signature that the handshake waits for, which takes up to 40 ms. Any thread may
+ * call it, while no other function gets this channel. Then call channel_decrypt, also without
+ * bytes. */
+void channel_sign(struct channel *c);
+#endif
