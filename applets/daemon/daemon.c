@@ -124,6 +124,8 @@ static void step_machine(struct daemon *d, enum who who, struct event *ev)
 		recorder_event(d, ev);
 		manager_step(d->manager, ev, fx);
 		recorder_effects(d, fx);
+		if (!manager_is_behind(d->manager))
+			committed_note(&d->committed, manager_raft(d->manager));
 	} else if (who == MANAGER) {
 		local_node_step(d->local, ev, fx);
 	} else {
@@ -570,6 +572,8 @@ static void begin_machines(struct daemon *d)
 {
 	struct event start = { .kind = EVENT_START, .start = { d->storage.wal.last } };
 
+	if (d->manager)
+		committed_open(&d->committed, &d->dir.raft, manager_raft(d->manager), &start.start);
 	/* Deliver all four before their effects: both ends must know the session before the first
 	 * message arrives. */
 	d->began = 1;
@@ -602,6 +606,7 @@ static void end_api(struct daemon *d)
 static void end_daemon(struct daemon *d)
 {
 	exporter_done(d);
+	committed_close(&d->committed);
 	page_done(d);
 	end_api(d);
 	if (!d->restart) {

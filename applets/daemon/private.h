@@ -36,6 +36,7 @@
 #ifndef SB_APPLETS_DAEMON_PRIVATE_H
 #define SB_APPLETS_DAEMON_PRIVATE_H
 #include "applets/daemon/daemon.h"
+#include "applets/daemon/committed.h"
 #include "applets/daemon/exporter.h"
 #include "applets/daemon/helper_process.h"
 #include "applets/daemon/node_file.h"
@@ -112,6 +113,7 @@ struct daemon {
 	struct arena contacts;		/* of config->node.contacts, since links_remember */
 	struct loop loop;
 	struct datadir dir;
+	struct committed committed;
 	struct storage storage;
 	struct background log_syncer;
 	struct background store_syncer;	/* publishes the leader's snapshot */

@@ -75,6 +75,14 @@ int manager_is_ready(const struct manager *m)
 	return m->lead || (m->leader && m->leader != m->raft.id && membership_is_whole(m));
 }
 
+int manager_is_behind(const struct manager *m)
+{
+	const struct raft *r = &m->raft;
+
+	return r->commit < m->shown_index ||
+	       (r->commit < m->maybe_shown_index && r->commit < r->base_index + r->count);
+}
+
 const struct state *manager_state(const struct manager *m)
 {
 	return &m->state;
@@ -212,6 +220,16 @@ static void on_disk_failed(struct step *s)
 	x->why = arena_copy(&s->fx->arena, s->ev->wal_failed.why);
 }
 
+/* A read with ?stale must not show an older state than before the restart. */
+static void load_earlier_commit(struct manager *m, const struct event_start *ev)
+{
+	if (m->config->begin != RAFT_JOIN)
+		return;
+	if (!raft_load_commit(&m->raft, ev->commit, ev->commit_term) || !ev->is_commit_exact)
+		m->maybe_shown_index = m->raft.base_index + m->raft.count;
+	m->shown_index = ev->commit;
+}
+
 static void on_start(struct step *s)
 {
 	struct manager *m = s->m;
@@ -219,6 +237,7 @@ static void on_start(struct step *s)
 
 	m->started_ns = s->ev->wall_ns;
 	unlock_key_start(m);
+	load_earlier_commit(m, &s->ev->start);
 	err = raft_start(&m->raft, s->ev->start.record, m->config->begin, m->members.about,
 			 step_update(s));
 	if (err < 0) {

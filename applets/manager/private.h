@@ -181,6 +181,9 @@ struct manager {
 	int flushing;			/* waiting for EVENT_FLUSH */
 	int64_t time_ns;		/* the swarm's time in the last step */
 	int64_t started_ns;		/* and at EVENT_START */
+	/* An earlier process has applied the entries up to the first index. It may have applied
+	 * those up to the second, unless a leader replaces them. */
+	uint64_t shown_index, maybe_shown_index;
 	uint64_t time_ms;		/* the monotonic clock at time_ns */
 	int64_t ahead_ns;		/* difference between the swarm's time and this host's
 					 * clock */

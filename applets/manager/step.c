@@ -49,6 +49,7 @@ void step_api_turn(struct step *s, struct api_context *turn, struct txn *txn)
 		.ready = m->leaving.deadline_ms == 0 && step_is_set_up(m),
 		.disk_error = m->disk_error,
 		.lacks_level = levels_lacking(m),
+		.is_behind = manager_is_behind(m),
 		.txn = txn,
 		.next_index = m->raft.base_index + m->raft.count + 1,
 	};

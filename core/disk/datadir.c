@@ -420,7 +420,8 @@ static int raft_remove(void *arg, const char *name)
 {
 	const struct wipe *w = arg;
 
-	if (strncmp(name, "wal-", 4) != 0 && strncmp(name, "snapshot-", 9) != 0)
+	if (strncmp(name, "wal-", 4) != 0 && strncmp(name, "snapshot-", 9) != 0 &&
+	    strcmp(name, "committed") != 0)
 		return 0;
 	return folder_remove(w->folder, name, w->msg);
 }

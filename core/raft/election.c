@@ -37,9 +37,9 @@ uint64_t raft_turn_ms(const struct raft *r)
 static void deadline_draw(struct raft *r, uint64_t now_ms)
 {
 	uint64_t more_ms = r->leader ? raft_turn_ms(r) + RAFT_TURN_MS / 2 :
-				       rng_below(&r->rng, RAFT_ELECTION_MS);
+				       rng_below(&r->rng, r->election_ms);
 
-	r->deadline_ms = now_ms + RAFT_ELECTION_MS + more_ms;
+	r->deadline_ms = now_ms + r->election_ms + more_ms;
 }
 
 /* Sets when to try again if this attempt fails. When a leader's connection closes, the others
@@ -165,6 +165,7 @@ static void pre_campaign(struct raft *r, struct raft_update *u)
 
 void raft_election_tick(struct raft *r, struct raft_update *u)
 {
+	raft_patience_missed(r);
 	if (!raft_may_campaign(r)) {
 		r->leader = 0;
 		r->role = RAFT_FOLLOWER;
@@ -250,7 +251,7 @@ static int heard_leader(const struct raft *r, uint64_t from, uint64_t now_ms)
 {
 	if (r->role == RAFT_LEADER)
 		return 1;
-	return r->leader && r->leader != from && now_ms - r->heard_ms < RAFT_ELECTION_MS;
+	return r->leader && r->leader != from && now_ms - r->heard_ms < r->election_ms;
 }
 
 /*

@@ -24,7 +24,7 @@ void raft_lead_deadline(struct raft *r, uint64_t now_ms)
 	}
 	if (r->heartbeat_ms == 0) {
 		r->heartbeat_ms = now_ms + RAFT_HEARTBEAT_MS;
-		r->quorum_ms = now_ms + RAFT_ELECTION_MS;
+		r->quorum_ms = now_ms + r->election_ms;
 	}
 	r->deadline_ms = r->heartbeat_ms < r->quorum_ms ? r->heartbeat_ms : r->quorum_ms;
 	if (r->transfer_to && r->transfer_ms < r->deadline_ms)
@@ -283,13 +283,15 @@ static void quorum_check(struct raft *r, struct raft_update *u)
 		active += m->votes && (m->id == r->id || r->peers[i].active);
 		r->peers[i].active = 0;
 	}
-	r->quorum_ms = u->now_ms + RAFT_ELECTION_MS;
+	r->quorum_ms = u->now_ms + r->election_ms;
 	if (active <= voters / 2)
 		raft_follow(r, r->hard.term, 0, u);
 }
 
 void raft_lead_tick(struct raft *r, struct raft_update *u)
 {
+	if (r->heartbeat_ms && u->now_ms > r->heartbeat_ms)
+		raft_patience_late(r, u->now_ms - r->heartbeat_ms, u->now_ms);
 	if (r->transfer_to && u->now_ms >= r->transfer_ms)
 		r->transfer_to = 0;
 	if (u->now_ms >= r->quorum_ms)
@@ -374,7 +376,7 @@ int raft_transfer(struct raft *r, uint64_t to, struct raft_update *u)
 	if (!peer->up)
 		return ERR_UNAVAILABLE;
 	r->transfer_to = to;
-	r->transfer_ms = u->now_ms + RAFT_ELECTION_MS;
+	r->transfer_ms = u->now_ms + r->election_ms;
 	if (peer->match == raft_last_index(r))
 		(void)raft_send_new(r, RAFT_LEAD_NOW, to, u);
 	raft_lead_deadline(r, u->now_ms);

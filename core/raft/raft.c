@@ -55,7 +55,8 @@ struct raft_message *raft_send_new(struct raft *r, enum raft_message_type type, 
 void raft_init(struct raft *r, uint64_t id, uint64_t seed)
 {
 	assert(id != 0);
-	*r = (struct raft){ .id = id, .wal_keep = 1, .keep_bytes_max = RAFT_KEEP_BYTES_MAX };
+	*r = (struct raft){ .id = id, .wal_keep = 1, .keep_bytes_max = RAFT_KEEP_BYTES_MAX,
+			    .election_ms = RAFT_ELECTION_MS };
 	rng_init(&r->rng, seed);
 }
 
@@ -134,6 +135,21 @@ int raft_load_record(struct raft *r, uint64_t number, struct slice body)
 	return 0;
 }
 
+int raft_load_commit(struct raft *r, uint64_t index, uint64_t term)
+{
+	if (index <= r->commit)
+		return index > 0;
+	if (index > raft_last_index(r) || raft_log_term(r, index) != term)
+		return 0;
+	r->leader_commit = index;
+	return 1;
+}
+
+uint64_t raft_commit_term(const struct raft *r)
+{
+	return raft_log_term(r, r->commit);
+}
+
 /* Appends a configuration with ourselves as the only member, in an unused term. It is the first
  * entry of a new swarm (thesis 4.4), or follows everything that is left of an old one. */
 static void found_swarm(struct raft *r, const char *about, struct raft_update *u)
@@ -169,6 +185,8 @@ int raft_start(struct raft *r, uint64_t record_last, enum raft_begin begin, cons
 		return ERR_LIMIT;
 	r->durable = record_last;
 	r->durable_index = raft_last_index(r);
+	if (begin == RAFT_JOIN && r->leader_commit > r->commit)
+		raft_commit_to(r, r->leader_commit, u);
 	r->verified = r->leader_commit = r->commit;
 	assert(begin != RAFT_FOUND || (raft_last_index(r) == 0 && r->hard.term == 0));
 	if (begin != RAFT_JOIN)
@@ -296,11 +314,13 @@ void raft_receive(struct raft *r, uint64_t from, const struct raft_message *m,
 		return;
 	}
 	if (peer) {
+		raft_patience_heard(r, peer, m, u->now_ms);
 		peer->heard_ms = u->now_ms;
 		peer->active |= m->term == r->hard.term;
 		raft_had_heard(peer, m);
 	}
 	receive_message(r, from, m, u);
+	raft_patience_expect(r, from, m);
 	raft_end(r, &before, u);
 }
 
@@ -348,6 +368,7 @@ void raft_peer_down(struct raft *r, uint64_t peer, struct raft_update *u)
 	}
 	if (p) {
 		p->up = 0;
+		p->regular_term = 0;
 		peer_again(r, p);
 	}
 	if (r->role == RAFT_LEADER && r->transfer_to == peer) {

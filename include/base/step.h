@@ -65,6 +65,9 @@ enum event_kind {
 
 struct event_start {
 	uint64_t record;	/* manager: number of the last record in the log */
+	/* manager: the last entry that its earlier process knew as committed; 0: not known */
+	uint64_t commit, commit_term;
+	int is_commit_exact;	/* else that process may have known later entries */
 };
 
 struct event_wal_done {

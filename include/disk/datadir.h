@@ -5,7 +5,8 @@
  *	lock		locked by the running daemon, and contains its pid
  *	key		32 random bytes, mode 0600: the master key of all sealed files here.
  *			With autolock, sealed with an unlock key (crypt/token.h)
- *	raft/		log segments (disk/wal.h) and snapshots (disk/snapshot.h)
+ *	raft/		log segments (disk/wal.h) and snapshots (disk/snapshot.h);
+ *			`committed` says how much of the log was in force (daemon/committed.h)
  *	node.json	the node's id, role and addresses; the daemon writes it with file_write
  *	identity	its certificate and private key, sealed; likewise
  *	engine		the path of its engine's socket, unless that is Docker's; likewise

@@ -49,6 +49,10 @@ enum {
 	 * random between this and twice this (thesis 3.4). When a leader's process ends its
 	 * connections close, and its followers begin an election at once. */
 	RAFT_ELECTION_MS = 300,
+	/* Where leaders or followers were late and alive, the timeout grows up to this. The longest
+	 * delay counts in full for RAFT_PATIENCE_MS, and by half as much after each such time. */
+	RAFT_ELECTION_MAX_MS = 5000,
+	RAFT_PATIENCE_MS = 5 * 60 * 1000,
 	RAFT_HEARTBEAT_MS = 100,
 	/* RAFT_FORCE raises the term by this much: by more than the elections that this member
 	 * missed. */
@@ -160,6 +164,10 @@ struct raft_peer {
 				 * newest one with the next heartbeat */
 	struct raft_config install_config;	/* private */
 	uint64_t heard_ms;	/* read: when its last message arrived; 0: never */
+	/* private: the term in which it led or followed us at its last message; 0: it did not, or
+	 * that was on another connection. is_missed: we have given it up as our leader since */
+	uint64_t regular_term;
+	int is_missed;
 	/* private: what it has reported, in any term, to be on its disk permanently */
 	uint64_t had_index, had_term;
 	int outdated;		/* read: it reported that its log is outdated */
@@ -190,6 +198,8 @@ struct raft {
 	struct raft_config config;	/* read: the newest configuration in the log, committed
 					 * or not (4.1) */
 	struct raft_peer peers[RAFT_MEMBERS_MAX];	/* read: in the order of config.members */
+	uint64_t election_ms;		/* read: the present election timeout */
+	uint64_t election_since_ms;	/* private: when it last changed */
 	/* RAFT_KEEP_BYTES_MAX after raft_init. Tests lower it, so that small logs need
 	 * snapshots. */
 	uint64_t keep_bytes_max;
@@ -260,6 +270,10 @@ void raft_load_snapshot(struct raft *r, const struct raft_snapshot *s);
  */
 int raft_load_record(struct raft *r, uint64_t number, struct slice body);
 
+/* Tells that the entry at index was committed, if it has that term; after the last record.
+ * raft_start then hands out the entries up to it. Returns 1 if the log has that entry. */
+int raft_load_commit(struct raft *r, uint64_t index, uint64_t term);
+
 enum raft_begin {
 	RAFT_JOIN,	/* continue with what was loaded; an empty log waits for a leader */
 	RAFT_FOUND,	/* found a new swarm with ourselves as the only member; entry 1 is that
@@ -277,6 +291,9 @@ enum raft_begin {
  */
 int raft_start(struct raft *r, uint64_t record_last, enum raft_begin begin, const char *about,
 	       struct raft_update *u);
+
+/* Returns the term of the entry at r->commit. */
+uint64_t raft_commit_term(const struct raft *r);
 
 /* Runs the timeouts that are due. Call it at deadline_ms or later; earlier calls do nothing. */
 void raft_tick(struct raft *r, struct raft_update *u);

@@ -145,6 +145,24 @@ static void start_due(struct sim *sim, struct happening *h);
 
 static void end_process(struct host *host, int power)
 {
+	struct store *s = &host->store;
+
+	/* A power cut loses the file's last write, which is never synced. */
+	if (s->is_committed_open && !power && !manager_is_behind(host->manager)) {
+		const struct raft *r = manager_raft(host->manager);
+
+		s->committed = (struct event_start){ 0, r->commit, raft_commit_term(r), 1 };
+		s->committed_id = r->id;
+	}
+	if (host->manager && manager_raft(host->manager)->commit > s->shown_index) {
+		s->shown_index = manager_raft(host->manager)->commit;
+		s->shown_id = manager_raft(host->manager)->id;
+	}
+	/* Without the file, only what is on the disk can count. */
+	if (host->manager && power && s->shown_index > manager_raft(host->manager)->durable_index)
+		s->shown_id = 0;
+	s->committed.is_commit_exact &= !power;
+	s->is_committed_open = 0;
 	if (host->manager)
 		manager_free(host->manager);
 	if (host->worker)
@@ -675,6 +693,9 @@ static void start_due(struct sim *sim, struct happening *h)
 			host_crash(host, host->dying && loses_power(host), "it cannot start");
 		return;
 	}
+	if (host->store.committed_id == host->config.raft_id && host->binary.level != LEVEL_FIRST)
+		start.start = host->store.committed;
+	host->store.is_committed_open = !host->is_worker;
 	start.start.record = host->is_worker ? 0 : host->store.storage.wal.last;
 	host_deliver(host, 0, MANAGER, &start);
 	host_deliver(host, 0, WORKER, &start);

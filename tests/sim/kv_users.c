@@ -287,10 +287,16 @@ static void write_answered(struct sim *sim, struct client_request *r, const stru
 	sim->kv.acked += done;
 }
 
+/* Returns the entry behind which a stale read must not fall: that of the host's last process. */
+static uint64_t shown_before(const struct host *host)
+{
+	return host->store.shown_id == host->config.raft_id ? host->store.shown_index : 0;
+}
+
 static void read_answered(struct sim *sim, struct client_request *r, const struct effect_reply *x)
 {
 	uint64_t value = x->status == 200 ? value_number(x->body) : 0;
-	uint64_t from = r->kind == REQUEST_STALE ? 0 : r->sent_applied;
+	uint64_t from = r->kind == REQUEST_STALE ? shown_before(r->host) : r->sent_applied;
 
 	if (x->status == 200 && value == 0)
 		sim_fail(sim, "a read is answered with %.*s", SLICE_ARGS(x->body));

@@ -13,9 +13,6 @@
 #include "sim.h"
 
 enum {
-	/* Within this time, by the slowest clock, a leader has checked whether it heard from a
-	 * majority during the last election timeout. */
-	ALONE_US = (2 * RAFT_ELECTION_MS + 200) * MS,
 	BUCKETS = sizeof(((struct checks *)0)->entries) / sizeof(struct entry_seen *),
 };
 
@@ -458,6 +455,13 @@ static int is_alone(const struct host *host, const struct raft *r)
 	return heard <= voters / 2;
 }
 
+/* Within this time, by the slowest clock, a leader has checked whether it heard from a majority
+ * during the last election timeout. */
+static uint64_t alone_us(const struct raft *r)
+{
+	return (2 * r->election_ms + r->election_ms * 2 / 3) * MS;
+}
+
 void seen_cut(struct sim *sim)
 {
 	for (int i = 0; i < HOSTS; i++) {
@@ -470,7 +474,7 @@ void seen_cut(struct sim *sim)
 			since = host->config_us;	/* the change may leave it without a
 							 * majority */
 		if (!host_runs(host) || !r || host->busy || r->role != RAFT_LEADER ||
-		    since + ALONE_US > sim->now_us)
+		    since + alone_us(r) > sim->now_us)
 			continue;
 		if (is_alone(host, r))
 			sim_fail(sim, "%s leads, and heard nothing from most for %llu ms",

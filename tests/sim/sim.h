@@ -195,6 +195,10 @@ struct store {
 	int disk_hangs;		/* no sync ends */
 	int disk_fails;		/* all writes fail */
 	struct buf saving;	/* the host's own snapshot while it is written */
+	struct event_start committed;	/* raft/committed, */
+	uint64_t committed_id;		/* and the raft id in it */
+	int is_committed_open;	/* the process has got past its recovery */
+	uint64_t shown_index, shown_id;	/* what its last process had applied, under this raft id */
 	/* node.json: */
 	uint64_t raft_id;
 	int founder;		/* starts its own swarm */

@@ -314,8 +314,8 @@ TEST(a_removed_leader_may_lead_again_until_others_know)
 	solo_lead(&s);
 	CHECK_INT(raft_propose_config(&s.raft, &two, &index, &s.u), 0);
 	(void)solo_persisted(&s);
-	(void)solo_tick(&s, RAFT_ELECTION_MS);		/* no answers */
-	(void)solo_tick(&s, RAFT_ELECTION_MS);
+	for (int ms = 0; ms < 2 * RAFT_ELECTION_MS; ms += RAFT_HEARTBEAT_MS)
+		(void)solo_tick(&s, RAFT_HEARTBEAT_MS);		/* no answers */
 	CHECK_INT(s.raft.role, RAFT_FOLLOWER);
 	CHECK(s.raft.deadline_ms != 0);
 	CHECK_STR(solo_tick(&s, 2 * RAFT_ELECTION_MS),

@@ -383,6 +383,10 @@ enum api_outcome call_run(struct call *c)
 		return refuse_worker(c, asked.route);
 	if (!c->turn->ready && asked.route->place != API_HERE)
 		return fail_not_ready(c);
+	if (c->turn->is_behind && asked.route->run != health_read &&
+	    has_parameter(asked.query, "stale") && !c->turn->dispatch)
+		return fail(c, 503, "this manager has restarted, and cannot know its last state "
+			    "before it reaches a leader: start more than half of the managers");
 	if (asked.part.len) {
 		if (http_url_decode(c->turn->arena, asked.part, &ref) < 0)
 			return fail(c, 400, "the path is not correctly percent-encoded");

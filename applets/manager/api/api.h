@@ -134,6 +134,7 @@ struct api_context {
 				 * with their clocks */
 	int ready;		/* 0 = recovering: most requests get 503 */
 	const char *disk_error;	/* why this manager cannot write its log; NULL: it can */
+	int is_behind;		/* the state may be older than before the restart */
 	uint32_t lacks_level;	/* this binary is too old for the swarm, which has that level */
 	int locked;		/* the data folder is locked: there is no state, and only few
 				 * requests are served */

@@ -30,6 +30,9 @@ struct member {
 
 static const struct member event_fields[] = {
 	NUMBER(event, EVENT_START, start.record),
+	NUMBER(event, EVENT_START, start.commit),
+	NUMBER(event, EVENT_START, start.commit_term),
+	NUMBER(event, EVENT_START, start.is_commit_exact),
 	NUMBER(event, EVENT_WAL_DONE, wal_done.record),
 	TEXT(event, EVENT_WAL_FAILED, wal_failed.why),
 	NUMBER(event, EVENT_SNAPSHOT_SAVED, snapshot_saved.index),

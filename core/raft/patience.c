@@ -1,0 +1,63 @@
+/*
+ * The election timeout follows the delays that living members show, so that slow hosts keep their
+ * leader and fast hosts replace a silent one quickly. Leader and followers hear each other every
+ * RAFT_HEARTBEAT_MS. A longer silence counts only if it ends with a message on the same connection:
+ * a member that has died, or restarted, teaches nothing. Raft's safety does not depend on timeouts.
+ */
+#include "private.h"
+
+enum {
+	USUAL_GAP_MS = 2 * RAFT_HEARTBEAT_MS,
+	MARGIN = 3, /* the next delay may be so many times the longest one */
+};
+
+static void learn_from_gap(struct raft *r, uint64_t gap_ms, uint64_t now_ms)
+{
+	uint64_t wanted_ms = gap_ms * MARGIN;
+
+	if (now_ms - r->election_since_ms >= RAFT_PATIENCE_MS) {
+		r->election_ms = RAFT_ELECTION_MS + (r->election_ms - RAFT_ELECTION_MS) / 2;
+		r->election_since_ms = now_ms;
+	}
+	/* No timeout that we accept would have bridged a longer gap: it was an outage. */
+	if (gap_ms <= USUAL_GAP_MS || gap_ms > RAFT_ELECTION_MAX_MS || wanted_ms < r->election_ms)
+		return;
+	r->election_ms = wanted_ms < RAFT_ELECTION_MAX_MS ? wanted_ms : RAFT_ELECTION_MAX_MS;
+	r->election_since_ms = now_ms;
+}
+
+/* After a transfer of the leadership, the old leader has no reason to send anything. So a message
+ * of a later term ends a gap only if we have waited for the member in vain. */
+void raft_patience_heard(struct raft *r, const struct raft_peer *peer, const struct raft_message *m,
+			 uint64_t now_ms)
+{
+	if (peer->heard_ms && peer->regular_term &&
+	    (peer->regular_term == m->term || peer->is_missed))
+		learn_from_gap(r, now_ms - peer->heard_ms, now_ms);
+}
+
+void raft_patience_expect(struct raft *r, uint64_t from, const struct raft_message *m)
+{
+	struct raft_peer *peer = raft_peer_find(r, from);
+	int is_regular =
+		m->term == r->hard.term && raft_member(r, from) &&
+		(r->leader == from || (r->role == RAFT_LEADER && raft_member(r, from)->votes));
+
+	if (!peer)
+		return;
+	peer->regular_term = is_regular ? m->term : 0;
+	peer->is_missed = 0;
+}
+
+void raft_patience_missed(struct raft *r)
+{
+	struct raft_peer *peer = r->leader ? raft_peer_find(r, r->leader) : NULL;
+
+	if (peer)
+		peer->is_missed = 1;
+}
+
+void raft_patience_late(struct raft *r, uint64_t late_ms, uint64_t now_ms)
+{
+	learn_from_gap(r, RAFT_HEARTBEAT_MS + late_ms, now_ms);
+}
