@@ -49,11 +49,15 @@ static int parse_cron_range(const struct cron_field *f, struct slice text, uint6
 	struct slice first = slice_cut(&last, '-');
 	uint64_t from = f->min, to = f->max, by = 1;
 
-	if (step.data && (slice_to_u64(step, f->max, &by) < 0 || by == 0))
+	if (step.data && (slice_to_u64(step, UINT32_MAX, &by) < 0 || by == 0))
 		return ERR_INVALID;
 	if (!slice_is(range, "*")) {
 		if (parse_value(f, first, &from) < 0 ||
-		    (last.data && parse_value(f, last, &to) < 0) || to < from)
+		    (last.data && parse_value(f, last, &to) < 0))
+			return ERR_INVALID;
+		if (f->names == weekdays && from > 0 && to == 0)	/* "sat-sun" */
+			to = f->max;
+		if (to < from)
 			return ERR_INVALID;
 		if (!last.data && !step.data)
 			to = from;
@@ -73,27 +77,17 @@ static int parse_field(const struct cron_field *f, struct slice text, uint64_t *
 	return 0;
 }
 
-static struct slice next_word(struct slice *rest)
-{
-	struct slice word;
-
-	do {
-		word = slice_cut(rest, ' ');
-	} while (word.len == 0 && rest->data);
-	return word;
-}
-
 static int parse_expression(struct slice text, struct cron *c, struct errmsg *msg)
 {
 	uint64_t *bits[] = { &c->minutes, &c->hours, &c->days, &c->months, &c->weekdays };
 	struct slice rest = text;
 
 	for (size_t i = 0; i < sizeof(shortcuts) / sizeof(shortcuts[0]); i++) {
-		if (slice_is_nocase(text, shortcuts[i][0]))
+		if (slice_is_nocase(slice_trim(text), shortcuts[i][0]))
 			rest = slice_of(shortcuts[i][1]);
 	}
 	for (int i = 0; i < CRON_FIELDS; i++) {
-		struct slice word = next_word(&rest);
+		struct slice word = slice_word(&rest);
 
 		if (word.len == 0)
 			return errmsg_set(msg, ERR_INVALID, "\"%.*s\" must have five fields: "
@@ -104,11 +98,36 @@ static int parse_expression(struct slice text, struct cron *c, struct errmsg *ms
 		c->any_day |= i == 2 && word.data[0] == '*';
 		c->any_weekday |= i == 4 && word.data[0] == '*';
 	}
-	if (next_word(&rest).len)
+	if (slice_word(&rest).len)
 		return errmsg_set(msg, ERR_INVALID, "\"%.*s\" has more than five fields",
 				  SLICE_SHOWN(text));
 	c->weekdays |= c->weekdays >> 7;	/* 7 is Sunday, too */
 	return 0;
+}
+
+int cron_is_plain(struct slice text)
+{
+	struct slice rest = text;
+
+	if (slice_find(text, '\t') < text.len)
+		return 0;
+	for (int i = 0; i < CRON_FIELDS; i++) {
+		struct slice word = slice_word(&rest);
+
+		if (slice_has_prefix(word, "@"))
+			return word.len == text.len;
+		while (word.len) {
+			struct slice step = slice_cut(&word, ','), last = slice_cut(&step, '/');
+			struct slice first = slice_cut(&last, '-');
+			uint64_t from, to;
+
+			if ((step.data && slice_to_u64(step, cron_fields[i].max, &to) < 0) ||
+			    (parse_value(&cron_fields[i], first, &from) == 0 &&
+			     parse_value(&cron_fields[i], last, &to) == 0 && to < from))
+				return 0;
+		}
+	}
+	return 1;
 }
 
 /* ---- the zone ---- */

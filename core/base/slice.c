@@ -89,6 +89,18 @@ struct slice slice_trim(struct slice s)
 	return s;
 }
 
+struct slice slice_word(struct slice *rest)
+{
+	struct slice word = slice_trim(*rest);
+	size_t n = 0;
+
+	while (n < word.len && !ascii_is_blank(word.data[n]))
+		n++;
+	*rest = n ? slice_skip(word, n) : word;
+	word.len = n;
+	return word;
+}
+
 struct slice slice_cut(struct slice *rest, char c)
 {
 	struct slice head = *rest;

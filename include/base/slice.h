@@ -92,6 +92,9 @@ struct slice slice_trim(struct slice s);
  * returns all of *rest and sets it to {NULL, 0}.
  */
 struct slice slice_cut(struct slice *rest, char c);
+/* Returns the first word of *rest, between blanks, and sets *rest to what follows it. Without a
+ * word, returns an empty slice. */
+struct slice slice_word(struct slice *rest);
 /* Parses decimal digits, and nothing else. 0, or ERR_INVALID (empty, another character, > max). */
 int slice_to_u64(struct slice s, uint64_t max, uint64_t *value);
 /* Parses like slice_to_u64, with an optional '-' in front; range of int64_t. */

@@ -37,6 +37,13 @@ TEST(a_schedule_names_its_next_time)
 		{ "0 0 13 * FRI", "", "2026-12-01T00:00:00Z", "2026-12-04T00:00:00Z" },
 		{ "0 0 */2 * 1", "", "2026-12-01T00:00:00Z", "2026-12-07T00:00:00Z" },
 		{ "0 12 * * 7", "", "2026-12-22T00:00:00Z", "2026-12-27T12:00:00Z" },
+		{ "0 12 * * sat-sun", "", "2026-12-26T13:00:00Z", "2026-12-27T12:00:00Z" },
+		{ "0 12 * * 5-0", "", "2026-12-27T13:00:00Z", "2027-01-01T12:00:00Z" },
+		{ "0 12 * * sun-sun", "", "2026-12-22T00:00:00Z", "2026-12-27T12:00:00Z" },
+		{ "*/60 */24 * * *", "", "2026-12-22T00:00:00Z", "2026-12-23T00:00:00Z" },
+		{ "*/90 * * * *", "", "2026-12-22T00:00:00Z", "2026-12-22T01:00:00Z" },
+		{ "\t5\t3 \t* *\t*\t", "", "2026-12-22T00:00:00Z", "2026-12-22T03:05:00Z" },
+		{ " @daily\t", "", "2026-12-22T00:00:00Z", "2026-12-23T00:00:00Z" },
 		{ "0 0 29 feb *", "", "2026-12-22T00:00:00Z", "2028-02-29T00:00:00Z" },
 		{ "0 0 30 2 *", "", "2026-12-22T00:00:00Z", "never" },
 		{ "@yearly", "", "2026-12-22T00:00:00Z", "2027-01-01T00:00:00Z" },
@@ -79,4 +86,16 @@ TEST(a_wrong_schedule_is_refused)
 
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
 		CHECK_STR(next_time(cases[i][0], cases[i][1], "2026-12-22T00:00:00Z"), cases[i][2]);
+}
+
+TEST(the_forms_that_the_first_release_refuses_are_not_plain)
+{
+	static const char *const plain[] = { "@daily", " */59 1-3,*/23 * jan-feb  sat-7" };
+	static const char *const others[] = { " @daily", "*/60 * * * *", "* 1,*/24 * * *",
+					      "* * * * sat-sun", "*\t* * * *" };
+
+	for (size_t i = 0; i < sizeof(plain) / sizeof(plain[0]); i++)
+		CHECK(cron_is_plain(slice_of(plain[i])));
+	for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++)
+		CHECK(!cron_is_plain(slice_of(others[i])));
 }

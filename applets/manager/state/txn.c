@@ -17,6 +17,7 @@
 #include "applets/spec/labelled.h"
 #include "base/mem.h"
 #include "model/payload.h"
+#include "model/settings.h"
 
 void txn_init(struct txn *t, int64_t wall_ns)
 {
@@ -50,6 +51,9 @@ struct level_need txn_spec_need(struct arena *a, const struct service_spec *spec
 	struct level_need need = level_needed(&service_spec_table, spec);
 	uint32_t of_routes = labelled_level(a, spec);
 
+	if (need.level == LEVEL_FIRST && settings_of_service(spec).schedule.is_set &&
+	    !cron_is_plain(slice_of(labels_get(&spec->labels, SCHEDULE_LABEL))))
+		need = (struct level_need){ LEVEL_FIRST + 1, "this form of a schedule" };
 	return of_routes > need.level ? (struct level_need){ of_routes, "a route" } : need;
 }
 
