@@ -402,6 +402,10 @@ static void take_wishes(struct cluster *c, const char *wishes, struct arena *a)
 		to->raft.keep_old_snapshots = from->raft.keep_old_snapshots;
 	if (from->raft.log_entries_for_slow_followers)
 		to->raft.log_entries_for_slow_followers = from->raft.log_entries_for_slow_followers;
+	if (from->raft.election_tick)
+		to->raft.election_tick = from->raft.election_tick;
+	if (from->raft.heartbeat_tick)
+		to->raft.heartbeat_tick = from->raft.heartbeat_tick;
 	if (from->dispatcher.heartbeat_period)
 		to->dispatcher = from->dispatcher;
 	if (from->ca.node_cert_expiry)
@@ -416,11 +420,10 @@ static void take_wishes(struct cluster *c, const char *wishes, struct arena *a)
 static void write_basics(const struct manager_config *config, const struct state *s,
 			 struct rng *rng, struct arena *arena, struct txn *txn)
 {
-	uint64_t no_old_snapshots = 0;
 	struct cluster c = { .subnet_size = 24, .spec = {	/* docker's defaults */
 		.name = "default",
 		.orchestration.task_history_retention_limit = 5,
-		.raft = { 10000, &no_old_snapshots, 500, 10, 1 },
+		.raft = RAFT_SETTINGS_DEFAULT,
 		.dispatcher.heartbeat_period = 5 * SECOND_NS,
 		.ca.node_cert_expiry = CA_NODE_S * SECOND_NS,
 		.encryption.auto_lock_managers = config->unlock_key != NULL,

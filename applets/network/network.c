@@ -142,6 +142,9 @@ static int create_network(struct cli *cli)
 		err = json_parse(cli->arena, answer.body, &root, &msg);
 	if (err < 0)
 		return cli_failed(cli, &msg);
+	if (json_string(json_get(root, "Warning")).len)
+		cli_printf(cli, CLI_ERR, "swarmbox: warning: %s\n",
+			   json_text(cli->arena, root, "Warning"));
 	cli_printf(cli, CLI_OUT, "%s\n", json_text(cli->arena, root, "Id"));
 	return 0;
 }

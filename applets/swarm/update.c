@@ -95,6 +95,9 @@ static int send_swarm_edits(struct cli *cli, const struct swarm_edit *edits,
 			    const struct json *swarm, struct errmsg *msg)
 {
 	static const char *const flags[] = { "false", "true" };
+	struct cli_request r = { .method = "POST" };
+	struct cli_answer answer;
+	const struct json *root;
 	struct json_writer w;
 	uint64_t version = 0;
 	struct buf body;
@@ -105,13 +108,19 @@ static int send_swarm_edits(struct cli *cli, const struct swarm_edit *edits,
 	buf_init(&body, CLI_TEXT_MAX);
 	json_begin(&w, &body);
 	put_spec(&w, edits, json_get(swarm, "Spec"));
-	err = cli_send(cli, "POST", arena_printf(cli->arena, "/swarm/update?version=%llu"
+	r.path = arena_printf(cli->arena, "/swarm/update?version=%llu"
 		"&rotateWorkerToken=%s&rotateManagerToken=%s&rotateManagerUnlockKey=%s",
 		(unsigned long long)version, flags[rotation == ROTATE_WORKER],
-		flags[rotation == ROTATE_MANAGER], flags[rotation == ROTATE_UNLOCK_KEY]),
-		buf_slice(&body), msg);
+		flags[rotation == ROTATE_MANAGER], flags[rotation == ROTATE_UNLOCK_KEY]);
+	r.body = buf_slice(&body);
+	err = cli_call(cli, &r, cli->arena, &answer, msg);
 	buf_done(&body);
-	return err;
+	if (err < 0 || rotation != ROTATE_NONE ||
+	    cli_parse_shown(cli->arena, answer.body, &root, NULL) < 0)
+		return err;
+	for (const struct json *e = json_first(json_get(root, "Warnings")); e; e = json_next(e))
+		cli_printf(cli, CLI_ERR, "swarmbox: warning: %.*s\n", SLICE_ARGS(json_string(e)));
+	return 0;
 }
 
 int swarm_change(struct cli *cli, const struct swarm_edit *edits, enum swarm_rotation rotation,

@@ -19,6 +19,12 @@ static void refuse_log(struct worker *w, uint64_t id, const char *why)
 	status_log(w, &(struct session_log){ .id = id, .end = 1, .err = why });
 }
 
+static void report_no_container(struct worker *w, uint64_t id)
+{
+	status_log(w, &(struct session_log){ .id = id, .end = 1, .is_gone = 1,
+					     .err = "the task has no container" });
+}
+
 void log_stream_free(struct log_stream *l)
 {
 	for (int i = 0; i < LOGMUX_STREAMS; i++)
@@ -137,7 +143,7 @@ void log_stream_order(struct worker *w, const struct session_logs *order)
 	else if (w->engine != ENGINE_UP)
 		refuse_log(w, order->id, "the engine does not answer");
 	else if (!t || !t->spec || !t->spec->spec.container_spec || !t->container[0])
-		refuse_log(w, order->id, "the task has no container");
+		report_no_container(w, order->id);
 	else if (w->logs.count >= WORKER_LOGS_MAX)
 		refuse_log(w, order->id, "too many log streams are open on this node");
 	else
@@ -212,6 +218,17 @@ void log_stream_end(struct worker *w, struct log_stream *l, const char *err)
 		send_whole_lines(w, l, i, 1);
 	status_log(w, &(struct session_log){ .id = l->id, .end = 1, .err = err });
 	forget_log(w, l);
+}
+
+void log_stream_reply(struct worker *w, struct log_stream *l, const struct event_engine_reply *ev)
+{
+	if (ev->status == 404 || ev->status == 409) {	/* 409: it is being removed */
+		report_no_container(w, l->id);
+		forget_log(w, l);
+		return;
+	}
+	log_stream_end(w, l, ev->status == 200 ? NULL :
+		       docker_error(&w->fx->arena, ev->status, ev->body));
 }
 
 void log_stream_end_all(struct worker *w, const char *err)

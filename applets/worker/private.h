@@ -542,6 +542,8 @@ void log_stream_data(struct worker *w, struct log_stream *l, struct slice piece)
 void log_stream_checked(struct worker *w, const struct event_checked *ev);
 /* Ends a stream. err: why it ended early, or NULL. */
 void log_stream_end(struct worker *w, struct log_stream *l, const char *err);
+/* Ends a stream with the engine's answer. */
+void log_stream_reply(struct worker *w, struct log_stream *l, const struct event_engine_reply *ev);
 /* Ends all streams, and sends err to the manager if there is a session. */
 void log_stream_end_all(struct worker *w, const char *err);
 

@@ -277,15 +277,17 @@ static void take_over_status(struct worker *w, struct worker_task *t,
 		memcpy(t->container, c->container_id, strlen(c->container_id) + 1);
 }
 
-/* The engine's names for the task's networks. */
+/* Sets the engine's names for the task's networks, and the options of its interfaces. */
 static void name_networks(struct worker *w, struct worker_task *t)
 {
 	const struct list *nets = &t->spec->networks_attachments;
 
 	for (uint32_t i = 0; i < nets->count; i++) {
-		struct attached_network *n = &LIST_AT(nets, struct network_attachment, i)->network;
+		struct network_attachment *in = LIST_AT(nets, struct network_attachment, i);
+		struct attached_network *n = &in->network;
 		const struct task_bridge *bridge = bridge_get(w, slice_of(n->id));
 
+		in->driver_opts = task_driver_opts(t->spec, n->id);
 		if (bridge)
 			n->spec.name = arena_str(&t->arena, slice_of(bridge->name));
 	}

@@ -352,9 +352,7 @@ static void engine_reply(struct worker *w, const struct event_engine_reply *ev)
 		bridge_reply(w, c.owner, ev);
 		break;
 	case CALL_LOG:
-		log_stream_end(w, c.owner,
-			       ev->status == 200 ? NULL : "the engine has no log of this "
-							  "container");
+		log_stream_reply(w, c.owner, ev);
 		break;
 	case CALL_USAGE:
 		usage_reply(w, c.owner, ev);

@@ -3,6 +3,7 @@
 #include "docker/container.h"
 #include <stdio.h>
 #include <string.h>
+#include "codec/base64.h"
 #include "codec/json.h"
 #include "codec/netmap.h"
 
@@ -247,17 +248,11 @@ static void put_hosts(struct create *c)
 	json_write_key(c->w, "ExtraHosts");
 	json_open_array(c->w);
 	for (uint32_t i = 0; i < c->spec->hosts.count; i++) {
-		struct slice names = slice_of(c->spec->hosts.items[i]);
-		struct slice ip = slice_cut(&names, ' ');
+		struct slice names = slice_of(c->spec->hosts.items[i]), ip = slice_word(&names);
 
-		while (names.len) {
-			struct slice name = slice_cut(&names, ' ');
-
-			if (name.len == 0)
-				continue;
+		for (struct slice name = slice_word(&names); name.len; name = slice_word(&names))
 			json_write_str(c->w, arena_printf(c->a, "%.*s:%.*s", SLICE_ARGS(name),
 							  SLICE_ARGS(ip)));
-		}
 	}
 	json_close_array(c->w);
 }
@@ -280,6 +275,18 @@ static void put_ulimits(struct create *c)
 	json_close_array(c->w);
 }
 
+/* The engine's limit is for memory and swap together. */
+static void put_swap(struct create *c, const struct resources *r)
+{
+	int64_t memory = r->limits ? r->limits->memory_bytes : 0;
+
+	if (r->swap_bytes && *r->swap_bytes >= -1 && memory > 0)
+		json_put_i64(c->w, "MemorySwap", *r->swap_bytes < 0 ||
+			     *r->swap_bytes > INT64_MAX - memory ? -1 : memory + *r->swap_bytes);
+	if (r->swappiness && *r->swappiness >= 0 && *r->swappiness <= SWAPPINESS_MAX)
+		json_put_i64(c->w, "MemorySwappiness", *r->swappiness);
+}
+
 static void put_resources(struct create *c)
 {
 	const struct resources *r = c->task->spec.resources;
@@ -291,6 +298,8 @@ static void put_resources(struct create *c)
 	}
 	if (r && r->reservations)
 		put_nonzero(c, "MemoryReservation", r->reservations->memory_bytes);
+	if (r)
+		put_swap(c, r);
 }
 
 static void put_selinux_label(struct create *c, const char *name, const char *value)
@@ -299,10 +308,27 @@ static void put_selinux_label(struct create *c, const char *name, const char *va
 		json_write_str(c->w, arena_printf(c->a, "label=%s:%s", name, value));
 }
 
+const char *container_seccomp_profile(struct arena *a, const struct confinement *seccomp)
+{
+	const struct json *root;
+	const char *text = NULL;
+	struct buf bytes;
+
+	if (!seccomp || !slice_is(slice_of(seccomp->mode), "custom"))
+		return NULL;
+	buf_init(&bytes, DOCKER_BODY_MAX);
+	if (base64_decode(slice_of(seccomp->profile), &bytes) == 0 &&
+	    json_parse(a, buf_slice(&bytes), &root, NULL) == 0 && json_type(root) == JSON_OBJECT)
+		text = arena_str(a, buf_slice(&bytes));
+	buf_done(&bytes);
+	return text;
+}
+
 /* Writes the privileges as the engine's security options. */
 static void put_security(struct create *c)
 {
 	const struct privileges *p = c->spec->privileges;
+	const char *profile = p ? container_seccomp_profile(c->a, p->seccomp) : NULL;
 
 	if (!p)
 		return;
@@ -318,6 +344,8 @@ static void put_security(struct create *c)
 	}
 	if (p->seccomp && slice_is(slice_of(p->seccomp->mode), "unconfined"))
 		json_write_str(c->w, "seccomp=unconfined");
+	if (profile)
+		json_write_str(c->w, arena_printf(c->a, "seccomp=%s", profile));
 	if (p->apparmor && slice_is(slice_of(p->apparmor->mode), "disabled"))
 		json_write_str(c->w, "apparmor=unconfined");
 	if (p->no_new_privileges)
@@ -327,9 +355,9 @@ static void put_security(struct create *c)
 
 static void put_log_driver(struct create *c)
 {
-	const struct driver_config *d = c->task->spec.log_driver;
+	const struct driver_config *d = task_log_driver(c->task);
 
-	if (!d || !d->name || !*d->name)
+	if (!d)
 		return;
 	json_write_key(c->w, "LogConfig");
 	json_open_object(c->w);
@@ -457,6 +485,8 @@ static void put_endpoint(struct create *c, const struct network_attachment *n)
 		json_close_object(c->w);
 		put_mac(c, n->addresses.items[0]);
 	}
+	if (n->driver_opts.count)
+		put_container_labels(c, "DriverOpts", &n->driver_opts);
 	if (c->with_aliases)
 		put_filled_strings(c, "Aliases", &n->aliases);
 	json_close_object(c->w);

@@ -366,6 +366,8 @@ static int decode_member(struct decoder *d, const struct field *f, const struct 
 
 	if ((d->within & FIELD_EXACT) && !slice_is(json_key(node), f->name))
 		at = arena_new(d->arena, sizeof(struct list));	/* only to check its type */
+	if ((f->flags & FIELD_TOLERANT) && json_to_i64(node, &(int64_t){ 0 }) < 0)
+		return 0;
 	if (!(f->flags & FIELD_LENIENT))
 		return decode_field(d, f, node, at);
 	if (f->flags & FIELD_KEPT) {
@@ -402,8 +404,8 @@ static const struct field *find_member(const struct table *table, struct slice n
 	return NULL;
 }
 
-static const struct field *find_field(const struct table *table, const struct json *member,
-				      size_t *offset)
+const struct field *model_find_field(const struct table *table, const struct json *member,
+				     size_t *offset)
 {
 	struct slice name = json_key(member);
 	const struct field *f = find_member(table, name, 1, offset);
@@ -424,7 +426,7 @@ static int decode_extra(struct decoder *d, const struct table *table, const stru
 	json_begin(&w, &b);
 	json_open_object(&w);
 	for (const struct json *c = json_first(node); c; c = json_next(c)) {
-		const struct field *f = find_field(table, c, &offset);
+		const struct field *f = model_find_field(table, c, &offset);
 
 		if (json_type(c) == JSON_NULL || (f && !(f->flags & FIELD_IN_EXTRA)))
 			continue;
@@ -446,7 +448,7 @@ static int decode_others(struct decoder *d, const struct table *table, const str
 
 	for (const struct json *c = json_first(node); c && err == 0; c = json_next(c)) {
 		size_t offset = 0;
-		const struct field *f = find_field(table, c, &offset);
+		const struct field *f = model_find_field(table, c, &offset);
 
 		if (!f || !(f->flags & FIELD_IN_EXTRA) || json_type(c) == JSON_NULL)
 			continue;
@@ -468,7 +470,7 @@ static int decode_struct(struct decoder *d, const struct table *table, const str
 		return refuse_value(d, "an object");
 	for (const struct json *c = json_first(node); c; c = json_next(c)) {
 		size_t offset = 0;
-		const struct field *f = find_field(table, c, &offset);
+		const struct field *f = model_find_field(table, c, &offset);
 		int err;
 
 		if (f && (f->flags & FIELD_IN_EXTRA))

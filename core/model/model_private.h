@@ -27,6 +27,10 @@
 /* Returns 1 if the field, which lies at `at`, is zero, NULL or empty. */
 int model_is_empty(const struct field *f, const void *at);
 
+/* Returns the field that a member of an object names, and its offset in the struct; or NULL. */
+const struct field *model_find_field(const struct table *table, const struct json *member,
+				     size_t *offset);
+
 /* ID, Version, CreatedAt, UpdatedAt: the first, flat member of every object. */
 extern const struct table meta_table, version_table, platform_table, driver_table;
 extern const struct table unread_table;

@@ -332,6 +332,8 @@ static const struct table limits_table = {
 static const struct field resources_fields[] = {
 	ROW_TABLE(resources, limits, "Limits", FIELD_POINTER, OMIT, &limits_table),
 	ROW_TABLE(resources, reservations, "Reservations", FIELD_POINTER, OMIT, &limits_table),
+	ROW(resources, swap_bytes, "SwapBytes", FIELD_I64_OPT, SINCE(2) | FIELD_TOLERANT),
+	ROW(resources, swappiness, "MemorySwappiness", FIELD_I64_OPT, SINCE(2) | FIELD_TOLERANT),
 	{ 0 },
 };
 const struct table resources_table = {

@@ -230,6 +230,7 @@ static const struct field log_fields[] = {
 	ROW(session_log, data, "Data", FIELD_STRING, OMIT),
 	ROW(session_log, end, "End", FIELD_BOOL, OMIT),
 	ROW(session_log, err, "Err", FIELD_STRING, OMIT),
+	ROW(session_log, is_gone, "Gone", FIELD_BOOL, SINCE(2)),
 	{ 0 },
 };
 static const struct table log_table = {

@@ -111,6 +111,8 @@ static const struct field task_fields[] = {
 	ROW(task, move_to, "MoveTo", FIELD_STRING, OMIT | FIELD_INTERNAL),
 	ROW_TABLE(task, copy, "VolumeCopy", FIELD_POINTER, OMIT, &volume_copy_table),
 	ROW(task, level, "Level", FIELD_U64, SINCE(2) | FIELD_INTERNAL),
+	ROW_TABLE(task, log_driver, "LogDriver", FIELD_POINTER, SINCE(2) | FIELD_INTERNAL,
+		  &driver_table),
 	ROW(task, awaits_check, "AwaitsCheck", FIELD_BOOL, SINCE(2) | FIELD_INTERNAL),
 	{ 0 },
 };
@@ -175,4 +177,22 @@ const char *task_name(struct arena *a, const struct task *t)
 		return arena_printf(a, "%s.%s.%s", service, t->node_id ? t->node_id : "",
 				    t->meta.id);
 	return arena_printf(a, "%s.%llu.%s", service, (unsigned long long)t->slot, t->meta.id);
+}
+
+const struct driver_config *task_log_driver(const struct task *t)
+{
+	const struct driver_config *own = t->spec.log_driver;
+
+	return own && (slice_of(own->name).len || own->options.count) ? own : t->log_driver;
+}
+
+struct labels task_driver_opts(const struct task *t, const char *network_id)
+{
+	const struct network_target *targets = t->spec.networks.items;
+
+	for (uint32_t i = 0; i < t->spec.networks.count; i++) {
+		if (slice_is(slice_of(targets[i].target), network_id))
+			return targets[i].driver_opts;
+	}
+	return (struct labels){ NULL, 0 };
 }

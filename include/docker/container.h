@@ -15,6 +15,9 @@
 int container_create_request(struct arena *a, const struct task *t,
 			     const struct template_node *node, const char *files_dir,
 			     struct docker_request *out, struct errmsg *msg);
+/* Returns the JSON of a custom profile, in a. NULL for another mode, for no `seccomp`, and for a
+ * profile that is not base64 of an object: then the engine's default applies. */
+const char *container_seccomp_profile(struct arena *a, const struct confinement *seccomp);
 /* Derives a container's MAC address from its IPv4 address, as Docker does. */
 void container_mac(uint32_t address, uint8_t mac[6]);
 enum { CONTAINER_MAC_TEXT = 18 };	/* with its NUL */

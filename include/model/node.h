@@ -100,6 +100,8 @@ struct raft_settings {
 	uint64_t log_entries_for_slow_followers;	/* default 500 */
 	int64_t election_tick, heartbeat_tick;	/* default 10, 1 */
 };
+/* Docker's defaults. Valid until the end of the block. */
+#define RAFT_SETTINGS_DEFAULT { 10000, &(uint64_t){ 0 }, 500, 10, 1 }
 
 struct dispatcher_config {
 	int64_t heartbeat_period;	/* ns; default 5 s */

@@ -104,7 +104,7 @@ struct selinux_context {
 
 struct confinement {
 	const char *mode;	/* "unconfined" ends seccomp, "disabled" AppArmor */
-	const char *profile;	/* of seccomp */
+	const char *profile;	/* of seccomp in the mode "custom": base64 of JSON */
 };
 
 struct privileges {
@@ -196,7 +196,11 @@ struct resource_limits {	/* Limits and Reservations */
 
 struct resources {
 	struct resource_limits *limits, *reservations;
+	int64_t *swap_bytes;	/* beyond the memory limit, which it needs; -1: unlimited */
+	int64_t *swappiness;	/* 0 to SWAPPINESS_MAX; -1: the host's */
 };
+
+enum { SWAP_LEVEL = 2, SWAPPINESS_MAX = 100 };
 
 enum restart_condition { RESTART_ANY, RESTART_ON_FAILURE, RESTART_NONE };
 

@@ -246,6 +246,7 @@ struct session_log {
 				 * in the last piece */
 	int end;
 	const char *err;	/* why the log ended early, or NULL */
+	int is_gone;		/* with err: the task has no container */
 };
 
 enum { SESSION_LOAD_MS = 5000 };

@@ -54,7 +54,10 @@ enum field_flags {
 	FIELD_IN_EXTRA = 32,	/* only decoded: its JSON stays in the struct's `extra` */
 	FIELD_EXACT = 64,	/* below the field, a name in another case has no effect */
 	FIELD_32_BITS = 128,	/* of FIELD_U64: the limit of the value */
-	FIELD_LEVEL_SHIFT = 9,	/* the higher bits: the level that has added the field
+	/* Of a number: a wrong value counts as absent in a request, too, because a release has
+	 * accepted and dropped the member. model_ignored names it. */
+	FIELD_TOLERANT = 512,
+	FIELD_LEVEL_SHIFT = 10,	/* the higher bits: the level that has added the field
 				 * (model/level.h); 0 stands for 1 */
 };
 
@@ -112,6 +115,7 @@ enum {
 	 * Our own types add 10, and the messages to the log and to agents a few more; together they
 	 * stay within JSON_DEPTH_MAX, so we can read everything that we have accepted. */
 	MODEL_RAW_DEPTH_MAX = 16,
+	MODEL_IGNORED_MAX = 100,	/* more do not fit into an answer */
 };
 
 /*
@@ -126,6 +130,10 @@ int model_decode(struct arena *a, const struct table *table, enum model_form for
  * the struct that the request replaces, or NULL; JSON that it keeps is not refused. */
 int model_decode_request(struct arena *a, const struct table *table, const struct json *node,
 			 const void *stored, void *out, struct errmsg *msg);
+/* Returns the paths of the members of a request that model_decode_request gives no meaning, such as
+ * "Mounts[1].Colour": at most MODEL_IGNORED_MAX. Omits those that ask for nothing: null, false, 0,
+ * "", and lists and objects of these. */
+struct strings model_ignored(struct arena *a, const struct table *table, const struct json *node);
 /* Decodes JSON text, like model_decode. */
 int model_parse(struct arena *a, const struct table *table, enum model_form form,
 		struct slice text, void *out, struct errmsg *msg);

@@ -49,6 +49,7 @@ struct network_attachment {
 	struct strings addresses;	/* "10.0.1.3/24" */
 	struct strings aliases;	/* internal */
 	const char *gateway;	/* its address, where dns listens: set by the worker, not encoded */
+	struct labels driver_opts;	/* of the spec's network_target: likewise */
 };
 
 /* The copy of a slot's volumes (COPY_LABEL). Each task passes it on to its successor. */
@@ -89,6 +90,8 @@ struct task {
 	const char *move_to;	/* internal: id of the node that rebalancing chose, or NULL */
 	struct volume_copy *copy;	/* NULL: its volumes are not copied */
 	uint64_t level;		/* internal: what its node must have (model/level.h); 0: any */
+	/* internal: the swarm's default when the task was created, if its spec has no driver */
+	const struct driver_config *log_driver;
 	int awaits_check;	/* internal: it starts only after TRANSFER_CHECK (session.h) */
 };
 
@@ -110,6 +113,10 @@ int task_is_dead(const struct task *t);
 int task_ended_by_itself(const struct task *t);
 /* Returns 1 if the task is assigned to a node and has not ended. */
 int task_occupies_node(const struct task *t);
+/* Returns the log driver of the task's container; NULL: the engine's default. */
+const struct driver_config *task_log_driver(const struct task *t);
+/* Returns the options of the task's interface in a network; they are the spec's. */
+struct labels task_driver_opts(const struct task *t, const char *network_id);
 /* Returns what the task reserves; never NULL. */
 const struct resource_limits *task_reservations(const struct task *t);
 /* Returns the id that `image push` has fixed for the task's image, or NULL. */

@@ -3,13 +3,14 @@
 # discovery of Prometheus and Traefik.
 . "$(dirname "$0")/lib.sh"
 only_slow "the comparison with Docker's swarm mode"
-lab_begin 2
+cli=$("$LAB_TREE/tools/pinned" docker 2>&1) || { unavailable "CLI 29" "$cli"; lab_end; }
+lab_begin 2 --node-generic-resource gpu=2
 T=$LAB_TMP
 SCRIPTS=$LAB_TREE/tests/lab/docker
 API=unix:///run/swarmbox/docker.sock
 
 record() {
-	python3 "$SCRIPTS/compare.py" record /proc/{"$("$LAB" pid 1)","$("$LAB" pid 2)"}/root/run/"$1" "$(address 1)" >"$T/$2"
+	PATH=${cli%/*}:$PATH python3 "$SCRIPTS/compare.py" record /proc/{"$("$LAB" pid 1)","$("$LAB" pid 2)"}/root/run/"$1" "$(address 1)" >"$T/$2"
 }
 fetch_openapi() {
 	(cd "$T" && apt-get -qq download golang-github-docker-docker-dev &&
@@ -18,6 +19,7 @@ fetch_openapi() {
 targets() { x 1 curl -s localhost:9090/api/v1/targets | grep -oE '"scrapePool":"[a-z]*"' | cut -d'"' -f4 | sort | xargs; }
 backends() { for _ in {1..9}; do x 1 curl -sf -m 2 -H 'Host: shop' localhost:8000/cgi-bin/who; done | sort -u | wc -l; }
 
+check "the commands use each flag of CLI 29" env PATH="${cli%/*}:$PATH" python3 "$SCRIPTS/compare.py" flags && cat "$T/out"
 check "two daemons" eval 'start 1 && start 2'
 check "docker's commands on swarmbox" record swarmbox/docker.sock ours
 [ -n "${OPENAPI:-}" ] || check "the OpenAPI file" fetch_openapi

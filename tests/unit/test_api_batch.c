@@ -182,6 +182,7 @@ TEST(short_requests_for_a_large_service_have_a_limit)
 	CHECK_INT(api_fake_call(&fake, "POST", "/services/create", text), 201);
 	path = arena_printf(&fake.arena, "/services/a/update?version=%llu",
 			    (unsigned long long)find_web("a")->meta.version);
+	text[n] = 'y';
 	CHECK_INT(api_fake_call(&fake, "POST", path, text), 200);
 	path = arena_printf(&fake.arena, "/services/a/update?rollback=previous&version=%llu",
 			    (unsigned long long)find_web("a")->meta.version);

@@ -411,3 +411,27 @@ TEST(logs_refused)
 	CHECK_INT(fake.status, 503);
 	api_fake_done(&fake);
 }
+
+TEST(a_task_without_a_container_is_an_error_only_in_its_own_log)
+{
+	static const char *const targets[] = { "/services/web/logs?stdout=1",
+					       "/tasks/t1/logs?stdout=1" };
+
+	for (int i = 0; i < 2; i++) {
+		uint64_t ids[2];
+		struct api_context turn;
+
+		begin_logs();
+		api_fake_call(&fake, "GET", targets[i], NULL);
+		ids[0] = nth_order(0).id;
+		ids[1] = nth_order(1).id;
+		turn = api_fake_turn(&fake);
+		for (int k = 0; k < 2; k++)
+			api_log(&fake.api, &turn, address_here(SESSION), &(struct session_log){
+				.id = ids[k], .end = 1, .err = "no container", .is_gone = 1 });
+		CHECK_INT(fake.fx.count, 1);
+		CHECK(!fake.fx.items[0].reply_chunk.more);
+		CHECK_INT(fake.fx.items[0].reply_chunk.body.len > 0, i);
+		api_fake_done(&fake);
+	}
+}

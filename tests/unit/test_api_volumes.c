@@ -1,5 +1,5 @@
 /* /swarm/volumes, and what the API says about volumes at a deploy. */
-#include "applets/manager/api/sharing.h"
+#include "applets/manager/api/warnings.h"
 #include "quotes.h"
 #include "unit.h"
 #include "volume_fake.h"
@@ -528,7 +528,7 @@ TEST(many_warnings_still_fit_a_log_entry)
 				      mounts, i ? "," : "", i, i);
 	CREATE(arena_printf(&f.arena, SPEC("a", 2, "'ContainerSpec':{'Image':'box','Mounts':[%s]}"),
 			    mounts),
-	       201, "further volumes");
-	CHECK(strlen(f.body) < SHARING_WARNINGS_BYTES + 64);
+	       201, "further warnings");
+	CHECK(strlen(f.body) < WARNINGS_BYTES + 64);
 	api_fake_done(&f);
 }

@@ -8,6 +8,7 @@
  * {"Unchanged":[false]}, with "Warnings" if it has any. Implements batch_run of private.h. */
 #include "applets/manager/api/private.h"
 #include "applets/manager/api/sharing.h"
+#include "applets/manager/api/warnings.h"
 #include "applets/manager/state/draft.h"
 
 /* Memory for all parts. A part of some bytes may copy a large service, or all of them, and the
@@ -34,10 +35,13 @@ static enum api_outcome run_part(struct call *c, struct draft *draft, const stru
 		.before = c->turn->state, .about = json_text(a, part, "About"),
 		.body = json_get(part, "Body"),
 	};
+	enum api_outcome outcome;
 
 	turn.state = &draft->state;
 	turn.txn = &txn;
-	return call_run(&one);
+	outcome = call_run(&one);
+	warnings_add_all(c, one.about, &one.warnings);
+	return outcome;
 }
 
 /* Returns the id in a part's path, as in "/services/ID/update". */
@@ -89,25 +93,24 @@ static enum api_outcome reply_to_batch(struct call *c, const struct draft *draft
 {
 	struct arena *a = c->turn->arena;
 	struct sharing sh = { .arena = a, .before = c->turn->state, .after = &draft->state };
-	const char *text, *warnings;
+	const char *text;
 	struct body b;
 
-	_Static_assert(TXN_CHANGES_MAX * (sizeof("false,") - 1) + SHARING_WARNINGS_BYTES +
+	_Static_assert(TXN_CHANGES_MAX * (sizeof("false,") - 1) + WARNINGS_BYTES +
 		       sizeof("{'Unchanged':[],'Warnings':}\n") < ENTRY_BODY_MAX,
 		       "the answer must fit");
 	if (check_shared_volumes(c, &sh) < 0)
 		return API_REPLIED;
-	warnings = sharing_warnings(&sh);
+	warnings_add_all(c, NULL, &sh.warnings);
 	body_begin(&b);
 	json_open_array(&b.w);
 	for (const struct json *part = json_first(parts); part; part = json_next(part))
 		json_write_bool(&b.w, is_left_as_is(c->turn->state, &draft->state,
 						   id_of_part(a, part)));
 	json_close_array(&b.w);
-	text = arena_printf(a, "{\"Unchanged\":%s%s%s}\n", buf_str(&b.text),
-			    warnings ? ",\"Warnings\":" : "", warnings ? warnings : "");
+	text = arena_printf(a, "\"Unchanged\":%s", buf_str(&b.text));
 	buf_done(&b.text);
-	return reply_later(c, 200, text);
+	return warnings_reply(c, 200, text);
 }
 
 /* Releases the ports of a service that this part updates: services may exchange their ports. */

@@ -143,6 +143,14 @@ int filters_within(const struct filters *f, const char *key, const char *text)
 	return match_filter(f, key, text, MATCH_WITHIN);
 }
 
+const char *const filters_truths[] = { "false", "true", "0", "1", NULL };
+
+int filters_truth(const struct filters *f, const char *key, int truth)
+{
+	return filters_exact(f, key, truth ? "true" : "false") ||
+	       filters_exact(f, key, truth ? "1" : "0");
+}
+
 static int has_label(const struct labels *labels, const char *wanted)
 {
 	struct slice rest = slice_of(wanted), name = slice_cut(&rest, '=');

@@ -149,8 +149,8 @@ static void send_log_lines(struct api_context *turn, struct part *p, const struc
 	buf_done(&out);
 }
 
-/* Called when all parts have ended. Reports an error only if there was no output at all: an old
- * task whose container is gone must not spoil the other tasks' logs. */
+/* Called when all parts have ended. Reports an error only if there was no output at all: one
+ * node's failure must not spoil the other tasks' logs. */
 static void end_stream(struct api *api, struct api_context *turn, struct stream *s)
 {
 	struct slice line = slice_of(arena_printf(turn->arena, "Error grabbing logs: %s\n",
@@ -240,8 +240,9 @@ void api_log(struct api *api, struct api_context *turn, struct address session,
 		return;
 	if (log->data)
 		send_log_lines(turn, p, log);
+	/* For a service, a task without a container only has no lines. */
 	if (log->end)
-		end_part(api, turn, p, log->err);
+		end_part(api, turn, p, log->is_gone && *p->stream->service_id ? NULL : log->err);
 }
 
 void logs_gone(struct api *api, struct api_context *turn, struct address request)
@@ -308,14 +309,14 @@ static struct part *add_part(struct api *api, struct api_context *turn, struct s
 
 /* Returns 1 if the log driver adds details to each line. Others are not asked for, because not all
  * engines know the parameter. */
-static int has_log_details(const struct task_spec *spec)
+static int has_log_details(const struct driver_config *driver)
 {
 	static const char *const options[] = { "labels", "labels-regex", "env", "env-regex",
 					       "tag" };
 	int has = 0;
 
-	for (size_t i = 0; spec->log_driver && i < sizeof(options) / sizeof(options[0]); i++)
-		has |= labels_get(&spec->log_driver->options, options[i]) != NULL;
+	for (size_t i = 0; driver && i < sizeof(options) / sizeof(options[0]); i++)
+		has |= labels_get(&driver->options, options[i]) != NULL;
 	return has;
 }
 
@@ -325,7 +326,7 @@ static void begin_part(struct api *api, struct api_context *turn, struct stream 
 {
 	struct part *p = add_part(api, turn, s, t->node_id, &(struct session_logs){
 		.task_id = t->meta.id, .stdout_too = s->stdout_too, .stderr_too = s->stderr_too,
-		.follow = s->follow, .details = s->details && has_log_details(&t->spec),
+		.follow = s->follow, .details = s->details && has_log_details(task_log_driver(t)),
 		.since = since, .tail = tail,
 	});
 

@@ -2,6 +2,8 @@
  * private.h. */
 #include <string.h>
 #include "applets/manager/api/private.h"
+#include "applets/manager/api/unapplied.h"
+#include "applets/manager/api/warnings.h"
 #include "applets/spec/labelled.h"
 #include "base/timefmt.h"
 #include "docker/bridge.h"
@@ -196,8 +198,8 @@ static int is_network_listed(struct call *c, const struct network *n, const stru
 	       filters_within(f, "id", n->meta.id) && filters_exact(f, "scope", "swarm") &&
 	       filters_exact(f, "driver", n->spec.driver) && filters_exact(f, "type", "custom") &&
 	       /* This reads every service. */
-	       (!filters_have(f, "dangling") || filters_exact(f, "dangling",
-			is_used(c->turn->state, n) ? "false" : "true")) &&
+	       (!filters_have(f, "dangling") ||
+		filters_truth(f, "dangling", !is_used(c->turn->state, n))) &&
 	       filters_labels(f, "label", &n->spec.labels);
 }
 
@@ -232,7 +234,8 @@ enum api_outcome network_list(struct call *c)
 	struct listing *l;
 	struct filters f;
 
-	if (filters_read(c, keys, &f) < 0 || filters_check(c, &f, "type", types, 400) < 0)
+	if (filters_read(c, keys, &f) < 0 || filters_check(c, &f, "type", types, 400) < 0 ||
+	    filters_check(c, &f, "dangling", filters_truths, 400) < 0)
 		return API_REPLIED;
 	l = listing_objects(c, OBJECT_NETWORK, &f, write_listed_network);
 	write_engines(c, &l->body);
@@ -387,6 +390,8 @@ static int read_network_spec(struct call *c, struct network_spec *spec)
 	}
 	if (check_network_options(c, spec) < 0 || check_name_free(c, spec) < 0)
 		return -1;
+	warnings_ignored(c, &network_spec_table, root);
+	unapplied_network(c, spec);
 	spec->extra = (struct slice){ NULL, 0 };
 	return 0;
 }
@@ -414,8 +419,8 @@ enum api_outcome network_create(struct call *c)
 	id_new(c->turn->rng, id);
 	network.meta.id = id;
 	txn_put(c->turn->txn, OBJECT_NETWORK, &network);
-	return reply_later(c, 201, arena_printf(c->turn->arena,
-						"{\"Id\":\"%s\",\"Warning\":\"\"}\n", id));
+	return reply_later(c, 201, arena_printf(c->turn->arena, "{\"Id\":\"%s\",\"Warning\":%s}\n",
+						id, warnings_line(c)));
 }
 
 /* ---- removing ---- */

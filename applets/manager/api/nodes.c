@@ -2,6 +2,7 @@
 #include <string.h>
 #include "applets/manager/api/private.h"
 #include "applets/manager/api/rise.h"
+#include "applets/manager/api/warnings.h"
 #include "applets/manager/early.h"
 
 const struct api_manager *api_manager_find(const struct api_context *turn, const char *node_id)
@@ -158,6 +159,7 @@ static int read_node_spec(struct call *c, struct node_spec *spec)
 	if (read_body(c, &root) < 0 || check_choice(c, root, "Role", roles) < 0 ||
 	    check_choice(c, root, "Availability", availabilities) < 0)
 		return -1;
+	warnings_ignored(c, &node_spec_table, root);
 	if (model_decode(c->turn->arena, &node_spec_table, MODEL_API, root, spec, &msg) == 0)
 		return 0;
 	fail_text(c, 400, INVALID_ARGUMENT, &msg);
@@ -205,11 +207,13 @@ enum api_outcome node_update(struct call *c)
 	    read_node_spec(c, &spec) < 0 || check_role_change(c, stored, &spec) < 0 ||
 	    check_promotion(c, stored, &spec) < 0)
 		return API_REPLIED;
+	if (slice_of(spec.name).len)
+		warnings_add(c, "Name has no effect: a node is known by its host's name");
 	node = *stored;
 	node.spec = spec;
 	node.manager_status = NULL;	/* older versions stored it */
 	txn_put(c->turn->txn, OBJECT_NODE, &node);
-	return reply_later(c, 200, NULL);
+	return warnings_reply(c, 200, "");
 }
 
 enum api_outcome node_remove(struct call *c)

@@ -11,6 +11,8 @@
  */
 #include <string.h>
 #include "applets/manager/api/private.h"
+#include "applets/manager/api/unapplied.h"
+#include "applets/manager/api/warnings.h"
 #include "applets/spec/keyring.h"
 #include "base/mem.h"
 #include "codec/base64.h"
@@ -147,6 +149,8 @@ static int read_payload_body(struct call *c, struct payload *p)
 		fail_text(c, 400, INVALID_ARGUMENT, &msg);
 		return -1;
 	}
+	warnings_ignored(c, spec_table(c->kind), root);
+	unapplied_payload(c, &p->spec);
 	if (!*staged_id)
 		return check_drivers(c, &p->spec);
 	if (!staged || !staged->staged) {
@@ -182,7 +186,7 @@ enum api_outcome payload_create(struct call *c)
 	if (!p.staged && state_find_name(c->turn->state, c->kind, p.spec.name))
 		return fail(c, 409, ALREADY_EXISTS "%s %s already exists", noun, p.spec.name);
 	txn_put(c->turn->txn, c->kind, &p);
-	return reply_later(c, 201, arena_printf(c->turn->arena, "{\"ID\":\"%s\"}\n", p.meta.id));
+	return warnings_reply(c, 201, arena_printf(c->turn->arena, "\"ID\":\"%s\"", p.meta.id));
 }
 
 /* ---- changing and removing ---- */
@@ -243,7 +247,7 @@ static enum api_outcome rotate_payload(struct call *c, const struct payload *sto
 		return fail(c, 413, "the services that use %s '%s' are too many or too large to be "
 			    "changed at once: give some of them another %s first",
 			    object_kind_names[c->kind], spec->name, object_kind_names[c->kind]);
-	return reply_later(c, 200, NULL);
+	return warnings_reply(c, 200, "");
 }
 
 static int is_template(const struct payload_spec *spec)
@@ -287,12 +291,14 @@ enum api_outcome payload_update(struct call *c)
 		return rotate_payload(c, stored, &new);
 	if (!is_unchanged(&stored->spec, &new.spec))
 		return fail(c, 400, INVALID_ARGUMENT "only updates to Labels are allowed");
+	if (is_changed)
+		warnings_add(c, "Templating has no effect: an update changes only the labels");
 	p = *stored;
 	p.spec.labels = new.spec.labels;
 	if (new.meta.id)
 		txn_remove(c->turn->txn, c->kind, new.meta.id, new.meta.version);
 	txn_put(c->turn->txn, c->kind, &p);
-	return reply_later(c, 200, NULL);
+	return warnings_reply(c, 200, "");
 }
 
 /* Returns the names of the services that use the payload, or "", and their number in *count. */

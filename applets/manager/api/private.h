@@ -41,6 +41,7 @@ struct call {
 				 * ours */
 	int resumed;		/* the request has already waited: answer it now */
 	enum object_kind kind;	/* for payloads.c: secret or config, depending on the path */
+	struct strings warnings;	/* for the answer: warnings.h */
 	/* For a part of a batch; else NULL: */
 	const struct state *before;	/* the state without the batch's changes */
 	const char *about;		/* precedes each error text */
@@ -126,6 +127,9 @@ int filters_have(const struct filters *f, const char *key);
 int filters_exact(const struct filters *f, const char *key, const char *text);
 int filters_prefix(const struct filters *f, const char *key, const char *text);
 int filters_within(const struct filters *f, const char *key, const char *text);
+/* The same for a key whose values are among filters_truths. */
+int filters_truth(const struct filters *f, const char *key, int truth);
+extern const char *const filters_truths[];
 /* Returns 1 if the labels contain every value, "key" or "key=value". */
 int filters_labels(const struct filters *f, const char *key, const struct labels *labels);
 

@@ -2,6 +2,8 @@
  * service_spec part of private.h. */
 #include <string.h>
 #include "applets/manager/api/private.h"
+#include "applets/manager/api/unapplied.h"
+#include "applets/manager/api/warnings.h"
 #include "applets/spec/ports.h"
 
 /* ---- names for services without one ---- */
@@ -77,6 +79,8 @@ static void fill_in(struct call *c, struct service_spec *spec)
 	fill_mode(c->turn->arena, &spec->mode);
 	if (t->networks.count == 0)
 		t->networks = spec->networks;
+	else if (spec->networks.count)
+		warnings_add(c, "Networks has no effect beside TaskTemplate.Networks");
 	if (c->ref || t->networks.items != spec->networks.items || !knows_old_networks(c))
 		spec->networks = (struct list){ 0 };
 	if (!t->runtime || !*t->runtime)
@@ -181,6 +185,8 @@ int service_spec_read(struct call *c, struct service_spec *spec)
 		fail_text(c, 400, INVALID_ARGUMENT, &msg);
 		return -1;
 	}
+	warnings_ignored(c, &service_spec_table, root);
+	unapplied_remove(c, spec, replaced_spec(c));
 	fill_in(c, spec);
 	if (fill_port_addresses(c, spec) < 0)
 		return -1;
@@ -196,7 +202,10 @@ int service_spec_read(struct call *c, struct service_spec *spec)
 	if (spec->mode.replicated)
 		*spec->mode.replicated->replicas =
 			autoscale_limit(spec, *spec->mode.replicated->replicas);
-	return fill_networks(c, &spec->task_template.networks);
+	if (fill_networks(c, &spec->task_template.networks) < 0)
+		return -1;
+	unapplied_service(c, spec);
+	return 0;
 }
 
 int service_endpoint(struct call *c, const struct service *old,

@@ -2,6 +2,7 @@
 #include <string.h>
 #include "applets/manager/api/private.h"
 #include "applets/manager/api/sharing.h"
+#include "applets/manager/api/warnings.h"
 #include "base/ascii.h"
 
 /* ---- reading ---- */
@@ -173,10 +174,9 @@ static struct job_status *next_run(struct call *c, const struct service *stored,
 	return run;
 }
 
-/* Checks what the service means for its volumes; a batch does so after its last part. Returns 0 and
- * the warnings as JSON or NULL, or -1 after replying with an error. */
-static int check_volumes(struct call *c, const struct service *s, int may_refuse,
-			 const char **warnings)
+/* Checks what the service means for its volumes; a batch does so after its last part. Returns 0, or
+ * -1 after replying with an error. */
+static int check_volumes(struct call *c, const struct service *s, int may_refuse)
 {
 	struct sharing sh = { .arena = c->turn->arena, .before = c->turn->state,
 			      .after = c->turn->state };
@@ -188,14 +188,13 @@ static int check_volumes(struct call *c, const struct service *s, int may_refuse
 	}
 	if (!c->before)
 		sharing_warn(&sh, s);
-	*warnings = sharing_warnings(&sh);
+	warnings_add_all(c, NULL, &sh.warnings);
 	return 0;
 }
 
 enum api_outcome service_create(struct call *c)
 {
 	struct service service = { 0 };
-	const char *warnings;
 	char id[ID_LEN + 1];
 
 	if (service_spec_read(c, &service.spec) < 0 ||
@@ -208,13 +207,11 @@ enum api_outcome service_create(struct call *c)
 	id_new(c->turn->rng, id);
 	service.meta.id = id;
 	if (service_endpoint(c, NULL, &service.spec, &service.endpoint) < 0 ||
-	    check_volumes(c, &service, 1, &warnings) < 0)
+	    check_volumes(c, &service, 1) < 0)
 		return API_REPLIED;
 	service.job_status = next_run(c, NULL, &service.spec);
 	txn_put(c->turn->txn, OBJECT_SERVICE, &service);
-	return reply_later(c, 201, arena_printf(c->turn->arena, "{\"ID\":\"%s\"%s%s}\n", id,
-						warnings ? ",\"Warnings\":" : "",
-						warnings ? warnings : ""));
+	return warnings_reply(c, 201, arena_printf(c->turn->arena, "\"ID\":\"%s\"", id));
 }
 
 static int same_mode(const struct service_mode *a, const struct service_mode *b)
@@ -281,6 +278,9 @@ static int check_update_options(struct call *c, const struct service *stored, in
 		fail(c, 500, "service does not have a previous spec");
 		return -1;
 	}
+	if (stored->registry_auth)
+		warnings_add(c, "registryAuthFrom has no effect: a service keeps only its last "
+			     "login to a registry");
 	return 0;
 }
 
@@ -306,12 +306,30 @@ static int is_rotation_open(const struct call *c, const struct service *s)
 	       payload_is_rotating(c->before ? c->before : c->turn->state, s);
 }
 
+/* Puts a service that keeps the spec of `before`, and so its way back. As in Docker, the request
+ * resumes a paused update, and ends the report of a rollback. */
+static void put_unchanged(struct call *c, const struct service *before, struct service *service)
+{
+	int state = before->update_status ? before->update_status->state : UPDATE_NONE;
+
+	service->spec_version = before->spec_version;
+	service->previous_spec = before->previous_spec;
+	service->replaces_spec = 0;
+	service->job_status = before->job_status;
+	service->update_status = state == UPDATE_UPDATING || state == UPDATE_COMPLETED ?
+		before->update_status : NULL;
+	/* A batch leaves out what is equal after its last part (draft_write). */
+	if (c->before || !model_equal(&service_table, before, service))
+		txn_put(c->turn->txn, OBJECT_SERVICE, service);
+}
+
 /* An earlier request of the same batch may have changed the service, too: then the spec before the
  * batch is the one to return to. */
 void service_change(struct call *c, const struct service *stored, const struct service_spec *spec,
 		    const struct endpoint *endpoint, int rollback)
 {
-	const struct service *before = c->before ? state_service(c->before, stored->meta.id) : NULL;
+	const struct service *before = state_service(c->before ? c->before : c->turn->state,
+						     stored->meta.id);
 	struct service_spec previous = before ? before->spec : stored->spec;
 	struct service service = *stored;
 	struct update_status manual = {
@@ -319,11 +337,16 @@ void service_change(struct call *c, const struct service *stored, const struct s
 		.message = "manually requested rollback",
 	};
 
-	if (!model_equal(&service_spec_table, spec, &previous))
-		service.spec_version = 0;
-	else if (before)
-		service.spec_version = before->spec_version;
 	service.spec = *spec;
+	service.endpoint = *endpoint;
+	if (!model_equal(&service_spec_table, spec, &previous)) {
+		service.spec_version = 0;
+	} else if (before && !rollback) {
+		put_unchanged(c, before, &service);
+		return;
+	} else if (before) {
+		service.spec_version = before->spec_version;
+	}
 	service.previous_spec = &previous;
 	service.replaces_spec = 1;
 	service.rebalancing_since = 0;
@@ -332,7 +355,6 @@ void service_change(struct call *c, const struct service *stored, const struct s
 		service.previous_spec = (before ? before : stored)->previous_spec;
 		service.replaces_spec = 0;
 	}
-	service.endpoint = *endpoint;
 	service.job_status = next_run(c, stored, spec);
 	service.update_status = rollback ? &manual : NULL;
 	txn_put(c->turn->txn, OBJECT_SERVICE, &service);
@@ -344,7 +366,6 @@ enum api_outcome service_update(struct call *c)
 	struct service_spec spec;
 	struct service service;
 	struct endpoint endpoint;
-	const char *warnings;
 	int rollback;
 
 	if (!stored || check_version(c, "service", stored->meta.version) < 0 ||
@@ -356,7 +377,7 @@ enum api_outcome service_update(struct call *c)
 	service = *stored;
 	service.spec = spec;
 	/* The way back stays open. */
-	if (check_volumes(c, &service, !rollback, &warnings) < 0)
+	if (check_volumes(c, &service, !rollback) < 0)
 		return API_REPLIED;
 	service = *stored;
 	if (read_start_order(c, &service.start_after) < 0 ||
@@ -366,10 +387,9 @@ enum api_outcome service_update(struct call *c)
 	/* As after `docker service scale`. */
 	if (!c->before && settings_of_service(&spec).autoscale.max &&
 	    model_equal(&service_spec_table, &spec, &stored->spec))
-		return reply_later(c, 200, "{\"Warnings\":[\"nothing has changed: the label "
-				   AUTOSCALE_LABEL " sets the replicas\"]}\n");
-	return reply_later(c, 200, arena_printf(c->turn->arena, "{\"Warnings\":%s}\n",
-						warnings ? warnings : "null"));
+		warnings_add(c, "nothing has changed: the label " AUTOSCALE_LABEL " sets the "
+			     "replicas");
+	return warnings_reply(c, 200, c->warnings.count ? "" : "\"Warnings\":null");
 }
 
 /* Not in Docker's API. The service has the member RebalancingSince until the moves have ended. */

@@ -235,26 +235,3 @@ void sharing_warn(struct sharing *sh, const struct service *s)
 		}
 	}
 }
-
-const char *sharing_warnings(const struct sharing *sh)
-{
-	const char *text = NULL;
-	struct buf out;
-
-	buf_init(&out, SHARING_WARNINGS_BYTES);
-	for (uint32_t count = sh->warnings.count; count && !text; count--) {
-		struct json_writer w;
-
-		buf_reset(&out);
-		json_begin(&w, &out);
-		json_open_array(&w);
-		for (uint32_t i = 0; i < count; i++)
-			json_write_str(&w, sh->warnings.items[i]);
-		if (count < sh->warnings.count)
-			json_write_str(&w, "further volumes have such warnings");
-		json_close_array(&w);
-		text = out.failed ? NULL : arena_str(sh->arena, buf_slice(&out));
-	}
-	buf_done(&out);
-	return text;
-}

@@ -6,9 +6,6 @@
 #ifndef SB_APPLETS_MANAGER_API_SHARING_H
 #define SB_APPLETS_MANAGER_API_SHARING_H
 #include "applets/manager/state/state.h"
-#include "codec/json.h"
-
-enum { SHARING_WARNINGS_BYTES = 1900 }; /* as JSON: with a batch's answer, they fit a log entry */
 
 struct sharing {
 	struct arena *arena; /* for the results */
@@ -22,6 +19,4 @@ struct sharing {
 const char *sharing_conflict(struct sharing *sh, const struct service *s);
 /* Adds the warnings for the service, at most one for each volume. */
 void sharing_warn(struct sharing *sh, const struct service *s);
-/* Returns the warnings as a JSON array of at most SHARING_WARNINGS_BYTES; NULL without any. */
-const char *sharing_warnings(const struct sharing *sh);
 #endif

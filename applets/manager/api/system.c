@@ -2,6 +2,8 @@
 #include <stdio.h>
 #include <string.h>
 #include "applets/manager/api/private.h"
+#include "applets/manager/api/unapplied.h"
+#include "applets/manager/api/warnings.h"
 #include "applets/manager/authority.h"
 #include "applets/manager/monitor/private.h"
 #include "model/version.h"
@@ -198,6 +200,12 @@ static void write_warnings(struct call *c, struct json_writer *w, const struct j
 	if (managers == 2)
 		json_write_str(w, "WARNING: two managers are worse than one: if either fails, the "
 			       "swarm accepts no changes. Add a third one");
+	/* The answer to /swarm/init has no place for them. */
+	if (c->turn->state && state_cluster(c->turn->state))
+		unapplied_swarm(c, &state_cluster(c->turn->state)->spec);
+	for (uint32_t i = 0; i < c->warnings.count; i++)
+		json_write_str(w, arena_printf(c->turn->arena, "WARNING: the swarm's setting %s",
+					       c->warnings.items[i]));
 	for (const struct json *e = json_first(json_get(engine, "Warnings")); e; e = json_next(e))
 		json_write_node(w, e);
 	json_close_array(w);
@@ -523,7 +531,9 @@ enum api_outcome swarm_update(struct call *c)
 	if (cluster.spec.ca.force_rotate > stored.ca.force_rotate && rotate_root(c, &cluster) < 0)
 		return API_REPLIED;
 	txn_put(c->turn->txn, OBJECT_CLUSTER, &cluster);
-	return reply_later(c, 200, NULL);
+	warnings_ignored(c, &cluster_spec_table, root);
+	unapplied_swarm(c, &cluster.spec);
+	return warnings_reply(c, 200, "");
 }
 
 /* ---- outside a swarm ---- */
@@ -576,6 +586,7 @@ static enum api_outcome enter_swarm(struct call *c, enum api_outcome how)
 	if (model_decode_request(c->turn->arena, &swarm_entry_table, root, NULL, c->turn->swarm,
 				 &msg) < 0)
 		return fail_text(c, 400, "", &msg);
+	c->turn->swarm->auto_lock_managers |= c->turn->swarm->spec.encryption.auto_lock_managers;
 	if (c->turn->swarm->force_new_cluster && how == API_INIT)
 		return start_alone(c);
 	if (!is_outside(c))

@@ -245,6 +245,15 @@ static uint64_t task_level(const struct pass *turn, const struct service *servic
 	return needed < level ? needed : level;
 }
 
+/* A task of the first level has no place for the driver. */
+static const struct driver_config *default_log_driver(const struct state *s)
+{
+	const struct task_defaults *defaults =
+		state_level(s) > LEVEL_FIRST ? state_cluster(s)->spec.task_defaults : NULL;
+
+	return defaults ? defaults->log_driver : NULL;
+}
+
 struct task service_pass_task(const struct service_pass *sc)
 {
 	const struct service *service = sc->service;
@@ -260,6 +269,8 @@ struct task service_pass_task(const struct service_pass *sc)
 		.level = task_level(sc->turn, service),
 	};
 
+	if (!task_log_driver(&t))
+		t.log_driver = default_log_driver(sc->turn->state);
 	if (t.spec.container_spec && template_needs_labels(t.spec.container_spec))
 		t.service_labels = service->spec.labels;
 	return t;

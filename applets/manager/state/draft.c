@@ -79,6 +79,9 @@ void draft_write(const struct draft *d, struct txn *txn)
 		const void *now = state_find(&d->state, c->kind, c->id);
 		const struct meta *before = state_find(d->base, c->kind, c->id);
 
+		/* It keeps its version, and the time of its last change. */
+		if (now && before && model_equal(object_table(c->kind), now, before))
+			continue;
 		if (now)
 			txn_put(txn, c->kind, now);
 		else if (before)

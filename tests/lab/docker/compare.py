@@ -2,6 +2,9 @@
 
     compare.py record MANAGER-SOCKET WORKER-SOCKET MANAGER-ADDRESS >FILE    runs the file `commands`
     compare.py DOCKER-FILE SWARMBOX-FILE    fails for a difference that the file `differences` lacks
+    compare.py flags    fails for a flag of `service create` or `update` that no container is made with
+
+The CLI is the `docker` in $PATH.
 """
 import difflib
 import json
@@ -22,6 +25,20 @@ spec() {
     sleep 0.3 && d service inspect $id && d service rm $id
 }
 change() { sleep 0.3; d service update -d --no-resolve-image "$@" u >/dev/null && d service inspect -f '{{json .Spec}}' u; }
+newest() { d ps -q --no-trunc -f label=com.docker.swarm.service.name=$1; }
+is_new() { id=$(newest $1) && [ ${#id} = 64 ] && [ $id != "$2" ] && echo $id; }
+container() {
+    soon . is_new $1 "$2" && id=$(newest $1) &&
+    d inspect -f '{"Config":{{json .Config}},"HostConfig":{{json .HostConfig}}}' $id &&
+    d exec -u 0 $id sh -c 'ls /sys/class/net | wc -l; stat -c "%n %u %g %a" /run/secrets/* /c? 2>/dev/null; true'
+}
+create() { d service create -d --no-resolve-image --stop-grace-period 0s "$@" >/dev/null; }
+shown() { d service inspect -f '{{json .Spec}}' $1; }
+made() {
+    create --name m "$@" && container m && shown m
+    d service rm m && soon gone eval '[ -z "$(newest m)" ] && echo gone'
+}
+remade() { old=$(newest r); d service update -d --no-resolve-image "$@" r >/dev/null && container r "$old" && shown r; }
 '''
 VARYING = [
     (r"(?s)-----BEGIN.*?END CERTIFICATE-----", "CERTIFICATE"), (r"SWM(TKN|KEY)-\S+", "TOKEN"),
@@ -47,16 +64,21 @@ def fields(value, path=""):
 
 
 def comparable(text):
-    if text.startswith(("{", "[")):
-        value, end = json.JSONDecoder().raw_decode(text)
-        text = "".join(fields(value)) + text[end:]
+    parts = []
+    for part in re.split(r"(?m)^(?=[{\[])", text):
+        try:
+            value, end = json.JSONDecoder().raw_decode(part) if part.startswith(("{", "[")) else (None, 0)
+        except ValueError:
+            value, end = None, 0
+        parts += [*fields(value), part[end:]]
+    text = "".join(parts)
     for pattern, name in VARYING:
         text = re.sub(pattern, name, text)
     return [line.strip() for line in text.splitlines() if line.strip()]
 
 
 def run(command):
-    done = subprocess.run(["bash", "-c", SHELL + command, *sys.argv[2:]], text=True, input="",
+    done = subprocess.run(["bash", "-c", SHELL + command.split(" ==> ")[0], *sys.argv[2:]], text=True, input="",
                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
     return f"{done.stdout}\nexit {done.returncode}"
 
@@ -66,14 +88,32 @@ def compare(theirs, ours):
     for command, a, b in zip(lines_of("commands"), theirs, ours, strict=True):
         changed = [line for line in difflib.ndiff(comparable(a), comparable(b)) if line[0] in "+-"]
         new = [line for line in changed if not any(re.search(k, f"{command} => {line}") for k in known)]
-        counts[bool(changed) + bool(new)] += 1
+        if " ==> " in command:
+            lacks = [text for text in command.split(" ==> ")[1:] if text not in comparable(b)]
+            new = [f"lacks {text}" for text in lacks] + (comparable(b) if lacks else [])
+        counts[bool(changed or new) + bool(new)] += 1
         if new:
             print(command, *new, sep="\n    ")
     print("%d commands give the same output, %d a known difference, %d a new one" % tuple(counts))
     return counts[2] > 0
 
 
-if sys.argv[1] == "record":
+def unused_flags(verb, helpers):
+    """Without a daemon, the CLI's help has the flags of all versions of the API."""
+    usage = subprocess.run(["docker", "-H", "unix:///nowhere", "service", verb, "--help"], text=True,
+                           stdout=subprocess.PIPE, check=True).stdout
+    flags = re.findall(r"(?m)^(?:  (-\w), | {6})(--[a-z-]+)", usage)
+    lines = [line for line in lines_of("commands") + SHELL.splitlines() if re.search(helpers, line)]
+    used = set(re.findall(r"(?<= )--?[a-z-]+", " ".join(lines)))
+    assert len(flags) > 50, usage
+    print(f"service {verb} has {len(flags)} flags")
+    return [f"service {verb} {flag}" for short, flag in flags if flag not in used and short not in used]
+
+
+if sys.argv[1] == "flags":
+    unused = unused_flags("create", r"\b(made |create\(\)|create --name)") + unused_flags("update", r"\bremade\b")
+    sys.exit("\n".join(["no container is made with:", *unused]) if unused else 0)
+elif sys.argv[1] == "record":
     json.dump([run(command) for command in lines_of("commands")], sys.stdout)
 else:
     sys.exit(compare(*(json.load(open(name)) for name in sys.argv[1:])))

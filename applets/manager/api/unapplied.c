@@ -1,0 +1,438 @@
+/* Implements unapplied.h. A released version has accepted all of this, so nothing here refuses. */
+#include "applets/manager/api/unapplied.h"
+#include <string.h>
+#include "applets/manager/api/warnings.h"
+#include "codec/dns_message.h"
+#include "codec/netmap.h"
+#include "docker/container.h"
+
+#define CONTAINER_PATH	"TaskTemplate.ContainerSpec."
+#define ENDPOINT_OPTION "com.docker.network.endpoint."
+
+enum {
+	PROFILES_LEVEL = 2, /* its workers apply seccomp profiles and options of interfaces */
+	RESOLVERS_MAX = 3, /* that a C library, or the engine's DNS server, asks */
+	FILE_MODE_MAX = 0777,
+};
+
+static int is_given(const char *text)
+{
+	return text && *text;
+}
+
+static int is_other_than(const char *text, const char *word)
+{
+	return is_given(text) && strcmp(text, word) != 0;
+}
+
+static void warn_if(struct call *c, int is_set, const char *path, const char *why)
+{
+	if (is_set)
+		warnings_add(c, "%s has no effect: %s", path, why);
+}
+
+/* ---- what only some nodes apply ---- */
+
+/* Returns 1 if the node's engine has a major version below `docker`. Podman's count as lower. */
+static int has_older_engine(const struct node *n, uint64_t docker)
+{
+	struct slice version = slice_of(n->description.engine.engine_version);
+	uint64_t major = 0;
+
+	return slice_to_u64(slice_cut(&version, '.'), UINT16_MAX, &major) == 0 && major < docker;
+}
+
+/* Names the nodes whose swarmbox is below the level, or whose engine is older than that Docker. */
+static void warn_of_nodes(struct call *c, const char *path, uint32_t level, uint64_t docker)
+{
+	struct arena *a = c->turn->arena;
+	const struct node *first = NULL;
+	uint32_t count = 0;
+
+	for (struct map_entry *e = state_first(c->turn->state, OBJECT_NODE); e; e = map_next(e)) {
+		const struct node *n = state_entry(e);
+
+		if (!n->description.engine.engine_version ||
+		    (node_level(n) >= level && !has_older_engine(n, docker)))
+			continue;
+		first = first ? first : n;
+		count++;
+	}
+	if (!first)
+		return;
+	warnings_add(c, "%s may have no effect on %.64s%s: it needs %s", path,
+		     first->description.hostname ? first->description.hostname : first->meta.id,
+		     count > 1 ? arena_printf(a, " and %u more", count - 1) : "",
+		     node_level(first) < level ?
+			     "a newer swarmbox there" :
+			     arena_printf(a, "Docker %llu or later", (unsigned long long)docker));
+}
+
+static void warn_of_engines(struct call *c, int is_set, const char *path, uint64_t docker)
+{
+	if (is_set)
+		warn_of_nodes(c, path, LEVEL_FIRST, docker);
+}
+
+/* ---- a service's container ---- */
+
+static void warn_of_confinement(struct call *c, const struct privileges *p)
+{
+	const struct confinement none = { NULL, NULL };
+	const struct confinement *seccomp = p->seccomp ? p->seccomp : &none;
+	const struct confinement *apparmor = p->apparmor ? p->apparmor : &none;
+	int is_custom = slice_is(slice_of(seccomp->mode), "custom");
+
+	if (container_seccomp_profile(c->turn->arena, seccomp))
+		warn_of_nodes(c, CONTAINER_PATH "Privileges.Seccomp.Profile", PROFILES_LEVEL, 0);
+	else
+		warn_if(c, is_custom || is_given(seccomp->profile),
+			CONTAINER_PATH "Privileges.Seccomp.Profile",
+			"it must be base64 of a JSON object, with the mode custom");
+	warn_if(c,
+		!is_custom && is_other_than(seccomp->mode, "default") &&
+			is_other_than(seccomp->mode, "unconfined"),
+		CONTAINER_PATH "Privileges.Seccomp.Mode",
+		"it must be default, unconfined or custom");
+	warn_if(c,
+		is_other_than(apparmor->mode, "default") &&
+			is_other_than(apparmor->mode, "disabled"),
+		CONTAINER_PATH "Privileges.AppArmor.Mode", "it must be default or disabled");
+	warn_if(c, is_given(apparmor->profile), CONTAINER_PATH "Privileges.AppArmor.Profile",
+		"Docker's API has no profiles for AppArmor");
+}
+
+static void warn_of_mount(struct call *c, const struct mount *m)
+{
+	const struct bind_options *bind = m->bind_options;
+
+	warn_if(c, m->image_options && is_given(m->image_options->subpath),
+		CONTAINER_PATH "Mounts.ImageOptions", "it is for mounts of images");
+	warn_of_engines(c, bind && bind->create_mountpoint,
+			CONTAINER_PATH "Mounts.BindOptions.CreateMountpoint", 23);
+	warn_of_engines(c, bind && bind->read_only_force_recursive,
+			CONTAINER_PATH "Mounts.BindOptions.ReadOnlyForceRecursive", 25);
+	warn_of_engines(c, m->volume_options && is_given(m->volume_options->subpath),
+			CONTAINER_PATH "Mounts.VolumeOptions.Subpath", 26);
+	warn_of_engines(c, m->tmpfs_options && m->tmpfs_options->options.count,
+			CONTAINER_PATH "Mounts.TmpfsOptions.Options", 27);
+}
+
+static void warn_of_file_modes(struct call *c, const struct list *references, const char *member)
+{
+	for (uint32_t i = 0; i < references->count; i++) {
+		if (LIST_AT(references, struct payload_reference, i)->file->mode > FILE_MODE_MAX)
+			warnings_add(c,
+				     CONTAINER_PATH "%s.File.Mode: bits above 0777 have no effect",
+				     member);
+	}
+}
+
+static void warn_of_names(struct call *c, const struct container_spec *s)
+{
+	static const char *const ours[] = { LABEL_TASK,	   LABEL_TASK_ID,    LABEL_TASK_NAME,
+					    LABEL_NODE_ID, LABEL_SERVICE_ID, LABEL_SERVICE_NAME };
+
+	for (size_t i = 0; i < sizeof(ours) / sizeof(*ours); i++) {
+		if (labels_get(&s->labels, ours[i]))
+			warnings_add(c,
+				     CONTAINER_PATH "Labels: %s has no effect: the swarm sets it",
+				     ours[i]);
+	}
+	for (uint32_t i = 0; i < s->hosts.count; i++) {
+		struct slice rest = slice_of(s->hosts.items[i]);
+
+		(void)slice_word(&rest); /* the address */
+		if (!slice_word(&rest).len)
+			warnings_add(c,
+				     CONTAINER_PATH "Hosts: \"%.64s\" has no effect: it must be "
+						    "\"ADDRESS NAME\"",
+				     s->hosts.items[i]);
+	}
+	if (s->dns_config && s->dns_config->nameservers.count > RESOLVERS_MAX)
+		warnings_add(c, CONTAINER_PATH "DNSConfig.Nameservers: at most %d are asked",
+			     RESOLVERS_MAX);
+}
+
+static void warn_of_container(struct call *c, const struct container_spec *s)
+{
+	const struct credential_spec *account =
+		s->privileges ? s->privileges->credential_spec : NULL;
+
+	warn_if(c,
+		account && (is_given(account->config) || is_given(account->file) ||
+			    is_given(account->registry)),
+		CONTAINER_PATH "Privileges.CredentialSpec", "it is for Windows");
+	warn_if(c, is_other_than(s->isolation, "default"), CONTAINER_PATH "Isolation",
+		"it is for Windows");
+	if (s->privileges)
+		warn_of_confinement(c, s->privileges);
+	warn_of_engines(c, s->healthcheck && s->healthcheck->start_interval,
+			CONTAINER_PATH "Healthcheck.StartInterval", 25);
+	for (uint32_t i = 0; i < s->mounts.count; i++)
+		warn_of_mount(c, LIST_AT(&s->mounts, struct mount, i));
+	warn_of_file_modes(c, &s->secrets, "Secrets");
+	warn_of_file_modes(c, &s->configs, "Configs");
+	warn_of_names(c, s);
+}
+
+/* ---- the rest of a service ---- */
+
+static void warn_of_resources(struct call *c, const struct resources *r)
+{
+	warn_if(c, r->limits && r->limits->generic_resources.count,
+		"TaskTemplate.Resources.Limits.GenericResources", "they can only be reserved");
+	warn_if(c, r->reservations && r->reservations->pids,
+		"TaskTemplate.Resources.Reservations.Pids", "processes can only be limited");
+	warn_if(c, r->swap_bytes && !(r->limits && r->limits->memory_bytes),
+		"TaskTemplate.Resources.SwapBytes", "it needs a memory limit");
+}
+
+static void warn_of_placement(struct call *c, const struct placement *p)
+{
+	uint32_t levels = 0;
+
+	for (uint32_t i = 0; i < p->preferences.count; i++) {
+		struct slice key =
+			slice_of(LIST_AT(&p->preferences, struct preference, i)->spread.label);
+
+		if (slice_has_prefix(key, "node.labels.") ||
+		    slice_has_prefix(key, "engine.labels."))
+			levels++;
+		else
+			warnings_add(
+				c,
+				"TaskTemplate.Placement.Preferences: \"%.*s\" has no effect: it "
+				"must begin with node.labels. or engine.labels.",
+				SLICE_SHOWN(key));
+	}
+	if (levels > SPREAD_LEVELS_MAX)
+		warnings_add(c,
+			     "TaskTemplate.Placement.Preferences: only the first %d have an effect",
+			     SPREAD_LEVELS_MAX);
+}
+
+static void warn_of_interface(struct call *c, const struct network_target *n)
+{
+	for (uint32_t i = 0; i < n->aliases.count; i++) {
+		struct slice alias = slice_of(n->aliases.items[i]);
+
+		if (alias.len && dns_name_from(alias, &(struct dns_name){ 0 }) < 0)
+			warnings_add(
+				c,
+				"TaskTemplate.Networks.Aliases: \"%.*s\" has no effect: it is not "
+				"a DNS name",
+				SLICE_SHOWN(alias));
+	}
+	for (uint32_t i = 0; i < n->driver_opts.count; i++) {
+		const char *key = n->driver_opts.items[i].key;
+		const char *path = arena_printf(c->turn->arena,
+						"TaskTemplate.Networks.DriverOpts: %.64s", key);
+
+		if (strcmp(key, ENDPOINT_OPTION "sysctls") == 0)
+			warn_of_nodes(c, path, PROFILES_LEVEL, 27);
+		else if (strcmp(key, ENDPOINT_OPTION "ifname") == 0)
+			warn_of_nodes(c, path, PROFILES_LEVEL, 28);
+		else
+			warn_if(c, 1, path,
+				"the options are " ENDPOINT_OPTION "sysctls and .ifname");
+	}
+}
+
+static void warn_of_networks(struct call *c, const struct list *targets)
+{
+	const struct network_target *all = targets->items;
+	struct map seen;
+
+	map_init(&seen);
+	for (uint32_t i = 0; i < targets->count; i++) {
+		const struct network_target *n = &all[i];
+		int has_settings = n->aliases.count || n->driver_opts.count;
+
+		if (network_is_engines(n->target)) {
+			warn_if(c, has_settings, "TaskTemplate.Networks: an alias or option",
+				"the network is the engine's own");
+			warn_if(c, targets->count > 1, "TaskTemplate.Networks: bridge",
+				"a task in a network of the swarm is not in the engine's bridge");
+		} else if (map_find(&seen, slice_of(n->target))) {
+			warn_if(c, has_settings, "TaskTemplate.Networks: a network's second entry",
+				"put all aliases and options into the first");
+		} else {
+			warn_of_interface(c, n);
+			map_set(&seen, slice_of(n->target), NULL);
+		}
+	}
+	map_done(&seen);
+}
+
+static void warn_of_ports(struct call *c, const struct service_spec *spec)
+{
+	const struct list *ports = &spec->endpoint_spec->ports;
+	const struct list *targets = &spec->task_template.networks;
+	const char *only = targets->count ? LIST_AT(targets, struct network_target, 0)->target : "";
+	uint32_t on_every_node = 0;
+
+	for (uint32_t i = 0; i < ports->count; i++) {
+		const struct port_config *p = LIST_AT(ports, struct port_config, i);
+
+		on_every_node += p->publish_mode == PUBLISH_INGRESS;
+		warn_if(c, strcmp(only, "none") == 0, "EndpointSpec.Ports",
+			"the service is in the network \"none\"");
+		warn_if(c,
+			strcmp(only, "host") == 0 && p->published_port &&
+				p->published_port != p->target_port,
+			"EndpointSpec.Ports.PublishedPort",
+			"in the network \"host\", a task listens at its own port");
+	}
+	if (on_every_node > NETMAP_PORTS_MAX)
+		warnings_add(c, "EndpointSpec.Ports: only the first %d are published on every node",
+			     NETMAP_PORTS_MAX);
+	if (on_every_node && spec->mode.replicated &&
+	    *spec->mode.replicated->replicas > NETMAP_BACKENDS_MAX)
+		warnings_add(c, "Mode.Replicated.Replicas: a published port reaches only %d tasks",
+			     NETMAP_BACKENDS_MAX);
+}
+
+void unapplied_service(struct call *c, const struct service_spec *spec)
+{
+	const struct task_spec *t = &spec->task_template;
+
+	warn_of_container(c, t->container_spec);
+	if (t->resources)
+		warn_of_resources(c, t->resources);
+	if (t->placement)
+		warn_of_placement(c, t->placement);
+	warn_of_networks(c, &t->networks);
+	if (spec->endpoint_spec)
+		warn_of_ports(c, spec);
+	warn_if(c,
+		spec->rollback_config && spec->rollback_config->failure_action == FAILURE_ROLLBACK,
+		"RollbackConfig.FailureAction", "a rollback that fails can only pause or continue");
+}
+
+/* ---- what a service must not store ---- */
+
+static void remove_swap_setting(struct call *c, int64_t **value, const char *path, int64_t max)
+{
+	if (!*value)
+		return;
+	if (**value < -1 || **value > max)
+		warn_if(c, 1, path,
+			max == SWAPPINESS_MAX ? "it must be 0 to 100" : "it must be a size, or -1");
+	else if (state_level(c->turn->state) < SWAP_LEVEL)
+		warn_if(c, 1, path, "it needs the swarm's level 2, see 'swarmbox info'");
+	else
+		return;
+	*value = NULL;
+}
+
+static const struct json *parse_members(struct arena *a, struct slice members)
+{
+	const struct json *object = NULL;
+
+	/* The decoder has written this text. */
+	(void)json_parse(a, slice_of(arena_printf(a, "{%.*s}", SLICE_ARGS(members))), &object,
+			 NULL);
+	return object;
+}
+
+/* Returns the members that the stored text has, too. */
+static struct slice stored_members(struct arena *a, struct slice members, struct slice stored)
+{
+	struct map names;
+	struct body b;
+
+	if (!members.len || !stored.len)
+		return (struct slice){ NULL, 0 };
+	map_init(&names);
+	for (const struct json *m = json_first(parse_members(a, stored)); m; m = json_next(m))
+		map_set(&names, json_key(m), NULL);
+	body_begin(&b);
+	json_open_object(&b.w);
+	for (const struct json *m = json_first(parse_members(a, members)); m; m = json_next(m)) {
+		if (!map_find(&names, json_key(m)))
+			continue;
+		json_write_key_slice(&b.w, json_key(m));
+		json_write_node(&b.w, m);
+	}
+	members = arena_copy(a, slice_skip(buf_slice(&b.text), 1));
+	buf_done(&b.text);
+	map_done(&names);
+	return members;
+}
+
+void unapplied_remove(struct call *c, struct service_spec *spec, const struct service_spec *stored)
+{
+	struct resources *r = spec->task_template.resources;
+
+	spec->extra =
+		stored_members(c->turn->arena, spec->extra, stored ? stored->extra : SLICE(""));
+	if (!r)
+		return;
+	if (r->swappiness && *r->swappiness == -1) /* as if absent, so older nodes may run it */
+		r->swappiness = NULL;
+	remove_swap_setting(c, &r->swap_bytes, "TaskTemplate.Resources.SwapBytes", INT64_MAX);
+	remove_swap_setting(c, &r->swappiness, "TaskTemplate.Resources.MemorySwappiness",
+			    SWAPPINESS_MAX);
+}
+
+/* ---- other objects ---- */
+
+void unapplied_network(struct call *c, const struct network_spec *spec)
+{
+	for (uint32_t i = 0; i < spec->options.count; i++) {
+		const char *key = spec->options.items[i].key;
+
+		if (strcmp(key, "encrypted") != 0 && strcmp(key, NETWORK_MTU_OPTION) != 0)
+			warn_if(c, 1, arena_printf(c->turn->arena, "Options: %.64s", key),
+				"the options are encrypted and " NETWORK_MTU_OPTION);
+	}
+	warn_if(c, spec->ipam.options.count > 0, "IPAM.Options",
+		"the default driver has no options");
+	for (uint32_t i = 0; i < spec->ipam.config.count; i++) {
+		const struct ipam_config *range =
+			LIST_AT(&spec->ipam.config, struct ipam_config, i);
+
+		warn_if(c,
+			range->subnet && strchr(range->subnet, ':') &&
+				(is_given(range->ip_range) || is_given(range->gateway) ||
+				 range->auxiliary_addresses.count),
+			"IPAM.Config: a range, gateway or auxiliary address of IPv6",
+			"IPv6 addresses follow from the IPv4 addresses");
+	}
+}
+
+void unapplied_payload(struct call *c, const struct payload_spec *spec)
+{
+	warn_if(c, spec->driver && spec->driver->options.count, "Driver.Options",
+		"the swarm itself stores the data");
+	warn_if(c, spec->templating && spec->templating->options.count, "Templating.Options",
+		"the driver golang has no options");
+}
+
+void unapplied_swarm(struct call *c, const struct cluster_spec *spec)
+{
+	static const char snapshots[] = "managers take snapshots by the size of their log";
+	static const char ticks[] = "managers have their own timing";
+	const struct raft_settings *r = &spec->raft;
+	const struct raft_settings usual = RAFT_SETTINGS_DEFAULT;
+	const struct driver_config *log =
+		spec->task_defaults ? spec->task_defaults->log_driver : NULL;
+
+	warn_if(c, r->snapshot_interval && r->snapshot_interval != usual.snapshot_interval,
+		"Raft.SnapshotInterval", snapshots);
+	warn_if(c, r->keep_old_snapshots && *r->keep_old_snapshots, "Raft.KeepOldSnapshots",
+		"use 'swarmbox backup' to keep old states");
+	warn_if(c,
+		r->log_entries_for_slow_followers &&
+			r->log_entries_for_slow_followers != usual.log_entries_for_slow_followers,
+		"Raft.LogEntriesForSlowFollowers", snapshots);
+	warn_if(c, r->election_tick && r->election_tick != usual.election_tick, "Raft.ElectionTick",
+		ticks);
+	warn_if(c, r->heartbeat_tick && r->heartbeat_tick != usual.heartbeat_tick,
+		"Raft.HeartbeatTick", ticks);
+	if (log && (is_given(log->name) || log->options.count))
+		warn_of_nodes(c, "TaskDefaults.LogDriver", PROFILES_LEVEL, 0);
+	warn_if(c, log && state_level(c->turn->state) < PROFILES_LEVEL, "TaskDefaults.LogDriver",
+		"it needs the swarm's level 2, see 'swarmbox info'");
+}
