@@ -13,7 +13,7 @@
 #include "applets/cli/terminal.h"
 #include "applets/lb/certificates.h"
 #include "applets/lb/foreign.h"
-#include "applets/lb/main.h"
+#include "applets/lb/main_exchange.h"
 #include "applets/lb/traffic.h"
 #include "base/mem.h"
 #include "crypt/seal.h"
@@ -240,12 +240,20 @@ static void flush_access_log(struct lb_app *app)
 	buf_consume(&app->log, app->log.len - rest.len);
 }
 
+static void stay_awake(struct loop_timer *t)
+{
+	(void)t;
+}
+
 static void before_lb_sleeps(void *context)
 {
 	struct lb_app *app = context;
 
+	lb_run_jobs(app);
 	while (app->held > app->held_max && lb_make_room(app, NULL, 0))
 		;
+	if (app->jobs.next != &app->jobs)
+		lb_wake_by(app, &app->no_sleep, 0);
 	if (app->log.len && app->options.netmap && app->log_room <= 0)
 		rotate_access_log(app);
 	flush_access_log(app);
@@ -344,6 +352,8 @@ static int init_lb_app(struct lb_app *app, struct errmsg *msg)
 	app->drain = (struct loop_timer){ .call = look_at_drain, .context = app };
 	app->tick = (struct loop_timer){ .call = on_lb_tick, .context = app };
 	app->check = (struct loop_timer){ .call = lb_run_checks, .context = app };
+	app->no_sleep.call = stay_awake;
+	relay_init_host(app);
 	app->control = (struct lb_port){ .at.kind = LB_CONTROL, .pool = pool_new() };
 	app->has_stats = 1;
 	app->log_fd = STDOUT_FILENO;

@@ -1,10 +1,12 @@
 /* main.h - shared by the files of the lb process. I/O. */
 #ifndef SB_APPLETS_LB_MAIN_H
 #define SB_APPLETS_LB_MAIN_H
+#include "applets/lb/exchange.h"
 #include "applets/lb/lb.h"
 #include "applets/lb/report.h"
 #include "base/rng.h"
 #include "crypt/channel.h"
+#include "http/http1.h"
 #include "io/helper.h"
 #include "io/loop.h"
 #include "io/splice.h"
@@ -21,10 +23,7 @@ enum {
 	LB_SPARE_FDS = 128,		/* descriptors reserved for other uses, if possible */
 	LB_FLOWS_MAX = 4096,		/* simultaneous UDP clients, with one descriptor each */
 	LB_FLOW_IDLE_MS = 60000,	/* a request and its answer take seconds at most */
-	LB_PASS_MS = 400,		/* for connecting to another node while there is an
-					 * alternative: a dead node is silent, and a distant one
-					 * answers within 300 ms */
-	LB_SILENT_MS = 1000,		/* the same for datagrams, if the service answers them */
+	LB_SILENT_MS = 1000,		/* LB_PASS_MS for datagrams, if the service answers them */
 	LB_DRAIN_MS = 10000,		/* as long as the worker gives a stopping task */
 	LB_RETRY_MS = 1000,		/* between two attempts to bind a port */
 	LB_PAUSE_MS = 100,		/* how long a port does not accept after the system ran out
@@ -37,6 +36,13 @@ enum {
 
 /* Begins the name of each lb's control socket, in the abstract namespace of unix(7). */
 #define LB_CONTROL_NAME "@swarmbox-lb "
+
+/* Work that waits until the loop has handled its events. Set `run` and `context`. */
+struct lb_job {
+	struct lb_job *next, *previous;		/* private; next NULL: it does not wait */
+	void (*run)(void *context);
+	void *context;
+};
 
 struct lb_app {
 	struct loop loop;
@@ -70,16 +76,20 @@ struct lb_app {
 	uint64_t told_ms;		/* time of lb_tell_full's last log line */
 	uint64_t refused;		/* time, port and address of the last client without room */
 	struct map sources;		/* port and address -> its connections, for client-limit */
-	struct lb_rate *rates;		/* for client-rate */
+	struct lb_rates rates;		/* for client-rate */
 	struct lb_connection *spare;	/* freed connections for reuse: a list */
 	uint32_t spare_count;
-	struct lb_exchange *spare_exchanges;	/* the same for requests */
-	uint32_t spare_exchange_count;
+	struct lb_relay *spare_relays;	/* the same for requests */
+	uint32_t spare_relay_count;
+	uint32_t relay_count;		/* requests in progress */
+	struct lb_job jobs, round_end;	/* see lb_run_jobs */
+	struct loop_timer no_sleep;	/* set while jobs wait */
+	struct exchange_host host;
 	struct lb_upstream *upstreams;	/* HTTP connections to backends */
 	uint32_t unused;		/* those without a request */
 	uint32_t checks;		/* running */
-	struct http_head head;		/* of the message that is being read */
-	struct buf out, cipher;		/* for the bytes of one send; cipher: or of one head */
+	struct http1_scratch http1;	/* the piece that is being read */
+	struct buf out, cipher;		/* for the bytes of one send */
 	struct buf log;			/* lines of the access log that wait */
 	int log_fd;
 	int64_t log_room;		/* bytes until the next file, in a swarm */
@@ -147,7 +157,9 @@ struct lb_client {
 	struct lb_port *port;
 	void (*cut)(struct lb_client *c);	/* resets and frees the connection */
 	const uint64_t *moved_ms;		/* time of its last progress */
+	struct lb_upstream *logins;		/* unused connections that only it may use */
 	uint32_t source;			/* the client's address */
+	uint32_t idle_ms;			/* HTTP: of the last request's route */
 	int is_counted;				/* in app->sources */
 };
 
@@ -163,13 +175,19 @@ int lb_make_room(struct lb_app *app, const struct lb_port *port, uint32_t source
 void lb_tell_full(struct lb_app *app, const struct lb_port *port, uint32_t leavers);
 /* Stops accepting at this port for LB_PAUSE_MS. */
 void lb_pause(struct lb_port *port);
-/* Counts a request of the client. Returns 1 if it exceeds the pool's client-rate. */
-int lb_is_too_fast(struct lb_app *app, const struct lb_pool *pool, uint32_t source);
 struct lb_request lb_new_request(struct lb_app *app, const struct lb_pool *pool, uint32_t source);
 /* Appends a PROXY header for the client's socket, if the route wants one. */
 void lb_add_origin(const struct lb_route *route, struct origin *from, int fd, struct buf *out);
 /* Counts a finished request or connection, and logs it. pool: NULL if it had no route. */
 void lb_account(struct lb_client *c, struct lb_pool *pool, struct lb_access *a);
+
+/* ---- main_exchange.c: jobs ---- */
+
+/* Lets the job run before the loop sleeps, unless it already waits. lb_cancel takes that back. */
+void lb_defer(struct lb_app *app, struct lb_job *job);
+void lb_cancel(struct lb_job *job);
+/* Runs the jobs that wait, and for some rounds those that they defer. */
+void lb_run_jobs(struct lb_app *app);
 
 /* ---- main_tcp.c, main_http.c, main_udp.c ---- */
 

@@ -1,6 +1,6 @@
-/* Connections to backends: those that wait for the next request, and those of health checks. */
-#include "applets/lb/main_wire.h"
-#include "applets/lb/rewrite.h"
+/* Connections to backends: the streams of exchanges on them, those that wait for the next request,
+ * and those of health checks. */
+#include "applets/lb/main_exchange.h"
 #include "base/mem.h"
 #include "io/log.h"
 #include "io/sock.h"
@@ -8,6 +8,27 @@
 enum {
 	ALL, UNUSED,		/* the lists of lb_upstream.in */
 	CHECKS_MAX = 64,	/* at once: half of LB_SPARE_FDS */
+	LOGIN_MS = 60000,	/* an unused connection stays so long if it has a client's login */
+};
+
+struct lb_upstream {
+	struct http_stream stream;	/* of the present request by HTTP/1 */
+	struct http1_reader reader;
+	struct wire wire;
+	struct lb_app *app;
+	struct lb_backend *backend;
+	struct lb_client *client;	/* of that request */
+	struct upstream_place {
+		struct lb_upstream *next, **link;
+	} in[2];			/* app->upstreams; while it is unused, backend->idle or
+					 * client->logins */
+	uint64_t used_ms;		/* end of its last request; 0: a new connection */
+	uint8_t is_private;		/* it has a client's login */
+	uint8_t is_reusable;
+	uint8_t is_head, is_chunked;	/* the request */
+	uint8_t is_asked;		/* the request is written completely */
+	uint8_t has_head;		/* the final response has begun */
+	uint8_t is_ended;		/* a tunnel's client has closed its side */
 };
 
 struct lb_check {
@@ -41,6 +62,7 @@ static void close_upstream(struct lb_upstream *u)
 {
 	unlink_upstream(u, ALL);
 	unlink_upstream(u, UNUSED);
+	http1_done(&u->reader);
 	wire_close(u->app, &u->wire);
 	pool_let_go(u->backend);
 	mem_free(u);
@@ -53,19 +75,13 @@ static void on_unused_event(struct loop_watch *w, uint32_t events)
 		close_upstream(w->context);
 }
 
-int upstream_take(struct lb_app *app, struct lb_backend *b, uint64_t age_ms,
-		  struct lb_upstream **upstream)
+/* Opens a connection. The caller sets its watch's call and context. 0, or an error of
+ * sock_connect_tcp. */
+static int open_upstream(struct lb_app *app, struct lb_backend *b, struct lb_upstream **upstream)
 {
-	struct lb_upstream *u = b->idle;
-	int fd;
+	int fd = sock_connect_tcp(b->address, b->port, NULL);
+	struct lb_upstream *u;
 
-	if (u && loop_now_ms(&app->loop) - u->used_ms < age_ms) {
-		unlink_upstream(u, UNUSED);
-		u->wire.has_sent = 0;
-		*upstream = u;
-		return 0;
-	}
-	fd = sock_connect_tcp(b->address, b->port, NULL);
 	if (fd < 0)
 		return fd;
 	u = *upstream = mem_new(sizeof(*u));
@@ -77,21 +93,156 @@ int upstream_take(struct lb_app *app, struct lb_backend *b, uint64_t age_ms,
 	return 0;
 }
 
-void upstream_release(struct lb_upstream *u, int is_reusable)
+/* ---- the stream of a request by HTTP/1 ---- */
+
+static void on_upstream_event(struct loop_watch *w, uint32_t events)
 {
+	struct lb_upstream *u = w->context;
+
+	u->stream.has_moved |= wire_event(u->app, &u->wire, events);
+	if (u->is_ended)
+		wire_shut(&u->wire);
+	u->stream.wake(u->stream.owner);
+}
+
+static int read_from_upstream(struct http_stream *stream, struct http_piece *piece)
+{
+	struct lb_upstream *u = (struct lb_upstream *)stream;
+	struct http_message *head = &u->app->http1.head;
+	struct slice in;
+	int n;
+
+	if (u->has_head)
+		return relay_read_more(u->app, &u->wire, &u->reader, piece);
+	*piece = (struct http_piece){ 0 };
+	n = wire_read(u->app, &u->wire, &in);
+	if (n <= 0)
+		return n < 0 ? ERR_UNAVAILABLE : 0;
+	n = http1_read_response(&u->reader, in, u->is_head, &u->app->http1);
+	if (n == ERR_MORE)
+		wire_keep(u->app, &u->wire, in, 1);
+	if (n < 0)
+		return n == ERR_MORE ? 1 : ERR_INVALID;
+	piece->head = head;
+	in = slice_skip(in, (size_t)n);
+	if (head->status < 200 && head->status != 101) {
+		wire_keep(u->app, &u->wire, in, 0);
+		return 1;
+	}
+	u->has_head = 1;
+	/* A server that answers early may not read the rest of the request. */
+	u->is_reusable &= u->reader.keeps_alive && u->is_asked;
+	return relay_read_body(u->app, &u->wire, &u->reader, in, piece);
+}
+
+static void write_to_upstream(struct http_stream *stream, const struct http_piece *piece)
+{
+	struct lb_upstream *u = (struct lb_upstream *)stream;
+	const struct http_message *head = piece->head;
+	struct buf *out = &u->app->out;
+
+	buf_reset(out);
+	if (head) {
+		struct slice method = message_part(head, HTTP_METHOD);
+
+		u->is_head = (uint8_t)slice_is(method, "HEAD");
+		u->is_chunked = (uint8_t)http1_write_request(head, out);
+		/* Some servers take an unexpected body for the next request. The methods that
+		 * usually have a body begin with P. */
+		u->is_reusable &= message_part(head, HTTP_AUTHORITY).len &&
+				  (!head->has_body || slice_has_prefix(method, "P"));
+	}
+	wire_send(u->app, &u->wire, http1_write_body(piece, u->is_chunked && !u->is_asked, out), 0);
+	u->is_ended = u->is_asked && piece->is_last;
+	u->is_asked |= (uint8_t)piece->is_last;
+	if (u->is_ended)
+		wire_shut(&u->wire);
+	if (wire_watch(u->app, &u->wire) < 0)
+		u->wire.broken = u->wire.readable = 1;
+}
+
+static unsigned state_of_upstream(struct http_stream *stream)
+{
+	const struct lb_upstream *u = (struct lb_upstream *)stream;
+
+	return (u->wire.out_len ? STREAM_BLOCKED : 0u) | (u->wire.broken ? STREAM_BROKEN : 0u) |
+	       (u->wire.has_sent ? STREAM_CONNECTED | STREAM_SENT : 0u) |
+	       (u->used_ms ? STREAM_REUSED : 0u);
+}
+
+/* Keeps the connection for the next request if that is safe, or closes it. */
+static void release_upstream(struct http_stream *stream, enum stream_end how)
+{
+	struct lb_upstream *u = (struct lb_upstream *)stream;
 	struct lb_app *app = u->app;
 	struct wire *w = &u->wire;
 
-	if (!is_reusable || w->in_len || w->out_len || w->readable || !w->watch.events ||
-	    u->backend->gone || app->unused + app->totals.connections > app->connections_max) {
+	if (how == STREAM_ABORT || !u->is_reusable || w->in_len || w->out_len || w->readable ||
+	    !w->watch.events || u->backend->gone ||
+	    app->unused + app->totals.connections > app->connections_max) {
 		close_upstream(u);
 		return;
 	}
 	w->watch.call = on_unused_event;
-	w->watch.context = u;
 	u->used_ms = loop_now_ms(&app->loop);
-	link_upstream(u, UNUSED, &u->backend->idle);
+	u->is_private |= how == STREAM_PRIVATE;
+	link_upstream(u, UNUSED, u->is_private ? &u->client->logins : &u->backend->idle);
 	app->unused++;
+}
+
+/* Returns the client's own connection to the backend, or else a shared one, or NULL. */
+static struct lb_upstream *find_unused_upstream(const struct lb_client *c,
+						const struct lb_backend *b, uint64_t age_ms)
+{
+	for (struct lb_upstream *u = c->logins; u && age_ms; u = u->in[UNUSED].next)
+		if (u->backend == b)
+			return u;
+	return b->idle && loop_now_ms(&c->app->loop) - b->idle->used_ms < age_ms ? b->idle : NULL;
+}
+
+int upstream_connect(struct lb_exchange *x, uint64_t age_ms, struct http_stream **stream)
+{
+	static const struct http_stream_kind kind = { read_from_upstream, write_to_upstream,
+		state_of_upstream, release_upstream, NULL };
+	struct lb_relay *r = x->caller.context;
+	struct lb_app *app = r->client->app;
+	const struct lb_route *route = x->pool->route;
+	int is_own = route->set.send_proxy.value != 0;	/* it speaks for this client */
+	struct lb_upstream *u = is_own ? NULL : find_unused_upstream(r->client, x->backend, age_ms);
+	int err = u ? 0 : open_upstream(app, x->backend, &u);
+
+	if (err < 0)
+		return err;
+	unlink_upstream(u, UNUSED);
+	if (is_own) {
+		buf_reset(&app->out);
+		lb_add_origin(route, r->from, r->fd, &app->out);
+		wire_send(app, &u->wire, buf_slice(&app->out), 0);
+	}
+	u->stream = (struct http_stream){ .kind = &kind };
+	u->client = r->client;
+	u->wire.watch.call = on_upstream_event;
+	u->wire.watch.context = u;
+	u->wire.has_sent = u->is_asked = u->has_head = 0;
+	u->is_reusable = !is_own;
+	*stream = &u->stream;
+	return 0;
+}
+
+uint64_t upstream_find_login(const struct lb_exchange *x)
+{
+	const struct lb_relay *r = x->caller.context;
+
+	for (const struct lb_upstream *u = r->client->logins; u; u = u->in[UNUSED].next)
+		if (u->backend->member && u->backend->member->pool == x->pool)
+			return u->backend->id;
+	return 0;
+}
+
+void upstream_forget(struct lb_client *c)
+{
+	while (c->logins)
+		close_upstream(c->logins);
 }
 
 void lb_sweep_upstreams(struct lb_app *app)
@@ -99,7 +250,8 @@ void lb_sweep_upstreams(struct lb_app *app)
 	for (struct lb_upstream *u = app->upstreams, *next; u && app->unused; u = next) {
 		next = u->in[ALL].next;
 		if (u->in[UNUSED].link &&
-		    (u->backend->gone || loop_now_ms(&app->loop) - u->used_ms >= LB_UNUSED_MS))
+		    (u->backend->gone || loop_now_ms(&app->loop) - u->used_ms >=
+		     (u->is_private ? LOGIN_MS : LB_UNUSED_MS)))
 			close_upstream(u);
 	}
 }
@@ -141,7 +293,7 @@ static void on_check_event(struct loop_watch *watch, uint32_t events)
 	struct lb_check *c = watch->context;
 	struct lb_app *app = c->upstream->app;
 	struct wire *w = &c->upstream->wire;
-	struct http_head head;
+	const struct http_message *head = &app->http1.head;
 	struct errmsg why;
 	struct slice in;
 	int got;
@@ -153,14 +305,14 @@ static void on_check_event(struct loop_watch *watch, uint32_t events)
 	}
 	got = wire_read(app, w, &in);
 	if (got > 0)
-		got = rewrite_parse_response(in, &app->cipher, &head);
+		got = http1_read_response(&c->upstream->reader, in, 0, &app->http1);
 	if (got == ERR_MORE) {
 		wire_keep(app, w, in, 1);
 	} else if (got < 0) {
 		end_lb_check(c, w->has_sent ? "no HTTP response" : "no connection");
 	} else if (got > 0) {
-		errmsg_set(&why, 0, "status %d", head.status);
-		end_lb_check(c, head.status < 400 ? NULL : why.text);
+		errmsg_set(&why, 0, "status %d", head->status);
+		end_lb_check(c, head->status < 400 ? NULL : why.text);
 	}
 }
 
@@ -169,7 +321,7 @@ static void start_lb_check(struct lb_app *app, const struct lb_settings *s, stru
 	char address[REPORT_ADDRESS_MAX];
 	struct lb_upstream *u;
 	struct lb_check *c;
-	int err = upstream_take(app, b, 0, &u);
+	int err = open_upstream(app, b, &u);
 
 	b->check_ms = loop_now_ms(&app->loop) + (uint64_t)s->check_interval.value;
 	if (err < 0) {

@@ -10,13 +10,6 @@
 enum {
 	ACCEPT_TURN = 16,	/* connections accepted from one port in an iteration of the loop */
 	SAMPLE_MAX = 8192,	/* connections that are compared to make room */
-	RATES = 16384,		/* clients whose rate is known: 256 KiB */
-	SECOND_US = 1000000,
-};
-
-/* The generic cell rate algorithm (ITU-T I.371): each request moves a time ahead. */
-struct lb_rate {
-	uint64_t key, paid_until_us;
 };
 
 /* A connection whose PROXY header has not arrived yet. */
@@ -114,26 +107,6 @@ void lb_pause(struct lb_port *port)
 	loop_unwatch(&from->app->loop, &from->watch);
 	loop_timer_set(&from->app->loop, &from->resume,
 		       loop_now_ms(&from->app->loop) + LB_PAUSE_MS);
-}
-
-int lb_is_too_fast(struct lb_app *app, const struct lb_pool *pool, uint32_t source)
-{
-	uint64_t rate = (uint64_t)pool->route->set.client_rate.value, key, now_us;
-	struct lb_rate *r;
-
-	if (!rate)
-		return 0;
-	if (!app->rates)
-		app->rates = mem_new(RATES * sizeof(*r));
-	now_us = loop_now_ms(&app->loop) * 1000;
-	key = pool_mix(pool_mix((uintptr_t)pool) + source);
-	r = &app->rates[key % RATES];
-	if (r->key != key || r->paid_until_us < now_us)
-		*r = (struct lb_rate){ key, now_us };
-	if (r->paid_until_us + SECOND_US / rate > now_us + SECOND_US)
-		return 1;
-	r->paid_until_us += SECOND_US / rate;
-	return 0;
 }
 
 struct lb_request lb_new_request(struct lb_app *app, const struct lb_pool *pool, uint32_t source)

@@ -199,7 +199,7 @@ void lb_serve_tcp(const struct lb_client *client, int fd, const struct origin *f
 		c->request.passes = lb_passes(sock_dscp(fd));
 	c->limit.call = on_tcp_limit;
 	c->limit.context = c;
-	if (lb_is_too_fast(client->app, c->pool, client->source))
+	if (rate_is_exceeded(&client->app->rates, c->pool, client->source, c->request.now_ms))
 		reset_lb_connection(c, LB_CLIENT_RATE);
 	else
 		try_backend(c);

@@ -139,7 +139,7 @@ static struct lb_flow *new_flow(struct lb_listener *from, const struct sockaddr_
 	struct lb_flow *f;
 	int fd;
 
-	if (lb_is_too_fast(app, from->port->pool, source))
+	if (rate_is_exceeded(&app->rates, from->port->pool, source, loop_now_ms(&app->loop)))
 		return NULL;
 	if (app->flow_count >= app->flows_max && !drop_for_flow(app, from->port, source))
 		return NULL;

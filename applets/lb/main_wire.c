@@ -215,7 +215,7 @@ void wire_keep(struct lb_app *app, struct wire *w, struct slice rest, int needs_
 		hold_last(app, &w->in, &w->in_len, rest.len);
 	else
 		hold_more(app, &w->in, &w->in_len, rest);
-	w->seen = needs_more ? (uint16_t)rest.len : 0;
+	w->seen = needs_more ? (uint32_t)rest.len : 0;
 }
 
 int wire_shut(struct wire *w)

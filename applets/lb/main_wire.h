@@ -16,7 +16,7 @@ struct wire {
 	uint32_t early_len;		/* the end of `out` is text that waits for the handshake */
 	char *in, *out;			/* received but not used; not sent yet */
 	uint32_t in_len, out_len;
-	uint16_t seen;			/* bytes of `in` that are useless without further bytes */
+	uint32_t seen;			/* bytes of `in` that are useless without further bytes */
 	uint8_t readable;		/* may have bytes that no event will announce */
 	uint8_t hangup;			/* the peer has closed: read until 0 */
 	uint8_t broken;			/* sending has failed: further bytes are dropped */
@@ -42,7 +42,7 @@ int wire_event(struct lb_app *app, struct wire *w, uint32_t events);
 /* Returns 1 and the kept and new bytes, maybe none, which are valid until wire_keep; call that
  * next. 0: wait for an event. ERR_UNAVAILABLE: the end. ERR_IO: reset. ERR_CORRUPT: bad TLS. */
 int wire_read(struct lb_app *app, struct wire *w, struct slice *bytes);
-/* Keeps the unused end of the bytes. needs_more: at most HTTP_HEAD_MAX, and of no use yet. */
+/* Keeps the unused end of the bytes. needs_more: they are of no use without further bytes. */
 void wire_keep(struct lb_app *app, struct wire *w, struct slice rest, int needs_more);
 /* Sends the bytes now or later. is_last: wire_shut or wire_close follows, in the same packet. */
 void wire_send(struct lb_app *app, struct wire *w, struct slice bytes, int is_last);
@@ -57,24 +57,4 @@ void wire_close(struct lb_app *app, struct wire *w);
 void signer_add(struct lb_signer *s, struct wire *w);
 int signer_remove(struct wire *w);
 void wire_resume_handshake(struct lb_app *app, struct wire *w);
-
-/* main_backends.c: a connection to a backend. */
-struct lb_upstream {
-	struct wire wire;
-	struct lb_app *app;
-	struct lb_backend *backend;
-	struct upstream_place {
-		struct lb_upstream *next, **link;
-	} in[2];			/* app->upstreams, and backend->idle while it is unused */
-	uint64_t used_ms;		/* end of its last request; 0: a new connection */
-};
-
-enum { LB_UNUSED_MS = 4000 };	/* Node.js and Apache close an unused connection after 5 s */
-
-/* Finds a connection that was used less than age_ms ago, or opens one. The caller then sets its
- * watch's call and context. 0, or an error of sock_connect_tcp. */
-int upstream_take(struct lb_app *app, struct lb_backend *b, uint64_t age_ms,
-		  struct lb_upstream **upstream);
-/* Keeps the connection for the next request if that is safe, or closes it. */
-void upstream_release(struct lb_upstream *u, int is_reusable);
 #endif

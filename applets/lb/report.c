@@ -142,20 +142,23 @@ void report_metrics(const struct lb_router *r, const struct lb_totals *t, struct
 
 /* ---- the access log ---- */
 
-void report_request(const struct http_head *head, struct buf *out)
+void report_request(const struct http_message *request, struct buf *out)
 {
-	struct slice host = http_head_find(head, "host");
+	struct slice host = message_find(request, "host");
+	struct slice method = message_part(request, HTTP_METHOD);
+	struct slice target = message_part(request, HTTP_TARGET);
 
-	buf_printf(out, "%.*s ", SLICE_SHOWN(head->method));
-	for (size_t i = 0; i < head->target.len && i < TARGET_SHOWN; i++) {
-		char c = head->target.data[i];
+	buf_printf(out, "%.*s ", SLICE_SHOWN(method));
+	for (size_t i = 0; i < target.len && i < TARGET_SHOWN; i++) {
+		uint8_t c = (uint8_t)target.data[i];
 
-		if (c == '"' || c == '\\')
+		if (c == '"' || c == '\\' || c > '~')
 			buf_printf(out, "%%%X", c);
 		else
-			buf_add_char(out, c);
+			buf_add_char(out, (char)c);
 	}
-	buf_printf(out, " HTTP/1.%d\n%.*s", head->minor, SLICE_SHOWN(host));
+	buf_printf(out, " HTTP/%d.%d\n%.*s", request->version / 10, request->version % 10,
+		   SLICE_SHOWN(host));
 }
 
 /* Writes the Common Log Format: httpd.apache.org/docs/2.4/logs.html#common */

@@ -21,6 +21,7 @@
 	X(LB_NO_BACKEND, 503, "no_backend") \
 	X(LB_BUSY, 503, "backend_limit") \
 	X(LB_UNREACHABLE, 502, "connect_failed") \
+	X(LB_BACKEND_TLS, 502, "backend_tls") \
 	X(LB_BACKEND_GONE, 502, "backend_closed") \
 	X(LB_BAD_RESPONSE, 502, "bad_response") \
 	X(LB_SLOW_BACKEND, 504, "backend_timeout") \
@@ -71,7 +72,7 @@ struct lb_access {
 };
 
 /* Appends what the access log needs to know of a request's head. */
-void report_request(const struct http_head *head, struct buf *out);
+void report_request(const struct http_message *request, struct buf *out);
 /* Appends a line of the access log. */
 void report_access(enum lb_log format, const struct lb_access *a, struct buf *out);
 #endif

@@ -215,15 +215,13 @@ int router_settle(struct lb_router *r)
 
 /* ---- requests ---- */
 
-static int has_route_header(const struct http_head *head, struct slice value)
+static int has_route_header(const struct http_message *request, struct slice value)
 {
 	struct slice name = slice_cut(&value, ':');
 
-	for (const struct http_header *h = head->headers; h < head->headers + head->header_count;
-	     h++)
-		if (h->name.len == name.len &&
-		    slice_same_nocase(h->name.data, name.data, name.len) &&
-		    slice_equal(h->value, slice_trim(value)))
+	for (struct http_field f = { 0 }; message_next(request, &f);)
+		if (f.name.len == name.len && slice_same_nocase(f.name.data, name.data, name.len) &&
+		    slice_equal(f.value, slice_trim(value)))
 			return 1;
 	return 0;
 }
@@ -277,9 +275,9 @@ static int score_route(const struct lb_route *route, const struct lb_question *q
 		listens |= l->port == q->at.port && l->kind == q->at.kind &&
 			   l->address == q->at.address;
 	for (uint32_t i = 0; i < s->method.count; i++)
-		fits |= slice_is_nocase(q->head->method, s->method.items[i]);
+		fits |= slice_is_nocase(message_part(q->request, HTTP_METHOD), s->method.items[i]);
 	for (uint32_t i = 0; fits && i < s->header.count; i++)
-		fits = has_route_header(q->head, slice_of(s->header.items[i]));
+		fits = has_route_header(q->request, slice_of(s->header.items[i]));
 	return prefix < 0 || !listens || !fits ? -1 :
 		prefix << 16 | ((int)s->header.count + !!s->method.count);
 }
@@ -320,5 +318,5 @@ void router_count(struct lb_pool *p, const struct lb_backend *b, int status, uin
 	m->requests++;
 	m->duration_ms += duration_ms;
 	if (status)
-		m->responses[status / 100 - 1]++;
+		m->responses[status < 600 ? status / 100 - 1 : 4]++;
 }

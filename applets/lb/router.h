@@ -11,6 +11,7 @@
 #include "applets/lb/pool.h"
 #include "base/map.h"
 #include "codec/netmap.h"
+#include "http/message.h"
 #include "http/parse.h"
 
 /* A route in its pool, with its counters, which outlive changes of the route. */
@@ -47,7 +48,7 @@ int router_settle(struct lb_router *r);
 
 /* What routes look at. */
 struct lb_question {
-	const struct http_head *head;
+	const struct http_message *request;
 	struct slice host;		/* in lower case, without a port */
 	struct slice path;		/* without a query */
 	struct lb_listen at;

@@ -62,7 +62,7 @@ static int size_step(struct http_body *b, char c)
 		b->left = b->left << 4 | (uint64_t)digit;
 		return SIZE;
 	case SIZE_BLANK:
-		return after_size(SIZE_BLANK, c);
+		return after_size(b->allows_blanks ? SIZE : SIZE_BLANK, c);
 	case EXTENSION:
 		if (c == '\r')
 			return SIZE_LF;

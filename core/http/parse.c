@@ -10,6 +10,13 @@
 /* RFC 9112 6.2 sets no limit; no real body has 2^60 bytes. */
 #define LENGTH_MAX (UINT64_C(1) << 60)
 
+/* One call's rules, and its result. */
+struct head_reading {
+	struct http_head *head;
+	struct http_room room;
+	int is_request, is_passing;
+};
+
 static int is_token_char(char c)
 {
 	if (ascii_is_alnum(c) || c == '-')
@@ -40,9 +47,9 @@ static int check_byte(const char *in, size_t at)
 }
 
 /* Returns the length of the head with its empty line, or ERR_MORE, ERR_LIMIT, ERR_INVALID. */
-static int find_end(struct slice in, size_t seen)
+static int find_end(struct slice in, size_t seen, size_t max)
 {
-	size_t n = in.len < HTTP_HEAD_MAX ? in.len : HTTP_HEAD_MAX;
+	size_t n = in.len < max ? in.len : max;
 
 	for (size_t i = seen; i < n; i++) {
 		int err;
@@ -55,7 +62,7 @@ static int find_end(struct slice in, size_t seen)
 		if (in.data[i] == '\n' && i >= 3 && in.data[i - 2] == '\n')
 			return (int)i + 1;
 	}
-	return n == HTTP_HEAD_MAX ? ERR_LIMIT : ERR_MORE;
+	return n == max ? ERR_LIMIT : ERR_MORE;
 }
 
 /* Removes the next line and returns it without CRLF; an LF is known to follow every CR. */
@@ -82,14 +89,16 @@ static int parse_version(struct slice text, int *minor)
 }
 
 /* RFC 9112 3. */
-static int parse_request_line(struct slice line, struct http_head *head)
+static int parse_request_line(struct slice line, int is_passing, struct http_head *head)
 {
 	head->method = slice_cut(&line, ' ');
 	head->target = slice_cut(&line, ' ');
 	if (!http_is_token(head->method) || head->target.len == 0)
 		return ERR_INVALID;
 	for (size_t i = 0; i < head->target.len; i++) {
-		if (head->target.data[i] <= ' ' || head->target.data[i] > '~')
+		unsigned char c = (unsigned char)head->target.data[i];
+
+		if (c <= ' ' || (c > '~' && !is_passing))
 			return ERR_INVALID;
 	}
 	return parse_version(line, &head->minor);
@@ -97,7 +106,7 @@ static int parse_request_line(struct slice line, struct http_head *head)
 
 /* Parses RFC 9112 4. The blank before an empty reason may be missing, because many servers omit
  * it. */
-static int parse_status_line(struct slice line, struct http_head *head)
+static int parse_status_line(struct slice line, int is_passing, struct http_head *head)
 {
 	struct slice version = slice_cut(&line, ' ');
 	struct slice digits = slice_cut(&line, ' ');
@@ -106,7 +115,8 @@ static int parse_status_line(struct slice line, struct http_head *head)
 
 	if (err < 0)
 		return err;
-	if (digits.len != 3 || slice_to_u64(digits, 599, &status) < 0 || status < 100)
+	if (digits.len != 3 || slice_to_u64(digits, is_passing ? 999 : 599, &status) < 0 ||
+	    status < 100)
 		return ERR_INVALID;
 	head->status = (int)status;
 	head->reason = line;
@@ -114,16 +124,16 @@ static int parse_status_line(struct slice line, struct http_head *head)
 }
 
 /* Parses RFC 9112 5. A folded line begins with a blank, which is not a valid name. */
-static int parse_header(struct slice line, struct http_head *head)
+static int parse_header(struct slice line, const struct http_room *room, struct http_head *head)
 {
 	struct http_header *h;
 	size_t colon = slice_find(line, ':');
 
 	if (colon == line.len)
 		return ERR_INVALID;
-	if (head->header_count == HTTP_HEADERS_MAX)
+	if (head->header_count == room->headers_max)
 		return ERR_LIMIT;
-	h = &head->headers[head->header_count];
+	h = &room->headers[head->header_count];
 	h->name = slice_cut(&line, ':');
 	h->value = slice_trim(line);
 	if (!http_is_token(h->name))
@@ -179,6 +189,7 @@ struct connection {
 	int close;
 	int keep_alive;
 	int upgrade;
+	struct slice protocol, expect;	/* the first Upgrade and Expect */
 };
 
 static void read_connection(struct slice value, struct connection *c)
@@ -189,10 +200,12 @@ static void read_connection(struct slice value, struct connection *c)
 }
 
 /* Reads the headers that concern the end of the message and the connection. */
-static int read_headers(struct http_head *head, struct connection *c, int *hosts)
+static int read_headers(const struct head_reading *r, struct connection *c, int *hosts)
 {
+	struct http_head *head = r->head;
+
 	for (unsigned i = 0; i < head->header_count; i++) {
-		const struct http_header *h = &head->headers[i];
+		const struct http_header *h = &r->room.headers[i];
 		int err = 0;
 
 		if (slice_is_nocase(h->name, "content-length"))
@@ -203,47 +216,56 @@ static int read_headers(struct http_head *head, struct connection *c, int *hosts
 			read_connection(h->value, c);
 		else if (slice_is_nocase(h->name, "host"))
 			++*hosts;
+		else if (slice_is_nocase(h->name, "upgrade") && !c->protocol.data)
+			c->protocol = h->value;
+		else if (slice_is_nocase(h->name, "expect") && !c->expect.data)
+			c->expect = h->value;
 		if (err < 0)
 			return err;
 	}
 	/* Both together may be an attempt to smuggle a request (RFC 9112 6.3 rule 3 allows
 	 * refusing). */
-	if (head->chunked && head->has_length)
+	if (!head->chunked || !head->has_length)
+		return 0;
+	if (r->is_request || !r->is_passing)
 		return ERR_INVALID;
+	head->has_length = 0;
+	head->content_length = 0;
+	c->close = 1;
 	return 0;
 }
 
-static int interpret_headers(struct http_head *head, int is_request)
+static int interpret_headers(const struct head_reading *r)
 {
-	struct connection c = { 0, 0, 0 };
+	struct http_head *head = r->head;
+	struct connection c = { 0 };
 	int hosts = 0;
-	int err = read_headers(head, &c, &hosts);
+	int err = read_headers(r, &c, &hosts);
 
 	if (err < 0)
 		return err;
 	/* Exactly one Host (RFC 9112 3.2). */
-	if (is_request && (hosts > 1 || (hosts == 0 && head->minor > 0)))
+	if (r->is_request && (hosts > 1 || (hosts == 0 && head->minor > 0)))
 		return ERR_INVALID;
 	head->keep_alive = !c.close && (head->minor > 0 || c.keep_alive);
 	/* Not available to a 1.0 request (RFC 9110 7.8, 10.1.1). */
 	if (head->minor == 0)
 		return 0;
 	if (c.upgrade)
-		head->upgrade = http_head_find(head, "upgrade");
-	head->expect_continue = http_list_has(http_head_find(head, "expect"), "100-continue");
+		head->upgrade = c.protocol;
+	head->expect_continue = http_list_has(c.expect, "100-continue");
 	return 0;
 }
 
-typedef int start_line(struct slice line, struct http_head *head);
-
-/* Parses a head. skip: bytes before the start line. */
-static int parse_head(struct slice in, size_t seen, size_t skip, start_line *first,
-		      struct http_head *head)
+static int parse_head(struct slice in, size_t seen, const struct head_reading *r)
 {
-	int end = find_end(in, seen);
+	size_t skip = r->is_request && slice_has_prefix(in, "\r\n") ? 2 : 0;
+	struct http_head *head = r->head;
 	struct slice rest;
-	int err;
+	int end, err;
 
+	assert(seen <= in.len);
+	end = find_end(in, seen, r->room.head_max);
 	if (end < 0)
 		return end;
 	if ((size_t)end <= skip + 2)
@@ -251,26 +273,37 @@ static int parse_head(struct slice in, size_t seen, size_t skip, start_line *fir
 	rest = (struct slice){ in.data + skip, (size_t)end - skip - 2 };
 	/* Everything but the headers themselves, which are 2 KiB. */
 	memset(head, 0, offsetof(struct http_head, headers));
-	err = first(next_line(&rest), head);
+	err = r->is_request ? parse_request_line(next_line(&rest), r->is_passing, head) :
+		parse_status_line(next_line(&rest), r->is_passing, head);
 	while (err == 0 && rest.len)
-		err = parse_header(next_line(&rest), head);
+		err = parse_header(next_line(&rest), &r->room, head);
 	if (err == 0)
-		err = interpret_headers(head, first == parse_request_line);
+		err = interpret_headers(r);
 	return err < 0 ? err : end;
 }
 
 int http_parse_request(struct slice in, size_t seen, struct http_head *head)
 {
-	int skip = in.len >= 2 && in.data[0] == '\r' && in.data[1] == '\n';
-
-	assert(seen <= in.len);
-	return parse_head(in, seen, skip ? 2 : 0, parse_request_line, head);
+	return parse_head(in, seen, &(struct head_reading){ head,
+		{ head->headers, HTTP_HEADERS_MAX, HTTP_HEAD_MAX }, 1, 0 });
 }
 
 int http_parse_response(struct slice in, size_t seen, struct http_head *head)
 {
-	assert(seen <= in.len);
-	return parse_head(in, seen, 0, parse_status_line, head);
+	return parse_head(in, seen, &(struct head_reading){ head,
+		{ head->headers, HTTP_HEADERS_MAX, HTTP_HEAD_MAX }, 0, 0 });
+}
+
+int http_parse_passing_request(struct slice in, size_t seen, const struct http_room *room,
+			       struct http_head *head)
+{
+	return parse_head(in, seen, &(struct head_reading){ head, *room, 1, 1 });
+}
+
+int http_parse_passing_response(struct slice in, const struct http_room *room,
+				struct http_head *head)
+{
+	return parse_head(in, 0, &(struct head_reading){ head, *room, 0, 1 });
 }
 
 static enum http_body_kind sized_body(const struct http_head *head, enum http_body_kind other)

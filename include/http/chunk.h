@@ -15,9 +15,10 @@ enum {
 	HTTP_TRAILER_MAX = 8192,	/* all trailers together: half of HTTP_HEAD_MAX */
 };
 
-/* Private. Holds no pointers. */
+/* Holds no pointers. */
 struct http_body {
-	enum http_body_kind kind;
+	int allows_blanks;	/* the caller may set it: blanks may end a size line */
+	enum http_body_kind kind;	/* private, as are the following */
 	int state;		/* state of the chunk reader */
 	uint32_t line_len;	/* bytes read of the current size line, or of the trailers */
 	uint64_t left;		/* bytes left of the body or chunk */

@@ -12,7 +12,7 @@
 #include "base/slice.h"
 
 enum {
-	HTTP_HEAD_MAX = 16384,	/* start line and headers: the same limit as in nginx and Go */
+	HTTP_HEAD_MAX = 16384,	/* start line and headers, unless struct http_room allows more */
 	HTTP_HEADERS_MAX = 64,	/* 2 KiB of struct http_head; docker and browsers send less than
 				 * 30 */
 };
@@ -65,6 +65,22 @@ struct http_head {
  */
 int http_parse_request(struct slice in, size_t seen, struct http_head *head);
 int http_parse_response(struct slice in, size_t seen, struct http_head *head);
+
+/* For a proxy, which passes the heads of other people's programs: its own limits, and memory for
+ * the headers. */
+struct http_room {
+	struct http_header *headers;
+	unsigned headers_max;
+	size_t head_max;
+};
+
+/* Like the two above, but the headers go to `room` instead of head->headers. They also accept what
+ * a proxy can repair or pass without doubt: bytes above 127 in a target, a status up to 999, and a
+ * response with both framings, which counts as chunked and as the connection's last. */
+int http_parse_passing_request(struct slice in, size_t seen, const struct http_room *room,
+			       struct http_head *head);
+int http_parse_passing_response(struct slice in, const struct http_room *room,
+				struct http_head *head);
 
 /* Returns how a request's body ends: NONE, LENGTH or CHUNKED. */
 enum http_body_kind http_request_body(const struct http_head *head);

@@ -8,60 +8,84 @@
 #include "applets/spec/labelled.h"
 #include "codec/json.h"
 #include "fuzz.h"
+#include "http/http1.h"
 
-static void fuzz_forwarded_body(struct slice in, const struct http_head *head, struct buf *out)
+static void fuzz_forwarded_body(struct slice in, struct http1_reader *reader, int is_chunked,
+				struct http1_scratch *scratch, struct buf *out)
 {
-	enum http_body_kind kind = head->status ? http_response_body(head, SLICE("GET")) :
-						  http_request_body(head);
-	size_t start = out->len, step = in.len % 7 ? in.len % 7 : in.len, len = 0;
+	size_t start = out->len, step = in.len % 7 ? in.len % 7 : in.len, len = 0, bytes = 0;
+	enum http_body_kind kind = reader->body.kind;
 	struct http_body again;
-	struct lb_body body;
-	struct slice send;
 	int err = 0;
 
-	rewrite_body_init(&body, kind, head->content_length);
-	while (in.len && !body.is_done && err == 0) {
-		struct slice piece = { in.data, step < in.len ? step : in.len };
+	http_body_init(&again, kind, scratch->head.length);
+	while (in.len && !reader->is_done && err == 0) {
+		struct slice part = { in.data, step < in.len ? step : in.len };
+		struct http_piece piece = { 0 };
 
-		in = slice_skip(in, piece.len);
-		err = rewrite_body(&body, &piece, out, &send);
+		in = slice_skip(in, part.len);
+		err = http1_read_body(reader, &part, scratch, &piece);
+		bytes += piece.data.len;
+		if (piece.trailers)
+			(void)rewrite_fields(piece.trailers, 0);
+		(void)http1_write_body(&piece, is_chunked, out);	/* out is not empty */
 	}
-	buf_done(&body.trailers);
-	if (err < 0 || !body.is_done)
+	if (err < 0 || !reader->is_done)
 		return;
-	http_body_init(&again, kind, head->content_length);
-	fuzz_require(http_body_collect(&again, out, start, &len, SIZE_MAX) == 0);
-	fuzz_require(len == body.bytes && out->len == start + len);
+	err = http_body_collect(&again, out, start, &len, SIZE_MAX);
+	fuzz_require(err == ERR_LIMIT || (err == 0 && len == bytes && out->len == start + len));
 }
 
-static void fuzz_forwarded(struct slice in, const struct lb_router *router, struct buf *copy,
-			   struct buf *out)
+/* Returns 1 if the request passes. */
+static int fuzz_rewritten_request(struct http_message *m, const struct lb_router *router,
+				  struct buf *out)
 {
-	struct lb_asked asked = { .question.at.port = 80 };
-	struct origin from = { .size = 4 };
-	char id[REWRITE_ID_MAX + 1] = "id";
-	struct http_head head, sent;
-	int n = rewrite_parse_response(in, copy, &head), m;
+	struct lb_question q = { .request = m, .at.port = 80 };
+	char id[REWRITE_ID_MAX + 1] = "id", host[ROUTE_HOST_MAX];
+	int n = rewrite_read_target(m, host), is_trusted = m->bytes.len % 2;
 
-	if (n > 0 && head.status > 204) {
-		rewrite_response(&head, &(struct lb_answer){ .is_chunked = head.chunked }, out);
-		m = http_parse_response(buf_slice(out), 0, &sent);
-	} else {
-		const struct lb_pool *pool;
+	if (n < 0)
+		return 0;
+	q.host = (struct slice){ host, (size_t)n };
+	q.path = rewrite_path(m);
+	(void)router_find(router, &q);
+	(void)rewrite_read_cookie(m, "s");
+	(void)rewrite_fields(m, is_trusted);
+	rewrite_add_claims(m, &(struct origin){ .size = 4 }, 0, is_trusted, id, out);
+	if (q.prefix_len)
+		rewrite_strip_path(m, q.prefix_len);
+	buf_reset(out);
+	return !m->bytes.failed;
+}
 
-		n = http_parse_request(in, 0, &head);
-		if (n < 0 || rewrite_read_target(&head, &asked) < 0)
-			return;
-		pool = router_find(router, &asked.question);
-		(void)rewrite_read_cookie(&head, "s");
-		rewrite_request(&asked, pool ? pool->route : &route_default, &from, id, out);
-		m = http_parse_request(buf_slice(out), 0, &sent);
+static void fuzz_forwarded(struct slice in, const struct lb_router *router, struct buf *out)
+{
+	struct http1_reader reader = { 0 }, next = { 0 };
+	struct http1_scratch got, sent;
+	int n, m = ERR_LIMIT, is_chunked;
+
+	http1_scratch_init(&got);
+	http1_scratch_init(&sent);
+	n = http1_read_response(&reader, in, 0, &got);
+	if (n < 0)
+		n = http1_read_request(&reader, in, 0, &got);
+	is_chunked = reader.body.kind == HTTP_BODY_CHUNKED;
+	if (n > 0 && got.head.status > 204) {
+		(void)rewrite_fields(&got.head, 1);
+		http1_write_response(&got.head, is_chunked, NULL, out);
+		m = http1_read_response(&next, buf_slice(out), 0, &sent);
+	} else if (n > 0 && !got.head.status && fuzz_rewritten_request(&got.head, router, out)) {
+		fuzz_require(http1_write_request(&got.head, out) == is_chunked);
+		m = http1_read_request(&next, buf_slice(out), 0, &sent);
 	}
-	if (m == ERR_LIMIT)
-		return;
-	fuzz_require(m == (int)out->len && sent.chunked == head.chunked &&
-		     sent.content_length == head.content_length);
-	fuzz_forwarded_body(slice_skip(in, (size_t)n), &head, out);
+	if (m != ERR_LIMIT) {
+		fuzz_require(m == (int)out->len && next.body.kind == reader.body.kind &&
+			     sent.head.length == got.head.length);
+		fuzz_forwarded_body(slice_skip(in, (size_t)n), &reader, is_chunked, &got, out);
+	}
+	http1_done(&reader);
+	http1_scratch_done(&got);
+	http1_scratch_done(&sent);
 }
 
 static void fuzz_proxy_header(struct slice in, struct buf *out)
@@ -111,7 +135,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct lb_router router;
 	const struct json *line;
 	struct arena a;
-	struct buf out, copy;
+	struct buf out;
 
 	arena_init(&a);
 	router_init(&router);
@@ -121,9 +145,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	for (struct slice rest = buf_slice(&out); rest.len;)
 		fuzz_require(json_parse(&a, slice_cut(&rest, '\n'), &line, NULL) == 0);
 	buf_reset(&out);
-	buf_init(&copy, 1 << 24);
-	fuzz_forwarded(in, &router, &copy, &out);
-	buf_done(&copy);
+	fuzz_forwarded(in, &router, &out);
 	fuzz_proxy_header(in, &out);
 	foreign_haproxy(&router, &a, &out);
 	foreign_nginx(&router, &a, &out);

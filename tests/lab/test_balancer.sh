@@ -12,6 +12,7 @@ alone() {
 [ -z "${SLOW:-}" ] || { ws=$("$LAB_TREE/tools/pinned" ws) && export NODE_PATH=${ws%/ws}; }
 check "alone: HTTP, TLS, PROXY headers, hostile clients" alone protocol
 check "alone: ciphers and certificates" alone tls
+check "alone: clients that leave, logins, quiet streams" alone exchanges
 check "alone: routes, balancing, failures under load" alone balance
 [ -z "${SLOW:-}" ] || check "alone: Pebble, keepalived, HAProxy, nginx, wrk" alone peers
 

@@ -141,7 +141,7 @@ static void record_keep(struct cluster_node *n, const struct raft_append *a)
 	n->records[n->written++] = (struct slice){ heap_copy(a->body), a->body.len };
 }
 
-static void message_add(struct cluster *c, uint64_t from, uint64_t to, struct slice bytes)
+static void queue_raft_message(struct cluster *c, uint64_t from, uint64_t to, struct slice bytes)
 {
 	uint64_t delay = c->delay_min + rng_below(&c->rng, c->delay_max - c->delay_min + 1);
 
@@ -166,9 +166,9 @@ static void message_send(struct cluster *c, struct cluster_node *n, const struct
 	raft_message_build(&b, m);
 	CHECK_INT(b.failed, 0);
 	if (!rng_chance(&c->rng, c->lose, 1000))
-		message_add(c, n->id, m->to, buf_slice(&b));
+		queue_raft_message(c, n->id, m->to, buf_slice(&b));
 	if (rng_chance(&c->rng, c->twice, 1000))
-		message_add(c, n->id, m->to, buf_slice(&b));
+		queue_raft_message(c, n->id, m->to, buf_slice(&b));
 	buf_done(&b);
 }
 

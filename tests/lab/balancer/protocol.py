@@ -34,8 +34,24 @@ CASES = [
      "close||ab$", "chunked"),
     ("9112 6.3 a body until the end", answered(OK + "|abc", "last"), "close||abc$", None),
     ("9112 6.3 no body in 304", answered("HTTP/1.1 304 X|Content-Length: 5||") + GET + "|", "5||HTTP/1.1 200", None),
-    ("9112 6.3 two framings in a response", answered(OK + "Content-Length: 1|Transfer-Encoding: chunked||"),
-     "^HTTP/1.1 502", None),
+    ("9112 6.3 two framings in a response", answered(OK + "Content-Length: 1|Transfer-Encoding: chunked||2|ab|0||"),
+     "chunked||2|ab|0||$", "Length"),
+    ("9112 5.1 a blank before a response's colon", answered(OK + "A : b|Content-Length\t: 1||x"), "A: b|Content-Length: 1||x$", None),
+    ("9112 5.2 a folded response", answered(OK + "A: b,| c: d,|\te|Content-Length: 0||"), "OK|A: b, c: d, e|Content", None),
+    ("9112 7.1 blanks after a size", answered(OK + "Transfer-Encoding: chunked||2  |ab|0 ||"), "||2|ab|0||$", None),
+    ("9112 3.2 bytes above 127", "GET /\xc3\xa4?\xc3\xb6 HTTP/1.1|Host: h||", r"GET /\xc3\xa4\?\xc3\xb6 HTTP", None),
+    ("9110 15 status 999", answered("HTTP/1.1 999 No|Content-Length: 0||"), "^HTTP/1.1 999 No|", None),
+    ("9110 5.4 many fields", GET + "A: b|" * 250 + "|", "(A: b|){250}", None),
+    ("9110 5.4 many fields in a response", answered(OK + "Link: b|" * 250 + "Content-Length: 0||"), "(Link: b|){250}", None),
+    ("9110 5.4 a large cookie", GET + "Cookie: " + "b" * 65000 + "||", "Cookie: b{65000}|", None),
+    ("9110 5.4 large cookies in a response", answered(OK + f"Set-Cookie: {'b' * 4000}|" * 7 + "Content-Length: 0||"),
+     "(Set-Cookie: b{4000}|){7}", None),
+    ("9110 7.8 upgrade with a body", POST + "Connection: upgrade|Upgrade: tcp|Content-Length: 2||{}hello",
+     "^HTTP/1.1 101.*||{}hellobye$", None),
+    ("9110 7.8 upgrade with chunks", CHUNKED[:-1] + "Connection: upgrade|Upgrade: tcp||1|a|0||hello",
+     "^HTTP/1.1 101.*||1|a|0||hellobye$", None),
+    ("the client's address and port", "GET / HTTP/1.1|Host: h:8|X-Real-IP: evil||" + GET + "|",
+     "X-Forwarded-Port: 8|X-Real-IP: 127.0.0.1|.*X-Forwarded-Port: 80|", "evil"),
     ("9112 6.3 the same length twice", POST + "Content-Length: 01|Content-Length: 1||x", "h|Content-Length: 1|X-", None),
     ("9112 7.1.1 extensions", CHUNKED + "002;a=b|ab|0||", "||2|ab|0||$", None),
     ("9112 7.1.2 a request's trailers", CHUNKED + "0|A: b|Content-Length: 9|Host: x||", "||0|A: b||$", None),
@@ -77,7 +93,7 @@ REFUSED = {
                  ("5|Transfer-Encoding: chunked", "5|Content-Length: 0", "+5", "-1", "0x5", "5, 5", "", 2**64 + 5)],
     "9112 7.1": [CHUNKED + c for c in ("0x1|a|0||", "1|abc0||", "1\na\n0\n\n", "1;\nx|a|0||", "1" + "0" * 16 + "||",
                                        "-0||", " 0||", "0|GET /x HTTP/1.1||", "0|" + "A: b|" * 2000 + "|")],
-    "9110 5.4": [GET + "A: b|" * 99 + "|", GET + "A: " + "b" * 99999 + "||"],
+    "9110 5.4": [GET + "A: b|" * 256 + "|", GET + "A: " + "b" * 99999 + "||"],
     "9110 9.3.6": ["CONNECT h:22 HTTP/1.1|Host: h||"],
 }
 
@@ -161,9 +177,9 @@ class Protocol(Stage):
     def test_tiny_tls_records_have_the_same_limits(self):
         certificate("ec", "DNS:a.test")
         self.lb("@1 --certificate ec.pem")
-        for size, status in (3000, b"200"), (16400, b"431"):
+        for size, status in (3000, b"200"), (65600, b"431"):
             s = secure(dial(443))
-            for byte in wire(GET + "Connection: close|A: " + "b" * size + "||")[:16384]:
+            for byte in wire(GET + "Connection: close|A: " + "b" * size + "||")[:65536]:
                 s.send(bytes([byte]))
             self.assertEqual(rest(s)[9:12], status)
         raw(wire(GET + "|"), port=443)

@@ -1,0 +1,15 @@
+/* rate.h - the setting client-rate: how fast one address may send requests to a pool. Pure. */
+#ifndef SB_APPLETS_LB_RATE_H
+#define SB_APPLETS_LB_RATE_H
+#include "applets/lb/pool.h"
+
+/* Zeroed at first; takes its memory with the first route that has a rate. */
+struct lb_rates {
+	struct lb_rate *items;
+};
+
+/* Counts a request of the client. Returns 1 if it exceeds the pool's client-rate. */
+int rate_is_exceeded(struct lb_rates *rates, const struct lb_pool *pool, uint32_t source,
+		     uint64_t now_ms);
+void rate_done(struct lb_rates *rates);
+#endif

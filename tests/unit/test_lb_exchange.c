@@ -1,0 +1,328 @@
+/* Exchanges between streams in memory, on a clock that the test sets. */
+#include "applets/lb/middleware.h"
+#include "http/http1.h"
+#include "unit.h"
+
+enum { BACKENDS_MAX = 4, HOUR_MS = 3600 * 1000 };
+
+/* What the exchange writes appears in `got` as HTTP/1. */
+struct fake_stream {
+	struct http_stream stream;
+	struct http_piece next;
+	int next_result; /* of the next read; 0: nothing waits */
+	unsigned state;
+	int ends; /* 1 + enum stream_end */
+	struct buf got;
+};
+
+static struct {
+	struct lb_router router;
+	struct exchange_host host;
+	struct lb_exchange x;
+	struct rng rng;
+	struct lb_rates rates;
+	struct origin from;
+	struct http1_scratch scratch;
+	struct fake_stream client, backends[BACKENDS_MAX];
+	int connects;
+	unsigned backend_state; /* of each new stream */
+	size_t held;
+	enum lb_reason reason;
+	uint64_t now_ms;
+} t;
+
+static int read_fake(struct http_stream *stream, struct http_piece *piece)
+{
+	struct fake_stream *s = (struct fake_stream *)stream;
+	int result = s->next_result;
+
+	*piece = s->next;
+	s->next_result = 0;
+	return result;
+}
+
+static void write_fake(struct http_stream *stream, const struct http_piece *piece)
+{
+	struct fake_stream *s = (struct fake_stream *)stream;
+
+	if (piece->head && piece->head->status)
+		http1_write_response(piece->head, 0, NULL, &s->got);
+	else if (piece->head)
+		(void)http1_write_request(piece->head, &s->got);
+	buf_add_slice(&s->got, piece->data);
+}
+
+static unsigned state_of_fake(struct http_stream *stream)
+{
+	return ((struct fake_stream *)stream)->state;
+}
+
+static void end_fake(struct http_stream *stream, enum stream_end how)
+{
+	((struct fake_stream *)stream)->ends = 1 + (int)how;
+}
+
+static void open_fake(struct fake_stream *s, unsigned state)
+{
+	static const struct http_stream_kind kind = { read_fake, write_fake, state_of_fake,
+						      end_fake, NULL };
+
+	*s = (struct fake_stream){ .stream.kind = &kind, .state = state };
+	buf_init(&s->got, 1 << 20);
+}
+
+static int connect_fake(struct lb_exchange *x, uint64_t age_ms, struct http_stream **stream)
+{
+	(void)x;
+	(void)age_ms;
+	if (t.connects == BACKENDS_MAX)
+		return ERR_LIMIT;
+	open_fake(&t.backends[t.connects], t.backend_state);
+	*stream = &t.backends[t.connects++].stream;
+	return 0;
+}
+
+static void wake_nothing(void *context)
+{
+	(void)context;
+}
+
+static uint64_t find_no_login(const struct lb_exchange *x)
+{
+	(void)x;
+	return 0;
+}
+
+static void serve_nothing(struct lb_exchange *x)
+{
+	(void)x;
+}
+
+static void note_reason(struct lb_exchange *x, struct lb_access *access)
+{
+	(void)x;
+	t.reason = access->reason;
+}
+
+static void end_exchange_test(void)
+{
+	exchange_abort(&t.x, LB_NO_ROOM, t.now_ms);
+	exchange_done(&t.x);
+	exchange_host_done(&t.host);
+	http1_scratch_done(&t.scratch);
+	router_done(&t.router);
+	buf_done(&t.client.got);
+	for (int i = 0; i < t.connects; i++)
+		buf_done(&t.backends[i].got);
+	CHECK_INT((long long)t.held, 0);
+}
+
+/* Runs the exchange until it waits or ends. */
+static void run_for(uint64_t ms)
+{
+	t.now_ms += ms;
+	while (exchange_run(&t.x, t.now_ms) == t.now_ms)
+		;
+}
+
+static void begin_request(const struct lb_middleware *middlewares, unsigned state, const char *text)
+{
+	struct exchange_caller caller = {
+		&t.host, NULL, &t.client.stream, &t.from, { 0, 80, 0 }, 0
+	};
+	struct http_piece first = { .head = &t.scratch.head };
+	struct http1_reader reader = { 0 };
+	struct slice in = slice_of(text);
+	struct lb_route *route;
+
+	memset(&t, 0, sizeof(t));
+	t.host = (struct exchange_host){ .router = &t.router,
+					 .middlewares = middlewares,
+					 .rng = &t.rng,
+					 .rates = &t.rates,
+					 .held = &t.held,
+					 .wake = wake_nothing,
+					 .connect = connect_fake,
+					 .find_login = find_no_login,
+					 .serve_own = serve_nothing,
+					 .account = note_reason };
+	t.backend_state = STREAM_CONNECTED | STREAM_SENT | state;
+	t.now_ms = 1000000;
+	origin_set(&t.from, 0, 0x7f000001, 0);
+	rng_init(&t.rng, 1);
+	exchange_host_init(&t.host);
+	exchange_init(&t.x);
+	http1_scratch_init(&t.scratch);
+	router_init(&t.router);
+	open_fake(&t.client, 0);
+	unit_after_test(end_exchange_test);
+	CHECK_INT(route_parse("backend=10.0.0.1:80\nbackend=10.0.0.2:80\n", &route, NULL), 0);
+	router_add(&t.router, "", route);
+	router_settle(&t.router);
+	in = slice_skip(in, (size_t)http1_read_request(&reader, in, 0, &t.scratch));
+	CHECK_INT(http1_read_body(&reader, &in, &t.scratch, &first), 0);
+	exchange_begin(&t.x, &caller, &first, LB_FINE, t.now_ms);
+	run_for(0);
+}
+
+static void offer_piece(struct fake_stream *s, const char *head, const char *data, int is_last)
+{
+	struct http1_reader reader = { 0 };
+
+	s->next = (struct http_piece){ .data = slice_of(data), .is_last = is_last };
+	s->next_result = 1;
+	if (head && http1_read_response(&reader, slice_of(head), 0, &t.scratch) > 0)
+		s->next.head = &t.scratch.head;
+	run_for(0);
+}
+
+static int has_got(struct fake_stream *s, const char *text)
+{
+	return strstr(buf_str(&s->got), text) != NULL;
+}
+
+#define GET  "GET / HTTP/1.1\r\nHost: h\r\n\r\n"
+#define POST "POST / HTTP/1.1\r\nHost: h\r\nContent-Length: 4\r\n"
+
+TEST(an_event_stream_may_be_silent_for_hours)
+{
+	begin_request(middleware_table, 0, GET);
+	offer_piece(t.backends, "HTTP/1.1 200 OK\r\nContent-Type: Text/Event-Stream; x\r\n\r\n",
+		    "a", 0);
+	run_for(99 * HOUR_MS);
+	CHECK_INT(t.client.ends, 0);
+}
+
+TEST(another_body_has_the_idle_timeout)
+{
+	begin_request(middleware_table, 0, GET);
+	offer_piece(t.backends, "HTTP/1.1 200 OK\r\n\r\n", "a", 0);
+	run_for(59999);
+	CHECK_INT(t.client.ends, 0);
+	run_for(1);
+	CHECK_INT(t.client.ends, 1 + STREAM_ABORT);
+	CHECK_INT(t.reason, LB_SLOW_BACKEND);
+}
+
+TEST(a_call_of_grpc_may_be_silent_in_both_directions)
+{
+	begin_request(middleware_table, STREAM_SHARED,
+		      POST "Content-Type: application/grpc\r\n\r\n");
+	run_for(HOUR_MS);
+	offer_piece(&t.client, NULL, "abcd", 1);
+	run_for(HOUR_MS);
+	CHECK_INT(t.client.ends, 0);
+}
+
+TEST(the_type_of_grpc_lifts_no_limit_at_a_backend_with_http1)
+{
+	begin_request(middleware_table, 0, POST "Content-Type: application/grpc\r\n\r\n");
+	run_for(HOUR_MS);
+	CHECK(has_got(&t.client, "408"));
+}
+
+TEST(a_post_that_http2_refuses_unseen_is_sent_again_with_its_whole_body)
+{
+	begin_request(middleware_table, STREAM_SHARED, POST "\r\nab");
+	offer_piece(&t.client, NULL, "cd", 1);
+	t.backends[0].state = STREAM_CONNECTED | STREAM_SHARED | STREAM_REUSED;
+	t.backends[0].next_result = ERR_UNAVAILABLE;
+	run_for(0);
+	CHECK(has_got(&t.backends[1], "\r\n\r\nabcd"));
+	CHECK_INT((long long)t.x.pool->failures, 0);
+	t.backends[1].next_result = ERR_UNAVAILABLE;
+	run_for(0);
+	CHECK(has_got(&t.client, "502 Bad Gateway (backend_closed)"));
+}
+
+TEST(a_blocked_side_stops_the_reading_of_the_other)
+{
+	begin_request(middleware_table, STREAM_BLOCKED, POST "\r\n");
+	t.client.state = STREAM_BLOCKED;
+	offer_piece(&t.client, NULL, "abcd", 1);
+	offer_piece(t.backends, "HTTP/1.1 200 OK\r\n\r\n", "a", 0);
+	CHECK(t.client.next_result && t.backends[0].next_result);
+}
+
+/* Asks /allowed of the route's own pool, as forward authentication asks another one. */
+static void ask_first(struct lb_exchange *x)
+{
+	struct http_message question;
+
+	if (x->answer && x->answer->head.status == 200) {
+		message_add(&x->request, SLICE("User"), message_find(&x->answer->head, "user"));
+	} else if (x->answer) {
+		exchange_answer(x, &x->answer->head, buf_slice(&x->answer->body));
+	} else {
+		message_init(&question);
+		message_set_part(&question, HTTP_METHOD, SLICE("GET"));
+		message_set_part(&question, HTTP_AUTHORITY, SLICE("auth"));
+		message_set_part(&question, HTTP_TARGET, SLICE("/allowed"));
+		exchange_ask(x, x->pool, &question);
+		message_done(&question);
+	}
+}
+
+static void mark_response(struct lb_exchange *x, struct http_message *head)
+{
+	(void)x;
+	message_add(head, SLICE("Mark"), SLICE("1"));
+}
+
+static void shorten_body(struct lb_exchange *x, struct http_piece *piece)
+{
+	(void)x;
+	piece->data.len /= 2;
+}
+
+static const struct lb_middleware asking[] = {
+	{ .name = "ask", .request = ask_first, .response = mark_response },
+	{ .name = NULL },
+};
+
+TEST(a_request_waits_for_a_hooks_question)
+{
+	begin_request(asking, 0, POST "\r\nab");
+	offer_piece(&t.client, NULL, "cd", 1);
+	CHECK(t.connects == 1 && has_got(t.backends, "GET /allowed") && t.client.next_result);
+	offer_piece(t.backends, "HTTP/1.1 200 OK\r\nUser: ann\r\n\r\n", "", 1);
+	CHECK(has_got(&t.backends[1], "User: ann\r\n\r\nabcd"));
+}
+
+TEST(a_hook_can_answer_with_the_response_to_its_question)
+{
+	begin_request(asking, 0, GET);
+	offer_piece(t.backends, "HTTP/1.1 401 No\r\n\r\n", "go ", 0);
+	offer_piece(t.backends, NULL, "away", 1);
+	CHECK_STR(buf_str(&t.client.got),
+		  "HTTP/1.1 401 No\r\nMark: 1\r\nContent-Length: 7\r\n\r\ngo away");
+	CHECK_INT(t.connects, 1);
+}
+
+TEST(half_an_answer_to_a_question_allows_nothing)
+{
+	begin_request(asking, 0, GET);
+	offer_piece(t.backends, "HTTP/1.1 200 OK\r\n\r\n", "", 0);
+	run_for(HOUR_MS);
+	CHECK(has_got(&t.client, "HTTP/1.1 502") && t.connects == 1);
+}
+
+TEST(a_client_that_leaves_ends_the_question_too)
+{
+	begin_request(asking, 0, GET);
+	t.client.state = STREAM_BROKEN;
+	run_for(0);
+	CHECK_INT(t.backends[0].ends, 1 + STREAM_ABORT);
+	CHECK_INT(t.reason, LB_CLIENT_GONE);
+}
+
+TEST(a_hook_changes_each_piece_of_a_body)
+{
+	static const struct lb_middleware table[] = { { .name = "half", .body = shorten_body },
+						      { .name = NULL } };
+
+	begin_request(table, 0, GET);
+	offer_piece(t.backends, "HTTP/1.1 200 OK\r\n\r\n", "a-", 0);
+	offer_piece(t.backends, NULL, "b-", 1);
+	CHECK_STR(buf_str(&t.client.got), "HTTP/1.1 200 OK\r\n\r\nab");
+}
