@@ -84,11 +84,12 @@ static void step_floater(struct floater *f, struct slice packet)
 					      "master" };
 	struct sockaddr_in to = { .sin_family = AF_INET, .sin_addr.s_addr = htonl(f->vrrp.to) };
 	enum vrrp_state before = f->vrrp.state;
-	uint8_t out[VRRP_BYTES];
+	uint8_t out[VRRP_OUT_MAX];
 	int sends = vrrp_step(&f->vrrp, loop_now_ms(&f->loop), packet, f->closed_looks < 2, out);
 
-	if (sends)
-		sendto(f->watch.fd, out, sizeof(out), 0, (struct sockaddr *)&to, sizeof(to));
+	for (int i = 0; i < sends; i++)
+		sendto(f->watch.fd, out + i * VRRP_BYTES, VRRP_BYTES, 0, (struct sockaddr *)&to,
+		       sizeof(to));
 	if (f->vrrp.state != before)
 		log_printf(LOG_INFO, "lb: %s: this host is %s", f->name, states[f->vrrp.state]);
 	if (f->vrrp.state != before && f->vrrp.state != VRRP_MASTER)
@@ -104,7 +105,7 @@ static void step_floater(struct floater *f, struct slice packet)
 
 static void on_vrrp_packet(struct loop_watch *w, uint32_t events)
 {
-	char packet[128];
+	char packet[VRRP_PACKET_MAX];
 	ssize_t n = recv(w->fd, packet, sizeof(packet), 0);
 
 	(void)events;
@@ -144,7 +145,7 @@ static uint32_t address_in_request(const struct ifreq *r)
 }
 
 /* Finds the interface whose network contains the floating address. Returns 1 if there is one. */
-static int find_floating_interface(struct floater *f, int fd)
+static int find_floating_interface(struct floater *f, int fd, char name[IFNAMSIZ])
 {
 	struct ifreq all[INTERFACES_MAX];
 	struct ifconf list = { .ifc_len = sizeof(all), .ifc_req = all };
@@ -159,8 +160,9 @@ static int find_floating_interface(struct floater *f, int fd)
 			continue;
 		memcpy(&f->mac, r->ifr_hwaddr.sa_data, sizeof(f->mac));
 		f->index = ioctl(fd, SIOCGIFINDEX, r) < 0 ? 0 : r->ifr_ifindex;
-		/* Containers must not take part. */
-		return setsockopt(fd, SOL_SOCKET, SO_BINDTOIFINDEX, &f->index, sizeof(int)) == 0;
+		r->ifr_name[strcspn(r->ifr_name, ":")] = '\0';	/* an address's label */
+		memcpy(name, r->ifr_name, IFNAMSIZ);
+		return 1;
 	}
 	return 0;
 }
@@ -169,14 +171,19 @@ static int open_floater(struct floater *f, struct errmsg *msg)
 {
 	int fd = socket(AF_INET, SOCK_RAW | SOCK_NONBLOCK, VRRP_PROTOCOL), ttl = VRRP_TTL;
 	struct ip_mreqn group = { .imr_multiaddr.s_addr = htonl(VRRP_GROUP) };
+	char name[IFNAMSIZ];
 
 	f->arp_fd = socket(AF_PACKET, SOCK_DGRAM | SOCK_NONBLOCK, 0);
 	if (fd < 0 || f->arp_fd < 0)
 		return errmsg_set(msg, ERR_DENIED, "raw sockets: %s: run it as root",
 				  strerror(errno));
-	if (!find_floating_interface(f, fd))
+	if (!find_floating_interface(f, fd, name))
 		return errmsg_set(msg, ERR_INVALID, "%s is not a free address in a network of this "
 				  "host", f->name);
+	/* Containers must not take part. By name: SO_BINDTOIFINDEX needs Linux 5.0. */
+	if (setsockopt(fd, SOL_SOCKET, SO_BINDTODEVICE, name, IFNAMSIZ) < 0)
+		return errmsg_set(msg, ERR_IO, "cannot use only the interface %s: %s", name,
+				  strerror(errno));
 	group.imr_address.s_addr = htonl(f->vrrp.own);
 	group.imr_ifindex = f->index;
 	f->watch = (struct loop_watch){ .call = on_vrrp_packet, .context = f };

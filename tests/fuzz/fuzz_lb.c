@@ -131,7 +131,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct vrrp vrrp = { .to = VRRP_GROUP, .id = 1, .priority = 9, .interval_cs = 1 };
 	struct slice in = { (const char *)data, size };
-	uint8_t packet[VRRP_BYTES];
+	uint8_t packet[VRRP_OUT_MAX];
 	struct lb_router router;
 	const struct json *line;
 	struct arena a;
