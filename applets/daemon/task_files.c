@@ -203,7 +203,8 @@ int task_files_share_keyring(const char *run_dir, const char *netmap, struct err
 	for (struct slice rest = buf_slice(&all); rest.len;) {
 		struct slice line = slice_cut(&rest, '\n');
 
-		if (slice_has_prefix(line, KEYRING_ACCOUNT " "))
+		if (slice_has_prefix(line, KEYRING_ACCOUNT " ") ||
+		    slice_has_prefix(line, KEYRING_KEEPER))
 			continue;
 		buf_add_slice(&shared, line);
 		buf_add_char(&shared, '\n');

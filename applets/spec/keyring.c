@@ -11,6 +11,26 @@ char *keyring_acme_name(struct arena *a, const char *host)
 		       : arena_printf(a, "acme-%.50s-%08x", host, route_hash(slice_of(host)));
 }
 
+char *keyring_order_name(struct arena *a, const char *host)
+{
+	return strlen(host) + strlen("acme_order-") <= PAYLOAD_NAME_MAX
+		       ? arena_printf(a, "acme_order-%s", host)
+		       : arena_printf(a, "acme_order-%.44s-%08x", host, route_hash(slice_of(host)));
+}
+
+void keyring_keeper_names(struct lb_route *route, struct buf *out)
+{
+	const struct lb_settings *s = &route->set;
+
+	if (!strings_have(&s->certificate, ROUTE_ACME))
+		return;
+	if (s->acme_eab)
+		buf_printf(out, KEYRING_KEEPER "%s\n", s->acme_eab);
+	for (uint32_t i = 0; i < s->host.count; i++)
+		buf_printf(out, KEYRING_KEEPER "%s\n",
+			   keyring_order_name(&route->arena, s->host.items[i]));
+}
+
 void keyring_names(struct lb_route *route, struct buf *out)
 {
 	const struct lb_settings *s = &route->set;
@@ -38,9 +58,9 @@ int keyring_is_used(struct arena *a, const struct service_spec *spec, const char
 	(void)labelled_routes(a, spec, &routes, NULL);	/* only valid routes count */
 	for (uint32_t i = 0; i < routes.count; i++)
 		for (struct slice rest = slice_of(routes.items[i]); rest.len;) {
-			struct slice value = slice_cut(&rest, '\n');
+			struct slice value = slice_cut(&rest, '\n'), key = slice_cut(&value, '=');
 
-			if (slice_is(slice_cut(&value, '='), "certificate") &&
+			if ((slice_is(key, "certificate") || slice_is(key, "acme-eab")) &&
 			    (slice_is_nocase(slice_cut(&value, ':'), name) ||
 			     slice_is_nocase(value, name)))
 				return 1;

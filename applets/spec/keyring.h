@@ -17,11 +17,19 @@ enum { KEYRING_MAX = 4 << 20, KEYRING_SECRET_MAX = 32 << 10 };	/* some 800 certi
 #define KEYRING_ACCOUNT "acme_account"		/* the ACME account's key: only for managers */
 #define KEYRING_THUMBPRINT "acme_thumbprint"	/* its public hash: for all nodes */
 
+/* Precedes the name of a further secret that only the managers' process acme gets. */
+#define KEYRING_KEEPER "!"
+
 /* Returns the name of the secret or file with a host's automatic certificate, in a. */
 char *keyring_acme_name(struct arena *a, const char *host);
+/* The same for the host's unfinished renewal (applets/lb/renewal.h). */
+char *keyring_order_name(struct arena *a, const char *host);
 /* Appends the names of the secrets that the route needs, each with a line break. */
 void keyring_names(struct lb_route *route, struct buf *out);
-/* Returns 1 if the setting "certificate" of one of the service's routes names the secret. */
+/* The same for those with KEYRING_KEEPER, which need not exist. */
+void keyring_keeper_names(struct lb_route *route, struct buf *out);
+/* Returns 1 if the setting "certificate" or "acme-eab" of one of the service's routes names the
+ * secret. */
 int keyring_is_used(struct arena *a, const struct service_spec *spec, const char *name);
 /* Appends a secret's data. ERR_NOT_FOUND, or an error of base64_decode. */
 int keyring_find(struct slice keyring, const char *name, struct buf *out);

@@ -37,6 +37,9 @@ static const char *const logs[] = { "off", "common", "json", NULL };
 	ROW(1, "redirect", redirect, FLAG, NULL, "true", "With a certificate, send HTTP to HTTPS") \
 	ROW(1, "acme-email", acme_email, STRING, "address", NULL, "Contact for the authority") \
 	ROW(1, "acme-url", acme_url, STRING, "url", "Let's Encrypt", "The authority's directory") \
+	ROW(2, "acme-eab", acme_eab, STRING, "file", NULL, "An external account: KEY_ID:HMAC_KEY") \
+	ROW(2, "acme-profile", acme_profile, STRING, "name", NULL, \
+	    "The kind of certificate, such as shortlived") \
 	CHOICE(1, "balance", balance, balances, "How to choose a backend") \
 	ROW(1, "weight", weight, COUNT, NULL, "1", "Each backend's share; 0 drains it") \
 	ROW(1, "backup", backup, FLAG, NULL, NULL, "Use these backends only if the others fail") \
@@ -247,6 +250,7 @@ static const char *take_route_text(struct lb_route *r, size_t offset, const char
 	case AT(acme_url):
 		return slice_has_prefix(text, "https://") ? NULL : "an address with https://";
 	case AT(certificate):
+	case AT(acme_eab):
 		return text.len ? NULL : "a name";
 	default:
 		return has_only_chars(text, ".-_", ROUTE_NAME_MAX) ? NULL :

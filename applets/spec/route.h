@@ -29,7 +29,7 @@ enum lb_log { LB_LOG_OFF, LB_LOG_COMMON, LB_LOG_JSON };
 struct lb_settings {
 	const char *config, *netmap, *metrics, *acme_dir;	/* of the process, as is replace */
 	int replace;
-	const char *name, *sticky, *check, *acme_email, *acme_url;
+	const char *name, *sticky, *check, *acme_email, *acme_url, *acme_eab, *acme_profile;
 	struct strings listen, listen_tls, backend, host, path, header, method, certificate, zone;
 	struct strings accept_proxy, trust;
 	struct option_number mode, port, weight, balance, send_proxy, access_log;

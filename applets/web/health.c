@@ -6,7 +6,9 @@
  * leader posts. A new leader posts the open alerts again, because its predecessor may have failed
  * to. Managers without a leader all post: none of them knows whether another can.
  */
+#include "applets/cli/rows.h"
 #include "applets/web/commands.h"
+#include "base/timefmt.h"
 #include "model/node.h"
 #include "model/settings.h"
 #include "model/web.h"
@@ -19,12 +21,14 @@ enum {
 struct health_options {
 	const char *notify;
 	struct option_number format;
+	int routes;
 };
 
 struct health {
 	struct arena arena;
 	struct slice text;
 	const struct json *root;	/* NULL: not asked yet */
+	int wants_routes;
 };
 
 static void copy_problems(struct json_writer *w, const struct json *root, int only_versions)
@@ -72,12 +76,13 @@ static void add_versions(struct cli *cli, struct health *h)
 static int ask_health(struct cli *cli, struct health *h, struct errmsg *msg)
 {
 	struct cli_answer answer;
-	int err = cli_call(cli, &(struct cli_request){ .path = "/swarm/health" }, &h->arena,
-			   &answer, msg);
+	struct cli_request ask = { .path = h->wants_routes ? "/swarm/health?routes=1" :
+							     "/swarm/health" };
+	int err = cli_call(cli, &ask, &h->arena, &answer, msg);
 
+	ask.path = h->wants_routes ? "/swarm/health?stale&routes=1" : "/swarm/health?stale";
 	if (err == ERR_UNAVAILABLE)
-		err = cli_call(cli, &(struct cli_request){ .path = "/swarm/health?stale" },
-			       &h->arena, &answer, msg);
+		err = cli_call(cli, &ask, &h->arena, &answer, msg);
 	if (err < 0)
 		return err;
 	h->text = answer.body;
@@ -87,6 +92,50 @@ static int ask_health(struct cli *cli, struct health *h, struct errmsg *msg)
 static const struct json *first_problem(const struct health *h)
 {
 	return json_first(json_get(h->root, "problems"));
+}
+
+static const char *show_expiry(struct arena *a, const struct json *certificate)
+{
+	char date[TIME_TEXT_MAX] = "missing";
+	int64_t ms;
+
+	if (json_to_i64(json_get(certificate, "expires"), &ms) == 0 && ms > 0)
+		time_format(ms < INT64_MAX / MS_NS ? ms * MS_NS : INT64_MAX, date);
+	return certificate ? arena_str(a, slice_of(date)) : "";
+}
+
+static void print_routes(struct cli *cli, struct health *h)
+{
+	static const struct column columns[] = {
+		{ "HOST", "host" }, { "SERVICE", "service" }, { "ROUTE", "route" },
+		{ "CERTIFICATE", "secret" }, { "EXPIRES", "expires" },
+	};
+	enum { SECRET = 3, EXPIRES, WIDTH };
+	struct rows rows;
+	struct buf text;
+
+	rows_init(&rows, &h->arena, columns, WIDTH);
+	for (const struct json *r = json_first(json_get(h->root, "routes")); r; r = json_next(r)) {
+		const struct json *c = json_first(json_get(r, "certificates"));
+
+		do {
+			const char **cells = rows_add(&rows);
+
+			for (int i = 0; i <= SECRET; i++)
+				cells[i] =
+					json_text(&h->arena, i < SECRET ? r : c, columns[i].field);
+			cells[EXPIRES] = show_expiry(&h->arena, c);
+			c = c ? json_next(c) : NULL;
+		} while (c);
+	}
+	buf_init(&text, CLI_TEXT_MAX);
+	buf_add_char(&text, '\n');
+	if (json_get(h->root, "routes"))
+		rows_write(&rows, ROWS_TABLE, &text);
+	else
+		buf_add_str(&text, "The leader's version lists no routes: upgrade it.\n");
+	cli->write(cli, CLI_OUT, buf_slice(&text));
+	buf_done(&text);
 }
 
 static int print_health(struct cli *cli, struct health *h, int is_json)
@@ -101,6 +150,8 @@ static int print_health(struct cli *cli, struct health *h, int is_json)
 	for (const struct json *p = first_problem(h); p && !is_json; p = json_next(p))
 		cli_printf(cli, CLI_OUT, "%-10s%s\n", json_text(&h->arena, p, "severity"),
 			   json_text(&h->arena, p, "text"));
+	if (h->wants_routes && !is_json)
+		print_routes(cli, h);
 	return strcmp(status, "ok") == 0 ? 0 :
 	       strcmp(status, "warning") == 0 ? EXIT_WARNING : EXIT_CRITICAL;
 }
@@ -266,7 +317,7 @@ static int notify_forever(struct cli *cli, const char *url)
 static int run_health(struct cli *cli)
 {
 	const struct health_options *o = cli->options;
-	struct health h = { .root = NULL };
+	struct health h = { .wants_routes = o->routes };
 	struct errmsg msg = { "" };
 	int status = EXIT_UNKNOWN;
 
@@ -292,6 +343,8 @@ static const struct option health_options[] = {
 	{ "notify", 0, OPTION_STRING, "URL", NULL,
 	  "Keep running, and post changes to this web hook",
 	  offsetof(struct health_options, notify), NULL },
+	{ "routes", 0, OPTION_FLAG, NULL, NULL, "Also list routes, and when certificates expire",
+	  offsetof(struct health_options, routes), NULL },
 	{ .name = NULL },
 };
 

@@ -16,7 +16,12 @@ enum {
 };
 
 /* The last numbers of extensions 2.5.29.N (RFC 5280, 4.2.1). */
-enum chain_extension { CHAIN_NAMES = 17, CHAIN_CONSTRAINTS = 30, CHAIN_USAGES = 37 };
+enum chain_extension {
+	CHAIN_NAMES = 17,
+	CHAIN_CONSTRAINTS = 30,
+	CHAIN_ISSUER_KEY = 35,
+	CHAIN_USAGES = 37,
+};
 
 /* The server for which a certificate must be valid. */
 struct chain_host {

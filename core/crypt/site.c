@@ -3,6 +3,7 @@
 #include "crypt/site.h"
 #include <string.h>
 #include "base/mem.h"
+#include "chain.h"
 #include "crypt/web.h"
 #include "der.h"
 #include "tls_private.h"
@@ -143,6 +144,21 @@ int64_t site_cert_rank(const struct site_cert *cert, const struct site_hello *he
 int64_t site_cert_age_s(const struct site_cert *cert, int percent)
 {
 	return cert->begin_s + (cert->end_s - cert->begin_s) * percent / 100;
+}
+
+int site_cert_id(const struct site_cert *cert, struct slice *key_id, struct slice *serial)
+{
+	const br_x509_certificate *own = cert->identity.chain;
+	struct slice der = { (const char *)own->data, own->data_len }, outer, body, version;
+	struct slice issuer = chain_find_list(der, CHAIN_ISSUER_KEY);
+
+	return der_next(&der, DER_SEQUENCE, &outer) < 0 ||
+			       der_next(&outer, DER_SEQUENCE, &body) < 0 ||
+			       der_next(&body, DER_CONTEXT, &version) < 0 ||
+			       der_next(&body, DER_INTEGER, serial) < 0 ||
+			       der_next(&issuer, DER_KEY_ID, key_id) < 0 ?
+		       ERR_NOT_FOUND :
+		       0;
 }
 
 struct site_sessions *site_sessions_new(void)

@@ -86,7 +86,7 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 	[PROBLEM_RENEWAL] = { "renewal", PROBLEM_WARNING,
 		"it gets no automatic certificate for $1: $2",
 		"The name must lead to this swarm, and its port 80 must be open to the internet. "
-		"A change of the route's settings makes swarmbox try again at once" },
+		"To try again at once, remove the secret whose name begins with acme_order-" },
 
 	/* What a node's probes find */
 	[PROBLEM_TCP] = { "tcp", PROBLEM_WARNING,

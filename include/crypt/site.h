@@ -43,6 +43,10 @@ int64_t site_cert_rank(const struct site_cert *cert, const struct site_hello *he
 /* Returns the Unix time at which `percent` of the certificate's lifetime are over. */
 int64_t site_cert_age_s(const struct site_cert *cert, int percent);
 
+/* Finds the id of the issuer's key, and the serial number as DER has it; both are borrowed.
+ * ERR_NOT_FOUND: the certificate does not name its issuer's key. */
+int site_cert_id(const struct site_cert *cert, struct slice *key_id, struct slice *serial);
+
 struct site_sessions *site_sessions_new(void);
 /* Forgets all sessions, and wipes their keys. */
 void site_sessions_clear(struct site_sessions *sessions);

@@ -13,6 +13,7 @@ alone() {
 check "alone: HTTP, TLS, PROXY headers, hostile clients" alone protocol
 check "alone: ciphers and certificates" alone tls
 check "alone: clients that leave, logins, quiet streams" alone exchanges
+check "alone: ACME with a mock of Boulder" alone automatic
 check "alone: routes, balancing, failures under load" alone balance
 [ -z "${SLOW:-}" ] || check "alone: Pebble, keepalived, HAProxy, nginx, wrk" alone peers
 
@@ -60,6 +61,18 @@ check "until it has the label" sb 1 node update --label-add swarmbox.tls=true h2
 certificate site DNS:shop.test
 check "a new certificate" sb 1 secret rotate site "$LAB_TMP/site"
 for i in 1 2; do check "reaches host $i" secure $i site; done
+check "health lists its date" has "shop.test .* site +$(date -u -d "$(openssl x509 -noout -enddate \
+	-in "$LAB_TMP/site" | cut -d = -f 2)" +%FT%TZ)" sb 1 health --routes
+health() { sb 1 health || true; }
+check "a secret without a key" sb 1 secret rotate site "$LAB_TMP/shop.yml"
+check "is a problem" eventually 30 has 'certificate site cannot be loaded: no certificate in PEM' health
+check "while the last good certificate is served" secure 2 site
+openssl req -new -key "$LAB_TMP/site" -subj /CN=old | openssl x509 -req -key "$LAB_TMP/site" -days 0 \
+	2>/dev/null | cat - <(openssl pkey -in "$LAB_TMP/site") >"$LAB_TMP/old"
+check "an expired certificate" sb 1 secret rotate site "$LAB_TMP/old"
+check "is critical" eventually 30 has '^critical .*certificate site expired at' health
+check "a good one" sb 1 secret rotate site "$LAB_TMP/site"
+check "ends both problems" eventually 30 not has certificate health
 check "without the label" sb 1 node update --label-rm swarmbox.tls h2
 check "the worker loses the key" eventually 10 has 'Failed to connect' ask 2 -k https://shop.test
 
@@ -98,11 +111,16 @@ if [ -n "${SLOW:-}" ]; then
 	check "a zone for the worker" sb 1 node update --label-add swarmbox.zone=eu h2
 	check "keeps its requests there" eventually 10 is 1 tasks_seen 2
 	check "an upgrade and a rolling update fail no request" under_load upgrade_and_update
-	check "Pebble" start_pebble
 	check "automatic certificates" label swarmbox.http.certificate=acme \
 		swarmbox.http.acme-url=https://127.0.0.1:14000/dir
+	check "without the authority, they are a problem" eventually 30 has 'no automatic certificate for shop.test' health
+	check "whose record is a secret" has acme_order-shop.test sb 1 secret ls
+	check "that lb does not get" not x 1 sh -c "grep -rs ^.acme_order /run/swarmbox/*/keys"
+	check "Pebble" start_pebble
+	check "removing the record ends the wait" sb 1 secret rm acme_order-shop.test
 	check "the manager gets one" secure 1 root
 	check "as a secret" has acme-shop.test sb 1 secret ls
+	check "and the problem ends" eventually 30 not has 'no automatic certificate' health
 	check "the worker has only the thumbprint" is acme_thumbprint x 2 cut -d ' ' -f 1 /run/swarmbox/tasks/.keyring
 	check "a second manager" sb 1 node promote h2
 	sleep 21

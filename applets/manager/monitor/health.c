@@ -371,6 +371,8 @@ void health_write(struct call *c, struct json_writer *w)
 		volume_rules_volume(&f.volumes, state_entry(e));
 	}
 	json_close_array(w);
+	if (*query_text(c, "routes"))
+		routes_write(c, w);
 	json_put_u64(w, "level", state_level(state));
 	json_printf(w, "'status':%s,'summary':%s,'leader':%s",
 		    f.counts[CRITICAL] ? "critical" : f.counts[WARNING] ? "warning" : "ok",

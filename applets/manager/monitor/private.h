@@ -53,6 +53,17 @@ enum health_severity { HEALTH_NOTICE, HEALTH_WARNING, HEALTH_CRITICAL };
 enum api_outcome health_read(struct call *c);
 void health_write(struct call *c, struct json_writer *w);
 
+struct lb_route;
+struct payload;
+/* Writes the member that ?routes=1 adds to the health, with an element for each host of a route:
+ * "routes": [{"service", "route", "host", "certificates": [{"secret", "expires"}]}]. */
+void routes_write(struct call *c, struct json_writer *w);
+/* Returns the names of the secrets with the route's chains for a host, in the route's arena. */
+struct strings routes_chains(struct lb_route *route, const char *host);
+/* Returns when a secret's first certificate expires, in Unix milliseconds. 0: it has none, or is
+ * NULL. */
+int64_t routes_expiry_ms(const struct payload *secret);
+
 enum api_outcome catalog_read(struct call *c);
 /* Wakes the reads that wait for a change of that service; NULL: of any service. */
 void catalog_changed(struct api *api, const char *service_id);

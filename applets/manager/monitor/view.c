@@ -90,7 +90,7 @@ static void put_words(struct json_writer *w, const char *key, const struct strin
 	json_close_array(w);
 }
 
-static void put_route_row(struct json_writer *w, const struct lb_route *route)
+static void put_route_row(struct json_writer *w, struct lb_route *route)
 {
 	static const char *const schemes[] = { [LB_HTTP] = "http", [LB_TCP] = "tcp",
 					       [LB_UDP] = "udp", [LB_HTTPS] = "https" };
@@ -98,6 +98,18 @@ static void put_route_row(struct json_writer *w, const struct lb_route *route)
 	json_open_object(w);
 	put_words(w, "hosts", &route->set.host);
 	put_words(w, "paths", &route->set.path);
+	json_write_key(w, "chains");	/* for each host, or for all if it names none */
+	json_open_array(w);
+	for (uint32_t i = 0; i < route->set.host.count || i == 0; i++) {
+		struct strings chains = routes_chains(route, route->set.host.count ?
+						      route->set.host.items[i] : "*");
+
+		json_open_array(w);
+		for (uint32_t k = 0; k < chains.count; k++)
+			json_write_str(w, chains.items[k]);
+		json_close_array(w);
+	}
+	json_close_array(w);
 	json_write_key(w, "listens");
 	json_open_array(w);
 	for (const struct lb_listen *l = route->listens; l < route->listens + route->listen_count;
@@ -186,6 +198,15 @@ static void put_network_row(struct json_writer *w, const struct network *n)
 		    n->spec.ingress, n->spec.internal, n->spec.attachable, network_is_encrypted(n));
 }
 
+static void put_payload_row(struct json_writer *w, const struct payload *p, int is_secret)
+{
+	int64_t expiry_ms = is_secret && !p->replaced ? routes_expiry_ms(p) : 0;
+
+	json_put_str(w, "name", p->spec.name);
+	if (expiry_ms)
+		json_put_i64(w, "expires", expiry_ms);
+}
+
 static void put_swarm_row(struct call *c, struct json_writer *w, int is_first)
 {
 	struct monitor *m = &c->api->monitor;
@@ -231,7 +252,7 @@ static void write_view_line(struct call *c, struct body *b, enum object_kind kin
 	else if (kind == OBJECT_CLUSTER)
 		put_swarm_row(c, w, is_first);
 	else
-		json_put_str(w, "name", payload->spec.name);
+		put_payload_row(w, payload, kind == OBJECT_SECRET);
 	json_close_object(w);
 	buf_add_char(&b->text, '\n');
 }

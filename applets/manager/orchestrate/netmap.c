@@ -396,6 +396,7 @@ static void note_route_secrets(struct netmap_feed *f, const struct netmap *map)
 		if (route_parse(map->routes[i], &route, NULL) < 0)
 			continue;
 		keyring_names(route, &names);
+		keyring_keeper_names(route, &names);
 		route_free(route);
 	}
 	f->keyring_version += !slice_is(slice_of(old), buf_str(&names));
@@ -419,9 +420,12 @@ struct session_keyring *netmap_keyring(const struct netmap_feed *f, const struct
 		for (struct slice rest = slice_of(e->value); rest.len;)
 			map_set(&names, slice_cut(&rest, '\n'), NULL);
 	for (struct map_entry *e = map_first(&names); e; e = map_next(e)) {
-		const struct payload *p = state_find_name(s, OBJECT_SECRET, e->key.data);
+		int is_keepers = slice_has_prefix(e->key, KEYRING_KEEPER);
+		const struct payload *p =
+			state_find_name(s, OBJECT_SECRET, e->key.data + is_keepers);
 		int is_allowed = is_manager || slice_is(e->key, KEYRING_THUMBPRINT) ||
-				 (is_trusted && !slice_is_nocase(e->key, KEYRING_ACCOUNT));
+				 (is_trusted && !is_keepers &&
+				  !slice_is_nocase(e->key, KEYRING_ACCOUNT));
 
 		if (!p || !is_allowed || strlen(p->spec.data) > KEYRING_SECRET_MAX)
 			continue;

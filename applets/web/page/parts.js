@@ -206,6 +206,18 @@ const routeLink = address =>
 		? h("a", {href: address, target: "_blank"}, `${address.replace(/^http:../, "")} ↗`)
 		: h("span", address);
 
+// When the last certificate for an address expires. A leader of level 1 names no chains.
+function expiryOf(service, address) {
+	const names = service.routes.flatMap(route =>
+		(route.chains ?? []).flatMap((chains, i) =>
+			addressesOf({...route, hosts: route.hosts.slice(i, i + 1)}).includes(address) ? chains : []
+		)
+	);
+	const ends = all("secret").flatMap(s => (names.includes(s.name) && s.expires) || []);
+	if (!names.length) return "";
+	return ends.length ? new Date(Math.max(...ends)).toISOString().slice(0, 10) : "no certificate";
+}
+
 const routeTable = () =>
 	table(
 		sorted("service")
@@ -222,7 +234,9 @@ const routeTable = () =>
 			Address: row => row[1],
 			Replicas: ([s]) => replicas(s),
 			Service: ([s]) => link(s),
-			Through: row => row[2]
+			Through: row => row[2],
+			"Certificate expires": ([s, , way, address]) =>
+				way === "load balancer" && expiryOf(s, address)
 		}
 	);
 

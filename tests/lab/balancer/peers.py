@@ -8,18 +8,32 @@ from stage import SWARMBOX, Stage, backend, certificate, eventually, get, is_ope
 
 @slow
 class Peers(Stage):
-    def test_pebble_issues_and_renews_a_certificate(self):
+    def pebble(self, flags="", **settings):
+        """Starts Pebble, and lb with a route that orders there."""
         certificate("pebble", "IP:127.0.0.1")
         write("pebble.json", json.dumps({"pebble": {
             "listenAddress": ":14000", "managementListenAddress": ":15000", "httpPort": 80,
-            "certificate": "pebble.crt", "privateKey": "pebble.key", "certificateValidityPeriod": 15}}))
+            "certificate": "pebble.crt", "privateKey": "pebble.key", **settings}}))
         self.start("pebble-challtestsrv -http01= -https01= -tlsalpn01= -defaultIPv6=")
-        self.start("env PEBBLE_VA_NOSLEEP=1 PEBBLE_WFE_NONCEREJECT=20 pebble -strict -config pebble.json "
-                   "-dnsserver 127.0.0.1:8053")
+        self.start("env PEBBLE_VA_NOSLEEP=1 PEBBLE_WFE_NONCEREJECT=20 PEBBLE_CHAIN_LENGTH=6 pebble -strict "
+                   "-config pebble.json -dnsserver 127.0.0.1:8053")
         eventually(lambda: is_open(14000) and is_open(15000))
-        sh("curl -s --cacert pebble.crt -o root https://127.0.0.1:15000/roots/0")
-        self.lb("@1 --host shop.test --certificate acme --acme-dir certs --acme-url https://127.0.0.1:14000/dir",
-                before="env SSL_CERT_FILE=pebble.crt")
+        sh("rm -rf certs; curl -s --cacert pebble.crt -o root https://127.0.0.1:15000/roots/0")
+        self.lb("@1 --host shop.test --certificate acme --acme-dir certs --acme-url https://127.0.0.1:14000/dir" +
+                flags, before="env SSL_CERT_FILE=pebble.crt")
+
+    def test_pebble_binds_an_external_account(self):
+        key = "-_" * 21 + "A"
+        self.pebble(" --acme-eab eab", externalAccountBindingRequired=True, externalAccountMACKeys={"id-1": key})
+        for text, said in ((f"id-1:{key}!", "needs an external account"), ("id-1:" + "A" * 43, "not KEY_ID:HMAC_KEY"),
+                           (f"id-1:{key}\n", "/sign-me-up: status 4")):
+            eventually(lambda: said in sh("cat certs/acme_order-shop.test"))
+            write("eab", text)
+            os.remove("certs/acme_order-shop.test")
+        eventually(lambda: "GET /" in sh("curl -s --cacert root --connect-to ::127.0.0.1: https://shop.test"))
+
+    def test_pebble_issues_and_renews_a_certificate(self):
+        self.pebble(certificateValidityPeriod=15)
         self.addCleanup(lambda: print(sh("grep acme: log")))
         for pause in 16, 0:  # then the first certificate has expired
             eventually(lambda: "GET /" in sh("curl -s --cacert root --connect-to ::127.0.0.1: https://shop.test"))
