@@ -476,7 +476,7 @@ static void make_machines(struct daemon *d)
 		.api_is_new = d->api_is_new, .program = &d->program.told, .transfer_port = port,
 		.left_files = buf_slice(&left_files), .tls = &d->tls_info,
 		.tunnel_key = d->tunnel_key, .load = &d->exporter.load,
-		.problems = &d->exporter.problems }, seed);
+		.problems = &d->own_problems.all }, seed);
 	buf_done(&left_files);
 	for (int i = MANAGER; i <= WORKER; i++) {
 		d->machines[i].daemon = d;

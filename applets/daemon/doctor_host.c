@@ -84,20 +84,26 @@ static int has_iptables(struct arena *a)
 	return 0;
 }
 
+static const char *find_api_path(struct cli *cli)
+{
+	const struct doctor_options *o = cli->options;
+	const char *host = cli->env(cli, "SWARMBOX_HOST");
+
+	if (!o->run_dir && slice_has_prefix(slice_of(host), "unix://"))
+		return host + strlen("unix://");
+	return arena_printf(cli->arena, "%s/docker.sock", o->run_dir ? o->run_dir : DAEMON_RUN_DIR);
+}
+
 /* Returns the address of the running daemon's engine, or of the engine that a daemon would take.
  * NULL with msg: the data folder cannot be read. */
 static const char *find_engine_address(struct cli *cli, struct errmsg *msg)
 {
 	const struct doctor_options *o = cli->options;
 	struct daemon_config *c = arena_new(cli->arena, sizeof(*c));
-	const char *host = cli->env(cli, "SWARMBOX_HOST"), *path;
+	const char *path;
 
 	snprintf(c->data_dir, FILE_PATH_MAX, "%s", o->data_dir ? o->data_dir : DAEMON_DATA_DIR);
-	if (!o->run_dir && slice_has_prefix(slice_of(host), "unix://"))
-		snprintf(c->api_path, FILE_PATH_MAX, "%s", host + strlen("unix://"));
-	else
-		snprintf(c->api_path, FILE_PATH_MAX, "%s/docker.sock",
-			 o->run_dir ? o->run_dir : DAEMON_RUN_DIR);
+	snprintf(c->api_path, FILE_PATH_MAX, "%s", find_api_path(cli));
 	path = engine_socket_of_daemon(c->api_path, cli->arena);
 	if (!path && engine_socket_choose(c, msg) < 0)
 		return NULL;
@@ -110,6 +116,14 @@ static int is_in_dockers_swarm(struct arena *a, struct slice info)
 
 	return json_parse(a, info, &root, NULL) == 0 &&
 	       slice_is(json_string(json_get(json_get(root, "Swarm"), "LocalNodeState")), "active");
+}
+
+static int lacks_memory_limits(struct arena *a, struct slice info)
+{
+	const struct json *root;
+
+	return json_parse(a, info, &root, NULL) == 0 && json_get(root, "MemoryLimit") &&
+	       !json_is_true(json_get(root, "MemoryLimit"));
 }
 
 static int doctor_run(struct cli *cli)
@@ -135,6 +149,8 @@ static int doctor_run(struct cli *cli)
 		buf_printf(&found, "socket %s\n", engine);
 	else if (is_in_dockers_swarm(cli->arena, info))
 		buf_add_str(&found, "swarm\n");
+	else if (lacks_memory_limits(cli->arena, info))
+		buf_add_str(&found, "memory_limit\n");
 	check_folder(cli->arena, o->data_dir ? o->data_dir : DAEMON_DATA_DIR, 1, &found);
 	check_folder(cli->arena, o->run_dir ? o->run_dir : DAEMON_RUN_DIR, 0, &found);
 	(void)sysinfo(&host);	/* it fails only for a wrong pointer */
@@ -146,6 +162,8 @@ static int doctor_run(struct cli *cli)
 	if (!doctor_can_encrypt())
 		buf_add_str(&found, "tun\n");
 	doctor_check_kernel(&found);
+	if (daemon_get(find_api_path(cli), cli->arena, "/v1/problems", &info, &msg) == 200)
+		buf_add_slice(&found, info);
 	status = network_doctor_host(cli, buf_slice(&found));
 	buf_done(&found);
 	return status;

@@ -7,7 +7,6 @@
 #include "base/mem.h"
 #include "base/timefmt.h"
 #include "io/clock.h"
-#include "io/helper_problems.h"
 #include "io/log.h"
 
 enum {
@@ -98,21 +97,6 @@ static uint64_t overdue_cert_s(const struct daemon *d)
 	return left_s > 0 ? (uint64_t)left_s : 1;
 }
 
-static void gather_problems(struct daemon *d)
-{
-	const struct helper_process *helpers[] = { &d->lb, &d->acme, &d->dns, &d->tunnel };
-	struct buf lines;
-
-	buf_init(&lines, 5 * PROBLEMS_TEXT_MAX);
-	problems_write(&d->problems, &lines);
-	for (size_t i = 0; i < sizeof(helpers) / sizeof(helpers[0]); i++) {
-		if (helpers[i]->pid > 0)
-			helper_problems_read(helpers[i]->netmap, helpers[i]->applet, &lines);
-	}
-	problems_read(&d->exporter.problems, buf_slice(&lines));
-	buf_done(&lines);
-}
-
 static void measure_load(struct loop_timer *t)
 {
 	struct daemon *d = t->context;
@@ -138,7 +122,7 @@ static void measure_load(struct loop_timer *t)
 	page_follow(d, 1);	/* shares this timer, so that an idle node wakes only once */
 	load->cert_left_s = overdue_cert_s(d);
 	load->number++;
-	gather_problems(d);
+	own_problems_gather(d);
 	loop_timer_set(&d->loop, t, loop_now_ms(&d->loop) + SESSION_LOAD_MS);
 	daemon_deliver(d, WORKER, &(struct event){ .kind = EVENT_TIMER });
 }
@@ -354,8 +338,7 @@ void exporter_check(struct daemon *d, const struct effect_check *x)
 
 void exporter_done(struct daemon *d)
 {
-	problems_done(&d->exporter.problems);
-	problems_done(&d->problems);
+	own_problems_done(d);
 	loop_timer_clear(&d->loop, &d->exporter.timer);
 	if (d->exporter.scrape)
 		end_scrape(d, "the daemon stops");

@@ -10,7 +10,6 @@ struct effect_check;
 /* Zeroed at first. */
 struct exporter {
 	struct session_load load;		/* for worker_config */
-	struct problems problems;		/* likewise: the daemon's and its helpers' */
 	struct metrics_histogram syncs;		/* of the log; disk.c counts them */
 	uint64_t sync_us;			/* the last one; written by the syncing thread */
 	struct metrics_histogram commits;	/* private, as all below */

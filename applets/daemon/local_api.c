@@ -93,6 +93,17 @@ static void send_page_status(struct daemon *d, uint64_t id, struct slice body)
 	buf_done(&text);
 }
 
+static void send_problems(struct daemon *d, uint64_t id, struct slice body)
+{
+	struct buf text;
+
+	(void)body;
+	buf_init(&text, 2 * PROBLEMS_TEXT_MAX);
+	worker_problems(d->worker, &text);
+	reply_text(d, id, "text/plain", &text);
+	buf_done(&text);
+}
+
 static const struct local_route {
 	const char *method, *path;
 	void (*answer)(struct daemon *d, uint64_t id, struct slice body);
@@ -100,6 +111,7 @@ static const struct local_route {
 } routes[] = {
 	{ "GET", EXPORT_PATH, send_backup, 1 },
 	{ "GET", "/metrics", exporter_request, 1 },
+	{ "GET", "/v1/problems", send_problems, 1 },
 	{ "GET", "/v1/web", send_page_status, 1 },
 	{ "GET", "/v1/log", send_log, 0 },
 	{ "GET", "/v1/log/level", send_level, 0 },

@@ -40,6 +40,7 @@
 #include "applets/daemon/exporter.h"
 #include "applets/daemon/helper_process.h"
 #include "applets/daemon/node_file.h"
+#include "applets/daemon/own_problems.h"
 #include "applets/daemon/page.h"
 #include "applets/daemon/program.h"
 #include "applets/daemon/storage.h"
@@ -114,6 +115,7 @@ struct daemon {
 	struct loop loop;
 	struct datadir dir;
 	struct committed committed;
+	struct own_problems own_problems;
 	struct storage storage;
 	struct background log_syncer;
 	struct background store_syncer;	/* publishes the leader's snapshot */

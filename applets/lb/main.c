@@ -18,6 +18,7 @@
 #include "base/mem.h"
 #include "crypt/seal.h"
 #include "io/entropy.h"
+#include "io/helper_problems.h"
 #include "io/log.h"
 #include "io/sock.h"
 #include "io/spawn.h"
@@ -145,6 +146,21 @@ static int should_be_open(const struct lb_app *app, const struct lb_port *p)
 	       (p->at.kind != LB_HTTPS || !app->options.netmap || lb_has_certificate(app, p->at));
 }
 
+static void report_port_problem(const struct lb_app *app, const struct lb_port *p)
+{
+	char name[REPORT_ADDRESS_MAX + 4], address[REPORT_ADDRESS_MAX];
+
+	if (p->at.address)
+		report_address(p->at.address, p->at.port, address);
+	else
+		snprintf(address, sizeof(address), "%u", p->at.port);
+	snprintf(name, sizeof(name), "%s/%s", address, p->at.kind == LB_UDP ? "udp" : "tcp");
+	if (!p->listener && should_be_open(app, p))
+		helper_problem_set(PROBLEM_LISTEN, name, p->error);
+	else
+		helper_problem_clear(PROBLEM_LISTEN, name);
+}
+
 /* Opens and closes listeners according to the configuration. */
 static void settle_listeners(struct lb_app *app)
 {
@@ -165,9 +181,11 @@ static void settle_listeners(struct lb_app *app)
 			log_printf(LOG_INFO, "lb: port %u/%s: closed", p->at.port,
 				kind_names[p->at.kind]);
 		}
-	for (struct lb_port *p = NULL; (p = lb_next_due(&app->lb, p)) != NULL;)
+	for (struct lb_port *p = NULL; (p = lb_next_due(&app->lb, p)) != NULL;) {
 		if (!p->listener && should_be_open(app, p))
 			open_port(app, p);
+		report_port_problem(app, p);
+	}
 	if (app->options.netmap)
 		write_status(app);
 	lb_sweep(&app->lb);

@@ -14,6 +14,7 @@ struct checkup {
 	const struct json *nodes;	/* NULL: only this host was checked */
 	struct rows rows;
 	struct map answered;		/* ids of nodes */
+	struct map shown;		/* a check may find what the node knew already */
 };
 
 /* Returns the node with that id, or NULL. */
@@ -40,9 +41,10 @@ static void add_finding(struct checkup *c, const char *host, struct slice kind, 
 	struct arena *a = c->cli->arena;
 	const struct problem_words *words = problem_words(arena_str(a, kind));
 	const char *subject = host_of_id(c, slice_cut(&rest, '\t')), *detail = arena_str(a, rest);
+	const char *key = arena_printf(a, "%s %s %s", host, words->name, subject);
 	const char **row;
 
-	if (!kind.len || slice_is(kind, "checked"))
+	if (!kind.len || slice_is(kind, "checked") || map_set(&c->shown, slice_of(key), c))
 		return;
 	row = rows_add(&c->rows);
 	row[0] = host;
@@ -65,8 +67,9 @@ static void read_findings(struct checkup *c, struct slice lines)
 	while (lines.len) {
 		struct slice detail = slice_cut(&lines, '\n'), id = slice_cut(&detail, ' ');
 		struct slice check = slice_cut(&detail, ' ');
+		struct slice after = detail, subject = slice_cut(&after, '\t');
 
-		if (!find_checked_node(c, detail) || map_find(&c->answered, detail))
+		if (!find_checked_node(c, subject) || map_find(&c->answered, subject))
 			add_finding(c, host_of_id(c, id), check, detail);
 	}
 	for (const struct json *node = json_first(c->nodes); node; node = json_next(node)) {
@@ -135,6 +138,7 @@ static int print_checkup(struct checkup *c, struct slice lines)
 		cli_write(cli, CLI_OUT, &out);
 	buf_done(&out);
 	map_done(&c->answered);
+	map_done(&c->shown);
 	return err < 0 ? cli_failed(cli, &msg) : c->rows.count ? NETWORK_UNHEALTHY : 0;
 }
 

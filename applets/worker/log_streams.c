@@ -114,6 +114,7 @@ void log_stream_checked(struct worker *w, const struct event_checked *ev)
 	if (ev->why.len)
 		buf_printf(&lines, "failed %.*s\n", SLICE_ARGS(ev->why));
 	buf_add_slice(&lines, ev->lines);
+	worker_problems(w, &lines);
 	base64_encode(buf_slice(&lines), &text);
 	status_log(w, &(struct session_log){ .id = ev->id, .data = buf_str(&text), .end = 1 });
 	buf_done(&lines);

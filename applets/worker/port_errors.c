@@ -108,6 +108,10 @@ void port_errors_published(struct worker *w, struct slice why)
 {
 	int had = w->netmap_why.text[0] != '\0';
 
+	if (why.len)
+		problems_set(&w->problems, PROBLEM_NETMAP, NULL, arena_str(&w->fx->arena, why));
+	else
+		problems_clear(&w->problems, PROBLEM_NETMAP, NULL);
 	if (why.len) {
 		w->netmap_bytes = 0;
 		w->netmap_retry_ms = w->now_ms + NETMAP_RETRY_MS;

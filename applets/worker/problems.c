@@ -27,3 +27,15 @@ void problems_report(struct worker *w)
 	w->problems_sent = changes;
 	w->has_sent_problems = all.items.count > 0;
 }
+
+void worker_problems(const struct worker *w, struct buf *lines)
+{
+	problems_write(&w->problems, lines);
+	if (w->config.problems)
+		problems_write(w->config.problems, lines);
+}
+
+const struct data_plane *worker_plane(const struct worker *w)
+{
+	return &w->plane;
+}

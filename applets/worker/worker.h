@@ -60,6 +60,7 @@ struct worker_config {
 	uint16_t transfer_port;		/* the cluster port; 0: the driver has no transfers */
 };
 
+struct data_plane;
 struct worker;
 
 /* Creates a worker, which the caller frees with worker_free. seed: for jitter. */
@@ -72,6 +73,10 @@ const struct task *worker_next_running(const struct worker *w, const char *after
 				       const char **container, int64_t *pid);
 /* Returns the folder of the engine's data; "" if it is not known yet. Borrowed likewise. */
 const char *worker_engine_dir(const struct worker *w);
+/* Returns the netmap and the kernel's interfaces. Borrowed likewise. */
+const struct data_plane *worker_plane(const struct worker *w);
+/* Appends the worker's and the driver's problems, as problems_write does. */
+void worker_problems(const struct worker *w, struct buf *lines);
 /* Returns 1 if the engine has described itself. */
 int worker_knows_engine(const struct worker *w);
 /* Returns 1 if the swarm may need this node's copy in that folder: `slot` of struct transfer. */

@@ -249,6 +249,8 @@ void netmap_build(const struct netmap *map, struct buf *out)
 	put_name_list(&w, "routes", map->routes, map->route_count);
 	if (map->is_traefik)
 		json_put_bool(&w, "traefik", 1);
+	if (map->is_unprobed && !netmap_is_removal(map))
+		json_put_bool(&w, "unprobed", 1);
 	build_port_list(map, "ports", 0, &w);
 	build_port_list(map, "bound_ports", 1, &w);
 	if (map->network_count) {
@@ -584,6 +586,7 @@ int netmap_parse(struct arena *a, struct slice text, struct netmap *map, struct 
 	if (err == 0)
 		err = parse_names(&p, json_get(root, "routes"), &result.routes,
 				  &result.route_count);
+	result.is_unprobed = json_is_true(json_get(root, "unprobed")) != 0;
 	result.is_traefik = json_is_true(json_get(root, "traefik")) != 0;
 	if (err < 0)
 		return err;

@@ -177,6 +177,7 @@ int helper_follow(struct helper_netmap *n, struct loop *l, struct errmsg *msg)
 {
 	n->watch.call = on_netmap_change;
 	n->watch.context = n;
+	helper_problems_beat(l);
 	return file_watch_start(&n->watch, l, n->path, msg);
 }
 

@@ -1,10 +1,13 @@
 /* Implements io/helper_problems.h. A confined helper can neither replace nor shorten the file, so
- * it writes the whole list at the file's start, and a NUL ends the list. */
+ * it writes the whole list in place, and a NUL ends the list. The last beat comes first. */
 #include "io/helper_problems.h"
 #include <fcntl.h>
 #include <stdio.h>
+#include <string.h>
 #include <unistd.h>
 #include "io/helper.h"
+
+enum { BEAT_MS = 4000, LIST_AT_BYTE = sizeof(uint64_t) };
 
 static struct problems own_problems;
 static int problems_fd = -1;
@@ -23,7 +26,7 @@ static bool store_own_problems(uint64_t changes_before)
 	buf_init(&lines, PROBLEMS_TEXT_MAX);
 	problems_write(&own_problems, &lines);
 	if (problems_fd >= 0) /* after a failure, the next change tries again */
-		(void)!pwrite(problems_fd, buf_str(&lines), lines.len + 1, 0);
+		(void)!pwrite(problems_fd, buf_str(&lines), lines.len + 1, LIST_AT_BYTE);
 	buf_done(&lines);
 	return true;
 }
@@ -56,20 +59,39 @@ bool helper_problem_clear(enum problem_kind kind, const char *subject)
 	return store_own_problems(changes);
 }
 
-void helper_problems_read(const char *netmap, const char *applet, struct buf *lines)
+static void on_beat_due(struct loop_timer *t)
+{
+	uint64_t beats = loop_now_ms(t->context) + 1;
+
+	(void)!pwrite(problems_fd, &beats, sizeof(beats), 0); /* in place, once it has worked */
+	loop_timer_set(t->context, t, loop_now_ms(t->context) + BEAT_MS);
+}
+
+void helper_problems_beat(struct loop *l)
+{
+	static struct loop_timer timer = { .call = on_beat_due };
+
+	if (problems_fd < 0 || timer.context)
+		return;
+	timer.context = l;
+	on_beat_due(&timer);
+}
+
+uint64_t helper_problems_read(const char *netmap, const char *applet, struct buf *lines)
 {
 	char path[HELPER_PATH_MAX];
-	struct slice rest, list;
+	uint64_t beats = 0;
 	struct buf text;
 
 	name_problems_file(netmap, applet, path);
 	buf_init(&text, PROBLEMS_TEXT_MAX);
-	if (file_read(path, PROBLEMS_TEXT_MAX, &text, NULL) == 0) {
-		rest = buf_slice(&text);
-		list = slice_cut(&rest, '\0');
-		buf_add_slice(lines, list);
-		if (list.len)
-			buf_add_char(lines, '\n');
+	if (file_read(path, PROBLEMS_TEXT_MAX, &text, NULL) == 0 && text.len >= LIST_AT_BYTE) {
+		struct slice rest = { text.data + LIST_AT_BYTE, text.len - LIST_AT_BYTE };
+
+		memcpy(&beats, text.data, sizeof(beats));
+		buf_add_slice(lines, slice_cut(&rest, '\0'));
+		buf_add_char(lines, '\n');
 	}
 	buf_done(&text);
+	return beats;
 }

@@ -29,6 +29,10 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 	[PROBLEM_MEMORY] = { "memory", PROBLEM_NOTICE,
 		"it has only $1 MB of memory",
 		"That is enough for swarmbox, but hardly for dockerd: add swap, or use Podman" },
+	[PROBLEM_MEMORY_LIMIT] = { "memory_limit", PROBLEM_WARNING,
+		"its engine discards memory limits: the kernel's memory cgroup is off",
+		"Add cgroup_enable=memory to the kernel's command line (Raspberry Pi OS: "
+		"/boot/firmware/cmdline.txt), and reboot" },
 	[PROBLEM_CLOCK] = { "clock", PROBLEM_WARNING,
 		"its clock is not set",
 		"Install chrony, or run 'date -s'. Until then it works as a node, but creates "
@@ -97,7 +101,7 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 		"Open UDP port 4789, or init's --data-path-port, between the hosts: ufw allow "
 		"4789/udp" },
 	[PROBLEM_MTU] = { "mtu", PROBLEM_WARNING,
-		"it receives small packets from $1, but no full ones",
+		"small packets pass between it and $1, but no full ones",
 		"Give both hosts' interfaces the MTU of the path, and create the networks again" },
 	[PROBLEM_CONTAINERS] = { "containers", PROBLEM_WARNING,
 		"its containers cannot reach those on $1",
@@ -110,6 +114,33 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 	[PROBLEM_NAMES] = { "names", PROBLEM_WARNING,
 		"its containers get no answer from dns in the network $1",
 		"A firewall rule drops their questions: allow port 53 from its interfaces sb-*" },
+	[PROBLEM_PORT_UNREACHED] = { "port_unreached", PROBLEM_WARNING,
+		"at $1 it cannot reach $2",
+		"A firewall drops them there, on the way, or on a task's node: see 'nft list "
+		"ruleset', 'iptables -vnL'. If that is wanted, give the service the label "
+		"swarmbox.probes=off" },
+	[PROBLEM_ROUTE_UNREACHED] = { "route_unreached", PROBLEM_WARNING,
+		"at $1 it cannot reach lb's port $2",
+		"Open that port there and on the way (with ufw: ufw allow $2/tcp). If it should "
+		"stay closed, give the routes' services the label swarmbox.probes=off" },
+	[PROBLEM_NETWORK_UNREACHED] = { "network_unreached", PROBLEM_WARNING,
+		"it cannot reach the tasks on $1 in the network $2",
+		"A firewall rule on one of both drops the packets: see 'nft list ruleset', "
+		"'iptables -vnL'" },
+	[PROBLEM_NOT_LISTENING] = { "not_listening", PROBLEM_NOTICE,
+		"the tasks of service $1 refuse connections to their port $2",
+		"Publish the port at which the program listens, and let it listen at 0.0.0.0" },
+	[PROBLEM_HANGS] = { "hangs", PROBLEM_WARNING,
+		"its process $1 hangs",
+		"swarmbox replaces it within seconds. If that recurs, see whether the host lacks "
+		"memory" },
+	[PROBLEM_NETMAP] = { "netmap", PROBLEM_WARNING,
+		"its lb and dns do not learn of changes: $2",
+		"Make room in that folder, or make it writable" },
+	[PROBLEM_LISTEN] = { "listen", PROBLEM_WARNING,
+		"it does not serve port $1: $2",
+		"If another program has that port ('ss -lntup' names it), stop it, or give the "
+		"service another port" },
 	[PROBLEM_FAILED] = { "failed", PROBLEM_NOTICE,
 		"it was not checked: $1",
 		"Try again" },

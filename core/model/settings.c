@@ -16,6 +16,7 @@ enum {
 	TYPOS_MAX = 2, /* between a wrong name and the name that is suggested for it */
 };
 
+static const char *const probes_names[] = { "on", "off", NULL };
 static const char *const missed_names[] = { "run", "skip", NULL };
 static const char *const overlap_names[] = { "skip", "replace", NULL };
 static const char *const volumes_names[] = { "wait", "leave", NULL };
@@ -49,6 +50,9 @@ const struct setting settings_table[] = {
 	  .min = SECOND_NS, .needs = COPY_LABEL,
 	  .refusal = COPY_WAIT_LABEL " must be a duration of 1s or more",
 	  .help = "How long a lost node may take to return before its copy is used" },
+	{ SETTING(PROBE_LABEL, SERVICE, 2, CHOICE, is_unprobed), .choices = probes_names,
+	  .refusal = PROBE_LABEL ": must be on or off",
+	  .help = "Whether the nodes try the service's ports, routes and tasks for faults" },
 	/* No container starts faster than ten times a second. */
 	{ SETTING(REBALANCE_LABEL, SERVICE, 1, COUNT, moves_per_minute), .min = 1, .max = 600,
 	  .refusal = "rebalance: \"$\" is not a number of tasks a minute, 1 to 600",

@@ -127,6 +127,7 @@ struct netmap {
 	/* Only in the record of a service: */
 	const char **routes;		/* the service's routes, as texts (applets/spec/route.h) */
 	uint32_t route_count;
+	int is_unprobed;		/* the nodes do not try its ports, routes and tasks */
 	int is_traefik;			/* the service is Traefik: lb leaves Traefik's labels to
 					 * it */
 };

@@ -6,6 +6,7 @@
  */
 #ifndef SB_IO_HELPER_PROBLEMS_H
 #define SB_IO_HELPER_PROBLEMS_H
+#include "io/loop.h"
 #include "model/problem.h"
 
 /* Begins an empty file, to which a predecessor cannot write. helper_take_over calls it. */
@@ -13,6 +14,9 @@ void helper_problems_open(const char *netmap, const char *applet);
 /* As problems_set and problems_clear. Return true if the list has changed. */
 bool helper_problem_set(enum problem_kind kind, const char *subject, const char *detail);
 bool helper_problem_clear(enum problem_kind kind, const char *subject);
-/* For the daemon: appends the helper's problems, as problems_write does. */
-void helper_problems_read(const char *netmap, const char *applet, struct buf *lines);
+/* From now on, the file shows every few seconds that the loop runs. helper_follow calls it. */
+void helper_problems_beat(struct loop *l);
+/* For the daemon: appends the helper's problems, as problems_write does. Returns a number that
+ * changes with each beat; 0: this helper does not beat. */
+uint64_t helper_problems_read(const char *netmap, const char *applet, struct buf *lines);
 #endif

@@ -18,6 +18,7 @@
 #define COPY_LABEL	       "swarmbox.copy"
 #define COPY_AGE_LABEL	       "swarmbox.copy.max-age"
 #define COPY_WAIT_LABEL	       "swarmbox.copy.wait"
+#define PROBE_LABEL	       "swarmbox.probes"
 #define REBALANCE_LABEL	       "swarmbox.rebalance"
 #define SCHEDULE_LABEL	       "swarmbox.schedule"
 #define SCHEDULE_MISSED_LABEL  "swarmbox.schedule.missed"
@@ -65,6 +66,7 @@ struct settings {
 	struct scale_range autoscale;
 	int64_t catalog_port; /* -1: not set */
 	int64_t copy_every_ns, copy_age_max_ns, copy_wait_ns;
+	int is_unprobed;
 	int64_t moves_per_minute;
 	struct schedule schedule;
 	int schedule_missed, schedule_overlap; /* the enums above */

@@ -143,26 +143,29 @@ void host_pause(struct host *host, uint64_t for_us)
 
 static void start_due(struct sim *sim, struct happening *h);
 
+/* A power cut loses the file's writes, which are never synced: then only the log can count. */
+static void keep_committed(struct host *host, int power)
+{
+	struct sim_committed *c = &host->store.committed;
+	const struct raft *r = c->is_open ? manager_raft(host->manager) : NULL;
+
+	if (r && !power && !manager_is_behind(host->manager)) {
+		c->content = (struct event_start){ 0, r->commit, raft_commit_term(r), 1 };
+		c->raft_id = r->id;
+	}
+	if (r && r->commit > c->shown_index) {
+		c->shown_index = r->commit;
+		c->shown_id = r->id;
+	}
+	if (r && power && c->shown_index > r->durable_index)
+		c->shown_id = 0;
+	c->content.is_commit_exact &= !power;
+	c->is_open = 0;
+}
+
 static void end_process(struct host *host, int power)
 {
-	struct store *s = &host->store;
-
-	/* A power cut loses the file's last write, which is never synced. */
-	if (s->is_committed_open && !power && !manager_is_behind(host->manager)) {
-		const struct raft *r = manager_raft(host->manager);
-
-		s->committed = (struct event_start){ 0, r->commit, raft_commit_term(r), 1 };
-		s->committed_id = r->id;
-	}
-	if (host->manager && manager_raft(host->manager)->commit > s->shown_index) {
-		s->shown_index = manager_raft(host->manager)->commit;
-		s->shown_id = manager_raft(host->manager)->id;
-	}
-	/* Without the file, only what is on the disk can count. */
-	if (host->manager && power && s->shown_index > manager_raft(host->manager)->durable_index)
-		s->shown_id = 0;
-	s->committed.is_commit_exact &= !power;
-	s->is_committed_open = 0;
+	keep_committed(host, power);
 	if (host->manager)
 		manager_free(host->manager);
 	if (host->worker)
@@ -693,9 +696,10 @@ static void start_due(struct sim *sim, struct happening *h)
 			host_crash(host, host->dying && loses_power(host), "it cannot start");
 		return;
 	}
-	if (host->store.committed_id == host->config.raft_id && host->binary.level != LEVEL_FIRST)
-		start.start = host->store.committed;
-	host->store.is_committed_open = !host->is_worker;
+	if (host->store.committed.raft_id == host->config.raft_id &&
+	    host->binary.level != LEVEL_FIRST)
+		start.start = host->store.committed.content;
+	host->store.committed.is_open = !host->is_worker;
 	start.start.record = host->is_worker ? 0 : host->store.storage.wal.last;
 	host_deliver(host, 0, MANAGER, &start);
 	host_deliver(host, 0, WORKER, &start);

@@ -290,7 +290,9 @@ static void write_answered(struct sim *sim, struct client_request *r, const stru
 /* Returns the entry behind which a stale read must not fall: that of the host's last process. */
 static uint64_t shown_before(const struct host *host)
 {
-	return host->store.shown_id == host->config.raft_id ? host->store.shown_index : 0;
+	const struct sim_committed *c = &host->store.committed;
+
+	return c->shown_id == host->config.raft_id ? c->shown_index : 0;
 }
 
 static void read_answered(struct sim *sim, struct client_request *r, const struct effect_reply *x)

@@ -37,13 +37,12 @@
 #include "applets/daemon/local_node.h"
 #include "applets/daemon/recover.h"
 #include "applets/daemon/storage.h"
-#include "applets/manager/manager.h"
 #include "applets/manager/state/state.h"
 #include "applets/worker/worker.h"
 #include "base/map.h"
 #include "base/rng.h"
-#include "base/step.h"
 #include "codec/json.h"
+#include "committed.h"
 #include "crypt/token.h"
 #include "disk.h"
 #include "coverage.h"
@@ -195,10 +194,7 @@ struct store {
 	int disk_hangs;		/* no sync ends */
 	int disk_fails;		/* all writes fail */
 	struct buf saving;	/* the host's own snapshot while it is written */
-	struct event_start committed;	/* raft/committed, */
-	uint64_t committed_id;		/* and the raft id in it */
-	int is_committed_open;	/* the process has got past its recovery */
-	uint64_t shown_index, shown_id;	/* what its last process had applied, under this raft id */
+	struct sim_committed committed;
 	/* node.json: */
 	uint64_t raft_id;
 	int founder;		/* starts its own swarm */

@@ -303,8 +303,8 @@ static int recover_store(struct host *host, struct errmsg *msg)
 	host->config.unlock_key = s->lock[0] ? s->lock : NULL;
 	host->config.contacts = (struct strings){ s->contacts.items, s->contacts.count };
 	host->config.begin = s->forced ? RAFT_FORCE : s->founder ? RAFT_FOUND : RAFT_JOIN;
-	if (host->damaged && !s->committed.is_commit_exact)
-		s->shown_id = 0;	/* neither the log nor the file tells what was applied */
+	if (host->damaged && !s->committed.content.is_commit_exact)
+		s->committed.shown_id = 0;	/* neither log nor file tells what was applied */
 	/* The log lost everything, or the process ended after cutting off the damaged part. */
 	s->cut = host->damaged == LOST || ((host->damaged == ROTTEN || host->damaged == SET_BACK) &&
 					   s->raft_id != host->damaged_id);

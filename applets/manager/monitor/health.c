@@ -19,6 +19,7 @@ enum {
 	STEADY_S = 60,			/* a task that ran so long had started well */
 	FAILURES_MIN = 3,		/* a service keeps failing with so many ends */
 	FAILURES_S = 300,		/* within this time */
+	RECOVERED_S = 10,		/* see has_recovered */
 	ROLLBACK_S = 3600,		/* how long a failed update remains a problem */
 	DISK_WARNING = 90, DISK_CRITICAL = 97, MEMORY_WARNING = 95,	/* percent used */
 };
@@ -178,6 +179,8 @@ struct record {
 	int64_t waiting_ns;	/* the longest time that a task has waited for a node */
 	int has_steady;		/* a steady task runs */
 	int failures;		/* recent ends of tasks that were not steady */
+	int64_t failed_life_ns;	/* the longest time that such a task ran */
+	int64_t started_ns;	/* the last start of a task that runs */
 	uint64_t finished;	/* tasks of this spec that ended well, and need no successor */
 	const char *error;	/* the newest one, or NULL */
 };
@@ -202,6 +205,12 @@ static struct record read_task_record(const struct api_context *turn, const stru
 			error_ns = at_ns;
 			r.error = t->status.err;
 		}
+		if (runs && t->running_at > r.started_ns)
+			r.started_ns = t->running_at;
+		if (task_ended_by_itself(t) && t->running_at &&
+		    now_ns - at_ns < FAILURES_S * SECOND_NS &&
+		    at_ns - t->running_at > r.failed_life_ns)
+			r.failed_life_ns = at_ns - t->running_at;
 		if (may_finish && t->status.state == TASK_COMPLETE)
 			r.finished += model_equal(&task_spec_table, &t->spec,
 						  &s->spec.task_template) != 0;
@@ -217,6 +226,15 @@ static struct record read_task_record(const struct api_context *turn, const stru
 			r.waiting_ns = now_ns - t->meta.created_at;
 	}
 	return r;
+}
+
+/* Returns 1 if each running task is steady, or has clearly outlived those that failed. */
+static int has_recovered(const struct record *r, int64_t now_ns)
+{
+	int64_t life_ns = now_ns - r->started_ns;
+
+	return life_ns > STEADY_S * SECOND_NS ||
+	       life_ns > 2 * r->failed_life_ns + RECOVERED_S * SECOND_NS;
 }
 
 /* Returns 1 if a task of the last run has failed, and no task has completed in its place. */
@@ -273,6 +291,8 @@ static void judge_service(struct findings *f, const struct service *s)
 	if (n.running >= n.desired && n.running == n.active && !n.ended)
 		return;
 	r = read_task_record(f->turn, s);
+	if (n.running && n.running >= n.desired && has_recovered(&r, f->turn->wall_ns))
+		r.failures = 0;
 	if (s->job_status && has_job_failed(state, s))
 		add_problem(f, WARNING, "job", "job %s has failed%s", s->spec.name,
 			    as_reason(f, r.error));

@@ -56,10 +56,19 @@ static struct map_entry *first_counted_problem(const struct state *state, struct
 	return map_first(&((const struct problems *)list->value)->items);
 }
 
+/* A node may still try another that has been removed. */
 static bool is_about_absent_node(const struct state *state, const struct problem *problem)
 {
+	static const enum problem_kind about_peers[] = {
+		PROBLEM_UDP, PROBLEM_MTU, PROBLEM_ENCRYPTED, PROBLEM_PORT_UNREACHED,
+		PROBLEM_ROUTE_UNREACHED, PROBLEM_NETWORK_UNREACHED,
+	};
 	const struct node *other = state_node(state, problem->subject);
 
+	for (size_t i = 0; !other && i < sizeof(about_peers) / sizeof(about_peers[0]); i++) {
+		if (strcmp(problem->kind, problem_kinds[about_peers[i]].name) == 0)
+			return true;
+	}
 	return other && other->status.state != NODE_READY;
 }
 

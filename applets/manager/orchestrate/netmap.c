@@ -382,6 +382,7 @@ static void add_service_routes(struct derivation *d, const struct service *servi
 	(void)labelled_routes(d->arena, &service->spec, &routes, NULL);	/* see health.c */
 	d->map.routes = routes.items;
 	d->map.route_count = routes.count;
+	d->map.is_unprobed = settings_of_service(&service->spec).is_unprobed;
 	d->map.is_traefik = labelled_is_traefik(&service->spec);
 }
 

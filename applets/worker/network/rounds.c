@@ -1,0 +1,463 @@
+/* Implements rounds.h. A visit is all that one round tries of one service at one node. The visit
+ * with an empty service id tries nothing, and notes that the node's gateway is silent. */
+#include "applets/worker/network/rounds.h"
+#include <stdio.h>
+#include <string.h>
+#include "applets/spec/labelled.h"
+#include "applets/spec/route.h"
+#include "applets/worker/network/private.h"
+#include "base/mem.h"
+
+enum {
+	CLOSED_PORT = 1, /* a task's kernel refuses it */
+	PORTS_OF_VISIT = 4, /* the service's first ones */
+	TASKS_OF_PORT = 8, /* with more tasks, a port gets one try */
+	VISIT_TRIES_MAX = 56,
+	SUSPECTS_MAX = 32,
+	SERVICES_OF_ROUND = 64, /* also those without anything to try cost their parsing */
+};
+
+enum check_kind { CHECK_SILENT, CHECK_PORT, CHECK_ROUTE, CHECK_NETWORK };
+
+struct round_check {
+	struct round_check *next;
+	enum check_kind kind;
+	const char *what; /* for the problem's detail */
+	bool is_encrypted;
+	uint32_t first, count; /* its tries; the last of a port goes straight to a task */
+};
+
+struct round_visit {
+	struct round_visit *next;
+	const char *key, *service_id, *node_id;
+	struct round_check *checks;
+};
+
+struct round_suspect {
+	uint32_t rounds; /* in a row, with this kind */
+	uint64_t seen; /* the number of the last one */
+	enum problem_kind kind;
+	char subject[PROBLEM_SUBJECT_MAX], detail[PROBLEM_DETAIL_MAX];
+};
+
+struct round_planning {
+	struct rounds *r;
+	const struct data_plane *d;
+	struct map done; /* keys of visits, and "NETWORK-ID NODE-ID" */
+	struct round_visit *visit;
+	const struct netmap_node *node;
+	uint32_t tries_end;
+};
+
+void rounds_done(struct rounds *r)
+{
+	for (struct map_entry *e = map_first(&r->suspects); e; e = map_next(e))
+		mem_free(e->value);
+	map_done(&r->suspects);
+	problems_done(&r->problems);
+	arena_done(&r->arena);
+	r->visits = NULL;
+	r->try_count = 0;
+}
+
+/* ---- planning ---- */
+
+static bool is_first_in_round(struct round_planning *p, const char *key)
+{
+	return !map_set(&p->done, slice_of(key), p);
+}
+
+/* Returns NULL if the visit has no room for so many tries. */
+static struct round_check *add_round_check(struct round_planning *p, enum check_kind kind,
+					   uint32_t tries, const char *what)
+{
+	struct round_check *c, **end = &p->visit->checks;
+
+	if (p->r->try_count + tries > p->tries_end)
+		return NULL;
+	c = arena_new(&p->r->arena, sizeof(*c));
+	*c = (struct round_check){ .kind = kind, .what = what, .first = p->r->try_count };
+	while (*end)
+		end = &(*end)->next;
+	*end = c;
+	return c;
+}
+
+static void add_round_try(struct rounds *r, struct round_check *c, enum try_kind kind,
+			  uint32_t address, uint16_t port)
+{
+	r->tries[r->try_count++] = (struct round_try){ kind, address, port, TRY_UNANSWERED };
+	c->count++;
+}
+
+static void plan_port_check(struct round_planning *p, const struct netmap_port *port)
+{
+	const struct netmap_backend *task = NULL;
+	struct round_check *c;
+	uint32_t tries = 0;
+
+	for (uint32_t i = 0; i < port->backend_count; i++) {
+		const struct netmap_backend *b = &port->backends[i];
+
+		if (b->closed || is_node_silent(p->d, b->node, 0))
+			continue;
+		task = b;
+		tries++;
+	}
+	tries = tries > TASKS_OF_PORT ? 1 : tries;
+	if (!task)
+		return;
+	c = add_round_check(p, CHECK_PORT, tries + 1,
+			    arena_printf(&p->r->arena, "port %u of service %s", port->published,
+					 port->service));
+	if (!c)
+		return;
+	while (c->count < tries)
+		add_round_try(p->r, c, TRY_CONNECT, p->node->address, port->published);
+	add_round_try(p->r, c, TRY_CONNECT, task->address, task->port);
+}
+
+/* Only some nodes serve HTTPS, and none serves Traefik's labels beside a Traefik. */
+static void plan_route_check(struct round_planning *p, const char *text)
+{
+	struct lb_route *route;
+
+	if (route_parse(text, &route, NULL) < 0)
+		return;
+	for (uint32_t i = 0; i < route->listen_count; i++) {
+		const struct lb_listen *at = &route->listens[i];
+		struct round_check *c;
+
+		if (at->address || (at->kind != LB_HTTP && at->kind != LB_TCP) ||
+		    strstr(route->set.name, LABELLED_TRAEFIK) ||
+		    !is_first_in_round(p,
+				       arena_printf(&p->r->arena, "%u %s", at->port, p->node->id)))
+			continue;
+		c = add_round_check(p, CHECK_ROUTE, 1, arena_printf(&p->r->arena, "%u", at->port));
+		if (c)
+			add_round_try(p->r, c, TRY_CONNECT, p->node->address, at->port);
+	}
+	route_free(route);
+}
+
+static const struct netmap_task *find_open_task_on(const struct netmap_network *network,
+						   const struct netmap_node *node)
+{
+	for (uint32_t i = 0; i < network->service_count; i++) {
+		for (uint32_t k = 0; k < network->services[i].task_count; k++) {
+			const struct netmap_task *t = &network->services[i].tasks[k];
+
+			if (!t->closed && t->node && strcmp(t->node->id, node->id) == 0)
+				return t;
+		}
+	}
+	return NULL;
+}
+
+static void plan_network_check(struct round_planning *p, const struct netmap_network *network)
+{
+	const struct netmap_task *task = find_open_task_on(network, p->node);
+	struct round_check *c;
+
+	if (!task || !is_elsewhere(p->d, p->node) || !find_overlay(p->d, network) ||
+	    is_node_silent(p->d, p->node, network->encrypted) ||
+	    !is_first_in_round(p, arena_printf(&p->r->arena, "%s %s", network->id, p->node->id)))
+		return;
+	c = add_round_check(p, CHECK_NETWORK, 3, arena_printf(&p->r->arena, "%s", network->name));
+	if (!c)
+		return;
+	c->is_encrypted = network->encrypted;
+	add_round_try(p->r, c, TRY_CONNECT, task->address, CLOSED_PORT);
+	add_round_try(p->r, c, TRY_SMALL, task->address, CLOSED_PORT);
+	add_round_try(p->r, c, TRY_FULL, task->address, CLOSED_PORT);
+}
+
+static bool begin_round_visit(struct round_planning *p, const char *service_id,
+			      const struct netmap_node *node)
+{
+	struct rounds *r = p->r;
+	const char *key = arena_printf(&r->arena, "%s %s", service_id, node->id);
+
+	if (!is_first_in_round(p, key))
+		return false;
+	p->visit = arena_new(&r->arena, sizeof(*p->visit));
+	*p->visit = (struct round_visit){ r->visits, key, arena_printf(&r->arena, "%s", service_id),
+					  arena_printf(&r->arena, "%s", node->id), NULL };
+	r->visits = p->visit;
+	p->node = node;
+	p->tries_end = r->try_count + VISIT_TRIES_MAX;
+	return true;
+}
+
+static const struct netmap_node *find_round_node(const struct data_plane *d, const char *id)
+{
+	for (uint32_t i = 0; id && i < d->nodes.node_count; i++) {
+		if (d->nodes.nodes[i].address && strcmp(d->nodes.nodes[i].id, id) == 0)
+			return &d->nodes.nodes[i];
+	}
+	return NULL;
+}
+
+/* A node behind NAT is reached only in encrypted networks. */
+static bool has_plain_path(const struct data_plane *d, const struct netmap_node *node)
+{
+	const struct netmap_node *own = find_round_node(d, d->nodes.node);
+
+	return !(node->key && strchr(node->key, '@')) &&
+	       !(own && own->key && strchr(own->key, '@'));
+}
+
+static void plan_service_visit(struct round_planning *p, const struct netmap *map,
+			       const struct netmap_node *node)
+{
+	bool is_plain = has_plain_path(p->d, node);
+	/* A silent gateway is the better explanation. */
+	bool tries_ports = is_plain && !map->is_unprobed && !is_node_silent(p->d, node, 0);
+
+	if (p->r->try_count + VISIT_TRIES_MAX > ROUND_TRIES_MAX ||
+	    !begin_round_visit(p, map->id, node))
+		return;
+	for (uint32_t i = 0; i < map->network_count && !map->is_unprobed; i++) {
+		if (is_plain || map->networks[i].encrypted)
+			plan_network_check(p, &map->networks[i]);
+	}
+	for (uint32_t i = 0; tries_ports && i < map->port_count && i < PORTS_OF_VISIT; i++) {
+		if (map->ports[i].protocol == NETMAP_TCP && !map->ports[i].address)
+			plan_port_check(p, &map->ports[i]);
+	}
+	for (uint32_t i = 0; tries_ports && i < map->route_count; i++)
+		plan_route_check(p, map->routes[i]);
+}
+
+static void plan_record_visits(struct round_planning *p, const struct plane_record *record,
+			       const struct netmap_node *const *nodes, uint32_t count)
+{
+	struct netmap map;
+	struct arena a;
+
+	arena_init(&a);
+	if (record->bytes && *record->id &&
+	    netmap_parse(&a, (struct slice){ record->text, record->bytes }, &map, NULL) == 0) {
+		for (uint32_t i = 0; i < count; i++)
+			plan_service_visit(p, &map, nodes[i]);
+	}
+	arena_done(&a);
+}
+
+static void plan_silent_visits(struct round_planning *p)
+{
+	const struct netmap *all = &p->d->nodes;
+
+	for (uint32_t i = 0; p->d->silent.len && i < all->node_count; i++) {
+		const struct netmap_node *node = &all->nodes[i];
+		bool is_plain = has_plain_path(p->d, node) && is_node_silent(p->d, node, 0);
+
+		if ((is_plain || is_node_silent(p->d, node, 1)) && begin_round_visit(p, "", node))
+			add_round_check(p, CHECK_SILENT, 0, "")->is_encrypted = !is_plain;
+	}
+}
+
+static void plan_suspect_visits(struct round_planning *p)
+{
+	for (struct map_entry *e = map_first(&p->r->suspects); e; e = map_next(e)) {
+		struct slice node_id = e->key;
+		const struct plane_record *record =
+			map_get(&p->d->records, slice_cut(&node_id, ' '));
+		const struct netmap_node *node = find_round_node(p->d, node_id.data);
+
+		if (record && node && p->r->try_count < ROUND_TRIES_MAX - 2 * VISIT_TRIES_MAX)
+			plan_record_visits(p, record, &node, 1);
+		else if (record && node && *record->id)
+			((struct round_suspect *)e->value)->seen = p->r->number; /* it waits */
+	}
+}
+
+/* Returns how many peers it has chosen. A swarm's only node tries itself. */
+static uint32_t choose_round_peers(const struct round_planning *p, const struct netmap_node **peers)
+{
+	const struct netmap *all = &p->d->nodes;
+	const struct netmap_node *own = find_round_node(p->d, all->node);
+	uint32_t count = 0, others = all->node_count - 1;
+	uint32_t at = own ? (uint32_t)(own - all->nodes) : 0;
+
+	if (!own)
+		return 0;
+	peers[0] = &all->nodes[(at + 1) % all->node_count];
+	count += !others || is_elsewhere(p->d, peers[0]);
+	if (others > 1) {
+		peers[count] =
+			&all->nodes[(at + 2 + p->r->number % (others - 1)) % all->node_count];
+		count += is_elsewhere(p->d, peers[count]) != 0;
+	}
+	return count;
+}
+
+static void plan_fresh_visits(struct round_planning *p)
+{
+	const struct map *records = &p->d->records;
+	struct map_entry *e = map_from(records, slice_of(p->r->next_service));
+	uint32_t end = p->r->try_count + ROUND_TRIES_FRESH;
+	const struct netmap_node *peers[2];
+	uint32_t count = choose_round_peers(p, peers);
+
+	for (size_t i = 0; i < records->count && i < SERVICES_OF_ROUND && p->r->try_count < end;
+	     i++) {
+		e = e ? e : map_first(records);
+		plan_record_visits(p, e->value, peers, count);
+		e = map_next(e);
+	}
+	(void)snprintf(p->r->next_service, sizeof(p->r->next_service), "%s", e ? e->key.data : "");
+}
+
+void rounds_plan(struct rounds *r, const struct data_plane *d)
+{
+	struct round_planning p = { .r = r, .d = d };
+
+	arena_done(&r->arena);
+	r->visits = NULL;
+	r->try_count = 0;
+	r->number++;
+	if (!d->known || d->leaving || !d->own)
+		return;
+	plan_silent_visits(&p);
+	plan_suspect_visits(&p);
+	plan_fresh_visits(&p);
+	map_done(&p.done);
+}
+
+/* ---- judging ---- */
+
+struct round_verdict {
+	enum problem_kind kind; /* PROBLEM_KINDS: all is well */
+	const char *detail;
+};
+
+static uint32_t count_outcomes(const struct round_try *tries, uint32_t count,
+			       enum try_outcome outcome)
+{
+	uint32_t found = 0;
+
+	for (uint32_t i = 0; i < count; i++)
+		found += tries[i].outcome == outcome;
+	return found;
+}
+
+static bool has_failed_try(const struct round_try *t)
+{
+	return t->outcome == TRY_UNANSWERED || t->outcome == TRY_REJECTED;
+}
+
+/* A reset comes from the task, unless a task accepts the direct try. */
+static struct round_verdict judge_port_check(struct rounds *r, const struct round_check *c)
+{
+	const struct round_try *tries = &r->tries[c->first];
+	uint32_t count = c->count - 1, lost = count_outcomes(tries, count, TRY_UNANSWERED);
+	uint32_t rejected = count_outcomes(tries, count, TRY_REJECTED);
+
+	if (count_outcomes(tries, count, TRY_REFUSED) == count) {
+		if (tries[count].outcome != TRY_ACCEPTED)
+			return (struct round_verdict){ PROBLEM_NOT_LISTENING,
+						       arena_printf(&r->arena, "%u",
+								    tries[count].port) };
+		rejected = count;
+	}
+	if (!lost && !rejected)
+		return (struct round_verdict){ PROBLEM_KINDS, NULL };
+	return (struct round_verdict){ PROBLEM_PORT_UNREACHED,
+				       arena_printf(&r->arena, "%s: %s connections %s", c->what,
+						    lost + rejected < count ? "some" : "its",
+						    lost ? "get no answer" : "are rejected") };
+}
+
+static struct round_verdict judge_round_check(struct rounds *r, const struct round_check *c)
+{
+	const struct round_try *tries = &r->tries[c->first];
+
+	switch (c->kind) {
+	case CHECK_SILENT:
+		return (struct round_verdict){ c->is_encrypted ? PROBLEM_ENCRYPTED : PROBLEM_UDP,
+					       NULL };
+	case CHECK_PORT:
+		return judge_port_check(r, c);
+	case CHECK_ROUTE: /* if nothing listens there, that node's lb says why */
+		if (has_failed_try(tries))
+			return (struct round_verdict){ PROBLEM_ROUTE_UNREACHED, c->what };
+		break;
+	case CHECK_NETWORK:
+		if (has_failed_try(&tries[0]) && has_failed_try(&tries[1]))
+			return (struct round_verdict){ PROBLEM_NETWORK_UNREACHED, c->what };
+		if (tries[1].outcome == TRY_REFUSED && tries[2].outcome == TRY_UNANSWERED)
+			return (struct round_verdict){ PROBLEM_MTU, NULL };
+		break;
+	}
+	return (struct round_verdict){ PROBLEM_KINDS, NULL };
+}
+
+/* The first fault counts. Services publish spare ports, so one port that listens is enough. */
+static struct round_verdict judge_round_visit(struct rounds *r, const struct round_visit *v)
+{
+	struct round_verdict deaf = { PROBLEM_KINDS, NULL };
+	bool listens = false;
+
+	for (const struct round_check *c = v->checks; c; c = c->next) {
+		struct round_verdict verdict = judge_round_check(r, c);
+
+		if (verdict.kind != PROBLEM_KINDS && verdict.kind != PROBLEM_NOT_LISTENING)
+			return verdict;
+		if (verdict.kind == PROBLEM_NOT_LISTENING && !deaf.detail)
+			deaf = verdict;
+		listens |= c->kind == CHECK_PORT && verdict.kind == PROBLEM_KINDS;
+	}
+	return listens ? (struct round_verdict){ PROBLEM_KINDS, NULL } : deaf;
+}
+
+static void note_round_verdict(struct rounds *r, const struct round_visit *v,
+			       struct round_verdict verdict)
+{
+	struct round_suspect *s = map_get(&r->suspects, slice_of(v->key));
+	bool is_of_service = verdict.kind == PROBLEM_NOT_LISTENING;
+
+	/* Such services must leave room for faults of the network. */
+	if (!s && r->suspects.count < (is_of_service ? SUSPECTS_MAX / 4 : SUSPECTS_MAX)) {
+		s = mem_new(sizeof(*s));
+		map_set(&r->suspects, slice_of(v->key), s);
+	}
+	if (!s)
+		return;
+	s->rounds = (s->kind == PROBLEM_NOT_LISTENING) == is_of_service ? s->rounds + 1 : 1;
+	s->kind = verdict.kind;
+	s->seen = r->number;
+	(void)snprintf(s->subject, sizeof(s->subject), "%s",
+		       is_of_service ? v->service_id : v->node_id); /* an id fits */
+	(void)snprintf(s->detail, sizeof(s->detail), "%s", verdict.detail ? verdict.detail : "");
+}
+
+void rounds_judge(struct rounds *r)
+{
+	struct map_entry *e;
+	struct problems found = { .changes = 0 };
+
+	for (const struct round_visit *v = r->visits; v; v = v->next) {
+		struct round_verdict verdict = judge_round_visit(r, v);
+
+		if (verdict.kind != PROBLEM_KINDS)
+			note_round_verdict(r, v, verdict);
+	}
+	for (e = map_first(&r->suspects); e;) {
+		const struct round_suspect *s = e->value;
+		struct slice key = slice_of(arena_str(&r->arena, e->key));
+		uint32_t needed =
+			s->kind == PROBLEM_NOT_LISTENING ? ROUNDS_TO_LISTEN : ROUNDS_TO_CONFIRM;
+
+		if (s->seen != r->number) {
+			mem_free(map_remove(&r->suspects, key));
+			e = map_from(&r->suspects, key);
+			continue;
+		}
+		if (s->rounds >= needed && !problems_find(&found, s->kind, s->subject))
+			problems_set(&found, s->kind, s->subject, s->detail);
+		e = map_next(e);
+	}
+	problems_done(&r->problems);
+	r->problems = found;
+}

@@ -1,0 +1,63 @@
+/* rounds.h - a node tries the other nodes' ports, routes and tasks, a few in each round. Pure.
+ *
+ * This finds faults whose cause no part of swarmbox knows. Each round takes two peers: the next
+ * node in the netmap, so that every node is tried all the time, and one more in turn. For these it
+ * takes services in turn, until ROUND_TRIES_FRESH tries are planned. What has failed is tried again
+ * in each round. It becomes a problem when it has failed ROUNDS_TO_CONFIRM times in a row, and
+ * stays until it works or has left the netmap.
+ *
+ * No task notices a try: a connection is reset before its handshake is complete. A published port
+ * gets as many tries as it has tasks, so each task is tried and the clients' order stays.
+ */
+#ifndef SB_APPLETS_WORKER_NETWORK_ROUNDS_H
+#define SB_APPLETS_WORKER_NETWORK_ROUNDS_H
+#include "applets/worker/network/data_plane.h"
+#include "model/problem.h"
+
+enum {
+	ROUND_TRIES_FRESH = 32,
+	ROUND_TRIES_MAX = 160, /* with those that are repeated, and the rest of the last service */
+	ROUNDS_TO_CONFIRM = 2,
+	ROUNDS_TO_LISTEN = 12, /* a task may need so long to open its ports */
+};
+
+enum try_kind {
+	TRY_CONNECT,
+	TRY_SMALL, /* a datagram, which the task's kernel should refuse */
+	TRY_FULL, /* the same with the size of the path's MTU */
+};
+
+enum try_outcome {
+	TRY_UNANSWERED,
+	TRY_ACCEPTED,
+	TRY_REFUSED, /* by a reset; a datagram: by "port unreachable" */
+	TRY_REJECTED, /* by another ICMP error, or by this host's kernel */
+	TRY_SKIPPED, /* this process could open no socket */
+};
+
+struct round_try {
+	enum try_kind kind;
+	uint32_t address;
+	uint16_t port;
+	enum try_outcome outcome; /* the driver sets it */
+};
+
+/* Zeroed at first. */
+struct rounds {
+	struct round_try tries[ROUND_TRIES_MAX]; /* read, after rounds_plan */
+	uint32_t try_count;
+	struct problems problems; /* read, after rounds_judge */
+	/* private: */
+	struct arena arena; /* of this round */
+	struct round_visit *visits;
+	struct map suspects; /* "SERVICE-ID NODE-ID" -> struct round_suspect */
+	uint64_t number;
+	char next_service[64];
+};
+
+void rounds_done(struct rounds *r);
+/* Plans the next round. Call rounds_judge before, unless it is the first. */
+void rounds_plan(struct rounds *r, const struct data_plane *d);
+/* Reads the outcomes of the round, and updates the problems. */
+void rounds_judge(struct rounds *r);
+#endif

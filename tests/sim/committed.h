@@ -1,0 +1,13 @@
+/* committed.h - a host's file raft/committed (applets/daemon/committed.h), and what checks it.
+ * Pure. */
+#ifndef SB_SIM_COMMITTED_H
+#define SB_SIM_COMMITTED_H
+#include "base/step.h"
+
+struct sim_committed {
+	struct event_start content;
+	uint64_t raft_id; /* in the file */
+	int is_open; /* the process has got past its recovery */
+	uint64_t shown_index, shown_id; /* what the last process had applied, under this raft id */
+};
+#endif

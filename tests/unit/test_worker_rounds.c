@@ -1,0 +1,172 @@
+/* Which ports, routes and tasks a node tries, and what it concludes. */
+#include <stdio.h>
+#include "applets/worker/network/private.h"
+#include "applets/worker/network/rounds.h"
+#include "unit.h"
+
+#define HOST(n) (0xc0000200U + (n))
+
+static struct data_plane tried_plane;
+static struct rounds tried;
+static enum try_outcome (*answer_of)(const struct round_try *t);
+
+static void begin_rounds(uint32_t own, uint32_t nodes)
+{
+	struct buf text;
+
+	rounds_done(&tried);
+	data_plane_init(&tried_plane);
+	buf_init(&text, 1 << 20);
+	buf_printf(&text, "{\"node\":\"N%u\",\"nodes\":[", own);
+	for (uint32_t i = 1; i <= nodes; i++)
+		buf_printf(&text, "%s{\"id\":\"N%u\",\"address\":\"192.0.2.%u\"}", i > 1 ? "," : "",
+			   i, i);
+	buf_add_str(&text, "]}");
+	data_plane_begin(&tried_plane);
+	data_plane_record(&tried_plane, buf_slice(&text));
+	data_plane_end(&tried_plane);
+	buf_done(&text);
+}
+
+/* more: members of the record, each with a comma in front. */
+static void publish_tried_port(unsigned port, const char *more)
+{
+	char text[1024];
+
+	(void)snprintf(
+		text, sizeof(text),
+		"{\"id\":\"S%u\",\"ports\":[{\"protocol\":\"tcp\",\"published\":%u,"
+		"\"service\":\"web\",\"backends\":[{\"task\":\"T1\",\"address\":\"10.0.0.3\","
+		"\"port\":80},{\"task\":\"T2\",\"address\":\"10.0.0.4\",\"port\":80}]}]%s}",
+		port, port, more);
+	data_plane_record(&tried_plane, slice_of(text));
+}
+
+static void end_rounds(void)
+{
+	rounds_done(&tried);
+	data_plane_done(&tried_plane);
+}
+
+static const char *play_rounds(int count)
+{
+	static char lines[4096];
+	struct buf text;
+
+	while (count--) {
+		rounds_plan(&tried, &tried_plane);
+		for (uint32_t i = 0; i < tried.try_count; i++)
+			tried.tries[i].outcome = answer_of(&tried.tries[i]);
+		rounds_judge(&tried);
+	}
+	buf_init(&text, PROBLEMS_TEXT_MAX);
+	problems_write(&tried.problems, &text);
+	(void)snprintf(lines, sizeof(lines), "%s", buf_str(&text));
+	buf_done(&text);
+	return lines;
+}
+
+static enum try_outcome accept_each_try(const struct round_try *t)
+{
+	(void)t;
+	return TRY_ACCEPTED;
+}
+
+static enum try_outcome refuse_each_try(const struct round_try *t)
+{
+	(void)t;
+	return TRY_REFUSED;
+}
+
+static enum try_outcome drop_at_third_host(const struct round_try *t)
+{
+	return t->address == HOST(3) && t->port == 8080 ? TRY_UNANSWERED : TRY_ACCEPTED;
+}
+
+static enum try_outcome reset_at_third_host(const struct round_try *t)
+{
+	return t->address == HOST(3) ? TRY_REFUSED : TRY_ACCEPTED;
+}
+
+TEST(a_port_is_a_problem_from_its_second_failure_until_it_works)
+{
+	begin_rounds(1, 3);
+	publish_tried_port(8080, "");
+	answer_of = drop_at_third_host;
+	CHECK_STR(play_rounds(1), "");
+	CHECK_STR(play_rounds(1),
+		  "port_unreached N3\tport 8080 of service web: its connections get no answer\n");
+	answer_of = reset_at_third_host;
+	CHECK_STR(play_rounds(1),
+		  "port_unreached N3\tport 8080 of service web: its connections are rejected\n");
+	answer_of = accept_each_try;
+	CHECK_STR(play_rounds(1), "");
+	end_rounds();
+}
+
+TEST(a_problem_ends_with_its_service_or_by_the_label)
+{
+	begin_rounds(1, 3);
+	answer_of = drop_at_third_host;
+	publish_tried_port(8080, "");
+	CHECK(*play_rounds(2));
+	publish_tried_port(8080, ",\"unprobed\":true");
+	CHECK_STR(play_rounds(1), "");
+	CHECK_INT(tried.try_count, 0);
+	publish_tried_port(8080, "");
+	CHECK(*play_rounds(2));
+	data_plane_record(&tried_plane, SLICE("{\"id\":\"S8080\"}"));
+	CHECK_STR(play_rounds(1), "");
+	end_rounds();
+}
+
+TEST(tasks_that_do_not_listen_are_named_after_a_minute)
+{
+	begin_rounds(1, 1);
+	publish_tried_port(8080, "");
+	answer_of = refuse_each_try;
+	CHECK_STR(play_rounds(ROUNDS_TO_LISTEN - 1), "");
+	CHECK_STR(play_rounds(1), "not_listening S8080\t80\n");
+	end_rounds();
+}
+
+TEST(a_closed_port_of_a_route_is_a_problem)
+{
+	begin_rounds(2, 3);
+	data_plane_record(&tried_plane, SLICE("{\"id\":\"R\",\"routes\":[\"name=r\\nport=80\\n"
+					      "listen=8080\\n\"]}"));
+	answer_of = drop_at_third_host;
+	CHECK_STR(play_rounds(2), "route_unreached N3\t8080\n");
+	end_rounds();
+}
+
+TEST(a_silent_node_is_named_instead_of_its_ports)
+{
+	struct mac mac = gateway_mac(HOST(3), 0);
+
+	begin_rounds(1, 3);
+	publish_tried_port(8080, "");
+	data_plane_silent(&tried_plane, (struct slice){ (const char *)mac.bytes, sizeof(mac) });
+	answer_of = drop_at_third_host;
+	CHECK_STR(play_rounds(2), "udp N3\n");
+	end_rounds();
+}
+
+TEST(rounds_stay_small_and_still_reach_each_service_of_a_large_swarm)
+{
+	int rounds = 0;
+
+	begin_rounds(2, 200);
+	for (unsigned port = 8000; port < 8100; port++)
+		publish_tried_port(port, "");
+	answer_of = drop_at_third_host;
+	while (rounds < 20 && !*play_rounds(1)) {
+		CHECK(tried.try_count <= ROUND_TRIES_FRESH + 9);
+		rounds++;
+	}
+	CHECK(rounds < 20);
+	/* The fault stays in the list while the other services have their turn. */
+	for (int i = 0; i < 20; i++)
+		CHECK(*play_rounds(1));
+	end_rounds();
+}
