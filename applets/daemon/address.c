@@ -5,8 +5,11 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 #include "codec/netmap.h"
+#include "docker/bridge.h"
 #include "io/file.h"
+#include "io/netlink.h"
 #include "io/sock.h"
+#include "net/fib.h"
 
 int address_full(struct arena *a, const char *option, const char *given, const char *fallback,
 		 const char **out, struct errmsg *msg)
@@ -35,40 +38,7 @@ void address_split(const char *text, uint32_t *address, uint16_t *port)
 	*port = (uint16_t)number;
 }
 
-int address_advertised(struct arena *a, const char *given, const char *fallback, const char **out,
-		       struct errmsg *msg)
-{
-	enum { MULTICAST = 224 };	/* first byte of multicast addresses; reserved ones and the
-					 * broadcast address are above */
-	uint32_t address = 0;
-	uint16_t port;
-	int err = address_full(a, "--advertise-addr", given, fallback, out, msg);
-
-	if (err < 0 || !given)
-		return err;
-	address_split(*out, &address, &port);
-	if (address >> 24 == 0 || address >> 24 >= MULTICAST)
-		return errmsg_set(msg, ERR_INVALID, "--advertise-addr %s: other nodes cannot "
-				  "connect to it: give an address of this host", given);
-	return 0;
-}
-
-int address_data_path(struct arena *a, const char *given, const char **out, struct errmsg *msg)
-{
-	char *text = given ? arena_new(a, 16) : NULL;
-	uint32_t address;
-
-	if (given && ipv4_parse(slice_of(given), &address) < 0 &&
-	    sock_interface(slice_of(given), &address) < 0)
-		return errmsg_set(msg, ERR_INVALID, "--data-path-addr %s: must be an IPv4 address, "
-				  "or an interface with such an address", given);
-	if (given)
-		ipv4_format(address, text);
-	*out = text;
-	return 0;
-}
-
-int address_is_local(const char *text)
+static int is_own_address(const char *text)
 {
 	uint32_t address = 0;
 	uint16_t port;
@@ -85,19 +55,133 @@ static const char *with_port(struct arena *a, uint32_t address, uint16_t port)
 	return arena_printf(a, "%s:%u", text, port);
 }
 
+static int check_reachable(const char *option, const char *given, uint32_t address,
+			   struct errmsg *msg)
+{
+	enum { MULTICAST = 224 };	/* first byte of multicast addresses; reserved ones and the
+					 * broadcast address are above */
+
+	if (address >> 24 == 0 || address >> 24 >= MULTICAST)
+		return errmsg_set(msg, ERR_INVALID, "%s %s: other nodes cannot connect to it: give "
+				  "an address of this host", option, given);
+	return 0;
+}
+
+int address_advertise(struct arena *a, const char *given, const char *fallback,
+		      struct manager_config *node, struct errmsg *msg)
+{
+	uint32_t address = 0, listen = 0;
+	uint16_t port, listen_port;
+	struct slice rest, host;
+	const char *full;
+
+	address_split(node->listen_addr, &listen, &listen_port);
+	if (!given && listen)
+		given = node->listen_addr;
+	if (address_full(a, "--advertise-addr", given, fallback, &full, msg) < 0)
+		return ERR_INVALID;
+	address_split(full, &address, &port);
+	if (given && check_reachable("--advertise-addr", given, address, msg) < 0)
+		return ERR_INVALID;
+	rest = slice_of(given ? given : fallback);
+	host = slice_cut(&rest, ':');
+	node->advertise_addr = with_port(a, address, rest.data ? port : listen_port);
+	node->advertise_fixed = !sock_is_local(address);
+	node->advertise_named = given && !node->advertise_fixed ? arena_str(a, host) : NULL;
+	(void)address_settle(a, node);	/* the caller saves the node */
+	return 0;
+}
+
+int address_data_path(struct arena *a, const char *given, struct manager_config *node,
+		      struct errmsg *msg)
+{
+	char *text = given ? arena_new(a, 16) : NULL;
+	uint32_t address = 0;
+
+	if (given && ipv4_parse(slice_of(given), &address) < 0 &&
+	    sock_interface(slice_of(given), &address) < 0)
+		return errmsg_set(msg, ERR_INVALID, "--data-path-addr %s: must be an IPv4 address, "
+				  "or an interface with such an address", given);
+	if (given && check_reachable("--data-path-addr", given, address, msg) < 0)
+		return ERR_INVALID;
+	if (given)
+		ipv4_format(address, text);
+	node->data_path_addr = text;
+	node->data_path_named = given && sock_is_local(address) ? text : "";
+	return 0;
+}
+
+/* Returns the name of the interface whose first address that is, or else the address as text. */
+static const char *name_for_address(struct arena *a, uint32_t address)
+{
+	struct ifreq list[256];
+	struct ifconf all = { .ifc_len = sizeof(list), .ifc_req = list };
+	int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	size_t count = ioctl(fd, SIOCGIFCONF, &all) < 0 ? 0 : (size_t)all.ifc_len / sizeof(*list);
+	char *text = arena_new(a, 16);
+	uint32_t first;
+
+	close(fd);
+	for (size_t i = 0; i < count; i++) {
+		if (sock_interface(slice_of(list[i].ifr_name), &first) == 0 && first == address)
+			return arena_str(a, slice_of(list[i].ifr_name));
+	}
+	ipv4_format(address, text);
+	return text;
+}
+
+int address_settle(struct arena *a, struct manager_config *node)
+{
+	uint32_t address = 0, usual = sock_own_address(ADDRESS_ANYWHERE);
+	uint16_t port;
+
+	if (node->advertise_named || !*node->advertise_addr)
+		return 0;
+	address_split(node->advertise_addr, &address, &port);
+	node->advertise_named = !node->advertise_fixed && usual && address != usual &&
+				sock_is_local(address) ? name_for_address(a, address) : "";
+	return 1;
+}
+
+int address_is_missing(const char *named)
+{
+	uint32_t address;
+
+	if (!named || !*named)
+		return 0;
+	if (ipv4_parse(slice_of(named), &address) == 0)
+		return !sock_is_local(address);
+	return sock_interface(slice_of(named), &address) < 0;
+}
+
+uint32_t address_named(const struct manager_config *node)
+{
+	uint32_t address = 0;
+	uint16_t port;
+
+	if (slice_of(node->data_path_named).len)
+		address_split(node->data_path_named, &address, &port);
+	else if (slice_of(node->advertise_named).len)
+		address_split(node->advertise_addr, &address, &port);
+	return address;
+}
+
 int address_follow(struct arena *a, struct manager_config *node)
 {
-	uint32_t old = 0, listen = 0, to = ADDRESS_ANYWHERE, own;
+	uint32_t old = 0, listen = 0, to = ADDRESS_ANYWHERE, own = 0;
+	struct slice named = slice_of(node->advertise_named);
 	uint16_t port, listen_port, any;
 
-	if (node->advertise_fixed || !*node->advertise_addr ||
-	    address_is_local(node->advertise_addr))
+	if (node->advertise_fixed || !*node->advertise_addr || is_own_address(node->advertise_addr))
 		return 0;
 	address_split(node->advertise_addr, &old, &port);
 	address_split(node->listen_addr, &listen, &listen_port);
 	if (node->contacts.count)
 		address_split(node->contacts.items[0], &to, &any);
-	own = sock_own_address(to);
+	if (named.len)
+		(void)sock_interface(named, &own);	/* an address is no interface's name */
+	else
+		own = sock_own_address(to);
 	if (own == 0 || own == old)
 		return 0;
 	node->advertise_addr = with_port(a, own, port);
@@ -123,20 +207,44 @@ const char *address_search_line(struct arena *a)
 	return found;
 }
 
+/* routes: the kernel's list. A default route does not count, nor do the halves that VPNs make of
+ * it. Neither do the bridges that an earlier swarm has left. */
+static int has_route_into(struct slice routes, uint32_t subnet, uint32_t bits)
+{
+	struct netlink_message message;
+	char name[IF_NAMESIZE];
+	struct fib_route route;
+	int is_gone;
+
+	while (netlink_next(&routes, &message)) {
+		if (fib_parse(&message, &route, &is_gone) == 0 && route.bits >= 8 &&
+		    fib_overlaps(&route, subnet, bits) &&
+		    !(if_indextoname((unsigned)route.index, name) &&
+		      slice_has_prefix(slice_of(name), BRIDGE_INTERFACE_PREFIX)))
+			return 1;
+	}
+	return 0;
+}
+
 const char *address_other_pool(void)
 {
-	struct ifreq list[64];
-	struct ifconf all = { .ifc_len = sizeof(list), .ifc_req = list };
-	int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-	size_t count = ioctl(fd, SIOCGIFCONF, &all) < 0 ? 0 : (size_t)all.ifc_len / sizeof(*list);
+	/* 10.0.0.0/14 has the first 1,024 networks of docker's pool. The last range is for tests of
+	 * devices (RFC 2544), and so in no office and at no provider. */
+	static const char *const pools[] = { "10.0.0.0/14", "10.208.0.0/12", "10.176.0.0/12",
+					     "10.112.0.0/12", "10.48.0.0/12", "198.18.0.0/15" };
+	enum { POOLS = sizeof(pools) / sizeof(*pools), ROUTES_BYTES_MAX = 16 << 20 };
+	struct buf request, routes;
+	uint32_t subnet, i = 0;
+	uint8_t bits;
 
-	close(fd);
-	for (size_t i = 0; i < count; i++) {
-		const struct sockaddr_in *own = (const void *)&list[i].ifr_addr;
-
-		/* 10.0.0.0/14 has the first 1,024 networks of docker's pool. */
-		if (ntohl(own->sin_addr.s_addr) >> 18 == 10 << 6)
-			return "10.208.0.0/12";
-	}
-	return NULL;
+	buf_init(&request, 256);
+	buf_init(&routes, ROUTES_BYTES_MAX);
+	fib_list(&request);
+	(void)netlink_list(NETLINK_LINKS, buf_slice(&request), &routes, NULL);	/* or a part */
+	while (i < POOLS && ipv4_parse_subnet(slice_of(pools[i]), &subnet, &bits) == 0 &&
+	       has_route_into(buf_slice(&routes), subnet, bits))
+		i++;
+	buf_done(&request);
+	buf_done(&routes);
+	return i == 0 ? NULL : pools[i < POOLS ? i : 1];
 }

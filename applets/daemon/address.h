@@ -11,27 +11,35 @@ enum { CLUSTER_PORT = 2377 };
  * address or the name of an interface. ERR_INVALID with a msg that names the option. */
 int address_full(struct arena *a, const char *option, const char *given, const char *fallback,
 		 const char **out, struct errmsg *msg);
-/* The same for --advertise-addr, to which other nodes connect: refuses 0.0.0.0, multicast and
- * broadcast addresses. */
-int address_advertised(struct arena *a, const char *given, const char *fallback, const char **out,
-		       struct errmsg *msg);
+/* Sets node's advertise_addr, advertise_fixed and advertise_named. given: --advertise-addr, which
+ * must not be 0.0.0.0, a multicast or a broadcast address. Without it, a listen_addr other than
+ * 0.0.0.0 counts, and else the fallback. The port defaults to that of listen_addr. */
+int address_advertise(struct arena *a, const char *given, const char *fallback,
+		      struct manager_config *node, struct errmsg *msg);
 /* Splits "ADDRESS:PORT", which address_full made. */
 void address_split(const char *text, uint32_t *address, uint16_t *port);
-/* Returns 1 if the address belongs to this host now. */
-int address_is_local(const char *text);
 /*
- * Follows a change of the host's addresses: if advertise_addr belonged to this host and no longer
- * does, replaces it by the address that this host now uses for packets to the first other manager;
- * the same in listen_addr if both were equal. Returns 1 after a change; 0: nothing to change, or no
- * route. Strings are in a.
+ * Follows a change of the host's addresses. If advertise_addr belonged to this host and no longer
+ * does, replaces it: a named address never, that of a named interface by the interface's new one,
+ * any other by the address that this host now uses for packets to the first other manager. The same
+ * in listen_addr if both were equal. Returns 1 after a change; 0: nothing to change, or no such
+ * address. Strings are in a.
  */
 int address_follow(struct arena *a, struct manager_config *node);
-/* Resolves --data-path-addr, an address or an interface; NULL stays NULL. 0, or ERR_INVALID with
- * msg. */
-int address_data_path(struct arena *a, const char *given, const char **out, struct errmsg *msg);
+/* Decides advertise_named if it is NULL: an address beside the default route, such as a VPN's,
+ * keeps to its interface. Returns 1 after a change. */
+int address_settle(struct arena *a, struct manager_config *node);
+/* Returns 1 if the host lacks the address or interface. named: may be NULL or "". */
+int address_is_missing(const char *named);
+/* Returns the address from which the node's networks send, if it was named; else 0. */
+uint32_t address_named(const struct manager_config *node);
+/* Sets node's data_path_addr and data_path_named from --data-path-addr, an address or an interface;
+ * NULL stays NULL. 0, or ERR_INVALID with msg. */
+int address_data_path(struct arena *a, const char *given, struct manager_config *node,
+		      struct errmsg *msg);
 /* Returns the line "search ..." of /etc/resolv.conf, in a; NULL: it has no such line. */
 const char *address_search_line(struct arena *a);
-/* Returns the address pool for a new swarm if docker's default would hide a network of this host;
+/* Returns the address pool for a new swarm if docker's default would hide a route of this host;
  * else NULL. Unlike docker's overlays, our bridges have their routes on the host. */
 const char *address_other_pool(void);
 #endif

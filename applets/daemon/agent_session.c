@@ -10,6 +10,7 @@
 #include <string.h>
 #include "applets/manager/authority.h"
 #include "applets/daemon/private.h"
+#include "applets/daemon/address.h"
 #include "base/mem.h"
 #include "io/log.h"
 #include "model/node.h"
@@ -76,6 +77,14 @@ static void on_removed(void *context)
 	daemon_removed(context);
 }
 
+/* A worker has the address from which it connects, so it must not connect from another one. */
+static int lacks_named_address(void *context)
+{
+	const struct daemon *d = context;
+
+	return address_is_missing(d->config->node.advertise_named);
+}
+
 /* ---- functions of private.h -------------------------------------------------------------- */
 
 void agent_session_begin(struct daemon *d)
@@ -95,6 +104,7 @@ void agent_session_begin(struct daemon *d)
 					       on_removed };
 	agent_client_init(&d->agent, &d->loop, &d->agent_handler, &d->channels,
 			  authority_manager_unit);
+	agent_client_wait_while(&d->agent, lacks_named_address);
 	agent_client_managers(&d->agent, &d->config->node.contacts);
 }
 

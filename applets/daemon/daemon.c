@@ -347,7 +347,7 @@ static void carry_out_effect(struct daemon *d, enum who who, const struct effect
 	case EFFECT_RESOLVER: task_files_resolver(&x->resolver); break;
 	case EFFECT_PUBLISH: network_publish(d, &x->publish); break;
 	case EFFECT_NETWORK: network_tell(d, &x->network); break;
-	case EFFECT_FIREWALL: network_firewall(d, x->firewall.open); break;
+	case EFFECT_FIREWALL: firewall_set(d, x->firewall.open); break;
 	case EFFECT_PROBE: network_probe(d, &x->probe); break;
 	case EFFECT_CONNECTIONS: connections_search(&d->connections, &x->connections); break;
 	case EFFECT_TUNNEL: network_tunnel(d, x->tunnel.is_needed); break;
@@ -475,6 +475,7 @@ static void make_machines(struct daemon *d)
 		.api_path = *d->config->api_path == '/' ? d->config->api_path : NULL,
 		.api_is_new = d->api_is_new, .program = &d->program.told, .transfer_port = port,
 		.left_files = buf_slice(&left_files), .tls = &d->tls_info,
+		.named_address = address_named(&d->config->node),
 		.tunnel_key = d->tunnel_key, .load = &d->exporter.load,
 		.problems = &d->own_problems.all }, seed);
 	buf_done(&left_files);
@@ -521,18 +522,32 @@ int daemon_listen(struct daemon *d, int (*serves)(struct slice method, struct sl
 
 /* ---- addresses ---------------------------------------------------------------- */
 
+static void await_address(struct daemon *d, const char *named)
+{
+	if (!address_is_missing(named)) {
+		problems_clear(&d->problems, PROBLEM_ADDRESS, named ? named : "");
+	} else if (!problems_find(&d->problems, PROBLEM_ADDRESS, named)) {
+		log_printf(LOG_WARNING, "this host lacks the node's address (%s): waiting for it",
+			   named);
+		problems_set(&d->problems, PROBLEM_ADDRESS, named, NULL);
+	}
+}
+
 /* Returns 1 if this node has a new address. */
 static int follow_address(struct daemon *d)
 {
 	struct daemon_config *c = d->config;
 	struct errmsg msg = { { 0 } };
+	int has_moved = address_follow(&d->arena, &c->node);
 
-	if (!address_follow(&d->arena, &c->node))
-		return 0;
-	log_printf(LOG_INFO, "this node's address is now %s", c->node.advertise_addr);
-	if (node_file_save(c->data_dir, &c->node, d->founder, &msg) < 0)
+	if (has_moved)
+		log_printf(LOG_INFO, "this node's address is now %s", c->node.advertise_addr);
+	if ((address_settle(&d->arena, &c->node) || has_moved) &&
+	    node_file_save(c->data_dir, &c->node, d->founder, &msg) < 0)
 		log_printf(LOG_ERROR, "%s", msg.text);
-	return 1;
+	await_address(d, c->node.advertise_named);
+	await_address(d, c->node.data_path_named);
+	return has_moved;
 }
 
 /* Restarts the node if its address has changed, because every connection used the old one. */
@@ -560,6 +575,8 @@ static void watch_addresses(struct daemon *d)
 
 	d->addresses = (struct loop_watch){ .call = on_addresses, .context = d };
 	d->addresses_timer = (struct loop_timer){ .call = on_addresses_timer, .context = d };
+	/* The address may have come since the daemon's start. */
+	loop_timer_set(&d->loop, &d->addresses_timer, loop_now_ms(&d->loop) + SETTLE_MS);
 	if (fd >= 0 && loop_watch(&d->loop, &d->addresses, fd, EPOLLIN) == 0)
 		return;
 	log_printf(LOG_WARNING, "cannot watch this host's addresses: changes take effect after a "
@@ -618,6 +635,7 @@ static void end_daemon(struct daemon *d)
 	backup_done(d);
 	jobs_done(d);
 	netlink_watch_stop(&d->links_watch);
+	firewall_stop(d);
 	if (d->rules_fd > 0)
 		close(d->rules_fd);
 	d->rules_fd = 0;

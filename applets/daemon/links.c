@@ -257,6 +257,7 @@ int links_start(struct daemon *d, struct errmsg *msg)
 	agent_server_init(&d->agents, &d->loop, &d->agents_handler, BEAT_MS, WINDOW_MS);
 	cluster_port_init(&d->port, &d->loop, &d->port_handler, &d->channels,
 			  authority_manager_unit);
+	d->port.awaits_address = !d->config->create;
 	return cluster_port_listen(&d->port, slice_of(d->config->node.listen_addr), msg);
 }
 

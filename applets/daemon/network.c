@@ -1,5 +1,5 @@
 /* The node's network: passes changes of its interfaces to the worker, and the worker's messages to
- * the kernel, the firewall, lb and dns. Implements the network part of private.h. */
+ * the kernel, lb and dns. Implements the network part of private.h. */
 #include "applets/daemon/private.h"
 #include <stdio.h>
 #include <sys/mman.h>
@@ -11,48 +11,6 @@
 #include "io/helper.h"
 #include "io/log.h"
 #include "io/spawn.h"
-#include "net/device.h"
-
-/*
- * Docker drops what is forwarded to a container from elsewhere, and so do hosts whose FORWARD
- * policy is DROP. An accept in a table of our own does not help, as a drop in any table is final.
- * DOCKER-USER is the chain that Docker leaves to others; without Docker the rules stand in FORWARD.
- * They come after the user's own rules, before a closing RETURN. Engines before 27.4 that restart
- * while containers run put another chain before DOCKER-USER. The iptables program knows which of
- * the kernel's two kinds of tables the engine uses. It waits 10 s at most for another program that
- * changes rules. The module has bridged packets pass netfilter. Podman turns forwarding on only for
- * its first container.
- */
-#define EACH_RULE "for match in '-o sb-+ -m conntrack --ctstate DNAT' " \
-	"'-i sb-+ -m conntrack --ctstate DNAT' '-i sb-+ -m physdev --physdev-is-bridged'; do "
-/* Containers send their DNS questions to this node, and other nodes the decrypted packets of
- * encrypted networks. */
-#define EACH_OWN_RULE "for match in '-i sb-+ -p udp --dport 53' '-i sb-+ -p tcp --dport 53' " \
-	"'-i " TUNNEL_INTERFACE " -p udp'; do "
-static const char *const firewall_scripts[] = {
-	"t() { iptables -w 10 \"$@\" 2>/dev/null; }; "
-	EACH_RULE "for chain in DOCKER-USER FORWARD; do "
-	"while t -D $chain $match -j ACCEPT; do :; done; done; done; "
-	EACH_OWN_RULE "while t -D INPUT $match -j ACCEPT; do :; done; done; exit 0",
-
-	"t() { iptables -w 10 \"$@\"; }; modprobe -q br_netfilter; chain=DOCKER-USER; "
-	"f=/proc/sys/net/ipv4/ip_forward; grep -q 1 $f || echo 1 >$f || exit 1; "
-	EACH_OWN_RULE "t -C INPUT $match -j ACCEPT 2>/dev/null || t -I INPUT $match -j ACCEPT || "
-	"exit 1; done; "
-	"if ! t -S $chain >/dev/null 2>&1; then chain=FORWARD; "
-	"elif t -S FORWARD | grep -m1 'j DOCKER' | grep -qv 'j DOCKER-USER'; then "
-	/* The engine moves that jump, too, and adds one if it finds none: so it must move in one
-	 * step. Without the jump, the engine is probably moving it just now. */
-	"j='FORWARD -j DOCKER-USER'; "
-	"m() { printf '*filter\\n-D %s\\n-I %s\\nCOMMIT\\n' \"$j\" \"$j\" | "
-	"iptables-restore -w 10 -n 2>/dev/null; }; "
-	"m || { sleep 1; m; } || { t -D $j; t -I $j; }; fi; "
-	EACH_RULE "t -C $chain $match -j ACCEPT 2>/dev/null && continue; "
-	"last=$(t -S $chain | grep -c '^-A'); "
-	"if [ $chain = FORWARD ]; then last=1; "
-	"elif ! t -S $chain | tail -n 1 | grep -q 'j RETURN$'; then last=$((last + 1)); fi; "
-	"t -I $chain $last $match -j ACCEPT || exit 1; done",
-};
 
 static void on_link_news(void *context, struct slice messages)
 {
@@ -165,22 +123,8 @@ void network_tell(struct daemon *d, const struct effect_network *x)
 	daemon_deliver(d, WORKER, &ev);
 }
 
-static void answer_firewall(struct daemon *d, const char *why)
-{
-	struct event ev = { .kind = EVENT_FIREWALL, .firewall = { slice_of(why) } };
-
-	daemon_deliver(d, WORKER, &ev);
-}
-
-static void on_firewall_done(struct loop_child *c, int status)
-{
-	answer_firewall(c->context, status == 0 ? "" : "iptables failed, or is not installed");
-}
-
-/* Starts a program and watches it for its exit. out: its output; -1: it is discarded. Returns 0 if
- * it cannot start. */
-static int start_program(struct daemon *d, struct loop_child *child, const char *path,
-			 const char *const *argv, int out)
+int network_start_program(struct daemon *d, struct loop_child *child, const char *path,
+			  const char *const *argv, int out)
 {
 	const int streams[] = { SPAWN_OURS, out < 0 ? SPAWN_NULL : out, SPAWN_NULL };
 	const struct spawn_program program = { .path = path, .argv = argv, .streams = streams,
@@ -194,15 +138,6 @@ static int start_program(struct daemon *d, struct loop_child *child, const char 
 	if (pid > 0)
 		loop_child(&d->loop, child, pid);
 	return pid > 0;
-}
-
-void network_firewall(struct daemon *d, int open_it)
-{
-	const char *argv[] = { "sh", "-c", firewall_scripts[open_it], NULL };
-
-	d->firewall.call = on_firewall_done;
-	if (!start_program(d, &d->firewall, "/bin/sh", argv, -1))
-		answer_firewall(d, "cannot start iptables");
 }
 
 void network_keyring(struct daemon *d, const struct effect_node *x)
@@ -277,7 +212,7 @@ void network_check(struct daemon *d, const struct effect_check *x)
 	d->check_id = x->id;
 	d->check_output = memfd_create("check", MFD_CLOEXEC);
 	d->check.call = on_check_done;
-	if (!start_program(d, &d->check, SPAWN_SELF, argv, d->check_output))
+	if (!network_start_program(d, &d->check, SPAWN_SELF, argv, d->check_output))
 		on_check_done(&d->check, -1);
 }
 

@@ -34,6 +34,9 @@ int node_file_parse(struct arena *a, struct slice text, struct manager_config *n
 	node->listen_addr = json_text(a, root, "ListenAddr");
 	node->advertise_addr = json_text(a, root, "AdvertiseAddr");
 	node->advertise_fixed = json_is_true(json_get(root, "AdvertiseFixed"));
+	node->advertise_named =
+		json_get(root, "AdvertiseNamed") ? json_text(a, root, "AdvertiseNamed") : NULL;
+	node->data_path_named = json_text(a, root, "DataPathNamed");
 	node->wishes = json_text(a, root, "Wishes");
 	node->contacts = (struct strings){ 0 };
 	for (const struct json *e = json_first(json_get(root, "Managers")); e; e = json_next(e))
@@ -84,6 +87,10 @@ void node_file_build(const struct manager_config *node, int founder, struct buf 
 	json_put_str(&w, "ListenAddr", node->listen_addr);
 	json_put_str(&w, "AdvertiseAddr", node->advertise_addr);
 	json_put_bool(&w, "AdvertiseFixed", node->advertise_fixed);
+	if (node->advertise_named)
+		json_put_str(&w, "AdvertiseNamed", node->advertise_named);
+	if (slice_of(node->data_path_named).len)
+		json_put_str(&w, "DataPathNamed", node->data_path_named);
 	if (founder && node->wishes)
 		json_put_str(&w, "Wishes", node->wishes);
 	put_contacts(&w, &node->contacts);

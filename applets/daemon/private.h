@@ -14,8 +14,9 @@
  *	api_tls.c  the API's port with TLS
  *	engine_calls.c    requests to the engine
  *	engine_choice.c   which engine the running daemon uses; engine_socket.c finds and stores it
- *	network.c  the kernel's network settings, the firewall; lb, dns and the tunnel
+ *	network.c  the kernel's network settings; lb, dns and the tunnel
  *	           (helper_process.c); the check of the network (doctor.c)
+ *	firewall.c the host's firewalls, and forwarding
  *	local_api.c    requests that the daemon itself answers
  *	local_node.c   what runs on a worker in the place of a manager
  *	recorder.c records the manager's input to a file
@@ -192,7 +193,14 @@ struct daemon {
 	int rules_fd;			/* of netlink_send_kept */
 	struct connections connections;
 	struct probe probe;
-	struct loop_child firewall;	/* changes it */
+	struct daemon_firewall {
+		struct loop_child script;	/* changes it */
+		int output;		/* the script's: descriptor of a file in memory */
+		struct loop_timer timer;	/* set while it is open */
+		uint64_t legacy;	/* the state of iptables-legacy before the script */
+		int has_vrrp;		/* likewise: a program speaks VRRP */
+		int has_seen_docker;	/* Docker has had its chain in iptables */
+	} firewall;
 	struct loop_child check;	/* of the network (doctor.c) */
 	uint64_t check_id;		/* of EFFECT_CHECK; 0: no check is running */
 	int check_output;		/* descriptor of a file in memory */
@@ -381,6 +389,12 @@ void agent_session_restart_own(struct daemon *d);
 /* Carries out EFFECT_NODE. */
 void agent_session_node(struct daemon *d, const struct effect_node *x);
 
+/* ---- firewall.c ---- */
+
+/* Carries out EFFECT_FIREWALL. While the firewall is open, a timer looks for changes. */
+void firewall_set(struct daemon *d, int open_it);
+void firewall_stop(struct daemon *d);
+
 /* ---- network.c ---- */
 
 /* Prepares lb, dns and the tunnel. 0 or an error with msg. */
@@ -392,8 +406,10 @@ void network_stop_helpers(struct daemon *d);
 void network_wipe(struct daemon *d);
 /* EFFECT_NETWORK. */
 void network_tell(struct daemon *d, const struct effect_network *x);
-/* EFFECT_FIREWALL. */
-void network_firewall(struct daemon *d, int open_it);
+/* Starts a program and watches it for its exit. out: its output; -1: it is discarded. Returns 0 if
+ * it cannot start. */
+int network_start_program(struct daemon *d, struct loop_child *child, const char *path,
+			  const char *const *argv, int out);
 /* Carries out EFFECT_PROBE. */
 void network_probe(struct daemon *d, const struct effect_probe *x);
 void network_traffic(struct daemon *d);

@@ -566,7 +566,7 @@ static int request_node(const struct daemon_config *c, struct arena *a, struct e
 static int check_new_node(const struct daemon_config *c, const struct start_options *o,
 			  const char *manager, int is_served, struct arena *a, struct errmsg *msg)
 {
-	const char *advertised;
+	struct manager_config advertised = { .listen_addr = "0.0.0.0:2377" };
 
 	if (!is_served && node_file_exists(c->data_dir))
 		return errmsg_set(msg, ERR_EXISTS, "this node is already part of a swarm: run it "
@@ -579,7 +579,7 @@ static int check_new_node(const struct daemon_config *c, const struct start_opti
 	if (manager && !o->token)
 		return errmsg_set(msg, ERR_INVALID, "a token is needed: 'swarmbox swarm join-token "
 				  "worker' on a manager prints the whole command");
-	if (address_advertised(a, o->advertise_addr, "0.0.0.0", &advertised, msg) < 0)
+	if (address_advertise(a, o->advertise_addr, "0.0.0.0", &advertised, msg) < 0)
 		return ERR_INVALID;
 	if (!is_served && check_engine(c, a, msg) < 0)
 		return ERR_UNAVAILABLE;
@@ -642,10 +642,8 @@ static int move_node(const struct daemon_config *c, const struct start_options *
 	if (err == 0)
 		err = address_full(a, "--listen-addr", o->listen_addr, node.listen_addr,
 				   &node.listen_addr, msg);
-	if (err == 0)
-		err = address_advertised(a, o->advertise_addr, node.advertise_addr,
-					 &node.advertise_addr, msg);
-	node.advertise_fixed = err == 0 && !address_is_local(node.advertise_addr);
+	if (err == 0 && (o->advertise_addr || o->listen_addr))
+		err = address_advertise(a, o->advertise_addr, node.advertise_addr, &node, msg);
 	if (err == 0)
 		err = node_file_save(c->data_dir, &node, founder, msg);
 	datadir_close(&dir);

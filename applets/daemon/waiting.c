@@ -140,13 +140,10 @@ static int take_addresses(struct daemon *d, const struct swarm_entry *e, struct 
 		err = address_full(&d->arena, "--listen-addr", text_given(e->listen_addr),
 				   "0.0.0.0", &node->listen_addr, msg);
 	if (err == 0)
-		err = address_advertised(&d->arena, text_given(e->advertise_addr), address,
-					 &node->advertise_addr, msg);
+		err = address_advertise(&d->arena, text_given(e->advertise_addr), address, node,
+					msg);
 	if (err == 0)
-		err = address_data_path(&d->arena, text_given(e->data_path_addr),
-					&node->data_path_addr, msg);
-	if (err == 0)
-		node->advertise_fixed = !address_is_local(node->advertise_addr);
+		err = address_data_path(&d->arena, text_given(e->data_path_addr), node, msg);
 	return err;
 }
 

@@ -37,6 +37,9 @@ struct manager_config {		/* all borrowed for the manager's life */
 	const char *advertise_addr;	/* "192.0.2.2:2377", "" if none was found */
 	int advertise_fixed;		/* it was never an address of this host, so the driver does
 					 * not replace it when the host's addresses change */
+	/* For the driver: the address or interface that advertise_addr keeps to; "": none, NULL:
+	 * not decided yet. And the address of --data-path-addr, if the host had it; else "". */
+	const char *advertise_named, *data_path_named;
 	/* The client's request for a new swarm: struct swarm_entry as JSON; NULL: docker's
 	 * defaults. */
 	const char *wishes;

@@ -4,6 +4,13 @@
 
 const char *const web_settings_volumes[] = { "wait", "leave", NULL };
 
+/* given: the value of an OPTION_FLAG. */
+static void add_flag_label(struct arena *a, struct labels *labels, const char *key, int given)
+{
+	if (given)
+		*labels = labels_with(a, labels, key, given == OPTION_YES ? "true" : "");
+}
+
 struct labels web_settings_labels(struct arena *a, const struct web_settings *s)
 {
 	static const char *const keys[] = { NOTIFY_LABEL, WEB_ADDRESS_LABEL, WEB_CERT_LABEL,
@@ -18,6 +25,8 @@ struct labels web_settings_labels(struct arena *a, const struct web_settings *s)
 	if (s->volumes.given)
 		labels = labels_with(a, &labels, VOLUMES_LABEL,
 				     s->volumes.value == VOLUMES_LEAVE ? "leave" : "");
-	return !s->is_on ? labels :
-	       labels_with(a, &labels, WEB_LABEL, s->is_on == OPTION_YES ? "true" : "");
+	add_flag_label(a, &labels, OPEN_INGRESS_LABEL, s->is_ingress_open);
+	add_flag_label(a, &labels, ROUTABLE_LABEL, s->is_routable);
+	add_flag_label(a, &labels, WEB_LABEL, s->is_on);
+	return labels;
 }

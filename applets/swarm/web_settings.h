@@ -4,11 +4,11 @@
 #include "applets/cli/option.h"
 #include "model/web.h"
 
-enum { WEB_SETTINGS_MAX = 6 };
+enum { WEB_SETTINGS_MAX = 8 };
 
 struct web_settings {
-	const char *texts[WEB_SETTINGS_MAX - 2];
-	int is_on;
+	const char *texts[4];
+	int is_on, is_ingress_open, is_routable;
 	struct option_number volumes;	/* enum volumes_mode */
 };
 
@@ -18,6 +18,11 @@ extern const char *const web_settings_volumes[];
 #define WEB_SETTINGS_OPTIONS(type) \
 	{ "notify", 0, OPTION_STRING, "URL", NULL, "Post alerts to this web hook", \
 	  offsetof(type, web.texts[0]), NULL }, \
+	{ "open-ingress", 0, OPTION_FLAG, NULL, NULL, \
+	  "Tasks reach each other in the ingress network, at any port", \
+	  offsetof(type, web.is_ingress_open), NULL }, \
+	{ "routable", 0, OPTION_FLAG, NULL, NULL, "Other hosts may route to tasks' addresses", \
+	  offsetof(type, web.is_routable), NULL }, \
 	{ "volumes", 0, OPTION_CHOICE, NULL, "wait", \
 	  "Whether a task waits for its volume's node, or leaves its data as in Docker", \
 	  offsetof(type, web.volumes), web_settings_volumes }, \

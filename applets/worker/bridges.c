@@ -150,6 +150,22 @@ static int is_bridge_in_use(struct worker *w, const struct task_bridge *n)
 	return 0;
 }
 
+void bridge_rebuild(struct worker *w, struct buf *messages)
+{
+	for (struct map_entry *e = map_first(&w->networks); e; e = map_next(e)) {
+		const struct task_bridge *n = e->value;
+
+		/* Podman has a bridge only while containers use it. */
+		if (n->presence != NET_PRESENT || n->removed || n->is_early || !n->spec ||
+		    (w->versions.is_podman && !is_bridge_in_use(w, n) &&
+		     !(n->spec->spec.ingress && podman_version(w) >= PODMAN_METRICS)))
+			continue;
+		if (data_plane_rebuild(&w->plane, n->id, messages))
+			effects_log(w->fx, LOG_WARNING, "network %s: its bridge was removed, and "
+				    "is created again", n->name);
+	}
+}
+
 /* Informs all tasks that wait for the network: it exists (err NULL), or cannot be created. */
 static void tell_waiting(struct worker *w, const struct task_bridge *n, const char *err)
 {

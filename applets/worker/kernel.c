@@ -2,6 +2,7 @@
  * computes. Implements the kernel part of private.h. */
 #include "applets/worker/private.h"
 #include <string.h>
+#include "net/firewall.h"
 #include "net/tunnel_rules.h"
 #include "net/nft.h"
 
@@ -13,6 +14,8 @@ enum {
 	/* The kernel refuses settings for an interface that the engine has just removed. Its news
 	 * of the removal arrive within this time, and end the refusal. */
 	LINK_NEWS_MS = 1000,
+	/* The engine removes a network's bridge before it reports the network's end. */
+	ENGINE_NEWS_MS = 2000,
 };
 
 void kernel_netmap(struct worker *w)
@@ -20,13 +23,26 @@ void kernel_netmap(struct worker *w)
 	w->plane_due = 1;
 }
 
-/* Notes what must be repaired after another program has removed rules, as a firewall's reload
- * does. */
-static void note_removed_rules(struct worker *w, const struct nft_change *c)
+/* Returns 1 if the change may close the host's firewall for us, or changes what it allows. */
+static int concerns_firewall(const struct nft_change *c)
 {
-	int is_any = !c->table.len;
-	int is_firewall = slice_is(c->table, "filter") &&
-			  (slice_is(c->chain, "DOCKER-USER") || slice_is(c->chain, "INPUT"));
+	if (c->is_inet)
+		return slice_is(c->table, "firewalld");
+	if (slice_is(c->table, FIREWALL_DOCKER_TABLE))
+		return slice_has_prefix(c->chain, FIREWALL_DOCKER_CHAIN);
+	if (!slice_is(c->table, "filter"))
+		return 0;
+	if (slice_is(c->chain, "INPUT") || slice_is(c->chain, "FORWARD") ||
+	    slice_is(c->chain, "DOCKER-USER"))
+		return c->is_removal || !c->is_rule;	/* a chain has a new policy */
+	return slice_is(c->chain, "ufw-user-input") || slice_has_prefix(c->chain, "IN_");
+}
+
+/* Notes what must be repaired after another program has changed rules, as a firewall's reload
+ * does. */
+static void note_changed_rules(struct worker *w, const struct nft_change *c)
+{
+	int is_any = !c->table.len, is_firewall = concerns_firewall(c);
 
 	if ((is_any || slice_is(c->table, DATA_PLANE_TABLE)) && w->plane.table == TABLE_MADE)
 		data_plane_repeat(&w->plane, NETLINK_RULES);
@@ -42,8 +58,13 @@ void kernel_links(struct worker *w, struct slice messages)
 
 	data_plane_links(&w->plane, messages);
 	while (netlink_next(&messages, &m)) {
-		if (nft_parse_change(&m, &change) == 0 && change.is_removal)
-			note_removed_rules(w, &change);
+		if (nft_parse_change(&m, &change) == 0)
+			note_changed_rules(w, &change);
+	}
+	if (w->plane.has_lost_bridge) {
+		w->plane.has_lost_bridge = 0;
+		w->rebuild_ms = w->now_ms + ENGINE_NEWS_MS;
+		worker_retry_at(w, w->rebuild_ms);
 	}
 	w->plane_due = 1;
 }
@@ -89,6 +110,11 @@ static void plan_next_attempt(struct worker *w, uint64_t age_ms)
 	worker_retry_at(w, w->plane_retry_ms);
 }
 
+static enum problem_kind problem_of_family(int family)
+{
+	return family == NETLINK_RULES ? PROBLEM_NFTABLES : PROBLEM_VXLAN;
+}
+
 void kernel_answered(struct worker *w, const struct event_network_done *ev)
 {
 	struct kernel_refusal *r = &w->refused[ev->family];
@@ -98,6 +124,7 @@ void kernel_answered(struct worker *w, const struct event_network_done *ev)
 			effects_log(w->fx, LOG_INFO, "the kernel accepts our %s again",
 				    ev->family == NETLINK_RULES ? "rules" : "settings");
 		*r = (struct kernel_refusal){ 0 };
+		problems_clear(&w->problems, problem_of_family(ev->family), NULL);
 		update_vips(w);
 		return;
 	}
@@ -108,6 +135,9 @@ void kernel_answered(struct worker *w, const struct event_network_done *ev)
 		r->is_lasting = 1;
 		log_kernel_refusal(w, ev);
 	}
+	if (r->is_lasting && !problems_find(&w->problems, problem_of_family(ev->family), NULL))
+		problems_set(&w->problems, problem_of_family(ev->family),
+			     arena_str(&w->fx->arena, ev->why), NULL);
 	update_vips(w);
 	data_plane_repeat(&w->plane, (enum netlink_family)ev->family);
 	plan_next_attempt(w, w->now_ms - r->since_ms);
@@ -115,6 +145,10 @@ void kernel_answered(struct worker *w, const struct event_network_done *ev)
 
 void kernel_retry(struct worker *w)
 {
+	if (w->rebuild_ms && w->now_ms >= w->rebuild_ms)
+		w->plane_due = 1;
+	else if (w->rebuild_ms)
+		worker_retry_at(w, w->rebuild_ms);
 	if (w->firewall_retry_ms && w->now_ms >= w->firewall_retry_ms)
 		kernel_check_firewall(w);
 	else if (w->firewall_retry_ms)
@@ -160,8 +194,18 @@ void kernel_check_firewall(struct worker *w)
 	w->plane_due = 1;
 }
 
-void kernel_firewall(struct worker *w, struct slice why)
+void kernel_firewall(struct worker *w, const struct event_firewall *ev)
 {
+	struct slice why = ev->why;
+
+	if (ev->has_changed) {
+		if (data_plane_is_needed(&w->plane))
+			kernel_check_firewall(w);
+		return;
+	}
+	buf_done(&w->firewall_rules);
+	buf_add_slice(&w->firewall_rules, ev->rules);
+	w->plane.ports_due = 1;
 	if (why.len && w->firewall_asked == FIREWALL_OPEN && !w->firewall_tries)
 		effects_log(w->fx, LOG_WARNING, "cannot open the host's firewall for the swarm's "
 			    "networks: %.*s", SLICE_ARGS(why));
@@ -258,6 +302,17 @@ static void forget_connections(struct worker *w, const struct buf *addresses,
 	x->addresses = memcpy(copy, addresses->data, addresses->len);
 }
 
+/* Reports what this host's routes and firewalls mean for the swarm. */
+static void review_host(struct worker *w)
+{
+	if (w->plane.routes_due) {
+		arena_done(&w->routes_arena);
+		w->routes = data_plane_routes(&w->plane, &w->routes_arena, &w->problems);
+	}
+	if (w->plane.ports_due)
+		data_plane_closed_ports(&w->plane, buf_slice(&w->firewall_rules), &w->problems);
+}
+
 int kernel_is_clean(const struct worker *w)
 {
 	return w->firewall == FIREWALL_SHUT && w->firewall_asked == FIREWALL_UNKNOWN;
@@ -277,8 +332,19 @@ void kernel_run(struct worker *w)
 	buf_init(&c.silent, MESSAGES_MAX);
 	repair_tunnel_rules(w);
 	data_plane_run(&w->plane, &c);
+	review_host(w);
+	if (w->rebuild_ms && w->now_ms >= w->rebuild_ms) {
+		w->rebuild_ms = 0;
+		if (w->engine == ENGINE_UP)	/* an engine that starts creates them itself */
+			bridge_rebuild(w, &c.links);
+	}
 	if (!c.links.len && !w->refused[NETLINK_LINKS].is_lasting)
 		w->refused[NETLINK_LINKS].is_open = 0;	/* the refused setting is needless now */
+	/* Each run repeats what was refused, as long as it is needed. */
+	if (!c.links.len)
+		problems_clear(&w->problems, PROBLEM_VXLAN, NULL);
+	if (!c.rules.len)
+		problems_clear(&w->problems, PROBLEM_NFTABLES, NULL);
 	send_to_kernel(w, NETLINK_LINKS, &c.links);
 	send_to_kernel(w, NETLINK_RULES, &c.rules);
 	run_firewall(w);

@@ -272,6 +272,10 @@ struct worker {
 	int firewall_again;		/* the firewall has changed since the request */
 	uint64_t firewall_retry_ms;	/* when to repeat a failed request; 0: not needed */
 	unsigned firewall_tries;
+	struct buf firewall_rules;	/* of the last answer */
+	struct arena routes_arena;	/* owns routes */
+	struct strings routes;		/* the host's, for the node's description */
+	uint64_t rebuild_ms;		/* when to look for removed bridges; 0: not needed */
 	/* tasks, networks and their data: */
 	struct map tasks, networks;
 	struct map payloads;		/* id -> data of a secret or config */
@@ -386,6 +390,8 @@ void bridge_doubt(struct worker *w, const struct task *t);
 void bridge_started(struct worker *w, const struct task *t);
 /* Handles a network's event: if a user has removed the network, perhaps with "docker system prune",
  * it is created again when it is needed. */
+/* Creates the bridges that the engine should have, and another program has removed. */
+void bridge_rebuild(struct worker *w, struct buf *messages);
 void bridge_event(struct worker *w, const struct docker_event *event);
 void bridge_pump(struct worker *w);
 void bridge_reply(struct worker *w, struct task_bridge *n, const struct event_engine_reply *ev);
@@ -506,7 +512,7 @@ void kernel_answered(struct worker *w, const struct event_network_done *ev);
 void kernel_retry(struct worker *w);
 /* Sets our firewall rules again, as after the engine's restart, which may put its rules first. */
 void kernel_check_firewall(struct worker *w);
-void kernel_firewall(struct worker *w, struct slice why);
+void kernel_firewall(struct worker *w, const struct event_firewall *ev);
 /* Stops new connections to the tasks of these nodes. */
 void kernel_silent(struct worker *w, struct slice peers);
 /* Sends the changed settings to the kernel. */

@@ -198,6 +198,7 @@ void status_describe(struct worker *w, const struct node_description *d)
 		now.installed_level = w->config.program->installed_level;
 		now.unit_lacks = w->config.program->unit_lacks;
 	}
+	now.routes = w->routes;
 	now.transfer_port = w->config.transfer_port;
 	if (w->described && model_equal(&node_description_table, &now, &w->description))
 		return;

@@ -32,6 +32,9 @@ struct worker *worker_new(const struct worker_config *config, uint64_t seed)
 	arena_init(&w->duties_arena);
 	holdings_init(w);
 	data_plane_init(&w->plane);
+	w->plane.named = config->named_address;
+	arena_init(&w->routes_arena);
+	buf_init(&w->firewall_rules, SIZE_MAX / 2);
 	add_left_files(w, config->left_files);
 	return w;
 }
@@ -61,6 +64,8 @@ void worker_free(struct worker *w)
 	attach_done(w);
 	lines_done(&w->events);
 	data_plane_done(&w->plane);
+	arena_done(&w->routes_arena);
+	buf_done(&w->firewall_rules);
 	problems_done(&w->problems);
 	mem_free(w);
 }
@@ -517,7 +522,7 @@ void worker_step(struct worker *w, const struct event *ev, struct effects *fx)
 		kernel_silent(w, ev->silent.peers);
 		break;
 	case EVENT_FIREWALL:
-		kernel_firewall(w, ev->firewall.why);
+		kernel_firewall(w, &ev->firewall);
 		break;
 	case EVENT_CHECKED: log_stream_checked(w, &ev->checked); break;
 	case EVENT_TRANSFER_ASKED: duties_asked(w, &ev->transfer_asked); break;

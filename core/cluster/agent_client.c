@@ -78,6 +78,10 @@ static void dial_manager(struct agent_client *a)
 {
 	if (a->manager_count == 0)
 		return;
+	if (a->must_wait && a->must_wait(a->handler->context)) {
+		redial_later(a);
+		return;
+	}
 	a->last = draw_manager(a);
 	a->frames = 0;
 	a->channel = channel_new(a->loop, a->channels, a);
@@ -219,6 +223,11 @@ void agent_client_init(struct agent_client *a, struct loop *l,
 	a->timer = (struct loop_timer){ .call = on_agent_timer, .context = a };
 	entropy_fill(&seed, sizeof(seed));
 	rng_init(&a->rng, seed);
+}
+
+void agent_client_wait_while(struct agent_client *a, int (*must_wait)(void *context))
+{
+	a->must_wait = must_wait;
 }
 
 void agent_client_done(struct agent_client *a)

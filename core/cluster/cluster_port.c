@@ -355,7 +355,8 @@ int cluster_port_listen(struct cluster_port *p, struct slice address, struct err
 	if (sock_parse_address(address, &host, &port) < 0)
 		return errmsg_set(msg, ERR_INVALID, "%.*s: must be ADDRESS:PORT, with an IPv4 "
 				  "address", SLICE_ARGS(address));
-	fd = sock_listen_tcp(host, port, msg);
+	fd = p->awaits_address ? sock_bind_ahead(host, port, 1, msg) :
+				 sock_listen_tcp(host, port, msg);
 	if (fd < 0)
 		return errmsg_prefix(msg, fd, "%.*s", SLICE_ARGS(address));
 	if (loop_watch(p->loop, &p->listener, fd, EPOLLIN) == 0)

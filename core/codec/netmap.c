@@ -244,6 +244,10 @@ void netmap_build(const struct netmap *map, struct buf *out)
 		json_put_str(&w, "node", map->node);
 	if (map->vxlan_port)
 		json_put_u64(&w, "vxlan_port", map->vxlan_port);
+	if (map->is_routable)
+		json_put_bool(&w, "routable", 1);
+	if (map->is_ingress_open)
+		json_put_bool(&w, "open_ingress", 1);
 	if (map->node_count)
 		build_nodes(map, &w);
 	put_name_list(&w, "routes", map->routes, map->route_count);
@@ -576,6 +580,8 @@ int netmap_parse(struct arena *a, struct slice text, struct netmap *map, struct 
 	(void)parse_text(&p, json_get(root, "node"), &result.node);	/* NULL: not stated */
 	(void)parse_port_number(json_get(root, "vxlan_port"), &result.vxlan_port);
 	result.no_vips = (uint8_t)json_is_true(json_get(root, "no_vips"));
+	result.is_routable = (uint8_t)json_is_true(json_get(root, "routable"));
+	result.is_ingress_open = (uint8_t)json_is_true(json_get(root, "open_ingress"));
 	err = parse_nodes(&p, json_get(root, "nodes"), &result);
 	if (err < 0)
 		return err;

@@ -1,6 +1,7 @@
 /* Implements io/netlink.h. The kernel processes messages before sendto returns, so all errors can
  * be read at once. */
 #include "io/netlink.h"
+#include <endian.h>
 #include <errno.h>
 #include <linux/filter.h>
 #include <linux/netfilter/nfnetlink.h>
@@ -11,8 +12,10 @@
 #include <sys/socket.h>
 #include <unistd.h>
 #include "net/link.h"
+#include "net/fib.h"
 
 enum {
+	LIST_MAX = 16 << 20,		/* bytes: 10,000 interfaces */
 	SEND_SPARE = 64 * 1024,		/* for what the kernel counts in addition to the messages */
 };
 
@@ -36,9 +39,13 @@ static int open_socket(int protocol, unsigned groups, struct errmsg *msg)
 }
 
 /* Returns 1 if the error only means that the requested state exists already. */
-static int is_harmless(int error, unsigned type)
+static int is_harmless(int error, const struct nlmsghdr *request)
 {
-	switch (type) {
+	switch (request->nlmsg_type) {
+	case RTM_NEWADDR:
+	case RTM_NEWROUTE:	/* of fib_restore */
+		return (request->nlmsg_flags & NLM_F_EXCL) &&
+		       (error == EEXIST || error == ENODEV || error == ENETDOWN);
 	case RTM_NEWLINK:
 		return error == EEXIST || error == ENODEV;
 	case RTM_SETLINK:
@@ -79,7 +86,7 @@ static int read_error(const struct netlink_message *m, struct errmsg *msg)
 	if (m->type != NLMSG_ERROR || m->payload.len < sizeof(answer))
 		return 0;
 	memcpy(&answer, m->payload.data, sizeof(answer));
-	if (answer.error == 0 || is_harmless(-answer.error, answer.msg.nlmsg_type))
+	if (answer.error == 0 || is_harmless(-answer.error, &answer.msg))
 		return 0;
 	if (m->flags & NLM_F_ACK_TLVS)
 		text = netlink_find((struct slice){ m->payload.data + sizeof(answer),
@@ -201,6 +208,29 @@ int netlink_ask(enum netlink_family family, struct slice request, struct buf *an
 	return err;
 }
 
+int netlink_list(enum netlink_family family, struct slice request, struct buf *answers,
+		 struct errmsg *msg)
+{
+	int fd = netlink_request(family, request, msg), err = 0;
+	struct netlink_message m = { 0 };
+
+	if (fd < 0)
+		return fd;
+	while (err == 0 && m.type != NLMSG_DONE) {	/* each recv makes the kernel continue */
+		char *to = buf_reserve(answers, NETLINK_RECEIVE_MAX);
+		ssize_t n = to ? recv(fd, to, NETLINK_RECEIVE_MAX, 0) : -1;
+		struct slice rest = { to, n > 0 ? (size_t)n : 0 };
+
+		if (n <= 0)
+			err = errmsg_set(msg, to ? ERR_IO : ERR_LIMIT, "netlink: incomplete list");
+		answers->len += rest.len;
+		while (err == 0 && netlink_next(&rest, &m))
+			err = read_error(&m, msg);
+	}
+	close(fd);
+	return err;
+}
+
 /* ---- watching ---- */
 
 /* Each topic has its own socket, because a socket reads only one list at a time. */
@@ -208,27 +238,31 @@ static const struct topic {
 	int protocol;
 	unsigned groups;
 	void (*list)(struct buf *out);	/* NULL: only changes */
+	uint16_t listed;	/* the type of its answers */
 } topics[NETLINK_TOPICS] = {
-	{ NETLINK_ROUTE, RTMGRP_LINK, link_list },
-	{ NETLINK_ROUTE, RTMGRP_IPV4_IFADDR, link_list_addresses },
-	{ NETLINK_NETFILTER, 1 << (NFNLGRP_NFTABLES - 1), NULL },
+	{ NETLINK_ROUTE, RTMGRP_LINK, link_list, RTM_NEWLINK },
+	{ NETLINK_ROUTE, RTMGRP_IPV4_IFADDR, link_list_addresses, RTM_NEWADDR },
+	{ NETLINK_ROUTE, RTMGRP_IPV4_ROUTE, fib_list, RTM_NEWROUTE },
+	{ NETLINK_ROUTE, RTMGRP_NEIGH, NULL, 0 },
+	{ NETLINK_NETFILTER, 1 << (NFNLGRP_NFTABLES - 1), NULL, 0 },
 };
 
-static int ask_for_all(int fd, const struct topic *topic)
+static int ask_for_all(int fd, void (*list)(struct buf *out))
 {
 	struct buf request;
 	ssize_t n;
 
 	buf_init(&request, 256);
-	topic->list(&request);
+	list(&request);
 	n = sendto(fd, request.data, request.len, 0, (const struct sockaddr *)&kernel,
 		   sizeof(kernel));
 	buf_done(&request);
 	return n < 0 ? ERR_IO : 0;
 }
 
-/* A notification has the sequence number of its request. Ours is 0; nft and iptables count. */
-static int ignore_own_changes(int fd)
+/* Of nftables, ignores our own changes: a notification has the sequence number of its request. Ours
+ * is 0; nft and iptables count. Of neighbours, ignores all but removals. */
+static int ignore_needless_news(int fd, int is_nftables)
 {
 	struct sock_filter code[] = {
 		BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct nlmsghdr, nlmsg_seq)),
@@ -236,9 +270,41 @@ static int ignore_own_changes(int fd)
 		BPF_STMT(BPF_RET | BPF_K, 0),
 		BPF_STMT(BPF_RET | BPF_K, UINT32_MAX),
 	};
+	const struct sock_filter removals[] = {
+		BPF_STMT(BPF_LD | BPF_H | BPF_ABS, offsetof(struct nlmsghdr, nlmsg_type)),
+		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, be16toh(RTM_DELNEIGH), 1, 0),
+	};
 	struct sock_fprog filter = { sizeof(code) / sizeof(code[0]), code };
 
+	if (!is_nftables)
+		memcpy(code, removals, sizeof(removals));
 	return setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof(filter));
+}
+
+/* The lost news may have been a removal, so the new list must arrive as a whole. */
+static void list_again(struct netlink_watch *w, const struct topic *topic, int fd)
+{
+	struct nlmsghdr whole = { sizeof(whole), NETLINK_WHOLE_LIST, topic->listed, 0, 0 };
+	struct buf request, all;
+	char *to;
+
+	buf_init(&request, 256);
+	buf_init(&all, LIST_MAX);
+	/* The news that remain are older than the list. */
+	while ((to = buf_reserve(&all, NETLINK_RECEIVE_MAX)) != NULL) {
+		ssize_t n = recv(fd, to, NETLINK_RECEIVE_MAX, 0);
+
+		if (n == 0 || (n < 0 && errno != ENOBUFS))
+			break;
+		all.len += n > 0 ? (size_t)n : 0;
+	}
+	topic->list(&request);
+	buf_add(&all, &whole, sizeof(whole));
+	/* If this fails, the next lost notification repeats it. */
+	if (netlink_list(NETLINK_LINKS, buf_slice(&request), &all, NULL) == 0)
+		w->call(w->context, buf_slice(&all));
+	buf_done(&request);
+	buf_done(&all);
 }
 
 static void on_messages(struct loop_watch *watch, uint32_t events)
@@ -254,9 +320,9 @@ static void on_messages(struct loop_watch *watch, uint32_t events)
 		w->call(w->context, (struct slice){ data, (size_t)n });
 	if (n >= 0 || errno != ENOBUFS)
 		return;
-	if (topic->list)	/* if this fails, the next lost notification repeats it */
-		(void)ask_for_all(watch->fd, topic);
-	else
+	if (topic->list)
+		list_again(w, topic, watch->fd);
+	else if (topic->protocol == NETLINK_NETFILTER)	/* of neighbours, one removal suffices */
 		w->call(w->context, (struct slice){ (const char *)&lost, sizeof(lost) });
 }
 
@@ -267,7 +333,8 @@ static int watch_topic(struct netlink_watch *w, int i, struct errmsg *msg)
 	if (fd < 0)
 		return topics[i].list ? fd : 0;		/* the kernel may lack nftables */
 	w->watches[i] = (struct loop_watch){ .call = on_messages, .context = w };
-	if ((topics[i].list ? ask_for_all(fd, &topics[i]) : ignore_own_changes(fd)) == 0 &&
+	if ((topics[i].list ? ask_for_all(fd, topics[i].list) :
+	     ignore_needless_news(fd, topics[i].protocol == NETLINK_NETFILTER)) == 0 &&
 	    loop_watch(w->loop, &w->watches[i], fd, EPOLLIN) == 0)
 		return 0;
 	errmsg_set(msg, ERR_IO, "netlink: %s", strerror(errno));
@@ -285,6 +352,12 @@ int netlink_watch_start(struct netlink_watch *w, struct loop *l, struct errmsg *
 	if (err < 0)
 		netlink_watch_stop(w);
 	return err;
+}
+
+void netlink_watch_bridges(struct netlink_watch *w)
+{
+	if (w->watches[0].events)	/* if it fails, the next call repeats it */
+		(void)ask_for_all(w->watches[0].fd, link_list_bridges);
 }
 
 void netlink_watch_stop(struct netlink_watch *w)

@@ -62,6 +62,20 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 		"its kernel lacks br_netfilter",
 		"Run 'modprobe br_netfilter' (OpenWrt: install kmod-br-netfilter; RHEL 10: "
 		"kernel-modules-extra). Until then names resolve to tasks, not to virtual IPs" },
+	[PROBLEM_FORWARDING] = { "forwarding", PROBLEM_WARNING,
+		"it forwards no packets, so containers reach no other network: $2",
+		"Run 'sysctl -w $1=1' there" },
+	[PROBLEM_CLOSED_PORT] = { "closed-port", PROBLEM_WARNING,
+		"$1",
+		"Run '$2' there" },
+	[PROBLEM_SUBNET] = { "subnet", PROBLEM_WARNING,
+		"the subnet of network $1 overlaps its route to $2",
+		"Create the network again, with another --subnet. Until then, either its tasks "
+		"or the hosts at these addresses cannot be reached from this node" },
+	[PROBLEM_ADDRESS] = { "address", PROBLEM_WARNING,
+		"it lacks its address ($1), and waits for it",
+		"Start the VPN, or give the host that address again. For another address, let "
+		"the node leave and join again" },
 
 	/* Names and the tunnel */
 	[PROBLEM_TUN] = { "tun", PROBLEM_WARNING,

@@ -25,6 +25,24 @@ static void read_vxlan(struct slice info, struct link *out)
 		out->vxlan_port = (uint8_t)port.data[0] * 256U + (uint8_t)port.data[1];
 }
 
+static unsigned read_lacks(struct slice attributes)
+{
+	struct slice info = netlink_find(attributes, IFLA_LINKINFO);
+	struct slice filter = netlink_find(netlink_find(info, IFLA_INFO_DATA),
+					   IFLA_BR_NF_CALL_IPTABLES);
+	struct slice all = netlink_find(netlink_find(netlink_find(attributes, IFLA_AF_SPEC),
+						     AF_INET), IFLA_INET_CONF);
+	uint32_t values[IPV4_DEVCONF_ROUTE_LOCALNET];	/* the first setting has the number 1 */
+
+	if (!slice_has_prefix(netlink_find(info, IFLA_INFO_KIND), "bridge") ||
+	    all.len < sizeof(values))
+		return 0;
+	memcpy(values, all.data, sizeof(values));
+	return (filter.len && !filter.data[0] ? LINK_LACKS_FILTER : 0U) |
+	       (values[IPV4_DEVCONF_ROUTE_LOCALNET - 1] ? 0U : LINK_LACKS_LOOPBACK) |
+	       (values[IPV4_DEVCONF_FORWARDING - 1] ? 0U : LINK_LACKS_FORWARDING);
+}
+
 int link_parse(const struct netlink_message *message, struct link *out)
 {
 	struct ifinfomsg info;
@@ -46,6 +64,7 @@ int link_parse(const struct netlink_message *message, struct link *out)
 		.gone = message->type == RTM_DELLINK,
 		.master = (int)netlink_find_u32(attributes, IFLA_MASTER),
 		.is_up = (info.ifi_flags & IFF_UP) != 0,
+		.lacks = read_lacks(attributes),
 		.mtu = netlink_find_u32(attributes, IFLA_MTU),
 	};
 	if (name.len == 0 || name.len > sizeof(out->name))
@@ -66,6 +85,44 @@ static size_t begin_link(struct buf *out, unsigned type, unsigned flags, struct 
 void link_list(struct buf *out)
 {
 	netlink_end(out, begin_link(out, RTM_GETLINK, NLM_F_DUMP, (struct ifinfomsg){ 0 }));
+}
+
+void link_list_bridges(struct buf *out)
+{
+	size_t begin = begin_link(out, RTM_GETLINK, NLM_F_DUMP, (struct ifinfomsg){ 0 });
+	size_t info = netlink_open(out, IFLA_LINKINFO);
+
+	netlink_put_str(out, IFLA_INFO_KIND, "bridge");
+	netlink_close(out, info);
+	netlink_end(out, begin);
+}
+
+void link_set_mtu(struct buf *out, int index, uint32_t mtu)
+{
+	size_t begin = begin_link(out, RTM_NEWLINK, 0, (struct ifinfomsg){ .ifi_index = index });
+
+	netlink_put_u32(out, IFLA_MTU, mtu);
+	netlink_end(out, begin);
+}
+
+/* setting: IPV4_DEVCONF_*. */
+static void put_ipv4_setting(struct buf *out, unsigned setting, uint32_t value)
+{
+	size_t families = netlink_open(out, IFLA_AF_SPEC), inet = netlink_open(out, AF_INET);
+	size_t settings = netlink_open(out, IFLA_INET_CONF);
+
+	netlink_put_u32(out, setting, value);
+	netlink_close(out, settings);
+	netlink_close(out, inet);
+	netlink_close(out, families);
+}
+
+void link_set_forwarding(struct buf *out, int index)
+{
+	size_t begin = begin_link(out, RTM_NEWLINK, 0, (struct ifinfomsg){ .ifi_index = index });
+
+	put_ipv4_setting(out, IPV4_DEVCONF_FORWARDING, 1);
+	netlink_end(out, begin);
 }
 
 void link_remove(struct buf *out, int index)
@@ -152,7 +209,7 @@ void link_add_vxlan(struct buf *out, const struct vxlan *vxlan)
 void link_set_bridge(struct buf *out, int bridge, struct mac address, int with_loopback)
 {
 	size_t begin = begin_link(out, RTM_NEWLINK, 0, turned_on(bridge));
-	size_t info, data, families, inet;
+	size_t info, data;
 
 	netlink_put(out, IFLA_ADDRESS, address.bytes, sizeof(address.bytes));
 	info = netlink_open(out, IFLA_LINKINFO);
@@ -161,13 +218,7 @@ void link_set_bridge(struct buf *out, int bridge, struct mac address, int with_l
 	netlink_put_u8(out, IFLA_BR_NF_CALL_IPTABLES, 1);
 	netlink_close(out, data);
 	netlink_close(out, info);
-	families = netlink_open(out, IFLA_AF_SPEC);
-	inet = netlink_open(out, AF_INET);
-	data = netlink_open(out, IFLA_INET_CONF);
-	netlink_put_u32(out, IPV4_DEVCONF_ROUTE_LOCALNET, with_loopback != 0);
-	netlink_close(out, data);
-	netlink_close(out, inet);
-	netlink_close(out, families);
+	put_ipv4_setting(out, IPV4_DEVCONF_ROUTE_LOCALNET, with_loopback != 0);
 	netlink_end(out, begin);
 }
 
@@ -188,6 +239,42 @@ void link_set_port(struct buf *out, int port, int is_vxlan)
 	}
 	netlink_close(out, settings);
 	netlink_end(out, begin);
+}
+
+int link_parse_unset_port(const struct netlink_message *message)
+{
+	struct slice settings, hairpin, suppress;
+	struct ifinfomsg info;
+
+	if (message->type != RTM_NEWLINK || message->payload.len < sizeof(info))
+		return 0;
+	memcpy(&info, message->payload.data, sizeof(info));
+	settings = netlink_find((struct slice){ message->payload.data + sizeof(info),
+						message->payload.len - sizeof(info) },
+				IFLA_PROTINFO);
+	hairpin = netlink_find(settings, IFLA_BRPORT_MODE);
+	suppress = netlink_find(settings, IFLA_BRPORT_NEIGH_SUPPRESS);
+	return info.ifi_family == AF_BRIDGE && hairpin.len && !hairpin.data[0] && suppress.len &&
+	       !suppress.data[0] ? info.ifi_index : 0;
+}
+
+int link_parse_lost_entry(const struct netlink_message *message, struct link_entry *out)
+{
+	struct slice attributes, address;
+	struct ndmsg entry;
+
+	if (message->type != RTM_DELNEIGH || message->payload.len < sizeof(entry))
+		return ERR_INVALID;
+	memcpy(&entry, message->payload.data, sizeof(entry));
+	attributes = (struct slice){ message->payload.data + sizeof(entry),
+				     message->payload.len - sizeof(entry) };
+	address = netlink_find(attributes, entry.ndm_family == AF_BRIDGE ? NDA_LLADDR : NDA_DST);
+	if (entry.ndm_family == AF_INET6 || address.len < sizeof(out->address))
+		return ERR_INVALID;
+	memcpy(&out->address, address.data + address.len - sizeof(out->address),
+	       sizeof(out->address));
+	*out = (struct link_entry){ entry.ndm_ifindex, be32toh(out->address) };
+	return 0;
 }
 
 static size_t begin_neighbour(struct buf *out, unsigned type, struct ndmsg neighbour)

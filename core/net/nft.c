@@ -95,6 +95,102 @@ static const char *name_of(const struct nft_set *set)
 	return set->name ? set->name : ANONYMOUS_NAME;
 }
 
+/* The nft program's notes on a set or rule (libnftnl, udata.h) have a byte for the type, one for
+ * the length, and numbers in host byte order. */
+enum {
+	NOTE_KEY_ORDER = 0, NOTE_DATA_ORDER = 1, NOTE_KEY_TYPEOF = 3, NOTE_DATA_TYPEOF = 4,
+	NOTE_COMMENT = 0, ORDER_HOST = 1, ORDER_NETWORK = 2, NOTES_MAX = 128,
+};
+
+/* An expression of the nft program that gives a set its type: its kind, and what it loads. */
+struct typeof_note {
+	uint32_t kind, count, values[5];
+};
+
+enum { KIND_PAYLOAD = 7, KIND_CT = 12, KIND_CONCATENATION = 13 };
+
+/* "ct original zone", "ether saddr", "tcp ackseq", "@th,96,32" and "udp dport" */
+static const struct typeof_note typeof_zone = { KIND_CT, 2, { NFT_CT_ZONE, 0 } },
+				typeof_mac = { KIND_PAYLOAD, 2, { 17, 2 } },
+				typeof_acknowledged = { KIND_PAYLOAD, 2, { 8, 4 } },
+				typeof_vxlan_id = { KIND_PAYLOAD, 5, { 0, 0, 3, 96, 32 } },
+				typeof_port = { KIND_PAYLOAD, 2, { 6, 2 } };
+
+static size_t open_note(struct buf *notes, uint32_t type)
+{
+	buf_add(notes, (const char[]){ (char)type, 0 }, 2);
+	return notes->len;
+}
+
+static void close_note(struct buf *notes, size_t begin)
+{
+	notes->data[begin - 1] = (char)(notes->len - begin);
+}
+
+static void add_number_note(struct buf *notes, uint32_t type, uint32_t number)
+{
+	size_t begin = open_note(notes, type);
+
+	buf_add(notes, &number, sizeof(number));
+	close_note(notes, begin);
+}
+
+static void add_typeof_note(struct buf *notes, uint32_t type, const struct typeof_note *of)
+{
+	size_t whole = open_note(notes, type), values;
+
+	add_number_note(notes, 0, of->kind);
+	values = open_note(notes, 1);
+	for (uint32_t i = 0; i < of->count; i++)
+		add_number_note(notes, i, of->values[i]);
+	close_note(notes, values);
+	close_note(notes, whole);
+}
+
+static void add_vxlan_note(struct buf *notes)
+{
+	size_t whole = open_note(notes, NOTE_KEY_TYPEOF), parts;
+
+	add_number_note(notes, 0, KIND_CONCATENATION);
+	parts = open_note(notes, 1);
+	add_typeof_note(notes, 0, &typeof_vxlan_id);
+	add_typeof_note(notes, 1, &typeof_port);
+	close_note(notes, parts);
+	close_note(notes, whole);
+}
+
+static void put_set_notes(struct buf *out, const struct nft_set *set)
+{
+	int key_is_zone = set->key_type == NFT_TYPE_ZONE;
+	int data_is_zone = set->data_type == NFT_TYPE_ZONE;
+	struct buf notes;
+
+	buf_init(&notes, NOTES_MAX);
+	if (key_is_zone || data_is_zone) {
+		add_number_note(&notes, NOTE_KEY_ORDER, key_is_zone ? ORDER_HOST : ORDER_NETWORK);
+		add_number_note(&notes, NOTE_DATA_ORDER, key_is_zone ? ORDER_NETWORK : ORDER_HOST);
+		add_typeof_note(&notes, NOTE_KEY_TYPEOF, key_is_zone ? &typeof_zone : &typeof_mac);
+		add_typeof_note(&notes, NOTE_DATA_TYPEOF, key_is_zone ? &typeof_mac : &typeof_zone);
+	} else if (set->key_type == NFT_TYPE_COUNT) {
+		add_number_note(&notes, NOTE_KEY_ORDER, ORDER_HOST);
+	} else if (set->key_type == NFT_TYPE_ACKNOWLEDGED) {
+		add_number_note(&notes, NOTE_KEY_ORDER, ORDER_NETWORK);
+		add_typeof_note(&notes, NOTE_KEY_TYPEOF, &typeof_acknowledged);
+	} else if (set->key_type == NFT_TYPE_VXLAN) {
+		add_vxlan_note(&notes);
+	}
+	if (notes.len)
+		netlink_put(out, NFTA_SET_USERDATA, notes.data, notes.len);
+	buf_done(&notes);
+}
+
+static uint32_t stored_type(enum nft_type type)
+{
+	if (type == NFT_TYPE_VXLAN)
+		return NFT_TYPE_INTEGER << 6 | NFT_TYPE_PORT;
+	return (uint32_t)(type < 0 && type != NFT_TYPE_VERDICT ? NFT_TYPE_INTEGER : type);
+}
+
 static size_t begin_set(struct buf *out, const char *table, const struct nft_set *set,
 			uint32_t flags)
 {
@@ -104,12 +200,13 @@ static size_t begin_set(struct buf *out, const char *table, const struct nft_set
 	netlink_put_str(out, NFTA_SET_NAME, name_of(set));
 	netlink_put_be32(out, NFTA_SET_ID, set->id);
 	netlink_put_be32(out, NFTA_SET_FLAGS, flags);
-	netlink_put_be32(out, NFTA_SET_KEY_TYPE, (uint32_t)set->key_type);
+	netlink_put_be32(out, NFTA_SET_KEY_TYPE, stored_type(set->key_type));
 	netlink_put_be32(out, NFTA_SET_KEY_LEN, set->key_bytes);
 	if (set->data_bytes) {
-		netlink_put_be32(out, NFTA_SET_DATA_TYPE, (uint32_t)set->data_type);
+		netlink_put_be32(out, NFTA_SET_DATA_TYPE, stored_type(set->data_type));
 		netlink_put_be32(out, NFTA_SET_DATA_LEN, set->data_bytes);
 	}
+	put_set_notes(out, set);
 	return begin;
 }
 
@@ -213,13 +310,34 @@ void nft_remove_element(struct buf *out, const char *table, const struct nft_set
 
 /* ---- rules ---- */
 
-void nft_rule_begin(struct nft_rule *rule, struct buf *out, const char *table, const char *chain)
+static void begin_rule_message(struct nft_rule *rule, struct buf *out, unsigned flags,
+			       const char *table, const char *chain)
 {
 	rule->out = out;
-	rule->message = begin_message(out, NFT_MSG_NEWRULE, NLM_F_CREATE | NLM_F_APPEND);
+	rule->message = begin_message(out, NFT_MSG_NEWRULE, NLM_F_CREATE | flags);
 	netlink_put_str(out, NFTA_RULE_TABLE, table);
 	netlink_put_str(out, NFTA_RULE_CHAIN, chain);
+}
+
+void nft_rule_begin(struct nft_rule *rule, struct buf *out, const char *table, const char *chain)
+{
+	begin_rule_message(rule, out, NLM_F_APPEND, table, chain);
 	rule->expressions = netlink_open(out, NFTA_RULE_EXPRESSIONS);
+}
+
+void nft_rule_begin_first(struct nft_rule *rule, struct buf *out, const char *table,
+			  const char *chain, const char *comment)
+{
+	size_t n = strlen(comment) + 1;
+	struct buf notes;
+
+	buf_init(&notes, NOTES_MAX);
+	buf_add(&notes, (const char[]){ NOTE_COMMENT, (char)n }, 2);
+	buf_add(&notes, comment, n);
+	begin_rule_message(rule, out, 0, table, chain);
+	netlink_put(out, NFTA_RULE_USERDATA, notes.data, notes.len);
+	rule->expressions = netlink_open(out, NFTA_RULE_EXPRESSIONS);
+	buf_done(&notes);
 }
 
 void nft_rule_end(struct nft_rule *rule)
@@ -319,14 +437,25 @@ void nft_destination_type(struct nft_rule *rule, uint32_t to)
 		{ NFTA_FIB_FLAGS, NFTA_FIB_F_DADDR }, { 0 } });
 }
 
-void nft_equal(struct nft_rule *rule, uint32_t from, const void *data, size_t n)
+static void add_comparison(struct nft_rule *rule, uint32_t how, uint32_t from, const void *data,
+			   size_t n)
 {
 	struct expression e = open_expression(rule, "cmp");
 
 	netlink_put_be32(rule->out, NFTA_CMP_SREG, from);
-	netlink_put_be32(rule->out, NFTA_CMP_OP, NFT_CMP_EQ);
+	netlink_put_be32(rule->out, NFTA_CMP_OP, how);
 	put_value(rule->out, NFTA_CMP_DATA, data, n);
 	close_expression(rule, e);
+}
+
+void nft_equal(struct nft_rule *rule, uint32_t from, const void *data, size_t n)
+{
+	add_comparison(rule, NFT_CMP_EQ, from, data, n);
+}
+
+void nft_differs(struct nft_rule *rule, uint32_t from, const void *data, size_t n)
+{
+	add_comparison(rule, NFT_CMP_NEQ, from, data, n);
 }
 
 void nft_mask(struct nft_rule *rule, uint32_t from, uint32_t bits)
@@ -399,13 +528,23 @@ void nft_reject(struct nft_rule *rule, int is_tcp)
 	close_expression(rule, e);
 }
 
-void nft_verdict(struct nft_rule *rule, int verdict)
+static void add_verdict(struct nft_rule *rule, int verdict, const char *chain)
 {
 	struct expression e = open_expression(rule, "immediate");
 
 	netlink_put_be32(rule->out, NFTA_IMMEDIATE_DREG, NFT_REG_VERDICT);
-	put_verdict(rule->out, NFTA_IMMEDIATE_DATA, verdict, NULL);
+	put_verdict(rule->out, NFTA_IMMEDIATE_DATA, verdict, chain);
 	close_expression(rule, e);
+}
+
+void nft_verdict(struct nft_rule *rule, int verdict)
+{
+	add_verdict(rule, verdict, NULL);
+}
+
+void nft_goto(struct nft_rule *rule, const char *chain)
+{
+	add_verdict(rule, NFT_GOTO, chain);
 }
 
 /* ---- notifications ---- */
@@ -415,6 +554,30 @@ static struct slice find_nft_name(struct slice attributes, unsigned type)
 	struct slice name = netlink_find(attributes, type);
 
 	return slice_cut(&name, '\0');
+}
+
+void nft_list_rules(struct buf *out, const char *table)
+{
+	size_t begin = begin_message(out, NFT_MSG_GETRULE, NLM_F_DUMP);
+
+	netlink_put_str(out, NFTA_RULE_TABLE, table);
+	netlink_end(out, begin);
+}
+
+int nft_parse_listed(const struct netlink_message *message, struct nft_listed *out)
+{
+	struct slice rest = message->payload, notes;
+
+	if (message->type != (NFNL_SUBSYS_NFTABLES << 8 | NFT_MSG_NEWRULE) ||
+	    rest.len < sizeof(struct nfgenmsg))
+		return ERR_INVALID;
+	rest.data += sizeof(struct nfgenmsg);
+	rest.len -= sizeof(struct nfgenmsg);
+	*out = (struct nft_listed){ .chain = find_nft_name(rest, NFTA_RULE_CHAIN) };
+	notes = netlink_find(rest, NFTA_RULE_USERDATA);
+	if (notes.len > 2 && notes.data[0] == NOTE_COMMENT)
+		out->comment = slice_cut(&(struct slice){ notes.data + 2, notes.len - 2 }, '\0');
+	return 0;
 }
 
 int nft_parse_change(const struct netlink_message *message, struct nft_change *out)
@@ -427,15 +590,20 @@ int nft_parse_change(const struct netlink_message *message, struct nft_change *o
 		return 0;
 	}
 	if (NFNL_SUBSYS_ID(message->type) != NFNL_SUBSYS_NFTABLES || type > NFT_MSG_DELSETELEM ||
-	    rest.len < sizeof(struct nfgenmsg) || rest.data[0] != NFPROTO_IPV4)
+	    rest.len < sizeof(struct nfgenmsg) ||
+	    (rest.data[0] != NFPROTO_IPV4 && rest.data[0] != NFPROTO_INET))
 		return ERR_INVALID;
 	rest.data += sizeof(struct nfgenmsg);
 	rest.len -= sizeof(struct nfgenmsg);
 	/* Tables, chains, rules, sets and elements each have three types: NEW, GET and DEL. All
 	 * name their table in the same attribute. */
 	*out = (struct nft_change){ .table = find_nft_name(rest, NFTA_TABLE_NAME),
-				    .is_removal = type % 3 == NFT_MSG_DELTABLE };
-	if (type == NFT_MSG_DELRULE)
+				    .is_removal = type % 3 == NFT_MSG_DELTABLE,
+				    .is_rule = type / 3 == NFT_MSG_NEWRULE / 3,
+				    .is_inet = message->payload.data[0] == NFPROTO_INET };
+	if (out->is_rule)
 		out->chain = find_nft_name(rest, NFTA_RULE_CHAIN);
+	if (type / 3 == NFT_MSG_NEWCHAIN / 3)
+		out->chain = find_nft_name(rest, NFTA_CHAIN_NAME);
 	return 0;
 }

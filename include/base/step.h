@@ -204,6 +204,8 @@ struct event_network_done {	/* the answer to EFFECT_NETWORK */
 
 struct event_firewall {		/* the answer to EFFECT_FIREWALL */
 	struct slice why;	/* it failed; empty: it is as wanted */
+	struct slice rules;	/* what the host's firewalls allow: see net/firewall.h */
+	int has_changed;	/* 1: no answer, but news: the firewall should be opened again */
 };
 
 struct event_connected {	/* an answer to CONNECTIONS_REPORT */

@@ -58,6 +58,7 @@ struct agent_client {		/* all private */
 	const struct agent_client_handler *handler;
 	const struct channel_config *channels;
 	const char *manager_unit;
+	int (*must_wait)(void *context);	/* of agent_client_wait_while */
 	struct rng rng;
 	struct agent_manager managers[AGENT_MANAGERS_MAX];
 	uint32_t manager_count;
@@ -77,6 +78,8 @@ struct agent_client {		/* all private */
 void agent_client_init(struct agent_client *a, struct loop *l,
 		       const struct agent_client_handler *handler,
 		       const struct channel_config *channels, const char *manager_unit);
+/* Makes no attempt while the function returns 1. It gets the handler's context. */
+void agent_client_wait_while(struct agent_client *a, int (*must_wait)(void *context));
 /* Sends the queued messages as far as possible without waiting, and closes; no callback. */
 void agent_client_done(struct agent_client *a);
 /* Replaces the list of managers, each "ADDRESS:PORT". Keeps an existing connection, even if its

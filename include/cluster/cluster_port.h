@@ -68,7 +68,8 @@ struct cluster_port_handler {
 
 struct port_guest;
 
-struct cluster_port {		/* all private */
+struct cluster_port {		/* private, except the first */
+	int awaits_address;	/* set before cluster_port_listen: the host may get it later */
 	struct loop *loop;
 	const struct cluster_port_handler *handler;
 	const struct channel_config *channels;

@@ -124,6 +124,8 @@ struct netmap {
 	/* Only in the record of the nodes: */
 	uint16_t vxlan_port;		/* UDP; 0: the standard port */
 	uint8_t no_vips;		/* the receiving node's kernel translates no virtual IPs */
+	uint8_t is_routable;		/* other hosts may route into the networks */
+	uint8_t is_ingress_open;	/* tasks reach each other in the ingress network */
 	/* Only in the record of a service: */
 	const char **routes;		/* the service's routes, as texts (applets/spec/route.h) */
 	uint32_t route_count;

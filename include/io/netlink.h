@@ -28,12 +28,16 @@ int netlink_ask(enum netlink_family family, struct slice request, struct buf *an
 /* Sends one request. Returns a socket with the answers, which the caller closes, or an error. */
 int netlink_request(enum netlink_family family, struct slice request, struct errmsg *msg);
 
-enum { NETLINK_TOPICS = 3 };
+/* Appends all answers to a request for a list. Same errors, and ERR_LIMIT. */
+int netlink_list(enum netlink_family family, struct slice request, struct buf *answers,
+		 struct errmsg *msg);
 
-/* Reports all interfaces and IPv4 addresses, and then every change. Also reports what other
- * programs change in nftables. */
+enum { NETLINK_TOPICS = 5 };
+
+/* Reports all interfaces, IPv4 addresses and routes, and then every change. Also reports removed
+ * neighbours, and what other programs change in nftables. */
 struct netlink_watch {
-	/* messages: for net/link.h and nft_parse_change; valid during the call */
+	/* messages: for net/link.h, net/fib.h and nft_parse_change; valid during the call */
 	void (*call)(void *context, struct slice messages);
 	void *context;
 	struct loop *loop;	/* private */
@@ -42,6 +46,8 @@ struct netlink_watch {
 
 /* Starts watching; set w->call and w->context first. 0, or ERR_IO with msg. */
 int netlink_watch_start(struct netlink_watch *w, struct loop *l, struct errmsg *msg);
+/* Reports the bridges again: see link_list_bridges. Does nothing if w was not started. */
+void netlink_watch_bridges(struct netlink_watch *w);
 /* Stops watching. Does nothing if w was not started. */
 void netlink_watch_stop(struct netlink_watch *w);
 #endif

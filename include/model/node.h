@@ -56,6 +56,7 @@ struct node_description {
 	struct engine_description engine;
 	struct tls_info tls_info;
 	const char *swarmbox_version;	/* NULL: from before `swarmbox upgrade` */
+	struct strings routes;	/* private subnets to which the host has routes */
 	const char *tunnel_key;	/* internal: for encrypted networks (`key` in codec/netmap.h) */
 	uint64_t transfer_port;	/* internal: its cluster port; 0: its version has no transfers */
 	uint64_t level;		/* of its binary, see node_level */

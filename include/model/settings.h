@@ -31,6 +31,8 @@
 #define ZONE_LABEL	       "swarmbox.zone"
 #define LEVEL_HOLD_LABEL       "swarmbox.level.hold"
 #define NOTIFY_LABEL	       "swarmbox.notify"
+#define OPEN_INGRESS_LABEL     "swarmbox.open-ingress"
+#define ROUTABLE_LABEL	       "swarmbox.routable"
 #define VOLUMES_LABEL	       "swarmbox.volumes"
 #define WEB_LABEL	       "swarmbox.web"
 #define WEB_ADDRESS_LABEL      "swarmbox.web.addr"
@@ -81,6 +83,7 @@ struct settings {
 	/* of the swarm */
 	int holds_level;
 	const char *notify_url;
+	int is_ingress_open, is_routable;
 	int volumes_mode; /* enum volumes_mode */
 	int has_web;
 	const char *web_address, *web_cert, *web_name;

@@ -13,11 +13,15 @@ enum {
 	VXLAN_PORT = 4789,	/* UDP, RFC 7348, section 5 */
 };
 
+/* Settings of link_set_bridge and link_set_forwarding that an interface lacks. */
+enum { LINK_LACKS_FILTER = 1, LINK_LACKS_LOOPBACK = 2, LINK_LACKS_FORWARDING = 4 };
+
 struct link {
 	int index;
 	int gone;		/* the kernel reports its removal */
 	int master;		/* index of its bridge, or 0 */
 	int is_up;
+	unsigned lacks;		/* LINK_LACKS_* */
 	uint32_t mtu;
 	uint32_t vxlan_id, vxlan_local, vxlan_port;	/* of a VXLAN device; else 0 */
 	char name[LINK_NAME_MAX + 1];
@@ -29,7 +33,12 @@ struct link {
 int link_parse(const struct netlink_message *message, struct link *out);
 /* Requests a list of all interfaces. */
 void link_list(struct buf *out);
+/* Requests only the bridges. The kernel sends no news of some of their settings. */
+void link_list_bridges(struct buf *out);
 void link_remove(struct buf *out, int index);
+void link_set_mtu(struct buf *out, int index, uint32_t mtu);
+/* Lets the host forward the packets that come by the interface. */
+void link_set_forwarding(struct buf *out, int index);
 
 struct link_address {
 	int index;		/* of its interface */
@@ -64,6 +73,10 @@ void link_set_bridge(struct buf *out, int bridge, struct mac address, int with_l
  * sender. */
 void link_set_port(struct buf *out, int port, int is_vxlan);
 
+/* Reads a bridge's message about a port. Returns the port's index if it lacks the settings of
+ * link_set_port for either kind of port; else 0. */
+int link_parse_unset_port(const struct netlink_message *message);
+
 /* Sends frames for this MAC address through the VXLAN device to the node `remote`. remote 0: the
  * device drops them. */
 void link_forward(struct buf *out, int vxlan, struct mac address, uint32_t remote);
@@ -74,4 +87,12 @@ void link_neighbour_remove(struct buf *out, int bridge, uint32_t address);
 /* The same for an IPv6 address. mac NULL: removes it. */
 void link_neighbour_ipv6(struct buf *out, int bridge, const uint8_t address[16],
 			 const struct mac *mac);
+
+/* What link_neighbour or link_forward has set, or the kernel has learned. */
+struct link_entry {
+	int index;		/* of its interface */
+	uint32_t address;	/* of a neighbour; else the last four bytes of the MAC address */
+};
+/* Reads the news of an entry's removal. 0, or ERR_INVALID: the message is about something else. */
+int link_parse_lost_entry(const struct netlink_message *message, struct link_entry *out);
 #endif

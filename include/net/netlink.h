@@ -42,6 +42,10 @@ struct netlink_message {
 	struct slice payload;	/* the family's header and the attributes */
 };
 
+/* A message of our own. After lost news, it begins a complete list of one kind of object, which
+ * fills the rest of the messages. Its flags are the list's type, such as RTM_NEWLINK. */
+enum { NETLINK_WHOLE_LIST = 15 };	/* the kernel reserves the types below 16, and uses 4 */
+
 /* Removes the next message from *rest. 1 with a message; 0 at the end, or if the rest is not a
  * message. */
 int netlink_next(struct slice *rest, struct netlink_message *message);

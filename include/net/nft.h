@@ -14,12 +14,19 @@
  * only stores them. */
 enum nft_type {
 	NFT_TYPE_INTEGER = 4, NFT_TYPE_ADDRESS = 7, NFT_TYPE_MAC = 9, NFT_TYPE_PROTOCOL = 12,
-	NFT_TYPE_PORT = 13, NFT_TYPE_MARK = 19,
+	NFT_TYPE_PORT = 13, NFT_TYPE_INTERFACE = 41,
+	NFT_TYPE_INTERFACE_PAIR = NFT_TYPE_INTERFACE << 6 | NFT_TYPE_INTERFACE,
 	NFT_TYPE_ADDRESS_PAIR = NFT_TYPE_ADDRESS << 6 | NFT_TYPE_ADDRESS,
 	NFT_TYPE_ADDRESS_PORT = NFT_TYPE_ADDRESS << 6 | NFT_TYPE_PORT,
 	NFT_TYPE_PROTOCOL_PORT = NFT_TYPE_PROTOCOL << 6 | NFT_TYPE_PORT,
 	NFT_TYPE_PROTOCOL_PORT_ADDRESS = NFT_TYPE_PROTOCOL_PORT << 6 | NFT_TYPE_ADDRESS,
 	NFT_TYPE_VERDICT = -256,
+	/* Ours, for the nft program an integer with a note. Without it the program prints a set
+	 * that it cannot read again, or numbers with their bytes reversed. */
+	NFT_TYPE_ZONE = -1,	/* a conntrack zone; the other side of its map is a MAC address */
+	NFT_TYPE_COUNT = -2,	/* the key of a map for nft_count */
+	NFT_TYPE_ACKNOWLEDGED = -3,	/* the key of a set: TCP's acknowledgment number */
+	NFT_TYPE_VXLAN = -4,	/* the key of a set: VXLAN's id with the next byte, and the port */
 };
 
 /* A set, or a map if data_bytes is not 0. A set without a name belongs to one rule and needs an id
@@ -84,10 +91,12 @@ void nft_ct(struct nft_rule *rule, uint32_t key, int original, uint32_t to);
 void nft_ct_write(struct nft_rule *rule, uint32_t key, int original, uint32_t from);
 /* Loads the type of the destination address: RTN_LOCAL, ... */
 void nft_destination_type(struct nft_rule *rule, uint32_t to);
-/* Loads one byte: 1 if the route to the destination uses the interface that the packet came by. */
+/* Loads 0 unless the route to the destination uses the interface that the packet came by. */
 void nft_destination_is_nearby(struct nft_rule *rule, uint32_t to);
 /* Continues with the rule only if the register holds these bytes (at most 16). */
 void nft_equal(struct nft_rule *rule, uint32_t from, const void *data, size_t n);
+/* Continues with the rule only if the register holds other bytes. */
+void nft_differs(struct nft_rule *rule, uint32_t from, const void *data, size_t n);
 /* Keeps only these of the register's first 32 bits. */
 void nft_mask(struct nft_rule *rule, uint32_t from, uint32_t bits);
 /* Adds the value to a dynamic set. Ends the rule if the set has the value already, or is full. */
@@ -104,12 +113,29 @@ void nft_masquerade(struct nft_rule *rule);
 void nft_reject(struct nft_rule *rule, int is_tcp);
 /* Decides about the packet: NF_DROP or NF_ACCEPT. */
 void nft_verdict(struct nft_rule *rule, int verdict);
+/* Continues in another chain, without a return. */
+void nft_goto(struct nft_rule *rule, const char *chain);
+
+/* ---- the tables of other programs ---- */
+
+/* Begins a rule that comes first in its chain, and has a comment. */
+void nft_rule_begin_first(struct nft_rule *rule, struct buf *out, const char *table,
+			  const char *chain, const char *comment);
+/* Requests all rules of the table. */
+void nft_list_rules(struct buf *out, const char *table);
+struct nft_listed {
+	struct slice chain, comment;
+};
+/* Parses an answer to nft_list_rules. 0, or ERR_INVALID: the message is not a rule. */
+int nft_parse_listed(const struct netlink_message *message, struct nft_listed *out);
 
 /* What a notification is about. An empty name: perhaps all, as after lost notifications. */
 struct nft_change {
 	struct slice table, chain;
 	int is_removal;
+	int is_rule;	/* else a table, chain, set or element */
+	int is_inet;	/* the table has the family inet, not ip */
 };
-/* Parses a notification. 0, or ERR_INVALID: the message is not about a table of family ip. */
+/* Parses a notification. 0, or ERR_INVALID: the message is not about a table that sees IPv4. */
 int nft_parse_change(const struct netlink_message *message, struct nft_change *out);
 #endif

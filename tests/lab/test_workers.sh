@@ -15,7 +15,9 @@ ids() { for i; do d "$i" ps -q --filter label=com.docker.swarm.service.name=web 
 
 lab_begin 5
 
-check "init" sb 1 init --advertise-addr "$(address 1)"
+# A node follows the address of a named interface.
+join() { sb "$1" join --advertise-addr eth0 "${@:2}"; }
+check "init" sb 1 init --advertise-addr eth0
 worker=$(token 1 worker)
 manager=$(token 1 manager)
 

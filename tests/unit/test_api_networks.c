@@ -276,3 +276,17 @@ TEST(network_remove)
 	CHECK_INT(api_fake_call(&fake, "POST", "/networks/create", OVERLAY("back")), 201);
 	api_fake_done(&fake);
 }
+
+TEST(a_new_subnet_avoids_the_nodes_routes_unless_they_cover_the_pool)
+{
+	api_fake_init(&fake);
+	api_fake_put(&fake, OBJECT_NODE, "{\"ID\":\"n2\",\"Description\":{\"SwarmboxRoutes\":"
+		     "[\"10.0.0.0/16\",\"10.0.3.0/24\",\"10.1.0.0/24\"]}}");
+	CHECK_INT(api_fake_call(&fake, "POST", "/networks/create", OVERLAY("a")), 201);
+	CHECK_STR(LIST_AT(&network_of_name("a")->spec.ipam.config, struct ipam_config, 0)->subnet,
+		  "10.1.1.0/24");
+	api_fake_put(&fake, OBJECT_NODE, "{\"ID\":\"n3\",\"Description\":{\"SwarmboxRoutes\":"
+		     "[\"10.0.0.0/8\"]}}");
+	CHECK_INT(api_fake_call(&fake, "POST", "/networks/create", OVERLAY("b")), 201);
+	api_fake_done(&fake);
+}

@@ -312,3 +312,22 @@ TEST(ipv4_both_ways)
 		CHECK_STR(text, good[i].text);
 	}
 }
+
+/* A node of level 1 reads only "ports", and would open such a port at all addresses. */
+TEST(a_port_with_an_address_is_not_among_the_others)
+{
+	static const char text[] = "{\"bound_ports\":[{\"protocol\":\"tcp\",\"published\":80,"
+		"\"address\":\"127.0.0.1\",\"service\":\"a\",\"backends\":[]}]}";
+	struct netmap map;
+	struct arena a;
+	struct buf out;
+
+	arena_init(&a);
+	buf_init(&out, 4096);
+	CHECK_INT(netmap_parse(&a, unit_guard_text(text), &map, NULL), 0);
+	CHECK_INT(map.ports[0].address, 0x7f000001);
+	netmap_build(&map, &out);
+	CHECK_STR(buf_str(&out), text);
+	buf_done(&out);
+	arena_done(&a);
+}

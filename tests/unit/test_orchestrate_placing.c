@@ -518,3 +518,27 @@ TEST(many_new_tasks_get_each_slot_and_address_once_and_spread_evenly)
 	map_done(&slots);
 	world_free(w);
 }
+
+TEST(tasks_that_wait_for_a_node_hold_no_address)
+{
+	struct world *w = world_new(1);
+	struct cluster c = *state_cluster(&w->state);
+	struct slice entry;
+	struct txn txn;
+
+	c.level = LEVEL_OWN;
+	txn_init(&txn, w->now_ns);
+	txn_put(&txn, OBJECT_CLUSTER, &c);
+	CHECK_INT(txn_finish(&txn, &entry), 0);
+	CHECK_INT(state_apply(&w->state, ++w->index, entry, NULL, NULL, NULL), 0);
+	txn_done(&txn);
+	world_node(w, "n1");
+	world_network(w, "net", "10.9.0.0/29", 0);
+	world_create(w, "stuck", SERVICE(4, "a", NET("net")
+		     PLACEMENT("\"Constraints\":[\"node.labels.ssd==1\"]"), ""), NULL);
+	world_create(w, "web", SERVICE(1, "a", NET("net"), ""), NULL);
+	CHECK_STR(task_address_text(w, 1, 0), "");
+	CHECK_INT(world_task(w, 1)->status.state, TASK_PENDING);
+	CHECK_STR(task_address_text(w, 5, 0), "10.9.0.4/29");
+	world_free(w);
+}

@@ -27,10 +27,10 @@ TEST(the_firewall_is_set_again_if_the_engine_restarts_during_the_request)
 	CHECK_INT(count_firewall_requests(&w), 1);
 	kernel_check_firewall(&w);
 	CHECK_INT(count_firewall_requests(&w), 0);
-	kernel_firewall(&w, SLICE(""));
+	kernel_firewall(&w, &(struct event_firewall){ .why = SLICE("") });
 	CHECK_INT(count_firewall_requests(&w), 1);
 	CHECK(!kernel_is_clean(&w));
-	kernel_firewall(&w, SLICE(""));
+	kernel_firewall(&w, &(struct event_firewall){ .why = SLICE("") });
 	CHECK_INT(count_firewall_requests(&w), 0);
 	CHECK(kernel_is_clean(&w));
 	data_plane_done(&w.plane);
@@ -103,7 +103,7 @@ TEST(a_failed_firewall_is_tried_every_ten_seconds)
 
 	for (int i = 0; i < 30; i++) {
 		w->firewall_asked = FIREWALL_OPEN;
-		kernel_firewall(w, SLICE("iptables failed"));
+		kernel_firewall(w, &(struct event_firewall){ .why = SLICE("iptables failed") });
 	}
 	CHECK(w->firewall_retry_ms > w->now_ms && w->firewall_retry_ms <= w->now_ms + 10000);
 	close_refused_worker();

@@ -4,6 +4,7 @@
 #include <linux/rtnetlink.h>
 #include <string.h>
 #include "applets/worker/network/data_plane.h"
+#include "net/fib.h"
 #include "unit.h"
 
 #define MAP(more_nodes) \
@@ -498,5 +499,69 @@ TEST(an_encrypted_network_is_connected_when_the_tunnel_exists)
 	CHECK_INT(count_messages(&p.out.links, RTM_NEWLINK), 0);
 	data_plane_leave(&p.d);
 	CHECK(!data_plane_needs_tunnel(&p.d));
+	close_plane(&p);
+}
+
+/* The kernel's news of a route have the form of the request. */
+static void tell_route(struct plane *p, struct fib_route route, uint16_t type)
+{
+	struct buf news;
+
+	buf_init(&news, 256);
+	fib_restore(&news, &route);
+	memcpy(news.data + offsetof(struct nlmsghdr, nlmsg_type), &type, sizeof(type));
+	data_plane_links(&p->d, buf_slice(&news));
+	buf_done(&news);
+}
+
+TEST(a_network_that_hides_a_route_of_the_host_is_a_problem)
+{
+	const struct fib_route office = { 0x0a000000, 16, 0, 2 };
+	struct problems problems = { 0 };
+	struct plane p;
+	struct arena a;
+
+	arena_init(&a);
+	open_plane(&p);
+	make_network(&p);
+	tell_link(&p, 2, "eth0", 0, 0);
+	tell_route(&p, (struct fib_route){ 0x0a000100, 24, 0, 5 }, RTM_NEWROUTE);
+	run_plane(&p);
+	CHECK_INT(data_plane_routes(&p.d, &a, &problems).count, 0);
+	tell_route(&p, office, RTM_NEWROUTE);
+	CHECK_STR(data_plane_routes(&p.d, &a, &problems).items[0], "10.0.0.0/16");
+	CHECK_STR(problems_find(&problems, PROBLEM_SUBNET, "NET1")->detail, "10.0.0.0/16");
+	tell_route(&p, office, RTM_DELROUTE);
+	CHECK_INT(data_plane_routes(&p.d, &a, &problems).count + problems.items.count, 0);
+	problems_done(&problems);
+	close_plane(&p);
+	arena_done(&a);
+}
+
+TEST(a_bridges_removed_route_is_restored)
+{
+	struct plane p;
+
+	open_plane(&p);
+	make_network(&p);
+	run_plane(&p);
+	tell_route(&p, (struct fib_route){ 0x0a000100, 24, 0, 5 }, RTM_DELROUTE);
+	run_plane(&p);
+	CHECK_INT(count_messages(&p.out.links, RTM_NEWROUTE), 1);
+	close_plane(&p);
+}
+
+TEST(a_device_whose_removal_was_not_reported_is_created_again)
+{
+	struct nlmsghdr whole = { sizeof(whole), NETLINK_WHOLE_LIST, RTM_NEWLINK, 0, 0 };
+	struct plane p;
+
+	open_plane(&p);
+	make_network(&p);
+	run_plane(&p);
+	data_plane_links(&p.d, (struct slice){ (const char *)&whole, sizeof(whole) });
+	tell_link(&p, 7, "sb-NET1", 0, 0);
+	run_plane(&p);
+	CHECK(memmem(p.out.links.data, p.out.links.len, "sv-NET1", 7));
 	close_plane(&p);
 }

@@ -77,12 +77,33 @@ static int compare_bases(const void *a, const void *b)
 	return (x > y) - (x < y);
 }
 
-/* Returns the subnets of all networks, sorted, so that choose_in looks at each of them once. */
-static struct prefix *sorted_subnets(const struct state *s, struct arena *a, uint32_t *count)
+/* Appends the subnets to which the nodes have routes; list NULL: only counts them. */
+static void list_node_routes(const struct state *s, struct prefix *list, uint32_t *count)
 {
-	struct prefix *list = arena_array(a, s->objects[OBJECT_NETWORK].count + 1, sizeof(*list));
+	for (struct map_entry *e = state_first(s, OBJECT_NODE); e; e = map_next(e)) {
+		const struct node *n = state_entry(e);
+		const struct strings *routes = &n->description.routes;
 
+		for (uint32_t i = 0; i < routes->count; i++) {
+			if (!list || prefix_parse(routes->items[i], &list[*count]) == 0)
+				++*count;
+		}
+	}
+}
+
+/* Returns the subnets of all networks, and with_routes those of the nodes' routes. They are sorted,
+ * so that choose_in looks at each of them once. */
+static struct prefix *sorted_subnets(const struct state *s, int with_routes, struct arena *a,
+				     uint32_t *count)
+{
+	uint32_t room = 1;
+	struct prefix *list;
+
+	list_node_routes(s, NULL, &room);
+	list = arena_array(a, s->objects[OBJECT_NETWORK].count + room, sizeof(*list));
 	*count = 0;
+	if (with_routes)
+		list_node_routes(s, list, count);
 	for (struct map_entry *e = state_first(s, OBJECT_NETWORK); e; e = map_next(e)) {
 		const struct network *n = state_entry(e);
 		const struct ipam_config *config = ipam_of(&n->spec);
@@ -116,16 +137,20 @@ static int choose_subnet(const struct state *s, const struct cluster *c, struct 
 {
 	struct prefix pool = { 10U << 24, 8 };
 	uint32_t used_count, count = c ? c->default_addr_pool.count : 0;
-	const struct prefix *used = sorted_subnets(s, a, &used_count);
 
 	out->bits = c && c->subnet_size ? (unsigned)c->subnet_size : 24;
-	for (uint32_t i = 0; i < count; i++) {
-		if (prefix_parse(c->default_addr_pool.items[i], &pool) == 0 &&
-		    pool.bits <= out->bits && choose_in(used, used_count, pool, out) == 0)
+	/* A route may cover the whole pool. */
+	for (int with_routes = 1; with_routes >= 0; with_routes--) {
+		const struct prefix *used = sorted_subnets(s, with_routes, a, &used_count);
+
+		for (uint32_t i = 0; i < count; i++) {
+			if (prefix_parse(c->default_addr_pool.items[i], &pool) == 0 &&
+			    pool.bits <= out->bits && choose_in(used, used_count, pool, out) == 0)
+				return 0;
+		}
+		if (count == 0 && choose_in(used, used_count, pool, out) == 0)
 			return 0;
 	}
-	if (count == 0 && choose_in(used, used_count, pool, out) == 0)
-		return 0;
 	return errmsg_set(msg, ERR_LIMIT, "could not find an available, non-overlapping IPv4 "
 			  "address pool among the defaults to assign to the network");
 }

@@ -634,7 +634,13 @@ static void derive_nodes(struct netmap_feed *f, const struct state *s)
 	arena_init(&a);
 	map.nodes = arena_array(&a, s->objects[OBJECT_NODE].count, sizeof(*map.nodes));
 	list_netmap_nodes(s, &map);
-	map.vxlan_port = state_cluster(s) ? (uint16_t)state_cluster(s)->data_path_port : 0;
+	if (state_cluster(s)) {
+		const struct settings set = settings_of_swarm(&state_cluster(s)->spec);
+
+		map.vxlan_port = (uint16_t)state_cluster(s)->data_path_port;
+		map.is_routable = (uint8_t)set.is_routable;
+		map.is_ingress_open = (uint8_t)set.is_ingress_open;
+	}
 	remember_nodes(f, s, map.nodes);
 	set_record(f, "", &map);
 	arena_done(&a);
@@ -710,7 +716,7 @@ static int may_change_record(const struct netmap_feed *f, const struct change *c
 
 void netmap_note(struct netmap_feed *f, const struct change *change)
 {
-	if (change->kind == OBJECT_NODE)
+	if (change->kind == OBJECT_NODE || change->kind == OBJECT_CLUSTER)
 		f->nodes_due = 1;
 	else if (change->kind == OBJECT_SERVICE)
 		map_set(&f->due, slice_of(change->id), NULL);

@@ -78,13 +78,27 @@ static const char *give_addresses(struct scheduler *p, struct task *t)
 {
 	struct errmsg msg = { { 0 } };
 
-	if (t->status.state != TASK_NEW)
+	if (t->networks_attachments.count ||
+	    pools_attach(p->pools, state_service(p->turn->state, t->service_id), t, &msg) == 0)
 		return NULL;
-	if (pools_attach(p->pools, state_service(p->turn->state, t->service_id), t, &msg) < 0)
-		return arena_str(p->turn->arena, slice_of(msg.text));
-	t->status.state = TASK_PENDING;
-	t->status.message = "pending task scheduling";
-	return NULL;
+	return arena_str(p->turn->arena, slice_of(msg.text));
+}
+
+/* A task gets its addresses with its node, so that waiting tasks cannot fill a network. But a
+ * leader of level 1 assumes that a pending task has them. Returns an error text, or NULL. */
+static const char *make_pending(struct scheduler *p, struct task *t)
+{
+	const char *why = NULL;
+
+	if (state_level(p->turn->state) > LEVEL_FIRST && !task_is_attachment(t))
+		t->networks_attachments = (struct list){ 0 };
+	else if (t->status.state == TASK_NEW)
+		why = give_addresses(p, t);
+	if (!why && t->status.state == TASK_NEW) {
+		t->status.state = TASK_PENDING;
+		t->status.message = "pending task scheduling";
+	}
+	return why;
 }
 
 /* Gives the service the virtual IPs that the API has not: after a rollback, or if a network was
@@ -109,7 +123,7 @@ static int give_virtual_ips(struct scheduler *p, const char *service_id)
 static void place_task(struct scheduler *p, const struct task *stored)
 {
 	struct task t = *stored;
-	const char *why = give_addresses(p, &t);
+	const char *why = make_pending(p, &t);
 	struct candidate *c = NULL;
 	uint64_t causes = 0;
 
@@ -124,6 +138,10 @@ static void place_task(struct scheduler *p, const struct task *stored)
 	if (!c && !why && !task_is_attachment(&t))
 		return;
 	if (c) {
+		why = give_addresses(p, &t);
+		c = why ? NULL : c;
+	}
+	if (c) {
 		t.status.state = TASK_ASSIGNED;
 		t.status.message = t.node_id ?
 			"scheduler confirmed task can run on preassigned node" :
@@ -135,6 +153,7 @@ static void place_task(struct scheduler *p, const struct task *stored)
 				    t.service_name, (unsigned)t.slot, t.home);
 	}
 	if (t.status.state == stored->status.state &&
+	    t.networks_attachments.count == stored->networks_attachments.count &&
 	    slice_equal(slice_of(why), slice_of(stored->status.err)))
 		return;
 	if (c)

@@ -358,7 +358,8 @@ static int networks_fit(const struct service_pass *sc, const struct task *t)
 		    !(ingress && strcmp(ingress->meta.id, id) == 0))
 			return 0;
 	}
-	return t->status.state == TASK_NEW || !ingress || is_attached(t, ingress->meta.id);
+	return !ingress || is_attached(t, ingress->meta.id) || t->status.state == TASK_NEW ||
+	       (t->status.state == TASK_PENDING && state_level(sc->turn->state) > LEVEL_FIRST);
 }
 
 /* Returns 1 if the task publishes the ports that the service wants. */

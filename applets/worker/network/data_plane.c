@@ -1,6 +1,7 @@
 /* Stores the netmap, the kernel's interfaces and lb's ports, and finds out which settings may have
  * changed. Implements data_plane.h. */
 #include "applets/worker/network/data_plane.h"
+#include <linux/rtnetlink.h>
 #include <stdio.h>
 #include <string.h>
 #include "applets/worker/network/private.h"
@@ -9,7 +10,6 @@
 #include "docker/container.h"
 
 enum {
-	PEERS_BYTES_MAX = 2 * NETMAP_NODES_MAX * sizeof(struct probe_peer),
 	IPV6_MTU_MIN = 1280,		/* RFC 8200, section 5 */
 	NEWS_MAX = 256 << 20,		/* the netmap of the largest swarm */
 };
@@ -36,6 +36,10 @@ void data_plane_init(struct data_plane *d)
 	map_init(&d->records);
 	map_init(&d->networks);
 	map_init(&d->served);
+	map_init(&d->routes);
+	map_init(&d->orphans);
+	map_init(&d->rebuilt);
+	buf_init(&d->repairs, REPAIRS_MAX);
 	arena_init(&d->nodes_arena);
 	wanted_init(&d->entries);
 	wanted_init(&d->rules);
@@ -48,6 +52,7 @@ static void free_plane_record(struct plane_record *r)
 {
 	mem_free(r->text);
 	mem_free(r->members);
+	mem_free(r->listens);
 	mem_free(r->reached);
 	mem_free(r);
 }
@@ -67,6 +72,8 @@ void data_plane_done(struct data_plane *d)
 	map_done(&d->records);
 	map_done(&d->networks);
 	map_done(&d->served);
+	map_done(&d->routes);
+	repair_done(d);
 	arena_done(&d->nodes_arena);
 	buf_done(&d->silent);
 	buf_done(&d->peers);
@@ -104,7 +111,7 @@ const struct link *find_link(const struct data_plane *d, const char *name)
 	return newest;
 }
 
-static const struct link *link_at(const struct data_plane *d, uintptr_t index)
+const struct link *link_at(const struct data_plane *d, uintptr_t index)
 {
 	char key[16];
 
@@ -222,12 +229,14 @@ static void forget_link(struct data_plane *d, const char *key, const struct link
 	mem_free(map_remove(&d->links, slice_of(key)));
 	wanted_forget(&d->entries, key);
 	wanted_forget(&d->entries, link->name);
+	repair_link_gone(d, link);
+	routes_forget_link(d, link->index);
 	link_due(d, link, 1);
 }
 
 /* Returns 1 if the kernel has removed the interface's settings: it is ours and was turned off, it
  * left its bridge, or it is a bridge whose MAC address the engine has changed. Podman does that
- * when the first container starts. */
+ * when the first container starts. Other programs change a bridge's settings, too. */
 static int has_lost_settings(const struct data_plane *d, const struct link *before,
 			     const struct link *now)
 {
@@ -235,7 +244,8 @@ static int has_lost_settings(const struct data_plane *d, const struct link *befo
 	int is_ours = now->vxlan_id ||
 		      slice_has_prefix(slice_of(now->name), BRIDGE_INTERFACE_PREFIX);
 
-	return (is_ours && before->is_up && !now->is_up) || before->master != now->master ||
+	return (is_ours && ((before->is_up && !now->is_up) || (now->lacks & ~before->lacks))) ||
+	       before->master != now->master ||
 	       (memcmp(before->address, now->address, sizeof(now->address)) != 0 &&
 		memcmp(now->address, plain.bytes, sizeof(plain)) != 0 &&
 		memcmp(now->address, encrypted.bytes, sizeof(encrypted)) != 0);
@@ -258,6 +268,45 @@ static void note_host_address(struct data_plane *d, const struct link_address *a
 		map_set(&d->addresses, key, (void *)(uintptr_t)a->index);
 	if (a->address == d->own)
 		networks_due(d);
+	if (a->gone) {
+		repair_address(d, a);
+		routes_address_gone(d, a->index);
+	}
+}
+
+/* Forgets the interfaces that a complete list lacks. */
+static void forget_unlisted_links(struct data_plane *d, struct slice list)
+{
+	struct netlink_message message;
+	struct map_entry *next;
+	struct link link;
+	struct map listed;
+
+	map_init(&listed);
+	while (netlink_next(&list, &message)) {
+		if (link_parse(&message, &link) == 0)
+			map_set(&listed, (struct slice){ (char *)&link.index, sizeof(int) }, NULL);
+	}
+	for (struct map_entry *e = map_first(&d->links); e; e = next) {
+		char key[16];
+
+		next = map_next(e);
+		link = *(const struct link *)e->value;
+		snprintf(key, sizeof(key), "%08x", (unsigned)link.index);
+		if (!map_find(&listed, (struct slice){ (char *)&link.index, sizeof(int) }))
+			forget_link(d, key, &link);
+	}
+	map_done(&listed);
+}
+
+static void begin_whole_list(struct data_plane *d, unsigned type, struct slice list)
+{
+	if (type == RTM_NEWLINK)
+		forget_unlisted_links(d, list);
+	else
+		map_done(type == RTM_NEWADDR ? &d->addresses : &d->routes);
+	d->routes_due = 1;
+	networks_due(d);
 }
 
 void data_plane_links(struct data_plane *d, struct slice messages)
@@ -270,6 +319,10 @@ void data_plane_links(struct data_plane *d, struct slice messages)
 	while (netlink_next(&messages, &message)) {
 		if (link_parse_address(&message, &address) == 0)
 			note_host_address(d, &address);
+		if (message.type == NETLINK_WHOLE_LIST)
+			begin_whole_list(d, message.flags, messages);
+		routes_message(d, &message);
+		repair_message(d, &message);
 		if (link_parse(&message, &link) < 0)
 			continue;
 		snprintf(key, sizeof(key), "%08x", (unsigned)link.index);
@@ -278,7 +331,12 @@ void data_plane_links(struct data_plane *d, struct slice messages)
 			continue;
 		}
 		known = map_get(&d->links, slice_of(key));
+		if (known)
+			repair_link(d, known, &link);
+		if (known && known->is_up && !link.is_up)
+			routes_forget_link(d, link.index);
 		if (!known) {
+			d->routes_due = 1;	/* the news of a route may come first */
 			known = mem_new(sizeof(*known));
 			map_set(&d->links, slice_of(key), known);
 			link_due(d, &link, 0);
@@ -336,6 +394,8 @@ static struct plane_network *get_network(struct data_plane *d, const struct netm
 	n->subnet_bits = from->subnet_bits;
 	n->gateway = from->gateway;
 	n->is_encrypted = from->encrypted;
+	n->is_internal = from->internal;
+	n->is_ingress = from->ingress;
 	d->nodes_due = 1;	/* the nodes' rules depend on the networks */
 	n->path_mtu = from->mtu;
 	n->ipv6 = from->ipv6;
@@ -415,8 +475,7 @@ static void set_nodes(struct data_plane *d, struct slice text)
 	if (own != d->own)
 		records_due(d);
 	d->own = own;
-	d->nodes_due = 1;
-	d->peers_due = 1;
+	d->nodes_due = d->peers_due = d->ports_due = 1;
 	networks_due(d);
 }
 
@@ -484,6 +543,7 @@ void data_plane_record(struct data_plane *d, struct slice text)
 		set_record_text(d, r, is_removed ? SLICE("") : text);
 		r->has_ports = map.port_count > 0;
 		set_members(d, r, &map);
+		closed_ports_record(d, r, &map);
 		record_due(d, r);
 		if (!*map.id)
 			set_nodes(d, text);
@@ -696,7 +756,7 @@ void data_plane_repeat(struct data_plane *d, enum netlink_family family)
 {
 	records_due(d);
 	if (family == NETLINK_LINKS) {
-		wanted_repeat(&d->entries);	/* the kernel accepted the others */
+		wanted_repeat(&d->entries, "");	/* the kernel accepted the others */
 		networks_due(d);
 		return;
 	}
@@ -704,78 +764,4 @@ void data_plane_repeat(struct data_plane *d, enum netlink_family family)
 	d->nodes_due = 1;
 	if (d->table == TABLE_MADE)
 		d->table = TABLE_UNKNOWN;	/* as the last accepted transaction left it */
-}
-
-/* ---- silent nodes ---- */
-
-void data_plane_silent(struct data_plane *d, struct slice peers)
-{
-	buf_reset(&d->silent);
-	buf_add_slice(&d->silent, peers);
-	records_due(d);
-}
-
-int is_node_silent(const struct data_plane *d, const struct netmap_node *node, int is_encrypted)
-{
-	struct mac mac;
-
-	if (!d->silent.len || !is_elsewhere(d, node))
-		return 0;
-	mac = gateway_mac(node->address, is_encrypted);
-	for (size_t i = 0; i + sizeof(mac) <= d->silent.len; i += sizeof(mac)) {
-		if (memcmp(d->silent.data + i, mac.bytes, sizeof(mac)) == 0)
-			return 1;
-	}
-	return 0;
-}
-
-/* Adds the network's other nodes, each once. seen: by address, for such networks. */
-static void add_network_peers(struct data_plane *d, const struct plane_network *network,
-			      struct map *seen, struct buf *out)
-{
-	struct mac own = gateway_mac(d->own, network->is_encrypted);
-
-	for (struct map_entry *e = map_first(&network->peers); e; e = map_next(e)) {
-		struct probe_peer peer = { network->bridge, network->gateway, { 0 }, { 0 } };
-		uint32_t node;
-		struct mac mac;
-
-		memcpy(&node, e->key.data, sizeof(node));
-		if (node == d->own || map_find(seen, e->key))
-			continue;
-		(void)map_set(seen, e->key, NULL);
-		mac = gateway_mac(node, network->is_encrypted);
-		memcpy(peer.mac, mac.bytes, sizeof(peer.mac));
-		memcpy(peer.own_mac, own.bytes, sizeof(peer.own_mac));
-		buf_add(out, &peer, sizeof(peer));
-	}
-}
-
-int data_plane_peers(struct data_plane *d, const struct probe_peer **peers, uint32_t *count)
-{
-	struct buf now;
-	struct map seen[2];	/* of plain and of encrypted networks */
-	int same;
-
-	if (!d->peers_due)
-		return 0;
-	d->peers_due = 0;
-	map_init(&seen[0]);
-	map_init(&seen[1]);
-	buf_init(&now, PEERS_BYTES_MAX);
-	for (struct map_entry *e = map_first(&d->networks); e && d->own && !d->leaving;
-	     e = map_next(e)) {
-		const struct plane_network *n = e->value;
-
-		if (n->bridge && n->gateway)
-			add_network_peers(d, n, &seen[n->is_encrypted], &now);
-	}
-	map_done(&seen[0]);
-	map_done(&seen[1]);
-	same = slice_equal(buf_slice(&now), buf_slice(&d->peers));
-	buf_done(&d->peers);
-	d->peers = now;
-	*peers = (const struct probe_peer *)(const void *)d->peers.data;
-	*count = (uint32_t)(d->peers.len / sizeof(**peers));
-	return !same;
 }

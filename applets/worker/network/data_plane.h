@@ -8,14 +8,16 @@
  *
  * Each network is a bridge, which the engine creates. It gets a VXLAN device as a port, with an
  * entry for each task and node behind it (overlay.c). One nftables table translates virtual IPs and
- * published ports to tasks (rules.c). If the kernel lacks VXLAN or nftables, lb alone serves the
- * ports.
+ * published ports to tasks (rules.c), and keeps the networks apart (isolation.c). If the kernel
+ * lacks VXLAN or nftables, lb alone serves the ports. repair.c undoes other programs' changes.
  */
 #ifndef SB_APPLETS_WORKER_NETWORK_DATA_PLANE_H
 #define SB_APPLETS_WORKER_NETWORK_DATA_PLANE_H
 #include "applets/worker/network/wanted.h"
 #include "base/step.h"
 #include "codec/netmap.h"
+#include "model/problem.h"
+#include "model/table.h"
 #include "net/device.h"
 #include "net/link.h"
 
@@ -50,6 +52,15 @@ struct data_plane {
 	struct buf silent;	/* gateways that do not answer: MAC addresses */
 	struct buf peers;	/* the last result of data_plane_peers */
 	int peers_due;
+	struct map routes;	/* the host's: struct fib_route -> NULL */
+	int routes_due;		/* read: they or the bridges have changed */
+	int ports_due;		/* read: the ports that this node needs have changed */
+	struct map orphans;	/* index of a container's interface -> name of its former bridge */
+	struct map rebuilt;	/* names of the bridges of data_plane_rebuild -> NULL */
+	struct buf repairs;	/* messages for the next run */
+	int has_lost_bridge;	/* read, and reset: one of ours was removed */
+	uint32_t named;		/* set by the caller: the address that the user has named for this
+				 * node. While the host lacks it, no packet leaves from another */
 	enum table_state table;
 	int known;		/* a complete netmap has arrived; until then everything stays as an
 				 * earlier daemon left it */
@@ -109,6 +120,9 @@ void data_plane_run(struct data_plane *d, struct plane_changes *out);
 /* Appends the creation of the ingress network's bridge, in the format of net/link.h. Later runs
  * give it its address. */
 void data_plane_add_ingress(struct data_plane *d, const char *network_id, struct buf *out);
+/* Appends the creation of the network's bridge, if another program than the engine has removed it.
+ * Later runs give it its address and its containers. Returns 1 if it was missing. */
+int data_plane_rebuild(struct data_plane *d, const char *network_id, struct buf *out);
 /* Appends the removal of the network's bridge, if that exists, in the format of net/link.h. */
 void data_plane_drop_bridge(const struct data_plane *d, const char *network_id, struct buf *out);
 /* Sets the nodes that do not answer: MAC addresses, as in EVENT_SILENT. They get no new connections
@@ -121,6 +135,12 @@ int data_plane_peers(struct data_plane *d, const struct probe_peer **peers, uint
 int data_plane_is_needed(const struct data_plane *d);
 /* Returns 1 if the swarm has an encrypted network. */
 int data_plane_needs_tunnel(const struct data_plane *d);
+/* Returns the private subnets to which the host has routes, except ours, as texts in a. Also sets
+ * PROBLEM_SUBNET for the networks that hide such a route. Resets routes_due. */
+struct strings data_plane_routes(struct data_plane *d, struct arena *a, struct problems *problems);
+/* Sets PROBLEM_CLOSED_PORT for the ports that this node needs and its firewall closes. rules: see
+ * net/firewall.h. Resets ports_due. */
+void data_plane_closed_ports(struct data_plane *d, struct slice rules, struct problems *problems);
 /* The kernel has refused or lost settings of this family: the next run sends all of them. */
 void data_plane_repeat(struct data_plane *d, enum netlink_family family);
 #endif

@@ -112,8 +112,8 @@ static const struct link *want_vxlan(const struct segment *s)
 {
 	struct vxlan wanted = {
 		.id = netmap_vxlan_id(s->network->subnet), .port = data_plane_port(s->d),
-		.local = own_link(s->d) ? s->d->own : 0, .bridge = s->bridge,
-		.mtu = segment_mtu(s),
+		.local = own_link(s->d) || s->d->own == s->d->named ? s->d->own : 0,
+		.bridge = s->bridge, .mtu = segment_mtu(s),
 	};
 	const struct link *tunnel = find_link(s->d, TUNNEL_INTERFACE);
 	char name[LINK_NAME_MAX + 1];
@@ -153,7 +153,8 @@ static int run_segment(struct segment *s)
 	if (!bridge)
 		return 0;	/* no task on this node needs it */
 	s->bridge = bridge->index;
-	if (strcmp(bridge->name, s->d->own_bridge) == 0) {
+	if (strcmp(bridge->name, s->d->own_bridge) == 0 ||
+	    map_find(&s->d->rebuilt, slice_of(bridge->name))) {
 		device_set_address(&s->d->entries.make, &(struct device_address){
 			s->bridge, segment_mtu(s), s->network->gateway, s->network->subnet_bits });
 		want_entry(s, s->bridge, "gateway", 0);
@@ -167,6 +168,8 @@ static int run_segment(struct segment *s)
 	/* Only our table keeps containers away from the node's loopback addresses. */
 	link_set_bridge(&s->d->entries.make, s->bridge,
 			gateway_mac(s->d->own, s->network->is_encrypted), !s->d->no_vips);
+	if (!s->network->is_internal)
+		link_set_forwarding(&s->d->entries.make, s->bridge);
 	want_entry(s, s->bridge, "bridge", 0);
 	want_ports(s);
 	want_forward(s, "vips", 0, vip_mac, 0);
@@ -187,6 +190,7 @@ static void run_network(struct data_plane *d, struct plane_network *n, struct bu
 	struct segment s = { .d = d, .out = out, .network = n };
 
 	n->is_due = 0;
+	repair_network(d, n, out);
 	wanted_begin(&d->entries, &n->entries);
 	n->device = d->own && !d->leaving && n->uses ? run_segment(&s) : 0;
 	wanted_end(&d->entries, out);
@@ -196,7 +200,7 @@ static void run_network(struct data_plane *d, struct plane_network *n, struct bu
 		return;
 	n->bridge = s.bridge;
 	n->vxlan = s.vxlan;
-	d->peers_due = 1;
+	d->peers_due = d->nodes_due = d->routes_due = d->ports_due = 1;
 	network_records_due(d, n);
 }
 
@@ -226,6 +230,8 @@ void overlay_run(struct data_plane *d, struct buf *out)
 {
 	struct map_entry *next;
 
+	buf_add_slice(out, buf_slice(&d->repairs));
+	buf_done(&d->repairs);
 	for (struct map_entry *e = map_first(&d->networks); e; e = next) {
 		struct plane_network *n = e->value;
 
@@ -238,6 +244,7 @@ void overlay_run(struct data_plane *d, struct buf *out)
 			continue;
 		map_remove(&d->networks, e->key);
 		free_plane_network(n);
+		d->nodes_due = d->routes_due = d->ports_due = 1;
 	}
 	if (d->links_due)
 		remove_unused(d, out);

@@ -8,12 +8,22 @@
 #define VXLAN_PREFIX "sv-"
 _Static_assert(sizeof(VXLAN_PREFIX) == sizeof(BRIDGE_INTERFACE_PREFIX), "one replaces the other");
 
+enum {
+	PEERS_BYTES_MAX = 2 * NETMAP_NODES_MAX * sizeof(struct probe_peer),
+	REPAIRS_MAX = 1 << 20,	/* bytes, for thousands of interfaces */
+};
+
+struct lb_listen;
+struct nft_set;
+
 /* A network of the netmap. */
 struct plane_network {
 	char bridge_name[BRIDGE_INTERFACE_MAX + 1];
 	uint32_t subnet, gateway;
 	uint8_t subnet_bits;
 	int is_encrypted;	/* its VXLAN device uses the tunnel */
+	int is_internal, is_ingress;
+	int has_lost_entries;	/* another program has removed neighbours */
 	uint32_t path_mtu;	/* for data_plane_mtu */
 	struct ipv6_subnet ipv6;
 	int bridge, vxlan;	/* indexes of its interfaces; 0: it cannot reach other nodes */
@@ -38,6 +48,8 @@ struct plane_record {
 	uint32_t member_count;
 	struct reached *reached;	/* its tasks, as of the last run */
 	uint32_t reached_count;
+	struct lb_listen *listens;	/* the ports of its routes */
+	uint32_t listen_count;
 };
 
 /* Mark the records of a network, or all records, for the next run. */
@@ -48,6 +60,8 @@ void vxlan_interface(char name[LINK_NAME_MAX + 1]);
 struct mac task_mac(uint32_t address);
 /* Returns the interface with that name, or NULL. */
 const struct link *find_link(const struct data_plane *d, const char *name);
+/* Returns the interface with that index, or NULL. */
+const struct link *link_at(const struct data_plane *d, uintptr_t index);
 /* Returns the network if it reaches tasks on other nodes; else NULL. */
 const struct plane_network *find_overlay(const struct data_plane *d,
 					 const struct netmap_network *network);
@@ -88,4 +102,38 @@ void rules_record(struct data_plane *d, struct plane_record *r, const struct net
 		  struct buf *out);
 /* Ends the transaction, or removes it if it changes nothing. */
 void rules_end(struct buf *out, size_t empty);
+/* Names an element of a set in the current round. number: tells the set's elements apart. */
+void want_element(struct data_plane *d, const struct nft_set *set, const void *element,
+		  uint32_t number, struct buf *out);
+
+/* ---- isolation.c ---- */
+
+/* Adds its sets and chains to a new table. chain: of the hook "forward"; it gets its last rules. */
+void isolation_add(struct buf *out, const char *chain);
+/* These name the rules for all networks, and for a record's tasks, in the current round. */
+void isolation_networks(struct data_plane *d, struct buf *out);
+void isolation_record(struct data_plane *d, const struct netmap *map, struct buf *out);
+
+/* ---- repair.c: these get the kernel's news ---- */
+
+void repair_link(struct data_plane *d, const struct link *before, const struct link *now);
+void repair_link_gone(struct data_plane *d, const struct link *link);
+void repair_address(struct data_plane *d, const struct link_address *removed);
+void repair_message(struct data_plane *d, const struct netlink_message *message);
+/* Appends what the network's bridge needs, before the network's round. */
+void repair_network(struct data_plane *d, struct plane_network *n, struct buf *out);
+void repair_done(struct data_plane *d);
+
+/* ---- routes.c ---- */
+
+void routes_message(struct data_plane *d, const struct netlink_message *message);
+/* The kernel removes an interface's routes without news: when it is turned off or removed, and with
+ * its last address. */
+void routes_forget_link(struct data_plane *d, int index);
+void routes_address_gone(struct data_plane *d, int index);
+
+/* ---- closed_ports.c ---- */
+
+/* Notes the ports of the record's routes. */
+void closed_ports_record(struct data_plane *d, struct plane_record *r, const struct netmap *map);
 #endif

@@ -33,8 +33,8 @@ enum {
 	TCP_SETS = 1, UDP_SETS = TCP_SETS + 65536,
 };
 
-static const struct nft_set zone_of = { "zone_of", 0, NFT_TYPE_MAC, NFT_TYPE_INTEGER, 6, 2 };
-static const struct nft_set gateway_of = { "gateway_of", 0, NFT_TYPE_INTEGER, NFT_TYPE_MAC, 2, 6 };
+static const struct nft_set zone_of = { "zone_of", 0, NFT_TYPE_MAC, NFT_TYPE_ZONE, 6, 2 };
+static const struct nft_set gateway_of = { "gateway_of", 0, NFT_TYPE_ZONE, NFT_TYPE_MAC, 2, 6 };
 static const struct nft_set vips = { "vips", 0, NFT_TYPE_ADDRESS, NFT_TYPE_VERDICT, 4, 4 };
 static const struct nft_set ports = { "ports", 0, NFT_TYPE_PROTOCOL_PORT, NFT_TYPE_VERDICT, 8, 4 };
 /* The ports that are open at one address only. */
@@ -50,9 +50,9 @@ static const struct nft_set idle_ports = { "idle_ports", 0, NFT_TYPE_PORT, 0, 2,
 static const struct nft_set self = { "self", 0, NFT_TYPE_ADDRESS_PAIR, 0, 8, 0 };
 /* The other nodes' addresses, and the pairs (VXLAN id, UDP port) of the plain networks. */
 static const struct nft_set nodes = { "nodes", 0, NFT_TYPE_ADDRESS, 0, 4, 0 };
-static const struct nft_set overlays = { "overlays", 0, NFT_TYPE_ADDRESS_PORT, 0, 8, 0 };
+static const struct nft_set overlays = { "overlays", 0, NFT_TYPE_VXLAN, 0, 8, 0 };
 /* Connections that a task has refused once, by the client's first sequence number. */
-static const struct nft_set refused = { "refused", 0, NFT_TYPE_MARK, 0, 4, 0 };
+static const struct nft_set refused = { "refused", 0, NFT_TYPE_ACKNOWLEDGED, 0, 4, 0 };
 
 /* ---- chains that do not depend on services ---- */
 
@@ -212,13 +212,12 @@ static void add_translation(struct buf *out, const char *chain, struct nft_hook 
 {
 	uint32_t local = RTN_LOCAL;
 	struct nft_rule rule;
-	uint8_t yes = 1;
 
 	begin_chain(&rule, out, chain, hook);
 	if (hook.hook == NF_INET_PRE_ROUTING) {
 		match_bridge(&rule, NFT_META_IIFNAME);
 		nft_destination_is_nearby(&rule, NFT_REG_1);
-		nft_equal(&rule, NFT_REG_1, &yes, sizeof(yes));
+		nft_differs(&rule, NFT_REG_1, &(uint32_t){ 0 }, sizeof(uint32_t));
 	}
 	load_address(&rule, ADDRESS_TO, NFT_REG_1);
 	nft_lookup(&rule, &vips, NFT_REG_1, NFT_REG_VERDICT);
@@ -345,6 +344,7 @@ static void add_table(struct buf *out)
 	add_translation(out, "translate_own", (struct nft_hook){ "nat", NF_INET_LOCAL_OUT, -101 });
 	add_masquerade(out);
 	add_refusals(out);
+	isolation_add(out, "refuse");
 	add_loopback_guard(out, ADDRESS_FROM);
 	add_loopback_guard(out, ADDRESS_TO);
 	add_stranger_guard(out, "strangers", NF_INET_LOCAL_IN);
@@ -395,9 +395,8 @@ static void want_gateways(struct data_plane *d, uint8_t taken[ZONES / 8], int is
 	}
 }
 
-/* number: tells the elements of the set apart. */
-static void want_element(struct data_plane *d, const struct nft_set *set, const void *element,
-			 uint32_t number, struct buf *out)
+void want_element(struct data_plane *d, const struct nft_set *set, const void *element,
+		  uint32_t number, struct buf *out)
 {
 	char key[32];
 
@@ -433,6 +432,7 @@ static void want_nodes(struct data_plane *d, struct buf *out)
 
 	wanted_begin(&d->rules, &d->rules_of_nodes);
 	want_senders(d, out);
+	isolation_networks(d, out);
 	want_gateways(d, taken, 0, out);
 	if (data_plane_needs_tunnel(d))
 		want_gateways(d, taken, 1, out);
@@ -447,14 +447,18 @@ struct balancer {
 	char name[CHAIN_NAME_MAX];
 	struct nft_set targets;
 	uint32_t count;
+	uint8_t protocol;	/* of a port; else 0 */
 };
 
-static void begin_balancer(struct balancer *b, struct data_plane *d, uint32_t id, int with_port)
+static void begin_balancer(struct balancer *b, struct data_plane *d, uint32_t id, uint8_t protocol)
 {
+	int with_port = protocol != 0;
+
 	b->wanted = &d->rules;
+	b->protocol = protocol;
 	b->count = 0;
 	b->targets = (struct nft_set){
-		NULL, id, NFT_TYPE_INTEGER, with_port ? NFT_TYPE_ADDRESS_PORT : NFT_TYPE_ADDRESS, 4,
+		NULL, id, NFT_TYPE_COUNT, with_port ? NFT_TYPE_ADDRESS_PORT : NFT_TYPE_ADDRESS, 4,
 		with_port ? 8 : 4,
 	};
 	nft_add_chain(&b->wanted->make, TABLE, b->name, NULL);
@@ -480,6 +484,8 @@ static void end_balancer(struct balancer *b, const struct nft_set *map, const vo
 	struct nft_rule rule;
 
 	nft_rule_begin(&rule, make, TABLE, b->name);
+	if (b->protocol)	/* the nft program loads the rule only with this match */
+		match_protocol(&rule, b->protocol);
 	nft_count(&rule, b->count, NFT_REG_1);
 	nft_lookup(&rule, &b->targets, NFT_REG_1, NFT_REG_1);
 	nft_dnat(&rule, b->targets.data_bytes > ADDRESS_BYTES);
@@ -611,7 +617,7 @@ static void want_port(struct data_plane *d, const struct netmap *map,
 		want_element(d, &idle_ports, &key.port, port->published, out);
 	if (!usable)
 		return;
-	begin_balancer(&b, d, port_set_id(port), 1);
+	begin_balancer(&b, d, port_set_id(port), key.protocol);
 	for (uint32_t i = 0; i < port->backend_count; i++) {
 		if (is_usable(d, map, &port->backends[i]))
 			add_balanced(&b, port->backends[i].address, port->backends[i].port);
@@ -654,6 +660,7 @@ void rules_record(struct data_plane *d, struct plane_record *r, const struct net
 	if (d->table != TABLE_MADE)
 		return;
 	wanted_begin(&d->rules, &r->rules);
+	isolation_record(d, map, out);
 	for (uint32_t i = 0; i < map->network_count && !d->is_blocked; i++) {
 		if (find_overlay(d, &map->networks[i]))
 			want_network(d, &map->networks[i], out);

@@ -114,10 +114,16 @@ void wanted_end(struct wanted *w, struct buf *out)
 	}
 }
 
-void wanted_repeat(struct wanted *w)
+void wanted_repeat(struct wanted *w, const char *prefix)
 {
-	for (struct map_entry *e = map_first(&w->settings); e; e = map_next(e))
+	for (struct map_entry *e = map_from(&w->settings, slice_of(prefix));
+	     e && slice_has_prefix(e->key, prefix); e = map_next(e))
 		((struct wanted_setting *)e->value)->repeat = 1;
+}
+
+int wanted_has(const struct wanted *w, const char *key)
+{
+	return map_find(&w->settings, slice_of(key)) != NULL;
 }
 
 void wanted_forget(struct wanted *w, const char *prefix)

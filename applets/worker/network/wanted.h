@@ -33,8 +33,11 @@ void wanted_begin(struct wanted *w, struct wanted_group *group);
 void wanted_add(struct wanted *w, const char *key, struct buf *out);
 /* Ends the round: appends the messages that remove the group's settings that it did not name. */
 void wanted_end(struct wanted *w, struct buf *out);
-/* The kernel may lack some settings: the next rounds create all that they name. */
-void wanted_repeat(struct wanted *w);
+/* The kernel may lack the settings whose keys have this prefix; "" = all. The next rounds create
+ * those that they name. */
+void wanted_repeat(struct wanted *w, const char *prefix);
+/* Returns 1 if the kernel should have the setting. */
+int wanted_has(const struct wanted *w, const char *key);
 /* The kernel has lost all settings whose keys have this prefix; "" = all. */
 void wanted_forget(struct wanted *w, const char *prefix);
 #endif

@@ -1,0 +1,76 @@
+/* The other nodes that this node probes, and those that do not answer. Implements a part of
+ * data_plane.h. */
+#include "applets/worker/network/private.h"
+#include <string.h>
+
+void data_plane_silent(struct data_plane *d, struct slice peers)
+{
+	buf_reset(&d->silent);
+	buf_add_slice(&d->silent, peers);
+	records_due(d);
+}
+
+int is_node_silent(const struct data_plane *d, const struct netmap_node *node, int is_encrypted)
+{
+	struct mac mac;
+
+	if (!d->silent.len || !is_elsewhere(d, node))
+		return 0;
+	mac = gateway_mac(node->address, is_encrypted);
+	for (size_t i = 0; i + sizeof(mac) <= d->silent.len; i += sizeof(mac)) {
+		if (memcmp(d->silent.data + i, mac.bytes, sizeof(mac)) == 0)
+			return 1;
+	}
+	return 0;
+}
+
+/* Adds the network's other nodes, each once. seen: by address, for such networks. */
+static void add_network_peers(struct data_plane *d, const struct plane_network *network,
+			      struct map *seen, struct buf *out)
+{
+	struct mac own = gateway_mac(d->own, network->is_encrypted);
+
+	for (struct map_entry *e = map_first(&network->peers); e; e = map_next(e)) {
+		struct probe_peer peer = { network->bridge, network->gateway, { 0 }, { 0 } };
+		uint32_t node;
+		struct mac mac;
+
+		memcpy(&node, e->key.data, sizeof(node));
+		if (node == d->own || map_find(seen, e->key))
+			continue;
+		(void)map_set(seen, e->key, NULL);
+		mac = gateway_mac(node, network->is_encrypted);
+		memcpy(peer.mac, mac.bytes, sizeof(peer.mac));
+		memcpy(peer.own_mac, own.bytes, sizeof(peer.own_mac));
+		buf_add(out, &peer, sizeof(peer));
+	}
+}
+
+int data_plane_peers(struct data_plane *d, const struct probe_peer **peers, uint32_t *count)
+{
+	struct buf now;
+	struct map seen[2];	/* of plain and of encrypted networks */
+	int same;
+
+	if (!d->peers_due)
+		return 0;
+	d->peers_due = 0;
+	map_init(&seen[0]);
+	map_init(&seen[1]);
+	buf_init(&now, PEERS_BYTES_MAX);
+	for (struct map_entry *e = map_first(&d->networks); e && d->own && !d->leaving;
+	     e = map_next(e)) {
+		const struct plane_network *n = e->value;
+
+		if (n->bridge && n->gateway)
+			add_network_peers(d, n, &seen[n->is_encrypted], &now);
+	}
+	map_done(&seen[0]);
+	map_done(&seen[1]);
+	same = slice_equal(buf_slice(&now), buf_slice(&d->peers));
+	buf_done(&d->peers);
+	d->peers = now;
+	*peers = (const struct probe_peer *)(const void *)d->peers.data;
+	*count = (uint32_t)(d->peers.len / sizeof(**peers));
+	return !same;
+}

@@ -1,0 +1,190 @@
+/*
+ * Undoes what other programs change at our bridges: addresses, routes, neighbours, MTUs, ports, and
+ * the removal of a bridge itself. The engine makes most of these, but restores none.
+ *
+ * The engine's own removal of a container or a network begins with the same news. So a repair only
+ * brings back what an interface had a moment ago, and does no harm if the interface is gone.
+ */
+#include "applets/worker/network/private.h"
+#include <stdio.h>
+#include <string.h>
+#include "base/mem.h"
+#include "net/fib.h"
+
+enum { KEY_MAX = 40 };
+
+static int is_our_bridge(const struct link *link)
+{
+	return link && slice_has_prefix(slice_of(link->name), BRIDGE_INTERFACE_PREFIX);
+}
+
+/* Returns the network whose bridge has that index, or NULL. */
+static struct plane_network *network_of_bridge(const struct data_plane *d, int index)
+{
+	const struct link *bridge = link_at(d, (uintptr_t)index);
+
+	for (struct map_entry *e = is_our_bridge(bridge) ? map_first(&d->networks) : NULL;
+	     e && !d->leaving; e = map_next(e)) {
+		struct plane_network *n = e->value;
+
+		if (strcmp(n->bridge_name, bridge->name) == 0)
+			return n;
+	}
+	return NULL;
+}
+
+static struct slice index_as_key(const int *index)
+{
+	return (struct slice){ (const char *)index, sizeof(*index) };
+}
+
+/* The kernel gives a bridge the least MTU of its ports, until a program sets the bridge's own. */
+static void repair_mtu(struct data_plane *d, const struct link *before, const struct link *now)
+{
+	const struct plane_network *n =
+		network_of_bridge(d, now->master ? now->master : now->index);
+	uint32_t mtu =
+		n && n->bridge ? data_plane_mtu(d, n->path_mtu, n->is_encrypted, n->ipv6.bits) : 0;
+
+	mtu = before->mtu < mtu ? before->mtu : mtu;
+	for (struct map_entry *e = map_first(&d->links); e && mtu; e = map_next(e)) {
+		const struct link *port = e->value;
+
+		if (port->master == now->index && port->mtu < mtu)
+			mtu = port->mtu;
+	}
+	if (now->mtu < mtu)
+		link_set_mtu(&d->repairs, now->index, mtu);
+}
+
+void repair_link(struct data_plane *d, const struct link *before, const struct link *now)
+{
+	const struct link *bridge = link_at(d, (uintptr_t)before->master);
+	char *name;
+
+	if (now->mtu < before->mtu)
+		repair_mtu(d, before, now);
+	/* An interface that the engine removes is turned off first. */
+	if (now->master || !now->is_up) {
+		mem_free(map_remove(&d->orphans, index_as_key(&now->index)));
+	} else if (is_our_bridge(bridge) && !now->vxlan_id) {
+		name = memcpy(mem_new(sizeof(bridge->name)), bridge->name, sizeof(bridge->name));
+		mem_free(map_set(&d->orphans, index_as_key(&now->index), name));
+	}
+}
+
+void repair_link_gone(struct data_plane *d, const struct link *link)
+{
+	mem_free(map_remove(&d->orphans, index_as_key(&link->index)));
+	map_remove(&d->rebuilt, slice_of(link->name));
+	d->has_lost_bridge |= is_our_bridge(link);
+}
+
+int data_plane_rebuild(struct data_plane *d, const char *network_id, struct buf *out)
+{
+	char name[BRIDGE_INTERFACE_MAX + 1];
+
+	bridge_interface(network_id, name);
+	if (find_link(d, name))
+		return 0;
+	map_set(&d->rebuilt, slice_of(name), NULL);
+	device_add(out, name, "bridge");
+	return 1;
+}
+
+void repair_address(struct data_plane *d, const struct link_address *removed)
+{
+	const struct plane_network *n = network_of_bridge(d, removed->index);
+
+	if (n && removed->address == n->gateway)
+		fib_restore_address(
+			&d->repairs,
+			&(struct fib_route){ n->subnet, n->subnet_bits, 0, removed->index },
+			n->gateway);
+}
+
+static void repair_route(struct data_plane *d, const struct fib_route *removed)
+{
+	const struct plane_network *n = network_of_bridge(d, removed->index);
+
+	if (n && removed->subnet == n->subnet && removed->bits == n->subnet_bits)
+		fib_restore(&d->repairs, removed);
+}
+
+/* Our own removals come back as news, too: those entries are no longer wanted. */
+static void repair_entry(struct data_plane *d, const struct link_entry *removed)
+{
+	static const char *const kinds[] = { "neighbour", "task", "node", "vips" };
+	const struct link *link = link_at(d, (uintptr_t)removed->index);
+	struct plane_network *n = NULL;
+	char key[KEY_MAX];
+
+	for (size_t i = 0; link && !n && i < sizeof(kinds) / sizeof(*kinds); i++) {
+		snprintf(key, sizeof(key), "%08x %s %08x", (unsigned)link->index, kinds[i],
+			 removed->address == UINT32_MAX ? 0 : removed->address);
+		if (wanted_has(&d->entries, key))
+			n = network_of_bridge(d, link->master ? link->master : link->index);
+	}
+	if (n)
+		n->has_lost_entries = n->is_due = 1;
+}
+
+static void repair_port(struct data_plane *d, int index)
+{
+	const struct link *port = link_at(d, (uintptr_t)index);
+	struct plane_network *n = port ? network_of_bridge(d, port->master) : NULL;
+	char key[KEY_MAX];
+
+	if (!n)
+		return;
+	snprintf(key, sizeof(key), "%08x port", (unsigned)index);
+	wanted_repeat(&d->entries, key);
+	n->is_due = 1;
+}
+
+void repair_message(struct data_plane *d, const struct netlink_message *message)
+{
+	int port = link_parse_unset_port(message), is_gone;
+	struct fib_route route;
+	struct link_entry entry;
+
+	if (port)
+		repair_port(d, port);
+	else if (link_parse_lost_entry(message, &entry) == 0)
+		repair_entry(d, &entry);
+	else if (fib_parse(message, &route, &is_gone) == 0 && is_gone)
+		repair_route(d, &route);
+}
+
+void repair_network(struct data_plane *d, struct plane_network *n, struct buf *out)
+{
+	const struct link *bridge = d->orphans.count ? find_link(d, n->bridge_name) : NULL;
+	char key[KEY_MAX];
+	int index;
+
+	/* A bridge is turned off before its removal sets its ports free. */
+	for (struct map_entry *e = map_first(&d->orphans); e && bridge && bridge->is_up;
+	     e = map_next(e)) {
+		memcpy(&index, e->key.data, sizeof(index));
+		if (strcmp(e->value, n->bridge_name) == 0)
+			link_set_master(out, index, bridge->index);
+	}
+	if (!n->has_lost_entries)
+		return;
+	/* After a flush, most of the news were lost. */
+	n->has_lost_entries = 0;
+	snprintf(key, sizeof(key), "%08x neighbour", (unsigned)n->bridge);
+	wanted_repeat(&d->entries, key);
+	snprintf(key, sizeof(key), "%08x ", (unsigned)n->vxlan);
+	wanted_repeat(&d->entries, key);
+	network_records_due(d, n);
+}
+
+void repair_done(struct data_plane *d)
+{
+	for (struct map_entry *e = map_first(&d->orphans); e; e = map_next(e))
+		mem_free(e->value);
+	map_done(&d->orphans);
+	map_done(&d->rebuilt);
+	buf_done(&d->repairs);
+}

@@ -1,0 +1,128 @@
+/*
+ * The host's routes into private networks. A bridge has its route on the host, so a network of the
+ * swarm hides such a route where they overlap. The managers choose subnets that avoid the routes of
+ * all nodes; an overlap that remains is a problem.
+ */
+#include "applets/worker/network/private.h"
+#include <string.h>
+#include "net/fib.h"
+
+enum {
+	ROUTES_KEPT_MAX = 1024, /* a router may have a million */
+	ROUTES_TOLD_MAX = 64, /* the managers store them with the node */
+	TOLD_BITS_MAX = 24, /* a VPN has a route to each peer: one subnet stands for all */
+	/* A route to all of 10.0.0.0/8 says little about the addresses in use, and many providers
+	 * set it. */
+	NAMED_BITS_MIN = 9,
+};
+
+static struct slice route_as_key(const struct fib_route *route)
+{
+	return (struct slice){ (const char *)route, sizeof(*route) };
+}
+
+static struct fib_route route_of_entry(const struct map_entry *e)
+{
+	struct fib_route route;
+
+	memcpy(&route, e->key.data, sizeof(route));
+	return route;
+}
+
+/* RFC 1918, RFC 6598 and RFC 2544. */
+static int is_private_route(const struct fib_route *route)
+{
+	static const uint32_t ranges[][2] = { { 0x0a000000, 8 },
+					      { 0xac100000, 12 },
+					      { 0xc0a80000, 16 },
+					      { 0x64400000, 10 },
+					      { 0xc6120000, 15 } };
+
+	for (size_t i = 0; i < sizeof(ranges) / sizeof(*ranges); i++) {
+		if (route->bits >= ranges[i][1] && fib_overlaps(route, ranges[i][0], ranges[i][1]))
+			return 1;
+	}
+	return 0;
+}
+
+void routes_message(struct data_plane *d, const struct netlink_message *message)
+{
+	struct fib_route route;
+	int is_gone;
+
+	if (fib_parse(message, &route, &is_gone) < 0 || !is_private_route(&route))
+		return;
+	if (is_gone)
+		map_remove(&d->routes, route_as_key(&route));
+	else if (d->routes.count < ROUTES_KEPT_MAX)
+		map_set(&d->routes, route_as_key(&route), NULL);
+	d->routes_due = 1;
+}
+
+void routes_forget_link(struct data_plane *d, int index)
+{
+	struct map_entry *next;
+
+	for (struct map_entry *e = map_first(&d->routes); e; e = next) {
+		next = map_next(e);
+		if (route_of_entry(e).index != index)
+			continue;
+		map_remove(&d->routes, e->key);
+		d->routes_due = 1;
+	}
+}
+
+void routes_address_gone(struct data_plane *d, int index)
+{
+	for (struct map_entry *e = map_first(&d->addresses); e; e = map_next(e)) {
+		if ((uintptr_t)e->value == (uintptr_t)index)
+			return;
+	}
+	routes_forget_link(d, index);
+}
+
+static const char *subnet_as_text(struct arena *a, uint32_t address, uint32_t bits)
+{
+	char text[16];
+
+	ipv4_format(address & (uint32_t)(UINT64_MAX << (32 - bits)), text);
+	return arena_printf(a, "%s/%u", text, bits);
+}
+
+static void name_hiding_networks(const struct data_plane *d, const struct fib_route *route,
+				 struct arena *a, struct problems *problems)
+{
+	for (struct map_entry *e = map_first(&d->networks); e; e = map_next(e)) {
+		const struct plane_network *n = e->value;
+
+		if (n->bridge && route->bits >= NAMED_BITS_MIN &&
+		    fib_overlaps(route, n->subnet, n->subnet_bits))
+			problems_set(problems, PROBLEM_SUBNET, e->key.data,
+				     subnet_as_text(a, route->subnet, route->bits));
+	}
+}
+
+struct strings data_plane_routes(struct data_plane *d, struct arena *a, struct problems *problems)
+{
+	struct strings told = { 0 };
+
+	d->routes_due = 0;
+	problems_clear(problems, PROBLEM_SUBNET, NULL);
+	for (struct map_entry *e = map_first(&d->routes); e; e = map_next(e)) {
+		const struct fib_route route = route_of_entry(e);
+		const struct link *link = link_at(d, (uintptr_t)route.index);
+		const char *text;
+
+		if (link ? slice_has_prefix(slice_of(link->name), BRIDGE_INTERFACE_PREFIX) :
+			   route.index != 0)
+			continue;
+		name_hiding_networks(d, &route, a, problems);
+		text = subnet_as_text(a, route.subnet,
+				      route.bits < TOLD_BITS_MAX ? route.bits : TOLD_BITS_MAX);
+		if (told.count < ROUTES_TOLD_MAX && !strings_have(&told, text))
+			told = strings_with(a, &told, text);
+	}
+	if (told.count)
+		strings_sort(&told);
+	return told;
+}

@@ -1,0 +1,37 @@
+/* firewall.h - reads what the host's firewalls allow, and opens Docker's table of nftables. Pure.
+ *
+ * `rules` is a text in lines, from the firewalls' own programs:
+ *
+ *	ufw		"-P INPUT DROP", and the output of `iptables -S ufw-user-input`
+ *	firewalld	"firewalld", then the output of `firewall-cmd --list-all` for the zones in
+ *			use, and the XML files of their services
+ *	FIREWALL_VRRP_USER	a program of this host speaks VRRP
+ *
+ * A rule that is not understood counts as opening: a port is only named if it is surely closed.
+ */
+#ifndef SB_NET_FIREWALL_H
+#define SB_NET_FIREWALL_H
+#include "net/netlink.h"
+
+#define FIREWALL_VRRP_USER "vrrp is in use"
+/* Docker's table with --firewall-backend=nftables, and its chains for packets into our bridges. */
+#define FIREWALL_DOCKER_TABLE "docker-bridges"
+#define FIREWALL_DOCKER_CHAIN "filter-forward-in__sb-"
+
+enum firewall_kind { FIREWALL_NONE, FIREWALL_UFW, FIREWALL_FIREWALLD };
+
+struct firewall_port {
+	const char *protocol; /* "tcp", "udp" or "vrrp" */
+	uint16_t number; /* 0 for VRRP */
+	int is_for_nodes; /* a rule that trusts a single host opens it, too */
+};
+
+/* Returns the firewall that lets no connection reach the port. */
+enum firewall_kind firewall_closes(struct slice rules, const struct firewall_port *port);
+int firewall_has_vrrp_user(struct slice rules);
+
+/* Docker's chains drop the connections that we translate, and a drop in any table is final. Appends
+ * a transaction that accepts them first in each such chain, or nothing if all have that rule.
+ * listed: the answers to nft_list_rules for FIREWALL_DOCKER_TABLE. */
+void firewall_open_docker(struct slice listed, struct buf *out);
+#endif

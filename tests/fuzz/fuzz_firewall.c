@@ -1,0 +1,27 @@
+/* The input is the firewalls' output, and the kernel's list of rules. Only a firewall that the text
+ * names can close a port, and what is closed for nodes is closed for clients. */
+#include <stdint.h>
+#include <string.h>
+#include "fuzz.h"
+#include "net/firewall.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+	struct slice text = { (const char *)data, size };
+	enum firewall_kind kind = firewall_closes(text, &(struct firewall_port){ "tcp", 80, 1 });
+	struct buf out;
+
+	fuzz_require(kind != FIREWALL_UFW || memmem(data, size, "ufw", 3));
+	fuzz_require(kind != FIREWALL_FIREWALLD || memmem(data, size, "firewalld", 9));
+	fuzz_require(kind == FIREWALL_NONE ||
+		     firewall_closes(text, &(struct firewall_port){ "tcp", 80, 0 }) !=
+			     FIREWALL_NONE);
+	if (firewall_has_vrrp_user(text))
+		(void)firewall_closes(text, &(struct firewall_port){ "vrrp", 0, 1 });
+	buf_init(&out, 1 << 24);
+	firewall_open_docker(text, &out);
+	buf_done(&out);
+	return 0;
+}

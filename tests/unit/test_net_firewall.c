@@ -1,0 +1,86 @@
+/* Which ports ufw and firewalld close, and the rule for Docker's table of nftables. */
+#include <string.h>
+#include "net/firewall.h"
+#include "net/nft.h"
+#include "unit.h"
+
+#define UFW(rule)	"-N ufw-user-input\n-A ufw-user-input " rule "\n-P INPUT DROP\n"
+#define FIREWALLD(line) "firewalld\npublic (active)\n  target: default\n  " line "\n"
+
+static enum firewall_kind closer_of(const char *rules, const char *protocol, uint16_t number)
+{
+	return firewall_closes((struct slice){ unit_guard(rules, strlen(rules)), strlen(rules) },
+			       &(struct firewall_port){ protocol, number, number != 80 });
+}
+
+TEST(a_port_is_open_if_any_rule_may_let_a_client_in)
+{
+	static const char *const rules[] = {
+		"",
+		"-P INPUT DROP\n",
+		"-N ufw-user-input\n-P INPUT ACCEPT\n",
+		UFW("-p tcp -m tcp --dport 80 -j ACCEPT"),
+		UFW("-s 192.0.2.7/32 -p tcp -m tcp --dport 80 -j ACCEPT"),
+		UFW("-p tcp -m multiport --dports 22,70:90 -m comment --comment x -j ACCEPT"),
+		UFW("-p tcp -m tcp --dport 80 -j ufw-user-limit-accept"),
+		UFW("-i tailscale0 -j ACCEPT"),
+		FIREWALLD("ports: 22/tcp 80/tcp"),
+		FIREWALLD("ports: 1-1024/tcp"),
+		FIREWALLD("target: ACCEPT"),
+		FIREWALLD("<port protocol=\"tcp\" port=\"80\"/>"),
+		FIREWALLD("rule family=\"ipv4\" port port=\"80\" protocol=\"tcp\" accept"),
+	};
+
+	for (size_t i = 0; i < sizeof(rules) / sizeof(*rules); i++)
+		CHECK_INT(closer_of(rules[i], "tcp", 80), FIREWALL_NONE);
+}
+
+TEST(ufw_closes_a_port_that_no_rule_names)
+{
+	CHECK_INT(closer_of(UFW("-p tcp -m tcp --dport 8080 -j ACCEPT"), "tcp", 80), FIREWALL_UFW);
+	CHECK_INT(closer_of(UFW("-p udp -m udp --dport 80 -j ACCEPT"), "tcp", 80), FIREWALL_UFW);
+	CHECK_INT(closer_of(UFW("-p tcp -m tcp --dport 80 -j DROP"), "tcp", 80), FIREWALL_UFW);
+	CHECK_INT(closer_of(UFW("-s 192.0.2.7/32 -j ACCEPT"), "tcp", 80), FIREWALL_UFW);
+	CHECK_INT(closer_of(UFW("-s 192.0.2.7/32 -j ACCEPT"), "udp", 4789), FIREWALL_NONE);
+}
+
+TEST(firewalld_closes_a_port_or_protocol_that_no_zone_names)
+{
+	CHECK_INT(closer_of(FIREWALLD("ports: 80/udp 81-90/tcp"), "tcp", 80), FIREWALL_FIREWALLD);
+	CHECK_INT(closer_of(FIREWALLD("source-ports: 80/tcp"), "tcp", 80), FIREWALL_FIREWALLD);
+	CHECK_INT(closer_of(FIREWALLD("ports: 112/tcp"), "vrrp", 0), FIREWALL_FIREWALLD);
+	CHECK_INT(closer_of(FIREWALLD("protocols: igmp vrrp"), "vrrp", 0), FIREWALL_NONE);
+}
+
+static void list_docker_rule(struct buf *listed, const char *chain)
+{
+	struct nft_rule rule;
+
+	nft_rule_begin(&rule, listed, FIREWALL_DOCKER_TABLE, chain);
+	nft_rule_end(&rule);
+}
+
+TEST(dockers_chains_for_our_bridges_get_one_rule_each)
+{
+	struct netlink_message message;
+	struct buf listed, out;
+	struct nft_listed rule;
+	unsigned count = 0;
+
+	buf_init(&listed, 4096);
+	buf_init(&out, 4096);
+	list_docker_rule(&listed, "filter-forward-in__docker0");
+	list_docker_rule(&listed, FIREWALL_DOCKER_CHAIN "a");
+	list_docker_rule(&listed, FIREWALL_DOCKER_CHAIN "a");
+	firewall_open_docker(buf_slice(&listed), &out);
+	for (struct slice rest = buf_slice(&out); netlink_next(&rest, &message);)
+		count += nft_parse_listed(&message, &rule) == 0;
+	CHECK_INT(count, 1);
+	CHECK(slice_is(rule.chain, FIREWALL_DOCKER_CHAIN "a"));
+	buf_add_slice(&listed, buf_slice(&out));
+	buf_reset(&out);
+	firewall_open_docker(buf_slice(&listed), &out);
+	CHECK_INT(out.len, 0);
+	buf_done(&listed);
+	buf_done(&out);
+}
