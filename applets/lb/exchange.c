@@ -509,6 +509,9 @@ static enum lb_reason route_exchange(struct lb_exchange *x)
 	x->host_len = (uint8_t)n;
 	q.host = (struct slice){ x->host, x->host_len };
 	q.path = rewrite_path(&x->request);
+	/* A browser uses one connection of HTTP/2 for all names of its certificate. */
+	if (q.at.kind == LB_HTTPS && router_find_passthrough(x->caller.host->router, q.host, q.at))
+		return LB_MISDIRECTED;
 	x->pool = router_find(x->caller.host->router, &q);
 	x->prefix_len = (uint32_t)q.prefix_len;
 	if (x->pool)

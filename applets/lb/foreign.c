@@ -33,6 +33,8 @@ static void add_pool_rules(const struct lb_pool *p, struct arena *a, struct map 
 	const struct lb_settings *s = &p->route->set;
 	uint32_t hosts = s->host.count + !s->host.count, paths = s->path.count + !s->path.count;
 
+	if (s->passthrough > 0)
+		return;
 	for (uint32_t i = 0; i < p->route->listen_count * hosts * paths; i++) {
 		const struct lb_listen *at = &p->route->listens[i / paths / hosts];
 		struct slice path = slice_of(s->path.count ? s->path.items[i % paths] : "/");

@@ -180,7 +180,8 @@ static int is_service_port(const struct lb_port *p)
 
 static int has_port_settings(const struct lb_settings *s)
 {
-	return s->accept_proxy.count || s->client_limit.given || s->header_timeout.given;
+	return s->accept_proxy.count || s->client_limit.given || s->header_timeout.given ||
+	       s->http2;
 }
 
 static void want_route_ports(struct lb *lb, struct lb_pool *pool)
@@ -188,6 +189,7 @@ static void want_route_ports(struct lb *lb, struct lb_pool *pool)
 	for (uint32_t i = 0; i < pool->route->listen_count; i++) {
 		struct lb_port *p = want_lb_port(lb, ROUTES, NULL, pool->route->listens[i]);
 
+		p->has_passthrough |= pool->route->set.passthrough > 0;
 		if (p->pool->members && !has_port_settings(&pool->route->set))
 			continue;
 		pool->holds++;
@@ -213,7 +215,7 @@ int lb_settle(struct lb *lb, struct errmsg *msg)
 	if (!has_changed && !lb->due)
 		return 0;
 	for (struct lb_port *p = ports_of_record(lb, ROUTES); p; p = p->next) {
-		p->wanted = 0;
+		p->wanted = p->has_passthrough = 0;
 		pool_release(p->pool);
 		p->pool = pool_new();
 		mark_port_due(lb, p);

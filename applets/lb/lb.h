@@ -29,6 +29,7 @@ struct lb_port {
 	int is_due;
 	int told;			/* the status file has it, with this error */
 	struct lb_listen at;		/* read, as all fields */
+	int has_passthrough;		/* one of its routes has that setting */
 	int wanted;			/* in the configuration */
 	struct lb_pool *pool;		/* for HTTP, the pool whose route has the port's settings */
 	uint32_t users;			/* for the caller: number of its connections (for UDP,

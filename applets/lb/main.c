@@ -46,6 +46,9 @@ static void close_port(struct lb_app *app, struct lb_port *p)
 	close(from->watch.fd);
 	mem_free(from);
 	p->listener = NULL;
+	for (struct lb_client *c = p->users ? app->clients : NULL; c; c = c->next)
+		if (c->port == p && c->job)
+			lb_defer(app, c->job);
 }
 
 static int bind_port(struct lb_app *app, struct lb_listen at, struct errmsg *msg)
@@ -143,7 +146,8 @@ static void write_status(struct lb_app *app)
 static int should_be_open(const struct lb_app *app, const struct lb_port *p)
 {
 	return p->wanted &&
-	       (p->at.kind != LB_HTTPS || !app->options.netmap || lb_has_certificate(app, p->at));
+	       (p->at.kind != LB_HTTPS || !app->options.netmap || p->has_passthrough ||
+		lb_has_certificate(app, p->at));
 }
 
 static void report_port_problem(const struct lb_app *app, const struct lb_port *p)
@@ -166,8 +170,11 @@ static void settle_listeners(struct lb_app *app)
 {
 	struct errmsg msg = { "" };
 
-	if (lb_settle(&app->lb, &msg))
+	if (lb_settle(&app->lb, &msg)) {
 		(void)lb_load_certificates(app, &msg);	/* sets msg */
+		lb_forget_trusts(app);
+	}
+	lb_find_names(app);
 	if (msg.text[0])
 		log_printf(LOG_WARNING, "lb: %s", msg.text);
 	lb_sweep_upstreams(app);
@@ -378,6 +385,7 @@ static int init_lb_app(struct lb_app *app, struct errmsg *msg)
 	app->has_ufw = app->options.netmap && find_ufw();
 	map_init(&app->inherited);
 	map_init(&app->sources);
+	map_init(&app->trusts);
 	map_init(&app->certificates);
 	buf_init(&app->out, LB_TEXT_MAX);
 	buf_init(&app->cipher, LB_TEXT_MAX);
@@ -438,7 +446,8 @@ static void confine_lb(struct lb_app *app)
 		helper_confine(&app->netmap, rights);
 		return;
 	}
-	if (!o->config && !o->certificate.count && !o->acme_dir && sandbox_may_signal())
+	if (!o->config && !o->certificate.count && !o->acme_dir && !o->backend_ca &&
+	    sandbox_may_signal())
 		sandbox_become(SANDBOX_LB);
 	sandbox_confine(rights);
 }
@@ -476,7 +485,10 @@ static int start_lb_app(struct lb_app *app, struct cli *cli, struct errmsg *msg)
 	app->is_serving = 1;
 	if (app->options.netmap || app->options.config || app->options.certificate.count)
 		lb_start_signer(app);
+	if (app->options.config || app->lb.router.names.count)
+		lb_start_finder(app);
 	confine_lb(app);
+	lb_confine_finder(app);
 	lb_confine_signer(app);
 	return err;
 }
@@ -539,9 +551,16 @@ static int run_lb_export(struct cli *cli)
 	    (app->options.netmap && helper_read(&app->netmap, &msg) < 0))
 		return cli_failed(cli, &msg);
 	lb_settle(&app->lb, NULL);
+	lb_find_names(app);
 	if (!app->lb.router.pools.count)
 		return cli_fail(cli, "no routes: give a service the label swarmbox.http.host");
 	buf_init(&app->out, LB_TEXT_MAX);
+	for (struct map_entry *e = map_first(&app->lb.router.pools); e; e = map_next(e)) {
+		const struct lb_settings *s = &((struct lb_pool *)e->value)->route->set;
+
+		if (s->passthrough > 0)
+			buf_printf(&app->out, "# %s: \"passthrough\" is not exported\n", s->name);
+	}
 	(is_nginx ? foreign_nginx : foreign_haproxy)(&app->lb.router, cli->arena, &app->out);
 	cli_write(cli, CLI_OUT, &app->out);
 	return 0;

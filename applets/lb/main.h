@@ -7,6 +7,7 @@
 #include "base/rng.h"
 #include "crypt/channel.h"
 #include "http/http1.h"
+#include "http/http2.h"
 #include "io/helper.h"
 #include "io/loop.h"
 #include "io/splice.h"
@@ -85,6 +86,10 @@ struct lb_app {
 	struct lb_job jobs, round_end;	/* see lb_run_jobs */
 	struct loop_timer no_sleep;	/* set while jobs wait */
 	struct exchange_host host;
+	struct http2_shared http2;
+	struct map trusts;		/* value of backend-ca -> struct lb_trust */
+	uint64_t told_tls_ms;		/* time of the last log line about TLS to a backend */
+	struct lb_finder *finder;	/* NULL: the loop itself looks up names */
 	struct lb_upstream *upstreams;	/* HTTP connections to backends */
 	uint32_t unused;		/* those without a request */
 	uint32_t checks;		/* running */
@@ -156,6 +161,7 @@ struct lb_client {
 	struct lb_app *app;
 	struct lb_port *port;
 	void (*cut)(struct lb_client *c);	/* resets and frees the connection */
+	struct lb_job *job;			/* or NULL; deferred when its port closes */
 	const uint64_t *moved_ms;		/* time of its last progress */
 	struct lb_upstream *logins;		/* unused connections that only it may use */
 	uint32_t source;			/* the client's address */
@@ -192,14 +198,22 @@ void lb_run_jobs(struct lb_app *app);
 /* ---- main_tcp.c, main_http.c, main_udp.c ---- */
 
 /* These two take over a new client's socket. */
-void lb_serve_tcp(const struct lb_client *client, int fd, const struct origin *from);
+void lb_serve_tcp(const struct lb_client *client, struct lb_pool *pool, int fd,
+		  const struct origin *from);
 void lb_serve_http(const struct lb_client *client, int fd, const struct origin *from);
 /* lb_datagram handles an event of a UDP listener; lb_udp_drop ends all clients of a port. */
 void lb_datagram(struct loop_watch *w, uint32_t events);
 void lb_udp_drop(struct lb_app *app, const struct lb_port *port);
 
-/* ---- main_backends.c ---- */
+/* ---- main_backends.c, main_names.c, main_trust.c ---- */
 
+/* Looks up the names of backends: before lb_start_finder at once, then from time to time. */
+void lb_find_names(struct lb_app *app);
+/* Start the thread for that before lb is confined, and confine the thread afterwards. */
+void lb_start_finder(struct lb_app *app);
+void lb_confine_finder(struct lb_app *app);
+/* Makes the next connections to backends read their authorities again. */
+void lb_forget_trusts(struct lb_app *app);
 /* Closes unused connections that are old, or whose backend is gone. */
 void lb_sweep_upstreams(struct lb_app *app);
 /* Starts the checks that are due: the callback of app->check. */

@@ -14,6 +14,10 @@ enum {
 struct lb_upstream {
 	struct http_stream stream;	/* of the present request by HTTP/1 */
 	struct http1_reader reader;
+	struct http2 *http2;		/* or NULL */
+	struct lb_job job;		/* moves its frames */
+	struct lb_trust *trust;
+	uint32_t tls;			/* lb_route.backend_tls */
 	struct wire wire;
 	struct lb_app *app;
 	struct lb_backend *backend;
@@ -21,10 +25,11 @@ struct lb_upstream {
 	struct upstream_place {
 		struct lb_upstream *next, **link;
 	} in[2];			/* app->upstreams; while it is unused, backend->idle or
-					 * client->logins */
+					 * client->logins. With HTTP/2 always backend->shared */
 	uint64_t used_ms;		/* end of its last request; 0: a new connection */
 	uint8_t is_private;		/* it has a client's login */
 	uint8_t is_reusable;
+	uint8_t is_connected;		/* by TCP; TLS may still follow */
 	uint8_t is_head, is_chunked;	/* the request */
 	uint8_t is_asked;		/* the request is written completely */
 	uint8_t has_head;		/* the final response has begun */
@@ -32,9 +37,12 @@ struct lb_upstream {
 };
 
 struct lb_check {
-	struct lb_upstream *upstream;
+	struct lb_app *app;
+	struct lb_backend *backend;
+	struct lb_upstream *upstream;	/* of a check by TCP; else it has a stream */
+	struct http_stream *stream;
+	struct lb_job job;
 	struct loop_timer limit;
-	int is_http;
 };
 
 static void link_upstream(struct lb_upstream *u, int list, struct lb_upstream **first)
@@ -60,10 +68,14 @@ static void unlink_upstream(struct lb_upstream *u, int list)
 
 static void close_upstream(struct lb_upstream *u)
 {
+	if (u->http2)
+		http2_free(u->http2, ERR_UNAVAILABLE);
 	unlink_upstream(u, ALL);
 	unlink_upstream(u, UNUSED);
 	http1_done(&u->reader);
+	lb_cancel(&u->job);
 	wire_close(u->app, &u->wire);
+	trust_release(u->trust);
 	pool_let_go(u->backend);
 	mem_free(u);
 }
@@ -93,6 +105,101 @@ static int open_upstream(struct lb_app *app, struct lb_backend *b, struct lb_ups
 	return 0;
 }
 
+/* Returns 1 if the event shows that the backend has accepted the connection. */
+static int is_accepted_event(uint32_t events)
+{
+	return !(events & (EPOLLERR | EPOLLHUP));
+}
+
+/* Logs, at intervals, why TLS to a backend fails. Returns the error for its streams. */
+static int tell_tls_fault(struct lb_upstream *u, const char *why)
+{
+	uint64_t now_ms = loop_now_ms(&u->app->loop);
+	char address[REPORT_ADDRESS_MAX];
+
+	if (!u->app->told_tls_ms || u->app->told_tls_ms + LB_TELL_MS <= now_ms) {
+		u->app->told_tls_ms = now_ms;
+		log_printf(LOG_WARNING, "lb: route %s: TLS to %s: %s; check the route's "
+			   "backend-protocol, backend-ca and backend-name",
+			   u->backend->member ? u->backend->member->route->set.name : "-",
+			   report_address(u->backend->address, u->backend->port, address), why);
+	}
+	return ERR_DENIED;
+}
+
+/* ---- connections with HTTP/2 ---- */
+
+static void wake_shared_upstream(void *context)
+{
+	struct lb_upstream *u = context;
+
+	lb_defer(u->app, &u->job);
+}
+
+static void on_shared_event(struct loop_watch *w, uint32_t events)
+{
+	struct lb_upstream *u = w->context;
+
+	(void)wire_event(u->app, &u->wire, events);
+	if (!u->is_connected && is_accepted_event(events)) {
+		u->is_connected = 1;
+		http2_note_connected(u->http2);
+	}
+	wake_shared_upstream(u);
+}
+
+/* Returns 1 if it should be called again, 0, or the error for the streams. Unlike a client's
+ * connection, it reads while sent bytes wait: else two proxies could wait for each other. */
+static int move_shared_frames(struct lb_upstream *u)
+{
+	struct wire *w = &u->wire;
+	int got = relay_feed(u->app, w, u->http2), has_data;
+
+	if (got == ERR_CORRUPT)
+		return tell_tls_fault(u, channel_fault(w->tls));
+	if (got < 0)
+		return got == ERR_INVALID || got == ERR_LIMIT ? ERR_INVALID : ERR_UNAVAILABLE;
+	if (!u->is_connected || (w->tls && channel_phase(w->tls) < CHANNEL_OPEN))
+		return got;
+	if (w->tls && channel_phase(w->tls) == CHANNEL_OPEN &&
+	    channel_protocol(w->tls) != SITE_HTTP2)
+		return tell_tls_fault(u, "it does not offer HTTP/2");
+	if (!http2_owned(u->http2) && (!u->is_reusable || u->backend->gone))
+		http2_finish(u->http2);
+	got |= relay_flush(u->app, w, u->http2, &has_data);
+	if (w->broken && !w->readable)
+		return ERR_UNAVAILABLE;
+	if (http2_is_over(u->http2))
+		return u->is_reusable && http2_owned(u->http2) ? ERR_INVALID : ERR_UNAVAILABLE;
+	return wire_watch(u->app, w) < 0 ? ERR_UNAVAILABLE : got;
+}
+
+static void advance_shared_upstream(void *context)
+{
+	struct lb_upstream *u = context;
+	int got = move_shared_frames(u);
+
+	u->used_ms = loop_now_ms(&u->app->loop);
+	if (got > 0)
+		wake_shared_upstream(u);
+	if (got >= 0)
+		return;
+	http2_free(u->http2, got);
+	u->http2 = NULL;
+	close_upstream(u);
+}
+
+static void begin_sharing(struct lb_upstream *u)
+{
+	u->http2 = http2_new(&(struct http2_config){ .shared = &u->app->http2,
+		.wake = wake_shared_upstream, .context = u, .streams_max = HTTP2_STREAMS_MAX,
+		.is_secure = u->tls != 0 });
+	u->job = (struct lb_job){ .run = advance_shared_upstream, .context = u };
+	u->wire.watch.call = on_shared_event;
+	if (loop_watch(&u->app->loop, &u->wire.watch, u->wire.watch.fd, RELAY_EVENTS) < 0)
+		u->wire.broken = u->wire.readable = 1;	/* the connect-timeout ends it */
+}
+
 /* ---- the stream of a request by HTTP/1 ---- */
 
 static void on_upstream_event(struct loop_watch *w, uint32_t events)
@@ -100,6 +207,7 @@ static void on_upstream_event(struct loop_watch *w, uint32_t events)
 	struct lb_upstream *u = w->context;
 
 	u->stream.has_moved |= wire_event(u->app, &u->wire, events);
+	u->is_connected |= (uint8_t)is_accepted_event(events);
 	if (u->is_ended)
 		wire_shut(&u->wire);
 	u->stream.wake(u->stream.owner);
@@ -116,6 +224,8 @@ static int read_from_upstream(struct http_stream *stream, struct http_piece *pie
 		return relay_read_more(u->app, &u->wire, &u->reader, piece);
 	*piece = (struct http_piece){ 0 };
 	n = wire_read(u->app, &u->wire, &in);
+	if (n == ERR_CORRUPT)
+		return tell_tls_fault(u, channel_fault(u->wire.tls));
 	if (n <= 0)
 		return n < 0 ? ERR_UNAVAILABLE : 0;
 	n = http1_read_response(&u->reader, in, u->is_head, &u->app->http1);
@@ -167,7 +277,7 @@ static unsigned state_of_upstream(struct http_stream *stream)
 
 	return (u->wire.out_len ? STREAM_BLOCKED : 0u) | (u->wire.broken ? STREAM_BROKEN : 0u) |
 	       (u->wire.has_sent ? STREAM_CONNECTED | STREAM_SENT : 0u) |
-	       (u->used_ms ? STREAM_REUSED : 0u);
+	       (u->is_connected ? STREAM_CONNECTED : 0u) | (u->used_ms ? STREAM_REUSED : 0u);
 }
 
 /* Keeps the connection for the next request if that is safe, or closes it. */
@@ -179,7 +289,8 @@ static void release_upstream(struct http_stream *stream, enum stream_end how)
 
 	if (how == STREAM_ABORT || !u->is_reusable || w->in_len || w->out_len || w->readable ||
 	    !w->watch.events || u->backend->gone ||
-	    app->unused + app->totals.connections > app->connections_max) {
+	    app->unused + app->totals.connections > app->connections_max ||
+	    app->unused + app->relay_count > app->connections_max) {
 		close_upstream(u);
 		return;
 	}
@@ -190,43 +301,106 @@ static void release_upstream(struct http_stream *stream, enum stream_end how)
 	app->unused++;
 }
 
-/* Returns the client's own connection to the backend, or else a shared one, or NULL. */
-static struct lb_upstream *find_unused_upstream(const struct lb_client *c,
-						const struct lb_backend *b, uint64_t age_ms)
+/* ---- new streams ---- */
+
+static struct http_stream *begin_plain_stream(struct lb_upstream *u, struct lb_client *c,
+					      int is_reusable)
 {
-	for (struct lb_upstream *u = c->logins; u && age_ms; u = u->in[UNUSED].next)
-		if (u->backend == b)
-			return u;
-	return b->idle && loop_now_ms(&c->app->loop) - b->idle->used_ms < age_ms ? b->idle : NULL;
+	static const struct http_stream_kind kind = { read_from_upstream, write_to_upstream,
+		state_of_upstream, release_upstream, NULL };
+
+	unlink_upstream(u, UNUSED);
+	u->stream = (struct http_stream){ .kind = &kind };
+	u->client = c;
+	u->wire.watch.call = on_upstream_event;
+	u->wire.has_sent = u->is_asked = u->has_head = 0;
+	u->is_reusable = (uint8_t)is_reusable;
+	return &u->stream;
+}
+
+/* How to reach a backend. */
+struct upstream_wish {
+	struct lb_backend *backend;
+	const struct lb_route *route;	/* its own: services in one pool may differ */
+	struct lb_client *client;	/* NULL: the connection serves only this stream */
+	int is_http2;
+};
+
+static struct upstream_wish wish_for_backend(struct lb_backend *b, const struct lb_route *otherwise)
+{
+	const struct lb_route *route = b->member ? b->member->route : otherwise;
+
+	return (struct upstream_wish){ b, route, NULL,
+		route->set.backend_protocol.value >= LB_H2C };
+}
+
+/* Opens a connection with one stream, and first sends app->out, which may have a PROXY header. */
+static int open_upstream_stream(struct lb_app *app, const struct upstream_wish *wish,
+				struct http_stream **stream)
+{
+	struct lb_upstream *u;
+	int err = open_upstream(app, wish->backend, &u);
+
+	if (err < 0)
+		return err;
+	u->wire.watch.context = u;
+	u->tls = wish->route->backend_tls;
+	wire_send(app, &u->wire, buf_slice(&app->out), 0);
+	if (u->tls && trust_connect(app, &u->wire, wish->route, u->backend, wish->is_http2,
+				    &u->trust) < 0) {
+		close_upstream(u);
+		return ERR_INVALID;
+	}
+	if (!wish->is_http2) {
+		*stream = begin_plain_stream(u, wish->client, wish->client != NULL);
+		return 0;
+	}
+	begin_sharing(u);
+	u->is_reusable = wish->client != NULL;
+	link_upstream(u, UNUSED, &u->backend->shared);
+	app->unused++;
+	*stream = http2_request(u->http2);
+	return 0;
+}
+
+/* Returns a stream on an open connection, or NULL. The client's own connection comes first. */
+static struct http_stream *find_upstream_stream(const struct upstream_wish *wish, uint64_t age_ms)
+{
+	struct lb_client *c = wish->client;
+	struct lb_upstream *u = wish->is_http2 ? wish->backend->shared : c->logins;
+	uint32_t tls = wish->route->backend_tls;
+
+	for (; u; u = u->in[UNUSED].next) {
+		struct http_stream *s;
+
+		if (u->backend != wish->backend || u->tls != tls || !u->is_reusable)
+			continue;
+		s = u->http2 ? http2_request(u->http2) :
+			age_ms ? begin_plain_stream(u, c, 1) : NULL;
+		if (s)
+			return s;
+	}
+	u = wish->is_http2 ? NULL : wish->backend->idle;
+	return u && u->tls == tls && loop_now_ms(&c->app->loop) - u->used_ms < age_ms ?
+		begin_plain_stream(u, c, 1) : NULL;
 }
 
 int upstream_connect(struct lb_exchange *x, uint64_t age_ms, struct http_stream **stream)
 {
-	static const struct http_stream_kind kind = { read_from_upstream, write_to_upstream,
-		state_of_upstream, release_upstream, NULL };
 	struct lb_relay *r = x->caller.context;
 	struct lb_app *app = r->client->app;
-	const struct lb_route *route = x->pool->route;
-	int is_own = route->set.send_proxy.value != 0;	/* it speaks for this client */
-	struct lb_upstream *u = is_own ? NULL : find_unused_upstream(r->client, x->backend, age_ms);
-	int err = u ? 0 : open_upstream(app, x->backend, &u);
+	struct upstream_wish wish = wish_for_backend(x->backend, x->pool->route);
 
-	if (err < 0)
-		return err;
-	unlink_upstream(u, UNUSED);
-	if (is_own) {
-		buf_reset(&app->out);
-		lb_add_origin(route, r->from, r->fd, &app->out);
-		wire_send(app, &u->wire, buf_slice(&app->out), 0);
+	wish.is_http2 &= !message_part(&x->request, HTTP_UPGRADE).len;	/* only HTTP/1 has them */
+	if (!x->pool->route->set.send_proxy.value) {	/* or the connection speaks for a client */
+		wish.client = r->client;
+		*stream = find_upstream_stream(&wish, age_ms);
+		if (*stream)
+			return 0;
 	}
-	u->stream = (struct http_stream){ .kind = &kind };
-	u->client = r->client;
-	u->wire.watch.call = on_upstream_event;
-	u->wire.watch.context = u;
-	u->wire.has_sent = u->is_asked = u->has_head = 0;
-	u->is_reusable = !is_own;
-	*stream = &u->stream;
-	return 0;
+	buf_reset(&app->out);
+	lb_add_origin(x->pool->route, r->from, r->fd, &app->out);
+	return open_upstream_stream(app, &wish, stream);
 }
 
 uint64_t upstream_find_login(const struct lb_exchange *x)
@@ -249,9 +423,10 @@ void lb_sweep_upstreams(struct lb_app *app)
 {
 	for (struct lb_upstream *u = app->upstreams, *next; u && app->unused; u = next) {
 		next = u->in[ALL].next;
-		if (u->in[UNUSED].link &&
-		    (u->backend->gone || loop_now_ms(&app->loop) - u->used_ms >=
-		     (u->is_private ? LOGIN_MS : LB_UNUSED_MS)))
+		if (!u->in[UNUSED].link || (u->http2 && http2_owned(u->http2)))
+			continue;
+		if (u->backend->gone || loop_now_ms(&app->loop) - u->used_ms >=
+		    (u->is_private ? LOGIN_MS : LB_UNUSED_MS))
 			close_upstream(u);
 	}
 }
@@ -273,11 +448,16 @@ static void note_check(struct lb_app *app, struct lb_backend *b, const char *why
 
 static void end_lb_check(struct lb_check *c, const char *why)
 {
-	struct lb_app *app = c->upstream->app;
+	struct lb_app *app = c->app;
 
-	note_check(app, c->upstream->backend, why);
+	note_check(app, c->backend, why);
 	loop_timer_clear(&app->loop, &c->limit);
-	close_upstream(c->upstream);
+	lb_cancel(&c->job);
+	if (c->stream)
+		c->stream->kind->end(c->stream, STREAM_ABORT);
+	else
+		close_upstream(c->upstream);
+	pool_let_go(c->backend);
 	mem_free(c);
 	if (app->checks-- == CHECKS_MAX)
 		lb_wake_by(app, &app->check, 0);
@@ -291,64 +471,91 @@ static void on_check_late(struct loop_timer *t)
 static void on_check_event(struct loop_watch *watch, uint32_t events)
 {
 	struct lb_check *c = watch->context;
-	struct lb_app *app = c->upstream->app;
 	struct wire *w = &c->upstream->wire;
-	const struct http_message *head = &app->http1.head;
-	struct errmsg why;
-	struct slice in;
-	int got;
 
-	wire_event(app, w, events);
-	if (!c->is_http) {
-		end_lb_check(c, w->broken || (events & EPOLLERR) ? "no connection" : NULL);
-		return;
+	wire_event(c->app, w, events);
+	end_lb_check(c, w->broken || (events & EPOLLERR) ? "no connection" : NULL);
+}
+
+static void wake_lb_check(void *context)
+{
+	struct lb_check *c = context;
+
+	lb_defer(c->app, &c->job);
+}
+
+static void read_check_answer(void *context)
+{
+	struct lb_check *c = context;
+	struct http_piece piece;
+	struct errmsg why;
+	int got = c->stream->kind->read(c->stream, &piece);
+
+	if (got < 0) {
+		end_lb_check(c, got == ERR_DENIED ? "TLS fails" :
+			     c->stream->kind->state(c->stream) & STREAM_SENT ? "no HTTP response" :
+			     "no connection");
+	} else if (got && piece.head && piece.head->status >= 200) {
+		errmsg_set(&why, 0, "status %d", piece.head->status);
+		end_lb_check(c, piece.head->status < 400 ? NULL : why.text);
+	} else if (got) {
+		wake_lb_check(c);
 	}
-	got = wire_read(app, w, &in);
-	if (got > 0)
-		got = http1_read_response(&c->upstream->reader, in, 0, &app->http1);
-	if (got == ERR_MORE) {
-		wire_keep(app, w, in, 1);
-	} else if (got < 0) {
-		end_lb_check(c, w->has_sent ? "no HTTP response" : "no connection");
-	} else if (got > 0) {
-		errmsg_set(&why, 0, "status %d", head->status);
-		end_lb_check(c, head->status < 400 ? NULL : why.text);
-	}
+}
+
+static void send_check_request(struct lb_check *c, const struct lb_settings *s, int is_http2)
+{
+	struct http_message *m = &c->app->http1.head;
+	char address[REPORT_ADDRESS_MAX];
+
+	message_reset(m);
+	message_set_part(m, HTTP_METHOD, SLICE("GET"));
+	message_set_part(m, HTTP_TARGET, slice_of(s->check));
+	message_set_part(m, HTTP_AUTHORITY, slice_of(s->host.count && *s->host.items[0] != '*' ?
+		s->host.items[0] : report_address(c->backend->address, c->backend->port, address)));
+	message_add(m, SLICE("User-Agent"), SLICE("swarmbox-check"));
+	if (!is_http2)
+		message_add(m, SLICE("Connection"), SLICE("close"));
+	c->stream->wake = wake_lb_check;
+	c->stream->owner = c;
+	c->stream->kind->write(c->stream, &(struct http_piece){ .head = m, .is_last = 1 });
+	wake_lb_check(c);
 }
 
 static void start_lb_check(struct lb_app *app, const struct lb_settings *s, struct lb_backend *b)
 {
-	char address[REPORT_ADDRESS_MAX];
-	struct lb_upstream *u;
-	struct lb_check *c;
-	int err = open_upstream(app, b, &u);
+	struct upstream_wish wish = wish_for_backend(b, &route_default);
+	struct lb_check *c = mem_new(sizeof(*c));
+	int err;
 
+	*c = (struct lb_check){ .app = app, .backend = b,
+		.job = { .run = read_check_answer, .context = c },
+		.limit = { .call = on_check_late, .context = c } };
 	b->check_ms = loop_now_ms(&app->loop) + (uint64_t)s->check_interval.value;
-	if (err < 0) {
-		if (err != ERR_LIMIT)
-			note_check(app, b, "no connection");
-		return;
-	}
-	c = mem_new(sizeof(*c));
-	*c = (struct lb_check){ u, { .call = on_check_late, .context = c }, *s->check == '/' };
-	app->checks++;
-	u->wire.watch.call = on_check_event;
-	u->wire.watch.context = c;
 	buf_reset(&app->out);
 	if (s->send_proxy.value)
 		origin_build(&(struct origin){ 0 }, (int)s->send_proxy.value, &app->out);
-	if (c->is_http)
-		buf_printf(&app->out,
-			   "GET %s HTTP/1.1\r\nHost: %s\r\nUser-Agent: swarmbox-check\r\n"
-			   "Connection: close\r\n\r\n",
-			   s->check,
-			   s->host.count && *s->host.items[0] != '*'
-				   ? s->host.items[0]
-				   : report_address(b->address, b->port, address));
-	wire_send(app, &u->wire, buf_slice(&app->out), 0);
+	err = *s->check == '/' ? open_upstream_stream(app, &wish, &c->stream) :
+		open_upstream(app, b, &c->upstream);
+	if (err < 0) {
+		if (err != ERR_LIMIT)
+			note_check(app, b, "no connection");
+		mem_free(c);
+		return;
+	}
+	app->checks++;
+	b->holds++;
 	loop_timer_set(&app->loop, &c->limit, b->check_ms);
+	if (c->stream) {
+		send_check_request(c, s, wish.is_http2);
+		return;
+	}
+	c->upstream->wire.watch.call = on_check_event;
+	c->upstream->wire.watch.context = c;
+	wire_send(app, &c->upstream->wire, buf_slice(&app->out), 0);
 	/* After an error, the timer ends the check. */
-	(void)loop_watch(&app->loop, &u->wire.watch, u->wire.watch.fd, RELAY_EVENTS);
+	(void)loop_watch(&app->loop, &c->upstream->wire.watch, c->upstream->wire.watch.fd,
+			 RELAY_EVENTS);
 }
 
 void lb_run_checks(struct loop_timer *t)

@@ -1,6 +1,7 @@
 /* What all clients' connections have in common: accepting, the PROXY header, limits, counters. */
 #include <unistd.h>
 
+#include "applets/lb/hello.h"
 #include "applets/lb/main.h"
 #include "base/mem.h"
 #include "io/clock.h"
@@ -12,12 +13,14 @@ enum {
 	SAMPLE_MAX = 8192,	/* connections that are compared to make room */
 };
 
-/* A connection whose PROXY header has not arrived yet. */
+/* A connection whose PROXY header, or whose ClientHello for passthrough, has not arrived yet. */
 struct lb_greeting {
 	struct lb_client client;
 	struct loop_watch watch;
 	struct loop_timer limit;
 	uint64_t begin_ms;
+	struct origin from;
+	int has_origin;		/* it has no PROXY header left to send */
 };
 
 /* Changes the number of connections from the client's address to its port, and returns it. */
@@ -161,7 +164,9 @@ static void refuse_client(struct lb_app *app, int fd, enum lb_reason reason)
 	close(fd);
 }
 
-static void serve_client(struct lb_client *c, int fd, const struct origin *from)
+/* passed: the pool that takes the connection undecrypted, or NULL. */
+static void serve_client(struct lb_client *c, int fd, const struct origin *from,
+			 struct lb_pool *passed)
 {
 	int64_t limit = c->port->pool->route->set.client_limit.value;
 
@@ -169,20 +174,20 @@ static void serve_client(struct lb_client *c, int fd, const struct origin *from)
 	c->is_counted = limit > 0;
 	if (limit && count_source(c, 0) >= limit)
 		refuse_client(c->app, fd, LB_CLIENT_LIMIT);
-	else if (c->port->at.kind == LB_TCP)
-		lb_serve_tcp(c, fd, from);
+	else if (passed || c->port->at.kind == LB_TCP)
+		lb_serve_tcp(c, passed ? passed : c->port->pool, fd, from);
 	else
 		lb_serve_http(c, fd, from);
 }
 
-/* from: NULL refuses the client for that reason. */
-static void end_greeting(struct lb_greeting *g, const struct origin *from, enum lb_reason reason)
+/* reason: LB_FINE serves the client. */
+static void end_greeting(struct lb_greeting *g, struct lb_pool *passed, enum lb_reason reason)
 {
 	loop_timer_clear(&g->client.app->loop, &g->limit);
 	loop_unwatch(&g->client.app->loop, &g->watch);
 	lb_leave(&g->client);
-	if (from)
-		serve_client(&g->client, g->watch.fd, from);
+	if (!reason)
+		serve_client(&g->client, g->watch.fd, &g->from, passed);
 	else
 		refuse_client(g->client.app, g->watch.fd, reason);
 	mem_free(g);
@@ -198,19 +203,38 @@ static void on_greeting_late(struct loop_timer *t)
 	end_greeting(t->context, NULL, LB_SLOW_CLIENT);
 }
 
-/* Takes exactly the header from the socket, when it is complete. */
+/* Looks at the ClientHello, and leaves it in the socket. If it is malformed, lb's TLS answers. */
+static void look_at_hello(struct lb_greeting *g, uint32_t events)
+{
+	struct lb_app *app = g->client.app;
+	ssize_t got = recv(g->watch.fd, app->pool.buffer, HELLO_MAX, MSG_PEEK);
+	struct slice in = { app->pool.buffer, got > 0 ? (size_t)got : 0 };
+	char host[ROUTE_HOST_MAX];
+	int n = hello_find_name(in, &app->out, host);
+
+	if (n != ERR_MORE || events != EPOLLIN)
+		end_greeting(g, n < 0 ? NULL : router_find_passthrough(&app->lb.router,
+			     (struct slice){ host, (size_t)n }, g->client.port->at), LB_FINE);
+}
+
+/* Takes exactly the PROXY header from the socket, when it is complete. */
 static void on_greeting_bytes(struct loop_watch *w, uint32_t events)
 {
 	struct lb_greeting *g = w->context;
 	char *bytes = g->client.app->pool.buffer;
-	ssize_t n = recv(w->fd, bytes, ORIGIN_HEADER_MAX, MSG_PEEK);
-	struct origin from = { 0 };
 
-	origin_set(&from, 0, g->client.source, 0);
-	n = n > 0 ? origin_parse((struct slice){ bytes, (size_t)n }, &from) : ERR_MORE;
-	if (n != ERR_MORE || events != EPOLLIN)
-		end_greeting(g, n > 0 && recv(w->fd, bytes, (size_t)n, 0) == n ? &from : NULL,
-			     LB_BAD_PROXY);
+	if (!g->has_origin) {
+		ssize_t n = recv(w->fd, bytes, ORIGIN_HEADER_MAX, MSG_PEEK);
+
+		n = n > 0 ? origin_parse((struct slice){ bytes, (size_t)n }, &g->from) : ERR_MORE;
+		if (n == ERR_MORE && events == EPOLLIN)
+			return;
+		g->has_origin = n > 0 && recv(w->fd, bytes, (size_t)n, 0) == n;
+	}
+	if (g->has_origin && g->client.port->has_passthrough)
+		look_at_hello(g, events);
+	else
+		end_greeting(g, NULL, g->has_origin ? LB_FINE : LB_BAD_PROXY);
 }
 
 static void greet_client(struct lb_client *c, int fd)
@@ -218,14 +242,17 @@ static void greet_client(struct lb_client *c, int fd)
 	const struct lb_route *route = c->port->pool->route;
 	struct loop *l = &c->app->loop;
 	struct origin from = { 0 };
+	int has_origin = !route_network(&route->accept_proxy, c->source);
 	struct lb_greeting *g;
 
-	if (!route_network(&route->accept_proxy, c->source)) {
-		origin_set(&from, 0, c->source, 0);
-		serve_client(c, fd, &from);
+	origin_set(&from, 0, c->source, 0);
+	if (has_origin && !c->port->has_passthrough) {
+		serve_client(c, fd, &from, NULL);
 		return;
 	}
 	g = mem_new(sizeof(*g));
+	g->from = from;
+	g->has_origin = has_origin;
 	g->begin_ms = loop_now_ms(l);
 	g->watch = (struct loop_watch){ .call = on_greeting_bytes, .context = g };
 	g->limit = (struct loop_timer){ .call = on_greeting_late, .context = g };
@@ -243,7 +270,8 @@ static int has_room_for_client(const struct lb_client *c)
 	uint64_t key = (loop_now_ms(&app->loop) / LB_PAUSE_MS << 16 | c->port->at.port) << 32 |
 		       c->source;
 
-	if (app->totals.connections < app->connections_max ||
+	if ((app->totals.connections < app->connections_max &&
+	     app->totals.connections + app->relay_count < 2 * app->connections_max) ||
 	    (app->refused != key && lb_make_room(app, c->port, c->source)))
 		return 1;
 	app->refused = key;

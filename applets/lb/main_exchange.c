@@ -14,6 +14,7 @@
 
 enum {
 	ROUNDS_MAX = 8, /* runs of one job in an iteration of the loop */
+	FRAMES_BYTES = 64 << 10, /* of HTTP/2 in one send */
 	SPARES_MAX = 256, /* freed relays kept, */
 	SPARE_BYTES = 4096, /* each with buffers of this size at most */
 };
@@ -177,6 +178,29 @@ int relay_read_more(struct lb_app *app, struct wire *w, struct http1_reader *rea
 	return relay_read_body(app, w, reader, in, piece);
 }
 
+int relay_feed(struct lb_app *app, struct wire *w, struct http2 *h)
+{
+	struct slice in;
+	int got = wire_read(app, w, &in), err;
+
+	if (got <= 0)
+		return got;
+	err = http2_feed(h, in, loop_now_ms(&app->loop));
+	wire_keep(app, w, SLICE(""), 0);
+	return err < 0 ? err : 1;
+}
+
+int relay_flush(struct lb_app *app, struct wire *w, struct http2 *h, int *has_data)
+{
+	if (w->out_len)
+		return 0;
+	buf_reset(&app->out);
+	*has_data = http2_produce(h, &app->out, FRAMES_BYTES);
+	if (app->out.len)
+		wire_send(app, w, buf_slice(&app->out), 0);
+	return app->out.len >= FRAMES_BYTES || w->broken;
+}
+
 /* ---- what exchanges need of the process ---- */
 
 static void answer_with_text(struct lb_exchange *x, int status, struct buf *text)
@@ -249,5 +273,6 @@ void relay_init_host(struct lb_app *app)
 		.account = account_exchange,
 	};
 	exchange_host_init(&app->host);
+	app->http2.held = &app->held;
 	http1_scratch_init(&app->http1);
 }

@@ -44,6 +44,19 @@ int relay_read_body(struct lb_app *app, struct wire *w, struct http1_reader *rea
 int relay_read_more(struct lb_app *app, struct wire *w, struct http1_reader *reader,
 		    struct http_piece *piece);
 
+/* These move bytes between a wire and its connection of HTTP/2. relay_feed returns 1 after new
+ * bytes, 0 without, or an error of wire_read or http2_feed. relay_flush returns 1 if it should be
+ * called again, and sets *has_data if it has sent some of a body. */
+int relay_feed(struct lb_app *app, struct wire *w, struct http2 *h);
+int relay_flush(struct lb_app *app, struct wire *w, struct http2 *h, int *has_data);
+
+/* main_trust.c: begins TLS on a new wire to a backend, as the route says. Call trust_release for
+ * *trust, which may stay NULL, after wire_close. Errors as wire_connect_tls. */
+struct lb_trust;
+int trust_connect(struct lb_app *app, struct wire *w, const struct lb_route *route,
+		  const struct lb_backend *b, int is_http2, struct lb_trust **trust);
+void trust_release(struct lb_trust *t);
+
 /* main_backends.c: `connect` and `find_login` of struct exchange_host. */
 int upstream_connect(struct lb_exchange *x, uint64_t age_ms, struct http_stream **stream);
 uint64_t upstream_find_login(const struct lb_exchange *x);

@@ -1,6 +1,6 @@
 /*
  * HTTP connections of clients. With HTTP/1, one request after the other becomes a relay
- * (main_exchange.h), to which this file is the client's stream.
+ * (main_exchange.h), to which this file is the client's stream. With HTTP/2, each stream does.
  *
  * Every event defers advance_visitor(), which makes all steps that are possible. Only that function
  * frees a connection. The time limit follows from the state (limit_of_visitor), so no step sets a
@@ -24,6 +24,7 @@ enum phase {
 	RESTING,	/* between two requests */
 	HEAD,		/* the handshake or a head has begun */
 	EXCHANGE,
+	MULTIPLEXED,	/* HTTP/2 */
 	LINGERING,	/* sends the rest and the end; drops what the client still sends */
 	CLOSING,	/* sends the rest */
 	BROKEN,
@@ -36,10 +37,13 @@ struct visitor {
 	struct lb_job job;
 	struct loop_timer timer;	/* at the time limit, or earlier */
 	struct lb_relay *relay;		/* in the phase EXCHANGE */
+	struct http2 *http2;		/* in the phase MULTIPLEXED */
 	uint64_t since_ms;		/* the time limit counts from here */
 	uint32_t lingered_ms;		/* before since_ms */
 	struct origin from;
 	uint8_t phase;
+	uint8_t has_asked;		/* it has sent a request */
+	uint8_t has_streams;		/* HTTP/2 had requests at the last step */
 	uint8_t is_resting;		/* counted in app->resting */
 };
 
@@ -59,14 +63,111 @@ static void wake_visitor(struct visitor *v)
 	lb_defer(v->client.app, &v->job);
 }
 
+/* Ends HTTP/2 with all its requests. */
+static void end_multiplexing(struct visitor *v, enum lb_reason reason, enum phase next)
+{
+	while (http2_owned(v->http2))
+		relay_cut(http2_find_owner(v->http2), reason);
+	http2_free(v->http2, ERR_UNAVAILABLE);
+	v->http2 = NULL;
+	enter_phase(v, next);
+}
+
 /* Ends with a reset, so that the client does not take half a response for a whole one. */
 static void break_visitor(struct visitor *v, enum lb_reason reason)
 {
 	if (v->relay)
 		relay_cut(v->relay, reason);
-	else
+	else if (!v->http2 || !http2_owned(v->http2))
 		v->client.app->totals.errors[reason]++;
+	if (v->http2)
+		end_multiplexing(v, reason ? reason : LB_CLIENT_GONE, BROKEN);
 	enter_phase(v, BROKEN);
+}
+
+/* ---- HTTP/2 ---- */
+
+static void wake_for_frames(void *context)
+{
+	wake_visitor(context);
+}
+
+/* Returns 1 if the connection's first bytes, or its handshake, ask for HTTP/2. */
+static int wants_http2(const struct visitor *v, struct slice in)
+{
+	const struct lb_port *port = v->client.port;
+
+	if (v->wire.tls)
+		return channel_protocol(v->wire.tls) == SITE_HTTP2;
+	return port->at.kind == LB_HTTP && port->pool->route->set.http2 != OPTION_NO &&
+	       slice_has_prefix(in, HTTP2_PREFACE);
+}
+
+static void begin_multiplexing(struct visitor *v)
+{
+	int64_t limit = v->client.port->pool->route->set.client_limit.value;
+
+	v->http2 = http2_new(&(struct http2_config){ .shared = &v->client.app->http2,
+		.wake = wake_for_frames, .context = v, .is_server = 1,
+		.streams_max = limit && limit < HTTP2_STREAMS_MAX ? (uint32_t)limit :
+			HTTP2_STREAMS_MAX });
+	v->phase = MULTIPLEXED;
+}
+
+static void accept_visitor_streams(struct visitor *v)
+{
+	struct lb_app *app = v->client.app;
+
+	for (;;) {
+		struct http_piece first;
+		int is_too_large, is_full;
+		struct http_stream *s = http2_accept(v->http2, &first, &is_too_large);
+
+		if (!s)
+			return;
+		/* Each stream may need a descriptor. A quarter stays for other clients. */
+		is_full = http2_owned(v->http2) > 1 &&
+			  app->totals.connections + app->relay_count > app->connections_max / 2 * 3;
+		v->has_asked = 1;
+		v->since_ms = visitor_now(v);
+		relay_begin(relay_new(&v->client, &v->from, v->wire.watch.fd), s, &first,
+			    is_too_large ? LB_LARGE_HEAD : is_full ? LB_NO_ROOM : LB_FINE);
+	}
+}
+
+/* Sends what is left, which ends with a GOAWAY. */
+static void leave_multiplexing(struct visitor *v, enum lb_reason reason, enum phase next)
+{
+	int has_data;
+
+	(void)relay_flush(v->client.app, &v->wire, v->http2, &has_data);
+	end_multiplexing(v, reason, next);
+	wire_send(v->client.app, &v->wire, SLICE(""), 1);
+}
+
+static int step_multiplexed(struct visitor *v)
+{
+	struct lb_app *app = v->client.app;
+	int got = v->wire.out_len ? 0 : relay_feed(app, &v->wire, v->http2), has_data = 0, has_more;
+
+	app->totals.errors[LB_FLOOD] += got == ERR_LIMIT;
+	app->totals.errors[LB_BAD_REQUEST] += got == ERR_INVALID;
+	app->totals.errors[LB_BAD_TLS] += got == ERR_CORRUPT;
+	if (got < 0) {
+		leave_multiplexing(v, LB_CLIENT_GONE, got == ERR_INVALID ? LINGERING : CLOSING);
+		return 1;
+	}
+	if (!v->client.port->listener)
+		http2_drain(v->http2);
+	has_more = relay_flush(app, &v->wire, v->http2, &has_data);
+	accept_visitor_streams(v);	/* those that the flush has not reset */
+	if (has_data || (v->has_streams && !v->wire.out_len))
+		v->since_ms = visitor_now(v);
+	v->has_streams = http2_owned(v->http2) > 0;
+	if (!http2_is_over(v->http2))
+		return got || has_more;
+	leave_multiplexing(v, LB_CLIENT_GONE, LINGERING);
+	return 1;
 }
 
 /* ---- the stream of a request by HTTP/1 ---- */
@@ -173,6 +274,7 @@ static struct visitor_stream *open_visitor_stream(struct visitor *v,
 		state_of_visitor, end_visitor_stream, has_visitor_left };
 
 	enter_phase(v, EXCHANGE);
+	v->has_asked = 1;
 	v->relay = relay_new(&v->client, &v->from, v->wire.watch.fd);
 	v->relay->plain = (struct visitor_stream){ .stream.kind = &kind, .reader = *reader,
 		.visitor = v, .is_last = !reader->keeps_alive };
@@ -202,6 +304,11 @@ static int read_visitor_head(struct visitor *v)
 		return n < 0;
 	if (v->phase == RESTING)
 		enter_phase(v, HEAD);
+	if (!v->has_asked && wants_http2(v, in)) {
+		wire_keep(app, &v->wire, in, 0);
+		begin_multiplexing(v);
+		return 1;
+	}
 	n = http1_read_request(&reader, in, v->wire.seen, &app->http1);
 	if (n < 0) {
 		wire_keep(app, &v->wire, in, n == ERR_MORE);
@@ -266,9 +373,11 @@ static int64_t limit_of_visitor(const struct visitor *v)
 		return v->relay->plain.has_head ? LEFT_MS : PROBE_MS;
 	if (v->phase == EXCHANGE)
 		return v->wire.watch.events ? -1 : PROBE_MS;
-	if (v->phase == HEAD)
+	if (v->phase == MULTIPLEXED && http2_owned(v->http2))
+		return -1;
+	if (v->phase == HEAD || (v->phase == MULTIPLEXED && !v->has_asked))
 		return v->client.port->pool->route->set.header_timeout.value;
-	return v->wire.out_len || v->phase == RESTING ? v->client.idle_ms : LINGER_MS;
+	return v->wire.out_len || v->phase <= MULTIPLEXED ? v->client.idle_ms : LINGER_MS;
 }
 
 static void on_visitor_timer(struct loop_timer *t)
@@ -277,7 +386,8 @@ static void on_visitor_timer(struct loop_timer *t)
 	int64_t limit_ms = limit_of_visitor(v);
 
 	wake_visitor(v);
-	if (limit_ms < 0 || visitor_now(v) - v->since_ms < (uint64_t)limit_ms || v->phase == BROKEN)
+	if (limit_ms < 0 || visitor_now(v) - v->since_ms < (uint64_t)limit_ms ||
+	    v->phase == BROKEN || (v->http2 && v->has_streams))
 		return;
 	if (v->phase == EXCHANGE) {
 		if (wire_watch(v->client.app, &v->wire) < 0)
@@ -286,6 +396,11 @@ static void on_visitor_timer(struct loop_timer *t)
 			probe_visitor(v);
 	} else if (v->wire.out_len) {
 		break_visitor(v, LB_SLOW_CLIENT);
+	} else if (v->phase == MULTIPLEXED) {
+		v->client.app->totals.errors[LB_SLOW_CLIENT] +=
+			!v->has_asked || !http2_is_idle(v->http2);
+		http2_finish(v->http2);
+		leave_multiplexing(v, LB_SLOW_CLIENT, LINGERING);
 	} else if (v->phase == HEAD && v->wire.in_len) {
 		refuse_visitor(v, LB_SLOW_CLIENT);
 	} else {
@@ -316,6 +431,7 @@ static int step_visitor(struct visitor *v)
 	switch ((enum phase)v->phase) {
 	case RESTING:
 	case HEAD: return read_visitor_head(v);
+	case MULTIPLEXED: return step_multiplexed(v);
 	case LINGERING: return linger_on_visitor(v);
 	case EXCHANGE:
 		if (v->relay->plain.is_tunnel && v->relay->plain.is_answered)
@@ -338,7 +454,8 @@ static void advance_visitor(void *context)
 	app->resting -= v->is_resting;
 	if (v->phase != BROKEN && (v->phase != CLOSING || v->wire.out_len)) {
 		if (wait_for_visitor(v) == 0) {
-			v->is_resting = v->phase == RESTING && !v->wire.out_len;
+			v->is_resting = !v->wire.out_len && (v->phase == RESTING ||
+				(v->http2 && http2_is_idle(v->http2)));
 			app->resting += v->is_resting;
 			if (steps == STEPS_MAX)
 				wake_visitor(v);
@@ -387,8 +504,10 @@ void lb_serve_http(const struct lb_client *client, int fd, const struct origin *
 	v->wire.watch = (struct loop_watch){ .call = on_visitor_event, .context = v, .fd = fd };
 	v->wire.readable = 1;
 	if (client->port->at.kind == LB_HTTPS)
-		wire_accept_tls(&v->client, &v->wire, 0);
+		wire_accept_tls(&v->client, &v->wire,
+				client->port->pool->route->set.http2 != OPTION_NO);
 	v->job = (struct lb_job){ .run = advance_visitor, .context = v };
+	v->client.job = &v->job;
 	v->timer = (struct loop_timer){ .call = on_visitor_timer, .context = v };
 	v->from = *from;
 	v->client.idle_ms = (uint32_t)route_default.set.idle_timeout.value;

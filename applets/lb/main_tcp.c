@@ -182,7 +182,8 @@ static void try_backend(struct lb_connection *c)
 	}
 }
 
-void lb_serve_tcp(const struct lb_client *client, int fd, const struct origin *from)
+void lb_serve_tcp(const struct lb_client *client, struct lb_pool *pool, int fd,
+		  const struct origin *from)
 {
 	struct lb_connection *c = new_lb_connection(client->app);
 
@@ -190,7 +191,7 @@ void lb_serve_tcp(const struct lb_client *client, int fd, const struct origin *f
 	c->relay.done = on_tcp_relay_end;
 	c->relay.context = c;
 	splice_init(&c->relay, &client->app->pool);
-	c->pool = client->port->pool;
+	c->pool = pool;
 	c->pool->holds++;
 	c->fd = fd;
 	c->from = *from;

@@ -47,6 +47,7 @@ struct lb_backend {
 	uint64_t requests, errors;	/* totals */
 	struct lb_member *member;	/* the route that lists it (router.h), or NULL */
 	struct lb_upstream *idle;	/* for the caller: unused connections */
+	struct lb_upstream *shared;	/* for the caller: connections with HTTP/2 */
 	uint64_t check_ms;		/* for the caller: time of the next check */
 };
 

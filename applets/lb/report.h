@@ -13,6 +13,8 @@
 	X(LB_SLOW_CLIENT, 408, "client_timeout") \
 	X(LB_CLIENT_GONE, 499, "client_gone") \
 	X(LB_NO_ROUTE, 404, "no_route") \
+	X(LB_MISDIRECTED, 421, "misdirected") \
+	X(LB_FLOOD, 0, "client_flood") \
 	X(LB_CLIENT_RATE, 429, "client_rate") \
 	X(LB_CLIENT_LIMIT, 0, "client_limit") \
 	X(LB_BAD_PROXY, 0, "bad_proxy_header") \

@@ -263,8 +263,10 @@ void rewrite_add_claims(struct http_message *request, const struct origin *from,
 	own = scratch->len;
 	origin_add_address(from, 0, scratch);
 	message_add(request, SLICE("X-Forwarded-For"), buf_slice(scratch));
-	add_own_claim(request, is_trusted, "X-Forwarded-Proto", slice_of(is_secure ? "https" : "http"));
-	add_own_claim(request, is_trusted, "X-Forwarded-Host", message_part(request, HTTP_AUTHORITY));
+	add_own_claim(request, is_trusted, "X-Forwarded-Proto",
+		      slice_of(is_secure ? "https" : "http"));
+	add_own_claim(request, is_trusted, "X-Forwarded-Host",
+		      message_part(request, HTTP_AUTHORITY));
 	add_own_claim(request, is_trusted, "X-Request-Id", slice_of(id));
 	add_own_claim(request, is_trusted, "X-Forwarded-Port", find_asked_port(request, is_secure));
 	add_own_claim(request, is_trusted, "X-Real-IP", slice_skip(buf_slice(scratch), own));

@@ -2,6 +2,7 @@
  * index of hosts. */
 #include "applets/lb/router.h"
 #include <stdio.h>
+#include <stdlib.h>
 #include "applets/spec/labelled.h"
 #include "base/mem.h"
 #include "http/url.h"
@@ -14,6 +15,7 @@ struct host_entry {
 void router_init(struct lb_router *r)
 {
 	*r = (struct lb_router){ 0 };
+	map_init(&r->names);
 	map_init(&r->members);
 	map_init(&r->pools);
 	map_init(&r->traefiks);
@@ -34,33 +36,99 @@ static int count_pool_settings(const struct lb_settings *s)
 
 	for (const struct option *o = route_options; o->name; o++)
 		n += route_is_given(s, o) &&
-		     !http_list_has(SLICE("mode,backend,port,weight,backup"), o->name);
+		     !http_list_has(SLICE("mode,backend,port,weight,backup,backend-protocol,"
+					  "backend-ca,backend-name,backend-verify"), o->name);
+	return n;
+}
+
+/* Returns the number of a route's backends, and writes them unless `to` is NULL. */
+static uint32_t list_route_targets(const struct lb_router *r, const struct lb_route *route,
+				   struct lb_target *to)
+{
+	uint32_t n = 0;
+
+	for (uint32_t i = 0; i < route->target_count; i++) {
+		struct lb_target t = route->targets[i];
+		const struct lb_name *name =
+			t.is_named ? map_get(&r->names, slice_of(t.task)) : NULL;
+
+		for (uint32_t k = 0; k < (name ? name->count : !t.is_named); k++, n++) {
+			t.address = name ? name->addresses[k] : t.address;
+			if (to)
+				to[n] = t;
+		}
+	}
 	return n;
 }
 
 /* Gives the pool the settings and the backends of its members. */
-static void refill_pool(struct lb_pool *p)
+static void refill_pool(const struct lb_router *r, struct lb_pool *p)
 {
 	struct lb_target *all;
 	uint32_t n = 0;
 
 	p->route = p->members ? p->members->route : &route_default;
 	for (struct lb_member *m = p->members; m; m = m->next) {
-		n += m->route->target_count;
+		n += list_route_targets(r, m->route, NULL);
 		if (count_pool_settings(&m->route->set) > count_pool_settings(&p->route->set))
 			p->route = m->route;
 	}
 	all = mem_new(n * sizeof(*all));
 	n = 0;
 	for (struct lb_member *m = p->members; m; m = m->next)
-		for (uint32_t i = 0; i < m->route->target_count; i++)
-			all[n++] = m->route->targets[i];
+		n += list_route_targets(r, m->route, all + n);
 	pool_set(p, all, n);
 	mem_free(all);
 	n = 0;
 	for (struct lb_member *m = p->members; m; m = m->next)
-		for (uint32_t i = 0; i < m->route->target_count; i++)
+		for (uint32_t i = list_route_targets(r, m->route, NULL); i; i--)
 			p->backends[n++]->member = m;
+}
+
+static int by_address(const void *a, const void *b)
+{
+	return (*(const uint32_t *)a > *(const uint32_t *)b) -
+	       (*(const uint32_t *)a < *(const uint32_t *)b);
+}
+
+void router_set_addresses(struct lb_router *r, struct lb_name *name, uint32_t *addresses,
+			  uint32_t count)
+{
+	uint32_t n = 0;
+
+	qsort(addresses, count, sizeof(*addresses), by_address);
+	for (uint32_t i = 0; i < count; i++)
+		if (addresses[i] && (!n || addresses[i] != addresses[n - 1]))
+			addresses[n++] = addresses[i];
+	if (n == name->count && memcmp(addresses, name->addresses, n * sizeof(*addresses)) == 0)
+		return;
+	memcpy(name->addresses, addresses, n * sizeof(*addresses));
+	name->count = n;
+	for (struct map_entry *e = map_first(&r->pools); e; e = map_next(e))
+		refill_pool(r, e->value);
+}
+
+/* Makes r->names list the names that the routes have now. */
+static void collect_backend_names(struct lb_router *r)
+{
+	for (struct map_entry *e = map_first(&r->members); e; e = map_next(e)) {
+		const struct lb_route *route = ((struct lb_member *)e->value)->route;
+
+		for (uint32_t i = 0; i < route->target_count; i++) {
+			struct slice key = slice_of(route->targets[i].task);
+
+			if (!route->targets[i].is_named)
+				continue;
+			if (!map_find(&r->names, key))
+				map_set(&r->names, key, mem_new(sizeof(struct lb_name)));
+			((struct lb_name *)map_get(&r->names, key))->is_stale = 0;
+		}
+	}
+	for (struct map_entry *e = map_first(&r->names), *next; e; e = next) {
+		next = map_next(e);
+		if (((struct lb_name *)e->value)->is_stale++)
+			mem_free(map_remove(&r->names, e->key));
+	}
 }
 
 static void leave_pool(struct lb_router *r, struct lb_member *m)
@@ -72,7 +140,7 @@ static void leave_pool(struct lb_router *r, struct lb_member *m)
 	for (at = &m->pool->members; *at != m;)
 		at = &(*at)->next;
 	*at = m->next;
-	refill_pool(m->pool);
+	refill_pool(r, m->pool);
 	if (!m->pool->members)
 		pool_release(map_remove(&r->pools, slice_of(m->route->match)));
 	m->pool = NULL;
@@ -91,7 +159,7 @@ static void join_pool(struct lb_router *r, struct lb_member *m)
 		at = &(*at)->next;
 	m->next = *at;
 	*at = m;
-	refill_pool(m->pool);
+	refill_pool(r, m->pool);
 }
 
 /* Marks the members whose key begins with the prefix, and returns their number. */
@@ -129,7 +197,7 @@ void router_add(struct lb_router *r, const char *service, struct lb_route *route
 	m->route = route;
 	m->is_stale = 0;
 	if (m->pool)
-		refill_pool(m->pool);
+		refill_pool(r, m->pool);
 	route_free(old);
 }
 
@@ -200,11 +268,14 @@ int router_settle(struct lb_router *r)
 			mem_free(map_remove(&r->members, e->key));
 		}
 	}
+	collect_backend_names(r);
+	r->has_passthrough = 0;
 	map_done(&r->hosts);
 	arena_done(&r->arena);
 	for (struct map_entry *e = map_first(&r->pools); e; e = map_next(e)) {
 		const struct strings *hosts = &((struct lb_pool *)e->value)->route->set.host;
 
+		r->has_passthrough |= ((struct lb_pool *)e->value)->route->set.passthrough > 0;
 		if (!hosts->count)
 			index_pool(r, e->value, "");
 		for (uint32_t i = 0; i < hosts->count; i++)
@@ -264,16 +335,22 @@ static int match_route_path(const struct strings *prefixes, struct slice path)
 	return best;
 }
 
+static int does_route_listen(const struct lb_route *route, struct lb_listen at)
+{
+	for (const struct lb_listen *l = route->listens; l < route->listens + route->listen_count;
+	     l++)
+		if (l->port == at.port && l->kind == at.kind && l->address == at.address)
+			return 1;
+	return 0;
+}
+
 /* Returns how specific the route is, with the prefix's length above bit 16; -1: no match. */
 static int score_route(const struct lb_route *route, const struct lb_question *q)
 {
 	const struct lb_settings *s = &route->set;
-	int prefix = match_route_path(&s->path, q->path), listens = 0, fits = !s->method.count;
+	int prefix = match_route_path(&s->path, q->path), fits = !s->method.count;
+	int listens = s->passthrough <= 0 && does_route_listen(route, q->at);
 
-	for (const struct lb_listen *l = route->listens; l < route->listens + route->listen_count;
-	     l++)
-		listens |= l->port == q->at.port && l->kind == q->at.kind &&
-			   l->address == q->at.address;
 	for (uint32_t i = 0; i < s->method.count; i++)
 		fits |= slice_is_nocase(message_part(q->request, HTTP_METHOD), s->method.items[i]);
 	for (uint32_t i = 0; fits && i < s->header.count; i++)
@@ -299,6 +376,24 @@ struct lb_pool *router_find(const struct lb_router *r, struct lb_question *q)
 			q->prefix_len = (size_t)score >> 16;
 		}
 	return best;
+}
+
+struct lb_pool *router_find_passthrough(const struct lb_router *r, struct slice host,
+					struct lb_listen at)
+{
+	struct slice keys[] = { host, slice_skip(host, slice_find(host, '.')), SLICE("") };
+	int is_decrypted = !r->has_passthrough;
+
+	for (int i = 0; i < 3 && !is_decrypted; i++)
+		for (const struct host_entry *e = keys[i].len || i == 2 ?
+		     map_get(&r->hosts, keys[i]) : NULL; e; e = e->next) {
+			if (!does_route_listen(e->pool->route, at))
+				continue;
+			if (e->pool->route->set.passthrough > 0)
+				return e->pool;
+			is_decrypted = 1;
+		}
+	return NULL;
 }
 
 int router_has_acme(const struct lb_router *r, struct slice host)

@@ -24,7 +24,19 @@ struct lb_member {
 	uint64_t requests, responses[5], duration_ms;	/* totals; responses: 1xx to 5xx */
 };
 
+enum { ROUTER_ADDRESSES_MAX = 48 };	/* of one name: as many as musl returns */
+
+/* A host's name among the backends. */
+struct lb_name {
+	uint32_t addresses[ROUTER_ADDRESSES_MAX], count;	/* read; sorted */
+	uint64_t due_ms;		/* for the caller, as is the next: 0 at first */
+	int has_failed;
+	int is_stale;			/* private */
+};
+
 struct lb_router {
+	struct map names;	/* read: name -> struct lb_name */
+	int has_passthrough;	/* read: some route has that setting */
 	struct map members;	/* read: service id, blank, name -> struct lb_member */
 	struct map pools;	/* read: lb_route.match -> struct lb_pool */
 	uint32_t zone;		/* read: this node's zone */
@@ -46,6 +58,10 @@ void router_update(struct lb_router *r, const struct netmap *record);
 /* Completes the changes; call it before router_find. Returns 1 if more than tasks have changed. */
 int router_settle(struct lb_router *r);
 
+/* Sets the addresses of a name, which become backends. Sorts the list. */
+void router_set_addresses(struct lb_router *r, struct lb_name *name, uint32_t *addresses,
+			  uint32_t count);
+
 /* What routes look at. */
 struct lb_question {
 	const struct http_message *request;
@@ -57,6 +73,9 @@ struct lb_question {
 
 /* Returns the pool for a request, or NULL. */
 struct lb_pool *router_find(const struct lb_router *r, struct lb_question *q);
+/* Returns the pool that takes TLS for this server name undecrypted, or NULL: lb decrypts it. */
+struct lb_pool *router_find_passthrough(const struct lb_router *r, struct slice host,
+					struct lb_listen at);
 /* Returns 1 if a route with this host wants automatic certificates. */
 int router_has_acme(const struct lb_router *r, struct slice host);
 /* Counts a finished request; status 0: a connection of TCP or UDP. b: its backend, or NULL. */

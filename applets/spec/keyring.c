@@ -35,6 +35,8 @@ void keyring_names(struct lb_route *route, struct buf *out)
 {
 	const struct lb_settings *s = &route->set;
 
+	if (s->backend_ca)
+		buf_printf(out, "%s\n", s->backend_ca);
 	for (uint32_t i = 0; i < s->certificate.count; i++) {
 		struct slice rest = slice_of(s->certificate.items[i]);
 
@@ -60,7 +62,8 @@ int keyring_is_used(struct arena *a, const struct service_spec *spec, const char
 		for (struct slice rest = slice_of(routes.items[i]); rest.len;) {
 			struct slice value = slice_cut(&rest, '\n'), key = slice_cut(&value, '=');
 
-			if ((slice_is(key, "certificate") || slice_is(key, "acme-eab")) &&
+			if ((slice_is(key, "certificate") || slice_is(key, "acme-eab") ||
+			     slice_is(key, "backend-ca")) &&
 			    (slice_is_nocase(slice_cut(&value, ':'), name) ||
 			     slice_is_nocase(value, name)))
 				return 1;

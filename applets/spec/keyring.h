@@ -28,8 +28,7 @@ char *keyring_order_name(struct arena *a, const char *host);
 void keyring_names(struct lb_route *route, struct buf *out);
 /* The same for those with KEYRING_KEEPER, which need not exist. */
 void keyring_keeper_names(struct lb_route *route, struct buf *out);
-/* Returns 1 if the setting "certificate" or "acme-eab" of one of the service's routes names the
- * secret. */
+/* Returns 1 if a setting of one of the service's routes names the secret. */
 int keyring_is_used(struct arena *a, const struct service_spec *spec, const char *name);
 /* Appends a secret's data. ERR_NOT_FOUND, or an error of base64_decode. */
 int keyring_find(struct slice keyring, const char *name, struct buf *out);

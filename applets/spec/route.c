@@ -11,6 +11,7 @@
 static const char *const modes[] = { "http", "tcp", "udp", NULL };
 static const char *const balances[] = { "least", "round-robin", "two-choices", "source", NULL };
 static const char *const proxies[] = { "off", "v1", "v2", NULL };
+static const char *const protocols[] = { "http", "https", "h2c", "h2", NULL };
 static const char *const logs[] = { "off", "common", "json", NULL };
 
 /* Each row begins with the level (model/level.h) that first applies the setting. */
@@ -26,7 +27,17 @@ static const char *const logs[] = { "off", "common", "json", NULL };
 	ROW(1, "listen", listen, LIST, "address", ":80", "Accept clients there") \
 	ROW(1, "listen-tls", listen_tls, LIST, "address", ":443", "Accept HTTPS there") \
 	ROW(1, "backend", backend, LIST, "address", NULL, \
-	    "IP:PORT[,weight=N][,zone=NAME][,backup]") \
+	    "IP:PORT or NAME:PORT[,weight=N][,zone=NAME][,backup]") \
+	CHOICE(2, "backend-protocol", backend_protocol, protocols, "What the backends speak") \
+	ROW(2, "backend-ca", backend_ca, STRING, "file", NULL, \
+	    "Authorities of the backends' certificates, in PEM") \
+	ROW(2, "backend-name", backend_name, STRING, "name", NULL, \
+	    "The name in the backends' certificates") \
+	ROW(2, "backend-verify", backend_verify, FLAG, NULL, "true", \
+	    "Check the backends' certificates") \
+	ROW(2, "passthrough", passthrough, FLAG, NULL, NULL, \
+	    "Pass TLS to the backends, by the client's server name") \
+	ROW(2, "http2", http2, FLAG, NULL, "true", "Offer clients HTTP/2") \
 	ROW(1, "port", port, COUNT, NULL, NULL, "Port of tasks, and of backends without a port") \
 	ROW(1, "host", host, LIST, "name", NULL, "Only this host, or *.DOMAIN") \
 	ROW(1, "path", path, LIST, "prefix", NULL, "Only this path and those below it") \
@@ -157,6 +168,25 @@ static const char *take_listen(struct lb_route *r, struct slice text, enum lb_ki
 	return route_address(text, &l->address, &l->port) < 0 ? ":PORT or IP:PORT" : NULL;
 }
 
+/* Reads NAME or NAME:PORT. The last label needs a letter: a mistyped address is not a name. */
+static int take_target_name(struct lb_route *r, struct slice port, struct lb_target *t)
+{
+	struct slice name = slice_cut(&port, ':');
+	uint64_t number = t->port;
+	int has_letter = 0;
+
+	for (size_t i = 0; i < name.len; i++)
+		has_letter = name.data[i] == '.' ? has_letter && i + 1 == name.len :
+			has_letter || !ascii_is_digit(name.data[i]);
+	if (!has_letter || !has_only_chars(name, ".-_", ROUTE_HOST_MAX) ||
+	    (port.data && slice_to_u64(port, UINT16_MAX, &number) < 0))
+		return ERR_INVALID;
+	t->task = arena_str(&r->arena, name);
+	t->port = (uint16_t)number;
+	t->is_named = 1;
+	return 0;
+}
+
 static const char *take_target(struct lb_route *r, struct slice text)
 {
 	struct lb_target t = { .task = "", .port = (uint16_t)r->set.port.value,
@@ -165,8 +195,9 @@ static const char *take_target(struct lb_route *r, struct slice text)
 	uint64_t weight = (uint64_t)r->set.weight.value;
 
 	if ((ipv4_parse(address, &t.address) < 0 &&
-	     route_address(address, &t.address, &t.port) < 0) || !t.address || !t.port)
-		return "an IPv4 address and a port, such as 10.0.0.1:80";
+	     route_address(address, &t.address, &t.port) < 0 &&
+	     take_target_name(r, address, &t) < 0) || (!t.address && !t.is_named) || !t.port)
+		return "an IPv4 address or a name, and a port, such as 10.0.0.1:80";
 	while (text.len) {
 		struct slice value = slice_trim(slice_cut(&text, ','));
 		struct slice key = slice_cut(&value, '=');
@@ -249,6 +280,9 @@ static const char *take_route_text(struct lb_route *r, size_t offset, const char
 		return has_only_chars(text, ".-_+@", ROUTE_HOST_MAX) ? NULL : "a mail address";
 	case AT(acme_url):
 		return slice_has_prefix(text, "https://") ? NULL : "an address with https://";
+	case AT(backend_name):
+		return has_only_chars(text, ".-_", ROUTE_HOST_MAX) ? NULL : "a host's name";
+	case AT(backend_ca):
 	case AT(certificate):
 	case AT(acme_eab):
 		return text.len ? NULL : "a name";
@@ -300,8 +334,34 @@ static int take_route_texts(struct lb_route *r, const struct option *o, struct e
 	return 0;
 }
 
+static int has_backend_tls(const struct lb_settings *s)
+{
+	return s->backend_protocol.value == LB_SECURE || s->backend_protocol.value == LB_H2;
+}
+
+/* Returns the first given setting that a route cannot apply to bytes that it does not decrypt. */
+static const char *find_setting_of_requests(const struct lb_settings *s)
+{
+	static const char of_connections[] =
+		"name,mode,listen-tls,backend,port,host,passthrough,balance,weight,backup,zone,"
+		"slow-start,check,check-interval,backend-limit,client-limit,client-rate,"
+		"header-timeout,connect-timeout,idle-timeout,accept-proxy,send-proxy,access-log";
+
+	for (const struct option *o = route_options + ROUTE_PROCESS_OPTIONS; o->name; o++)
+		if (route_is_given(s, o) && !http_list_has(SLICE(of_connections), o->name))
+			return o->name;
+	return NULL;
+}
+
 static const char *find_contradiction(const struct lb_settings *s)
 {
+	if (s->mode.value != LB_HTTP &&
+	    (s->backend_protocol.given || s->passthrough > 0 || s->http2))
+		return "mode: backend-protocol, passthrough and http2 need http";
+	if (!has_backend_tls(s) && (s->backend_ca || s->backend_name || s->backend_verify))
+		return "backend-protocol: backend-ca, -name and -verify need https or h2";
+	if (s->backend_ca && s->backend_verify == OPTION_NO)
+		return "backend-ca: has no effect while backend-verify is false";
 	if (s->mode.value != LB_HTTP && !s->listen.count)
 		return "listen: tcp and udp need an address, such as :5432";
 	if (s->mode.value != LB_HTTP && (s->host.count || s->path.count || s->header.count ||
@@ -309,7 +369,7 @@ static const char *find_contradiction(const struct lb_settings *s)
 		return "mode: host, path, header, method, certificate and sticky need http";
 	if (s->mode.value == LB_UDP && (s->send_proxy.value || s->accept_proxy.count))
 		return "mode: udp has no PROXY headers";
-	if (s->listen_tls.count && !s->certificate.count)
+	if (s->listen_tls.count && !s->certificate.count && s->passthrough <= 0)
 		return "listen-tls: needs a certificate";
 	if (strings_have(&s->certificate, ROUTE_ACME) && !s->host.count)
 		return "certificate: acme needs a host";
@@ -323,6 +383,8 @@ static void describe_match(struct lb_route *r)
 
 	buf_init(&text, 2 * ROUTE_TEXT_MAX);
 	buf_printf(&text, "%x %u %u", r->listens->address, r->listens->port, r->listens->kind);
+	if (r->set.passthrough > 0)
+		buf_add_str(&text, "\npassthrough");
 	for (int k = 0; k < 4; k++) {
 		if (lists[k]->count)
 			strings_sort(lists[k]);
@@ -340,6 +402,17 @@ static int complete_route(struct lb_route *r, struct errmsg *msg)
 	const char *why = find_contradiction(s);
 	int err = why ? errmsg_set(msg, ERR_INVALID, "%s", why) : 0;
 
+	if (err == 0 && s->passthrough > 0 && find_setting_of_requests(s))
+		err = errmsg_set(msg, ERR_INVALID, "%s: cannot apply with passthrough, as lb sees "
+				 "no request", find_setting_of_requests(s));
+	if (err == 0 && s->passthrough > 0 && s->check && *s->check == '/')
+		err = errmsg_set(msg, ERR_INVALID, "check: must be tcp with passthrough");
+	if (s->passthrough > 0 && !s->listen_tls.count)
+		s->listen_tls = strings_with(&r->arena, &s->listen_tls, ":443");
+	if (has_backend_tls(s))
+		r->backend_tls = (route_hash(slice_of(s->backend_ca)) * 31 +
+				  route_hash(slice_of(s->backend_name))) << 2 |
+				 (s->backend_verify == OPTION_NO ? 1 : 2);
 	if (!s->name)
 		s->name = "default";
 	if (!s->listen.count && (!s->listen_tls.count || strings_have(&s->certificate, ROUTE_ACME)))

@@ -23,6 +23,7 @@ enum {
 /* What a port speaks. The first three are the values of the setting "mode". */
 enum lb_kind { LB_HTTP, LB_TCP, LB_UDP, LB_HTTPS, LB_METRICS, LB_CONTROL };
 enum lb_balance { LB_LEAST, LB_ROUND_ROBIN, LB_TWO_CHOICES, LB_SOURCE };
+enum lb_protocol { LB_PLAIN, LB_SECURE, LB_H2C, LB_H2 };	/* of backend-protocol */
 enum lb_log { LB_LOG_OFF, LB_LOG_COMMON, LB_LOG_JSON };
 
 /* The values of route_options. */
@@ -36,6 +37,9 @@ struct lb_settings {
 	struct option_number backend_limit, client_limit, client_rate, slow_start, check_interval;
 	struct option_number connect_timeout, header_timeout, response_timeout, idle_timeout;
 	int strip_path, backup, redirect;
+	const char *backend_ca, *backend_name;
+	struct option_number backend_protocol;
+	int backend_verify, http2, passthrough;
 };
 
 extern const struct option route_options[];
@@ -54,6 +58,7 @@ struct lb_target {
 	uint32_t zone;		/* route_hash */
 	uint16_t port, weight;
 	uint8_t backup;
+	uint8_t is_named;	/* `task` is a host's name, whose addresses are the backends */
 	uint8_t elsewhere;	/* address and port are those of another node's lb */
 };
 
@@ -73,6 +78,7 @@ struct lb_route {
 	struct lb_listen *listens;
 	struct lb_target *targets;
 	uint32_t listen_count, target_count;
+	uint32_t backend_tls;	/* hash of the settings for TLS to backends; 0: no TLS */
 	struct lb_networks zones, accept_proxy, trust;
 	struct arena arena;
 };

@@ -10,9 +10,11 @@ alone() {
 		sh -c 'ip link set lo up && python3 -B -W ignore -m unittest "$0"' "$1"
 }
 [ -z "${SLOW:-}" ] || { ws=$("$LAB_TREE/tools/pinned" ws) && export NODE_PATH=${ws%/ws}; }
+[ -z "${SLOW:-}" ] || { grpc=$("$LAB_TREE/tools/pinned" grpc-js) && NODE_PATH+=:${grpc%/@grpc/grpc-js}; }
 check "alone: HTTP, TLS, PROXY headers, hostile clients" alone protocol
 check "alone: ciphers and certificates" alone tls
 check "alone: clients that leave, logins, quiet streams" alone exchanges
+check "alone: HTTP/2, TLS to backends, names, passthrough" alone multiplex
 check "alone: ACME with a mock of Boulder" alone automatic
 check "alone: routes, balancing, failures under load" alone balance
 [ -z "${SLOW:-}" ] || check "alone: Pebble, keepalived, HAProxy, nginx, wrk" alone peers

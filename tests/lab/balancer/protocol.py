@@ -81,7 +81,7 @@ CASES = [
 
 REFUSED = {
     "9112 2.2": [GET + "A: b\nC: d||", GET + "A: b\rC: d||", GET + "A: \0||"],
-    "9112 2.3": ["PRI * HTTP/2.0||SM||", "GET /||"],
+    "9112 2.3": ["GET / HTTP/2.0||", "GET /||"],
     "9112 3.2": ["GET / HTTP/1.1||", GET + "Host: i||", "GET / HTTP/1.1|Host: a b||", "GET / HTTP/1.1|Host: a:1@b||"] +
     [f"GET {t} HTTP/1.1|Host: h||" for t in (" /", "x", "*", "/#x", "http://u@h/", "/a/../b", "/a/%2e%2E%2fb", "/a/..;/")],
     "9112 5.1": [POST + "Content-Length : 0||", POST + "Transfer-Encoding\t: chunked||0||"],
