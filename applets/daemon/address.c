@@ -190,23 +190,6 @@ int address_follow(struct arena *a, struct manager_config *node)
 	return 1;
 }
 
-const char *address_search_line(struct arena *a)
-{
-	const char *found = NULL;
-	struct buf text;
-
-	buf_init(&text, 65536);
-	(void)file_read("/etc/resolv.conf", text.max, &text, NULL);	/* or it stays empty */
-	for (struct slice rest = buf_slice(&text); rest.len;) {
-		struct slice line = slice_cut(&rest, '\n');
-
-		if (slice_has_prefix(line, "search"))
-			found = arena_str(a, line);
-	}
-	buf_done(&text);
-	return found;
-}
-
 /* routes: the kernel's list. A default route does not count, nor do the halves that VPNs make of
  * it. Neither do the bridges that an earlier swarm has left. */
 static int has_route_into(struct slice routes, uint32_t subnet, uint32_t bits)

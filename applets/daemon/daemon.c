@@ -18,6 +18,7 @@
 #include "applets/daemon/address.h"
 #include "applets/daemon/engine_socket.h"
 #include "applets/daemon/private.h"
+#include "applets/daemon/dns_settings.h"
 #include "applets/daemon/task_files.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
@@ -263,6 +264,12 @@ static void drop_machine_session(struct daemon *d, const struct effect_session_d
 		links_agent_drop(d, x);
 }
 
+static void meet_engine(struct daemon *d, const struct effect_engine_versions *x)
+{
+	clients_versions(d, x);
+	dns_settings_store(d->config->run_dir, d->config->engine_path, x->is_podman);
+}
+
 static void write_task_files(struct daemon *d, const struct effect_task_files *x)
 {
 	struct event ev = { .kind = EVENT_TASK_FILES, .task_files.task_id = x->task_id };
@@ -340,11 +347,11 @@ static void carry_out_effect(struct daemon *d, enum who who, const struct effect
 	case EFFECT_ENGINE_CALL: engine_calls_start(d, &x->engine_call); break;
 	case EFFECT_ENGINE_CANCEL: engine_client_cancel(&d->engine, x->engine_cancel.id); break;
 	case EFFECT_ENGINE_FLOW: engine_client_flow(&d->engine, &x->engine_flow); break;
-	case EFFECT_ENGINE_VERSIONS: clients_versions(d, &x->engine_versions); break;
+	case EFFECT_ENGINE_VERSIONS: meet_engine(d, &x->engine_versions); break;
 	case EFFECT_TRAFFIC: network_traffic(d); break;
 	case EFFECT_PROCESSES: look_at_processes(d, &x->processes); break;
 	case EFFECT_TASK_FILES: write_task_files(d, &x->task_files); break;
-	case EFFECT_RESOLVER: task_files_resolver(&x->resolver); break;
+	case EFFECT_RESOLVER: task_files_resolver(d->config->run_dir, &x->resolver); break;
 	case EFFECT_PUBLISH: network_publish(d, &x->publish); break;
 	case EFFECT_NETWORK: network_tell(d, &x->network); break;
 	case EFFECT_FIREWALL: firewall_set(d, x->firewall.open); break;
@@ -471,7 +478,7 @@ static void make_machines(struct daemon *d)
 	snprintf(d->files_dir, sizeof(d->files_dir), "%s/tasks", d->config->run_dir);
 	d->worker = worker_new(&(struct worker_config){
 		.node_id = d->config->node.node_id, .hostname = d->config->node.hostname,
-		.files_dir = d->files_dir, .search_line = address_search_line(&d->arena),
+		.files_dir = d->files_dir,
 		.api_path = *d->config->api_path == '/' ? d->config->api_path : NULL,
 		.api_is_new = d->api_is_new, .program = &d->program.told, .transfer_port = port,
 		.left_files = buf_slice(&left_files), .tls = &d->tls_info,

@@ -255,16 +255,17 @@ static void try_managers(struct doctor *d, char **addresses)
 	}
 }
 
-/* Asks dns for a name without a dot: the answer does not depend on other servers. From outside a
+/* Asks dns for the name "invalid": the answer does not depend on other servers. From outside a
  * container, only connects: the engine masquerades the node's own packets, and dns answers no
  * address outside the network. */
 static void try_dns(struct doctor *d, const struct netmap_network *network, int is_inside)
 {
-	static const char question[] = "ok\0\0\0\1\0\0\0\0\0\0\5check\0\0\1\0\1";
+	static const char question[] = "ok\0\0\0\1\0\0\0\0\0\0\7invalid\0\0\1\0\1";
 	struct try t = { .check = "names", .where = network->name };
 
 	t.events = is_inside ? POLLIN : POLLOUT;
-	t.fd = begin_connect(is_inside ? SOCK_DGRAM : SOCK_STREAM, network->gateway, 53);
+	t.fd = begin_connect(is_inside ? SOCK_DGRAM : SOCK_STREAM, network->gateway,
+			     is_inside ? 53 : NETMAP_DNS_PORT);
 	if (is_inside)
 		(void)!send(t.fd, question, sizeof(question) - 1, MSG_NOSIGNAL);
 	add_try(d, &t);

@@ -10,7 +10,10 @@
 #include <sys/mount.h>
 #include <sys/stat.h>
 #include <sys/vfs.h>
+#include <sys/xattr.h>
 #include <unistd.h>
+#include "applets/daemon/dns_settings.h"
+#include "codec/resolv_conf.h"
 #include "base/mem.h"
 #include "applets/spec/keyring.h"
 #include "io/file.h"
@@ -72,14 +75,30 @@ static int write_all(int fd, struct slice content)
 	return 0;
 }
 
+/* With SELinux every file has a label, and containers cannot read files with that of /run. The
+ * folder keeps its label and its mode, so a container reaches only the files that it mounts. EINVAL
+ * means that the policy does not know containers, and so does not confine them. */
+static void label_for_containers(int fd, const char *path, const char *folder)
+{
+	static const char key[] = "security.selinux";
+	static const char label[] = "system_u:object_r:container_file_t:s0";
+
+	if (getxattr(folder, key, NULL, 0) > 0 && fsetxattr(fd, key, label, sizeof(label), 0) < 0 &&
+	    errno != EINVAL && errno != ENOTSUP)
+		log_printf(LOG_WARNING, "%s: cannot set the SELinux label %s, so its container may "
+			   "be unable to read it: %s", path, label, strerror(errno));
+}
+
 /* Creates a file. The owner is set last: changing another user's file would need CAP_FOWNER. */
-static int write_file(const char *path, const struct task_file *file, struct errmsg *msg)
+static int write_file(const char *path, const struct task_file *file, const char *all,
+		      struct errmsg *msg)
 {
 	int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
 	int err = 0;
 
 	if (fd < 0)
 		return fail_path(msg, path);
+	label_for_containers(fd, path, all);
 	if (write_all(fd, file->content) < 0 || fchmod(fd, file->mode) < 0)
 		err = fail_path(msg, path);
 	else if (fchown(fd, file->uid, file->gid) < 0)
@@ -107,8 +126,17 @@ int task_files_apply(const char *run_dir, const struct effect_task_files *x, str
 	if (err == 0)
 		err = file_mkdirs(folder, 0700, msg);
 	for (uint32_t i = 0; i < x->count && err == 0; i++) {
+		struct task_file file = x->files[i];
+		struct buf text;
+
+		buf_init(&text, RESOLV_CONF_MAX);
+		if (file.is_resolver) {
+			dns_settings_complete(run_dir, file.content, &text);
+			file.content = buf_slice(&text);
+		}
 		snprintf(path, sizeof(path), "%s/%u", folder, (unsigned)i);
-		err = write_file(path, &x->files[i], msg);
+		err = write_file(path, &file, all, msg);
+		buf_done(&text);
 	}
 	for (uint32_t i = 0; i < x->count; i++)
 		mem_wipe((char *)(uintptr_t)x->files[i].content.data, x->files[i].content.len);
@@ -118,18 +146,22 @@ int task_files_apply(const char *run_dir, const struct effect_task_files *x, str
 }
 
 /* Truncates last, so that the container never reads an empty file. */
-void task_files_resolver(const struct effect_resolver *x)
+void task_files_resolver(const char *run_dir, const struct effect_resolver *x)
 {
 	char path[PATH_MAX_LEN];
+	struct buf text;
 	int fd;
 
+	buf_init(&text, RESOLV_CONF_MAX);
+	dns_settings_complete(run_dir, x->text, &text);
 	snprintf(path, sizeof(path), "%.*s", SLICE_ARGS(x->path));
 	fd = open(path, O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
-	if (fd < 0 || write_all(fd, x->text) < 0 || ftruncate(fd, (off_t)x->text.len) < 0)
+	if (fd < 0 || write_all(fd, buf_slice(&text)) < 0 || ftruncate(fd, (off_t)text.len) < 0)
 		log_printf(LOG_WARNING, "%s: %s: that container finds no new tasks by name until "
 			   "'swarmbox service update --force' replaces it", path, strerror(errno));
 	if (fd >= 0)
 		close(fd);
+	buf_done(&text);
 }
 
 static int has_keyring(const char *path, struct slice keyring)

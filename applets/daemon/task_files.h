@@ -2,7 +2,7 @@
  *
  * A task's files are RUN_DIR/tasks/TASK-ID/0, 1, ..., in the order of its spec: secrets, then
  * configs. Secrets must be in memory: if the runtime folder is on a disk, a tmpfs is mounted at
- * RUN_DIR/tasks.
+ * RUN_DIR/tasks. On a host with SELinux, the files get the type that containers may use.
  */
 #ifndef SB_APPLETS_DAEMON_TASK_FILES_H
 #define SB_APPLETS_DAEMON_TASK_FILES_H
@@ -14,7 +14,7 @@
  * error with a msg that names the path; then none of the files exists. Wipes the contents in x. */
 int task_files_apply(const char *run_dir, const struct effect_task_files *x, struct errmsg *msg);
 /* Carries out EFFECT_RESOLVER, and logs a failure. */
-void task_files_resolver(const struct effect_resolver *x);
+void task_files_resolver(const char *run_dir, const struct effect_resolver *x);
 /* Keeps lb's secrets (applets/spec/keyring.h) beside those of the tasks. Returns 1 if they have
  * changed, else 0, or an error with msg. */
 int task_files_keyring(const char *run_dir, struct slice keyring, struct errmsg *msg);

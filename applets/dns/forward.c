@@ -27,8 +27,10 @@ static int is_same_server(const struct forward_server *a, const struct forward_s
 	       memcmp(a->ipv6, b->ipv6, sizeof(a->ipv6)) == 0;
 }
 
-void forward_read_servers(struct forward *f, struct slice text)
+int forward_read_servers(struct forward *f, struct slice text)
 {
+	struct forward_server server;
+	int is_new = 0;
 	uint32_t n = 0;
 
 	while (text.data && n < FORWARD_SERVERS_MAX) {
@@ -40,10 +42,16 @@ void forward_read_servers(struct forward *f, struct slice text)
 				break;
 			}
 		line = slice_trim((struct slice){ line.data + word.len, line.len - word.len });
-		if (slice_is(word, "nameserver") && parse_server(line, &f->servers[n]) == 0)
-			n++;
+		if (!slice_is(word, "nameserver") || parse_server(line, &server) < 0)
+			continue;
+		is_new |= !is_same_server(&f->servers[n], &server);
+		f->servers[n++] = server;
 	}
+	is_new |= n != f->server_count;
 	f->server_count = n;
+	if (is_new)
+		f->first = 0;
+	return is_new;
 }
 
 static uint16_t *waiters_of(struct forward *f, const struct sockaddr_in *client)

@@ -69,8 +69,9 @@ struct forward {
 };
 
 /* Reads the servers from the text of a resolv.conf(5). Also accepts "nameserver ADDRESS:PORT".
- * Skips link-local addresses with an interface ("fe80::1%eth0"). */
-void forward_read_servers(struct forward *f, struct slice text);
+ * Skips link-local addresses with an interface ("fe80::1%eth0"). Returns 1 if the list has
+ * changed. */
+int forward_read_servers(struct forward *f, struct slice text);
 
 /*
  * Adds a client that waits for the answer to q. *question: a new question, which the caller must

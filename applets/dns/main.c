@@ -10,7 +10,6 @@
 #include <unistd.h>
 
 #include "applets/dns/main.h"
-#include "base/mem.h"
 #include "io/entropy.h"
 #include "io/helper.h"
 #include "io/log.h"
@@ -57,24 +56,6 @@ void dns_count(struct dns_app *app, enum dns_event event)
 
 /* ---- questions ------------------------------------------------------------------- */
 
-/* Reads the list of the host's DNS servers, which may change at any time. */
-static void read_servers(struct dns_app *app)
-{
-	uint64_t now_ms = loop_now_ms(&app->loop);
-	struct errmsg msg = { { 0 } };
-	struct buf text;
-
-	if (app->servers_read_ms && app->servers_read_ms + DNS_SERVERS_MS > now_ms)
-		return;
-	app->servers_read_ms = now_ms;
-	buf_init(&text, 65536);
-	if (file_read(app->servers_path, 65536, &text, &msg) < 0)
-		log_printf(LOG_WARNING, "dns: %s", msg.text);
-	else
-		forward_read_servers(&app->forward, buf_slice(&text));
-	buf_done(&text);
-}
-
 static int refuse_query(const struct dns_query *q, enum dns_code code, uint8_t *to)
 {
 	struct dns_writer w = { .data = to };
@@ -91,16 +72,17 @@ static int take_outside(struct dns_app *app, const struct dns_query *q, void *fr
 {
 	struct forward_question *question;
 	uint32_t age_s;
-	struct slice known = cache_find(&app->cache, q, loop_now_ms(&app->loop), &age_s);
+	struct slice known;
 	int err;
 
+	dns_read_servers(app);
+	known = cache_find(&app->cache, q, loop_now_ms(&app->loop), &age_s);
 	if (known.len)
 		return (int)dns_relay(to, q, known, age_s);
-	read_servers(app);
 	err = forward_ask(&app->forward, q, from, client, &question);
 	if (err < 0) {
 		dns_count(app, err == ERR_LIMIT ? DNS_EVENT_FULL : DNS_EVENT_SILENT);
-		return refuse_query(q, DNS_FAILED, to);
+		return refuse_query(q, names_code_without_servers(q), to);
 	}
 	if (question)
 		dns_ask_outside(app, question);
@@ -144,133 +126,9 @@ int dns_take(struct dns_listener *listener, void *from, const struct sockaddr_in
 
 /* ---- listeners ------------------------------------------------------------------- */
 
-static void close_listener(struct dns_listener *l)
-{
-	dns_drop_connections(l);
-	forward_forget(&l->app->forward, l);
-	if (l->udp.events)
-		loop_close(&l->app->loop, &l->udp);
-	if (l->tcp.events)
-		loop_close(&l->app->loop, &l->tcp);
-}
-
-/* Opens one socket. 0 or its error. */
-static int open_dns_socket(struct dns_listener *l, struct loop_watch *w, struct errmsg *msg)
-{
-	struct dns_app *app = l->app;
-	int fd, err;
-
-	if (w->events)
-		return 0;
-	/* Other workers bind the same addresses, and so does a node's next dns process. */
-	if (app->alone && app->workers == 1)
-		fd = w == &l->tcp ? sock_listen_tcp(l->address, app->port, msg) :
-			sock_bind_udp(l->address, app->port, msg);
-	else
-		fd = sock_bind_shared(l->address, app->port, w == &l->tcp, msg);
-	if (fd < 0)
-		return errmsg_prefix(msg, fd, w == &l->tcp ? "tcp" : "udp");
-	err = loop_watch(&app->loop, w, fd, EPOLLIN);
-	if (err < 0) {
-		close(fd);
-		return errmsg_set(msg, err, "no descriptor is free");
-	}
-	return 0;
-}
-
-/* Logs why names do not resolve on that address, and what to do; once for each reason. */
-static void tell_closed(const struct dns_listener *l, int err, const struct errmsg *why)
-{
-	const char *what = "";
-	char address[16];
-
-	ipv4_format(l->address, address);
-	if (err == ERR_IN_USE)
-		what = ". Another DNS server listens there or on all addresses: limit it to its "
-		       "own (ss -lnptu 'sport = 53' shows it)";
-	else if (err == ERR_INVALID)
-		what = ". This host does not have the address: the network's bridge is missing";
-	else if (err == ERR_DENIED)
-		what = ". Ports below 1024 need root or CAP_NET_BIND_SERVICE";
-	log_printf(LOG_ERROR, "dns: cannot listen at %s:%u: %s%s", address, l->app->port, why->text,
-		   what);
-}
-
-static void open_listener(struct dns_listener *l)
-{
-	struct dns_app *app = l->app;
-	struct errmsg why = { { 0 } };
-	char address[16];
-	int err;
-
-	if (l->udp.events && l->tcp.events)
-		return;
-	err = open_dns_socket(l, &l->udp, &why);
-	if (err == 0)
-		err = open_dns_socket(l, &l->tcp, &why);
-	if (err == 0) {
-		ipv4_format(l->address, address);
-		log_printf(LOG_INFO, "dns: listens at %s:%u", address, app->port);
-		l->tries = 0;
-		return;
-	}
-	/* The address of a new network appears shortly after its netmap. */
-	if (l->tries == (err == ERR_INVALID))
-		tell_closed(l, err, &why);
-	l->tries++;
-	loop_timer_set(&app->loop, &app->retry, loop_now_ms(&app->loop) + DNS_RETRY_MS);
-}
-
-static void want_listener(struct dns_app *app, uint32_t address, uint32_t network)
-{
-	struct slice key = { (const char *)&address, sizeof(address) };
-	struct dns_listener *l = map_get(&app->listeners, key);
-
-	if (!l) {
-		l = mem_new(sizeof(*l));
-		l->app = app;
-		l->address = address;
-		l->udp.call = dns_datagram;
-		l->tcp.call = dns_accept;
-		l->udp.context = l->tcp.context = l;
-		map_set(&app->listeners, key, l);
-	}
-	l->network = network;
-	l->wanted = 1;
-}
-
-/* Opens and closes listeners according to the netmap. */
-static void update_listeners(struct dns_app *app)
-{
-	struct map_entry *next;
-
-	for (struct map_entry *e = map_first(&app->listeners); e; e = map_next(e))
-		((struct dns_listener *)e->value)->wanted = 0;
-	if (app->alone)
-		want_listener(app, app->listen_address, NAMES_ALL);
-	for (uint32_t i = 0; !app->alone && i < names_count(&app->names); i++)
-		if (names_gateway(&app->names, i))
-			want_listener(app, names_gateway(&app->names, i), i);
-	for (struct map_entry *e = map_first(&app->listeners); e; e = next) {
-		struct dns_listener *l = e->value;
-
-		next = map_next(e);
-		if (l->wanted)
-			continue;
-		close_listener(l);
-		map_remove(&app->listeners, e->key);
-		mem_free(l);
-	}
-	for (struct map_entry *e = map_first(&app->listeners); e; e = map_next(e))
-		open_listener(e->value);
-}
-
 static void retry_listeners(struct loop_timer *t)
 {
-	struct dns_app *app = t->context;
-
-	for (struct map_entry *e = map_first(&app->listeners); e; e = map_next(e))
-		open_listener(e->value);
+	dns_open_listeners(t->context);
 }
 
 static void addresses_changed(struct loop_watch *w, uint32_t events)
@@ -279,7 +137,7 @@ static void addresses_changed(struct loop_watch *w, uint32_t events)
 
 	(void)events;
 	sock_drain(w->fd);
-	retry_listeners(&app->retry);
+	dns_open_listeners(app);
 }
 
 /* ---- the process ----------------------------------------------------------------- */
@@ -302,7 +160,7 @@ static void end_dns_netmap(void *context)
 	struct dns_app *app = context;
 
 	if (app->names.gateways_changed)
-		update_listeners(app);
+		dns_update_listeners(app);
 	app->names.gateways_changed = 0;
 }
 
@@ -438,7 +296,7 @@ static const struct option options[] = {
 	{ "netmap", 0, OPTION_STRING, "file", "/run/swarmbox/netmap.json",
 	  "File with the networks and their names; reread when it changes",
 	  offsetof(struct dns_options, netmap), NULL },
-	{ "resolv-conf", 0, OPTION_STRING, "file", "/etc/resolv.conf",
+	{ "resolv-conf", 0, OPTION_STRING, "file", "the engine's servers, else /etc/resolv.conf",
 	  "File with the DNS servers for all other names",
 	  offsetof(struct dns_options, servers), NULL },
 	{ "workers", 0, OPTION_COUNT, NULL, "1",
@@ -459,6 +317,7 @@ static int set_options(struct dns_app *app, const struct dns_options *given, str
 {
 	app->netmap.path = given->netmap ? given->netmap : "/run/swarmbox/netmap.json";
 	app->servers_path = given->servers ? given->servers : "/etc/resolv.conf";
+	app->has_own_servers = given->servers != NULL;
 	app->port = DNS_PORT;
 	app->alone = given->listen != NULL;
 	app->workers = given->workers.given ? (uint32_t)given->workers.value : 1;

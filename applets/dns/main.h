@@ -3,7 +3,8 @@
  * One event loop answers far more questions than some hundred containers ask, so a node has one
  * worker. With --listen there can be several; the kernel spreads the clients (SO_REUSEPORT).
  * Clients send their questions to the node's gateway address in their network. Each of these
- * addresses has a socket for datagrams and a listener for TCP.
+ * addresses has a socket for datagrams and a listener for TCP. They have the port NETMAP_DNS_PORT,
+ * so that port 53 stays free for others (applets/worker/network/dns_rules.c).
  */
 #ifndef SB_APPLETS_DNS_MAIN_H
 #define SB_APPLETS_DNS_MAIN_H
@@ -21,6 +22,10 @@ enum {
 	DNS_BATCH = 32,			/* datagrams read at once */
 	DNS_QUESTION_MAX = 1024,	/* bytes in a client's message: a name, cookies, padding */
 	DNS_RETRY_MS = 1000,		/* between two attempts to bind an address */
+	DNS_RULES_MS = 3000,		/* how long dns waits for the kernel's rules, before it
+					 * binds port 53 */
+	DNS_SILENT_MAX = 3,		/* questions in a row without any reply make a problem, */
+	DNS_SILENT_MS = 30000,		/* which lasts so long after the last of them */
 	DNS_SERVERS_MS = 1000,		/* how long the content of resolv.conf is used before
 					 * reading it again */
 	DNS_METRICS_MS = 1000,		/* from a question to its count in the file of metrics */
@@ -54,6 +59,10 @@ struct dns_app {
 	struct forward forward;
 	struct helper_netmap netmap;
 	const char *servers_path;	/* path of a resolv.conf */
+	int has_own_servers;		/* the user has named that file */
+	const char *servers_source;	/* where the servers in use are set, for people */
+	uint32_t silent_count;		/* questions in a row without any reply */
+	struct loop_timer silence;	/* ends that problem */
 	uint64_t servers_read_ms;	/* 0: not yet */
 	uint32_t listen_address;	/* the only address, if `alone` */
 	uint16_t port;
@@ -63,7 +72,8 @@ struct dns_app {
 	int lock_fd;
 	struct loop_watch addresses;	/* reports changes of the host's addresses */
 	struct loop_timer retry;	/* for addresses that could not be bound */
-	struct map listeners;		/* address -> struct dns_listener */
+	struct map listeners;		/* "ADDRESS:PORT" -> struct dns_listener */
+	int has_listened;		/* the first netmap has been read */
 	struct dns_connection *connections;	/* newest first */
 	uint32_t connection_count;
 	size_t unsent;			/* bytes waiting in all connections */
@@ -83,7 +93,8 @@ struct dns_listener {
 	uint32_t address;
 	uint32_t network;		/* its index in app->names, or NAMES_ALL */
 	int wanted;
-	uint32_t tries;			/* number of failed attempts */
+	uint16_t port;
+	uint64_t not_before_ms;		/* see DNS_RULES_MS; 0: at once */
 };
 
 /* main.c: answers a question. Writes the answer to `to`, which has room for the largest, and
@@ -93,7 +104,15 @@ int dns_take(struct dns_listener *listener, void *from, const struct sockaddr_in
 	     struct slice message, uint8_t *to);
 void dns_count(struct dns_app *app, enum dns_event event);
 
-/* main_outside.c: sends the first attempt of a question. */
+/* main_listeners.c: opens and closes listeners according to the netmap. */
+void dns_update_listeners(struct dns_app *app);
+/* Tries the listeners that are not open yet, and sets app->retry if some remain. */
+void dns_open_listeners(struct dns_app *app);
+
+/* main_outside.c: reads the servers for outside names, which may change at any time: the engine's,
+ * else the host's. */
+void dns_read_servers(struct dns_app *app);
+/* Sends the first attempt of a question. */
 void dns_ask_outside(struct dns_app *app, struct forward_question *question);
 /* Ends a question without an answer, from the loop. */
 void dns_give_up_soon(struct dns_app *app, struct forward_question *question);

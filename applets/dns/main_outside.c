@@ -1,13 +1,17 @@
 /* Sends questions to the host's DNS servers. Each attempt has its own connected socket, so that the
  * kernel chooses a random port and drops packets from other addresses. */
 #include <errno.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include "applets/dns/main.h"
 #include "base/mem.h"
+#include "codec/resolv_conf.h"
 #include "io/entropy.h"
+#include "io/helper_problems.h"
+#include "io/log.h"
 #include "io/sock.h"
 
 struct dns_socket {
@@ -16,9 +20,63 @@ struct dns_socket {
 	struct dns_app *app;
 	struct forward_question *question;
 	struct buf in;		/* TCP: the answer, after its length */
+	int has_waited;		/* a server has not answered in time */
+	int has_reply;		/* a server has answered, perhaps with an error */
 };
 
 static void next_try(struct dns_socket *s);
+
+static void forget_silence(struct dns_app *app)
+{
+	if (app->silent_count >= DNS_SILENT_MAX)
+		(void)helper_problem_clear(PROBLEM_DNS_SERVERS, NULL);
+	app->silent_count = 0;
+}
+
+static void end_silence(struct loop_timer *t)
+{
+	forget_silence(t->context);
+}
+
+/* Only time-outs count. A host without any way out fails at once, and its users expect that. */
+static void note_silence(struct dns_app *app)
+{
+	app->silent_count += app->silent_count < DNS_SILENT_MAX;
+	if (app->silent_count == DNS_SILENT_MAX)
+		(void)helper_problem_set(PROBLEM_DNS_SERVERS, app->servers_source, NULL);
+	app->silence.call = end_silence;
+	app->silence.context = app;
+	loop_timer_set(&app->loop, &app->silence, loop_now_ms(&app->loop) + DNS_SILENT_MS);
+}
+
+void dns_read_servers(struct dns_app *app)
+{
+	uint64_t now_ms = loop_now_ms(&app->loop);
+	struct errmsg msg = { { 0 } };
+	char path[HELPER_PATH_MAX];
+	struct buf text;
+
+	if (app->servers_read_ms && app->servers_read_ms + DNS_SERVERS_MS > now_ms)
+		return;
+	app->servers_read_ms = now_ms;
+	buf_init(&text, RESOLV_CONF_MAX);
+	snprintf(path, sizeof(path), "%s" HELPER_ENGINE_DNS, app->netmap.path);
+	app->servers_source = "the engine's daemon.json";
+	if (app->has_own_servers || file_read(path, text.max, &text, NULL) < 0 ||
+	    !slice_has_prefix(buf_slice(&text), "nameserver ")) {
+		buf_reset(&text);
+		app->servers_source = app->servers_path;
+		(void)file_read(app->servers_path, text.max, &text, &msg);
+	}
+	if (*msg.text) {
+		log_printf(LOG_WARNING, "dns: %s", msg.text);
+	} else if (forward_read_servers(&app->forward, buf_slice(&text))) {
+		cache_done(&app->cache);	/* other servers may have other answers */
+		cache_init(&app->cache, app->forward.seed);
+		forget_silence(app);
+	}
+	buf_done(&text);
+}
 
 /* Sends this answer, or a failure if it is empty, to all waiting clients, and ends the question. */
 static void answer_waiters(struct dns_socket *s, struct slice message)
@@ -32,7 +90,7 @@ static void answer_waiters(struct dns_socket *s, struct slice message)
 		if (message.len) {
 			to.len = dns_relay(to.data, &w->query, message, 0);
 		} else {
-			dns_begin(&to, &w->query, DNS_FAILED);
+			dns_begin(&to, &w->query, names_code_without_servers(&w->query));
 			dns_end(&to);
 		}
 		dns_deliver(app, w, to.len);
@@ -86,6 +144,8 @@ static void take_server_answer(struct dns_socket *s, struct slice message)
 	struct dns_reply reply;
 	int err = dns_check_reply(message.data, message.len, q->asked, q->asked_len, &reply);
 
+	s->has_reply = 1;
+	forget_silence(s->app);
 	if (err < 0)
 		dns_count(s->app, err == ERR_STALE ? DNS_EVENT_GUESSED : DNS_EVENT_BAD_ANSWER);
 	if (!q->by_tcp && (err == ERR_STALE || (err == 0 && reply.truncated))) {
@@ -163,13 +223,20 @@ static void give_up(struct loop_timer *t)
 {
 	struct dns_socket *s = t->context;
 
-	dns_count(s->app, DNS_EVENT_SILENT);
+	/* Many servers refuse names without a dot. */
+	if (s->has_waited || names_code_without_servers(&s->question->query) == DNS_FAILED)
+		dns_count(s->app, DNS_EVENT_SILENT);
+	if (s->has_waited && !s->has_reply && !s->question->is_ending)
+		note_silence(s->app);
 	answer_waiters(s, (struct slice){ NULL, 0 });
 }
 
 static void on_limit(struct loop_timer *t)
 {
-	next_try(t->context);
+	struct dns_socket *s = t->context;
+
+	s->has_waited = 1;
+	next_try(s);
 }
 
 /* Sends the next attempt, or ends the question if none is left. Clients are informed from the loop,

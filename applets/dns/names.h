@@ -4,15 +4,18 @@
  *
  *	NAME, NAME.NETWORK		a service or one of its aliases: its virtual IP, or, without
  *					one, its tasks; also a task's own names
- *	tasks.NAME			the service's tasks
+ *	tasks.NAME			the service's healthy tasks
+ *	all.tasks.NAME			these, and its tasks that are starting
  *	_PORT._tcp.NAME, _udp (SRV)	port and name; PORT is a number, or a port's name in the
  *					service's spec. For each task: _PORT._tcp.tasks.NAME
  *	AAAA questions			the tasks' IPv6 addresses: virtual IPs are IPv4 only
  *	4.3.2.1.in-addr.arpa (PTR)	the name of an address, NAME.NETWORK
  *
- * A service's name hides a standalone container's: workers choose the names of their containers.
- * All answers have a TTL of 0, because a cached answer could be outdated. Names without a dot
- * always belong to the swarm, so the name of a removed service is never sent to other servers.
+ * A name in the asker's own stack hides the others, and a service's name hides a standalone
+ * container's: workers choose the names of their containers. A starting task's own names count if
+ * the name has no other address. All answers have a TTL of 0, because a cached answer could be
+ * outdated. Unknown names without a dot belong to the swarm, unless the netmap says to forward
+ * them; "invalid" (RFC 6761) always does, so it suits a probe.
  */
 #ifndef SB_APPLETS_DNS_NAMES_H
 #define SB_APPLETS_DNS_NAMES_H
@@ -30,7 +33,7 @@ struct names_network;	/* private, as the next */
 struct names_host;
 struct names_entry;
 
-struct names {			/* all private, but for gateways_changed */
+struct names {			/* private, unless a field says otherwise */
 	struct map records;		/* id in the netmap -> struct names_record */
 	struct map network_ids;		/* id -> index + 1 */
 	struct names_network *networks;	/* a removed network leaves its place to a new one */
@@ -39,8 +42,10 @@ struct names {			/* all private, but for gateways_changed */
 	struct names_host **by_address;
 	uint32_t used, mask;		/* of both tables */
 	uint32_t turn;			/* rotates the order of the addresses in the answers */
-	int no_vips;			/* as in the netmap */
-	int gateways_changed;		/* read, and reset: names_gateway has other results */
+	int forwards_short_names;	/* as in the netmap */
+	int no_vips, has_dns_rules;	/* read: likewise */
+	int gateways_changed;		/* read, and reset: names_gateway has other results, or the
+					 * two fields above have changed */
 };
 
 void names_init(struct names *n);
@@ -70,8 +75,11 @@ enum names_result {
 enum names_result names_answer(struct names *n, const struct names_asker *asker,
 			       const struct dns_query *q, struct dns_writer *w);
 /* Returns 1 if the sender's questions may be forwarded. Not if all its networks are internal: it
- * could send data out through DNS. */
+ * could send data out through DNS. Nor if it has servers of its own: it asks those next. */
 int names_may_ask_outside(const struct names *n, const struct names_asker *asker);
+/* Returns the code for a forwarded question that no server has answered. A name without a dot then
+ * does not exist: it is probably a service's, and many servers fail on such names. */
+enum dns_code names_code_without_servers(const struct dns_query *q);
 /* Writes how many questions names_answer has answered for each service, since names_init. */
 void names_metrics(const struct names *n, struct metrics *m);
 #endif

@@ -439,6 +439,9 @@ static void write_basics(const struct manager_config *config, const struct state
 		take_wishes(&c, config->wishes, arena);
 	if (!cluster_holds_level(&c.spec) && config->level != LEVEL_FIRST)
 		c.level = manager_level(config);
+	/* Without the label, the swarms of earlier releases keep their behaviour. */
+	if (c.level > LEVEL_FIRST && !labels_get(&c.spec.labels, SHORT_NAMES_LABEL))
+		c.spec.labels = labels_with(arena, &c.spec.labels, SHORT_NAMES_LABEL, "forward");
 	if (config->root_cert && authority_token(config, rng, config->root_cert, worker) == 0 &&
 	    authority_token(config, rng, config->root_cert, manager) == 0) {
 		c.root_cert = config->root_cert;

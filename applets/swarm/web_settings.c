@@ -3,6 +3,7 @@
 #include "model/settings.h"
 
 const char *const web_settings_volumes[] = { "wait", "leave", NULL };
+const char *const web_settings_short_names[] = { "inside", "forward", NULL };
 
 /* given: the value of an OPTION_FLAG. */
 static void add_flag_label(struct arena *a, struct labels *labels, const char *key, int given)
@@ -21,6 +22,9 @@ struct labels web_settings_labels(struct arena *a, const struct web_settings *s)
 		if (s->texts[i])
 			labels = labels_with(a, &labels, keys[i], s->texts[i]);
 	}
+	if (s->short_names.given)
+		labels = labels_with(a, &labels, SHORT_NAMES_LABEL,
+				     s->short_names.value == SHORT_NAMES_FORWARD ? "forward" : "");
 	/* The default needs no label, so every level accepts it. */
 	if (s->volumes.given)
 		labels = labels_with(a, &labels, VOLUMES_LABEL,

@@ -4,15 +4,16 @@
 #include "applets/cli/option.h"
 #include "model/web.h"
 
-enum { WEB_SETTINGS_MAX = 8 };
+enum { WEB_SETTINGS_MAX = 9 };
 
 struct web_settings {
 	const char *texts[4];
 	int is_on, is_ingress_open, is_routable;
+	struct option_number short_names;	/* enum short_names */
 	struct option_number volumes;	/* enum volumes_mode */
 };
 
-extern const char *const web_settings_volumes[];
+extern const char *const web_settings_volumes[], *const web_settings_short_names[];
 
 /* Rows for a command whose struct has a struct web_settings named `web`. */
 #define WEB_SETTINGS_OPTIONS(type) \
@@ -23,6 +24,9 @@ extern const char *const web_settings_volumes[];
 	  offsetof(type, web.is_ingress_open), NULL }, \
 	{ "routable", 0, OPTION_FLAG, NULL, NULL, "Other hosts may route to tasks' addresses", \
 	  offsetof(type, web.is_routable), NULL }, \
+	{ "short-names", 0, OPTION_CHOICE, NULL, "forward", \
+	  "Whether unknown names without a dot stay inside, or go to outside DNS servers", \
+	  offsetof(type, web.short_names), web_settings_short_names }, \
 	{ "volumes", 0, OPTION_CHOICE, NULL, "wait", \
 	  "Whether a task waits for its volume's node, or leaves its data as in Docker", \
 	  offsetof(type, web.volumes), web_settings_volumes }, \

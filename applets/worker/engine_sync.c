@@ -185,7 +185,8 @@ static void got_version(struct worker *w, const struct event_engine_reply *ev)
 	}
 	w->versions = versions;
 	effects_add(w->fx, EFFECT_ENGINE_VERSIONS)->engine_versions =
-		(struct effect_engine_versions){ versions.lowest, versions.highest };
+		(struct effect_engine_versions){ versions.lowest, versions.highest,
+						 versions.is_podman };
 	ask_engine(w, ENGINE_INFO, docker_info_request(&w->fx->arena));
 }
 

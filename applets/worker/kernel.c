@@ -88,6 +88,15 @@ static void update_vips(struct worker *w)
 	w->plane_due = 1;
 }
 
+/* Tells dns whether our table leads the containers' questions to it. */
+static void update_dns_rules(struct worker *w, int has_table)
+{
+	if (has_table == w->plane.has_dns_rules)
+		return;
+	data_plane_dns_rules(&w->plane, has_table);
+	port_errors_publish(w);
+}
+
 static void log_kernel_refusal(struct worker *w, const struct event_network_done *ev)
 {
 	effects_log(w->fx, LOG_WARNING, "%s: %.*s",
@@ -119,6 +128,8 @@ void kernel_answered(struct worker *w, const struct event_network_done *ev)
 {
 	struct kernel_refusal *r = &w->refused[ev->family];
 
+	if (ev->family == NETLINK_RULES)
+		update_dns_rules(w, !ev->why.len && w->plane.table == TABLE_MADE);
 	if (!ev->why.len) {
 		if (r->is_lasting)
 			effects_log(w->fx, LOG_INFO, "the kernel accepts our %s again",

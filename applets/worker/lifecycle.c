@@ -263,6 +263,7 @@ static void create_go(struct worker *w, struct worker_task *t)
 		return;
 	if (t->has_resolver)
 		resolver_mount(w, &task);
+	resolver_hide_names(w, &task);
 	t->is_new = 1;
 	if (find_api_mount(w, &task) || t->has_image_id)
 		task.spec = *(struct task_spec *)model_copy(&w->fx->arena, &task_spec_table,
@@ -485,13 +486,15 @@ static void connect_go(struct worker *w, struct worker_task *t)
 {
 	const struct list *nets = t->spec ? &t->spec->networks_attachments : NULL;
 
-	if (task_must_stop(t))
+	if (task_must_stop(t)) {
 		end_as_asked(w, t);
-	else if (nets && t->attached < nets->count)
-		ask_for_task(w, t, container_connect_request(&w->fx->arena, t->container,
-			LIST_AT(nets, struct network_attachment, t->attached)));
-	else
+	} else if (nets && t->attached < nets->count) {
+		const struct network_attachment n = resolver_attachment(w, t->spec, t->attached);
+
+		ask_for_task(w, t, container_connect_request(&w->fx->arena, t->container, &n));
+	} else {
 		task_to(w, t, PHASE_READY);
+	}
 }
 
 static void connect_reply(struct worker *w, struct worker_task *t,

@@ -228,7 +228,8 @@ int payloads_write(struct worker *w, struct worker_task *t, struct errmsg *msg)
 		return err;
 	t->has_resolver = resolver != NULL;
 	if (resolver)
-		files[count++] = (struct task_file){ .content = slice_of(resolver), .mode = 0644 };
+		files[count++] = (struct task_file){ .content = slice_of(resolver), .mode = 0644,
+						     .is_resolver = 1 };
 	effects_add(w->fx, EFFECT_TASK_FILES)->task_files = (struct effect_task_files){
 		.task_id = arena_copy(&w->fx->arena, slice_of(t->id)), .files = files,
 		.count = count,

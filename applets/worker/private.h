@@ -526,6 +526,10 @@ int kernel_is_clean(const struct worker *w);
 const char *resolver_text(struct worker *w, const struct task *t);
 /* Adds the file to the mounts of t, a shallow copy of the task for its create request. */
 void resolver_mount(struct worker *w, struct task *t);
+/* Returns one network of the task, with the names that the engine must not look up there. */
+struct network_attachment resolver_attachment(struct worker *w, const struct task *t, uint32_t i);
+/* Does that for all networks of a shallow copy of a task. */
+void resolver_hide_names(struct worker *w, struct task *t);
 /* Makes a running container that was created without our DNS server use it, unless the user has
  * chosen how it resolves names. */
 void resolver_replace(struct worker *w, const struct worker_task *t);

@@ -1,10 +1,13 @@
-/* Gives some tasks a resolv.conf that bypasses the engine's DNS server. See private.h.
+/* Keeps Docker's DNS server from answering with the wrong container (network/known_names.h). See
+ * private.h.
  *
- * Docker's server answers the hostnames of all local containers in a common network before it asks
- * ours, and all tasks with a published port have the ingress network in common. So "db" could mean
- * the task of another stack. Podman has no such server in our networks. */
+ * Tasks in the ingress network get a resolv.conf that bypasses that server. Programs may still ask
+ * it, and a task with DNS servers of its own needs it to ask them in turn. So the engine also gets
+ * the names that it must not look up. Podman has no such server in our networks. */
 #include "applets/worker/private.h"
+#include "applets/worker/network/known_names.h"
 #include <string.h>
+#include "codec/resolv_conf.h"
 
 #define RESOLV_CONF "/etc/resolv.conf"
 
@@ -26,14 +29,57 @@ static int has_own_resolver(const struct container_spec *c)
 		if (slice_is(slice_of(LIST_AT(&c->mounts, struct mount, i)->target), RESOLV_CONF))
 			return 1;
 	}
-	return (dns && dns->nameservers.count + dns->search.count + dns->options.count > 0) ||
-	       has_resolv_conf(&c->secrets) || has_resolv_conf(&c->configs);
+	return (dns && dns->nameservers.count) || has_resolv_conf(&c->secrets) ||
+	       has_resolv_conf(&c->configs);
 }
 
-static const char *text_for_server(struct worker *w, const char *server)
+static void add_resolver_line(struct buf *text, const char *key, const struct strings *words)
 {
-	return arena_printf(&w->fx->arena, "nameserver %s\n%s\noptions ndots:0\n", server,
-			    w->config.search_line ? w->config.search_line : "");
+	for (uint32_t i = 0; i < words->count; i++)
+		buf_printf(text, "%s %.*s", i ? "" : key, (int)strcspn(words->items[i], "\n"),
+			   words->items[i]);
+	if (words->count)
+		buf_add_char(text, '\n');
+}
+
+/* Returns the task's own settings. The daemon adds those of the engine and the host. */
+static const char *text_for_server(struct worker *w, const struct task *t, const char *server)
+{
+	const struct dns_config *dns = t->spec.container_spec->dns_config;
+	const char *copy;
+	struct buf text;
+
+	buf_init(&text, RESOLV_CONF_MAX);
+	buf_printf(&text, "nameserver %s\n", server);
+	if (dns) {
+		add_resolver_line(&text, "search", &dns->search);
+		add_resolver_line(&text, "options", &dns->options);
+	}
+	copy = arena_str(&w->fx->arena, buf_slice(&text));
+	buf_done(&text);
+	return copy;
+}
+
+struct network_attachment resolver_attachment(struct worker *w, const struct task *t, uint32_t i)
+{
+	struct network_attachment n = *LIST_AT(&t->networks_attachments, struct network_attachment,
+					       i);
+	const struct task_bridge *b = bridge_get(w, slice_of(n.network.id));
+
+	if (!w->versions.is_podman)
+		n.hidden = known_names_to_hide(&w->plane, &w->fx->arena, t,
+					       b && b->spec && b->spec->spec.ingress);
+	return n;
+}
+
+void resolver_hide_names(struct worker *w, struct task *t)
+{
+	uint32_t count = t->networks_attachments.count;
+	struct network_attachment *all = arena_array(&w->fx->arena, count, sizeof(*all));
+
+	for (uint32_t i = 0; i < count; i++)
+		all[i] = resolver_attachment(w, t, i);
+	t->networks_attachments.items = all;
 }
 
 const char *resolver_text(struct worker *w, const struct task *t)
@@ -53,7 +99,7 @@ const char *resolver_text(struct worker *w, const struct task *t)
 	if (!has_ingress || !server || w->versions.is_podman ||
 	    has_own_resolver(t->spec.container_spec))
 		return NULL;
-	return text_for_server(w, server);
+	return text_for_server(w, t, server);
 }
 
 /* The engine mounts this file, and leaves it alone once another program has changed it. */
@@ -66,7 +112,7 @@ void resolver_replace(struct worker *w, const struct worker_task *t)
 	effects_add(w->fx, EFFECT_RESOLVER)->resolver = (struct effect_resolver){
 		slice_of(arena_printf(&w->fx->arena, "%s/containers/%s/resolv.conf", w->engine_dir,
 				      t->container)),
-		slice_of(text_for_server(w, n->gateway)),
+		slice_of(text_for_server(w, t->spec, n->gateway)),
 	};
 }
 

@@ -52,7 +52,6 @@ struct worker_config {
 	/* For the node's description. If it changes between two steps, the next step reports it (a
 	 * TIMER event suffices). NULL: not reported. */
 	const struct tls_info *tls;
-	const char *search_line;	/* "search ..." of the host's resolv.conf; may be NULL */
 	const char *tunnel_key;		/* public, in base64; "": none yet */
 	const struct session_load *load;	/* reported when its number changes; may be NULL */
 	const struct problems *problems;	/* of the driver, likewise; may be NULL */

@@ -142,6 +142,8 @@ static void build_tasks(const struct netmap *map, const struct netmap_service *s
 		put_node(w, map, task->node);
 		if (task->closed)
 			json_put_bool(w, "closed", 1);
+		if (task->flags)
+			json_put_u64(w, "dns", task->flags);
 		put_name_list(w, "names", task->names, task->name_count);
 		json_close_object(w);
 	}
@@ -248,6 +250,10 @@ void netmap_build(const struct netmap *map, struct buf *out)
 		json_put_bool(&w, "routable", 1);
 	if (map->is_ingress_open)
 		json_put_bool(&w, "open_ingress", 1);
+	if (map->forwards_short_names)
+		json_put_bool(&w, "short_names", 1);
+	if (map->stack)
+		json_put_str(&w, "stack", map->stack);
 	if (map->node_count)
 		build_nodes(map, &w);
 	put_name_list(&w, "routes", map->routes, map->route_count);
@@ -279,9 +285,10 @@ void netmap_for_node(struct slice text, const char *node, struct buf *out)
 	buf_add_slice(out, (struct slice){ text.data + 1, text.len - 1 });
 }
 
-void netmap_without_vips(struct slice text, struct buf *out)
+void netmap_with_kernel(struct slice text, int no_vips, int has_dns_rules, struct buf *out)
 {
-	buf_add_str(out, "{\"no_vips\":true,");
+	buf_printf(out, "{%s%s", no_vips ? "\"no_vips\":true," : "",
+		   has_dns_rules ? "\"dns_rules\":true," : "");
 	buf_add_slice(out, (struct slice){ text.data + 1, text.len - 1 });
 }
 
@@ -436,6 +443,10 @@ static int parse_names(struct parse *p, const struct json *list, const char ***n
 
 static int parse_task(struct parse *p, const struct json *node, struct netmap_task *task)
 {
+	uint64_t flags = 0;
+
+	(void)json_to_u64(json_get(node, "dns"), &flags);	/* it is optional */
+	task->flags = (uint8_t)flags;
 	if (parse_text(p, json_get(node, "id"), &task->id) < 0)
 		return fail_port(p, ERR_INVALID, "a task without id");
 	if (ipv4_parse(json_string(json_get(node, "address")), &task->address) < 0)
@@ -582,6 +593,9 @@ int netmap_parse(struct arena *a, struct slice text, struct netmap *map, struct 
 	result.no_vips = (uint8_t)json_is_true(json_get(root, "no_vips"));
 	result.is_routable = (uint8_t)json_is_true(json_get(root, "routable"));
 	result.is_ingress_open = (uint8_t)json_is_true(json_get(root, "open_ingress"));
+	result.has_dns_rules = (uint8_t)json_is_true(json_get(root, "dns_rules"));
+	result.forwards_short_names = (uint8_t)json_is_true(json_get(root, "short_names"));
+	(void)parse_text(&p, json_get(root, "stack"), &result.stack);	/* NULL: none */
 	err = parse_nodes(&p, json_get(root, "nodes"), &result);
 	if (err < 0)
 		return err;

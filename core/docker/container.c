@@ -379,8 +379,8 @@ static void put_engines_network(struct create *c)
 	}
 }
 
-/* Writes the DNS servers: first this node's dns, which listens at the gateway of each network. The
- * task's own servers are used only if dns does not answer. */
+/* Writes the DNS servers: first this node's dns, which listens at the gateway of each network. dns
+ * refuses outside names to a task with servers of its own, so the container asks those next. */
 static void put_dns_servers(struct create *c, const struct strings *own)
 {
 	const struct list *nets = &c->task->networks_attachments;
@@ -467,6 +467,19 @@ static void put_mac(struct create *c, const char *address)
 		json_put_str(c->w, "MacAddress", mac);
 }
 
+/* The engine looks up a link's alias only as the linked container. No container has this name, so
+ * the question goes on to the other networks, and then to dns. */
+static void put_hidden_names(struct create *c, const struct strings *names)
+{
+	if (!names->count)
+		return;
+	json_write_key(c->w, "Links");
+	json_open_array(c->w);
+	for (uint32_t i = 0; i < names->count; i++)
+		json_write_str(c->w, arena_printf(c->a, "_swarmbox:%s", names->items[i]));
+	json_close_array(c->w);
+}
+
 /* Writes the address that the manager chose, without its prefix length. dns resolves the aliases:
  * the engine would resolve them to the tasks on this node only. */
 static void put_endpoint(struct create *c, const struct network_attachment *n)
@@ -487,6 +500,7 @@ static void put_endpoint(struct create *c, const struct network_attachment *n)
 	}
 	if (n->driver_opts.count)
 		put_container_labels(c, "DriverOpts", &n->driver_opts);
+	put_hidden_names(c, &n->hidden);
 	if (c->with_aliases)
 		put_filled_strings(c, "Aliases", &n->aliases);
 	json_close_object(c->w);

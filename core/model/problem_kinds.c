@@ -78,10 +78,30 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 		"the node leave and join again" },
 
 	/* Names and the tunnel */
+	[PROBLEM_DNS_PORT] = { "dns-port", PROBLEM_CRITICAL,
+		"its containers cannot resolve names, as dns cannot listen at $1 ($2)",
+		"If the port is in use, 'ss -lnptu' shows the program: limit it to its own "
+		"addresses. dns needs CAP_NET_BIND_SERVICE, and without nftables or VXLAN it needs "
+		"port 53 itself" },
+	[PROBLEM_DNS_SERVERS] = { "dns-servers", PROBLEM_WARNING,
+		"its containers cannot resolve outside names: the DNS servers in $1 do not answer",
+		"Correct these servers, or let the node reach their port 53" },
 	[PROBLEM_TUN] = { "tun", PROBLEM_WARNING,
 		"its kernel has neither WireGuard nor /dev/net/tun",
 		"Run 'modprobe wireguard' (OpenWrt: install kmod-wireguard). Only encrypted "
 		"networks need it" },
+	[PROBLEM_TUNNEL_RIGHTS] = { "tunnel-rights", PROBLEM_CRITICAL,
+		"it lacks a right for encrypted networks ($2)",
+		"Give swarmbox CAP_NET_ADMIN, and access to /dev/net/tun unless the kernel has "
+		"WireGuard. In a container: --cap-add NET_ADMIN --device /dev/net/tun" },
+	[PROBLEM_TUNNEL] = { "tunnel", PROBLEM_CRITICAL,
+		"its encrypted networks reach no other node ($2)",
+		"They need nftables, and no other program may have UDP port 2377 or the interface "
+		"swarmbox0" },
+	[PROBLEM_HANDSHAKE] = { "handshake", PROBLEM_WARNING,
+		"its tunnel for encrypted networks gets no handshake from $1",
+		"If that node is up, open UDP port 2377 on both and between the hosts (with ufw: "
+		"ufw allow 2377/udp)" },
 
 	/* Images and transfers */
 

@@ -19,6 +19,7 @@ enum {
 static const char *const probes_names[] = { "on", "off", NULL };
 static const char *const missed_names[] = { "run", "skip", NULL };
 static const char *const overlap_names[] = { "skip", "replace", NULL };
+static const char *const short_names_names[] = { "inside", "forward", NULL };
 static const char *const volumes_names[] = { "wait", "leave", NULL };
 static const char *const metric_names[] = { "cpu", "memory", "requests" };
 
@@ -99,6 +100,10 @@ const struct setting settings_table[] = {
 	{ SETTING(ROUTABLE_LABEL, SWARM, 2, BOOL, is_routable),
 	  .refusal = ROUTABLE_LABEL ": must be true or false",
 	  .help = "Other hosts may route to tasks' addresses, if the nodes' firewalls allow it" },
+	{ SETTING(SHORT_NAMES_LABEL, SWARM, 2, CHOICE, short_names), .choices = short_names_names,
+	  .refusal = "--short-names: \"$\" is neither inside nor forward",
+	  .help = "Whether unknown names without a dot go to outside DNS servers; 'init' sets "
+		  "forward" },
 	{ SETTING(VOLUMES_LABEL, SWARM, 2, CHOICE, volumes_mode), .choices = volumes_names,
 	  .refusal = "--volumes: \"$\" is neither wait nor leave",
 	  .help = "Whether a task waits for its volume's node, or leaves its data as in Docker" },

@@ -437,6 +437,29 @@ void nft_destination_type(struct nft_rule *rule, uint32_t to)
 		{ NFTA_FIB_FLAGS, NFTA_FIB_F_DADDR }, { 0 } });
 }
 
+void nft_type_on_interface(struct nft_rule *rule, int is_source, uint32_t to)
+{
+	add_numbers(rule, "fib", (const uint32_t[][2]){
+		{ NFTA_FIB_DREG, to }, { NFTA_FIB_RESULT, NFT_FIB_RESULT_ADDRTYPE },
+		{ NFTA_FIB_FLAGS, is_source ? NFTA_FIB_F_SADDR | NFTA_FIB_F_OIF :
+					      NFTA_FIB_F_DADDR | NFTA_FIB_F_IIF }, { 0 } });
+}
+
+void nft_set_port(struct nft_rule *rule, uint32_t offset, uint16_t port)
+{
+	const uint8_t bytes[] = { (uint8_t)(port >> 8), (uint8_t)port };
+	struct expression e = open_expression(rule, "immediate");
+
+	netlink_put_be32(rule->out, NFTA_IMMEDIATE_DREG, NFT_REG_1);
+	put_value(rule->out, NFTA_IMMEDIATE_DATA, bytes, sizeof(bytes));
+	close_expression(rule, e);
+	add_numbers(rule, "payload", (const uint32_t[][2]){
+		{ NFTA_PAYLOAD_SREG, NFT_REG_1 },
+		{ NFTA_PAYLOAD_BASE, NFT_PAYLOAD_TRANSPORT_HEADER },
+		{ NFTA_PAYLOAD_OFFSET, offset }, { NFTA_PAYLOAD_LEN, sizeof(bytes) },
+		{ NFTA_PAYLOAD_CSUM_FLAGS, NFT_PAYLOAD_L4CSUM_PSEUDOHDR }, { 0 } });
+}
+
 static void add_comparison(struct nft_rule *rule, uint32_t how, uint32_t from, const void *data,
 			   size_t n)
 {

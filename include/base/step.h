@@ -517,6 +517,7 @@ struct effect_engine_cancel {	/* cancel the call and close its connection */
 /* API versions that the engine accepts, numbered as by http_path_version. */
 struct effect_engine_versions {
 	int lowest, highest;
+	int is_podman;
 };
 
 struct effect_processes {	/* ask the kernel which of these processes still run */
@@ -527,6 +528,7 @@ struct task_file {
 	struct slice content;	/* owned by the worker or the effects */
 	uint32_t uid, gid, mode;
 	int is_secret;		/* the content must never be written to a disk */
+	int is_resolver;	/* a resolv.conf: add the settings of the engine and the host */
 };
 
 /* Write the files that a task's container mounts; file i is named i. Replaces the task's earlier

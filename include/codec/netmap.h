@@ -27,6 +27,10 @@ enum {
 	NETMAP_NODES_MAX = 65536,	/* nodes that run such tasks: more than any swarm has */
 };	/* JSON_NODES_MAX limits all other lists */
 
+/* Where dns listens at each gateway; the node's rules lead port 53 there. IANA has reserved this
+ * port, only root can bind it, and bindresvport(3) does not choose it. */
+enum { NETMAP_DNS_PORT = 253 };
+
 enum netmap_protocol { NETMAP_TCP, NETMAP_UDP };
 
 struct netmap_node {
@@ -58,6 +62,12 @@ struct netmap_port {
 				 * such a port through another node */
 };
 
+/* What dns must know about a task. They are bits of one number, as a record has a size limit. */
+enum netmap_task_flag {
+	NETMAP_STARTING = 1,	/* it is closed only because it is not healthy yet */
+	NETMAP_OWN_SERVERS = 2,	/* its container has further DNS servers, for outside names */
+};
+
 /* A task or a standalone container in one network. It is listed as soon as it has an address, so
  * that dns can identify the sender of a question. A task in several networks has the same id in
  * each. */
@@ -68,6 +78,7 @@ struct netmap_task {
 					 * nodes */
 	uint8_t closed;		/* no new connections, because it is not healthy yet or will be
 				 * stopped soon: names and the virtual IP leave it out */
+	uint8_t flags;		/* enum netmap_task_flag */
 	const char **names;	/* names of this task alone: its container's name, its hostname */
 	uint32_t name_count;
 };
@@ -126,7 +137,10 @@ struct netmap {
 	uint8_t no_vips;		/* the receiving node's kernel translates no virtual IPs */
 	uint8_t is_routable;		/* other hosts may route into the networks */
 	uint8_t is_ingress_open;	/* tasks reach each other in the ingress network */
+	uint8_t has_dns_rules;		/* its kernel leads port 53 to NETMAP_DNS_PORT */
+	uint8_t forwards_short_names;	/* dns forwards unknown names without a dot */
 	/* Only in the record of a service: */
+	const char *stack;		/* NULL: none */
 	const char **routes;		/* the service's routes, as texts (applets/spec/route.h) */
 	uint32_t route_count;
 	int is_unprobed;		/* the nodes do not try its ports, routes and tasks */
@@ -154,8 +168,8 @@ int netmap_compare_ports(const void *left, const void *right);
 int netmap_is_removal(const struct netmap *map);
 /* Appends `text`, a record without "node", with "node" added as its first member. */
 void netmap_for_node(struct slice text, const char *node, struct buf *out);
-/* Appends `text`, a record with "node", with "no_vips" set. */
-void netmap_without_vips(struct slice text, struct buf *out);
+/* Appends `text`, a record with "node", with what that node knows about its own kernel. */
+void netmap_with_kernel(struct slice text, int no_vips, int has_dns_rules, struct buf *out);
 /* Parses into the arena. 0, ERR_INVALID or ERR_LIMIT with msg. Checks order and uniqueness. */
 int netmap_parse(struct arena *a, struct slice text, struct netmap *map, struct errmsg *msg);
 /* Parses "10.0.1.3" into host byte order. 0 or ERR_INVALID. */

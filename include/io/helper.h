@@ -18,6 +18,9 @@ enum {
 					 * much outdated text */
 };
 
+/* The suffix of a file beside the netmap: the engine's DNS settings, as a resolv.conf. */
+#define HELPER_ENGINE_DNS ".engine-dns"
+
 /*
  * Locks the file NETMAP.APPLET.lock and writes our process id into it. Sends SIGTERM to a process
  * that holds the lock: that process should close its listeners and the lock's descriptor, and may

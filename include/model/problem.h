@@ -47,7 +47,12 @@ enum problem_kind {
 	PROBLEM_ADDRESS,
 
 	/* Names and the tunnel */
+	PROBLEM_DNS_PORT,
+	PROBLEM_DNS_SERVERS,
 	PROBLEM_TUN,
+	PROBLEM_TUNNEL_RIGHTS,
+	PROBLEM_TUNNEL,
+	PROBLEM_HANDSHAKE,
 
 	/* Images and transfers */
 

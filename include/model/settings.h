@@ -33,6 +33,7 @@
 #define NOTIFY_LABEL	       "swarmbox.notify"
 #define OPEN_INGRESS_LABEL     "swarmbox.open-ingress"
 #define ROUTABLE_LABEL	       "swarmbox.routable"
+#define SHORT_NAMES_LABEL      "swarmbox.short-names"
 #define VOLUMES_LABEL	       "swarmbox.volumes"
 #define WEB_LABEL	       "swarmbox.web"
 #define WEB_ADDRESS_LABEL      "swarmbox.web.addr"
@@ -57,6 +58,7 @@ struct schedule {
 	struct cron cron;
 };
 
+enum short_names { SHORT_NAMES_INSIDE, SHORT_NAMES_FORWARD };
 enum volumes_mode { VOLUMES_WAIT, VOLUMES_LEAVE };
 enum schedule_missed { MISSED_RUN, MISSED_SKIP };
 enum schedule_overlap { OVERLAP_SKIP, OVERLAP_REPLACE };
@@ -84,6 +86,7 @@ struct settings {
 	int holds_level;
 	const char *notify_url;
 	int is_ingress_open, is_routable;
+	int short_names; /* enum short_names */
 	int volumes_mode; /* enum volumes_mode */
 	int has_web;
 	const char *web_address, *web_cert, *web_name;

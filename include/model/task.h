@@ -50,6 +50,7 @@ struct network_attachment {
 	struct strings aliases;	/* internal */
 	const char *gateway;	/* its address, where dns listens: set by the worker, not encoded */
 	struct labels driver_opts;	/* of the spec's network_target: likewise */
+	struct strings hidden;	/* likewise: names that the engine must not look up there */
 };
 
 /* The copy of a slot's volumes (COPY_LABEL). Each task passes it on to its successor. */

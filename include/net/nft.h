@@ -91,6 +91,11 @@ void nft_ct(struct nft_rule *rule, uint32_t key, int original, uint32_t to);
 void nft_ct_write(struct nft_rule *rule, uint32_t key, int original, uint32_t from);
 /* Loads the type of the destination address: RTN_LOCAL, ... */
 void nft_destination_type(struct nft_rule *rule, uint32_t to);
+/* Loads the type that the destination address has on the interface that the packet came by; or with
+ * is_source, that the source address has on the interface that the packet leaves by. */
+void nft_type_on_interface(struct nft_rule *rule, int is_source, uint32_t to);
+/* Replaces the port at that offset of a TCP or UDP header, without conntrack. Uses NFT_REG_1. */
+void nft_set_port(struct nft_rule *rule, uint32_t offset, uint16_t port);
 /* Loads 0 unless the route to the destination uses the interface that the packet came by. */
 void nft_destination_is_nearby(struct nft_rule *rule, uint32_t to);
 /* Continues with the rule only if the register holds these bytes (at most 16). */

@@ -439,3 +439,91 @@ TEST(a_container_cannot_take_the_name_of_a_service)
 	names_done(&n);
 	arena_done(&a);
 }
+
+static void add_test_record(struct names *n, const char *record)
+{
+	struct netmap map;
+	struct arena a;
+
+	arena_init(&a);
+	CHECK_INT(netmap_parse(&a, slice_of(record), &map, NULL), 0);
+	names_update(n, &map);
+	arena_done(&a);
+}
+
+#define IN_NETWORK(id, number, service) "{\"id\":\"" id "\",\"name\":\"" id "\",\"subnet\":" \
+	"\"10.0." number ".0/24\",\"services\":[" service "]}"
+#define WEB_AT(address) "{\"name\":\"web\",\"tasks\":[{\"id\":\"W\",\"address\":\"" address "\"}]}"
+#define DB_AT(address) "{\"name\":\"x\",\"aliases\":[\"db\"],\"vip\":\"" address "\"}"
+
+TEST(a_stacks_own_service_wins_in_every_network)
+{
+	struct names n;
+
+	names_init(&n);
+	add_test_record(&n, "{\"id\":\"1\",\"stack\":\"shop\",\"networks\":["
+			IN_NETWORK("proxy", "1", WEB_AT("10.0.1.3")) ","
+			IN_NETWORK("own", "2", WEB_AT("10.0.2.3")) "]}");
+	add_test_record(&n, "{\"id\":\"2\",\"stack\":\"blog\",\"networks\":["
+			IN_NETWORK("proxy", "1", DB_AT("10.0.1.7")) "]}");
+	CHECK_STR(ask_names(&n, 0, 0x0a000103, "db", DNS_A), "10.0.1.7");
+	add_test_record(&n, "{\"id\":\"3\",\"stack\":\"shop\",\"networks\":["
+			IN_NETWORK("own", "2", DB_AT("10.0.2.8")) "]}");
+	CHECK_STR(ask_names(&n, 0, 0x0a000103, "db", DNS_A), "10.0.2.8");
+	CHECK_STR(ask_names(&n, 0, 0x0a000103, "db.proxy", DNS_A), "10.0.1.7");
+	add_test_record(&n, "{\"id\":\"3\",\"stack\":\"shop\",\"networks\":["
+			IN_NETWORK("proxy", "1", DB_AT("10.0.1.8")) "]}");
+	CHECK_STR(ask_names(&n, 1, 0x0a000203, "db", DNS_A), "10.0.1.8");
+	names_done(&n);
+}
+
+TEST(starting_tasks_have_a_name_of_their_own)
+{
+	struct names n;
+
+	names_init(&n);
+	add_test_record(&n, "{\"id\":\"1\",\"networks\":[" IN_NETWORK("a", "1",
+		"{\"name\":\"db\",\"tasks\":["
+		"{\"id\":\"A\",\"address\":\"10.0.1.3\",\"closed\":true,\"names\":[\"ending\"]},"
+		"{\"id\":\"B\",\"address\":\"10.0.1.4\",\"closed\":true,\"dns\":1,"
+		"\"names\":[\"new\",\"same\"]},"
+		"{\"id\":\"C\",\"address\":\"10.0.1.5\",\"names\":[\"same\"]}]}") "]}");
+	CHECK_STR(ask_names(&n, 0, RR1, "all.tasks.db", DNS_A), "10.0.1.5 10.0.1.4");
+	CHECK_STR(ask_names(&n, 0, RR1, "tasks.db", DNS_A), "10.0.1.5");
+	CHECK_STR(ask_names(&n, 0, RR1, "db", DNS_A), "10.0.1.5");
+	CHECK_STR(ask_names(&n, 0, RR1, "new", DNS_A), "10.0.1.4");
+	CHECK_STR(ask_names(&n, 0, RR1, "same", DNS_A), "10.0.1.5");
+	CHECK_STR(ask_names(&n, 0, RR1, "ending", DNS_A), "");
+	CHECK_STR(ask_names(&n, 0, RR1, "all.tasks.example.org", DNS_A), "outside");
+	names_done(&n);
+}
+
+TEST(unknown_short_names_leave_only_a_swarm_that_has_chosen_it)
+{
+	struct names n;
+
+	load_names(&n);
+	CHECK_STR(ask_names(&n, FRONT, RR1, "printer", DNS_A), "no name");
+	add_test_record(&n, "{\"short_names\":true,\"networks\":[{\"id\":\"A\",\"name\":\"a\","
+			"\"subnet\":\"10.0.1.0/24\",\"services\":[" WEB_AT("10.0.1.3") "]},"
+			"{\"id\":\"B\",\"name\":\"b\",\"subnet\":\"10.0.2.0/24\",\"services\":["
+			"{\"name\":\"db\"}]}]}");
+	CHECK_STR(ask_names(&n, FRONT, WEB1, "printer", DNS_A), "outside");
+	CHECK_STR(ask_names(&n, FRONT, WEB1, "web", DNS_AAAA), "");
+	CHECK_STR(ask_names(&n, FRONT, WEB1, "invalid", DNS_A), "no name");
+	CHECK_STR(ask_names(&n, BACK, DB, "printer", DNS_A), "no name");	/* internal */
+	names_done(&n);
+}
+
+TEST(a_task_with_its_own_servers_gets_no_outside_names_from_dns)
+{
+	struct names n;
+
+	names_init(&n);
+	add_test_record(&n, "{\"id\":\"1\",\"networks\":[" IN_NETWORK("a", "1",
+		"{\"name\":\"db\",\"tasks\":[{\"id\":\"A\",\"address\":\"10.0.1.3\",\"dns\":2},"
+		"{\"id\":\"B\",\"address\":\"10.0.1.5\"}]}") "]}");
+	CHECK(!names_may_ask_outside(&n, &(struct names_asker){ 0, WEB1 }));
+	CHECK(names_may_ask_outside(&n, &(struct names_asker){ 0, RR1 }));
+	names_done(&n);
+}

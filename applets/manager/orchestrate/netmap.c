@@ -10,12 +10,12 @@
 #include "applets/spec/keyring.h"
 #include "applets/spec/labelled.h"
 #include "applets/manager/orchestrate/service_pass.h"
+#include "applets/manager/orchestrate/task_names.h"
 #include <stdlib.h>
 #include <string.h>
 #include "base/map.h"
 #include "base/mem.h"
 #include "model/payload.h"
-#include "docker/template.h"
 #include "model/session.h"
 
 /* Room for one port with thousands of backends, or some with fewer. */
@@ -23,7 +23,6 @@ enum {
 	RECORD_TEXT_MAX = 4 * 1024 * 1024,
 	/* Bytes for each task, without its names, in one network; behind one port. */
 	NETWORK_TASK_BYTES = 145, BACKEND_BYTES = 105,
-	SHORT_ID = 12, HOSTNAME_BYTES_MAX = 64,		/* as docker's and the kernel's */
 };
 
 struct known_node {
@@ -291,37 +290,6 @@ static void add_aliases(struct derivation *d, struct netmap_service *to,
 	}
 }
 
-/* Returns the hostname of the task's container, or NULL. The engines' default is the beginning of
- * the container's id, which the task's node reports. */
-static const char *task_hostname(struct arena *a, const struct task *t, const struct node *home)
-{
-	const struct container_spec *spec = t->spec.container_spec;
-	const struct container_status *seen = t->status.container_status;
-	const struct node_description *about = &home->description;
-	const struct template_node node = { home->meta.id, about->hostname, about->platform.os,
-					    about->platform.architecture };
-	const struct template_values values = { .task = t, .task_name = task_name(a, t),
-						.node = &node };
-	const char *id = seen && seen->container_id ? seen->container_id : "";
-	struct errmsg ignored = { "" };
-
-	if (spec && spec->hostname && *spec->hostname)
-		return template_expand(a, &values, spec->hostname, &ignored);
-	return strspn(id, "0123456789abcdef") >= SHORT_ID ?
-	       arena_str(a, (struct slice){ id, SHORT_ID }) : NULL;
-}
-
-static void add_names(struct derivation *d, struct netmap_task *to, const struct task *t,
-		      const struct node *home)
-{
-	const char *hostname = task_hostname(d->arena, t, home);
-
-	to->names = arena_array(d->arena, 2, sizeof(*to->names));
-	to->names[to->name_count++] = task_name(d->arena, t);
-	if (hostname && *hostname && strlen(hostname) <= HOSTNAME_BYTES_MAX)
-		to->names[to->name_count++] = hostname;
-}
-
 static void add_service_task(struct derivation *d, const struct service *service,
 			     const struct task *t, const struct node *home)
 {
@@ -337,7 +305,7 @@ static void add_service_task(struct derivation *d, const struct service *service
 		if (!to || ipv4_parse(slice_cut(&address, '/'), &task.address) < 0)
 			continue;
 		task.closed = !is_open_task(d, t, home) || home->status.state == NODE_DOWN;
-		add_names(d, &task, t, home);
+		task_names_fill(d->arena, t, home, &task);
 		add_aliases(d, to, &n->aliases);
 		to->tasks = arena_grow(d->arena, to->tasks, to->task_count, sizeof(*to->tasks));
 		to->tasks[to->task_count++] = task;
@@ -541,6 +509,8 @@ static void derive_service(struct netmap_feed *f, const struct state *s, const c
 	note_route_secrets(f, &d.map);
 	if (!d.map.port_count && !d.map.network_count)
 		d.map.node_count = 0;
+	if (service && d.map.network_count)
+		d.map.stack = labels_get(&service->spec.labels, "com.docker.stack.namespace");
 	set_record(f, id, &d.map);
 	map_done(&d.nodes);
 	arena_done(&a);
@@ -640,6 +610,7 @@ static void derive_nodes(struct netmap_feed *f, const struct state *s)
 		map.vxlan_port = (uint16_t)state_cluster(s)->data_path_port;
 		map.is_routable = (uint8_t)set.is_routable;
 		map.is_ingress_open = (uint8_t)set.is_ingress_open;
+		map.forwards_short_names = set.short_names == SHORT_NAMES_FORWARD;
 	}
 	remember_nodes(f, s, map.nodes);
 	set_record(f, "", &map);
@@ -669,7 +640,7 @@ int netmap_has_room(const struct service_spec *spec, uint64_t nodes)
 	uint64_t tasks = most_tasks(spec, nodes);
 	uint64_t at_once = spec->update_config ? spec->update_config->parallelism : 1;
 	uint64_t bytes = NETWORK_TASK_BYTES + strlen(spec->name) +
-			 (hostname && *hostname ? HOSTNAME_BYTES_MAX : SHORT_ID);
+			 (hostname && *hostname ? TASK_NAMES_HOST_MAX : TASK_NAMES_SHORT_ID);
 
 	/* An update runs old and new tasks beside each other. */
 	tasks += at_once && at_once < tasks ? at_once : tasks;

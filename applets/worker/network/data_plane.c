@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "applets/worker/network/private.h"
+#include "applets/worker/network/known_names.h"
 #include "base/mem.h"
 #include "codec/json.h"
 #include "docker/container.h"
@@ -51,6 +52,7 @@ void data_plane_init(struct data_plane *d)
 static void free_plane_record(struct plane_record *r)
 {
 	mem_free(r->text);
+	mem_free(r->names);
 	mem_free(r->members);
 	mem_free(r->listens);
 	mem_free(r->reached);
@@ -494,8 +496,8 @@ static void set_record_text(struct data_plane *d, struct plane_record *r, struct
 static void add_record_line(const struct data_plane *d, const char *id, struct slice text,
 			    struct buf *out)
 {
-	if (!*id && d->no_vips && text.len > sizeof("{}"))
-		netmap_without_vips(text, out);
+	if (!*id && text.len > sizeof("{}"))
+		netmap_with_kernel(text, d->no_vips, d->has_dns_rules, out);
 	else
 		buf_add_slice(out, text);
 	buf_add_char(out, '\n');
@@ -514,6 +516,15 @@ void data_plane_without_vips(struct data_plane *d, int no_vips)
 
 	d->no_vips = no_vips;
 	data_plane_repeat(d, NETLINK_LINKS);	/* link_set_bridge removes all neighbours */
+	if (r)
+		add_record_line(d, "", slice_of(r->text), &d->news);
+}
+
+void data_plane_dns_rules(struct data_plane *d, int has_dns_rules)
+{
+	const struct plane_record *r = map_get(&d->records, SLICE(""));
+
+	d->has_dns_rules = has_dns_rules;
 	if (r)
 		add_record_line(d, "", slice_of(r->text), &d->news);
 }
@@ -542,6 +553,8 @@ void data_plane_record(struct data_plane *d, struct slice text)
 		add_record_line(d, map.id, text, &d->news);
 		set_record_text(d, r, is_removed ? SLICE("") : text);
 		r->has_ports = map.port_count > 0;
+		mem_free(r->names);
+		r->names = known_names_of_record(&map);
 		set_members(d, r, &map);
 		closed_ports_record(d, r, &map);
 		record_due(d, r);

@@ -68,6 +68,7 @@ struct data_plane {
 	struct buf news;	/* read, and reset: lines with the records that have changed */
 	size_t bytes;		/* read: size of all records as lines */
 	int no_vips;		/* read: see data_plane_without_vips */
+	int has_dns_rules;	/* read: see data_plane_dns_rules */
 	int is_blocked;		/* read: see data_plane_blocked */
 };
 
@@ -102,6 +103,8 @@ void data_plane_blocked(struct data_plane *d, int is_blocked);
 /* Sets whether the kernel lacks our table. Then the netmap tells dns to resolve the names of
  * services to their tasks. */
 void data_plane_without_vips(struct data_plane *d, int no_vips);
+/* Sets whether the kernel leads port 53 to dns. If not, the netmap makes dns bind that port. */
+void data_plane_dns_rules(struct data_plane *d, int has_dns_rules);
 /* The node leaves the swarm: removes all settings. */
 void data_plane_leave(struct data_plane *d);
 /* Reads lb's status (lb_status in applets/lb/lb.h). whole: these are all ports. */

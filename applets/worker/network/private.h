@@ -42,6 +42,7 @@ struct plane_record {
 	uint64_t round;			/* the last complete netmap that contained it */
 	char *text;			/* "": removed */
 	size_t bytes;
+	char *names;			/* see known_names.h */
 	int has_ports, has_open_task;
 	struct wanted_group entries, rules;
 	struct member *members;
@@ -89,6 +90,13 @@ void overlay_run(struct data_plane *d, struct buf *out);
 void free_plane_network(struct plane_network *n);
 void overlay_record(struct data_plane *d, struct plane_record *r, const struct netmap *map,
 		    struct buf *out);
+
+/* ---- dns_rules.c ---- */
+
+/* Adds the chains that lead containers' questions to dns. */
+void dns_rules_add(struct buf *out);
+/* Adds a rule to the chain that accepts such questions over TCP. */
+void dns_rules_accept(struct buf *out, const char *chain);
 
 /* ---- rules.c ---- */
 

@@ -20,8 +20,7 @@
 #define TABLE DATA_PLANE_TABLE
 
 enum {
-	ICMP_REDIRECT = 5, ICMP_UNREACHABLE = 3,
-	ICMP_ASKED_PORT = 8 + 20 + 2,	/* of the packet that an ICMP error is about */
+	ICMP_REDIRECT = 5,
 	MAC_BYTES = 6, MAC_TO = 0, MAC_FROM = 6,	/* offsets in an Ethernet header */
 	ADDRESS_BYTES = 4, ADDRESS_FROM = 12, ADDRESS_TO = 16,	/* offsets in an IPv4 header */
 	PORT_TO = 2, VXLAN_ID_AT = 8 + 4,		/* offsets from a UDP header */
@@ -290,7 +289,6 @@ static void match_own_icmp(struct nft_rule *rule, uint8_t type)
 static void add_refusals(struct buf *out)
 {
 	struct nft_rule rule;
-	uint16_t dns = htobe16(53);
 
 	begin_refusal(&rule, out, "refuse", (struct nft_hook){ "filter", NF_INET_FORWARD, -1 });
 	nft_rule_end(&rule);
@@ -299,13 +297,6 @@ static void add_refusals(struct buf *out)
 	/* Drops ICMP redirects: a task that followed one would bypass the translation. */
 	next_rule(&rule, out, "refuse_own");
 	match_own_icmp(&rule, ICMP_REDIRECT);
-	nft_verdict(&rule, NF_DROP);
-	/* Drops the refusals of DNS questions: while dns restarts, a task repeats its question
-	 * instead of failing. */
-	next_rule(&rule, out, "refuse_own");
-	match_own_icmp(&rule, ICMP_UNREACHABLE);
-	nft_payload(&rule, NFT_PAYLOAD_TRANSPORT_HEADER, ICMP_ASKED_PORT, 2, NFT_REG_1);
-	nft_equal(&rule, NFT_REG_1, &dns, sizeof(dns));
 	nft_verdict(&rule, NF_DROP);
 	nft_rule_end(&rule);
 }
@@ -348,6 +339,8 @@ static void add_table(struct buf *out)
 	add_loopback_guard(out, ADDRESS_FROM);
 	add_loopback_guard(out, ADDRESS_TO);
 	add_stranger_guard(out, "strangers", NF_INET_LOCAL_IN);
+	dns_rules_add(out);
+	dns_rules_accept(out, "strangers");
 	add_port_refusal(out);
 	add_stranger_guard(out, "strangers_passing", NF_INET_FORWARD);
 }

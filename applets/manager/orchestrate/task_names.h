@@ -1,0 +1,15 @@
+/* task_names.h - what the netmap tells dns about a task. Pure. */
+#ifndef SB_APPLETS_MANAGER_ORCHESTRATE_TASK_NAMES_H
+#define SB_APPLETS_MANAGER_ORCHESTRATE_TASK_NAMES_H
+#include "codec/netmap.h"
+
+struct node;
+struct task;
+
+/* Bytes of a host name: the engine's default, and the kernel's limit. */
+enum { TASK_NAMES_SHORT_ID = 12, TASK_NAMES_HOST_MAX = 64 };
+
+/* Sets the names, in the arena, and the flags of a task that has been assigned to `home`. */
+void task_names_fill(struct arena *a, const struct task *t, const struct node *home,
+		     struct netmap_task *to);
+#endif

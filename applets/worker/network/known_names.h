@@ -1,0 +1,23 @@
+/* known_names.h - the names of the netmap that Docker's DNS server must leave to dns. Pure.
+ *
+ * That server, at 127.0.0.11, answers the host name of every local container in a common network
+ * before it asks dns. So a foreign container with the host name "db" would hide a task's own
+ * service "db", and all tasks with a published port have the ingress network in common.
+ */
+#ifndef SB_APPLETS_WORKER_NETWORK_KNOWN_NAMES_H
+#define SB_APPLETS_WORKER_NETWORK_KNOWN_NAMES_H
+#include "applets/worker/network/data_plane.h"
+#include "model/task.h"
+
+enum { KNOWN_NAMES_MAX = 1024 }; /* for one network of a task: the engine stores each */
+
+/* Returns the names of a record, as a text that the caller frees (mem_free). */
+char *known_names_of_record(const struct netmap *map);
+/*
+ * Returns, in the arena, the names that the engine must not look up in one network of the task. In
+ * the ingress network these are the names in all networks of the task, those of services first. In
+ * another network they are the names of the services of the task's stack.
+ */
+struct strings known_names_to_hide(const struct data_plane *d, struct arena *a,
+				   const struct task *t, int is_ingress);
+#endif

@@ -1,0 +1,62 @@
+/* The DNS settings of a task, its engine and its host. */
+#include "codec/resolv_conf.h"
+#include "unit.h"
+
+static const char *merged_text(const char *task, const char *engine, const char *host)
+{
+	static struct buf out;
+
+	buf_done(&out);
+	buf_init(&out, RESOLV_CONF_MAX);
+	resolv_conf_merge(slice_of(task), slice_of(engine), slice_of(host), &out);
+	return buf_str(&out);
+}
+
+static const char *engine_text(struct slice arguments, const char *config)
+{
+	static struct buf out;
+
+	buf_done(&out);
+	buf_init(&out, RESOLV_CONF_MAX);
+	resolv_conf_of_engine(arguments, slice_of(config), &out);
+	return buf_str(&out);
+}
+
+TEST(each_dns_setting_comes_from_the_task_else_the_engine_else_the_host)
+{
+	const char *host = "nameserver 192.0.2.1\nsearch host\noptions edns0\noptions rotate\n";
+
+	CHECK_STR(merged_text("nameserver 10.0.1.1\n", "", host),
+		  "nameserver 10.0.1.1\nsearch host\noptions edns0 rotate ndots:0\n");
+	CHECK_STR(merged_text("nameserver 10.0.1.1\n", "nameserver 192.0.2.2\nsearch a b\n", host),
+		  "nameserver 10.0.1.1\nsearch a b\noptions edns0 rotate ndots:0\n");
+	CHECK_STR(merged_text("nameserver 10.0.1.1\nsearch own\noptions ndots:2\n",
+			      "search a\noptions debug\n", host),
+		  "nameserver 10.0.1.1\nsearch own\noptions ndots:2\n");
+	CHECK_STR(merged_text("search .\n", "", "search host"), "options ndots:0\n");
+}
+
+TEST(a_hosts_resolv_conf_is_read_as_people_save_it)
+{
+	CHECK_STR(merged_text("", "", "# search no\r\n search\ta  b \r\n;options no\r\nsearches"),
+		  "search a b\noptions ndots:0\n");
+	CHECK_STR(merged_text("", "", "search first\ndomain last"),
+		  "search last\noptions ndots:0\n");
+	CHECK_STR(merged_text("", "", "\n\nsearch\noptions"), "options ndots:0\n");
+}
+
+TEST(the_engines_dns_settings_are_in_its_file_or_its_arguments)
+{
+	CHECK_STR(engine_text(SLICE("dockerd\0"), "{\"dns\":[\"192.0.2.1\",\"::1\"],"
+						  "\"dns-search\":[\"a\",\"b\"],\"dns-opts\":[]}"),
+		  "nameserver 192.0.2.1\nnameserver ::1\nsearch a b\n");
+	CHECK_STR(engine_text(SLICE("dockerd\0--dns\000192.0.2.1\0--dns-opt=ndots:3\0--dns=::1\0"),
+			      ""),
+		  "nameserver 192.0.2.1\nnameserver ::1\noptions ndots:3\n");
+	CHECK_STR(engine_text(SLICE("dockerd\0--dns"), "{\"dns\":[7,null],\"dns-search\":"), "");
+	CHECK_STR(engine_text(SLICE(""), "{\"dns\":[7],\"dns-search\":[\"a\\nnameserver x\"]}"),
+		  "search a nameserver x\n");
+	CHECK(slice_is(resolv_conf_engine_path(SLICE("dockerd\0--config-file\0/x.json\0")),
+		       "/x.json"));
+	CHECK(slice_is(resolv_conf_engine_path(SLICE("")), "/etc/docker/daemon.json"));
+}
