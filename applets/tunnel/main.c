@@ -1,32 +1,25 @@
 /* `swarmbox tunnel`: passes packets between a TUN device and other nodes (tunnel.h), or lets the
  * kernel do that. */
 #include "applets/tunnel/main.h"
-#include <errno.h>
-#include <fcntl.h>
-#include <linux/if_tun.h>
 #include <net/if.h>
 #include <signal.h>
 #include <stdio.h>
-#include <string.h>
-#include <sys/ioctl.h>
-#include <sys/socket.h>
-#include <unistd.h>
 #include "applets/cli/helper_options.h"
 #include "net/tunnel_rules.h"
 #include "applets/tunnel/main_kernel.h"
-#include "applets/tunnel/tunnel.h"
+#include "applets/tunnel/main_packets.h"
 #include "codec/base64.h"
 #include "crypt/seal.h"
 #include "io/entropy.h"
 #include "io/helper.h"
+#include "io/helper_problems.h"
 #include "io/log.h"
 #include "io/netlink.h"
 #include "io/sock.h"
 #include "net/device.h"
 
 enum {
-	BATCH = 64,			/* packets read or sent at once */
-	SOCKET_BUFFER = 4 << 20,	/* datagrams that wait while the process does not run */
+	ATTEMPT_MS = 2000,	/* between two attempts to get an interface */
 	ROTATE_MS = 12 * 3600 * 1000,
 };
 
@@ -38,90 +31,31 @@ struct tunnel_app {
 	int lock_fd;
 	uint32_t address;		/* in the tunnel; 0: not set yet */
 	uint32_t nearby;		/* this host's own address at the start; 0: not known */
-	struct loop_watch device, wire;
-	struct loop_timer tick, rotate;
-	/* datagrams to send: */
-	unsigned count;
-	struct mmsghdr messages[BATCH];
-	struct iovec parts[BATCH];
-	struct sockaddr_in to[BATCH];
-	uint8_t out[BATCH][TUNNEL_DATAGRAM_MAX];
-	uint8_t in[BATCH][TUNNEL_DATAGRAM_MAX];
+	int is_running;			/* it has its interface */
+	int err;			/* why the process has stopped, */
+	struct errmsg why;		/* and in words */
+	struct loop_timer tick, rotate, attempt, review;
+	struct packets packets;
 };
 
-/* ---- packets ---- */
+/* ---- time ---- */
 
-static void flush_datagrams(struct tunnel_app *app)
+static void note_peer(const char *node_id, int is_silent)
 {
-	sock_send_batch(app->wire.fd, app->messages, app->count);
-	app->count = 0;
+	if (!is_silent)
+		(void)helper_problem_clear(PROBLEM_HANDSHAKE, node_id);
+	else if (helper_problem_set(PROBLEM_HANDSHAKE, node_id, NULL))
+		log_printf(LOG_WARNING, "tunnel: node %s does not answer", node_id);
 }
 
-static void queue_datagram(void *context, struct tunnel_endpoint to, const void *datagram, size_t n)
+static void on_review(struct loop_timer *timer)
 {
-	struct tunnel_app *app = context;
-	unsigned i = app->count;
+	struct tunnel_app *app = timer->context;
 
-	memcpy(app->out[i], datagram, n);
-	app->to[i] = (struct sockaddr_in){ .sin_family = AF_INET, .sin_port = htons(to.port),
-					   .sin_addr.s_addr = htonl(to.address) };
-	app->parts[i] = (struct iovec){ app->out[i], n };
-	app->messages[i].msg_hdr = (struct msghdr){
-		.msg_name = &app->to[i], .msg_namelen = sizeof(app->to[i]),
-		.msg_iov = &app->parts[i], .msg_iovlen = 1 };
-	if (++app->count == BATCH)
-		flush_datagrams(app);
-}
-
-static void write_packet(void *context, const void *packet, size_t n)
-{
-	struct tunnel_app *app = context;
-
-	(void)!write(app->device.fd, packet, n);	/* a full queue drops it */
-}
-
-static void on_device(struct loop_watch *w, uint32_t events)
-{
-	struct tunnel_app *app = w->context;
-	uint64_t now_ms = loop_now_ms(&app->loop);
-
-	(void)events;
-	for (int i = 0; i < BATCH; i++) {
-		ssize_t n = read(w->fd, app->in[0], sizeof(app->in[0]));
-
-		if (n < 0 && errno == EBADFD)	/* removed: the next process creates it again */
-			loop_stop(&app->loop);
-		if (n <= 0)
-			break;
-		tunnel_transmit(&app->tunnel, (struct slice){ (char *)app->in[0], (size_t)n },
-				now_ms);
-	}
-}
-
-static void on_wire(struct loop_watch *w, uint32_t events)
-{
-	struct tunnel_app *app = w->context;
-	uint64_t now_ms = loop_now_ms(&app->loop);
-	struct mmsghdr messages[BATCH];
-	struct sockaddr_in from[BATCH];
-	struct iovec parts[BATCH];
-	int n;
-
-	(void)events;
-	for (int i = 0; i < BATCH; i++) {
-		parts[i] = (struct iovec){ app->in[i], sizeof(app->in[i]) };
-		messages[i].msg_hdr = (struct msghdr){
-			.msg_name = &from[i], .msg_namelen = sizeof(from[i]),
-			.msg_iov = &parts[i], .msg_iovlen = 1 };
-	}
-	n = recvmmsg(w->fd, messages, BATCH, MSG_DONTWAIT, NULL);
-	for (int i = 0; i < n; i++) {
-		struct tunnel_endpoint sender = { ntohl(from[i].sin_addr.s_addr),
-						  ntohs(from[i].sin_port) };
-
-		tunnel_receive(&app->tunnel, sender,
-			       (struct slice){ (char *)app->in[i], messages[i].msg_len }, now_ms);
-	}
+	if (app->kernel.type)
+		kernel_tunnel_count(&app->kernel, &app->tunnel);
+	tunnel_review(&app->tunnel);
+	loop_timer_set(&app->loop, timer, loop_now_ms(&app->loop) + TUNNEL_REVIEW_MS);
 }
 
 static void on_tick(struct loop_timer *timer)
@@ -135,7 +69,7 @@ static void before_tunnel_sleeps(void *context)
 {
 	struct tunnel_app *app = context;
 
-	flush_datagrams(app);
+	packets_flush(&app->packets);
 	if (app->tunnel.next_ms != UINT64_MAX && app->tick.deadline_ms != app->tunnel.next_ms)
 		loop_timer_set(&app->loop, &app->tick, app->tunnel.next_ms);
 }
@@ -233,75 +167,62 @@ static int set_address(struct tunnel_app *app, struct errmsg *msg)
 	return netlink_send_buf(NETLINK_LINKS, &out, msg);
 }
 
-/* Returns the descriptor of a new TUN device, or an error with msg. */
-static int open_tun(struct errmsg *msg)
-{
-	struct ifreq request = { .ifr_name = TUNNEL_INTERFACE, .ifr_flags = IFF_TUN | IFF_NO_PI };
-	int fd = open("/dev/net/tun", O_RDWR | O_NONBLOCK | O_CLOEXEC);
-
-	if (fd < 0)
-		return errmsg_set(msg, ERR_IO, "/dev/net/tun: %s", strerror(errno));
-	if (ioctl(fd, TUNSETIFF, &request) == 0)
-		return fd;
-	errmsg_set(msg, ERR_IO, "cannot create the interface %s: %s", TUNNEL_INTERFACE,
-		   strerror(errno));
-	close(fd);
-	return ERR_IO;
-}
-
-static int open_socket_and_tun(struct tunnel_app *app, struct errmsg *msg)
-{
-	int fd = sock_bind_udp(0, TUNNEL_PORT, msg), size = SOCKET_BUFFER;
-	int fragment = IP_PMTUDISC_DONT;
-
-	if (fd < 0)
-		return errmsg_prefix(msg, fd, "UDP port %d", TUNNEL_PORT);
-	(void)setsockopt(fd, SOL_SOCKET, SO_RCVBUFFORCE, &size, sizeof(size));
-	(void)setsockopt(fd, SOL_SOCKET, SO_SNDBUFFORCE, &size, sizeof(size));
-	/* Networks with a small MTU get fragments instead of nothing. */
-	(void)setsockopt(fd, IPPROTO_IP, IP_MTU_DISCOVER, &fragment, sizeof(fragment));
-	app->wire = (struct loop_watch){ .call = on_wire, .context = app };
-	if (loop_watch(&app->loop, &app->wire, fd, EPOLLIN) < 0)
-		return errmsg_set(msg, ERR_IO, "cannot watch its socket");
-	fd = open_tun(msg);
-	if (fd < 0)
-		return fd;
-	app->device = (struct loop_watch){ .call = on_device, .context = app };
-	if (loop_watch(&app->loop, &app->device, fd, EPOLLIN) < 0)
-		return errmsg_set(msg, ERR_IO, "cannot watch its interface");
-	return 0;
-}
-
 static void on_tunnel_signal(void *context, int signal)
 {
 	struct tunnel_app *app = context;
 
-	if (signal == SIGHUP)
-		on_rotate(&app->rotate);
-	else
+	if (signal != SIGHUP)
 		loop_stop(&app->loop);
+	else if (app->is_running)
+		on_rotate(&app->rotate);
 }
 
-/* Uses the kernel's WireGuard if there is one. */
-static void init_tunnel(struct tunnel_app *app)
+/* Uses the kernel's WireGuard if there is one. The firewall's rules come before the interface,
+ * because the worker creates VXLAN devices as soon as that exists. */
+static int open_interface(struct tunnel_app *app, struct errmsg *msg)
 {
 	struct errmsg why = { { 0 } };
+	int err = set_firewall(msg);
 
-	app->tunnel.random = entropy_fill;
+	if (err < 0)
+		return errmsg_prefix(msg, err == ERR_DENIED ? err : ERR_IO, "firewall");
 	if (kernel_tunnel_open(&app->kernel, &why) == 0) {
 		app->tunnel.tell = kernel_tunnel_peer;
 		app->tunnel.context = &app->kernel;
-	} else {
+		return 0;
+	}
+	err = packets_open(&app->packets, &app->loop, &app->tunnel, msg);
+	if (err == 0)
 		log_printf(LOG_INFO, "tunnel: encrypts by itself, as the kernel's WireGuard cannot "
 			   "be used: %s", why.text);
-		app->tunnel.send = queue_datagram;
-		app->tunnel.deliver = write_packet;
-		app->tunnel.context = app;
+	return err;
+}
+
+/* Reports the result of open_interface. */
+static void report_interface(int err, const struct errmsg *why)
+{
+	static const enum problem_kind kinds[] = { PROBLEM_TUN, PROBLEM_TUNNEL_RIGHTS,
+						   PROBLEM_TUNNEL };
+	enum problem_kind kind = kinds[err == ERR_NOT_FOUND ? 0 : err == ERR_DENIED ? 1 : 2];
+
+	for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
+		if (err == 0 || kinds[i] != kind)
+			(void)helper_problem_clear(kinds[i], NULL);
 	}
+	if (err < 0 && helper_problem_set(kind, NULL, kind == PROBLEM_TUN ? NULL : why->text))
+		log_printf(LOG_ERROR, "tunnel: %s", why->text);
+}
+
+static void init_tunnel(struct tunnel_app *app)
+{
+	app->tunnel.random = entropy_fill;
+	app->tunnel.note = note_peer;
 	tunnel_init(&app->tunnel);
 	app->tick = (struct loop_timer){ .call = on_tick, .context = app };
 	app->rotate = (struct loop_timer){ .call = on_rotate, .context = app };
 	loop_timer_set(&app->loop, &app->rotate, loop_now_ms(&app->loop) + ROTATE_MS);
+	app->review = (struct loop_timer){ .call = on_review, .context = app };
+	loop_timer_set(&app->loop, &app->review, loop_now_ms(&app->loop) + TUNNEL_REVIEW_MS);
 	loop_before_sleep(&app->loop, before_tunnel_sleeps, app);
 }
 
@@ -325,8 +246,32 @@ static int follow_netmap(struct tunnel_app *app, struct errmsg *msg)
 	return err;
 }
 
-/* The firewall's rules come before the interface, because the worker creates VXLAN devices as soon
- * as that exists. */
+/* The process stays while it lacks an interface, so that its problem stays, too. */
+static void attempt_start(struct loop_timer *timer)
+{
+	struct tunnel_app *app = timer->context;
+	struct errmsg why = { { 0 } };
+	int err = open_interface(app, &why);
+
+	report_interface(err, &why);
+	if (err < 0) {
+		loop_timer_set(&app->loop, timer, loop_now_ms(&app->loop) + ATTEMPT_MS);
+		return;
+	}
+	init_tunnel(app);
+	app->nearby = sock_own_address(ADDRESS_ANYWHERE);	/* later this process may not ask */
+	app->err = follow_netmap(app, &app->why);
+	if (app->err == 0)
+		app->err = set_address(app, &app->why);
+	if (app->err < 0) {
+		loop_stop(&app->loop);
+		return;
+	}
+	publish_key(app);
+	helper_confine(&app->netmap, SANDBOX_SERVE | (app->kernel.type ? SANDBOX_INTERFACES : 0));
+	app->is_running = 1;
+}
+
 static int start_tunnel(struct tunnel_app *app, struct errmsg *msg)
 {
 	int err = loop_init(&app->loop, msg);
@@ -338,20 +283,8 @@ static int start_tunnel(struct tunnel_app *app, struct errmsg *msg)
 	app->lock_fd = helper_take_over(app->netmap.path, "tunnel", msg);
 	if (app->lock_fd < 0)
 		return app->lock_fd;
-	err = set_firewall(msg);
-	if (err < 0)
-		return errmsg_prefix(msg, err, "firewall");
-	init_tunnel(app);
-	app->nearby = sock_own_address(ADDRESS_ANYWHERE);	/* later this process may not ask */
-	err = follow_netmap(app, msg);
-	if (err == 0 && !app->kernel.type)
-		err = open_socket_and_tun(app, msg);
-	if (err == 0)
-		err = set_address(app, msg);
-	if (err < 0)
-		return err;
-	publish_key(app);
-	helper_confine(&app->netmap, SANDBOX_SERVE | (app->kernel.type ? SANDBOX_INTERFACES : 0));
+	app->attempt = (struct loop_timer){ .call = attempt_start, .context = app };
+	loop_timer_set(&app->loop, &app->attempt, loop_now_ms(&app->loop));
 	return 0;
 }
 
@@ -389,7 +322,6 @@ static const char *parse_netmap_option(struct arena *a, int argc, char **argv, i
 int tunnel_main(int argc, char **argv)
 {
 	static struct tunnel_app app;
-	struct errmsg msg = { { 0 } };
 	struct arena arena;
 	int err = 0;
 
@@ -400,14 +332,15 @@ int tunnel_main(int argc, char **argv)
 		return err;
 	}
 	seal_init();
-	err = start_tunnel(&app, &msg);
+	err = start_tunnel(&app, &app.why);
 	if (err == 0)
-		err = loop_run(&app.loop, &msg);
+		err = loop_run(&app.loop, &app.why);
+	if (err == 0)
+		err = app.err;
 	if (err < 0)
-		fprintf(stderr, "swarmbox: tunnel: %s\n", msg.text);
+		fprintf(stderr, "swarmbox: tunnel: %s\n", app.why.text);
 	/* The interface must be gone before the next process gets the lock. */
-	if (app.device.events)
-		loop_close(&app.loop, &app.device);
+	packets_close(&app.packets);
 	kernel_tunnel_close(&app.kernel);
 	arena_done(&arena);
 	return err < 0;

@@ -2,6 +2,10 @@
 #include "applets/tunnel/main_kernel.h"
 #include <net/if.h>
 #include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+#include "applets/tunnel/tunnel.h"
+#include "base/mem.h"
 #include "io/log.h"
 #include "io/netlink.h"
 #include "net/link.h"
@@ -60,6 +64,38 @@ void kernel_tunnel_apply(struct kernel_tunnel *k, const struct noise_identity *o
 	k->applied = own->open;
 	if (k->messages.len && netlink_send_buf(NETLINK_TUNNELS, &k->messages, &msg) < 0)
 		log_printf(LOG_ERROR, "tunnel: the kernel refused a setting: %s", msg.text);
+}
+
+/* The kernel writes each part of the answer when the previous part has been read. */
+void kernel_tunnel_count(struct kernel_tunnel *k, struct tunnel *t)
+{
+	char answer[NETLINK_RECEIVE_MAX];
+	struct device_traffic traffic;
+	struct netlink_message m;
+	struct buf request;
+	int fd;
+
+	buf_init(&request, 256);
+	device_ask_traffic(&request, k->type, k->index);
+	fd = netlink_request(NETLINK_TUNNELS, buf_slice(&request), NULL);
+	buf_done(&request);
+	if (fd < 0)
+		return;
+	for (;;) {
+		ssize_t n = recv(fd, answer, sizeof(answer), MSG_DONTWAIT);
+		struct slice rest = { answer, n > 0 ? (size_t)n : 0 };
+
+		if (!rest.len)
+			break;
+		while (netlink_next(&rest, &m)) {
+			struct slice peers = m.type == k->type ? device_read_peers(&m) : SLICE("");
+
+			while (device_next_traffic(&peers, &traffic))
+				tunnel_count(t, &traffic);
+		}
+		mem_wipe(answer, (size_t)n);
+	}
+	close(fd);
 }
 
 void kernel_tunnel_close(struct kernel_tunnel *k)

@@ -8,8 +8,10 @@
  */
 #include "applets/tunnel/tunnel.h"
 #include <endian.h>
+#include <stdio.h>
 #include <string.h>
 #include "base/bytes.h"
+#include "base/id.h"
 #include "base/mem.h"
 #include "codec/base64.h"
 
@@ -50,7 +52,16 @@ enum peer_timer {
 	TIMER_COUNT,
 };
 
+/* Counters that grow with the traffic of a peer. */
+struct peer_traffic {
+	uint64_t sent, received;
+};
+
 struct tunnel_peer {
+	char id[ID_LEN + 1];		/* of its node */
+	struct peer_traffic traffic, reviewed;
+	int is_silent;
+	int reviews;			/* in a row that speak against is_silent */
 	uint32_t address;		/* in the tunnel */
 	uint32_t listed;		/* where it is according to the netmap; 0: not known */
 	uint32_t slot;
@@ -120,6 +131,7 @@ static void note_received(struct tunnel *t, struct tunnel_peer *p, struct tunnel
 			  uint64_t now_ms)
 {
 	p->endpoint = from;
+	p->traffic.received++;
 	p->due_ms[TIMER_SILENCE] = 0;
 	note_contact(t, p, now_ms);
 }
@@ -128,6 +140,7 @@ static void send_to_peer(struct tunnel *t, struct tunnel_peer *p, const uint8_t 
 			 uint64_t now_ms)
 {
 	p->due_ms[TIMER_ANSWER] = 0;
+	p->traffic.sent++;
 	note_contact(t, p, now_ms);
 	t->send(t->context, p->endpoint, message, n);
 }
@@ -196,10 +209,12 @@ static void send_packet(struct tunnel *t, struct tunnel_peer *p, struct slice pa
 			uint64_t now_ms)
 {
 	size_t padded = (packet.len + PADDING - 1) / PADDING * PADDING;
-	uint8_t message[TUNNEL_DATAGRAM_MAX] = { DATA };
+	uint8_t message[TUNNEL_DATAGRAM_MAX];
 	struct session *s = &p->current;
 	uint8_t nonce[SEAL_NONCE_LEN];
 
+	bytes_put(message, 4, DATA);
+	memset(message + HEADER + packet.len, 0, padded - packet.len);
 	bytes_put(message + INDEX, 4, s->peer);
 	bytes_put(message + COUNTER, 8, s->sent);
 	seal_nonce(0, s->sent++, nonce);
@@ -544,6 +559,31 @@ void tunnel_tick(struct tunnel *t, uint64_t now_ms)
 	}
 }
 
+void tunnel_count(struct tunnel *t, const struct device_traffic *traffic)
+{
+	struct tunnel_peer *p = map_get(&t->peers, address_key_of(&traffic->address));
+
+	if (p)
+		p->traffic = (struct peer_traffic){ traffic->sent, traffic->received };
+}
+
+void tunnel_review(struct tunnel *t)
+{
+	for (struct map_entry *e = map_first(&t->peers); e; e = map_next(e)) {
+		struct tunnel_peer *p = e->value;
+		int is_heard = p->traffic.received != p->reviewed.received;
+		int only_sent = !is_heard && p->traffic.sent != p->reviewed.sent;
+
+		p->reviewed = p->traffic;
+		p->reviews = only_sent == p->is_silent ? 0 : p->reviews + 1;
+		if (p->reviews < TUNNEL_SILENT_REVIEWS && !(is_heard && p->is_silent))
+			continue;
+		p->is_silent = only_sent;
+		p->reviews = 0;
+		t->note(p->id, p->is_silent);
+	}
+}
+
 /* ---- peers ---- */
 
 void tunnel_init(struct tunnel *t)
@@ -577,6 +617,8 @@ static void tell_kernel_peer(struct tunnel *t, const struct tunnel_peer *p, uint
 
 static void forget_peer(struct tunnel *t, struct tunnel_peer *p)
 {
+	if (p->is_silent)
+		t->note(p->id, 0);
 	tell_kernel_peer(t, p, 0, 1);
 	t->slots[p->slot] = NULL;
 	(void)map_remove(&t->peers, address_key_of(&p->address));
@@ -649,6 +691,7 @@ static void set_peer(struct tunnel *t, const struct netmap_node *node, const str
 	if (!p)
 		return;
 	p->round = t->round;
+	snprintf(p->id, sizeof(p->id), "%s", node->id);
 	is_key_new = memcmp(&p->key, key, sizeof(*key)) != 0;
 	if (is_key_new)
 		tell_kernel_peer(t, p, 0, 1);

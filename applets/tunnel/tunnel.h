@@ -29,6 +29,9 @@ enum {
 	TUNNEL_HANDSHAKES_MAX = 100,
 	TUNNEL_SENDER_MAX = 20,		/* of one address that has proven it */
 	TUNNEL_SENDERS = 256,		/* counters for such addresses */
+	/* A peer answers a packet within TUNNEL_KEEPALIVE_MS, and a handshake is repeated within
+	 * each review. So a peer is silent after so many reviews in which we only sent. */
+	TUNNEL_REVIEW_MS = 6000, TUNNEL_SILENT_REVIEWS = 3,
 	TUNNEL_WINDOW = 2048,		/* a packet may arrive after so many later ones */
 };
 
@@ -46,6 +49,8 @@ struct tunnel {
 	void (*deliver)(void *context, const void *packet, size_t n);
 	void (*random)(void *out, size_t n);	/* fills in n random bytes */
 	void *context;
+	/* Learns that a peer has become silent, or has ceased to be. Only for tunnel_review. */
+	void (*note)(const char *node_id, int is_silent);
 
 	struct noise_identity next;	/* read `open`: the public key for the managers */
 	struct noise_identity identity;	/* read: in use since the managers have distributed it */
@@ -67,7 +72,7 @@ struct tunnel {
 	uint64_t cookie_ms;		/* the secret is renewed then */
 };
 
-/* Initialises everything but the first five fields, and makes a key. */
+/* Initialises everything but the first six fields, and makes a key. */
 void tunnel_init(struct tunnel *t);
 void tunnel_done(struct tunnel *t);
 /* Makes a new key. The old one is used until tunnel_nodes gets the new one back from the managers.
@@ -84,4 +89,9 @@ void tunnel_receive(struct tunnel *t, struct tunnel_endpoint from, struct slice 
 		    uint64_t now_ms);
 /* Does what is due: repeats handshakes, sends keepalives, wipes old keys. */
 void tunnel_tick(struct tunnel *t, uint64_t now_ms);
+/* Takes the counters that the kernel's WireGuard has for a peer. */
+void tunnel_count(struct tunnel *t, const struct device_traffic *traffic);
+/* Calls t->note for changes; call it every TUNNEL_REVIEW_MS. A peer ceases to be silent when it
+ * answers, when it is removed, or when nothing has been sent to it for as many reviews. */
+void tunnel_review(struct tunnel *t);
 #endif

@@ -117,3 +117,51 @@ void device_set_peer(struct buf *out, uint16_t type, int index, const struct dev
 	netlink_close(out, list);
 	netlink_end(out, begin);
 }
+
+void device_ask_traffic(struct buf *out, uint16_t type, int index)
+{
+	struct genlmsghdr head = { .cmd = WG_CMD_GET_DEVICE, .version = WG_GENL_VERSION };
+	size_t begin = netlink_begin(out, type, NLM_F_DUMP, &head, sizeof(head));
+
+	netlink_put_u32(out, WGDEVICE_A_IFINDEX, (uint32_t)index);
+	netlink_end(out, begin);
+}
+
+struct slice device_read_peers(const struct netlink_message *message)
+{
+	struct slice all = message->payload;
+
+	if (all.len < GENL_HDRLEN)
+		return SLICE("");
+	return netlink_find((struct slice){ all.data + GENL_HDRLEN, all.len - GENL_HDRLEN },
+			    WGDEVICE_A_PEERS);
+}
+
+static uint64_t find_peer_counter(struct slice peer, unsigned type)
+{
+	struct slice value = netlink_find(peer, type);
+	uint64_t number = 0;
+
+	if (value.len == sizeof(number))
+		memcpy(&number, value.data, sizeof(number));
+	return number;
+}
+
+/* The elements of a list have the type 0. */
+int device_next_traffic(struct slice *peers, struct device_traffic *traffic)
+{
+	struct slice peer = netlink_find(*peers, 0);
+	struct slice allowed = netlink_find(netlink_find(peer, WGPEER_A_ALLOWEDIPS), 0);
+	size_t used;
+
+	if (!peer.data)
+		return 0;
+	used = (size_t)(peer.data - peers->data) + peer.len;	/* its attributes are padded */
+	*peers = (struct slice){ peers->data + used, peers->len - used };
+	*traffic = (struct device_traffic){
+		be32toh(netlink_find_u32(allowed, WGALLOWEDIP_A_IPADDR)),
+		find_peer_counter(peer, WGPEER_A_TX_BYTES),
+		find_peer_counter(peer, WGPEER_A_RX_BYTES),
+	};
+	return 1;
+}

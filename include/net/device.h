@@ -46,4 +46,15 @@ struct device_peer {
 };
 /* Adds, changes or removes a peer. */
 void device_set_peer(struct buf *out, uint16_t type, int index, const struct device_peer *peer);
+
+/* Asks for the interface's peers. The answer has several messages, and contains the secret key. */
+void device_ask_traffic(struct buf *out, uint16_t type, int index);
+struct device_traffic {
+	uint32_t address;	/* of a peer, in the tunnel */
+	uint64_t sent, received;	/* bytes */
+};
+/* Returns the peers in one message of that answer, for device_next_traffic. */
+struct slice device_read_peers(const struct netlink_message *message);
+/* Removes the next peer from *peers. Returns 0 at the end. */
+int device_next_traffic(struct slice *peers, struct device_traffic *traffic);
 #endif

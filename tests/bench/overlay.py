@@ -1,7 +1,8 @@
-"""The data plane beside other ways between two hosts (overlay.py LAB SWARMBOX ROUNDS).
+"""The data plane beside other ways between two hosts (overlay.py LAB SWARMBOX ROUNDS [tunnel]).
 
 Throughput of TCP between containers: a plain network beside routes between the engines' own bridges,
-and an encrypted network beside the plain network.
+and an encrypted network beside the plain network. With `tunnel`: only the encrypted network, beside the
+same routes through wireguard-go (WIREGUARD_GO names another build), by turns.
 
 CPU time of the whole machine for a request to nginx in a task on host 2: the routing mesh beside haproxy
 and nginx as TCP proxies. The request enters at the task's node, or at host 1. The
@@ -86,6 +87,46 @@ def add_routed_network():
             "ip", "route", "add", "172.30.0.0/16", "via", "172.30.%d.1" % host)
 
 
+def add_wireguard_go():
+    """Leads the routes of add_routed_network through wireguard-go, which so carries no VXLAN."""
+    keys = {host: subprocess.check_output(["wg", "genkey"], text=True) for host in (1, 2)}
+    for host in (1, 2):
+        other = 3 - host
+        public = subprocess.check_output(["wg", "pubkey"], input=keys[other], text=True).strip()
+        lab("x", str(host), "sh", "-ec", """
+            "$0" wg0 >/dev/null 2>&1
+            echo "$1" | wg set wg0 listen-port 51820 private-key /dev/stdin \\
+                peer "$2" endpoint "$3:51820" allowed-ips 172.30.0.0/16
+            ip link set wg0 mtu 1420 up
+            ip route replace 172.30.0.0/16 dev wg0""",
+            os.environ.get("WIREGUARD_GO", "wireguard-go"), keys[host], public, lab("ip", str(other)))
+        lab("x", str(host), "nsenter", "-t", container(host)[0], "-n", "ip", "route", "replace", "172.30.0.0/16",
+            "via", "172.30.%d.1" % host, "mtu", "1420")
+
+
+def process_seconds(pattern):
+    """CPU time of the processes with such a command line, on both hosts."""
+    stats = [lab("x", str(host), "sh", "-c", 'cat /proc/$(pgrep -f "$0")/stat', pattern) for host in (1, 2)]
+    return sum(int(ticks) for stat in stats for ticks in stat.split()[13:15]) / os.sysconf("SC_CLK_TCK")
+
+
+def measure_tunnel(ends):
+    if "wireguard" in lab("x", "1", "ip", "-d", "link", "show", "swarmbox0"):
+        print("this kernel has WireGuard, so these are its figures; blacklist the module for ours")
+    add_wireguard_go()
+    ways = {"secret": "^swarmbox tunnel", "routed": "^[^ ]*wireguard[^ ]* wg0"}
+    speed, cost = {way: [] for way in ways}, {way: [] for way in ways}
+    for _ in range(ROUNDS):
+        for way, pattern in ways.items():
+            before = process_seconds(pattern)
+            speed[way].append(throughput(way, *ends))
+            cost[way].append((process_seconds(pattern) - before) / (speed[way][-1] * SECONDS / 8000))
+    row("encrypted network (Mbit/s)", middle(speed["secret"]), middle(speed["routed"]), "goal 1.0 or more",
+        name="wireguard-go")
+    row("both tunnels, CPU s for 1 GB", middle(cost["secret"]), middle(cost["routed"]), "goal 1.0 or less",
+        "%.2f", "wireguard-go")
+
+
 def serve(host, command, config):
     lab("x", str(host), "sh", "-c", 'echo "$0" >/run/bench.conf; %s /run/bench.conf >/dev/null' % command, config)
 
@@ -136,6 +177,9 @@ def main():
     add_routed_network()
     ends = container(1), container(2)
     time.sleep(2)
+    if sys.argv[4:] == ["tunnel"]:
+        measure_tunnel(ends)
+        return
     found = {"routed": [], "plain": [], "secret": []}
     for _ in range(ROUNDS):
         for network, values in found.items():

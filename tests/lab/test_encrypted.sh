@@ -91,6 +91,12 @@ sum() { in_task "$1" sh -c "$2 | md5sum"; }
 check "20 MB arrive intact" is "$(sum 2 'cat /www/large')" sum 1 "wget -q -O - http://$(at 2 secret)/large"
 check "the hidden host still answers" eventually 4 has "^$(in_task 3 hostname)" get 2 "$(at 3 secret)"
 
+[ -z "${SLOW:-}" ] || {
+	x 2 ip route add "$("$LAB" ip 1)" dev eth0 mtu lock 1300
+	check "  also in fragments" is "$(sum 2 'cat /www/large')" sum 1 "wget -q -O - http://$(at 2 secret)/large"
+	x 2 ip route del "$("$LAB" ip 1)" dev eth0
+}
+
 devices() { x 2 ip -o link | grep -o '^[0-9]*: sv-[a-z0-9]*'; }
 before=$(devices)
 check "a tunnel process is killed" x 2 sh -c 'kill -9 $(pgrep -f "^swarmbox tunnel")'
@@ -103,6 +109,8 @@ x 2 iptables -I INPUT -p udp --dport 2377 -j DROP
 check "the doctor finds that the tunnel's port is closed" \
 	has "^h1: its containers in encrypted networks cannot reach those on h2" \
 	eval 'sb 1 network doctor || true'
+reports_silence() { get 1 "$(at 2 secret)"; has 'h1.*gets no handshake from h2' sb 1 health; }
+[ -z "${SLOW:-}" ] || check "health names the peer that gives no handshake" eventually 40 reports_silence
 if [ -e /sys/module/wireguard ]; then
 	skip "a host without a TUN device" "this kernel has WireGuard"
 else
@@ -110,9 +118,15 @@ else
 	check "it blames no firewall on a host without a TUN device" \
 		is "h2: its kernel has neither WireGuard nor /dev/net/tun" \
 		eval 'sb 1 network doctor | grep -E "^h2: its (kernel has neither|containers in encrypted)"'
+	if [ -n "${SLOW:-}" ]; then
+		sb_signal 2 KILL " tunnel "
+		check "  and health names that host" eventually 15 has 'h2.*neither WireGuard nor' sb 1 health
+	fi
 	x 2 umount /dev/net
 fi
 x 2 iptables -D INPUT -p udp --dport 2377 -j DROP
+mended() { get 1 "$(at 2 secret)" && not has 'handshake|WireGuard' sh -c '"$@" || true' - "$LAB" x 1 "$SWARMBOX" health; }
+[ -z "${SLOW:-}" ] || check "these findings end with their causes" eventually 40 mended
 
 # The removed host does not notice: only its daemon is dead.
 two=$(at 2 secret)
@@ -143,4 +157,11 @@ become_other() {
 	return $status
 }
 check "the tunnel's process ends when its host becomes another node" become_other
+
+# without_right: what a tunnel without CAP_NET_ADMIN reports.
+without_right() {
+	says 'tunnel: firewall' TERM unshare -n setpriv --bounding-set -net_admin "$SWARMBOX" tunnel --netmap "$LAB_TMP/map" &&
+		cat "$LAB_TMP/map.tunnel.problems"
+}
+check "a tunnel without the capability reports that" has '^tunnel-rights' eval 'without_right | tr -d "\0"'
 lab_end

@@ -54,6 +54,7 @@ if make_machine >"$LAB_TMP/make" 2>&1; then
 	check "Linux answers" has "^all packets were answered" cat "$LAB_TMP/console"
 	check "  and its tunnel has its own user, NET_ADMIN and a filter" \
 		has "^its rights: 65521 0000000000001000 2 " cat "$LAB_TMP/console"
+	check "  and reports a peer that has stopped answering" has "^its problems: handshake a" cat "$LAB_TMP/console"
 else
 	cat "$LAB_TMP/make"
 	unavailable "Linux answers" "its kernel cannot be downloaded"

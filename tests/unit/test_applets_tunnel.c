@@ -488,3 +488,45 @@ TEST(who_has_a_cookie_cannot_flood_either)
 	CHECK_INT(t->stranger_ms, now_ms);
 	stop_stations();
 }
+
+static char noted_peers[64];
+
+static void note_test_peer(const char *node_id, int is_silent)
+{
+	size_t n = strlen(noted_peers);
+
+	snprintf(noted_peers + n, sizeof(noted_peers) - n, "%c%s", is_silent ? '+' : '-', node_id);
+}
+
+/* The first node sends to the second at the start of each review, or not at all. */
+static void pass_reviews(int count, int sends)
+{
+	stations[0].tunnel.note = note_test_peer;
+	for (int i = 0; i < count; i++) {
+		if (sends)
+			send_text(0, 1, "hello");
+		pass_time(TUNNEL_REVIEW_MS);
+		tunnel_review(&stations[0].tunnel);
+	}
+}
+
+TEST(a_peer_is_silent_only_while_it_leaves_packets_unanswered)
+{
+	start_stations();
+	noted_peers[0] = '\0';
+	pass_reviews(50, 1);
+	pass_reviews(50, 0);
+	CHECK_STR(noted_peers, "");
+	loss_percent = 100;
+	pass_reviews(30, 1);
+	CHECK_STR(noted_peers, "+node1");
+	loss_percent = 0;
+	pass_reviews(1, 1);
+	CHECK_STR(noted_peers, "+node1-node1");
+	loss_percent = 100;
+	pass_reviews(4, 1);
+	CHECK_STR(noted_peers, "+node1-node1+node1");
+	distribute_keys(1);
+	CHECK_STR(noted_peers, "+node1-node1+node1-node1");
+	stop_stations();
+}

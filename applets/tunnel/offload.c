@@ -1,0 +1,246 @@
+/* Implements offload.h. The virtio header has the host's byte order, but for its offset of the
+ * inner packet, which is little-endian. */
+#include "applets/tunnel/offload.h"
+#include <string.h>
+#include "applets/tunnel/tunnel.h"
+#include "base/bytes.h"
+
+enum {
+	NEEDS_CHECKSUM = 1, /* flags */
+	GSO_NONE = 0,
+	GSO_UDP = 5,
+	GSO_TCP_IN_TUNNEL = 1 | 0x20, /* TCP over IPv4, in UDP over IPv4 */
+
+	IPV4_BYTES = 20,
+	IPV4_PLAIN = 0x45, /* the first byte of a header without options */
+	IPV4_LENGTH = 2,
+	IPV4_ID = 4,
+	IPV4_FRAGMENT = 6,
+	IPV4_FRAGMENT_BITS = 0x3fff,
+	IPV4_PROTOCOL = 9,
+	IPV4_CHECKSUM = 10,
+	IPV4_ADDRESSES = 12,
+	IPV4_TCP = 6,
+	IPV4_UDP = 17,
+
+	UDP_BYTES = 8,
+	UDP_LENGTH = 4,
+	UDP_CHECKSUM = 6,
+	OUTER_BYTES = IPV4_BYTES + UDP_BYTES,
+
+	TCP_BYTES = 20,
+	TCP_SEQUENCE = 4,
+	TCP_OFFSET = 12,
+	TCP_FLAGS = 13,
+	TCP_CHECKSUM = 16,
+	TCP_ONLY_LAST = 0x01 | 0x08, /* FIN, PSH */
+	TCP_ONLY_FIRST = 0x80, /* CWR */
+};
+
+struct virtio_header {
+	uint8_t flags, gso_type;
+	uint16_t header_bytes, segment_bytes, checksum_start, checksum_offset;
+	uint8_t unused[12], inner_ip[2];
+};
+
+_Static_assert(sizeof(struct virtio_header) == OFFLOAD_HEADER, "as the device is told");
+
+static size_t get_be16(const uint8_t *at)
+{
+	return (size_t)at[0] << 8 | at[1];
+}
+
+static void set_be16(uint8_t *at, size_t value)
+{
+	at[0] = (uint8_t)(value >> 8);
+	at[1] = (uint8_t)value;
+}
+
+/* Adds bytes to a sum as in RFC 1071, which works in any byte order. */
+static uint16_t add_to_checksum(uint64_t sum, const uint8_t *at, size_t n)
+{
+	uint32_t words[8];
+
+	for (; n >= sizeof(words); at += sizeof(words), n -= sizeof(words)) {
+		memcpy(words, at, sizeof(words));
+		sum += (uint64_t)words[0] + words[1] + words[2] + words[3] + words[4] + words[5] +
+		       words[6] + words[7];
+	}
+	memset(words, 0, sizeof(words));
+	memcpy(words, at, n);
+	for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++)
+		sum += words[i];
+	while (sum >> 16)
+		sum = (sum & 0xffff) + (sum >> 16);
+	return (uint16_t)sum;
+}
+
+/* Returns the sum of the pseudo header for n bytes of TCP or UDP. */
+static uint16_t sum_pseudo_header(const uint8_t *ip, size_t n)
+{
+	const uint8_t rest[] = { 0, ip[IPV4_PROTOCOL], (uint8_t)(n >> 8), (uint8_t)n };
+
+	return add_to_checksum(add_to_checksum(0, ip + IPV4_ADDRESSES, 8), rest, sizeof(rest));
+}
+
+/* Completes a checksum whose field holds the sum of what is not among the n bytes. UDP reads 0 as
+ * "no checksum", so that sum is written in its other form. */
+static void finish_checksum(uint8_t *start, size_t n, size_t offset)
+{
+	uint16_t sum = (uint16_t)~add_to_checksum(0, start, n);
+
+	if (!sum && offset == UDP_CHECKSUM)
+		sum = 0xffff;
+	memcpy(start + offset, &sum, sizeof(sum));
+}
+
+static void finish_ip_header(uint8_t *ip, size_t header_bytes, size_t packet_bytes, size_t id_step)
+{
+	set_be16(ip + IPV4_LENGTH, packet_bytes);
+	set_be16(ip + IPV4_ID, get_be16(ip + IPV4_ID) + id_step);
+	set_be16(ip + IPV4_CHECKSUM, 0);
+	finish_checksum(ip, header_bytes, IPV4_CHECKSUM);
+}
+
+/* Where the parts of a large packet begin. */
+struct large_packet {
+	size_t inner, tcp, data, end, segment_bytes;
+};
+
+/* Makes the copied headers fit a segment of n bytes. The outer checksum is left out, as RFC 7348
+ * allows: the cipher protects the packet. */
+static void finish_segment(uint8_t *segment, size_t n, const struct large_packet *p, size_t number)
+{
+	uint8_t *tcp = segment + p->tcp;
+	size_t before = number * p->segment_bytes;
+	size_t low = get_be16(tcp + TCP_SEQUENCE + 2) + before;
+	uint16_t sum;
+
+	finish_ip_header(segment, IPV4_BYTES, n, number);
+	set_be16(segment + IPV4_BYTES + UDP_LENGTH, n - IPV4_BYTES);
+	set_be16(segment + IPV4_BYTES + UDP_CHECKSUM, 0);
+	finish_ip_header(segment + p->inner, p->tcp - p->inner, n - p->inner, number);
+	set_be16(tcp + TCP_SEQUENCE, get_be16(tcp + TCP_SEQUENCE) + (low >> 16));
+	set_be16(tcp + TCP_SEQUENCE + 2, low);
+	if (number)
+		tcp[TCP_FLAGS] &= (uint8_t)~TCP_ONLY_FIRST;
+	if (before + n < p->end)
+		tcp[TCP_FLAGS] &= (uint8_t)~TCP_ONLY_LAST;
+	sum = sum_pseudo_header(segment + p->inner, n - p->tcp);
+	memcpy(tcp + TCP_CHECKSUM, &sum, sizeof(sum));
+	finish_checksum(tcp, n - p->tcp, TCP_CHECKSUM);
+}
+
+static int split_large_packet(const struct virtio_header *h, const uint8_t *packet, size_t n,
+			      const struct offload_sink *sink)
+{
+	struct large_packet p = { .inner = (size_t)bytes_get(h->inner_ip, 2),
+				  .tcp = h->checksum_start,
+				  .end = n,
+				  .segment_bytes = h->segment_bytes };
+	uint8_t segment[TUNNEL_PACKET_MAX];
+
+	if (p.inner < OUTER_BYTES || p.tcp < p.inner + IPV4_BYTES || p.tcp + TCP_BYTES > n ||
+	    packet[0] != IPV4_PLAIN || packet[p.inner + IPV4_PROTOCOL] != IPV4_TCP)
+		return ERR_INVALID;
+	p.data = p.tcp + (size_t)(packet[p.tcp + TCP_OFFSET] >> 4) * 4;
+	if (p.data < p.tcp + TCP_BYTES || p.data >= n || !p.segment_bytes ||
+	    p.data + p.segment_bytes > sizeof(segment))
+		return ERR_INVALID;
+	for (size_t number = 0, at = p.data; at < n; number++, at += p.segment_bytes) {
+		size_t bytes = n - at < p.segment_bytes ? n - at : p.segment_bytes;
+
+		memcpy(segment, packet, p.data);
+		memcpy(segment + p.data, packet + at, bytes);
+		finish_segment(segment, p.data + bytes, &p, number);
+		sink->take(sink->context, (struct slice){ (const char *)segment, p.data + bytes });
+	}
+	return 0;
+}
+
+int offload_split(uint8_t *frame, size_t n, const struct offload_sink *sink)
+{
+	struct virtio_header h;
+	uint8_t *packet;
+
+	if (n < sizeof(h) + IPV4_BYTES)
+		return ERR_INVALID;
+	memcpy(&h, frame, sizeof(h));
+	packet = frame + sizeof(h);
+	n -= sizeof(h);
+	if (h.gso_type == GSO_TCP_IN_TUNNEL)
+		return split_large_packet(&h, packet, n, sink);
+	if (h.gso_type != GSO_NONE)
+		return ERR_INVALID;
+	if (h.flags & NEEDS_CHECKSUM) {
+		if ((size_t)h.checksum_start + h.checksum_offset + 2 > n)
+			return ERR_INVALID;
+		finish_checksum(packet + h.checksum_start, n - h.checksum_start, h.checksum_offset);
+	}
+	sink->take(sink->context, (struct slice){ (const char *)packet, n });
+	return 0;
+}
+
+static int is_whole_datagram(const uint8_t *packet, size_t n)
+{
+	return n > OUTER_BYTES && packet[0] == IPV4_PLAIN && packet[IPV4_PROTOCOL] == IPV4_UDP &&
+	       !(get_be16(packet + IPV4_FRAGMENT) & IPV4_FRAGMENT_BITS) &&
+	       get_be16(packet + IPV4_BYTES + UDP_LENGTH) == n - IPV4_BYTES;
+}
+
+/* Compares type of service, flags, time to live, addresses and ports. */
+static int continues_frame(const struct offload_join *j, const uint8_t *packet, size_t n)
+{
+	const uint8_t *first = j->frame + OFFLOAD_HEADER;
+
+	return j->count && j->count < OFFLOAD_SEGMENTS_MAX && is_whole_datagram(packet, n) &&
+	       n - OUTER_BYTES <= j->segment_bytes &&
+	       j->len + n - OUTER_BYTES <= OFFLOAD_PACKET_MAX && first[1] == packet[1] &&
+	       memcmp(first + IPV4_FRAGMENT, packet + IPV4_FRAGMENT, 4) == 0 &&
+	       memcmp(first + IPV4_ADDRESSES, packet + IPV4_ADDRESSES, 12) == 0;
+}
+
+void offload_join_add(struct offload_join *j, const uint8_t *packet, size_t n)
+{
+	if (continues_frame(j, packet, n)) {
+		memcpy(j->frame + OFFLOAD_HEADER + j->len, packet + OUTER_BYTES, n - OUTER_BYTES);
+		j->len += n - OUTER_BYTES;
+		j->count++;
+		if (n - OUTER_BYTES < j->segment_bytes) /* only the last may be shorter */
+			offload_join_flush(j);
+		return;
+	}
+	offload_join_flush(j);
+	memcpy(j->frame + OFFLOAD_HEADER, packet, n);
+	j->len = n;
+	j->count = 1;
+	if (j->may_join && is_whole_datagram(packet, n))
+		j->segment_bytes = n - OUTER_BYTES;
+	else
+		offload_join_flush(j);
+}
+
+void offload_join_flush(struct offload_join *j)
+{
+	uint8_t *packet = j->frame + OFFLOAD_HEADER;
+	struct virtio_header h = { 0 };
+
+	if (!j->count)
+		return;
+	if (j->count > 1) {
+		uint16_t sum = sum_pseudo_header(packet, j->len - IPV4_BYTES);
+
+		h = (struct virtio_header){ .flags = NEEDS_CHECKSUM,
+					    .gso_type = GSO_UDP,
+					    .header_bytes = OUTER_BYTES,
+					    .segment_bytes = (uint16_t)j->segment_bytes,
+					    .checksum_start = IPV4_BYTES,
+					    .checksum_offset = UDP_CHECKSUM };
+		finish_ip_header(packet, IPV4_BYTES, j->len, 0);
+		set_be16(packet + IPV4_BYTES + UDP_LENGTH, j->len - IPV4_BYTES);
+		memcpy(packet + IPV4_BYTES + UDP_CHECKSUM, &sum, sizeof(sum));
+	}
+	memcpy(j->frame, &h, sizeof(h));
+	j->count = 0;
+	j->sink.take(j->sink.context, (struct slice){ (char *)j->frame, sizeof(h) + j->len });
+}

@@ -1,0 +1,45 @@
+/* offload.h - splits and joins a TUN device's packets, so that one system call moves many. Pure.
+ *
+ * Each packet of the device begins with a virtio header (virtio 1.3, 5.1.6; with the fields for UDP
+ * tunnels of linux/virtio_net.h). The tunnel carries only VXLAN over IPv4.
+ */
+#ifndef SB_APPLETS_TUNNEL_OFFLOAD_H
+#define SB_APPLETS_TUNNEL_OFFLOAD_H
+#include <stddef.h>
+#include <stdint.h>
+#include "base/slice.h"
+
+enum {
+	OFFLOAD_HEADER = 24, /* bytes of the virtio header */
+	OFFLOAD_PACKET_MAX = 65535,
+	OFFLOAD_FRAME_MAX = OFFLOAD_HEADER + OFFLOAD_PACKET_MAX,
+	OFFLOAD_SEGMENTS_MAX = 64, /* the kernel's limit for UDP */
+};
+
+/* Receives a packet, valid during the call. */
+struct offload_sink {
+	void (*take)(void *context, struct slice packet);
+	void *context;
+};
+
+/* Passes on the complete IP packets of a frame that was read from the device: the packet itself
+ * with its checksum finished, or the segments of a large TCP packet in VXLAN. Changes the frame.
+ * Returns 0, or ERR_INVALID for any other frame. */
+int offload_split(uint8_t *frame, size_t n, const struct offload_sink *sink);
+
+/* Collects packets for the device. Zeroed at first; the caller sets the first two fields. */
+struct offload_join {
+	struct offload_sink sink; /* receives frames */
+	int may_join; /* the kernel splits UDP datagrams (Linux 6.2) */
+	size_t len; /* private, as are the following: bytes of the packet */
+	size_t segment_bytes;
+	uint32_t count;
+	uint8_t frame[OFFLOAD_FRAME_MAX];
+};
+
+/* Adds an IPv4 packet of n bytes, which is also its header's length. Consecutive UDP datagrams with
+ * the same ends and size become one frame. Their checksums are not checked. */
+void offload_join_add(struct offload_join *j, const uint8_t *packet, size_t n);
+/* Passes on the frame that is still open. */
+void offload_join_flush(struct offload_join *j);
+#endif

@@ -1,0 +1,171 @@
+/* Splitting and joining the packets of the tunnel's device. */
+#include <string.h>
+#include "applets/tunnel/offload.h"
+#include "base/err.h"
+#include "unit.h"
+
+enum { INNER = 50, TCP = INNER + 20, DATA = TCP + 32, KEPT_MAX = 8, KEPT_BYTES = 4096 };
+
+static uint8_t kept[KEPT_MAX][KEPT_BYTES], test_frame[OFFLOAD_FRAME_MAX];
+static size_t kept_bytes[KEPT_MAX], kept_count;
+
+static void keep_offloaded(void *context, struct slice packet)
+{
+	(void)context;
+	CHECK(kept_count < KEPT_MAX);
+	memcpy(kept[kept_count], packet.data, packet.len < KEPT_BYTES ? packet.len : KEPT_BYTES);
+	kept_bytes[kept_count++] = packet.len;
+}
+
+static const struct offload_sink keeper = { keep_offloaded, NULL };
+
+static size_t big_endian_at(const uint8_t *at, size_t n)
+{
+	size_t number = 0;
+
+	for (size_t i = 0; i < n; i++)
+		number = number << 8 | at[i];
+	return number;
+}
+
+/* RFC 1071, byte by byte: 0xffff if the checksum among the bytes is right. */
+static size_t slow_sum(size_t sum, const uint8_t *at, size_t n)
+{
+	for (size_t i = 0; i < n; i++)
+		sum += i % 2 ? at[i] : (size_t)at[i] << 8;
+	while (sum >> 16)
+		sum = (sum & 0xffff) + (sum >> 16);
+	return sum;
+}
+
+/* Writes a large TCP packet in VXLAN. Returns the frame's length. */
+static size_t make_large_frame(size_t data_bytes)
+{
+	const uint16_t fields[] = { DATA, 1000, TCP, 16 };
+	uint8_t *packet = test_frame + OFFLOAD_HEADER;
+
+	kept_count = 0;
+	for (size_t i = 0; i < DATA + data_bytes; i++)
+		packet[i] = (uint8_t)(i * 7 + i / 256);
+	memset(test_frame, 0, OFFLOAD_HEADER);
+	test_frame[0] = 1;
+	test_frame[1] = 0x21;
+	memcpy(test_frame + 2, fields, sizeof(fields));
+	test_frame[22] = INNER;
+	packet[0] = packet[INNER] = 0x45;
+	packet[INNER + 9] = 6;
+	memset(packet + TCP + 4, 0xff, 4); /* the sequence number wraps */
+	packet[TCP + 12] = 8 << 4;
+	packet[TCP + 13] = 0x99; /* CWR, ACK, PSH, FIN */
+	return OFFLOAD_HEADER + DATA + data_bytes;
+}
+
+TEST(a_large_tcp_packet_becomes_segments_with_right_headers)
+{
+	static const size_t sequences[] = { 0xffffffff, 999, 1999 }, flags[] = { 0x90, 0x10, 0x19 };
+
+	CHECK_INT(offload_split(test_frame, make_large_frame(2333), &keeper), 0);
+	CHECK_INT(kept_count, 3);
+	for (size_t i = 0; i < 3; i++) {
+		const uint8_t *p = kept[i];
+		size_t n = kept_bytes[i];
+
+		CHECK_INT(n, DATA + (i < 2 ? 1000 : 333));
+		CHECK(memcmp(p + DATA, test_frame + OFFLOAD_HEADER + DATA + i * 1000, n - DATA) ==
+		      0);
+		CHECK_INT(big_endian_at(p + 2, 2), n);
+		CHECK_INT(big_endian_at(p + 24, 4), (n - 20) << 16);
+		CHECK_INT(big_endian_at(p + INNER + 2, 2), n - INNER);
+		CHECK_INT(big_endian_at(p + INNER + 4, 2), big_endian_at(kept[0] + INNER + 4, 2) + i);
+		CHECK_INT(big_endian_at(p + TCP + 4, 4), sequences[i]);
+		CHECK_INT(p[TCP + 13], flags[i]);
+		CHECK_INT(slow_sum(0, p, 20), 0xffff);
+		CHECK_INT(slow_sum(0, p + INNER, 20), 0xffff);
+		CHECK_INT(slow_sum(slow_sum(6 + n - TCP, p + INNER + 12, 8), p + TCP, n - TCP),
+			  0xffff);
+	}
+}
+
+TEST(a_single_packet_gets_its_checksum_finished)
+{
+	size_t n = make_large_frame(77), bytes = n - OFFLOAD_HEADER - TCP;
+	size_t begun = big_endian_at(test_frame + OFFLOAD_HEADER + TCP + 16, 2);
+
+	test_frame[1] = 0;
+	CHECK_INT(offload_split(test_frame, n, &keeper), 0);
+	CHECK_INT(kept_count, 1);
+	CHECK_INT(slow_sum(begun, kept[0] + TCP, bytes), 0xffff);
+}
+
+TEST(a_frame_with_wrong_offsets_is_dropped)
+{
+	static const uint8_t changes[][2] = { { 1, 1 },	   { 5, 9 },
+					      { 7, 99 },   { 22, 3 },
+					      { 23, 200 }, { OFFLOAD_HEADER + TCP + 12, 0 } };
+
+	for (size_t i = 0; i < sizeof(changes) / sizeof(changes[0]); i++) {
+		size_t n = make_large_frame(2333);
+
+		test_frame[changes[i][0]] = changes[i][1];
+		CHECK_INT(offload_split(test_frame, n, &keeper), ERR_INVALID);
+	}
+	for (size_t n = 0; n <= OFFLOAD_HEADER + DATA; n++) {
+		make_large_frame(1);
+		CHECK_INT(offload_split(test_frame, n, &keeper), ERR_INVALID);
+	}
+	CHECK_INT(kept_count, 0);
+}
+
+static void join_test_datagram(struct offload_join *j, uint8_t port, size_t data_bytes)
+{
+	uint8_t packet[2048] = { 0x45, [9] = 17, [21] = port };
+
+	packet[24] = (uint8_t)((data_bytes + 8) >> 8);
+	packet[25] = (uint8_t)(data_bytes + 8);
+	memset(packet + 28, (uint8_t)data_bytes, data_bytes);
+	offload_join_add(j, packet, 28 + data_bytes);
+}
+
+TEST(only_datagrams_of_one_flow_and_size_are_joined)
+{
+	static const size_t sizes[] = { 100, 100, 40, 100, 120 }, frames[] = { 240, 100, 120, 120 };
+	static struct offload_join j;
+	uint16_t segment_bytes;
+
+	j = (struct offload_join){ .sink = keeper, .may_join = 1 };
+	kept_count = 0;
+	for (size_t i = 0; i < 5; i++)
+		join_test_datagram(&j, 1, sizes[i]);
+	join_test_datagram(&j, 2, 120);
+	offload_join_flush(&j);
+	CHECK_INT(kept_count, 4);
+	for (size_t i = 0; i < 4; i++) {
+		CHECK_INT(kept_bytes[i], OFFLOAD_HEADER + 28 + frames[i]);
+		CHECK_INT(kept[i][1], i ? 0 : 5);
+		CHECK_INT(big_endian_at(kept[i] + OFFLOAD_HEADER + 24, 2), 8 + frames[i]);
+	}
+	memcpy(&segment_bytes, kept[0] + 4, 2);
+	CHECK_INT(segment_bytes, 100);
+	CHECK_INT(slow_sum(0, kept[0] + OFFLOAD_HEADER, 20), 0xffff);
+	CHECK_INT(big_endian_at(kept[0] + OFFLOAD_HEADER + 28 + 199, 2), 100 << 8 | 40);
+}
+
+TEST(a_joined_frame_keeps_the_kernels_limits)
+{
+	static struct offload_join j;
+
+	j = (struct offload_join){ .sink = keeper, .may_join = 1 };
+	kept_count = 0;
+	for (size_t i = 0; i < 65; i++)
+		join_test_datagram(&j, 1, 10);
+	for (size_t i = 0; i < 47; i++)
+		join_test_datagram(&j, 1, 1400);
+	CHECK_INT(kept_count, 3);
+	CHECK_INT(kept_bytes[0], OFFLOAD_HEADER + 28 + 64 * 10);
+	CHECK_INT(kept_bytes[2], OFFLOAD_HEADER + 28 + 46 * 1400);
+	offload_join_flush(&j);
+	j.may_join = 0;
+	join_test_datagram(&j, 1, 10);
+	join_test_datagram(&j, 1, 10);
+	CHECK_INT(kept_count, 6);
+}
