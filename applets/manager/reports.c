@@ -8,6 +8,7 @@
 #include <string.h>
 #include "applets/manager/authority.h"
 #include "applets/manager/replaced.h"
+#include "applets/manager/wishes.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
 #include "codec/netmap.h"
@@ -378,44 +379,6 @@ static void write_ingress(const struct state *s, const struct cluster *c, struct
 	txn_put(txn, OBJECT_NETWORK, &n);
 }
 
-/* Changes the defaults to what the client who creates the swarm has asked for. */
-static void take_wishes(struct cluster *c, const char *wishes, struct arena *a)
-{
-	struct swarm_entry e;
-	struct cluster_spec *to = &c->spec, *from = &e.spec;
-	const struct json *root;
-
-	if (json_parse(a, slice_of(wishes), &root, NULL) < 0 ||
-	    model_decode(a, &swarm_entry_table, MODEL_API, root, &e, NULL) < 0)
-		return;
-	if (e.default_addr_pool.count)
-		c->default_addr_pool = e.default_addr_pool;
-	if (e.subnet_size)
-		c->subnet_size = e.subnet_size;
-	c->data_path_port = e.data_path_port;
-	if (json_get(json_get(json_get(root, "Spec"), "Orchestration"),
-		     "TaskHistoryRetentionLimit"))
-		to->orchestration = from->orchestration;
-	if (from->raft.snapshot_interval)
-		to->raft.snapshot_interval = from->raft.snapshot_interval;
-	if (from->raft.keep_old_snapshots)
-		to->raft.keep_old_snapshots = from->raft.keep_old_snapshots;
-	if (from->raft.log_entries_for_slow_followers)
-		to->raft.log_entries_for_slow_followers = from->raft.log_entries_for_slow_followers;
-	if (from->raft.election_tick)
-		to->raft.election_tick = from->raft.election_tick;
-	if (from->raft.heartbeat_tick)
-		to->raft.heartbeat_tick = from->raft.heartbeat_tick;
-	if (from->dispatcher.heartbeat_period)
-		to->dispatcher = from->dispatcher;
-	if (from->ca.node_cert_expiry)
-		to->ca.node_cert_expiry = from->ca.node_cert_expiry;
-	to->ca.force_rotate = from->ca.force_rotate;
-	to->labels = from->labels;
-	to->task_defaults_text = from->task_defaults_text;
-	to->task_defaults = from->task_defaults;
-}
-
 /* Writes the first objects of a new swarm. */
 static void write_basics(const struct manager_config *config, const struct state *s,
 			 struct rng *rng, struct arena *arena, struct txn *txn)
@@ -436,7 +399,7 @@ static void write_basics(const struct manager_config *config, const struct state
 	c.default_addr_pool = strings_with(arena, &pool, config->default_pool ?
 					   config->default_pool : "10.0.0.0/8");
 	if (config->wishes)
-		take_wishes(&c, config->wishes, arena);
+		wishes_take(&c, config->wishes, arena);
 	if (!cluster_holds_level(&c.spec) && config->level != LEVEL_FIRST)
 		c.level = manager_level(config);
 	/* Without the label, the swarms of earlier releases keep their behaviour. */
