@@ -76,7 +76,7 @@ static uint16_t add_to_checksum(uint64_t sum, const uint8_t *at, size_t n)
 }
 
 /* Returns the sum of the pseudo header for n bytes of TCP or UDP. */
-static uint16_t sum_pseudo_header(const uint8_t *ip, size_t n)
+static uint16_t begin_checksum(const uint8_t *ip, size_t n)
 {
 	const uint8_t rest[] = { 0, ip[IPV4_PROTOCOL], (uint8_t)(n >> 8), (uint8_t)n };
 
@@ -126,7 +126,7 @@ static void finish_segment(uint8_t *segment, size_t n, const struct large_packet
 		tcp[TCP_FLAGS] &= (uint8_t)~TCP_ONLY_FIRST;
 	if (before + n < p->end)
 		tcp[TCP_FLAGS] &= (uint8_t)~TCP_ONLY_LAST;
-	sum = sum_pseudo_header(segment + p->inner, n - p->tcp);
+	sum = begin_checksum(segment + p->inner, n - p->tcp);
 	memcpy(tcp + TCP_CHECKSUM, &sum, sizeof(sum));
 	finish_checksum(tcp, n - p->tcp, TCP_CHECKSUM);
 }
@@ -228,7 +228,7 @@ void offload_join_flush(struct offload_join *j)
 	if (!j->count)
 		return;
 	if (j->count > 1) {
-		uint16_t sum = sum_pseudo_header(packet, j->len - IPV4_BYTES);
+		uint16_t sum = begin_checksum(packet, j->len - IPV4_BYTES);
 
 		h = (struct virtio_header){ .flags = NEEDS_CHECKSUM,
 					    .gso_type = GSO_UDP,

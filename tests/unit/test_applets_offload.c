@@ -76,7 +76,8 @@ TEST(a_large_tcp_packet_becomes_segments_with_right_headers)
 		CHECK_INT(big_endian_at(p + 2, 2), n);
 		CHECK_INT(big_endian_at(p + 24, 4), (n - 20) << 16);
 		CHECK_INT(big_endian_at(p + INNER + 2, 2), n - INNER);
-		CHECK_INT(big_endian_at(p + INNER + 4, 2), big_endian_at(kept[0] + INNER + 4, 2) + i);
+		CHECK_INT(big_endian_at(p + INNER + 4, 2),
+			  big_endian_at(kept[0] + INNER + 4, 2) + i);
 		CHECK_INT(big_endian_at(p + TCP + 4, 4), sequences[i]);
 		CHECK_INT(p[TCP + 13], flags[i]);
 		CHECK_INT(slow_sum(0, p, 20), 0xffff);
