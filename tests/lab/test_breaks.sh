@@ -1,6 +1,7 @@
 #!/bin/bash
-# Breaks a swarm in many ways. Each time, traffic recovers, or `health` names the node and the true
-# cause within 30 s; and each finding ends with its cause. Most ways run only in `make check-slow`.
+# Breaks a swarm from outside. Each time, traffic recovers, or `health` names the node and the true
+# cause within 30 s; and each finding ends with its cause. Most ways run only in `make check-slow`,
+# and test_host_changes.sh has those that change the settings of a host.
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/lib.sh"
 lab_begin 3
@@ -54,7 +55,7 @@ for host in 2 3; do check "host $host joins" join $host --token "$worker" "$(add
 check "a plain network" sb 1 network create -d overlay plain
 check "an encrypted network" sb 1 network create -d overlay --opt encrypted secret
 check "a service with a port and a route" sb 1 service create --name web --mode global \
-	--network plain -p 8080:80 --label swarmbox.lb.port=80 --label swarmbox.lb.listen=8000 lab/box
+	--network plain -p 8080:80 --label swarmbox.http.port=80 --label swarmbox.http.listen=8000 lab/box
 check "a service in the encrypted network" sb 1 service create --name vault --mode global \
 	--network secret lab/box
 check "traffic works" eventually 20 traffic_works
@@ -107,8 +108,8 @@ check "  health names it" eventually 30 health_says 'node h3: its process dns ha
 mended "  it is replaced" true
 
 check "another program has a port" d 2 run -d --name squatter --network host lab/box httpd -f -p 8001
-check "  a route wants it" sb 1 service create --name late --label swarmbox.lb.port=80 \
-	--label swarmbox.lb.listen=8001 lab/box
+check "  a route wants it" sb 1 service create --name late --label swarmbox.http.port=80 \
+	--label swarmbox.http.listen=8001 lab/box
 check "  health names it" eventually 30 health_says 'node h2: it does not serve port 8001/tcp: .*in use'
 mended "  the program ends" d 2 rm -f squatter
 
