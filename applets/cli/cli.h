@@ -39,6 +39,11 @@ struct cli_request {
 	/* Receives a streamed answer, see api_client_exchange. Such a request has no time limit. */
 	int (*piece)(void *context, struct slice bytes);
 	void *context;
+	/* Instead of `body`: gives a tar archive in pieces. See api_client_exchange, as for the
+	 * next member. */
+	int (*upload)(void *context, struct buf *out, struct errmsg *msg);
+	uint64_t idle_ms;
+	const char *registry_config;	/* the header X-Registry-Config, or NULL */
 };
 
 struct cli_answer {

@@ -103,8 +103,12 @@ static int exchange_request(struct cli *cli, const struct cli_request *r, struct
 	struct http_request request = {
 		.method = slice_of(r->method ? r->method : "GET"),
 		.target = slice_of(r->path),
-		.content_type = slice_of(r->body.len ? "application/json" : ""),
-		.headers = slice_of(!r->registry_auth ? "" :
+		.content_type = slice_of(r->upload ? "application/x-tar" :
+					 r->body.len ? "application/json" : ""),
+		.is_chunked = r->upload != NULL,
+		.headers = slice_of(r->registry_config ?
+			arena_printf(a, "X-Registry-Config: %s\r\n", r->registry_config) :
+			!r->registry_auth ? "" :
 			arena_printf(a, "X-Registry-Auth: %s\r\n", r->registry_auth)),
 		.body = r->body,
 	};
@@ -112,7 +116,7 @@ static int exchange_request(struct cli *cli, const struct cli_request *r, struct
 	struct api_client_exchange x = {
 		.request = &request,
 		.timeout_ms = r->piece ? 0 : r->timeout_ms ? r->timeout_ms : CLI_TIMEOUT_MS,
-		.piece = r->piece,
+		.piece = r->piece, .upload = r->upload, .idle_ms = r->idle_ms,
 		.context = r->context,
 		.body = &body,
 	};

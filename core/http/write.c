@@ -117,7 +117,9 @@ void http_write_request(struct buf *out, const struct http_request *request)
 	buf_add_slice(out, request->headers);
 	if (request->upgrade.len)
 		write_upgrade(out, request->upgrade);
-	if (request->body.len || method_has_content(request->method))
+	if (request->is_chunked)
+		http_write_header(out, "Transfer-Encoding", SLICE("chunked"));
+	else if (request->body.len || method_has_content(request->method))
 		write_length(out, request->body.len);
 	buf_add_str(out, "\r\n");
 	buf_add_slice(out, request->body);

@@ -336,15 +336,16 @@ static int move_tls(struct api_client *c, uint64_t deadline_ms, struct errmsg *m
 	return n < 0 ? errmsg_prefix(msg, n, "%s", c->host) : 0;
 }
 
-static int send_tls(struct api_client *c, uint64_t deadline_ms, struct errmsg *msg)
+static int send_tls(struct api_client *c, struct slice bytes, uint64_t deadline_ms,
+		    struct errmsg *msg)
 {
 	struct tls *t = &c->tls->web.tls;
 	int err = 0;
 
-	while (err == 0 && http_fetch_out(&c->fetch).len) {
-		size_t n = tls_write(t, http_fetch_out(&c->fetch));
+	while (err == 0 && bytes.len) {
+		size_t n = tls_write(t, bytes);
 
-		http_fetch_sent(&c->fetch, n);
+		bytes = slice_skip(bytes, n);
 		if (n == 0)
 			err = move_tls(c, deadline_ms, msg);
 	}
@@ -355,18 +356,44 @@ static int send_tls(struct api_client *c, uint64_t deadline_ms, struct errmsg *m
 	return err == ERR_UNAVAILABLE ? ERR_IO : err;
 }
 
-static int send_all(struct api_client *c, uint64_t deadline_ms, struct errmsg *msg)
+static int send_all(struct api_client *c, struct slice bytes, uint64_t deadline_ms,
+		    struct errmsg *msg)
 {
 	if (c->tls)
-		return send_tls(c, deadline_ms, msg);
-	while (http_fetch_out(&c->fetch).len) {
-		int n = send_some(c, http_fetch_out(&c->fetch), deadline_ms);
+		return send_tls(c, bytes, deadline_ms, msg);
+	while (bytes.len) {
+		int n = send_some(c, bytes, deadline_ms);
 
 		if (n < 0)
 			return explain_broken(c, msg, n);
-		http_fetch_sent(&c->fetch, (size_t)n);
+		bytes = slice_skip(bytes, (size_t)n);
 	}
 	return 0;
+}
+
+/* Sends the body in chunks. A server that stops reading may have answered why, so a failure to
+ * send is left to receive_answer. */
+static int send_upload(struct api_client *c, struct api_client_exchange *x, uint64_t deadline_ms,
+		       struct errmsg *msg)
+{
+	struct buf piece, chunk;
+	int more = 1, err = 0;
+
+	buf_init(&piece, CLIENT_BODY_MAX);
+	buf_init(&chunk, 2 * (size_t)CLIENT_BODY_MAX);
+	while (more > 0 && err == 0) {
+		buf_reset(&piece);
+		buf_reset(&chunk);
+		more = x->upload(x->context, &piece, msg);
+		http_chunk_add(&chunk, buf_slice(&piece));
+		if (more == 0)
+			http_chunk_end(&chunk);
+		if (more >= 0)
+			err = send_all(c, buf_slice(&chunk), deadline_ms, msg);
+	}
+	buf_done(&piece);
+	buf_done(&chunk);
+	return more < 0 ? more : 0;
 }
 
 /* Receives like receive_some, with msg. */
@@ -448,8 +475,14 @@ static int receive_answer(struct api_client *c, struct api_client_exchange *x, u
 
 	for (;;) {
 		struct http_fetch_event ev;
-		int n = receive_text(c, bytes, sizeof(bytes), deadline_ms, msg), r = 0;
+		uint64_t until_ms = x->idle_ms ? clock_now_ms() + x->idle_ms : deadline_ms;
+		int n = receive_text(c, bytes, sizeof(bytes), until_ms, msg), r = 0;
 
+		if (n == ERR_TIMEOUT && x->idle_ms) {
+			if (x->status && x->piece(x->context, (struct slice){ NULL, 0 }))
+				return 0;
+			continue;
+		}
 		if (n < 0)
 			return n;
 		if (n == 0)
@@ -483,7 +516,10 @@ int api_client_exchange(struct api_client *c, struct api_client_exchange *x, str
 		x->retry_after_s = 0;
 		http_fetch_start(&c->fetch, x->request,
 			x->piece ? HTTP_FETCH_PIECES : HTTP_FETCH_WHOLE);
-		err = send_all(c, deadline_ms, msg);
+		err = send_all(c, http_fetch_out(&c->fetch), deadline_ms, msg);
+		http_fetch_sent(&c->fetch, http_fetch_out(&c->fetch).len);
+		if (err == 0 && x->upload)
+			err = send_upload(c, x, deadline_ms, msg);
 		if (err == 0)
 			err = receive_answer(c, x, deadline_ms, msg);
 		if (err < 0 || !http_fetch_reusable(&c->fetch))

@@ -15,7 +15,7 @@ struct logmux {
 	int raw;			/* 1: the container has a TTY */
 	unsigned char head[8];		/* private */
 	size_t have;			/* private: number of bytes in head */
-	uint32_t left;			/* private: bytes left of the payload */
+	uint32_t left;			/* read: bytes left of the payload */
 };
 
 void logmux_init(struct logmux *m, int raw);

@@ -27,6 +27,7 @@ struct http_request {
 	struct slice upgrade;		/* a protocol to switch to ("tcp"), or empty */
 	struct slice body;		/* Content-Length is written if the body is not empty or the
 					 * method is POST, PUT or PATCH */
+	int is_chunked;			/* instead of `body`, the caller sends chunks */
 };
 
 /* Returns the reason phrase (RFC 9110 15), "Unknown" for an unknown status. */

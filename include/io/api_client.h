@@ -48,6 +48,12 @@ struct api_client_exchange {
 	struct buf *headers;	/* out, unless NULL: a line "NAME:VALUE" for each header */
 	struct buf *body;	/* out: the body is appended here, up to CLIENT_BODY_MAX and the
 				 * buf's own maximum */
+	/* With request->is_chunked: appends the body's next piece to out. Returns 1, 0 at the end,
+	 * or an error with msg. */
+	int (*upload)(void *context, struct buf *out, struct errmsg *msg);
+	/* With `piece` and without a time limit: also calls it with an empty slice after each
+	 * silence of this length. 0: never. */
+	uint64_t idle_ms;
 };
 
 /* Prepares a client, without connecting. host: "unix:///path" or "tcp://1.2.3.4:port"; borrowed. */
