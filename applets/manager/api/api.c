@@ -62,6 +62,7 @@ static const struct route routes[] = {
 	{ "POST", "/services/{}/rebalance", service_rebalance, API_CHANGE },
 	{ "DELETE", "/services/{}", service_remove, API_CHANGE },
 	{ "GET", "/services/{}/logs", service_logs, API_AGENTS },
+	{ "GET", "/swarm/logs", swarm_logs, API_AGENTS },
 	{ "POST", "/services/{}/exec", exec_in_service, API_AGENTS },
 	{ "GET", "/tasks", task_list, API_READ },
 	{ "GET", "/tasks/{}", task_inspect, API_READ },

@@ -26,8 +26,7 @@ struct stream {
 	struct address request;
 	uint32_t open;		/* number of parts that have not ended */
 	struct map seen;	/* ids of the tasks that have or had a part */
-	char service_id[ID_LEN + 1];	/* the service whose new tasks join the stream; "" for a
-					 * task's log */
+	struct map services;	/* ids of those whose new tasks join the stream */
 	int stdout_too, stderr_too;
 	int timestamps, details, follow;
 	int raw;		/* the tasks have a TTY: send bytes without frames */
@@ -60,8 +59,10 @@ static void part_free(struct part *p)
 
 static void stream_free(struct stream *s)
 {
-	if (s)
+	if (s) {
 		map_done(&s->seen);
+		map_done(&s->services);
+	}
 	mem_free(s);
 }
 
@@ -183,7 +184,7 @@ static void end_part(struct api *api, struct api_context *turn, struct part *p, 
 	s->open--;
 	/* As in Docker, a followed stream stays open until its client disconnects, except for a
 	 * single task that never started. */
-	if (s->open == 0 && (!s->follow || (!*s->service_id && !s->wrote && *s->why.text)))
+	if (s->open == 0 && (!s->follow || (!s->services.count && !s->wrote && *s->why.text)))
 		end_stream(api, turn, s);
 }
 
@@ -242,7 +243,8 @@ void api_log(struct api *api, struct api_context *turn, struct address session,
 		send_log_lines(turn, p, log);
 	/* For a service, a task without a container only has no lines. */
 	if (log->end)
-		end_part(api, turn, p, log->is_gone && *p->stream->service_id ? NULL : log->err);
+		end_part(api, turn, p,
+			 log->is_gone && p->stream->services.count ? NULL : log->err);
 }
 
 void logs_gone(struct api *api, struct api_context *turn, struct address request)
@@ -271,6 +273,7 @@ void logs_gone(struct api *api, struct api_context *turn, struct address request
 struct sources {
 	const struct task *tasks[PARTS_MAX];
 	uint32_t count;
+	struct strings services;	/* ids of those whose new tasks join the stream */
 };
 
 static int has_log(const struct api_context *turn, const struct task *t)
@@ -344,6 +347,7 @@ static struct stream *begin_stream(struct call *c, int raw, int is_metrics)
 
 	s->request = c->from;
 	map_init(&s->seen);
+	map_init(&s->services);
 	s->stdout_too = http_query_bool(c->query, "stdout");
 	s->stderr_too = http_query_bool(c->query, "stderr");
 	s->timestamps = http_query_bool(c->query, "timestamps");
@@ -371,9 +375,7 @@ static const char *query_or_null(struct call *c, const char *name)
 	return *text ? text : NULL;
 }
 
-/* service_id: the service whose new tasks join the stream, or "". */
-static enum api_outcome start_stream(struct call *c, const struct sources *from,
-				     const char *service_id, int raw)
+static enum api_outcome start_stream(struct call *c, const struct sources *from, int raw)
 {
 	const char *since = query_or_null(c, "since"), *tail = query_or_null(c, "tail");
 	struct stream *s;
@@ -383,7 +385,8 @@ static enum api_outcome start_stream(struct call *c, const struct sources *from,
 	if (c->api->log_streams.count >= STREAMS_MAX)
 		return fail(c, 503, "%d log streams are open: end one first", STREAMS_MAX);
 	s = begin_stream(c, raw, 0);
-	memcpy(s->service_id, service_id, strlen(service_id) + 1);
+	for (uint32_t i = 0; i < from->services.count; i++)
+		map_set(&s->services, slice_of(from->services.items[i]), NULL);
 	for (uint32_t i = 0; i < from->count; i++)
 		begin_part(c->api, c->turn, s, from->tasks[i], since, tail);
 	if (from->count == 0 && !s->follow)
@@ -396,24 +399,51 @@ static int has_tty(const struct task_spec *t)
 	return t->container_spec && t->container_spec->tty;
 }
 
-enum api_outcome service_logs(struct call *c)
+/* Adds the tasks of the service c->ref. Returns it, or NULL after replying with an error. */
+static const struct service *add_log_service(struct call *c, struct sources *from)
 {
 	const struct service *s = find_object(c, OBJECT_SERVICE);
-	struct sources from = { .count = 0 };
 	struct state_tasks it;
 
-	if (!s)
-		return API_REPLIED;
+	if (!s || strings_have(&from->services, s->meta.id))
+		return s;
+	from->services = strings_with(c->turn->arena, &from->services, s->meta.id);
 	for (const struct task *t = state_service_tasks(c->turn->state, s->meta.id, &it); t;
 	     t = state_tasks_next(&it)) {
 		if (!has_log(c->turn, t))
 			continue;
-		if (from.count == PARTS_MAX)
-			return fail(c, 503, "service %s has more than %d tasks with logs: ask for "
-				    "those of a task", s->spec.name, PARTS_MAX);
-		from.tasks[from.count++] = t;
+		if (from->count == PARTS_MAX) {
+			fail(c, 503, "service %s has more than %d tasks with logs: ask for "
+			     "those of a task", s->spec.name, PARTS_MAX);
+			return NULL;
+		}
+		from->tasks[from->count++] = t;
 	}
-	return start_stream(c, &from, s->meta.id, has_tty(&s->spec.task_template));
+	return s;
+}
+
+enum api_outcome service_logs(struct call *c)
+{
+	struct sources from = { .count = 0 };
+	const struct service *s = add_log_service(c, &from);
+
+	return s ? start_stream(c, &from, has_tty(&s->spec.task_template)) : API_REPLIED;
+}
+
+/* Not in Docker's API: ?services=a,b. The stream has frames, also for tasks with a terminal. */
+enum api_outcome swarm_logs(struct call *c)
+{
+	struct slice rest = slice_of(query_text(c, "services"));
+	struct sources from = { .count = 0 };
+
+	while (rest.len) {
+		if (from.services.count == PARTS_MAX)
+			return fail(c, 400, INVALID_ARGUMENT "more than %d services", PARTS_MAX);
+		c->ref = arena_str(c->turn->arena, slice_cut(&rest, ','));
+		if (!add_log_service(c, &from))
+			return API_REPLIED;
+	}
+	return start_stream(c, &from, 0);
 }
 
 enum api_outcome task_logs(struct call *c)
@@ -425,7 +455,7 @@ enum api_outcome task_logs(struct call *c)
 		return API_REPLIED;
 	if (has_log(c->turn, t))
 		from.tasks[from.count++] = t;
-	return start_stream(c, &from, "", has_tty(&t->spec));
+	return start_stream(c, &from, has_tty(&t->spec));
 }
 
 enum api_outcome swarm_check(struct call *c)
@@ -485,11 +515,12 @@ static void forget_removed(const struct state *state, struct stream *s)
 	}
 }
 
-static void follow_service(struct api *api, struct api_context *turn, struct stream *s)
+static void follow_service(struct api *api, struct api_context *turn, struct stream *s,
+			   const char *id)
 {
 	struct state_tasks it;
 
-	for (const struct task *t = state_service_tasks(turn->state, s->service_id, &it); t;
+	for (const struct task *t = state_service_tasks(turn->state, id, &it); t;
 	     t = state_tasks_next(&it)) {
 		if (s->seen.count >= PARTS_MAX)
 			forget_removed(turn->state, s);
@@ -505,7 +536,8 @@ void api_follow(struct api *api, struct api_context *turn)
 	for (struct map_entry *e = map_first(&api->log_streams); e; e = map_next(e)) {
 		struct stream *s = e->value;
 
-		if (s->follow && *s->service_id)
-			follow_service(api, turn, s);
+		for (struct map_entry *id = map_first(&s->services); id && s->follow;
+		     id = map_next(id))
+			follow_service(api, turn, s, id->key.data);
 	}
 }
