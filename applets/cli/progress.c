@@ -101,6 +101,7 @@ static void count_progress(const struct service *s, const struct task *tasks, si
 	for (size_t i = 0; i < n; i++) {
 		int state = tasks[i].status.state;
 
+		out->begun += task_has_begun(&tasks[i]) != 0;
 		if (runs_once(s) && state == TASK_COMPLETE) {
 			completed++;
 		} else if (task_is_active(&tasks[i])) {
@@ -214,7 +215,7 @@ struct wait {
 	const char *service;		/* its name or id */
 	const char *service_path, *tasks_path;
 	const char *all_tasks_path;	/* also those of older specs */
-	int is_over;
+	int is_over, is_start_enough;
 	int64_t since_ns;		/* the manager's time of the change that we wait for */
 	uint64_t changed_ms;		/* when its progress last changed */
 	int shown;			/* the user has seen its progress */
@@ -399,6 +400,11 @@ static void poll_service(struct waits *w, struct wait *s)
 		return;
 	}
 	count_failures(s, &now);
+	if (s->is_start_enough && now.begun >= now.desired) {
+		now.running = now.desired;
+		now.errors = 0;
+		now.update = now.update == UPDATE_ROLLBACK_COMPLETED ? now.update : UPDATE_NONE;
+	}
 	note_progress(w, s, &now);
 	if (progress_is_done(&now) &&
 	    (!now.errors || now_ms >= s->changed_ms + PROGRESS_STABLE_MS)) {
@@ -461,9 +467,15 @@ static const char *path_of_tasks(struct cli *cli, const char *service, int newes
 
 int progress_wait(struct cli *cli, const char *const *services, uint32_t n, int quiet)
 {
-	struct waits w = { .cli = cli, .count = n, .quiet = quiet,
+	return progress_wait_for(cli, services, n, &(struct progress_goal){ .quiet = quiet });
+}
+
+int progress_wait_for(struct cli *cli, const char *const *services, uint32_t n,
+		      const struct progress_goal *goal)
+{
+	struct waits w = { .cli = cli, .count = n, .quiet = goal->quiet,
 		.moved_ms = cli->now_ms(cli) };
-	uint64_t pause_ms = PROGRESS_POLL_FIRST_MS;
+	uint64_t pause_ms = PROGRESS_POLL_FIRST_MS, begin_ms = w.moved_ms;
 	const struct wait *first;
 
 	w.all = arena_array(cli->arena, n + 1, sizeof(*w.all));
@@ -474,9 +486,16 @@ int progress_wait(struct cli *cli, const char *const *services, uint32_t n, int 
 			.tasks_path = path_of_tasks(cli, services[i], 1),
 			.all_tasks_path = path_of_tasks(cli, services[i], 0),
 			.changed_ms = cli->now_ms(cli),
+			.is_start_enough = strings_have(&goal->started, services[i]),
 		};
 	arena_init(&w.look);
 	while ((first = poll_services(&w)) != NULL) {
+		if (goal->timeout_ms && cli->now_ms(cli) - begin_ms >= goal->timeout_ms)
+			stop_waiting(&w, &w.all[first - w.all], "it is not ready in time");
+		if (w.status && goal->ends_at_failure) {
+			erase_lines(&w);
+			break;
+		}
 		if (cli->wait(cli, pause_ms)) {
 			cli_printf(cli, CLI_ERR, "%s%s in the background: see 'swarmbox service "
 				   "ps %s'\n", w.lines ? "\n" : "",

@@ -24,6 +24,7 @@ struct progress {
 	uint64_t started;		/* those that exist and should run */
 	uint64_t starting;		/* those whose image is pulled, or whose container starts */
 	uint64_t given_up;		/* those that failed and are not started again */
+	uint64_t begun;			/* those that have started, and may have ended for good */
 	uint64_t working;		/* a job's tasks that run */
 	int update;			/* enum update_state */
 	char message[ERRMSG_MAX];	/* of the update */
@@ -51,4 +52,14 @@ int progress_is_done(const struct progress *p);
  * makes no progress: then it still waits for the others. Never changes a service.
  */
 int progress_wait(struct cli *cli, const char *const *services, uint32_t n, int quiet);
+
+struct progress_goal {
+	int quiet;
+	struct strings started;	/* services that need only start: they may be unhealthy, or end */
+	int ends_at_failure;	/* does not wait for the others */
+	uint64_t timeout_ms;	/* then it fails; 0: no limit */
+};
+/* Waits in the same way, for another goal. */
+int progress_wait_for(struct cli *cli, const char *const *services, uint32_t n,
+		      const struct progress_goal *goal);
 #endif

@@ -341,6 +341,9 @@ static int must_check(struct worker *w, struct worker_task *t, const struct cont
 
 static void saw_running(struct worker *w, struct worker_task *t, const struct container *c)
 {
+	/* Others may wait for the start alone (task_has_begun). */
+	if (c->health == HEALTH_STARTING && t->pid != c->pid)
+		task_changed(w, t);
 	t->running = t->ran = 1;
 	t->pid = c->pid;
 	t->stop_signal = c->stop_signal;

@@ -542,6 +542,7 @@ static const struct field service_fields[] = {
 		  &update_status_table),
 	ROW(service, spec_version, "SpecVersion", FIELD_U64, OMIT | FIELD_INTERNAL),
 	ROW(service, start_after, "StartAfter", FIELD_STRINGS, OMIT),
+	ROW(service, start_only, "StartAfterStarted", FIELD_STRINGS, OMIT | SINCE(2)),
 	ROW(service, registry_auth, "RegistryAuth", FIELD_STRING, OMIT | FIELD_INTERNAL),
 	ROW_TABLE(service, job_status, "JobStatus", FIELD_POINTER, OMIT, &job_status_table),
 	ROW(service, rebalancing_since, "RebalancingSince", FIELD_TIME, OMIT),

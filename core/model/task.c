@@ -159,6 +159,17 @@ const struct resource_limits *task_reservations(const struct task *t)
 		t->spec.resources->reservations : &none;
 }
 
+int task_has_begun(const struct task *t)
+{
+	const struct container_status *c = t->status.container_status;
+
+	if (t->status.state == TASK_STARTING)
+		return c && c->pid;
+	if (t->status.state == TASK_FAILED)
+		return c && c->exit_code;
+	return t->status.state == TASK_RUNNING || t->status.state == TASK_COMPLETE;
+}
+
 const char *task_image_id(const struct task *t)
 {
 	const struct container_spec *c = t->spec.container_spec;

@@ -344,6 +344,7 @@ struct service {
 	/* not in Docker's API: names of services that must be healthy before this service starts;
 	 * "NAME:completed": whose task must have ended with status 0 */
 	struct strings start_after;
+	struct strings start_only;	/* those among them that need only have started */
 	/* internal: credentials for the image's registry, as in the header X-Registry-Auth; only
 	 * nodes with a task of the service get them */
 	const char *registry_auth;

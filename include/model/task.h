@@ -120,6 +120,8 @@ const struct driver_config *task_log_driver(const struct task *t);
 struct labels task_driver_opts(const struct task *t, const char *network_id);
 /* Returns what the task reserves; never NULL. */
 const struct resource_limits *task_reservations(const struct task *t);
+/* Returns 1 if the task's program has started, healthy or not, and was not told to stop. */
+int task_has_begun(const struct task *t);
 /* Returns the id that `image push` has fixed for the task's image, or NULL. */
 const char *task_image_id(const struct task *t);
 /* Returns "web.1.<id>", or "web.<node id>.<id>" in a global service; in the arena. */

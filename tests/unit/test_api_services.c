@@ -563,10 +563,11 @@ TEST(a_service_may_start_after_others)
 	CHECK_INT(api_fake_call(&fake, "POST", "/services/create?after=a b",
 				SPEC_O("b")),
 		  400);
-	CHECK_INT(api_fake_call(&fake, "POST", "/services/create?after=db,job:completed",
+	CHECK_INT(api_fake_call(&fake, "POST", "/services/create?after=db,job:completed&started=db",
 				SPEC_O("b")),
 		  201);
 	s = state_find_name(&fake.state, OBJECT_SERVICE, "o");
+	CHECK_INT(s->start_only.count, state_level(&fake.state) >= 2);
 	CHECK_INT(s->start_after.count, 2);
 	CHECK_STR(s->start_after.items[1], "job:completed");
 	CHECK_INT(api_fake_call(&fake, "POST", arena_printf(&fake.arena,

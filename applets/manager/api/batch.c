@@ -64,7 +64,8 @@ static int is_left_as_is(const struct state *before, const struct state *after, 
 
 	if (a && b)
 		return a->spec_version == b->spec_version &&
-		       strings_equal(&a->start_after, &b->start_after);
+		       strings_equal(&a->start_after, &b->start_after) &&
+		       strings_equal(&a->start_only, &b->start_only);
 	return old && new && model_equal(object_table(kind), old, new);
 }
 

@@ -112,9 +112,11 @@ enum api_outcome service_inspect(struct call *c)
 /* ---- changing ---- */
 
 /* Reads ?after=a,b:completed, the services to wait for (struct service); without it, keeps what is
- * stored. Returns 0, or -1 after replying with an error. */
-static int read_start_order(struct call *c, struct strings *after)
+ * stored. &started=a names those that need not be healthy; a swarm of level 1 waits for their
+ * health. Returns 0, or -1 after replying with an error. */
+static int read_start_order(struct call *c, struct service *service)
 {
+	struct strings *after = &service->start_after;
 	struct arena *a = c->turn->arena;
 	struct slice rest;
 
@@ -131,6 +133,11 @@ static int read_start_order(struct call *c, struct strings *after)
 		}
 		after->items[after->count++] = arena_str(a, one);
 	}
+	rest = slice_of(state_level(c->turn->state) >= 2 ? query_text(c, "started") : "");
+	service->start_only = (struct strings){ arena_array(a, rest.len + 1, sizeof(char *)), 0 };
+	while (rest.len)
+		service->start_only.items[service->start_only.count++] =
+			arena_str(a, slice_cut(&rest, ','));
 	return 0;
 }
 
@@ -198,7 +205,7 @@ enum api_outcome service_create(struct call *c)
 	char id[ID_LEN + 1];
 
 	if (service_spec_read(c, &service.spec) < 0 ||
-	    read_start_order(c, &service.start_after) < 0 ||
+	    read_start_order(c, &service) < 0 ||
 	    read_registry_auth(c, &service.registry_auth) < 0)
 		return API_REPLIED;
 	if (state_find_name(c->turn->state, OBJECT_SERVICE, service.spec.name))
@@ -380,7 +387,7 @@ enum api_outcome service_update(struct call *c)
 	if (check_volumes(c, &service, !rollback) < 0)
 		return API_REPLIED;
 	service = *stored;
-	if (read_start_order(c, &service.start_after) < 0 ||
+	if (read_start_order(c, &service) < 0 ||
 	    read_registry_auth(c, &service.registry_auth) < 0)
 		return API_REPLIED;
 	service_change(c, &service, &spec, &endpoint, rollback);

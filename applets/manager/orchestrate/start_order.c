@@ -15,8 +15,18 @@ static int has_ever_run(const struct state *s, const struct service *service)
 	return 0;
 }
 
-/* Returns 1 if a task of the service's newest spec is healthy or has completed. */
-static int has_started(struct pass *turn, const struct service *service, int must_complete)
+enum awaited { AWAITS_START, AWAITS_HEALTH, AWAITS_COMPLETION };
+
+static int has_come_so_far(const struct task *t, enum awaited awaited)
+{
+	if (awaited == AWAITS_START)
+		return task_has_begun(t);
+	return t->status.state == TASK_COMPLETE ||
+	       (t->status.state == TASK_RUNNING && awaited == AWAITS_HEALTH);
+}
+
+/* Returns 1 if a task of the service's newest spec has come so far. */
+static int has_started(struct pass *turn, const struct service *service, enum awaited awaited)
 {
 	const struct replicated_mode *mode = service->spec.mode.replicated;
 	struct service_pass sc = { .turn = turn, .service = service };
@@ -24,9 +34,7 @@ static int has_started(struct pass *turn, const struct service *service, int mus
 
 	for (const struct task *t = state_service_tasks(turn->state, service->meta.id, &it); t;
 	     t = state_tasks_next(&it)) {
-		if ((t->status.state == TASK_COMPLETE ||
-		     (t->status.state == TASK_RUNNING && !must_complete)) &&
-		    !task_is_dirty(&sc, t))
+		if (has_come_so_far(t, awaited) && !task_is_dirty(&sc, t))
 			return 1;
 	}
 	return mode && *mode->replicas == 0;
@@ -35,16 +43,21 @@ static int has_started(struct pass *turn, const struct service *service, int mus
 /* Returns what the service waits for, with the id of the other service; or NULL. */
 static const char *find_missing(struct pass *turn, const struct service *service, const char **id)
 {
+	static const char *const lacks[] = {
+		"has not started", "is not healthy", "has not completed",
+	};
+
 	for (uint32_t i = 0; i < service->start_after.count; i++) {
 		struct slice how = slice_of(service->start_after.items[i]);
 		const char *name = arena_str(turn->arena, slice_cut(&how, ':'));
 		const struct service *other = state_find_name(turn->state, OBJECT_SERVICE, name);
+		enum awaited awaited = how.len ? AWAITS_COMPLETION :
+			strings_have(&service->start_only, name) ? AWAITS_START : AWAITS_HEALTH;
 
-		if (!other || has_started(turn, other, how.len > 0))
+		if (!other || has_started(turn, other, awaited))
 			continue;
 		*id = other->meta.id;
-		return arena_printf(turn->arena, "service %s %s yet", name,
-				    how.len ? "has not completed" : "is not healthy");
+		return arena_printf(turn->arena, "service %s %s yet", name, lacks[awaited]);
 	}
 	return NULL;
 }
