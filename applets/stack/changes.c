@@ -175,7 +175,12 @@ static void compare_specs(struct arena *a, const struct plan_step *step,
 	for (const struct json *e = json_first(json_get(step->before, "StartAfter")); e;
 	     e = json_next(e))
 		add_order_line(&w, arena_str(a, json_string(e)));
+	for (const struct json *e = json_first(json_get(step->before, "StartAfterStarted")); e;
+	     e = json_next(e))
+		add_order_line(&w, arena_printf(a, "%.*s:started", SLICE_ARGS(json_string(e))));
 	w.lines = &gets;
+	for (uint32_t i = 0; i < step->started.count; i++)
+		add_order_line(&w, arena_printf(a, "%s:started", step->started.items[i]));
 	for (uint32_t i = 0; i < step->after.count; i++)
 		add_order_line(&w, step->after.items[i]);
 	if (json_parse(a, step->body, &after, NULL) == 0)

@@ -118,7 +118,14 @@ static int load_resources(struct loader *l, const struct yaml *value, void *to)
 static int load_condition(struct loader *l, const struct yaml *value, void *to)
 {
 	static const char *const names[] = { "any", "on-failure", "none", NULL };
+	int is_no = slice_is(value->text, "no");
 
+	/* Compose takes the engine's words, too. */
+	if (load_is_compose(l) && (is_no || slice_is(value->text, "always") ||
+				   slice_is(value->text, "unless-stopped"))) {
+		*(int *)to = is_no ? RESTART_NONE : RESTART_ANY;
+		return 0;
+	}
 	return value_choice(l, value, names, to);
 }
 
@@ -151,9 +158,10 @@ int deploy_restart(struct loader *l, const struct yaml *value, int has_policy,
 		return load_fail(l, value, "must be a text");
 	*to = NULL;
 	/* Docker's client sends no policy for it, and then the default is "any". */
-	if (slice_is(value->text, "no") && !has_policy)
+	if (slice_is(value->text, "no") && !has_policy && !load_is_compose(l))
 		load_warn(l, value, "\"no\" means nothing in a stack, as with docker: to run a "
-			"task only once, set deploy.restart_policy.condition to none");
+			"task only once, set deploy.restart_policy.condition to none, or use "
+			LOAD_COMPOSE_UP);
 	if (value->text.len == 0 || slice_is(value->text, "no"))
 		return 0;
 	*to = policy;

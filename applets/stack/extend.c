@@ -54,6 +54,26 @@ static const char *folder_of_file(struct loader *l, const struct yaml *at)
 	return files_path(l, files_path(l, l->source->dir, at->text), SLICE(".."));
 }
 
+/* Gives each `build` without a context the folder of its file. */
+static void add_build_contexts(struct loader *l, const struct yaml *root, const char *folder)
+{
+	const struct yaml *services = yaml_get(root, "services");
+
+	for (struct yaml *s = services ? services->first : NULL; s; s = s->next) {
+		struct yaml *build = yaml_get(s, "build"), *context;
+
+		if (!build || build->type != YAML_MAP || yaml_get(build, "context"))
+			continue;
+		context = clone_node(l, build);
+		*context = (struct yaml){
+			.key = SLICE("context"), .text = slice_of(folder), .next = build->first,
+			.file = build->file, .line = build->line, .column = build->column,
+		};
+		build->first = context;
+		build->count++;
+	}
+}
+
 /* Reads another file. folder: the base of its relative paths; root: its tree. */
 static int read_other(struct loader *l, const struct yaml *at, const char *folder,
 		      struct yaml **root)
@@ -70,6 +90,8 @@ static int read_other(struct loader *l, const struct yaml *at, const char *folde
 	l->folder = folder;
 	if (err == 0)
 		err = load_file(l, &other, root);
+	if (err == 0 && load_is_compose(l))
+		add_build_contexts(l, *root, folder);
 	buf_done(&text);
 	l->file = here;
 	l->folder = NULL;

@@ -2,15 +2,16 @@
 #include <string.h>
 
 #include "applets/spec/environment.h"
+#include "applets/stack/dotenv.h"
 #include "applets/stack/private.h"
 
 /* ---- paths --------------------------------------------------------------------- */
 
-const char *files_path(struct loader *l, const char *folder, struct slice path)
+const char *stack_path(struct arena *a, const char *folder, struct slice path)
 {
 	struct slice rest = slice_has_prefix(path, "/") ? path :
-		slice_of(arena_printf(l->arena, "%s/%.*s", folder, SLICE_ARGS(path)));
-	char *out = arena_new(l->arena, rest.len + 2);
+		slice_of(arena_printf(a, "%s/%.*s", folder, SLICE_ARGS(path)));
+	char *out = arena_new(a, rest.len + 2);
 	size_t n = 0;
 
 	while (rest.data) {
@@ -33,6 +34,24 @@ const char *files_path(struct loader *l, const char *folder, struct slice path)
 	return out;
 }
 
+int stack_is_within(const char *path, const char *folder)
+{
+	size_t n = strlen(folder);
+
+	return strncmp(path, folder, n) == 0 && (n == 1 || !path[n] || path[n] == '/');
+}
+
+const char *files_path(struct loader *l, const char *folder, struct slice path)
+{
+	return stack_path(l->arena, folder, path);
+}
+
+int files_is_remote(struct slice context)
+{
+	return slice_has_prefix(context, "git@") || slice_has_prefix(context, "github.com/") ||
+		(context.len && memmem(context.data, context.len, "://", 3));
+}
+
 int files_read(struct loader *l, const struct yaml *at, const char *path, struct buf *out)
 {
 	int err = l->source->read(l->source->context,
@@ -47,7 +66,7 @@ static int is_place_of_path(const struct loader *l)
 	static const char *const places[] = {
 		"services env_file", "services env_file path", "services label_file",
 		"services extends file", "services volumes", "services volumes source",
-		"secrets file", "configs file",
+		"secrets file", "configs file", "services build", "services build context",
 		"include", "include path", "include env_file", "include project_directory",
 	};
 
@@ -69,7 +88,7 @@ int files_rebase(struct loader *l, struct yaml *node)
 	int is_mount = l->depth > 2 && slice_is(l->path[2], "volumes");
 	struct slice path = node->text;
 
-	if (yaml_is_null(node) || !is_place_of_path(l) ||
+	if (yaml_is_null(node) || !is_place_of_path(l) || files_is_remote(path) ||
 	    (is_mount && !slice_has_prefix(path, ".")))
 		return 0;
 	if (is_mount)
@@ -104,6 +123,11 @@ const char *files_variable(void *loader, const char *name)
 	return value ? value : map_get(&l->included_variables, slice_of(name));
 }
 
+static int is_of_variables(const struct loader *l, const struct map *m)
+{
+	return m == &l->variables || m == &l->included_variables;
+}
+
 /* Adds a variable. A name without a value gets the caller's value, or is left out. */
 static int add_env_line(struct loader *l, const struct yaml *at, struct slice name,
 			struct slice value, struct map *m)
@@ -119,8 +143,8 @@ static int add_env_line(struct loader *l, const struct yaml *at, struct slice na
 	copy = load_copy(l, at, value);
 	if (!copy)
 		return ERR_LIMIT;
-	/* Compose reads variables like a shell; docker's stacks keep a service's env_file raw. */
-	if (m == &l->variables || m == &l->included_variables)
+	/* Docker's stacks keep a service's env_file raw. */
+	if (is_of_variables(l, m))
 		copy = unquote_variable(l, copy);
 	map_set(m, name, (void *)(uintptr_t)copy);
 	return 0;
@@ -143,17 +167,99 @@ static int add_env_text(struct loader *l, const struct yaml *at, const char *pat
 	return err < 0 ? load_placed(l, err, at) : 0;
 }
 
-int files_add_pairs(struct loader *l, const struct yaml *at, const char *path, struct map *m)
+/* Returns a variable that comes before those of the env file itself. */
+static const char *find_outer_variable(void *loader, const char *name)
+{
+	struct loader *l = loader;
+
+	if (!l->own_environment)
+		return l->source->env(l->source->context, name);
+	return files_variable(l, name) ? files_variable(l, name) :
+		map_get(l->own_environment, slice_of(name));
+}
+
+static struct dotenv dotenv_for(struct loader *l, const char *path, struct map *m)
+{
+	return (struct dotenv){
+		.arena = l->arena, .path = path, .values = m,
+		.outside = { l, find_outer_variable, DIALECT_COMPOSE },
+	};
+}
+
+static int add_compose_text(struct loader *l, const struct yaml *at, const char *path,
+			    struct slice text, struct map *m)
+{
+	struct dotenv file = dotenv_for(l, path, m);
+	int err = dotenv_read(&file, text, l->msg);
+
+	for (uint32_t i = 0; i < file.warnings.count; i++)
+		load_add_warning(l, file.warnings.items[i]);
+	return err < 0 ? err : load_spend(l, at, file.bytes);
+}
+
+/* Names the lines that gave m other values than Compose reads. */
+static void warn_of_readings(struct loader *l, const char *path, struct slice text,
+			     const struct map *m)
+{
+	struct map values, lines;
+	struct dotenv file = dotenv_for(l, path, &values);
+	struct errmsg why = { "" };
+	unsigned cr_line = dotenv_find_cr(text);
+
+	map_init(&values);
+	map_init(&lines);
+	file.lines = &lines;
+	if (dotenv_read(&file, text, &why) < 0)
+		load_add_warning(l, arena_printf(l->arena, "%s; a stack reads the file line by "
+			"line, but " LOAD_COMPOSE_UP " refuses it", why.text));
+	(void)load_spend(l, NULL, file.bytes < l->text_left ? file.bytes : l->text_left);
+	if (cr_line)
+		load_add_warning(l, arena_printf(l->arena, "%s:%u: " DOTENV_CR, path, cr_line));
+	for (struct map_entry *e = map_first(&values); e; e = map_next(e))
+		if (!slice_is(slice_of(map_get(m, e->key)), e->value))
+			load_add_warning(l, arena_printf(l->arena, "%s:%u: a stack does not read "
+				"the quotes, comment, blanks or variables of %.*s as Compose does; "
+				LOAD_COMPOSE_UP " gives another value", path,
+				*(const unsigned *)map_get(&lines, e->key), SLICE_SHOWN(e->key)));
+	map_done(&values);
+	map_done(&lines);
+}
+
+static int has_docker_form(struct slice text)
+{
+	struct environment file = { text, 0 };
+	struct slice name, value;
+	int more = 1;
+
+	while (more > 0)
+		more = environment_next(&file, &name, &value, NULL);
+	return more == 0;
+}
+
+static int add_file_pairs(struct loader *l, const struct yaml *at, const char *path, int is_raw,
+			  struct map *m)
 {
 	struct buf text;
 	int err;
 
 	buf_init(&text, YAML_TEXT_MAX);
 	err = files_read(l, at, path, &text);
-	if (err == 0)
+	/* Docker's stacks have no files of variables, so these need not have Docker's form. */
+	if (err == 0 && !is_raw &&
+	    (load_is_compose(l) || (is_of_variables(l, m) && !has_docker_form(buf_slice(&text))))) {
+		err = add_compose_text(l, at, path, buf_slice(&text), m);
+	} else if (err == 0) {
 		err = add_env_text(l, at, path, buf_slice(&text), m);
+		if (err == 0 && !is_raw)
+			warn_of_readings(l, path, buf_slice(&text), m);
+	}
 	buf_done(&text);
 	return err;
+}
+
+int files_add_pairs(struct loader *l, const struct yaml *at, const char *path, struct map *m)
+{
+	return add_file_pairs(l, at, path, 0, m);
 }
 
 struct env_file {
@@ -178,8 +284,10 @@ static int add_one_env_file(struct loader *l, const struct yaml *at, struct map 
 
 	if (err == 0 && !file.path)
 		err = load_fail(l, at, "needs a \"path\"");
+	if (err == 0 && file.format && strcmp(file.format, "raw") != 0 && load_is_compose(l))
+		err = load_fail(l, at, "the only \"format\" is raw");
 	if (err == 0)
-		err = files_add_pairs(l, at, file.path, m);
+		err = add_file_pairs(l, at, file.path, file.format != NULL, m);
 	return err == ERR_NOT_FOUND && !file.required ? 0 : err;
 }
 

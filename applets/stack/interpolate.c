@@ -60,8 +60,28 @@ static size_t find_brace(struct slice rest)
 	return rest.len;
 }
 
+/* The same for Compose, which does not look at the character after a {. If the braces of the line
+ * do not pair up, its last } counts. */
+static size_t find_paired_brace(struct slice rest)
+{
+	size_t last = rest.len, depth = 0;
+
+	for (size_t i = 0; i < rest.len && rest.data[i] != '\n'; i++) {
+		if (rest.data[i] == '}' && depth-- == 0)
+			return i;
+		if (rest.data[i] == '{' && i + 1 < rest.len && rest.data[i + 1] != '\n') {
+			depth++;
+			i++;
+		}
+		if (rest.data[i] == '}')
+			last = i;
+	}
+	return last;
+}
+
 /* Parses the text after "${"; *rest is then the text after "}". */
-static int take_braces(struct slice *rest, struct reference *ref, struct errmsg *msg)
+static int take_braces(struct slice *rest, enum dialect dialect, struct reference *ref,
+		       struct errmsg *msg)
 {
 	struct slice from = { rest->data - 1, rest->len + 1 };
 	size_t end;
@@ -73,7 +93,7 @@ static int take_braces(struct slice *rest, struct reference *ref, struct errmsg 
 		return 0;
 	ref->colon = take_if(rest, ':');
 	ref->kind = rest->len ? rest->data[0] : 0;
-	end = find_brace(*rest);
+	end = dialect == DIALECT_COMPOSE ? find_paired_brace(*rest) : find_brace(*rest);
 	if ((ref->kind != '-' && ref->kind != '?' && ref->kind != '+') || end == rest->len)
 		return refuse_variable(from, msg);
 	ref->text = (struct slice){ rest->data + 1, end - 1 };
@@ -117,6 +137,7 @@ int interpolate(const struct variables *vars, struct slice text, struct buf *out
 		struct slice *unset, struct errmsg *msg)
 {
 	struct slice rests[INTERPOLATE_DEPTH_MAX + 1];	/* after the texts around this one */
+	int is_compose = vars->dialect == DIALECT_COMPOSE;
 	unsigned depth = 0;
 
 	*unset = (struct slice){ NULL, 0 };
@@ -132,19 +153,27 @@ int interpolate(const struct variables *vars, struct slice text, struct buf *out
 			continue;
 		}
 		text = slice_skip(text, plain + 1);
-		if (take_if(&text, '$')) {
+		if (take_if(&text, '$') || (is_compose && !slice_has_prefix(text, "{") &&
+					    !(text.len && is_name(text.data[0], 1)))) {
 			buf_add_char(out, '$');
 			continue;
 		}
 		if (take_if(&text, '{'))
-			err = take_braces(&text, &ref, msg);
+			err = take_braces(&text, vars->dialect, &ref, msg);
 		else if ((ref.name = take_name(&text)).len == 0)
 			err = refuse_variable(text, msg);
+		/* The text may be a password of an env file. */
+		if (err < 0 && is_compose)
+			errmsg_set(msg, err, "invalid variable: ${ needs a name, perhaps a "
+				"default, and a }; a plain $ is written $$");
 		if (err == 0)
 			err = put_variable(vars, &ref, out, &inner, unset, msg);
 		if (err < 0)
 			return err;
-		if (inner.len && memmem(inner.data, inner.len, "${", 2)) {
+		if (inner.len && memmem(inner.data, inner.len, "${", is_compose ? 1 : 2)) {
+			if (depth > INTERPOLATE_DEPTH_MAX)
+				return errmsg_set(msg, ERR_INVALID, "variables nest more than %d "
+					"deep", INTERPOLATE_DEPTH_MAX);
 			rests[depth++] = text;
 			text = inner;
 		} else {

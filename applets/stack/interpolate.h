@@ -12,6 +12,9 @@
  * text ends at its }. It is only interpolated if it contains another ${, as in the Compose
  * Specification: docker's stacks keep a plain $ there. NAME is [A-Za-z_][A-Za-z0-9_]*. Anything
  * else after a $ is an error. Source: docker/cli cli/compose/template.
+ *
+ * In Compose's dialect text is always interpolated, its braces pair up, and it has one line. A $
+ * that begins no variable is plain. Source: compose-spec/compose-go, the package template.
  */
 #ifndef SB_STACK_INTERPOLATE_H
 #define SB_STACK_INTERPOLATE_H
@@ -23,9 +26,13 @@ enum {
 	INTERPOLATE_DEPTH_MAX = 16,	/* levels of ${ in texts */
 };
 
+/* Whose meaning a file has: that of `docker stack deploy`, or of `docker compose`. */
+enum dialect { DIALECT_STACK, DIALECT_COMPOSE };
+
 struct variables {
 	void *context;
 	const char *(*get)(void *context, const char *name);	/* returns NULL if not set */
+	enum dialect dialect;
 };
 
 /*

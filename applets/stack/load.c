@@ -59,23 +59,42 @@ int load_error(struct loader *l, int err, const struct yaml *at, const char *for
 	return errmsg_set(l->msg, err, "%s", message_with_place(l, at, text));
 }
 
+const char *load_place(struct loader *l, const struct yaml *at)
+{
+	struct slice line = slice_of(message_with_place(l, at, ""));
+
+	line.len -= line.len < 2 ? 0 : 2;	/* ": " */
+	return arena_str(l->arena, line);
+}
+
+int load_is_compose(const struct loader *l)
+{
+	return l->source->dialect == DIALECT_COMPOSE;
+}
+
+void load_add_warning(struct loader *l, const char *text)
+{
+	struct strings *all = &l->stack->warnings;
+	struct errmsg line;
+
+	if (all->count > STACK_WARNINGS_MAX)
+		return;
+	errmsg_set(&line, 0, "%s", all->count < STACK_WARNINGS_MAX ? text :
+		   "more warnings than can be shown");
+	load_string(l, all, arena_str(l->arena, slice_of(line.text)));
+}
+
 void load_warn(struct loader *l, const struct yaml *at, const char *format, ...)
 {
-	struct errmsg line;
 	char text[ERRMSG_MAX];
 	va_list args;
 
 	if (l->stack->warnings.count > STACK_WARNINGS_MAX)
 		return;
-	if (l->stack->warnings.count == STACK_WARNINGS_MAX) {
-		load_string(l, &l->stack->warnings, "more warnings than can be shown");
-		return;
-	}
 	va_start(args, format);
 	vsnprintf(text, sizeof(text), format, args);
 	va_end(args);
-	errmsg_set(&line, 0, "%s", message_with_place(l, at, text));
-	load_string(l, &l->stack->warnings, arena_str(l->arena, slice_of(line.text)));
+	load_add_warning(l, message_with_place(l, at, text));
 }
 
 void load_enter(struct loader *l, struct slice key)
@@ -169,18 +188,20 @@ static const char *advice_for(struct slice key)
 
 static int use_key(struct loader *l, const struct key *key, const struct yaml *child, void *out)
 {
+	const char *other = key->load ? "; " LOAD_COMPOSE_UP " applies it" : "";
 	int err;
 
-	switch (key->support) {
+	switch (key->load && load_is_compose(l) ? KEY_LOAD : key->support) {
 	case KEY_IGNORED:
-		load_warn(l, child, "\"%.*s\" is ignored: %s", SLICE_ARGS(child->key),
-			  advice_for(child->key));
+		load_warn(l, child, "\"%.*s\" is ignored: %s%s", SLICE_ARGS(child->key),
+			  advice_for(child->key), other);
 		return 0;
 	case KEY_DEPRECATED:
-		load_warn(l, child, "\"%s\" is deprecated and ignored", key->name);
+		load_warn(l, child, "\"%s\" is deprecated and ignored%s", key->name, other);
 		return 0;
 	case KEY_NOT_YET:
-		load_warn(l, child, "\"%s\" is not supported yet and ignored", key->name);
+		load_warn(l, child, "\"%s\" is not supported yet and ignored%s", key->name,
+			  other);
 		return 0;
 	case KEY_LOAD:
 		break;
@@ -249,9 +270,26 @@ int load_check_list(struct loader *l, const struct yaml *node)
 
 /* ---- variables ----------------------------------------------------------------- */
 
+/* Returns 1 if Compose gives the text a value, and the stack's dialect another or none (NULL). */
+static int is_read_otherwise(struct loader *l, struct slice text, const struct buf *value)
+{
+	struct variables vars = { l, files_variable, DIALECT_COMPOSE };
+	struct slice unset;
+	struct buf out;
+	int differs;
+
+	if (load_is_compose(l))
+		return 0;
+	buf_init(&out, l->text_left);
+	differs = interpolate(&vars, text, &out, &unset, NULL) == 0 &&
+		(!value || !slice_equal(buf_slice(&out), buf_slice(value)));
+	buf_done(&out);
+	return differs;
+}
+
 static int interpolate_text(struct loader *l, struct yaml *node)
 {
-	struct variables vars = { l, files_variable };
+	struct variables vars = { l, files_variable, l->source->dialect };
 	struct slice unset;
 	struct buf out;
 	int err;
@@ -260,13 +298,18 @@ static int interpolate_text(struct loader *l, struct yaml *node)
 		return 0;
 	buf_init(&out, l->text_left);
 	err = interpolate(&vars, node->text, &out, &unset, l->msg);
-	if (err < 0)
+	if (err < 0 && l->msg && is_read_otherwise(l, node->text, NULL))
+		err = load_fail(l, node, "%s, except for " LOAD_COMPOSE_UP, l->msg->text);
+	else if (err < 0)
 		err = load_placed(l, err, node);
 	else if (out.failed)
 		err = load_error(l, ERR_LIMIT, node, "the texts add up to more than %d bytes",
 			STACK_TEXT_MAX);
 	else
 		err = load_spend(l, node, out.len);
+	if (err == 0 && is_read_otherwise(l, node->text, &out))
+		load_warn(l, node, "a $ or { in a variable's default is read as in docker's "
+			"stacks; " LOAD_COMPOSE_UP " gives another value");
 	if (err == 0) {
 		node->text = arena_copy(l->arena, buf_slice(&out));
 		/* The value of a variable is always a text, never null or a boolean. */
@@ -366,21 +409,25 @@ int load_file(struct loader *l, const struct stack_source *source, struct yaml *
 	return err;
 }
 
-/* Returns 1 if one of the service's profiles is in COMPOSE_PROFILES, or if it has none. */
-static int has_profile(struct loader *l, const struct yaml *service)
+/* Adds the service's profiles to a set. service may be NULL. */
+static void add_profiles(struct loader *l, const struct yaml *service, struct map *set)
 {
 	const struct yaml *profiles = yaml_get(service, "profiles");
-	struct slice rest = slice_of(profiles ? files_variable(l, "COMPOSE_PROFILES") : NULL);
 
-	if (!profiles || !profiles->first)
+	for (const struct yaml *p = profiles ? profiles->first : NULL; p; p = p->next)
+		map_set(set, p->text, l);
+}
+
+/* Returns 1 if one of the service's profiles is active, or if it has none. */
+static int has_profile(const struct map *active, const struct yaml *service)
+{
+	const struct yaml *profiles = yaml_get(service, "profiles");
+
+	if (!profiles || !profiles->first || map_get(active, SLICE("*")))
 		return 1;
-	while (rest.len) {
-		struct slice one = slice_trim(slice_cut(&rest, ','));
-
-		for (const struct yaml *p = profiles->first; p; p = p->next)
-			if (slice_is(one, "*") || slice_equal(p->text, one))
-				return 1;
-	}
+	for (const struct yaml *p = profiles->first; p; p = p->next)
+		if (map_get(active, p->text))
+			return 1;
 	return 0;
 }
 
@@ -388,15 +435,29 @@ static int has_profile(struct loader *l, const struct yaml *service)
 static void drop_profiles(struct loader *l, struct yaml *services)
 {
 	struct yaml **link = services ? &services->first : NULL;
+	struct slice rest = slice_of(files_variable(l, "COMPOSE_PROFILES"));
+	struct map active, all;
 
+	map_init(&active);
+	map_init(&all);
+	while (rest.len)
+		map_set(&active, slice_trim(slice_cut(&rest, ',')), l);
+	for (uint32_t i = 0; i < l->source->named.count; i++)
+		add_profiles(l, yaml_get(services, l->source->named.items[i]), &active);
 	while (link && *link) {
-		if (has_profile(l, *link)) {
+		add_profiles(l, *link, &all);
+		if (has_profile(&active, *link)) {
 			link = &(*link)->next;
 		} else {
+			load_string(l, &l->stack->inactive, arena_str(l->arena, (*link)->key));
 			*link = (*link)->next;
 			services->count--;
 		}
 	}
+	for (struct map_entry *e = map_first(&all); e; e = map_next(e))
+		load_string(l, &l->stack->profiles, arena_str(l->arena, e->key));
+	map_done(&active);
+	map_done(&all);
 }
 
 static int load_top(struct loader *l, const struct yaml *root)
@@ -410,8 +471,9 @@ static int load_top(struct loader *l, const struct yaml *root)
 		err = load_section(l, top.networks, "networks", networks_load);
 	if (err == 0)
 		err = load_section(l, top.volumes, "volumes", volumes_load);
-	if (err == 0)
-		err = load_section(l, top.secrets, "secrets", secrets_load);
+	if (err < 0 || l->source->skip_services)
+		return err;
+	err = load_section(l, top.secrets, "secrets", secrets_load);
 	if (err == 0)
 		err = load_section(l, top.configs, "configs", configs_load);
 	if (err == 0)
@@ -444,6 +506,8 @@ static int read_all_files(struct loader *l, struct yaml **root)
 		err = extend_services(l, *root);
 		if (err == 0)
 			err = load_file(l, s, &later);
+		if (err == 0 && load_is_compose(l))
+			err = extend_services(l, later);
 		if (err == 0)
 			merge_files(l, *root, later);
 	}
@@ -452,6 +516,8 @@ static int read_all_files(struct loader *l, struct yaml **root)
 		err = extend_files(l, root);
 	if (err == 0)
 		err = extend_services(l, *root);
+	if (err == 0 && load_is_compose(l))
+		merge_finish(*root);
 	if (err == 0)
 		drop_profiles(l, yaml_get(*root, "services"));
 	return err;
@@ -467,6 +533,7 @@ int stack_load(struct arena *a, const char *name, const struct stack_source *sou
 	struct map *const maps[] = {
 		&l.variables, &l.included_variables, &l.network_specs, &l.volume_specs,
 		&l.published, &l.payload_specs[PAYLOAD_SECRET], &l.payload_specs[PAYLOAD_CONFIG],
+		&l.names,
 	};
 	struct yaml *root = NULL;
 	int err;

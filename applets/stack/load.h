@@ -1,10 +1,12 @@
 /* load.h - converts a compose file to services and networks. Pure.
  *
- * Does the same as Docker's `stack deploy` (docker/cli cli/compose/loader and convert), but errors
- * have line numbers. Tables define how to handle each key of each mapping.
+ * Does the same as Docker's `stack deploy` (docker/cli cli/compose/loader and convert) or, in the
+ * other dialect, as Compose (compose-spec/compose-go). Errors have line numbers. Tables define how
+ * to handle each key of each mapping.
  */
 #ifndef SB_STACK_LOAD_H
 #define SB_STACK_LOAD_H
+#include "applets/stack/interpolate.h"
 #include "model/node.h"
 #include "model/payload.h"
 
@@ -12,6 +14,12 @@ struct yaml;
 
 #define STACK_LABEL "com.docker.stack.namespace"
 #define STACK_IMAGE_LABEL "com.docker.stack.image"
+/* On the services and volumes of a Compose project. */
+#define STACK_PROJECT_LABEL "com.docker.compose.project"
+#define STACK_SERVICE_LABEL "com.docker.compose.service"
+#define STACK_VOLUME_LABEL "com.docker.compose.volume"
+/* A secret or config has data. As a template, this base64 of {{""}} gives an empty file. */
+#define STACK_EMPTY_TEMPLATE "e3siIn19"
 
 enum {
 	/* Limit for the total size of all texts, interpolated and copied: aliases could repeat a
@@ -30,6 +38,9 @@ struct stack_source {
 	const char *dir;	/* absolute: base folder for relative paths in the file */
 	struct strings env_files;	/* absolute paths: files with further variables */
 	int skip_interpolation;	/* only merge the files into stack.tree; variables stay */
+	int skip_services;	/* load only stack.tree, profiles and volumes */
+	enum dialect dialect;
+	struct strings named;	/* keys of services whose profiles are active, too */
 	void *context;
 	/* Returns a variable of the caller's environment, or NULL. */
 	const char *(*env)(void *context, const char *name);
@@ -44,6 +55,44 @@ struct stack_payload {
 	int external;			/* must already exist, so it has no data here */
 };
 
+/* `build:`. A text that the file lacks is NULL. */
+struct stack_build {
+	const char *context;	/* an absolute path, or with is_remote a URL */
+	const char *dockerfile, *dockerfile_text, *target, *network;
+	int is_remote, no_cache, pulls;
+	int64_t shm_bytes;
+	struct strings args, labels, contexts, ssh;	/* "NAME=value" */
+	struct strings hosts;	/* "ADDRESS NAME" */
+	struct strings tags, cache_from, cache_to;
+	struct strings secrets;	/* as docker's --secret takes them */
+	struct strings variables;	/* "NAME=value": what these secrets read */
+};
+
+enum stack_pull { PULL_MISSING, PULL_ALWAYS, PULL_NEVER, PULL_BUILD };
+
+struct stack_bind {
+	uint32_t mount;		/* the index among the container's mounts */
+	int is_users;		/* the source lies in the project, or begins with . or ~ */
+	int may_create;		/* a missing source becomes a folder */
+	const char *place;	/* "FILE:LINE:COLUMN: path" */
+};
+
+/* What a file says of a service beside its spec. */
+struct stack_service {
+	const char *key;	/* its name in the file */
+	const char *place;	/* "FILE:LINE:COLUMN: path" */
+	struct strings started;	/* names in its `after` that need not be healthy */
+	/* Only in Compose's dialect: */
+	struct strings restarts_with;	/* names in its `after` whose new tasks replace its own */
+	struct strings env;	/* the container's, without the escapes for templates */
+	struct list binds;	/* struct stack_bind */
+	struct stack_build *build;	/* or NULL */
+	int has_own_image;	/* the file names the image */
+	int is_placed;		/* the file has constraints */
+	int pull;		/* enum stack_pull */
+	int *is_attached;	/* NULL: `up` shows its logs */
+};
+
 struct stack {
 	const char *name;
 	const struct yaml *tree;	/* the merged files, with the values of variables */
@@ -51,6 +100,11 @@ struct stack {
 				 * in their names */
 	struct list after;	/* struct strings, one for each service: names of services that must
 				 * start before it (model/service.h: start_after) */
+	struct list details;	/* struct stack_service, one for each service */
+	struct strings inactive;	/* keys of services whose profiles are not active */
+	struct strings profiles;	/* of all services */
+	struct strings spared;	/* for the caller: names of other services that a prune leaves */
+	struct strings volumes;	/* names of those that are not external */
 	struct list networks;	/* struct network_spec: those that a service uses, with the stack's
 				 * prefix in their names */
 	struct list payloads[PAYLOAD_KINDS];	/* struct stack_payload */
@@ -67,4 +121,11 @@ int stack_load(struct arena *a, const char *name, const struct stack_source *sou
 
 /* Checks a stack's name, which must be valid in services' names. 0 or ERR_INVALID. */
 int stack_check_name(const char *name, struct errmsg *msg);
+/* Returns a valid name of a service or network for any text, in a. A dot becomes a dash, and a name
+ * that is too long ends with a hash. */
+const char *stack_fit_name(struct arena *a, const char *text);
+/* Returns path as an absolute path without "." and "..", in a. A relative path begins in folder. */
+const char *stack_path(struct arena *a, const char *folder, struct slice path);
+/* Returns 1 if path is the folder or lies in it. Both are results of stack_path. */
+int stack_is_within(const char *path, const char *folder);
 #endif

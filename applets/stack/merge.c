@@ -3,14 +3,20 @@
  * The rules are those of docker/cli cli/compose/loader/merge.go, by the key of a service: maps
  * merge, lists are appended, and some lists replace items with the same port, path or name. Only
  * healthcheck.test differs: docker appends the list, and the result is not a command.
+ *
+ * Compose's rules (compose-spec/compose-go, the package override) differ: a null changes nothing,
+ * networks and volumes merge, and merge_finish leaves the last of equal items.
  */
 #include <string.h>
 
 #include "applets/stack/private.h"
 
-enum merging { MERGE_NORMAL, MERGE_REPLACE, MERGE_APPEND, MERGE_PAIRS, MERGE_ITEMS };
+enum merging {
+	MERGE_NORMAL, MERGE_REPLACE, MERGE_APPEND, MERGE_PAIRS, MERGE_ITEMS, MERGE_HOSTS,
+	MERGE_BUILD,
+};
 
-static const struct {
+static const struct rule {
 	const char *key;
 	enum merging merging;
 	const char *member;	/* MERGE_ITEMS: what makes two items the same, in their long form */
@@ -24,6 +30,18 @@ static const struct {
 	{ "depends_on", MERGE_PAIRS, NULL }, { "label_file", MERGE_APPEND, NULL },
 	{ "ports", MERGE_ITEMS, "published" }, { "volumes", MERGE_ITEMS, "target" },
 	{ "secrets", MERGE_ITEMS, "source" }, { "configs", MERGE_ITEMS, "source" },
+	{ NULL, MERGE_NORMAL, NULL },
+}, compose_rules[] = {
+	{ "command", MERGE_REPLACE, NULL }, { "entrypoint", MERGE_REPLACE, NULL },
+	{ "test", MERGE_REPLACE, NULL },
+	{ "dns", MERGE_APPEND, NULL }, { "dns_search", MERGE_APPEND, NULL },
+	{ "env_file", MERGE_APPEND, NULL }, { "label_file", MERGE_APPEND, NULL },
+	{ "tmpfs", MERGE_APPEND, NULL }, { "extra_hosts", MERGE_HOSTS, NULL },
+	{ "environment", MERGE_PAIRS, NULL }, { "labels", MERGE_PAIRS, NULL },
+	{ "sysctls", MERGE_PAIRS, NULL }, { "annotations", MERGE_PAIRS, NULL },
+	{ "args", MERGE_PAIRS, NULL }, { "additional_contexts", MERGE_PAIRS, NULL },
+	{ "networks", MERGE_PAIRS, NULL }, { "depends_on", MERGE_PAIRS, NULL },
+	{ "build", MERGE_BUILD, NULL }, { "config", MERGE_ITEMS, "subnet" },
 	{ NULL, MERGE_NORMAL, NULL },
 };
 
@@ -96,6 +114,40 @@ static void make_yaml_map(struct yaml *node)
 	node->type = YAML_MAP;
 }
 
+/* Turns `build: PATH` into its long form. */
+static void make_build_map(struct loader *l, struct yaml *node)
+{
+	if (node->type != YAML_SCALAR || yaml_is_null(node))
+		return;
+	make_yaml_list(l, node);
+	node->type = YAML_MAP;
+	node->first->key = SLICE("context");
+}
+
+/* Turns a map of names to one or more addresses into a list of "name=address". */
+static void make_hosts_list(struct loader *l, struct yaml *node)
+{
+	struct yaml *host = node->first, **end = &node->first;
+
+	if (node->type != YAML_MAP)
+		return;
+	node->type = YAML_LIST;
+	node->first = NULL;
+	for (node->count = 0; host; host = host->next) {
+		make_yaml_list(l, host);
+		for (struct yaml *item = host->first; item; item = item->next) {
+			*end = arena_new(l->arena, sizeof(**end));
+			**end = (struct yaml){
+				.file = item->file, .line = item->line, .column = item->column,
+				.text = slice_of(arena_printf(l->arena, "%.*s=%.*s",
+					SLICE_ARGS(host->key), SLICE_ARGS(item->text))),
+			};
+			end = &(*end)->next;
+			node->count++;
+		}
+	}
+}
+
 /* Cuts off what follows the last c; all of it without a c. */
 static struct slice last_part(struct slice *rest, char c)
 {
@@ -160,25 +212,53 @@ static int has_other_driver(const struct yaml *a, const struct yaml *b)
 /* Merges two values of one key. Returns 1 if both are maps whose members must be merged next. */
 static int merge_value(struct loader *l, struct yaml *to, struct yaml *from, int has_rules)
 {
-	size_t i = 0;
+	const struct rule *rule = load_is_compose(l) ? compose_rules : rules;
 
-	while (rules[i].key && !(has_rules && slice_is(from->key, rules[i].key)))
-		i++;
-	if (rules[i].merging == MERGE_APPEND) {
+	while (rule->key && !(has_rules && slice_is(from->key, rule->key)))
+		rule++;
+	if (rule->merging == MERGE_APPEND) {
 		make_yaml_list(l, to);
 		make_yaml_list(l, from);
-	} else if (rules[i].merging == MERGE_PAIRS) {
+	} else if (rule->merging == MERGE_PAIRS) {
 		make_yaml_map(to);
 		make_yaml_map(from);
+	} else if (rule->merging == MERGE_HOSTS) {
+		make_hosts_list(l, to);
+		make_hosts_list(l, from);
+	} else if (rule->merging == MERGE_BUILD) {
+		make_build_map(l, to);
+		make_build_map(l, from);
 	}
+	if (load_is_compose(l) && yaml_is_null(from) && rule->merging != MERGE_REPLACE)
+		return 0;
 	if (to->type != from->type || to->type == YAML_SCALAR ||
-	    rules[i].merging == MERGE_REPLACE || has_other_driver(to, from))
+	    rule->merging == MERGE_REPLACE ||
+	    (has_other_driver(to, from) && (!load_is_compose(l) || slice_is(to->key, "logging"))))
 		replace_node(to, from);
 	else if (to->type == YAML_MAP)
 		return 1;
 	else
-		merge_items(to, from, rules[i].member ? rules[i].member : "");
+		merge_items(to, from, rule->member ? rule->member : "");
 	return 0;
+}
+
+/* Returns 1 if the keys of a map at this depth are the specification's, not the user's. */
+static int has_known_keys(const struct loader *l, const struct yaml *map, unsigned depth)
+{
+	return depth == 3 || (depth == 4 && (slice_is(map->key, "deploy") ||
+		slice_is(map->key, "healthcheck") || (load_is_compose(l) &&
+		(slice_is(map->key, "build") || slice_is(map->key, "ipam")))));
+}
+
+/* Returns 1 if a later file's member replaces the earlier one as a whole. */
+static int is_replaced_whole(const struct loader *l, const struct yaml *map, unsigned depth)
+{
+	static const char *pairs[] = { "environment", "labels", "args" };
+
+	if (!load_is_compose(l))	/* a network, volume, secret or config */
+		return depth == 2 && !slice_is(map->key, "services");
+	return depth > 3 &&
+		strings_have(&(struct strings){ pairs, 3 }, arena_str(l->arena, map->key));
 }
 
 void merge_files(struct loader *l, struct yaml *to, struct yaml *from)
@@ -204,11 +284,101 @@ void merge_files(struct loader *l, struct yaml *to, struct yaml *from)
 			append_node(level->to, node);
 		else if (node->merge == YAML_OVERRIDE)
 			replace_node(have, node);
-		else if (depth == 2 && !slice_is(level->to->key, "services"))
-			replace_node(have, node);	/* a network, volume, secret or config */
-		else if (merge_value(l, have, node, depth == 3 || (depth == 4 &&
-				(slice_is(level->to->key, "deploy") ||
-				 slice_is(level->to->key, "healthcheck")))))
+		else if (is_replaced_whole(l, level->to, depth))
+			replace_node(have, node);
+		else if (merge_value(l, have, node, has_known_keys(l, level->to, depth)))
 			levels[depth++] = (struct level){ have, node->first };
 	}
+}
+
+/* ---- Compose's last step ------------------------------------------------------- */
+
+static void remove_resets(struct yaml *root)
+{
+	struct yaml *parents[YAML_DEPTH_MAX + 2] = { root };
+	struct yaml **links[YAML_DEPTH_MAX + 2] = { &root->first };
+	unsigned depth = 1;
+
+	while (depth) {
+		struct yaml *node = *links[depth - 1];
+
+		if (!node) {
+			depth--;
+		} else if (node->merge == YAML_RESET) {
+			*links[depth - 1] = node->next;
+			parents[depth - 1]->count--;
+		} else {
+			links[depth - 1] = &node->next;
+			parents[depth] = node;
+			links[depth++] = &node->first;
+		}
+	}
+}
+
+/* Appends what makes two items of a service's list the same. */
+static void put_identity(const struct yaml *list, const struct yaml *item, struct buf *out)
+{
+	static const char *const port[] = { "host_ip", "published", "target", "protocol" };
+	const struct yaml *target = yaml_get(item, "target"), *source = yaml_get(item, "source");
+	struct slice text = target ? target->text : source ? source->text : item->text;
+
+	if (slice_is(list->key, "ports") && item->type == YAML_MAP) {
+		for (size_t i = 0; i < sizeof(port) / sizeof(*port); i++) {
+			target = yaml_get(item, port[i]);
+			buf_printf(out, "%.*s ", SLICE_SHOWN(target ? target->text : SLICE("")));
+		}
+		return;
+	}
+	if (slice_is(list->key, "volumes") || slice_is(list->key, "devices"))
+		text = item_identity(item, "target");
+	if (slice_is(list->key, "ports") && text.len > 4 &&
+	    slice_is(slice_skip(text, text.len - 4), "/tcp"))
+		text.len -= 4;
+	while (text.len > 1 && text.data[text.len - 1] == '/')
+		text.len--;
+	buf_add_slice(out, text);
+}
+
+/* Leaves one item of each identity: the last, at the place of the first. */
+static void remove_repeats(struct yaml *list)
+{
+	struct yaml **link = list && list->type == YAML_LIST ? &list->first : NULL;
+	struct map seen;
+	struct buf id;
+
+	map_init(&seen);
+	buf_init(&id, YAML_TEXT_MAX);
+	while (link && *link) {
+		struct yaml *item = *link, *first;
+
+		buf_reset(&id);
+		put_identity(list, item, &id);
+		first = id.len ? map_get(&seen, buf_slice(&id)) : NULL;
+		if (first) {
+			*link = item->next;
+			list->count--;
+			replace_node(first, item);
+		} else {
+			map_set(&seen, buf_slice(&id), item);
+			link = &item->next;
+		}
+	}
+	buf_done(&id);
+	map_done(&seen);
+}
+
+void merge_finish(struct yaml *root)
+{
+	static const char *const lists[] = {
+		"cap_add", "cap_drop", "configs", "devices", "dns", "dns_opt", "dns_search",
+		"expose", "extra_hosts", "links", "ports", "profiles", "secrets", "tmpfs",
+		"volumes",
+	};
+	const struct yaml *services;
+
+	remove_resets(root);
+	services = yaml_get(root, "services");
+	for (const struct yaml *s = services ? services->first : NULL; s; s = s->next)
+		for (size_t i = 0; i < sizeof(lists) / sizeof(*lists); i++)
+			remove_repeats(yaml_get(s, lists[i]));
 }

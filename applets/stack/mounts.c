@@ -56,6 +56,14 @@ static int load_volume(struct loader *l, const struct yaml *node)
 	};
 	if (!entry->name)
 		return ERR_INVALID;
+	if (!entry->external)
+		load_string(l, &l->stack->volumes, entry->name);
+	if (load_is_compose(l)) {
+		entry->labels = labels_with(l->arena, &entry->labels, STACK_PROJECT_LABEL,
+					    l->stack->name);
+		entry->labels = labels_with(l->arena, &entry->labels, STACK_VOLUME_LABEL,
+					    arena_str(l->arena, node->key));
+	}
 	map_set(&l->volume_specs, node->key, entry);
 	return 0;
 }
@@ -89,9 +97,15 @@ struct long_form {
 #define MOUNT(name_, load_, member) \
 	{ name_, load_, offsetof(struct mount_draft, member), KEY_LOAD }
 
+/* Only checks the value: note_bind reads it. */
+static int check_create_path(struct loader *l, const struct yaml *value, void *to)
+{
+	return value_bool(l, value, &(int){ to != NULL });
+}
+
 static const struct key bind_keys[] = {
 	MOUNT("propagation", value_text, propagation),
-	{ "create_host_path", NULL, 0, KEY_IGNORED },
+	{ "create_host_path", check_create_path, 0, KEY_IGNORED },
 	{ "recursive", NULL, 0, KEY_IGNORED },
 	{ "selinux", NULL, 0, KEY_IGNORED },
 	{ NULL },
@@ -222,6 +236,24 @@ static int use_volume(struct loader *l, const struct yaml *item, struct mount_dr
 	return 0;
 }
 
+/* Notes the bind that has just been added to mounts. written: its source in the file. */
+static void note_bind(struct loader *l, const struct yaml *item, const char *written,
+		      const struct list *mounts)
+{
+	struct stack_bind *b = load_item(l, &l->service->binds, sizeof(*b));
+	struct mount *m = LIST_AT(mounts, struct mount, mounts->count - 1);
+	const struct yaml *create = yaml_get(yaml_get(item, "bind"), "create_host_path");
+
+	m->source = files_path(l, "/", slice_of(m->source));
+	b->mount = mounts->count - 1;
+	b->place = load_place(l, item);
+	b->is_users = *written != '/' ||
+		(l->source->dir[1] && stack_is_within(m->source, l->source->dir));
+	b->may_create = item->type != YAML_MAP || yaml_get(item, "bind");
+	if (create)
+		(void)value_bool(l, create, &b->may_create);	/* it is checked */
+}
+
 static int finish_mount(struct loader *l, const struct yaml *item, struct mount_draft *d,
 			struct mount *m)
 {
@@ -247,6 +279,7 @@ int mounts_load(struct loader *l, const struct yaml *value, void *to)
 
 	for (const struct yaml *item = value->first; item && err == 0; item = item->next) {
 		struct mount_draft d = { .type = MOUNT_VOLUME };
+		const char *written;
 
 		if (item->type == YAML_MAP)
 			err = load_long_mount(l, item, &d);
@@ -255,8 +288,11 @@ int mounts_load(struct loader *l, const struct yaml *value, void *to)
 		else
 			err = load_fail(l, item,
 				"must be a text such as \"data:/data\", or a mapping");
+		written = d.source;
 		if (err == 0)
 			err = finish_mount(l, item, &d, load_item(l, to, sizeof(struct mount)));
+		if (err == 0 && d.type == MOUNT_BIND && written && load_is_compose(l))
+			note_bind(l, item, written, to);
 	}
 	return err;
 }

@@ -99,8 +99,10 @@ static int check_network_driver(struct loader *l, const struct yaml *node, struc
 		return 0;
 	load_enter(l, SLICE("driver"));
 	if (strcmp(d->driver, "bridge") == 0) {
-		load_warn(l, yaml_get(node, "driver"), "\"bridge\" is ignored: a stack's networks "
-			"are overlay networks");
+		/* To Compose's users it means what an overlay network does for a swarm. */
+		if (!load_is_compose(l) || d->options.count)
+			load_warn(l, yaml_get(node, "driver"), "\"bridge\" is ignored: a stack's "
+				"networks are overlay networks");
 		d->options = (struct labels){ NULL, 0 };
 		load_leave(l);
 		return 0;
@@ -109,6 +111,15 @@ static int check_network_driver(struct loader *l, const struct yaml *node, struc
 		"stack's networks are overlay networks", SLICE_SHOWN(slice_of(d->driver)));
 	load_leave(l);
 	return ERR_UNSUPPORTED;
+}
+
+/* Compose's networks have any name, and admit every container. */
+static void adapt_to_compose(struct loader *l, struct network_entry *entry)
+{
+	if (!load_is_compose(l) || entry->external)
+		return;
+	entry->spec.name = stack_fit_name(l->arena, entry->spec.name);
+	entry->spec.attachable = 1;
 }
 
 static int load_network(struct loader *l, const struct yaml *node)
@@ -131,8 +142,10 @@ static int load_network(struct loader *l, const struct yaml *node)
 	};
 	if (!entry->spec.name)
 		return ERR_INVALID;
+	adapt_to_compose(l, entry);
 	map_set(&l->network_specs, node->key, entry);
-	return 0;
+	return load_is_compose(l) && !entry->external ?
+		names_claim(l, node, "network", entry->spec.name) : 0;
 }
 
 int networks_load(struct loader *l, const struct yaml *node)
@@ -153,20 +166,18 @@ int networks_load(struct loader *l, const struct yaml *node)
 	return err;
 }
 
-/* Returns the network for services that do not name one. */
-static struct network_entry *default_network(struct loader *l)
+/* Adds a network that the file does not declare. */
+static struct network_entry *add_plain_network(struct loader *l, struct slice key)
 {
-	struct network_entry *entry = map_get(&l->network_specs, SLICE("default"));
+	struct network_entry *entry = arena_new(l->arena, sizeof(*entry));
 	struct labels none = { NULL, 0 };
 
-	if (entry)
-		return entry;
-	entry = arena_new(l->arena, sizeof(*entry));
 	entry->spec = (struct network_spec){
-		.name = load_scoped(l, SLICE("default")), .driver = "overlay",
+		.name = load_scoped(l, key), .driver = "overlay",
 		.labels = load_stack_labels(l, &none),
 	};
-	map_set(&l->network_specs, SLICE("default"), entry);
+	adapt_to_compose(l, entry);
+	map_set(&l->network_specs, key, entry);
 	return entry;
 }
 
@@ -206,10 +217,14 @@ static int attach_service(struct loader *l, const struct yaml *at, struct slice 
 	struct network_entry *entry = map_get(&l->network_specs, key);
 	int err = 0;
 
-	if (slice_is(key, "default"))
-		entry = default_network(l);
-	if (!entry)
+	if (!entry && load_check_key(l, &(struct yaml){ .key = key }) < 0)
 		return load_fail(l, at, "undefined network \"%.*s\"", SLICE_SHOWN(key));
+	if (!entry) {
+		entry = add_plain_network(l, key);
+		if (!slice_is(key, "default"))
+			load_warn(l, at, "network \"%.*s\" is not declared: it is created as %s",
+				SLICE_SHOWN(key), entry->spec.name);
+	}
 	entry->used = 1;
 	if (at && at->type == YAML_MAP) {
 		load_enter(l, key);

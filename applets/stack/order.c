@@ -1,12 +1,13 @@
 /* Loads `depends_on`. Docker's stacks ignore it, so a file that docker accepts must not fail here:
- * what cannot be followed causes a warning. */
+ * what cannot be followed causes a warning. In Compose's dialect it is an error, and `links` are
+ * dependencies, too. */
 #include "applets/stack/private.h"
 
 struct dependency {
 	int condition, required, restart;
 };
 
-enum { CONDITION_COMPLETED = 2 };
+enum { CONDITION_STARTED, CONDITION_HEALTHY, CONDITION_COMPLETED };
 
 static int load_condition_of(struct loader *l, const struct yaml *value, void *to)
 {
@@ -54,18 +55,29 @@ static void run_until_complete(struct loader *l, size_t index)
 	s->task_template.restart_policy->condition = RESTART_ON_FAILURE;
 }
 
-static int add_dependency(struct order *o, struct vertex *v, const struct yaml *at,
-			  struct slice name)
+static struct stack_service *details_of_vertex(const struct order *o, const struct vertex *v)
 {
-	struct dependency d = { .required = 1 };
+	return LIST_AT(&o->l->stack->details, struct stack_service, v - o->all);
+}
+
+/* d: what holds unless `at` is a mapping that says otherwise. */
+static int add_dependency(struct order *o, struct vertex *v, const struct yaml *at,
+			  struct slice name, struct dependency d)
+{
 	const struct vertex *other = map_get(&o->names, name);
 	int err = at->type == YAML_MAP ? load_map(o->l, at, dependency_keys, &d) : 0;
+	const char *scoped = names_service(o->l, name);
 
 	if (err < 0)
 		return err;
-	if (d.restart)
+	if (d.restart && !load_is_compose(o->l))
 		load_warn(o->l, at, "\"restart\" is ignored: tasks do not restart with the service "
-			  "that they depend on");
+			  "that they depend on; " LOAD_COMPOSE_UP " applies it");
+	if (!other && d.required && load_is_compose(o->l))
+		return load_fail(o->l, at, strings_have(&o->l->stack->inactive,
+							arena_str(o->l->arena, name)) ?
+			"service \"%.*s\" is not active: choose its --profile" :
+			"there is no service \"%.*s\"", SLICE_SHOWN(name));
 	if (!other && d.required)
 		load_warn(o->l, at, "there is no service \"%.*s\": starts without it",
 			  SLICE_SHOWN(name));
@@ -73,14 +85,22 @@ static int add_dependency(struct order *o, struct vertex *v, const struct yaml *
 		return 0;
 	if (d.condition == CONDITION_COMPLETED)
 		run_until_complete(o->l, (size_t)(other - o->all));
+	if (d.condition == CONDITION_STARTED)
+		load_string(o->l, &details_of_vertex(o, v)->started, scoped);
+	if (d.restart && load_is_compose(o->l))
+		load_string(o->l, &details_of_vertex(o, v)->restarts_with, scoped);
 	v->before[v->after.count] = (uint32_t)(other - o->all);
 	v->after.items[v->after.count++] = arena_printf(o->l->arena, "%s%s",
-		load_scoped(o->l, name), d.condition == CONDITION_COMPLETED ? ":completed" : "");
+		scoped, d.condition == CONDITION_COMPLETED ? ":completed" : "");
 	return load_spend(o->l, at, name.len);
 }
 
 static int load_dependencies(struct order *o, struct vertex *v, const struct yaml *node)
 {
+	const struct dependency usual = {
+		.condition = load_is_compose(o->l) ? CONDITION_STARTED : CONDITION_HEALTHY,
+		.required = 1,
+	};
 	int err = 0;
 
 	if (!node || yaml_is_null(node))
@@ -88,16 +108,53 @@ static int load_dependencies(struct order *o, struct vertex *v, const struct yam
 	if (node->type != YAML_MAP)
 		err = load_check_list(o->l, node);
 	v->at = node;
-	v->before = arena_array(o->l->arena, node->count + 1, sizeof(*v->before));
-	v->after.items = arena_array(o->l->arena, node->count + 1, sizeof(char *));
 	for (const struct yaml *child = node->first; child && err == 0; child = child->next)
 		err = add_dependency(o, v, child, node->type == YAML_MAP ? child->key :
-				     child->text);
+				     child->text, usual);
+	return err;
+}
+
+/* Loads "SERVICE" or "SERVICE:ALIAS". */
+static int load_link(struct order *o, struct vertex *v, const struct yaml *item)
+{
+	struct slice alias = item->text, name = slice_cut(&alias, ':');
+	const struct vertex *other = map_get(&o->names, name);
+	struct service_spec *specs = o->l->stack->services.items;
+
+	if (other && alias.len)
+		names_link(o->l, &specs[v - o->all], &specs[other - o->all],
+			   arena_str(o->l->arena, alias));
+	for (uint32_t i = 0; other && i < v->after.count; i++)
+		if (&o->all[v->before[i]] == other)
+			return 0;
+	v->at = v->at ? v->at : item;
+	return add_dependency(o, v, item, name, (struct dependency){ CONDITION_STARTED, 1, 1 });
+}
+
+static int load_vertex(struct order *o, struct vertex *v, const struct yaml *service)
+{
+	const struct yaml *on = yaml_get(service, "depends_on");
+	const struct yaml *links = load_is_compose(o->l) ? yaml_get(service, "links") : NULL;
+	size_t room = (on ? on->count : 0) + (links ? links->count : 0) + 1;
+	int err;
+
+	v->before = arena_array(o->l->arena, room, sizeof(*v->before));
+	v->after.items = arena_array(o->l->arena, room, sizeof(char *));
+	load_enter(o->l, SLICE("depends_on"));
+	err = load_dependencies(o, v, on);
+	load_leave(o->l);
+	if (err < 0 || !links)
+		return err;
+	load_enter(o->l, links->key);
+	err = load_check_list(o->l, links);
+	for (const struct yaml *item = links->first; item && err == 0; item = item->next)
+		err = load_link(o, v, item);
+	load_leave(o->l);
 	return err;
 }
 
 /* Removes dependencies that close a circle, from the vertex `from` on. stack: room for all. */
-static void open_circles(struct order *o, uint32_t from, uint32_t *stack)
+static int open_circles(struct order *o, uint32_t from, uint32_t *stack)
 {
 	uint32_t depth = 0;
 
@@ -111,6 +168,9 @@ static void open_circles(struct order *o, uint32_t from, uint32_t *stack)
 			continue;
 		}
 		other = &o->all[v->before[v->next]];
+		if (other->is_open && load_is_compose(o->l))
+			return load_fail(o->l, v->at, "%s and %s depend on each other",
+				details_of_vertex(o, v)->key, details_of_vertex(o, other)->key);
 		if (other->is_open) {
 			load_warn(o->l, v->at, "%s waits for this service: starts without it",
 				  v->after.items[v->next]);
@@ -123,6 +183,7 @@ static void open_circles(struct order *o, uint32_t from, uint32_t *stack)
 		if (other->next < other->after.count)
 			stack[depth++] = v->before[v->next - 1];
 	}
+	return 0;
 }
 
 int order_load(struct loader *l, const struct yaml *services)
@@ -138,13 +199,11 @@ int order_load(struct loader *l, const struct yaml *services)
 	i = 0;
 	for (const struct yaml *child = services->first; child && err == 0; child = child->next) {
 		load_enter(l, child->key);
-		load_enter(l, SLICE("depends_on"));
-		err = load_dependencies(&o, &o.all[i++], yaml_get(child, "depends_on"));
-		load_leave(l);
+		err = load_vertex(&o, &o.all[i++], child);
 		load_leave(l);
 	}
 	for (i = 0; i < o.count && err == 0; i++)
-		open_circles(&o, i, stack);
+		err = open_circles(&o, i, stack);
 	for (i = 0; i < o.count && err == 0; i++)
 		*(struct strings *)load_item(l, &l->stack->after, sizeof(struct strings)) =
 			o.all[i].after;

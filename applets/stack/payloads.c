@@ -63,7 +63,7 @@ static int read_payload(struct loader *l, const struct yaml *node, enum payload_
 		err = files_read(l, node, d->file, &bytes);
 	if (err == 0 && bytes.failed)
 		err = load_error(l, ERR_LIMIT, node, "has more than %zu bytes", max);
-	else if (err == 0 && bytes.len == 0)
+	else if (err == 0 && bytes.len == 0 && !load_is_compose(l))
 		err = load_fail(l, node, "%s is empty", from ? from : "content");
 	base64_encode(buf_slice(&bytes), &text);
 	*data = load_copy(l, node, buf_slice(&text));
@@ -74,12 +74,19 @@ static int read_payload(struct loader *l, const struct yaml *node, enum payload_
 	return err == 0 && !*data ? ERR_LIMIT : err;
 }
 
-static int load_payload(struct loader *l, const struct yaml *node, enum payload_kind kind)
+static void set_templating(struct loader *l, struct payload_spec *spec, const char *driver)
 {
-	struct payload_entry *entry = arena_new(l->arena, sizeof(*entry));
+	spec->templating = arena_new(l->arena, sizeof(*spec->templating));
+	spec->templating->name = driver;
+}
+
+static int load_payload(struct loader *l, const struct yaml *node, enum payload_kind kind,
+			struct payload_entry *entry)
+{
 	struct payload_draft d = { .name = NULL };
 	int err = load_map(l, node, payload_keys, &d);
 
+	entry->unread = NULL;
 	if (err < 0)
 		return err;
 	entry->external = d.external.set;
@@ -87,11 +94,8 @@ static int load_payload(struct loader *l, const struct yaml *node, enum payload_
 	entry->spec.labels = load_stack_labels(l, &d.labels);
 	if (!entry->spec.name)
 		return ERR_INVALID;
-	if (d.template_driver) {
-		entry->spec.templating = arena_new(l->arena, sizeof(*entry->spec.templating));
-		entry->spec.templating->name = d.template_driver;
-	}
-	map_set(&l->payload_specs[kind], node->key, entry);
+	if (d.template_driver)
+		set_templating(l, &entry->spec, d.template_driver);
 	if (d.external.set)
 		return 0;
 	if (d.content && kind == PAYLOAD_SECRET)
@@ -101,7 +105,12 @@ static int load_payload(struct loader *l, const struct yaml *node, enum payload_
 		return load_fail(l, node, "a %s needs one of \"file\", \"environment\"%s and "
 				 "\"external\"", nouns[kind],
 				 kind == PAYLOAD_CONFIG ? ", \"content\"" : "");
-	return read_payload(l, node, kind, &d, &entry->spec.data);
+	err = read_payload(l, node, kind, &d, &entry->spec.data);
+	if (err == 0 && !*entry->spec.data) {
+		entry->spec.data = STACK_EMPTY_TEMPLATE;
+		set_templating(l, &entry->spec, "golang");
+	}
+	return err;
 }
 
 static int load_payloads(struct loader *l, const struct yaml *node, enum payload_kind kind)
@@ -113,10 +122,14 @@ static int load_payloads(struct loader *l, const struct yaml *node, enum payload
 	if (node->type != YAML_MAP)
 		return load_fail(l, node, "must be a mapping");
 	for (const struct yaml *child = node->first; child && err == 0; child = child->next) {
+		struct payload_entry *entry = arena_new(l->arena, sizeof(*entry));
+
+		entry->unread = child;
+		map_set(&l->payload_specs[kind], child->key, entry);
 		err = load_check_key(l, child);
 		load_enter(l, child->key);
-		if (err == 0)
-			err = load_payload(l, child, kind);
+		if (err == 0 && !load_is_compose(l))
+			err = load_payload(l, child, kind, entry);
 		load_leave(l);
 	}
 	return err;
@@ -139,9 +152,11 @@ void payloads_finish(struct loader *l)
 
 		for (struct map_entry *e = map_first(all); e; e = map_next(e)) {
 			const struct payload_entry *entry = e->value;
-			struct stack_payload *to = load_item(l, &l->stack->payloads[kind],
-							     sizeof(*to));
+			struct stack_payload *to;
 
+			if (entry->unread)
+				continue;
+			to = load_item(l, &l->stack->payloads[kind], sizeof(*to));
 			*to = (struct stack_payload){ entry->spec, entry->external };
 		}
 	}
@@ -170,7 +185,7 @@ static int attach_payload(struct loader *l, const struct yaml *item, enum payloa
 			  struct list *to)
 {
 	struct reference_draft d = { .mode = -1 };
-	const struct payload_entry *entry;
+	struct payload_entry *entry;
 	int err = item->type == YAML_MAP ? load_map(l, item, reference_keys, &d) :
 		value_text(l, item, (void *)&d.source);
 
@@ -182,6 +197,9 @@ static int attach_payload(struct loader *l, const struct yaml *item, enum payloa
 	if (!entry)
 		return load_fail(l, item, "undefined %s \"%.*s\"", nouns[kind],
 			SLICE_SHOWN(slice_of(d.source)));
+	err = entry->unread ? load_payload(l, entry->unread, kind, entry) : 0;
+	if (err < 0)
+		return err;
 	*(struct payload_reference *)load_item(l, to, sizeof(struct payload_reference)) =
 		payload_reference_new(l->arena, entry->spec.name, d.target ? d.target : d.source,
 				      d.uid, d.gid, d.mode);

@@ -297,6 +297,7 @@ static void keep_image(struct task_spec *t, const struct service_spec *want,
 
 	if (!before || !stored->container_spec || !stored->container_spec->image ||
 	    strchr(t->container_spec->image, '@') ||
+	    settings_of_container(t->container_spec).pushed_image ||
 	    strcmp(before, labels_get(&want->labels, STACK_IMAGE_LABEL)) != 0)
 		return;
 	t->container_spec->image = stored->container_spec->image;
@@ -326,15 +327,17 @@ const struct json *plan_find_listed(const struct json *list, const char *id)
 }
 
 /* Returns the query that names the services to wait for. */
-static const char *start_order_query(struct planner *p, const struct strings *after)
+static const char *start_order_query(struct planner *p, const struct plan_step *step)
 {
 	struct buf out;
 	const char *query;
 
 	buf_init(&out, STACK_TEXT_MAX);
 	buf_add_str(&out, "after=");
-	for (uint32_t k = 0; k < after->count; k++)
-		buf_printf(&out, "%s%s", k ? "," : "", after->items[k]);
+	for (uint32_t k = 0; k < step->after.count; k++)
+		buf_printf(&out, "%s%s", k ? "," : "", step->after.items[k]);
+	for (uint32_t k = 0; k < step->started.count; k++)
+		buf_printf(&out, "%s%s", k ? "," : "&started=", step->started.items[k]);
 	query = arena_str(p->arena, buf_slice(&out));
 	buf_done(&out);
 	return query;
@@ -352,10 +355,11 @@ static struct plan_step *update_service(struct planner *p, const struct service_
 
 	spec.task_template.container_spec = &container;
 	spec.task_template.placement = &placement;
-	spec.task_template.force_update = s->spec.task_template.force_update;
+	spec.task_template.force_update += s->spec.task_template.force_update;
 	keep_image(&spec.task_template, want, s);
 	ports_open_addresses(p->arena, s->spec.endpoint_spec, &spec.endpoint_spec);
-	if (pushed && strcmp(container.image, old->image) == 0)
+	if (pushed && strcmp(container.image, old->image) == 0 &&
+	    !settings_of_container(&container).pushed_image)
 		container.labels = labels_with(p->arena, &container.labels, PUSHED_LABEL, pushed);
 	step = add_step(p, arena_printf(p->arena, "/services/%s/update?version=%llu", s->meta.id,
 					(unsigned long long)s->meta.version),
@@ -386,7 +390,8 @@ int plan_deploy(struct arena *a, const struct stack *stack, int prune,
 	/* Before others are created, which may take their ports. */
 	for (size_t i = 0; i < p.count && prune; i++)
 		if (is_ours(&p, &p.services[i].spec.labels) &&
-		    !find_wanted(stack, p.services[i].spec.name))
+		    !find_wanted(stack, p.services[i].spec.name) &&
+		    !strings_have(&stack->spared, p.services[i].spec.name))
 			remove_service(&p, &p.services[i]);
 	create_networks(&p, stack, state->networks);
 	for (uint32_t i = 0; i < stack->services.count; i++) {
@@ -402,8 +407,9 @@ int plan_deploy(struct arena *a, const struct stack *stack, int prune,
 			step->service = want->name;
 		}
 		step->after = *LIST_AT(&stack->after, struct strings, i);
+		step->started = LIST_AT(&stack->details, struct stack_service, i)->started;
 		step->path = arena_printf(a, "%s%c%s", step->path, s ? '&' : '?',
-					  start_order_query(&p, &step->after));
+					  start_order_query(&p, step));
 	}
 	return 0;
 }

@@ -11,6 +11,7 @@ struct plan_step {
 	const char *about;	/* precedes errors: "network S_n" */
 	const char *service;	/* name of the service that it creates or updates; else NULL */
 	struct strings after;	/* that service's start order (struct service) */
+	struct strings started;	/* and its start_only */
 	const struct json *before;	/* the object that it updates; else NULL */
 	const struct payload_spec *payload;	/* the secret or config that it sends; else NULL */
 	enum payload_kind kind;	/* of `payload` */
@@ -31,7 +32,8 @@ struct plan_state {
 
 /*
  * Plans a deploy. prune: also remove the stack's services that are not in the file. An update
- * keeps ForceUpdate. It also keeps the image's digest and platforms if the file still names the
+ * adds the spec's ForceUpdate to the stored one.
+ * It also keeps the image's digest and platforms if the file still names the
  * same image, and its digest was not resolved again. 0, or an error with msg: a required object
  * does not exist (ERR_NOT_FOUND), another owner has the name (ERR_EXISTS), an invalid answer
  * (ERR_INVALID). The manager checks the rest.

@@ -23,6 +23,9 @@ struct loader {
 	struct map volume_specs;	/* key in the file -> struct volume_entry */
 	struct map payload_specs[PAYLOAD_KINDS];	/* key -> struct payload_entry */
 	struct map published;	/* "8080/tcp" -> name of the service that publishes it */
+	struct map names;	/* for names_claim */
+	struct stack_service *service;	/* the details of the service being loaded */
+	const struct map *own_environment;	/* while its env files are read; else NULL */
 };
 
 struct network_entry {
@@ -33,6 +36,8 @@ struct network_entry {
 struct payload_entry {
 	struct payload_spec spec;	/* spec.name: the name in the API */
 	int external;
+	/* Compose reads only what a service uses. Until then: the mapping, else NULL. */
+	const struct yaml *unread;
 };
 
 struct volume_entry {
@@ -42,7 +47,8 @@ struct volume_entry {
 	struct labels labels, options;
 };
 
-/* How to handle a key. All but KEY_LOAD cause a warning or an error. */
+/* How a stack handles a key. All but KEY_LOAD cause a warning. Compose's dialect loads every key
+ * whose row has a function, and a stack's warning then names `compose up`. */
 enum key_support {
 	KEY_LOAD,
 	KEY_IGNORED,	/* ignored, like in Docker's stacks */
@@ -71,6 +77,14 @@ int load_error(struct loader *l, int err, const struct yaml *at, const char *for
 int load_placed(struct loader *l, int err, const struct yaml *at);
 void load_warn(struct loader *l, const struct yaml *at, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
+
+/* Returns "FILE:LINE:COLUMN: path". */
+const char *load_place(struct loader *l, const struct yaml *at);
+/* Adds a warning that has its place already. */
+void load_add_warning(struct loader *l, const char *text);
+int load_is_compose(const struct loader *l);
+/* Ends a message of the stack's dialect. */
+#define LOAD_COMPOSE_UP "'swarmbox compose up'"
 
 void load_enter(struct loader *l, struct slice key);
 void load_leave(struct loader *l);
@@ -131,6 +145,8 @@ int load_file(struct loader *l, const struct stack_source *source, struct yaml *
 
 /* Returns path as an absolute path without "." and "..". A relative path begins in folder. */
 const char *files_path(struct loader *l, const char *folder, struct slice path);
+/* Returns 1 if a build's context is a URL. */
+int files_is_remote(struct slice context);
 /* Appends a file's content, which counts against STACK_TEXT_MAX. 0, or an error of source->read. */
 int files_read(struct loader *l, const struct yaml *at, const char *path, struct buf *out);
 /* Makes the scalar at l->path absolute if it is a path relative to l->folder. 0 or ERR_LIMIT. */
@@ -152,10 +168,29 @@ int extend_services(struct loader *l, struct yaml *root);
 
 /* Merges the tree of a later file into that of the first one, as docker does; both are maps. */
 void merge_files(struct loader *l, struct yaml *to, struct yaml *from);
+/* For Compose's dialect: removes what is left of `!reset`, and the items of a service's lists that
+ * a later item replaces. */
+void merge_finish(struct yaml *root);
 /* Removes a child from a map or list. node may be NULL. */
 void merge_remove(struct yaml *from, const struct yaml *node);
 
+/* ---- names.c ---- */
+
+/* Returns the name in the API of the service with this key. */
+const char *names_service(struct loader *l, struct slice key);
+/* Refuses a name that another key has, too. kind: "name". 0 or an error. */
+int names_claim(struct loader *l, const struct yaml *at, const char *kind, const char *name);
+/* Adds an alias, which may be NULL, in each network (struct network_target). */
+void names_add_alias(struct loader *l, struct list *targets, const char *alias);
+/* Gives `to` an alias in the networks that it shares with `from`. */
+void names_link(struct loader *l, const struct service_spec *from, struct service_spec *to,
+		const char *alias);
+
 /* ---- the sections of a file ---- */
+
+int build_load(struct loader *l, const struct yaml *value, void *to);	/* struct stack_build * */
+int build_load_pull_policy(struct loader *l, const struct yaml *value, void *to);	/* int */
+int services_load_hosts(struct loader *l, const struct yaml *node, void *to);	/* struct strings */
 
 /* `external:` of a network or volume: true, false, or a mapping with a name. */
 struct external {
@@ -187,7 +222,7 @@ int volumes_load(struct loader *l, const struct yaml *node);
 int mounts_load(struct loader *l, const struct yaml *value, void *to);	/* struct list */
 int ports_load(struct loader *l, const struct yaml *value, void *to);	/* struct list */
 int services_load(struct loader *l, const struct yaml *node);
-/* Reads `depends_on` of all services. */
+/* Reads `depends_on` and `links` of all services. */
 int order_load(struct loader *l, const struct yaml *services);
 
 /* A service's `deploy:` section. */

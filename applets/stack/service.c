@@ -24,7 +24,9 @@ struct draft {
 	struct driver_config *logging;
 	struct dns_config dns;
 	const struct yaml *networks, *environment, *env_file, *restart, *extra_hosts,
-		*secrets, *configs, *depends_on, *profiles, *labels, *label_file;
+		*secrets, *configs, *depends_on, *profiles, *labels, *label_file, *links, *expose;
+	const char *container_name;
+	struct stack_service details;
 	/* Compose's short forms for members of `deploy`, which win: */
 	struct resource_limits limits, reservations;
 	uint64_t *scale;
@@ -138,6 +140,8 @@ static int load_ulimits(struct loader *l, const struct yaml *value, void *to)
 
 #define KEY(name_, load_, member) \
 	{ name_, load_, offsetof(struct draft, member), KEY_LOAD }
+#define COMPOSE(name_, load_, member) \
+	{ name_, load_, offsetof(struct draft, member), KEY_IGNORED }
 #define IGNORED(name_) { name_, NULL, 0, KEY_IGNORED }
 
 static const struct key service_keys[] = {
@@ -185,12 +189,17 @@ static const struct key service_keys[] = {
 	KEY("pids_limit", value_integer, limits.pids),
 	KEY("scale", value_count_opt, scale),
 	{ "credential_spec", NULL, 0, KEY_NOT_YET },
-	{ "container_name", NULL, 0, KEY_DEPRECATED },
-	{ "expose", NULL, 0, KEY_DEPRECATED },
-	IGNORED("annotations attach blkio_config build cgroup cgroup_parent cgroupns_mode develop "
-		"device_cgroup_rules devices domainname external_links gpus ipc links mac_address "
+	{ "container_name", value_text, offsetof(struct draft, container_name), KEY_DEPRECATED },
+	/* All ports of a task are open in its networks. */
+	{ "expose", value_node, offsetof(struct draft, expose), KEY_DEPRECATED },
+	COMPOSE("attach", value_bool_opt, details.is_attached),
+	COMPOSE("build", build_load, details.build),
+	COMPOSE("links", value_node, links),		/* for order.c */
+	COMPOSE("pull_policy", build_load_pull_policy, details.pull),
+	IGNORED("annotations blkio_config cgroup cgroup_parent cgroupns_mode develop "
+		"device_cgroup_rules devices domainname external_links gpus ipc mac_address "
 		"mem_swappiness memswap_limit models network_mode oom_kill_disable pid platform "
-		"post_start pre_stop privileged provider pull_policy pull_refresh_after runtime "
+		"post_start pre_stop privileged provider pull_refresh_after runtime "
 		"security_opt shm_size storage_opt tmpfs use_api_socket userns_mode uts "
 		"volume_driver volumes_from cpu_count cpu_percent cpu_period cpu_quota "
 		"cpu_rt_period cpu_rt_runtime cpu_shares cpuset"),
@@ -218,16 +227,49 @@ static void write_env(struct loader *l, struct map *m, struct strings *out)
 static int load_pairs_over(struct loader *l, const struct yaml *files, const struct yaml *pairs,
 			   struct map *m)
 {
-	int err;
+	struct map own;
+	int err = 0;
 
 	map_init(m);
-	err = files_load_pairs(l, files, m);
-	if (err == 0 && !yaml_is_null(pairs)) {
+	map_init(&own);
+	if (!yaml_is_null(pairs)) {
 		load_enter(l, pairs->key);
-		err = value_pairs(l, pairs, m);
+		err = value_pairs(l, pairs, &own);
 		load_leave(l);
 	}
+	l->own_environment = &own;
+	if (err == 0)
+		err = files_load_pairs(l, files, m);
+	l->own_environment = NULL;
+	for (struct map_entry *e = map_first(&own); e; e = map_next(e))
+		map_set(m, e->key, e->value);
+	map_done(&own);
 	return err;
+}
+
+/* Returns the variables as templates that give them unchanged: Compose has no templates. */
+static struct strings escape_templates(struct loader *l, const struct strings *env)
+{
+	struct strings all = { NULL, 0 };
+	struct buf out;
+
+	buf_init(&out, 4 * (size_t)STACK_TEXT_MAX);
+	for (uint32_t i = 0; i < env->count; i++) {
+		const char *text = env->items[i];
+
+		buf_reset(&out);
+		while (strstr(text, "{{")) {
+			size_t n = (size_t)(strstr(text, "{{") - text);
+
+			buf_add(&out, text, n);
+			buf_add_str(&out, "{{\"{{\"}}");
+			text += n + 2;
+		}
+		buf_add_str(&out, text);
+		load_string(l, &all, arena_str(l->arena, buf_slice(&out)));
+	}
+	buf_done(&out);
+	return all;
 }
 
 static int load_env_and_labels(struct loader *l, struct draft *d)
@@ -280,8 +322,9 @@ static int add_named_hosts(struct loader *l, const struct yaml *node, struct str
 	return err;
 }
 
-static int load_hosts(struct loader *l, const struct yaml *node, struct strings *out)
+int services_load_hosts(struct loader *l, const struct yaml *node, void *to)
 {
+	struct strings *out = to;
 	int err;
 
 	if (node->type == YAML_MAP)
@@ -300,19 +343,32 @@ static int load_hosts(struct loader *l, const struct yaml *node, struct strings 
 /* Docker's client always sends these, so stacks deployed by either client are equal. */
 #define PRIVILEGES "{\"CredentialSpec\":null,\"SELinuxContext\":null,\"NoNewPrivileges\":false}"
 
+static const char *built_image_name(struct loader *l, struct slice key)
+{
+	char *name = arena_printf(l->arena, "%s-%.*s", l->stack->name, SLICE_ARGS(key));
+
+	for (char *c = name; *c; c++)
+		*c = ascii_lower(*c);
+	return name;
+}
+
 static int finish_container(struct loader *l, const struct yaml *node, struct draft *d)
 {
 	int err;
 
+	d->details.has_own_image = d->c.image && *d->c.image;
+	if (!d->details.has_own_image && d->details.build)
+		d->c.image = built_image_name(l, node->key);
 	if (!d->c.image || !*d->c.image)
-		return load_fail(l, node, "an image is required: stacks do not build images");
+		return load_fail(l, node, load_is_compose(l) ? "needs \"image\" or \"build\"" :
+				 "an image is required: stacks do not build images");
 	if (!reference_is_valid(slice_of(d->c.image)))
 		return load_fail(l, yaml_get(node, "image"), "image \"%s\" is not a valid name",
 				 d->c.image);
 	err = load_env_and_labels(l, d);
 	if (err == 0 && d->extra_hosts) {
 		load_enter(l, SLICE("extra_hosts"));
-		err = load_hosts(l, d->extra_hosts, &d->c.hosts);
+		err = services_load_hosts(l, d->extra_hosts, &d->c.hosts);
 		load_leave(l);
 	}
 	if (err == 0)
@@ -414,6 +470,33 @@ static int check_name(struct loader *l, const struct yaml *node, const char *sco
 		"and _ between them", SLICE_SHOWN(node->key));
 }
 
+/* Adds what Compose gives a container, and a stack does not. */
+static int finish_for_compose(struct loader *l, const struct yaml *node, struct draft *d,
+			      struct service_spec *spec)
+{
+	struct task_spec *task = &spec->task_template;
+
+	spec->labels = labels_with(l->arena, &spec->labels, STACK_PROJECT_LABEL, l->stack->name);
+	spec->labels = labels_with(l->arena, &spec->labels, STACK_SERVICE_LABEL, d->details.key);
+	d->details.is_placed = task->placement->constraints.count > 0;
+	d->details.env = d->c.env;
+	d->c.env = escape_templates(l, &d->c.env);
+	/* The engine takes an empty word for no entrypoint, and no word for the image's. */
+	if (!d->c.command.count && !yaml_is_null(yaml_get(node, "entrypoint")))
+		d->c.command = strings_with(l->arena, &d->c.command, "");
+	if (!task->restart_policy) {
+		task->restart_policy = arena_new(l->arena, sizeof(*task->restart_policy));
+		task->restart_policy->condition = RESTART_NONE;
+	}
+	names_add_alias(l, &task->networks, d->container_name ? d->container_name :
+			arena_printf(l->arena, "%s-%s-1", l->stack->name, d->details.key));
+	if (d->c.hostname && !strstr(d->c.hostname, "{{"))
+		names_add_alias(l, &task->networks, d->c.hostname);
+	if (d->container_name && names_claim(l, node, "container_name", d->container_name) < 0)
+		return ERR_INVALID;
+	return names_claim(l, node, "name", spec->name);
+}
+
 static int load_service(struct loader *l, const struct yaml *node)
 {
 	struct draft *d = arena_new(l->arena, sizeof(*d));
@@ -423,7 +506,10 @@ static int load_service(struct loader *l, const struct yaml *node)
 
 	if (err < 0)
 		return err;
-	spec->name = load_scoped(l, node->key);
+	spec->name = names_service(l, node->key);
+	d->details.key = arena_str(l->arena, node->key);
+	d->details.place = load_place(l, node);
+	l->service = &d->details;
 	err = check_name(l, node, spec->name);
 	if (err == 0 && yaml_is_null(node))
 		err = load_fail(l, node, "must be a mapping");
@@ -445,6 +531,9 @@ static int load_service(struct loader *l, const struct yaml *node)
 	load_enter(l, SLICE("networks"));
 	err = networks_attach(l, d->networks, node->key, &spec->task_template.networks);
 	load_leave(l);
+	if (err == 0 && load_is_compose(l))
+		err = finish_for_compose(l, node, d, spec);
+	*(struct stack_service *)load_item(l, &l->stack->details, sizeof(d->details)) = d->details;
 	return err;
 }
 
@@ -455,7 +544,8 @@ int services_load(struct loader *l, const struct yaml *node)
 	if (node->type != YAML_MAP)
 		return load_fail(l, node, "must be a mapping");
 	if (node->count == 0)
-		return load_fail(l, node, "there are no services");
+		return load_fail(l, node, l->stack->inactive.count && load_is_compose(l) ?
+			"no service is active: choose a --profile" : "there are no services");
 	if (node->count > MODEL_LIST_MAX)
 		return load_error(l, ERR_LIMIT, node, "has more than %d services", MODEL_LIST_MAX);
 	l->stack->services.items = arena_array(l->arena, node->count, sizeof(struct service_spec));

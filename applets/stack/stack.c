@@ -13,6 +13,7 @@
 #include "applets/cli/task_table.h"
 #include "base/map.h"
 #include "codec/yaml.h"
+#include "docker/docker.h"
 #include "model/service.h"
 
 /* ?filters={"scope":["swarm"]}: the engine's own networks do not matter. */
@@ -20,7 +21,7 @@
 
 /* ---- steps --------------------------------------------------------------------- */
 
-static int get_state(struct cli *cli, struct plan_state *s, struct errmsg *msg)
+int stack_get_state(struct cli *cli, struct plan_state *s, struct errmsg *msg)
 {
 	int err = cli_get(cli, cli->arena, "/services", &s->services, msg);
 
@@ -183,14 +184,14 @@ static int resolve_stack(struct cli *cli, const struct stack *stack, const struc
 }
 
 /* Plans what the stack needs. 0, or -1 with the exit status. */
-static int plan_stack(struct cli *cli, const struct stack *stack, struct plan_state *state,
-		      struct plan *plan, int *status)
+static int plan_stack(struct cli *cli, const struct stack *stack, const struct stack_deploy *how,
+		      struct plan_state *state, struct plan *plan, int *status)
 {
-	const struct deploy_options *o = cli->options;
 	struct errmsg msg = { { 0 } };
 
-	if (get_state(cli, state, &msg) < 0 || resolve_stack(cli, stack, state, &msg) < 0 ||
-	    plan_deploy(cli->arena, stack, o->prune == OPTION_YES, state, plan, &msg) < 0) {
+	if (stack_get_state(cli, state, &msg) < 0 ||
+	    (how->prepare && how->prepare(cli, stack, state, &msg) < 0) ||
+	    plan_deploy(cli->arena, stack, how->prunes, state, plan, &msg) < 0) {
 		*status = cli_failed(cli, &msg);
 		return -1;
 	}
@@ -201,8 +202,8 @@ static int plan_stack(struct cli *cli, const struct stack *stack, struct plan_st
 }
 
 /* Adds the user's credentials for each service's image to its request. */
-static int add_logins(struct cli *cli, const struct stack *stack, struct plan *plan,
-		      struct errmsg *msg)
+static int add_logins(struct cli *cli, const struct stack *stack, const struct stack_deploy *how,
+		      struct plan *plan, struct errmsg *msg)
 {
 	for (uint32_t i = 0; i < plan->steps.count; i++) {
 		struct plan_step *step = LIST_AT(&plan->steps, struct plan_step, i);
@@ -214,8 +215,8 @@ static int add_logins(struct cli *cli, const struct stack *stack, struct plan *p
 
 			if (strcmp(s->name, step->service) != 0)
 				continue;
-			if (registry_auth_query(cli, s->task_template.container_spec->image,
-						&query, msg) < 0)
+			if (how->login(cli, s->task_template.container_spec->image, &query,
+				       msg) < 0)
 				return ERR_INVALID;
 			/* The path has a query already (plan.c). */
 			if (*query)
@@ -225,15 +226,13 @@ static int add_logins(struct cli *cli, const struct stack *stack, struct plan *p
 	return 0;
 }
 
-/* Removes what only earlier files of the stack had. What is still in use remains until the next
- * deploy. */
-static int prune_stack(struct cli *cli, const struct stack *stack)
+int stack_prune(struct cli *cli, const struct stack *stack)
 {
 	struct errmsg msg = { { 0 } };
 	struct plan_state state;
 	struct plan plan;
 
-	if (get_state(cli, &state, &msg) < 0 ||
+	if (stack_get_state(cli, &state, &msg) < 0 ||
 	    plan_prune(cli->arena, stack, &state, &plan, &msg) < 0)
 		return cli_failed(cli, &msg);
 	for (uint32_t i = 0; i < plan.steps.count; i++) {
@@ -245,32 +244,49 @@ static int prune_stack(struct cli *cli, const struct stack *stack)
 	return 0;
 }
 
+int stack_deploy(struct cli *cli, const struct stack *stack, const struct stack_deploy *how,
+		 struct plan *plan)
+{
+	struct errmsg msg = { { 0 } };
+	struct plan_state state;
+	int status, err = ERR_STALE;
+
+	for (int i = 0; i < CLI_STALE_TRIES && is_outdated(err); i++) {
+		if (plan_stack(cli, stack, how, &state, plan, &status) < 0)
+			return status;
+		if (how->login && add_logins(cli, stack, how, plan, &msg) < 0)
+			return cli_failed(cli, &msg);
+		err = plan->steps.count ? send_plan(cli, plan, &msg) : 0;
+	}
+	return err < 0 ? cli_failed(cli, &msg) : 0;
+}
+
+static struct stack_deploy deploy_of_options(const struct deploy_options *o)
+{
+	return (struct stack_deploy){
+		.prunes = o->prune == OPTION_YES, .prepare = resolve_stack,
+		.login = o->with_registry_auth == OPTION_YES ? registry_auth_query : NULL,
+	};
+}
+
 static int deploy_stack(struct cli *cli)
 {
 	const struct deploy_options *o = cli->options;
-	struct errmsg msg = { { 0 } };
-	struct plan_state state;
+	const struct stack_deploy how = deploy_of_options(o);
 	struct stack stack;
 	struct plan plan;
-	int status, err = ERR_STALE;
+	int status;
 
 	if (load_stack(cli, cli->args[0], &stack, &status) < 0)
 		return status;
-	for (int i = 0; i < CLI_STALE_TRIES && is_outdated(err); i++) {
-		if (plan_stack(cli, &stack, &state, &plan, &status) < 0)
-			return status;
-		if (o->with_registry_auth == OPTION_YES &&
-		    add_logins(cli, &stack, &plan, &msg) < 0)
-			return cli_failed(cli, &msg);
-		err = send_plan(cli, &plan, &msg);
-	}
-	if (err < 0)
-		return cli_failed(cli, &msg);
+	status = stack_deploy(cli, &stack, &how, &plan);
+	if (status != 0)
+		return status;
 	status = o->detach == OPTION_YES ? 0 :
 		wait_for_services(cli, &plan, o->quiet == OPTION_YES);
 	/* An update that still runs may return to the earlier secrets and networks. */
 	return status == 0 && o->prune == OPTION_YES && o->detach != OPTION_YES ?
-		prune_stack(cli, &stack) : status;
+		stack_prune(cli, &stack) : status;
 }
 
 /* Exit status 2 says that a deploy would change something, like diff's 1. */
@@ -278,6 +294,7 @@ static int diff_stack(struct cli *cli)
 {
 	enum { DIFFERS = 2 };
 	const struct deploy_options *o = cli->options;
+	const struct stack_deploy how = deploy_of_options(o);
 	struct errmsg msg = { { 0 } };
 	struct plan_state state;
 	struct stack stack;
@@ -286,7 +303,7 @@ static int diff_stack(struct cli *cli)
 	int status;
 
 	if (load_stack(cli, cli->args[0], &stack, &status) < 0 ||
-	    plan_stack(cli, &stack, &state, &plan, &status) < 0)
+	    plan_stack(cli, &stack, &how, &state, &plan, &status) < 0)
 		return status;
 	if (send_comparisons(cli, &plan, &msg) < 0)
 		return cli_failed(cli, &msg);
@@ -346,18 +363,25 @@ static size_t count_tasks(const struct json *tasks, const struct strings *servic
 	return n;
 }
 
-/* Returns the number of the stack's containers on this host, including ended ones; 0 if the engine
- * does not answer. */
-static size_t count_containers(struct cli *cli, struct arena *a, const char *stack)
+/* Returns the number of the services' containers on this host, including ended ones; 0 if the
+ * engine does not answer. */
+static size_t count_containers(struct cli *cli, struct arena *a, const char *stack,
+			       const struct strings *services)
 {
 	const char *filters = arena_printf(a, "{\"label\":[\"" STACK_LABEL "=%s\"]}", stack);
 	const struct json *list = NULL;
 	struct errmsg ignored = { { 0 } };
+	size_t n = 0;
 
 	if (cli_get(cli, a, cli_path(a, "/containers/json?all=1&filters=%s", filters), &list,
 		    &ignored) < 0)
 		return 0;
-	return json_count(list);
+	for (const struct json *e = json_first(list); e; e = json_next(e)) {
+		const char *id = json_text(a, json_get(e, "Labels"), LABEL_SERVICE_ID);
+
+		n += !*id || strings_have(services, id);
+	}
+	return n;
 }
 
 /* What `rm` waits for. */
@@ -408,7 +432,7 @@ static int find_remains(struct cli *cli, struct arena *a, const char *stack,
 	if (r->tasks)
 		find_hosts(cli, a, tasks, services, r);
 	else
-		r->containers = count_containers(cli, a, stack);
+		r->containers = count_containers(cli, a, stack, services);
 	return 0;
 }
 
@@ -443,9 +467,7 @@ static int look_at_remains(struct cli *cli, struct arena *a, const char *stack,
 	return 1;
 }
 
-/* Waits until the stack is gone, except on hosts that are down. Ctrl-C ends only the waiting, not
- * the removal. */
-static int wait_until_gone(struct cli *cli, const char *stack, const struct strings *services)
+int stack_wait_until_gone(struct cli *cli, const char *stack, const struct strings *services)
 {
 	struct wait_for_end w = { .begin_ms = cli->now_ms(cli) };
 	struct arena look;
@@ -465,7 +487,7 @@ static int remove_stack(struct cli *cli, const char *name, struct plan *plan, st
 	int err = ERR_STALE;
 
 	for (int i = 0; i < CLI_STALE_TRIES && is_outdated(err); i++) {
-		err = get_state(cli, &state, msg);
+		err = stack_get_state(cli, &state, msg);
 		if (err < 0)
 			return cli_failed(cli, msg);
 		if (plan_remove(cli->arena, name, &state, plan, msg) < 0)
@@ -495,7 +517,7 @@ static int remove_stacks(struct cli *cli)
 	}
 	for (int i = 0; i < cli->arg_count && o->detach != OPTION_YES; i++)
 		if (plans[i].services.count &&
-		    wait_until_gone(cli, cli->args[i], &plans[i].services) != 0)
+		    stack_wait_until_gone(cli, cli->args[i], &plans[i].services) != 0)
 			status = CLI_FAILED;
 	return status;
 }

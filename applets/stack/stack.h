@@ -6,11 +6,13 @@
  *	changes.c	what `diff` prints; config.c: what `config` prints
  *	merge.c		makes one tree of several files; extend.c: include, extends
  *	load.c		compose files: tables, messages; each section has its own file
+ *	dotenv.c	env files as Compose reads them; names.c: Compose's names
  *	import.c	`swarmbox import-swarm`; unload.c: converts its services to compose files
  */
 #ifndef SB_STACK_STACK_H
 #define SB_STACK_STACK_H
 #include "applets/cli/cli.h"
+#include "applets/stack/plan.h"
 
 enum {
 	STACK_GONE_MS = 60000,	/* for `rm`: how long to wait for tasks to end; grace periods are 10
@@ -20,4 +22,27 @@ enum {
 };
 
 extern const struct command stack_commands[];
+
+/* The steps of a deploy and a removal, for `swarmbox compose`. */
+
+/* Reads what plans need. Errors as cli_get. */
+int stack_get_state(struct cli *cli, struct plan_state *state, struct errmsg *msg);
+struct stack_deploy {
+	int prunes;
+	/* Completes the stack for the swarm's state; may be NULL. It runs again if another client
+	 * changes that state meanwhile. 0, or an error with msg. */
+	int (*prepare)(struct cli *cli, const struct stack *stack, const struct plan_state *state,
+		       struct errmsg *msg);
+	/* Returns the query with the login for an image as registry_auth_query; may be NULL. */
+	int (*login)(struct cli *cli, const char *image, const char **query, struct errmsg *msg);
+};
+/* The next three print their messages, and return an exit status. */
+int stack_deploy(struct cli *cli, const struct stack *stack, const struct stack_deploy *how,
+		 struct plan *plan);
+/* Removes the networks, secrets and configs that only earlier files of the stack had. What is still
+ * in use remains. */
+int stack_prune(struct cli *cli, const struct stack *stack);
+/* Waits until the tasks of these services (ids) are gone, except on hosts that are down. Ctrl-C
+ * ends only the waiting. */
+int stack_wait_until_gone(struct cli *cli, const char *stack, const struct strings *services);
 #endif

@@ -74,6 +74,17 @@ static int fail_depth(struct parse *p)
 
 /* Reports a syntax error. libyaml's reader gives a byte offset, its other parts a line and
  * column. */
+/* Names a character in a line's indentation that looks like a space. line: from 0. */
+static const char *name_odd_indent(struct slice text, size_t line)
+{
+	for (size_t i = 0; i < line && text.len; i++)
+		(void)slice_cut(&text, '\n');	/* an earlier line */
+	while (slice_has_prefix(text, " "))
+		text = slice_skip(text, 1);
+	return slice_has_prefix(text, "\t") ? ": indent with spaces, not with a tab" :
+	       slice_has_prefix(text, "\xc2\xa0") ? ": indent with spaces, not with U+00A0" : "";
+}
+
 static int fail_syntax(struct parse *p, struct slice text)
 {
 	const yaml_parser_t *y = &p->parser;
@@ -89,8 +100,9 @@ static int fail_syntax(struct parse *p, struct slice text)
 			mark.column = text.data[i] == '\n' ? 0 : mark.column + 1;
 		}
 	}
-	snprintf(what, sizeof(what), "%s%s%s%s", y->problem ? y->problem : "cannot be read",
-		 y->context ? " (" : "", y->context ? y->context : "", y->context ? ")" : "");
+	snprintf(what, sizeof(what), "%s%s%s%s%s", y->problem ? y->problem : "cannot be read",
+		 y->context ? " (" : "", y->context ? y->context : "", y->context ? ")" : "",
+		 name_odd_indent(text, mark.line));
 	return fail_mark(p, ERR_INVALID, mark, what);
 }
 
@@ -225,7 +237,9 @@ static uint8_t merge_of(const yaml_char_t *tag)
 /* Accepts only tags that match what the text means anyway. Sets *is_text for !!str. */
 static int check_tag(struct parse *p, const yaml_char_t *tag, int *is_text)
 {
-	static const char *const known[] = { "str", "int", "float", "bool", "null", "map", "seq" };
+	static const char *const known[] = {
+		"str", "int", "float", "bool", "null", "map", "seq", "merge",
+	};
 	static const char prefix[] = "tag:yaml.org,2002:";
 	struct slice name = slice_of((const char *)tag);
 

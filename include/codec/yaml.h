@@ -44,8 +44,8 @@ struct yaml {
  * Returns 0, or the line (from 1) where a second document begins, which is not read, and *root
  * (NULL for an empty document); ERR_INVALID (syntax, duplicate key, a key that is not a scalar,
  * invalid UTF-8, a NUL, unknown or recursive alias, a tag other than !!str, !!int, !!float, !!bool,
- * !!null, !!map, !!seq, !reset, !override and !) or ERR_LIMIT (depth, size, nodes). msg is
- * "FILE:LINE:COLUMN: what".
+ * !!null, !!map, !!seq, !!merge, !reset, !override and !) or ERR_LIMIT (depth, size, nodes).
+ * msg is "FILE:LINE:COLUMN: what".
  * Merged children follow a map's own ones, with the position where they were written.
  */
 int yaml_parse(struct arena *a, const char *file, struct slice text, struct yaml **root,

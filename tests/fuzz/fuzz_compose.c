@@ -88,10 +88,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	if (second.text.data)
 		source.over = &second;
 	arena_init(&a);
-	if (stack_load(&a, "s", &source, &stack, &msg) < 0)
-		fuzz_require(strchr(msg.text, ':') && !strchr(msg.text, '\n'));
-	else
-		check_stack(&a, &stack);
+	for (; source.dialect <= DIALECT_COMPOSE; source.dialect++) {
+		if (stack_load(&a, "s", &source, &stack, &msg) < 0)
+			fuzz_require(strchr(msg.text, ':') && !strchr(msg.text, '\n'));
+		else
+			check_stack(&a, &stack);
+	}
 	arena_done(&a);
 	return 0;
 }

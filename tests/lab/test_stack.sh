@@ -20,8 +20,6 @@ services:
       - "4000:80"
     networks:
       - webnet
-networks:
-  webnet:
 Y
 cat >"$LAB_TMP/taken.yml" <<'Y'
 services:

@@ -44,16 +44,22 @@ static int read_env(void *context, const char *path, struct buf *out, struct err
 	return errmsg_set(msg, ERR_NOT_FOUND, "%s: no such file", path);
 }
 
-int stack_load_test(struct arena *a, struct slice text, struct slice over, struct stack *stack,
-		    struct errmsg *msg)
+static int load_in_dialect(struct arena *a, enum dialect dialect, struct slice text,
+			   struct slice over, struct stack *stack, struct errmsg *msg)
 {
 	const struct stack_source second = { .file = "G", .text = over };
 	struct stack_source source = {
 		.file = "F", .text = text, .over = over.len ? &second : NULL,
-		.dir = "/dir", .env = render_env, .read = read_env,
+		.dir = "/dir", .env = render_env, .read = read_env, .dialect = dialect,
 	};
 
 	return stack_load(a, "S", &source, stack, msg);
+}
+
+int stack_load_test(struct arena *a, struct slice text, struct slice over, struct stack *stack,
+		    struct errmsg *msg)
+{
+	return load_in_dialect(a, DIALECT_STACK, text, over, stack, msg);
 }
 
 static void put_object(struct buf *out, const char *what, const struct table *table,
@@ -84,12 +90,17 @@ static void put_all_payloads(struct buf *out, const struct list *all, const char
 
 void stack_render(struct slice text, struct buf *out)
 {
+	stack_render_as(DIALECT_STACK, text, SLICE(""), out);
+}
+
+void stack_render_as(enum dialect dialect, struct slice text, struct slice over, struct buf *out)
+{
 	struct errmsg msg = { { 0 } };
 	struct stack stack;
 	struct arena a;
 
 	arena_init(&a);
-	if (stack_load_test(&a, text, SLICE(""), &stack, &msg) < 0) {
+	if (load_in_dialect(&a, dialect, text, over, &stack, &msg) < 0) {
 		buf_printf(out, "error %s\n", msg.text);
 		arena_done(&a);
 		return;
@@ -111,6 +122,11 @@ void stack_render(struct slice text, struct buf *out)
 
 		for (uint32_t k = 0; k < after->count; k++)
 			buf_printf(out, "%s starts after %s\n",
+				LIST_AT(&stack.services, struct service_spec, i)->name,
+				after->items[k]);
+		after = &LIST_AT(&stack.details, struct stack_service, i)->started;
+		for (uint32_t k = 0; k < after->count; k++)
+			buf_printf(out, "%s needs only the start of %s\n",
 				LIST_AT(&stack.services, struct service_spec, i)->name,
 				after->items[k]);
 	}

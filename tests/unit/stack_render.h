@@ -24,6 +24,7 @@ extern const char stack_env_file[];	/* content of /dir/web.env */
  * or the one line "error TEXT".
  */
 void stack_render(struct slice text, struct buf *out);
+void stack_render_as(enum dialect dialect, struct slice text, struct slice over, struct buf *out);
 
 /* Returns the error of a text, or "" if it loads; in a static buffer. */
 const char *stack_error(const char *text);

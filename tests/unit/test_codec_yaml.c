@@ -111,7 +111,7 @@ static const struct pair refused[] = {
 	{ "a: [1\nb: 2\n", "f.yml:2:2: did not find expected ',' or ']' "
 	  "(while parsing a flow sequence)" },
 	{ "a:\n\t- 1\n", "f.yml:2:1: found character that cannot start any token "
-	  "(while scanning for the next token)" },
+	  "(while scanning for the next token): indent with spaces, not with a tab" },
 	{ "a: b: c\n", "f.yml:1:5: mapping values are not allowed in this context" },
 	{ "a: 'x\n", "f.yml:2:1: found unexpected end of stream "
 	  "(while scanning a quoted scalar)" },

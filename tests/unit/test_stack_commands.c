@@ -241,7 +241,8 @@ TEST(deploy_warns_and_stops_at_a_refusal)
 	CHECK_INT(fake.status, CLI_FAILED);
 	CHECK_STR(take_run_text(&fake.out), "");
 	CHECK_STR(take_run_text(&fake.err), "warning: a.yml:4:5: services.web: \"build\" is "
-		  "ignored: stacks do not support it\nswarmbox: test deploy: service s_web: no\n");
+		  "ignored: stacks do not support it; 'swarmbox compose up' applies it\n"
+		  "swarmbox: test deploy: service s_web: no\n");
 	cli_fake_done(&fake);
 }
 

@@ -187,8 +187,8 @@ static const char *const errors[][2] = {
 	{ WEB "    ports: [\"1-20000:1\"]\n",
 	  "F:4:13: services.web.ports: more than 10000 ports" },
 	/* networks */
-	{ WEB "    networks: [gone]\n",
-	  "F:4:16: services.web.networks: undefined network \"gone\"" },
+	{ WEB "    networks: [a/b]\n",
+	  "F:4:16: services.web.networks: undefined network \"a/b\"" },
 	{ WEB "    networks: gone\n",
 	  "F:4:5: services.web.networks: must be a list or a mapping of networks" },
 	{ WEB "    networks: [a, a]\nnetworks: {a: {}}\n",

@@ -19,7 +19,7 @@ static const char *expand_variables(const char *text, const char **unset)
 {
 	static char out[1024];
 	static char name[256];
-	struct variables vars = { NULL, get_variable };
+	struct variables vars = { NULL, get_variable, DIALECT_STACK };
 	struct errmsg msg = { { 0 } };
 	struct slice first;
 	struct buf b;
@@ -107,7 +107,7 @@ TEST(interpolation)
 
 TEST(interpolation_of_a_long_name)
 {
-	struct variables vars = { NULL, get_variable };
+	struct variables vars = { NULL, get_variable, DIALECT_STACK };
 	struct errmsg msg = { { 0 } };
 	char text[INTERPOLATE_NAME_MAX + 2];
 	struct slice unset;

@@ -1,0 +1,38 @@
+/* dotenv.h - reads an env file as Compose does. Pure.
+ *
+ *	NAME=text # comment	also "export NAME=", "NAME = " and "NAME: "; with variables
+ *	NAME="text"		with variables and escapes such as \n; it may have several lines
+ *	NAME='text'		as it is, except for \'; it may have several lines
+ *	NAME			the value from outside, if there is any
+ *
+ * Only LF ends a line. Source: compose-spec/compose-go, the package dotenv.
+ */
+#ifndef SB_STACK_DOTENV_H
+#define SB_STACK_DOTENV_H
+#include "applets/stack/interpolate.h"
+#include "base/map.h"
+#include "model/table.h"
+
+enum {
+	DOTENV_BYTES_MAX = 8 << 20, /* of a file's values: each may repeat the earlier ones */
+	DOTENV_WARNINGS_MAX = 100, /* more than a user reads */
+};
+
+#define DOTENV_CR "a CR does not end a line: save the file with LF or CRLF"
+
+struct dotenv {
+	struct arena *arena; /* for all results */
+	const char *path; /* for messages */
+	struct variables outside; /* they come before the file's own variables */
+	struct map *values; /* name -> char *; may have the values of earlier files */
+	struct map *lines; /* name -> unsigned *: where it was last set; may be NULL */
+	struct strings warnings; /* "PATH:LINE: what" */
+	size_t bytes; /* of all values so far */
+};
+
+/* Adds the variables of a file's text. 0, or ERR_INVALID or ERR_LIMIT with msg "PATH:LINE: why".
+ * No message contains a value. */
+int dotenv_read(struct dotenv *d, struct slice text, struct errmsg *msg);
+/* Returns the number of the first line with a CR inside its text, or 0. */
+unsigned dotenv_find_cr(struct slice text);
+#endif
