@@ -67,7 +67,7 @@ MAIN := applets/box/main.c
 EDGE := core/io/% core/disk/% core/cluster/% $(addprefix applets/box/,main.c applets.c start.c) \
 	applets/daemon/% applets/backup/% applets/cli/terminal% applets/lb/main% applets/dns/main% \
 	applets/stack/main% applets/machine/edge/% applets/tunnel/main% applets/web/main% \
-	applets/transfer/%
+	applets/compose/main% applets/transfer/%
 PURE := applets/backup/format.c applets/daemon/local_node.c \
 	$(addprefix applets/transfer/,lookup.c manifest.c outline.c pack.c tar_tree.c tar_walk.c) \
 	$(filter-out $(EDGE),$(CORE) $(APPLETS))

@@ -3,6 +3,7 @@
 
 #include "applets/box/applets.h"
 #include "applets/cli/cli.h"
+#include "applets/compose/compose.h"
 #include "applets/lb/main.h"
 #include "applets/logs/logs.h"
 #include "applets/daemon/daemon.h"
@@ -65,6 +66,7 @@ const struct applet applets[] = {
 	{ "acme", "Get certificates for lb (the daemon starts it)", NULL, acme_commands },
 	{ "backup", "Save this manager's state to an encrypted file", NULL, backup_commands },
 	{ "completion", "Print a shell's completion script", NULL, completion_commands },
+	{ "compose", "Run a Compose project on the swarm", compose_main, compose_commands },
 	{ "config", "Configuration files for services", NULL, config_commands },
 	{ "demote", "Make managers workers", NULL, node_demote_commands },
 	{ "dns", "Resolve the names of services and tasks", dns_main, dns_commands },

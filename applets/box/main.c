@@ -40,9 +40,9 @@ static int run_applet(const struct applet *applet, int argc, char **argv)
 	}
 	if (!applet->main)
 		return cli_main(applet, argc, argv);
-	/* The help of `machine` depends on the program's name. */
+	/* The help of `machine` depends on the program's name; that of `compose` has options. */
 	if (argc < 2 || strcmp(argv[1], "--help") != 0 || !applet->commands ||
-	    strcmp(applet->name, "machine") == 0)
+	    strcmp(applet->name, "machine") == 0 || strcmp(applet->name, "compose") == 0)
 		return applet->main(argc, argv);
 	snprintf(path, sizeof(path), "swarmbox %s", applet->name);
 	buf_init(&help, HELP_MAX);

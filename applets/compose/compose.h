@@ -1,0 +1,57 @@
+/* compose.h - `swarmbox compose`: a Compose project as a stack. Pure, except for compose_main.
+ *
+ *	commands.c	the tables of commands and options
+ *	project.c	finds a project's files, variables and name, and loads it (stack/load.h)
+ *	up.c		prepares the stack with the next four, and deploys it (stack/stack.h)
+ *	images.c	chooses each image; build.c, context.c and ignore.c build it
+ *	binds.c		sends files with their services, or keeps the services with their folders
+ *	adopt.c		keeps volumes without a name; takes over from Docker's Compose
+ *	attach.c	`up` in the foreground
+ *	down.c, ps.c, logs.c, config.c	the other commands
+ */
+#ifndef SB_COMPOSE_COMPOSE_H
+#define SB_COMPOSE_COMPOSE_H
+#include "applets/cli/cli.h"
+#include "codec/tar.h"
+
+/* The options before the command. */
+struct compose_globals {
+	struct strings files, env_files, profiles;
+	const char *name, *folder, *ansi, *progress;
+};
+
+struct compose_program {
+	const char *const *argv; /* ended by NULL; $PATH has the program */
+	struct strings variables; /* "NAME=value", beside those of this process */
+	struct slice input;
+	int is_read; /* `read` gets its output, which else goes to our standard error */
+	int is_silent; /* discards its standard error */
+};
+
+/* What the commands find in cli->edge. A msg names the path or the program. */
+struct compose_edge {
+	struct compose_globals globals;
+	/* Fills in kind, link, mode, owner, size and time. A socket is a TAR_FIFO. follows: a link
+	 * stands for its target. 0, ERR_NOT_FOUND, ERR_DENIED or ERR_IO. */
+	int (*look)(struct arena *a, const char *path, int follows, struct tar_entry *out,
+		    struct errmsg *msg);
+	/* Gives the names in a folder, sorted. Errors as above. */
+	int (*list)(struct arena *a, const char *path, struct strings *names, struct errmsg *msg);
+	/* Creates a folder and those above it. Errors as above. */
+	int (*make_folder)(const char *path, struct errmsg *msg);
+	/* Starts a program, one at a time. Errors of spawn_start. */
+	int (*start)(struct arena *a, const struct compose_program *p, struct errmsg *msg);
+	/* Appends the program's next output. Returns 1, or 0 at the end. */
+	int (*read)(struct buf *out);
+	/* Waits for the program. Returns 1 if it has succeeded. */
+	int (*finish)(void);
+	/* As cli->wait, after Ctrl-C: the next one ends the process. */
+	int (*pause)(struct cli *cli, uint64_t ms);
+};
+
+extern const struct command compose_commands[];
+/* Its options are struct compose_globals, its arguments the command with its words. */
+extern const struct command compose_front;
+
+int compose_main(int argc, char **argv);
+#endif

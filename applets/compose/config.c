@@ -1,0 +1,216 @@
+/* `compose config`. As in Compose's output, the project has its name, and `environment` has what
+ * the env files say. Other keys keep the form in which the files have them. */
+#include <string.h>
+
+#include "applets/cli/stream.h"
+#include "applets/compose/private.h"
+#include "applets/stack/config.h"
+
+enum { FORMAT_YAML, FORMAT_JSON };
+
+static void append_yaml_child(struct yaml *map, struct yaml ***end, struct yaml *child)
+{
+	child->next = NULL;
+	**end = child;
+	*end = &child->next;
+	map->count++;
+}
+
+static struct yaml *copy_yaml_node(struct arena *a, const struct yaml *from)
+{
+	struct yaml *node = arena_new(a, sizeof(*node));
+
+	*node = *from;
+	return node;
+}
+
+static struct yaml *environment_node(struct arena *a, const struct strings *env)
+{
+	struct yaml *map = copy_yaml_node(a, &(struct yaml){ .type = YAML_MAP }),
+		    **end = &map->first;
+
+	map->key = SLICE("environment");
+	for (uint32_t i = 0; i < env->count; i++) {
+		struct yaml pair = { .text = slice_of(env->items[i]) };
+
+		pair.key = slice_cut(&pair.text, '=');
+		pair.plain = !pair.text.data;
+		append_yaml_child(map, &end, copy_yaml_node(a, &pair));
+	}
+	return map;
+}
+
+static struct yaml *resolved_services(const struct project *p)
+{
+	struct arena *a = p->cli->arena;
+	const struct yaml *from = yaml_get(p->stack.tree, "services");
+	struct yaml *all = copy_yaml_node(a, &(struct yaml){ .type = YAML_MAP, .key = from->key });
+	struct yaml **last = &all->first;
+	const struct member *m = p->members;
+
+	for (const struct yaml *s = from->first; s; s = s->next, m++) {
+		struct yaml *one =
+			copy_yaml_node(a, &(struct yaml){ .type = YAML_MAP, .key = s->key });
+		struct yaml **end = &one->first;
+
+		if (!m->is_chosen)
+			continue;
+		for (const struct yaml *key = s->first; key; key = key->next)
+			if (!slice_is(key->key, "environment") && !slice_is(key->key, "env_file"))
+				append_yaml_child(one, &end, copy_yaml_node(a, key));
+		if (m->details->env.count)
+			append_yaml_child(one, &end, environment_node(a, &m->details->env));
+		append_yaml_child(all, &last, one);
+	}
+	return all;
+}
+
+static const struct yaml *resolved_tree(const struct project *p)
+{
+	const struct yaml name = { .key = SLICE("name"), .text = slice_of(p->name) };
+	struct arena *a = p->cli->arena;
+	struct yaml *root = copy_yaml_node(a, &(struct yaml){ .type = YAML_MAP });
+	struct yaml **end = &root->first;
+
+	append_yaml_child(root, &end, copy_yaml_node(a, &name));
+	for (const struct yaml *key = p->stack.tree->first; key; key = key->next) {
+		if (slice_is(key->key, "services") && p->count)
+			append_yaml_child(root, &end, resolved_services(p));
+		else if (!slice_is(key->key, "name") && !slice_is(key->key, "version"))
+			append_yaml_child(root, &end, copy_yaml_node(a, key));
+	}
+	return root;
+}
+
+static void write_json_text(struct slice text, int doubles, struct buf *out)
+{
+	struct json_writer w;
+	struct buf all;
+
+	buf_init(&all, CLI_TEXT_MAX);
+	for (size_t i = 0; i < text.len; i++)
+		buf_add(&all, text.data[i] == '$' ? "$$" : text.data + i,
+			text.data[i] == '$' && doubles ? 2 : 1);
+	json_begin(&w, out);
+	json_write_string(&w, buf_slice(&all));
+	buf_done(&all);
+}
+
+static void write_json_scalar(const struct yaml *node, int has_variables, struct buf *out)
+{
+	uint64_t n;
+
+	if (yaml_is_null(node))
+		buf_add_str(out, "null");
+	else if (node->plain && (slice_is(node->text, "true") || slice_is(node->text, "false") ||
+				 (slice_to_u64(node->text, INT32_MAX, &n) == 0 &&
+				  (node->text.len == 1 || node->text.data[0] != '0'))))
+		buf_add_slice(out, node->text);
+	else
+		write_json_text(node->text, !has_variables, out);
+}
+
+static void write_json_tree(const struct yaml *root, int has_variables, struct buf *out)
+{
+	const struct yaml *parents[YAML_DEPTH_MAX + 1], *node = root;
+	unsigned depth = 0;
+
+	for (;;) {
+		if (depth && parents[depth - 1]->type == YAML_MAP) {
+			write_json_text(node->key, 0, out);
+			buf_add_char(out, ':');
+		}
+		if (node->first) {
+			buf_add_char(out, node->type == YAML_MAP ? '{' : '[');
+			parents[depth++] = node;
+			node = node->first;
+			continue;
+		}
+		if (node->type == YAML_SCALAR)
+			write_json_scalar(node, has_variables, out);
+		else
+			buf_add_str(out, node->type == YAML_MAP ? "{}" : "[]");
+		while (depth && !node->next) {
+			node = parents[--depth];
+			buf_add_char(out, node->type == YAML_MAP ? '}' : ']');
+		}
+		buf_add_char(out, depth ? ',' : '\n');
+		if (!depth)
+			return;
+		node = node->next;
+	}
+}
+
+static void write_section_keys(const struct yaml *root, const char *section, struct buf *out)
+{
+	const struct yaml *all = yaml_get(root, section);
+
+	for (const struct yaml *e = all ? all->first : NULL; e; e = e->next)
+		buf_printf(out, "%.*s\n", SLICE_ARGS(e->key));
+}
+
+static void write_project(const struct project *p, const struct config_options *o, struct buf *out)
+{
+	const struct yaml *root = resolved_tree(p);
+
+	if (o->services > 0 || o->volumes > 0 || o->networks > 0) {
+		write_section_keys(root,
+				   o->services > 0 ? "services" :
+				   o->volumes > 0  ? "volumes" :
+						     "networks",
+				   out);
+	} else if (o->profiles > 0) {
+		for (uint32_t i = 0; i < p->stack.profiles.count; i++)
+			buf_printf(out, "%s\n", p->stack.profiles.items[i]);
+	} else if (o->images > 0) {
+		for (const struct member *m = p->members; m < p->members + p->count; m++)
+			if (m->is_chosen)
+				buf_printf(out, "%s\n",
+					   labels_get(&m->spec->labels, STACK_IMAGE_LABEL));
+	} else if (o->format.value == FORMAT_JSON) {
+		write_json_tree(root, o->no_interpolate > 0, out);
+	} else {
+		config_write(root, o->no_interpolate > 0, out);
+	}
+}
+
+static int save_config(struct cli *cli, const char *path, struct slice text, struct errmsg *msg)
+{
+	uint64_t size;
+	int err = cli->stream->open(path, CLI_STREAM_REPLACE, &size, msg);
+
+	if (err < 0)
+		return err;
+	err = cli->stream->write(text, msg);
+	return cli->stream->close(err == 0, err == 0 ? msg : NULL) < 0 ? ERR_IO : err;
+}
+
+int config_run(struct cli *cli)
+{
+	const struct config_options *o = cli->options;
+	enum project_depth depth = o->no_interpolate > 0 ? PROJECT_TEXT : PROJECT_WHOLE;
+	struct strings keys = project_arguments(cli);
+	struct errmsg msg = { "" };
+	struct project p;
+	struct buf out;
+	int err = 0;
+
+	if (depth == PROJECT_TEXT && (keys.count || o->images > 0))
+		return cli_usage(cli, "--no-interpolate excludes --images and names of services");
+	if (project_load(cli, o->profiles > 0 ? PROJECT_TEXT : depth, &keys, &p, &msg) < 0 ||
+	    (p.count && project_choose(&p, &keys, 1, &msg) < 0))
+		return cli_failed(cli, &msg);
+	if (o->quiet > 0)
+		return 0;
+	buf_init(&out, CLI_TEXT_MAX);
+	write_project(&p, o, &out);
+	if (out.failed)
+		err = errmsg_set(&msg, ERR_LIMIT, "the result has more than %d bytes",
+				 CLI_TEXT_MAX);
+	else if (o->output)
+		err = save_config(cli, o->output, buf_slice(&out), &msg);
+	else
+		cli_write(cli, CLI_OUT, &out);
+	buf_done(&out);
+	return err < 0 ? cli_failed(cli, &msg) : 0;
+}

@@ -1,0 +1,246 @@
+/* Streams a build's folder to the manager's engine as a tar archive (Engine API: ImageBuild). The
+ * Dockerfile may lie elsewhere, so it goes under a name of its own, which an added line of
+ * .dockerignore keeps out of the image. */
+#include <string.h>
+
+#include "applets/cli/stream.h"
+#include "applets/compose/ignore.h"
+#include "applets/compose/private.h"
+#include "codec/base64.h"
+
+#define DOCKERFILE_NAME ".dockerfile.swarmbox"
+#define IGNORE_NAME	".dockerignore"
+
+struct packer {
+	struct project *project;
+	const char *folder;
+	struct slice dockerfile, ignore_text;
+	struct ignore rules;
+	struct strings stack; /* paths below the folder that are still to come; the last is next */
+	const char *open; /* the file that is being read, or NULL */
+	uint64_t size, left; /* its bytes */
+};
+
+static void put_text_entry(struct buf *out, const char *name, struct slice text)
+{
+	const struct tar_entry e = { .path = slice_of(name), .mode = 0644, .size = text.len };
+
+	tar_write_head(out, &e);
+	buf_add_slice(out, text);
+	tar_write_padding(out, text.len);
+}
+
+static int push_folder_names(struct packer *x, const char *below, struct errmsg *msg)
+{
+	struct arena *a = x->project->cli->arena;
+	struct strings names;
+	int err =
+		x->project->edge->list(a, arena_printf(a, "%s/%s", x->folder, below), &names, msg);
+
+	for (uint32_t i = err ? 0 : names.count; i > 0; i--) {
+		x->stack.items = arena_grow(a, x->stack.items, x->stack.count, sizeof(char *));
+		x->stack.items[x->stack.count++] =
+			arena_printf(a, "%s%s%s", below, *below ? "/" : "", names.items[i - 1]);
+	}
+	return err;
+}
+
+static int pack_next_entry(struct packer *x, struct buf *out, struct errmsg *msg)
+{
+	struct cli *cli = x->project->cli;
+	const char *below = x->stack.items[--x->stack.count];
+	const char *path = arena_printf(cli->arena, "%s/%s", x->folder, below);
+	int is_ignored = ignore_has(&x->rules, slice_of(below)), err;
+	struct tar_entry e;
+	uint64_t size;
+
+	if ((is_ignored && !x->rules.has_exceptions) || strcmp(below, IGNORE_NAME) == 0)
+		return 0;
+	err = x->project->edge->look(cli->arena, path, 0, &e, msg);
+	if (err == 0 && e.kind == TAR_FOLDER)
+		err = push_folder_names(x, below, msg);
+	if (is_ignored || err < 0 || e.kind == TAR_FIFO)
+		return is_ignored ? 0 : err; /* an ignored folder may be another user's */
+	e.path = slice_of(below);
+	e.uid = e.gid = 0;
+	tar_write_head(out, &e);
+	if (!e.size)
+		return 0;
+	err = cli->stream->open(path, CLI_STREAM_READ, &size, msg);
+	x->open = err == 0 ? path : NULL;
+	x->size = x->left = e.size;
+	return err;
+}
+
+static int pack_file_bytes(struct packer *x, struct buf *out, struct errmsg *msg)
+{
+	const struct cli_stream *stream = x->project->cli->stream;
+	struct slice bytes;
+	int err = stream->read(x->left < CLI_INPUT_MAX ? (size_t)x->left : CLI_INPUT_MAX, &bytes,
+			       msg);
+
+	if (err < 0)
+		return err;
+	if (!bytes.len)
+		return errmsg_set(msg, ERR_IO, "%s has changed while it was read", x->open);
+	buf_add_slice(out, bytes);
+	x->left -= bytes.len;
+	if (x->left)
+		return 0;
+	x->open = NULL;
+	tar_write_padding(out, x->size);
+	return stream->close(1, msg);
+}
+
+static int give_context_piece(void *packer, struct buf *out, struct errmsg *msg)
+{
+	struct packer *x = packer;
+	int err = 0;
+
+	while (err == 0 && (x->open || x->stack.count)) {
+		if (out->len >= CLI_INPUT_MAX)
+			return 1;
+		err = x->open ? pack_file_bytes(x, out, msg) : pack_next_entry(x, out, msg);
+	}
+	put_text_entry(out, DOCKERFILE_NAME, x->dockerfile);
+	put_text_entry(out, IGNORE_NAME, x->ignore_text);
+	tar_write_end(out);
+	return err;
+}
+
+static int read_small_file(struct cli *cli, const char *path, struct slice *text,
+			   struct errmsg *msg)
+{
+	struct buf all;
+	int err;
+
+	buf_init(&all, CLI_FILE_MAX);
+	err = cli->read_file(cli, path, CLI_FILE_MAX, &all, msg);
+	*text = arena_copy(cli->arena, buf_slice(&all));
+	buf_done(&all);
+	return err;
+}
+
+static int read_build_files(struct packer *x, const struct stack_build *b, struct errmsg *msg)
+{
+	struct cli *cli = x->project->cli;
+	struct arena *a = cli->arena;
+	const char *path =
+		stack_path(a, x->folder, slice_of(b->dockerfile ? b->dockerfile : "Dockerfile"));
+	struct slice text;
+	int err = 0;
+
+	x->dockerfile = slice_of(b->dockerfile_text);
+	if (!b->dockerfile_text)
+		err = read_small_file(cli, path, &x->dockerfile, msg);
+	if (err < 0)
+		return err;
+	err = read_small_file(cli, arena_printf(a, "%s" IGNORE_NAME, path), &text, msg);
+	if (err == ERR_NOT_FOUND)
+		err = read_small_file(cli, arena_printf(a, "%s/" IGNORE_NAME, x->folder), &text,
+				      msg);
+	if (err < 0 && err != ERR_NOT_FOUND)
+		return err;
+	x->rules = ignore_parse(a, text);
+	x->ignore_text = slice_of(arena_printf(a, "%.*s\n" DOCKERFILE_NAME "\n%s", SLICE_ARGS(text),
+					       err ? IGNORE_NAME "\n" : ""));
+	return 0;
+}
+
+/* Returns the image of a line "FROM [--flag] IMAGE", or the empty slice. */
+static struct slice base_image_of(struct slice line)
+{
+	struct slice word;
+
+	line = slice_trim(line);
+	if (!slice_is_nocase(slice_cut(&line, ' '), "from"))
+		return (struct slice){ NULL, 0 };
+	do
+		word = slice_cut(&line, ' ');
+	while (line.len && (!word.len || slice_has_prefix(word, "--")));
+	return word;
+}
+
+/* Replaces each of two characters by its counterpart: base64 has another alphabet in URLs. */
+static void swap_alphabet(char *text, size_t n, const char *from, const char *to)
+{
+	for (size_t i = 0; i < n; i++)
+		text[i] = text[i] == from[0] ? to[0] : text[i] == from[1] ? to[1] : text[i];
+}
+
+static int decode_login_query(struct arena *a, const char *query, struct buf *out)
+{
+	char *text = arena_str(a, slice_of(strchr(query, '=') + 1));
+
+	swap_alphabet(text, strlen(text), "-_", "+/");
+	return base64_decode(slice_of(text), out);
+}
+
+/* Returns the header with the user's logins for the base images, or NULL. */
+static const char *logins_for_bases(struct cli *cli, struct slice dockerfile)
+{
+	struct arena *a = cli->arena;
+	struct strings servers = { NULL, 0 };
+	struct errmsg ignored = { "" };
+	struct buf all, one;
+	struct json_writer w;
+	const char *header;
+
+	buf_init(&all, CLI_FILE_MAX);
+	buf_init(&one, 2 * (size_t)CLI_FILE_MAX);
+	json_begin(&w, &all);
+	json_open_object(&w);
+	while (dockerfile.len) {
+		struct slice image = base_image_of(slice_cut(&dockerfile, '\n'));
+		const struct json *login = NULL;
+		const char *query = "";
+
+		buf_reset(&one);
+		if (image.len)
+			(void)images_login(cli, arena_str(a, image), &query, &ignored);
+		if (!*query || decode_login_query(a, query, &one) < 0 ||
+		    json_parse(a, buf_slice(&one), &login, NULL) < 0 ||
+		    strings_have(&servers, json_text(a, login, "serveraddress")))
+			continue;
+		servers = strings_with(a, &servers, json_text(a, login, "serveraddress"));
+		json_write_key(&w, servers.items[servers.count - 1]);
+		json_write_node(&w, login);
+	}
+	json_close_object(&w);
+	buf_reset(&one);
+	base64_encode(buf_slice(&all), &one);
+	swap_alphabet(one.data, one.len, "+/", "-_");
+	header = servers.count ? arena_str(a, buf_slice(&one)) : NULL;
+	buf_wipe(&all);
+	buf_wipe(&one);
+	return header;
+}
+
+int context_build(struct project *p, const struct stack_build *b, const char *query, int quiet,
+		  struct errmsg *msg)
+{
+	struct arena *a = p->cli->arena;
+	struct packer x = { .project = p, .folder = b->context };
+	struct cli_request r = { .upload = give_context_piece };
+	int err;
+
+	if (b->is_remote) {
+		r = (struct cli_request){
+			.path = arena_printf(a, "/build?%s%s", query,
+					     cli_path(a, "&remote=%s&dockerfile=%s", b->context,
+						      b->dockerfile ? b->dockerfile : "")),
+		};
+		return images_post(p->cli, &r, NULL, quiet, msg);
+	}
+	err = read_build_files(&x, b, msg);
+	if (err == 0)
+		err = push_folder_names(&x, "", msg);
+	if (err < 0)
+		return err;
+	r.path = arena_printf(a, "/build?%s&dockerfile=" DOCKERFILE_NAME, query);
+	r.registry_config = logins_for_bases(p->cli, x.dockerfile);
+	err = images_post(p->cli, &r, &x, quiet, msg);
+	if (x.open)
+		(void)p->cli->stream->close(0, NULL); /* it was only read */
+	return err;
+}

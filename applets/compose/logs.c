@@ -1,0 +1,230 @@
+/* `compose logs`: one stream for all services. Each line comes with its time and its task, as in
+ * "TIME com.docker.swarm.task.id=ID,... TEXT". */
+#include <string.h>
+
+#include "applets/compose/private.h"
+#include "base/timefmt.h"
+#include "docker/docker.h"
+#include "docker/logmux.h"
+
+enum {
+	WATCH_MS = 200,
+	LINE_MAX_BYTES = 1 << 20, /* longer lines are printed in parts */
+};
+
+struct writer {
+	const char *name; /* "web-1" */
+	uint64_t slot;
+	int64_t printed_ns[LOGMUX_STREAMS]; /* the time of the last printed line */
+};
+
+struct printer {
+	struct project *project;
+	const struct logs_options *o;
+	const struct logs_watch *watch;
+	struct map writers; /* task id -> struct writer */
+	struct logmux mux;
+	struct buf lines[LOGMUX_STREAMS], out;
+	int64_t until_ns;
+	uint64_t watched_ms;
+	size_t width; /* of the names */
+	int is_over, is_repeat, is_garbled;
+};
+
+static const struct service *find_stored_by_id(const struct project *p, const char *id)
+{
+	for (uint32_t i = 0; id && i < p->service_count; i++)
+		if (strcmp(p->services[i].meta.id, id) == 0)
+			return &p->services[i];
+	return NULL;
+}
+
+static struct slice detail_of_line(struct slice details, const char *key)
+{
+	struct slice found = { NULL, 0 };
+
+	while (details.len) {
+		struct slice value = slice_cut(&details, ',');
+
+		if (slice_is(slice_cut(&value, '='), key))
+			found = value; /* the swarm's own come last */
+	}
+	return found;
+}
+
+static struct writer *find_writer(struct printer *x, struct slice details)
+{
+	struct cli *cli = x->project->cli;
+	struct arena *a = cli->arena;
+	struct slice id = detail_of_line(details, LABEL_TASK_ID);
+	struct writer *w = map_get(&x->writers, id);
+	struct errmsg ignored = { "" };
+	struct task t = { .slot = 0 };
+	const struct service *s;
+	const struct json *task;
+
+	if (w)
+		return w;
+	w = arena_new(a, sizeof(*w));
+	s = find_stored_by_id(x->project, arena_str(a, detail_of_line(details, LABEL_SERVICE_ID)));
+	t.node_id = arena_str(a, detail_of_line(details, LABEL_NODE_ID));
+	if (cli_get(cli, a, cli_path(a, "/tasks/%s", arena_str(a, id)), &task, &ignored) == 0)
+		(void)json_to_u64(json_get(task, "Slot"), &t.slot); /* a global task has none */
+	w->name = project_task_name(a, s ? project_key_of(x->project, s) : "", &t);
+	w->slot = t.slot;
+	x->width = strlen(w->name) > x->width ? strlen(w->name) : x->width;
+	map_set(&x->writers, id, w);
+	return w;
+}
+
+static void print_task_line(struct printer *x, enum logmux_stream stream, struct slice line)
+{
+	struct slice text = line, stamp = slice_cut(&text, ' '), details = slice_cut(&text, ' ');
+	struct cli *cli = x->project->cli;
+	struct writer *w;
+	int64_t ns;
+
+	if (time_parse(stamp, &ns) < 0) {
+		cli->write(cli, CLI_OUT, line); /* the rest of a long line */
+		return;
+	}
+	w = find_writer(x, details);
+	if ((x->is_repeat && ns <= w->printed_ns[stream]) || (x->until_ns && ns >= x->until_ns) ||
+	    (x->o->index.given && (uint64_t)x->o->index.value != w->slot))
+		return;
+	w->printed_ns[stream] = ns;
+	buf_reset(&x->out);
+	if (x->o->no_prefix <= 0)
+		buf_printf(&x->out, "%-*s  | ", (int)x->width, w->name);
+	if (x->o->timestamps > 0)
+		buf_printf(&x->out, "%.*s ", SLICE_ARGS(stamp));
+	buf_add_slice(&x->out, text);
+	cli->write(cli, CLI_OUT, buf_slice(&x->out));
+}
+
+/* A frame is one line, with or without its line break. */
+static void take_frame_part(struct printer *x, enum logmux_stream stream, struct slice part)
+{
+	struct buf *line = &x->lines[stream];
+
+	buf_add_slice(line, part);
+	if (x->mux.left && line->len < LINE_MAX_BYTES)
+		return;
+	if (!x->mux.left && line->len && line->data[line->len - 1] != '\n')
+		buf_add_char(line, '\n');
+	print_task_line(x, stream, buf_slice(line));
+	buf_reset(line);
+}
+
+static int take_stream_piece(void *context, struct slice bytes)
+{
+	struct printer *x = context;
+	struct cli *cli = x->project->cli;
+	enum logmux_stream stream;
+	struct slice part;
+
+	for (;;) {
+		int more = logmux_next(&x->mux, &bytes, &stream, &part);
+
+		x->is_garbled = more < 0;
+		if (more <= 0)
+			break;
+		take_frame_part(x, stream, part);
+	}
+	if (x->watch && !x->is_repeat && cli->now_ms(cli) >= x->watched_ms + WATCH_MS) {
+		x->is_over = x->watch->is_over(x->watch->context);
+		x->watched_ms = cli->now_ms(cli);
+	}
+	return x->is_garbled || x->is_over;
+}
+
+static int request_logs(struct printer *x, const char *path, struct errmsg *msg)
+{
+	const struct cli_request r = {
+		.path = path,
+		.piece = take_stream_piece,
+		.context = x,
+		.idle_ms = x->watch ? WATCH_MS : 0,
+	};
+	struct cli_answer answer;
+	int err;
+
+	logmux_init(&x->mux, 0);
+	for (int i = 0; i < LOGMUX_STREAMS; i++)
+		buf_init(&x->lines[i], 2 * (size_t)LINE_MAX_BYTES);
+	err = cli_call(x->project->cli, &r, x->project->cli->arena, &answer, msg);
+	for (int i = 0; i < LOGMUX_STREAMS; i++)
+		buf_done(&x->lines[i]);
+	if (err == 0 && x->is_garbled)
+		return errmsg_set(msg, ERR_IO,
+				  "the nodes give no logs: see 'swarmbox service logs'");
+	return err;
+}
+
+static int read_log_time(struct cli *cli, const char *text, int64_t *ns, struct errmsg *msg)
+{
+	const char *seconds;
+
+	if (cli_time(cli, text, &seconds, msg) < 0)
+		return ERR_INVALID;
+	return slice_to_fixed(slice_of(seconds), 9, ns) < 0 ?
+		       errmsg_set(msg, ERR_INVALID, "--until: \"%s\" is out of range", text) :
+		       0;
+}
+
+int logs_print(struct project *p, const struct list *services, const struct logs_options *o,
+	       const struct logs_watch *watch, struct errmsg *msg)
+{
+	struct printer x = { .project = p, .o = o, .watch = watch };
+	struct arena *a = p->cli->arena;
+	const char *ids = "", *since = "", *path;
+	int err;
+
+	if ((o->since && cli_time(p->cli, o->since, &since, msg) < 0) ||
+	    (o->until && read_log_time(p->cli, o->until, &x.until_ns, msg) < 0))
+		return ERR_INVALID;
+	for (uint32_t i = 0; i < services->count; i++) {
+		const struct service *s = *LIST_AT(services, const struct service *, i);
+		size_t width = strlen(project_key_of(p, s)) + strlen("-1");
+
+		ids = arena_printf(a, "%s%s%s", ids, i ? "," : "", s->meta.id);
+		x.width = width > x.width ? width : x.width;
+	}
+	path = cli_path(a,
+			"/swarm/logs?stdout=1&stderr=1&timestamps=1&details=1&services=%s&since=%s"
+			"&tail=%s",
+			ids, since, o->tail ? o->tail : "");
+	map_init(&x.writers);
+	buf_init(&x.out, 3 * (size_t)LINE_MAX_BYTES);
+	err = request_logs(&x, o->follow > 0 ? arena_printf(a, "%s&follow=1", path) : path, msg);
+	if (err == 0 && watch && !x.is_over)
+		err = errmsg_set(msg, ERR_UNAVAILABLE, "the manager has ended the logs");
+	/* A task's last lines may still be on their way. */
+	if (err == 0 && watch && !p->cli->wait(p->cli, 0)) {
+		x.is_repeat = 1;
+		x.is_over = 0;
+		(void)request_logs(&x, path, msg); /* the containers may be gone */
+	}
+	buf_done(&x.out);
+	map_done(&x.writers);
+	return err;
+}
+
+int logs_run_compose(struct cli *cli)
+{
+	const struct logs_options *o = cli->options;
+	struct strings keys = project_arguments(cli);
+	struct errmsg msg = { "" };
+	struct list services;
+	struct project p;
+	uint64_t lines;
+
+	if (o->tail && strcmp(o->tail, "all") != 0 &&
+	    slice_to_u64(slice_of(o->tail), INT64_MAX, &lines) < 0)
+		return cli_usage(cli, "--tail: \"%s\" is not a number or all", o->tail);
+	if (project_load(cli, PROJECT_NAME, &keys, &p, &msg) < 0 ||
+	    project_read_swarm(&p, &msg) < 0 || project_stored(&p, &keys, &services, &msg) < 0 ||
+	    (services.count && logs_print(&p, &services, o, NULL, &msg) < 0))
+		return cli_failed(cli, &msg);
+	return 0;
+}

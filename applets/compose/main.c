@@ -1,0 +1,215 @@
+/* Gives `swarmbox compose` its edge, and reads the options before the command: -f means a file
+ * there, and --follow after `logs`. */
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "applets/cli/terminal.h"
+#include "applets/compose/compose.h"
+#include "io/file.h"
+#include "io/spawn.h"
+
+static pid_t child;
+static int child_output = -1;
+
+static int fail_with_errno(const char *path, struct errmsg *msg)
+{
+	return errmsg_set(msg, file_code(errno), "%s: %s", path, strerror(errno));
+}
+
+static int look_at_path(struct arena *a, const char *path, int follows, struct tar_entry *out,
+			struct errmsg *msg)
+{
+	char target[FILE_PATH_MAX];
+	struct stat s;
+	ssize_t n = 0;
+
+	if ((follows ? stat(path, &s) : lstat(path, &s)) < 0)
+		return fail_with_errno(path, msg);
+	if (S_ISLNK(s.st_mode))
+		n = readlink(path, target, sizeof(target));
+	if (n < 0)
+		return fail_with_errno(path, msg);
+	*out = (struct tar_entry){
+		.kind = S_ISREG(s.st_mode) ? TAR_FILE :
+			S_ISDIR(s.st_mode) ? TAR_FOLDER :
+			S_ISLNK(s.st_mode) ? TAR_SYMLINK :
+					     TAR_FIFO,
+		.link = arena_copy(a, (struct slice){ target, (size_t)n }),
+		.mode = s.st_mode & 07777,
+		.uid = s.st_uid,
+		.gid = s.st_gid,
+		.size = S_ISREG(s.st_mode) ? (uint64_t)s.st_size : 0,
+		.mtime_s = s.st_mtime,
+	};
+	return 0;
+}
+
+static int list_folder_names(struct arena *a, const char *path, struct strings *names,
+			     struct errmsg *msg)
+{
+	DIR *dir = opendir(path);
+
+	*names = (struct strings){ NULL, 0 };
+	if (!dir)
+		return fail_with_errno(path, msg);
+	for (const struct dirent *d = readdir(dir); d; d = readdir(dir)) {
+		if (strcmp(d->d_name, ".") == 0 || strcmp(d->d_name, "..") == 0)
+			continue;
+		names->items = arena_grow(a, names->items, names->count, sizeof(char *));
+		names->items[names->count++] = arena_str(a, slice_of(d->d_name));
+	}
+	closedir(dir);
+	strings_sort(names);
+	return 0;
+}
+
+static int make_bind_folder(const char *path, struct errmsg *msg)
+{
+	return file_mkdirs(path, 0755, msg);
+}
+
+static const char *const *environment_with(struct arena *a, const struct strings *more)
+{
+	const char **all;
+	size_t n = 0;
+
+	while (environ[n])
+		n++;
+	all = arena_array(a, n + more->count + 1, sizeof(*all));
+	memcpy((void *)all, (const void *)environ, n * sizeof(*all));
+	for (uint32_t i = 0; i < more->count; i++)
+		all[n + i] = more->items[i];
+	return all;
+}
+
+/* Returns a descriptor that reads the text, or -1. */
+static int open_text_input(struct slice text)
+{
+	int fd = memfd_create("input", MFD_CLOEXEC);
+
+	if (fd >= 0 && text.len && pwrite(fd, text.data, text.len, 0) != (ssize_t)text.len) {
+		close(fd);
+		return -1;
+	}
+	return fd;
+}
+
+static int start_helper_program(struct arena *a, const struct compose_program *p,
+				struct errmsg *msg)
+{
+	int input = open_text_input(p->input), ends[2];
+
+	if (input < 0)
+		return fail_with_errno(p->argv[0], msg);
+	if (pipe2(ends, O_CLOEXEC) < 0) {
+		close(input);
+		return fail_with_errno(p->argv[0], msg);
+	}
+	child = spawn_start(
+		&(struct spawn_program){
+			.argv = p->argv,
+			.environment = environment_with(a, &p->variables),
+			.streams = (int[]){ input, p->is_read ? ends[1] : STDERR_FILENO,
+					    p->is_silent ? SPAWN_NULL : SPAWN_OURS },
+			.default_signal = SIGPIPE,
+		},
+		msg);
+	close(input);
+	close(ends[1]);
+	child_output = ends[0];
+	if (child < 0)
+		close(child_output);
+	return child < 0 ? child : 0;
+}
+
+static int read_helper_program(struct buf *out)
+{
+	char bytes[CLI_INPUT_MAX];
+	ssize_t n = read(child_output, bytes, sizeof(bytes));
+
+	if (n > 0)
+		buf_add(out, bytes, (size_t)n);
+	return n > 0 || (n < 0 && errno == EINTR);
+}
+
+static int finish_helper_program(void)
+{
+	int status = 1;
+
+	close(child_output);
+	while (waitpid(child, &status, 0) < 0 && errno == EINTR)
+		;
+	return status == 0;
+}
+
+static int pause_after_interrupt(struct cli *cli, uint64_t ms)
+{
+	(void)cli;
+	signal(SIGINT, SIG_DFL);
+	poll(NULL, 0, (int)ms);
+	return 0;
+}
+
+static void print_compose_help(const struct applet *applet)
+{
+	struct buf commands, options;
+	const char *list;
+
+	buf_init(&commands, CLI_TEXT_MAX);
+	buf_init(&options, CLI_TEXT_MAX);
+	applet_help(applet, "swarmbox compose", &commands);
+	option_help(&compose_front, "swarmbox compose", &options);
+	list = strstr(buf_str(&options), compose_front.summary);
+	printf("%s\n%s", buf_str(&commands), list ? list : "");
+	buf_done(&commands);
+	buf_done(&options);
+}
+
+int compose_main(int argc, char **argv)
+{
+	static const struct applet applet = {
+		.name = "compose",
+		.summary = "Run a Compose project on the swarm",
+		.commands = compose_commands,
+	};
+	struct compose_edge edge = {
+		.look = look_at_path,
+		.list = list_folder_names,
+		.make_folder = make_bind_folder,
+		.start = start_helper_program,
+		.read = read_helper_program,
+		.finish = finish_helper_program,
+		.pause = pause_after_interrupt,
+	};
+	struct option_result words;
+	struct errmsg msg = { "" };
+	struct arena a;
+	int status = CLI_USAGE;
+
+	arena_init(&a);
+	if (option_parse(&compose_front, &a, argc, argv, &words, &msg) < 0) {
+		fprintf(stderr, "swarmbox: compose: %s: see 'swarmbox compose --help'\n", msg.text);
+	} else if (!words.arg_count) {
+		print_compose_help(&applet);
+		status = words.help ? 0 : CLI_USAGE;
+	} else {
+		if (words.host)
+			setenv("SWARMBOX_HOST", words.host, 1);
+		edge.globals = *(const struct compose_globals *)words.values;
+		/* The arguments are the end of argv. */
+		status = cli_main_edge(&applet, &edge, words.arg_count + 1,
+				       argv + argc - words.arg_count - 1);
+	}
+	arena_done(&a);
+	return status;
+}

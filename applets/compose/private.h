@@ -1,0 +1,193 @@
+/* private.h - shared by the files of `swarmbox compose`. Pure. Only for applets/compose.
+ *
+ * Unless a comment says otherwise, a function returns 0 or an error with msg, and its results live
+ * in the command's arena.
+ */
+#ifndef SB_COMPOSE_PRIVATE_H
+#define SB_COMPOSE_PRIVATE_H
+#include "applets/compose/compose.h"
+#include "applets/stack/stack.h"
+#include "model/task.h"
+
+/* ---- project.c ---- */
+
+/* A service of the project. */
+struct member {
+	struct service_spec *spec;
+	struct container_spec *container;
+	struct stack_service *details;
+	struct strings *after;
+	int is_chosen; /* the command is about it */
+	const struct service *stored; /* after project_read_swarm; NULL: the swarm lacks it */
+	const struct json *image; /* from the manager's engine, or NULL */
+};
+
+struct project {
+	struct cli *cli;
+	const struct compose_edge *edge;
+	const char *name, *folder;
+	int has_files; /* 0: only -p or a variable has named the project */
+	struct labels variables; /* from env files and options */
+	struct stack stack;
+	struct member *members; /* one for each of stack.services */
+	uint32_t count;
+	/* After project_read_swarm: */
+	struct plan_state state;
+	struct service *services; /* the stack's, in the swarm */
+	uint32_t service_count;
+};
+
+enum project_depth {
+	PROJECT_NAME, /* files are read only if nothing else names the project */
+	PROJECT_TEXT, /* the merged tree, with its variables */
+	PROJECT_OUTLINE, /* the tree, profiles and volumes, if there are files */
+	PROJECT_WHOLE,
+};
+
+/* Loads the project; for PROJECT_WHOLE, prints its warnings. named: keys of services whose profiles
+ * are active. */
+int project_load(struct cli *cli, enum project_depth depth, const struct strings *named,
+		 struct project *p, struct errmsg *msg);
+/* Returns the command's arguments. */
+struct strings project_arguments(const struct cli *cli);
+/* Chooses the members with these keys, or all if there are none. */
+int project_choose(struct project *p, const struct strings *keys, int with_dependencies,
+		   struct errmsg *msg);
+/* Returns the member with this name in the API, which a colon may end; or NULL. */
+struct member *project_find(const struct project *p, const char *name);
+/* Returns the stack of the chosen members, with their secrets and configs. It spares the others. */
+struct stack project_chosen_stack(const struct project *p);
+int project_read_swarm(struct project *p, struct errmsg *msg);
+/* Returns a stored service's key in the file. */
+const char *project_key_of(const struct project *p, const struct service *s);
+/* Gives the stored services with these keys, or all if there are none. to: of const struct
+ * service *. */
+int project_stored(const struct project *p, const struct strings *keys, struct list *to,
+		   struct errmsg *msg);
+/* Gives the stack's tasks (struct task) in a. is_newest: only those of their service's spec. */
+int project_tasks(const struct project *p, struct arena *a, int is_newest, struct list *to,
+		  struct errmsg *msg);
+/* Returns "web-1"; for a global service, "web-" and the start of the node's id. */
+const char *project_task_name(struct arena *a, const char *key, const struct task *t);
+
+/* ---- the steps of `up` ---- */
+
+/* The manager that answers. */
+struct host {
+	const char *node_id, *name, *time;
+	int is_here; /* the command runs on it */
+};
+
+enum builder { BUILDER_AUTO, BUILDER_DOCKER, BUILDER_MANAGER };
+
+struct build_options {
+	struct strings args, ssh;
+	int no_cache, pulls, quiet, with_dependencies;
+	struct option_number builder;
+};
+
+struct up_options {
+	int detach, wait, builds, no_build, no_deps, no_start, force_recreate, no_recreate;
+	int remove_orphans, renews_volumes, with_logins, quiet_pull, unused;
+	int aborts_on_exit, aborts_on_failure, no_prefix, timestamps;
+	const char *exit_code_from;
+	struct strings scales, attach, no_attach;
+	struct option_number pull, wait_timeout, timeout;
+	struct build_options build;
+};
+
+/* Builds or pulls the chosen members' images as necessary, and puts the versions in the specs. */
+int images_prepare(struct project *p, const struct up_options *o, struct errmsg *msg);
+/* As registry_auth_query, but a login that cannot be read counts as absent. */
+int images_login(struct cli *cli, const char *image, const char **query, struct errmsg *msg);
+/* Sends a POST whose answer is an engine's stream of progress, and prints that unless quiet.
+ * source: the context for r's upload. */
+int images_post(struct cli *cli, struct cli_request *r, void *source, int quiet,
+		struct errmsg *msg);
+/* Builds a member's image, and leaves it in the manager's engine. */
+int build_member(struct project *p, const struct member *m, const struct build_options *o,
+		 struct errmsg *msg);
+/* Sends a build's folder and Dockerfile to the manager's engine. query: its other parameters. */
+int context_build(struct project *p, const struct stack_build *b, const char *query, int quiet,
+		  struct errmsg *msg);
+
+enum {
+	/* What travels is kept in the memory of every manager, and each file is a mount. */
+	BINDS_FILES_MAX = 256,
+	BINDS_BYTES_MAX = 4 << 20,
+};
+/* Turns read-only binds into secrets, and ties services with other binds to the host. Changes
+ * nothing outside of p. missing: the folders that the caller must create. */
+int binds_prepare(struct project *p, const struct host *host, struct strings *missing,
+		  struct errmsg *msg);
+
+/* Gives the containers that Docker's Compose has for the project on the manager. ERR_IN_USE: one of
+ * them runs. */
+int adopt_find(struct project *p, const struct host *host, const struct json **containers,
+	       struct errmsg *msg);
+/* Names the chosen members' anonymous volumes; as before, unless `renews`. */
+void adopt_volumes(struct project *p, const struct json *containers, int renews);
+/* Returns 1 if a mount is such a volume. */
+int adopt_is_anonymous(const struct mount *m);
+/* Remove what Docker's Compose has left: before the deploy its networks, whose names the swarm
+ * needs, and after it the chosen members' containers. No volume is removed. */
+int adopt_remove_networks(struct project *p, struct errmsg *msg);
+void adopt_remove_containers(struct project *p, const struct json *containers);
+
+/* Shows the chosen members' logs since that time until their tasks end, or stops them after Ctrl-C.
+ * Returns the exit status. */
+int attach_project(struct project *p, const struct up_options *o, const char *since);
+
+/* ---- logs.c ---- */
+
+struct logs_options {
+	int follow, timestamps, no_prefix, unused;
+	const char *since, *until, *tail;
+	struct option_number index;
+};
+
+struct logs_watch {
+	int (*is_over)(void *context); /* asked several times a second */
+	void *context;
+};
+
+/* Prints the logs of services (const struct service *). watch may be NULL. */
+int logs_print(struct project *p, const struct list *services, const struct logs_options *o,
+	       const struct logs_watch *watch, struct errmsg *msg);
+
+/* ---- the commands: each returns its exit status ---- */
+
+struct down_options {
+	int volumes, remove_orphans;
+	struct option_number timeout;
+};
+
+struct ps_options {
+	struct rows_options rows;
+	int all, services;
+	struct strings states;
+};
+
+struct exec_options {
+	struct strings env;
+	const char *user, *working_dir;
+	int interactive, tty, no_tty;
+	struct option_number index;
+};
+
+struct config_options {
+	int quiet, services, volumes, networks, images, profiles, no_interpolate;
+	const char *output;
+	struct option_number format;
+};
+
+int up_run(struct cli *cli);
+int build_run(struct cli *cli);
+int down_run(struct cli *cli);
+int ps_run(struct cli *cli);
+int ps_exec(struct cli *cli);
+int logs_run_compose(struct cli *cli);
+int config_run(struct cli *cli);
+/* Warns that --timeout has no effect, if it was given. */
+void up_warn_of_timeout(struct cli *cli, const struct option_number *timeout);
+#endif

@@ -1,0 +1,553 @@
+/* Finds a project's files, variables and name in Compose's order (compose-spec/compose-go,
+ * cli/options.go), and joins its services with those of the swarm. */
+#include <string.h>
+
+#include "applets/compose/private.h"
+#include "applets/stack/dotenv.h"
+#include "base/ascii.h"
+#include "base/id.h"
+#include "codec/yaml.h"
+
+#define NAME_VARIABLE "COMPOSE_PROJECT_NAME"
+
+struct search {
+	struct project *project;
+	struct map values; /* of the env files */
+	struct strings files, warnings;
+	struct errmsg *msg;
+};
+
+/* ---- variables ----------------------------------------------------------------- */
+
+static const char *find_project_variable(void *context, const char *name)
+{
+	const struct search *s = context;
+	struct cli *cli = s->project->cli;
+	const char *value = labels_get(&s->project->variables, name);
+
+	if (!value)
+		value = cli->env(cli, name);
+	if (!value && strcmp(name, "PWD") == 0)
+		value = cli->folder(cli);
+	return value ? value : map_get(&s->values, slice_of(name));
+}
+
+static int read_project_file(void *context, const char *path, struct buf *out, struct errmsg *msg)
+{
+	struct cli *cli = ((struct search *)context)->project->cli;
+
+	return cli->read_file(cli, path, out->max, out, msg);
+}
+
+static int is_plain_file(const struct project *p, const char *path)
+{
+	struct tar_entry found;
+
+	return p->edge->look(p->cli->arena, path, 1, &found, NULL) == 0 && found.kind != TAR_FOLDER;
+}
+
+/* Adds the variables that are not set yet. Among these files, the later one wins. */
+static int read_env_files(struct search *s, const struct strings *paths)
+{
+	struct arena *a = s->project->cli->arena;
+	struct map added;
+	struct buf text;
+	int err = 0;
+
+	map_init(&added);
+	buf_init(&text, YAML_TEXT_MAX);
+	for (uint32_t i = 0; i < paths->count && err == 0; i++) {
+		struct dotenv file = {
+			.arena = a,
+			.path = paths->items[i],
+			.outside = { s, find_project_variable, DIALECT_COMPOSE },
+			.values = &added,
+			.warnings = s->warnings,
+		};
+
+		buf_reset(&text);
+		err = read_project_file(s, file.path, &text, s->msg);
+		if (err == 0)
+			err = dotenv_read(&file, buf_slice(&text), s->msg);
+		s->warnings = file.warnings;
+	}
+	for (struct map_entry *e = map_first(&added); e; e = map_next(e))
+		if (!map_get(&s->values, e->key))
+			map_set(&s->values, e->key, e->value);
+	buf_wipe(&text);
+	map_done(&added);
+	return err;
+}
+
+static int read_default_env(struct search *s, const char *folder)
+{
+	struct cli *cli = s->project->cli;
+	struct slice off = slice_of(cli->env(cli, "COMPOSE_DISABLE_ENV_FILE"));
+	const char *path = stack_path(cli->arena, folder, SLICE(".env"));
+
+	if (slice_is(off, "1") || slice_is_nocase(off, "true") || !is_plain_file(s->project, path))
+		return 0;
+	return read_env_files(s, &(struct strings){ &path, 1 });
+}
+
+static struct strings split_variable(struct arena *a, const char *text, char separator)
+{
+	struct strings all = { NULL, 0 };
+
+	for (struct slice rest = slice_of(text); rest.len;)
+		all = strings_with(a, &all, arena_str(a, slice_cut(&rest, separator)));
+	return all;
+}
+
+/* ---- files --------------------------------------------------------------------- */
+
+/* Adds the first of these four files that the folder has. Returns 1 if there is any. */
+static int add_first_file(struct search *s, const char *folder, const char *const *names)
+{
+	struct arena *a = s->project->cli->arena;
+	const char *first = NULL;
+
+	for (int i = 0; i < 4; i++) {
+		const char *path = stack_path(a, folder, slice_of(names[i]));
+
+		if (!is_plain_file(s->project, path))
+			continue;
+		if (first)
+			s->warnings = strings_with(
+				a, &s->warnings,
+				arena_printf(a, "%s is not read, because of %s", names[i], first));
+		else
+			s->files = strings_with(a, &s->files, path);
+		first = first ? first : names[i];
+	}
+	return first != NULL;
+}
+
+static void search_upwards(struct search *s, const char *folder)
+{
+	static const char *const names[] = { "compose.yaml", "compose.yml", "docker-compose.yml",
+					     "docker-compose.yaml" };
+	static const char *const overrides[] = { "compose.override.yml", "compose.override.yaml",
+						 "docker-compose.override.yml",
+						 "docker-compose.override.yaml" };
+
+	while (!add_first_file(s, folder, names)) {
+		if (!folder[1])
+			return;
+		folder = stack_path(s->project->cli->arena, folder, SLICE(".."));
+	}
+	(void)add_first_file(s, folder, overrides); /* it is optional */
+}
+
+static const char *working_folder(const struct search *s)
+{
+	const struct project *p = s->project;
+	struct arena *a = p->cli->arena;
+	const char *here = p->cli->folder(p->cli);
+
+	if (p->edge->globals.folder)
+		return stack_path(a, here, slice_of(p->edge->globals.folder));
+	if (!s->files.count || strcmp(s->files.items[0], "-") == 0)
+		return here;
+	return stack_path(a, stack_path(a, here, slice_of(s->files.items[0])), SLICE(".."));
+}
+
+/* The .env of the working directory may name the files, and their folder may have another. */
+static int find_project_files(struct search *s)
+{
+	struct project *p = s->project;
+	struct arena *a = p->cli->arena;
+	struct strings env_files = p->edge->globals.env_files;
+	const char *first, *separator;
+	int err;
+
+	if (!env_files.count)
+		env_files = split_variable(a, p->cli->env(p->cli, "COMPOSE_ENV_FILES"), ',');
+	s->files = p->edge->globals.files;
+	first = working_folder(s);
+	err = env_files.count ? read_env_files(s, &env_files) : read_default_env(s, first);
+	separator = find_project_variable(s, "COMPOSE_PATH_SEPARATOR");
+	if (!s->files.count)
+		s->files = split_variable(a, find_project_variable(s, "COMPOSE_FILE"),
+					  separator && *separator ? *separator : ':');
+	if (!s->files.count)
+		search_upwards(s, first);
+	p->folder = working_folder(s);
+	if (err == 0 && !env_files.count && strcmp(first, p->folder) != 0)
+		err = read_default_env(s, p->folder);
+	return err;
+}
+
+static int read_sources(struct search *s, struct stack_source *sources)
+{
+	struct cli *cli = s->project->cli;
+	const char *here = cli->folder(cli);
+	struct buf text;
+	int err = 0;
+
+	buf_init(&text, YAML_TEXT_MAX);
+	for (uint32_t i = 0; i < s->files.count && err == 0; i++) {
+		const char *path = s->files.items[i];
+		int is_input = strcmp(path, "-") == 0;
+
+		if (here[1] && stack_is_within(path, here) && path[strlen(here)])
+			path += strlen(here) + 1;
+		buf_reset(&text);
+		err = read_project_file(s, is_input ? "/dev/stdin" : path, &text, s->msg);
+		sources[i].file = is_input ? "stdin" : path;
+		sources[i].text = arena_copy(cli->arena, buf_slice(&text));
+		sources[i].over = i + 1 < s->files.count ? &sources[i + 1] : NULL;
+	}
+	buf_done(&text);
+	return err;
+}
+
+/* ---- the name ------------------------------------------------------------------ */
+
+static const char *normal_project_name(struct arena *a, struct slice text)
+{
+	char *name = arena_new(a, text.len + 1);
+	size_t n = 0;
+
+	for (size_t i = 0; i < text.len; i++)
+		if (ascii_is_alnum(text.data[i]) ||
+		    (n && (text.data[i] == '-' || text.data[i] == '_')))
+			name[n++] = ascii_lower(text.data[i]);
+	return name;
+}
+
+/* Returns the last `name` of the files, or "". The loader reports their errors. */
+static const char *name_in_files(struct search *s, const struct stack_source *source)
+{
+	const struct variables all = { s, find_project_variable, DIALECT_COMPOSE };
+	struct arena *a = s->project->cli->arena, scratch;
+	struct errmsg ignored = { "" };
+	const char *name;
+	struct buf text;
+
+	arena_init(&scratch);
+	buf_init(&text, YAML_TEXT_MAX);
+	for (; source; source = source->over) {
+		struct yaml *root = NULL;
+		struct slice unset;
+
+		if (yaml_parse(&scratch, source->file, source->text, &root, &ignored) < 0 ||
+		    yaml_is_null(yaml_get(root, "name")))
+			continue;
+		buf_reset(&text);
+		(void)interpolate(&all, yaml_get(root, "name")->text, &text, &unset, &ignored);
+	}
+	name = normal_project_name(a, buf_slice(&text));
+	buf_done(&text);
+	arena_done(&scratch);
+	return name;
+}
+
+/* source: NULL without files. */
+static int choose_project_name(struct search *s, const struct stack_source *source)
+{
+	struct project *p = s->project;
+	struct arena *a = p->cli->arena;
+
+	if (!*p->name)
+		p->name = name_in_files(s, source);
+	if (!*p->name)
+		p->name = normal_project_name(a, slice_of(strrchr(p->folder, '/')));
+	if (!*p->name || strlen(p->name) > NAME_MAX_LEN ||
+	    strcmp(p->name, normal_project_name(a, slice_of(p->name))) != 0)
+		return errmsg_set(s->msg, ERR_INVALID,
+				  "invalid project name \"%.*s\": give -p with 1 to %d small "
+				  "letters, digits, - and _, beginning with a letter or digit",
+				  SLICE_SHOWN(slice_of(p->name)), NAME_MAX_LEN);
+	p->variables = labels_with(a, &p->variables, NAME_VARIABLE, p->name);
+	return 0;
+}
+
+/* ---- loading ------------------------------------------------------------------- */
+
+static void list_members(struct project *p)
+{
+	p->count = p->stack.services.count;
+	p->members = arena_array(p->cli->arena, p->count + 1, sizeof(*p->members));
+	for (uint32_t i = 0; i < p->count; i++) {
+		struct service_spec *spec = LIST_AT(&p->stack.services, struct service_spec, i);
+
+		p->members[i] = (struct member){
+			.spec = spec,
+			.container = spec->task_template.container_spec,
+			.details = LIST_AT(&p->stack.details, struct stack_service, i),
+			.after = LIST_AT(&p->stack.after, struct strings, i),
+		};
+	}
+}
+
+static int load_found_files(struct search *s, enum project_depth depth, const struct strings *named)
+{
+	struct project *p = s->project;
+	const struct strings *profiles = &p->edge->globals.profiles;
+	struct arena *a = p->cli->arena;
+	struct stack_source *source = arena_array(a, s->files.count, sizeof(*source));
+	const char *active = "";
+	int err = read_sources(s, source);
+
+	if (err == 0)
+		err = choose_project_name(s, source);
+	if (err < 0 || depth == PROJECT_NAME)
+		return err;
+	for (uint32_t i = 0; i < profiles->count; i++)
+		active = arena_printf(a, "%s%s%s", active, i ? "," : "", profiles->items[i]);
+	if (profiles->count)
+		p->variables = labels_with(a, &p->variables, "COMPOSE_PROFILES", active);
+	source->dir = p->folder;
+	source->dialect = DIALECT_COMPOSE;
+	source->named = *named;
+	source->skip_interpolation = depth == PROJECT_TEXT;
+	source->skip_services = depth == PROJECT_OUTLINE;
+	source->context = s;
+	source->env = find_project_variable;
+	source->read = read_project_file;
+	p->has_files = 1;
+	err = stack_load(a, p->name, source, &p->stack, s->msg);
+	if (err == 0)
+		list_members(p);
+	return err;
+}
+
+static void print_load_warnings(struct cli *cli, const struct strings *all)
+{
+	for (uint32_t i = 0; i < all->count; i++)
+		cli_printf(cli, CLI_ERR, "warning: %s\n", all->items[i]);
+}
+
+int project_load(struct cli *cli, enum project_depth depth, const struct strings *named,
+		 struct project *p, struct errmsg *msg)
+{
+	static const char *const settings[] = { "COMPOSE_REMOVE_ORPHANS",
+						"COMPOSE_IGNORE_ORPHANS" };
+	const struct compose_globals *globals = &((struct compose_edge *)cli->edge)->globals;
+	int needs_files = depth == PROJECT_TEXT || depth == PROJECT_WHOLE;
+	struct search s = { .project = p, .msg = msg };
+	int err;
+
+	*p = (struct project){ .cli = cli, .edge = cli->edge, .name = globals->name };
+	/* With -p alone, the files of the working directory may be another project's. */
+	if (p->name && *p->name && !globals->files.count && !needs_files)
+		return choose_project_name(&s, NULL);
+	map_init(&s.values);
+	err = find_project_files(&s);
+	if (!p->name || !*p->name)
+		p->name = arena_str(cli->arena, slice_of(find_project_variable(&s, NAME_VARIABLE)));
+	if (err == 0 && s.files.count)
+		err = load_found_files(&s, depth, named);
+	else if (err == 0 && *p->name && !needs_files)
+		err = choose_project_name(&s, NULL);
+	else if (err == 0)
+		err = errmsg_set(msg, ERR_NOT_FOUND,
+				 "no compose.yaml or docker-compose.yml in %s or above: name a "
+				 "file with -f",
+				 p->folder);
+	for (size_t i = 0; i < sizeof(settings) / sizeof(*settings); i++)
+		if (find_project_variable(&s, settings[i]))
+			p->variables = labels_with(cli->arena, &p->variables, settings[i],
+						   find_project_variable(&s, settings[i]));
+	if (depth == PROJECT_WHOLE) {
+		print_load_warnings(cli, &s.warnings);
+		print_load_warnings(cli, &p->stack.warnings);
+	}
+	map_done(&s.values);
+	return err;
+}
+
+struct strings project_arguments(const struct cli *cli)
+{
+	const char **items = arena_array(cli->arena, (size_t)cli->arg_count + 1, sizeof(*items));
+
+	for (int i = 0; i < cli->arg_count; i++)
+		items[i] = cli->args[i];
+	return (struct strings){ items, (uint32_t)cli->arg_count };
+}
+
+/* ---- members ------------------------------------------------------------------- */
+
+struct member *project_find(const struct project *p, const char *name)
+{
+	struct slice wanted = { name, strcspn(name, ":") };
+
+	for (uint32_t i = 0; i < p->count; i++)
+		if (slice_is(wanted, p->members[i].spec->name))
+			return &p->members[i];
+	return NULL;
+}
+
+int project_choose(struct project *p, const struct strings *keys, int with_dependencies,
+		   struct errmsg *msg)
+{
+	uint32_t *queue = arena_array(p->cli->arena, p->count + 1, sizeof(*queue)), n = 0;
+	struct strings known = { arena_array(p->cli->arena, p->count + 1, sizeof(char *)), 0 };
+
+	for (uint32_t i = 0; i < p->count; i++) {
+		known.items[known.count++] = p->members[i].details->key;
+		p->members[i].is_chosen = !keys->count || strings_have(keys, known.items[i]);
+		if (p->members[i].is_chosen && keys->count && with_dependencies)
+			queue[n++] = i;
+	}
+	for (uint32_t i = 0; i < keys->count; i++)
+		if (!strings_have(&known, keys->items[i]))
+			return errmsg_set(msg, ERR_NOT_FOUND, "no such service: %s",
+					  keys->items[i]);
+	for (uint32_t i = 0; i < n; i++) {
+		const struct strings *after = p->members[queue[i]].after;
+
+		for (uint32_t k = 0; k < after->count; k++) {
+			struct member *other = project_find(p, after->items[k]);
+
+			if (!other->is_chosen)
+				queue[n++] = (uint32_t)(other - p->members);
+			other->is_chosen = 1;
+		}
+	}
+	return 0;
+}
+
+static int is_payload_chosen(const struct project *p, int kind, const char *name)
+{
+	for (uint32_t i = 0; i < p->count; i++) {
+		const struct container_spec *c = p->members[i].container;
+		const struct list *all = kind == PAYLOAD_SECRET ? &c->secrets : &c->configs;
+
+		for (uint32_t k = 0; k < all->count && p->members[i].is_chosen; k++)
+			if (strcmp(LIST_AT(all, struct payload_reference, k)->name, name) == 0)
+				return 1;
+	}
+	return 0;
+}
+
+static void copy_list_item(struct arena *a, struct list *to, const void *item, size_t size)
+{
+	to->items = arena_grow(a, to->items, to->count, size);
+	memcpy((char *)to->items + to->count++ * size, item, size);
+}
+
+struct stack project_chosen_stack(const struct project *p)
+{
+	struct arena *a = p->cli->arena;
+	struct stack s = { .name = p->name,
+			   .networks = p->stack.networks,
+			   .externals = p->stack.externals };
+
+	for (uint32_t i = 0; i < p->count; i++) {
+		const struct member *m = &p->members[i];
+
+		if (!m->is_chosen) {
+			s.spared = strings_with(a, &s.spared, m->spec->name);
+			continue;
+		}
+		copy_list_item(a, &s.services, m->spec, sizeof(*m->spec));
+		copy_list_item(a, &s.details, m->details, sizeof(*m->details));
+		copy_list_item(a, &s.after, m->after, sizeof(*m->after));
+	}
+	for (uint32_t i = 0; i < p->service_count; i++)
+		if (strings_have(&p->stack.inactive, project_key_of(p, &p->services[i])))
+			s.spared = strings_with(a, &s.spared, p->services[i].spec.name);
+	for (int kind = 0; kind < PAYLOAD_KINDS; kind++) {
+		for (uint32_t i = 0; i < p->stack.payloads[kind].count; i++) {
+			const struct stack_payload *one =
+				LIST_AT(&p->stack.payloads[kind], struct stack_payload, i);
+
+			if (is_payload_chosen(p, kind, one->spec.name))
+				copy_list_item(a, &s.payloads[kind], one, sizeof(*one));
+		}
+	}
+	return s;
+}
+
+/* ---- the swarm ----------------------------------------------------------------- */
+
+int project_read_swarm(struct project *p, struct errmsg *msg)
+{
+	struct arena *a = p->cli->arena;
+	int err = stack_get_state(p->cli, &p->state, msg);
+
+	if (err < 0)
+		return err;
+	p->services = arena_array(a, json_count(p->state.services) + 1, sizeof(*p->services));
+	p->service_count = 0;
+	for (const struct json *e = json_first(p->state.services); e; e = json_next(e)) {
+		const struct json *labels = json_get(json_get(e, "Spec"), "Labels");
+		struct service *s = &p->services[p->service_count];
+		struct member *m;
+
+		if (!slice_is(json_string(json_get(labels, STACK_LABEL)), p->name))
+			continue;
+		err = model_decode(a, &service_table, MODEL_API, e, s, msg);
+		if (err < 0 || !s->meta.id || !s->spec.name ||
+		    !s->spec.task_template.container_spec)
+			return errmsg_set(msg, ERR_INVALID,
+					  "the API's answer has no valid service");
+		p->service_count++;
+		m = project_find(p, s->spec.name);
+		if (m)
+			m->stored = s;
+	}
+	return 0;
+}
+
+const char *project_key_of(const struct project *p, const struct service *s)
+{
+	const char *key = labels_get(&s->spec.labels, STACK_SERVICE_LABEL);
+	size_t n = strlen(p->name);
+
+	if (key)
+		return key;
+	return s->spec.name +
+	       (strncmp(s->spec.name, p->name, n) == 0 && s->spec.name[n] ? n + 1 : 0);
+}
+
+int project_stored(const struct project *p, const struct strings *keys, struct list *to,
+		   struct errmsg *msg)
+{
+	const struct service **all =
+		arena_array(p->cli->arena, p->service_count + 1, sizeof(void *));
+	struct strings found = { NULL, 0 };
+
+	*to = (struct list){ (void *)all, 0 };
+	for (uint32_t i = 0; i < p->service_count; i++) {
+		const char *key = project_key_of(p, &p->services[i]);
+
+		if (keys->count && !strings_have(keys, key))
+			continue;
+		all[to->count++] = &p->services[i];
+		found = strings_with(p->cli->arena, &found, key);
+	}
+	for (uint32_t i = 0; i < keys->count; i++)
+		if (!strings_have(&found, keys->items[i]) &&
+		    !yaml_get(yaml_get(p->stack.tree, "services"), keys->items[i]))
+			return errmsg_set(msg, ERR_NOT_FOUND, "project %s runs no service %s",
+					  p->name, keys->items[i]);
+	return 0;
+}
+
+int project_tasks(const struct project *p, struct arena *a, int is_newest, struct list *to,
+		  struct errmsg *msg)
+{
+	const char *filters =
+		arena_printf(a, "{\"label\":{\"" STACK_LABEL "=%s\":true}%s}", p->name,
+			     is_newest ? ",\"_up-to-date\":{\"true\":true}" : "");
+	const struct json *all = NULL;
+	int err = cli_get(p->cli, a, cli_path(a, "/tasks?filters=%s", filters), &all, msg);
+
+	*to = (struct list){ arena_array(a, json_count(all) + 1, sizeof(struct task)), 0 };
+	for (const struct json *e = json_first(all); e && err == 0; e = json_next(e)) {
+		struct task *t = LIST_AT(to, struct task, to->count);
+
+		err = model_decode(a, &task_table, MODEL_API, e, t, msg);
+		to->count += err == 0 && t->meta.id && t->service_id && t->spec.container_spec;
+	}
+	return err;
+}
+
+const char *project_task_name(struct arena *a, const char *key, const struct task *t)
+{
+	return t->slot ? arena_printf(a, "%s-%llu", key, (unsigned long long)t->slot) :
+			 arena_printf(a, "%s-%.5s", key, t->node_id ? t->node_id : "");
+}

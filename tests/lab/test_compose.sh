@@ -1,0 +1,92 @@
+#!/bin/bash
+# `swarmbox compose` on one host: a project with a build, files, folders, names and an order.
+. "$(dirname "$0")/lib.sh"
+lab_begin 1
+
+mkdir -p "$LAB_TMP/My.Shop"/{app/skipped,site/empty}
+cd "$LAB_TMP/My.Shop" || exit 1
+cat >compose.yaml <<'Y'
+services:
+  migrate:
+    image: lab/box
+    command: [sh, -c, "echo run >>/db/runs; echo migrated"]
+    volumes: ["db:/db"]
+  db.main:
+    image: lab/box
+    container_name: the.base
+    restart: always
+    volumes: ["db:/db", "./data:/data"]
+    depends_on: {migrate: {condition: service_completed_successfully}}
+    healthcheck: {test: [CMD, test, -e, /tmp/ready], interval: 200ms, retries: 10000}
+  web:
+    build: {context: app, args: {WORD: "${WORD}"}}
+    links: ["db.main:store"]
+    environment: {FORMAT: "{{.Name}} $(x)"}
+    volumes: ["./site:/www:ro", "./run.sh:/run.sh:ro", /scratch]
+  tool:
+    image: lab/box
+    command: [sh, -c, "echo last words; exit 3"]
+    profiles: [tools]
+volumes: {db: }
+Y
+echo 'services: {web: {ports: ["8080:80"]}}' >compose.override.yaml
+echo 'WORD="a b" # for the build' >.env
+printf 'FROM lab/box\nARG WORD\nLABEL word="%s"\nCOPY . /app\n' "\$WORD" >app/Dockerfile
+echo skipped >app/.dockerignore
+echo 1 | tee app/version app/skipped/file >site/index.html
+: >site/nothing
+printf '#!/bin/sh\necho ran\n' >run.sh && chmod 755 run.sh
+
+c() { sb 1 compose "$@"; }
+in_web() { c exec -T web sh -c "$1"; }
+lasting() { c ps -q db.main web; }
+
+check "a swarm of one" sb 1 init
+echo 'services: {a: {image: lab/box, volumes: ["./new:/n"]}, b: {image: lab/box, port: 1}}' >bad.yaml
+check "a bad file gives its line and cause" fails 'bad.yaml:1:[0-9]+: services.b: unknown key "port"' \
+	c -f bad.yaml up -d
+check "  and creates no service" is "" sb 1 service ls -q
+check "  nor a folder" not test -e new
+
+check "up, although the database waits for web" c up -d --builder manager
+check "it is a stack" has '^myshop +3' sb 1 stack ls
+check "the database is not healthy yet" has 'myshop-db.main-1 .* h1 .*health: starting' c ps
+check "exec" c exec -T db.main touch /tmp/ready
+check "the one-off service has ended" has 'myshop-migrate-1 .*Exited \(0\)' c ps -a
+check "its log" is "migrate-1  | migrated" c logs migrate
+for name in db.main the.base store; do
+	check "the name $name" eventually 10 in_web "timeout 2 wget -qO- http://$name/cgi-bin/who"
+done
+check "a variable is no template" is "{{.Name}} \$(x)" in_web "echo \"\$FORMAT\""
+check "the build has its argument" is "a b" d 1 inspect -f '{{.Config.Labels.word}}' myshop-web
+check "  and no ignored file" is ".dockerignore Dockerfile version" in_web 'ls -A /app | xargs'
+check "a folder hides the image's" is "empty index.html nothing" in_web 'ls /www | xargs'
+check "  and is read-only" fails "Read-only" in_web 'touch /www/new'
+check "an empty file, and a program" is "0 ran" in_web '{ wc -c </www/nothing; /run.sh; } | xargs'
+check "the override's port" eventually 10 is 1 x 1 curl -sf -m 2 http://127.0.0.1:8080/
+check "a missing folder is created" c exec -T db.main touch /data/written
+check "  beside the file" test -e data/written
+check "data in an anonymous volume" in_web 'echo kept >/scratch/note'
+
+before=$(lasting)
+check "up with an unchanged build" c up --wait --build --builder manager
+check "  restarts nothing" is "$before" lasting
+check "  but runs the one-off service again" eventually 10 is 2 c exec -T db.main grep -c run /db/runs
+echo 2 >site/index.html
+check "up with a changed file" c up -d web --no-deps
+check "  brings it" eventually 10 is 2 in_web 'cat /www/index.html'
+check "  and keeps the anonymous volume" is kept in_web 'cat /scratch/note'
+
+check "in the foreground, the status of a service" exits 3 \
+	eval 'c up --exit-code-from tool tool >said 2>&1'
+check "  after its log" has '^tool-1  \| last words$' cat said
+
+check "down" c --profile tools down
+check "  leaves no container" is "" d 1 ps -aq
+check "  nor a secret" is "" sb 1 secret ls -q
+check "  nor a network" not has myshop sb 1 network ls
+check "  but the volume" has myshop_db d 1 volume ls
+check "down -v" c down -v
+check "  deletes it" not has myshop_db d 1 volume ls
+cd / || exit 1
+lab_end

@@ -1,0 +1,115 @@
+#!/bin/bash
+# `swarmbox compose` on three hosts, from another computer, and after Docker's Compose.
+. "$(dirname "$0")/lib.sh"
+only_slow "a Compose project on three hosts"
+theirs=$("$LAB_TREE/tools/pinned" docker-compose 2>&1) || { unavailable Compose "$theirs"; lab_end; }
+lab_begin 3
+
+c() { sb 1 compose "$@"; }
+# The test's own computer. Its docker has the engine of host 3.
+away() {
+	DOCKER_HOST=unix:///proc/$("$LAB" pid 3)/root/run/docker.sock DOCKER_BUILDKIT=0 "$SWARMBOX" compose \
+		-H "unix:///proc/$("$LAB" pid 1)/root/run/swarmbox/docker.sock" "$@"
+}
+project() { mkdir -p "$LAB_TMP/$1" && cd "$LAB_TMP/$1" && cat >compose.yaml; }
+nodes_of() { c ps --format '{{.Node}}' "$@" | sort -u | xargs; }
+
+check "random env files give Compose's values" python3 "$LAB_TREE/tests/lab/compose_env.py" "$SWARMBOX" "$theirs"
+
+project old <<'Y'
+services:
+  db: {image: lab/box, restart: always, volumes: ["db:/db", /anonymous], ports: ["8081:80"]}
+volumes: {db: }
+Y
+check "a swarm" sb 1 init --advertise-addr "$(address 1)"
+for i in 2 3; do check "host $i joins" join $i --token "$(token 1 worker)" "$(address 1)"; done
+check "Docker's Compose runs a project" x 1 "$theirs" up -d
+check "  with data" x 1 "$theirs" exec -T db sh -c 'echo named >/db/f; echo unnamed >/anonymous/f'
+check "up refuses to run beside it" fails "docker compose stop" c up -d
+check "Compose stops" x 1 "$theirs" stop
+check "up takes over" c up --wait
+check "  with both volumes" is $'named\nunnamed' c exec -T db cat /db/f /anonymous/f
+check "  and leaves no container of Compose" is "" x 1 "$theirs" ps -aq
+check "down -v" c down -v
+check "  deletes both" is "" d 1 volume ls -q
+
+project shop <<'Y'
+services:
+  web:
+    build: .
+    restart: always
+    volumes: ["./web.conf:/etc/web.conf:ro"]
+    deploy: {replicas: 3, placement: {max_replicas_per_node: 1}, update_config: {parallelism: 0}}
+Y
+printf 'FROM lab/box\nCOPY version /\nVOLUME /declared\n' >Dockerfile
+echo 1 >version
+echo first >web.conf
+chmod 600 web.conf
+in_all() { for i in 1 2 3; do c exec -T --index $i web sh -c "$1"; done | xargs; }
+check "from another computer, with its docker" has "Sending shop-web" away up --wait
+check "  on all hosts" is "h1 h2 h3" nodes_of web
+check "  with image and file" is "1 first 1 first 1 first" in_all 'cat /version /etc/web.conf'
+check "  and the file's mode" is "600 600 600" in_all 'stat -c %a /etc/web.conf'
+before=$(c ps -q)
+check "the same build again" away up --wait --build
+check "  restarts nothing" is "$before" c ps -q
+echo 2 >version
+echo second >web.conf
+check "a changed build" away build --builder manager
+check "  and up" away up --wait
+check "  reach all hosts" is "2 second 2 second 2 second" in_all 'cat /version /etc/web.conf'
+echo 'RUN exit 7' >>Dockerfile
+before=$(c ps -q)
+check "a failed build is named" has 'compose.yaml:2:3: services.web: build: .*code: 7' \
+	away up -d --build --builder manager
+check "  and changes nothing" is "$before" c ps -q
+check "down by name alone" c -p shop down
+
+project notes <<'Y'
+services:
+  fill: {image: lab/box, command: [sh, -c, "echo filled >/shared/f"], volumes: ["shared:/shared"]}
+  read:
+    image: lab/box
+    restart: always
+    volumes: ["shared:/shared"]
+    depends_on: {fill: {condition: service_completed_successfully}}
+  write: {image: lab/box, restart: always, scale: 2, volumes: ["./data:/data"]}
+  large: {image: lab/box, restart: always, volumes: ["./large:/large:ro"]}
+  after: {image: lab/box, restart: always, depends_on: {write: {restart: true, condition: service_started}}}
+volumes: {shared: }
+Y
+head -c 600000 /dev/zero >large
+check "a writable folder of another computer is refused" fails \
+	'compose.yaml:8:.*/data is on this computer.*add :ro.*copy the project to h1' away up -d
+check "so is a file beyond the limit" fails 'large has 500 KiB or more' away up -d large
+check "on the manager both work" has 'large runs on h1' c up --wait
+check "  and keep their tasks there" is h1 nodes_of write large
+check "a one-off service ran where its volume is" is filled c exec -T read cat /shared/f
+check "a note" c exec -T write sh -c 'echo noted >/data/f'
+for i in 1 2 3; do
+	check "host $i reboots" eval "'$LAB' crash $i && '$LAB' boot $i && start $i"
+done
+check "the volume has its data" eventually 60 is filled c exec -T read cat /shared/f
+check "  and so has the folder" eventually 60 is noted c exec -T write cat /data/f
+check "all run again" eventually 60 has . c ps -q after
+before=$(c ps -q after)
+echo 'services: {write: {environment: [NEW=1]}}' >compose.override.yaml
+check "a dependency changes" c up --wait
+check "  and restarts the service that asks for that" not has "$before" c ps -q after
+check "down" c down -v
+
+project short <<'Y'
+services:
+  talk: {image: lab/box, command: [sh, -c, "echo hello; exec sleep 1000"]}
+  fail: {image: lab/box, command: ["false"], profiles: [bad]}
+  never: {image: lab/box, depends_on: {fail: {condition: service_completed_successfully}}, profiles: [bad]}
+Y
+check "in the foreground, until Ctrl-C" says '^talk-1 +\| hello' INT \
+	env --default-signal=INT "$SWARMBOX" compose -H "unix:///proc/$("$LAB" pid 1)/root/run/swarmbox/docker.sock" up
+check "  which stops the service" is "" c ps -q
+check "up starts it again" c up -d
+check "  and it runs" is talk c ps --services
+check "a failed dependency fails up" has 'short_fail: a task failed' c up -d never
+check "  also in the foreground" has 'never cannot start: fail has failed' c up never
+cd / || exit 1
+lab_end
