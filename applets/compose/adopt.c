@@ -1,8 +1,9 @@
 /* Keeps the data in volumes without a name, and takes a project over from Docker's Compose.
  *
  * Compose's container keeps such a volume through restarts, and hands it to its successor. A task
- * would get a new one each time. So the volume gets a name like the engine's own, which the service
- * keeps. Named volumes need nothing: Compose and a stack both call them PROJECT_NAME. */
+ * would get a new one each time. So the volume gets a name, which the service keeps. Nodes do not
+ * report a volume that the engine has named, so a service that takes such a volume over stays on
+ * this host. Named volumes need nothing: Compose and a stack both call them PROJECT_NAME. */
 #include <string.h>
 
 #include "applets/compose/private.h"
@@ -11,10 +12,12 @@
 
 /* On a volume that the image declares, and the file does not. */
 #define IMAGE_VOLUME_LABEL "com.docker.volume.anonymous"
+/* In the names that we give: SERVICE.anonymous.HASH */
+#define ANONYMOUS_PART ".anonymous."
 
-static int is_random_name(struct slice name)
+int adopt_is_engines_name(const char *name)
 {
-	return name.len == SHA256_HEX - 1 && strspn(name.data, "0123456789abcdef") == name.len;
+	return name && strlen(name) == SHA256_HEX - 1 && !name[strspn(name, "0123456789abcdef")];
 }
 
 static int is_images_volume(const struct mount *m)
@@ -27,7 +30,8 @@ int adopt_is_anonymous(const struct mount *m)
 	const struct volume_options *o = m->volume_options;
 
 	/* An external volume has options without a member. */
-	return slice_is(slice_of(m->type), "volume") && is_random_name(slice_of(m->source)) &&
+	return slice_is(slice_of(m->type), "volume") && m->source &&
+	       (adopt_is_engines_name(m->source) || strstr(m->source, ANONYMOUS_PART)) &&
 	       (!o || o->no_copy || is_images_volume(m));
 }
 
@@ -96,7 +100,7 @@ static const char *find_earlier_volume(const struct project *p, const struct mem
 		     e = json_next(e)) {
 			const char *name = json_text(p->cli->arena, e, "Name");
 
-			if (is_random_name(slice_of(name)) &&
+			if (adopt_is_engines_name(name) &&
 			    slice_is(json_string(json_get(e, "Destination")),
 				     stack_path(p->cli->arena, "/", slice_of(target))))
 				return name;
@@ -108,14 +112,14 @@ static const char *find_earlier_volume(const struct project *p, const struct mem
 static const char *new_volume_name(const struct project *p, const struct member *m,
 				   const char *target)
 {
-	char *name = arena_new(p->cli->arena, SHA256_HEX);
+	char hex[SHA256_HEX];
 	uint8_t hash[SHA256_LEN];
 
 	sha256(slice_of(arena_printf(p->cli->arena, "%lld %s %s",
 				     (long long)p->cli->wall_ns(p->cli), m->spec->name, target)),
 	       hash);
-	sha256_hex(hash, name);
-	return name;
+	sha256_hex(hash, hex);
+	return arena_printf(p->cli->arena, "%s" ANONYMOUS_PART "%.12s", m->spec->name, hex);
 }
 
 /* Adds a mount for a volume that the image declares, unless the file mounts something there. */
@@ -138,7 +142,7 @@ static void add_images_volume(const struct project *p, struct member *m, struct 
 		*mounts = (struct list){ all, mounts->count + 1 };
 }
 
-static void name_member_volumes(const struct project *p, struct member *m,
+static void name_member_volumes(const struct project *p, struct member *m, const struct host *host,
 				const struct json *containers, int renews)
 {
 	const struct json *declared = json_get(json_get(m->image, "Config"), "Volumes");
@@ -158,6 +162,8 @@ static void name_member_volumes(const struct project *p, struct member *m,
 		v->source = renews ? NULL : find_earlier_volume(p, m, containers, v->target);
 		if (!v->source)
 			v->source = new_volume_name(p, m, v->target);
+		if (adopt_is_engines_name(v->source))
+			binds_tie(p->cli->arena, m, host);
 	}
 }
 
@@ -174,13 +180,14 @@ static void warn_of_left_volumes(const struct project *p, const struct member *m
 				   LIST_AT(had, struct mount, i)->source);
 }
 
-void adopt_volumes(struct project *p, const struct json *containers, int renews)
+void adopt_volumes(struct project *p, const struct host *host, const struct json *containers,
+		   int renews)
 {
 	for (struct member *m = p->members; m < p->members + p->count; m++) {
 		const struct replicated_mode *mode = m->spec->mode.replicated;
 
 		if (m->is_chosen && mode && (!mode->replicas || *mode->replicas <= 1))
-			name_member_volumes(p, m, containers, renews);
+			name_member_volumes(p, m, host, containers, renews);
 		else if (m->is_chosen && m->stored)
 			warn_of_left_volumes(p, m);
 	}

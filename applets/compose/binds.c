@@ -240,6 +240,20 @@ static const char *find_earlier_tie(const struct member *m)
 	return NULL;
 }
 
+void binds_tie(struct arena *a, struct member *m, const struct host *host)
+{
+	struct strings *constraints = &m->spec->task_template.placement->constraints;
+	const char *tie = find_earlier_tie(m);
+
+	if (m->is_tied)
+		return;
+	m->is_tied = 1;
+	if (!tie)
+		tie = arena_printf(a, HOST_CONSTRAINT "%s", host->node_id);
+	if (!strings_have(constraints, tie))
+		*constraints = strings_with(a, constraints, tie);
+}
+
 /* Notes a missing source, which becomes a folder. */
 static int check_bind_source(struct travel *t, const struct stack_bind *b, const char *source)
 {
@@ -256,9 +270,9 @@ static int check_bind_source(struct travel *t, const struct stack_bind *b, const
 	return 0;
 }
 
-/* Sets *tie to the constraint for a bind that stays on a host. why: it cannot travel. */
+/* Sets *needs_tie if the member must stay on the host of this bind. why: it cannot travel. */
 static int keep_bind(struct travel *t, const struct member *m, const struct stack_bind *b,
-		     const char *why, const char **tie)
+		     const char *why, int *needs_tie)
 {
 	const struct mount *bind = mount_of_bind(m, b);
 	struct cli *cli = t->project->cli;
@@ -286,18 +300,18 @@ static int keep_bind(struct travel *t, const struct member *m, const struct stac
 	if (b->is_users && bind->read_only)
 		cli_printf(cli, CLI_ERR, "%s runs on %s, because %s does not travel: %s\n",
 			   m->details->key, t->host->name, bind->source, why);
-	*tie = before ? before : here;
-	return t->host->is_here && strcmp(*tie, here) == 0 ? check_bind_source(t, b, bind->source) :
-							     0;
+	*needs_tie = 1;
+	return t->host->is_here && (!before || strcmp(before, here) == 0) ?
+		       check_bind_source(t, b, bind->source) :
+		       0;
 }
 
 static int prepare_member_binds(struct travel *t, struct member *m)
 {
 	struct arena *a = t->project->cli->arena;
-	struct strings *constraints = &m->spec->task_template.placement->constraints;
 	const struct list *binds = &m->details->binds;
 	struct list mounts = { NULL, 0 };
-	const char *tie = NULL;
+	int needs_tie = 0;
 	uint32_t next = 0;
 
 	for (uint32_t i = 0; i < m->container->mounts.count; i++) {
@@ -312,14 +326,14 @@ static int prepare_member_binds(struct travel *t, struct member *m)
 		if (!why)
 			continue;
 		if (b && m->is_chosen && (b->is_users || !is_system_path(one->source)) &&
-		    keep_bind(t, m, b, why, &tie) < 0)
+		    keep_bind(t, m, b, why, &needs_tie) < 0)
 			return ERR_INVALID;
 		mounts.items = arena_grow(a, mounts.items, mounts.count, sizeof(*one));
 		*LIST_AT(&mounts, struct mount, mounts.count++) = *one;
 	}
 	m->container->mounts = mounts;
-	if (tie && !strings_have(constraints, tie))
-		*constraints = strings_with(a, constraints, tie);
+	if (needs_tie)
+		binds_tie(a, m, t->host);
 	return 0;
 }
 

@@ -67,6 +67,7 @@ static int delete_own_volumes(struct cli *cli, const struct strings *names)
 	struct cli inner = *cli;
 	const struct json *all;
 	char **words;
+	int status = 0;
 
 	if (cli_get(cli, cli->arena, "/swarm/volumes", &all, &msg) < 0)
 		return cli_failed(cli, &msg);
@@ -86,9 +87,14 @@ static int delete_own_volumes(struct cli *cli, const struct strings *names)
 			continue;
 		}
 		cli_printf(cli, CLI_ERR, "Removing volume %s\n", name);
-		words[inner.arg_count++] = name;
+		if (!adopt_is_engines_name(name))
+			words[inner.arg_count++] = name;
+		else if (cli_send(cli, "DELETE", cli_path(cli->arena, "/volumes/%s", name),
+				  SLICE(""), &msg) < 0)
+			status = cli_fail(cli, "%s: run 'docker volume rm' on the volume's host",
+					  msg.text);
 	}
-	return inner.command->run(&inner);
+	return inner.command->run(&inner) != 0 ? CLI_FAILED : status;
 }
 
 int down_run(struct cli *cli)

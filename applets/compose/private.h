@@ -18,6 +18,7 @@ struct member {
 	struct stack_service *details;
 	struct strings *after;
 	int is_chosen; /* the command is about it */
+	int is_tied; /* to a host, by binds_tie */
 	const struct service *stored; /* after project_read_swarm; NULL: the swarm lacks it */
 	const struct json *image; /* from the manager's engine, or NULL */
 };
@@ -120,15 +121,20 @@ enum {
  * nothing outside of p. missing: the folders that the caller must create. */
 int binds_prepare(struct project *p, const struct host *host, struct strings *missing,
 		  struct errmsg *msg);
+/* Keeps a member on the host of its earlier tie, or else on this host. */
+void binds_tie(struct arena *a, struct member *m, const struct host *host);
 
 /* Gives the containers that Docker's Compose has for the project on the manager. ERR_IN_USE: one of
  * them runs. */
 int adopt_find(struct project *p, const struct host *host, const struct json **containers,
 	       struct errmsg *msg);
 /* Names the chosen members' anonymous volumes; as before, unless `renews`. */
-void adopt_volumes(struct project *p, const struct json *containers, int renews);
+void adopt_volumes(struct project *p, const struct host *host, const struct json *containers,
+		   int renews);
 /* Returns 1 if a mount is such a volume. */
 int adopt_is_anonymous(const struct mount *m);
+/* Returns 1 for a name that an engine has given to such a volume. name may be NULL. */
+int adopt_is_engines_name(const char *name);
 /* Remove what Docker's Compose has left: before the deploy its networks, whose names the swarm
  * needs, and after it the chosen members' containers. No volume is removed. */
 int adopt_remove_networks(struct project *p, struct errmsg *msg);

@@ -214,7 +214,7 @@ static int prepare_project(struct up *u)
 
 	if (err < 0)
 		return err;
-	adopt_volumes(p, u->containers, u->o.renews_volumes > 0);
+	adopt_volumes(p, &u->host, u->containers, u->o.renews_volumes > 0);
 	label_restarts(p);
 	for (struct member *m = p->members; m < p->members + p->count; m++) {
 		resolve_zone(p->cli, &m->spec->labels);

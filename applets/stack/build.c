@@ -99,7 +99,7 @@ static const struct key build_keys[] = {
 	{ "secrets", load_build_secrets, 0, KEY_LOAD },
 	{ "entitlements isolation no_cache_filter platforms privileged provenance sbom ulimits",
 	  NULL, 0, KEY_IGNORED },
-	{ NULL },
+	{ .name = NULL },
 };
 
 int build_load(struct loader *l, const struct yaml *value, void *to)

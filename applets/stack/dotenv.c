@@ -118,8 +118,11 @@ static int take_quoted(struct reader *r, struct buf *out)
 			r->rest = slice_skip(s, i + 1);
 			return 0;
 		}
-		if (s.data[i] == '\\' && i + 1 < s.len && s.data[++i] != s.data[0])
-			buf_add_char(out, '\\');
+		if (s.data[i] == '\\' && i + 1 < s.len) {
+			i++;
+			if (s.data[i] != s.data[0])
+				buf_add_char(out, '\\');
+		}
 		buf_add_char(out, s.data[i]);
 	}
 	return refuse_entry(r, "the value's quote is not closed");

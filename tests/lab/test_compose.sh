@@ -81,6 +81,8 @@ check "in the foreground, the status of a service" exits 3 \
 	eval 'c up --exit-code-from tool tool >said 2>&1'
 check "  after its log" has '^tool-1  \| last words$' cat said
 
+check "down of one service, with its volumes" c down -v web
+check "  deletes the anonymous volume" not has anonymous d 1 volume ls
 check "down" c --profile tools down
 check "  leaves no container" is "" d 1 ps -aq
 check "  nor a secret" is "" sb 1 secret ls -q

@@ -30,6 +30,9 @@ check "Compose stops" x 1 "$theirs" stop
 check "up takes over" c up --wait
 check "  with both volumes" is $'named\nunnamed' c exec -T db cat /db/f /anonymous/f
 check "  and leaves no container of Compose" is "" x 1 "$theirs" ps -aq
+check "its daemon restarts" eval 'sb_kill 1 TERM && start 1'
+check "new tasks" eventually 10 c up --wait --force-recreate
+check "  keep both" is $'named\nunnamed' c exec -T db cat /db/f /anonymous/f
 check "down -v" c down -v
 check "  deletes both" is "" d 1 volume ls -q
 
@@ -45,7 +48,7 @@ printf 'FROM lab/box\nCOPY version /\nVOLUME /declared\n' >Dockerfile
 echo 1 >version
 echo first >web.conf
 chmod 600 web.conf
-in_all() { for i in 1 2 3; do c exec -T --index $i web sh -c "$1"; done | xargs; }
+in_all() { for i in 1 2 3; do c exec -T --index "$i" web sh -c "$1"; done | xargs; }
 check "from another computer, with its docker" has "Sending shop-web" away up --wait
 check "  on all hosts" is "h1 h2 h3" nodes_of web
 check "  with image and file" is "1 first 1 first 1 first" in_all 'cat /version /etc/web.conf'
