@@ -173,8 +173,13 @@ static int export_folder(struct cli *cli, const struct datadir *dir, struct sink
 static int read_folder(struct cli *cli, struct datadir *dir, struct sink *to, struct errmsg *msg)
 {
 	struct seal_key unlock;
+	struct slice host = slice_of(cli->host);
 	int err = 0;
 
+	if (!slice_has_prefix(host, "unix://") && !slice_has_prefix(host, "tcp://127."))
+		return errmsg_set(msg, ERR_INVALID, "%s: a backup reads this host's %.300s, whose "
+				  "manager is stopped or locked: run it on that host with ssh, or "
+				  "without that address", cli->host, dir->folder.path);
 	if (dir->locked) {
 		err = backup_read_key(cli, NULL, "This manager is locked. Please enter the swarm's "
 				      "unlock key: ", &unlock, msg);

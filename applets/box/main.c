@@ -9,6 +9,7 @@
 #include "applets/box/applets.h"
 #include "applets/cli/cli.h"
 #include "applets/cli/terminal.h"
+#include "applets/cli/terminal_context.h"
 #include "applets/box/start.h"
 #include "model/version.h"
 
@@ -126,15 +127,80 @@ static int refuse_unknown(const char *name)
 	return UNKNOWN;
 }
 
+/* The options before the command. Each is NULL if it was not given. */
+struct box_options {
+	const char *host, *context, *config;
+};
+
+/* Returns how many words an option with its value takes at argv[0]; 0 for any other word. */
+static int take_box_option(char **argv, const char *letter, const char *name, const char **value)
+{
+	struct slice rest = slice_of(argv[0]), word = slice_cut(&rest, '=');
+
+	if (!slice_is(word, name) && !(letter && slice_is(word, letter)))
+		return 0;
+	*value = rest.data ? rest.data : argv[1];
+	return rest.data ? 1 : argv[1] ? 2 : 0;
+}
+
+/* Returns the index of the first word after the options. */
+static int read_box_options(int argc, char **argv, struct box_options *o)
+{
+	int at = 1;
+
+	for (int n = 1; n && at < argc; at += n) {
+		n = take_box_option(argv + at, "-H", "--host", &o->host);
+		n = n ? n : take_box_option(argv + at, "-c", "--context", &o->context);
+		n = n ? n : take_box_option(argv + at, NULL, "--config", &o->config);
+	}
+	if (o->config)
+		setenv("DOCKER_CONFIG", o->config, 1);
+	return at;
+}
+
+/* Returns 1 for a command that works on this host: a daemon would listen at another address. */
+static int is_for_this_host(char **words)
+{
+	static const char *const names[] = { "acme", "dns", "doctor", "init", "join", "lb",
+					     "machine", "manager", "restore", "transfer", "tunnel",
+					     "worker" };
+	const struct applet *applet = applet_find(applets, slice_of(words[0]));
+
+	for (size_t i = 0; applet && i < sizeof(names) / sizeof(names[0]); i++) {
+		if (strcmp(applet->name, names[i]) == 0)
+			return 1;
+	}
+	return applet && is_swarm_entry(applet, words[1]);
+}
+
+/* words: the command. Returns 0, or an exit status. */
+static int follow_context(const struct box_options *o, char **words)
+{
+	if (o->host) {
+		fputs("swarmbox: --context and --host both name an address: give one\n", stderr);
+		return USAGE;
+	}
+	if (is_for_this_host(words)) {
+		fprintf(stderr, "swarmbox: %s: it works on this host, and takes no --context: "
+			"for another host, run it with ssh\n", words[0]);
+		return USAGE;
+	}
+	return terminal_context_use(o->context, false);
+}
+
 static int run_box(int argc, char **argv)
 {
 	const struct applet *applet;
+	struct box_options o = { NULL };
+	int at = read_box_options(argc, argv, &o);
+	int status = o.context && at < argc ? follow_context(&o, argv + at) : 0;
 
-	while (argc > 2 && (strcmp(argv[1], "-H") == 0 || strcmp(argv[1], "--host") == 0)) {
-		setenv("SWARMBOX_HOST", argv[2], 1);
-		argc -= 2;
-		argv += 2;
-	}
+	if (status)
+		return status;
+	if (o.host)
+		setenv("SWARMBOX_HOST", o.host, 1);
+	argc -= at - 1;
+	argv += at - 1;
 	if (argc < 2) {
 		print_help();
 		return USAGE;
@@ -153,13 +219,31 @@ static int run_box(int argc, char **argv)
 	return applet ? run_applet(applet, argc - 1, argv + 1) : refuse_unknown(argv[1]);
 }
 
-/* `docker -H ADDRESS swarmbox ARG...` runs "docker-swarmbox -H ADDRESS swarmbox ARG...". Commands
- * use docker's address and certificates; the daemons must not listen there. */
+/* Directs a command to the address that docker would use. Its current context does not count: that
+ * is a lasting setting for engines. Returns 0, or an exit status. */
+static int follow_docker(const struct box_options *o, char **words)
+{
+	const char *host = o->host ? o->host : getenv("DOCKER_HOST");
+	const char *certificates = getenv("DOCKER_CERT_PATH"), *context = getenv("DOCKER_CONTEXT");
+
+	if (o->context)
+		return words[0] ? follow_context(o, words) : 0;
+	if (certificates && slice_of(getenv("DOCKER_TLS_VERIFY")).len)
+		setenv("SWARMBOX_CERT_PATH", certificates, 0);
+	if (!words[0] || is_for_this_host(words))
+		return 0;
+	if (slice_of(host).len)
+		setenv("SWARMBOX_HOST", host, o->host != NULL);
+	else if (slice_of(context).len && !slice_of(getenv("SWARMBOX_HOST")).len)
+		return terminal_context_use(context, true);
+	return 0;
+}
+
+/* `docker -H ADDRESS swarmbox ARG...` runs "docker-swarmbox -H ADDRESS swarmbox ARG...". */
 static int run_plugin(int argc, char **argv)
 {
-	const char *host = getenv("DOCKER_HOST"), *certificates = getenv("DOCKER_CERT_PATH");
-	const struct applet *applet;
-	int at = 1;
+	struct box_options o = { NULL };
+	int at, status;
 
 	if (argc > 1 && strcmp(argv[1], "docker-cli-plugin-metadata") == 0)
 		return printf("{\"SchemaVersion\":\"0.1.0\",\"Vendor\":\"swarmbox\",\"Version\":"
@@ -167,21 +251,14 @@ static int run_plugin(int argc, char **argv)
 			      version_text) < 0;
 	if (argc > 2 && strcmp(argv[1], "help") == 0)
 		return print_help();
-	if (argc > 3 && (strcmp(argv[1], "-H") == 0 || strcmp(argv[1], "--host") == 0)) {
-		host = argv[2];
-		at = 3;
-	}
+	at = read_box_options(argc, argv, &o);
 	if (at >= argc || strcmp(argv[at], "swarmbox") != 0) {
-		fputs("swarmbox: usage as a plug-in: docker [-H ADDRESS] swarmbox COMMAND\n",
-		      stderr);
+		fputs("swarmbox: usage as a plug-in: docker [-H ADDRESS | --context NAME] swarmbox "
+		      "COMMAND\n", stderr);
 		return USAGE;
 	}
-	applet = applet_find(applets, slice_of(argv[at + 1]));
-	if (applet && host && !applet->main && !is_swarm_entry(applet, argv[at + 2]))
-		setenv("SWARMBOX_HOST", host, at > 1);
-	if (certificates && slice_of(getenv("DOCKER_TLS_VERIFY")).len)
-		setenv("SWARMBOX_CERT_PATH", certificates, 0);
-	return run_box(argc - at, argv + at);
+	status = follow_docker(&o, argv + at + 1);
+	return status ? status : run_box(argc - at, argv + at);
 }
 
 int main(int argc, char **argv)

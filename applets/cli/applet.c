@@ -91,6 +91,8 @@ void applet_help_all(const struct applet *table, struct buf *out)
 	buf_add_str(out, "\n"
 		"Options:\n"
 		"  -H, --host address        Address of the manager's API\n"
+		"  -c, --context name        Use the address and certificates of docker's context\n"
+		"      --config DIR          Folder of docker's configuration\n"
 		"      --install [-s] DIR    Create links swarmbox-COMMAND in DIR (-s: symbolic)\n"
 		"      --list                Print the commands, one in each line\n"
 		"      --version             Print the version\n\n"

@@ -74,6 +74,8 @@ struct cli {
 	void *edge;		/* for an applet that needs more functions (cli_main_edge), or
 				 * NULL */
 	const char *warning;	/* set by a command: printed at the end if it succeeds */
+	struct labels logins;	/* private to registry_auth.c: registry -> its answer */
+	int is_quiet;		/* set by a command: no warning about what is usual */
 	int no_leader;		/* the command shows what this manager knows (command.shows) */
 	int forgives;		/* set by a command: cli_delete skips what does not exist */
 	void *world;		/* for the functions below */
@@ -104,6 +106,10 @@ struct cli {
 	 * byte or an enum cli_key; 0 after `ms` without a key, -1 for Ctrl-C or at the end. */
 	int (*read_key)(struct cli *cli, uint64_t ms);
 	const char *(*env)(struct cli *cli, const char *name);	/* returns NULL if not set */
+	/* Runs a program of $PATH with a short input, and appends its output to out, which the
+	 * caller wipes. Returns its exit status; or ERR_NOT_FOUND, ERR_IO or ERR_LIMIT with msg. */
+	int (*ask_program)(struct cli *cli, const char *const *argv, struct slice input,
+			   struct buf *out, struct errmsg *msg);
 	const struct cli_stream *stream;	/* applets/cli/stream.h */
 	const char *(*folder)(struct cli *cli);	/* returns the working directory, absolute */
 };

@@ -1,5 +1,6 @@
 #include <string.h>
 
+#include "applets/cli/escapes.h"
 #include "applets/cli/format.h"
 #include "applets/cli/inspect.h"
 #include "codec/indent.h"
@@ -67,7 +68,10 @@ int inspect_run(struct cli *cli, const char *(*path)(struct cli *cli, const char
 			status = CLI_FAILED;
 	if (is_array)
 		buf_add_str(&v.out, v.count ? "\n]\n" : "]\n");
-	cli_write(cli, CLI_OUT, &v.out);
+	if (v.out.failed)
+		cli_write(cli, CLI_OUT, &v.out);
+	else
+		escapes_write(cli, CLI_OUT, buf_slice(&v.out));	/* a config's data */
 	buf_done(&v.out);
 	return status ? cli_failed(cli, &msg) : 0;
 }

@@ -6,8 +6,8 @@
 /*
  * Sets *query to "registryAuth=...", a parameter for a request that creates or updates a service
  * with this image; "" if the user has not logged in there. Reads what `docker login` has written:
- * config.json in $DOCKER_CONFIG or ~/.docker. 0, or ERR_INVALID or ERR_UNSUPPORTED with msg (the
- * credentials are in another program).
+ * config.json in $DOCKER_CONFIG or ~/.docker, or the program that its credHelpers or credsStore
+ * names, which is asked once for each registry. 0, or an error with msg.
  */
 int registry_auth_query(struct cli *cli, const char *image, const char **query,
 			struct errmsg *msg);

@@ -12,6 +12,7 @@
 #include "applets/cli/cli.h"
 #include "applets/cli/terminal.h"
 #include "applets/cli/terminal_input.h"
+#include "applets/cli/terminal_program.h"
 #include "applets/cli/terminal_ssh.h"
 #include "applets/cli/terminal_stream.h"
 #include "http/url.h"
@@ -97,6 +98,18 @@ static void expect_answer(const struct cli *cli, unsigned seconds)
 	alarm(seconds);
 }
 
+/* The client's errors begin with its address, which for ssh is a socket of this process. */
+static void name_users_address(const struct cli *cli, struct errmsg *msg)
+{
+	const char *address = ((const struct world *)cli->world)->client.host;
+	struct errmsg said;
+
+	if (!msg || address == cli->host || !slice_has_prefix(slice_of(msg->text), address))
+		return;
+	said = *msg;
+	errmsg_set(msg, 0, "%s%s", cli->host, said.text + strlen(address));
+}
+
 static int exchange_request(struct cli *cli, const struct cli_request *r, struct arena *a,
 			    struct cli_answer *answer, struct errmsg *msg)
 {
@@ -126,6 +139,8 @@ static int exchange_request(struct cli *cli, const struct cli_request *r, struct
 	expect_answer(cli, r->piece ? 0 : SILENT_S);
 	err = send_api_request(cli->world, &x, msg);
 	expect_answer(cli, 0);
+	if (err < 0)
+		name_users_address(cli, msg);
 	if (err == 0) {
 		answer->status = x.status;
 		answer->body = arena_copy(a, buf_slice(&body));
@@ -319,6 +334,7 @@ static int run_command(const struct applet *applet, const struct command *comman
 		.env = get_environment, .folder = current_folder,
 		.window = terminal_input_window, .pass_input = terminal_input_pass,
 		.read_key = terminal_input_key, .stream = &terminal_stream,
+		.ask_program = terminal_program_ask,
 	};
 	int status;
 

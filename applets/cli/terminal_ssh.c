@@ -1,9 +1,12 @@
 /*
  * ssh forwards a socket in a folder that only this user can enter. Without that, every user of this
  * host could use the other host's API. ssh ends with this process, even if that is killed.
+ *
+ * The folder exists only during the login. Then a descriptor names the socket, so no end of this
+ * process can leave a file behind.
  */
 #include <errno.h>
-#include <poll.h>
+#include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,7 +19,7 @@
 #include "applets/cli/terminal_ssh.h"
 #include "io/spawn.h"
 
-enum { LOOK_AGAIN_MS = 10 };
+enum { LOOK_AGAIN_MS = 10, HOST_MAX = 512 };
 
 #define SCHEME "ssh://"
 #define UNIX_SCHEME "unix://"
@@ -30,47 +33,113 @@ int terminal_ssh_wants(const char *host)
 static pid_t start_ssh(const struct terminal_ssh *t, const char *host, struct errmsg *msg)
 {
 	static const int streams[] = { SPAWN_NULL, SPAWN_NULL, SPAWN_OURS };
-	char forward[160];
+	struct slice path = slice_of(host + strlen(SCHEME)), login = slice_cut(&path, '/');
+	char forward[sizeof(t->address) + HOST_MAX], target[HOST_MAX];
 	const char *argv[] = { "ssh", "-N", "-S", "none", "-o", "ExitOnForwardFailure=yes", "-L",
-			       forward, host, NULL };
+			       forward, target, NULL };
 
-	snprintf(forward, sizeof(forward), "%s:%s", t->address + strlen(UNIX_SCHEME),
-		 CLI_HOST_DEFAULT + strlen(UNIX_SCHEME));
+	if (strlen(host) >= HOST_MAX)
+		return errmsg_set(msg, ERR_INVALID, "the address is too long");
+	if (!path.len)
+		path = slice_of(CLI_HOST_DEFAULT + strlen(UNIX_SCHEME "/"));
+	snprintf(target, sizeof(target), SCHEME "%.*s", SLICE_ARGS(login));
+	snprintf(forward, sizeof(forward), "%s:/%.*s", t->address + strlen(UNIX_SCHEME),
+		 SLICE_ARGS(path));
 	return spawn_start(&(struct spawn_program){ .argv = argv, .streams = streams,
 						    .death_signal = SIGTERM }, msg);
+}
+
+static void remove_ssh_folder(struct terminal_ssh *t)
+{
+	if (!t->folder[0])
+		return;
+	unlink(t->address + strlen(UNIX_SCHEME));
+	rmdir(t->folder);
+	t->folder[0] = '\0';
+}
+
+/* Without /proc the folder stays until terminal_ssh_close. */
+static void unname_socket(struct terminal_ssh *t)
+{
+	char path[32];
+
+	t->socket_fd = open(t->address + strlen(UNIX_SCHEME), O_PATH | O_CLOEXEC);
+	snprintf(path, sizeof(path), "/proc/self/fd/%d", t->socket_fd);
+	if (t->socket_fd < 0 || access(path, F_OK) < 0)
+		return;
+	remove_ssh_folder(t);
+	snprintf(t->address, sizeof(t->address), UNIX_SCHEME "%s", path);
+}
+
+/* Returns 1 if ssh has logged in; 0 if it has ended, or if one of the signals has arrived. */
+static int await_login(struct terminal_ssh *t, const sigset_t *signals)
+{
+	const struct timespec pause = { .tv_nsec = LOOK_AGAIN_MS * 1000000L };
+	struct stat st;
+
+	while (waitpid(t->pid, NULL, WNOHANG) == 0) {
+		int number;
+
+		if (stat(t->address + strlen(UNIX_SCHEME), &st) == 0)
+			return 1;
+		number = sigtimedwait(signals, NULL, &pause);
+		if (number > 0) {
+			raise(number);	/* it takes effect when the caller unblocks it */
+			return 0;
+		}
+	}
+	t->pid = 0;
+	return 0;
+}
+
+/* Blocks the signals that would end this process, but not those that it ignores. */
+static void hold_ending_signals(sigset_t *held, sigset_t *before)
+{
+	static const int numbers[] = { SIGHUP, SIGINT, SIGQUIT, SIGTERM };
+
+	sigemptyset(held);
+	for (size_t i = 0; i < sizeof(numbers) / sizeof(numbers[0]); i++) {
+		struct sigaction how;
+
+		if (sigaction(numbers[i], NULL, &how) == 0 && how.sa_handler != SIG_IGN)
+			sigaddset(held, numbers[i]);
+	}
+	sigprocmask(SIG_BLOCK, held, before);
 }
 
 int terminal_ssh_open(struct terminal_ssh *t, const char *host, const char **address,
 		      struct errmsg *msg)
 {
 	struct errmsg why = { "ssh has failed" };
-	struct stat st;
+	sigset_t held, before;
+	int is_open;
 
 	snprintf(t->folder, sizeof(t->folder), "%s/swarmbox-ssh-XXXXXX",
 		 access("/tmp", W_OK) == 0 ? "/tmp" : "/run");
 	if (!mkdtemp(t->folder))
 		return errmsg_set(msg, ERR_IO, "%s: %s", t->folder, strerror(errno));
 	snprintf(t->address, sizeof(t->address), UNIX_SCHEME "%s/api", t->folder);
-	t->pid = start_ssh(t, host, &why);
-	while (t->pid > 0 && waitpid(t->pid, NULL, WNOHANG) == 0) {
-		if (stat(t->address + strlen(UNIX_SCHEME), &st) == 0) {
-			*address = t->address;
-			return 0;
-		}
-		poll(NULL, 0, LOOK_AGAIN_MS);
-	}
-	t->pid = 0;
-	rmdir(t->folder);
-	return errmsg_set(msg, ERR_IO, "%s: %s", host, why.text);
+	t->socket_fd = -1;
+	t->pid = start_ssh(t, host, &why);	/* first, as it would inherit the mask */
+	hold_ending_signals(&held, &before);
+	is_open = t->pid > 0 && await_login(t, &held);
+	if (is_open)
+		unname_socket(t);
+	else
+		terminal_ssh_close(t);
+	sigprocmask(SIG_SETMASK, &before, NULL);
+	*address = t->address;
+	return is_open ? 0 : errmsg_set(msg, ERR_IO, "%s: %s", host, why.text);
 }
 
 void terminal_ssh_close(struct terminal_ssh *t)
 {
-	if (!t->pid)
-		return;
-	kill(t->pid, SIGTERM);
-	waitpid(t->pid, NULL, 0);
-	unlink(t->address + strlen(UNIX_SCHEME));
-	rmdir(t->folder);
+	if (t->pid > 0) {
+		kill(t->pid, SIGTERM);
+		waitpid(t->pid, NULL, 0);
+		if (t->socket_fd >= 0)
+			close(t->socket_fd);
+	}
+	remove_ssh_folder(t);
 	t->pid = 0;
 }

@@ -6,11 +6,12 @@
 
 struct terminal_ssh {
 	pid_t pid;		/* private, as all fields; 0 = not open */
-	char folder[64];	/* holds the socket that ssh forwards */
+	char folder[64];	/* holds the socket that ssh forwards; "": it is removed */
+	int socket_fd;		/* then this names the socket */
 	char address[80];
 };
 
-/* Returns 1 for "ssh://[USER@]HOST[:PORT]". */
+/* Returns 1 for "ssh://[USER@]HOST[:PORT][/SOCKET]". */
 int terminal_ssh_wants(const char *host);
 /*
  * Starts ssh, which may ask for a password on the terminal, and waits until it has logged in. 0 and

@@ -1,19 +1,16 @@
 /* Implements context.h. */
 #include "applets/machine/context.h"
-#include "crypt/sha256.h"
+#include "applets/cli/docker_context.h"
+#include "applets/machine/swarm.h"
 
 /* Returns CONTEXTS/kind/ID. */
 static const char *context_folder(struct machine *m, const char *kind)
 {
 	const char *config = m->world->env(m->world, "DOCKER_CONFIG");
 	const char *home = m->world->env(m->world, "HOME");
-	uint8_t hash[SHA256_LEN];
-	char id[SHA256_HEX];
 
-	sha256(slice_of(m->name), hash);
-	sha256_hex(hash, id);
-	return config && *config ? arena_printf(m->arena, "%s/contexts/%s/%s", config, kind, id) :
-		arena_printf(m->arena, "%s/.docker/contexts/%s/%s", home ? home : "", kind, id);
+	return docker_context_folder(m->arena, docker_context_config(m->arena, config, home), kind,
+				     m->name);
 }
 
 static int write_context_file(struct machine *m, const char *folder, const char *name,
@@ -46,6 +43,8 @@ int context_write(struct machine *m, const struct certificates *c, struct errmsg
 		return 0;
 	tree_set_text(m->arena, meta, "Name", m->name);
 	tree_set(m->arena, meta, "Metadata", tree_new(m->arena));
+	if (swarm_is_manager(m))
+		tree_set_text(m->arena, meta, "Metadata." DOCKER_CONTEXT_SWARM, swarm_url(m));
 	tree_set_text(m->arena, meta, "Endpoints.docker.Host", machine_url(m));
 	tree_set_bool(m->arena, meta, "Endpoints.docker.SkipTLSVerify", 0);
 	buf_init(&text, MACHINE_CONFIG_MAX);

@@ -1,5 +1,6 @@
 /* Implements swarm.h. The scripts use functions of script.h. */
 #include "applets/machine/swarm.h"
+#include "applets/machine/context.h"
 #include <string.h>
 
 #include "model/version.h"
@@ -198,11 +199,14 @@ const char *swarm_url(const struct machine *m)
 static int remember_swarm(struct machine *m, const char *name, int is_manager,
 			  const struct report *report, struct errmsg *msg)
 {
+	int err;
+
 	tree_set_text(m->arena, m->config, OPTIONS "Node", report->node);
 	tree_set_text(m->arena, m->config, OPTIONS "Discovery",
 		arena_printf(m->arena, SCHEME "%s", name));
 	tree_set_bool(m->arena, m->config, OPTIONS "Master", is_manager);
-	return machine_save(m, msg);
+	err = machine_save(m, msg);
+	return err < 0 ? err : context_write(m, &(struct certificates){ .cert = "" }, msg);
 }
 
 /* Returns the address at which other nodes reach the machine. */

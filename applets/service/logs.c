@@ -4,6 +4,7 @@
  */
 #include <string.h>
 
+#include "applets/cli/escapes.h"
 #include "applets/cli/rows.h"
 #include "applets/service/service.h"
 #include "base/map.h"
@@ -111,7 +112,7 @@ static void print_line(struct logs *l, int to, struct slice line)
 	struct buf out;
 
 	if (l->flags->raw > 0) {
-		l->cli->write(l->cli, to, line);
+		escapes_write(l->cli, to, line);
 		return;
 	}
 	arena_init(&scratch);
@@ -130,7 +131,7 @@ static void print_line(struct logs *l, int to, struct slice line)
 		buf_add_char(&out, slice_has_prefix(details, OWN_DETAILS) ? ' ' : ',');
 	}
 	buf_add_slice(&out, line);
-	cli_write(l->cli, to, &out);
+	escapes_write(l->cli, to, buf_slice(&out));
 	buf_done(&out);
 	arena_done(&scratch);
 }

@@ -403,9 +403,7 @@ TEST(a_login_is_read_from_dockers_config)
 		  "c3MiOiJyLmV4YW1wbGU6NTAwMCJ9");
 	CHECK_INT(registry_auth_query(&fake.cli, "nginx", &query, &msg), 0);
 	CHECK_STR(query, "");
-	fake.file = "{\"credsStore\":\"desktop\"}";
-	CHECK_INT(registry_auth_query(&fake.cli, "nginx", &query, &msg), ERR_UNSUPPORTED);
 	fake.file = NULL;
-	CHECK_INT(registry_auth_query(&fake.cli, "nginx", &query, &msg), 0);
+	CHECK_INT(registry_auth_query(&fake.cli, "other.example/a", &query, &msg), 0);
 	cli_fake_done(&fake);
 }
