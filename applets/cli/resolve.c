@@ -3,12 +3,15 @@
 #include <string.h>
 #include "applets/cli/registry_auth.h"
 #include "base/map.h"
+#include "docker/image.h"
+#include "docker/own_tags.h"
 #include "model/settings.h"
 
 struct resolver {
 	struct cli *cli;
 	struct map known;	/* image -> struct task_spec that has it resolved */
 	const char *failed;	/* "a:latest, b:latest" */
+	const char *local;	/* likewise: no registry has them, but the engine */
 	struct errmsg why;	/* of the first failure */
 	int is_slow;		/* the registries do not answer */
 };
@@ -38,15 +41,26 @@ static void use_platforms(struct arena *a, struct task_spec *task, struct list p
 	task->placement = placement;
 }
 
+static enum image_origin origin_in_engine(struct cli *cli, const char *image)
+{
+	struct cli_request request = { .path = image_inspect_request(cli->arena, image).target };
+	struct errmsg ignored = { "" };
+	struct cli_answer answer;
+
+	if (cli->exchange(cli, &request, cli->arena, &answer, &ignored) < 0 || answer.status != 200)
+		return IMAGE_MISSING;
+	return image_parse(cli->arena, answer.body, image, 0).origin;
+}
+
 /* login: as in the header X-Registry-Auth, or NULL. */
 static int ask_registry(struct cli *cli, struct task_spec *task, const char *login,
-			struct errmsg *msg)
+			uint64_t timeout_ms, struct errmsg *msg)
 {
 	const char *image = task->container_spec->image, *digest;
 	struct arena *a = cli->arena;
 	struct cli_request request = {
 		.path = arena_printf(a, "/distribution/%s/json", image),
-		.registry_auth = login, .timeout_ms = RESOLVE_TIMEOUT_MS,
+		.registry_auth = login, .timeout_ms = timeout_ms,
 	};
 	struct cli_answer answer;
 	const struct json *root = NULL, *platforms;
@@ -74,7 +88,9 @@ static int resolve_image(struct resolver *r, struct task_spec *task, int with_lo
 	const char *image = task->container_spec->image, *login = "";
 	const struct task_spec *same = map_get(&r->known, slice_of(image));
 	struct errmsg why = { "" };
-	uint64_t begin_ms = r->cli->now_ms(r->cli);
+	enum image_origin origin;
+	const char **list;
+	uint64_t begin_ms;
 
 	if (same) {
 		task->container_spec->image = same->container_spec->image;
@@ -85,20 +101,25 @@ static int resolve_image(struct resolver *r, struct task_spec *task, int with_lo
 	if (with_login && registry_auth_query(r->cli, image, &login, msg) < 0)
 		return ERR_INVALID;
 	map_set(&r->known, slice_of(image), task);
+	origin = origin_in_engine(r->cli, image);
+	begin_ms = r->cli->now_ms(r->cli);
 	if (!r->is_slow &&
-	    ask_registry(r->cli, task, *login ? strchr(login, '=') + 1 : NULL, &why) == 0)
+	    ask_registry(r->cli, task, *login ? strchr(login, '=') + 1 : NULL,
+			 origin == IMAGE_MISSING ? RESOLVE_TIMEOUT_MS : RESOLVE_LOCAL_MS,
+			 &why) == 0)
 		return 0;
 	r->is_slow |= r->cli->now_ms(r->cli) - begin_ms >= RESOLVE_SLOW_MS;
-	if (!*r->failed)
+	list = origin == IMAGE_MISSING || origin == IMAGE_PULLED ? &r->failed : &r->local;
+	if (!*r->failed && why.text[0])
 		r->why = why;
-	r->failed = arena_printf(r->cli->arena, "%s%s%s", r->failed, *r->failed ? ", " : "", image);
+	*list = arena_printf(r->cli->arena, "%s%s%s", *list, **list ? ", " : "", image);
 	return 0;
 }
 
 int resolve_images(struct cli *cli, struct task_spec *const *tasks, uint32_t n, int with_login,
 		   struct errmsg *msg)
 {
-	struct resolver r = { .cli = cli, .failed = "" };
+	struct resolver r = { .cli = cli, .failed = "", .local = "" };
 	int err = 0;
 
 	map_init(&r.known);
@@ -109,7 +130,21 @@ int resolve_images(struct cli *cli, struct task_spec *const *tasks, uint32_t n, 
 		cli->warning = arena_printf(cli->arena, "no registry gave the digest of %s: each "
 			"node uses the version that it finds, or that of the last 'swarmbox image "
 			"push' (%s)", r.failed, r.why.text);
+	else if (*r.local && !cli->is_quiet)
+		cli->warning = arena_printf(cli->arena, "no registry gave the digest of %s: using "
+			"the local image", r.local);
 	return err;
+}
+
+int resolve_hold(struct cli *cli, const char *id, struct errmsg *msg)
+{
+	struct arena *a = cli->arena;
+	const char *key = own_tags_of_id(a, OWN_TAG_PUSHED, id);
+
+	if (!key)
+		return errmsg_set(msg, ERR_INVALID, "the engine gave the image an invalid id");
+	return cli_send(cli, "POST", image_tag_request(a, id, own_tags_reference(a, key)).target,
+			SLICE(""), msg);
 }
 
 void resolve_zone(struct cli *cli, struct labels *labels)

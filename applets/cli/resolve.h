@@ -6,6 +6,7 @@
 
 enum {
 	RESOLVE_TIMEOUT_MS = 15000,	/* for one image */
+	RESOLVE_LOCAL_MS = 5000,	/* if the engine has it */
 	RESOLVE_SLOW_MS = 3000,		/* after a failure that took so long, ask for no more */
 };
 
@@ -13,11 +14,15 @@ enum {
  * Resolves the images of n tasks, like docker's client: "nginx:latest" becomes
  * "nginx:latest@sha256:...", so that all nodes run the same version, and the placement names the
  * image's platforms. Asks the engine behind the API (GET /distribution/NAME/json), once for each
- * image. An image without an answer remains as it is; cli->warning names it. with_login: send the
- * user's login for the registry. 0, or an error of registry_auth_query with msg.
+ * image. An image without an answer remains as it is; cli->warning names it, but with
+ * cli->is_quiet not an image that was made on that host. with_login: send the user's login for the
+ * registry. 0, or an error of registry_auth_query with msg.
  */
 int resolve_images(struct cli *cli, struct task_spec *const *tasks, uint32_t n, int with_login,
 		   struct errmsg *msg);
+/* Tags the engine's image with this id as pushed (docker/own_tags.h), so that the next build cannot
+ * take it. Call it before a service gets the id. Errors as cli_call. */
+int resolve_hold(struct cli *cli, const char *id, struct errmsg *msg);
 /* Replaces a name such as "Europe/Paris" in SCHEDULE_ZONE_LABEL by the zone's current rule from
  * this host's /usr/share/zoneinfo: managers may have no such files. Leaves any other text, which
  * the manager checks. */

@@ -21,6 +21,7 @@ static void begin_leadership(struct step *s)
 	assignments_init(&m->lead->assignments);
 	m->lead->orchestrator.era = m->lead->assignments.transfers.era =
 		m->raft.hard.term / RAFT_FORCE_TERMS + 1;
+	m->lead->assignments.transfers.pushed = &m->lead->orchestrator.pushed;
 	autoscaler_init(&m->lead->autoscaler);
 	reports_init(&m->lead->reports, &m->lead->assignments);
 	reports_lead(&m->lead->reports, &m->state, s->ev->now_ms);

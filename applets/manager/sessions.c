@@ -115,6 +115,14 @@ static void serve_session(struct step *s, struct agent_session *r, uint32_t addr
 	lead->pass_due = 1;
 }
 
+static void take_images(struct manager *m, const char *node_id, const struct session_images *in)
+{
+	struct transfer_plan *plan = &m->lead->assignments.transfers;
+
+	if (pushed_report(&m->lead->orchestrator, &m->state, node_id, in))
+		plan->is_due = plan->has_images = 1;
+}
+
 static void stop_serving(struct step *s, struct agent_session *r)
 {
 	struct manager *m = s->m;
@@ -125,6 +133,7 @@ static void stop_serving(struct step *s, struct agent_session *r)
 	effects_log(s->fx, LOG_DEBUG, "session %llx of node %s ends",
 		    (unsigned long long)r->at.id, r->node_id);
 	census_forget(&m->lead->orchestrator, r->node_id);
+	take_images(m, r->node_id, NULL);
 	reports_session_ends(&m->lead->reports, r->node_id, s->ev->now_ms);
 	step_api_turn(s, &turn, NULL);
 	api_session_down(&m->api, &turn, r->at);
@@ -276,6 +285,8 @@ static void take_session_report(struct step *s, struct agent_session *r, struct 
 		sizes_report(&m->api.monitor.sizes, r->node_id, report.holdings, s->ev->now_ms);
 	if (report.holdings && state_level(&m->state) >= VOLUMES_LEVEL)
 		census_report(&m->lead->orchestrator, r->node_id, report.holdings);
+	if (report.images)
+		take_images(m, r->node_id, report.images);
 	if (report.resync)
 		assignments_resync(&m->lead->assignments, r->to);
 	m->lead->pass_due = 1;

@@ -148,6 +148,7 @@ static int apply_flags(struct cli *cli, void *context, struct service_spec *spec
 	if (service_spec_apply(cli->arena, f, spec, msg) < 0)
 		return CLI_USAGE;
 	resolve_zone(cli, &spec->labels);
+	cli->is_quiet = f->quiet == OPTION_YES;
 	return !f->image || f->no_resolve_image == OPTION_YES ? 0 :
 		resolve_images(cli, &task, 1, f->with_registry_auth == OPTION_YES, msg);
 }
@@ -369,6 +370,8 @@ static int push_image(struct cli *cli)
 
 		if (strcmp(reference_familiar(a, arena_str(a, slice_cut(&used, '@'))), name) != 0)
 			continue;
+		if (!ids.count && resolve_hold(cli, json_text(a, image, "Id"), &msg) < 0)
+			return cli_failed(cli, &msg);
 		if (change_service(cli, json_text(a, e, "ID"), &change, &id, &msg) < 0)
 			return cli_failed(cli, &msg);
 		cli_printf(cli, CLI_OUT, "%s\n", json_text(a, spec, "Name"));

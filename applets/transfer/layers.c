@@ -9,8 +9,9 @@
  * closes the connection, which ends the sender.
  *
  * The receiver writes the archive for its engine itself (Docker Image Specification 1.2), so the
- * sender chooses no name and adds no other image. The image's id is the SHA-256 of the
- * configuration, which has the digest of each layer; the engine checks those.
+ * sender chooses no name and adds no other image. It checks the SHA-256 of the configuration,
+ * which has the digest of each layer; the engine checks those. containerd's store keeps an image
+ * whose check has failed, so an image gets its lasting tags only after the load.
  */
 #include "applets/transfer/job.h"
 #include <fcntl.h>
@@ -18,6 +19,7 @@
 #include <unistd.h>
 #include "base/bytes.h"
 #include "docker/image.h"
+#include "docker/own_tags.h"
 #include "docker/reference.h"
 #include "http/fetch.h"
 #include "io/clock.h"
@@ -88,27 +90,74 @@ static void send_number(uint64_t n)
 	job_send((struct slice){ bytes, 8 });
 }
 
+/* Returns "sha256:HEX". */
+static const char *digest_of_config(struct slice config)
+{
+	uint8_t hash[SHA256_LEN];
+	char hex[SHA256_HEX];
+
+	sha256(config, hash);
+	sha256_hex(hash, hex);
+	return arena_printf(&job_state.arena, "sha256:%s", hex);
+}
+
+/* Returns our tag of that kind, or NULL if the id is invalid. */
+static const char *own_name(enum own_tag_kind kind, const char *id)
+{
+	const char *key = own_tags_of_id(&job_state.arena, kind, id);
+
+	return key ? own_tags_reference(&job_state.arena, key) : NULL;
+}
+
+/* Returns the engine's id of the image that has our tag of that kind, or the id itself; or NULL. */
+static const char *find_engine_image(enum own_tag_kind kind, const char *id)
+{
+	const char *name = own_name(kind, id);
+	const struct json *about = name ? job_ask("/images/%s/json", name, 0) : NULL;
+
+	about = about ? about : job_ask("/images/%s/json", id, 0);
+	return about ? json_text(&job_state.arena, about, "Id") : NULL;
+}
+
+static void tell_engine(struct docker_request request)
+{
+	job_tell(request.method, request.target, request.body);
+}
+
+static void tag_image(const char *image, const char *name)
+{
+	tell_engine(image_tag_request(&job_state.arena, image, name));
+}
+
 void layers_send(void)
 {
 	const struct transfer *x = job_state.order.what;
-	const struct json *about = job_ask("/images/%s/json", x->image_id ? x->image_id : x->image,
-					   0);
+	const char *id = find_engine_image(OWN_TAG_PUSHED, x->image_id ? x->image_id : x->image);
 	struct arena *a = &job_state.arena;
 	char *bytes = arena_new(a, CONFIG_MAX);
+	const struct json *about;
+	struct slice config;
 	int fd;
 
-	if (!about)
+	if (!id)
 		job_fail(ERR_NOT_FOUND, "no such image");
+	if (!x->image_id && x->config &&
+	    slice_is(slice_of(find_engine_image(OWN_TAG_CONFIG, x->config)), id))
+		job_fail(ERR_NOT_FOUND, "no other version of the image");
 	alarm(IMAGE_MAX_S);
 	fd = job_check(open(".", O_RDWR | O_TMPFILE, 0600), job_state.folder);
 	rights_save_image();
-	job_ask("/images/%s/get", json_text(a, about, "Id"), fd);
-	rights_send_image();
+	job_ask("/images/%s/get", id, fd);
 	if (json_parse(a, arena_copy(a, read_spool(fd, bytes, seek_member(fd, "manifest.json"),
 						   CONFIG_MAX)), &about, NULL) < 0)
 		job_fail(ERR_CORRUPT, "invalid manifest");
 	about = json_first(about);
-	job_send(read_spool(fd, bytes, seek_member(fd, json_text(a, about, "Config")), CONFIG_MAX));
+	config = read_spool(fd, bytes, seek_member(fd, json_text(a, about, "Config")), CONFIG_MAX);
+	/* From this tag the leader learns how nodes can check the image. */
+	if (strcmp(digest_of_config(config), id) != 0)
+		tag_image(id, own_name(OWN_TAG_CONFIG, digest_of_config(config)));
+	rights_send_image();
+	job_send(config);
 	for (int round = 0; round < 2; round++) {
 		uint64_t first = receive_number(), i = 0;
 
@@ -271,49 +320,86 @@ static const char *load_image(struct slice config, unsigned first, unsigned coun
 	put_whole_member(fd, "config", config);
 	put_whole_member(fd, "manifest.json", slice_of(arena_printf(a,
 		"[{\"Config\":\"config\",\"RepoTags\":[\"%s\"],\"Layers\":[%s]}]",
-		reference_familiar(a, job_state.order.what->image), names + (count > 0))));
+		own_name(OWN_TAG_LOADING, digest_of_config(config)), names + (count > 0))));
 	(void)job_put(fd, SLICE("\r\n0\r\n\r\n"));
 	return read_load_answer(fd);
 }
 
-void layers_fetch(void)
+/* Only Docker's classic store takes an archive without the layers that it has. */
+static int takes_part_of_image(const struct json *info, const struct json *version)
+{
+	for (const struct json *e = json_first(json_get(info, "DriverStatus")); e;
+	     e = json_next(e)) {
+		if (slice_is(json_string(json_first(e)), "driver-type"))
+			return 0;
+	}
+	return !slice_is(json_string(json_get(json_first(json_get(version, "Components")), "Name")),
+			 "Podman Engine");
+}
+
+/* Gets the layers of that configuration, and gives the image the tag of its digest. */
+static void fetch_layers(struct slice config, const struct json *info, int disk_fd)
 {
 	const struct transfer *x = job_state.order.what;
+	const struct json *about, *layers, *version = job_ask("/%s", "version", 0);
+	const char *error, *made_for, *digest = digest_of_config(config);
 	struct arena *a = &job_state.arena;
-	const struct json *about, *layers;
-	uint8_t hash[SHA256_LEN];
-	char id[7 + SHA256_HEX] = "sha256:";
-	const char *error, *made_for;
 	unsigned first, count;
-	struct slice config;
-	int disk_fd = open(json_text(a, job_ask("/%s", "info", 0), "DockerRootDir"), O_PATH);
 
-	job_connect();
-	rights_load_image();
-	job_request();
-	limit_worker(WORKER_START_S);
-	config = arena_copy(a, job_receive(CONFIG_MAX));
-	sha256(config, hash);
-	sha256_hex(hash, id + 7);
-	/* An engine with containerd's image store has other ids: then only managers can help. */
-	if ((!x->is_trusted && !slice_is(slice_of(x->image_id), id)) ||
-	    json_parse(a, config, &about, NULL) < 0)
-		job_fail(ERR_CORRUPT, "the image has the wrong digest");
+	if (json_parse(a, config, &about, NULL) < 0)
+		job_fail(ERR_CORRUPT, "the image has an invalid configuration");
 	made_for = json_text(a, about, "architecture");
-	if (!slice_is(json_string(json_get(job_ask("/%s", "version", 0), "Arch")), made_for))
+	if (!slice_is(json_string(json_get(version, "Arch")), made_for))
 		job_fail(ERR_UNSUPPORTED, "the image is for %s", made_for);
 	layers = json_get(json_get(about, "rootfs"), "diff_ids");
 	count = (unsigned)json_count(layers);
 	if (count > LAYERS_MAX)
 		job_fail(ERR_LIMIT, "invalid manifest");
-	first = count_present(layers);
+	first = takes_part_of_image(info, version) ? count_present(layers) : 0;
 	error = load_image(config, first, count, disk_fd);
-	if (error && first) {		/* only Docker's classic store accepts a part */
+	if (error && first) {		/* a prune may have taken the other layers */
 		first = 0;
 		error = load_image(config, first, count, disk_fd);
 	}
 	if (error)
 		job_fail(ERR_IO, "the engine says: %s", error);
+	tag_image(own_name(OWN_TAG_LOADING, digest), own_name(OWN_TAG_CONFIG, digest));
+	tell_engine(image_remove_request(a, own_name(OWN_TAG_LOADING, digest)));
 	job_state.note = arena_printf(a, "image %s: fetched %u of %u layers from %s", x->image,
 				      count - first, count, x->address);
+}
+
+/* A pushed image does not take the name: this host may have built an image with that name. */
+void layers_fetch(void)
+{
+	const struct transfer *x = job_state.order.what;
+	const char *pushed = own_name(OWN_TAG_PUSHED, x->image_id), *digest, *id;
+	const struct json *info = job_ask("/%s", "info", 0);
+	struct arena *a = &job_state.arena;
+	int disk_fd = open(json_text(a, info, "DockerRootDir"), O_PATH);
+	struct slice config;
+
+	if (x->image_id && !pushed)
+		job_fail(ERR_INVALID, "its pushed id is not sha256:HEX: push the image again");
+	id = pushed ? find_engine_image(OWN_TAG_PUSHED, x->image_id) : NULL;
+	if (!id) {
+		job_connect();
+		rights_load_image();
+		job_request();
+		limit_worker(WORKER_START_S);
+		config = arena_copy(a, job_receive(CONFIG_MAX));
+		digest = digest_of_config(config);
+		if (!x->is_trusted &&
+		    !slice_is(slice_of(x->config ? x->config : x->image_id), digest))
+			job_fail(ERR_CORRUPT, "the image has the wrong digest");
+		id = find_engine_image(OWN_TAG_CONFIG, digest);
+		if (id)
+			tag_image(id, own_name(OWN_TAG_CONFIG, digest));
+		else
+			fetch_layers(config, info, disk_fd);
+		id = own_name(OWN_TAG_CONFIG, digest);
+	}
+	tag_image(id, pushed ? pushed : own_tags_reference(a, own_tags_of_name(a, x->image)));
+	if (!pushed)
+		tag_image(id, reference_familiar(a, x->image));
 }

@@ -17,6 +17,10 @@ enum {
 	QUIET_TRIES = 20,	/* refusals that are not worth a report */
 	IMAGE_TRIES = 300,	/* refusals of a busy source */
 	SOURCES_MS = 10000,	/* for the leader to name sources; an older version never does */
+	HOLDERS_MS = 3000,	/* for a new leader to learn who holds a pushed image */
+	SPARE_FIRST_MS = 1000,	/* a task may bring the image meanwhile, or a holder report it */
+	SPARE_AGAIN_MAX_MS = 60000,	/* between two attempts to get a second copy */
+	SPARE_TRIES = 3,	/* then another node tries, too */
 	REST_MAX_MS = 20000,	/* between two captures */
 	TOO_SLOW_MS = 300000,	/* after a capture that froze the task for too long */
 	CHECK_TRIES = 5,	/* then the task is rejected */
@@ -29,6 +33,7 @@ struct duty {
 	uint64_t job;			/* 0: none runs */
 	uint64_t due_ms, started_ms;
 	unsigned tries;
+	unsigned failures;		/* of a second copy, without refusals */
 	int is_listed, is_over;
 	int is_change;			/* restores, clears or removes a volume, without a task */
 	int has_marked;			/* a job has sent the volumes, and so has marked them */
@@ -103,6 +108,8 @@ static void drop_unlisted(struct worker *w)
 			--*jobs_like(w, d);
 			effects_add(w->fx, EFFECT_TRANSFER)->transfer.id = d->job;
 		}
+		if (d->what->is_spare && d->has_failed)
+			problems_clear(&w->problems, PROBLEM_SPARE, d->what->image);
 		wakes |= d->is_change || (d->job && d->what->is_final);
 		mem_free(map_remove(&w->duties, e->key));
 	}
@@ -159,13 +166,15 @@ void duties_assign(struct worker *w, const struct list *transfers, int is_new_se
 		    !model_equal(&transfer_table, d->what, x))
 			d->is_over = 0;
 		if (!d->what || is_new_session || d->what->every_ms != x->every_ms)
-			d->due_ms = x->action == TRANSFER_FETCH ? w->now_ms + FIRST_TRY_MS : 0;
+			d->due_ms = x->action != TRANSFER_FETCH ? 0 :
+				    w->now_ms + (x->is_spare ? SPARE_FIRST_MS : FIRST_TRY_MS);
 		d->what = model_copy(&w->duties_arena, &transfer_table, x);
 		d->is_listed = 1;
 		sends |= x->action == TRANSFER_SEND;
 	}
 	drop_unlisted(w);
 	arena_done(&old);
+	stock_assign(w, transfers);
 	effects_add(w->fx, EFFECT_TRANSFERS)->transfers.sends = sends;
 }
 
@@ -274,7 +283,7 @@ void duties_fetch(struct worker *w, struct worker_task *t)
 	if (w->fetcher[0])
 		return;
 	memcpy(w->fetcher, t->id, sizeof(t->id));
-	w->fetcher_ms = w->now_ms + SOURCES_MS;
+	w->fetcher_ms = w->now_ms;
 	t->message = SESSION_FETCHING;
 	t->is_fetching = 1;
 	task_changed(w, t);
@@ -307,9 +316,10 @@ static void end_fetching(struct worker *w, int is_over, int has_image)
 		} else if (has_image) {
 			t->has_fetched = 1;
 			task_to(w, t, PHASE_IMAGE);
+		} else if (t->origin == IMAGE_FETCHED) {
+			lifecycle_has_image(w, t);
 		} else {
-			task_fail(w, t, "No such image: %s (%s)",
-				  t->spec->spec.container_spec->image, fetcher->why.text);
+			pulls_reject(w, t, fetcher->why.text);
 		}
 	}
 	worker_retry_at(w, w->now_ms);
@@ -326,6 +336,43 @@ static void image_job_ended(struct worker *w, struct duty *d, const struct event
 		end_fetching(w, 1, 1);
 	else if (d->is_over && ev->err != ERR_NOT_FOUND)
 		errmsg_set(&t->why, 0, "%.*s", SLICE_ARGS(ev->why));
+}
+
+/* After a success the leader withdraws the duty; until then a further job finds nothing to do. */
+static void spare_job_ended(struct worker *w, struct duty *d, const struct event_transfer_done *ev)
+{
+	if (ev->err == 0) {
+		d->tries = 0;
+		d->due_ms = w->now_ms + SOURCES_MS;
+	} else if (ev->err != ERR_DENIED) {
+		d->due_ms = w->now_ms + worker_backoff(w, d->failures++, SPARE_FIRST_MS,
+						       SPARE_AGAIN_MAX_MS);
+	}
+	if (ev->err == 0 || (d->failures < SPARE_TRIES && d->tries <= IMAGE_TRIES))
+		return;
+	d->has_failed = 1;
+	problems_set(&w->problems, PROBLEM_SPARE, d->what->image,
+		     arena_str(&w->fx->arena, ev->why));
+}
+
+struct list duties_spares(struct worker *w)
+{
+	struct list all = { 0 };
+
+	for (struct map_entry *e = map_first(&w->duties); e; e = map_next(e)) {
+		const struct duty *d = e->value;
+
+		if (!d->what->is_spare || d->what->action != TRANSFER_FETCH ||
+		    all.count == SESSION_IMAGES_MAX / 2)
+			continue;
+		all.items = arena_grow(&w->fx->arena, all.items, all.count,
+				       sizeof(struct session_image));
+		*LIST_AT(&all, struct session_image, all.count++) = (struct session_image){
+			.key = d->what->task_id,
+			.state = d->has_failed ? IMAGE_FAILED : IMAGE_COMING,
+		};
+	}
+	return all;
 }
 
 /* ---- jobs ---- */
@@ -435,7 +482,10 @@ static void duty_job_ended(struct worker *w, struct duty *d, const struct event_
 	} else if (d->what->action == TRANSFER_FETCH) {
 		d->due_ms = w->now_ms + worker_backoff(w, ++d->tries, FIRST_TRY_MS,
 			ev->err == ERR_DENIED ? AGAIN_MAX_MS : d->what->every_ms);
-		(d->what->image ? image_job_ended : volume_job_ended)(w, d, ev);
+		if (d->what->image && ev->err != ERR_DENIED)
+			stock_changed(w);
+		(d->what->is_spare ? spare_job_ended :
+		 d->what->image ? image_job_ended : volume_job_ended)(w, d, ev);
 	} else {
 		holdings_changed(w, d->what->action != TRANSFER_CHECK || ev->err < 0);
 		(d->is_change ? change_ended : d->what->action == TRANSFER_CHECK ? check_ended :
@@ -478,6 +528,8 @@ static int may_start_job(struct worker *w, const struct duty *d)
 
 	if (d->job || d->is_over || *jobs_like(w, d) >= (x->image ? 1 : JOBS_MAX))
 		return 0;
+	if (x->is_spare && (w->fetcher[0] || w->engine != ENGINE_UP))
+		return 0;
 	if (d->is_change)
 		return w->engine == ENGINE_UP && w->settled && !writers_block(w, x);
 	if (x->action != TRANSFER_RESTORE && x->action != TRANSFER_CHECK)
@@ -493,13 +545,14 @@ void duties_pump(struct worker *w)
 {
 	const struct worker_task *fetcher = task_get(w, slice_of(w->fetcher));
 	int is_answered = 0, sources = 0;
+	uint64_t end_ms;
 
 	if (w->fetcher[0] && (!fetcher || fetcher->phase != PHASE_FETCH))
 		end_fetching(w, 0, 0);
 	for (struct map_entry *e = map_first(&w->duties); e; e = map_next(e)) {
 		struct duty *d = e->value;
 
-		if (d->what->image) {
+		if (d->what->image && !d->what->is_spare) {
 			if (strcmp(d->what->task_id, w->fetcher) != 0)
 				continue;
 			is_answered = 1;
@@ -512,12 +565,14 @@ void duties_pump(struct worker *w)
 		else if (!would_starve_others(w, d))
 			begin_duty(w, d);
 	}
-	if (!w->fetcher[0] || sources)
+	if (!fetcher || !w->fetcher[0] || sources)
 		return;
 	if (!w->session_up)
-		w->fetcher_ms = w->now_ms + SOURCES_MS;
-	if (is_answered || w->now_ms >= w->fetcher_ms)
+		w->fetcher_ms = w->now_ms;
+	end_ms = w->fetcher_ms + (!is_answered ? SOURCES_MS :
+				  task_image_id(fetcher->spec) ? HOLDERS_MS : 0);
+	if (w->now_ms >= end_ms)
 		end_fetching(w, 1, 0);
 	else
-		worker_retry_at(w, w->fetcher_ms);
+		worker_retry_at(w, end_ms);
 }

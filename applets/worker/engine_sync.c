@@ -42,6 +42,7 @@ static void forget_calls(struct worker *w)
 	call_cancel_all(w);
 	attach_lost(w);		/* before the queues are emptied: it may queue a task */
 	prune_lost(w);
+	pulls_lost(w);
 	w->quick_run = w->slow_run = (struct run_queue){ 0 };
 	w->net_busy = NULL;
 	for (struct map_entry *e = map_first(&w->tasks); e; e = map_next(e)) {
@@ -277,6 +278,7 @@ static void engine_up(struct worker *w)
 	kernel_check_firewall(w);
 	duties_doubt(w);
 	holdings_changed(w, 0);
+	stock_changed(w);
 	for (struct map_entry *e = map_first(&w->tasks); e; e = map_next(e)) {
 		struct worker_task *t = e->value;
 
@@ -346,6 +348,10 @@ void engine_sync_events(struct worker *w, struct slice piece)
 	while (lines_next(&w->events, &line)) {
 		if (docker_event_parse(&w->fx->arena, line, &event) < 0)
 			continue;
+		if (event.image.len) {
+			stock_event(w, &event);
+			continue;
+		}
 		if (event.volume.len) {
 			if (slice_is(event.action, "destroy") ||
 			    slice_is(event.action, "remove"))	/* Podman */

@@ -4,7 +4,6 @@
 #include "applets/worker/lifecycle.h"
 #include <stdio.h>
 #include <string.h>
-#include "base/mem.h"
 
 enum {
 	RETRY_FIRST_MS = 250, RETRY_MAX_MS = 10000,
@@ -25,7 +24,7 @@ static const char *engine_error_text(struct worker *w, const struct event_engine
 
 static void ask_for_task(struct worker *w, struct worker_task *t, struct docker_request request)
 {
-	t->call = call_start(w, CALL_TASK, t, &request, t->phase == PHASE_PULL);
+	t->call = call_start(w, CALL_TASK, t, &request, 0);
 }
 
 static void again_later(struct worker *w, struct worker_task *t, enum phase phase)
@@ -84,10 +83,21 @@ static void held_go(struct worker *w, struct worker_task *t)
 		task_to(w, t, PHASE_IMAGE);
 }
 
-static void image_go(struct worker *w, struct worker_task *t)
+/* Returns the name under which the engine may have the task's image. A pushed image has our tag,
+ * unless a client or a node of level 1 has brought it. */
+static const char *image_to_inspect(struct worker *w, const struct worker_task *t)
 {
 	const char *id = task_image_id(t->spec);
-	const char *image = id ? id : t->spec->spec.container_spec->image;
+	const char *key = own_tags_of_id(&w->fx->arena, OWN_TAG_PUSHED, id);
+
+	if (key && !t->looks_for_id)
+		return own_tags_reference(&w->fx->arena, key);
+	return id ? id : t->spec->spec.container_spec->image;
+}
+
+static void image_go(struct worker *w, struct worker_task *t)
+{
+	const char *image = image_to_inspect(w, t);
 
 	if (task_must_stop(t)) {
 		end_as_asked(w, t);
@@ -100,48 +110,71 @@ static void image_go(struct worker *w, struct worker_task *t)
 		ask_for_task(w, t, image_inspect_request(&w->fx->arena, image));
 }
 
+void lifecycle_has_image(struct worker *w, struct worker_task *t)
+{
+	pulls_served(w, t);
+	task_to(w, t, PHASE_NETWORK);
+}
+
+static void saw_pushed_image(struct worker *w, struct worker_task *t, const struct image *found)
+{
+	int was_id = t->looks_for_id;
+
+	t->origin = found->origin;
+	t->looks_for_id = t->origin == IMAGE_MISSING && !was_id;
+	errmsg_set(&t->why, 0, "no node has the pushed version");
+	if (t->looks_for_id) {
+		task_to(w, t, PHASE_IMAGE);
+	} else if (t->origin == IMAGE_MISSING && t->has_fetched) {
+		pulls_reject(w, t, "it was removed at once");
+	} else if (t->origin == IMAGE_MISSING) {
+		task_to(w, t, PHASE_FETCH);
+	} else {
+		if (was_id)
+			stock_hold(w, task_image_id(t->spec));
+		snprintf(t->image_id, sizeof(t->image_id), "%s",
+			 *found->id ? found->id : task_image_id(t->spec));
+		lifecycle_has_image(w, t);
+	}
+}
+
 static void image_reply(struct worker *w, struct worker_task *t,
 			const struct event_engine_reply *ev)
 {
-	const char *id = task_image_id(t->spec);
+	struct image found = { .origin = IMAGE_MISSING };
 
-	t->has_image_id = id && ev->status == 200;
-	errmsg_set(&t->why, 0, "no node has the pushed version");
-	if (ev->status == 200 || t->has_fetched)
-		task_to(w, t, PHASE_NETWORK);
-	else if (ev->status == 404)
-		task_to(w, t, id ? PHASE_FETCH : PHASE_PULL);
-	else
+	if (ev->status == 200)
+		found = image_parse(&w->fx->arena, ev->body, t->spec->spec.container_spec->image,
+				    w->versions.is_podman);
+	if (ev->status != 200 && ev->status != 404)
 		task_fail(w, t, "%s", engine_error_text(w, ev));
+	else if (task_image_id(t->spec))
+		saw_pushed_image(w, t, &found);
+	else if (t->has_fetched || pulls_is_current(w, t, found.origin))
+		lifecycle_has_image(w, t);
+	else
+		task_to(w, t, PHASE_PULL);
 }
 
 static void pull_go(struct worker *w, struct worker_task *t)
 {
+	const char *image = t->spec->spec.container_spec->image;
+	enum pull_outcome outcome;
+
 	if (task_must_stop(t)) {
 		end_as_asked(w, t);
 		return;
 	}
-	t->why.text[0] = '\0';
-	t->pull = mem_new(sizeof(*t->pull));
-	lines_init(t->pull);
-	ask_for_task(w, t, image_pull_request(&w->fx->arena, t->spec->spec.container_spec->image,
-					      t->spec->registry_auth));
-}
-
-static void pull_reply(struct worker *w, struct worker_task *t, const struct event_engine_reply *ev)
-{
-	const char *image = t->spec->spec.container_spec->image;
-
-	task_data(w, t, SLICE("\n"));
-	task_pull_done(t);
-	if (ev->status != 200 && !t->why.text[0])
-		errmsg_set(&t->why, 0, "%s", engine_error_text(w, ev));
-	if (!t->why.text[0])
-		task_to(w, t, PHASE_NETWORK);
-	else if (w->config.transfer_port && !strchr(image, '@'))	/* only a pull sets that */
+	outcome = pulls_ask(w, t);
+	if (outcome == PULL_WAIT)
+		return;
+	/* Only a pull gives an image its digest. */
+	if (outcome == PULL_FETCH && w->config.transfer_port && !strchr(image, '@'))
 		task_to(w, t, PHASE_FETCH);
+	else if (outcome == PULL_FETCH && t->origin == IMAGE_MISSING)
+		pulls_reject(w, t, t->why.text);
 	else
-		task_fail(w, t, "No such image: %s (%s)", image, t->why.text);
+		lifecycle_has_image(w, t);
 }
 
 static void fetch_go(struct worker *w, struct worker_task *t)
@@ -265,13 +298,13 @@ static void create_go(struct worker *w, struct worker_task *t)
 		resolver_mount(w, &task);
 	resolver_hide_names(w, &task);
 	t->is_new = 1;
-	if (find_api_mount(w, &task) || t->has_image_id)
+	if (find_api_mount(w, &task) || t->image_id[0])
 		task.spec = *(struct task_spec *)model_copy(&w->fx->arena, &task_spec_table,
 							    &task.spec);
 	if (find_api_mount(w, &task))
 		find_api_mount(w, &task)->source = w->config.api_path;
-	if (t->has_image_id)
-		task.spec.container_spec->image = task_image_id(&task);
+	if (t->image_id[0])
+		task.spec.container_spec->image = t->image_id;
 	task.networks_attachments.count = networks_at_create(w, t);
 	if (task_must_stop(t))
 		end_as_asked(w, t);
@@ -638,7 +671,7 @@ static void no_reply(struct worker *w, struct worker_task *t, const struct event
 const struct wphase_row lifecycle_table[PHASE_COUNT] = {
 	[PHASE_HELD] = { held_go, no_reply },
 	[PHASE_IMAGE] = { image_go, image_reply },
-	[PHASE_PULL] = { pull_go, pull_reply },
+	[PHASE_PULL] = { pull_go, no_reply },
 	[PHASE_FETCH] = { fetch_go, no_reply },
 	[PHASE_NETWORK] = { network_go, no_reply },
 	[PHASE_FILES] = { files_go, no_reply },

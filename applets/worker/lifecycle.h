@@ -21,6 +21,9 @@ extern const struct wphase_row lifecycle_table[PHASE_COUNT];
 void lifecycle_describe_network(struct worker_task *t, struct network_attachment *n,
 				const struct task_bridge *bridge);
 
+/* Continues with a task whose image the engine has. */
+void lifecycle_has_image(struct worker *w, struct worker_task *t);
+
 /* Checks the networks of a running container, which may be one of the early version. Returns 1 if
  * that has chosen the task's next phase. */
 int early_task_check(struct worker *w, struct worker_task *t, const struct container *c);
@@ -35,8 +38,6 @@ void task_observe(struct worker *w, struct worker_task *t, int state);
 void task_to(struct worker *w, struct worker_task *t, enum phase phase);
 /* Frees t, which must have no call in progress and no container. */
 void task_forget(struct worker *w, struct worker_task *t);
-/* Frees the stream of a completed pull. */
-void task_pull_done(struct worker_task *t);
 int task_has_failed(const struct worker_task *t);
 int task_desired(const struct worker_task *t);
 /* Returns 1 if the task's container must not run. */

@@ -7,6 +7,8 @@
 #ifndef SB_APPLETS_WORKER_PRIVATE_H
 #define SB_APPLETS_WORKER_PRIVATE_H
 #include "applets/worker/network/data_plane.h"
+#include "applets/worker/pulls.h"
+#include "applets/worker/stock.h"
 #include "applets/worker/worker.h"
 #include "base/map.h"
 #include "crypt/sha256.h"
@@ -17,7 +19,7 @@ enum {
 	/* Calls that keep the engine busy: more of them would only wait inside the engine (for
 	 * locks or the disk). */
 	WORKER_CALLS_MAX = 16,
-	/* Calls that mostly wait: stops (with a grace period each) and pulls. */
+	/* Calls that mostly wait: stops, with a grace period each. */
 	WORKER_SLOW_MAX = 64,
 	WORKER_LOGS_MAX = 64,		/* simultaneous log streams, with one connection each */
 	WORKER_COMMANDS_MAX = 32,	/* users' commands in tasks, with two calls each */
@@ -26,7 +28,7 @@ enum {
 	/* Measurements of tasks at once. An engine before API 1.41 takes a second for each. */
 	WORKER_MEASURES_MAX = 8,
 	WORKER_CALLS_ALL = WORKER_CALLS_MAX + WORKER_SLOW_MAX + WORKER_LOGS_MAX +
-			   2 * WORKER_COMMANDS_MAX +
+			   2 * WORKER_COMMANDS_MAX + PULLS_MAX + 1 +
 			   WORKER_ATTACHES_MAX + WORKER_MEASURES_MAX + 5,
 	WORKER_TASKS_MAX = 20000,	/* on one node, including tasks being removed */
 	WORKER_NETWORKS_MAX = 4096,
@@ -54,7 +56,7 @@ enum phase {
 	PHASE_HELD,	/* the engine's containers are not listed yet, or the task is not assigned
 			 * yet */
 	PHASE_IMAGE,	/* checks whether the image exists */
-	PHASE_PULL,
+	PHASE_PULL,	/* waits for a registry (pulls.h) */
 	PHASE_FETCH,	/* waits for the image from another node (duties.c) */
 	PHASE_NETWORK,	/* waits for its networks */
 	PHASE_FILES,	/* writes its secrets and configs */
@@ -115,10 +117,13 @@ struct worker_task {
 	uint32_t attached;		/* number of connected networks, in the order of the spec */
 	int may_lack_network;		/* it is or was in an early bridge (early_bridges.c) */
 	uint32_t rejoins;		/* how often it was connected again */
-	struct lines *pull;		/* stream of a pull in progress */
-	struct errmsg why;		/* error of that pull */
+	enum image_origin origin;	/* of the engine's image, */
+	uint64_t looked;		/* at this tick of pulls.c */
+	struct errmsg why;		/* why no registry or node has given it */
+	int is_impatient;		/* it asks other nodes while the registry is silent */
 	int has_fetched;		/* another node has sent its image */
-	int has_image_id;		/* the engine knows the id of its pushed image */
+	int looks_for_id;		/* its pushed image lacks our tag */
+	char image_id[OWN_TAG_SIZE];	/* the engine's id of its pushed image, or "" */
 	int is_restored;		/* its volumes have the content of their copy */
 	/* the reported status: */
 	int state;			/* enum task_state; never goes back */
@@ -168,7 +173,7 @@ struct log_stream {
 
 enum call_kind {
 	CALL_NONE, CALL_ENGINE, CALL_EVENTS, CALL_TASK, CALL_NETWORK, CALL_LOG, CALL_USAGE,
-	CALL_ATTACH, CALL_COMMAND, CALL_PRUNE,
+	CALL_ATTACH, CALL_COMMAND, CALL_PRUNE, CALL_PULL, CALL_STOCK,
 	CALL_ARCHIVE,	/* not to the engine: the connection of an archive's job */
 };
 
@@ -176,7 +181,7 @@ struct call {
 	uint64_t id;
 	enum call_kind kind;
 	int slow;
-	void *owner;	/* struct worker_task, task_bridge, log_stream, attach_request or
+	void *owner;	/* struct worker_task, task_bridge, log_stream, attach_request, pull or
 			 * task_command */
 };
 
@@ -287,12 +292,14 @@ struct worker {
 	struct strings to_measure;	/* ids of tasks whose usage the manager wants */
 	uint32_t measured;		/* how many of them have been measured, or are */
 	struct attach_request *attaches;	/* clients that wait for a container's address */
+	struct pulls pulls;
+	struct stock stock;
 	/* transfers between nodes: */
 	struct map duties;		/* of struct duty */
 	struct arena duties_arena;
 	unsigned jobs[TRANSFER_ACTIONS][2];	/* how many run: for volumes, for images */
 	char fetcher[WORKER_ID_MAX + 1];	/* id of the task that fetches its image, or "" */
-	uint64_t fetcher_ms;		/* when it gives up, unless the leader has answered */
+	uint64_t fetcher_ms;		/* since when it waits for the leader's sources */
 	int stores_volumes;		/* the last leader had wants_holdings */
 	struct holdings holdings;
 	struct prune *prune;		/* a client's request, or NULL */
@@ -362,7 +369,6 @@ void task_run(struct worker *w, struct worker_task *t);
 /* Runs queued tasks as long as there is room. */
 void task_pump(struct worker *w);
 void task_reply(struct worker *w, struct worker_task *t, const struct event_engine_reply *ev);
-void task_data(struct worker *w, struct worker_task *t, struct slice piece);
 void task_event(struct worker *w, const struct docker_event *event);
 /* Handles EVENT_TASK_FILES. */
 void task_files_written(struct worker *w, const struct event_task_files *ev);
@@ -596,6 +602,8 @@ int archives_has_new_writer(struct worker *w, const struct archive_job *j);
 void duties_assign(struct worker *w, const struct list *transfers, int is_new_session);
 /* Asks for the image of a task in PHASE_FETCH, unless another task is fetching. */
 void duties_fetch(struct worker *w, struct worker_task *t);
+/* Returns the second copies that this node should get: struct session_image, for this step. */
+struct list duties_spares(struct worker *w);
 void duties_asked(struct worker *w, const struct event_transfer_asked *ev);
 void duties_ended(struct worker *w, const struct event_transfer_done *ev);
 /* Returns 1 if the task must not create or start its container yet; duties.c then runs it again. */

@@ -41,18 +41,8 @@ struct worker_task *task_add(struct worker *w, struct slice id)
 	return t;
 }
 
-void task_pull_done(struct worker_task *t)
-{
-	if (!t->pull)
-		return;
-	lines_done(t->pull);
-	mem_free(t->pull);
-	t->pull = NULL;
-}
-
 void task_free(struct worker_task *t)
 {
-	task_pull_done(t);
 	arena_done(&t->arena);
 	arena_done(&t->seen);
 	mem_free(t);
@@ -114,7 +104,7 @@ int task_has_failed(const struct worker_task *t)
 
 int task_is_slow(const struct worker_task *t)
 {
-	return t->phase == PHASE_STOP || t->phase == PHASE_PULL;
+	return t->phase == PHASE_STOP;
 }
 
 int task_desired(const struct worker_task *t)
@@ -244,14 +234,13 @@ void task_retry(struct worker *w)
 	}
 }
 
-/* Cancels a pull or a health check in progress if the task must stop now. */
+/* Cancels a health check in progress if the task must stop now. */
 static void reconsider_task(struct worker *w, struct worker_task *t)
 {
-	if (t->call && (t->phase == PHASE_PULL || t->phase == PHASE_CHECK) && task_must_stop(t)) {
+	if (t->call && t->phase == PHASE_CHECK && task_must_stop(t)) {
 		call_cancel(w, t->call);
 		t->call = 0;
-		t->phase = t->phase == PHASE_CHECK ? PHASE_RUNNING : t->phase;
-		task_pull_done(t);
+		t->phase = PHASE_RUNNING;
 	}
 	task_run(w, t);
 }
@@ -293,6 +282,15 @@ static void name_networks(struct worker *w, struct worker_task *t)
 	}
 }
 
+/* Returns 1 if an earlier process has brought the task beyond its image. */
+static int has_had_image(const struct task *t)
+{
+	const struct container_status *c = t->status.container_status;
+
+	return t->spec.container_spec && t->spec.container_spec->image &&
+	       (t->running_at || (c && slice_of(c->container_id).len));
+}
+
 void task_assign(struct worker *w, struct worker_task *t, const struct task *spec)
 {
 	int is_new = !t->spec;
@@ -305,6 +303,8 @@ void task_assign(struct worker *w, struct worker_task *t, const struct task *spe
 	name_networks(w, t);
 	if (is_new) {
 		take_over_status(w, t, &t->spec->status);
+		if (has_had_image(t->spec))
+			pulls_served(w, t);
 	} else if (task_is_dead(t->spec) && !task_has_failed(t)) {
 		/* The manager has orphaned it, as it does with the tasks of a dead node. */
 		t->state = t->spec->status.state;
@@ -338,21 +338,6 @@ void task_reply(struct worker *w, struct worker_task *t, const struct event_engi
 	lifecycle_table[t->phase].reply(w, t, ev);
 }
 
-void task_data(struct worker *w, struct worker_task *t, struct slice piece)
-{
-	struct slice line;
-
-	if (!t->pull)
-		return;
-	lines_feed(t->pull, piece);
-	while (lines_next(t->pull, &line)) {
-		const char *err = image_pull_error(&w->fx->arena, line);
-
-		if (err)
-			errmsg_set(&t->why, 0, "%s", err);
-	}
-}
-
 void task_files_written(struct worker *w, const struct event_task_files *ev)
 {
 	struct worker_task *t = task_get(w, ev->task_id);
@@ -374,7 +359,6 @@ void task_hold(struct worker *w, struct worker_task *t)
 	t->again = 0;
 	t->retry_ms = 0;
 	t->tries = 0;
-	task_pull_done(t);
 	task_to(w, t, PHASE_HELD);
 }
 

@@ -56,6 +56,8 @@ void worker_free(struct worker *w)
 	buf_done(&w->binary);
 	payloads_done(w);
 	duties_done(w);
+	pulls_done(&w->pulls);
+	stock_done(&w->stock);
 	holdings_done(w);
 	prune_done(w);
 	arena_done(&w->description_arena);
@@ -371,6 +373,8 @@ static void engine_reply(struct worker *w, const struct event_engine_reply *ev)
 	case CALL_PRUNE:
 		prune_reply(w, ev);
 		break;
+	case CALL_PULL: pulls_reply(w, c.owner, ev); break;
+	case CALL_STOCK: stock_reply(w, ev); break;
 	case CALL_ARCHIVE:
 	case CALL_NONE:
 		break;
@@ -385,8 +389,8 @@ static void engine_data(struct worker *w, const struct event_engine_data *ev)
 		w->engine_heard_ms = w->now_ms;
 	if (c && c->kind == CALL_EVENTS)
 		engine_sync_events(w, ev->body);
-	else if (c && c->kind == CALL_TASK)
-		task_data(w, c->owner, ev->body);
+	else if (c && c->kind == CALL_PULL)
+		pulls_data(w, c->owner, ev->body);
 	else if (c && c->kind == CALL_LOG)
 		log_stream_data(w, c->owner, ev->body);
 	else if (c && (c->kind == CALL_COMMAND || c->kind == CALL_ARCHIVE))
@@ -429,6 +433,7 @@ static void set_worker_timer(struct worker *w)
 {
 	uint64_t due = sooner_ms(w->retry_ms, w->report_ms);
 
+	due = sooner_ms(due, sooner_ms(w->pulls.review_ms, stock_due_ms(w)));
 	if (w->engine == ENGINE_DOWN)
 		due = sooner_ms(due, w->engine_retry_ms);
 	else if (w->engine == ENGINE_UP)
@@ -449,12 +454,14 @@ static void stop_worker(struct worker *w)
 static void continue_work(struct worker *w)
 {
 	bridge_pump(w);
+	pulls_pump(w);
 	task_pump(w);
 	attach_pump(w);
 	prune_pump(w);
 	commands_pump(w);
 	duties_pump(w);
 	holdings_pump(w);
+	stock_pump(w);
 	bridge_pump(w);
 	engine_sync_settled(w);
 	payloads_sweep(w);

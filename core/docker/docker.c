@@ -202,9 +202,9 @@ int docker_info_parse(struct arena *a, struct slice body, const char *hostname,
 /* A filter for the node's label would omit all networks: their events have no labels. */
 struct docker_request docker_events_request(struct arena *a, int64_t since_s)
 {
-	static const char filters[] = "{\"type\":[\"container\",\"network\",\"volume\"],"
+	static const char filters[] = "{\"type\":[\"container\",\"network\",\"volume\",\"image\"],"
 		"\"event\":[\"create\",\"start\",\"die\",\"destroy\",\"disconnect\","
-		"\"kill\",\"health_status\",\"unmount\",\"remove\"]}";
+		"\"kill\",\"health_status\",\"unmount\",\"remove\",\"tag\",\"untag\",\"delete\"]}";
 
 	return docker_request(a, "GET", 0, "/events?since=%lld&filters=%s", (long long)since_s,
 			      docker_escape(a, filters));
@@ -241,6 +241,12 @@ int docker_event_parse(struct arena *a, struct slice line, struct docker_event *
 		if (!out->volume.len)
 			out->volume = json_string(json_get(json_get(root, "Actor"), "ID"));
 		return out->volume.len && out->action.len ? 0 : ERR_INVALID;
+	}
+	if (slice_is(json_string(json_get(root, "Type")), "image")) {
+		out->image = json_string(json_get(attributes, "name"));
+		if (!out->image.len)
+			out->image = json_string(json_get(json_get(root, "Actor"), "ID"));
+		return out->image.len && out->action.len ? 0 : ERR_INVALID;
 	}
 	/* Podman has these for containers and networks, too. */
 	if (slice_is(out->action, "unmount") || slice_is(out->action, "remove"))

@@ -2,9 +2,15 @@
 #include "docker/image.h"
 #include <string.h>
 #include "codec/json.h"
+#include "docker/own_tags.h"
+#include "docker/reference.h"
 #include "http/url.h"
 
-enum { IMAGE_INSPECT_TIMEOUT_MS = 30000, IMAGE_PULL_TIMEOUT_MS = 60 * 60 * 1000 };
+enum {
+	IMAGE_INSPECT_TIMEOUT_MS = 30000,
+	IMAGE_REMOVE_TIMEOUT_MS = 10 * 60 * 1000,	/* deletes many files */
+	IMAGE_PULL_TIMEOUT_MS = 60 * 60 * 1000,
+};
 
 /* Encodes a reference but keeps each '/': some engines choose the route before they decode. */
 static const char *path_escape(struct arena *a, const char *image)
@@ -32,25 +38,85 @@ struct docker_request image_inspect_request(struct arena *a, const char *image)
 			      path_escape(a, image));
 }
 
-struct docker_request image_pull_request(struct arena *a, const char *image,
-					 const char *registry_auth)
+/* Returns the repository of a reference, and sets its tag or digest. */
+static const char *split_reference(struct arena *a, const char *image, const char **tag)
 {
-	struct docker_request request;
 	const char *slash = strrchr(image, '/');
 	const char *last = slash ? slash + 1 : image;
 	const char *cut = strchr(last, '@');
-	const char *tag = "latest";
-	struct slice name = slice_of(image);
 
 	if (!cut)
 		cut = strchr(last, ':');
-	if (cut) {
-		name.len = (size_t)(cut - image);
-		tag = cut + 1;
+	*tag = cut ? cut + 1 : "latest";
+	return cut ? arena_str(a, (struct slice){ image, (size_t)(cut - image) }) : image;
+}
+
+static int is_fetched_as(struct arena *a, const struct json *tags, const char *name)
+{
+	for (const struct json *e = json_first(tags); e; e = json_next(e)) {
+		struct slice key = own_tags_key(json_string(e));
+
+		if (own_tags_kind(key) == OWN_TAG_NAMED && slice_is(key, own_tags_of_name(a, name)))
+			return 1;
 	}
-	request = docker_request(a, "POST", IMAGE_PULL_TIMEOUT_MS,
-				 "/images/create?fromImage=%s&tag=%s",
-				 docker_escape(a, arena_str(a, name)), docker_escape(a, tag));
+	return 0;
+}
+
+/* The classic store notes a digest only when it pulls or pushes. containerd's store shows the id as
+ * the digest of each name. */
+struct image image_parse(struct arena *a, struct slice body, const char *name, int is_podman)
+{
+	struct image found = { .id = "", .origin = IMAGE_FIXED };
+	const struct json *about;
+	const char *repository, *tag;
+
+	if (json_parse(a, body, &about, NULL) < 0)
+		return found;
+	found.id = json_text(a, about, "Id");
+	if (strchr(name, '@'))
+		return found;
+	if (is_fetched_as(a, json_get(about, "RepoTags"), name)) {
+		found.origin = IMAGE_FETCHED;
+		return found;
+	}
+	repository = split_reference(a, reference_familiar(a, name), &tag);
+	for (const struct json *e = json_first(json_get(about, "RepoDigests")); e;
+	     e = json_next(e)) {
+		const char *digest, *whole = reference_familiar(a, arena_str(a, json_string(e)));
+
+		if (found.with_digest ||
+		    strcmp(split_reference(a, whole, &digest), repository) != 0)
+			continue;
+		found.with_digest = whole;
+		found.origin = is_podman || !strcmp(digest, found.id) ? IMAGE_UNSURE : IMAGE_PULLED;
+	}
+	return found;
+}
+
+struct docker_request image_tag_request(struct arena *a, const char *image, const char *name)
+{
+	const char *tag, *repository = split_reference(a, name, &tag);
+
+	return docker_request(a, "POST", IMAGE_INSPECT_TIMEOUT_MS, "/images/%s/tag?repo=%s&tag=%s",
+			      path_escape(a, image), docker_escape(a, repository),
+			      docker_escape(a, tag));
+}
+
+struct docker_request image_remove_request(struct arena *a, const char *name)
+{
+	return docker_request(a, "DELETE", IMAGE_REMOVE_TIMEOUT_MS, "/images/%s?noprune=1",
+			      path_escape(a, name));
+}
+
+struct docker_request image_pull_request(struct arena *a, const char *image,
+					 const char *registry_auth)
+{
+	const char *tag, *repository = split_reference(a, image, &tag);
+	struct docker_request request =
+		docker_request(a, "POST", IMAGE_PULL_TIMEOUT_MS,
+			       "/images/create?fromImage=%s&tag=%s", docker_escape(a, repository),
+			       docker_escape(a, tag));
+
 	if (registry_auth)
 		request.headers = slice_of(arena_printf(a, "X-Registry-Auth: %s\r\n",
 							registry_auth));
@@ -64,7 +130,9 @@ const char *image_pull_error(struct arena *a, struct slice line)
 
 	if (json_parse(a, line, &root, NULL) < 0)
 		return NULL;
-	text = json_string(json_get(root, "error"));
+	text = json_string(json_get(json_get(root, "errorDetail"), "message"));
+	if (text.len == 0)
+		text = json_string(json_get(root, "error"));	/* deprecated since API 1.48 */
 	if (text.len == 0)
 		text = json_string(json_get(root, "message"));
 	if (text.len > DOCKER_ERROR_MAX)

@@ -104,6 +104,19 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 		"ufw allow 2377/udp)" },
 
 	/* Images and transfers */
+	[PROBLEM_IMAGE] = { "image", PROBLEM_WARNING,
+		"it cannot get the image $1: $2",
+		"Check the name, the registry and the login (--with-registry-auth); a registry's "
+		"limit is often higher with a login. Or build the image on a manager, and run "
+		"'swarmbox image push'" },
+	[PROBLEM_PULL] = { "pull", PROBLEM_NOTICE,
+		"it uses its earlier version of $1, as the pull fails: $2",
+		"It tries again. When the registry answers, 'swarmbox service update --force' "
+		"starts the new version. Without a registry, use 'swarmbox image push'" },
+	[PROBLEM_SPARE] = { "spare", PROBLEM_WARNING,
+		"it cannot get the second copy of the pushed image $1: $2",
+		"Open TCP port 2377 between the hosts, or make room on their disks. Until then "
+		"only one node has that version" },
 
 	/* lb and certificates */
 	[PROBLEM_CERTIFICATE_UNUSABLE] = { "certificate_unusable", PROBLEM_WARNING,

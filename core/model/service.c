@@ -548,6 +548,7 @@ static const struct field service_fields[] = {
 	ROW(service, rebalancing_since, "RebalancingSince", FIELD_TIME, OMIT),
 	ROW(service, homes, "Homes", FIELD_STRINGS, OMIT | FIELD_INTERNAL),
 	ROW_TABLE(service, copies, "Copies", FIELD_LIST, OMIT | FIELD_INTERNAL, &volume_copy_table),
+	ROW(service, image_configs, "ImageConfigs", FIELD_LABELS, SINCE(2) | FIELD_INTERNAL),
 	ROW(service, replaces_spec, "ReplacesSpec", FIELD_BOOL, OMIT | FIELD_INTERNAL),
 	{ 0 },
 };

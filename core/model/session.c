@@ -25,6 +25,9 @@ static const struct field transfer_fields[] = {
 	ROW(transfer, marked, "Marked", FIELD_STRINGS, SINCE(2)),
 	ROW(transfer, labels, "Labels", FIELD_LABELS, SINCE(2)),
 	ROW(transfer, strip, "Strip", FIELD_U64, SINCE(2)),
+	ROW(transfer, config, "Config", FIELD_STRING, SINCE(2)),
+	ROW(transfer, is_spare, "Spare", FIELD_BOOL, SINCE(2)),
+	ROW(transfer, images, "Images", FIELD_STRINGS, SINCE(2)),
 	{ 0 },
 };
 const struct table transfer_table = {
@@ -51,6 +54,25 @@ static const struct field holdings_fields[] = {
 };
 const struct table session_holdings_table = {
 	"Holdings", sizeof(struct session_holdings), TABLE_NO_EXTRA, holdings_fields,
+};
+
+static const char *const image_state_names[] = { "held", "coming", "failed", NULL };
+static const struct field image_fields[] = {
+	ROW(session_image, key, "Key", FIELD_STRING, 0),
+	ROW(session_image, config, "Config", FIELD_STRING, OMIT),
+	ROW_ENUM(session_image, state, "State", image_state_names, 0),
+	{ 0 },
+};
+static const struct table image_table = {
+	"Image", sizeof(struct session_image), TABLE_NO_EXTRA, image_fields,
+};
+
+static const struct field images_fields[] = {
+	ROW_TABLE(session_images, items, "Items", FIELD_LIST, OMIT, &image_table),
+	{ 0 },
+};
+const struct table session_images_table = {
+	"Images", sizeof(struct session_images), TABLE_NO_EXTRA, images_fields,
 };
 
 static const struct field copied_fields[] = {
@@ -300,6 +322,7 @@ static const struct field report_fields[] = {
 	ROW_TABLE(session_report, copied, "Copied", FIELD_POINTER, OMIT, &copied_table),
 	ROW_TABLE(session_report, holdings, "Holdings", FIELD_POINTER, SINCE(2),
 		  &session_holdings_table),
+	ROW_TABLE(session_report, images, "Images", FIELD_POINTER, SINCE(2), &session_images_table),
 	ROW_TABLE(session_report, traffic, "Traffic", FIELD_LIST, OMIT, &traffic_table),
 	ROW_TABLE(session_report, load, "Load", FIELD_POINTER, OMIT, &load_table),
 	ROW_TABLE(session_report, problems, "Problems", FIELD_POINTER, SINCE(2), &problems_table),

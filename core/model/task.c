@@ -172,7 +172,11 @@ int task_has_begun(const struct task *t)
 
 const char *task_image_id(const struct task *t)
 {
-	const struct container_spec *c = t->spec.container_spec;
+	return task_image_id_of(t->spec.container_spec);
+}
+
+const char *task_image_id_of(const struct container_spec *c)
+{
 	struct slice id = slice_of(c && c->labels.count ? settings_of_container(c).pushed_image :
 				   NULL);
 	struct slice name = slice_cut(&id, '@');

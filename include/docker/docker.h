@@ -81,13 +81,14 @@ struct docker_request docker_info_request(struct arena *a);
 int docker_info_parse(struct arena *a, struct slice body, const char *hostname,
 		      struct node_description *out, struct errmsg *msg);
 
-/* Requests the stream of events of all containers, networks and volumes, from since_s (Unix
- * seconds) on. */
+/* Requests the stream of events of all containers, networks, volumes and images, from since_s
+ * (Unix seconds) on. */
 struct docker_request docker_events_request(struct arena *a, int64_t since_s);
 
 struct docker_event {
 	struct slice network;	/* its name; empty in a container's event */
 	struct slice volume;	/* its name; a volume's event has nothing else but `action` */
+	struct slice image;	/* its name or id; likewise */
 	struct slice container;	/* the engine's id; in a network's event: was disconnected */
 	struct slice node, task;	/* from the container's labels */
 	struct slice action;	/* "create", "start", "die", "destroy", "disconnect",

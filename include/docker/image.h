@@ -5,6 +5,29 @@
 
 /* Answered with 200 if the image exists, 404 if it must be pulled. */
 struct docker_request image_inspect_request(struct arena *a, const char *image);
+
+/* Where the engine's image of a name has come from. */
+enum image_origin {
+	IMAGE_MISSING,
+	IMAGE_FIXED,	/* it was built, loaded or tagged here; or the name is an id or a digest */
+	IMAGE_PULLED,	/* the registry of that name has had it */
+	IMAGE_FETCHED,	/* from another node */
+	IMAGE_UNSURE,	/* containerd's store and Podman give a digest to built images, too */
+};
+
+struct image {
+	const char *id;		/* "": the answer has none */
+	enum image_origin origin;
+	const char *with_digest;	/* for IMAGE_UNSURE: "REPOSITORY@DIGEST" */
+};
+
+/* Reads the answer with the status 200 to an inspection of that name. Texts are in a. */
+struct image image_parse(struct arena *a, struct slice body, const char *name, int is_podman);
+/* Gives the image a further name, "REPOSITORY:TAG". Answered with 201, or 404. */
+struct docker_request image_tag_request(struct arena *a, const char *image, const char *name);
+/* Removes a name, and with the last name the image, but not its parents. Answered with 200, 404,
+ * or 409 if a container uses the image. */
+struct docker_request image_remove_request(struct arena *a, const char *name);
 /*
  * Builds POST /images/create. The tag is the text after the last ':' that follows the last '/'; a
  * digest counts as the tag; without either it is "latest". registry_auth: credentials in the form

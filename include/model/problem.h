@@ -55,6 +55,9 @@ enum problem_kind {
 	PROBLEM_HANDSHAKE,
 
 	/* Images and transfers */
+	PROBLEM_IMAGE,
+	PROBLEM_PULL,
+	PROBLEM_SPARE,
 
 	/* lb and certificates */
 	PROBLEM_CERTIFICATE_UNUSABLE,

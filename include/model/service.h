@@ -355,6 +355,8 @@ struct service {
 	 * volume, or "" */
 	struct strings homes;
 	struct list copies;	/* internal: their struct volume_copy; generation 0: none */
+	/* internal: id of a pushed image -> digest of its configuration, where the two differ */
+	struct labels image_configs;
 	/* internal, only in a transaction: the stored spec becomes the previous spec, so the log
 	 * entry does not contain it again */
 	int replaces_spec;

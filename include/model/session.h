@@ -32,7 +32,8 @@ enum transfer_action {
 	 * CAUSE_VOLUME_LOST if one of `marked` has no mark. */
 	TRANSFER_CHECK,
 	TRANSFER_REMOVE,	/* deletes the volume; reported like RESTORE */
-	TRANSFER_KEEP,		/* no job: services need `volumes`, so a prune must spare them */
+	/* No job: services need `volumes`, so a prune must spare them; or they need `images`. */
+	TRANSFER_KEEP,
 	TRANSFER_LIST,		/* never sent: the node's own job that finds its holdings */
 	/* These are no duties: they come in struct session_exec, with one volume. */
 	TRANSFER_EXPORT,	/* the output is a tar archive of the volume */
@@ -57,6 +58,11 @@ struct transfer {
 	struct strings marked;	/* see TRANSFER_CHECK */
 	struct labels labels;	/* for a volume that the node must create */
 	uint64_t strip;		/* TRANSFER_STAGE removes so many parts from each path */
+	/* The digest of an image's configuration, or NULL. With image_id: a worker must send that
+	 * image, if it differs from the id. Without: the receiver already has that image. */
+	const char *config;
+	int is_spare;		/* a pushed image's second copy; task_id is its key */
+	struct strings images;	/* TRANSFER_KEEP: keys of docker/own_tags.h */
 };
 
 /* Returns 1 for a RESTORE, CLEAR or REMOVE without a task: task_id is the id of its volume. */
@@ -78,6 +84,25 @@ struct session_holdings {
 	struct list items;	/* struct session_holding */
 	int more;		/* the next report continues the list */
 	int is_measured;	/* it answers `measure_volumes` */
+};
+
+enum image_state {
+	IMAGE_HELD,
+	IMAGE_COMING,	/* the node has the transfer of its second copy, */
+	IMAGE_FAILED,	/* which has failed several times */
+};
+
+struct session_image {
+	const char *key;	/* pushed or named, see docker/own_tags.h */
+	const char *config;	/* the digest of its configuration; NULL: not known */
+	int state;		/* enum image_state */
+};
+
+enum { SESSION_IMAGES_MAX = 1000 };	/* tags of one node; it leaves further tags alone */
+
+/* All images that a node holds for the swarm. Sent in each session, and after each change. */
+struct session_images {
+	struct list items;	/* struct session_image */
 };
 
 /* A peer has stored a copy durably, or a job with volumes has failed. */
@@ -279,6 +304,7 @@ struct session_report {
 	struct session_usage *usage;
 	struct session_copied *copied;
 	struct session_holdings *holdings;
+	struct session_images *images;
 	struct list traffic;	/* struct session_traffic */
 	struct list attach;	/* struct task: wanted attachments (task_is_attachment). Only their
 				 * id, which the agent chooses, their service_name and one network
@@ -305,4 +331,5 @@ extern const struct table session_order_table, session_report_table, session_nod
 extern const struct table exec_command_table, session_exec_table, session_output_table;
 extern const struct table session_upgrade_table;
 extern const struct table transfer_table, session_holding_table, session_holdings_table;
+extern const struct table session_images_table;
 #endif

@@ -124,6 +124,8 @@ const struct resource_limits *task_reservations(const struct task *t);
 int task_has_begun(const struct task *t);
 /* Returns the id that `image push` has fixed for the task's image, or NULL. */
 const char *task_image_id(const struct task *t);
+/* The same for a spec, which may be NULL. */
+const char *task_image_id_of(const struct container_spec *c);
 /* Returns "web.1.<id>", or "web.<node id>.<id>" in a global service; in the arena. */
 const char *task_name(struct arena *a, const struct task *t);
 #endif

@@ -2,6 +2,8 @@
  * split the input; the result must not depend on it. */
 #include <stdint.h>
 #include <stdlib.h>
+#include "applets/cli/docker_context.h"
+#include "applets/cli/escapes.h"
 #include "docker/bridge.h"
 #include "docker/container.h"
 #include "docker/image.h"
@@ -53,6 +55,21 @@ static void read_in_two(struct slice all, size_t cut, struct buf *out)
 		read_logs(&m, rest, out);
 }
 
+/* What a terminal gets of a log has nothing left to filter. */
+static void filter_twice(struct slice text)
+{
+	struct buf once, twice;
+
+	buf_init(&once, OUT_MAX);
+	buf_init(&twice, OUT_MAX);
+	escapes_filter(text, &once);
+	escapes_filter(buf_slice(&once), &twice);
+	if (!once.failed && !slice_equal(buf_slice(&once), buf_slice(&twice)))
+		abort();
+	buf_done(&once);
+	buf_done(&twice);
+}
+
 static void parse_answers(struct slice text)
 {
 	struct node_description description;
@@ -71,6 +88,9 @@ static void parse_answers(struct slice text)
 	(void)bridge_parse(&a, text, &bridge, NULL);
 	(void)bridge_list_parse(&a, text, &list, NULL);
 	(void)image_pull_error(&a, text);
+	(void)image_parse(&a, text, "app", 0);
+	(void)docker_context_host(&a, text, &(const char *){ NULL }, NULL);
+	filter_twice(text);
 	(void)docker_error(&a, 500, text);
 	arena_done(&a);
 }

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "base/mem.h"
+#include "images.h"
 #include "scenario.h"
 #include "check_tasks.h"
 #include "contents.h"
@@ -50,7 +51,7 @@ static void forget_past(struct engine *e)
 void engine_init_sim(struct host *host)
 {
 	map_init(&host->engine.calls);
-	host->engine.images[0] = host->engine.images[1] = 1;
+	images_init(host);
 }
 
 void engine_done_sim(struct host *host)
@@ -67,6 +68,7 @@ void engine_done_sim(struct host *host)
 		e->networks = n->next;
 		mem_free(n);
 	}
+	images_done(host);
 	forget_past(e);
 	mem_free(e->past);
 }
@@ -179,6 +181,16 @@ void engine_volume_event(struct host *host, const char *name, const char *action
 	publish_event(host, slice_of(text));
 }
 
+void engine_image_event(struct host *host, const char *name, const char *action)
+{
+	char text[512];
+
+	snprintf(text, sizeof(text), "{\"Type\":\"image\",\"Action\":\"%s\",\"Actor\":{"
+		 "\"Attributes\":{\"name\":\"%s\"}}}\n", action, name);
+	sim_trace(host->sim, "engine: %s image %s on %s", action, name, host->name);
+	publish_event(host, slice_of(text));
+}
+
 static void open_events(struct host *host, struct ecall *c)
 {
 	struct engine *e = &host->engine;
@@ -206,7 +218,9 @@ static uint64_t draw_latency(struct host *host, const struct call_seen *r)
 	struct sim *sim = host->sim;
 
 	if (slice_has_prefix(r->target, "/images/create"))
-		return sim_between(sim, 100 * MS, 4 * SECOND);
+		return images_pull_us(sim);
+	if (slice_has_prefix(r->target, "/images/") && slice_is(r->method, "POST"))
+		return sim_between(sim, 1 * MS, 20 * MS);	/* a tag */
 	if (slice_find(r->target, '?') < r->target.len && slice_is(r->method, "POST") &&
 	    !slice_has_prefix(r->target, "/containers/create"))
 		return sim_between(sim, 1 * MS, 3 * SECOND);	/* a stop */

@@ -6,9 +6,7 @@
 #include "scenario.h"
 #include "check_tasks.h"
 #include "contents.h"
-#include "transfers.h"
-
-enum { IMAGE_NEVER = 7 };	/* pulling this image fails while there are faults */
+#include "images.h"
 
 struct answer {
 	struct sim *sim;
@@ -38,50 +36,6 @@ static int reply_info(struct answer *r)
 {
 	buf_add_str(r->out, "{\"ServerVersion\":\"20.10\",\"NCPU\":4,\"MemTotal\":8000000000,"
 		    "\"Architecture\":\"x86_64\",\"OSType\":\"linux\",\"Name\":\"host1\"}");
-	return 200;
-}
-
-/* ---- images -------------------------------------------------------------------- */
-
-static int *image_of(struct answer *r, struct slice name)
-{
-	if (name.len < 4 || !slice_has_prefix(name, "app") || name.data[3] < '0' ||
-	    name.data[3] > '7')
-		return NULL;
-	return &r->host->engine.images[name.data[3] - '0'];
-}
-
-static int image_inspect(struct answer *r)
-{
-	const int *image = image_of(r, r->part);
-
-	if (!image || !*image)
-		return reply_message(r, 404, "No such image:", r->part);
-	buf_add_str(r->out, "{\"Id\":\"sha256:1\"}");
-	return 200;
-}
-
-static int image_pull(struct answer *r)
-{
-	struct slice name = { NULL, 0 };
-	int *image;
-
-	(void)http_query_find(r->query, "fromImage", r->a, &name);
-	image = image_of(r, name);
-	if (!image || (r->sim->faults && image == &r->host->engine.images[IMAGE_NEVER]) ||
-	    (r->sim->scenario && image == &r->host->engine.images[IMAGE_LOCAL])) {
-		r->sim->marks[MARK_PULL_FAILED]++;
-		return reply_message(r, 404, "pull access denied for", name);
-	}
-	buf_add_str(r->out, "{\"status\":\"Pulling from library\"}\r\n");
-	if (sim_fault(r->sim, OPT_PULL, 10000)) {
-		r->sim->marks[MARK_PULL_FAILED]++;
-		buf_add_str(r->out, "{\"errorDetail\":{\"message\":\"unexpected EOF\"},"
-			    "\"error\":\"unexpected EOF\"}\r\n");
-		return 200;
-	}
-	*image = 1;
-	buf_add_str(r->out, "{\"status\":\"Pull complete\",\"id\":\"1\"}\r\n");
 	return 200;
 }
 
@@ -190,7 +144,7 @@ static int container_create(struct answer *r)
 	read_container_spec(r, c);
 	if (engine_find(r->host, name))
 		status = reply_message(r, 409, "Conflict. The container name is in use:", name);
-	else if (!image_of(r, slice_of(c->image)) || !*image_of(r, slice_of(c->image)))
+	else if (!images_use(r->host, c, json_string(json_get(r->body, "Image"))))
 		status = reply_message(r, 404, "No such image:", slice_of(c->image));
 	for (int i = 0; i < c->network_count && status == 201; i++) {
 		if (!engine_network(r->host, c->networks[i].network))
@@ -490,8 +444,6 @@ static const struct route {
 } routes[] = {
 	{ "GET", "/version", reply_version, NULL },
 	{ "GET", "/info", reply_info, NULL },
-	{ "POST", "/images/create", image_pull, NULL },
-	{ "GET", "/images/{}/json", image_inspect, NULL },
 	{ "GET", "/containers/json", container_list, NULL },
 	{ "POST", "/containers/create", container_create, NULL },
 	{ "GET", "/containers/{}/json", NULL, container_inspect },
@@ -530,6 +482,8 @@ int engine_carry_out(struct host *host, const struct call_seen *request, struct 
 	struct http_url url;
 	int status = 0;
 
+	if (slice_has_prefix(request->target, "/images/"))
+		return images_call(host, request, out);
 	arena_init(&a);
 	r.a = &a;
 	if (http_url_split(request->target, &url) < 0)

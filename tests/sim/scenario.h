@@ -51,6 +51,8 @@ struct scenario {
 	const char *keys[SCENARIO_KEYS];	/* the swarm's unlock keys so far */
 	struct scenario_image images[SCENARIO_IMAGES];	/* whose containers end by themselves */
 	int image_count;
+	enum { REGISTRY_WORKING, REGISTRY_LIMITED, REGISTRY_SILENT } registry;
+	int pulls, published, builds;	/* counts of images.c */
 	const char *ill_image;		/* its health checks fail, or NULL */
 	const char *busy_image;		/* its containers share the load, or NULL */
 	uint64_t load;			/* percent of a CPU that they need together */

@@ -31,6 +31,7 @@ static const struct applet commands[] = {
 	{ "config", NULL, NULL, config_commands },
 	{ "demote", NULL, NULL, node_demote_commands },
 	{ "health", NULL, NULL, health_commands },
+	{ "image", NULL, NULL, image_commands },
 	{ "info", NULL, NULL, swarm_info_commands },
 	{ "leave", NULL, NULL, swarm_leave_commands },
 	{ "network", NULL, NULL, network_commands },
@@ -268,6 +269,17 @@ static int exchange_in_sim(struct cli *cli, const struct cli_request *r, struct 
 		return errmsg_set(msg, ERR_UNAVAILABLE, "%s does not run", shell->host->name);
 	if (strncmp(r->path, "/distribution/", 14) == 0) {	/* there is no registry */
 		*answer = (struct cli_answer){ .status = 200, .body = SLICE("{}") };
+		return 0;
+	}
+	if (strncmp(r->path, "/images/", 8) == 0) {	/* the daemon passes these on */
+		struct call_seen request = { .method = slice_of(r->method ? r->method : "GET"),
+					     .target = slice_of(r->path) };
+		struct buf body;
+
+		buf_init(&body, ANSWER_MAX);
+		answer->status = engine_carry_out(shell->host, &request, &body);
+		answer->body = arena_copy(a, buf_slice(&body));
+		buf_done(&body);
 		return 0;
 	}
 	call = send_step_call(shell, r->method ? r->method : "GET", r->path, r->body, 1);

@@ -5,6 +5,7 @@
 #include "applets/manager/orchestrate/volumes.h"
 #include "backups.h"
 #include "contents.h"
+#include "images.h"
 #include "scenario.h"
 #include "transfers.h"
 #include "versions.h"
@@ -442,14 +443,6 @@ static void hosts_get_requests(struct scenario *s, char *const *args)
 	s->asked_service = arena_str(&s->arena, slice_of(args[1]));
 }
 
-static void host_builds_image(struct scenario *s, char *const *args)
-{
-	struct host *host = scenario_host(s, args[0]);
-
-	if (host)
-		host->engine.images[IMAGE_LOCAL] = 1;
-}
-
 static void host_cannot_restore(struct scenario *s, char *const *args)
 {
 	struct host *host = scenario_host(s, args[0]);
@@ -640,7 +633,14 @@ static const struct {
 	{ "the backup is restored", backup_is_restored },
 	{ "* leaves and joins again", host_joins_again },
 	{ "the former nodes are removed", remove_former_nodes },
-	{ "* builds app6", host_builds_image },
+	{ "* builds *", images_build },
+	{ "* builds a broken *", images_build_broken },	/* its containers are of "broken" */
+	{ "* prunes its images", images_prune },
+	{ "* uses the store of containerd", images_use_containerd },
+	{ "the registry gets a new app5", images_publish },
+	{ "the registry is *", images_set_registry },	/* working, limited or silent */
+	{ "the registry counts its pulls", images_count_pulls },
+	{ "the machines show their versions of *", images_show },
 	{ "* asks * for all volumes", host_asks_for_volumes },
 	{ "* claims to have all copies", host_claims_copies },
 	{ "* claims to have all copies of an * generation", host_claims_copies },

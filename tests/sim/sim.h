@@ -93,7 +93,7 @@ struct container {
 	uint64_t mark;		/* the client's mark in the spec */
 	enum life state;
 	enum health health;
-	int exit_code;
+	int exit_code, app, image_version;	/* the last two: see images.h */
 	uint64_t ended_us;
 	uint64_t measured_us;	/* when its usage was last asked for */
 	int64_t cpu_ns;		/* what it had used then */
@@ -129,7 +129,7 @@ struct engine {
 	unsigned told_life;	/* life of that worker's process */
 	int alone;		/* no caller waits for what is carried out now */
 	uint64_t serial;
-	int images[8];		/* 1 = the image exists */
+	struct image_store *store;	/* images.c */
 	uint64_t events_call;	/* 0 = none */
 	struct past_event *past;	/* since the engine started */
 	size_t past_count, past_capacity;
@@ -704,9 +704,9 @@ void engine_remove_by_hand(struct host *host);
 /* Returns 1 if only streams are open. */
 int engine_quiet(const struct host *host);
 
-/* For engine_calls.c. */
 void engine_event(struct host *host, const struct container *c, const char *action);
 void engine_volume_event(struct host *host, const char *name, const char *action);
+void engine_image_event(struct host *host, const char *name, const char *action);
 void engine_started(struct host *host, struct container *c);
 void engine_ended(struct host *host, struct container *c, int code);
 void engine_free(struct host *host, struct container *c);

@@ -2,6 +2,7 @@
 #include "transfers.h"
 #include <stdio.h>
 #include "base/mem.h"
+#include "images.h"
 #include "scenario.h"
 #include "volume_jobs.h"
 
@@ -80,19 +81,6 @@ uint64_t transfers_ask(struct host *from, const struct host *to, const char *req
 	return from->up ? from->sim->accepted_job : 0;
 }
 
-static int receive_sim_image(struct sim_job *job)
-{
-	const char *name = job->what->image;
-	int i = slice_has_prefix(slice_of(name), "app") ? name[3] - '0' : -1;
-
-	if (i < 0 || i > 7 || !job->sender->engine.images[i])
-		return ERR_NOT_FOUND;
-	job->host->engine.images[i] = 1;
-	scenario_event(job->host->sim, "%s fetches %s from %s", job->host->name, name,
-		       job->sender->name);
-	return 0;
-}
-
 static void fetch_ends(struct sim *sim, struct happening *h)
 {
 	struct sim_job *job = job_of_host(h->host, h->id);
@@ -104,7 +92,7 @@ static void fetch_ends(struct sim *sim, struct happening *h)
 	    job_of_host(job->sender, job->sender_id)->is_cancelled)
 		err = ERR_IO;
 	else if (job->what->image)
-		err = receive_sim_image(job);
+		err = images_transfer(job->sender, job->host, job->what);
 	else
 		err = job_of_host(job->sender, job->sender_id)->err ? ERR_IO : fault_of_job(job);
 	if (!err && !job->what->image)

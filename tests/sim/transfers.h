@@ -3,8 +3,6 @@
 #define SB_SIM_TRANSFERS_H
 #include "sim.h"
 
-enum { IMAGE_LOCAL = 6 };	/* in scenarios, no registry has app6 */
-
 /* Carries out EFFECT_TRANSFER. */
 void transfers_effect(struct host *host, const struct effect_transfer *x);
 /* Returns the id of the job with which `from` answers a request of `to`; 0: it refuses. */

@@ -123,7 +123,8 @@ static _Noreturn void answer_a_job(int fd)
 	buf_init(&body, GOLDEN_MAX);
 	while (!has_ending(buf_slice(&request), end) && read(fd, &byte, 1) == 1) {
 		buf_add_char(&request, byte);
-		end = *request.data == 'P' ? "\r\n0\r\n\r\n" : end;
+		if (slice_has_prefix(buf_slice(&request), "POST /images/load"))
+			end = "\r\n0\r\n\r\n";
 	}
 	write_engine_answer(buf_slice(&request), &body);
 	dprintf(fd, "HTTP/1.1 %d X\r\nContent-Length: %zu\r\nConnection: close\r\n\r\n",

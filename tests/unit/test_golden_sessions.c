@@ -112,6 +112,13 @@ static void check_assignments(void)
 		  .marked = TEXTS("data"), .generation = 9 },
 		{ .action = TRANSFER_REMOVE, .task_id = "volume2", .volumes = TEXTS("old") },
 		{ .action = TRANSFER_KEEP, .task_id = "keep", .volumes = TEXTS("data") } }, 4 } });
+	ORDER("assign-images", .assign = &(struct session_assign){
+		.has_transfers = 1, .transfers = { (struct transfer[]){
+		{ .action = TRANSFER_SEND, .task_id = "pushed-00", .peer = "node2",
+		  .image = "shop:1", .image_id = "sha256:00", .config = "sha256:01",
+		  .is_spare = 1 },
+		{ .action = TRANSFER_KEEP, .task_id = "images", .images = TEXTS("pushed-00") } },
+		2 } });
 	ORDER("assign-more", .assign = &(struct session_assign){
 		.more = 1, .applies_to = 1, .results_in = 2, .removed = TEXTS("task3"),
 		.networks_removed = TEXTS("network4"), .has_transfers = 1 });
@@ -209,6 +216,9 @@ TEST(each_report_has_its_golden_bytes)
 	REPORT("holdings", .holdings = &(struct session_holdings){
 		.more = 1, .is_measured = 1, .items = { &(struct session_holding){
 		"data", 9, .is_empty = 1, .is_shared = 1, .bytes = &(uint64_t){ 4096 } }, 1 } });
+	REPORT("images", .images = &(struct session_images){ { (struct session_image[]){
+		{ "pushed-00", "sha256:01", IMAGE_HELD }, { "pushed-02", NULL, IMAGE_COMING },
+		{ "pushed-03", NULL, IMAGE_FAILED } }, 3 } });
 	REPORT("problems", .problems = &(struct session_problems){
 		.items = { &(struct problem){ "folder", "/data", "Read-only file system" }, 1 } });
 	REPORT("resync", .resync = 1);

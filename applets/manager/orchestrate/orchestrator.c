@@ -21,6 +21,7 @@ void orchestrator_init(struct orchestrator *c)
 
 void orchestrator_done(struct orchestrator *c)
 {
+	pushed_done(&c->pushed);
 	for (struct map_entry *e = map_first(&c->services); e; e = map_next(e))
 		mem_free(e->value);
 	map_done(&c->services);
@@ -202,6 +203,7 @@ static uint32_t run_service(struct orchestrator *c, struct service_pass *sc, con
 	}
 	rebalance_run(sc);
 	copies_run(sc, c);
+	pushed_run(sc, &c->pushed);
 	for (uint32_t i = 0; i < sc->slot_count; i++)
 		reap_slot(sc, &sc->slots[i]);
 	return tasks;

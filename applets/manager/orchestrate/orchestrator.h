@@ -13,7 +13,7 @@
  *	update.c      rolling updates
  *	rebalance.c   moves tasks from full nodes to empty nodes
  *	keeper.c      volumes: where their data is, its copies and moves; see volumes.h
- *	transfers.c   which node may fetch which image or copy
+ *	transfers.c   which node may fetch which image or copy; pushed.c: the images
  *	reap.c        removes old ended tasks
  *	start_order.c services that start after others
  *	payloads.c    removes secrets and configs that have been replaced
@@ -26,6 +26,7 @@
  */
 #ifndef SB_APPLETS_MANAGER_ORCHESTRATE_ORCHESTRATOR_H
 #define SB_APPLETS_MANAGER_ORCHESTRATE_ORCHESTRATOR_H
+#include "applets/manager/orchestrate/pushed.h"
 #include "applets/manager/state/state.h"
 #include "base/rng.h"
 #include "base/step.h"
@@ -47,6 +48,7 @@ struct orchestrator {
 	int has_adopted;	/* each volume has been checked once */
 	struct map lists;	/* node id -> what it holds (census.c) */
 	struct map copied;	/* nodes' reports of their jobs (copies.c) */
+	struct pushed pushed;	/* the images that nodes hold */
 	int placeable;		/* private: something changed that may allow placing a waiting
 				 * task */
 	int nodes_changed;	/* private: check every service */
@@ -206,6 +208,8 @@ struct transfer_plan {
 	struct map nodes;	/* read: node id -> struct list of struct transfer */
 	int is_due;		/* call transfers_run */
 	uint64_t era;		/* set: see struct node */
+	const struct pushed *pushed;	/* set; NULL: no node holds images */
+	int has_images;		/* services may need such images; set when a node reports some */
 	struct map tasks;	/* private, as all below: ids of the tasks that need transfers */
 	int has_volumes;	/* the state has some */
 	int has_read;		/* `tasks` covers the whole state */

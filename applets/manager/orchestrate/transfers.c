@@ -4,8 +4,6 @@
 #include "model/session.h"
 
 enum {
-	IMAGE_WORKERS = 2,	/* asked for a pushed image before the managers */
-	IMAGE_LOOKS = 64,	/* tasks of the service in which to look for them */
 	FETCHERS_MAX = 256,	/* nodes that fetch an image at once; further nodes' tasks retry */
 };
 
@@ -47,6 +45,8 @@ void transfers_note(struct transfer_plan *p, const struct change *change)
 
 	if (t)
 		note_transfer_task(p, change->id, change->object);
+	if (pushed_is_affected(p, change))
+		p->is_due = p->has_images = 1;
 	p->is_due |= change->kind == OBJECT_VOLUME ||
 		     (p->has_volumes && (t ? mounted_data(&t->spec) != DATA_NONE : 1));
 	p->is_due |= p->tasks.count && (change->kind != OBJECT_TASK || !change->object ||
@@ -85,29 +85,6 @@ int transfers_add_both(struct transfer_plan *p, struct transfer x, const struct 
 	return 1;
 }
 
-/* A worker is a source only if the receiver can check the image by its id. Only older tasks count,
- * so that the sources stay the same during a transfer. */
-static void plan_image(struct transfer_plan *p, const struct state *s, const struct task *t,
-		       const struct strings *managers)
-{
-	struct transfer x = { .task_id = t->meta.id, .image = t->spec.container_spec->image,
-			      .image_id = task_image_id(t) };
-	struct state_tasks it;
-	const struct task *o = state_service_tasks(s, t->service_id, &it);
-
-	transfers_add(p, t->node_id, &x);
-	for (int i = 0, n = 0; x.image_id && o && i < IMAGE_LOOKS && n < IMAGE_WORKERS; i++) {
-		if (o->running_at && o->running_at <= t->meta.created_at &&
-		    slice_is(slice_of(task_image_id(o)), x.image_id) &&
-		    !strings_have(managers, o->node_id))
-			n += transfers_add_both(p, x, state_node(s, o->node_id), t->node_id);
-		o = state_tasks_next(&it);
-	}
-	x.is_trusted = 1;
-	for (uint32_t i = 0; i < managers->count; i++)
-		transfers_add_both(p, x, state_node(s, managers->items[i]), t->node_id);
-}
-
 /* At level 1. */
 static void plan_slot(struct transfer_plan *p, const struct state *s, const struct task *t)
 {
@@ -144,6 +121,7 @@ static void plan_transfers(struct transfer_plan *p, const struct state *s,
 
 	for (struct map_entry *e = state_first(s, OBJECT_TASK); e && !p->has_read; e = map_next(e))
 		note_transfer_task(p, e->key.data, state_entry(e));
+	pushed_plan_copies(p, s, managers);
 	p->has_read = 1;
 	map_init(&fetchers);
 	for (struct map_entry *e = map_first(&p->tasks); e; e = map_next(e)) {
@@ -155,7 +133,7 @@ static void plan_transfers(struct transfer_plan *p, const struct state *s,
 			errands_of_task(p, s, t);
 		if (t && wants_image(t) && fetchers.count < FETCHERS_MAX &&
 		    !map_set(&fetchers, slice_of(t->node_id), p))
-			plan_image(p, s, t, managers);
+			pushed_plan_fetch(p, s, t, managers);
 	}
 	map_done(&fetchers);
 	errands_of_volumes(p, s);

@@ -1,0 +1,469 @@
+/*
+ * Implements pulls.h.
+ *
+ * An attempt answers only the specifications that arrived before it began: a user may have pushed
+ * to the registry in between. The order of such events comes from ticks, because many of them share
+ * a millisecond.
+ */
+#include "applets/worker/lifecycle.h"
+#include <stdio.h>
+#include <string.h>
+#include "base/mem.h"
+
+enum {
+	REVIEW_BUSY_MS = 1000, /* while an attempt runs, or a problem is open */
+	REVIEW_IDLE_MS = 60000,
+	/* A failing task's successor may go to another node, and return later. */
+	FORGET_MS = 3 * PULLS_AGAIN_MAX_MS,
+	SPEC_TEXT_MAX = 2 * DOCKER_BODY_MAX,
+};
+
+enum pull_step {
+	STEP_IDLE,
+	STEP_LOOK, /* inspects the engine's image */
+	STEP_PROVE, /* pulls that image by its digest, which shows that a registry has it */
+	STEP_PULL,
+	STEP_NOTE, /* inspects the result, so that the next attempt needs no proof */
+};
+
+struct pull {
+	struct arena arena; /* owns image */
+	const char *image;
+	struct buf login; /* only during an attempt */
+	enum pull_step step;
+	uint64_t call;
+	struct lines lines;
+	struct errmsg error; /* in the answer so far */
+	int is_owed; /* pull the tag even if the engine has it */
+	int must_replace; /* the same, for the running attempt */
+	uint64_t began, answered, ended; /* ticks; answered: `began` of the last ended attempt */
+	uint64_t silent_ms; /* when tasks stop waiting; 0: the registry has answered */
+	int is_silent;
+	enum image_origin origin; /* at the last STEP_LOOK */
+	char pulled_id[OWN_TAG_SIZE];
+	unsigned failures; /* in a row */
+	struct errmsg why; /* of the last one */
+	uint64_t due_ms, wanted_ms;
+	int is_lacking, is_outdated; /* it has set PROBLEM_IMAGE, or PROBLEM_PULL */
+};
+
+struct pull_service {
+	uint64_t spec_version;
+	uint8_t digest[SHA256_LEN]; /* of the tasks' specification */
+	uint64_t arrived; /* tick */
+	int is_served;
+	uint64_t wanted_ms;
+};
+
+static void review_within(struct worker *w, uint64_t ms)
+{
+	if (!w->pulls.review_ms || w->now_ms + ms < w->pulls.review_ms)
+		w->pulls.review_ms = w->now_ms + ms;
+}
+
+/* A change of the placement replaces no task that may stay. */
+static void digest_task_spec(const struct task *t, uint8_t digest[SHA256_LEN])
+{
+	struct task_spec spec = t->spec;
+	struct json_writer writer;
+	struct buf text;
+
+	spec.placement = NULL;
+	buf_init(&text, SPEC_TEXT_MAX);
+	json_begin(&writer, &text);
+	model_encode(&writer, &task_spec_table, MODEL_STORE, &spec);
+	sha256(buf_slice(&text), digest);
+	buf_done(&text);
+}
+
+/* Scaling raises spec_version too, so only the digest shows an update. */
+static struct pull_service *service_of_pull(struct worker *w, const struct task *t)
+{
+	struct pull_service *s = map_get(&w->pulls.services, slice_of(t->service_id));
+	uint8_t digest[SHA256_LEN];
+
+	if (s && t->spec_version <= s->spec_version)
+		return s;
+	if (!s) {
+		s = mem_new(sizeof(*s));
+		map_set(&w->pulls.services, slice_of(t->service_id), s);
+		review_within(w, REVIEW_IDLE_MS);
+	}
+	digest_task_spec(t, digest);
+	if (memcmp(digest, s->digest, sizeof(digest)) != 0) {
+		memcpy(s->digest, digest, sizeof(digest));
+		s->arrived = ++w->pulls.ticks;
+		s->is_served = 0;
+	}
+	s->spec_version = t->spec_version;
+	s->wanted_ms = w->now_ms;
+	return s;
+}
+
+/* A service without a login must not fail another service that has one, nor use its pull. */
+static struct slice key_of_pull(struct worker *w, const struct task *t)
+{
+	const char *id = task_image_id(t);
+	uint8_t hash[SHA256_LEN];
+	char login[SHA256_HEX] = "";
+
+	if (t->registry_auth) {
+		sha256(slice_of(t->registry_auth), hash);
+		sha256_hex(hash, login);
+	}
+	return slice_of(arena_printf(&w->fx->arena, "%s %s %s", t->spec.container_spec->image,
+				     id ? id : "", login));
+}
+
+static struct pull *pull_of_task(struct worker *w, const struct task *t)
+{
+	struct slice key = key_of_pull(w, t);
+	struct pull *p = map_get(&w->pulls.images, key);
+
+	if (!p) {
+		p = mem_new(sizeof(*p));
+		arena_init(&p->arena);
+		lines_init(&p->lines);
+		p->image = arena_str(&p->arena, slice_of(t->spec.container_spec->image));
+		map_set(&w->pulls.images, key, p);
+	}
+	p->wanted_ms = w->now_ms;
+	return p;
+}
+
+static void free_pull(struct pull *p)
+{
+	buf_wipe(&p->login);
+	lines_done(&p->lines);
+	arena_done(&p->arena);
+	mem_free(p);
+}
+
+void pulls_done(struct pulls *p)
+{
+	for (struct map_entry *e = map_first(&p->images); e; e = map_next(e))
+		free_pull(e->value);
+	for (struct map_entry *e = map_first(&p->services); e; e = map_next(e))
+		mem_free(e->value);
+	map_done(&p->images);
+	map_done(&p->services);
+}
+
+static void clear_pull_problems(struct worker *w, struct pull *p)
+{
+	if (p->is_lacking)
+		problems_clear(&w->problems, PROBLEM_IMAGE, p->image);
+	if (p->is_outdated)
+		problems_clear(&w->problems, PROBLEM_PULL, p->image);
+	p->is_lacking = p->is_outdated = 0;
+}
+
+static void wake_pulling_tasks(struct worker *w)
+{
+	for (struct map_entry *e = map_first(&w->tasks); e; e = map_next(e)) {
+		struct worker_task *t = e->value;
+
+		if (t->phase == PHASE_PULL)
+			task_run(w, t);
+	}
+}
+
+/* ---- one attempt ---- */
+
+static void ask_for_pull(struct worker *w, struct pull *p, enum pull_step step, const char *image)
+{
+	struct arena *a = &w->fx->arena;
+	int is_stream = step == STEP_PROVE || step == STEP_PULL;
+	const char *login = p->login.len ? buf_str(&p->login) : NULL;
+	struct docker_request request =
+		is_stream ? image_pull_request(a, image, login) : image_inspect_request(a, image);
+
+	p->step = step;
+	p->error.text[0] = '\0';
+	p->call = call_start(w, CALL_PULL, p, &request, is_stream);
+}
+
+static void begin_attempt(struct worker *w, struct pull *p, const struct task *t)
+{
+	if (p->step != STEP_IDLE || w->pulls.running == PULLS_MAX)
+		return;
+	w->pulls.running++;
+	p->began = ++w->pulls.ticks;
+	p->must_replace = p->is_owed;
+	p->is_owed = 0;
+	buf_init(&p->login, DOCKER_BODY_MAX);
+	buf_add_str(&p->login, t->registry_auth ? t->registry_auth : "");
+	ask_for_pull(w, p, STEP_LOOK, p->image);
+	review_within(w, REVIEW_BUSY_MS);
+}
+
+static void stop_attempt(struct worker *w, struct pull *p)
+{
+	call_cancel(w, p->call);
+	w->pulls.running--;
+	p->step = STEP_IDLE;
+	p->call = p->silent_ms = 0;
+	p->is_silent = 0;
+	buf_wipe(&p->login);
+	lines_done(&p->lines);
+	wake_pulling_tasks(w);
+}
+
+static void note_failed_pull(struct worker *w, struct pull *p, const char *why)
+{
+	errmsg_set(&p->why, 0, "%s", why);
+	p->due_ms =
+		w->now_ms + worker_backoff(w, p->failures++, PULLS_AGAIN_MS, PULLS_AGAIN_MAX_MS);
+	if (p->origin == IMAGE_UNSURE)
+		effects_log(w->fx, LOG_INFO, "image %s stays: no registry has this version (%s)",
+			    p->image, why);
+	if (p->origin != IMAGE_PULLED)
+		return;
+	clear_pull_problems(w, p);
+	p->is_owed = p->is_outdated = 1;
+	problems_set(&w->problems, PROBLEM_PULL, p->image, why);
+}
+
+/* why: NULL after a success. */
+static void end_attempt(struct worker *w, struct pull *p, const char *why)
+{
+	stop_attempt(w, p);
+	p->answered = p->began;
+	p->ended = ++w->pulls.ticks;
+	if (why) {
+		note_failed_pull(w, p, why);
+		return;
+	}
+	p->failures = 0;
+	clear_pull_problems(w, p);
+}
+
+static void looked_at_image(struct worker *w, struct pull *p, const struct event_engine_reply *ev)
+{
+	struct image found = { .origin = IMAGE_MISSING };
+
+	if (ev->status == 200)
+		found = image_parse(&w->fx->arena, ev->body, p->image, w->versions.is_podman);
+	if (found.origin == IMAGE_UNSURE && strcmp(found.id, p->pulled_id) == 0)
+		found.origin = IMAGE_PULLED;
+	p->origin = found.origin;
+	if (p->origin != IMAGE_MISSING && (p->origin == IMAGE_FIXED || !p->must_replace)) {
+		end_attempt(w, p, NULL);
+		return;
+	}
+	p->silent_ms = w->now_ms + PULLS_SILENT_MS;
+	review_within(w, PULLS_SILENT_MS);
+	if (p->origin == IMAGE_UNSURE)
+		ask_for_pull(w, p, STEP_PROVE, found.with_digest);
+	else
+		ask_for_pull(w, p, STEP_PULL, p->image);
+}
+
+void pulls_data(struct worker *w, struct pull *p, struct slice piece)
+{
+	struct slice line;
+
+	p->silent_ms = 0;
+	p->is_silent = 0;
+	lines_feed(&p->lines, piece);
+	while (lines_next(&p->lines, &line)) {
+		const char *error = image_pull_error(&w->fx->arena, line);
+
+		if (error)
+			errmsg_set(&p->error, 0, "%s", error);
+	}
+}
+
+static void pull_has_ended(struct worker *w, struct pull *p, const struct event_engine_reply *ev)
+{
+	pulls_data(w, p, SLICE("\n"));
+	if (p->error.text[0]) {
+		end_attempt(w, p, p->error.text);
+	} else if (ev->status != 200) {
+		end_attempt(w, p, docker_error(&w->fx->arena, ev->status, ev->body));
+	} else if (p->step == STEP_PROVE) {
+		p->origin = IMAGE_PULLED;
+		ask_for_pull(w, p, STEP_PULL, p->image);
+	} else if (strchr(p->image, '@')) {
+		end_attempt(w, p, NULL);
+	} else {
+		ask_for_pull(w, p, STEP_NOTE, p->image);
+	}
+}
+
+void pulls_reply(struct worker *w, struct pull *p, const struct event_engine_reply *ev)
+{
+	switch (p->step) {
+	case STEP_LOOK:
+		looked_at_image(w, p, ev);
+		break;
+	case STEP_PROVE:
+	case STEP_PULL:
+		pull_has_ended(w, p, ev);
+		break;
+	case STEP_NOTE:
+		snprintf(p->pulled_id, sizeof(p->pulled_id), "%s",
+			 image_parse(&w->fx->arena, ev->body, p->image, 0).id);
+		end_attempt(w, p, NULL);
+		break;
+	case STEP_IDLE:
+		break;
+	}
+}
+
+void pulls_lost(struct worker *w)
+{
+	for (struct map_entry *e = map_first(&w->pulls.images); e; e = map_next(e)) {
+		struct pull *p = e->value;
+
+		if (p->step == STEP_IDLE)
+			continue;
+		p->is_owed |= p->must_replace;
+		stop_attempt(w, p);
+	}
+}
+
+/* ---- tasks ---- */
+
+int pulls_is_current(struct worker *w, struct worker_task *t, enum image_origin origin)
+{
+	const struct pull_service *s = service_of_pull(w, t->spec);
+
+	t->origin = origin;
+	t->looked = ++w->pulls.ticks;
+	return origin == IMAGE_FIXED || (origin != IMAGE_MISSING && s->is_served);
+}
+
+static enum pull_outcome outcome_of_failure(struct worker_task *t, const struct pull *p)
+{
+	t->why = p->why;
+	return t->origin == IMAGE_MISSING || t->origin == IMAGE_FETCHED ? PULL_FETCH : PULL_USE;
+}
+
+enum pull_outcome pulls_ask(struct worker *w, struct worker_task *t)
+{
+	const struct pull_service *s = service_of_pull(w, t->spec);
+	struct pull *p = pull_of_task(w, t->spec);
+	int is_answered = s->is_served || p->answered > s->arrived;
+	int is_missing = t->origin == IMAGE_MISSING;
+
+	if (!p->is_silent)
+		t->is_impatient = 0;
+	if (!is_missing && s->is_served)
+		return PULL_USE;
+	if (is_answered && (!is_missing || p->ended > t->looked))
+		return p->failures ? outcome_of_failure(t, p) : PULL_USE;
+	if (is_answered && p->failures && w->now_ms < p->due_ms)
+		return outcome_of_failure(t, p);
+	if (!is_answered && (p->step == STEP_IDLE || p->began < s->arrived))
+		p->is_owed = 1;
+	if (p->is_silent && !t->is_impatient) {
+		t->is_impatient = is_missing;
+		return outcome_of_failure(t, p);
+	}
+	begin_attempt(w, p, t->spec);
+	return PULL_WAIT;
+}
+
+void pulls_served(struct worker *w, const struct worker_task *t)
+{
+	struct pull_service *s = service_of_pull(w, t->spec);
+	uint8_t digest[SHA256_LEN];
+	struct pull *p;
+
+	if (!s->is_served) {
+		digest_task_spec(t->spec, digest);
+		s->is_served = memcmp(digest, s->digest, sizeof(digest)) == 0;
+	}
+	p = w->pulls.images.count ? map_get(&w->pulls.images, key_of_pull(w, t->spec)) : NULL;
+	if (p && p->is_lacking && !task_has_failed(t))
+		clear_pull_problems(w, p);
+}
+
+void pulls_reject(struct worker *w, struct worker_task *t, const char *why)
+{
+	struct pull *p = pull_of_task(w, t->spec);
+
+	if (t->is_impatient) {
+		task_to(w, t, PHASE_PULL);
+		return;
+	}
+	if (p->is_outdated)
+		clear_pull_problems(w, p);
+	p->is_lacking = 1;
+	problems_set(&w->problems, PROBLEM_IMAGE, p->image, why);
+	review_within(w, REVIEW_BUSY_MS);
+	task_fail(w, t, "No such image: %s (%s)", p->image, why);
+}
+
+/* ---- the review ---- */
+
+/* A rejected task counts until the leader replaces it. */
+static void review_pulling_task(struct worker *w, const struct worker_task *t)
+{
+	const struct task *spec = t->spec;
+	struct pull_service *s = map_get(&w->pulls.services, slice_of(spec->service_id));
+	struct pull *p = NULL;
+
+	if (s)
+		s->wanted_ms = w->now_ms;
+	if (w->pulls.images.count && task_desired(t) < TASK_SHUTDOWN && spec->spec.container_spec &&
+	    spec->spec.container_spec->image)
+		p = map_get(&w->pulls.images, key_of_pull(w, spec));
+	if (!p)
+		return;
+	p->wanted_ms = w->now_ms;
+	if (p->is_owed && (!p->failures || w->now_ms >= p->due_ms) && w->engine == ENGINE_UP)
+		begin_attempt(w, p, spec);
+}
+
+/* Returns 1 if the record is no longer needed. */
+static int review_pull(struct worker *w, struct pull *p)
+{
+	if (p->wanted_ms != w->now_ms) {
+		if (p->step != STEP_IDLE)
+			stop_attempt(w, p);
+		clear_pull_problems(w, p);
+		p->is_owed = 0;
+		return w->now_ms - p->wanted_ms >= FORGET_MS;
+	}
+	if (p->silent_ms > w->now_ms) {
+		review_within(w, p->silent_ms - w->now_ms);
+	} else if (p->silent_ms && !p->is_silent) {
+		p->is_silent = 1;
+		errmsg_set(&p->why, 0, "the registry does not answer");
+		wake_pulling_tasks(w);
+	}
+	if (p->step != STEP_IDLE || p->is_lacking || p->is_owed)
+		review_within(w, REVIEW_BUSY_MS);
+	return 0;
+}
+
+static void review_pulls(struct worker *w)
+{
+	struct pulls *all = &w->pulls;
+
+	all->review_ms = 0;
+	for (struct map_entry *e = map_first(&w->tasks); e; e = map_next(e)) {
+		if (((const struct worker_task *)e->value)->spec)
+			review_pulling_task(w, e->value);
+	}
+	for (struct map_entry *e = map_first(&all->images), *next; e; e = next) {
+		next = map_next(e);
+		if (review_pull(w, e->value))
+			free_pull(map_remove(&all->images, e->key));
+	}
+	for (struct map_entry *e = map_first(&all->services), *next; e; e = next) {
+		next = map_next(e);
+		if (w->now_ms - ((const struct pull_service *)e->value)->wanted_ms >= FORGET_MS)
+			mem_free(map_remove(&all->services, e->key));
+	}
+	if (all->images.count || all->services.count)
+		review_within(w, REVIEW_IDLE_MS);
+}
+
+void pulls_pump(struct worker *w)
+{
+	if (w->pulls.review_ms && w->now_ms >= w->pulls.review_ms)
+		review_pulls(w);
+}

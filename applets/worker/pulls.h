@@ -1,0 +1,57 @@
+/* pulls.h - decides when this node pulls an image, once for all tasks that use it. Pure.
+ *
+ * A missing image is pulled. A tag that the engine has is pulled again when a service's tasks get a
+ * new specification, unless the pull would replace an image that was made on this host.
+ */
+#ifndef SB_APPLETS_WORKER_PULLS_H
+#define SB_APPLETS_WORKER_PULLS_H
+#include "base/map.h"
+#include "base/step.h"
+#include "docker/image.h"
+
+enum {
+	PULLS_MAX = 32, /* images at once */
+	/* A task waits so long for the registry's first word, if the engine or another node has its
+	 * tag. */
+	PULLS_SILENT_MS = 5000,
+	PULLS_AGAIN_MS = 10000, /* after a failure; doubles with each further failure, */
+	PULLS_AGAIN_MAX_MS = 60000, /* up to this */
+};
+
+struct pull;
+struct worker;
+struct worker_task;
+
+/* Zeroed at first; private. */
+struct pulls {
+	struct map images; /* image, pushed id and the login's digest -> struct pull */
+	struct map services; /* id -> its newest specification on this node */
+	uint64_t ticks; /* orders attempts, specifications and tasks' inspections */
+	unsigned running;
+	uint64_t review_ms; /* 0: nothing to review */
+};
+
+enum pull_outcome {
+	PULL_WAIT, /* the task runs again when there is news */
+	PULL_USE, /* the engine's image serves */
+	PULL_FETCH, /* no registry gives it, but another node may; t->why has the reason */
+};
+
+void pulls_done(struct pulls *p);
+/* Returns 1 if the task needs no pull, although the engine has only now described its image. */
+int pulls_is_current(struct worker *w, struct worker_task *t, enum image_origin origin);
+/* For a task in PHASE_PULL. Starts an attempt if one is needed and allowed. */
+enum pull_outcome pulls_ask(struct worker *w, struct worker_task *t);
+/* Notes that the task has got its image, perhaps from an earlier process: its successors with the
+ * same specification keep what the engine has. */
+void pulls_served(struct worker *w, const struct worker_task *t);
+/* Rejects a task that has got its image from nowhere, and reports that as a problem. If a
+ * silent registry may still answer, the task waits for that instead. */
+void pulls_reject(struct worker *w, struct worker_task *t, const char *why);
+void pulls_data(struct worker *w, struct pull *p, struct slice piece);
+void pulls_reply(struct worker *w, struct pull *p, const struct event_engine_reply *ev);
+/* After losing the engine, whose calls are cancelled. */
+void pulls_lost(struct worker *w);
+/* Repeats the pulls that are owed, and ends those that no task wants. */
+void pulls_pump(struct worker *w);
+#endif

@@ -1,0 +1,40 @@
+/* own_tags.h - the tags by which swarmbox holds and recognizes images in an engine. Pure.
+ *
+ * containerd's image store forgets an image when a build takes its last tag, and an image's id
+ * differs between the stores. So each image that we need or have fetched has tags in one repository
+ * that no registry serves. Such a tag is called a key, and is KIND-HEX.
+ */
+#ifndef SB_DOCKER_OWN_TAGS_H
+#define SB_DOCKER_OWN_TAGS_H
+#include "docker/docker.h"
+#include "model/service.h"
+
+#define OWN_TAGS_REPOSITORY "swarmbox.invalid/image"
+
+enum own_tag_kind {
+	OWN_TAG_NONE, /* the text is no key */
+	OWN_TAG_PUSHED, /* HEX: the id that the image had on the host of `image push` */
+	OWN_TAG_NAMED, /* HEX: the SHA-256 of a name that we gave to the image after a fetch */
+	OWN_TAG_CONFIG, /* HEX: the digest of the image's configuration, equal in all stores */
+	OWN_TAG_LOADING, /* likewise, but the engine may not have checked the layers */
+};
+
+enum { OWN_TAG_SIZE = 80 }; /* holds a key, or an id, with its NUL */
+
+enum own_tag_kind own_tags_kind(struct slice key);
+/* Returns the key of that kind for "sha256:HEX", in a; NULL if id is NULL or has another form. */
+const char *own_tags_of_id(struct arena *a, enum own_tag_kind kind, const char *id);
+/* Returns the key of OWN_TAG_NAMED, in a. All spellings of a name have the same key. */
+const char *own_tags_of_name(struct arena *a, const char *name);
+/* Returns the key under which nodes may hold the spec's image: pushed or named. NULL: spec is NULL,
+ * or only a registry gives its image. */
+const char *own_tags_of_spec(struct arena *a, const struct container_spec *spec);
+/* Returns "sha256:HEX" of a valid key, in a. */
+const char *own_tags_id(struct arena *a, const char *key);
+/* Returns "REPOSITORY:KEY", in a. */
+const char *own_tags_reference(struct arena *a, const char *key);
+/* Returns the key in an entry of RepoTags, as a part of it; empty for any other tag. */
+struct slice own_tags_key(struct slice reference);
+/* Answered with a JSON array of the images that have such tags. */
+struct docker_request own_tags_list_request(struct arena *a);
+#endif

@@ -1,0 +1,59 @@
+# shellcheck shell=bash
+# For the tests of images, after lib.sh.
+
+# hosts_of STORE...: a lab with a host for each word, classic or containerd. With containerd among
+# them, all hosts run the Docker of Debian's sid (or IMAGES_ENGINE), else this machine's.
+hosts_of() {
+	local engine=${IMAGES_ENGINE:-${BUILD:-$LAB_TREE/build}/engines/sid} host=0 store
+	if [[ $* != *containerd* ]]; then
+		engine=${LAB_ENGINE:-}
+	elif [ ! -e "$engine/version" ] && ! "$LAB_TREE/tools/engines" get sid "$engine" >"$LAB_TMP/engine" 2>&1; then
+		unavailable "containerd's image store" "$(tail -n 1 "$LAB_TMP/engine")"
+		return 1
+	fi
+	export LAB_NAME=${lab_own:=${LAB_SHARED:-${LAB_NAME:-labtest}}-own}
+	LAB_ENGINE=$engine check "hosts: $*" lab_new $# --insecure-registry 0.0.0.0/0 || return
+	for store; do
+		host=$((host + 1))
+		[[ $* != *containerd* ]] || check "host $host has its store" use_store $host "$store" || return
+	done
+}
+
+use_store() {
+	local is_containerd=false
+	[ "$2" = classic ] || is_containerd=true
+	echo "{\"features\": {\"containerd-snapshotter\": $is_containerd}}" >"$("$LAB" dir "$1")/etc-docker/daemon.json"
+	"$LAB" stop "$1" && "$LAB" start "$1" && "$LAB" image || return
+	[ "$2" = classic ] || has io.containerd.snapshotter d "$1" info
+}
+
+# build I NAME VERSION [COMMAND]: BuildKit makes an image that has VERSION in /version.
+build() {
+	local folder=$LAB_TMP/context
+	mkdir -p "$folder"
+	echo "$3" >"$folder/version"
+	printf 'FROM lab/box\nCOPY version /\nSTOPSIGNAL KILL\nCMD %s\n' "${4:-sleep 1000}" >"$folder/Dockerfile"
+	tar -C "$folder" -cf "$folder.tar" .
+	has moby.image.id x "$1" curl -sS --unix-socket /run/docker.sock -H 'Content-Type: application/x-tar' \
+		--data-binary "@$folder.tar" "http://engine/build?version=2&t=$2"
+}
+
+tasks_on() { d "$1" ps -q --filter "label=com.docker.swarm.service.name=$2"; }
+
+# versions SERVICE I...: what its tasks on these hosts have in /version.
+versions() {
+	local host id all=()
+	for host in "${@:2}"; do
+		for id in $(tasks_on "$host" "$1"); do all+=("$(d "$host" exec "$id" cat /version)"); done
+	done
+	echo "${all[*]}"
+}
+
+# crash_task I SERVICE: kills the service's task there, and waits for its successor.
+crash_task() {
+	local old
+	old=$(tasks_on "$1" "$2")
+	d "$1" kill "$old" && eventually 20 has_other_task "$1" "$2" "$old"
+}
+
+has_other_task() { tasks_on "$1" "$2" | grep -qv "$3"; }

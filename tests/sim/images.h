@@ -1,0 +1,34 @@
+/* images.h - the images of simulated engines, and their registry. Pure.
+ *
+ * The images are app0 to app7, each in numbered versions. At first each engine has app0 and app1,
+ * which were built there. In scenarios, no registry has app6, and steps change what it does with
+ * app5.
+ */
+#ifndef SB_SIM_IMAGES_H
+#define SB_SIM_IMAGES_H
+#include "sim.h"
+
+struct scenario;
+struct transfer;
+
+void images_init(struct host *host);
+void images_done(struct host *host);
+/* Carries out a request below /images. Returns its status. */
+int images_call(struct host *host, const struct call_seen *request, struct buf *out);
+/* Returns how long a pull takes. */
+uint64_t images_pull_us(struct sim *sim);
+/* Sets the image of a new container. Returns 0 if the engine has no such image. */
+int images_use(struct host *host, struct container *c, struct slice name);
+/* Does what a transfer's job does. Returns its error. */
+int images_transfer(struct host *from, struct host *to, const struct transfer *x);
+
+/* The steps of scenario_steps.c. */
+void images_build(struct scenario *s, char *const *args);
+void images_build_broken(struct scenario *s, char *const *args);
+void images_prune(struct scenario *s, char *const *args);
+void images_use_containerd(struct scenario *s, char *const *args);
+void images_publish(struct scenario *s, char *const *args);
+void images_set_registry(struct scenario *s, char *const *args);
+void images_count_pulls(struct scenario *s, char *const *args);
+void images_show(struct scenario *s, char *const *args);
+#endif

@@ -1,0 +1,69 @@
+/* Where an engine's image is from, and our own tags. */
+#include "docker/image.h"
+#include "docker/own_tags.h"
+#include "unit.h"
+
+#define HEX_A "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"
+#define HEX_B "bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb"
+
+TEST(an_images_digests_and_tags_show_its_origin)
+{
+	static const struct {
+		const char *name, *digest;
+		int is_podman;
+		enum image_origin origin;
+	} cases[] = {
+		{ "shop", "", 0, IMAGE_FIXED },
+		{ "shop", "nginx@sha256:" HEX_B, 0, IMAGE_FIXED },
+		{ "shop@sha256:" HEX_B, "shop@sha256:" HEX_B, 0, IMAGE_FIXED },
+		{ "sha256:" HEX_A, "shop@sha256:" HEX_A, 0, IMAGE_FIXED },
+		{ "docker.io/library/shop:1", "shop@sha256:" HEX_B, 0, IMAGE_PULLED },
+		{ "r.io:5000/shop", "r.io:5000/shop@sha256:" HEX_B, 0, IMAGE_PULLED },
+		{ "shop", "shop@sha256:" HEX_A, 0, IMAGE_UNSURE },
+		{ "shop", "docker.io/library/shop@sha256:" HEX_B, 1, IMAGE_UNSURE },
+		{ "shop", "localhost/shop@sha256:" HEX_B, 1, IMAGE_FIXED },
+		{ "docker.io/library/given", "given@sha256:" HEX_A, 0, IMAGE_FETCHED },
+	};
+	struct arena a;
+
+	arena_init(&a);
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		const char *about =
+			arena_printf(&a,
+				     "{\"Id\":\"sha256:" HEX_A
+				     "\",\"RepoTags\":[\"%s\"],\"RepoDigests\":[\"%s\"]}",
+				     own_tags_reference(&a, own_tags_of_name(&a, "given:latest")),
+				     cases[i].digest);
+
+		CHECK_INT(
+			image_parse(&a, slice_of(about), cases[i].name, cases[i].is_podman).origin,
+			cases[i].origin);
+	}
+	arena_done(&a);
+}
+
+TEST(only_our_own_tags_have_a_key)
+{
+	static const char *const others[] = {
+		"shop:pushed-" HEX_A,
+		"swarmbox.invalid/image:pushed-abc",
+		"swarmbox.invalid/image:other-" HEX_A,
+		"swarmbox.invalid/image",
+		"",
+	};
+
+	CHECK(slice_is(own_tags_key(SLICE("swarmbox.invalid/image:pushed-" HEX_A)),
+		       "pushed-" HEX_A));
+	for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++)
+		CHECK_INT(own_tags_key(slice_of(others[i])).len, 0);
+}
+
+TEST(a_pulls_reason_comes_from_its_error_detail)
+{
+	struct arena a;
+
+	arena_init(&a);
+	CHECK_STR(image_pull_error(&a, SLICE("{\"errorDetail\":{\"message\":\"limit\"}}")),
+		  "limit");
+	arena_done(&a);
+}
