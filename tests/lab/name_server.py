@@ -1,6 +1,6 @@
 """A DNS server and a client for the lab, over UDP and TCP.
 
-    name_server.py serve ADDRESS ANSWER   names ending in .test, and "printer", have the address ANSWER
+    name_server.py serve ADDRESS ANSWER   *.test and "printer" have the address ANSWER
     name_server.py silent ADDRESS         takes questions, and answers none
     name_server.py ask udp|tcp SERVER NAME   prints the first address, or the answer's code
 """

@@ -28,7 +28,7 @@ who() { in_task "$1" "$2" timeout 5 wget -qO- "$3/cgi-bin/who" | cut -d' ' -f1; 
 vip() { sb 1 dns query "$1"; }
 outside() { x 0 python3 "$SERVER" ask "$1" "$2" a.test; }
 both_answer() { is "$1" outside udp "$2" && is "$1" outside tcp "$2"; }
-names_work() { for p in udp tcp; do is "$(vip db.a)" ask "$1" "$2" $p 10.9.1.1 db || return; done; }
+names_work() { for p in udp tcp; do is "$(vip db.a)" ask "$1" "$2" "$p" 10.9.1.1 db || return; done; }
 
 for i in 1 2 3; do
 	[ $i = 1 ] || x 0 ip addr add "$WIRE.$i/24" dev br0
