@@ -8,6 +8,7 @@
 #include "applets/service/service.h"
 #include "applets/service/spec.h"
 #include "applets/spec/environment.h"
+#include "applets/spec/port_level.h"
 #include "applets/cli/service_table.h"
 #include "applets/cli/task_table.h"
 #include "docker/reference.h"
@@ -147,6 +148,8 @@ static int apply_flags(struct cli *cli, void *context, struct service_spec *spec
 
 	if (service_spec_apply(cli->arena, f, spec, msg) < 0)
 		return CLI_USAGE;
+	if (f->publish.count && port_level_check(cli, spec, msg) < 0)
+		return ERR_UNSUPPORTED;
 	resolve_zone(cli, &spec->labels);
 	cli->is_quiet = f->quiet == OPTION_YES;
 	return !f->image || f->no_resolve_image == OPTION_YES ? 0 :

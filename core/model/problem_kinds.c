@@ -75,7 +75,8 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 	[PROBLEM_ADDRESS] = { "address", PROBLEM_WARNING,
 		"it lacks its address ($1), and waits for it",
 		"Start the VPN, or give the host that address again. For another address, let "
-		"the node leave and join again" },
+		"the node leave and join again; but the only manager needs 'swarmbox init "
+		"--force-new-cluster --advertise-addr ADDRESS'" },
 
 	/* Names and the tunnel */
 	[PROBLEM_DNS_PORT] = { "dns-port", PROBLEM_CRITICAL,

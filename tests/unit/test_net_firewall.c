@@ -64,7 +64,7 @@ TEST(dockers_chains_for_our_bridges_get_one_rule_each)
 {
 	struct netlink_message message;
 	struct buf listed, out;
-	struct nft_listed rule;
+	struct nft_listed rule = { 0 };
 	unsigned count = 0;
 
 	buf_init(&listed, 4096);

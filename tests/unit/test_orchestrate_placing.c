@@ -519,6 +519,12 @@ TEST(many_new_tasks_get_each_slot_and_address_once_and_spread_evenly)
 	world_free(w);
 }
 
+static void ignore_level_change(void *context, const struct change *change)
+{
+	(void)context;
+	(void)change;
+}
+
 TEST(tasks_that_wait_for_a_node_hold_no_address)
 {
 	struct world *w = world_new(1);
@@ -530,7 +536,7 @@ TEST(tasks_that_wait_for_a_node_hold_no_address)
 	txn_init(&txn, w->now_ns);
 	txn_put(&txn, OBJECT_CLUSTER, &c);
 	CHECK_INT(txn_finish(&txn, &entry), 0);
-	CHECK_INT(state_apply(&w->state, ++w->index, entry, NULL, NULL, NULL), 0);
+	CHECK_INT(state_apply(&w->state, ++w->index, entry, ignore_level_change, NULL, NULL), 0);
 	txn_done(&txn);
 	world_node(w, "n1");
 	world_network(w, "net", "10.9.0.0/29", 0);

@@ -154,7 +154,7 @@ TEST(a_bridge_is_set_up_again_when_the_engine_has_changed_its_address)
 	p.address.bytes[5] = 9;
 	tell_link(&p, 5, "sb-NET1", 0, 0);
 	run_plane(&p);
-	CHECK_INT(count_messages(&p.out.links, RTM_NEWLINK), 1);
+	CHECK_INT(count_messages(&p.out.links, RTM_NEWLINK), 2);	/* and its forwarding */
 	CHECK_INT(count_messages(&p.out.links, RTM_NEWNEIGH), 3);
 	close_plane(&p);
 }
