@@ -322,7 +322,8 @@ static void check_table_fields(const struct table *root, const struct table *tab
 		p.before = arena_printf(p.arena, "%s{\"%s\":", up->before, f->name);
 		p.after = arena_printf(p.arena, "}%s", up->after);
 		p.path = arena_printf(p.arena, "%s%s%s", up->path, *up->path ? "." : "", f->name);
-		if (f->kind != FIELD_RAW)
+		/* test_api_effects.c checks that a tolerant field's wrong value is named. */
+		if (f->kind != FIELD_RAW && !(f->flags & FIELD_TOLERANT))
 			check_wrong_values(root, f, &p);
 		if (f->kind == FIELD_LIST) {
 			p.before = arena_printf(p.arena, "%s[", p.before);
