@@ -15,7 +15,7 @@ enum {
 	REFUSALS_MAX = 8, /* tries up to which a refusal by HTTP/2 is not the backend's failure */
 	FRESH_MS = 1000, /* no server closes a connection so soon after a response */
 	BYTE_MS = 10, /* time that a byte of a request's body earns: 100 bytes a second */
-	ENDLESS_MS = INT32_MAX, /* the kernel's keepalive finds a dead client */
+	ENDLESS_MS = INT32_MAX, /* the kernel's keepalive finds a dead peer */
 };
 
 void exchange_host_init(struct exchange_host *h)

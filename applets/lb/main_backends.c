@@ -29,6 +29,7 @@ struct lb_upstream {
 	uint64_t used_ms;		/* end of its last request; 0: a new connection */
 	uint8_t is_private;		/* it has a client's login */
 	uint8_t is_reusable;
+	uint8_t has_keepalive;		/* for a response that may be silent without a limit */
 	uint8_t is_connected;		/* by TCP; TLS may still follow */
 	uint8_t is_head, is_chunked;	/* the request */
 	uint8_t is_asked;		/* the request is written completely */
@@ -159,8 +160,9 @@ static int move_shared_frames(struct lb_upstream *u)
 		return tell_tls_fault(u, channel_fault(w->tls));
 	if (got < 0)
 		return got == ERR_INVALID || got == ERR_LIMIT ? ERR_INVALID : ERR_UNAVAILABLE;
+	/* An attempt that all its requests have given up must not take further ones. */
 	if (!u->is_connected || (w->tls && channel_phase(w->tls) < CHANNEL_OPEN))
-		return got;
+		return http2_owned(u->http2) ? got : ERR_UNAVAILABLE;
 	if (w->tls && channel_phase(w->tls) == CHANNEL_OPEN &&
 	    channel_protocol(w->tls) != SITE_HTTP2)
 		return tell_tls_fault(u, "it does not offer HTTP/2");
@@ -196,6 +198,7 @@ static void begin_sharing(struct lb_upstream *u)
 		.is_secure = u->tls != 0 });
 	u->job = (struct lb_job){ .run = advance_shared_upstream, .context = u };
 	u->wire.watch.call = on_shared_event;
+	sock_keepalive(u->wire.watch.fd);
 	if (loop_watch(&u->app->loop, &u->wire.watch, u->wire.watch.fd, RELAY_EVENTS) < 0)
 		u->wire.broken = u->wire.readable = 1;	/* the connect-timeout ends it */
 }
@@ -240,6 +243,10 @@ static int read_from_upstream(struct http_stream *stream, struct http_piece *pie
 		return 1;
 	}
 	u->has_head = 1;
+	if (head->has_body && !head->has_length && !u->has_keepalive) {
+		sock_keepalive(u->wire.watch.fd);
+		u->has_keepalive = 1;
+	}
 	/* A server that answers early may not read the rest of the request. */
 	u->is_reusable &= u->reader.keeps_alive && u->is_asked;
 	return relay_read_body(u->app, &u->wire, &u->reader, in, piece);

@@ -98,7 +98,7 @@ static int wants_http2(const struct visitor *v, struct slice in)
 	const struct lb_port *port = v->client.port;
 
 	if (v->wire.tls)
-		return channel_protocol(v->wire.tls) == SITE_HTTP2;
+		return in.len && channel_protocol(v->wire.tls) == SITE_HTTP2;
 	return port->at.kind == LB_HTTP && port->pool->route->set.http2 != OPTION_NO &&
 	       slice_has_prefix(in, HTTP2_PREFACE);
 }

@@ -46,6 +46,7 @@ check "init" x 1 env SSL_CERT_FILE="$LAB_TMP/pebble" "$SWARMBOX" init --advertis
 check "a worker joins" join 2 --token "$(token 1 worker)" "$(address 1)"
 check "a stack with two labels" sb 1 stack deploy -c "$LAB_TMP/shop.yml" shop
 for i in 1 2; do check "host $i reaches both tasks" eventually 40 is 2 tasks_seen $i; done
+check "also by HTTP/2" has "^HTTP/2 200" ask 2 --http2-prior-knowledge shop.test
 check "the daemon can read the counters" eventually 10 has '"shop_web","requests":[1-9]' \
 	x 2 cat /run/swarmbox/netmap.json.stats
 check "export" has 'server s2 .*:8000' sb 2 lb export haproxy
@@ -83,6 +84,14 @@ under_load() {
 	x 0 wrk -t 1 -c 16 -d 25 --timeout 9 -H 'Host: shop.test' "http://$("$LAB" ip 2)" >"$LAB_TMP/wrk" &
 	"$@" && wait $! && cat "$LAB_TMP/wrk" && ! grep -E 'Socket errors|Non-2xx' "$LAB_TMP/wrk"
 }
+# The same by HTTP/2. h2load makes no new connection, so lb must stay.
+under_http2_load() {
+	local load
+	x 0 h2load -c 2 -m 8 -D 25 -H ':authority: shop.test' "http://$("$LAB" ip 2)" >"$LAB_TMP/h2load" &
+	load=$!
+	"$@" && wait $load && cat "$LAB_TMP/h2load" &&
+		grep -E ' [1-9][0-9]* succeeded, 0 failed, 0 errored' "$LAB_TMP/h2load"
+}
 # A daemon from another file replaces lb, as in an upgrade.
 upgrade_and_update() {
 	cp "$SWARMBOX" "$LAB_TMP/swarmbox" && x 2 kill -9 "$(daemon 2)" &&
@@ -118,6 +127,7 @@ if [ -n "${SLOW:-}" ]; then
 	check "without the authority, they are a problem" eventually 30 has 'no automatic certificate for shop.test' health
 	check "whose record is a secret" has acme_order-shop.test sb 1 secret ls
 	check "that lb does not get" not x 1 sh -c "grep -rs ^.acme_order /run/swarmbox/*/keys"
+	check "nor one by HTTP/2" under_http2_load sb 1 service update --force shop_web
 	check "Pebble" start_pebble
 	check "removing the record ends the wait" sb 1 secret rm acme_order-shop.test
 	check "the manager gets one" secure 1 root
