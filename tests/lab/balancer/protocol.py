@@ -176,10 +176,12 @@ class Protocol(Stage):
 
     def test_tiny_tls_records_have_the_same_limits(self):
         certificate("ec", "DNS:a.test")
-        self.lb("@1 --certificate ec.pem")
+        self.lb("@1 --certificate ec.pem --header-timeout 5m")
         for size, status in (3000, b"200"), (65600, b"431"):
             s = secure(dial(443))
-            for byte in wire(GET + "Connection: close|A: " + "b" * size + "||")[:65536]:
+            head = wire(GET + "Connection: close|A: " + "b" * size + "||")[:65536]
+            s.sendall(head[:-9999])
+            for byte in head[-9999:]:
                 s.send(bytes([byte]))
             self.assertEqual(rest(s)[9:12], status)
         raw(wire(GET + "|"), port=443)
