@@ -20,6 +20,7 @@
 # CC (gcc or clang, also a cross compiler), CPPFLAGS, CFLAGS and LDFLAGS make the shipped binary;
 # HOSTCC makes the tests. SYSTEM_LIBS=1 links the system's libc and libraries instead of the pinned
 # ones. WERROR=1 makes warnings errors, as `make check` does. LTO= links in a moment.
+# TLS=openssl gives lb's ports TLS 1.3; $(BUILD)/openssl/swarmbox is always such a binary.
 
 MAKEFLAGS += --no-builtin-rules --no-builtin-variables
 .DELETE_ON_ERROR:
@@ -30,10 +31,11 @@ DEPS ?= build/deps
 PREFIX ?= /usr/local
 INIT ?= systemd
 ARCHS ?= amd64 arm64 armv7 riscv64 386
+OPENSSL_ARCHS ?= $(filter amd64 arm64,$(ARCHS))
 SECONDS_EACH ?= 10
 SEEDS ?= $(if $(SEED),$(SEED)-$(SEED),1-1000)
 # `make install` installs what the last `make` built, also without being told its settings again.
-SETTINGS := CC CPPFLAGS CFLAGS LDFLAGS LTO SYSTEM_LIBS
+SETTINGS := CC CPPFLAGS CFLAGS LDFLAGS LTO SYSTEM_LIBS TLS
 ifneq ($(filter default undefined,$(origin CC)),)
 undefine CC
 endif
@@ -53,7 +55,11 @@ say = $(if $(V),,@printf '%-7s %s\n' '$(1)' '$(2)')
 
 # ---- sources -------------------------------------------------------------------
 
-CORE := $(sort $(wildcard core/*/*.c))
+OPENSSL := core/crypt/channel_openssl.c
+CORE := $(filter-out $(OPENSSL),$(sort $(wildcard core/*/*.c)))
+ifneq ($(filter-out bearssl openssl,$(TLS)),)
+$(error TLS=$(TLS): use openssl, or leave it out for bearssl)
+endif
 APPLETS := $(sort $(wildcard applets/*.c applets/*/*.c applets/*/*/*.c))
 UNIT := $(sort $(wildcard tests/unit/*.c))
 ifdef ONLY
@@ -92,6 +98,7 @@ LIBS_INCLUDE := $(patsubst -I%,-isystem %,$(shell $(or $(PKG_CONFIG),pkg-config)
 LIBC_INCLUDE := $(if $(findstring _FORTIFY_SOURCE,$(CPPFLAGS) $(CFLAGS)),,-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2)
 LIBC_HEAD := -pie -pthread
 else
+OPENSSL_READY := $(DEPS)/openssl/stamp
 LIBS := -L$(DEPS)/lib $(LIBS)
 LIBS_READY := $(DEPS)/stamp
 LIBS_INCLUDE := -isystem $(DEPS)/include
@@ -201,7 +208,7 @@ $(foreach f,$(flavours),$(eval $(call flavour,$f)))
 $(BUILD)/obj/members: text = $(CORE) $(APPLETS) $(UNIT) $(SIM) $(parts_host) $(parts_fuzz)
 $(BUILD)/obj/version: text = $(VERSION)
 $(BUILD)/obj/flags_%: text = $(filter-out -Werror,$(foreach v,cc flags last,$($v_$(@F:flags_%=%)))) $(fast)
-$(BUILD)/obj/flags_link: text = $(LDFLAGS)
+$(BUILD)/obj/flags_link: text = $(LDFLAGS) $(TLS)
 $(BUILD)/obj/flags_deps: text = $(CC) $(CPPFLAGS) $(CFLAGS)
 $(BUILD)/obj/members $(BUILD)/obj/version $(addprefix $(BUILD)/obj/flags_,$(flavours) link deps): FORCE
 	@mkdir -p $(@D)
@@ -216,7 +223,16 @@ $(DEPS)/stamp: tools/deps tools/pins tools/flags $(wildcard tools/patches/* tool
 		$(BUILD)/obj/flags_deps
 	$Q$(foreach v,CC CPPFLAGS CFLAGS,$v=$(call quote,$($v))) tools/deps --out $(DEPS) && touch $@
 
+$(DEPS)/openssl/stamp: tools/openssl tools/openssl.pins $(DEPS)/stamp
+	$Q$(foreach v,CC CPPFLAGS CFLAGS,$v=$(call quote,$($v))) tools/openssl $(DEPS) && touch $@
+
 # ---- the release ---------------------------------------------------------------
+
+WITH_OPENSSL := $(BUILD)/openssl/swarmbox.debug $(if $(filter openssl,$(TLS)),$(BUILD)/swarmbox.debug)
+define_$(OPENSSL) = $(if $(SYSTEM_LIBS),,-isystem $(DEPS)/openssl/include)
+$(call obj,release,$(OPENSSL)): $(OPENSSL_READY)
+$(WITH_OPENSSL): $(call obj,release,$(OPENSSL))
+$(WITH_OPENSSL): LIBS += $(if $(SYSTEM_LIBS),,-L$(DEPS)/openssl/lib) -lssl -lcrypto
 
 # Across files, gcc's flow warnings are guesses.
 link_release = $(CC) $(filter-out $(WARN_CC) $(LIBC_INCLUDE),$(flags_release)) $(CFLAGS) \
@@ -227,7 +243,11 @@ $(BUILD)/swarmbox.debug: $(call obj,release,$(CORE) $(APPLETS)) $(BUILD)/obj/mem
 	$(call say,LD,$@)
 	$Q$(link_release)
 	@printf '%s ?= %s\n' $(foreach v,$(SETTINGS),$v $(call quote,$(subst $$,$$$$,$($v)))) >$(BUILD)/obj/settings
-$(BUILD)/swarmbox: $(BUILD)/swarmbox.debug
+$(BUILD)/openssl/swarmbox.debug: $(call obj,release,$(CORE) $(APPLETS)) $(BUILD)/obj/members $(BUILD)/obj/flags_link
+	$(call say,LD,$@)
+	@mkdir -p $(@D)
+	$Q$(link_release)
+$(BUILD)/swarmbox $(BUILD)/openssl/swarmbox: %: %.debug
 	$(call say,STRIP,$@)
 	$Q$(or $(STRIP),$$($(CC) -print-prog-name=strip)) -o $@ $<
 
@@ -240,15 +260,18 @@ release:
 	$Q$(MAKE) -s dist
 	$Qfor a in $(ARCHS); do echo "release: building for $$a"; \
 		tools/release/cross $$a swarmbox VERSION='$(VERSION)' || exit; done
+	$Qfor a in $(OPENSSL_ARCHS); do echo "release: building for $$a with OpenSSL"; \
+		tools/release/cross $$a openssl/swarmbox VERSION='$(VERSION)' || exit; done
 	$QSOURCE=$(BUILD)/swarmbox-$(VERSION).tar.gz tools/release/pack $(BUILD)/release \
-		'$(VERSION)' $(foreach a,$(ARCHS),$a=$(BUILD)/cross/$a/swarmbox)
+		'$(VERSION)' $(foreach a,$(ARCHS),$a=$(BUILD)/cross/$a/swarmbox) \
+		$(foreach a,$(OPENSSL_ARCHS),$a-openssl=$(BUILD)/cross/$a/openssl/swarmbox)
 
 # ---- editors -------------------------------------------------------------------
 
 # For clangd and its like: how each file is compiled. No file needs to be built before.
 compile_commands.json: how = $(HOSTCC) $(BASE) $(WARN) $(patsubst %,-DSB_%=__FILE__,VERSION SYSTEMD OPENRC) $(LIBS_INCLUDE)
 compile_commands.json: FORCE
-	$Qseparator='['; for f in $(CORE) $(APPLETS) $(wildcard tests/*/*.c); do \
+	$Qseparator='['; for f in $(CORE) $(OPENSSL) $(APPLETS) $(wildcard tests/*/*.c); do \
 		printf '%s\n{"directory": "%s", "file": "%s", "command": "%s"}' "$$separator" \
 			'$(CURDIR)' "$$f" "$(how) -c $$f"; separator=,; \
 	done >$@; echo ']' >>$@
@@ -353,7 +376,8 @@ purity: purity-bin
 	$Qtools/purity $(BUILD)/obj/asan $(DEPS)/lib $(PURE)
 
 size: $(BUILD)/swarmbox
-	$Qtools/size $< $<.debug
+	$Q$(if $(filter openssl,$(TLS)),echo "size: the limit is for a build without TLS=openssl" >&2; exit 2;) \
+		tools/size $< $<.debug
 
 # tools/check runs the stages side by side, and adds their numbers up.
 check:
@@ -387,7 +411,7 @@ $(BUILD)/native/runs: $(BUILD)/swarmbox
 		echo "$< does not run here: building one with $(HOSTCC) for the manual pages" && \
 		$(if $(SYSTEM_LIBS),,tools/download $(@D)/deps/src $(DEPS)/src &&) \
 		$(MAKE) BUILD=$(@D) DEPS=$(@D)/deps CC='$(HOSTCC)' CPPFLAGS= CFLAGS='-O0 -g0' LDFLAGS= LTO= STRIP= \
-			AR= PKG_CONFIG= SYSTEM_LIBS=$(SYSTEM_LIBS) VERSION='$(VERSION)' && ln -sf swarmbox $@; fi
+			AR= PKG_CONFIG= SYSTEM_LIBS=$(SYSTEM_LIBS) TLS= VERSION='$(VERSION)' && ln -sf swarmbox $@; fi
 man: $(BUILD)/native/runs
 	$Qtools/man $< $(BUILD)/man
 install: $(BUILD)/native/runs
@@ -414,7 +438,7 @@ uninstall:
 # The libraries stay: tools/deps knows when they are stale. rm -rf build takes all.
 clean:
 	rm -rf $(BUILD)/obj $(BUILD)/asan $(BUILD)/cov $(BUILD)/fuzz $(BUILD)/sim $(BUILD)/check* \
-		$(BUILD)/kvload $(BUILD)/attack $(BUILD)/clock $(BUILD)/native $(BUILD)/swarmbox*
+		$(BUILD)/kvload $(BUILD)/attack $(BUILD)/clock $(BUILD)/native $(BUILD)/openssl $(BUILD)/swarmbox*
 
 -include $(foreach f,$(flavours),$(patsubst %.o,%.d, \
-	$(call obj,$f,$(CORE) $(APPLETS) $(UNIT) $(SIM) $(wildcard tests/fuzz/*.c tests/lab/*.c tests/bench/*.c))))
+	$(call obj,$f,$(CORE) $(OPENSSL) $(APPLETS) $(UNIT) $(SIM) $(wildcard tests/fuzz/*.c tests/lab/*.c tests/bench/*.c))))

@@ -87,8 +87,10 @@ static int add_upgrade_target(struct upgrade *u, const struct json *object)
 	if (err < 0)
 		return err;
 	t.name = d->hostname ? d->hostname : json_text(u->arena, object, "ID");
+	/* A whole release also has the binary with OpenSSL: take the smallest. */
 	for (int i = 0; i < u->cli->arg_count; i++) {
-		if (version_runs_on(u->binaries[i], processor))
+		if (version_runs_on(u->binaries[i], processor) &&
+		    (!t.binary.len || u->binaries[i].len <= t.binary.len))
 			t.binary = u->binaries[i];
 	}
 	if (t.node.status.state != NODE_READY || (t.node.manager_status &&

@@ -303,7 +303,8 @@ static struct bear *new_bear(void)
 	return b;
 }
 
-struct channel *channel_accept(const struct site_config *c)
+/* Weak, so that channel_openssl.c can replace it. */
+__attribute__((weak)) struct channel *channel_accept(const struct site_config *c)
 {
 	struct bear *b = new_bear();
 

@@ -21,9 +21,11 @@ struct site_cert {
 	struct slice names;		/* the alternative names, in DER */
 	int64_t begin_s, end_s;
 	uint32_t users;
+	struct site_attachment attached;
 };
 
 struct site_sessions {
+	struct site_attachment attached;
 	br_ssl_session_cache_lru cache;
 	unsigned char store[SITE_SESSIONS * SESSION_BYTES];
 };
@@ -92,11 +94,34 @@ int site_cert_new(struct slice chain, struct slice key, struct site_cert **cert,
 	return 0;
 }
 
+struct site_attachment *site_cert_attachment(struct site_cert *cert)
+{
+	return &cert->attached;
+}
+
+struct site_attachment *site_sessions_attachment(struct site_sessions *sessions)
+{
+	return &sessions->attached;
+}
+
+const struct web_identity *site_cert_identity(const struct site_cert *cert)
+{
+	return &cert->identity;
+}
+
+static void end_attachment(struct site_attachment *a)
+{
+	if (a->data)
+		a->end(a->data);
+	a->data = NULL;
+}
+
 void site_cert_free(struct site_cert *cert)
 {
 	if (!cert || --cert->users)
 		return;
-	buf_done(&cert->identity.der);
+	end_attachment(&cert->attached);
+	web_identity_done(&cert->identity);
 	mem_wipe(cert, sizeof(*cert));
 	mem_free(cert);
 }
@@ -171,6 +196,7 @@ struct site_sessions *site_sessions_new(void)
 
 void site_sessions_clear(struct site_sessions *s)
 {
+	end_attachment(&s->attached);
 	mem_wipe(s->store, s->cache.store_ptr);
 	br_ssl_session_cache_lru_init(&s->cache, s->store, sizeof(s->store));
 }

@@ -58,11 +58,13 @@ struct web_identity {
 	br_x509_certificate chain[WEB_CHAIN_MAX];
 	size_t count;
 	struct buf der;		/* the chain's bytes */
+	struct buf key_der;
 };
 
-/* Reads PEM texts into a zeroed struct; the caller frees `der`. ERR_INVALID with msg. */
+/* Reads PEM texts into a zeroed struct; then call web_identity_done. ERR_INVALID with msg. */
 int web_read_identity(struct web_identity *own, struct slice chain, struct slice key,
 		      struct errmsg *msg);
+void web_identity_done(struct web_identity *own);
 /* Returns the certificate's alternative names (RFC 5280, 4.2.1.6), or the empty slice. */
 struct slice web_find_names(struct slice der);
 /* Sets the version, the curves and the ciphers for connections with other people's programs.
@@ -72,6 +74,17 @@ void curves_set(struct state *s);
 /* Makes a server demand a client's certificate, see struct site_config. Returns memory that the
  * caller frees after the connection. */
 void *web_check_client(struct state *s, const struct web_trust *trust, int64_t now_s);
+
+/* What another library keeps with a certificate until that is freed, or with the sessions until
+ * they are cleared. Zero at first. */
+struct site_attachment {
+	void *data;
+	void (*end)(void *data);
+};
+
+struct site_attachment *site_cert_attachment(struct site_cert *cert);
+struct site_attachment *site_sessions_attachment(struct site_sessions *sessions);
+const struct web_identity *site_cert_identity(const struct site_cert *cert);
 
 enum { SITE_HANDSHAKE_BYTES = 18 << 10 };
 

@@ -374,20 +374,17 @@ static void set_web_checks(struct state *s, const struct web_config *c)
 static int read_key(struct web_identity *in, struct slice pem)
 {
 	static const char *const labels[] = { "EC PRIVATE KEY", "RSA PRIVATE KEY", "PRIVATE KEY" };
-	struct buf der;
+	struct buf *der = &in->key_der;
 	int err = ERR_NOT_FOUND;
 
-	buf_init(&der, WEB_CERT_MAX);
+	buf_init(der, WEB_CERT_MAX);
 	for (int i = 0; i < 3 && err == ERR_NOT_FOUND; i++) {
 		struct slice rest = pem;
 
-		err = pem_next(&rest, labels[i], &der);
+		err = pem_next(&rest, labels[i], der);
 	}
 	br_skey_decoder_init(&in->key);
-	br_skey_decoder_push(&in->key, der.data, der.len);
-	if (der.data)
-		mem_wipe(der.data, der.len);
-	buf_done(&der);
+	br_skey_decoder_push(&in->key, der->data, der->len);
 	return err == 0 && br_skey_decoder_last_error(&in->key) == 0 ? 0 : ERR_INVALID;
 }
 
@@ -418,6 +415,12 @@ int web_read_identity(struct web_identity *own, struct slice chain, struct slice
 		own->chain[i] = (br_x509_certificate){ (unsigned char *)own->der.data + begin,
 						       ends[i] - begin };
 	return 0;
+}
+
+void web_identity_done(struct web_identity *own)
+{
+	buf_done(&own->der);
+	buf_wipe(&own->key_der);
 }
 
 /* Sets our own certificate and key. 0 or ERR_INVALID. */
@@ -506,7 +509,7 @@ void web_done(struct web *w)
 {
 	struct inside *in = inside_of(w);
 
-	buf_done(&in->own.der);
+	web_identity_done(&in->own);
 	buf_done(&in->sent);
 	mem_wipe(w->words, sizeof(w->words));
 	tls_done(&w->tls);

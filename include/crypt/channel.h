@@ -2,7 +2,8 @@
  *
  * Unlike tls.h, a channel takes and gives whole buffers, and owns no buffer once it is open: it
  * keeps only its keys, and the beginning of a record that is incomplete. The library behind it is
- * BearSSL with TLS 1.2, as site.h and web.h describe.
+ * BearSSL with TLS 1.2, as site.h and web.h describe. After `make TLS=openssl` a server uses
+ * OpenSSL instead, and also has TLS 1.3.
  */
 #ifndef SB_CRYPT_CHANNEL_H
 #define SB_CRYPT_CHANNEL_H
@@ -26,7 +27,8 @@ enum channel_phase {
 struct channel;
 struct web_config;
 
-/* Begins a connection as server. Copies c, whose `cert` and `clients` must be NULL. */
+/* Begins a connection as server. Copies c, whose `cert` and `clients` must be NULL. With
+ * OpenSSL it needs `sessions`. */
 struct channel *channel_accept(const struct site_config *c);
 /* Begins a connection as client, and appends the first records to `out`. Copies c and its host, and
  * borrows its trust until the handshake ends. ERR_INVALID with msg: see web_init. */

@@ -4,7 +4,7 @@
 #include <stdint.h>
 #include "base/slice.h"
 
-enum { BINARY_MAX = 4 << 20 };	/* bytes of a binary: room for builds that are not optimised */
+enum { BINARY_MAX = 8 << 20 };	/* bytes of a binary: room for a build with OpenSSL */
 
 /* Each binary contains these bytes, so a node knows a file before it runs the file. The layout
  * only grows at its end. */

@@ -320,32 +320,33 @@ static int pass_time(struct cli *cli, uint64_t ms)
 }
 
 /* Writes a swarmbox of two pieces.
- * The version "alien" has another protocol, "first" has no level. */
-static void add_binary(struct buf *out, int elf_machine, const char *version)
+ * The version "alien" has another protocol, "first" has no level. A large one is alien, too. */
+static void add_binary(struct buf *out, int elf_machine, const char *version, int is_large)
 {
 	struct version v = version_own;
 
 	memset(v.text, 0, sizeof(v.text));
 	snprintf(v.text, sizeof(v.text), "%s", version);
-	if (strcmp(version, "alien") == 0)
+	if (strcmp(version, "alien") == 0 || is_large)
 		v.agents_protocol++;
 	if (strcmp(version, "first") == 0)
 		memset(v.level_mark, 0, sizeof(v.level_mark));
 	buf_printf(out, "%-18s%-70000c", "\177ELF", elf_machine);
 	buf_add(out, &v, sizeof(v));
+	buf_add_str(out, is_large ? "OpenSSL" : "");
 }
 
-/* Each file contains its own name, except amd64/VERSION and arm64/VERSION. */
+/* Each file contains its own name, except those in amd64/, large/ and arm64/. */
 static int read_named_file(struct cli *cli, const char *path, size_t max, struct buf *out,
 			   struct errmsg *msg)
 {
 	(void)cli;
 	(void)max;
 	(void)msg;
-	if (slice_has_prefix(slice_of(path), "amd64/"))
-		add_binary(out, 62, path + 6);
+	if (slice_has_prefix(slice_of(path), "amd64/") || slice_has_prefix(slice_of(path), "large/"))
+		add_binary(out, 62, path + 6, path[0] == 'l');
 	else if (slice_has_prefix(slice_of(path), "arm64/"))
-		add_binary(out, 183, path + 6);
+		add_binary(out, 183, path + 6, 0);
 	else
 		buf_add_str(out, path);
 	return 0;

@@ -155,7 +155,7 @@ class Protocol(Stage):
         lb = self.lb("@1 --certificate ec.pem --certificate rsa.crt:rsa.key")
         curl = "curl -sSL --connect-to ::127.0.0.1: --cacert "
         self.assertRegex(sh(curl + "ec.crt http://a.test/x?y"), r"(?s)GET /x\?y .*Proto: https")
-        shown = sh("openssl s_client -connect 127.0.0.1:443 -servername b.test -reconnect")
+        shown = sh("openssl s_client -connect 127.0.0.1:443 -servername b.test -tls1_2 -reconnect")
         self.assertRegex(shown, "subject=CN ?= ?rsa")
         self.assertEqual(shown.count("Reused, TLSv1.2"), 5)
         sh("cat ec.crt rsa.key >ec.pem")

@@ -1,0 +1,490 @@
+/*
+ * channel_accept with OpenSSL, for `make TLS=openssl`: TLS 1.3 and 1.2. It replaces the function of
+ * channel_bearssl.c when it is linked. Unlike the rest of this layer, OpenSSL reads the clock and
+ * gets its own randomness.
+ *
+ * With an RSA key the handshake pauses when the certificate is chosen, and channel_sign runs its
+ * next step, maybe in another thread.
+ */
+#include <assert.h>
+#include <openssl/err.h>
+#include <openssl/ssl.h>
+#include <string.h>
+#include <sys/auxv.h>
+#include "base/mem.h"
+#include "channel_private.h"
+#include "tls_private.h"
+
+enum {
+	HANDSHAKE_BYTES = 96 << 10, /* of the heap, roughly, as the next */
+	OPEN_BYTES = 16 << 10,
+	FLIGHT_MAX = 2 * WEB_DER_MAX,
+	SIGNATURE_RSA = 1, /* RFC 5246, 7.4.1.4.1, as the next two */
+	SIGNATURE_ECDSA = 3,
+	HASH_SHA256 = 4,
+	HASH_SHA512 = 6,
+	HASH_INTRINSIC = 8, /* RFC 8446, 4.2.3: with 4 to 6, RSA-PSS */
+	ARM64_HAS_AES = 1 << 3,
+};
+
+/* The cipher suites of TLS 1.2 and 1.3. */
+#define OLD_AES	   "ECDHE+AES128+AESGCM:ECDHE+AESGCM"
+#define OLD_CHACHA "ECDHE+CHACHA20"
+#define NEW_AES	   "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384"
+#define NEW_CHACHA "TLS_CHACHA20_POLY1305_SHA256"
+
+struct served {
+	struct channel channel;
+	SSL *ssl;
+	struct site_config config;
+	struct slice in; /* during a call: the records to read, and where to write */
+	struct buf *out;
+	size_t greeted; /* bytes received during the handshake */
+	struct buf early, flight; /* received, and to send, around channel_sign */
+	int may_sign; /* the certificate is set */
+	int is_signed;
+};
+
+/* A certificate as OpenSSL needs it. */
+struct converted {
+	X509 *own;
+	STACK_OF(X509) * issuers;
+	EVP_PKEY *key;
+};
+
+/* ---- memory ----
+ * A handshake allocates a thousand blocks, and each record a buffer; musl would often ask the
+ * kernel for those. So each thread keeps some freed blocks. */
+
+enum {
+	BLOCK_HEAD = 16,
+	SMALL_STEP = 32,
+	SMALL_MAX = 1024,
+	LARGE_STEP = 512,
+	LARGE_MAX = 24 << 10,
+	SIZES = SMALL_MAX / SMALL_STEP + LARGE_MAX / LARGE_STEP + 1,
+	SPARE_MAX = 2 << 20, /* bytes */
+};
+
+struct block {
+	size_t size; /* after the head */
+	struct block *next;
+};
+
+static _Thread_local struct block *spare_blocks[SIZES];
+static _Thread_local size_t spare_bytes;
+
+/* Rounds *size up, and returns the list for it, or NULL. */
+static struct block **find_spare_list(size_t *size)
+{
+	size_t step = *size <= SMALL_MAX ? SMALL_STEP : LARGE_STEP,
+	       steps = (*size + step - 1) / step;
+
+	if (*size > LARGE_MAX)
+		return NULL;
+	*size = steps * step;
+	return &spare_blocks[steps + (step == SMALL_STEP ? 0 : SMALL_MAX / SMALL_STEP)];
+}
+
+static void *take_block(size_t size, const char *file, int line)
+{
+	struct block **list = find_spare_list(&size), *b = list ? *list : NULL;
+
+	(void)file;
+	(void)line;
+	if (!size || size > INT32_MAX)
+		return NULL;
+	if (b) {
+		*list = b->next;
+		spare_bytes -= size;
+	} else {
+		b = mem_resize(NULL, BLOCK_HEAD + size);
+		b->size = size;
+	}
+	return (char *)b + BLOCK_HEAD;
+}
+
+static struct block *head_of_block(void *p)
+{
+	return (struct block *)p - 1;
+}
+
+_Static_assert(sizeof(struct block) == BLOCK_HEAD, "for 64 bits, with malloc's alignment");
+
+static void return_block(void *p, const char *file, int line)
+{
+	struct block **list = p ? find_spare_list(&head_of_block(p)->size) : NULL;
+
+	(void)file;
+	(void)line;
+	if (!list || spare_bytes > SPARE_MAX) {
+		mem_free(p ? head_of_block(p) : NULL);
+		return;
+	}
+	head_of_block(p)->next = *list;
+	*list = head_of_block(p);
+	spare_bytes += head_of_block(p)->size;
+}
+
+static void *resize_block(void *p, size_t size, const char *file, int line)
+{
+	void *other = take_block(size, file, line);
+
+	if (p && other)
+		memcpy(other, p, size < head_of_block(p)->size ? size : head_of_block(p)->size);
+	if (other || !size)
+		return_block(p, file, line);
+	return other;
+}
+
+/* ---- records ---- */
+
+static int read_served_records(BIO *bio, char *to, size_t room, size_t *len)
+{
+	struct served *s = BIO_get_data(bio);
+
+	BIO_clear_retry_flags(bio);
+	*len = room < s->in.len ? room : s->in.len;
+	if (*len == 0) {
+		BIO_set_retry_read(bio);
+		return 0;
+	}
+	memcpy(to, s->in.data, *len);
+	s->in = slice_skip(s->in, *len);
+	return 1;
+}
+
+static int write_served_records(BIO *bio, const char *bytes, size_t n, size_t *len)
+{
+	struct served *s = BIO_get_data(bio);
+
+	buf_add(s->out, bytes, n);
+	*len = n;
+	return !s->out->failed;
+}
+
+static long control_served_records(BIO *bio, int command, long number, void *pointer)
+{
+	(void)bio;
+	(void)number;
+	(void)pointer;
+	return command == BIO_CTRL_FLUSH;
+}
+
+/* ---- the choice of a certificate and a protocol ---- */
+
+static void free_converted(void *data)
+{
+	struct converted *c = data;
+
+	X509_free(c->own);
+	sk_X509_pop_free(c->issuers, X509_free);
+	EVP_PKEY_free(c->key);
+	mem_free(c);
+}
+
+/* Leaves out an issuer that OpenSSL cannot read. */
+static const struct converted *convert_certificate(struct site_cert *cert)
+{
+	const struct web_identity *from = site_cert_identity(cert);
+	struct site_attachment *attached = site_cert_attachment(cert);
+	const unsigned char *der = (const unsigned char *)from->key_der.data;
+	struct converted *c;
+
+	if (attached->data)
+		return attached->data;
+	c = mem_new(sizeof(*c));
+	*attached = (struct site_attachment){ c, free_converted };
+	c->key = d2i_AutoPrivateKey(NULL, &der, (long)from->key_der.len);
+	c->issuers = sk_X509_new_null();
+	for (size_t i = 0; i < from->count; i++) {
+		X509 *one;
+
+		der = from->chain[i].data;
+		one = d2i_X509(NULL, &der, (long)from->chain[i].data_len);
+		if (i == 0)
+			c->own = one;
+		else if (one && !sk_X509_push(c->issuers, one))
+			X509_free(one);
+	}
+	ERR_clear_error();
+	return c;
+}
+
+/* In TLS 1.2 the cipher suite names the kind of key. */
+static int has_suite_for(SSL *ssl, int kind)
+{
+	const STACK_OF(SSL_CIPHER) *suites = SSL_get_client_ciphers(ssl);
+
+	for (int i = 0; i < sk_SSL_CIPHER_num(suites); i++) {
+		const SSL_CIPHER *suite = sk_SSL_CIPHER_value(suites, i);
+
+		if (SSL_CIPHER_get_auth_nid(suite) == kind && SSL_CIPHER_is_aead(suite) &&
+		    SSL_CIPHER_get_kx_nid(suite) == NID_kx_ecdhe)
+			return 1;
+	}
+	return 0;
+}
+
+static struct site_hello read_served_hello(SSL *ssl)
+{
+	struct site_hello hello = { .name = slice_of(
+					    SSL_get_servername(ssl, TLSEXT_NAMETYPE_host_name)) };
+	int is_old = SSL_version(ssl) < TLS1_3_VERSION;
+	unsigned char kind, hash;
+
+	for (int i = 0; SSL_get_sigalgs(ssl, i, NULL, NULL, NULL, &kind, &hash) > i; i++) {
+		int is_sha2 = hash >= HASH_SHA256 && hash <= HASH_SHA512;
+
+		hello.takes_rsa |=
+			(is_old && is_sha2 && kind == SIGNATURE_RSA) ||
+			(hash == HASH_INTRINSIC && kind >= HASH_SHA256 && kind <= HASH_SHA512);
+		/* In TLS 1.3 the hash names the curve. */
+		if (is_sha2 && kind == SIGNATURE_ECDSA)
+			hello.curves |=
+				is_old ? UINT32_MAX : 1U << (BR_EC_secp256r1 + hash - HASH_SHA256);
+	}
+	if (is_old && !has_suite_for(ssl, NID_auth_rsa))
+		hello.takes_rsa = 0;
+	if (is_old && !has_suite_for(ssl, NID_auth_ecdsa))
+		hello.curves = 0;
+	return hello;
+}
+
+/* Returns 1 to continue, 0 to refuse, or -1 to pause and be called again. */
+static int choose_served_certificate(SSL *ssl, void *unused)
+{
+	struct served *s = BIO_get_data(SSL_get_rbio(ssl));
+	struct site_hello hello;
+	const struct converted *c;
+	struct site_cert *cert;
+
+	(void)unused;
+	if (s->may_sign) {
+		s->may_sign = 0;
+		return 1;
+	}
+	hello = read_served_hello(ssl);
+	cert = s->config.choose(s->config.context, &hello);
+	c = cert ? convert_certificate(cert) : NULL;
+	if (!c || !c->own || !c->key || !SSL_use_cert_and_key(ssl, c->own, c->key, c->issuers, 1))
+		return 0;
+	s->may_sign = EVP_PKEY_get_base_id(c->key) == EVP_PKEY_RSA;
+	return s->may_sign ? -1 : 1;
+}
+
+static int choose_served_protocol(SSL *ssl, const unsigned char **chosen, unsigned char *len,
+				  const unsigned char *offered, unsigned offered_len, void *unused)
+{
+	const struct served *s = BIO_get_data(SSL_get_rbio(ssl));
+
+	(void)unused;
+	*len = 0;
+	/* OpenSSL has checked the list: each name follows its length. */
+	for (unsigned at = 0; at < offered_len; at += 1U + offered[at]) {
+		struct slice name = { (const char *)offered + at + 1, offered[at] };
+
+		if ((s->config.has_http2 && slice_is(name, "h2")) ||
+		    (!*len && slice_is(name, "http/1.1"))) {
+			*chosen = offered + at + 1;
+			*len = offered[at];
+		}
+	}
+	return *len ? SSL_TLSEXT_ERR_OK : SSL_TLSEXT_ERR_NOACK;
+}
+
+/* ---- a connection ---- */
+
+/* Sets the phase after a call of OpenSSL with that result. */
+static void judge_served(struct served *s, int result)
+{
+	int error = SSL_get_error(s->ssl, result);
+	const unsigned char *name;
+	unsigned len;
+
+	if (s->channel.phase == CHANNEL_HANDSHAKE && SSL_is_init_finished(s->ssl)) {
+		SSL_get0_alpn_selected(s->ssl, &name, &len);
+		if (len)
+			s->channel.protocol = len == strlen("h2") ? SITE_HTTP2 : SITE_HTTP1;
+		s->channel.phase = CHANNEL_OPEN;
+	}
+	if (error == SSL_ERROR_WANT_X509_LOOKUP) {
+		s->channel.phase = CHANNEL_SIGNING;
+	} else if (error == SSL_ERROR_ZERO_RETURN && s->channel.phase == CHANNEL_OPEN) {
+		s->channel.phase = CHANNEL_ENDED;
+	} else if (error != SSL_ERROR_WANT_READ && error != SSL_ERROR_NONE) {
+		channel_fail(&s->channel,
+			     "the client's TLS is broken, or has nothing in common with ours");
+		ERR_clear_error();
+	}
+}
+
+static size_t read_served_text(struct served *s, struct slice records, char *text)
+{
+	size_t len = 0, n;
+
+	s->in = records;
+	while (SSL_read_ex(s->ssl, text + len, CHANNEL_TEXT_MAX, &n))
+		len += n;
+	judge_served(s, 0);
+	return len;
+}
+
+static size_t decrypt_with_openssl(struct channel *c, char *records, size_t n, char *text,
+				   struct buf *out)
+{
+	struct served *s = (struct served *)c;
+	size_t len = 0;
+
+	s->out = out;
+	s->in = (struct slice){ records, n };
+	if (s->is_signed) {
+		s->is_signed = 0;
+		buf_add_slice(out, buf_slice(&s->flight));
+		buf_done(&s->flight);
+		c->phase = CHANNEL_HANDSHAKE;
+		/* The client has not seen our answer yet: so these have no text. */
+		(void)read_served_text(s, buf_slice(&s->early), text);
+		buf_consume(&s->early, s->early.len - s->in.len);
+		s->in = (struct slice){ records, n };
+	}
+	if (n && c->phase != CHANNEL_SIGNING && c->phase != CHANNEL_FAILED)
+		len = read_served_text(s, s->in, text);
+	if (c->phase == CHANNEL_SIGNING)
+		buf_add_slice(&s->early, s->in);
+	else
+		buf_done(&s->early);
+	s->greeted += c->phase < CHANNEL_OPEN ? n : 0;
+	if (s->greeted > CHANNEL_HELLO_MAX)
+		channel_fail(c, "the client's hello is too long");
+	return len;
+}
+
+static int encrypt_with_openssl(struct channel *c, struct slice text, int is_last, struct buf *out)
+{
+	struct served *s = (struct served *)c;
+	size_t n;
+
+	s->out = out;
+	s->in = SLICE("");
+	if ((text.len && !SSL_write_ex(s->ssl, text.data, text.len, &n)) ||
+	    (is_last && SSL_shutdown(s->ssl) < 0)) {
+		ERR_clear_error();
+		return ERR_LIMIT;
+	}
+	return 0;
+}
+
+/* After an error, the next call of OpenSSL fails, too. */
+static void sign_with_openssl(struct channel *c)
+{
+	struct served *s = (struct served *)c;
+
+	s->out = &s->flight;
+	s->in = SLICE("");
+	(void)SSL_do_handshake(s->ssl);
+	ERR_clear_error();
+	s->is_signed = 1;
+}
+
+static size_t count_served_bytes(const struct channel *c)
+{
+	const struct served *s = (const struct served *)c;
+
+	if (c->phase < CHANNEL_OPEN)
+		return HANDSHAKE_BYTES;
+	return OPEN_BYTES + (SSL_has_pending(s->ssl) ? CHANNEL_RECORD_MAX : 0);
+}
+
+static void end_served(struct channel *c)
+{
+	struct served *s = (struct served *)c;
+
+	SSL_free(s->ssl);
+	buf_done(&s->early);
+	buf_done(&s->flight);
+	mem_wipe(s, sizeof(*s));
+}
+
+static int has_fast_aes(void)
+{
+#ifdef __aarch64__
+	return (getauxval(AT_HWCAP) & ARM64_HAS_AES) != 0;
+#else
+	return br_aes_x86ni_ctr_get_vtable() != NULL;
+#endif
+}
+
+static void free_served_context(void *context)
+{
+	SSL_CTX_free(context);
+}
+
+/* The context has the keys of the session tickets: so it ends with the sessions. */
+static SSL_CTX *find_served_context(struct site_sessions *sessions)
+{
+	struct site_attachment *attached = site_sessions_attachment(sessions);
+	const char *signatures = "ECDSA+SHA256:ECDSA+SHA384:ECDSA+SHA512:"
+				 "RSA-PSS+SHA256:RSA-PSS+SHA384:RSA-PSS+SHA512:"
+				 "RSA+SHA256:RSA+SHA384:RSA+SHA512";
+	SSL_CTX *x = attached->data;
+	int is_set;
+
+	if (x)
+		return x;
+	x = SSL_CTX_new(TLS_server_method());
+	assert(x);
+	/* Which certificates to show is the operator's choice; the lists below limit the rest. */
+	SSL_CTX_set_security_level(x, 0);
+	is_set = SSL_CTX_set_min_proto_version(x, TLS1_2_VERSION) &&
+		 SSL_CTX_set_cipher_list(x, has_fast_aes() ? OLD_AES ":" OLD_CHACHA :
+							     OLD_CHACHA ":" OLD_AES) &&
+		 SSL_CTX_set_ciphersuites(x, has_fast_aes() ? NEW_AES ":" NEW_CHACHA :
+							      NEW_CHACHA ":" NEW_AES) &&
+		 SSL_CTX_set1_sigalgs_list(x, signatures) && SSL_CTX_set_num_tickets(x, 1);
+	assert(is_set);
+	SSL_CTX_set_options(x, SSL_OP_CIPHER_SERVER_PREFERENCE | SSL_OP_NO_RENEGOTIATION);
+	SSL_CTX_set_mode(x, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_NO_AUTO_CHAIN);
+	SSL_CTX_set_session_cache_mode(x, SSL_SESS_CACHE_OFF);
+	SSL_CTX_set_cert_cb(x, choose_served_certificate, NULL);
+	SSL_CTX_set_alpn_select_cb(x, choose_served_protocol, NULL);
+	*attached = (struct site_attachment){ x, free_served_context };
+	return x;
+}
+
+static const BIO_METHOD *start_openssl(void)
+{
+	static BIO_METHOD *method;
+
+	if (method)
+		return method;
+	CRYPTO_set_mem_functions(take_block, resize_block, return_block);
+	OPENSSL_init_ssl(OPENSSL_INIT_NO_LOAD_CONFIG, NULL);
+	method = BIO_meth_new(BIO_TYPE_SOURCE_SINK, "channel");
+	assert(method);
+	BIO_meth_set_read_ex(method, read_served_records);
+	BIO_meth_set_write_ex(method, write_served_records);
+	BIO_meth_set_ctrl(method, control_served_records);
+	return method;
+}
+
+struct channel *channel_accept(const struct site_config *c)
+{
+	static const struct channel_kind kind = { decrypt_with_openssl, encrypt_with_openssl,
+						  sign_with_openssl, count_served_bytes,
+						  end_served };
+	BIO *bio = BIO_new(start_openssl());
+	struct served *s = mem_new(sizeof(*s));
+
+	s->channel.kind = &kind;
+	s->config = *c;
+	s->ssl = SSL_new(find_served_context(c->sessions));
+	assert(bio && s->ssl);
+	buf_init(&s->early, 2 * (size_t)CHANNEL_HELLO_MAX);
+	buf_init(&s->flight, FLIGHT_MAX);
+	BIO_set_data(bio, s);
+	BIO_set_init(bio, 1);
+	SSL_set_bio(s->ssl, bio, bio);
+	SSL_set_accept_state(s->ssl);
+	return &s->channel;
+}

@@ -1,0 +1,63 @@
+"""What only the binary of `make TLS=openssl` has. test_openssl.sh runs it."""
+import ssl
+
+from stage import Stage, certificate, dial, rest, sh
+from tls import REQUEST, context
+
+
+def newest():
+    c = context()
+    c.maximum_version = c.minimum_version = ssl.TLSVersion.TLSv1_3
+    return c
+
+
+def hello_with_key_share(group, size):
+    """A hello of TLS 1.3 that offers only this group, with a key of zeros but for its end."""
+    def sized(length, data):
+        return len(data).to_bytes(length, "big") + data
+
+    share = group + sized(2, bytes(size - 32) + bytes([9] + [0] * 31))
+    extensions = b"".join(bytes([0, kind]) + sized(2, data) for kind, data in (
+        (43, b"\2\3\4"), (10, sized(2, group)), (13, sized(2, b"\4\3")), (51, sized(2, share))))
+    body = b"\3\3" + bytes(32) + b"\0" + sized(2, b"\x13\1") + b"\1\0" + sized(2, extensions)
+    return b"\x16\3\1" + sized(2, b"\1" + sized(3, body))
+
+
+class Newest(Stage):
+    def test_both_kinds_of_keys_serve_and_resume(self):
+        certificate("ec", "DNS:a.test")
+        certificate("rsa", "DNS:b.test", "rsa:4096")
+        self.lb("@1 --certificate ec.pem --certificate rsa.pem")
+        for host in "a.test", "b.test":
+            client, session = newest(), None
+            for is_resumed in False, True:
+                s = client.wrap_socket(dial(443), server_hostname=host, session=session,
+                                       suppress_ragged_eofs=False)
+                s.sendall(REQUEST.replace(b"/ ", b"/big?300000 "))
+                first = s.recv(1)
+                session = s.session
+                self.assertEqual(s.session_reused, is_resumed)
+                self.assertEqual(len((first + rest(s)).partition(b"\r\n\r\n")[2]), 300000)
+
+    def test_a_second_hello_works_with_rsa(self):
+        certificate("rsa", "DNS:a.test", "rsa:2048")
+        self.lb("@1 --certificate rsa.pem")
+        said = sh(r"printf 'GET / HTTP/1.0\r\n\r\n' | openssl s_client -ign_eof -msg -tls1_3 "
+                  "-groups ffdhe2048:P-256 -connect 127.0.0.1:443")
+        self.assertEqual(said.count("ClientHello"), 2)
+        self.assertIn("200 OK", said)
+
+    def test_the_post_quantum_key_exchange_is_accepted(self):
+        certificate("ec", "DNS:a.test")
+        self.lb("@1 --certificate ec.pem")
+        x25519_mlkem768 = b"\x11\xec"
+        with dial(443) as s:
+            s.sendall(hello_with_key_share(x25519_mlkem768, 1184 + 32))
+            self.assertIn(x25519_mlkem768 + (1088 + 32).to_bytes(2, "big"), s.recv(200))
+
+    def test_older_versions_and_ciphers_are_refused(self):
+        certificate("rsa", "DNS:a.test", "rsa:2048")
+        self.lb("@1 --certificate rsa.pem")
+        for options in "-tls1_1 -cipher ALL:@SECLEVEL=0", "-tls1_2 -cipher AES128-GCM-SHA256:SHA1":
+            said = sh(f"openssl s_client -connect 127.0.0.1:443 {options}")
+            self.assertIn("SSL alert number", said)
