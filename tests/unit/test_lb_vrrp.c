@@ -11,21 +11,24 @@ struct vrrp_net {
 	struct rng rng;
 };
 
+/* Steps a host, and sends its advertisement to all. A master answers a weaker one at once. */
+static void step_vrrp_host(struct vrrp_net *n, uint8_t i, struct slice packet)
+{
+	uint8_t ip[20 + VRRP_OUT_MAX] = { 0x45, [8] = n->ttl, [15] = i, 224, 0, 0, 18 };
+	int sends = vrrp_step(&n->hosts[i], n->now_ms, packet, n->is_fit[i], ip + 20);
+
+	for (uint8_t k = 0; sends && k < 3; k++)
+		if (!rng_chance(&n->rng, n->loss_percent, 100))
+			step_vrrp_host(n, k, (struct slice){ (char *)ip, 32 });
+}
+
 /* Returns a bit for each master. */
 static int run_vrrp_net(struct vrrp_net *n, uint64_t ms)
 {
 	int masters = 0;
 
-	for (uint64_t end_ms = n->now_ms + ms; n->now_ms < end_ms; n->now_ms += 5) {
-		uint8_t i = (uint8_t)(n->now_ms % 3), lost[VRRP_OUT_MAX];
-		uint8_t ip[20 + VRRP_OUT_MAX] = { 0x45, [8] = n->ttl, [15] = i, 224, 0, 0, 18 };
-		int sends = vrrp_step(&n->hosts[i], n->now_ms, SLICE(""), n->is_fit[i], ip + 20);
-
-		for (int k = 0; sends && k < 3; k++)
-			if (!rng_chance(&n->rng, n->loss_percent, 100))
-				vrrp_step(&n->hosts[k], n->now_ms, (struct slice){ (char *)ip, 32 },
-					  n->is_fit[k], lost);
-	}
+	for (uint64_t end_ms = n->now_ms + ms; n->now_ms < end_ms; n->now_ms += 5)
+		step_vrrp_host(n, (uint8_t)(n->now_ms % 3), SLICE(""));
 	for (int i = 0; i < 3; i++)
 		masters |= (n->hosts[i].state == VRRP_MASTER) << i;
 	return masters;
