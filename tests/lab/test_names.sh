@@ -10,9 +10,11 @@ PYTHON=()
 for folder in /usr /lib /lib64 "$SERVER"; do PYTHON+=("--mount=type=bind,readonly,source=$folder,target=$folder"); done
 is_podman() { [[ ${LAB_ENGINE:-} == *podman* ]]; }
 
-# spawn I NAME ARG...: runs name_server.py on host I until `end I NAME`, or the lab's end.
+# spawn I NAME ARG...: runs name_server.py on host I until `end I NAME`, or the test's end.
 spawn() { x "$1" sh -c '"$@" >/dev/null 2>&1 & echo $! >"$0"' "$LAB_TMP/$2.pid" python3 "$SERVER" "${@:3}"; }
 end() { x "$1" kill "$(cat "$LAB_TMP/$2.pid")"; }
+# The end of the lab does not end the programs on its wire.
+trap 'cat "$LAB_TMP"/wire*.pid | xargs -r kill; lab_leave' EXIT
 on() { sb 1 service create -d -q --no-resolve-image --name "$2" --constraint "node.hostname==h$1" "${@:3}" >/dev/null; }
 task() { d "$1" ps -q --filter "label=com.docker.swarm.service.name=$2" | grep -m1 .; }
 in_task() { local id; id=$(task "$1" "$2") && d "$1" exec "$id" "${@:3}"; }
@@ -148,7 +150,7 @@ check "names return after a flush of all rules" eventually 15 names_work 2 db
 sb 1 service rm hole peer labelled >/dev/null
 
 x 0 ip addr add "$WIRE.4/24" dev br0
-spawn 0 silent silent "$WIRE.4"
+spawn 0 wire4 silent "$WIRE.4"
 x 1 sh -c 'echo "nameserver $1" >/etc/resolv.conf' - "$WIRE.4"
 reported() { ask 1 web udp 10.9.1.1 "n$RANDOM.test" && has 'h1.*DNS servers in /etc/resolv.conf do not answer' sb 1 health; }
 check "health names silent servers" eventually 30 reported

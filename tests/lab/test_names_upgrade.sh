@@ -28,7 +28,9 @@ check "the upgrade" restart_as "$NEW"
 check "  frees port 53" eventually 10 is "" x 1 ss -Hlntu 'sport = 53'
 check "a container publishes it" d 1 run -d --name hole -p 53:53/udp -p 53:53 lab/box
 check "  and the old task's names work" names_work
-x 0 sh -c '"$@" >/dev/null 2>&1 &' - python3 "$here/name_server.py" serve 0.0.0.0 192.0.2.1
+x 0 sh -c '"$@" >/dev/null 2>&1 & echo $! >"$0"' "$LAB_TMP/wire.pid" \
+	python3 "$here/name_server.py" serve 0.0.0.0 192.0.2.1
+trap 'xargs kill <"$LAB_TMP/wire.pid"; lab_leave' EXIT
 check "  also outside names" eventually 5 is 192.0.2.1 ask udp a.test
 check "  but names without a dot stay inside" is "code 3" ask udp printer
 d 1 rm -f hole >/dev/null
