@@ -343,7 +343,8 @@ static int read_named_file(struct cli *cli, const char *path, size_t max, struct
 	(void)cli;
 	(void)max;
 	(void)msg;
-	if (slice_has_prefix(slice_of(path), "amd64/") || slice_has_prefix(slice_of(path), "large/"))
+	if (slice_has_prefix(slice_of(path), "amd64/") ||
+	    slice_has_prefix(slice_of(path), "large/"))
 		add_binary(out, 62, path + 6, path[0] == 'l');
 	else if (slice_has_prefix(slice_of(path), "arm64/"))
 		add_binary(out, 183, path + 6, 0);
