@@ -128,8 +128,8 @@ if [ -n "${SLOW:-}" ]; then
 	check "whose record is a secret" has acme_order-shop.test sb 1 secret ls
 	check "that lb does not get" not x 1 sh -c "grep -rs ^.acme_order /run/swarmbox/*/keys"
 	check "nor one by HTTP/2" under_http2_load sb 1 service update --force shop_web
+	check "and that can be removed" sb 1 secret rm acme_order-shop.test
 	check "Pebble" start_pebble
-	check "removing the record ends the wait" sb 1 secret rm acme_order-shop.test
 	check "the manager gets one" secure 1 root
 	check "as a secret" has acme-shop.test sb 1 secret ls
 	check "and the problem ends" eventually 30 not has 'no automatic certificate' health
