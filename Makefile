@@ -431,6 +431,7 @@ install: $(BUILD)/native/runs
 
 # The nodes' data in /var/lib/swarmbox stays: "swarmbox leave --force" removes that.
 uninstall:
+	$(if $(DESTDIR),,-$(BIN)/swarmbox docker-socket off && $(BIN)/swarmbox standby end)
 	rm -f $(BIN)/swarmbox $(BIN)/swarmbox-* $(DESTDIR)/etc/init.d/swarmbox \
 		$(DESTDIR)$(PREFIX)/lib/systemd/system/swarmbox.service
 	rm -rf $(SHARE) $(DOC) $(PLUGIN) $(MAN)/swarmbox*.1

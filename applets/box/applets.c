@@ -9,7 +9,9 @@
 #include "applets/daemon/daemon.h"
 #include "applets/backup/backup.h"
 #include "applets/daemon/commands.h"
+#include "applets/daemon/docker_socket.h"
 #include "applets/daemon/doctor.h"
+#include "applets/daemon/standby.h"
 #include "applets/dns/main.h"
 #include "applets/machine/commands.h"
 #include "applets/machine/edge/edge.h"
@@ -70,6 +72,8 @@ const struct applet applets[] = {
 	{ "config", "Configuration files for services", NULL, config_commands },
 	{ "demote", "Make managers workers", NULL, node_demote_commands },
 	{ "dns", "Resolve the names of services and tasks", dns_main, dns_commands },
+	{ "docker-socket", "Answer at Docker's own socket, or give it back", NULL,
+	  docker_socket_commands },
 	{ "doctor", "Say what this host lacks, and what to do", doctor_main, doctor_commands },
 	{ "events", "Print what happens in the swarm", NULL, events_commands },
 	{ "health", "Say what is wrong now", health_main, health_commands },
@@ -94,6 +98,7 @@ const struct applet applets[] = {
 	{ "secret", "Passwords, keys and other secrets for services", NULL, secret_commands },
 	{ "service", "Services and their tasks", NULL, service_commands },
 	{ "stack", "Stacks: services and networks from a compose file", NULL, stack_commands },
+	{ "standby", "The processes that outlive the daemon", NULL, standby_commands },
 	{ "swarm", "The swarm: tokens, keys, certificates, settings", NULL, swarm_commands },
 	{ "task", "Single tasks of services", NULL, task_commands },
 	{ "top", "Show nodes, services and tasks, live", NULL, top_commands },

@@ -74,7 +74,8 @@ static int save_founded(struct daemon *d, struct errmsg *msg)
 static void undo_node(struct daemon *d)
 {
 	(void)datadir_wipe(&d->dir, NULL);
-	network_stop_helpers(d);
+	if (d->began)	/* otherwise the helpers serve an earlier node's containers */
+		helpers_end_all(d);
 	d->restart = d->config->request.len == 0 && !d->ended;
 }
 
@@ -202,12 +203,10 @@ static void on_daemon_signal(void *context, int signal)
 {
 	struct daemon *d = context;
 
-	if (signal == SIGHUP) {
+	if (signal == SIGHUP)
 		program_reload(d);
-		return;
-	}
-	d->restart = 0;
-	daemon_stop(d);
+	else
+		stopping_begin(d, signal);
 }
 
 /* ---- effects ------------------------------------------------------------------ */
@@ -219,6 +218,7 @@ static void end_turn(void *context)
 	struct daemon *d = context;
 
 	log_settle();
+	helpers_check_api(d);
 	exporter_time_commits(d);
 	page_follow(d, 0);
 	for (int i = 0; !d->ended; i++) {
@@ -298,7 +298,7 @@ void daemon_left(struct daemon *d)
 {
 	jobs_wipe(d);
 	disk_wipe(d);
-	network_stop_helpers(d);
+	helpers_end_all(d);
 	api_server_hold(&d->server);
 	mem_wipe(d->config->unlock_key, sizeof(d->config->unlock_key));
 	d->left = 1;
@@ -421,19 +421,10 @@ static int load_node(struct daemon *d, struct errmsg *msg)
 	return err;
 }
 
-int daemon_is_served(const char *path)
-{
-	int fd = sock_connect_unix(path, NULL);
-
-	if (fd >= 0)
-		close(fd);
-	return fd >= 0;
-}
-
 static int open_node(struct daemon *d, struct errmsg *msg)
 {
 	struct daemon_config *c = d->config;
-	int err = node_file_exists(c->data_dir) ? 0 : waiting_outside(d, msg);
+	int err = waiting_is_outside(d) ? waiting_outside(d, msg) : 0;
 
 	if (err < 0 || d->ended)
 		return err;
@@ -517,7 +508,7 @@ int daemon_listen(struct daemon *d, int (*serves)(struct slice method, struct sl
 	engine_calls_begin(d);
 	event_merge_begin(d);
 	if (!adopt_listener(d, SERVER_UNIX))
-		err = api_server_listen(&d->server, d->config->api_path, 0660, msg);
+		err = helpers_listen(d, msg);
 	if (err == 0)
 		engine_choice_begin(d);
 	if (err == 0 && d->config->tls_files[TLS_FILE_CA])
@@ -610,6 +601,7 @@ static void begin_machines(struct daemon *d)
 	renewal_start(d);
 	exporter_start(d);
 	watch_addresses(d);
+	helpers_begin(d);
 	network_start(d);
 	waiting_ended(d);
 }
@@ -632,11 +624,10 @@ static void end_daemon(struct daemon *d)
 	exporter_done(d);
 	committed_close(&d->committed);
 	page_done(d);
+	d->restart &= d->stopping.phase == STOPPING_NOT;
 	end_api(d);
-	if (!d->restart) {
-		network_stop_helpers(d);
-		(void)unlink(d->config->api_path);
-	}
+	if (!d->restart)
+		helpers_leave(d);
 	agent_session_end(d);
 	renewal_done(d);
 	backup_done(d);
@@ -741,7 +732,7 @@ static void end_early(struct daemon *d)
 	waiting_answer(d, 503, "the daemon was stopped");
 	/* Without our own listener, the socket may belong to another daemon. */
 	if (!d->restart && d->server.listeners[SERVER_UNIX].events)
-		(void)unlink(d->config->api_path);
+		helpers_leave(d);
 	end_api(d);
 }
 
@@ -784,7 +775,7 @@ int daemon_run(struct daemon_config *config)
 	arena_init(&d.arena);
 	inherit_ready(config);
 	program_init(&d);
-	d.api_is_new = !getenv(listener_names[SERVER_UNIX]);
+	d.api_is_new = helpers_is_api_new(&d, getenv(listener_names[SERVER_UNIX]) != NULL);
 	err = prepare_daemon(&d, &msg);
 	if (err < 0)
 		fail_to_start(&d, err, &msg);

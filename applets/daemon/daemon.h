@@ -64,9 +64,13 @@ struct daemon_config {
  * ready_fd. config must live as long. */
 int daemon_run(struct daemon_config *config);
 
-/* Returns 1 if a program answers at this unix socket. */
+/* Returns 1 if a program answers at this unix socket, and is no standby without a daemon. */
 int daemon_is_served(const char *path);
-/* Sends GET to a unix socket. Returns the HTTP status with *answer in a, or an error with msg. */
+struct http_request;
+/* Send a request, or a GET, to a unix socket. Return the HTTP status with *answer in a, or an error
+ * of api_client_exchange with msg. */
+int daemon_ask(const char *path, struct arena *a, const struct http_request *request,
+	       uint64_t timeout_ms, struct slice *answer, struct errmsg *msg);
 int daemon_get(const char *path, struct arena *a, const char *target, struct slice *answer,
 	       struct errmsg *msg);
 

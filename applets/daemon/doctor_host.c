@@ -6,12 +6,15 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/sysinfo.h>
 #include <unistd.h>
 #include "applets/daemon/engine_socket.h"
+#include "applets/daemon/in_image.h"
 #include "applets/network/network.h"
 #include "io/clock.h"
+#include "io/host_root.h"
 
 enum {
 	FREE_MB_LEAST = 64,	/* some segments of the log, and a snapshot */
@@ -77,8 +80,11 @@ static int has_iptables(struct arena *a)
 
 	while (rest.len) {
 		struct slice folder = slice_cut(&rest, ':');
+		const char *path = arena_printf(a, "%s%.*s/iptables", host_root_path(),
+						SLICE_ARGS(folder));
 
-		if (access(arena_printf(a, "%.*s/iptables", SLICE_ARGS(folder)), X_OK) == 0)
+		/* From a container, the host's absolute links lead nowhere. */
+		if (in_image() ? lstat(path, &(struct stat){ 0 }) == 0 : access(path, X_OK) == 0)
 			return 1;
 	}
 	return 0;
@@ -164,6 +170,7 @@ static int doctor_run(struct cli *cli)
 	doctor_check_kernel(&found);
 	if (daemon_get(find_api_path(cli), cli->arena, "/v1/problems", &info, &msg) == 200)
 		buf_add_slice(&found, info);
+	in_image_explain(&found);
 	status = network_doctor_host(cli, buf_slice(&found));
 	buf_done(&found);
 	return status;

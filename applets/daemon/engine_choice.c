@@ -26,6 +26,7 @@ static void share_api_socket(const struct daemon_config *c)
 
 static void use_chosen_engine(struct daemon *d)
 {
+	helpers_keep_api(d);
 	engine_client_close_idle(&d->questions_engine);
 	engine_client_close_idle(&d->events_engine);
 	share_api_socket(d->config);

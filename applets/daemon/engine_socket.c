@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include "applets/daemon/docker_socket.h"
 #include "applets/daemon/node_file.h"
 #include "codec/json.h"
 #include "disk/datadir.h"
@@ -23,6 +24,7 @@ static void set_engine_socket(struct daemon_config *c, const char *path, enum en
 {
 	(void)snprintf(c->engine_path, sizeof(c->engine_path), "%s", path);
 	c->engine_origin = origin;
+	docker_socket_follow(c, docker_socket_is_ours(c));
 }
 
 int engine_socket_is_same(const char *a, const char *b)
@@ -36,10 +38,10 @@ int engine_socket_is_same(const char *a, const char *b)
 
 /* Returns 1 if a later socket of the list is the same. The node then stores that one: installing
  * Docker replaces the link. */
-static int is_link_to_later(size_t index)
+static int is_link_to_later(const char *path, size_t index)
 {
 	for (size_t i = index + 1; i < USUAL_SOCKETS; i++) {
-		if (engine_socket_is_same(usual_sockets[index], usual_sockets[i]))
+		if (engine_socket_is_same(path, usual_sockets[i]))
 			return 1;
 	}
 	return 0;
@@ -48,9 +50,10 @@ static int is_link_to_later(size_t index)
 void engine_socket_search(struct daemon_config *c)
 {
 	for (size_t i = 0; i < USUAL_SOCKETS; i++) {
-		const char *path = usual_sockets[i];
+		const char *path = i == 0 && docker_socket_is_ours(c) ? DOCKER_SOCKET_MOVED :
+									usual_sockets[i];
 
-		if (engine_socket_is_same(path, c->api_path) || is_link_to_later(i) ||
+		if (engine_socket_is_same(path, c->api_path) || is_link_to_later(path, i) ||
 		    !daemon_is_served(path))
 			continue;
 		set_engine_socket(c, path, ORIGIN_FOUND);
@@ -100,8 +103,10 @@ int engine_socket_choose(struct daemon_config *c, struct errmsg *msg)
 	struct arena a;
 	int err = 0;
 
-	if (c->engine_origin == ORIGIN_OPTION)
+	if (c->engine_origin == ORIGIN_OPTION) {
+		docker_socket_follow(c, docker_socket_is_ours(c));
 		return 0;
+	}
 	arena_init(&a);
 	if (has_settled_node(c->data_dir, &a))
 		err = load_engine_file(c, arena_printf(&a, "%s/" ENGINE_FILE, c->data_dir), msg);
@@ -126,7 +131,8 @@ int engine_socket_save(const struct daemon_config *c, const struct datadir *dir,
 	struct arena a;
 	int err = 0;
 
-	if (c->engine_origin != ORIGIN_NONE && strcmp(c->engine_path, DAEMON_DOCKER_SOCKET) == 0) {
+	if (c->engine_origin != ORIGIN_NONE && (strcmp(c->engine_path, DAEMON_DOCKER_SOCKET) == 0 ||
+						strcmp(c->engine_path, DOCKER_SOCKET_MOVED) == 0)) {
 		err = folder_remove(&dir->folder, ENGINE_FILE, msg);
 		return err < 0 ? err : folder_sync(&dir->folder, msg);
 	}
@@ -184,6 +190,7 @@ void engine_socket_tell(const struct daemon_config *c, struct arena *a)
 			"warning: no container engine at %s: this node runs no tasks until "
 			"you start %s. For another socket, leave the swarm and use --engine\n",
 			why.text, is_named ? "it" : "Docker, podman.socket or balenaEngine");
-	else if (!is_named && strcmp(path, DAEMON_DOCKER_SOCKET) != 0)
+	else if (!is_named && strcmp(path, DAEMON_DOCKER_SOCKET) != 0 &&
+		 strcmp(path, DOCKER_SOCKET_MOVED) != 0)
 		printf("\nThis node uses the container engine at unix://%s.\n", path);
 }

@@ -2,6 +2,7 @@
  * Requests that the daemon itself answers, whatever the node's role: they reach neither the manager
  * nor the engine. See private.h.
  */
+#include "applets/daemon/docker_socket.h"
 #include "applets/daemon/export.h"
 #include "applets/daemon/private.h"
 #include "applets/manager/api/api.h"
@@ -104,6 +105,18 @@ static void send_problems(struct daemon *d, uint64_t id, struct slice body)
 	buf_done(&text);
 }
 
+static void take_socket_on(struct daemon *d, uint64_t id, struct slice body)
+{
+	(void)body;
+	helpers_docker_socket(d, id, true);
+}
+
+static void take_socket_off(struct daemon *d, uint64_t id, struct slice body)
+{
+	(void)body;
+	helpers_docker_socket(d, id, false);
+}
+
 static const struct local_route {
 	const char *method, *path;
 	void (*answer)(struct daemon *d, uint64_t id, struct slice body);
@@ -116,6 +129,8 @@ static const struct local_route {
 	{ "GET", "/v1/log", send_log, 0 },
 	{ "GET", "/v1/log/level", send_level, 0 },
 	{ "PUT", "/v1/log/level", set_level, 0 },
+	{ "POST", DOCKER_SOCKET_ROUTE "/on", take_socket_on, 0 },
+	{ "POST", DOCKER_SOCKET_ROUTE "/off", take_socket_off, 0 },
 };
 
 static const struct local_route *find_route(struct slice method, struct slice target)

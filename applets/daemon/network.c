@@ -9,6 +9,7 @@
 #include "applets/daemon/task_files.h"
 #include "io/file.h"
 #include "io/helper.h"
+#include "io/host_root.h"
 #include "io/log.h"
 #include "io/spawn.h"
 
@@ -130,7 +131,7 @@ int network_start_program(struct daemon *d, struct loop_child *child, const char
 	const struct spawn_program program = { .path = path, .argv = argv, .streams = streams,
 					       .closes_others = true, .loop = &d->loop };
 	struct errmsg msg = { { 0 } };
-	pid_t pid = spawn_start(&program, &msg);
+	pid_t pid = host_root_spawn(&program, &msg);
 
 	if (pid < 0)
 		log_printf(LOG_WARNING, "cannot run %s", msg.text);

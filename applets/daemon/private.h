@@ -17,6 +17,9 @@
  *	network.c  the kernel's network settings; lb, dns and the tunnel
  *	           (helper_process.c); the check of the network (doctor.c)
  *	firewall.c the host's firewalls, and forwarding
+ *	helpers.c  the API's socket and the helpers across restarts; standby.c holds that socket
+ *	stopping.c between SIGTERM and the stop; service_manager.c asks systemd
+ *	docker_socket.c    swarmbox at Docker's own socket
  *	local_api.c    requests that the daemon itself answers
  *	local_node.c   what runs on a worker in the place of a manager
  *	recorder.c records the manager's input to a file
@@ -32,7 +35,8 @@
  * follow (daemon_deliver); waiting.c also has it listen before there is a manager. clients.c
  * hands requests to engine_calls.c, event_merge.c and waiting.c, which answer through it
  * (daemon_answer). exporter.c tells page.c when the swarm's settings change, and page.c has it
- * answer /metrics. No other files here call each other both ways.
+ * answer /metrics. stopping.c has daemon.c stop the node. No other files here call each
+ * other both ways.
  */
 #ifndef SB_APPLETS_DAEMON_PRIVATE_H
 #define SB_APPLETS_DAEMON_PRIVATE_H
@@ -44,6 +48,7 @@
 #include "applets/daemon/own_problems.h"
 #include "applets/daemon/page.h"
 #include "applets/daemon/program.h"
+#include "applets/daemon/service_manager.h"
 #include "applets/daemon/storage.h"
 #include "applets/daemon/identity.h"
 #include "applets/daemon/local_node.h"
@@ -109,6 +114,18 @@ struct exporting {
 	int is_running;
 };
 
+/* From SIGTERM on. */
+struct stopping {
+	enum { STOPPING_NOT, STOPPING_ASKS, STOPPING_TELLS, STOPPING_DONE } phase;
+	enum stop_reason reason;
+	struct loop_child child;	/* lists systemd's jobs */
+	int jobs;			/* its output, a file in memory */
+	struct loop_timer timer;
+	uint64_t began_ms;		/* of STOPPING_TELLS */
+	uint64_t until_ms;		/* the end of a wait that makes no progress */
+	bool has_ended_lb;
+};
+
 struct daemon {
 	struct daemon_config *config;
 	struct arena arena;
@@ -171,10 +188,11 @@ struct daemon {
 	int stepping;
 	int began;			/* the machines have got their first events */
 	int flush_due;
-	int api_is_new;			/* no previous program has passed the API's socket on */
+	int api_is_new;			/* running tasks may mount an earlier socket of the API */
 	int announced;
 	int founder;			/* as in node.json, until the swarm is founded */
 	int is_stopping;
+	struct stopping stopping;
 	int ended;
 	int restart;			/* with `ended`: restart from the disk's content */
 	int left;			/* this node has left its swarm */
@@ -187,7 +205,8 @@ struct daemon {
 	struct loop_timer starter_timer;
 	int status;
 	struct loop_timer turn_timer;	/* set when an iteration has more to do than it may */
-	struct helper_process lb, acme, dns, tunnel;
+	struct helper_process lb, acme, dns, tunnel, standby;
+	struct arena standby_arena;	/* of its arguments */
 	struct problems problems;	/* those that the daemon finds itself */
 	struct netlink_watch links_watch;
 	int rules_fd;			/* of netlink_send_kept */
@@ -240,6 +259,33 @@ int daemon_listen(struct daemon *d, int (*serves)(struct slice method, struct sl
 /* Carries out EFFECT_WIPE: removes everything of a node that has left its swarm. New clients wait
  * for the next program. */
 void daemon_left(struct daemon *d);
+
+/* ---- helpers.c ---- */
+
+/* Returns 1 if running containers may mount a socket that is dead. has_listener: the previous
+ * program has passed the API's socket on. */
+int helpers_is_api_new(const struct daemon *d, int has_listener);
+/* Notes when the worker has replaced these containers. */
+void helpers_check_api(struct daemon *d);
+/* Listens with the standby's socket, or else with a new socket. Errors of api_server_listen. */
+int helpers_listen(struct daemon *d, struct errmsg *msg);
+/* Starts or adopts the standby if the daemon needs it, and applies docker_socket.h. */
+void helpers_keep_api(struct daemon *d);
+/* Does the same for a request of `swarmbox docker-socket`, and answers it. */
+void helpers_docker_socket(struct daemon *d, uint64_t id, bool is_wanted);
+/* Takes over from the last daemon, before network_start. */
+void helpers_begin(struct daemon *d);
+/* Ends the helpers of a node that no longer exists. */
+void helpers_end_all(struct daemon *d);
+/* Restarts no helper from now on. */
+void helpers_release(struct daemon *d);
+/* At the end of the process: ends what d->stopping.reason does not spare. */
+void helpers_leave(struct daemon *d);
+
+/* ---- stopping.c ---- */
+
+/* Handles SIGTERM and SIGINT; daemon_stop follows, maybe later. */
+void stopping_begin(struct daemon *d, int signal);
 
 /* ---- clients.c ---- */
 
@@ -458,6 +504,8 @@ void lock_inherit(struct daemon *d);
  * process was stopped, or the node has left. 0, or an error with msg. */
 int waiting_outside(struct daemon *d, struct errmsg *msg);
 int waiting_locked(struct daemon *d, struct errmsg *msg);
+/* Returns 1 if the data folder has no node that could start. */
+int waiting_is_outside(struct daemon *d);
 void waiting_request(struct daemon *d, const struct event_request *ev);
 /* Answers the request that started this node, unless it is already answered: the node is ready (why
  * = NULL), or why it cannot start, with an HTTP status. */

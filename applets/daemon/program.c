@@ -75,17 +75,40 @@ void program_done(struct daemon *d)
 	(void)unlink(arena_printf(&d->arena, "%s/starts", d->config->run_dir));
 }
 
+const char *program_installed_path(void)
+{
+	static char self[FILE_PATH_MAX];
+
+	if (getenv(INSTALLED_PATH))
+		return getenv(INSTALLED_PATH);
+	if (!self[0])
+		(void)!readlink("/proc/self/exe", self, sizeof(self) - 1);
+	return self;
+}
+
+int program_is_first_installed(void)
+{
+	const struct version *v = NULL;
+	struct buf binary;
+	int is_first;
+
+	buf_init(&binary, BINARY_MAX);
+	if (file_read(program_installed_path(), BINARY_MAX, &binary, NULL) == 0)
+		v = version_find(buf_slice(&binary));
+	is_first = binary.len && (!v || version_level(v) == LEVEL_FIRST);
+	buf_done(&binary);
+	return is_first;
+}
+
 void program_choose(const struct daemon_config *c, const char *command, char **args,
 		    struct arena *a)
 {
 	const char *stored = arena_printf(a, "%s/swarmbox", c->data_dir), **argv;
-	char self[FILE_PATH_MAX] = "";
 	size_t count = 0;
 
 	if (getenv(INSTALLED_PATH))
 		return;
-	(void)!readlink("/proc/self/exe", self, sizeof(self) - 1);
-	(void)setenv(INSTALLED_PATH, self, 1);
+	(void)setenv(INSTALLED_PATH, program_installed_path(), 1);
 	(void)setenv(INSTALLED_VERSION, version_text, 1);
 	if (access(stored, F_OK) < 0 || !has_installed_version(arena_printf(a, "%s.base", stored)))
 		return;

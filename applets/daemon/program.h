@@ -35,6 +35,10 @@ struct program {
  * is "init", "join", "manager" or "worker"; ended by NULL. */
 void program_choose(const struct daemon_config *c, const char *command, char **args,
 		    struct arena *a);
+/* Returns the path of the installed binary, which may be another than the running binary. */
+const char *program_installed_path(void);
+/* Returns 1 if that binary is of the first release. */
+int program_is_first_installed(void);
 /* Prepares d->program, and logs the failure of the trial that came before this program. */
 void program_init(struct daemon *d);
 /* Notes that this program ends in order, not by a crash. */

@@ -20,10 +20,12 @@
 #include "applets/cli/cli.h"
 #include "applets/daemon/address.h"
 #include "applets/daemon/commands.h"
+#include "applets/daemon/docker_socket.h"
 #include "applets/daemon/engine_socket.h"
 #include "applets/daemon/node_file.h"
 #include "applets/daemon/program.h"
 #include "applets/daemon/recover.h"
+#include "applets/daemon/service_manager.h"
 #include "applets/swarm/swarm.h"
 #include "applets/swarm/web_settings.h"
 #include "base/mem.h"
@@ -35,6 +37,7 @@
 #include "io/api_client.h"
 #include "io/clock.h"
 #include "disk/datadir.h"
+#include "io/host_root.h"
 #include "io/log.h"
 #include "io/sock.h"
 #include "io/spawn.h"
@@ -43,7 +46,6 @@
 enum {
 	READY_MS = 90000,	/* much longer than recovering the largest log, and than the daemon
 				 * waits for other managers */
-	PING_MS = 5000,
 	ANSWER_MS = 20000,	/* for a manager to answer, as docker's join */
 	FIRST_MS = 1500,	/* of these, before join says that it waits */
 	SILENT_MS = 3000,	/* before a start says that it waits */
@@ -240,34 +242,6 @@ static int take_options(const struct option_result *r, struct daemon_config *c, 
 	    FILE_PATH_MAX)
 		err = errmsg_set(msg, ERR_INVALID, "path too long");
 	return err == 0 && host && *host ? take_host(host, c, msg) : err;
-}
-
-/* Sends a request to the program that answers at a socket. Returns the HTTP status, or an error of
- * api_client_exchange. *answer: in a. */
-static int ask_socket(const char *path, struct arena *a, const struct http_request *request,
-		      uint64_t timeout_ms, struct slice *answer, struct errmsg *msg)
-{
-	struct api_client client;
-	struct buf body;
-	struct api_client_exchange x = { .request = request, .timeout_ms = timeout_ms,
-					 .body = &body };
-	int err;
-
-	buf_init(&body, CLIENT_BODY_MAX);
-	api_client_init(&client, arena_printf(a, "unix://%s", path));
-	err = api_client_exchange(&client, &x, msg);
-	api_client_done(&client);
-	*answer = arena_copy(a, buf_slice(&body));
-	buf_done(&body);
-	return err < 0 ? err : x.status;
-}
-
-int daemon_get(const char *path, struct arena *a, const char *target, struct slice *answer,
-	       struct errmsg *msg)
-{
-	const struct http_request request = { .method = SLICE("GET"), .target = slice_of(target) };
-
-	return ask_socket(path, a, &request, PING_MS, answer, msg);
 }
 
 static int check_engine(const struct daemon_config *c, struct arena *a, struct errmsg *msg)
@@ -468,6 +442,8 @@ static void say_welcome(const struct daemon_config *c, struct slice node_id)
 	       "    swarmbox swarm join-token manager\n\n"
 	       "To use the docker command with this swarm, set DOCKER_HOST=unix://%s\n",
 	       SLICE_ARGS(node_id), c->api_path);
+	if (!docker_socket_is_ours(c))
+		puts("For all of Docker's tools at once, run 'swarmbox docker-socket on'.");
 }
 
 /* Asks the daemon what this node is now, and tells the user. */
@@ -555,7 +531,7 @@ static int request_node(const struct daemon_config *c, struct arena *a, struct e
 
 	signal(SIGALRM, tell_silence);
 	alarm(SILENT_MS / 1000);
-	status = ask_socket(c->api_path, a, &request, ANSWER_MS + READY_MS, &answer, msg);
+	status = daemon_ask(c->api_path, a, &request, ANSWER_MS + READY_MS, &answer, msg);
 	alarm(0);
 	if (status < 0 || status / 100 == 2)
 		return status < 0 ? status : 0;
@@ -592,7 +568,7 @@ static int start_new(struct daemon_config *c, const struct start_options *o, con
 {
 	/* A container's process must stay in the foreground, and a restarted container continues
 	 * with its existing node. */
-	int in_container = getenv("SWARMBOX_FOREGROUND") != NULL;
+	int in_container = getenv(HOST_ROOT_IN_IMAGE) != NULL;
 	int is_served = daemon_is_served(c->api_path);
 	const char *name = manager ? "join" : "init";
 	struct errmsg msg = { { 0 } };
@@ -679,7 +655,7 @@ static int request_forced(struct daemon_config *c, const struct start_options *o
 /* Runs `init --force-new-cluster` on an existing node. */
 static int start_forced(struct daemon_config *c, const struct start_options *o, struct arena *a)
 {
-	int stay = o->foreground == OPTION_YES || getenv("SWARMBOX_FOREGROUND");
+	int stay = o->foreground == OPTION_YES || getenv(HOST_ROOT_IN_IMAGE);
 	int is_served = !stay && daemon_is_served(c->api_path);
 	const char *refused = refuse_forced(o);
 	struct errmsg msg = { { 0 } };
@@ -719,6 +695,9 @@ static int start_with(const struct command *command, const struct option_result 
 
 	if (c->core_dumps)
 		daemon_allow_dumps();
+	if ((command == init_commands || command == join_commands) && o->foreground != OPTION_YES &&
+	    !o->data_dir)
+		service_manager_await(c->api_path);
 	if (engine_socket_choose(c, &msg) < 0)
 		return fail_start(name, &msg);
 	take_hostname(&c->node);

@@ -12,6 +12,7 @@ struct unit_capability {
 	const char *name;
 	int number;
 	int is_optional; /* few nodes need it: the code that does says so itself */
+	const char *purpose; /* completes "it is needed for" */
 };
 
 /* Those of tools/units/swarmbox.service; ends with name = NULL. */

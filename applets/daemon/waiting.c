@@ -5,11 +5,9 @@
  *
  * That client gets its answer when the node is ready, or the reason why it cannot start.
  */
-#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <netinet/in.h>
-#include <sys/wait.h>
 #include "applets/daemon/address.h"
 #include "applets/daemon/private.h"
 #include "applets/daemon/recover.h"
@@ -233,13 +231,17 @@ static void end_command(struct daemon *d, struct slice body)
 	d->status = 1;
 }
 
-/* The lb and dns of a node that has left end when their last connection does: the kernel then
- * removes these children by itself. */
-static void forget_children(void)
+/* A service whose folder was restored waits for `init --force-new-cluster`: if it ended, that
+ * command would start a daemon outside the service. */
+int waiting_is_outside(struct daemon *d)
 {
-	signal(SIGCHLD, SIG_IGN);
-	while (waitpid(-1, NULL, WNOHANG) > 0)
-		;
+	const char *folder = d->config->data_dir;
+	struct manager_config node = { 0 };
+	int founder;
+
+	return !node_file_exists(folder) ||
+	       (service_manager_is_parent() &&
+		node_file_load(&d->arena, folder, &node, &founder, NULL) == 0 && node.raft_id == 0);
 }
 
 int waiting_outside(struct daemon *d, struct errmsg *msg)
@@ -254,7 +256,8 @@ int waiting_outside(struct daemon *d, struct errmsg *msg)
 	c->node.node_id = c->node.advertise_addr = "";
 	if (err < 0)
 		return err;
-	forget_children();
+	/* The lb and dns of a node that has left end when their last connection does. */
+	loop_reap_all(&d->loop);
 	if (c->request.len) {
 		first.id = api_server_draw(&d->server);
 		waiting_request(d, &first);
@@ -266,7 +269,6 @@ int waiting_outside(struct daemon *d, struct errmsg *msg)
 	}
 	while (err == 0 && !c->create && !d->ended)
 		err = loop_run(&d->loop, msg);
-	signal(SIGCHLD, SIG_DFL);
 	return err;
 }
 

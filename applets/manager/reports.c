@@ -33,6 +33,7 @@ struct node_news {
 	int left;				/* the node said that it leaves: no grace period
 						 * when its session ends */
 	int is_silent;				/* reports_silent has shortened the deadline */
+	int is_awaited;				/* has got NODE_STOPPED_MORE_MS */
 	int replaced;				/* a newer node runs on its host */
 	uint64_t deadline_ms;			/* without a session: the node counts as down then;
 						 * 0 = no deadline */
@@ -332,7 +333,7 @@ void reports_session_begins(struct reports *t, const char *node_id, uint32_t add
 	n->state = NODE_UNKNOWN;	/* until its next report */
 	n->message = NULL;
 	n->address = address;
-	n->left = n->replaced = 0;
+	n->left = n->replaced = n->is_awaited = 0;
 	set_deadline(t, slice_of(node_id), n, 0);
 }
 
@@ -450,16 +451,23 @@ static void end_root_rotation(struct reports *t, const struct api_context *view,
 }
 
 /* Marks nodes as down whose grace period is over. */
-static void expire_nodes(struct reports *t, uint64_t now_ms)
+static void expire_nodes(struct reports *t, const struct state *s, uint64_t now_ms)
 {
 	struct map_entry *e;
 
 	while ((e = map_first(&t->deadlines))) {
 		struct node_news *n = e->value;
 		struct slice node_id = map_find(&t->nodes, slice_of(e->key.data + 8))->key;
+		const struct node *stored = state_node(s, node_id.data);
 
 		if (n->deadline_ms > now_ms)
 			break;
+		if (stored && stored->description.is_stopped && !n->is_awaited && !n->left &&
+		    !n->replaced) {
+			n->is_awaited = 1;
+			set_deadline(t, node_id, n, now_ms + NODE_STOPPED_MORE_MS);
+			continue;
+		}
 		if (n->is_silent && 2 * t->deadlines.count > t->nodes.count) {
 			set_deadline(t, node_id, n, now_ms + t->grace_ms - NODE_SILENT_GRACE_MS);
 			continue;
@@ -693,7 +701,7 @@ void reports_write(struct reports *t, const struct api_context *view,
 		   const struct manager_config *config, uint64_t now_ms)
 {
 	read_grace(t, view->state);
-	expire_nodes(t, now_ms);
+	expire_nodes(t, view->state, now_ms);
 	look_at_managers(t, view);
 	if (!state_cluster(view->state))
 		write_basics(config, view->state, view->rng, view->arena, view->txn);

@@ -22,6 +22,9 @@ enum {
 	 * manager was, is back long before, and its tasks stay. A longer heartbeat period in the
 	 * swarm's settings extends this time. */
 	NODE_GRACE_MS = 15000,
+	/* So much more for a node that has announced the stop of its daemon: its tasks still work,
+	 * but would be cut off if it counted as down. */
+	NODE_STOPPED_MORE_MS = 105000,
 	/* The same after the host has been silent for CHANNEL_SILENT_MS: if the network had only a
 	 * short fault, the agent connects again within a second. */
 	NODE_SILENT_GRACE_MS = 1300,

@@ -414,6 +414,8 @@ static void saw_exited(struct worker *w, struct worker_task *t, const struct con
 	w->net_check = 1;
 	if (task_has_failed(t))
 		task_to(w, t, PHASE_DEAD);
+	else if (t->is_evicted)
+		task_fail(w, t, FAREWELL_SHUTDOWN_TEXT);
 	else if (t->unhealthy)
 		task_fail(w, t, "task: non-zero exit (%d): dockerexec: unhealthy container",
 			  UNHEALTHY_EXIT);

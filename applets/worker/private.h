@@ -101,6 +101,7 @@ struct worker_task {
 					 * containers) */
 	int again;			/* an event arrived during the inspection: inspect again */
 	int unhealthy;			/* it is being stopped for being unhealthy */
+	int is_evicted;			/* it is being stopped because the host shuts down */
 	int stop_signal;		/* as in struct container */
 	uint64_t signalled_ms;		/* the engine or a user has told it to end; if it still runs
 					 * at this time, it has ignored that. 0: no signal */
@@ -248,6 +249,8 @@ struct worker {
 	/* the manager: */
 	int session_up, synced;
 	uint64_t session, version, generation;
+	int has_said_farewell;		/* farewell.c, as the next */
+	int is_vacating;		/* the node reports that it is down */
 	int settled;			/* the complete first assignment has arrived */
 	int has_early_leader;		/* its assignments are refused */
 	int leaving, left;
@@ -664,4 +667,13 @@ void prune_done(struct worker *w);
 void worker_retry_at(struct worker *w, uint64_t when_ms);
 /* Returns 2^tries x first_ms, at most max_ms, minus a random part of up to a quarter. */
 uint64_t worker_backoff(struct worker *w, unsigned tries, uint64_t first_ms, uint64_t max_ms);
+
+/* ---- farewell.c ---- */
+
+#define FAREWELL_SHUTDOWN_TEXT "its host shuts down"
+
+/* Acts on the program's farewell. */
+void farewell_run(struct worker *w);
+/* Adds the farewell to a report. */
+void farewell_report(const struct worker *w, struct session_report *report);
 #endif

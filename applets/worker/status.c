@@ -17,6 +17,7 @@ static int send_report(struct worker *w, struct session_report *report)
 	if (w->has_early_leader && !w->engine_why.text[0])
 		report->node_message = WORKER_EARLY_LEADER;
 	report->gave_up = w->gave_up;
+	farewell_report(w, report);
 	buf_init(&b, SESSION_REPORT_MAX);
 	json_begin(&writer, &b);
 	model_encode(&writer, &session_report_table, MODEL_STORE, report);
@@ -71,7 +72,7 @@ static void status_of(struct worker *w, const struct worker_task *t, struct sess
 			.err = err, .port_status = { t->ports }, .causes = causes,
 		},
 	};
-	if (t->state == TASK_RUNNING && (t->unhealthy || t->signalled_ms)) {
+	if (t->state == TASK_RUNNING && (t->unhealthy || t->is_evicted || t->signalled_ms)) {
 		out->status.message = SESSION_STOPPING;
 		out->status.causes |= CAUSE_STOPPING;
 	}
@@ -195,6 +196,7 @@ void status_describe(struct worker *w, const struct node_description *d)
 	if (w->config.program) {
 		now.swarmbox_version = w->config.program->version;
 		now.is_on_trial = w->config.program->is_on_trial;
+		now.is_stopped = w->config.program->farewell == FAREWELL_STOPPED;
 		now.installed_level = w->config.program->installed_level;
 		now.unit_lacks = w->config.program->unit_lacks;
 	}

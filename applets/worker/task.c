@@ -114,7 +114,8 @@ int task_desired(const struct worker_task *t)
 
 int task_must_stop(const struct worker_task *t)
 {
-	return t->unhealthy || task_has_failed(t) || task_desired(t) >= TASK_SHUTDOWN;
+	return t->unhealthy || t->is_evicted || task_has_failed(t) ||
+	       task_desired(t) >= TASK_SHUTDOWN;
 }
 
 int64_t task_grace_ns(const struct worker_task *t)

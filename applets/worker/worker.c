@@ -453,6 +453,7 @@ static void stop_worker(struct worker *w)
 /* Makes the calls and sends the reports that an event has made possible. */
 static void continue_work(struct worker *w)
 {
+	farewell_run(w);
 	bridge_pump(w);
 	pulls_pump(w);
 	task_pump(w);
@@ -559,6 +560,11 @@ const struct task *worker_next_running(const struct worker *w, const char *after
 		return t->spec;
 	}
 	return NULL;
+}
+
+int worker_is_settled(const struct worker *w)
+{
+	return w->settled && w->engine == ENGINE_UP && !w->quick && !w->quick_run.first;
 }
 
 const char *worker_engine_dir(const struct worker *w)

@@ -29,12 +29,27 @@ enum {
 	ENGINE_GRACE_LIVE_MS = 300000,
 };
 
+/* Why the daemon is about to end, if the managers must know. */
+enum farewell {
+	FAREWELL_NONE,
+	FAREWELL_STOPPED,	/* the containers and their networks go on: wait for this node */
+	FAREWELL_SHUTDOWN,	/* the host shuts down: replace the tasks now */
+};
+
+/* How far FAREWELL_SHUTDOWN has come. */
+enum vacancy {
+	VACANCY_AWAITED,	/* tasks run, and the managers have not told them to stop */
+	VACANCY_STOPPING,
+	VACANCY_EMPTY,
+};
+
 /* The swarmbox that runs the worker. The driver may change this between two steps. */
 struct worker_program {
 	const char *version;
 	uint32_t level;		/* 0: LEVEL_OWN; the simulator also runs older binaries */
 	int is_changing;	/* it starts, stops for an upgrade, or is on trial */
 	int is_on_trial;
+	enum farewell farewell;
 	uint32_t installed_level;	/* as in struct node_description, like the next */
 	struct strings unit_lacks;
 	struct errmsg failure;	/* of the last EFFECT_UPGRADE, or "" */
@@ -79,6 +94,9 @@ const struct data_plane *worker_plane(const struct worker *w);
 void worker_problems(const struct worker *w, struct buf *lines);
 /* Returns 1 if the engine has described itself. */
 int worker_knows_engine(const struct worker *w);
+/* Returns 1 if the worker has its tasks, and has looked at all their containers. */
+int worker_is_settled(const struct worker *w);
+enum vacancy worker_vacancy(const struct worker *w);
 /* Returns 1 if the swarm may need this node's copy in that folder: `slot` of struct transfer. */
 int worker_keeps_copy(const struct worker *w, const char *slot);
 

@@ -55,7 +55,8 @@ static int look_at(void *arg, const char *name)
 	for (size_t i = 0; i < sizeof(unfinished) / sizeof(unfinished[0]); i++)
 		known |= strcmp(name, unfinished[i]) == 0;
 	/* Present in the root of every ext file system. */
-	if (!known && strcmp(name, "lost+found") != 0)
+	known |= strcmp(name, "lost+found") == 0;
+	if (!known && strcmp(name, DATADIR_DOCKER_SOCKET) != 0)
 		snprintf(l->foreign, sizeof(l->foreign), "%s", name);
 	return 0;
 }

@@ -766,8 +766,12 @@ void api_server_stop(struct api_server *s)
 {
 	s->config.closing = 1;
 	resume_accepting(s);
-	for (int i = 0; i < SERVER_LISTENERS; i++)
-		loop_close(s->loop, &s->listeners[i]);
+	for (int i = 0; i < SERVER_LISTENERS; i++) {
+		int fd = api_server_release(s, i);	/* another process may have it, too */
+
+		if (fd >= 0)
+			close(fd);
+	}
 }
 
 void api_server_flush(struct api_server *s, int timeout_ms)

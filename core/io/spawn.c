@@ -88,6 +88,8 @@ static int become_program(const struct spawn_program *p, pid_t parent, int kept,
 	end_with_parent(parent, p->death_signal);
 	if (p->streams && set_streams(p->streams) < 0)
 		return errno;
+	if (p->root && (chroot(p->root) < 0 || chdir("/") < 0))
+		return errno;
 	if (p->closes_others)
 		close_all_but(kept, kept, false); /* the parent waits meanwhile */
 	if (p->ignored_signal)

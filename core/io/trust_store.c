@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include "io/file.h"
+#include "io/host_root.h"
 
 enum { BUNDLE_MAX = 4 << 20 }; /* Mozilla's list has 220 KB */
 
@@ -51,12 +52,25 @@ static void add_bundle_folders(struct web_trust *trust, struct slice folders)
 	}
 }
 
+/* Does nothing if there are authorities already. */
+static void add_first_bundle(struct web_trust *trust, const char *root)
+{
+	char path[PATH_MAX];
+
+	for (size_t i = 0; i < sizeof(bundles) / sizeof(*bundles) && web_trust_is_empty(trust);
+	     i++) {
+		(void)snprintf(path, sizeof(path), "%s%s", root, bundles[i]);
+		(void)add_bundle(trust, path, NULL); /* the next place may have them */
+	}
+}
+
 static void add_usual_trust(struct web_trust *trust)
 {
-	for (size_t i = 0; i < sizeof(bundles) / sizeof(*bundles) && web_trust_is_empty(trust); i++)
-		(void)add_bundle(trust, bundles[i], NULL); /* the next place may have them */
+	add_first_bundle(trust, "");
 	if (web_trust_is_empty(trust))
 		add_bundle_folders(trust, SLICE(usual_folders));
+	if (*host_root_path())
+		add_first_bundle(trust, host_root_path());
 }
 
 int trust_store_load(struct web_trust *trust, struct errmsg *msg)
@@ -80,5 +94,5 @@ int trust_store_load(struct web_trust *trust, struct errmsg *msg)
 	return errmsg_set(
 		msg, ERR_NOT_FOUND,
 		"no list of trusted authorities on this host: install ca-certificates, or "
-		"name one in $SSL_CERT_FILE; in a container, mount the host's");
+		"name one in $SSL_CERT_FILE; in a container, add -v /:/host:ro");
 }

@@ -104,6 +104,7 @@ static const struct field description_fields[] = {
 	ROW(node_description, transfer_port, "TransferPort", FIELD_U64, OMIT | FIELD_INTERNAL),
 	ROW(node_description, routes, "SwarmboxRoutes", FIELD_STRINGS, SINCE(2) | FIELD_CARRIED),
 	ROW(node_description, level, "SwarmboxLevel", FIELD_U64, SINCE(2) | FIELD_CARRIED),
+	ROW(node_description, is_stopped, "SwarmboxStopped", FIELD_BOOL, SINCE(2) | FIELD_CARRIED),
 	ROW(node_description, is_on_trial, "SwarmboxTrial", FIELD_BOOL, SINCE(2) | FIELD_CARRIED),
 	ROW(node_description, installed_level, "SwarmboxInstalledLevel", FIELD_U64,
 	    SINCE(2) | FIELD_CARRIED),

@@ -42,6 +42,14 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 	[PROBLEM_ENGINE] = { "engine", PROBLEM_WARNING,
 		"its $1",
 		"Start the engine there" },
+	[PROBLEM_HELPER] = { "helper", PROBLEM_WARNING,
+		"its process $1 keeps ending ($2)",
+		"That host's log has the reason: 'journalctl -u swarmbox', or "
+		"/run/swarmbox/swarmbox.log" },
+	[PROBLEM_IMAGE_OPTION] = { "container", PROBLEM_NOTICE,
+		"its container lacks '$1', which is needed for $2",
+		"Remove swarmbox's container, and run it again with that option and the same "
+		"volume" },
 
 	/* The kernel and the firewall */
 	[PROBLEM_IPTABLES] = { "iptables", PROBLEM_WARNING,

@@ -17,6 +17,9 @@
 #include "crypt/seal.h"
 #include "disk/folder.h"
 
+/* A setting of the host, not of its node: a folder with only this file counts as empty. */
+#define DATADIR_DOCKER_SOCKET "docker-socket"
+
 struct datadir {
 	struct folder folder;		/* read */
 	struct folder raft;		/* read */

@@ -22,6 +22,7 @@ struct loop;
 
 struct spawn_program {
 	const char *path; /* NULL: search argv[0] in $PATH */
+	const char *root; /* becomes its root folder, in which `path` is; NULL: ours */
 	const char *const *argv; /* ended by NULL */
 	const char *const *environment; /* ended by NULL; NULL: ours */
 	/* Standard input, output and error: three descriptors, which stay the caller's, or the

@@ -60,6 +60,7 @@ struct node_description {
 	const char *tunnel_key;	/* internal: for encrypted networks (`key` in codec/netmap.h) */
 	uint64_t transfer_port;	/* internal: its cluster port; 0: its version has no transfers */
 	uint64_t level;		/* of its binary, see node_level */
+	int is_stopped;		/* the daemon was stopped; the containers and networks go on */
 	int is_on_trial;	/* that binary may still be replaced by the previous one */
 	uint64_t installed_level;	/* of the installed binary, if lower; else 0 */
 	struct strings unit_lacks;	/* capabilities that the service's unit withholds */

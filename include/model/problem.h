@@ -35,6 +35,8 @@ enum problem_kind {
 
 	/* The daemon, its rights and its processes */
 	PROBLEM_ENGINE,
+	PROBLEM_HELPER,
+	PROBLEM_IMAGE_OPTION,
 
 	/* The kernel and the firewall */
 	PROBLEM_IPTABLES,

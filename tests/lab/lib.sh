@@ -237,7 +237,7 @@ start() { sb "$1" manager --foreground=false; }
 daemon() {
 	x "$1" sh -c 'for p in /proc/[0-9]*; do
 			case $(readlink $p/exe) in */swarmbox*) ;; *) continue ;; esac
-			tr "\0" " " <$p/cmdline | grep -qE " (lb|dns|tunnel) " || echo ${p#/proc/}
+			tr "\0" " " <$p/cmdline | grep -qE " (lb|dns|tunnel|standby) " || echo ${p#/proc/}
 		done'
 }
 

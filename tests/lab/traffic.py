@@ -21,7 +21,7 @@ import threading
 import time
 
 ANSWER_S = 0.005
-PATIENCE_S = 5          # of a client, for each step
+PATIENCE_S = int(os.environ.get("TRAFFIC_PATIENCE_S", 5))       # of a client, for each step
 DNS_AGAIN_S = 1         # when a resolver repeats its question
 CLIENTS = 8             # threads
 

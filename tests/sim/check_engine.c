@@ -86,7 +86,7 @@ void check_stop(struct host *host, const struct container *c)
 	const struct task *t = state_task(&host->sim->checks.shadow, c->task);
 
 	if (c->health == UNHEALTHY || c->disowned || host->sim->clients.leaving || host->to_leave ||
-	    host->removed_index)
+	    host->removed_index || host->program.farewell == FAREWELL_SHUTDOWN)
 		return;
 	if (t && t->meta.created_at <= host->sim->checks.restored_ns)
 		return;		/* the worker may have been told that it is unknown */

@@ -322,6 +322,26 @@ static void disk_fails(struct scenario *s, char *const *args)
 		host->store.disk_fails = 1;
 }
 
+static void announce_farewell(struct scenario *s, const char *name, enum farewell farewell)
+{
+	struct host *host = scenario_host(s, name);
+
+	if (!host)
+		return;
+	host->program.farewell = farewell;
+	host_deliver(host, 0, WORKER, &(struct event){ .kind = EVENT_TIMER });
+}
+
+static void host_announces_stop(struct scenario *s, char *const *args)
+{
+	announce_farewell(s, args[0], FAREWELL_STOPPED);
+}
+
+static void host_announces_shutdown(struct scenario *s, char *const *args)
+{
+	announce_farewell(s, args[0], FAREWELL_SHUTDOWN);
+}
+
 static void engine_stops(struct scenario *s, char *const *args)
 {
 	struct host *host = scenario_host(s, args[0]);
@@ -603,6 +623,8 @@ static const struct {
 	{ "* is restarted", host_is_restarted },
 	{ "* is frozen", host_is_frozen },
 	{ "* continues", host_continues },
+	{ "* announces a stop", host_announces_stop },
+	{ "* announces its shutdown", host_announces_shutdown },
 	{ "* is replaced by a new machine", host_is_replaced },
 	{ "* connects to *", agent_connects_to },
 	{ "* is cut off", host_is_cut_off },

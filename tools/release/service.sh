@@ -52,7 +52,11 @@ service_upgrade() {
 	service_confirm
 }
 
+# Gives Docker its socket back, and ends the processes that outlive the daemon.
 service_disable() {
+	box=${bin:-/usr/bin}/swarmbox
+	SWARMBOX_HOST='' "$box" docker-socket off >/dev/null || true
 	service_do stop || true
+	SWARMBOX_HOST='' "$box" standby end 2>/dev/null || true	# else they notice the missing binary
 	service_at_boot disable del || true
 }

@@ -1,0 +1,177 @@
+/* `swarmbox standby`: the standby's process, and what service files and packages need. */
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+#include "applets/cli/cli.h"
+#include "applets/daemon/commands.h"
+#include "applets/daemon/docker_socket.h"
+#include "applets/daemon/helper_process.h"
+#include "applets/daemon/standby.h"
+#include "io/clock.h"
+
+enum {
+	START_WAIT_MS = 80000, /* less than systemd's limit for a start */
+	END_WAIT_MS = 5000,
+	LOOK_AGAIN_MS = 10,
+	COMMAND_LINE_MAX = 64 << 10,
+	COMMAND_WORDS_MAX = 64,
+};
+
+struct standby_options {
+	const char *data_dir, *run_dir, *engine;
+	struct option_number daemon;
+};
+
+static struct daemon_config *find_standby_places(struct cli *cli)
+{
+	const struct standby_options *o = cli->options;
+	struct daemon_config *c = arena_new(cli->arena, sizeof(*c));
+	bool is_default = strcmp(cli->host, "unix://" DAEMON_RUN_DIR "/docker.sock") == 0;
+
+	standby_set_places(c, o->data_dir, o->run_dir, is_default ? NULL : cli->host);
+	return c;
+}
+
+static int run_standby_process(struct cli *cli)
+{
+	const struct standby_options *o = cli->options;
+	struct daemon_config *c = arena_new(cli->arena, sizeof(*c));
+	socklen_t size = sizeof(int);
+	int listens = 0;
+
+	if (getsockopt(STDIN_FILENO, SOL_SOCKET, SO_ACCEPTCONN, &listens, &size) < 0 || !listens)
+		return cli_fail(cli, "only the daemon starts this process");
+	standby_set_places(c, o->data_dir, o->run_dir, cli->host);
+	if (slice_has_prefix(slice_of(o->engine), "unix://")) {
+		(void)snprintf(c->engine_path, FILE_PATH_MAX, "%s", o->engine + strlen("unix://"));
+		c->engine_origin = ORIGIN_OPTION;
+	}
+	return standby_run(c, (pid_t)o->daemon.value, STDIN_FILENO);
+}
+
+static const char *find_run_dir_value(const struct option_result *r)
+{
+	const struct option *o = manager_commands->options;
+	const char *value = NULL;
+
+	while (strcmp(o->name, "run-dir") != 0)
+		o++;
+	memcpy(&value, (const char *)r->values + o->offset, sizeof(value));
+	return value;
+}
+
+/* Sets the socket that the daemon's options name. Returns false before it runs its program. */
+static bool read_daemon_places(struct cli *cli, pid_t daemon, struct daemon_config *c)
+{
+	char *words[COMMAND_WORDS_MAX + 1] = { NULL };
+	struct option_result r;
+	struct buf line;
+	int count = 0;
+
+	buf_init(&line, COMMAND_LINE_MAX);
+	/* Else it has no words. */
+	(void)file_read(arena_printf(cli->arena, "/proc/%d/cmdline", (int)daemon), COMMAND_LINE_MAX,
+			&line, NULL);
+	for (struct slice rest = buf_slice(&line); rest.len && count < COMMAND_WORDS_MAX;)
+		words[count++] = arena_str(cli->arena, slice_cut(&rest, '\0'));
+	buf_done(&line);
+	if (count < 2 || (strcmp(words[1], "manager") != 0 && strcmp(words[1], "worker") != 0) ||
+	    option_parse(manager_commands, cli->arena, count - 1, words + 1, &r, NULL) < 0)
+		return false;
+	standby_set_places(c, NULL, find_run_dir_value(&r),
+			   r.host ? r.host : cli->env(cli, "SWARMBOX_HOST"));
+	return true;
+}
+
+static int wait_for_daemon(struct cli *cli)
+{
+	struct daemon_config *c = find_standby_places(cli);
+	uint64_t end_ms = clock_now_ms() + START_WAIT_MS;
+	struct errmsg ignored = { "" };
+	struct slice answer;
+	uint64_t daemon = 0;
+
+	/* systemd names the service's process; without it, the options count. */
+	(void)slice_to_u64(slice_of(cli->env(cli, "MAINPID")), INT32_MAX, &daemon);
+	for (bool is_known = !daemon; clock_now_ms() < end_ms; (void)poll(NULL, 0, LOOK_AGAIN_MS)) {
+		if (daemon && kill((pid_t)daemon, 0) < 0)
+			return cli_fail(cli, "the daemon has ended: see its log");
+		is_known = is_known || read_daemon_places(cli, (pid_t)daemon, c);
+		if (daemon_is_served(c->api_path) &&
+		    daemon_get(c->api_path, cli->arena, "/v1/log/level", &answer, &ignored) > 0)
+			return 0;
+	}
+	return cli_fail(cli, "no daemon answers at %s after %d s: see its log", c->api_path,
+			START_WAIT_MS / 1000);
+}
+
+static bool has_running_helper(const struct daemon_config *c)
+{
+	for (int i = 0; i < HELPER_APPLETS; i++) {
+		if (helper_process_find(c->run_dir, helper_process_applets[i]))
+			return true;
+	}
+	return helper_process_find(c->run_dir, "standby") != 0;
+}
+
+static int end_all_helpers(struct cli *cli)
+{
+	struct daemon_config *c = find_standby_places(cli);
+	uint64_t end_ms = clock_now_ms() + END_WAIT_MS;
+
+	if (geteuid() != 0 && access(c->run_dir, W_OK) < 0)
+		return cli_fail(cli, "this needs root, as the daemon does");
+	if (daemon_is_served(c->api_path))
+		return cli_fail(cli, "the daemon runs, and would start them again: stop it first");
+	helper_process_end(c->run_dir, "standby");
+	for (int i = 0; i < HELPER_APPLETS; i++)
+		helper_process_end(c->run_dir, helper_process_applets[i]);
+	while (has_running_helper(c) && clock_now_ms() < end_ms)
+		(void)poll(NULL, 0, LOOK_AGAIN_MS);
+	docker_socket_give_back(c);
+	standby_unlink(c->api_path);
+	return has_running_helper(c) ? cli_fail(cli, "a process does not end: see 'ps ax'") : 0;
+}
+
+#define STANDBY_OPTION(member, ...) \
+	{ .offset = offsetof(struct standby_options, member), __VA_ARGS__ }
+#define STANDBY_RUN_DIR \
+	STANDBY_OPTION(run_dir, .name = "run-dir", .kind = OPTION_STRING, .placeholder = "DIR", \
+		       .default_text = DAEMON_RUN_DIR, .help = "The daemon's runtime folder")
+
+static const struct option standby_place_options[] = { STANDBY_RUN_DIR, { .name = NULL } };
+static const struct option standby_run_options[] = {
+	STANDBY_OPTION(daemon, .name = "daemon", .kind = OPTION_COUNT, .placeholder = "PID",
+		       .help = "The daemon's process"),
+	STANDBY_OPTION(data_dir, .name = "data-dir", .kind = OPTION_STRING, .placeholder = "DIR",
+		       .default_text = DAEMON_DATA_DIR, .help = "The daemon's data folder"),
+	STANDBY_OPTION(engine, .name = "engine", .kind = OPTION_STRING, .placeholder = "ADDRESS",
+		       .help = "The daemon's own --engine"),
+	STANDBY_RUN_DIR,
+	{ .name = NULL },
+};
+
+const struct command standby_commands[] = {
+	{ .name = "end",
+	  .summary = "End dns, the tunnel and the standby of a stopped daemon",
+	  .arguments = "",
+	  .options = standby_place_options,
+	  .size = sizeof(struct standby_options),
+	  .run = end_all_helpers },
+	{ .name = "run",
+	  .summary = "Keep the API's socket open (the daemon starts it)",
+	  .arguments = "",
+	  .options = standby_run_options,
+	  .size = sizeof(struct standby_options),
+	  .run = run_standby_process },
+	{ .name = "wait",
+	  .summary = "Wait until a daemon that has just been started answers",
+	  .arguments = "",
+	  .options = standby_place_options,
+	  .size = sizeof(struct standby_options),
+	  .run = wait_for_daemon },
+	{ .name = NULL },
+};
