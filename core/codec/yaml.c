@@ -74,15 +74,21 @@ static int fail_depth(struct parse *p)
 
 /* Reports a syntax error. libyaml's reader gives a byte offset, its other parts a line and
  * column. */
-/* Names a character in a line's indentation that looks like a space. line: from 0. */
+/* Names a character that looks like a space, in a line (from 0) or the line before it. */
 static const char *name_odd_indent(struct slice text, size_t line)
 {
+	struct slice before = { NULL, 0 };
+
 	for (size_t i = 0; i < line && text.len; i++)
-		(void)slice_cut(&text, '\n');	/* an earlier line */
+		before = slice_cut(&text, '\n');
 	while (slice_has_prefix(text, " "))
 		text = slice_skip(text, 1);
-	return slice_has_prefix(text, "\t") ? ": indent with spaces, not with a tab" :
-	       slice_has_prefix(text, "\xc2\xa0") ? ": indent with spaces, not with U+00A0" : "";
+	if (slice_has_prefix(text, "\t"))
+		return ": indent with spaces, not with a tab";
+	text.len = slice_find(text, '\n');
+	return (text.len && memmem(text.data, text.len, "\xc2\xa0", 2)) ||
+	       (before.len && memmem(before.data, before.len, "\xc2\xa0", 2)) ?
+		": this line or the one before has a no-break space (U+00A0)" : "";
 }
 
 static int fail_syntax(struct parse *p, struct slice text)
