@@ -42,7 +42,7 @@ void clients_request(void *context, uint64_t id, const struct http_head *head, s
 	struct event ev = { .kind = EVENT_REQUEST };
 	struct buf target;
 
-	if (local_request(d, id, head, body) || engine_calls_ask(d, id, head))
+	if (local_request(d, id, head, body) || engine_calls_ask(d, id, head, body))
 		return;
 	buf_init(&target, 4 * HTTP_HEAD_MAX);
 	ev.request = (struct event_request){
@@ -85,7 +85,7 @@ void daemon_answer(struct daemon *d, const struct effect_reply *x)
 				    .headers = x->headers, .body = x->body, .more = x->more };
 
 	if (x->status == REPLY_BY_ENGINE)
-		api_server_pass(&d->server, x->to.id);
+		engine_calls_pass(d, x->to.id);
 	else if (x->status == API_START_ALONE)
 		waiting_alone(d, x);
 	else if (x->status == API_SWARM_EVENTS || x->status == API_ALL_EVENTS)

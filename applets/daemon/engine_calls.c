@@ -1,11 +1,13 @@
 /*
  * Calls to the engine: those of the worker, and those for requests that manager and engine answer
  * together (api_adds_engine). For these the engine is asked first, and the manager gets its answer
- * as the body of the request. Implements private.h.
+ * as the body of the request. The answers that mention networks are translated (docker/netview.h).
+ * Implements private.h.
  */
 #include "applets/daemon/private.h"
 #include "applets/manager/api/api.h"
 #include "base/mem.h"
+#include "docker/netview.h"
 #include "io/log.h"
 
 enum {
@@ -15,11 +17,20 @@ enum {
 	LIST_MAX = 8 << 20,	/* some thousand networks or containers */
 };
 
+/* What becomes of the engine's answer. */
+enum question_use {
+	USE_AS_BODY,	/* of the request to the manager */
+	USE_AS_FACT,	/* in the target of that request (netview_with_fact) */
+	USE_AS_ANSWER,	/* for the client */
+};
+
 struct engine_question {
 	struct engine_question *next;
 	uint64_t id;		/* of the request */
 	struct arena arena;
-	struct slice method, target;	/* of the request; in the arena */
+	enum question_use use;
+	struct slice method, target, type, body;	/* of the request; in the arena */
+	struct slice asked;	/* the engine's target; likewise */
 };
 
 static struct engine_question **find_engine_question(struct daemon *d, uint64_t id)
@@ -45,27 +56,61 @@ static void free_question(struct engine_question *q)
 	mem_free(q);
 }
 
+struct netview engine_calls_view(const struct daemon *d, struct arena *a, int with_aliases)
+{
+	return d->began ? worker_netview(d->worker, a, loop_now_ms(&d->loop), with_aliases) :
+			  (struct netview){ .arena = a };
+}
+
+/* Without an answer, the engine gets the request itself: its answer may be too long for us. */
+static void answer_from_engine(struct daemon *d, struct engine_question *q, int status,
+			       struct slice body)
+{
+	const struct netview view = engine_calls_view(d, &q->arena, 1);
+	struct http_reply reply = { .status = status, .content_type = SLICE("application/json") };
+
+	if (!status) {
+		api_server_pass(&d->server, q->id);
+		return;
+	}
+	reply.body = netview_answer(&view, q->target, body, &reply.status);
+	api_server_reply(&d->server, q->id, &reply);
+}
+
 /* The engine's part of an answer: the manager's turn. */
+static void continue_with_manager(struct daemon *d, struct engine_question *q, int status,
+				  struct slice body)
+{
+	const struct netview view = engine_calls_view(d, &q->arena, 0);
+	struct event ev = { .kind = EVENT_REQUEST };
+
+	ev.request = (struct event_request){ .id = q->id, .method = q->method,
+					     .target = q->target, .type = q->type,
+					     .body = q->body };
+	if (q->use == USE_AS_FACT)
+		ev.request.target = netview_with_fact(&view, q->target, q->asked, body);
+	else if (!status || body.len > LIST_MAX)
+		log_printf(LOG_WARNING, "the answer to %.*s lacks the engine's part: %s",
+			   SLICE_ARGS(q->target),
+			   status ? "it is too long" : "the engine does not answer");
+	else if (netview_kind(q->method, q->target) == NETVIEW_CONTAINERS)
+		ev.request.body = netview_answer(&view, q->target, body, &status);
+	else
+		ev.request.body = body;
+	daemon_request(d, &ev);
+}
+
 static void on_question_reply(void *context, uint64_t id, int status, struct slice body,
 			      const char *why)
 {
 	struct daemon *d = context;
 	struct engine_question **at = find_engine_question(d, id), *q;
-	struct event ev = { .kind = EVENT_REQUEST };
 
 	(void)why;
 	if (!*at)
 		return;
 	q = unlink_question(at);
-	ev.request = (struct event_request){ .id = q->id, .method = q->method,
-					     .target = q->target };
-	if (status && body.len <= LIST_MAX)
-		ev.request.body = body;
-	else
-		log_printf(LOG_WARNING, "the answer to %.*s lacks the engine's part: %s",
-			   SLICE_ARGS(q->target),
-			   status ? "it is too long" : "the engine does not answer");
-	daemon_request(d, &ev);
+	(q->use == USE_AS_ANSWER ? answer_from_engine : continue_with_manager)(d, q, status, body);
 	free_question(q);
 }
 
@@ -137,36 +182,108 @@ static uint32_t count_questions(const struct daemon *d)
 	return count;
 }
 
-int engine_calls_ask(struct daemon *d, uint64_t id, const struct http_head *head)
+static struct engine_question *new_question(uint64_t id, const struct http_head *head)
 {
-	int changes = !slice_is(head->method, "GET");
-	struct engine_client_request call = { .id = id, .method = head->method,
-					      .timeout_ms = ASK_MS };
-	struct engine_question *q;
-	struct arena a;
+	struct engine_question *q = mem_new(sizeof(*q));
 
-	arena_init(&a);
-	if (d->dir.locked || (changes && !d->manager) ||
-	    !api_adds_engine(&a, head->method, head->target, &call.target)) {
-		arena_done(&a);
-		return 0;
-	}
-	if (count_questions(d) == QUESTIONS_MAX) {
-		arena_done(&a);
-		daemon_refuse(d, id, 503, "too many requests wait for the engine: try again");
-		return 1;
-	}
-	if (changes || slice_has_prefix(call.target, "/containers/"))
-		call.timeout_ms = NEEDED_MS;
-	q = mem_new(sizeof(*q));
 	q->id = id;
-	q->arena = a;
+	arena_init(&q->arena);
 	q->target = arena_copy(&q->arena, head->target);
 	q->method = arena_copy(&q->arena, head->method);
+	q->type = arena_copy(&q->arena, http_head_find(head, "Content-Type"));
+	return q;
+}
+
+/* Takes over q. */
+static void send_question(struct daemon *d, struct engine_question *q, uint64_t timeout_ms)
+{
+	if (count_questions(d) == QUESTIONS_MAX) {
+		daemon_refuse(d, q->id, 503, "too many requests wait for the engine: try again");
+		free_question(q);
+		return;
+	}
 	q->next = d->questions;
 	d->questions = q;
-	engine_client_call(&d->questions_engine, &call);
+	engine_client_call(&d->questions_engine, &(struct engine_client_request){
+		.id = q->id, .method = q->use == USE_AS_BODY ? q->method : SLICE("GET"),
+		.target = q->asked, .timeout_ms = timeout_ms });
+}
+
+/* Sets q->asked. Returns 0 if the request needs no question. */
+static int find_question_for(struct daemon *d, struct engine_question *q, struct slice body)
+{
+	enum netview_kind kind = netview_kind(q->method, q->target);
+	struct netview view = { .arena = &q->arena };
+
+	if (kind != NETVIEW_NONE || slice_is(q->method, "DELETE"))
+		view = engine_calls_view(d, &q->arena, 0);
+	/* Only a manager has a part in these answers. */
+	if (!d->manager && (!slice_is(q->method, "GET") || kind == NETVIEW_NETWORK ||
+			    kind == NETVIEW_NETWORKS))
+		return 0;
+	if (api_adds_engine(&q->arena, q->method, q->target, &q->asked)) {
+		if (kind == NETVIEW_NETWORK || kind == NETVIEW_CONTAINERS)
+			q->asked = netview_target(&view, q->asked);
+		return !d->dir.locked || slice_has_prefix(q->asked, "/info");
+	}
+	q->use = USE_AS_FACT;
+	q->asked = netview_question(&view, q->method, q->target, body);
+	if (q->asked.len)
+		q->body = arena_copy(&q->arena, body);
+	return q->asked.len > 0;
+}
+
+int engine_calls_ask(struct daemon *d, uint64_t id, const struct http_head *head,
+		     struct slice body)
+{
+	struct engine_question *q;
+	int is_needed;
+
+	if (slice_has_prefix(head->target, "/v1/kv/"))	/* the most frequent requests */
+		return 0;
+	if (netview_kind(head->method, head->target) != NETVIEW_NONE &&
+	    manager_serves(head->method, head->target) == 0) {
+		engine_calls_pass(d, id);
+		return 1;
+	}
+	q = new_question(id, head);
+	if (!find_question_for(d, q, body)) {
+		free_question(q);
+		return 0;
+	}
+	is_needed = q->use == USE_AS_BODY && (!slice_is(q->method, "GET") ||
+					      slice_has_prefix(q->asked, "/containers/"));
+	send_question(d, q, is_needed ? NEEDED_MS : ASK_MS);
 	return 1;
+}
+
+void engine_calls_pass(struct daemon *d, uint64_t id)
+{
+	enum netview_kind kind = NETVIEW_NONE;
+	struct engine_question *q;
+	struct http_head head;
+	struct netview view;
+	struct buf target;
+
+	if (d->began && api_server_head(&d->server, id, &head) == 0)
+		kind = netview_kind(head.method, head.target);
+	if (kind == NETVIEW_EVENTS) {
+		event_merge_open(d, &(struct effect_reply){ .to.id = id,
+							    .status = API_ALL_EVENTS });
+		return;
+	}
+	if (kind == NETVIEW_NONE || count_questions(d) == QUESTIONS_MAX) {
+		api_server_pass(&d->server, id);
+		return;
+	}
+	q = new_question(id, &head);
+	q->use = USE_AS_ANSWER;
+	view = engine_calls_view(d, &q->arena, 0);
+	buf_init(&target, HTTP_SERVE_HIJACK_MAX);
+	(void)api_server_engine_target(&d->server, id, &target);	/* it has a head */
+	q->asked = netview_target(&view, arena_copy(&q->arena, buf_slice(&target)));
+	buf_done(&target);
+	send_question(d, q, 0);
 }
 
 void engine_calls_gone(struct daemon *d, uint64_t id)

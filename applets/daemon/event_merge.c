@@ -6,9 +6,11 @@
  * that the client is gone, which frees the stream.
  */
 #include "applets/daemon/private.h"
+#include <string.h>
 #include "applets/manager/api/api.h"
 #include "base/mem.h"
 #include "docker/docker.h"
+#include "docker/netview.h"
 
 enum {
 	REFUSAL_MS = 20,	/* the answer waits so long for an error of the engine, */
@@ -20,10 +22,32 @@ struct event_stream {
 	uint64_t id;		/* of the request, and of the call to the engine */
 	int has_engine;		/* then the engine's stream decides when this stream ends */
 	int has_begun;		/* the client has the answer's head */
+	const char *type;	/* of the answer: one of event_types */
 	struct lines lines;	/* from the engine */
 	struct buf held;	/* lines from the manager */
 	struct loop_timer timer;
 };
+
+#define SEQUENCE_TYPE "application/json-seq"	/* RFC 7464: each event begins with 0x1e */
+
+/* Returns the type that the client prefers. All others are lines of JSON. */
+static const char *accepted_event_type(const struct http_head *head)
+{
+	static const char *const event_types[] = { "application/jsonl", "application/x-ndjson",
+						   SEQUENCE_TYPE };
+	const char *best = "application/json";
+	int64_t best_weight = 0;
+
+	for (size_t i = 0; i < sizeof(event_types) / sizeof(*event_types); i++) {
+		int64_t weight = http_head_accepts(head, event_types[i]);
+
+		if (weight <= best_weight)
+			continue;
+		best = event_types[i];
+		best_weight = weight;
+	}
+	return best;
+}
 
 /* Returns the time of the first event; 0 if it has none. */
 static int64_t first_event_ns(struct slice lines)
@@ -44,18 +68,25 @@ static void send_event_lines(struct event_stream *s, struct buf lines)
 {
 	struct daemon *d = s->daemon;
 	uint64_t id = s->id;
+	int is_sequence = slice_is(slice_of(s->type), SEQUENCE_TYPE);
+	struct buf record;
 
 	if (!s->has_begun) {
 		s->has_begun = 1;
 		api_server_reply(&d->server, id, &(struct http_reply){
-			.status = 200, .content_type = SLICE("application/json"), .more = 1 });
+			.status = 200, .content_type = slice_of(s->type), .more = 1 });
 	}
+	buf_init(&record, SERVER_OUT_MAX);
 	for (struct slice rest = buf_slice(&lines); rest.len;) {
 		struct slice line = slice_cut(&rest, '\n');
 
 		line.len += rest.data != NULL;
-		api_server_piece(&d->server, id, line, 1);
+		buf_reset(&record);
+		buf_add(&record, "\x1e", is_sequence != 0);
+		buf_add_slice(&record, line);
+		api_server_piece(&d->server, id, buf_slice(&record), 1);
 	}
+	buf_done(&record);
 	buf_done(&lines);
 }
 
@@ -66,6 +97,21 @@ static void send_held_events(struct loop_timer *t)
 
 	buf_init(&s->held, SERVER_OUT_MAX);
 	send_event_lines(s, lines);
+}
+
+static void add_engine_event(const struct daemon *d, struct slice line, struct buf *out)
+{
+	struct netview view;
+	struct arena a;
+
+	arena_init(&a);
+	if (memmem(line.data, line.len, "\"network\"", strlen("\"network\""))) {
+		view = engine_calls_view(d, &a, 0);
+		line = netview_event(&view, line);
+	}
+	buf_add_slice(out, line);
+	buf_add_char(out, '\n');
+	arena_done(&a);
 }
 
 static void on_engine_events(void *context, uint64_t id, struct slice piece)
@@ -84,8 +130,7 @@ static void on_engine_events(void *context, uint64_t id, struct slice piece)
 			buf_add(&out, s->held.data, n);
 			buf_consume(&s->held, n);
 		}
-		buf_add_slice(&out, line);
-		buf_add_char(&out, '\n');
+		add_engine_event(d, line, &out);
 	}
 	send_event_lines(s, out);
 }
@@ -141,13 +186,20 @@ void event_merge_end(struct daemon *d)
 void event_merge_open(struct daemon *d, const struct effect_reply *x)
 {
 	struct event_stream *s;
+	struct http_head head;
+	struct netview view;
 	struct buf target;
+	struct arena a;
 
-	buf_init(&target, HTTP_SERVE_HIJACK_MAX);
-	if (api_server_engine_target(&d->server, x->to.id, &target) < 0)
+	if (api_server_head(&d->server, x->to.id, &head) < 0)
 		return;
+	arena_init(&a);
+	view = engine_calls_view(d, &a, 0);
+	buf_init(&target, HTTP_SERVE_HIJACK_MAX);
+	(void)api_server_engine_target(&d->server, x->to.id, &target);	/* it has a head */
 	s = mem_new(sizeof(*s));
 	*s = (struct event_stream){ d, x->to.id, x->status == API_ALL_EVENTS,
+				    .type = accepted_event_type(&head),
 				    .timer = { .call = send_held_events, .context = s } };
 	lines_init(&s->lines);
 	buf_init(&s->held, SERVER_OUT_MAX);
@@ -157,8 +209,10 @@ void event_merge_open(struct daemon *d, const struct effect_reply *x)
 		       loop_now_ms(&d->loop) + (s->held.len ? PAST_MS : REFUSAL_MS));
 	if (s->has_engine)
 		engine_client_call(&d->events_engine, &(struct engine_client_request){
-			s->id, SLICE("GET"), buf_slice(&target), .pieces = 1 });
+			s->id, SLICE("GET"), netview_target(&view, buf_slice(&target)),
+			.pieces = 1 });
 	buf_done(&target);
+	arena_done(&a);
 }
 
 int event_merge_take(struct daemon *d, const struct effect_reply_chunk *x)

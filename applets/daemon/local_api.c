@@ -7,6 +7,7 @@
 #include "applets/daemon/private.h"
 #include "applets/manager/api/api.h"
 #include "codec/json.h"
+#include "docker/netview.h"
 #include "io/log.h"
 
 enum { TEXT_MAX = 2 * LOG_RECENT_MAX };
@@ -146,7 +147,9 @@ int local_serves(struct slice method, struct slice target)
 {
 	if (find_route(method, target) || worker_serves(method, target))
 		return 1;
-	return manager_serves(method, target);
+	int serves = manager_serves(method, target);
+
+	return serves ? serves : netview_kind(method, target) != NETVIEW_NONE;
 }
 
 int local_request(struct daemon *d, uint64_t id, const struct http_head *head, struct slice body)

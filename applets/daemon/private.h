@@ -369,7 +369,12 @@ void engine_calls_end(struct daemon *d);
 void engine_calls_start(struct daemon *d, const struct effect_engine_call *x);
 /* Takes a request that manager and engine answer together: asks the engine, then gives the request
  * to the manager. 0: it is no such request. */
-int engine_calls_ask(struct daemon *d, uint64_t id, const struct http_head *head);
+int engine_calls_ask(struct daemon *d, uint64_t id, const struct http_head *head,
+		     struct slice body);
+/* Lets the engine answer a request that has been received. */
+void engine_calls_pass(struct daemon *d, uint64_t id);
+/* Returns this node's networks, until the worker's next step; without a worker, no networks. */
+struct netview engine_calls_view(const struct daemon *d, struct arena *a, int with_aliases);
 /* The client of a request left. */
 void engine_calls_gone(struct daemon *d, uint64_t id);
 

@@ -13,6 +13,7 @@
 #include <sys/xattr.h>
 #include <unistd.h>
 #include "applets/daemon/dns_settings.h"
+#include "applets/daemon/resolver_line.h"
 #include "codec/resolv_conf.h"
 #include "base/mem.h"
 #include "applets/spec/keyring.h"
@@ -152,6 +153,10 @@ void task_files_resolver(const char *run_dir, const struct effect_resolver *x)
 	struct buf text;
 	int fd;
 
+	if (x->how != RESOLVER_REPLACE) {
+		resolver_line_change(x);
+		return;
+	}
 	buf_init(&text, RESOLV_CONF_MAX);
 	dns_settings_complete(run_dir, x->text, &text);
 	snprintf(path, sizeof(path), "%.*s", SLICE_ARGS(x->path));

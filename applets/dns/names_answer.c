@@ -345,7 +345,8 @@ static int stays_inside(const struct names *n, const struct names_asker *asker,
 {
 	struct view v;
 
-	if (!is_short_name(w->name, w->len, type))
+	if (!is_short_name(w->name, w->len, type) ||
+	    (view_first(&v, n, asker) && v.host && (v.host->flags & NETMAP_OWN_SHORT_NAMES)))
 		return 0;
 	if (!n->forwards_short_names || is_label(w->name, "invalid"))
 		return 1;

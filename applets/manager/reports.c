@@ -162,6 +162,10 @@ static void note_status(struct reports *t, const char *node_id, const struct ses
 	n->node_id = arena_str(&n->arena, slice_of(node_id));
 	n->status = model_copy(&n->arena, &task_status_table, &in->status);
 	n->status->causes = causes_to_store(in->status.causes, level);
+	if (n->status->container_status && level < ATTACHED_LEVEL) {
+		n->status->container_status->mac = 0;
+		n->status->container_status->has_other_dns = 0;
+	}
 	status_free(map_set(&t->statuses, slice_of(in->task_id), n));
 }
 

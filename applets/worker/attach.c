@@ -22,6 +22,7 @@ enum {
 	ATTACH_MS = 20000,	/* as docker's */
 	WAITING_MAX = 512,	/* docker compose creates all its containers at once */
 	RELAYED_MAX = 32 << 10,	/* REPLY_BY_ENGINE cannot pass a much longer body on */
+	API_CONNECT_MAC = 154,	/* older engines ignore the MacAddress in a request to connect */
 	SHORT_ID_LEN = 12,	/* as "docker network ls" prints ids */
 };
 
@@ -48,6 +49,7 @@ struct attach_request {
 	struct list later;		/* from container_split_request, not yet connected */
 	const char *created;		/* the container's id, while it gets these networks */
 	struct event_engine_reply answer;	/* for the client */
+	struct strings warnings;	/* for that answer */
 };
 
 /* ---- the client ---- */
@@ -233,20 +235,25 @@ void attach_take(struct worker *w, const struct event_request *ev)
 
 /* ---- the managers ---- */
 
+/* Returns the client's settings for the network with this index, or NULL. */
+static const struct json *asked_endpoint(const struct attach_request *r, uint32_t i)
+{
+	return r->container ? json_get(r->body, "EndpointConfig") :
+	       json_get(json_get(json_get(r->body, "NetworkingConfig"), "EndpointsConfig"),
+			r->named.items[i]);
+}
+
 /* Asks the managers for addresses. */
 static void ask_addresses(struct worker *w, struct attach_request *r)
 {
 	struct arena *a = &w->fx->arena;
 	struct task *tasks = arena_array(a, r->named.count, sizeof(*tasks));
 	struct list attach = { tasks, r->named.count };
-	const struct json *ends = json_get(json_get(r->body, "NetworkingConfig"),
-					   "EndpointsConfig");
 	char id[ID_LEN + 1];
 
 	for (uint32_t i = 0; i < r->named.count; i++) {
 		struct network_target *target = arena_new(a, sizeof(*target));
-		const struct json *end = r->container ? json_get(r->body, "EndpointConfig") :
-					 json_get(ends, r->named.items[i]);
+		const struct json *end = asked_endpoint(r, i);
 
 		if (r->tasks.count == i) {
 			id_new(&w->rng, id);
@@ -288,6 +295,42 @@ static void ask_attach(struct worker *w, struct attach_request *r, struct docker
 	r->call = call_start(w, CALL_ATTACH, r, &request, 0);
 }
 
+static int has_one_mac(const struct worker *w)
+{
+	return !w->versions.is_podman && w->versions.highest < API_MANY_NETWORKS;
+}
+
+/* Returns the MAC address that the client wants and can have in that network, or 0. */
+static uint64_t granted_mac(struct worker *w, struct attach_request *r, uint32_t i,
+			    const char *address)
+{
+	const struct json *mode = json_get(json_get(r->body, "HostConfig"), "NetworkMode");
+	int is_first = slice_is(json_string(mode), r->named.items[i]);
+	struct slice text = json_string(json_get(asked_endpoint(r, i), "MacAddress"));
+	char derived[CONTAINER_MAC_TEXT] = "";
+	const char *why;
+
+	if (!text.len && is_first)
+		text = json_string(json_get(r->body, "MacAddress"));
+	(void)container_mac_text(address, derived);	/* else no text is equal to it */
+	if (!text.len || slice_is_nocase(text, derived))
+		return 0;
+	if (!container_mac_is_free(container_mac_parse(text), address))
+		why = "it is not valid, or belongs to another address or a node";
+	else if (!attached_is_known(w))
+		why = "it needs the swarm's level 2";
+	else if (r->container ? !w->versions.is_podman && w->versions.highest < API_CONNECT_MAC :
+				has_one_mac(w) && !is_first)
+		why = "this engine sets it only when it creates a container in its first network";
+	else
+		return container_mac_parse(text);
+	why = arena_printf(&r->arena, "MacAddress %.*s has no effect in network %s: %s",
+			   SLICE_SHOWN(text), r->named.items[i], why);
+	effects_log(w->fx, LOG_WARNING, "%s", why);
+	r->warnings = strings_with(&r->arena, &r->warnings, why);
+	return 0;
+}
+
 /* Passes the request on when every network has an address and exists in the engine. */
 static void pass_attach(struct worker *w, struct attach_request *r)
 {
@@ -303,9 +346,15 @@ static void pass_attach(struct worker *w, struct attach_request *r)
 			return;
 		items[i] = *LIST_AT(&t->spec->networks_attachments, struct network_attachment, 0);
 	}
+	for (uint32_t i = 0; i < r->tasks.count; i++) {
+		items[i].asked = asked_endpoint(r, i);
+		items[i].mac = granted_mac(w, r, i, items[i].addresses.items[0]);
+		task_get(w, slice_of(r->tasks.items[i]))->mac = items[i].mac;
+	}
 	r->passed = 1;
 	request = r->container ? container_connect_request(a, r->container, items) :
-		  container_attach_request(a, r->query, r->body, &attachments, &r->named);
+		  container_attach_request(a, r->query, r->body, &attachments, &r->named,
+					   has_one_mac(w));
 	if (r->splits) {
 		r->later = container_split_request(&r->arena, &request);
 		request.body = arena_copy(a, request.body);
@@ -400,13 +449,38 @@ static void saw_attached_name(struct worker *w, struct attach_request *r,
 	r->name = arena_str(&r->arena, slice_of(c.name + (*c.name == '/')));
 }
 
+/* Returns the engine's answer with our warnings. */
+static struct slice answer_with_warnings(struct attach_request *r, struct slice body)
+{
+	const struct json *root = NULL;
+	struct json_writer writer;
+	struct buf text;
+
+	(void)json_parse(&r->arena, body, &root, NULL);	/* connecting has no answer */
+	buf_init(&text, DOCKER_BODY_MAX);
+	json_begin(&writer, &text);
+	docker_open_copy(&writer, root, (const char *const[]){ "Warnings", NULL });
+	json_write_key(&writer, "Warnings");
+	json_open_array(&writer);
+	for (const struct json *e = json_first(json_get(root, "Warnings")); e; e = json_next(e))
+		json_write_node(&writer, e);
+	for (uint32_t i = 0; i < r->warnings.count; i++)
+		json_write_str(&writer, r->warnings.items[i]);
+	json_close_array(&writer);
+	json_close_object(&writer);
+	body = arena_copy(&r->arena, buf_slice(&text));
+	buf_done(&text);
+	return body;
+}
+
 static void finish_attach(struct worker *w, struct attach_request *r,
 			const struct event_engine_reply *ev)
 {
 	const char *id = r->container ? r->container :
 			 container_created_id(&w->fx->arena, ev->body);
 
-	attach_answer(w, r->client, ev->status, ev->body);
+	attach_answer(w, r->client, ev->status, ev->status < 300 && r->warnings.count ?
+		      answer_with_warnings(r, ev->body) : ev->body);
 	if (ev->status >= 300 || !id || strlen(id) > WORKER_ID_MAX) {
 		refuse_attach(w, r, 0, NULL);
 		return;
@@ -485,6 +559,7 @@ void attach_event(struct worker *w, const struct docker_event *event)
 
 void attach_end(struct worker *w, struct worker_task *t)
 {
+	attached_left(w, t);
 	t->container[0] = '\0';
 	t->running = 0;
 	w->net_check = 1;

@@ -194,6 +194,7 @@ static void bridge_arrived(struct worker *w, struct task_bridge *n, const char *
 
 static void bridge_gone(struct worker *w, struct task_bridge *n)
 {
+	shown_networks_gone(w, n);
 	map_remove(&w->networks, slice_of(n->id));
 	bridge_free(n);
 }

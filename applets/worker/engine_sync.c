@@ -26,11 +26,32 @@ void engine_sync_probe(struct worker *w)
 	ask_engine(w, ENGINE_VERSION, docker_version_request(&w->fx->arena));
 }
 
+/* Podman has neither labels nor plug-ins that change while it runs. */
+static void ask_description(struct worker *w)
+{
+	struct docker_request request = docker_info_request(&w->fx->arena);
+
+	if (w->versions.is_podman || w->now_ms < w->info_ms || call_find(w, w->info_call))
+		return;
+	w->info_ms = w->now_ms + ENGINE_INFO_MS;
+	w->info_call = call_start(w, CALL_INFO, NULL, &request, 0);
+}
+
+void engine_sync_info(struct worker *w, const struct event_engine_reply *ev)
+{
+	struct node_description d;
+
+	if (ev->status == 200 &&
+	    docker_info_parse(&w->fx->arena, ev->body, w->config.hostname, &d, NULL) == 0)
+		status_describe(w, &d);
+}
+
 void engine_sync_check(struct worker *w)
 {
 	struct docker_request request = docker_check_request(&w->fx->arena, &w->versions);
 
 	w->engine_check_ms = w->now_ms + ENGINE_CHECK_MS;
+	ask_description(w);
 	if (w->now_ms - w->engine_heard_ms < ENGINE_CHECK_MS || call_find(w, w->check_call))
 		return;
 	request.timeout_ms = ENGINE_HUNG_MS;
@@ -274,6 +295,7 @@ static void engine_up(struct worker *w)
 {
 	w->engine = ENGINE_UP;
 	w->engine_up_ms = w->now_ms;
+	w->info_ms = w->now_ms + ENGINE_INFO_MS;
 	w->engine_check_ms = w->now_ms + ENGINE_CHECK_MS;
 	kernel_check_firewall(w);
 	duties_doubt(w);

@@ -342,6 +342,10 @@ static void create_reply(struct worker *w, struct worker_task *t,
 		task_fail(w, t, "the engine returned no container id");
 		return;
 	}
+	for (const struct json *e = container_warnings(&w->fx->arena, ev->body); e;
+	     e = json_next(e))
+		effects_log(w->fx, LOG_WARNING, "task %s: the engine warns: %.*s",
+			    name_in_log(w, t), SLICE_ARGS(json_string(e)));
 	t->attached = networks_at_create(w, t);
 	task_to(w, t, PHASE_CONNECT);
 }
@@ -438,6 +442,7 @@ static void saw_attached(struct worker *w, struct worker_task *t, const struct c
 
 	while (i < c->networks.count && strcmp(c->networks.items[i], n->network.spec.name) != 0)
 		i++;
+	attached_saw(w, t, c, i);
 	if (i == c->networks.count || (*c->addresses.items[i] &&
 				       !slice_is(address, c->addresses.items[i]))) {
 		attach_end(w, t);

@@ -29,9 +29,10 @@ enum {
 	WORKER_MEASURES_MAX = 8,
 	WORKER_CALLS_ALL = WORKER_CALLS_MAX + WORKER_SLOW_MAX + WORKER_LOGS_MAX +
 			   2 * WORKER_COMMANDS_MAX + PULLS_MAX + 1 +
-			   WORKER_ATTACHES_MAX + WORKER_MEASURES_MAX + 5,
+			   WORKER_ATTACHES_MAX + WORKER_MEASURES_MAX + 6,
 	WORKER_TASKS_MAX = 20000,	/* on one node, including tasks being removed */
 	WORKER_NETWORKS_MAX = 4096,
+	WORKER_GONE_MAX = 16,		/* networks that are removed before their events arrive */
 	WORKER_ID_MAX = 64,		/* length of a container's id in hex; a task's id has 25
 					 * characters */
 	WORKER_LOG_PIECE = 32 * 1024,	/* bytes of log in one message */
@@ -137,7 +138,11 @@ struct worker_task {
 	uint64_t err_causes;		/* enum cause; 0 stands for CAUSE_OTHER */
 	int64_t timestamp;
 	int64_t pid, exit_code;
-	struct arena seen;		/* owns ports */
+	uint64_t mac;			/* as in struct container_status, like the next */
+	int has_other_dns;
+	struct arena seen;		/* owns ports, and the next two */
+	/* Of a user's container that was created without this network's dns; else NULL: */
+	const char *resolv_path, *gateway;
 	struct list ports;		/* struct port_config */
 };
 
@@ -165,6 +170,11 @@ struct task_bridge {
 	unsigned tries;
 };
 
+struct gone_bridge {
+	char id[WORKER_ID_MAX + 1], name[WORKER_ID_MAX + 2];
+	uint64_t shown_until_ms;
+};
+
 struct log_stream {
 	uint64_t id;			/* the manager's id of the stream */
 	uint64_t call;
@@ -174,7 +184,7 @@ struct log_stream {
 
 enum call_kind {
 	CALL_NONE, CALL_ENGINE, CALL_EVENTS, CALL_TASK, CALL_NETWORK, CALL_LOG, CALL_USAGE,
-	CALL_ATTACH, CALL_COMMAND, CALL_PRUNE, CALL_PULL, CALL_STOCK,
+	CALL_ATTACH, CALL_COMMAND, CALL_PRUNE, CALL_PULL, CALL_STOCK, CALL_INFO,
 	CALL_ARCHIVE,	/* not to the engine: the connection of an archive's job */
 };
 
@@ -229,6 +239,7 @@ struct worker {
 	uint64_t engine_heard_ms;	/* when it last sent something */
 	uint64_t engine_check_ms;	/* when to check whether it still answers */
 	uint64_t check_call;		/* the call for that check, or 0 */
+	uint64_t info_ms, info_call;	/* when to ask for its description again; that call */
 	uint64_t silent_ms;		/* when the current or last period of silence began; 0: it
 					 * was never silent */
 	int gave_up;			/* silent for too long: report that other nodes should run
@@ -286,6 +297,8 @@ struct worker {
 	uint64_t rebuild_ms;		/* when to look for removed bridges; 0: not needed */
 	/* tasks, networks and their data: */
 	struct map tasks, networks;
+	struct gone_bridge gone[WORKER_GONE_MAX];	/* the last networks that were removed */
+	unsigned gone_count;
 	struct map payloads;		/* id -> data of a secret or config */
 	int payloads_check;		/* a payload may have lost its last living task */
 	struct map logs;		/* by id, 8 bytes big-endian */
@@ -346,6 +359,8 @@ void call_cancel_all(struct worker *w);
 void engine_sync_probe(struct worker *w);
 /* Checks whether a quiet engine still answers. */
 void engine_sync_check(struct worker *w);
+/* Handles the answer to CALL_INFO: the engine may have new plug-ins or labels. */
+void engine_sync_info(struct worker *w, const struct event_engine_reply *ev);
 void engine_sync_reply(struct worker *w, const struct event_engine_reply *ev);
 /* Reports that the engine answers again, once all containers have been inspected: it may have ended
  * them, and other nodes must not connect to them in between. */
@@ -441,6 +456,22 @@ int attach_is_wanted(const struct worker *w, const char *task_id);
  * again. */
 void attach_end(struct worker *w, struct worker_task *t);
 void attach_done(struct worker *w);
+
+/* ---- attached.c: a user's container that is in a network of the swarm ---- */
+
+/* Notes what the managers must know about the container: its MAC address, and whether it asks other
+ * DNS servers, too. index: of the task's network in c; or the number of c's networks. */
+void attached_saw(struct worker *w, struct worker_task *t, const struct container *c,
+		  uint32_t index);
+/* Takes dns out of the resolv.conf of a container that has left the network. */
+void attached_left(struct worker *w, struct worker_task *t);
+/* Returns 1 if the managers store these facts, and pass them on to all nodes. */
+int attached_is_known(const struct worker *w);
+
+/* ---- shown_networks.c: the swarm's networks in the engine's answers ---- */
+
+/* Keeps the name of a network that is being forgotten, for its last events. */
+void shown_networks_gone(struct worker *w, const struct task_bridge *n);
 
 /* ---- status.c: reports to the manager ---- */
 

@@ -113,6 +113,7 @@ void resolver_replace(struct worker *w, const struct worker_task *t)
 		slice_of(arena_printf(&w->fx->arena, "%s/containers/%s/resolv.conf", w->engine_dir,
 				      t->container)),
 		slice_of(text_for_server(w, t->spec, n->gateway)),
+		RESOLVER_REPLACE,
 	};
 }
 

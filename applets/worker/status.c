@@ -79,7 +79,8 @@ static void status_of(struct worker *w, const struct worker_task *t, struct sess
 	if (t->container[0] || t->exit_code) {
 		struct container_status *c = arena_new(a, sizeof(*c));
 
-		*c = (struct container_status){ t->container, t->pid, t->exit_code };
+		*c = (struct container_status){ t->container, t->pid, t->exit_code, t->mac,
+						t->has_other_dns };
 		out->status.container_status = c;
 	}
 }

@@ -331,6 +331,10 @@ static void engine_reply(struct worker *w, const struct event_engine_reply *ev)
 		commands_reply(w, c.owner, ev);
 		return;
 	}
+	if (c.kind == CALL_INFO) {	/* a plug-in may delay it, while the engine works */
+		engine_sync_info(w, ev);
+		return;
+	}
 	if (ev->status == 0 && is_stuck_container(&c, ev)) {
 		effects_log(w->fx, LOG_WARNING, "container %.12s hangs: asking the engine again",
 			    ((struct worker_task *)c.owner)->container);
@@ -376,6 +380,7 @@ static void engine_reply(struct worker *w, const struct event_engine_reply *ev)
 	case CALL_PULL: pulls_reply(w, c.owner, ev); break;
 	case CALL_STOCK: stock_reply(w, ev); break;
 	case CALL_ARCHIVE:
+	case CALL_INFO:
 	case CALL_NONE:
 		break;
 	}

@@ -17,6 +17,9 @@ enum {
 	 * not answer within ENGINE_HUNG_MS, it counts as silent: a hung engine keeps its
 	 * connections open. */
 	ENGINE_CHECK_MS = 5000,
+	/* Between two descriptions of the engine. No event announces a plug-in that is only a
+	 * socket. */
+	ENGINE_INFO_MS = 20000,
 	ENGINE_HUNG_MS = 10000,
 	/* A silent engine may only be slow. It keeps working on abandoned requests, so repeating
 	 * them slows it further. A request waits as long as the silence has lasted, up to this. */
@@ -76,6 +79,7 @@ struct worker_config {
 };
 
 struct data_plane;
+struct netview;
 struct worker;
 
 /* Creates a worker, which the caller frees with worker_free. seed: for jitter. */
@@ -86,6 +90,10 @@ void worker_free(struct worker *w);
  * process; or NULL. Borrowed until the next step. */
 const struct task *worker_next_running(const struct worker *w, const char *after,
 				       const char **container, int64_t *pid);
+/* Returns the node's networks for docker/netview.h. The lists are in a; their texts are borrowed
+ * likewise. */
+struct netview worker_netview(const struct worker *w, struct arena *a, uint64_t now_ms,
+			      int with_aliases);
 /* Returns the folder of the engine's data; "" if it is not known yet. Borrowed likewise. */
 const char *worker_engine_dir(const struct worker *w);
 /* Returns the netmap and the kernel's interfaces. Borrowed likewise. */

@@ -144,6 +144,8 @@ static void build_tasks(const struct netmap *map, const struct netmap_service *s
 			json_put_bool(w, "closed", 1);
 		if (task->flags)
 			json_put_u64(w, "dns", task->flags);
+		if (task->mac)
+			json_put_u64(w, "mac", task->mac);
 		put_name_list(w, "names", task->names, task->name_count);
 		json_close_object(w);
 	}
@@ -454,6 +456,7 @@ static int parse_task(struct parse *p, const struct json *node, struct netmap_ta
 	if (parse_node_of(p, node, &task->node) < 0)
 		return fail_port(p, ERR_INVALID, "a task's node is not in the list of nodes");
 	task->closed = (uint8_t)json_is_true(json_get(node, "closed"));
+	(void)json_to_u64(json_get(node, "mac"), &task->mac);	/* it is optional */
 	return parse_names(p, json_get(node, "names"), &task->names, &task->name_count);
 }
 

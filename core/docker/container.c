@@ -7,8 +7,6 @@
 #include "codec/json.h"
 #include "codec/netmap.h"
 
-enum { CREATE_TIMEOUT_MS = 120000 };
-
 /* Shared by all parts of the request; err is the first error. */
 struct create {
 	struct arena *a;
@@ -436,34 +434,14 @@ static void put_host_config(struct create *c)
 	json_close_object(c->w);
 }
 
-void container_mac(uint32_t address, uint8_t mac[6])
-{
-	mac[0] = 0x02;
-	mac[1] = 0x42;
-	for (int i = 0; i < 4; i++)
-		mac[2 + i] = (uint8_t)(address >> (24 - 8 * i));
-}
-
-int container_mac_text(const char *address_text, char mac[CONTAINER_MAC_TEXT])
-{
-	struct slice rest = slice_of(address_text);
-	uint32_t address;
-	uint8_t m[6];
-
-	if (ipv4_parse(slice_cut(&rest, '/'), &address) < 0)
-		return ERR_INVALID;
-	container_mac(address, m);
-	snprintf(mac, CONTAINER_MAC_TEXT, "%02x:%02x:%02x:%02x:%02x:%02x", m[0], m[1], m[2], m[3],
-		 m[4], m[5]);
-	return 0;
-}
-
-/* Engines before 28 make the same one from the address, and ignore this. */
-static void put_mac(struct create *c, const char *address)
+/* Engines before 28 derive the same one from the address. */
+static void put_mac(struct create *c, const struct network_attachment *n)
 {
 	char mac[CONTAINER_MAC_TEXT];
 
-	if (container_mac_text(address, mac) == 0)
+	if (n->mac)
+		container_mac_format(n->mac, mac);
+	if (n->mac || container_mac_text(n->addresses.items[0], mac) == 0)
 		json_put_str(c->w, "MacAddress", mac);
 }
 
@@ -478,6 +456,14 @@ static void put_hidden_names(struct create *c, const struct strings *names)
 	for (uint32_t i = 0; i < names->count; i++)
 		json_write_str(c->w, arena_printf(c->a, "_swarmbox:%s", names->items[i]));
 	json_close_array(c->w);
+}
+
+static void copy_asked(struct create *c, const struct json *asked, const char *key)
+{
+	if (!json_get(asked, key))
+		return;
+	json_write_key(c->w, key);
+	json_write_node(c->w, json_get(asked, key));
 }
 
 /* Writes the address that the manager chose, without its prefix length. dns resolves the aliases:
@@ -495,9 +481,13 @@ static void put_endpoint(struct create *c, const struct network_attachment *n)
 			rest = slice_of(n->addresses.items[1]);
 			json_put_slice(c->w, "IPv6Address", slice_cut(&rest, '/'));
 		}
+		copy_asked(c, json_get(n->asked, "IPAMConfig"), "LinkLocalIPs");
 		json_close_object(c->w);
-		put_mac(c, n->addresses.items[0]);
+		put_mac(c, n);
 	}
+	copy_asked(c, n->asked, "Links");
+	copy_asked(c, n->asked, "DriverOpts");
+	copy_asked(c, n->asked, "GwPriority");
 	if (n->driver_opts.count)
 		put_container_labels(c, "DriverOpts", &n->driver_opts);
 	put_hidden_names(c, &n->hidden);
@@ -576,7 +566,7 @@ int container_create_request(struct arena *a, const struct task *t,
 	if (!c.err && b.failed)
 		c.err = errmsg_set(msg, ERR_LIMIT, "the container's settings exceed %d bytes",
 				   DOCKER_BODY_MAX);
-	*out = docker_request(a, "POST", CREATE_TIMEOUT_MS, "/containers/create?name=%s",
+	*out = docker_request(a, "POST", CONTAINER_CREATE_MS, "/containers/create?name=%s",
 			      docker_escape(a, c.values.task_name));
 	out->body = arena_copy(a, buf_slice(&b));
 	buf_done(&b);
@@ -587,7 +577,7 @@ static struct docker_request build_connect(struct arena *a, const char *containe
 					   const struct network_attachment *attachment,
 					   int with_aliases)
 {
-	struct docker_request r = docker_request(a, "POST", CREATE_TIMEOUT_MS,
+	struct docker_request r = docker_request(a, "POST", CONTAINER_CREATE_MS,
 		"/networks/%s/connect", docker_escape(a, attachment->network.spec.name));
 	struct json_writer w;
 	struct buf b;
@@ -617,20 +607,9 @@ struct docker_request container_reconnect_request(struct arena *a, const char *c
 	return build_connect(a, container, attachment, 1);
 }
 
-static void copy_members(struct create *c, const struct json *object, const struct strings *without)
-{
-	for (const struct json *m = json_first(object); m; m = json_next(m)) {
-		if (strings_have(without, arena_str(c->a, json_key(m))))
-			continue;
-		json_write_key_slice(c->w, json_key(m));
-		json_write_node(c->w, m);
-	}
-}
-
 static void put_attached_host(struct create *c, const struct json *host,
 			      const struct strings *named)
 {
-	static const char *changed[] = { "NetworkMode", "Dns" };
 	const struct list *nets = &c->task->networks_attachments;
 	const char *mode = json_text(c->a, host, "NetworkMode");
 	struct strings own = { 0 };
@@ -642,8 +621,7 @@ static void put_attached_host(struct create *c, const struct json *host,
 	for (const struct json *s = json_first(json_get(host, "Dns")); s; s = json_next(s))
 		own = strings_with(c->a, &own, arena_str(c->a, json_string(s)));
 	json_write_key(c->w, "HostConfig");
-	json_open_object(c->w);
-	copy_members(c, host, &(struct strings){ changed, 2 });
+	docker_open_copy(c->w, host, (const char *const[]){ "NetworkMode", "Dns", NULL });
 	json_put_str(c->w, "NetworkMode", mode);
 	put_dns_servers(c, &own);
 	json_close_object(c->w);
@@ -652,98 +630,39 @@ static void put_attached_host(struct create *c, const struct json *host,
 struct docker_request container_attach_request(struct arena *a, struct slice query,
 					       const struct json *body,
 					       const struct list *attachments,
-					       const struct strings *named)
+					       const struct strings *named, int has_one_mac)
 {
-	static const char *changed[] = { "HostConfig", "NetworkingConfig" };
+	const char *mode = json_text(a, json_get(body, "HostConfig"), "NetworkMode");
+	const char *changed[] = { "HostConfig", "NetworkingConfig",
+				  strings_have(named, mode) ? "MacAddress" : NULL, NULL };
 	const struct task t = { .networks_attachments = *attachments };
-	struct docker_request r = docker_request(a, "POST", CREATE_TIMEOUT_MS,
+	struct docker_request r = docker_request(a, "POST", CONTAINER_CREATE_MS,
 						 "/containers/create?%.*s", SLICE_ARGS(query));
 	struct json_writer w;
 	struct buf b;
 	struct create c = { .a = a, .w = &w, .task = &t };
+	const char **ours = arena_array(a, named->count + 1, sizeof(*ours));
 
+	for (uint32_t i = 0; i < named->count; i++)
+		ours[i] = named->items[i];
 	buf_init(&b, DOCKER_BODY_MAX);
 	json_begin(&w, &b);
-	json_open_object(&w);
-	copy_members(&c, body, &(struct strings){ changed, 2 });
+	docker_open_copy(&w, body, changed);
+	for (uint32_t i = 0; has_one_mac && i < named->count; i++) {
+		if (strcmp(mode, named->items[i]) == 0)
+			put_mac(&c, LIST_AT(attachments, struct network_attachment, i));
+	}
 	put_attached_host(&c, json_get(body, "HostConfig"), named);
 	json_write_key(&w, "NetworkingConfig");
 	json_open_object(&w);
 	json_write_key(&w, "EndpointsConfig");
-	json_open_object(&w);
-	copy_members(&c, json_get(json_get(body, "NetworkingConfig"), "EndpointsConfig"), named);
+	docker_open_copy(&w, json_get(json_get(body, "NetworkingConfig"), "EndpointsConfig"),
+			 ours);
 	put_endpoints(&c);
 	json_close_object(&w);
 	json_close_object(&w);
 	json_close_object(&w);
 	r.body = arena_copy(a, buf_slice(&b));
 	buf_done(&b);
-	return r;
-}
-
-struct list container_split_request(struct arena *a, struct docker_request *create)
-{
-	static const char *changed[] = { "NetworkingConfig" };
-	const struct json *body = NULL, *ends, *kept, **others;
-	uint32_t count = 0;
-	struct json_writer w;
-	struct buf b;
-
-	(void)json_parse(a, create->body, &body, NULL);	/* else it has no networks */
-	ends = json_get(json_get(body, "NetworkingConfig"), "EndpointsConfig");
-	if (json_count(ends) < 2)
-		return (struct list){ NULL, 0 };
-	kept = json_get(ends, json_text(a, json_get(body, "HostConfig"), "NetworkMode"));
-	kept = kept ? kept : json_first(ends);
-	others = arena_array(a, json_count(ends), sizeof(*others));
-	for (const struct json *e = json_first(ends); e; e = json_next(e)) {
-		if (e != kept)
-			others[count++] = e;
-	}
-	buf_init(&b, DOCKER_BODY_MAX);
-	json_begin(&w, &b);
-	json_open_object(&w);
-	copy_members(&(struct create){ .a = a, .w = &w }, body, &(struct strings){ changed, 1 });
-	json_write_key(&w, "NetworkingConfig");
-	json_open_object(&w);
-	json_write_key(&w, "EndpointsConfig");
-	json_open_object(&w);
-	json_write_key_slice(&w, json_key(kept));
-	json_write_node(&w, kept);
-	for (int i = 0; i < 3; i++)
-		json_close_object(&w);
-	create->body = arena_copy(a, buf_slice(&b));
-	buf_done(&b);
-	return (struct list){ others, count };
-}
-
-struct docker_request container_endpoint_request(struct arena *a, const char *container,
-						 const struct json *endpoint)
-{
-	struct docker_request r = docker_request(a, "POST", CREATE_TIMEOUT_MS,
-		"/networks/%s/connect", docker_escape(a, arena_str(a, json_key(endpoint))));
-	struct json_writer w;
-	struct buf b;
-
-	buf_init(&b, DOCKER_BODY_MAX);
-	json_begin(&w, &b);
-	json_open_object(&w);
-	json_put_str(&w, "Container", container);
-	json_write_key(&w, "EndpointConfig");
-	json_write_node(&w, endpoint);
-	json_close_object(&w);
-	r.body = arena_copy(a, buf_slice(&b));
-	buf_done(&b);
-	return r;
-}
-
-struct docker_request container_disconnect_request(struct arena *a, const char *container,
-						   const char *network)
-{
-	struct docker_request r = docker_request(a, "POST", CREATE_TIMEOUT_MS,
-						 "/networks/%s/disconnect",
-						 docker_escape(a, network));
-
-	r.body = slice_of(arena_printf(a, "{\"Container\":\"%s\",\"Force\":true}", container));
 	return r;
 }

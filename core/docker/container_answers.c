@@ -147,6 +147,7 @@ int container_parse(struct arena *a, struct slice body, struct container *out,
 		.name = arena_str(a, json_string(json_get(root, "Name"))),
 	};
 	read_networks(a, json_get(net, "Networks"), out);
+	out->resolv_path = json_text(a, root, "ResolvConfPath");
 	host = json_get(root, "HostConfig");
 	if (host)
 		out->first_dns = arena_str(a, json_string(json_first(json_get(host, "Dns"))));
@@ -192,4 +193,11 @@ const char *container_created_id(struct arena *a, struct slice body)
 int container_was_connected(int status, const char *error)
 {
 	return status == 403 && strstr(error, "already exists") != NULL;
+}
+
+const struct json *container_warnings(struct arena *a, struct slice body)
+{
+	const struct json *root;
+
+	return json_parse(a, body, &root, NULL) < 0 ? NULL : json_first(json_get(root, "Warnings"));
 }

@@ -96,3 +96,68 @@ struct docker_request container_logs_request(struct arena *a, const char *contai
 			      logs->details ? "&details=1" : "",
 			      *since ? "&since=" : "", since);
 }
+
+struct list container_split_request(struct arena *a, struct docker_request *create)
+{
+	const struct json *body = NULL, *ends, *kept, **others;
+	uint32_t count = 0;
+	struct json_writer w;
+	struct buf b;
+
+	(void)json_parse(a, create->body, &body, NULL);	/* else it has no networks */
+	ends = json_get(json_get(body, "NetworkingConfig"), "EndpointsConfig");
+	if (json_count(ends) < 2)
+		return (struct list){ NULL, 0 };
+	kept = json_get(ends, json_text(a, json_get(body, "HostConfig"), "NetworkMode"));
+	kept = kept ? kept : json_first(ends);
+	others = arena_array(a, json_count(ends), sizeof(*others));
+	for (const struct json *e = json_first(ends); e; e = json_next(e)) {
+		if (e != kept)
+			others[count++] = e;
+	}
+	buf_init(&b, DOCKER_BODY_MAX);
+	json_begin(&w, &b);
+	docker_open_copy(&w, body, (const char *const[]){ "NetworkingConfig", NULL });
+	json_write_key(&w, "NetworkingConfig");
+	json_open_object(&w);
+	json_write_key(&w, "EndpointsConfig");
+	json_open_object(&w);
+	json_write_key_slice(&w, json_key(kept));
+	json_write_node(&w, kept);
+	for (int i = 0; i < 3; i++)
+		json_close_object(&w);
+	create->body = arena_copy(a, buf_slice(&b));
+	buf_done(&b);
+	return (struct list){ others, count };
+}
+
+struct docker_request container_endpoint_request(struct arena *a, const char *container,
+						 const struct json *endpoint)
+{
+	struct docker_request r = docker_request(a, "POST", CONTAINER_CREATE_MS,
+		"/networks/%s/connect", docker_escape(a, arena_str(a, json_key(endpoint))));
+	struct json_writer w;
+	struct buf b;
+
+	buf_init(&b, DOCKER_BODY_MAX);
+	json_begin(&w, &b);
+	json_open_object(&w);
+	json_put_str(&w, "Container", container);
+	json_write_key(&w, "EndpointConfig");
+	json_write_node(&w, endpoint);
+	json_close_object(&w);
+	r.body = arena_copy(a, buf_slice(&b));
+	buf_done(&b);
+	return r;
+}
+
+struct docker_request container_disconnect_request(struct arena *a, const char *container,
+						   const char *network)
+{
+	struct docker_request r = docker_request(a, "POST", CONTAINER_CREATE_MS,
+						 "/networks/%s/disconnect",
+						 docker_escape(a, network));
+
+	r.body = slice_of(arena_printf(a, "{\"Container\":\"%s\",\"Force\":true}", container));
+	return r;
+}

@@ -64,6 +64,21 @@ const char *docker_error(struct arena *a, int status, struct slice body)
 	return line;
 }
 
+void docker_open_copy(struct json_writer *w, const struct json *object, const char *const *without)
+{
+	json_open_object(w);
+	for (const struct json *m = json_first(object); m; m = json_next(m)) {
+		const char *const *key = without;
+
+		while (*key && !slice_is(json_key(m), *key))
+			key++;
+		if (*key)
+			continue;
+		json_write_key_slice(w, json_key(m));
+		json_write_node(w, m);
+	}
+}
+
 struct docker_request docker_version_request(struct arena *a)
 {
 	return docker_request(a, "GET", INFO_TIMEOUT_MS, "/version");

@@ -160,6 +160,26 @@ struct slice http_head_find(const struct http_head *head, const char *name)
 	return (struct slice){ NULL, 0 };
 }
 
+int64_t http_head_accepts(const struct http_head *head, const char *type)
+{
+	for (unsigned i = 0; i < head->header_count; i++) {
+		struct slice rest = head->headers[i].value;
+
+		while (rest.len && slice_is_nocase(head->headers[i].name, "Accept")) {
+			struct slice weight = slice_cut(&rest, ',');
+			int64_t thousandths = 1000;
+
+			if (!slice_is_nocase(slice_trim(slice_cut(&weight, ';')), type))
+				continue;
+			weight = slice_trim(weight);
+			if (slice_has_prefix(weight, "q="))	/* a wrong one counts as absent */
+				(void)slice_to_fixed(slice_after(weight, "q="), 3, &thousandths);
+			return thousandths;
+		}
+	}
+	return 0;
+}
+
 /* Accepts the same length twice (RFC 9112 6.3 rule 5), but refuses a list. */
 static int read_length(struct slice value, struct http_head *head)
 {

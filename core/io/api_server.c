@@ -178,14 +178,21 @@ static void write_engine_target(const struct api_server *s, struct slice target,
 		buf_add_slice(out, target);
 }
 
-int api_server_engine_target(const struct api_server *s, uint64_t id, struct buf *out)
+int api_server_head(const struct api_server *s, uint64_t id, struct http_head *head)
 {
 	const struct server_connection *c = map_get(&s->requests, map_id_key(&id));
+
+	if (c)
+		http_serve_head(&c->http, head);
+	return c ? 0 : ERR_NOT_FOUND;
+}
+
+int api_server_engine_target(const struct api_server *s, uint64_t id, struct buf *out)
+{
 	struct http_head head;
 
-	if (!c)
+	if (api_server_head(s, id, &head) < 0)
 		return ERR_NOT_FOUND;
-	http_serve_head(&c->http, &head);
 	write_engine_target(s, head.target, out);
 	return 0;
 }

@@ -295,7 +295,7 @@ static const struct field ipam_fields[] = {
 	ROW_TABLE(ipam, config, "Config", FIELD_LIST, OMIT, &ipam_config_table),
 	{ 0 },
 };
-static const struct table ipam_table = {
+const struct table ipam_table = {
 	"IPAM", sizeof(struct ipam), TABLE_NO_EXTRA, ipam_fields,
 };
 

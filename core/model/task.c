@@ -13,6 +13,9 @@ static const struct field container_status_fields[] = {
 	ROW(container_status, container_id, "ContainerID", FIELD_STRING, OMIT),
 	ROW(container_status, pid, "PID", FIELD_I64, 0),
 	ROW(container_status, exit_code, "ExitCode", FIELD_I64, 0),
+	ROW(container_status, mac, "MAC", FIELD_U64, SINCE(ATTACHED_LEVEL) | FIELD_INTERNAL),
+	ROW(container_status, has_other_dns, "OtherDNS", FIELD_BOOL,
+	    SINCE(ATTACHED_LEVEL) | FIELD_INTERNAL),
 	{ 0 },
 };
 static const struct table container_status_table = {

@@ -543,6 +543,8 @@ struct effect_task_files {
  * because the container has it mounted. */
 struct effect_resolver {
 	struct slice path, text;
+	/* To add or remove, `text` is the address of a DNS server that comes before the others. */
+	enum resolver_change { RESOLVER_REPLACE, RESOLVER_ADD, RESOLVER_REMOVE } how;
 };
 
 struct effect_publish {		/* answered by EVENT_PUBLISHED */

@@ -66,6 +66,7 @@ struct netmap_port {
 enum netmap_task_flag {
 	NETMAP_STARTING = 1,	/* it is closed only because it is not healthy yet */
 	NETMAP_OWN_SERVERS = 2,	/* its container has further DNS servers, for outside names */
+	NETMAP_OWN_SHORT_NAMES = 4,	/* those also know names without a dot: other containers */
 };
 
 /* A task or a standalone container in one network. It is listed as soon as it has an address, so
@@ -79,6 +80,7 @@ struct netmap_task {
 	uint8_t closed;		/* no new connections, because it is not healthy yet or will be
 				 * stopped soon: names and the virtual IP leave it out */
 	uint8_t flags;		/* enum netmap_task_flag */
+	uint64_t mac;		/* 48 bits; 0: derived from the address (docker/container.h) */
 	const char **names;	/* names of this task alone: its container's name, its hostname */
 	uint32_t name_count;
 };

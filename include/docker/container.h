@@ -5,6 +5,8 @@
 #include "docker/template.h"
 #include "model/session.h"
 
+enum { CONTAINER_CREATE_MS = 120000 };	/* for the answer to a request that creates or connects */
+
 /*
  * Builds POST /containers/create for a task with a container_spec. Fills in the templates in
  * environment, hostname and mounts. Contains all network attachments of the task: engines before
@@ -23,6 +25,15 @@ void container_mac(uint32_t address, uint8_t mac[6]);
 enum { CONTAINER_MAC_TEXT = 18 };	/* with its NUL */
 /* Does the same with texts; a prefix length may follow the address. 0, or ERR_INVALID. */
 int container_mac_text(const char *address, char mac[CONTAINER_MAC_TEXT]);
+/* The following have a MAC address as a number of 48 bits. */
+uint64_t container_mac_derived(uint32_t address);
+void container_mac_bytes(uint64_t number, uint8_t mac[6]);
+void container_mac_format(uint64_t number, char mac[CONTAINER_MAC_TEXT]);
+/* Parses "02:11:11:11:11:11". Returns 0 for another text. */
+uint64_t container_mac_parse(struct slice text);
+/* Returns 1 if a container with that address ("10.0.1.3/24") can have this MAC address in place of
+ * the derived one: it is for one interface, and no node or address of the subnet has it. */
+int container_mac_is_free(uint64_t number, const char *address);
 /* Returns 1 if the error of a request to connect says that the container is connected already. */
 int container_was_connected(int status, const char *error);
 /* Connects a created container to one more network, with the address that the manager chose. */
@@ -35,12 +46,13 @@ struct docker_request container_reconnect_request(struct arena *a, const char *c
 /*
  * Builds a client's request to create a container, so that the container gets the addresses that
  * the managers chose. query: of the client's target; body: of its request. attachments: struct
- * network_attachment; named: how the request names each of these networks.
+ * network_attachment; named: how the request names each of these networks. has_one_mac: the engine
+ * knows only the MacAddress of a container, for the network of its NetworkMode.
  */
 struct docker_request container_attach_request(struct arena *a, struct slice query,
 					       const struct json *body,
 					       const struct list *attachments,
-					       const struct strings *named);
+					       const struct strings *named, int has_one_mac);
 /* For engines before API_MANY_NETWORKS: leaves one network in a request to create a container.
  * Returns the members of EndpointsConfig that it has removed (const struct json *). */
 struct list container_split_request(struct arena *a, struct docker_request *create);
@@ -95,6 +107,7 @@ struct container {
 	struct strings networks;	/* names of its networks, */
 	struct strings addresses;	/* and its address in each; "" = not known */
 	struct strings macs;		/* likewise, its MAC address in each */
+	const char *resolv_path;	/* of its resolv.conf on the host; "": it has none yet */
 	const char *first_dns;		/* the first DNS server that it was created with; "": none;
 					 * NULL: not known */
 };
@@ -105,6 +118,8 @@ int container_parse(struct arena *a, struct slice body, struct container *out,
 /* Parses a list answer into a list of struct container. 0, or ERR_INVALID with msg. */
 int container_list_parse(struct arena *a, struct slice body, struct list *out,
 			 struct errmsg *msg);
+/* Returns the first warning of a create answer, such as a limit that the kernel lacks; or NULL. */
+const struct json *container_warnings(struct arena *a, struct slice body);
 /* Returns the id from a create answer; NULL if it has none. */
 const char *container_created_id(struct arena *a, struct slice body);
 #endif

@@ -123,4 +123,7 @@ void lines_done(struct lines *l);
 void lines_feed(struct lines *l, struct slice piece);
 /* Returns 1 with a line (never empty), 0 when more input is needed. */
 int lines_next(struct lines *l, struct slice *line);
+/* Opens an object, and writes the members of another one (which may be NULL), except those in a
+ * list that ends with NULL. */
+void docker_open_copy(struct json_writer *w, const struct json *object, const char *const *without);
 #endif

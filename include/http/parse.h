@@ -94,6 +94,10 @@ enum http_body_kind http_response_body(const struct http_head *head, struct slic
 /* Returns the value of the first header with that name (any case), or the empty slice. */
 struct slice http_head_find(const struct http_head *head, const char *name);
 
+/* Returns the weight, 0 to 1000, that the Accept headers give exactly this media type (RFC 9110,
+ * 12.5.1); 0 if they do not name it. */
+int64_t http_head_accepts(const struct http_head *head, const char *type);
+
 /* Returns 1 if a comma-separated list contains the token (any case), as in Connection: a, b. */
 int http_list_has(struct slice list, const char *token);
 

@@ -121,6 +121,8 @@ int api_server_client(const struct api_server *s, uint64_t id);
 /* Appends the target of an unanswered request, with a version that the engine accepts. 0, or
  * ERR_NOT_FOUND: the client has disconnected. */
 int api_server_engine_target(const struct api_server *s, uint64_t id, struct buf *out);
+/* Sets the head of an unanswered request; it is valid until the next call. 0, or ERR_NOT_FOUND. */
+int api_server_head(const struct api_server *s, uint64_t id, struct http_head *head);
 /* Returns a number that no request has or will get. */
 uint64_t api_server_draw(struct api_server *s);
 /* Answer request id; more = 1 if pieces follow. Ignore an id whose client has disconnected. */

@@ -236,5 +236,6 @@ int network_is_engines(const char *name);
 int availability_parse(struct slice text, int *availability);
 
 extern const struct table node_table, node_spec_table, node_description_table, cluster_table,
-	cluster_spec_table, swarm_entry_table, network_table, network_spec_table, tls_info_table;
+	cluster_spec_table, swarm_entry_table, network_table, network_spec_table, tls_info_table,
+	ipam_table;
 #endif

@@ -17,7 +17,12 @@ struct container_status {
 	const char *container_id;
 	int64_t pid;
 	int64_t exit_code;
+	/* internal, of a user's container in a network (task_is_attachment): */
+	uint64_t mac;		/* its MAC address there; 0: derived from its address */
+	int has_other_dns;	/* it asks further DNS servers for the names that dns refuses */
 };
+
+enum { ATTACHED_LEVEL = 2 };	/* of these two fields */
 
 struct port_status {
 	struct list ports;	/* struct port_config: host-mode ports with the numbers that the
@@ -51,6 +56,9 @@ struct network_attachment {
 	const char *gateway;	/* its address, where dns listens: set by the worker, not encoded */
 	struct labels driver_opts;	/* of the spec's network_target: likewise */
 	struct strings hidden;	/* likewise: names that the engine must not look up there */
+	/* For a user's container, likewise: */
+	const struct json *asked;	/* the client's EndpointConfig, or NULL */
+	uint64_t mac;			/* 0: derived from the address */
 };
 
 /* The copy of a slot's volumes (COPY_LABEL). Each task passes it on to its successor. */

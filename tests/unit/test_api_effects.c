@@ -454,6 +454,9 @@ TEST(a_value_reaches_the_engine_or_is_named)
 		{ IN_TASK("'LogDriver':{'Options':{'max-size':'1m'}}"), NULL,
 		  "{'Type':'','Config':{'max-size':'1m'}}" },
 		{ IN_CONTAINER("'Hosts':['192.0.2.1\\ta']"), NULL, "['a:192.0.2.1']" },
+		{ "'EndpointSpec':{'Ports':[{'TargetPort':1}]}," IN_CONTAINER(
+			  "'DNSConfig':{'Nameservers':['192.0.2.1','192.0.2.2','192.0.2.3']}"),
+		  "only the first 2 are asked", "" },
 		{ IN_CONTAINER("'Hosts':['a:192.0.2.1']"), "Hosts: ", "'ExtraHosts':[]" },
 		{ IN_CONTAINER("'Colour':false,'Shape':{'a':[0,'',null]}"), NULL, "" },
 		{ IN_CONTAINER("'Mounts':[{'Target':'/a'},{'Target':'/b','Colour':1}]"),

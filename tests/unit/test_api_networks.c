@@ -2,6 +2,7 @@
 #include <string.h>
 #include "api_fake.h"
 #include "docker/docker.h"
+#include "docker/docker.h"
 #include "unit.h"
 
 #define FAILED "rpc error: code = FailedPrecondition desc = "
@@ -204,7 +205,7 @@ TEST(networks_of_the_engine_are_left_to_it)
 	CHECK(api_adds_engine(&fake.arena, SLICE("GET"), SLICE("/v1.41/networks?filters={}"),
 			      &path));
 	CHECK(slice_is(path, "/networks?filters={}"));
-	CHECK(!api_adds_engine(&fake.arena, SLICE("GET"), SLICE("/networks/own"), &path));
+	CHECK(!api_adds_engine(&fake.arena, SLICE("DELETE"), SLICE("/networks/own"), &path));
 	CHECK_INT(api_fake_call(&fake, "GET", "/networks", engines), 200);
 	CHECK(strstr(fake.body, "\"Name\":\"own\"") != NULL);
 	CHECK(strstr(fake.body, "\"Name\":\"ingress\"") != NULL);
@@ -230,12 +231,24 @@ TEST(containers_are_listed_by_whether_they_are_tasks)
 	CHECK_STR(fake.body, "[{\"Id\":\"a\",\"Labels\":{\"com.docker.swarm.task.id\":\"t\"}}]\n");
 	CHECK_INT(api_fake_call(&fake, "GET", BY_TASK "{\"false\":true}}", list), 200);
 	CHECK_STR(fake.body, "[{\"Id\":\"b\",\"Labels\":{}},{\"Id\":\"c\"}]\n");
-	CHECK(api_serves(SLICE("GET"), SLICE("/containers/json?com.docker.compose.project")));
-	api_fake_call(&fake, "GET", "/containers/json", "[{\"NetworkSettings\":{\"Networks\":{"
-		      "\"ingress\":{\"NetworkID\":\"a\"},\"own\":{\"NetworkID\":\"b\"}}}}]");
-	CHECK(strstr(fake.body, "{\"NetworkID\":\"ingress1\"},\"own\":{\"NetworkID\":\"b\"}"));
 	/* An empty list would make clean-up scripts believe that there is nothing. */
 	CHECK_INT(api_fake_call(&fake, "GET", BY_TASK "{\"true\":true}}", NULL), 503);
+	api_fake_done(&fake);
+}
+
+TEST(a_network_is_inspected_by_the_engines_id_and_keeps_off_a_local_name)
+{
+	api_fake_init(&fake);
+	CHECK_INT(api_fake_call(&fake, "GET", "/v1.52/networks/e1",
+				"{\"Labels\":{\"" LABEL_NETWORK_ID "\":\"ingress1\"}}"), 200);
+	CHECK(strstr(fake.body, "\"Id\":\"ingress1\""));
+	CHECK(strstr(fake.body, "{\"IPsInUse\":3,\"DynamicIPsAvailable\":253}"));
+	CHECK_INT(api_fake_call(&fake, "GET", "/v1.51/networks/ingress", NULL), 200);
+	CHECK(!strstr(fake.body, "Status"));
+	CHECK_INT(api_fake_call(&fake, "GET", "/networks?filters={\"dangling\":[\"1\"]}", ""), 200);
+	CHECK(strstr(fake.body, "ingress1"));
+	CHECK_INT(api_fake_call(&fake, "POST", "/networks/create?localName=1",
+				"{\"Name\":\"a\",\"Driver\":\"overlay\"}"), 409);
 	api_fake_done(&fake);
 }
 

@@ -296,14 +296,14 @@ TEST(tasks_leave_the_ingress_network_with_the_last_published_port)
 	world_create(w, "web", SERVICE(1, "a", "",
 		PORTS("{\"TargetPort\":80,\"PublishedPort\":80}")), NULL);
 	world_pass(w, 10);
-	CHECK(network_task(&w->state, "ingress") == world_task(w, 1));
+	CHECK(network_task(&w->state, "ingress", "") == world_task(w, 1));
 	world_update(w, "web", SERVICE(1, "a", "",
 		PORTS("{\"TargetPort\":80,\"PublishedPort\":81}")), NULL);
 	world_pass(w, 10);
-	CHECK(network_task(&w->state, "ingress") == world_task(w, 1));
+	CHECK(network_task(&w->state, "ingress", "") == world_task(w, 1));
 	world_update(w, "web", SERVICE(1, "a", "", ""), NULL);
 	world_pass(w, 10);
-	CHECK(network_task(&w->state, "ingress") == NULL);
+	CHECK(network_task(&w->state, "ingress", "") == NULL);
 	CHECK_INT(world_task(w, 1)->desired_state, TASK_SHUTDOWN);
 	CHECK_INT(world_task(w, 2)->status.state, TASK_RUNNING);
 	world_free(w);

@@ -156,6 +156,23 @@ TEST(create_conflict_of_ours_is_adopted)
 	fake_done(&f);
 }
 
+TEST(a_later_plugin_or_label_of_the_engine_is_reported_once)
+{
+	int described;
+
+	fake_init(&f);
+	one_task(TASK_RUNNING);
+	described = f.described;
+	fake_run(&f, 2 * ENGINE_INFO_MS);
+	CHECK_INT(f.described, described);
+	f.rule = (struct fake_rule){ "GET /info", 200,
+				     "{'ServerVersion':'20.10','Plugins':{'Volume':['mine']}}" };
+	for (int i = 0; i < 100 && f.described == described; i++)
+		fake_run(&f, ENGINE_INFO_MS / 50);
+	CHECK_INT(f.described, described + 1);
+	fake_done(&f);
+}
+
 TEST(create_conflict_of_a_stranger_is_refused)
 {
 	struct fake_status *t;

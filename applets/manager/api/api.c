@@ -239,9 +239,8 @@ static int is_engines_list(const struct asked *asked)
 {
 	struct slice q = asked->query;
 
-	return asked->route->run == container_tasks && !(q.len &&
-		(memmem(q.data, q.len, "is-task", 7) ||
-		 memmem(q.data, q.len, "compose.project", 15)));
+	return asked->route->run == container_tasks &&
+	       !(q.len && memmem(q.data, q.len, "is-task", 7));
 }
 
 int api_serves(struct slice method, struct slice target)
@@ -282,7 +281,8 @@ int api_adds_engine(struct arena *a, struct slice method, struct slice target, s
 	if (read_target(a, method, target, &asked) < 0 || !asked.route ||
 	    (asked.route->run != network_list && asked.route->run != system_info &&
 	     asked.route->run != network_prune && asked.route->run != system_version &&
-	     asked.route->run != container_tasks) || has_parameter(asked.query, "scope"))
+	     asked.route->run != container_tasks && asked.route->run != network_inspect) ||
+	    has_parameter(asked.query, "scope"))
 		return 0;
 	if (asked.route->run == container_tasks)
 		asked.query = containers_engines_query(a, asked.query);

@@ -7,9 +7,11 @@
 #include "applets/spec/labelled.h"
 #include "base/timefmt.h"
 #include "docker/bridge.h"
+#include "docker/netview.h"
 
 /* The log entry contains the answer. A further request prunes the networks that do not fit. */
 enum { PRUNED_TEXT_MAX = ENTRY_BODY_MAX - 2 * NAME_MAX_LEN };
+enum { API_NETWORK_STATUS = 152 };	/* the version that has added Status */
 
 /* ---- reading ---- */
 
@@ -44,14 +46,15 @@ static void write_ipam(struct json_writer *w, const struct ipam *ipam)
 	json_close_object(w);
 }
 
+/* endpoint: as the engine lists it, or NULL. */
 static void write_container(struct arena *a, struct json_writer *w, const struct task *t,
-			    const struct network_attachment *n)
+			    const struct network_attachment *n, const struct json *endpoint)
 {
 	json_write_key(w, t->status.container_status->container_id);
 	json_open_object(w);
 	json_put_str(w, "Name", task_is_attachment(t) ? t->service_name : task_name(a, t));
-	json_put_str(w, "EndpointID", "");
-	json_put_str(w, "MacAddress", "");
+	json_put_str(w, "EndpointID", json_text(a, endpoint, "EndpointID"));
+	json_put_str(w, "MacAddress", json_text(a, endpoint, "MacAddress"));
 	json_put_str(w, "IPv4Address", n->addresses.count ? n->addresses.items[0] : "");
 	json_put_str(w, "IPv6Address", n->addresses.count > 1 ? n->addresses.items[1] : "");
 	json_close_object(w);
@@ -70,9 +73,22 @@ static const struct network_attachment *attachment_in(const struct task *t, cons
 	return NULL;
 }
 
-/* Writes the network's containers on this node, as Docker does. */
+/* Returns the engine's answer to an inspection, if that is a bridge of the swarm; else NULL. */
+static const struct json *inspected_bridge(struct call *c)
+{
+	const struct json *root;
+
+	if (!slice_is(c->request->method, "GET") ||
+	    json_parse(c->turn->arena, c->request->body, &root, NULL) < 0)
+		return NULL;
+	return json_get(json_get(root, "Labels"), LABEL_NETWORK_ID) ? root : NULL;
+}
+
+/* Writes the network's containers on this node, as Docker does. The engine knows before the state
+ * that one has ended. */
 static void write_containers(struct call *c, struct json_writer *w, const struct network *n)
 {
+	const struct json *running = json_get(inspected_bridge(c), "Containers");
 	struct state_tasks it;
 	const struct task *t;
 
@@ -80,11 +96,37 @@ static void write_containers(struct call *c, struct json_writer *w, const struct
 	for (t = state_node_tasks(c->turn->state, c->api->config->node_id, &it); t;
 	     t = state_tasks_next(&it)) {
 		const struct container_status *status = t->status.container_status;
+		const struct json *endpoint;
 
-		if (status && status->container_id && attachment_in(t, n))
-			write_container(c->turn->arena, w, t, attachment_in(t, n));
+		if (!status || !status->container_id || !attachment_in(t, n))
+			continue;
+		endpoint = json_get(running, status->container_id);
+		if (endpoint || !running)
+			write_container(c->turn->arena, w, t, attachment_in(t, n), endpoint);
 	}
 	json_close_object(w);
+}
+
+/* Writes how many addresses each subnet has in use, and left for containers. */
+static void write_network_status(struct call *c, struct json_writer *w, const struct network *n)
+{
+	const struct address_use use = allocate_use(c->turn->state, c->turn->arena, n);
+
+	json_write_key(w, "Status");
+	json_open_object(w);
+	json_write_key(w, "IPAM");
+	json_open_object(w);
+	json_write_key(w, "Subnets");
+	json_open_object(w);
+	for (uint32_t i = 0; i < n->spec.ipam.config.count; i++) {
+		json_write_key(w, LIST_AT(&n->spec.ipam.config, struct ipam_config, i)->subnet);
+		json_open_object(w);
+		json_put_u64(w, "IPsInUse", use.taken);
+		json_put_u64(w, "DynamicIPsAvailable", use.free);
+		json_close_object(w);
+	}
+	for (int i = 0; i < 3; i++)
+		json_close_object(w);
 }
 
 static void put_bare_address(struct json_writer *w, const char *key, const char *with_prefix)
@@ -185,6 +227,8 @@ static void write_network(struct body *b, const struct network *n, struct call *
 		json_write_null(w);
 	model_write_labels(w, "Options", &n->spec.options);
 	model_write_labels(w, "Labels", &n->spec.labels);
+	if (inspected && (!inspected->version || inspected->version >= API_NETWORK_STATUS))
+		write_network_status(inspected, w, n);
 	if (inspected && http_query_bool(inspected->query, "verbose"))
 		write_network_services(inspected, w, n);
 	json_close_object(w);
@@ -249,7 +293,11 @@ static const struct network *find_swarm_network(struct call *c)
 	struct errmsg msg = { "" };
 	int status;
 	const struct network *n = resolve(c, OBJECT_NETWORK, c->ref, &status, &msg);
+	const struct json *bridge = n || status != 404 ? NULL : inspected_bridge(c);
 
+	if (bridge)	/* the client has the engine's id or name */
+		n = resolve(c, OBJECT_NETWORK, json_text(c->turn->arena, json_get(bridge, "Labels"),
+							 LABEL_NETWORK_ID), &status, &msg);
 	if (!n && status == 404)
 		ask_engine_instead(c);
 	else if (!n)
@@ -341,7 +389,7 @@ static int check_name_free(struct call *c, const struct network_spec *spec)
 
 	for (size_t i = 0; i < sizeof(engines) / sizeof(engines[0]); i++)
 		taken |= strcmp(spec->name, engines[i]) == 0;
-	if (taken) {
+	if (taken || http_query_bool(c->query, NETVIEW_NAME_TAKEN)) {
 		fail(c, 409, "network with name %s already exists", spec->name);
 		return -1;
 	}
@@ -514,7 +562,7 @@ enum api_outcome network_remove(struct call *c)
 	/* A running update will remove this task from the network, but has not reached it yet. A
 	 * new network with the same name would wait for this task, and the update for the new
 	 * network. */
-	task = network_task(c->turn->state, stored->meta.id);
+	task = network_task(c->turn->state, stored->meta.id, query_text(c, NETVIEW_UNATTACHED));
 	if (task && task_is_attachment(task))
 		return refuse_attached(c, stored, task);
 	if (task)
@@ -587,7 +635,7 @@ enum api_outcome network_prune(struct call *c)
 		if (n.pending_delete || n.spec.ingress || n.meta.created_at > until_ns ||
 		    !filters_labels(&f, "label", &n.spec.labels) ||
 		    (filters_have(&f, "label!") && filters_labels(&f, "label!", &n.spec.labels)) ||
-		    is_used(state, &n) || network_task(state, n.meta.id))
+		    is_used(state, &n) || network_task(state, n.meta.id, ""))
 			continue;
 		n.pending_delete = 1;
 		txn_put(c->turn->txn, OBJECT_NETWORK, &n);

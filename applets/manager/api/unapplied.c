@@ -149,9 +149,6 @@ static void warn_of_names(struct call *c, const struct container_spec *s)
 						    "\"ADDRESS NAME\"",
 				     s->hosts.items[i]);
 	}
-	if (s->dns_config && s->dns_config->nameservers.count > RESOLVERS_MAX)
-		warnings_add(c, CONTAINER_PATH "DNSConfig.Nameservers: at most %d are asked",
-			     RESOLVERS_MAX);
 }
 
 static void warn_of_container(struct call *c, const struct container_spec *s)
@@ -293,6 +290,23 @@ static void warn_of_ports(struct call *c, const struct service_spec *spec)
 			     NETMAP_BACKENDS_MAX);
 }
 
+/* In a network of the swarm, dns takes the first place. */
+static void warn_of_servers(struct call *c, const struct service_spec *spec)
+{
+	const struct dns_config *dns = spec->task_template.container_spec->dns_config;
+	const struct list *targets = &spec->task_template.networks;
+	const struct list *ports = spec->endpoint_spec ? &spec->endpoint_spec->ports : NULL;
+	int has_dns = 0;
+
+	for (uint32_t i = 0; ports && i < ports->count; i++)
+		has_dns |= LIST_AT(ports, struct port_config, i)->publish_mode == PUBLISH_INGRESS;
+	for (uint32_t i = 0; i < targets->count; i++)
+		has_dns |= !network_is_engines(LIST_AT(targets, struct network_target, i)->target);
+	if (dns && dns->nameservers.count > (uint32_t)(RESOLVERS_MAX - has_dns))
+		warnings_add(c, CONTAINER_PATH "DNSConfig.Nameservers: only the first %d are asked",
+			     RESOLVERS_MAX - has_dns);
+}
+
 void unapplied_service(struct call *c, const struct service_spec *spec)
 {
 	const struct task_spec *t = &spec->task_template;
@@ -303,6 +317,7 @@ void unapplied_service(struct call *c, const struct service_spec *spec)
 	if (t->placement)
 		warn_of_placement(c, t->placement);
 	warn_of_networks(c, &t->networks);
+	warn_of_servers(c, spec);
 	if (spec->endpoint_spec)
 		warn_of_ports(c, spec);
 	warn_if(c,

@@ -421,6 +421,22 @@ static int is_taken(const struct pool *pool, uint32_t at)
 	       state_has_task_at(pool->state, pool->prefix.base + at);
 }
 
+struct address_use allocate_use(const struct state *s, struct arena *a, const struct network *n)
+{
+	struct pools pools = { .state = s, .arena = a };
+	const struct pool *pool = pool_open(&pools, n);
+	struct address_use use = { 0, 0 };
+
+	for (uint32_t at = 0; pool && at < size_of(pool->prefix); at++) {
+		if (is_taken(pool, at))
+			use.taken++;
+		else
+			use.free += at >= pool->from && at < pool->to;
+	}
+	pools_free(&pools);
+	return use;
+}
+
 /* Finds the lowest free address, without marking it as used. ERR_LIMIT: all are in use. */
 static int find_free(struct pool *pool, uint32_t *address)
 {

@@ -283,14 +283,16 @@ static int network_is_needed(const struct state *s, const char *id)
 	return 0;
 }
 
-const struct task *network_task(const struct state *s, const char *network_id)
+const struct task *network_task(const struct state *s, const char *network_id,
+				const char *unattached)
 {
 	for (struct map_entry *e = state_first(s, OBJECT_TASK); e; e = map_next(e)) {
 		const struct task *t = state_entry(e);
 
 		/* A removed service's tasks will be stopped a moment later. */
 		if (task_is_active(t) &&
-		    (state_service(s, t->service_id) || task_is_attachment(t)) &&
+		    (state_service(s, t->service_id) ||
+		     (task_is_attachment(t) && !slice_is(slice_of(t->node_id), unattached))) &&
 		    task_needs_network(t, network_id))
 			return t;
 	}

@@ -152,8 +152,17 @@ int payload_in_service(const struct service *s, enum object_kind kind, const cha
 /* Returns 1 if the service's update gives it new data of a secret or config. */
 int payload_is_rotating(const struct state *s, const struct service *service);
 
-/* Returns a task that uses this network and should keep running; NULL if no such task exists. */
-const struct task *network_task(const struct state *s, const char *network_id);
+/* Returns a task that uses this network and should keep running; NULL if no such task exists.
+ * unattached: "", or the id of a node whose users' containers have all left the network. */
+const struct task *network_task(const struct state *s, const char *network_id,
+				const char *unattached);
+
+struct address_use {
+	uint32_t taken;	/* by tasks, virtual IPs, the gateway and reservations */
+	uint32_t free;	/* in the range for containers */
+};
+/* Counts the addresses of a network. */
+struct address_use allocate_use(const struct state *s, struct arena *a, const struct network *n);
 
 /* The netmap's records (codec/netmap.h): each service's ingress ports -> its tasks that run and
  * should run, and its tasks in each network; and the list of nodes. */

@@ -1,6 +1,7 @@
 /* Implements task_names.h. */
 #include "applets/manager/orchestrate/task_names.h"
 #include <string.h>
+#include "docker/container.h"
 #include "docker/template.h"
 #include "model/node.h"
 #include "model/task.h"
@@ -27,6 +28,18 @@ static const char *task_hostname(struct arena *a, const struct task *t, const st
 		       NULL;
 }
 
+/* Adds what the node has seen of a user's container. It must not claim another's MAC address. */
+static void add_attached_facts(const struct task *t, struct netmap_task *to)
+{
+	const struct container_status *seen = t->status.container_status;
+	const struct network_attachment *only = t->networks_attachments.items;
+
+	if (seen->has_other_dns)
+		to->flags |= NETMAP_OWN_SERVERS | NETMAP_OWN_SHORT_NAMES;
+	if (only->addresses.count && container_mac_is_free(seen->mac, only->addresses.items[0]))
+		to->mac = seen->mac;
+}
+
 void task_names_fill(struct arena *a, const struct task *t, const struct node *home,
 		     struct netmap_task *to)
 {
@@ -42,4 +55,6 @@ void task_names_fill(struct arena *a, const struct task *t, const struct node *h
 		to->flags |= NETMAP_STARTING;
 	if (spec && spec->dns_config && spec->dns_config->nameservers.count)
 		to->flags |= NETMAP_OWN_SERVERS;
+	if (task_is_attachment(t) && t->status.container_status)
+		add_attached_facts(t, to);
 }

@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "base/mem.h"
+#include "docker/container.h"
 
 /* This address is behind the VXLAN device but belongs to no node: nftables changes the packet's
  * destination before the bridge looks it up. */
@@ -62,16 +63,20 @@ static void want_forward(const struct segment *s, const char *kind, uint32_t add
 
 static void want_task(const struct segment *s, const struct netmap_task *task)
 {
-	struct mac mac = task_mac(task->address);
+	uint64_t number = task->mac ? task->mac : container_mac_derived(task->address);
+	struct mac mac;
+	char kind[16];
 
+	/* The entry belongs to the MAC address, which a user may give to the next container. */
+	snprintf(kind, sizeof(kind), "task%04x", (unsigned)(number >> 32) & UINT16_MAX);
+	container_mac_bytes(number, mac.bytes);
 	want_neighbour(s, task->address, mac);
 	if (is_elsewhere(s->d, task->node)) {
-		want_forward(s, "task", task->address, mac,
-			     vxlan_address(s->network, task->node));
+		want_forward(s, kind, (uint32_t)number, mac, vxlan_address(s->network, task->node));
 	} else {
 		/* An earlier task with this address may have run on another node. */
 		link_forward_remove(&s->d->entries.make, s->vxlan, mac);
-		want_entry(s, s->vxlan, "task", task->address);
+		want_entry(s, s->vxlan, kind, (uint32_t)number);
 	}
 }
 

@@ -10,12 +10,15 @@ import difflib
 import json
 import pathlib
 import re
+import socket
 import subprocess
 import sys
+import tempfile
+import threading
 
 HERE = pathlib.Path(__file__).parent
 SHELL = r'''
-M=$0 W=$1 MANAGER=$2 WORKER=h2
+M=$0 W=$1 MANAGER=$2 NEWER=$3 WORKER=h2
 d() { timeout 90 docker -H unix://$M "$@"; }
 w() { timeout 90 docker -H unix://$W "$@"; }
 curl() { command curl -s -m 30 -w '%{http_code}' -H 'Content-Type: application/json' --unix-socket $M http://d"$@"; }
@@ -28,15 +31,20 @@ change() { sleep 0.3; d service update -d --no-resolve-image "$@" u >/dev/null &
 newest() { d ps -q --no-trunc -f label=com.docker.swarm.service.name=$1; }
 is_new() { id=$(newest $1) && [ ${#id} = 64 ] && [ $id != "$2" ] && echo $id; }
 container() {
-    soon . is_new $1 "$2" && id=$(newest $1) &&
+    soon . is_new $1 "$2" || d service ps --no-trunc $1
+    id=$(newest $1) &&
     d inspect -f '{"Config":{{json .Config}},"HostConfig":{{json .HostConfig}}}' $id &&
-    d exec -u 0 $id sh -c 'ls /sys/class/net | wc -l; stat -c "%n %u %g %a" /run/secrets/* /c? 2>/dev/null; true'
+    d inspect -f '{{range $name, $_ := .NetworkSettings.Networks}}in {{$name}} {{end}}' $id &&
+    d exec -u 0 $id sh -c 'stat -c "%n %u %g %a" /run/secrets/* /c? 2>/dev/null; true'
 }
 create() { d service create -d --no-resolve-image --stop-grace-period 0s "$@" >/dev/null; }
 shown() { d service inspect -f '{{json .Spec}}' $1; }
+# Docker leaves a job's container running.
+is_gone() { newest $1 | xargs -r docker -H unix://$M rm -f; [ -z "$(newest $1)" ] && echo gone; }
+removed() { d service rm $1 && soon gone is_gone $1; }
 made() {
     create --name m "$@" && container m && shown m
-    d service rm m && soon gone eval '[ -z "$(newest m)" ] && echo gone'
+    removed m
 }
 remade() { old=$(newest r); d service update -d --no-resolve-image "$@" r >/dev/null && container r "$old" && shown r; }
 '''
@@ -77,9 +85,35 @@ def comparable(text):
     return [line.strip() for line in text.splitlines() if line.strip()]
 
 
-def run(command):
-    done = subprocess.run(["bash", "-c", SHELL + command.split(" ==> ")[0], *sys.argv[2:]], text=True, input="",
-                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+def relay(source, target):
+    try:
+        while data := source.recv(1 << 16):
+            target.sendall(re.sub(rb"\r\nApi-Version: 1\.4\d\r\n", b"\r\nApi-Version: 1.52\r\n", data))
+        target.shutdown(socket.SHUT_WR)
+    except OSError:
+        pass
+
+
+def serve_as_newer(listener):
+    """The CLI refuses the flags that are newer than the engine, unless the socket names their version."""
+    while True:
+        client, server = listener.accept()[0], socket.socket(socket.AF_UNIX)
+        server.connect(sys.argv[2])
+        for ends in (client, server), (server, client):
+            threading.Thread(target=relay, args=ends, daemon=True).start()
+
+
+def record():
+    with tempfile.TemporaryDirectory() as folder, socket.socket(socket.AF_UNIX) as listener:
+        listener.bind(f"{folder}/newer")
+        listener.listen()
+        threading.Thread(target=serve_as_newer, args=[listener], daemon=True).start()
+        json.dump([run(command, f"{folder}/newer") for command in lines_of("commands")], sys.stdout)
+
+
+def run(command, newer):
+    done = subprocess.run(["bash", "-c", SHELL + command.split(" ==> ")[0], *sys.argv[2:], newer], text=True,
+                          input="", stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
     return f"{done.stdout}\nexit {done.returncode}"
 
 
@@ -91,6 +125,8 @@ def compare(theirs, ours):
         if " ==> " in command:
             lacks = [text for text in command.split(" ==> ")[1:] if text not in comparable(b)]
             new = [f"lacks {text}" for text in lacks] + (comparable(b) if lacks else [])
+        if re.search(r"\b(made|remade|container) ", command) and '"HostConfig"' not in b:
+            new = ["no container was made:", b]
         counts[bool(changed or new) + bool(new)] += 1
         if new:
             print(command, *new, sep="\n    ")
@@ -114,6 +150,6 @@ if sys.argv[1] == "flags":
     unused = unused_flags("create", r"\b(made |create\(\)|create --name)") + unused_flags("update", r"\bremade\b")
     sys.exit("\n".join(["no container is made with:", *unused]) if unused else 0)
 elif sys.argv[1] == "record":
-    json.dump([run(command) for command in lines_of("commands")], sys.stdout)
+    record()
 else:
     sys.exit(compare(*(json.load(open(name)) for name in sys.argv[1:])))
