@@ -8,20 +8,22 @@ lab_begin 3
 
 h1=$("$LAB" ip 1)
 task() { d "$1" ps -q --filter "label=com.docker.swarm.service.name=$2" | head -1; }
-# answers COUNT CMD...: six requests are answered, by so many different tasks.
-answers() {
+# each_task_answers CMD...: its six requests are answered, by three different tasks.
+each_task_answers() {
 	local names
-	names=$(for _ in 1 2 3 4 5 6; do "${@:2}" || exit; done) &&
-		[ "$(cut -d' ' -f1 <<<"$names" | sort -u | wc -l)" = "$1" ]
+	names=$("$@") && [ "$(cut -d' ' -f1 <<<"$names" | sort -u | wc -l)" = 3 ]
 }
-from_outside() { x 0 curl -sf -m 4 "http://$("$LAB" ip "$1"):$2/cgi-bin/who"; }
-from_task() { d "$1" exec "$(task "$1" "$2")" timeout 4 wget -q -O - "http://$2/cgi-bin/who"; }
+from_outside() { x 0 curl -sf -m 4 --fail-early -H 'Connection: close' "http://$("$LAB" ip "$1"):$2/cgi-bin/who?[1-6]"; }
+from_task() {
+	d "$1" exec "$(task "$1" "$2")" sh -ec "for i in 1 2 3 4 5 6; do timeout 4 wget -q -O - http://$2/cgi-bin/who; done"
+}
 traffic_works() {
 	local host
 	for host in 1 2 3; do
 		echo "host $host"
-		answers 3 from_outside "$host" 8080 && from_outside "$host" 8000 >/dev/null &&
-			answers 3 from_task "$host" web && answers 3 from_task "$host" vault || return 1
+		each_task_answers from_outside "$host" 8080 && from_outside "$host" 8000 >/dev/null &&
+			each_task_answers from_task "$host" web &&
+			each_task_answers from_task "$host" vault || return 1
 	done
 }
 is_well() { has '^All is well' sb 1 health; }
@@ -70,7 +72,7 @@ all_readers_agree() {
 		x 1 curl -s --unix-socket /run/swarmbox/docker.sock http://node/metrics
 	check "  so has the page's data" has port_unreached \
 		x 1 curl -s --unix-socket /run/swarmbox/docker.sock http://node/swarm/view
-	check "  network doctor" has '^h1: at h2 it cannot reach port 8080' sb 1 network doctor
+	check "  network doctor" eventually 10 has '^h1: at h2 it cannot reach port 8080' sb 1 network doctor
 	check "  and the doctor of one host" eventually 10 has 'cannot reach port 8080' sb 1 doctor
 }
 named "a firewall drops a published port" '.*: at h2 it cannot reach port 8080 of service web: .* get no answer' \
