@@ -12,9 +12,21 @@ enum { UDP_HEADERS = 20 + 8, DATAGRAM_MAX = 9000 };
 
 struct open_try {
 	struct loop_watch watch;
-	struct loop *loop;
+	struct tries *all;
 	struct round_try *try;
 };
+
+static void close_open_try(struct open_try *o)
+{
+	int fd = o->watch.fd;
+
+	if (o->try->kind != TRY_NAME) {
+		loop_close(o->all->loop, &o->watch);
+		return;
+	}
+	loop_unwatch(o->all->loop, &o->watch);
+	name_try_close(&o->all->names, o->all->loop, fd);
+}
 
 static bool has_icmp_error(int fd)
 {
@@ -38,7 +50,7 @@ static void on_try_answered(struct loop_watch *w, uint32_t events)
 		o->try->outcome = TRY_REFUSED;
 	else
 		o->try->outcome = TRY_REJECTED;
-	loop_close(o->loop, w);
+	close_open_try(o);
 }
 
 /* Without these options a try still works, but a task may notice it. */
@@ -64,6 +76,17 @@ static bool send_try_datagram(int fd, enum try_kind kind)
 	return send(fd, zeros, mtu > UDP_HEADERS ? (size_t)(mtu - UDP_HEADERS) : 1, 0) >= 0;
 }
 
+static enum try_outcome begin_name_try(struct open_try *o)
+{
+	int fd = name_try_send(o->try);
+
+	if (fd >= 0 && loop_watch(o->all->loop, &o->watch, fd, EPOLLIN) == 0)
+		return TRY_UNANSWERED;
+	if (fd >= 0)
+		close(fd);
+	return TRY_SKIPPED;
+}
+
 static enum try_outcome begin_one_try(struct open_try *o)
 {
 	const struct round_try *try = o->try;
@@ -82,7 +105,7 @@ static enum try_outcome begin_one_try(struct open_try *o)
 	if ((connect(fd, (const struct sockaddr *)&to, sizeof(to)) < 0 && errno != EINPROGRESS) ||
 	    (!is_stream && !send_try_datagram(fd, try->kind)))
 		outcome = errno == ECONNREFUSED ? TRY_REFUSED : TRY_REJECTED;
-	else if (loop_watch(o->loop, &o->watch, fd, is_stream ? EPOLLOUT : EPOLLIN) == 0)
+	else if (loop_watch(o->all->loop, &o->watch, fd, is_stream ? EPOLLOUT : EPOLLIN) == 0)
 		return TRY_UNANSWERED;
 	close(fd);
 	return outcome;
@@ -92,7 +115,7 @@ static void end_open_tries(struct tries *t)
 {
 	for (uint32_t i = 0; t->open && i < t->rounds.try_count; i++) {
 		if (t->open[i].watch.events)
-			loop_close(t->loop, &t->open[i].watch);
+			close_open_try(&t->open[i]);
 	}
 	mem_free(t->open);
 	t->open = NULL;
@@ -112,14 +135,15 @@ void tries_next_round(struct tries *t, struct loop *l, const struct data_plane *
 		struct open_try *o = &t->open[i];
 
 		*o = (struct open_try){ { .call = on_try_answered, .context = o },
-					l,
+					t,
 					&r->tries[i] };
-		o->try->outcome = begin_one_try(o);
+		o->try->outcome = o->try->kind == TRY_NAME ? begin_name_try(o) : begin_one_try(o);
 	}
 }
 
 void tries_done(struct tries *t)
 {
 	end_open_tries(t);
+	name_try_done(&t->names);
 	rounds_done(&t->rounds);
 }

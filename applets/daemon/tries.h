@@ -1,7 +1,7 @@
 /* tries.h - carries out the tries of applets/worker/network/rounds.h. I/O. */
 #ifndef SB_APPLETS_DAEMON_TRIES_H
 #define SB_APPLETS_DAEMON_TRIES_H
-#include "applets/worker/network/rounds.h"
+#include "applets/daemon/name_try.h"
 #include "io/loop.h"
 
 /* Zeroed at first. */
@@ -9,6 +9,7 @@ struct tries {
 	struct rounds rounds; /* read: its problems */
 	struct open_try *open; /* private, as the following */
 	struct loop *loop;
+	struct name_sockets names;
 };
 
 /* Judges the last round, whose tries have had their time, and begins the next. */

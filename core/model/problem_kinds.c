@@ -183,6 +183,10 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 		"it cannot reach the tasks on $1 in the network $2",
 		"A firewall rule on one of both drops the packets: see 'nft list ruleset', "
 		"'iptables -vnL'" },
+	[PROBLEM_DNS_UNREACHED] = { "dns_unreached", PROBLEM_WARNING,
+		"dns on $1 does not answer tasks in the network $2",
+		"A firewall rule there drops their questions: allow port 53 from its interfaces "
+		"sb-*" },
 	[PROBLEM_NOT_LISTENING] = { "not_listening", PROBLEM_NOTICE,
 		"the tasks of service $1 refuse connections to their port $2",
 		"Publish the port at which the program listens, and let it listen at 0.0.0.0" },

@@ -342,8 +342,10 @@ void raft_peer_up(struct raft *r, uint64_t peer, struct raft_update *u)
 
 	if (!raft_is_connected(r, peer) && r->connected_count < 2 * RAFT_MEMBERS_MAX)
 		r->connected[r->connected_count++] = peer;
-	if (p)
+	if (p) {
 		p->up = 1;
+		p->regular_term = 0;
+	}
 	if (p && !r->failed && peer != r->id) {
 		p->outdated = 0;	/* an outdated member reports it again */
 		raft_had_tell(r, peer, p, u);

@@ -102,6 +102,9 @@ named "a path loses full packets" '.*small packets pass between it and h3, but n
 named "a firewall drops what is forwarded to tasks" '.*cannot reach the tasks on h2 in the network' \
 	2 "$(filter forward 'oifname "sb-*" drop')" "$unfilter"
 
+named "a firewall drops tasks' questions for names" '.*: dns on h2 does not answer tasks.*port 53' \
+	2 "$(filter input 'udp dport 53 drop')" "$unfilter"
+
 check "lb hangs" helper 2 STOP lb
 check "  health names it" eventually 30 health_says 'node h2: its process lb hangs'
 mended "  it is replaced" true

@@ -60,8 +60,13 @@ static struct map_entry *first_counted_problem(const struct state *state, struct
 static bool is_about_absent_node(const struct state *state, const struct problem *problem)
 {
 	static const enum problem_kind about_peers[] = {
-		PROBLEM_UDP, PROBLEM_MTU, PROBLEM_ENCRYPTED, PROBLEM_PORT_UNREACHED,
-		PROBLEM_ROUTE_UNREACHED, PROBLEM_NETWORK_UNREACHED,
+		PROBLEM_UDP,
+		PROBLEM_MTU,
+		PROBLEM_ENCRYPTED,
+		PROBLEM_PORT_UNREACHED,
+		PROBLEM_ROUTE_UNREACHED,
+		PROBLEM_NETWORK_UNREACHED,
+		PROBLEM_DNS_UNREACHED,
 	};
 	const struct node *other = state_node(state, problem->subject);
 

@@ -9,6 +9,7 @@
 #include "base/mem.h"
 
 enum {
+	DNS_PORT_OF_TASKS = 53,
 	CLOSED_PORT = 1, /* a task's kernel refuses it */
 	PORTS_OF_VISIT = 4, /* the service's first ones */
 	TASKS_OF_PORT = 8, /* with more tasks, a port gets one try */
@@ -17,7 +18,7 @@ enum {
 	SERVICES_OF_ROUND = 64, /* also those without anything to try cost their parsing */
 };
 
-enum check_kind { CHECK_SILENT, CHECK_PORT, CHECK_ROUTE, CHECK_NETWORK };
+enum check_kind { CHECK_SILENT, CHECK_PORT, CHECK_ROUTE, CHECK_NETWORK, CHECK_NAME };
 
 struct round_check {
 	struct round_check *next;
@@ -86,7 +87,8 @@ static struct round_check *add_round_check(struct round_planning *p, enum check_
 static void add_round_try(struct rounds *r, struct round_check *c, enum try_kind kind,
 			  uint32_t address, uint16_t port)
 {
-	r->tries[r->try_count++] = (struct round_try){ kind, address, port, TRY_UNANSWERED };
+	r->tries[r->try_count++] =
+		(struct round_try){ .kind = kind, .address = address, .port = port };
 	c->count++;
 }
 
@@ -172,6 +174,40 @@ static void plan_network_check(struct round_planning *p, const struct netmap_net
 	add_round_try(p->r, c, TRY_FULL, task->address, CLOSED_PORT);
 }
 
+static const struct netmap_node *find_round_node(const struct data_plane *d, const char *id)
+{
+	for (uint32_t i = 0; id && i < d->nodes.node_count; i++) {
+		if (d->nodes.nodes[i].address && strcmp(d->nodes.nodes[i].id, id) == 0)
+			return &d->nodes.nodes[i];
+	}
+	return NULL;
+}
+
+/* The answer returns to a task, so the service needs a task on both nodes. */
+static void plan_name_check(struct round_planning *p, const struct netmap_network *network)
+{
+	const struct netmap_node *own = find_round_node(p->d, p->d->nodes.node);
+	const struct netmap_task *asker = own ? find_open_task_on(network, own) : NULL;
+	const struct plane_network *overlay = find_overlay(p->d, network);
+	struct round_check *c;
+	struct round_try *t;
+
+	if (!asker || !overlay || network->ingress || !is_elsewhere(p->d, p->node) ||
+	    !find_open_task_on(network, p->node) ||
+	    is_node_silent(p->d, p->node, network->encrypted) ||
+	    !is_first_in_round(p, arena_printf(&p->r->arena, "dns %s", p->node->id)))
+		return;
+	c = add_round_check(p, CHECK_NAME, 1, arena_printf(&p->r->arena, "%s", network->name));
+	if (!c)
+		return;
+	add_round_try(p->r, c, TRY_NAME, network->gateway, DNS_PORT_OF_TASKS);
+	t = &p->r->tries[c->first];
+	t->link = overlay->vxlan;
+	t->from = asker->address;
+	t->from_mac = task_mac(asker->address);
+	t->to_mac = gateway_mac(p->node->address, network->encrypted);
+}
+
 static bool begin_round_visit(struct round_planning *p, const char *service_id,
 			      const struct netmap_node *node)
 {
@@ -187,15 +223,6 @@ static bool begin_round_visit(struct round_planning *p, const char *service_id,
 	p->node = node;
 	p->tries_end = r->try_count + VISIT_TRIES_MAX;
 	return true;
-}
-
-static const struct netmap_node *find_round_node(const struct data_plane *d, const char *id)
-{
-	for (uint32_t i = 0; id && i < d->nodes.node_count; i++) {
-		if (d->nodes.nodes[i].address && strcmp(d->nodes.nodes[i].id, id) == 0)
-			return &d->nodes.nodes[i];
-	}
-	return NULL;
 }
 
 /* A node behind NAT is reached only in encrypted networks. */
@@ -218,8 +245,10 @@ static void plan_service_visit(struct round_planning *p, const struct netmap *ma
 	    !begin_round_visit(p, map->id, node))
 		return;
 	for (uint32_t i = 0; i < map->network_count && !map->is_unprobed; i++) {
-		if (is_plain || map->networks[i].encrypted)
-			plan_network_check(p, &map->networks[i]);
+		if (!is_plain && !map->networks[i].encrypted)
+			continue;
+		plan_network_check(p, &map->networks[i]);
+		plan_name_check(p, &map->networks[i]);
 	}
 	for (uint32_t i = 0; tries_ports && i < map->port_count && i < PORTS_OF_VISIT; i++) {
 		if (map->ports[i].protocol == NETMAP_TCP && !map->ports[i].address)
@@ -382,6 +411,10 @@ static struct round_verdict judge_round_check(struct rounds *r, const struct rou
 	case CHECK_ROUTE: /* if nothing listens there, that node's lb says why */
 		if (has_failed_try(tries))
 			return (struct round_verdict){ PROBLEM_ROUTE_UNREACHED, c->what };
+		break;
+	case CHECK_NAME:
+		if (has_failed_try(tries))
+			return (struct round_verdict){ PROBLEM_DNS_UNREACHED, c->what };
 		break;
 	case CHECK_NETWORK:
 		if (has_failed_try(&tries[0]) && has_failed_try(&tries[1]))

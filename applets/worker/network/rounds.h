@@ -1,4 +1,4 @@
-/* rounds.h - a node tries the other nodes' ports, routes and tasks, a few in each round. Pure.
+/* rounds.h - a node tries the other nodes' ports, routes, tasks and dns, a few at a time. Pure.
  *
  * This finds faults whose cause no part of swarmbox knows. Each round takes two peers: the next
  * node in the netmap, so that every node is tried all the time, and one more in turn. For these it
@@ -25,6 +25,7 @@ enum try_kind {
 	TRY_CONNECT,
 	TRY_SMALL, /* a datagram, which the task's kernel should refuse */
 	TRY_FULL, /* the same with the size of the path's MTU */
+	TRY_NAME, /* a question to another node's dns, as if a task here had asked it */
 };
 
 enum try_outcome {
@@ -40,6 +41,10 @@ struct round_try {
 	uint32_t address;
 	uint16_t port;
 	enum try_outcome outcome; /* the driver sets it */
+	/* Of TRY_NAME. All nodes have the same gateway address, so only a frame can choose one: */
+	int link; /* the network's VXLAN device */
+	uint32_t from;
+	struct mac from_mac, to_mac;
 };
 
 /* Zeroed at first. */
