@@ -6,6 +6,7 @@
 #include <net/if.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <sys/utsname.h>
 #include <unistd.h>
 #include "io/file.h"
 #include "io/sock.h"
@@ -264,6 +265,17 @@ static int watch_packets(struct packets *p, struct loop_watch *w, int fd, struct
 	return errmsg_set(msg, ERR_IO, "cannot watch its socket and its interface");
 }
 
+static void avoid_faulty_offloads(struct packets *p)
+{
+	struct utsname kernel = { .release = "" };
+
+	(void)uname(&kernel); /* an unknown kernel counts as an old one */
+	if (offload_loses_joined(kernel.release))
+		p->join.may_join = 0;
+	if (offload_damages_runs(kernel.release))
+		p->has_gso = 0;
+}
+
 int packets_open(struct packets *p, struct loop *loop, struct tunnel *t, struct errmsg *msg)
 {
 	int err;
@@ -281,6 +293,8 @@ int packets_open(struct packets *p, struct loop *loop, struct tunnel *t, struct 
 		err = watch_packets(p, &p->device, open_tun(p, msg), msg);
 	if (err < 0)
 		packets_close(p);
+	else
+		avoid_faulty_offloads(p);
 	return err;
 }
 

@@ -1,8 +1,8 @@
 /* main_packets.h - moves packets between the TUN device, tunnel.h and the UDP socket. I/O.
  *
  * System calls cost more than the cipher, so each moves up to 64 KiB where the kernel can: UDP GSO
- * and GRO at the socket (Linux 4.18 and 5.0), joined datagrams into the device (6.2), and whole TCP
- * packets out of it (6.17).
+ * and GRO at the socket (Linux 4.18 and 5.0), joined datagrams into the device (6.11), and whole
+ * TCP packets out of it (6.17). offload.h names the kernels whose offloads are faulty.
  */
 #ifndef SB_APPLETS_TUNNEL_MAIN_PACKETS_H
 #define SB_APPLETS_TUNNEL_MAIN_PACKETS_H

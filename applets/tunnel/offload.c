@@ -45,6 +45,31 @@ struct virtio_header {
 
 _Static_assert(sizeof(struct virtio_header) == OFFLOAD_HEADER, "as the device is told");
 
+#define LINUX_RELEASE(major, minor, patch) ((major) * 1000000U + (minor) * 1000U + (patch))
+
+/* Returns LINUX_RELEASE of a text such as "6.8.0-31-generic". A missing number counts as 0. */
+static uint64_t parse_linux_release(const char *release)
+{
+	struct slice rest = { release, strspn(release, "0123456789.") };
+	uint64_t numbers[3] = { 0 };
+
+	for (size_t i = 0; i < 3 && rest.len; i++)
+		(void)slice_to_u64(slice_cut(&rest, '.'), 999, &numbers[i]);
+	return LINUX_RELEASE(numbers[0], numbers[1], numbers[2]);
+}
+
+bool offload_loses_joined(const char *release)
+{
+	return parse_linux_release(release) < LINUX_RELEASE(6, 11, 0);
+}
+
+bool offload_damages_runs(const char *release)
+{
+	uint64_t number = parse_linux_release(release);
+
+	return number >= LINUX_RELEASE(7, 0, 0) && number < LINUX_RELEASE(7, 1, 5);
+}
+
 static size_t get_be16(const uint8_t *at)
 {
 	return (size_t)at[0] << 8 | at[1];

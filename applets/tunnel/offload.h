@@ -5,6 +5,7 @@
  */
 #ifndef SB_APPLETS_TUNNEL_OFFLOAD_H
 #define SB_APPLETS_TUNNEL_OFFLOAD_H
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include "base/slice.h"
@@ -15,6 +16,16 @@ enum {
 	OFFLOAD_FRAME_MAX = OFFLOAD_HEADER + OFFLOAD_PACKET_MAX,
 	OFFLOAD_SEGMENTS_MAX = 64, /* the kernel's limit for UDP */
 };
+
+/* Some kernels accept an offload, and then lose its packets without an error. These functions know
+ * them by their release, as uname(2) gives it. */
+
+/* Returns true if it may lose joined datagrams. Before 6.8.5 they do not reach a VXLAN socket, and
+ * some releases up to 6.10 refuse the frame. */
+bool offload_loses_joined(const char *release);
+/* Returns true if it may damage the datagrams of a socket's UDP_SEGMENT: 7.0 to 7.1.4 do so with
+ * some network cards. */
+bool offload_damages_runs(const char *release);
 
 /* Receives a packet, valid during the call. */
 struct offload_sink {
@@ -30,7 +41,7 @@ int offload_split(uint8_t *frame, size_t n, const struct offload_sink *sink);
 /* Collects packets for the device. Zeroed at first; the caller sets the first two fields. */
 struct offload_join {
 	struct offload_sink sink; /* receives frames */
-	int may_join; /* the kernel splits UDP datagrams (Linux 6.2) */
+	int may_join; /* the kernel splits UDP datagrams */
 	size_t len; /* private, as are the following: bytes of the packet */
 	size_t segment_bytes;
 	uint32_t count;

@@ -170,3 +170,27 @@ TEST(a_joined_frame_keeps_the_kernels_limits)
 	join_test_datagram(&j, 1, 10);
 	CHECK_INT(kept_count, 6);
 }
+
+TEST(faulty_offloads_are_known_by_the_kernels_release)
+{
+	static const struct {
+		const char *release;
+		bool loses_joined, damages_runs;
+	} kernels[] = {
+		{ "", true, false },
+		{ "4.19.325", true, false },
+		{ "6.8.0-31-generic", true, false },
+		{ "6.10.3", true, false },
+		{ "6.11", false, false },
+		{ "6.12.48+deb13-amd64", false, false },
+		{ "7.0.2-6-pve", false, true },
+		{ "7.1.4", false, true },
+		{ "7.1.5", false, false },
+		{ "7.10.0-rc1", false, false },
+	};
+
+	for (size_t i = 0; i < sizeof(kernels) / sizeof(kernels[0]); i++) {
+		CHECK_INT(offload_loses_joined(kernels[i].release), kernels[i].loses_joined);
+		CHECK_INT(offload_damages_runs(kernels[i].release), kernels[i].damages_runs);
+	}
+}
