@@ -62,6 +62,20 @@ static int is_fetched_as(struct arena *a, const struct json *tags, const char *n
 	return 0;
 }
 
+/* Since API 1.53, containerd's store notes the repositories that have had an image. */
+static int is_known_from(struct arena *a, const struct json *about, const char *repository)
+{
+	const struct json *pulls = json_get(json_get(about, "Identity"), "Pull");
+
+	for (const struct json *e = json_first(pulls); e; e = json_next(e)) {
+		const char *tag, *name = reference_familiar(a, json_text(a, e, "Repository"));
+
+		if (strcmp(split_reference(a, name, &tag), repository) == 0)
+			return 1;
+	}
+	return 0;
+}
+
 /* The classic store notes a digest only when it pulls or pushes. containerd's store shows the id as
  * the digest of each name. */
 struct image image_parse(struct arena *a, struct slice body, const char *name, int is_podman)
@@ -90,6 +104,8 @@ struct image image_parse(struct arena *a, struct slice body, const char *name, i
 		found.with_digest = whole;
 		found.origin = is_podman || !strcmp(digest, found.id) ? IMAGE_UNSURE : IMAGE_PULLED;
 	}
+	if (found.origin == IMAGE_UNSURE && is_known_from(a, about, repository))
+		found.origin = IMAGE_PULLED;
 	return found;
 }
 

@@ -42,6 +42,34 @@ TEST(an_images_digests_and_tags_show_its_origin)
 	arena_done(&a);
 }
 
+TEST(an_images_identity_shows_that_its_registry_has_had_it)
+{
+	static const struct {
+		const char *name, *identity;
+		enum image_origin origin;
+	} cases[] = {
+		{ "shop", "\"Pull\":[{\"Repository\":\"docker.io/library/shop\"}]", IMAGE_PULLED },
+		{ "r.io:5000/shop",
+		  "\"Pull\":[{\"Repository\":\"a.io/b\"},{\"Repository\":\"r.io:5000/shop\"}]",
+		  IMAGE_PULLED },
+		{ "shop", "\"Pull\":[{\"Repository\":\"r.io/shop\"},{}]", IMAGE_UNSURE },
+		{ "shop", "\"Build\":[{\"Ref\":\"x\"}]", IMAGE_UNSURE },
+	};
+	struct arena a;
+
+	arena_init(&a);
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		const char *about = arena_printf(&a,
+						 "{\"Id\":\"sha256:" HEX_A "\",\"Identity\":{%s},"
+						 "\"RepoDigests\":[\"%s@sha256:" HEX_A "\"]}",
+						 cases[i].identity, cases[i].name);
+
+		CHECK_INT(image_parse(&a, slice_of(about), cases[i].name, 0).origin,
+			  cases[i].origin);
+	}
+	arena_done(&a);
+}
+
 TEST(only_our_own_tags_have_a_key)
 {
 	static const char *const others[] = {
