@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
+#include "applets/daemon/engine_socket.h"
 #include "applets/daemon/standby.h"
 #include "disk/datadir.h"
 
@@ -47,12 +48,22 @@ void docker_socket_forget(const struct daemon_config *c)
 	(void)unlink(path); /* it may not exist */
 }
 
+/* A relative link also works in a container that mounts the whole folder at another path. */
+static void name_link_target(const struct daemon_config *c, char target[STANDBY_PATH_MAX])
+{
+	size_t n = strlen("/run/");
+	bool is_beside = strncmp(c->api_path, "/run/", n) == 0 &&
+			 engine_socket_is_same("/run", DOCKER_SOCKET_FOLDER);
+
+	standby_path(c->api_path + (is_beside ? n : 0), STANDBY_KEPT, target);
+}
+
 bool docker_socket_is_ours(const struct daemon_config *c)
 {
 	char kept[STANDBY_PATH_MAX];
 	char target[STANDBY_PATH_MAX] = "";
 
-	standby_path(c->api_path, STANDBY_KEPT, kept);
+	name_link_target(c, kept);
 	return readlink(DAEMON_DOCKER_SOCKET, target, sizeof(target) - 1) > 0 &&
 	       strcmp(target, kept) == 0;
 }
@@ -77,14 +88,18 @@ static int fail_docker_socket(struct errmsg *msg)
 			  strerror(errno));
 }
 
-/* systemd gives a socket its group a moment after it has created it, and by then reaches ours. */
+/* systemd gives a socket its group a moment after it has created it, and by then reaches ours.
+ * The link gets the group, too: scripts read it with stat(1), which does not follow links. */
 static void keep_engine_group(const struct stat *fresh)
 {
+	gid_t group = fresh->st_gid;
 	struct stat last;
 
-	if (S_ISSOCK(fresh->st_mode) && fresh->st_gid == 0 &&
-	    lstat(DOCKER_SOCKET_MOVED, &last) == 0)
-		(void)!lchown(DOCKER_SOCKET_NEXT, (uid_t)-1, last.st_gid);
+	if (S_ISSOCK(fresh->st_mode) && group == 0 && lstat(DOCKER_SOCKET_MOVED, &last) == 0) {
+		group = last.st_gid;
+		(void)!lchown(DOCKER_SOCKET_NEXT, (uid_t)-1, group);
+	}
+	(void)!lchown(DAEMON_DOCKER_SOCKET, (uid_t)-1, group);
 }
 
 static int take_docker_socket(const struct daemon_config *c, struct errmsg *msg)
@@ -92,7 +107,7 @@ static int take_docker_socket(const struct daemon_config *c, struct errmsg *msg)
 	char kept[STANDBY_PATH_MAX];
 	struct stat found;
 
-	standby_path(c->api_path, STANDBY_KEPT, kept);
+	name_link_target(c, kept);
 	if (docker_socket_is_ours(c))
 		return 0;
 	if (lstat(DAEMON_DOCKER_SOCKET, &found) < 0) {

@@ -35,11 +35,14 @@ check "docker -H ssh://" has web x 0 env PATH="$LAB_TMP/bin:$PATH" docker -H "ss
 check "a container that mounts the socket" x 1 docker run -d --name tool --restart always \
 	-v /var/run/docker.sock:/sock -v /usr/bin/swarmbox:/box lab/box
 check "  sees the swarm" tool_sees_swarm
+check "so does a container that mounts the socket's folder" has web x 1 docker run --rm \
+	-v /var/run:/host/run -v /usr/bin/swarmbox:/box --entrypoint /box lab/box -H unix:///host/run/docker.sock service ls
 
 # still_works: also checks the rights of Docker's group.
 still_works() {
 	eventually 30 sees_swarm && eventually 10 tool_sees_swarm && has tool bare 1 ps &&
-		is "docker 660" group_of /var/run/docker.sock && is "docker 660" group_of /var/run/swarmbox-engine.sock
+		is "docker 660" group_of /var/run/docker.sock && is "docker 660" group_of /var/run/swarmbox-engine.sock &&
+		is docker x 1 stat -c %G /var/run/docker.sock
 }
 while read -r command; do
 	check "$command" run 1 "$command"
