@@ -328,7 +328,8 @@ static void try_container(struct doctor *d, const struct netmap_network *network
  * enter the container, as under our systemd unit, tries from the node's address in the network. */
 static void try_network(struct doctor *d, const struct netmap_network *to, uint64_t pid)
 {
-	int is_inside = enter_network_of(pid) >= 0;
+	/* Tasks do not reach each other in ingress, but the node does. */
+	int is_inside = enter_network_of(to->ingress ? (uint64_t)getppid() : pid) >= 0;
 
 	if (!is_inside && errno != EACCES && errno != EPERM)
 		return;

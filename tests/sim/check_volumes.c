@@ -460,6 +460,8 @@ void check_volumes_restored(struct sim *sim)
 	for (struct map_entry *e = map_first(&sim->checks.lines); e; e = map_next(e)) {
 		struct line *line = e->value;
 
+		/* A backup from before the volume's first task knows no use of it. */
+		line->was_released |= !state_volume(&sim->checks.shadow, line->name);
 		line->free_until = 0;
 		if (line->excuse.from || line->has_vanished)
 			grant_excuse(sim, line, 0, NULL);
