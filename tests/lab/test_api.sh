@@ -24,7 +24,7 @@ for i in 1 2; do
 	check "which is an overlay of the swarm" is "$id swarm overlay" identity $i "$id"
 	check "also by the engine's id" is "$id swarm overlay" identity $i "$(d $i network inspect -f '{{.Id}}' an)"
 	check "and in lists" is "$id swarm overlay" listed $i -f "id=$id" -f driver=overlay -f scope=swarm
-	check "but not among the local ones" is "" listed $i -f scope=local -f name=an
+	check "but not among the local ones" is "" listed $i -f scope=local -f 'name=^an$'
 	check "containers are found by it" is "$(task $i web)" api $i ps -q -f "network=$id"
 	[[ ${LAB_ENGINE:-} = *podman* ]] || check "and so are events" is "$id overlay" events $i
 done
