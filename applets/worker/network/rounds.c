@@ -170,8 +170,10 @@ static void plan_network_check(struct round_planning *p, const struct netmap_net
 		return;
 	c->is_encrypted = network->encrypted;
 	add_round_try(p->r, c, TRY_CONNECT, task->address, CLOSED_PORT);
-	add_round_try(p->r, c, TRY_SMALL, task->address, CLOSED_PORT);
+	/* A kernel refuses about one datagram a second. If it is over that limit for the full one,
+	 * it does not answer the small one after it either. */
 	add_round_try(p->r, c, TRY_FULL, task->address, CLOSED_PORT);
+	add_round_try(p->r, c, TRY_SMALL, task->address, CLOSED_PORT);
 }
 
 static const struct netmap_node *find_round_node(const struct data_plane *d, const char *id)
@@ -417,9 +419,9 @@ static struct round_verdict judge_round_check(struct rounds *r, const struct rou
 			return (struct round_verdict){ PROBLEM_DNS_UNREACHED, c->what };
 		break;
 	case CHECK_NETWORK:
-		if (has_failed_try(&tries[0]) && has_failed_try(&tries[1]))
+		if (has_failed_try(&tries[0]) && has_failed_try(&tries[2]))
 			return (struct round_verdict){ PROBLEM_NETWORK_UNREACHED, c->what };
-		if (tries[1].outcome == TRY_REFUSED && tries[2].outcome == TRY_UNANSWERED)
+		if (tries[1].outcome == TRY_UNANSWERED && tries[2].outcome == TRY_REFUSED)
 			return (struct round_verdict){ PROBLEM_MTU, NULL };
 		break;
 	}
