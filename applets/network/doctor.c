@@ -3,7 +3,7 @@
 #include "applets/network/network.h"
 #include <string.h>
 #include "base/map.h"
-#include "model/problem.h"
+#include "model/problem_causes.h"
 
 static const struct column columns[] = {
 	{ "NODE", "Node" }, { "PROBLEM", "Problem" }, { "WHAT TO DO", "Advice" },
@@ -13,7 +13,7 @@ struct checkup {
 	struct cli *cli;
 	const struct json *nodes;	/* NULL: only this host was checked */
 	struct rows rows;
-	struct map answered;		/* ids of nodes */
+	struct map answered;		/* id of a node -> the kinds of its struct problems */
 	struct map shown;		/* a check may find what the node knew already */
 };
 
@@ -52,6 +52,19 @@ static void add_finding(struct checkup *c, const char *host, struct slice kind, 
 	row[2] = problem_fill(a, words->remedy, subject, detail);
 }
 
+static void note_problem_kind(struct checkup *c, struct slice line)
+{
+	struct slice id = slice_cut(&line, ' ');
+	struct problems *kinds = map_get(&c->answered, id);
+
+	if (!kinds) {
+		kinds = arena_new(c->cli->arena, sizeof(*kinds));
+		map_set(&c->answered, id, kinds);
+	}
+	problems_add(kinds, &(struct problem){
+		.kind = arena_str(c->cli->arena, slice_cut(&line, ' ')) });
+}
+
 /* Reads the lines "NODE-ID CHECK DETAIL". A node that is down sends no packets, so the others'
  * findings about it say nothing new. */
 static void read_findings(struct checkup *c, struct slice lines)
@@ -62,13 +75,16 @@ static void read_findings(struct checkup *c, struct slice lines)
 		struct slice line = slice_cut(&rest, '\n');
 
 		if (line.len)
-			map_set(&c->answered, slice_cut(&line, ' '), c);
+			note_problem_kind(c, line);
 	}
 	while (lines.len) {
 		struct slice detail = slice_cut(&lines, '\n'), id = slice_cut(&detail, ' ');
 		struct slice check = slice_cut(&detail, ' ');
 		struct slice after = detail, subject = slice_cut(&after, '\t');
 
+		if (problem_causes_explain(map_get(&c->answered, id),
+					   arena_str(c->cli->arena, check)))
+			continue;
 		if (!find_checked_node(c, subject) || map_find(&c->answered, subject))
 			add_finding(c, host_of_id(c, id), check, detail);
 	}
@@ -137,6 +153,8 @@ static int print_checkup(struct checkup *c, struct slice lines)
 	if (err == 0)
 		cli_write(cli, CLI_OUT, &out);
 	buf_done(&out);
+	for (struct map_entry *e = map_first(&c->answered); e; e = map_next(e))
+		problems_done(e->value);
 	map_done(&c->answered);
 	map_done(&c->shown);
 	return err < 0 ? cli_failed(cli, &msg) : c->rows.count ? NETWORK_UNHEALTHY : 0;

@@ -4,6 +4,7 @@
 #include "applets/manager/monitor/private.h"
 #include "base/mem.h"
 #include "codec/metrics.h"
+#include "model/problem_causes.h"
 
 enum {
 	NAMED_NODES_MAX = 3, /* in a finding; the others are counted */
@@ -77,6 +78,16 @@ static bool is_about_absent_node(const struct state *state, const struct problem
 	return other && other->status.state != NODE_READY;
 }
 
+static bool is_worth_showing(const struct node_problems *p, const struct state *state,
+			     const struct problems *list, const struct problem *problem)
+{
+	const struct problems *of_subject = map_get(&p->lists, slice_of(problem->subject));
+
+	return !is_about_absent_node(state, problem) &&
+	       !problem_causes_explain(list, problem->kind) &&
+	       !problem_causes_explain(of_subject, problem->kind);
+}
+
 static const char *show_subject(const struct state *state, const char *subject)
 {
 	const struct node *n = state_node(state, subject);
@@ -148,7 +159,7 @@ void node_problems_judge(const struct node_problems *p, const struct api_context
 	map_init(&shared);
 	for (struct map_entry *list = map_first(&p->lists); list; list = map_next(list)) {
 		for (struct map_entry *e = first_counted_problem(state, list); e; e = map_next(e)) {
-			if (!is_about_absent_node(state, e->value))
+			if (is_worth_showing(p, state, list->value, e->value))
 				share_problem(&shared, turn->arena,
 					      state_node(state, list->key.data), e->value);
 		}
@@ -172,7 +183,7 @@ void node_problems_metrics(const struct node_problems *p, const struct state *st
 		     e && count < FINDINGS_MAX; e = map_next(e)) {
 			const struct problem *problem = e->value;
 
-			if (is_about_absent_node(state, problem))
+			if (!is_worth_showing(p, state, list->value, problem))
 				continue;
 			if (!count++)
 				metrics_family(out,

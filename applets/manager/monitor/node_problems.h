@@ -26,7 +26,7 @@ void node_problems_done(struct node_problems *p);
 void node_problems_take(struct node_problems *p, const char *node_id, const struct list *items);
 void node_problems_forget(struct node_problems *p, const char *node_id);
 /* Passes on each finding, with texts in the turn's arena. Leaves out what a node that is down has
- * reported, and what others report about such a node. */
+ * reported, what others report about such a node, and symptoms whose cause is known. */
 void node_problems_judge(const struct node_problems *p, const struct api_context *turn,
 			 void (*found)(void *context, const struct node_finding *f), void *context);
 /* Writes the same problems as a gauge. */
