@@ -8,12 +8,13 @@
 
 #include "applets/box/applets.h"
 #include "applets/cli/cli.h"
+#include "applets/cli/docker_context.h"
 #include "applets/cli/terminal.h"
 #include "applets/cli/terminal_context.h"
 #include "applets/box/start.h"
 #include "model/version.h"
 
-enum { USAGE = 125, UNKNOWN = 127, HELP_MAX = 1 << 20 };
+enum { USAGE = 125, UNKNOWN = 127, HELP_MAX = 1 << 20, TLS_FILES = 3 };
 
 static int print_text(struct buf *text)
 {
@@ -130,6 +131,7 @@ static int refuse_unknown(const char *name)
 /* The options before the command. Each is NULL if it was not given. */
 struct box_options {
 	const char *host, *context, *config;
+	const char *tls, *tls_verify, *tls_files[TLS_FILES];	/* only for the plug-in */
 };
 
 /* Returns how many words an option with its value takes at argv[0]; 0 for any other word. */
@@ -137,19 +139,58 @@ static int take_box_option(char **argv, const char *letter, const char *name, co
 {
 	struct slice rest = slice_of(argv[0]), word = slice_cut(&rest, '=');
 
+	if (letter && slice_has_prefix(word, letter) && word.len > strlen(letter)) {
+		*value = argv[0] + strlen(letter);
+		return 1;
+	}
 	if (!slice_is(word, name) && !(letter && slice_is(word, letter)))
 		return 0;
 	*value = rest.data ? rest.data : argv[1];
 	return rest.data ? 1 : argv[1] ? 2 : 0;
 }
 
+/* Likewise for an option whose value is optional. */
+static int take_box_switch(const char *text, const char *name, const char **value)
+{
+	struct slice rest = slice_of(text);
+
+	if (!slice_is(slice_cut(&rest, '='), name))
+		return 0;
+	*value = rest.data ? rest.data : "true";
+	return 1;
+}
+
+static const struct {
+	const char *option, *file;
+} docker_tls_files[TLS_FILES] = {
+	{ "--tlscacert", "ca.pem" }, { "--tlscert", "cert.pem" }, { "--tlskey", "key.pem" },
+};
+
+/* Likewise for docker's other global options. Those for its own log mean nothing here. */
+static int take_docker_option(char **argv, struct box_options *o)
+{
+	const char *unused;
+	int n;
+
+	if (slice_has_prefix(slice_of(argv[0]), "-D") && argv[0][2] && argv[0][2] != '=')
+		memmove(argv[0] + 1, argv[0] + 2, strlen(argv[0] + 1));	/* -DH is -D -H */
+	n = take_box_switch(argv[0], "-D", &unused) ||
+	    take_box_switch(argv[0], "--debug", &unused) ||
+	    take_box_switch(argv[0], "--tls", &o->tls) ||
+	    take_box_switch(argv[0], "--tlsverify", &o->tls_verify);
+	for (int i = 0; !n && i < TLS_FILES; i++)
+		n = take_box_option(argv, NULL, docker_tls_files[i].option, &o->tls_files[i]);
+	return n ? n : take_box_option(argv, "-l", "--log-level", &unused);
+}
+
 /* Returns the index of the first word after the options. */
-static int read_box_options(int argc, char **argv, struct box_options *o)
+static int read_box_options(int argc, char **argv, bool is_plugin, struct box_options *o)
 {
 	int at = 1;
 
 	for (int n = 1; n && at < argc; at += n) {
-		n = take_box_option(argv + at, "-H", "--host", &o->host);
+		n = is_plugin ? take_docker_option(argv + at, o) : 0;
+		n = n ? n : take_box_option(argv + at, "-H", "--host", &o->host);
 		n = n ? n : take_box_option(argv + at, "-c", "--context", &o->context);
 		n = n ? n : take_box_option(argv + at, NULL, "--config", &o->config);
 	}
@@ -192,7 +233,7 @@ static int run_box(int argc, char **argv)
 {
 	const struct applet *applet;
 	struct box_options o = { NULL };
-	int at = read_box_options(argc, argv, &o);
+	int at = read_box_options(argc, argv, false, &o);
 	int status = o.context && at < argc ? follow_context(&o, argv + at) : 0;
 
 	if (status)
@@ -219,6 +260,56 @@ static int run_box(int argc, char **argv)
 	return applet ? run_applet(applet, argc - 1, argv + 1) : refuse_unknown(argv[1]);
 }
 
+/* As in docker, --tlsverify means TLS with any value. swarmbox always verifies the server. */
+static bool wants_tls(const struct box_options *o)
+{
+	return o->tls_verify || (o->tls && strchr("1tT", o->tls[0]));
+}
+
+/* Sets $SWARMBOX_CERT_PATH from docker's options. Returns 0, or an exit status. */
+static int follow_tls_options(struct arena *a, const struct box_options *o)
+{
+	const char *folder = NULL;
+
+	for (int i = 0; i < TLS_FILES; i++) {
+		const char *path = o->tls_files[i], *slash, *own;
+
+		if (!path)
+			continue;
+		slash = strrchr(path, '/');
+		own = slash ? arena_printf(a, "%.*s", (int)(slash + 1 - path), path) : "./";
+		if (strcmp(slash ? slash + 1 : path, docker_tls_files[i].file) != 0 ||
+		    (folder && strcmp(folder, own) != 0)) {
+			fprintf(stderr, "swarmbox: %s: it reads ca.pem, cert.pem and key.pem from "
+				"one folder: put the files there, or use a context\n",
+				docker_tls_files[i].option);
+			return USAGE;
+		}
+		folder = own;
+	}
+	if (!folder)
+		folder = getenv("DOCKER_CERT_PATH");
+	if (!slice_of(folder).len)
+		folder = docker_context_config(a, getenv("DOCKER_CONFIG"), getenv("HOME"));
+	setenv("SWARMBOX_CERT_PATH", folder, 1);
+	return 0;
+}
+
+/* docker ignores the options of files without TLS. */
+static int follow_tls(const struct box_options *o)
+{
+	bool has_files = o->tls_files[0] || o->tls_files[1] || o->tls_files[2];
+	struct arena a;
+	int status;
+
+	if (!wants_tls(o) && !(has_files && slice_of(getenv("DOCKER_TLS_VERIFY")).len))
+		return 0;
+	arena_init(&a);
+	status = follow_tls_options(&a, o);
+	arena_done(&a);
+	return status;
+}
+
 /* Directs a command to the address that docker would use. Its current context does not count: that
  * is a lasting setting for engines. Returns 0, or an exit status. */
 static int follow_docker(const struct box_options *o, char **words)
@@ -236,7 +327,7 @@ static int follow_docker(const struct box_options *o, char **words)
 		setenv("SWARMBOX_HOST", host, o->host != NULL);
 	else if (slice_of(context).len && !slice_of(getenv("SWARMBOX_HOST")).len)
 		return terminal_context_use(context, true);
-	return 0;
+	return follow_tls(o);
 }
 
 /* `docker -H ADDRESS swarmbox ARG...` runs "docker-swarmbox -H ADDRESS swarmbox ARG...". */
@@ -251,7 +342,7 @@ static int run_plugin(int argc, char **argv)
 			      version_text) < 0;
 	if (argc > 2 && strcmp(argv[1], "help") == 0)
 		return print_help();
-	at = read_box_options(argc, argv, &o);
+	at = read_box_options(argc, argv, true, &o);
 	if (at >= argc || strcmp(argv[at], "swarmbox") != 0) {
 		fputs("swarmbox: usage as a plug-in: docker [-H ADDRESS | --context NAME] swarmbox "
 		      "COMMAND\n", stderr);

@@ -164,6 +164,29 @@ static int read_registry_login(struct cli *cli, const struct json *root, const c
 	return *query ? 0 : errmsg_set(msg, ERR_INVALID, "the entry of %s is not valid", registry);
 }
 
+/* Returns the parameter, or NULL. Like docker, goes on without a value that is not valid. */
+static const char *login_from_environment(struct cli *cli, const char *registry)
+{
+	struct slice text = slice_of(cli->env(cli, "DOCKER_AUTH_CONFIG"));
+	struct registry_login login = { .auth = SLICE("") };
+	const struct json *root, *stored;
+	const char *query = NULL;
+
+	if (!text.len)
+		return NULL;
+	if (json_parse(cli->arena, text, &root, NULL) == 0 && json_type(root) == JSON_OBJECT) {
+		stored = find_stored_login(json_get(root, "auths"), registry);
+		if (!stored)
+			return NULL;
+		login.auth = json_string(json_get(stored, "auth"));
+		query = login.auth.len ? encode_login(cli->arena, &login, registry) : NULL;
+	}
+	if (!query)
+		cli->warning = "$DOCKER_AUTH_CONFIG is ignored: it must be "
+			       "{\"auths\":{\"REGISTRY\":{\"auth\":\"base64 of USER:PASSWORD\"}}}";
+	return query;
+}
+
 int registry_auth_query(struct cli *cli, const char *image, const char **query,
 			struct errmsg *msg)
 {
@@ -173,6 +196,8 @@ int registry_auth_query(struct cli *cli, const char *image, const char **query,
 	int err;
 
 	*query = labels_get(&cli->logins, registry);
+	if (!*query)
+		*query = login_from_environment(cli, registry);
 	if (*query)
 		return 0;
 	*query = "";

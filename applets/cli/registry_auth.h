@@ -7,7 +7,8 @@
  * Sets *query to "registryAuth=...", a parameter for a request that creates or updates a service
  * with this image; "" if the user has not logged in there. Reads what `docker login` has written:
  * config.json in $DOCKER_CONFIG or ~/.docker, or the program that its credHelpers or credsStore
- * names, which is asked once for each registry. 0, or an error with msg.
+ * names, which is asked once for each registry. A login in $DOCKER_AUTH_CONFIG comes first.
+ * 0, or an error with msg.
  */
 int registry_auth_query(struct cli *cli, const char *image, const char **query,
 			struct errmsg *msg);

@@ -52,6 +52,14 @@ static enum image_origin origin_in_engine(struct cli *cli, const char *image)
 	return image_parse(cli->arena, answer.body, image, 0).origin;
 }
 
+/* Giving up early on an image from a registry would deploy an old version. */
+static uint64_t registry_patience_ms(const char *image, enum image_origin origin)
+{
+	int is_local = origin == IMAGE_FETCHED || (origin == IMAGE_FIXED && !strchr(image, '@'));
+
+	return is_local ? RESOLVE_LOCAL_MS : RESOLVE_TIMEOUT_MS;
+}
+
 /* login: as in the header X-Registry-Auth, or NULL. */
 static int ask_registry(struct cli *cli, struct task_spec *task, const char *login,
 			uint64_t timeout_ms, struct errmsg *msg)
@@ -105,8 +113,7 @@ static int resolve_image(struct resolver *r, struct task_spec *task, int with_lo
 	begin_ms = r->cli->now_ms(r->cli);
 	if (!r->is_slow &&
 	    ask_registry(r->cli, task, *login ? strchr(login, '=') + 1 : NULL,
-			 origin == IMAGE_MISSING ? RESOLVE_TIMEOUT_MS : RESOLVE_LOCAL_MS,
-			 &why) == 0)
+			 registry_patience_ms(image, origin), &why) == 0)
 		return 0;
 	r->is_slow |= r->cli->now_ms(r->cli) - begin_ms >= RESOLVE_SLOW_MS;
 	list = origin == IMAGE_MISSING || origin == IMAGE_PULLED ? &r->failed : &r->local;

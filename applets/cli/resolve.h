@@ -6,7 +6,7 @@
 
 enum {
 	RESOLVE_TIMEOUT_MS = 15000,	/* for one image */
-	RESOLVE_LOCAL_MS = 5000,	/* if the engine has it */
+	RESOLVE_LOCAL_MS = 5000,	/* if the engine has it, and not from a registry */
 	RESOLVE_SLOW_MS = 3000,		/* after a failure that took so long, ask for no more */
 };
 

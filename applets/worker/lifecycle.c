@@ -285,6 +285,23 @@ static struct mount *find_api_mount(const struct worker *w, const struct task *t
 	return NULL;
 }
 
+/* Podman takes a seccomp profile for a path, and with cgroup v2 starts no container that has a
+ * swappiness. api/unapplied.c warns of both. spec: a copy. */
+static void fit_to_podman(struct arena *a, struct task_spec *spec)
+{
+	const struct privileges *p = spec->container_spec->privileges;
+
+	if (p && container_seccomp_profile(a, p->seccomp)) {
+		struct privileges *own = arena_new(a, sizeof(*own));
+
+		*own = *p;
+		own->seccomp = NULL;
+		spec->container_spec->privileges = own;
+	}
+	if (spec->resources)
+		spec->resources->swappiness = NULL;
+}
+
 static void create_go(struct worker *w, struct worker_task *t)
 {
 	const struct template_node node = task_template_node(w);
@@ -298,13 +315,15 @@ static void create_go(struct worker *w, struct worker_task *t)
 		resolver_mount(w, &task);
 	resolver_hide_names(w, &task);
 	t->is_new = 1;
-	if (find_api_mount(w, &task) || t->image_id[0])
+	if (find_api_mount(w, &task) || t->image_id[0] || w->versions.is_podman)
 		task.spec = *(struct task_spec *)model_copy(&w->fx->arena, &task_spec_table,
 							    &task.spec);
 	if (find_api_mount(w, &task))
 		find_api_mount(w, &task)->source = w->config.api_path;
 	if (t->image_id[0])
 		task.spec.container_spec->image = t->image_id;
+	if (w->versions.is_podman)
+		fit_to_podman(&w->fx->arena, &task.spec);
 	task.networks_attachments.count = networks_at_create(w, t);
 	if (task_must_stop(t))
 		end_as_asked(w, t);

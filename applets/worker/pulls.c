@@ -21,7 +21,7 @@ enum {
 enum pull_step {
 	STEP_IDLE,
 	STEP_LOOK, /* inspects the engine's image */
-	STEP_PROVE, /* pulls that image by its digest, which shows that a registry has it */
+	STEP_PROVE, /* asks the registry for that image by its digest */
 	STEP_PULL,
 	STEP_NOTE, /* inspects the result, so that the next attempt needs no proof */
 };
@@ -170,13 +170,25 @@ static void wake_pulling_tasks(struct worker *w)
 
 /* ---- one attempt ---- */
 
-static void ask_for_pull(struct worker *w, struct pull *p, enum pull_step step, const char *image)
+/* A pull by digest leaves the name REPOSITORY@DIGEST, which keeps that version in containerd's
+ * store. Podman has no other way to ask. */
+static struct docker_request request_of_pull_step(struct worker *w, enum pull_step step,
+						  const char *image, const char *login)
 {
 	struct arena *a = &w->fx->arena;
+
+	if (step == STEP_LOOK || step == STEP_NOTE)
+		return image_inspect_request(a, image);
+	if (step == STEP_PROVE && !w->versions.is_podman)
+		return image_manifest_request(a, image, login);
+	return image_pull_request(a, image, login);
+}
+
+static void ask_for_pull(struct worker *w, struct pull *p, enum pull_step step, const char *image)
+{
 	int is_stream = step == STEP_PROVE || step == STEP_PULL;
 	const char *login = p->login.len ? buf_str(&p->login) : NULL;
-	struct docker_request request =
-		is_stream ? image_pull_request(a, image, login) : image_inspect_request(a, image);
+	struct docker_request request = request_of_pull_step(w, step, image, login);
 
 	p->step = step;
 	p->error.text[0] = '\0';
@@ -214,10 +226,7 @@ static void note_failed_pull(struct worker *w, struct pull *p, const char *why)
 	errmsg_set(&p->why, 0, "%s", why);
 	p->due_ms =
 		w->now_ms + worker_backoff(w, p->failures++, PULLS_AGAIN_MS, PULLS_AGAIN_MAX_MS);
-	if (p->origin == IMAGE_UNSURE)
-		effects_log(w->fx, LOG_INFO, "image %s stays: no registry has this version (%s)",
-			    p->image, why);
-	if (p->origin != IMAGE_PULLED)
+	if (p->origin != IMAGE_PULLED && p->origin != IMAGE_UNSURE)
 		return;
 	clear_pull_problems(w, p);
 	p->is_owed = p->is_outdated = 1;
@@ -274,10 +283,20 @@ void pulls_data(struct worker *w, struct pull *p, struct slice piece)
 	}
 }
 
+/* Any other failure says nothing about the image. */
+static int is_registrys_no(int status)
+{
+	return status == 401 || status == 403 || status == 404;
+}
+
 static void pull_has_ended(struct worker *w, struct pull *p, const struct event_engine_reply *ev)
 {
 	pulls_data(w, p, SLICE("\n"));
-	if (p->error.text[0]) {
+	if (p->step == STEP_PROVE && is_registrys_no(ev->status)) {
+		effects_log(w->fx, LOG_INFO, "image %s stays: no registry has this version (%d)",
+			    p->image, ev->status);
+		end_attempt(w, p, NULL);
+	} else if (p->error.text[0]) {
 		end_attempt(w, p, p->error.text);
 	} else if (ev->status != 200) {
 		end_attempt(w, p, docker_error(&w->fx->arena, ev->status, ev->body));

@@ -186,12 +186,30 @@ static void check_given_name(struct worker *w, const struct event_engine_reply *
 
 		if (strcmp(own_tags_of_name(a, name), w->stock.key) != 0)
 			continue;
+		snprintf(w->stock.name, sizeof(w->stock.name), "%s", name);
 		if (w->stock.asked == STOCK_LOOK)
-			ask_for_stock(w, STOCK_UNNAME, image_remove_request(a, name));
+			ask_for_stock(w, STOCK_USERS, image_users_request(a, name));
 		return;
 	}
 	if (!w->jobs[TRANSFER_FETCH][1])
 		remove_own_tag(w);
+}
+
+/* The engine protects only the last name of a container's image, and our tags are further names.
+ * The leader may have called for the image meanwhile. */
+static void unname_unless_used(struct worker *w, const struct event_engine_reply *ev)
+{
+	struct arena *a = &w->fx->arena;
+	const struct json *all;
+
+	if (ev->status != 200 || json_parse(a, ev->body, &all, NULL) < 0 ||
+	    map_find(&w->stock.needed, slice_of(w->stock.key)))
+		return;
+	for (const struct json *e = json_first(all); e; e = json_next(e)) {
+		if (!json_get(json_get(e, "Labels"), LABEL_TASK_ID))
+			return;
+	}
+	ask_for_stock(w, STOCK_UNNAME, image_remove_request(a, w->stock.name));
 }
 
 void stock_reply(struct worker *w, const struct event_engine_reply *ev)
@@ -206,6 +224,9 @@ void stock_reply(struct worker *w, const struct event_engine_reply *ev)
 	case STOCK_CHECK:
 	case STOCK_LOOK:
 		check_given_name(w, ev);
+		break;
+	case STOCK_USERS:
+		unname_unless_used(w, ev);
 		break;
 	case STOCK_UNNAME:
 		if (is_done)

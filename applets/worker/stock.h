@@ -14,6 +14,7 @@
 enum {
 	STOCK_UNUSED_MS = 60000, /* a tag stays so long without a need: the leader answers sooner */
 	STOCK_LIST_MS = 30000, /* between two lists, while the node has or needs such images */
+	STOCK_NAME_SIZE = 512, /* a repository has at most 255 bytes, and a tag 128 */
 };
 
 enum stock_call {
@@ -21,6 +22,7 @@ enum stock_call {
 	STOCK_TAG,
 	STOCK_CHECK, /* whether a named key's image still has the name */
 	STOCK_LOOK, /* the same, for an unused key */
+	STOCK_USERS, /* lists the containers of that name */
 	STOCK_UNNAME, /* removes that name */
 	STOCK_REMOVE,
 };
@@ -35,6 +37,7 @@ struct stock {
 	struct map to_check; /* named keys: a build or a pull may have taken the name */
 	enum stock_call asked;
 	char key[OWN_TAG_SIZE]; /* of that call */
+	char name[STOCK_NAME_SIZE]; /* for STOCK_USERS */
 	uint64_t call;
 	uint64_t list_ms; /* when to list the tags; 0: not needed */
 	int is_known; /* a list has arrived */

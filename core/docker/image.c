@@ -124,6 +124,15 @@ struct docker_request image_remove_request(struct arena *a, const char *name)
 			      path_escape(a, name));
 }
 
+static struct docker_request with_registry_auth(struct arena *a, struct docker_request request,
+						const char *registry_auth)
+{
+	if (registry_auth)
+		request.headers = slice_of(arena_printf(a, "X-Registry-Auth: %s\r\n",
+							registry_auth));
+	return request;
+}
+
 struct docker_request image_pull_request(struct arena *a, const char *image,
 					 const char *registry_auth)
 {
@@ -133,10 +142,26 @@ struct docker_request image_pull_request(struct arena *a, const char *image,
 			       "/images/create?fromImage=%s&tag=%s", docker_escape(a, repository),
 			       docker_escape(a, tag));
 
-	if (registry_auth)
-		request.headers = slice_of(arena_printf(a, "X-Registry-Auth: %s\r\n",
-							registry_auth));
-	return request;
+	return with_registry_auth(a, request, registry_auth);
+}
+
+struct docker_request image_manifest_request(struct arena *a, const char *image,
+					     const char *registry_auth)
+{
+	struct docker_request request = docker_request(a, "GET", IMAGE_PULL_TIMEOUT_MS,
+						       "/distribution/%s/json",
+						       path_escape(a, image));
+
+	return with_registry_auth(a, request, registry_auth);
+}
+
+/* A reference has no character that JSON would escape. */
+struct docker_request image_users_request(struct arena *a, const char *name)
+{
+	const char *filter = arena_printf(a, "{\"ancestor\":[\"%s\"]}", name);
+
+	return docker_request(a, "GET", IMAGE_INSPECT_TIMEOUT_MS,
+			      "/containers/json?all=1&filters=%s", docker_escape(a, filter));
 }
 
 const char *image_pull_error(struct arena *a, struct slice line)

@@ -35,6 +35,12 @@ struct docker_request image_remove_request(struct arena *a, const char *name);
  */
 struct docker_request image_pull_request(struct arena *a, const char *image,
 					 const char *registry_auth);
+/* Asks the registry for the image's manifest, and stores nothing. Answered with the registry's
+ * status. Podman lacks this request. */
+struct docker_request image_manifest_request(struct arena *a, const char *image,
+					     const char *registry_auth);
+/* Lists the containers of an image, also the stopped ones. */
+struct docker_request image_users_request(struct arena *a, const char *name);
 /* Returns why the pull failed, if this line of the answer reports a failure; else NULL. In a. */
 const char *image_pull_error(struct arena *a, struct slice line);
 /* Returns why POST /images/load has failed, given its whole answer; else NULL. In a. */

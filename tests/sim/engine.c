@@ -217,7 +217,8 @@ static uint64_t draw_latency(struct host *host, const struct call_seen *r)
 {
 	struct sim *sim = host->sim;
 
-	if (slice_has_prefix(r->target, "/images/create"))
+	if (slice_has_prefix(r->target, "/images/create") ||
+	    slice_has_prefix(r->target, "/distribution/"))
 		return images_pull_us(sim);
 	if (slice_has_prefix(r->target, "/images/") && slice_is(r->method, "POST"))
 		return sim_between(sim, 1 * MS, 20 * MS);	/* a tag */

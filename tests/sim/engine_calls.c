@@ -482,7 +482,7 @@ int engine_carry_out(struct host *host, const struct call_seen *request, struct 
 	struct http_url url;
 	int status = 0;
 
-	if (slice_has_prefix(request->target, "/images/"))
+	if (images_is_call(request->target))
 		return images_call(host, request, out);
 	arena_init(&a);
 	r.a = &a;

@@ -31,7 +31,7 @@ struct stored_image {
 
 struct image_store {
 	struct stored_image *images;
-	int is_containerd;
+	int is_containerd, has_users;
 };
 
 static int app_of_name(struct slice name)
@@ -278,6 +278,34 @@ static const char *image_query(struct arena *a, struct slice query, const char *
 	return arena_str(a, value);
 }
 
+/* target: "REPOSITORY@DIGEST/json". It counts, and fails, as a pull of the engine's image. */
+static int ask_sim_registry(struct host *host, struct slice target, struct arena *a,
+			    struct buf *out)
+{
+	struct slice digest = slice_cut(&target, '/'), name;
+	struct scenario *s = host->sim->scenario;
+
+	if (http_url_decode(a, digest, &digest) < 0)
+		return refuse_image(out, 400, "bad path ", digest);
+	name = slice_cut(&digest, '@');
+	if (s && s->registry == REGISTRY_LIMITED) {
+		s->pulls++;
+		return refuse_image(out, 429, "toomanyrequests: rate limit", SLICE(""));
+	}
+	return pull_stored_image(host, name, digest, out);
+}
+
+int images_is_call(struct slice target)
+{
+	return slice_has_prefix(target, "/images/") || slice_has_prefix(target, "/distribution/") ||
+	       slice_has_prefix(target, "/containers/json?all=1&filters=%7B%22ancestor");
+}
+
+void images_set_used(struct host *host, int is_used)
+{
+	host->engine.store->has_users = is_used;
+}
+
 static int call_about_image(struct host *host, const struct call_seen *request, struct arena *a,
 			    struct buf *out)
 {
@@ -285,6 +313,13 @@ static int call_about_image(struct host *host, const struct call_seen *request, 
 	struct slice name = slice_after(slice_cut(&query, '?'), "/images/");
 	struct stored_image *image;
 
+	if (slice_has_prefix(request->target, "/distribution/"))
+		return ask_sim_registry(host, slice_after(request->target, "/distribution/"), a,
+					out);
+	if (slice_has_prefix(request->target, "/containers/")) {
+		buf_add_str(out, host->engine.store->has_users ? "[{\"Labels\":{}}]" : "[]");
+		return 200;
+	}
 	if (slice_is(name, "json"))
 		return list_stored_images(host, out);
 	if (slice_is(name, "create"))

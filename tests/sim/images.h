@@ -13,7 +13,10 @@ struct transfer;
 
 void images_init(struct host *host);
 void images_done(struct host *host);
-/* Carries out a request below /images. Returns its status. */
+int images_is_call(struct slice target);
+/* Sets whether a user has a container of each image on this host. */
+void images_set_used(struct host *host, int is_used);
+/* Carries out a request about images. Returns its status. */
 int images_call(struct host *host, const struct call_seen *request, struct buf *out);
 /* Returns how long a pull takes. */
 uint64_t images_pull_us(struct sim *sim);

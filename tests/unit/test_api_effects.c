@@ -523,6 +523,31 @@ TEST(a_warning_names_what_an_older_level_node_or_engine_ignores)
 	arena_done(&a);
 }
 
+TEST(a_warning_names_what_podman_does_not_get)
+{
+	static row cases[] = {
+		{ SWAP("'MemorySwappiness':7"),
+		  "MemorySwappiness may have no effect on host1: it needs Docker, not Podman" },
+		{ SECCOMP("'Mode':'custom','Profile':'e30='"),
+		  "Profile may have no effect on host1: it needs Docker, not Podman" },
+	};
+	struct api_fake f;
+	struct arena a;
+
+	arena_init(&a);
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		begin_new_swarm(&f);
+		struct node *node = (struct node *)(uintptr_t)state_node(&f.state, "node1");
+
+		node->description.engine.engine_version = "5.4.2";
+		CHECK_INT(create_service_with(&f, &a, cases[i][0]), 201);
+		if (!strstr(f.body, cases[i][1]))
+			CHECK_STR(f.body, cases[i][1]);
+		api_fake_done(&f);
+	}
+	arena_done(&a);
+}
+
 TEST(an_unknown_member_of_a_spec_stays_only_if_it_is_stored)
 {
 	struct api_fake f;

@@ -1,5 +1,6 @@
 /* Logins from credential helpers, and what a command says about a local image. */
 #include "applets/cli/registry_auth.h"
+#include "applets/cli/resolve.h"
 #include "applets/service/service.h"
 #include "cli_fake.h"
 #include "codec/base64.h"
@@ -124,4 +125,77 @@ TEST(a_local_image_gets_a_short_warning_and_none_if_quiet)
 		  "no registry gave the digest of built:latest: using the local image");
 	CHECK_STR(warning_of_create("create -d -q built"), "");
 	CHECK(strstr(warning_of_create("create -d -q missing"), "(denied)"));
+}
+
+static const char *auth_variable;
+
+static const char *environment_with_login(struct cli *cli, const char *name)
+{
+	(void)cli;
+	return strcmp(name, "DOCKER_AUTH_CONFIG") == 0 ? auth_variable : NULL;
+}
+
+TEST(a_login_in_the_environment_comes_first_if_it_is_valid)
+{
+	static const struct {
+		const char *value, *user;
+		int is_ignored;
+	} cases[] = {
+		{ "{\"auths\":{\"a.io\":{\"auth\":\"bWU6cHc=\"}}}", "\"me\"", 0 },
+		{ "{\"auths\":{\"b.io\":{\"auth\":\"bWU6cHc=\"}}}", "\"u\"", 0 },
+		{ "", "\"u\"", 0 },
+		{ "{\"auths\":{\"a.io\":{\"auth\":\"!\"}}}", "\"u\"", 1 },
+		{ "{\"auths\":{\"a.io\":{}}}", "\"u\"", 1 },
+		{ "{", "\"u\"", 1 },
+	};
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		begin_with_helper("{\"credsStore\":\"x\"}", 0,
+				  "{\"Username\":\"u\",\"Secret\":\"s\"}");
+		fake.cli.env = environment_with_login;
+		auth_variable = cases[i].value;
+		CHECK(strstr(login_for_image("a.io/x"), cases[i].user));
+		CHECK_INT(fake.cli.warning != NULL, cases[i].is_ignored);
+		cli_fake_done(&fake);
+	}
+}
+
+static const char *engines_image;
+static uint64_t registry_limit_ms;
+
+static int note_registry_limit(struct cli *cli, const struct cli_request *r, struct arena *a,
+			       struct cli_answer *answer, struct errmsg *msg)
+{
+	(void)cli;
+	(void)a;
+	(void)msg;
+	*answer = (struct cli_answer){ .status = 200, .body = slice_of(engines_image) };
+	if (slice_has_prefix(slice_of(r->path), "/distribution/"))
+		registry_limit_ms = r->timeout_ms;
+	return 0;
+}
+
+TEST(only_an_image_from_no_registry_has_the_short_time_limit)
+{
+	static const struct {
+		const char *image, *about;
+		int limit_ms;
+	} cases[] = {
+		{ "a:1", "{\"Id\":\"sha256:1\"}", 5000 },
+		{ "a:1", "{\"Id\":\"sha256:1\",\"RepoDigests\":[\"a@sha256:2\"]}", 15000 },
+		{ "a:1", "{\"Id\":\"sha256:1\",\"RepoDigests\":[\"a@sha256:1\"]}", 15000 },
+		{ "a@sha256:2", "{\"Id\":\"sha256:1\"}", 15000 },
+	};
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		struct container_spec spec = { .image = cases[i].image };
+		struct task_spec task = { .container_spec = &spec }, *all = &task;
+
+		begin_with_helper("{}", 0, "");
+		fake.cli.exchange = note_registry_limit;
+		engines_image = cases[i].about;
+		CHECK_INT(resolve_images(&fake.cli, &all, 1, 0, &helper_error), 0);
+		CHECK_INT(registry_limit_ms, cases[i].limit_ms);
+		cli_fake_done(&fake);
+	}
 }

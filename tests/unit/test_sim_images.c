@@ -1,6 +1,7 @@
 /* Failing pulls and failing second copies in a simulated swarm. The scenarios image_*.scenario have
  * the cases with few events. */
 #include <string.h>
+#include "../sim/images.h"
 #include "../sim/scenario.h"
 #include "unit.h"
 
@@ -76,5 +77,51 @@ TEST(a_second_copy_goes_to_another_node_if_the_first_cannot_store_it)
 	scenario_do(s, "host3 joins as worker");
 	CHECK(step_shows(s, "after 10 s", "host3 fetches app6:latest from host1"));
 	CHECK(!step_shows(s, "host1$ swarmbox health", "second copy"));
+	scenario_free(s);
+}
+
+TEST(a_failed_question_about_a_digest_is_a_problem_and_is_repeated)
+{
+	static const char *const faults[] = { "the registry is limited", "the registry is silent" };
+
+	for (size_t i = 0; i < sizeof(faults) / sizeof(*faults); i++) {
+		struct scenario *s = scenario_new(0);
+
+		scenario_do(s, "a swarm of 1 manager and 1 worker");
+		scenario_do(s, "host2 uses the store of containerd");
+		scenario_do(s, "host1$ swarmbox service create -d --name web "
+			       "--constraint node.role==worker app5");
+		scenario_do(s, "after 10 s");
+		scenario_do(s, "host2 is restarted");
+		scenario_do(s, "after 10 s");
+		scenario_do(s, "the registry gets a new app5");
+		scenario_do(s, faults[i]);
+		scenario_do(s, "host1$ swarmbox service update -d --force web");
+		CHECK(step_shows(s, "after 40 s", "web.1 runs"));
+		CHECK(step_shows(s, "host1$ swarmbox health", "its earlier version of app5"));
+		scenario_do(s, "the registry is working");
+		scenario_do(s, "after 70 s");
+		CHECK(step_shows(s, "the machines show their versions of app5", "release 2"));
+		CHECK(step_shows(s, "host1$ swarmbox health", "All is well"));
+		scenario_free(s);
+	}
+}
+
+TEST(a_fetched_image_keeps_its_name_while_a_users_container_has_it)
+{
+	struct scenario *s = scenario_new(0);
+
+	scenario_do(s, "a swarm of 1 manager and 1 worker");
+	scenario_do(s, "host1 builds app6");
+	scenario_do(s, "host1$ swarmbox service create -d --name web "
+		       "--constraint node.role==worker app6");
+	CHECK(step_shows(s, "after 15 s", "host2 fetches app6:latest"));
+	images_set_used(scenario_host(s, "host2"), 1);
+	scenario_do(s, "host1$ swarmbox service rm web");
+	scenario_do(s, "after 150 s");
+	CHECK(step_shows(s, "the machines show their versions of app6", "host2 has build 1"));
+	images_set_used(scenario_host(s, "host2"), 0);
+	scenario_do(s, "after 70 s");
+	CHECK(step_shows(s, "the machines show their versions of app6", "host2 has none"));
 	scenario_free(s);
 }

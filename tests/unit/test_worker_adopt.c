@@ -314,6 +314,65 @@ TEST(podman_without_systemd_is_asked_for_health_checks)
 	fake_done(&f);
 }
 
+/* Runs the worker up to its next call with this target. NULL: it makes none. */
+static const struct fake_call *run_until_call(const char *target)
+{
+	while (f.call_count && !slice_has_prefix(slice_of(f.calls[0].target), target))
+		fake_turns(&f, 1);
+	return f.call_count ? &f.calls[0] : NULL;
+}
+
+TEST(podman_gets_no_seccomp_profile_and_no_swappiness)
+{
+	struct confinement seccomp = { .mode = "custom", .profile = "e30=" };
+	struct privileges privileges = { .seccomp = &seccomp, .no_new_privileges = 1 };
+	const struct container_spec spec = { .image = "app:1", .privileges = &privileges };
+	struct resources resources = { .swappiness = &(int64_t){ 7 } };
+
+	for (int podman = 0; podman < 2; podman++) {
+		const struct fake_call *create;
+		struct fake_status *t;
+
+		fake_init(&f);
+		f.podman = podman;
+		fake_start(&f);
+		fake_complete(&f);
+		fake_run(&f, 1000);
+		t = fake_task(&f, "t1", TASK_RUNNING);
+		t->container_spec = &spec;
+		t->resources = &resources;
+		fake_tell(&f, t);
+		create = run_until_call("/containers/create");
+		CHECK(create && strstr(create->body, "no-new-privileges"));
+		CHECK_INT(create && strstr(create->body, "seccomp="), !podman);
+		CHECK_INT(create && strstr(create->body, "MemorySwappiness"), !podman);
+		fake_done(&f);
+	}
+}
+
+TEST(only_podman_pulls_by_digest_to_learn_where_an_image_is_from)
+{
+	for (int podman = 0; podman < 2; podman++) {
+		fake_init(&f);
+		f.podman = podman;
+		fake_start(&f);
+		fake_complete(&f);
+		fake_run(&f, 1000);
+		fake_tell(&f, fake_task(&f, "t1", TASK_RUNNING));
+		for (int i = 0; i < 2; i++) {	/* the task looks, and then the attempt */
+			CHECK(run_until_call("/images/app"));
+			f.rule = (struct fake_rule){ "GET /images/app", 200,
+				"{'Id':'sha256:1','RepoDigests':['app@sha256:1']}" };
+			fake_turns(&f, 1);
+		}
+		fake_run(&f, 1000);
+		CHECK_INT(fake_logged(&f, "GET /distribution/app%40sha256%3A1/json"), !podman);
+		CHECK_INT(fake_logged(&f, "POST /images/create?fromImage=app&tag=sha256"), podman);
+		CHECK_INT(fake_count(&f, "running"), 1);
+		fake_done(&f);
+	}
+}
+
 TEST(engine_lost_without_live_restore)
 {
 	struct fake_status *t;

@@ -42,6 +42,7 @@ struct fake_status {	/* what the manager knows about a task */
 	const char *network2;
 	int64_t exit_code;
 	const struct container_spec *container_spec;	/* or NULL */
+	struct resources *resources;	/* or NULL */
 };
 
 /* A prepared answer to the next call whose "METHOD target" begins with match. */

@@ -11,6 +11,7 @@
 
 enum {
 	PROFILES_LEVEL = 2, /* its workers apply seccomp profiles and options of interfaces */
+	ANY_DOCKER = 17, /* only Podman has lower versions */
 	RESOLVERS_MAX = 3, /* that a C library, or the engine's DNS server, asks */
 	FILE_MODE_MAX = 0777,
 };
@@ -42,6 +43,13 @@ static int has_older_engine(const struct node *n, uint64_t docker)
 	return slice_to_u64(slice_cut(&version, '.'), UINT16_MAX, &major) == 0 && major < docker;
 }
 
+static const char *name_needed_engine(struct arena *a, uint64_t docker)
+{
+	if (docker == ANY_DOCKER)
+		return "Docker, not Podman";
+	return arena_printf(a, "Docker %llu or later", (unsigned long long)docker);
+}
+
 /* Names the nodes whose swarmbox is below the level, or whose engine is older than that Docker. */
 static void warn_of_nodes(struct call *c, const char *path, uint32_t level, uint64_t docker)
 {
@@ -63,9 +71,8 @@ static void warn_of_nodes(struct call *c, const char *path, uint32_t level, uint
 	warnings_add(c, "%s may have no effect on %.64s%s: it needs %s", path,
 		     first->description.hostname ? first->description.hostname : first->meta.id,
 		     count > 1 ? arena_printf(a, " and %u more", count - 1) : "",
-		     node_level(first) < level ?
-			     "a newer swarmbox there" :
-			     arena_printf(a, "Docker %llu or later", (unsigned long long)docker));
+		     node_level(first) < level ? "a newer swarmbox there" :
+						 name_needed_engine(a, docker));
 }
 
 static void warn_of_engines(struct call *c, int is_set, const char *path, uint64_t docker)
@@ -84,7 +91,8 @@ static void warn_of_confinement(struct call *c, const struct privileges *p)
 	int is_custom = slice_is(slice_of(seccomp->mode), "custom");
 
 	if (container_seccomp_profile(c->turn->arena, seccomp))
-		warn_of_nodes(c, CONTAINER_PATH "Privileges.Seccomp.Profile", PROFILES_LEVEL, 0);
+		warn_of_nodes(c, CONTAINER_PATH "Privileges.Seccomp.Profile", PROFILES_LEVEL,
+			      ANY_DOCKER);
 	else
 		warn_if(c, is_custom || is_given(seccomp->profile),
 			CONTAINER_PATH "Privileges.Seccomp.Profile",
@@ -183,6 +191,8 @@ static void warn_of_resources(struct call *c, const struct resources *r)
 		"TaskTemplate.Resources.Reservations.Pids", "processes can only be limited");
 	warn_if(c, r->swap_bytes && !(r->limits && r->limits->memory_bytes),
 		"TaskTemplate.Resources.SwapBytes", "it needs a memory limit");
+	warn_of_engines(c, r->swappiness != NULL, "TaskTemplate.Resources.MemorySwappiness",
+			ANY_DOCKER);
 }
 
 static void warn_of_placement(struct call *c, const struct placement *p)
