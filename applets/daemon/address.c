@@ -2,6 +2,8 @@
 #include "applets/daemon/address.h"
 #include <arpa/inet.h>
 #include <net/if.h>
+#include <stdio.h>
+#include <string.h>
 #include <sys/ioctl.h>
 #include <unistd.h>
 #include "codec/netmap.h"
@@ -89,6 +91,8 @@ int address_advertise(struct arena *a, const char *given, const char *fallback,
 	node->advertise_fixed = !sock_is_local(address);
 	node->advertise_named = given && !node->advertise_fixed ? arena_str(a, host) : NULL;
 	(void)address_settle(a, node);	/* the caller saves the node */
+	if (!node->advertise_named)
+		node->advertise_named = "";
 	return 0;
 }
 
@@ -130,6 +134,42 @@ static const char *name_for_address(struct arena *a, uint32_t address)
 	return text;
 }
 
+/* Returns the mask of the address's subnet, as far as this host knows it. */
+static uint32_t mask_of_own(struct arena *a, uint32_t address)
+{
+	struct ifreq request = { 0 };
+	struct sockaddr_in mask = { .sin_addr.s_addr = UINT32_MAX };
+	int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+
+	snprintf(request.ifr_name, sizeof(request.ifr_name), "%s", name_for_address(a, address));
+	if (ioctl(fd, SIOCGIFNETMASK, &request) == 0)
+		memcpy(&mask, &request.ifr_netmask, sizeof(mask));
+	close(fd);
+	return ntohl(mask.sin_addr.s_addr);
+}
+
+void address_interfaces(const struct manager_config *node, char out[ADDRESS_INTERFACES_MAX])
+{
+	uint32_t own = 0, data = 0;
+	struct slice names[2];
+	struct arena a;
+	uint16_t port;
+
+	address_split(node->advertise_addr, &own, &port);
+	if (!own || node->advertise_fixed)
+		own = sock_own_address(ADDRESS_ANYWHERE);
+	(void)ipv4_parse(slice_of(node->data_path_named), &data);
+	arena_init(&a);
+	for (int i = 0; i < 2; i++) {
+		struct slice label = slice_of(name_for_address(&a, i && data ? data : own));
+
+		names[i] = slice_cut(&label, ':');	/* eth0:1 */
+	}
+	snprintf(out, ADDRESS_INTERFACES_MAX, "%.*s %.*s", SLICE_ARGS(names[0]),
+		 SLICE_ARGS(names[1]));
+	arena_done(&a);
+}
+
 int address_settle(struct arena *a, struct manager_config *node)
 {
 	uint32_t address = 0, usual = sock_own_address(ADDRESS_ANYWHERE);
@@ -138,9 +178,40 @@ int address_settle(struct arena *a, struct manager_config *node)
 	if (node->advertise_named || !*node->advertise_addr)
 		return 0;
 	address_split(node->advertise_addr, &address, &port);
-	node->advertise_named = !node->advertise_fixed && usual && address != usual &&
-				sock_is_local(address) ? name_for_address(a, address) : "";
+	if (!node->advertise_fixed && (!usual || !sock_is_local(address)))
+		return 0;
+	node->advertise_named = !node->advertise_fixed && address != usual ?
+				name_for_address(a, address) : "";
 	return 1;
+}
+
+const char *address_awaited(const struct manager_config *node, char text[16])
+{
+	uint32_t address = 0;
+	uint16_t port;
+
+	if (node->advertise_named)
+		return node->advertise_named;
+	if (node->advertise_fixed || !slice_of(node->advertise_addr).len)
+		return "";
+	address_split(node->advertise_addr, &address, &port);
+	ipv4_format(address, text);
+	return text;
+}
+
+/* RFC 1918 */
+static int is_lan_address(uint32_t address)
+{
+	return address >> 24 == 10 || address >> 20 == 0xac1 || address >> 16 == 0xc0a8;
+}
+
+int address_may_replace(uint32_t old, uint32_t own, uint32_t mask, int has_waited)
+{
+	if (((old ^ own) & mask) == 0)
+		return 1;
+	if (old >> 22 == (100 << 2 | 1))	/* 100.64.0.0/10, as Tailscale uses it */
+		return 0;
+	return !is_lan_address(old) || (has_waited && is_lan_address(own));
 }
 
 int address_is_missing(const char *named)
@@ -158,15 +229,17 @@ uint32_t address_named(const struct manager_config *node)
 {
 	uint32_t address = 0;
 	uint16_t port;
+	char text[16];
 
 	if (slice_of(node->data_path_named).len)
 		address_split(node->data_path_named, &address, &port);
-	else if (slice_of(node->advertise_named).len)
+	else if (slice_of(node->advertise_named).len ||
+		 address_is_missing(address_awaited(node, text)))
 		address_split(node->advertise_addr, &address, &port);
 	return address;
 }
 
-int address_follow(struct arena *a, struct manager_config *node)
+int address_follow(struct arena *a, struct manager_config *node, int has_waited)
 {
 	uint32_t old = 0, listen = 0, to = ADDRESS_ANYWHERE, own = 0;
 	struct slice named = slice_of(node->advertise_named);
@@ -182,7 +255,9 @@ int address_follow(struct arena *a, struct manager_config *node)
 		(void)sock_interface(named, &own);	/* an address is no interface's name */
 	else
 		own = sock_own_address(to);
-	if (own == 0 || own == old)
+	if (own == 0 || own == old ||
+	    (!node->advertise_named &&
+	     !address_may_replace(old, own, mask_of_own(a, own), has_waited)))
 		return 0;
 	node->advertise_addr = with_port(a, own, port);
 	if (listen == old)

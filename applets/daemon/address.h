@@ -5,7 +5,7 @@
 #include "base/arena.h"
 #include "base/err.h"
 
-enum { CLUSTER_PORT = 2377 };
+enum { CLUSTER_PORT = 2377, ADDRESS_INTERFACES_MAX = 32, ADDRESS_WAIT_MS = 10 * 60 * 1000 };
 
 /* Completes "HOST", "HOST:PORT" or NULL (then uses the fallback) to "ADDRESS:PORT" in a. HOST is an
  * address or the name of an interface. ERR_INVALID with a msg that names the option. */
@@ -23,12 +23,22 @@ void address_split(const char *text, uint32_t *address, uint16_t *port);
  * does, replaces it: a named address never, that of a named interface by the interface's new one,
  * any other by the address that this host now uses for packets to the first other manager. The same
  * in listen_addr if both were equal. Returns 1 after a change; 0: nothing to change, or no such
- * address. Strings are in a.
+ * address. Strings are in a. While advertise_named is NULL, address_may_replace has to agree.
  */
-int address_follow(struct arena *a, struct manager_config *node);
-/* Decides advertise_named if it is NULL: an address beside the default route, such as a VPN's,
- * keeps to its interface. Returns 1 after a change. */
+int address_follow(struct arena *a, struct manager_config *node, int has_waited);
+/*
+ * The first release did not store whether an address was named. Returns 1 if such an address, which
+ * the host lacks, is no VPN's, and `own` with that subnet mask may replace it: in the same subnet,
+ * or if it was public. Another LAN's address may do so after ADDRESS_WAIT_MS (has_waited). Pure.
+ */
+int address_may_replace(uint32_t old, uint32_t own, uint32_t mask, int has_waited);
+/* Decides advertise_named if it is NULL, once the host has the address and a default route: an
+ * address beside that route, such as a VPN's, keeps to its interface. Returns 1 after a change. */
 int address_settle(struct arena *a, struct manager_config *node);
+/* Returns the address or interface without which the node waits, possibly in `text`; or "". */
+const char *address_awaited(const struct manager_config *node, char text[16]);
+/* Writes the interfaces of the node's address and of its data path, with a blank between. */
+void address_interfaces(const struct manager_config *node, char out[ADDRESS_INTERFACES_MAX]);
 /* Returns 1 if the host lacks the address or interface. named: may be NULL or "". */
 int address_is_missing(const char *named);
 /* Returns the address from which the node's networks send, if it was named; else 0. */

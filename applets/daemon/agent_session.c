@@ -82,7 +82,7 @@ static int lacks_named_address(void *context)
 {
 	const struct daemon *d = context;
 
-	return address_is_missing(d->config->node.advertise_named);
+	return address_is_missing(address_awaited(&d->config->node, (char[16]){ 0 }));
 }
 
 /* ---- functions of private.h -------------------------------------------------------------- */

@@ -536,14 +536,20 @@ static int follow_address(struct daemon *d)
 {
 	struct daemon_config *c = d->config;
 	struct errmsg msg = { { 0 } };
-	int has_moved = address_follow(&d->arena, &c->node);
+	static uint64_t first_ms;
+	uint64_t now = loop_now_ms(&d->loop), since = first_ms ? first_ms : (first_ms = now);
+	char text[16];
+	const char *awaited = address_awaited(&c->node, text);
+	int has_moved = address_follow(&d->arena, &c->node, now - since >= ADDRESS_WAIT_MS);
 
 	if (has_moved)
 		log_printf(LOG_INFO, "this node's address is now %s", c->node.advertise_addr);
 	if ((address_settle(&d->arena, &c->node) || has_moved) &&
 	    node_file_save(c->data_dir, &c->node, d->founder, &msg) < 0)
 		log_printf(LOG_ERROR, "%s", msg.text);
-	await_address(d, c->node.advertise_named);
+	if (has_moved || (awaited == text && c->node.advertise_named))
+		problems_clear(&d->problems, PROBLEM_ADDRESS, awaited);
+	await_address(d, address_awaited(&c->node, text));
 	await_address(d, c->node.data_path_named);
 	return has_moved;
 }
@@ -555,6 +561,8 @@ static void on_addresses_timer(struct loop_timer *t)
 
 	if (follow_address(d))
 		daemon_restart(d);
+	else if (!d->config->node.advertise_named)	/* its wait may end without news */
+		loop_timer_set(&d->loop, t, loop_now_ms(&d->loop) + ADDRESS_WAIT_MS / 10);
 }
 
 /* Waits until the changes are complete: the old address is removed before the new one is added. */
