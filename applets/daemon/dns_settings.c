@@ -1,17 +1,31 @@
 /* Implements dns_settings.h. Each file that is read here may be missing: it then says nothing. */
 #include "applets/daemon/dns_settings.h"
 #include <stdio.h>
+#include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 #include "codec/json.h"
 #include "codec/resolv_conf.h"
 #include "io/helper.h"
+#include "io/host_root.h"
 #include "io/log.h"
 #include "io/sock.h"
 
 static void name_engine_settings(const char *run_dir, char path[HELPER_PATH_MAX])
 {
 	(void)snprintf(path, HELPER_PATH_MAX, "%s/netmap.json" HELPER_ENGINE_DNS, run_dir);
+}
+
+/* In the image, an absolute link does not lead to the host's file. The container's own file then
+ * stands in: the engine has copied resolv.conf there. */
+static void read_file_of_host(struct slice name, struct buf *out)
+{
+	char path[FILE_PATH_MAX];
+	const char *root = host_root_path();
+
+	(void)snprintf(path, sizeof(path), "%s%.*s", root, SLICE_ARGS(name));
+	if (file_read(path, out->max, out, NULL) < 0 && *root)
+		(void)file_read(path + strlen(root), out->max, out, NULL);
 }
 
 /* Returns the engine's process id, or 0. With socket activation, systemd owns the socket. */
@@ -30,8 +44,8 @@ static uint64_t find_engine_process(const char *engine_path)
 	if (peer.pid > 1)
 		return (uint64_t)peer.pid;
 	buf_init(&text, 32);
-	if (file_read("/run/docker.pid", text.max, &text, NULL) == 0)
-		(void)slice_to_u64(slice_trim(buf_slice(&text)), INT32_MAX, &pid);
+	read_file_of_host(SLICE("/run/docker.pid"), &text);
+	(void)slice_to_u64(slice_trim(buf_slice(&text)), INT32_MAX, &pid);
 	buf_done(&text);
 	return pid;
 }
@@ -46,9 +60,7 @@ static void read_engine_settings(const char *engine_path, struct buf *out)
 	(void)snprintf(path, sizeof(path), "/proc/%u/cmdline",
 		       (unsigned)find_engine_process(engine_path));
 	(void)file_read(path, arguments.max, &arguments, NULL);
-	(void)snprintf(path, sizeof(path), "%.*s",
-		       SLICE_ARGS(resolv_conf_engine_path(buf_slice(&arguments))));
-	(void)file_read(path, config.max, &config, NULL);
+	read_file_of_host(resolv_conf_engine_path(buf_slice(&arguments)), &config);
 	resolv_conf_of_engine(buf_slice(&arguments), buf_slice(&config), out);
 	buf_wipe(&arguments); /* both may have a proxy's password */
 	buf_wipe(&config);
@@ -78,7 +90,7 @@ void dns_settings_complete(const char *run_dir, struct slice own, struct buf *ou
 	buf_init(&host, RESOLV_CONF_MAX);
 	name_engine_settings(run_dir, path);
 	(void)file_read(path, engine.max, &engine, NULL);
-	(void)file_read("/etc/resolv.conf", host.max, &host, NULL);
+	read_file_of_host(SLICE("/etc/resolv.conf"), &host);
 	resolv_conf_merge(own, buf_slice(&engine), buf_slice(&host), out);
 	buf_done(&engine);
 	buf_done(&host);

@@ -8,6 +8,8 @@
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
+#include "applets/daemon/address.h"
+#include "applets/daemon/in_image.h"
 #include "io/file.h"
 #include "io/log.h"
 #include "net/device.h"
@@ -23,9 +25,11 @@ enum {
 	NO_IPTABLES = 3, /* the script's exit status */
 };
 
-#define IP_FORWARD "/proc/sys/net/ipv4/ip_forward"
-#define CLOSE_WAIT "/proc/sys/net/netfilter/nf_conntrack_tcp_timeout_close_wait"
-#define HAS_DOCKER "-N DOCKER-USER\n"
+#define IP_FORWARD	"ipv4/ip_forward"
+#define CLOSE_WAIT	"netfilter/nf_conntrack_tcp_timeout_close_wait"
+#define HAS_DOCKER	"-N DOCKER-USER\n"
+#define IS_REFUSED	"firewall-cmd is refused"
+#define APPARMOR_OPTION "--security-opt apparmor=unconfined"
 
 /* clang-format off */
 /*
@@ -46,8 +50,8 @@ enum {
  * encrypted networks. */
 #define EACH_OWN_RULE "for match in '-i sb-+ -p udp --dport 53' '-i sb-+ -p tcp --dport 53' " \
 	"'-i " TUNNEL_INTERFACE " -p udp'; do "
-/* Docker's rules for connections to the outside return only with its restart. These stand in for
- * them, at the end of FORWARD. */
+/* Docker's rules for connections to the outside return only with its restart, and with its nftables
+ * backend FORWARD has none. These stand in for them, at the end of FORWARD. */
 #define EACH_LAST_RULE "for match in '-i sb-+ ! -o sb-+' " \
 	"'-o sb-+ -m conntrack --ctstate RELATED,ESTABLISHED'; do "
 
@@ -61,18 +65,28 @@ static const char closing_script[] =
 	"[ -e /run/firewalld ] && "
 	"firewall-cmd -q --zone=trusted --remove-interface=" TUNNEL_INTERFACE "; exit 0";
 
-/* Prints the rules of net/firewall.h. $1: not empty if Docker has used iptables before. */
+/* Prints the rules of net/firewall.h. $1: not empty if Docker has used iptables before. $2: the
+ * node's two interfaces. */
 static const char opening_script[] =
-	"t() { iptables -w 10 \"$@\"; }; "
-	/* firewalld rejects in a table of its own. Our rules guard the tunnel's interface. Of the
-	 * zones, those count that can get packets from other hosts. */
-	"firewalld() { [ -e /run/firewalld ] && zones=$(firewall-cmd --list-all) || return 0; "
+	"t() { iptables -w 10 \"$@\"; }; interfaces=$2; "
+	/* Adds a rule at the end of FORWARD, but before what logs or refuses all the rest. */
+	"append() { n=$(t -S FORWARD | grep '^-A' | grep -nE -m1 '^-A FORWARD "
+	"(-m comment --comment (\"[^\"]*\"|[^ ]*) )?"
+	"-j (REJECT|DROP|ufw-after-logging-forward)( |$)'); "
+	"if [ -n \"$n\" ]; then t -I FORWARD ${n%%:*} \"$@\"; else t -A FORWARD \"$@\"; fi; }; "
+	"xml() { cat /etc/firewalld/services/$1.xml || cat /usr/lib/firewalld/services/$1.xml; }; "
+	/* firewalld rejects in a table of its own. Our rules guard the tunnel's interface. The
+	 * folder outlives firewalld. */
+	"firewalld() { [ -e /run/firewalld ] || return 0; "
+	"default=$(firewall-cmd --get-default-zone) && zones=$(firewall-cmd --list-all-zones) || "
+	"{ grep -qsx firewalld /proc/[0-9]*/comm && echo " IS_REFUSED "; return 0; }; "
 	"firewall-cmd -q --zone=trusted --add-interface=" TUNNEL_INTERFACE "; "
-	"zones=$zones$(echo; firewall-cmd --list-all-zones | awk -v RS= '/active\\)/ && "
-	"$1 != \"docker\" && !/interfaces: " TUNNEL_INTERFACE "\\n *sources: *\\n/'); "
-	"echo firewalld; echo \"$zones\"; "
-	"for s in $(echo \"$zones\" | sed -n 's/^ *services://p'); do "
-	"cat /etc/firewalld/services/$s.xml || cat /usr/lib/firewalld/services/$s.xml; done; :; }; "
+	"echo \"firewalld $default $interfaces\"; echo \"$zones\"; "
+	"for s in $(echo \"$zones\" | sed -n 's/^ *services://p; "
+	"s/.* service name=\"\\([^\"]*\\)\".*/\\1/p' | tr ' ' '\\n' | sort -u); do "
+	"echo \"service: $s\"; for part in $s $(xml $s | "
+	"sed -n 's/.*<include service=\"\\([^\"]*\\)\".*/\\1/p'); do "
+	"xml $part; echo; done; done; }; "
 	/* The module has bridged packets pass netfilter. */
 	"modprobe -q br_netfilter; "
 	"command -v iptables >/dev/null || { firewalld; exit 3; }; "
@@ -92,20 +106,22 @@ static const char opening_script[] =
 	"if [ $chain = FORWARD ]; then last=1; "
 	"elif ! t -S $chain | tail -n 1 | grep -q 'j RETURN$'; then last=$((last + 1)); fi; "
 	"t -I $chain $last $match -j ACCEPT || exit 1; done; "
-	"how=-I; if [ $chain$1 != FORWARD ]; then how=-A; printf -- '" HAS_DOCKER "'; "
-	EACH_LAST_RULE "t -C FORWARD $match -j ACCEPT || t -A FORWARD $match -j ACCEPT || exit 1; "
-	"done; fi; "
-	"t -C FORWARD " WITHIN " || t $how FORWARD " WITHIN " || exit 1; t -D $chain " BRIDGED "; "
+	"how='t -I FORWARD'; "
+	"if [ $chain$1 != FORWARD ]; then how=append; printf -- '" HAS_DOCKER "'; fi; "
+	EACH_LAST_RULE "t -C FORWARD $match -j ACCEPT || append $match -j ACCEPT || exit 1; done; "
+	"t -C FORWARD " WITHIN " || $how " WITHIN " || exit 1; t -D $chain " BRIDGED "; "
 	"t -S ufw-user-input && t -S INPUT | grep '^-P'; firewalld";
 /* clang-format on */
 
 /* Raises a setting of the kernel. Returns 1 if it was lower, 0 if not, or an error with msg. */
-static int raise_setting(const char *path, uint64_t least, struct errmsg *msg)
+static int raise_setting(const char *name, uint64_t least, struct errmsg *msg)
 {
 	uint64_t value = least;
 	struct buf text;
+	char path[96];
 	int err;
 
+	snprintf(path, sizeof(path), "%s/%s", in_image_net_settings(), name);
 	buf_init(&text, 64);
 	if (file_read(path, text.max, &text, NULL) == 0) /* the kernel may lack it */
 		(void)slice_to_u64(slice_trim(buf_slice(&text)), UINT64_MAX, &value);
@@ -243,6 +259,10 @@ static void on_firewall_done(struct loop_child *c, int status)
 	(void)file_read(path, RULES_MAX, &rules, NULL); /* then no closed port is named */
 	close(f->output);
 	f->has_seen_docker |= slice_has_prefix(buf_slice(&rules), HAS_DOCKER);
+	if (in_image() && strstr(buf_str(&rules), IS_REFUSED "\n"))
+		problems_set(&d->problems, PROBLEM_IMAGE_OPTION, APPARMOR_OPTION, "firewalld");
+	else
+		problems_clear(&d->problems, PROBLEM_IMAGE_OPTION, APPARMOR_OPTION);
 	if (f->has_vrrp)
 		buf_add_str(&rules, "\n" FIREWALL_VRRP_USER "\n");
 	ev.firewall.rules = buf_slice(&rules);
@@ -260,13 +280,16 @@ static void on_firewall_done(struct loop_child *c, int status)
 void firewall_set(struct daemon *d, int open_it)
 {
 	struct daemon_firewall *f = &d->firewall;
+	char interfaces[ADDRESS_INTERFACES_MAX];
 	const char *argv[] = { "sh",
 			       "-c",
 			       open_it ? opening_script : closing_script,
 			       "sh",
 			       f->has_seen_docker ? "docker" : "",
+			       interfaces,
 			       NULL };
 
+	address_interfaces(&d->config->node, interfaces);
 	firewall_stop(d);
 	problems_clear(&d->problems, PROBLEM_FORWARDING, NULL);
 	if (open_it) {

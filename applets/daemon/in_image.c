@@ -1,5 +1,6 @@
 /* Implements in_image.h. The options are those of "In a container" in docs/install.md. */
 #include "applets/daemon/in_image.h"
+#include <errno.h>
 #include <linux/capability.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,6 +13,9 @@
 
 #define HOST_OPTION "-v /:/host:ro"
 #define TUN_OPTION  "--device /dev/net/tun"
+/* Engines mount a container's /proc/sys read-only. */
+#define NET_SETTINGS "/proc/sys/net"
+#define NET_MOUNT    "/host-net"
 
 static bool lacks_capability(int number)
 {
@@ -21,6 +25,11 @@ static bool lacks_capability(int number)
 bool in_image(void)
 {
 	return getenv(HOST_ROOT_IN_IMAGE) && access("/bin/sh", F_OK) < 0;
+}
+
+const char *in_image_net_settings(void)
+{
+	return in_image() && access(NET_MOUNT "/ipv4", F_OK) == 0 ? NET_MOUNT : NET_SETTINGS;
 }
 
 void in_image_check(struct problems *found)
@@ -38,6 +47,10 @@ void in_image_check(struct problems *found)
 		problems_set(found, PROBLEM_IMAGE_OPTION, TUN_OPTION, "encrypted networks");
 	if (!*host_root_path())
 		problems_set(found, PROBLEM_IMAGE_OPTION, HOST_OPTION, "virtual IPs and ACME");
+	if (access(NET_MOUNT "/ipv4/ip_forward", W_OK) < 0 &&
+	    access(NET_SETTINGS "/ipv4/ip_forward", W_OK) < 0 && errno == EROFS)
+		problems_set(found, PROBLEM_IMAGE_OPTION, "-v " NET_SETTINGS ":" NET_MOUNT,
+			     "half-closed connections");
 }
 
 void in_image_explain(struct buf *found)

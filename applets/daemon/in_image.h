@@ -6,6 +6,8 @@
 
 /* Returns true in that container. */
 bool in_image(void);
+/* Returns the folder through which this process writes the settings of /proc/sys/net. */
+const char *in_image_net_settings(void);
 /* Sets a problem for each missing option of `docker run`. Does nothing on a host. */
 void in_image_check(struct problems *found);
 /* Adds them to a doctor's findings (problems_write), and removes the findings that follow from

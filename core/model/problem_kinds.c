@@ -69,7 +69,8 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 	[PROBLEM_BRIDGE] = { "bridge", PROBLEM_WARNING,
 		"its kernel lacks br_netfilter",
 		"Run 'modprobe br_netfilter' (OpenWrt: install kmod-br-netfilter; RHEL 10: "
-		"kernel-modules-extra). Until then names resolve to tasks, not to virtual IPs" },
+		"kernel-modules-extra). Until then names resolve to tasks, not to virtual IPs, "
+		"and tasks are not isolated from each other in the ingress network" },
 	[PROBLEM_FORWARDING] = { "forwarding", PROBLEM_WARNING,
 		"it forwards no packets, so containers reach no other network: $2",
 		"Run 'sysctl -w $1=1' there" },
@@ -155,7 +156,8 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 	[PROBLEM_UDP] = { "udp", PROBLEM_WARNING,
 		"it receives no packets of the swarm's networks from $1",
 		"Open UDP port 4789, or init's --data-path-port, between the hosts: ufw allow "
-		"4789/udp" },
+		"4789/udp. On VMware, run 'ethtool -K DEVICE tx-checksum-ip-generic off' on each "
+		"host" },
 	[PROBLEM_MTU] = { "mtu", PROBLEM_WARNING,
 		"small packets pass between it and $1, but no full ones",
 		"Give both hosts' interfaces the MTU of the path, and create the networks again" },

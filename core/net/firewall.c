@@ -7,7 +7,8 @@
 #include "base/map.h"
 #include "net/nft.h"
 
-#define OUR_COMMENT "swarmbox"
+#define OUR_COMMENT  "swarmbox"
+#define SERVICE_MARK "service: "
 
 /* Returns what follows the text in the line, up to the character; data NULL: the text is absent. */
 static struct slice find_value_after(struct slice line, const char *text, char end)
@@ -20,6 +21,11 @@ static struct slice find_value_after(struct slice line, const char *text, char e
 	at += strlen(text);
 	rest = (struct slice){ at, line.len - (size_t)(at - line.data) };
 	return rest.len ? slice_cut(&rest, end) : rest;
+}
+
+static int line_has(struct slice line, const char *text)
+{
+	return find_value_after(line, text, ' ').data != NULL;
 }
 
 /* range: "80", or "80-90" with that separator. */
@@ -45,7 +51,6 @@ static int ufw_rule_opens(struct slice rule, const struct firewall_port *port)
 {
 	struct slice target = find_value_after(rule, " -j ", ' ');
 	struct slice protocol = find_value_after(rule, " -p ", ' ');
-	struct slice source = find_value_after(rule, " -s ", ' ');
 	struct slice ports = find_value_after(rule, " --dport ", ' ');
 
 	if (!ports.data)
@@ -54,7 +59,7 @@ static int ufw_rule_opens(struct slice rule, const struct firewall_port *port)
 	    (protocol.data && !is_protocol_of(protocol, port)))
 		return 0;
 	if (!ports.data)
-		return port->is_for_nodes || !slice_is(find_value_after(source, "/", ' '), "32");
+		return port->is_for_nodes || (!line_has(rule, " -s ") && !line_has(rule, " -i "));
 	while (ports.len) {
 		if (is_in_port_range(slice_cut(&ports, ','), ':', port->number))
 			return 1;
@@ -64,57 +69,202 @@ static int ufw_rule_opens(struct slice rule, const struct firewall_port *port)
 
 /* ---- firewalld ---- */
 
+/* The parts of firewalld's text, see the header. */
+struct firewalld_view {
+	struct slice default_zone, interface, data_interface;
+	struct slice zones, services;
+};
+
+/* Returns 0 if the rules have no such text. */
+static int read_firewalld(struct slice rules, struct firewalld_view *view)
+{
+	while (rules.len) {
+		struct slice words = slice_cut(&rules, '\n');
+
+		if (!slice_is(slice_cut(&words, ' '), "firewalld"))
+			continue;
+		view->default_zone = slice_cut(&words, ' ');
+		view->interface = slice_cut(&words, ' ');
+		view->data_interface = words;
+		view->zones = view->services = rules;
+		while (view->services.len && !slice_has_prefix(view->services, SERVICE_MARK))
+			(void)slice_cut(&view->services, '\n');
+		view->zones.len -= view->services.len;
+		return 1;
+	}
+	return 0;
+}
+
+/* Takes the first zone from the list: its name, and the indented lines below that. */
+static struct slice take_zone(struct slice *zones, struct slice *name)
+{
+	struct slice title = slice_cut(zones, '\n'), body = *zones;
+
+	*name = slice_cut(&title, ' ');
+	while (zones->len && strchr(" \t\n", zones->data[0]))
+		(void)slice_cut(zones, '\n');
+	body.len -= zones->len;
+	return body;
+}
+
+/* Returns the words after a key such as " sources:". */
+static struct slice list_in_zone(struct slice zone, const char *key)
+{
+	return slice_trim(find_value_after(zone, key, '\n'));
+}
+
+/* firewalld's name for an interface may end with "+", which stands for any rest. */
+static int names_interface(struct slice pattern, struct slice interface)
+{
+	if (pattern.len && pattern.data[pattern.len - 1] == '+') {
+		pattern.len--;
+		if (interface.len > pattern.len)
+			interface.len = pattern.len;
+	}
+	return interface.len && slice_equal(pattern, interface);
+}
+
+/* Returns the name of the zone that judges packets for the port, unless their source has a zone. */
+static struct slice zone_for_port(const struct firewalld_view *view,
+				  const struct firewall_port *port)
+{
+	int is_data = port->is_for_nodes && port->number;
+	struct slice name;
+
+	for (struct slice rest = view->zones; rest.len;) {
+		struct slice names = list_in_zone(take_zone(&rest, &name), " interfaces:");
+
+		while (names.len) {
+			if (names_interface(slice_cut(&names, ' '),
+					    is_data ? view->data_interface : view->interface))
+				return name;
+		}
+	}
+	return view->default_zone;
+}
+
 /* Reads a service's element, or a rich rule: both name their values alike. */
 static int firewalld_element_opens(struct slice line, const struct firewall_port *port)
 {
-	struct slice ports = find_value_after(line, " port=\"", '"');
 	struct slice whole = find_value_after(line, "protocol value=\"", '"');
 
 	if (whole.data)
 		return is_protocol_of(whole, port);
-	if (ports.data)
-		return is_protocol_of(find_value_after(line, " protocol=\"", '"'), port) &&
-		       is_in_port_range(ports, '-', port->number);
-	return slice_has_prefix(line, "rule ") && find_value_after(line, " accept", ' ').data;
+	return !line_has(line, "source-port ") &&
+	       is_protocol_of(find_value_after(line, " protocol=\"", '"'), port) &&
+	       is_in_port_range(find_value_after(line, " port=\"", '"'), '-', port->number);
 }
 
-static int firewalld_line_opens(struct slice line, const struct firewall_port *port)
+static int firewalld_service_opens(const struct firewalld_view *view, struct slice name,
+				   const struct firewall_port *port)
+{
+	int is_inside = 0;
+
+	for (struct slice rest = view->services; rest.len;) {
+		struct slice line = slice_cut(&rest, '\n');
+
+		if (slice_has_prefix(line, SERVICE_MARK))
+			is_inside = slice_equal(find_value_after(line, SERVICE_MARK, ' '), name);
+		else if (is_inside && firewalld_element_opens(line, port))
+			return 1;
+	}
+	return 0;
+}
+
+/* The word counts only outside quotes: a log's prefix may have it, too. */
+static int rich_rule_accepts(struct slice rule)
+{
+	while (rule.len) {
+		if (line_has(slice_cut(&rule, '"'), " accept"))
+			return 1;
+		(void)slice_cut(&rule, '"');
+	}
+	return 0;
+}
+
+static int rich_rule_opens(const struct firewalld_view *view, struct slice rule,
+			   const struct firewall_port *port)
+{
+	struct slice service = find_value_after(rule, " service name=\"", '"');
+	struct slice source = find_value_after(rule, " source ", ' ');
+
+	if (!rich_rule_accepts(rule) || line_has(rule, " family=\"ipv6\"") ||
+	    line_has(rule, " icmp-type "))
+		return 0;
+	if (service.data)
+		return firewalld_service_opens(view, service, port);
+	if (line_has(rule, " port=\"") || line_has(rule, " protocol value=\""))
+		return firewalld_element_opens(rule, port);
+	return port->is_for_nodes || !source.data || slice_is(source, "NOT");
+}
+
+static int firewalld_line_opens(const struct firewalld_view *view, struct slice line,
+				const struct firewall_port *port)
 {
 	struct slice words = line, key = slice_cut(&words, ' ');
 
-	if (slice_is(line, "target: ACCEPT"))
-		return 1;
-	if (!slice_is(key, "ports:") && !slice_is(key, "protocols:"))
-		return firewalld_element_opens(line, port);
+	if (slice_is(key, "rule"))
+		return rich_rule_opens(view, line, port);
 	while (words.len) {
-		struct slice protocol = slice_cut(&words, ' '), range = slice_cut(&protocol, '/');
+		struct slice protocol = slice_cut(&words, ' '), first = slice_cut(&protocol, '/');
 
-		if (protocol.data ? is_protocol_of(protocol, port) &&
-					    is_in_port_range(range, '-', port->number) :
-				    is_protocol_of(range, port))
+		if ((slice_is(key, "target:") && slice_is(first, "ACCEPT")) ||
+		    (slice_is(key, "services:") && firewalld_service_opens(view, first, port)) ||
+		    (slice_is(key, "protocols:") && is_protocol_of(first, port)) ||
+		    (slice_is(key, "ports:") && is_protocol_of(protocol, port) &&
+		     is_in_port_range(first, '-', port->number)))
 			return 1;
+	}
+	return 0;
+}
+
+static int firewalld_opens(const struct firewalld_view *view, const struct firewall_port *port)
+{
+	struct slice own = zone_for_port(view, port), name;
+
+	for (struct slice rest = view->zones; rest.len;) {
+		struct slice zone = take_zone(&rest, &name);
+
+		if (!slice_equal(name, own) &&
+		    !(port->is_for_nodes && list_in_zone(zone, " sources:").len))
+			continue;
+		while (zone.len) {
+			if (firewalld_line_opens(view, slice_trim(slice_cut(&zone, '\n')), port))
+				return 1;
+		}
 	}
 	return 0;
 }
 
 enum firewall_kind firewall_closes(struct slice rules, const struct firewall_port *port)
 {
-	int drops = 0, has_ufw = 0, ufw_opens = 0, has_firewalld = 0, firewalld_opens = 0;
+	int drops = 0, has_ufw = 0, ufw_opens = 0;
+	struct firewalld_view view;
 
-	while (rules.len) {
-		struct slice line = slice_trim(slice_cut(&rules, '\n'));
+	for (struct slice rest = rules; rest.len;) {
+		struct slice line = slice_trim(slice_cut(&rest, '\n'));
 
 		drops |= slice_is(line, "-P INPUT DROP");
 		has_ufw |= slice_is(line, "-N ufw-user-input");
-		has_firewalld |= slice_is(line, "firewalld");
 		if (slice_has_prefix(line, "-A ufw-user-input "))
 			ufw_opens |= ufw_rule_opens(line, port);
-		else if (has_firewalld)
-			firewalld_opens |= firewalld_line_opens(line, port);
 	}
 	if (drops && has_ufw && !ufw_opens)
 		return FIREWALL_UFW;
-	return has_firewalld && !firewalld_opens ? FIREWALL_FIREWALLD : FIREWALL_NONE;
+	if (read_firewalld(rules, &view) && !firewalld_opens(&view, port))
+		return FIREWALL_FIREWALLD;
+	return FIREWALL_NONE;
+}
+
+struct slice firewall_other_zone(struct slice rules, const struct firewall_port *port)
+{
+	struct firewalld_view view;
+	struct slice zone;
+
+	if (!read_firewalld(rules, &view))
+		return SLICE("");
+	zone = zone_for_port(&view, port);
+	return slice_equal(zone, view.default_zone) ? SLICE("") : zone;
 }
 
 int firewall_has_vrrp_user(struct slice rules)

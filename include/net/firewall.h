@@ -3,8 +3,9 @@
  * `rules` is a text in lines, from the firewalls' own programs:
  *
  *	ufw		"-P INPUT DROP", and the output of `iptables -S ufw-user-input`
- *	firewalld	"firewalld", then the output of `firewall-cmd --list-all` for the zones in
- *			use, and the XML files of their services
+ *	firewalld	"firewalld DEFAULT_ZONE INTERFACE DATA_INTERFACE", with the interfaces of
+ *			the node's address and of its data path; the output of `firewall-cmd
+ *			--list-all-zones`; for each service "service: NAME" and its XML
  *	FIREWALL_VRRP_USER	a program of this host speaks VRRP
  *
  * A rule that is not understood counts as opening: a port is only named if it is surely closed.
@@ -23,11 +24,13 @@ enum firewall_kind { FIREWALL_NONE, FIREWALL_UFW, FIREWALL_FIREWALLD };
 struct firewall_port {
 	const char *protocol; /* "tcp", "udp" or "vrrp" */
 	uint16_t number; /* 0 for VRRP */
-	int is_for_nodes; /* a rule that trusts a single host opens it, too */
+	int is_for_nodes; /* a rule or zone that trusts some hosts opens it, too */
 };
 
 /* Returns the firewall that lets no connection reach the port. */
 enum firewall_kind firewall_closes(struct slice rules, const struct firewall_port *port);
+/* Returns the zone of firewalld in which to open the port; empty: the default zone. */
+struct slice firewall_other_zone(struct slice rules, const struct firewall_port *port);
 int firewall_has_vrrp_user(struct slice rules);
 
 /* Docker's chains drop the connections that we translate, and a drop in any table is final. Appends

@@ -18,6 +18,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	fuzz_require(kind == FIREWALL_NONE ||
 		     firewall_closes(text, &(struct firewall_port){ "tcp", 80, 0 }) !=
 			     FIREWALL_NONE);
+	fuzz_require(firewall_other_zone(text, &(struct firewall_port){ "tcp", 80, 0 }).len <=
+		     size);
 	if (firewall_has_vrrp_user(text))
 		(void)firewall_closes(text, &(struct firewall_port){ "vrrp", 0, 1 });
 	buf_init(&out, 1 << 24);

@@ -87,6 +87,7 @@ check "forwarding entries" after "bridge fdb show dev $vxlan | awk '/ dst / { pr
 check "a smaller MTU of the host" after 'ip link set eth0 mtu 1400; ip link set eth0 mtu 1500'
 check "the engine's masquerading" after 'iptables -t nat -F POSTROUTING'
 check "the engine's FORWARD rules" after 'iptables -F FORWARD'
+check "a closing REJECT" after "printf '*filter\\n-F FORWARD\\n-A FORWARD -j REJECT\\nCOMMIT\\n' | iptables-restore -n"
 check "all filter chains" after 'iptables -F; iptables -X'
 check "the whole ruleset" after 'nft flush ruleset; iptables -P FORWARD DROP'
 
@@ -122,10 +123,18 @@ x 2 mkdir /run/firewalld
 x 2 sh -c 'cat >/usr/bin/firewall-cmd; chmod +x /usr/bin/firewall-cmd' <<-'END'
 	#!/bin/sh
 	echo "$@" >>/run/firewalld/calls
-	[ "$1" != --list-all ] || printf 'public\n  target: default\n  ports: %s\n' "$(cat /run/firewalld/ports)"
+	zone() { printf '%s\n  target: %s\n  interfaces: %s\n  sources: %s\n  services: \n  ports: %s\n  rich rules: \n\n' "$@"; }
+	case $1 in
+	--get-default-zone) echo public ;;
+	--list-all-zones)
+		zone 'public (default)' default '' '' 80/tcp
+		zone 'libvirt (active)' ACCEPT virbr0 '' ''
+		zone 'work (active)' default eth0 '' "$(cat /run/firewalld/ports)"
+		;;
+	esac
 END
 x 2 sh -c 'echo 2377/tcp 4789/udp >/run/firewalld/ports; nft add table inet firewalld'
-check "firewalld's closed port is named" eventually 15 has 'firewall-cmd --permanent --add-port=80/tcp' health
+check "firewalld's closed port is named" eventually 15 has 'firewall-cmd --permanent --zone=work --add-port=80/tcp' health
 check "its zone for the tunnel is set" has 'zone=trusted --add-interface=swarmbox0' x 2 cat /run/firewalld/calls
 x 2 setsid -f python3 -Sc 'import socket, time; s = socket.socket(2, socket.SOCK_RAW, 112); time.sleep(600)' >/dev/null 2>&1
 check "and VRRP, when a program needs it" eventually 15 has 'add-protocol=vrrp' health

@@ -54,10 +54,12 @@ for i in 1 2; do
 	check "  host $i serves its published port" x 0 curl -sSf -m 20 "http://$("$LAB" ip $i):8080/cgi-bin/who"
 done
 check "  its volume is copied" eventually 30 has '^on h' sb 1 service ps --format '{{.VolumeCopy}}' shop
+check "half-closed connections stay" eventually 10 is 3600 x 2 sysctl -n net.netfilter.nf_conntrack_tcp_timeout_close_wait
 check "doctor finds nothing missing" not has "lacks|iptables|modprobe" eval 'sb 1 doctor; [ $? != 1 ]'
 check "all is well" eventually 20 has "All is well" sb 1 health
 
-for option in '--cap-add NET_ADMIN' '--cap-add KILL' '-v /:/host:ro' '--device /dev/net/tun'; do
+for option in '--cap-add NET_ADMIN' '--cap-add KILL' '-v /:/host:ro' '-v /proc/sys/net:/host-net' \
+	'--device /dev/net/tun'; do
 	if [[ $option = --device* ]] && [ -e /sys/module/wireguard ]; then
 		skip "without $option" "this kernel has WireGuard"
 		continue

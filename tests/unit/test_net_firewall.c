@@ -4,8 +4,16 @@
 #include "net/nft.h"
 #include "unit.h"
 
-#define UFW(rule)	"-N ufw-user-input\n-A ufw-user-input " rule "\n-P INPUT DROP\n"
-#define FIREWALLD(line) "firewalld\npublic (active)\n  target: default\n  " line "\n"
+#define UFW(rule) "-N ufw-user-input\n-A ufw-user-input " rule "\n-P INPUT DROP\n"
+#define FIREWALLD(line) \
+	"firewalld public eth0 eth0\npublic (active)\n  target: default\n  " line "\n"
+#define RICH(rule) FIREWALLD("rich rules: \n\trule " rule) SERVICES
+#define SERVICES \
+	"service: http\n  <port protocol=\"tcp\" port=\"80\"/>\n" \
+	"service: ssh\n  <port protocol=\"tcp\" port=\"22\"/>\n"
+#define ZONE(name, target, interfaces, sources) \
+	name " (active)\n  target: " target "\n  interfaces: " interfaces "\n  sources: " sources \
+	     "\n  rich rules: \n\n"
 
 static enum firewall_kind closer_of(const char *rules, const char *protocol, uint16_t number)
 {
@@ -23,11 +31,13 @@ TEST(a_port_is_open_if_any_rule_may_let_a_client_in)
 		UFW("-s 192.0.2.7/32 -p tcp -m tcp --dport 80 -j ACCEPT"),
 		UFW("-p tcp -m multiport --dports 22,70:90 -m comment --comment x -j ACCEPT"),
 		UFW("-p tcp -m tcp --dport 80 -j ufw-user-limit-accept"),
-		UFW("-i tailscale0 -j ACCEPT"),
+		UFW("-j ACCEPT"),
 		FIREWALLD("ports: 22/tcp 80/tcp"),
 		FIREWALLD("ports: 1-1024/tcp"),
 		FIREWALLD("target: ACCEPT"),
-		FIREWALLD("<port protocol=\"tcp\" port=\"80\"/>"),
+		FIREWALLD("services: ssh http") SERVICES,
+		RICH("service name=\"http\" accept limit value=\"9/s\""),
+		RICH("family=\"ipv4\" source NOT address=\"192.0.2.7\" accept"),
 		FIREWALLD("rule family=\"ipv4\" port port=\"80\" protocol=\"tcp\" accept"),
 	};
 
@@ -50,6 +60,51 @@ TEST(firewalld_closes_a_port_or_protocol_that_no_zone_names)
 	CHECK_INT(closer_of(FIREWALLD("source-ports: 80/tcp"), "tcp", 80), FIREWALL_FIREWALLD);
 	CHECK_INT(closer_of(FIREWALLD("ports: 112/tcp"), "vrrp", 0), FIREWALL_FIREWALLD);
 	CHECK_INT(closer_of(FIREWALLD("protocols: igmp vrrp"), "vrrp", 0), FIREWALL_NONE);
+}
+
+TEST(trust_in_some_hosts_opens_ports_only_for_nodes)
+{
+	static const char *const rules[] = {
+		UFW("-i tailscale0 -j ACCEPT"),
+		UFW("-s 192.168.0.0/16 -j ACCEPT"),
+		RICH("family=\"ipv4\" source address=\"192.0.2.0/24\" accept"),
+		FIREWALLD("\n") ZONE("trusted", "ACCEPT", "", "10.88.0.0/16"),
+		"firewalld public eth0 wg0\n" ZONE("trusted", "ACCEPT", "swarmbox0 wg+", ""),
+	};
+
+	for (size_t i = 0; i < sizeof(rules) / sizeof(*rules); i++) {
+		CHECK(closer_of(rules[i], "tcp", 80) != FIREWALL_NONE);
+		CHECK_INT(closer_of(rules[i], "udp", 4789), FIREWALL_NONE);
+	}
+}
+
+TEST(other_zones_services_and_actions_open_nothing)
+{
+	static const char *const rules[] = {
+		FIREWALLD("\n") ZONE("libvirt", "ACCEPT", "virbr0", ""),
+		FIREWALLD("services: ssh") "\nhome\n  services: http\n" SERVICES,
+		RICH("service name=\"ssh\" accept"),
+		RICH("service name=\"http\" drop"),
+		RICH("port port=\"80\" protocol=\"tcp\" log prefix=\"no accept\" reject"),
+		RICH("family=\"ipv6\" port port=\"80\" protocol=\"tcp\" accept"),
+		RICH("source-port port=\"80\" protocol=\"tcp\" accept"),
+		RICH("icmp-type name=\"echo-request\" accept"),
+	};
+
+	for (size_t i = 0; i < sizeof(rules) / sizeof(*rules); i++) {
+		CHECK_INT(closer_of(rules[i], "tcp", 80), FIREWALL_FIREWALLD);
+		CHECK_INT(closer_of(rules[i], "udp", 4789), FIREWALL_FIREWALLD);
+	}
+}
+
+TEST(the_zone_of_the_nodes_interface_replaces_the_default_zone)
+{
+	const char *rules = FIREWALLD("ports: 80/tcp\n") ZONE("work", "default", "eth1 eth0", "");
+	const struct firewall_port port = { "tcp", 80, 0 };
+
+	CHECK_INT(closer_of(rules, "tcp", 80), FIREWALL_FIREWALLD);
+	CHECK(slice_is(firewall_other_zone(slice_of(rules), &port), "work"));
+	CHECK_INT(firewall_other_zone(slice_of(FIREWALLD("interfaces: eth0")), &port).len, 0);
 }
 
 static void list_docker_rule(struct buf *listed, const char *chain)

@@ -33,6 +33,7 @@ static void name_closed_port(struct slice rules, const struct firewall_port *por
 {
 	char name[16], subject[TEXT_MAX], command[TEXT_MAX];
 	enum firewall_kind kind = firewall_closes(rules, port);
+	struct slice zone = firewall_other_zone(rules, port);
 
 	if (kind == FIREWALL_NONE)
 		return;
@@ -45,7 +46,8 @@ static void name_closed_port(struct slice rules, const struct firewall_port *por
 			 port->number ? name : "from PEER");
 	else
 		snprintf(command, sizeof(command),
-			 "firewall-cmd --permanent --add-%s=%s; firewall-cmd --reload",
+			 "firewall-cmd --permanent%s%.*s --add-%s=%s; firewall-cmd --reload",
+			 zone.len ? " --zone=" : "", SLICE_ARGS(zone),
 			 port->number ? "port" : "protocol", port->number ? name : port->protocol);
 	problems_set(problems, PROBLEM_CLOSED_PORT, subject, command);
 }
