@@ -247,6 +247,7 @@ struct place {
 	const char *before, *after, *path;
 	struct arena *arena;
 	int is_lenient;		/* only a request is refused */
+	int is_internal;	/* a request ignores the place */
 };
 
 static void check_refused(const struct table *root, const struct place *p, const char *value,
@@ -259,6 +260,8 @@ static void check_refused(const struct table *root, const struct place *p, const
 
 	CHECK_INT(model_parse(p->arena, root, MODEL_STORE, text, out, &msg),
 		  p->is_lenient ? 0 : ERR_INVALID);
+	if (p->is_lenient && p->is_internal)
+		return;
 	if (p->is_lenient) {
 		const struct json *node = NULL;
 
@@ -319,6 +322,7 @@ static void check_table_fields(const struct table *root, const struct table *tab
 			continue;
 		}
 		p.is_lenient |= f->flags & FIELD_LENIENT;
+		p.is_internal |= f->flags & FIELD_INTERNAL;
 		p.before = arena_printf(p.arena, "%s{\"%s\":", up->before, f->name);
 		p.after = arena_printf(p.arena, "}%s", up->after);
 		p.path = arena_printf(p.arena, "%s%s%s", up->path, *up->path ? "." : "", f->name);
@@ -339,7 +343,7 @@ TEST(every_wrong_value_is_refused_with_its_path)
 {
 	for (unsigned i = 0; i < ROOTS && !unit_failed(); i++) {
 		struct arena a;
-		struct place top = { "", "", "", &a, 0 };
+		struct place top = { "", "", "", &a, 0, 0 };
 
 		arena_init(&a);
 		check_table_fields(roots[i], roots[i], &top);

@@ -34,6 +34,7 @@ TEST(the_firewall_is_set_again_if_the_engine_restarts_during_the_request)
 	CHECK_INT(count_firewall_requests(&w), 0);
 	CHECK(kernel_is_clean(&w));
 	data_plane_done(&w.plane);
+	problems_done(&w.problems);
 	effects_done(&fx);
 }
 
@@ -54,6 +55,7 @@ static struct worker *open_refused_worker(void)
 static void close_refused_worker(void)
 {
 	data_plane_done(&refused_worker.plane);
+	problems_done(&refused_worker.problems);
 	effects_done(&refused_fx);
 }
 
