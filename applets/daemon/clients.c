@@ -44,7 +44,7 @@ void clients_request(void *context, uint64_t id, const struct http_head *head, s
 
 	if (local_request(d, id, head, body) || engine_calls_ask(d, id, head, body))
 		return;
-	buf_init(&target, 4 * HTTP_HEAD_MAX);
+	buf_init(&target, 4 * HTTP_SERVE_LONG_HEAD_MAX);
 	ev.request = (struct event_request){
 		.id = id, .method = head->method, .target = target_with_auth(head, &target),
 		.body = body,

@@ -636,8 +636,11 @@ struct docker_request container_attach_request(struct arena *a, struct slice que
 	const char *changed[] = { "HostConfig", "NetworkingConfig",
 				  strings_have(named, mode) ? "MacAddress" : NULL, NULL };
 	const struct task t = { .networks_attachments = *attachments };
-	struct docker_request r = docker_request(a, "POST", CONTAINER_CREATE_MS,
-						 "/containers/create?%.*s", SLICE_ARGS(query));
+	struct docker_request r = {
+		.method = "POST", .timeout_ms = CONTAINER_CREATE_MS,
+		/* The client's query may exceed DOCKER_TARGET_MAX. */
+		.target = arena_printf(a, "/containers/create?%.*s", SLICE_ARGS(query)),
+	};
 	struct json_writer w;
 	struct buf b;
 	struct create c = { .a = a, .w = &w, .task = &t };

@@ -302,10 +302,15 @@ static int parse_head(struct slice in, size_t seen, const struct head_reading *r
 	return err < 0 ? err : end;
 }
 
-int http_parse_request(struct slice in, size_t seen, struct http_head *head)
+int http_parse_long_request(struct slice in, size_t seen, size_t head_max, struct http_head *head)
 {
 	return parse_head(in, seen, &(struct head_reading){ head,
-		{ head->headers, HTTP_HEADERS_MAX, HTTP_HEAD_MAX }, 1, 0 });
+		{ head->headers, HTTP_HEADERS_MAX, head_max }, 1, 0 });
+}
+
+int http_parse_request(struct slice in, size_t seen, struct http_head *head)
+{
+	return http_parse_long_request(in, seen, HTTP_HEAD_MAX, head);
 }
 
 int http_parse_response(struct slice in, size_t seen, struct http_head *head)

@@ -17,11 +17,16 @@ enum state {
 	HIJACKED,
 };
 
+static size_t longest_head(const struct http_serve *s)
+{
+	return s->config->takes_long_heads ? HTTP_SERVE_LONG_HEAD_MAX : HTTP_HEAD_MAX;
+}
+
 void http_serve_init(struct http_serve *s, const struct http_serve_config *config, uint64_t now_ms)
 {
 	*s = (struct http_serve){ .config = config, .since_ms = now_ms, .write_ms = now_ms };
 	/* A head and a body, and the last read may bring more than was missing. */
-	buf_init(&s->in, HTTP_HEAD_MAX + config->body_max + HTTP_SERVE_READ_MAX);
+	buf_init(&s->in, longest_head(s) + config->body_max + HTTP_SERVE_READ_MAX);
 	/* Sent bytes are removed when they are half of the content (begin_out). The answer to a bad
 	 * request must fit even with a tiny out_max. */
 	buf_init(&s->out, 2 * config->out_max + HTTP_HEAD_MAX);
@@ -167,7 +172,7 @@ static enum http_serve_kind await_request_bytes(struct http_serve *s, struct htt
 static enum http_serve_kind next_request_head(struct http_serve *s, uint64_t now_ms,
 					      struct http_serve_event *ev)
 {
-	int n = http_parse_request(buf_slice(&s->in), s->seen, &ev->head);
+	int n = http_parse_long_request(buf_slice(&s->in), s->seen, longest_head(s), &ev->head);
 
 	if (n == ERR_MORE) {
 		s->seen = s->in.len;
@@ -191,7 +196,8 @@ static enum http_serve_kind next_request_head(struct http_serve *s, uint64_t now
 
 void http_serve_head(const struct http_serve *s, struct http_head *head)
 {
-	int n = http_parse_request((struct slice){ s->in.data, s->head_len }, 0, head);
+	int n = http_parse_long_request((struct slice){ s->in.data, s->head_len }, 0,
+					longest_head(s), head);
 
 	assert(s->state == ANSWER && n == (int)s->head_len);
 }

@@ -27,8 +27,6 @@
 #include "io/sock.h"
 
 enum {
-	/* A head together with one read must fit into a relay's buffer. */
-	READ_BYTES = RELAY_BUFFER - HTTP_SERVE_HIJACK_MAX + HTTP_SERVE_READ_MAX,
 	FLUSH_STEP_MS = 10,
 	SERVER_TAKEN = SERVER_LISTENERS,
 };
@@ -240,7 +238,7 @@ static int pass_through(struct server_connection *c, const struct http_head *hea
 		refuse_head(c, 502, &msg);
 		return 0;
 	}
-	buf_init(&out, HTTP_SERVE_HIJACK_MAX);
+	buf_init(&out, HTTP_SERVE_HIJACK_MAX + s->config.body_max);
 	write_first(c, head, &out);
 	c->relay = mem_new(sizeof(*c->relay));
 	c->relay->done = on_api_relay_end;
@@ -334,16 +332,11 @@ static enum taken pass_head(struct server_connection *c, struct http_head *head)
 /* The request was collected before it turned out that the engine must answer it. */
 static enum taken pass_request(struct server_connection *c)
 {
-	struct errmsg msg = { { 0 } };
 	struct http_head head;
 
 	c->passes = 0;
 	http_serve_head(&c->http, &head);
-	if (http_serve_bytes(&c->http) <= READ_BYTES)
-		return pass_head(c, &head);
-	errmsg_set(&msg, ERR_LIMIT, "the request is too long to be passed to the engine");
-	refuse_head(c, 413, &msg);
-	return SOMETHING;
+	return pass_head(c, &head);
 }
 
 /* Decides who answers a request, from its head. */
@@ -465,7 +458,7 @@ static void settle_connection(struct server_connection *c)
 /* Reads from the client. 0, or ERR_IO. */
 static int read_client(struct server_connection *c)
 {
-	static char bytes[READ_BYTES];
+	static char bytes[HTTP_SERVE_READ_MAX];
 	ssize_t n = recv(c->watch.fd, bytes, sizeof(bytes), MSG_DONTWAIT);
 
 	if (n < 0)
@@ -589,6 +582,7 @@ void api_server_init(struct api_server *s, struct loop *l, const struct api_serv
 	*s = (struct api_server){ .loop = l, .handler = handler, .engine_path = engine_path };
 	s->config = (struct http_serve_config){
 		.headers = headers, .body_max = SERVER_BODY_MAX, .out_max = SERVER_OUT_MAX,
+		.takes_long_heads = 1,
 	};
 	s->bytes_max = SERVER_MEMORY_MAX;
 	s->connections_max = count_connections();
@@ -604,6 +598,7 @@ void api_server_init_public(struct api_server *s, struct loop *l,
 {
 	api_server_init(s, l, handler, headers, "/");
 	s->config.body_max = SERVER_PUBLIC_BODY_MAX;
+	s->config.takes_long_heads = 0;
 	s->bytes_max = SERVER_PUBLIC_BYTES;
 	s->last_id = SERVER_PUBLIC_IDS;
 	s->half_ms = 0;

@@ -318,7 +318,7 @@ int splice_give(struct splice *r, int from, struct slice bytes)
 	assert(!s->held);
 	if (bytes.len == 0)
 		return 0;
-	if (bytes.len > RELAY_BUFFER)
+	if (bytes.len > RELAY_HELD_MAX)
 		return ERR_LIMIT;
 	return hold_bytes_back(r->pool, s, bytes.data, (uint32_t)bytes.len);
 }

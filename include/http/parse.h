@@ -65,6 +65,8 @@ struct http_head {
  */
 int http_parse_request(struct slice in, size_t seen, struct http_head *head);
 int http_parse_response(struct slice in, size_t seen, struct http_head *head);
+/* Like http_parse_request, with head_max in place of HTTP_HEAD_MAX. */
+int http_parse_long_request(struct slice in, size_t seen, size_t head_max, struct http_head *head);
 
 /* For a proxy, which passes the heads of other people's programs: its own limits, and memory for
  * the headers. */

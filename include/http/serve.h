@@ -34,9 +34,11 @@
 enum {
 	HTTP_SERVE_READ_MAX = 65536,	/* bytes in one call of http_serve_feed: one read of the
 					 * event loop */
+	/* As in Docker's engine. dockerode repeats a request's whole body in the query. */
+	HTTP_SERVE_LONG_HEAD_MAX = 1 << 20,
 	/* The most that http_serve_hijack appends: a head with a blank added to each header, a
 	 * Connection line, and the rest of one feed. */
-	HTTP_SERVE_HIJACK_MAX = HTTP_HEAD_MAX + HTTP_SERVE_READ_MAX + 256,
+	HTTP_SERVE_HIJACK_MAX = HTTP_SERVE_LONG_HEAD_MAX + HTTP_SERVE_READ_MAX + 256,
 	HTTP_SERVE_HEAD_MS = 10000,	/* from the first byte of a head to its last: ends
 					 * connections that send very slowly, even a human with
 					 * telnet */
@@ -51,6 +53,7 @@ struct http_serve_config {
 				 * empty */
 	size_t body_max;	/* a longer request body is answered with 413 */
 	size_t out_max;		/* limit for the bytes of replies that wait to be sent */
+	int takes_long_heads;	/* 1: up to HTTP_SERVE_LONG_HEAD_MAX, else HTTP_HEAD_MAX */
 	int closing;		/* 1: every reply announces the end of its connection, which is then
 				 * closed */
 };

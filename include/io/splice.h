@@ -24,7 +24,7 @@
 
 enum {
 	RELAY_BUFFER = 65536,	/* size of the shared buffer, and the most that one direction
-				 * holds */
+				 * holds, apart from splice_give */
 	RELAY_STREAM = 16384,	/* bytes in one read from which splicing is cheaper */
 	RELAY_TURN = 16,	/* reads of one direction in an iteration of the loop */
 	RELAY_PIPES = 256,	/* pipes in use at once, 2 descriptors each; further streams are
@@ -88,7 +88,7 @@ void splice_pool_done(struct splice_pool *p);
 void splice_init(struct splice *r, struct splice_pool *p);
 /*
  * Adds bytes (copied) that were already read from side `from`, to be sent to the other side first.
- * Once per side, before splice_start. 0, or ERR_LIMIT (over RELAY_BUFFER or RELAY_HELD_MAX).
+ * Once per side, before splice_start. 0, or ERR_LIMIT (over RELAY_HELD_MAX).
  */
 int splice_give(struct splice *r, int from, struct slice bytes);
 /*

@@ -98,13 +98,15 @@ raw() { x 1 timeout $((20 + PATIENCE_S)) python3 - "$1" <<'P'
 import socket, sys
 s = socket.socket(socket.AF_UNIX)
 s.connect("/run/swarmbox/docker.sock")
-s.sendall(sys.argv[1].encode().decode("unicode_escape").encode("latin-1"))
+# HUGE fills the request up to the limit of a head.
+text = sys.argv[1].encode().decode("unicode_escape")
+s.sendall(text.replace("HUGE", "a" * 2**20)[:2**20].encode("latin-1"))
 print(s.recv(65536).decode("latin-1").split("\r\n")[0])
 P
 }
 check "a bad length" has ' 400 ' raw 'POST /services/create HTTP/1.1\r\nHost: d\r\nContent-Length: -1\r\n\r\n'
 check "length and chunked" has ' 400 ' raw 'POST /services/create HTTP/1.1\r\nHost: d\r\nContent-Length: 3\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n'
-check "a huge head" has ' 431 ' raw "GET /info HTTP/1.1\r\nHost: d\r\nX: $(printf 'a%.0s' $(seq 20000))"
+check "a huge head" has ' 431 ' raw "GET /info HTTP/1.1\r\nHost: d\r\nX: HUGE"
 check "a body that is too large" has ' 413 ' raw 'POST /services/create HTTP/1.1\r\nHost: d\r\nContent-Length: 99999999\r\n\r\n'
 check "no JSON" has 'HTTP/1.1 400' raw 'POST /services/create HTTP/1.1\r\nHost: d\r\nContent-Type: application/json\r\nContent-Length: 3\r\n\r\n{"a'
 dripped() { wait $drip || { cat "$LAB_TMP/drip"; return 1; }; }

@@ -206,6 +206,58 @@ TEST(a_request_that_was_collected_can_be_passed_on)
 	server_bench_close(&b);
 }
 
+/* Sends `before`, that many letters, and `after`. */
+static void send_letters(struct server_bench *b, int fd, const char *before, size_t count,
+			 const char *after)
+{
+	static char piece[(16 << 10) + 1];
+	const size_t whole = sizeof(piece) - 1;
+
+	memset(piece, 'x', whole);
+	server_bench_send(b, fd, before);
+	for (; count > whole; count -= whole)
+		server_bench_send(b, fd, piece);
+	server_bench_send(b, fd, piece + whole - count);
+	if (*after)
+		server_bench_send(b, fd, after);
+}
+
+static size_t count_letters(struct server_bench *b, int fd)
+{
+	char piece[16 << 10];
+	size_t count = 0;
+
+	for (ssize_t n = 1; n > 0; server_bench_turn(b)) {
+		n = recv(fd, piece, sizeof(piece), MSG_DONTWAIT);
+		for (ssize_t i = 0; i < n; i++)
+			count += piece[i] == 'x';
+	}
+	return count;
+}
+
+TEST(the_longest_head_and_body_reach_the_engine)
+{
+	const size_t query = HTTP_SERVE_LONG_HEAD_MAX - 100;
+	struct server_bench b;
+	int fd, engine;
+
+	server_bench_open(&b);
+	fd = server_bench_connect(&b, NULL);
+	send_letters(&b, fd, "POST /1?", query, " HTTP/1.1\r\nHost: d\r\n");
+	send_letters(&b, fd, "Content-Length: 2097152\r\n\r\n", SERVER_BODY_MAX, "");
+	CHECK_INT(b.requests, 1);
+	api_server_pass(&b.server, b.id);
+	engine = server_bench_accept(&b);
+	CHECK_INT(count_letters(&b, engine), query + SERVER_BODY_MAX);
+	close(engine);
+	close(fd);
+	fd = server_bench_connect(&b, NULL);
+	send_letters(&b, fd, "GET /?", HTTP_SERVE_LONG_HEAD_MAX - strlen("GET /?"), "");
+	CHECK_INT(unit_count(server_bench_hear(&b, fd, NULL), "HTTP/1.1 414 "), 1);
+	close(fd);
+	server_bench_close(&b);
+}
+
 TEST(without_an_engine_the_client_gets_the_reason)
 {
 	char expected[2 * SCRATCH_PATH];
