@@ -4,6 +4,7 @@
 
 const char *const web_settings_volumes[] = { "wait", "leave", NULL };
 const char *const web_settings_short_names[] = { "inside", "forward", NULL };
+const char *const web_settings_traefik_labels[] = { "follow", "ignore", NULL };
 
 /* given: the value of an OPTION_FLAG. */
 static void add_flag_label(struct arena *a, struct labels *labels, const char *key, int given)
@@ -29,6 +30,9 @@ struct labels web_settings_labels(struct arena *a, const struct web_settings *s)
 	if (s->volumes.given)
 		labels = labels_with(a, &labels, VOLUMES_LABEL,
 				     s->volumes.value == VOLUMES_LEAVE ? "leave" : "");
+	if (s->traefik_labels.given)
+		labels = labels_with(a, &labels, TRAEFIK_LABELS_LABEL,
+			s->traefik_labels.value == TRAEFIK_LABELS_IGNORE ? "ignore" : "");
 	add_flag_label(a, &labels, OPEN_INGRESS_LABEL, s->is_ingress_open);
 	add_flag_label(a, &labels, ROUTABLE_LABEL, s->is_routable);
 	add_flag_label(a, &labels, WEB_LABEL, s->is_on);

@@ -4,16 +4,18 @@
 #include "applets/cli/option.h"
 #include "model/web.h"
 
-enum { WEB_SETTINGS_MAX = 9 };
+enum { WEB_SETTINGS_MAX = 10 };
 
 struct web_settings {
 	const char *texts[4];
 	int is_on, is_ingress_open, is_routable;
 	struct option_number short_names;	/* enum short_names */
+	struct option_number traefik_labels;	/* enum traefik_labels */
 	struct option_number volumes;	/* enum volumes_mode */
 };
 
 extern const char *const web_settings_volumes[], *const web_settings_short_names[];
+extern const char *const web_settings_traefik_labels[];
 
 /* Rows for a command whose struct has a struct web_settings named `web`. */
 #define WEB_SETTINGS_OPTIONS(type) \
@@ -27,6 +29,9 @@ extern const char *const web_settings_volumes[], *const web_settings_short_names
 	{ "short-names", 0, OPTION_CHOICE, NULL, "forward", \
 	  "Whether unknown names without a dot stay inside, or go to outside DNS servers", \
 	  offsetof(type, web.short_names), web_settings_short_names }, \
+	{ "traefik-labels", 0, OPTION_CHOICE, NULL, "follow", \
+	  "Whether the load balancer serves Traefik's labels while no service is Traefik", \
+	  offsetof(type, web.traefik_labels), web_settings_traefik_labels }, \
 	{ "volumes", 0, OPTION_CHOICE, NULL, "wait", \
 	  "Whether a task waits for its volume's node, or leaves its data as in Docker", \
 	  offsetof(type, web.volumes), web_settings_volumes }, \

@@ -20,6 +20,7 @@ static const char *const probes_names[] = { "on", "off", NULL };
 static const char *const missed_names[] = { "run", "skip", NULL };
 static const char *const overlap_names[] = { "skip", "replace", NULL };
 static const char *const short_names_names[] = { "inside", "forward", NULL };
+static const char *const traefik_labels_names[] = { "follow", "ignore", NULL };
 static const char *const volumes_names[] = { "wait", "leave", NULL };
 static const char *const metric_names[] = { "cpu", "memory", "requests" };
 
@@ -104,6 +105,10 @@ const struct setting settings_table[] = {
 	  .refusal = "--short-names: \"$\" is neither inside nor forward",
 	  .help = "Whether unknown names without a dot go to outside DNS servers; 'init' sets "
 		  "forward" },
+	{ SETTING(TRAEFIK_LABELS_LABEL, SWARM, 2, CHOICE, traefik_labels),
+	  .choices = traefik_labels_names,
+	  .refusal = "--traefik-labels: \"$\" is neither follow nor ignore",
+	  .help = "Whether the load balancer serves Traefik's labels while no service is Traefik" },
 	{ SETTING(VOLUMES_LABEL, SWARM, 2, CHOICE, volumes_mode), .choices = volumes_names,
 	  .refusal = "--volumes: \"$\" is neither wait nor leave",
 	  .help = "Whether a task waits for its volume's node, or leaves its data as in Docker" },

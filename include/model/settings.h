@@ -34,6 +34,7 @@
 #define OPEN_INGRESS_LABEL     "swarmbox.open-ingress"
 #define ROUTABLE_LABEL	       "swarmbox.routable"
 #define SHORT_NAMES_LABEL      "swarmbox.short-names"
+#define TRAEFIK_LABELS_LABEL   "swarmbox.traefik-labels"
 #define VOLUMES_LABEL	       "swarmbox.volumes"
 #define WEB_LABEL	       "swarmbox.web"
 #define WEB_ADDRESS_LABEL      "swarmbox.web.addr"
@@ -59,6 +60,7 @@ struct schedule {
 };
 
 enum short_names { SHORT_NAMES_INSIDE, SHORT_NAMES_FORWARD };
+enum traefik_labels { TRAEFIK_LABELS_FOLLOW, TRAEFIK_LABELS_IGNORE };
 enum volumes_mode { VOLUMES_WAIT, VOLUMES_LEAVE };
 enum schedule_missed { MISSED_RUN, MISSED_SKIP };
 enum schedule_overlap { OVERLAP_SKIP, OVERLAP_REPLACE };
@@ -87,6 +89,7 @@ struct settings {
 	const char *notify_url;
 	int is_ingress_open, is_routable;
 	int short_names; /* enum short_names */
+	int traefik_labels; /* enum traefik_labels */
 	int volumes_mode; /* enum volumes_mode */
 	int has_web;
 	const char *web_address, *web_cert, *web_name;

@@ -31,7 +31,7 @@ static const char *const severity_names[] = { "notice", "warning", "critical" };
 struct findings {
 	const struct api_context *turn;
 	struct json_writer *w;
-	int has_traefik;	/* a service serves Traefik's labels itself */
+	int has_traefik;	/* Traefik serves its labels itself */
 	const char *object;	/* id of the object that the rules look at */
 	int counts[SEVERITIES];
 	struct volume_rules volumes;
@@ -365,6 +365,8 @@ void health_write(struct call *c, struct json_writer *w)
 	struct findings f = { .turn = c->turn, .w = w };
 
 	f.volumes = (struct volume_rules){ c->turn, add_volume_problem, &f };
+	f.has_traefik = settings_of_swarm(&state_cluster(state)->spec).traefik_labels ==
+			TRAEFIK_LABELS_IGNORE;
 	for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e; e = map_next(e))
 		f.has_traefik |=
 			labelled_is_traefik(&((const struct service *)state_entry(e))->spec);

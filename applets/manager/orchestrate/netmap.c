@@ -505,6 +505,7 @@ static void derive_service(struct netmap_feed *f, const struct state *s, const c
 		add_published_ports(&d, service);
 		add_service_networks(&d, service);
 		add_service_routes(&d, service);
+		d.map.is_traefik |= d.map.route_count && f->traefik_labels == TRAEFIK_LABELS_IGNORE;
 	}
 	note_route_secrets(f, &d.map);
 	if (!d.map.port_count && !d.map.network_count)
@@ -611,6 +612,8 @@ static void derive_nodes(struct netmap_feed *f, const struct state *s)
 		map.is_routable = (uint8_t)set.is_routable;
 		map.is_ingress_open = (uint8_t)set.is_ingress_open;
 		map.forwards_short_names = set.short_names == SHORT_NAMES_FORWARD;
+		f->all_due |= f->traefik_labels != set.traefik_labels;
+		f->traefik_labels = set.traefik_labels;
 	}
 	remember_nodes(f, s, map.nodes);
 	set_record(f, "", &map);

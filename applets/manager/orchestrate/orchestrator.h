@@ -174,6 +174,7 @@ struct netmap_feed {
 	struct map nodes;	/* private: node id -> what the records say of it */
 	struct map due;		/* private: ids of services whose record may have changed */
 	int nodes_due, all_due;	/* private: the same for the nodes, and for all services */
+	int traefik_labels;	/* private: the swarm's setting, as the records have it */
 	uint64_t version;	/* read: of the newest record */
 	struct map secrets;	/* read: service id -> its routes' secrets, a name in each line */
 	uint64_t keyring_version;	/* read: counts the changes of these names */
