@@ -50,8 +50,8 @@ static int is_link_to_later(const char *path, size_t index)
 void engine_socket_search(struct daemon_config *c)
 {
 	for (size_t i = 0; i < USUAL_SOCKETS; i++) {
-		const char *path = i == 0 && docker_socket_is_ours(c) ? DOCKER_SOCKET_MOVED :
-									usual_sockets[i];
+		const char *path =
+			i == 0 && docker_socket_is_ours(c) ? DOCKER_SOCKET_MOVED : usual_sockets[i];
 
 		if (engine_socket_is_same(path, c->api_path) || is_link_to_later(path, i) ||
 		    !daemon_is_served(path))

@@ -48,8 +48,9 @@ static void build_question_frame(const struct round_try *t, uint8_t *frame)
 
 	memcpy(ethernet.ether_dhost, t->to_mac.bytes, ETH_ALEN);
 	memcpy(ethernet.ether_shost, t->from_mac.bytes, ETH_ALEN);
-	ip.check = sum_ip_header((const uint8_t *)&ip);
 	memcpy(frame, &ethernet, ETH_HLEN);
+	memcpy(frame + AT_IP, &ip, sizeof(ip));
+	ip.check = sum_ip_header(frame + AT_IP);
 	memcpy(frame + AT_IP, &ip, sizeof(ip));
 	memcpy(frame + AT_UDP, &udp, sizeof(udp));
 	memcpy(frame + AT_QUESTION, QUESTION, sizeof(QUESTION) - 1);
@@ -81,7 +82,7 @@ int name_try_send(const struct round_try *t)
 					    .sll_protocol = htons(ETH_P_ALL),
 					    .sll_ifindex = t->link };
 	int fd = socket(AF_PACKET, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-	uint8_t frame[QUESTION_FRAME_BYTES];
+	uint8_t frame[QUESTION_FRAME_BYTES] = { 0 };
 
 	if (fd < 0)
 		return -1;

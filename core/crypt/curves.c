@@ -7,7 +7,7 @@
 enum { X25519_LEN = crypto_scalarmult_curve25519_BYTES };
 
 static uint32_t multiply_peer_point(unsigned char *point, size_t len, const unsigned char *key,
-			       size_t key_len, int curve)
+				    size_t key_len, int curve)
 {
 	unsigned char peer[X25519_LEN];
 

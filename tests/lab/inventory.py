@@ -37,6 +37,8 @@ for kind, target in SOURCES.items():
     if status != 200:
         sys.exit(f"{target}: {status} {answer}")
     for item in answer if isinstance(answer, list) else [answer]:
+        if kind == "tasks" and not item.get("NodeID"):  # from level 2 on, it holds no address
+            item.pop("NetworksAttachments", None)
         if not item.get("Link"):    # a link to log in expires
             name = next(item[key] for key in ("ID", "Id", "Key", "Name") if key in item)
             lines += flatten(item, f"{kind} {name} ")

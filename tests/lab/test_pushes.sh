@@ -9,7 +9,7 @@ lab_begin 0
 
 pushed_id() { sb "$1" service inspect --format '{{json .Spec.TaskTemplate.ContainerSpec.Labels}}' shop | grep -oE '[0-9a-f]{64}'; }
 own_tags() { d "$1" images --format '{{.Tag}}' swarmbox.invalid/image; }
-holders() { for host in 1 2 3; do own_tags $host; done | grep -c "pushed-$1"; }
+holders() { for host in 1 2 3; do own_tags "$host"; done | grep -c "pushed-$1"; }
 has_two_holders() { test "$(holders "$1")" -ge 2; }
 fetches() { sb "$1" logs | awk '/image shop:latest: fetched/ { n++ } END { print n + 0 }'; }
 image_count() { d "$1" images -aq | sort -u | wc -l; }

@@ -61,7 +61,7 @@ class Scratch(unittest.TestCase):
         self.assertEqual(docs(self.tree), (0, ""))
         self.assertIn("| `swarmbox.new` | duration, at least 1s | `90s` | One, two. The swarm "
                       "needs [level](upgrades.md#levels) 2. |", self.read("docs/labels.md"))
-        self.assertRegex(self.read("docs/compose.md"), r"`ports\[\]` \| [^|]* \| `aa`, `ab`, ")
+        self.assertRegex(self.read("docs/compose.md"), r"`ports\[\]` \|[^|]*\|[^|]*\| `aa`, `ab`, ")
         self.assertIn("| `redirect` | `true` or `false` | maybe |",
                       self.read("docs/load-balancer.md"))
         self.assertTrue(self.read("docs/labels.md").endswith("<!-- end -->\nThe end.\n"))
