@@ -105,7 +105,9 @@ check "during a trial" eventually 20 x 4 test -e /var/lib/swarmbox/swarmbox.new
 check "  the user stops the command" x 1 sh -c 'kill $(pgrep -f "swarmbox [u]pgrade")'
 check "  and the node is killed" x 4 systemctl kill -s KILL swarmbox
 check "  it starts with the last good version" eventually 20 is two version_running 4
-x 4 sh -c 'systemctl stop swarmbox; truncate -s 500000 /var/lib/swarmbox/swarmbox; systemctl start swarmbox'
+# dns still runs from the stored binary, so a damaged copy takes its place.
+x 4 sh -c 'systemctl stop swarmbox; cd /var/lib/swarmbox; cp swarmbox cut; truncate -s 500000 cut; mv cut swarmbox
+	systemctl start swarmbox'
 check "if that keeps crashing, the installed version runs" eventually 30 is one version_running 4
 check "  and takes an upgrade" eventually 30 upgrade "$(version_new four)" --node h4
 check "the swarm works" works last
