@@ -293,7 +293,7 @@ static void find_acme_account(struct acme *a)
 	a->account = answer_header(a, "location");
 }
 
-/* Returns the id of a->old (RFC 9773, 4.1). NULL: there is none, or the authority takes none. */
+/* Returns the id of a->old (RFC 9773, 4.1). NULL: no such id, or the authority ignores it. */
 static const char *name_old_certificate(struct acme *a)
 {
 	struct slice key_id, serial;

@@ -17,7 +17,7 @@ enum {
 struct remote_client;
 struct site_cert;
 
-/* How far an order has come. Zero: there is none. Wipe it after use. */
+/* How far an order has come. Zero: no order has begun. Wipe it after use. */
 struct acme_progress {
 	char url[ACME_URL_MAX];
 	int has_key;			/* the authority may have our request for this key */
