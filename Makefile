@@ -166,7 +166,8 @@ parts_fuzz := $(addprefix core/,base/% codec/% crypt/% docker/% http/% model/% n
 	applets/cli/option.c applets/cli/tree.c \
 	$(addprefix applets/,backup/read.c backup/folder_copy.c cli/cli.c cli/format.c cli/rows.c \
 	cli/words.c cli/docker_context.c cli/escapes.c daemon/recover.c \
-	daemon/identity.c daemon/node_file.c dns/names% tunnel/tunnel.c web/files.c web/gate.c) \
+	daemon/identity.c daemon/node_file.c dns/names% tunnel/tunnel.c tunnel/offload.c \
+	compose/ignore.c web/files.c web/gate.c) \
 	$(addprefix applets/machine/,call.c cloud.c driver.c drivers/% machine.c pace.c rest.c \
 	seed.c sigv4.c ssh.c xml.c script.c world.c)
 

@@ -544,7 +544,8 @@ static int follow_address(struct daemon *d)
 
 	if (has_moved)
 		log_printf(LOG_INFO, "this node's address is now %s", c->node.advertise_addr);
-	if ((address_settle(&d->arena, &c->node) || has_moved) &&
+	/* A folder that the recovery refuses must stay as it is. */
+	if ((((d->began || has_moved) && address_settle(&d->arena, &c->node)) || has_moved) &&
 	    node_file_save(c->data_dir, &c->node, d->founder, &msg) < 0)
 		log_printf(LOG_ERROR, "%s", msg.text);
 	if (has_moved || (awaited == text && c->node.advertise_named))

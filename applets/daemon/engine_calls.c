@@ -243,6 +243,8 @@ int engine_calls_ask(struct daemon *d, uint64_t id, const struct http_head *head
 		return 0;
 	if (netview_kind(head->method, head->target) != NETVIEW_NONE &&
 	    manager_serves(head->method, head->target) == 0) {
+		if (d->dir.locked)
+			return 0;
 		engine_calls_pass(d, id);
 		return 1;
 	}

@@ -159,7 +159,7 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 		"4789/udp. On VMware, run 'ethtool -K DEVICE tx-checksum-ip-generic off' on each "
 		"host" },
 	[PROBLEM_MTU] = { "mtu", PROBLEM_WARNING,
-		"small packets pass between it and $1, but no full ones",
+		"it receives small packets from $1, but no full ones",
 		"Give both hosts' interfaces the MTU of the path, and create the networks again" },
 	[PROBLEM_CONTAINERS] = { "containers", PROBLEM_WARNING,
 		"its containers cannot reach those on $1",
@@ -185,6 +185,9 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 		"it cannot reach the tasks on $1 in the network $2",
 		"A firewall rule on one of both drops the packets: see 'nft list ruleset', "
 		"'iptables -vnL'" },
+	[PROBLEM_FULL_UNREACHED] = { "full_unreached", PROBLEM_WARNING,
+		"its small packets reach $1, but no full ones",
+		"Give both hosts' interfaces the MTU of the path, and create the networks again" },
 	[PROBLEM_DNS_UNREACHED] = { "dns_unreached", PROBLEM_WARNING,
 		"dns on $1 does not answer tasks in the network $2",
 		"A firewall rule there drops their questions: allow port 53 from its interfaces "

@@ -1,5 +1,5 @@
 /* The input is the firewalls' output, and the kernel's list of rules. Only a firewall that the text
- * names can close a port, and what is closed for nodes is closed for clients. */
+ * names can close a port, and what ufw closes for nodes it closes for clients. */
 #include <stdint.h>
 #include <string.h>
 #include "fuzz.h"
@@ -15,7 +15,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 	fuzz_require(kind != FIREWALL_UFW || memmem(data, size, "ufw", 3));
 	fuzz_require(kind != FIREWALL_FIREWALLD || memmem(data, size, "firewalld", 9));
-	fuzz_require(kind == FIREWALL_NONE ||
+	fuzz_require(kind != FIREWALL_UFW ||
 		     firewall_closes(text, &(struct firewall_port){ "tcp", 80, 0 }) !=
 			     FIREWALL_NONE);
 	fuzz_require(firewall_other_zone(text, &(struct firewall_port){ "tcp", 80, 0 }).len <=

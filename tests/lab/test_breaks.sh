@@ -97,7 +97,7 @@ named "it drops VXLAN from one host only" 'node h3: .*networks from h1.*4789' \
 	3 "$(filter input "ip saddr $h1 udp dport 4789 drop")" "$unfilter"
 named "a firewall drops the tunnel" '.*encrypted networks cannot reach those on h3.*2377' \
 	3 "$(filter input 'udp dport 2377 drop')" "$unfilter"
-named "a path loses full packets" '.*small packets pass between it and h3, but no full ones' \
+named "a path loses full packets" '.*its small packets reach h3, but no full ones' \
 	3 "$(filter prerouting 'iifname eth0 meta l4proto udp ip length gt 1300 drop')" "$unfilter"
 named "a firewall drops what is forwarded to tasks" '.*cannot reach the tasks on h2 in the network' \
 	2 "$(filter forward 'oifname "sb-*" drop')" "$unfilter"

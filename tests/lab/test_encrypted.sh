@@ -132,7 +132,7 @@ mended() { get 1 "$(at 2 secret)" && not has 'handshake|WireGuard' sh -c '"$@" |
 two=$(at 2 secret)
 x 2 kill -9 "$(daemon 2)"
 check "a node is removed" eventually 40 sb 1 node rm --force h2
-check "its key leaves the others" eventually 5 is 2 bash -c "'$LAB' x 1 tail -n +1 /run/swarmbox/netmap.json | grep '^{\"node\"' | tail -n 1 | grep -o '\"key\"' | wc -l"
+check "its key leaves the others" eventually 5 is 2 bash -c "'$LAB' x 1 tail -n +1 /run/swarmbox/netmap.json | grep '\"node\":\"' | tail -n 1 | grep -o '\"key\"' | wc -l"
 check "its task reaches no other" unreachable 2 "$(at 1 secret)"
 check "and is not reached" unreachable 1 "$two"
 

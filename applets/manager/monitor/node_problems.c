@@ -62,7 +62,7 @@ static bool is_about_absent_node(const struct state *state, const struct problem
 {
 	static const enum problem_kind about_peers[] = {
 		PROBLEM_UDP,
-		PROBLEM_MTU,
+		PROBLEM_FULL_UNREACHED,
 		PROBLEM_ENCRYPTED,
 		PROBLEM_PORT_UNREACHED,
 		PROBLEM_ROUTE_UNREACHED,

@@ -422,7 +422,7 @@ static struct round_verdict judge_round_check(struct rounds *r, const struct rou
 		if (has_failed_try(&tries[0]) && has_failed_try(&tries[2]))
 			return (struct round_verdict){ PROBLEM_NETWORK_UNREACHED, c->what };
 		if (tries[1].outcome == TRY_UNANSWERED && tries[2].outcome == TRY_REFUSED)
-			return (struct round_verdict){ PROBLEM_MTU, NULL };
+			return (struct round_verdict){ PROBLEM_FULL_UNREACHED, NULL };
 		break;
 	}
 	return (struct round_verdict){ PROBLEM_KINDS, NULL };
