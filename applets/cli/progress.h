@@ -24,7 +24,7 @@ struct progress {
 	uint64_t started;		/* those that exist and should run */
 	uint64_t starting;		/* those whose image is pulled, or whose container starts */
 	uint64_t given_up;		/* those that failed and are not started again */
-	uint64_t begun;			/* those that have started, and may have ended for good */
+	uint64_t begun;			/* tasks that have started, and may have ended for good */
 	uint64_t working;		/* a job's tasks that run */
 	int update;			/* enum update_state */
 	char message[ERRMSG_MAX];	/* of the update */

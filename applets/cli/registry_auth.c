@@ -87,7 +87,7 @@ static const char *encode_login(struct arena *a, const struct registry_login *lo
 	return err < 0 ? NULL : query;
 }
 
-/* Reads the answer to `get`. Leaves *login empty if the program has none. */
+/* Reads the answer to `get`. Leaves *login empty without a stored login. */
 static int read_helper_answer(struct arena *a, int status, struct slice text,
 			      struct registry_login *login, struct errmsg *msg)
 {

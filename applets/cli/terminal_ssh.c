@@ -92,7 +92,7 @@ static int await_login(struct terminal_ssh *t, const sigset_t *signals)
 	return 0;
 }
 
-/* Blocks the signals that would end this process, but not those that it ignores. */
+/* Blocks the signals that would end this process, except ignored signals. */
 static void hold_ending_signals(sigset_t *held, sigset_t *before)
 {
 	static const int numbers[] = { SIGHUP, SIGINT, SIGQUIT, SIGTERM };

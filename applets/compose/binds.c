@@ -354,7 +354,7 @@ int binds_prepare(struct project *p, const struct host *host, struct strings *mi
 		}
 	}
 	map_init(&t.secrets);
-	/* Also those that are not chosen, so that the limits always hit the same binds. */
+	/* Also members that are not chosen, so the limits always hit the same binds. */
 	for (struct member *m = p->members; m < p->members + p->count && err == 0; m++)
 		err = prepare_member_binds(&t, m);
 	map_done(&t.secrets);

@@ -69,7 +69,7 @@ static struct writer *find_writer(struct printer *x, struct slice details)
 	s = find_stored_by_id(x->project, arena_str(a, detail_of_line(details, LABEL_SERVICE_ID)));
 	t.node_id = arena_str(a, detail_of_line(details, LABEL_NODE_ID));
 	if (cli_get(cli, a, cli_path(a, "/tasks/%s", arena_str(a, id)), &task, &ignored) == 0)
-		(void)json_to_u64(json_get(task, "Slot"), &t.slot); /* a global task has none */
+		(void)json_to_u64(json_get(task, "Slot"), &t.slot); /* absent for global tasks */
 	w->name = project_task_name(a, s ? project_key_of(x->project, s) : "", &t);
 	w->slot = t.slot;
 	x->width = strlen(w->name) > x->width ? strlen(w->name) : x->width;

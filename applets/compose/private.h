@@ -51,7 +51,7 @@ int project_load(struct cli *cli, enum project_depth depth, const struct strings
 		 struct project *p, struct errmsg *msg);
 /* Returns the command's arguments. */
 struct strings project_arguments(const struct cli *cli);
-/* Chooses the members with these keys, or all if there are none. */
+/* Chooses the members with these keys, or all without keys. */
 int project_choose(struct project *p, const struct strings *keys, int with_dependencies,
 		   struct errmsg *msg);
 /* Returns the member with this name in the API, which a colon may end; or NULL. */
@@ -61,7 +61,7 @@ struct stack project_chosen_stack(const struct project *p);
 int project_read_swarm(struct project *p, struct errmsg *msg);
 /* Returns a stored service's key in the file. */
 const char *project_key_of(const struct project *p, const struct service *s);
-/* Gives the stored services with these keys, or all if there are none. to: of const struct
+/* Gives the stored services with these keys, or all without keys. to: of const struct
  * service *. */
 int project_stored(const struct project *p, const struct strings *keys, struct list *to,
 		   struct errmsg *msg);

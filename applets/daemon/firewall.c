@@ -51,7 +51,7 @@ enum {
 #define EACH_OWN_RULE "for match in '-i sb-+ -p udp --dport 53' '-i sb-+ -p tcp --dport 53' " \
 	"'-i " TUNNEL_INTERFACE " -p udp'; do "
 /* Docker's rules for connections to the outside return only with its restart, and with its nftables
- * backend FORWARD has none. These stand in for them, at the end of FORWARD. */
+ * backend FORWARD lacks them. These stand in for them, at the end of FORWARD. */
 #define EACH_LAST_RULE "for match in '-i sb-+ ! -o sb-+' " \
 	"'-o sb-+ -m conntrack --ctstate RELATED,ESTABLISHED'; do "
 

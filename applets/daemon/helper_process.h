@@ -62,7 +62,7 @@ void helper_process_notify(struct helper_process *p);
  * connections may finish. */
 void helper_process_stop(struct helper_process *p);
 
-/* For those who have no struct helper_process: name the netmap, return the running helper's
+/* For callers without a struct helper_process: name the netmap, return the running helper's
  * process id or 0, and send it SIGTERM. */
 void helper_process_netmap(const char *run_dir, char path[FILE_PATH_MAX + 16]);
 pid_t helper_process_find(const char *run_dir, const char *applet);

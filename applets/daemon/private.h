@@ -207,7 +207,7 @@ struct daemon {
 	struct loop_timer turn_timer;	/* set when an iteration has more to do than it may */
 	struct helper_process lb, acme, dns, tunnel, standby;
 	struct arena standby_arena;	/* of its arguments */
-	struct problems problems;	/* those that the daemon finds itself */
+	struct problems problems;	/* found by the daemon itself */
 	struct netlink_watch links_watch;
 	int rules_fd;			/* of netlink_send_kept */
 	struct connections connections;

@@ -192,7 +192,7 @@ void lb_account(struct lb_client *c, struct lb_pool *pool, struct lb_access *a);
 /* Lets the job run before the loop sleeps, unless it already waits. lb_cancel takes that back. */
 void lb_defer(struct lb_app *app, struct lb_job *job);
 void lb_cancel(struct lb_job *job);
-/* Runs the jobs that wait, and for some rounds those that they defer. */
+/* Runs the jobs that wait, and for some rounds the jobs that they defer. */
 void lb_run_jobs(struct lb_app *app);
 
 /* ---- main_tcp.c, main_http.c, main_udp.c ---- */

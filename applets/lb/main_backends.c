@@ -1,4 +1,4 @@
-/* Connections to backends: the streams of exchanges on them, those that wait for the next request,
+/* Connections to backends: the streams of exchanges on them, idle connections for later requests,
  * and those of health checks. */
 #include "applets/lb/main_exchange.h"
 #include "base/mem.h"

@@ -160,7 +160,7 @@ static int step_multiplexed(struct visitor *v)
 	if (!v->client.port->listener)
 		http2_drain(v->http2);
 	has_more = relay_flush(app, &v->wire, v->http2, &has_data);
-	accept_visitor_streams(v);	/* those that the flush has not reset */
+	accept_visitor_streams(v);	/* unless the flush has reset them */
 	if (has_data || (v->has_streams && !v->wire.out_len))
 		v->since_ms = visitor_now(v);
 	v->has_streams = http2_owned(v->http2) > 0;

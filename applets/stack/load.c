@@ -418,7 +418,7 @@ static void add_profiles(struct loader *l, const struct yaml *service, struct ma
 		map_set(set, p->text, l);
 }
 
-/* Returns 1 if one of the service's profiles is active, or if it has none. */
+/* Returns 1 if one of the service's profiles is active, or if it has no profile. */
 static int has_profile(const struct map *active, const struct yaml *service)
 {
 	const struct yaml *profiles = yaml_get(service, "profiles");

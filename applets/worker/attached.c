@@ -44,7 +44,7 @@ void attached_saw(struct worker *w, struct worker_task *t, const struct containe
 	note_resolver(w, t, c);
 	if (index == c->networks.count)
 		return;
-	/* Docker 28 gives a running container a random address. A stopped one may have none. */
+	/* Docker 28 gives a running container a random address. A stopped one may lack it. */
 	if (*c->macs.items[index])
 		mac = container_mac_parse(slice_of(c->macs.items[index]));
 	if (!container_mac_is_free(mac, n->addresses.items[0]))

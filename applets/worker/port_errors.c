@@ -31,7 +31,7 @@ static void take_port_status(struct worker *w, const struct json *port)
 
 	if (json_to_u64(json_get(port, "published"), &published) < 0)
 		return;
-	(void)json_to_u64(json_get(port, "address"), &address);	/* most ports have none */
+	(void)json_to_u64(json_get(port, "address"), &address);	/* usually absent */
 	key = arena_printf(&w->fx->arena, "%s %.*s/%llu %x", service, SLICE_ARGS(protocol),
 			   (unsigned long long)published, (unsigned)address);
 	if (error.len) {

@@ -320,7 +320,7 @@ struct worker {
 	struct holdings holdings;
 	struct prune *prune;		/* a client's request, or NULL */
 	/* reports and the timer: */
-	struct problems problems;	/* those that the worker finds itself */
+	struct problems problems;	/* found by the worker itself */
 	uint64_t problems_sent;		/* the changes of both lists that this session knows */
 	int has_sent_problems;		/* the leader has a list that is not empty */
 	unsigned dirty;

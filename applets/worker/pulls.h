@@ -52,6 +52,6 @@ void pulls_data(struct worker *w, struct pull *p, struct slice piece);
 void pulls_reply(struct worker *w, struct pull *p, const struct event_engine_reply *ev);
 /* After losing the engine, whose calls are cancelled. */
 void pulls_lost(struct worker *w);
-/* Repeats the pulls that are owed, and ends those that no task wants. */
+/* Repeats the pulls that are owed, and ends pulls that no task wants. */
 void pulls_pump(struct worker *w);
 #endif

@@ -1,6 +1,6 @@
 /* stock.h - the images that this node holds for the swarm, by our tags (docker/own_tags.h). Pure.
  *
- * The node tells the leader which of them it has, and the leader answers with those that services
+ * The node tells the leader which of them it has, and the leader answers with the images services
  * need (TRANSFER_KEEP). The node tags these, and removes its other tags after a while. The engine
  * deletes an image with its last tag, unless a container uses it.
  */

@@ -41,7 +41,7 @@ int web_trust_is_empty(const struct web_trust *t);
 
 struct web_config {
 	const struct web_trust *trust;	/* borrowed until web_done. NULL: any certificate will do,
-					 * which protects only from those who cannot intercept */
+					 * which protects only from passive eavesdroppers */
 	const char *host;		/* name or IP address that the certificate must be valid
 					 * for; borrowed likewise */
 	struct slice cert, key;		/* PEM: our own certificate and key; empty: we show no

@@ -107,7 +107,7 @@ struct container {
 	struct strings networks;	/* names of its networks, */
 	struct strings addresses;	/* and its address in each; "" = not known */
 	struct strings macs;		/* likewise, its MAC address in each */
-	const char *resolv_path;	/* of its resolv.conf on the host; "": it has none yet */
+	const char *resolv_path;	/* of its resolv.conf on the host; "": not made yet */
 	const char *first_dns;		/* the first DNS server that it was created with; "": none;
 					 * NULL: not known */
 };

@@ -16,7 +16,7 @@ enum image_origin {
 };
 
 struct image {
-	const char *id;		/* "": the answer has none */
+	const char *id;		/* "": the answer has no id */
 	enum image_origin origin;
 	const char *with_digest;	/* for IMAGE_UNSURE: "REPOSITORY@DIGEST" */
 };

@@ -70,7 +70,7 @@ void *http2_find_owner(const struct http2 *h);
  * has its authority in the field "host". *is_too_large: the head exceeds the limits of message.h,
  * and is incomplete. */
 struct http_stream *http2_accept(struct http2 *h, struct http_piece *first, int *is_too_large);
-/* A server: tells the client to send new requests elsewhere. Serves those that are on their way,
+/* A server: tells the client to send new requests elsewhere. Serves requests on their way,
  * until the client confirms (RFC 9113 6.8). */
 void http2_drain(struct http2 *h);
 /* Accepts no further stream. The connection is over when the open ones have ended. */

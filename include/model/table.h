@@ -131,7 +131,7 @@ int model_decode(struct arena *a, const struct table *table, enum model_form for
 int model_decode_request(struct arena *a, const struct table *table, const struct json *node,
 			 const void *stored, void *out, struct errmsg *msg);
 /* Returns the paths of the members of a request that model_decode_request gives no meaning, such as
- * "Mounts[1].Colour": at most MODEL_IGNORED_MAX. Omits those that ask for nothing: null, false, 0,
+ * "Mounts[1].Colour": at most MODEL_IGNORED_MAX. Omits values that ask for nothing: null, false, 0,
  * "", and lists and objects of these. */
 struct strings model_ignored(struct arena *a, const struct table *table, const struct json *node);
 /* Decodes JSON text, like model_decode. */

@@ -1,7 +1,7 @@
 #!/bin/bash
 # Breaks a swarm from outside. Each time, traffic recovers, or `health` names the node and the true
 # cause within 30 s; and each finding ends with its cause. Most ways run only in `make check-slow`,
-# and test_host_changes.sh has those that change the settings of a host.
+# and test_host_changes.sh has the breaks that change the settings of a host.
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/lib.sh"
 lab_begin 3

@@ -26,7 +26,7 @@ struct stream {
 	struct address request;
 	uint32_t open;		/* number of parts that have not ended */
 	struct map seen;	/* ids of the tasks that have or had a part */
-	struct map services;	/* ids of those whose new tasks join the stream */
+	struct map services;	/* ids: their new tasks join the stream */
 	int stdout_too, stderr_too;
 	int timestamps, details, follow;
 	int raw;		/* the tasks have a TTY: send bytes without frames */
@@ -273,7 +273,7 @@ void logs_gone(struct api *api, struct api_context *turn, struct address request
 struct sources {
 	const struct task *tasks[PARTS_MAX];
 	uint32_t count;
-	struct strings services;	/* ids of those whose new tasks join the stream */
+	struct strings services;	/* ids: their new tasks join the stream */
 };
 
 static int has_log(const struct api_context *turn, const struct task *t)

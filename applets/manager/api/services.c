@@ -112,7 +112,7 @@ enum api_outcome service_inspect(struct call *c)
 /* ---- changing ---- */
 
 /* Reads ?after=a,b:completed, the services to wait for (struct service); without it, keeps what is
- * stored. &started=a names those that need not be healthy; a swarm of level 1 waits for their
+ * stored. &started=a names services that may be unhealthy; a swarm of level 1 waits for their
  * health. Returns 0, or -1 after replying with an error. */
 static int read_start_order(struct call *c, struct service *service)
 {

@@ -228,7 +228,7 @@ static struct record read_task_record(const struct api_context *turn, const stru
 	return r;
 }
 
-/* Returns 1 if each running task is steady, or has clearly outlived those that failed. */
+/* Returns 1 if each running task is steady, or has clearly outlived the failed tasks. */
 static int has_recovered(const struct record *r, int64_t now_ns)
 {
 	int64_t life_ns = now_ns - r->started_ns;

@@ -60,7 +60,7 @@ struct payload;
 void routes_write(struct call *c, struct json_writer *w);
 /* Returns the names of the secrets with the route's chains for a host, in the route's arena. */
 struct strings routes_chains(struct lb_route *route, const char *host);
-/* Returns when a secret's first certificate expires, in Unix milliseconds. 0: it has none, or is
+/* Returns when a secret's first certificate expires, in Unix milliseconds. 0: it lacks one, or is
  * NULL. */
 int64_t routes_expiry_ms(const struct payload *secret);
 

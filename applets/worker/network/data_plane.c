@@ -633,7 +633,7 @@ static void take_port(struct data_plane *d, const struct json *p)
 
 	if (json_to_u64(json_get(p, "published"), &published) < 0)
 		return;
-	(void)json_to_u64(json_get(p, "address"), &address);	/* most ports have none */
+	(void)json_to_u64(json_get(p, "address"), &address);	/* usually absent */
 	port_chain_name(&(struct netmap_port){
 		.protocol = slice_is(protocol, "tcp") ? NETMAP_TCP : NETMAP_UDP,
 		.published = (uint16_t)published, .address = (uint32_t)address }, key);

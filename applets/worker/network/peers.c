@@ -1,4 +1,4 @@
-/* The other nodes that this node probes, and those that do not answer. Implements a part of
+/* The other nodes that this node probes, and the silent nodes. Implements a part of
  * data_plane.h. */
 #include "applets/worker/network/private.h"
 #include <string.h>

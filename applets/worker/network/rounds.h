@@ -16,7 +16,7 @@
 
 enum {
 	ROUND_TRIES_FRESH = 32,
-	ROUND_TRIES_MAX = 160, /* with those that are repeated, and the rest of the last service */
+	ROUND_TRIES_MAX = 160, /* with the repeated tries, and the rest of the last service */
 	ROUNDS_TO_CONFIRM = 2,
 	ROUNDS_TO_LISTEN = 12, /* a task may need so long to open its ports */
 };
