@@ -7,9 +7,14 @@ Runs until SIGTERM, then reads all values once more. Appends lines to JOURNAL, e
     wrong KEY WHY                   an acknowledged change is lost
     process HOST NAME ID KB FDS     a process of swarmbox; ID changes when it restarts
     renewed HOST                    the node has a new certificate
+    commit DATABASE N               the database has acknowledged row N
+    rows DATABASE HOST ID A-B...    what a new connection finds; ID changes with each initdb
+    copy HOST                       the managers know of a copy of all that HOST had at this time
 """
 import collections
+import contextlib
 import ctypes
+import datetime
 import glob
 import http.client
 import itertools
@@ -18,6 +23,7 @@ import os
 import random
 import signal
 import socket
+import struct
 import sys
 import threading
 import time
@@ -27,6 +33,8 @@ PAUSE_S = 1 / float(os.environ.get("SOAK_RATE", 2))     # between two requests o
 SAMPLE_S = 10
 KEYS = 500              # a value must last until its next turn: some minutes
 BALLAST = "x" * 16000   # with each change, so that the managers compact their logs every two minutes
+COMMIT_S = 0.25         # between two commits of one database
+DATABASES = {"ordinary": 5432, "copied": 5433}
 FAILURES = (OSError, http.client.HTTPException)
 
 journal = os.open(sys.argv[1], os.O_WRONLY | os.O_APPEND)
@@ -186,6 +194,66 @@ def change_values():
         value.verify(host)
 
 
+# ---- databases ----
+
+def postgres(stream, kind, body):
+    """Sends a message of PostgreSQL's protocol. Returns the answer's rows, which have one column."""
+    stream.write(kind + struct.pack("!i", len(body) + 5) + body + b"\0")
+    stream.flush()
+    rows = []
+    while len(head := stream.read(5)) == 5:
+        kind, size = struct.unpack("!ci", head)
+        body = stream.read(size - 4)
+        if kind == b"Z":
+            return rows
+        if kind == b"E":
+            raise OSError(body)
+        if kind == b"D":
+            rows.append(body[6:].decode())
+    raise OSError("the server has closed the connection")
+
+
+def use_database(name, numbers):
+    """Notes the rows, and adds these. Rows can only vanish with a server, and so with the connection.
+    Host 1 is never a home, so this client does not reach a server that was fenced off."""
+    with socket.create_connection((addresses[1], DATABASES[name]), PATIENCE_S) as s, s.makefile("rwb") as stream:
+        postgres(stream, b"", b"\0\3\0\0user\0postgres\0")
+        note("rows", name, *postgres(stream, b"Q", b"""
+            create table if not exists commits (n int primary key);
+            select btrim(pg_read_file('/etc/hostname'), E'h\\n');
+            select system_identifier from pg_control_system();
+            select min(n) || '-' || max(n) from (select n, n - rank() over (order by n) run from commits) t
+                group by run order by run"""))
+        for number in numbers:
+            postgres(stream, b"Q", b"insert into commits values (%d)" % number)
+            note("commit", name, number)
+            if ending.wait(COMMIT_S):
+                break
+
+
+def commit_rows(name):
+    numbers = itertools.count(1)
+    while not ending.wait(COMMIT_S):
+        with contextlib.suppress(OSError):
+            use_database(name, numbers)
+    use_database(name, [])
+
+
+def watch_copies():
+    """The swarm's clock may be a day ahead, so only a copy's age is of use: the age that it had when the
+    managers stored it, which was after the previous request."""
+    known, previous = None, 0
+    while not ending.wait(0.5):
+        began = time.time()
+        with contextlib.suppress(*FAILURES):
+            volume = json.loads(call(1, "GET", "/swarm/volumes/copied"))
+            copied_at = volume.get("Copy", {}).get("CopiedAt")
+            if previous and copied_at not in (known, None):
+                updated, copied = map(datetime.datetime.fromisoformat, (volume["UpdatedAt"], copied_at))
+                note("copy", volume["Host"][1:], at=previous - (updated - copied).total_seconds())
+            known, previous = copied_at, began
+
+
 # ---- measurements ----
 
 def measure(host, renewals):
@@ -195,7 +263,7 @@ def measure(host, renewals):
         note("renewed", host)
     renewals[host] = count
     for path, words in processes(host):
-        if "swarmbox" not in words[0] or words[1] not in ("manager", "lb", "dns", "tunnel"):
+        if "swarmbox" not in words[0] or words[1] not in ("manager", "lb", "dns", "tunnel", "standby"):
             continue
         try:
             # Field 28 is the address of the stack, which also changes with exec.
@@ -208,7 +276,7 @@ def measure(host, renewals):
 def main():
     signal.signal(signal.SIGTERM, lambda *_: ending.set())
     threading.excepthook = lambda failure: (sys.excepthook(*failure[:3]), os._exit(1))
-    jobs = [(change_values,)]
+    jobs = [(change_values,), (watch_copies,), *((commit_rows, name) for name in DATABASES)]
     for host in addresses:
         jobs += [(ask_from_outside, "port", host, 8080), (ask_from_outside, "lb", host, 80),
                  (ask_from_task, host)]

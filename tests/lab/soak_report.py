@@ -21,7 +21,9 @@ KINDS = {"port": "published port", "lb": "HTTP balancer", "vip": "virtual IP, en
 FAULTS = {"power": "power cut, boot in 1970", "blackout": "power cut of all", "kill": "daemon killed",
           "cut": "cable pulled", "deaf": "receives nothing", "loss": "3 % packet loss", "full": "disk full",
           "slow": "disk slow", "clock": "clock jumps", "engine": "engine restarts", "crash": "engine killed",
-          "update": "service update", "upgrade": "swarmbox upgrade"}
+          "update": "service update", "upgrade": "swarmbox upgrade", "outage": "long power cut",
+          "failover": "power cut, failover", "fence": "cable pulled, failover"}
+TAKE_HOST = ["power", "blackout", "cut", "deaf", "outage", "failover", "fence"]
 AWAY, UNNOTICED, AVOIDABLE = CAUSES = ("client's host was out", "while tasks vanished", "avoidable")
 COLOURS = ["#0072b2", "#e69f00", "#009e73", "#cc79a7", "#555"]
 LEFT, WIDTH = 150, 780
@@ -42,6 +44,50 @@ class Fault:
     lost: float = -math.inf
     back: float = math.inf
     ended: float = math.inf
+
+
+class Database:
+    """Compares a database's acknowledged commits with the rows that it had later."""
+
+    def __init__(self, run, name):
+        self.name = name
+        self.commits = {int(n): at for at, database, n in run.lines["commit"] if database == name}
+        self.wrongs = []        # (time, what)
+        self.failovers = []     # (time, lost commits, the seconds that they span)
+        self.pauses = []        # seconds from the end of each fault to the next commit
+        views = [(at, *words) for at, database, *words in run.lines["rows"] if database == name]
+        owed = dict(self.commits)
+        for (before, home, old_id, *_), (at, host, new_id, *ranges) in zip(views, views[1:]):
+            spans = [tuple(map(int, text.split("-"))) for text in ranges]
+            gaps = zip([0] + [last for _, last in spans], [first for first, _ in spans] + [max(owed, default=0) + 1])
+            lost = [owed.pop(n) for last, first in gaps for n in range(last + 1, first) if owed.get(n, at) < at]
+            if new_id != old_id:
+                self.wrongs.append((at, f"starts empty on h{host}"))
+            safe_until = at
+            if name == "copied" and host != home and any(
+                    f.host in (home, "all") and f.began < at and f.ended > before for f in run.faults):
+                safe_until = max((t for t, source in run.lines["copy"] if source == home and t < at), default=at)
+                self.failovers.append((at, len(lost), max(lost, default=0) - min(lost, default=0)))
+            if count := sum(t < safe_until for t in lost):
+                self.wrongs.append((at, f"has lost {count} commits between h{home} and h{host}"))
+        if not self.commits or not views:
+            self.wrongs.append((0, "has never answered"))
+        for fault, end in zip(run.faults, [fault.began for fault in run.faults[1:]] + [math.inf]):
+            again = min((at for at in self.commits.values() if fault.back < at < end), default=None)
+            if again is None:
+                self.wrongs.append((fault.began, f"does not answer after: {FAULTS[fault.kind]}"))
+            else:
+                self.pauses.append(again - fault.back)
+            if name == "copied" and not any(fault.back < at < end for at, _ in run.lines["copy"]):
+                self.wrongs.append((fault.began, f"is not copied after: {FAULTS[fault.kind]}"))
+
+    def figures(self):
+        text = f"{self.name}: {len(self.commits):,} commits, back within {max(self.pauses, default=0):.0f} s"
+        if self.failovers:
+            _, counts, seconds = zip(*self.failovers)
+            text += (f", {len(counts)} failovers lost {sum(counts)} commits "
+                     f"(at most {max(seconds):.1f} s of them at once)")
+        return text
 
 
 class Run:
@@ -70,13 +116,14 @@ class Run:
             self.served[kind] += int(count)
         self.failures = [(self.cause(at, at + float(took), kind, host), at, kind, host, " ".join(why))
                          for at, kind, host, took, *why in self.lines["failed"]]
+        self.databases = [Database(self, name) for name in ("ordinary", "copied")]
 
     def cause(self, began, ended, kind, host):
         for fault in self.faults:
             # After a power cut of all hosts, there is no healthy task until the swarm has recovered.
             if ended < fault.began or began > (fault.ended if fault.kind == "blackout" else fault.back + RETURN_S):
                 continue
-            takes_client = ["power", "blackout", "cut", "deaf"] + {
+            takes_client = TAKE_HOST + {
                 "api": ["kill", "full"], "dns": ["engine", "crash"], "vip": ["engine", "crash"]}.get(kind, [])
             if fault.host in (host, "all") and fault.kind in takes_client:
                 return AWAY
@@ -110,6 +157,9 @@ class Run:
         yield (trends and "grows" not in trends, "Memory and file descriptors are flat",
                f"{trends.count('grows')} of {len(trends)} long-lived processes grow" if trends else
                "no process has lived long enough yet")
+        wrongs = sum(len(database.wrongs) for database in self.databases)
+        yield (not wrongs, "The databases keep their data",
+               "; ".join([f"{wrongs} violations", *(database.figures() for database in self.databases)]))
 
 
 def round_step(least):
@@ -183,12 +233,20 @@ def page(run, summary):
         (f"{KINDS[kind]}: {why}", "h" + host, int(at),
          next((f"{FAULTS[f.kind]} ({f.host})" for f in reversed(run.faults) if f.began <= at), ""))
         for cause, at, kind, host, why in run.failures if cause == AVOIDABLE][:20])
+    yield ("<h2>Databases</h2><p>Two PostgreSQL servers get numbered commits. Neither may ever start empty, and "
+           "both must answer after each fault. The server on the ordinary volume may lose no acknowledged commit. "
+           "The server on the copied volume may lose commits only by leaving a host that had a fault, and only "
+           "commits from after the last copy that the managers knew of. Its copies must continue after each fault.")
+    yield table(["violation", "second"], [(f"{database.name} {what}", int(at)) for database in run.databases
+                                          for at, what in database.wrongs[:20]])
+    yield table(["failover at second", "lost commits", "their seconds"], [
+        (int(at), count, f"{seconds:.1f}") for database in run.databases for at, count, seconds in database.failovers])
     yield ("<h2>Memory and file descriptors</h2><p>A line ends with its process. For each process that lived "
            "for a third of the run, the table compares the middle and the last third of its life: the 90th "
            "percentile of memory, which rises and falls with a manager's log, and the median of descriptors. "
            f"Flat means at most {GROWTH - 1:.0%} and {SLACK_KB} KB more anonymous memory, and {SLACK_FDS} more "
            "descriptors.")
-    for program in "daemon", "lb", "dns", "tunnel":
+    for program in "daemon", "lb", "dns", "tunnel", "standby":
         for unit, column in ("KB", 1), ("descriptors", 2):
             yield chart(run, f"{program}, {unit}", [
                 ("h" + host, [(sample[0], sample[column]) for sample in samples])

@@ -4,23 +4,12 @@
 # machine is that the lost commits fit into one interval.
 . "$(dirname "$0")/lib.sh"
 only_slow "a database that loses its node"
-BIN=$(dirname "$(ls /usr/lib/postgresql/*/bin/pgbench | tail -n1)")
+. "$(dirname "$0")/postgres.sh"
 INTERVAL_S=5
 lab_begin 3
 
-# An image of Debian's programs, which only the manager gets.
-make_image() {
-	local files="$BIN/postgres $BIN/initdb $BIN/../lib/plpgsql.so $BIN/../lib/dict_snowball.so
-		$BIN/../lib/amcheck.so /bin/sh"
-	mkdir -p "$LAB_TMP/data" && chown nobody "$LAB_TMP/data" && chmod 700 "$LAB_TMP/data"
-	tar ch $(realpath -s $files) $(ldd $files | grep -o '/[^ ]* ' | sort -u) /etc/passwd \
-		/usr/share/postgresql/*/{*.*,extension,timezonesets,tsearch_data} \
-		/usr/share/zoneinfo/UTC -C "$LAB_TMP" data 2>/dev/null | d 1 import - lab/postgres
-}
-SERVER="[ -e /data/PG_VERSION ] || { $BIN/initdb -k -U postgres /data &&
-	echo 'host all all all trust' >>/data/pg_hba.conf; }; exec $BIN/postgres -D /data -h '*' -k ''"
 client() { x 1 env PGCONNECT_TIMEOUT=2 PGUSER=postgres PGHOST="$("$LAB" ip 1)" "$@"; }
-sql() { client "$BIN/psql" -qAtc "$1"; }
+sql() { client "$PG_BIN/psql" -qAtc "$1"; }
 task() { sb 1 service ps -f desired-state=running --format "$1" db; }
 # copied_after TIME: the managers know of a copy that began after this time, in Unix seconds.
 copied_after() {
@@ -30,19 +19,19 @@ copied_after() {
 
 check "init" sb 1 init --advertise-addr "$(address 1)"
 for i in 2 3; do check "worker $i joins" join $i --token "$(token 1 worker)" "$(address 1)"; done
-check "an image" make_image
-check "a database" sb 1 service create -q --name db --user nobody -p 5432:5432 \
+check "an image, which only the manager gets" postgres_image 1
+check "a database" postgres_create --name db -p 5432:5432 \
 	--copy-every ${INTERVAL_S}s --label swarmbox.copy.wait=1s --constraint node.role==worker \
-	--mount source=data,target=/data,volume-slot lab/postgres /bin/sh -c "$SERVER"
+	--mount source=data,target=/data,volume-slot
 check "answers" eventually 90 sql 'create extension amcheck'
-check "500,000 accounts" client "$BIN/pgbench" -i -s 5
+check "500,000 accounts" client "$PG_BIN/pgbench" -i -s 5
 
 for round in 1 2; do
 	home=$(task '{{.Node}}' | tr -d h)
 	check "the peer has a copy" eventually 60 has "^on h$((5 - home))" task '{{.VolumeCopy}}'
 	earlier=$(sql 'select count(*) from pgbench_history')
 	client sh -c 'echo $$ >/run/pgbench.pid; exec "$@"' - \
-		"$BIN/pgbench" -n -c 2 -R 200 -T 300 -l --log-prefix "$LAB_TMP/log$round" >/dev/null 2>&1 &
+		"$PG_BIN/pgbench" -n -c 2 -R 200 -T 300 -l --log-prefix "$LAB_TMP/log$round" >/dev/null 2>&1 &
 	sleep 20
 	commits=$(sql 'select count(*) from pgbench_history')
 	check "pgbench commits" test "$commits" -gt "$earlier"
