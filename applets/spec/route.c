@@ -198,7 +198,8 @@ int route_address(struct slice text, struct lb_listen *at)
 	return 0;
 }
 
-const struct lb_network *route_network(const struct lb_networks *networks, struct ip address)
+static const struct lb_network *smallest_network(const struct lb_networks *networks,
+						 struct ip address)
 {
 	const struct lb_network *best = NULL;
 
@@ -210,6 +211,16 @@ const struct lb_network *route_network(const struct lb_networks *networks, struc
 			best = n;
 	}
 	return best;
+}
+
+/* A proxy that connects to "localhost" came from 127.0.0.1 while lb had no port at ::1. */
+const struct lb_network *route_network(const struct lb_networks *networks, struct ip address)
+{
+	const struct lb_network *own = smallest_network(networks, address);
+
+	if (!own && ip_equal(address, IP_LOOPBACK_V6))
+		return smallest_network(networks, IP_LOOPBACK_V4);
+	return own;
 }
 
 uint16_t route_port(const struct lb_route *route, enum lb_kind kind)

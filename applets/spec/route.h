@@ -130,7 +130,8 @@ int route_address(struct slice text, struct lb_listen *at);
 uint32_t route_hash(struct slice name);
 /* Adds a network of one of r's settings. Returns NULL, or what the text should be. */
 const char *route_take_network(struct lb_route *r, struct slice text, struct lb_networks *to);
-/* Returns the smallest network that contains the address, or NULL. */
+/* Returns the smallest network that contains the address, or NULL. A network with 127.0.0.1 also
+ * counts for ::1. */
 const struct lb_network *route_network(const struct lb_networks *networks, struct ip address);
 /* Returns the route's first port of that kind, or 0. */
 uint16_t route_port(const struct lb_route *route, enum lb_kind kind);

@@ -550,6 +550,17 @@ class Process(Cases):
                 b" " + status, raw(b"PROXY TCP6 %s ::1 1 2\r\nGET / HTTP/1.0\r\n\r\n" % client)[:12]
             )
 
+    def test_a_list_with_the_ipv4_loopback_takes_localhost_by_ipv6_too(self):
+        self.serve(
+            a={"allow": "127.0.0.1"},
+            b={"path": "/lan", "allow": "10.0.0.0/8"},
+            c={"path": "/proxied", "allow": "192.0.2.7", "trust": "127.0.0.0/8"},
+        )
+        ask = "curl -sgi -H 'X-Forwarded-For: 192.0.2.7' http://[::1]"
+        self.assertEqual(
+            [sh(ask + path).split()[1] for path in ("/", "/lan", "/proxied")], ["200", "403", "200"]
+        )
+
     def test_a_compressed_stream_holds_nothing_back(self):
         self.serve(a={"compress": True})
         reader, text = zlib.decompressobj(31), b""
