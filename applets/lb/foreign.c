@@ -54,7 +54,9 @@ static uint16_t port_of_redirect(const struct lb_route *route)
 	return route->rules.scheme.port ? route->rules.scheme.port : 443;
 }
 
-static void add_pool_rules(const struct lb_pool *p, struct arena *a, struct map *rules)
+/* of_twins: only for the IPv6 halves of the ports at "[::]". */
+static void add_pool_rules(const struct lb_pool *p, int of_twins, struct arena *a,
+			   struct map *rules)
 {
 	const struct lb_settings *s = &p->route->set;
 	uint32_t hosts = s->host.count + !s->host.count, paths = s->path.count + !s->path.count;
@@ -66,6 +68,8 @@ static void add_pool_rules(const struct lb_pool *p, struct arena *a, struct map 
 		struct slice path = slice_of(s->path.count ? s->path.items[i % paths] : "/");
 		struct foreign_rule *rule = arena_new(a, sizeof(*rule));
 
+		if (of_twins && !at->wants_ipv6)
+			continue;
 		path.len -= path.data[path.len - 1] == '*';
 		path.len -= path.data[path.len - 1] == '/';
 		rule->pool = p;
@@ -79,7 +83,8 @@ static void add_pool_rules(const struct lb_pool *p, struct arena *a, struct map 
 		if (at->kind == LB_HTTP && !rule->redirect)
 			rule->redirect = port_of_redirect(p->route);
 		map_set(rules, slice_of(arena_printf(a, "%d %s %d%s %zu %u %s %d%s", at->kind,
-			report_address(at->address, at->port, rule->address),
+			of_twins ? ip_format_port(IP_ANY_V6, at->port, rule->address) :
+				   report_address(at->address, at->port, rule->address),
 			!*rule->host ? 2 : *rule->host == '*', rule->host, 9999 - path.len,
 			999 - s->header.count - !!s->method.count, rule->path, !p->guard,
 			s->name)), rule);
@@ -92,8 +97,10 @@ static struct foreign_rule *list_foreign_rules(const struct lb_router *r, struct
 	struct map rules;
 
 	map_init(&rules);
-	for (struct map_entry *e = map_first(&r->pools); e; e = map_next(e))
-		add_pool_rules(e->value, a, &rules);
+	for (struct map_entry *e = map_first(&r->pools); e; e = map_next(e)) {
+		add_pool_rules(e->value, 0, a, &rules);
+		add_pool_rules(e->value, 1, a, &rules);
+	}
 	for (struct map_entry *e = map_first(&rules); e; e = map_next(e)) {
 		*last = e->value;
 		last = &(*last)->next;
@@ -209,7 +216,11 @@ void foreign_haproxy(const struct lb_router *r, struct arena *a, struct buf *out
 			rule = rule->next;
 			continue;
 		}
-		buf_printf(out, "\nfrontend %s\n\tbind %s%s", rule->address, rule->address,
+		buf_add_str(out, "\nfrontend ");
+		for (const char *c = rule->address; *c; c++)	/* a name has no brackets */
+			buf_add(out, c, *c != '[' && *c != ']');
+		buf_printf(out, "\n\tbind %s%s%s", rule->address,
+			   *rule->address == '[' ? " v6only" : "",
 			   rule->kind == LB_TCP ? "\n\tmode tcp" : rule->chain ? " ssl" : "");
 		for (; first->chain && is_same_front(rule, first); rule = rule->next)
 			buf_printf(out, " crt %s", rule->chain);

@@ -25,11 +25,26 @@ struct lb_finder {
 	uint32_t count;
 };
 
+/* A host with both families is one backend. IPv4 works more often, unless only IPv6 has a route. */
+static enum ip_family family_of_backend(const struct addrinfo *found)
+{
+	int rank[IP_FAMILIES] = { 0 }; /* 1: it has an address; 2: with a route */
+
+	for (; found; found = found->ai_next) {
+		const struct ip address = sock_address_ip(found->ai_addr);
+
+		if (rank[ip_family(address)] < 2)
+			rank[ip_family(address)] = ip_is_set(sock_own_address(address)) ? 2 : 1;
+	}
+	return rank[IP_V6] > rank[IP_V4] ? IP_V6 : IP_V4;
+}
+
 /* Returns the result of getaddrinfo. */
 static int look_up_backend(void *context)
 {
 	struct addrinfo want = { .ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM }, *found;
 	struct lb_finder *f = context;
+	enum ip_family family;
 	int err;
 
 	if (f->must_confine)
@@ -41,14 +56,12 @@ static int look_up_backend(void *context)
 	err = getaddrinfo(f->name, NULL, &want, &found);
 	if (err)
 		return err;
-	/* A host with both families is one backend, and IPv4 works more often. */
-	for (enum ip_family family = IP_V4; family < IP_FAMILIES && !f->count; family++) {
-		for (const struct addrinfo *a = found; a; a = a->ai_next) {
-			const struct ip address = sock_address_ip(a->ai_addr);
+	family = family_of_backend(found);
+	for (const struct addrinfo *a = found; a; a = a->ai_next) {
+		const struct ip address = sock_address_ip(a->ai_addr);
 
-			if (ip_family(address) == family && f->count < ROUTER_ADDRESSES_MAX)
-				f->addresses[f->count++] = address;
-		}
+		if (ip_family(address) == family && f->count < ROUTER_ADDRESSES_MAX)
+			f->addresses[f->count++] = address;
 	}
 	freeaddrinfo(found);
 	return 0;

@@ -38,6 +38,7 @@ int origin_is_in(const struct origin *o, const struct lb_networks *networks)
 
 uint32_t origin_source(struct ip client)
 {
+	client = ip_client(client);
 	if (ip_family(client) == IP_V4)
 		return ip_v4(client);
 	return (uint32_t)pool_mix(bytes_get_u64(client.bytes)) | 0xf0000000;

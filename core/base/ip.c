@@ -49,6 +49,12 @@ bool ip_is_unicast(struct ip a)
 
 struct ip ip_client(struct ip a)
 {
+	/* A translator puts all its IPv4 clients into this prefix (RFC 6052, 2.1). */
+	static const uint8_t translated[IPV4_AT] = { 0, 0x64, 0xff, 0x9b };
+
+	if (memcmp(a.bytes, translated, sizeof(translated)) == 0)
+		return ip_unpack(
+			(struct slice){ (const char *)a.bytes + IPV4_AT, BYTES - IPV4_AT });
 	return ip_family(a) == IP_V4 ? a : keep_first_bits(a, 64);
 }
 

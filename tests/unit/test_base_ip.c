@@ -176,6 +176,23 @@ TEST(a_subnet_has_only_addresses_of_its_family)
 	CHECK(!is_within("10.1.2.3", "10.1.2.3/33") && !is_within("10.1.2.4", "10.1.2.3"));
 }
 
+static const char *client_text(const char *address)
+{
+	static char text[IP_TEXT_MAX];
+	struct ip a = IP_ANY_V6;
+
+	(void)ip_parse(slice_of(address), &a);
+	return ip_format(ip_client(a), text);
+}
+
+TEST(a_client_is_a_64_bit_prefix_unless_a_translator_stands_for_ipv4)
+{
+	CHECK_STR(client_text("192.0.2.7"), "192.0.2.7");
+	CHECK_STR(client_text("2001:db8:1:2:3::7"), "2001:db8:1:2::");
+	CHECK_STR(client_text("64:ff9b::192.0.2.7"), "192.0.2.7");
+	CHECK_STR(client_text("64:ff9b::1:192.0.2.7"), "64:ff9b::");
+}
+
 TEST(only_a_port_at_all_addresses_has_a_twin)
 {
 	struct ip twin;

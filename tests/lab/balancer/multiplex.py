@@ -337,6 +337,13 @@ class Backends(Peers):
         if os.environ.get("SLOW"):
             eventually(lambda: addresses() == ["127.0.0.4:1", "127.0.0.6:2"])
 
+    def test_a_name_of_both_families_stands_for_the_one_with_a_route(self):
+        write("hosts", "192.0.2.9 six.test\n::1 six.test four.test\n127.0.0.4 four.test\n")
+        write("start", 'mount --bind hosts /etc/hosts && exec "$@"')
+        self.lb("--backend four.test:1 --backend six.test:2", before="unshare -m sh start")
+        addresses = sorted(b["address"] for b in stats()[1]["backends"])
+        self.assertEqual(addresses, ["127.0.0.4:1", "[::1]:2"])
+
     def test_tls_passes_by_its_name_beside_routes_that_lb_decrypts(self):
         self.node(4, "d", "b.pem")
         self.lb(self.routes("""

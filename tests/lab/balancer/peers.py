@@ -51,6 +51,8 @@ class Peers(Stage):
             plain: { backend: "@1", host: p.test, redirect-scheme: https, priority: 2 }
             away: { backend: "@1", host: w.test, redirect-scheme: "https:8443" }
             empty: { host: e.test }
+            both: { backend: "@2", listen: "[::]:79" }
+            six: { backend: "@3", listen: "[::1]:78" }
             tcp: { backend: "@3", mode: tcp, listen: 81 }
             udp: { backend: "@3", mode: udp, listen: 81 }""")
         for name, line, first in (("haproxy", "haproxy -db -f ", ""), (
@@ -61,6 +63,8 @@ class Peers(Stage):
             eventually(lambda: peer.poll() or is_open(81))
             self.assertIsNone(peer.poll(), sh("cat log " + name))
             self.assertEqual(get().name + get("/api", Host="x.test").name + get(port=81).name, "abc")
+            for at, answer in ("[::1]:79", "B"), ("127.0.0.1:79", "B"), ("[::1]:78", "C"):
+                self.assertIn("X-Name: " + answer, sh(f"curl -sgi http://{at}").title())
             self.assertIn(b"GET /1 ", get("/api/1", Host="x.test").body)
             self.assertEqual([get(Host=host).getheader("Location") for host in ("p.test", "w.test")],
                              ["https://p.test:443/", "https://w.test:8443/"])
