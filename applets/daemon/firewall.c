@@ -120,7 +120,8 @@ static const char opening_script[] =
 	"[ $to$mask = 0000000000000000 ] && echo $name && return; done </proc/net/route; "
 	"echo ${interfaces%% *}; }; "
 	"t -S ufw-user-input && t -S INPUT | grep '^-P' && "
-	"echo \"" FIREWALL_CLIENTS "$(clients)\"; firewalld";
+	"echo \"" FIREWALL_CLIENTS "$(clients)\" && "
+	"ip6tables -w 10 -S ufw6-user-input; firewalld";
 /* clang-format on */
 
 /* Raises a setting of the kernel. Returns 1 if it was lower, 0 if not, or an error with msg. */

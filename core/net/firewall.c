@@ -192,8 +192,8 @@ static int rich_rule_opens(const struct firewalld_view *view, struct slice rule,
 	struct slice service = find_value_after(rule, " service name=\"", '"');
 	struct slice source = find_value_after(rule, " source ", ' ');
 
-	if (!rich_rule_accepts(rule) || line_has(rule, " family=\"ipv6\"") ||
-	    line_has(rule, " icmp-type "))
+	if (!rich_rule_accepts(rule) || line_has(rule, " icmp-type ") ||
+	    line_has(rule, port->family == IP_V4 ? " family=\"ipv6\"" : " family=\"ipv4\""))
 		return 0;
 	if (service.data)
 		return firewalld_service_opens(view, service, port);
@@ -243,15 +243,19 @@ static int firewalld_opens(const struct firewalld_view *view, const struct firew
 enum firewall_kind firewall_closes(struct slice rules, const struct firewall_port *port)
 {
 	struct slice clients = find_value_after(rules, "\n" FIREWALL_CLIENTS, '\n');
+	const char *chain = port->family == IP_V4 ? "ufw-user-input" : "ufw6-user-input";
 	int drops = 0, has_ufw = 0, ufw_opens = 0;
 	struct firewalld_view view;
 
 	for (struct slice rest = rules; rest.len;) {
-		struct slice line = slice_trim(slice_cut(&rest, '\n'));
+		struct slice line = slice_trim(slice_cut(&rest, '\n')), words = line;
+		const struct slice verb = slice_cut(&words, ' ');
 
 		drops |= slice_is(line, "-P INPUT DROP");
-		has_ufw |= slice_is(line, "-N ufw-user-input");
-		if (slice_has_prefix(line, "-A ufw-user-input "))
+		if (!slice_is(slice_cut(&words, ' '), chain))
+			continue;
+		has_ufw |= slice_is(verb, "-N");
+		if (slice_is(verb, "-A"))
 			ufw_opens |= ufw_rule_opens(line, port, clients);
 	}
 	if (drops && has_ufw && !ufw_opens)

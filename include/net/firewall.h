@@ -3,7 +3,8 @@
  * `rules` is a text in lines, from the firewalls' own programs:
  *
  *	ufw		"-P INPUT DROP", the output of `iptables -S ufw-user-input`, and
- *			FIREWALL_CLIENTS with the interface by which clients come
+ *			FIREWALL_CLIENTS with the interface by which clients come; the output of
+ *			`ip6tables -S ufw6-user-input`
  *	firewalld	"firewalld DEFAULT_ZONE INTERFACE DATA_INTERFACE", with the interfaces of
  *			the node's address and of its data path; the output of `firewall-cmd
  *			--list-all-zones`; for each service "service: NAME" and its XML
@@ -28,6 +29,7 @@ struct firewall_port {
 	const char *protocol; /* "tcp", "udp" or "vrrp" */
 	uint16_t number; /* 0 for VRRP */
 	int is_for_nodes; /* a rule or zone that trusts some hosts opens it, too */
+	enum ip_family family;
 };
 
 /* Returns the firewall that lets no connection reach the port. */

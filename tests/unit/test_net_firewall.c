@@ -18,7 +18,7 @@
 static enum firewall_kind closer_of(const char *rules, const char *protocol, uint16_t number)
 {
 	return firewall_closes((struct slice){ unit_guard(rules, strlen(rules)), strlen(rules) },
-			       &(struct firewall_port){ protocol, number, number != 80 });
+			       &(struct firewall_port){ protocol, number, number != 80, IP_V4 });
 }
 
 TEST(a_port_is_open_if_any_rule_may_let_a_client_in)
@@ -106,10 +106,21 @@ TEST(other_zones_services_and_actions_open_nothing)
 	}
 }
 
+TEST(firewallds_rule_for_one_family_opens_only_that_one)
+{
+	const struct slice ipv4 = SLICE(RICH("family=\"ipv4\" source address=\"10.0.0.1\" accept"));
+	const struct slice ipv6 = SLICE(RICH("family=\"ipv6\" source address=\"::/0\" accept"));
+	const struct firewall_port port = { "udp", 4789, 1, IP_V6 };
+
+	CHECK_INT(firewall_closes(ipv4, &port), FIREWALL_FIREWALLD);
+	CHECK_INT(firewall_closes(ipv6, &port), FIREWALL_NONE);
+	CHECK_INT(firewall_closes(SLICE(FIREWALLD("ports: 4789/udp")), &port), FIREWALL_NONE);
+}
+
 TEST(the_zone_of_the_nodes_interface_replaces_the_default_zone)
 {
 	const char *rules = FIREWALLD("ports: 80/tcp\n") ZONE("work", "default", "eth1 eth0", "");
-	const struct firewall_port port = { "tcp", 80, 0 };
+	const struct firewall_port port = { "tcp", 80, 0, IP_V4 };
 
 	CHECK_INT(closer_of(rules, "tcp", 80), FIREWALL_FIREWALLD);
 	CHECK(slice_is(firewall_other_zone(slice_of(rules), &port), "work"));

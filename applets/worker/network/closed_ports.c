@@ -1,5 +1,5 @@
-/* Names the ports that this node needs and its firewall closes. Published ports are not among them:
- * their packets are forwarded, and never meet the rules for the host's own ports. Also names the
+/* Names the ports that this node needs and its firewall closes. Published ports count only where lb
+ * relays IPv6: forwarded packets never meet the rules for the host's own ports. Also names the
  * addresses of ports that this host lacks; the leader finds out if another node has them. */
 #include "applets/worker/network/private.h"
 #include <stdio.h>
@@ -12,6 +12,7 @@
 enum {
 	TEXT_MAX = 160,
 	LACKING_MAX = 32, /* addresses: other nodes' must leave room for this node's faults */
+	RELAYED_MAX = 16, /* of a service's ports; a range may have thousands */
 };
 
 int has_traefik_record(const struct data_plane *d)
@@ -71,9 +72,13 @@ void closed_ports_record(struct data_plane *d, struct plane_record *r, const str
 		const struct netmap_port *p = &map->ports[i];
 		const struct plane_listen listen = { .address = p->address,
 						     .port = p->published,
-						     .is_published = 1 };
+						     .is_udp = p->protocol == NETMAP_UDP,
+						     .is_published = 1,
+						     .is_relayed = i < RELAYED_MAX &&
+								   !netmap_ipv6_entry(map) };
 
-		if (ip_is_set(p->address) && (!i || !ip_equal(p->address, p[-1].address)))
+		if (listen.is_relayed ||
+		    (ip_is_set(p->address) && (!i || !ip_equal(p->address, p[-1].address))))
 			add_plane_listen(r, listen, p->service);
 	}
 	d->ports_due |= r->listen_count > 0;
@@ -124,6 +129,14 @@ static int has_own_tls_keys(const struct data_plane *d)
 	return 0;
 }
 
+/* A node whose main address is IPv4 may have no IPv6 client at all. */
+static enum ip_family family_of_clients(const struct data_plane *d, const struct plane_listen *l)
+{
+	if (ip_is_set(l->address))
+		return ip_family(l->address);
+	return d->nodes.is_ipv6_open ? ip_family(netmap_main_address(&d->self)) : IP_V4;
+}
+
 static void name_closed_routes(const struct data_plane *d, struct slice rules,
 			       struct problems *problems)
 {
@@ -136,11 +149,12 @@ static void name_closed_routes(const struct data_plane *d, struct slice rules,
 
 		for (uint32_t i = 0; i < r->listen_count && !r->is_unprobed; i++) {
 			const struct plane_listen *l = &r->listens[i];
-			const struct firewall_port port = { l->is_udp ? "udp" : "tcp", l->port, 0 };
-			const uint16_t key[] = { l->port, l->is_udp };
+			const struct firewall_port port = { l->is_udp ? "udp" : "tcp", l->port, 0,
+							    family_of_clients(d, l) };
+			const uint16_t key[] = { l->port, l->is_udp, (uint16_t)port.family };
 
-			if (l->is_published || (l->is_traefiks && has_traefik) ||
-			    (l->needs_keys && !has_keys) ||
+			if ((l->is_published && (!l->is_relayed || port.family == IP_V4)) ||
+			    (l->is_traefiks && has_traefik) || (l->needs_keys && !has_keys) ||
 			    (ip_is_set(l->address) && !has_host_address(d, l->address)))
 				continue;
 			if (!map_set(&asked, (struct slice){ (const char *)key, sizeof(key) },
@@ -189,6 +203,31 @@ static void name_lacking_addresses(const struct data_plane *d, struct problems *
 	}
 }
 
+/* Returns 1 if this node reaches another one in that family. */
+static int has_peer_in(const struct data_plane *d, enum ip_family family)
+{
+	for (uint32_t i = 0; i < d->nodes.node_count; i++) {
+		const struct ip path = netmap_path(&d->self, &d->nodes.nodes[i]);
+
+		if (is_elsewhere(d, &d->nodes.nodes[i]) && ip_is_set(path) &&
+		    ip_family(path) == family)
+			return 1;
+	}
+	return 0;
+}
+
+static void name_closed_paths(const struct data_plane *d, struct slice rules, enum ip_family family,
+			      struct problems *problems)
+{
+	if (has_network_of_kind(d, 0))
+		name_closed_port(rules,
+				 &(struct firewall_port){ "udp", data_plane_port(d), 1, family },
+				 PROBLEM_CLOSED_VXLAN, "the swarm's networks need", problems);
+	if (has_network_of_kind(d, 1))
+		name_closed_port(rules, &(struct firewall_port){ "udp", TUNNEL_PORT, 1, family },
+				 PROBLEM_CLOSED_TUNNEL, "encrypted networks need", problems);
+}
+
 void data_plane_closed_ports(struct data_plane *d, struct slice rules, struct problems *problems)
 {
 	static const enum problem_kind kinds[] = { PROBLEM_CLOSED_PORT, PROBLEM_CLOSED_VXLAN,
@@ -202,13 +241,11 @@ void data_plane_closed_ports(struct data_plane *d, struct slice rules, struct pr
 	if (!rules.len)
 		return;
 	name_closed_routes(d, rules, problems);
-	if (has_network_of_kind(d, 0))
-		name_closed_port(rules, &(struct firewall_port){ "udp", data_plane_port(d), 1 },
-				 PROBLEM_CLOSED_VXLAN, "the swarm's networks need", problems);
-	if (has_network_of_kind(d, 1))
-		name_closed_port(rules, &(struct firewall_port){ "udp", TUNNEL_PORT, 1 },
-				 PROBLEM_CLOSED_TUNNEL, "encrypted networks need", problems);
+	for (enum ip_family family = IP_V4; family < IP_FAMILIES; family++) {
+		if (has_peer_in(d, family))
+			name_closed_paths(d, rules, family, problems);
+	}
 	if (firewall_has_vrrp_user(rules))
-		name_closed_port(rules, &(struct firewall_port){ "vrrp", 0, 1 },
+		name_closed_port(rules, &(struct firewall_port){ "vrrp", 0, 1, IP_V4 },
 				 PROBLEM_CLOSED_VRRP, "the floating address needs", problems);
 }

@@ -17,11 +17,12 @@ enum {
 };
 
 
-/* A port of a route, or a published port with an address. */
+/* A port of a route, or a published port that has an address or is relayed. */
 struct plane_listen {
 	struct ip address;	/* not set: all */
 	uint16_t port;
 	uint8_t is_udp, is_published;
+	uint8_t is_relayed;	/* published, and lb serves its IPv6 clients */
 	uint8_t needs_keys;	/* only nodes with the certificates serve it */
 	uint8_t is_traefiks;	/* lb leaves it to a Traefik, if the swarm has one */
 	char user[64];		/* the name of the service or route */
