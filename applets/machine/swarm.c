@@ -9,6 +9,7 @@
 #include "applets/machine/release.h"
 #include "applets/machine/script.h"
 #include "applets/machine/ssh.h"
+#include "base/ip.h"
 #include "codec/base64.h"
 #include "crypt/sha256.h"
 
@@ -69,6 +70,14 @@ static const char functions[] =
 "	done\n"
 "	die \"$why\"\n"
 "}\n"
+/* Prints the IPv6 address of a manager whose own is IPv4. A new node reports it within seconds. */
+"second() {\n"
+"	for n in $(seq 25); do\n"
+"		a=$($program node inspect -f '{{.Description.SwarmboxSecondAddress}}' self) || :\n"
+"		case $a in *:*) echo \"@second $a\" && return ;; esac\n"
+"		sleep 0.2\n"
+"	done\n"
+"}\n"
 "token() {\n"
 "	for n in $(seq 50); do\n"
 "		t=$($program swarm join-token -q \"$1\" 2>&1) && echo \"@token $t\" && return\n"
@@ -80,7 +89,7 @@ static const char functions[] =
 /* The values that a script reports in lines that begin with '@'. */
 struct report {
 	struct machine *machine;
-	const char *processor, *sum, *token, *node, *version;
+	const char *processor, *sum, *token, *node, *version, *second;
 };
 
 static void take_report_line(void *context, struct slice line)
@@ -91,7 +100,7 @@ static void take_report_line(void *context, struct slice line)
 		const char *key, **value;
 	} known[] = {
 		{ "@processor", &r->processor }, { "@sum", &r->sum }, { "@token", &r->token },
-		{ "@node", &r->node }, { "@version", &r->version },
+		{ "@node", &r->node }, { "@version", &r->version }, { "@second", &r->second },
 	};
 
 	for (size_t i = 0; i < sizeof(known) / sizeof(*known); i++)
@@ -107,7 +116,7 @@ static int run_step(struct machine *m, const char *end, struct report *report, s
 	struct buf text;
 	int err;
 
-	*report = (struct report){ m, "", "", "", "", "" };
+	*report = (struct report){ m, "", "", "", "", "", "" };
 	buf_init(&text, SCRIPT_MAX);
 	buf_printf(&text, "addresses=%s\n", script_addresses(m));
 	buf_add_str(&text, script_engine);
@@ -231,21 +240,33 @@ int swarm_init(struct machine *m, const char *name, struct errmsg *msg)
 	return err < 0 ? err : remember_swarm(m, name, 1, &report, msg);
 }
 
+static int is_written_in(const char *text, enum ip_family family)
+{
+	struct ip address;
+
+	return ip_parse(slice_of(text), &address) == 0 && ip_family(address) == family;
+}
+
 int swarm_join(struct machine *m, struct machine *manager, int as_manager, struct errmsg *msg)
 {
 	const char *role = as_manager ? "manager" : "worker";
-	const char *address = address_in_swarm(m);
+	const char *address = address_in_swarm(m), *at = address_in_swarm(manager);
+	const int needs_second = is_written_in(address, IP_V6) && is_written_in(at, IP_V4);
 	struct report report;
-	int err = run_step(manager, arena_printf(m->arena, "token %s\n", role), &report, msg);
+	int err = run_step(manager, arena_printf(m->arena, "token %s\n%s", role,
+		needs_second ? "second\n" : ""), &report, msg);
 
 	if (err == 0 && !*report.token)
 		err = errmsg_set(msg, ERR_CORRUPT, "it gives no join token");
+	if (err == 0 && needs_second && !is_written_in(report.second, IP_V6))
+		err = errmsg_set(msg, ERR_UNAVAILABLE, "it has no IPv6 address, at which %s could "
+			"join: give it one, on the interface of %s", m->name, at);
 	if (err < 0)
 		return errmsg_prefix(msg, err, "%s", manager->name);
 	machine_say(m, "Joining the swarm %s as a %s...", swarm_name(manager), role);
 	err = run_step(m, arena_printf(m->arena, "node %s join --advertise-addr %s --token %s %s\n",
 		m->name, words_quote(m->arena, address), words_quote(m->arena, report.token),
-		words_quote(m->arena, address_in_swarm(manager))), &report, msg);
+		words_quote(m->arena, needs_second ? report.second : at)), &report, msg);
 	return err < 0 ? err : remember_swarm(m, swarm_name(manager), as_manager, &report, msg);
 }
 

@@ -54,6 +54,33 @@ TEST(three_machines_become_three_managers)
 	machine_fake_done(&fake);
 }
 
+TEST(a_machine_with_only_ipv6_joins_at_the_managers_ipv6_address)
+{
+	static const struct fake_answer with_second[] = {
+		{ "RUN ssh", 0, "@processor x86_64\n@token T\n@second 2001:db8::1\n", 0, 0 },
+		{ "GET https://", 200, "{\"Version\":\"27\"}", 0, 0 },
+		{ NULL, 0, NULL, 0, 0 },
+	};
+	static const struct fake_answer without[] = {
+		{ "RUN ssh", 0, "@processor x86_64\n@token T\n", 0, 0 },
+		{ "GET https://", 200, "{\"Version\":\"27\"}", 0, 0 },
+		{ NULL, 0, NULL, 0, 0 },
+	};
+
+	machine_fake_init(&fake, with_second);
+	machine_fake_put(&fake, "/proc/self/exe", PROGRAM);
+	machine_fake_run(&fake, AT("1.2.3.4,2001:db8::2", "a b"));
+	CHECK_STR(buf_str(&fake.cli.err), "");
+	CHECK(strstr(buf_str(&fake.cli.log),
+		     "\nnode b join --advertise-addr '2001:db8::2' --token 'T' '2001:db8::1'\n"));
+	machine_fake_done(&fake);
+	machine_fake_init(&fake, without);
+	machine_fake_put(&fake, "/proc/self/exe", PROGRAM);
+	machine_fake_run(&fake, AT("1.2.3.4,2001:db8::2", "a b"));
+	CHECK(strstr(buf_str(&fake.cli.err), "a: it has no IPv6 address, at which b could join"));
+	machine_fake_done(&fake);
+}
+
 TEST(two_machines_have_one_manager)
 {
 	begin_swarm_test(PROGRAM);
