@@ -167,6 +167,7 @@ static void count_progress(const struct service *s, const struct task *tasks, si
 				out->attempts = policy->max_attempts;
 		}
 	}
+	out->is_unfinished = runs_once(s) && !completed;
 	out->desired = out->started + completed;
 	if (s->spec.mode.replicated)
 		out->desired = s->spec.mode.replicated->replicas ?
@@ -281,7 +282,7 @@ struct wait {
 	const char *service;		/* its name or id */
 	const char *service_path, *tasks_path;
 	const char *all_tasks_path;	/* also those of older specs */
-	int is_over, is_start_enough;
+	int is_over, is_start_enough, must_complete;
 	int64_t since_ns;		/* the manager's time of the change that we wait for */
 	uint64_t changed_ms;		/* when its progress last changed */
 	int shown;			/* the user has seen its progress */
@@ -470,6 +471,10 @@ static void poll_service(struct waits *w, struct wait *s)
 		return;
 	}
 	count_failures(s, &now);
+	if (s->must_complete && now.is_unfinished) {
+		now.working += now.running;
+		now.running = 0;
+	}
 	if (w->goal->ends_at_failure)
 		now.running += now.resting;
 	if (s->is_start_enough && now.begun >= now.desired) {
@@ -547,6 +552,13 @@ int progress_wait(struct cli *cli, const char *const *services, uint32_t n, int 
 	return progress_wait_for(cli, services, n, &(struct progress_goal){ .quiet = quiet });
 }
 
+void progress_add_order(struct arena *a, struct progress_goal *goal, const struct strings *after)
+{
+	for (uint32_t i = 0; i < after->count; i++)
+		if (!strings_have(&goal->after, after->items[i]))
+			goal->after = strings_with(a, &goal->after, after->items[i]);
+}
+
 int progress_wait_for(struct cli *cli, const char *const *services, uint32_t n,
 		      const struct progress_goal *goal)
 {
@@ -564,6 +576,8 @@ int progress_wait_for(struct cli *cli, const char *const *services, uint32_t n,
 			.all_tasks_path = path_of_tasks(cli, services[i], 0),
 			.changed_ms = cli->now_ms(cli),
 			.is_start_enough = strings_have(&goal->started, services[i]),
+			.must_complete = strings_have(&goal->after,
+				arena_printf(cli->arena, "%s:completed", services[i])),
 		};
 	arena_init(&w.look);
 	while ((first = poll_services(&w)) != NULL) {

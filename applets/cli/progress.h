@@ -32,6 +32,7 @@ struct progress {
 	uint64_t attempts;		/* the restarts that the policy allows; 0: none, or all */
 	uint64_t begun;			/* tasks that have started, and may have ended for good */
 	uint64_t working;		/* a job's tasks that run */
+	int is_unfinished;		/* its tasks run only once, and none has completed */
 	int update;			/* enum update_state */
 	char message[ERRMSG_MAX];	/* of the update */
 	char error[ERRMSG_MAX];		/* the most frequent error of its tasks, or the reason why
@@ -66,11 +67,15 @@ int progress_wait(struct cli *cli, const char *const *services, uint32_t n, int 
 struct progress_goal {
 	int quiet;
 	struct strings started;	/* services that need only start: they may be unhealthy, or end */
+	struct strings after;	/* the services' start orders (struct service) in one list: it
+				 * waits for each completion that they need */
 	int ends_at_failure;	/* does not wait for the others, nor through a long restart delay */
 	const char *retry;	/* the command that starts failed services again; NULL: an update */
 	int is_eager;		/* looks more often during the first seconds */
 	uint64_t timeout_ms;	/* then it fails; 0: no limit */
 };
+/* Adds a service's start order to goal->after. */
+void progress_add_order(struct arena *a, struct progress_goal *goal, const struct strings *after);
 /* Waits in the same way, for another goal. */
 int progress_wait_for(struct cli *cli, const char *const *services, uint32_t n,
 		      const struct progress_goal *goal);

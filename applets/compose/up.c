@@ -275,6 +275,7 @@ static int wait_for_members(struct up *u, int quiet)
 		if (!m->is_chosen)
 			continue;
 		names = strings_with(a, &names, m->spec->name);
+		progress_add_order(a, &goal, m->after);
 		if (u->o.wait <= 0 && !is_awaited_fully(p, m))
 			goal.started = strings_with(a, &goal.started, m->spec->name);
 	}

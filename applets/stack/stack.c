@@ -137,6 +137,7 @@ static int load_files(struct cli *cli, const char *name, struct stack *stack, st
 static int wait_for_services(struct cli *cli, const struct plan *plan, int quiet)
 {
 	const char **names = arena_array(cli->arena, plan->steps.count + 1, sizeof(*names));
+	struct progress_goal goal = { .quiet = quiet };
 	uint32_t n = 0;
 
 	for (uint32_t i = 0; i < plan->steps.count; i++) {
@@ -144,8 +145,9 @@ static int wait_for_services(struct cli *cli, const struct plan *plan, int quiet
 
 		if (step->service)
 			names[n++] = step->service;
+		progress_add_order(cli->arena, &goal, &step->after);
 	}
-	return progress_wait(cli, names, n, quiet);
+	return progress_wait_for(cli, names, n, &goal);
 }
 
 /* Loads the command's files. 0, or -1 with the exit status. */

@@ -163,7 +163,7 @@ if [ -x "$BIN/psql" ]; then whole; else unavailable "a whole project" "needs pos
 project short <<'Y'
 services:
   talk: {image: lab/box, command: [sh, -c, "echo hello; exec sleep 1000"]}
-  fail: {image: lab/box, command: ["false"], profiles: [bad]}
+  fail: {image: lab/box, command: [sh, -c, "sleep 2; false"], profiles: [bad]}
   never: {image: lab/box, depends_on: {fail: {condition: service_completed_successfully}}, profiles: [bad]}
 Y
 check "in the foreground, until Ctrl-C" says '^talk-1 +\| hello' INT \

@@ -1,6 +1,7 @@
 /* The commands of `swarmbox stack`, with prepared answers of the API. */
 #include <string.h>
 
+#include "applets/cli/progress.h"
 #include "applets/cli/registry_auth.h"
 #include "applets/stack/stack.h"
 #include "cli_fake.h"
@@ -405,5 +406,60 @@ TEST(a_login_is_read_from_dockers_config)
 	CHECK_STR(query, "");
 	fake.file = NULL;
 	CHECK_INT(registry_auth_query(&fake.cli, "other.example/a", &query, &msg), 0);
+	cli_fake_done(&fake);
+}
+
+#define ONE_OF(name, policy) "{\"ID\":\"" name "\",\"Spec\":{\"Name\":\"" name "\"," \
+	"\"TaskTemplate\":{\"RestartPolicy\":{\"Condition\":\"" policy "\"}}," \
+	"\"Mode\":{\"Replicated\":{\"Replicas\":1}}}}"
+#define TASK_IN(state, desired) "[{\"ID\":\"t\",\"Slot\":1,\"DesiredState\":\"" desired "\"," \
+	"\"Status\":{\"State\":\"" state "\"}}]"
+#define TASKS_FOR(name) "GET /tasks?filters=%7B%22service%22%3A%7B%22" name
+
+/* Deploys web, which needs a migration that is seen running first, and in the given state later. */
+static void deploy_after_migration(const char *service, const char *later)
+{
+	static const char text[] = "services:\n  once: {image: i}\n  web:\n    image: i\n"
+		"    depends_on: {once: {condition: service_completed_successfully}}\n";
+	const struct fake_answer answers[] = {
+		{ "GET /services/s_once", 200, service, 0, 0 },
+		{ "GET /services/s_web", 200, ONE_OF("s_web", "any"), 0, 0 },
+		{ TASKS_FOR("s_once"), 200, TASK_IN("running", "running"), 1, 0 },
+		{ TASKS_FOR("s_once"), 200, later, 0, 0 },
+		{ TASKS_FOR("s_web"), 200, TASK_IN("pending", "running"), 1, 0 },
+		{ TASKS_FOR("s_web"), 200, TASK_IN("running", "running"), 0, 0 },
+		{ "GET /", 200, "[]", 0, 0 },
+		{ "POST /swarm/batch", 200, "{}", 0, 0 },
+		{ .request = NULL },
+	};
+
+	cli_fake_init(&fake, answers);
+	fake.file = text;
+	fake.interrupt_at = 10 * PROGRESS_STALL_MS / PROGRESS_POLL_MAX_MS;
+	cli_fake_run(&fake, stack_commands, "deploy --detach=false -c x.yml s");
+}
+
+TEST(deploy_waits_for_the_end_of_a_service_that_must_complete)
+{
+	deploy_after_migration(ONE_OF("s_once", "none"), TASK_IN("failed", "shutdown"));
+	CHECK(strstr(take_run_text(&fake.err), "s_once: a task failed") != NULL);
+	CHECK_INT(fake.status, CLI_FAILED);
+	CHECK_INT(fake.waits, 1);
+	cli_fake_done(&fake);
+
+	deploy_after_migration(ONE_OF("s_once", "none"), TASK_IN("complete", "shutdown"));
+	CHECK_INT(fake.status, 0);
+	CHECK_INT(fake.waits, 1);
+	cli_fake_done(&fake);
+
+	/* A long migration is no standstill. */
+	deploy_after_migration(ONE_OF("s_once", "on-failure"), TASK_IN("running", "running"));
+	CHECK_INT(fake.status, 0);
+	CHECK_INT(fake.waits, fake.interrupt_at);
+	cli_fake_done(&fake);
+
+	/* A task that is always restarted may never be seen completed. */
+	deploy_after_migration(ONE_OF("s_once", "any"), TASK_IN("running", "running"));
+	CHECK_INT(fake.waits, 1);
 	cli_fake_done(&fake);
 }
