@@ -89,6 +89,35 @@ int pem_next(struct slice *text, const char *label, struct buf *out)
 	return ERR_NOT_FOUND;
 }
 
+static int read_trusted_block(struct slice *text, const char *label, struct buf *out)
+{
+	size_t before = out->len;
+	struct slice rest, certificate;
+
+	if (read_block(text, label, out) < 0 || out->len == before)
+		return ERR_INVALID;
+	rest = slice_skip(buf_slice(out), before);
+	if (der_next_whole(&rest, DER_SEQUENCE, &certificate) < 0)
+		return ERR_INVALID;
+	out->len = before + certificate.len;
+	return 0;
+}
+
+int pem_next_shown(struct slice *text, struct buf *out)
+{
+	while (text->len) {
+		struct slice line = cut_pem_line(text);
+
+		if (is_line(line, BEGIN, "CERTIFICATE"))
+			return read_block(text, "CERTIFICATE", out);
+		if (is_line(line, BEGIN, "X509 CERTIFICATE"))
+			return read_block(text, "X509 CERTIFICATE", out);
+		if (is_line(line, BEGIN, "TRUSTED CERTIFICATE"))
+			return read_trusted_block(text, "TRUSTED CERTIFICATE", out);
+	}
+	return ERR_NOT_FOUND;
+}
+
 /* Writes version 1, the key, the curve and the public point (RFC 5915, 3). */
 void pem_write_key(struct buf *out, const uint8_t key[X509_KEY_LEN])
 {

@@ -396,7 +396,7 @@ int web_read_identity(struct web_identity *own, struct slice chain, struct slice
 	buf_init(&own->der, WEB_DER_MAX);
 	for (;;) {
 		size_t before = own->der.len;
-		int err = pem_next(&chain, "CERTIFICATE", &own->der);
+		int err = pem_next_shown(&chain, &own->der);
 
 		if (own->der.failed || (err == 0 && own->count == WEB_CHAIN_MAX))
 			return errmsg_set(msg, ERR_INVALID, "the chain has more than %d "
@@ -523,7 +523,7 @@ int64_t web_end_s(struct slice pem)
 
 	buf_init(&der, WEB_DER_MAX);
 	br_x509_decoder_init(&d, NULL, NULL);
-	if (pem_next(&pem, "CERTIFICATE", &der) == 0) {
+	if (pem_next_shown(&pem, &der) == 0) {
 		br_x509_decoder_push(&d, der.data, der.len);
 		if (br_x509_decoder_get_pkey(&d))
 			end_s = ((int64_t)d.notafter_days - DAYS_TO_1970) * DAY_S +

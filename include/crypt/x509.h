@@ -101,6 +101,9 @@ void pem_write(struct buf *out, const char *label, struct slice der);
  * rest. Skips other blocks. ERR_NOT_FOUND: no such block is left. ERR_INVALID: the block is
  * damaged. */
 int pem_next(struct slice *text, const char *label, struct buf *out);
+/* The same for a certificate that is shown to others, also under OpenSSL's other labels. It drops
+ * the settings of a TRUSTED CERTIFICATE, which may distrust it: do not read authorities so. */
+int pem_next_shown(struct slice *text, struct buf *out);
 /* Write and read a private key in Docker's format (RFC 5915). ERR_INVALID: not a P-256 key. */
 void pem_write_key(struct buf *out, const uint8_t key[X509_KEY_LEN]);
 int pem_read_key(struct slice text, uint8_t key[X509_KEY_LEN]);

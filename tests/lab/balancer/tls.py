@@ -146,6 +146,16 @@ class Certificates(Stage):
                                  .count("BEGIN CERTIFICATE"), 2)
                 self.doCleanups()
 
+    def test_the_other_labels_of_openssl_load(self):
+        certificate("a", "DNS:a.test")
+        certificate("b", "DNS:b.test")
+        sh("openssl x509 -in a.crt -addtrust serverAuth -setalias shop -trustout >joined")
+        sh("sed 's/ CERTIFICATE/ X509&/' b.crt | cat - a.key >>joined")
+        self.lb("@1 --certificate joined")
+        shown = sh("openssl s_client -connect 127.0.0.1:443 -showcerts")
+        for name in "a.crt", "b.crt":
+            self.assertIn(sh("cat " + name).strip(), shown)
+
     def test_a_wrong_key_is_refused_with_both_names(self):
         certificate("a", "DNS:a.test")
         certificate("b", "DNS:b.test")
