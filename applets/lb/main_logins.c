@@ -65,6 +65,7 @@ void lb_start_checker(struct lb_app *app)
 	app->logins.wake = wake_checker;
 	app->logins.context = c;
 	background_init(&c->thread, &app->loop, run_checker_job, on_checker_done, c);
+	c->thread.is_apart = 1;
 	c->has_thread = background_begin(&c->thread) == 0;
 	background_wait(&c->thread);
 }

@@ -145,6 +145,7 @@ void lb_start_finder(struct lb_app *app)
 	f->app = app;
 	f->timer = (struct loop_timer){ .call = look_up_next_name, .context = f };
 	background_init(&f->thread, &app->loop, look_up_backend, on_looked_up, f);
+	f->thread.is_apart = 1;
 	run_finder_once(f);
 }
 

@@ -96,6 +96,7 @@ void lb_start_signer(struct lb_app *app)
 	map_init(&s->latest);
 	s->last = &s->first;
 	background_init(&s->thread, &app->loop, run_signer_job, on_signer_done, s);
+	s->thread.is_apart = 1;
 	if (background_begin(&s->thread) < 0) {
 		mem_free(s);
 		return;

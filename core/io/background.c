@@ -5,9 +5,10 @@
 #include <limits.h>
 #include <stdint.h>
 #include <sys/eventfd.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
-enum { STACK_BYTES = 128 << 10 };
+enum { STACK_BYTES = 128 << 10, UNSHARE_FILES = 2 /* CLOSE_RANGE_UNSHARE */ };
 
 static void signal_eventfd(int fd)
 {
@@ -25,10 +26,24 @@ static void await_eventfd(int fd)
 		;
 }
 
+/* Gives the thread its own table of descriptors. Before Linux 5.9, the table stays shared. */
+static void keep_own_descriptors(const struct background *s)
+{
+	int last = s->begin_fd > s->end_fd ? s->begin_fd : s->end_fd;
+
+	if (syscall(SYS_close_range, last + 1, ~0U, UNSHARE_FILES) < 0)
+		return;
+	for (int fd = 0; fd < last; fd++)
+		if (fd != STDERR_FILENO && fd != s->begin_fd && fd != s->end_fd)
+			close(fd);
+}
+
 static void *run_background(void *context)
 {
 	struct background *s = context;
 
+	if (s->is_apart)
+		keep_own_descriptors(s);
 	for (;;) {
 		await_eventfd(s->begin_fd);
 		if (s->ending)

@@ -12,6 +12,9 @@
 
 struct background {
 	int busy;		/* read: from background_begin until `done` */
+	/* Set before the first job: the thread gets no descriptor of the process but stderr. That
+	 * also speeds up the loop: with a shared table, each system call counts references. */
+	int is_apart;
 	/* All fields below are private. */
 	struct loop *loop;
 	int (*job)(void *context);

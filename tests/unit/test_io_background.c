@@ -1,4 +1,7 @@
 /* Syncs in a thread. */
+#include <fcntl.h>
+#include <sys/syscall.h>
+#include <unistd.h>
 #include "io/background.h"
 #include "unit.h"
 
@@ -47,5 +50,31 @@ TEST(the_loop_hears_of_each_sync)
 	background_end(&t.syncer);
 	CHECK_INT(t.syncs, 5);
 	CHECK_INT(t.count, 4);
+	loop_done(&t.loop);
+}
+
+static int is_descriptor_open(void *context)
+{
+	return fcntl(((struct told *)context)->syncs, F_GETFD) >= 0;
+}
+
+TEST(a_thread_apart_holds_no_descriptor_of_the_loop)
+{
+	int can_unshare = syscall(SYS_close_range, ~0U, ~0U, 0) == 0, ends[2];
+	struct told t = { 0 };
+	char byte;
+
+	CHECK_INT(loop_init(&t.loop, NULL), 0);
+	CHECK_INT(pipe2(ends, O_NONBLOCK), 0);
+	t.syncs = ends[1];
+	background_init(&t.syncer, &t.loop, is_descriptor_open, note_sync, &t);
+	t.syncer.is_apart = 1;
+	CHECK_INT(background_begin(&t.syncer), 0);
+	background_wait(&t.syncer);
+	CHECK_INT(t.error, !can_unshare);
+	CHECK_INT(close(ends[1]), 0);
+	CHECK_INT(read(ends[0], &byte, 1), 0);	/* no copy keeps the pipe open */
+	close(ends[0]);
+	background_end(&t.syncer);
 	loop_done(&t.loop);
 }
