@@ -12,17 +12,20 @@ enum field_class {
 	CLASS_TYPE,
 };
 
-#define FIELD(name, class) { sizeof(name) - 1, CLASS_##class, name }
+/* By the length of the name. */
+#define FIELD(place, name, class) [sizeof(name) - 1][place] = { CLASS_##class, name }
 static const struct {
-	uint8_t len, class;
+	uint8_t class;
 	char name[18];
-} fields[] = {
-	FIELD("te", TE), FIELD("host", OURS), FIELD("proxy", OURS), FIELD("upgrade", OURS),
-	FIELD("forwarded", CLAIM), FIELD("x-real-ip", CLAIM), FIELD("connection", CONNECTION),
-	FIELD("keep-alive", OURS), FIELD("x-request-id", CLAIM), FIELD("content-type", TYPE),
-	FIELD("authorization", LOGIN), FIELD("content-length", OURS),
-	FIELD("proxy-connection", OURS), FIELD("www-authenticate", LOGIN),
-	FIELD("transfer-encoding", OURS),
+} fields[][2] = {
+	FIELD(0, "te", TE), FIELD(0, "host", OURS), FIELD(0, "proxy", OURS),
+	FIELD(0, "upgrade", OURS),
+	FIELD(0, "forwarded", CLAIM), FIELD(1, "x-real-ip", CLAIM),
+	FIELD(0, "connection", CONNECTION), FIELD(1, "keep-alive", OURS),
+	FIELD(0, "x-request-id", CLAIM), FIELD(1, "content-type", TYPE),
+	FIELD(0, "authorization", LOGIN), FIELD(0, "content-length", OURS),
+	FIELD(0, "proxy-connection", OURS), FIELD(1, "www-authenticate", LOGIN),
+	FIELD(0, "transfer-encoding", OURS),
 };
 
 /* Compares as CGI servers do, for which "X_Real.IP" is "X-Real-IP". */
@@ -36,9 +39,9 @@ static int is_like_field(const char *name, const char *known, size_t n)
 
 static enum field_class classify_field(struct slice name)
 {
-	for (size_t i = 0; i < sizeof(fields) / sizeof(*fields) && fields[i].len <= name.len; i++)
-		if (fields[i].len == name.len && is_like_field(name.data, fields[i].name, name.len))
-			return fields[i].class;
+	for (int i = 0; i < 2 && name.len < sizeof(fields) / sizeof(*fields); i++)
+		if (is_like_field(name.data, fields[name.len][i].name, name.len))
+			return fields[name.len][i].class;
 	return name.len > 12 && is_like_field(name.data, "x-forwarded-", 12) ? CLASS_CLAIM :
 		CLASS_END_TO_END;
 }
@@ -91,8 +94,8 @@ static void drop_named_fields(struct http_message *m, struct slice list, int *na
 		struct slice name = slice_trim(slice_cut(&list, ','));
 
 		--*names_left;
-		if (classify_field(name) != CLASS_CONNECTION && classify_field(name) != CLASS_TE &&
-		    !slice_is_nocase(name, "keep-alive"))
+		if (!slice_is_nocase(name, "keep-alive") &&
+		    classify_field(name) != CLASS_CONNECTION && classify_field(name) != CLASS_TE)
 			message_remove(m, name);
 	}
 }
@@ -257,7 +260,7 @@ uint64_t rewrite_read_cookie(const struct http_message *request, const char *nam
 	return 0;
 }
 
-static void add_own_claim(struct http_message *request, int is_trusted, const char *name,
+static inline void add_own_claim(struct http_message *request, int is_trusted, const char *name,
 		      struct slice value)
 {
 	if (!is_trusted || !message_find(request, name).len)

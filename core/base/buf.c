@@ -7,6 +7,7 @@
 #include "base/bytes.h"
 #include "base/err.h"
 #include "base/mem.h"
+#include "base/word.h"
 
 enum { BUF_FIRST = 256, BUF_PRINTF_MAX = 4096 };
 
@@ -34,25 +35,29 @@ void buf_reset(struct buf *b)
 	b->failed = 0;
 }
 
-/* Makes room for n more bytes, and one for the NUL of buf_str. */
-static int make_room(struct buf *b, size_t n)
+/* Not inline: most writes fit, and then need no stack frame. */
+__attribute__((noinline))
+static void grow_buffer(struct buf *b, size_t need)
 {
-	size_t need, capacity;
+	size_t capacity = b->capacity ? b->capacity : BUF_FIRST;
 
+	while (capacity < need)
+		capacity += capacity / 2;
+	b->data = mem_resize(b->data, capacity);
+	b->capacity = capacity;
+}
+
+/* Makes room for n more bytes, and one for the NUL of buf_str. */
+static inline int make_room(struct buf *b, size_t n)
+{
 	if (b->failed)
 		return b->failed;
 	if (n > b->max || b->len > b->max - n) {
 		b->failed = ERR_LIMIT;
 		return b->failed;
 	}
-	need = b->len + n + 1;
-	if (need <= b->capacity)
-		return 0;
-	capacity = b->capacity ? b->capacity : BUF_FIRST;
-	while (capacity < need)
-		capacity += capacity / 2;
-	b->data = mem_resize(b->data, capacity);
-	b->capacity = capacity;
+	if (b->len + n >= b->capacity)
+		grow_buffer(b, b->len + n + 1);
 	return 0;
 }
 
@@ -60,8 +65,8 @@ void buf_add(struct buf *b, const void *data, size_t n)
 {
 	if (n == 0 || make_room(b, n) < 0)
 		return;
-	memcpy(b->data + b->len, data, n);
 	b->len += n;
+	word_copy(b->data + b->len - n, data, n);
 }
 
 void buf_add_slice(struct buf *b, struct slice s)

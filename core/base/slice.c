@@ -3,6 +3,7 @@
 #include <string.h>
 #include "base/ascii.h"
 #include "base/err.h"
+#include "base/word.h"
 
 /* Returns the length of the common prefix, comparing word by word. The C library's memcmp takes
  * several instructions a byte, and every lookup in a map needs a dozen comparisons. */
@@ -30,7 +31,7 @@ int slice_same(const char *a, const char *b, size_t n)
 int slice_same_nocase(const char *a, const char *b, size_t n)
 {
 	for (size_t i = 0; i < n; i++) {
-		if (ascii_lower(a[i]) != ascii_lower(b[i]))
+		if (a[i] != b[i] && ascii_lower(a[i]) != ascii_lower(b[i]))
 			return 0;
 	}
 	return 1;
@@ -48,9 +49,17 @@ int slice_compare(struct slice a, struct slice b)
 
 size_t slice_find(struct slice s, char c)
 {
-	const char *p = s.len ? memchr(s.data, c, s.len) : NULL;
+	size_t i = 0;
 
-	return p ? (size_t)(p - s.data) : s.len;
+	for (; s.len - i >= WORD_BYTES; i += WORD_BYTES) {
+		uint64_t marks = word_mark_equal(bytes_get_u64(s.data + i), (uint8_t)c);
+
+		if (marks)
+			return i + word_first(marks);
+	}
+	while (i < s.len && s.data[i] != c)
+		i++;
+	return i;
 }
 
 size_t slice_control(struct slice s)

@@ -101,6 +101,14 @@ static int end_step(struct http_body *b, char c)
 	}
 }
 
+/* Returns 1 if an LF without its CR may end the line here. In an extension it may not: there
+ * parsers disagree about it. */
+static int takes_bare_lf(const struct http_body *b)
+{
+	return b->allows_bare_lf && (b->state == SIZE || b->state == SIZE_BLANK ||
+		b->state == DATA_CR || b->state == TRAILER_FIRST || b->state == TRAILER);
+}
+
 /* Handles one byte that is not data. 0, ERR_INVALID or ERR_LIMIT. */
 static int step_framing(struct http_body *b, char c)
 {
@@ -111,6 +119,8 @@ static int step_framing(struct http_body *b, char c)
 		return ERR_LIMIT;
 	if (++b->line_len > (in_size ? HTTP_CHUNK_LINE_MAX : HTTP_TRAILER_MAX))
 		return ERR_LIMIT;
+	if (c == '\n' && takes_bare_lf(b))
+		b->state = in_size ? SIZE_LF : end_step(b, '\r');
 	next = in_size ? size_step(b, c) : end_step(b, c);
 	if (next == NEVER)
 		return ERR_INVALID;
@@ -228,9 +238,16 @@ size_t http_body_trailer_len(const struct http_body *b)
 
 void http_chunk_add(struct buf *out, struct slice piece)
 {
+	char line[2 * sizeof(size_t) + 2];
+	size_t at = sizeof(line);
+
 	if (piece.len == 0)
 		return;
-	buf_printf(out, "%zx\r\n", piece.len);
+	line[--at] = '\n';
+	line[--at] = '\r';
+	for (size_t n = piece.len; n; n >>= 4)
+		line[--at] = "0123456789abcdef"[n & 15];
+	buf_add(out, line + at, sizeof(line) - at);
 	buf_add_slice(out, piece);
 	buf_add_str(out, "\r\n");
 }

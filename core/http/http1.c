@@ -1,6 +1,7 @@
 /* Implements http1.h. This runs for every request, so it avoids printf. */
 #include "http/http1.h"
 #include "base/err.h"
+#include "base/word.h"
 #include "http/write.h"
 
 #define ADD(out, literal) buf_add(out, literal, sizeof(literal) - 1)
@@ -140,6 +141,7 @@ int http1_read_response(struct http1_reader *r, struct slice in, int is_head,
 		return ERR_INVALID;
 	kind = http_response_body(&s->parsed, is_head ? SLICE("HEAD") : SLICE(""));
 	take_parsed_head(r, s->parsed.status == 101 ? HTTP_BODY_CLOSE : kind, s);
+	r->body.allows_bare_lf = 1;
 	return n;
 }
 
@@ -197,12 +199,12 @@ static void write_http1_fields(const struct http_message *m, struct buf *out)
 	for (struct http_field f = { 0 }; to && message_next(m, &f);) {
 		*to++ = '\r';
 		*to++ = '\n';
-		memcpy(to, f.name.data, f.name.len);
+		word_copy(to, f.name.data, f.name.len);
 		to += f.name.len;
 		*to++ = ':';
 		if (f.value.len)
 			*to++ = ' ';
-		memcpy(to, f.value.data, f.value.len);
+		word_copy(to, f.value.data, f.value.len);
 		to += f.value.len;
 		out->len = (size_t)(to - out->data);
 	}

@@ -2,6 +2,7 @@
  * first turned into an offset. */
 #include "http/message.h"
 #include <assert.h>
+#include "base/word.h"
 
 /* What precedes a record's bytes, at any alignment. */
 struct record_sizes {
@@ -22,10 +23,9 @@ void message_done(struct http_message *m)
 
 void message_reset(struct http_message *m)
 {
-	struct buf bytes = m->bytes;
-
-	buf_reset(&bytes);
-	*m = (struct http_message){ .bytes = bytes };
+	buf_reset(&m->bytes);
+	memset((char *)m + offsetof(struct http_message, parts), 0,
+	       sizeof(*m) - offsetof(struct http_message, parts));
 }
 
 void message_swap(struct http_message *a, struct http_message *b)
@@ -56,11 +56,9 @@ static uint32_t add_message_record(struct http_message *m, int is_field, struct 
 	sizes.value = (uint32_t)len - sizes.name;
 	memcpy(to, &sizes, sizeof(sizes));
 	to += sizeof(sizes);
-	if (first.len)
-		memcpy(to, first_at < before ? m->bytes.data + first_at : first.data, first.len);
-	if (second.len)
-		memcpy(to + first.len, second_at < before ? m->bytes.data + second_at : second.data,
-		       second.len);
+	word_copy(to, first_at < before ? m->bytes.data + first_at : first.data, first.len);
+	word_copy(to + first.len, second_at < before ? m->bytes.data + second_at : second.data,
+		  second.len);
 	m->bytes.len += sizeof(sizes) + len;
 	return (uint32_t)(before + sizeof(sizes));
 }

@@ -6,6 +6,7 @@
 #include <string.h>
 #include "base/ascii.h"
 #include "base/err.h"
+#include "base/word.h"
 
 /* RFC 9112 6.2 sets no limit; no real body has 2^60 bytes. */
 #define LENGTH_MAX (UINT64_C(1) << 60)
@@ -17,20 +18,24 @@ struct head_reading {
 	int is_request, is_passing;
 };
 
-static int is_token_char(char c)
+/* Returns how many bytes at the start of s belong to a token (RFC 9110 5.6.2). */
+static size_t count_token_bytes(struct slice s)
 {
-	if (ascii_is_alnum(c) || c == '-')
-		return 1;
-	return c != '\0' && strchr("!#$%&'*+.^_`|~", c) != NULL;
+	/* ASCII from NUL on, with NUL in place of every other character. */
+	static const char token[256] = "\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0"
+		"\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0"
+		"\0!\0#$%&'\0\0*+\0-.\0" "0123456789\0\0\0\0\0\0"
+		"\0ABCDEFGHIJKLMNOPQRSTUVWXYZ\0\0\0^_`abcdefghijklmnopqrstuvwxyz\0|\0~";
+	size_t n = 0;
+
+	while (n < s.len && token[(unsigned char)s.data[n]])
+		n++;
+	return n;
 }
 
 int http_is_token(struct slice s)
 {
-	for (size_t i = 0; i < s.len; i++) {
-		if (!is_token_char(s.data[i]))
-			return 0;
-	}
-	return s.len > 0;
+	return s.len > 0 && count_token_bytes(s) == s.len;
 }
 
 /* Checks in[at]. ERR_INVALID for a control character, a bare CR or a bare LF. */
@@ -46,6 +51,19 @@ static int check_byte(const char *in, size_t at)
 	return 0;
 }
 
+/* Returns the index of a byte in [at, n) before which there is no control character. */
+static size_t skip_text(const char *in, size_t at, size_t n)
+{
+	for (; n - at > WORD_BYTES; at += WORD_BYTES) {
+		uint64_t word = bytes_get_u64(in + at);
+		uint64_t marks = word_mark_below(word, ' ') | word_mark_equal(word, 0x7f);
+
+		if (marks)
+			return at + word_first(marks);
+	}
+	return at;
+}
+
 /* Returns the length of the head with its empty line, or ERR_MORE, ERR_LIMIT, ERR_INVALID. */
 static int find_end(struct slice in, size_t seen, size_t max)
 {
@@ -54,8 +72,8 @@ static int find_end(struct slice in, size_t seen, size_t max)
 	for (size_t i = seen; i < n; i++) {
 		int err;
 
-		if (in.data[i] >= ' ' && in.data[i] < 0x7f && i > 0 && in.data[i - 1] >= ' ')
-			continue;	/* enough for most bytes */
+		if (i == 0 || in.data[i - 1] != '\r')
+			i = skip_text(in.data, i, n);
 		err = check_byte(in.data, i);
 		if (err < 0)
 			return err;
@@ -127,17 +145,15 @@ static int parse_status_line(struct slice line, int is_passing, struct http_head
 static int parse_header(struct slice line, const struct http_room *room, struct http_head *head)
 {
 	struct http_header *h;
-	size_t colon = slice_find(line, ':');
+	size_t colon = count_token_bytes(line);
 
-	if (colon == line.len)
+	if (colon == 0 || colon == line.len || line.data[colon] != ':')
 		return ERR_INVALID;
 	if (head->header_count == room->headers_max)
 		return ERR_LIMIT;
 	h = &room->headers[head->header_count];
-	h->name = slice_cut(&line, ':');
-	h->value = slice_trim(line);
-	if (!http_is_token(h->name))
-		return ERR_INVALID;
+	h->name = (struct slice){ line.data, colon };
+	h->value = slice_trim(slice_skip(line, colon + 1));
 	head->header_count++;
 	return 0;
 }
@@ -214,9 +230,13 @@ struct connection {
 
 static void read_connection(struct slice value, struct connection *c)
 {
-	c->close |= http_list_has(value, "close");
-	c->keep_alive |= http_list_has(value, "keep-alive");
-	c->upgrade |= http_list_has(value, "upgrade");
+	while (value.len) {
+		struct slice option = slice_trim(slice_cut(&value, ','));
+
+		c->close |= slice_is_nocase(option, "close");
+		c->keep_alive |= slice_is_nocase(option, "keep-alive");
+		c->upgrade |= slice_is_nocase(option, "upgrade");
+	}
 }
 
 /* Reads a Content-Length or Transfer-Encoding that the strict rules refuse, in a response that a

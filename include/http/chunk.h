@@ -18,6 +18,7 @@ enum {
 /* Holds no pointers. */
 struct http_body {
 	int allows_blanks;	/* the caller may set it: blanks may end a size line */
+	int allows_bare_lf;	/* likewise: a line may end without its CR */
 	enum http_body_kind kind;	/* private, as are the following */
 	int state;		/* state of the chunk reader */
 	uint32_t line_len;	/* bytes read of the current size line, or of the trailers */

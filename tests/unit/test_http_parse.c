@@ -326,3 +326,25 @@ TEST(lists)
 	CHECK(http_is_token(SLICE("a-b")));
 	CHECK(!http_is_token(SLICE("")) && !http_is_token(SLICE("a b")));
 }
+
+TEST(each_byte_at_each_place_of_a_field)
+{
+	static const char marks[] = "!#$%&'*+-.^_`|~";
+
+	for (int c = 0; c < 256; c++) {
+		const char byte = (char)c;
+		int is_text = c == '\t' || (c >= ' ' && c != 0x7f);
+
+		CHECK_INT(http_is_token((struct slice){ &byte, 1 }),
+			  (c >= '0' && c <= '9') || ((c | 0x20) >= 'a' && (c | 0x20) <= 'z') ||
+			  memchr(marks, c, sizeof(marks) - 1));
+		for (size_t at = 0; at < 20; at++) {
+			char text[] = "GET / HTTP/1.0\r\nA:01234567890123456789.\r\n\r\n";
+			struct http_head head;
+
+			text[18 + at] = byte;
+			CHECK_INT(http_parse_request(SLICE(text), 0, &head),
+				  is_text ? (int)sizeof(text) - 1 : ERR_INVALID);
+		}
+	}
+}

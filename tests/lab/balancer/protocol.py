@@ -52,6 +52,8 @@ CASES = [
     ("9112 5.1 a blank before a response's colon", answered(OK + "A : b|Content-Length\t: 1||x"), "A: b|Content-Length: 1||x$", None),
     ("9112 5.2 a folded response", answered(OK + "A: b,| c: d,|\te|Content-Length: 0||"), "OK|A: b, c: d, e|Content", None),
     ("9112 7.1 blanks after a size", answered(OK + "Transfer-Encoding: chunked||2  |ab|0 ||"), "||2|ab|0||$", None),
+    ("bare LF in a response's chunks", answered(OK + "Transfer-Encoding: chunked||2\nab\n1 \n\n\n0\nT: u\n\n"),
+     r"||3|ab\n|0|T: u||\Z", None),
     ("9112 3.2 bytes above 127", "GET /\xc3\xa4?\xc3\xb6 HTTP/1.1|Host: h||", r"GET /\xc3\xa4\?\xc3\xb6 HTTP", None),
     ("9110 15 status 999", answered("HTTP/1.1 999 No|Content-Length: 0||"), "^HTTP/1.1 999 No|", None),
     ("9110 5.4 many fields", GET + "A: b|" * 250 + "|", "(A: b|){250}", None),
