@@ -283,7 +283,7 @@ static void take_session_report(struct step *s, struct agent_session *r, struct 
 	if (report.holdings)
 		sizes_report(&m->api.monitor.sizes, r->node_id, report.holdings, s->ev->now_ms);
 	if (report.holdings && state_level(&m->state) >= VOLUMES_LEVEL)
-		census_report(&m->lead->orchestrator, r->node_id, report.holdings);
+		census_report(&m->lead->orchestrator, r->node_id, report.holdings, s->ev->wall_ns);
 	if (report.images)
 		take_images(m, r->node_id, report.images);
 	if (report.resync)

@@ -95,7 +95,17 @@ void blocks_enter(void)
 	}
 }
 
-/* The file ends with the manifest's hash. A damaged manifest counts as none. */
+/* The file ends with the manifest's hash. */
+int blocks_read_manifest(const char *path, struct buf *out)
+{
+	buf_init(out, MANIFEST_MAX + SHA256_LEN);
+	if (file_read(path, out->max, out, NULL) < 0 || out->len < MANIFEST_HEAD + SHA256_LEN)
+		return 0;
+	out->len -= SHA256_LEN;
+	return memcmp(hash_of_bytes(buf_slice(out)).data, out->data + out->len, SHA256_LEN) == 0;
+}
+
+/* A damaged manifest counts as none. */
 struct slice blocks_open(void)
 {
 	const char *slot = job_state.order.what->slot;
@@ -106,12 +116,8 @@ struct slice blocks_open(void)
 	packs_open(folder_fd);
 	synced_ms = clock_now_ms();
 	buf_init(&unsynced, MANIFEST_MAX);
-	buf_init(b, MANIFEST_MAX + SHA256_LEN);
-	if (file_read("manifest", b->max, b, NULL) == 0 && b->len >= MANIFEST_HEAD + SHA256_LEN) {
-		b->len -= SHA256_LEN;
-		if (memcmp(hash_of_bytes(buf_slice(b)).data, b->data + b->len, SHA256_LEN) == 0)
-			return buf_slice(b);
-	}
+	if (blocks_read_manifest("manifest", b))
+		return buf_slice(b);
 	buf_reset(b);
 	buf_add_uint(b, MANIFEST_HEAD, 0);
 	return buf_slice(b);
@@ -419,9 +425,9 @@ void blocks_send(void)
 	rights_capture();
 	refuse_older(x->generation);
 	/* Then the engine has an empty volume in its place, which must not replace the copies. */
-	is_lost = x->is_final && unpack_is_needed(manifest);
-	/* Another task of the group still runs. The leader will restore that volume from a copy. */
-	if (!x->is_final && job_state.order.is_ordered && unpack_is_needed(manifest))
+	is_lost = (x->is_final || job_state.order.is_ordered) && unpack_is_needed(manifest);
+	/* The leader will restore that volume. An older copy must not pass for the final one. */
+	if (is_lost && job_state.order.is_ordered)
 		job_fail(ERR_NO_VOLUME, "the engine has lost a volume that the last copy has");
 	sweep_unused();		/* of a capture that was killed */
 	if (is_lost)

@@ -17,7 +17,7 @@
  *	unpack.c    from that folder to the volumes
  *	marks.c     a volume's generation; replaces its content
  *	chores.c    checks, clears and removes volumes
- *	survey.c    lists the engine's volumes
+ *	survey.c    lists the engine's volumes, and the node's copies
  *	tar_jobs.c  from a volume to a tar archive, and from an archive to a copy
  */
 #ifndef SB_APPLETS_TRANSFER_JOB_H
@@ -116,7 +116,7 @@ void rights_capture(void);
 void rights_restore(void);
 /* Only the folders of the order's volumes, with files of any owner. */
 void rights_mark(void);
-/* Reads these volumes' folders, and nothing else. */
+/* Reads these volumes' folders, and the copies if the order lists them; nothing else. */
 void rights_survey(const struct job_volume *volumes, size_t count);
 /* Only the slot's folder, which becomes the root directory. */
 void rights_move_blocks(void);
@@ -128,6 +128,9 @@ void layers_fetch(void);
 void blocks_enter(void);
 /* Then locks that folder. Returns the last whole manifest; at least its head. */
 struct slice blocks_open(void);
+/* Reads any folder's manifest into *out, which it initializes. Returns 0 if that file is missing or
+ * damaged. */
+int blocks_read_manifest(const char *path, struct buf *out);
 /* Return a reader of the manifest's entries, and like manifest_next the next entry. */
 struct manifest_reader blocks_reader(struct slice manifest);
 int blocks_next(struct manifest_reader *r, struct manifest_entry *e);

@@ -112,9 +112,12 @@ void rights_mark(void)
 
 void rights_survey(const struct job_volume *volumes, size_t count)
 {
-	struct sandbox_folder *folders = arena_array(&job_state.arena, 2 * count, sizeof(*folders));
+	struct sandbox_folder *folders =
+		arena_array(&job_state.arena, 2 * count + 1, sizeof(*folders));
 	size_t n = 0;
 
+	if (job_state.order.what->is_copied && access(job_state.folder, F_OK) == 0)
+		folders[n++] = (struct sandbox_folder){ job_state.folder, SANDBOX_READ };
 	for (const struct job_volume *v = volumes; v < volumes + count; v++) {
 		if (!v->place)
 			continue;

@@ -1,4 +1,4 @@
-/* Lists the engine's named volumes for the leader. Implements survey_volumes of job.h.
+/* Lists the engine's named volumes and the node's copies. Implements survey_volumes of job.h.
  *
  * Easy to get wrong: the swarm may pass over an empty volume, so a folder that cannot be read is
  * not empty. Containers change their files during a walk, and may replace any name by a link. */
@@ -9,6 +9,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "applets/transfer/job.h"
+#include "base/bytes.h"
+#include "base/timefmt.h"
+#include "io/clock.h"
 #include "model/volume.h"
 
 enum { WALK_DEPTH_MAX = 256, STAT_BLOCK = 512, NICEST = 19 };
@@ -80,6 +83,60 @@ static void look_at_volume(const struct job_volume *v, struct session_holding *h
 		h->bytes = measure_folder(v->root);
 }
 
+/* Returns 0 unless the folder has a whole copy. Other jobs replace a manifest in one step. */
+static int look_at_copy(const char *name, struct session_stored *copy)
+{
+	struct arena *a = &job_state.arena;
+	const char *path = arena_printf(a, "%s/%s/manifest", job_state.folder, name);
+	struct manifest_entry e;
+	struct buf manifest;
+	struct stat st;
+
+	if (slice_has_prefix(slice_of(name), ARCHIVE_FOLDER) || stat(path, &st) < 0)
+		return 0;
+	int64_t age_ns = clock_wall_ns() - (st.st_mtim.tv_sec * SECOND_NS + st.st_mtim.tv_nsec);
+	int got = blocks_read_manifest(path, &manifest) ? 1 : ERR_CORRUPT;
+	struct manifest_reader r = { 0 };
+
+	*copy = (struct session_stored){ .folder = arena_str(a, slice_of(name)),
+					 .age_ms = age_ns > 0 ? (uint64_t)(age_ns / MS_NS) : 0 };
+	if (got > 0) {
+		copy->generation = bytes_get_u64(manifest.data);
+		r = blocks_reader(buf_slice(&manifest));
+		got = manifest_next(&r, &e);
+	}
+	for (; got > 0; got = manifest_next(&r, &e)) {
+		const char *volume = e.numbers[ENTRY_DEPTH] ? NULL : arena_str(a, e.name);
+
+		if (volume_name_is_valid(volume) &&
+		    copy->volumes.count < SESSION_STORED_VOLUMES_MAX)
+			copy->volumes = strings_with(a, &copy->volumes, volume);
+	}
+	buf_done(&manifest);
+	return got == 0 && copy->volumes.count;
+}
+
+static struct list list_copies(void)
+{
+	DIR *folder = job_state.order.what->is_copied ? opendir(job_state.folder) : NULL;
+	struct session_stored *all = NULL;
+	uint32_t count = 0;
+
+	if (!folder)
+		return (struct list){ 0 };
+	for (const char *name = next_name(folder); name && count < VOLUMES_OF_NODE_MAX;
+	     name = next_name(folder)) {
+		struct session_stored copy;
+
+		if (!look_at_copy(name, &copy))
+			continue;
+		all = arena_grow(&job_state.arena, all, count, sizeof(*all));
+		all[count++] = copy;
+	}
+	closedir(folder);
+	return (struct list){ all, count };
+}
+
 void survey_volumes(void)
 {
 	struct arena *a = &job_state.arena;
@@ -105,8 +162,9 @@ void survey_volumes(void)
 		look_at_volume(&volumes[i], &items[i]);
 	buf_init(&text, JSON_TEXT_MAX);
 	json_begin(&writer, &text);
-	model_encode(&writer, &session_holdings_table, MODEL_STORE,
-		     &(struct session_holdings){ .items = { items, count } });
+	model_encode(
+		&writer, &session_holdings_table, MODEL_STORE,
+		&(struct session_holdings){ .items = { items, count }, .copies = list_copies() });
 	if (text.failed)
 		job_fail(ERR_LIMIT, "there are too many: remove some");
 	job_state.note = buf_str(&text);

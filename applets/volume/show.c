@@ -215,6 +215,8 @@ static const char *describe_copy(struct cli *cli, const struct shown_volume *s)
 	const char *failing = copy && copy->err && *copy->err ? " (failing)" : "";
 	struct arena *a = cli->arena;
 
+	if (!copy && s->v.finds.count)
+		return arena_printf(a, "%s, found", json_text(a, s->json, "CopyHost"));
 	if (!copy)
 		return "";
 	if (!copy->peer || !copy->copied_at)

@@ -17,6 +17,10 @@ enum {
 };
 
 static const struct transfer list_order = { .action = TRANSFER_LIST, .task_id = "" };
+/* Only managers that were restored need the copies, and they begin a new session. */
+static const struct transfer first_list_order = { .action = TRANSFER_LIST,
+						  .task_id = "",
+						  .is_copied = 1 };
 
 void holdings_init(struct worker *w)
 {
@@ -51,6 +55,7 @@ void holdings_want(struct worker *w, int is_wanted)
 	if (w->holdings.is_wanted == is_wanted)
 		return;
 	w->holdings.is_wanted = is_wanted;
+	w->holdings.has_sent_copies = 0;
 	forget_sizes(&w->holdings);
 	holdings_changed(w, 1);
 }
@@ -82,9 +87,9 @@ static int compare_holdings(const void *a, const void *b)
 		      ((const struct session_holding *)b)->name);
 }
 
-/* Parses a job's result into a list that is sorted by name; in a. 0, or an error with msg. */
-static int read_holdings(struct arena *a, const struct event_transfer_done *ev, struct list *items,
-			 struct errmsg *msg)
+/* Parses a job's result, and sorts its items by name; in a. 0, or an error with msg. */
+static int read_holdings(struct arena *a, const struct event_transfer_done *ev,
+			 struct session_holdings *out, struct errmsg *msg)
 {
 	struct session_holdings found;
 
@@ -104,7 +109,7 @@ static int read_holdings(struct arena *a, const struct event_transfer_done *ev, 
 	if (found.items.count)
 		qsort(found.items.items, found.items.count, sizeof(struct session_holding),
 		      compare_holdings);
-	*items = found.items;
+	*out = found;
 	return 0;
 }
 
@@ -129,8 +134,30 @@ static int note_holdings(struct worker *w, const struct list *items)
 	return differs;
 }
 
-static void send_holdings(struct worker *w, const struct list *items)
+/* Sends the first pieces of a list. A folder's name counts like a volume's. */
+static void send_copies(struct worker *w, const struct list *copies)
 {
+	struct session_stored *all = copies->items;
+	uint32_t total = 0;
+
+	for (uint32_t at = 0, n; at < copies->count && total < 2 * VOLUMES_OF_NODE_MAX; at += n) {
+		uint32_t names = 0;
+
+		for (n = 0;
+		     at + n < copies->count && names < PIECE_ITEMS - SESSION_STORED_VOLUMES_MAX;
+		     n++)
+			names += 1 + all[at + n].volumes.count;
+		total += names;
+		struct session_holdings piece = { .copies = { all + at, n }, .more = 1 };
+
+		status_usage(w, &(struct session_report){ .holdings = &piece });
+	}
+	w->holdings.has_sent_copies = 1;
+}
+
+static void send_holdings(struct worker *w, const struct session_holdings *found)
+{
+	const struct list *items = &found->items;
 	struct holdings *h = &w->holdings;
 	struct session_holding *all = items->items;
 	uint32_t at = 0;
@@ -142,6 +169,7 @@ static void send_holdings(struct worker *w, const struct list *items)
 		all[i].bytes = measured ? measured->bytes : NULL;
 	}
 	status_all(w); /* the node's description and the tasks' states are older than the list */
+	send_copies(w, &found->copies);
 	do {
 		uint32_t n = items->count - at < PIECE_ITEMS ? items->count - at : PIECE_ITEMS;
 		struct session_holdings piece = { .items = { n ? all + at : NULL, n },
@@ -159,12 +187,12 @@ static void list_ended(struct worker *w, const struct event_transfer_done *ev)
 {
 	struct holdings *h = &w->holdings;
 	struct errmsg msg = { { 0 } };
-	struct list items = { 0 };
+	struct session_holdings found = { .more = 0 };
 
 	h->list_job = 0;
 	if (h->is_outdated || w->engine != ENGINE_UP)
 		return;
-	if (read_holdings(&w->fx->arena, ev, &items, &msg) < 0) {
+	if (read_holdings(&w->fx->arena, ev, &found, &msg) < 0) {
 		if (h->tries == 1) /* a single failure is usual while the engine stops */
 			effects_log(w->fx, LOG_WARNING, "cannot list the engine's volumes: %s",
 				    msg.text);
@@ -173,17 +201,18 @@ static void list_ended(struct worker *w, const struct event_transfer_done *ev)
 		return;
 	}
 	h->tries = 0;
-	for (uint32_t i = 0; i < items.count; i++) {
-		if (LIST_AT(&items, struct session_holding, i)->is_empty)
+	for (uint32_t i = 0; i < found.items.count; i++) {
+		if (LIST_AT(&found.items, struct session_holding, i)->is_empty)
 			list_again_by(h, w->now_ms + EMPTY_AGAIN_MS);
 	}
-	if (note_holdings(w, &items) || h->sizing == SIZES_KNOWN)
-		send_holdings(w, &items);
+	if (note_holdings(w, &found.items) || h->sizing == SIZES_KNOWN)
+		send_holdings(w, &found);
 }
 
 int holdings_ended(struct worker *w, const struct event_transfer_done *ev)
 {
 	struct holdings *h = &w->holdings;
+	struct session_holdings found = { .more = 0 };
 
 	if (ev->id == h->list_job) {
 		list_ended(w, ev);
@@ -194,7 +223,8 @@ int holdings_ended(struct worker *w, const struct event_transfer_done *ev)
 	h->measure_job = 0;
 	if (h->sizing != SIZES_WANTED)
 		return 1;
-	(void)read_holdings(&h->sizes_arena, ev, &h->sizes, NULL); /* else no size is known */
+	(void)read_holdings(&h->sizes_arena, ev, &found, NULL); /* else no size is known */
+	h->sizes = found.items;
 	h->sizing = SIZES_KNOWN;
 	h->due_ms = 0;
 	return 1;
@@ -202,8 +232,11 @@ int holdings_ended(struct worker *w, const struct event_transfer_done *ev)
 
 static uint64_t begin_list(struct worker *w, int measures)
 {
+	const struct transfer *what =
+		measures || w->holdings.has_sent_copies ? &list_order : &first_list_order;
+
 	effects_add(w->fx, EFFECT_TRANSFER)->transfer = (struct effect_transfer){
-		.id = ++w->last_call, .what = &list_order, .request = "", .measures = measures
+		.id = ++w->last_call, .what = what, .request = "", .measures = measures
 	};
 	return w->last_call;
 }

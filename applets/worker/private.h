@@ -214,6 +214,7 @@ struct run_queue {
 /* What the leader has heard of the engine's volumes, and what it must hear (holdings.c). */
 struct holdings {
 	int is_wanted;			/* in this session */
+	int has_sent_copies;		/* likewise */
 	uint64_t list_job, measure_job;	/* 0: none runs */
 	int is_outdated;		/* the result of list_job may miss a change of ours */
 	uint64_t due_ms, listed_ms;	/* start of the next list, and of the last */

@@ -46,7 +46,19 @@ const struct table session_holding_table = {
 	"Holding", sizeof(struct session_holding), TABLE_NO_EXTRA, holding_fields,
 };
 
+static const struct field stored_fields[] = {
+	ROW(session_stored, folder, "Folder", FIELD_STRING, 0),
+	ROW(session_stored, volumes, "Volumes", FIELD_STRINGS, OMIT),
+	ROW(session_stored, generation, "Generation", FIELD_U64, OMIT),
+	ROW(session_stored, age_ms, "AgeMs", FIELD_U64, OMIT),
+	{ 0 },
+};
+const struct table session_stored_table = {
+	"StoredCopy", sizeof(struct session_stored), TABLE_NO_EXTRA, stored_fields,
+};
+
 static const struct field holdings_fields[] = {
+	ROW_TABLE(session_holdings, copies, "Copies", FIELD_LIST, OMIT, &session_stored_table),
 	ROW_TABLE(session_holdings, items, "Items", FIELD_LIST, OMIT, &session_holding_table),
 	ROW(session_holdings, more, "More", FIELD_BOOL, OMIT),
 	ROW(session_holdings, is_measured, "Measured", FIELD_BOOL, OMIT),

@@ -53,6 +53,19 @@ static const struct field move_fields[] = {
 static const struct table move_table = { "VolumeMove", sizeof(struct volume_move), TABLE_NO_EXTRA,
 					 move_fields };
 
+static const struct field find_fields[] = {
+	ROW(volume_find, node_id, "NodeID", FIELD_STRING, 0),
+	ROW(volume_find, folder, "Folder", FIELD_STRING, FIELD_INTERNAL),
+	ROW(volume_find, volumes, "Volumes", FIELD_STRINGS, OMIT),
+	ROW(volume_find, generation, "Generation", FIELD_U64, OMIT),
+	ROW(volume_find, copied_at, "CopiedAt", FIELD_TIME, OMIT),
+	ROW(volume_find, found_at, "FoundAt", FIELD_TIME, OMIT),
+	ROW(volume_find, is_own, "Own", FIELD_BOOL, OMIT | FIELD_INTERNAL),
+	{ 0 },
+};
+const struct table volume_find_table = { "VolumeFind", sizeof(struct volume_find), TABLE_NO_EXTRA,
+					 find_fields };
+
 static const struct field volume_fields[] = {
 	ROW_TABLE(volume, meta, NULL, FIELD_FLAT, 0, &meta_table),
 	ROW(volume, name, "Name", FIELD_STRING, 0),
@@ -67,6 +80,7 @@ static const struct field volume_fields[] = {
 	ROW(volume, is_released, "Released", FIELD_BOOL, OMIT | FIELD_INTERNAL),
 	ROW(volume, folder, "Folder", FIELD_STRING, OMIT | FIELD_INTERNAL),
 	ROW_TABLE(volume, copy, "Copy", FIELD_POINTER, OMIT, &volume_copy_table),
+	ROW_TABLE(volume, finds, "FoundCopies", FIELD_LIST, OMIT, &volume_find_table),
 	ROW_TABLE(volume, move, "Move", FIELD_POINTER, OMIT, &move_table),
 	ROW(volume, import, "Import", FIELD_STRING, OMIT),
 	ROW_TABLE(volume, arrival, "Arrival", FIELD_POINTER, OMIT, &arrival_table),

@@ -34,7 +34,8 @@ enum transfer_action {
 	TRANSFER_REMOVE,	/* deletes the volume; reported like RESTORE */
 	/* No job: services need `volumes`, so a prune must spare them; or they need `images`. */
 	TRANSFER_KEEP,
-	TRANSFER_LIST,		/* never sent: the node's own job that finds its holdings */
+	/* Never sent: the node's own job that lists its holdings; with is_copied, its copies. */
+	TRANSFER_LIST,
 	/* These are no duties: they come in struct session_exec, with one volume. */
 	TRANSFER_EXPORT,	/* the output is a tar archive of the volume */
 	TRANSFER_STAGE,		/* stores the input, a tar archive, as a copy in ARCHIVE_FOLDER */
@@ -78,13 +79,26 @@ struct session_holding {
 	uint64_t *bytes;	/* on the disk; only after `measure_volumes`, and if it is known */
 };
 
+/* The last whole copy in a folder of the node's DATA/copies. */
+struct session_stored {
+	const char *folder;
+	struct strings volumes;
+	uint64_t generation;
+	uint64_t age_ms;	/* since its last change */
+};
+
+enum { SESSION_STORED_VOLUMES_MAX = 200 };	/* of one copy: as many as a group may have */
+
 /* All of them, in one or more reports in a row. Sent to a leader that has `wants_holdings`: in each
  * session, after each change, and after `measure_volumes`. */
 struct session_holdings {
 	struct list items;	/* struct session_holding */
+	struct list copies;	/* struct session_stored; only in the first list of a session */
 	int more;		/* the next report continues the list */
 	int is_measured;	/* it answers `measure_volumes` */
 };
+
+extern const struct table session_stored_table;
 
 enum image_state {
 	IMAGE_HELD,

@@ -60,6 +60,16 @@ struct volume_move {
 	struct volume_copy copy;
 };
 
+/* A copy that a node has reported after the managers were restored. */
+struct volume_find {
+	const char *node_id;
+	const char *folder; /* in the node's DATA/copies */
+	struct strings volumes; /* all that the copy has */
+	uint64_t generation;
+	int64_t copied_at, found_at; /* Unix ns */
+	int is_own; /* the node has made it: it has one of these volumes, with such a mark */
+};
+
 enum volume_loss_cause {
 	LOSS_FAILOVER, /* the home was lost, and tasks continue from the copy */
 	LOSS_WAITED, /* a label or the swarm's setting let a task start without the data */
@@ -89,6 +99,7 @@ struct volume {
 	int is_released; /* no service has used it since its last task */
 	const char *folder; /* of its group's copies, in each node's DATA/copies */
 	struct volume_copy *copy; /* NULL: it is not copied. `restores` is not used */
+	struct list finds; /* struct volume_find, one for each node, until they are judged */
 	struct volume_move *move; /* NULL: it stays */
 	const char *import; /* a user's wish: the home's folder in DATA/copies with new content */
 	struct volume_arrival *arrival; /* NULL: the home has the data */
@@ -97,7 +108,7 @@ struct volume {
 	int64_t failed_at; /* Unix ns */
 };
 
-extern const struct table volume_table;
+extern const struct table volume_table, volume_find_table;
 extern const char *const holder_standing_names[];
 
 /* Writes the id of the volume with this name. */

@@ -35,6 +35,7 @@ struct line {
 	int has_vanished; /* the volume with `newest` was removed since the last start */
 	uint64_t commanded_us; /* when the operator last gave a command for it; 0: never */
 	struct excuse excuse;
+	int is_restored; /* restored managers have neither found `newest` nor started a task */
 };
 
 /* A task as it was assigned. */
@@ -344,6 +345,9 @@ static void note_volume_change(struct sim *sim, const struct volume *old, const 
 	if (!v)
 		return;
 	note_import(sim, line, old, v);
+	if (old && old->era != v->era && volume_home(v) &&
+	    has_newest(machine_of_node(sim, volume_home(v)->node_id), line))
+		line->is_restored = 0;
 	if (v->loss && !is_earlier_loss(old, v) &&
 	    (!before || is_later_loss(before, v->loss) || before->cause != v->loss->cause ||
 	     before->copied_at != v->loss->copied_at))
@@ -474,6 +478,7 @@ void check_volumes_restored(struct sim *sim)
 		/* A backup from before the volume's first task knows no use of it. */
 		line->was_released |= !state_volume(&sim->checks.shadow, line->name);
 		line->free_until = 0;
+		line->is_restored = 1;
 		if (line->excuse.from || line->has_vanished)
 			grant_excuse(sim, line, 0, NULL);
 	}
@@ -526,11 +531,35 @@ static int health_tells_loss(struct sim *sim, const char *name)
 	return tells;
 }
 
+/* Returns a node's machine with a copy that has more of the lost history than the volume, or NULL.
+ * The operator's commands and the labels that end a wait may give a copy up. */
+static const struct host *find_better_copy(const struct sim *sim, const struct line *line,
+					   const struct content *volume)
+{
+	const struct volume *v = state_volume(&sim->checks.shadow, line->name);
+
+	if (line->commanded_us || (v && v->loss && v->loss->cause == LOSS_WAITED))
+		return NULL;
+	for (const struct host *host = sim->hosts; host < sim->hosts + HOSTS; host++) {
+		if (host->exited || !state_node(&sim->checks.shadow, host->node_id))
+			continue;
+		for (struct map_entry *e = map_first(&host->copies); e; e = map_next(e)) {
+			const struct content *copied = contents_in_copy(e->value, line->name);
+
+			if (copied && contents_include(line->newest, copied->last) &&
+			    !contents_include(volume->last, copied->last))
+				return host;
+		}
+	}
+	return NULL;
+}
+
 /* The task lacks a write that counts. */
 static void check_excused(struct host *host, const struct container *c, const struct line *line,
 			  const struct content *volume)
 {
 	struct sim *sim = host->sim;
+	const struct host *better = line->is_restored ? find_better_copy(sim, line, volume) : NULL;
 
 	if (line->has_vanished && line->was_released) {
 		sim->marks[MARK_AFRESH]++;
@@ -542,6 +571,10 @@ static void check_excused(struct host *host, const struct container *c, const st
 	else if (!contents_include(volume->last, line->excuse.least))
 		sim_fail(sim, "%s starts on %s with older data than the copy of volume %s", c->name,
 			 host->name, line->name);
+	else if (better)
+		sim_fail(sim,
+			 "%s starts on %s after a restore, but %s has a newer copy of volume %s",
+			 c->name, host->name, better->name, line->name);
 	else if (line->excuse.is_told && !health_tells_loss(sim, line->name))
 		sim_fail(sim, "%s starts without the newest data of volume %s, and health hides it",
 			 c->name, line->name);
@@ -577,7 +610,7 @@ void check_volumes_start(struct host *host, const struct container *c, const str
 		line->excuse = (struct excuse){ 0 };
 	line->is_known = 1;
 	line->newest = volume->last;
-	line->has_vanished = line->was_released = 0;
+	line->has_vanished = line->was_released = line->is_restored = 0;
 }
 
 void check_volumes_written(struct host *host, const struct content *volume)
@@ -598,7 +631,12 @@ void check_volumes_removed(struct host *host, const struct content *volume)
 {
 	struct line *line = line_of_name(host->sim, volume->name);
 
-	line->has_vanished |= line->is_known && contents_include(volume->last, line->newest);
+	if (!line->is_known || !contents_include(volume->last, line->newest))
+		return;
+	line->has_vanished = 1;
+	/* As before a restore: the managers cannot learn that this data has existed. */
+	if (host->is_unheard && !line->excuse.from)
+		grant_excuse(host->sim, line, 0, NULL);
 }
 
 /* ---- the end ---- */

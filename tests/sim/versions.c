@@ -219,15 +219,27 @@ static void release_level(struct sim *sim, struct happening *h)
 	sim_at(sim, 500 * MS, release_level, NULL);
 }
 
-void versions_end(struct sim *sim)
+/* A manager that restarts forgets what another's disk had: it must first tell that manager. */
+static void upgrade_rest(struct sim *sim, struct happening *h)
 {
-	if (!sim->plan.is_mixed)
-		return;
+	(void)h;
+	for (struct host *host = sim->hosts; host < sim->hosts + HOSTS; host++) {
+		if (host->damaged == SET_BACK && sim->now_us < sim->calm_us) {
+			sim_at(sim, 100 * MS, upgrade_rest, NULL);
+			return;
+		}
+	}
 	for (struct host *host = sim->hosts; host < sim->hosts + HOSTS; host++) {
 		if (host->binary.level == LEVEL_FIRST)
 			versions_install(host, LEVEL_OWN);
 	}
 	release_level(sim, NULL);
+}
+
+void versions_end(struct sim *sim)
+{
+	if (sim->plan.is_mixed)
+		upgrade_rest(sim, NULL);
 }
 
 int versions_have_settled(const struct sim *sim, char why[256])

@@ -56,7 +56,7 @@ int volume_jobs_capture(struct host *host, const struct effect_transfer *job,
 
 	if (has_newer_mark(host, job) || has_newer_copy(host, job))
 		return ERR_STALE;
-	if (!x->is_final && job->is_ordered && has_lost_content(host, x))
+	if (job->is_ordered && has_lost_content(host, x))
 		return ERR_NO_VOLUME;
 	if (x->is_final && has_lost_content(host, x)) {
 		*sent = own && !x->is_copied ? *own : (struct content_copy){ 0 };
@@ -91,7 +91,27 @@ int volume_jobs_receive(struct host *host, const struct effect_transfer *job,
 	return 0;
 }
 
-static void list_contents(const struct host *host, int measures, struct buf *out)
+static struct list list_stored(struct arena *a, const struct host *host)
+{
+	struct session_stored *all = arena_array(a, host->copies.count, sizeof(*all));
+	uint32_t count = 0;
+
+	for (struct map_entry *e = map_first(&host->copies); e; e = map_next(e)) {
+		const struct content_copy *copy = e->value;
+		struct strings names = { 0 };
+
+		if (slice_has_prefix(e->key, ARCHIVE_FOLDER))
+			continue;
+		for (uint32_t i = 0; i < copy->count; i++)
+			names = strings_with(a, &names, copy->volumes[i].name);
+		all[count++] = (struct session_stored){ e->key.data, names, copy->generation,
+							(host->sim->now_us - copy->at_us) / MS };
+	}
+	return (struct list){ all, count };
+}
+
+static void list_contents(const struct host *host, const struct effect_transfer *job,
+			  struct buf *out)
 {
 	struct session_holdings all = { 0 };
 	struct session_holding *items;
@@ -110,9 +130,11 @@ static void list_contents(const struct host *host, int measures, struct buf *out
 			.generation = volume->mark,
 			.is_empty = !volume->last,
 			.is_shared = volume->is_shared,
-			.bytes = measures ? bytes : NULL,
+			.bytes = job->measures ? bytes : NULL,
 		};
 	}
+	if (job->what->is_copied)
+		all.copies = list_stored(&a, host);
 	json_begin(&w, out);
 	model_encode(&w, &session_holdings_table, MODEL_STORE, &all);
 	arena_done(&a);
@@ -199,7 +221,7 @@ int volume_jobs_run(struct host *host, const struct effect_transfer *job, struct
 	const struct transfer *x = job->what;
 
 	if (x->action == TRANSFER_LIST) {
-		list_contents(host, job->measures, out);
+		list_contents(host, job, out);
 		return 0;
 	}
 	if (has_newer_mark(host, job) || has_newer_copy(host, job))

@@ -89,6 +89,9 @@ static void take_rig_report(struct rig *r, struct slice body)
 	if (!report.holdings)
 		return;
 	r->pieces++;
+	for (uint32_t i = 0; i < report.holdings->copies.count; i++)
+		buf_printf(&r->lists, "[%s] ",
+			   LIST_AT(&report.holdings->copies, struct session_stored, i)->folder);
 	for (uint32_t i = 0; i < report.holdings->items.count; i++) {
 		const struct session_holding *h =
 			LIST_AT(&report.holdings->items, struct session_holding, i);

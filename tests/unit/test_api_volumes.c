@@ -144,8 +144,10 @@ static void report_size(const char *name, uint64_t bytes, int more)
 {
 	struct session_holding h = { .name = name, .bytes = &bytes };
 
-	sizes_report(&f.api.monitor.sizes, "node2",
-		     &(struct session_holdings){ { &h, 1 }, more, 1 }, f.now_ms);
+	sizes_report(
+		&f.api.monitor.sizes, "node2",
+		&(struct session_holdings){ .items = { &h, 1 }, .more = more, .is_measured = 1 },
+		f.now_ms);
 }
 
 TEST(sizes_come_from_the_nodes_which_rest_between_two_measurements)

@@ -86,6 +86,26 @@ TEST(the_longest_list_arrives_whole_and_a_longer_list_not_at_all)
 	rig_free(r);
 }
 
+TEST(copies_with_the_longest_names_arrive_in_pieces_before_the_volumes)
+{
+	struct rig *r = rig_new(1);
+	struct buf text;
+
+	buf_init(&text, JSON_TEXT_MAX);
+	buf_add_str(&text, "{'Name':'a'}],'Copies':[");
+	for (int copy = 0; copy < 5; copy++) {
+		buf_printf(&text, "%s{'Folder':'f%d','Volumes':[", copy ? "," : "", copy);
+		for (int i = 0; i < SESSION_STORED_VOLUMES_MAX; i++)
+			buf_printf(&text, "%s'v%0254d'", i ? "," : "", i);
+		buf_add_str(&text, "]}");
+	}
+	CHECK(rig_end_list(r, buf_str(&text)));
+	CHECK_STR(buf_str(&r->lists), "[f0] [f1] [f2] [f3] [f4] a:0 \n");
+	CHECK_INT(r->pieces, 4);
+	buf_done(&text);
+	rig_free(r);
+}
+
 TEST(sizes_delay_no_list_and_come_with_a_current_list)
 {
 	struct rig *r = rig_new(1);

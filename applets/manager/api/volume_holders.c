@@ -358,6 +358,8 @@ enum api_outcome volumes_remove(struct call *c)
 			    writer->service_name, volume_use_host(s, v, writer->node_id));
 	if (!one || bound_has_lost(s, v, one))
 		v->loss = NULL;
+	if (!one)
+		v->finds.count = 0;
 	all = v->holders.items;
 	for (uint32_t i = 0; i < v->holders.count; i++) {
 		if (!one || one == &all[i]) {

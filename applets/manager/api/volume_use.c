@@ -190,6 +190,7 @@ const char *volume_use_loss(struct arena *a, const struct state *s, const struct
 	const struct list users = volume_use_users(a, s, v->name);
 	const struct volume_holder *home = volume_home(v);
 	const char *host = v->loss->host ? v->loss->host : "its host";
+	int is_unknown = !v->loss->host && v->loss->cause == LOSS_VANISHED;
 	const char *from =
 		v->loss->cause == LOSS_FORGOTTEN ? "without that data" : "with an empty volume";
 	char when[TIME_TEXT_MAX];
@@ -198,8 +199,9 @@ const char *volume_use_loss(struct arena *a, const struct state *s, const struct
 		time_format(v->loss->copied_at / SECOND_NS * SECOND_NS, when);
 		from = arena_printf(a, "from the copy of %s", when);
 	}
-	return arena_printf(a, "volume %s: %s %s, so %s %s%s%s %s. %s", v->name, host,
-			    causes[v->loss->cause],
+	return arena_printf(a, "volume %s: %s %s, so %s %s%s%s %s. %s", v->name,
+			    is_unknown ? "no node" : host,
+			    is_unknown ? "has its newest data" : causes[v->loss->cause],
 			    users.count ? volume_use_names(a, &users) : "the next task",
 			    users.count > 1 ? "continue" : "continues", home ? " on " : "",
 			    home ? bound_host(s, home) : "", from, tell_remains(a, s, v));

@@ -138,6 +138,10 @@ static void write_volume(struct call *c, struct body *b, const struct volume *v,
 	write_holders(c, &more.w, v);
 	if (v->copy && v->copy->peer)
 		json_put_str(&more.w, "CopyHost", volume_use_host(s, v, v->copy->peer));
+	else if (v->finds.count)
+		json_put_str(
+			&more.w, "CopyHost",
+			volume_use_host(s, v, LIST_AT(&v->finds, struct volume_find, 0)->node_id));
 	if (v->move && v->move->to)
 		json_put_str(&more.w, "MoveHost", volume_use_host(s, v, v->move->to));
 	if (question)

@@ -11,14 +11,17 @@ enum {
 	LOOKS_PER_PASS = 20000, /* at volumes: some ms */
 	WEIGHT_PER_PASS = 4000, /* holders in the changed volumes, and ten for each volume */
 	VOLUME_WEIGHT = 10,
+	COPY_NAMES_MAX = 2 * VOLUMES_OF_NODE_MAX, /* in one node's copies: a node sends no more */
 };
 /* A node that has never reported delays new volumes only for so long. */
 #define FIRST_COUNT_NS (30 * SECOND_NS)
 #define GENERATION_MAX (UINT64_C(1) << 53)
 
 struct node_list {
-	struct arena arena;
+	struct arena arena, copies_arena;
 	struct map holdings; /* name -> struct session_holding */
+	struct map copies; /* name -> struct volume_find, the newest */
+	uint32_t copy_names; /* in copies_arena */
 	int is_whole;
 };
 
@@ -27,7 +30,9 @@ static void free_node_list(struct node_list *l)
 	if (!l)
 		return;
 	map_done(&l->holdings);
+	map_done(&l->copies);
 	arena_done(&l->arena);
+	arena_done(&l->copies_arena);
 	mem_free(l);
 }
 
@@ -43,16 +48,61 @@ void census_forget(struct orchestrator *c, const char *node_id)
 	free_node_list(map_remove(&c->lists, slice_of(node_id)));
 }
 
-void census_report(struct orchestrator *c, const char *node_id, const struct session_holdings *in)
+/* The folder's name will be a part of a path on other nodes. */
+static int is_valid_copy(const struct session_stored *in)
+{
+	for (uint32_t i = 0; i < in->volumes.count; i++) {
+		if (!volume_name_is_valid(in->volumes.items[i]))
+			return 0;
+	}
+	return volume_name_is_valid(in->folder) && strlen(in->folder) <= 2 * ID_LEN &&
+	       !slice_has_prefix(slice_of(in->folder), ARCHIVE_FOLDER) &&
+	       in->volumes.count <= SESSION_STORED_VOLUMES_MAX && in->generation < GENERATION_MAX;
+}
+
+static void add_stored_copy(struct node_list *l, const struct session_stored *in, int64_t wall_ns)
+{
+	struct volume_find find = { .folder = in->folder,
+				    .volumes = in->volumes,
+				    .generation = in->generation,
+				    .copied_at = 1, /* older than the swarm's clock can say */
+				    .found_at = wall_ns };
+
+	if (!is_valid_copy(in) || l->copy_names + in->volumes.count > COPY_NAMES_MAX)
+		return;
+	if (in->age_ms < (uint64_t)(wall_ns / MS_NS))
+		find.copied_at = wall_ns - (int64_t)in->age_ms * MS_NS;
+	l->copy_names += in->volumes.count;
+	struct volume_find *kept = model_copy(&l->copies_arena, &volume_find_table, &find);
+
+	for (uint32_t i = 0; i < in->volumes.count; i++) {
+		struct slice name = slice_of(in->volumes.items[i]);
+
+		if (salvage_is_newer(kept, map_get(&l->copies, name)))
+			map_set(&l->copies, name, kept);
+	}
+}
+
+void census_report(struct orchestrator *c, const char *node_id, const struct session_holdings *in,
+		   int64_t wall_ns)
 {
 	struct node_list *l = map_get(&c->lists, slice_of(node_id));
 
-	if (!l || l->is_whole) {
+	if (!l) {
 		l = mem_new(sizeof(*l));
 		arena_init(&l->arena);
+		arena_init(&l->copies_arena);
 		map_init(&l->holdings);
-		free_node_list(map_set(&c->lists, slice_of(node_id), l));
+		map_init(&l->copies);
+		map_set(&c->lists, slice_of(node_id), l);
+	} else if (l->is_whole) { /* the copies stay: only a session's first list has them */
+		map_done(&l->holdings);
+		arena_done(&l->arena);
+		arena_init(&l->arena);
+		map_init(&l->holdings);
 	}
+	for (uint32_t i = 0; i < in->copies.count && c->era > 1; i++)
+		add_stored_copy(l, LIST_AT(&in->copies, struct session_stored, i), wall_ns);
 	for (uint32_t i = 0; i < in->items.count && l->holdings.count < VOLUMES_OF_NODE_MAX; i++) {
 		const struct session_holding *h = LIST_AT(&in->items, struct session_holding, i);
 
@@ -82,8 +132,12 @@ static void note_vanished(struct pass *turn, struct volume *v, struct volume_hol
 		return;
 	}
 	edits_note_loss(turn, v, LOSS_VANISHED, copied_at);
-	if (!copied_at)
+	if (!copied_at) {
+		/* The node sends nothing while it lacks a volume of this generation's copy. Not the
+		 * time, which would hide the newer marks that a restored state has yet to hear. */
+		v->generation += v->folder != NULL;
 		return;
+	}
 	edits_arrive(turn, v, v->folder, v->copy->generation);
 	v->err = NULL; /* it would count as a failure of this arrival */
 	v->failed_at = 0;
@@ -223,6 +277,72 @@ static int sort_list(struct census *c, const char *node_id, const struct node_li
 	return agrees;
 }
 
+/* Returns the node's newest copy of that volume if the state may not know it, else NULL. A copy of
+ * level 1 has a log index for its generation, which says nothing beside today's marks. */
+static const struct volume_find *find_news(const struct census *c, const struct node_list *l,
+					   const char *name, uint64_t era)
+{
+	const struct state *s = c->edits.turn->state;
+	const struct volume_find *find = map_get(&l->copies, slice_of(name));
+	const struct volume *v = state_volume(s, name);
+
+	if (!find || (v && v->era == era) ||
+	    find->generation < (uint64_t)(state_cluster(s)->meta.created_at / MS_NS))
+		return NULL;
+	return find;
+}
+
+static int has_made_copy(const struct node_list *l, const struct volume_find *find)
+{
+	for (uint32_t i = 0; i < find->volumes.count; i++) {
+		const struct session_holding *h =
+			map_get(&l->holdings, slice_of(find->volumes.items[i]));
+
+		if (h && h->generation >= find->generation)
+			return 1;
+	}
+	return 0;
+}
+
+/* Returns 1 if the state agrees with the list about the node's copy of that volume. */
+static int sort_copy(struct census *c, const char *node_id, const struct node_list *l,
+		     const char *name, uint64_t era)
+{
+	struct pass *turn = c->edits.turn;
+	const struct volume_find *in = find_news(c, l, name, era);
+	const struct volume_find *known = salvage_find(state_volume(turn->state, name), node_id);
+
+	c->looks++;
+	if (in ? known && known->found_at == in->found_at : !known)
+		return 1;
+	struct volume *v = begin_edit(c, name);
+
+	if (!v)
+		return 0;
+	salvage_note(turn, v, node_id, in);
+	if (in)
+		salvage_find(v, node_id)->is_own = has_made_copy(l, in);
+	return 0;
+}
+
+/* Returns 1 if the state agrees with the list's copies. */
+static int sort_copies(struct census *c, const char *node_id, const struct node_list *l,
+		       uint64_t era)
+{
+	int agrees = 1;
+
+	for (struct map_entry *e = map_first(&l->copies); e; e = map_next(e))
+		agrees &= sort_copy(c, node_id, l, e->key.data, era);
+	for (struct map_entry *e = state_first(c->edits.turn->state, OBJECT_VOLUME); e;
+	     e = map_next(e)) {
+		const struct volume *v = state_entry(e);
+
+		if (v->finds.count)
+			agrees &= sort_copy(c, node_id, l, v->name, era);
+	}
+	return agrees;
+}
+
 /* Returns 1 if the state says so already. */
 static int mark_counted(struct census *c, const struct node *stored, uint64_t era)
 {
@@ -250,8 +370,14 @@ int census_run(struct orchestrator *c, struct pass *turn)
 
 		next = map_next(e);
 		/* A manager's first report may come before its node is stored. */
-		if (n && l->is_whole && sort_list(&all, n->meta.id, l) &&
-		    mark_counted(&all, n, c->era))
+		if (!n || !l->is_whole)
+			continue;
+		int agrees = 1;
+
+		if (n->counted_era && n->counted_era != c->era) /* the managers were restored */
+			agrees = sort_copies(&all, n->meta.id, l, c->era);
+		agrees &= sort_list(&all, n->meta.id, l);
+		if (agrees && mark_counted(&all, n, c->era))
 			census_forget(c, n->meta.id);
 	}
 	edits_write(&all.edits);

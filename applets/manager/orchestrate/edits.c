@@ -36,7 +36,7 @@ uint32_t edits_write(struct edits *e)
 		const struct volume *v = at->value;
 		const struct volume *stored = state_find(e->turn->state, OBJECT_VOLUME, v->meta.id);
 
-		if (!v->holders.count && !v->loss) {
+		if (!v->holders.count && !v->loss && !v->finds.count) {
 			if (stored)
 				txn_remove(txn, OBJECT_VOLUME, v->meta.id, v->meta.version);
 		} else if (!stored || !model_equal(&volume_table, v, stored)) {

@@ -50,10 +50,12 @@ static int has_any_arrival(const struct state *s, const struct volume *v)
 	return 0;
 }
 
-/* v: the first of its group. copy: at the peer, or at a move's target. */
+/* v: the first of its group. copy: at the peer, or at a move's target. awaited: the folders from
+ * which volumes must yet be unpacked; a new copy would lack a volume that has left the group. */
 static void plan_copy(struct transfer_plan *p, const struct state *s, const struct volume *v,
-		      const struct volume_copy *copy, int is_move)
+		      const struct volume_copy *copy, const struct map *awaited)
 {
+	int is_move = copy != v->copy;
 	const char *home = volume_home(v)->node_id;
 	const struct users u = find_group_users(&p->arena, s, v);
 	struct transfer x = {
@@ -67,6 +69,7 @@ static void plan_copy(struct transfer_plan *p, const struct state *s, const stru
 	};
 
 	if (!copy->is_final && (u.runner || x.is_final) && x.every_ms && !has_any_arrival(s, v) &&
+	    !map_find(awaited, slice_of(v->folder)) && !v->finds.count &&
 	    (!v->era || v->era == p->era || x.is_final) && state_node(s, copy->peer) &&
 	    transfers_add_both(p, x, state_node(s, home), copy->peer))
 		return;
@@ -189,28 +192,48 @@ static void plan_holders(struct transfer_plan *p, const struct state *s, const s
 	}
 }
 
+/* Keeps the nodes from deleting copies that the leader has yet to judge. */
+static void plan_finds(struct transfer_plan *p, const struct volume *v)
+{
+	for (uint32_t i = 0; i < v->finds.count; i++) {
+		const struct volume_find *find = LIST_AT(&v->finds, struct volume_find, i);
+
+		transfers_add(p, find->node_id,
+			      &(struct transfer){ .task_id = v->meta.id, .slot = find->folder });
+	}
+}
+
 void errands_of_volumes(struct transfer_plan *p, const struct state *s)
 {
-	struct map needed;
+	struct map needed, awaited;
 
 	map_init(&needed);
+	map_init(&awaited);
+	for (struct map_entry *e = state_first(s, OBJECT_VOLUME); e; e = map_next(e)) {
+		const struct volume *v = state_entry(e);
+
+		if (volume_home(v) && v->arrival && v->arrival->folder)
+			map_set(&awaited, slice_of(v->arrival->folder), p);
+	}
 	for (struct map_entry *e = state_first(s, OBJECT_VOLUME); e; e = map_next(e)) {
 		const struct volume *v = state_entry(e);
 		const struct volume_copy *moved =
 			v->move && v->move->copy.peer ? &v->move->copy : NULL;
 
 		plan_holders(p, s, v, &needed);
-		if (volume_home(v) && v->arrival)
+		plan_finds(p, v);
+		if (volume_home(v) && v->arrival && !v->finds.count)
 			plan_arrival(p, s, v);
 		if (!volume_home(v) || !v->folder || !v->group.count ||
 		    strcmp(v->group.items[0], v->name) != 0)
 			continue;
 		if (moved)
-			plan_copy(p, s, v, moved, 1);
+			plan_copy(p, s, v, moved, &awaited);
 		if (v->copy && !(moved && slice_is(slice_of(v->copy->peer), moved->peer)))
-			plan_copy(p, s, v, v->copy, 0);
+			plan_copy(p, s, v, v->copy, &awaited);
 	}
 	for (struct map_entry *e = map_first(&needed); e; e = map_next(e))
 		transfers_add(p, e->key.data, e->value);
 	map_done(&needed);
+	map_done(&awaited);
 }

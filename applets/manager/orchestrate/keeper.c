@@ -5,10 +5,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "model/session.h"
 
 enum {
 	VOLUMES_PER_PASS = 1000,
-	GROUP_MAX = 200, /* volumes; a larger group is cut, and its parts move one by one */
+	GROUP_MAX = SESSION_STORED_VOLUMES_MAX, /* a larger group is cut; its parts move singly */
 };
 
 /* ---- which volumes are due ---- */
@@ -503,6 +504,7 @@ static void check_volume(struct keeping *k, struct volume *v)
 	check_holders(k, v);
 	follow_marks(k, v);
 	note_own_data(k, v);
+	salvage_run(k->control, k->turn, v);
 	if (!is_scaling_down(k, v))
 		settle_home(k, v);
 	check_users(k, v);

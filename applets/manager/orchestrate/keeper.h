@@ -79,6 +79,19 @@ void keeper_wake(struct orchestrator *c, int64_t at_ns);
 const struct copy_news *keeper_news(const struct orchestrator *c, const struct volume *v,
 				    const char *node_id);
 
+/* ---- salvage.c ---- */
+
+/* Returns 1 if a has newer content than b, as far as the swarm can tell. b may be NULL. */
+int salvage_is_newer(const struct volume_find *a, const struct volume_find *b);
+/* Returns what that node has reported, or NULL. v may be NULL. */
+struct volume_find *salvage_find(const struct volume *v, const char *node_id);
+/* Replaces that; find NULL: removes it. */
+void salvage_note(struct pass *turn, struct volume *v, const char *node_id,
+		  const struct volume_find *find);
+/* Once all nodes have reported, makes the newest copy the volume's copy; or its content, if no node
+ * has the data from which it was made. */
+void salvage_run(struct orchestrator *c, struct pass *turn, struct volume *v);
+
 /* ---- moves.c ---- */
 
 void moves_run(struct group *g);

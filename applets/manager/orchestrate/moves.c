@@ -230,20 +230,81 @@ static void give_up_copy(struct group *g, struct volume *v)
 	edits_arrive(g->turn, v, NULL, 0);
 }
 
-/* Returns 1 if the home still has a member's newest data, which a move to the peer would lose. */
+/* Returns 1 if the home still has the volume's newest data, which a move to the peer would lose. */
+static int is_intact(const struct volume *v)
+{
+	return !v->arrival && volume_home(v)->is_seen;
+}
+
 static int has_intact_member(const struct group *g)
 {
 	for (uint32_t i = 0; i < g->count; i++) {
-		if (!g->members[i]->arrival && volume_home(g->members[i])->is_seen)
+		if (is_intact(g->members[i]))
 			return 1;
 	}
 	return 0;
 }
 
+/* Takes the intact members out of g. They become a group that keeps the folder and the copy. */
+static void split_off_intact(struct group *g)
+{
+	struct arena *a = g->turn->arena;
+	struct volume **intact = arena_array(a, g->count, sizeof(*intact));
+	const struct volume first = *g->members[0];
+	struct strings staying = { 0 }, lost = { 0 };
+
+	for (uint32_t i = 0; i < g->count; i++) {
+		struct volume *v = g->members[i];
+		struct strings *names = is_intact(v) ? &staying : &lost;
+
+		(is_intact(v) ? intact : g->members)[names->count] = v;
+		*names = strings_with(a, names, v->name);
+		v->folder = first.folder;
+		v->copy = model_copy(a, &volume_copy_table, first.copy);
+		v->move = NULL;
+	}
+	g->count = lost.count;
+	for (uint32_t i = 0; i < lost.count; i++)
+		g->members[i]->group = lost;
+	for (uint32_t i = 0; i < staying.count; i++)
+		intact[i]->group = staying;
+}
+
+/* The home has lost volumes, and its own copy, too. The peer unpacks them. If the home still has
+ * other members, the lost ones then move back to these. */
+static void restore_on_peer(struct group *g)
+{
+	const char *home = home_id_of(g);
+	int returns = has_intact_member(g);
+
+	if (returns)
+		split_off_intact(g);
+	struct volume *first = g->members[0];
+
+	for (uint32_t i = 0; i < g->count; i++)
+		edits_note_loss(g->turn, g->members[i], LOSS_VANISHED, first->copy->copied_at);
+	hand_over(g, first->copy, 0);
+	if (!returns)
+		return;
+	first->folder = NULL;
+	first->move = arena_new(g->turn->arena, sizeof(*first->move));
+	first->move->to = home;
+}
+
+/* A peer of level 1 unpacks only for a task, which cannot start apart from its other volumes. */
+static int may_restore_on_peer(const struct group *g, int lacks_copy)
+{
+	const struct volume_copy *copy = g->members[0]->copy;
+	const struct node *peer = copy ? state_node(g->turn->state, copy->peer) : NULL;
+
+	return copy && copy->copied_at && bound_is_open(peer) &&
+	       strcmp(copy->peer, home_id_of(g)) != 0 &&
+	       (!has_intact_member(g) || (lacks_copy && node_level(peer) >= VOLUMES_LEVEL));
+}
+
 static void fail_arrival(struct group *g, struct volume *v, const struct progress *p)
 {
 	const struct state *s = g->turn->state;
-	const struct volume_copy *copy = g->members[0]->copy;
 	int lacks_copy = v->arrival->folder && (p->causes & CAUSE_COPY_LOST);
 
 	if (is_import_arriving(v)) {
@@ -255,14 +316,8 @@ static void fail_arrival(struct group *g, struct volume *v, const struct progres
 		undo_arrivals(g, v->arrival->from, p);
 	} else if (lacks_copy && was_last_copy(g)) {
 		give_up_copy(g, v);
-	} else if (v->arrival->folder && copy && copy->copied_at &&
-		   strcmp(copy->peer, home_id_of(g)) != 0 &&
-		   bound_is_open(state_node(s, copy->peer)) &&
-		   (lacks_copy || !has_intact_member(g))) {
-		/* The home has lost the volume, and its own copy, too. */
-		for (uint32_t i = 0; i < g->count; i++)
-			edits_note_loss(g->turn, g->members[i], LOSS_VANISHED, copy->copied_at);
-		hand_over(g, copy, 0);
+	} else if (v->arrival->folder && may_restore_on_peer(g, lacks_copy)) {
+		restore_on_peer(g);
 	} else if (!v->err) {
 		note_failure(g, p->err);
 		(void)must_rest(g);
@@ -270,6 +325,26 @@ static void fail_arrival(struct group *g, struct volume *v, const struct progres
 		note_failure(g, p->err);
 		begin_generation(g); /* a new duty */
 	}
+}
+
+/* Returns why the node cannot give up or replace its data of v's name, or NULL. */
+static const char *find_own_user(const struct group *g, const struct volume *v, const char *node_id)
+{
+	const struct state *s = g->turn->state;
+	struct state_tasks it;
+
+	for (const struct task *t = state_volume_tasks(s, v->meta.id, &it); t;
+	     t = state_tasks_next(&it)) {
+		uint32_t n = 0;
+
+		while (n < g->task_count && g->tasks[n] != t)
+			n++;
+		if (n == g->task_count && task_is_active(t) && task_occupies_node(t) &&
+		    strcmp(t->node_id, node_id) == 0 && state_service(s, t->service_id))
+			return arena_printf(g->turn->arena, "service %s uses it on each node",
+					    t->service_name);
+	}
+	return NULL;
 }
 
 /* Returns 1 if some member has an arrival. All end together, so that all can be undone. */
@@ -289,6 +364,8 @@ static int run_arrivals(struct group *g)
 			continue;
 		if (!p.err && is_node_lost(home) && state_node(g->turn->state, v->arrival->from))
 			p.err = home ? "that node is down" : "that node was removed";
+		if (!p.err && home) /* the node would wait for that task's end */
+			p.err = find_own_user(g, v, home->meta.id);
 		if (!p.err && v->err && !is_import_arriving(v) && !v->arrival->from &&
 		    !is_node_lost(home))
 			p.err = v->err;
@@ -499,31 +576,17 @@ static const struct node *automatic_target(const struct group *g, const struct n
 	return find_other_node(g, VOLUMES_LEVEL);
 }
 
-/* Returns why the group's data cannot be replaced or taken away now, or NULL. */
-static const char *find_obstacle(const struct group *g, const struct node *home)
+/* Returns why the group's data on that node cannot be replaced or taken away now, or NULL. */
+static const char *find_obstacle(const struct group *g, const struct node *n)
 {
-	const struct state *s = g->turn->state;
-	struct state_tasks it;
+	const char *why = NULL;
 
-	if (is_node_lost(home))
+	if (is_node_lost(n))
 		return arena_printf(g->turn->arena, "%s is down",
-				    bound_host(s, volume_home(g->members[0])));
-	for (uint32_t i = 0; i < g->count; i++) {
-		for (const struct task *t = state_volume_tasks(s, g->members[i]->meta.id, &it); t;
-		     t = state_tasks_next(&it)) {
-			uint32_t n = 0;
-
-			while (n < g->task_count && g->tasks[n] != t)
-				n++;
-			if (n == g->task_count && task_is_active(t) && task_occupies_node(t) &&
-			    strcmp(t->node_id, home->meta.id) == 0 &&
-			    state_service(s, t->service_id))
-				return arena_printf(g->turn->arena,
-						    "service %s uses it on each node",
-						    t->service_name);
-		}
-	}
-	return NULL;
+				    bound_host(g->turn->state, volume_home(g->members[0])));
+	for (uint32_t i = 0; i < g->count && !why; i++)
+		why = find_own_user(g, g->members[i], n->meta.id);
+	return why;
 }
 
 /* Each move takes its own final copy: a container outside the swarm may have written since the
@@ -534,6 +597,8 @@ static const char *advance_move(struct group *g, struct volume_move *move)
 
 	if (is_node_lost(target))
 		return target ? "that node is down" : "that node was removed";
+	if (find_obstacle(g, target))
+		return find_obstacle(g, target);
 	need_folder(g);
 	if (!move->copy.peer)
 		note_failure(g, NULL);

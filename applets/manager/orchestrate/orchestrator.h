@@ -75,7 +75,8 @@ void orchestrator_due(struct orchestrator *c, const char *service_id);
 
 struct session_holdings;
 /* Notes what a node holds; copies *in. */
-void census_report(struct orchestrator *c, const char *node_id, const struct session_holdings *in);
+void census_report(struct orchestrator *c, const char *node_id, const struct session_holdings *in,
+		   int64_t wall_ns);
 /* Forgets that list, also if it is incomplete: the node's session has ended. */
 void census_forget(struct orchestrator *c, const char *node_id);
 struct session_copied;

@@ -6,6 +6,7 @@
  *
  *	census.c    what the nodes hold: sorts their reports into the volumes' holders
  *	keeper.c    each volume's home and group, and the commands' wishes
+ *	salvage.c   the copies that nodes report after the managers were restored
  *	moves.c     copies, moves, failovers and imports
  *	copies.c    the peer that keeps a copy, and its reports
  *	errands.c   the jobs that follow for the nodes
