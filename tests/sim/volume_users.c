@@ -495,6 +495,12 @@ static int follow_advice(struct sim *sim, const char *text)
 
 		send_volume_command(sim, forgotten->name, "/forget?force=1&node=",
 				    arena_str(&sim->data, slice_cut(&host, '\'')));
+	} else if (strstr(text, "its task there must end first")) {
+		for (int keeper = 0; keeper < KEEPERS; keeper++) {
+			if (strstr(text,
+				   arena_printf(&sim->data, "service %s ", keeper_names[keeper])))
+				deploy_keeper(sim, keeper, "");
+		}
 	} else if (forgotten && !has_living_machine(sim, volume_home(forgotten))) {
 		send_volume_command(sim, forgotten->name, "/forget", "");
 	} else if (moved && strstr(text, ", but its volume ")) {

@@ -364,8 +364,10 @@ static int run_arrivals(struct group *g)
 			continue;
 		if (!p.err && is_node_lost(home) && state_node(g->turn->state, v->arrival->from))
 			p.err = home ? "that node is down" : "that node was removed";
-		if (!p.err && home) /* the node would wait for that task's end */
-			p.err = find_own_user(g, v, home->meta.id);
+		if (!p.err && home && find_own_user(g, v, home->meta.id))
+			p.err = arena_printf(g->turn->arena,
+					     "%s, and its task there must end first",
+					     find_own_user(g, v, home->meta.id));
 		if (!p.err && v->err && !is_import_arriving(v) && !v->arrival->from &&
 		    !is_node_lost(home))
 			p.err = v->err;
