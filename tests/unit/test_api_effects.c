@@ -635,3 +635,37 @@ TEST(an_unchanged_deploy_keeps_the_way_back_and_the_time_of_the_last_change)
 	}
 	arena_done(&a);
 }
+
+TEST(publishing_a_port_of_the_swarm_gives_a_warning)
+{
+	static const struct {
+		const char *port;
+		int warns;
+	} cases[] = {
+		{ "2377", 1 },
+		{ "2377,'PublishMode':'host'", 1 },
+		{ "2377,'Protocol':'udp'", 1 },
+		{ "4789,'Protocol':'udp'", 1 },
+		{ "4790,'Protocol':'udp'", 1 },
+		{ "2377,'HostIP':'127.0.0.1'", 0 },
+		{ "4789", 0 },
+		{ "2378", 0 },
+	};
+	struct api_fake f;
+	struct arena a;
+
+	arena_init(&a);
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		const char *spec = arena_printf(
+			&a,
+			"{'Name':'s','TaskTemplate':{'ContainerSpec':{'Image':'a'}},"
+			"'EndpointSpec':{'Ports':[{'TargetPort':80,'PublishedPort':%s}]}}",
+			cases[i].port);
+
+		begin_new_swarm(&f);
+		CHECK_INT(api_fake_call(&f, "POST", "/services/create", quotes(&a, spec)), 201);
+		CHECK_INT(strstr(f.body, "to reach each other") != NULL, cases[i].warns);
+		api_fake_done(&f);
+	}
+	arena_done(&a);
+}

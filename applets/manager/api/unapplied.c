@@ -8,6 +8,8 @@
 #include "docker/container.h"
 #include "model/interface.h"
 #include "model/run.h"
+#include "net/device.h"
+#include "net/link.h"
 
 #define CONTAINER_PATH	"TaskTemplate.ContainerSpec."
 #define ENDPOINT_OPTION "com.docker.network.endpoint."
@@ -314,6 +316,27 @@ static void warn_of_networks(struct call *c, const struct service_spec *spec)
 	map_done(&seen);
 }
 
+/* Returns 1 if nodes reach each other at this port, so that a service would get their packets. */
+static int is_port_of_swarm(const struct call *c, const struct port_config *p)
+{
+	uint64_t data_path = state_cluster(c->turn->state)->data_path_port;
+	struct ip address;
+
+	if (ip_parse(slice_of(p->host_ip), &address) == 0 && ip_is_loopback(address))
+		return 0;
+	if (p->protocol == PROTOCOL_UDP)
+		return p->published_port == (data_path ? data_path : VXLAN_PORT) ||
+		       p->published_port == TUNNEL_PORT || p->published_port == TUNNEL_VXLAN_PORT;
+	for (uint32_t i = 0; i < c->turn->manager_count && p->protocol == PROTOCOL_TCP; i++) {
+		uint16_t port = 0;
+
+		if (ip_parse_port(slice_of(c->turn->managers[i].addr), &address, &port) == 0 &&
+		    port == p->published_port)
+			return 1;
+	}
+	return 0;
+}
+
 static void warn_of_ports(struct call *c, const struct service_spec *spec)
 {
 	const struct list *ports = &spec->endpoint_spec->ports;
@@ -325,6 +348,11 @@ static void warn_of_ports(struct call *c, const struct service_spec *spec)
 		const struct port_config *p = LIST_AT(ports, struct port_config, i);
 
 		on_every_node += p->publish_mode == PUBLISH_INGRESS;
+		if (is_port_of_swarm(c, p))
+			warnings_add(c,
+				     "the swarm's nodes need port %u to reach each other: publish "
+				     "another port",
+				     (unsigned)p->published_port);
 		warn_if(c, strcmp(only, "none") == 0, "EndpointSpec.Ports",
 			"the service is in the network \"none\"");
 		warn_if(c,
