@@ -48,8 +48,9 @@ struct client_request *clients_send(struct sim *sim, struct host *host, enum req
 		host = any_api_host(sim);
 	if (!host)
 		return NULL;
+	/* Users that wait at a manager without a leader must leave room for the nodes. */
 	while (r->kind != REQUEST_NONE) {
-		if (++r == c->requests + REQUESTS)
+		if (++r == c->requests + (kind == REQUEST_ENROL ? REQUESTS : USER_REQUESTS))
 			return NULL;
 	}
 	*r = (struct client_request){ .id = ev.request.id, .kind = kind, .slot = -1, .host = host,
