@@ -430,10 +430,12 @@ static void note_task_of_volume(struct sim *sim, const struct task *old, const s
 static void note_counted(struct sim *sim, const struct node *old, const struct node *n)
 {
 	struct host *host = n ? machine_of_node(sim, n->meta.id) : NULL;
+	const struct entry_seen *last = sim->checks.committed[sim->checks.committed_count - 1];
 
 	if (!n)
 		excuse_unheard(sim);
-	else if (host && n->counted_era != (old ? old->counted_era : 0))
+	else if (host && n->counted_era != (old ? old->counted_era : 0) &&
+		 n->counted_era > last->term / RAFT_FORCE_TERMS)
 		host->is_unheard = 0;
 }
 

@@ -358,13 +358,38 @@ static int mark_counted(struct census *c, const struct node *stored, uint64_t er
 	return 0;
 }
 
+/* A node of the backup may have gained volumes since, also if it had yet to send its first list. So
+ * it gets the backup's era, before any node has the present one. Returns 1 when that is stored. */
+static int note_former_nodes(struct census *c, uint64_t era)
+{
+	const struct state *s = c->edits.turn->state;
+	uint64_t last = 0;
+	int is_stored = 1;
+
+	for (struct map_entry *e = state_first(s, OBJECT_NODE); e && last < era; e = map_next(e)) {
+		const struct node *n = state_entry(e);
+
+		last = n->counted_era > last ? n->counted_era : last;
+	}
+	for (struct map_entry *e = state_first(s, OBJECT_NODE); e && last && last < era;
+	     e = map_next(e)) {
+		const struct node *n = state_entry(e);
+
+		if (!n->counted_era)
+			is_stored &= mark_counted(c, n, last);
+	}
+	return is_stored;
+}
+
 int census_run(struct orchestrator *c, struct pass *turn)
 {
 	struct census all = { .looks = 0 };
-	struct map_entry *e, *next;
+	struct map_entry *e = map_first(&c->lists), *next;
 
 	edits_init(&all.edits, turn);
-	for (e = map_first(&c->lists); e && all.looks < LOOKS_PER_PASS; e = next) {
+	if (e && c->era > 1 && !note_former_nodes(&all, c->era))
+		e = NULL;
+	for (; e && all.looks < LOOKS_PER_PASS; e = next) {
 		const struct node *n = state_node(turn->state, e->key.data);
 		const struct node_list *l = e->value;
 
@@ -382,6 +407,18 @@ int census_run(struct orchestrator *c, struct pass *turn)
 	}
 	edits_write(&all.edits);
 	return e != NULL;
+}
+
+int census_has_run_since(const struct volume *v, const struct task *t)
+{
+	for (uint32_t i = 0; i < v->holders.count; i++) {
+		const struct volume_holder *h = LIST_AT(&v->holders, struct volume_holder, i);
+
+		if (h->standing == HOLDER_UNSORTED && h->generation > v->generation &&
+		    h->generation > (uint64_t)(t->meta.created_at / MS_NS))
+			return 1;
+	}
+	return 0;
 }
 
 /* Returns 1 if the node's host has joined again, and has reported under its new id. */
@@ -410,9 +447,11 @@ const struct node *census_awaited(struct orchestrator *c, struct pass *turn)
 	     e = map_next(e)) {
 		const struct node *n = state_entry(e);
 		int64_t from = n->meta.created_at > raised_at ? n->meta.created_at : raised_at;
+		int may_list = node_level(n) >= VOLUMES_LEVEL && n->description.transfer_port;
 
-		if (n->counted_era == c->era || node_level(n) < VOLUMES_LEVEL ||
-		    !n->description.transfer_port)
+		/* The backup may be from before the node has described itself. */
+		if (n->counted_era == c->era ||
+		    !(may_list || (n->counted_era && !n->description.engine.engine_version)))
 			continue;
 		if (n->counted_era) {
 			if (n->status.state != NODE_DOWN || !has_counted_heir(s, n, c->era))

@@ -469,7 +469,7 @@ static void check_users(struct keeping *k, struct volume *v)
 		if (bound_has_started(t) && !pods_has_volume(t, v->name))
 			v->is_released = 0;
 	}
-	if (first && home && v->era && v->era != k->control->era)
+	if (first && (home ? v->era && v->era != k->control->era : census_has_run_since(v, first)))
 		v->is_released = 0;
 	if (first && home)
 		take_mount_options(k->turn->arena, v, first);

@@ -64,6 +64,9 @@ void edits_note_loss(struct pass *turn, struct volume *v, int cause, int64_t cop
 void census_done(struct orchestrator *c);
 /* Writes what nodes have reported. Returns 1 if more must follow in the next pass. */
 int census_run(struct orchestrator *c, struct pass *turn);
+/* Returns 1 if a mark that the state has not given is later than the task: then a task has run on
+ * that data since the backup from which the managers were restored. */
+int census_has_run_since(const struct volume *v, const struct task *t);
 /* Returns a node that may hold data which the state does not know, or NULL. If the wait for it ends
  * at some time, asks for a pass then. */
 const struct node *census_awaited(struct orchestrator *c, struct pass *turn);
