@@ -1,5 +1,6 @@
 /* IP addresses as people type them, subnets, and the addresses in networks. */
 #include <arpa/inet.h>
+#include <stdio.h>
 #include <string.h>
 #include "base/err.h"
 #include "base/ip.h"
@@ -134,9 +135,36 @@ TEST(addresses_as_people_type_them_get_one_form)
 	}
 }
 
+/* Returns the form of RFC 5952, section 4, by a search in the text. inet_ntop is no model for it:
+ * of two equal sequences of zeros, musl's may shorten the second. */
+static const char *recommended_form(struct ip a, char out[IP_TEXT_MAX])
+{
+	static const char zeros[] = ":0:0:0:0:0:0:0:0:";
+	char all[IP_TEXT_MAX] = ":";
+	int end = 1;
+
+	for (size_t i = 0; i < sizeof(a.bytes); i += 2)
+		end += snprintf(all + end, sizeof(all) - (size_t)end,
+				"%x:", a.bytes[i] << 8 | a.bytes[i + 1]);
+	all[end - 1] = '\0';
+	snprintf(out, IP_TEXT_MAX, "%s", all + 1);
+	all[end - 1] = ':';
+	for (const char *run = zeros; strlen(run) >= strlen(":0:0:"); run += 2) {
+		const char *at = strstr(all, run);
+
+		if (!at)
+			continue;
+		all[end - 1] = '\0';
+		snprintf(out, IP_TEXT_MAX, "%.*s::%s", at > all ? (int)(at - all) - 1 : 0, all + 1,
+			 at + strlen(run));
+		break;
+	}
+	return out;
+}
+
 TEST(the_c_library_reads_what_we_print_and_the_reverse)
 {
-	char ours[IP_TEXT_MAX], theirs[INET6_ADDRSTRLEN];
+	char ours[IP_TEXT_MAX], theirs[IP_TEXT_MAX];
 	struct ip a, back;
 	struct rng rng;
 
@@ -153,8 +181,11 @@ TEST(the_c_library_reads_what_we_print_and_the_reverse)
 			ip_parse(slice_of(inet_ntop(AF_INET6, &a, theirs, sizeof(theirs))), &back),
 			0);
 		CHECK(ip_equal(a, back));
-		if (!strchr(theirs, '.'))
-			CHECK_STR(ip_format(a, ours), theirs);
+		if (ip_family(a) == IP_V4)
+			continue;
+		CHECK_STR(ip_format(a, ours), recommended_form(a, theirs));
+		CHECK_INT(inet_pton(AF_INET6, ours, &back), 1);
+		CHECK(ip_equal(a, back));
 	}
 }
 
