@@ -345,6 +345,10 @@ static void note_volume_change(struct sim *sim, const struct volume *old, const 
 	if (!v)
 		return;
 	note_import(sim, line, old, v);
+	/* Restored managers cannot tell whether a later mark came from a move or from a loss. */
+	if (line->is_restored && before && !v->loss && volume_home(v) &&
+	    volume_home(v)->generation > old->generation)
+		line->excuse.is_told = 0;
 	if (old && old->era != v->era && volume_home(v) &&
 	    has_newest(machine_of_node(sim, volume_home(v)->node_id), line))
 		line->is_restored = 0;

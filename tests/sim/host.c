@@ -96,12 +96,7 @@ static void wake_host(struct host *host)
 		return;
 	host->waiting = NULL;
 	host->waiting_last = &host->waiting;
-	while (h) {
-		struct happening *next = h->next;
-
-		sim_again(host->sim, h);
-		h = next;
-	}
+	sim_again(host->sim, h);
 }
 
 void host_idle(struct host *host)

@@ -122,12 +122,39 @@ struct happening *sim_at_host(struct host *host, int any, uint64_t delay_us,
 	return h;
 }
 
-void sim_again(struct sim *sim, struct happening *h)
+static void run_again(struct sim *sim, struct happening *h)
 {
 	h->kept = 0;
 	h->at_us = sim->now_us;
 	h->sequence = ++sim->sequence;
 	heap_push(sim, h);
+}
+
+/* A manager's message of this very moment must not overtake those that have waited. */
+void sim_again(struct sim *sim, struct happening *first)
+{
+	struct happening *due = NULL, **last = &due, *next;
+	struct happening *peer = first;
+
+	while (peer && peer->ev.kind != EVENT_PEER_UP && peer->ev.kind != EVENT_PEER_MESSAGE)
+		peer = peer->next;
+	while (peer && sim->heap_count && sim->heap[0]->at_us == sim->now_us) {
+		*last = heap_pop(sim);
+		last = &(*last)->next;
+	}
+	*last = NULL;
+	for (struct happening *h = first; h; h = next) {
+		next = h->next;
+		run_again(sim, h);
+	}
+	for (struct happening *h = due; h; h = next) {
+		next = h->next;
+		if (h->host == peer->host && h->run == peer->run &&
+		    (h->ev.kind == EVENT_PEER_MESSAGE || h->ev.kind == EVENT_PEER_DOWN))
+			run_again(sim, h);
+		else
+			heap_push(sim, h);
+	}
 }
 
 int sim_fault(struct sim *sim, enum sim_option option, uint64_t of)

@@ -519,8 +519,8 @@ struct happening *sim_at(struct sim *sim, uint64_t delay_us,
 struct happening *sim_at_host(struct host *host, int any, uint64_t delay_us,
 			      void (*run)(struct sim *, struct happening *),
 			      const struct event *ev);
-/* Runs a queued event now. */
-void sim_again(struct sim *sim, struct happening *h);
+/* Runs a list of queued events now, in their order. first may be NULL. */
+void sim_again(struct sim *sim, struct happening *first);
 /* Returns 1 with the probability (value of the option) / of; always 0 after phase 1. */
 int sim_fault(struct sim *sim, enum sim_option option, uint64_t of);
 /* Returns 1 in a run whose swarm has only one node. */
