@@ -113,9 +113,12 @@ void errands_of_task(struct transfer_plan *p, const struct state *s, const struc
 		x.generation = v->generation > x.generation ? v->generation : x.generation;
 		if (!t->copy && expects_mark(s, v))
 			x.marked = strings_with(&p->arena, &x.marked, v->name);
-		if (t->copy && v->folder) {
+		if (t->copy && v->arrival && v->arrival->folder) {
+			x.slot = v->arrival->folder; /* the group may have got another since */
+			x.restores = v->arrival->generation;
+			x.is_copied = 1;
+		} else if (t->copy && v->folder && !x.restores) {
 			x.slot = v->folder;
-			x.restores = v->arrival ? v->arrival->generation : 0;
 			x.is_copied = v->copy && v->copy->copied_at;
 		}
 	}

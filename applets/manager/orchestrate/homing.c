@@ -312,6 +312,21 @@ static void note_ignored_data(struct pass *turn, struct volume *v)
 	}
 }
 
+/* A node of level 1 unpacks an arrival only for a task with a copy. v may have lost its copy since,
+ * with the label or in a new group. */
+static struct volume_copy *copy_for_first_level(struct pass *turn, const struct task *t,
+						const struct volume *v)
+{
+	struct volume_copy *copy = t->copy ? t->copy : bound_copy(turn->arena, turn->state, t);
+
+	if (!v->arrival || !v->arrival->folder)
+		return copy;
+	copy = copy ? copy : arena_new(turn->arena, sizeof(*copy));
+	copy->generation = v->generation;
+	copy->restores = v->arrival->generation;
+	return copy;
+}
+
 static struct homing assign_volumes(struct orchestrator *c, struct placing *all, struct task *t,
 				    const struct list *volumes, struct candidate *to)
 {
@@ -334,7 +349,7 @@ static struct homing assign_volumes(struct orchestrator *c, struct placing *all,
 		if (v->copy)
 			v->copy->is_final = 0;
 		if (node_level(n) < VOLUMES_LEVEL)
-			t->copy = bound_copy(turn->arena, turn->state, t);
+			t->copy = copy_for_first_level(turn, t, v);
 		else if (n->description.transfer_port && volume_name_is_valid(v->name) &&
 			 !LIST_AT(volumes, struct mounted, i)->is_of_pod)
 			t->awaits_check = 1;
