@@ -90,6 +90,29 @@ static struct ip lasting_source(struct ip to)
 	return is_passing_address(own) ? IP_ANY_V4 : own;
 }
 
+/* The same, but only from an interface that leads there. While that interface has no usable IPv6
+ * address, its routes stay, and the kernel takes the address of another one: a bridge or a VPN. */
+static struct ip routed_source(struct ip to)
+{
+	const union sock_address at = sock_address_of(to, CLUSTER_PORT);
+	const struct ip own = lasting_source(to);
+	struct link_address a;
+	bool leads_there;
+	int fd;
+
+	if (ip_family(own) == IP_V4)
+		return own;
+	if (!find_by_address(own, &a))
+		return IP_ANY_V4;
+	fd = sock_open(IP_V6, SOCK_DGRAM);
+	leads_there = fd >= 0 &&
+		setsockopt(fd, SOL_SOCKET, SO_BINDTODEVICE, a.label, sizeof(a.label)) == 0 &&
+		connect(fd, &at.any, sock_address_size(&at)) == 0;
+	if (fd >= 0)
+		close(fd);
+	return leads_there ? own : IP_ANY_V4;
+}
+
 static struct ip default_source(enum ip_family family)
 {
 	return lasting_source(family == IP_V4 ? ADDRESS_ANYWHERE : ADDRESS_ANYWHERE_V6);
@@ -138,9 +161,34 @@ int address_full(struct arena *a, const char *option, const char *given, const c
 	return 0;
 }
 
+/* Returns true if an IPv6 address without brackets can also be read as ADDRESS:PORT. */
+static bool has_bare_port(const char *given, struct ip *address, uint16_t *port)
+{
+	const char *colon = strrchr(given, ':');
+	struct ip whole;
+	uint64_t number;
+
+	if (!colon || *given == '[' || ip_parse(slice_of(given), &whole) < 0 ||
+	    slice_to_u64(slice_of(colon + 1), UINT16_MAX, &number) < 0 ||
+	    ip_parse((struct slice){ given, (size_t)(colon - given) }, address) < 0)
+		return false;
+	*port = (uint16_t)number;
+	return true;
+}
+
 static int check_reachable(const char *option, const char *given, struct ip address,
 			   struct errmsg *msg)
 {
+	char text[IP_TEXT_MAX];
+	struct ip meant;
+	uint16_t port;
+
+	/* An address that the host lacks would pass for that of a router. */
+	if (has_bare_port(given, &meant, &port) && !sock_is_local(address) &&
+	    sock_is_local(meant))
+		return errmsg_set(msg, ERR_INVALID, "%s %s: this host lacks that address; one with "
+				  "a port needs brackets: %s", option, given,
+				  ip_format_port(meant, port, text));
 	if (!ip_is_unicast(address))
 		return errmsg_set(msg, ERR_INVALID, "%s %s: other nodes cannot connect to it: give "
 				  "an address of this host", option, given);
@@ -157,12 +205,18 @@ int address_check_manager(struct arena *a, const char *given, struct errmsg *msg
 	struct slice host = { NULL, 0 };
 	const int err = ip_split(slice_of(given), &host, &(uint16_t){ CLUSTER_PORT });
 	const char *name = err == 0 && read_host(host, &address) < 0 ? arena_str(a, host) : NULL;
+	struct ip meant;
+	uint16_t port;
 
 	/* A mistyped address is no name. */
 	if (err < 0 || (name && (!name[strspn(name, "0123456789.")] || strpbrk(name, ":%/ "))))
 		return errmsg_set(msg, ERR_INVALID, "%s: must be a manager's IP address or host "
 				  "name, with an optional port: 192.0.2.1:2377, [2001:db8::1]:2377",
 				  given);
+	if (has_bare_port(given, &meant, &port) && port == CLUSTER_PORT)
+		return errmsg_set(msg, ERR_INVALID, "%s: an IPv6 address with a port needs "
+				  "brackets: %s, or [%s] if all of it is the address", given,
+				  with_port(a, meant, port), given);
 	if (ip_is_link_local(address))
 		return errmsg_set(msg, ERR_INVALID, "%s: a link-local address cannot join a swarm: "
 				  "give another address of that manager", given);
@@ -359,24 +413,58 @@ static int may_follow(const struct manager_config *node, struct ip own, int has_
 				   (uint32_t)(UINT64_MAX << (32 - found.bits % 33)), has_waited);
 }
 
+/* fc00::/7, RFC 4193 */
+static bool is_unique_local(struct ip address)
+{
+	return address.bytes[0] >> 1 == 0xfc >> 1;
+}
+
+bool address_should_move(const struct address_move *m)
+{
+	const bool is_manager_public =
+		ip_is_set(m->manager) && ip_family(m->manager) == IP_V6 &&
+		!is_unique_local(m->manager);
+
+	if (!ip_is_set(m->own) || ip_equal(m->own, m->old) || m->state == ADDRESS_TENTATIVE)
+		return false;
+	if (m->state == ADDRESS_USABLE)
+		return is_manager_public && is_unique_local(m->old) && !is_unique_local(m->own);
+	return m->has_waited || !is_unique_local(m->own) || is_unique_local(m->old) ||
+	       is_unique_local(m->manager);
+}
+
+static enum address_state state_of_address(struct ip address)
+{
+	struct link_address a;
+
+	/* When a provider changes the prefix, the old address is deprecated for hours. */
+	if (sock_is_local(address))
+		return is_passing_address(address) ? ADDRESS_LOST : ADDRESS_USABLE;
+	return find_by_address(address, &a) ? ADDRESS_TENTATIVE : ADDRESS_LOST;
+}
+
 int address_follow(struct arena *a, struct manager_config *node, int has_waited)
 {
 	const struct ip old = address_ip(node->advertise_addr);
 	const struct ip to = address_ip(node->contacts.count ? node->contacts.items[0] : "");
-	struct slice named = slice_of(node->advertise_named);
+	const struct slice named = slice_of(node->advertise_named);
+	enum address_state state;
 	struct ip own;
 
-	/* When a provider changes the prefix, the old address is deprecated for hours. */
-	if (node->advertise_fixed || !*node->advertise_addr ||
-	    (sock_is_local(old) && !is_passing_address(old)))
+	if (node->advertise_fixed || !*node->advertise_addr)
+		return 0;
+	state = state_of_address(old);
+	if (state == ADDRESS_USABLE && (named.len || !is_unique_local(old)))
 		return 0;
 	if (named.len)
 		own = address_of_interface(named, ip_family(old));	/* an address is no name */
 	else if (ip_is_set(to) && ip_family(to) == ip_family(old))
-		own = lasting_source(to);
+		own = routed_source(to);
 	else
-		own = default_source(ip_family(old));
-	if (!ip_is_set(own) || ip_equal(own, old) || !may_follow(node, own, has_waited))
+		own = routed_source(ip_family(old) == IP_V4 ? ADDRESS_ANYWHERE :
+							      ADDRESS_ANYWHERE_V6);
+	if (!address_should_move(&(struct address_move){ old, own, to, state, has_waited }) ||
+	    !may_follow(node, own, has_waited))
 		return 0;
 	node->advertise_addr = with_port(a, own, address_port(node->advertise_addr));
 	if (ip_equal(address_ip(node->listen_addr), old))

@@ -32,12 +32,30 @@ int address_advertise(struct arena *a, const char *given, const char *fallback,
 /* These split "ADDRESS:PORT", which address_full made. An empty text gives 0.0.0.0 and 0. */
 struct ip address_ip(const char *text);
 uint16_t address_port(const char *text);
+
+enum address_state {
+	ADDRESS_USABLE,
+	ADDRESS_TENTATIVE,	/* the kernel still checks that no other host has it */
+	ADDRESS_LOST,		/* removed or deprecated */
+};
+
+struct address_move {
+	struct ip old, own;	/* the node's address; the host's present source, if it has one */
+	struct ip manager;	/* the first other manager; may be not set */
+	enum address_state state;	/* of `old` */
+	bool has_waited;	/* the daemon has run for ADDRESS_WAIT_MS */
+};
+
+/* Returns true if `own` should replace `old`. A public IPv6 address may come later than a unique
+ * local one, which reaches only the LAN. So a node that starts waits for its public address, unless
+ * its manager has a local one, and it returns to a public address for a public manager. Pure. */
+bool address_should_move(const struct address_move *m);
 /*
- * Follows a change of the host's addresses. If advertise_addr belonged to this host and no longer
- * does, replaces it: a named address never, that of a named interface by the interface's new one,
- * any other by the address that this host now uses for packets to the first other manager. The same
- * in listen_addr if both were equal. Returns 1 after a change; 0: nothing to change, or no such
- * address. Strings are in a. While advertise_named is NULL, address_may_replace has to agree.
+ * Follows a change of the host's addresses. If advertise_addr belonged to this host, replaces it as
+ * address_should_move says: a named address never, that of a named interface by the interface's new
+ * one, any other by the address that this host now uses for packets to the first other manager. The
+ * same in listen_addr if both were equal. Returns 1 after a change; 0: nothing to change, or no
+ * such address. Strings are in a. While advertise_named is NULL, address_may_replace has to agree.
  */
 int address_follow(struct arena *a, struct manager_config *node, int has_waited);
 /*

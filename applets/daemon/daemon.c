@@ -561,7 +561,7 @@ static void on_addresses_timer(struct loop_timer *t)
 
 	if (follow_address(d))
 		daemon_restart(d);
-	else if (!d->config->node.advertise_named)	/* its wait may end without news */
+	else	/* a wait may end, or a route may come, without news */
 		loop_timer_set(&d->loop, t, loop_now_ms(&d->loop) + ADDRESS_WAIT_MS / 10);
 }
 
