@@ -88,16 +88,26 @@ static int exchange_query(int fd, const struct dns_query *q, uint8_t answer[DNS_
 /* Builds the question: for an address such as "10.0.1.3" its name, for "_http._tcp.web" a port. */
 static int make_query(const char *name, struct dns_query *q)
 {
-	char text[64];
-	uint32_t a;
+	char text[80];
+	struct ip address;
+	size_t len = 0;
 
 	*q = (struct dns_query){ .type = name[0] == '_' ? DNS_SRV : DNS_A };
 	entropy_fill(&q->id, sizeof(q->id));
-	if (ipv4_parse(slice_of(name), &a) < 0)
+	if (ip_parse(slice_of(name), &address) < 0)
 		return dns_name_from(slice_of(name), &q->name);
 	q->type = DNS_PTR;
-	snprintf(text, sizeof(text), "%u.%u.%u.%u.in-addr.arpa", a & 255, a >> 8 & 255,
-		 a >> 16 & 255, a >> 24);
+	for (int i = sizeof(address.bytes) - 1; i >= 0; i--) {
+		const unsigned byte = address.bytes[i];
+
+		if (ip_family(address) == IP_V6)
+			len += (size_t)snprintf(text + len, sizeof(text) - len, "%x.%x.", byte & 15,
+						byte >> 4);
+		else if (i >= IPV4_AT)
+			len += (size_t)snprintf(text + len, sizeof(text) - len, "%u.", byte);
+	}
+	snprintf(text + len, sizeof(text) - len, "%s.arpa",
+		 ip_family(address) == IP_V6 ? "ip6" : "in-addr");
 	return dns_name_from(slice_of(text), &q->name);
 }
 

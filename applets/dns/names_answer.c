@@ -2,6 +2,7 @@
 #include "applets/dns/names_private.h"
 #include <netinet/in.h>
 #include <string.h>
+#include "http/url.h"
 
 /* ---- the asking task --------------------------------------------------------------- */
 
@@ -297,6 +298,51 @@ static int parse_reverse(const struct dns_name *name, uint32_t *address)
 	return 1;
 }
 
+/* Parses the 32 digits before ip6.arpa (RFC 3596, 2.5). Returns 1 and the address. */
+static int parse_reverse_ipv6(const struct dns_name *name, struct ip *address)
+{
+	static const uint8_t end[] = "\3ip6\4arpa";
+	const size_t digits = 2 * sizeof(address->bytes);
+	struct ip sum = IP_ANY_V6;
+
+	if (name->len != 2 * digits + sizeof(end) ||
+	    memcmp(name->bytes + 2 * digits, end, sizeof(end)) != 0)
+		return 0;
+	for (size_t i = 0; i < digits; i++) {
+		const int digit = http_hex_value((char)name->bytes[2 * i + 1]);
+
+		if (name->bytes[2 * i] != 1 || digit < 0)
+			return 0;
+		sum.bytes[(digits - 1 - i) / 2] |= (uint8_t)(digit << i % 2 * 4);
+	}
+	*address = sum;
+	return 1;
+}
+
+/* Returns 1 if the name asks for an address in the swarm's networks, and sets the IPv4 address that
+ * belongs to it: 0 for an IPv6 address that no task can have. */
+static int is_own_reverse(const struct names *n, const struct dns_name *name, uint32_t *address)
+{
+	struct ip ipv6;
+	const int is_ipv4 = parse_reverse(name, address);
+
+	if (!is_ipv4 && !parse_reverse_ipv6(name, &ipv6))
+		return 0;
+	for (uint32_t i = 0; i < n->network_count; i++) {
+		const struct names_network *in = &n->networks[i];
+
+		if (is_ipv4 && is_inside(in, *address))
+			return 1;
+		if (is_ipv4 || !in->uses || !in->ipv6.bits || !ip_in_subnet(ipv6, &in->ipv6))
+			continue;
+		*address = ip_v4(ip_unpack((struct slice){ (char *)ipv6.bytes + IPV4_AT, 4 }));
+		if (!is_inside(in, *address) || !ip_equal(ipv6, ip_in_network(&in->ipv6, *address)))
+			*address = 0;
+		return 1;
+	}
+	return 0;
+}
+
 /* Answers for every address in the swarm's networks, even if the asker may not know its name. */
 static enum names_result answer_reverse(struct names *n, const struct names_asker *asker,
 					const struct dns_query *q, uint32_t address,
@@ -305,11 +351,8 @@ static enum names_result answer_reverse(struct names *n, const struct names_aske
 	const struct names_host *h = NULL;
 	uint8_t full[DNS_NAME_MAX];
 	struct view v;
-	int ours = 0;
 
-	for (uint32_t i = 0; i < n->network_count && !ours; i++)
-		ours = is_inside(&n->networks[i], address);
-	if (!ours || !view_first(&v, n, asker))
+	if (!view_first(&v, n, asker))
 		return NAMES_OUTSIDE;
 	do {
 		h = find_host(n, address, v.network);
@@ -382,7 +425,7 @@ enum names_result names_answer(struct names *n, const struct names_asker *asker,
 	    !is_inside(&n->networks[asker->network], asker->address))
 		return NAMES_STRANGER;
 	e = find_nearest(n, asker, &wanted);
-	if (!e && parse_reverse(&q->name, &address))
+	if (!e && is_own_reverse(n, &q->name, &address))
 		return answer_reverse(n, asker, q, address, w);
 	if (!e && !stays_inside(n, asker, &wanted, q->type))
 		return NAMES_OUTSIDE;

@@ -165,6 +165,43 @@ TEST(ports_and_addresses_have_names)
 	names_done(&n);
 }
 
+/* Returns the answer about an address in 2001:db8:1::/64; end: its last 16 digits, reversed. */
+static const char *ask_about_ipv6(struct names *n, uint32_t network, uint32_t from, const char *end)
+{
+	char name[80];
+
+	snprintf(name, sizeof(name), "%s.0.0.0.0.1.0.0.0.8.B.D.0.1.0.0.2.ip6.arpa", end);
+	return ask_names(n, network, from, name, DNS_PTR);
+}
+
+TEST(ipv6_addresses_have_names)
+{
+	static const char task[] = "4.0.1.0.0.0.a.0.0.0.0.0.0.0.0.0";
+	struct names n;
+	struct netmap map;
+	struct arena a;
+
+	arena_init(&a);
+	CHECK_INT(netmap_parse(&a, slice_of(text), &map, NULL), 0);
+	names_init(&n);
+	names_update(&n, &map);
+	CHECK_STR(ask_about_ipv6(&n, FRONT, RR1, task), "outside");
+	names_done(&n);
+	CHECK_INT(ipv6_parse_subnet(SLICE("2001:db8:1::/64"), &map.networks[0].ipv6), 0);
+	names_init(&n);
+	names_update(&n, &map);
+	arena_done(&a);
+	CHECK_STR(ask_about_ipv6(&n, FRONT, RR1, task), "s_web.2.t2.front");
+	CHECK_STR(ask_about_ipv6(&n, FRONT, RR1, "2.0.1.0.0.0.a.0.0.0.0.0.0.0.0.0"), "s_web.front");
+	CHECK_STR(ask_about_ipv6(&n, BACK, DB, task), "no name");
+	CHECK_STR(ask_about_ipv6(&n, FRONT, RR1, "4.0.1.0.0.0.a.0.1.0.0.0.0.0.0.0"), "no name");
+	/* The end is an address of the other network. */
+	CHECK_STR(ask_about_ipv6(&n, FRONT, WEB1, "2.0.2.0.0.0.a.0.0.0.0.0.0.0.0.0"), "no name");
+	CHECK_STR(ask_about_ipv6(&n, FRONT, RR1, "g.0.1.0.0.0.a.0.0.0.0.0.0.0.0.0"), "outside");
+	CHECK_STR(ask_about_ipv6(&n, FRONT, RR1, "401.0.0.0.a.0.0.0.0.0.0.0.0.0.0"), "outside");
+	names_done(&n);
+}
+
 TEST(internal_networks_ask_nothing_outside)
 {
 	struct names n;
