@@ -64,9 +64,9 @@ static int list_network_rows(struct cli *cli)
 /* ---- create, rm, inspect ------------------------------------------------------------ */
 
 struct create_options {
-	const char *driver, *gateway, *ip_range, *ipam_driver, *scope, *config_from;
+	const char *driver, *ipam_driver, *scope, *config_from;
 	int attachable, ingress, internal, ipv4, ipv6, config_only;
-	struct strings label, opt, subnet, ipam_opt, aux_address;
+	struct strings label, opt, subnet, gateway, ip_range, ipam_opt, aux_address;
 };
 
 static void put_if_given(struct json_writer *w, const char *key, const char *value)
@@ -75,7 +75,50 @@ static void put_if_given(struct json_writer *w, const char *key, const char *val
 		json_put_str(w, key, value);
 }
 
-static void write_create_request(struct buf *out, const char *name, const struct create_options *o)
+/* Returns the index of the first subnet in the family of the value, which may be NAME=ADDRESS.
+ * Without such a subnet it is 0, and the manager names the mismatch. */
+static uint32_t subnet_of_value(const struct create_options *o, const char *value)
+{
+	const char *sign = strchr(value, '=');
+	const int is_ipv6 = strchr(sign ? sign : value, ':') != NULL;
+
+	for (uint32_t i = 0; i < o->subnet.count; i++) {
+		if (is_ipv6 == (strchr(o->subnet.items[i], ':') != NULL))
+			return i;
+	}
+	return 0;
+}
+
+static struct strings values_of_subnet(struct arena *a, const struct create_options *o,
+				       const struct strings *values, uint32_t subnet)
+{
+	struct strings own = { 0 };
+
+	for (uint32_t i = 0; i < values->count; i++) {
+		if (subnet_of_value(o, values->items[i]) == subnet)
+			own = strings_with(a, &own, values->items[i]);
+	}
+	return own;
+}
+
+static void write_subnet_config(struct json_writer *w, struct arena *a,
+				const struct create_options *o, uint32_t subnet)
+{
+	const struct strings range = values_of_subnet(a, o, &o->ip_range, subnet);
+	const struct strings gateway = values_of_subnet(a, o, &o->gateway, subnet);
+	const struct strings reserved = values_of_subnet(a, o, &o->aux_address, subnet);
+
+	json_open_object(w);
+	json_put_str(w, "Subnet", o->subnet.items[subnet]);
+	put_if_given(w, "IPRange", range.count ? range.items[range.count - 1] : NULL);
+	put_if_given(w, "Gateway", gateway.count ? gateway.items[gateway.count - 1] : NULL);
+	if (reserved.count)
+		words_put_pairs(w, "AuxiliaryAddresses", &reserved);
+	json_close_object(w);
+}
+
+static void write_create_request(struct buf *out, struct arena *a, const char *name,
+				 const struct create_options *o)
 {
 	struct json_writer w;
 
@@ -105,15 +148,8 @@ static void write_create_request(struct buf *out, const char *name, const struct
 		words_put_pairs(&w, "Options", &o->ipam_opt);
 	json_write_key(&w, "Config");
 	json_open_array(&w);
-	for (uint32_t i = 0; i < o->subnet.count; i++) {
-		json_open_object(&w);
-		json_put_str(&w, "Subnet", o->subnet.items[i]);
-		put_if_given(&w, "IPRange", i ? NULL : o->ip_range);
-		put_if_given(&w, "Gateway", i ? NULL : o->gateway);
-		if (i == 0 && o->aux_address.count)
-			words_put_pairs(&w, "AuxiliaryAddresses", &o->aux_address);
-		json_close_object(&w);
-	}
+	for (uint32_t i = 0; i < o->subnet.count; i++)
+		write_subnet_config(&w, a, o, i);
 	json_close_array(&w);
 	json_close_object(&w);
 	words_put_pairs(&w, "Options", &o->opt);
@@ -131,10 +167,10 @@ static int create_network(struct cli *cli)
 	struct buf body;
 	int err;
 
-	if (!o->subnet.count && (o->gateway || o->ip_range || o->aux_address.count))
+	if (!o->subnet.count && (o->gateway.count || o->ip_range.count || o->aux_address.count))
 		return cli_usage(cli, "--aux-address, --gateway and --ip-range need --subnet");
 	buf_init(&body, CLI_TEXT_MAX);
-	write_create_request(&body, cli->args[0], o);
+	write_create_request(&body, cli->arena, cli->args[0], o);
 	r.body = buf_slice(&body);
 	err = cli_call(cli, &r, cli->arena, &answer, &msg);
 	buf_done(&body);
@@ -193,11 +229,11 @@ static const struct option create_options[] = {
 	ROW(0, "config-from", OPTION_STRING, config_from, NULL, "Use this network's settings"),
 	ROW(0, "config-only", OPTION_FLAG, config_only, NULL, "Only keep settings for others"),
 	ROW('d', "driver", OPTION_STRING, driver, "overlay", "Driver of the network"),
-	ROW(0, "gateway", OPTION_STRING, gateway, NULL, "Gateway of the subnet"),
+	ROW(0, "gateway", OPTION_LIST, gateway, NULL, "Gateway of the subnet in its family"),
 	ROW(0, "ingress", OPTION_FLAG, ingress, NULL,
 	    "Use the network for published ports, after the ingress network was removed"),
 	ROW(0, "internal", OPTION_FLAG, internal, NULL, "Block access to the outside"),
-	ROW(0, "ip-range", OPTION_STRING, ip_range, NULL,
+	ROW(0, "ip-range", OPTION_LIST, ip_range, NULL,
 	    "Part of the subnet for container addresses"),
 	ROW(0, "ipam-driver", OPTION_STRING, ipam_driver, NULL, "Driver that assigns addresses"),
 	ROW(0, "ipam-opt", OPTION_LIST, ipam_opt, NULL, "An option of that driver (key=value)"),

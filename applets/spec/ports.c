@@ -51,6 +51,8 @@ int ports_parse_address(struct arena *a, struct slice text, const char **out, st
 		return port_error(msg, text, "is not an IP address");
 	if (ip_is_set(address) && !ip_is_unicast(address))
 		return port_error(msg, text, "cannot be an address of a host");
+	if (ip_is_link_local(address))
+		return port_error(msg, text, "is link-local: give another address of the host");
 	*out = ip_is_set(address) ? ip_format(address, arena_new(a, IP_TEXT_MAX)) : NULL;
 	return 0;
 }

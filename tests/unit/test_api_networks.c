@@ -105,7 +105,8 @@ TEST(network_refused)
 		  "the option --ipv6" },
 		{ "{\"Name\":\"a\",\"EnableIPv6\":true,\"IPAM\":{\"Config\":[{\"Subnet\":"
 		  "\"fd00:1::1/64\"}]}}", 400, "rpc error: code = InvalidArgument desc = invalid "
-		  "subnet fd00:1::1/64: an IPv6 prefix such as fd00:1::/64 is expected" },
+		  "subnet fd00:1::1/64: an IPv6 prefix such as fd00:1::/64 is expected, of length "
+		  "96 at most" },
 		{ "{\"Name\":\"a\",\"IPAM\":{\"Driver\":\"x\"}}", 501, "rpc error: code = "
 		  "Unimplemented desc = IPAM drivers other than default are not supported" },
 	};
@@ -301,5 +302,23 @@ TEST(a_new_subnet_avoids_the_nodes_routes_unless_they_cover_the_pool)
 	api_fake_put(&fake, OBJECT_NODE, "{\"ID\":\"n3\",\"Description\":{\"SwarmboxRoutes\":"
 		     "[\"10.0.0.0/8\"]}}");
 	CHECK_INT(api_fake_call(&fake, "POST", "/networks/create", OVERLAY("b")), 201);
+	api_fake_done(&fake);
+}
+
+TEST(a_network_has_no_reserved_ipv6_addresses)
+{
+	static const char *const subnets[] = { "fe80::/64", "febf:1::/64", "ff02::/64", "::/64",
+					       "::/3", "f000::/4", "fd00:1::/64", "2001:db8::/96" };
+
+	api_fake_init(&fake);
+	for (unsigned i = 0; i < sizeof(subnets) / sizeof(*subnets); i++) {
+		const char *body = arena_printf(&fake.arena, "{\"Name\":\"n%u\",\"Driver\":"
+			"\"overlay\",\"EnableIPv6\":true,\"IPAM\":{\"Config\":[{\"Subnet\":"
+			"\"%s\"}]}}", i, subnets[i]);
+
+		CHECK_INT(api_fake_call(&fake, "POST", "/networks/create", body),
+			  i < 6 ? 400 : 201);
+		CHECK_INT(strstr(fake.body, "reserved addresses") != NULL, i < 6);
+	}
 	api_fake_done(&fake);
 }

@@ -240,6 +240,19 @@ TEST(networks_are_made_and_listed)
 	cli_fake_done(&f);
 }
 
+TEST(each_subnet_gets_the_options_of_its_family)
+{
+	struct cli_fake f;
+
+	run_words(&f, network_commands, "create --ipv6 --subnet fd00::/64 --subnet 10.5.0.0/24 "
+		"--gateway 10.5.0.9 --gateway fd00::9 --ip-range 10.5.0.0/25 "
+		"--aux-address a:b=10.5.0.7 n", networks);
+	CHECK(strstr(buf_str(&f.log), quotes(&f.arena, "[{'Subnet':'fd00::/64','Gateway':"
+		"'fd00::9'},{'Subnet':'10.5.0.0/24','IPRange':'10.5.0.0/25','Gateway':'10.5.0.9',"
+		"'AuxiliaryAddresses':{'a:b':'10.5.0.7'}}]")));
+	cli_fake_done(&f);
+}
+
 static const struct fake_answer checked_nodes[] = {
 	{ "GET /nodes", 200,
 	  "[{'ID':'n1','Description':{'Hostname':'h1'},'Status':{'State':'ready'}},"

@@ -189,6 +189,8 @@ TEST(a_bad_value_is_one_line_and_changes_nothing)
 		{ "-p 1.2.3:80:80 x", "--publish: \"1.2.3\" is not an IP address" },
 		{ "-p target=80,host_ip=224.0.0.1 x",
 		  "--publish: \"224.0.0.1\" cannot be an address of a host" },
+		{ "-p [fe80::1]:80:80 x",
+		  "--publish: \"[fe80::1]\" is link-local: give another address of the host" },
 		{ "-p 80/xyz x", "--publish: \"xyz\" is not a protocol: tcp, udp or sctp" },
 		{ "-p 1-3:80-81 x", "--publish: \"1-3:80-81\": the two ranges differ in length" },
 		{ "-p target=80,colour=red x",

@@ -238,6 +238,19 @@ static const char *ipv6_text(struct arena *a, const struct ip_subnet *subnet, ui
 	return ip_format(ip_in_network(subnet, ipv4), arena_new(a, IP_TEXT_MAX));
 }
 
+/* RFC 4291, 2.4; the first prefix has the loopback and the mapped IPv4 addresses. */
+static bool is_reserved_ipv6(const struct ip_subnet *subnet)
+{
+	static const struct ip_subnet reserved[] = {
+		{ { { 0 } }, 64 }, { { { 0xfe, 0x80 } }, 10 }, { { { 0xff } }, 8 },
+	};
+	bool is_reserved = false;
+
+	for (size_t i = 0; i < sizeof(reserved) / sizeof(*reserved); i++)
+		is_reserved |= ip_overlap(subnet, &reserved[i]);
+	return is_reserved;
+}
+
 /* Adds the given IPv6 subnet. NULL: derives it from the IPv4 subnet, so that no other network has
  * it. */
 static int allocate_ipv6(const struct state *s, struct arena *a, const char *given,
@@ -249,7 +262,11 @@ static int allocate_ipv6(const struct state *s, struct arena *a, const char *giv
 						   ipv4[0] & 0xffff);
 	if (ipv6_parse_subnet(slice_of(out->subnet), &subnet) < 0)
 		return errmsg_set(msg, ERR_INVALID, "invalid subnet %s: an IPv6 prefix such as "
-				  "fd00:1::/64 is expected", given);
+				  "fd00:1::/64 is expected, of length 96 at most", given);
+	if (is_reserved_ipv6(&subnet))
+		return errmsg_set(msg, ERR_INVALID, "invalid subnet %s: it has link-local, "
+				  "multicast or other reserved addresses; use a prefix such as "
+				  "fd00:1::/64", given);
 	for (struct map_entry *e = state_first(s, OBJECT_NETWORK); e; e = map_next(e)) {
 		const struct network *n = state_entry(e);
 
