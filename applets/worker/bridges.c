@@ -65,13 +65,44 @@ static int is_being_replaced(const struct task_bridge *n)
 	return n->is_early && n->spec && !n->removed;
 }
 
+static int task_attaches(const struct task *t, const struct task_bridge *n)
+{
+	const struct list *nets = &t->networks_attachments;
+
+	for (uint32_t i = 0; i < nets->count; i++) {
+		if (strcmp(LIST_AT(nets, struct network_attachment, i)->network.id, n->id) == 0)
+			return 1;
+	}
+	return 0;
+}
+
+/* Returns 1 if the network should be removed and created again now, with another MTU. Nodes whose
+ * MTUs differ lose full packets, and the engine cannot change that of a network. */
+static int is_due_for_mtu(const struct worker *w, const struct task_bridge *n)
+{
+	if (n->presence != NET_PRESENT || !n->spec || n->is_early || !w->settled ||
+	    n->retry_ms > w->now_ms ||
+	    !data_plane_is_mtu_outdated(&w->plane, n->id, network_mtu(&n->spec->spec),
+					network_is_encrypted(n->spec), n->spec->spec.enable_ipv6))
+		return 0;
+	for (struct map_entry *e = map_first(&w->tasks); e; e = map_next(e)) {
+		const struct worker_task *t = e->value;
+		const int is_outside = (t->phase >= PHASE_IMAGE && t->phase <= PHASE_NETWORK) ||
+				       t->phase == PHASE_DEAD || t->phase == PHASE_REMOVE;
+
+		if ((t->running || !is_outside) && t->spec && task_attaches(t->spec, n))
+			return 0;
+	}
+	return 1;
+}
+
 int bridge_need(struct worker *w, struct slice id)
 {
 	struct task_bridge *n = bridge_get(w, id);
 
 	if (!n || (!n->spec && n->presence != NET_PRESENT))
 		return ERR_NOT_FOUND;
-	if (n->presence == NET_PRESENT && !is_being_replaced(n))
+	if (n->presence == NET_PRESENT && !is_being_replaced(n) && !is_due_for_mtu(w, n))
 		return 1;
 	n->wanted = 1;
 	w->net_check = 1;
@@ -126,17 +157,6 @@ void bridge_event(struct worker *w, const struct docker_event *event)
 		n->presence = NET_UNKNOWN;
 		w->net_check = 1;
 	}
-}
-
-static int task_attaches(const struct task *t, const struct task_bridge *n)
-{
-	const struct list *nets = &t->networks_attachments;
-
-	for (uint32_t i = 0; i < nets->count; i++) {
-		if (strcmp(LIST_AT(nets, struct network_attachment, i)->network.id, n->id) == 0)
-			return 1;
-	}
-	return 0;
 }
 
 /* Returns 1 if a running container uses the network: then the engine would refuse its removal. */
@@ -197,6 +217,7 @@ static void bridge_arrived(struct worker *w, struct task_bridge *n, const char *
 static void bridge_gone(struct worker *w, struct task_bridge *n)
 {
 	shown_networks_gone(w, n);
+	data_plane_note_mtu(&w->plane, n->id, 0);
 	map_remove(&w->networks, slice_of(n->id));
 	bridge_free(n);
 }
@@ -241,14 +262,20 @@ static int create_bridge(struct worker *w, struct task_bridge *n)
 {
 	const struct network_spec *spec = &n->spec->spec;
 	const struct ipam_config *config = spec->ipam.config.items;
-	const char *subnet = spec->ipam.config.count ? config->subnet : NULL;
-	const char *interface = data_plane_conflict(&w->plane, slice_of(subnet));
+	const int is_direct = interface_is_direct_driver(spec->driver);
+	const char *subnet = NULL, *interface = NULL;
 	uint32_t mtu = data_plane_mtu(&w->plane, network_mtu(spec), network_is_encrypted(n->spec),
 				      spec->enable_ipv6);
 
-	if (!interface || n->replaces_early || interface_is_direct_driver(spec->driver))
+	for (uint32_t i = 0; i < spec->ipam.config.count && !interface; i++) {
+		subnet = config[i].subnet;
+		interface = data_plane_conflict(&w->plane, slice_of(subnet));
+	}
+	if (!interface || n->replaces_early || is_direct) {
+		data_plane_note_mtu(&w->plane, n->id, is_direct ? 0 : mtu);
 		return ask_for_bridge(w, n, NET_CREATE, bridge_create_request(
 			&w->fx->arena, n->spec, w->config.node_id, mtu, podman_version(w)));
+	}
 	bridge_refused(w, n, arena_printf(&w->fx->arena, "the host's interface %s is in %s, too: "
 		"create the network with another --subnet", interface, subnet));
 	worker_retry_at(w, w->now_ms);	/* the failed tasks have to run */
@@ -277,7 +304,7 @@ static int next_bridge_call(struct worker *w, struct task_bridge *n)
 		return ask_for_bridge(w, n, NET_INSPECT, bridge_inspect_request(a, n->name));
 	if (n->removed && is_bridge_in_use(w, n))
 		return 0;
-	if (n->removed) {
+	if (n->removed || is_due_for_mtu(w, n)) {
 		n->presence = NET_UNKNOWN;	/* a task that needs it now must wait until it is
 						 * removed */
 		return ask_for_bridge(w, n, NET_REMOVE, bridge_remove_request(a, n->name));
@@ -287,6 +314,8 @@ static int next_bridge_call(struct worker *w, struct task_bridge *n)
 		n->has_interface = 1;
 		kernel_add_ingress(w, n->id);
 	}
+	if (n->wanted && n->presence == NET_PRESENT)	/* its MTU no longer has to change */
+		bridge_arrived(w, n, NULL);
 	/* The MTU depends on our address, which is known before a task arrives. */
 	if (is_bridge_wanted(n) && (n->wanted || w->plane.own || !w->plane.known))
 		return create_bridge(w, n);
@@ -347,6 +376,7 @@ static void bridge_checked(struct worker *w, struct task_bridge *n,
 			       "belong to the swarm");
 		n->presence = NET_ABSENT;
 	} else {
+		data_plane_note_mtu(&w->plane, n->id, b.mtu);
 		bridge_arrived(w, n, NULL);
 	}
 }
@@ -355,16 +385,22 @@ static void bridge_removed(struct worker *w, struct task_bridge *n,
 			   const struct event_engine_reply *ev)
 {
 	int is_gone = ev->status == 200 || ev->status == 204 || ev->status == 404;
+	const unsigned tries = n->tries;
 
 	n->presence = is_gone ? NET_ABSENT : NET_PRESENT;
-	if (is_gone)
+	if (is_gone) {
 		kernel_drop_bridge(w, n->id);
-	if (is_gone && n->removed)
-		bridge_gone(w, n);
-	else if (n->removed)
+		n->has_interface = 0;
+		if (n->removed)
+			bridge_gone(w, n);
+		return;
+	}
+	if (n->removed || is_due_for_mtu(w, n))
 		try_later(w, n);
-	else if (!is_gone)
-		bridge_arrived(w, n, NULL);	/* the manager has assigned it again */
+	if (!n->removed) {	/* the manager has assigned it again, or it keeps its MTU for now */
+		bridge_arrived(w, n, NULL);
+		n->tries = n->retry_ms > w->now_ms ? tries + 1 : 0;
+	}
 }
 
 /* Fails the tasks that wait for the network; its containers stay in it. */

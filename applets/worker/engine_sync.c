@@ -274,6 +274,7 @@ static void got_networks(struct worker *w, const struct event_engine_reply *ev)
 		if (!n)
 			continue;
 		n->presence = NET_PRESENT;
+		data_plane_note_mtu(&w->plane, n->id, b->mtu);
 		if (b->is_early && !w->versions.is_podman) {
 			n->is_early = 1;
 			n->early_step = NET_INSPECT;

@@ -147,9 +147,10 @@ struct docker_request bridge_list_request(struct arena *a)
 static void bridge_read(struct arena *a, const struct json *node, struct bridge *out)
 {
 	const struct json *labels = json_get(node, "Labels"), *options = json_get(node, "Options");
-	const struct json *members = json_get(node, "Containers");
+	const struct json *members = json_get(node, "Containers"), *mtu;
 	struct slice network = json_string(json_get(labels, LABEL_NETWORK_ID));
 	struct slice owner = json_string(json_get(labels, LABEL_NODE_ID));
+	uint64_t bytes;
 
 	*out = (struct bridge){
 		.name = arena_str(a, json_string(json_get(node, "Name"))),
@@ -157,6 +158,11 @@ static void bridge_read(struct arena *a, const struct json *node, struct bridge 
 		.node_id = owner.len ? arena_str(a, owner) : NULL,
 		.driver = json_text(a, node, "Driver"),
 	};
+	mtu = json_get(options, NETWORK_MTU_OPTION);
+	mtu = mtu ? mtu : json_get(options, "mtu");	/* Podman's own name */
+	if (!interface_is_direct_driver(out->driver) &&
+	    slice_to_u64(json_string(mtu), UINT16_MAX, &bytes) == 0)
+		out->mtu = (uint32_t)bytes;
 	out->is_early = options && !json_get(options, INTERFACE_OPTION) &&
 			!interface_is_direct_driver(out->driver);
 	if (!out->is_early)

@@ -226,7 +226,9 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 		"'iptables -vnL'" },
 	[PROBLEM_FULL_UNREACHED] = { "full_unreached", PROBLEM_WARNING,
 		"its small packets reach $1, but no full ones",
-		"Give both hosts' interfaces the MTU of the path, and create the networks again" },
+		"Give both hosts' interfaces the MTU of the path, and create the networks again. "
+		"After the first IPv6 node has joined or the last has left, it is enough to drain "
+		"each older node once" },
 	[PROBLEM_DNS_UNREACHED] = { "dns_unreached", PROBLEM_WARNING,
 		"dns on $1 does not answer tasks in the network $2",
 		"A firewall rule there drops their questions: allow port 53 from its interfaces "

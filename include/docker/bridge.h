@@ -34,6 +34,7 @@ struct bridge {
 	const char *name, *driver;
 	const char *network_id;	/* from our label; NULL: not labelled */
 	const char *node_id;
+	uint32_t mtu;		/* of a bridge's containers; 0: not stated */
 	int is_early;		/* its options name no interface, as the commit 44a9554 created it.
 				 * Podman does not show that option */
 	struct strings containers;	/* of an early one, from an inspect answer: their ids */

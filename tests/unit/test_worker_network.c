@@ -538,6 +538,89 @@ TEST(a_network_that_hides_a_route_of_the_host_is_a_problem)
 	arena_done(&a);
 }
 
+/* A node with these addresses, and a network with the prefix of the host's eth0. */
+#define IN_HOSTS_PREFIX(addresses) \
+	"{\"node\":\"N1\",\"nodes\":[{\"id\":\"N1\"," addresses "}],\"networks\":[{\"id\":" \
+	"\"NET1\",\"name\":\"shop\",\"subnet\":\"10.0.1.0/24\",\"gateway\":\"10.0.1.1\"," \
+	"\"ipv6\":\"2001:db8::/64\",\"services\":[]}]}"
+
+static void tell_address(struct plane *p, int index, const char *text)
+{
+	struct ip address;
+	struct buf news;
+
+	CHECK_INT(ip_parse(slice_of(text), &address), 0);
+	buf_init(&news, 256);
+	fib_restore_address(&news, index, address, 64);
+	data_plane_links(&p->d, buf_slice(&news));
+	buf_done(&news);
+}
+
+TEST(a_network_in_the_hosts_ipv6_prefix_is_named_or_refused)
+{
+	struct problems problems = { 0 };
+	struct plane p;
+	struct arena a;
+
+	arena_init(&a);
+	open_plane(&p);
+	take_records(&p, IN_HOSTS_PREFIX("\"address\":\"192.0.2.1\""), NULL);
+	tell_link(&p, 2, "eth0", 0, 0);
+	tell_link(&p, 5, "sb-NET1", 0, 0);
+	tell_link(&p, 6, "sv-NET1", 5, 0);
+	tell_address(&p, 5, "2001:db8::a00:101");
+	run_plane(&p);
+	(void)data_plane_routes(&p.d, &a, &problems);
+	CHECK_INT(problems.items.count, 0);
+	tell_address(&p, 2, "2001:db8::7");
+	CHECK(p.d.routes_due);
+	(void)data_plane_routes(&p.d, &a, &problems);
+	CHECK_STR(problems_find(&problems, PROBLEM_SUBNET, "NET1")->detail, "2001:db8::7/64");
+	CHECK(!data_plane_conflict(&p.d, SLICE("2001:db8::/64")));
+	take_records(&p, IN_HOSTS_PREFIX("\"address\":\"192.0.2.1\",\"ipv6\":\"2001:db8::7\""),
+		     NULL);
+	CHECK_STR(data_plane_conflict(&p.d, SLICE("2001:db8::/64")), "eth0");
+	CHECK(!data_plane_conflict(&p.d, SLICE("2001:db8:0:0:1::/80")));
+	problems_done(&problems);
+	close_plane(&p);
+	arena_done(&a);
+}
+
+/* Smaller devices would drop the containers' full packets without a word. */
+TEST(a_device_has_the_mtu_of_the_engines_network)
+{
+	struct netlink_message m;
+	struct slice rest;
+	struct plane p;
+	uint32_t mtu = 0;
+	struct link link;
+
+	open_plane(&p);
+	data_plane_note_mtu(&p.d, "NET1", 1470);
+	make_network(&p);
+	for (rest = buf_slice(&p.out.links); netlink_next(&rest, &m);) {
+		if (link_parse(&m, &link) == 0 && link.vxlan_id)
+			mtu = link.mtu;
+	}
+	CHECK_INT(mtu, 1470);
+	close_plane(&p);
+}
+
+TEST(our_devices_are_no_interfaces_of_the_node)
+{
+	struct plane p;
+	struct arena a;
+
+	arena_init(&a);
+	open_plane(&p);
+	make_network(&p);
+	tell_link(&p, 2, "eth0", 0, 0);
+	tell_link(&p, 7, "s6-NET1", 5, 0);
+	CHECK_INT(data_plane_interfaces(&p.d, &a).count, 1);
+	close_plane(&p);
+	arena_done(&a);
+}
+
 TEST(a_bridges_removed_route_is_restored)
 {
 	struct plane p;

@@ -39,6 +39,7 @@ void data_plane_init(struct data_plane *d)
 	map_init(&d->routes);
 	map_init(&d->orphans);
 	map_init(&d->rebuilt);
+	map_init(&d->engine_mtus);
 	buf_init(&d->repairs, REPAIRS_MAX);
 	arena_init(&d->nodes_arena);
 	wanted_init(&d->entries);
@@ -74,6 +75,7 @@ void data_plane_done(struct data_plane *d)
 	map_done(&d->networks);
 	map_done(&d->served);
 	map_done(&d->routes);
+	map_done(&d->engine_mtus);
 	repair_done(d);
 	arena_done(&d->nodes_arena);
 	buf_done(&d->silent);

@@ -48,6 +48,8 @@ struct data_plane {
 	uint32_t own;		/* this node's `address` there; 0 = not known yet */
 	struct netmap_node self;	/* its whole entry; id NULL: not listed */
 	int has_ipv6_peers;	/* it reaches some node by IPv6 */
+	int has_ipv6_nodes;	/* some node's main address is IPv6; all nodes then leave room for
+				 * that header, also while they lack an address in that family */
 	int paths_due;		/* read: the nodes' addresses or this host's have changed */
 	struct map served;	/* "tcp-8080" -> the families in which lb serves it, as bits */
 	struct wanted entries;	/* of bridges and VXLAN devices */
@@ -60,6 +62,7 @@ struct data_plane {
 	int routes_due;		/* read: they or the interfaces have changed */
 	int ports_due;		/* read: the ports that this node needs have changed */
 	struct map orphans;	/* index of a container's interface -> name of its former bridge */
+	struct map engine_mtus;	/* name of a bridge -> see data_plane_note_mtu */
 	struct map rebuilt;	/* names of the bridges of data_plane_rebuild -> NULL */
 	struct buf repairs;	/* messages for the next run */
 	int has_lost_bridge;	/* read, and reset: one of ours was removed */
@@ -95,8 +98,12 @@ void data_plane_records(const struct data_plane *d, struct buf *out);
 int data_plane_has_ports(const struct data_plane *d, const char *service_id);
 /* Returns 1 if a task of the service accepts new connections. */
 int data_plane_has_open_task(const struct data_plane *d, const char *service_id);
+/* Returns an address in the subnet that an interface other than our bridges has, or NULL. */
+const struct link_address *data_plane_address_in(const struct data_plane *d,
+						 const struct ip_subnet *subnet);
 /* Returns the name of an interface that has an address in the subnet and is no bridge of ours, or
- * NULL. A bridge with that subnet would cut the host off from that interface's network. */
+ * NULL. A bridge with that subnet would cut the host off from that interface's network. An
+ * IPv6 subnet counts only if the node uses IPv6; otherwise data_plane_routes names it. */
 const char *data_plane_conflict(const struct data_plane *d, struct slice subnet);
 /* Returns the swarm's UDP port for VXLAN. */
 uint16_t data_plane_port(const struct data_plane *d);
@@ -104,6 +111,15 @@ uint16_t data_plane_port(const struct data_plane *d);
  * interface, but at most ETHERNET_MTU, since jumbo frames seldom reach all other nodes. */
 uint32_t data_plane_mtu(const struct data_plane *d, uint32_t path_mtu, int is_encrypted,
 			int has_ipv6);
+/* Notes the MTU that the engine gives the network's containers; 0 forgets it. It is fixed when the
+ * engine creates the network, and our devices must not carry less. */
+void data_plane_note_mtu(struct data_plane *d, const char *network_id, uint32_t mtu);
+/* Returns that MTU, or 0. */
+uint32_t data_plane_engine_mtu(const struct data_plane *d, const char *bridge_name);
+/* Returns 1 if that MTU was chosen for the other family: the first IPv6 node has joined since, or
+ * the last has left. The other parameters are those of data_plane_mtu. */
+int data_plane_is_mtu_outdated(const struct data_plane *d, const char *network_id,
+			       uint32_t path_mtu, int is_encrypted, int has_ipv6);
 /* Sets whether the host's firewall may drop translated packets. Then our table only protects the
  * networks, and lb serves the ports. */
 void data_plane_blocked(struct data_plane *d, int is_blocked);

@@ -134,8 +134,10 @@ static void want_ports(const struct segment *s)
 
 static uint32_t segment_mtu(const struct segment *s)
 {
-	return data_plane_mtu(s->d, s->network->path_mtu, s->network->is_encrypted,
-			      s->network->ipv6.bits);
+	const uint32_t fixed = data_plane_engine_mtu(s->d, s->network->bridge_name);
+
+	return fixed ? fixed : data_plane_mtu(s->d, s->network->path_mtu, s->network->is_encrypted,
+					      s->network->ipv6.bits);
 }
 
 /*

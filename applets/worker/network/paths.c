@@ -24,7 +24,7 @@ void paths_note_address(struct data_plane *d, const struct link_address *a)
 		mem_free(map_remove(&d->addresses, key));
 	else
 		mem_free(map_set(&d->addresses, key, memcpy(mem_new(sizeof(*a)), a, sizeof(*a))));
-	d->paths_due = d->ports_due = 1;
+	d->paths_due = d->ports_due = d->routes_due = 1;
 	if (ip_equal(a->address, own_address_in(d, ip_family(a->address))))
 		networks_due(d);
 	if (a->gone)
@@ -65,21 +65,30 @@ static const struct link *main_link(const struct data_plane *d)
 	return link ? link : link_at(d, first);
 }
 
-const char *data_plane_conflict(const struct data_plane *d, struct slice subnet)
+const struct link_address *data_plane_address_in(const struct data_plane *d,
+						 const struct ip_subnet *subnet)
 {
-	struct ip_subnet wanted;
-
-	if (ip_parse_subnet(subnet, &wanted) != 0)
-		return NULL;
 	for (struct map_entry *e = map_first(&d->addresses); e; e = map_next(e)) {
 		const struct link_address *a = e->value;
 		const struct link *link = link_at(d, (uintptr_t)a->index);
 
-		if (ip_in_subnet(a->address, &wanted) && link &&
+		if (ip_in_subnet(a->address, subnet) && link &&
 		    !slice_has_prefix(slice_of(link->name), BRIDGE_INTERFACE_PREFIX))
-			return link->name;
+			return a;
 	}
 	return NULL;
+}
+
+const char *data_plane_conflict(const struct data_plane *d, struct slice subnet)
+{
+	const struct link_address *a;
+	struct ip_subnet wanted;
+
+	if (ip_parse_subnet(subnet, &wanted) != 0 ||
+	    (ip_family(wanted.first) == IP_V6 && !ip_is_set(d->self.ipv6)))
+		return NULL;
+	a = data_plane_address_in(d, &wanted);
+	return a ? link_at(d, (uintptr_t)a->index)->name : NULL;
 }
 
 /* ---- the tables ---- */
@@ -125,10 +134,11 @@ int paths_note_nodes(struct data_plane *d)
 
 	d->self = now;
 	d->own = now.address;
-	d->has_ipv6_peers = 0;
+	d->has_ipv6_peers = d->has_ipv6_nodes = 0;
 	for (uint32_t i = 0; i < d->nodes.node_count; i++) {
 		const struct netmap_node *node = &d->nodes.nodes[i];
 
+		d->has_ipv6_nodes |= ip_family(netmap_main_address(node)) == IP_V6;
 		d->has_ipv6_peers |=
 			is_elsewhere(d, node) && ip_family(netmap_path(&d->self, node)) == IP_V6;
 	}
@@ -146,25 +156,6 @@ int has_path_to(const struct data_plane *d, uint32_t node)
 			return ip_is_set(netmap_path(&d->self, &d->nodes.nodes[i]));
 	}
 	return 1;
-}
-
-uint32_t data_plane_mtu(const struct data_plane *d, uint32_t path_mtu, int is_encrypted,
-			int has_ipv6)
-{
-	const struct link *link = main_link(d);
-	const int is_over_ipv6 =
-		d->has_ipv6_peers || ip_family(netmap_main_address(&d->self)) == IP_V6;
-	uint32_t mtu = path_mtu ? path_mtu : link ? link->mtu : ETHERNET_MTU;
-
-	if (mtu < NETWORK_MTU_MIN || (mtu > ETHERNET_MTU && (!path_mtu || is_encrypted)))
-		mtu = ETHERNET_MTU;
-	/* The tunnel's usual MTU leaves room for either an IPv6 header or the padding. */
-	if (is_encrypted)
-		mtu -= ETHERNET_MTU - TUNNEL_MTU;
-	if (is_over_ipv6)
-		mtu -= is_encrypted ? mtu % TUNNEL_PADDING : IPV6_MORE_BYTES;
-	mtu -= VXLAN_BYTES;
-	return has_ipv6 && mtu < IPV6_MTU_MIN ? IPV6_MTU_MIN : mtu;
 }
 
 /* The node without IPv4 reports the pair: the other one may be of a version that cannot. */
@@ -201,4 +192,61 @@ struct ip data_plane_paths(struct data_plane *d, struct problems *problems)
 			return a->address;
 	}
 	return IP_ANY_V6;
+}
+
+/* ---- MTUs ---- */
+
+static uint32_t mtu_in_family(const struct data_plane *d, int is_over_ipv6, uint32_t path_mtu,
+			      int is_encrypted, int has_ipv6)
+{
+	const struct link *link = main_link(d);
+	uint32_t mtu = path_mtu ? path_mtu : link ? link->mtu : ETHERNET_MTU;
+
+	if (mtu < NETWORK_MTU_MIN || (mtu > ETHERNET_MTU && (!path_mtu || is_encrypted)))
+		mtu = ETHERNET_MTU;
+	/* The tunnel's usual MTU leaves room for either an IPv6 header or the padding. */
+	if (is_encrypted)
+		mtu -= ETHERNET_MTU - TUNNEL_MTU;
+	if (is_over_ipv6)
+		mtu -= is_encrypted ? mtu % TUNNEL_PADDING : IPV6_MORE_BYTES;
+	mtu -= VXLAN_BYTES;
+	return has_ipv6 && mtu < IPV6_MTU_MIN ? IPV6_MTU_MIN : mtu;
+}
+
+uint32_t data_plane_mtu(const struct data_plane *d, uint32_t path_mtu, int is_encrypted,
+			int has_ipv6)
+{
+	return mtu_in_family(d, d->has_ipv6_nodes, path_mtu, is_encrypted, has_ipv6);
+}
+
+void data_plane_note_mtu(struct data_plane *d, const char *network_id, uint32_t mtu)
+{
+	char name[BRIDGE_INTERFACE_MAX + 1];
+
+	bridge_interface(network_id, name);
+	if (mtu)
+		map_set(&d->engine_mtus, slice_of(name), (void *)(uintptr_t)mtu);
+	else
+		map_remove(&d->engine_mtus, slice_of(name));
+}
+
+uint32_t data_plane_engine_mtu(const struct data_plane *d, const char *bridge_name)
+{
+	return (uint32_t)(uintptr_t)map_get(&d->engine_mtus, slice_of(bridge_name));
+}
+
+int data_plane_is_mtu_outdated(const struct data_plane *d, const char *network_id,
+			       uint32_t path_mtu, int is_encrypted, int has_ipv6)
+{
+	const int is_over_ipv6 = d->has_ipv6_nodes;
+	char name[BRIDGE_INTERFACE_MAX + 1];
+	uint32_t mtu;
+
+	bridge_interface(network_id, name);
+	mtu = data_plane_engine_mtu(d, name);
+	/* Until the host has its address, the MTU of its interface is a guess: too weak to grow. */
+	if (!d->own || (!is_over_ipv6 && !link_with(d, netmap_main_address(&d->self))))
+		return 0;
+	return mtu != mtu_in_family(d, is_over_ipv6, path_mtu, is_encrypted, has_ipv6) &&
+	       mtu == mtu_in_family(d, !is_over_ipv6, path_mtu, is_encrypted, has_ipv6);
 }

@@ -105,12 +105,30 @@ static void name_hiding_networks(const struct data_plane *d, const struct fib_ro
 	}
 }
 
+/* In IPv6, the host's addresses stand for its routes. */
+static void name_hidden_prefixes(const struct data_plane *d, struct problems *problems)
+{
+	char text[IP_TEXT_MAX];
+
+	for (struct map_entry *e = map_first(&d->networks); e; e = map_next(e)) {
+		const struct plane_network *n = e->value;
+		const struct link_address *a =
+			n->bridge && n->ipv6.bits ? data_plane_address_in(d, &n->ipv6) : NULL;
+
+		if (a)
+			problems_set(
+				problems, PROBLEM_SUBNET, e->key.data,
+				ip_format_subnet(&(struct ip_subnet){ a->address, a->bits }, text));
+	}
+}
+
 struct strings data_plane_routes(struct data_plane *d, struct arena *a, struct problems *problems)
 {
 	struct strings told = { 0 };
 
 	d->routes_due = 0;
 	problems_clear(problems, PROBLEM_SUBNET, NULL);
+	name_hidden_prefixes(d, problems);
 	for (struct map_entry *e = map_first(&d->routes); e; e = map_next(e)) {
 		const struct fib_route route = route_of_entry(e);
 		const struct link *link = link_at(d, (uintptr_t)route.index);
@@ -133,8 +151,9 @@ struct strings data_plane_routes(struct data_plane *d, struct arena *a, struct p
 /* Containers' interfaces and the engines' bridges come and go. */
 static int may_be_parent(const struct link *link)
 {
-	static const char *const passing[] = { "veth", "dm-", "di-", VXLAN_PREFIX,
-					       BRIDGE_INTERFACE_PREFIX };
+	static const char *const passing[] = {
+		"veth", "dm-", "di-", VXLAN_PREFIX, VXLAN_IPV6_PREFIX, BRIDGE_INTERFACE_PREFIX
+	};
 	const struct slice name = slice_of(link->name);
 
 	for (size_t i = 0; i < sizeof(passing) / sizeof(*passing); i++) {
