@@ -14,12 +14,23 @@ task() { d "$1" ps -q --filter "label=com.docker.swarm.service.name=web" | head 
 in_task() { d "$1" exec "$(task "$1")" "${@:2}"; }
 address_in() { d "$1" inspect -f "{{(index .NetworkSettings.Networks \"$2\").$3}}" "$(task "$1")"; }
 mtus() { in_task "$1" sh -c 'cat /sys/class/net/eth*/mtu | sort | xargs'; }
-pings() { in_task "$1" ping -c 1 -W 1 -s 4000 "$(address_in "$2" "$3" IPAddress)"; }
+inside() { x "$1" nsenter -t "$(d "$1" inspect -f '{{.State.Pid}}' "$(task "$1")")" -n "${@:2}"; }
+pings() { inside "$1" busybox ping -c 1 -W 1 -s 4000 "$(address_in "$2" "$3" IPAddress)"; }
 well() { has '^All is well' sb 1 health; }
 shown() { sb 1 node inspect -f '{{.Status.State}} {{.ManagerStatus.Addr}}' h3; }
 reboot_host() {
 	"$LAB" crash "$1" && "$LAB" boot "$1" &&
 		x "$1" ip -6 route replace default via fe80::1 dev eth0
+}
+is_podman() { [[ ${LAB_ENGINE:-} == *podman* ]]; }
+drain_once() {
+	sb 1 node update --availability drain --wait "h$1" || return
+	# Podman keeps a network while an ended container belongs to it.
+	! is_podman || {
+		d "$1" container prune -f && eventually 15 has 1430 d "$1" network inspect six &&
+			eventually 15 has 1430 d "$1" network inspect 0-ingress
+	} || return
+	sb 1 node update --availability active "h$1"
 }
 
 # ---- the first IPv6 node ----
@@ -40,12 +51,15 @@ check "the older tasks go on" is "1370 1450 1450" mtus 1
 for device in $(x 1 sh -c 'cd /sys/class/net; ls -d sv-*'); do x 1 ip link del "$device"; done
 check "and exchange full packets through new devices" eventually 10 pings 1 2 six
 check "health says what to do" eventually 60 has "no full ones.*drain each older node" sb 1 health
-check "a drain" sb 1 node update --availability drain --wait h1
-check "and its end" sb 1 node update --availability active h1
-check "give that node the new MTUs" eventually 20 is "1358 1430 1430" mtus 1
-check "a reboot" reboot_host 2
-check "and a start" start 2
-check "do so, too" eventually 30 is "1358 1430 1430" mtus 2
+check "a drain" drain_once 1
+check "gives that node the new MTUs" eventually 20 is "1358 1430 1430" mtus 1
+if is_podman; then
+	check "another drain" drain_once 2
+else
+	check "a reboot" reboot_host 2
+	check "and a start" start 2
+fi
+check "the other node has them, too" eventually 30 is "1358 1430 1430" mtus 2
 for network in six secret; do
 	for i in 1 2; do
 		check "full packets pass between hosts $i and 3 in $network" eventually 15 \
@@ -55,7 +69,7 @@ done
 for i in 1 2 3; do in_task "$i" dd if=/dev/zero of=/www/big bs=1M count=1 2>/dev/null; done
 sizes() {
 	for _ in 1 2 3; do
-		x 0 curl -sg -m 5 --interface $CLIENT "http://[$three]:8080/big" | wc -c
+		x 0 curl -sg -m 5 --interface "$CLIENT" "http://[$three]:8080/big" | wc -c
 	done | sort -u
 }
 check "and through the new node's port" eventually 10 is 1048576 sizes
