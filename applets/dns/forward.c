@@ -8,13 +8,25 @@
 
 static int parse_server(struct slice text, struct forward_server *server)
 {
-	server->port = 53;
-	return ip_parse_port(text, &server->address, &server->port);
+	const struct slice address = slice_cut(&text, '%');
+
+	*server = (struct forward_server){ .port = 53 };
+	if (text.len >= sizeof(server->zone) ||
+	    ip_parse_port(address, &server->address, &server->port) < 0)
+		return ERR_INVALID;
+	/* Routers often name their link-local address, which is useless without its zone. */
+	if (!ip_is_link_local(server->address))
+		return 0;
+	if (!text.len)
+		return ERR_INVALID;
+	memcpy(server->zone, text.data, text.len);
+	return 0;
 }
 
 static int is_same_server(const struct forward_server *a, const struct forward_server *b)
 {
-	return ip_equal(a->address, b->address) && a->port == b->port;
+	return ip_equal(a->address, b->address) && a->port == b->port &&
+	       strcmp(a->zone, b->zone) == 0;
 }
 
 int forward_read_servers(struct forward *f, struct slice text)

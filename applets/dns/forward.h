@@ -32,6 +32,7 @@ enum {
 struct forward_server {
 	struct ip address;
 	uint16_t port;
+	char zone[16];		/* the name or number of its interface (RFC 4007, 11); or "" */
 };
 
 /* A waiting client. */

@@ -104,10 +104,33 @@ static void answer_waiters(struct dns_socket *s, struct slice message)
 	mem_free(s);
 }
 
+/* Returns a socket that connects, or ERR_*. The sandbox has no call that gives an interface's
+ * number. */
+static int connect_in_zone(const struct forward_server *server, int type)
+{
+	union sock_address to = sock_address_of(server->address, server->port);
+	int fd = sock_open(IP_V6, type);
+	uint64_t number = 0;
+
+	if (fd < 0)
+		return ERR_LIMIT;
+	/* After an error here, connect fails. */
+	if (slice_to_u64(slice_of(server->zone), UINT32_MAX, &number) < 0)
+		(void)setsockopt(fd, SOL_SOCKET, SO_BINDTODEVICE, server->zone,
+				 sizeof(server->zone));
+	to.v6.sin6_scope_id = (uint32_t)number;
+	if (connect(fd, &to.any, sock_address_size(&to)) == 0 || errno == EINPROGRESS)
+		return fd;
+	close(fd);
+	return ERR_UNAVAILABLE;
+}
+
 static int connect_server(struct dns_socket *s)
 {
 	const struct forward_question *q = s->question;
-	int fd = q->by_tcp ? sock_connect_tcp(q->server.address, q->server.port, NULL) :
+	const int type = q->by_tcp ? SOCK_STREAM : SOCK_DGRAM;
+	int fd = *q->server.zone ? connect_in_zone(&q->server, type) :
+		q->by_tcp ? sock_connect_tcp(q->server.address, q->server.port, NULL) :
 		sock_connect_udp(q->server.address, q->server.port, NULL);
 
 	if (fd < 0)

@@ -354,7 +354,7 @@ TEST(servers_of_resolv_conf)
 	struct forward f = { 0 };
 
 	forward_read_servers(&f, SLICE("# nameserver 1.1.1.1\nsearch lan\nnameserver  192.0.2.1 \n"
-		"nameserver fe80::1%lo\noptions x\nnameserver\t192.0.2.2:5353\nnameserver\n"
+		"nameserver fe80::1\noptions x\nnameserver\t192.0.2.2:5353\nnameserver\n"
 		"nameserver 1.2.3.4"));
 	CHECK_INT(f.server_count, 3);
 	CHECK_INT(ip_v4(f.servers[0].address), 0xc0000201);
@@ -366,6 +366,18 @@ TEST(servers_of_resolv_conf)
 	CHECK(ip_family(f.servers[0].address) == IP_V6 && f.servers[0].address.bytes[15] == 0x35 &&
 	      f.servers[0].port == 53);
 	CHECK(ip_family(f.servers[1].address) == IP_V4);
+}
+
+TEST(a_link_local_server_keeps_its_zone)
+{
+	struct forward f = { 0 };
+
+	CHECK(forward_read_servers(&f, SLICE("nameserver fe80::1%eth0\nnameserver fe80::1%3\n"
+		"nameserver fe80::1%0123456789abcdef\nnameserver fe80::1%\n")));
+	CHECK_INT(f.server_count, 2);
+	CHECK_STR(f.servers[0].zone, "eth0");
+	CHECK_STR(f.servers[1].zone, "3");
+	CHECK(forward_read_servers(&f, SLICE("nameserver fe80::1%eth1\nnameserver fe80::1%3\n")));
 }
 
 TEST(the_same_question_is_asked_once)
