@@ -69,6 +69,7 @@ int link_parse(const struct netlink_message *message, struct link *out)
 		.gone = message->type == RTM_DELLINK,
 		.master = (int)netlink_find_u32(attributes, IFLA_MASTER),
 		.is_up = (info.ifi_flags & IFF_UP) != 0,
+		.has_ipv6 = netlink_find(netlink_find(attributes, IFLA_AF_SPEC), AF_INET6).len > 0,
 		.lacks = read_lacks(attributes),
 		.mtu = netlink_find_u32(attributes, IFLA_MTU),
 	};

@@ -21,6 +21,7 @@ struct link {
 	int gone;		/* the kernel reports its removal */
 	int master;		/* index of its bridge, or 0 */
 	int is_up;
+	int has_ipv6;		/* the kernel has that family, even if it is disabled here */
 	unsigned lacks;		/* LINK_LACKS_* */
 	uint32_t mtu;
 	uint32_t vxlan_id, vxlan_port;	/* of a VXLAN device; else 0 */

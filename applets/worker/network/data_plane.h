@@ -47,7 +47,7 @@ struct data_plane {
 	int nodes_due;		/* it has changed */
 	uint32_t own;		/* this node's `address` there; 0 = not known yet */
 	struct netmap_node self;	/* its whole entry; id NULL: not listed */
-	int has_ipv6_peers;	/* it reaches some node by IPv6 */
+	int has_ipv6_peers;	/* read: it reaches some node by IPv6 */
 	int has_ipv6_nodes;	/* some node's main address is IPv6; all nodes then leave room for
 				 * that header, also while they lack an address in that family */
 	int paths_due;		/* read: the nodes' addresses or this host's have changed */

@@ -94,11 +94,11 @@ const char *data_plane_conflict(const struct data_plane *d, struct slice subnet)
 /* ---- the tables ---- */
 
 /* Containers can have link-local addresses in any network, so the rules for IPv6 exist wherever the
- * kernel has that family. */
+ * kernel has that family. A host's disable_ipv6 holds neither for them nor for its bridges. */
 int tables_wanted(const struct data_plane *d)
 {
-	for (struct map_entry *e = map_first(&d->addresses); e; e = map_next(e)) {
-		if (e->key.len == sizeof(struct ip) && !d->lacks_ipv6_rules)
+	for (struct map_entry *e = map_first(&d->links); e; e = map_next(e)) {
+		if (((const struct link *)e->value)->has_ipv6 && !d->lacks_ipv6_rules)
 			return IP_FAMILIES;
 	}
 	return 1;

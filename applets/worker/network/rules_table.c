@@ -17,6 +17,7 @@
 
 enum {
 	ICMP_REDIRECT = 5,
+	ICMPV6_ADVERTISEMENT = 134, /* of a router */
 	ICMPV6_REDIRECT = 137,
 	MAC_BYTES = 6,
 	MAC_TO = 0,
@@ -323,6 +324,21 @@ static void add_port_refusal(struct target to)
 	nft_rule_end(&rule);
 }
 
+/* A container must not become the host's router (compare CVE-2020-13401). The engines turn
+ * accept_ra off for their bridges, but we create some ourselves. */
+static void add_router_guard(struct target to)
+{
+	struct nft_rule rule;
+
+	nft_rule_begin(&rule, to.out, to.table, "strangers");
+	match_protocol(&rule, IPPROTO_ICMPV6);
+	nft_payload(&rule, NFT_PAYLOAD_TRANSPORT_HEADER, 0, 1, NFT_REG_1);
+	nft_equal(&rule, NFT_REG_1, &(uint8_t){ ICMPV6_ADVERTISEMENT }, 1);
+	match_bridge(&rule, NFT_META_IIFNAME);
+	nft_verdict(&rule, NF_DROP);
+	nft_rule_end(&rule);
+}
+
 void rules_table_remove(struct buf *out, struct nft_table table)
 {
 	nft_add_table(out, table); /* removing requires that it exists */
@@ -351,6 +367,8 @@ void rules_table_add(struct buf *out, struct nft_table table)
 	if (table.family == IP_V4) {
 		dns_rules_add(out);
 		dns_rules_accept(out, "strangers");
+	} else {
+		add_router_guard(to);
 	}
 	add_port_refusal(to);
 	add_stranger_guard(to, "strangers_passing", NF_INET_FORWARD);

@@ -1,0 +1,105 @@
+/* What a node's data plane does about IPv6: its tables, and the firewall's ports. */
+#include <linux/rtnetlink.h>
+#include <sys/socket.h>
+#include "applets/worker/network/private.h"
+#include "unit.h"
+
+#define ONLY_IPV4 "{\"id\":\"A\",\"address\":\"192.0.2.1\"}"
+#define ONLY_IPV6(id, n) \
+	"{\"id\":\"" id "\",\"address\":\"244.0.0." n "\",\"ipv6\":\"fd00::" n "\"}"
+#define BOTH_FAMILIES \
+	"{\"id\":\"D\",\"address\":\"244.0.0.4\",\"ipv6\":\"fd00::4\",\"ipv4\":\"192.0.2.4\"}"
+#define SERVICE_IN(network) \
+	"{\"id\":\"S\",\"ports\":[{\"protocol\":\"udp\",\"published\":53,\"service\":\"dns\"," \
+	"\"backends\":[]}],\"networks\":[{\"id\":\"N\",\"name\":\"n\"," network \
+	"\"subnet\":\"10.0.1.0/24\",\"gateway\":\"10.0.1.1\"}]}"
+#define UFW_WITH(ipv4, ipv6) "-N ufw-user-input\n" ipv4 "-P INPUT DROP\n-N ufw6-user-input\n" ipv6
+#define OPENS(chain, port)   "-A " chain "-user-input -p udp -m udp --dport " port " -j ACCEPT\n"
+
+static struct data_plane family_plane;
+static struct problems family_problems;
+
+static void end_family_test(void)
+{
+	data_plane_done(&family_plane);
+	problems_done(&family_problems);
+}
+
+static void list_family_nodes(const char *own, const char *nodes, const char *more)
+{
+	char text[512];
+
+	(void)snprintf(text, sizeof(text), "{\"node\":\"%s\",%s\"nodes\":[%s]}", own, more, nodes);
+	data_plane_record(&family_plane, slice_of(text));
+}
+
+static void begin_family_test(const char *own, const char *nodes)
+{
+	data_plane_init(&family_plane);
+	family_problems = (struct problems){ .changes = 0 };
+	unit_after_test(end_family_test);
+	list_family_nodes(own, nodes, "\"open_ipv6\":true,");
+}
+
+/* family: whose settings the kernel lists for the interface. */
+static void report_loopback(unsigned family)
+{
+	const struct ifinfomsg info = { .ifi_index = 1 };
+	size_t begin, families, settings;
+	struct buf news;
+
+	buf_init(&news, 256);
+	begin = netlink_begin(&news, RTM_NEWLINK, 0, &info, sizeof(info));
+	netlink_put_str(&news, IFLA_IFNAME, "lo");
+	families = netlink_open(&news, IFLA_AF_SPEC);
+	settings = netlink_open(&news, family);
+	netlink_put_u32(&news, IFLA_INET6_FLAGS, 0);
+	netlink_close(&news, settings);
+	netlink_close(&news, families);
+	netlink_end(&news, begin);
+	data_plane_links(&family_plane, buf_slice(&news));
+	buf_done(&news);
+}
+
+TEST(a_host_without_any_ipv6_address_isolates_its_containers_in_that_family)
+{
+	begin_family_test("A", ONLY_IPV4);
+	report_loopback(AF_INET);
+	CHECK_INT(tables_wanted(&family_plane), 1);
+	report_loopback(AF_INET6);
+	CHECK_INT(tables_wanted(&family_plane), IP_FAMILIES);
+}
+
+static bool is_named_closed(enum problem_kind kind, const char *rules)
+{
+	data_plane_closed_ports(&family_plane, slice_of(rules), &family_problems);
+	return problems_find(&family_problems, kind, NULL) != NULL;
+}
+
+TEST(the_port_between_nodes_must_be_open_in_each_family_that_they_use)
+{
+	begin_family_test("B", ONLY_IPV6("B", "2") "," ONLY_IPV6("C", "3"));
+	data_plane_record(&family_plane, SLICE(SERVICE_IN("")));
+	((struct plane_network *)map_get(&family_plane.networks, SLICE("N")))->bridge = 5;
+	CHECK(!is_named_closed(PROBLEM_CLOSED_VXLAN, UFW_WITH("", OPENS("ufw6", "4789"))));
+	CHECK(is_named_closed(PROBLEM_CLOSED_VXLAN, UFW_WITH(OPENS("ufw", "4789"), "")));
+	list_family_nodes("D", ONLY_IPV4 "," ONLY_IPV6("B", "2") "," BOTH_FAMILIES, "");
+	CHECK(is_named_closed(PROBLEM_CLOSED_VXLAN, UFW_WITH("", OPENS("ufw6", "4789"))));
+	CHECK(!is_named_closed(PROBLEM_CLOSED_VXLAN,
+			       UFW_WITH(OPENS("ufw", "4789"), OPENS("ufw6", "4789"))));
+}
+
+TEST(a_closed_published_port_is_named_where_lb_relays_the_clients)
+{
+	begin_family_test("B", ONLY_IPV6("B", "2"));
+	data_plane_record(&family_plane, SLICE(SERVICE_IN("")));
+	CHECK(is_named_closed(PROBLEM_CLOSED_PORT, UFW_WITH("", "")));
+	CHECK(!is_named_closed(PROBLEM_CLOSED_PORT, UFW_WITH("", OPENS("ufw6", "53"))));
+	data_plane_record(&family_plane, SLICE(SERVICE_IN("\"ipv6\":\"fd01::/64\",")));
+	CHECK(!is_named_closed(PROBLEM_CLOSED_PORT, UFW_WITH("", "")));
+	data_plane_record(&family_plane, SLICE(SERVICE_IN("")));
+	list_family_nodes("B", ONLY_IPV6("B", "2"), "");
+	CHECK(!is_named_closed(PROBLEM_CLOSED_PORT, UFW_WITH("", "")));
+	list_family_nodes("A", ONLY_IPV4, "\"open_ipv6\":true,");
+	CHECK(!is_named_closed(PROBLEM_CLOSED_PORT, UFW_WITH("", "")));
+}
