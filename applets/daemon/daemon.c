@@ -7,7 +7,6 @@
  */
 #include <errno.h>
 #include <fcntl.h>
-#include <limits.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -441,6 +440,7 @@ static int open_node(struct daemon *d, struct errmsg *msg)
 	if (c->create && node_file_exists(c->data_dir))
 		return errmsg_set(msg, ERR_EXISTS, "This node is already part of a swarm. Use "
 				  "\"swarmbox leave\" to leave this swarm first.");
+	families_restore_routes(d);	/* also if the node stays locked */
 	jobs_init(d);
 	err = c->create ? create_node(d, msg) : load_node(d, msg);
 	if (err == 0 && !d->ended && d->trust->root_key.len) {
@@ -559,6 +559,7 @@ static void on_addresses_timer(struct loop_timer *t)
 {
 	struct daemon *d = t->context;
 
+	families_restore_routes(d);
 	if (follow_address(d))
 		daemon_restart(d);
 	else	/* a wait may end, or a route may come, without news */

@@ -1,11 +1,8 @@
 /* Implements families.h. */
-#include <dirent.h>
-#include <stdio.h>
 #include "applets/daemon/address.h"
+#include "applets/daemon/adverts.h"
 #include "applets/daemon/in_image.h"
 #include "applets/daemon/private.h"
-#include "docker/bridge.h"
-#include "io/file.h"
 
 static enum ip_family own_family(const struct daemon *d)
 {
@@ -15,9 +12,10 @@ static enum ip_family own_family(const struct daemon *d)
 void families_open_ports(struct daemon *d)
 {
 	const bool is_open = d->families.is_open;
+	/* The setting must not cut off the nodes that need IPv6. */
+	const bool is_needed = own_family(d) == IP_V6 || d->families.has_ipv6_peers;
 
-	/* Other nodes must reach a node whose address is IPv6, whatever the setting. */
-	cluster_port_reach(&d->port, is_open || own_family(d) == IP_V6 ? IPV6_OPEN : IPV6_CLOSED);
+	cluster_port_reach(&d->port, is_open || is_needed ? IPV6_OPEN : IPV6_CLOSED);
 	tls_port_reach(&d->page.port, is_open ? IPV6_OPEN : IPV6_LOOPBACK);
 	tls_port_reach(&d->api_tls, is_open ? IPV6_OPEN : IPV6_LOOPBACK);
 }
@@ -73,44 +71,11 @@ void families_done(struct families *f)
 	f->manager_count = 0;
 }
 
-/* ---- the host's routes ---- */
+/* ---- the host's routes, and the netmap ---- */
 
-static bool has_setting(const char *path, const char *value)
+void families_restore_routes(const struct daemon *d)
 {
-	struct buf text;
-	bool has;
-
-	buf_init(&text, 64);
-	has = file_read(path, text.max, &text, NULL) == 0 &&
-	      slice_is(slice_trim(buf_slice(&text)), value);
-	buf_done(&text);
-	return has;
-}
-
-/* An engine turns forwarding on for its first IPv6 network. The kernel then drops the default route
- * of each interface whose accept_ra is 1, and the host would lose its way out. */
-static void keep_advertised_routes(void)
-{
-	char folder[96], path[sizeof(folder) + 300];
-	const struct dirent *e;
-	DIR *all;
-
-	(void)snprintf(folder, sizeof(folder), "%s/ipv6/conf", in_image_net_settings());
-	(void)snprintf(path, sizeof(path), "%s/all/forwarding", folder);
-	all = has_setting(path, "0") ? opendir(folder) : NULL;
-	for (e = all ? readdir(all) : NULL; e; e = readdir(all)) {
-		const struct slice name = slice_of(e->d_name);
-
-		/* Containers must not become the host's router. */
-		if (slice_is(name, "default") || slice_is(name, "all") ||
-		    slice_has_prefix(name, BRIDGE_INTERFACE_PREFIX))
-			continue;
-		(void)snprintf(path, sizeof(path), "%s/%s/accept_ra", folder, e->d_name);
-		if (has_setting(path, "1"))
-			(void)file_append(path, SLICE("2\n"), NULL); /* it may be read-only */
-	}
-	if (all)
-		closedir(all);
+	adverts_restore(in_image_net_settings(), d->config->data_dir);
 }
 
 void families_follow(struct daemon *d)
@@ -118,13 +83,15 @@ void families_follow(struct daemon *d)
 	const struct data_plane *plane = worker_plane(d->worker);
 	struct families *f = &d->families;
 
-	if (plane->nodes.node && f->is_open != plane->nodes.is_ipv6_open) {
+	if (plane->nodes.node && (f->is_open != plane->nodes.is_ipv6_open ||
+				  f->has_ipv6_peers != plane->has_ipv6_peers)) {
 		f->is_open = plane->nodes.is_ipv6_open;
+		f->has_ipv6_peers = plane->has_ipv6_peers;
 		families_open_ports(d);
 	}
 	if (!f->keeps_routes && data_plane_has_ipv6_network(plane, 0)) {
 		f->keeps_routes = true;
-		keep_advertised_routes();
+		adverts_keep(in_image_net_settings(), d->config->data_dir);
 	}
 	if (f->manager_count)
 		agent_session_take_managers(d, f->managers, f->manager_count);

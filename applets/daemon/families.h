@@ -9,6 +9,7 @@ struct daemon;
 /* Zeroed at first. All private. */
 struct families {
 	bool is_open; /* the swarm's setting, as last seen */
+	bool has_ipv6_peers; /* likewise: some node is reached by IPv6 */
 	bool keeps_routes; /* the kernel takes router advertisements although it forwards */
 	struct arena arena; /* of managers */
 	struct manager_address *managers; /* the last list, if it has both families */
@@ -18,6 +19,8 @@ struct families {
 void families_done(struct families *f);
 /* Call it when the netmap has changed. */
 void families_follow(struct daemon *d);
+/* Calls adverts_restore for this host (adverts.h). */
+void families_restore_routes(const struct daemon *d);
 /* Gives the cluster port, the page and the API's port their twins (io/twin.h). Call it after one of
  * them was opened. */
 void families_open_ports(struct daemon *d);

@@ -80,7 +80,7 @@ bool ip_is_loopback(struct ip a);
 bool ip_is_link_local(struct ip a);
 /* Returns true if a host can have the address: it is set, and no multicast or reserved one. */
 bool ip_is_unicast(struct ip a);
-/* Returns what limits count as one client: an IPv4 address, or the /64 of an IPv6 address. */
+/* Returns what limits count as one client: an IPv4 address, also from 64:ff9b::/96; else a /64. */
 struct ip ip_client(struct ip a);
 
 /* How far a port at "0.0.0.0" is open in IPv6. */
