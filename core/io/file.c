@@ -252,6 +252,12 @@ static void folder_changed(struct loop_watch *lw, uint32_t events)
 		for (char *at = data; at < data + n;) {
 			const struct inotify_event *e = (const void *)at;
 
+			/* qemu-user stops converting the byte order once a thread has closed its
+			 * copy of the descriptor. An unreadable event may be ours. */
+			if (e->len > (size_t)(data + n - at)) {
+				ours = 1;
+				break;
+			}
 			if ((e->mask & IN_Q_OVERFLOW) || (e->len && strcmp(e->name, w->name) == 0))
 				ours = 1;
 			at += sizeof(*e) + e->len;
