@@ -100,9 +100,11 @@ TEST(a_single_packet_gets_its_checksum_finished)
 
 TEST(a_frame_with_wrong_offsets_is_dropped)
 {
-	static const uint8_t changes[][2] = { { 1, 1 },	   { 5, 9 },
-					      { 7, 99 },   { 22, 3 },
-					      { 23, 200 }, { OFFLOAD_HEADER + TCP + 12, 0 } };
+	/* The upper byte of a field in the host's order. */
+	enum { HIGH = __BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__ };
+	static const uint8_t changes[][2] = { { 1, 1 },		{ 4 + HIGH, 9 },
+					      { 6 + HIGH, 99 }, { 22, 3 },
+					      { 23, 200 },	{ OFFLOAD_HEADER + TCP + 12, 0 } };
 
 	for (size_t i = 0; i < sizeof(changes) / sizeof(changes[0]); i++) {
 		size_t n = make_large_frame(2333);

@@ -305,6 +305,20 @@ static int is_on_tmpfs(const char *path)
 	return statfs(path, &disk) == 0 && disk.f_type == TMPFS_MAGIC;
 }
 
+/* For s390x, fstat of qemu-user 7.2 drops the nanoseconds that its fstatat has. No stamp matches
+ * there, so copies need more freezes; they must still be right. */
+static int has_exact_stamps(void)
+{
+	int folder = open(".", O_PATH);
+	struct stat by_descriptor;
+	struct stat by_name;
+
+	REQUIRE(folder >= 0 && fstat(now.fd, &by_descriptor) == 0);
+	REQUIRE(fstatat(folder, "outside", &by_name, AT_SYMLINK_NOFOLLOW) == 0);
+	close(folder);
+	return by_descriptor.st_ctim.tv_nsec == by_name.st_ctim.tv_nsec;
+}
+
 static void wait_until_settled(void)
 {
 	int64_t end_ns = clock_wall_ns() + 2 * SECOND_NS + SECOND_NS / 50;
@@ -379,12 +393,15 @@ static struct slice make_first_copy(void)
 static void write_and_copy(void)
 {
 	struct slice old = make_first_copy();
+	int counts_freezes = has_exact_stamps();
 
 	if (now.moment == BETWEEN_JOBS)
 		now.way->write();
 	else
 		write_into("v/busy", "2");
 	copy_and_compare(old, on_thaw, now.moment == EXPECTED ? CROWD : 0);
+	if (!counts_freezes)
+		return;
 	if (now.way->write == by_nothing || now.moment == EXPECTED)
 		REQUIRE(now.freezes == (now.moment != BETWEEN_JOBS));
 	if (now.way->write == by_new_mode && now.moment == BEFORE_FREEZE && !is_on_tmpfs("."))
@@ -426,7 +443,8 @@ static void copy_amid_surprises(void)
 	old = make_first_copy();
 	write_into("v/busy", "2");
 	copy_and_compare(old, write_to_next_file, 0);
-	REQUIRE(now.freezes == (is_on_tmpfs(".") ? 1 : 3));
+	if (has_exact_stamps())
+		REQUIRE(now.freezes == (is_on_tmpfs(".") ? 1 : 3));
 }
 
 /* So many files share one sync of their file system. */
