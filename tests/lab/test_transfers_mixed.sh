@@ -11,8 +11,10 @@ RELEASED=${RELEASED:-${BUILD:-$LAB_TREE/build}/7f8de1ea/build/swarmbox}
 [ -x "$PREVIOUS" ] || check "the old version builds" "$LAB_TREE/tests/lab/previous" a135864 || PREVIOUS=
 
 sb() { x "$1" /usr/local/bin/swarmbox "${@:2}"; }
+# By a new file: the processes that outlive the daemon keep the old one in use.
+put() { x "$1" sh -c 'cat >$0.tmp && chmod +x $0.tmp && mv $0.tmp $0' /usr/local/bin/swarmbox <"$2"; }
 run_unit() {
-	x "$1" sh -c 'cat >$0 && chmod +x $0' /usr/local/bin/swarmbox <"$2"
+	put "$1" "$2"
 	sed s,@BIN@,/usr/local/bin, "$LAB_TREE/tools/units/swarmbox.service" |
 		x "$1" sh -c 'cat >/etc/systemd/system/swarmbox.service; systemctl -q start swarmbox'
 	eventually 20 has inactive sb "$1" info
@@ -43,7 +45,7 @@ check "with its file" is "70 2710 2" sb 1 service exec db stat -c '%u %a %s' /da
 [ -z "$PREVIOUS" ] || check "the old node has logged no error" not has ' error ' sb 3 logs
 
 # So many files that today's nodes store them in packs, which the release does not know.
-change_to() { x "$1" systemctl stop swarmbox && x "$1" sh -c 'cat >$0 && systemctl start swarmbox' /usr/local/bin/swarmbox <"$2"; }
+change_to() { x "$1" systemctl stop swarmbox && put "$1" "$2" && x "$1" systemctl start swarmbox; }
 write_files() { sb 1 service exec db sh -c "cd /data; for i in \$(seq 300); do echo $1 \$i >$1\$i; done
 	head -c 300000 /dev/urandom >$1"; }
 sums() { sb 1 service exec db sh -c 'cd /data; md5sum * | md5sum'; }
