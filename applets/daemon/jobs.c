@@ -120,9 +120,13 @@ static const struct job_process *fork_job(struct daemon *d, uint64_t id, int kep
 	return NULL;
 }
 
+/* A sweep that is planned keeps its time, or a series of short jobs would put it off. */
 static void sweep_soon(struct daemon *d)
 {
-	loop_timer_set(&d->loop, &d->archive_timer, loop_now_ms(&d->loop) + ARCHIVE_SWEEP_MS);
+	uint64_t now_ms = loop_now_ms(&d->loop);
+
+	if (d->archive_timer.deadline_ms <= now_ms)
+		loop_timer_set(&d->loop, &d->archive_timer, now_ms + ARCHIVE_SWEEP_MS);
 }
 
 /* Returns the job's end of a connection that the worker uses like a call with the job's id. */

@@ -17,6 +17,11 @@ leader() { sb 1 node ls --format '{{.Hostname}} {{.ManagerStatus}}' | sed -n 's/
 is_ready() { is "Ready Ready Ready" eval "sb 1 node ls --format '{{.Status}}' | xargs"; }
 remote() { x 0 env SWARMBOX_CERT_PATH="$PWD" "$SWARMBOX" -H "tcp://$("$LAB" ip 1):2376" volume "$@"; }
 nothing_is_left() { eventually 10 is "" staged 3 && eventually 30 is "$SUM" sum; }
+# One more export of a series. Succeeds if the folder of an earlier one is gone.
+EXPORTS=0
+export_outlasts_folder() {
+	sb 2 volume export -q small >/dev/null && [ "$(staged 3 | wc -l)" -lt $((++EXPORTS)) ]
+}
 # begin I COMMAND: runs the command for the volume on host I, through a pipe that this script holds as 7.
 begin() {
 	rm -f pipe && mkfifo pipe
@@ -52,7 +57,10 @@ check "and a container outside the swarm" d 3 run -d --name guest -v data:/data 
 	'cd /data; while :; do printf x >>guest.a; printf x >>guest.z; usleep 300; done'
 check "writes, too" eventually 10 inside db 'test -s guest.z'
 MARK=$(mark)
-for i in 1 2 3; do check "manager $i exports them at one moment" exports_one_moment $i data; done
+for i in 1 2 3; do
+	check "manager $i exports them at one moment" exports_one_moment $i data
+	check "  and the small disk gets its room back" eventually 10 is "" staged 3
+done
 check "the mark is the same" is "$MARK" mark
 check "an import waits for no container outside the swarm" fails "import has failed.*guest" \
 	sb 2 volume import -q data "$PWD/other.tar"
@@ -67,6 +75,9 @@ mkdir little && echo old >little/f && tar -C little -cf little.tar .
 check "a volume on a small disk" sb 2 volume import --node h3 small "$PWD/little.tar"
 check "has no room to unpack" fails "import has failed.*(full|space|room)" sb 2 volume import -q small "$PWD/other.tar"
 check "and keeps its content" is old cat "$(volume_folder 3 small)/f"
+check "and no archive" nothing_is_left
+check "exports without a pause do not put off the deletion" eventually 10 export_outlasts_folder
+check "and leave nothing" nothing_is_left
 
 begin 2 export
 check "a stalled export keeps its blocks" has_job
