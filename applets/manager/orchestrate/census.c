@@ -449,9 +449,12 @@ const struct node *census_awaited(struct orchestrator *c, struct pass *turn)
 		int64_t from = n->meta.created_at > raised_at ? n->meta.created_at : raised_at;
 		int may_list = node_level(n) >= VOLUMES_LEVEL && n->description.transfer_port;
 
-		/* The backup may be from before the node has described itself. */
-		if (n->counted_era == c->era ||
-		    !(may_list || (n->counted_era && !n->description.engine.engine_version)))
+		/* The backup may be from before the node has described itself. A node that has
+		 * never connected may be the rest of a failed join, and never counts as down. */
+		int is_undescribed = n->counted_era && !n->description.engine.engine_version &&
+				     n->status.state != NODE_UNKNOWN;
+
+		if (n->counted_era == c->era || !(may_list || is_undescribed))
 			continue;
 		if (n->counted_era) {
 			if (n->status.state != NODE_DOWN || !has_counted_heir(s, n, c->era))
