@@ -31,8 +31,12 @@ worker=$(token 1 worker)
 check "a worker joins" join 2 --token "$worker" "$(address 1)"
 check "and another" join 3 --token "$worker" "$(address 1)"
 check "a network" sb 1 network create -d overlay "${with_ipv6[@]}" shop
+# Podman does not tell a built image from a pulled one. For a tag, the doctor would report that the
+# registry does not answer.
+box=lab/box
+if d 1 version | grep -q Podman; then box=$(d 1 image inspect -f '{{.Id}}' lab/box); fi
 check "a service with a task on each of two hosts" sb 1 service create --name web --replicas 2 \
-	--network shop --publish 8080:80 --constraint node.hostname!=h3 lab/box
+	--network shop --publish 8080:80 --constraint node.hostname!=h3 "$box"
 check "both run" eventually 20 is "1 1" bash -c "echo \$('$LAB' d 1 ps -q | wc -l) \$('$LAB' d 2 ps -q | wc -l)"
 
 
@@ -54,7 +58,7 @@ done
 check "so does 127.0.0.1" has "^($one|$two) " x 1 curl -s -m $((2 + PATIENCE_S)) http://127.0.0.1:8080/cgi-bin/who
 
 check "a service with a UDP port" sb 1 service create --name udp --publish 9000:9000/udp \
-	${with_ipv6:+--network shop} --constraint node.hostname==h2 lab/box
+	${with_ipv6:+--network shop} --constraint node.hostname==h2 "$box"
 x 2 nsenter -t "$(d 2 inspect -f '{{.State.Pid}}' "$(task 2 udp)")" -n timeout $((60 + 3 * PATIENCE_S)) python3 -c '
 import socket
 s = socket.socket(socket.AF_INET'"${with_ipv6:+6}"', socket.SOCK_DGRAM); s.bind(("", 9000))
