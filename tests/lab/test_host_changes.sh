@@ -10,7 +10,8 @@ x 2 iptables -P FORWARD DROP
 x 1 iptables -P FORWARD ACCEPT
 x 0 mkdir -p "$LAB_TMP/www"
 head -c 300000 /dev/zero >"$LAB_TMP/www/big"
-x 0 busybox httpd -p 8000 -h "$LAB_TMP/www"
+x 0 sh -c 'busybox httpd -f -p 8000 -h "$0/www" >/dev/null 2>&1 & echo $! >"$0/wire.pid"' "$LAB_TMP"
+trap 'xargs kill <"$LAB_TMP/wire.pid"; lab_leave' EXIT
 
 check "init" sb 1 init --advertise-addr "$(address 1)"
 check "a worker joins" join 2 --token "$(token 1 worker)" "$(address 1)"
