@@ -140,16 +140,17 @@ static void evict_guests_of(struct worker *w, const struct worker_task *owner)
 	}
 }
 
-int guests_hold_owner(struct worker *w, const struct worker_task *owner)
+int guests_hold_owner(struct worker *w, struct worker_task *owner)
 {
 	evict_guests_of(w, owner);
+	owner->awaits_guests = 0;
 	for (struct map_entry *e = map_first(&w->tasks); e; e = map_next(e)) {
 		const struct worker_task *t = e->value;
 
 		if (t->running && t->phase != PHASE_DEAD && is_in_namespace_of(w, t, owner))
-			return 1;
+			owner->awaits_guests = 1;
 	}
-	return 0;
+	return owner->awaits_guests;
 }
 
 void guests_owner_restarted(struct worker *w, struct worker_task *owner)
@@ -157,6 +158,25 @@ void guests_owner_restarted(struct worker *w, struct worker_task *owner)
 	task_changed(w,
 		     owner); /* the next daemon compares with the process that the managers know */
 	evict_guests_of(w, owner);
+}
+
+void guests_reassign(struct worker *w, struct worker_task *t, const struct task *next)
+{
+	if (!is_guest_task(t) || (t->state < TASK_STARTING && !t->running) ||
+	    t->phase == PHASE_DEAD)
+		return;
+	const struct list shares = share_list(&w->fx->arena, t->spec->spec.container_spec);
+
+	for (uint32_t i = 0; i < t->spec->owners.count; i++) {
+		const char *id = t->spec->owners.items[i];
+		const struct worker_task *o = task_get(w, slice_of(id));
+
+		if (strings_have(&next->owners, id) ||
+		    (o && o->spec && !share_needs_running(&shares, o->spec->service_name)))
+			continue;
+		t->err_causes = CAUSE_OWNER_ENDED;
+		task_changed(w, t);
+	}
 }
 
 int guests_may_be_killed(const struct worker_task *t, const struct container *c)
@@ -209,7 +229,12 @@ static void check_one_guest(struct worker *w, struct worker_task *t)
 void guests_run(struct worker *w)
 {
 	for (struct map_entry *e = map_first(&w->tasks); e; e = map_next(e)) {
-		if (is_guest_task(e->value))
-			check_one_guest(w, e->value);
+		struct worker_task *t = e->value;
+
+		if (is_guest_task(t))
+			check_one_guest(w, t);
+		/* Restored managers may give its guest another owner, or none. */
+		if (t->awaits_guests && t->phase == PHASE_RUNNING)
+			task_run(w, t);
 	}
 }

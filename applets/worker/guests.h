@@ -18,9 +18,12 @@ void guests_fill_request(struct worker *w, struct task *t);
 /* Returns the task that has the addresses at which t is reached: an owner, or t itself. */
 const struct task *guests_addressee(struct worker *w, const struct task *t);
 /* Stops the guests in the namespaces of a task that must stop. Returns 1 while some still run. */
-int guests_hold_owner(struct worker *w, const struct worker_task *owner);
+int guests_hold_owner(struct worker *w, struct worker_task *owner);
 /* Stops the guests of a container that was started again: it has new namespaces. */
 void guests_owner_restarted(struct worker *w, struct worker_task *owner);
+/* Call it before t gets that spec. Restored managers may give a guest that has started another
+ * owner; it must then stop, as it is in the namespaces of the former. */
+void guests_reassign(struct worker *w, struct worker_task *t, const struct task *next);
 /* Returns 1 if the end of the task's container may be that of its owner's processes, of which the
  * node hears a moment later: then it is too early to call it a failure. */
 int guests_may_be_killed(const struct worker_task *t, const struct container *c);

@@ -104,6 +104,7 @@ struct worker_task {
 	int again;			/* an event arrived during the inspection: inspect again */
 	int unhealthy;			/* it is being stopped for being unhealthy */
 	int is_evicted;			/* it is being stopped because the host shuts down */
+	int awaits_guests;		/* it must stop, but its guests do so first (guests.h) */
 	int stop_signal;		/* as in struct container */
 	uint64_t signalled_ms;		/* the engine or a user has told it to end; if it still runs
 					 * at this time, it has ignored that. 0: no signal */

@@ -312,6 +312,7 @@ void task_assign(struct worker *w, struct worker_task *t, const struct task *spe
 
 	t->generation = w->generation;
 	t->removed = w->leaving;
+	guests_reassign(w, t, spec);
 	arena_reset(&t->arena);
 	t->spec = model_copy(&t->arena, &task_table, spec);
 	name_networks(w, t);
