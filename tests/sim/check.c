@@ -171,8 +171,8 @@ static void check_task_change(struct sim *sim, const struct change *change)
 	if (t->status.state < seen->state)
 		sim_fail(sim, "task %s goes back from %s to %s", change->id,
 			 task_state_names[seen->state], task_state_names[t->status.state]);
-	if (t->desired_state < seen->desired)
-		sim_fail(sim, "desired state of task %s goes back", change->id);
+	if (change->old && t->meta.updated_at < ((const struct task *)change->old)->meta.updated_at)
+		sim_fail(sim, "the time of task %s goes back", change->id);
 	if (*seen->node && (!t->node_id || strcmp(seen->node, t->node_id) != 0))
 		sim_fail(sim, "task %s moves to another node", change->id);
 	if (first)

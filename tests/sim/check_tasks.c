@@ -130,6 +130,8 @@ void check_tasks_change(struct sim *sim, const struct task *t, int state, int de
 	const struct service *s = state_service(&sim->checks.shadow, t->service_id);
 	int is_placed = state < TASK_ASSIGNED && t->status.state == TASK_ASSIGNED;
 
+	if (t->desired_state < desired)
+		sim_fail(sim, "desired state of task %s goes back", t->meta.id);
 	if (!s)
 		return;
 	sim->marks[MARK_MOVED] += is_placed && t->move_to;

@@ -419,10 +419,28 @@ static void note_first_run(struct sim *sim, const struct task *t)
 	}
 }
 
+/* The entry that assigns a task must end a final copy. The keeper's next look is too late: among
+ * many volumes, a short task may have ended by then. */
+static void check_copy_is_open(struct sim *sim, const struct task *t)
+{
+	const struct list bound = bound_volumes(&sim->data, &sim->checks.shadow, t);
+
+	for (uint32_t i = 0; i < bound.count; i++) {
+		const char *name = LIST_AT(&bound, struct mounted, i)->name;
+		const struct volume *v = state_volume(&sim->checks.shadow, name);
+
+		if (v && v->copy && v->copy->is_final && volume_home(v) &&
+		    strcmp(volume_home(v)->node_id, t->node_id) == 0)
+			sim_fail(sim, "a task gets volume %s, and its copy stays final", name);
+	}
+}
+
 static void note_task_of_volume(struct sim *sim, const struct task *old, const struct task *t)
 {
 	if (t->node_id && !(old && old->node_id))
 		note_placed(sim, t);
+	if (t->node_id && t->awaits_check && !(old && old->awaits_check))
+		check_copy_is_open(sim, t);
 	if (old && !old->running_at && t->running_at && task_is_active(t) &&
 	    state_level(&sim->checks.shadow) < VOLUMES_LEVEL)
 		note_first_run(sim, t);

@@ -577,6 +577,18 @@ static void check_counted(struct host *host, const struct raft *r, uint64_t appl
 			 (unsigned long long)r->hard.term);
 }
 
+/* A leader adds a configuration only when the previous one is committed (4.1). */
+static void check_single_change(struct host *host, const struct log_seen *l, const struct raft *r)
+{
+	for (uint64_t i = r->commit + 1; i < r->config_index; i++) {
+		const struct entry_seen *e = seen_entry(l, i);
+
+		if (e && e->kind == RAFT_CONFIG)
+			sim_fail(host->sim, "%s changes the managers before entry %ju is committed",
+				 host->name, i);
+	}
+}
+
 /* Checks that the newest configuration in the log is in force (4.1), and that a leader which it
  * does not contain leads only until it is committed (4.2.2). */
 static void check_config(struct host *host, const struct raft *r)
@@ -588,6 +600,8 @@ static void check_config(struct host *host, const struct raft *r)
 	if (r->config_index > l->snapshot_index && !(e && e->kind == RAFT_CONFIG))
 		sim_fail(host->sim, "%s: goes by a configuration that is not in its log",
 			 host->name);
+	if (r->role == RAFT_LEADER && e && e->term == r->hard.term)
+		check_single_change(host, l, r);
 	if (r->role == RAFT_LEADER && r->config_index <= r->commit && !(self && self->votes))
 		sim_fail(host->sim, "%s leads, but no longer votes", host->name);
 }

@@ -265,6 +265,11 @@ static void set_snapshot_entries(struct scenario *s, char *const *args)
 		s->sim->hosts[i].config.snapshot_entries = (uint32_t)number_of(s, args[0]);
 }
 
+static void set_segment_bytes(struct scenario *s, char *const *args)
+{
+	s->sim->plan.segment_bytes = (uint32_t)number_of(s, args[0]);
+}
+
 static void disk_is_copied(struct scenario *s, char *const *args)
 {
 	struct host *host = scenario_host(s, args[0]);
@@ -693,6 +698,7 @@ static const struct {
 	{ "the connection between * and * breaks", connection_breaks },
 	{ "* is connected again", host_is_connected },
 	{ "snapshots after * entries", set_snapshot_entries },
+	{ "log segments of * bytes", set_segment_bytes },
 	{ "the disk of * hangs", disk_hangs },
 	{ "the disk of * continues", disk_continues },
 	{ "the disk of * fails", disk_fails },
