@@ -287,16 +287,34 @@ static void set_member_gate(const struct lb_router *r, struct lb_member *m, stru
 	m->gate = NULL;
 }
 
+/* Returns 1 for an address that only the node may reach: its loopback, its links, and the metadata
+ * servers of clouds. In IPv6 these are not link-local; the list has those of Amazon, Google,
+ * Scaleway, Akamai, Oracle and Alibaba. */
+static int is_only_for_node(struct ip address)
+{
+	static const char *const subnets[] = { "169.254.0.0/16", "fd00:ec2::/32", "fd20:ce::/64",
+					       "fd00:42::42", "fd00:a9fe:a9fe::1",
+					       "fd00:c1::a9fe:a9fe", "fd00:100::100:200" };
+	struct ip_subnet subnet;
+
+	if (ip_family(ip_client(address)) == IP_V4)	/* it may be behind a translator */
+		address = ip_client(address);
+	for (size_t i = 0; i < sizeof(subnets) / sizeof(*subnets); i++)
+		if (ip_parse_subnet(slice_of(subnets[i]), &subnet) == 0 &&
+		    ip_in_subnet(address, &subnet))
+			return 1;
+	return ip_is_loopback(address) || ip_is_link_local(address);
+}
+
 /* In a swarm, lb asks no DNS server, and a label must not reach what only the node may reach. */
 static void settle_member_gate(const struct lb_router *r, struct lb_member *m)
 {
 	struct lb_route *route = m->route->set.forward_auth ? new_gate_route(m->route) : NULL;
 	struct slice host = slice_of(m->route->rules.forward.host);
-	uint32_t address = route ? ip_v4(route->targets->address) : 0;
 
 	m->gate_kind = route ? GATE_POOL : GATE_MISSING;
 	if (route && m->service[0] &&
-	    (!address || address >> 24 == 127 || address >> 16 == 0xa9fe)) {
+	    (!ip_is_set(route->targets->address) || is_only_for_node(route->targets->address))) {
 		const struct lb_peer *peer = peers_find(&r->peers, m->service, host);
 
 		target_tasks(route, peer);

@@ -183,36 +183,46 @@ static const char *take_redirect_scheme(struct lb_route *r, struct slice text)
 	return NULL;
 }
 
+/* Returns a name in lower case, or an IP address in its usual form; NULL if it is neither. */
+static const char *take_url_host(struct arena *a, struct slice authority, uint16_t *port)
+{
+	struct ip address;
+	struct slice host;
+	char *lower;
+
+	if (ip_split(authority, &host, port) < 0 || host.len > ROUTE_HOST_MAX)
+		return NULL;
+	if (slice_has_prefix(authority, "[") && ip_parse(host, &address) == 0)
+		return ip_format(address, arena_new(a, IP_TEXT_MAX));
+	lower = arena_str(a, host);
+	for (char *c = lower; *c; c++) {
+		*c = ascii_lower(*c);
+		if (!ascii_is_alnum(*c) && !strchr(".-_", *c))
+			return NULL;
+	}
+	return lower;
+}
+
 static const char *take_forward_address(struct lb_route *r, struct slice text)
 {
 	static const char wanted[] = "an address such as http://auth:9091/verify";
 	struct lb_rules *rules = &r->rules;
-	struct slice port, host;
-	char *lower;
+	struct slice authority;
 
 	rules->forward.is_secure = slice_has_prefix(text, "https://");
 	if ((!rules->forward.is_secure && !slice_has_prefix(text, "http://")) ||
 	    !is_url_part(text, "#"))
 		return wanted;
 	text = slice_after(text, rules->forward.is_secure ? "https://" : "http://");
-	port = (struct slice){ text.data, slice_find(text, '/') };
-	port.len = slice_find(port, '?');
-	text = slice_skip(text, port.len);
-	rules->forward.authority = port;
+	authority = (struct slice){ text.data, slice_find(text, '/') };
+	authority.len = slice_find(authority, '?');
+	text = slice_skip(text, authority.len);
+	rules->forward.authority = authority;
 	rules->forward.port = rules->forward.is_secure ? 443 : 80;
 	rules->forward.target = arena_printf(
 		&r->arena, "%s%.*s", slice_has_prefix(text, "/") ? "" : "/", SLICE_ARGS(text));
-	host = slice_cut(&port, ':');
-	rules->forward.host = lower = arena_str(&r->arena, host);
-	for (; *lower; lower++) {
-		*lower = ascii_lower(*lower);
-		if (!ascii_is_alnum(*lower) && !strchr(".-_", *lower))
-			return wanted;
-	}
-	if (!host.len || host.len > ROUTE_HOST_MAX ||
-	    (port.data && parse_url_port(port, &rules->forward.port) < 0))
-		return wanted;
-	return NULL;
+	rules->forward.host = take_url_host(&r->arena, authority, &rules->forward.port);
+	return rules->forward.host ? NULL : wanted;
 }
 
 static const char *check_field_name(struct slice name)

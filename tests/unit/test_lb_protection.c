@@ -237,6 +237,39 @@ TEST(forward_auth_in_a_swarm_asks_a_route_but_no_wildcard_and_not_the_node)
 	CHECK_INT(find_asked_address(), 0x0a000009);
 }
 
+TEST(forward_auth_takes_an_ipv6_address_in_brackets_but_not_the_nodes_own)
+{
+	static const char *const cases[][2] = {
+		{ "[FD00::1]:9000/auth", "[fd00::1]:9000" },
+		{ "[2001:db8::1]?a=b", "[2001:db8::1]:80" },
+		{ "[::ffff:10.0.0.9]", "10.0.0.9:80" },
+		{ "[::1]", "" },
+		{ "[::]", "" },
+		{ "[fe80::1]", "" },
+		{ "[::ffff:127.0.0.1]", "" },
+		{ "[64:ff9b::127.0.0.1]", "" },
+		{ "[fd00:ec2:1::1]", "" },
+		{ "127.0.0.2", "" },
+	};
+	char text[IP_TEXT_MAX];
+
+	begin_protection_test("");
+	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+		const struct lb_pool *gate;
+
+		update_test_service(
+			"app", 1, "n",
+			arena_printf(&t.arena, "host=h\nforward-auth=http://%s", cases[i][0]));
+		(void)route_targets("h", "/");
+		CHECK(t.pool);
+		gate = router_find_gate(&t.router, t.pool->guard, &t.request);
+		text[0] = '\0';
+		if (gate)
+			ip_format_port(gate->backends[0]->address, gate->backends[0]->port, text);
+		CHECK_STR(text, cases[i][1]);
+	}
+}
+
 static int queue_test_login(struct lb_login *login, uint32_t source, const char *credentials)
 {
 	logins_prepare(&t.logins, &t.pool->route->set, slice_of(credentials), login);
@@ -324,6 +357,10 @@ TEST(a_wrong_middleware_is_named_and_shows_no_password)
 		{ "basic-auth-realm: x", "needs basic-auth or basic-auth-users" },
 		{ "forward-auth: 'auth:80'", "not an address" },
 		{ "forward-auth: 'http://u:p@auth'", "not an address" },
+		{ "forward-auth: 'http://fd00::1/v'", "not an address" },
+		{ "forward-auth: 'http://[fd00::1/v'", "not an address" },
+		{ "forward-auth: 'http://[auth]:80'", "not an address" },
+		{ "forward-auth: 'http://[fd00::1]:0'", "not an address" },
 		{ "forward-auth: 'http://a', forward-auth-ca: x", "needs an address with https" },
 		{ "request-header: [X-A: b]", "in YAML, put it in quotes" },
 		{ "request-header: 'Content-Length: 1'", "not allowed" },

@@ -6,6 +6,7 @@ import gzip
 import json
 import os
 import signal
+import socket
 import subprocess
 import threading
 import zlib
@@ -510,6 +511,18 @@ class Process(Cases):
         self.assertEqual(
             [get(Host=host, Cookie="session=good").status for host in "abc"], [200, 503, 200]
         )
+
+    def test_forward_auth_asks_an_ipv6_address(self):
+        class Server6(ThreadingHTTPServer):
+            address_family = socket.AF_INET6
+
+        server = self.enterContext(Server6(("::1", 0), Server))
+        threading.Thread(target=server.serve_forever, args=(0.02,), daemon=True).start()
+        self.addCleanup(server.shutdown)
+        authority = f"[::1]:{server.server_port}"
+        self.serve(a={"forward_auth": f"http://{authority}/verify"})
+        self.assertEqual([get("/").status, get("/", Cookie="session=good").status], [302, 200])
+        self.assertEqual(Server.questions[-1]["host"], authority)
 
     def test_forward_auth_hears_the_host_as_the_route_has_it(self):
         self.serve(a={"host": "a.test", "forward_auth": "http://127.0.0.1:4/verify"})
