@@ -111,50 +111,71 @@ static int make_query(const char *name, struct dns_query *q)
 	return dns_name_from(slice_of(text), &q->name);
 }
 
-static void print_record(const uint8_t *answer, size_t len, const struct dns_record *r)
+/* Returns 1 if the record is of a kind that is printed. */
+static int print_record(const uint8_t *answer, size_t len, const struct dns_record *r)
 {
 	size_t at = (size_t)(r->data - answer);
 	uint8_t name[DNS_NAME_MAX];
 	char text[DNS_NAME_MAX + 1];
 
-	if (r->type == DNS_A && r->len == 4) {
-		printf("%u.%u.%u.%u\n", r->data[0], r->data[1], r->data[2], r->data[3]);
+	if ((r->type == DNS_A && r->len == 4) || (r->type == DNS_AAAA && r->len == 16)) {
+		printf("%s\n", ip_format(ip_unpack((struct slice){ (const char *)r->data, r->len }),
+					 text));
 	} else if (r->type == DNS_PTR && dns_read_name(answer, len, at, name)) {
 		dns_name_text(name, text);
 		printf("%s\n", text);
 	} else if (r->type == DNS_SRV && r->len > 6 && dns_read_name(answer, len, at + 6, name)) {
 		dns_name_text(name, text);
 		printf("%s:%u\n", text, r->data[4] << 8 | r->data[5]);
+	} else {
+		return 0;
 	}
+	return 1;
+}
+
+/* Asks, and prints the answer. is_own: the server is this node's dns. Returns the number of lines,
+ * or an error. */
+static int ask_and_print(const struct dns_query *q, uint32_t server, uint16_t port, int is_own,
+			 struct errmsg *msg)
+{
+	static uint8_t answer[DNS_MESSAGE_MAX];
+	int fd = is_own ? sock_connect_own(server, NETMAP_DNS_PORT, msg) :
+			  sock_connect_tcp(ip_of_v4(server), port, msg);
+	int len = fd < 0 ? fd : exchange_query(fd, q, answer, msg), lines = 0;
+	struct dns_record record;
+	size_t at = 0;
+
+	if (fd >= 0)
+		close(fd);
+	if (len < 0)
+		return len;
+	if (len < DNS_HEADER || (answer[3] & 15) == DNS_NO_NAME)
+		return errmsg_set(msg, ERR_NOT_FOUND, "the name does not exist");
+	if ((answer[3] & 15) != DNS_OK)
+		return errmsg_set(msg, ERR_UNAVAILABLE, "the host's DNS servers did not answer");
+	while (dns_next(answer, (size_t)len, &at, &record))
+		lines += print_record(answer, (size_t)len, &record);
+	return lines;
 }
 
 int dns_query(const char *name, const char *netmap, uint32_t server, uint16_t port)
 {
-	static uint8_t answer[DNS_MESSAGE_MAX];
 	struct errmsg msg = { { 0 } };
-	struct dns_record record;
 	struct dns_query q;
-	size_t at = 0;
-	int fd, is_own = !server, len = is_own ? find_server(netmap, &server, &msg) : 0;
+	int is_own = !server, result = is_own ? find_server(netmap, &server, &msg) : 0;
 
-	if (len == 0 && make_query(name, &q) < 0)
-		len = errmsg_set(&msg, ERR_INVALID, "not a name");
-	if (len == 0) {
-		fd = is_own ? sock_connect_own(server, NETMAP_DNS_PORT, &msg) :
-			      sock_connect_tcp(ip_of_v4(server), port, &msg);
-		len = fd < 0 ? fd : exchange_query(fd, &q, answer, &msg);
-		if (fd >= 0)
-			close(fd);
-	}
-	if (len >= 0 && (len < DNS_HEADER || (answer[3] & 15) == DNS_NO_NAME))
-		len = errmsg_set(&msg, ERR_NOT_FOUND, "the name does not exist");
-	else if (len >= 0 && (answer[3] & 15) != DNS_OK)
-		len = errmsg_set(&msg, ERR_UNAVAILABLE, "the host's DNS servers did not answer");
-	if (len < 0) {
+	if (result == 0 && make_query(name, &q) < 0)
+		result = errmsg_set(&msg, ERR_INVALID, "not a name");
+	if (result == 0)
+		result = ask_and_print(&q, server, port, is_own, &msg);
+	if (result < 0) {
 		fprintf(stderr, "swarmbox: dns: query %s: %s\n", name, msg.text);
 		return 1;
 	}
-	while (dns_next(answer, (size_t)len, &at, &record))
-		print_record(answer, (size_t)len, &record);
+	/* Scripts expect one line for each task, so IPv6 only stands in for IPv4. */
+	if (result == 0 && q.type == DNS_A) {
+		q.type = DNS_AAAA;
+		(void)ask_and_print(&q, server, port, is_own, &msg);	/* the name exists anyway */
+	}
 	return fflush(stdout) != 0;
 }

@@ -13,6 +13,7 @@
 #include "io/file.h"
 #include "io/sock.h"
 #include "io_clock.h"
+#include "loopback.h"
 #include "scratch.h"
 #include "unit.h"
 
@@ -113,4 +114,54 @@ TEST(waiting_connections_of_some_clients_do_not_stop_another)
 	close(silent);
 	scratch_remove(folder);
 	CHECK(is_answered);
+}
+
+/* Answers one question over TCP. Each name has an IPv6 address, and "both" also has IPv4. */
+static void answer_in_families(int listener)
+{
+	static uint8_t asked[2 + DNS_QUERY_MAX], answer[2 + DNS_MESSAGE_MAX];
+	struct dns_writer w = { .data = answer + 2 };
+	int fd = accept(listener, NULL, NULL);
+	ssize_t n = recv(fd, asked, sizeof(asked), 0);
+	struct dns_query q;
+
+	if (n > 2 && dns_parse_query(asked + 2, (size_t)n - 2, &q) == 0) {
+		dns_begin(&w, &q, DNS_OK);
+		if (q.type == DNS_AAAA)
+			dns_add_ipv6(&w, (uint8_t[16]){ 0xfd, [15] = 6 });
+		else if (memmem(asked, (size_t)n, "both", 4))
+			dns_add_address(&w, 0x0a000004);
+		dns_end(&w);
+		answer[1] = (uint8_t)w.len;
+		(void)send(fd, answer, w.len + 2, MSG_NOSIGNAL);	/* the output tells */
+	}
+	close(fd);
+}
+
+TEST(a_query_prints_ipv6_addresses_only_for_a_name_without_ipv4)
+{
+	const uint32_t address = loopback_address();
+	const int listener = sock_listen_tcp(ip_of_v4(address), SERVE_PORT, NULL);
+	struct pollfd fds[2] = { { listener, POLLIN, 0 } };
+	char printed[64] = "";
+	int output[2], status = -1;
+	pid_t pid;
+
+	CHECK(listener >= 0 && pipe(output) == 0);
+	fflush(NULL);
+	pid = fork();
+	if (pid == 0)
+		_exit(dup2(output[1], STDOUT_FILENO) < 0 ||
+		      dns_query("both", NULL, address, SERVE_PORT) ||
+		      dns_query("six", NULL, address, SERVE_PORT));
+	close(output[1]);
+	fds[1] = (struct pollfd){ output[0], 0, 0 };	/* until the child has ended */
+	while (poll(fds, 2, PATIENCE_MS) > 0 && !fds[1].revents)
+		answer_in_families(listener);
+	waitpid(pid, &status, 0);
+	CHECK(read(output[0], printed, sizeof(printed) - 1) >= 0);
+	close(output[0]);
+	close(listener);
+	CHECK_INT(status, 0);
+	CHECK_STR(printed, "10.0.0.4\nfd00::6\n");
 }
