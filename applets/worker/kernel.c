@@ -11,6 +11,8 @@ enum {
 	/* Nothing tells us that the cause of a refusal has ended, so the longest pause is how long
 	 * a node then lacks its virtual IPs. */
 	RETRY_FIRST_MS = 250, RETRY_MAX_MS = 10000,
+	/* Some kernels never take the table for IPv6, and each attempt also renews that of IPv4. */
+	IPV6_RETRY_FIRST_MS = 2000, IPV6_RETRY_MAX_MS = 3600 * 1000,
 	/* The kernel refuses settings for an interface that the engine has just removed. Its news
 	 * of the removal arrive within this time, and end the refusal. */
 	LINK_NEWS_MS = 1000,
@@ -120,6 +122,20 @@ static void plan_next_attempt(struct worker *w, uint64_t age_ms)
 	worker_retry_at(w, w->plane_retry_ms);
 }
 
+/* The kernel has accepted rules. If they lack IPv6, that family gets another attempt. */
+static void plan_ipv6_attempt(struct worker *w)
+{
+	if (!w->plane.lacks_ipv6_rules) {
+		w->ipv6_retry_ms = w->ipv6_pause_ms = 0;
+	} else if (!w->ipv6_retry_ms) {
+		w->ipv6_pause_ms = w->ipv6_pause_ms ? 2 * w->ipv6_pause_ms : IPV6_RETRY_FIRST_MS;
+		if (w->ipv6_pause_ms > IPV6_RETRY_MAX_MS)
+			w->ipv6_pause_ms = IPV6_RETRY_MAX_MS;
+		w->ipv6_retry_ms = w->now_ms + w->ipv6_pause_ms;
+		worker_retry_at(w, w->ipv6_retry_ms);
+	}
+}
+
 static enum problem_kind problem_of_family(int family)
 {
 	return family == NETLINK_RULES ? PROBLEM_NFTABLES : PROBLEM_VXLAN;
@@ -142,6 +158,8 @@ void kernel_answered(struct worker *w, const struct event_network_done *ev)
 			effects_log(w->fx, LOG_INFO, "the kernel accepts our %s again",
 				    ev->family == NETLINK_RULES ? "rules" : "settings");
 		*r = (struct kernel_refusal){ 0 };
+		if (ev->family == NETLINK_RULES)
+			plan_ipv6_attempt(w);
 		problems_clear(&w->problems, problem_of_family(ev->family), NULL);
 		update_vips(w);
 		return;
@@ -175,6 +193,13 @@ void kernel_retry(struct worker *w)
 		w->plane_due = 1;
 	else if (w->plane_retry_ms)
 		worker_retry_at(w, w->plane_retry_ms);
+	if (w->ipv6_retry_ms && w->now_ms >= w->ipv6_retry_ms) {
+		w->ipv6_retry_ms = 0;
+		w->plane.lacks_ipv6_rules = 0;
+		w->plane_due = 1;
+	} else if (w->ipv6_retry_ms) {
+		worker_retry_at(w, w->ipv6_retry_ms);
+	}
 }
 
 static void send_to_kernel(struct worker *w, enum netlink_family family, const struct buf *messages)

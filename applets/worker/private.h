@@ -281,6 +281,8 @@ struct worker {
 	int plane_due;			/* recompute the kernel's settings */
 	uint64_t plane_retry_ms;	/* when to send settings again that the kernel refused; 0:
 					 * it refused none */
+	uint64_t ipv6_retry_ms;		/* likewise, for the table of IPv6 */
+	uint64_t ipv6_pause_ms;		/* before the last such attempt */
 	enum firewall {
 		FIREWALL_UNKNOWN,	/* the engine has restarted and may have changed it */
 		FIREWALL_SHUT, FIREWALL_OPEN, FIREWALL_OPEN_IPV6,

@@ -106,7 +106,8 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 		"$1 refuses the rules for IPv6, so its networks are not isolated or translated in "
 		"that family",
 		"Install ip6tables and the kernel's modules for IPv6 in nftables (OpenWrt: "
-		"kmod-nft-nat, kmod-nft-fib), and restart swarmbox there" },
+		"kmod-nft-nat, kmod-nft-fib). swarmbox tries again within an hour, or when it "
+		"restarts" },
 	[PROBLEM_IPV6_PORT] = { "ipv6-port", PROBLEM_WARNING,
 		"it cannot open port $1 for IPv6 clients: $2",
 		"Stop the program that has the port ('ss -6lnp' names it), or choose another "

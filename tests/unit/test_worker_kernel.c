@@ -1,5 +1,6 @@
 /* The worker's requests to the kernel and the host's firewall. */
 #include "applets/worker/private.h"
+#include "net/link.h"
 #include "unit.h"
 
 static int count_firewall_requests(struct worker *w)
@@ -97,6 +98,43 @@ TEST(a_long_refusal_is_logged_once_and_tried_every_ten_seconds)
 	CHECK_INT(refuse_attempt(w, NETLINK_RULES, 0), 1);
 	CHECK(w->plane_retry_ms <= w->now_ms + 250);
 	close_refused_worker();
+}
+
+/* Returns after how long the table for IPv6 is tried again, which the kernel refuses now. */
+static uint64_t refuse_ipv6_table(struct worker *w)
+{
+	const uint64_t refused_ms = w->now_ms;
+
+	w->plane.is_table_new = 1;
+	refuse_attempt(w, NETLINK_RULES, 0);
+	for (int i = 0; i < 3; i++)	/* IPv4 alone, then changes of services */
+		kernel_answered(w, &(struct event_network_done){ .family = NETLINK_RULES });
+	while (w->plane.lacks_ipv6_rules && w->retry_ms) {
+		w->now_ms = w->retry_ms;
+		w->retry_ms = 0;
+		w->plane_due = 0;
+		kernel_retry(w);
+	}
+	return w->plane_due && !w->plane.lacks_ipv6_rules ? w->now_ms - refused_ms : 0;
+}
+
+TEST(a_refused_table_for_ipv6_is_tried_again_ever_less_often)
+{
+	struct worker *w = open_refused_worker();
+	struct link loopback = { .has_ipv6 = 1 };
+	uint64_t pauses[20], after_success;
+
+	map_set(&w->plane.links, SLICE("lo"), &loopback);
+	for (int i = 0; i < 20; i++)
+		pauses[i] = refuse_ipv6_table(w);
+	kernel_answered(w, &(struct event_network_done){ .family = NETLINK_RULES });
+	after_success = refuse_ipv6_table(w);
+	map_remove(&w->plane.links, SLICE("lo"));
+	close_refused_worker();
+	CHECK_INT(pauses[0], 2000);
+	CHECK_INT(pauses[1], 4000);
+	CHECK_INT(pauses[19], 3600000);
+	CHECK_INT(after_success, 2000);
 }
 
 TEST(a_failed_firewall_is_tried_every_ten_seconds)

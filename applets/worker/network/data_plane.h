@@ -71,7 +71,7 @@ struct data_plane {
 	enum table_state table;
 	int tables;		/* for so many families; IPv4 comes first */
 	int is_table_new;	/* the last run has created them */
-	int lacks_ipv6_rules;	/* read: see data_plane_retry_without_ipv6 */
+	int lacks_ipv6_rules;	/* read, and reset: see data_plane_retry_without_ipv6 */
 	int known;		/* a complete netmap has arrived; until then everything stays as an
 				 * earlier daemon left it */
 	int leaving;		/* the kernel should have no settings */
