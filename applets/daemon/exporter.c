@@ -140,6 +140,7 @@ static void measure_load(struct loop_timer *t)
 	load->cert_left_s = overdue_cert_s(d);
 	load->number++;
 	list_host_devices(&d->exporter);
+	families_retry_ports(d);
 	own_problems_gather(d);
 	loop_timer_set(&d->loop, t, loop_now_ms(&d->loop) + SESSION_LOAD_MS);
 	daemon_deliver(d, WORKER, &(struct event){ .kind = EVENT_TIMER });

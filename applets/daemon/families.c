@@ -1,23 +1,60 @@
 /* Implements families.h. */
+#include <stdio.h>
 #include "applets/daemon/address.h"
 #include "applets/daemon/adverts.h"
 #include "applets/daemon/in_image.h"
 #include "applets/daemon/private.h"
+#include "io/log.h"
+#include "io/sock.h"
 
 static enum ip_family own_family(const struct daemon *d)
 {
 	return ip_family(address_ip(d->config->node.advertise_addr));
 }
 
-void families_open_ports(struct daemon *d)
+/* As in lb, only a port that should be open to IPv6 clients is a problem. */
+static void note_failed_twin(struct daemon *d, const struct loop_watch *first,
+			     enum ipv6_reach reach, const char *why, bool is_retry)
+{
+	const union sock_address at = sock_own_end(first->fd);
+	const bool is_ipv6 = ip_family(sock_address_ip(&at.any)) == IP_V4;
+	char name[sizeof("65535/tcp")];
+
+	(void)snprintf(name, sizeof(name), "%u/tcp", sock_address_port(&at)); /* it fits */
+	if (is_ipv6 && reach == IPV6_OPEN)
+		problems_set(&d->problems, PROBLEM_IPV6_PORT, name, why);
+	if (!is_retry)
+		log_printf(LOG_WARNING, "cannot open port %s for %s: %s", name,
+			   is_ipv6 ? "IPv6" : "IPv4", why);
+}
+
+static void open_twins(struct daemon *d, bool is_retry)
 {
 	const bool is_open = d->families.is_open;
 	/* The setting must not cut off the nodes that need IPv6. */
 	const bool is_needed = own_family(d) == IP_V6 || d->families.has_ipv6_peers;
+	const enum ipv6_reach nodes = is_open || is_needed ? IPV6_OPEN : IPV6_CLOSED;
+	const enum ipv6_reach clients = is_open ? IPV6_OPEN : IPV6_LOOPBACK;
+	struct errmsg why = { "" };
 
-	cluster_port_reach(&d->port, is_open || is_needed ? IPV6_OPEN : IPV6_CLOSED);
-	tls_port_reach(&d->page.port, is_open ? IPV6_OPEN : IPV6_LOOPBACK);
-	tls_port_reach(&d->api_tls, is_open ? IPV6_OPEN : IPV6_LOOPBACK);
+	problems_clear(&d->problems, PROBLEM_IPV6_PORT, NULL);
+	if (cluster_port_reach(&d->port, nodes, &why) < 0)
+		note_failed_twin(d, &d->port.listener, nodes, why.text, is_retry);
+	if (tls_port_reach(&d->page.port, clients, &why) < 0)
+		note_failed_twin(d, &d->page.port.listener, clients, why.text, is_retry);
+	if (tls_port_reach(&d->api_tls, clients, &why) < 0)
+		note_failed_twin(d, &d->api_tls.listener, clients, why.text, is_retry);
+}
+
+void families_open_ports(struct daemon *d)
+{
+	open_twins(d, false);
+}
+
+void families_retry_ports(struct daemon *d)
+{
+	if (problems_find(&d->problems, PROBLEM_IPV6_PORT, NULL))
+		open_twins(d, true);
 }
 
 /* ---- managers ---- */

@@ -22,8 +22,10 @@ void families_follow(struct daemon *d);
 /* Calls adverts_restore for this host (adverts.h). */
 void families_restore_routes(const struct daemon *d);
 /* Gives the cluster port, the page and the API's port their twins (io/twin.h). Call it after one of
- * them was opened. */
+ * them was opened. A failure is logged, and may set PROBLEM_IPV6_PORT. */
 void families_open_ports(struct daemon *d);
+/* Does that again, without the log, while that problem exists. Call it every SESSION_LOAD_MS. */
+void families_retry_ports(struct daemon *d);
 /* Returns the address at which this node connects to the manager, in a or borrowed. Empty: it is in
  * the other family, and the netmap has no path to it. */
 struct slice families_contact(const struct daemon *d, struct arena *a,

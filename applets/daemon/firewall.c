@@ -18,6 +18,7 @@
 
 enum {
 	LOOK_MS = 5000, /* between two looks at what changes without news */
+	IPV6_LOOKS_MAX = 512, /* between two attempts with an ip6tables that refuses */
 	RULES_MAX = 4 << 20, /* bytes of a list of rules */
 	/* conntrack forgets a half-closed connection after 60 s, and with it the way back for a
 	 * late answer. kube-proxy sets the same time. */
@@ -200,6 +201,15 @@ static uint64_t measure_legacy_filter(void)
 	return (uint64_t)info.bytes << 32 | (uint64_t)info.last[2] << 1 | 1;
 }
 
+/* Counts a look. An ip6tables that refuses is tried again at the looks 1, 2, 4, 8 and so on. */
+static int is_ip6tables_due(struct daemon *d)
+{
+	unsigned *looks = &d->firewall.ipv6_looks;
+
+	*looks = problems_find(&d->problems, PROBLEM_IPV6_RULES, "ip6tables") ? *looks + 1 : 0;
+	return *looks && ((*looks & (*looks - 1)) == 0 || *looks % IPV6_LOOKS_MAX == 0);
+}
+
 static void on_firewall_timer(struct loop_timer *t)
 {
 	struct event news = { .kind = EVENT_FIREWALL, .firewall.has_changed = 1 };
@@ -213,8 +223,8 @@ static void on_firewall_timer(struct loop_timer *t)
 					"containers need it, so it is 1 again");
 	netlink_watch_bridges(&d->links_watch);
 	loop_timer_set(&d->loop, t, loop_now_ms(&d->loop) + LOOK_MS);
-	if ((could_forward && forwarding < 0) || f->legacy != measure_legacy_filter() ||
-	    f->has_vrrp != has_vrrp_socket())
+	if (is_ip6tables_due(d) || (could_forward && forwarding < 0) ||
+	    f->legacy != measure_legacy_filter() || f->has_vrrp != has_vrrp_socket())
 		daemon_deliver(d, WORKER, &news);
 }
 

@@ -215,7 +215,8 @@ struct daemon {
 	struct connections connections;
 	struct probe probe;
 	struct daemon_firewall {
-	int has_ipv6;	/* it is open for networks with IPv6, too */
+		int has_ipv6;		/* it is open for networks with IPv6, too */
+		unsigned ipv6_looks;	/* of the timer, since ip6tables began to refuse */
 		struct loop_child script;	/* changes it */
 		int output;		/* the script's: descriptor of a file in memory */
 		struct loop_timer timer;	/* set while it is open */

@@ -361,16 +361,16 @@ int cluster_port_listen(struct cluster_port *p, struct slice address, struct err
 	if (fd < 0)
 		return errmsg_prefix(msg, fd, "%.*s", SLICE_ARGS(address));
 	if (loop_watch(p->loop, &p->listener, fd, EPOLLIN) == 0) {
-		cluster_port_reach(p, IPV6_CLOSED);
+		(void)cluster_port_reach(p, IPV6_CLOSED, NULL);	/* closing cannot fail */
 		return 0;
 	}
 	close(fd);
 	return errmsg_set(msg, ERR_IO, "%.*s: cannot be watched", SLICE_ARGS(address));
 }
 
-void cluster_port_reach(struct cluster_port *p, enum ipv6_reach reach)
+int cluster_port_reach(struct cluster_port *p, enum ipv6_reach reach, struct errmsg *msg)
 {
-	twin_follow(p->loop, &p->listener, &p->twin, reach);
+	return twin_follow(p->loop, &p->listener, &p->twin, reach, msg);
 }
 
 void cluster_port_init(struct cluster_port *p, struct loop *l,
@@ -393,5 +393,5 @@ void cluster_port_done(struct cluster_port *p)
 		return;
 	loop_unwatch(p->loop, &p->listener);
 	close(p->listener.fd);
-	cluster_port_reach(p, IPV6_CLOSED);
+	(void)cluster_port_reach(p, IPV6_CLOSED, NULL);	/* closing cannot fail */
 }

@@ -281,9 +281,9 @@ int tls_port_start(struct tls_port *p, struct loop *l, int listener)
 	return err < 0 ? err : loop_watch(l, &p->listener, listener, EPOLLIN);
 }
 
-void tls_port_reach(struct tls_port *p, enum ipv6_reach reach)
+int tls_port_reach(struct tls_port *p, enum ipv6_reach reach, struct errmsg *msg)
 {
-	twin_follow(p->loop, &p->listener, &p->twin, reach);
+	return twin_follow(p->loop, &p->listener, &p->twin, reach, msg);
 }
 
 int tls_port_stop(struct tls_port *p)
@@ -299,6 +299,6 @@ int tls_port_stop(struct tls_port *p)
 	}
 	loop_timer_clear(p->loop, &p->again);
 	loop_unwatch(p->loop, &p->listener);
-	tls_port_reach(p, IPV6_CLOSED);
+	(void)tls_port_reach(p, IPV6_CLOSED, NULL);	/* closing cannot fail */
 	return fd;
 }

@@ -35,8 +35,8 @@ struct tls_port {
 /* Serves a listening socket (sock_listen_tcp). 0, or an error of loop_watch: then the caller still
  * owns the socket. */
 int tls_port_start(struct tls_port *p, struct loop *l, int listener);
-/* Opens or closes the port in the other family (io/twin.h). */
-void tls_port_reach(struct tls_port *p, enum ipv6_reach reach);
+/* Opens or closes the port in the other family (io/twin.h). Errors of twin_follow. */
+int tls_port_reach(struct tls_port *p, enum ipv6_reach reach, struct errmsg *msg);
 /* Sends what it can without waiting, and closes all connections. Returns the listening socket,
  * which the caller owns again; -1 if the port was not started. */
 int tls_port_stop(struct tls_port *p);

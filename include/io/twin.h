@@ -9,9 +9,10 @@
 #include "io/loop.h"
 
 /* Opens, moves or closes the twin of a TCP listener. The twin gets the callback, the lane and the
- * events of `first`, and is closed if `first` is not registered. Logs a failure. */
-void twin_follow(struct loop *l, const struct loop_watch *first, struct loop_watch *twin,
-		 enum ipv6_reach reach);
+ * events of `first`, and is closed if `first` is not registered. 0, also on a host without that
+ * family; or an error of sock_bind_ahead or loop_watch. */
+int twin_follow(struct loop *l, const struct loop_watch *first, struct loop_watch *twin,
+		enum ipv6_reach reach, struct errmsg *msg);
 /* Changes the events of both. */
 void twin_rewatch(struct loop *l, struct loop_watch *first, struct loop_watch *twin,
 		  uint32_t events);
