@@ -178,6 +178,19 @@ static const struct write *copied_content(struct sim *sim, const struct volume *
 	return copied ? copied->last : NULL;
 }
 
+/* Returns the copy from which tasks must continue after a loss. A backup may name a copy of data
+ * that was given up later; then the copy that the nodes have reported counts. */
+static const struct write *least_content(struct sim *sim, const struct line *line,
+					 const struct volume *old, const struct volume *v)
+{
+	const struct write *known = copied_content(sim, old), *found = copied_content(sim, v);
+
+	if (line->is_restored && known && found && !contents_include(line->newest, known) &&
+	    contents_include(line->newest, found))
+		return found;
+	return known;
+}
+
 /* Returns why the leader may not declare this loss, or NULL. */
 static const char *refute_loss(struct sim *sim, const struct line *line, const struct volume *old,
 			       enum volume_loss_cause cause)
@@ -224,7 +237,7 @@ static void note_loss(struct sim *sim, struct line *line, const struct volume *o
 		return;
 	}
 	sim->marks[marks[cause]]++;
-	grant_excuse(sim, line, 1, has_copy ? copied_content(sim, old) : NULL);
+	grant_excuse(sim, line, 1, has_copy ? least_content(sim, line, old, v) : NULL);
 }
 
 static int is_given_up(const struct volume_holder *h)
