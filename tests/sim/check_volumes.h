@@ -29,6 +29,4 @@ void check_volumes_removed(struct host *host, const struct content *volume);
 /* Returns 1 if the swarm knows each volume of its members, has finished all moves, and has each
  * copy that it can have; else explains in why. */
 int check_volumes_settled(struct sim *sim, char why[256]);
-/* Returns the answer of GET /swarm/health for the committed state; in a. */
-const char *check_volumes_health(struct sim *sim, struct arena *a);
 #endif
