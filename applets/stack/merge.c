@@ -402,7 +402,7 @@ static void put_identity(const struct yaml *list, const struct yaml *item, struc
 		text = item_identity(item, "target");
 	if (slice_is(list->key, "env_file"))
 		text = item->type == YAML_MAP ? item_identity(item, "path") : item->text;
-	if (*folder && slice_has_prefix(text, folder))
+	if (slice_has_prefix(text, folder))
 		text = slice_skip(text, strlen(folder));
 	if (slice_is(list->key, "ports") && item->type == YAML_MAP)
 		return;		/* ports.c compares the ports that an item stands for */

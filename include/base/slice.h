@@ -48,7 +48,7 @@ static inline int slice_is(struct slice s, const char *text)
 /* Returns s without its first n bytes; s must have at least n. */
 static inline struct slice slice_skip(struct slice s, size_t n)
 {
-	return (struct slice){ s.data + n, s.len - n };
+	return (struct slice){ n ? s.data + n : s.data, s.len - n };	/* s.data may be NULL */
 }
 
 /* Returns the rest of s after prefix; s must begin with prefix. */
