@@ -236,6 +236,12 @@ static int on_h2_field(nghttp2_session *session, const nghttp2_frame *frame, ngh
 	return NGHTTP2_ERR_CALLBACK_FAILURE;
 }
 
+/* nghttp2 takes a status from 000 to 099 for a final one. */
+static int has_wrong_status(const struct http2 *h, const struct http2_stream *s)
+{
+	return !h->config.is_server && !s->is_in_begun && h->reading.status < 100;
+}
+
 /* Gives a complete block of fields to its stream. */
 static void take_h2_fields(struct http2 *h, struct http2_stream *s, int is_end)
 {
@@ -284,7 +290,7 @@ static int on_h2_frame(nghttp2_session *session, const nghttp2_frame *frame, voi
 		s->is_too_large = (uint8_t)is_reading_too_much(h);
 		h->first_new = h->first_new ? h->first_new : s;
 		(void)nghttp2_session_set_stream_user_data(session, id, s); /* it is open */
-	} else if (s && has_fields && is_reading_too_much(h)) {
+	} else if (s && has_fields && (is_reading_too_much(h) || has_wrong_status(h, s))) {
 		http2_reset(h, id, NGHTTP2_PROTOCOL_ERROR);
 		s = NULL;
 	}

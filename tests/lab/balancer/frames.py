@@ -40,6 +40,13 @@ def request(stream, path="/", *fields, method="GET", flags=END_STREAM):
     return head(stream, start_of(path, method) + block(*fields), flags)
 
 
+def read_frames(file):
+    """Yields kind, flags, stream and payload, until the connection ends."""
+    while start := file.read(9):
+        first, flags, stream = struct.unpack(">IBI", start)
+        yield first & 255, flags, stream, file.read(first >> 8)
+
+
 class Client:
     def __init__(self, test, **where):
         self.socket = test.enterContext(dial(**where))
@@ -50,10 +57,7 @@ class Client:
         self.socket.sendall(data)
 
     def frames(self):
-        """Yields kind, flags, stream and payload, until the connection ends."""
-        while start := self.file.read(9):
-            first, flags, stream = struct.unpack(">IBI", start)
-            yield first & 255, flags, stream, self.file.read(first >> 8)
+        return read_frames(self.file)
 
     def wait(self, wanted):
         """Returns the stream and the payload of the next frame of that kind."""

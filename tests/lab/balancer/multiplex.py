@@ -280,6 +280,34 @@ class Backends(Peers):
         self.assertEqual(get("/panic", "DELETE").status, 502)
         self.assertEqual(sum(b["requests"] for b in stats()[1]["backends"]), 3 + 2)
 
+    def test_a_status_below_100_is_a_failure_of_the_backend(self):
+        def serve(listener):
+            with contextlib.suppress(OSError):
+                while True:
+                    peer = listener.accept()[0]
+                    threading.Thread(target=answer, args=[peer], daemon=True).start()
+
+        def answer(peer):
+            with peer, peer.makefile("rb") as file, contextlib.suppress(OSError):
+                file.read(24)
+                peer.sendall(f.frame(f.SETTINGS, 0, 0) + f.frame(f.SETTINGS, f.ACK, 0))
+                for kind, _, stream, _ in f.read_frames(file):
+                    if kind == f.HEADERS:
+                        fields = f.block((":status", status))
+                        peer.sendall(f.head(stream, fields, 0 if body else f.END_STREAM) +
+                                     (body and f.frame(f.DATA, f.END_STREAM, stream, body)))
+
+        listener = self.enterContext(socket.create_server(("127.0.0.1", 4)))
+        self.addCleanup(listener.shutdown, socket.SHUT_RDWR)
+        threading.Thread(target=serve, args=[listener], daemon=True).start()
+        self.lb("@4 --backend-protocol h2c")
+        for wrong in "000", "001", "099":
+            for body in b"", b"a":
+                status = wrong
+                self.assertEqual(get().status, 502, (status, body))
+                status = "200"
+                self.assertEqual(get().body, body)
+
     def test_the_certificate_of_a_backend_is_checked(self):
         self.node(4, "d", "b.pem")
         cases = [("backend-ca: b.crt, backend-name: b.test", 200), ("backend-verify: false", 200),
