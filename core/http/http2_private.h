@@ -4,6 +4,16 @@
 #include <nghttp2/nghttp2.h>
 #include "http/http2.h"
 
+/* For SYSTEM_LIBS=1 on Debian 12. The later names differ only in not using ssize_t. */
+#if NGHTTP2_VERSION_NUM < 0x013c00
+#define nghttp2_ssize				     ssize_t
+#define nghttp2_data_provider2			     nghttp2_data_provider
+#define nghttp2_session_callbacks_set_send_callback2 nghttp2_session_callbacks_set_send_callback
+#define nghttp2_session_mem_recv2		     nghttp2_session_mem_recv
+#define nghttp2_submit_request2			     nghttp2_submit_request
+#define nghttp2_submit_response2		     nghttp2_submit_response
+#endif
+
 /* Of HTTP2_BUDGET. */
 enum {
 	COST_FRAME = 1,
