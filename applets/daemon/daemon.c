@@ -101,13 +101,13 @@ static void announce_ready(struct daemon *d)
 	program_ready(d);
 }
 
-/* A client of the API that has created a swarm may update the node at once: the agent's first
- * report must not come in between. */
+/* A client that has created a swarm may use or update the node at once, so the agent's first
+ * report must be stored by then. */
 static int is_node_ready(const struct daemon *d)
 {
 	if (!d->is_manager)
 		return d->welcome;
-	return manager_is_ready(d->manager) && (!d->founder || d->config->request.len ||
+	return manager_is_ready(d->manager) && (!d->founder ||
 		state_node(manager_state(d->manager), d->config->node.node_id)->status.state !=
 		NODE_UNKNOWN);
 }

@@ -44,7 +44,8 @@ for program in bsdtar setfacl setfattr setcap; do
 	command -v $program >/dev/null || { unavailable archives "$program is missing" && lab_end; }
 done
 check "a tree" make_tree
-check "init" sb 1 init --advertise-addr "$(address 1)"
+check "init returns when its node is ready" has ' Ready ' x 1 sh -c \
+	'"$0" init --advertise-addr "$1" >/dev/null && "$0" node ls' "$SWARMBOX" "$(address 1)"
 check "GNU tar's pax format becomes a new volume" piped new \
 	tar -C tree --format=pax --xattrs --xattrs-include='*' --sparse -cf - .
 check "which exports to a file" has "new: exported .*MB from h1" sb 1 volume export new "$PWD/ours.tar"
