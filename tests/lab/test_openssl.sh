@@ -27,7 +27,7 @@ check "HTTP, PROXY headers, hostile clients" alone protocol
 check "HTTP/2" alone multiplex
 check "a release" pack
 check "has both binaries" has 'arm64-openssl$' cat "$release/SHA256SUMS"
-check "but no packages of them" not has 'openssl.deb' ls "$release"
+check "but no packages of them" not has 'openssl\.(deb|apk|ipk)$' ls "$release"
 check "its SBOM names OpenSSL" has 'pkg:deb/debian/openssl@3.5' cat "$release/swarmbox.cdx.json"
 check "and so do its licences" has 'OpenSSL Project' cat "$release/LICENSES"
 lab_end
