@@ -458,6 +458,14 @@ static void note_progress(struct waits *w, struct wait *s, const struct progress
 		print_progress(w, s, "\n");
 }
 
+/* The manager pauses or rolls back an update a moment after a task has failed, and the user must
+ * read that outcome. It never comes if the update may continue. */
+static int awaits_failure_action(const struct wait *s, uint64_t now_ms)
+{
+	return (s->last.given_up || s->last.put_off) && is_under_way(&s->last) &&
+		now_ms < s->changed_ms + PROGRESS_STABLE_MS;
+}
+
 /* Checks a service once. */
 static void poll_service(struct waits *w, struct wait *s)
 {
@@ -492,6 +500,8 @@ static void poll_service(struct waits *w, struct wait *s)
 			end_wait(w, s);
 		return;
 	}
+	if (awaits_failure_action(s, now_ms))
+		return;
 	untold = now;
 	if (is_same_error(now.error, s->told))
 		*untold.error = '\0';

@@ -1,0 +1,56 @@
+/* What a command reports when it looks between a task's failure and the manager's reaction. */
+#include <string.h>
+
+#include "applets/cli/progress.h"
+#include "tests/unit/cli_fake.h"
+#include "tests/unit/quotes.h"
+#include "tests/unit/unit.h"
+
+#define POLICY "'RestartPolicy':{'Condition':'on-failure','MaxAttempts':1,'Delay':600000000000}"
+#define SERVICE(update) \
+	"{'ID':'s1','UpdatedAt':'2026-11-24T00:00:00Z','UpdateStatus':{'State':'" update "'}," \
+	"'Spec':{'Name':'a','TaskTemplate':{" POLICY "},'Mode':{'Replicated':{'Replicas':1}}}}"
+#define FAILED \
+	"{'ID':'a','ServiceID':'s1','Slot':1,'UpdatedAt':'2026-11-24T00:00:05Z'," \
+	"'DesiredState':'shutdown'," \
+	"'Status':{'State':'failed','Err':'no user','Timestamp':'2026-11-24T00:00:05Z'}}"
+#define SUCCESSOR \
+	"{'ID':'b','ServiceID':'s1','Slot':1,'DesiredState':'ready'," \
+	"'CreatedAt':'2026-11-24T00:00:05Z','Spec':{" POLICY "},'Status':{'State':'ready'}}"
+
+static const char put_off[] = "[" FAILED "," SUCCESSOR "]", given_up[] = "[" FAILED "]";
+
+/* The first look finds the update under way, and later looks find that service. */
+static void check_outcome(const char *tasks, const char *later, const char *said)
+{
+	struct fake_answer answers[] = {
+		{ "GET /services/s1", 200, SERVICE("updating"), 1, 0 },
+		{ "GET /services/s1", 200, later, 0, 0 },
+		{ "GET /tasks", 200, tasks, 0, 0 },
+		{ NULL, 0, NULL, 0, 0 },
+	};
+	const struct progress_goal goal = { .ends_at_failure = 1 };
+	const char *service = "s1";
+	struct cli_fake f;
+
+	cli_fake_init(&f, answers);
+	for (struct fake_answer *a = answers; a->request; a++)
+		a->body = quotes(&f.arena, a->body);
+	f.cli.path = "swarmbox compose up";
+	CHECK_INT(progress_wait_for(&f.cli, &service, 1, &goal), CLI_FAILED);
+	CHECK(strstr(buf_str(&f.err), said));
+	CHECK(f.now_ms < 2 * (uint64_t)PROGRESS_STABLE_MS);
+	cli_fake_done(&f);
+}
+
+TEST(a_failed_update_is_reported_with_the_reaction_of_the_manager)
+{
+	check_outcome(put_off, SERVICE("paused"), "the update is paused: no user (");
+	check_outcome(given_up, SERVICE("paused"), "the update is paused: no user (");
+}
+
+TEST(a_failed_update_that_continues_is_not_waited_for)
+{
+	check_outcome(put_off, SERVICE("updating"), "its restart delay is 10m0s: no user (");
+	check_outcome(given_up, SERVICE("updating"), "restart attempts are used up: no user (");
+}
