@@ -103,3 +103,28 @@ TEST(a_closed_published_port_is_named_where_lb_relays_the_clients)
 	list_family_nodes("A", ONLY_IPV4, "\"open_ipv6\":true,");
 	CHECK(!is_named_closed(PROBLEM_CLOSED_PORT, UFW_WITH("", "")));
 }
+
+static void give_host_address(const char *text, int is_lasting)
+{
+	struct link_address a = { .index = 2, .bits = 64, .is_lasting = is_lasting };
+
+	CHECK_INT(ip_parse(slice_of(text), &a.address), 0);
+	paths_note_address(&family_plane, &a);
+}
+
+TEST(a_host_with_a_public_ipv6_address_has_clients_in_both_families)
+{
+	begin_family_test("A", ONLY_IPV4);
+	data_plane_record(&family_plane, SLICE(SERVICE_IN("")));
+	give_host_address("fd00::1", 1);
+	give_host_address("2001:db8::7", 0);
+	give_host_address("32.0.0.1", 1);
+	CHECK(!is_named_closed(PROBLEM_CLOSED_PORT, UFW_WITH("", "")));
+	give_host_address("2001:db8::1", 1);
+	CHECK(is_named_closed(PROBLEM_CLOSED_PORT, UFW_WITH(OPENS("ufw", "53"), "")));
+	CHECK(problems_find(&family_problems, PROBLEM_CLOSED_PORT,
+			    "ufw closes port 53/udp, which lb serves to IPv6 clients"));
+	CHECK(!is_named_closed(PROBLEM_CLOSED_PORT, UFW_WITH("", OPENS("ufw6", "53"))));
+	list_family_nodes("A", ONLY_IPV4, "");
+	CHECK(!is_named_closed(PROBLEM_CLOSED_PORT, UFW_WITH("", "")));
+}

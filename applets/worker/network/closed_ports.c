@@ -129,6 +129,20 @@ static int has_own_tls_keys(const struct data_plane *d)
 	return 0;
 }
 
+/* Returns 1 if the host has an address that a public AAAA record can name. */
+static int has_public_ipv6(const struct data_plane *d)
+{
+	const struct ip_subnet global = { .first.bytes = { 0x20 }, .bits = 3 };
+
+	for (struct map_entry *e = map_first(&d->addresses); e; e = map_next(e)) {
+		const struct link_address *a = e->value;
+
+		if (a->is_lasting && ip_in_subnet(a->address, &global))
+			return 1;
+	}
+	return 0;
+}
+
 /* A node whose main address is IPv4 may have no IPv6 client at all. */
 static enum ip_family family_of_clients(const struct data_plane *d, const struct plane_listen *l)
 {
@@ -137,11 +151,24 @@ static enum ip_family family_of_clients(const struct data_plane *d, const struct
 	return d->nodes.is_ipv6_open ? ip_family(netmap_main_address(&d->self)) : IP_V4;
 }
 
+/* asked: the ports that have been looked up, because many routes have the same. */
+static void name_closed_listen(struct slice rules, const struct plane_listen *l,
+			       const struct firewall_port *port, const char *user,
+			       struct map *asked, struct problems *problems)
+{
+	const uint16_t key[] = { l->port, l->is_udp, (uint16_t)port->family };
+
+	if ((!l->is_published || (l->is_relayed && port->family == IP_V6)) &&
+	    !map_set(asked, (struct slice){ (const char *)key, sizeof(key) }, asked))
+		name_closed_port(rules, port, PROBLEM_CLOSED_PORT, user, problems);
+}
+
 static void name_closed_routes(const struct data_plane *d, struct slice rules,
 			       struct problems *problems)
 {
 	int has_traefik = has_traefik_record(d), has_keys = has_own_tls_keys(d);
-	struct map asked; /* many routes have the same port */
+	int is_public = d->nodes.is_ipv6_open && has_public_ipv6(d);
+	struct map asked;
 
 	map_init(&asked);
 	for (struct map_entry *e = map_first(&d->records); e; e = map_next(e)) {
@@ -149,18 +176,20 @@ static void name_closed_routes(const struct data_plane *d, struct slice rules,
 
 		for (uint32_t i = 0; i < r->listen_count && !r->is_unprobed; i++) {
 			const struct plane_listen *l = &r->listens[i];
-			const struct firewall_port port = { l->is_udp ? "udp" : "tcp", l->port, 0,
-							    family_of_clients(d, l) };
-			const uint16_t key[] = { l->port, l->is_udp, (uint16_t)port.family };
+			struct firewall_port port = { l->is_udp ? "udp" : "tcp", l->port, 0,
+						      family_of_clients(d, l) };
 
-			if ((l->is_published && (!l->is_relayed || port.family == IP_V4)) ||
-			    (l->is_traefiks && has_traefik) || (l->needs_keys && !has_keys) ||
+			if ((l->is_traefiks && has_traefik) || (l->needs_keys && !has_keys) ||
 			    (ip_is_set(l->address) && !has_host_address(d, l->address)))
 				continue;
-			if (!map_set(&asked, (struct slice){ (const char *)key, sizeof(key) },
-				     &asked))
-				name_closed_port(rules, &port, PROBLEM_CLOSED_PORT, "lb serves",
-						 problems);
+			name_closed_listen(rules, l, &port, "lb serves", &asked, problems);
+			/* The command that opens a route's port does so for both families. */
+			if (!is_public || ip_is_set(l->address) ||
+			    (!l->is_published && firewall_closes(rules, &port) != FIREWALL_NONE))
+				continue;
+			port.family = IP_V6;
+			name_closed_listen(rules, l, &port, "lb serves to IPv6 clients", &asked,
+					   problems);
 		}
 	}
 	map_done(&asked);
