@@ -42,15 +42,15 @@ static void begin_family_test(const char *own, const char *nodes)
 }
 
 /* family: whose settings the kernel lists for the interface. */
-static void report_loopback(unsigned family)
+static void report_family_link(int index, const char *name, unsigned family)
 {
-	const struct ifinfomsg info = { .ifi_index = 1 };
+	const struct ifinfomsg info = { .ifi_index = index };
 	size_t begin, families, settings;
 	struct buf news;
 
 	buf_init(&news, 256);
 	begin = netlink_begin(&news, RTM_NEWLINK, 0, &info, sizeof(info));
-	netlink_put_str(&news, IFLA_IFNAME, "lo");
+	netlink_put_str(&news, IFLA_IFNAME, name);
 	families = netlink_open(&news, IFLA_AF_SPEC);
 	settings = netlink_open(&news, family);
 	netlink_put_u32(&news, IFLA_INET6_FLAGS, 0);
@@ -64,9 +64,9 @@ static void report_loopback(unsigned family)
 TEST(a_host_without_any_ipv6_address_isolates_its_containers_in_that_family)
 {
 	begin_family_test("A", ONLY_IPV4);
-	report_loopback(AF_INET);
+	report_family_link(1, "lo", AF_INET);
 	CHECK_INT(tables_wanted(&family_plane), 1);
-	report_loopback(AF_INET6);
+	report_family_link(1, "lo", AF_INET6);
 	CHECK_INT(tables_wanted(&family_plane), IP_FAMILIES);
 }
 
@@ -104,9 +104,9 @@ TEST(a_closed_published_port_is_named_where_lb_relays_the_clients)
 	CHECK(!is_named_closed(PROBLEM_CLOSED_PORT, UFW_WITH("", "")));
 }
 
-static void give_host_address(const char *text, int is_lasting)
+static void give_host_address(int index, const char *text, int is_lasting)
 {
-	struct link_address a = { .index = 2, .bits = 64, .is_lasting = is_lasting };
+	struct link_address a = { .index = index, .bits = 64, .is_lasting = is_lasting };
 
 	CHECK_INT(ip_parse(slice_of(text), &a.address), 0);
 	paths_note_address(&family_plane, &a);
@@ -116,15 +116,34 @@ TEST(a_host_with_a_public_ipv6_address_has_clients_in_both_families)
 {
 	begin_family_test("A", ONLY_IPV4);
 	data_plane_record(&family_plane, SLICE(SERVICE_IN("")));
-	give_host_address("fd00::1", 1);
-	give_host_address("2001:db8::7", 0);
-	give_host_address("32.0.0.1", 1);
+	report_family_link(2, "eth0", AF_INET6);
+	report_family_link(3, "docker0", AF_INET6);
+	report_family_link(4, "br-0123456789ab", AF_INET6);
+	give_host_address(3, "2001:db8:3::1", 1);
+	give_host_address(4, "2001:db8:4::1", 1);
+	give_host_address(2, "fd00::1", 1);
+	give_host_address(2, "2001:db8::7", 0);
+	give_host_address(2, "32.0.0.1", 1);
 	CHECK(!is_named_closed(PROBLEM_CLOSED_PORT, UFW_WITH("", "")));
-	give_host_address("2001:db8::1", 1);
+	give_host_address(2, "2001:db8::1", 1);
 	CHECK(is_named_closed(PROBLEM_CLOSED_PORT, UFW_WITH(OPENS("ufw", "53"), "")));
 	CHECK(problems_find(&family_problems, PROBLEM_CLOSED_PORT,
 			    "ufw closes port 53/udp, which lb serves to IPv6 clients"));
 	CHECK(!is_named_closed(PROBLEM_CLOSED_PORT, UFW_WITH("", OPENS("ufw6", "53"))));
 	list_family_nodes("A", ONLY_IPV4, "");
 	CHECK(!is_named_closed(PROBLEM_CLOSED_PORT, UFW_WITH("", "")));
+}
+
+TEST(a_route_that_is_open_only_to_an_ipv4_network_is_no_problem)
+{
+	begin_family_test("A", ONLY_IPV4);
+	report_family_link(2, "eth0", AF_INET6);
+	give_host_address(2, "2001:db8::1", 1);
+	data_plane_record(&family_plane,
+			  SLICE("{\"id\":\"R\",\"routes\":[\"name=r\\nport=80\\n\"]}"));
+	CHECK(is_named_closed(PROBLEM_CLOSED_PORT, UFW_WITH("", "")));
+	CHECK(!is_named_closed(PROBLEM_CLOSED_PORT,
+			       UFW_WITH("-A ufw-user-input -s 198.51.100.0/24 -p tcp -m tcp "
+					"--dport 80 -j ACCEPT\n",
+					"")));
 }

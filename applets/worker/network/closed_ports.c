@@ -136,39 +136,33 @@ static int has_public_ipv6(const struct data_plane *d)
 
 	for (struct map_entry *e = map_first(&d->addresses); e; e = map_next(e)) {
 		const struct link_address *a = e->value;
+		const struct link *link = link_at(d, (uintptr_t)a->index);
 
-		if (a->is_lasting && ip_in_subnet(a->address, &global))
+		if (a->is_lasting && ip_in_subnet(a->address, &global) && link &&
+		    may_be_parent(link) && strcmp(link->name, "docker0") != 0)
 			return 1;
 	}
 	return 0;
 }
 
-/* A node whose main address is IPv4 may have no IPv6 client at all. */
-static enum ip_family family_of_clients(const struct data_plane *d, const struct plane_listen *l)
+/* A published port meets the firewall only in IPv6. A route's port counts in the node's main
+ * family: if that is open and the other is not, the rule names its clients on purpose. */
+static enum ip_family family_of_clients(const struct data_plane *d, const struct plane_listen *l,
+					int is_public)
 {
 	if (ip_is_set(l->address))
 		return ip_family(l->address);
-	return d->nodes.is_ipv6_open ? ip_family(netmap_main_address(&d->self)) : IP_V4;
-}
-
-/* asked: the ports that have been looked up, because many routes have the same. */
-static void name_closed_listen(struct slice rules, const struct plane_listen *l,
-			       const struct firewall_port *port, const char *user,
-			       struct map *asked, struct problems *problems)
-{
-	const uint16_t key[] = { l->port, l->is_udp, (uint16_t)port->family };
-
-	if ((!l->is_published || (l->is_relayed && port->family == IP_V6)) &&
-	    !map_set(asked, (struct slice){ (const char *)key, sizeof(key) }, asked))
-		name_closed_port(rules, port, PROBLEM_CLOSED_PORT, user, problems);
+	if (!d->nodes.is_ipv6_open)
+		return IP_V4;
+	return l->is_published && is_public ? IP_V6 : ip_family(netmap_main_address(&d->self));
 }
 
 static void name_closed_routes(const struct data_plane *d, struct slice rules,
 			       struct problems *problems)
 {
 	int has_traefik = has_traefik_record(d), has_keys = has_own_tls_keys(d);
-	int is_public = d->nodes.is_ipv6_open && has_public_ipv6(d);
-	struct map asked;
+	int is_public = has_public_ipv6(d);
+	struct map asked; /* many routes have the same port */
 
 	map_init(&asked);
 	for (struct map_entry *e = map_first(&d->records); e; e = map_next(e)) {
@@ -176,20 +170,19 @@ static void name_closed_routes(const struct data_plane *d, struct slice rules,
 
 		for (uint32_t i = 0; i < r->listen_count && !r->is_unprobed; i++) {
 			const struct plane_listen *l = &r->listens[i];
-			struct firewall_port port = { l->is_udp ? "udp" : "tcp", l->port, 0,
-						      family_of_clients(d, l) };
+			const struct firewall_port port = { l->is_udp ? "udp" : "tcp", l->port, 0,
+							    family_of_clients(d, l, is_public) };
+			const uint16_t key[] = { l->port, l->is_udp, (uint16_t)port.family };
+			const char *user =
+				l->is_published ? "lb serves to IPv6 clients" : "lb serves";
 
-			if ((l->is_traefiks && has_traefik) || (l->needs_keys && !has_keys) ||
+			if ((l->is_published && (!l->is_relayed || port.family == IP_V4)) ||
+			    (l->is_traefiks && has_traefik) || (l->needs_keys && !has_keys) ||
 			    (ip_is_set(l->address) && !has_host_address(d, l->address)))
 				continue;
-			name_closed_listen(rules, l, &port, "lb serves", &asked, problems);
-			/* The command that opens a route's port does so for both families. */
-			if (!is_public || ip_is_set(l->address) ||
-			    (!l->is_published && firewall_closes(rules, &port) != FIREWALL_NONE))
-				continue;
-			port.family = IP_V6;
-			name_closed_listen(rules, l, &port, "lb serves to IPv6 clients", &asked,
-					   problems);
+			if (!map_set(&asked, (struct slice){ (const char *)key, sizeof(key) },
+				     &asked))
+				name_closed_port(rules, &port, PROBLEM_CLOSED_PORT, user, problems);
 		}
 	}
 	map_done(&asked);

@@ -202,6 +202,8 @@ void routes_message(struct data_plane *d, const struct netlink_message *message)
  * its last address. */
 void routes_forget_link(struct data_plane *d, int index);
 void routes_address_gone(struct data_plane *d, int index);
+/* Returns 0 for the loopback, and for interfaces that come and go with containers and networks. */
+int may_be_parent(const struct link *link);
 
 /* ---- closed_ports.c ---- */
 

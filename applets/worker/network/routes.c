@@ -148,8 +148,7 @@ struct strings data_plane_routes(struct data_plane *d, struct arena *a, struct p
 	return told;
 }
 
-/* Containers' interfaces and the engines' bridges come and go. */
-static int may_be_parent(const struct link *link)
+int may_be_parent(const struct link *link)
 {
 	static const char *const passing[] = {
 		"veth", "dm-", "di-", VXLAN_PREFIX, VXLAN_IPV6_PREFIX, BRIDGE_INTERFACE_PREFIX
