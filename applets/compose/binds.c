@@ -102,6 +102,7 @@ static const char *list_pieces(struct travel *t, const char *source, struct list
 			queue = strings_with(a, &queue,
 					     arena_printf(a, "%s/%s", piece.below, names.items[k]));
 	}
+	/* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): without names, it is a piece */
 	return queue.count == 1 && LIST_AT(pieces, struct piece, 0)->entry.kind == TAR_FOLDER ?
 		       "it is empty" :
 		       NULL;

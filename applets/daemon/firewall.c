@@ -327,8 +327,8 @@ void firewall_set(struct daemon *d, int families)
 		f->legacy = measure_legacy_filter();
 		f->has_vrrp = has_vrrp_socket();
 		(void)keep_settings(d); /* the answer says if it fails */
-		for (int family = 0; family < families; family++)
-			open_docker_table(d, (enum ip_family)family);
+		for (enum ip_family family = IP_V4; (int)family < families; family++)
+			open_docker_table(d, family);
 		f->timer = (struct loop_timer){ .call = on_firewall_timer, .context = d };
 		loop_timer_set(&d->loop, &f->timer, loop_now_ms(&d->loop) + LOOK_MS);
 	}

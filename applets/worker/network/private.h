@@ -143,6 +143,7 @@ void dns_rules_accept(struct buf *out, const char *chain);
 
 static inline struct nft_table plane_table(int family)
 {
+	/* NOLINTNEXTLINE(clang-analyzer-optin.core.EnumCastOutOfRange): below d->tables */
 	return (struct nft_table){ DATA_PLANE_TABLE, (enum ip_family)family };
 }
 
