@@ -80,9 +80,15 @@ ports="for p in \$(ip -o link show master $bridge | grep -o 'veth[0-9a-f]*'); do
 check "a container's port outside its bridge" after "$ports ip link set \$p nomaster; done"
 check "a port without hairpin" after "$ports bridge link set dev \$p hairpin off; done"
 check "a small MTU" after "ip link set $vxlan mtu 1000; $ports ip link set \$p mtu 1000; done"
-check "a bridge's address" after "ip addr flush dev $gate"
-check "a bridge's route" after "ip route flush dev $gate"
-check "neighbours" after "ip neigh flush dev $bridge nud permanent"
+# deletion KIND DEVICE FIELD SELECTOR...: prints a line that deletes each entry once. `ip KIND flush`
+# fails if the node restores them faster than it can list them again.
+deletion() {
+	echo "list=\$(ip -o $1 show dev $2 ${*:4} | awk '{ print \"$1 del\", \$$3, \"dev $2\" }' | grep .)
+		echo \"\$list\" | tac | ip -batch -"
+}
+check "a bridge's address" after "$(deletion addr "$gate" 4)"
+check "a bridge's route" after "$(deletion route "$gate" 1)"
+check "neighbours" after "$(deletion neigh "$bridge" 1 nud permanent)"
 check "forwarding entries" after "bridge fdb show dev $vxlan | awk '/ dst / { print \$1 }' |
 	xargs -I % bridge fdb del % dev $vxlan self"
 check "a smaller MTU of the host" after 'ip link set eth0 mtu 1400; ip link set eth0 mtu 1500'
