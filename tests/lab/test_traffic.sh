@@ -80,10 +80,12 @@ drain() {
 	sb 1 node update --availability drain h3 && eventually 30 is 0 running 3 && whole 3 &&
 		sb 1 node update --availability active h3
 }
-# dns ends three times: after the second time it waits before it starts again.
+# dns ends three times: after the second time it waits before it starts again. In the end it runs for
+# longer than a resolver's pause; else two rounds would be one outage, longer than its patience.
 programs() {
 	sb_signal 1 KILL " lb " && for _ in 1 2 3; do sb_signal 1 KILL " dns "; sleep 0.4; done &&
-		sb_signal 2 KILL "$DAEMON" && sb_signal 1 KILL "$DAEMON" && sleep 1 && start 1 && start 2
+		sb_signal 2 KILL "$DAEMON" && sb_signal 1 KILL "$DAEMON" && sleep 1 && start 1 && start 2 &&
+		sleep 1.5
 }
 engine() { "$LAB" stop "$1" && "$LAB" start "$1" && whole 3; }
 # A first process ignores these signals. haproxy's image stops with USR1.
