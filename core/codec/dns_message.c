@@ -106,6 +106,7 @@ size_t dns_read_name(const void *message, size_t len, size_t at, uint8_t out[DNS
 			end = end ? end : at + 2;
 			if (to >= start || to < DNS_HEADER)	/* a relay rewrites the header */
 				return 0;
+			len = start;	/* a prior name cannot reach into this record's TTL */
 			start = at = to;
 			continue;
 		}

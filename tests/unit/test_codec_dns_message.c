@@ -237,3 +237,13 @@ TEST(names_as_text)
 	dns_name_text((const uint8_t *)"\2\33[\0", text);
 	CHECK_STR(text, "??");
 }
+
+TEST(a_name_must_end_before_the_name_that_points_to_it)
+{
+	uint8_t m[] = { [DNS_HEADER] = 1, 'a', 0, 1, 'b', 0xc0, DNS_HEADER, 0 }, name[DNS_NAME_MAX];
+
+	CHECK_INT(dns_read_name(m, sizeof(m), DNS_HEADER + 3, name), DNS_HEADER + 7);
+	CHECK(memcmp(name, "\1b\1a", 5) == 0);
+	m[DNS_HEADER] = 6;	/* the label now covers the pointer */
+	CHECK_INT(dns_read_name(m, sizeof(m), DNS_HEADER + 3, name), 0);
+}
