@@ -156,8 +156,8 @@ static int request_logs(struct printer *x, const char *path, struct errmsg *msg)
 	for (int i = 0; i < LOGMUX_STREAMS; i++)
 		buf_done(&x->lines[i]);
 	if (err == 0 && x->is_garbled)
-		return errmsg_set(msg, ERR_IO,
-				  "the nodes give no logs: see 'swarmbox service logs'");
+		return errmsg_set(msg, ERR_IO, "%s",
+				  logmux_error(&x->mux, "the API's answer is not a log stream"));
 	return err;
 }
 

@@ -178,7 +178,7 @@ static int take_log_piece(void *context, struct slice bytes)
 	while ((r = logmux_next(&l->mux, &bytes, &stream, &part)) > 0)
 		take_bytes(l, stream, part);
 	if (r < 0)
-		l->error = "the API's answer is not a log stream";
+		l->error = logmux_error(&l->mux, "the API's answer is not a log stream");
 	return r < 0;
 }
 

@@ -209,7 +209,7 @@ void log_stream_data(struct worker *w, struct log_stream *l, struct slice piece)
 		send_whole_lines(w, l, i, 0);
 	if (got < 0) {
 		call_cancel(w, l->call);
-		log_stream_end(w, l, "the engine's log stream is damaged");
+		log_stream_end(w, l, logmux_error(&l->mux, "the engine's log stream is damaged"));
 	}
 }
 

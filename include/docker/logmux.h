@@ -2,6 +2,7 @@
  *
  * Without a TTY the engine sends frames (ContainerAttach, "Stream format"): 1 byte stream (1
  * stdout, 2 stderr), 3 zero bytes, big-endian length, payload. With a TTY it sends the plain bytes.
+ * A frame of stream 3 is the sender's error message, and ends the log.
  */
 #ifndef SB_DOCKER_LOGMUX_H
 #define SB_DOCKER_LOGMUX_H
@@ -16,13 +17,17 @@ struct logmux {
 	unsigned char head[8];		/* private */
 	size_t have;			/* private: number of bytes in head */
 	uint32_t left;			/* read: bytes left of the payload */
+	char error[256];		/* private: the start of the sender's error message */
 };
 
 void logmux_init(struct logmux *m, int raw);
 /*
  * Removes the next bytes of one stream from *input. 1 with *stream and *piece (borrowed from
- * input), 0 when input is used up, ERR_INVALID: not a log stream.
+ * input), 0 when input is used up, ERR_INVALID: not a log stream, ERR_UNAVAILABLE: the
+ * sender has reported an error.
  */
 int logmux_next(struct logmux *m, struct slice *input, enum logmux_stream *stream,
 		struct slice *piece);
+/* After an error of logmux_next: returns the sender's message, or `otherwise` without any. */
+const char *logmux_error(const struct logmux *m, const char *otherwise);
 #endif

@@ -58,7 +58,9 @@ check "and soon no request waits for its task" eventually 3 is 0 attempts 1 "$fa
 check "it is back" "$LAB" heal 3
 web=$(ids 1 2 3 4)
 check "service ps knows the nodes" has "$(x 2 hostname)" sb 1 service ps web
-check "logs come from a worker" sb 4 service logs web
+d 2 exec "$(ids 2)" sh -c 'echo written at the worker >/proc/1/fd/1'
+eventually 5 has 'written at the worker' d 2 logs "$(ids 2)" >/dev/null
+check "logs come from a worker" has 'h2 .*written at the worker' sb 4 service logs web
 
 sb_kill 2
 check "a worker is killed: its container runs on" is 1 on 2 web

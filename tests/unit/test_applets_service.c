@@ -353,6 +353,22 @@ TEST(log_lines_carry_their_task)
 	cli_fake_done(&f);
 }
 
+TEST(logs_print_the_error_that_the_manager_sends)
+{
+	static const char frame[] = "\3\0\0\0\0\0\0\x16" "the session has ended\n";
+	static const struct fake_answer answers[] = {
+		{ "GET /services/s1/logs", 200, frame, 0, sizeof(frame) - 1 },
+		{ "GET /services/web", 200, "{\"ID\":\"s1\"}", 0, 0 }, { NULL, 0, NULL, 0, 0 },
+	};
+	struct cli_fake f;
+
+	cli_fake_init(&f, answers);
+	cli_fake_run(&f, service_commands, "logs web");
+	CHECK(strstr(buf_str(&f.err), "logs: the session has ended\n"));
+	CHECK_INT(f.status, CLI_FAILED);
+	cli_fake_done(&f);
+}
+
 TEST(fields_between_commas)
 {
 	struct errmsg msg = { { 0 } };

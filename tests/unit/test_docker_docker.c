@@ -266,6 +266,26 @@ TEST(log_frames_at_every_split)
 	}
 }
 
+TEST(the_error_frame_of_a_log_at_every_split)
+{
+	static const char frames[] = "\1\0\0\0\0\0\0\1a\3\0\0\0\0\0\0\10no node\n";
+	size_t len = sizeof(frames) - 1;
+
+	for (size_t n = 0; n < len; n++) {
+		struct logmux m;
+		struct buf out;
+
+		buf_init(&out, 100);
+		logmux_init(&m, 0);
+		CHECK_INT(demux_text(&m, (struct slice){ frames, n }, &out), 0);
+		CHECK_INT(demux_text(&m, (struct slice){ frames + n, len - n }, &out),
+			  ERR_UNAVAILABLE);
+		CHECK_STR(buf_str(&out), "1a");
+		CHECK_STR(logmux_error(&m, "damaged"), "no node");
+		buf_done(&out);
+	}
+}
+
 TEST(log_of_a_tty_and_damage)
 {
 	struct logmux m;
