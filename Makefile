@@ -45,8 +45,10 @@ endif
 CC ?= cc
 HOSTCC ?= gcc
 FUZZCC ?= clang
-VERSION ?= $(shell cat tools/sources/VERSION 2>/dev/null || \
-	git describe --tags --always --dirty 2>/dev/null || echo unknown)
+ifndef VERSION
+VERSION := $(shell tools/release/version-text)
+dist release: VERSION := $(file <tools/release/VERSION)
+endif
 
 hash := \#
 quote = '$(subst ','\'',$(1))'

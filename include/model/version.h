@@ -11,7 +11,7 @@ enum { BINARY_MAX = 8 << 20 };	/* bytes of a binary: room for a build with OpenS
 struct version {
 	char magic[15];
 	uint8_t managers_protocol, agents_protocol;	/* codec/frames.h */
-	char text[48];		/* from `git describe` at build time, or make's $VERSION */
+	char text[48];		/* from tools/release/version-text, or make's $VERSION */
 	char level_mark[7];	/* private, as the next: a binary of level 1 has other bytes here */
 	uint8_t level;
 };
