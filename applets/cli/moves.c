@@ -63,7 +63,7 @@ static void show_new_task(struct moves *m, const struct task *t)
 {
 	const char *key = arena_printf(&m->look, "%s %d", t->meta.id, t->status.state);
 	const char *err = t->status.err ? t->status.err : "";
-	int runs = t->status.state == TASK_RUNNING, failed = task_ended_by_itself(t);
+	int runs = t->status.state == TASK_RUNNING, failed = task_ended_badly(t);
 
 	if (!runs && task_occupies_node(t))
 		m->moved_ms = m->cli->now_ms(m->cli);

@@ -78,13 +78,6 @@ static void find_error(const struct task *tasks, size_t n, int64_t since_ns, str
 		copy_first_line(out->error, waiting);
 }
 
-static int runs_once(const struct service *s)
-{
-	const struct restart_policy *policy = s->spec.task_template.restart_policy;
-
-	return s->job_status || (policy && policy->condition != RESTART_ANY);
-}
-
 /* Returns 1 if the change of that time has not started a run: the service's schedule will. */
 static int runs_later(const struct service *s, int64_t changed_ns)
 {
@@ -147,7 +140,7 @@ static void count_progress(const struct service *s, const struct task *tasks, si
 		int state = tasks[i].status.state;
 
 		out->begun += task_has_begun(&tasks[i]) != 0;
-		if (runs_once(s) && state == TASK_COMPLETE) {
+		if (task_may_succeed(s) && state == TASK_COMPLETE) {
 			completed++;
 		} else if (task_is_active(&tasks[i])) {
 			const struct task *ended = progress_find_put_off(tasks, n, &tasks[i]);
@@ -167,7 +160,7 @@ static void count_progress(const struct service *s, const struct task *tasks, si
 				out->attempts = policy->max_attempts;
 		}
 	}
-	out->is_unfinished = runs_once(s) && !completed;
+	out->is_unfinished = task_may_succeed(s) && !completed;
 	out->desired = out->started + completed;
 	if (s->spec.mode.replicated)
 		out->desired = s->spec.mode.replicated->replicas ?

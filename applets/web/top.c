@@ -84,13 +84,14 @@ static void describe_service(struct arena *a, const struct json *o, const char *
 	int64_t running = number_in(json_get(o, "running"));
 	int64_t desired = number_in(json_get(o, "desired"));
 	int64_t done = number_in(json_get(o, "completed"));
+	int64_t due = desired - (strcmp(json_text(a, o, "mode"), "replicated") == 0 ? done : 0);
 	const struct json *port = json_first(json_get(o, "ports"));
 	const char *ports = "";
 
 	for (; port && strlen(ports) < TOP_CELL_MAX; port = json_next(port))
 		ports = arena_printf(a, "%s%jd ", ports,
 				     number_in(json_get(port, "PublishedPort")));
-	row->look = running >= desired ? PLAIN : running ? YELLOW : RED;
+	row->look = running >= due ? PLAIN : running ? YELLOW : RED;
 	row->text = arena_printf(a, "%s\t%jd/%jd%s\t%s\t%s\t%s\t%s\t%s", json_text(a, o, "name"),
 				 running, desired, done ? arena_printf(a, ", %jd done", done) : "",
 				 json_text(a, o, "mode"),

@@ -153,6 +153,26 @@ int task_ended_by_itself(const struct task *t)
 		t->status.state == TASK_REJECTED;
 }
 
+static int is_one_off(const struct task_spec *spec)
+{
+	return spec->restart_policy && spec->restart_policy->condition != RESTART_ANY;
+}
+
+int task_may_succeed(const struct service *s)
+{
+	return s->job_status || is_one_off(&s->spec.task_template);
+}
+
+int task_has_succeeded(const struct task *t)
+{
+	return t->status.state == TASK_COMPLETE && (t->job_iteration || is_one_off(&t->spec));
+}
+
+int task_ended_badly(const struct task *t)
+{
+	return task_ended_by_itself(t) && !task_has_succeeded(t);
+}
+
 int task_occupies_node(const struct task *t)
 {
 	return t->node_id && t->status.state >= TASK_ASSIGNED && !task_is_dead(t);

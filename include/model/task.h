@@ -131,6 +131,13 @@ int task_is_dead(const struct task *t);
 /* Returns 1 if the task ended without an order to stop, and not because its node was drained or
  * lost. */
 int task_ended_by_itself(const struct task *t);
+/* Returns 1 if the service's tasks get no successor after an exit with 0: it is a job, or a one-off
+ * service, whose restart condition is "none" or "on-failure". */
+int task_may_succeed(const struct service *s);
+/* Returns 1 if the task of a job or of a one-off service has exited with 0. */
+int task_has_succeeded(const struct task *t);
+/* Returns 1 if the task ended by itself, and has not succeeded. */
+int task_ended_badly(const struct task *t);
 /* Returns 1 if the task is assigned to a node and has not ended. */
 int task_occupies_node(const struct task *t);
 /* Returns the log driver of the task's container; NULL: the engine's default. */

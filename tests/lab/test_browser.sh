@@ -12,6 +12,7 @@ command -v chromium >/dev/null && { [ -d "$NODE_PATH/axe-core" ] ||
 drive() { x 0 node "$tools/browser.js" "$LAB" "$SWARMBOX" "$out/screenshots" "$1" "$LAB_TMP/hook"; }
 check "a global service" sb 1 service create -q --name agent --mode global lab/box
 check "a job" sb 1 service create -d --name backup --schedule @yearly lab/box true
+check "a one-off service" sb 1 service create -q --name migrate --restart-condition none lab/box true
 for part in ${PARTS:-views keyboard acts shell attacks failures crowd large}; do
 	check "$part" drive "$part" && sed 's/^/      /' "$LAB_TMP/out"
 	[ "$part" = failures ] || continue

@@ -143,6 +143,18 @@ done
 check "  and a good update succeeds" undone '[sleep, "998"]'
 check "  down" f down
 
+echo 'services:
+  once: {image: lab/box, command: [sh, -c, "cat /run/secrets/s >>/log/runs"], secrets: [s], volumes: ["./log:/log"]}
+  app: {image: lab/box, stop_grace_period: 0s, depends_on: {once: {condition: service_completed_successfully}}}
+secrets: {s: {file: secret}}' >failing.yaml
+for text in old new new; do
+	echo $text >secret
+	check "a one-off service gets the $text secret" f up -d --wait
+done
+check "  it has run once for each up" is "old new new" xargs -a log/runs
+check "  and all is well" eventually 10 has 'All is well' sb 1 health
+check "  down" f down
+
 mkdir docker
 echo '{"proxies": {"default": {"httpProxy": "http://proxy:3128", "noProxy": "a,b"}}}' >docker/config.json
 echo 'services: {p: {image: lab/box, environment: {no_proxy: ""}}}' >proxied.yaml

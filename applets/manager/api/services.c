@@ -18,6 +18,30 @@ const char *service_mode_name(const struct service *s)
 	       m->replicated_job ? "replicated-job" : "global-job";
 }
 
+/* Counts the slots, or nodes, whose newest task has succeeded. */
+static uint64_t count_succeeded(const struct state *state, const struct service *s)
+{
+	struct state_tasks it;
+	struct map newest;	/* slot or node -> task */
+	uint64_t count = 0;
+
+	map_init(&newest);
+	for (const struct task *t = state_service_tasks(state, s->meta.id, &it); t;
+	     t = state_tasks_next(&it)) {
+		struct slice place = t->slot ? map_id_key(&t->slot) : slice_of(t->node_id);
+		const struct task *other = map_get(&newest, place);
+
+		if (t->desired_state == TASK_REMOVE ||
+		    (other && other->meta.created_at > t->meta.created_at))
+			continue;
+		count += task_has_succeeded(t) != 0;
+		count -= other && task_has_succeeded(other);
+		map_set(&newest, place, (void *)(uintptr_t)t);
+	}
+	map_done(&newest);
+	return count;
+}
+
 struct service_counts service_count(const struct state *state, const struct service *s)
 {
 	const struct service_mode *m = &s->spec.mode;
@@ -34,6 +58,9 @@ struct service_counts service_count(const struct state *state, const struct serv
 	}
 	n.desired = m->replicated ? *m->replicated->replicas :
 		    m->replicated_job ? *m->replicated_job->max_concurrent : n.active;
+	if (n.ended && !s->job_status && task_may_succeed(s))
+		n.succeeded = count_succeeded(state, s);
+	n.due = !m->replicated ? n.active : n.desired > n.succeeded ? n.desired - n.succeeded : 0;
 	return n;
 }
 

@@ -183,14 +183,11 @@ struct record {
 	int failures;		/* recent ends of tasks that were not steady */
 	int64_t failed_life_ns;	/* the longest time that such a task ran */
 	int64_t started_ns;	/* the last start of a task that runs */
-	uint64_t finished;	/* tasks of this spec that ended well, and need no successor */
 	const char *error;	/* the newest one, or NULL */
 };
 
 static struct record read_task_record(const struct api_context *turn, const struct service *s)
 {
-	const struct restart_policy *policy = s->spec.task_template.restart_policy;
-	int may_finish = policy && policy->condition != RESTART_ANY;
 	struct record r = { .since_ns = s->meta.updated_at };
 	int64_t error_ns = 0, now_ns = turn->wall_ns;
 	struct state_tasks it;
@@ -200,7 +197,7 @@ static struct record read_task_record(const struct api_context *turn, const stru
 		int runs = t->status.state == TASK_RUNNING && task_is_active(t);
 		int64_t at_ns = t->meta.updated_at;
 
-		if (!task_is_of_run(s, t))
+		if (!task_is_of_run(s, t) || task_has_succeeded(t))
 			continue;
 		if (t->status.err && *t->status.err && at_ns >= error_ns &&
 		    !volume_use_is_awaited(t)) {
@@ -213,10 +210,7 @@ static struct record read_task_record(const struct api_context *turn, const stru
 		    now_ns - at_ns < FAILURES_S * SECOND_NS &&
 		    at_ns - t->running_at > r.failed_life_ns)
 			r.failed_life_ns = at_ns - t->running_at;
-		if (may_finish && t->status.state == TASK_COMPLETE)
-			r.finished += model_equal(&task_spec_table, &t->spec,
-						  &s->spec.task_template) != 0;
-		else if (runs)
+		if (runs)
 			r.has_steady |= now_ns - t->running_at > STEADY_S * SECOND_NS;
 		else if (t->running_at && at_ns - t->running_at > STEADY_S * SECOND_NS)
 			r.since_ns = at_ns > r.since_ns ? at_ns : r.since_ns;
@@ -293,7 +287,8 @@ static void judge_service(struct findings *f, const struct service *s)
 	if (n.running >= n.desired && n.running == n.active && !n.ended)
 		return;
 	r = read_task_record(f->turn, s);
-	if (n.running && n.running >= n.desired && has_recovered(&r, f->turn->wall_ns))
+	if ((n.running || n.succeeded) && n.running >= n.due &&
+	    has_recovered(&r, f->turn->wall_ns))
 		r.failures = 0;
 	if (s->job_status && has_job_failed(state, s))
 		add_problem(f, WARNING, "job", "job %s has failed%s", s->spec.name,
@@ -304,7 +299,7 @@ static void judge_service(struct findings *f, const struct service *s)
 		add_problem(f, r.has_steady ? WARNING : CRITICAL, "replicas",
 			    "the tasks of service %s keep failing%s", s->spec.name,
 			    as_reason(f, r.error));
-	else if (!s->job_status && n.running + r.finished + awaiting < n.desired)
+	else if (!s->job_status && n.running + awaiting < n.due)
 		add_problem(f, f->turn->wall_ns - r.since_ns < after_ns ? NOTICE :
 			    n.running ? WARNING : CRITICAL, "replicas",
 			    "service %s runs %ju of %ju replicas%s", s->spec.name, n.running,

@@ -69,7 +69,7 @@ static int ends_unasked(const struct change *change)
 	const struct task *old = change->old, *t = change->object;
 
 	return change->action == CHANGE_UPDATE && !task_is_dead(old) && task_is_active(old) &&
-	       task_ended_by_itself(t) && !(t->job_iteration && t->status.state == TASK_COMPLETE);
+	       task_ended_badly(t);
 }
 
 void monitor_note(struct api *api, const struct state *state, const struct change *change,
@@ -158,7 +158,7 @@ static void write_service_metrics(const struct monitor *m, const struct state *s
 	static const char *const families[FAMILIES] = {
 		"swarm_service_replicas_desired gauge Tasks that should run.",
 		"swarm_service_replicas_running gauge Tasks that run and are healthy.",
-		"swarm_service_replicas_completed gauge Of a job's last run.",
+		"swarm_service_replicas_completed gauge Tasks of the last run that have succeeded.",
 		"swarm_task_restarts_total counter Tasks that ended without an order.",
 		"swarm_service_update_state gauge State of the last roll-out.",
 	};
@@ -170,17 +170,15 @@ static void write_service_metrics(const struct monitor *m, const struct state *s
 			int update = s->update_status ? s->update_status->state : UPDATE_NONE;
 			uint64_t value = i == RESTARTS ? restarts_of(m, s->meta.id) : 1;
 
-			/* Unlike in Docker's status, a job that has ended wants no tasks. */
 			if (i == DESIRED)
-				value = s->spec.mode.replicated ?
-					*s->spec.mode.replicated->replicas :
-					service_count(state, s).active;
+				value = service_count(state, s).due;
 			if (i == RUNNING)
 				value = service_count(state, s).running;
-			if (i == COMPLETED && !s->job_status)
+			if (i == COMPLETED && !task_may_succeed(s))
 				continue;
 			if (i == COMPLETED)
-				value = service_count(state, s).completed;
+				value = s->job_status ? service_count(state, s).completed :
+							service_count(state, s).succeeded;
 			metrics_sample(out, (int64_t)value,
 				       i == UPDATE ? "service stack state" : "service stack",
 				       s->spec.name, monitor_stack(&s->spec.labels),

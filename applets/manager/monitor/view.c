@@ -149,7 +149,8 @@ static void put_service_row(struct call *c, struct json_writer *w, const struct 
 
 	json_printf(w, "'name':%s,'mode':%s,'running':%ju,'desired':%ju,'completed':%ju,"
 		    "'previous':%d", s->spec.name, service_mode_name(s), n.running,
-		    s->job_status ? n.active : n.desired, n.completed, s->previous_spec != NULL);
+		    s->job_status ? n.active : n.desired, n.completed + n.succeeded,
+		    s->previous_spec != NULL);
 	put_image(w, t);
 	model_write_labels(w, "labels", &s->spec.labels);
 	put_routes(c, w, s);

@@ -38,7 +38,7 @@ static int is_at_rest(const struct service_pass *sc, struct past_moves *past)
 				return 0;
 			if (moved_ns > past->last_ns)
 				past->last_ns = moved_ns;
-			if (moved_ns > past->failed_ns && task_ended_by_itself(t))
+			if (moved_ns > past->failed_ns && task_ended_badly(t))
 				past->failed_ns = moved_ns;
 		}
 	}

@@ -48,8 +48,7 @@ static int restart_wanted(const struct slot *slot, const struct task *t)
 {
 	const struct restart_policy *p = t->spec.restart_policy;
 
-	if (t->status.state == TASK_COMPLETE &&
-	    (t->job_iteration || (p && p->condition == RESTART_ON_FAILURE)))
+	if (task_has_succeeded(t))
 		return 0;
 	if (!p)
 		return 1;
@@ -265,8 +264,9 @@ static void stop_task(struct service_pass *sc, struct slot *slot, const struct t
 void restart_slot(struct service_pass *sc, struct slot *slot)
 {
 	const struct task *newest = slot_active(slot);
-	int newest_runs = newest && newest->status.state == TASK_RUNNING &&
-			  newest->desired_state == sc->run_state;
+	/* A short task may succeed before its node has reported that it runs. */
+	int newest_runs = newest && newest->desired_state == sc->run_state &&
+			  (newest->status.state == TASK_RUNNING || task_has_succeeded(newest));
 
 	if (slot->busy)
 		return;

@@ -9,6 +9,8 @@
  * a task that fails again and again does not block the update, and the next slots show whether too
  * many fail. The updater replaces as many dirty slots at a time as parallelism allows, minus those
  * in flight. It begins with the slots that do not run, so that no more than so many are missing.
+ *
+ * Unlike in Docker, a task that has succeeded (task_has_succeeded) did not end too early.
  */
 #include "applets/manager/orchestrate/pods.h"
 #include <string.h>
@@ -38,10 +40,10 @@ static const struct task *current_task(const struct service_pass *sc, const stru
 	return newest;
 }
 
-/* Returns 1 if the task ended before it ran, or soon afterwards. */
+/* Returns 1 if the task ended badly before it ran, or soon afterwards. */
 static int is_failure(const struct update *u, const struct task *t)
 {
-	return task_ended_by_itself(t) &&
+	return task_ended_badly(t) &&
 	       (t->running_at == 0 ||
 		t->status.timestamp < time_after(t->running_at, u->config.monitor));
 }
@@ -117,7 +119,7 @@ static void count_done(struct update *u, const struct task *first)
 		u->in_flight++;
 		return;
 	}
-	if (done_at > u->last_done)
+	if (done_at > u->last_done && !task_has_succeeded(first))
 		u->last_done = done_at;
 	if (u->scene->turn->wall_ns < settled_at) {
 		u->in_flight++;
@@ -145,18 +147,32 @@ static void count_slot(struct update *u, const struct slot *slot)
 		count_done(u, first);
 }
 
-/* Without a policy of its own, a service returns to the old data of its secrets and configs if it
- * fails with the new one. */
-static struct update_config update_config_of(const struct state *s, const struct service *service,
-					     int rollback)
+/* Returns 1 if each slot's last task before the current spec has succeeded. */
+static int had_succeeded(const struct service_pass *sc)
 {
+	for (const struct slot *slot = sc->slots; slot < sc->slots + sc->slot_count; slot++) {
+		uint32_t i = 0;
+
+		while (i < slot->count && slot->tasks[i]->spec_version == sc->service->spec_version)
+			i++;
+		if (i == slot->count || !task_has_succeeded(slot->tasks[i]))
+			return 0;
+	}
+	return 1;
+}
+
+/* Without a policy of its own, a service returns to the old data of its secrets and configs if it
+ * fails with the new one. A one-off service does not: it would repeat work that is done. */
+static struct update_config update_config_of(const struct service_pass *sc, int rollback)
+{
+	const struct service *service = sc->service;
 	const struct update_config *given = rollback ? service->spec.rollback_config
 						     : service->spec.update_config;
 	struct update_config config = { .parallelism = 1 };
 
 	if (given)
 		config = *given;
-	else if (!rollback && payload_is_rotating(s, service))
+	else if (!rollback && payload_is_rotating(sc->turn->state, service) && !had_succeeded(sc))
 		config.failure_action = FAILURE_ROLLBACK;
 	if (config.monitor == 0)
 		config.monitor = UPDATE_MONITOR_DEFAULT;
@@ -286,11 +302,29 @@ static void put_begin(struct update *u)
 	put_status(u, &changed, UPDATE_UPDATING, "update in progress");
 }
 
+static void put_completed(struct update *u)
+{
+	struct service changed = *u->scene->service;
+
+	put_status(u, &changed, u->rollback ? UPDATE_ROLLBACK_COMPLETED : UPDATE_COMPLETED,
+		   u->rollback ? "rollback completed" : "update completed");
+}
+
+/* Returns 1 if the current spec has succeeded in each slot, at whichever attempt. */
+static int has_succeeded_everywhere(const struct service_pass *sc)
+{
+	for (const struct slot *slot = sc->slots; slot < sc->slots + sc->slot_count; slot++) {
+		if (slot->busy || slot_active(slot) || !task_has_succeeded(slot->tasks[0]) ||
+		    task_is_dirty(sc, slot->tasks[0]))
+			return 0;
+	}
+	return sc->slot_count > 0;
+}
+
 /* Ends the update after watching the last tasks for one more monitor period. */
 static void end_when_due(struct update *u)
 {
 	const struct update_config *config = &u->config;
-	struct service changed = *u->scene->service;
 	int64_t watch = config->delay >= config->monitor ? time_after(config->delay, SECOND_NS)
 							 : config->monitor;
 	int64_t end = time_after(time_after(u->last_done, config->delay), watch);
@@ -300,8 +334,7 @@ static void end_when_due(struct update *u)
 		service_pass_wake(u->scene, end);
 		return;
 	}
-	put_status(u, &changed, u->rollback ? UPDATE_ROLLBACK_COMPLETED : UPDATE_COMPLETED,
-		   u->rollback ? "rollback completed" : "update completed");
+	put_completed(u);
 }
 
 void update_run(struct service_pass *sc)
@@ -310,14 +343,20 @@ void update_run(struct service_pass *sc)
 	const struct update_status *status = service->update_status;
 	int state = status ? status->state : UPDATE_NONE;
 	int under_way = state == UPDATE_UPDATING || state == UPDATE_ROLLBACK_STARTED;
-	struct update u = { .scene = sc, .rollback = state == UPDATE_ROLLBACK_STARTED };
+	int is_paused = state == UPDATE_PAUSED || state == UPDATE_ROLLBACK_PAUSED;
+	struct update u = { .scene = sc };
 
-	if (state == UPDATE_PAUSED || state == UPDATE_ROLLBACK_PAUSED ||
+	if ((is_paused && !has_succeeded_everywhere(sc)) ||
 	    txn_touches(sc->turn->txn, OBJECT_SERVICE, service->meta.id) ||
 	    !service_pass_room(sc, 1))
 		return;
-	u.config = update_config_of(sc->turn->state, service, u.rollback);
-	u.started_at = under_way ? status->started_at : sc->turn->wall_ns;
+	u.rollback = state == UPDATE_ROLLBACK_STARTED || state == UPDATE_ROLLBACK_PAUSED;
+	u.started_at = under_way || is_paused ? status->started_at : sc->turn->wall_ns;
+	if (is_paused) {
+		put_completed(&u);
+		return;
+	}
+	u.config = update_config_of(sc, u.rollback);
 	for (uint32_t i = 0; i < sc->slot_count; i++)
 		count_slot(&u, &sc->slots[i]);
 	if (under_way && stop_on_failure(&u))

@@ -70,12 +70,14 @@ const stateOf = task =>
 					? "running"
 					: "stopping";
 const taskTone = task => tones[stateOf(task)] ?? "busy";
+// Replicas of a one-off service that have completed need not run.
+const dueOf = s => Math.max(0, s.desired - (s.mode === "replicated" ? s.completed : 0));
 const serviceTone = s =>
 	health.problems.some(p => p.object === s.id && p.rule === "job")
 		? "bad"
-		: !s.desired
+		: !dueOf(s)
 			? "idle"
-			: s.running >= s.desired
+			: s.running >= dueOf(s)
 				? "ok"
 				: s.running
 					? "busy"
@@ -89,8 +91,9 @@ const section = (title, ...content) => h("section", h("h2", title), content);
 const empty = () => h("p.empty", filter ? "Nothing matches the filter." : "Nothing here yet.");
 function progressOf(s) {
 	if (isJob(s) && serviceTone(s) === "bad" && !s.desired) return "failed";
-	if (isJob(s) && !s.desired) return s.completed ? `${s.completed} completed` : "not run yet";
-	return `${s.running} / ${s.desired}`;
+	if (s.completed && !dueOf(s)) return `${s.completed} completed`;
+	if (isJob(s) && !s.desired) return "not run yet";
+	return `${s.running} / ${dueOf(s)}`;
 }
 const replicas = s => badge(progressOf(s), serviceTone(s));
 const labelsOf = object =>

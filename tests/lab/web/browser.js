@@ -128,6 +128,9 @@ const parts = {
 		await go("Events");
 		for (const text of ["scaled from 4 to 3", "began an update", /request for a restart from \w/]) await see(text);
 		await look("changes");
+		await go("Services", "migrate");
+		await see("1 completed");
+		assert.equal(await page.locator("main .badge.bad").count(), 0);
 		await go("Services", "backup");
 		await act("Run");
 		await see("1 completed");
