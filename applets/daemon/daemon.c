@@ -783,9 +783,9 @@ int daemon_run(struct daemon_config *config)
 	d.turn_timer.call = on_turn_timer;
 	arena_init(&d.arena);
 	inherit_ready(config);
-	program_init(&d);
+	err = program_init(&d, &msg);
 	d.api_is_new = helpers_is_api_new(&d, getenv(listener_names[SERVER_UNIX]) != NULL);
-	err = prepare_daemon(&d, &msg);
+	err = err < 0 ? err : prepare_daemon(&d, &msg);
 	if (err < 0)
 		fail_to_start(&d, err, &msg);
 	if (err < 0 || d.ended)

@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
+#include "crypt/channel.h"
 #include "model/level.h"
 #include "model/version.h"
 #include "io/clock.h"
@@ -155,7 +156,23 @@ static const struct version *read_installed(struct daemon *d, struct buf *binary
 	return v;
 }
 
-void program_init(struct daemon *d)
+/* Returns 1 if the binary that the node starts without this trial has OpenSSL. */
+static int previous_has_openssl(struct daemon *d)
+{
+	int is_stored = has_installed_version(stored_path(d, ".base")) &&
+			access(stored_path(d, ""), F_OK) == 0;
+	const char *path = is_stored ? stored_path(d, "") : program_installed_path();
+	struct buf binary;
+	int has;
+
+	buf_init(&binary, BINARY_MAX);
+	has = file_read(path, BINARY_MAX, &binary, NULL) == 0 &&
+	      version_has_openssl(buf_slice(&binary));
+	buf_done(&binary);
+	return has;
+}
+
+int program_init(struct daemon *d, struct errmsg *msg)
 {
 	struct program *p = &d->program;
 
@@ -163,6 +180,7 @@ void program_init(struct daemon *d)
 	p->told.version = version_text;
 	p->told.is_changing = 1;
 	p->told.is_on_trial = getenv(ON_TRIAL) != NULL;
+	p->told.has_openssl = channel_has_openssl();
 	p->told.unit_lacks = unit_lacks(&d->arena);
 	if (getenv(INSTALLED_PATH) &&
 	    !slice_is(slice_of(getenv(INSTALLED_VERSION)), version_text)) {
@@ -176,6 +194,9 @@ void program_init(struct daemon *d)
 		log_printf(LOG_ERROR, "the upgrade failed: %s", p->told.failure.text);
 	}
 	(void)unsetenv(FAILURE);
+	if (p->told.is_on_trial && !p->told.has_openssl && previous_has_openssl(d))
+		return errmsg_set(msg, ERR_DENIED, VERSION_LACKS_OPENSSL);
+	return 0;
 }
 
 void program_ready(struct daemon *d)

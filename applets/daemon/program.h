@@ -39,8 +39,9 @@ void program_choose(const struct daemon_config *c, const char *command, char **a
 const char *program_installed_path(void);
 /* Returns 1 if that binary is of the first release. */
 int program_is_first_installed(void);
-/* Prepares d->program, and logs the failure of the trial that came before this program. */
-void program_init(struct daemon *d);
+/* Prepares d->program, and logs the failure of the trial that came before this program.
+ * ERR_DENIED with msg: this program is on trial, and would take OpenSSL away from the node. */
+int program_init(struct daemon *d, struct errmsg *msg);
 /* Notes that this program ends in order, not by a crash. */
 void program_done(struct daemon *d);
 /* The node is ready: begins the proof of a trial, or else removes outdated binaries. */

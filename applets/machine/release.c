@@ -6,7 +6,7 @@
 
 enum { SUMS_MAX = 64 << 10 }; /* a release has some 40 files */
 
-static const char *find_release_name(const char *processor)
+static const char *find_release_name(struct arena *a, struct release_build build)
 {
 	static const char *const names[][2] = {
 		{ "x86_64", "swarmbox-linux-amd64" },	 { "aarch64", "swarmbox-linux-arm64" },
@@ -15,9 +15,16 @@ static const char *find_release_name(const char *processor)
 	};
 
 	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++)
-		if (strcmp(names[i][0], processor) == 0)
-			return names[i][1];
+		if (strcmp(names[i][0], build.processor) == 0)
+			return arena_printf(a, "%s%s", names[i][1],
+					    build.needs_openssl ? "-openssl" : "");
 	return NULL;
+}
+
+static int fits_host(struct slice binary, struct release_build build)
+{
+	return version_runs_on(binary, slice_of(build.processor)) &&
+	       (!build.needs_openssl || version_has_openssl(binary));
 }
 
 static int read_whole_binary(struct world *w, const char *path, struct buf *out, struct errmsg *msg)
@@ -70,10 +77,10 @@ static int differs_from_sums(struct machine *m, const char *folder, const char *
 	return differs;
 }
 
-static int read_from_folder(struct machine *m, const char *folder, const char *processor,
+static int read_from_folder(struct machine *m, const char *folder, struct release_build build,
 			    struct buf *out, struct errmsg *msg)
 {
-	const char *name = find_release_name(processor), *path;
+	const char *name = find_release_name(m->arena, build), *path;
 	int err;
 
 	if (!name || !folder)
@@ -85,31 +92,30 @@ static int read_from_folder(struct machine *m, const char *folder, const char *p
 	if (differs_from_sums(m, folder, name, buf_slice(out)))
 		return errmsg_set(msg, ERR_CORRUPT,
 				  "%s differs from SHA256SUMS beside it: get it again", path);
-	if (!version_find(buf_slice(out)) || !version_runs_on(buf_slice(out), slice_of(processor)))
+	if (!version_find(buf_slice(out)) || !fits_host(buf_slice(out), build))
 		return errmsg_set(msg, ERR_CORRUPT, "%s is not a swarmbox for %s: get it again",
-				  path, processor);
+				  path, build.processor);
 	return 0;
 }
 
-static int read_given_binary(struct machine *m, const char *path, const char *processor,
+static int read_given_binary(struct machine *m, const char *path, struct release_build build,
 			     struct buf *out, struct errmsg *msg)
 {
 	struct strings names;
 	int err;
 
 	if (m->world->list(m->world, path, m->arena, &names, NULL) == 0)
-		return read_from_folder(m, path, processor, out, msg);
+		return read_from_folder(m, path, build, out, msg);
 	err = read_whole_binary(m->world, path, out, msg);
-	return err < 0 || version_runs_on(buf_slice(out), slice_of(processor)) ? err :
-										 ERR_NOT_FOUND;
+	return err < 0 || fits_host(buf_slice(out), build) ? err : ERR_NOT_FOUND;
 }
 
 /* A file that the user has not named may be left from another release. */
-static int read_neighbour(struct machine *m, const char *processor, struct buf *out,
+static int read_neighbour(struct machine *m, struct release_build build, struct buf *out,
 			  struct errmsg *msg)
 {
 	const char *folder = m->world->program_folder, *version;
-	int err = read_from_folder(m, folder, processor, out, msg);
+	int err = read_from_folder(m, folder, build, out, msg);
 
 	if (err < 0)
 		return err;
@@ -120,31 +126,32 @@ static int read_neighbour(struct machine *m, const char *processor, struct buf *
 		msg, ERR_STALE,
 		"%s/%s has the version %s, and this program %s: replace it, or name it in "
 		"--swarm-binary",
-		folder, find_release_name(processor), version, version_text);
+		folder, find_release_name(m->arena, build), version, version_text);
 }
 
-int release_read(struct machine *m, const char *processor, struct strings given, struct buf *out,
-		 struct errmsg *msg)
+int release_read(struct machine *m, struct release_build build, struct strings given,
+		 struct buf *out, struct errmsg *msg)
 {
-	const char *name = find_release_name(processor);
+	const char *name = find_release_name(m->arena, build);
 	int err = ERR_NOT_FOUND;
 
 	for (uint32_t i = 0; err == ERR_NOT_FOUND && i < given.count; i++)
-		err = read_given_binary(m, given.items[i], processor, out, msg);
+		err = read_given_binary(m, given.items[i], build, out, msg);
 	if (err == ERR_NOT_FOUND)
-		err = read_given_binary(m, "/proc/self/exe", processor, out, msg);
+		err = read_given_binary(m, "/proc/self/exe", build, out, msg);
 	if (err == ERR_NOT_FOUND)
-		err = read_neighbour(m, processor, out, msg);
+		err = read_neighbour(m, build, out, msg);
 	if (err != ERR_NOT_FOUND)
 		return err;
 	if (!name)
 		return errmsg_set(
 			msg, ERR_UNSUPPORTED,
 			"the host's processor is %s, for which there is no release of swarmbox",
-			processor);
+			build.processor);
 	return errmsg_set(
 		msg, err,
-		"the host's processor is %s: put %s of the release %s beside this program, "
+		"the host's processor is %s%s: put %s of the release %s beside this program, "
 		"or name it in --swarm-binary",
-		processor, name, version_text);
+		build.processor, build.needs_openssl ? ", and its swarmbox has OpenSSL" : "", name,
+		version_text);
 }

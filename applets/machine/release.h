@@ -3,10 +3,16 @@
 #define SB_MACHINE_RELEASE_H
 #include "applets/machine/machine.h"
 
+/* What a host needs. */
+struct release_build {
+	const char *processor; /* as `uname -m` names it */
+	int needs_openssl; /* it has that build; the release's name then ends with -openssl */
+};
+
 /* Checks the values of --swarm-binary: each is a swarmbox, or a folder. ERR_INVALID with msg. */
 int release_check(struct world *w, struct arena *a, struct strings given, struct errmsg *msg);
 /*
- * Reads the binary for a processor, as `uname -m` names it, into out (at most BINARY_MAX bytes).
+ * Reads a binary that fits into out (at most BINARY_MAX bytes).
  * It is the first of: a file in `given`; swarmbox-linux-ARCH in a folder in `given`; this program;
  * swarmbox-linux-ARCH of this version beside it.
  *
@@ -14,6 +20,6 @@ int release_check(struct world *w, struct arena *a, struct strings given, struct
  * has that processor), ERR_CORRUPT (the file differs from SHA256SUMS beside it, or from its name),
  * ERR_STALE (the one beside this program has another version).
  */
-int release_read(struct machine *m, const char *processor, struct strings given, struct buf *out,
-		 struct errmsg *msg);
+int release_read(struct machine *m, struct release_build build, struct strings given,
+		 struct buf *out, struct errmsg *msg);
 #endif

@@ -29,6 +29,8 @@ static const char functions[] =
 "	[ -f $program ] || return 0\n"
 "	echo \"@sum $(sha256sum $program | cut -d ' ' -f 1)\"\n"
 "	echo \"@version $($program --version 2>/dev/null | cut -d ' ' -f 2)\"\n"
+"	! grep -qs '" VERSION_OPENSSL_PATTERN "' $program /var/lib/swarmbox/swarmbox ||\n"
+"		echo @openssl yes\n"
 "}\n"
 /* Gives a service file the program's path, and the API a port with the engine's certificate. */
 "adapt() {\n"
@@ -89,7 +91,7 @@ static const char functions[] =
 /* The values that a script reports in lines that begin with '@'. */
 struct report {
 	struct machine *machine;
-	const char *processor, *sum, *token, *node, *version, *second;
+	const char *processor, *sum, *token, *node, *version, *second, *openssl;
 };
 
 static void take_report_line(void *context, struct slice line)
@@ -101,6 +103,7 @@ static void take_report_line(void *context, struct slice line)
 	} known[] = {
 		{ "@processor", &r->processor }, { "@sum", &r->sum }, { "@token", &r->token },
 		{ "@node", &r->node }, { "@version", &r->version }, { "@second", &r->second },
+		{ "@openssl", &r->openssl },
 	};
 
 	for (size_t i = 0; i < sizeof(known) / sizeof(*known); i++)
@@ -116,7 +119,7 @@ static int run_step(struct machine *m, const char *end, struct report *report, s
 	struct buf text;
 	int err;
 
-	*report = (struct report){ m, "", "", "", "", "", "" };
+	*report = (struct report){ m, "", "", "", "", "", "", "" };
 	buf_init(&text, SCRIPT_MAX);
 	buf_printf(&text, "addresses=%s\n", script_addresses(m));
 	buf_add_str(&text, script_engine);
@@ -169,7 +172,8 @@ int swarm_install(struct machine *m, struct strings binaries, struct errmsg *msg
 	if (err < 0)
 		return err;
 	buf_init(&program, BINARY_MAX);
-	err = release_read(m, report.processor, binaries, &program, msg);
+	err = release_read(m, (struct release_build){ report.processor, *report.openssl != 0 },
+			   binaries, &program, msg);
 	if (err == ERR_NOT_FOUND && strcmp(report.version, version_text) == 0) {
 		buf_done(&program);
 		return 0;

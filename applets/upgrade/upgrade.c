@@ -30,6 +30,12 @@ struct upgrade_target {
 	struct node node;
 	const char *name;
 	struct slice binary;
+	struct slice with_openssl;	/* for the same processor; may be empty, or the same */
+};
+
+struct upgrade_file {
+	struct slice bytes;		/* empty: no swarmbox */
+	int has_openssl;
 };
 
 struct upgrade {
@@ -38,7 +44,7 @@ struct upgrade {
 	const char *version;
 	uint32_t level;
 	int raises_level;		/* a manager gets a higher level than the swarm has */
-	struct slice *binaries;		/* for each argument; empty: no swarmbox */
+	struct upgrade_file *binaries;	/* for each argument */
 	struct upgrade_target *targets;	/* the nodes that have another version */
 	uint32_t count;
 	int name_width;
@@ -71,10 +77,24 @@ static int read_binaries(struct upgrade *u)
 					  "and %s: name only one", u->version, v->text);
 		u->version = v->text;
 		u->level = version_level(v);
-		u->binaries[i] = bytes;
+		u->binaries[i] = (struct upgrade_file){ bytes, version_has_openssl(bytes) };
 	}
 	return u->version ? 0 : errmsg_set(&u->msg, ERR_INVALID, "%s is no swarmbox binary, or a "
 					   "version without 'upgrade'", cli->args[0]);
+}
+
+/* Returns such a binary, or an empty slice. A whole release also has the files with symbols, so
+ * the smallest counts. */
+static struct slice find_build(const struct upgrade *u, struct slice processor, int has_openssl)
+{
+	struct slice found = { NULL, 0 };
+
+	for (const struct upgrade_file *f = u->binaries; f < u->binaries + u->cli->arg_count; f++) {
+		if (version_runs_on(f->bytes, processor) && f->has_openssl == has_openssl &&
+		    (!found.len || f->bytes.len <= found.len))
+			found = f->bytes;
+	}
+	return found;
 }
 
 static int add_upgrade_target(struct upgrade *u, const struct json *object)
@@ -87,12 +107,10 @@ static int add_upgrade_target(struct upgrade *u, const struct json *object)
 	if (err < 0)
 		return err;
 	t.name = d->hostname ? d->hostname : json_text(u->arena, object, "ID");
-	/* A whole release also has the binary with OpenSSL: take the smallest. */
-	for (int i = 0; i < u->cli->arg_count; i++) {
-		if (version_runs_on(u->binaries[i], processor) &&
-		    (!t.binary.len || u->binaries[i].len <= t.binary.len))
-			t.binary = u->binaries[i];
-	}
+	t.with_openssl = find_build(u, processor, 1);
+	t.binary = find_build(u, processor, 0);
+	if (d->has_openssl || !t.binary.len)
+		t.binary = t.with_openssl;
 	if (t.node.status.state != NODE_READY || (t.node.manager_status &&
 	    !slice_is(slice_of(t.node.manager_status->reachability), "reachable")))
 		return errmsg_set(&u->msg, ERR_UNAVAILABLE, "%s is not ready: see 'swarmbox node "
@@ -103,8 +121,9 @@ static int add_upgrade_target(struct upgrade *u, const struct json *object)
 		return errmsg_set(&u->msg, ERR_UNSUPPORTED, "%s has a version without 'upgrade': "
 				  "install the new one there and restart it", t.name);
 	if (!t.binary.len)
-		return errmsg_set(&u->msg, ERR_NOT_FOUND, "%s needs a binary for %.*s: name that "
-				  "file, too", t.name, SLICE_ARGS(processor));
+		return errmsg_set(&u->msg, ERR_NOT_FOUND, "%s needs a binary for %.*s%s: name "
+				  "that file, too", t.name, SLICE_ARGS(processor),
+				  d->has_openssl ? " with OpenSSL, to keep TLS 1.3" : "");
 	if ((int)strlen(t.name) > u->name_width)
 		u->name_width = (int)strlen(t.name);
 	u->targets[u->count++] = t;
@@ -268,6 +287,19 @@ static int upgrade_node(struct upgrade *u, const struct upgrade_target *t)
 	return errmsg_set(&u->msg, ERR_TIMEOUT, "no answer for a minute: see 'swarmbox node ls'");
 }
 
+/* A node of 0.3 does not report that it has OpenSSL: the trial finds that out. */
+static int upgrade_keeping_build(struct upgrade *u, const struct upgrade_target *t)
+{
+	struct upgrade_target again = *t;
+	int err = upgrade_node(u, t);
+
+	again.binary = t->with_openssl;
+	if (err == ERR_DENIED && again.binary.len &&
+	    strcmp(u->msg.text, "the new version failed: " VERSION_LACKS_OPENSSL) == 0)
+		return upgrade_node(u, &again);
+	return err;
+}
+
 static int upgrade_run(struct cli *cli)
 {
 	struct upgrade u = { .cli = cli, .arena = cli->arena };
@@ -285,7 +317,7 @@ static int upgrade_run(struct cli *cli)
 			cli_printf(cli, CLI_OUT, "%-*s   %s   %s -> %s   ", u.name_width, t->name,
 				   m ? "manager" : "worker ", t->node.description.swarmbox_version,
 				   u.version);
-			err = upgrade_node(&u, t);
+			err = upgrade_keeping_build(&u, t);
 			cli_printf(cli, CLI_OUT, "%s\n", err == 0 ? "done" : err == ERR_DENIED ?
 				   "failed, keeps its version" : "unknown");
 			done += err == 0;

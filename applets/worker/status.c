@@ -199,6 +199,7 @@ void status_describe(struct worker *w, const struct node_description *d)
 	if (w->config.program) {
 		now.swarmbox_version = w->config.program->version;
 		now.is_on_trial = w->config.program->is_on_trial;
+		now.has_openssl = w->config.program->has_openssl;
 		now.is_stopped = w->config.program->farewell == FAREWELL_STOPPED;
 		now.installed_level = w->config.program->installed_level;
 		now.unit_lacks = w->config.program->unit_lacks;

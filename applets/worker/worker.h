@@ -52,7 +52,7 @@ struct worker_program {
 	const char *version;
 	uint32_t level;		/* 0: LEVEL_OWN; the simulator also runs older binaries */
 	int is_changing;	/* it starts, stops for an upgrade, or is on trial */
-	int is_on_trial;
+	int is_on_trial, has_openssl;
 	enum farewell farewell;
 	uint32_t installed_level;	/* as in struct node_description, like the next */
 	struct strings unit_lacks;

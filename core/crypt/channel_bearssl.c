@@ -303,7 +303,12 @@ static struct bear *new_bear(void)
 	return b;
 }
 
-/* Weak, so that channel_openssl.c can replace it. */
+/* Weak like the next, so that channel_openssl.c can replace it. */
+__attribute__((weak)) int channel_has_openssl(void)
+{
+	return 0;
+}
+
 __attribute__((weak)) struct channel *channel_accept(const struct site_config *c)
 {
 	struct bear *b = new_bear();

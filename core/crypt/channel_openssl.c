@@ -28,7 +28,7 @@ enum {
 };
 
 /* The cipher suites of TLS 1.2 and 1.3. */
-#define OLD_AES	   "ECDHE+AES128+AESGCM:ECDHE+AESGCM"
+#define OLD_AES	   "ECDHE+AES128+AESGCM:ECDHE+AESGCM" /* version_has_openssl looks for it */
 #define OLD_CHACHA "ECDHE+CHACHA20"
 #define NEW_AES	   "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384"
 #define NEW_CHACHA "TLS_CHACHA20_POLY1305_SHA256"
@@ -466,6 +466,11 @@ static const BIO_METHOD *start_openssl(void)
 	BIO_meth_set_write_ex(method, write_served_records);
 	BIO_meth_set_ctrl(method, control_served_records);
 	return method;
+}
+
+int channel_has_openssl(void)
+{
+	return 1;
 }
 
 struct channel *channel_accept(const struct site_config *c)

@@ -32,6 +32,20 @@ uint32_t version_level(const struct version *v)
 	return level_of_number(v->level);
 }
 
+/* 0.3 has no mark for this, so the test looks for a list of ciphers of channel_openssl.c. It
+ * compares two parts, or each binary would contain the whole. */
+int version_has_openssl(struct slice binary)
+{
+	static const char head[] = "ECDHE+AES128";
+
+	for (struct slice rest = binary; rest.len; rest = slice_skip(rest, 1)) {
+		if (*rest.data == *head && slice_has_prefix(rest, head) &&
+		    slice_has_prefix(slice_skip(rest, strlen(head)), "+AESGCM"))
+			return 1;
+	}
+	return 0;
+}
+
 /* Docker names a processor as `uname -m` does, Podman as Go does. */
 static const struct {
 	uint8_t low;

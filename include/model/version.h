@@ -6,6 +6,12 @@
 
 enum { BINARY_MAX = 8 << 20 };	/* bytes of a binary: room for a build with OpenSSL */
 
+/* The same test as version_has_openssl, as a pattern for grep; install.sh has it, too. */
+#define VERSION_OPENSSL_PATTERN "ECDHE[+]AES128[+]AESGCM"
+/* The answer of a binary on trial that would take OpenSSL away from its node. A node of 0.3 does
+ * not report its build, and passes on only this text, so it must not change. */
+#define VERSION_LACKS_OPENSSL "this node would lose TLS 1.3: name the binary with OpenSSL"
+
 /* Each binary contains these bytes, so a node knows a file before it runs the file. The layout
  * only grows at its end. */
 struct version {
@@ -23,6 +29,8 @@ extern const struct version version_own;
 const struct version *version_find(struct slice binary);
 /* Returns the binary's level (model/level.h). */
 uint32_t version_level(const struct version *v);
+/* Returns 1 if the file is a build with OpenSSL. */
+int version_has_openssl(struct slice binary);
 /* Returns what `uname -m` prints where this ELF program runs, or "unknown". */
 const char *version_processor(struct slice binary);
 /* Returns 1 if this ELF program is for the processor that an engine reports. */

@@ -301,11 +301,13 @@ static void finish_check(struct host *host, const struct effect_check *x)
 }
 
 /* Each version passes its trial, except "fails-on-HOST". "brittle" lasts until the next trial. */
-static void try_version(struct host *host, const struct version *v)
+static void try_version(struct host *host, struct slice binary)
 {
+	const struct version *v = version_find(binary);
 	const char *version = v->text;
 
-	scenario_event(host->sim, "%s tries version %s", host->name, version);
+	scenario_event(host->sim, "%s tries version %s%s", host->name, version,
+		       version_has_openssl(binary) ? " with OpenSSL" : "");
 	for (struct host *other = host->sim->hosts; other < host->sim->hosts + HOSTS; other++) {
 		if (strcmp(other->version, "brittle") != 0)
 			continue;
@@ -314,7 +316,11 @@ static void try_version(struct host *host, const struct version *v)
 	}
 	if (strstr(version, host->name)) {
 		errmsg_set(&host->program.failure, 0, "the new version crashed");
+	} else if (host->program.has_openssl && !version_has_openssl(binary)) {
+		errmsg_set(&host->program.failure, 0, "the new version failed: %s",
+			   VERSION_LACKS_OPENSSL);
 	} else {
+		host->program.has_openssl = version_has_openssl(binary);
 		snprintf(host->version, sizeof(host->version), "%s", version);
 		host->binary.level = version_level(v);
 	}
@@ -640,7 +646,7 @@ static void carry_out_host_effect(struct host *host, enum who who, const struct 
 	case EFFECT_NETWORK:
 	case EFFECT_PROBE: break;
 	case EFFECT_CONNECTIONS: finish_search(host, &x->connections); break;
-	case EFFECT_UPGRADE: try_version(host, version_find(x->upgrade.binary)); break;
+	case EFFECT_UPGRADE: try_version(host, x->upgrade.binary); break;
 	case EFFECT_TRANSFERS:
 	case EFFECT_RESOLVER:
 	case EFFECT_TUNNEL: break;

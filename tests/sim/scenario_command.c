@@ -320,7 +320,8 @@ static int pass_time(struct cli *cli, uint64_t ms)
 }
 
 /* Writes a swarmbox of two pieces.
- * The version "alien" has another protocol, "first" has no level. A large one is alien, too. */
+ * The version "alien" has another protocol, "first" has no level, "second" has level 2.
+ * A large one is alien, too. */
 static void add_binary(struct buf *out, int elf_machine, const char *version, int is_large)
 {
 	struct version v = version_own;
@@ -331,12 +332,14 @@ static void add_binary(struct buf *out, int elf_machine, const char *version, in
 		v.agents_protocol++;
 	if (strcmp(version, "first") == 0)
 		memset(v.level_mark, 0, sizeof(v.level_mark));
+	if (strcmp(version, "second") == 0)
+		v.level = 2;
 	buf_printf(out, "%-18s%-70000c", "\177ELF", elf_machine);
 	buf_add(out, &v, sizeof(v));
-	buf_add_str(out, is_large ? "OpenSSL" : "");
+	buf_add_str(out, is_large ? "symbols" : "");
 }
 
-/* Each file contains its own name, except those in amd64/, large/ and arm64/. */
+/* Each file contains its own name, except those in amd64/, large/, tls13/ and arm64/. */
 static int read_named_file(struct cli *cli, const char *path, size_t max, struct buf *out,
 			   struct errmsg *msg)
 {
@@ -344,12 +347,15 @@ static int read_named_file(struct cli *cli, const char *path, size_t max, struct
 	(void)max;
 	(void)msg;
 	if (slice_has_prefix(slice_of(path), "amd64/") ||
+	    slice_has_prefix(slice_of(path), "tls13/") ||
 	    slice_has_prefix(slice_of(path), "large/"))
 		add_binary(out, 62, path + 6, path[0] == 'l');
 	else if (slice_has_prefix(slice_of(path), "arm64/"))
 		add_binary(out, 183, path + 6, 0);
 	else
 		buf_add_str(out, path);
+	if (slice_has_prefix(slice_of(path), "tls13/"))
+		buf_add_str(out, "ECDHE+AES128+AESGCM");
 	return 0;
 }
 

@@ -655,10 +655,18 @@ static void host_claims_copies(struct scenario *s, char *const *args)
 	}
 }
 
+static uint32_t level_in_step(struct scenario *s, const char *word)
+{
+	uint64_t level = 0;
+
+	if (slice_to_u64(slice_of(word), LEVEL_OWN, &level) < 0 || !level)
+		errmsg_set(&s->error, 0, "no such level");
+	return level_of_number(level);
+}
+
 static void hosts_are_old(struct scenario *s, char *const *args)
 {
-	(void)args;
-	versions_mix(s->sim);
+	versions_mix(s->sim, level_in_step(s, args[0]));
 }
 
 static void host_gets_level(struct scenario *s, char *const *args)
@@ -666,7 +674,7 @@ static void host_gets_level(struct scenario *s, char *const *args)
 	struct host *host = scenario_host(s, args[0]);
 
 	if (host)
-		versions_install(host, strcmp(args[1], "1") == 0 ? LEVEL_FIRST : LEVEL_OWN);
+		versions_install(host, level_in_step(s, args[1]));
 }
 
 /* ---- the list ---- */
@@ -677,7 +685,7 @@ static const struct {
 } steps[] = {
 	{ "a swarm of * managers", begin_swarm },
 	{ "a swarm of * managers and * workers", begin_swarm },
-	{ "all hosts have level 1", hosts_are_old },
+	{ "all hosts have level *", hosts_are_old },
 	{ "* is installed with level *", host_gets_level },
 	{ "after * *", wait_some_time },
 	{ "the client of request * disconnects", client_disconnects },

@@ -272,7 +272,7 @@ struct host {
 	struct {
 		uint32_t level;
 		int is_on_trial;
-		int was_new, was_settled;	/* it has run LEVEL_OWN; also without a trial */
+		uint32_t top_level, settled_level;	/* the highest run; also without a trial */
 	} binary;		/* for its next start */
 	int restore_error;	/* of volumes */
 	int dies_restoring;	/* it loses power before its next restore of a volume ends */

@@ -18,11 +18,12 @@ enum { CHANGED_MAX = 48, ROWS_MAX = 64, ACTIONS_PER_RUN = 24 };
 struct changed_table {
 	struct field *rows;
 	size_t bytes;
-	struct field shipped[ROWS_MAX], own[ROWS_MAX], first[ROWS_MAX];
+	struct field shipped[ROWS_MAX], of_level[LEVEL_OWN + 1][ROWS_MAX];
 };
 
 static struct changed_table changed[CHANGED_MAX];
 static uint32_t changed_count;
+static uint32_t old_level; /* with which the hosts begin */
 
 static void make_writable(void *at, size_t bytes)
 {
@@ -36,7 +37,7 @@ static void make_writable(void *at, size_t bytes)
 static void note_table(const struct table *table)
 {
 	struct changed_table *c = &changed[changed_count];
-	size_t count = 0, kept = 0;
+	size_t count = 0, kept[LEVEL_OWN + 1] = { 0 };
 
 	for (uint32_t i = 0; i < changed_count; i++) {
 		if (changed[i].rows == table->fields)
@@ -45,14 +46,16 @@ static void note_table(const struct table *table)
 	assert(changed_count < CHANGED_MAX);
 	memset(c, 0, sizeof(*c));
 	for (const struct field *f = table->fields; f->name || f->table; f++, count++) {
+		struct field row = *f;
+
 		assert(count + 1 < ROWS_MAX);
-		c->shipped[count] = c->own[count] = *f;
+		c->shipped[count] = *f;
 		if (strcmp(table->name, "DNSConfig") == 0 && slice_is(slice_of(f->name), "Options"))
-			c->own[count].flags |= 2 << FIELD_LEVEL_SHIFT;
-		if (level_of_field(&c->own[count]) == LEVEL_FIRST)
-			c->first[kept++] = *f;
+			row.flags |= (uint16_t)((old_level + 1) << FIELD_LEVEL_SHIFT);
+		for (uint32_t level = level_of_field(&row); level <= LEVEL_OWN; level++)
+			c->of_level[level][kept[level]++] = row;
 	}
-	if (kept == count)
+	if (kept[LEVEL_FIRST] == count)
 		return;
 	c->rows = (struct field *)(uintptr_t)table->fields;
 	c->bytes = count * sizeof(*c->rows);
@@ -73,18 +76,18 @@ static void note_tables(const struct table *table)
 static void use_tables(uint32_t level)
 {
 	for (struct changed_table *c = changed; c < changed + changed_count; c++)
-		memcpy(c->rows, level == LEVEL_FIRST ? c->first : c->own, c->bytes);
+		memcpy(c->rows, c->of_level[level], c->bytes);
 }
 
 void versions_enter(const struct host *host)
 {
-	if (host->config.level == LEVEL_FIRST)
-		use_tables(LEVEL_FIRST);
+	if (host->config.level && host->config.level < LEVEL_OWN)
+		use_tables(host->config.level);
 }
 
 void versions_leave(const struct host *host)
 {
-	if (host->config.level == LEVEL_FIRST)
+	if (host->config.level < LEVEL_OWN)
 		use_tables(LEVEL_OWN);
 }
 
@@ -97,9 +100,10 @@ void versions_done(void)
 	}
 }
 
-void versions_mix(struct sim *sim)
+void versions_mix(struct sim *sim, uint32_t level)
 {
 	versions_done(); /* a failed seed runs again before its first run is freed */
+	old_level = level;
 	for (int kind = 0; kind < OBJECT_KINDS; kind++)
 		note_tables(object_table((enum object_kind)kind));
 	note_tables(&session_order_table);
@@ -107,7 +111,7 @@ void versions_mix(struct sim *sim)
 	use_tables(LEVEL_OWN);
 	sim->plan.is_mixed = 1;
 	for (int i = 0; i < HOSTS; i++)
-		sim->hosts[i].binary.level = LEVEL_FIRST;
+		sim->hosts[i].binary.level = old_level;
 }
 
 /* ---- hosts ---- */
@@ -134,7 +138,7 @@ static void end_trial(struct sim *sim, struct happening *h)
 		return;
 	}
 	sim->marks[MARK_TRIAL_FAILED] += (uint64_t)fails;
-	versions_install(h->host, fails ? LEVEL_FIRST : LEVEL_OWN);
+	versions_install(h->host, fails ? old_level : LEVEL_OWN);
 }
 
 int versions_boot(struct host *host)
@@ -152,8 +156,10 @@ int versions_boot(struct host *host)
 		sim_at_host(host, 1, sim_between(sim, 50, 1000) * MS, end_trial, NULL);
 	host->config.level = host->program.level = host->binary.level;
 	host->program.is_on_trial = host->binary.is_on_trial;
-	host->binary.was_new |= host->binary.level > LEVEL_FIRST;
-	host->binary.was_settled |= host->binary.level > LEVEL_FIRST && !host->binary.is_on_trial;
+	if (host->binary.level > host->binary.top_level)
+		host->binary.top_level = host->binary.level;
+	if (!host->binary.is_on_trial && host->binary.level > host->binary.settled_level)
+		host->binary.settled_level = host->binary.level;
 	return 1;
 }
 
@@ -187,13 +193,13 @@ static void operate_versions(struct sim *sim, struct happening *h)
 		send_hold(sim, what == 0);
 	} else if (host->exited || host->binary.is_on_trial || sim->now_us < sim->calm_us) {
 		return;
-	} else if (host->binary.level == LEVEL_FIRST) {
+	} else if (host->binary.level < LEVEL_OWN) {
 		sim->marks[MARK_UPGRADED]++;
 		versions_install(host, LEVEL_OWN);
 		host->binary.is_on_trial = what < 8;
 	} else if (what < 6) {
 		sim->marks[MARK_DOWNGRADED]++;
-		versions_install(host, LEVEL_FIRST);
+		versions_install(host, old_level);
 	}
 }
 
@@ -201,9 +207,9 @@ void versions_start(struct sim *sim)
 {
 	if (sim->seed % 4 != 3)
 		return;
-	versions_mix(sim);
+	versions_mix(sim, LEVEL_FIRST + (uint32_t)(sim->seed / 4 % (LEVEL_OWN - LEVEL_FIRST)));
 	for (int i = 1; i < HOSTS; i++)
-		sim->hosts[i].binary.level = rng_chance(&sim->rng, 1, 2) ? LEVEL_FIRST : LEVEL_OWN;
+		sim->hosts[i].binary.level = rng_chance(&sim->rng, 1, 2) ? old_level : LEVEL_OWN;
 	sim_at(sim, sim_between(sim, 0, 500 * MS), operate_versions, NULL);
 }
 
@@ -230,7 +236,7 @@ static void upgrade_rest(struct sim *sim, struct happening *h)
 		}
 	}
 	for (struct host *host = sim->hosts; host < sim->hosts + HOSTS; host++) {
-		if (host->binary.level == LEVEL_FIRST)
+		if (host->binary.level < LEVEL_OWN)
 			versions_install(host, LEVEL_OWN);
 	}
 	release_level(sim, NULL);
@@ -295,7 +301,7 @@ static void check_rise(struct sim *sim, const struct cluster *old)
 	for (uint32_t i = 0; i < members->count; i++) {
 		const struct host *host = seen_host(sim, members->members[i].id);
 
-		if (host && !host->binary.was_settled)
+		if (host && host->binary.settled_level < state_level(&sim->checks.shadow))
 			sim_fail(sim, "the level rises before %s has passed a trial", host->name);
 	}
 }
@@ -309,7 +315,7 @@ static void check_new_setting(struct sim *sim, const struct task *t, const struc
 	    t->status.state != TASK_ASSIGNED || (old && old->status.state == TASK_ASSIGNED))
 		return;
 	sim->marks[MARK_NEW_SETTING]++;
-	if (!host->binary.was_new)
+	if (host->binary.top_level <= old_level)
 		sim_fail(sim, "task %s is placed on %s, which would ignore a setting", t->meta.id,
 			 host->name);
 }

@@ -1,16 +1,16 @@
 /* versions.h - hosts with different levels: upgrades, downgrades, and their checks. Pure.
  *
- * A host of level 1 runs today's code with the tables of level 1: during its steps, the newer rows
+ * An older host runs today's code with the tables of its level: during its steps, the newer rows
  * are missing. So it drops and keeps members exactly as a released binary does.
  *
- * Level 2 has no setting for users yet. In a mixed run, DNSConfig.Options plays that part.
+ * In a mixed run, DNSConfig.Options stands for a setting that the older hosts lack.
  */
 #ifndef SB_TESTS_SIM_VERSIONS_H
 #define SB_TESTS_SIM_VERSIONS_H
 #include "sim.h"
 
-/* Makes this a mixed run, in which all hosts begin with level 1. */
-void versions_mix(struct sim *sim);
+/* Makes this a mixed run, in which all hosts begin with that level. */
+void versions_mix(struct sim *sim, uint32_t level);
 /* In some seeds: a mixed run whose operator upgrades, downgrades and holds the level at random. To
  * be called before the hosts start. */
 void versions_start(struct sim *sim);
@@ -23,7 +23,7 @@ void versions_done(void);
 
 /* Restarts the host with a binary of that level. */
 void versions_install(struct host *host, uint32_t level);
-/* To be called when the host's process starts. A binary of level 1 refuses a newer data folder;
+/* To be called when the host's process starts. An older binary refuses a newer data folder;
  * then this returns 0, and the operator of a random run installs a newer binary. */
 int versions_boot(struct host *host);
 /* Switch to the tables of the host's binary, and back. */

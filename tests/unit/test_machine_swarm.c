@@ -218,6 +218,8 @@ static const char *put_binary(const char *path, char processor, const char *vers
 	memcpy(bytes, "\177ELF", 4);
 	bytes[18] = processor;
 	memcpy(bytes + 32, &v, sizeof(v));
+	if (strstr(path, "-openssl"))
+		memcpy(bytes + 128, "ECDHE+AES128+AESGCM", 19);
 	fake.world.write_file(&fake.world, path, (struct slice){ bytes, size }, 0755, NULL);
 	buf_init(&text, 1024);
 	base64_encode((struct slice){ bytes, 96 }, &text);
@@ -286,6 +288,26 @@ TEST(create_and_upgrade_take_binaries_as_files_or_folders)
 		"--swarm-binary /n/any");
 	CHECK_STR(buf_str(&fake.cli.err), "");
 	CHECK(was_sent(next) && !was_sent(arm));
+	machine_fake_done(&fake);
+}
+
+TEST(a_host_keeps_its_build_with_openssl)
+{
+	static struct fake_answer answers[3] = {
+		{ "RUN ssh", 0, "@processor x86_64\n@sum 0\n@version v0\n@openssl yes\n", 0, 0 },
+	};
+	const char *usual, *with_openssl;
+
+	answers[1] = hosts[1];
+	machine_fake_init(&fake, answers);
+	machine_fake_put(&fake, "/proc/self/exe", PROGRAM);
+	usual = put_binary("/r/swarmbox-linux-amd64", '>', "v1", 256);
+	machine_fake_run(&fake, CREATE("a") " --swarm-binary /r/swarmbox-linux-amd64");
+	expect_error("its swarmbox has OpenSSL: put swarmbox-linux-amd64-openssl of the release");
+	with_openssl = put_binary("/r/swarmbox-linux-amd64-openssl", '>', "v2", 256);
+	machine_fake_run(&fake, CREATE("a") " --swarm-binary /r");
+	CHECK_STR(buf_str(&fake.cli.err), "");
+	CHECK(was_sent(with_openssl) && !was_sent(usual));
 	machine_fake_done(&fake);
 }
 

@@ -30,6 +30,8 @@ main() {
 	if [ -d /run/systemd/system ]; then unit=swarmbox.service
 	elif [ -x /sbin/procd ]; then unit=swarmbox.procd bin=/usr/bin
 	elif has openrc-run; then unit=swarmbox.openrc; fi
+	# A node keeps its build with OpenSSL.
+	! grep -qs 'ECDHE[+]AES128[+]AESGCM' $bin/swarmbox /var/lib/swarmbox/swarmbox || file=$file-openssl
 
 	umask 022
 	work=$(mktemp -d)
