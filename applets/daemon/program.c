@@ -9,7 +9,7 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
-#include "crypt/channel.h"
+#include "crypt/channel_build.h"
 #include "model/level.h"
 #include "model/version.h"
 #include "io/clock.h"

@@ -10,6 +10,7 @@
 #include <string.h>
 #include "base/mem.h"
 #include "channel_private.h"
+#include "crypt/channel_build.h"
 #include "tls_private.h"
 
 enum {

@@ -13,6 +13,7 @@
 #include <sys/auxv.h>
 #include "base/mem.h"
 #include "channel_private.h"
+#include "crypt/channel_build.h"
 #include "tls_private.h"
 
 enum {

@@ -27,8 +27,6 @@ enum channel_phase {
 struct channel;
 struct web_config;
 
-/* Returns 1 if this binary's servers use OpenSSL. */
-int channel_has_openssl(void);
 /* Begins a connection as server. Copies c, whose `cert` and `clients` must be NULL. With
  * OpenSSL it needs `sessions`. */
 struct channel *channel_accept(const struct site_config *c);

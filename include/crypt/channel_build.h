@@ -1,0 +1,7 @@
+/* channel_build.h - which library serves the channels of channel.h. Pure. */
+#ifndef SB_CRYPT_CHANNEL_BUILD_H
+#define SB_CRYPT_CHANNEL_BUILD_H
+
+/* Returns 1 if this binary's servers use OpenSSL. */
+int channel_has_openssl(void);
+#endif
