@@ -23,11 +23,14 @@ jobs:
     timeout-minutes: ${{ inputs.minutes }}
     container:
       image: debian:12
-      options: --privileged --cgroupns host --init
+      options: --privileged --cgroupns host --init --shm-size 2g
       volumes:
         - lab:/tmp/swarmbox-lab
+        - /lib/modules:/lib/modules:ro
     steps:
-      - run: apt-get -qq update && apt-get -qq install -y git ca-certificates make
+      - run: apt-get -qq update && apt-get -qq install -y git ca-certificates make kmod
+      # Virtual IPs need this module. The runner has not loaded it, and no kernel loads it on demand.
+      - run: modprobe br_netfilter
       # tools/lint and the upgrade test need the history.
       - uses: actions/checkout@v4
         with:
