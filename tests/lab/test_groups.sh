@@ -2,7 +2,6 @@
 # Containers that share a network, processes, IPC or volumes, on real engines.
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/lib.sh"
-only_slow "containers that run together"
 lab_begin 2
 
 c() { sb 1 compose "$@"; }
@@ -71,6 +70,7 @@ for how in kill "restart -t 0"; do
 	check "  and the service without a restart policy" eventually 10 same pid vpn debug
 done
 
+only_slow "a group's updates, scaling and moves"
 check "Docker's client updates the VPN" "$LAB" api 1 service update -q --env-add NEW=1 media_vpn
 check "  and the client" "$LAB" api 1 service update -q --env-add NEW=1 media_app
 check "  which stay together" same net vpn app
