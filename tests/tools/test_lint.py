@@ -13,7 +13,8 @@ COPIED = [".clang-format", ".clang-tidy", ".ruff.toml", ".shellcheckrc", "tools/
           "tools/pinned", "tools/mypy.ini", "tools/eslint.config.cjs"]
 MAKEFILE = """deps:
 compile_commands.json:
-\techo '[{"directory": "$(CURDIR)", "file": "old.c", "command": "cc -Wall -c old.c"}]' >$@
+\techo '[{"directory": "$(CURDIR)", "file": "old.c", "command": "cc -Wall -Iinc -c old.c"}]' >$@
+.PHONY: compile_commands.json
 """
 # Old code, in which every linter of its language finds something.
 FIRST_HALF = "static int first_of_two(int *numbers) { int unset; return numbers[0] + unset; }\n"
@@ -46,13 +47,36 @@ PLANTED = [
     ("mypy", "tools/d", '#!/usr/bin/env python3\ncount: int = "one"\n'),
     ("eslint", "applets/b.js", "undefinedName();\n"),
 ]
+# A linter, files of which the first passes, and a change after which that file must fail.
+DIVIDES = '#include "outer.h"\n\nint a_share(int k)\n{\n\treturn k / PARTS;\n}\n'
+DIVISION = {"a.c": DIVIDES, "inc/outer.h": '#include "../build/inner.h"\n',
+            "build/inner.h": "#define PARTS 2\n"}
+CHANGES = [
+    ("ruff", {"tests/a.py": "x = 1\n"}, {"tests/a.py": "x = y\n"}),
+    ("ruff", {"tests/a.py": "x = 1\n"}, {".ruff.toml": 'lint.select = ["D100"]\n'}),
+    ("clang-tidy", DIVISION, {"build/inner.h": "#define PARTS 0\n"}),
+    ("clang-tidy", DIVISION, {"outer.h": "#define PARTS 0\n"}),
+    ("clang-tidy", DIVISION, {"Makefile": MAKEFILE.replace("-Wall", "-Wmissing-prototypes")}),
+    ("clang-tidy", DIVISION, {".clang-tidy": "Checks: readability-*\nWarningsAsErrors: '*'\n"}),
+    ("clang-format", {"core/a.c": CLEAN["core/a.c"]}, {"core/.clang-format": "UseTab: Never\n"}),
+    ("shellcheck", {"a.sh": '#!/bin/sh\n. "$(dirname "$0")/outer.sh"\necho "$word"\n',
+                    "outer.sh": ". ./inner\n", "inner": "word=1\n"}, {"inner": "true\n"}),
+    ("mypy", {"tools/a.py": "import b\n\nn: int = b.N\n", "tools/b.py": "N = 1\n"},
+     {"tools/b.py": "N = 'one'\n"}),
+]
+# Stands in for a linter: notes its calls, and runs $ACTION.
+NOTING = """#!/bin/sh
+[ "$1" != --version ] || exec echo "$RELEASE"
+echo "$*" >>calls
+eval "$ACTION"
+"""
 
 
 class Lint(unittest.TestCase):
     def setUp(self):
         self.top = Path(self.enterContext(tempfile.TemporaryDirectory())) / "clone"
         self.env = {name: value for name, value in os.environ.items()
-                    if not name.startswith(("GIT_", "MAKE"))}
+                    if not name.startswith(("GIT_", "MAKE", "BUILD", "SLOW"))}
         self.env.setdefault("PINNED", str(TREE / os.environ.get("BUILD", "build") / "pinned"))
         self.write({**OLD, "Makefile": MAKEFILE, ".gitignore": "/build/\n"})
         for name in COPIED:
@@ -106,6 +130,41 @@ class Lint(unittest.TestCase):
         self.assertCountEqual([line for line in lines if line.startswith("FAIL")],
                               [f"FAIL  {linter}: {name}" for linter, name, _ in PLANTED])
         self.assertEqual(status, 1)
+
+    def test_a_pass_is_forgotten_when_anything_that_decides_it_changes(self):
+        for linter, files, change in CHANGES:
+            self.git("reset", "--hard")
+            self.git("clean", "-fd")
+            name = next(iter(files))
+            self.write(files)
+            self.assertEqual(self.lint_with_all_linters(self.top / name)[0], 0, change)
+            self.write(change)
+            self.assertIn(f"FAIL  {linter}: {name}", self.lint(self.top / name)[1], change)
+
+    def calls_of_linter(self, status=0, **env):
+        self.write({"tools/pinned": "#!/bin/sh\necho build/noting\n", "build/noting": NOTING,
+                    "calls": ""})
+        (self.top / "build/noting").chmod(0o755)
+        self.assertEqual(self.lint(**env)[0], status)
+        return sorted(line.split()[-1] for line in (self.top / "calls").read_text().splitlines())
+
+    def test_only_passes_of_the_same_version_and_content_are_remembered(self):
+        self.write({"1.sh": "echo 1\n", "2.sh": "echo 2\n"})
+        self.assertEqual(self.calls_of_linter(1, ACTION="false"), ["./1.sh", "./2.sh"])
+        self.assertEqual(self.calls_of_linter(), ["./1.sh", "./2.sh"])
+        self.write({"1.sh": "echo 1\n", "2.sh": "echo 3\n"})
+        self.assertEqual(self.calls_of_linter(), ["./2.sh"])
+        self.assertEqual(self.calls_of_linter(RELEASE="2"), ["./1.sh", "./2.sh"])
+
+    def test_a_file_that_changes_under_the_linter_has_not_passed(self):
+        for action in ["echo >>1.sh", ""]:
+            self.write({"1.sh": "echo 1\n"})
+            self.assertEqual(self.calls_of_linter(ACTION=action), ["./1.sh"])
+
+    def test_two_files_are_linted_at_once(self):
+        self.write({"1.sh": "echo 1\n", "2.sh": "echo 2\n"})
+        meet = "timeout 120 sh -c 'until [ $(wc -l <calls) = 2 ]; do sleep 0.1; done'"
+        self.assertEqual(self.calls_of_linter(JOBS="2", ACTION=meet), ["./1.sh", "./2.sh"])
 
     def test_format_repairs_only_new_files(self):
         self.write({"b.c": "int b_next(int n) { return n+1; }\n"})
