@@ -1,26 +1,37 @@
 # swarmbox - build, test, install.
 #
-#	make			the static musl binary: $(BUILD)/swarmbox
-#	make check		every test; the last line is "N passed, N failed"
-#	make unit		the unit tests, under the address and undefined sanitizers
-#	make ONLY="base http" unit	only these layers and their tests
-#	make sim SEED=7 | SEEDS=1-1000	the simulator; without SEED also its scenarios
-#	make mutate		proof that it can fail: faults made on purpose, one by one
-#	make fuzz SECONDS_EACH=60	every fuzzer (RUNS=3000: the same inputs each time)
-#	make lint		the linters, on the files that tools/lint takes for new
-#	make cov		the unit tests' line coverage
-#	make install DESTDIR= PREFIX=/usr/local INIT=systemd|openrc|procd; make uninstall
-#	make dist		a source archive that builds without a network
-#	make release KEY= URL=	binaries and packages for all ARCHS: docs/releasing.md
-#	make man		manual pages in $(BUILD)/man
+# Build
+#	make				the static binary: build/swarmbox
+#	make install | uninstall	with PREFIX=/usr/local DESTDIR= INIT=systemd|openrc|procd
+#	make quickstart			a swarm with a demo on this machine; quickstart-down ends it
 #	make compile_commands.json	for editors
-#	make quickstart | quickstart-down | image | bench | check-slow | soak | clean
+#	make deps | clean | help	only the libraries; removes all but those; this text
+#
+# While you work
+#	make ONLY="base http" unit	the unit tests of these layers; compiles only what they need
+#	make unit TESTS=word		those with the word in their name; without TESTS, all
+#	make sim SEED=7 | SEEDS=1-1000	the simulator; without SEED also its scenarios
+#	make tidy | lint | purity	tools/STYLE; the linters; no system call in pure code
+#	make size | cov			the binary's size by parts; the unit tests' line coverage
+#	make asan			build/asan/swarmbox and build/asan/unit, with sanitizers
+#
+# Before you submit (docs/testing.md)
+#	make check STAGES=		all quick tests, or these stages of `tools/check --list`
+#	make check-slow STAGES=		takes hours; run it again to resume
+#	make fuzz SECONDS_EACH=60	every fuzzer (RUNS=3000: the same inputs each time)
+#	make mutate			plants faults, one by one: the simulator must find each
+#	make soak | bench		five nodes under faults and load; the benchmarks
+#
+# Publish (docs/releasing.md)
+#	make dist			a source archive that builds without a network
+#	make release KEY= URL=		binaries and packages for all ARCHS
+#	make image | man		a container image; manual pages in build/man
 #
 # BUILD and DEPS may be set, so that several builds do not meet; V=1 shows commands.
 # CC (gcc or clang, also a cross compiler), CPPFLAGS, CFLAGS and LDFLAGS make the shipped binary;
 # HOSTCC makes the tests. SYSTEM_LIBS=1 links the system's libc and libraries instead of the pinned
 # ones. WERROR=1 makes warnings errors, as `make check` does. LTO= links in a moment.
-# TLS=openssl gives lb's ports TLS 1.3; $(BUILD)/openssl/swarmbox is always such a binary.
+# TLS=openssl gives lb's ports TLS 1.3; build/openssl/swarmbox is always such a binary.
 
 MAKEFLAGS += --no-builtin-rules --no-builtin-variables
 .DELETE_ON_ERROR:
@@ -64,12 +75,6 @@ $(error TLS=$(TLS): use openssl, or leave it out for bearssl)
 endif
 APPLETS := $(sort $(wildcard applets/*.c applets/*/*.c applets/*/*/*.c))
 UNIT := $(sort $(wildcard tests/unit/*.c))
-ifdef ONLY
-CORE := $(foreach l,$(ONLY),$(filter core/$l/%,$(CORE)))
-APPLETS := $(foreach l,$(ONLY),$(filter applets/$l/%,$(APPLETS)))
-UNIT := $(filter tests/unit/unit.c tests/unit/unit_text.c tests/unit/scratch.c tests/unit/devcert.c,$(UNIT)) \
-	$(foreach l,$(ONLY),$(filter tests/unit/$l_% tests/unit/test_$l_%,$(UNIT)))
-endif
 MAIN := applets/box/main.c
 # Files that may use the kernel. All others are pure; tools/purity checks it.
 EDGE := core/io/% core/disk/% core/cluster/% $(addprefix applets/box/,main.c applets.c start.c) \
@@ -82,7 +87,16 @@ PURE := applets/backup/format.c applets/daemon/local_node.c \
 FUZZERS := $(patsubst tests/fuzz/%.c,%,$(sort $(wildcard tests/fuzz/fuzz_*.c)))
 SIM := $(sort $(wildcard tests/sim/*.c))
 # Unit tests can use the simulated swarm, too (tests/sim/scenario.h).
-UNIT += $(if $(ONLY),,$(filter-out tests/sim/main.c tests/sim/replay.c tests/sim/verify.c,$(SIM)))
+UNIT += $(filter-out tests/sim/main.c tests/sim/replay.c tests/sim/verify.c,$(SIM))
+# With ONLY or TESTS, a smaller program has those tests and the files that they need.
+UNIT_PROGRAM := unit
+ifneq ($(and $(ONLY)$(TESTS),$(filter unit cov,$(MAKECMDGOALS))),)
+UNIT_PROGRAM := unit-chosen
+CHOSEN := $(shell tools/layers $(ONLY) --tests $(TESTS) 2>&1)
+$(if $(filter 0,$(.SHELLSTATUS)),,$(error $(CHOSEN)))
+CHOSEN_TESTS := $(filter $(UNIT),$(CHOSEN))
+CHOSEN_PARTS := $(filter-out $(MAIN),$(filter $(CORE) $(APPLETS),$(CHOSEN)))
+endif
 SCENARIOS := $(sort $(wildcard tests/sim/scenario/*.scenario))
 
 # ---- how it is compiled --------------------------------------------------------
@@ -202,6 +216,8 @@ $(BUILD)/obj/$(1)/applets/machine/swarm.o: tools/units/swarmbox.service tools/un
 $(BUILD)/obj/$(1)/libswarmbox.a: $(call obj,$(1),$(filter $(or $(parts_$(1)),%), \
 		$(filter-out $(MAIN),$(CORE) $(APPLETS)))) \
 		$(BUILD)/obj/members
+$(BUILD)/obj/$(1)/libchosen.a: $(call obj,$(1),$(CHOSEN_PARTS)) $(BUILD)/obj/chosen
+$(BUILD)/obj/$(1)/libswarmbox.a $(BUILD)/obj/$(1)/libchosen.a:
 	$$(call say,AR,$(1))
 	@mkdir -p $$(@D)
 	$$Qrm -f $$@ && $$$$($$(cc_$(1)) -print-prog-name=ar) qcs $$@ $$(filter %.o,$$^)
@@ -212,11 +228,12 @@ $(foreach f,$(flavours),$(eval $(call flavour,$f)))
 # What no file's time tells: these change when their text does. A file that was removed, or another
 # ONLY, changes what is linked; a commit changes the version; other flags change a flavour's objects.
 $(BUILD)/obj/members: text = $(CORE) $(APPLETS) $(UNIT) $(SIM) $(parts_host) $(parts_fuzz)
+$(BUILD)/obj/chosen: text = $(CHOSEN)
 $(BUILD)/obj/version: text = $(VERSION)
 $(BUILD)/obj/flags_%: text = $(filter-out -Werror,$(foreach v,cc flags last,$($v_$(@F:flags_%=%)))) $(fast)
 $(BUILD)/obj/flags_link: text = $(LDFLAGS) $(TLS)
 $(BUILD)/obj/flags_deps: text = $(CC) $(CPPFLAGS) $(CFLAGS)
-$(BUILD)/obj/members $(BUILD)/obj/version $(addprefix $(BUILD)/obj/flags_,$(flavours) link deps): FORCE
+$(addprefix $(BUILD)/obj/,members chosen version $(addprefix flags_,$(flavours) link deps)): FORCE
 	@mkdir -p $(@D)
 	@printf '%s\n' $(call quote,$(text)) | cmp -s - $@ || printf '%s\n' $(call quote,$(text)) >$@
 FORCE:
@@ -286,7 +303,8 @@ compile_commands.json: FORCE
 
 $(BUILD)/asan/unit: $(call obj,asan,$(UNIT)) $(BUILD)/obj/asan/libswarmbox.a
 $(BUILD)/asan/swarmbox: $(call obj,asan,$(MAIN)) $(BUILD)/obj/asan/libswarmbox.a
-$(BUILD)/asan/unit $(BUILD)/asan/swarmbox:
+$(BUILD)/asan/unit-chosen: $(call obj,asan,$(CHOSEN_TESTS)) $(BUILD)/obj/asan/libchosen.a
+$(BUILD)/asan/unit $(BUILD)/asan/unit-chosen $(BUILD)/asan/swarmbox:
 	$(call say,LD,$@)
 	@mkdir -p $(@D)
 	$Q$(HOSTCC) $(SAN) -o $@ $^ $(LIBS)
@@ -300,6 +318,8 @@ $(BUILD)/unit: $(call obj,release,$(UNIT)) $(BUILD)/obj/release/libswarmbox.a
 	$Q$(link_release)
 
 $(BUILD)/cov/unit: $(call obj,cov,$(UNIT)) $(BUILD)/obj/cov/libswarmbox.a
+$(BUILD)/cov/unit-chosen: $(call obj,cov,$(CHOSEN_TESTS)) $(BUILD)/obj/cov/libchosen.a
+$(BUILD)/cov/unit $(BUILD)/cov/unit-chosen:
 	$(call say,LD,$@)
 	@mkdir -p $(@D)
 	$Q$(HOSTCC) --coverage -o $@ $^ $(LIBS)
@@ -342,9 +362,11 @@ $(BUILD)/fuzz/%: $(BUILD)/obj/fuzz/tests/fuzz/%.o $(BUILD)/obj/fuzz/libswarmbox.
 	@mkdir -p $(@D)
 	$Q$(FUZZCC) $(SAN) -fsanitize=fuzzer -o $@ $^ $(LIBS)
 
-.PHONY: FORCE all asan unit unit-bin cov fuzz fuzz-bin sim sim-bin mutate tidy lint purity size check check-slow \
+.PHONY: FORCE all help asan unit purity-bin cov fuzz fuzz-bin sim sim-bin mutate tidy lint purity size check check-slow \
 	bench-bin lab-bin soak bench deps dist quickstart quickstart-down image man release install uninstall clean
 
+help:
+	@sed -n '/^$$/q; s/^$(hash) \{0,1\}//p' Makefile
 deps: $(LIBS_READY)
 asan: $(BUILD)/asan/unit $(BUILD)/asan/swarmbox
 fuzz-bin: $(addprefix $(BUILD)/fuzz/,$(FUZZERS))
@@ -354,12 +376,12 @@ purity-bin: $(call obj,asan,$(PURE))
 lab-bin: $(BUILD)/swarmbox $(BUILD)/kvload $(BUILD)/attack
 bench-bin: $(BUILD)/agents $(BUILD)/crowd $(BUILD)/placement $(BUILD)/handshake
 
-unit: $(BUILD)/asan/unit
+unit: $(BUILD)/asan/$(UNIT_PROGRAM)
 	$Q$< $(TESTS)
 
-cov: $(BUILD)/cov/unit
+cov: $(BUILD)/cov/$(UNIT_PROGRAM)
 	$Qfind $(BUILD)/obj/cov -name '*.gcda' -delete
-	$Q$<
+	$Q$< $(TESTS)
 	$Qtools/coverage $(BUILD)/obj/cov
 
 fuzz: fuzz-bin
@@ -444,7 +466,7 @@ uninstall:
 
 # The libraries stay: tools/deps knows when they are stale. rm -rf build takes all.
 clean:
-	rm -rf $(BUILD)/obj $(BUILD)/asan $(BUILD)/cov $(BUILD)/fuzz $(BUILD)/sim $(BUILD)/check* \
+	rm -rf $(BUILD)/obj $(BUILD)/asan $(BUILD)/cov $(BUILD)/fuzz $(BUILD)/sim $(BUILD)/check* $(BUILD)/lint \
 		$(BUILD)/kvload $(BUILD)/attack $(BUILD)/clock $(BUILD)/native $(BUILD)/openssl $(BUILD)/swarmbox*
 
 -include $(foreach f,$(flavours),$(patsubst %.o,%.d, \
