@@ -6,7 +6,7 @@ lab_begin 0
 cd "$LAB_TMP" || exit 1
 binary=swarmbox-linux-amd64
 
-pack() { KEY=key SOURCE_DATE_EPOCH=1700000000 "$LAB_TREE/tools/release/pack" "$1" "${2:-0.4}" "amd64=$SWARMBOX"; }
+pack() { KEY=key SOURCE_DATE_EPOCH=1700000000 "$LAB_TREE/tools/release/pack" "$1" "${2:-0.4}" "amd64=${3:-$SWARMBOX}"; }
 # Runs the true install.sh on a folder. The script sees ./local as /usr/local, and no init system.
 install_from() {
 	unshare -m sh -c 'mount --bind local /usr/local && for d in /run /usr/sbin /usr/share/doc /etc/systemd; do
@@ -28,7 +28,7 @@ check "has the same bytes" diff -r good again
 check "the sums are right" env -C good sha256sum -c SHA256SUMS
 check "the binary runs under its published name" good/$binary --version
 check "dpkg reads the package" is 0.4 dpkg-deb -f good/$binary.deb Version
-check "a commit before the release" pack early 0.4-dev.0123abcd.dirty
+check "a commit before the release" pack early 0.4-dev.0123abcd.dirty "$PWD/good/$binary"
 early=$(dpkg-deb -f early/$binary.deb Version)
 check "sorts before it" dpkg --compare-versions "$early" lt 0.4
 check "and after the packages without a number" dpkg --compare-versions "$early" gt 0.0.0.1800000000

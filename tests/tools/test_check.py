@@ -1,6 +1,8 @@
 """tools/check and .ci/run in a scratch tree, whose tests only note that they were called."""
 
 import os
+import re
+import shlex
 import signal
 import subprocess
 import tempfile
@@ -14,6 +16,7 @@ call="${0#"$TOP"/} $*"
 case $call in
 *--list) echo unit:arm64 boot:arm64; exit ;;
 *"make check") exec tools/check ;;
+*"make check-slow "*) echo "${2#STAGES=}"; exit ;;
 esac
 echo "$call" >>"$TOP/calls"
 case $call in
@@ -27,7 +30,7 @@ ${STOPS:-}) kill -TERM 0 ;;
 esac
 """
 FAKED = ["bin/make", "tools/packages", "tools/tidy", "tools/engines", "tools/release/rebuild",
-         "tests/lab/run", "tests/cli/run", "tests/cross/run", "tests/tools/run"]
+         "tests/lab/run", "tests/cli/run", "tests/cross/run", "tests/tools/run", "tools/layers"]
 ONE, TWO = "tests/lab/run test_one.sh", "tests/lab/run test_two.sh"
 
 
@@ -46,7 +49,7 @@ class Check(unittest.TestCase):
         """Returns the status; sets lines to the output, and calls to what the fakes noted."""
         (self.top / "calls").write_text("")
         env = {"PATH": f"{self.top}/bin:{os.defpath}", "TOP": str(self.top), **env}
-        done = subprocess.run(command.split(), cwd=self.top, env=env, text=True, check=False,
+        done = subprocess.run(shlex.split(command), cwd=self.top, env=env, text=True, check=False,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                               start_new_session=True)
         self.lines = done.stdout.splitlines()
@@ -66,18 +69,18 @@ class Check(unittest.TestCase):
         self.assertLessEqual({"lab-one", "lab-26-stack", "cross-unit-arm64", "lint"}, set(names))
         self.assertEqual(self.slow(""), 0)
         begun = [line.split()[1] for line in self.lines if line.endswith(" begins")]
-        self.assertCountEqual(begun, [*names, "build-lab", "build-asan", "build-fuzz"])
+        self.assertCountEqual(begun, [*names, "build-lab", "build-sim", "build-asan", "build-fuzz"])
         self.assertEqual(self.slow(""), 0)
         self.assertEqual(self.calls, [])
         self.assertEqual(self.lines[-1], f"{len(names)} passed, 0 failed")
 
     def test_only_a_failed_stage_runs_again(self):
         self.assertEqual(self.slow(FAILS=TWO), 1)
-        self.assertEqual(self.lines[-2:], ["failed: lab-two", "3 passed, 2 failed"])
+        self.assertEqual(self.lines[-2:], ["failed: lab-two", "4 passed, 2 failed"])
         self.assertIn("lab-two:FAIL  on purpose", self.lines)
         self.assertEqual(self.slow(), 0)
         self.assertEqual(self.labs(), [TWO])
-        self.assertEqual(self.lines[-1], "3 passed, 0 failed")
+        self.assertEqual(self.lines[-1], "4 passed, 0 failed")
 
     def test_an_interrupted_run_resumes(self):
         self.assertIn(self.slow(LAB_JOBS="1", STOPS=TWO), [1, -signal.SIGTERM])
@@ -105,7 +108,24 @@ class Check(unittest.TestCase):
         self.assertEqual(self.slow("tidy"), 0)
         self.assertEqual(self.calls, ["tools/tidy"])
         self.slow("lab-one")
-        self.assertEqual([call.split()[-1] for call in self.calls], ["sim-bin", "test_one.sh"])
+        self.assertEqual([call.split()[-1] for call in self.calls],
+                         ["lab-bin", "sim-bin", "test_one.sh"])
+
+    def test_the_cheap_stages_end_before_the_long_build_begins(self):
+        self.assertEqual(self.run_in_tree("tools/check unit size cli unit-only"), 0)
+        before = self.lines[:self.lines.index("-- build-asan begins")]
+        self.assertLessEqual({"== size", "== cli", "== unit-only"}, set(before))
+
+    def test_the_weekly_jobs_share_all_slow_stages(self):
+        workflow = (TREE / ".github/workflows/slow.yml").read_text()
+        command = re.search(r"command: >-(.*?)minutes:", workflow, re.DOTALL)[1]
+        dealt = []
+        for part in re.search(r"part: \[(.*)\]", workflow)[1].split(", "):
+            self.run_in_tree("bash -c " + shlex.quote(command.replace("${{ matrix.part }}", part)))
+            dealt += self.lines[0].split()
+        self.slow("--list")
+        self.assertIn("lab-from-0.2-levels", dealt)
+        self.assertCountEqual(dealt, self.lines)
 
     def test_an_unknown_stage_is_refused(self):
         self.assertEqual(self.slow("tidy lab-three"), 2)
@@ -115,7 +135,7 @@ class Check(unittest.TestCase):
     def test_make_check_remembers_nothing_and_repeats_nothing(self):
         self.assertEqual(self.run_in_tree("tools/check"), 0)
         first = self.calls
-        self.assertEqual(self.run_in_tree("tools/check", FAILS="* unit"), 1)
+        self.assertEqual(self.run_in_tree("tools/check", FAILS="*=1 unit"), 1)
         self.assertCountEqual(self.calls, first)
         self.assertEqual(self.lines[-2], "failed: unit")
 
@@ -142,7 +162,7 @@ class Check(unittest.TestCase):
         self.assertEqual(self.lines[-1], f"{len(self.calls)} passed, 0 failed")
 
     def test_ci_fails_if_a_part_fails_or_a_users_test_skips(self):
-        for how in [{"SKIPS": "*browser.sh"}, {"SKIPS_ALL": "*upgrade.sh"}, {"CRASHES": "* unit"},
-                    {"SILENT": "*rebuild*"}]:
+        for how in [{"SKIPS": "*browser.sh"}, {"SKIPS_ALL": "*upgrade.sh"},
+                    {"CRASHES": "*=1 unit"}, {"SILENT": "*rebuild*"}]:
             self.assertEqual(self.run_in_tree(".ci/run", **how), 1, how)
             self.assertRegex(self.lines[-1], r"^\d+ passed, 1 failed$")
