@@ -65,6 +65,10 @@ life() {
 		check "  host $host keeps no container" eventually 10 is "" d $host ps -aq
 		check "  and closes the port" eventually 10 exits 7 page $host
 	done
+	echo 'services: {box: {image: lab/box, init: true}}' >"$LAB_TMP/init.yml"
+	check "a stack with init: true" cli stack deploy -d --resolve-image never -c "$LAB_TMP/init.yml" with
+	check "  has the engine's init as its first process" \
+		eventually 10 has '^(docker|podman)-init$' sb 1 service exec with_box cat /proc/1/comm
 }
 
 docker=$("$LAB_TREE/tools/pinned" docker 2>&1) || { unavailable "CLI 29" "$docker"; lab_end; }
