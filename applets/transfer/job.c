@@ -347,6 +347,8 @@ struct job_volume job_read_volume(const struct json *about)
 	v.is_foreign = device || !slice_is(driver, "local");
 	v.place = volume_is_local(driver, json_string(device)) ? folder : NULL;
 	v.root = v.is_foreign ? NULL : folder;
+	if (v.root)
+		marks_follow_link(v.root);
 	return v;
 }
 

@@ -168,6 +168,10 @@ void unpack_volumes(void);
 
 /* Each of these takes a volume's `place`. Returns its generation; 0: it has none. */
 uint64_t marks_read(const char *place);
+/* Notes where the place leads if it is a symbolic link, while the job may still read links. */
+void marks_follow_link(const char *place);
+/* Returns that folder, which may be missing; NULL: the place is no link. */
+const char *marks_link_target(const char *place);
 /* Fails with ERR_STALE if that generation is newer than the order's. */
 void marks_refuse_newer(const char *place);
 /* Writes the order's generation, durably. 0, or an error of file_write with msg. */
@@ -177,7 +181,8 @@ int marks_is_replacing(const char *place);
 /* Locks the volume until the next call, and finishes or undoes what an interrupted job has left.
  * Returns 0 if this process cannot see the volume's folders. */
 int marks_settle(const char *place);
-/* Returns the name of the folder for new content, which a failure or marks_settle removes. */
+/* Returns the name of the folder for new content, which a failure or marks_settle removes. Fails if
+ * no folder could replace the present one. */
 const char *marks_fresh(const char *place);
 /* Makes that folder, which must be durable, the volume's content, of the order's generation. Keeps
  * the earlier content beside it. */

@@ -76,3 +76,25 @@ int manifest_next(struct manifest_reader *r, struct manifest_entry *e)
 	r->depth_max = e->numbers[ENTRY_DEPTH] + S_ISDIR(e->numbers[ENTRY_MODE]);
 	return 1;
 }
+
+uint64_t manifest_inode(uint64_t volume_device, uint64_t device, uint64_t inode)
+{
+	/* The odd factor spreads the devices over all 64 bits, and keeps 0 for the volume's. */
+	return inode ^ (device ^ volume_device) * UINT64_C(0x9e3779b97f4a7c15);
+}
+
+struct slice manifest_link_key(const struct manifest_entry *e, uint8_t key[SHA256_LEN])
+{
+	struct {
+		uint64_t numbers[ENTRY_NUMBERS];
+		uint8_t content[SHA256_LEN];
+	} file;
+
+	if (!S_ISREG(e->numbers[ENTRY_MODE]) || e->numbers[ENTRY_LINKS] < 2)
+		return SLICE("");
+	memcpy(file.numbers, e->numbers, sizeof(file.numbers));
+	file.numbers[ENTRY_DEPTH] = file.numbers[ENTRY_STAMP] = file.numbers[ENTRY_LINKS] = 0;
+	sha256(e->data, file.content);
+	sha256((struct slice){ (const char *)&file, sizeof(file) }, key);
+	return (struct slice){ (const char *)key, SHA256_LEN };
+}

@@ -21,7 +21,8 @@ enum {
 enum manifest_number {
 	ENTRY_DEPTH,		/* 0: the entry is a volume */
 	ENTRY_MODE,		/* st_mode of a folder, file, symbolic link or FIFO */
-	ENTRY_UID, ENTRY_GID, ENTRY_MTIME_S, ENTRY_MTIME_NS, ENTRY_SIZE, ENTRY_LINKS, ENTRY_INODE,
+	ENTRY_UID, ENTRY_GID, ENTRY_MTIME_S, ENTRY_MTIME_NS, ENTRY_SIZE, ENTRY_LINKS,
+	ENTRY_INODE,		/* see manifest_inode */
 	ENTRY_STAMP,		/* ctime in ns, if each later change alters the ctime; else 0 */
 	ENTRY_NUMBERS,
 };
@@ -42,6 +43,12 @@ void manifest_add(struct buf *out, const struct manifest_entry *e);
 /* Returns 1 and the next entry, which points into the manifest; 0 at the end; or ERR_CORRUPT. The
  * entry's parent is a folder, its name is one part of a path, and its data fits its size. */
 int manifest_next(struct manifest_reader *r, struct manifest_entry *e);
+/* Returns the number of a file in its volume: the inode, mixed with the device unless that is the
+ * volume's own. A btrfs subvolume, or a mount below the volume, has its own inode numbers. */
+uint64_t manifest_inode(uint64_t volume_device, uint64_t device, uint64_t inode);
+/* Returns a key, in `key`, that only the names of one regular file share; empty for an entry with
+ * one name. It covers the content, because 0.3 and earlier gave one number to several files. */
+struct slice manifest_link_key(const struct manifest_entry *e, uint8_t key[SHA256_LEN]);
 /* Write and read bytes after their length. manifest_cut_string returns 0 if *rest is too short. */
 void manifest_add_string(struct buf *out, struct slice bytes);
 int manifest_cut_string(struct slice *rest, struct slice *bytes);

@@ -9,6 +9,9 @@
  *	_data.old		the last content, during the exchange
  *	_data.before-NUMBER	the last content, after the exchange
  *
+ * If _data is a symbolic link, it stays one: the three folders are then beside its target. That
+ * place is the user's, so there the first two end in .swarmbox-new and .swarmbox-old.
+ *
  * Easy to get wrong: a job may end at any step, and its duty may never return. Renaming the next
  * mark decides the exchange: marks_settle undoes it before that, and finishes it afterwards.
  */
@@ -20,13 +23,55 @@
 #include <unistd.h>
 #include "applets/transfer/job.h"
 #include "base/bytes.h"
+#include "base/map.h"
 #include "io/file.h"
 
-enum { MARK_BYTES = 8, ASIDE_TRIES = 100 };
+enum { MARK_BYTES = 8, ASIDE_TRIES = 100, LINKS_MAX = 40 };
 
 static const char *path_beside(const char *place, const char *suffix)
 {
 	return arena_printf(&job_state.arena, "%s.%s", place, suffix);
+}
+
+/* place -> the folder to which it is a link */
+static struct map link_targets;
+
+/* Not by realpath: after an interrupted exchange, the target is missing. */
+void marks_follow_link(const char *place)
+{
+	const char *path = place;
+	char target[FILE_PATH_MAX];
+
+	for (int i = 0; i < LINKS_MAX && *path == '/'; i++) {
+		ssize_t n = readlink(path, target, sizeof(target));
+
+		if (n <= 0)
+			return;
+		while (n > 1 && (target[n - 1] == '/' || memcmp(target + n - 2, "/.", 2) == 0))
+			n--;
+		int front = *target == '/' ? 0 : (int)(strrchr(path, '/') + 1 - path);
+
+		path = arena_printf(&job_state.arena, "%.*s%.*s", front, path, (int)n, target);
+		map_set(&link_targets, slice_of(place),
+			arena_str(&job_state.arena, slice_of(path)));
+	}
+}
+
+const char *marks_link_target(const char *place)
+{
+	return map_get(&link_targets, slice_of(place));
+}
+
+static const char *content_folder(const char *place)
+{
+	return marks_link_target(place) ? marks_link_target(place) : place;
+}
+
+/* age: "new" or "old". */
+static const char *exchange_folder(const char *place, const char *age)
+{
+	return arena_printf(&job_state.arena, "%s.%s%s", content_folder(place),
+			    marks_link_target(place) ? "swarmbox-" : "", age);
 }
 
 static int has_name(const char *path)
@@ -43,8 +88,9 @@ static int open_parent(const char *place)
 
 	if (!slash)
 		return -1;
-	return open(arena_str(&job_state.arena, (struct slice){ place, (size_t)(slash - place) }),
-		    O_RDONLY | O_DIRECTORY);
+	return open(
+		arena_str(&job_state.arena, (struct slice){ place, (size_t)(slash + 1 - place) }),
+		O_RDONLY | O_DIRECTORY);
 }
 
 static void sync_parent(const char *place)
@@ -90,14 +136,14 @@ int marks_write(const char *place, struct errmsg *msg)
 
 int marks_is_replacing(const char *place)
 {
-	return has_name(path_beside(place, "old"));
+	return has_name(exchange_folder(place, "old"));
 }
 
 /* Gives a folder its lasting name, or removes it if it is empty. kind: a part of that name. */
 static void keep_aside(const char *place, const char *folder, const char *kind)
 {
-	const char *first =
-		arena_printf(&job_state.arena, "%s.%s-%ju", place, kind, marks_read(place));
+	const char *first = arena_printf(&job_state.arena, "%s.%s-%ju", content_folder(place), kind,
+					 marks_read(place));
 	const char *aside = first;
 
 	if (rmdir(folder) == 0 || errno == ENOENT)
@@ -111,7 +157,8 @@ static void keep_aside(const char *place, const char *folder, const char *kind)
 
 int marks_settle(const char *place)
 {
-	const char *old = path_beside(place, "old");
+	const char *content = content_folder(place);
+	const char *old = exchange_folder(place, "old");
 	const char *next = path_beside(place, "next");
 	static int locked_fd = -1;
 
@@ -124,41 +171,56 @@ int marks_settle(const char *place)
 		    LOCK_EX); /* for a killed job that is still at work; NFS may refuse */
 	if (has_name(old) && has_name(next)) {
 		/* Another program's container may have written to the new content since. */
-		keep_aside(place, place, "undone");
-		job_check(rename(old, place), place);
+		keep_aside(place, content, "undone");
+		job_check(rename(old, content), content);
 		job_state.note = arena_printf(&job_state.arena,
 					      "%s has its earlier content again: replacing it was "
 					      "interrupted",
 					      place);
-		sync_parent(place);
+		sync_parent(content);
 	} else if (has_name(old)) {
 		keep_aside(place, old, "before");
 	}
-	(void)unlink(next); /* it seldom exists */
-	job_remove_tree(path_beside(place, "new"));
+	if (has_name(content)) /* else a disk with an unfinished exchange may be unmounted */
+		(void)unlink(next); /* it seldom exists */
+	job_remove_tree(exchange_folder(place, "new"));
 	return 1;
 }
 
 const char *marks_fresh(const char *place)
 {
-	job_state.unfinished = path_beside(place, "new");
-	return job_state.unfinished;
+	const char *content = content_folder(place);
+	const char *fresh = exchange_folder(place, "new");
+
+	if (marks_link_target(place) && !has_name(content))
+		job_fail(ERR_IO,
+			 "the volume's folder is a link to %s, which is missing: mount its disk",
+			 content);
+	/* Renaming "." always fails; the error tells a mount point from a btrfs subvolume. */
+	if (rename(arena_printf(&job_state.arena, "%s/.", content), fresh) < 0 && errno == EXDEV)
+		job_fail(ERR_UNSUPPORTED,
+			 "%s is a mount point, which cannot be replaced: make the "
+			 "volume's folder a link to a folder on that disk",
+			 content);
+	job_state.unfinished = fresh;
+	return fresh;
 }
 
 void marks_replace(const char *place)
 {
-	const char *old = path_beside(place, "old");
+	const char *content = content_folder(place);
+	const char *old = exchange_folder(place, "old");
 	const char *next = path_beside(place, "next");
 	struct errmsg why;
 
 	if (write_generation(next, &why) < 0)
 		job_fail(ERR_IO, "%s", why.text);
-	if (rename(place, old) < 0 && errno != ENOENT)
-		job_check(-1, place);
-	job_check(rename(marks_fresh(place), place), place);
-	sync_parent(place);
+	if (rename(content, old) < 0 && errno != ENOENT)
+		job_check(-1, content);
+	job_check(rename(exchange_folder(place, "new"), content), content);
+	sync_parent(content);
 	job_check(rename(next, path_beside(place, "generation")), place);
 	sync_parent(place);
 	keep_aside(place, old, "before");
-	sync_parent(place);
+	sync_parent(content);
 }

@@ -69,7 +69,7 @@ static void limit_to_volumes(int captures)
 	enum { OTHER_FOLDERS = 4 };
 	uint32_t count = job_state.order.what->volumes.count;
 	struct sandbox_folder *folders =
-		arena_array(&job_state.arena, 2 * (size_t)count + OTHER_FOLDERS, sizeof(*folders));
+		arena_array(&job_state.arena, 3 * (size_t)count + OTHER_FOLDERS, sizeof(*folders));
 	size_t n = 0;
 
 	if (job_state.order.what->slot)
@@ -82,6 +82,11 @@ static void limit_to_volumes(int captures)
 		/* The folder above has the mark. The volume's own may be a link to elsewhere. */
 		folders[n++] = (struct sandbox_folder){ folder_above(root), SANDBOX_ALL };
 		folders[n++] = (struct sandbox_folder){ root, SANDBOX_READ };
+		if (marks_link_target(root) && (!captures || marks_is_replacing(root))) {
+			const char *above = folder_above(marks_link_target(root));
+
+			folders[n++] = (struct sandbox_folder){ *above ? above : "/", SANDBOX_ALL };
+		}
 	}
 	if (captures) {
 		folders[n++] = (struct sandbox_folder){ "/proc", SANDBOX_READ };

@@ -40,12 +40,14 @@ struct level {
 	uint32_t next, end; /* those entries of the base */
 	int has_moved; /* they have another depth there */
 	size_t path_length;
+	dev_t device;
 	int is_in_memory; /* tmpfs does not note a write through mmap in the ctime */
 };
 
 struct walk {
 	struct scan *scan;
 	uint32_t volume; /* its entry in the base, or LOOKUP_NONE */
+	dev_t device; /* of its folder */
 	uint32_t depth; /* the number of open levels */
 	struct level levels[MANIFEST_DEPTH_MAX + 1];
 	struct buf attributes, data;
@@ -73,20 +75,21 @@ static int64_t ctime_ns_of(const struct stat *st)
 	return st->st_ctim.tv_sec * SECOND_NS + st->st_ctim.tv_nsec;
 }
 
-static int matches_stamp(const struct manifest_entry *e, const struct stat *st)
+static int matches_stamp(const struct manifest_entry *e, const struct stat *st, dev_t of_volume)
 {
 	const uint64_t *n = e->numbers;
 
 	return n[ENTRY_STAMP] && n[ENTRY_STAMP] == (uint64_t)ctime_ns_of(st) &&
-	       n[ENTRY_INODE] == st->st_ino && n[ENTRY_MODE] == st->st_mode &&
-	       n[ENTRY_SIZE] == (uint64_t)st->st_size && n[ENTRY_LINKS] == st->st_nlink;
+	       n[ENTRY_INODE] == manifest_inode(of_volume, st->st_dev, st->st_ino) &&
+	       n[ENTRY_MODE] == st->st_mode && n[ENTRY_SIZE] == (uint64_t)st->st_size &&
+	       n[ENTRY_LINKS] == st->st_nlink;
 }
 
 /* Returns 1 if the base's entry still describes the file. */
 static int is_entry_current(const struct walk *w, const struct manifest_entry *old,
 			    const struct stat *st)
 {
-	if (!matches_stamp(old, st))
+	if (!matches_stamp(old, st, w->device))
 		return 0;
 	return !S_ISREG(st->st_mode) || (!w->levels[w->depth - 1].is_in_memory &&
 					 (w->scan->kind != SCAN_FIRST || blocks_have(old->data)));
@@ -215,7 +218,7 @@ static void check_manifest_limits(const struct walk *w, int is_too_deep)
 }
 
 /* Takes fd. known: the base's entry if that has the folder's names, else LOOKUP_NONE. */
-static void enter_folder(struct walk *w, int fd, const char *name, uint32_t known)
+static void enter_folder(struct walk *w, int fd, dev_t device, const char *name, uint32_t known)
 {
 	struct level *l = &w->levels[w->depth];
 	struct statfs disk;
@@ -223,6 +226,7 @@ static void enter_folder(struct walk *w, int fd, const char *name, uint32_t know
 	job_check(fstatfs(fd, &disk), name);
 	*l = (struct level){
 		.fd = fd,
+		.device = device,
 		.path_length = w->depth ? l[-1].path_length + 1 + strlen(name) : 0,
 		.is_in_memory = (uint32_t)disk.f_type == TMPFS_MAGIC ||
 				(uint32_t)disk.f_type == RAMFS_MAGIC,
@@ -251,15 +255,17 @@ static void leave_folder(struct walk *w)
 		close(l->fd);
 }
 
-static struct manifest_entry describe_file(const struct stat *st, const char *name, uint32_t depth)
+static struct manifest_entry describe_file(const struct walk *w, const struct stat *st,
+					   const char *name)
 {
 	int is_settled = imaxabs(clock_wall_ns() - ctime_ns_of(st)) > SETTLED_NS;
 
 	return (struct manifest_entry){
 		.name = slice_of(name),
-		.numbers = { depth, st->st_mode, st->st_uid, st->st_gid,
+		.numbers = { w->depth, st->st_mode, st->st_uid, st->st_gid,
 			     (uint64_t)st->st_mtim.tv_sec, (uint64_t)st->st_mtim.tv_nsec,
-			     (uint64_t)st->st_size, st->st_nlink, st->st_ino,
+			     (uint64_t)st->st_size, st->st_nlink,
+			     manifest_inode(w->device, st->st_dev, st->st_ino),
 			     is_settled ? (uint64_t)ctime_ns_of(st) : 0 },
 	};
 }
@@ -276,8 +282,10 @@ static void capture_entry(struct walk *w, int fd, const char *name)
 	int is_current;
 
 	job_check(fstat(fd, &st), name);
-	e = describe_file(&st, name, w->depth);
-	known = outline_find(s->base, w->volume, st.st_ino, &old);
+	if (!w->depth)
+		w->device = st.st_dev;
+	e = describe_file(w, &st, name);
+	known = outline_find(s->base, w->volume, e.numbers[ENTRY_INODE], &old);
 	is_current = is_entry_current(w, &old, &st);
 	(void)snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
 	buf_reset(&w->data);
@@ -300,7 +308,8 @@ static void capture_entry(struct walk *w, int fd, const char *name)
 		manifest_add(&s->out, &e);
 	check_manifest_limits(w, S_ISDIR(st.st_mode) && w->depth == MANIFEST_DEPTH_MAX);
 	if (S_ISDIR(st.st_mode))
-		enter_folder(w, fd, name, is_current && s->kind > SCAN_FIRST ? known : LOOKUP_NONE);
+		enter_folder(w, fd, st.st_dev, name,
+			     is_current && s->kind > SCAN_FIRST ? known : LOOKUP_NONE);
 	else
 		close(fd);
 }
@@ -378,12 +387,13 @@ static void step_by_base(struct walk *w, struct level *l)
 
 static void step_by_listing(struct walk *w, const struct dirent *found)
 {
+	uint64_t inode = manifest_inode(w->device, w->levels[w->depth - 1].device, found->d_ino);
 	struct manifest_entry old;
 	uint32_t known;
 
 	if (strcmp(found->d_name, ".") == 0 || strcmp(found->d_name, "..") == 0)
 		return;
-	known = outline_find(w->scan->base, w->volume, found->d_ino, &old);
+	known = outline_find(w->scan->base, w->volume, inode, &old);
 	if (known == LOOKUP_NONE)
 		visit_name(w, found->d_name, NULL);
 	else if (is_assumed_entry(w, known) && old.numbers[ENTRY_DEPTH] == w->depth &&
@@ -463,6 +473,7 @@ uint32_t scan_doubts(struct scan *s)
 	int folders[MANIFEST_DEPTH_MAX + 1];
 	uint64_t depth = 0;
 	uint32_t doubts = 0;
+	dev_t device = 0;
 
 	while (spans.len) {
 		size_t at = s->out.len - r.rest.len;
@@ -483,12 +494,13 @@ uint32_t scan_doubts(struct scan *s)
 			close(folders[--depth]);
 		if (!depth) {
 			folders[depth++] = open_volume_root(s, name);
+			device = folders[0] >= 0 && fstat(folders[0], &st) == 0 ? st.st_dev : 0;
 			continue;
 		}
 		fd = folders[depth - 1];
 		if (at >= span.from)
 			doubts += fd < 0 || fstatat(fd, name, &st, AT_SYMLINK_NOFOLLOW) < 0 ||
-				  !matches_stamp(&e, &st);
+				  !matches_stamp(&e, &st, device);
 		if (S_ISDIR(e.numbers[ENTRY_MODE]))
 			folders[depth++] =
 				fd < 0 ? -1 :

@@ -20,23 +20,23 @@ void tar_walk_done(struct tar_walk *w)
 static void choose_tar_kind(struct tar_walk *w, const struct manifest_entry *e,
 			    struct tar_entry *to)
 {
-	struct slice inode = map_id_key(&e->numbers[ENTRY_INODE]);
+	uint8_t key[SHA256_LEN];
+	struct slice file = manifest_link_key(e, key);
 	uint64_t mode = e->numbers[ENTRY_MODE];
-	int has_names = S_ISREG(mode) && e->numbers[ENTRY_LINKS] > 1;
 
 	if (S_ISLNK(mode)) {
 		to->kind = TAR_SYMLINK;
 		to->link = e->data;
 	} else if (!S_ISREG(mode)) {
 		to->kind = S_ISDIR(mode) ? TAR_FOLDER : TAR_FIFO;
-	} else if (has_names && map_get(&w->links, inode)) {
+	} else if (map_get(&w->links, file)) {
 		to->kind = TAR_HARD_LINK;
-		to->link = slice_of(map_get(&w->links, inode));
+		to->link = slice_of(map_get(&w->links, file));
 	} else {
 		to->kind = TAR_FILE;
 		to->size = e->numbers[ENTRY_SIZE];
-		if (has_names)
-			map_set(&w->links, inode, arena_str(&w->arena, to->path));
+		if (file.len)
+			map_set(&w->links, file, arena_str(&w->arena, to->path));
 	}
 }
 

@@ -10,7 +10,7 @@
 struct tar_walk { /* all private */
 	struct buf path;
 	size_t ends[MANIFEST_DEPTH_MAX + 1]; /* the path's length at each depth */
-	struct map links; /* inode -> first path, of the files with several names */
+	struct map links; /* manifest_link_key -> the file's first path */
 	struct arena arena; /* for these paths */
 };
 

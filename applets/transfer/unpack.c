@@ -32,10 +32,11 @@ static void unpack_file(const struct manifest_entry *e, const char *path)
 	close(fd);
 }
 
-/* links: inode -> path, of the files with several names. */
+/* links: manifest_link_key -> the file's first path. */
 static void create_entry(const struct manifest_entry *e, const char *path, struct map *links)
 {
-	struct slice inode = map_id_key(&e->numbers[ENTRY_INODE]);
+	uint8_t key[SHA256_LEN];
+	struct slice file = manifest_link_key(e, key);
 	uint64_t mode = e->numbers[ENTRY_MODE];
 
 	if (S_ISDIR(mode)) {
@@ -44,12 +45,12 @@ static void create_entry(const struct manifest_entry *e, const char *path, struc
 		job_check(symlink(arena_str(&job_state.arena, e->data), path), path);
 	} else if (S_ISFIFO(mode)) {
 		job_check(mkfifo(path, 0600), path);
-	} else if (map_get(links, inode)) {
-		job_check(link(map_get(links, inode), path), path);
+	} else if (map_get(links, file)) {
+		job_check(link(map_get(links, file), path), path);
 	} else {
 		unpack_file(e, path);
-		if (e->numbers[ENTRY_LINKS] > 1)
-			map_set(links, inode, arena_str(&job_state.arena, slice_of(path)));
+		if (file.len)
+			map_set(links, file, arena_str(&job_state.arena, slice_of(path)));
 	}
 }
 

@@ -48,3 +48,38 @@ TEST(a_file_needs_a_hash_for_each_block)
 	CHECK_INT(read_third_entry(1, S_IFREG, 1, SLICE("a"), 0), ERR_CORRUPT);
 	CHECK_INT(read_third_entry(1, S_IFREG, UINT64_MAX, SLICE("a"), 0), ERR_CORRUPT);
 }
+
+TEST(files_of_different_devices_have_different_numbers)
+{
+	CHECK(manifest_inode(40, 40, 257) == 257);	/* as in released copies */
+	for (uint64_t a = 1; a < 300; a++) {
+		for (uint64_t b = 0; b < a; b++)	/* no inodes of 48 bits can meet */
+			CHECK((manifest_inode(40, a, 0) ^ manifest_inode(40, b, 0)) >> 48);
+	}
+}
+
+static int are_linked(const struct manifest_entry *a, const struct manifest_entry *b)
+{
+	uint8_t first[SHA256_LEN], second[SHA256_LEN];
+	struct slice key = manifest_link_key(a, first);
+
+	return key.len && slice_equal(key, manifest_link_key(b, second));
+}
+
+TEST(an_equal_number_alone_makes_no_hard_link)
+{
+	const struct manifest_entry one = { { 1, S_IFREG, [ENTRY_LINKS] = 2, [ENTRY_INODE] = 257 },
+					    .name = SLICE("one"), .data = SLICE("A") };
+	struct manifest_entry other = one;
+
+	other.name = SLICE("two");
+	other.numbers[ENTRY_DEPTH] = other.numbers[ENTRY_STAMP] = 2;
+	CHECK(are_linked(&one, &other));
+	other.data = SLICE("B");
+	CHECK(!are_linked(&one, &other));
+	for (int i = ENTRY_MODE; i <= ENTRY_INODE; i++) {
+		other = one;
+		other.numbers[i]--;
+		CHECK(!are_linked(&one, &other));
+	}
+}
