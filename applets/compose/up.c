@@ -5,6 +5,7 @@
 #include "applets/cli/progress.h"
 #include "applets/cli/resolve.h"
 #include "applets/compose/groups.h"
+#include "applets/stack/externals.h"
 #include "crypt/sha256.h"
 
 /* On a service: the hash of its container's settings. */
@@ -201,6 +202,8 @@ static int check_project(struct up *u)
 	    lans_prepare(p, &u->host, &u->msg) < 0)
 		return ERR_INVALID;
 	stack = project_chosen_stack(p);
+	if (externals_check(p->cli, &stack, DIALECT_COMPOSE, &u->msg) < 0)
+		return ERR_INVALID;
 	return plan_deploy(p->cli->arena, &stack, 0, &p->state, &plan, &u->msg);
 }
 

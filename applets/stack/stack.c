@@ -8,6 +8,7 @@
 #include "applets/cli/service_table.h"
 #include "applets/stack/changes.h"
 #include "applets/stack/config.h"
+#include "applets/stack/externals.h"
 #include "applets/stack/plan.h"
 #include "applets/stack/send.h"
 #include "applets/stack/stack.h"
@@ -278,12 +279,15 @@ static int deploy_stack(struct cli *cli)
 {
 	const struct deploy_options *o = cli->options;
 	const struct stack_deploy how = deploy_of_options(o);
+	struct errmsg msg = { { 0 } };
 	struct stack stack;
 	struct plan plan;
 	int status;
 
 	if (load_stack(cli, cli->args[0], &stack, &status) < 0)
 		return status;
+	if (externals_check(cli, &stack, DIALECT_STACK, &msg) < 0)
+		return cli_failed(cli, &msg);
 	status = stack_deploy(cli, &stack, &how, &plan);
 	if (status != 0)
 		return status;

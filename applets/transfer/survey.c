@@ -137,6 +137,17 @@ static struct list list_copies(void)
 	return (struct list){ all, count };
 }
 
+static uint64_t digest_of_volume(const struct json *about)
+{
+	struct arena *a = &job_state.arena;
+	struct driver_config driver = { .name = json_text(a, about, "Driver") };
+
+	for (const struct json *e = json_first(json_get(about, "Options")); e; e = json_next(e))
+		driver.options = labels_with(a, &driver.options, arena_str(a, json_key(e)),
+					     arena_str(a, json_string(e)));
+	return volume_digest(&driver);
+}
+
 void survey_volumes(void)
 {
 	struct arena *a = &job_state.arena;
@@ -152,6 +163,7 @@ void survey_volumes(void)
 		job_fail(ERR_UNSUPPORTED, "the engine does not know that request");
 	for (const struct json *about = json_first(list); about; about = json_next(about)) {
 		items[count].name = json_text(a, about, "Name");
+		items[count].options = digest_of_volume(about);
 		if (volume_name_is_valid(items[count].name))
 			volumes[count++] = job_read_volume(about);
 	}

@@ -60,6 +60,13 @@ void holdings_want(struct worker *w, int is_wanted)
 	holdings_changed(w, 1);
 }
 
+void holdings_want_options(struct worker *w, int is_wanted)
+{
+	if (w->holdings.wants_options != is_wanted)
+		holdings_changed(w, 1);
+	w->holdings.wants_options = is_wanted;
+}
+
 void holdings_measure(struct worker *w)
 {
 	if (w->holdings.is_wanted && w->holdings.sizing == SIZES_UNWANTED)
@@ -123,8 +130,8 @@ static int note_holdings(struct worker *w, const struct list *items)
 	for (uint32_t i = 0; i < items->count; i++) {
 		const struct session_holding *v = LIST_AT(items, struct session_holding, i);
 
-		buf_printf(&text, "%s %ju %d %d\n", v->name, v->generation, v->is_empty,
-			   v->is_shared);
+		buf_printf(&text, "%s %ju %d %d %ju\n", v->name, v->generation, v->is_empty,
+			   v->is_shared, v->options);
 	}
 	sha256(buf_slice(&text), digest);
 	buf_done(&text);
@@ -202,7 +209,11 @@ static void list_ended(struct worker *w, const struct event_transfer_done *ev)
 	}
 	h->tries = 0;
 	for (uint32_t i = 0; i < found.items.count; i++) {
-		if (LIST_AT(&found.items, struct session_holding, i)->is_empty)
+		struct session_holding *v = LIST_AT(&found.items, struct session_holding, i);
+
+		if (!h->wants_options)
+			v->options = 0;
+		if (v->is_empty)
 			list_again_by(h, w->now_ms + EMPTY_AGAIN_MS);
 	}
 	if (note_holdings(w, &found.items) || h->sizing == SIZES_KNOWN)

@@ -5,10 +5,11 @@
 #include "applets/worker/guests.h"
 #include <stdio.h>
 #include <string.h>
+#include "docker/podman.h"
 
 enum {
 	RETRY_FIRST_MS = 250, RETRY_MAX_MS = 10000,
-	PAYLOAD_TRIES = 8,
+	PAYLOAD_TRIES = 8, VOLUME_TRIES = 2,
 	UNHEALTHY_EXIT = 137,	/* as in Docker's own swarm */
 };
 #define CHECK_INTERVAL_NS INT64_C(30000000000)	/* the engines' default */
@@ -293,21 +294,46 @@ static struct mount *find_api_mount(const struct worker *w, const struct task *t
 	return NULL;
 }
 
-/* Podman takes a seccomp profile for a path, and with cgroup v2 starts no container that has a
- * swappiness. api/unapplied.c warns of both. spec: a copy. */
-static void fit_to_podman(struct arena *a, struct task_spec *spec)
+/* Returns the next mount whose volume must be created before the container, or NULL. */
+static const struct mount *next_early_volume(const struct worker *w, struct worker_task *t)
 {
-	const struct privileges *p = spec->container_spec->privileges;
+	const struct list *mounts = &t->spec->spec.container_spec->mounts;
 
-	if (p && container_seccomp_profile(a, p->seccomp)) {
-		struct privileges *own = arena_new(a, sizeof(*own));
-
-		*own = *p;
-		own->seccomp = NULL;
-		spec->container_spec->privileges = own;
+	for (; w->versions.is_podman && t->mounts_ready < mounts->count; t->mounts_ready++) {
+		if (podman_needs_volume(LIST_AT(mounts, struct mount, t->mounts_ready)))
+			return LIST_AT(mounts, struct mount, t->mounts_ready);
 	}
-	if (spec->resources)
-		spec->resources->swappiness = NULL;
+	return NULL;
+}
+
+static void volumes_go(struct worker *w, struct worker_task *t)
+{
+	const struct template_node node = task_template_node(w);
+	const struct mount *m = next_early_volume(w, t);
+	struct docker_request request;
+	struct errmsg msg = { { 0 } };
+
+	if (!m || task_must_stop(t))
+		task_to(w, t, PHASE_CREATE);
+	else if (podman_volume_request(&w->fx->arena, t->spec, &node, m, &request, &msg) < 0)
+		task_fail(w, t, "%s", msg.text);
+	else
+		ask_for_task(w, t, request);
+}
+
+/* If several tasks create one volume at once, Podman may refuse all but the first. */
+static void volumes_reply(struct worker *w, struct worker_task *t,
+			  const struct event_engine_reply *ev)
+{
+	if (ev->status == 201) {
+		t->mounts_ready++;
+		t->tries = 0;
+		task_to(w, t, PHASE_VOLUMES);
+	} else if (t->tries < VOLUME_TRIES) {
+		again_later(w, t, PHASE_VOLUMES);
+	} else {
+		task_fail(w, t, "its volume cannot be created: %s", engine_error_text(w, ev));
+	}
 }
 
 static void create_go(struct worker *w, struct worker_task *t)
@@ -317,8 +343,15 @@ static void create_go(struct worker *w, struct worker_task *t)
 	struct docker_request request;
 	struct errmsg msg = { { 0 } };
 
-	if (!task_must_stop(t) && (duties_hold_task(w, t) || guests_hold_task(w, t)))
+	if (!task_must_stop(t) && (duties_hold_task(w, t) || guests_hold_task(w, t))) {
+		t->mounts_ready = 0;	/* a duty or a prune may remove a volume meanwhile */
 		return;
+	}
+	if (!task_must_stop(t) && next_early_volume(w, t)) {
+		task_to(w, t, PHASE_VOLUMES);
+		return;
+	}
+	t->mounts_ready = 0;
 	host_networks_complete(w, t);
 	if (!task_must_stop(t))
 		guests_fill_request(w, &task);
@@ -334,7 +367,7 @@ static void create_go(struct worker *w, struct worker_task *t)
 	if (t->image_id[0])
 		task.spec.container_spec->image = t->image_id;
 	if (w->versions.is_podman)
-		fit_to_podman(&w->fx->arena, &task.spec);
+		podman_fit(&w->fx->arena, &task, &node, w->description.engine.engine_version);
 	task.networks_attachments.count = networks_at_create(w, t);
 	if (task_must_stop(t))
 		end_as_asked(w, t);
@@ -725,6 +758,7 @@ const struct wphase_row lifecycle_table[PHASE_COUNT] = {
 	[PHASE_FETCH] = { fetch_go, no_reply },
 	[PHASE_NETWORK] = { network_go, no_reply },
 	[PHASE_FILES] = { files_go, no_reply },
+	[PHASE_VOLUMES] = { volumes_go, volumes_reply },
 	[PHASE_CREATE] = { create_go, create_reply },
 	[PHASE_INSPECT] = { inspect_go, inspect_reply },
 	[PHASE_CONNECT] = { connect_go, connect_reply },

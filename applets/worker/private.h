@@ -62,6 +62,7 @@ enum phase {
 	PHASE_FETCH,	/* waits for the image from another node (duties.c) */
 	PHASE_NETWORK,	/* waits for its networks */
 	PHASE_FILES,	/* writes its secrets and configs */
+	PHASE_VOLUMES,	/* creates its volumes: only on Podman */
 	PHASE_CREATE,
 	PHASE_INSPECT,	/* reads the state of the container */
 	PHASE_CONNECT,	/* connects the networks that the create request did not
@@ -118,6 +119,7 @@ struct worker_task {
 				 * daemon */
 	int has_resolver;	/* its files include a resolv.conf */
 	int writing_files;	/* waits for EVENT_TASK_FILES */
+	uint32_t mounts_ready;		/* so many of its mounts have passed PHASE_VOLUMES */
 	uint32_t attached;		/* number of connected networks, in the order of the spec */
 	int may_lack_network;		/* it is or was in an early bridge (early_bridges.c) */
 	uint32_t rejoins;		/* how often it was connected again */
@@ -215,6 +217,7 @@ struct run_queue {
 /* What the leader has heard of the engine's volumes, and what it must hear (holdings.c). */
 struct holdings {
 	int is_wanted;			/* in this session */
+	int wants_options;		/* likewise */
 	int has_sent_copies;		/* likewise */
 	uint64_t list_job, measure_job;	/* 0: none runs */
 	int is_outdated;		/* the result of list_job may miss a change of ours */
@@ -682,6 +685,8 @@ void holdings_init(struct worker *w);
 void holdings_done(struct worker *w);
 /* Handles wants_holdings; 0 also when a session begins or ends. */
 void holdings_want(struct worker *w, int is_wanted);
+/* The same for the digests of the volumes' options. */
+void holdings_want_options(struct worker *w, int is_wanted);
 /* Handles measure_volumes. */
 void holdings_measure(struct worker *w);
 /* Lists the volumes again, and drops the result of a list that has begun. must_send: the leader

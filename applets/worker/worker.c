@@ -293,6 +293,7 @@ static void session_message(struct worker *w, const struct event_session_message
 		tell_node(w, order.node, order.keyring);
 		w->stores_volumes = order.node->wants_holdings;
 		holdings_want(w, w->stores_volumes && w->config.transfer_port);
+		holdings_want_options(w, order.node->wants_options);
 	}
 	if (order.payload)
 		payloads_take(w, order.payload);

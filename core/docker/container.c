@@ -7,6 +7,7 @@
 #include "codec/json.h"
 #include "codec/netmap.h"
 #include "docker/container_run.h"
+#include "docker/podman.h"
 #include "model/interface.h"
 #include "model/run.h"
 #include "model/settings.h"
@@ -235,6 +236,10 @@ static void put_mounts(struct create *c)
 		const struct mount *m = LIST_AT(&c->spec->mounts, struct mount, i);
 		const char *options = container_run_bind_options(c->a, &c->spec->labels, m);
 
+		if (slice_is(slice_of(m->type), PODMAN_SHORT_MOUNT) && m->source) {
+			binds = strings_with(c->a, &binds, fill_template(c, m->source, 0));
+			continue;
+		}
 		if (options && m->source) {
 			binds = strings_with(c->a, &binds, arena_printf(c->a, "%s:%s:%s",
 				fill_template(c, m->source, 0), fill_template(c, m->target, 0),

@@ -39,6 +39,7 @@ static const struct field holding_fields[] = {
 	ROW(session_holding, generation, "Generation", FIELD_U64, OMIT),
 	ROW(session_holding, is_empty, "Empty", FIELD_BOOL, OMIT),
 	ROW(session_holding, is_shared, "Shared", FIELD_BOOL, OMIT),
+	ROW(session_holding, options, "Options", FIELD_U64, SINCE(3)),
 	ROW(session_holding, bytes, "Bytes", FIELD_U64_OPT, OMIT),
 	{ 0 },
 };
@@ -142,6 +143,7 @@ static const struct field node_fields[] = {
 	ROW(session_node, managers, "Managers", FIELD_STRINGS, OMIT),
 	ROW(session_node, manager_ids, "ManagerIDs", FIELD_STRINGS, OMIT),
 	ROW(session_node, trust, "Trust", FIELD_STRING, OMIT),
+	ROW(session_node, wants_options, "WantsOptions", FIELD_BOOL, SINCE(3)),
 	ROW(session_node, wants_holdings, "WantsHoldings", FIELD_BOOL, SINCE(2)),
 	ROW(session_node, renew, "Renew", FIELD_BOOL, OMIT),
 	{ 0 },

@@ -1,10 +1,14 @@
 /* The tables of volume.h, and its questions. */
 #include "model/volume.h"
 #include <string.h>
+#include "base/bytes.h"
 #include "crypt/sha256.h"
 #include "model_private.h"
 
+#define NAMESPACE_LABEL "com.docker.stack.namespace"
+
 enum { ANONYMOUS_LEN = 64 }; /* hex digits */
+enum { DIGEST_SHIFT = 12 }; /* a JSON number holds the rest exactly */
 
 const char *const holder_standing_names[] = { "unsorted", "home", "own", "left", "doomed", NULL };
 static const char *const loss_names[] = { "failover", "waited", "forgotten", "vanished", NULL };
@@ -17,6 +21,7 @@ static const struct field holder_fields[] = {
 	ROW(volume_holder, is_seen, "Seen", FIELD_BOOL, OMIT),
 	ROW(volume_holder, is_empty, "Empty", FIELD_BOOL, OMIT),
 	ROW(volume_holder, is_shared, "Shared", FIELD_BOOL, OMIT),
+	ROW(volume_holder, options, "Options", FIELD_U64, SINCE(3) | FIELD_INTERNAL),
 	ROW(volume_holder, err, "Err", FIELD_STRING, OMIT),
 	{ 0 },
 };
@@ -124,6 +129,65 @@ int volume_is_local(struct slice driver, struct slice device)
 {
 	return (!driver.len || slice_is(driver, "local")) &&
 	       (!device.len || (*device.data == '/' && !slice_has_prefix(device, "//")));
+}
+
+static uint64_t digest_of_pair(const char *key, struct slice value)
+{
+	uint8_t parts[2 * SHA256_LEN], hash[SHA256_LEN];
+
+	sha256(slice_of(key), parts);
+	sha256(value, parts + SHA256_LEN);
+	sha256((struct slice){ (const char *)parts, sizeof(parts) }, hash);
+	return bytes_get_u64((const char *)hash);
+}
+
+/* Podman repeats some parts of `o` as options of their own, and removes two parts. */
+static uint64_t digest_of_option(const char *key, struct slice value)
+{
+	static const char *const repeated[] = { "UID", "GID", "SIZE", "INODES", "NOQUOTA" };
+	uint64_t sum = 0;
+
+	for (size_t i = 0; i < sizeof(repeated) / sizeof(*repeated); i++) {
+		if (strcmp(key, repeated[i]) == 0)
+			return 0;
+	}
+	if (strcmp(key, "o") != 0)
+		return digest_of_pair(key, value);
+	while (value.len) {
+		struct slice part = slice_cut(&value, ',');
+
+		if (!slice_is(part, "noquota") && !slice_has_prefix(part, "timeout="))
+			sum += digest_of_pair(key, part);
+	}
+	return sum;
+}
+
+uint64_t volume_digest(const struct driver_config *driver)
+{
+	struct slice name = slice_of(driver->name && *driver->name ? driver->name : "local");
+	const char *tag = strrchr(name.data, ':');
+
+	if (tag && strcmp(tag, ":latest") == 0) /* the engine adds it to a plugin's name */
+		name.len -= strlen(tag);
+	uint64_t sum = digest_of_pair("", name);
+
+	for (uint32_t i = 0; i < driver->options.count; i++)
+		sum += digest_of_option(driver->options.items[i].key,
+					slice_of(driver->options.items[i].value));
+	return (sum >> DIGEST_SHIFT) + 1;
+}
+
+int volume_is_declared(const struct mount *m)
+{
+	return m->volume_options && labels_get(&m->volume_options->labels, NAMESPACE_LABEL);
+}
+
+int volume_is_external(const struct container_spec *c, const struct mount *m)
+{
+	const struct volume_options *o = m->volume_options;
+
+	return o && !o->labels.count && !o->driver && m->source && *m->source &&
+	       labels_get(&c->labels, NAMESPACE_LABEL);
 }
 
 struct volume_holder *volume_home(const struct volume *v)

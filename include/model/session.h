@@ -74,8 +74,9 @@ enum { SESSION_TRANSFERS_MAX = 2000 };	/* of one node: they travel in one messag
 /* A named volume of the node's engine. */
 struct session_holding {
 	const char *name;
-	uint64_t generation;	/* this and the next two: as in struct volume_holder */
+	uint64_t generation;	/* this and the next three: as in struct volume_holder */
 	int is_empty, is_shared;
+	uint64_t options;
 	uint64_t *bytes;	/* on the disk; only after `measure_volumes`, and if it is known */
 };
 
@@ -239,6 +240,7 @@ struct session_node {
 	struct strings manager_ids;	/* node ids of those managers */
 	const char *trust;		/* PEM of the roots */
 	int wants_holdings;		/* the swarm stores volumes */
+	int wants_options;		/* and the digests of their options */
 	int renew;			/* renew the certificate: its issuer is being replaced */
 };
 

@@ -16,6 +16,7 @@
 
 enum {
 	VOLUMES_LEVEL = 2, /* from this level on, the swarm stores volumes, and nodes report them */
+	VOLUME_OPTIONS_LEVEL = 3, /* likewise, the digests of their options */
 	VOLUME_NAME_MAX = 255, /* a file's name */
 	VOLUMES_OF_NODE_MAX = 10000, /* that a node reports */
 	VOLUME_HOLDERS_MAX = 2000,
@@ -41,6 +42,7 @@ struct volume_holder {
 	int is_seen; /* the node has reported the volume; 0: a task will create it */
 	int is_empty;
 	int is_shared; /* its engine keeps the data elsewhere: another driver, NFS, CIFS */
+	uint64_t options; /* volume_digest of its driver and options; 0: not known */
 	const char *err; /* why it could not be deleted */
 };
 
@@ -121,6 +123,13 @@ int volume_name_is_valid(const char *name);
 /* Returns 1 if a volume with this driver and this option `device` has its data on its host. Either
  * may be empty. */
 int volume_is_local(struct slice driver, struct slice device);
+/* Returns a number other than 0 for a driver with its options, which may contain a password. It is
+ * the same for a mount, and for what any engine says of the volume that this mount has created. */
+uint64_t volume_digest(const struct driver_config *driver);
+/* Returns 1 if a compose file has this volume as its own, and as `external`. The API has no member
+ * for that: our client and Docker's give only the former the stack's label. */
+int volume_is_declared(const struct mount *m);
+int volume_is_external(const struct container_spec *c, const struct mount *m);
 /* Return the holder with HOLDER_HOME, and that of a node; or NULL. v may be NULL. */
 struct volume_holder *volume_home(const struct volume *v);
 struct volume_holder *volume_holder(const struct volume *v, const char *node_id);

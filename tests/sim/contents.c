@@ -77,6 +77,7 @@ struct content *contents_create(struct host *host, const char *name)
 		return volume;
 	volume = arena_new(&host->sim->data, sizeof(*volume));
 	volume->name = arena_str(&host->sim->data, slice_of(name));
+	volume->options = volume_digest(&(struct driver_config){ .name = "local" });
 	map_set(&host->volumes, slice_of(name), volume);
 	engine_volume_event(host, name, "create");
 	return volume;

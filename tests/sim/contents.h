@@ -22,6 +22,7 @@ struct content {
 	const struct write *last;
 	uint64_t mark; /* 0: it has none */
 	int is_shared;
+	uint64_t options; /* volume_digest */
 };
 
 /* A folder of DATA/copies. */

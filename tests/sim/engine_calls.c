@@ -114,6 +114,22 @@ static void read_container_spec(struct answer *r, struct container *c)
 		attach_container(c, json_key(n), n);
 }
 
+static uint64_t digest_of_driver(const struct json *driver)
+{
+	struct driver_config d = { .name = NULL };
+	struct arena a;
+	uint64_t digest;
+
+	arena_init(&a);
+	d.name = json_text(&a, driver, "Name");
+	for (const struct json *e = json_first(json_get(driver, "Options")); e; e = json_next(e))
+		d.options = labels_with(&a, &d.options, arena_str(&a, json_key(e)),
+					arena_str(&a, json_string(e)));
+	digest = volume_digest(&d);
+	arena_done(&a);
+	return digest;
+}
+
 /* The engine creates the named volumes with the container. */
 static void mount_volumes(struct answer *r, struct container *c)
 {
@@ -129,8 +145,10 @@ static void mount_volumes(struct answer *r, struct container *c)
 			continue;
 		COPY(c->volumes[c->volume_count], source);
 		c->volume_count++;
-		if (!contents_find(r->host, name))
-			contents_create(r->host, name)->is_shared = slice_is(type, "nfs");
+		if (contents_find(r->host, name))
+			continue;
+		contents_create(r->host, name)->is_shared = slice_is(type, "nfs");
+		contents_find(r->host, name)->options = digest_of_driver(driver);
 	}
 }
 

@@ -560,6 +560,14 @@ static void host_has_data(struct scenario *s, char *const *args)
 		contents_fill(host, args[1]);
 }
 
+static void host_gets_nfs_volume(struct scenario *s, char *const *args)
+{
+	struct host *host = scenario_host(s, args[0]);
+
+	if (host)
+		contents_create(host, args[1])->is_shared = 1;
+}
+
 static void volume_is_pruned(struct scenario *s, char *const *args)
 {
 	struct host *host = scenario_host(s, args[1]);
@@ -723,6 +731,7 @@ static const struct {
 	{ "* loses power when it restores a volume", host_dies_restoring },
 	{ "* loses its copies", host_loses_copies },
 	{ "* has data in volume *", host_has_data },
+	{ "* gets the NFS volume *", host_gets_nfs_volume },
 	{ "volume * of * is pruned", volume_is_pruned },
 	{ "the machines show their volumes", show_contents },
 	{ "a backup is made", backup_is_made },

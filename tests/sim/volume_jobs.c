@@ -130,6 +130,7 @@ static void list_contents(const struct host *host, const struct effect_transfer 
 			.generation = volume->mark,
 			.is_empty = !volume->last,
 			.is_shared = volume->is_shared,
+			.options = volume->options,
 			.bytes = job->measures ? bytes : NULL,
 		};
 	}

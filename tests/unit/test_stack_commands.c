@@ -463,3 +463,36 @@ TEST(deploy_waits_for_the_end_of_a_service_that_must_complete)
 	CHECK_INT(fake.waits, 1);
 	cli_fake_done(&fake);
 }
+
+/* The swarm first answers `first` about the volume, then `later` with that body. */
+static void deploy_with_external(int first, int later, const char *body, const char *warning)
+{
+	const struct fake_answer answers[] = {
+		{ .request = "GET /swarm/volumes/nas", .status = first, .body = "{}", .once = 1 },
+		{ .request = "GET /swarm/volumes/nas", .status = later, .body = body },
+		{ .request = "GET /volumes/nas", .status = 404, .body = "{}" },
+		{ .request = "GET /services", .status = 200, .body = "[]" },
+		{ .request = "GET /networks", .status = 200, .body = "[]" },
+		{ .request = "POST /swarm/batch", .status = 200, .body = "{}" },
+		{ .request = NULL },
+	};
+
+	run_stack(answers, "services: {web: {image: i, volumes: ['v:/v', 'own:/o']}}\n"
+		  "volumes: {v: {external: true, name: nas}, own: {}, idle: {external: true}}\n",
+		  "deploy -d -c x.yml s");
+	CHECK_INT(fake.status, 0);
+	CHECK_STR(take_run_text(&fake.err), warning);
+	cli_fake_done(&fake);
+}
+
+TEST(deploy_warns_of_an_external_volume_that_no_node_reports)
+{
+	static const char missing[] = "warning: external volume \"nas\" not found on any node, so "
+		"tasks get an empty one: check its name\n";
+
+	deploy_with_external(404, 404, "{}", missing);
+	deploy_with_external(404, 200, "{\"Holders\":[{\"Seen\":false}]}", missing);
+	deploy_with_external(404, 200, "{\"Holders\":[{\"Seen\":true}]}", "");
+	deploy_with_external(400, 400, "{}", "warning: external volume \"nas\" not found on this "
+			     "manager, so tasks may get an empty one: check its name\n");
+}

@@ -1,6 +1,7 @@
 /* Implements unapplied.h. A released version has accepted all of this, so nothing here refuses. */
 #include "applets/manager/api/unapplied.h"
 #include <string.h>
+#include "applets/manager/api/volume_options.h"
 #include "applets/manager/api/warnings.h"
 #include "applets/spec/labelled.h"
 #include "codec/dns_message.h"
@@ -118,6 +119,7 @@ static void warn_of_confinement(struct call *c, const struct privileges *p)
 static void warn_of_mount(struct call *c, const struct mount *m)
 {
 	const struct bind_options *bind = m->bind_options;
+	const struct volume_options *volume = m->volume_options;
 
 	warn_if(c, m->image_options && is_given(m->image_options->subpath),
 		CONTAINER_PATH "Mounts.ImageOptions", "it is for mounts of images");
@@ -127,6 +129,11 @@ static void warn_of_mount(struct call *c, const struct mount *m)
 			CONTAINER_PATH "Mounts.BindOptions.ReadOnlyForceRecursive", 25);
 	warn_of_engines(c, m->volume_options && is_given(m->volume_options->subpath),
 			CONTAINER_PATH "Mounts.VolumeOptions.Subpath", 26);
+	warn_of_engines(c,
+			volume && !is_given(m->source) &&
+				(volume->driver || volume->no_copy || volume->labels.count),
+			CONTAINER_PATH "Mounts.VolumeOptions of a volume without a name",
+			ANY_DOCKER);
 	warn_of_engines(c, m->tmpfs_options && m->tmpfs_options->options.count,
 			CONTAINER_PATH "Mounts.TmpfsOptions.Options", 27);
 }
@@ -178,12 +185,17 @@ static void warn_of_run_options(struct call *c, const struct labels *labels)
 	warn_of_engines(c, run_get(a, labels, RUN_GPUS).count > 0, "A request for GPUs",
 			ANY_DOCKER);
 	warn_of_engines(c, run_get(a, labels, RUN_RUNTIME).count > 0, "A runtime", ANY_DOCKER);
+	warn_of_engines(c, run_get(a, labels, RUN_DOMAINNAME).count > 0, "A domain name",
+			ANY_DOCKER);
+	warn_of_engines(c, run_get(a, labels, RUN_CGROUPNS).count > 0, "A cgroup namespace",
+			ANY_DOCKER);
 }
 
 static void warn_of_container(struct call *c, const struct container_spec *s)
 {
 	const struct credential_spec *account =
 		s->privileges ? s->privileges->credential_spec : NULL;
+	const struct health_config *h = s->healthcheck;
 
 	warn_if(c,
 		account && (is_given(account->config) || is_given(account->file) ||
@@ -195,6 +207,10 @@ static void warn_of_container(struct call *c, const struct container_spec *s)
 		warn_of_confinement(c, s->privileges);
 	warn_of_engines(c, s->healthcheck && s->healthcheck->start_interval,
 			CONTAINER_PATH "Healthcheck.StartInterval", 25);
+	warn_of_engines(c,
+			h && !h->test.count &&
+				(h->interval || h->timeout || h->retries || h->start_period),
+			CONTAINER_PATH "Healthcheck without a Test", ANY_DOCKER);
 	for (uint32_t i = 0; i < s->mounts.count; i++)
 		warn_of_mount(c, LIST_AT(&s->mounts, struct mount, i));
 	warn_of_file_modes(c, &s->secrets, "Secrets");
@@ -213,6 +229,8 @@ static void warn_of_resources(struct call *c, const struct resources *r)
 		"TaskTemplate.Resources.Reservations.Pids", "processes can only be limited");
 	warn_if(c, r->swap_bytes && !(r->limits && r->limits->memory_bytes),
 		"TaskTemplate.Resources.SwapBytes", "it needs a memory limit");
+	warn_of_engines(c, r->swap_bytes && *r->swap_bytes < 0,
+			"TaskTemplate.Resources.SwapBytes of -1", ANY_DOCKER);
 	warn_of_engines(c, r->swappiness != NULL, "TaskTemplate.Resources.MemorySwappiness",
 			ANY_DOCKER);
 }
@@ -387,7 +405,9 @@ static void warn_of_servers(struct call *c, const struct service_spec *spec)
 void unapplied_service(struct call *c, const struct service_spec *spec)
 {
 	const struct task_spec *t = &spec->task_template;
+	const struct strings others = volume_options_of_spec(c->turn->arena, c->turn->state, spec);
 
+	warnings_add_all(c, NULL, &others);
 	warn_of_container(c, t->container_spec);
 	if (t->resources)
 		warn_of_resources(c, t->resources);

@@ -2,6 +2,7 @@
  * once, unless the data is on its way. Data that a move has left behind is no problem. */
 #include "applets/manager/monitor/volume_rules.h"
 #include "applets/manager/api/rise.h"
+#include "applets/manager/api/volume_options.h"
 #include "applets/manager/api/volume_use.h"
 
 #define GRACE_NS	 (60 * SECOND_NS) /* for a copy that is due */
@@ -66,10 +67,13 @@ static void judge_task_copy(const struct volume_rules *r, const struct service *
 uint64_t volume_rules_service(const struct volume_rules *r, const struct service *s,
 			      uint64_t running)
 {
+	const char *other = volume_options_of_tasks(r->turn->arena, r->turn->state, s);
 	struct settings settings;
 	struct state_tasks it;
 	uint64_t waiting = 0;
 
+	if (other)
+		r->found(r->context, HEALTH_WARNING, "volume-options", other);
 	if (mounted_data(&s->spec.task_template) == DATA_NONE && !r->turn->state->guests.count)
 		return 0;
 	settings = settings_of_service(&s->spec);

@@ -189,6 +189,7 @@ static void note_holding(struct pass *turn, struct volume *v, const char *node_i
 	h->is_seen = 1;
 	h->is_empty = in->is_empty;
 	h->is_shared = in->is_shared;
+	h->options = in->options;
 	h->host = bound_host(turn->state, h);
 	if (is_news && h->standing != HOLDER_HOME) {
 		/* A home that is away keeps its mark, and its host may return as another node. */
@@ -204,7 +205,7 @@ static void note_holding(struct pass *turn, struct volume *v, const char *node_i
 static int knows_holding(const struct volume_holder *h, const struct session_holding *in)
 {
 	return h && h->is_seen && h->generation == in->generation && h->is_empty == in->is_empty &&
-	       h->is_shared == in->is_shared;
+	       h->is_shared == in->is_shared && h->options == in->options;
 }
 
 /* A task that is on its way creates the volume. No list has an anonymous volume. */
@@ -251,15 +252,18 @@ static int sort_list(struct census *c, const char *node_id, const struct node_li
 	for (struct map_entry *e = map_first(&l->holdings); e; e = map_next(e), c->looks++) {
 		const struct volume *stored = state_volume(turn->state, e->key.data);
 		const struct volume_holder *h = volume_holder(stored, node_id);
+		struct session_holding *in = e->value;
 		struct volume *v;
 
-		if (knows_holding(h, e->value) ||
+		if (state_level(turn->state) < VOLUME_OPTIONS_LEVEL)
+			in->options = 0;
+		if (knows_holding(h, in) ||
 		    (!h && stored && stored->holders.count >= VOLUME_HOLDERS_MAX))
 			continue;
 		agrees = 0;
 		v = begin_edit(c, e->key.data);
 		if (v)
-			note_holding(turn, v, node_id, e->value);
+			note_holding(turn, v, node_id, in);
 	}
 	for (struct map_entry *e = state_first(turn->state, OBJECT_VOLUME); e;
 	     e = map_next(e), c->looks++) {

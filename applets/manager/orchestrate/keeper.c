@@ -2,6 +2,7 @@
  * keeper part of keeper.h. */
 #include "applets/manager/orchestrate/keeper.h"
 #include "applets/manager/orchestrate/pods.h"
+#include "applets/manager/orchestrate/premade.h"
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -111,7 +112,8 @@ static int is_node_away(const struct state *s, const char *id)
 
 /* Returns 1 if the holder should go: another has taken its place, or its node has left. Data that
  * was left behind is remembered, for the day when its host joins again. */
-static int pass_on_holder(const struct state *s, struct volume *v, struct volume_holder *old)
+static int pass_on_holder(struct arena *a, const struct state *s, struct volume *v,
+			  struct volume_holder *old)
 {
 	int knows_any = 0;
 
@@ -128,6 +130,8 @@ static int pass_on_holder(const struct state *s, struct volume *v, struct volume
 		}
 		knows_any |= h->standing == HOLDER_HOME || state_node(s, h->node_id);
 	}
+	if (!knows_any && old->standing < HOLDER_LEFT && premade_is_needed(a, s, v))
+		return 0; /* else its tasks would get an empty one */
 	return !state_node(s, old->node_id) && old->standing != HOLDER_HOME &&
 	       (old->standing != HOLDER_LEFT || !(knows_any || v->loss));
 }
@@ -203,7 +207,7 @@ static void check_holders(struct keeping *k, struct volume *v)
 			h->err = arena_str(k->turn->arena, slice_of(n->err));
 		}
 		if ((has_tried && !n->causes && volume_name_is_anonymous(v->name)) ||
-		    pass_on_holder(s, v, h))
+		    pass_on_holder(k->turn->arena, s, v, h))
 			edits_drop_holder(v, h);
 	}
 	note_unseen_loss(k, v);

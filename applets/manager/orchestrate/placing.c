@@ -6,6 +6,7 @@
 #include <string.h>
 #include "applets/manager/orchestrate/fixed.h"
 #include "applets/manager/orchestrate/needs.h"
+#include "applets/manager/orchestrate/premade.h"
 
 void placing_init(struct placing *p, struct pass *turn)
 {
@@ -324,6 +325,7 @@ void placing_group(struct placing *p, const struct task *t)
 	const struct state *s = p->turn->state;
 	struct arena *a = p->turn->arena;
 	const struct needs needs = needs_read(a, &t->spec);
+	const struct unfitness *premade = premade_rate(p, t, 0);
 	struct strings volumes;
 	struct map branches;
 	const char *log;
@@ -337,6 +339,8 @@ void placing_group(struct placing *p, const struct task *t)
 		c->missing = needs_missing(&needs, c->node);
 		if (!c->missing)
 			c->missing = fixed_missing_network(a, s, &t->spec, c->node);
+		if (!c->missing && premade)
+			c->missing = premade[c - p->nodes].missing;
 		c->unfit = !drivers_match(&volumes, log, c->node) ? FILTER_PLUGIN :
 			   !constraints_match(s, placement, c->node) ? FILTER_CONSTRAINT :
 			   !platforms_match(placement, c->node) ? FILTER_PLATFORM :

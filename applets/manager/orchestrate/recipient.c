@@ -51,6 +51,8 @@ int recipient_tell_role(struct assignments *d, struct recipient *s, const struct
 		return 0;	/* not written yet: a later change triggers this again */
 	told.wants_holdings = state_level(state) >= VOLUMES_LEVEL &&
 			      node_level(node) >= VOLUMES_LEVEL;
+	told.wants_options = state_level(state) >= VOLUME_OPTIONS_LEVEL &&
+			     node_level(node) >= VOLUME_OPTIONS_LEVEL;
 	told.role = authority_role(node, member);
 	told.trust = authority_trust(cluster, &fx->arena);
 	told.renew = authority_wanted(cluster, &fx->arena, &wanted) == 0 &&

@@ -6,6 +6,7 @@
 #include "applets/manager/orchestrate/fixed.h"
 #include "applets/manager/orchestrate/keeper.h"
 #include "applets/manager/orchestrate/pod_placing.h"
+#include "applets/manager/orchestrate/premade.h"
 #include <stdlib.h>
 #include <string.h>
 
@@ -76,6 +77,22 @@ static struct candidate *choose_node(struct scheduler *p, struct task *t, const 
 	return c;
 }
 
+/* The same for a task whose slot may have a volume that only some nodes have. */
+static struct candidate *choose_for_slot(struct scheduler *p, struct task *t, const char **why,
+					 uint64_t *causes)
+{
+	const struct unfitness *unfit = premade_rate(&p->nodes, t, 1);
+	struct candidate *c;
+
+	if (!unfit)
+		return choose_node(p, t, why, causes);
+	placing_narrow(&p->nodes, NULL, unfit, NULL);
+	c = choose_node(p, t, why, causes);
+	placing_narrow(&p->nodes, NULL, NULL, NULL);
+	p->hopeless = NULL;
+	return c;
+}
+
 /* The same for a task that may belong to a pod. */
 static struct candidate *choose_in_pod(struct scheduler *p, struct task *t, const char **why,
 				       uint64_t *causes)
@@ -88,7 +105,7 @@ static struct candidate *choose_in_pod(struct scheduler *p, struct task *t, cons
 		return NULL;
 	}
 	if (!p->pod.view)
-		return choose_node(p, t, why, causes);
+		return choose_for_slot(p, t, why, causes);
 	choice = pod_placing_narrow(&p->nodes, &p->pod, t);
 	*causes = choice.causes;
 	if (!choice.may_place) {

@@ -11,6 +11,7 @@
  *	copies.c    the peer that keeps a copy, and its reports
  *	errands.c   the jobs that follow for the nodes
  *	homing.c    the node for a bound task
+ *	premade.c   the nodes for other tasks, if their mounts cannot create the volume
  *	bound.c     the questions below; edits.c: the changes of one pass
  *	homes.c     the records of level 1, which has no volumes, and their adoption
  */

@@ -31,7 +31,7 @@ enum local_data mounted_data(const struct task_spec *spec)
 }
 
 /* The state indexes each task by this, so the usual template does without the interpreter. */
-static const char *name_of_source(struct arena *a, const struct task *t, const char *source)
+const char *mounted_expand(struct arena *a, const struct task *t, const char *source)
 {
 	static const struct template_node any = { "{{.Node.ID}}", "{{.Node.Hostname}}",
 						  "{{.Node.Platform.OS}}",
@@ -60,7 +60,7 @@ struct list mounted_by_task(struct arena *a, const struct task *t)
 
 	for (uint32_t i = 0; c && i < c->mounts.count; i++) {
 		const struct mount *m = LIST_AT(&c->mounts, struct mount, i);
-		const char *name = is_local_volume(m) ? name_of_source(a, t, m->source) : NULL;
+		const char *name = is_local_volume(m) ? mounted_expand(a, t, m->source) : NULL;
 		uint32_t same = 0;
 
 		if (!name || !*name || strlen(name) > VOLUME_NAME_MAX)

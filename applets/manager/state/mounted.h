@@ -24,6 +24,9 @@ enum local_data {
 };
 
 enum local_data mounted_data(const struct task_spec *spec);
+/* Returns a text of the task's mounts with its template evaluated, except for what depends on the
+ * node; in a. NULL: the template has an error. */
+const char *mounted_expand(struct arena *a, const struct task *t, const char *source);
 /* Returns 1 if mounted_by_task may find a volume. */
 int mounted_has_any(const struct task *t);
 /* Returns a list of struct mounted, each name once; in a. */

@@ -1,0 +1,17 @@
+/* volume_options.h - finds volumes whose driver or options differ from their mount's. Pure.
+ *
+ * An engine applies these only when it creates a volume, and says nothing if the volume exists.
+ * The texts are in a, and show no option.
+ */
+#ifndef SB_APPLETS_MANAGER_API_VOLUME_OPTIONS_H
+#define SB_APPLETS_MANAGER_API_VOLUME_OPTIONS_H
+#include "applets/manager/state/state.h"
+
+/* For a deploy: returns a warning for each mount whose volume differs on some node. */
+struct strings volume_options_of_spec(struct arena *a, const struct state *s,
+				      const struct service_spec *spec);
+/* For `health`: returns a warning if a task of the service runs without the driver or the options
+ * that it asks for; else NULL. */
+const char *volume_options_of_tasks(struct arena *a, const struct state *s,
+				    const struct service *service);
+#endif

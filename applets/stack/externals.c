@@ -1,0 +1,99 @@
+/* Implements externals.h. A script may create a volume just before its deploy, so the check leaves
+ * the node some time to report that. */
+#include "applets/stack/externals.h"
+#include <string.h>
+#include "model/volume.h"
+
+#define SLOT_ENDING "{{" SLOT_TEMPLATE "}}"
+
+enum { REPORT_POLLS = 20, REPORT_POLL_MS = 100 };
+
+/* Adds the names; of a slot's volume, that of the first slot. Other templates need a task. */
+static void add_external_names(struct arena *a, const struct container_spec *c,
+			       struct strings *names)
+{
+	for (uint32_t i = 0; i < c->mounts.count; i++) {
+		const struct mount *m = LIST_AT(&c->mounts, struct mount, i);
+		const char *name = m->source;
+
+		if (!volume_is_external(c, m))
+			continue;
+		const char *braces = strstr(name, "{{");
+
+		if (braces && strcmp(braces, SLOT_ENDING) != 0)
+			continue;
+		if (braces)
+			name = arena_printf(a, "%.*s1", (int)(braces - name), name);
+		if (!strings_have(names, name))
+			*names = strings_with(a, names, name);
+	}
+}
+
+/* 0 if a node has the volume or a copy; else ERR_NOT_FOUND, or another error of cli_get. */
+static int find_in_swarm(struct cli *cli, const char *name, struct errmsg *msg)
+{
+	const struct json *v = NULL;
+	int err =
+		cli_get(cli, cli->arena, cli_path(cli->arena, "/swarm/volumes/%s", name), &v, msg);
+
+	if (err < 0 || json_get(v, "CopyHost") || json_get(v, "Arrival"))
+		return err;
+	for (const struct json *h = json_first(json_get(v, "Holders")); h; h = json_next(h)) {
+		if (json_is_true(json_get(h, "Seen")) &&
+		    !slice_is(json_string(json_get(h, "Standing")), "doomed"))
+			return 0;
+	}
+	return ERR_NOT_FOUND;
+}
+
+/* The same with patience. The manager's engine also knows volumes that no node lists. */
+static int find_external(struct cli *cli, const char *name, int *polls, struct errmsg *msg)
+{
+	const struct json *v;
+	int err = find_in_swarm(cli, name, msg);
+
+	for (; err == ERR_NOT_FOUND && *polls < REPORT_POLLS; ++*polls) {
+		if (cli->wait(cli, REPORT_POLL_MS) != 0)
+			return errmsg_set(msg, ERR_IO, "interrupted");
+		err = find_in_swarm(cli, name, msg);
+	}
+	if (err != ERR_NOT_FOUND && err != ERR_INVALID)
+		return err;
+	return cli_get(cli, cli->arena, cli_path(cli->arena, "/volumes/%s", name), &v, msg) == 0 ?
+		       0 :
+		       err;
+}
+
+int externals_check(struct cli *cli, const struct stack *stack, enum dialect dialect,
+		    struct errmsg *msg)
+{
+	const struct service_spec *specs = stack->services.items;
+	struct strings names = { NULL, 0 };
+	int polls = 0;
+
+	for (uint32_t i = 0; i < stack->services.count; i++)
+		add_external_names(cli->arena, specs[i].task_template.container_spec, &names);
+	for (uint32_t i = 0; i < names.count; i++) {
+		struct slice name = slice_of(names.items[i]);
+		int err = find_external(cli, names.items[i], &polls, msg);
+
+		if (err == ERR_NOT_FOUND && dialect == DIALECT_COMPOSE)
+			return errmsg_set(
+				msg, err,
+				"external volume \"%.*s\" not found on any node: correct its "
+				"name, or create it with 'docker volume create'",
+				SLICE_SHOWN(name));
+		/* ERR_INVALID: a swarm of level 1 does not know its nodes' volumes. */
+		if (err == ERR_NOT_FOUND || err == ERR_INVALID)
+			cli_printf(
+				cli, CLI_ERR,
+				"warning: external volume \"%.*s\" not found on %s an empty one: "
+				"check its name\n",
+				SLICE_SHOWN(name),
+				err == ERR_INVALID ? "this manager, so tasks may get" :
+						     "any node, so tasks get");
+		else if (err < 0)
+			return err;
+	}
+	return 0;
+}

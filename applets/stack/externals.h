@@ -1,0 +1,12 @@
+/* externals.h - checks before a deploy that a stack's external volumes exist. Pure. */
+#ifndef SB_APPLETS_STACK_EXTERNALS_H
+#define SB_APPLETS_STACK_EXTERNALS_H
+#include "applets/cli/cli.h"
+#include "applets/stack/load.h"
+
+/* Looks for the external volumes that the services mount, on all nodes. For a missing one, returns
+ * ERR_NOT_FOUND in Compose's dialect, and else prints a warning. 0, or also an error of cli_get;
+ * with msg. */
+int externals_check(struct cli *cli, const struct stack *stack, enum dialect dialect,
+		    struct errmsg *msg);
+#endif
