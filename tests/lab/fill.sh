@@ -1,6 +1,6 @@
 # shellcheck shell=bash
-# Fills a swarm with every kind of object, and with as many settings as can coexist. Uses only what
-# 7f8de1ea has. Sourced after lib.sh, by test_levels.sh and tests/golden/record.
+# Fills a swarm with every kind of object, and with as many settings as can coexist. fill_swarm uses
+# only what 0.2 has. Sourced after lib.sh, by test_levels.sh and tests/golden/record.
 
 # rest I METHOD PATH [CURL OPTION...]: a request to host I's API, which must succeed.
 rest() {
@@ -101,6 +101,32 @@ fill_options() {
 			"ContainerSpec":{"Image":"lab/box","OpenStdin":true,"Privileges":{"CredentialSpec":null,
 			"SELinuxContext":{"Disable":true,"User":"","Role":"","Type":"","Level":""},
 			"NoNewPrivileges":true}}}}'
+}
+
+# fill_project: what 0.3 has added. Host 1 gets the file /root/project/compose.yaml.
+fill_project() {
+	x 1 sh -c 'mkdir -p /root/project/site && cd /root/project && echo ok >site/index.html &&
+		cat >compose.yaml' <<-'YAML' && sb 1 compose -f /root/project/compose.yaml up -d --wait
+			x-quick: &quick {image: lab/box, stop_grace_period: 10ms, deploy: {update_config: {monitor: 1ms}}}
+			services:
+			  migrate: {<<: *quick, command: "sh -c 'echo run >>/state/runs'", volumes: ["state:/state"]}
+			  app:
+			    <<: *quick
+			    command: httpd -f -h /www
+			    restart: always
+			    container_name: the-app
+			    shm_size: 32m
+			    volumes: ["state:/state", "./site:/www:ro", "./uploads:/uploads", /scratch]
+			    depends_on: {migrate: {condition: service_completed_successfully}}
+			    labels:
+			      traefik.enable: "true"
+			      traefik.http.routers.app.rule: Host(`app.test`) && !PathPrefix(`/admin`)
+			      traefik.http.routers.app.middlewares: limit
+			      traefik.http.middlewares.limit.ratelimit.average: "1000"
+			      traefik.http.services.app.loadbalancer.server.port: "80"
+			  sidecar: {<<: *quick, command: sleep 100000, restart: always, network_mode: "service:app"}
+			volumes: {state: {labels: {owner: shop}}}
+		YAML
 }
 
 # fill_swarm HOST PEER: all of these, as checks. The hosts are for fill_copied.

@@ -46,6 +46,11 @@ done
 check "a tree" make_tree
 check "init returns when its node is ready" has ' Ready ' x 1 sh -c \
 	'"$0" init --advertise-addr "$1" >/dev/null && "$0" node ls' "$SWARMBOX" "$(address 1)"
+released=$LAB_TREE/tests/golden/47c62312/volume.tar
+mkdir released && tar -C released --xattrs --numeric-owner -xpf "$released"
+check "an archive of 0.3 becomes a volume" sb 1 volume import released "$released"
+check "  with all that tar finds in it" diff <(describe released) <(describe "$(volume_folder 1 released)")
+check "  and is exported with the same bytes" cmp "$released" <(sb 1 volume export -q released)
 check "GNU tar's pax format becomes a new volume" piped new \
 	tar -C tree --format=pax --xattrs --xattrs-include='*' --sparse -cf - .
 check "which exports to a file" has "new: exported .*MB from h1" sb 1 volume export new "$PWD/ours.tar"

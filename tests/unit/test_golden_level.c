@@ -122,6 +122,9 @@ TEST(a_folder_has_the_marker_of_its_level_until_its_log_is_removed)
 		       golden_read_path(scratch_file(node.path, "swarmbox.json")));
 	CHECK_INT(datadir_open(&node.dir, node.path, NULL), 0);
 	CHECK_INT(node.dir.level, 2);
+	CHECK_INT(datadir_mark(&node.dir, 3, NULL), 0);
+	golden_compare("the next marker", golden_read("level-3/manager/swarmbox.json"),
+		       golden_read_path(scratch_file(node.path, "swarmbox.json")));
 	CHECK_INT(datadir_wipe_log(&node.dir, NULL), 0);
 	golden_compare("a worker's marker", golden_read("7f8de1ea/worker/swarmbox.json"),
 		       golden_read_path(scratch_file(node.path, "swarmbox.json")));

@@ -256,6 +256,17 @@ TEST(the_version_in_a_released_binary_is_found)
 	CHECK_INT(v->agents_protocol, 1);
 }
 
+TEST(the_level_is_where_the_last_release_reads_it)
+{
+	struct slice golden = golden_read("47c62312/version");
+	const struct version *v = version_find(golden);
+
+	CHECK(v != NULL);
+	CHECK_STR(v->text, "47c62312");
+	CHECK_INT(version_level(v), 2);
+	CHECK_INT(((const char *)&version_own)[golden.len - 1], version_level(&version_own));
+}
+
 /* The release takes no binary with other protocol numbers. */
 TEST(the_release_finds_the_version_in_this_binary)
 {

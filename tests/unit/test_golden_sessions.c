@@ -284,7 +284,7 @@ static const char *describe_certificate(struct slice answer)
 		cert.issuer.common_name, (intmax_t)(cert.not_after_s - cert.not_before_s));
 }
 
-/* Sends the release's request to today's manager, which runs on the release's data folder. */
+/* Sends a release's request to today's manager, which runs on the data folder of 0.2. */
 static void check_enrolment(const char *name, const struct trust_joiner *joiner, const char *target)
 {
 	static struct place n;
@@ -300,7 +300,7 @@ static void check_enrolment(const char *name, const struct trust_joiner *joiner,
 	buf_done(&key);
 	buf_done(&text);
 	/* From level 2 on, a joining node names its level. */
-	(void)check_but_random(joiner ? "join-level-2" : name, &frame);
+	(void)check_but_random(joiner ? "join-level-3" : name, &frame);
 	CHECK_INT(enrol_parse(golden_read(golden_of_agents(name)), &request), 1);
 
 	place_copy(&n, "7f8de1ea/manager");
@@ -311,7 +311,7 @@ static void check_enrolment(const char *name, const struct trust_joiner *joiner,
 	place_end(&n);
 	buf_init(&frame, GOLDEN_MAX);
 	enrol_answer_build(&frame, 200, answer);
-	golden = check_but_random(arena_printf(&arena, "%s-answer", name), &frame);
+	golden = check_but_random(joiner ? "join-answer" : "renewal-answer", &frame);
 	CHECK_INT(enrol_answer_parse(golden, &status, &golden), 0);
 	CHECK_INT(status, 200);
 	CHECK(strstr(describe_certificate(golden),
@@ -323,7 +323,9 @@ TEST(a_join_and_its_answer_have_their_golden_bytes)
 {
 	begin_session_test();
 	CHECK(!unit_failed());
-	check_enrolment("join",
+	for (int level = 1; level <= 2; level++)
+		check_enrolment(
+			level == 1 ? "join" : "join-level-2",
 			&(struct trust_joiner){ .token = state_cluster(&state)->manager_token,
 						.availability = "pause",
 						.hostname = "h3",

@@ -39,6 +39,7 @@ static const struct folder_case {
 	{ "44a9554/manager", 0, 1 },
 	{ "44a9554/locked", 1, 1 },
 	{ "7f8de1ea/manager", 0, 0 },
+	{ "47c62312/manager", 0, 0 },
 };
 
 static struct arena arena;
@@ -125,8 +126,8 @@ static void check_whole_state(const struct folder_case *c)
 {
 	CHECK(node.wal.last > 0 && manager_raft(node.manager)->snapshot_index > 0);
 	CHECK_INT(manager_snapshot_all(node.manager, empty_sink()), 0);
-	golden_compare(c->name, read_suffixed(c->name, ".state"),
-		       cut_to_state(buf_slice(&written)));
+	(void)golden_check(arena_printf(&arena, "%s.state", c->name),
+			   cut_to_state(buf_slice(&written)));
 }
 
 TEST(snapshot_and_log_of_a_release_give_the_state_that_it_had)
@@ -169,17 +170,24 @@ static void check_saved_values(const struct state *s)
 	CHECK_STR(labels_get(&state_node_named(s, "h1")->spec.labels, "rack"), "a");
 }
 
-TEST(a_saved_state_of_every_kind_of_object_is_saved_again_unchanged)
+static void check_saved_state(const char *name, size_t volumes)
 {
-	struct slice golden = golden_read("7f8de1ea/manager.state");
+	struct slice golden = golden_read(name);
 	struct state s;
 
-	begin_stored_test();
 	state_init(&s);
 	if (state_load(&s, golden, NULL) == 0 && state_save(&s, empty_sink()) == 0)
 		check_saved_values(&s);
 	golden_compare("the saved state", golden, buf_slice(&written));
+	CHECK_INT(s.objects[OBJECT_VOLUME].count, volumes);
 	state_done(&s);
+}
+
+TEST(a_saved_state_of_every_kind_of_object_is_saved_again_unchanged)
+{
+	begin_stored_test();
+	check_saved_state("7f8de1ea/manager.state", 0);
+	check_saved_state("47c62312/manager.state", 3);
 }
 
 /* ---- snapshots ---- */
@@ -276,6 +284,7 @@ static void rebuild_transaction(const struct entry *e, struct slice *bytes)
 	CHECK_INT(json_parse(&arena, e->payload, &root, NULL), 0);
 	CHECK_INT(json_to_i64(json_get(root, "Time"), &time_ns), 0);
 	txn_init(&t, time_ns);
+	t.entry.level = e->level;
 	for (const struct json *c = json_first(json_get(root, "Changes")); c; c = json_next(c))
 		add_change(&t, c);
 	CHECK_INT(txn_reply(&t, e->id, &e->outcome), 0);
@@ -356,7 +365,7 @@ static void check_segment(const struct folder_case *c)
 TEST(a_log_is_written_as_the_releases_wrote_it)
 {
 	for_each_folder(check_segment);
-	CHECK_INT(kinds_put, (2U << OBJECT_CONFIG) - 1);
+	CHECK_INT(kinds_put, (2U << OBJECT_VOLUME) - 1);
 	CHECK_INT(verbs_seen, (2U << KV_DELETE_TREE) - (1U << KV_PUT));
 }
 
@@ -439,23 +448,23 @@ static struct slice read_backup_text(struct backup *b, const struct seal_key *ke
 	return arena_copy(&arena, buf_slice(&written));
 }
 
-TEST(a_backup_has_the_text_that_the_release_wrote_for_the_same_folder)
+static void check_backup_text(const char *name)
 {
+	const char *file = arena_printf(&arena, "%s.backup", name);
 	static struct identity identity;
 	static struct backup b;
 	struct folder folder;
 	struct seal_key key;
 	struct slice text;
 
-	begin_stored_test();
-	CHECK_INT(unlock_parse(slice_of(read_golden_key("7f8de1ea/manager.backup")), &key), 0);
-	CHECK_INT(
-		backup_open_path(&b, GOLDEN "7f8de1ea/manager.backup", &key, &arena, &folder, NULL),
-		0);
+	CHECK_INT(unlock_parse(slice_of(read_golden_key(file)), &key), 0);
+	CHECK_INT(backup_open_path(&b, arena_printf(&arena, GOLDEN "%s", file), &key, &arena,
+				   &folder, NULL),
+		  0);
 	text = read_backup_text(&b, &key);
 	backup_close_path(&b, &folder);
-	golden_compare("its state", golden_read("7f8de1ea/manager.state"), cut_to_state(text));
-	place_copy(&node, "7f8de1ea/manager");
+	golden_compare("its state", read_suffixed(name, ".state"), cut_to_state(text));
+	place_copy(&node, name);
 	place_open(&node, RAFT_JOIN, NULL);
 	CHECK(!unit_failed());
 	CHECK_INT(identity_load(&identity, &node.dir, NULL), 0);
@@ -466,14 +475,20 @@ TEST(a_backup_has_the_text_that_the_release_wrote_for_the_same_folder)
 	place_end(&node);
 }
 
+TEST(a_backup_has_the_text_that_the_release_wrote_for_the_same_folder)
+{
+	begin_stored_test();
+	check_backup_text("7f8de1ea/manager");
+	check_backup_text("47c62312/manager");
+}
+
 /* ---- files that helpers read ---- */
 
-TEST(each_record_of_a_netmap_is_written_as_the_release_wrote_it)
+static void check_netmap_records(const char *name)
 {
-	struct slice rest = golden_read("7f8de1ea/netmap.json");
+	struct slice rest = golden_read(name);
 	uint32_t ports = 0, routes = 0, networks = 0;
 
-	begin_stored_test();
 	while (rest.len) {
 		struct slice line = slice_cut(&rest, '\n');
 		struct netmap record;
@@ -481,6 +496,12 @@ TEST(each_record_of_a_netmap_is_written_as_the_release_wrote_it)
 		CHECK_INT(netmap_parse(&arena, line, &record, NULL), 0);
 		buf_reset(&written);
 		netmap_build(&record, &written);
+		if (record.has_dns_rules) { /* the worker adds this to the manager's text */
+			struct slice built = arena_copy(&arena, buf_slice(&written));
+
+			buf_reset(&written);
+			netmap_with_kernel(built, 0, 1 + record.has_ipv6_rules, &written);
+		}
 		golden_compare("a record of the netmap", line, slice_trim(buf_slice(&written)));
 		for (uint32_t i = 0; i < record.port_count; i++)
 			ports += record.ports[i].published == 8080 && record.ports[i].backend_count;
@@ -488,6 +509,13 @@ TEST(each_record_of_a_netmap_is_written_as_the_release_wrote_it)
 		networks += record.network_count;
 	}
 	CHECK(ports > 0 && routes > 0 && networks > 0);
+}
+
+TEST(each_record_of_a_netmap_is_written_as_the_release_wrote_it)
+{
+	begin_stored_test();
+	check_netmap_records("7f8de1ea/netmap.json");
+	check_netmap_records("47c62312/netmap.json");
 }
 
 static struct slice find_in_keyring(const char *name)
@@ -624,8 +652,8 @@ static void check_has_file(const char *pattern, uint64_t (*number_of)(struct sli
 TEST(each_formats_current_number_has_a_golden_file)
 {
 	begin_stored_test();
-	check_has_file("*/swarmbox.json", number_in_text, LEVEL_FIRST);
-	check_has_file("*/swarmbox.json", number_in_text, LEVEL_OWN);
+	for (uint64_t level = LEVEL_FIRST; level <= LEVEL_OWN; level++)
+		check_has_file("*/swarmbox.json", number_in_text, level);
 	check_has_file("*/raft/snapshot-*", number_in_header, SNAPSHOT_VERSION);
 	check_has_file("*/raft/wal-*", number_in_header, WALSEGMENT_VERSION);
 	check_has_file("*.state", number_in_text, SAVED_FORMAT);

@@ -19,6 +19,7 @@ enum { SCHEMA_MAX = 1 << 20, TABLES_MAX = 256 };
  * change one. */
 static const char *const released[] = {
 	[1] = "a6f9af89eb44bf801352c94b63e34614fea12ca0f00d3bdce02eecba4738e3a4",
+	[2] = "b906121c5b5c54c901fe39070d24fe682d61ad5be92d0823a0bc91bb8c469050",
 };
 
 struct schema {
