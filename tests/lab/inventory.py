@@ -18,7 +18,7 @@ SOURCES = {
 CHANGING = re.compile(
     r"(nodes|swarm|tasks) \S+ \.(Version|UpdatedAt)"
     r"|nodes \S+ \.(ManagerStatus|Status|Description\.Swarmbox)"
-    r"|swarm \S+ \.Spec\.EncryptionConfig"      # the test switches autolock
+    r"|swarm \S+ \.(Spec\.EncryptionConfig|SwarmboxLevel)"   # the test changes and checks both
     r"|tasks \S+ \.(VolumeCopy\.CopiedAt|Status\.Timestamp)")
 
 

@@ -1,5 +1,5 @@
 #!/bin/bash
-# The way from the release 7f8de1ea, which has level 1, to this version. Three managers and a worker run
+# The way from the last release (or PREVIOUS_COMMIT) to this version. Three managers and a worker run
 # under that release's unit, with every kind of object and under HTTP load. They are upgraded node by
 # node while the level is held, go back, and are upgraded again. Then the level rises.
 here=$(cd "$(dirname "$0")" && pwd)
@@ -8,12 +8,16 @@ here=$(cd "$(dirname "$0")" && pwd)
 # shellcheck source=tests/lab/fill.sh
 . "$here/fill.sh"
 only_slow "levels"
-RELEASE=7f8de1ea
-unit=$(git -C "$LAB_TREE" show $RELEASE:tools/units/swarmbox.service) ||
+case $RELEASE in
+7f8de1ea) OLD_LEVEL=1 ;;
+*) OLD_LEVEL=2 ;;
+esac
+NEW_LEVEL=3
+unit=$(git -C "$LAB_TREE" show "$RELEASE:tools/units/swarmbox.service") ||
 	{ unavailable "levels" "they need git's history ('git fetch --unshallow')"; lab_end; }
 LAB_INIT=systemd lab_begin 4
 OLD=${BUILD:-$LAB_TREE/build}/$RELEASE/build/swarmbox
-[ -x "$OLD" ] || check "the release builds" "$here/previous" $RELEASE || lab_end
+[ -x "$OLD" ] || check "the release builds" "$here/previous" "$RELEASE" || lab_end
 NEW=$(version_new new)
 data=/var/lib/swarmbox
 
@@ -80,6 +84,7 @@ check "init" sb 1 init --advertise-addr "$(address 1)"
 for i in 2 3; do check "a manager joins" join $i --token "$(token 1 manager)" "$(address 1)"; done
 check "a worker joins" join 4 --token "$(token 1 worker)" "$(address 1)"
 fill_swarm 4 3
+[ $OLD_LEVEL = 1 ] || check "a project" fill_project
 inventory 1 >"$LAB_TMP/inventory"
 check "the inventory has each kind" is "configs keys logins networks nodes secrets services swarm tasks" \
 	sh -c "cut -d' ' -f1 $LAB_TMP/inventory | uniq | xargs"
@@ -107,13 +112,13 @@ check "the release hands over what the golden file says" handover 2
 for i in $(followers); do
 	check "follower h$i is upgraded" new 1 upgrade --hold-level --node "h$i" /root/new
 done
-check "  the release leads" is $RELEASE leaders_version
+check "  the release leads" is "$RELEASE" leaders_version
 is_whole led-by-old
 check "the others are upgraded" new 1 upgrade --hold-level /root/new
 check "  all run this version" is "new new new new" versions
 check "  which hands over the same" handover 2
-check "  health names the hold" eventually 10 has 'stays at level 1; the level is held' new 1 health
-check "  the level stays" always 8 is 1 level
+check "  health names the hold" eventually 10 has "stays at level $OLD_LEVEL; the level is held" new 1 health
+check "  the level stays" always 8 is $OLD_LEVEL level
 for i in $(followers); do check "follower h$i goes back" new 1 upgrade --node "h$i" /root/old; done
 check "  this version leads" is new leaders_version
 is_whole led-by-new
@@ -127,15 +132,15 @@ for i in 1 2; do check "the release's command upgrades h$i" old 1 upgrade --node
 put 3 "$NEW" /usr/local/bin/swarmbox
 check "a package upgrades h3" x 3 systemctl reload swarmbox
 check "  only the worker has the release" eventually 20 is "new new new old" versions
-check "  the level is still held" is 1 level
+check "  the level is still held" is $OLD_LEVEL level
 check "the hold ends" new 1 swarm update --hold-level=false --autolock=false
-check "  and the level rises" eventually 20 is 2 level
-check "  as info says" has 'Level: 2' new 2 info
+check "  and the level rises" eventually 20 is $NEW_LEVEL level
+check "  as info says" has "Level: $NEW_LEVEL" new 2 info
 check "  health names a manager whose installed command is old" eventually 10 \
 	has "installed on manager h1 is too old" new 1 health
 check "  but not the one with the package" not has "installed on manager h3" new 1 health
 check "  node ls shows both versions" has "h4 .*$RELEASE" new 1 node ls
-is_whole level-2
+is_whole risen
 
 pids=$(for i in 1 2 3; do x $i systemctl show -p MainPID swarmbox; done)
 check "the swarm cannot go back" fails 'level' new 1 upgrade /root/old
@@ -146,7 +151,7 @@ for i in 1 2; do
 	check "  and h$i its binary" x $i sh -c "cmp /root/new $data/swarmbox && ! test -e $data/swarmbox.new"
 done
 check "  and their process" is "$pids" eval 'for i in 1 2 3; do x $i systemctl show -p MainPID swarmbox; done'
-check "the old worker is not promoted" fails 'has level 1.*need level 2' new 1 node promote h4
+check "the old worker is not promoted" fails "has level $OLD_LEVEL.*need level $NEW_LEVEL" new 1 node promote h4
 check "  and stays a worker" is worker new 1 node inspect -f '{{.Spec.Role}}' h4
 
 touch "$LAB_TMP/stop"
@@ -158,6 +163,16 @@ done
 check "no container was replaced" is "$before" containers
 
 # ---- afterwards ----
+
+if [ $OLD_LEVEL != 1 ]; then
+	check "this version's up of the unchanged project" new 1 compose -f /root/project/compose.yaml up -d --wait
+	check "  replaces no container" eventually 10 is "$before" containers
+	check "  and the migration has found its volume" is "run run" \
+		eval 'new 1 service exec project_app cat /state/runs | xargs'
+	for i in 1 4; do
+		check "  h$i serves its route" is ok x 0 curl -sSf -m 20 -H 'Host: app.test' "http://$("$LAB" ip $i)/"
+	done
+fi
 
 for name in $(new 1 service ls --format '{{.Name}}'); do
 	case $name in
@@ -174,7 +189,7 @@ check "  with all its data" eventually 10 is "first second" eval 'new 1 service 
 
 x 2 sh -c "systemctl stop swarmbox && mv $data/swarmbox /root/stored"
 folder=$(files 2)
-check "the release refuses a data folder of level 2" fails 'newer version' \
+check "the release refuses a data folder of the new level" fails 'newer version' \
 	x 2 timeout $((10 + PATIENCE_S)) /root/old manager --foreground
 check "  and changes no file" is "$folder" files 2
 x 2 mv /root/stored $data/swarmbox
@@ -185,7 +200,7 @@ check "  and the swarm works" works rebooted
 
 check "the old worker leaves" eval 'sb 4 leave && eventually 20 has inactive sb 4 info'
 x 4 rm -rf $data/copies # the release leaves them on an overlay file system
-check "  and cannot join as a manager" fails 'has level 1.*need level 2' join 4 --token "$(token 1 manager)" "$(address 1)"
+check "  and cannot join as a manager" fails "has level $OLD_LEVEL.*need level $NEW_LEVEL" join 4 --token "$(token 1 manager)" "$(address 1)"
 check "  the swarm has three managers" is 3 eval 'new 1 node ls -q --filter role=manager | wc -l'
 
 check "the old machine store works" has 'edge +- +generic +Running .* v[0-9]' new 1 machine ls -t 60

@@ -1,12 +1,12 @@
 #!/bin/bash
 # lb, the tunnel, dns and transfers have only what they need. The hosts run the systemd unit. With
-# SLOW=1, host 2 begins with the release 7f8de1ea, and returns to it at the end.
+# SLOW=1, host 2 begins with the last release (or PREVIOUS_COMMIT), and returns to it at the end.
 # shellcheck source=tests/lab/lib.sh
 . "$(dirname "$0")/lib.sh"
 export LAB_INIT=systemd
 lab_begin 2
-RELEASED=${SLOW:+${BUILD:-$LAB_TREE/build}/7f8de1ea/build/swarmbox}
-[ -z "$RELEASED" ] || check "the release builds" "$LAB_TREE/tests/lab/previous" 7f8de1ea || lab_end
+RELEASED=${SLOW:+${BUILD:-$LAB_TREE/build}/$RELEASE/build/swarmbox}
+[ -z "$RELEASED" ] || check "the release builds" "$LAB_TREE/tests/lab/previous" "$RELEASE" || lab_end
 
 LB=65520 TUNNEL=65521 DNS=65534
 PROGRAM=/usr/local/bin/swarmbox
@@ -201,14 +201,17 @@ fi
 PROGRAM=/usr/local/bin/swarmbox
 if [ -n "${RELEASED:-}" ]; then
 	check "host 2 returns to the released version" change_to 2 "$RELEASED"
-	check "  whose lb takes over" eventually 20 is "0 net_bind_service filtered" look 2 lb rights
+	[ "$RELEASE" = 7f8de1ea ] && user=0 || user=$LB
+	check "  whose lb runs that binary" eventually 20 x 2 sh -c \
+		'cmp /proc/$(pgrep -nf "^swarmbox lb")/exe "$0"' $PROGRAM
+	check "  as its user" eventually 20 is "$user net_bind_service filtered" look 2 lb rights
 	serves
 	check "  it writes its status" eventually 10 has '\b81\b' x 2 find /run/swarmbox/netmap.json.status -type f -exec cat {} +
 	check "it is upgraded once more" change_to 2 "$SWARMBOX"
 	check "  lb has its own user again" eventually 20 is "$LB net_bind_service filtered" look 2 lb rights
 	serves
 else
-	skip "an upgrade in place, and back" "there is no binary of 7f8de1ea"
+	skip "an upgrade in place, and back" "only with SLOW=1"
 fi
 check "host 2 holds a copy, on an overlay file system" has manifest x 2 find /var/lib/swarmbox/copies
 check "host 2 leaves" sb 2 leave --force

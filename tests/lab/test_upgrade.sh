@@ -1,12 +1,15 @@
 #!/bin/bash
 # Upgrades of three managers and a worker under our systemd unit: by `swarmbox upgrade` under traffic,
 # with broken binaries, and as a package does it. test_levels.sh has the way from the release.
-# With PREVIOUS (a binary) or PREVIOUS_COMMIT (built from git's history), the hosts begin with that
-# version, which has no `upgrade`, and get this one by hand.
-# An upgrade does not replace the unit, so the hosts keep the released one.
+# An upgrade does not replace the unit, so the hosts keep that of the release PREVIOUS_COMMIT.
+# If that commit has no `upgrade`, or with PREVIOUS (such a binary), the hosts begin with that version,
+# and get this one by hand.
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 RELEASE_COMMIT=7f8de1ea
+if git -C "$LAB_TREE" cat-file -e "$RELEASE:applets/upgrade" 2>/dev/null; then
+	RELEASE_COMMIT=$RELEASE PREVIOUS_COMMIT=
+fi
 [ -n "${PREVIOUS:-}" ] || only_slow "upgrades"
 unit=$(git -C "$LAB_TREE" show $RELEASE_COMMIT:tools/units/swarmbox.service) ||
 	{ unavailable "upgrades" "they need git's history ('git fetch --unshallow')"; lab_end; }
