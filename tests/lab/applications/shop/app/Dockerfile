@@ -1,0 +1,2 @@
+FROM lab/php
+COPY . /var/www/

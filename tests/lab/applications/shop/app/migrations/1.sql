@@ -1,0 +1,1 @@
+CREATE TABLE orders (item VARCHAR(40) PRIMARY KEY, shipped_by INT)
