@@ -9,6 +9,7 @@
 #include "scenario.h"
 #include "transfers.h"
 #include "versions.h"
+#include "volume_steps.h"
 #include "shares.h"
 
 enum { READY_WITHIN_US = 20 * SECOND, LOOK_US = 10 * MS };
@@ -552,43 +553,6 @@ static void host_loses_copies(struct scenario *s, char *const *args)
 		map_done(&host->copies);
 }
 
-static void host_has_data(struct scenario *s, char *const *args)
-{
-	struct host *host = scenario_host(s, args[0]);
-
-	if (host)
-		contents_fill(host, args[1]);
-}
-
-static void host_gets_nfs_volume(struct scenario *s, char *const *args)
-{
-	struct host *host = scenario_host(s, args[0]);
-
-	if (host)
-		contents_create(host, args[1])->is_shared = 1;
-}
-
-static void volume_is_pruned(struct scenario *s, char *const *args)
-{
-	struct host *host = scenario_host(s, args[1]);
-
-	if (host && !contents_prune(host, args[0]))
-		errmsg_set(&s->error, 0, "volume %s is in use, or does not exist", args[0]);
-}
-
-static void show_contents(struct scenario *s, char *const *args)
-{
-	(void)args;
-	for (const struct host *host = s->sim->hosts; host < s->sim->hosts + HOSTS; host++) {
-		for (struct map_entry *e = map_first(&host->volumes); e; e = map_next(e)) {
-			const struct content *c = e->value;
-
-			scenario_event(s->sim, "%s on %s is from run %ju", c->name, host->name,
-				       c->last ? c->last->runs : 0);
-		}
-	}
-}
-
 static void backup_is_made(struct scenario *s, char *const *args)
 {
 	(void)args;
@@ -730,10 +694,10 @@ static const struct {
 	{ "* * restore volumes", host_cannot_restore },
 	{ "* loses power when it restores a volume", host_dies_restoring },
 	{ "* loses its copies", host_loses_copies },
-	{ "* has data in volume *", host_has_data },
-	{ "* gets the NFS volume *", host_gets_nfs_volume },
-	{ "volume * of * is pruned", volume_is_pruned },
-	{ "the machines show their volumes", show_contents },
+	{ "* has data in volume *", volume_steps_fill },
+	{ "* gets the NFS volume *", volume_steps_add_nfs },
+	{ "volume * of * is pruned", volume_steps_prune },
+	{ "the machines show their volumes", volume_steps_show },
 	{ "a backup is made", backup_is_made },
 	{ "the backup is restored", backup_is_restored },
 	{ "* leaves and joins again", host_joins_again },

@@ -1,0 +1,40 @@
+/* Implements volume_steps.h. */
+#include "volume_steps.h"
+#include "contents.h"
+
+void volume_steps_fill(struct scenario *s, char *const *args)
+{
+	struct host *host = scenario_host(s, args[0]);
+
+	if (host)
+		contents_fill(host, args[1]);
+}
+
+void volume_steps_add_nfs(struct scenario *s, char *const *args)
+{
+	struct host *host = scenario_host(s, args[0]);
+
+	if (host)
+		contents_create(host, args[1])->is_shared = 1;
+}
+
+void volume_steps_prune(struct scenario *s, char *const *args)
+{
+	struct host *host = scenario_host(s, args[1]);
+
+	if (host && !contents_prune(host, args[0]))
+		errmsg_set(&s->error, 0, "volume %s is in use, or does not exist", args[0]);
+}
+
+void volume_steps_show(struct scenario *s, char *const *args)
+{
+	(void)args;
+	for (const struct host *host = s->sim->hosts; host < s->sim->hosts + HOSTS; host++) {
+		for (struct map_entry *e = map_first(&host->volumes); e; e = map_next(e)) {
+			const struct content *c = e->value;
+
+			scenario_event(s->sim, "%s on %s is from run %ju", c->name, host->name,
+				       c->last ? c->last->runs : 0);
+		}
+	}
+}

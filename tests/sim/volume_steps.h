@@ -1,0 +1,14 @@
+/* volume_steps.h - a scenario's steps at the engines' volumes. Pure. */
+#ifndef SB_SIM_VOLUME_STEPS_H
+#define SB_SIM_VOLUME_STEPS_H
+#include "scenario.h"
+
+/* "HOST has data in volume NAME" */
+void volume_steps_fill(struct scenario *s, char *const *args);
+/* "HOST gets the NFS volume NAME" */
+void volume_steps_add_nfs(struct scenario *s, char *const *args);
+/* "volume NAME of HOST is pruned" */
+void volume_steps_prune(struct scenario *s, char *const *args);
+/* "the machines show their volumes" */
+void volume_steps_show(struct scenario *s, char *const *args);
+#endif
