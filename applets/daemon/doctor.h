@@ -15,7 +15,7 @@
  *	bridge				this kernel lacks br_netfilter
  *	clock				the clock is not set
  *
- * The worker adds what it knows itself (applets/worker/log_streams.c). `swarmbox doctor` makes the
+ * The worker adds what it knows itself (worker/streams/log_streams.c). `swarmbox doctor` makes the
  * last four checks and those of doctor_host.c. applets/network/doctor.c puts all into words.
  */
 #ifndef SB_APPLETS_DAEMON_DOCTOR_H

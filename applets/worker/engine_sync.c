@@ -3,7 +3,7 @@
  * Starting, and reconnecting after a failure, work in the same way: request the engine's version,
  * open the stream of events, list this node's networks and containers, and let every task continue
  * from its container's state. This never changes a running container. */
-#include "applets/worker/lifecycle.h"
+#include "applets/worker/lifecycle/lifecycle.h"
 #include "docker/bridge.h"
 #include <stdio.h>
 #include <string.h>

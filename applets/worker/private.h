@@ -6,10 +6,10 @@
  */
 #ifndef SB_APPLETS_WORKER_PRIVATE_H
 #define SB_APPLETS_WORKER_PRIVATE_H
-#include "applets/worker/host_networks.h"
+#include "applets/worker/bridges/host_networks.h"
 #include "applets/worker/network/data_plane.h"
-#include "applets/worker/pulls.h"
-#include "applets/worker/stock.h"
+#include "applets/worker/images/pulls.h"
+#include "applets/worker/images/retained.h"
 #include "applets/worker/worker.h"
 #include "base/map.h"
 #include "crypt/sha256.h"

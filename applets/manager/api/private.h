@@ -345,7 +345,7 @@ enum api_outcome network_inspect(struct call *c);
 enum api_outcome network_create(struct call *c);
 enum api_outcome network_remove(struct call *c);
 enum api_outcome network_prune(struct call *c);
-/* Outside of a swarm: the engine answers. In a swarm the worker does (applets/worker/attach.c). */
+/* Outside of a swarm: the engine answers. In a swarm the worker does (worker/clients/attach.c). */
 enum api_outcome container_begin(struct call *c);
 /* Only for requests with the filter is-task, and for those of docker compose. */
 enum api_outcome container_tasks(struct call *c);

@@ -1,8 +1,8 @@
 /* Implements host_networks.h. The managers' task has no attachment for a local network, so the
  * worker's copy gets one, whose id is the network's name. */
-#include "applets/worker/host_networks.h"
+#include "applets/worker/bridges/host_networks.h"
 #include <string.h>
-#include "applets/worker/lifecycle.h"
+#include "applets/worker/lifecycle/lifecycle.h"
 #include "docker/bridge.h"
 #include "model/interface.h"
 #include "model/settings.h"

@@ -4,8 +4,8 @@
  * The managers replace a guest whose owner has ended. The node stops it by itself, too, because it
  * knows first, and may have no manager: a guest in a dead namespace only seems to work.
  */
-#ifndef SB_APPLETS_WORKER_GUESTS_H
-#define SB_APPLETS_WORKER_GUESTS_H
+#ifndef SB_APPLETS_WORKER_GROUP_MEMBERS_H
+#define SB_APPLETS_WORKER_GROUP_MEMBERS_H
 #include "applets/worker/private.h"
 
 /* Returns 1 if the task must stop because a namespace of its container has ended. */

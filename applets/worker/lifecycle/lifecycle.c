@@ -1,8 +1,8 @@
 /* The phases of a task: each makes an engine call and handles the answer. Every call may be
  * repeated after a crash, or after the engine disappeared in the middle of it; engine_sync.c then
  * finds out what the engine has done. */
-#include "applets/worker/lifecycle.h"
-#include "applets/worker/guests.h"
+#include "applets/worker/lifecycle/lifecycle.h"
+#include "applets/worker/tasks/group_members.h"
 #include <stdio.h>
 #include <string.h>
 #include "docker/podman.h"

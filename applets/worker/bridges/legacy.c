@@ -10,7 +10,7 @@
  * containers of that version are those that lack our DNS server.
  */
 #include <string.h>
-#include "applets/worker/lifecycle.h"
+#include "applets/worker/lifecycle/lifecycle.h"
 #include "docker/bridge.h"
 
 enum { REJOIN_SPARE_TRIES = 3, REJOIN_PAUSE_MS = 500 };

@@ -6,7 +6,7 @@
  * carries out. A duty that leaves the list loses its job at once: that fences a former home or
  * peer.
  */
-#include "applets/worker/lifecycle.h"
+#include "applets/worker/lifecycle/lifecycle.h"
 #include <stdio.h>
 #include "base/mem.h"
 #include "model/volume.h"

@@ -4,7 +4,7 @@
  * Tasks in the ingress network get a resolv.conf that bypasses that server. Programs may still ask
  * it, and a task with DNS servers of its own needs it to ask them in turn. So the engine also gets
  * the names that it must not look up. Podman has no such server in our networks. */
-#include "applets/worker/resolver.h"
+#include "applets/worker/bridges/resolver.h"
 #include "applets/worker/network/known_names.h"
 #include <string.h>
 #include "codec/resolv_conf.h"

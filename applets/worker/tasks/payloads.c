@@ -3,7 +3,7 @@
  * task uses them. A task's files exist from just before its container is created until it has
  * ended. See private.h.
  */
-#include "applets/worker/lifecycle.h"
+#include "applets/worker/lifecycle/lifecycle.h"
 #include <string.h>
 #include "base/mem.h"
 #include "codec/base64.h"

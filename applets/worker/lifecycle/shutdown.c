@@ -3,7 +3,7 @@
  * The managers replace the tasks of a node that is down without waiting for their end. Two tasks
  * must not write to the same storage, so tasks whose storage other hosts may share end first. */
 #include <string.h>
-#include "applets/worker/lifecycle.h"
+#include "applets/worker/lifecycle/lifecycle.h"
 
 static enum farewell farewell_of(const struct worker *w)
 {

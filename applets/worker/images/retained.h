@@ -4,8 +4,8 @@
  * need (TRANSFER_KEEP). The node tags these, and removes its other tags after a while. The engine
  * deletes an image with its last tag, unless a container uses it.
  */
-#ifndef SB_APPLETS_WORKER_STOCK_H
-#define SB_APPLETS_WORKER_STOCK_H
+#ifndef SB_APPLETS_WORKER_RETAINED_H
+#define SB_APPLETS_WORKER_RETAINED_H
 #include "base/map.h"
 #include "base/step.h"
 #include "crypt/sha256.h"

@@ -10,7 +10,7 @@
  *
  * We offer API_MANY_NETWORKS whatever the engine has, so clients create a container with several
  * networks at once. An older engine gets one, and a further request for each of the others. */
-#include "applets/worker/lifecycle.h"
+#include "applets/worker/lifecycle/lifecycle.h"
 #include <string.h>
 #include "base/id.h"
 #include "base/mem.h"

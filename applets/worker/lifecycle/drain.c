@@ -2,8 +2,8 @@
  *
  * Each report of an open connection postpones the stop, and so does a search that has not ended: a
  * busy host needs long for it. Neither keeps a task running for more than DRAIN_MAX_MS. */
-#include "applets/worker/guests.h"
-#include "applets/worker/lifecycle.h"
+#include "applets/worker/tasks/group_members.h"
+#include "applets/worker/lifecycle/lifecycle.h"
 
 enum {
 	/* All nodes learn at the same moment that a task will stop. Within this time they stop

@@ -2,7 +2,7 @@
  *
  * After a pause, a status is sent at once, so that a single task is not delayed. In a burst they
  * are collected, so that a hundred of them need only one message and one commit. */
-#include "applets/worker/guests.h"
+#include "applets/worker/tasks/group_members.h"
 #include <string.h>
 
 /* Returns ERR_LIMIT if the report must be sent in several parts. */

@@ -1,6 +1,6 @@
 /* Implements stock.h, with one call at a time. A call that is lost with the engine is not repeated:
  * the next list shows what remains to do. */
-#include "applets/worker/lifecycle.h"
+#include "applets/worker/lifecycle/lifecycle.h"
 #include <stdio.h>
 #include <string.h>
 #include "base/mem.h"

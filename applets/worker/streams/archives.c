@@ -5,7 +5,7 @@
  * Easy to get wrong: an export freezes the containers that ran when it began. A task that starts
  * during the capture would write unnoticed.
  */
-#include "applets/worker/lifecycle.h"
+#include "applets/worker/lifecycle/lifecycle.h"
 #include "base/mem.h"
 #include "model/volume.h"
 

@@ -1,6 +1,6 @@
 /* Sends the leader the node's problems (model/problem.h), see private.h. A healthy node sends
  * nothing. */
-#include "applets/worker/lifecycle.h"
+#include "applets/worker/lifecycle/lifecycle.h"
 
 static void list_problems(const struct problems *p, struct list *out)
 {

@@ -2,10 +2,10 @@
  *
  * Easy to get wrong: a guest that has not started only waits for an owner that ends. If it ended
  * too, the managers would send the next guest to the same owner at once, until they know. */
-#include "applets/worker/guests.h"
+#include "applets/worker/tasks/group_members.h"
 #include <string.h>
-#include "applets/worker/lifecycle.h"
-#include "applets/worker/resolver.h"
+#include "applets/worker/lifecycle/lifecycle.h"
+#include "applets/worker/bridges/resolver.h"
 #include "model/settings.h"
 #include "model/share.h"
 

@@ -3,7 +3,7 @@
  * The engine cannot change the DNS servers of an existing container. So a container that joins
  * later gets the network's gateway as the first line of its resolv.conf. dns refuses it every
  * name that the network lacks, and so the container asks its former servers next. */
-#include "applets/worker/lifecycle.h"
+#include "applets/worker/lifecycle/lifecycle.h"
 #include <string.h>
 
 /* ATTACHED_LEVEL is the level that stores volumes, too. */

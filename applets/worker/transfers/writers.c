@@ -1,7 +1,7 @@
 /* Finds the tasks that use a duty's volumes, by the volumes' names. See private.h.
  *
  * Easy to get wrong: a container whose task the leader has not named yet may mount anything. */
-#include "applets/worker/lifecycle.h"
+#include "applets/worker/lifecycle/lifecycle.h"
 #include "model/settings.h"
 
 struct strings writers_volumes(struct worker *w, const struct task *t)

@@ -5,7 +5,7 @@
  * to the registry in between. The order of such events comes from ticks, because many of them share
  * a millisecond.
  */
-#include "applets/worker/lifecycle.h"
+#include "applets/worker/lifecycle/lifecycle.h"
 #include <stdio.h>
 #include <string.h>
 #include "base/mem.h"

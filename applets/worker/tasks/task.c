@@ -1,7 +1,7 @@
 /* Keeps the tasks and their run queues, and handles the manager's assignments and the engine's
  * events. The phases are in lifecycle.c. See private.h. */
-#include "applets/worker/lifecycle.h"
-#include "applets/worker/guests.h"
+#include "applets/worker/lifecycle/lifecycle.h"
+#include "applets/worker/tasks/group_members.h"
 #include <assert.h>
 #include <signal.h>
 #include <stdio.h>
