@@ -149,7 +149,8 @@ flags_release := $(BASE) $(LIBC_INCLUDE) $(WARN_CC) -Os -gdwarf-4 -ffile-prefix-
 last_release = $(CPPFLAGS) $(CFLAGS)
 # The folders that every request or packet passes are compiled for speed, all others for size.
 fast := $(addprefix core/,base codec crypt http model raft) \
-	$(addprefix applets/,dns lb tunnel manager/orchestrate manager/state)
+	$(addprefix applets/,dns lb tunnel) \
+	$(addprefix applets/manager/,dispatch network orchestrate pass placement state transfers volumes)
 $(foreach f,release host,$(fast:%=$(BUILD)/obj/$f/%/%.o)): speed := -O2
 # Tests know their lines, which is a fifth faster to compile. DEBUG=-g adds variables, for a debugger.
 DEBUG ?= -g1

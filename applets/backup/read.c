@@ -9,7 +9,7 @@
 #include "applets/daemon/export.h"
 #include "applets/daemon/node_file.h"
 #include "applets/daemon/recover.h"
-#include "applets/manager/authority.h"
+#include "applets/manager/authority/authority.h"
 #include "base/bytes.h"
 #include "base/mem.h"
 #include "base/timefmt.h"

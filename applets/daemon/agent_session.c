@@ -8,7 +8,7 @@
  */
 #include <stdio.h>
 #include <string.h>
-#include "applets/manager/authority.h"
+#include "applets/manager/authority/authority.h"
 #include "applets/daemon/private.h"
 #include "applets/daemon/address.h"
 #include "base/mem.h"

@@ -13,7 +13,7 @@
 #include <string.h>
 #include <unistd.h>
 #include "applets/manager/api/api.h"
-#include "applets/manager/authority.h"
+#include "applets/manager/authority/authority.h"
 #include "applets/daemon/address.h"
 #include "applets/daemon/engine_socket.h"
 #include "applets/daemon/private.h"

@@ -7,7 +7,7 @@
 #include "applets/daemon/private.h"
 #include "io/host_root.h"
 #include "model/devices.h"
-#include "applets/manager/authority.h"
+#include "applets/manager/authority/authority.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
 #include "io/clock.h"

@@ -4,7 +4,7 @@
  */
 #include <string.h>
 #include "applets/daemon/address.h"
-#include "applets/manager/authority.h"
+#include "applets/manager/authority/authority.h"
 #include "applets/daemon/private.h"
 #include "base/mem.h"
 #include "codec/json.h"

@@ -3,8 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 #include "applets/daemon/private.h"
-#include "applets/manager/authority.h"
-#include "applets/manager/early.h"
+#include "applets/manager/authority/authority.h"
+#include "applets/manager/legacy.h"
 #include "base/mem.h"
 #include "io/log.h"
 

@@ -5,7 +5,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 #include "applets/daemon/private.h"
-#include "applets/manager/authority.h"
+#include "applets/manager/authority/authority.h"
 #include "applets/manager/state/state.h"
 #include "applets/web/gate.h"
 #include "base/timefmt.h"

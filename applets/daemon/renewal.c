@@ -4,7 +4,7 @@
  * needs no valid certificate, so a single manager can always continue, even after a long
  * absence. */
 #include <stdio.h>
-#include "applets/manager/authority.h"
+#include "applets/manager/authority/authority.h"
 #include "applets/daemon/private.h"
 #include "base/mem.h"
 #include "base/timefmt.h"

@@ -13,7 +13,7 @@
  *    refuses the folder.
  */
 #include <string.h>
-#include "applets/manager/api/rise.h"
+#include "applets/manager/api/level_rise.h"
 #include "applets/manager/private.h"
 #include "base/mem.h"
 #include "raft/record.h"

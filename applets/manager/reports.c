@@ -6,9 +6,9 @@
 #include "applets/manager/reports.h"
 #include <stdio.h>
 #include <string.h>
-#include "applets/manager/authority.h"
+#include "applets/manager/authority/authority.h"
 #include "applets/manager/replaced.h"
-#include "applets/manager/wishes.h"
+#include "applets/manager/config/init_options.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
 #include "codec/netmap.h"

@@ -10,7 +10,7 @@
  */
 #include <string.h>
 #include <stdio.h>
-#include "applets/manager/early.h"
+#include "applets/manager/legacy.h"
 #include "applets/manager/private.h"
 #include "base/mem.h"
 #include "codec/json.h"

@@ -1,7 +1,7 @@
 /* Implements send.h. */
 #include "applets/stack/send.h"
 
-/* Appends the steps as one request's body (applets/manager/api/batch.c). */
+/* Appends the steps as one request's body (applets/manager/router/batch.c). */
 static void write_batch(const struct plan_step *steps, uint32_t n, struct buf *out)
 {
 	struct json_writer w;

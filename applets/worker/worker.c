@@ -249,7 +249,7 @@ static void tell_node(struct worker *w, const struct session_node *node,
 	};
 }
 
-/* Returns 1 if a manager of the early version (applets/manager/early.h) sent the order. Its netmap
+/* Returns 1 if a manager of the early version (applets/manager/legacy.h) sent the order. Its netmap
  * is one object, without networks: tasks would find no names here. */
 static int is_early_order(struct arena *a, struct slice text)
 {

@@ -107,13 +107,13 @@ struct event_snapshot_stored {
 struct event_peer_up {		/* connected */
 	uint64_t id;
 	struct slice node_id;	/* from its certificate */
-	uint64_t certified;	/* log index in its certificate (applets/manager/authority.h) */
+	uint64_t certified;	/* log index in its certificate (applets/manager/authority/authority.h) */
 };
 
 struct event_peer_down {	/* the connection ended or failed */
 	uint64_t id;
 	int is_silent;		/* because the other host's kernel stopped answering */
-	int is_early;		/* because its version is too old (applets/manager/early.h) */
+	int is_early;		/* because its version is too old (applets/manager/legacy.h) */
 };
 
 struct event_peer_message {

@@ -3,7 +3,7 @@
  * Each field, enum value, object kind and label belongs to the level that has added it. A binary
  * has a level, and understands everything up to it. A swarm has a level, too: its leader stores
  * nothing above it, and raises it when every manager's binary has the next one
- * (applets/manager/api/rise.h).
+ * (applets/manager/api/level_rise.h).
  *
  * To add something, give it LEVEL_OWN; if that level is released, first raise LEVEL_OWN.
  * tests/golden/schema.txt lists what each level has.

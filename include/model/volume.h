@@ -2,7 +2,7 @@
  * data counts. Pure.
  *
  * A volume outlives tasks, services and stacks. Nodes report what their engines hold, and the
- * leader decides (applets/manager/orchestrate/volumes.h). A user's command only stores a wish: it
+ * leader decides (applets/manager/volumes/bound.h). A user's command only stores a wish: it
  * sets `move` or `import`, or changes a holder's standing.
  *
  * A generation orders the data of one name on different hosts. It is the swarm's time in ms, so it

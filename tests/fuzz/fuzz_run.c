@@ -2,7 +2,7 @@
  * and its values are the same after they are written again. */
 #include <stdint.h>
 
-#include "applets/manager/orchestrate/needs.h"
+#include "applets/manager/placement/needs.h"
 #include "docker/container.h"
 #include "fuzz.h"
 #include "model/run.h"

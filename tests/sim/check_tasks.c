@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "applets/manager/state/mounted.h"
-#include "applets/manager/state/pod.h"
+#include "applets/manager/state/group.h"
 #include "model/interface.h"
 #include "model/settings.h"
 #include "shares.h"

@@ -6,7 +6,7 @@
  */
 #include "check_volumes.h"
 #include <string.h>
-#include "applets/manager/orchestrate/service_pass.h"
+#include "applets/manager/pass/service_pass.h"
 #include "applets/manager/state/mounted.h"
 #include "health.h"
 #include "model/settings.h"

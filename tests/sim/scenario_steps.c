@@ -2,7 +2,7 @@
  * part of scenario.h. */
 #include <stdio.h>
 #include <string.h>
-#include "applets/manager/orchestrate/volumes.h"
+#include "applets/manager/volumes/bound.h"
 #include "backups.h"
 #include "contents.h"
 #include "images.h"

@@ -1,5 +1,5 @@
 /* Managers and agents of the commit 44a9554 are recognised by their bytes, and no others are. */
-#include "applets/manager/early.h"
+#include "applets/manager/legacy.h"
 #include "applets/manager/peer_message.h"
 #include "trio.h"
 #include "unit.h"

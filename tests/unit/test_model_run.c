@@ -4,8 +4,8 @@
 
 #include "api_fake.h"
 #include "applets/daemon/device_list.h"
-#include "applets/manager/orchestrate/needs.h"
-#include "applets/manager/orchestrate/service_pass.h"
+#include "applets/manager/placement/needs.h"
+#include "applets/manager/pass/service_pass.h"
 #include "applets/service/service.h"
 #include "cli_fake.h"
 #include "docker/container.h"

@@ -2,8 +2,8 @@
  * A node that wants to join connects to the cluster port without a certificate (links.c), so only
  * its token proves that it may. */
 #include "applets/manager/api/private.h"
-#include "applets/manager/api/rise.h"
-#include "applets/manager/authority.h"
+#include "applets/manager/api/level_rise.h"
+#include "applets/manager/authority/authority.h"
 #include "base/timefmt.h"
 #include "codec/netmap.h"
 

@@ -1,7 +1,7 @@
 /* Implements deployed.h. An answer has room for few warnings, so refusals come before notes. */
 #include "applets/manager/api/deployed.h"
 #include "applets/manager/api/warnings.h"
-#include "applets/manager/orchestrate/service_pass.h"
+#include "applets/manager/pass/service_pass.h"
 #include "applets/manager/state/routing.h"
 #include "applets/spec/traefik_labels.h"
 #include "model/payload.h"

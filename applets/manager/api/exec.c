@@ -9,7 +9,7 @@
  */
 #include <string.h>
 #include "applets/manager/api/private.h"
-#include "applets/manager/api/rise.h"
+#include "applets/manager/api/level_rise.h"
 #include "base/mem.h"
 
 enum { EXECS_MAX = 256 };	/* one step may have to end all, with two effects each */

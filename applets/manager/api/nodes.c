@@ -1,9 +1,9 @@
 /* /nodes. Implements private.h. */
 #include <string.h>
 #include "applets/manager/api/private.h"
-#include "applets/manager/api/rise.h"
+#include "applets/manager/api/level_rise.h"
 #include "applets/manager/api/warnings.h"
-#include "applets/manager/early.h"
+#include "applets/manager/legacy.h"
 
 const struct api_manager *api_manager_find(const struct api_context *turn, const char *node_id)
 {

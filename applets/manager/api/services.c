@@ -1,10 +1,10 @@
 /* /services. Implements private.h. */
 #include <string.h>
 #include "applets/manager/api/deployed.h"
-#include "applets/manager/api/pod_rules.h"
+#include "applets/manager/api/group_rules.h"
 #include "applets/manager/api/sharing.h"
 #include "applets/manager/api/warnings.h"
-#include "applets/manager/state/pod.h"
+#include "applets/manager/state/group.h"
 #include "applets/spec/labelled.h"
 #include "base/ascii.h"
 

@@ -4,7 +4,7 @@
 #include <string.h>
 #include "applets/manager/api/volume_use.h"
 #include "applets/manager/orchestrate/orchestrator.h"
-#include "applets/manager/state/pod.h"
+#include "applets/manager/state/group.h"
 
 enum {
 	/* These limit the work for one request. Beyond them, a task's status names the conflict. */

@@ -1,7 +1,7 @@
 /* Implements volume_options.h. */
 #include "applets/manager/api/volume_options.h"
 #include <string.h>
-#include "applets/manager/orchestrate/volumes.h"
+#include "applets/manager/volumes/bound.h"
 
 enum { SLOTS_COMPARED = 100 }; /* at a deploy: each may cost the evaluation of templates */
 

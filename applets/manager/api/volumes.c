@@ -3,7 +3,7 @@
 #include "applets/manager/api/volumes.h"
 #include <stdlib.h>
 #include <string.h>
-#include "applets/manager/api/rise.h"
+#include "applets/manager/api/level_rise.h"
 #include "applets/manager/api/volume_use.h"
 
 int volumes_check_level(struct call *c)

@@ -6,7 +6,7 @@
  */
 #include <stdarg.h>
 #include <stdio.h>
-#include "applets/manager/api/rise.h"
+#include "applets/manager/api/level_rise.h"
 #include "applets/manager/api/volume_use.h"
 #include "applets/manager/monitor/private.h"
 #include "applets/manager/monitor/versions.h"

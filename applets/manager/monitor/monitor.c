@@ -2,7 +2,7 @@
  * monitor.h. */
 #include <stdio.h>
 #include "applets/manager/monitor/private.h"
-#include "applets/manager/orchestrate/volumes.h"
+#include "applets/manager/volumes/bound.h"
 #include "base/mem.h"
 #include "codec/metrics.h"
 

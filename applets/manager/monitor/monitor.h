@@ -15,7 +15,7 @@
 #ifndef SB_APPLETS_MANAGER_MONITOR_H
 #define SB_APPLETS_MANAGER_MONITOR_H
 #include "applets/manager/monitor/node_problems.h"
-#include "applets/manager/monitor/sizes.h"
+#include "applets/manager/volumes/sizes.h"
 #include "applets/manager/state/state.h"
 #include "model/session.h"
 

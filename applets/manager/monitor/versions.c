@@ -1,6 +1,6 @@
 /* Implements versions.h. Nodes choose their own texts, so each text has a limit here. */
 #include "applets/manager/monitor/versions.h"
-#include "applets/manager/api/rise.h"
+#include "applets/manager/api/level_rise.h"
 #include "applets/manager/monitor/private.h"
 
 enum { NAMES_MAX = 3, VERSIONS_MAX = 4, LACKS_MAX = 12 };

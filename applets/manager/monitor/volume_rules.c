@@ -1,7 +1,7 @@
 /* Implements volume_rules.h. A task that waits for its data may wait forever, so it counts at
  * once, unless the data is on its way. Data that a move has left behind is no problem. */
 #include "applets/manager/monitor/volume_rules.h"
-#include "applets/manager/api/rise.h"
+#include "applets/manager/api/level_rise.h"
 #include "applets/manager/api/volume_options.h"
 #include "applets/manager/api/volume_use.h"
 

@@ -10,7 +10,7 @@
  *  - in one period a service grows to twice its size or by four at most;
  *  - it shrinks only to the largest number that was right in the last five minutes.
  */
-#include "applets/manager/orchestrate/pods.h"
+#include "applets/manager/orchestrate/group_tasks.h"
 #include <stdio.h>
 #include <string.h>
 #include "applets/spec/labelled.h"

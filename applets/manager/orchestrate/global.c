@@ -1,6 +1,6 @@
 /* Global services and jobs: one task on each eligible node. Implements the global part of
  * service_pass.h. */
-#include "applets/manager/orchestrate/pods.h"
+#include "applets/manager/orchestrate/group_tasks.h"
 
 static int is_eligible(const struct service_pass *sc, const struct node *n)
 {

@@ -3,7 +3,7 @@
  *
  * Each run of a job has a number (struct job_status). The tasks of earlier runs stay in their slots
  * as history. */
-#include "applets/manager/orchestrate/service_pass.h"
+#include "applets/manager/pass/service_pass.h"
 #include "base/cron.h"
 
 /* A run that begins so much later than the schedule says was missed. */

@@ -2,7 +2,7 @@
  * them. Removes each after NEWCOMER_S, and the oldest at once if there are too many. If a removed
  * node reports later, it learns that it was removed, and can join again. Managers stay, because
  * they may already vote. Implements the newcomers part of service_pass.h. */
-#include "applets/manager/orchestrate/service_pass.h"
+#include "applets/manager/pass/service_pass.h"
 
 enum {
 	/* A node usually reports within seconds. But the next leader's clock may be days ahead, and

@@ -1,7 +1,7 @@
 /* Chooses the services to check, and calls the control loops in order. Implements orchestrator.h.
  */
-#include "applets/manager/orchestrate/keeper.h"
-#include "applets/manager/orchestrate/pods.h"
+#include "applets/manager/volumes/reconcile.h"
+#include "applets/manager/orchestrate/group_tasks.h"
 #include <stdio.h>
 #include <string.h>
 #include "base/mem.h"

@@ -27,7 +27,7 @@
  */
 #ifndef SB_APPLETS_MANAGER_ORCHESTRATE_ORCHESTRATOR_H
 #define SB_APPLETS_MANAGER_ORCHESTRATE_ORCHESTRATOR_H
-#include "applets/manager/orchestrate/pushed.h"
+#include "applets/manager/transfers/pushed.h"
 #include "applets/manager/state/state.h"
 #include "base/rng.h"
 #include "base/step.h"

@@ -1,6 +1,6 @@
 /* Secrets and configs that have new data: removes the old object when its last task has ended.
  * Implements the payloads part of orchestrator.h and service_pass.h. */
-#include "applets/manager/orchestrate/service_pass.h"
+#include "applets/manager/pass/service_pass.h"
 #include <string.h>
 #include "base/timefmt.h"
 #include "model/payload.h"

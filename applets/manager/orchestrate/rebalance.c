@@ -6,7 +6,7 @@
  * the old task if the new task fails. Every move narrows a difference of two or more between two
  * branches of the placement preferences, or between two nodes of one branch, so the moves end.
  */
-#include "applets/manager/orchestrate/placing.h"
+#include "applets/manager/placement/placing.h"
 
 #define MINUTE_NS (60 * SECOND_NS)
 

@@ -1,6 +1,6 @@
 /* Replicated services: as many numbered slots as replicas. Implements replicated_scale of
  * service_pass.h. */
-#include "applets/manager/orchestrate/pods.h"
+#include "applets/manager/orchestrate/group_tasks.h"
 #include <stdlib.h>
 
 /* For so many new tasks, a pass of their own costs less than writing each task twice. */

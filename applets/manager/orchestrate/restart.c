@@ -6,7 +6,7 @@
  * version is the first one, the others are its restarts. The reaper keeps MaxAttempts + 1 of them,
  * so the count stays correct.
  */
-#include "applets/manager/orchestrate/pods.h"
+#include "applets/manager/orchestrate/group_tasks.h"
 #include <assert.h>
 #include <string.h>
 

@@ -3,10 +3,10 @@
  *
  * Writes both in one change where possible, and handles the tasks of one service together.
  */
-#include "applets/manager/orchestrate/fixed.h"
-#include "applets/manager/orchestrate/keeper.h"
-#include "applets/manager/orchestrate/pod_placing.h"
-#include "applets/manager/orchestrate/premade.h"
+#include "applets/manager/network/fixed_address.h"
+#include "applets/manager/volumes/reconcile.h"
+#include "applets/manager/orchestrate/group_placing.h"
+#include "applets/manager/placement/required_volumes.h"
 #include <stdlib.h>
 #include <string.h>
 

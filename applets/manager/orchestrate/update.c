@@ -12,7 +12,7 @@
  *
  * Unlike in Docker, a task that has succeeded (task_has_succeeded) did not end too early.
  */
-#include "applets/manager/orchestrate/pods.h"
+#include "applets/manager/orchestrate/group_tasks.h"
 #include <string.h>
 #include "model/interface.h"
 

@@ -1,0 +1,167 @@
+/* Implements pod_rules.h. A request must not add a fault; an existing fault blocks no update. */
+#include "applets/manager/api/group_rules.h"
+#include <string.h>
+#include "applets/manager/api/deployed.h"
+#include "applets/manager/api/warnings.h"
+#include "applets/manager/orchestrate/group_tasks.h"
+#include "applets/spec/labelled.h"
+
+static int is_on_each_node(const struct service *s)
+{
+	return s->spec.mode.global || s->spec.mode.global_job;
+}
+
+static const char *find_pod_fault(struct arena *a, const struct pod *pod)
+{
+	const char *scaler = NULL;
+
+	if (pod->is_cut)
+		return arena_printf(a, "at most %d services can run together", SHARE_GROUP_MAX);
+	for (uint32_t i = 0; i < pod->count; i++) {
+		const struct pod_member *m = &pod->members[i];
+		const struct service_spec *spec = &m->service->spec;
+		const struct settings set = settings_of_service(spec);
+
+		if (m->needs >> i & 1)
+			return arena_printf(a,
+					    "service %s would wait for itself: it shares with a "
+					    "service that must start after it",
+					    spec->name);
+		if (m->is_owner && (spec->mode.replicated_job || spec->mode.global_job))
+			return arena_printf(a, "no service can share the containers of the job %s",
+					    spec->name);
+		if (is_on_each_node(m->service) != is_on_each_node(pod->members->service))
+			return arena_printf(a,
+					    "services %s and %s run together, so both or neither "
+					    "must be global",
+					    pod->members->service->spec.name, spec->name);
+		if (set.moves_per_minute)
+			return arena_printf(a, POD_NOT_REBALANCED, spec->name);
+		if (set.autoscale.max && scaler)
+			return arena_printf(
+				a,
+				"services %s and %s scale together, so only one of them "
+				"can have the label " AUTOSCALE_LABEL,
+				scaler, spec->name);
+		scaler = set.autoscale.max ? spec->name : scaler;
+	}
+	return NULL;
+}
+
+static int is_start_first(const struct update_config *config)
+{
+	return config && config->order == ORDER_START_FIRST;
+}
+
+static void warn_of_member(struct call *c, const struct pod *pod, const struct pod_member *m)
+{
+	const struct service_spec *spec = &m->service->spec;
+	const struct placement *placement = spec->task_template.placement;
+	const char *network = share_network_owner(spec->task_template.container_spec);
+
+	for (uint32_t i = 0; i < m->shares.count; i++) {
+		const char *owner = LIST_AT(&m->shares, struct share, i)->owner;
+
+		if (!pod_member(pod, owner))
+			warnings_add(c, "service %s does not exist: the tasks of %s wait for it",
+				     owner, spec->name);
+	}
+	if (pods_stop_first(m) &&
+	    (is_start_first(spec->update_config) || is_start_first(spec->rollback_config)))
+		warnings_add(c,
+			     "start-first has no effect: service %s runs in a group, so each old "
+			     "task stops first",
+			     spec->name);
+	if (m->shares.count && placement && placement->preferences.count)
+		warnings_add(c,
+			     "the placement preferences of service %s have no effect: its tasks "
+			     "follow those of %s",
+			     spec->name, LIST_AT(&m->shares, struct share, 0)->owner);
+	if (network && labelled_has_routes(spec))
+		warnings_add(c,
+			     "the routes of service %s have no effect: give their labels to %s, "
+			     "which has its address",
+			     spec->name, network);
+}
+
+/* Gives s the number of replicas that the others have, unless one of them has its number. */
+static void take_pod_replicas(struct call *c, const struct pod *pod, struct service *s)
+{
+	const struct service *first = NULL;
+
+	for (uint32_t i = 1; i < pod->count && pod_replicas(s); i++) {
+		const struct service *other = pod->members[i].service;
+
+		if (!other->spec.mode.replicated || !pod_replicas(other))
+			continue;
+		if (pod_replicas(other) == pod_replicas(s))
+			return;
+		first = first ? first : other;
+	}
+	if (!first)
+		return;
+	s->spec.mode = pod_scaled(c->turn->arena, s, pod_replicas(first))->spec.mode;
+	warnings_add(c, "service %s has %ju replicas, like %s: they run together", s->spec.name,
+		     pod_replicas(s), first->spec.name);
+}
+
+static int scale_followers(struct call *c, const struct pod *pod, struct txn *txn, int wakes_all)
+{
+	uint64_t replicas = pod_replicas(pod->members->service);
+	uint64_t followers = pod_followers(pod, replicas, wakes_all);
+	struct service *scaled[SHARE_GROUP_MAX];
+	struct errmsg why = { "" };
+	uint32_t count = 0;
+
+	for (uint32_t i = 1; i < pod->count; i++) {
+		const struct service *other = pod->members[i].service;
+
+		if (!(followers >> i & 1))
+			continue;
+		scaled[count] = pod_scaled(c->turn->arena, other, replicas);
+		if (autoscale_limit(&other->spec, replicas) != replicas)
+			errmsg_set(&why, 0, "its label " AUTOSCALE_LABEL " forbids %ju replicas",
+				   replicas);
+		if (why.text[0] || copies_check(c->turn->arena, &scaled[count++]->spec, &why) < 0) {
+			fail(c, 400, INVALID_ARGUMENT "service %s scales with %s, but %s",
+			     other->spec.name, pod->members->service->spec.name, why.text);
+			return -1;
+		}
+	}
+	for (uint32_t i = 0; i < count; i++) {
+		txn_put(txn, OBJECT_SERVICE, scaled[i]);
+		warnings_add(c, "service %s is scaled to %ju, too: it runs together with %s",
+			     scaled[i]->spec.name, replicas, pod->members->service->spec.name);
+	}
+	return 0;
+}
+
+int pod_rules_apply(struct call *c, const struct state *after, struct txn *txn, struct service *s)
+{
+	const struct state *before = c->turn->state;
+	const struct service *old = state_service(before, s->meta.id);
+	struct arena *a = c->turn->arena;
+	const struct pod pod = pod_find(a, after, s);
+	const struct pod was = old ? pod_find(a, before, old) : (struct pod){ .count = 0 };
+	const char *fault = find_pod_fault(a, &pod);
+	int is_scaled = pod.count && old && deployed_is_only_scaled(&old->spec, &s->spec);
+
+	if (fault && !find_pod_fault(a, &was)) {
+		fail(c, 400, INVALID_ARGUMENT "%s", fault);
+		return -1;
+	}
+	for (uint32_t i = 0; i < pod.count && !is_scaled; i++) {
+		const struct service *other = pod.members[i].service;
+
+		if (i == 0 || !pod_find(a, before, other).count)
+			warn_of_member(c, &pod, &pod.members[i]);
+	}
+	if (!pod.count || !s->spec.mode.replicated)
+		return 0;
+	/* A batch says itself which services run. */
+	if (old && pod_replicas(old) != pod_replicas(s))
+		return scale_followers(c, &pod, txn, after == before);
+	take_pod_replicas(c, &pod, s);
+	/* It may join pods with several numbers of replicas. */
+	return pod_replicas(s) && pod.count != was.count ? scale_followers(c, &pod, txn, 0) : 0;
+}

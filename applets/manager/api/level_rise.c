@@ -1,0 +1,118 @@
+/* Implements rise.h. A manager's level has two sources: its connection says which binary runs now,
+ * and its node's description, which may be older, says whether that binary is on trial. Both must
+ * have the level, so that the description is one of that binary. */
+#include "applets/manager/api/level_rise.h"
+#include <string.h>
+#include "applets/manager/api/api.h"
+#include "applets/manager/monitor/private.h"
+
+/* Names of nodes, for a sentence. */
+struct names {
+	const char *text;
+	uint32_t count;
+};
+
+static void list_name(const struct api_context *turn, struct names *to, const char *name)
+{
+	to->text = to->count++ ? arena_printf(turn->arena, "%s, %s", to->text, name) : name;
+}
+
+struct blockers {
+	struct names old, silent, trying;
+};
+
+static void find_blockers(const struct api_context *turn, uint32_t level, struct blockers *b)
+{
+	for (struct map_entry *e = state_first(turn->state, OBJECT_NODE); e; e = map_next(e)) {
+		const struct node *n = state_entry(e);
+		const struct api_manager *m = api_manager_find(turn, n->meta.id);
+		int is_ready = n->status.state == NODE_READY;
+		/* Managers that have left, or were lost to --force-new-cluster, keep their role. */
+		int manages = m || (n->spec.role == ROLE_MANAGER && is_ready);
+
+		if (manages && (node_level(n) < level || (m && m->level && m->level < level)))
+			list_name(turn, &b->old, monitor_node_name(n));
+		/* Until its first report, a node has only the level with which it joined. */
+		else if (manages && !(m && m->level && n->description.swarmbox_version))
+			list_name(turn, &b->silent, monitor_node_name(n));
+		else if (n->description.is_on_trial && (manages || is_ready))
+			list_name(turn, &b->trying, monitor_node_name(n));
+	}
+	/* A member whose node the state lacks, or the second member of a node. */
+	for (uint32_t i = 0; i < turn->manager_count; i++) {
+		const struct api_manager *m = &turn->managers[i];
+
+		if (!state_node(turn->state, m->node_id) ||
+		    (m->level < level && api_manager_find(turn, m->node_id) != m))
+			list_name(turn, &b->silent, m->addr);
+	}
+}
+
+const char *rise_obstacle(const struct api_context *turn, uint32_t level)
+{
+	static const char release[] = "run 'swarmbox swarm update --hold-level=false'";
+	int is_held = cluster_holds_level(&state_cluster(turn->state)->spec);
+	struct blockers b = { 0 };
+
+	find_blockers(turn, level, &b);
+	if (b.old.count)
+		return arena_printf(turn->arena, "%s %s %s an older version: upgrade %s%s%s",
+				    b.old.count > 1 ? "managers" : "manager", b.old.text,
+				    b.old.count > 1 ? "run" : "runs",
+				    b.old.count > 1 ? "them" : "it", is_held ? ", then " : "",
+				    is_held ? release : "");
+	if (is_held)
+		return arena_printf(turn->arena,
+				    "the level is held, so that the managers can return to their "
+				    "previous version: to give that up, %s",
+				    release);
+	if (b.silent.count)
+		return arena_printf(turn->arena, "not all managers answer: start or demote %s",
+				    b.silent.text);
+	if (b.trying.count)
+		return arena_printf(turn->arena, "a new version is on trial on %s: wait a moment",
+				    b.trying.text);
+	return NULL;
+}
+
+const char *rise_refusal(const struct api_context *turn, const struct level_need *need)
+{
+	const char *why = rise_obstacle(turn, need->level);
+
+	return arena_printf(turn->arena, "%s needs level %u, but the swarm has level %u; %s",
+			    need->what, need->level, state_level(turn->state),
+			    why ? why : "it is rising now: try again");
+}
+
+const char *rise_excludes(const struct api_context *turn, uint32_t level)
+{
+	if (level >= state_level(turn->state))
+		return NULL;
+	return arena_printf(turn->arena,
+			    "its version of swarmbox has level %u, and this swarm's managers need "
+			    "level %u",
+			    level, state_level(turn->state));
+}
+
+const char *rise_lacking(const struct api_context *turn)
+{
+	return arena_printf(turn->arena,
+			    "this manager's version of swarmbox is too old for the swarm, which "
+			    "has level %u: install a newer version here",
+			    turn->lacks_level);
+}
+
+uint32_t rise_floor(const struct api_context *turn, const struct node *node)
+{
+	uint32_t floor = LEVEL_FIRST;
+	struct state_tasks it;
+
+	if (node->spec.role == ROLE_MANAGER || api_manager_find(turn, node->meta.id))
+		return state_level(turn->state);
+	for (const struct task *t = state_node_tasks(turn->state, node->meta.id, &it); t;
+	     t = state_tasks_next(&it)) {
+		if (task_occupies_node(t) && level_of_number(t->level) > floor)
+			floor = level_of_number(t->level);
+	}
+	return floor;
+}

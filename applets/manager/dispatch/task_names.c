@@ -1,0 +1,81 @@
+/* Implements task_names.h. */
+#include "applets/manager/dispatch/task_names.h"
+#include <string.h>
+#include "docker/container.h"
+#include "docker/template.h"
+#include "model/node.h"
+#include "model/settings.h"
+#include "model/task.h"
+
+/* Returns the hostname of the task's container, or NULL. The engines' default is the beginning of
+ * the container's id, which the task's node reports. */
+static const char *task_hostname(struct arena *a, const struct task *t, const struct node *home)
+{
+	const struct container_spec *spec = t->spec.container_spec;
+	const struct container_status *seen = t->status.container_status;
+	const struct node_description *about = &home->description;
+	const struct template_node node = { home->meta.id, about->hostname, about->platform.os,
+					    about->platform.architecture };
+	const struct template_values values = { .task = t,
+						.task_name = task_name(a, t),
+						.node = &node };
+	const char *id = seen && seen->container_id ? seen->container_id : "";
+	struct errmsg ignored = { "" };
+
+	if (spec && spec->hostname && *spec->hostname)
+		return template_expand(a, &values, spec->hostname, &ignored);
+	return strspn(id, "0123456789abcdef") >= TASK_NAMES_SHORT_ID ?
+		       arena_str(a, (struct slice){ id, TASK_NAMES_SHORT_ID }) :
+		       NULL;
+}
+
+/* Adds what the node has seen of a user's container. It must not claim another's MAC address. */
+static void add_attached_facts(const struct task *t, struct netmap_task *to)
+{
+	const struct container_status *seen = t->status.container_status;
+	const struct network_attachment *only = t->networks_attachments.items;
+
+	if (seen->has_other_dns)
+		to->flags |= NETMAP_OWN_SERVERS | NETMAP_OWN_SHORT_NAMES;
+	if (only->addresses.count && container_mac_is_free(seen->mac, only->addresses.items[0]))
+		to->mac = seen->mac;
+}
+
+/* Returns the MAC address that the service has chosen in the network of this address, or 0. */
+static uint64_t chosen_mac(const struct task *t, uint32_t address)
+{
+	const struct network_attachment *all = t->networks_attachments.items;
+
+	for (uint32_t i = 0; i < t->networks_attachments.count; i++) {
+		const struct labels options = task_driver_opts(t, all[i].network.id);
+		struct slice text =
+			slice_of(all[i].addresses.count ? all[i].addresses.items[0] : "");
+		uint32_t own;
+
+		if (options.count && ipv4_parse(slice_cut(&text, '/'), &own) == 0 && own == address)
+			return container_mac_parse(
+				slice_of(settings_of_interface(&options).mac_address));
+	}
+	return 0;
+}
+
+void task_names_fill(struct arena *a, const struct task *t, const struct node *home,
+		     struct netmap_task *to)
+{
+	const struct container_spec *spec = t->spec.container_spec;
+	const char *hostname = task_hostname(a, t, home);
+
+	to->names = (const char **)arena_array(a, 2, sizeof(*to->names));
+	to->names[to->name_count++] = task_name(a, t);
+	if (hostname && *hostname && strlen(hostname) <= TASK_NAMES_HOST_MAX)
+		to->names[to->name_count++] = hostname;
+	if (t->status.state < TASK_RUNNING && t->desired_state >= TASK_RUNNING &&
+	    task_is_active(t) && home->status.state != NODE_DOWN)
+		to->flags |= NETMAP_STARTING;
+	if (spec && spec->dns_config && spec->dns_config->nameservers.count)
+		to->flags |= NETMAP_OWN_SERVERS;
+	if (!task_is_attachment(t))
+		to->mac = chosen_mac(t, to->address);
+	else if (t->status.container_status)
+		add_attached_facts(t, to);
+}

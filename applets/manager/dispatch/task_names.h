@@ -1,0 +1,16 @@
+/* task_names.h - what the netmap tells dns about a task. Pure. */
+#ifndef SB_APPLETS_MANAGER_DISPATCH_TASK_NAMES_H
+#define SB_APPLETS_MANAGER_DISPATCH_TASK_NAMES_H
+#include "codec/netmap.h"
+
+struct node;
+struct task;
+
+/* Bytes of a host name: the engine's default, and the kernel's limit. */
+enum { TASK_NAMES_SHORT_ID = 12, TASK_NAMES_HOST_MAX = 64 };
+
+/* Sets the names, in the arena, the flags and the MAC address of a task that has been assigned to
+ * `home`. to->address must be set. */
+void task_names_fill(struct arena *a, const struct task *t, const struct node *home,
+		     struct netmap_task *to);
+#endif

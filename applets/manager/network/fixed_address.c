@@ -1,0 +1,52 @@
+/* Implements fixed.h. The tasks of a service with a fixed address follow each other strictly: the
+ * managers do not know the addresses in local networks, and an engine does not know other nodes. */
+#include "applets/manager/network/fixed_address.h"
+#include "applets/manager/pass/service_pass.h"
+#include "model/interface.h"
+
+const char *fixed_missing_network(struct arena *a, const struct state *s,
+				  const struct task_spec *spec, const struct node *node)
+{
+	const struct network_target *all = spec->networks.items;
+
+	for (uint32_t i = 0; i < spec->networks.count; i++) {
+		const struct network *n = state_network(s, all[i].target);
+
+		if (n && interface_is_direct_driver(n->spec.driver) &&
+		    !interface_has_parent(&node->description, &n->spec))
+			return arena_printf(a, "interface %.32s",
+					    labels_get(&n->spec.options, INTERFACE_PARENT_OPTION));
+		if (interface_is_local(&all[i]) &&
+		    !labels_get(&node->description.networks, all[i].target))
+			return arena_printf(a, "network %.64s", all[i].target);
+	}
+	return NULL;
+}
+
+const char *fixed_must_wait(const struct pass *turn, const struct task *t)
+{
+	struct state_tasks it;
+
+	if (!interface_is_fixed(&t->spec))
+		return NULL;
+	for (const struct task *o = state_service_tasks(turn->state, t->service_id, &it); o;
+	     o = state_tasks_next(&it))
+		if (!task_has_ended(turn, o))
+			return "its fixed address is free when the previous task has ended";
+	return NULL;
+}
+
+int fixed_is_succeeded(const struct state *s, const struct task *t)
+{
+	struct state_tasks it;
+
+	if (task_is_active(t) || !interface_is_fixed(&t->spec))
+		return 0;
+	for (const struct task *o = state_service_tasks(s, t->service_id, &it); o;
+	     o = state_tasks_next(&it))
+		if (task_occupies_node(o) &&
+		    (task_is_active(o) || o->meta.created_at > t->meta.created_at) &&
+		    interface_is_fixed(&o->spec))
+			return 1;
+	return 0;
+}

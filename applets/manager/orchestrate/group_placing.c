@@ -1,0 +1,363 @@
+/* Implements pod_placing.h.
+ *
+ * Easy to get wrong: a request to move stops tasks that run. So it needs a node to which the roots
+ * will really go, and on which the asking task will fit; else the pod would move forever. */
+#include "applets/manager/orchestrate/group_placing.h"
+#include <string.h>
+#include "applets/manager/volumes/reconcile.h"
+
+/* ---- what all members need ---- */
+
+static int64_t add_amount(int64_t sum, int64_t more)
+{
+	return more <= 0 ? sum : sum > INT64_MAX - more ? INT64_MAX : sum + more;
+}
+
+static void add_generic_need(struct arena *a, struct list *sum, const struct generic_resource *g)
+{
+	struct generic_resource *all = sum->items, more = *g;
+
+	for (uint32_t i = 0; g->discrete && i < sum->count; i++) {
+		if (all[i].discrete &&
+		    slice_equal(slice_of(all[i].discrete->kind), slice_of(g->discrete->kind))) {
+			all[i].discrete->value =
+				add_amount(all[i].discrete->value, g->discrete->value);
+			return;
+		}
+	}
+	if (g->discrete) {
+		more.discrete = arena_new(a, sizeof(*more.discrete));
+		*more.discrete = *g->discrete;
+	}
+	sum->items = arena_grow(a, sum->items, sum->count, sizeof(more));
+	*LIST_AT(sum, struct generic_resource, sum->count++) = more;
+}
+
+/* Returns 0 if another member has one of the task's host ports. */
+static int add_member_needs(struct arena *a, struct task *whole, const struct task *t)
+{
+	const struct resource_limits *r = task_reservations(t);
+	struct resource_limits *sum = whole->spec.resources->reservations;
+	uint64_t *most = &whole->spec.placement->max_replicas;
+	uint32_t before = whole->ports.count;
+	int fits = 1;
+
+	sum->nano_cpus = add_amount(sum->nano_cpus, r->nano_cpus);
+	sum->memory_bytes = add_amount(sum->memory_bytes, r->memory_bytes);
+	for (uint32_t i = 0; i < r->generic_resources.count; i++)
+		add_generic_need(a, &sum->generic_resources,
+				 LIST_AT(&r->generic_resources, struct generic_resource, i));
+	if (t->spec.placement && t->spec.placement->max_replicas && !t->job_iteration &&
+	    (!*most || t->spec.placement->max_replicas < *most))
+		*most = t->spec.placement->max_replicas;
+	for (uint32_t i = 0; i < t->ports.count; i++) {
+		const struct port_config *p = LIST_AT(&t->ports, struct port_config, i);
+
+		for (uint32_t k = 0; k < before && p->published_port; k++) {
+			const struct port_config *q = LIST_AT(&whole->ports, struct port_config, k);
+
+			fits &= q->published_port != p->published_port ||
+				q->protocol != p->protocol;
+		}
+		whole->ports.items =
+			arena_grow(a, whole->ports.items, whole->ports.count, sizeof(*p));
+		*LIST_AT(&whole->ports, struct port_config, whole->ports.count++) = *p;
+	}
+	return fits;
+}
+
+struct pod_needs pod_placing_begin(struct placing *all, const struct task *t)
+{
+	struct pass *turn = all->turn;
+	struct pod_needs n = { .view = pods_view(turn, state_service(turn->state, t->service_id)) };
+	struct arena *a = turn->arena;
+
+	if (!n.view || !t->slot)
+		return n;
+	n.whole.spec.placement = arena_new(a, sizeof(struct placement));
+	n.whole.spec.resources = arena_new(a, sizeof(struct resources));
+	n.whole.spec.resources->reservations = arena_new(a, sizeof(struct resource_limits));
+	(void)add_member_needs(a, &n.whole, t); /* it is the first */
+	n.unfit = arena_array(a, all->node_count, sizeof(*n.unfit));
+	for (uint32_t k = 0; k < all->node_count; k++)
+		n.unfit[k].filter = FILTER_NONE;
+	for (uint32_t i = 1; i < n.view->pod.count; i++) {
+		const struct pod_member *m = &n.view->pod.members[i];
+		const struct service_pass sc = { .turn = turn, .service = m->service };
+		struct task *model;
+		int has_ports;
+
+		if (!pods_is_counted(m))
+			continue;
+		model = arena_new(a, sizeof(*model));
+		*model = service_pass_task(&sc);
+		has_ports = add_member_needs(a, &n.whole, model);
+		placing_group(all, model);
+		for (uint32_t k = 0; k < all->node_count; k++) {
+			const struct candidate *c = &all->nodes[k];
+
+			if (n.unfit[k].filter == FILTER_NONE)
+				n.unfit[k] =
+					(struct unfitness){ has_ports ? c->unfit : FILTER_HOST_PORT,
+							    c->missing };
+		}
+	}
+	return n;
+}
+
+void pod_placing_reserve(const struct pod_needs *needs, const struct task *t, struct candidate *c)
+{
+	const struct resource_limits *sum = task_reservations(&needs->whole);
+
+	if (!needs->unfit)
+		return;
+	c->load.nano_cpus += (uint64_t)(sum->nano_cpus - task_reservations(t)->nano_cpus);
+	c->load.memory_bytes += (uint64_t)(sum->memory_bytes - task_reservations(t)->memory_bytes);
+}
+
+/* ---- one task ---- */
+
+struct joining {
+	struct placing *all;
+	const struct pod_needs *needs;
+	struct task *task;
+	struct place at;
+	const struct task *beside; /* the task that it must join, or NULL */
+	int is_apart; /* its owners are on several nodes */
+	int is_early; /* an owner is about to get its node, so the task needs no status */
+};
+
+/* Returns "vpn.1", or "vpn" for a global service. */
+static const char *name_in_place(struct arena *a, const struct task *t)
+{
+	return t->slot ? arena_printf(a, "%s.%ju", t->service_name, t->slot) : t->service_name;
+}
+
+static const char *explain_owner(struct arena *a, const struct share *share,
+				 const struct pod_member *m, const struct task *t)
+{
+	static const char *const parts[SHARE_KINDS] = { "network", "processes", "IPC", "volumes" };
+	const char *start = arena_printf(a, "it shares the %s of", parts[share->kind]);
+
+	if (!m)
+		return arena_printf(a, "%s service %s, which does not exist", start, share->owner);
+	if (!t)
+		return arena_printf(a, "%s service %s, which has no task for it", start,
+				    share->owner);
+	if (!task_is_active(t) || task_is_dead(t))
+		return arena_printf(a, "%s %s, which has ended", start, name_in_place(a, t));
+	return arena_printf(a, "%s %s, which waits%s%.300s", start, name_in_place(a, t),
+			    t->status.err ? ": " : " for a node",
+			    t->status.err ? t->status.err : "");
+}
+
+/* `depends_on` with a health condition counts for each task of an owner, not only for its first. */
+static int must_be_healthy(const struct service *guest, const char *owner)
+{
+	return strings_have(&guest->start_after, owner) && !strings_have(&guest->start_only, owner);
+}
+
+/* Sets the task's owners. Returns why it must wait, or NULL. */
+static const char *find_owner_tasks(struct joining *j, const struct list *shares)
+{
+	const struct pod *pod = &j->needs->view->pod;
+	struct arena *a = j->all->turn->arena;
+	struct task *t = j->task;
+
+	for (uint32_t i = 0; i < shares->count; i++) {
+		const struct share *share = LIST_AT(shares, struct share, i);
+		const struct pod_member *m = pod_member(pod, share->owner);
+		const struct task *o = m ? pods_task_of(j->at, m) : NULL;
+
+		if (!o || !pods_can_lend(o, share_needs_running(shares, share->owner))) {
+			j->is_early = o && task_is_active(o) && !o->status.err && !t->status.err;
+			return explain_owner(a, share, m, o);
+		}
+		if (!strings_have(&t->owners, o->meta.id))
+			t->owners = strings_with(a, &t->owners, o->meta.id);
+		t->awaits_health |= must_be_healthy(pod->members->service, o->service_name);
+		j->is_apart |= j->beside && strcmp(j->beside->node_id, o->node_id) != 0;
+		j->beside = j->beside ? j->beside : o;
+	}
+	return NULL;
+}
+
+/* Returns the task of another root that has its node, and stays there; or NULL. */
+static const struct task *find_other_root(const struct joining *j)
+{
+	const struct pod_view *v = j->needs->view;
+
+	for (const struct pod_member *m = v->pod.members + 1; m < v->pod.members + v->pod.count;
+	     m++) {
+		const struct task *t = m->shares.count ? NULL : pods_task_of(j->at, m);
+
+		if (t && pods_can_lend(t, m->must_run) &&
+		    (task_is_dead(t) || (node_fitness(v->turn, t->node_id) == NODE_FITS &&
+					 !pods_must_stop(v->turn, v, t))))
+			return t;
+	}
+	return NULL;
+}
+
+/* Returns 1 if the pass has changed a task on which the choice depends. */
+static int is_place_changing(const struct joining *j)
+{
+	for (const struct pod_task *p = j->at.first; p != j->at.end; p++) {
+		if ((!p->member->shares.count ||
+		     strings_have(&j->task->owners, p->task->meta.id)) &&
+		    txn_touches(j->all->turn->txn, OBJECT_TASK, p->task->meta.id))
+			return 1;
+	}
+	return 0;
+}
+
+/* Returns 1 if room on the node may soon be free: the place has a task there that ends, that this
+ * pass has changed, or that the waiting task follows. */
+static int is_being_vacated(const struct joining *j, const char *node_id)
+{
+	const struct pod_view *v = j->needs->view;
+
+	for (const struct pod_task *p = j->at.first; p != j->at.end; p++) {
+		const struct task *t = p->task;
+
+		if (txn_touches(v->turn->txn, OBJECT_TASK, t->meta.id) ||
+		    (task_occupies_node(t) && strcmp(t->node_id, node_id) == 0 &&
+		     (!task_is_active(t) || p->member == v->pod.members ||
+		      pods_must_stop(v->turn, v, t))))
+			return 1;
+	}
+	return 0;
+}
+
+/* Returns the node of the task's data; NULL: any node. *is_clear: 0 if homing.c has more to say. */
+static const char *find_data_node(const struct joining *j, int *is_clear)
+{
+	const struct state *s = j->all->turn->state;
+	const struct list volumes = bound_volumes(j->all->turn->arena, s, j->task);
+	const char *node_id = NULL;
+
+	*is_clear = 1;
+	for (uint32_t i = 0; i < volumes.count; i++) {
+		const struct volume *v =
+			state_find(s, OBJECT_VOLUME, LIST_AT(&volumes, struct mounted, i)->id);
+		int is_open;
+		const struct volume_holder *h = bound_target(s, v, j->task, &is_open);
+
+		if (is_open || (v && v->move) || (h && node_id && strcmp(node_id, h->node_id) != 0))
+			*is_clear = 0;
+		node_id = h ? h->node_id : node_id;
+	}
+	return node_id;
+}
+
+/* Returns 1 if the task's spec is the one for which the roots choose their node. */
+static int has_current_spec(const struct joining *j)
+{
+	const struct service_pass sc = { .turn = j->all->turn,
+					 .service = j->needs->view->pod.members->service };
+
+	return !task_is_dirty(&sc, j->task);
+}
+
+/* Returns 1 if the place should move. Keeps only the nodes where all members fit. */
+static int has_better_node(const struct joining *j, const struct candidate *anchor,
+			   const char *data_node)
+{
+	struct placing *all = j->all;
+
+	placing_narrow(all, &j->needs->whole, j->needs->unfit, NULL);
+	if (!has_current_spec(j) || (anchor && anchor->node->status.state != NODE_DOWN &&
+				     (anchor->node->status.state != NODE_READY ||
+				      is_being_vacated(j, anchor->node->meta.id))))
+		return 0;
+	for (const struct candidate *c = all->nodes; c < all->nodes + all->node_count; c++) {
+		if (c->filter == FILTER_NONE && (c != anchor || j->is_apart) &&
+		    (!data_node || strcmp(data_node, c->node->meta.id) == 0))
+			return 1;
+	}
+	return 0;
+}
+
+static struct pod_choice join_other_task(const struct joining *j)
+{
+	struct placing *all = j->all;
+	struct arena *a = all->turn->arena;
+	struct candidate *anchor = placing_find(all, j->beside->node_id), *home;
+	const char *host = bound_host(all->turn->state,
+				      &(struct volume_holder){ .node_id = j->beside->node_id });
+	const char *where =
+		arena_printf(a, "it must run beside %s on %s", name_in_place(a, j->beside), host);
+	int is_clear, is_elsewhere;
+	const char *data_node = find_data_node(j, &is_clear);
+
+	placing_narrow(all, NULL, NULL, anchor);
+	is_elsewhere = is_clear && data_node && strcmp(data_node, j->beside->node_id) != 0;
+	if (anchor && !j->is_apart &&
+	    (!is_clear || (anchor->filter == FILTER_NONE && !is_elsewhere)))
+		return (struct pod_choice){ 1, where, 0, anchor };
+	if (is_clear && has_better_node(j, anchor, data_node))
+		return (struct pod_choice){ 0,
+					    arena_printf(a, "its group moves away from %s", host),
+					    CAUSE_POD_MOVES, NULL };
+	home = placing_find(all, data_node);
+	if (is_elsewhere && (!home || home->filter != FILTER_NONE))
+		return (struct pod_choice){ 1, where, 0, NULL }; /* homing.c says why it waits */
+	if (j->is_apart)
+		where = "the tasks that it shares with are on several nodes, and cannot move";
+	if (!anchor || j->is_apart || is_elsewhere)
+		return (struct pod_choice){ 0, where, 0, NULL };
+	placing_narrow(all, NULL, NULL, anchor);
+	return (struct pod_choice){ 1, where, 0, anchor };
+}
+
+static const char *name_other_members(struct arena *a, const struct pod *pod)
+{
+	const char *names = NULL;
+
+	for (uint32_t i = 1; i < pod->count; i++) {
+		const char *name = pod->members[i].service->spec.name;
+
+		if (pods_is_counted(&pod->members[i]))
+			names = names ? arena_printf(a, "%s, %s", names, name) : name;
+	}
+	return names ? arena_printf(a, "it needs a node together with %.200s", names) : NULL;
+}
+
+/* The last node has the data of replicas with a volume on each node. While the old guests stop
+ * there, it only seems too full. */
+static struct pod_choice begin_place(const struct joining *j)
+{
+	struct placing *all = j->all;
+	const struct candidate *last = placing_find(all, j->task->home);
+
+	placing_narrow(all, &j->needs->whole, j->needs->unfit, NULL);
+	if (last && last->filter != FILTER_NONE && last->filter != FILTER_CLOSED &&
+	    last->unfit == FILTER_NONE &&
+	    j->needs->unfit[last - all->nodes].filter == FILTER_NONE &&
+	    is_being_vacated(j, j->task->home))
+		return (struct pod_choice){ 0, "the old tasks of its group are stopping", 0, NULL };
+	return (struct pod_choice){ 1, name_other_members(all->turn->arena, &j->needs->view->pod),
+				    0, NULL };
+}
+
+struct pod_choice pod_placing_narrow(struct placing *all, const struct pod_needs *needs,
+				     struct task *t)
+{
+	struct arena *a = all->turn->arena;
+	const struct list shares = share_list(a, t->spec.container_spec);
+	struct joining j = { .all = all, .needs = needs, .task = t };
+	const struct list volumes = pods_volumes(needs->view, t);
+	const char *why;
+
+	if (!model_equal_lists(&mount_table, &volumes, &t->pod_volumes))
+		return (struct pod_choice){ .why = NULL }; /* pods_tend_slot comes first */
+	j.at = pods_place(needs->view, t->slot, t->node_id);
+	why = find_owner_tasks(&j, &shares);
+	if (why || is_place_changing(&j))
+		return (struct pod_choice){ .why = j.is_early ? NULL : why };
+	if (!t->slot)
+		return (struct pod_choice){ .may_place = 1 };
+	if (!shares.count)
+		j.beside = find_other_root(&j);
+	return j.beside ? join_other_task(&j) : begin_place(&j);
+}

@@ -1,0 +1,392 @@
+/* Sorts a service's tasks into slots and changes them. Implements the slots part of
+ * service_pass.h. */
+#include "applets/manager/orchestrate/group_tasks.h"
+#include <stdlib.h>
+#include <string.h>
+#include "applets/spec/labelled.h"
+#include "docker/template.h"
+
+#define NODE_LOST_MAX_NS (24 * 3600 * SECOND_NS)
+
+int service_pass_room(struct service_pass *sc, uint32_t n)
+{
+	if (txn_has_room(sc->turn->txn, n))
+		return 1;
+	sc->cut = 1;
+	return 0;
+}
+
+int64_t time_after(int64_t at_ns, int64_t ns)
+{
+	if (ns > AFTER_MAX_NS)
+		ns = AFTER_MAX_NS;
+	return at_ns > INT64_MAX - ns ? INT64_MAX : at_ns + ns;
+}
+
+void service_pass_wake(struct service_pass *sc, int64_t at_ns)
+{
+	if (sc->wake_ns == 0 || at_ns < sc->wake_ns)
+		sc->wake_ns = at_ns;
+}
+
+/* A lost node's object last changed when the node went down, or when a user edited it since. */
+static int64_t given_up_at(const struct node *n)
+{
+	return time_after(n->meta.updated_at, NODE_LOST_MAX_NS);
+}
+
+enum node_fitness node_fitness(const struct pass *turn, const char *node_id)
+{
+	const struct node *n = state_node(turn->state, node_id);
+
+	if (!n)
+		return NODE_GONE;
+	if (n->status.state == NODE_DOWN)
+		return turn->wall_ns < given_up_at(n) ? NODE_LOST : NODE_GONE;
+	return n->spec.availability == AVAILABILITY_DRAIN ? NODE_DRAINED : NODE_FITS;
+}
+
+void service_pass_wake_when_gone(struct service_pass *sc, const char *node_id)
+{
+	if (node_fitness(sc->turn, node_id) == NODE_LOST)
+		service_pass_wake(sc, given_up_at(state_node(sc->turn->state, node_id)));
+}
+
+int task_has_ended(const struct pass *turn, const struct task *t)
+{
+	enum node_fitness fitness;
+
+	if (task_is_dead(t) || t->status.state < TASK_ASSIGNED)
+		return 1;
+	fitness = node_fitness(turn, t->node_id);
+	return fitness == NODE_GONE || fitness == NODE_LOST;
+}
+
+/* Returns 1 if no node needs to know about the removal. */
+static int may_remove_task(const struct pass *turn, const struct task *t)
+{
+	return task_is_dead(t) || t->status.state < TASK_ASSIGNED ||
+	       node_fitness(turn, t->node_id) == NODE_GONE;
+}
+
+static void drop_task(struct service_pass *sc, const struct task *t)
+{
+	struct txn *txn = sc->turn->txn;
+	struct task changed = *t;
+
+	if (txn_touches(txn, OBJECT_TASK, t->meta.id) || !service_pass_room(sc, 1))
+		return;
+	if (may_remove_task(sc->turn, t)) {
+		txn_remove(txn, OBJECT_TASK, t->meta.id, t->meta.version);
+		return;
+	}
+	service_pass_wake_when_gone(sc, t->node_id);
+	if (t->desired_state != TASK_REMOVE) {
+		changed.desired_state = TASK_REMOVE;
+		txn_put(txn, OBJECT_TASK, &changed);
+	}
+}
+
+/* Returns 1 if the task is a user's container in a network: only its node ends it. Then checks
+ * again when that node is gone. */
+static int keep_attachment(struct service_pass *sc, const struct task *t)
+{
+	if (!task_is_attachment(t) || task_is_dead(t) ||
+	    node_fitness(sc->turn, t->node_id) == NODE_GONE)
+		return 0;
+	service_pass_wake_when_gone(sc, t->node_id);
+	return 1;
+}
+
+void service_pass_drop_all(struct service_pass *sc, const char *service_id)
+{
+	struct state_tasks it;
+
+	for (const struct task *t = state_service_tasks(sc->turn->state, service_id, &it); t;
+	     t = state_tasks_next(&it)) {
+		if (!keep_attachment(sc, t))
+			drop_task(sc, t);
+	}
+}
+
+static int compare_places(const struct task *a, const struct task *b)
+{
+	if (a->slot != b->slot)
+		return a->slot < b->slot ? -1 : 1;
+	if (a->slot != 0)
+		return 0;
+	return slice_compare(slice_of(a->node_id), slice_of(b->node_id));
+}
+
+static int compare_tasks(const void *left, const void *right)
+{
+	const struct task *a = *(const struct task *const *)left;
+	const struct task *b = *(const struct task *const *)right;
+	int order = compare_places(a, b);
+
+	if (order)
+		return order;
+	if (a->meta.created_at != b->meta.created_at)
+		return a->meta.created_at > b->meta.created_at ? -1 : 1;
+	return strcmp(b->meta.id, a->meta.id);
+}
+
+static void cut_into_slots(struct service_pass *sc, const struct task **tasks, uint32_t count)
+{
+	struct slot *slot = NULL;
+
+	sc->slots = arena_array(sc->turn->arena, count, sizeof(*sc->slots));
+	for (uint32_t i = 0; i < count; i++) {
+		if (i == 0 || compare_places(tasks[i - 1], tasks[i]) != 0) {
+			slot = &sc->slots[sc->slot_count++];
+			slot->number = tasks[i]->slot;
+			slot->node_id = tasks[i]->slot ? NULL : tasks[i]->node_id;
+			slot->tasks = &tasks[i];
+		}
+		slot->count++;
+		slot->busy |= txn_touches(sc->turn->txn, OBJECT_TASK, tasks[i]->meta.id);
+	}
+}
+
+void service_pass_collect(struct service_pass *sc)
+{
+	const struct state *s = sc->turn->state;
+	const char *id = sc->service->meta.id;
+	const struct task **tasks;
+	struct state_tasks it;
+	uint32_t n = 0;
+
+	tasks = arena_array(sc->turn->arena, state_tasks_of(s, OBJECT_SERVICE, id)->tasks.count,
+			    sizeof(*tasks));
+	for (const struct task *t = state_service_tasks(s, id, &it); t; t = state_tasks_next(&it)) {
+		if (t->desired_state == TASK_REMOVE)
+			drop_task(sc, t);
+		else
+			tasks[n++] = t;
+	}
+	if (n)
+		qsort(tasks, n, sizeof(struct task *), compare_tasks);
+	cut_into_slots(sc, tasks, n);
+}
+
+void slot_desire(struct service_pass *sc, struct slot *slot, const struct task *t, int desired)
+{
+	struct task changed = *t;
+
+	slot->busy = 1;
+	if (desired > TASK_COMPLETE && t->status.state < TASK_ASSIGNED) {
+		txn_remove(sc->turn->txn, OBJECT_TASK, t->meta.id, t->meta.version);
+		return;
+	}
+	changed.desired_state = desired;
+	if (desired > TASK_COMPLETE && t->node_id && !task_is_dead(t) &&
+	    node_fitness(sc->turn, t->node_id) == NODE_GONE) {
+		changed.status.timestamp = sc->turn->wall_ns;
+		changed.status.state = TASK_ORPHANED;
+		changed.status.message = "Task belonged to a node that has been deleted";
+	}
+	txn_put(sc->turn->txn, OBJECT_TASK, &changed);
+}
+
+void slot_drop(struct service_pass *sc, struct slot *slot)
+{
+	slot->busy = 1;
+	for (uint32_t i = 0; i < slot->count; i++)
+		drop_task(sc, slot->tasks[i]);
+}
+
+/* Returns the host ports that the service's tasks publish on their nodes; in the pass's arena. */
+static struct list service_host_ports(struct arena *a, const struct service *service)
+{
+	const struct list *all = &service->endpoint.ports;
+	struct port_config *ports = arena_array(a, all->count, sizeof(*ports));
+	struct list host = { .items = ports };
+
+	for (uint32_t i = 0; i < all->count; i++) {
+		const struct port_config *p = LIST_AT(all, struct port_config, i);
+
+		if (p->publish_mode == PUBLISH_HOST)
+			ports[host.count++] = *p;
+	}
+	return host;
+}
+
+int service_has_ingress(const struct service *service)
+{
+	const struct list *all = &service->endpoint.ports;
+
+	for (uint32_t i = 0; i < all->count; i++) {
+		if (LIST_AT(all, struct port_config, i)->publish_mode == PUBLISH_INGRESS)
+			return 1;
+	}
+	return labelled_needs_ingress(service) &&
+	       !share_network_owner(service->spec.task_template.container_spec);
+}
+
+const struct network *ingress_network(const struct state *s)
+{
+	for (struct map_entry *e = state_first(s, OBJECT_NETWORK); e; e = map_next(e)) {
+		const struct network *n = state_entry(e);
+
+		if (n->spec.ingress && !n->pending_delete)
+			return n;
+	}
+	return NULL;
+}
+
+/* A service may use more than the swarm's level, see txn_limit; that part is not promised yet. */
+static uint64_t task_level(const struct pass *turn, const struct service *service)
+{
+	uint32_t level = state_level(turn->state), needed = LEVEL_FIRST;
+
+	if (level > LEVEL_FIRST)
+		needed = txn_spec_need(turn->arena, &service->spec).level;
+	if (needed == LEVEL_FIRST)
+		return 0;
+	return needed < level ? needed : level;
+}
+
+/* A task of the first level has no place for the driver. */
+static const struct driver_config *default_log_driver(const struct state *s)
+{
+	const struct task_defaults *defaults =
+		state_level(s) > LEVEL_FIRST ? state_cluster(s)->spec.task_defaults : NULL;
+
+	return defaults ? defaults->log_driver : NULL;
+}
+
+struct task service_pass_task(const struct service_pass *sc)
+{
+	const struct service *service = sc->service;
+	struct task t = {
+		.spec = service->spec.task_template,
+		.service_id = service->meta.id,
+		.service_name = service->spec.name,
+		.status = { .timestamp = sc->turn->wall_ns, .message = "created" },
+		.spec_version = service->spec_version,
+		.ports = service_host_ports(sc->turn->arena, service),
+		.registry_auth = service->registry_auth,
+		.job_iteration = service->job_status ? &service->job_status->iteration : NULL,
+		.level = task_level(sc->turn, service),
+	};
+
+	if (!task_log_driver(&t))
+		t.log_driver = default_log_driver(sc->turn->state);
+	if (t.spec.container_spec && template_needs_labels(t.spec.container_spec))
+		t.service_labels = service->spec.labels;
+	return t;
+}
+
+/* Returns a new task for the slot, in the pass's arena. */
+static struct task *make_slot_task(struct service_pass *sc, const struct slot *slot, int desired)
+{
+	struct task *t = arena_new(sc->turn->arena, sizeof(*t));
+	char *id = arena_new(sc->turn->arena, ID_LEN + 1);
+
+	*t = service_pass_task(sc);
+	t->slot = slot->number;
+	t->node_id = slot->node_id;
+	t->home = home_of_slot(sc, slot);
+	t->move_to = slot->move_to;
+	t->copy = copies_inherit(sc, slot);
+	t->desired_state = desired;
+	id_new(sc->turn->rng, id);
+	t->meta.id = id;
+	t->pod_volumes = pods_volumes(sc->pod, t);
+	return t;
+}
+
+void slot_add(struct service_pass *sc, const struct slot *slot, int desired, int64_t start_after)
+{
+	struct task *t = make_slot_task(sc, slot, desired);
+
+	t->start_after = start_after;
+	txn_put(sc->turn->txn, OBJECT_TASK, t);
+}
+
+void slot_add_unwritten(struct service_pass *sc, const struct slot *slot)
+{
+	struct pass *turn = sc->turn;
+
+	turn->unwritten = arena_grow(turn->arena, turn->unwritten, turn->unwritten_count,
+				     sizeof(*turn->unwritten));
+	turn->unwritten[turn->unwritten_count++] = make_slot_task(sc, slot, TASK_RUNNING);
+}
+
+const struct task *slot_active(const struct slot *slot)
+{
+	for (uint32_t i = 0; i < slot->count; i++) {
+		if (task_is_active(slot->tasks[i]))
+			return slot->tasks[i];
+	}
+	return NULL;
+}
+
+static int is_attached(const struct task *t, const char *network_id)
+{
+	const struct list *has = &t->networks_attachments;
+
+	for (uint32_t i = 0; i < has->count; i++) {
+		if (strcmp(LIST_AT(has, struct network_attachment, i)->network.id, network_id) == 0)
+			return 1;
+	}
+	return 0;
+}
+
+static int targets_network(const struct task_spec *spec, const char *network_id)
+{
+	const struct list *targets = &spec->networks;
+
+	for (uint32_t i = 0; i < targets->count; i++) {
+		if (strcmp(LIST_AT(targets, struct network_target, i)->target, network_id) == 0)
+			return 1;
+	}
+	return 0;
+}
+
+/* Checks the task's networks. It needs the ingress network if its service publishes ports there;
+ * and it must not use a network that only an earlier spec named, because then users could not
+ * remove that network. */
+static int networks_fit(const struct service_pass *sc, const struct task *t)
+{
+	const struct network *ingress = service_has_ingress(sc->service) ?
+		ingress_network(sc->turn->state) : NULL;
+	const struct list *has = &t->networks_attachments;
+
+	for (uint32_t i = 0; i < has->count; i++) {
+		const char *id = LIST_AT(has, struct network_attachment, i)->network.id;
+
+		if (!targets_network(&t->spec, id) &&
+		    !(ingress && strcmp(ingress->meta.id, id) == 0))
+			return 0;
+	}
+	return !ingress || is_attached(t, ingress->meta.id) || t->status.state == TASK_NEW ||
+	       (t->status.state == TASK_PENDING && state_level(sc->turn->state) > LEVEL_FIRST);
+}
+
+/* Returns 1 if the task publishes the ports that the service wants. */
+static int ports_fit(const struct service_pass *sc, const struct task *t)
+{
+	struct list ports = service_host_ports(sc->turn->arena, sc->service);
+
+	return model_equal_lists(&port_config_table, &ports, &t->ports) && networks_fit(sc, t);
+}
+
+int task_is_dirty(const struct service_pass *sc, const struct task *t)
+{
+	struct task_spec wanted = sc->service->spec.task_template;
+	const struct node *n;
+
+	if (t->spec_version == sc->service->spec_version)
+		return 0;
+	wanted.placement = t->spec.placement;
+	if (!model_equal(&task_spec_table, &wanted, &t->spec) || !ports_fit(sc, t))
+		return 1;
+	if (model_equal(&task_spec_table, &sc->service->spec.task_template, &t->spec))
+		return 0;
+	/* Only the placement differs: keeps a task whose node matches the new one. */
+	n = state_node(sc->turn->state, t->node_id);
+	return !n || t->status.state < TASK_ASSIGNED ||
+	       !constraints_match(sc->turn->state, sc->service->spec.task_template.placement,
+				  n);
+}

@@ -1,0 +1,94 @@
+/* Implements needs.h. run_get returns only valid values, so no parser can fail here. */
+#include "applets/manager/placement/needs.h"
+#include "model/devices.h"
+
+struct need { /* of one of the first three members */
+	struct slice device;
+	struct run_gpus *gpus;
+	const char *runtime;
+	const char *text;
+};
+
+static struct need need_of_value(struct arena *a, enum run_id id, const char *value)
+{
+	struct need n = { .device = run_key(id, value) };
+	struct run_device device;
+
+	if (id == RUN_RUNTIME)
+		return (struct need){ .runtime = value,
+				      .text = arena_printf(a, "runtime %.100s", value) };
+	if (id == RUN_GPUS) {
+		n.gpus = arena_new(a, sizeof(*n.gpus));
+		(void)run_parse_gpus(a, slice_of(value), n.gpus);
+		n.text = arena_printf(a, "GPUs (%.100s)", value);
+		return n;
+	}
+	if (id == RUN_DEVICE && run_parse_device(slice_of(value), &device) == 0)
+		n.device = device.source;
+	n.text = arena_printf(a, "device %.150s", arena_str(a, n.device));
+	return n;
+}
+
+/* Returns the struct platform that the text means. */
+static struct list expand_platform(struct arena *a, struct slice text)
+{
+	/* Nodes with ARM's 32 bits report their variant, and run the earlier ones, too. */
+	static const char *const arms[] = { "armv8l", "armv7l", "armv6l", "armv5tel" };
+	enum { ARMS = sizeof(arms) / sizeof(*arms) };
+	struct platform *all = arena_array(a, ARMS + 1, sizeof(*all));
+	struct slice word = slice_cut(&text, '/');
+	uint32_t count = 1;
+
+	/* A single word may also be an architecture. */
+	if (text.data || slice_is(word, "linux") || slice_is(word, "windows")) {
+		all->os = arena_str(a, word);
+		word = slice_cut(&text, '/');
+	}
+	all->architecture = arena_str(a, word);
+	for (int i = 0; i < ARMS && slice_is(word, "arm"); i++) {
+		if (slice_compare(slice_after(slice_of(arms[i]), "arm"), text) >= 0)
+			all[count++] = (struct platform){ arms[i], all->os };
+	}
+	return (struct list){ all, count };
+}
+
+struct needs needs_read(struct arena *a, const struct task_spec *spec)
+{
+	static const enum run_id ids[] = { RUN_DEVICE,	   RUN_GPUS,	    RUN_RUNTIME,
+					   RUN_READ_BPS,   RUN_READ_IOPS,   RUN_WRITE_BPS,
+					   RUN_WRITE_IOPS, RUN_BLKIO_DEVICE };
+	const struct container_spec *c = spec->container_spec;
+	struct needs out = { .all = { NULL, 0 } };
+	struct strings values;
+
+	if (!c || !run_is_used(&c->labels))
+		return out;
+	for (size_t k = 0; k < sizeof(ids) / sizeof(*ids); k++) {
+		values = run_get(a, &c->labels, ids[k]);
+		for (uint32_t i = 0; i < values.count; i++) {
+			out.all.items =
+				arena_grow(a, out.all.items, out.all.count, sizeof(struct need));
+			*LIST_AT(&out.all, struct need, out.all.count++) =
+				need_of_value(a, ids[k], values.items[i]);
+		}
+	}
+	values = run_get(a, &c->labels, RUN_PLATFORM);
+	if (values.count)
+		out.platform.platforms = expand_platform(a, slice_of(values.items[0]));
+	return out;
+}
+
+const char *needs_missing(const struct needs *needs, const struct node *node)
+{
+	const struct node_description *d = &node->description;
+
+	for (uint32_t i = 0; i < needs->all.count; i++) {
+		const struct need *n = LIST_AT(&needs->all, struct need, i);
+
+		if (n->runtime ? !devices_has_runtime(d, n->runtime) :
+		    n->gpus    ? !devices_has_gpus(d, n->gpus) :
+				 !devices_has(d, n->device))
+			return n->text;
+	}
+	return NULL;
+}

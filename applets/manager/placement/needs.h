@@ -1,0 +1,17 @@
+/* needs.h - what a task's options (model/run.h) demand of its node. Pure.
+ *
+ * Only for applets/manager/orchestrate. */
+#ifndef SB_APPLETS_MANAGER_PLACEMENT_NEEDS_H
+#define SB_APPLETS_MANAGER_PLACEMENT_NEEDS_H
+#include "model/node.h"
+
+struct needs {
+	struct list all; /* private: devices, GPUs and the runtime */
+	struct placement platform; /* for platforms_match */
+};
+
+/* Reads the needs of a task into a. They borrow from the spec. */
+struct needs needs_read(struct arena *a, const struct task_spec *spec);
+/* Returns the first need that the node lacks, as in "device /dev/ttyUSB0"; NULL: it has all. */
+const char *needs_missing(const struct needs *needs, const struct node *node);
+#endif

@@ -1,0 +1,199 @@
+/* POST /swarm/batch: several requests that become one change, or none of them. `stack deploy` and
+ * `stack rm` use it.
+ *
+ *	{"Requests":[{"About":"service web","Method":"POST","Path":"/services/create","Body":{}}]}
+ *
+ * Each request is checked by its own handler, against a draft that has the changes of the earlier
+ * ones. The answer says for each request whether its object has kept its settings:
+ * {"Unchanged":[false]}, with "Warnings" if it has any. Implements batch_run of private.h. */
+#include "applets/manager/api/deployed.h"
+#include "applets/manager/api/group_rules.h"
+#include "applets/manager/api/sharing.h"
+#include "applets/manager/api/warnings.h"
+#include "applets/manager/state/draft.h"
+#include "applets/manager/state/group.h"
+
+/* Memory for all parts. A part of some bytes may copy a large service, or all of them, and the
+ * largest change that fits into a log entry needs half of this. */
+enum { BATCH_BYTES_MAX = 64 << 20 };
+
+static int is_batch_over(const struct call *c, const struct draft *draft, size_t used_before)
+{
+	return c->turn->arena->used - used_before + draft->arena.used > BATCH_BYTES_MAX;
+}
+
+static enum api_outcome run_part(struct call *c, struct draft *draft, const struct json *part)
+{
+	struct api_context turn = *c->turn;
+	struct txn txn = { .draft = draft };
+	struct arena *a = c->turn->arena;
+	struct event_request request = {
+		.id = c->request->id,
+		.method = json_string(json_get(part, "Method")),
+		.target = slice_of(json_text(a, part, "Path")),
+	};
+	struct call one = {
+		.api = c->api, .turn = &turn, .request = &request, .from = c->from,
+		.before = c->turn->state, .about = json_text(a, part, "About"),
+		.body = json_get(part, "Body"),
+	};
+	enum api_outcome outcome;
+
+	turn.state = &draft->state;
+	turn.txn = &txn;
+	outcome = call_run(&one);
+	warnings_add_all(c, one.about, &one.warnings);
+	return outcome;
+}
+
+/* Returns the id in a part's path, as in "/services/ID/update". */
+static const char *id_of_part(struct arena *a, const struct json *part)
+{
+	struct slice rest = json_string(json_get(part, "Path"));
+
+	slice_cut(&rest, '/');
+	slice_cut(&rest, '/');
+	return arena_str(a, slice_cut(&rest, '/'));
+}
+
+/* Returns 1 if a service, secret or config has the same settings in both states. */
+static int is_left_as_is(const struct state *before, const struct state *after, const char *id)
+{
+	const struct service *a = state_service(before, id), *b = state_service(after, id);
+	enum object_kind kind = state_find(before, OBJECT_SECRET, id) ? OBJECT_SECRET :
+				OBJECT_CONFIG;
+	const void *old = state_find(before, kind, id), *new = state_find(after, kind, id);
+
+	if (a && b)
+		return a->spec_version == b->spec_version &&
+		       strings_equal(&a->start_after, &b->start_after) &&
+		       strings_equal(&a->start_only, &b->start_only);
+	return old && new && model_equal(object_table(kind), old, new);
+}
+
+/* Services that share a volume may change their constraints together, so only the last state
+ * counts. Returns 0, or -1 after replying with an error. */
+static int check_shared_volumes(struct call *c, struct sharing *sh)
+{
+	for (struct map_entry *e = state_first(sh->after, OBJECT_SERVICE); e; e = map_next(e)) {
+		const struct service *s = state_entry(e);
+		const char *conflict;
+
+		if (s == state_service(sh->before, s->meta.id))
+			continue;
+		conflict = sharing_conflict(sh, s);
+		if (conflict) {
+			fail(c, 400, INVALID_ARGUMENT "%s", conflict);
+			return -1;
+		}
+		sharing_warn(sh, s);
+	}
+	return 0;
+}
+
+/* Likewise for pods. Services that the batch scales come first: the others follow them. */
+static int check_pods(struct call *c, struct draft *draft)
+{
+	struct txn txn = { .draft = draft };
+	struct strings ids = { NULL, 0 };
+
+	for (struct map_entry *e = map_first(&draft->changed); e && draft->state.guests.count;
+	     e = map_next(e))
+		ids = strings_with(c->turn->arena, &ids, arena_str(c->turn->arena, e->key));
+	for (uint32_t i = 0; i < 2 * ids.count; i++) {
+		const struct service *s = state_service(&draft->state, ids.items[i % ids.count]);
+		const struct service *old = state_service(c->turn->state, ids.items[i % ids.count]);
+		struct service settled;
+
+		if (!s || (old && pod_replicas(old) != pod_replicas(s)) != (i < ids.count))
+			continue;
+		settled = *s;
+		if (pod_rules_apply(c, &draft->state, &txn, &settled) < 0)
+			return -1;
+		if (pod_replicas(&settled) != pod_replicas(s))
+			draft_put(draft, OBJECT_SERVICE, &settled);
+	}
+	return 0;
+}
+
+static enum api_outcome reply_to_batch(struct call *c, const struct draft *draft,
+				       const struct json *parts)
+{
+	struct arena *a = c->turn->arena;
+	struct sharing sh = { .arena = a, .before = c->turn->state, .after = &draft->state };
+	const char *text;
+	struct body b;
+
+	_Static_assert(TXN_CHANGES_MAX * (sizeof("false,") - 1) + WARNINGS_BYTES +
+		       sizeof("{'Unchanged':[],'Warnings':}\n") < ENTRY_BODY_MAX,
+		       "the answer must fit");
+	if (check_shared_volumes(c, &sh) < 0)
+		return API_REPLIED;
+	warnings_add_all(c, NULL, &sh.warnings);
+	deployed_batch(c, &draft->state);
+	body_begin(&b);
+	json_open_array(&b.w);
+	for (const struct json *part = json_first(parts); part; part = json_next(part))
+		json_write_bool(&b.w, is_left_as_is(c->turn->state, &draft->state,
+						   id_of_part(a, part)));
+	json_close_array(&b.w);
+	text = arena_printf(a, "\"Unchanged\":%s", buf_str(&b.text));
+	buf_done(&b.text);
+	return warnings_reply(c, 200, text);
+}
+
+/* Releases the ports of a service that this part updates: services may exchange their ports. */
+static void release_ports(struct arena *a, struct draft *draft, const struct json *part)
+{
+	const struct service *s;
+
+	if (!slice_has_prefix(json_string(json_get(part, "Path")), "/services/"))
+		return;
+	s = state_service(&draft->state, id_of_part(a, part));
+	if (s && s->endpoint.ports.count) {
+		struct service released = *s;
+
+		released.endpoint.ports = (struct list){ NULL, 0 };
+		draft_put(draft, OBJECT_SERVICE, &released);
+	}
+}
+
+enum api_outcome batch_run(struct call *c)
+{
+	enum api_outcome outcome = API_PROPOSED;
+	const struct json *root;
+	struct draft draft;
+	size_t used_before;
+	uint32_t parts = 0;
+
+	if (read_body(c, &root) < 0)
+		return API_REPLIED;
+	used_before = c->turn->arena->used;
+	draft_begin(&draft, c->turn->state);
+	for (const struct json *part = json_first(json_get(root, "Requests"));
+	     part && parts <= TXN_CHANGES_MAX; part = json_next(part), parts++)
+		release_ports(c->turn->arena, &draft, part);
+	parts = 0;
+	for (const struct json *part = json_first(json_get(root, "Requests"));
+	     part && outcome == API_PROPOSED && parts <= TXN_CHANGES_MAX; part = json_next(part)) {
+		outcome = run_part(c, &draft, part);
+		parts++;
+		if (outcome == API_PROPOSED && is_batch_over(c, &draft, used_before))
+			outcome = fail(c, 413, "the changes need more than %d bytes of memory",
+				       BATCH_BYTES_MAX);
+	}
+	if (outcome == API_PROPOSED && check_pods(c, &draft) < 0)
+		outcome = API_REPLIED;
+	if (outcome == API_PROPOSED &&
+	    (parts > TXN_CHANGES_MAX || draft.changed.count > TXN_CHANGES_MAX))
+		outcome = fail(c, 413, "one request cannot change more than %d objects",
+			       TXN_CHANGES_MAX);
+	if (outcome == API_PROPOSED)
+		draft_write(&draft, c->turn->txn);
+	if (outcome == API_PROPOSED && txn_is_full(c->turn->txn))
+		outcome = fail(c, 413, "the change is larger than %d bytes", TXN_TEXT_MAX);
+	if (outcome == API_PROPOSED)
+		outcome = reply_to_batch(c, &draft, json_get(root, "Requests"));
+	draft_done(&draft);
+	return outcome;
+}

@@ -1,0 +1,412 @@
+/* Implements pushed.h. A node loses a job when its transfer leaves the list, so each choice below
+ * stays the same while other nodes get the image. */
+#include "applets/manager/transfers/pushed.h"
+#include <string.h>
+#include "applets/manager/volumes/reconcile.h"
+#include "base/mem.h"
+#include "docker/own_tags.h"
+#include "model/session.h"
+
+enum {
+	SOURCE_WORKERS = 2, /* asked for a pushed image before the managers */
+	SOURCE_LOOKS = 64, /* tasks of the service in which to look for workers without a report */
+	SPARE_TARGETS_MAX = 3, /* nodes that try to get the second copy; all but one have failed */
+	KEEP_MAX = 2 * SESSION_IMAGES_MAX, /* keys for one node: they travel in one message */
+};
+
+struct holding {
+	int state; /* enum image_state */
+	const char *config;
+	uint64_t arrival;
+};
+
+struct pushed_node {
+	struct arena arena;
+	struct map holdings; /* key -> struct holding */
+};
+
+static void free_pushed_node(struct pushed_node *n)
+{
+	if (!n)
+		return;
+	map_done(&n->holdings);
+	arena_done(&n->arena);
+	mem_free(n);
+}
+
+void pushed_done(struct pushed *p)
+{
+	for (struct map_entry *e = map_first(&p->nodes); e; e = map_next(e))
+		free_pushed_node(e->value);
+	map_done(&p->nodes);
+}
+
+static const struct holding *holding_of(const struct pushed_node *n, const char *key)
+{
+	return n && key ? map_get(&n->holdings, slice_of(key)) : NULL;
+}
+
+static const struct holding *held_image(const struct pushed_node *n, const char *key)
+{
+	const struct holding *h = holding_of(n, key);
+
+	return h && h->state == IMAGE_HELD ? h : NULL;
+}
+
+/* which: 0 for the spec, 1 for the previous spec. May return NULL. */
+static const struct container_spec *container_in_spec(const struct service *s, int which)
+{
+	const struct service_spec *spec = which ? s->previous_spec : &s->spec;
+
+	return spec ? spec->task_template.container_spec : NULL;
+}
+
+static int has_pushed_image(const struct service *s)
+{
+	return task_image_id_of(container_in_spec(s, 0)) ||
+	       task_image_id_of(container_in_spec(s, 1));
+}
+
+static struct pushed_node *read_node_report(struct pushed *p, const struct pushed_node *old,
+					    const struct list *items)
+{
+	struct pushed_node *n = mem_new(sizeof(*n));
+
+	arena_init(&n->arena);
+	for (uint32_t i = 0; i < items->count && i < KEEP_MAX; i++) {
+		const struct session_image *image = LIST_AT(items, struct session_image, i);
+		const struct holding *was = held_image(old, image->key);
+		struct holding *h;
+
+		if (own_tags_kind(slice_of(image->key)) == OWN_TAG_NONE)
+			continue;
+		h = arena_new(&n->arena, sizeof(*h));
+		h->state = image->state;
+		h->arrival = was ? was->arrival : ++p->arrivals;
+		if (own_tags_of_id(&n->arena, OWN_TAG_CONFIG, image->config))
+			h->config = arena_str(&n->arena, slice_of(image->config));
+		map_set(&n->holdings, slice_of(image->key), h);
+	}
+	return n;
+}
+
+int pushed_report(struct orchestrator *c, const struct state *s, const char *node_id,
+		  const struct session_images *in)
+{
+	struct pushed *p = &c->pushed;
+	struct pushed_node *old = map_remove(&p->nodes, slice_of(node_id));
+	const struct node *n = state_node(s, node_id);
+	int has_images = in && in->items.count;
+
+	if (in && n)
+		map_set(&p->nodes, slice_of(node_id), read_node_report(p, old, &in->items));
+	free_pushed_node(old);
+	if (!has_images || !n || n->spec.role != ROLE_MANAGER)
+		return has_images || p->arrivals;
+	for (struct map_entry *e = state_first(s, OBJECT_SERVICE); e; e = map_next(e)) {
+		if (has_pushed_image(state_entry(e)))
+			orchestrator_due(c, e->key.data);
+	}
+	return 1;
+}
+
+/* ---- the digests of configurations ---- */
+
+static const char *reported_config(const struct pushed *p, const struct state *s, const char *key)
+{
+	for (struct map_entry *e = map_first(&p->nodes); e; e = map_next(e)) {
+		const struct holding *h = held_image(e->value, key);
+		const struct node *n = h && h->config ? state_node(s, e->key.data) : NULL;
+
+		if (n && n->spec.role == ROLE_MANAGER)
+			return h->config;
+	}
+	return NULL;
+}
+
+void pushed_run(struct service_pass *sc, const struct pushed *p)
+{
+	const struct pass *turn = sc->turn;
+	struct service changed = *sc->service;
+	int is_new = 0;
+
+	if (state_level(turn->state) < PUSHED_LEVEL)
+		return;
+	changed.image_configs = (struct labels){ 0 };
+	for (int which = 0; which < 2; which++) {
+		const char *id = task_image_id_of(container_in_spec(sc->service, which));
+		const char *config = id ? labels_get(&sc->service->image_configs, id) : NULL;
+
+		if (id && !config) {
+			config = reported_config(p, turn->state,
+						 own_tags_of_id(turn->arena, OWN_TAG_PUSHED, id));
+			config = config && strcmp(config, id) != 0 ? config : NULL;
+			is_new |= config != NULL;
+		}
+		if (config)
+			changed.image_configs =
+				labels_with(turn->arena, &changed.image_configs, id, config);
+	}
+	if (is_new && !txn_touches(turn->txn, OBJECT_SERVICE, changed.meta.id) &&
+	    service_pass_room(sc, 1))
+		txn_put(turn->txn, OBJECT_SERVICE, &changed);
+}
+
+/* ---- sources ---- */
+
+static const struct pushed_node *report_of_node(const struct transfer_plan *p, const char *id)
+{
+	return p->pushed && id ? map_get(&p->pushed->nodes, slice_of(id)) : NULL;
+}
+
+/* Returns the node that has got the image next after *arrival, and advances that; or NULL. */
+static const struct node *next_holder(const struct transfer_plan *p, const struct state *s,
+				      const char *key, uint64_t *arrival)
+{
+	const struct node *next = NULL;
+	uint64_t best = UINT64_MAX;
+
+	for (struct map_entry *e = p->pushed ? map_first(&p->pushed->nodes) : NULL; e;
+	     e = map_next(e)) {
+		const struct holding *h = held_image(e->value, key);
+		const struct node *n = h && h->arrival > *arrival && h->arrival < best ?
+					       state_node(s, e->key.data) :
+					       NULL;
+
+		if (n && n->status.state == NODE_READY) {
+			next = n;
+			best = h->arrival;
+		}
+	}
+	*arrival = best;
+	return next;
+}
+
+static struct transfer transfer_of_image(const struct service *service,
+					 const struct container_spec *spec)
+{
+	struct transfer x = { .image = spec->image, .image_id = task_image_id_of(spec) };
+
+	if (service && x.image_id)
+		x.config = labels_get(&service->image_configs, x.image_id);
+	return x;
+}
+
+/* Workers of level 1 report no images, but have the image of each task that they have run. */
+static void add_worker_sources(struct transfer_plan *p, const struct state *s, const struct task *t,
+			       const struct transfer *x, const struct strings *managers)
+{
+	const char *key = own_tags_of_id(&p->arena, OWN_TAG_PUSHED, x->image_id);
+	struct state_tasks it;
+	const struct task *o = state_service_tasks(s, t->service_id, &it);
+	uint64_t arrival = 0;
+	int count = 0;
+
+	for (const struct node *n = next_holder(p, s, key, &arrival); n && count < SOURCE_WORKERS;
+	     n = next_holder(p, s, key, &arrival)) {
+		if (!strings_have(managers, n->meta.id))
+			count += transfers_add_both(p, *x, n, t->node_id);
+	}
+	for (int i = 0; o && i < SOURCE_LOOKS && count < SOURCE_WORKERS; i++) {
+		if (o->running_at && o->running_at <= t->meta.created_at &&
+		    slice_is(slice_of(task_image_id(o)), x->image_id) &&
+		    !strings_have(managers, o->node_id) && !report_of_node(p, o->node_id))
+			count += transfers_add_both(p, *x, state_node(s, o->node_id), t->node_id);
+		o = state_tasks_next(&it);
+	}
+}
+
+/* A worker is a source only if the receiver can check the image. A node that already has a copy
+ * under that name wants the original: another manager's copy may be older than its own. */
+void pushed_plan_fetch(struct transfer_plan *p, const struct state *s, const struct task *t,
+		       const struct strings *managers)
+{
+	struct transfer x =
+		transfer_of_image(state_service(s, t->service_id), t->spec.container_spec);
+	const char *name = x.image_id ? NULL : own_tags_of_spec(&p->arena, t->spec.container_spec);
+	const struct holding *copy = held_image(report_of_node(p, t->node_id), name);
+
+	x.task_id = t->meta.id;
+	transfers_add(p, t->node_id, &x);
+	if (x.image_id)
+		add_worker_sources(p, s, t, &x, managers);
+	if (copy)
+		x.config = copy->config;
+	x.is_trusted = 1;
+	for (uint32_t i = 0; i < managers->count; i++) {
+		if (!copy || !held_image(report_of_node(p, managers->items[i]), name))
+			transfers_add_both(p, x, state_node(s, managers->items[i]), t->node_id);
+	}
+}
+
+/* ---- second copies ---- */
+
+struct image_need {
+	const struct service *service;
+	const struct container_spec *spec;
+};
+
+/* Returns 2 if the node needs the image for a task anyway, 1 if it has another task of the
+ * service, and so may see its images; else 0. */
+static int closeness_to_image(const struct state *s, const struct node *n,
+			      const struct image_need *need)
+{
+	struct state_tasks it;
+	int closeness = 0;
+
+	for (const struct task *t = state_node_tasks(s, n->meta.id, &it); t && closeness < 2;
+	     t = state_tasks_next(&it)) {
+		if (strcmp(t->service_id, need->service->meta.id) != 0 || !task_is_active(t))
+			continue;
+		closeness = 1 + slice_equal(slice_of(task_image_id(t)),
+					    slice_of(task_image_id_of(need->spec)));
+	}
+	return closeness;
+}
+
+/* The node that has begun keeps its turn. Managers are trusted with all images. */
+static int rank_spare_target(const struct state *s, const struct node *n, const struct holding *h,
+			     const struct image_need *need)
+{
+	int closeness = closeness_to_image(s, n, need);
+
+	if (h)
+		return 6;
+	if (closeness == 2)
+		return 5;
+	if (n->spec.role == ROLE_MANAGER)
+		return 4;
+	return closeness ? 3 : 1 + (n->spec.availability != AVAILABILITY_DRAIN);
+}
+
+static int can_hold_spare(const struct node *n, const struct node *source)
+{
+	return n && n != source && n->status.state == NODE_READY &&
+	       slice_equal(slice_of(n->description.platform.architecture),
+			   slice_of(source->description.platform.architecture));
+}
+
+/* Nodes that have failed keep trying, and their problem stays open, until two nodes hold the
+ * image. */
+static void plan_spare(struct transfer_plan *p, const struct state *s, const char *key,
+		       const struct image_need *need, const struct strings *managers)
+{
+	struct transfer x = transfer_of_image(need->service, need->spec);
+	uint64_t arrival = 0;
+	const struct node *source = next_holder(p, s, key, &arrival), *best = NULL;
+	int failed = 0, best_rank = 0;
+
+	if (!source || next_holder(p, s, key, &arrival))
+		return;
+	x.task_id = key;
+	x.is_spare = 1;
+	x.is_trusted = strings_have(managers, source->meta.id);
+	for (struct map_entry *e = map_first(&p->pushed->nodes); e; e = map_next(e)) {
+		const struct node *n = state_node(s, e->key.data);
+		const struct holding *h = holding_of(e->value, key);
+		int rank;
+
+		if (!can_hold_spare(n, source))
+			continue;
+		if (h && h->state == IMAGE_FAILED) {
+			failed += failed < SPARE_TARGETS_MAX &&
+				  transfers_add_both(p, x, source, n->meta.id);
+			continue;
+		}
+		rank = rank_spare_target(s, n, h, need);
+		best = rank > best_rank ? n : best;
+		best_rank = rank > best_rank ? rank : best_rank;
+	}
+	if (best && failed < SPARE_TARGETS_MAX)
+		transfers_add_both(p, x, source, best->meta.id);
+}
+
+static void add_kept_image(struct arena *a, struct strings *keys, const char *key)
+{
+	keys->items = arena_grow(a, keys->items, keys->count, sizeof(*keys->items));
+	keys->items[keys->count++] = key;
+}
+
+/* A manager also gets the pushed images that it has not reported: it may know them by their ids. */
+static void plan_kept_images(struct transfer_plan *p, const struct map_entry *node,
+			     const struct map *needs, int is_manager)
+{
+	const struct pushed_node *n = node->value;
+	struct transfer x = { .action = TRANSFER_KEEP, .task_id = "images" };
+
+	for (struct map_entry *e = map_first(&n->holdings); e; e = map_next(e)) {
+		if (map_find(needs, e->key))
+			add_kept_image(&p->arena, &x.images, arena_str(&p->arena, e->key));
+	}
+	for (struct map_entry *e = is_manager ? map_first(needs) : NULL; e; e = map_next(e)) {
+		if (own_tags_kind(e->key) == OWN_TAG_PUSHED && !map_find(&n->holdings, e->key) &&
+		    x.images.count < KEEP_MAX)
+			add_kept_image(&p->arena, &x.images, arena_str(&p->arena, e->key));
+	}
+	strings_sort(&x.images);
+	if (x.images.count)
+		transfers_add(p, node->key.data, &x);
+}
+
+static int has_named_holding(const struct pushed *p)
+{
+	for (struct map_entry *e = map_first(&p->nodes); e; e = map_next(e)) {
+		const struct map_entry *first =
+			map_first(&((const struct pushed_node *)e->value)->holdings);
+
+		if (first && own_tags_kind(first->key) == OWN_TAG_NAMED) /* the keys are sorted */
+			return 1;
+	}
+	return 0;
+}
+
+static void find_image_needs(struct transfer_plan *p, const struct state *s, struct map *needs)
+{
+	int has_names = has_named_holding(p->pushed);
+
+	for (struct map_entry *e = state_first(s, OBJECT_SERVICE); e; e = map_next(e)) {
+		for (int which = 0; which < 2; which++) {
+			struct image_need one = { state_entry(e), NULL }, *need;
+			const char *key;
+
+			one.spec = container_in_spec(one.service, which);
+			key = has_names || task_image_id_of(one.spec) ?
+				      own_tags_of_spec(&p->arena, one.spec) :
+				      NULL;
+			if (!key || (map_find(needs, slice_of(key)) &&
+				     !transfer_of_image(one.service, one.spec).config))
+				continue;
+			need = arena_new(&p->arena, sizeof(*need));
+			*need = one;
+			map_set(needs, slice_of(key), need);
+		}
+	}
+	p->has_images = has_names || needs->count;
+}
+
+void pushed_plan_copies(struct transfer_plan *p, const struct state *s,
+			const struct strings *managers)
+{
+	struct map needs;
+
+	if (!p->pushed || (!p->has_images && p->has_read))
+		return;
+	map_init(&needs);
+	find_image_needs(p, s, &needs);
+	if (state_level(s) < PUSHED_LEVEL)
+		map_done(&needs);
+	for (struct map_entry *e = map_first(&needs); e; e = map_next(e)) {
+		if (own_tags_kind(e->key) == OWN_TAG_PUSHED)
+			plan_spare(p, s, e->key.data, e->value, managers);
+	}
+	for (struct map_entry *e = map_first(&p->pushed->nodes); e; e = map_next(e))
+		plan_kept_images(p, e, &needs, strings_have(managers, e->key.data));
+	map_done(&needs);
+}
+
+int pushed_is_affected(const struct transfer_plan *p, const struct change *change)
+{
+	if (change->kind == OBJECT_SERVICE)
+		return p->has_images || (change->object && has_pushed_image(change->object));
+	return p->has_images && (change->kind == OBJECT_NODE || change->kind == OBJECT_CLUSTER);
+}

@@ -1,0 +1,42 @@
+/* pushed.h - keeps each pushed image on two nodes, and finds the nodes that can send it. Pure.
+ *
+ * An image is needed while a service's spec or previous spec names it. The leader knows from the
+ * nodes' reports who holds it; that knowledge ends with the session or the leadership.
+ *
+ * A receiver checks a worker's image by the digest of its configuration. With Docker's classic
+ * store that is the pushed id. Otherwise a manager reports it, and the service stores it, so that
+ * it outlives the host of the build.
+ */
+#ifndef SB_APPLETS_MANAGER_TRANSFERS_PUSHED_H
+#define SB_APPLETS_MANAGER_TRANSFERS_PUSHED_H
+#include "applets/manager/state/state.h"
+
+enum { PUSHED_LEVEL = 2 };
+
+struct orchestrator;
+struct service_pass;
+struct session_images;
+struct transfer_plan;
+
+/* Zeroed at first; private. */
+struct pushed {
+	struct map nodes; /* node id -> its last report */
+	uint64_t arrivals; /* counts the images that nodes have got */
+};
+
+void pushed_done(struct pushed *p);
+/* Notes what a node holds; copies *in. NULL: its session has ended. Returns 1 if the transfers may
+ * change. */
+int pushed_report(struct orchestrator *c, const struct state *s, const char *node_id,
+		  const struct session_images *in);
+/* Stores the digests that managers have reported for the service's pushed images. */
+void pushed_run(struct service_pass *sc, const struct pushed *p);
+/* Returns 1 if the change may alter what pushed_plan_copies adds. */
+int pushed_is_affected(const struct transfer_plan *p, const struct change *change);
+/* Adds the sources for a task that wants its image from other nodes. */
+void pushed_plan_fetch(struct transfer_plan *p, const struct state *s, const struct task *t,
+		       const struct strings *managers);
+/* Adds what each node must keep, and the transfers of second copies. */
+void pushed_plan_copies(struct transfer_plan *p, const struct state *s,
+			const struct strings *managers);
+#endif

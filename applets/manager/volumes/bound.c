@@ -1,0 +1,327 @@
+/* Which tasks are bound to a volume, and what follows for users. Implements volumes.h, and the
+ * bound part of keeper.h. */
+#include "applets/manager/volumes/reconcile.h"
+#include <string.h>
+
+static int runs_one_task(const struct service_spec *spec)
+{
+	const struct service_mode *mode = &spec->mode;
+
+	if (mode->replicated_job)
+		return !mode->replicated_job->max_concurrent ||
+		       *mode->replicated_job->max_concurrent <= 1;
+	return mode->replicated &&
+	       (!mode->replicated->replicas || *mode->replicated->replicas <= 1);
+}
+
+int bound_may_leave(const struct state *s)
+{
+	const struct cluster *c = state_cluster(s);
+
+	return c && settings_of_swarm(&c->spec).volumes_mode == VOLUMES_LEAVE;
+}
+
+int bound_by_spec(const struct state *s, const struct service_spec *spec, const struct mounted *m)
+{
+	if (spec->mode.global || spec->mode.global_job ||
+	    volume_is_shared(state_find(s, OBJECT_VOLUME, m->id)))
+		return 0;
+	return m->is_of_slot || m->is_of_pod ||
+	       (runs_one_task(spec) &&
+		(!bound_may_leave(s) || settings_of_service(spec).copy_every_ns));
+}
+
+struct list bound_volumes(struct arena *a, const struct state *s, const struct task *t)
+{
+	struct list all = mounted_by_task(a, t);
+	const struct service *service = all.count ? state_service(s, t->service_id) : NULL;
+	struct mounted *items = all.items;
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; service && t->slot && i < all.count; i++) {
+		if (bound_by_spec(s, &service->spec, &items[i]))
+			items[count++] = items[i];
+	}
+	return (struct list){ items, count };
+}
+
+struct volume_copy *bound_copy(struct arena *a, const struct state *s, const struct task *t)
+{
+	struct list all;
+
+	if (state_level(s) < VOLUMES_LEVEL)
+		return t->copy;
+	all = task_is_active(t) ? bound_volumes(a, s, t) : (struct list){ 0 };
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct mounted *m = LIST_AT(&all, struct mounted, i);
+		const struct volume *v = state_find(s, OBJECT_VOLUME, m->id);
+		struct volume_copy *copy;
+
+		if (!v || !v->copy)
+			continue;
+		copy = model_copy(a, &volume_copy_table, v->copy);
+		copy->generation = v->generation;
+		copy->restores = v->arrival ? v->arrival->generation : 0;
+		return copy;
+	}
+	return NULL;
+}
+
+int bound_fits(const struct state *s, const struct task_spec *spec, const struct node *n)
+{
+	return n && constraints_match(s, spec->placement, n) && platforms_match(spec->placement, n);
+}
+
+const struct task_spec *bound_spec(const struct state *s, const struct task *t)
+{
+	const struct service *service = state_service(s, t->service_id);
+
+	if (service && bound_fits(s, &service->spec.task_template, state_node(s, t->node_id)))
+		return &service->spec.task_template;
+	return &t->spec;
+}
+
+const char *bound_host(const struct state *s, const struct volume_holder *h)
+{
+	const struct node *n = state_node(s, h->node_id);
+
+	if (n && slice_of(n->description.hostname).len)
+		return n->description.hostname;
+	return h->host ? h->host : h->node_id;
+}
+
+int bound_has_lost(const struct state *s, const struct volume *v, const struct volume_holder *h)
+{
+	return v->loss && v->loss->cause != LOSS_VANISHED && h->standing == HOLDER_LEFT &&
+	       slice_is(slice_of(v->loss->host), bound_host(s, h));
+}
+
+int bound_bars_move(const struct state *s, const struct volume *v, const struct volume_holder *h)
+{
+	return h && h->standing != HOLDER_DOOMED && !volume_is_blank(h) &&
+	       (h->standing != HOLDER_LEFT || bound_has_lost(s, v, h));
+}
+
+int bound_is_open(const struct node *n)
+{
+	return n && n->status.state == NODE_READY && n->spec.availability == AVAILABILITY_ACTIVE;
+}
+
+int bound_to(struct arena *a, const struct state *s, const struct task *t, const char *id)
+{
+	const struct list all = bound_volumes(a, s, t);
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		if (strcmp(LIST_AT(&all, struct mounted, i)->id, id) == 0)
+			return 1;
+	}
+	return 0;
+}
+
+const struct task *bound_next(struct arena *a, const struct state *s, const char *volume_id,
+			      struct bound_tasks *it)
+{
+	const struct task *t = it->has_begun ? state_tasks_next(&it->all) :
+					       state_volume_tasks(s, volume_id, &it->all);
+
+	it->has_begun = 1;
+	while (t && !(task_is_active(t) && bound_to(a, s, t, volume_id)))
+		t = state_tasks_next(&it->all);
+	return t;
+}
+
+int bound_has_started(const struct task *t)
+{
+	return t->running_at || t->status.state == TASK_STARTING ||
+	       t->status.state == TASK_COMPLETE || t->status.state == TASK_FAILED;
+}
+
+const struct task *bound_writer(const struct state *s, const char *volume_id, const char *node_id)
+{
+	struct state_tasks it;
+	const struct task *t = state_volume_tasks(s, volume_id, &it);
+
+	while (t && !(task_occupies_node(t) && strcmp(t->node_id, node_id) == 0))
+		t = state_tasks_next(&it);
+	return t;
+}
+
+/* Returns 1 if the holder may have the newest data. */
+static int is_contender(const struct volume_holder *h, const struct volume_holder *home)
+{
+	return h == home || volume_is_rival(h) ||
+	       (!home && h->standing == HOLDER_OWN && !h->is_empty && !h->is_shared);
+}
+
+/* A node that was removed may return with any labels. */
+static int may_run_at(const struct state *s, const struct task *t, const struct volume_holder *h)
+{
+	const struct node *n = state_node(s, h->node_id);
+
+	return !t || !n || bound_fits(s, &t->spec, n);
+}
+
+int bound_minds_no_data(const struct state *s, const struct task *t)
+{
+	const struct service *service = t ? state_service(s, t->service_id) : NULL;
+
+	return service &&
+	       (bound_may_leave(s) || settings_of_service(&service->spec).volume_wait_ns >= 0);
+}
+
+/* Returns 1 if another service keeps the name on the home; without at_home, on another node. With
+ * constraints that exclude each other, two services have used one name for two volumes since before
+ * the swarm knew volumes. */
+static int has_other_user(const struct state *s, const struct volume *v, const struct task *t,
+			  int at_home)
+{
+	struct state_tasks it;
+
+	for (const struct task *o = state_volume_tasks(s, v->meta.id, &it); o;
+	     o = state_tasks_next(&it)) {
+		if (t && task_is_active(o) && strcmp(o->service_id, t->service_id) != 0 &&
+		    may_run_at(s, o, volume_home(v)) == at_home)
+			return 1;
+	}
+	return 0;
+}
+
+/* Returns 1 if a service keeps its own data of that name on each node. No choice would last. */
+static int is_used_on_each_node(const struct state *s, const struct volume *v)
+{
+	struct state_tasks it;
+	struct arena a;
+	const struct task *t = state_volume_tasks(s, v->meta.id, &it);
+
+	arena_init(&a);
+	while (t && !(task_is_active(t) && state_service(s, t->service_id) &&
+		      !bound_to(&a, s, t, v->meta.id)))
+		t = state_tasks_next(&it);
+	arena_done(&a);
+	return t != NULL;
+}
+
+/* Returns 1 if the home has no data as far as the swarm knows. A node of level 1 reports none. */
+static int is_home_empty(const struct state *s, const struct volume *v)
+{
+	const struct volume_holder *home = volume_home(v);
+	const struct node *n = state_node(s, home->node_id);
+
+	if (v->arrival)
+		return 0;
+	if (home->is_seen)
+		return home->is_empty;
+	return v->is_released || (n && node_level(n) >= VOLUMES_LEVEL);
+}
+
+/* Returns 1 if no question is needed, since the task's constraints admit only this contender. They
+ * are no reason to start empty while another host has data. */
+static int is_chosen_by_constraints(const struct state *s, const struct volume *v,
+				    const struct task *t, const struct volume_holder *h)
+{
+	if (h == volume_home(v))
+		return !is_home_empty(s, v) || has_other_user(s, v, t, 0);
+	return !volume_home(v) || has_other_user(s, v, t, 1);
+}
+
+const struct volume_holder *bound_target(const struct state *s, const struct volume *v,
+					 const struct task *t, int *is_open)
+{
+	const struct volume_holder *home = volume_home(v), *any = NULL, *fitting = NULL;
+	uint32_t count = 0, fit = 0;
+
+	for (uint32_t i = 0; v && i < v->holders.count; i++) {
+		const struct volume_holder *h = LIST_AT(&v->holders, struct volume_holder, i);
+
+		if (!is_contender(h, home))
+			continue;
+		any = h;
+		count++;
+		if (may_run_at(s, t, h)) {
+			if (!fitting || !bound_is_open(state_node(s, fitting->node_id)))
+				fitting = h;
+			fit++;
+		}
+	}
+	*is_open = 0;
+	if (count <= 1 || bound_minds_no_data(s, t) || (t && !home && is_used_on_each_node(s, v)))
+		return home ? home : fitting ? fitting : any;
+	if (fit == 1 && is_chosen_by_constraints(s, v, t, fitting))
+		return fitting;
+	*is_open = 1;
+	return NULL;
+}
+
+const char *bound_question(struct arena *a, const struct state *s, const struct volume *v)
+{
+	enum { NAMED_MAX = 8 };
+	struct bound_tasks it = { 0 };
+	const char *hosts = NULL;
+	const struct task *t;
+	int is_open = 0, named = 0;
+
+	while (!is_open && (t = bound_next(a, s, v->meta.id, &it)))
+		(void)bound_target(s, v, t, &is_open);
+	for (uint32_t i = 0; is_open && i < v->holders.count && named <= NAMED_MAX; i++) {
+		const struct volume_holder *h = LIST_AT(&v->holders, struct volume_holder, i);
+		const char *host = named == NAMED_MAX ? "others" : bound_host(s, h);
+
+		if (!is_contender(h, volume_home(v)))
+			continue;
+		if (h == volume_home(v) && named < NAMED_MAX)
+			host = arena_printf(a, "%s (last used)", host);
+		hosts = named++ ? arena_printf(a, "%s and %s", hosts, host) : host;
+	}
+	if (!is_open)
+		return NULL;
+	return arena_printf(a,
+			    "volume %s has data on %s, and it is not known which is newer: choose "
+			    "with 'swarmbox volume forget %s --keep HOST'",
+			    v->name, hosts, v->name);
+}
+
+static int is_disputed(const struct state *s, const struct volume *v, const struct task *t)
+{
+	int is_open;
+
+	(void)bound_target(s, v, t, &is_open); /* only the question matters */
+	return is_open;
+}
+
+int bound_must_stop(struct arena *a, const struct state *s, const struct task *t)
+{
+	struct list all = { 0 };
+
+	if (state_level(s) >= VOLUMES_LEVEL && t->status.state >= TASK_ASSIGNED)
+		all = bound_volumes(a, s, t);
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct volume *v =
+			state_find(s, OBJECT_VOLUME, LIST_AT(&all, struct mounted, i)->id);
+		const struct volume_holder *h = volume_holder(v, t->node_id);
+
+		if (h && (h->standing == HOLDER_LEFT || h->standing == HOLDER_DOOMED))
+			return 1;
+		if (!h || h->standing != HOLDER_HOME)
+			continue;
+		if (t->awaits_check && t->status.state < TASK_STARTING && is_disputed(s, v, t))
+			return 1;
+		if (v->import || (v->arrival && !t->copy) ||
+		    (v->move && (v->move->copy.copied_at || t->status.state != TASK_RUNNING)))
+			return 1;
+	}
+	return 0;
+}
+
+int bound_is_at_home(struct arena *a, const struct state *s, const struct task *t)
+{
+	const struct list all = t->node_id ? bound_volumes(a, s, t) : (struct list){ 0 };
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct volume_holder *home = volume_home(
+			state_find(s, OBJECT_VOLUME, LIST_AT(&all, struct mounted, i)->id));
+
+		if (home && strcmp(home->node_id, t->node_id) == 0)
+			return 1;
+	}
+	return 0;
+}

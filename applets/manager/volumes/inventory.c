@@ -1,0 +1,473 @@
+/* Sorts what the nodes hold into the volumes' holders. Implements the census parts of keeper.h and
+ * orchestrator.h.
+ *
+ * A node's list is kept only until the state agrees with it. After that it may be outdated. */
+#include "applets/manager/volumes/reconcile.h"
+#include <string.h>
+#include "base/mem.h"
+#include "model/session.h"
+
+enum {
+	LOOKS_PER_PASS = 20000, /* at volumes: some ms */
+	WEIGHT_PER_PASS = 4000, /* holders in the changed volumes, and ten for each volume */
+	VOLUME_WEIGHT = 10,
+	COPY_NAMES_MAX = 2 * VOLUMES_OF_NODE_MAX, /* in one node's copies: a node sends no more */
+};
+/* A node that has never reported delays new volumes only for so long. */
+#define FIRST_COUNT_NS (30 * SECOND_NS)
+#define GENERATION_MAX (UINT64_C(1) << 53)
+
+struct node_list {
+	struct arena arena, copies_arena;
+	struct map holdings; /* name -> struct session_holding */
+	struct map copies; /* name -> struct volume_find, the newest */
+	uint32_t copy_names; /* in copies_arena */
+	int is_whole;
+};
+
+static void free_node_list(struct node_list *l)
+{
+	if (!l)
+		return;
+	map_done(&l->holdings);
+	map_done(&l->copies);
+	arena_done(&l->arena);
+	arena_done(&l->copies_arena);
+	mem_free(l);
+}
+
+void census_done(struct orchestrator *c)
+{
+	for (struct map_entry *e = map_first(&c->lists); e; e = map_next(e))
+		free_node_list(e->value);
+	map_done(&c->lists);
+}
+
+void census_forget(struct orchestrator *c, const char *node_id)
+{
+	free_node_list(map_remove(&c->lists, slice_of(node_id)));
+}
+
+/* The folder's name will be a part of a path on other nodes. */
+static int is_valid_copy(const struct session_stored *in)
+{
+	for (uint32_t i = 0; i < in->volumes.count; i++) {
+		if (!volume_name_is_valid(in->volumes.items[i]))
+			return 0;
+	}
+	return volume_name_is_valid(in->folder) && strlen(in->folder) <= 2 * ID_LEN &&
+	       !slice_has_prefix(slice_of(in->folder), ARCHIVE_FOLDER) &&
+	       in->volumes.count <= SESSION_STORED_VOLUMES_MAX && in->generation < GENERATION_MAX;
+}
+
+static void add_stored_copy(struct node_list *l, const struct session_stored *in, int64_t wall_ns)
+{
+	struct volume_find find = { .folder = in->folder,
+				    .volumes = in->volumes,
+				    .generation = in->generation,
+				    .copied_at = 1, /* older than the swarm's clock can say */
+				    .found_at = wall_ns };
+
+	if (!is_valid_copy(in) || l->copy_names + in->volumes.count > COPY_NAMES_MAX)
+		return;
+	if (in->age_ms < (uint64_t)(wall_ns / MS_NS))
+		find.copied_at = wall_ns - (int64_t)in->age_ms * MS_NS;
+	l->copy_names += in->volumes.count;
+	struct volume_find *kept = model_copy(&l->copies_arena, &volume_find_table, &find);
+
+	for (uint32_t i = 0; i < in->volumes.count; i++) {
+		struct slice name = slice_of(in->volumes.items[i]);
+
+		if (salvage_is_newer(kept, map_get(&l->copies, name)))
+			map_set(&l->copies, name, kept);
+	}
+}
+
+void census_report(struct orchestrator *c, const char *node_id, const struct session_holdings *in,
+		   int64_t wall_ns)
+{
+	struct node_list *l = map_get(&c->lists, slice_of(node_id));
+
+	if (!l) {
+		l = mem_new(sizeof(*l));
+		arena_init(&l->arena);
+		arena_init(&l->copies_arena);
+		map_init(&l->holdings);
+		map_init(&l->copies);
+		map_set(&c->lists, slice_of(node_id), l);
+	} else if (l->is_whole) { /* the copies stay: only a session's first list has them */
+		map_done(&l->holdings);
+		arena_done(&l->arena);
+		arena_init(&l->arena);
+		map_init(&l->holdings);
+	}
+	for (uint32_t i = 0; i < in->copies.count && c->era > 1; i++)
+		add_stored_copy(l, LIST_AT(&in->copies, struct session_stored, i), wall_ns);
+	for (uint32_t i = 0; i < in->items.count && l->holdings.count < VOLUMES_OF_NODE_MAX; i++) {
+		const struct session_holding *h = LIST_AT(&in->items, struct session_holding, i);
+
+		if (volume_name_is_valid(h->name) && h->generation < GENERATION_MAX &&
+		    !map_find(&l->holdings, slice_of(h->name)))
+			map_set(&l->holdings, slice_of(h->name),
+				model_copy(&l->arena, &session_holding_table, h));
+	}
+	l->is_whole = !in->more;
+}
+
+/* The home's engine no longer has the data. */
+static void note_vanished(struct pass *turn, struct volume *v, struct volume_holder *home)
+{
+	int64_t copied_at = v->copy && v->folder ? v->copy->copied_at : 0;
+
+	*home = (struct volume_holder){ .node_id = home->node_id,
+					.host = home->host,
+					.standing = HOLDER_HOME };
+	if (v->arrival)
+		return;
+	v->move = NULL;
+	if (v->is_released) { /* the user wants to start afresh */
+		v->copy = NULL;
+		v->loss = NULL;
+		edits_drop_holder(v, home);
+		return;
+	}
+	edits_note_loss(turn, v, LOSS_VANISHED, copied_at);
+	if (!copied_at) {
+		/* The node sends nothing while it lacks a volume of this generation's copy. Not the
+		 * time, which would hide the newer marks that a restored state has yet to hear. */
+		v->generation += v->folder != NULL;
+		return;
+	}
+	edits_arrive(turn, v, v->folder, v->copy->generation);
+	v->err = NULL; /* it would count as a failure of this arrival */
+	v->failed_at = 0;
+}
+
+/* The holder's data is gone. If the backup was from before the volume had a home, the newest mark
+ * shows the home, and a task that waits for it has lost its data. */
+static void note_lost_mark(struct pass *turn, struct volume *v, const struct volume_holder *h)
+{
+	struct bound_tasks it = { 0 };
+
+	if (volume_home(v) || h->standing != HOLDER_UNSORTED || h->generation <= v->generation ||
+	    !bound_next(turn->arena, turn->state, v->meta.id, &it))
+		return;
+	for (uint32_t i = 0; i < v->holders.count; i++) {
+		if (LIST_AT(&v->holders, struct volume_holder, i)->generation > h->generation)
+			return;
+	}
+	v->loss = arena_new(turn->arena, sizeof(*v->loss));
+	v->loss->host = bound_host(turn->state, h);
+	edits_note_loss(turn, v, LOSS_VANISHED, 0);
+}
+
+static void note_absence(struct pass *turn, struct volume *v, struct volume_holder *h)
+{
+	if (h->standing == HOLDER_HOME) {
+		note_vanished(turn, v, h);
+		return;
+	}
+	note_lost_mark(turn, v, h);
+	edits_drop_holder(v, h);
+}
+
+static void note_holding(struct pass *turn, struct volume *v, const char *node_id,
+			 const struct session_holding *in)
+{
+	struct volume_holder *h = volume_holder(v, node_id);
+	int is_news;
+
+	if (h && h->standing == HOLDER_HOME && h->generation && !in->generation) {
+		note_vanished(turn, v, h); /* and a task has created it again */
+		h = volume_holder(v, node_id);
+	} else if (h && !in->generation) {
+		note_lost_mark(turn, v, h);
+	}
+	is_news = !h || in->generation > h->generation;
+	h = edits_holder(turn, v, node_id);
+	h->generation = in->generation;
+	h->is_seen = 1;
+	h->is_empty = in->is_empty;
+	h->is_shared = in->is_shared;
+	h->options = in->options;
+	h->host = bound_host(turn->state, h);
+	if (is_news && h->standing != HOLDER_HOME) {
+		/* A home that is away keeps its mark, and its host may return as another node. */
+		const struct volume_holder *home = volume_home(v);
+		int is_older = h->generation >= v->since && h->generation < v->generation &&
+			       !(home && home->generation == h->generation);
+
+		if (!is_older || h->standing != HOLDER_DOOMED)
+			h->standing = is_older ? HOLDER_LEFT : HOLDER_UNSORTED;
+	}
+}
+
+static int knows_holding(const struct volume_holder *h, const struct session_holding *in)
+{
+	return h && h->is_seen && h->generation == in->generation && h->is_empty == in->is_empty &&
+	       h->is_shared == in->is_shared && h->options == in->options;
+}
+
+/* A task that is on its way creates the volume. No list has an anonymous volume. */
+static int knows_absence(const struct state *s, const struct volume *v,
+			 const struct volume_holder *h)
+{
+	return !h ||
+	       (volume_name_is_anonymous(v->name) && (h->standing == HOLDER_DOOMED || h->err)) ||
+	       (!h->is_seen &&
+		(h->standing == HOLDER_HOME || bound_writer(s, v->meta.id, h->node_id)));
+}
+
+struct census {
+	struct edits edits;
+	size_t looks, weight;
+};
+
+/* Returns NULL if the volume must wait for the next pass. */
+static struct volume *begin_edit(struct census *c, const char *name)
+{
+	struct pass *turn = c->edits.turn;
+	struct volume *v;
+	char id[ID_LEN + 1];
+
+	volume_id(name, id);
+	if (txn_touches(turn->txn, OBJECT_VOLUME, id))
+		return NULL;
+	if (map_find(&c->edits.volumes, slice_of(id)))
+		return edits_volume(&c->edits, name);
+	if (c->weight > WEIGHT_PER_PASS ||
+	    !txn_has_room(turn->txn, (uint32_t)c->edits.volumes.count + 1))
+		return NULL;
+	v = edits_volume(&c->edits, name);
+	c->weight += VOLUME_WEIGHT + v->holders.count;
+	return v;
+}
+
+/* Returns 1 if the state agrees with the list. */
+static int sort_list(struct census *c, const char *node_id, const struct node_list *l)
+{
+	struct pass *turn = c->edits.turn;
+	int agrees = 1;
+
+	for (struct map_entry *e = map_first(&l->holdings); e; e = map_next(e), c->looks++) {
+		const struct volume *stored = state_volume(turn->state, e->key.data);
+		const struct volume_holder *h = volume_holder(stored, node_id);
+		struct session_holding *in = e->value;
+		struct volume *v;
+
+		if (state_level(turn->state) < VOLUME_OPTIONS_LEVEL)
+			in->options = 0;
+		if (knows_holding(h, in) ||
+		    (!h && stored && stored->holders.count >= VOLUME_HOLDERS_MAX))
+			continue;
+		agrees = 0;
+		v = begin_edit(c, e->key.data);
+		if (v)
+			note_holding(turn, v, node_id, in);
+	}
+	for (struct map_entry *e = state_first(turn->state, OBJECT_VOLUME); e;
+	     e = map_next(e), c->looks++) {
+		const struct volume *stored = state_entry(e);
+		struct volume *v;
+
+		if (knows_absence(turn->state, stored, volume_holder(stored, node_id)) ||
+		    map_find(&l->holdings, slice_of(stored->name)))
+			continue;
+		agrees = 0;
+		v = begin_edit(c, stored->name);
+		if (v)
+			note_absence(turn, v, volume_holder(v, node_id));
+	}
+	return agrees;
+}
+
+/* Returns the node's newest copy of that volume if the state may not know it, else NULL. A copy of
+ * level 1 has a log index for its generation, which says nothing beside today's marks. */
+static const struct volume_find *find_news(const struct census *c, const struct node_list *l,
+					   const char *name, uint64_t era)
+{
+	const struct state *s = c->edits.turn->state;
+	const struct volume_find *find = map_get(&l->copies, slice_of(name));
+	const struct volume *v = state_volume(s, name);
+
+	if (!find || (v && v->era == era) ||
+	    find->generation < (uint64_t)(state_cluster(s)->meta.created_at / MS_NS))
+		return NULL;
+	return find;
+}
+
+static int has_made_copy(const struct node_list *l, const struct volume_find *find)
+{
+	for (uint32_t i = 0; i < find->volumes.count; i++) {
+		const struct session_holding *h =
+			map_get(&l->holdings, slice_of(find->volumes.items[i]));
+
+		if (h && h->generation >= find->generation)
+			return 1;
+	}
+	return 0;
+}
+
+/* Returns 1 if the state agrees with the list about the node's copy of that volume. */
+static int sort_copy(struct census *c, const char *node_id, const struct node_list *l,
+		     const char *name, uint64_t era)
+{
+	struct pass *turn = c->edits.turn;
+	const struct volume_find *in = find_news(c, l, name, era);
+	const struct volume_find *known = salvage_find(state_volume(turn->state, name), node_id);
+
+	c->looks++;
+	if (in ? known && known->found_at == in->found_at : !known)
+		return 1;
+	struct volume *v = begin_edit(c, name);
+
+	if (!v)
+		return 0;
+	salvage_note(turn, v, node_id, in);
+	if (in)
+		salvage_find(v, node_id)->is_own = has_made_copy(l, in);
+	return 0;
+}
+
+/* Returns 1 if the state agrees with the list's copies. */
+static int sort_copies(struct census *c, const char *node_id, const struct node_list *l,
+		       uint64_t era)
+{
+	int agrees = 1;
+
+	for (struct map_entry *e = map_first(&l->copies); e; e = map_next(e))
+		agrees &= sort_copy(c, node_id, l, e->key.data, era);
+	for (struct map_entry *e = state_first(c->edits.turn->state, OBJECT_VOLUME); e;
+	     e = map_next(e)) {
+		const struct volume *v = state_entry(e);
+
+		if (v->finds.count)
+			agrees &= sort_copy(c, node_id, l, v->name, era);
+	}
+	return agrees;
+}
+
+/* Returns 1 if the state says so already. */
+static int mark_counted(struct census *c, const struct node *stored, uint64_t era)
+{
+	struct txn *txn = c->edits.turn->txn;
+	struct node n = *stored;
+
+	if (n.counted_era == era)
+		return 1;
+	n.counted_era = era;
+	if (!txn_touches(txn, OBJECT_NODE, n.meta.id) &&
+	    txn_has_room(txn, (uint32_t)c->edits.volumes.count + 1))
+		txn_put(txn, OBJECT_NODE, &n);
+	return 0;
+}
+
+/* A node of the backup may have gained volumes since, also if it had yet to send its first list. So
+ * it gets the backup's era, before any node has the present one. Returns 1 when that is stored. */
+static int note_former_nodes(struct census *c, uint64_t era)
+{
+	const struct state *s = c->edits.turn->state;
+	uint64_t last = 0;
+	int is_stored = 1;
+
+	for (struct map_entry *e = state_first(s, OBJECT_NODE); e && last < era; e = map_next(e)) {
+		const struct node *n = state_entry(e);
+
+		last = n->counted_era > last ? n->counted_era : last;
+	}
+	for (struct map_entry *e = state_first(s, OBJECT_NODE); e && last && last < era;
+	     e = map_next(e)) {
+		const struct node *n = state_entry(e);
+
+		if (!n->counted_era)
+			is_stored &= mark_counted(c, n, last);
+	}
+	return is_stored;
+}
+
+int census_run(struct orchestrator *c, struct pass *turn)
+{
+	struct census all = { .looks = 0 };
+	struct map_entry *e = map_first(&c->lists), *next;
+
+	edits_init(&all.edits, turn);
+	if (e && c->era > 1 && !note_former_nodes(&all, c->era))
+		e = NULL;
+	for (; e && all.looks < LOOKS_PER_PASS; e = next) {
+		const struct node *n = state_node(turn->state, e->key.data);
+		const struct node_list *l = e->value;
+
+		next = map_next(e);
+		/* A manager's first report may come before its node is stored. */
+		if (!n || !l->is_whole)
+			continue;
+		int agrees = 1;
+
+		if (n->counted_era && n->counted_era != c->era) /* the managers were restored */
+			agrees = sort_copies(&all, n->meta.id, l, c->era);
+		agrees &= sort_list(&all, n->meta.id, l);
+		if (agrees && mark_counted(&all, n, c->era))
+			census_forget(c, n->meta.id);
+	}
+	edits_write(&all.edits);
+	return e != NULL;
+}
+
+int census_has_run_since(const struct volume *v, const struct task *t)
+{
+	for (uint32_t i = 0; i < v->holders.count; i++) {
+		const struct volume_holder *h = LIST_AT(&v->holders, struct volume_holder, i);
+
+		if (h->standing == HOLDER_UNSORTED && h->generation > v->generation &&
+		    h->generation > (uint64_t)(t->meta.created_at / MS_NS))
+			return 1;
+	}
+	return 0;
+}
+
+/* Returns 1 if the node's host has joined again, and has reported under its new id. */
+static int has_counted_heir(const struct state *s, const struct node *old, uint64_t era)
+{
+	for (struct map_entry *e = state_first(s, OBJECT_NODE); e; e = map_next(e)) {
+		const struct node *n = state_entry(e);
+
+		if (n->counted_era == era && n->description.hostname &&
+		    slice_is(slice_of(old->description.hostname), n->description.hostname) &&
+		    slice_equal(slice_of(old->status.addr), slice_of(n->status.addr)))
+			return 1;
+	}
+	return 0;
+}
+
+const struct node *census_awaited(struct orchestrator *c, struct pass *turn)
+{
+	const struct state *s = turn->state;
+	int64_t raised_at = state_cluster(s)->meta.updated_at;
+
+	if (turn->knows_awaited)
+		return turn->awaited;
+	turn->knows_awaited = 1;
+	for (struct map_entry *e = state_first(s, OBJECT_NODE); e && !turn->awaited;
+	     e = map_next(e)) {
+		const struct node *n = state_entry(e);
+		int64_t from = n->meta.created_at > raised_at ? n->meta.created_at : raised_at;
+		int may_list = node_level(n) >= VOLUMES_LEVEL && n->description.transfer_port;
+
+		/* The backup may be from before the node has described itself. A node that has
+		 * never connected may be the rest of a failed join, and never counts as down. */
+		int is_undescribed = n->counted_era && !n->description.engine.engine_version &&
+				     n->status.state != NODE_UNKNOWN;
+
+		if (n->counted_era == c->era || !(may_list || is_undescribed))
+			continue;
+		if (n->counted_era) {
+			if (n->status.state != NODE_DOWN || !has_counted_heir(s, n, c->era))
+				turn->awaited = n;
+		} else if (n->status.state == NODE_READY &&
+			   turn->wall_ns < time_after(from, FIRST_COUNT_NS)) {
+			turn->awaited = n;
+			keeper_wake(c, time_after(from, FIRST_COUNT_NS));
+		}
+	}
+	return turn->awaited;
+}

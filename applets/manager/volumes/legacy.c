@@ -1,0 +1,349 @@
+/*
+ * The records of level 1, where the swarm stores no volumes: each task passes its slot's home and
+ * copy on to its successor, and a service keeps those of its stopped slots. Implements the homes
+ * parts of service_pass.h, keeper.h and orchestrator.h.
+ *
+ * A manager of that level may lead again, so they stay current until the level rises; but no task
+ * leaves its home meanwhile. Then they are adopted. Only a task's `home` remains in use: replicas
+ * that have a volume on each node prefer their last node.
+ */
+#include "applets/manager/volumes/reconcile.h"
+#include <string.h>
+#include "base/mem.h"
+
+enum { HOMES_MAX = 500 }; /* in cluster.homes: 50 KB */
+
+const char *home_of_slot(const struct service_pass *sc, const struct slot *slot)
+{
+	const struct strings *homes = &sc->service->homes;
+
+	if (sc->data == DATA_NONE || slot->number == 0)
+		return NULL;
+	for (uint32_t i = 0; i < slot->count; i++) {
+		const struct task *t = slot->tasks[i];
+
+		if (t->running_at || t->status.state == TASK_COMPLETE)
+			return t->node_id;
+		if (copies_move_has_failed(t))
+			return t->copy->peer;
+		if (t->home)
+			return t->home;
+	}
+	if (slot->number <= homes->count && *homes->items[slot->number - 1])
+		return homes->items[slot->number - 1];
+	return labels_get(
+		&state_cluster(sc->turn->state)->homes,
+		arena_printf(sc->turn->arena, "%s.%ju", sc->service->spec.name, slot->number));
+}
+
+void home_remember(struct service_pass *sc)
+{
+	const struct strings *old = &sc->service->homes;
+	uint64_t last = sc->slots[sc->slot_count - 1].number;
+	struct service changed = *sc->service;
+	struct strings *homes = &changed.homes;
+	struct volume_copy *copies;
+
+	if (state_level(sc->turn->state) >= VOLUMES_LEVEL || sc->data == DATA_NONE ||
+	    (sc->data == DATA_OF_NODE && sc->slot_count > 1) || last > REPLICAS_MAX)
+		return;
+	homes->count = last > old->count ? (uint32_t)last : old->count;
+	homes->items = arena_array(sc->turn->arena, homes->count, sizeof(char *));
+	copies = arena_array(sc->turn->arena, homes->count, sizeof(*copies));
+	for (uint32_t i = 0; i < homes->count; i++) {
+		homes->items[i] = i < old->count ? old->items[i] : "";
+		if (i < changed.copies.count)
+			copies[i] = *LIST_AT(&changed.copies, struct volume_copy, i);
+	}
+	for (uint32_t i = 0; i < sc->slot_count; i++) {
+		const char *home = home_of_slot(sc, &sc->slots[i]);
+		const struct volume_copy *copy = copies_inherit(sc, &sc->slots[i]);
+
+		if (home) /* an only replica returns as slot 1 */
+			homes->items[sc->data == DATA_OF_SLOT ? sc->slots[i].number - 1 : 0] = home;
+		copies[sc->slots[i].number - 1] = copy ? *copy : (struct volume_copy){ 0 };
+		if (copy || changed.copies.count)
+			changed.copies = (struct list){ copies, homes->count };
+	}
+	if (!model_equal(&service_table, &changed, sc->service))
+		txn_put(sc->turn->txn, OBJECT_SERVICE, &changed);
+}
+
+int home_is_being_freed(const struct state *s, const struct task *t)
+{
+	struct state_tasks it;
+
+	for (const struct task *o = state_node_tasks(s, t->home, &it); o;
+	     o = state_tasks_next(&it)) {
+		if (o->slot == t->slot && !task_is_active(o) && task_occupies_node(o) &&
+		    strcmp(o->service_id, t->service_id) == 0)
+			return 1;
+	}
+	return 0;
+}
+
+int copies_move_has_failed(const struct task *t)
+{
+	const struct container_status *c = t->status.container_status;
+
+	/* A node that has restarted also rejects a task whose container has run and failed. */
+	return t->copy && t->copy->restores && t->status.state == TASK_REJECTED && !t->running_at &&
+	       !(c && c->exit_code);
+}
+
+struct volume_copy *copies_inherit(const struct service_pass *sc, const struct slot *slot)
+{
+	const struct task *t = slot->count ? slot->tasks[0] : NULL;
+	struct volume_copy c = { 0 };
+
+	if (state_level(sc->turn->state) >= VOLUMES_LEVEL)
+		return NULL;
+	if (t && t->copy)
+		c = *t->copy;
+	else if (!t && slot->number - 1 < sc->service->copies.count)
+		c = *LIST_AT(&sc->service->copies, struct volume_copy, slot->number - 1);
+	if (t && t->running_at)
+		c.is_only = 0;
+	else if (t && (causes_of_status(&t->status) & CAUSE_VOLUME_LOST))
+		c.is_only = 1;
+	if (t && copies_move_has_failed(t)) {
+		c.generation = c.restores;
+		c.peer = t->node_id;
+		c.restores = 0;
+		if (causes_of_status(&t->status) & CAUSE_COPY_LOST)
+			c.copied_at = 0;
+	} else if (t && c.restores && (t->running_at || task_ended_by_itself(t))) {
+		c = (struct volume_copy){ .generation = c.generation, .peer = c.peer };
+	}
+	if ((!c.restores && !sc->settings.copy_every_ns) || sc->data != DATA_OF_SLOT ||
+	    !home_of_slot(sc, slot))
+		return NULL;
+	if (!c.generation)
+		c.generation = sc->turn->state->applied;
+	return model_copy(sc->turn->arena, &volume_copy_table, &c);
+}
+
+/* Sets a slot's home. If the list is full, a slot of another service loses its home. */
+static void bequeath_home(struct arena *a, struct labels *homes, const char *service, uint64_t slot,
+			  const char *home)
+{
+	const char *prefix = arena_printf(a, "%s.", service);
+
+	if (slot > HOMES_MAX || !home || !*home)
+		return;
+	*homes = labels_with(a, homes, arena_printf(a, "%s%ju", prefix, slot), home);
+	if (homes->count <= HOMES_MAX)
+		return;
+	homes->items += !slice_has_prefix(slice_of(homes->items[0].key), prefix);
+	homes->count--;
+}
+
+void copies_bequeath(const struct state *s, const struct service *service, struct arena *a,
+		     struct txn *txn)
+{
+	struct cluster c = *state_cluster(s);
+	int64_t newest[HOMES_MAX + 1] = { 0 }; /* when each slot's last task was created */
+	struct state_tasks it;
+
+	if (state_level(s) >= VOLUMES_LEVEL || !service->spec.mode.replicated ||
+	    mounted_data(&service->spec.task_template) == DATA_NONE)
+		return;
+	for (uint32_t i = 0; i < service->homes.count; i++)
+		bequeath_home(a, &c.homes, service->spec.name, i + 1, service->homes.items[i]);
+	for (const struct task *t = state_service_tasks(s, service->meta.id, &it); t;
+	     t = state_tasks_next(&it)) {
+		if (t->desired_state == TASK_REMOVE || t->slot > HOMES_MAX ||
+		    t->meta.created_at < newest[t->slot])
+			continue;
+		newest[t->slot] = t->meta.created_at;
+		bequeath_home(a, &c.homes, service->spec.name, t->slot,
+			      t->running_at		   ? t->node_id :
+			      t->copy && t->copy->restores ? t->copy->peer :
+							     t->home);
+	}
+	if (c.homes.items != state_cluster(s)->homes.items)
+		txn_put(txn, OBJECT_CLUSTER, &c);
+}
+
+void copies_run(struct service_pass *sc, struct orchestrator *c)
+{
+	const struct state *s = sc->turn->state;
+	struct placing all = { 0 };
+	struct task group;
+	char key[2 * ID_LEN + 2];
+
+	for (struct slot *slot = sc->slots; slot < sc->slots + sc->slot_count; slot++) {
+		const struct task *stored = slot->tasks[0];
+		const struct copy_news *n = NULL;
+		const struct node *home;
+		int64_t wake_ns = 0;
+		struct task t;
+
+		if (state_level(s) >= VOLUMES_LEVEL ||
+		    (sc->data != DATA_OF_SLOT && !stored->copy) || slot->busy ||
+		    !task_is_active(stored) || (stored->node_id && !stored->running_at))
+			continue;
+		t = *stored;
+		t.copy = copies_inherit(sc, slot);
+		home = state_node(s, home_of_slot(sc, slot));
+		if (t.copy && t.copy->peer && !t.copy->restores)
+			n = map_get(&c->copied, copies_news_key(key, t.meta.id, t.copy->peer));
+		if (n && n->generation == t.copy->generation)
+			copies_take_news(sc->turn->arena, n, n->is_final && !t.node_id, t.copy);
+		if (t.copy)
+			copies_note_home(home, t.copy);
+		if (t.copy && home && home->status.state == NODE_READY && !t.copy->restores &&
+		    copies_need_peer(sc->turn, &sc->service->spec.task_template,
+				     sc->settings.copy_wait_ns, t.copy, &wake_ns)) {
+			if (!all.turn) {
+				group = service_pass_task(sc);
+				placing_init(&all, sc->turn);
+				placing_group(&all, &group);
+			}
+			copies_choose_peer(&all, home, NULL, 0, t.copy);
+		}
+		if (wake_ns)
+			service_pass_wake(sc, wake_ns);
+		if (t.copy == stored->copy || model_equal(&task_table, &t, stored)) {
+			copies_forget_news(c, t.meta.id);
+		} else if (service_pass_room(sc, 1)) {
+			txn_put(sc->turn->txn, OBJECT_TASK, &t);
+			slot->busy = 1;
+		}
+	}
+	if (all.turn)
+		placing_done(&all);
+}
+
+struct homing homes_place(struct placing *all, struct task *t)
+{
+	struct candidate *c = placing_find(all, t->home);
+	struct arena *a = all->turn->arena;
+	const struct node *n = c ? c->node : NULL;
+	const char *why;
+
+	if (c && c->filter == FILTER_NONE) {
+		t->copy = t->copy ? model_copy(a, &volume_copy_table, t->copy) : NULL;
+		if (t->copy)
+			t->copy->lost_at = t->copy->is_final = 0;
+		return (struct homing){ .node = c };
+	}
+	why = !n					 ? "that node was removed" :
+	      n->status.state == NODE_DOWN		 ? "that node is down" :
+	      n->spec.availability == AVAILABILITY_DRAIN ? "that node is drained" :
+							   placing_explain(all, c, 1);
+	why = arena_printf(
+		a,
+		MOUNTS_AWAITED "%s: %s; volumes move only when the swarm's level has "
+			       "risen, see 'swarmbox health'",
+		bound_host(all->turn->state, &(struct volume_holder){ .node_id = t->home }), why);
+	return (struct homing){ NULL, why, CAUSE_HOME_AWAITED | placing_causes(c, c ? 1 : 0) };
+}
+
+/* ---- adoption ---- */
+
+/* t: stands for the slot. copy: NULL, or with a generation of 0, if it is not copied. */
+static void adopt_slot(struct pass *turn, struct volume *v, const struct task *t, const char *home,
+		       const struct volume_copy *copy)
+{
+	const struct list all = mounted_by_task(turn->arena, t);
+
+	edits_set_home(turn, v, home);
+	for (uint32_t i = 0; copy && copy->generation && i < all.count; i++) {
+		if (LIST_AT(&all, struct mounted, i)->is_of_slot)
+			v->group = strings_with(turn->arena, &v->group,
+						LIST_AT(&all, struct mounted, i)->name);
+	}
+	strings_sort(&v->group);
+	if (!copy || !strings_have(&v->group, v->name)) {
+		v->group = (struct strings){ 0 };
+		edits_begin(v, edits_next_generation(turn, v, 0));
+		return;
+	}
+	v->generation = copy->generation;
+	v->since = 1;
+	v->folder = arena_printf(turn->arena, "%s.%ju", t->service_id, t->slot);
+	v->copy = model_copy(turn->arena, &volume_copy_table, copy);
+	if (!copy->restores)
+		return;
+	if (copy->peer && strcmp(copy->peer, home) != 0)
+		edits_holder(turn, v, copy->peer)->standing = HOLDER_LEFT;
+	edits_arrive(turn, v, v->folder, copy->restores);
+	v->arrival->from = copy->peer;
+	*v->copy = (struct volume_copy){ .generation = copy->restores,
+					 .peer = home,
+					 .copied_at = copy->copied_at };
+}
+
+int homes_adopt_task(struct pass *turn, struct volume *v, const struct task *t)
+{
+	const char *home = t->copy && t->node_id ? t->node_id : t->home;
+	const struct volume_holder *h = volume_holder(v, home);
+	const struct node *n = state_node(turn->state, home);
+
+	/* The slot's last node says nothing about a volume that the service has gained since. */
+	if (!home || (!t->copy &&
+		      (t->node_id || (h ? h->standing >= HOLDER_LEFT :
+				      n ? n->counted_era != 0 :
+					  !(causes_of_status(&t->status) & CAUSE_HOME_AWAITED)))))
+		return 0;
+	adopt_slot(turn, v, t, home, t->copy);
+	return 1;
+}
+
+static void adopt_stopped_slot(struct edits *e, const struct service *s, uint32_t index)
+{
+	const struct state *state = e->turn->state;
+	const struct volume_copy *copy =
+		index < s->copies.count ? LIST_AT(&s->copies, struct volume_copy, index) : NULL;
+	const struct task t = { .meta.id = "",
+				.spec = s->spec.task_template,
+				.slot = index + 1,
+				.service_id = s->meta.id,
+				.service_name = s->spec.name,
+				.service_labels = s->spec.labels };
+	const struct list all = bound_volumes(e->turn->arena, state, &t);
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct mounted *m = LIST_AT(&all, struct mounted, i);
+		struct bound_tasks it = { 0 };
+
+		if (!state_find(state, OBJECT_VOLUME, m->id) &&
+		    !bound_next(e->turn->arena, state, m->id, &it) &&
+		    !map_find(&e->volumes, slice_of(m->id)) &&
+		    txn_has_room(e->turn->txn, (uint32_t)e->volumes.count + 1))
+			adopt_slot(e->turn, edits_volume(e, m->name), &t, s->homes.items[index],
+				   copy);
+	}
+}
+
+int homes_adopt_stopped(struct pass *turn)
+{
+	int has_changed = 0;
+	struct edits e;
+
+	edits_init(&e, turn);
+	for (struct map_entry *at = state_first(turn->state, OBJECT_SERVICE); at;
+	     at = map_next(at)) {
+		const struct service *s = state_entry(at);
+
+		for (uint32_t i = 0; i < s->homes.count; i++) {
+			if (*s->homes.items[i])
+				adopt_stopped_slot(&e, s, i);
+		}
+	}
+	if (edits_write(&e))
+		return 1;
+	for (struct map_entry *at = state_first(turn->state, OBJECT_SERVICE); at;
+	     at = map_next(at)) {
+		struct service s = *(const struct service *)state_entry(at);
+
+		if (!s.homes.count || !txn_has_room(turn->txn, 1))
+			continue;
+		s.homes = (struct strings){ 0 };
+		s.copies = (struct list){ 0 };
+		txn_put(turn->txn, OBJECT_SERVICE, &s);
+		has_changed = 1;
+	}
+	return has_changed;
+}

@@ -1,0 +1,700 @@
+/* Copies a group of volumes to a peer, and moves its home: by a command, for a drain, or after the
+ * home was lost. Implements the moves part of keeper.h. */
+#include "applets/manager/volumes/reconcile.h"
+#include <string.h>
+
+#define RETRY_NS      (10 * SECOND_NS) /* after a failure, until the swarm tries again by itself */
+#define MOVE_TRIES_NS (10 * SECOND_NS) /* a move ends when its copies have failed for so long */
+
+static const char *home_id_of(const struct group *g)
+{
+	return volume_home(g->members[0])->node_id;
+}
+
+static const char *host_with_id(const struct state *s, const char *id)
+{
+	return bound_host(s, &(struct volume_holder){ .node_id = id });
+}
+
+static int is_node_lost(const struct node *n)
+{
+	return !n || n->status.state == NODE_DOWN;
+}
+
+static int fits_all_tasks(const struct group *g, const struct node *n)
+{
+	for (uint32_t i = 0; i < g->task_count; i++) {
+		if (!bound_fits(g->turn->state, bound_spec(g->turn->state, g->tasks[i]), n))
+			return 0;
+	}
+	return n != NULL;
+}
+
+/* Returns a task on the home that may write to a member, or NULL. */
+static const struct task *group_writer(const struct group *g)
+{
+	const struct task *t = NULL;
+
+	for (uint32_t i = 0; i < g->count && !t; i++)
+		t = bound_writer(g->turn->state, g->members[i]->meta.id, home_id_of(g));
+	return t;
+}
+
+static void begin_generation(struct group *g)
+{
+	uint64_t next = 0;
+
+	for (uint32_t i = 0; i < g->count; i++)
+		next = edits_next_generation(g->turn, g->members[i], next);
+	for (uint32_t i = 0; i < g->count; i++)
+		edits_begin(g->members[i], next);
+}
+
+/* err NULL: forgets the last failure. */
+static void note_failure(struct group *g, const char *err)
+{
+	for (uint32_t i = 0; i < g->count; i++) {
+		g->members[i]->err = err;
+		g->members[i]->failed_at = err ? g->turn->wall_ns : 0;
+	}
+	if (err)
+		effects_log(g->turn->fx, LOG_WARNING, "volume %s: %s", g->members[0]->name, err);
+}
+
+/* Returns 1 if the last failure is too recent for another attempt. */
+static int must_rest(struct group *g)
+{
+	int64_t until = time_after(g->members[0]->failed_at, RETRY_NS);
+
+	if (!g->members[0]->err || g->turn->wall_ns >= until)
+		return 0;
+	keeper_wake(g->control, until);
+	return 1;
+}
+
+/* Makes the node that keeps this copy the home. A copy that is not final lacks the last writes of
+ * a lost home. */
+static void hand_over(struct group *g, const struct volume_copy *copy, int can_undo)
+{
+	const char *from = can_undo ? home_id_of(g) : NULL;
+
+	for (uint32_t i = 0; i < g->count; i++) {
+		struct volume *v = g->members[i];
+
+		edits_arrive(g->turn, v, g->members[0]->folder, copy->generation);
+		v->arrival->from = from;
+		v->arrival->loss = from ? v->loss : NULL;
+		if (from && !copy->is_final)
+			edits_note_loss(g->turn, v, LOSS_FAILOVER, copy->copied_at);
+		edits_set_home(g->turn, v, copy->peer);
+		v->move = NULL;
+		v->import = NULL;
+	}
+	begin_generation(g);
+	note_failure(g, NULL);
+	effects_log(g->turn->fx, LOG_INFO, "volume %s moves to %s", g->members[0]->name,
+		    host_with_id(g->turn->state, copy->peer));
+}
+
+/* ---- arrivals ---- */
+
+struct progress {
+	int is_done;
+	int may_have_started; /* a task may write to the new content already */
+	const char *err;
+	uint64_t causes;
+};
+
+/* A node of level 1 unpacks a copy only for a task, and tells only of that task. */
+static void ask_tasks(const struct group *g, const struct volume *v, struct progress *p)
+{
+	struct state_tasks it;
+
+	for (const struct task *t = state_volume_tasks(g->turn->state, v->meta.id, &it); t;
+	     t = state_tasks_next(&it)) {
+		if (!t->copy || t->copy->generation != v->generation || !t->node_id)
+			continue;
+		if (copies_move_has_failed(t)) {
+			p->err = t->status.err ? t->status.err : "its task was rejected";
+			p->causes = causes_of_status(&t->status);
+		}
+		p->is_done |=
+			t->running_at || (task_ended_by_itself(t) && !copies_move_has_failed(t));
+		p->may_have_started |= task_occupies_node(t);
+	}
+}
+
+static struct progress progress_of(const struct group *g, const struct volume *v)
+{
+	const struct volume_holder *home = volume_home(v);
+	const struct copy_news *n = keeper_news(g->control, v, home->node_id);
+	struct progress p = { .is_done = home->generation >= v->generation };
+
+	if (n && n->causes && strcmp(n->ticket, v->meta.id) == 0) {
+		p.err = arena_str(g->turn->arena, slice_of(n->err));
+		p.causes = n->causes;
+	}
+	ask_tasks(g, v, &p);
+	return p;
+}
+
+/* An import may still wait while the home restores a volume that it has lost. */
+static int is_import_arriving(const struct volume *v)
+{
+	return v->import && slice_is(slice_of(v->arrival->folder), v->import);
+}
+
+static void end_arrivals(struct group *g)
+{
+	struct volume_copy *copy = g->members[0]->copy;
+
+	for (uint32_t i = 0; i < g->count; i++) {
+		struct volume *v = g->members[i];
+
+		if (!v->arrival)
+			continue;
+		if (copy && slice_is(slice_of(copy->peer), home_id_of(g)))
+			*copy = (struct volume_copy){ .peer = v->arrival->from };
+		if (is_import_arriving(v)) {
+			v->loss = NULL;
+			v->import = NULL;
+		}
+		v->arrival = NULL;
+	}
+	if (copy)
+		copy->is_final = copy->is_only = 0;
+	note_failure(g, NULL);
+}
+
+/* That node's engine may have lost the volume meanwhile. The node still has the copy it sent. */
+static void return_to_former_home(struct group *g, struct volume *v, const char *from)
+{
+	const struct volume_arrival *undone = v->arrival;
+	int has_vanished = !volume_holder(v, from);
+
+	edits_set_home(g->turn, v, from);
+	v->arrival = NULL;
+	if (!has_vanished)
+		return;
+	edits_note_loss(g->turn, v, LOSS_VANISHED,
+			v->copy && v->copy->copied_at ? v->copy->copied_at : g->turn->wall_ns);
+	edits_arrive(g->turn, v, undone->folder, undone->generation);
+}
+
+static void undo_arrivals(struct group *g, const char *from, const struct progress *p)
+{
+	struct volume_copy *copy = g->members[0]->copy;
+	const char *target = home_id_of(g);
+
+	if (copy && (p->causes & CAUSE_COPY_LOST) && slice_is(slice_of(copy->peer), target))
+		copy->copied_at = copy->is_final = 0;
+	for (uint32_t i = 0; i < g->count; i++) {
+		struct volume *v = g->members[i];
+
+		if (!v->arrival || !slice_is(slice_of(v->arrival->from), from))
+			continue; /* it has joined the group since, and its data is on the target */
+		if (v->loss && v->loss->cause == LOSS_FAILOVER)
+			v->loss = v->arrival->loss;
+		return_to_former_home(g, v, from);
+	}
+	begin_generation(g);
+	note_failure(g, arena_printf(g->turn->arena, "the move to %s is undone: %s",
+				     host_with_id(g->turn->state, target), p->err));
+}
+
+/* Returns 1 if the home's own copy was the last: the peer is that node, or was removed. */
+static int was_last_copy(const struct group *g)
+{
+	const struct volume_copy *copy = g->members[0]->copy;
+
+	return copy && copy->copied_at &&
+	       (!state_node(g->turn->state, copy->peer) || strcmp(copy->peer, home_id_of(g)) == 0);
+}
+
+/* The volume begins empty, as if it had never had a copy. An earlier attempt may have unpacked it,
+ * and have failed only for another member. */
+static void give_up_copy(struct group *g, struct volume *v)
+{
+	const struct volume_loss *promised = v->loss;
+
+	note_failure(g, NULL);
+	if (volume_home(v)->generation && volume_home(v)->generation >= v->arrival->generation) {
+		v->arrival = NULL;
+		return;
+	}
+	edits_note_loss(g->turn, v, LOSS_VANISHED, 0);
+	if (promised && promised->cause == LOSS_FORGOTTEN)
+		v->loss->cause = LOSS_FORGOTTEN;
+	if (promised)
+		v->loss->host = promised->host;
+	edits_arrive(g->turn, v, NULL, 0);
+}
+
+/* Returns 1 if the home still has the volume's newest data, which a move to the peer would lose. */
+static int is_intact(const struct volume *v)
+{
+	return !v->arrival && volume_home(v)->is_seen;
+}
+
+static int has_intact_member(const struct group *g)
+{
+	for (uint32_t i = 0; i < g->count; i++) {
+		if (is_intact(g->members[i]))
+			return 1;
+	}
+	return 0;
+}
+
+/* Takes the intact members out of g. They become a group that keeps the folder and the copy. */
+static void split_off_intact(struct group *g)
+{
+	struct arena *a = g->turn->arena;
+	struct volume **intact = arena_array(a, g->count, sizeof(*intact));
+	const struct volume first = *g->members[0];
+	struct strings staying = { 0 }, lost = { 0 };
+
+	for (uint32_t i = 0; i < g->count; i++) {
+		struct volume *v = g->members[i];
+		struct strings *names = is_intact(v) ? &staying : &lost;
+
+		(is_intact(v) ? intact : g->members)[names->count] = v;
+		*names = strings_with(a, names, v->name);
+		v->folder = first.folder;
+		v->copy = model_copy(a, &volume_copy_table, first.copy);
+		v->move = NULL;
+	}
+	g->count = lost.count;
+	for (uint32_t i = 0; i < lost.count; i++)
+		g->members[i]->group = lost;
+	for (uint32_t i = 0; i < staying.count; i++)
+		intact[i]->group = staying;
+}
+
+/* The home has lost volumes, and its own copy, too. The peer unpacks them. If the home still has
+ * other members, the lost ones then move back to these. */
+static void restore_on_peer(struct group *g)
+{
+	const char *home = home_id_of(g);
+	int returns = has_intact_member(g);
+
+	if (returns)
+		split_off_intact(g);
+	struct volume *first = g->members[0];
+
+	for (uint32_t i = 0; i < g->count; i++)
+		edits_note_loss(g->turn, g->members[i], LOSS_VANISHED, first->copy->copied_at);
+	hand_over(g, first->copy, 0);
+	if (!returns)
+		return;
+	first->folder = NULL;
+	first->move = arena_new(g->turn->arena, sizeof(*first->move));
+	first->move->to = home;
+}
+
+/* A peer of level 1 unpacks only for a task, which cannot start apart from its other volumes. */
+static int may_restore_on_peer(const struct group *g, int lacks_copy)
+{
+	const struct volume_copy *copy = g->members[0]->copy;
+	const struct node *peer = copy ? state_node(g->turn->state, copy->peer) : NULL;
+
+	return copy && copy->copied_at && bound_is_open(peer) &&
+	       strcmp(copy->peer, home_id_of(g)) != 0 &&
+	       (!has_intact_member(g) || (lacks_copy && node_level(peer) >= VOLUMES_LEVEL));
+}
+
+static void fail_arrival(struct group *g, struct volume *v, const struct progress *p)
+{
+	const struct state *s = g->turn->state;
+	int lacks_copy = v->arrival->folder && (p->causes & CAUSE_COPY_LOST);
+
+	if (is_import_arriving(v)) {
+		v->import = NULL;
+		v->arrival = NULL;
+		note_failure(g, arena_printf(g->turn->arena, "the import has failed: %s", p->err));
+	} else if (state_node(s, v->arrival->from) || (lacks_copy && v->arrival->from)) {
+		/* Without the copy, tasks must wait even for a home that was removed. */
+		undo_arrivals(g, v->arrival->from, p);
+	} else if (lacks_copy && was_last_copy(g)) {
+		give_up_copy(g, v);
+	} else if (v->arrival->folder && may_restore_on_peer(g, lacks_copy)) {
+		restore_on_peer(g);
+	} else if (!v->err) {
+		note_failure(g, p->err);
+		(void)must_rest(g);
+	} else if (!must_rest(g)) {
+		note_failure(g, p->err);
+		begin_generation(g); /* a new duty */
+	}
+}
+
+/* Returns why the node cannot give up or replace its data of v's name, or NULL. */
+static const char *find_own_user(const struct group *g, const struct volume *v, const char *node_id)
+{
+	const struct state *s = g->turn->state;
+	struct state_tasks it;
+
+	for (const struct task *t = state_volume_tasks(s, v->meta.id, &it); t;
+	     t = state_tasks_next(&it)) {
+		uint32_t n = 0;
+
+		while (n < g->task_count && g->tasks[n] != t)
+			n++;
+		if (n == g->task_count && task_is_active(t) && task_occupies_node(t) &&
+		    strcmp(t->node_id, node_id) == 0 && state_service(s, t->service_id))
+			return arena_printf(g->turn->arena, "service %s uses it on each node",
+					    t->service_name);
+	}
+	return NULL;
+}
+
+/* Returns 1 if some member has an arrival. All end together, so that all can be undone. */
+static int run_arrivals(struct group *g)
+{
+	const struct node *home = state_node(g->turn->state, home_id_of(g));
+	int has_any = 0, is_done = 1;
+
+	for (uint32_t i = 0; i < g->count; i++) {
+		struct volume *v = g->members[i];
+		struct progress p =
+			v->arrival ? progress_of(g, v) : (struct progress){ .is_done = 1 };
+
+		has_any |= v->arrival != NULL;
+		is_done &= p.is_done;
+		if (p.is_done || (p.may_have_started && home))
+			continue;
+		if (!p.err && is_node_lost(home) && state_node(g->turn->state, v->arrival->from))
+			p.err = home ? "that node is down" : "that node was removed";
+		if (!p.err && home && find_own_user(g, v, home->meta.id))
+			p.err = arena_printf(g->turn->arena,
+					     "%s, and its task there must end first",
+					     find_own_user(g, v, home->meta.id));
+		if (!p.err && v->err && !is_import_arriving(v) && !v->arrival->from &&
+		    !is_node_lost(home))
+			p.err = v->err;
+		if (p.err) {
+			fail_arrival(g, v, &p);
+			return 1;
+		}
+	}
+	if (has_any && is_done)
+		end_arrivals(g);
+	return has_any;
+}
+
+/* ---- copies ---- */
+
+const char *moves_ticket(struct arena *a, const struct volume *v)
+{
+	return arena_printf(a, "%s.%ju", v->meta.id, v->turn);
+}
+
+static void take_group_news(struct group *g, struct volume_copy *copy)
+{
+	const struct volume *first = g->members[0];
+	const struct copy_news *n = keeper_news(g->control, first, copy->peer);
+
+	if (!n || (n->is_final && strcmp(n->ticket, moves_ticket(g->turn->arena, first)) != 0))
+		return;
+	if (!n->causes && !copy->is_final)
+		copy->generation = n->generation;
+	copies_take_news(g->turn->arena, n, n->is_final && !group_writer(g), copy);
+}
+
+static void need_folder(struct group *g)
+{
+	char *id;
+
+	if (g->members[0]->folder)
+		return;
+	id = arena_new(g->turn->arena, ID_LEN + 1);
+	id_new(g->turn->rng, id);
+	g->members[0]->folder = id;
+}
+
+static void keep_copy(struct group *g, const struct node *home)
+{
+	struct volume *first = g->members[0];
+	int is_ready = home && home->status.state == NODE_READY;
+	int64_t wake_ns = 0;
+	struct placing all;
+	struct task next;
+
+	if (g->task_count && is_ready && !g->settings.copy_every_ns)
+		first->copy = NULL;
+	if (g->task_count && g->settings.copy_every_ns && !first->copy)
+		first->copy = arena_new(g->turn->arena, sizeof(*first->copy));
+	if (!first->copy)
+		return;
+	need_folder(g);
+	if (group_writer(g)) /* also a task that does not follow the volume */
+		first->copy->is_final = 0;
+	take_group_news(g, first->copy);
+	copies_note_home(home, first->copy);
+	if (!is_ready || !g->task_count)
+		return;
+	next = *g->tasks[0];
+	next.spec = *bound_spec(g->turn->state, &next);
+	if (copies_need_peer(g->turn, &next.spec, g->settings.copy_wait_ns, first->copy,
+			     &wake_ns) ||
+	    strcmp(first->copy->peer, home->meta.id) == 0 ||
+	    !fits_all_tasks(g, state_node(g->turn->state, first->copy->peer))) {
+		placing_init(&all, g->turn);
+		placing_group(&all, &next);
+		copies_choose_peer(&all, home, g->tasks, g->task_count, first->copy);
+		placing_done(&all);
+	}
+	keeper_wake(g->control, wake_ns);
+}
+
+/* ---- a lost home ---- */
+
+const char *moves_forbid_failover(const struct pass *turn, const struct volume *v,
+				  const struct settings *set, int64_t *until_ns)
+{
+	const struct node *home = state_node(turn->state, volume_home(v)->node_id);
+	const struct volume_copy *copy = v->copy;
+	const struct node *peer = copy ? state_node(turn->state, copy->peer) : NULL;
+	int64_t lost_at;
+	char wait[TIME_TEXT_MAX];
+
+	if (!peer || !copy->copied_at)
+		return "no copy exists";
+	lost_at = copy->lost_at ? copy->lost_at : home ? home->meta.updated_at : 0;
+	if (home && !copy->is_final) {
+		if (set->copy_age_max_ns && lost_at - copy->copied_at > set->copy_age_max_ns)
+			return "the copy is older than " COPY_AGE_LABEL;
+		if (turn->wall_ns < time_after(lost_at, set->copy_wait_ns)) {
+			*until_ns = time_after(lost_at, set->copy_wait_ns);
+			duration_format(*until_ns - lost_at, wait);
+			return arena_printf(turn->arena, "has %s to return", wait);
+		}
+	}
+	if (bound_is_open(peer))
+		return NULL;
+	return arena_printf(turn->arena, "%s, which has the copy, takes no tasks",
+			    host_with_id(turn->state, copy->peer));
+}
+
+static void fail_over(struct group *g)
+{
+	const struct volume_copy *copy = g->members[0]->copy;
+	int64_t until_ns = 0;
+
+	if (moves_forbid_failover(g->turn, g->members[0], &g->settings, &until_ns)) {
+		keeper_wake(g->control, until_ns);
+		return;
+	}
+	if (must_rest(g) || !fits_all_tasks(g, state_node(g->turn->state, copy->peer)))
+		return;
+	for (uint32_t i = 0; i < g->count; i++) {
+		if (bound_writer(g->turn->state, g->members[i]->meta.id, copy->peer))
+			return; /* the copy could not be unpacked under that task */
+	}
+	hand_over(g, copy, 1);
+}
+
+/* Returns when the waiting task may start without its data; 0: never. */
+static int64_t end_of_patience(const struct group *g, const struct task *t, const struct node *home)
+{
+	const struct state *s = g->turn->state;
+	int64_t wait_ns =
+		settings_of_service(&state_service(s, t->service_id)->spec).volume_wait_ns;
+	int fits = bound_fits(s, &t->spec, home);
+
+	if (t->status.state >= TASK_ASSIGNED || (fits && bound_is_open(home)))
+		return 0;
+	if (wait_ns >= 0)
+		return time_after(t->meta.created_at, wait_ns);
+	if (!bound_may_leave(s))
+		return 0;
+	if (!fits)
+		return t->meta.created_at;
+	if (home->status.state != NODE_DOWN || home->spec.availability == AVAILABILITY_DRAIN)
+		return 0;
+	return time_after(home->meta.updated_at, HOME_WAIT_NS);
+}
+
+/* Returns a node other than the home that can take all tasks, or NULL. */
+static const struct node *find_other_node(const struct group *g, uint32_t level)
+{
+	const struct state *s = g->turn->state;
+
+	for (struct map_entry *e = state_first(s, OBJECT_NODE); e; e = map_next(e)) {
+		const struct node *n = state_entry(e);
+
+		if (bound_is_open(n) && node_level(n) >= level && fits_all_tasks(g, n) &&
+		    strcmp(n->meta.id, home_id_of(g)) != 0)
+			return n;
+	}
+	return NULL;
+}
+
+static void leave_data(struct group *g, const struct node *home)
+{
+	int64_t last = 0;
+
+	for (uint32_t i = 0; i < g->task_count; i++) {
+		int64_t end = end_of_patience(g, g->tasks[i], home);
+
+		if (!end)
+			return;
+		last = end > last ? end : last;
+	}
+	if (g->turn->wall_ns < last) {
+		keeper_wake(g->control, last);
+		return;
+	}
+	if (!find_other_node(g, LEVEL_FIRST))
+		return;
+	for (uint32_t i = 0; i < g->count; i++) {
+		edits_note_loss(g->turn, g->members[i], LOSS_WAITED, 0);
+		g->members[i]->copy = NULL;
+		volume_home(g->members[i])->standing = HOLDER_LEFT;
+	}
+}
+
+/* ---- moves and imports ---- */
+
+/* Returns the node to which the swarm moves the group by itself, or NULL. A copied group leaves a
+ * node that is drained or unfit; services that share a volume need a node that fits them all. */
+static const struct node *automatic_target(const struct group *g, const struct node *home)
+{
+	const struct state *s = g->turn->state;
+	const struct volume *first = g->members[0];
+	const struct node *peer = first->copy ? state_node(s, first->copy->peer) : NULL;
+	int fits = fits_all_tasks(g, home), fits_other_service = 0;
+
+	if (fits && home->spec.availability != AVAILABILITY_DRAIN)
+		return NULL;
+	if (first->copy && (g->task_count || !first->is_released))
+		return bound_is_open(peer) && fits_all_tasks(g, peer) ? peer : NULL;
+	for (uint32_t i = 0; i < g->task_count; i++) {
+		const struct service *service = state_service(s, g->tasks[i]->service_id);
+
+		fits_other_service |= bound_fits(s, &service->spec.task_template, home);
+	}
+	if (fits || !fits_other_service || first->options.count)
+		return NULL;
+	return find_other_node(g, VOLUMES_LEVEL);
+}
+
+/* Returns why the group's data on that node cannot be replaced or taken away now, or NULL. */
+static const char *find_obstacle(const struct group *g, const struct node *n)
+{
+	const char *why = NULL;
+
+	if (is_node_lost(n))
+		return arena_printf(g->turn->arena, "%s is down",
+				    bound_host(g->turn->state, volume_home(g->members[0])));
+	for (uint32_t i = 0; i < g->count && !why; i++)
+		why = find_own_user(g, g->members[i], n->meta.id);
+	return why;
+}
+
+/* Each move takes its own final copy: a container outside the swarm may have written since the
+ * peer's. */
+static const char *advance_move(struct group *g, struct volume_move *move)
+{
+	const struct node *target = state_node(g->turn->state, move->to);
+
+	if (is_node_lost(target))
+		return target ? "that node is down" : "that node was removed";
+	if (find_obstacle(g, target))
+		return find_obstacle(g, target);
+	need_folder(g);
+	if (!move->copy.peer)
+		note_failure(g, NULL);
+	move->copy.peer = move->to;
+	take_group_news(g, &move->copy);
+	if (move->copy.is_final && !group_writer(g)) {
+		hand_over(g, &move->copy, 1);
+		return NULL;
+	}
+	move->failed_at = !move->copy.err ? 0 :
+			  move->failed_at ? move->failed_at :
+					    g->turn->wall_ns;
+	if (!move->failed_at || move->is_automatic)
+		return NULL;
+	if (g->turn->wall_ns >= time_after(move->failed_at, MOVE_TRIES_NS))
+		return move->copy.err;
+	keeper_wake(g->control, time_after(move->failed_at, MOVE_TRIES_NS));
+	return NULL;
+}
+
+static void run_move(struct group *g, const struct node *home)
+{
+	struct volume *first = g->members[0];
+	const struct node *wanted = is_node_lost(home) ? NULL : automatic_target(g, home);
+	const char *err = find_obstacle(g, home);
+	struct volume_move *move = first->move;
+
+	if (move && move->is_automatic &&
+	    (!wanted || err || strcmp(wanted->meta.id, move->to) != 0))
+		move = first->move = NULL;
+	if (!move && wanted && !err && !must_rest(g)) {
+		move = first->move = arena_new(g->turn->arena, sizeof(*move));
+		*move = (struct volume_move){ .to = wanted->meta.id, .is_automatic = 1 };
+	}
+	if (move && (!move->to || strcmp(move->to, home_id_of(g)) == 0))
+		move = first->move = NULL;
+	if (!move)
+		return;
+	err = err ? err : advance_move(g, move);
+	if (!err)
+		return;
+	first->move = NULL;
+	note_failure(g, arena_printf(g->turn->arena, "the move to %s is undone: %s",
+				     host_with_id(g->turn->state, move->to), err));
+}
+
+/* Returns 1 if a member waits for new content. */
+static int run_imports(struct group *g, const struct node *home)
+{
+	int has_any = 0;
+
+	for (uint32_t i = 0; i < g->count; i++) {
+		struct volume *v = g->members[i];
+		const char *err = v->import ? find_obstacle(g, home) : NULL;
+
+		if (err) {
+			v->import = NULL;
+			note_failure(
+				g, arena_printf(g->turn->arena, "the import has failed: %s", err));
+		}
+		has_any |= v->import != NULL;
+		if (!v->import || bound_writer(g->turn->state, v->meta.id, home_id_of(g)))
+			continue;
+		edits_arrive(g->turn, v, v->import, 1);
+		note_failure(g, NULL);
+		begin_generation(g);
+	}
+	if (has_any)
+		g->members[0]->move = NULL;
+	return has_any;
+}
+
+void moves_run(struct group *g)
+{
+	const struct node *home = state_node(g->turn->state, home_id_of(g));
+	const struct volume *first = g->members[0];
+
+	/* After a restore, a volume is left alone until all nodes have said what they hold. */
+	if (first->era && first->era != g->control->era && census_awaited(g->control, g->turn))
+		return;
+	if (run_arrivals(g))
+		return;
+	keep_copy(g, home);
+	if (run_imports(g, home))
+		return;
+	run_move(g, home);
+	if (!g->task_count || first->move || first->arrival)
+		return;
+	if (first->copy && is_node_lost(home))
+		fail_over(g);
+	/* A copy is better than an empty volume. Without one, the swarm's setting alone gives up
+	 * copied data only when its node is removed. */
+	if (first->arrival || (first->copy && first->copy->copied_at) ||
+	    (first->copy && home && g->settings.volume_wait_ns < 0))
+		return;
+	leave_data(g, home);
+}

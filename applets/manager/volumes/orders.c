@@ -1,0 +1,242 @@
+/* Derives from the volumes what each node must do with them. Implements the errands part of
+ * keeper.h. */
+#include "applets/manager/volumes/reconcile.h"
+#include "applets/manager/orchestrate/group_tasks.h"
+#include <string.h>
+#include "model/session.h"
+
+enum { MOVE_EVERY_MS = 2500 }; /* between two attempts of a move's copy, or of a final copy */
+
+/* The tasks of a group on its home. */
+struct users {
+	const struct task *runner; /* the first that runs */
+	int has_writer;
+	int64_t every_ns;
+};
+
+static struct users find_group_users(struct arena *a, const struct state *s, const struct volume *v)
+{
+	const char *home = volume_home(v)->node_id;
+	struct users u = { .runner = NULL };
+	const struct task *t;
+	char id[ID_LEN + 1];
+
+	for (uint32_t i = 0; i < v->group.count; i++) {
+		struct bound_tasks it = { 0 };
+
+		volume_id(v->group.items[i], id);
+		u.has_writer |= bound_writer(s, id, home) != NULL;
+		while ((t = bound_next(a, s, id, &it))) {
+			const struct service *service = state_service(s, t->service_id);
+			int64_t ns = settings_of_service(&service->spec).copy_every_ns;
+
+			u.every_ns = ns && (!u.every_ns || ns < u.every_ns) ? ns : u.every_ns;
+			if (!u.runner && t->status.state == TASK_RUNNING &&
+			    strcmp(t->node_id, home) == 0)
+				u.runner = t;
+		}
+	}
+	return u;
+}
+
+static int has_any_arrival(const struct state *s, const struct volume *v)
+{
+	for (uint32_t i = 0; i < v->group.count; i++) {
+		const struct volume *member = state_volume(s, v->group.items[i]);
+
+		if (!member || member->arrival || member->generation != v->generation)
+			return 1;
+	}
+	return 0;
+}
+
+/* v: the first of its group. copy: at the peer, or at a move's target. awaited: the folders from
+ * which volumes must yet be unpacked; a new copy would lack a volume that has left the group. */
+static void plan_copy(struct transfer_plan *p, const struct state *s, const struct volume *v,
+		      const struct volume_copy *copy, const struct map *awaited)
+{
+	int is_move = copy != v->copy;
+	const char *home = volume_home(v)->node_id;
+	const struct users u = find_group_users(&p->arena, s, v);
+	struct transfer x = {
+		.task_id = u.runner ? u.runner->meta.id : moves_ticket(&p->arena, v),
+		.slot = v->folder,
+		.volumes = v->group,
+		.generation = v->generation,
+		.is_copied = copy->copied_at != 0,
+		.is_final = !u.has_writer,
+		.every_ms = is_move || !u.runner ? MOVE_EVERY_MS : (uint64_t)(u.every_ns / MS_NS),
+	};
+
+	if (!copy->is_final && (u.runner || x.is_final) && x.every_ms && !has_any_arrival(s, v) &&
+	    !map_find(awaited, slice_of(v->folder)) && !v->finds.count &&
+	    (!v->era || v->era == p->era || x.is_final) && state_node(s, copy->peer) &&
+	    transfers_add_both(p, x, state_node(s, home), copy->peer))
+		return;
+	if (copy->peer)
+		transfers_add(p, copy->peer, &x);
+	transfers_add(p, home, &x);
+}
+
+/* Returns 1 if the home must have a mark. Its list may not have told of the first task yet. */
+static int expects_mark(const struct state *s, const struct volume *v)
+{
+	const struct volume_holder *home = volume_home(v);
+	struct state_tasks it;
+	const struct task *t = home->is_seen || v->loss || (v->copy && v->copy->copied_at) ?
+				       NULL :
+				       state_volume_tasks(s, v->meta.id, &it);
+
+	while (t && !(t->awaits_check && bound_has_started(t) && !pods_has_volume(t, v->name) &&
+		      strcmp(t->node_id, home->node_id) == 0))
+		t = state_tasks_next(&it);
+	return !v->is_released && (home->generation || t);
+}
+
+void errands_of_task(struct transfer_plan *p, const struct state *s, const struct task *t)
+{
+	const struct list all = bound_volumes(&p->arena, s, t);
+	struct transfer x = { .action = t->copy ? TRANSFER_RESTORE : TRANSFER_CHECK,
+			      .task_id = t->meta.id };
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct volume *v =
+			state_find(s, OBJECT_VOLUME, LIST_AT(&all, struct mounted, i)->id);
+		const struct volume_holder *home = volume_home(v);
+
+		if (!home || v->era != p->era || bound_must_stop(&p->arena, s, t))
+			return;
+		if (strcmp(home->node_id, t->node_id) != 0 || !volume_name_is_valid(v->name) ||
+		    pods_has_volume(t, v->name))
+			continue;
+		x.volumes = strings_with(&p->arena, &x.volumes, v->name);
+		x.generation = v->generation > x.generation ? v->generation : x.generation;
+		if (!t->copy && expects_mark(s, v))
+			x.marked = strings_with(&p->arena, &x.marked, v->name);
+		if (t->copy && v->arrival && v->arrival->folder) {
+			x.slot = v->arrival->folder; /* the group may have got another since */
+			x.restores = v->arrival->generation;
+			x.is_copied = 1;
+		} else if (t->copy && v->folder && !x.restores) {
+			x.slot = v->folder;
+			x.is_copied = v->copy && v->copy->copied_at;
+		}
+	}
+	if (t->copy && !x.slot)
+		x.slot = arena_printf(&p->arena, "%s.%ju", t->service_id, t->slot);
+	transfers_add(p, t->node_id, &x);
+}
+
+static void plan_arrival(struct transfer_plan *p, const struct state *s, const struct volume *v)
+{
+	const struct node *n = state_node(s, volume_home(v)->node_id);
+	const struct task *t = n ? bound_writer(s, v->meta.id, n->meta.id) : NULL;
+
+	/* A task of level 1 brings its own duty. */
+	if (!n || node_level(n) < VOLUMES_LEVEL || (t && t->copy && task_is_active(t)))
+		return;
+	transfers_add(p, n->meta.id,
+		      &(struct transfer){
+			      .action = v->arrival->folder ? TRANSFER_RESTORE : TRANSFER_CLEAR,
+			      .task_id = v->meta.id,
+			      .slot = v->arrival->folder,
+			      .restores = v->arrival->generation,
+			      .volumes = strings_with(&p->arena, &(struct strings){ 0 }, v->name),
+			      .generation = v->generation,
+			      .labels = v->labels });
+}
+
+/* A volume is still released while the first task of a new service waits for it. */
+static int is_unneeded(struct transfer_plan *p, const struct state *s, const struct volume *v,
+		       const struct volume_holder *h)
+{
+	struct bound_tasks it = { 0 };
+
+	return v->is_released && !v->move && !v->arrival &&
+	       !bound_writer(s, v->meta.id, h->node_id) &&
+	       !bound_next(&p->arena, s, v->meta.id, &it);
+}
+
+/* needed: node id -> struct transfer with TRANSFER_KEEP. */
+static void plan_holders(struct transfer_plan *p, const struct state *s, const struct volume *v,
+			 struct map *needed)
+{
+	for (uint32_t i = 0; i < v->holders.count; i++) {
+		const struct volume_holder *h = LIST_AT(&v->holders, struct volume_holder, i);
+		const struct node *n = state_node(s, h->node_id);
+		struct transfer *keep = map_get(needed, slice_of(h->node_id));
+
+		if (!n || node_level(n) < VOLUMES_LEVEL ||
+		    !(volume_name_is_valid(v->name) ||
+		      (h->standing == HOLDER_DOOMED && volume_name_is_anonymous(v->name))))
+			continue;
+		if (h->standing == HOLDER_DOOMED && n->counted_era == p->era)
+			transfers_add(
+				p, h->node_id,
+				&(struct transfer){ .action = TRANSFER_REMOVE,
+						    .task_id = v->meta.id,
+						    .generation = v->generation > h->generation ?
+									  v->generation :
+									  h->generation,
+						    .volumes = strings_with(&p->arena,
+									    &(struct strings){ 0 },
+									    v->name) });
+		if (h->standing == HOLDER_DOOMED ||
+		    (h->standing == HOLDER_LEFT ? !v->arrival : is_unneeded(p, s, v, h)))
+			continue;
+		if (!keep) {
+			keep = arena_new(&p->arena, sizeof(*keep));
+			*keep = (struct transfer){ .action = TRANSFER_KEEP, .task_id = "keep" };
+			map_set(needed, slice_of(h->node_id), keep);
+		}
+		keep->volumes.items = arena_grow(&p->arena, keep->volumes.items,
+						 keep->volumes.count, sizeof(*keep->volumes.items));
+		keep->volumes.items[keep->volumes.count++] = v->name;
+	}
+}
+
+/* Keeps the nodes from deleting copies that the leader has yet to judge. */
+static void plan_finds(struct transfer_plan *p, const struct volume *v)
+{
+	for (uint32_t i = 0; i < v->finds.count; i++) {
+		const struct volume_find *find = LIST_AT(&v->finds, struct volume_find, i);
+
+		transfers_add(p, find->node_id,
+			      &(struct transfer){ .task_id = v->meta.id, .slot = find->folder });
+	}
+}
+
+void errands_of_volumes(struct transfer_plan *p, const struct state *s)
+{
+	struct map needed, awaited;
+
+	map_init(&needed);
+	map_init(&awaited);
+	for (struct map_entry *e = state_first(s, OBJECT_VOLUME); e; e = map_next(e)) {
+		const struct volume *v = state_entry(e);
+
+		if (volume_home(v) && v->arrival && v->arrival->folder)
+			map_set(&awaited, slice_of(v->arrival->folder), p);
+	}
+	for (struct map_entry *e = state_first(s, OBJECT_VOLUME); e; e = map_next(e)) {
+		const struct volume *v = state_entry(e);
+		const struct volume_copy *moved =
+			v->move && v->move->copy.peer ? &v->move->copy : NULL;
+
+		plan_holders(p, s, v, &needed);
+		plan_finds(p, v);
+		if (volume_home(v) && v->arrival && !v->finds.count)
+			plan_arrival(p, s, v);
+		if (!volume_home(v) || !v->folder || !v->group.count ||
+		    strcmp(v->group.items[0], v->name) != 0)
+			continue;
+		if (moved)
+			plan_copy(p, s, v, moved, &awaited);
+		if (v->copy && !(moved && slice_is(slice_of(v->copy->peer), moved->peer)))
+			plan_copy(p, s, v, v->copy, &awaited);
+	}
+	for (struct map_entry *e = map_first(&needed); e; e = map_next(e))
+		transfers_add(p, e->key.data, e->value);
+	map_done(&needed);
+	map_done(&awaited);
+}

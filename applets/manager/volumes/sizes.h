@@ -1,0 +1,35 @@
+/* sizes.h - how many bytes the nodes' volumes have. Pure.
+ *
+ * Sizes change all the time, so the log has none. A node measures when the leader asks, which it
+ * does for a user's request; a new leader knows no size.
+ */
+#ifndef SB_APPLETS_MANAGER_VOLUMES_SIZES_H
+#define SB_APPLETS_MANAGER_VOLUMES_SIZES_H
+#include "base/map.h"
+#include "model/session.h"
+
+enum {
+	SIZES_PATIENCE_MS = 60000, /* after so long without an answer, a node may be asked again */
+	/* Measuring reads all of a volume's folders. So a node rests afterwards, for this multiple
+	 * of the time that it took, however often users ask. */
+	SIZES_REST_FACTOR = 3,
+};
+
+struct sizes {
+	struct map nodes; /* private: node id -> its sizes */
+};
+
+void sizes_init(struct sizes *s);
+/* Forgets all sizes, and frees their memory. */
+void sizes_reset(struct sizes *s);
+void sizes_forget(struct sizes *s, const char *node_id);
+/* Returns 1 if the caller must now send `measure_volumes` to the node. */
+int sizes_ask(struct sizes *s, const char *node_id, uint64_t now_ms);
+/* Stores a part of a node's answer. Ignores it unless the node was asked. */
+void sizes_report(struct sizes *s, const char *node_id, const struct session_holdings *in,
+		  uint64_t now_ms);
+/* Returns 1 if the node was asked, and its answer is still expected. */
+int sizes_is_awaited(const struct sizes *s, const char *node_id, uint64_t now_ms);
+/* Returns the last size that the node has reported, in bytes; -1 if it is not known. */
+int64_t sizes_find(const struct sizes *s, const char *node_id, const char *name);
+#endif

@@ -1,8 +1,0 @@
-/* wishes.h - the settings that the client who creates a swarm has asked for. Pure. */
-#ifndef SB_APPLETS_MANAGER_WISHES_H
-#define SB_APPLETS_MANAGER_WISHES_H
-#include "model/node.h"
-
-/* Changes the defaults in c to those of the request's body, which is decoded into a. */
-void wishes_take(struct cluster *c, const char *wishes, struct arena *a);
-#endif
