@@ -77,11 +77,13 @@ APPLETS := $(sort $(wildcard applets/*.c applets/*/*.c applets/*/*/*.c))
 UNIT := $(sort $(wildcard tests/unit/*.c))
 MAIN := applets/box/main.c
 # Files that may use the kernel. All others are pure; tools/purity checks it.
-EDGE := core/io/% core/disk/% core/cluster/% $(addprefix applets/box/,main.c applets.c start.c) \
+EDGE := core/io/% applets/doctor/% applets/store/% $(addprefix applets/box/,main.c applets.c start.c) \
 	applets/daemon/% applets/backup/% applets/cli/terminal% applets/lb/main% applets/dns/main% \
 	applets/stack/main% applets/machine/edge/% applets/tunnel/main% applets/web/main% \
 	applets/compose/main% applets/transfer/%
-PURE := applets/backup/format.c applets/daemon/local_node.c \
+DAEMON_PURE := daemon/api/netview.c daemon/network/conntrack.c daemon/working/resolv_conf.c
+PURE := $(addprefix applets/,$(DAEMON_PURE)) \
+	applets/backup/format.c applets/daemon/managing/local_node.c \
 	$(addprefix applets/transfer/,lookup.c manifest.c outline.c pack.c tar_tree.c tar_walk.c) \
 	$(filter-out $(EDGE),$(CORE) $(APPLETS))
 FUZZERS := $(patsubst tests/fuzz/%.c,%,$(sort $(wildcard tests/fuzz/fuzz_*.c)))
@@ -178,15 +180,16 @@ $(patsubst %,$(BUILD)/obj/fuzz/%.o,$(hot)): speed := -O2 -fno-sanitize=fuzzer-no
 parts_host := core/% applets/cli/% applets/manager/% applets/network/% applets/node/% \
 	applets/secret/% applets/service/% applets/spec/% applets/swarm/% applets/worker/% \
 	applets/upgrade/% applets/volume/% applets/web/% \
-	$(addprefix applets/daemon/,local_node.c recover.c storage.c)
+	applets/store/% $(addprefix applets/daemon/,managing/local_node.c managing/recover.c \
+	cluster/agent_client.c host/process.c ports/channel.c)
 parts_fuzz := $(addprefix core/,base/% codec/% crypt/% docker/% http/% model/% net/% raft/% \
-	disk/% io/clock.c io/entropy.c io/file.c io/loop.c) \
+	io/clock.c io/entropy.c io/file.c io/loop.c) \
 	applets/manager/% applets/spec/% applets/worker/% \
 	$(filter applets/stack/% applets/lb/% applets/transfer/%,$(PURE)) \
 	applets/cli/option.c applets/cli/tree.c \
 	$(addprefix applets/,backup/read.c backup/folder_copy.c cli/cli.c cli/format.c cli/rows.c \
-	cli/words.c cli/docker_context.c cli/escapes.c daemon/recover.c \
-	daemon/identity.c daemon/node_file.c dns/names% tunnel/tunnel.c tunnel/offload.c \
+	cli/words.c cli/docker_context.c cli/escapes.c daemon/managing/recover.c $(DAEMON_PURE) \
+	store/% dns/names% tunnel/tunnel.c tunnel/offload.c \
 	compose/ignore.c web/files.c web/gate.c) \
 	$(addprefix applets/machine/,call.c cloud.c driver.c drivers/% machine.c pace.c rest.c \
 	seed.c sigv4.c ssh.c xml.c script.c world.c)

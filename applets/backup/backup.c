@@ -14,9 +14,9 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 #include "applets/backup/backup.h"
-#include "applets/daemon/export.h"
-#include "applets/daemon/node_file.h"
-#include "applets/daemon/recover.h"
+#include "applets/daemon/managing/export.h"
+#include "applets/store/node_file.h"
+#include "applets/daemon/managing/recover.h"
 #include "applets/manager/authority/authority.h"
 #include "base/mem.h"
 #include "base/timefmt.h"

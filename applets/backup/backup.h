@@ -1,6 +1,6 @@
 /* backup.h - opens and checks backup files. I/O.
  *
- * A backup is a sealed file (disk/sealed.h; its number is the time in seconds) with the text of
+ * A backup is a sealed file (sealed.h; its number is the time in seconds) with the text of
  * export.h: the node, its identity, and a snapshot of everything that its manager had recorded.
  * Backups of format 1 can be read, too (folder_copy.h).
  */
@@ -9,8 +9,8 @@
 #include "applets/backup/folder_copy.h"
 #include "applets/backup/format.h"
 #include "applets/cli/cli.h"
-#include "applets/daemon/identity.h"
-#include "disk/sealed.h"
+#include "applets/store/identity.h"
+#include "applets/store/sealed.h"
 
 enum { BACKUP_KEY_FILE_MAX = 256 };	/* a locked one has 88 bytes */
 

@@ -9,11 +9,11 @@
 #include <string.h>
 #include <sys/prctl.h>
 #include "applets/backup/backup.h"
-#include "applets/daemon/node_file.h"
+#include "applets/store/node_file.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
-#include "disk/datadir.h"
-#include "disk/snapshot.h"
+#include "applets/store/datadir.h"
+#include "applets/store/snapshot.h"
 
 #define DATA_DIR "/var/lib/swarmbox"
 

@@ -14,17 +14,17 @@
 #include <unistd.h>
 #include "applets/manager/api/api.h"
 #include "applets/manager/authority/authority.h"
-#include "applets/daemon/address.h"
-#include "applets/daemon/engine_socket.h"
+#include "applets/daemon/host/address.h"
+#include "applets/daemon/host/engine_socket.h"
 #include "applets/daemon/private.h"
-#include "applets/daemon/dns_settings.h"
-#include "applets/daemon/task_files.h"
+#include "applets/daemon/working/dns_settings.h"
+#include "applets/daemon/working/task_files.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
 #include "io/clock.h"
 #include "io/entropy.h"
 #include "io/log.h"
-#include "io/process.h"
+#include "applets/daemon/host/process.h"
 #include "io/sock.h"
 
 enum {

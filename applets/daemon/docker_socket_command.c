@@ -6,11 +6,11 @@
 #include <string.h>
 #include <unistd.h>
 #include "applets/cli/cli.h"
-#include "applets/daemon/docker_socket.h"
-#include "applets/daemon/engine_socket.h"
-#include "applets/daemon/standby.h"
-#include "applets/daemon/program.h"
-#include "applets/daemon/service_manager.h"
+#include "applets/daemon/host/docker_socket.h"
+#include "applets/daemon/host/engine_socket.h"
+#include "applets/daemon/processes/standby.h"
+#include "applets/daemon/processes/program.h"
+#include "applets/daemon/host/service_manager.h"
 #include "io/api_client.h"
 #include "io/clock.h"
 #include "io/sock.h"

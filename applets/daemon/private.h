@@ -41,31 +41,31 @@
 #ifndef SB_APPLETS_DAEMON_PRIVATE_H
 #define SB_APPLETS_DAEMON_PRIVATE_H
 #include "applets/daemon/daemon.h"
-#include "applets/daemon/committed.h"
-#include "applets/daemon/exporter.h"
-#include "applets/daemon/families.h"
-#include "applets/daemon/helper_process.h"
-#include "applets/daemon/node_file.h"
-#include "applets/daemon/own_problems.h"
-#include "applets/daemon/page.h"
-#include "applets/daemon/program.h"
-#include "applets/daemon/service_manager.h"
-#include "applets/daemon/storage.h"
-#include "applets/daemon/identity.h"
-#include "applets/daemon/local_node.h"
+#include "applets/store/committed.h"
+#include "applets/daemon/metrics/exporter.h"
+#include "applets/daemon/cluster/families.h"
+#include "applets/daemon/processes/helper_process.h"
+#include "applets/store/node_file.h"
+#include "applets/daemon/metrics/own_problems.h"
+#include "applets/daemon/managing/page.h"
+#include "applets/daemon/processes/program.h"
+#include "applets/daemon/host/service_manager.h"
+#include "applets/store/storage.h"
+#include "applets/store/identity.h"
+#include "applets/daemon/managing/local_node.h"
 #include "applets/worker/worker.h"
-#include "disk/datadir.h"
+#include "applets/store/datadir.h"
 #include "io/background.h"
 #include "io/engine_client.h"
-#include "io/connections.h"
+#include "applets/daemon/network/connections.h"
 #include "io/netlink.h"
-#include "io/probe.h"
-#include "io/tls_port.h"
+#include "applets/daemon/network/probe.h"
+#include "applets/daemon/ports/tls_port.h"
 #include "crypt/web.h"
-#include "cluster/agent_client.h"
-#include "cluster/agent_server.h"
-#include "cluster/manager_links.h"
-#include "cluster/cluster_port.h"
+#include "applets/daemon/cluster/agent_client.h"
+#include "applets/daemon/cluster/agent_server.h"
+#include "applets/daemon/managing/manager_links.h"
+#include "applets/daemon/ports/cluster_port.h"
 #include "io/api_server.h"
 
 enum who { MANAGER, WORKER };
@@ -487,7 +487,7 @@ void renewal_start(struct daemon *d);
 /* Renews the certificate at once, because its role or issuer is wrong. */
 void renewal_now(struct daemon *d);
 /* Handles the answer to the request: an HTTP status, or an error with its reason
- * (cluster/agent_client.h). */
+ * (applets/daemon/cluster/agent_client.h). */
 void renewal_answer(struct daemon *d, int status, struct slice body);
 /* Carries out EFFECT_ASK_REMOVED. */
 void renewal_ask_removed(struct daemon *d, struct slice address);

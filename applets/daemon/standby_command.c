@@ -7,9 +7,9 @@
 #include <unistd.h>
 #include "applets/cli/cli.h"
 #include "applets/daemon/commands.h"
-#include "applets/daemon/docker_socket.h"
-#include "applets/daemon/helper_process.h"
-#include "applets/daemon/standby.h"
+#include "applets/daemon/host/docker_socket.h"
+#include "applets/daemon/processes/helper_process.h"
+#include "applets/daemon/processes/standby.h"
 #include "io/clock.h"
 
 enum {

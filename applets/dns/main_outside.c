@@ -8,7 +8,7 @@
 
 #include "applets/dns/main.h"
 #include "base/mem.h"
-#include "codec/resolv_conf.h"
+#include "codec/dns_message.h"
 #include "io/entropy.h"
 #include "io/helper_problems.h"
 #include "io/log.h"

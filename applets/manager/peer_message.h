@@ -68,7 +68,7 @@ enum standing {
 /* The standing that a sender of this kind of message needs; below it the message is ignored. */
 enum standing peer_message_needs(enum peer_kind kind);
 
-/* No connection takes more at once, see cluster/manager_links.h. */
+/* No connection takes more at once, see applets/daemon/managing/manager_links.h. */
 enum { PEER_MESSAGE_MAX = 8 << 20 };
 
 struct peer_message {

@@ -23,8 +23,10 @@
 #ifndef SB_APPLETS_TRANSFER_JOB_H
 #define SB_APPLETS_TRANSFER_JOB_H
 #include "applets/transfer/manifest.h"
+#include "base/ip.h"
 #include "base/step.h"
-#include "cluster/channel.h"
+#include "codec/frames.h"
+#include "io/channel_config.h"
 #include "model/session.h"
 
 /* What the engine says about one of the order's volumes. */

@@ -5,7 +5,7 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include "applets/transfer/job.h"
-#include "disk/wal.h"
+#include "applets/store/wal.h"
 
 enum {
 	MB = 1 << 20,

@@ -1,7 +1,7 @@
 /*
  * Exports a volume, or stages an archive as a copy. Implements the tar part of job.h.
  *
- * Both jobs use a folder of their own, which the daemon removes (applets/daemon/jobs.c). Their
+ * Both jobs use a folder of their own, which the daemon removes (jobs.c). Their
  * connection leads to the daemon, and looks like that of a command in a container: plain input, and
  * output in frames (docker/logmux.h).
  *

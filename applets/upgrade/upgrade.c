@@ -1,5 +1,5 @@
 /* Implements upgrade.h. The swarm stores nothing about an upgrade's progress: each node finishes or
- * undoes its own change (applets/daemon/program.h), and the same command continues with the
+ * undoes its own change (program.h), and the same command continues with the
  * rest. */
 #include "applets/upgrade/upgrade.h"
 #include <string.h>

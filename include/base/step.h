@@ -219,7 +219,7 @@ struct event_silent {		/* which peers of the last EFFECT_PROBE do not answer */
 
 struct event_checked {		/* the answer to EFFECT_CHECK */
 	uint64_t id;		/* as in the effect */
-	struct slice lines;	/* the problems that were found (applets/daemon/doctor.h) */
+	struct slice lines;	/* the problems that were found (applets/doctor/doctor.h) */
 	struct slice why;	/* why there was no check, or empty */
 	int is_metrics;		/* as in the effect: the lines are metrics */
 };

@@ -9,6 +9,8 @@
 #include <stdint.h>
 #include "base/slice.h"
 
+enum { RESOLV_CONF_MAX = 65536 };	/* bytes of a resolv.conf(5) */
+
 enum {
 	DNS_HEADER = 12,
 	DNS_NAME_MAX = 255,		/* RFC 1035, 2.3.4, as the next */

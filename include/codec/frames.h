@@ -60,7 +60,7 @@ void frames_add(struct buf *out, struct slice body);
 void frames_add_two(struct buf *out, struct slice head, struct slice body);
 
 /* A manager's first message. The dialed manager sends its hello first, then the dialing one, then
- * the first one again: that confirms the connection (cluster/manager_links.h). */
+ * the first one again: that confirms the connection (applets/daemon/managing/manager_links.h). */
 struct hello {
 	uint32_t version;
 	uint64_t id;		/* raft id, not 0 */

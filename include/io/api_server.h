@@ -104,7 +104,7 @@ int api_server_listen(struct api_server *s, const char *path, mode_t mode, struc
  * error of sock_listen_tcp. */
 int api_server_listen_tcp(struct api_server *s, struct ip address, uint16_t port,
 			  struct errmsg *msg);
-/* Takes over the connection of a remote client (io/tls_port.h). The caller limits their number. */
+/* Takes over the connection of a remote client (tls_port.h). The caller limits their number. */
 void api_server_take(struct api_server *s, int fd);
 /*
  * These pass a listener to the next program (exec), so that no client is refused in between.

@@ -2,7 +2,7 @@
  * rights. I/O.
  *
  * A helper process serves until its successor takes over, so a restart interrupts nothing. The
- * daemon starts them (applets/daemon/helper_process.h).
+ * daemon starts them (applets/daemon/processes/helper_process.h).
  */
 #ifndef SB_IO_HELPER_H
 #define SB_IO_HELPER_H

@@ -34,7 +34,7 @@ enum {
 enum lane {
 	LANE_NONE,		/* not in a lane: no limit */
 	LANE_STRANGERS,		/* connections whose first message has not arrived yet */
-	LANE_SESSIONS,		/* sessions of agents (cluster/agent_server.h) */
+	LANE_SESSIONS,		/* sessions of agents (applets/daemon/cluster/agent_server.h) */
 	LANES,
 };
 

@@ -5,13 +5,13 @@
  */
 #include <stdio.h>
 #include <stdlib.h>
-#include "applets/daemon/identity.h"
+#include "applets/store/identity.h"
 #include "base/mem.h"
-#include "cluster/agent_client.h"
+#include "applets/daemon/cluster/agent_client.h"
 #include "crypt/token.h"
 #include "io/clock.h"
 #include "io/log.h"
-#include "io/process.h"
+#include "applets/daemon/host/process.h"
 #include "model/session.h"
 
 enum { JOINING_MAX = 16, CROWD_MAX = 16000, TRIES_MAX = 20, AGAIN_MS = 250 };

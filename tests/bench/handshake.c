@@ -1,11 +1,11 @@
 /* handshake [PIECE]: measures a TLS handshake between two nodes: the total time of each end and its
- * longest step, when bytes arrive in pieces as in cluster/channel.h. Prints medians and 95th
+ * longest step, when bytes arrive in pieces as in channel.h. Prints medians and 95th
  * percentiles. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
-#include "cluster/channel.h"
+#include "applets/daemon/ports/channel.h"
 #include "tests/unit/devcert.h"
 
 enum { CLIENT, SERVER, ENDS, ROUNDS = 300, TURNS_MAX = 200 };

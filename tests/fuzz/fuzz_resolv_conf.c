@@ -1,7 +1,7 @@
 /* Uses the input as an engine's arguments, its daemon.json and a host's resolv.conf. */
 #include <stdint.h>
 #include <stdlib.h>
-#include "codec/resolv_conf.h"
+#include "applets/daemon/working/resolv_conf.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

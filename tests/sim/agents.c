@@ -1,6 +1,6 @@
 /*
- * Sessions between workers' agents and managers in simulated time: replaces cluster/agent_client.h
- * and cluster/agent_server.h. Implements the agents part of nodes.h. Frames have the same kinds as
+ * Sessions between workers' agents and managers in simulated time: replaces agent_client.h
+ * and agent_server.h. Implements the agents part of nodes.h. Frames have the same kinds as
  * there: M = message, R = open a new session, X = the node was removed from the swarm.
  */
 #include <string.h>

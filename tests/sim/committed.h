@@ -1,4 +1,4 @@
-/* committed.h - a host's file raft/committed (applets/daemon/committed.h), and what checks it.
+/* committed.h - a host's file raft/committed (applets/store/committed.h), and what checks it.
  * Pure. */
 #ifndef SB_SIM_COMMITTED_H
 #define SB_SIM_COMMITTED_H

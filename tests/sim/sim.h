@@ -34,9 +34,9 @@
 #ifndef SB_SIM_H
 #define SB_SIM_H
 #include <stdint.h>
-#include "applets/daemon/local_node.h"
-#include "applets/daemon/recover.h"
-#include "applets/daemon/storage.h"
+#include "applets/daemon/managing/local_node.h"
+#include "applets/daemon/managing/recover.h"
+#include "applets/store/storage.h"
 #include "applets/manager/state/state.h"
 #include "applets/worker/worker.h"
 #include "base/map.h"

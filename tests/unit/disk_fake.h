@@ -5,7 +5,7 @@
  */
 #ifndef SB_UNIT_DISK_FAKE_H
 #define SB_UNIT_DISK_FAKE_H
-#include "disk/folder.h"
+#include "applets/store/folder.h"
 
 enum { DISK_SECTOR = 512, DISK_INODES = 128, DISK_NAMES = 128, DISK_NAME = 64 };
 

@@ -4,10 +4,10 @@
 #define SB_UNIT_IO_NODES_H
 #include "base/buf.h"
 #include "crypt/x509.h"
-#include "cluster/agent_client.h"
-#include "cluster/agent_server.h"
+#include "applets/daemon/cluster/agent_client.h"
+#include "applets/daemon/cluster/agent_server.h"
 #include "io/loop.h"
-#include "cluster/cluster_port.h"
+#include "applets/daemon/ports/cluster_port.h"
 #include "io_clock.h"
 
 enum { NODES_MANAGERS = 2, NODES_WAIT_MS = 8000, NODES_PERIOD_MS = 2000, NODES_OWN_ID = 100 };

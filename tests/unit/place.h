@@ -2,8 +2,8 @@
 #ifndef SB_UNIT_PLACE_H
 #define SB_UNIT_PLACE_H
 #include "applets/manager/manager.h"
-#include "disk/datadir.h"
-#include "disk/wal.h"
+#include "applets/store/datadir.h"
+#include "applets/store/wal.h"
 #include "scratch.h"
 
 struct place {

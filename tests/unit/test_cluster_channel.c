@@ -6,8 +6,8 @@
 #include <unistd.h>
 #include "base/mem.h"
 #include "codec/netmap.h"
-#include "cluster/manager_links.h"
-#include "cluster/cluster_port.h"
+#include "applets/daemon/managing/manager_links.h"
+#include "applets/daemon/ports/cluster_port.h"
 #include "io/sock.h"
 #include "devcert.h"
 #include "io_clock.h"

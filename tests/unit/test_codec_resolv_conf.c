@@ -1,5 +1,5 @@
 /* The DNS settings of a task, its engine and its host. */
-#include "codec/resolv_conf.h"
+#include "applets/daemon/working/resolv_conf.h"
 #include "unit.h"
 
 static const char *merged_text(const char *task, const char *engine, const char *host)

@@ -1,6 +1,6 @@
 /* When a node takes another address, and how a manager's address is read. */
 #include <string.h>
-#include "applets/daemon/address.h"
+#include "applets/daemon/host/address.h"
 #include "unit.h"
 
 static int is_replaced_by(const char *old_text, const char *own_text, int has_waited)

@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "applets/daemon/adverts.h"
+#include "applets/daemon/host/adverts.h"
 #include "io/file.h"
 #include "scratch.h"
 #include "unit.h"

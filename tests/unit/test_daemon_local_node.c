@@ -1,6 +1,6 @@
 /* A worker answers the API for itself, and leaves the swarm. */
 #include <string.h>
-#include "applets/daemon/local_node.h"
+#include "applets/daemon/managing/local_node.h"
 #include "unit.h"
 
 #define MANAGERS_SHOWN "\"RemoteManagers\":[{\"NodeID\":\"\",\"Addr\":\"192.0.2.2:2377\"}]"

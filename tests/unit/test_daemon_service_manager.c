@@ -1,5 +1,5 @@
 /* Why a daemon got SIGTERM. The lists are as systemd 252 prints them. */
-#include "applets/daemon/service_manager.h"
+#include "applets/daemon/host/service_manager.h"
 #include "unit.h"
 
 static enum stop_reason reason_in(const char *jobs)

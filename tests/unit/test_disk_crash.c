@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include "disk_fake.h"
-#include "disk/snapshot.h"
-#include "disk/wal.h"
+#include "applets/store/snapshot.h"
+#include "applets/store/wal.h"
 #include "unit.h"
 
 static const struct seal_key key = { { 8, 6, 4 } };

@@ -1,6 +1,6 @@
 /* The engine's bridges as the swarm's networks, and the MAC addresses of users' containers. */
 #include "docker/container.h"
-#include "docker/netview.h"
+#include "applets/daemon/api/netview.h"
 #include "http/url.h"
 #include "quotes.h"
 #include "unit.h"

@@ -3,9 +3,9 @@
 #include <stdio.h>
 #include <string.h>
 #include "applets/backup/backup.h"
-#include "applets/daemon/recover.h"
+#include "applets/daemon/managing/recover.h"
 #include "crypt/token.h"
-#include "disk/snapshot.h"
+#include "applets/store/snapshot.h"
 #include "golden.h"
 #include "io/log.h"
 #include "place.h"

@@ -2,7 +2,7 @@
  * tests/golden/README.md. Tasks, networks and nodes come from the release's saved state. */
 #include <stdio.h>
 #include <string.h>
-#include "applets/daemon/identity.h"
+#include "applets/store/identity.h"
 #include "applets/manager/state/state.h"
 #include "codec/frames.h"
 #include "golden.h"

@@ -5,8 +5,8 @@
 #include <string.h>
 #include <sys/stat.h>
 #include "applets/backup/backup.h"
-#include "applets/daemon/export.h"
-#include "applets/daemon/node_file.h"
+#include "applets/daemon/managing/export.h"
+#include "applets/store/node_file.h"
 #include "applets/lb/acme.h"
 #include "applets/manager/state/object.h"
 #include "applets/manager/state/saved.h"
@@ -16,7 +16,7 @@
 #include "crypt/sha256.h"
 #include "crypt/site.h"
 #include "crypt/token.h"
-#include "disk/snapshot.h"
+#include "applets/store/snapshot.h"
 #include "golden.h"
 #include "machine_fake.h"
 #include "model/level.h"

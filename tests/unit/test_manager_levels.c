@@ -2,7 +2,7 @@
  * swarms are in tests/sim/versions.c and tests/sim/scenario/levels*.scenario. */
 #include <stddef.h>
 #include <string.h>
-#include "applets/daemon/unit.h"
+#include "applets/daemon/host/unit.h"
 #include "applets/manager/manager.h"
 #include "applets/manager/state/state.h"
 #include "io/file.h"

@@ -3,7 +3,7 @@
 #include <sys/stat.h>
 
 #include "api_fake.h"
-#include "applets/daemon/device_list.h"
+#include "applets/daemon/host/device_list.h"
 #include "applets/manager/placement/needs.h"
 #include "applets/manager/pass/service_pass.h"
 #include "applets/service/service.h"

@@ -5,7 +5,7 @@
 #include <linux/netfilter/nfnetlink_conntrack.h>
 #include <string.h>
 #include "base/err.h"
-#include "net/conntrack.h"
+#include "applets/daemon/network/conntrack.h"
 #include "unit.h"
 
 static void put_tuple(struct buf *out, unsigned type, uint32_t source)

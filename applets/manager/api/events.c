@@ -1,7 +1,7 @@
 /*
  * /events (Engine API: SystemEvents): one line of JSON for each change of the state. Every manager
  * writes the lines from the log entries that it applies, so a stream outlives the leader. The
- * daemon adds the engine's events (applets/daemon/event_merge.c). Implements the events part of
+ * daemon adds the engine's events (applets/daemon/api/event_merge.c). Implements the events part of
  * api.h and private.h.
  *
  * Easy to get wrong: a stream must not skip an event. A stream that cannot be complete breaks, and

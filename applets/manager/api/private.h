@@ -313,7 +313,7 @@ enum api_outcome swarm_enrol(struct call *c);
  * sends this request, never a user. */
 enum api_outcome swarm_renew(struct call *c);
 enum api_outcome swarm_update(struct call *c);
-/* Every node checks its network: lines of applets/daemon/doctor.h, after a line "node ID". */
+/* Every node checks its network: lines of applets/doctor/doctor.h, after a line "node ID". */
 enum api_outcome swarm_check(struct call *c);
 enum api_outcome swarm_unlock_key(struct call *c);
 enum api_outcome swarm_unlock(struct call *c);

@@ -7,7 +7,7 @@
 #include "applets/worker/bridges/resolver.h"
 #include "applets/worker/network/known_names.h"
 #include <string.h>
-#include "codec/resolv_conf.h"
+#include "codec/dns_message.h"
 
 #define RESOLV_CONF "/etc/resolv.conf"
 

@@ -1,0 +1,118 @@
+/* Changes a running daemon's engine: when the first one appears, and when `init` or `join` names
+ * one. All clients of the engine read config->engine_path for each new connection. Implements the
+ * engine_choice.c part of private.h. */
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/un.h>
+#include <unistd.h>
+#include "applets/daemon/host/engine_socket.h"
+#include "applets/daemon/private.h"
+#include "http/url.h"
+#include "io/clock.h"
+#include "io/log.h"
+
+enum { SEARCH_EVERY_MS = 1000 };
+
+/* The engine's group is root here anyway, and its members keep their tools. */
+static void share_api_socket(const struct daemon_config *c)
+{
+	struct stat engine;
+
+	if (stat(c->engine_path, &engine) == 0)
+		(void)!lchown(c->api_path, (uid_t)-1,
+			      engine.st_mode & S_IWGRP ? engine.st_gid : getegid());
+}
+
+static void use_chosen_engine(struct daemon *d)
+{
+	helpers_keep_api(d);
+	engine_client_close_idle(&d->questions_engine);
+	engine_client_close_idle(&d->events_engine);
+	share_api_socket(d->config);
+	if (d->config->engine_origin == ORIGIN_NONE)
+		loop_timer_set(&d->loop, &d->engine_timer, clock_now_ms() + SEARCH_EVERY_MS);
+	else
+		loop_timer_clear(&d->loop, &d->engine_timer);
+}
+
+/* Stores an engine that a node has found after its creation. */
+static void keep_found_engine(struct daemon *d)
+{
+	struct daemon_config *c = d->config;
+	struct errmsg msg = { "" };
+
+	if (c->engine_origin != ORIGIN_FOUND)
+		return;
+	log_printf(LOG_INFO, "found a container engine at unix://%s", c->engine_path);
+	if (d->dir.folder.fd < 0 || !node_file_exists(c->data_dir))
+		return;
+	if (engine_socket_save(c, &d->dir, &msg) < 0)
+		log_printf(LOG_ERROR, "the next start may choose another engine: %s", msg.text);
+}
+
+static void on_engine_search_time(struct loop_timer *t)
+{
+	struct daemon *d = t->context;
+
+	engine_socket_search(d->config);
+	keep_found_engine(d);
+	use_chosen_engine(d);
+}
+
+void engine_choice_begin(struct daemon *d)
+{
+	d->engine_timer = (struct loop_timer){ .call = on_engine_search_time, .context = d };
+	keep_found_engine(d);
+	use_chosen_engine(d);
+}
+
+int engine_choice_check(struct daemon *d, struct slice target, const char **path,
+			struct errmsg *msg)
+{
+	const struct daemon_config *c = d->config;
+	struct slice named;
+
+	(void)slice_cut(&target, '?'); /* the query remains */
+	int err = http_query_find(target, "engine", &d->arena, &named);
+
+	if (err == ERR_NOT_FOUND) {
+		*path = NULL;
+		return 0;
+	}
+	if (err < 0 || !slice_has_prefix(named, "/") || memchr(named.data, '\0', named.len) ||
+	    named.len >= sizeof(((struct sockaddr_un *)NULL)->sun_path))
+		return errmsg_set(msg, ERR_INVALID,
+				  "--engine: must be an absolute path of at most 107 bytes");
+	const char *text = arena_str(&d->arena, named);
+
+	if (engine_socket_is_same(text, c->api_path))
+		return errmsg_set(msg, ERR_INVALID,
+				  "--engine unix://%s: this is swarmbox's own socket: name the "
+				  "engine's",
+				  text);
+	/* At its next start the daemon would return to its own option. */
+	if (c->engine_origin == ORIGIN_OPTION && strcmp(text, c->engine_path) != 0 &&
+	    !engine_socket_is_same(text, c->engine_path))
+		return errmsg_set(msg, ERR_IN_USE,
+				  "a daemon runs already, with --engine unix://%s: stop it first, "
+				  "or omit --engine",
+				  c->engine_path);
+	*path = text;
+	return 0;
+}
+
+void engine_choice_take(struct daemon *d, const char *path)
+{
+	struct daemon_config *c = d->config;
+
+	if (c->engine_origin == ORIGIN_OPTION)
+		return;
+	if (path) {
+		(void)snprintf(c->engine_path, sizeof(c->engine_path), "%s", path);
+		c->engine_origin = ORIGIN_NODE;
+	} else {
+		engine_socket_search(c);
+	}
+	use_chosen_engine(d);
+}

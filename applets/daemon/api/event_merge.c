@@ -1,0 +1,230 @@
+/*
+ * Merges the manager's events (applets/manager/api/events.c) with the engine's into one stream for
+ * a client. Implements the event_merge part of private.h.
+ *
+ * Easy to get wrong: many clients parse each HTTP chunk as one event. Writing a chunk may report
+ * that the client is gone, which frees the stream.
+ */
+#include "applets/daemon/private.h"
+#include <string.h>
+#include "applets/manager/api/api.h"
+#include "base/mem.h"
+#include "docker/docker.h"
+#include "applets/daemon/api/netview.h"
+
+enum {
+	REFUSAL_MS = 20,	/* the answer waits so long for an error of the engine, */
+	PAST_MS = 200,		/* and so long for its past events, to sort ours between them */
+};
+
+struct event_stream {
+	struct daemon *daemon;
+	uint64_t id;		/* of the request, and of the call to the engine */
+	int has_engine;		/* then the engine's stream decides when this stream ends */
+	int has_begun;		/* the client has the answer's head */
+	const char *type;	/* of the answer: one of event_types */
+	struct lines lines;	/* from the engine */
+	struct buf held;	/* lines from the manager */
+	struct loop_timer timer;
+};
+
+#define SEQUENCE_TYPE "application/json-seq"	/* RFC 7464: each event begins with 0x1e */
+
+/* Returns the type that the client prefers. All others are lines of JSON. */
+static const char *accepted_event_type(const struct http_head *head)
+{
+	static const char *const event_types[] = { "application/jsonl", "application/x-ndjson",
+						   SEQUENCE_TYPE };
+	const char *best = "application/json";
+	int64_t best_weight = 0;
+
+	for (size_t i = 0; i < sizeof(event_types) / sizeof(*event_types); i++) {
+		int64_t weight = http_head_accepts(head, event_types[i]);
+
+		if (weight <= best_weight)
+			continue;
+		best = event_types[i];
+		best_weight = weight;
+	}
+	return best;
+}
+
+/* Returns the time of the first event; 0 if it has none. */
+static int64_t first_event_ns(struct slice lines)
+{
+	const struct json *event;
+	int64_t ns = 0;
+	struct arena a;
+
+	arena_init(&a);
+	if (json_parse(&a, slice_cut(&lines, '\n'), &event, NULL) == 0)
+		(void)json_to_i64(json_get(event, "timeNano"), &ns);
+	arena_done(&a);
+	return ns;
+}
+
+/* Frees the lines. */
+static void send_event_lines(struct event_stream *s, struct buf lines)
+{
+	struct daemon *d = s->daemon;
+	uint64_t id = s->id;
+	int is_sequence = slice_is(slice_of(s->type), SEQUENCE_TYPE);
+	struct buf record;
+
+	if (!s->has_begun) {
+		s->has_begun = 1;
+		api_server_reply(&d->server, id, &(struct http_reply){
+			.status = 200, .content_type = slice_of(s->type), .more = 1 });
+	}
+	buf_init(&record, SERVER_OUT_MAX);
+	for (struct slice rest = buf_slice(&lines); rest.len;) {
+		struct slice line = slice_cut(&rest, '\n');
+
+		line.len += rest.data != NULL;
+		buf_reset(&record);
+		buf_add(&record, "\x1e", is_sequence != 0);
+		buf_add_slice(&record, line);
+		api_server_piece(&d->server, id, buf_slice(&record), 1);
+	}
+	buf_done(&record);
+	buf_done(&lines);
+}
+
+static void send_held_events(struct loop_timer *t)
+{
+	struct event_stream *s = t->context;
+	struct buf lines = s->held;
+
+	buf_init(&s->held, SERVER_OUT_MAX);
+	send_event_lines(s, lines);
+}
+
+static void add_engine_event(const struct daemon *d, struct slice line, struct buf *out)
+{
+	struct netview view;
+	struct arena a;
+
+	arena_init(&a);
+	if (memmem(line.data, line.len, "\"network\"", strlen("\"network\""))) {
+		view = engine_calls_view(d, &a, 0);
+		line = netview_event(&view, line);
+	}
+	buf_add_slice(out, line);
+	buf_add_char(out, '\n');
+	arena_done(&a);
+}
+
+static void on_engine_events(void *context, uint64_t id, struct slice piece)
+{
+	struct daemon *d = context;
+	struct event_stream *s = map_get(&d->event_streams, map_id_key(&id));
+	struct slice line;
+	struct buf out;
+
+	buf_init(&out, SERVER_OUT_MAX);
+	lines_feed(&s->lines, piece);
+	while (lines_next(&s->lines, &line)) {
+		while (s->held.len && first_event_ns(buf_slice(&s->held)) <= first_event_ns(line)) {
+			size_t n = slice_find(buf_slice(&s->held), '\n') + 1;
+
+			buf_add(&out, s->held.data, n);
+			buf_consume(&s->held, n);
+		}
+		add_engine_event(d, line, &out);
+	}
+	send_event_lines(s, out);
+}
+
+static void on_events_end(void *context, uint64_t id, int status, struct slice body,
+			  const char *why)
+{
+	struct daemon *d = context;
+	struct event_stream *s = map_get(&d->event_streams, map_id_key(&id));
+
+	if (status == 200) {
+		send_held_events(&s->timer);
+		api_server_piece(&d->server, id, SLICE(""), 0);
+	} else if (s->has_begun) {
+		api_server_break(&d->server, id);
+	} else if (status) {
+		api_server_reply(&d->server, id, &(struct http_reply){
+			.status = 400, .content_type = SLICE("application/json"), .body = body });
+	} else {
+		daemon_refuse(d, id, 502, why);
+	}
+	clients_gone(d, id);
+}
+
+void event_merge_begin(struct daemon *d)
+{
+	d->events_handler = (struct engine_client_handler){ d, on_events_end, on_engine_events };
+	engine_client_init(&d->events_engine, &d->loop, &d->events_handler, d->config->engine_path);
+	map_init(&d->event_streams);
+}
+
+void event_merge_close(struct daemon *d, uint64_t id)
+{
+	struct event_stream *s = map_remove(&d->event_streams, map_id_key(&id));
+
+	if (!s)
+		return;
+	engine_client_cancel(&d->events_engine, id);
+	loop_timer_clear(&d->loop, &s->timer);
+	lines_done(&s->lines);
+	buf_done(&s->held);
+	mem_free(s);
+}
+
+void event_merge_end(struct daemon *d)
+{
+	while (d->event_streams.count)
+		event_merge_close(d,
+				  ((struct event_stream *)map_first(&d->event_streams)->value)->id);
+	engine_client_done(&d->events_engine);
+}
+
+void event_merge_open(struct daemon *d, const struct effect_reply *x)
+{
+	struct event_stream *s;
+	struct http_head head;
+	struct netview view;
+	struct buf target;
+	struct arena a;
+
+	if (api_server_head(&d->server, x->to.id, &head) < 0)
+		return;
+	arena_init(&a);
+	view = engine_calls_view(d, &a, 0);
+	buf_init(&target, HTTP_SERVE_HIJACK_MAX);
+	(void)api_server_engine_target(&d->server, x->to.id, &target);	/* it has a head */
+	s = mem_new(sizeof(*s));
+	*s = (struct event_stream){ d, x->to.id, x->status == API_ALL_EVENTS,
+				    .type = accepted_event_type(&head),
+				    .timer = { .call = send_held_events, .context = s } };
+	lines_init(&s->lines);
+	buf_init(&s->held, SERVER_OUT_MAX);
+	buf_add_slice(&s->held, x->body);
+	map_set(&d->event_streams, map_id_key(&s->id), s);
+	loop_timer_set(&d->loop, &s->timer, !s->has_engine ? 0 :
+		       loop_now_ms(&d->loop) + (s->held.len ? PAST_MS : REFUSAL_MS));
+	if (s->has_engine)
+		engine_client_call(&d->events_engine, &(struct engine_client_request){
+			s->id, SLICE("GET"), netview_target(&view, buf_slice(&target)),
+			.pieces = 1 });
+	buf_done(&target);
+	arena_done(&a);
+}
+
+int event_merge_take(struct daemon *d, const struct effect_reply_chunk *x)
+{
+	struct event_stream *s = map_get(&d->event_streams, map_id_key(&x->to.id));
+
+	if (!s)
+		return 0;
+	buf_add_slice(&s->held, x->body);
+	if (!x->more && !s->has_engine)
+		on_events_end(d, s->id, 200, x->body, NULL);
+	else if (!s->timer.place)
+		send_held_events(&s->timer);
+	return 1;
+}

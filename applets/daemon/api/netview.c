@@ -1,0 +1,513 @@
+/* Implements netview.h. A container's networks and a network's events are recognised by the
+ * bridge's name, a network itself by its label. */
+#include "applets/daemon/api/netview.h"
+#include <string.h>
+#include "base/id.h"
+#include "docker/docker.h"
+#include "http/url.h"
+
+enum { SHORT_ID_BYTES = 12 }; /* as "docker network ls" prints ids */
+
+struct view_request {
+	enum netview_kind kind;
+	struct slice path, query; /* the path is normal, with its version */
+	struct slice bare; /* the path without its version */
+	struct slice part; /* its variable segment, still encoded */
+};
+
+/* Finds the kind as if the method were GET. */
+static struct view_request read_view_request(struct arena *a, struct slice target)
+{
+	static const char *const patterns[] = {
+		[NETVIEW_CONTAINER] = "/containers/{}/json",
+		[NETVIEW_CONTAINERS] = "/containers/json",
+		[NETVIEW_NETWORK] = "/networks/{}",
+		[NETVIEW_NETWORKS] = "/networks",
+		[NETVIEW_EVENTS] = "/events",
+	};
+	struct view_request r = { .kind = NETVIEW_NONE };
+	struct http_url url;
+
+	if (http_url_split(target, &url) < 0 || http_path_normal(a, url.path, &r.path) < 0)
+		return r;
+	r.query = url.query;
+	r.bare = r.path;
+	(void)http_path_version(&r.bare); /* removes it */
+	for (int kind = NETVIEW_CONTAINER; !r.kind && kind <= NETVIEW_EVENTS; kind++) {
+		if (http_path_match(r.bare, patterns[kind], &r.part))
+			r.kind = (enum netview_kind)kind;
+	}
+	return r;
+}
+
+enum netview_kind netview_kind(struct slice method, struct slice target)
+{
+	struct arena a;
+
+	if (!slice_is(method, "GET"))
+		return NETVIEW_NONE;
+	arena_init(&a);
+	enum netview_kind kind = read_view_request(&a, target).kind;
+
+	arena_done(&a);
+	return kind;
+}
+
+static const char *name_in_swarm(const struct netview_network *n)
+{
+	return n->spec ? n->spec->spec.name : n->bridge;
+}
+
+/* Finds a network by what a client calls it. */
+static const struct netview_network *find_by_reference(const struct netview *v, struct slice text)
+{
+	const struct netview_network *all = v->networks.items;
+
+	for (uint32_t i = 0; i < v->networks.count; i++) {
+		if (!all[i].is_gone &&
+		    (slice_is(text, name_in_swarm(&all[i])) ||
+		     (text.len >= SHORT_ID_BYTES &&
+		      slice_has_prefix(slice_of(all[i].id), arena_str(v->arena, text)))))
+			return &all[i];
+	}
+	return NULL;
+}
+
+static const struct netview_network *find_by_bridge(const struct netview *v, struct slice name,
+						    int may_be_gone)
+{
+	const struct netview_network *all = v->networks.items;
+
+	for (uint32_t i = 0; i < v->networks.count; i++) {
+		if ((may_be_gone || !all[i].is_gone) && slice_is(name, all[i].bridge))
+			return &all[i];
+	}
+	return NULL;
+}
+
+/* ---- JSON ---- */
+
+struct view_text {
+	struct buf bytes;
+	struct json_writer w;
+};
+
+static struct json_writer *begin_view_text(struct view_text *t)
+{
+	buf_init(&t->bytes, (size_t)2 * JSON_TEXT_MAX);
+	json_begin(&t->w, &t->bytes);
+	return &t->w;
+}
+
+static struct slice end_view_text(struct arena *a, struct view_text *t)
+{
+	struct slice text = arena_copy(a, buf_slice(&t->bytes));
+
+	buf_done(&t->bytes);
+	return text;
+}
+
+/* Writes the key of a member, and its value unless the key is `changed`. Returns 1 if the caller
+ * must write the value. */
+static int copy_unless(struct json_writer *w, const struct json *member, const char *changed)
+{
+	json_write_key_slice(w, json_key(member));
+	if (slice_is(json_key(member), changed))
+		return 1;
+	json_write_node(w, member);
+	return 0;
+}
+
+/* ---- requests ---- */
+
+/* Returns the object of ?filters=, or NULL. */
+static const struct json *filters_of_query(struct arena *a, struct slice query)
+{
+	const struct json *filters = NULL;
+	struct slice text;
+
+	if (http_query_find(query, "filters", a, &text) < 0 ||
+	    json_parse(a, text, &filters, NULL) < 0)
+		return NULL;
+	return json_type(filters) == JSON_OBJECT ? filters : NULL;
+}
+
+/* A filter is a list of its values, or an object with them as keys. */
+static struct slice value_of_filter(const struct json *filter, const struct json *element)
+{
+	return json_type(filter) == JSON_ARRAY ? json_string(element) : json_key(element);
+}
+
+/* Returns the filters with the engine's names of networks; empty if they name none of ours. */
+static struct slice filters_with_bridges(const struct netview *v, const struct json *filters)
+{
+	const struct json *wanted = json_get(filters, "network");
+	struct view_text t;
+	struct json_writer *w = begin_view_text(&t);
+	int is_changed = 0;
+
+	docker_open_copy(w, filters, (const char *const[]){ "network", NULL });
+	json_write_key(w, "network");
+	/* The engine refuses a mixture of both forms. */
+	(json_type(wanted) == JSON_ARRAY ? json_open_array : json_open_object)(w);
+	for (const struct json *e = json_first(wanted); e; e = json_next(e)) {
+		struct slice value = value_of_filter(wanted, e);
+		const struct netview_network *n = find_by_reference(v, value);
+
+		is_changed |= n != NULL;
+		value = n ? slice_of(n->bridge) : value;
+		if (json_type(wanted) == JSON_ARRAY) {
+			json_write_string(w, value);
+		} else {
+			json_write_key_slice(w, value);
+			json_write_node(w, e);
+		}
+	}
+	(json_type(wanted) == JSON_ARRAY ? json_close_array : json_close_object)(w);
+	json_close_object(w);
+	struct slice text = end_view_text(v->arena, &t);
+
+	return is_changed ? text : SLICE("");
+}
+
+static struct slice filters_without_identity(struct arena *a, const struct json *filters)
+{
+	struct view_text t;
+
+	docker_open_copy(begin_view_text(&t), filters,
+			 (const char *const[]){ "id", "driver", "scope", NULL });
+	json_close_object(&t.w);
+	return end_view_text(a, &t);
+}
+
+/* Returns a target whose parameter has this value; empty: it lacks the parameter. */
+static struct slice target_with(struct arena *a, const struct view_request *r, const char *name,
+				struct slice value)
+{
+	struct view_text t;
+	char separator = '?';
+
+	(void)begin_view_text(&t); /* only its buffer */
+	buf_add_slice(&t.bytes, r->path);
+	for (struct slice rest = r->query; rest.len;) {
+		struct slice parameter = slice_cut(&rest, '&');
+		struct slice its_value = parameter;
+
+		if (slice_is(slice_cut(&its_value, '='), name))
+			continue;
+		buf_printf(&t.bytes, "%c%.*s", separator, SLICE_ARGS(parameter));
+		separator = '&';
+	}
+	if (value.len) {
+		buf_printf(&t.bytes, "%c%s=", separator, name);
+		http_url_encode(&t.bytes, value);
+	}
+	return end_view_text(a, &t);
+}
+
+struct slice netview_target(const struct netview *v, struct slice target)
+{
+	struct arena *a = v->arena;
+	struct view_request r = read_view_request(a, target);
+	const struct json *filters = filters_of_query(a, r.query);
+	struct slice changed = { NULL, 0 };
+
+	if (r.kind == NETVIEW_NETWORK) {
+		const struct netview_network *n = find_by_reference(v, r.part);
+
+		if (n)
+			r.path = slice_of(arena_printf(a, "%.*s/networks/%s",
+						       (int)(r.path.len - r.bare.len), r.path.data,
+						       docker_escape(a, n->bridge)));
+		return target_with(a, &r, "scope", changed);
+	}
+	if (r.kind == NETVIEW_NETWORKS && filters)
+		changed = filters_without_identity(a, filters);
+	else if (json_get(filters, "network"))
+		changed = filters_with_bridges(v, filters);
+	return changed.len ? target_with(a, &r, "filters", changed) : target;
+}
+
+/* ---- containers ---- */
+
+static struct strings aliases_in_view(const struct netview *v, const struct json *container,
+				      const struct netview_network *n)
+{
+	const struct netview_aliases *all = v->aliases.items;
+
+	for (uint32_t i = 0; i < v->aliases.count; i++) {
+		if (slice_is(json_string(json_get(container, "Id")), all[i].container) &&
+		    strcmp(all[i].network_id, n->id) == 0)
+			return all[i].aliases;
+	}
+	return (struct strings){ NULL, 0 };
+}
+
+/* Writes a list of names, with ours in front. */
+static void write_with_aliases(struct arena *a, struct json_writer *w, const struct json *names,
+			       const struct strings *ours)
+{
+	json_open_array(w);
+	for (uint32_t i = 0; i < ours->count; i++)
+		json_write_str(w, ours->items[i]);
+	for (const struct json *e = json_first(names); e; e = json_next(e)) {
+		if (!strings_have(ours, arena_str(a, json_string(e))))
+			json_write_node(w, e);
+	}
+	json_close_array(w);
+}
+
+static void write_viewed_endpoint(const struct netview *v, struct json_writer *w,
+				  const struct json *container, const struct json *endpoint)
+{
+	const struct netview_network *n = find_by_bridge(v, json_key(endpoint), 0);
+
+	json_write_key_slice(w, n ? slice_of(name_in_swarm(n)) : json_key(endpoint));
+	if (!n || json_type(endpoint) != JSON_OBJECT) {
+		json_write_node(w, endpoint);
+		return;
+	}
+	const struct strings aliases = aliases_in_view(v, container, n);
+
+	json_open_object(w);
+	for (const struct json *m = json_first(endpoint); m; m = json_next(m)) {
+		if (aliases.count &&
+		    (slice_is(json_key(m), "Aliases") || slice_is(json_key(m), "DNSNames"))) {
+			json_write_key_slice(w, json_key(m));
+			write_with_aliases(v->arena, w, m, &aliases);
+		} else if (copy_unless(w, m, "NetworkID")) {
+			json_write_str(w, n->id);
+		}
+	}
+	json_close_object(w);
+}
+
+static void write_viewed_container(const struct netview *v, struct json_writer *w,
+				   const struct json *container)
+{
+	const struct json *settings = json_get(container, "NetworkSettings");
+	const struct json *host = json_get(container, "HostConfig");
+	const struct netview_network *mode =
+		find_by_bridge(v, json_string(json_get(host, "NetworkMode")), 0);
+
+	if (!json_first(json_get(settings, "Networks"))) {
+		json_write_node(w, container);
+		return;
+	}
+	docker_open_copy(
+		w, container,
+		(const char *const[]){ "NetworkSettings", mode ? "HostConfig" : NULL, NULL });
+	if (mode) {
+		json_write_key(w, "HostConfig");
+		docker_open_copy(w, host, (const char *const[]){ "NetworkMode", NULL });
+		json_put_str(w, "NetworkMode", name_in_swarm(mode));
+		json_close_object(w);
+	}
+	json_write_key(w, "NetworkSettings");
+	docker_open_copy(w, settings, (const char *const[]){ "Networks", NULL });
+	json_write_key(w, "Networks");
+	json_open_object(w);
+	for (const struct json *e = json_first(json_get(settings, "Networks")); e; e = json_next(e))
+		write_viewed_endpoint(v, w, container, e);
+	for (int i = 0; i < 3; i++)
+		json_close_object(w);
+}
+
+/* ---- networks ---- */
+
+/* Returns the swarm's id of an engine's network; empty for a local network. */
+static struct slice id_in_swarm(const struct json *network)
+{
+	return json_string(json_get(json_get(network, "Labels"), LABEL_NETWORK_ID));
+}
+
+static void write_network_spec(struct json_writer *w, const struct network_spec *spec)
+{
+	json_put_str(w, "Name", spec->name);
+	json_put_bool(w, "Attachable", spec->attachable);
+	json_put_bool(w, "Ingress", spec->ingress);
+	json_write_key(w, "IPAM");
+	model_encode(w, &ipam_table, MODEL_API, &spec->ipam);
+	model_write_labels(w, "Options", &spec->options);
+	model_write_labels(w, "Labels", &spec->labels);
+}
+
+static struct slice driver_of_network(const struct json *network)
+{
+	struct slice driver = json_string(json_get(network, "Driver"));
+
+	return id_in_swarm(network).len && !slice_is(driver, "macvlan") &&
+			       !slice_is(driver, "ipvlan") ?
+		       SLICE("overlay") :
+		       driver;
+}
+
+static void write_viewed_network(const struct netview *v, struct json_writer *w,
+				 const struct json *network)
+{
+	/* The engine's Status counts only its own addresses. The spec has the members after it. */
+	const char *replaced[] = { "Id",      "Scope", "Driver",  "Status", "Name", "Attachable",
+				   "Ingress", "IPAM",  "Options", "Labels", NULL };
+	const struct netview_network *n =
+		find_by_bridge(v, json_string(json_get(network, "Name")), 0);
+	const struct network *known = n && slice_is(id_in_swarm(network), n->id) ? n->spec : NULL;
+
+	if (!id_in_swarm(network).len) {
+		json_write_node(w, network);
+		return;
+	}
+	if (!known)
+		replaced[4] = NULL;
+	docker_open_copy(w, network, replaced);
+	json_put_slice(w, "Id", id_in_swarm(network));
+	json_put_str(w, "Scope", "swarm");
+	json_put_slice(w, "Driver", driver_of_network(network));
+	if (known)
+		write_network_spec(w, &known->spec);
+	json_close_object(w);
+}
+
+/* Returns 1 without such a filter, or if one of its values is the text, or a part of it. */
+static int fits_filter(const struct json *filter, struct slice text, int may_be_part)
+{
+	for (const struct json *e = json_first(filter); e; e = json_next(e)) {
+		struct slice value = value_of_filter(filter, e);
+
+		if (slice_equal(value, text) ||
+		    (may_be_part && text.len && value.len &&
+		     memmem(text.data, text.len, value.data, value.len)))
+			return 1;
+	}
+	return !json_first(filter);
+}
+
+static struct slice scope_of_network(const struct json *network)
+{
+	return id_in_swarm(network).len ? SLICE("swarm") : json_string(json_get(network, "Scope"));
+}
+
+static int passes_identity_filters(const struct json *filters, const struct json *network)
+{
+	struct slice id = id_in_swarm(network);
+
+	return fits_filter(json_get(filters, "id"),
+			   id.len ? id : json_string(json_get(network, "Id")), 1) &&
+	       fits_filter(json_get(filters, "driver"), driver_of_network(network), 0) &&
+	       fits_filter(json_get(filters, "scope"), scope_of_network(network), 0);
+}
+
+struct slice netview_answer(const struct netview *v, struct slice target, struct slice body,
+			    int *status)
+{
+	const struct view_request r = read_view_request(v->arena, target);
+	const struct json *filters = filters_of_query(v->arena, r.query);
+	const struct json *root;
+	struct slice scope = { NULL, 0 };
+	struct view_text t;
+
+	if (*status != 200 || json_parse(v->arena, body, &root, NULL) < 0)
+		return body;
+	struct json_writer *w = begin_view_text(&t);
+
+	(void)http_query_find(r.query, "scope", v->arena, &scope); /* else any */
+	if (r.kind == NETVIEW_NETWORK && scope.len && !slice_equal(scope, scope_of_network(root))) {
+		*status = 404;
+		json_open_object(w);
+		json_put_str(w, "message",
+			     arena_printf(v->arena, "network %.*s not found", SLICE_SHOWN(r.part)));
+		json_close_object(w);
+	} else if (r.kind == NETVIEW_NETWORK) {
+		write_viewed_network(v, w, root);
+	} else if (json_type(root) != JSON_ARRAY) {
+		write_viewed_container(v, w, root);
+	} else {
+		json_open_array(w);
+		for (const struct json *e = json_first(root); e; e = json_next(e)) {
+			if (r.kind != NETVIEW_NETWORKS)
+				write_viewed_container(v, w, e);
+			else if (passes_identity_filters(filters, e))
+				write_viewed_network(v, w, e);
+		}
+		json_close_array(w);
+	}
+	buf_add_char(&t.bytes, '\n');
+	int is_whole = !t.bytes.failed;
+	struct slice text = end_view_text(v->arena, &t);
+
+	return is_whole ? text : body;
+}
+
+struct slice netview_event(const struct netview *v, struct slice line)
+{
+	const struct json *event;
+	struct view_text t;
+
+	if (json_parse(v->arena, line, &event, NULL) < 0 ||
+	    !slice_is(json_string(json_get(event, "Type")), "network"))
+		return line;
+	const struct json *attributes = json_get(json_get(event, "Actor"), "Attributes");
+	/* Podman's actor is the container, and has the network as an attribute. */
+	const struct netview_network *n =
+		json_get(attributes, "network") ?
+			NULL :
+			find_by_bridge(v, json_string(json_get(attributes, "name")), 1);
+
+	if (!n)
+		return line;
+	struct json_writer *w = begin_view_text(&t);
+
+	docker_open_copy(w, event, (const char *const[]){ "Actor", NULL });
+	json_write_key(w, "Actor");
+	json_open_object(w);
+	json_put_str(w, "ID", n->id);
+	json_write_key(w, "Attributes");
+	docker_open_copy(w, attributes, (const char *const[]){ "name", "type", NULL });
+	json_put_str(w, "name", name_in_swarm(n));
+	json_put_str(w, "type", "overlay");
+	for (int i = 0; i < 3; i++)
+		json_close_object(w);
+	return end_view_text(v->arena, &t);
+}
+
+/* ---- facts for changes ---- */
+
+struct slice netview_question(const struct netview *v, struct slice method, struct slice target,
+			      struct slice body)
+{
+	struct arena *a = v->arena;
+	const struct view_request r = read_view_request(a, target);
+	const struct netview_network *n = find_by_reference(v, r.part);
+	const struct json *spec;
+
+	if (r.kind != NETVIEW_NETWORK)
+		return SLICE("");
+	if (slice_is(method, "DELETE") && n && n->spec && n->spec->spec.attachable)
+		return slice_of(arena_printf(
+			a, "/containers/json?all=1&limit=1&filters=%s",
+			docker_escape(a, arena_printf(a, "{\"network\":[\"%s\"]}", n->bridge))));
+	if (slice_is(method, "POST") && slice_is(r.part, "create") &&
+	    json_parse(a, body, &spec, NULL) == 0 &&
+	    (slice_is(json_string(json_get(spec, "Driver")), "overlay") ||
+	     slice_is(json_string(json_get(spec, "Scope")), "swarm")) &&
+	    name_is_valid(json_string(json_get(spec, "Name"))))
+		return slice_of(arena_printf(a, "/networks/%s", json_text(a, spec, "Name")));
+	return SLICE("");
+}
+
+struct slice netview_with_fact(const struct netview *v, struct slice target, struct slice question,
+			       struct slice answer)
+{
+	const struct view_request r = read_view_request(v->arena, target);
+	const struct view_request asked = read_view_request(v->arena, question);
+	const struct json *root;
+
+	if (json_parse(v->arena, answer, &root, NULL) < 0)
+		return target;
+	if (asked.kind == NETVIEW_CONTAINERS && json_type(root) == JSON_ARRAY && !json_first(root))
+		return target_with(v->arena, &r, NETVIEW_UNATTACHED, slice_of(v->node_id));
+	/* The engine also finds a network by the start of its id. */
+	if (asked.kind == NETVIEW_NETWORK && !id_in_swarm(root).len &&
+	    slice_equal(json_string(json_get(root, "Name")), asked.part))
+		return target_with(v->arena, &r, NETVIEW_NAME_TAKEN, SLICE("1"));
+	return target;
+}

@@ -1,0 +1,42 @@
+/* Requests to a daemon or an engine, for commands that run on its host. See daemon.h. */
+#include <unistd.h>
+#include "applets/daemon/processes/standby.h"
+#include "io/api_client.h"
+#include "io/sock.h"
+
+enum { PING_MS = 5000 };
+
+int daemon_ask(const char *path, struct arena *a, const struct http_request *request,
+	       uint64_t timeout_ms, struct slice *answer, struct errmsg *msg)
+{
+	struct api_client client;
+	struct buf body;
+	struct api_client_exchange x = { .request = request, .timeout_ms = timeout_ms,
+					 .body = &body };
+	int err;
+
+	buf_init(&body, CLIENT_BODY_MAX);
+	api_client_init(&client, arena_printf(a, "unix://%s", path));
+	err = api_client_exchange(&client, &x, msg);
+	api_client_done(&client);
+	*answer = arena_copy(a, buf_slice(&body));
+	buf_done(&body);
+	return err < 0 ? err : x.status;
+}
+
+int daemon_get(const char *path, struct arena *a, const char *target, struct slice *answer,
+	       struct errmsg *msg)
+{
+	const struct http_request request = { .method = SLICE("GET"), .target = slice_of(target) };
+
+	return daemon_ask(path, a, &request, PING_MS, answer, msg);
+}
+
+int daemon_is_served(const char *path)
+{
+	int fd = sock_connect_unix(path, NULL);
+
+	if (fd >= 0)
+		close(fd);
+	return fd >= 0 && standby_ask(path, STANDBY_ASK, NULL) != STANDBY_IS_ALONE;
+}

@@ -1,0 +1,34 @@
+/* docker_socket.h - puts swarmbox's socket in the place of Docker's, and back. I/O.
+ *
+ * The engine's settings stay as they are. Its socket gets another name, which a listener does not
+ * notice, and Docker's path becomes a symbolic link to the name that the standby preserves
+ * (standby.h). When the engine or its socket unit creates a new socket, the standby repeats that.
+ * The file `docker-socket` in the data folder says that the user wants it; `leave` spares the file.
+ */
+#ifndef SB_APPLETS_DAEMON_HOST_DOCKER_SOCKET_H
+#define SB_APPLETS_DAEMON_HOST_DOCKER_SOCKET_H
+#include <stdbool.h>
+#include "applets/cli/option.h"
+#include "applets/daemon/daemon.h"
+
+#define DOCKER_SOCKET_FOLDER "/var/run"
+#define DOCKER_SOCKET_MOVED  DOCKER_SOCKET_FOLDER "/swarmbox-engine.sock"
+/* A POST to its /on or /off makes the daemon read the setting, and check that it says so. */
+#define DOCKER_SOCKET_ROUTE "/v1/docker-socket"
+
+extern const struct command docker_socket_commands[];
+
+bool docker_socket_is_wanted(const struct daemon_config *c);
+/* Store the setting durably (errors of file_write), or remove it. */
+int docker_socket_want(const struct daemon_config *c, struct errmsg *msg);
+void docker_socket_forget(const struct daemon_config *c);
+/* Returns true if Docker's path leads to this daemon now. */
+bool docker_socket_is_ours(const struct daemon_config *c);
+/* If c->engine_path is Docker's socket, sets it to that socket's new name or to its usual name. */
+void docker_socket_follow(struct daemon_config *c, bool is_moved);
+/* Makes the files and c->engine_path what the setting says. A socket that does not exist yet is no
+ * error. Errors of file_code, or ERR_EXISTS, with msg. */
+int docker_socket_apply(struct daemon_config *c, struct errmsg *msg);
+/* Gives the engine its path back, if that leads to this daemon. The setting stays. */
+void docker_socket_give_back(const struct daemon_config *c);
+#endif

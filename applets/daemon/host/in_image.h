@@ -1,0 +1,18 @@
+/* in_image.h - finds what the container of swarmbox's own image lacks for a full node. I/O. */
+#ifndef SB_APPLETS_DAEMON_HOST_IN_IMAGE_H
+#define SB_APPLETS_DAEMON_HOST_IN_IMAGE_H
+#include <stdbool.h>
+#include "model/problem.h"
+
+/* Returns true in that container. */
+bool in_image(void);
+/* Returns the folder through which this process writes the settings of /proc/sys/net. */
+const char *in_image_net_settings(void);
+/* Returns 1 if the kernel has WireGuard or a TUN device, one of which encrypted networks need. */
+int doctor_can_encrypt(void);
+/* Sets a problem for each missing option of `docker run`. Does nothing on a host. */
+void in_image_check(struct problems *found);
+/* Adds them to a doctor's findings (problems_write), and removes the findings that follow from
+ * them: these would advise to change the host. */
+void in_image_explain(struct buf *found);
+#endif

@@ -1,0 +1,136 @@
+/* The files and the socket that a standby shares with daemons and commands. See standby.h. */
+#include <errno.h>
+#include <poll.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+#include "applets/daemon/host/engine_socket.h"
+#include "applets/daemon/processes/standby.h"
+#include "io/sock.h"
+
+enum { STANDBY_ANSWER_MS = 5000 };
+
+union one_descriptor {
+	struct cmsghdr head;
+	char bytes[CMSG_SPACE(sizeof(int))];
+};
+
+void standby_path(const char *api_path, const char *suffix, char path[STANDBY_PATH_MAX])
+{
+	(void)snprintf(path, STANDBY_PATH_MAX, "%s%s", api_path, suffix);
+}
+
+void standby_send(int fd, enum standby_word word, int listener)
+{
+	union one_descriptor d = { .bytes = { 0 } };
+	char byte = (char)word;
+	struct msghdr m = { .msg_iov = &(struct iovec){ &byte, 1 }, .msg_iovlen = 1 };
+
+	if (listener >= 0) {
+		d.head.cmsg_len = CMSG_LEN(sizeof(int));
+		d.head.cmsg_level = SOL_SOCKET;
+		d.head.cmsg_type = SCM_RIGHTS;
+		memcpy(d.bytes + CMSG_LEN(0), &listener, sizeof(int));
+		m.msg_control = &d;
+		m.msg_controllen = sizeof(d);
+	}
+	(void)sendmsg(fd, &m, MSG_NOSIGNAL); /* the other end then hears nothing */
+}
+
+enum standby_word standby_receive(int fd, int *listener)
+{
+	union one_descriptor d = { .bytes = { 0 } };
+	unsigned char byte = 0;
+	struct msghdr m = { .msg_iov = &(struct iovec){ &byte, 1 },
+			    .msg_iovlen = 1,
+			    .msg_control = listener ? &d : NULL,
+			    .msg_controllen = listener ? sizeof(d) : 0 };
+
+	if (poll(&(struct pollfd){ .fd = fd, .events = POLLIN }, 1, STANDBY_ANSWER_MS) != 1 ||
+	    recvmsg(fd, &m, MSG_CMSG_CLOEXEC) != 1)
+		return STANDBY_SILENT;
+	if (listener && d.head.cmsg_len == CMSG_LEN(sizeof(int)))
+		memcpy(listener, d.bytes + CMSG_LEN(0), sizeof(int));
+	return (enum standby_word)byte;
+}
+
+enum standby_word standby_ask(const char *api_path, enum standby_word request, int *listener)
+{
+	char path[STANDBY_PATH_MAX];
+
+	standby_path(api_path, STANDBY_CONTROL, path);
+	int fd = sock_connect_unix(path, NULL);
+
+	if (fd < 0)
+		return STANDBY_SILENT;
+	standby_send(fd, request, -1);
+	enum standby_word answer = standby_receive(fd, listener);
+
+	close(fd);
+	return answer;
+}
+
+int standby_link(const char *api_path, struct errmsg *msg)
+{
+	char kept[STANDBY_PATH_MAX];
+
+	standby_path(api_path, STANDBY_KEPT, kept);
+	if (strlen(api_path) + strlen(STANDBY_CONTROL) > SOCK_PATH_MAX)
+		return errmsg_set(msg, ERR_LIMIT, "%s: the path is too long", api_path);
+	/* A version that has failed its trial may have removed the first name. */
+	if (engine_socket_is_same(api_path, kept) || link(kept, api_path) == 0)
+		return 0;
+	(void)unlink(kept); /* of a socket that is dead */
+	if (link(api_path, kept) < 0)
+		return errmsg_set(msg, file_code(errno), "%s: %s", kept, strerror(errno));
+	return 1;
+}
+
+void standby_note_new(const char *api_path)
+{
+	char path[STANDBY_PATH_MAX];
+
+	standby_path(api_path, STANDBY_NEW, path);
+	(void)file_write(path, SLICE(""), 0600, FILE_VOLATILE, NULL); /* this daemon knows it */
+}
+
+void standby_unlink(const char *api_path)
+{
+	char path[STANDBY_PATH_MAX];
+
+	/* Each may not exist. */
+	standby_path(api_path, STANDBY_KEPT, path);
+	(void)unlink(path);
+	standby_path(api_path, STANDBY_CONTROL, path);
+	(void)unlink(path);
+}
+
+const char *const *standby_argv(struct arena *a, const struct daemon_config *c, pid_t daemon)
+{
+	const char **argv = arena_array(a, STANDBY_ARGS, sizeof(*argv));
+	int n = 0;
+
+	argv[n++] = "swarmbox";
+	argv[n++] = "standby";
+	argv[n++] = "run";
+	argv[n++] = arena_printf(a, "--daemon=%d", (int)daemon);
+	argv[n++] = arena_printf(a, "--data-dir=%s", c->data_dir);
+	argv[n++] = arena_printf(a, "--run-dir=%s", c->run_dir);
+	argv[n++] = arena_printf(a, "--host=unix://%s", c->api_path);
+	if (c->engine_origin == ORIGIN_OPTION)
+		argv[n++] = arena_printf(a, "--engine=unix://%s", c->engine_path);
+	argv[n] = NULL;
+	return argv;
+}
+
+void standby_set_places(struct daemon_config *c, const char *data_dir, const char *run_dir,
+			const char *host)
+{
+	(void)snprintf(c->data_dir, FILE_PATH_MAX, "%s", data_dir ? data_dir : DAEMON_DATA_DIR);
+	(void)snprintf(c->run_dir, FILE_PATH_MAX, "%s", run_dir ? run_dir : DAEMON_RUN_DIR);
+	if (slice_has_prefix(slice_of(host), "unix://"))
+		(void)snprintf(c->api_path, FILE_PATH_MAX, "%s", host + strlen("unix://"));
+	else
+		(void)snprintf(c->api_path, FILE_PATH_MAX, "%.4000s/docker.sock", c->run_dir);
+}

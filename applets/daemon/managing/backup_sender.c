@@ -1,0 +1,138 @@
+/*
+ * Sends a backup to the client, see private.h and export.h. A forked copy of the process does it:
+ * the copy has the manager's state at the time of the request, can take its time, and may change
+ * that state. The copy writes directly to the client's connection; the daemon closes its own end at
+ * once.
+ */
+#include <errno.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+#include "applets/daemon/managing/export.h"
+#include "applets/daemon/private.h"
+#include "io/log.h"
+#include "io/spawn.h"
+
+enum { CLIENT_MS = 60000 };	/* a client that reads nothing for so long is considered gone */
+
+/* ---- sending -------------------------------------------------------------------------- */
+
+static int send_bytes(int fd, struct slice bytes)
+{
+	struct pollfd writable = { .fd = fd, .events = POLLOUT };
+
+	while (bytes.len) {
+		ssize_t n = send(fd, bytes.data, bytes.len, MSG_NOSIGNAL);
+
+		if (n < 0 && errno == EAGAIN && poll(&writable, 1, CLIENT_MS) > 0)
+			continue;
+		if (n < 0)
+			return ERR_IO;
+		bytes.data += n;
+		bytes.len -= (size_t)n;
+	}
+	return 0;
+}
+
+/* Sends one chunk (RFC 9112 section 7.1). */
+static int send_backup_chunk(void *context, struct slice piece)
+{
+	int err, fd = *(const int *)context;
+	char head[24];
+
+	if (!piece.len)
+		return 0;
+	snprintf(head, sizeof(head), "%zx\r\n", piece.len);
+	err = send_bytes(fd, slice_of(head));
+	if (err == 0)
+		err = send_bytes(fd, piece);
+	return err < 0 ? err : send_bytes(fd, SLICE("\r\n"));
+}
+
+static void run_backup_copy(const struct daemon *d, int fd)
+{
+	struct sink sink = { send_backup_chunk, &fd };
+	int err;
+
+	err = send_bytes(fd, SLICE("HTTP/1.1 200 OK\r\nContent-Type: application/octet-stream\r\n"
+				   "Transfer-Encoding: chunked\r\nConnection: close\r\n\r\n"));
+	if (err == 0)
+		err = export_write(&d->config->node, d->trust, d->manager, &sink);
+	if (err == 0)	/* otherwise the client notices that the last chunk is missing */
+		err = send_bytes(fd, SLICE("0\r\n\r\n"));
+	_exit(err < 0);
+}
+
+/* ---- requests -------------------------------------------------------------------------- */
+
+static int is_root(int fd)
+{
+	struct ucred peer = { .uid = (uid_t)-1 };
+	socklen_t n = sizeof(peer);
+
+	return getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &n) == 0 &&
+	       (peer.uid == 0 || peer.uid == geteuid());
+}
+
+static void on_backup_ended(struct loop_child *child, int status)
+{
+	struct daemon *d = child->context;
+
+	loop_copied(&d->loop, 0);
+	d->exporting.is_running = 0;
+	if (status)
+		log_printf(LOG_WARNING, "a backup was interrupted");
+}
+
+/* Starts the copy. 0, or an HTTP status with msg. */
+static int start_copy(struct daemon *d, int fd, struct errmsg *msg)
+{
+	const struct raft *raft;
+	pid_t pid;
+
+	if (!is_root(fd))
+		return errmsg_set(msg, 403, "only root may back up a manager, through its socket");
+	if (!d->is_manager)
+		return errmsg_set(msg, 409, "this node is not a manager: run the command on a "
+					    "manager");
+	raft = manager_raft(d->manager);
+	if (raft->snapshot_index == 0 && raft_tail_count(raft) == 0)
+		return errmsg_set(msg, 409, "this manager has no state yet");
+	if (d->exporting.is_running)
+		return errmsg_set(msg, 409, "another backup is in progress");
+	pid = spawn_fork(&(struct spawn_copy){ .closes_others = true, .kept = { fd },
+					       .death_signal = SIGKILL }, msg);
+	if (pid == 0)
+		run_backup_copy(d, fd);
+	if (pid < 0)
+		return 500;
+	loop_copied(&d->loop, 1);
+	d->exporting.is_running = 1;
+	d->exporting.child = (struct loop_child){ .call = on_backup_ended, .context = d };
+	loop_child(&d->loop, &d->exporting.child, pid);
+	return 0;
+}
+
+void backup_request(struct daemon *d, uint64_t id)
+{
+	struct errmsg msg = { { 0 } };
+	int status = start_copy(d, api_server_client(&d->server, id), &msg);
+
+	if (status == 0)
+		api_server_break(&d->server, id);
+	else
+		daemon_refuse(d, id, status, msg.text);
+}
+
+void backup_done(struct daemon *d)
+{
+	if (!d->exporting.is_running)
+		return;
+	loop_child_forget(&d->loop, &d->exporting.child);
+	(void)kill(d->exporting.child.pid, SIGKILL);
+	(void)waitpid(d->exporting.child.pid, NULL, 0);
+}

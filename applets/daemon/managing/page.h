@@ -1,0 +1,33 @@
+/* page.h - runs what the swarm's settings (model/web.h) ask of a manager: the web page's port, and
+ * the process that posts alerts. I/O. */
+#ifndef SB_APPLETS_DAEMON_MANAGING_PAGE_H
+#define SB_APPLETS_DAEMON_MANAGING_PAGE_H
+#include "crypt/sha256.h"
+#include "io/api_server.h"
+#include "applets/daemon/ports/tls_port.h"
+
+struct daemon;
+
+/* Zeroed at first. */
+struct page {
+	struct api_server server;	/* read: answers the ids from SERVER_PUBLIC_IDS on */
+	struct errmsg why;		/* read: why the port or a new certificate fails, or "" */
+	struct tls_port port;		/* read: site.cert, NULL while the page is off */
+	struct api_server_handler handler;	/* private, as all below */
+	struct loop_child notifier;
+	int is_notifying;
+	uint64_t version;		/* of the cluster when the settings were last applied */
+	char address[64];		/* where the port listens; "": nowhere */
+	uint8_t cert_source[SHA256_LEN];	/* hash of what the certificate is made from */
+	struct page_request {		/* unanswered requests, which end with their login */
+		uint64_t id;
+		char login[SHA256_HEX];
+		int is_program;
+	} requests[SERVER_PUBLIC_MAX];
+};
+
+/* Applies the settings if they have changed. is_due: in any case, because logins and certificates
+ * expire, and a port may have become free. Does nothing on a worker. */
+void page_follow(struct daemon *d, int is_due);
+void page_done(struct daemon *d);
+#endif

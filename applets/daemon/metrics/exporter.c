@@ -1,0 +1,366 @@
+/* Implements exporter.h. A scrape first asks the engine, and then reads a few containers in each
+ * iteration of the loop. All clients that ask meanwhile get the same answer. */
+#include <stdio.h>
+#include <sys/statvfs.h>
+#include <stdlib.h>
+#include "applets/daemon/host/device_list.h"
+#include "applets/daemon/private.h"
+#include "io/host_root.h"
+#include "model/devices.h"
+#include "applets/manager/authority/authority.h"
+#include "base/mem.h"
+#include "base/timefmt.h"
+#include "io/clock.h"
+#include "io/log.h"
+
+enum {
+	SCRAPE_CLIENTS_MAX = 16,
+	SCRAPE_CONTAINERS_MAX = 500,	/* 5 KB each */
+	SCRAPE_BYTES_MAX = 4 << 20,
+	SCRAPE_AT_ONCE = 4,		/* containers: about a millisecond */
+	SCRAPE_ENGINE_MS = 3000,	/* Prometheus waits 10 s */
+	KERNEL_FILE_MAX = 1 << 20,
+	FOLDERS = 3,
+};
+
+struct scrape {
+	struct {
+		uint64_t id;
+		int is_for_leader;
+	} clients[SCRAPE_CLIENTS_MAX];
+	int client_count, container_count;
+	struct engine_client engine;
+	struct engine_client_handler handler;
+	struct loop_timer timer;
+	char after[ID_LEN + 1];		/* id of the last task that was read */
+	struct buf texts[HOST_CONTAINER_FAMILIES], text;
+	struct metrics families[HOST_CONTAINER_FAMILIES];
+};
+
+static struct slice read_kernel_file(struct arena *a, const char *path)
+{
+	struct slice text = { NULL, 0 };
+	struct buf b;
+
+	buf_init(&b, KERNEL_FILE_MAX);
+	if (file_read(path, KERNEL_FILE_MAX, &b, NULL) == 0)
+		text = arena_copy(a, buf_slice(&b));
+	buf_done(&b);
+	return text;
+}
+
+/* A file system that the node needs, in bytes. */
+enum { SIZE, FREE, AVAILABLE, AMOUNTS };
+struct disk_room {
+	const char *folder;
+	uint64_t amounts[AMOUNTS];
+};
+
+/* Returns the number of different writable file systems. */
+static int measure_disks(const struct daemon *d, struct disk_room disks[FOLDERS])
+{
+	const char *folders[FOLDERS] = { "/", d->config->data_dir, worker_engine_dir(d->worker) };
+	unsigned long ids[FOLDERS];
+	struct statvfs s;
+	int count = 0;
+
+	for (int i = 0; i < FOLDERS; i++) {
+		int is_new = statvfs(folders[i], &s) == 0 && !(s.f_flag & ST_RDONLY);
+
+		for (int n = 0; n < count && is_new; n++)
+			is_new = ids[n] != s.f_fsid;
+		if (!is_new)
+			continue;
+		ids[count] = s.f_fsid;
+		disks[count++] = (struct disk_room){ folders[i], {
+			s.f_blocks * s.f_frsize, s.f_bfree * s.f_frsize,
+			s.f_bavail * s.f_frsize } };
+	}
+	return count;
+}
+
+/* ---- load ---- */
+
+/* Returns the seconds that a certificate has left, if nine tenths of its life are over; else 0. A
+ * node renews its own certificate after four fifths at the latest. */
+static uint64_t overdue_cert_s(const struct daemon *d)
+{
+	const struct site_cert *page = d->page.port.site.cert;
+	const struct x509_cert *own = &d->trust->cert;
+	int64_t now_s = clock_wall_ns() / SECOND_NS, left_s = own->not_after_s - now_s;
+
+	if (left_s >= (own->not_after_s - own->not_before_s - CA_BEFORE_S) / 10) {
+		if (!page || now_s < site_cert_age_s(page, 90))
+			return 0;
+		left_s = site_cert_age_s(page, 100) - now_s;
+	}
+	if (!d->exporter.load.cert_left_s)
+		log_printf(LOG_WARNING, "a certificate expires soon: %s",
+			   now_s + left_s == own->not_after_s ? "this node cannot renew its own" :
+			   "rotate the secret of --web-cert");
+	return left_s > 0 ? (uint64_t)left_s : 1;
+}
+
+/* In its image, swarmbox has a /dev of its own, and may lack the host's. */
+static void list_host_devices(struct exporter *x)
+{
+	const char *root = host_root_path();
+
+	arena_done(&x->devices_arena);
+	arena_init(&x->devices_arena);
+	if (!*root && getenv(HOST_ROOT_IN_IMAGE))
+		x->devices = strings_with(&x->devices_arena, &(struct strings){ 0 }, DEVICES_MORE);
+	else
+		x->devices = device_list_read(&x->devices_arena, root);
+}
+
+static void measure_load(struct loop_timer *t)
+{
+	struct daemon *d = t->context;
+	struct session_load *load = &d->exporter.load;
+	struct disk_room disks[FOLDERS];
+	uint64_t fullest = 0;
+	struct arena a;
+
+	arena_init(&a);
+	host_load(&(struct host_files){ &a, read_kernel_file }, &d->exporter.ticks, load);
+	arena_done(&a);
+	/* As in df, the blocks that are reserved for root do not count. */
+	for (int i = measure_disks(d, disks); i--;) {
+		uint64_t used = disks[i].amounts[SIZE] - disks[i].amounts[FREE];
+		uint64_t bytes = used + disks[i].amounts[AVAILABLE];
+
+		if (!bytes || used * 100 / bytes < fullest)
+			continue;
+		fullest = used * 100 / bytes;
+		load->disk_used = used;
+		load->disk_bytes = bytes;
+	}
+	page_follow(d, 1);	/* shares this timer, so that an idle node wakes only once */
+	load->cert_left_s = overdue_cert_s(d);
+	load->number++;
+	list_host_devices(&d->exporter);
+	families_retry_ports(d);
+	own_problems_gather(d);
+	loop_timer_set(&d->loop, t, loop_now_ms(&d->loop) + SESSION_LOAD_MS);
+	daemon_deliver(d, WORKER, &(struct event){ .kind = EVENT_TIMER });
+}
+
+void exporter_start(struct daemon *d)
+{
+	d->exporter.timer = (struct loop_timer){ .call = measure_load, .context = d };
+	measure_load(&d->exporter.timer);
+}
+
+void exporter_time_commits(struct daemon *d)
+{
+	const struct raft *r = d->manager ? manager_raft(d->manager) : NULL;
+	struct exporter *x = &d->exporter;
+
+	if (!r || r->leader != r->id) {
+		x->timed_index = 0;
+	} else if (x->timed_index && r->commit >= x->timed_index) {
+		metrics_observe(&x->commits, clock_now_us() - x->timed_us);
+		x->timed_index = 0;
+	} else if (!x->timed_index && r->commit < r->base_index + r->count) {
+		x->timed_index = r->base_index + r->count;
+		x->timed_us = clock_now_us();
+	}
+}
+
+/* ---- metrics ---- */
+
+static int64_t engine_number(const struct json *info, const char *key)
+{
+	int64_t n = 0;
+
+	(void)json_to_i64(json_get(info, key), &n);	/* else 0 */
+	return n;
+}
+
+static void write_engine_metrics(struct arena *a, const struct json *info, struct metrics *m)
+{
+	metrics_family(m, "engine_daemon_engine_info gauge The engine and its host.");
+	metrics_sample(m, 1, "architecture graphdriver kernel os version",
+		       json_text(a, info, "Architecture"), json_text(a, info, "Driver"),
+		       json_text(a, info, "KernelVersion"), json_text(a, info, "OperatingSystem"),
+		       json_text(a, info, "ServerVersion"));
+	metrics_single(m, "engine_daemon_engine_cpus_cpus gauge CPUs.",
+		       engine_number(info, "NCPU"));
+	metrics_single(m, "engine_daemon_engine_memory_bytes gauge Memory.",
+		       engine_number(info, "MemTotal"));
+	metrics_family(m, "engine_daemon_container_states_containers gauge Containers by state.");
+	metrics_sample(m, engine_number(info, "ContainersRunning"), "state", "running");
+	metrics_sample(m, engine_number(info, "ContainersPaused"), "state", "paused");
+	metrics_sample(m, engine_number(info, "ContainersStopped"), "state", "stopped");
+}
+
+static void add_helper_metrics(const char *path, struct buf *out)
+{
+	size_t len = out->len;
+
+	if (file_read(path, SCRAPE_BYTES_MAX / 2, out, NULL) < 0)
+		out->len = len;
+}
+
+static void write_node_metrics(struct daemon *d, struct arena *a, struct metrics *m)
+{
+	static const char amounts[AMOUNTS][6] = { "size", "free", "avail" };
+	const struct manager_config *node = &d->config->node;
+	struct disk_room disks[FOLDERS];
+	int count = measure_disks(d, disks);
+
+	metrics_family(m, "swarm_node_info gauge This node and its swarm.");
+	metrics_sample(m, 1, "swarm_id node_id", d->trust->cert.subject.organisation,
+		       node->node_id);
+	metrics_single(m, "swarm_node_manager gauge 1 on a manager.", d->manager != NULL);
+	metrics_single(m, "swarm_node_certificate_expiry_seconds gauge Unix time.",
+		       d->trust->cert.not_after_s * 1000000);
+	metrics_family(m, "node_meta gauge Names of this node, for joins.");
+	metrics_sample(m, 1, "node_id container_label_com_docker_swarm_node_id node_name",
+		       node->node_id, node->node_id, node->hostname);
+	metrics_single(m, "node_time_seconds gauge Unix time.", clock_wall_ns() / 1000);
+	for (int amount = SIZE; amount < AMOUNTS; amount++) {
+		metrics_family(m,
+			       arena_printf(a, "node_filesystem_%s_bytes gauge As in statvfs(3).",
+					       amounts[amount]));
+		for (int i = 0; i < count; i++)
+			metrics_sample(m, (int64_t)disks[i].amounts[amount], "mountpoint",
+				       disks[i].folder);
+	}
+	host_metrics(&(struct host_files){ a, read_kernel_file }, m);
+	add_helper_metrics(arena_printf(a, "%s.metrics", d->lb.netmap), m->out);
+	add_helper_metrics(arena_printf(a, "%s.dns", d->lb.netmap), m->out);
+	if (!d->manager)
+		return;
+	metrics_histogram(m, "swarm_raft_transaction_latency_seconds histogram From a log entry to "
+			  "its commit, sampled.", &d->exporter.commits);
+	metrics_histogram(m, "swarm_raft_disk_latency_seconds histogram Syncs of the log.",
+			  &d->exporter.syncs);
+	manager_metrics(d->manager, m);
+}
+
+/* why: NULL, or why there is no text. */
+static void answer_scrape(struct daemon *d, uint64_t id, int is_for_leader, struct slice text,
+			  const char *why)
+{
+	if (is_for_leader)
+		daemon_deliver(d, WORKER, &(struct event){ .kind = EVENT_CHECKED,
+			.checked = { id, text, slice_of(why), 1 } });
+	else
+		daemon_answer(d, &(struct effect_reply){ .to.id = id, .status = why ? 503 : 200,
+			.type = SLICE(METRICS_TYPE), .body = why ? slice_of(why) : text });
+}
+
+/* An answer may cause the next scrape. */
+static void end_scrape(struct daemon *d, const char *why)
+{
+	struct scrape *s = d->exporter.scrape;
+
+	d->exporter.scrape = NULL;
+	for (int i = 0; i < HOST_CONTAINER_FAMILIES; i++) {
+		buf_add_slice(&s->text, buf_slice(&s->texts[i]));
+		buf_done(&s->texts[i]);
+	}
+	for (int i = 0; i < s->client_count; i++)
+		answer_scrape(d, s->clients[i].id, s->clients[i].is_for_leader, buf_slice(&s->text),
+			      s->text.failed ? "too many metrics" : why);
+	loop_timer_clear(&d->loop, &s->timer);
+	engine_client_done(&s->engine);
+	buf_done(&s->text);
+	mem_free(s);
+}
+
+static void scrape_containers(struct loop_timer *t)
+{
+	struct daemon *d = t->context;
+	struct scrape *s = d->exporter.scrape;
+	struct host_container c;
+	struct arena a;
+
+	for (int i = 0; i < SCRAPE_AT_ONCE; i++) {
+		c.task = worker_next_running(d->worker, s->after, &c.id, &c.pid);
+		if (!c.task || s->container_count++ == SCRAPE_CONTAINERS_MAX) {
+			end_scrape(d, NULL);
+			return;
+		}
+		snprintf(s->after, sizeof(s->after), "%s", c.task->meta.id);
+		arena_init(&a);
+		host_container(&(struct host_files){ &a, read_kernel_file }, &c,
+			       clock_wall_ns() / 1000, s->families);
+		arena_done(&a);
+	}
+	loop_timer_set(&d->loop, t, loop_now_ms(&d->loop));
+}
+
+static void on_engine_info(void *context, uint64_t id, int status, struct slice body,
+			   const char *why)
+{
+	struct daemon *d = context;
+	struct scrape *s = d->exporter.scrape;
+	struct metrics m = { .out = &s->text };
+	const struct json *info;
+	struct arena a;
+
+	(void)id;
+	(void)why;
+	arena_init(&a);
+	if (status == 200 && json_parse(&a, body, &info, NULL) == 0)
+		write_engine_metrics(&a, info, &m);
+	write_node_metrics(d, &a, &m);
+	arena_done(&a);
+	loop_timer_set(&d->loop, &s->timer, loop_now_ms(&d->loop));
+}
+
+static void begin_scrape(struct daemon *d)
+{
+	struct scrape *s = d->exporter.scrape = mem_new(sizeof(*s));
+
+	buf_init(&s->text, SCRAPE_BYTES_MAX);
+	for (int i = 0; i < HOST_CONTAINER_FAMILIES; i++) {
+		buf_init(&s->texts[i], SCRAPE_BYTES_MAX);
+		s->families[i].out = &s->texts[i];
+	}
+	host_containers_begin(s->families);
+	s->timer = (struct loop_timer){ .call = scrape_containers, .context = d };
+	s->handler = (struct engine_client_handler){ .context = d, .reply = on_engine_info };
+	engine_client_init(&s->engine, &d->loop, &s->handler, d->config->engine_path);
+	engine_client_call(&s->engine, &(struct engine_client_request){ .id = 1,
+		.method = SLICE("GET"), .target = SLICE("/info"), .timeout_ms = SCRAPE_ENGINE_MS });
+}
+
+static void join_scrape(struct daemon *d, uint64_t id, int is_for_leader)
+{
+	struct scrape *s;
+
+	if (!d->exporter.scrape)
+		begin_scrape(d);
+	s = d->exporter.scrape;
+	if (s->client_count == SCRAPE_CLIENTS_MAX) {
+		answer_scrape(d, id, is_for_leader, SLICE(""), "too many scrapes at once");
+		return;
+	}
+	s->clients[s->client_count].id = id;
+	s->clients[s->client_count++].is_for_leader = is_for_leader;
+}
+
+void exporter_request(struct daemon *d, uint64_t id, struct slice body)
+{
+	(void)body;
+	join_scrape(d, id, 0);
+}
+
+void exporter_check(struct daemon *d, const struct effect_check *x)
+{
+	join_scrape(d, x->id, 1);
+}
+
+void exporter_done(struct daemon *d)
+{
+	arena_done(&d->exporter.devices_arena);
+	d->exporter.devices.count = 0;
+	own_problems_done(d);
+	loop_timer_clear(&d->loop, &d->exporter.timer);
+	if (d->exporter.scrape)
+		end_scrape(d, "the daemon stops");
+}

@@ -1,0 +1,119 @@
+/* Implements connections.h. The kernel produces the next piece of its list with each recv. */
+#include "applets/daemon/network/connections.h"
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+#include "io/netlink.h"
+#include "applets/daemon/network/conntrack.h"
+
+enum { IS_CONNECTED = 1 << 8 };	/* beside the actions: the result of CONNECTIONS_REPORT */
+
+/* Handles one piece of the list. */
+static void check_connections(struct map *wanted, struct slice rest)
+{
+	struct netlink_message m;
+	struct conntrack entry;
+	struct buf removals;
+
+	buf_init(&removals, rest.len);
+	while (netlink_next(&rest, &m)) {
+		struct slice key = { (const char *)&entry.server, sizeof(entry.server) };
+		uintptr_t actions;
+
+		if (conntrack_parse(&m, &entry) < 0)
+			continue;
+		actions = (uintptr_t)map_get(wanted, key);
+		if (actions & CONNECTIONS_REMOVE ||
+		    (actions & CONNECTIONS_REMOVE_UNANSWERED && !entry.answered))
+			conntrack_remove(&removals, &entry);
+		else if (actions & CONNECTIONS_REPORT && entry.established)
+			map_set(wanted, key, (void *)(actions | IS_CONNECTED));
+	}
+	if (removals.len)	/* fails for connections that have ended meanwhile */
+		(void)netlink_send_buf(NETLINK_RULES, &removals, NULL);
+}
+
+/* Runs in the thread. */
+static int search_table(void *context)
+{
+	struct connections *c = context;
+	char data[NETLINK_RECEIVE_MAX];
+	struct buf request;
+	ssize_t n;
+	int fd;
+
+	buf_init(&request, 256);
+	conntrack_list(&request);
+	fd = netlink_request(NETLINK_RULES, buf_slice(&request), NULL);
+	buf_done(&request);
+	if (fd < 0)
+		return fd;
+	while ((n = recv(fd, data, sizeof(data), 0)) > 0)
+		check_connections(&c->now, (struct slice){ data, (size_t)n });
+	close(fd);
+	return 0;
+}
+
+static void begin_search(struct connections *c)
+{
+	if (c->now.count || !c->next.count)
+		return;
+	c->now = c->next;
+	map_init(&c->next);
+	if (background_begin(&c->search) == 0)
+		return;
+	/* The system gives no thread. Removals cannot wait; reports only postpone a task's stop. */
+	(void)search_table(c);
+	map_done(&c->now);
+}
+
+static void report_addresses(struct connections *c, int is_idle)
+{
+	struct event_connected answer = { .is_idle = is_idle };
+
+	for (struct map_entry *e = map_first(&c->now); e; e = map_next(e)) {
+		uintptr_t actions = (uintptr_t)e->value;
+
+		memcpy(&answer.address, e->key.data, sizeof(answer.address));
+		if (actions & CONNECTIONS_REPORT && ((actions & IS_CONNECTED) == 0) == is_idle)
+			c->found(c->context, &answer);
+	}
+}
+
+static void report_connected(void *context, int err)
+{
+	struct connections *c = context;
+
+	(void)err;	/* then nothing is connected */
+	report_addresses(c, 1);
+	report_addresses(c, 0);
+	map_done(&c->now);
+	begin_search(c);
+}
+
+void connections_init(struct connections *c, struct loop *loop,
+		      void (*found)(void *context, const struct event_connected *ev),
+		      void *context)
+{
+	*c = (struct connections){ .found = found, .context = context };
+	background_init(&c->search, loop, search_table, report_connected, c);
+	map_init(&c->now);
+	map_init(&c->next);
+}
+
+void connections_search(struct connections *c, const struct effect_connections *x)
+{
+	for (uint32_t i = 0; i < x->count; i++) {
+		struct slice key = { (const char *)&x->addresses[i], sizeof(x->addresses[i]) };
+
+		map_set(&c->next, key, (void *)((uintptr_t)map_get(&c->next, key) | x->action));
+	}
+	begin_search(c);
+}
+
+void connections_done(struct connections *c)
+{
+	background_end(&c->search);
+	map_done(&c->now);
+	map_done(&c->next);
+}

@@ -1,0 +1,55 @@
+/* Implements conntrack.h. */
+#include "applets/daemon/network/conntrack.h"
+#include <endian.h>
+#include <linux/netfilter.h>
+#include <linux/netfilter/nf_conntrack_common.h>
+#include <linux/netfilter/nf_conntrack_tcp.h>
+#include <linux/netfilter/nfnetlink.h>
+#include <linux/netfilter/nfnetlink_conntrack.h>
+#include <linux/netlink.h>
+#include "base/err.h"
+#include "base/ip.h"
+
+static size_t begin_conntrack(struct buf *out, uint8_t family, unsigned type, unsigned flags)
+{
+	struct nfgenmsg header = { .nfgen_family = family, .version = NFNETLINK_V0 };
+
+	return netlink_begin(out, NFNL_SUBSYS_CTNETLINK << 8 | type, flags, &header,
+			     sizeof(header));
+}
+
+void conntrack_list(struct buf *out)
+{
+	netlink_end(out, begin_conntrack(out, NFPROTO_UNSPEC, IPCTNL_MSG_CT_GET, NLM_F_DUMP));
+}
+
+int conntrack_parse(const struct netlink_message *message, struct conntrack *out)
+{
+	struct slice attributes, addresses, server, tcp;
+
+	if (message->type != (NFNL_SUBSYS_CTNETLINK << 8 | IPCTNL_MSG_CT_NEW) ||
+	    message->payload.len < sizeof(struct nfgenmsg))
+		return ERR_INVALID;
+	attributes = (struct slice){ message->payload.data + sizeof(struct nfgenmsg),
+				     message->payload.len - sizeof(struct nfgenmsg) };
+	out->reply = netlink_find(attributes, CTA_TUPLE_REPLY);
+	addresses = netlink_find(out->reply, CTA_TUPLE_IP);
+	out->family = (uint8_t)message->payload.data[0];
+	server = netlink_find(addresses,
+			      out->family == NFPROTO_IPV6 ? CTA_IP_V6_SRC : CTA_IP_V4_SRC);
+	out->server = server.len < 4 ? 0 : ip_v4(ip_unpack(slice_skip(server, server.len - 4)));
+	out->answered = (be32toh(netlink_find_u32(attributes, CTA_STATUS)) & IPS_SEEN_REPLY) != 0;
+	tcp = netlink_find(netlink_find(attributes, CTA_PROTOINFO), CTA_PROTOINFO_TCP);
+	tcp = netlink_find(tcp, CTA_PROTOINFO_TCP_STATE);
+	out->established = tcp.len && tcp.data[0] == TCP_CONNTRACK_ESTABLISHED;
+	return out->server ? 0 : ERR_INVALID;
+}
+
+void conntrack_remove(struct buf *out, const struct conntrack *connection)
+{
+	size_t begin = begin_conntrack(out, connection->family, IPCTNL_MSG_CT_DELETE, 0);
+
+	netlink_put(out, CTA_TUPLE_REPLY | NLA_F_NESTED, connection->reply.data,
+		    connection->reply.len);
+	netlink_end(out, begin);
+}

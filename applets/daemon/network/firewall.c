@@ -1,0 +1,344 @@
+/* Opens the host's firewalls for the swarm's networks, reports what they allow, and keeps the
+ * kernel's settings that tasks need. Implements the firewall part of private.h. */
+#include "applets/daemon/private.h"
+#include <fcntl.h>
+#include <netinet/in.h>
+#include <stdio.h>
+#include <sys/mman.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+#include "applets/daemon/host/address.h"
+#include "applets/daemon/host/in_image.h"
+#include "io/file.h"
+#include "io/log.h"
+#include "net/device.h"
+#include "net/firewall.h"
+#include "net/nft.h"
+
+enum {
+	LOOK_MS = 5000, /* between two looks at what changes without news */
+	IPV6_LOOKS_MAX = 512, /* between two attempts with an ip6tables that refuses */
+	RULES_MAX = 4 << 20, /* bytes of a list of rules */
+	/* conntrack forgets a half-closed connection after 60 s, and with it the way back for a
+	 * late answer. kube-proxy sets the same time. */
+	CLOSE_WAIT_S = 3600,
+	NO_IPTABLES = 3, /* the script's exit status */
+};
+
+#define IP_FORWARD	"ipv4/ip_forward"
+#define IPV6_FORWARD	"ipv6/conf/all/forwarding"
+#define CLOSE_WAIT	"netfilter/nf_conntrack_tcp_timeout_close_wait"
+#define HAS_DOCKER	"-N DOCKER-USER\n"
+#define IS_REFUSED	"firewall-cmd is refused"
+#define IPV6_REFUSED	"ip6tables is refused"
+#define APPARMOR_OPTION "--security-opt apparmor=unconfined"
+
+/* clang-format off */
+/*
+ * Docker drops what is forwarded to a container from elsewhere, and so do hosts whose FORWARD
+ * policy is DROP. An accept in a table of our own does not help, as a drop in any table is final.
+ * DOCKER-USER is the chain that Docker leaves to others; without Docker the rules stand in FORWARD.
+ * They come after the user's own rules, before a closing RETURN. The iptables program knows which
+ * of the kernel's two kinds of tables the engine uses. It waits 10 s at most for another program
+ * that changes rules.
+ */
+#define EACH_RULE "for match in '-o sb-+ -m conntrack --ctstate DNAT' " \
+	"'-i sb-+ -m conntrack --ctstate DNAT'; do "
+/* Our own table drops what passes from one network to another. */
+#define WITHIN "-i sb-+ -o sb-+ -j ACCEPT"
+/* The first release's rule for that, which the nft program prints and cannot load. */
+#define BRIDGED "-i sb-+ -m physdev --physdev-is-bridged -j ACCEPT"
+/* Containers send their DNS questions to this node, and other nodes the decrypted packets of
+ * encrypted networks. */
+#define EACH_OWN_RULE "for match in '-i sb-+ -p udp --dport 53' '-i sb-+ -p tcp --dport 53' " \
+	"'-i " TUNNEL_INTERFACE " -p udp'; do "
+/* Docker's rules for connections to the outside return only with its restart, and with its nftables
+ * backend FORWARD lacks them. These stand in for them, at the end of FORWARD. */
+#define EACH_LAST_RULE "for match in '-i sb-+ ! -o sb-+' " \
+	"'-o sb-+ -m conntrack --ctstate RELATED,ESTABLISHED'; do "
+
+static const char closing_script[] =
+	"t() { $T -w 10 \"$@\" 2>/dev/null; }; for T in iptables ip6tables; do "
+	EACH_RULE "for chain in DOCKER-USER FORWARD; do "
+	"while t -D $chain $match -j ACCEPT; do :; done; done; done; "
+	"t -D DOCKER-USER " BRIDGED "; t -D FORWARD " BRIDGED "; t -D FORWARD " WITHIN "; "
+	EACH_LAST_RULE "while t -D FORWARD $match -j ACCEPT; do :; done; done; "
+	EACH_OWN_RULE "while t -D INPUT $match -j ACCEPT; do :; done; done; done; "
+	"[ -e /run/firewalld ] && "
+	"firewall-cmd -q --zone=trusted --remove-interface=" TUNNEL_INTERFACE "; exit 0";
+
+/* Prints the rules of net/firewall.h. $1: not empty if Docker has used iptables before. $2: the
+ * node's two interfaces. $3: not empty if a network has IPv6. */
+static const char opening_script[] =
+	"T=iptables; t() { $T -w 10 \"$@\"; }; interfaces=$2; "
+	/* Adds a rule at the end of FORWARD, but before what logs or refuses all the rest. */
+	"append() { n=$(t -S FORWARD | grep '^-A' | grep -nE -m1 '^-A FORWARD "
+	"(-m comment --comment (\"[^\"]*\"|[^ ]*) )?"
+	"-j (REJECT|DROP|ufw-after-logging-forward)( |$)'); "
+	"if [ -n \"$n\" ]; then t -I FORWARD ${n%%:*} \"$@\"; else t -A FORWARD \"$@\"; fi; }; "
+	"xml() { cat /etc/firewalld/services/$1.xml || cat /usr/lib/firewalld/services/$1.xml; }; "
+	/* firewalld rejects in a table of its own. Our rules guard the tunnel's interface. The
+	 * folder outlives firewalld. */
+	"firewalld() { [ -e /run/firewalld ] || return 0; "
+	"default=$(firewall-cmd --get-default-zone) && zones=$(firewall-cmd --list-all-zones) || "
+	"{ grep -qsx firewalld /proc/[0-9]*/comm && echo " IS_REFUSED "; return 0; }; "
+	"firewall-cmd -q --zone=trusted --add-interface=" TUNNEL_INTERFACE "; "
+	"echo \"firewalld $default $interfaces\"; echo \"$zones\"; "
+	"for s in $(echo \"$zones\" | sed -n 's/^ *services://p; "
+	"s/.* service name=\"\\([^\"]*\\)\".*/\\1/p' | tr ' ' '\\n' | sort -u); do "
+	"echo \"service: $s\"; for part in $s $(xml $s | "
+	"sed -n 's/.*<include service=\"\\([^\"]*\\)\".*/\\1/p'); do "
+	"xml $part; echo; done; done; }; "
+	/* The module has bridged packets pass netfilter. */
+	"modprobe -q br_netfilter; "
+	"command -v iptables >/dev/null || { firewalld; exit 3; }; "
+	EACH_OWN_RULE "t -C INPUT $match -j ACCEPT || t -I INPUT $match -j ACCEPT || exit 1; done; "
+	"forward() { chain=DOCKER-USER; j='FORWARD -j DOCKER-USER'; "
+	"if ! t -S $chain >/dev/null; then chain=FORWARD; "
+	/* Without the jump, the engine may be moving it just now. */
+	"elif ! t -C $j; then sleep 1; t -C $j || t -I $j; "
+	/* Engines before 27.4 that restart while containers run put another chain first. The engine
+	 * moves that jump, too, and adds one if it finds none: so it must move in one step. */
+	"elif t -S FORWARD | grep -m1 'j DOCKER' | grep -qv 'j DOCKER-USER'; then "
+	"m() { printf '*filter\\n-D %s\\n-I %s\\nCOMMIT\\n' \"$j\" \"$j\" | "
+	"$T-restore -w 10 -n; }; "
+	"m || { sleep 1; m; } || { t -D $j; t -I $j; }; fi; "
+	EACH_RULE "t -C $chain $match -j ACCEPT && continue; "
+	"last=$(t -S $chain | grep -c '^-A'); "
+	"if [ $chain = FORWARD ]; then last=1; "
+	"elif ! t -S $chain | tail -n 1 | grep -q 'j RETURN$'; then last=$((last + 1)); fi; "
+	"t -I $chain $last $match -j ACCEPT || exit 1; done; "
+	"how='t -I FORWARD'; "
+	"if [ $chain$1 != FORWARD ]; then how=append; printf -- '" HAS_DOCKER "'; fi; "
+	EACH_LAST_RULE "t -C FORWARD $match -j ACCEPT || append $match -j ACCEPT || exit 1; done; "
+	"t -C FORWARD " WITHIN " || $how " WITHIN " || exit 1; t -D $chain " BRIDGED "; "
+	"return 0; }; forward \"$1\"; "
+	"[ -n \"$3\" ] && command -v ip6tables >/dev/null && "
+	"{ (T=ip6tables; forward '') >/dev/null || echo " IPV6_REFUSED "; }; "
+	/* Clients come by the interface of the default route, or else by the node's. */
+	"clients() { while read -r name to _ _ _ _ _ mask _; do "
+	"[ $to$mask = 0000000000000000 ] && echo $name && return; done </proc/net/route; "
+	"echo ${interfaces%% *}; }; "
+	"t -S ufw-user-input && t -S INPUT | grep '^-P' && "
+	"echo \"" FIREWALL_CLIENTS "$(clients)\" && "
+	"ip6tables -w 10 -S ufw6-user-input; firewalld";
+/* clang-format on */
+
+/* Raises a setting of the kernel. Returns 1 if it was lower, 0 if not, or an error with msg. */
+static int raise_setting(const char *name, uint64_t least, struct errmsg *msg)
+{
+	uint64_t value = least;
+	struct buf text;
+	char path[96];
+	int err;
+
+	snprintf(path, sizeof(path), "%s/%s", in_image_net_settings(), name);
+	buf_init(&text, 64);
+	if (file_read(path, text.max, &text, NULL) == 0) /* the kernel may lack it */
+		(void)slice_to_u64(slice_trim(buf_slice(&text)), UINT64_MAX, &value);
+	buf_reset(&text);
+	buf_printf(&text, "%llu\n", (unsigned long long)least);
+	err = value < least ? file_append(path, buf_slice(&text), msg) : 0;
+	buf_done(&text);
+	return err < 0 ? err : value < least;
+}
+
+/* Returns what raise_setting does for forwarding. Podman turns that on only for its first
+ * container, and Docker with nftables never. */
+static int keep_settings(struct daemon *d)
+{
+	struct errmsg msg = { { 0 } };
+	int result = raise_setting(IP_FORWARD, 1, &msg);
+
+	(void)raise_setting(CLOSE_WAIT, CLOSE_WAIT_S, NULL); /* few programs need it */
+	if (result < 0)
+		problems_set(&d->problems, PROBLEM_FORWARDING, "net.ipv4.ip_forward", msg.text);
+	else if (d->firewall.has_ipv6 && raise_setting(IPV6_FORWARD, 1, &msg) < 0)
+		problems_set(&d->problems, PROBLEM_FORWARDING, "net.ipv6.conf.all.forwarding",
+			     msg.text);
+	else
+		problems_clear(&d->problems, PROBLEM_FORWARDING, NULL);
+	return result;
+}
+
+static int file_has_text(const char *path, const char *text)
+{
+	struct buf content;
+	int has;
+
+	buf_init(&content, RULES_MAX);
+	has = file_read(path, content.max, &content, NULL) == 0 && strstr(buf_str(&content), text);
+	buf_done(&content);
+	return has;
+}
+
+/* A raw socket's port is its protocol, and VRRP has 112. */
+static int has_vrrp_socket(void)
+{
+	return file_has_text("/proc/net/raw", ":0070 ");
+}
+
+/* Returns a number that changes with the table "filter" of iptables-legacy, of which the kernel
+ * sends no news; 0: that table does not exist, and asking for it would create it. */
+static uint64_t measure_legacy_filter(void)
+{
+	enum { GET_INFO = 64 }; /* IPT_SO_GET_INFO; its header clashes with the C library's */
+	struct {
+		char name[32];
+		uint32_t hooks, first[5], last[5], rules, bytes;
+	} info = { .name = "filter" };
+	socklen_t size = sizeof(info);
+	int fd;
+
+	if (!file_has_text("/proc/net/ip_tables_names", "filter\n"))
+		return 0;
+	fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	if (fd >= 0) {
+		(void)getsockopt(fd, IPPROTO_IP, GET_INFO, &info, &size); /* or it stays zero */
+		close(fd);
+	}
+	return (uint64_t)info.bytes << 32 | (uint64_t)info.last[2] << 1 | 1;
+}
+
+/* Counts a look. An ip6tables that refuses is tried again at the looks 1, 2, 4, 8 and so on. */
+static int is_ip6tables_due(struct daemon *d)
+{
+	unsigned *looks = &d->firewall.ipv6_looks;
+
+	*looks = problems_find(&d->problems, PROBLEM_IPV6_RULES, "ip6tables") ? *looks + 1 : 0;
+	return *looks && ((*looks & (*looks - 1)) == 0 || *looks % IPV6_LOOKS_MAX == 0);
+}
+
+static void on_firewall_timer(struct loop_timer *t)
+{
+	struct event news = { .kind = EVENT_FIREWALL, .firewall.has_changed = 1 };
+	struct daemon *d = t->context;
+	struct daemon_firewall *f = &d->firewall;
+	int could_forward = !problems_find(&d->problems, PROBLEM_FORWARDING, NULL);
+	int forwarding = keep_settings(d);
+
+	if (forwarding > 0)
+		log_printf(LOG_WARNING, "another program has set net.ipv4.ip_forward to 0; "
+					"containers need it, so it is 1 again");
+	netlink_watch_bridges(&d->links_watch);
+	loop_timer_set(&d->loop, t, loop_now_ms(&d->loop) + LOOK_MS);
+	if (is_ip6tables_due(d) || (could_forward && forwarding < 0) ||
+	    f->legacy != measure_legacy_filter() || f->has_vrrp != has_vrrp_socket())
+		daemon_deliver(d, WORKER, &news);
+}
+
+/* Lists the rules of a table of nftables. If that fails, the list is empty or short. */
+static void list_table_rules(struct nft_table table, struct buf *listed)
+{
+	struct buf request;
+
+	buf_init(&request, 256);
+	nft_list_rules(&request, table);
+	buf_init(listed, RULES_MAX);
+	(void)netlink_list(NETLINK_RULES, buf_slice(&request), listed, NULL);
+	buf_done(&request);
+}
+
+/* If the engine removes a chain meanwhile, this fails, and the news of that cause another try. */
+static void open_docker_table(struct daemon *d, enum ip_family family)
+{
+	struct buf listed, rules;
+
+	list_table_rules((struct nft_table){ FIREWALL_DOCKER_TABLE, family }, &listed);
+	buf_init(&rules, RULES_MAX);
+	firewall_open_docker(family, buf_slice(&listed), &rules);
+	if (rules.len)
+		(void)netlink_send_kept(&d->rules_fd, NETLINK_RULES, buf_slice(&rules), NULL);
+	buf_done(&rules);
+	buf_done(&listed);
+}
+
+/* Returns 1 if some program has rules that only iptables can open. */
+static int needs_iptables(const struct daemon_firewall *f)
+{
+	struct netlink_message first;
+	struct nft_listed rule;
+	struct buf listed;
+	struct slice rest;
+	int has_rule;
+
+	list_table_rules((struct nft_table){ "filter", IP_V4 }, &listed);
+	rest = buf_slice(&listed);
+	has_rule = netlink_next(&rest, &first) && nft_parse_listed(&first, &rule) == 0;
+	buf_done(&listed);
+	return has_rule || f->legacy;
+}
+
+static void on_firewall_done(struct loop_child *c, int status)
+{
+	struct event ev = { .kind = EVENT_FIREWALL };
+	struct daemon *d = c->context;
+	struct daemon_firewall *f = &d->firewall;
+	struct buf rules;
+	char path[32];
+
+	buf_init(&rules, RULES_MAX);
+	snprintf(path, sizeof(path), "/proc/self/fd/%d", f->output);
+	(void)file_read(path, RULES_MAX, &rules, NULL); /* then no closed port is named */
+	close(f->output);
+	f->has_seen_docker |= slice_has_prefix(buf_slice(&rules), HAS_DOCKER);
+	if (in_image() && strstr(buf_str(&rules), IS_REFUSED "\n"))
+		problems_set(&d->problems, PROBLEM_IMAGE_OPTION, APPARMOR_OPTION, "firewalld");
+	else
+		problems_clear(&d->problems, PROBLEM_IMAGE_OPTION, APPARMOR_OPTION);
+	if (f->has_vrrp)
+		buf_add_str(&rules, "\n" FIREWALL_VRRP_USER "\n");
+	ev.firewall.rules = buf_slice(&rules);
+	if (strstr(buf_str(&rules), IPV6_REFUSED "\n"))
+		problems_set(&d->problems, PROBLEM_IPV6_RULES, "ip6tables", NULL);
+	else
+		problems_clear(&d->problems, PROBLEM_IPV6_RULES, "ip6tables");
+	problems_clear(&d->problems, PROBLEM_IPTABLES, NULL);
+	if (status != 0 && (WEXITSTATUS(status) != NO_IPTABLES || needs_iptables(f))) {
+		ev.firewall.why = SLICE("iptables failed, or is not installed");
+		problems_set(&d->problems, PROBLEM_IPTABLES, NULL, NULL);
+	} else if (f->timer.place && keep_settings(d) < 0) {
+		ev.firewall.why = SLICE("net.ipv4.ip_forward cannot be set");
+	}
+	daemon_deliver(d, WORKER, &ev);
+	buf_done(&rules);
+}
+
+void firewall_set(struct daemon *d, int families)
+{
+	struct daemon_firewall *f = &d->firewall;
+	char interfaces[ADDRESS_INTERFACES_MAX];
+	const char *argv[] = { "sh",
+			       "-c",
+			       families ? opening_script : closing_script,
+			       "sh",
+			       f->has_seen_docker ? "docker" : "",
+			       interfaces,
+			       families == IP_FAMILIES ? "ipv6" : "",
+			       NULL };
+
+	f->has_ipv6 = families == IP_FAMILIES;
+	address_interfaces(&d->config->node, interfaces);
+	firewall_stop(d);
+	problems_clear(&d->problems, PROBLEM_FORWARDING, NULL);
+	if (families) {
+		/* Before the script: a change during it then causes another run. */
+		f->legacy = measure_legacy_filter();
+		f->has_vrrp = has_vrrp_socket();
+		(void)keep_settings(d); /* the answer says if it fails */
+		for (enum ip_family family = IP_V4; (int)family < families; family++)
+			open_docker_table(d, family);
+		f->timer = (struct loop_timer){ .call = on_firewall_timer, .context = d };
+		loop_timer_set(&d->loop, &f->timer, loop_now_ms(&d->loop) + LOOK_MS);
+	}
+	f->output = memfd_create("firewall", MFD_CLOEXEC);
+	f->script.call = on_firewall_done;
+	if (!network_start_program(d, &f->script, "/bin/sh", argv, f->output))
+		on_firewall_done(&f->script, NO_IPTABLES << 8); /* as waitpid gives it */
+}
+
+void firewall_stop(struct daemon *d)
+{
+	loop_timer_clear(&d->loop, &d->firewall.timer);
+}

@@ -1,0 +1,148 @@
+/* Implements tries.h. Without quick acknowledgements, the kernel holds back the last packet of a
+ * handshake for a while. The reset then comes first, and the task's program sees no connection. */
+#include "applets/daemon/network/tries.h"
+#include <arpa/inet.h>
+#include <errno.h>
+#include <netinet/tcp.h>
+#include <sys/socket.h>
+#include <unistd.h>
+#include "base/mem.h"
+#include "io/sock.h"
+
+enum { UDP_HEADERS = 20 + 8, DATAGRAM_MAX = 9000 };
+
+struct open_try {
+	struct loop_watch watch;
+	struct tries *all;
+	struct round_try *try;
+};
+
+static void close_open_try(struct open_try *o)
+{
+	int fd = o->watch.fd;
+
+	if (o->try->kind != TRY_NAME) {
+		loop_close(o->all->loop, &o->watch);
+		return;
+	}
+	loop_unwatch(o->all->loop, &o->watch);
+	name_try_close(&o->all->names, o->all->loop, fd);
+}
+
+static bool has_icmp_error(int fd)
+{
+	char byte;
+
+	return recv(fd, &byte, 1, MSG_ERRQUEUE | MSG_DONTWAIT) >= 0;
+}
+
+static void on_try_answered(struct loop_watch *w, uint32_t events)
+{
+	struct open_try *o = w->context;
+	socklen_t size = sizeof(int);
+	int error = 0;
+
+	(void)events;
+	(void)getsockopt(w->fd, SOL_SOCKET, SO_ERROR, &error, &size); /* it is a socket */
+	if (!error)
+		o->try->outcome = TRY_ACCEPTED;
+	else if (error == ECONNRESET ||
+		 (error == ECONNREFUSED && (o->try->kind != TRY_CONNECT || !has_icmp_error(w->fd))))
+		o->try->outcome = TRY_REFUSED;
+	else
+		o->try->outcome = TRY_REJECTED;
+	close_open_try(o);
+}
+
+/* Without these options a try still works, but a task may notice it. */
+static void keep_handshake_open(int fd)
+{
+	const struct linger reset = { 1, 0 };
+	const int off = 0, on = 1;
+
+	(void)setsockopt(fd, IPPROTO_TCP, TCP_QUICKACK, &off, sizeof(off));
+	(void)setsockopt(fd, SOL_SOCKET, SO_LINGER, &reset, sizeof(reset));
+	(void)setsockopt(fd, IPPROTO_IP, IP_RECVERR, &on, sizeof(on));
+	(void)setsockopt(fd, IPPROTO_IPV6, IPV6_RECVERR, &on, sizeof(on));
+}
+
+static bool send_try_datagram(int fd, enum try_kind kind)
+{
+	static const char zeros[DATAGRAM_MAX];
+	socklen_t size = sizeof(int);
+	int mtu = 0;
+
+	if (kind == TRY_FULL && getsockopt(fd, IPPROTO_IP, IP_MTU, &mtu, &size) < 0)
+		return false;
+	mtu = mtu < DATAGRAM_MAX ? mtu : DATAGRAM_MAX;
+	return send(fd, zeros, mtu > UDP_HEADERS ? (size_t)(mtu - UDP_HEADERS) : 1, 0) >= 0;
+}
+
+static enum try_outcome begin_name_try(struct open_try *o)
+{
+	int fd = name_try_send(o->try);
+
+	if (fd >= 0 && loop_watch(o->all->loop, &o->watch, fd, EPOLLIN) == 0)
+		return TRY_UNANSWERED;
+	if (fd >= 0)
+		close(fd);
+	return TRY_SKIPPED;
+}
+
+static enum try_outcome begin_one_try(struct open_try *o)
+{
+	const struct round_try *try = o->try;
+	const union sock_address to = sock_address_of(try->address, try->port);
+	bool is_stream = try->kind == TRY_CONNECT;
+	int fd = sock_open(ip_family(try->address), is_stream ? SOCK_STREAM : SOCK_DGRAM);
+	enum try_outcome outcome = TRY_SKIPPED;
+
+	if (fd < 0)
+		return outcome;
+	if (is_stream)
+		keep_handshake_open(fd);
+	if ((connect(fd, &to.any, sock_address_size(&to)) < 0 && errno != EINPROGRESS) ||
+	    (!is_stream && !send_try_datagram(fd, try->kind)))
+		outcome = errno == ECONNREFUSED ? TRY_REFUSED : TRY_REJECTED;
+	else if (loop_watch(o->all->loop, &o->watch, fd, is_stream ? EPOLLOUT : EPOLLIN) == 0)
+		return TRY_UNANSWERED;
+	close(fd);
+	return outcome;
+}
+
+static void end_open_tries(struct tries *t)
+{
+	for (uint32_t i = 0; t->open && i < t->rounds.try_count; i++) {
+		if (t->open[i].watch.events)
+			close_open_try(&t->open[i]);
+	}
+	mem_free(t->open);
+	t->open = NULL;
+}
+
+void tries_next_round(struct tries *t, struct loop *l, const struct data_plane *d)
+{
+	struct rounds *r = &t->rounds;
+
+	t->loop = l;
+	end_open_tries(t);
+	rounds_judge(r);
+	rounds_plan(r, d);
+	if (r->try_count)
+		t->open = mem_new(r->try_count * sizeof(*t->open));
+	for (uint32_t i = 0; i < r->try_count; i++) {
+		struct open_try *o = &t->open[i];
+
+		*o = (struct open_try){ { .call = on_try_answered, .context = o },
+					t,
+					&r->tries[i] };
+		o->try->outcome = o->try->kind == TRY_NAME ? begin_name_try(o) : begin_one_try(o);
+	}
+}
+
+void tries_done(struct tries *t)
+{
+	end_open_tries(t);
+	name_try_done(&t->names);
+	rounds_done(&t->rounds);
+}

@@ -1,0 +1,145 @@
+/*
+ * Locks and unlocks the data folder, and keeps its keys from other processes. See private.h,
+ * daemon.h and applets/store/datadir.h.
+ *
+ * The unlock key is only in memory. When the process restarts as another program, that program gets
+ * it through a pipe, because other processes can read argv and environ.
+ */
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/resource.h>
+#include <unistd.h>
+#include "applets/daemon/private.h"
+#include "base/mem.h"
+#include "io/entropy.h"
+#include "io/log.h"
+
+#define INHERITED_FD "SWARMBOX_UNLOCK_FD"
+
+void daemon_hide(void)
+{
+	(void)prctl(PR_SET_DUMPABLE, 0);	/* these two calls cannot fail */
+	(void)setrlimit(RLIMIT_CORE, &(struct rlimit){ 0, 0 });
+}
+
+void daemon_allow_dumps(void)
+{
+	const struct rlimit any = { RLIM_INFINITY, RLIM_INFINITY };
+
+	if (prctl(PR_SET_DUMPABLE, 1) < 0 || setrlimit(RLIMIT_CORE, &any) < 0)
+		log_printf(LOG_ERROR, "core dumps cannot be allowed: %s", strerror(errno));
+	else
+		log_printf(LOG_WARNING, "core dumps are allowed: they hold this node's keys");
+}
+
+/* ---- the folder's key ---------------------------------------------------------------- */
+
+static void keep_unlock_key(struct daemon_config *c, struct slice text)
+{
+	mem_wipe(c->unlock_key, sizeof(c->unlock_key));
+	if (text.len)
+		memcpy(c->unlock_key, text.data, text.len);
+	c->node.unlock_key = text.len ? c->unlock_key : NULL;
+}
+
+static int seal_folder(struct daemon *d, struct slice text, struct errmsg *msg)
+{
+	struct seal_key key;
+	int err;
+
+	if (text.len == 0)
+		return datadir_lock(&d->dir, NULL, msg);
+	if (unlock_parse(text, &key) < 0)
+		return errmsg_set(msg, ERR_INVALID, "the swarm's unlock key is malformed");
+	err = datadir_lock(&d->dir, &key, msg);
+	mem_wipe(&key, sizeof(key));
+	return err;
+}
+
+int lock_create(struct daemon *d, struct errmsg *msg)
+{
+	struct slice text = slice_of(d->config->unlock_key);
+
+	if (text.len == 0)
+		return 0;
+	d->config->node.unlock_key = text.data;
+	/* Replace the key that was created with the folder, because it was stored unencrypted. */
+	entropy_fill(d->dir.key.bytes, sizeof(d->dir.key.bytes));
+	return seal_folder(d, text, msg);
+}
+
+void lock_seal(struct daemon *d, const struct effect_lock *x)
+{
+	struct errmsg msg = { { 0 } };
+
+	if (seal_folder(d, x->unlock_key, &msg) < 0) {
+		storage_failed(&d->storage, &msg);
+	} else {
+		keep_unlock_key(d->config, x->unlock_key);
+		log_printf(LOG_INFO, x->unlock_key.len ?
+			   "autolock is on: after a restart this node needs the unlock "
+			   "key" : "autolock is off");
+	}
+	if (x->unlock_key.len)
+		mem_wipe((void *)(uintptr_t)x->unlock_key.data, x->unlock_key.len);
+}
+
+void lock_open(struct daemon *d)
+{
+	struct errmsg msg = { { 0 } };
+
+	if (seal_folder(d, (struct slice){ NULL, 0 }, &msg) < 0)
+		log_printf(LOG_ERROR, "%s", msg.text);	/* the next start tries again */
+	else
+		keep_unlock_key(d->config, (struct slice){ NULL, 0 });
+}
+
+int lock_try(struct daemon *d, const struct seal_key *key, struct errmsg *msg)
+{
+	int err = datadir_unlock(&d->dir, key, msg);
+	char text[UNLOCK_TEXT_LEN + 1];
+
+	if (err < 0)
+		return err;
+	unlock_build(key, text);
+	keep_unlock_key(d->config, slice_of(text));
+	mem_wipe(text, sizeof(text));
+	return 0;
+}
+
+/* ---- passing the key to the next program -------------------------------------------------- */
+
+void lock_bequeath(struct daemon *d)
+{
+	const struct daemon_config *c = d->config;
+	int fds[2];
+
+	if (!c->unlock_key[0] || pipe(fds) < 0)
+		return;
+	/* The key fits into any pipe. */
+	(void)!write(fds[1], c->unlock_key, UNLOCK_TEXT_LEN);
+	close(fds[1]);
+	daemon_bequeath(INHERITED_FD, fds[0]);
+}
+
+void lock_inherit(struct daemon *d)
+{
+	int fd = daemon_inherit(INHERITED_FD);
+	char text[UNLOCK_TEXT_LEN];
+	struct seal_key key;
+	ssize_t n;
+
+	if (fd < 0)
+		return;
+	n = read(fd, text, sizeof(text));
+	close(fd);
+	if (n == sizeof(text) && unlock_parse((struct slice){ text, sizeof(text) }, &key) == 0) {
+		if (d->dir.locked)
+			(void)lock_try(d, &key, NULL);
+		mem_wipe(&key, sizeof(key));
+	}
+	mem_wipe(text, sizeof(text));
+}

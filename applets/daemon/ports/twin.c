@@ -1,0 +1,43 @@
+/* Implements twin.h. */
+#include "applets/daemon/ports/twin.h"
+#include <unistd.h>
+#include "io/sock.h"
+
+int twin_follow(struct loop *l, const struct loop_watch *first, struct loop_watch *twin,
+		enum ipv6_reach reach, struct errmsg *msg)
+{
+	const union sock_address at = sock_own_end(first->events ? first->fd : -1);
+	const union sock_address now = sock_own_end(twin->events ? twin->fd : -1);
+	struct ip wanted = IP_ANY_V6;
+	const bool is_wanted = first->events && ip_twin(sock_address_ip(&at.any), reach, &wanted);
+	int fd, err;
+
+	if (twin->events && is_wanted && ip_equal(sock_address_ip(&now.any), wanted))
+		return 0;
+	if (twin->events)
+		loop_close(l, twin);
+	if (!is_wanted)
+		return 0;
+	fd = sock_bind_ahead(wanted, sock_address_port(&at), 1, msg);
+	if (fd < 0)
+		return fd == ERR_UNSUPPORTED ? 0 : fd;
+	*twin = (struct loop_watch){ .call = first->call,
+				     .context = first->context,
+				     .lane = first->lane };
+	sock_nodelay(fd);
+	sock_keepalive(fd);
+	err = loop_watch(l, twin, fd, first->events);
+	if (err == 0)
+		return 0;
+	close(fd);
+	return errmsg_set(msg, err, "it cannot be watched");
+}
+
+/* A listener that cannot be changed stays as it was. */
+void twin_rewatch(struct loop *l, struct loop_watch *first, struct loop_watch *twin,
+		  uint32_t events)
+{
+	(void)loop_rewatch(l, first, events);
+	if (twin->events)
+		(void)loop_rewatch(l, twin, events);
+}

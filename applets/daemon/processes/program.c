@@ -1,0 +1,379 @@
+/* Implements program.h. */
+#include "applets/daemon/private.h"
+#include "applets/daemon/host/unit.h"
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+#include "crypt/channel_build.h"
+#include "model/level.h"
+#include "model/version.h"
+#include "io/clock.h"
+#include "io/log.h"
+#include "io/spawn.h"
+
+/* Environment variables for the next programs of this process. */
+#define INSTALLED_PATH "SWARMBOX_INSTALLED"
+#define INSTALLED_VERSION "SWARMBOX_INSTALLED_VERSION"
+#define ON_TRIAL "SWARMBOX_TRIAL"
+#define FAILURE "SWARMBOX_TRIAL_FAILURE"
+
+enum {
+	PROOF_MS = 2000,	/* how long a new version must work */
+	/* The old version must be back within 15 s, or the managers replace the node's tasks. */
+	TRIAL_MS = 12000,
+	PASSED_STATUS = 75,
+	CRASHES_MAX = 3, CRASH_MS = 600000,	/* in a row, each so soon after its start */
+};
+
+static const char *stored_path(struct daemon *d, const char *suffix)
+{
+	return arena_printf(&d->arena, "%s/swarmbox%s", d->config->data_dir, suffix);
+}
+
+static int has_installed_version(const char *base_path)
+{
+	struct buf base;
+	int has;
+
+	buf_init(&base, FILE_PATH_MAX);
+	has = file_read(base_path, FILE_PATH_MAX, &base, NULL) == 0 &&
+	      slice_equal(buf_slice(&base), slice_of(getenv(INSTALLED_VERSION)));
+	buf_done(&base);
+	return has;
+}
+
+/* Other users must not choose what this user runs. */
+static int is_only_ours(const char *path)
+{
+	struct stat s;
+
+	return stat(path, &s) == 0 && s.st_uid == geteuid() && !(s.st_mode & (S_IWGRP | S_IWOTH));
+}
+
+/* Counts a start of the stored binary. After CRASHES_MAX starts without an orderly end, returns 1
+ * once: the installed version may fail, too. */
+static int keeps_crashing(const char *path)
+{
+	struct { uint64_t count, last_ms; } starts = { 0 };
+	int fd = open(path, O_RDWR | O_CREAT | O_NOFOLLOW, 0600);
+	uint64_t now_ms = clock_now_ms();
+
+	(void)!read(fd, &starts, sizeof(starts));	/* else this is the first */
+	starts.count = now_ms - starts.last_ms < CRASH_MS ? starts.count + 1 : 1;
+	starts.last_ms = now_ms;
+	(void)!pwrite(fd, &starts, sizeof(starts), 0);
+	close(fd);
+	return starts.count % (CRASHES_MAX + 1) == 0;
+}
+
+void program_done(struct daemon *d)
+{
+	(void)unlink(arena_printf(&d->arena, "%s/starts", d->config->run_dir));
+}
+
+const char *program_installed_path(void)
+{
+	static char self[FILE_PATH_MAX];
+
+	if (getenv(INSTALLED_PATH))
+		return getenv(INSTALLED_PATH);
+	if (!self[0])
+		(void)!readlink("/proc/self/exe", self, sizeof(self) - 1);
+	return self;
+}
+
+int program_is_first_installed(void)
+{
+	const struct version *v = NULL;
+	struct buf binary;
+	int is_first;
+
+	buf_init(&binary, BINARY_MAX);
+	if (file_read(program_installed_path(), BINARY_MAX, &binary, NULL) == 0)
+		v = version_find(buf_slice(&binary));
+	is_first = binary.len && (!v || version_level(v) == LEVEL_FIRST);
+	buf_done(&binary);
+	return is_first;
+}
+
+void program_choose(const struct daemon_config *c, const char *command, char **args,
+		    struct arena *a)
+{
+	const char *stored = arena_printf(a, "%s/swarmbox", c->data_dir), **argv;
+	size_t count = 0;
+
+	if (getenv(INSTALLED_PATH))
+		return;
+	(void)setenv(INSTALLED_PATH, program_installed_path(), 1);
+	(void)setenv(INSTALLED_VERSION, version_text, 1);
+	if (access(stored, F_OK) < 0 || !has_installed_version(arena_printf(a, "%s.base", stored)))
+		return;
+	while (args[count])
+		count++;
+	argv = arena_array(a, count + 3, sizeof(*argv));
+	argv[0] = "swarmbox";
+	argv[1] = command;
+	memcpy(argv + 2, args, count * sizeof(*argv));
+	(void)mkdir(c->run_dir, 0755);
+	if (is_only_ours(c->data_dir) && is_only_ours(stored) &&
+	    (daemon_is_served(c->api_path) ||
+	     !keeps_crashing(arena_printf(a, "%s/starts", c->run_dir))))
+		(void)spawn_replace(&(struct spawn_program){ .path = stored, .argv = argv }, NULL);
+	log_printf(LOG_ERROR, "%s keeps crashing, or may not run: using the installed version",
+		   stored);
+}
+
+/* ---- while the node runs ---- */
+
+static void stop_for_next(struct loop_timer *t)
+{
+	struct daemon *d = t->context;
+
+	if (d->is_stopping || d->restart || d->left) {
+		d->program.next = PROGRAM_SAME;
+		return;
+	}
+	if (getenv(ON_TRIAL))
+		d->program.next = PROGRAM_PASSED;
+	d->restart = 1;
+	daemon_stop(d);
+}
+
+/* Returns the version in the installed file, or NULL. Notes its level for the node's report. */
+static const struct version *read_installed(struct daemon *d, struct buf *binary)
+{
+	const struct version *v = NULL;
+
+	buf_init(binary, BINARY_MAX);
+	if (file_read(getenv(INSTALLED_PATH), BINARY_MAX, binary, NULL) == 0)
+		v = version_find(buf_slice(binary));
+	d->program.told.installed_level = v && version_level(v) < LEVEL_OWN ? version_level(v) : 0;
+	return v;
+}
+
+/* Returns 1 if the binary that the node starts without this trial has OpenSSL. */
+static int previous_has_openssl(struct daemon *d)
+{
+	int is_stored = has_installed_version(stored_path(d, ".base")) &&
+			access(stored_path(d, ""), F_OK) == 0;
+	const char *path = is_stored ? stored_path(d, "") : program_installed_path();
+	struct buf binary;
+	int has;
+
+	buf_init(&binary, BINARY_MAX);
+	has = file_read(path, BINARY_MAX, &binary, NULL) == 0 &&
+	      version_has_openssl(buf_slice(&binary));
+	buf_done(&binary);
+	return has;
+}
+
+int program_init(struct daemon *d, struct errmsg *msg)
+{
+	struct program *p = &d->program;
+
+	p->timer = (struct loop_timer){ .call = stop_for_next, .context = d };
+	p->told.version = version_text;
+	p->told.is_changing = 1;
+	p->told.is_on_trial = getenv(ON_TRIAL) != NULL;
+	p->told.has_openssl = channel_has_openssl();
+	p->told.unit_lacks = unit_lacks(&d->arena);
+	if (getenv(INSTALLED_PATH) &&
+	    !slice_is(slice_of(getenv(INSTALLED_VERSION)), version_text)) {
+		struct buf binary;
+
+		(void)read_installed(d, &binary);	/* only for its level */
+		buf_done(&binary);
+	}
+	if (getenv(FAILURE)) {
+		errmsg_set(&p->told.failure, 0, "%s", getenv(FAILURE));
+		log_printf(LOG_ERROR, "the upgrade failed: %s", p->told.failure.text);
+	}
+	(void)unsetenv(FAILURE);
+	if (p->told.is_on_trial && !p->told.has_openssl && previous_has_openssl(d))
+		return errmsg_set(msg, ERR_DENIED, VERSION_LACKS_OPENSSL);
+	return 0;
+}
+
+void program_ready(struct daemon *d)
+{
+	if (getenv(ON_TRIAL)) {
+		loop_timer_set(&d->loop, &d->program.timer, clock_now_ms() + PROOF_MS);
+		return;
+	}
+	d->program.told.is_changing = 0;
+	(void)unlink(stored_path(d, ".new"));
+	if (!has_installed_version(stored_path(d, ".base"))) {
+		(void)unlink(stored_path(d, ".base"));
+		(void)unlink(stored_path(d, ""));
+	}
+}
+
+void program_upgrade(struct daemon *d, struct slice binary)
+{
+	struct program *p = &d->program;
+
+	if (!is_only_ours(d->config->data_dir)) {
+		errmsg_set(&p->told.failure, 0, "other users may write to %s", d->config->data_dir);
+		return;
+	}
+	if (file_write(stored_path(d, ".new"), binary, 0700, FILE_VOLATILE, &p->told.failure) < 0)
+		return;
+	log_printf(LOG_INFO, "upgrade: trying version %s", version_find(binary)->text);
+	p->told.is_changing = 1;
+	p->next = PROGRAM_TRIAL;
+	loop_timer_set(&d->loop, &p->timer, clock_now_ms());
+}
+
+void program_reload(struct daemon *d)
+{
+	const struct version *v;
+	struct buf binary;
+
+	if (d->program.next == PROGRAM_INSTALLED)
+		return;
+	v = read_installed(d, &binary);
+	if (!v || slice_is(slice_of(getenv(INSTALLED_VERSION)), v->text) || getenv(ON_TRIAL)) {
+		log_printf(LOG_INFO, "SIGHUP: found no other installed version");
+	} else if (version_level(v) < d->dir.level) {
+		log_printf(LOG_ERROR, "the installed version %s is too old for this manager's "
+			   "data, which has level %u: install a newer one before the next restart",
+			   v->text, d->dir.level);
+	} else {
+		log_printf(LOG_INFO, "restarting with the installed version %s", v->text);
+		d->program.next = PROGRAM_INSTALLED;
+		stop_for_next(&d->program.timer);
+	}
+	buf_done(&binary);
+}
+
+/* ---- after it has stopped ---- */
+
+static void exec_binary(struct daemon *d, const char *path, char **argv)
+{
+	const struct spawn_program next = { .path = path, .argv = (const char *const *)argv,
+					    .loop = &d->loop };
+	struct errmsg msg = { { 0 } };
+
+	sigaddset(&d->loop.old_mask, SIGHUP);	/* it waits for the next program's loop */
+	lock_bequeath(d);
+	if (d->config->ready_fd >= 0 && fcntl(d->config->ready_fd, F_SETFD, 0) == 0)
+		daemon_bequeath(DAEMON_READY_NAME, d->config->ready_fd);
+	(void)spawn_replace(&next, &msg);	/* always an error */
+	path = arena_printf(&d->arena, "cannot run %s", msg.text);
+	log_printf(LOG_ERROR, "%s", path);
+	daemon_tell(d, path);
+}
+
+/* Returns the child's status as of waitpid, or -1 if it took too long. Passes SIGTERM on. */
+static int wait_for_trial(struct daemon *d, pid_t child)
+{
+	uint64_t end_ms = clock_now_ms() + TRIAL_MS;
+	sigset_t wanted;
+	int status;
+
+	sigemptyset(&wanted);
+	sigaddset(&wanted, SIGTERM);
+	sigaddset(&wanted, SIGINT);
+	while (clock_now_ms() < end_ms) {
+		if (waitpid(child, &status, WNOHANG) == child)
+			return status;
+		if (sigtimedwait(&wanted, NULL, &(struct timespec){ .tv_nsec = 10000000 }) > 0) {
+			d->restart = 0;
+			(void)kill(child, SIGTERM);
+		}
+	}
+	(void)kill(child, SIGKILL);
+	(void)waitpid(child, NULL, 0);
+	return -1;
+}
+
+static int try_binary(struct daemon *d, const char *path, char **argv, struct errmsg *msg)
+{
+	char said[ERRMSG_MAX] = "";
+	int fds[2], status;
+	pid_t child;
+
+	if (pipe2(fds, O_CLOEXEC | O_NONBLOCK) < 0)
+		return errmsg_set(msg, ERR_IO, "pipe: %s", strerror(errno));
+	child = spawn_fork(&(struct spawn_copy){ .death_signal = SIGKILL }, msg);
+	if (child < 0)
+		return child;
+	if (child == 0) {
+		(void)setenv(ON_TRIAL, "1", 1);
+		d->config->ready_fd = fds[1];
+		exec_binary(d, path, argv);
+		_exit(1);
+	}
+	status = wait_for_trial(d, child);
+	if (status < 0)
+		return errmsg_set(msg, ERR_TIMEOUT, "the new version did not work within %d s",
+				  TRIAL_MS / 1000);
+	if (WIFSIGNALED(status))
+		return errmsg_set(msg, ERR_IO, "the new version crashed (signal %d)",
+				  WTERMSIG(status));
+	if (WEXITSTATUS(status) == PASSED_STATUS)
+		return 0;
+	(void)!read(fds[0], said, sizeof(said) - 1);
+	return errmsg_set(msg, ERR_IO, "the new version failed: %s",
+			  *said && !strchr(said, '\n') ? said : "see that node's log");
+}
+
+/* Writes the base before the rename, so that an error leaves the old version in place. */
+static int keep_binary(struct daemon *d, const char *path, struct errmsg *msg)
+{
+	if (file_write(stored_path(d, ".base"), slice_of(getenv(INSTALLED_VERSION)), 0600,
+		       FILE_DURABLE, msg) < 0)
+		return ERR_IO;
+	if (fsync(open(path, O_RDONLY | O_CLOEXEC)) < 0 || rename(path, stored_path(d, "")) < 0)
+		return errmsg_set(msg, ERR_IO, "%s: %s", path, strerror(errno));
+	(void)fsync(open(d->config->data_dir, O_RDONLY | O_CLOEXEC));	/* exec closes both */
+	return 0;
+}
+
+/* Returns the exit status of a trial whose node became ready. */
+static int judge_trial(const struct daemon *d)
+{
+	/* On some kernels no version can start the tunnel. */
+	int has_failed = d->lb.failure || d->dns.failure || WIFSIGNALED(d->tunnel.failure);
+
+	if (!has_failed && worker_knows_engine(d->worker))
+		return PASSED_STATUS;
+	log_printf(LOG_ERROR, "this version fails its trial: %s",
+		   has_failed ? "lb, dns or the tunnel has failed" : "the engine does not answer");
+	return 1;
+}
+
+void program_exec(struct daemon *d, char **argv)
+{
+	const char *path = stored_path(d, ".new");
+	struct errmsg msg = { { 0 } };
+
+	switch (d->left ? PROGRAM_INSTALLED : d->program.next) {
+	case PROGRAM_SAME:
+		break;
+	case PROGRAM_PASSED:
+		d->status = judge_trial(d);
+		return;
+	case PROGRAM_INSTALLED:
+		path = arena_str(&d->arena, slice_of(getenv(INSTALLED_PATH)));
+		(void)unsetenv(INSTALLED_PATH);
+		exec_binary(d, path, argv);
+		(void)setenv(INSTALLED_PATH, path, 1);
+		break;
+	case PROGRAM_TRIAL:
+		if (try_binary(d, path, argv, &msg) == 0 && d->restart &&
+		    keep_binary(d, path, &msg) == 0)
+			exec_binary(d, stored_path(d, ""), argv);
+		if (!d->restart)
+			return;
+		(void)setenv(FAILURE, msg.text, 1);
+		break;
+	}
+	exec_binary(d, SPAWN_SELF, argv);
+	d->status = 1;
+}

@@ -1,0 +1,56 @@
+/* program.h - decides which binary this node runs, and tries a new one. I/O.
+ *
+ * The installed binary may be read-only: in a container, or under our systemd unit. So an upgrade
+ * lives in the data folder:
+ *
+ *	swarmbox	the binary that the installed one starts in its place
+ *	swarmbox.base	the installed version at that time; another installed version runs itself
+ *	swarmbox.new	a binary before and during its trial
+ *
+ * For the trial the old process stops its node, and runs the new binary as a child with the same
+ * listeners. The child ends when it has worked in the swarm for a moment. Only then does the file
+ * get its name, so the old version starts after any crash before. Either way the process keeps
+ * its id, which the service manager watches. If the stored binary keeps crashing later, the
+ * installed version runs; the file `starts` in the runtime folder counts.
+ *
+ * Two versions share these files, the environment variables and the exit status: keep them. A
+ * version must not convert the data folder during its trial.
+ */
+#ifndef SB_APPLETS_DAEMON_PROCESSES_PROGRAM_H
+#define SB_APPLETS_DAEMON_PROCESSES_PROGRAM_H
+#include "applets/worker/worker.h"
+#include "io/loop.h"
+
+struct daemon;
+struct daemon_config;
+
+struct program {
+	struct worker_program told;
+	/* What follows when the node has stopped for a restart. */
+	enum { PROGRAM_SAME, PROGRAM_INSTALLED, PROGRAM_TRIAL, PROGRAM_PASSED } next;
+	struct loop_timer timer;
+};
+
+/* Replaces this process by the data folder's binary, if that applies. args: of the command, which
+ * is "init", "join", "manager" or "worker"; ended by NULL. */
+void program_choose(const struct daemon_config *c, const char *command, char **args,
+		    struct arena *a);
+/* Returns the path of the installed binary, which may be another than the running binary. */
+const char *program_installed_path(void);
+/* Returns 1 if that binary is of the first release. */
+int program_is_first_installed(void);
+/* Prepares d->program, and logs the failure of the trial that came before this program.
+ * ERR_DENIED with msg: this program is on trial, and would take OpenSSL away from the node. */
+int program_init(struct daemon *d, struct errmsg *msg);
+/* Notes that this program ends in order, not by a crash. */
+void program_done(struct daemon *d);
+/* The node is ready: begins the proof of a trial, or else removes outdated binaries. */
+void program_ready(struct daemon *d);
+/* Carries out EFFECT_UPGRADE. */
+void program_upgrade(struct daemon *d, struct slice binary);
+/* Handles SIGHUP: restarts with the installed binary, if its version has changed. */
+void program_reload(struct daemon *d);
+/* Replaces the process of a stopped node by the next program. Returns only if the process must
+ * end, with d->status. */
+void program_exec(struct daemon *d, char **argv);
+#endif

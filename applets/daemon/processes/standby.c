@@ -1,0 +1,350 @@
+/* The standby's process, see standby.h. It follows the daemon by its process id, which stays when
+ * the daemon replaces its program. While a daemon runs, the standby never wakes by itself. */
+#include "applets/daemon/processes/standby.h"
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <string.h>
+#include <sys/inotify.h>
+#include <sys/socket.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+#include "applets/daemon/host/docker_socket.h"
+#include "applets/daemon/host/engine_socket.h"
+#include "applets/daemon/processes/helper_process.h"
+#include "applets/daemon/processes/program.h"
+#include "applets/daemon/host/service_manager.h"
+#include "applets/worker/worker.h"
+#include "http/url.h"
+#include "io/api_server.h"
+#include "io/clock.h"
+#include "io/helper.h"
+#include "io/log.h"
+#include "io/sock.h"
+
+enum {
+	STANDBY_TICK_MS = 1000,
+	MISSING_TICKS = 3, /* a package manager may remove a file before it writes the new one */
+};
+
+struct standby {
+	struct daemon_config *config;
+	struct loop loop;
+	int listener;
+	pid_t daemon; /* 0: none runs */
+	struct loop_watch daemon_end; /* a pidfd; since Linux 5.3 */
+	char unit[UNIT_NAME_MAX]; /* of the last daemon, until that unit has stopped */
+	uint64_t alone_ms; /* since when no daemon runs */
+	int helpers[HELPER_APPLETS]; /* their pidfds from that moment, or -1 */
+	unsigned missing_ticks;
+	bool has_hidden_name; /* has removed the API's first name while clients still wait */
+	bool is_serving;
+	struct loop_timer tick;
+	struct loop_watch control, folder;
+	struct api_server server;
+	struct api_server_handler handler;
+};
+
+/* ---- the API without a daemon ---- */
+
+bool standby_is_below(struct slice target, const char *const *folders)
+{
+	struct slice path;
+	struct arena a;
+
+	arena_init(&a);
+	bool is_below = http_path_normal(&a, slice_cut(&target, '?'), &path) < 0;
+
+	if (!is_below) {
+		bool is_own_api = slice_has_prefix(path, "/v1/");
+
+		if (!is_own_api)
+			(void)http_path_version(&path); /* only removes it */
+		(void)slice_cut(&path, '/');
+		path = slice_cut(&path, '/');
+	}
+	for (; !is_below && *folders; folders++)
+		is_below = slice_is(path, *folders);
+	arena_done(&a);
+	return is_below;
+}
+
+int standby_needs_daemon(struct slice method, struct slice target)
+{
+	static const char *const ours[] = { "swarm",   "nodes", "services", "tasks", "secrets",
+					    "configs", "v1",	"metrics",  NULL };
+
+	/* The engine's own prune would delete the volumes of waiting tasks. */
+	return standby_is_below(target, ours) || worker_prunes(method, target);
+}
+
+static void refuse_without_daemon(void *context, uint64_t id, const struct http_head *head,
+				  struct slice body)
+{
+	static const char text[] = "{\"message\":\"swarmbox's daemon does not run on this host: "
+				   "start the service swarmbox\"}\n";
+	struct standby *k = context;
+
+	(void)head;
+	(void)body;
+	api_server_reply(&k->server, id,
+			 &(struct http_reply){ .status = 503,
+					       .content_type = SLICE("application/json"),
+					       .body = slice_of(text) });
+}
+
+static void ignore_client_news(void *context, uint64_t id)
+{
+	(void)context;
+	(void)id;
+}
+
+static void follow_docker_socket(struct standby *k)
+{
+	struct errmsg msg = { "" };
+
+	if (docker_socket_apply(k->config, &msg) < 0)
+		log_printf(LOG_ERROR, "standby: %s", msg.text);
+}
+
+static void serve_without_daemon(struct standby *k)
+{
+	struct daemon_config *c = k->config;
+
+	(void)unlink(c->api_path); /* the daemon may have done that */
+	if (c->engine_origin != ORIGIN_OPTION)
+		c->engine_origin = ORIGIN_NONE;
+	(void)engine_socket_choose(c, NULL); /* else the last engine stays */
+	follow_docker_socket(k);
+	/* Each connection ends after its answer, so its client finds the next daemon. */
+	api_server_stop(&k->server);
+	k->is_serving = api_server_adopt(&k->server, SERVER_UNIX,
+					 fcntl(k->listener, F_DUPFD_CLOEXEC, 0), NULL) == 0;
+}
+
+/* ---- the daemon comes and goes ---- */
+
+static void forget_helpers(struct standby *k)
+{
+	for (int i = 0; i < HELPER_APPLETS; i++) {
+		if (k->helpers[i] >= 0)
+			close(k->helpers[i]);
+		k->helpers[i] = -1;
+	}
+}
+
+static void lose_daemon(struct standby *k)
+{
+	loop_close(&k->loop, &k->daemon_end);
+	k->daemon = 0;
+	k->alone_ms = clock_now_ms();
+	for (int i = 0; i < HELPER_APPLETS; i++) {
+		pid_t pid = helper_process_find(k->config->run_dir, helper_process_applets[i]);
+
+		k->helpers[i] = pid > 0 ? (int)syscall(SYS_pidfd_open, pid, 0) : -1;
+	}
+	loop_timer_set(&k->loop, &k->tick, k->alone_ms);
+}
+
+/* Does not wait for the loop: a new daemon may ask before the loop has reported the last one. */
+static void look_at_daemon(struct standby *k)
+{
+	struct pollfd end = { .fd = k->daemon_end.fd, .events = POLLIN };
+
+	if (k->daemon && (k->daemon_end.events ? poll(&end, 1, 0) == 1 : kill(k->daemon, 0) < 0))
+		lose_daemon(k);
+}
+
+static void on_daemon_end(struct loop_watch *w, uint32_t events)
+{
+	(void)events;
+	look_at_daemon(w->context);
+}
+
+static void follow_daemon(struct standby *k, pid_t daemon)
+{
+	int fd = (int)syscall(SYS_pidfd_open, daemon, 0);
+
+	api_server_stop(&k->server);
+	k->is_serving = k->has_hidden_name = false;
+	k->daemon = daemon;
+	k->missing_ticks = 0;
+	service_manager_unit_of(daemon, k->unit);
+	forget_helpers(k);
+	if (fd >= 0 && loop_watch(&k->loop, &k->daemon_end, fd, EPOLLIN) < 0)
+		close(fd);
+}
+
+static void on_standby_asked(struct loop_watch *w, uint32_t events)
+{
+	struct standby *k = w->context;
+	struct ucred peer = { 0 };
+	socklen_t size = sizeof(peer);
+	int fd = sock_accept(w->fd);
+
+	(void)events;
+	if (fd < 0)
+		return;
+	enum standby_word request = standby_receive(fd, NULL);
+
+	look_at_daemon(k);
+	if (request == STANDBY_TAKE && !k->daemon &&
+	    getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &size) == 0 && peer.pid > 0) {
+		follow_daemon(k, peer.pid);
+		standby_send(fd, STANDBY_TAKE, k->listener);
+	} else {
+		standby_send(fd, k->daemon ? STANDBY_HAS_DAEMON : STANDBY_IS_ALONE, -1);
+	}
+	close(fd);
+}
+
+/* ---- while no daemon runs ---- */
+
+/* The helpers' lock files may be gone, with the whole runtime folder. */
+static void end_with_helpers(struct standby *k)
+{
+	for (int i = 0; i < HELPER_APPLETS; i++) {
+		if (k->helpers[i] >= 0)
+			(void)syscall(SYS_pidfd_send_signal, k->helpers[i], SIGTERM, NULL, 0);
+		else
+			helper_process_end(k->config->run_dir, helper_process_applets[i]);
+	}
+	loop_stop(&k->loop);
+}
+
+/* Returns true if the standby ends. */
+static bool end_if_needless(struct standby *k)
+{
+	struct daemon_config *c = k->config;
+	char kept[STANDBY_PATH_MAX];
+
+	standby_path(c->api_path, STANDBY_KEPT, kept);
+	k->missing_ticks = access(program_installed_path(), F_OK) < 0 ? k->missing_ticks + 1 : 0;
+	if (access(c->api_path, F_OK) == 0 && !engine_socket_is_same(c->api_path, kept)) {
+		/* That daemon is of a version without a standby, and takes the helpers over. */
+		loop_stop(&k->loop);
+	} else if (access(kept, F_OK) < 0) {
+		end_with_helpers(k);
+	} else if (k->missing_ticks >= MISSING_TICKS) {
+		log_printf(LOG_INFO, "standby: swarmbox is uninstalled: its processes end");
+		docker_socket_forget(c);
+		(void)unlink(c->api_path);
+		end_with_helpers(k);
+	} else {
+		return false;
+	}
+	docker_socket_give_back(c);
+	standby_unlink(c->api_path);
+	return true;
+}
+
+/* A service that was stopped between two starts has had no daemon to end lb. */
+static void end_lb_of_stopped_unit(struct standby *k)
+{
+	if (!k->unit[0] || !helper_process_find(k->config->run_dir, "lb") ||
+	    service_manager_wants(k->unit))
+		return;
+	k->unit[0] = '\0';
+	helper_process_end(k->config->run_dir, "lb");
+	helper_process_end(k->config->run_dir, "acme");
+}
+
+static void on_standby_tick(struct loop_timer *t)
+{
+	struct standby *k = t->context;
+
+	look_at_daemon(k);
+	if (k->daemon && k->daemon_end.events)
+		return;
+	loop_timer_set(&k->loop, t, clock_now_ms() + STANDBY_TICK_MS);
+	if (k->daemon || end_if_needless(k))
+		return;
+	bool is_late = clock_now_ms() - k->alone_ms >= STANDBY_WAIT_MS;
+	bool is_stopped = !k->has_hidden_name && access(k->config->api_path, F_OK) < 0;
+
+	if (!k->is_serving && (is_late || is_stopped))
+		serve_without_daemon(k);
+	/* The first release takes a socket that accepts connections for a running daemon. */
+	if (!k->is_serving && !k->has_hidden_name && program_is_first_installed())
+		k->has_hidden_name = unlink(k->config->api_path) == 0;
+	if (is_late)
+		end_lb_of_stopped_unit(k);
+}
+
+/* ---- start ---- */
+
+static void on_sockets_folder(struct loop_watch *w, uint32_t events)
+{
+	char news[4096];
+
+	(void)events;
+	while (read(w->fd, news, sizeof(news)) > 0)
+		;
+	follow_docker_socket(w->context);
+}
+
+static void watch_docker_socket(struct standby *k)
+{
+	int fd = inotify_init1(IN_NONBLOCK | IN_CLOEXEC);
+
+	k->folder = (struct loop_watch){ .call = on_sockets_folder, .context = k };
+	if ((fd < 0 ||
+	     inotify_add_watch(fd, DOCKER_SOCKET_FOLDER, IN_CREATE | IN_ATTRIB | IN_MOVED_TO) < 0 ||
+	     loop_watch(&k->loop, &k->folder, fd, EPOLLIN) < 0) &&
+	    docker_socket_is_wanted(k->config))
+		log_printf(LOG_ERROR,
+			   "standby: cannot watch " DOCKER_SOCKET_FOLDER ", so a restart of "
+			   "the engine takes its socket back: raise the limits fs.inotify");
+	follow_docker_socket(k);
+}
+
+static int start_standby(struct standby *k, struct errmsg *msg)
+{
+	char path[STANDBY_PATH_MAX];
+	int err = loop_init(&k->loop, msg);
+
+	helper_process_netmap(k->config->run_dir, path);
+	if (err == 0)
+		err = helper_take_over(path, "standby", msg); /* the lock stays until the end */
+	if (err < 0)
+		return err;
+	k->handler = (struct api_server_handler){ k, standby_needs_daemon, refuse_without_daemon,
+						  ignore_client_news, ignore_client_news };
+	api_server_init(&k->server, &k->loop, &k->handler, SLICE(""), k->config->engine_path);
+	(void)engine_socket_choose(k->config, NULL); /* the daemon reports that */
+	watch_docker_socket(k);
+	standby_path(k->config->api_path, STANDBY_CONTROL, path);
+	(void)unlink(path); /* the predecessor may release its lock before its socket */
+	int fd = sock_listen_unix(path, 0600, msg);
+
+	k->control = (struct loop_watch){ .call = on_standby_asked, .context = k };
+	return fd < 0 ? fd : loop_watch(&k->loop, &k->control, fd, EPOLLIN);
+}
+
+int standby_run(struct daemon_config *c, pid_t daemon, int listener)
+{
+	static struct standby k;
+	struct errmsg msg = { "" };
+
+	daemon_hide(); /* clients' requests pass through it */
+	k.config = c;
+	k.listener = listener;
+	k.alone_ms = clock_now_ms();
+	k.tick = (struct loop_timer){ .call = on_standby_tick, .context = &k };
+	k.daemon_end = (struct loop_watch){ .call = on_daemon_end, .context = &k };
+	memset(k.helpers, -1, sizeof(k.helpers));
+	/* SIGTERM keeps its default: a standby that has got it answers no further request. */
+	(void)signal(SIGPIPE, SIG_IGN);
+	(void)program_installed_path(); /* while that file exists */
+	int err = start_standby(&k, &msg);
+
+	if (err >= 0) {
+		if (daemon)
+			follow_daemon(&k, daemon);
+		loop_timer_set(&k.loop, &k.tick, k.alone_ms);
+		err = loop_run(&k.loop, &msg);
+	}
+	if (err < 0)
+		log_printf(LOG_ERROR, "standby: %s", msg.text);
+	return err < 0;
+}

@@ -1,0 +1,97 @@
+/* Implements dns_settings.h. Each file that is read here may be missing: it then says nothing. */
+#include "applets/daemon/working/dns_settings.h"
+#include <stdio.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+#include "codec/json.h"
+#include "applets/daemon/working/resolv_conf.h"
+#include "io/helper.h"
+#include "io/host_root.h"
+#include "io/log.h"
+#include "io/sock.h"
+
+static void name_engine_settings(const char *run_dir, char path[HELPER_PATH_MAX])
+{
+	(void)snprintf(path, HELPER_PATH_MAX, "%s/netmap.json" HELPER_ENGINE_DNS, run_dir);
+}
+
+/* In the image, an absolute link does not lead to the host's file. The container's own file then
+ * stands in: the engine has copied resolv.conf there. */
+static void read_file_of_host(struct slice name, struct buf *out)
+{
+	char path[FILE_PATH_MAX];
+	const char *root = host_root_path();
+
+	(void)snprintf(path, sizeof(path), "%s%.*s", root, SLICE_ARGS(name));
+	if (file_read(path, out->max, out, NULL) < 0 && *root)
+		(void)file_read(path + strlen(root), out->max, out, NULL);
+}
+
+/* Returns the engine's process id, or 0. With socket activation, systemd owns the socket. */
+static uint64_t find_engine_process(const char *engine_path)
+{
+	int fd = sock_connect_unix(engine_path, NULL);
+	struct ucred peer = { 0 };
+	socklen_t size = sizeof(peer);
+	uint64_t pid = 0;
+	struct buf text;
+
+	if (fd >= 0) {
+		(void)getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &size);
+		close(fd);
+	}
+	if (peer.pid > 1)
+		return (uint64_t)peer.pid;
+	buf_init(&text, 32);
+	read_file_of_host(SLICE("/run/docker.pid"), &text);
+	(void)slice_to_u64(slice_trim(buf_slice(&text)), INT32_MAX, &pid);
+	buf_done(&text);
+	return pid;
+}
+
+static void read_engine_settings(const char *engine_path, struct buf *out)
+{
+	struct buf arguments, config;
+	char path[FILE_PATH_MAX];
+
+	buf_init(&arguments, RESOLV_CONF_MAX);
+	buf_init(&config, JSON_TEXT_MAX);
+	(void)snprintf(path, sizeof(path), "/proc/%u/cmdline",
+		       (unsigned)find_engine_process(engine_path));
+	(void)file_read(path, arguments.max, &arguments, NULL);
+	read_file_of_host(resolv_conf_engine_path(buf_slice(&arguments)), &config);
+	resolv_conf_of_engine(buf_slice(&arguments), buf_slice(&config), out);
+	buf_wipe(&arguments); /* both may have a proxy's password */
+	buf_wipe(&config);
+}
+
+void dns_settings_store(const char *run_dir, const char *engine_path, int is_podman)
+{
+	struct errmsg msg = { { 0 } };
+	char path[HELPER_PATH_MAX];
+	struct buf text;
+
+	buf_init(&text, RESOLV_CONF_MAX);
+	if (!is_podman)
+		read_engine_settings(engine_path, &text);
+	name_engine_settings(run_dir, path);
+	if (file_write(path, buf_slice(&text), 0644, FILE_VOLATILE, &msg) < 0)
+		log_printf(LOG_WARNING, "tasks lack the engine's DNS settings: %s", msg.text);
+	buf_done(&text);
+}
+
+void dns_settings_complete(const char *run_dir, struct slice own, struct buf *out)
+{
+	char path[HELPER_PATH_MAX];
+	struct buf engine, host;
+
+	buf_init(&engine, RESOLV_CONF_MAX);
+	buf_init(&host, RESOLV_CONF_MAX);
+	name_engine_settings(run_dir, path);
+	(void)file_read(path, engine.max, &engine, NULL);
+	read_file_of_host(SLICE("/etc/resolv.conf"), &host);
+	resolv_conf_merge(own, buf_slice(&engine), buf_slice(&host), out);
+	buf_done(&engine);
+	buf_done(&host);
+}

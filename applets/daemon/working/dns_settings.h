@@ -1,0 +1,16 @@
+/* dns_settings.h - reads the DNS settings of the engine and of the host. I/O.
+ *
+ * The engine's API does not show its settings. So the daemon reads dockerd's arguments and its
+ * daemon.json, which may be for root alone, and keeps the result beside the netmap for dns.
+ */
+#ifndef SB_APPLETS_DAEMON_WORKING_DNS_SETTINGS_H
+#define SB_APPLETS_DAEMON_WORKING_DNS_SETTINGS_H
+#include "base/buf.h"
+#include "base/slice.h"
+
+/* Stores the settings of the engine at that socket; an engine changes them only by a restart.
+ * Podman has no daemon.json, so it gets an empty file. Logs a failure. */
+void dns_settings_store(const char *run_dir, const char *engine_path, int is_podman);
+/* Appends a task's resolv.conf: its own settings, completed by the engine's and the host's. */
+void dns_settings_complete(const char *run_dir, struct slice own, struct buf *out);
+#endif

@@ -1,0 +1,126 @@
+/* Implements resolv_conf.h. */
+#include "applets/daemon/working/resolv_conf.h"
+#include <stdbool.h>
+#include <string.h>
+#include "codec/json.h"
+
+/* Returns the next word of *rest, or an empty slice. */
+static struct slice cut_resolver_word(struct slice *rest)
+{
+	struct slice word = slice_trim(*rest);
+	size_t n = 0;
+
+	while (n < word.len && (unsigned char)word.data[n] > ' ')
+		n++;
+	*rest = n < word.len ? (struct slice){ word.data + n + 1, word.len - n - 1 } : SLICE("");
+	word.len = n;
+	return word;
+}
+
+static void add_resolver_words(struct slice text, struct buf *out)
+{
+	for (struct slice w = cut_resolver_word(&text); w.len; w = cut_resolver_word(&text))
+		buf_printf(out, " %.*s", SLICE_ARGS(w));
+}
+
+/* Returns the value of the next "NAME VALUE" or "NAME=VALUE" in *rest, or an empty slice. */
+static struct slice next_engine_flag(struct slice *rest, const char *name)
+{
+	while (rest->len) {
+		struct slice value = slice_cut(rest, '\0');
+
+		if (slice_is(slice_cut(&value, '='), name))
+			return value.data ? value : slice_cut(rest, '\0');
+	}
+	return SLICE("");
+}
+
+struct slice resolv_conf_engine_path(struct slice arguments)
+{
+	struct slice path = next_engine_flag(&arguments, "--config-file");
+
+	return path.len ? path : SLICE("/etc/docker/daemon.json");
+}
+
+void resolv_conf_of_engine(struct slice arguments, struct slice config, struct buf *out)
+{
+	static const struct {
+		const char *flag, *key, *begin, *between;
+	} settings[] = {
+		{ "--dns", "dns", "nameserver", "\nnameserver" },
+		{ "--dns-search", "dns-search", "search", "" },
+		{ "--dns-opt", "dns-opts", "options", "" },
+	};
+	const struct json *root = NULL;
+	struct arena a;
+
+	arena_init(&a);
+	(void)json_parse(&a, config, &root, NULL); /* the engine refuses a malformed file */
+	for (size_t i = 0; i < sizeof(settings) / sizeof(settings[0]); i++) {
+		const struct json *item = json_first(json_get(root, settings[i].key));
+		const char *before = settings[i].begin;
+		struct slice rest = arguments;
+
+		while (item || rest.len) {
+			struct slice value = item ? json_string(item) :
+						    next_engine_flag(&rest, settings[i].flag);
+
+			item = item ? json_next(item) : NULL;
+			if (!value.len)
+				continue;
+			buf_add_str(out, before);
+			add_resolver_words(value, out);
+			before = settings[i].between;
+		}
+		if (before != settings[i].begin)
+			buf_add_char(out, '\n');
+	}
+	arena_done(&a);
+}
+
+/* What one text says. Each word has a blank before it. */
+struct resolver_settings {
+	struct buf servers, search, options;
+};
+
+/* Fills the parts that are still empty. The last line "search" or "domain" counts. */
+static void read_resolver_settings(struct slice text, struct resolver_settings *s)
+{
+	bool has_servers = s->servers.len, has_search = s->search.len, has_options = s->options.len;
+
+	while (text.len) {
+		struct slice line = slice_cut(&text, '\n'), key = cut_resolver_word(&line);
+
+		if (slice_is(key, "nameserver") && !has_servers) {
+			add_resolver_words(cut_resolver_word(&line), &s->servers);
+		} else if ((slice_is(key, "search") || slice_is(key, "domain")) && !has_search) {
+			buf_reset(&s->search);
+			add_resolver_words(line, &s->search);
+		} else if (slice_is(key, "options") && !has_options) {
+			add_resolver_words(line, &s->options);
+		}
+	}
+}
+
+void resolv_conf_merge(struct slice task, struct slice engine, struct slice host, struct buf *out)
+{
+	struct resolver_settings s;
+	struct slice rest;
+
+	buf_init(&s.servers, RESOLV_CONF_MAX);
+	buf_init(&s.search, RESOLV_CONF_MAX);
+	buf_init(&s.options, RESOLV_CONF_MAX);
+	read_resolver_settings(task, &s);
+	read_resolver_settings(engine, &s);
+	read_resolver_settings(host, &s);
+	rest = buf_slice(&s.servers);
+	for (struct slice w = cut_resolver_word(&rest); w.len; w = cut_resolver_word(&rest))
+		buf_printf(out, "nameserver %.*s\n", SLICE_ARGS(w));
+	if (s.search.len && !slice_is(buf_slice(&s.search), " ."))
+		buf_printf(out, "search%s\n", buf_str(&s.search));
+	buf_printf(out, "options%s%s\n", buf_str(&s.options),
+		   strstr(buf_str(&s.options), " ndots:") ? "" : " ndots:0");
+	buf_done(&s.servers);
+	buf_done(&s.search);
+	buf_done(&s.options);
+}

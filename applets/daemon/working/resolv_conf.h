@@ -1,0 +1,19 @@
+/* resolv_conf.h - the DNS settings of a task, an engine or a host, as resolv.conf(5). Pure. */
+#ifndef SB_APPLETS_DAEMON_WORKING_RESOLV_CONF_H
+#define SB_APPLETS_DAEMON_WORKING_RESOLV_CONF_H
+#include "base/buf.h"
+#include "base/slice.h"
+#include "codec/dns_message.h"
+
+/* Appends the settings of Docker's engine. arguments: those of dockerd, each ended by a NUL.
+ * config: the text of its daemon.json. Either may be empty or malformed, and then adds nothing. */
+void resolv_conf_of_engine(struct slice arguments, struct slice config, struct buf *out);
+/* Returns the path of the daemon.json that a dockerd with these arguments reads. */
+struct slice resolv_conf_engine_path(struct slice arguments);
+/*
+ * Appends a container's file. As in Docker, the servers, the search list and the options each come
+ * from the first of the three texts that has them; the search list "." is an empty list; and
+ * "ndots:0" is added unless the options have their own number.
+ */
+void resolv_conf_merge(struct slice task, struct slice engine, struct slice host, struct buf *out);
+#endif

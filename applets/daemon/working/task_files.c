@@ -1,0 +1,299 @@
+/* Implements task_files.h. File names consist of a task's id and a number, never of text that a
+ * client chose. */
+#include "applets/daemon/working/task_files.h"
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/magic.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/mount.h>
+#include <sys/stat.h>
+#include <sys/vfs.h>
+#include <sys/xattr.h>
+#include <unistd.h>
+#include "applets/daemon/working/dns_settings.h"
+#include "applets/daemon/working/resolver_line.h"
+#include "applets/daemon/working/resolv_conf.h"
+#include "base/mem.h"
+#include "applets/spec/keyring.h"
+#include "io/file.h"
+#include "io/helper.h"
+#include "io/log.h"
+
+enum { PATH_MAX_LEN = FILE_PATH_MAX + 128 };
+
+static int fail_path(struct errmsg *msg, const char *path)
+{
+	return errmsg_set(msg, file_code(errno), "%s: %s", path, strerror(errno));
+}
+
+static int is_in_memory(const char *folder)
+{
+	struct statfs fs;
+
+	return statfs(folder, &fs) == 0 &&
+	       (fs.f_type == TMPFS_MAGIC || fs.f_type == RAMFS_MAGIC);
+}
+
+static int need_memory(const char *folder, struct errmsg *msg)
+{
+	if (is_in_memory(folder))
+		return 0;
+	if (mount("swarmbox", folder, "tmpfs", MS_NOSUID | MS_NODEV | MS_NOEXEC, "mode=0700") == 0)
+		return 0;
+	return errmsg_set(msg, ERR_DENIED, "%s is on a disk, but secrets must stay in memory: "
+			  "mount a tmpfs there (%s)", folder, strerror(errno));
+}
+
+static void remove_folder(const char *folder)
+{
+	DIR *dir = opendir(folder);
+	char path[PATH_MAX_LEN + 64];
+
+	for (struct dirent *d = dir ? readdir(dir) : NULL; d; d = readdir(dir)) {
+		snprintf(path, sizeof(path), "%s/%.32s", folder, d->d_name);
+		if (d->d_name[0] != '.')
+			(void)unlink(path);
+	}
+	if (dir)
+		closedir(dir);
+	(void)rmdir(folder);	/* fails if it contains files that are not ours */
+}
+
+static int write_all(int fd, struct slice content)
+{
+	while (content.len) {
+		ssize_t n = write(fd, content.data, content.len);
+
+		if (n < 0 && errno == EINTR)
+			continue;
+		if (n < 0)
+			return -1;
+		content.data += n;
+		content.len -= (size_t)n;
+	}
+	return 0;
+}
+
+/* With SELinux every file has a label, and containers cannot read files with that of /run. The
+ * folder keeps its label and its mode, so a container reaches only the files that it mounts. EINVAL
+ * means that the policy does not know containers, and so does not confine them. */
+static void label_for_containers(int fd, const char *path, const char *folder)
+{
+	static const char key[] = "security.selinux";
+	static const char label[] = "system_u:object_r:container_file_t:s0";
+
+	if (getxattr(folder, key, NULL, 0) > 0 && fsetxattr(fd, key, label, sizeof(label), 0) < 0 &&
+	    errno != EINVAL && errno != ENOTSUP)
+		log_printf(LOG_WARNING, "%s: cannot set the SELinux label %s, so its container may "
+			   "be unable to read it: %s", path, label, strerror(errno));
+}
+
+/* Creates a file. The owner is set last: changing another user's file would need CAP_FOWNER. */
+static int write_file(const char *path, const struct task_file *file, const char *all,
+		      struct errmsg *msg)
+{
+	int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
+	int err = 0;
+
+	if (fd < 0)
+		return fail_path(msg, path);
+	label_for_containers(fd, path, all);
+	if (write_all(fd, file->content) < 0 || fchmod(fd, file->mode) < 0)
+		err = fail_path(msg, path);
+	else if (fchown(fd, file->uid, file->gid) < 0)
+		err = errmsg_set(msg, ERR_DENIED, "%s: another owner needs CAP_CHOWN: %s",
+				 path, strerror(errno));
+	close(fd);
+	return err;
+}
+
+int task_files_apply(const char *run_dir, const struct effect_task_files *x, struct errmsg *msg)
+{
+	char all[PATH_MAX_LEN], folder[PATH_MAX_LEN + 80], path[PATH_MAX_LEN + 96];
+	int has_secret = 0, err;
+
+	snprintf(all, sizeof(all), "%s/tasks", run_dir);
+	snprintf(folder, sizeof(folder), "%s/%.*s", all, SLICE_ARGS(x->task_id));
+	remove_folder(folder);
+	if (x->count == 0)
+		return 0;
+	for (uint32_t i = 0; i < x->count; i++)
+		has_secret |= x->files[i].is_secret;
+	err = file_mkdirs(all, 0700, msg);
+	if (err == 0 && has_secret)
+		err = need_memory(all, msg);
+	if (err == 0)
+		err = file_mkdirs(folder, 0700, msg);
+	for (uint32_t i = 0; i < x->count && err == 0; i++) {
+		struct task_file file = x->files[i];
+		struct buf text;
+
+		buf_init(&text, RESOLV_CONF_MAX);
+		if (file.is_resolver) {
+			dns_settings_complete(run_dir, file.content, &text);
+			file.content = buf_slice(&text);
+		}
+		snprintf(path, sizeof(path), "%s/%u", folder, (unsigned)i);
+		err = write_file(path, &file, all, msg);
+		buf_done(&text);
+	}
+	for (uint32_t i = 0; i < x->count; i++)
+		mem_wipe((char *)(uintptr_t)x->files[i].content.data, x->files[i].content.len);
+	if (err < 0)
+		remove_folder(folder);
+	return err;
+}
+
+/* Truncates last, so that the container never reads an empty file. */
+void task_files_resolver(const char *run_dir, const struct effect_resolver *x)
+{
+	char path[PATH_MAX_LEN];
+	struct buf text;
+	int fd;
+
+	if (x->how != RESOLVER_REPLACE) {
+		resolver_line_change(x);
+		return;
+	}
+	buf_init(&text, RESOLV_CONF_MAX);
+	dns_settings_complete(run_dir, x->text, &text);
+	snprintf(path, sizeof(path), "%.*s", SLICE_ARGS(x->path));
+	fd = open(path, O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+	if (fd < 0 || write_all(fd, buf_slice(&text)) < 0 || ftruncate(fd, (off_t)text.len) < 0)
+		log_printf(LOG_WARNING, "%s: %s: that container finds no new tasks by name until "
+			   "'swarmbox service update --force' replaces it", path, strerror(errno));
+	if (fd >= 0)
+		close(fd);
+	buf_done(&text);
+}
+
+static int has_keyring(const char *path, struct slice keyring)
+{
+	struct buf old;
+	int is_same;
+
+	buf_init(&old, KEYRING_MAX);
+	is_same = file_read(path, KEYRING_MAX, &old, NULL) == 0 &&
+		  slice_equal(buf_slice(&old), keyring);
+	buf_wipe(&old);
+	return is_same;
+}
+
+int task_files_keyring(const char *run_dir, struct slice keyring, struct errmsg *msg)
+{
+	char all[PATH_MAX_LEN], path[PATH_MAX_LEN];
+
+	snprintf(all, sizeof(all), "%s/tasks", run_dir);
+	snprintf(path, sizeof(path), "%s/" KEYRING_FILE, run_dir);
+	if (!keyring.len)
+		return unlink(path) == 0;
+	if (has_keyring(path, keyring))
+		return 0;
+	return file_mkdirs(all, 0700, msg) < 0 || need_memory(all, msg) < 0 ||
+	       file_write(path, keyring, 0600, FILE_VOLATILE, msg) < 0 ? ERR_IO : 1;
+}
+
+static void name_in_lb_folder(const char *netmap, const char *name, char path[PATH_MAX_LEN])
+{
+	char folder[HELPER_PATH_MAX];
+
+	helper_folder_path(netmap, "lb", folder);
+	snprintf(path, PATH_MAX_LEN, "%s/%s", folder, name);
+}
+
+/* The file has lb's group before it gets its name, so lb can read it at any time. */
+static int write_lb_keyring(const char *netmap, struct slice keyring, struct errmsg *msg)
+{
+	char folder[PATH_MAX_LEN], path[PATH_MAX_LEN], fresh[PATH_MAX_LEN];
+
+	name_in_lb_folder(netmap, KEYRING_LB_FOLDER, folder);
+	name_in_lb_folder(netmap, KEYRING_LB_FILE, path);
+	name_in_lb_folder(netmap, KEYRING_LB_FILE ".new", fresh);
+	if (file_mkdirs(folder, 0700, msg) < 0)
+		return ERR_IO;
+	if (!keyring.len)
+		return unlink(path) == 0;
+	if (has_keyring(path, keyring))
+		return 0;
+	if (need_memory(folder, msg) < 0 ||
+	    file_write(fresh, keyring, 0600, FILE_VOLATILE, msg) < 0)
+		return ERR_IO;
+	/* A daemon that may not change groups has an lb of its own user. */
+	if (chown(fresh, (uid_t)-1, SANDBOX_LB) == 0 &&
+	    (chmod(fresh, 0640) < 0 || chmod(folder, 0711) < 0))
+		return fail_path(msg, fresh);
+	return rename(fresh, path) < 0 ? fail_path(msg, path) : 1;
+}
+
+int task_files_share_keyring(const char *run_dir, const char *netmap, struct errmsg *msg)
+{
+	char path[PATH_MAX_LEN];
+	struct buf all, shared;
+	int result;
+
+	snprintf(path, sizeof(path), "%s/" KEYRING_FILE, run_dir);
+	buf_init(&all, KEYRING_MAX);
+	buf_init(&shared, KEYRING_MAX + 1);
+	result = file_read(path, KEYRING_MAX, &all, NULL);
+	for (struct slice rest = buf_slice(&all); rest.len;) {
+		struct slice line = slice_cut(&rest, '\n');
+
+		if (slice_has_prefix(line, KEYRING_ACCOUNT " ") ||
+		    slice_has_prefix(line, KEYRING_KEEPER))
+			continue;
+		buf_add_slice(&shared, line);
+		buf_add_char(&shared, '\n');
+	}
+	if (result == 0 || result == ERR_NOT_FOUND)
+		result = write_lb_keyring(netmap, buf_slice(&shared), msg);
+	else
+		errmsg_set(msg, result, "%s: %s", path, err_text(result));
+	buf_wipe(&all);
+	buf_wipe(&shared);
+	return result;
+}
+
+void task_files_remove_shared(const char *netmap)
+{
+	char folder[PATH_MAX_LEN];
+
+	name_in_lb_folder(netmap, KEYRING_LB_FOLDER, folder);
+	(void)umount2(folder, MNT_DETACH | UMOUNT_NOFOLLOW);	/* see need_memory */
+	remove_folder(folder);
+}
+
+void task_files_list(const char *run_dir, struct buf *ids)
+{
+	char all[PATH_MAX_LEN];
+	DIR *dir;
+
+	snprintf(all, sizeof(all), "%s/tasks", run_dir);
+	dir = opendir(all);
+	for (struct dirent *d = dir ? readdir(dir) : NULL; d; d = readdir(dir)) {
+		if (d->d_name[0] != '.')
+			buf_printf(ids, "%s\n", d->d_name);
+	}
+	if (dir)
+		closedir(dir);
+}
+
+void task_files_remove_all(const char *run_dir)
+{
+	char all[PATH_MAX_LEN], folder[PATH_MAX_LEN + 80];
+	DIR *dir;
+
+	snprintf(all, sizeof(all), "%s/tasks", run_dir);
+	dir = opendir(all);
+	for (struct dirent *d = dir ? readdir(dir) : NULL; d; d = readdir(dir)) {
+		snprintf(folder, sizeof(folder), "%s/%.64s", all, d->d_name);
+		if (d->d_name[0] != '.')
+			remove_folder(folder);
+	}
+	if (dir)
+		closedir(dir);
+	(void)task_files_keyring(run_dir, SLICE(""), NULL);	/* only removes */
+	(void)umount2(all, MNT_DETACH);		/* nothing is mounted if /run is in memory */
+	(void)rmdir(all);
+}

@@ -1,0 +1,30 @@
+/* task_files.h - writes tasks' secrets and configs as files, which their containers mount. I/O.
+ *
+ * A task's files are RUN_DIR/tasks/TASK-ID/0, 1, ..., in the order of its spec: secrets, then
+ * configs. Secrets must be in memory: if the runtime folder is on a disk, a tmpfs is mounted at
+ * RUN_DIR/tasks. On a host with SELinux, the files get the type that containers may use.
+ */
+#ifndef SB_APPLETS_DAEMON_WORKING_TASK_FILES_H
+#define SB_APPLETS_DAEMON_WORKING_TASK_FILES_H
+#include "base/buf.h"
+#include "base/err.h"
+#include "base/step.h"
+
+/* Carries out EFFECT_TASK_FILES: writes the files, or removes them if there are none. 0, or an
+ * error with a msg that names the path; then none of the files exists. Wipes the contents in x. */
+int task_files_apply(const char *run_dir, const struct effect_task_files *x, struct errmsg *msg);
+/* Carries out EFFECT_RESOLVER, and logs a failure. */
+void task_files_resolver(const char *run_dir, const struct effect_resolver *x);
+/* Keeps lb's secrets (applets/spec/keyring.h) beside those of the tasks. Returns 1 if they have
+ * changed, else 0, or an error with msg. */
+int task_files_keyring(const char *run_dir, struct slice keyring, struct errmsg *msg);
+/* Copies these secrets, except the ACME account's key, into the folder of the lb that serves this
+ * netmap (io/helper.h). Same results. */
+int task_files_share_keyring(const char *run_dir, const char *netmap, struct errmsg *msg);
+/* Removes that copy. */
+void task_files_remove_shared(const char *netmap);
+/* Appends the ids of all tasks that have files, each ended by a line break. */
+void task_files_list(const char *run_dir, struct buf *ids);
+/* Removes the files of all tasks: the node has left the swarm. */
+void task_files_remove_all(const char *run_dir);
+#endif

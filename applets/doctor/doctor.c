@@ -1,0 +1,514 @@
+/* Implements doctor.h. All checks run at the same time: sockets that should become ready. */
+#include "applets/doctor/doctor.h"
+#include <arpa/inet.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/netfilter.h>
+#include <linux/netfilter/nf_tables.h>
+#include <net/if.h>
+#include <netpacket/packet.h>
+#include <poll.h>
+#include <sched.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+#include "applets/cli/terminal.h"
+#include "applets/daemon/host/in_image.h"
+#include "applets/worker/network/data_plane.h"
+#include "base/mem.h"
+#include "base/timefmt.h"
+#include "codec/dns_message.h"
+#include "io/clock.h"
+#include "io/file.h"
+#include "io/helper.h"
+#include "io/netlink.h"
+#include "io/sock.h"
+#include "net/nft.h"
+
+#define DEVICE "swarmbox-check"
+#define CHECK_TABLE ((struct nft_table){ DEVICE, IP_V4 })
+
+static const char *const check_devices[IP_FAMILIES] = { DEVICE, DEVICE "6" };
+
+enum {
+	TRIES_MAX = 500,
+	EVERY_MS = 250,		/* between two packets to each node */
+	VXLAN_ID = 0xffffff,	/* no network has it (netmap_vxlan_id) */
+	ETHERTYPE = 0x88b5,	/* for experiments (IEEE 802) */
+	HEADERS = 8 + 14,	/* VXLAN, Ethernet */
+	SMALL_BYTES = 50, LARGE_BYTES = ETHERNET_MTU - VXLAN_BYTES,
+	UNUSED_PORT = 1,	/* a container's kernel refuses it */
+	PACKETS_MAX = 1000,
+};
+
+struct peer {
+	const char *id;
+	uint32_t address;	/* as in the netmap */
+	struct ip path;
+	int heard_small, heard_large;
+};
+
+/* A connection that is tried: its socket should become ready. */
+struct try {
+	const char *check, *where;	/* for the output */
+	int fd;				/* -1: the result is known */
+	int error;			/* the result: an errno, or 0 */
+	short events;			/* poll's, which mean that the socket is ready */
+	const struct peer *peer;	/* the node of the other container, or NULL */
+	int is_manager;
+	int is_encrypted;		/* through the tunnel, not by VXLAN */
+};
+
+struct doctor {
+	struct arena arena;
+	struct data_plane plane;	/* holds the netmap */
+	struct peer *peers;		/* the other nodes */
+	uint32_t peer_count;
+	const char *tasks;		/* "TASK-ID PID ..." */
+	struct map homes;		/* network id -> pid of a container on this node */
+	struct map tried;		/* a try is for it: ids of networks, "CHECK NODE-ID" */
+	struct try tries[TRIES_MAX];
+	uint32_t try_count;
+};
+
+/* ---- the kernel ------------------------------------------------------------------ */
+
+/* Lets the kernel create a rule such as the worker's; the same transaction removes it again. */
+static void check_nftables(struct buf *found)
+{
+	static const struct nft_hook hook = { "nat", NF_INET_PRE_ROUTING, 0 };
+	struct errmsg msg = { { 0 } };
+	struct nft_rule rule;
+	struct buf out;
+
+	buf_init(&out, 65536);
+	nft_begin(&out);
+	nft_add_table(&out, CHECK_TABLE);
+	nft_add_chain(&out, CHECK_TABLE, "check", &hook);
+	nft_rule_begin(&rule, &out, CHECK_TABLE, "check");
+	nft_destination_type(&rule, NFT_REG_1);
+	nft_count(&rule, 2, NFT_REG_1);
+	nft_dnat(&rule, 0);
+	nft_rule_end(&rule);
+	nft_remove_table(&out, CHECK_TABLE);
+	nft_end(&out);
+	if (netlink_send_buf(NETLINK_RULES, &out, &msg) < 0)
+		buf_printf(found, "nftables %s\n", msg.text);
+}
+
+static void drop_device(void)
+{
+	struct buf out;
+
+	buf_init(&out, 4096);
+	for (int family = 0; family < IP_FAMILIES; family++)
+		link_remove(&out, (int)if_nametoindex(check_devices[family]));
+	(void)netlink_send_buf(NETLINK_LINKS, &out, NULL);
+}
+
+/* Creates VXLAN devices of our own, which receive the other nodes' packets. Returns a socket that
+ * reads them, or -1. */
+static int open_device(uint16_t port, int has_ipv6, struct buf *found)
+{
+	struct errmsg msg = { { 0 } };
+	struct buf out;
+
+	drop_device();
+	buf_init(&out, 4096);
+	for (int family = 0; family <= has_ipv6; family++)
+		link_add_vxlan(&out, &(struct vxlan){
+			.name = check_devices[family], .id = VXLAN_ID, .port = port,
+			.local = family == IP_V4 ? IP_ANY_V4 : IP_ANY_V6, .mtu = LARGE_BYTES });
+	if (netlink_send_buf(NETLINK_LINKS, &out, &msg) == 0 && if_nametoindex(DEVICE))
+		return socket(AF_PACKET, SOCK_DGRAM | SOCK_NONBLOCK, htons(ETHERTYPE));
+	buf_printf(found, "vxlan %s\n", msg.text);
+	return -1;
+}
+
+/* Returns the socket of open_device. */
+static int examine_kernel(uint16_t port, int has_ipv6, struct buf *found)
+{
+	if (!time_is_set(clock_wall_ns()))
+		buf_add_str(found, "clock\n");
+	check_nftables(found);
+	if (access("/proc/sys/net/bridge", F_OK) < 0)
+		buf_add_str(found, "bridge\n");
+	return open_device(port, has_ipv6, found);
+}
+
+void doctor_check_kernel(struct buf *found)
+{
+	int device = examine_kernel(UNUSED_PORT, 0, found);
+
+	if (device >= 0)
+		close(device);
+	drop_device();
+}
+
+/* ---- packets between the nodes --------------------------------------------------- */
+
+static size_t large_bytes_of(const struct peer *p)
+{
+	return ip_family(p->path) == IP_V4 ? LARGE_BYTES : LARGE_BYTES - IPV6_MORE_BYTES;
+}
+
+/* Sends each node a small and a full packet, as the kernel would: VXLAN (RFC 7348, section 5), with
+ * our address as content. */
+static void send_packets(const struct doctor *d, const int fds[IP_FAMILIES])
+{
+	uint8_t packet[HEADERS + LARGE_BYTES] = { 0x08, 0, 0, 0, 0xff, 0xff, 0xff };
+	uint32_t own = htonl(d->plane.own);
+
+	memset(packet + 8, 0xff, 6);	/* to all */
+	packet[8 + 6] = 2;		/* from a local address */
+	packet[8 + 12] = ETHERTYPE >> 8;
+	packet[8 + 13] = ETHERTYPE & 255;
+	memcpy(packet + HEADERS, &own, sizeof(own));
+	for (uint32_t i = 0; i < d->peer_count; i++) {
+		const struct peer *p = &d->peers[i];
+		const union sock_address to = sock_address_of(p->path, data_plane_port(&d->plane));
+		const int fd = fds[ip_family(p->path)];
+
+		if (!ip_is_set(p->path))
+			continue;
+		(void)sendto(fd, packet, HEADERS + SMALL_BYTES, 0, &to.any, sock_address_size(&to));
+		(void)sendto(fd, packet, HEADERS + large_bytes_of(p), 0, &to.any,
+			     sock_address_size(&to));
+	}
+}
+
+/* Reads at most PACKETS_MAX: the network may send packets faster than this process reads them. */
+static void receive_packets(const struct doctor *d, int fd)
+{
+	uint8_t packet[LARGE_BYTES];
+	uint32_t from;
+	ssize_t n;
+
+	for (int k = 0; k < PACKETS_MAX; k++) {
+		n = recv(fd, packet, sizeof(packet), 0);
+		if (n < SMALL_BYTES)
+			return;
+		memcpy(&from, packet, sizeof(from));
+		for (uint32_t i = 0; i < d->peer_count; i++) {
+			struct peer *p = &d->peers[i];
+
+			if (p->address != ntohl(from))
+				continue;
+			p->heard_small = 1;
+			p->heard_large |= (size_t)n == large_bytes_of(p);
+		}
+	}
+}
+
+static struct peer *find_peer(const struct doctor *d, const struct netmap_node *node)
+{
+	for (uint32_t i = 0; node && i < d->peer_count; i++) {
+		if (strcmp(d->peers[i].id, node->id) == 0)
+			return &d->peers[i];
+	}
+	return NULL;
+}
+
+static void find_peers(struct doctor *d)
+{
+	const struct netmap *map = &d->plane.nodes;
+
+	d->peers = arena_array(&d->arena, map->node_count, sizeof(*d->peers));
+	for (uint32_t i = 0; i < map->node_count; i++) {
+		if (map->nodes[i].address && map->nodes[i].address != d->plane.own)
+			d->peers[d->peer_count++] = (struct peer){
+				.id = map->nodes[i].id, .address = map->nodes[i].address,
+				.path = netmap_path(&d->plane.self, &map->nodes[i]) };
+	}
+}
+
+/* ---- connections ----------------------------------------------------------------- */
+
+static void add_try(struct doctor *d, const struct try *t)
+{
+	if (d->try_count < TRIES_MAX)
+		d->tries[d->try_count++] = *t;
+	else
+		close(t->fd);
+}
+
+/* Opens a socket and begins to connect. poll reports the result. */
+static int begin_connect(int type, struct ip address, uint16_t port)
+{
+	const union sock_address to = sock_address_of(address, port);
+	int fd = sock_open(ip_family(address), type);
+
+	(void)!connect(fd, &to.any, sock_address_size(&to));
+	return fd;
+}
+
+static void try_managers(struct doctor *d, char **addresses)
+{
+	for (; *addresses; addresses++) {
+		struct ip address;
+		uint16_t port = 0;
+
+		if (ip_parse_port(slice_of(*addresses), &address, &port) == 0)
+			add_try(d, &(struct try){
+				.check = "tcp", .where = *addresses, .is_manager = 1,
+				.fd = begin_connect(SOCK_STREAM, address, port), .events = POLLOUT,
+			});
+	}
+}
+
+/* Asks dns for the name "invalid": the answer does not depend on other servers. From outside a
+ * container, only connects: the engine masquerades the node's own packets, and dns answers no
+ * address outside the network. */
+static void try_dns(struct doctor *d, const struct netmap_network *network, int is_inside)
+{
+	static const char question[] = "ok\0\0\0\1\0\0\0\0\0\0\7invalid\0\0\1\0\1";
+	struct try t = { .check = "names", .where = network->name };
+
+	t.events = is_inside ? POLLIN : POLLOUT;
+	t.fd = begin_connect(is_inside ? SOCK_DGRAM : SOCK_STREAM, ip_of_v4(network->gateway),
+			     is_inside ? 53 : NETMAP_DNS_PORT);
+	if (is_inside)
+		(void)!send(t.fd, question, sizeof(question) - 1, MSG_NOSIGNAL);
+	add_try(d, &t);
+}
+
+/* Returns the pid of a task of this node; 0: it does not run here. */
+static uint64_t find_task_pid(const struct doctor *d, const char *id)
+{
+	struct slice rest = slice_of(d->tasks);
+	uint64_t pid = 0;
+
+	while (rest.len) {
+		int found = slice_is(slice_cut(&rest, ' '), id);
+
+		if (slice_to_u64(slice_cut(&rest, ' '), INT32_MAX, &pid) == 0 && found)
+			return pid;
+	}
+	return 0;
+}
+
+/* Moves this process into the network namespace of another one. */
+static int enter_network_of(uint64_t pid)
+{
+	char path[48];
+	int fd, err;
+
+	snprintf(path, sizeof(path), "/proc/%llu/ns/net", (unsigned long long)pid);
+	fd = open(path, O_RDONLY | O_CLOEXEC);
+	if (fd < 0)
+		return -1;
+	err = setns(fd, CLONE_NEWNET);
+	close(fd);
+	return err;
+}
+
+/* Tries a container of another node, if it is the first of that node: once by VXLAN, and once
+ * through the tunnel. */
+static void try_container(struct doctor *d, const struct netmap_network *network,
+			  const struct netmap_task *task)
+{
+	const char *check = network->encrypted ? "encrypted" : "containers";
+	const struct peer *peer = find_peer(d, task->node);
+	struct slice key;
+
+	if (!peer || task->closed)
+		return;
+	key = slice_of(arena_printf(&d->arena, "%s %s", check, peer->id));
+	if (map_find(&d->tried, key))
+		return;
+	map_set(&d->tried, key, d);
+	add_try(d, &(struct try){
+		.check = check, .where = peer->id, .peer = peer, .events = POLLOUT,
+		.is_encrypted = network->encrypted,
+		.fd = begin_connect(SOCK_STREAM, ip_of_v4(task->address), UNUSED_PORT),
+	});
+}
+
+/* Tries a network from a container of this node: dns, and one container on each other node. A
+ * socket stays in the container's network when this process leaves it. Without the right to
+ * enter the container, as under our systemd unit, tries from the node's address in the network. */
+static void try_network(struct doctor *d, const struct netmap_network *to, uint64_t pid)
+{
+	/* Tasks do not reach each other in ingress, but the node does. */
+	int is_inside = enter_network_of(to->ingress ? (uint64_t)getppid() : pid) >= 0;
+
+	if (!is_inside && errno != EACCES && errno != EPERM)
+		return;
+	if (!to->ingress && !map_find(&d->tried, slice_of(to->id)))
+		try_dns(d, to, is_inside);
+	map_set(&d->tried, slice_of(to->id), d);
+	for (uint32_t i = 0; i < to->service_count; i++) {
+		for (uint32_t k = 0; k < to->services[i].task_count; k++)
+			try_container(d, to, &to->services[i].tasks[k]);
+	}
+}
+
+/* Notes a container of this node in the network, if there is one. */
+static void find_home(struct doctor *d, const struct netmap_network *network)
+{
+	for (uint32_t i = 0; i < network->service_count; i++) {
+		for (uint32_t k = 0; k < network->services[i].task_count; k++) {
+			uint64_t pid = find_task_pid(d, network->services[i].tasks[k].id);
+
+			if (pid)
+				map_set(&d->homes, slice_of(network->id), (void *)(uintptr_t)pid);
+		}
+	}
+}
+
+/* Parses the services' records. Returns their number. */
+static uint32_t parse_records(struct doctor *d, struct netmap **all)
+{
+	uint32_t count = 0, records = (uint32_t)d->plane.records.count;
+	struct netmap *maps = arena_array(&d->arena, records, sizeof(*maps));
+	struct slice rest;
+	struct buf text;
+
+	buf_init(&text, HELPER_NETMAP_MAX);
+	data_plane_records(&d->plane, &text);
+	rest = buf_slice(&text);
+	while (rest.len && count < records)
+		(void)netmap_parse(&d->arena, slice_cut(&rest, '\n'), &maps[count++], NULL);
+	buf_done(&text);
+	*all = maps;
+	return count;
+}
+
+static void try_containers(struct doctor *d)
+{
+	struct netmap *maps;
+	uint32_t count = parse_records(d, &maps);
+
+	for (uint32_t i = 0; i < count; i++)
+		for (uint32_t k = 0; k < maps[i].network_count; k++)
+			find_home(d, &maps[i].networks[k]);
+	for (uint32_t i = 0; i < count; i++) {
+		for (uint32_t k = 0; k < maps[i].network_count; k++) {
+			const struct netmap_network *to = &maps[i].networks[k];
+			uintptr_t pid = (uintptr_t)map_get(&d->homes, slice_of(to->id));
+
+			if (pid)
+				try_network(d, to, pid);
+		}
+	}
+	(void)enter_network_of((uint64_t)getppid());	/* back to the host's, like the daemon */
+}
+
+/* ---- the check ------------------------------------------------------------------- */
+
+/* Notes whether the socket has got its answer. */
+static void end_try(struct try *t)
+{
+	socklen_t size = sizeof(t->error);
+
+	(void)getsockopt(t->fd, SOL_SOCKET, SO_ERROR, &t->error, &size);
+	/* The connection was refused, so it has reached the container. */
+	if (t->peer && t->error == ECONNREFUSED)
+		t->error = 0;
+	close(t->fd);
+	t->fd = -1;
+}
+
+/* Waits for all answers, and sends packets to the other nodes until the end: they may begin later.
+ * device: receives theirs, or -1. */
+static void run_tries(struct doctor *d, int device)
+{
+	uint64_t now_ms = clock_now_ms(), end_ms = now_ms + DOCTOR_MS, next_ms = now_ms;
+	struct pollfd waits[TRIES_MAX + 1];
+	const int out[] = { sock_open(IP_V4, SOCK_DGRAM), sock_open(IP_V6, SOCK_DGRAM) };
+
+	for (; now_ms < end_ms; now_ms = clock_now_ms()) {
+		if (now_ms >= next_ms) {
+			send_packets(d, out);
+			next_ms = now_ms + EVERY_MS;
+		}
+		for (uint32_t i = 0; i < d->try_count; i++)
+			waits[i] = (struct pollfd){ d->tries[i].fd, d->tries[i].events, 0 };
+		waits[d->try_count] = (struct pollfd){ device, POLLIN, 0 };
+		if (poll(waits, d->try_count + 1, (int)(next_ms - now_ms)) <= 0)
+			continue;
+		for (uint32_t i = 0; i < d->try_count; i++) {
+			if (waits[i].revents)
+				end_try(&d->tries[i]);
+		}
+		receive_packets(d, device);
+	}
+	close(out[IP_V4]);
+	close(out[IP_V6]);
+}
+
+static void report_problems(const struct doctor *d, int device)
+{
+	int can_encrypt = doctor_can_encrypt(), lacks_tunnel = 0;
+
+	for (uint32_t i = 0; i < d->peer_count && device >= 0; i++) {
+		const struct peer *p = &d->peers[i];
+
+		if (!ip_is_set(p->path) && ip_is_set(d->plane.self.ipv6))
+			printf("family %s\n", p->id);
+		else if (ip_is_set(p->path) && !p->heard_large)
+			printf("%s %s\n", p->heard_small ? "mtu" : "udp", p->id);
+	}
+	for (uint32_t i = 0; i < d->try_count; i++) {
+		const struct try *t = &d->tries[i];
+
+		if (t->peer && (t->is_encrypted ? !ip_is_set(t->peer->path) :
+						  !t->peer->heard_large))
+			continue;	/* the missing packets are the cause */
+		if (t->fd < 0 && !t->error)
+			continue;
+		if (t->is_encrypted && !can_encrypt) {
+			lacks_tunnel = 1;	/* the cause is here, not in a firewall */
+			continue;
+		}
+		printf("%s %s", t->check, t->where);
+		if (t->is_manager)
+			printf(": %s", t->fd >= 0 ? "no answer" : strerror(t->error));
+		puts("");
+	}
+	if (lacks_tunnel)
+		puts("tun");
+}
+
+static void read_netmap(struct doctor *d, const char *path)
+{
+	struct slice rest;
+	struct buf text;
+
+	buf_init(&text, HELPER_NETMAP_MAX);
+	(void)file_read(path, HELPER_NETMAP_MAX, &text, NULL);	/* if it fails, there are no other
+								 * nodes */
+	rest = buf_slice(&text);
+	while (rest.len)
+		data_plane_record(&d->plane, slice_cut(&rest, '\n'));
+	buf_done(&text);
+}
+
+int doctor_main(int argc, char **argv)
+{
+	static const struct applet applet = { .name = "doctor", .commands = doctor_commands };
+	static struct doctor d;
+	struct buf found;
+	int device;
+
+	if (argc < 4 || strcmp(argv[1], DOCTOR_OF_DAEMON) != 0)
+		return cli_main(&applet, argc, argv);
+	buf_init(&found, DOCTOR_OUTPUT_MAX);
+	arena_init(&d.arena);
+	data_plane_init(&d.plane);
+	map_init(&d.homes);
+	map_init(&d.tried);
+	read_netmap(&d, argv[2]);
+	d.tasks = argv[3];
+	find_peers(&d);
+	device = examine_kernel(data_plane_port(&d.plane), d.plane.has_ipv6_peers, &found);
+	fputs(buf_str(&found), stdout);
+	buf_done(&found);
+	try_managers(&d, argv + 4);
+	try_containers(&d);
+	run_tries(&d, device);
+	drop_device();
+	report_problems(&d, device);
+	return fflush(stdout) != 0;	/* the end of the process frees everything */
+}

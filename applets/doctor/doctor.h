@@ -1,0 +1,34 @@
+/* doctor.h - checks this host (`swarmbox doctor`), or its connections to the other nodes. I/O.
+ *
+ * For `swarmbox network doctor`, the daemon starts this process on all nodes at the same time,
+ * because each node listens for packets of the others. It prints a line for each problem:
+ *
+ *	tcp ADDRESS:PORT: REASON	cannot connect to that manager
+ *	udp NODE-ID			no packets of the swarm's networks arrive from that node
+ *	mtu NODE-ID			only small packets arrive from that node
+ *	containers NODE-ID		packets arrive, but containers here cannot reach those there
+ *	encrypted NODE-ID		the same in encrypted networks
+ *	tun				in their place, if this kernel cannot encrypt networks
+ *	names NETWORK			containers in that network get no answer from dns
+ *	vxlan REASON			this kernel lacks VXLAN
+ *	nftables REASON			this kernel lacks nftables
+ *	bridge				this kernel lacks br_netfilter
+ *	clock				the clock is not set
+ *
+ * The worker adds what it knows itself (worker/streams/log_streams.c). `swarmbox doctor` makes the
+ * last four checks and those of doctor_host.c. applets/network/doctor.c puts all into words.
+ */
+#ifndef SB_APPLETS_DOCTOR_DOCTOR_H
+#define SB_APPLETS_DOCTOR_DOCTOR_H
+#include "applets/cli/option.h"
+#include "applets/daemon/host/check.h"
+
+extern const struct command doctor_commands[];
+
+/* Appends the lines about the kernel and the clock. */
+void doctor_check_kernel(struct buf *found);
+/* The applet. The daemon's arguments: DOCTOR_OF_DAEMON, the netmap file, "TASK-ID PID ..." (running
+ * containers of this node) and the managers' addresses; then the exit status is 0, also if it finds
+ * problems. */
+int doctor_main(int argc, char **argv);
+#endif

@@ -1,0 +1,189 @@
+/* `swarmbox doctor`: checks what a node needs from this host. It needs no daemon, so it also works
+ * before `init` and when the daemon cannot start. Implements the command of doctor.h. */
+#include "applets/doctor/doctor.h"
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <sys/sysinfo.h>
+#include <unistd.h>
+#include "applets/daemon/host/engine_socket.h"
+#include "applets/daemon/host/in_image.h"
+#include "applets/network/network.h"
+#include "io/clock.h"
+#include "io/host_root.h"
+
+enum {
+	FREE_MB_LEAST = 64,	/* some segments of the log, and a snapshot */
+	MEMORY_MB_LEAST = 128,	/* what an engine needs; swarmbox itself needs some MB */
+	SYNC_MS_MAX = 100,
+	SYNCS = 3,		/* the fastest counts: a busy disk is not a slow disk */
+};
+
+struct doctor_options {
+	struct rows_options rows;
+	const char *data_dir, *run_dir, *engine;
+};
+
+static void check_data_disk(const char *folder, int fd, struct buf *found)
+{
+	uint64_t fastest_ms = UINT64_MAX, free_mb;
+	struct statvfs disk;
+
+	if (statvfs(folder, &disk) < 0)
+		return;
+	free_mb = (uint64_t)disk.f_bfree * disk.f_frsize >> 20;
+	if (disk.f_blocks && free_mb < FREE_MB_LEAST)
+		buf_printf(found, "full %ju MB left in %s\n", free_mb, folder);
+	if (disk.f_flag & ST_NOEXEC)
+		buf_printf(found, "noexec %s\n", folder);
+	for (int i = 0; i < SYNCS && fastest_ms > SYNC_MS_MAX; i++) {
+		uint64_t ms = clock_now_ms();
+
+		if (write(fd, "", 1) < 0 || fsync(fd) < 0)
+			return;
+		ms = clock_now_ms() - ms;
+		fastest_ms = ms < fastest_ms ? ms : fastest_ms;
+	}
+	if (fastest_ms > SYNC_MS_MAX)
+		buf_printf(found, "slow %ju\n", fastest_ms);
+}
+
+/* Writes a file in the folder or, if the daemon would create that folder, in the nearest above. */
+static void check_folder(struct arena *a, const char *path, int is_data, struct buf *found)
+{
+	char *folder = arena_printf(a, "%s/%s", *path == '/' ? "" : ".", path), *file;
+	int fd;
+
+	while (access(folder, F_OK) < 0 && strchr(folder + 1, '/'))
+		*strrchr(folder, '/') = '\0';
+	folder += folder[0] == '/' && folder[1];
+	file = arena_printf(a, "%s/doctor-XXXXXX", folder);
+	fd = mkstemp(file);
+	if (fd >= 0)
+		(void)unlink(file);
+	if (fd < 0 || (!is_data && write(fd, "", 1) < 0))
+		buf_printf(found, "folder %s: %s\n", path, strerror(errno));
+	else if (is_data)
+		check_data_disk(folder, fd, found);
+	if (fd >= 0)
+		close(fd);
+}
+
+static int has_iptables(struct arena *a)
+{
+	struct slice rest = slice_of(arena_printf(a, "/usr/sbin:/sbin:%s",
+						  getenv("PATH") ? getenv("PATH") : ""));
+
+	while (rest.len) {
+		struct slice folder = slice_cut(&rest, ':');
+		const char *path = arena_printf(a, "%s%.*s/iptables", host_root_path(),
+						SLICE_ARGS(folder));
+
+		/* From a container, the host's absolute links lead nowhere. */
+		if (in_image() ? lstat(path, &(struct stat){ 0 }) == 0 : access(path, X_OK) == 0)
+			return 1;
+	}
+	return 0;
+}
+
+static const char *find_api_path(struct cli *cli)
+{
+	const struct doctor_options *o = cli->options;
+	const char *host = cli->env(cli, "SWARMBOX_HOST");
+
+	if (!o->run_dir && slice_has_prefix(slice_of(host), "unix://"))
+		return host + strlen("unix://");
+	return arena_printf(cli->arena, "%s/docker.sock", o->run_dir ? o->run_dir : DAEMON_RUN_DIR);
+}
+
+/* Returns the address of the running daemon's engine, or of the engine that a daemon would take.
+ * NULL with msg: the data folder cannot be read. */
+static const char *find_engine_address(struct cli *cli, struct errmsg *msg)
+{
+	const struct doctor_options *o = cli->options;
+	struct daemon_config *c = arena_new(cli->arena, sizeof(*c));
+	const char *path;
+
+	snprintf(c->data_dir, FILE_PATH_MAX, "%s", o->data_dir ? o->data_dir : DAEMON_DATA_DIR);
+	snprintf(c->api_path, FILE_PATH_MAX, "%s", find_api_path(cli));
+	path = engine_socket_of_daemon(c->api_path, cli->arena);
+	if (!path && engine_socket_choose(c, msg) < 0)
+		return NULL;
+	return arena_printf(cli->arena, "unix://%s", path ? path : c->engine_path);
+}
+
+static int lacks_memory_limits(struct arena *a, struct slice info)
+{
+	const struct json *root;
+
+	return json_parse(a, info, &root, NULL) == 0 && json_get(root, "MemoryLimit") &&
+	       !json_is_true(json_get(root, "MemoryLimit"));
+}
+
+static int doctor_run(struct cli *cli)
+{
+	const struct doctor_options *o = cli->options;
+	const char *engine;
+	struct sysinfo host = { 0 };
+	struct errmsg msg = { "" };
+	struct slice info;
+	uint64_t memory_mb;
+	struct buf found;
+	int status;
+
+	if (geteuid() != 0)
+		return cli_fail(cli, "this needs root, as the daemon does");
+	engine = o->engine ? o->engine : find_engine_address(cli, &msg);
+	if (!engine)
+		return cli_failed(cli, &msg);
+	if (!slice_has_prefix(slice_of(engine), "unix://"))
+		return cli_usage(cli, "--engine %s: must be unix:///PATH", engine);
+	buf_init(&found, DOCTOR_OUTPUT_MAX);
+	if (daemon_get(engine + strlen("unix://"), cli->arena, "/info", &info, &msg) != 200)
+		buf_printf(&found, "socket %s\n", engine);
+	else if (engine_socket_is_in_swarm(cli->arena, info))
+		buf_add_str(&found, "swarm\n");
+	else if (lacks_memory_limits(cli->arena, info))
+		buf_add_str(&found, "memory_limit\n");
+	check_folder(cli->arena, o->data_dir ? o->data_dir : DAEMON_DATA_DIR, 1, &found);
+	check_folder(cli->arena, o->run_dir ? o->run_dir : DAEMON_RUN_DIR, 0, &found);
+	(void)sysinfo(&host);	/* it fails only for a wrong pointer */
+	memory_mb = (uint64_t)host.totalram * host.mem_unit >> 20;
+	if (memory_mb < MEMORY_MB_LEAST)
+		buf_printf(&found, "memory %ju\n", memory_mb);
+	if (!has_iptables(cli->arena))
+		buf_add_str(&found, "iptables\n");
+	if (!doctor_can_encrypt())
+		buf_add_str(&found, "tun\n");
+	doctor_check_kernel(&found);
+	if (daemon_get(find_api_path(cli), cli->arena, "/v1/problems", &info, &msg) == 200)
+		buf_add_slice(&found, info);
+	in_image_explain(&found);
+	status = network_doctor_host(cli, buf_slice(&found));
+	buf_done(&found);
+	return status;
+}
+
+#define PLACE(name, member, placeholder, default_text, help) \
+	{ name, 0, OPTION_STRING, placeholder, default_text, help, \
+	  offsetof(struct doctor_options, member), NULL }
+
+static const struct option host_doctor_options[] = {
+	PLACE("data-dir", data_dir, "DIR", DAEMON_DATA_DIR, "Folder of the node's state"),
+	PLACE("run-dir", run_dir, "DIR", DAEMON_RUN_DIR,
+	      "Folder of its sockets and other runtime files"),
+	PLACE("engine", engine, "ADDRESS", NULL, DAEMON_ENGINE_HELP),
+	ROWS_FORMAT,
+	{ .name = NULL },
+};
+
+const struct command doctor_commands[] = {
+	{ .name = "", .summary = "Say what this host lacks, and what to do (exit status 2)",
+	  .arguments = "", .options = host_doctor_options, .size = sizeof(struct doctor_options),
+	  .run = doctor_run, .alone = 1 },
+	{ .name = NULL },
+};
