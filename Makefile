@@ -69,23 +69,17 @@ say = $(if $(V),,@printf '%-7s %s\n' '$(1)' '$(2)')
 # ---- sources -------------------------------------------------------------------
 
 OPENSSL := core/crypt/channel_openssl.c
-CORE := $(filter-out $(OPENSSL),$(sort $(wildcard core/*/*.c)))
+PARTS := $(shell tools/parts)
+# with WORD: the C files that have this word in tools/parts.txt.
+with = $(filter %.c,$(subst :, ,$(foreach p,$(PARTS),$(if $(findstring :$(1):,$p),$p))))
+CORE := $(filter-out $(OPENSSL),$(filter core/%.c,$(subst :, ,$(PARTS))))
 ifneq ($(filter-out bearssl openssl,$(TLS)),)
 $(error TLS=$(TLS): use openssl, or leave it out for bearssl)
 endif
-APPLETS := $(sort $(wildcard applets/*.c applets/*/*.c applets/*/*/*.c))
+APPLETS := $(filter applets/%.c,$(subst :, ,$(PARTS)))
 UNIT := $(sort $(wildcard tests/unit/*.c))
 MAIN := applets/box/main.c
-# Files that may use the kernel. All others are pure; tools/purity checks it.
-EDGE := core/io/% applets/doctor/% applets/store/% $(addprefix applets/box/,main.c applets.c start.c) \
-	applets/daemon/% applets/backup/% applets/cli/terminal% applets/lb/main% applets/dns/main% \
-	applets/stack/main% applets/machine/edge/% applets/tunnel/main% applets/web/main% \
-	applets/compose/main% applets/transfer/%
-DAEMON_PURE := daemon/api/netview.c daemon/network/conntrack.c daemon/working/resolv_conf.c
-PURE := $(addprefix applets/,$(DAEMON_PURE)) \
-	applets/backup/format.c applets/daemon/managing/local_node.c \
-	$(addprefix applets/transfer/,lookup.c manifest.c outline.c pack.c tar_tree.c tar_walk.c) \
-	$(filter-out $(EDGE),$(CORE) $(APPLETS))
+PURE := $(filter-out $(call with,edge),$(CORE) $(APPLETS))
 FUZZERS := $(patsubst tests/fuzz/%.c,%,$(sort $(wildcard tests/fuzz/fuzz_*.c)))
 SIM := $(sort $(wildcard tests/sim/*.c))
 # Unit tests can use the simulated swarm, too (tests/sim/scenario.h).
@@ -149,11 +143,7 @@ endif
 flags_release := $(BASE) $(LIBC_INCLUDE) $(WARN_CC) -Os -gdwarf-4 -ffile-prefix-map=$(CURDIR)=. \
 	$(shell CC=$(call quote,$(CC)) tools/flags) $(LTO)
 last_release = $(CPPFLAGS) $(CFLAGS)
-# The folders that every request or packet passes are compiled for speed, all others for size.
-fast := $(addprefix core/,base codec crypt http model raft) \
-	$(addprefix applets/,dns lb tunnel) \
-	$(addprefix applets/manager/,dispatch network orchestrate pass placement state transfers volumes)
-$(foreach f,release host,$(fast:%=$(BUILD)/obj/$f/%/%.o)): speed := -O2
+$(foreach f,release host,$(patsubst %.c,$(BUILD)/obj/$f/%.o,$(call with,fast))): speed := -O2
 # Tests know their lines, which is a fifth faster to compile. DEBUG=-g adds variables, for a debugger.
 DEBUG ?= -g1
 cc_asan = $(HOSTCC)
@@ -177,22 +167,8 @@ $(patsubst %,$(BUILD)/obj/fuzz/%.o,$(hot)): speed := -O2 -fno-sanitize=fuzzer-no
 
 # The parts that a flavour's programs link, if not all. Another file that they need is an undefined
 # symbol. host: the simulator and benchmarks.
-parts_host := core/% applets/cli/% applets/manager/% applets/network/% applets/node/% \
-	applets/secret/% applets/service/% applets/spec/% applets/swarm/% applets/worker/% \
-	applets/upgrade/% applets/volume/% applets/web/% \
-	applets/store/% $(addprefix applets/daemon/,managing/local_node.c managing/recover.c \
-	cluster/agent_client.c host/process.c ports/channel.c)
-parts_fuzz := $(addprefix core/,base/% codec/% crypt/% docker/% http/% model/% net/% raft/% \
-	io/clock.c io/entropy.c io/file.c io/loop.c) \
-	applets/manager/% applets/spec/% applets/worker/% \
-	$(filter applets/stack/% applets/lb/% applets/transfer/%,$(PURE)) \
-	applets/cli/option.c applets/cli/tree.c \
-	$(addprefix applets/,backup/read.c backup/folder_copy.c cli/cli.c cli/format.c cli/rows.c \
-	cli/words.c cli/docker_context.c cli/escapes.c daemon/managing/recover.c $(DAEMON_PURE) \
-	store/% dns/names% tunnel/tunnel.c tunnel/offload.c \
-	compose/ignore.c web/files.c web/gate.c) \
-	$(addprefix applets/machine/,call.c cloud.c driver.c drivers/% machine.c pace.c rest.c \
-	seed.c sigv4.c ssh.c xml.c script.c world.c)
+parts_host := $(call with,sim)
+parts_fuzz := $(call with,fuzz)
 
 # What a few files get from here.
 # A service file's lines without comments, as a C string: `machine create --swarm` writes them, too.
@@ -231,15 +207,16 @@ $(foreach f,$(flavours),$(eval $(call flavour,$f)))
 
 # What no file's time tells: these change when their text does. A file that was removed, or another
 # ONLY, changes what is linked; a commit changes the version; other flags change a flavour's objects.
-$(BUILD)/obj/members: text = $(CORE) $(APPLETS) $(UNIT) $(SIM) $(parts_host) $(parts_fuzz)
+$(BUILD)/obj/members: text = $(CORE) $(APPLETS) $(UNIT) $(SIM) $(shell cksum tools/parts.txt)
 $(BUILD)/obj/chosen: text = $(CHOSEN)
 $(BUILD)/obj/version: text = $(VERSION)
-$(BUILD)/obj/flags_%: text = $(filter-out -Werror,$(foreach v,cc flags last,$($v_$(@F:flags_%=%)))) $(fast)
+$(BUILD)/obj/flags_%: text = $(filter-out -Werror,$(foreach v,cc flags last,$($v_$(@F:flags_%=%)))) \
+	$(shell awk '/^[a-z].*[ -]fast/ { print $$1 }' tools/parts.txt)
 $(BUILD)/obj/flags_link: text = $(LDFLAGS) $(TLS)
 $(BUILD)/obj/flags_deps: text = $(CC) $(CPPFLAGS) $(CFLAGS)
 $(addprefix $(BUILD)/obj/,members chosen version $(addprefix flags_,$(flavours) link deps)): FORCE
 	@mkdir -p $(@D)
-	@printf '%s\n' $(call quote,$(text)) | cmp -s - $@ || printf '%s\n' $(call quote,$(text)) >$@
+	@text=$(call quote,$(text)); printf '%s\n' "$$text" | cmp -s - $@ || printf '%s\n' "$$text" >$@
 FORCE:
 
 $(BUILD)/obj/page.h: tools/embed $(wildcard applets/web/page/*)

@@ -18,7 +18,24 @@ def function(name, body=""):
     return f"void {name}(void)\n{{\n{body}}}\n"
 
 
+TOOLS = ["tools/tidy", "tools/parts", "tools/parts_table.py"]
+TABLE = """core/base/ rank=0
+core/io/ rank=6 edge
+applets/ uses=spec,cli
+applets/cli/ -uses=spec large
+applets/box/ edge uses=all
+applets/daemon/ edge untangled wired
+applets/daemon/daemon.c wiring
+applets/daemon/managing/ uses=manager
+"""
 CLEAN = {
+    "tools/parts.txt": TABLE,
+    "applets/manager/manager.c": function("manager_step"),
+    "applets/daemon/daemon.h": header("DAEMON", "void daemon_run(void);\n"),
+    "applets/daemon/daemon.c": "struct daemon;\n" + function("daemon_run", "\tdisk_run();\n"),
+    "applets/daemon/managing/disk.h": header("DISK"),
+    "applets/daemon/managing/disk.c": function("disk_run", "\tmanager_step();\n\tqueue_run();\n"),
+    "applets/daemon/events/queue.c": '#include "applets/daemon/daemon.h"\n' + function("queue_run"),
     "include/base/buf.h": header("BASE_BUF"),
     "include/io/spawn.h": header("IO_SPAWN", '#include "base/buf.h"\n'),
     "core/io/spawn.c": function("spawn_start", "\tfork();\n"),
@@ -38,6 +55,8 @@ WRONG_DIRECTION = [
     ("applets/lb/x.c", '#include "applets/machine/world.h"'),
     ("applets/lb/main.c", '#include "applets/machine/world.h"'),
     ("applets/daemon/x.c", '#include "applets/box/all.h"'),
+    ("applets/daemon/x.c", "void manager_step(void);"),
+    ("applets/daemon/events/x.c", "void manager_step(void);"),
     ("applets/cli/x.c", '#include "applets/spec/spec.h"'),
     ("applets/new/x.c", '#include "applets/lb/lb.h"'),
     ("applets/lb/x.c", "#include <applets/machine/world.h>"),
@@ -79,8 +98,8 @@ class Tidy(unittest.TestCase):
         self.top = Path(self.enterContext(tempfile.TemporaryDirectory()))
         for name, text in CLEAN.items():
             self.write(name, text)
-        (self.top / "tools").mkdir()
-        shutil.copy(TREE / "tools/tidy", self.top / "tools/tidy")
+        for name in TOOLS:
+            shutil.copy(TREE / name, self.top / name)
 
     def write(self, name, text):
         (self.top / name).parent.mkdir(parents=True, exist_ok=True)
@@ -99,7 +118,7 @@ class Tidy(unittest.TestCase):
 
     def test_the_allowed_direction_passes(self):
         done = self.tidy()
-        self.assertEqual(done.stdout, f"{len(CLEAN) + 1} passed, 0 failed\n")
+        self.assertEqual(done.stdout, f"{len(CLEAN) + len(TOOLS)} passed, 0 failed\n")
         self.assertEqual(done.returncode, 0)
 
     def test_a_wrong_include_or_declaration_fails_however_it_is_written(self):
@@ -119,9 +138,50 @@ class Tidy(unittest.TestCase):
             self.assert_refused("applets/lb/x.c", text, "include")
 
     def test_a_cycle_fails_even_if_the_table_allows_it(self):
-        tool = (TREE / "tools/tidy").read_text()
-        self.write("tools/tidy", tool.replace('"cli": "",', '"cli": "lb",'))
+        self.write("tools/parts.txt", TABLE + "applets/cli/ uses=lb\n")
         self.assert_refused("applets/cli/x.c", '#include "applets/lb/lb.h"', "cycle")
+
+    def test_an_upward_call_between_subfolders_fails(self):
+        name = "applets/daemon/events/x.c"
+        for text in ["disk_run()", "daemon_run()", "later(1, disk_run)", "x->run = disk_run"]:
+            self.assert_refused(name, function("x_run", f"\t{text};\n"), "cycle")
+        self.assert_refused(name, '#include "applets/daemon/managing/disk.h"', "cycle")
+
+    def test_six_files_may_call_each_other_but_not_seven(self):
+        for i in range(6):
+            self.write(f"applets/daemon/events/f{i}.c",
+                       function(f"run_{i}", f"\trun_{i + 1}();\n\trun_0();\n"))
+        self.assertEqual(self.tidy().returncode, 0)
+        self.assert_refused("applets/daemon/events/x.c", function("run_6", "\trun_0();\n"), "cycle")
+
+    def test_only_the_wiring_sees_the_struct_of_its_applet(self):
+        self.assert_refused("applets/daemon/events/x.c", "void x_run(struct daemon *d);", "wiring")
+
+    def test_the_wiring_has_at_most_25_members(self):
+        members = "struct daemon {\n\tvoid (*f)(int a, int b);\n" + "\tint a, b;\n" * 12
+        self.write("applets/daemon/daemon.c", members + "};\n")
+        self.assertEqual(self.tidy().returncode, 0)
+        self.assert_refused("applets/daemon/daemon.c", members + "\tint c;\n};", "wiring")
+
+    def test_a_header_declares_at_most_40_functions(self):
+        name, line = "applets/daemon/events/x.h", "const char *x_name(int a,\n\t\tint b);\n"
+        self.write(name, header("X", line * 40))
+        self.assertEqual(self.tidy().returncode, 0)
+        self.assert_refused(name, header("X", line * 41), "wiring")
+
+    def test_a_new_folder_has_at_most_20_files_even_within_a_large_one(self):
+        for i in range(20):
+            for start in ["a", "b", "new/a"]:
+                self.write(f"applets/cli/{start}{i}.c", "")
+        self.assertEqual(self.tidy().returncode, 0)
+        self.assert_refused("applets/cli/new/x.c", "", "folder")
+
+    def test_a_library_needs_its_word_in_the_table(self):
+        self.assert_refused("applets/lb/x.c", "#include <zlib.h>", "library")
+
+    def test_a_stale_row_or_an_unknown_word_fails(self):
+        for row in ["applets/gone/ fast", "applets/lb/ fats"]:
+            self.assert_refused("tools/parts.txt", TABLE + row, "parts")
 
     def test_only_one_file_starts_processes(self):
         for text in STARTS:
