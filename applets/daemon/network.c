@@ -7,6 +7,7 @@
 #include "applets/daemon/doctor.h"
 #include "net/tunnel_rules.h"
 #include "applets/daemon/task_files.h"
+#include "applets/spec/hidden.h"
 #include "io/file.h"
 #include "io/helper.h"
 #include "io/host_root.h"
@@ -217,18 +218,29 @@ void network_check(struct daemon *d, const struct effect_check *x)
 		on_check_done(&d->check, -1);
 }
 
+static int write_netmap_file(const char *path, struct slice lines, int append, struct errmsg *msg)
+{
+	return append ? file_append(path, lines, msg) :
+			file_write(path, lines, 0644, FILE_VOLATILE, msg);
+}
+
+/* Every user may read the netmap, as dns must. Only lb's folder has all routes. */
 void network_publish(struct daemon *d, const struct effect_publish *x)
 {
 	struct event ev = { .kind = EVENT_PUBLISHED };
-	char path[FILE_PATH_MAX + 64];
+	char path[HELPER_PATH_MAX], whole[HELPER_PATH_MAX];
 	struct errmsg msg = { { 0 } };
+	struct buf public;
 
 	snprintf(path, sizeof(path), "%s/%.*s", d->config->run_dir, SLICE_ARGS(x->name));
-	if ((x->append ? file_append(path, x->body, &msg) :
-	     file_write(path, x->body, 0644, FILE_VOLATILE, &msg)) < 0 ||
-	    helper_share(path, d->lb.applet, x->append, &msg) < 0 ||
+	helper_own_path(path, d->lb.applet, "", whole);
+	buf_init(&public, x->body.len + HELPER_NETMAP_MAX);
+	hidden_netmap(x->body, &public);
+	if (write_netmap_file(path, buf_slice(&public), x->append, &msg) < 0 ||
+	    write_netmap_file(whole, x->body, x->append, &msg) < 0 ||
 	    helper_share(path, d->tunnel.applet, x->append, &msg) < 0)
 		log_printf(LOG_ERROR, "%s", msg.text);
+	buf_done(&public);
 	families_follow(d);
 	ev.published.why = slice_of(msg.text);
 	daemon_deliver(d, WORKER, &ev);

@@ -3,6 +3,7 @@
 #include "applets/lb/admit.h"
 #include <stdio.h>
 #include "applets/lb/notes.h"
+#include "applets/spec/labelled.h"
 #include "base/mem.h"
 #include "codec/base64.h"
 
@@ -15,11 +16,19 @@ int admit_check(const struct lb_pool *p, const struct lb_logins *logins, struct 
 		return errmsg_set(msg, ERR_INVALID,
 				  "route %s has the same conditions, but another protection",
 				  p->rival->route->set.name);
-	if (route && route->set.forward_auth && p->guard->gate_kind == GATE_MISSING)
+	const char *host =
+		route && p->guard->gate_kind == GATE_MISSING ? route->rules.forward.host : NULL;
+
+	if (host && labelled_key_ends(host, ROUTE_NO_SERVER))
+		return errmsg_set(msg, ERR_INVALID,
+				  "forward-auth: %.*s is not one service in a common network: "
+				  "if another is meant, deploy again with its full name",
+				  (int)(strlen(host) - strlen(ROUTE_NO_SERVER)), host);
+	if (host)
 		return errmsg_set(msg, ERR_INVALID,
 				  "forward-auth: %s is not a service with a route or a published "
 				  "port, a route's host, or another host's IPv4 address",
-				  route->rules.forward.host);
+				  host);
 	return missing ?
 		       errmsg_set(msg, ERR_NOT_FOUND, "basic-auth: %s has no users here", missing) :
 		       0;
@@ -201,16 +210,6 @@ static int is_listed_field(const struct strings *names, struct slice name)
 	return 0;
 }
 
-/* Appends the host as the route has matched it, and the port. For a server's rules, "Admin.test."
- * may be another host than "admin.test". */
-static void add_routed_authority(const struct lb_exchange *x, struct buf *out)
-{
-	struct slice port = slice_skip(message_part(&x->request, HTTP_AUTHORITY), x->host_len);
-
-	buf_add(out, x->host, x->host_len);
-	buf_add_slice(out, slice_skip(port, slice_find(port, ':')));
-}
-
 /* The server decides by these fields, so they are lb's own even behind a trusted proxy. Authelia
  * and Authentik also read nginx's X-Original-URL. */
 static void write_question(struct lb_exchange *x, const struct lb_route *route,
@@ -221,7 +220,7 @@ static void write_question(struct lb_exchange *x, const struct lb_route *route,
 	struct buf *url = &x->caller.host->scratch;
 
 	buf_reset(url);
-	add_routed_authority(x, url);
+	exchange_add_authority(x, url);
 	message_set_part(question, HTTP_AUTHORITY, buf_slice(url));
 	message_set_part(question, HTTP_TARGET, message_part(request, HTTP_TARGET));
 	for (struct http_field f = { 0 }; message_next(request, &f);)

@@ -6,6 +6,7 @@
 #include "applets/lb/exchange.h"
 #include <stdio.h>
 #include "applets/lb/middleware.h"
+#include "applets/lb/steer.h"
 #include "base/mem.h"
 #include "http/write.h"
 
@@ -571,6 +572,14 @@ static enum lb_reason route_exchange(struct lb_exchange *x)
 	return q.is_ambiguous ? LB_AMBIGUOUS : LB_FINE;
 }
 
+void exchange_add_authority(const struct lb_exchange *x, struct buf *out)
+{
+	struct slice port = slice_skip(message_part(&x->request, HTTP_AUTHORITY), x->host_len);
+
+	buf_add(out, x->host, x->host_len);
+	buf_add_slice(out, slice_skip(port, slice_find(port, ':')));
+}
+
 /* Leaves in the request only what is true, so that hooks can rely on it. */
 static void clean_request(struct lb_exchange *x)
 {
@@ -609,6 +618,8 @@ void exchange_begin(struct lb_exchange *x, const struct exchange_caller *caller,
 		if (x->pool ? x->pool->route->set.access_log.value : caller->logs_strays)
 			report_request(&x->request, &x->logged);
 	}
+	if (!fault && !refusal && x->pool)
+		refusal = steer_normalise(x);
 	if (fault || refusal) {
 		exchange_refuse(x, fault ? fault : refusal);
 		return;

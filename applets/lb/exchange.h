@@ -159,4 +159,7 @@ void exchange_wait(struct lb_exchange *x);
  * time limits but no hooks. Takes the request's content. Meanwhile the client's body is not read.
  * Then the same hook is called again, with x->answer. */
 void exchange_ask(struct lb_exchange *x, struct lb_pool *pool, struct http_message *request);
+/* Appends the host as the route has matched it, and the port. For a rule, "Admin.test." may be
+ * another host than "admin.test". */
+void exchange_add_authority(const struct lb_exchange *x, struct buf *out);
 #endif

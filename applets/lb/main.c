@@ -601,8 +601,11 @@ static int run_lb_export(struct cli *cli)
 		app->options.netmap = "/run/swarmbox/netmap.json";
 	if (!is_nginx && strcmp(cli->args[0], "haproxy") != 0)
 		return cli_usage(cli, "\"%s\" is neither haproxy nor nginx", cli->args[0]);
-	if (lb_configure(app, &msg) < 0 ||
-	    (app->options.netmap && helper_read(&app->netmap, &msg) < 0))
+	if (lb_configure(app, &msg) < 0)
+		return cli_failed(cli, &msg);
+	if (app->options.netmap)
+		lb_choose_whole_netmap(app);
+	if (app->options.netmap && helper_read(&app->netmap, &msg) < 0)
 		return cli_failed(cli, &msg);
 	lb_settle(&app->lb, NULL);
 	lb_find_names(app);

@@ -54,6 +54,7 @@ struct lb_app {
 	struct lb_settings options;
 	void (*settle)(struct lb_app *app);	/* acts on a changed configuration */
 	struct helper_netmap netmap;
+	char whole_netmap[HELPER_PATH_MAX];	/* of lb_choose_whole_netmap */
 	struct file_watch config_watch;
 	pid_t pid;			/* of lb, also in its child that gets certificates */
 	int lock_fd;			/* only one lb serves a netmap */
@@ -134,6 +135,9 @@ void lb_wake_by(struct lb_app *app, struct loop_timer *t, uint64_t deadline_ms);
 
 /* Reads the routes of the flags and the file, or prepares app->netmap. An error with msg. */
 int lb_configure(struct lb_app *app, struct errmsg *msg);
+/* Lets a process outside lb's folder read the netmap there, if a daemon has made that folder. The
+ * public netmap lacks the routes with credentials. */
+void lb_choose_whole_netmap(struct lb_app *app);
 /* Calls app->settle now and after each change. 0, or an error of file_watch_start. */
 int lb_follow(struct lb_app *app, struct errmsg *msg);
 /* Reads the file again; logs an error, and keeps the routes then. */

@@ -441,8 +441,10 @@ static int run_acme(struct cli *cli)
 	if (!app.options.netmap)
 		return cli_usage(cli, "--netmap FILE is needed");
 	if (helper_take_over(app.options.netmap, "acme", &msg) >= 0 &&
-	    lb_configure(&app, &msg) == 0)
+	    lb_configure(&app, &msg) == 0) {
+		lb_choose_whole_netmap(&app);
 		(void)lb_keep_certificates(&app, cli, &msg);	/* always an error */
+	}
 	return cli_failed(cli, &msg);
 }
 

@@ -1,5 +1,6 @@
 /* Where the routes and the secrets come from: flags, a file, or the swarm. */
 #include <stdio.h>
+#include <unistd.h>
 #include "applets/spec/keyring.h"
 #include "applets/spec/labelled.h"
 #include "applets/lb/main.h"
@@ -88,6 +89,15 @@ int lb_configure(struct lb_app *app, struct errmsg *msg)
 	return 0;
 }
 
+void lb_choose_whole_netmap(struct lb_app *app)
+{
+	helper_folder_path(app->options.netmap, "lb", app->whole_netmap);
+	if (access(app->whole_netmap, F_OK) < 0)
+		return;
+	helper_own_path(app->options.netmap, "lb", "", app->whole_netmap);
+	app->netmap.path = app->whole_netmap;
+}
+
 void lb_reload(struct lb_app *app)
 {
 	struct errmsg msg = { "" };
@@ -126,7 +136,8 @@ int lb_follow(struct lb_app *app, struct errmsg *msg)
 int lb_read_secret(struct lb_app *app, const char *name, int is_acme, struct buf *out,
 	struct errmsg *msg)
 {
-	const char *netmap = app->netmap.path, *slash = netmap ? strrchr(netmap, '/') : NULL;
+	const char *netmap = app->whole_netmap[0] ? app->options.netmap : app->netmap.path;
+	const char *slash = netmap ? strrchr(netmap, '/') : NULL;
 	char path[FILE_PATH_MAX];
 
 	if (!netmap && !is_acme)

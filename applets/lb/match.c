@@ -1,23 +1,13 @@
 /* Implements match.h. The readings of a path are made only when they are needed. */
 #include "applets/lb/match.h"
+#include "applets/lb/normal.h"
 #include "base/ascii.h"
 #include "http/url.h"
 
 enum { DECODINGS_MAX = 4 }; /* each proxy or framework on the way may decode once */
 enum { VALUES_MAX = 16 }; /* of one header or parameter: each may cost PATTERN_STEPS_MAX */
 enum { USUAL, EARLY_PARAMETERS, LATE_PARAMETERS, AS_URL, READINGS }; /* of lb_question.readings */
-enum { LITERAL = 1, ANY_CASE = 2, EXACT = 4 }; /* how to compare paths */
-
-/* Removes the next character of a path, which must not be empty, and decodes it. */
-static int cut_encoded_char(struct slice *path)
-{
-	const char *at = path->data;
-	int is_code =
-		*at == '%' && path->len > 2 && (http_hex_value(at[1]) | http_hex_value(at[2])) >= 0;
-
-	*path = slice_skip(*path, is_code ? 3 : 1);
-	return is_code ? http_hex_value(at[1]) << 4 | http_hex_value(at[2]) : (uint8_t)*at;
-}
+enum { LITERAL = 1, ANY_CASE = 2, EXACT = 4, ENCODED = 8 }; /* how to compare paths */
 
 /* Removes a path's next character. Returns '/' at the end. */
 static int cut_path_char(struct slice *path, unsigned how)
@@ -30,9 +20,7 @@ static int cut_path_char(struct slice *path, unsigned how)
 		*path = slice_skip(*path, 1);
 		return path->data[-1];
 	}
-	c = cut_encoded_char(path);
-	while (c == '/' && (slice_has_prefix(*path, "/") || slice_has_prefix(*path, "./")))
-		*path = slice_skip(*path, 1);
+	c = normal_cut(path, how & ENCODED ? NORMAL_ENCODED : NORMAL_DECODED);
 	return how & ANY_CASE ? ascii_lower((char)c) : c;
 }
 
@@ -44,7 +32,8 @@ static int compare_route_path(struct slice own, struct slice path, unsigned how)
 
 	own.len -= is_raw || (own.data[own.len - 1] == '/' && (how & (EXACT | ANY_CASE)) != EXACT);
 	own_len = (int)own.len;
-	while (is_same && own.len)
+	own.len += (size_t)is_raw; /* with its star, "/.*" does not end with a segment "." */
+	while (is_same && own.len > (size_t)is_raw)
 		is_same = (rest.len || !(is_raw || (how & EXACT)) || (how & ANY_CASE)) &&
 			  cut_path_char(&own, how) == cut_path_char(&rest, how);
 	n = how & ANY_CASE ? own_len : (int)(path.len - rest.len);
@@ -69,7 +58,9 @@ static int match_path_list(const struct strings *paths, struct slice path, unsig
 
 int match_prefixes(const struct strings *prefixes, struct slice path)
 {
-	return match_path_list(prefixes, path, 0);
+	int n = match_path_list(prefixes, path, ENCODED); /* leaves a "%2F" after the prefix */
+
+	return n < 0 ? match_path_list(prefixes, path, 0) : n;
 }
 
 /* ---- the readings ---- */
@@ -191,6 +182,8 @@ static int match_paths(const struct strings *paths, unsigned how, struct lb_ques
 {
 	int best;
 
+	if (reading == MATCH_AS_TRAEFIK)
+		return match_path_list(paths, q->traefik_path, how | LITERAL);
 	if (!paths->count || reading == MATCH_USUALLY)
 		return match_path_list(paths, q->path, how);
 	read_question_path(q);
@@ -276,6 +269,8 @@ static int match_condition(const struct lb_condition *c, struct lb_question *q,
 	case WHEN_HOST:
 		return has_match(q, c->pattern, q->host);
 	case WHEN_PATH:
+		if (reading == MATCH_AS_TRAEFIK)
+			return has_match(q, c->pattern, q->traefik_path);
 		return match_path_pattern(c, q, c->is_negated ? -reading : reading);
 	case WHEN_METHOD:
 		return has_match(q, c->pattern, message_part(q->request, HTTP_METHOD));
@@ -319,6 +314,8 @@ int64_t match_route(const struct lb_route *route, struct lb_question *q, enum ma
 
 	if (s->passthrough > 0 || !match_port(route, q->at))
 		return -1;
+	if (reading == MATCH_AS_TRAEFIK && !route->is_router)
+		reading = MATCH_USUALLY;
 	if (s->path.count || s->exact_path.count) {
 		prefix = match_paths(&s->path, 0, q, reading);
 		exact = match_paths(&s->exact_path, EXACT, q, reading);

@@ -1,7 +1,7 @@
 /* match.h - whether a route takes a request, and how specific it is then. Pure.
  *
  * Servers read a path in different ways: for some, "/ADMIN", "/;x/admin" and "/%2561dmin" are
- * "/admin". Routing follows the usual reading. The other two keep a request from passing a
+ * "/admin". Routing follows the usual reading. The others keep a request from passing a
  * protected route by its spelling.
  */
 #ifndef SB_APPLETS_LB_MATCH_H
@@ -12,8 +12,9 @@
 
 enum match_reading {
 	MATCH_SURELY = -1, /* however a server reads the path */
-	MATCH_USUALLY, /* "%61" is "a"; "//" and "/./" are "/" */
+	MATCH_USUALLY, /* in the form NORMAL_DECODED (normal.h) */
 	MATCH_POSSIBLY, /* for some server */
+	MATCH_AS_TRAEFIK, /* Traefik's routers see traefik_path; other routes match usually */
 };
 
 /* What routes look at. Zero the other members, and call match_done afterwards. */
@@ -21,6 +22,7 @@ struct lb_question {
 	const struct http_message *request;
 	struct slice host; /* in lower case, without a port */
 	struct slice path; /* without a query */
+	struct slice traefik_path; /* in the form NORMAL_RESERVED; router_find sets it */
 	struct lb_listen at;
 	const struct origin *from; /* or NULL */
 	size_t prefix_len; /* result of router_find: how much of the path the route names */

@@ -19,6 +19,7 @@ struct lb_peer {
 const struct lb_peer *peers_update(struct map *peers, const struct netmap *record);
 void peers_done(struct map *peers);
 /* Returns the service that has this name, or else this alias in a network of the asking service;
- * NULL if there are none or several. "tasks." may precede the name. */
+ * NULL if there are none or several. "tasks." may precede the name. Where that would be the wrong
+ * service, the manager has written the full name (applets/manager/state/auth_server.h). */
 const struct lb_peer *peers_find(const struct map *peers, const char *asker_id, struct slice name);
 #endif

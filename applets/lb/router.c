@@ -3,6 +3,7 @@
 #include "applets/lb/router.h"
 #include <stdio.h>
 #include <stdlib.h>
+#include "applets/lb/normal.h"
 #include "applets/lb/peers.h"
 #include "applets/spec/labelled.h"
 #include "base/mem.h"
@@ -445,12 +446,26 @@ static struct candidate judge_pool(struct lb_pool *p, int key, struct lb_questio
 	return c;
 }
 
+/* A router and a service's own route have no common priorities. So between them, only a longer path
+ * makes an exception from protection. An own route for all other hosts covers no router. */
+static int is_covered_by_guard(const struct candidate *open, const struct candidate *closed)
+{
+	return closed->pool->guard && !open->pool->guard &&
+	       closed->pool->route->is_router != open->pool->route->is_router &&
+	       (closed->pool->route->is_router || closed->key <= open->key ||
+		closed->prefix_len > 1) &&
+	       (open->prefix_len <= 1 || open->prefix_len <= closed->prefix_len) &&
+	       strcmp(closed->pool->guard->service, open->pool->members->service) == 0;
+}
+
 static int is_better_candidate(const struct candidate *a, const struct candidate *b)
 {
 	const struct option_number *own, *other;
 
 	if (!a->pool || !b->pool)
 		return a->pool != NULL;
+	if (is_covered_by_guard(a, b) || is_covered_by_guard(b, a))
+		return a->pool->guard != NULL;
 	own = &a->pool->route->set.priority;
 	other = &b->pool->route->set.priority;
 	if (own->given && other->given && own->value != other->value)
@@ -486,14 +501,15 @@ static int is_ambiguous_request(const struct lb_router *r, struct lb_question *q
 	return 0;
 }
 
-static struct candidate find_best_candidate(const struct lb_router *r, struct lb_question *q)
+static struct candidate find_best_candidate(const struct lb_router *r, struct lb_question *q,
+					    enum match_reading reading)
 {
 	struct candidate best[2] = { 0 };	/* without a priority, and with it */
 
 	for (int key = 0; key < HOST_KEYS && (!best->pool || r->has_priorities); key++)
 		for (const struct host_entry *e = find_host_entries(r, q->host, key); e;
 		     e = e->next) {
-			struct candidate c = judge_pool(e->pool, key, q, MATCH_USUALLY);
+			struct candidate c = judge_pool(e->pool, key, q, reading);
 			struct candidate *other = &best[e->pool->route->set.priority.given != 0];
 
 			if (is_better_candidate(&c, other))
@@ -519,7 +535,7 @@ static void protect_at_all_ports(const struct lb_router *r, struct lb_question *
 		q->at = route->listens[i];
 		if (!is_ambiguous_request(r, q, chosen, &at))
 			continue;
-		other = find_best_candidate(r, q);
+		other = find_best_candidate(r, q, MATCH_USUALLY);
 		q->is_ambiguous = !other.pool || !other.pool->guard ||
 			other.pool == chosen->pool || is_ambiguous_request(r, q, &other, NULL) ||
 			(at.kind != LB_HTTPS && (!route_port(other.pool->route, LB_HTTPS) ||
@@ -531,11 +547,28 @@ static void protect_at_all_ports(const struct lb_router *r, struct lb_question *
 	q->at = at;
 }
 
+/* Returns 1 if Traefik may give the request to another router, or to none: there "%2F" is no
+ * slash. */
+static int is_other_for_traefik(const struct lb_router *r, struct lb_question *q,
+				const struct lb_pool *chosen)
+{
+	if (!q->path.len ||
+	    (slice_find(q->path, '%') == q->path.len && q->path.data[q->path.len - 1] != '.'))
+		return 0;
+	if (chosen->route->is_router && normal_is_disputed(q->path))
+		return 1;
+	q->traefik_path = normal_path(&q->arena, q->path, NORMAL_RESERVED);
+	const struct lb_pool *other = find_best_candidate(r, q, MATCH_AS_TRAEFIK).pool;
+
+	return other != chosen && (chosen->route->is_router || (other && other->route->is_router));
+}
+
 struct lb_pool *router_find(const struct lb_router *r, struct lb_question *q)
 {
-	struct candidate best = find_best_candidate(r, q);
+	struct candidate best = find_best_candidate(r, q, MATCH_USUALLY);
 
 	q->is_ambiguous = best.pool && r->has_guards && is_ambiguous_request(r, q, &best, NULL);
+	q->is_ambiguous |= best.pool && r->has_priorities && is_other_for_traefik(r, q, best.pool);
 	if (best.pool && r->has_guards && !q->is_ambiguous && best.pool->route->listen_count > 1)
 		protect_at_all_ports(r, q, &best);
 	q->prefix_len = best.prefix_len;

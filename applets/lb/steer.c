@@ -1,6 +1,29 @@
 /* Implements steer.h. Targets stay percent-encoded throughout, so no step can make a blank or a
  * line break. */
 #include "applets/lb/steer.h"
+#include "applets/lb/normal.h"
+
+enum lb_reason steer_normalise(struct lb_exchange *x)
+{
+	const struct lb_member *guard = x->pool->guard;
+
+	if (!x->pool->route->rules.has_path_rules && !(guard && guard->route->rules.has_path_rules))
+		return LB_FINE;
+	struct slice sent = rewrite_path(&x->request);
+	struct slice query = slice_skip(message_part(&x->request, HTTP_TARGET), sent.len);
+	struct arena a;
+
+	arena_init(&a);
+	struct slice path = normal_path(&a, sent, NORMAL_ENCODED);
+
+	if (!slice_equal(path, sent)) {
+		sent.len = x->prefix_len;
+		x->prefix_len = (uint32_t)normal_path(&a, sent, NORMAL_ENCODED).len;
+		message_join_part(&x->request, HTTP_TARGET, path, query);
+	}
+	arena_done(&a);
+	return x->request.bytes.failed || path.len > MESSAGE_HEAD_MAX ? LB_LARGE_HEAD : LB_FINE;
+}
 
 static void send_redirect(struct lb_exchange *x, int status, struct slice location)
 {
@@ -43,35 +66,65 @@ static int status_of_redirect(const struct lb_exchange *x, int is_permanent)
 	return is_permanent ? 308 : 307;
 }
 
+/* Finds the first line of redirect-regex that changes the URL with this path, and leaves the new
+ * URL in the scratch buffer. Returns the line's number from 1, else 0 or ERR_LIMIT. */
+static int find_redirect_line(struct lb_exchange *x, struct slice path)
+{
+	const struct lb_patterns *lines = &x->pool->route->rules.redirects;
+	struct slice target = message_part(&x->request, HTTP_TARGET);
+	struct buf url, *location = &x->caller.host->scratch;
+	int found = 0;
+
+	buf_init(&url, MESSAGE_BYTES_MAX);
+	buf_add_str(&url, x->is_secure ? "https://" : "http://");
+	exchange_add_authority(x, &url);
+	buf_add_slice(&url, slice_is(path, "*") ? SLICE("/") : path);
+	buf_add_slice(&url, slice_skip(target, slice_find(target, '?')));
+	for (uint32_t i = 0; i < lines->count && !found; i++) {
+		buf_reset(location);
+		found = pattern_replace(lines->items[i].pattern, buf_slice(&url),
+					lines->items[i].replacement, location);
+		if (found > 0)
+			found = slice_equal(buf_slice(location), buf_slice(&url)) ? 0 : (int)i + 1;
+	}
+	buf_done(&url);
+	return found > 0 && location->len > MESSAGE_HEAD_MAX ? ERR_LIMIT : found;
+}
+
+/* Returns 1 if only its encoding keeps the path from a redirect, as in "/%2Fadmin". */
+static int is_redirect_evaded(struct lb_exchange *x, struct slice path)
+{
+	struct arena a;
+
+	arena_init(&a);
+	struct slice decoded = normal_path(&a, path, NORMAL_DECODED);
+	int is_evaded = !slice_equal(decoded, path) && find_redirect_line(x, decoded) != 0;
+
+	arena_done(&a);
+	return is_evaded;
+}
+
 void steer_by_rules(struct lb_exchange *x)
 {
 	const struct lb_rules *rules = &x->pool->route->rules;
-	const struct lb_pattern *line = rules->redirects.items;
-	struct buf url, *location = &x->caller.host->scratch;
-	int found = 0;
 
 	if (x->pool->route->set.redirect_scheme && rules->scheme.is_secure != x->is_secure) {
 		redirect_to_scheme(x, status_of_redirect(x, rules->scheme.is_permanent),
 				   rules->scheme.is_secure, rules->scheme.port);
 		return;
 	}
-	if (!line)
+	if (!rules->redirects.count)
 		return;
-	buf_init(&url, MESSAGE_BYTES_MAX);
-	rewrite_add_url(&x->request, x->is_secure, &url);
-	for (uint32_t i = 0; i < rules->redirects.count && !found; i++) {
-		line = &rules->redirects.items[i];
-		buf_reset(location);
-		found = pattern_replace(line->pattern, buf_slice(&url), line->replacement,
-					location);
-		if (found > 0 && slice_equal(buf_slice(location), buf_slice(&url)))
-			found = 0;
-	}
-	buf_done(&url);
-	if (found < 0 || (found && location->len > MESSAGE_HEAD_MAX))
+	int line = find_redirect_line(x, rewrite_path(&x->request));
+
+	if (line < 0)
 		exchange_refuse(x, LB_LARGE_TARGET);
-	else if (found)
-		send_redirect(x, status_of_redirect(x, line->is_permanent), buf_slice(location));
+	else if (line)
+		send_redirect(x,
+			      status_of_redirect(x, rules->redirects.items[line - 1].is_permanent),
+			      buf_slice(&x->caller.host->scratch));
+	else if (is_redirect_evaded(x, rewrite_path(&x->request)))
+		exchange_refuse(x, LB_AMBIGUOUS);
 }
 
 /* Returns 0, or ERR_LIMIT. */

@@ -1,6 +1,8 @@
 /* Implements route.h. Settings end up in headers, logs and other programs' configuration files, so
  * each text is checked here for the characters that it may have. */
 #include "applets/spec/route.h"
+#include "applets/spec/hidden.h"
+#include "applets/spec/labelled.h"
 #include "base/ascii.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
@@ -464,7 +466,7 @@ static int take_route_texts(struct lb_route *r, const struct option *o, struct e
 	for (uint32_t i = 0; i < list->count; i++) {
 		const char *wanted = take_route_text(r, o->offset, &list->items[i]);
 
-		if (wanted && o->offset == AT(basic_auth_users))	/* it may be a password */
+		if (wanted && hidden_is_due(slice_of(o->name), slice_of(list->items[i])))
 			return errmsg_set(msg, ERR_INVALID, "%s: entry %u is not %s", o->name,
 					  i + 1, wanted);
 		if (wanted)
@@ -560,6 +562,7 @@ static int complete_route(struct lb_route *r, struct errmsg *msg)
 				 (s->backend_verify == OPTION_NO ? 1 : 2);
 	if (!s->name)
 		s->name = "default";
+	r->is_router = s->priority.given && !s->mode.given && strstr(s->name, LABELLED_TRAEFIK);
 	if (!s->listen.count && (!s->listen_tls.count || strings_have(&s->certificate, ROUTE_ACME)))
 		s->listen = strings_with(&r->arena, &s->listen, ":80");
 	if (!s->listen_tls.count && s->certificate.count)

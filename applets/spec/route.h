@@ -21,6 +21,8 @@ enum {
 
 /* The certificate's name that asks for automatic certificates. */
 #define ROUTE_ACME "acme"
+/* A manager appends this to a name in forward-auth that must lead to no service (RFC 6761). */
+#define ROUTE_NO_SERVER ".invalid"
 
 /* What a port speaks. The first three are the values of the setting "mode". */
 enum lb_kind { LB_HTTP, LB_TCP, LB_UDP, LB_HTTPS, LB_METRICS, LB_CONTROL };
@@ -94,6 +96,7 @@ struct lb_route {
 	struct lb_listen *listens;
 	struct lb_target *targets;
 	uint32_t listen_count, target_count;
+	int is_router;		/* it comes from traefik_router.h */
 	uint32_t backend_tls;	/* hash of the settings for TLS to backends; 0: no TLS */
 	struct lb_networks zones, accept_proxy, trust, allow;
 	struct lb_rules rules;

@@ -50,6 +50,7 @@ struct lb_condition {
 /* Zeroed without middlewares. The texts last as long as the route. */
 struct lb_rules {
 	int is_used; /* the route has a setting of ROUTE_MIDDLEWARES */
+	int has_path_rules; /* more than a prefix of the path matters to it */
 	const char *protection; /* equal for routes that admit the same clients; NULL: all */
 	struct lb_limit *limits;
 	struct lb_condition *conditions;

@@ -1,6 +1,7 @@
 /* Implements traefik_labels.h. */
 #include "applets/spec/traefik_labels.h"
 #include <stdlib.h>
+#include "applets/spec/labelled.h"
 #include "base/ascii.h"
 #include "http/parse.h"
 
@@ -12,17 +13,6 @@ static int has_key_prefix(const char *key, const char *prefix)
 		if (ascii_lower(*key) != ascii_lower(*prefix))
 			return 0;
 	return 1;
-}
-
-/* Returns the service's labels, then the container's, then NULL. */
-static const struct label *label_of_spec(const struct service_spec *spec, uint32_t i)
-{
-	const struct container_spec *c = spec->task_template.container_spec;
-
-	if (i < spec->labels.count)
-		return &spec->labels.items[i];
-	i -= spec->labels.count;
-	return c && i < c->labels.count ? &c->labels.items[i] : NULL;
 }
 
 /* The dot sorts first, so that the labels of one name stay together. */
@@ -54,8 +44,8 @@ struct labels traefik_labels_of(struct arena *a, const struct service_spec *spec
 	struct label *items = NULL;
 	uint32_t count = 0, kept = 0;
 
-	for (uint32_t i = 0; label_of_spec(spec, i); i++) {
-		const struct label *l = label_of_spec(spec, i);
+	for (uint32_t i = 0; labelled_label(spec, i); i++) {
+		const struct label *l = labelled_label(spec, i);
 
 		if (!has_key_prefix(l->key, ROOT))
 			continue;
@@ -140,8 +130,8 @@ const char *traefik_labels_local_name(struct arena *a, struct slice name)
 
 int traefik_labels_has(const struct service_spec *spec, const char *prefix)
 {
-	for (uint32_t i = 0; label_of_spec(spec, i); i++)
-		if (has_key_prefix(label_of_spec(spec, i)->key, prefix))
+	for (uint32_t i = 0; labelled_label(spec, i); i++)
+		if (has_key_prefix(labelled_label(spec, i)->key, prefix))
 			return 1;
 	return 0;
 }
@@ -150,8 +140,8 @@ int traefik_labels_need_ingress(const struct service_spec *spec)
 {
 	int is_enabled = 0, is_reached = 0;
 
-	for (uint32_t i = 0; label_of_spec(spec, i); i++) {
-		const struct label *l = label_of_spec(spec, i);
+	for (uint32_t i = 0; labelled_label(spec, i); i++) {
+		const struct label *l = labelled_label(spec, i);
 
 		if (slice_is_nocase(slice_of(l->key), ROOT "enable")) {
 			if (traefik_labels_bool(l->value) != 1)
@@ -214,6 +204,14 @@ static int is_foreign_router(struct arena *a, const struct labels *all,
 	return !traefik_labels_under(a, all, arena_printf(a, "http.services.%s", name)).count;
 }
 
+static void add_middleware_names(struct arena *a, const char *list, struct strings *names)
+{
+	for (struct slice rest = slice_of(list); rest.len;) {
+		names->items = arena_grow(a, (void *)names->items, names->count, sizeof(char *));
+		names->items[names->count++] = traefik_labels_local_name(a, slice_cut(&rest, ','));
+	}
+}
+
 void traefik_labels_define(struct arena *a, const struct labels *all, const char *origin,
 			   int is_file, struct traefik_shared *shared)
 {
@@ -230,6 +228,9 @@ void traefik_labels_define(struct arena *a, const struct labels *all, const char
 			struct slice name;
 			struct labels options = take_named_labels(&rest, &name);
 
+			if (kind == TRAEFIK_FOREIGN_ROUTER)
+				add_middleware_names(a, traefik_labels_get(&options, "middlewares"),
+						     &shared->used);
 			if (kind == TRAEFIK_FOREIGN_ROUTER &&
 			    !is_foreign_router(&scratch, all, &options, is_file))
 				continue;
@@ -266,6 +267,55 @@ void traefik_labels_share(struct arena *a, const struct service_spec *spec,
 		traefik_labels_define(a, &all, arena_printf(a, "service %s", spec->name), 0,
 				      shared);
 	arena_done(&scratch);
+}
+
+static int has_middleware_name(const struct strings *names, const char *name)
+{
+	for (uint32_t i = 0; i < names->count; i++)
+		if (slice_is_nocase(slice_of(name), names->items[i]))
+			return 1;
+	return 0;
+}
+
+void traefik_labels_follow_chains(struct arena *a, struct traefik_shared *shared)
+{
+	uint8_t *is_followed = arena_new(a, shared->count + 1);
+
+	for (uint32_t known = 0; known < shared->used.count;) {
+		struct strings fresh = { shared->used.items + known, shared->used.count - known };
+
+		known = shared->used.count;
+		for (uint32_t i = 0; i < shared->count; i++) {
+			const struct traefik_definition *d = &shared->definitions[i];
+			const char *members = traefik_labels_get(&d->options, "chain.middlewares");
+
+			if (!members || is_followed[i] || !has_middleware_name(&fresh, d->name))
+				continue;
+			is_followed[i] = 1;
+			add_middleware_names(a, members, &shared->used);
+		}
+	}
+}
+
+const char *traefik_labels_find_unused(struct arena *a, const struct service_spec *spec,
+				       const struct traefik_shared *shared)
+{
+	static const char guards[] =
+		"basicauth,digestauth,forwardauth,ipallowlist,ipwhitelist,ratelimit";
+
+	for (uint32_t i = 0; labelled_label(spec, i); i++) {
+		const char *key = labelled_label(spec, i)->key;
+
+		if (!has_key_prefix(key, TRAEFIK_MIDDLEWARES))
+			continue;
+		struct slice rest = slice_after(slice_of(key), TRAEFIK_MIDDLEWARES);
+		const char *name = arena_str(a, slice_cut(&rest, '.'));
+
+		if (http_list_has(SLICE(guards), arena_str(a, slice_cut(&rest, '.'))) &&
+		    !has_middleware_name(&shared->used, name))
+			return name;
+	}
+	return NULL;
 }
 
 int traefik_labels_find(const struct traefik_shared *shared, enum traefik_kind kind,

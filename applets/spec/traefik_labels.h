@@ -62,6 +62,8 @@ struct traefik_shared {
 		fault; /* why a file is unread; it may protect any router, so none is served */
 	struct traefik_definition *definitions;
 	uint32_t count;
+	struct strings used; /* the middlewares that routers name */
+	struct labels servers; /* "SERVICE ADDRESS" of forward-auth -> the address that lb needs */
 };
 
 /* Adds the service's definitions, unless its labels disable Traefik. Copies the texts into a. */
@@ -70,6 +72,11 @@ void traefik_labels_share(struct arena *a, const struct service_spec *spec,
 /* Adds the definitions in sorted labels without "traefik.", likewise. origin: is borrowed. */
 void traefik_labels_define(struct arena *a, const struct labels *all, const char *origin,
 			   int is_file, struct traefik_shared *shared);
+/* Adds the members of used chains to shared->used, once all definitions are there. */
+void traefik_labels_follow_chains(struct arena *a, struct traefik_shared *shared);
+/* Returns a middleware of the service that turns requests away and is not used, in a; or NULL. */
+const char *traefik_labels_find_unused(struct arena *a, const struct service_spec *spec,
+				       const struct traefik_shared *shared);
 /* Finds the one definition of a name. Returns 0; else ERR_NOT_FOUND, ERR_AMBIGUOUS or ERR_LIMIT,
  * with msg. */
 int traefik_labels_find(const struct traefik_shared *shared, enum traefik_kind kind,

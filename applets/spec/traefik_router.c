@@ -35,6 +35,7 @@ struct router_reader {
 	struct arena *arena;
 	const struct service_spec *spec;
 	const struct traefik_shared *shared;
+	const struct labels *own;
 	struct labels services; /* below http.services */
 	struct router *routers;
 	uint32_t count;
@@ -55,6 +56,17 @@ static const char *router_option(const struct router *router, const char *key)
 	const char *value = traefik_labels_get(&router->options, key);
 
 	return value ? value : "";
+}
+
+/* Returns a setting in swarmbox's labels for this router, or for all routers; else NULL. */
+static const char *find_own_default(const struct router_reader *r, const struct router *router,
+				    const char *key)
+{
+	const char *value = traefik_labels_get(
+		r->own, arena_printf(r->arena, "swarmbox.http.%s.%s", router->name, key));
+
+	return value ? value :
+		       traefik_labels_get(r->own, arena_printf(r->arena, "swarmbox.http.%s", key));
 }
 
 /* ---- the backend ---- */
@@ -235,8 +247,13 @@ static int read_router_backend(struct router_reader *r, struct router *router)
 	const char *port = traefik_labels_get(&balancer, "server.port");
 
 	buf_init(&text, LABELLED_TEXT_MAX);
-	if (err == 0 && !slice_trim(slice_of(port)).len)
-		buf_printf(&text, "port=%u\n", guess_task_port(r, router));
+	if (err == 0 && !slice_trim(slice_of(port)).len) {
+		port = find_own_default(r, router, "port");
+		if (port)
+			err = route_add(&text, SLICE("port"), slice_of(port), &r->why);
+		else
+			buf_printf(&text, "port=%u\n", guess_task_port(r, router));
+	}
 	if (sticky.count && !traefik_labels_get(&sticky, "cookie.name") &&
 	    (traefik_labels_bool(sticky.items[0].value) != 0 || strchr(sticky.items[0].key, '.')))
 		buf_printf(&text, "sticky=%s\n", r->spec->name);
@@ -451,6 +468,8 @@ static const char *choose_router_certificate(struct router_reader *r, const stru
 		wants_wildcard |= strstr(tls.items[i].value, "*.") != NULL;
 	if (router->rank == RANK_PLAIN)
 		return NULL;
+	if (find_own_default(r, router, "certificate"))
+		return find_own_default(r, router, "certificate");
 	if (secret && (!router->has_resolver || wants_wildcard || !has_names))
 		return secret;
 	return has_names && (router->has_resolver || *usual) ? ROUTE_ACME : NULL;
@@ -641,10 +660,11 @@ static int check_traefik_sections(struct router_reader *r, const struct labels *
 }
 
 void traefik_router_convert(struct arena *a, const struct service_spec *spec,
-			    const struct traefik_shared *shared, struct labelled *out)
+			    const struct traefik_shared *shared, const struct labels *own,
+			    struct labelled *out)
 {
 	struct router_reader r = {
-		.arena = a, .spec = spec, .shared = shared, .texts = out->texts
+		.arena = a, .spec = spec, .shared = shared, .own = own, .texts = out->texts
 	};
 	struct labels all = traefik_labels_of(a, spec),
 		      http = traefik_labels_under(a, &all, "http");

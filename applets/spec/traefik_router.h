@@ -8,7 +8,9 @@
 #include "applets/spec/labelled.h"
 #include "applets/spec/traefik_labels.h"
 
-/* Adds the service's routes and notes to *out, in a, or sets its refusal. */
+/* Adds the service's routes and notes to *out, in a, or sets its refusal. own: swarmbox's labels,
+ * whose port and certificate are the routers' defaults. */
 void traefik_router_convert(struct arena *a, const struct service_spec *spec,
-			    const struct traefik_shared *shared, struct labelled *out);
+			    const struct traefik_shared *shared, const struct labels *own,
+			    struct labelled *out);
 #endif

@@ -2,6 +2,7 @@
  * down to the matchers (De Morgan), so inside it && and || exchange their meanings. */
 #include "applets/spec/traefik_rule.h"
 #include <stdio.h>
+#include "applets/spec/hidden.h"
 #include "base/ascii.h"
 
 enum matcher_form {
@@ -42,6 +43,7 @@ struct rule_reader {
 	struct slice rest;
 	int is_v2;
 	struct errmsg *msg;
+	struct slice whole;
 };
 
 static char *add_escaped_byte(char *to, char c)
@@ -169,7 +171,11 @@ static int is_rule_token(struct rule_reader *r, const char *token)
 
 static int refuse_rule_here(const struct rule_reader *r, const char *expected)
 {
-	errmsg_set(r->msg, 0, "expected %s at \"%.*s\"", expected, SLICE_SHOWN(r->rest));
+	if (hidden_is_due(SLICE("rule"), r->whole))
+		errmsg_set(r->msg, 0, "expected %s after %zu characters", expected,
+			   r->whole.len - r->rest.len);
+	else
+		errmsg_set(r->msg, 0, "expected %s at \"%.*s\"", expected, SLICE_SHOWN(r->rest));
 	return ERR_INVALID;
 }
 
@@ -435,7 +441,7 @@ int traefik_rule_parse(struct arena *a, const char *text, int is_v2, struct trae
 		       struct errmsg *msg)
 {
 	struct rule_level levels[TRAEFIK_RULE_DEPTH_MAX + 1] = { 0 };
-	struct rule_reader r = { a, slice_of(text), is_v2, msg };
+	struct rule_reader r = { a, slice_of(text), is_v2, msg, slice_of(text) };
 	int depth = 0, err = 0;
 
 	if (r.rest.len > TRAEFIK_RULE_BYTES_MAX)

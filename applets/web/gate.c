@@ -2,6 +2,7 @@
  * leaves as they are: otherwise "/nodes/../metrics" would match one route here and another
  * there. */
 #include "applets/web/gate.h"
+#include "applets/spec/hidden.h"
 #include "applets/web/files.h"
 #include "codec/netmap.h"
 #include "crypt/sha256.h"
@@ -190,6 +191,9 @@ void gate_decide(struct arena *a, const struct gate_request *r, struct gate_verd
 	} else if (slice_has_prefix(path, "/swarm/act/")) {	/* the first `by` counts */
 		v->target = slice_of(arena_printf(a, "%.*s?by=%s&%.*s", SLICE_ARGS(path),
 						  v->login->name, SLICE_ARGS(query)));
+	} else if (slice_has_prefix(path, "/v1/") && !slice_has_prefix(path, "/v1/kv/")) {
+		v->target = slice_of(arena_printf(a, "%.*s?" HIDDEN_PARAMETER "=1&%.*s",
+						  SLICE_ARGS(path), SLICE_ARGS(query)));
 	} else if (slice_is(path, "/metrics")) {
 		v->target = path;
 	} else if (slice_is(path, "/metrics/targets")) {

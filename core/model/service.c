@@ -551,6 +551,9 @@ static const struct field service_fields[] = {
 	ROW(service, image_configs, "ImageConfigs", FIELD_LABELS, SINCE(2) | FIELD_INTERNAL),
 	ROW(service, has_traefik_routes, "TraefikRoutes", FIELD_BOOL,
 	    OMIT | SINCE(2) | FIELD_INTERNAL),
+	ROW(service, has_joined_labels, "JoinedLabels", FIELD_BOOL,
+	    OMIT | SINCE(3) | FIELD_INTERNAL),
+	ROW(service, has_near_auth, "NearAuth", FIELD_BOOL, OMIT | SINCE(3) | FIELD_INTERNAL),
 	ROW(service, replaces_spec, "ReplacesSpec", FIELD_BOOL, OMIT | FIELD_INTERNAL),
 	{ 0 },
 };

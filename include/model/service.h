@@ -360,6 +360,11 @@ struct service {
 	/* internal: deployed with Traefik's labels at level 2, so lb reads all of them
 	 * (applets/spec/labelled.h) */
 	int has_traefik_routes;
+	/* internal: deployed at level 3, so all its labels make one set of routes
+	 * (applets/spec/joined.h) */
+	int has_joined_labels;
+	/* internal: forward-auth asks no stranger (applets/manager/state/auth_server.h) */
+	int has_near_auth;
 	/* internal, only in a transaction: the stored spec becomes the previous spec, so the log
 	 * entry does not contain it again */
 	int replaces_spec;

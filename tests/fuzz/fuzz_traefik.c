@@ -1,6 +1,6 @@
 /* Traefik's rules and labels. The input is a rule, a file of Traefik, and also a label in each
- * line, where a leading '+' means the container. Every route that comes out must be
- * valid. */
+ * line, where a leading '+' means the container, and a leading '.' swarmbox's own label. Every
+ * route that comes out must be valid. */
 #include "applets/spec/labelled.h"
 #include "applets/spec/route.h"
 #include "applets/spec/traefik_file.h"
@@ -30,7 +30,9 @@ static void fuzz_traefik_service(struct arena *a, const struct service *s,
 	struct labelled routes;
 
 	traefik_labels_share(a, &s->spec, &shared);
+	traefik_labels_follow_chains(a, &shared);
 	labelled_served(a, s, &shared, &routes);
+	(void)labelled_find_idle_guard(a, &s->spec, &shared, &routes); /* for the sanitizers */
 	fuzz_require(routes.texts.count <= LABELLED_ROUTES_MAX);
 	fuzz_require(!routes.texts.count || labelled_needs_ingress(s));
 	for (uint32_t i = 0; i < routes.texts.count; i++) {
@@ -82,9 +84,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		for (char *at = strchr(text, '\v'); at; at = strchr(at, '\v'))
 			*at = '\n'; /* values may have line breaks, too */
 		key = is_container ? slice_skip(key, 1) : key;
-		*to = labels_with(&a, to, arena_printf(&a, "traefik.%.*s", SLICE_ARGS(key)), text);
+		const char *root = slice_has_prefix(key, ".") ? "swarmbox.http" : "traefik.";
+
+		*to = labels_with(&a, to, arena_printf(&a, "%s%.*s", root, SLICE_ARGS(key)), text);
 	}
 	fuzz_traefik_service(&a, &s, (struct traefik_shared){ 0 });
+	s.has_joined_labels = 1;
 	fuzz_traefik_service(&a, &s, (struct traefik_shared){ .certificate = "site" });
 	arena_done(&a);
 	return 0;

@@ -42,4 +42,9 @@ for n in 2 3; do
 	check "  Prometheus finds them" eventually 40 is $n targets || tail -n 5 prometheus.log
 	check "  Traefik reaches them" eventually 40 is $n backends || tail -n 5 traefik.log
 done
+status() { x 1 curl -sS -o /dev/null -w '%{http_code}' -H 'Host: shop.example' "127.0.0.1:8000$1" "${@:2}"; }
+check "a router with a password" sb 1 service update -d web --label-add traefik.http.routers.admin.middlewares=login \
+	--label-add 'traefik.http.routers.admin.rule=Host(`shop.example`) && Path(`/admin`)' \
+	--label-add "traefik.http.middlewares.login.basicauth.users=ann:$(openssl passwd -apr1 right)"
+check "  stays closed without its hash" eventually 20 is 401 status /admin -u '(hidden):*'
 lab_end

@@ -332,3 +332,128 @@ TEST(no_traefik_route_is_served_while_a_named_config_is_missing)
 	CHECK(do_nodes_get("web.r.traefik"));
 	end_routing_swarm();
 }
+
+/* A service in the network of that name, with an alias there. stack: "" for none. */
+static void deploy_in_network(const char *name, const char *stack, const char *network,
+			      const char *alias, const char *labels)
+{
+	if (!state_find_name(&fake.state, OBJECT_NETWORK, network))
+		CHECK_INT(api_fake_call(&fake, "POST", "/networks/create",
+					json_quoted(arena_printf(&fake.arena,
+								 "{'Name':'%s','Driver':'overlay'}",
+								 network))),
+			  201);
+	deploy_labelled(name, arena_printf(&fake.arena,
+					   "{'Name':'%s','Labels':{'%s':'%s'%s},'TaskTemplate':{"
+					   "'ContainerSpec':{'Image':'i'},"
+					   "'Networks':[{'Target':'%s','Aliases':['%s']}]}}",
+					   name, *stack ? "com.docker.stack.namespace" : "x", stack,
+					   labels, network, alias));
+	CHECK(routed_service(name));
+}
+
+#define OWN_ASKS(host) ",'swarmbox.http.port':'8','swarmbox.http.forward-auth':'http://" host "/v'"
+
+TEST(no_stranger_replaces_the_server_of_forward_auth)
+{
+	static const char *const kinds[] = {
+		OWN_ASKS("auth"),
+		"," GUARDED ",'traefik.http.middlewares.guard.forwardauth.address':"
+		"'http://auth/v'"
+	};
+
+	for (size_t i = 0; i < sizeof(kinds) / sizeof(*kinds); i++) {
+		begin_routing_swarm(3);
+		deploy_in_network("s_app", "s", "n", "app", kinds[i]);
+		deploy_in_network("s_login", "s", "n", "auth", "");
+		CHECK(do_nodes_get(i ? "http://s_login/v" : "http://auth/v"));
+		deploy_in_network("auth", "", "far", "x", "");
+		CHECK(do_nodes_get("http://s_login/v"));
+		deploy_in_network("t_auth", "t", "n", "auth", "");
+		CHECK(do_nodes_get("http://s_login/v"));
+		deploy_labelled("t_auth", NULL);
+		deploy_labelled("s_login", NULL);
+		CHECK(do_nodes_get("http://auth.invalid/v"));
+		end_routing_swarm();
+	}
+}
+
+TEST(forward_auth_reaches_another_network_by_a_name_that_the_deploy_has_meant)
+{
+	begin_routing_swarm(3);
+	deploy_in_network("auth", "", "far", "x", "");
+	deploy_in_network("s_app", "s", "n", "app", OWN_ASKS("auth"));
+	CHECK(strstr(fake.body, "in none of its networks") && do_nodes_get("http://auth/v"));
+	deploy_in_network("s_app", "s", "n", "app", OWN_ASKS("t_sso"));
+	deploy_in_network("t_sso", "t", "far", "sso", "");
+	CHECK(do_nodes_get("http://t_sso/v"));
+	deploy_in_network("s_app", "s", "far", "app", OWN_ASKS("tasks.SSO.far"));
+	CHECK(do_nodes_get("http://t_sso/v"));
+	end_routing_swarm();
+}
+
+TEST(a_name_in_traefiks_file_that_two_services_have_leads_to_neither)
+{
+	begin_routing_swarm(3);
+	deploy_in_network("s_auth", "s", "n", "auth", ",'swarmbox.http.port':'8'");
+	deploy_labelled("web",
+			SPEC("web", ROUTER(",'traefik.http.routers.r.middlewares':'sso@file'")));
+	store_dynamic_file(ASKS("auth"));
+	name_dynamic_files("dynamic");
+	CHECK(do_nodes_get("http://s_auth"));
+	deploy_labelled("auth", SPEC("auth", ""));
+	CHECK(do_nodes_get("http://auth.invalid"));
+	end_routing_swarm();
+}
+
+TEST(only_a_deploy_at_level_3_serves_the_routes_of_the_second_place)
+{
+#define PLACES(n) \
+	SPEC_WITH("web", "'swarmbox.http.port':'8'", \
+		  "'Image':'i','Labels':{'swarmbox.http.allow':'::1'," \
+		  "'swarmbox.http.b.host':'b','swarmbox.http.b.port':'9'}", \
+		  REPLICAS(n))
+	begin_routing_swarm(2);
+	CHECK(strstr(deploy_labelled("web", PLACES(1)), "b.host applies to no route: at level 3"));
+	CHECK_INT(txn_spec_need(&fake.arena, &routed_service("web")->spec).level, 1);
+	set_routing_swarm(3, "");
+	deploy_labelled("web", PLACES(2));
+	CHECK(do_nodes_get("allow=::1") && !do_nodes_get("web.b"));
+	CHECK(strstr(deploy_labelled("web", PLACES(2)), "now serves the route web.b (b)"));
+	CHECK(do_nodes_get("web.b"));
+	CHECK(!strstr(deploy_labelled("web", PLACES(2)), "serves"));
+	/* An older leader would drop this guard. */
+	deploy_labelled("both", SPEC("both", ROUTER(",'swarmbox.http.allow':'::1'")));
+	CHECK_INT(txn_spec_need(&fake.arena, &routed_service("both")->spec).level, 3);
+	end_routing_swarm();
+}
+
+TEST(a_guard_for_routers_is_named_while_traefik_serves_them)
+{
+	begin_routing_swarm(3);
+	deploy_labelled("proxy", PROXY(1));
+	CHECK(strstr(deploy_labelled("web", SPEC("web", ROUTER(",'swarmbox.http.allow':'::1'"))),
+		     "allow applies to no route"));
+	api_fake_call(&fake, "GET", "/swarm/health", NULL);
+	CHECK(strstr(fake.body, "allow applies to no route") &&
+	      !strstr(fake.body, "middleware guard"));
+	end_routing_swarm();
+}
+
+TEST(health_shows_no_credential_of_a_wrong_label)
+{
+	static const char *const specs[] = {
+		SPEC("web", GUARDED ",'traefik.http.middlewares.guard.basicauth.users':'a:k3y'"),
+		SPEC("web", GUARDED ",'traefik.http.middlewares.guard.headers."
+				    "customRequestHeaders.Connection':'k3y'"),
+		SPEC("web", ROUTER(",'traefik.http.routers.q.rule':'Header (`a` `k3y`)'")),
+	};
+
+	begin_routing_swarm(3);
+	for (size_t i = 0; i < sizeof(specs) / sizeof(*specs); i++) {
+		deploy_labelled("web", specs[i]);
+		api_fake_call(&fake, "GET", "/swarm/health", NULL);
+		CHECK(strstr(fake.body, "does not work") && !strstr(fake.body, "k3y"));
+	}
+	end_routing_swarm();
+}

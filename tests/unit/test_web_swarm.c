@@ -82,6 +82,18 @@ TEST(a_brief_view_has_one_whole_task_for_each_service)
 	scenario_free(s);
 }
 
+TEST(a_view_hides_the_credentials_of_routes)
+{
+	const char *view;
+
+	begin_watched_swarm();
+	scenario_do(s, "host1$ swarmbox service create -d --name db -l swarmbox.http.port=8 "
+		    "-l swarmbox.http.request-header=X-Key:k3y-value app1");
+	view = ask_host("host2", "GET", "/swarm/view", "");
+	CHECK(strstr(view, "request-header\":\"(hidden)") && !strstr(view, "k3y-value"));
+	scenario_free(s);
+}
+
 TEST(a_view_ends_with_its_leadership)
 {
 	begin_watched_swarm();

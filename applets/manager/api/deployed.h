@@ -1,7 +1,8 @@
-/* deployed.h - what a deploy does to the routes from Traefik's labels, and says about them. Pure.
+/* deployed.h - what a deploy does to the routes from labels, and says about them. Pure.
  *
- * Level 1 served only some of these labels, and an upgrade alone must not open a route. So lb reads
- * all of them only in a service with the mark has_traefik_routes, which a deploy sets.
+ * Level 1 served only some of Traefik's labels, and an upgrade alone must not open a route. So lb
+ * reads all of them only in a service with the mark has_traefik_routes, which a deploy sets. The
+ * marks has_joined_labels and has_near_auth do the same for level 3.
  */
 #ifndef SB_APPLETS_MANAGER_API_DEPLOYED_H
 #define SB_APPLETS_MANAGER_API_DEPLOYED_H

@@ -11,6 +11,7 @@
  */
 #include <stdio.h>
 #include "applets/manager/monitor/private.h"
+#include "applets/spec/hidden.h"
 #include "applets/spec/labelled.h"
 
 #define ANY_SERVICE "*"
@@ -20,6 +21,7 @@ struct instance {
 	const struct service *service;
 	const struct node *node;
 	const char *status;
+	struct labels tags;
 };
 
 static struct slice watch_key(const char *service_id, char key[ID_LEN + 2])
@@ -47,13 +49,19 @@ static const char *as_tag(struct call *c, const struct label *l)
 					l->key;
 }
 
-static void put_tags(struct call *c, struct json_writer *w, const char *key,
-		     const struct service *s)
+static struct labels tags_of_service(struct call *c, const struct service *s,
+				     const struct filters *f)
+{
+	return filters_have(f, HIDDEN_PARAMETER) ? hidden_labels(c->turn->arena, &s->spec.labels) :
+						   s->spec.labels;
+}
+
+static void put_tags(struct call *c, struct json_writer *w, const char *key, struct labels tags)
 {
 	json_write_key(w, key);
 	json_open_array(w);
-	for (uint32_t i = 0; i < s->spec.labels.count; i++)
-		json_write_str(w, as_tag(c, &s->spec.labels.items[i]));
+	for (uint32_t i = 0; i < tags.count; i++)
+		json_write_str(w, as_tag(c, &tags.items[i]));
 	json_close_array(w);
 }
 
@@ -104,7 +112,7 @@ static void put_consul_service(struct call *c, struct json_writer *w, const stru
 		    "'ServicePort':%ju" : "'ID':%s,'Service':%s,'Address':%s,'Port':%ju,"
 		    "'Weights':{'Passing':1,'Warning':1}",
 		    in->task->meta.id, in->service->spec.name, address, port);
-	put_tags(c, w, is_flat ? "ServiceTags" : "Tags", in->service);
+	put_tags(c, w, is_flat ? "ServiceTags" : "Tags", in->tags);
 	json_printf(w, "%s:{'stack':%s,'slot':'%ju','zone':%s,'container':%s},'ModifyIndex':%ju",
 		    is_flat ? "ServiceMeta" : "Meta", monitor_stack(labels), in->task->slot,
 		    settings_of_node(&in->node->spec).zone,
@@ -146,13 +154,14 @@ static int find_instance(struct call *c, const struct task *t, const struct filt
 	if (!task_is_active(t) || !t->node_id || !t->service_id)
 		return 0;
 	*in = (struct instance){ t, state_service(c->turn->state, t->service_id),
-				 state_node(c->turn->state, t->node_id), "critical" };
+				 state_node(c->turn->state, t->node_id), "critical", { 0 } };
 	if (!in->service || !in->node)
 		return 0;
 	if (t->status.state == TASK_RUNNING && in->node->status.state != NODE_DOWN)
 		in->status = "passing";
+	in->tags = tags_of_service(c, in->service, f);
 	return filters_exact(f, "status", in->status) &&
-	       has_all_labels(c, f, "tag", '=', &in->service->spec.labels) &&
+	       has_all_labels(c, f, "tag", '=', &in->tags) &&
 	       has_all_labels(c, f, "node-meta", ':', &in->node->spec.labels);
 }
 
@@ -222,34 +231,34 @@ static void list_consul_check(struct call *c, struct body *b, const void *task,
 
 /* ---- answers that are no lists ---- */
 
-static void write_node_services(struct call *c, struct body *b, const struct node *n)
+static void write_node_services(struct call *c, struct body *b, const struct node *n,
+				const struct filters *f)
 {
-	const struct filters all = { NULL, 0 };
 	struct state_tasks it;
 	struct instance in;
 
 	json_open_object(&b->w);
 	json_write_key(&b->w, "Node");
-	list_consul_node(c, b, n, &all);
+	list_consul_node(c, b, n, f);
 	json_write_key(&b->w, "Services");
 	json_open_object(&b->w);
 	for (const struct task *t = state_node_tasks(c->turn->state, n->meta.id, &it); t;
 	     t = state_tasks_next(&it)) {
-		if (find_instance(c, t, &all, &in))
+		if (find_instance(c, t, f, &in))
 			put_service_object(c, &b->w, t->meta.id, &in);
 	}
 	json_close_object(&b->w);
 	json_close_object(&b->w);
 }
 
-static void write_service_tags(struct call *c, struct json_writer *w)
+static void write_service_tags(struct call *c, struct json_writer *w, const struct filters *f)
 {
 	json_open_object(w);
 	for (struct map_entry *e = state_first(c->turn->state, OBJECT_SERVICE); e;
 	     e = map_next(e)) {
 		const struct service *s = state_entry(e);
 
-		put_tags(c, w, s->spec.name, s);
+		put_tags(c, w, s->spec.name, tags_of_service(c, s, f));
 	}
 	json_close_object(w);
 }
@@ -281,7 +290,7 @@ static enum topic find_topic(struct slice path, struct slice *name)
 static enum api_outcome reply_consul_list(struct call *c, enum topic topic, const char *name,
 					  const struct meta *owner, uint64_t index)
 {
-	struct filter items[16];
+	struct filter items[17];
 	struct filters f = { items, 0 };
 	struct slice rest = c->query, key, value;
 	struct listing *l;
@@ -318,6 +327,8 @@ enum api_outcome catalog_read(struct call *c)
 				     state_find_name(state, OBJECT_SERVICE, name);
 	const struct node *node = topic == HEALTH_NODE || topic == CATALOG_NODE ?
 				  state_node_named(state, name) : NULL;
+	struct filters shown = { &(struct filter){ HIDDEN_PARAMETER, "1" },
+				 *query_text(c, HIDDEN_PARAMETER) != '\0' };
 	enum api_outcome outcome;
 	char key[ID_LEN + 2];
 	struct body b;
@@ -333,9 +344,9 @@ enum api_outcome catalog_read(struct call *c)
 		return reply_consul_list(c, topic, name, node ? &node->meta : service, *index);
 	body_begin(&b);
 	if (node)
-		write_node_services(c, &b, node);
+		write_node_services(c, &b, node, &shown);
 	else if (topic == CATALOG_SERVICES)
-		write_service_tags(c, &b.w);
+		write_service_tags(c, &b.w, &shown);
 	else if (topic == AGENT_SELF)
 		json_printf(&b.w, "{'Config':{'Datacenter':'" CONSUL_DATACENTER "','NodeName':%s}}",
 			    c->api->config->hostname);

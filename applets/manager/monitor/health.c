@@ -368,6 +368,13 @@ static void judge_routes(struct findings *f, const struct service *s)
 	if (why.text[0])
 		add_problem(f, WARNING, "route", "a route of service %s does not work: %s",
 			    s->spec.name, why.text);
+	const char *idle = labelled_find_idle_guard(f->turn->arena, &s->spec,
+						    f->has_traefik ? NULL : f->shared, &routes);
+
+	/* A service without routes may keep middlewares for services to come. */
+	if (idle)
+		add_problem(f, routes.texts.count || routes.unguarded ? WARNING : NOTICE, "guard",
+			    "service %s: %s", s->spec.name, idle);
 }
 
 void health_write(struct call *c, struct json_writer *w)

@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include "applets/manager/state/mounted.h"
 #include "applets/manager/api/deployed.h"
+#include "applets/spec/hidden.h"
 #include "applets/spec/labelled.h"
 #include "applets/spec/route.h"
 #include "base/mem.h"
@@ -146,13 +147,14 @@ static void put_service_row(struct call *c, struct json_writer *w, const struct 
 	const struct service_counts n = service_count(c->turn->state, s);
 	const struct task_spec *t = &s->spec.task_template;
 	const struct update_status *u = s->update_status;
+	const struct labels labels = hidden_labels(c->turn->arena, &s->spec.labels);
 
 	json_printf(w, "'name':%s,'mode':%s,'running':%ju,'desired':%ju,'completed':%ju,"
 		    "'previous':%d", s->spec.name, service_mode_name(s), n.running,
 		    s->job_status ? n.active : n.desired, n.completed + n.succeeded,
 		    s->previous_spec != NULL);
 	put_image(w, t);
-	model_write_labels(w, "labels", &s->spec.labels);
+	model_write_labels(w, "labels", &labels);
 	put_routes(c, w, s);
 	if (mounted_data(t) != DATA_NONE)
 		json_put_bool(w, "volumes", 1);

@@ -655,7 +655,7 @@ static void renew_shared_routing(struct netmap_feed *f, const struct state *s)
 	f->shared_due = 0;
 	if (old && !routing_is_same(old, f->shared))
 		for (struct map_entry *e = state_first(s, OBJECT_SERVICE); e; e = map_next(e))
-			if (((const struct service *)state_entry(e))->has_traefik_routes)
+			if (labelled_needs_ingress(state_entry(e)))
 				map_set(&f->due, e->key, NULL);
 	arena_done(&old_arena);
 }

@@ -1,73 +1,15 @@
 /* Implements routing.h. */
 #include "applets/manager/state/routing.h"
+#include "applets/manager/state/auth_server.h"
 #include "applets/spec/traefik_file.h"
 #include "codec/base64.h"
 #include "http/parse.h"
 #include "model/payload.h"
 #include "model/settings.h"
 
-static int has_network_alias(const struct service_spec *spec, const char *alias)
-{
-	const struct list *targets = &spec->task_template.networks;
-
-	for (uint32_t i = 0; i < targets->count; i++)
-		if (strings_have(&LIST_AT(targets, struct network_target, i)->aliases, alias))
-			return 1;
-	return 0;
-}
-
-/* Returns the service that Traefik would have reached by this name, or NULL. Each stack may use a
- * short name, so the stack that defines the middleware comes first. definer: NULL for a file. */
-static const char *find_named_service(struct arena *a, const struct state *s,
-				      const struct service_spec *definer, const char *host)
-{
-	const char *stack =
-		definer ? labels_get(&definer->labels, "com.docker.stack.namespace") : NULL;
-	const char *name = stack ? arena_printf(a, "%s_%s", stack, host) : host;
-	const struct service *found = state_find_name(s, OBJECT_SERVICE, name);
-
-	if (definer &&
-	    (has_network_alias(definer, host) || slice_is_nocase(slice_of(definer->name), name)))
-		return definer->name;
-	if (!found)
-		found = state_find_name(s, OBJECT_SERVICE, host);
-	if (found)
-		return found->spec.name;
-	for (struct map_entry *e = state_first(s, OBJECT_SERVICE); e; e = map_next(e)) {
-		const struct service *service = state_entry(e);
-
-		if (!has_network_alias(&service->spec, host))
-			continue;
-		if (found)
-			return NULL;
-		found = service;
-	}
-	return found ? found->spec.name : NULL;
-}
-
-/* Returns an address of forwardAuth with the service's full name, as lb is in no stack. */
-static const char *complete_auth_address(struct arena *a, const struct state *s,
-					 const struct service_spec *definer, const char *address)
-{
-	const char *start = strstr(address, "://");
-
-	if (!start)
-		return address;
-	start += strlen("://");
-	struct slice host = { start, strcspn(start, ":/?") };
-	const char *end = start + host.len;
-
-	if (slice_has_prefix(host, "tasks."))
-		host = slice_after(host, "tasks.");
-	const char *name = host.len ? find_named_service(a, s, definer, arena_str(a, host)) : NULL;
-
-	return name ? arena_printf(a, "%.*s%s%s", (int)(start - address), address, name, end) :
-		      address;
-}
-
 /* Completes the addresses in the definitions from `first` on. */
 static void complete_definitions(struct arena *a, const struct state *s,
-				 const struct service_spec *spec, struct traefik_shared *shared,
+				 const struct service *definer, struct traefik_shared *shared,
 				 uint32_t first)
 {
 	for (uint32_t i = first; i < shared->count; i++) {
@@ -75,17 +17,29 @@ static void complete_definitions(struct arena *a, const struct state *s,
 
 		for (struct label *l = options->items; l < options->items + options->count; l++)
 			if (slice_is_nocase(slice_of(l->key), "forwardauth.address"))
-				l->value = complete_auth_address(a, s, spec, l->value);
+				l->value = auth_server_complete(a, s, definer, l->value, 1);
 	}
 }
 
-static void share_service(struct arena *a, const struct state *s, const struct service_spec *spec,
+static void share_service(struct arena *a, const struct state *s, const struct service *service,
 			  struct traefik_shared *shared)
 {
 	uint32_t first = shared->count;
+	struct strings addresses = { 0 };
 
-	traefik_labels_share(a, spec, shared);
-	complete_definitions(a, s, spec, shared, first);
+	if (traefik_labels_has(&service->spec, "swarmbox.http."))
+		addresses = auth_server_addresses(a, &service->spec);
+	traefik_labels_share(a, &service->spec, shared);
+	complete_definitions(a, s, service, shared, first);
+	for (uint32_t i = 0; i < addresses.count; i++) {
+		const char *written = addresses.items[i];
+		const char *meant = auth_server_complete(a, s, service, written, 0);
+
+		if (meant != written)
+			shared->servers = labels_with(
+				a, &shared->servers,
+				arena_printf(a, "%s %s", service->spec.name, written), meant);
+	}
 }
 
 static int share_config(struct arena *a, const struct payload_spec *config,
@@ -159,10 +113,10 @@ const struct traefik_shared *routing_drafted(struct arena *a, const struct state
 	share_all_configs(a, s, set.traefik_configs, draft, shared);
 	for (struct map_entry *e = state_first(s, OBJECT_SERVICE); e; e = map_next(e))
 		if (!changed || !slice_is(e->key, changed->meta.id))
-			share_service(a, s, &((const struct service *)state_entry(e))->spec,
-				      shared);
+			share_service(a, s, state_entry(e), shared);
 	if (changed)
-		share_service(a, s, &changed->spec, shared);
+		share_service(a, s, changed, shared);
+	traefik_labels_follow_chains(a, shared);
 	return shared;
 }
 
@@ -175,7 +129,8 @@ const struct traefik_shared *routing_shared(struct arena *a, const struct state 
 int routing_is_same(const struct traefik_shared *a, const struct traefik_shared *b)
 {
 	if (a->count != b->count || strcmp(a->certificate, b->certificate) != 0 ||
-	    strcmp(a->acme, b->acme) != 0 || strcmp(a->fault.text, b->fault.text) != 0)
+	    strcmp(a->acme, b->acme) != 0 || strcmp(a->fault.text, b->fault.text) != 0 ||
+	    !traefik_labels_equal(&a->servers, &b->servers))
 		return 0;
 	for (uint32_t i = 0; i < a->count; i++)
 		if (a->definitions[i].kind != b->definitions[i].kind ||

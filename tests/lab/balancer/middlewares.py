@@ -445,16 +445,40 @@ class ByHttp1(Cases):
         )
         self.assertEqual(gzip.decompress(r.body), TEXT[:5000])
 
+    def test_rules_redirects_and_limits_see_the_normal_path(self):
+        self.serve(
+            a={"host": "a", "when": "!path ^/admin"},
+            b={"host": "b", "redirect_regex": "^http://b/admin.* /"},
+            c={"host": "c"},
+            d={"host": "c", "path": "/admin", "rate_limit": "1/1h"},
+        )
+        self.assertEqual(self.curl("http://c/admin").status, 200)
+        for path in "/%2e/admin/", "//admin/", "/%61dmin/", "/./%2E//admin", "/%2fadmin":
+            statuses = [self.curl(f"http://{host}{path}").status for host in "aBc"]
+            self.assertEqual(statuses, [404, 400 if "%2f" in path else 302, 429], path)
+
+    def test_a_backend_gets_the_path_that_the_rules_have_seen(self):
+        self.serve(
+            a={"host": "a", "when": "!path ^/admin"},
+            b={"host": "b", "when": "!path x$", "path": "/api", "strip_path": "true"},
+            c={"host": "c", "strip_prefix": "/api/*"},
+        )
+        for url, target in (
+            ("a//x/./%61%2fb?q=//%61", "/x/a%2Fb?q=//%61"),
+            ("a/%%32e/admin", "/%252e/admin"),
+            ("b//%61pi//y", "/y"),
+            ("c/api/%2f//%61", "/%2f//%61"),
+        ):
+            self.assertEqual(self.curl("http://" + url).seen["target"], target)
+
     def test_no_spelling_of_a_path_passes_its_protection(self):
         self.serve(a={}, b={"path": "/admin", "allow": "10.0.0.0/8"}, c={"path": "/admin/open"})
-        for path in "/admin", "//admin", "/./%61dmin/x", "/admin;x":
+        for path in "/admin", "//admin", "/./%61dmin/x", "/admin;x", "/%2e/admin", "/%2fadmin":
             self.assertEqual(self.curl(path).status, 403, path)
         for path in (
             "/ADMIN",
-            "/%2e/admin",
             "/;x/admin",
             "/x/..;/admin",
-            "/%2fadmin",
             "/admin/open;x",
         ):
             self.assertEqual(self.curl(path).status, 400, path)
