@@ -1,5 +1,5 @@
 /*
- * The driver of manager and worker in one process, see daemon.h and base/step.h.
+ * The driver of manager and worker in one process, see daemon.h and step/step.h.
  *
  * Events that occur while effects are being carried out (messages between manager and worker, a
  * pipelined request) wait in a queue, so a step never runs inside another. Records are written and

@@ -4,7 +4,7 @@
  * emptied, and the user gets the answer. A manager first leaves the other managers. */
 #ifndef SB_APPLETS_MANAGER_LEAVING_H
 #define SB_APPLETS_MANAGER_LEAVING_H
-#include "base/step.h"
+#include "step/step.h"
 
 enum { LEAVE_MS = 60000 };	/* for the agent; then the node leaves anyway */
 

@@ -1,6 +1,6 @@
 /* manager.h - the manager of a swarm: log, state, control loops, API. Pure.
  *
- * A step function (base/step.h) that connects Raft, the state, the control loops, the sessions and
+ * A step function (step/step.h) that connects Raft, the state, the control loops, the sessions and
  * the API, each in its own file. In each step it handles the event, applies committed entries,
  * answers their requests, lets the control loops write the next transaction, and sends the agents
  * their orders.
@@ -10,7 +10,7 @@
 #include "base/err.h"
 #include "base/rng.h"
 #include "base/sink.h"
-#include "base/step.h"
+#include "step/step.h"
 #include "crypt/seal.h"
 #include "model/table.h"
 #include "raft/raft.h"

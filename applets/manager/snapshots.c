@@ -1,5 +1,5 @@
 /*
- * Snapshots. Implements the snapshots part of private.h; see also base/step.h.
+ * Snapshots. Implements the snapshots part of private.h; see also step/step.h.
  *
  * A snapshot file contains Raft's metadata, then the state. The leader sends followers only the
  * state, because each follower has its own metadata. A follower loads the pieces into a second

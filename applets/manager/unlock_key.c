@@ -1,5 +1,5 @@
 /*
- * Implements the unlock_key part of private.h; see also EFFECT_LOCK in base/step.h.
+ * Implements the unlock_key part of private.h; see also EFFECT_LOCK in step/step.h.
  *
  * Easy to get wrong: after a start the state is at first older than the data folder. It may contain
  * a replaced unlock key, or none. Sealing the folder with that key, even for a moment, would open

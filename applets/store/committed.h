@@ -8,7 +8,7 @@
 #ifndef SB_APPLETS_STORE_COMMITTED_H
 #define SB_APPLETS_STORE_COMMITTED_H
 #include <stdbool.h>
-#include "base/step.h"
+#include "step/step.h"
 #include "applets/store/folder.h"
 #include "raft/raft.h"
 

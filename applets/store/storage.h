@@ -8,7 +8,7 @@
 #ifndef SB_APPLETS_STORE_STORAGE_H
 #define SB_APPLETS_STORE_STORAGE_H
 #include "base/sink.h"
-#include "base/step.h"
+#include "step/step.h"
 #include "applets/store/snapshot.h"
 #include "applets/store/wal.h"
 

@@ -24,7 +24,7 @@
 #define SB_APPLETS_TRANSFER_JOB_H
 #include "applets/transfer/manifest.h"
 #include "base/ip.h"
-#include "base/step.h"
+#include "step/step.h"
 #include "codec/frames.h"
 #include "io/channel_config.h"
 #include "model/session.h"

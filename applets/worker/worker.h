@@ -1,6 +1,6 @@
 /* worker.h - a node's agent: makes the engine run the tasks that the manager assigned. Pure.
  *
- * A step function (base/step.h): takes assignments and engine answers, returns engine calls and
+ * A step function (step/step.h): takes assignments and engine answers, returns engine calls and
  * status reports. It writes no state to disk: after a restart it reads the containers' labels, and
  * the manager sends the assignments again.
  */
@@ -8,7 +8,7 @@
 #define SB_APPLETS_WORKER_H
 #include "base/ip.h"
 #include "base/rng.h"
-#include "base/step.h"
+#include "step/step.h"
 #include "model/session.h"
 
 enum {

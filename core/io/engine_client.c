@@ -5,7 +5,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 #include "base/mem.h"
-#include "base/step.h"
+#include "step/engine.h"
 #include "http/fetch.h"
 #include "io/sock.h"
 

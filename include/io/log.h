@@ -18,8 +18,8 @@
 #define SB_IO_LOG_H
 #include "base/buf.h"
 #include "base/err.h"
+#include "base/log_level.h"
 #include "base/slice.h"
-#include "base/step.h"
 
 enum {
 	LOG_LINE_MAX = 2048,	/* longer lines are cut; an errmsg with its context fits */
@@ -42,7 +42,7 @@ enum log_level log_level_now(void);
 /* Redirects stdout and stderr to the end of the file, also for programs that this process starts.
  * ERR_IO with msg. */
 int log_open(const char *path, struct errmsg *msg);
-/* Writes a line. kind: from effects_log_kind (base/step.h). */
+/* Writes a line. kind: from effects_log_kind (base/log_level.h). */
 void log_write(enum log_level level, uint64_t kind, struct slice text);
 /* Formats and writes a line (printf rules). */
 void log_printf(enum log_level level, const char *format, ...)

@@ -2,7 +2,7 @@
  * Pure. */
 #ifndef SB_SIM_COMMITTED_H
 #define SB_SIM_COMMITTED_H
-#include "base/step.h"
+#include "step/step.h"
 
 struct sim_committed {
 	struct event_start content;

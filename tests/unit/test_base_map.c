@@ -1,10 +1,9 @@
-/* map against a plain sorted array; rng; effects. */
+/* map against a plain sorted array; rng. */
 #include <stdio.h>
 #include <string.h>
 #include "base/map.h"
 #include "base/mem.h"
 #include "base/rng.h"
-#include "base/step.h"
 #include "unit.h"
 
 enum { KEYS = 500 };
@@ -182,30 +181,4 @@ TEST(random_numbers)
 	CHECK(!rng_chance(&a, 0, 5));
 	CHECK(rng_chance(&a, 5, 5));
 	CHECK(rng_below(&a, UINT64_MAX) < UINT64_MAX);
-}
-
-TEST(effects_up_to_their_maximum)
-{
-	struct effects e;
-
-	effects_init(&e);
-	for (int round = 0; round < 2; round++) {
-		CHECK_INT(effects_room(&e), EFFECTS_MAX);
-		for (uint32_t i = 0; i < EFFECTS_MAX - 1; i++) {
-			struct effect_reply *reply = &effects_add(&e, EFFECT_REPLY)->reply;
-
-			CHECK(reply->to.id == 0 && reply->status == 0 && !reply->body.data);
-			*reply = (struct effect_reply){ .to.id = i, .status = 200,
-							.body = SLICE("x") };
-		}
-		effects_log(&e, LOG_INFO, "%d %s", 7, "x");
-		CHECK_INT(effects_room(&e), 0);
-		CHECK_INT(e.count, EFFECTS_MAX);
-		CHECK_INT(e.items[EFFECTS_MAX - 1].kind, EFFECT_LOG);
-		CHECK_INT(e.items[EFFECTS_MAX - 1].log.level, LOG_INFO);
-		CHECK(slice_is(e.items[EFFECTS_MAX - 1].log.text, "7 x"));
-		CHECK_INT(e.items[EFFECTS_MAX - 2].reply.status, 200);
-		effects_reset(&e);
-	}
-	effects_done(&e);
 }

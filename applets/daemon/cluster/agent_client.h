@@ -15,7 +15,7 @@
 #include "base/err.h"
 #include "base/rng.h"
 #include "base/slice.h"
-#include "base/step.h"
+#include "step/step.h"
 #include "applets/daemon/ports/channel.h"
 #include "crypt/tls.h"
 #include "io/loop.h"

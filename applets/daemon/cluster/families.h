@@ -2,7 +2,7 @@
 #ifndef SB_APPLETS_DAEMON_CLUSTER_FAMILIES_H
 #define SB_APPLETS_DAEMON_CLUSTER_FAMILIES_H
 #include <stdbool.h>
-#include "base/step.h"
+#include "step/step.h"
 
 struct daemon;
 

@@ -1,5 +1,5 @@
 /* Serves the cluster port: other managers, agents, and nodes that request a certificate. See
- * private.h, cluster_port.h, manager_links.h, base/step.h. */
+ * private.h, cluster_port.h, manager_links.h, step/step.h. */
 #include <stdio.h>
 #include <string.h>
 #include "applets/daemon/private.h"

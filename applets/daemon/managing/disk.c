@@ -1,6 +1,6 @@
 /*
  * Recovers the manager, syncs the log, and starts the process that writes a snapshot; storage.c
- * does the rest. See private.h and base/step.h.
+ * does the rest. See private.h and step/step.h.
  *
  * Threads sync the log and the leader's snapshot (io/background.h). The loop still waits for the
  * syncs of the small files in the data folder, which seldom change.

@@ -21,7 +21,7 @@
 #include "base/err.h"
 #include "base/rng.h"
 #include "base/slice.h"
-#include "base/step.h"
+#include "step/step.h"
 #include "applets/daemon/ports/channel.h"
 #include "io/loop.h"
 

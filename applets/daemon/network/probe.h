@@ -6,7 +6,7 @@
  */
 #ifndef SB_APPLETS_DAEMON_NETWORK_PROBE_H
 #define SB_APPLETS_DAEMON_NETWORK_PROBE_H
-#include "base/step.h"
+#include "step/step.h"
 #include "io/loop.h"
 
 enum {

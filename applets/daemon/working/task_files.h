@@ -8,7 +8,7 @@
 #define SB_APPLETS_DAEMON_WORKING_TASK_FILES_H
 #include "base/buf.h"
 #include "base/err.h"
-#include "base/step.h"
+#include "step/step.h"
 
 /* Carries out EFFECT_TASK_FILES: writes the files, or removes them if there are none. 0, or an
  * error with a msg that names the path; then none of the files exists. Wipes the contents in x. */

@@ -30,7 +30,7 @@
 #include "applets/manager/transfers/pushed.h"
 #include "applets/manager/state/state.h"
 #include "base/rng.h"
-#include "base/step.h"
+#include "step/step.h"
 #include "model/settings.h"
 #include "base/ip.h"
 

@@ -12,7 +12,7 @@
 #include "base/id.h"
 #include "base/map.h"
 #include "base/sink.h"
-#include "base/step.h"
+#include "step/step.h"
 #include "model/level.h"
 #include "model/node.h"
 #include "model/volume.h"

@@ -6,7 +6,7 @@
 #ifndef SB_APPLETS_WORKER_PULLS_H
 #define SB_APPLETS_WORKER_PULLS_H
 #include "base/map.h"
-#include "base/step.h"
+#include "step/step.h"
 #include "docker/image.h"
 
 enum {

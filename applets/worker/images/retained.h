@@ -7,7 +7,7 @@
 #ifndef SB_APPLETS_WORKER_RETAINED_H
 #define SB_APPLETS_WORKER_RETAINED_H
 #include "base/map.h"
-#include "base/step.h"
+#include "step/step.h"
 #include "crypt/sha256.h"
 #include "docker/own_tags.h"
 

@@ -15,7 +15,7 @@
 #ifndef SB_APPLETS_WORKER_NETWORK_DATA_PLANE_H
 #define SB_APPLETS_WORKER_NETWORK_DATA_PLANE_H
 #include "applets/worker/network/wanted.h"
-#include "base/step.h"
+#include "step/step.h"
 #include "codec/netmap.h"
 #include "model/problem.h"
 #include "model/table.h"

@@ -1,5 +1,5 @@
 /* Implements step.h. */
-#include "base/step.h"
+#include "step/step.h"
 #include <assert.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -140,16 +140,6 @@ struct effect *effects_add(struct effects *e, enum effect_kind kind)
 uint32_t effects_room(const struct effects *e)
 {
 	return EFFECTS_MAX - e->count;
-}
-
-/* Hashes with FNV-1a. */
-uint64_t effects_log_kind(const char *format)
-{
-	uint64_t hash = 0xcbf29ce484222325;
-
-	for (; *format; format++)
-		hash = (hash ^ (uint8_t)*format) * 0x100000001b3;
-	return hash;
 }
 
 void effects_log(struct effects *e, enum log_level level, const char *format, ...)

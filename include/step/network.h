@@ -1,0 +1,68 @@
+/* network.h - events and effects of the kernel's network and the host's firewall. Pure. */
+#ifndef SB_STEP_NETWORK_H
+#define SB_STEP_NETWORK_H
+#include "base/slice.h"
+
+struct event_links {		/* the kernel's interfaces and addresses, and changed rules */
+	struct slice messages;	/* netlink (net/link.h, net/nft.h) */
+};
+
+struct event_network_done {	/* the answer to EFFECT_NETWORK */
+	int family;		/* as in the effect */
+	struct slice why;	/* the kernel refused a message; empty: it accepted all */
+};
+
+struct event_firewall {		/* the answer to EFFECT_FIREWALL */
+	struct slice why;	/* it failed; empty: it is as wanted */
+	struct slice rules;	/* what the host's firewalls allow: see net/firewall.h */
+	int has_changed;	/* 1: no answer, but news: the firewall should be opened again */
+};
+
+struct event_connected {	/* an answer to CONNECTIONS_REPORT */
+	uint32_t address;	/* one event for each; those with connections come last */
+	int is_idle;		/* 0: it has an open TCP connection, as its server */
+};
+
+struct event_silent {		/* which peers of the last EFFECT_PROBE do not answer */
+	struct slice peers;	/* their MAC addresses, 6 bytes each */
+};
+
+struct effect_network {		/* for the kernel */
+	int family;		/* enum netlink_family in net/netlink.h */
+	struct slice messages;
+};
+
+/* Search the kernel's table for connections to these addresses. */
+struct effect_connections {
+	const uint32_t *addresses;	/* in host byte order */
+	uint32_t count;
+	enum connections_action {
+		CONNECTIONS_REMOVE = 1,	/* the client's next packet then reaches another task */
+		CONNECTIONS_REMOVE_UNANSWERED = 2,
+		CONNECTIONS_REPORT = 4,	/* with EVENT_CONNECTED */
+	} action;
+};
+
+struct probe_peer {
+	int link;		/* index of the interface to the network */
+	uint32_t address;	/* of the node's gateway there, in host byte order */
+	uint8_t mac[6], own_mac[6];	/* of that gateway, and of this node's */
+};
+
+/* Report from now on which of these nodes do not answer (EVENT_SILENT). Replaces the last list. */
+struct effect_probe {
+	const struct probe_peer *peers;
+	uint32_t count;
+};
+
+/* The host's firewall lets the packets of our networks pass. Answered by EVENT_FIREWALL, before
+ * which no other one is given. */
+struct effect_firewall {
+	int families;		/* 1: for IPv4; 2: for IPv6, too; 0: restore the former rules */
+};
+
+/* Run the process that encrypts the packets between nodes (applets/tunnel), or stop it. */
+struct effect_tunnel {
+	int is_needed;
+};
+#endif
