@@ -53,6 +53,26 @@ void rest_take_id(struct machine *m, const char *id_key, const struct tree *obje
 		driver_set_number(m, id_key, tree_number(object, "id"));
 }
 
+int rest_request_key(struct machine *m, const char *target, const char *id_key,
+		     const char *pending_key, struct errmsg *msg)
+{
+	struct tree *body = tree_new(m->arena), *answer = NULL;
+	const char *text;
+	int err = machine_make_key(m, &text, msg);
+
+	if (err < 0)
+		return err;
+	tree_set_text(m->arena, body, "name", m->name);
+	tree_set_text(m->arena, body, "public_key", text);
+	err = rest_send(
+		m,
+		(struct call){
+			.method = "POST", .url = target, .body = body, .pending = pending_key },
+		&answer, msg);
+	rest_take_id(m, id_key, tree_find(answer, "ssh_key"));
+	return err;
+}
+
 int rest_list(struct machine *m, const char *target, const char *member, const struct tree **first,
 	      struct errmsg *msg)
 {

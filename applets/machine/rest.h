@@ -23,6 +23,10 @@ int rest_get(struct machine *m, const char *target, struct tree **answer, struct
 const char *rest_target(struct machine *m, const char *folder, const char *id_key);
 /* Sets the config's member to the object's "id", if it has a proper one. */
 void rest_take_id(struct machine *m, const char *id_key, const struct tree *object);
+/* Posts the machine's public SSH key: the `request` of a struct cloud_object with these two
+ * members. Errors of machine_make_key and rest_send. */
+int rest_request_key(struct machine *m, const char *target, const char *id_key,
+		     const char *pending_key, struct errmsg *msg);
 
 /* Reads all pages of a list: *first is its first element, or NULL. member: the list's name in a
  * page. Never ERR_NOT_FOUND, so that a missing list does not look like a missing element. */

@@ -161,18 +161,7 @@ static int find_borrowed_key(struct machine *m, struct errmsg *msg)
 
 static int request_account_key(struct machine *m, struct errmsg *msg)
 {
-	struct tree *body = tree_new(m->arena), *answer = NULL;
-	const char *text;
-	int err = machine_make_key(m, &text, msg);
-
-	if (err < 0)
-		return err;
-	tree_set_text(m->arena, body, "name", m->name);
-	tree_set_text(m->arena, body, "public_key", text);
-	err = rest_send(m, (struct call){ .method = "POST", .url = "/account/keys", .body = body,
-					  .pending = "SSHKeyPending" }, &answer, msg);
-	rest_take_id(m, "SSHKeyID", tree_find(answer, "ssh_key"));
-	return err;
+	return rest_request_key(m, "/account/keys", "SSHKeyID", "SSHKeyPending", msg);
 }
 
 static int search_account_key(struct machine *m, struct errmsg *msg)

@@ -247,18 +247,7 @@ static int wait_for_action(struct machine *m, const struct tree *answer, struct 
 
 static int request_hetzner_key(struct machine *m, struct errmsg *msg)
 {
-	struct tree *body = tree_new(m->arena), *answer = NULL;
-	const char *text;
-	int err = machine_make_key(m, &text, msg);
-
-	if (err < 0)
-		return err;
-	tree_set_text(m->arena, body, "name", m->name);
-	tree_set_text(m->arena, body, "public_key", text);
-	err = rest_send(m, (struct call){ .method = "POST", .url = "/ssh_keys", .body = body,
-					  .pending = "OwnKeyIDPending" }, &answer, msg);
-	rest_take_id(m, "OwnKeyID", tree_find(answer, "ssh_key"));
-	return err;
+	return rest_request_key(m, "/ssh_keys", "OwnKeyID", "OwnKeyIDPending", msg);
 }
 
 static int search_hetzner_key(struct machine *m, struct errmsg *msg)
