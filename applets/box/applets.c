@@ -4,7 +4,7 @@
 #include "applets/box/applets.h"
 #include "applets/cli/cli.h"
 #include "applets/compose/compose.h"
-#include "applets/lb/main.h"
+#include "applets/lb/edge/main.h"
 #include "applets/logs/logs.h"
 #include "applets/daemon/daemon.h"
 #include "applets/backup/backup.h"

@@ -9,7 +9,7 @@
 #include "applets/service/service.h"
 #include "applets/service/spec.h"
 #include "applets/spec/environment.h"
-#include "applets/spec/port_level.h"
+#include "applets/spec/legacy.h"
 #include "applets/cli/service_table.h"
 #include "applets/cli/task_table.h"
 #include "docker/reference.h"

@@ -1,7 +1,7 @@
 #include <string.h>
 
 #include "applets/cli/progress.h"
-#include "applets/spec/port_level.h"
+#include "applets/spec/legacy.h"
 #include "applets/cli/registry_auth.h"
 #include "applets/cli/resolve.h"
 #include "applets/cli/rows.h"

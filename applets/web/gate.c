@@ -2,7 +2,7 @@
  * leaves as they are: otherwise "/nodes/../metrics" would match one route here and another
  * there. */
 #include "applets/web/gate.h"
-#include "applets/spec/hidden.h"
+#include "applets/routes/redact.h"
 #include "applets/web/files.h"
 #include "codec/netmap.h"
 #include "crypt/sha256.h"

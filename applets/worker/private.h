@@ -518,7 +518,7 @@ void usage_reply(struct worker *w, const struct worker_task *t,
 /* ---- port_errors.c: published ports that lb cannot serve here ---- */
 
 void port_errors_done(struct worker *w);
-/* Reads lb's status file (lb_status in applets/lb/lb.h). whole: the earlier lines are void. */
+/* Reads lb's status file (lb_status in applets/lb/routing/lb.h). whole: the earlier lines are void. */
 void port_errors_status(struct worker *w, struct slice status, int whole);
 /* Writes the changes of the netmap for lb and dns, and retries until that succeeds. */
 void port_errors_publish(struct worker *w);

@@ -358,10 +358,10 @@ struct service {
 	/* internal: id of a pushed image -> digest of its configuration, where the two differ */
 	struct labels image_configs;
 	/* internal: deployed with Traefik's labels at level 2, so lb reads all of them
-	 * (applets/spec/labelled.h) */
+	 * (applets/routes/labelled.h) */
 	int has_traefik_routes;
 	/* internal: deployed at level 3, so all its labels make one set of routes
-	 * (applets/spec/joined.h) */
+	 * (applets/routes/joined.h) */
 	int has_joined_labels;
 	/* internal: forward-auth asks no stranger (applets/manager/state/auth_server.h) */
 	int has_near_auth;

@@ -246,7 +246,7 @@ struct session_node {
 
 /* The certificates for the node's lb. Comes with each session_node, unless there are none. */
 struct session_keyring {
-	const char *data;	/* applets/spec/keyring.h */
+	const char *data;	/* applets/routes/keyring.h */
 	int acme;		/* run the process that gets automatic certificates */
 };
 

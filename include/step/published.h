@@ -9,7 +9,7 @@ struct event_traffic {
 
 struct event_ports_status {
 	struct slice body;	/* the published ports that lb serves on this node: lines that
-				 * changed (applets/lb/lb.h) */
+				 * changed (applets/lb/routing/lb.h) */
 	int whole;		/* these are all lines: forget the earlier ones */
 };
 

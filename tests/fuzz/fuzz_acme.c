@@ -1,7 +1,7 @@
 /* The ACME client gets the input as a stored renewal, and its lines as an authority's answers:
  * "STATUS|HEADER|HEADER|BODY". It must end, and what it leaves must be storable. */
 #include <string.h>
-#include "applets/lb/renewal.h"
+#include "applets/lb/acme/renewal.h"
 #include "fuzz.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

@@ -1,10 +1,10 @@
 /* Gives the input to a server and to a client of HTTP/2, and to the reader of a ClientHello. Each
  * message that passes must be exactly one message of HTTP/1, with the same body. */
-#include "applets/lb/hello.h"
-#include "applets/lb/rewrite.h"
+#include "applets/lb/tls/client_hello.h"
+#include "applets/lb/exchange/rewrite.h"
 #include "fuzz.h"
-#include "http/http1.h"
-#include "http/http2.h"
+#include "applets/lb/http/http1.h"
+#include "applets/lb/http/http2.h"
 
 enum { OWNERS = 4 };
 

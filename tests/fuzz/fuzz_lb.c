@@ -1,14 +1,14 @@
 /* Gives the input to each of lb's parsers. What lb sends on must be exactly one message with the
  * same body, however the input was split. */
-#include "applets/lb/foreign.h"
-#include "applets/lb/report.h"
-#include "applets/lb/rewrite.h"
-#include "applets/lb/vrrp.h"
-#include "applets/spec/keyring.h"
-#include "applets/spec/labelled.h"
+#include "applets/lb/report/foreign.h"
+#include "applets/lb/report/report.h"
+#include "applets/lb/exchange/rewrite.h"
+#include "applets/lb/float/vrrp.h"
+#include "applets/routes/keyring.h"
+#include "applets/routes/labelled.h"
 #include "codec/json.h"
 #include "fuzz.h"
-#include "http/http1.h"
+#include "applets/lb/http/http1.h"
 
 static void fuzz_forwarded_body(struct slice in, struct http1_reader *reader, int is_chunked,
 				struct http1_scratch *scratch, struct buf *out)

@@ -1,9 +1,9 @@
 /* The input is a route's text, an empty line, and a request; or, without a valid route, an
  * expression, a text and a replacement, one on each line. The request passes all middlewares to a
  * backend that answers with the request's own fields. What lb sends must be a valid head. */
-#include "applets/lb/middleware.h"
+#include "applets/lb/middleware/middleware.h"
 #include "fuzz.h"
-#include "http/http1.h"
+#include "applets/lb/http/http1.h"
 
 static struct http1_scratch answer;
 static int has_answered;

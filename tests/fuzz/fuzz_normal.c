@@ -1,6 +1,6 @@
 /* The normal form of a path. A backend that gets it must read what lb's conditions have read. */
-#include "applets/lb/normal.h"
-#include "applets/lb/rewrite.h"
+#include "applets/lb/routing/normal_path.h"
+#include "applets/lb/exchange/rewrite.h"
 #include "fuzz.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

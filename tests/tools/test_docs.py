@@ -53,7 +53,7 @@ class Scratch(unittest.TestCase):
                      '{ SETTING("swarmbox.new", NODE, 2, DURATION, zone), .min = SECOND_NS,'
                      '.usual = 90 * SECOND_NS, .help = "One, " "two" }')
         self.add_row("applets/stack/ports.c", "port_keys", '{ "aa ab", NULL, 0, KEY_IGNORED }')
-        self.write("applets/spec/route.c", self.read("applets/spec/route.c").replace(
+        self.write("applets/routes/route.c", self.read("applets/routes/route.c").replace(
             'FLAG, NULL, "true"', 'FLAG, NULL, "maybe"'))
         status, said = docs(self.tree, "--check")
         self.assertEqual((status, said.count("stale: run tools/docs")), (1, 3))

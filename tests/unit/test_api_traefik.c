@@ -2,7 +2,7 @@
  * get when another service or the swarm's setting changes. */
 #include "api_fake.h"
 #include "applets/manager/orchestrate/orchestrator.h"
-#include "applets/spec/traefik_acme.h"
+#include "applets/routes/traefik/acme.h"
 #include "codec/base64.h"
 #include "unit.h"
 

@@ -1,5 +1,5 @@
 /* The server's name in a ClientHello. */
-#include "applets/lb/hello.h"
+#include "applets/lb/tls/client_hello.h"
 #include "unit.h"
 
 /* With an empty extension, and the name "A.test." */

@@ -1,7 +1,7 @@
 /* Routes from the labels of services, and their ports. */
 #include <stdio.h>
-#include "applets/lb/lb.h"
-#include "applets/spec/labelled.h"
+#include "applets/lb/routing/lb.h"
+#include "applets/routes/labelled.h"
 #include "unit.h"
 
 #define RULE "traefik.enable=true;" \

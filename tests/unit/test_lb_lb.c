@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "applets/lb/lb.h"
+#include "applets/lb/routing/lb.h"
 #include "unit.h"
 
 /* One TCP port 4000 with tasks t0 .. t(n-1), starting with t(from). */

@@ -1,5 +1,5 @@
 /* The methods of balancing. test_lb_lb.c has the back-off. */
-#include "applets/lb/router.h"
+#include "applets/lb/routing/router.h"
 #include "unit.h"
 
 #define THREE "port=1\nbackend=0.0.0.1\nbackend=0.0.0.2\nbackend=0.0.0.3"

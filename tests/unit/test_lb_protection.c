@@ -1,5 +1,5 @@
 /* What keeps clients from a protected route: routing, the queue of passwords, and settings. */
-#include "applets/lb/admit.h"
+#include "applets/lb/middleware/access.h"
 #include "unit.h"
 
 #define LOCKED "allow=10.0.0.1\n"

@@ -1,7 +1,7 @@
-/* Tests of applets/lb/renewal.h and certificates.h; lab/balancer/automatic.py tests orders. */
+/* Tests of applets/lb/acme/renewal.h and certificates.h; lab/balancer/automatic.py tests orders. */
 #include <string.h>
-#include "applets/lb/certificates.h"
-#include "applets/lb/renewal.h"
+#include "applets/lb/tls/certificates.h"
+#include "applets/lb/acme/renewal.h"
 #include "unit.h"
 
 enum { BEGIN_S = 1800000000, HOUR = 3600, DAY = 86400 };

@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #include "applets/cli/cli.h"
-#include "applets/lb/main.h"
+#include "applets/lb/edge/main.h"
 #include "base/buf.h"
 #include "io/file.h"
 #include "io/sock.h"

@@ -1,5 +1,5 @@
 /* Three hosts share an address, in a network that loses packets by a seed. */
-#include "applets/lb/vrrp.h"
+#include "applets/lb/float/vrrp.h"
 #include "base/rng.h"
 #include "unit.h"
 

@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "applets/manager/state/state.h"
-#include "applets/spec/route.h"
+#include "applets/routes/route.h"
 #include "crypt/sha256.h"
 #include "io/file.h"
 #include "model/run.h"

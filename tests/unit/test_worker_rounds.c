@@ -1,7 +1,7 @@
 /* Which ports, routes and tasks a node tries, and what it concludes. */
 #include <stdio.h>
 #include <string.h>
-#include "applets/spec/labelled.h"
+#include "applets/routes/labelled.h"
 #include "applets/worker/network/private.h"
 #include "applets/worker/network/rounds.h"
 #include "unit.h"

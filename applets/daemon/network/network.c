@@ -7,7 +7,7 @@
 #include "applets/daemon/host/check.h"
 #include "net/tunnel_rules.h"
 #include "applets/daemon/working/task_files.h"
-#include "applets/spec/hidden.h"
+#include "applets/routes/redact.h"
 #include "io/file.h"
 #include "io/helper.h"
 #include "io/host_root.h"

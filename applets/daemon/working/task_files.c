@@ -16,7 +16,7 @@
 #include "applets/daemon/working/resolver_line.h"
 #include "applets/daemon/working/resolv_conf.h"
 #include "base/mem.h"
-#include "applets/spec/keyring.h"
+#include "applets/routes/keyring.h"
 #include "io/file.h"
 #include "io/helper.h"
 #include "io/log.h"

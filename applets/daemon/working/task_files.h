@@ -15,7 +15,7 @@
 int task_files_apply(const char *run_dir, const struct effect_task_files *x, struct errmsg *msg);
 /* Carries out EFFECT_RESOLVER, and logs a failure. */
 void task_files_resolver(const char *run_dir, const struct effect_resolver *x);
-/* Keeps lb's secrets (applets/spec/keyring.h) beside those of the tasks. Returns 1 if they have
+/* Keeps lb's secrets (applets/routes/keyring.h) beside those of the tasks. Returns 1 if they have
  * changed, else 0, or an error with msg. */
 int task_files_keyring(const char *run_dir, struct slice keyring, struct errmsg *msg);
 /* Copies these secrets, except the ACME account's key, into the folder of the lb that serves this

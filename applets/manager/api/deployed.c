@@ -4,8 +4,8 @@
 #include "applets/manager/pass/service_pass.h"
 #include "applets/manager/state/auth_server.h"
 #include "applets/manager/state/routing.h"
-#include "applets/spec/route.h"
-#include "applets/spec/traefik_labels.h"
+#include "applets/routes/route.h"
+#include "applets/routes/traefik/labels.h"
 #include "model/payload.h"
 #include "model/settings.h"
 

@@ -4,7 +4,7 @@
 #include "applets/manager/api/deployed.h"
 #include "applets/manager/api/warnings.h"
 #include "applets/manager/orchestrate/group_tasks.h"
-#include "applets/spec/labelled.h"
+#include "applets/routes/labelled.h"
 
 static int is_on_each_node(const struct service *s)
 {

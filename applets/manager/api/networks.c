@@ -4,7 +4,7 @@
 #include "applets/manager/api/private.h"
 #include "applets/manager/api/unapplied.h"
 #include "applets/manager/api/warnings.h"
-#include "applets/spec/labelled.h"
+#include "applets/routes/labelled.h"
 #include "base/timefmt.h"
 #include "docker/bridge.h"
 #include "docker/netview.h"

@@ -5,7 +5,7 @@
 #include "applets/manager/api/sharing.h"
 #include "applets/manager/api/warnings.h"
 #include "applets/manager/state/group.h"
-#include "applets/spec/labelled.h"
+#include "applets/routes/labelled.h"
 #include "base/ascii.h"
 
 /* ---- reading ---- */

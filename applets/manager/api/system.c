@@ -5,7 +5,7 @@
 #include "applets/manager/api/unapplied.h"
 #include "applets/manager/api/warnings.h"
 #include "applets/manager/authority/authority.h"
-#include "applets/spec/traefik_acme.h"
+#include "applets/routes/traefik/acme.h"
 #include "applets/manager/monitor/private.h"
 #include "model/version.h"
 #include "base/mem.h"

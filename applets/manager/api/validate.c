@@ -8,7 +8,7 @@
 #include <string.h>
 #include "applets/manager/api/private.h"
 #include "applets/spec/ports.h"
-#include "applets/spec/labelled.h"
+#include "applets/routes/labelled.h"
 #include "base/timefmt.h"
 #include "docker/reference.h"
 #include "docker/template.h"

@@ -7,7 +7,7 @@
  * change, so that each session gets only the records that changed after its last message.
  */
 #include "codec/netmap.h"
-#include "applets/spec/keyring.h"
+#include "applets/routes/keyring.h"
 #include "applets/manager/state/routing.h"
 #include "applets/manager/network/fixed_address.h"
 #include "applets/manager/dispatch/guest_names.h"

@@ -1,7 +1,7 @@
 /* The secrets of the routes that a node may have. Implements netmap_keyring of orchestrator.h. */
 #include <string.h>
 #include "applets/manager/orchestrate/orchestrator.h"
-#include "applets/spec/keyring.h"
+#include "applets/routes/keyring.h"
 #include "model/payload.h"
 #include "model/session.h"
 

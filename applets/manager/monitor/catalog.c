@@ -11,8 +11,8 @@
  */
 #include <stdio.h>
 #include "applets/manager/monitor/private.h"
-#include "applets/spec/hidden.h"
-#include "applets/spec/labelled.h"
+#include "applets/routes/redact.h"
+#include "applets/routes/labelled.h"
 
 #define ANY_SERVICE "*"
 

@@ -11,7 +11,7 @@
 #include "applets/manager/monitor/private.h"
 #include "applets/manager/monitor/versions.h"
 #include "applets/manager/monitor/volume_rules.h"
-#include "applets/spec/keyring.h"
+#include "applets/routes/keyring.h"
 #include "model/payload.h"
 #include "applets/manager/state/routing.h"
 

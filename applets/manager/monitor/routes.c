@@ -1,8 +1,8 @@
 /* The routes in GET /swarm/health?routes=1, with the dates of their certificates. See private.h. */
 #include "applets/manager/monitor/private.h"
 #include "applets/manager/api/deployed.h"
-#include "applets/spec/keyring.h"
-#include "applets/spec/labelled.h"
+#include "applets/routes/keyring.h"
+#include "applets/routes/labelled.h"
 #include "codec/base64.h"
 #include "crypt/web.h"
 #include "model/payload.h"

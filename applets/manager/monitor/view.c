@@ -9,9 +9,9 @@
 #include <stdio.h>
 #include "applets/manager/state/mounted.h"
 #include "applets/manager/api/deployed.h"
-#include "applets/spec/hidden.h"
-#include "applets/spec/labelled.h"
-#include "applets/spec/route.h"
+#include "applets/routes/redact.h"
+#include "applets/routes/labelled.h"
+#include "applets/routes/route.h"
 #include "base/mem.h"
 #include "model/payload.h"
 

@@ -13,7 +13,7 @@
 #include "applets/manager/orchestrate/group_tasks.h"
 #include <stdio.h>
 #include <string.h>
-#include "applets/spec/labelled.h"
+#include "applets/routes/labelled.h"
 #include "base/mem.h"
 #include "codec/json.h"
 #include "model/session.h"

@@ -3,7 +3,7 @@
 #include "applets/manager/orchestrate/group_tasks.h"
 #include <stdlib.h>
 #include <string.h>
-#include "applets/spec/labelled.h"
+#include "applets/routes/labelled.h"
 #include "docker/template.h"
 
 #define NODE_LOST_MAX_NS (24 * 3600 * SECOND_NS)

@@ -1,7 +1,7 @@
 /* Implements routing.h. */
 #include "applets/manager/state/routing.h"
 #include "applets/manager/state/auth_server.h"
-#include "applets/spec/traefik_file.h"
+#include "applets/routes/traefik/file.h"
 #include "codec/base64.h"
 #include "http/parse.h"
 #include "model/payload.h"

@@ -14,7 +14,7 @@
 #include "applets/manager/state/object.h"
 #include <assert.h>
 #include <string.h>
-#include "applets/spec/labelled.h"
+#include "applets/routes/labelled.h"
 #include "base/mem.h"
 #include "model/payload.h"
 #include "model/settings.h"

@@ -4,8 +4,8 @@
 #include "applets/worker/network/private.h"
 #include <stdio.h>
 #include <string.h>
-#include "applets/spec/labelled.h"
-#include "applets/spec/route.h"
+#include "applets/routes/labelled.h"
+#include "applets/routes/route.h"
 #include "base/mem.h"
 #include "net/firewall.h"
 

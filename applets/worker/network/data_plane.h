@@ -140,7 +140,7 @@ int data_plane_has_ipv6_network(const struct data_plane *d, int is_here);
 struct ip data_plane_paths(struct data_plane *d, struct problems *problems);
 /* The node leaves the swarm: removes all settings. */
 void data_plane_leave(struct data_plane *d);
-/* Reads lb's status (lb_status in applets/lb/lb.h). whole: these are all ports. */
+/* Reads lb's status (lb_status in applets/lb/routing/lb.h). whole: these are all ports. */
 void data_plane_ports(struct data_plane *d, struct slice status, int whole);
 
 struct plane_changes {

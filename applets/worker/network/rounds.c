@@ -3,8 +3,8 @@
 #include "applets/worker/network/rounds.h"
 #include <stdio.h>
 #include <string.h>
-#include "applets/spec/labelled.h"
-#include "applets/spec/route.h"
+#include "applets/routes/labelled.h"
+#include "applets/routes/route.h"
 #include "applets/worker/network/private.h"
 #include "base/mem.h"
 

@@ -1,0 +1,279 @@
+/*
+ * Implements main_exchange.h, and the jobs of main.h.
+ *
+ * An event of a socket only notes what has happened, and defers the jobs that wait for it. Jobs run
+ * before the loop sleeps, one after the other. So no job frees what a caller above it still uses,
+ * and a connection with many streams sends all their frames at once.
+ */
+#include "applets/lb/edge/main_exchange.h"
+#include "applets/lb/tls/certificates.h"
+#include "applets/lb/middleware/middleware.h"
+#include "base/mem.h"
+
+#define CHALLENGES "/.well-known/acme-challenge/"
+
+enum {
+	ROUNDS_MAX = 8, /* runs of one job in an iteration of the loop */
+	FRAMES_BYTES = 64 << 10, /* of HTTP/2 in one send */
+	SPARES_MAX = 256, /* freed relays kept, */
+	SPARE_BYTES = 4096, /* each with buffers of this size at most */
+};
+
+/* ---- jobs: a ring through app->jobs ---- */
+
+void lb_defer(struct lb_app *app, struct lb_job *job)
+{
+	if (job->next)
+		return;
+	job->next = &app->jobs;
+	job->previous = app->jobs.previous;
+	job->previous->next = app->jobs.previous = job;
+}
+
+void lb_cancel(struct lb_job *job)
+{
+	if (!job->next)
+		return;
+	job->next->previous = job->previous;
+	job->previous->next = job->next;
+	job->next = NULL;
+}
+
+void lb_run_jobs(struct lb_app *app)
+{
+	for (int round = 0; round < ROUNDS_MAX && app->jobs.next != &app->jobs; round++) {
+		lb_defer(app, &app->round_end);
+		for (;;) {
+			struct lb_job *job = app->jobs.next;
+
+			lb_cancel(job);
+			if (job == &app->round_end)
+				break;
+			job->run(job->context);
+		}
+	}
+}
+
+/* ---- relays ---- */
+
+static void free_relay(struct lb_relay *r)
+{
+	struct lb_app *app = r->client->app;
+
+	lb_cancel(&r->job);
+	loop_timer_clear(&app->loop, &r->timer);
+	app->relay_count--;
+	if (r->exchange.request.bytes.capacity + r->exchange.body.capacity > SPARE_BYTES)
+		exchange_done(&r->exchange);
+	if (app->spare_relay_count == SPARES_MAX) {
+		exchange_done(&r->exchange);
+		mem_free(r);
+		return;
+	}
+	r->next = app->spare_relays;
+	app->spare_relays = r;
+	app->spare_relay_count++;
+}
+
+static void run_relay(void *context)
+{
+	struct lb_relay *r = context;
+	struct lb_app *app = r->client->app;
+	uint64_t now_ms = loop_now_ms(&app->loop), at_ms = exchange_run(&r->exchange, now_ms);
+
+	if (!at_ms)
+		free_relay(r);
+	else if (at_ms <= now_ms)
+		lb_defer(app, &r->job);
+	else
+		lb_wake_by(app, &r->timer, at_ms);
+}
+
+static void wake_relay(void *context)
+{
+	struct lb_relay *r = context;
+
+	lb_defer(r->client->app, &r->job);
+}
+
+static void on_relay_timer(struct loop_timer *t)
+{
+	wake_relay(t->context);
+}
+
+struct lb_relay *relay_new(struct lb_client *c, struct origin *from, int fd)
+{
+	struct lb_app *app = c->app;
+	struct lb_relay *r = app->spare_relays;
+
+	if (r) {
+		app->spare_relays = r->next;
+		app->spare_relay_count--;
+	} else {
+		r = mem_new(sizeof(*r));
+		exchange_init(&r->exchange);
+		r->job = (struct lb_job){ .run = run_relay, .context = r };
+		r->timer = (struct loop_timer){ .call = on_relay_timer, .context = r };
+	}
+	app->relay_count++;
+	r->client = c;
+	r->from = from;
+	r->fd = fd;
+	return r;
+}
+
+void relay_begin(struct lb_relay *r, struct http_stream *stream, const struct http_piece *first,
+		 enum lb_reason fault)
+{
+	struct lb_client *c = r->client;
+	struct exchange_caller caller = {
+		.host = &c->app->host,
+		.context = r,
+		.stream = stream,
+		.from = r->from,
+		.at = c->port->at,
+		.logs_strays = c->port->pool->route->set.access_log.value != LB_LOG_OFF,
+	};
+
+	exchange_begin(&r->exchange, &caller, first, fault, loop_now_ms(&c->app->loop));
+	if (r->exchange.pool)
+		c->idle_ms = (uint32_t)r->exchange.pool->route->set.idle_timeout.value;
+	run_relay(r);
+}
+
+void relay_cut(struct lb_relay *r, enum lb_reason reason)
+{
+	exchange_abort(&r->exchange, reason, loop_now_ms(&r->client->app->loop));
+	free_relay(r);
+}
+
+int relay_read_body(struct lb_app *app, struct wire *w, struct http1_reader *reader,
+		    struct slice in, struct http_piece *piece)
+{
+	struct buf *copy = &app->http1.bytes;
+	int err = http1_read_body(reader, &in, &app->http1, piece);
+
+	if (w->in_len && !copy->len && piece->data.len) { /* wire_keep moves kept bytes */
+		buf_add_slice(copy, piece->data);
+		piece->data = buf_slice(copy);
+	}
+	wire_keep(app, w, in, 0);
+	return err < 0 || copy->failed ? ERR_INVALID : 1;
+}
+
+int relay_read_more(struct lb_app *app, struct wire *w, struct http1_reader *reader,
+		    struct http_piece *piece)
+{
+	struct slice in;
+	int got = wire_read(app, w, &in);
+
+	*piece = (struct http_piece){ 0 };
+	if (got == ERR_UNAVAILABLE && reader->body.kind == HTTP_BODY_CLOSE) {
+		reader->is_done = 1;
+		piece->is_last = 1;
+		return 1;
+	}
+	if (got <= 0)
+		return got < 0 ? ERR_UNAVAILABLE : 0;
+	return relay_read_body(app, w, reader, in, piece);
+}
+
+int relay_feed(struct lb_app *app, struct wire *w, struct http2 *h)
+{
+	struct slice in;
+	int got = wire_read(app, w, &in), err;
+
+	if (got <= 0)
+		return got;
+	err = http2_feed(h, in, loop_now_ms(&app->loop));
+	wire_keep(app, w, SLICE(""), 0);
+	return err < 0 ? err : 1;
+}
+
+int relay_flush(struct lb_app *app, struct wire *w, struct http2 *h, int *has_data)
+{
+	if (w->out_len)
+		return 0;
+	buf_reset(&app->out);
+	*has_data = http2_produce(h, &app->out, FRAMES_BYTES);
+	if (app->out.len)
+		wire_send(app, w, buf_slice(&app->out), 0);
+	return app->out.len >= FRAMES_BYTES || w->broken;
+}
+
+/* ---- what exchanges need of the process ---- */
+
+static void answer_with_text(struct lb_exchange *x, int status, struct buf *text)
+{
+	struct http_message *head = exchange_new_answer(x, status);
+
+	message_add(head, SLICE("Content-Type"), SLICE("text/plain"));
+	exchange_answer(x, head, buf_slice(text));
+	buf_done(text);
+}
+
+static void serve_own_port(struct lb_exchange *x, struct slice path)
+{
+	struct lb_relay *r = x->caller.context;
+	struct lb_app *app = r->client->app;
+	struct lb_totals others = app->totals;
+	struct buf text;
+
+	others.connections--;
+	buf_init(&text, LB_TEXT_MAX);
+	if (slice_is(path, "/metrics")) {
+		report_metrics(&app->lb.router, &others, &text);
+		certificates_metrics(&app->certificates, &text);
+	} else if (slice_is(path, "/stats")) {
+		report_stats(&app->lb.router, &others, &text);
+	} else if (slice_is(path, "/sockets") && x->caller.at.kind == LB_CONTROL) {
+		lb_hand_over(app, r->fd);
+	}
+	answer_with_text(x, text.len ? 200 : 404, &text);
+}
+
+static void serve_own_request(struct lb_exchange *x)
+{
+	struct lb_app *app = ((struct lb_relay *)x->caller.context)->client->app;
+	struct slice path = rewrite_path(&x->request);
+	struct buf text;
+
+	if (x->caller.at.kind >= LB_METRICS) {
+		serve_own_port(x, path);
+	} else if (app->thumbprint.len && slice_has_prefix(path, CHALLENGES) &&
+		   http_is_token(slice_after(path, CHALLENGES)) &&
+		   router_has_acme(&app->lb.router, (struct slice){ x->host, x->host_len })) {
+		/* Only the owner of the account's key can use this answer (RFC 8555 8.3). So every
+		 * node gives it, without knowing the order. */
+		buf_init(&text, LB_TEXT_MAX);
+		buf_printf(&text, "%.*s.%s", SLICE_ARGS(slice_after(path, CHALLENGES)),
+			   buf_str(&app->thumbprint));
+		answer_with_text(x, 200, &text);
+	}
+}
+
+static void account_exchange(struct lb_exchange *x, struct lb_access *access)
+{
+	lb_account(((struct lb_relay *)x->caller.context)->client, x->pool, access);
+}
+
+void relay_init_host(struct lb_app *app)
+{
+	app->jobs.next = app->jobs.previous = &app->jobs;
+	app->host = (struct exchange_host){
+		.router = &app->lb.router,
+		.middlewares = middleware_table,
+		.rng = &app->rng,
+		.rates = &app->rates,
+		.logins = &app->logins,
+		.held = &app->held,
+		.wake = wake_relay,
+		.connect = upstream_connect,
+		.find_login = upstream_find_login,
+		.serve_own = serve_own_request,
+		.account = account_exchange,
+	};
+	exchange_host_init(&app->host);
+	app->http2.held = &app->held;
+	http1_scratch_init(&app->http1);
+}

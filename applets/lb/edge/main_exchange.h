@@ -1,0 +1,67 @@
+/* main_exchange.h - runs exchanges (exchange.h) in the event loop. I/O. */
+#ifndef SB_APPLETS_LB_EDGE_MAIN_EXCHANGE_H
+#define SB_APPLETS_LB_EDGE_MAIN_EXCHANGE_H
+#include "applets/lb/edge/main_wire.h"
+
+/* The client's stream of a request by HTTP/1: see main_http.c. */
+struct visitor_stream {
+	struct http_stream stream;
+	struct http1_reader reader;
+	struct visitor *visitor;
+	uint8_t version;
+	uint8_t is_last; /* the client has said that no request follows */
+	uint8_t closes; /* the response says so */
+	uint8_t is_chunked, is_tunnel, is_answered;
+	uint8_t has_head; /* the final one is written */
+	uint8_t is_probed; /* the client has closed its side, and was sent bytes afterwards */
+	uint8_t sent_ahead; /* bytes of the next head that the probe has sent */
+};
+
+/* An exchange with its job and its timer. It frees itself when the exchange is over. */
+struct lb_relay {
+	struct lb_exchange exchange;
+	struct lb_client *client; /* must call relay_cut before it ends */
+	struct lb_job job;
+	struct loop_timer timer;
+	struct lb_relay *next; /* among the spares */
+	int fd; /* the client's socket */
+	struct origin *from;
+	struct visitor_stream plain; /* unused with HTTP/2 */
+};
+
+void relay_init_host(struct lb_app *app);
+/* Returns a relay for a client's next request; call relay_begin next. Borrows c and from. */
+struct lb_relay *relay_new(struct lb_client *c, struct origin *from, int fd);
+/* As exchange_begin. The relay becomes the stream's owner, and may have ended on return. */
+void relay_begin(struct lb_relay *r, struct http_stream *stream, const struct http_piece *first,
+		 enum lb_reason fault);
+/* Ends the exchange and the relay at once. */
+void relay_cut(struct lb_relay *r, enum lb_reason reason);
+/* Like http1_read_body, for bytes from wire_read; also calls wire_keep. Returns 1, or an error. */
+int relay_read_body(struct lb_app *app, struct wire *w, struct http1_reader *reader,
+		    struct slice in, struct http_piece *piece);
+/* Reads the body's next piece from the wire, as `read` of applets/lb/http/stream.h. */
+int relay_read_more(struct lb_app *app, struct wire *w, struct http1_reader *reader,
+		    struct http_piece *piece);
+
+/* These move bytes between a wire and its connection of HTTP/2. relay_feed returns 1 after new
+ * bytes, 0 without, or an error of wire_read or http2_feed. relay_flush returns 1 if it should be
+ * called again, and sets *has_data if it has sent some of a body. */
+int relay_feed(struct lb_app *app, struct wire *w, struct http2 *h);
+int relay_flush(struct lb_app *app, struct wire *w, struct http2 *h, int *has_data);
+
+/* main_trust.c: begins TLS on a new wire to a backend, as the route says. Call trust_release for
+ * *trust, which may stay NULL, after wire_close. Errors as wire_connect_tls. */
+struct lb_trust;
+int trust_connect(struct lb_app *app, struct wire *w, const struct lb_route *route,
+		  const struct lb_backend *b, int is_http2, struct lb_trust **trust);
+void trust_release(struct lb_trust *t);
+
+/* main_backends.c: `connect` and `find_login` of struct exchange_host. */
+int upstream_connect(struct lb_exchange *x, uint64_t age_ms, struct http_stream **stream);
+uint64_t upstream_find_login(const struct lb_exchange *x);
+/* Returns the heap bytes of a stream from upstream_connect. */
+size_t upstream_weigh(struct http_stream *stream);
+/* Closes the connections at which this client has logged in. */
+void upstream_forget(struct lb_client *c);
+#endif

@@ -1,0 +1,766 @@
+/*
+ * Implements exchange.h. Each step returns 0 if it must wait. The time limit follows from the state
+ * (limit_of_exchange), so no step sets a timer. A step may end the exchange: then the streams and
+ * the pool are gone, but the struct stays.
+ */
+#include "applets/lb/exchange/exchange.h"
+#include <stdio.h>
+#include "applets/lb/middleware/middleware.h"
+#include "applets/lb/middleware/redirect.h"
+#include "base/mem.h"
+#include "http/write.h"
+
+enum {
+	STEPS_MAX = 4, /* in one run */
+	SENDS_MAX = 2, /* backends that get one request: it may be what kills them */
+	REFUSALS_MAX = 8, /* tries up to which a refusal by HTTP/2 is not the backend's failure */
+	SHARED_TRIES_MAX = 3, /* on connections that others have opened */
+	FRESH_MS = 1000, /* no server closes a connection so soon after a response */
+	BYTE_MS = 10, /* time that a byte of a request's body earns: 100 bytes a second */
+	ENDLESS_MS = INT32_MAX, /* the kernel's keepalive finds a dead peer */
+};
+
+void exchange_host_init(struct exchange_host *h)
+{
+	message_init(&h->answer);
+	buf_init(&h->scratch, MESSAGE_BYTES_MAX);
+	buf_init(&h->packed, SIZE_MAX / 2); /* a little more than a piece */
+}
+
+void exchange_host_done(struct exchange_host *h)
+{
+	message_done(&h->answer);
+	buf_done(&h->scratch);
+	buf_done(&h->packed);
+}
+
+void exchange_init(struct lb_exchange *x)
+{
+	message_init(&x->request);
+	buf_init(&x->body, MESSAGE_BYTES_MAX);
+	buf_init(&x->logged, MESSAGE_BYTES_MAX);
+	x->phase = EXCHANGE_OVER;
+}
+
+void exchange_done(struct lb_exchange *x)
+{
+	message_done(&x->request);
+	buf_done(&x->body);
+	buf_done(&x->logged);
+}
+
+static unsigned state_of_stream(struct http_stream *s)
+{
+	return s ? s->kind->state(s) : 0;
+}
+
+static void own_stream(struct lb_exchange *x, struct http_stream *s)
+{
+	s->wake = x->caller.host->wake;
+	s->owner = x->caller.context;
+}
+
+static void count_exchange_bytes(struct lb_exchange *x)
+{
+	size_t now = x->phase ? sizeof(*x) + x->request.bytes.len + x->body.len : 0;
+
+	*x->caller.host->held += now - x->held;
+	x->held = now;
+}
+
+size_t exchange_weigh(const struct lb_exchange *x, size_t (*weigh_upstream)(struct http_stream *s))
+{
+	size_t bytes = 0;
+
+	for (; x; x = x->answer ? x->answer->exchange : NULL)
+		bytes += x->held + (x->upstream ? weigh_upstream(x->upstream) : 0);
+	return bytes;
+}
+
+/* Returns the first middleware. Inner exchanges and plain routes have only the table's end. */
+static const struct lb_middleware *first_middleware(const struct lb_exchange *x)
+{
+	static const struct lb_middleware none;
+
+	return x->has_hooks ? x->caller.host->middlewares : &none;
+}
+
+/* ---- the end ---- */
+
+static void wake_first_waiting(const struct lb_pool *p)
+{
+	if (p->waiting)
+		p->waiting->caller.host->wake(p->waiting->caller.context);
+}
+
+static void set_queued(struct lb_exchange *x, uint8_t is_queued)
+{
+	struct lb_pool *p = x->pool;
+
+	if (x->is_queued == is_queued)
+		return;
+	x->is_queued = is_queued;
+	if (is_queued) {
+		x->next = NULL;
+		x->previous = p->last_waiting;
+	}
+	*(x->previous ? &x->previous->next : &p->waiting) = is_queued ? x : x->next;
+	*(x->next ? &x->next->previous : &p->last_waiting) = is_queued ? x : x->previous;
+	if (!is_queued)
+		wake_first_waiting(p);
+}
+
+static void leave_backend(struct lb_exchange *x, enum stream_end how)
+{
+	if (x->upstream)
+		x->upstream->kind->end(x->upstream, how);
+	if (x->backend) {
+		pool_close(x->backend);
+		wake_first_waiting(x->pool);
+	}
+	x->upstream = NULL;
+	x->backend = NULL;
+}
+
+/* Gives back all that an exchange holds, except the answer of an inner one. */
+static void release_exchange(struct lb_exchange *x, enum lb_reason reason, enum stream_end how)
+{
+	enum stream_end well = x->seen & REWRITE_LOGIN ? STREAM_PRIVATE : STREAM_DONE;
+
+	leave_backend(x, reason ? STREAM_ABORT : well);
+	if (x->pool)
+		set_queued(x, 0);
+	pool_release(x->pool);
+	x->pool = NULL;
+	if (x->trailers)
+		message_done(x->trailers);
+	mem_free(x->trailers);
+	x->caller.stream->kind->end(x->caller.stream, how);
+	x->phase = EXCHANGE_OVER;
+	count_exchange_bytes(x);
+}
+
+static void drop_inner_exchange(struct lb_exchange *x)
+{
+	struct exchange_answer *a = x->answer;
+
+	if (!a)
+		return;
+	if (a->exchange->phase != EXCHANGE_OVER)
+		release_exchange(a->exchange, LB_CLIENT_GONE, STREAM_ABORT);
+	exchange_done(a->exchange);
+	mem_free(a->exchange);
+	message_done(&a->head);
+	buf_done(&a->body);
+	mem_free(a);
+	x->answer = NULL;
+}
+
+static void close_exchange(struct lb_exchange *x, enum lb_reason reason, enum stream_end how)
+{
+	struct lb_access access = { .from = x->caller.from,
+				    .id = x->id,
+				    .request = buf_slice(&x->logged),
+				    .backend = x->backend,
+				    .status = x->status ? x->status : report_reasons[reason].status,
+				    .tries = x->tries,
+				    .reason = reason,
+				    .bytes = x->bytes,
+				    .duration_ms = x->now_ms - x->begin_ms };
+
+	if (!x->is_inner)
+		x->caller.host->account(x, &access);
+	for (const struct lb_middleware *m = first_middleware(x); x->notes && m->name; m++)
+		if (m->end)
+			m->end(x);
+	drop_inner_exchange(x);
+	release_exchange(x, reason, how);
+}
+
+void exchange_abort(struct lb_exchange *x, enum lb_reason reason, uint64_t now_ms)
+{
+	x->now_ms = now_ms;
+	if (x->phase != EXCHANGE_OVER)
+		close_exchange(x, reason, STREAM_ABORT);
+}
+
+/* ---- to the client ---- */
+
+/* Passes a piece of the final response through the hooks to the client. */
+static void deliver_piece(struct lb_exchange *x, struct http_piece *piece)
+{
+	for (const struct lb_middleware *m = first_middleware(x); m->name; m++) {
+		if (piece->head && m->response)
+			m->response(x, piece->head);
+		if (m->body)
+			m->body(x, piece);
+	}
+	if (piece->head)
+		x->status = piece->head->status;
+	x->bytes += piece->data.len;
+	x->is_down_done = (uint8_t)piece->is_last;
+	if (piece->head || piece->data.len || piece->is_last)
+		x->caller.stream->kind->write(x->caller.stream, piece);
+}
+
+struct http_message *exchange_new_answer(struct lb_exchange *x, int status)
+{
+	struct http_message *head = &x->caller.host->answer;
+
+	message_reset(head);
+	head->status = (uint16_t)status;
+	return head;
+}
+
+static void send_own_answer(struct lb_exchange *x, struct http_message *head, struct slice body,
+			    enum lb_reason reason)
+{
+	struct http_piece piece = { .head = head, .is_last = 1 };
+
+	head->has_length = 1;
+	head->length = body.len;
+	head->has_body = body.len && !slice_is(message_part(&x->request, HTTP_METHOD), "HEAD");
+	head->ends_connection = reason == LB_BAD_REQUEST || reason == LB_UNSUPPORTED;
+	if (head->has_body)
+		piece.data = body;
+	deliver_piece(x, &piece);
+	close_exchange(x, reason, STREAM_DONE);
+}
+
+void exchange_answer(struct lb_exchange *x, struct http_message *head, struct slice body)
+{
+	send_own_answer(x, head, body, LB_FINE);
+}
+
+void exchange_refuse_with(struct lb_exchange *x, enum lb_reason reason, const char *name,
+			  struct slice value)
+{
+	int status = report_reasons[reason].status;
+	struct http_message *head;
+	char text[80];
+
+	if (x->status) {
+		close_exchange(x, reason, STREAM_ABORT);
+		return;
+	}
+	head = exchange_new_answer(x, status);
+	message_add(head, SLICE("Content-Type"), SLICE("text/plain"));
+	if (name)
+		message_add(head, slice_of(name), value);
+	snprintf(text, sizeof(text), "%d %s (%s)\n", status, http_reason(status),
+		 report_reasons[reason].text);
+	send_own_answer(x, head, slice_of(text), reason);
+}
+
+void exchange_refuse(struct lb_exchange *x, enum lb_reason reason)
+{
+	exchange_refuse_with(x, reason, reason == LB_CLIENT_RATE ? "Retry-After" : NULL,
+			     SLICE("1"));
+}
+
+/* ---- to the backend ---- */
+
+static int is_repeatable(const struct lb_exchange *x)
+{
+	return x->has_all_sent && rewrite_is_idempotent(message_part(&x->request, HTTP_METHOD));
+}
+
+int exchange_needs_new_connection(const struct lb_exchange *x)
+{
+	return x->tries >= SHARED_TRIES_MAX;
+}
+
+/* Tries the next backend. Returns 0 if the request waits in the queue. */
+static int choose_backend(struct lb_exchange *x)
+{
+	struct lb_pool *p = x->pool;
+	int may_pick = !p->waiting || p->waiting == x || x->tries, err;
+	uint64_t age_ms = is_repeatable(x) && x->is_up_done ? LB_UNUSED_MS : FRESH_MS;
+
+	x->choice.now_ms = x->now_ms;
+	if (!x->tries)
+		x->choice.since = p->failures;
+	x->backend = may_pick ? pool_pick(p, &x->choice) : NULL;
+	set_queued(x, !may_pick || x->choice.is_full);
+	if (x->is_queued)
+		return 0;
+	if (!x->backend) {
+		exchange_refuse(x, x->failure);
+		return 1;
+	}
+	err = x->caller.host->connect(x, x->tries ? 0 : age_ms, &x->upstream);
+	x->tries++;
+	if (err == 0) {
+		struct http_piece all = { &x->request, buf_slice(&x->body), x->is_up_done,
+					  x->trailers };
+
+		own_stream(x, x->upstream);
+		x->was_down = x->backend->down;
+		x->since_ms = x->written_ms = x->now_ms;
+		x->upstream->kind->write(x->upstream, &all);
+	} else if (err == ERR_LIMIT) {
+		exchange_refuse(x, LB_NO_ROOM);
+	} else {
+		pool_failed(p, x->backend, x->now_ms);
+		leave_backend(x, STREAM_ABORT);
+		x->failure = LB_UNREACHABLE;
+	}
+	return 1;
+}
+
+/* Ends a try. The next step chooses another backend, if the request can do no harm there. */
+static void fail_try(struct lb_exchange *x, enum lb_reason reason)
+{
+	struct lb_backend *b = x->backend;
+	struct http_stream *client = x->caller.stream;
+	unsigned state = state_of_stream(x->upstream);
+	int was_sent = (state & STREAM_SENT) != 0;
+	/* A server may close an unused connection at any time (RFC 9112 9.3.1). With HTTP/2 it
+	 * says which requests it has not seen (RFC 9113 8.7). */
+	int is_stale = (state & STREAM_REUSED) && reason == LB_BACKEND_GONE && !x->status &&
+		       x->tries < (was_sent ? SENDS_MAX : REFUSALS_MAX);
+	/* If the backend answers others, then only this request is slow. */
+	int hangs = reason == LB_SLOW_BACKEND && !x->status && !x->sends &&
+		    (b->down || b->answered_ms < (x->since_ms + x->now_ms) / 2);
+	int may_repeat = is_repeatable(x) && (reason == LB_BACKEND_GONE || hangs);
+
+	if (was_sent && may_repeat && !is_stale)
+		may_repeat = ++x->sends < SENDS_MAX &&
+			     !(client->kind->has_hung_up && client->kind->has_hung_up(client));
+	x->failure = was_sent || reason == LB_BACKEND_TLS ? reason : LB_UNREACHABLE;
+	if (hangs || (!was_sent && !is_stale))
+		pool_failed(x->pool, b, x->now_ms);
+	else if (!is_stale && !(x->status && reason == LB_SLOW_BACKEND)) /* or has no news */
+		pool_answered(x->pool, b, 0, x->now_ms);
+	if (x->status || (was_sent ? !may_repeat : !x->has_all_sent))
+		exchange_refuse(x, reason);
+	else
+		leave_backend(x, STREAM_ABORT);
+}
+
+/* Some servers add trailers to the head's fields. There they could pass for the user's name, or
+ * bring back a field that the route removes. */
+static void clean_request_trailers(const struct lb_exchange *x, struct http_message *trailers)
+{
+	if (x->pool->guard || x->pool->route->set.request_header.count)
+		message_reset(trailers);
+	else
+		(void)rewrite_fields(trailers, 0);
+}
+
+static int pass_request_body(struct lb_exchange *x)
+{
+	struct http_piece piece;
+	unsigned state;
+	int got;
+
+	if (x->is_up_done && x->status == 101 && !x->is_tunnel) {
+		x->is_tunnel = 1;
+		x->is_up_done = 0;
+	}
+	state = x->is_up_done ? STREAM_BLOCKED : state_of_stream(x->upstream);
+	if (state & (STREAM_BLOCKED | STREAM_BROKEN))
+		return 0;
+	got = x->caller.stream->kind->read(x->caller.stream, &piece);
+	if (got == ERR_INVALID)
+		exchange_refuse(x, LB_BAD_REQUEST);
+	else if (got < 0)
+		close_exchange(x, LB_CLIENT_GONE, STREAM_ABORT);
+	if (got <= 0 || (!piece.data.len && !piece.is_last))
+		return got != 0;
+	x->body_bytes += piece.data.len;
+	if (x->body_max && x->body_bytes > x->body_max && !x->is_tunnel) {
+		exchange_refuse(x, LB_LARGE_BODY);
+		return 1;
+	}
+	if (piece.trailers)
+		clean_request_trailers(x, piece.trailers);
+	x->has_all_sent &= (state & STREAM_SHARED) && !x->status && !piece.trailers &&
+			   x->body.len + piece.data.len <= EXCHANGE_REPLAY_MAX;
+	if (x->has_all_sent) {
+		buf_add_slice(&x->body, piece.data);
+		count_exchange_bytes(x);
+	}
+	x->is_up_done = (uint8_t)piece.is_last;
+	x->upstream->kind->write(x->upstream, &piece);
+	x->written_ms = x->now_ms;
+	x->since_ms += piece.data.len * BYTE_MS;
+	if (x->since_ms > x->now_ms || x->is_up_done || x->is_tunnel)
+		x->since_ms = x->now_ms;
+	return 1;
+}
+
+/* Returns 1 if the head is the final one. */
+static int take_backend_head(struct lb_exchange *x, const struct http_piece *piece)
+{
+	struct http_message *head = piece->head;
+
+	if (head->status == 101 && (!message_part(&x->request, HTTP_UPGRADE).len ||
+				    !message_part(head, HTTP_UPGRADE).len)) {
+		fail_try(x, LB_BAD_RESPONSE);
+		return 0;
+	}
+	x->seen |= rewrite_fields(head, 1) & ~(unsigned)REWRITE_GRPC;
+	if (head->status >= 200 || head->status == 101) {
+		pool_answered(x->pool, x->backend, head->status, x->now_ms);
+		return 1;
+	}
+	x->caller.stream->kind->write(x->caller.stream, piece);
+	return 0;
+}
+
+static int pass_response(struct lb_exchange *x)
+{
+	struct http_piece piece;
+	int got;
+
+	if (x->is_down_done || (state_of_stream(x->caller.stream) & STREAM_BLOCKED))
+		return 0;
+	got = x->upstream->kind->read(x->upstream, &piece);
+	if (got == ERR_DENIED)
+		fail_try(x, LB_BACKEND_TLS);
+	else if (got < 0)
+		fail_try(x, got == ERR_INVALID ? LB_BAD_RESPONSE : LB_BACKEND_GONE);
+	if (got <= 0)
+		return got < 0;
+	if (piece.head ? !take_backend_head(x, &piece) : !x->status)
+		return 1;
+	if (piece.trailers)
+		(void)rewrite_fields(piece.trailers, 0);
+	deliver_piece(x, &piece);
+	x->since_ms = x->now_ms;
+	return 1;
+}
+
+static int step_forward(struct lb_exchange *x)
+{
+	int moved;
+
+	if (!x->upstream)
+		return choose_backend(x);
+	if (x->is_down_done && (x->status != 101 || (x->is_tunnel && x->is_up_done) ||
+				(state_of_stream(x->upstream) & STREAM_BROKEN))) {
+		close_exchange(x, LB_FINE, STREAM_DONE);
+		return 1;
+	}
+	moved = pass_request_body(x);
+	return (x->phase != EXCHANGE_OVER && pass_response(x)) || moved;
+}
+
+/* ---- time limits ---- */
+
+/* Returns how long the present wait may last, and whose fault it is afterwards. */
+static int64_t limit_of_exchange(const struct lb_exchange *x, enum lb_reason *reason)
+{
+	const struct lb_settings *s = &x->pool->route->set;
+	unsigned state = state_of_stream(x->upstream);
+	/* A call of gRPC has its own deadline, and may be silent in both directions. */
+	int is_call = (x->seen & REWRITE_GRPC) && (state & STREAM_SHARED);
+	int is_open_tunnel = x->status == 101 && !x->is_up_done && !x->is_down_done;
+	int may_rest = is_call || is_open_tunnel || (x->status && (x->seen & REWRITE_EVENTS));
+	int64_t idle_ms = may_rest && !s->idle_timeout.given ? ENDLESS_MS : s->idle_timeout.value;
+
+	*reason = LB_SLOW_CLIENT;
+	if (state_of_stream(x->caller.stream) & STREAM_BLOCKED)
+		return s->idle_timeout.value;
+	if ((state & STREAM_SENT) && !(state & STREAM_BLOCKED) && !x->is_up_done && !x->status)
+		return idle_ms;
+	*reason = x->upstream ? LB_SLOW_BACKEND : LB_BUSY;
+	if (x->upstream && !(state & STREAM_CONNECTED) && x->choice.others &&
+	    !s->connect_timeout.given)
+		return LB_PASS_MS;
+	if (x->upstream && !(state & STREAM_SENT))
+		return s->connect_timeout.value;
+	if (x->status)
+		return idle_ms;
+	return is_call && !s->response_timeout.given ? ENDLESS_MS : s->response_timeout.value;
+}
+
+/* During an upload, only the time that the backend has taken is given back. With HTTP/2 each piece
+ * counts as progress, so a byte a minute would keep the request. */
+static void note_stream_progress(struct lb_exchange *x, struct http_stream *s)
+{
+	if (!s || !s->has_moved)
+		return;
+	s->has_moved = 0;
+	if (s == x->upstream && !x->is_up_done && x->since_ms < x->written_ms)
+		x->since_ms += x->now_ms - x->written_ms;
+	else
+		x->since_ms = x->now_ms;
+	x->written_ms = x->now_ms;
+}
+
+/* Acts on a time limit that has passed. Returns the time of the next look. */
+static uint64_t watch_exchange(struct lb_exchange *x)
+{
+	enum lb_reason reason;
+	uint64_t at_ms = x->since_ms + (uint64_t)limit_of_exchange(x, &reason);
+	int is_late = at_ms <= x->now_ms;
+
+	if (reason == LB_SLOW_BACKEND &&
+	    (is_late || (x->backend->down && !x->was_down && !x->status && is_repeatable(x) &&
+			 x->choice.others && !x->sends))) {
+		fail_try(x, reason);
+		return x->now_ms;
+	}
+	if (is_late && (state_of_stream(x->caller.stream) & STREAM_BLOCKED))
+		close_exchange(x, reason, STREAM_ABORT);
+	else if (is_late)
+		exchange_refuse(x, reason);
+	else if (!x->status && (x->is_queued || x->pool->route->set.check) &&
+		 at_ms > x->now_ms + EXCHANGE_LOOK_MS)
+		return x->now_ms + EXCHANGE_LOOK_MS;
+	return is_late ? x->now_ms : at_ms;
+}
+
+static uint64_t run_forward(struct lb_exchange *x)
+{
+	note_stream_progress(x, x->caller.stream);
+	note_stream_progress(x, x->upstream);
+	for (int steps = 0; steps < STEPS_MAX && x->phase == EXCHANGE_FORWARD; steps++)
+		if (!step_forward(x))
+			return watch_exchange(x);
+	return x->now_ms;
+}
+
+/* ---- new requests ---- */
+
+static void open_exchange(struct lb_exchange *x, const struct exchange_caller *caller,
+			  uint64_t now_ms)
+{
+	size_t kept = offsetof(struct lb_exchange, caller);
+
+	memset((char *)x + kept, 0, offsetof(struct lb_exchange, id) + 1 - kept);
+	buf_reset(&x->body);
+	buf_reset(&x->logged);
+	x->caller = *caller;
+	x->phase = EXCHANGE_HOOKS;
+	x->now_ms = x->begin_ms = x->since_ms = now_ms;
+	x->source = origin_source(caller->from->address[0]);
+	x->failure = LB_NO_BACKEND;
+	x->has_all_sent = 1;
+	x->choice = (struct lb_request){ .client = caller->from->address[0],
+					 .zone = caller->host->router->zone,
+					 .random = rng_next(caller->host->rng) };
+	own_stream(x, caller->stream);
+}
+
+/* Finds the pool. Returns LB_FINE, also without one, or why the target is refused. */
+static enum lb_reason route_exchange(struct lb_exchange *x)
+{
+	struct lb_question q = { .request = &x->request,
+				 .at = x->caller.at,
+				 .from = x->caller.from };
+	int n = rewrite_read_target(&x->request, x->host);
+
+	if (n < 0)
+		return n == ERR_INVALID ? LB_BAD_REQUEST : LB_UNSUPPORTED;
+	x->host_len = (uint8_t)n;
+	q.host = (struct slice){ x->host, x->host_len };
+	q.path = rewrite_path(&x->request);
+	/* A browser uses one connection of HTTP/2 for all names of its certificate. */
+	if (q.at.kind == LB_HTTPS && router_find_passthrough(x->caller.host->router, q.host, q.at))
+		return LB_MISDIRECTED;
+	x->pool = router_find(x->caller.host->router, &q);
+	x->prefix_len = (uint32_t)q.prefix_len;
+	if (x->pool) {
+		x->pool->holds++;
+		x->has_hooks = (uint8_t)middleware_may_apply(x->pool, q.at.kind);
+	}
+	if (q.is_too_costly)
+		return LB_LARGE_TARGET;
+	return q.is_ambiguous ? LB_AMBIGUOUS : LB_FINE;
+}
+
+void exchange_add_authority(const struct lb_exchange *x, struct buf *out)
+{
+	struct slice port = slice_skip(message_part(&x->request, HTTP_AUTHORITY), x->host_len);
+
+	buf_add(out, x->host, x->host_len);
+	buf_add_slice(out, slice_skip(port, slice_find(port, ':')));
+}
+
+/* Leaves in the request only what is true, so that hooks can rely on it. */
+static void clean_request(struct lb_exchange *x)
+{
+	const struct lb_networks *trust = router_trusted(x->pool);
+
+	x->is_trusted = trust->count && origin_is_in(x->caller.from, trust);
+	/* 0.0.0.0/0 trusts every client, also of IPv6. */
+	for (uint32_t i = 0; i < trust->count; i++)
+		x->is_trusted |= trust->items[i].subnet.bits == 0 &&
+				 ip_family(trust->items[i].subnet.first) == IP_V4;
+	x->seen = rewrite_fields(&x->request, x->is_trusted) & ~(unsigned)REWRITE_EVENTS;
+	x->is_secure = x->caller.at.kind == LB_HTTPS;
+	if (x->is_trusted) {
+		struct slice schemes = message_find(&x->request, "x-forwarded-proto");
+		struct slice first = slice_trim(slice_cut(&schemes, ','));
+
+		x->is_secure |= slice_is_nocase(first, "https") || slice_is_nocase(first, "wss");
+	}
+	for (int i = 0; i < 16; i++)
+		x->id[i] = "0123456789abcdef"[x->choice.random >> 4 * i & 15];
+	x->id[16] = '\0';
+	rewrite_add_claims(&x->request, x->caller.from, x->is_secure, x->is_trusted, x->id,
+			   &x->caller.host->scratch);
+}
+
+void exchange_begin(struct lb_exchange *x, const struct exchange_caller *caller,
+		    const struct http_piece *first, enum lb_reason fault, uint64_t now_ms)
+{
+	enum lb_reason refusal = fault;
+
+	open_exchange(x, caller, now_ms);
+	message_reset(&x->request);
+	if (first->head) {
+		message_swap(&x->request, first->head);
+		refusal = route_exchange(x);
+		if (x->pool ? x->pool->route->set.access_log.value : caller->logs_strays)
+			report_request(&x->request, &x->logged);
+	}
+	if (!fault && !refusal && x->pool)
+		refusal = steer_normalise(x);
+	if (fault || refusal) {
+		exchange_refuse(x, fault ? fault : refusal);
+		return;
+	}
+	caller->host->serve_own(x);
+	if (x->phase != EXCHANGE_OVER && !x->pool)
+		exchange_refuse(x, LB_NO_ROUTE);
+	if (x->phase == EXCHANGE_OVER)
+		return;
+	clean_request(x);
+	buf_add_slice(&x->body, first->data);
+	x->body_bytes = first->data.len;
+	x->is_up_done = (uint8_t)first->is_last;
+	if (first->trailers) {
+		x->trailers = mem_new(sizeof(*x->trailers));
+		message_init(x->trailers);
+		message_swap(x->trailers, first->trailers);
+		clean_request_trailers(x, x->trailers);
+	}
+	x->hook = first_middleware(x);
+	count_exchange_bytes(x);
+}
+
+void exchange_wait(struct lb_exchange *x)
+{
+	x->is_waiting = 1;
+}
+
+static uint64_t watch_waiting_hook(struct lb_exchange *x)
+{
+	uint64_t at_ms = x->begin_ms + (uint64_t)x->pool->route->set.response_timeout.value;
+
+	x->is_waiting = 0;
+	if (at_ms <= x->now_ms)
+		exchange_refuse(x, LB_NO_VERDICT);
+	return at_ms;
+}
+
+/* Calls the request hooks until one answers or asks. Returns the time of the next call. */
+static uint64_t run_request_hooks(struct lb_exchange *x)
+{
+	if (x->answer && x->answer->exchange->phase != EXCHANGE_OVER) {
+		x->answer->exchange->now_ms = x->now_ms;
+		if (x->answer->body.len == EXCHANGE_ANSWER_MAX)
+			release_exchange(x->answer->exchange, LB_CLIENT_GONE, STREAM_DONE);
+		return run_forward(x->answer->exchange);
+	}
+	for (; x->hook->name; x->hook++) {
+		if (x->hook->request)
+			x->hook->request(x);
+		if (x->is_waiting)
+			return watch_waiting_hook(x);
+		if (x->phase == EXCHANGE_OVER ||
+		    (x->answer && x->answer->exchange->phase != EXCHANGE_OVER))
+			return x->now_ms;
+		drop_inner_exchange(x);
+	}
+	if (x->request.bytes.failed) {
+		exchange_refuse(x, LB_LARGE_HEAD);
+		return x->now_ms;
+	}
+	x->choice.cookie = x->caller.host->find_login(x);
+	if (!x->choice.cookie)
+		x->choice.cookie = x->cookie;
+	x->phase = EXCHANGE_FORWARD;
+	x->since_ms = x->now_ms;
+	return run_forward(x);
+}
+
+uint64_t exchange_run(struct lb_exchange *x, uint64_t now_ms)
+{
+	uint64_t at_ms = 0;
+
+	x->now_ms = now_ms;
+	if (x->phase != EXCHANGE_OVER && (state_of_stream(x->caller.stream) & STREAM_BROKEN))
+		close_exchange(x, x->is_down_done ? LB_FINE : LB_CLIENT_GONE, STREAM_ABORT);
+	else if (x->phase != EXCHANGE_OVER)
+		at_ms = x->phase == EXCHANGE_HOOKS ? run_request_hooks(x) : run_forward(x);
+	return x->phase == EXCHANGE_OVER ? 0 : at_ms;
+}
+
+/* ---- inner exchanges: their client is a struct exchange_answer ---- */
+
+static struct exchange_answer *answer_of_stream(struct http_stream *s)
+{
+	return (void *)((char *)s - offsetof(struct exchange_answer, stream));
+}
+
+static void collect_answer(struct http_stream *s, const struct http_piece *piece)
+{
+	struct exchange_answer *a = answer_of_stream(s);
+	size_t room = EXCHANGE_ANSWER_MAX - a->body.len;
+
+	if (piece->head && piece->head->status >= 200)
+		message_swap(&a->head, piece->head);
+	buf_add(&a->body, piece->data.data, piece->data.len < room ? piece->data.len : room);
+}
+
+static unsigned state_of_answer(struct http_stream *s)
+{
+	(void)s;
+	return 0;
+}
+
+static void end_answer(struct http_stream *s, enum stream_end how)
+{
+	struct exchange_answer *a = answer_of_stream(s);
+
+	if (how != STREAM_ABORT)
+		return;
+	message_reset(&a->head);
+	buf_reset(&a->body);
+	a->head.status = report_reasons[LB_BACKEND_GONE].status;
+}
+
+void exchange_ask(struct lb_exchange *x, struct lb_pool *pool, struct http_message *request)
+{
+	/* The request has no body, so nothing reads this stream. */
+	static const struct http_stream_kind kind = { .write = collect_answer,
+						      .state = state_of_answer,
+						      .end = end_answer };
+	struct exchange_answer *a = mem_new(sizeof(*a));
+	struct lb_exchange *inner = a->exchange = mem_new(sizeof(*inner));
+	struct exchange_caller caller = x->caller;
+
+	message_init(&a->head);
+	buf_init(&a->body, EXCHANGE_ANSWER_MAX);
+	a->stream.kind = &kind;
+	caller.stream = &a->stream;
+	exchange_init(inner);
+	open_exchange(inner, &caller, x->now_ms);
+	message_swap(&inner->request, request);
+	inner->request.has_body = inner->request.has_length = 0;
+	message_set_part(&inner->request, HTTP_UPGRADE, SLICE(""));
+	inner->is_inner = inner->is_up_done = 1;
+	inner->seen = x->seen & REWRITE_LOGIN; /* the question has the client's Authorization */
+	inner->phase = EXCHANGE_FORWARD;
+	inner->pool = pool;
+	inner->choice.cookie = caller.host->find_login(inner);
+	pool->holds++;
+	count_exchange_bytes(inner);
+	drop_inner_exchange(x);
+	x->answer = a;
+}

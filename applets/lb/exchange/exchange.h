@@ -1,0 +1,165 @@
+/* exchange.h - a request and its response, apart from their connections. Pure.
+ *
+ * Routing, middlewares, the queue, retries and time limits exist here once, for all versions of
+ * HTTP. Both ends are streams (applets/lb/http/stream.h) of messages (applets/lb/http/message.h).
+ *
+ *   client                                                                        backend
+ *   stream --> route --> request hooks --> queue --> try, try again ----------->  stream
+ *      ^                   |       |  ^                                              |
+ *      |   exchange_answer |       v  | exchange_ask: an exchange of its own         |
+ *      |                   v     another pool                                        |
+ *      +---- body hooks <--+-- response hooks <--------------------------------------+
+ *
+ * The hooks are the rows of middleware.h. The edge gives an exchange its first piece, and calls
+ * exchange_run after each `wake` and at the time that the last call has returned.
+ */
+#ifndef SB_APPLETS_LB_EXCHANGE_EXCHANGE_H
+#define SB_APPLETS_LB_EXCHANGE_EXCHANGE_H
+#include "applets/lb/middleware/passwords.h"
+#include "applets/lb/middleware/rate.h"
+#include "applets/lb/report/report.h"
+#include "applets/lb/exchange/rewrite.h"
+#include "base/rng.h"
+#include "applets/lb/http/stream.h"
+
+enum {
+	EXCHANGE_LOOK_MS = 250, /* a waiting request looks this often whether its backend is down */
+	EXCHANGE_REPLAY_MAX = 64 << 10, /* of a body, kept in case HTTP/2 refuses the request */
+	EXCHANGE_ANSWER_MAX =
+		64 << 10, /* of the body that exchange_ask collects; the rest is cut */
+	LB_UNUSED_MS = 4000, /* Node.js and Apache close an unused connection after 5 s */
+	LB_PASS_MS = 400, /* for connecting while there is an alternative: a dead node is silent,
+			   * and a distant one answers within 300 ms */
+};
+
+struct lb_exchange;
+struct lb_middleware;
+
+/* What all exchanges share, and how they reach the edge. The edge sets the first eleven members. */
+struct exchange_host {
+	const struct lb_router *router;
+	const struct lb_middleware *middlewares;
+	struct rng *rng;
+	struct lb_rates *rates;
+	struct lb_logins *logins;
+	size_t *held; /* counts the heap bytes of exchanges */
+	/* Asks for a call of exchange_run, later. */
+	void (*wake)(void *context);
+	/* Opens a stream to x->backend, on a connection that was used less than age_ms ago, or on a
+	 * new one. ERR_LIMIT: lb has no room. Any other error: the backend is unreachable. */
+	int (*connect)(struct lb_exchange *x, uint64_t age_ms, struct http_stream **stream);
+	/* Returns the id of the backend in x->pool at which the client's connection has logged in
+	 * (STREAM_PRIVATE), or 0. */
+	uint64_t (*find_login)(const struct lb_exchange *x);
+	/* Calls exchange_answer if the request is for lb itself; x->pool may be NULL. */
+	void (*serve_own)(struct lb_exchange *x);
+	/* Counts and logs a finished exchange. */
+	void (*account)(struct lb_exchange *x, struct lb_access *access);
+	struct http_message answer; /* private: see exchange_new_answer */
+	struct buf scratch; /* for the use of one hook's call */
+	struct buf packed; /* the last compressed piece */
+	uint32_t compressions; /* responses that are being compressed */
+};
+
+/* Where a request comes from. */
+struct exchange_caller {
+	struct exchange_host *host;
+	void *context; /* the edge's, for its functions above */
+	struct http_stream *stream;
+	const struct origin *from;
+	struct lb_listen at;
+	int logs_strays; /* the port's own route has an access log */
+};
+
+/* The response to exchange_ask. */
+struct exchange_answer {
+	struct http_message head; /* its status is lb's own, such as 502, if no backend answered */
+	struct buf body;
+	struct http_stream stream; /* private, as is the following */
+	struct lb_exchange *exchange;
+};
+
+enum exchange_phase { EXCHANGE_OVER, EXCHANGE_HOOKS, EXCHANGE_FORWARD };
+
+/* Hooks may read all members before `phase`, and change `request`, `notes` and `body_max`. */
+struct lb_exchange {
+	struct http_message request;
+	struct buf body, logged; /* private: the body so far, for each try; for the access log */
+	struct exchange_caller caller;
+	struct lb_pool *pool; /* NULL: no route */
+	struct lb_backend *backend; /* of the present try, or NULL */
+	struct exchange_answer *answer; /* in the hook's call after its exchange_ask; else NULL */
+	void *notes; /* for the middlewares; their `end` frees it */
+	uint64_t now_ms;
+	uint64_t body_max; /* bytes of the request's body; 0: any number */
+	uint64_t cookie; /* id of the backend that the client's cookie names, or 0 */
+	uint32_t source; /* origin_source of the client */
+	uint32_t prefix_len; /* how much of the path the route names */
+	int status; /* 0: the client has no response's head yet */
+	uint8_t is_trusted; /* the client is a proxy that the route trusts */
+	uint8_t is_secure; /* the client, or the client of a trusted proxy, uses TLS */
+	uint8_t host_len;
+	enum exchange_phase phase; /* private, as are the following but the last two */
+	const struct lb_middleware *hook;
+	struct http_stream *upstream;
+	struct http_message *trailers; /* of the first piece, or NULL */
+	struct lb_exchange *next, *previous; /* in the pool's queue */
+	struct lb_request choice;
+	uint64_t begin_ms, since_ms; /* since_ms: the time limit counts from here */
+	uint64_t written_ms; /* of the last piece for the backend, or of its last progress */
+	uint64_t bytes, body_bytes; /* to the client, and from it */
+	size_t held;
+	enum lb_reason failure; /* of the last try */
+	int tries, sends;
+	unsigned seen; /* of rewrite_fields, in both heads */
+	uint8_t is_inner; /* of exchange_ask */
+	uint8_t has_hooks, is_waiting;
+	uint8_t is_up_done, is_down_done, is_tunnel;
+	uint8_t has_all_sent; /* `request` and `body` have all that a backend got */
+	uint8_t is_queued, was_down; /* was_down: the backend, when it was chosen */
+	char id[REWRITE_ID_MAX + 1];
+	char host[ROUTE_HOST_MAX]; /* in lower case, without a port */
+};
+
+/* ---- for the edge ---- */
+
+void exchange_host_init(struct exchange_host *h);
+void exchange_host_done(struct exchange_host *h);
+/* An exchange may serve one request after the other between these two. */
+void exchange_init(struct lb_exchange *x);
+void exchange_done(struct lb_exchange *x);
+/* Takes a request's first piece, and owns the caller's stream until the exchange is over. fault:
+ * LB_FINE, or the reason to refuse the request; then first->head may be NULL. */
+void exchange_begin(struct lb_exchange *x, const struct exchange_caller *caller,
+		    const struct http_piece *first, enum lb_reason fault, uint64_t now_ms);
+/* Makes some steps. Returns the time of the next call, which may be now_ms; 0: it is over. */
+uint64_t exchange_run(struct lb_exchange *x, uint64_t now_ms);
+/* For `connect`: returns 1 if this try must not share an open connection of HTTP/2. A server that
+ * takes few streams at once, or few on a connection, still takes the first one of a new one. */
+int exchange_needs_new_connection(const struct lb_exchange *x);
+/* Returns about how many heap bytes the exchange and its streams to backends hold. */
+size_t exchange_weigh(const struct lb_exchange *x, size_t (*weigh_upstream)(struct http_stream *s));
+/* Ends the exchange at once, unless it is over, and aborts both streams. */
+void exchange_abort(struct lb_exchange *x, enum lb_reason reason, uint64_t now_ms);
+
+/* ---- for request hooks: call at most one of the last five, and then return ---- */
+
+/* Returns an empty response, to which the caller may add fields. */
+struct http_message *exchange_new_answer(struct lb_exchange *x, int status);
+/* Sends lb's own response, which passes the response hooks, and ends the exchange. */
+void exchange_answer(struct lb_exchange *x, struct http_message *head, struct slice body);
+/* Answers with the reason's status and name, and counts the reason. */
+void exchange_refuse(struct lb_exchange *x, enum lb_reason reason);
+/* The same with a further field. */
+void exchange_refuse_with(struct lb_exchange *x, enum lb_reason reason, const char *name,
+			  struct slice value);
+/* Lets the same hook be called again after each `wake`, until the route's response-timeout. */
+void exchange_wait(struct lb_exchange *x);
+/* Sends another request, without a body, to a backend of that pool, with the pool's retries and
+ * time limits but no hooks. Takes the request's content. Meanwhile the client's body is not read.
+ * Then the same hook is called again, with x->answer. */
+void exchange_ask(struct lb_exchange *x, struct lb_pool *pool, struct http_message *request);
+/* Appends the host as the route has matched it, and the port. For a rule, "Admin.test." may be
+ * another host than "admin.test". */
+void exchange_add_authority(const struct lb_exchange *x, struct buf *out);
+#endif

@@ -1,0 +1,89 @@
+/* http2.h - a connection of HTTP/2 (RFC 9113) as streams of stream.h, on top of nghttp2. Pure.
+ *
+ * In each round: http2_feed the received bytes; as a server, http2_accept the new requests; then
+ * send what http2_produce gives. Feed no server while its bytes wait: that bounds its answers.
+ *
+ * Flow control is for each stream. Its window opens only when its owner reads, and the connection's
+ * window is always open, so a stalled stream delays no other. A stream holds at most one window of
+ * received bytes, and one written piece.
+ *
+ * A client has a budget for frames that cost us work and bring no response, such as resets, pings
+ * and oversized heads. Responses, data and time refill it.
+ */
+#ifndef SB_APPLETS_LB_HTTP_HTTP2_H
+#define SB_APPLETS_LB_HTTP_HTTP2_H
+#include "applets/lb/http/stream.h"
+
+/* What a client with prior knowledge sends first, as far as it looks like a head of HTTP/1. */
+#define HTTP2_PREFACE "PRI * HTTP/2.0\r\n\r\n"
+
+enum {
+	HTTP2_STREAMS_MAX = 128, /* open at once; RFC 9113 6.5.2 recommends at least 100 */
+	HTTP2_WINDOW = 65535, /* of a stream: the protocol's default */
+	HTTP2_WIDE_WINDOW = 1 << 20, /* of a stream in flow: 20 MB/s with a round trip of 50 ms */
+	HTTP2_WIDE_MAX = 4, /* streams with such a window */
+	HTTP2_BUDGET = 5000, /* a ping costs 1, a reset before the response 10 */
+	HTTP2_PIECE_MAX = 64 << 10, /* of data from one read */
+};
+
+struct http2;
+
+/* What the connections of a thread share. Zero it, and set `held`. */
+struct http2_shared {
+	size_t *held; /* counts the heap bytes of connections and streams */
+	struct http2_stream *spares; /* private, as are the following */
+	uint32_t spare_count;
+	struct buf fields;
+};
+
+struct http2_config {
+	struct http2_shared *shared;
+	/* Announces frames to produce, or a stream's end. Must not use the connection. */
+	void (*wake)(void *context);
+	void *context;
+	uint32_t streams_max; /* at most HTTP2_STREAMS_MAX */
+	int is_server;
+	int is_secure; /* a client: the scheme of its requests */
+};
+
+void http2_shared_done(struct http2_shared *shared);
+struct http2 *http2_new(const struct http2_config *config);
+/* Streams with an owner stay until their `end`. They are broken, and after the bytes that they have
+ * received, `read` returns this error. */
+void http2_free(struct http2 *h, int error);
+
+/* Takes all received bytes. ERR_INVALID: not HTTP/2, or against its rules. ERR_LIMIT: a flood.
+ * After an error, produce once more, and close. */
+int http2_feed(struct http2 *h, struct slice bytes, uint64_t now_ms);
+/* Appends frames, until `out` has at least `enough` bytes or none waits. Returns 1 if some have
+ * data. */
+int http2_produce(struct http2 *h, struct buf *out, size_t enough);
+/* Returns 1 if the connection has nothing left to do, and must be closed. */
+int http2_is_over(const struct http2 *h);
+/* Returns 1 if it has no stream, also no finished one with bytes left to send. */
+int http2_is_idle(const struct http2 *h);
+/* Returns the number of streams with an owner, and the owner of one of them or NULL. */
+uint32_t http2_owned(const struct http2 *h);
+void *http2_find_owner(const struct http2 *h);
+/* Return the heap bytes of a stream; and those of all streams, their owners and a partial head. */
+size_t http2_weigh_stream(const struct http_stream *stream);
+size_t http2_weigh(const struct http2 *h, size_t (*weigh_owner)(const void *owner));
+
+/* A server: returns 1 if a request waits for http2_accept. */
+int http2_has_new(const struct http2 *h);
+/* A server: returns the stream of the next new request, with its first piece, or NULL. The request
+ * has its authority in the field "host". *is_too_large: the head exceeds the limits of message.h,
+ * and is incomplete. */
+struct http_stream *http2_accept(struct http2 *h, struct http_piece *first, int *is_too_large);
+/* A server: tells the client to send new requests elsewhere. Serves requests on their way,
+ * until the client confirms (RFC 9113 6.8). */
+void http2_drain(struct http2 *h);
+/* Accepts no further stream. The connection is over when the open ones have ended. */
+void http2_finish(struct http2 *h);
+
+/* A client: notes that the server has accepted the connection. Produce nothing before. */
+void http2_note_connected(struct http2 *h);
+/* A client: returns a stream to which the caller writes a request at once; NULL if the connection
+ * is full or ending. */
+struct http_stream *http2_request(struct http2 *h);
+#endif

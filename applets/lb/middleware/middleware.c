@@ -1,0 +1,63 @@
+/* Implements middleware.h. The order matters: what refuses a request comes before what costs, and
+ * the path changes last, so that the other hooks see what the client has asked for. */
+#include "applets/lb/middleware/middleware.h"
+#include "applets/lb/middleware/access.h"
+#include "applets/lb/middleware/headers.h"
+#include "applets/lb/middleware/notes.h"
+#include "applets/lb/middleware/redirect.h"
+
+static void limit_client_rate(struct lb_exchange *x)
+{
+	if (rate_is_exceeded(x->caller.host->rates, x->pool, x->source, x->now_ms))
+		exchange_refuse(x, LB_CLIENT_RATE);
+}
+
+static void read_sticky_cookie(struct lb_exchange *x)
+{
+	if (x->pool->route->set.sticky)
+		x->cookie = rewrite_read_cookie(&x->request, x->pool->route->set.sticky);
+}
+
+static void set_sticky_cookie(struct lb_exchange *x, struct http_message *head)
+{
+	const char *name = x->pool->route->set.sticky;
+	struct buf *value = &x->caller.host->scratch;
+
+	/* lb's own answers have no version: the backend has just failed. */
+	if (!name || !head->version || !x->backend || x->cookie == x->backend->id)
+		return;
+	buf_reset(value);
+	buf_printf(value, "%s=%llu; Path=/; HttpOnly; SameSite=Lax%s", name,
+		   (unsigned long long)x->backend->id,
+		   x->caller.at.kind == LB_HTTPS ? "; Secure" : "");
+	message_add(head, SLICE("Set-Cookie"), buf_slice(value));
+}
+
+const struct lb_middleware middleware_table[] = {
+	{ .name = "accept", .request = decorate_note_request, .end = notes_end },
+	{ .name = "redirect", .request = steer_to_https },
+	{ .name = "allow", .request = admit_by_address },
+	{ .name = "client-rate", .request = limit_client_rate },
+	{ .name = "rate-limit", .request = admit_by_rate },
+	{ .name = "redirect-regex", .request = steer_by_rules },
+	{ .name = "cors", .request = decorate_preflight },
+	{ .name = "body-limit", .request = admit_by_size },
+	{ .name = "basic-auth", .request = admit_by_password },
+	{ .name = "forward-auth", .request = admit_by_asking },
+	{ .name = "sticky", .request = read_sticky_cookie, .response = set_sticky_cookie },
+	{ .name = "headers",
+
+	  .request = decorate_request,
+	  .response = decorate_response },
+	{ .name = "path", .request = steer_path },
+	{ .name = "compress", .body = decorate_body },
+	{ .name = NULL },
+};
+
+int middleware_may_apply(const struct lb_pool *p, enum lb_kind kind)
+{
+	const struct lb_settings *s = &p->route->set;
+
+	return p->guard || p->route->rules.is_used || s->sticky || s->client_rate.given ||
+	       s->strip_path > 0 || (kind != LB_HTTPS && s->listen_tls.count);
+}

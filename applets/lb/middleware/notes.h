@@ -1,0 +1,24 @@
+/* notes.h - what the middlewares remember about one exchange. Pure. */
+#ifndef SB_APPLETS_LB_MIDDLEWARE_NOTES_H
+#define SB_APPLETS_LB_MIDDLEWARE_NOTES_H
+#include "applets/lb/exchange/exchange.h"
+
+struct lb_notes {
+	struct lb_login *login; /* or NULL */
+	struct http_message fields; /* to add to the response */
+	struct gzip *gzip; /* or NULL */
+	int takes_gzip; /* the client does */
+	int is_origin_allowed;
+	size_t held; /* private */
+};
+
+/* Returns the exchange's notes, which are empty at first. */
+struct lb_notes *notes_of(struct lb_exchange *x);
+/* Counts the notes' present size among the bytes of exchanges. */
+void notes_count(struct lb_exchange *x);
+/* Frees the login, if the notes have it. */
+void notes_drop_login(struct lb_exchange *x);
+/* The `response` hook that adds `fields`, and the `end` hook. */
+void notes_add_fields(struct lb_exchange *x, struct http_message *head);
+void notes_end(struct lb_exchange *x);
+#endif

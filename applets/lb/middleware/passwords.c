@@ -1,0 +1,196 @@
+/* Implements passwords.h. What is remembered is a keyed hash of user, password and the file's hash, so
+ * a changed or removed line counts at once. An unknown user costs as much time as a known user. */
+#include "applets/lb/middleware/passwords.h"
+#include "base/bytes.h"
+#include "base/mem.h"
+
+struct user_file {
+	struct map hashes; /* user -> its hash */
+	struct arena arena;
+};
+
+static void free_user_file(struct user_file *f)
+{
+	if (!f)
+		return;
+	for (struct map_entry *e = map_first(&f->hashes); e; e = map_next(e))
+		mem_wipe(e->value, strlen(e->value));
+	map_done(&f->hashes);
+	arena_done(&f->arena);
+	mem_free(f);
+}
+
+void logins_forget_files(struct lb_logins *l)
+{
+	for (struct map_entry *e = map_first(&l->files); e; e = map_next(e))
+		free_user_file(e->value);
+	map_done(&l->files);
+}
+
+void logins_done(struct lb_logins *l)
+{
+	logins_forget_files(l);
+	mem_free(l->known);
+	l->known = NULL;
+}
+
+int logins_add_file(struct lb_logins *l, const char *name, struct slice text, struct errmsg *msg)
+{
+	struct user_file *f = mem_new(sizeof(*f));
+	char line_end = slice_find(text, '\n') < text.len ? '\n' : '\r';
+	int err = 0;
+
+	map_init(&f->hashes);
+	arena_init(&f->arena);
+	if (slice_find(text, '\0') < text.len)
+		err = errmsg_set(msg, ERR_INVALID, "%s: is not a text in UTF-8: convert it", name);
+	for (unsigned number = 1; text.len; number++) {
+		struct htpasswd_user u;
+		int found = htpasswd_parse(slice_cut(&text, line_end), &u);
+
+		if (found < 0 && err == 0)
+			err = errmsg_set(msg, ERR_INVALID, "%s: line %u is not " HTPASSWD_WANTED,
+					 name, number);
+		if (found > 0 && !map_find(&f->hashes, u.name)) /* Apache takes the first, too */
+			map_set(&f->hashes, u.name, arena_str(&f->arena, u.hash));
+	}
+	if (!f->hashes.count && err == 0)
+		err = errmsg_set(msg, ERR_INVALID, "%s: has no line " HTPASSWD_WANTED, name);
+	free_user_file(map_set(&l->files, slice_of(name), f));
+	return err;
+}
+
+const char *logins_find_missing(const struct lb_logins *l, const struct lb_settings *s)
+{
+	for (uint32_t i = 0; i < s->basic_auth.count; i++) {
+		const struct user_file *f = map_get(&l->files, slice_of(s->basic_auth.items[i]));
+
+		if (!f || !f->hashes.count)
+			return s->basic_auth.items[i];
+	}
+	return NULL;
+}
+
+/* Returns 1 with the user's hash; else 0 with another user's, if the route has any. */
+static int find_user_hash(const struct lb_logins *l, const struct lb_settings *s, struct slice name,
+			  struct slice *hash)
+{
+	for (uint32_t i = 0; i < s->basic_auth_users.count; i++) {
+		struct htpasswd_user u;
+
+		if (htpasswd_parse(slice_of(s->basic_auth_users.items[i]), &u) <= 0)
+			continue;
+		*hash = u.hash;
+		if (slice_equal(u.name, name))
+			return 1;
+	}
+	for (uint32_t i = 0; i < s->basic_auth.count; i++) {
+		const struct user_file *f = map_get(&l->files, slice_of(s->basic_auth.items[i]));
+		const struct map_entry *e = f ? map_find(&f->hashes, name) : NULL;
+
+		if (f && f->hashes.count)
+			*hash = slice_of((e ? e : map_first(&f->hashes))->value);
+		if (e)
+			return 1;
+	}
+	return 0;
+}
+
+static uint8_t *place_of_digest(struct lb_logins *l, const uint8_t *digest)
+{
+	if (!l->known)
+		l->known = mem_new(LOGINS_KNOWN * sizeof(*l->known));
+	return l->known[bytes_get_u32(digest) % LOGINS_KNOWN];
+}
+
+void logins_prepare(struct lb_logins *l, const struct lb_settings *s, struct slice credentials,
+		    struct lb_login *login)
+{
+	struct slice password = credentials, name = slice_cut(&password, ':'), hash = { 0 };
+	uint8_t key[SHA256_LEN];
+
+	*login = (struct lb_login){ .state = LOGIN_WRONG };
+	login->is_decoy = !find_user_hash(l, s, name, &hash);
+	if (!password.data || password.len > PASSWORD_MAX || !hash.len ||
+	    hash.len > PASSWORD_HASH_MAX || slice_find(password, '\0') < password.len)
+		return;
+	memcpy(login->password, password.data, password.len);
+	memcpy(login->hash, hash.data, hash.len);
+	sha256_hmac((struct slice){ (const char *)l->key, sizeof(l->key) }, hash, key);
+	key[0] ^= (uint8_t)login->is_decoy;
+	sha256_hmac((struct slice){ (const char *)key, sizeof(key) }, credentials, login->digest);
+	login->state =
+		mem_equal_secret(place_of_digest(l, login->digest), login->digest, SHA256_LEN) ?
+			LOGIN_RIGHT :
+			LOGIN_NEW;
+}
+
+int logins_are_equal(const struct lb_login *a, const struct lb_login *b)
+{
+	return mem_equal_secret(a->digest, b->digest, SHA256_LEN);
+}
+
+int logins_add(struct lb_logins *l, struct lb_login *login)
+{
+	struct lb_login **at = &l->first;
+	uint32_t all = 0, own = 0;
+
+	login->turn = l->turn;
+	for (const struct lb_login *other = l->first; other; other = other->next, all++)
+		if (other->source == login->source) {
+			login->turn = other->turn + 1;
+			own++;
+		}
+	if (own >= (all < LOGINS_WAITING_MAX / 2 ? LOGINS_OF_CLIENT_MAX : LOGINS_OF_CLIENT_FEW))
+		return ERR_DENIED;
+	if (all == LOGINS_WAITING_MAX)
+		return ERR_LIMIT;
+	login->turn += !own; /* or a client that sends one after the other would never yield */
+	while (*at && (*at)->turn <= login->turn)
+		at = &(*at)->next;
+	login->next = *at;
+	login->state = LOGIN_WAITS;
+	*at = login;
+	l->wake(l->context);
+	return 0;
+}
+
+void logins_cancel(struct lb_logins *l, struct lb_login *login)
+{
+	struct lb_login **at = &l->first;
+
+	if (login->state != LOGIN_WAITS)
+		return;
+	while (*at != login)
+		at = &(*at)->next;
+	*at = login->next;
+	login->state = LOGIN_NEW;
+}
+
+int logins_next(struct lb_logins *l, struct lb_login *copy)
+{
+	if (!l->first)
+		return 0;
+	*copy = *l->first;
+	l->turn = copy->turn;
+	return 1;
+}
+
+void logins_finish(struct lb_logins *l, const struct lb_login *copy, int is_match)
+{
+	int is_right = is_match && !copy->is_decoy;
+
+	if (is_right)
+		memcpy(place_of_digest(l, copy->digest), copy->digest, SHA256_LEN);
+	for (struct lb_login **at = &l->first; *at;) {
+		struct lb_login *login = *at;
+
+		if (!logins_are_equal(login, copy)) {
+			at = &login->next;
+			continue;
+		}
+		*at = login->next;
+		login->state = is_right ? LOGIN_RIGHT : LOGIN_WRONG;
+		login->wake(login->context);
+	}
+}

@@ -1,0 +1,67 @@
+/* passwords.h - the users of basic authentication, and the queue of passwords to check. Pure.
+ *
+ * A hash may take seconds, so the edge computes it in a thread. Clients take turns there, and a
+ * right password is remembered: wrong passwords delay only the first request of other users.
+ */
+#ifndef SB_APPLETS_LB_MIDDLEWARE_PASSWORDS_H
+#define SB_APPLETS_LB_MIDDLEWARE_PASSWORDS_H
+#include "applets/routes/htpasswd.h"
+#include "applets/routes/route.h"
+#include "base/map.h"
+#include "crypt/password.h"
+#include "crypt/sha256.h"
+
+enum {
+	LOGINS_WAITING_MAX = 4096,
+	LOGINS_OF_CLIENT_MAX = 256, /* that wait: two connections with all their streams */
+	LOGINS_OF_CLIENT_FEW = 2, /* in a half full queue, so that a few addresses cannot fill it */
+	LOGINS_KNOWN = 4096, /* right passwords that are remembered: 128 KiB */
+};
+
+/* One password to check. It has the password: wipe it. */
+struct lb_login {
+	enum { LOGIN_NEW, LOGIN_WAITS, LOGIN_RIGHT, LOGIN_WRONG } state;
+	uint32_t source; /* of the client */
+	void (*wake)(void *context); /* announces the result */
+	void *context;
+	char password[PASSWORD_MAX + 1], hash[PASSWORD_HASH_MAX + 1];
+	int is_decoy; /* private, as are the following; the user does not exist */
+	uint8_t digest[SHA256_LEN];
+	uint64_t turn;
+	struct lb_login *next;
+};
+
+/* Zeroed at first; the edge sets the first three members. */
+struct lb_logins {
+	uint8_t key[SHA256_LEN]; /* random */
+	void (*wake)(void *context); /* asks for a later call of logins_next */
+	void *context;
+	struct map files; /* private, as are the following: name -> its users */
+	struct lb_login *first;
+	uint64_t turn;
+	uint8_t (*known)[SHA256_LEN];
+};
+
+void logins_done(struct lb_logins *l);
+/* Forgets all files. */
+void logins_forget_files(struct lb_logins *l);
+/* Keeps the users of an htpasswd file or secret. ERR_INVALID with msg: it has no user, or a line is
+ * wrong; the other lines count. */
+int logins_add_file(struct lb_logins *l, const char *name, struct slice text, struct errmsg *msg);
+/* Returns the first of the route's files that is missing or has no user, or NULL. */
+const char *logins_find_missing(const struct lb_logins *l, const struct lb_settings *s);
+
+/* Fills in a login for "USER:PASSWORD". Its state is LOGIN_NEW unless the result is known. */
+void logins_prepare(struct lb_logins *l, const struct lb_settings *s, struct slice credentials,
+		    struct lb_login *login);
+/* Returns 1 if both are for the same user, password and hash. */
+int logins_are_equal(const struct lb_login *a, const struct lb_login *b);
+/* Queues a login, and borrows it until its state changes or logins_cancel. ERR_DENIED: its client
+ * has too many waiting. ERR_LIMIT: the queue is full. */
+int logins_add(struct lb_logins *l, struct lb_login *login);
+void logins_cancel(struct lb_logins *l, struct lb_login *login);
+/* Copies the login whose turn it is. Returns 0 if the queue is empty. */
+int logins_next(struct lb_logins *l, struct lb_login *copy);
+/* Gives the result of password_matches to all logins that equal the copy. */
+void logins_finish(struct lb_logins *l, const struct lb_login *copy, int is_match);
+#endif

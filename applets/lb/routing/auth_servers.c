@@ -1,0 +1,100 @@
+/* Implements auth_servers.h. An alias counts only in a common network, as in dns: another stack may have
+ * a service of the same short name. */
+#include "applets/lb/routing/auth_servers.h"
+#include "base/mem.h"
+
+static void free_lb_peer(struct lb_peer *p)
+{
+	if (p)
+		arena_done(&p->arena);
+	mem_free(p);
+}
+
+void peers_done(struct map *peers)
+{
+	for (struct map_entry *e = map_first(peers); e; e = map_next(e))
+		free_lb_peer(e->value);
+	map_done(peers);
+}
+
+static void take_peer_tasks(struct lb_peer *p, const struct netmap_service *s)
+{
+	p->name = arena_str(&p->arena, slice_of(s->name));
+	p->targets = arena_array(&p->arena, s->task_count, sizeof(*p->targets));
+	p->target_count = 0;
+	for (const struct netmap_task *t = s->tasks; t < s->tasks + s->task_count; t++)
+		if (!t->closed)
+			p->targets[p->target_count++] = (struct lb_target){
+				.task = arena_str(&p->arena, slice_of(t->id)),
+				.address = ip_of_v4(t->address),
+				.zone = route_hash(slice_of(t->node ? t->node->zone : NULL)),
+			};
+}
+
+static void add_peer_text(struct lb_peer *p, struct strings *to, const char *text)
+{
+	to->items = arena_grow(&p->arena, (void *)to->items, to->count, sizeof(text));
+	to->items[to->count++] = text;
+}
+
+const struct lb_peer *peers_update(struct map *peers, const struct netmap *record)
+{
+	struct lb_peer *p = mem_new(sizeof(*p));
+
+	free_lb_peer(map_remove(peers, slice_of(record->id)));
+	arena_init(&p->arena);
+	for (uint32_t i = 0; i < record->network_count; i++)
+		if (record->networks[i].ingress && record->networks[i].service_count)
+			take_peer_tasks(p, record->networks[i].services);
+	if (!p->name) {
+		free_lb_peer(p);
+		return NULL;
+	}
+	for (uint32_t i = 0; i < record->network_count; i++) {
+		const struct netmap_network *n = &record->networks[i];
+
+		if (n->ingress || !n->service_count)
+			continue;
+		add_peer_text(p, &p->networks, arena_str(&p->arena, slice_of(n->id)));
+		for (uint32_t k = 0; k < n->services->alias_count; k++)
+			add_peer_text(
+				p, &p->aliases,
+				arena_printf(&p->arena, "%s %s", n->id, n->services->aliases[k]));
+	}
+	map_set(peers, slice_of(record->id), p);
+	return p;
+}
+
+static int has_common_alias(const struct lb_peer *p, const struct lb_peer *asker, struct slice name)
+{
+	for (uint32_t i = 0; asker && i < p->aliases.count; i++) {
+		struct slice alias = slice_of(p->aliases.items[i]),
+			     network = slice_cut(&alias, ' ');
+
+		for (uint32_t k = 0; slice_is_nocase(name, alias.data) && k < asker->networks.count;
+		     k++)
+			if (slice_is(network, asker->networks.items[k]))
+				return 1;
+	}
+	return 0;
+}
+
+const struct lb_peer *peers_find(const struct map *peers, const char *asker_id, struct slice name)
+{
+	const struct lb_peer *asker = map_get(peers, slice_of(asker_id)), *found = NULL;
+	int count = 0;
+
+	if (slice_has_prefix(name, "tasks."))
+		name = slice_after(name, "tasks.");
+	for (struct map_entry *e = map_first(peers); e; e = map_next(e)) {
+		const struct lb_peer *p = e->value;
+
+		if (slice_is_nocase(name, p->name))
+			return p;
+		if (has_common_alias(p, asker, name)) {
+			found = p;
+			count++;
+		}
+	}
+	return count == 1 ? found : NULL;
+}

@@ -1,0 +1,47 @@
+/* match.h - whether a route takes a request, and how specific it is then. Pure.
+ *
+ * Servers read a path in different ways: for some, "/ADMIN", "/;x/admin" and "/%2561dmin" are
+ * "/admin". Routing follows the usual reading. The others keep a request from passing a
+ * protected route by its spelling.
+ */
+#ifndef SB_APPLETS_LB_ROUTING_MATCH_H
+#define SB_APPLETS_LB_ROUTING_MATCH_H
+#include "applets/lb/routing/origin.h"
+#include "applets/routes/route.h"
+#include "applets/lb/http/message.h"
+
+enum match_reading {
+	MATCH_SURELY = -1, /* however a server reads the path */
+	MATCH_USUALLY, /* in the form NORMAL_DECODED (normal_path.h) */
+	MATCH_POSSIBLY, /* for some server */
+	MATCH_AS_TRAEFIK, /* Traefik's routers see traefik_path; other routes match usually */
+};
+
+/* What routes look at. Zero the other members, and call match_done afterwards. */
+struct lb_question {
+	const struct http_message *request;
+	struct slice host; /* in lower case, without a port */
+	struct slice path; /* without a query */
+	struct slice traefik_path; /* in the form NORMAL_RESERVED; router_find sets it */
+	struct lb_listen at;
+	const struct origin *from; /* or NULL */
+	size_t prefix_len; /* result of router_find: how much of the path the route names */
+	int is_ambiguous; /* result of router_find: the request might be for a protected route */
+	int is_too_costly; /* result: a regular expression has reached its limit */
+	int is_read, has_parent; /* private, as are the following */
+	struct slice readings[4];
+	struct arena arena;
+};
+
+/* Returns -1 if the route does not take the request; else a number below 2^40 that is greater for
+ * a longer path, then for an exact one, then for more conditions. It is even. The host
+ * list is not looked at. *prefix_len: how much of the path the route names. */
+int64_t match_route(const struct lb_route *route, struct lb_question *q, enum match_reading reading,
+		    size_t *prefix_len);
+void match_done(struct lb_question *q);
+/* Returns how much of the path the longest prefix covers, usually; or -1. A prefix ends with a
+ * segment, unless its last character is '*'. */
+int match_prefixes(const struct strings *prefixes, struct slice path);
+/* Returns 1 if the route listens there. */
+int match_port(const struct lb_route *route, struct lb_listen at);
+#endif

@@ -1,0 +1,27 @@
+/* normal_path.h - the normal form of a request's path, which all rules see. Pure.
+ *
+ * It follows RFC 3986, 6.2.2, and has no empty segment either. ".." stays: lb refuses such a path.
+ */
+#ifndef SB_APPLETS_LB_ROUTING_NORMAL_PATH_H
+#define SB_APPLETS_LB_ROUTING_NORMAL_PATH_H
+#include "base/arena.h"
+#include "base/slice.h"
+
+/* Which characters stay percent-encoded. */
+enum normal_form {
+	NORMAL_DECODED, /* none, so "%2F" is a slash: for conditions */
+	NORMAL_RESERVED, /* the reserved ones and '%': as Traefik's rules see a path */
+	NORMAL_ENCODED, /* all but the unreserved ones: for redirects and other servers */
+};
+
+enum { NORMAL_CODE = 256 }; /* is added to a character that the form encodes */
+
+/* Removes the next character of a path, which must not be empty, and returns it. After a slash, it
+ * also removes the segments that are empty or ".". */
+int normal_cut(struct slice *path, enum normal_form form);
+/* Returns the path in that form: `path` itself, or a text in a. */
+struct slice normal_path(struct arena *a, struct slice path, enum normal_form form);
+/* Returns 1 if proxies disagree about the path's normal form: it ends with the segment ".", or has
+ * a '%' without two hex digits. */
+int normal_is_disputed(struct slice path);
+#endif

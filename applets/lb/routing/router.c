@@ -1,0 +1,640 @@
+/* Implements router.h. A change of tasks touches only their pool; a change of settings rebuilds the
+ * index of hosts. */
+#include "applets/lb/routing/router.h"
+#include <stdio.h>
+#include <stdlib.h>
+#include "applets/lb/routing/normal_path.h"
+#include "applets/lb/routing/auth_servers.h"
+#include "applets/routes/labelled.h"
+#include "base/mem.h"
+
+struct host_entry {
+	struct lb_pool *pool;
+	struct host_entry *next;
+};
+
+void router_init(struct lb_router *r)
+{
+	*r = (struct lb_router){ 0 };
+	map_init(&r->names);
+	map_init(&r->members);
+	map_init(&r->pools);
+	map_init(&r->traefiks);
+	map_init(&r->hosts);
+	map_init(&r->peers);
+	arena_init(&r->arena);
+}
+
+void router_done(struct lb_router *r)
+{
+	router_begin(r);
+	router_settle(r);
+}
+
+/* Counts the settings that concern a whole pool; a certificate outweighs all others. */
+static int count_pool_settings(const struct lb_settings *s)
+{
+	int n = s->certificate.count ? 100 : 0;
+
+	for (const struct option *o = route_options; o->name; o++)
+		n += route_is_given(s, o) &&
+		     !http_list_has(SLICE("mode,backend,port,weight,backup,backend-protocol,"
+					  "backend-ca,backend-name,backend-verify"), o->name);
+	return n;
+}
+
+/* Returns the number of a route's backends, and writes them unless `to` is NULL. */
+static uint32_t list_route_targets(const struct lb_router *r, const struct lb_route *route,
+				   struct lb_target *to)
+{
+	uint32_t n = 0;
+
+	for (uint32_t i = 0; i < route->target_count; i++) {
+		struct lb_target t = route->targets[i];
+		const struct lb_name *name =
+			t.is_named ? map_get(&r->names, slice_of(t.task)) : NULL;
+
+		for (uint32_t k = 0; k < (name ? name->count : !t.is_named); k++, n++) {
+			t.address = name ? name->addresses[k] : t.address;
+			if (to)
+				to[n] = t;
+		}
+	}
+	return n;
+}
+
+/* Gives the pool the settings and the backends of its members. */
+static void refill_pool(const struct lb_router *r, struct lb_pool *p)
+{
+	struct lb_target *all;
+	uint32_t n = 0;
+
+	p->route = p->members ? p->members->route : &route_default;
+	p->guard = p->rival = NULL;
+	for (struct lb_member *m = p->members; m; m = m->next) {
+		const char *protection = m->route->rules.protection;
+
+		if (protection && !p->guard)
+			p->guard = m;
+		else if (protection && strcmp(protection, p->guard->route->rules.protection) != 0)
+			p->rival = m;
+		n += list_route_targets(r, m->route, NULL);
+		if (count_pool_settings(&m->route->set) > count_pool_settings(&p->route->set))
+			p->route = m->route;
+	}
+	all = mem_new(n * sizeof(*all));
+	n = 0;
+	for (struct lb_member *m = p->members; m; m = m->next)
+		n += list_route_targets(r, m->route, all + n);
+	pool_set(p, all, n);
+	mem_free(all);
+	n = 0;
+	for (struct lb_member *m = p->members; m; m = m->next)
+		for (uint32_t i = list_route_targets(r, m->route, NULL); i; i--)
+			p->backends[n++]->member = m;
+}
+
+static int by_address(const void *a, const void *b)
+{
+	return memcmp(a, b, sizeof(struct ip));
+}
+
+void router_set_addresses(struct lb_router *r, struct lb_name *name, struct ip *addresses,
+			  uint32_t count)
+{
+	uint32_t n = 0;
+
+	qsort(addresses, count, sizeof(*addresses), by_address);
+	for (uint32_t i = 0; i < count; i++)
+		if (ip_is_set(addresses[i]) && (!n || !ip_equal(addresses[i], addresses[n - 1])))
+			addresses[n++] = addresses[i];
+	if (n == name->count && memcmp(addresses, name->addresses, n * sizeof(*addresses)) == 0)
+		return;
+	memcpy(name->addresses, addresses, n * sizeof(*addresses));
+	name->count = n;
+	for (struct map_entry *e = map_first(&r->pools); e; e = map_next(e))
+		refill_pool(r, e->value);
+	for (struct map_entry *e = map_first(&r->members); e; e = map_next(e))
+		if (((struct lb_member *)e->value)->gate)
+			refill_pool(r, ((struct lb_member *)e->value)->gate->pool);
+}
+
+static void collect_route_names(struct lb_router *r, const struct lb_route *route)
+{
+	for (uint32_t i = 0; i < route->target_count; i++) {
+		struct slice key = slice_of(route->targets[i].task);
+
+		if (!route->targets[i].is_named)
+			continue;
+		if (!map_find(&r->names, key))
+			map_set(&r->names, key, mem_new(sizeof(struct lb_name)));
+		((struct lb_name *)map_get(&r->names, key))->is_stale = 0;
+	}
+}
+
+/* Makes r->names list the names that the routes have now. */
+static void collect_backend_names(struct lb_router *r)
+{
+	for (struct map_entry *e = map_first(&r->members); e; e = map_next(e)) {
+		const struct lb_member *m = e->value;
+
+		collect_route_names(r, m->route);
+		if (m->gate)
+			collect_route_names(r, m->gate->route);
+	}
+	for (struct map_entry *e = map_first(&r->names), *next; e; e = next) {
+		next = map_next(e);
+		if (((struct lb_name *)e->value)->is_stale++)
+			mem_free(map_remove(&r->names, e->key));
+	}
+}
+
+static void leave_pool(struct lb_router *r, struct lb_member *m)
+{
+	struct lb_member **at;
+
+	if (!m->pool)
+		return;
+	for (at = &m->pool->members; *at != m;)
+		at = &(*at)->next;
+	*at = m->next;
+	refill_pool(r, m->pool);
+	if (!m->pool->members)
+		pool_release(map_remove(&r->pools, slice_of(m->route->match)));
+	m->pool = NULL;
+}
+
+static void join_pool(struct lb_router *r, struct lb_member *m)
+{
+	struct lb_member **at;
+
+	m->pool = map_get(&r->pools, slice_of(m->route->match));
+	if (!m->pool) {
+		m->pool = pool_new();
+		map_set(&r->pools, slice_of(m->route->match), m->pool);
+	}
+	for (at = &m->pool->members; *at && strcmp((*at)->route->set.name, m->route->set.name) < 0;)
+		at = &(*at)->next;
+	m->next = *at;
+	*at = m;
+	refill_pool(r, m->pool);
+}
+
+/* Marks the members whose key begins with the prefix, and returns their number. */
+static uint32_t mark_members_stale(struct lb_router *r, const char *prefix)
+{
+	uint32_t n = 0;
+
+	for (struct map_entry *e = map_from(&r->members, slice_of(prefix));
+	     e && slice_has_prefix(e->key, prefix); e = map_next(e), n++)
+		((struct lb_member *)e->value)->is_stale = 1;
+	return n;
+}
+
+void router_begin(struct lb_router *r)
+{
+	mark_members_stale(r, "");
+	map_done(&r->traefiks);
+	peers_done(&r->peers);
+	r->has_changed = 1;
+}
+
+void router_add(struct lb_router *r, const char *service, struct lb_route *route)
+{
+	struct slice key = slice_of(arena_printf(&route->arena, "%s %s", service, route->set.name));
+	struct lb_member *m = map_get(&r->members, key);
+	struct lb_route *old = m ? m->route : NULL;
+
+	if (!m) {
+		m = mem_new(sizeof(*m));
+		snprintf(m->service, sizeof(m->service), "%s", service);
+		map_set(&r->members, key, m);
+	}
+	r->has_changed |= !old || !route->text || !slice_is(slice_of(old->text), route->text);
+	if (old && strcmp(old->match, route->match) != 0)
+		leave_pool(r, m);
+	m->route = route;
+	m->is_stale = 0;
+	if (m->pool)
+		refill_pool(r, m->pool);
+	route_free(old);
+}
+
+/* Makes a service's tasks the backends. peer: NULL for no backends. */
+static void target_tasks(struct lb_route *route, const struct lb_peer *peer)
+{
+	route->target_count = peer ? peer->target_count : 0;
+	route->targets = arena_array(&route->arena, route->target_count, sizeof(*route->targets));
+	for (uint32_t i = 0; i < route->target_count; i++) {
+		struct lb_target *t = &route->targets[i];
+
+		*t = peer->targets[i];
+		t->task = arena_str(&route->arena, slice_of(t->task));
+		t->port = (uint16_t)route->set.port.value;
+		t->backup = route->set.backup > 0;
+		t->weight = (uint16_t)route->set.weight.value;
+	}
+}
+
+/* ---- the servers of forward-auth ---- */
+
+/* Returns a route with the server as its backend, and with the time limits of `from`; or NULL. */
+static struct lb_route *new_gate_route(const struct lb_route *from)
+{
+	const struct lb_settings *s = &from->set;
+	const char *host = from->rules.forward.host;
+	struct lb_route *route = NULL;
+	struct ip address;
+	struct buf text;
+
+	buf_init(&text, ROUTE_TEXT_MAX);
+	buf_printf(&text, "name=%s\nport=%u\nbackend=%s\n", s->name, from->rules.forward.port,
+		   host);
+	if (from->rules.forward.is_secure)
+		buf_add_str(&text, "backend-protocol=https\n");
+	if (from->rules.forward.is_secure && ip_parse(slice_of(host), &address) < 0)
+		buf_printf(&text, "backend-name=%s\n", host);
+	if (s->forward_auth_ca)
+		buf_printf(&text, "backend-ca=%s\n", s->forward_auth_ca);
+	if (s->forward_auth_verify == OPTION_NO)
+		buf_add_str(&text, "backend-verify=false\n");
+	if (route_parse(buf_str(&text), &route, NULL) == 0) {
+		route->set.connect_timeout = s->connect_timeout;
+		route->set.response_timeout = s->response_timeout;
+	}
+	buf_done(&text);
+	return route;
+}
+
+/* Takes the route over; NULL removes the gate. Backends that stay keep their connections. */
+static void set_member_gate(const struct lb_router *r, struct lb_member *m, struct lb_route *route)
+{
+	struct lb_route *old = m->gate ? m->gate->route : NULL;
+
+	if (!m->gate && !route)
+		return;
+	if (!m->gate) {
+		m->gate = mem_new(sizeof(*m->gate));
+		m->gate->pool = pool_new();
+	}
+	m->gate->route = route;
+	m->gate->pool->members = route ? m->gate : NULL;
+	refill_pool(r, m->gate->pool);
+	route_free(old);
+	if (route)
+		return;
+	pool_release(m->gate->pool);
+	mem_free(m->gate);
+	m->gate = NULL;
+}
+
+/* Returns 1 for an address that only the node may reach: its loopback, its links, and the metadata
+ * servers of clouds. In IPv6 these are not link-local; the list has those of Amazon, Google,
+ * Scaleway, Akamai, Oracle and Alibaba. */
+static int is_only_for_node(struct ip address)
+{
+	static const char *const subnets[] = { "169.254.0.0/16", "fd00:ec2::/32", "fd20:ce::/64",
+					       "fd00:42::42", "fd00:a9fe:a9fe::1",
+					       "fd00:c1::a9fe:a9fe", "fd00:100::100:200" };
+	struct ip_subnet subnet;
+
+	if (ip_family(ip_client(address)) == IP_V4)	/* it may be behind a translator */
+		address = ip_client(address);
+	for (size_t i = 0; i < sizeof(subnets) / sizeof(*subnets); i++)
+		if (ip_parse_subnet(slice_of(subnets[i]), &subnet) == 0 &&
+		    ip_in_subnet(address, &subnet))
+			return 1;
+	return ip_is_loopback(address) || ip_is_link_local(address);
+}
+
+/* In a swarm, lb asks no DNS server, and a label must not reach what only the node may reach. */
+static void settle_member_gate(const struct lb_router *r, struct lb_member *m)
+{
+	struct lb_route *route = m->route->set.forward_auth ? new_gate_route(m->route) : NULL;
+	struct slice host = slice_of(m->route->rules.forward.host);
+
+	m->gate_kind = route ? GATE_POOL : GATE_MISSING;
+	if (route && m->service[0] &&
+	    (!ip_is_set(route->targets->address) || is_only_for_node(route->targets->address))) {
+		const struct lb_peer *peer = peers_find(&r->peers, m->service, host);
+
+		target_tasks(route, peer);
+		if (!peer)
+			m->gate_kind = map_find(&r->hosts, host) ? GATE_ROUTE : GATE_MISSING;
+	}
+	set_member_gate(r, m, route);
+}
+
+static void settle_gates(struct lb_router *r)
+{
+	r->have_peers_changed = 0;
+	for (struct map_entry *e = map_first(&r->members); e; e = map_next(e))
+		settle_member_gate(r, e->value);
+}
+
+/* ---- changes ---- */
+
+void router_update(struct lb_router *r, const struct netmap *record)
+{
+	struct slice id = slice_of(record->id);
+	const struct lb_peer *peer;
+	struct lb_route *route;
+	uint32_t missing;
+
+	for (uint32_t i = 0; !id.len && i < record->node_count; i++)
+		if (slice_is(slice_of(record->node), record->nodes[i].id))
+			r->zone = route_hash(slice_of(record->nodes[i].zone));
+	if (!id.len)
+		return;
+	r->has_changed |= record->is_traefik ? !map_set(&r->traefiks, id, r) :
+		map_remove(&r->traefiks, id) != NULL;
+	r->have_peers_changed |= map_find(&r->peers, id) != NULL;
+	peer = peers_update(&r->peers, record);
+	r->have_peers_changed |= peer != NULL;
+	missing = mark_members_stale(r, record->id);
+	for (uint32_t i = 0; i < record->route_count; i++) {
+		if (route_parse(record->routes[i], &route, NULL) < 0)
+			continue;	/* from a newer manager, with a setting that we lack */
+		if (peer)
+			target_tasks(route, peer);
+		router_add(r, record->id, route);
+		missing--;
+	}
+	r->has_changed |= missing != 0;
+}
+
+static void index_pool(struct lb_router *r, struct lb_pool *p, const char *host)
+{
+	struct host_entry *entry = arena_new(&r->arena, sizeof(*entry));
+
+	entry->pool = p;
+	entry->next = map_set(&r->hosts, slice_of(host + (*host == '*')), entry);
+}
+
+int router_settle(struct lb_router *r)
+{
+	if (!r->has_changed && r->have_peers_changed && r->has_guards)
+		settle_gates(r);
+	if (!r->has_changed)
+		return 0;
+	r->has_changed = 0;
+	for (struct map_entry *e = map_first(&r->members), *next; e; e = next) {
+		struct lb_member *m = e->value;
+
+		next = map_next(e);
+		if (m->is_stale || (r->traefiks.count && strstr(e->key.data, LABELLED_TRAEFIK)))
+			leave_pool(r, m);
+		else if (!m->pool)
+			join_pool(r, m);
+		if (m->is_stale) {
+			set_member_gate(r, m, NULL);
+			route_free(m->route);
+			mem_free(map_remove(&r->members, e->key));
+		}
+	}
+	r->has_passthrough = r->has_guards = r->has_priorities = 0;
+	map_done(&r->hosts);
+	arena_done(&r->arena);
+	for (struct map_entry *e = map_first(&r->pools); e; e = map_next(e)) {
+		const struct lb_pool *p = e->value;
+		const struct strings *hosts = &p->route->set.host;
+
+		r->has_passthrough |= p->route->set.passthrough > 0;
+		r->has_guards |= p->guard != NULL;
+		r->has_priorities |= p->route->set.priority.given;
+		if (!hosts->count)
+			index_pool(r, e->value, "");
+		for (uint32_t i = 0; i < hosts->count; i++)
+			index_pool(r, e->value, hosts->items[i]);
+	}
+	settle_gates(r);
+	collect_backend_names(r);
+	return 1;
+}
+
+/* ---- requests ---- */
+
+enum { HOST_KEYS = 3 };	/* a host, its domain, and no host */
+
+/* A pool that takes a request. */
+struct candidate {
+	struct lb_pool *pool;	/* NULL: it does not */
+	int64_t score;		/* how specific it is */
+	size_t prefix_len;
+	int key;
+};
+
+static const struct host_entry *find_host_entries(const struct lb_router *r, struct slice host,
+						  int key)
+{
+	if (key == HOST_KEYS - 1)
+		return map_get(&r->hosts, SLICE(""));
+	host = slice_skip(host, key ? slice_find(host, '.') : 0);
+	return host.len ? map_get(&r->hosts, host) : NULL;
+}
+
+static struct candidate judge_pool(struct lb_pool *p, int key, struct lb_question *q,
+				   enum match_reading reading)
+{
+	struct candidate c = { .key = key };
+
+	c.score = match_route(p->route, q, reading, &c.prefix_len);
+	if (c.score >= 0) {
+		c.pool = p;
+		c.score |= (int64_t)(HOST_KEYS - key) << 40 | (p->guard != NULL);
+	}
+	return c;
+}
+
+/* A router and a service's own route have no common priorities. So between them, only a longer path
+ * makes an exception from protection. An own route for all other hosts covers no router. */
+static int is_covered_by_guard(const struct candidate *open, const struct candidate *closed)
+{
+	return closed->pool->guard && !open->pool->guard &&
+	       closed->pool->route->is_router != open->pool->route->is_router &&
+	       (closed->pool->route->is_router || closed->key <= open->key ||
+		closed->prefix_len > 1) &&
+	       (open->prefix_len <= 1 || open->prefix_len <= closed->prefix_len) &&
+	       strcmp(closed->pool->guard->service, open->pool->members->service) == 0;
+}
+
+static int is_better_candidate(const struct candidate *a, const struct candidate *b)
+{
+	const struct option_number *own, *other;
+
+	if (!a->pool || !b->pool)
+		return a->pool != NULL;
+	if (is_covered_by_guard(a, b) || is_covered_by_guard(b, a))
+		return a->pool->guard != NULL;
+	own = &a->pool->route->set.priority;
+	other = &b->pool->route->set.priority;
+	if (own->given && other->given && own->value != other->value)
+		return own->value > other->value;
+	return a->score > b->score;
+}
+
+/* Returns 1 if a server may read the request as one for a pool with another protection, unless the
+ * chosen pool is an exception from that pool, and is meant in every reading. real: NULL, or the
+ * request's port if q->at is another; then only pools without that port count. */
+static int is_ambiguous_request(const struct lb_router *r, struct lb_question *q,
+				const struct candidate *chosen, const struct lb_listen *real)
+{
+	const struct lb_member *guard = chosen->pool->guard;
+
+	for (int key = 0; key < HOST_KEYS; key++)
+		for (const struct host_entry *e = find_host_entries(r, q->host, key); e;
+		     e = e->next) {
+			struct candidate other, sure;
+
+			if (!e->pool->guard || (guard && strcmp(guard->route->rules.protection,
+					e->pool->guard->route->rules.protection) == 0))
+				continue;
+			if (real && match_port(e->pool->route, *real))
+				continue;
+			other = judge_pool(e->pool, key, q, MATCH_POSSIBLY);
+			if (!other.pool)
+				continue;
+			sure = judge_pool(chosen->pool, chosen->key, q, MATCH_SURELY);
+			if (is_better_candidate(&other, &sure))
+				return 1;
+		}
+	return 0;
+}
+
+static struct candidate find_best_candidate(const struct lb_router *r, struct lb_question *q,
+					    enum match_reading reading)
+{
+	struct candidate best[2] = { 0 };	/* without a priority, and with it */
+
+	for (int key = 0; key < HOST_KEYS && (!best->pool || r->has_priorities); key++)
+		for (const struct host_entry *e = find_host_entries(r, q->host, key); e;
+		     e = e->next) {
+			struct candidate c = judge_pool(e->pool, key, q, reading);
+			struct candidate *other = &best[e->pool->route->set.priority.given != 0];
+
+			if (is_better_candidate(&c, other))
+				*other = c;
+		}
+	return best[is_better_candidate(&best[1], best)];
+}
+
+/*
+ * Looks at the chosen route's other ports. If a protected route takes the request from it there,
+ * then that route only lacks this port, as when it has no certificate. It gets the request, unless
+ * passwords would travel without TLS, or another reading leads elsewhere.
+ */
+static void protect_at_all_ports(const struct lb_router *r, struct lb_question *q,
+				 struct candidate *chosen)
+{
+	const struct lb_route *route = chosen->pool->route;
+	struct lb_listen at = q->at;
+
+	for (uint32_t i = 0; i < route->listen_count; i++) {
+		struct candidate other;
+
+		q->at = route->listens[i];
+		if (!is_ambiguous_request(r, q, chosen, &at))
+			continue;
+		other = find_best_candidate(r, q, MATCH_USUALLY);
+		q->is_ambiguous = !other.pool || !other.pool->guard ||
+			other.pool == chosen->pool || is_ambiguous_request(r, q, &other, NULL) ||
+			(at.kind != LB_HTTPS && (!route_port(other.pool->route, LB_HTTPS) ||
+						 other.pool->route->set.redirect == OPTION_NO));
+		if (!q->is_ambiguous)
+			*chosen = other;
+		break;
+	}
+	q->at = at;
+}
+
+/* Returns 1 if Traefik may give the request to another router, or to none: there "%2F" is no
+ * slash. */
+static int is_other_for_traefik(const struct lb_router *r, struct lb_question *q,
+				const struct lb_pool *chosen)
+{
+	if (!q->path.len ||
+	    (slice_find(q->path, '%') == q->path.len && q->path.data[q->path.len - 1] != '.'))
+		return 0;
+	if (chosen->route->is_router && normal_is_disputed(q->path))
+		return 1;
+	q->traefik_path = normal_path(&q->arena, q->path, NORMAL_RESERVED);
+	const struct lb_pool *other = find_best_candidate(r, q, MATCH_AS_TRAEFIK).pool;
+
+	return other != chosen && (chosen->route->is_router || (other && other->route->is_router));
+}
+
+struct lb_pool *router_find(const struct lb_router *r, struct lb_question *q)
+{
+	struct candidate best = find_best_candidate(r, q, MATCH_USUALLY);
+
+	q->is_ambiguous = best.pool && r->has_guards && is_ambiguous_request(r, q, &best, NULL);
+	q->is_ambiguous |= best.pool && r->has_priorities && is_other_for_traefik(r, q, best.pool);
+	if (best.pool && r->has_guards && !q->is_ambiguous && best.pool->route->listen_count > 1)
+		protect_at_all_ports(r, q, &best);
+	q->prefix_len = best.prefix_len;
+	match_done(q);
+	return best.pool;
+}
+
+struct lb_pool *router_find_gate(const struct lb_router *r, const struct lb_member *guard,
+				 const struct http_message *question)
+{
+	const struct lb_rules *rules = &guard->route->rules;
+	struct slice target = slice_of(rules->forward.target);
+	struct lb_question q = { .request = question, .host = slice_of(rules->forward.host),
+		.path = slice_cut(&target, '?'),
+		.at = { .port = rules->forward.port,
+			.kind = rules->forward.is_secure ? LB_HTTPS : LB_HTTP } };
+	struct lb_pool *p;
+
+	if (guard->gate_kind != GATE_ROUTE)
+		return guard->gate_kind == GATE_POOL ? guard->gate->pool : NULL;
+	p = router_find(r, &q);
+	/* The protected backends, or those of a wildcard, might answer 200 to all. */
+	return p && p != guard->pool && strings_have(&p->route->set.host, rules->forward.host) ?
+		p : NULL;
+}
+
+const struct lb_networks *router_trusted(const struct lb_pool *p)
+{
+	return p->guard && p->guard->route->trust.count ? &p->guard->route->trust :
+		&p->route->trust;
+}
+
+struct lb_pool *router_find_passthrough(const struct lb_router *r, struct slice host,
+					struct lb_listen at)
+{
+	struct slice keys[] = { host, slice_skip(host, slice_find(host, '.')), SLICE("") };
+	int is_decrypted = !r->has_passthrough;
+
+	for (int i = 0; i < 3 && !is_decrypted; i++)
+		for (const struct host_entry *e = keys[i].len || i == 2 ?
+		     map_get(&r->hosts, keys[i]) : NULL; e; e = e->next) {
+			if (!match_port(e->pool->route, at))
+				continue;
+			if (e->pool->route->set.passthrough > 0)
+				return e->pool;
+			is_decrypted = 1;
+		}
+	return NULL;
+}
+
+int router_has_acme(const struct lb_router *r, struct slice host)
+{
+	for (const struct host_entry *e = map_get(&r->hosts, host); e; e = e->next)
+		if (strings_have(&e->pool->route->set.certificate, ROUTE_ACME))
+			return 1;
+	return 0;
+}
+
+void router_count(struct lb_pool *p, const struct lb_backend *b, int status, uint64_t duration_ms)
+{
+	struct lb_member *m = b && b->member ? b->member : p->members;
+
+	if (!m)
+		return;
+	m->requests++;
+	m->duration_ms += duration_ms;
+	if (status)
+		m->responses[status < 600 ? status / 100 - 1 : 4]++;
+}

@@ -1,0 +1,41 @@
+/* certificates.h - the certificates of lb's routes: which a client gets, and their dates. Pure. */
+#ifndef SB_APPLETS_LB_TLS_CERTIFICATES_H
+#define SB_APPLETS_LB_TLS_CERTIFICATES_H
+#include "applets/routes/route.h"
+#include "base/map.h"
+#include "crypt/sha256.h"
+#include "crypt/site.h"
+
+/* The functions below take a map of these. Its keys are the names as people know them: the value of
+ * the setting "certificate", or acme-HOST. */
+struct lb_certificate {
+	struct site_cert *cert; /* NULL: none has been loaded */
+	uint8_t hash[SHA256_LEN]; /* of its texts */
+	struct errmsg fault; /* why the present texts cannot be loaded, or "" */
+	struct lb_listen *ports; /* of its routes */
+	uint32_t port_count;
+	char missing[ROUTE_HOST_MAX + 1]; /* a host of its routes without a certificate, or "" */
+};
+
+enum certificate_state {
+	CERTIFICATE_VALID,
+	CERTIFICATE_ENDING, /* a tenth of its lifetime is left, and at most 30 days */
+	CERTIFICATE_ENDED,
+	CERTIFICATE_EARLY, /* its lifetime begins in more than an hour */
+};
+
+/* Notes that the route uses the certificate. */
+void certificates_add_route(struct lb_certificate *c, const struct lb_route *route);
+/* Frees the certificates and empties the map. */
+void certificates_done(struct map *all);
+/* Returns the best certificate of the port's own routes (site_cert_rank), borrowed. NULL: they have
+ * none. now_s: Unix time, here and below. */
+struct site_cert *certificates_choose(const struct map *all, struct lb_listen at,
+				      const struct site_hello *hello, int64_t now_s);
+/* Looks for a name among the route's hosts that no certificate of its port covers, and notes it in
+ * the route's first certificate. A route with a certificate that is not loaded has no such name. */
+void certificates_note_missing(const struct map *all, const struct lb_route *route);
+enum certificate_state certificates_judge(const struct site_cert *cert, int64_t now_s);
+/* Appends the end of each certificate in Prometheus' text format. */
+void certificates_metrics(const struct map *all, struct buf *out);
+#endif

@@ -1,0 +1,31 @@
+/* joined.h - makes one set of routes from a service's labels of both kinds and both places. Pure.
+ *
+ * A group is the labels of one prefix, such as "swarmbox.http.api.". A guard is a setting that
+ * turns requests away. Guards always apply, or are named; all else that is joined here waits for a
+ * deploy (has_joined_labels), as an upgrade must serve no new route.
+ */
+#ifndef SB_APPLETS_ROUTES_JOINED_H
+#define SB_APPLETS_ROUTES_JOINED_H
+#include "applets/routes/labelled.h"
+
+#define JOINED_FIRST "swarmbox.http." /* the prefix of the group without a name */
+
+/* A service while its routes are made. */
+struct joining {
+	struct arena *arena;
+	const struct service_spec *spec;
+	struct labels all; /* with the groups of both places */
+	struct labels read; /* those that have made the routes; `all` if is_joined */
+	int is_joined;
+	int has_closed_routers; /* lb refuses Traefik's routers, and they have middlewares */
+	struct labelled *out;
+};
+
+/* Returns the name of the group's own route, in a. */
+const char *joined_route_name(struct arena *a, const struct service_spec *spec, const char *prefix);
+/* Returns 1 if the group chooses no requests, and so has settings for Traefik's routers: for all,
+ * or for the router of its name. */
+int joined_is_for_routers(const struct joining *j, const char *prefix);
+/* Applies the groups to the routes in j->out, and adds what does not apply. */
+void joined_apply(struct joining *j, const struct strings *prefixes);
+#endif

@@ -1,0 +1,84 @@
+/* Implements keyring.h. */
+#include "applets/routes/keyring.h"
+#include "codec/base64.h"
+#include "model/payload.h"
+
+char *keyring_acme_name(struct arena *a, const char *host)
+{
+	return strlen(host) + strlen("acme-") <= PAYLOAD_NAME_MAX
+		       ? arena_printf(a, "acme-%s", host)
+		       : arena_printf(a, "acme-%.50s-%08x", host, route_hash(slice_of(host)));
+}
+
+char *keyring_order_name(struct arena *a, const char *host)
+{
+	return strlen(host) + strlen("acme_order-") <= PAYLOAD_NAME_MAX
+		       ? arena_printf(a, "acme_order-%s", host)
+		       : arena_printf(a, "acme_order-%.44s-%08x", host, route_hash(slice_of(host)));
+}
+
+void keyring_keeper_names(struct lb_route *route, struct buf *out)
+{
+	const struct lb_settings *s = &route->set;
+
+	if (!strings_have(&s->certificate, ROUTE_ACME))
+		return;
+	if (s->acme_eab)
+		buf_printf(out, KEYRING_KEEPER "%s\n", s->acme_eab);
+	for (uint32_t i = 0; i < s->host.count; i++)
+		buf_printf(out, KEYRING_KEEPER "%s\n",
+			   keyring_order_name(&route->arena, s->host.items[i]));
+}
+
+void keyring_names(struct lb_route *route, struct buf *out)
+{
+	const struct lb_settings *s = &route->set;
+
+	if (s->backend_ca)
+		buf_printf(out, "%s\n", s->backend_ca);
+	if (s->forward_auth_ca)
+		buf_printf(out, "%s\n", s->forward_auth_ca);
+	for (uint32_t i = 0; i < s->basic_auth.count; i++)
+		buf_printf(out, "%s\n", s->basic_auth.items[i]);
+	for (uint32_t i = 0; i < s->certificate.count; i++) {
+		struct slice rest = slice_of(s->certificate.items[i]);
+
+		if (slice_is(rest, ROUTE_ACME)) {
+			rest = SLICE(KEYRING_ACCOUNT ":" KEYRING_THUMBPRINT);
+			for (uint32_t k = 0; k < s->host.count; k++)
+				buf_printf(out, "%s\n",
+					   keyring_acme_name(&route->arena, s->host.items[k]));
+		}
+		while (rest.len) {
+			buf_add_slice(out, slice_cut(&rest, ':'));
+			buf_add_char(out, '\n');
+		}
+	}
+}
+
+int keyring_is_used(const struct strings *routes, const char *name)
+{
+	for (uint32_t i = 0; i < routes->count; i++)
+		for (struct slice rest = slice_of(routes->items[i]); rest.len;) {
+			struct slice value = slice_cut(&rest, '\n'), key = slice_cut(&value, '=');
+
+			if ((slice_is(key, "certificate") || slice_is(key, "acme-eab") ||
+			     slice_is(key, "backend-ca") || slice_is(key, "basic-auth") ||
+			     slice_is(key, "forward-auth-ca")) &&
+			    (slice_is_nocase(slice_cut(&value, ':'), name) ||
+			     slice_is_nocase(value, name)))
+				return 1;
+		}
+	return 0;
+}
+
+int keyring_find(struct slice keyring, const char *name, struct buf *out)
+{
+	while (keyring.len) {
+		struct slice line = slice_cut(&keyring, '\n');
+
+		if (slice_is(slice_cut(&line, ' '), name))
+			return base64_decode(line, out);
+	}
+	return ERR_NOT_FOUND;
+}

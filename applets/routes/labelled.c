@@ -1,0 +1,362 @@
+/* Implements labelled.h. */
+#include "applets/routes/labelled.h"
+#include "applets/routes/joined.h"
+#include "applets/routes/route.h"
+#include "applets/routes/traefik/legacy.h"
+#include "applets/routes/traefik/router.h"
+#include "base/map.h"
+#include "http/parse.h"
+#include "model/settings.h"
+
+const struct label *labelled_label(const struct service_spec *spec, uint32_t i)
+{
+	const struct container_spec *c = spec->task_template.container_spec;
+
+	if (i < spec->labels.count)
+		return &spec->labels.items[i];
+	i -= spec->labels.count;
+	return c && i < c->labels.count ? &c->labels.items[i] : NULL;
+}
+
+int labelled_key_ends(const char *key, const char *end)
+{
+	size_t len = strlen(key), n = strlen(end);
+
+	return len >= n && slice_same_nocase(key + len - n, end, n);
+}
+
+int labelled_is_route_key(const char *key)
+{
+	const struct setting *s = settings_find(key, SETTING_OF_SERVICE);
+
+	return s && s->type == SETTING_ROUTES;
+}
+
+int64_t labelled_http_port(const struct service_spec *spec)
+{
+	struct slice text = slice_of(labels_get(&spec->labels, "swarmbox.http.port"));
+	uint64_t port;
+
+	return slice_to_u64(text, UINT16_MAX, &port) < 0 ? -1 : (int64_t)port;
+}
+
+static int has_own_route_label(const struct labels *labels)
+{
+	for (uint32_t i = 0; i < labels->count; i++)
+		if (labelled_is_route_key(labels->items[i].key))
+			return 1;
+	return 0;
+}
+
+/* Compose files have two keys "labels", and people use both. Returns the first that has a route. */
+static const struct labels *route_labels_of(const struct service_spec *spec)
+{
+	const struct container_spec *c = spec->task_template.container_spec;
+
+	return c && has_own_route_label(&c->labels) && !has_own_route_label(&spec->labels) ?
+		&c->labels : &spec->labels;
+}
+
+int labelled_needs_joining(const struct service_spec *spec)
+{
+	const struct container_spec *c = spec->task_template.container_spec;
+
+	return has_own_route_label(&spec->labels) + (c && has_own_route_label(&c->labels)) +
+	       traefik_labels_need_ingress(spec) > 1;
+}
+
+/* Returns route_labels_of, with the container's further labels for routes if is_joined. shared: has
+ * the servers of forward-auth; may be NULL. */
+static struct labels gather_route_labels(struct arena *a, const struct service_spec *spec,
+					 const struct traefik_shared *shared, int is_joined)
+{
+	const struct labels *first = route_labels_of(spec);
+	struct labels all = { 0 };
+	struct map sorted;
+
+	if (!has_own_route_label(first))
+		return *first;
+	map_init(&sorted);
+	for (uint32_t i = 0; is_joined && labelled_label(spec, i); i++) {
+		const struct label *l = labelled_label(spec, i);
+
+		if (labelled_is_route_key(l->key))
+			map_set(&sorted, slice_of(l->key), (void *)l);
+	}
+	for (uint32_t i = 0; i < first->count; i++)
+		map_set(&sorted, slice_of(first->items[i].key), &first->items[i]);
+	all.items = arena_array(a, sorted.count, sizeof(*all.items));
+	for (struct map_entry *e = map_first(&sorted); e; e = map_next(e)) {
+		const struct label *l = e->value;
+		const char *server = NULL;
+
+		if (shared && labelled_key_ends(l->key, ".forward-auth"))
+			server = labels_get(&shared->servers,
+					    arena_printf(a, "%s %s", spec->name, l->value));
+		all.items[all.count++] = (struct label){ l->key, server ? server : l->value };
+	}
+	map_done(&sorted);
+	return all;
+}
+
+static struct joining begin_joining(struct arena *a, const struct service_spec *spec,
+				    const struct traefik_shared *shared, int is_joined)
+{
+	return (struct joining){ .arena = a, .spec = spec, .is_joined = is_joined,
+				 .all = gather_route_labels(a, spec, shared, 1),
+				 .read = gather_route_labels(a, spec, shared, is_joined) };
+}
+
+/* Returns what all labels of this label's route begin with, with the last dot; else nothing. */
+static struct slice route_prefix_of(const struct labels *labels, const char *key)
+{
+	if (labelled_is_route_key(key) || traefik_first_is_rule(labels, key))
+		return (struct slice){ key, (size_t)(strrchr(key, '.') + 1 - key) };
+	return SLICE("");
+}
+
+static int has_first_routes(const struct service_spec *spec)
+{
+	const struct labels *labels = route_labels_of(spec);
+
+	for (uint32_t i = 0; i < labels->count; i++)
+		if (route_prefix_of(labels, labels->items[i].key).len)
+			return 1;
+	return 0;
+}
+
+int labelled_has_routes(const struct service_spec *spec)
+{
+	return has_first_routes(spec) || traefik_labels_need_ingress(spec);
+}
+
+int labelled_needs_ingress(const struct service *service)
+{
+	return service->has_traefik_routes ? labelled_has_routes(&service->spec) :
+		has_first_routes(&service->spec);
+}
+
+int labelled_is_retired(const struct service *service)
+{
+	const struct replicated_mode *mode = service->spec.mode.replicated;
+	const struct endpoint_spec *e = service->spec.endpoint_spec;
+
+	return service->has_traefik_routes && mode && mode->replicas && !*mode->replicas &&
+	       !(e && e->ports.count);
+}
+
+/* Traefik in an image of another name still needs its providers. */
+static int has_traefik_option(const struct strings *words)
+{
+	for (uint32_t i = 0; i < words->count; i++)
+		if (slice_has_prefix(slice_of(words->items[i]), "--providers."))
+			return 1;
+	return 0;
+}
+
+int labelled_is_traefik(const struct service_spec *spec)
+{
+	const struct container_spec *c = spec->task_template.container_spec;
+	const char *slash = c && c->image ? strrchr(c->image, '/') : NULL;
+	const char *name = slash ? slash + 1 : c && c->image ? c->image : "";
+
+	for (uint32_t i = 0; spec->endpoint_spec && i < spec->endpoint_spec->ports.count; i++)
+		if (LIST_AT(&spec->endpoint_spec->ports, struct port_config, i)->published_port ==
+		    80)
+			return 1;
+	if (c && (has_traefik_option(&c->command) || has_traefik_option(&c->args)))
+		return 1;
+	return slice_is((struct slice){ name, strcspn(name, ":@") }, "traefik");
+}
+
+static void convert_own_labels(struct conversion *c, const char *prefix)
+{
+	struct slice name = slice_after(slice_of(prefix), "swarmbox."),
+		     mode = slice_cut(&name, '.');
+	const char *whole = joined_route_name(c->arena, c->spec, prefix);
+
+	if (route_add(&c->text, SLICE("name"), slice_of(whole), &c->why) == 0)
+		(void)route_add(&c->text, SLICE("mode"), mode, &c->why);	/* sets `why` */
+	for (uint32_t i = 0; i < c->labels->count && !c->why.text[0]; i++) {
+		const struct label *l = &c->labels->items[i];
+		const char *key;
+
+		if (!slice_is(route_prefix_of(c->labels, l->key), prefix))
+			continue;
+		key = l->key + strlen(prefix);
+		if (http_list_has(SLICE("backend,name,mode"), key))
+			errmsg_set(&c->why, 0, "%s: the service itself determines that", key);
+		else
+			(void)route_add(&c->text, slice_of(key), slice_of(l->value), &c->why);
+	}
+}
+
+/* Writes and checks the text of one route. */
+static void convert_route(struct conversion *c, const char *prefix)
+{
+	const struct endpoint_spec *e = c->spec->endpoint_spec;
+	struct lb_route *route = NULL;
+
+	if (e && e->ports.count == 1)	/* a later line overrides this one */
+		buf_printf(&c->text, "port=%u\n",
+			   (unsigned)LIST_AT(&e->ports, struct port_config, 0)->target_port);
+	if (labelled_is_route_key(prefix))
+		convert_own_labels(c, prefix);
+	else
+		traefik_first_convert(c, prefix);
+	if (!c->why.text[0] && route_parse(buf_str(&c->text), &route, &c->why) == 0 &&
+	    !route->set.port.given)
+		errmsg_set(&c->why, 0, "port: is needed: the port at which the tasks listen");
+	for (uint32_t i = 0; route && i < route->listen_count; i++) {
+		uint16_t port = route->listens[i].port;
+
+		/* lb would take the port while its owner restarts. */
+		if (port == 22 || port == 4789 || (port >= 2376 && port <= 2378))
+			errmsg_set(&c->why, 0, "listen: the nodes need port %u themselves", port);
+	}
+	route_free(route);
+}
+
+static int list_spec_routes(const struct joining *j, int is_own_only, struct strings *texts,
+			    struct errmsg *msg)
+{
+	const struct labels *labels = &j->read;
+	struct arena *a = j->arena;
+	struct strings seen = { 0 };
+	uint32_t own = 0;	/* swarmbox's labels sort before Traefik's */
+	int err = 0, is_whole = 1;
+
+	*texts = seen;
+	for (uint32_t i = 0; i < labels->count && seen.count <= LABELLED_ROUTES_MAX; i++) {
+		const char *prefix = arena_str(a, route_prefix_of(labels, labels->items[i].key));
+		struct conversion c = { .arena = a, .spec = j->spec, .labels = labels };
+
+		if (!*prefix || strings_have(&seen, prefix) ||
+		    (is_own_only && !labelled_is_route_key(prefix)))
+			continue;
+		seen = strings_with(a, &seen, prefix);
+		buf_init(&c.text, LABELLED_TEXT_MAX);
+		/* Such a group is only checked here: joined_apply removes its route. */
+		if (j->is_joined && joined_is_for_routers(j, prefix))
+			buf_add_str(&c.text, "host=invalid\nport=1\n");
+		convert_route(&c, prefix);
+		if (seen.count > LABELLED_ROUTES_MAX)
+			errmsg_set(&c.why, 0, "*: more than %d routes", LABELLED_ROUTES_MAX);
+		if (!c.why.text[0])
+			*texts = strings_with(a, texts, arena_str(a, buf_slice(&c.text)));
+		else if (err == 0)
+			err = errmsg_set(msg,
+					 labelled_is_route_key(prefix) ? ERR_INVALID : 0,
+					 "label %s%s", prefix, c.why.text);
+		buf_done(&c.text);
+		own = labelled_is_route_key(prefix) ? texts->count : own;
+		is_whole &= !c.why.text[0];
+	}
+	if (!is_whole)		/* another router could take the requests of the missing one */
+		texts->count = own;
+	return err;
+}
+
+int labelled_routes(struct arena *a, const struct service_spec *spec, struct strings *texts,
+		    struct errmsg *msg)
+{
+	struct joining j = begin_joining(a, spec, NULL, 1);
+
+	return list_spec_routes(&j, 0, texts, msg);
+}
+
+static struct strings list_label_groups(const struct joining *j)
+{
+	struct strings groups = { 0 };
+
+	for (uint32_t i = 0; i < j->all.count && groups.count < 2 * LABELLED_ROUTES_MAX; i++) {
+		if (!labelled_is_route_key(j->all.items[i].key))
+			continue;
+		const char *prefix =
+			arena_str(j->arena, route_prefix_of(&j->all, j->all.items[i].key));
+
+		if (!strings_have(&groups, prefix))
+			groups = strings_with(j->arena, &groups, prefix);
+	}
+	return groups;
+}
+
+static void add_traefik_routes(struct joining *j, const struct strings *groups,
+			       const struct traefik_shared *shared)
+{
+	static const char *const keys[] = { "port", "certificate" };
+	uint32_t own_count = j->out->texts.count;
+	struct labels defaults = { 0 };
+
+	for (uint32_t i = 0; j->is_joined && i < groups->count; i++)
+		for (size_t k = 0; k < sizeof(keys) / sizeof(*keys); k++) {
+			const char *key = arena_printf(j->arena, "%s%s", groups->items[i], keys[k]);
+			const char *value = labels_get(&j->all, key);
+
+			if (value && joined_is_for_routers(j, groups->items[i]))
+				defaults = labels_with(j->arena, &defaults, key, value);
+		}
+	traefik_router_convert(j->arena, j->spec, shared, &defaults, j->out);
+	if (j->out->texts.count > own_count || !traefik_labels_need_ingress(j->spec))
+		return;
+	for (uint32_t i = 0; j->out->refusal.text[0] && labelled_label(j->spec, i); i++)
+		if (labelled_key_ends(labelled_label(j->spec, i)->key, ".middlewares"))
+			j->has_closed_routers = 1;
+}
+
+void labelled_served(struct arena *a, const struct service *service,
+		     const struct traefik_shared *shared, struct labelled *out)
+{
+	/* Before level 3, a deploy did not check the labels of the second place. */
+	int is_joined = service->has_joined_labels &&
+			labelled_routes(a, &service->spec, &(struct strings){ 0 }, NULL) == 0;
+	struct joining j = begin_joining(a, &service->spec, shared, is_joined);
+	struct strings groups = list_label_groups(&j);
+	int is_marked = service->has_traefik_routes;
+
+	*out = (struct labelled){ 0 };
+	j.out = out;
+	int err = list_spec_routes(&j, is_marked, &out->texts, &out->refusal);
+	struct errmsg first = out->refusal;
+
+	if (is_marked)
+		add_traefik_routes(&j, &groups, shared);
+	else if (err == 0 && first.text[0])
+		errmsg_set(&out->refusal, 0, "%s; at level 2, deploy the service again: lb then "
+			   "reads more of Traefik's labels", first.text);
+	joined_apply(&j, &groups);
+}
+
+const char *labelled_find_idle_guard(struct arena *a, const struct service_spec *spec,
+				     const struct traefik_shared *shared,
+				     const struct labelled *routes)
+{
+	/* Traefik's entry points may use a middleware, too. */
+	const char *unused = shared ? traefik_labels_find_unused(a, spec, shared) : NULL;
+
+	if (routes->unguarded)
+		return routes->unguarded;
+	if (!shared && routes->router_guard)
+		return arena_printf(a, "label %.120s applies to no route, as lb leaves the routers "
+				    "to Traefik: use a middleware", routes->router_guard);
+	return unused ? arena_printf(a, "middleware %.80s applies to no route: name it in a "
+				     "router's \"middlewares\", or remove it", unused) : NULL;
+}
+
+unsigned labelled_level(struct arena *a, const struct service_spec *spec)
+{
+	struct joining j = begin_joining(a, spec, NULL, 0);
+	struct lb_route *route;
+	struct strings texts;
+	unsigned level = 0;
+
+	if (list_spec_routes(&j, 0, &texts, NULL) < 0 &&
+	    labelled_routes(a, spec, &(struct strings){ 0 }, NULL) == 0)
+		return LABELLED_JOINED_LEVEL;
+	for (uint32_t i = 0; i < texts.count && route_parse(texts.items[i], &route, NULL) == 0;
+	     i++) {
+		level = route_level(route) > level ? route_level(route) : level;
+		route_free(route);
+	}
+	return level;
+}

@@ -1,0 +1,66 @@
+/* labelled.h - the routes that a service's labels ask for. Pure.
+ *
+ * swarmbox.MODE.KEY is a setting (route.h) of the service's route; MODE is http, tcp or udp.
+ * swarmbox.MODE.NAME.KEY is a setting of a further route. Traefik's routers become routes, too, but
+ * only if lb can do all that they say: a route without its password check would be an open door.
+ * traefik/router.h converts them in a service with has_traefik_routes, else traefik/legacy.h.
+ * joined.h makes one set of both kinds.
+ */
+#ifndef SB_APPLETS_ROUTES_LABELLED_H
+#define SB_APPLETS_ROUTES_LABELLED_H
+#include "model/service.h"
+
+enum { LABELLED_ROUTES_MAX = 32, LABELLED_TEXT_MAX = 16 << 10 };	/* every node gets them */
+enum { LABELLED_JOINED_LEVEL = 3 };	/* of has_joined_labels and has_near_auth */
+
+/* Ends the name of a route from Traefik's labels. */
+#define LABELLED_TRAEFIK ".traefik"
+
+struct traefik_shared;
+
+/* What lb makes of a service's labels. */
+struct labelled {
+	struct strings texts;	/* of the routes that it serves */
+	struct errmsg refusal;	/* why it does not serve a route; "" if it serves all */
+	struct strings notes;	/* where a route differs from Traefik's, or has no TLS */
+	struct strings own_notes;	/* about swarmbox's labels: also true beside a Traefik */
+	const char *unguarded, *router_guard;	/* for labelled_find_idle_guard; may be NULL */
+};
+
+/* Returns the service's labels, then the container's, then NULL. */
+const struct label *labelled_label(const struct service_spec *spec, uint32_t i);
+/* Returns 1 if a label's key has this end, in any case. */
+int labelled_key_ends(const char *key, const char *end);
+/* Returns 1 if has_joined_labels may change the spec's routes. */
+int labelled_needs_joining(const struct service_spec *spec);
+/* Returns 1 if a label's key begins with swarmbox.MODE. */
+int labelled_is_route_key(const char *key);
+/* Returns the port of the tasks in the service's own label for its first HTTP route, or -1. */
+int64_t labelled_http_port(const struct service_spec *spec);
+/* Returns 1 if the service may have routes, once the spec is deployed. */
+int labelled_has_routes(const struct service_spec *spec);
+/* Returns 1 if it may have them now: its tasks then need the ingress network. */
+int labelled_needs_ingress(const struct service *service);
+/* Lists a service's routes, in a. shared: see applets/manager/state/routing.h. */
+void labelled_served(struct arena *a, const struct service *service,
+		     const struct traefik_shared *shared, struct labelled *out);
+/* Returns a sentence about a guard in the labels that lb does not apply, in a; or NULL. routes: of
+ * labelled_served. shared: NULL while lb leaves Traefik's labels to Traefik. */
+const char *labelled_find_idle_guard(struct arena *a, const struct service_spec *spec,
+				     const struct traefik_shared *shared,
+				     const struct labelled *routes);
+/* Lists the texts of the valid routes of a spec alone, in a, with Traefik's labels as at level 1.
+ * ERR_INVALID with msg: one of swarmbox's own labels is wrong. After 0, a text in msg says why
+ * Traefik's routers were left out. */
+int labelled_routes(struct arena *a, const struct service_spec *spec, struct strings *texts,
+		    struct errmsg *msg);
+/* Returns the highest level among the settings of the service's valid routes; 0 without a route.
+ * a: scratch memory. */
+unsigned labelled_level(struct arena *a, const struct service_spec *spec);
+/* Returns 1 if the service may be Traefik, by its image, its options or its port 80. lb leaves its
+ * labels to it, unless it is retired. */
+int labelled_is_traefik(const struct service_spec *spec);
+/* Returns 1 if the service was deployed without replicas and ports: a Traefik then only keeps its
+ * middlewares. */
+int labelled_is_retired(const struct service *service);
+#endif

@@ -1,0 +1,143 @@
+/* Implements redact.h. Labels that lb refuses or does not read have credentials, too. */
+#include "applets/routes/redact.h"
+#include "base/ascii.h"
+#include "codec/netmap.h"
+
+#define HIDDEN "(hidden)"
+
+/* key: words that end the key; with a dot after them, further words follow. value: a part of it. */
+static const struct {
+	const char *key, *value;
+} hidden_rows[] = {
+	{ "basic-auth-users", "" },
+	{ "request-header", ":" },
+	{ "response-header", ":" },
+	{ "header", ":" },
+	{ "when", "header:" },
+	{ "when", "query:" },
+	{ "forward-auth", "?" },
+	/* Traefik */
+	{ "users", ":" },
+	{ "auth.basic", ":" },
+	{ "customrequestheaders.", "" },
+	{ "customresponseheaders.", "" },
+	{ "healthcheck.headers.", "" },
+	{ "rule", "header(" },
+	{ "rule", "headers(" },
+	{ "rule", "headerregexp(" },
+	{ "rule", "headersregexp(" },
+	{ "rule", "query(" },
+	{ "rule", "queryregexp(" },
+	{ "forwardauth.address", "?" },
+	{ "forwardauth.address", "@" },
+	{ "tls.key", "" },
+	{ "password", "" },
+	{ "plugin.", "" },
+	/* Caddy */
+	{ "basicauth.", "$" },
+	{ "basic_auth.", "$" },
+	{ "header_up", "" },
+};
+
+static int has_key_words(struct slice key, struct slice words)
+{
+	int is_open = words.data[words.len - 1] == '.';
+
+	for (; key.len >= words.len; (void)slice_cut(&key, '.'))
+		if ((is_open || key.len == words.len) &&
+		    slice_same_nocase(key.data, words.data, words.len))
+			return 1;
+	return 0;
+}
+
+/* Ignores case and blanks, as Traefik's rules do. */
+static int has_value_part(struct slice value, const char *part)
+{
+	const char *wanted = part;
+
+	for (size_t i = 0; i < value.len && *wanted; i++) {
+		char c = ascii_lower(value.data[i]);
+
+		if (c == *wanted)
+			wanted++;
+		else if ((uint8_t)c > ' ')
+			wanted = part + (c == *part);
+	}
+	return !*wanted;
+}
+
+int hidden_is_due(struct slice key, struct slice value)
+{
+	/* Users choose the name in "traefik.http.routers.NAME.", which may be one of the words. */
+	for (int words = slice_has_prefix(key, "traefik.http.") ? 4 : 0; words; words--)
+		(void)slice_cut(&key, '.');
+	for (size_t i = 0; value.len && i < sizeof(hidden_rows) / sizeof(*hidden_rows); i++)
+		if (has_key_words(key, slice_of(hidden_rows[i].key)) &&
+		    has_value_part(value, hidden_rows[i].value))
+			return 1;
+	return 0;
+}
+
+/* A Traefik may read the result in the catalog. It drops a router that it cannot parse, and gives
+ * the requests to the next one. So users stay valid, without a password, and rules go together. */
+struct labels hidden_labels(struct arena *a, const struct labels *labels)
+{
+	struct label *items = arena_array(a, labels->count, sizeof(*items));
+	int hides_rules = 0;
+
+	for (uint32_t i = 0; i < labels->count; i++) {
+		struct slice key = slice_of(labels->items[i].key);
+
+		items[i] = labels->items[i];
+		if (!hidden_is_due(key, slice_of(items[i].value)))
+			continue;
+		if (has_key_words(key, SLICE("basicauth.users")))
+			items[i].value = HIDDEN ":*";
+		else if (has_key_words(key, SLICE("digestauth.users")))
+			items[i].value = HIDDEN ":" HIDDEN ":*"; /* in another realm */
+		else
+			items[i].value = HIDDEN;
+		hides_rules |= has_key_words(key, SLICE("rule"));
+	}
+	for (uint32_t i = 0; hides_rules && i < labels->count; i++)
+		if (has_key_words(slice_of(items[i].key), SLICE("rule")))
+			items[i].value = HIDDEN;
+	return (struct labels){ items, labels->count };
+}
+
+static int has_hidden_setting(const struct netmap *record)
+{
+	for (uint32_t i = 0; i < record->route_count; i++)
+		for (struct slice rest = slice_of(record->routes[i]); rest.len;) {
+			struct slice value = slice_cut(&rest, '\n'), key = slice_cut(&value, '=');
+
+			if (hidden_is_due(key, value))
+				return 1;
+		}
+	return 0;
+}
+
+void hidden_netmap(struct slice lines, struct buf *out)
+{
+	static const char member[] = "\"routes\":";
+
+	while (lines.len) {
+		struct slice line = slice_cut(&lines, '\n');
+		struct netmap record = { 0 };
+		struct arena a;
+		int err = 0;
+
+		arena_init(&a);
+		if (memmem(line.data, line.len, member, strlen(member)))
+			err = netmap_parse(&a, line, &record, NULL);
+		if (err == 0 && has_hidden_setting(&record)) {
+			record.route_count = 0;
+			netmap_build(&record, out);
+		} else if (err == 0) {
+			buf_add_slice(out, line);
+		}
+		if (err == 0)
+			buf_add_char(out, '\n');
+		arena_done(&a);
+	}
+}

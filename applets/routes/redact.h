@@ -1,0 +1,17 @@
+/* redact.h - keeps the password hashes and header values of routes from those who only watch: local
+ * users, tokens and the web page. Pure. */
+#ifndef SB_APPLETS_ROUTES_REDACT_H
+#define SB_APPLETS_ROUTES_REDACT_H
+#include "base/buf.h"
+#include "model/table.h"
+
+/* With this parameter, the service catalog hides the values. */
+#define HIDDEN_PARAMETER "hidden"
+
+/* Returns 1 if the value of this label, or of this setting of a route, may have a credential. */
+int hidden_is_due(struct slice key, struct slice value);
+/* Returns the labels with "(hidden)" for each such value, in a. Borrows the other texts. */
+struct labels hidden_labels(struct arena *a, const struct labels *labels);
+/* Appends lines of the netmap, without the routes of the services that have such a setting. */
+void hidden_netmap(struct slice lines, struct buf *out);
+#endif

@@ -1,0 +1,78 @@
+/* rules.h - the values of a route's middlewares and conditions, checked and parsed. Pure.
+ *
+ * Their settings are rows of the one table in route.c, which hands each text to rules_take.
+ * docs/middlewares.md explains them.
+ */
+#ifndef SB_APPLETS_ROUTES_RULES_H
+#define SB_APPLETS_ROUTES_RULES_H
+#include "base/err.h"
+#include "applets/routes/pattern.h"
+
+enum {
+	RULES_RATE_MAX = 1000000000, /* requests in a period, and in a burst */
+	RULES_PERIOD_MAX_H = 24 * 31,
+};
+
+/* A line of rate-limit. */
+struct lb_limit {
+	uint64_t interval_us; /* between two requests, on average */
+	uint64_t burst;
+	enum { LIMIT_BY_ADDRESS, LIMIT_BY_HOST, LIMIT_BY_HEADER } by;
+	const char *header;
+};
+
+/* The lines of a setting with regular expressions. */
+struct lb_patterns {
+	struct lb_pattern {
+		const struct pattern *pattern;
+		struct slice replacement; /* of redirect-regex and replace-path */
+		int is_permanent;
+	} *items;
+	uint32_t count;
+};
+
+/* A line of the setting `when`. */
+struct lb_condition {
+	enum lb_part {
+		WHEN_HOST,
+		WHEN_PATH,
+		WHEN_METHOD,
+		WHEN_HEADER,
+		WHEN_QUERY,
+		WHEN_CLIENT
+	} part;
+	int is_negated;
+	const char *name; /* of the header or the parameter */
+	const struct pattern *pattern, *any_case; /* any_case: only for a path */
+	struct lb_networks *clients;
+};
+
+/* Zeroed without middlewares. The texts last as long as the route. */
+struct lb_rules {
+	int is_used; /* the route has a setting of ROUTE_MIDDLEWARES */
+	int has_path_rules; /* more than a prefix of the path matters to it */
+	const char *protection; /* equal for routes that admit the same clients; NULL: all */
+	struct lb_limit *limits;
+	struct lb_condition *conditions;
+	uint32_t limit_count, condition_count;
+	struct lb_patterns redirects, paths, origins, answer_names;
+	struct {
+		int is_secure, is_permanent;
+		uint16_t port; /* 0: the scheme's own */
+	} scheme;
+	struct {
+		const char *host, *target; /* host: in lower case, without the port */
+		struct slice authority;
+		uint16_t port;
+		int is_secure;
+	} forward;
+};
+
+struct lb_route;
+
+/* Checks and takes one value of the setting at that offset in struct lb_settings. Returns NULL, or
+ * what the value should be. */
+const char *rules_take(struct lb_route *r, size_t offset, struct slice text);
+/* Checks how these settings go together, and completes r->rules. ERR_INVALID with msg. */
+int rules_complete(struct lb_route *r, struct errmsg *msg);
+#endif

@@ -1,0 +1,85 @@
+/* labels.h - Traefik's labels as a tree, and what the swarm defines for routers. Pure.
+ *
+ * Traefik reads keys and the names in them in any case, so every comparison here does. Lists are
+ * in the caller's arena, and borrow the texts of the labels.
+ * Source: doc.traefik.io/traefik/reference/routing-configuration/other-providers/swarm/
+ */
+#ifndef SB_APPLETS_ROUTES_TRAEFIK_LABELS_H
+#define SB_APPLETS_ROUTES_TRAEFIK_LABELS_H
+#include "model/service.h"
+
+/* Returns the labels "traefik.*" of the service and of its container, sorted, without that
+ * prefix. A key that has two values is there twice. */
+struct labels traefik_labels_of(struct arena *a, const struct service_spec *spec);
+/* Sorts labels as the other functions need them. */
+void traefik_labels_sort(struct labels *labels);
+/* Returns the labels below a path such as "http.routers", without the path and its dot. A label
+ * whose key is the path itself gets the key "". */
+struct labels traefik_labels_under(struct arena *a, const struct labels *labels, const char *path);
+/* Returns the first word of each key, once. */
+struct strings traefik_labels_names(struct arena *a, const struct labels *labels);
+/* Returns a label's value, or NULL. */
+const char *traefik_labels_get(const struct labels *labels, const char *key);
+/* Returns a key that has two values, or NULL. */
+const char *traefik_labels_find_double(const struct labels *labels);
+/* Returns 1 if both lists have the same keys and values. */
+int traefik_labels_equal(const struct labels *a, const struct labels *b);
+/* Reads a value as Go's ParseBool does. Returns 1 or 0; -1 for NULL and for any other text. */
+int traefik_labels_bool(const char *value);
+/* Returns a name without "@docker" or "@swarm": both providers mean labels. */
+const char *traefik_labels_local_name(struct arena *a, struct slice name);
+
+/* Returns 1 if the labels enable Traefik, and have a router or name a service for forwardAuth.
+ * Allocates nothing. */
+int traefik_labels_need_ingress(const struct service_spec *spec);
+/* Returns 1 if the service or its container has a label with this prefix. Allocates nothing. */
+int traefik_labels_has(const struct service_spec *spec, const char *prefix);
+
+#define TRAEFIK_MIDDLEWARES "traefik.http.middlewares."
+
+enum { TRAEFIK_OPTIONS_MAX = 256 }; /* of a definition: a label for each header */
+
+enum traefik_kind {
+	TRAEFIK_MIDDLEWARE,
+	TRAEFIK_TLS_OPTIONS,
+	TRAEFIK_TRANSPORT,
+	TRAEFIK_FOREIGN_ROUTER, /* forwards to a service that other labels define */
+	TRAEFIK_KINDS,
+};
+
+struct traefik_definition {
+	enum traefik_kind kind;
+	const char *name;
+	const char *origin; /* "service NAME" or "config NAME" */
+	struct labels options; /* as "basicauth.users" */
+};
+
+/* What routers take from the swarm. Begins zeroed. */
+struct traefik_shared {
+	const char *certificate; /* the default; NULL or "": not set */
+	const char *acme; /* for traefik_acme_add */
+	struct errmsg
+		fault; /* why a file is unread; it may protect any router, so none is served */
+	struct traefik_definition *definitions;
+	uint32_t count;
+	struct strings used; /* the middlewares that routers name */
+	struct labels servers; /* "SERVICE ADDRESS" of forward-auth -> the address that lb needs */
+};
+
+/* Adds the service's definitions, unless its labels disable Traefik. Copies the texts into a. */
+void traefik_labels_share(struct arena *a, const struct service_spec *spec,
+			  struct traefik_shared *shared);
+/* Adds the definitions in sorted labels without "traefik.", likewise. origin: is borrowed. */
+void traefik_labels_define(struct arena *a, const struct labels *all, const char *origin,
+			   int is_file, struct traefik_shared *shared);
+/* Adds the members of used chains to shared->used, once all definitions are there. */
+void traefik_labels_follow_chains(struct arena *a, struct traefik_shared *shared);
+/* Returns a middleware of the service that turns requests away and is not used, in a; or NULL. */
+const char *traefik_labels_find_unused(struct arena *a, const struct service_spec *spec,
+				       const struct traefik_shared *shared);
+/* Finds the one definition of a name. Returns 0; else ERR_NOT_FOUND, ERR_AMBIGUOUS or ERR_LIMIT,
+ * with msg. */
+int traefik_labels_find(const struct traefik_shared *shared, enum traefik_kind kind,
+			const char *name, const struct traefik_definition **found,
+			struct errmsg *msg);
+#endif

@@ -1,0 +1,147 @@
+/* Implements legacy.h. */
+#include "applets/routes/traefik/legacy.h"
+#include <strings.h>
+#include "applets/routes/labelled.h"
+#include "applets/routes/route.h"
+#include "http/parse.h"
+
+#define ROUTERS "traefik.http.routers."
+
+int traefik_first_is_rule(const struct labels *labels, const char *key)
+{
+	const char *dot = strrchr(key, '.');
+
+	return slice_has_prefix(slice_of(key), ROUTERS) && dot > key + strlen(ROUTERS) &&
+	       strcmp(dot, ".rule") == 0 &&
+	       slice_is(slice_of(labels_get(labels, "traefik.enable")), "true");
+}
+
+static void convert_setting(struct conversion *c, const char *key, struct slice value)
+{
+	if (!c->why.text[0])
+		(void)route_add(&c->text, slice_of(key), value, &c->why);	/* sets `why` */
+}
+
+static void refuse_label(struct conversion *c, const char *key)
+{
+	errmsg_set(&c->why, 0, "%s: not supported by swarmbox's lb", key);
+}
+
+/* Converts the arguments of one matcher, such as "`a`, `b`". */
+static void convert_matcher(struct conversion *c, const char *key, struct slice arguments)
+{
+	char *text = arena_new(c->arena, arguments.len + 1), *to = text, *comma;
+
+	for (size_t i = 0; i < arguments.len; i++)
+		if (!strchr("`\"", arguments.data[i]))
+			*to++ = arguments.data[i];
+	comma = strchr(text, ',');
+	if (comma && strcmp(key, "header") == 0)
+		*comma = ':';
+	convert_setting(c, key, slice_of(text));
+}
+
+/* Converts matchers of different kinds joined by &&; || may join matchers of one kind, alone or in
+ * parentheses. Returns 0 for any other rule. */
+static int convert_rule(struct conversion *c, const char *at)
+{
+	static const char kinds[][2][11] = { { "Host", "host" }, { "PathPrefix", "path" },
+		{ "Method", "method" }, { "Header", "header" }, { "Headers", "header" } };
+	enum { HEADER = 3, KINDS = 5 };
+	int seen = 0, last = -1, depth = 0, is_or = 0, or_depth = 2, and_depth = -1;
+
+	for (; *at; at++) {
+		const char *open = strchr(at, '('), *close = open ? strchr(open, ')') : NULL;
+		int k = 0;
+
+		depth += (*at == '(') - (*at == ')');
+		is_or = *at == '|' || (is_or && *at != '&');
+		or_depth = *at == '|' && depth < or_depth ? depth : or_depth;
+		and_depth = *at == '&' && depth > and_depth ? depth : and_depth;
+		if (strchr(" ()|&", *at))
+			continue;
+		while (close && k < KINDS &&
+		       !slice_is((struct slice){ at, (size_t)(open - at) }, kinds[k][0]))
+			k++;
+		if (!close || k == KINDS ||
+		    (is_or ? k != last || k >= HEADER : k < HEADER && seen >> k & 1))
+			return 0;
+		convert_matcher(c, kinds[k][1],
+				(struct slice){ open + 1, (size_t)(close - open - 1) });
+		seen |= 1 << k;
+		last = k;
+		at = close;
+	}
+	return seen && depth == 0 && and_depth < or_depth;
+}
+
+static int has_only_web_ports(struct slice entry_points, struct arena *a)
+{
+	while (entry_points.len)
+		if (!http_list_has(SLICE("web,websecure,http,https"),
+				   arena_str(a, slice_trim(slice_cut(&entry_points, ',')))))
+			return 0;
+	return 1;
+}
+
+static void convert_router_label(struct conversion *c, const char *key, const char *value)
+{
+	int is_known = http_list_has(SLICE("service,priority,tls"), key) && !strchr(value, '@');
+
+	if (strcasecmp(key, "rule") == 0)
+		is_known = convert_rule(c, value);
+	if (strcmp(key, "entrypoints") == 0)
+		is_known = has_only_web_ports(slice_of(value), c->arena);
+	if (strcasecmp(key, "tls.certresolver") == 0)
+		convert_setting(c, "certificate", SLICE(ROUTE_ACME));
+	else if (!is_known)
+		refuse_label(c, key);
+}
+
+static void convert_balancer_label(struct conversion *c, const char *key, const char *value)
+{
+	static const char keys[][2][21] = { { "server.port", "port" },
+					    { "server.weight", "weight" },
+					    { "sticky.cookie.name", "sticky" },
+					    { "healthcheck.path", "check" },
+					    { "healthcheck.interval", "check-interval" } };
+
+	for (size_t i = 0; i < sizeof(keys) / sizeof(*keys); i++)
+		if (strcasecmp(key, keys[i][0]) == 0)
+			convert_setting(c, keys[i][1], slice_of(value));
+	if (http_list_has(SLICE("sticky,sticky.cookie"), key) && strcmp(value, "true") == 0)
+		convert_setting(c, "sticky", slice_of(c->spec->name));
+	if (http_list_has(SLICE("server.scheme,passhostheader,healthcheck.port"), key) &&
+	    !http_list_has(SLICE("http,true"), value))
+		refuse_label(c, key);
+}
+
+void traefik_first_convert(struct conversion *c, const char *prefix)
+{
+	const struct labels *all = c->labels;
+	const char *service = labels_get(all, arena_printf(c->arena, "%sservice", prefix));
+	const char *tls = labels_get(all, arena_printf(c->arena, "%stls", prefix));
+	struct slice ports =
+		slice_of(labels_get(all, arena_printf(c->arena, "%sentrypoints", prefix)));
+	int needs_tls = slice_is(slice_of(tls), "true") ||
+		(ports.len && !http_list_has(ports, "web") && !http_list_has(ports, "http"));
+
+	convert_setting(c, "name", slice_of(arena_printf(c->arena, "%s.%s%s", c->spec->name,
+		prefix + strlen(ROUTERS), &LABELLED_TRAEFIK[1])));
+	for (uint32_t i = 0; i < all->count; i++) {
+		const char *value = all->items[i].value ? all->items[i].value : "";
+		struct slice key = slice_of(all->items[i].key), name;
+
+		if (slice_has_prefix(key, prefix))
+			convert_router_label(c, slice_after(key, prefix).data, value);
+		if (!slice_has_prefix(key, "traefik.http.services."))
+			continue;
+		key = slice_after(key, "traefik.http.services.");
+		name = slice_cut(&key, '.');
+		if ((!service || slice_is(name, service)) &&
+		    slice_is_nocase(slice_cut(&key, '.'), "loadbalancer") && key.len)
+			convert_balancer_label(c, key.data, value);
+	}
+	if (needs_tls && !strstr(buf_str(&c->text), "\ncertificate="))
+		refuse_label(c, "tls without a certresolver");
+}

@@ -1,0 +1,16 @@
+/* router.h - the routers in a service's labels, as routes of lb. Pure.
+ *
+ * A service gets all its HTTP routers or none: else an open router could take the requests of a
+ * protected one. docs/traefik.md has the rules for entry points, TLS and ports.
+ */
+#ifndef SB_APPLETS_ROUTES_TRAEFIK_ROUTER_H
+#define SB_APPLETS_ROUTES_TRAEFIK_ROUTER_H
+#include "applets/routes/labelled.h"
+#include "applets/routes/traefik/labels.h"
+
+/* Adds the service's routes and notes to *out, in a, or sets its refusal. own: swarmbox's labels,
+ * whose port and certificate are the routers' defaults. */
+void traefik_router_convert(struct arena *a, const struct service_spec *spec,
+			    const struct traefik_shared *shared, const struct labels *own,
+			    struct labelled *out);
+#endif
