@@ -2,7 +2,7 @@
  * sends reports. See worker.h and private.h. */
 #include "applets/worker/private.h"
 #include "base/mem.h"
-#include "codec/json.h"
+#include "docker/netview.h"
 
 /* The previous process may have ended after it wrote a task's secrets, and before it created the
  * container. If the task was removed since, only these files tell of it: treats them like a
@@ -10,31 +10,75 @@
 static void add_left_files(struct worker *w, struct slice ids)
 {
 	while (ids.len)
-		(void)task_add(w, slice_cut(&ids, '\n'));
+		(void)task_add(&w->tasks, slice_cut(&ids, '\n'));
+}
+
+/* Gives each part the lower parts that it may use. */
+static void connect_parts(struct worker *w)
+{
+	w->engine = (struct worker_engine){ .step = &w->step };
+	w->session = (struct worker_session){ .step = &w->step, .engine = &w->engine };
+	w->tasks = (struct worker_tasks){
+		.step = &w->step, .engine = &w->engine, .session = &w->session };
+	w->payloads = (struct task_payloads){
+		.step = &w->step, .engine = &w->engine, .tasks = &w->tasks };
+	w->ports = (struct port_errors){
+		.step = &w->step, .tasks = &w->tasks, .plane = &w->plane };
+	w->kernel = (struct worker_kernel){
+		.step = &w->step, .session = &w->session, .plane = &w->plane, .ports = &w->ports };
+	w->bridges = (struct bridges){
+		.step = &w->step, .engine = &w->engine, .session = &w->session,
+		.tasks = &w->tasks, .plane = &w->plane, .kernel = &w->kernel };
+	w->pulls = (struct pulls){ .step = &w->step, .engine = &w->engine, .tasks = &w->tasks };
+	w->retained = (struct retained){
+		.step = &w->step, .engine = &w->engine, .session = &w->session };
+	w->status = (struct status_reports){
+		.step = &w->step, .engine = &w->engine, .session = &w->session,
+		.tasks = &w->tasks, .ports = &w->ports, .kernel = &w->kernel,
+		.bridges = &w->bridges };
+	w->meter = (struct usage_meter){
+		.step = &w->step, .engine = &w->engine, .session = &w->session,
+		.tasks = &w->tasks };
+	w->volumes = (struct volume_report){
+		.step = &w->step, .engine = &w->engine, .session = &w->session,
+		.status = &w->status };
+	w->duties = (struct duties){
+		.step = &w->step, .engine = &w->engine, .session = &w->session,
+		.tasks = &w->tasks, .pulls = &w->pulls, .retained = &w->retained,
+		.volumes = &w->volumes };
+	w->attach = (struct attach_requests){
+		.step = &w->step, .engine = &w->engine, .session = &w->session,
+		.tasks = &w->tasks, .bridges = &w->bridges };
+	w->pruner = (struct pruner){
+		.step = &w->step, .engine = &w->engine, .session = &w->session,
+		.tasks = &w->tasks, .duties = &w->duties };
+	w->drain = (struct task_drain){
+		.step = &w->step, .session = &w->session, .tasks = &w->tasks, .plane = &w->plane };
+	w->life = (struct lifecycle){
+		.step = &w->step, .engine = &w->engine, .session = &w->session,
+		.tasks = &w->tasks, .payloads = &w->payloads, .bridges = &w->bridges,
+		.pulls = &w->pulls, .retained = &w->retained, .duties = &w->duties,
+		.attach = &w->attach, .drain = &w->drain };
+	w->logs = (struct log_streams){
+		.step = &w->step, .engine = &w->engine, .session = &w->session,
+		.tasks = &w->tasks };
+	w->commands = (struct task_commands){
+		.step = &w->step, .engine = &w->engine, .session = &w->session,
+		.tasks = &w->tasks };
+	w->upgrade = (struct binary_upgrade){ .step = &w->step, .session = &w->session };
 }
 
 struct worker *worker_new(const struct worker_config *config, uint64_t seed)
 {
 	struct worker *w = mem_new(sizeof(*w));
 
-	w->config = *config;
-	rng_init(&w->rng, seed);
-	lines_init(&w->events);
-	arena_init(&w->description_arena);
-	arena_init(&w->measure_arena);
-	map_init(&w->ports_errors);
-	map_init(&w->tasks);
-	map_init(&w->networks);
-	map_init(&w->logs);
-	map_init(&w->commands);
-	map_init(&w->payloads);
-	map_init(&w->duties);
-	arena_init(&w->duties_arena);
-	holdings_init(w);
+	connect_parts(w);
+	w->step.config = *config;
+	rng_init(&w->step.rng, seed);
+	lines_init(&w->engine.events);
 	data_plane_init(&w->plane);
 	w->plane.named = config->named_address;
-	arena_init(&w->routes_arena);
-	buf_init(&w->firewall_rules, SIZE_MAX / 2);
+	buf_init(&w->kernel.firewall_rules, SIZE_MAX / 2);
 	add_left_files(w, config->left_files);
 	return w;
 }
@@ -43,101 +87,70 @@ void worker_free(struct worker *w)
 {
 	if (!w)
 		return;
-	for (struct map_entry *e = map_first(&w->tasks); e; e = map_next(e))
-		task_free(e->value);
-	for (struct map_entry *e = map_first(&w->networks); e; e = map_next(e))
-		bridge_free(e->value);
-	for (struct map_entry *e = map_first(&w->logs); e; e = map_next(e))
-		log_stream_free(e->value);
-	map_done(&w->tasks);
-	map_done(&w->networks);
-	map_done(&w->logs);
-	commands_done(w);
-	buf_done(&w->binary);
-	payloads_done(w);
-	duties_done(w);
+	task_free_all(&w->tasks);
+	bridge_free_all(&w->bridges);
+	log_stream_free_all(&w->logs);
+	commands_done(&w->commands);
+	buf_done(&w->upgrade.binary);
+	payloads_done(&w->payloads);
+	duties_done(&w->duties);
 	pulls_done(&w->pulls);
-	stock_done(&w->stock);
-	holdings_done(w);
-	prune_done(w);
-	arena_done(&w->description_arena);
-	arena_done(&w->measure_arena);
-	port_errors_done(w);
-	attach_done(w);
-	lines_done(&w->events);
+	retained_done(&w->retained);
+	volume_report_done(&w->volumes);
+	prune_done(&w->pruner);
+	arena_done(&w->meter.arena);
+	port_errors_done(&w->ports);
+	attach_done(&w->attach);
+	engine_state_done(&w->engine);
 	data_plane_done(&w->plane);
-	arena_done(&w->routes_arena);
-	arena_done(&w->host_networks.arena);
-	buf_done(&w->firewall_rules);
-	problems_done(&w->problems);
+	kernel_done(&w->kernel);
+	problems_done(&w->step.problems);
 	mem_free(w);
 }
 
 int worker_knows_engine(const struct worker *w)
 {
-	return w->described;
-}
-
-void worker_retry_at(struct worker *w, uint64_t when_ms)
-{
-	if (!when_ms)
-		when_ms = 1;
-	if (!w->retry_ms || when_ms < w->retry_ms)
-		w->retry_ms = when_ms;
-}
-
-uint64_t worker_backoff(struct worker *w, unsigned tries, uint64_t first_ms, uint64_t max_ms)
-{
-	uint64_t ms = tries < 16 ? first_ms << tries : max_ms;
-
-	if (ms > max_ms)
-		ms = max_ms;
-	return ms - rng_below(&w->rng, ms / 4 + 1);
+	return w->engine.described;
 }
 
 static void session_up(struct worker *w, const struct event_session_up *ev)
 {
-	w->session_up = 1;
-	w->session = ev->id;
-	w->synced = 0;
-	w->news = 1;
-	w->description_due = w->described;
-	w->report_ms = w->sent_ms = 0;
-	w->left = 0;
-	w->problems_sent = 0;
-	w->has_sent_problems = 0;
-	holdings_want(w, 0);
-	for (struct map_entry *e = map_first(&w->tasks); e; e = map_next(e))
-		task_changed(w, e->value);
+	w->session.is_up = 1;
+	w->session.id = ev->id;
+	w->session.synced = 0;
+	w->session.news = 1;
+	status_new_session(&w->status);
+	volume_report_want(&w->volumes, 0);
 }
 
 static void session_down(struct worker *w, const struct event_session_down *ev)
 {
-	if (!w->session_up || ev->id != w->session)
+	if (!w->session.is_up || ev->id != w->session.id)
 		return;
-	w->session_up = 0;
-	w->synced = 0;
-	log_stream_end_all(w, NULL);
-	commands_end_all(w, NULL);
-	buf_done(&w->binary);
-	holdings_want(w, 0);
+	w->session.is_up = 0;
+	w->session.synced = 0;
+	log_stream_end_all(&w->logs, NULL);
+	commands_end_all(&w->commands, NULL);
+	buf_done(&w->upgrade.binary);
+	volume_report_want(&w->volumes, 0);
 }
 
 /* Removes all tasks and networks that the complete assignment did not contain. */
 static void remove_unassigned(struct worker *w)
 {
-	w->settled = w->net_check = 1;
-	for (struct map_entry *e = map_first(&w->tasks); e; e = map_next(e)) {
+	w->session.settled = 1;
+	bridge_recheck(&w->bridges);
+	for (struct map_entry *e = map_first(&w->tasks.all); e; e = map_next(e)) {
 		struct worker_task *t = e->value;
 
-		if (t->generation != w->generation)
-			task_remove(w, t);
+		if (t->generation != w->session.generation)
+			task_remove(&w->tasks, t);
 	}
-	for (struct map_entry *e = map_first(&w->networks); e; e = map_next(e)) {
+	for (struct map_entry *e = map_first(&w->bridges.all); e; e = map_next(e)) {
 		struct task_bridge *n = e->value;
 
-		if (n->generation != w->generation)
-			bridge_remove(w, n);
+		if (n->generation != w->session.generation)
+			bridge_remove(&w->bridges, n);
 	}
 }
 
@@ -145,13 +158,14 @@ static void assign_tasks(struct worker *w, const struct list *tasks)
 {
 	for (uint32_t i = 0; i < tasks->count; i++) {
 		const struct task *spec = LIST_AT(tasks, struct task, i);
-		struct worker_task *t = task_add(w, slice_of(spec->meta.id));
+		struct worker_task *t = task_add(&w->tasks, slice_of(spec->meta.id));
 
 		if (t)
-			task_assign(w, t, spec);
-		else if (effects_room(w->fx) > EFFECTS_MAX / 2)
-			effects_log(w->fx, LOG_ERROR, "task %s: more than %d tasks on this node",
-				    spec->meta.id, WORKER_TASKS_MAX);
+			task_assign(&w->life, t, spec);
+		else if (effects_room(w->step.fx) > EFFECTS_MAX / 2)
+			effects_log(w->step.fx, LOG_ERROR,
+				    "task %s: more than %d tasks on this node", spec->meta.id,
+				    WORKER_TASKS_MAX);
 	}
 }
 
@@ -159,71 +173,74 @@ static void take_netmap(struct worker *w, const struct session_assign *m)
 {
 	if (m->complete) {
 		data_plane_begin(&w->plane);
-		w->netmap_settled = 0;
+		w->session.netmap_settled = 0;
 	}
 	for (uint32_t i = 0; i < m->netmap.count; i++)
 		data_plane_record(&w->plane, slice_of(m->netmap.items[i]));
-	if (!w->netmap_settled && !m->netmap_more) {
+	if (!w->session.netmap_settled && !m->netmap_more) {
 		data_plane_end(&w->plane);
-		w->netmap_settled = 1;
+		w->session.netmap_settled = 1;
 	}
 	if (!w->plane.news.len)
 		return;
-	w->net_check |= w->plane.nodes_due;	/* the ingress network waits for our address */
-	port_errors_publish(w);
-	kernel_netmap(w);
+	if (w->plane.nodes_due)	/* the ingress network waits for our address */
+		bridge_recheck(&w->bridges);
+	port_errors_publish(&w->ports);
+	kernel_netmap(&w->kernel);
 }
 
 static void take_assignment(struct worker *w, const struct session_assign *m)
 {
-	if (!m->complete && (!w->synced || m->applies_to != w->version)) {
-		if (w->synced)
-			status_resync(w);
+	if (!m->complete && (!w->session.synced || m->applies_to != w->session.version)) {
+		if (w->session.synced)
+			status_resync(&w->session);
 		return;
 	}
 	if (m->complete) {
-		w->generation++;
-		w->settled = 0;
-		w->synced = 1;
-		w->news |= w->has_early_leader;
-		w->has_early_leader = 0;
+		w->session.generation++;
+		w->session.settled = 0;
+		w->session.synced = 1;
+		w->session.news |= w->session.has_early_leader;
+		w->session.has_early_leader = 0;
 	}
-	w->version = m->results_in;
+	w->session.version = m->results_in;
 	if (m->complete || m->has_transfers)
-		duties_assign(w, &m->transfers, m->complete);
+		duties_assign(&w->duties, &m->transfers, m->complete);
 	/* Before stopping tasks of the same message, so that they get no new connections. */
 	take_netmap(w, m);
 	for (uint32_t i = 0; i < m->networks.count; i++)
-		bridge_assign(w, LIST_AT(&m->networks, struct network, i));
+		bridge_assign(&w->bridges, LIST_AT(&m->networks, struct network, i));
 	assign_tasks(w, &m->tasks);
 	for (uint32_t i = 0; i < m->removed.count; i++) {
-		struct worker_task *t = task_get(w, slice_of(m->removed.items[i]));
+		struct worker_task *t = task_get(&w->tasks, slice_of(m->removed.items[i]));
 
 		if (t)
-			task_remove(w, t);
+			task_remove(&w->tasks, t);
 	}
 	for (uint32_t i = 0; i < m->networks_removed.count; i++) {
-		struct task_bridge *n = bridge_get(w, slice_of(m->networks_removed.items[i]));
+		struct task_bridge *n =
+			bridge_get(&w->bridges, slice_of(m->networks_removed.items[i]));
 
 		if (n)
-			bridge_remove(w, n);
+			bridge_remove(&w->bridges, n);
 	}
-	payloads_assigned(w);
-	if (!w->settled && !m->more)
+	payloads_assigned(&w->payloads);
+	if (!w->session.settled && !m->more)
 		remove_unassigned(w);
 }
 
 static void leave_node(struct worker *w)
 {
-	w->leaving = 1;
-	effects_log(w->fx, LOG_INFO, "leaving: removing all containers and networks of the swarm");
-	for (struct map_entry *e = map_first(&w->tasks); e; e = map_next(e))
-		task_remove(w, e->value);
-	for (struct map_entry *e = map_first(&w->networks); e; e = map_next(e))
-		bridge_remove(w, e->value);
-	duties_assign(w, &(struct list){ 0 }, 0);
+	w->session.leaving = 1;
+	effects_log(w->step.fx, LOG_INFO,
+		    "leaving: removing all containers and networks of the swarm");
+	for (struct map_entry *e = map_first(&w->tasks.all); e; e = map_next(e))
+		task_remove(&w->tasks, e->value);
+	for (struct map_entry *e = map_first(&w->bridges.all); e; e = map_next(e))
+		bridge_remove(&w->bridges, e->value);
+	duties_assign(&w->duties, &(struct list){ 0 }, 0);
 	data_plane_leave(&w->plane);
-	kernel_netmap(w);
+	kernel_netmap(&w->kernel);
 }
 
 /* Managers of an older version do not send the ids. */
@@ -232,14 +249,14 @@ static void tell_node(struct worker *w, const struct session_node *node,
 {
 	const struct strings *managers = &node->managers, *ids = &node->manager_ids;
 	struct manager_address *list =
-		arena_array(&w->fx->arena, managers->count, sizeof(*list));
+		arena_array(w->step.arena, managers->count, sizeof(*list));
 
 	for (uint32_t i = 0; i < managers->count; i++)
 		list[i] = (struct manager_address){
 			.node_id = slice_of(i < ids->count ? ids->items[i] : NULL),
 			.address = slice_of(managers->items[i]),
 		};
-	effects_add(w->fx, EFFECT_NODE)->node = (struct effect_node){
+	effects_add(w->step.fx, EFFECT_NODE)->node = (struct effect_node){
 		.role = node->role, .renew = node->renew,
 		.trust = slice_of(node->trust),
 		.managers = list, .manager_count = managers->count,
@@ -249,68 +266,49 @@ static void tell_node(struct worker *w, const struct session_node *node,
 	};
 }
 
-/* Returns 1 if a manager of the early version (applets/manager/legacy.h) sent the order. Its netmap
- * is one object, without networks: tasks would find no names here. */
-static int is_early_order(struct arena *a, struct slice text)
-{
-	const struct json *order, *netmap;
-
-	if (json_parse(a, text, &order, NULL) < 0)
-		return 0;
-	netmap = json_get(json_get(order, "Assign"), "Netmap");
-	return netmap && json_type(netmap) == JSON_OBJECT;
-}
-
-/* Keeps the containers as they are. Asking again would only bring the same message. */
-static void refuse_early_order(struct worker *w)
-{
-	if (!w->has_early_leader)
-		effects_log(w->fx, LOG_ERROR, WORKER_EARLY_LEADER);
-	w->has_early_leader = w->news = 1;
-	w->synced = 0;
-}
-
 static void session_message(struct worker *w, const struct event_session_message *ev)
 {
-	struct arena *a = &w->fx->arena;
+	struct arena *a = w->step.arena;
 	struct session_order order;
 	struct errmsg msg = { { 0 } };
 
-	if (!w->session_up || ev->id != w->session)
+	if (!w->session.is_up || ev->id != w->session.id)
 		return;
 	if (model_parse(a, &session_order_table, MODEL_STORE, ev->body, &order, &msg) < 0) {
-		if (is_early_order(a, ev->body)) {
-			refuse_early_order(w);
+		if (legacy_order_is_early(a, ev->body)) {
+			legacy_order_refuse(&w->session);
 			return;
 		}
-		effects_log(w->fx, LOG_ERROR, "invalid message from the manager: %s", msg.text);
-		status_resync(w);
+		effects_log(w->step.fx, LOG_ERROR, "invalid message from the manager: %s",
+			    msg.text);
+		status_resync(&w->session);
 		return;
 	}
-	if (order.leave && !w->leaving)
+	if (order.leave && !w->session.leaving)
 		leave_node(w);
 	if (order.node) {
 		tell_node(w, order.node, order.keyring);
-		w->stores_volumes = order.node->wants_holdings;
-		holdings_want(w, w->stores_volumes && w->config.transfer_port);
-		holdings_want_options(w, order.node->wants_options);
+		w->session.stores_volumes = order.node->wants_holdings;
+		volume_report_want(&w->volumes,
+				   w->session.stores_volumes && w->step.config.transfer_port);
+		volume_report_want_options(&w->volumes, order.node->wants_options);
 	}
 	if (order.payload)
-		payloads_take(w, order.payload);
+		payloads_take(&w->payloads, order.payload);
 	if (order.assign)
 		take_assignment(w, order.assign);
 	if (order.logs)
-		log_stream_order(w, order.logs);
+		log_stream_order(&w->logs, order.logs);
 	if (order.exec)
-		commands_order(w, order.exec);
+		commands_order(&w->commands, order.exec);
 	if (order.upgrade)
-		binary_order(w, order.upgrade);
+		binary_order(&w->upgrade, order.upgrade);
 	if (order.count_requests)
-		effects_add(w->fx, EFFECT_TRAFFIC);
+		effects_add(w->step.fx, EFFECT_TRAFFIC);
 	if (order.measure.count)
-		usage_order(w, &order.measure);
+		usage_order(&w->meter, &order.measure);
 	if (order.measure_volumes)
-		holdings_measure(w);
+		volume_report_measure(&w->volumes);
 }
 
 /* Returns 1 if a call about one container has timed out (io/engine_client.h). The engine may work
@@ -325,17 +323,17 @@ static int is_stuck_container(const struct call *c, const struct event_engine_re
 
 static void engine_reply(struct worker *w, const struct event_engine_reply *ev)
 {
-	struct call *found = call_find(w, ev->id), c;
+	struct call *found = call_find(&w->engine, ev->id), c;
 
 	if (!found)
 		return;		/* cancelled while the answer was on its way */
-	c = call_end(w, found);
+	c = call_end(&w->engine, found);
 	if (c.kind == CALL_ARCHIVE) {	/* says nothing about the engine */
-		commands_reply(w, c.owner, ev);
+		commands_reply(&w->commands, c.owner, ev);
 		return;
 	}
 	if (c.kind == CALL_HOST_NETWORKS) {
-		host_networks_reply(w, ev);
+		host_networks_reply(&w->bridges, ev);
 		return;
 	}
 	if (c.kind == CALL_INFO) {	/* a plug-in may delay it, while the engine works */
@@ -343,16 +341,17 @@ static void engine_reply(struct worker *w, const struct event_engine_reply *ev)
 		return;
 	}
 	if (ev->status == 0 && is_stuck_container(&c, ev)) {
-		effects_log(w->fx, LOG_WARNING, "container %.12s hangs: asking the engine again",
+		effects_log(w->step.fx, LOG_WARNING,
+			    "container %.12s hangs: asking the engine again",
 			    ((struct worker_task *)c.owner)->container);
 		if (c.kind == CALL_TASK)
-			task_hold(w, c.owner);
+			task_hold(&w->tasks, c.owner);
 		return;
 	}
-	w->engine_heard_ms = w->now_ms;
+	w->engine.heard_ms = w->step.now_ms;
 	if (ev->status == 0) {
 		if (c.kind == CALL_LOG)
-			log_stream_end(w, c.owner, "the engine does not answer");
+			log_stream_end(&w->logs, c.owner, "the engine does not answer");
 		engine_sync_lost(w, ev->why.len ? ev->why : SLICE("no answer"));
 		return;
 	}
@@ -364,28 +363,28 @@ static void engine_reply(struct worker *w, const struct event_engine_reply *ev)
 		engine_sync_lost(w, SLICE("its event stream has ended"));
 		break;
 	case CALL_TASK:
-		task_reply(w, c.owner, ev);
+		task_reply(&w->life, c.owner, ev);
 		break;
 	case CALL_NETWORK:
-		bridge_reply(w, c.owner, ev);
+		bridge_reply(&w->bridges, c.owner, ev);
 		break;
 	case CALL_LOG:
-		log_stream_reply(w, c.owner, ev);
+		log_stream_reply(&w->logs, c.owner, ev);
 		break;
 	case CALL_USAGE:
-		usage_reply(w, c.owner, ev);
+		usage_reply(&w->meter, c.owner, ev);
 		break;
 	case CALL_ATTACH:
-		attach_reply(w, c.owner, ev);
+		attach_reply(&w->attach, c.owner, ev);
 		break;
 	case CALL_COMMAND:
-		commands_reply(w, c.owner, ev);
+		commands_reply(&w->commands, c.owner, ev);
 		break;
 	case CALL_PRUNE:
-		prune_reply(w, ev);
+		prune_reply(&w->pruner, ev);
 		break;
-	case CALL_PULL: pulls_reply(w, c.owner, ev); break;
-	case CALL_STOCK: stock_reply(w, ev); break;
+	case CALL_PULL: pulls_reply(&w->pulls, c.owner, ev); break;
+	case CALL_RETAINED: retained_reply(&w->retained, ev, duties_is_fetching(&w->duties)); break;
 	case CALL_ARCHIVE:
 	case CALL_HOST_NETWORKS:
 	case CALL_INFO:
@@ -396,44 +395,50 @@ static void engine_reply(struct worker *w, const struct event_engine_reply *ev)
 
 static void engine_data(struct worker *w, const struct event_engine_data *ev)
 {
-	const struct call *c = call_find(w, ev->id);
+	const struct call *c = call_find(&w->engine, ev->id);
 
 	if (!c || c->kind != CALL_ARCHIVE)
-		w->engine_heard_ms = w->now_ms;
+		w->engine.heard_ms = w->step.now_ms;
 	if (c && c->kind == CALL_EVENTS)
 		engine_sync_events(w, ev->body);
 	else if (c && c->kind == CALL_PULL)
-		pulls_data(w, c->owner, ev->body);
+		pulls_data(&w->pulls, c->owner, ev->body);
 	else if (c && c->kind == CALL_LOG)
-		log_stream_data(w, c->owner, ev->body);
+		log_stream_data(&w->logs, c->owner, ev->body);
 	else if (c && (c->kind == CALL_COMMAND || c->kind == CALL_ARCHIVE))
-		commands_data(w, c->owner, ev->body);
+		commands_data(&w->commands, c->owner, ev->body);
 }
 
 static void transfer_ended(struct worker *w, const struct event_transfer_done *ev)
 {
-	if (!holdings_ended(w, ev) && !commands_job_ended(w, ev))
-		duties_ended(w, ev);
+	if (!volume_report_ended(&w->volumes, ev) && !commands_job_ended(&w->commands, ev))
+		duties_ended(&w->duties, ev);
 }
 
 static void take_client_request(struct worker *w, const struct event_request *ev)
 {
-	(worker_prunes(ev->method, ev->target) ? prune_take : attach_take)(w, ev);
+	if (prune_serves(ev->method, ev->target))
+		prune_take(&w->pruner, ev);
+	else
+		attach_take(&w->attach, ev);
 }
 
 static void timer_due(struct worker *w)
 {
 	w->timer_ms = 0;
-	if (w->engine == ENGINE_DOWN && w->engine_retry_ms && w->now_ms >= w->engine_retry_ms)
-		engine_sync_probe(w);
-	if (w->engine == ENGINE_UP && w->now_ms >= w->engine_check_ms)
-		engine_sync_check(w);
-	if (w->retry_ms && w->now_ms >= w->retry_ms) {
-		w->retry_ms = 0;
-		kernel_retry(w);
-		port_errors_retry(w);
-		w->net_check = 1;
-		task_retry(w);
+	if (w->engine.state == ENGINE_DOWN && w->engine.retry_ms &&
+	    w->step.now_ms >= w->engine.retry_ms)
+		engine_sync_probe(&w->engine);
+	if (w->engine.state == ENGINE_UP && w->step.now_ms >= w->engine.check_ms) {
+		engine_sync_check(&w->engine);
+		task_problems_review_memory(&w->tasks);
+	}
+	if (w->step.retry_ms && w->step.now_ms >= w->step.retry_ms) {
+		w->step.retry_ms = 0;
+		kernel_retry(&w->kernel);
+		port_errors_retry(&w->ports);
+		bridge_recheck(&w->bridges);
+		task_retry(&w->tasks);
 	}
 }
 
@@ -444,57 +449,60 @@ static uint64_t sooner_ms(uint64_t a, uint64_t b)
 
 static void set_worker_timer(struct worker *w)
 {
-	uint64_t due = sooner_ms(w->retry_ms, w->report_ms);
+	uint64_t due = sooner_ms(w->step.retry_ms, w->status.report_ms);
 
-	due = sooner_ms(due, sooner_ms(w->pulls.review_ms, stock_due_ms(w)));
-	if (w->engine == ENGINE_DOWN)
-		due = sooner_ms(due, w->engine_retry_ms);
-	else if (w->engine == ENGINE_UP)
-		due = sooner_ms(due, w->engine_check_ms);
+	due = sooner_ms(due, sooner_ms(w->pulls.review_ms, retained_due_ms(&w->retained)));
+	if (w->engine.state == ENGINE_DOWN)
+		due = sooner_ms(due, w->engine.retry_ms);
+	else if (w->engine.state == ENGINE_UP)
+		due = sooner_ms(due, w->engine.check_ms);
 	if (due == w->timer_ms)
 		return;
 	w->timer_ms = due;
-	effects_add(w->fx, EFFECT_TIMER)->timer.deadline_ms = due;
+	effects_add(w->step.fx, EFFECT_TIMER)->timer.deadline_ms = due;
 }
 
 static void stop_worker(struct worker *w)
 {
-	status_all(w);
-	effects_add(w->fx, EFFECT_EXIT);
+	status_all(&w->status);
+	effects_add(w->step.fx, EFFECT_EXIT);
 }
 
 /* Makes the calls and sends the reports that an event has made possible. */
 static void continue_work(struct worker *w)
 {
-	farewell_run(w);
-	bridge_pump(w);
-	pulls_pump(w);
-	task_pump(w);
-	attach_pump(w);
-	prune_pump(w);
-	commands_pump(w);
-	duties_pump(w);
-	holdings_pump(w);
-	host_networks_pump(w);
-	stock_pump(w);
-	bridge_pump(w);
+	shutdown_run(&w->life);
+	bridge_pump(&w->bridges);
+	pulls_pump(&w->pulls);
+	task_pump(&w->life);
+	attach_pump(&w->attach);
+	prune_pump(&w->pruner);
+	commands_pump(&w->commands);
+	duties_pump(&w->duties);
+	volume_report_pump(&w->volumes);
+	host_networks_pump(&w->bridges);
+	retained_pump(&w->retained);
+	if (retained_is_report_due(&w->retained))
+		retained_report(&w->retained, duties_spares(&w->duties));
+	bridge_pump(&w->bridges);
 	engine_sync_settled(w);
-	payloads_sweep(w);
-	drain_run(w);
-	kernel_run(w);
-	status_flush(w);
-	problems_report(w);
+	payloads_sweep(&w->payloads);
+	drain_run(&w->drain);
+	kernel_run(&w->kernel, bridge_expected(&w->bridges));
+	status_flush(&w->status);
+	problems_report(&w->status);
 	set_worker_timer(w);
 }
 
 void worker_step(struct worker *w, const struct event *ev, struct effects *fx)
 {
-	w->fx = fx;
-	w->now_ms = ev->now_ms;
-	w->wall_ns = ev->wall_ns;
+	w->step.fx = fx;
+	w->step.arena = &fx->arena;
+	w->step.now_ms = ev->now_ms;
+	w->step.wall_ns = ev->wall_ns;
 	switch (ev->kind) {
 	case EVENT_START:
-		engine_sync_probe(w);
+		engine_sync_probe(&w->engine);
 		break;
 	case EVENT_TIMER:
 		timer_due(w);
@@ -517,37 +525,37 @@ void worker_step(struct worker *w, const struct event *ev, struct effects *fx)
 	case EVENT_ENGINE_DATA:
 		engine_data(w, &ev->engine_data);
 		break;
-	case EVENT_TRAFFIC: usage_traffic(w, ev->traffic.lines); break;
+	case EVENT_TRAFFIC: usage_traffic(&w->meter, ev->traffic.lines); break;
 	case EVENT_PROCESSES:
-		engine_sync_processes(w, ev->processes.living);
+		engine_sync_processes(&w->life, ev->processes.living);
 		break;
 	case EVENT_PORTS_STATUS:
-		port_errors_status(w, ev->ports_status.body, ev->ports_status.whole);
-		kernel_ports(w, ev->ports_status.body, ev->ports_status.whole);
+		port_errors_status(&w->ports, ev->ports_status.body, ev->ports_status.whole);
+		kernel_ports(&w->kernel, ev->ports_status.body, ev->ports_status.whole);
 		break;
 	case EVENT_TASK_FILES:
-		task_files_written(w, &ev->task_files);
+		task_files_written(&w->tasks, &ev->task_files);
 		break;
 	case EVENT_PUBLISHED:
-		port_errors_published(w, ev->published.why);
+		port_errors_published(&w->ports, ev->published.why);
 		break;
 	case EVENT_LINKS:
-		kernel_links(w, ev->links.messages);
+		kernel_links(&w->kernel, ev->links.messages);
 		break;
 	case EVENT_NETWORK_DONE:
-		kernel_answered(w, &ev->network_done);
+		kernel_answered(&w->kernel, &ev->network_done);
 		break;
 	case EVENT_CONNECTED:
-		drain_connected(w, &ev->connected);
+		drain_connected(&w->drain, &ev->connected);
 		break;
 	case EVENT_SILENT:
-		kernel_silent(w, ev->silent.peers);
+		kernel_silent(&w->kernel, ev->silent.peers);
 		break;
 	case EVENT_FIREWALL:
-		kernel_firewall(w, &ev->firewall);
+		kernel_firewall(&w->kernel, &ev->firewall);
 		break;
-	case EVENT_CHECKED: log_stream_checked(w, &ev->checked); break;
-	case EVENT_TRANSFER_ASKED: duties_asked(w, &ev->transfer_asked); break;
+	case EVENT_CHECKED: log_stream_checked(&w->logs, &ev->checked, w->plane.is_blocked); break;
+	case EVENT_TRANSFER_ASKED: duties_asked(&w->duties, &ev->transfer_asked); break;
 	case EVENT_TRANSFER_DONE: transfer_ended(w, &ev->transfer_done); break;
 	case EVENT_REQUEST:
 		take_client_request(w, &ev->request);
@@ -562,7 +570,7 @@ const struct task *worker_next_running(const struct worker *w, const char *after
 				       const char **container, int64_t *pid)
 {
 	/* The id with its NUL is the next larger key. */
-	struct map_entry *e = map_from(&w->tasks, (struct slice){ after, strlen(after) + 1 });
+	struct map_entry *e = map_from(&w->tasks.all, (struct slice){ after, strlen(after) + 1 });
 
 	for (; e; e = map_next(e)) {
 		const struct worker_task *t = e->value;
@@ -578,10 +586,47 @@ const struct task *worker_next_running(const struct worker *w, const char *after
 
 int worker_is_settled(const struct worker *w)
 {
-	return w->settled && w->engine == ENGINE_UP && !w->quick && !w->quick_run.first;
+	return w->session.settled && w->engine.state == ENGINE_UP && !w->engine.quick &&
+	       !w->tasks.quick_run.first;
 }
 
 const char *worker_engine_dir(const struct worker *w)
 {
-	return w->engine_dir;
+	return w->engine.dir;
+}
+
+const struct data_plane *worker_plane(const struct worker *w)
+{
+	return &w->plane;
+}
+
+void worker_problems(const struct worker *w, struct buf *lines)
+{
+	context_problems(&w->step, lines);
+}
+
+int worker_keeps_copy(const struct worker *w, const char *slot)
+{
+	return duties_keep_copy(&w->duties, slot);
+}
+
+enum vacancy worker_vacancy(const struct worker *w)
+{
+	return shutdown_progress(&w->life);
+}
+
+struct netview worker_netview(const struct worker *w, struct arena *a, uint64_t now_ms,
+			      int with_aliases)
+{
+	return shown_networks_view(&w->bridges, a, now_ms, with_aliases);
+}
+
+int worker_prunes(struct slice method, struct slice target)
+{
+	return prune_serves(method, target);
+}
+
+int worker_serves(struct slice method, struct slice target)
+{
+	return attach_serves(method, target) || prune_serves(method, target);
 }

@@ -2,7 +2,7 @@
 #include <string.h>
 #include "api_fake.h"
 #include "applets/manager/orchestrate/orchestrator.h"
-#include "applets/worker/private.h"
+#include "applets/worker/bridges/bridges.h"
 #include "docker/bridge.h"
 #include "model/interface.h"
 #include "unit.h"
@@ -153,7 +153,8 @@ TEST(a_node_has_a_vlan_if_it_has_its_trunk)
 /* The lab's kernel may lack ipvlan, so this checks the requests against the Engine API. */
 TEST(the_engine_gets_ipvlan_with_its_options_and_no_mac_address)
 {
-	static struct worker w;
+	static struct worker_engine engine;
+	struct bridges bridges = { .engine = &engine };
 	struct network_attachment n = { .addresses = { (const char *[]){ "192.168.7.9/24" }, 1 },
 					.aliases = { (const char *[]){ "web" }, 1 } };
 	struct task_bridge bridge = { .spec = NULL };
@@ -170,10 +171,10 @@ TEST(the_engine_gets_ipvlan_with_its_options_and_no_mac_address)
 	CHECK(strstr(body, with_quotes("'network_interface':'eth0.7','options':{'mode':'l2'}")));
 
 	n.network = (struct attached_network){ bridge.spec->meta.id, { .name = "lan" } };
-	map_init(&w.networks);
-	map_set(&w.networks, slice_of(n.network.id), &bridge);
-	host_networks_describe(&w, &n);
-	map_done(&w.networks);
+	map_init(&bridges.all);
+	map_set(&bridges.all, slice_of(n.network.id), &bridge);
+	host_networks_describe(&bridges, &n);
+	map_done(&bridges.all);
 	body = arena_str(&fake.arena, container_connect_request(&fake.arena, "c", &n).body);
 	CHECK_STR(body, with_quotes("{'Container':'c','EndpointConfig':{'IPAMConfig':{"
 				    "'IPv4Address':'192.168.7.9'},'Aliases':['web']}}"));

@@ -143,7 +143,7 @@ TEST(pull_errors_say_why)
 static const char *engine_warning(void)
 {
 	const struct problem *p =
-		problems_find(&f.worker->problems, PROBLEM_ENGINE_WARNING, "svc");
+		problems_find(&f.worker->step.problems, PROBLEM_ENGINE_WARNING, "svc");
 
 	return p ? p->detail : "";
 }
@@ -557,9 +557,9 @@ TEST(large_statuses_go_in_several_reports)
 	fake_complete(&f);
 	fake_run(&f, 500);
 	before = f.reports;
-	for (struct map_entry *e = map_first(&f.worker->tasks); e; e = map_next(e)) {
+	for (struct map_entry *e = map_first(&f.worker->tasks.all); e; e = map_next(e)) {
 		((struct worker_task *)e->value)->message = text;
-		task_changed(f.worker, e->value);
+		task_changed(&f.worker->tasks, e->value);
 	}
 	fake_tell(&f, &f.tasks[0]);	/* an event, so that it reports */
 	fake_run(&f, 500);

@@ -1,15 +1,14 @@
 /* Implements host_networks.h. The managers' task has no attachment for a local network, so the
  * worker's copy gets one, whose id is the network's name. */
-#include "applets/worker/bridges/host_networks.h"
+#include "applets/worker/bridges/bridges.h"
 #include <string.h>
-#include "applets/worker/lifecycle/lifecycle.h"
 #include "docker/bridge.h"
 #include "model/interface.h"
 #include "model/settings.h"
 
-void host_networks_set(struct worker *w, const struct list *found)
+void host_networks_set(struct bridges *bridges, const struct list *found)
 {
-	struct host_networks *h = &w->host_networks;
+	struct host_networks *h = &bridges->host;
 	struct labels all = { NULL, 0 };
 
 	for (uint32_t i = 0; i < found->count && all.count < HOST_NETWORKS_MAX; i++) {
@@ -18,7 +17,7 @@ void host_networks_set(struct worker *w, const struct list *found)
 		/* "podman" is Podman's "bridge". Docker's swarm has its own overlays. */
 		if (!b->network_id && *b->name && !network_is_engines(b->name) &&
 		    strcmp(b->name, "podman") != 0 && strcmp(b->driver, "null") != 0)
-			all = labels_with(&w->fx->arena, &all, b->name, b->driver);
+			all = labels_with(bridges->step->arena, &all, b->name, b->driver);
 	}
 	arena_done(&h->arena);
 	h->drivers = (struct labels){ arena_array(&h->arena, all.count, sizeof(*all.items)), 0 };
@@ -26,52 +25,57 @@ void host_networks_set(struct worker *w, const struct list *found)
 		h->drivers.items[h->drivers.count++] =
 			(struct label){ arena_str(&h->arena, slice_of(all.items[i].key)),
 					arena_str(&h->arena, slice_of(all.items[i].value)) };
-	h->listed_ms = w->now_ms;
+	h->listed_ms = bridges->step->now_ms;
 }
 
-static int is_own_bridge(const struct worker *w, struct slice name)
+static int is_own_bridge(const struct bridges *bridges, struct slice name)
 {
-	for (struct map_entry *e = map_first(&w->networks); e; e = map_next(e))
+	for (struct map_entry *e = map_first(&bridges->all); e; e = map_next(e))
 		if (slice_is(name, ((const struct task_bridge *)e->value)->name))
 			return 1;
 	return 0;
 }
 
-void host_networks_event(struct worker *w, const struct docker_event *event)
+void host_networks_event(struct bridges *bridges, const struct docker_event *event)
 {
-	struct host_networks *h = &w->host_networks;
+	struct host_networks *h = &bridges->host;
 
 	if (slice_is(event->action, "create"))
-		h->is_due |= !is_own_bridge(w, event->network);
+		h->is_due |= !is_own_bridge(bridges, event->network);
 	else if (slice_is(event->action, "destroy"))
-		h->is_due |= call_find(w, h->call) ||
-			     labels_get(&h->drivers, arena_str(&w->fx->arena, event->network));
+		h->is_due |=
+			call_find(bridges->engine, h->call) ||
+			labels_get(&h->drivers, arena_str(bridges->step->arena, event->network));
 }
 
-void host_networks_pump(struct worker *w)
+void host_networks_pump(struct bridges *bridges)
 {
-	struct host_networks *h = &w->host_networks;
+	struct host_networks *h = &bridges->host;
 
 	/* Podman reports no new network. */
-	h->is_due |= w->versions.is_podman && w->now_ms >= h->listed_ms + ENGINE_INFO_MS;
-	if (!h->is_due || w->engine != ENGINE_UP || call_find(w, h->call))
+	h->is_due |= bridges->engine->versions.is_podman &&
+		     bridges->step->now_ms >= h->listed_ms + ENGINE_INFO_MS;
+	if (!h->is_due || bridges->engine->state != ENGINE_UP ||
+	    call_find(bridges->engine, h->call))
 		return;
-	const struct docker_request request = bridge_list_request(&w->fx->arena);
+	const struct docker_request request = bridge_list_request(bridges->step->arena);
 
 	h->is_due = 0;
-	h->listed_ms = w->now_ms;
-	h->call = call_start(w, CALL_HOST_NETWORKS, NULL, &request, 0);
+	h->listed_ms = bridges->step->now_ms;
+	h->call = call_start(bridges->engine, CALL_HOST_NETWORKS, NULL, &request, 0);
 }
 
-void host_networks_reply(struct worker *w, const struct event_engine_reply *ev)
+void host_networks_reply(struct bridges *bridges, const struct event_engine_reply *ev)
 {
 	struct list found;
 
-	if (ev->status == 200 && bridge_list_parse(&w->fx->arena, ev->body, &found, NULL) == 0)
-		host_networks_set(w, &found);
+	if (ev->status == 200 &&
+	    bridge_list_parse(bridges->step->arena, ev->body, &found, NULL) == 0)
+		host_networks_set(bridges, &found);
 	else
-		effects_log(w->fx, LOG_WARNING, "the engine does not list its networks: %s",
-			    docker_error(&w->fx->arena, ev->status, ev->body));
+		effects_log(bridges->step->fx, LOG_WARNING,
+			    "the engine does not list its networks: %s",
+			    docker_error(bridges->step->arena, ev->status, ev->body));
 }
 
 static struct network_attachment local_attachment(struct worker_task *t,
@@ -148,34 +152,35 @@ void host_networks_attach(struct worker_task *t)
 	*nets = (struct list){ count ? all : NULL, count };
 }
 
-int host_networks_has_one_mac(const struct worker *w)
+int host_networks_has_one_mac(const struct bridges *bridges)
 {
-	return !w->versions.is_podman && w->versions.highest < API_MANY_NETWORKS;
+	return !bridges->engine->versions.is_podman &&
+	       bridges->engine->versions.highest < API_MANY_NETWORKS;
 }
 
-void host_networks_describe(const struct worker *w, struct network_attachment *n)
+void host_networks_describe(const struct bridges *bridges, struct network_attachment *n)
 {
-	const struct task_bridge *bridge = map_get(&w->networks, slice_of(n->network.id));
+	const struct task_bridge *bridge = map_get(&bridges->all, slice_of(n->network.id));
 	const char *driver = bridge && bridge->spec ? bridge->spec->spec.driver : NULL;
 
 	if (n->is_local)
-		driver = labels_get(&w->host_networks.drivers, n->network.id);
+		driver = labels_get(&bridges->host.drivers, n->network.id);
 	n->is_outside = n->is_local || interface_is_direct_driver(driver);
 	n->shares_mac = slice_is(slice_of(driver), "ipvlan");
-	n->has_one_mac = host_networks_has_one_mac(w);
+	n->has_one_mac = host_networks_has_one_mac(bridges);
 }
 
-void host_networks_complete(const struct worker *w, struct worker_task *t)
+void host_networks_complete(const struct bridges *bridges, struct worker_task *t)
 {
 	struct network_attachment *all = t->spec->networks_attachments.items;
 
 	for (uint32_t i = 0; i < t->spec->networks_attachments.count; i++) {
 		const struct task_bridge *bridge =
-			map_get(&w->networks, slice_of(all[i].network.id));
+			map_get(&bridges->all, slice_of(all[i].network.id));
 
-		host_networks_describe(w, &all[i]);
+		host_networks_describe(bridges, &all[i]);
 		if (bridge)
-			lifecycle_describe_network(t, &all[i], bridge);
+			bridge_describe(t, &all[i], bridge);
 		if (!all[0].gateway)
 			all[0].gateway = all[i].gateway;
 	}

@@ -4,10 +4,10 @@
 #define SB_APPLETS_WORKER_HOST_NETWORKS_H
 #include "model/table.h"
 
+struct bridges;
 struct docker_event;
 struct event_engine_reply;
 struct network_attachment;
-struct worker;
 struct worker_task;
 
 enum { HOST_NETWORKS_MAX = 256 }; /* the managers store them with the node */
@@ -20,20 +20,19 @@ struct host_networks {
 };
 
 /* Keeps the local networks among the engine's: struct bridge. */
-void host_networks_set(struct worker *w, const struct list *found);
-void host_networks_event(struct worker *w, const struct docker_event *event);
+void host_networks_set(struct bridges *bridges, const struct list *found);
+void host_networks_event(struct bridges *bridges, const struct docker_event *event);
 /* Asks for the engine's list, if that is due. */
-void host_networks_pump(struct worker *w);
-void host_networks_reply(struct worker *w, const struct event_engine_reply *ev);
-
+void host_networks_pump(struct bridges *bridges);
+void host_networks_reply(struct bridges *bridges, const struct event_engine_reply *ev);
 /* Adds the local networks to the attachments of a task that was just assigned, and gives each
  * attachment its options. */
 void host_networks_attach(struct worker_task *t);
 /* Fills what depends on the network's driver, or on the engine. */
-void host_networks_describe(const struct worker *w, struct network_attachment *n);
+void host_networks_describe(const struct bridges *bridges, struct network_attachment *n);
 /* Completes the attachments for a request to create the container. That may contain only the first
  * network, so a network without dns gets the gateway of another. */
-void host_networks_complete(const struct worker *w, struct worker_task *t);
+void host_networks_complete(const struct bridges *bridges, struct worker_task *t);
 /* Returns 1 if the engine sets only the MAC address in a new container's first network. */
-int host_networks_has_one_mac(const struct worker *w);
+int host_networks_has_one_mac(const struct bridges *bridges);
 #endif

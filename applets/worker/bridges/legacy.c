@@ -1,6 +1,6 @@
 /*
- * Replaces the networks that the early version (the commit 44a9554) left in the engine, while their
- * containers keep running. See private.h and lifecycle.h.
+ * Replaces the networks that the early version (release 0.1) left in the engine, while their
+ * containers keep running. See bridges.h.
  *
  * Such a network has an interface, an MTU and a name that our data plane cannot use, and the engine
  * allows no second network in its subnet. So its containers are disconnected, it is removed, and
@@ -10,16 +10,16 @@
  * containers of that version are those that lack our DNS server.
  */
 #include <string.h>
-#include "applets/worker/lifecycle/lifecycle.h"
+#include "applets/worker/bridges/bridges.h"
 #include "docker/bridge.h"
 
 enum { REJOIN_SPARE_TRIES = 3, REJOIN_PAUSE_MS = 500 };
 
 /* ---- networks ---- */
 
-static struct worker_task *find_container_task(struct worker *w, const char *container)
+static struct worker_task *find_container_task(struct bridges *bridges, const char *container)
 {
-	for (struct map_entry *e = map_first(&w->tasks); e; e = map_next(e)) {
+	for (struct map_entry *e = map_first(&bridges->tasks->all); e; e = map_next(e)) {
 		struct worker_task *t = e->value;
 
 		if (strcmp(t->container, container) == 0)
@@ -28,16 +28,19 @@ static struct worker_task *find_container_task(struct worker *w, const char *con
 	return NULL;
 }
 
-const char *early_bridge_plan(struct worker *w, struct task_bridge *n, const struct bridge *b)
+/* Sets n->early_step from the network's inspection. Returns why it cannot be replaced now, or
+ * NULL. */
+static const char *early_bridge_plan(struct bridges *bridges, struct task_bridge *n,
+				     const struct bridge *b)
 {
 	n->early_step = NET_REMOVE;
 	for (uint32_t i = 0; i < b->containers.count; i++) {
-		struct worker_task *t = find_container_task(w, b->containers.items[i]);
+		struct worker_task *t = find_container_task(bridges, b->containers.items[i]);
 
 		if (!t) {
 			n->early_step = NET_INSPECT;
 			return arena_printf(
-				&w->fx->arena,
+				bridges->step->arena,
 				"an older swarmbox created it, so it must be replaced, "
 				"but container %.12s is in it: remove or disconnect that",
 				b->containers.items[i]);
@@ -49,7 +52,7 @@ const char *early_bridge_plan(struct worker *w, struct task_bridge *n, const str
 	return NULL;
 }
 
-struct docker_request early_bridge_request(struct arena *a, const struct task_bridge *n)
+struct docker_request legacy_bridge_request(struct arena *a, const struct task_bridge *n)
 {
 	if (n->early_step == NET_DISCONNECT)
 		return container_disconnect_request(a, n->early_container, n->name);
@@ -57,16 +60,17 @@ struct docker_request early_bridge_request(struct arena *a, const struct task_br
 					     bridge_inspect_request(a, n->name);
 }
 
-void early_bridge_gone(struct worker *w, struct task_bridge *n)
+/* The engine no longer has the early network: ours is wanted, and its tasks are inspected. */
+static void early_bridge_gone(struct bridges *bridges, struct task_bridge *n)
 {
 	n->is_early = 0;
 	n->replaces_early = n->wanted = 1;
 	n->presence = NET_ABSENT;
 	n->tries = 0;
 	n->name = bridge_name(&n->arena, n->spec);
-	effects_log(w->fx, LOG_INFO, "network %s: replacing the bridge of an older swarmbox",
-		    n->spec->spec.name);
-	for (struct map_entry *e = map_first(&w->tasks); e; e = map_next(e)) {
+	effects_log(bridges->step->fx, LOG_INFO,
+		    "network %s: replacing the bridge of an older swarmbox", n->spec->spec.name);
+	for (struct map_entry *e = map_first(&bridges->tasks->all); e; e = map_next(e)) {
 		struct worker_task *t = e->value;
 
 		if (!t->may_lack_network)
@@ -74,8 +78,43 @@ void early_bridge_gone(struct worker *w, struct task_bridge *n)
 		if (t->call)
 			t->again = t->phase == PHASE_INSPECT;
 		else if (t->phase == PHASE_RUNNING || t->phase == PHASE_REJOIN)
-			task_to(w, t, PHASE_INSPECT);
+			task_to(bridges->tasks, t, PHASE_INSPECT);
 	}
+}
+
+/* Fails the tasks that wait for the network; its containers stay in it. */
+static void postpone_replacement(struct bridges *bridges, struct task_bridge *n, const char *why)
+{
+	unsigned tries = n->tries;
+
+	if (!tries)
+		effects_log(bridges->step->fx, LOG_WARNING, "network %s: %s", n->name, why);
+	bridge_arrived(bridges, n, why);
+	n->tries = tries;
+	bridge_try_later(bridges, n);
+}
+
+void legacy_bridge_reply(struct bridges *bridges, struct task_bridge *n,
+			 const struct event_engine_reply *ev)
+{
+	int is_done = ev->status == 200 || ev->status == 204;
+	const char *why = NULL;
+	struct bridge b;
+
+	n->early_step = NET_INSPECT;
+	if (n->asked != NET_DISCONNECT &&
+	    (ev->status == 404 || (is_done && n->asked == NET_REMOVE)))
+		early_bridge_gone(bridges, n);
+	else if (!is_done || (n->asked == NET_INSPECT &&
+			      bridge_parse(bridges->step->arena, ev->body, &b, NULL) < 0))
+		bridge_try_later(bridges, n);
+	else if (n->asked == NET_INSPECT &&
+		 (!b.is_early || !slice_is(slice_of(b.network_id), n->id)))
+		early_bridge_gone(bridges, n); /* another network has its name */
+	else if (n->asked == NET_INSPECT)
+		why = early_bridge_plan(bridges, n, &b);
+	if (why)
+		postpone_replacement(bridges, n, why);
 }
 
 /* ---- tasks ---- */
@@ -109,36 +148,38 @@ static int has_derived_mac(const struct network_attachment *n, const char *mac)
 	       container_mac_text(n->addresses.items[0], text) < 0 || strcmp(text, mac) == 0;
 }
 
-int early_task_waits_for(const struct worker_task *t, const struct task_bridge *n)
+int legacy_task_waits_for(const struct worker_task *t, const struct task_bridge *n)
 {
 	return !t->call && strcmp(attachment_at(t, t->attached)->network.id, n->id) == 0;
 }
 
-void early_task_fail(struct worker *w, struct worker_task *t, const char *why)
+void legacy_task_fail(struct bridges *bridges, struct worker_task *t, const char *why)
 {
-	task_fail(w, t, "network %s: %s", attachment_at(t, t->attached)->network.spec.name, why);
-	task_to(w, t, PHASE_RUNNING); /* which stops the container */
+	task_fail(bridges->tasks, t, "network %s: %s",
+		  attachment_at(t, t->attached)->network.spec.name, why);
+	task_to(bridges->tasks, t, PHASE_RUNNING); /* which stops the container */
 }
 
 /* Returns 0 if one of the task's networks is no longer assigned. */
-static int describe_all_networks(struct worker *w, struct worker_task *t)
+static int describe_all_networks(struct bridges *bridges, struct worker_task *t)
 {
 	for (uint32_t i = 0; i < t->spec->networks_attachments.count; i++) {
 		struct network_attachment *n = attachment_at(t, i);
-		const struct task_bridge *bridge = bridge_get(w, slice_of(n->network.id));
+		const struct task_bridge *bridge = bridge_get(bridges, slice_of(n->network.id));
 
 		if (!bridge || !bridge->spec)
 			return 0;
-		lifecycle_describe_network(t, n, bridge);
+		bridge_describe(t, n, bridge);
 	}
 	return 1;
 }
 
-int early_task_check(struct worker *w, struct worker_task *t, const struct container *c)
+int legacy_task_check(struct bridges *bridges, struct worker_task *t, const struct container *c)
 {
 	int is_done = 1;
 
-	if (!t->spec || task_must_stop(t) || w->versions.is_podman || !describe_all_networks(w, t))
+	if (!t->spec || task_must_stop(t) || bridges->engine->versions.is_podman ||
+	    !describe_all_networks(bridges, t))
 		return 0;
 	t->may_lack_network |= lacks_our_dns(t, c);
 	for (uint32_t i = 0; t->may_lack_network && i < t->spec->networks_attachments.count; i++) {
@@ -150,52 +191,54 @@ int early_task_check(struct worker *w, struct worker_task *t, const struct conta
 			k++;
 		t->attached = i;
 		if (k == c->networks.count) {
-			task_to(w, t, PHASE_REJOIN);
+			task_to(bridges->tasks, t, PHASE_REJOIN);
 			return 1;
 		}
-		if (bridge_get(w, slice_of(n->network.id))->is_early) {
+		if (bridge_get(bridges, slice_of(n->network.id))->is_early) {
 			is_done = 0;
 		} else if (!has_derived_mac(n, c->macs.items[k])) {
-			early_task_fail(w, t,
-					"the engine cannot give a running container the MAC "
-					"address that other nodes expect");
+			legacy_task_fail(bridges, t,
+					 "the engine cannot give a running container the MAC "
+					 "address that other nodes expect");
 			return 1;
 		}
 	}
 	if (t->may_lack_network)
-		task_changed(w, t); /* its ports may have been missing in the last report */
+		/* Its ports may have been missing in the last report. */
+		task_changed(bridges->tasks, t);
 	if (is_done && lacks_our_dns(t, c))
-		resolver_replace(w, t);
+		resolver_replace(bridges, t);
 	return 0;
 }
 
-void early_rejoin_go(struct worker *w, struct worker_task *t)
+void legacy_rejoin_go(struct bridges *bridges, struct worker_task *t)
 {
 	const struct network_attachment *n;
 	struct docker_request request;
 
-	if (task_must_stop(t) || !describe_all_networks(w, t)) {
-		task_to(w, t, PHASE_RUNNING);
+	if (task_must_stop(t) || !describe_all_networks(bridges, t)) {
+		task_to(bridges->tasks, t, PHASE_RUNNING);
 		return;
 	}
 	n = attachment_at(t, t->attached);
-	if (bridge_need(w, slice_of(n->network.id)) == 0)
+	if (bridge_need(bridges, slice_of(n->network.id)) == 0)
 		return;
-	request = container_reconnect_request(&w->fx->arena, t->container, n);
-	t->call = call_start(w, CALL_TASK, t, &request, 0);
+	request = container_reconnect_request(bridges->step->arena, t->container, n);
+	t->call = call_start_task(bridges->engine, t, &request, task_is_slow(t));
 }
 
 /* Only the next inspection shows whether the container is connected. */
-void early_rejoin_reply(struct worker *w, struct worker_task *t,
-			const struct event_engine_reply *ev)
+void legacy_rejoin_reply(struct bridges *bridges, struct worker_task *t,
+			 const struct event_engine_reply *ev)
 {
 	if (++t->rejoins > t->spec->networks_attachments.count + REJOIN_SPARE_TRIES) {
-		early_task_fail(w, t, docker_error(&w->fx->arena, ev->status, ev->body));
+		legacy_task_fail(bridges, t,
+				 docker_error(bridges->step->arena, ev->status, ev->body));
 		return;
 	}
 	if (ev->status != 200) {
-		bridge_doubt(w, t->spec);
-		t->retry_ms = w->now_ms + REJOIN_PAUSE_MS;
+		bridge_doubt(bridges, t->spec);
+		t->retry_ms = bridges->step->now_ms + REJOIN_PAUSE_MS;
 	}
-	task_to(w, t, PHASE_INSPECT);
+	task_to(bridges->tasks, t, PHASE_INSPECT);
 }

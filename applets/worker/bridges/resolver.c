@@ -1,10 +1,10 @@
 /* Keeps Docker's DNS server from answering with the wrong container (network/known_names.h). See
- * private.h.
+ * bridges.h.
  *
  * Tasks in the ingress network get a resolv.conf that bypasses that server. Programs may still ask
  * it, and a task with DNS servers of its own needs it to ask them in turn. So the engine also gets
  * the names that it must not look up. Podman has no such server in our networks. */
-#include "applets/worker/bridges/resolver.h"
+#include "applets/worker/bridges/bridges.h"
 #include "applets/worker/network/known_names.h"
 #include <string.h>
 #include "codec/dns_message.h"
@@ -43,7 +43,8 @@ static void add_resolver_line(struct buf *text, const char *key, const struct st
 }
 
 /* Returns the task's own settings. The daemon adds those of the engine and the host. */
-static const char *text_for_server(struct worker *w, const struct task *t, const char *server)
+static const char *text_for_server(struct bridges *bridges, const struct task *t,
+				   const char *server)
 {
 	const struct dns_config *dns = t->spec.container_spec->dns_config;
 	const char *copy;
@@ -55,41 +56,43 @@ static const char *text_for_server(struct worker *w, const struct task *t, const
 		add_resolver_line(&text, "search", &dns->search);
 		add_resolver_line(&text, "options", &dns->options);
 	}
-	copy = arena_str(&w->fx->arena, buf_slice(&text));
+	copy = arena_str(bridges->step->arena, buf_slice(&text));
 	buf_done(&text);
 	return copy;
 }
 
-struct network_attachment resolver_attachment(struct worker *w, const struct task *t, uint32_t i)
+struct network_attachment resolver_attachment(struct bridges *bridges, const struct task *t,
+					      uint32_t i)
 {
 	struct network_attachment n = *LIST_AT(&t->networks_attachments, struct network_attachment,
 					       i);
-	const struct task_bridge *b = bridge_get(w, slice_of(n.network.id));
+	const struct task_bridge *b = bridge_get(bridges, slice_of(n.network.id));
 
-	if (!w->versions.is_podman)
-		n.hidden = known_names_to_hide(&w->plane, &w->fx->arena, t,
+	if (!bridges->engine->versions.is_podman)
+		n.hidden = known_names_to_hide(bridges->plane, bridges->step->arena, t,
 					       b && b->spec && b->spec->spec.ingress);
 	return n;
 }
 
-void resolver_hide_names(struct worker *w, struct task *t)
+void resolver_hide_names(struct bridges *bridges, struct task *t)
 {
 	uint32_t count = t->networks_attachments.count;
-	struct network_attachment *all = arena_array(&w->fx->arena, count, sizeof(*all));
+	struct network_attachment *all = arena_array(bridges->step->arena, count, sizeof(*all));
 
 	for (uint32_t i = 0; i < count; i++)
-		all[i] = resolver_attachment(w, t, i);
+		all[i] = resolver_attachment(bridges, t, i);
 	t->networks_attachments.items = all;
 }
 
 /* Returns the first network besides the ingress network, if the task needs a file; else NULL. */
-static const struct network_attachment *find_name_network(struct worker *w, const struct task *t)
+static const struct network_attachment *find_name_network(struct bridges *bridges,
+							  const struct task *t)
 {
 	const struct network_attachment *n = t->networks_attachments.items, *server = NULL;
 	int has_ingress = 0;
 
 	for (uint32_t i = 0; i < t->networks_attachments.count; i++) {
-		const struct task_bridge *b = bridge_get(w, slice_of(n[i].network.id));
+		const struct task_bridge *b = bridge_get(bridges, slice_of(n[i].network.id));
 
 		if (n[i].is_outside)	/* only the engine knows the names there */
 			return NULL;
@@ -98,37 +101,38 @@ static const struct network_attachment *find_name_network(struct worker *w, cons
 		else if (!server)
 			server = &n[i];
 	}
-	if (!has_ingress || w->versions.is_podman || has_own_resolver(t->spec.container_spec))
+	if (!has_ingress || bridges->engine->versions.is_podman ||
+	    has_own_resolver(t->spec.container_spec))
 		return NULL;
 	return server;
 }
 
-const char *resolver_text(struct worker *w, const struct task *t)
+const char *resolver_text(struct bridges *bridges, const struct task *t)
 {
-	const struct network_attachment *n = find_name_network(w, t);
+	const struct network_attachment *n = find_name_network(bridges, t);
 
-	return n && n->gateway ? text_for_server(w, t, n->gateway) : NULL;
+	return n && n->gateway ? text_for_server(bridges, t, n->gateway) : NULL;
 }
 
 /* The engine mounts this file, and leaves it alone once another program has changed it. */
-void resolver_replace(struct worker *w, const struct worker_task *t)
+void resolver_replace(struct bridges *bridges, const struct worker_task *t)
 {
 	const struct network_attachment *n = t->spec->networks_attachments.items;
 
 	if (!n->gateway || has_own_resolver(t->spec->spec.container_spec))
 		return;
-	effects_add(w->fx, EFFECT_RESOLVER)->resolver = (struct effect_resolver){
-		slice_of(arena_printf(&w->fx->arena, "%s/containers/%s/resolv.conf", w->engine_dir,
-				      t->container)),
-		slice_of(text_for_server(w, t->spec, n->gateway)),
+	effects_add(bridges->step->fx, EFFECT_RESOLVER)->resolver = (struct effect_resolver){
+		slice_of(arena_printf(bridges->step->arena, "%s/containers/%s/resolv.conf",
+				      bridges->engine->dir, t->container)),
+		slice_of(text_for_server(bridges, t->spec, n->gateway)),
 		RESOLVER_REPLACE,
 	};
 }
 
-static void mount_file_of(struct worker *w, struct task *t, const struct task *owner)
+static void mount_file_of(struct bridges *bridges, struct task *t, const struct task *owner)
 {
 	const struct container_spec *of = owner->spec.container_spec;
-	struct arena *a = &w->fx->arena;
+	struct arena *a = bridges->step->arena;
 	struct container_spec *c = memcpy(arena_new(a, sizeof(*c)), t->spec.container_spec,
 					  sizeof(*c));
 	struct mount *mounts = arena_array(a, c->mounts.count + 1, sizeof(*mounts));
@@ -136,23 +140,26 @@ static void mount_file_of(struct worker *w, struct task *t, const struct task *o
 	for (uint32_t i = 0; i < c->mounts.count; i++)
 		mounts[i] = *LIST_AT(&c->mounts, struct mount, i);
 	mounts[c->mounts.count] = (struct mount){
-		.type = "bind", .target = RESOLV_CONF, .read_only = c->read_only,
-		.source = arena_printf(a, "%s/%s/%u", w->config.files_dir, owner->meta.id,
-				       of->secrets.count + of->configs.count),
+		.type = "bind",
+		.target = RESOLV_CONF,
+		.read_only = c->read_only,
+		.source = arena_printf(a, "%s/%s/%u", bridges->step->config.files_dir,
+				       owner->meta.id, of->secrets.count + of->configs.count),
 	};
 	c->mounts = (struct list){ mounts, c->mounts.count + 1 };
 	t->spec.container_spec = c;
 }
 
-void resolver_mount(struct worker *w, struct task *t)
+void resolver_mount(struct bridges *bridges, struct task *t)
 {
-	mount_file_of(w, t, t);
+	mount_file_of(bridges, t, t);
 }
 
 /* The engine would give the guest the file that the owner's hides. A VPN writes its own server into
  * its file, and its guests must not ask another. */
-void resolver_share(struct worker *w, struct task *t, const struct task *owner)
+void resolver_share(struct bridges *bridges, struct task *t, const struct task *owner)
 {
-	if (find_name_network(w, owner) && !has_own_resolver(t->spec.container_spec))
-		mount_file_of(w, t, owner);
+	if (owner != t && find_name_network(bridges, owner) &&
+	    !has_own_resolver(t->spec.container_spec))
+		mount_file_of(bridges, t, owner);
 }

@@ -1,25 +1,24 @@
-/* What the daemon needs to show the engine's bridges as the swarm's networks. Implements
- * worker_netview of worker.h, and its part of private.h. */
+/* What the daemon needs to show the engine's bridges as the swarm's networks. See bridges.h. */
 #include <stdio.h>
-#include "applets/worker/private.h"
+#include "applets/worker/bridges/bridges.h"
 #include "docker/netview.h"
 
 enum { GONE_SHOWN_MS = 10000 }; /* then the name may belong to a local network */
 
-void shown_networks_gone(struct worker *w, const struct task_bridge *n)
+void shown_networks_gone(struct bridges *bridges, const struct task_bridge *n)
 {
-	struct gone_bridge *g = &w->gone[w->gone_count++ % WORKER_GONE_MAX];
+	struct gone_bridge *g = &bridges->gone[bridges->gone_count++ % WORKER_GONE_MAX];
 
 	(void)snprintf(g->id, sizeof(g->id), "%s", n->id);
 	(void)snprintf(g->name, sizeof(g->name), "%s", n->name);
-	g->shown_until_ms = w->now_ms + GONE_SHOWN_MS;
+	g->shown_until_ms = bridges->step->now_ms + GONE_SHOWN_MS;
 }
 
-static struct list aliases_of_containers(const struct worker *w, struct arena *a)
+static struct list aliases_of_containers(const struct bridges *bridges, struct arena *a)
 {
 	struct list all = { NULL, 0 };
 
-	for (struct map_entry *e = map_first(&w->tasks); e; e = map_next(e)) {
+	for (struct map_entry *e = map_first(&bridges->tasks->all); e; e = map_next(e)) {
 		const struct worker_task *t = e->value;
 
 		if (!t->spec || !task_is_attachment(t->spec) || !t->container[0] ||
@@ -34,26 +33,28 @@ static struct list aliases_of_containers(const struct worker *w, struct arena *a
 	return all;
 }
 
-struct netview worker_netview(const struct worker *w, struct arena *a, uint64_t now_ms,
-			      int with_aliases)
+struct netview shown_networks_view(const struct bridges *bridges, struct arena *a, uint64_t now_ms,
+				   int with_aliases)
 {
 	struct netview_network *all =
-		arena_array(a, w->networks.count + WORKER_GONE_MAX, sizeof(*all));
+		arena_array(a, bridges->all.count + WORKER_GONE_MAX, sizeof(*all));
 	uint32_t count = 0;
 
-	for (struct map_entry *e = map_first(&w->networks); e; e = map_next(e)) {
+	for (struct map_entry *e = map_first(&bridges->all); e; e = map_next(e)) {
 		const struct task_bridge *n = e->value;
 
 		all[count++] = (struct netview_network){ n->id, n->name, n->spec, 0 };
 	}
-	for (const struct gone_bridge *g = w->gone; g < w->gone + WORKER_GONE_MAX; g++) {
+	for (const struct gone_bridge *g = bridges->gone; g < bridges->gone + WORKER_GONE_MAX;
+	     g++) {
 		if (g->shown_until_ms > now_ms)
 			all[count++] = (struct netview_network){ g->id, g->name, NULL, 1 };
 	}
 	return (struct netview){
 		.arena = a,
-		.node_id = w->config.node_id,
+		.node_id = bridges->step->config.node_id,
 		.networks = { all, count },
-		.aliases = with_aliases ? aliases_of_containers(w, a) : (struct list){ NULL, 0 },
+		.aliases =
+			with_aliases ? aliases_of_containers(bridges, a) : (struct list){ NULL, 0 },
 	};
 }

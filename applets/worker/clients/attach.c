@@ -1,4 +1,4 @@
-/* Puts users' containers into networks of the swarm, see private.h.
+/* Puts users' containers into networks of the swarm, see clients.h.
  *
  * A client's request to create such a container, or to connect one, waits here until the managers
  * have assigned a task for each network, which only owns the container's address there
@@ -10,7 +10,7 @@
  *
  * We offer API_MANY_NETWORKS whatever the engine has, so clients create a container with several
  * networks at once. An older engine gets one, and a further request for each of the others. */
-#include "applets/worker/lifecycle/lifecycle.h"
+#include "applets/worker/clients/clients.h"
 #include <string.h>
 #include "base/id.h"
 #include "base/mem.h"
@@ -54,9 +54,9 @@ struct attach_request {
 
 /* ---- the client ---- */
 
-static void free_attach(struct worker *w, struct attach_request *r)
+static void free_attach(struct attach_requests *attach, struct attach_request *r)
 {
-	struct attach_request **at = &w->attaches;
+	struct attach_request **at = &attach->first;
 
 	while (*at != r)
 		at = &(*at)->next;
@@ -65,41 +65,19 @@ static void free_attach(struct worker *w, struct attach_request *r)
 	mem_free(r);
 }
 
-void attach_answer(struct worker *w, uint64_t client, int status, struct slice body)
-{
-	effects_add(w->fx, EFFECT_REPLY)->reply = (struct effect_reply){
-		.to = address_here(client), .status = status,
-		.body = arena_copy(&w->fx->arena, body),
-		.type = body.len ? SLICE("application/json") : SLICE(""),
-	};
-}
-
-void attach_refuse(struct worker *w, uint64_t client, int status, const char *why)
-{
-	struct json_writer writer;
-	struct buf text;
-
-	buf_init(&text, DOCKER_BODY_MAX);
-	json_begin(&writer, &text);
-	json_open_object(&writer);
-	json_put_str(&writer, "message", why);
-	json_close_object(&writer);
-	attach_answer(w, client, status, buf_slice(&text));
-	buf_done(&text);
-}
-
 /* Ends the request, and the tasks that the managers have assigned for it. */
-static void refuse_attach(struct worker *w, struct attach_request *r, int status, const char *why)
+static void refuse_attach(struct attach_requests *attach, struct attach_request *r, int status,
+			  const char *why)
 {
 	for (uint32_t i = 0; i < r->tasks.count; i++) {
-		struct worker_task *t = task_get(w, slice_of(r->tasks.items[i]));
+		struct worker_task *t = task_get(attach->tasks, slice_of(r->tasks.items[i]));
 
 		if (t)
-			attach_end(w, t);
+			attach_end(attach->bridges, t);
 	}
 	if (why)
-		attach_refuse(w, r->client, status, why);
-	free_attach(w, r);
+		client_reply_error(attach->step, r->client, status, why);
+	free_attach(attach, r);
 }
 
 /* ---- the request ---- */
@@ -128,7 +106,7 @@ static const char *match_attach(struct arena *a, struct slice method, struct sli
 	return NULL;
 }
 
-int worker_serves(struct slice method, struct slice target)
+int attach_serves(struct slice method, struct slice target)
 {
 	struct slice query, network;
 	struct arena a;
@@ -137,7 +115,7 @@ int worker_serves(struct slice method, struct slice target)
 	arena_init(&a);
 	serves = match_attach(&a, method, target, &query, &network) != NULL;
 	arena_done(&a);
-	return serves || worker_prunes(method, target);
+	return serves;
 }
 
 static void want_attach(struct attach_request *r, const char *network)
@@ -148,11 +126,11 @@ static void want_attach(struct attach_request *r, const char *network)
 }
 
 /* Returns the engine's name of the network with that id in the swarm, or NULL. */
-static const char *name_of_id(const struct worker *w, struct slice id)
+static const char *name_of_id(const struct attach_requests *attach, struct slice id)
 {
 	if (id.len < SHORT_ID_LEN || id.len > ID_LEN)
 		return NULL;
-	for (struct map_entry *e = map_first(&w->tasks); e; e = map_next(e)) {
+	for (struct map_entry *e = map_first(&attach->tasks->all); e; e = map_next(e)) {
 		const struct worker_task *t = e->value;
 
 		for (uint32_t i = 0; t->spec && i < t->spec->networks_attachments.count; i++) {
@@ -168,10 +146,10 @@ static const char *name_of_id(const struct worker *w, struct slice id)
 }
 
 /* Reads a request to disconnect a container from a network, if that names the network by its id. */
-static void read_leave(struct worker *w, struct attach_request *r, struct slice network,
-		       struct slice body)
+static void read_leave(struct attach_requests *attach, struct attach_request *r,
+		       struct slice network, struct slice body)
 {
-	const char *name = name_of_id(w, network);
+	const char *name = name_of_id(attach, network);
 
 	if (!name)
 		return;
@@ -182,7 +160,7 @@ static void read_leave(struct worker *w, struct attach_request *r, struct slice 
 }
 
 /* Finds the networks that the request names, except those that every engine has. */
-static void read_attach(struct worker *w, struct attach_request *r,
+static void read_attach(struct attach_requests *attach, struct attach_request *r,
 			const struct event_request *ev)
 {
 	struct arena *a = &r->arena;
@@ -190,7 +168,7 @@ static void read_attach(struct worker *w, struct attach_request *r,
 	const struct json *ends;
 
 	if (match_attach(a, ev->method, ev->target, &query, &network) == disconnects) {
-		read_leave(w, r, network, ev->body);
+		read_leave(attach, r, network, ev->body);
 		return;
 	}
 	r->query = arena_copy(a, query);
@@ -207,30 +185,31 @@ static void read_attach(struct worker *w, struct attach_request *r,
 	r->name = arena_str(a, name);
 	want_attach(r, json_text(a, json_get(r->body, "HostConfig"), "NetworkMode"));
 	ends = json_get(json_get(r->body, "NetworkingConfig"), "EndpointsConfig");
-	r->splits = ev->body.len > RELAYED_MAX || (json_count(ends) > 1 &&
-		w->versions.highest < API_MANY_NETWORKS && !w->versions.is_podman);
+	r->splits = ev->body.len > RELAYED_MAX ||
+		    (json_count(ends) > 1 && attach->engine->versions.highest < API_MANY_NETWORKS &&
+		     !attach->engine->versions.is_podman);
 	for (const struct json *e = json_first(ends); e; e = json_next(e))
 		want_attach(r, arena_str(a, json_key(e)));
 }
 
-void attach_take(struct worker *w, const struct event_request *ev)
+void attach_take(struct attach_requests *attach, const struct event_request *ev)
 {
 	struct attach_request *r = mem_new(sizeof(*r));
 	uint32_t waiting = 0;
 
-	for (const struct attach_request *o = w->attaches; o; o = o->next)
+	for (const struct attach_request *o = attach->first; o; o = o->next)
 		waiting++;
 	arena_init(&r->arena);
 	r->client = ev->id;
-	r->end_ms = w->now_ms + ATTACH_MS;
-	r->next = w->attaches;
-	w->attaches = r;
-	read_attach(w, r, ev);
+	r->end_ms = attach->step->now_ms + ATTACH_MS;
+	r->next = attach->first;
+	attach->first = r;
+	read_attach(attach, r, ev);
 	r->wanted.items = arena_array(&r->arena, r->named.count, sizeof(char *));
 	if (!r->named.count && !r->leave.method && !r->splits)
-		refuse_attach(w, r, REPLY_BY_ENGINE, "");
+		refuse_attach(attach, r, REPLY_BY_ENGINE, "");
 	else if (waiting >= WAITING_MAX)
-		refuse_attach(w, r, 503, "too many containers wait for an address: try again");
+		refuse_attach(attach, r, 503, "too many containers wait for an address: try again");
 }
 
 /* ---- the managers ---- */
@@ -244,11 +223,11 @@ static const struct json *asked_endpoint(const struct attach_request *r, uint32_
 }
 
 /* Asks the managers for addresses. */
-static void ask_addresses(struct worker *w, struct attach_request *r)
+static void ask_addresses(struct attach_requests *attach, struct attach_request *r)
 {
-	struct arena *a = &w->fx->arena;
+	struct arena *a = attach->step->arena;
 	struct task *tasks = arena_array(a, r->named.count, sizeof(*tasks));
-	struct list attach = { tasks, r->named.count };
+	struct list asked = { tasks, r->named.count };
 	char id[ID_LEN + 1];
 
 	for (uint32_t i = 0; i < r->named.count; i++) {
@@ -256,14 +235,15 @@ static void ask_addresses(struct worker *w, struct attach_request *r)
 		const struct json *end = asked_endpoint(r, i);
 
 		if (r->tasks.count == i) {
-			id_new(&w->rng, id);
+			id_new(&attach->step->rng, id);
 			r->tasks = strings_with(&r->arena, &r->tasks,
 						arena_str(&r->arena, slice_of(id)));
 		}
 		target->target = r->wanted.items[i];
 		target->address = json_text(a, json_get(end, "IPAMConfig"), "IPv4Address");
 		if (*json_text(a, json_get(end, "IPAMConfig"), "IPv6Address")) {
-			refuse_attach(w, r, 400, "in a network of the swarm, a container's IPv6 "
+			refuse_attach(attach, r, 400,
+				      "in a network of the swarm, a container's IPv6 "
 				      "address follows from its IPv4 address: choose that");
 			return;
 		}
@@ -275,13 +255,13 @@ static void ask_addresses(struct worker *w, struct attach_request *r)
 		tasks[i].service_name = r->name;
 		tasks[i].spec.networks = (struct list){ target, 1 };
 	}
-	r->session = w->session;
-	status_attach(w, &attach);
+	r->session = attach->session->id;
+	status_attach(attach->session, &asked);
 }
 
-int attach_is_wanted(const struct worker *w, const char *task_id)
+int attach_is_wanted(const struct attach_requests *attach, const char *task_id)
 {
-	for (const struct attach_request *r = w->attaches; r; r = r->next) {
+	for (const struct attach_request *r = attach->first; r; r = r->next) {
 		if (strings_have(&r->tasks, task_id))
 			return 1;
 	}
@@ -290,13 +270,14 @@ int attach_is_wanted(const struct worker *w, const char *task_id)
 
 /* ---- the engine ---- */
 
-static void ask_attach(struct worker *w, struct attach_request *r, struct docker_request request)
+static void ask_attach(struct attach_requests *attach, struct attach_request *r,
+		       struct docker_request request)
 {
-	r->call = call_start(w, CALL_ATTACH, r, &request, 0);
+	r->call = call_start(attach->engine, CALL_ATTACH, r, &request, 0);
 }
 
 /* Returns the MAC address that the client wants and can have in that network, or 0. */
-static uint64_t granted_mac(struct worker *w, struct attach_request *r, uint32_t i,
+static uint64_t granted_mac(struct attach_requests *attach, struct attach_request *r, uint32_t i,
 			    const char *address)
 {
 	const struct json *mode = json_get(json_get(r->body, "HostConfig"), "NetworkMode");
@@ -312,30 +293,31 @@ static uint64_t granted_mac(struct worker *w, struct attach_request *r, uint32_t
 		return 0;
 	if (!container_mac_is_free(container_mac_parse(text), address))
 		why = "it is not valid, or belongs to another address or a node";
-	else if (!attached_is_known(w))
+	else if (!attached_is_known(attach->bridges))
 		why = "it needs the swarm's level 2";
-	else if (r->container ? !w->versions.is_podman && w->versions.highest < API_CONNECT_MAC :
-				host_networks_has_one_mac(w) && !is_first)
+	else if (r->container ? !attach->engine->versions.is_podman &&
+					attach->engine->versions.highest < API_CONNECT_MAC :
+				host_networks_has_one_mac(attach->bridges) && !is_first)
 		why = "this engine sets it only when it creates a container in its first network";
 	else
 		return container_mac_parse(text);
 	why = arena_printf(&r->arena, "MacAddress %.*s has no effect in network %s: %s",
 			   SLICE_SHOWN(text), r->named.items[i], why);
-	effects_log(w->fx, LOG_WARNING, "%s", why);
+	effects_log(attach->step->fx, LOG_WARNING, "%s", why);
 	r->warnings = strings_with(&r->arena, &r->warnings, why);
 	return 0;
 }
 
 /* Passes the request on when every network has an address and exists in the engine. */
-static void pass_attach(struct worker *w, struct attach_request *r)
+static void pass_attach(struct attach_requests *attach, struct attach_request *r)
 {
-	struct arena *a = &w->fx->arena;
+	struct arena *a = attach->step->arena;
 	struct network_attachment *items = arena_array(a, r->tasks.count, sizeof(*items));
 	const struct list attachments = { items, r->tasks.count };
 	struct docker_request request;
 
 	for (uint32_t i = 0; i < r->tasks.count; i++) {
-		const struct worker_task *t = task_get(w, slice_of(r->tasks.items[i]));
+		const struct worker_task *t = task_get(attach->tasks, slice_of(r->tasks.items[i]));
 
 		if (!t || t->phase != PHASE_ATTACHED)
 			return;
@@ -343,87 +325,88 @@ static void pass_attach(struct worker *w, struct attach_request *r)
 	}
 	for (uint32_t i = 0; i < r->tasks.count; i++) {
 		items[i].asked = asked_endpoint(r, i);
-		items[i].mac = granted_mac(w, r, i, items[i].addresses.items[0]);
-		task_get(w, slice_of(r->tasks.items[i]))->mac = items[i].mac;
+		items[i].mac = granted_mac(attach, r, i, items[i].addresses.items[0]);
+		task_get(attach->tasks, slice_of(r->tasks.items[i]))->mac = items[i].mac;
 	}
 	r->passed = 1;
 	request = r->container ? container_connect_request(a, r->container, items) :
 		  container_attach_request(a, r->query, r->body, &attachments, &r->named,
-					   host_networks_has_one_mac(w));
+					   host_networks_has_one_mac(attach->bridges));
 	if (r->splits) {
 		r->later = container_split_request(&r->arena, &request);
 		request.body = arena_copy(a, request.body);
 	}
-	ask_attach(w, r, request);
+	ask_attach(attach, r, request);
 }
 
 /* Makes the next step for a request without a call in progress. */
-static void run_attach(struct worker *w, struct attach_request *r)
+static void run_attach(struct attach_requests *attach, struct attach_request *r)
 {
-	struct arena *a = &w->fx->arena;
+	struct arena *a = attach->step->arena;
 
-	if (w->now_ms >= r->end_ms && (w->engine != ENGINE_UP || r->looked)) {
-		refuse_attach(w, r, 503, "the managers have assigned no address for this "
+	if (attach->step->now_ms >= r->end_ms &&
+	    (attach->engine->state != ENGINE_UP || r->looked)) {
+		refuse_attach(attach, r, 503, "the managers have assigned no address for this "
 			      "container: 'swarmbox info' may say why");
 		return;
 	}
 	/* Also without an engine: the managers remove a refused task at once. */
 	for (uint32_t i = 0; i < r->tasks.count; i++) {
-		const struct worker_task *t = task_get(w, slice_of(r->tasks.items[i]));
+		const struct worker_task *t = task_get(attach->tasks, slice_of(r->tasks.items[i]));
 
 		if (t && task_has_failed(t)) {
-			refuse_attach(w, r, 403, t->err.text[0] ? t->err.text :
+			refuse_attach(attach, r, 403, t->err.text[0] ? t->err.text :
 				      arena_str(a, slice_of(t->spec->status.err)));
 			return;
 		}
 	}
-	worker_retry_at(w, r->end_ms);
-	if (w->engine != ENGINE_UP)
+	worker_retry_at(attach->step, r->end_ms);
+	if (attach->engine->state != ENGINE_UP)
 		return;
 	if (r->leave.method)
-		ask_attach(w, r, r->leave);
+		ask_attach(attach, r, r->leave);
 	else if (!r->named.count && r->splits)
-		pass_attach(w, r);
+		pass_attach(attach, r);
 	else if (!r->named.count)
-		refuse_attach(w, r, REPLY_BY_ENGINE, "");
+		refuse_attach(attach, r, REPLY_BY_ENGINE, "");
 	else if (r->looked < r->named.count)
-		ask_attach(w, r, bridge_inspect_request(a, r->named.items[r->looked]));
+		ask_attach(attach, r, bridge_inspect_request(a, r->named.items[r->looked]));
 	else if (!r->name)
-		ask_attach(w, r, container_inspect_request(a, r->container));
-	else if (w->session_up && r->session != w->session)
-		ask_addresses(w, r);
+		ask_attach(attach, r, container_inspect_request(a, r->container));
+	else if (attach->session->is_up && r->session != attach->session->id)
+		ask_addresses(attach, r);
 	else if (r->tasks.count)
-		pass_attach(w, r);
+		pass_attach(attach, r);
 }
 
-static int has_attach_room(const struct worker *w)
+static int has_attach_room(const struct attach_requests *attach)
 {
 	int calls = 0;
 
 	for (size_t i = 0; i < WORKER_CALLS_ALL; i++)
-		calls += w->calls[i].kind == CALL_ATTACH;
+		calls += attach->engine->calls[i].kind == CALL_ATTACH;
 	return calls < WORKER_ATTACHES_MAX;
 }
 
-void attach_pump(struct worker *w)
+void attach_pump(struct attach_requests *attach)
 {
 	struct attach_request *next;
 
-	for (struct attach_request *r = w->attaches; r && has_attach_room(w); r = next) {
+	for (struct attach_request *r = attach->first; r && has_attach_room(attach); r = next) {
 		next = r->next;
 		if (!r->call)
-			run_attach(w, r);
+			run_attach(attach, r);
 	}
 }
 
 /* The engine has a network with that name, or not. It may be the swarm's. */
-static void saw_network(struct worker *w, struct attach_request *r,
+static void saw_network(struct attach_requests *attach, struct attach_request *r,
 			const struct event_engine_reply *ev)
 {
 	const char **at = &r->named.items[r->looked];
 	struct bridge b = { 0 };
 
-	if (ev->status == 200 && bridge_parse(&w->fx->arena, ev->body, &b, NULL) == 0 &&
+	if (ev->status == 200 && bridge_parse(attach->step->arena, ev->body, &b, NULL) == 0 &&
 	    !b.network_id)
 		*at = r->named.items[--r->named.count];
 	else
@@ -431,13 +414,13 @@ static void saw_network(struct worker *w, struct attach_request *r,
 			arena_str(&r->arena, slice_of(b.network_id)) : *at;
 }
 
-static void saw_attached_name(struct worker *w, struct attach_request *r,
+static void saw_attached_name(struct attach_requests *attach, struct attach_request *r,
 			      const struct event_engine_reply *ev)
 {
 	struct container c;
 
-	if (ev->status != 200 || container_parse(&w->fx->arena, ev->body, &c, NULL) < 0) {
-		refuse_attach(w, r, REPLY_BY_ENGINE, "");	/* it says why */
+	if (ev->status != 200 || container_parse(attach->step->arena, ev->body, &c, NULL) < 0) {
+		refuse_attach(attach, r, REPLY_BY_ENGINE, "");	/* it says why */
 		return;
 	}
 	r->container = arena_str(&r->arena, slice_of(c.id));
@@ -468,34 +451,36 @@ static struct slice answer_with_warnings(struct attach_request *r, struct slice 
 	return body;
 }
 
-static void finish_attach(struct worker *w, struct attach_request *r,
+static void finish_attach(struct attach_requests *attach, struct attach_request *r,
 			const struct event_engine_reply *ev)
 {
 	const char *id = r->container ? r->container :
-			 container_created_id(&w->fx->arena, ev->body);
+			 container_created_id(attach->step->arena, ev->body);
 
-	attach_answer(w, r->client, ev->status, ev->status < 300 && r->warnings.count ?
-		      answer_with_warnings(r, ev->body) : ev->body);
+	client_reply_json(attach->step, r->client, ev->status,
+			  ev->status < 300 && r->warnings.count ?
+				  answer_with_warnings(r, ev->body) :
+				  ev->body);
 	if (ev->status >= 300 || !id || strlen(id) > WORKER_ID_MAX) {
-		refuse_attach(w, r, 0, NULL);
+		refuse_attach(attach, r, 0, NULL);
 		return;
 	}
 	for (uint32_t i = 0; i < r->tasks.count; i++) {
-		struct worker_task *t = task_get(w, slice_of(r->tasks.items[i]));
+		struct worker_task *t = task_get(attach->tasks, slice_of(r->tasks.items[i]));
 
 		if (!t)
 			continue;
 		memcpy(t->container, id, strlen(id) + 1);
-		task_to(w, t, PHASE_INSPECT);
+		task_to(attach->tasks, t, PHASE_INSPECT);
 	}
-	free_attach(w, r);
+	free_attach(attach, r);
 }
 
 /* Connects the next of the remaining networks; after a failure, removes the container. */
-static void connect_later(struct worker *w, struct attach_request *r,
+static void connect_later(struct attach_requests *attach, struct attach_request *r,
 			  const struct event_engine_reply *ev)
 {
-	struct arena *a = &w->fx->arena;
+	struct arena *a = attach->step->arena;
 	int is_first = !r->answer.status, fails = ev->status >= 300 && r->answer.status < 300;
 
 	if (is_first || fails)
@@ -504,42 +489,43 @@ static void connect_later(struct worker *w, struct attach_request *r,
 	if (is_first && !fails)
 		r->created = container_created_id(&r->arena, r->answer.body);
 	if (r->created && fails)
-		ask_attach(w, r, container_remove_request(a, docker_escape(a, r->created)));
+		ask_attach(attach, r, container_remove_request(a, docker_escape(a, r->created)));
 	else if (r->created && r->later.count && r->answer.status < 300)
-		ask_attach(w, r, container_endpoint_request(a, r->created,
+		ask_attach(attach, r, container_endpoint_request(a, r->created,
 			*LIST_AT(&r->later, const struct json *, --r->later.count)));
 	else
-		finish_attach(w, r, &r->answer);
+		finish_attach(attach, r, &r->answer);
 }
 
-void attach_reply(struct worker *w, struct attach_request *r, const struct event_engine_reply *ev)
+void attach_reply(struct attach_requests *attach, struct attach_request *r,
+		  const struct event_engine_reply *ev)
 {
 	r->call = 0;
 	if (r->looked < r->named.count)
-		saw_network(w, r, ev);
+		saw_network(attach, r, ev);
 	else if (!r->name)
-		saw_attached_name(w, r, ev);
+		saw_attached_name(attach, r, ev);
 	else if (r->splits)
-		connect_later(w, r, ev);
+		connect_later(attach, r, ev);
 	else
-		finish_attach(w, r, ev);
+		finish_attach(attach, r, ev);
 }
 
-void attach_lost(struct worker *w)
+void attach_lost(struct attach_requests *attach)
 {
 	struct attach_request *next;
 
-	for (struct attach_request *r = w->attaches; r; r = next) {
+	for (struct attach_request *r = attach->first; r; r = next) {
 		next = r->next;
 		r->call = 0;
 		if (r->passed)	/* the engine may have carried it out */
-			refuse_attach(w, r, 503, "the engine has failed during this request");
+			refuse_attach(attach, r, 503, "the engine has failed during this request");
 	}
 }
 
-void attach_event(struct worker *w, const struct docker_event *event)
+void attach_event(struct attach_requests *attach, const struct docker_event *event)
 {
-	for (struct map_entry *e = map_first(&w->tasks); e; e = map_next(e)) {
+	for (struct map_entry *e = map_first(&attach->tasks->all); e; e = map_next(e)) {
 		struct worker_task *t = e->value;
 
 		if (!t->spec || !task_is_attachment(t->spec) || !event->container.len ||
@@ -548,22 +534,12 @@ void attach_event(struct worker *w, const struct docker_event *event)
 		if (t->call)
 			t->again = t->phase == PHASE_INSPECT;
 		else
-			task_to(w, t, PHASE_INSPECT);
+			task_to(attach->tasks, t, PHASE_INSPECT);
 	}
 }
 
-void attach_end(struct worker *w, struct worker_task *t)
+void attach_done(struct attach_requests *attach)
 {
-	attached_left(w, t);
-	t->container[0] = '\0';
-	t->running = 0;
-	w->net_check = 1;
-	task_observe(w, t, TASK_COMPLETE);
-	task_to(w, t, PHASE_DEAD);
-}
-
-void attach_done(struct worker *w)
-{
-	while (w->attaches)
-		free_attach(w, w->attaches);
+	while (attach->first)
+		free_attach(attach, attach->first);
 }

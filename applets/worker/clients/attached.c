@@ -1,47 +1,50 @@
-/* Follows a user's container in a network of the swarm, see private.h.
+/* Follows a user's container in a network of the swarm, see clients.h.
  *
  * The engine cannot change the DNS servers of an existing container. So a container that joins
  * later gets the network's gateway as the first line of its resolv.conf. dns refuses it every
  * name that the network lacks, and so the container asks its former servers next. */
-#include "applets/worker/lifecycle/lifecycle.h"
+#include "applets/worker/clients/clients.h"
 #include <string.h>
 
 /* ATTACHED_LEVEL is the level that stores volumes, too. */
-int attached_is_known(const struct worker *w)
+int attached_is_known(const struct bridges *bridges)
 {
-	return w->stores_volumes;
+	return bridges->session->stores_volumes;
 }
 
-static void change_resolver(struct worker *w, const struct worker_task *t, enum resolver_change how)
+static void change_resolver(struct bridges *bridges, const struct worker_task *t,
+			    enum resolver_change how)
 {
-	effects_add(w->fx, EFFECT_RESOLVER)->resolver = (struct effect_resolver){
-		.path = arena_copy(&w->fx->arena, slice_of(t->resolv_path)),
-		.text = arena_copy(&w->fx->arena, slice_of(t->gateway)),
+	effects_add(bridges->step->fx, EFFECT_RESOLVER)->resolver = (struct effect_resolver){
+		.path = arena_copy(bridges->step->arena, slice_of(t->resolv_path)),
+		.text = arena_copy(bridges->step->arena, slice_of(t->gateway)),
 		.how = how,
 	};
 }
 
-static void note_resolver(struct worker *w, struct worker_task *t, const struct container *c)
+static void note_resolver(struct bridges *bridges, struct worker_task *t, const struct container *c)
 {
 	struct network_attachment *n = t->spec->networks_attachments.items;
-	const struct task_bridge *bridge = bridge_get(w, slice_of(n->network.id));
+	const struct task_bridge *bridge = bridge_get(bridges, slice_of(n->network.id));
 
 	if (bridge)
-		lifecycle_describe_network(t, n, bridge);
+		bridge_describe(t, n, bridge);
 	if (t->resolv_path || !n->gateway || !c->first_dns || !slice_of(c->resolv_path).len ||
-	    strcmp(c->first_dns, n->gateway) == 0 || !attached_is_known(w))
+	    strcmp(c->first_dns, n->gateway) == 0 || !attached_is_known(bridges))
 		return;
 	t->resolv_path = arena_str(&t->seen, slice_of(c->resolv_path));
 	t->gateway = arena_str(&t->seen, slice_of(n->gateway));
 }
 
-void attached_saw(struct worker *w, struct worker_task *t, const struct container *c,
-		  uint32_t index)
+/* Notes what the managers must know about the container: its MAC address, and whether it asks other
+ * DNS servers, too. index: of the task's network in c; or the number of c's networks. */
+static void attached_saw(struct bridges *bridges, struct worker_task *t, const struct container *c,
+			 uint32_t index)
 {
 	const struct network_attachment *n = t->spec->networks_attachments.items;
 	uint64_t mac = t->mac;
 
-	note_resolver(w, t, c);
+	note_resolver(bridges, t, c);
 	if (index == c->networks.count)
 		return;
 	/* Docker 28 gives a running container a random address. A stopped one may lack it. */
@@ -50,16 +53,46 @@ void attached_saw(struct worker *w, struct worker_task *t, const struct containe
 	if (!container_mac_is_free(mac, n->addresses.items[0]))
 		mac = 0;
 	if (mac != t->mac || t->has_other_dns != (t->resolv_path != NULL))
-		task_changed(w, t);
+		task_changed(bridges->tasks, t);
 	t->mac = mac;
 	t->has_other_dns = t->resolv_path != NULL;
 	if (t->resolv_path && c->state == CONTAINER_RUNNING)
-		change_resolver(w, t, RESOLVER_ADD);
+		change_resolver(bridges, t, RESOLVER_ADD);
 }
 
-void attached_left(struct worker *w, struct worker_task *t)
+/* Takes dns out of the resolv.conf of a container that has left the network. */
+static void attached_left(struct bridges *bridges, struct worker_task *t)
 {
 	if (t->resolv_path)
-		change_resolver(w, t, RESOLVER_REMOVE);
+		change_resolver(bridges, t, RESOLVER_REMOVE);
 	t->resolv_path = NULL;
+}
+
+void attach_end(struct bridges *bridges, struct worker_task *t)
+{
+	attached_left(bridges, t);
+	t->container[0] = '\0';
+	t->running = 0;
+	bridge_recheck(bridges);
+	task_observe(bridges->tasks, t, TASK_COMPLETE);
+	task_to(bridges->tasks, t, PHASE_DEAD);
+}
+
+void attached_inspected(struct bridges *bridges, struct worker_task *t, const struct container *c)
+{
+	const struct network_attachment *n = t->spec->networks_attachments.items;
+	struct slice rest = slice_of(n->addresses.items[0]), address = slice_cut(&rest, '/');
+	uint32_t i = 0;
+
+	while (i < c->networks.count && strcmp(c->networks.items[i], n->network.spec.name) != 0)
+		i++;
+	attached_saw(bridges, t, c, i);
+	if (i == c->networks.count ||
+	    (*c->addresses.items[i] && !slice_is(address, c->addresses.items[i]))) {
+		attach_end(bridges, t);
+		return;
+	}
+	t->running = c->state == CONTAINER_RUNNING;
+	task_observe(bridges->tasks, t, t->running ? TASK_RUNNING : TASK_READY);
+	task_to(bridges->tasks, t, PHASE_ATTACHED);
 }

@@ -1,9 +1,9 @@
-/* Answers a client's POST /volumes/prune, and spares the volumes that services need. See private.h.
+/* Answers a client's POST /volumes/prune, and spares the volumes that services need. See clients.h.
  *
  * No filter lets the engine spare a volume by its name. So this file lists the unused volumes,
  * chooses among them by the engine's rules, and removes them one by one. The engine itself gets
  * each prune that cannot take a needed volume. */
-#include "applets/worker/private.h"
+#include "applets/worker/clients/clients.h"
 #include "base/mem.h"
 #include "http/url.h"
 #include "model/volume.h"
@@ -26,7 +26,7 @@ struct prune {
 	uint64_t reclaimed_bytes;
 };
 
-int worker_prunes(struct slice method, struct slice target)
+int prune_serves(struct slice method, struct slice target)
 {
 	struct http_url url;
 	struct slice path;
@@ -45,19 +45,19 @@ int worker_prunes(struct slice method, struct slice target)
 	return is_prune;
 }
 
-void prune_done(struct worker *w)
+void prune_done(struct pruner *pruner)
 {
-	if (!w->prune)
+	if (!pruner->prune)
 		return;
-	arena_done(&w->prune->arena);
-	mem_free(w->prune);
-	w->prune = NULL;
+	arena_done(&pruner->prune->arena);
+	mem_free(pruner->prune);
+	pruner->prune = NULL;
 }
 
-static void refuse_prune(struct worker *w, int status, const char *why)
+static void refuse_prune(struct pruner *pruner, int status, const char *why)
 {
-	attach_refuse(w, w->prune->client, status, why);
-	prune_done(w);
+	client_reply_error(pruner->step, pruner->prune->client, status, why);
+	prune_done(pruner);
 }
 
 /* ---- filters: {"KEY":{"VALUE":true}}, or from old clients {"KEY":["VALUE"]} ---- */
@@ -68,7 +68,7 @@ static struct slice filter_value(const struct json *item)
 }
 
 /* Counts the filter's labels that the volume has: KEY or KEY=VALUE. To Podman, KEY= means KEY. */
-static size_t count_filter_labels(struct worker *w, const struct json *volume,
+static size_t count_filter_labels(struct pruner *pruner, const struct json *volume,
 				  const struct json *filter)
 {
 	size_t count = 0;
@@ -76,9 +76,9 @@ static size_t count_filter_labels(struct worker *w, const struct json *volume,
 	for (const struct json *f = json_first(filter); f; f = json_next(f)) {
 		struct slice value = filter_value(f);
 		int has_sign = slice_find(value, '=') < value.len;
-		const char *key = arena_str(&w->fx->arena, slice_cut(&value, '='));
+		const char *key = arena_str(pruner->step->arena, slice_cut(&value, '='));
 		const struct json *label = json_get(json_get(volume, "Labels"), key);
-		int has_value = w->versions.is_podman ? value.len > 0 : has_sign;
+		int has_value = pruner->engine->versions.is_podman ? value.len > 0 : has_sign;
 
 		count += label && (!has_value || slice_equal(json_string(label), value));
 	}
@@ -111,63 +111,65 @@ static int truth_of_filter(const struct json *filter)
 }
 
 /* Returns the name of a filter that the engine would refuse or this file lacks, or NULL. */
-static const char *find_bad_filter(struct worker *w, const struct json *filters)
+static const char *find_bad_filter(struct pruner *pruner, const struct json *filters)
 {
 	for (const struct json *f = json_first(filters); f; f = json_next(f)) {
 		struct slice key = json_key(f);
 		int is_known = slice_is(key, "label") || slice_is(key, "label!") ||
-			       (slice_is(key, "until") && w->versions.is_podman) ||
+			       (slice_is(key, "until") && pruner->engine->versions.is_podman) ||
 			       (slice_is(key, "all") && truth_of_filter(f) >= 0);
 
 		if (!is_known || (json_type(f) != JSON_OBJECT && json_type(f) != JSON_ARRAY) ||
-		    (w->versions.is_podman && has_label_pattern(f)))
-			return arena_str(&w->fx->arena, key);
+		    (pruner->engine->versions.is_podman && has_label_pattern(f)))
+			return arena_str(pruner->step->arena, key);
 	}
 	return NULL;
 }
 
 /* The engine gets the request with a version that it knows. Podman goes by its own version. */
-static int takes_named_volumes(const struct worker *w)
+static int takes_named_volumes(const struct pruner *pruner)
 {
-	const struct json *all = json_get(w->prune->filters, "all");
-	int version = w->prune->version;
+	const struct json *all = json_get(pruner->prune->filters, "all");
+	int version = pruner->prune->version;
 
 	if (all)
 		return truth_of_filter(all) != 0;
-	if (w->versions.is_podman)
-		return w->versions.podman_major < PODMAN_PRUNE_ALL;
-	if (!version || version > w->versions.highest)
-		version = w->versions.highest;
-	if (version < w->versions.lowest)
-		version = w->versions.lowest;
+	if (pruner->engine->versions.is_podman)
+		return pruner->engine->versions.podman_major < PODMAN_PRUNE_ALL;
+	if (!version || version > pruner->engine->versions.highest)
+		version = pruner->engine->versions.highest;
+	if (version < pruner->engine->versions.lowest)
+		version = pruner->engine->versions.lowest;
 	return version < API_PRUNE_ALL;
 }
 
 /* ---- the steps ---- */
 
-void prune_take(struct worker *w, const struct event_request *ev)
+void prune_take(struct pruner *pruner, const struct event_request *ev)
 {
 	struct slice filters;
 	struct slice path;
 	struct http_url url;
 
-	if (w->prune) {
-		attach_refuse(w, ev->id, 409, "a prune operation is already running");
+	if (pruner->prune) {
+		client_reply_error(pruner->step, ev->id, 409,
+				   "a prune operation is already running");
 		return;
 	}
 	struct prune *p = mem_new(sizeof(*p));
 
-	w->prune = p;
+	pruner->prune = p;
 	arena_init(&p->arena);
 	p->client = ev->id;
-	p->end_ms = w->now_ms + PRUNE_WAIT_MS;
-	(void)http_url_split(ev->target, &url); /* worker_prunes has checked both */
+	p->end_ms = pruner->step->now_ms + PRUNE_WAIT_MS;
+	(void)http_url_split(ev->target, &url); /* prune_serves has checked both */
 	(void)http_path_normal(&p->arena, url.path, &path);
 	p->version = http_path_version(&path);
 	/* Docker also reads them from a form in the body, and Podman also as "Filters". */
 	if (http_query_find(ev->body, "filters", &p->arena, &filters) != ERR_NOT_FOUND ||
 	    http_query_find(url.query, "Filters", &p->arena, &filters) != ERR_NOT_FOUND) {
-		refuse_prune(w, 400, "invalid filter: give it in the query parameter 'filters'");
+		refuse_prune(pruner, 400,
+			     "invalid filter: give it in the query parameter 'filters'");
 		return;
 	}
 	int err = http_query_find(url.query, "filters", &p->arena, &filters);
@@ -177,38 +179,39 @@ void prune_take(struct worker *w, const struct event_request *ev)
 	if (err < 0 ||
 	    json_parse(&p->arena, arena_copy(&p->arena, filters), &p->filters, NULL) < 0 ||
 	    (json_type(p->filters) != JSON_OBJECT && json_type(p->filters) != JSON_NULL))
-		refuse_prune(w, 400, "invalid filter");
+		refuse_prune(pruner, 400, "invalid filter");
 }
 
 /* Fills the map with the names of the volumes that the swarm needs here. */
-static void find_needed_volumes(struct worker *w, struct map *needed)
+static void find_needed_volumes(struct pruner *pruner, struct map *needed)
 {
 	map_init(needed);
-	duties_volumes(w, needed);
-	for (struct map_entry *e = map_first(&w->tasks); e; e = map_next(e)) {
+	duties_volumes(pruner->duties, needed);
+	for (struct map_entry *e = map_first(&pruner->tasks->all); e; e = map_next(e)) {
 		const struct worker_task *t = e->value;
 		struct strings names = { 0 };
 
 		if (t->spec && !t->removed)
-			names = writers_volumes(w, t->spec);
+			names = writers_volumes(pruner->tasks, t->spec);
 		for (uint32_t i = 0; i < names.count; i++)
-			map_set(needed, slice_of(names.items[i]), w);
+			map_set(needed, slice_of(names.items[i]), pruner);
 	}
 }
 
 /* Large volumes may take any time, and a timeout would count as a silent engine. */
-static void ask_for_prune(struct worker *w, const char *method, const char *target)
+static void ask_for_prune(struct pruner *pruner, const char *method, const char *target)
 {
-	struct docker_request request = docker_request(&w->fx->arena, method, 0, "%s", target);
+	struct docker_request request =
+		docker_request(pruner->step->arena, method, 0, "%s", target);
 
-	(void)call_start(w, CALL_PRUNE, NULL, &request, 0);
+	(void)call_start(pruner->engine, CALL_PRUNE, NULL, &request, 0);
 }
 
 /* Before version 6, Podman lists what matches any filter, so `until` must stand alone. The engine
  * refuses to remove a volume that is in use. */
-static void list_unused_volumes(struct worker *w)
+static void list_unused_volumes(struct pruner *pruner)
 {
-	const struct json *until = json_get(w->prune->filters, "until");
+	const struct json *until = json_get(pruner->prune->filters, "until");
 	struct json_writer writer;
 	struct buf filters;
 
@@ -221,75 +224,77 @@ static void list_unused_volumes(struct worker *w)
 	else
 		json_write_raw(&writer, SLICE("[\"true\"]"));
 	json_close_object(&writer);
-	w->prune->step = PRUNE_LIST;
+	pruner->prune->step = PRUNE_LIST;
 	if (filters.len > DOCKER_TARGET_MAX / 4) /* escaping may triple it */
-		refuse_prune(w, 400, "invalid filter 'until'");
+		refuse_prune(pruner, 400, "invalid filter 'until'");
 	else
-		ask_for_prune(w, "GET",
-			      arena_printf(&w->fx->arena, "/volumes?filters=%s",
-					   docker_escape(&w->fx->arena, buf_str(&filters))));
+		ask_for_prune(pruner, "GET",
+			      arena_printf(pruner->step->arena, "/volumes?filters=%s",
+					   docker_escape(pruner->step->arena, buf_str(&filters))));
 	buf_done(&filters);
 }
 
-static void begin_prune(struct worker *w)
+static void begin_prune(struct pruner *pruner)
 {
-	const char *bad = find_bad_filter(w, w->prune->filters);
+	const char *bad = find_bad_filter(pruner, pruner->prune->filters);
 	struct map needed;
 
-	find_needed_volumes(w, &needed);
+	find_needed_volumes(pruner, &needed);
 	if (!needed.count)
-		refuse_prune(w, REPLY_BY_ENGINE, "");
+		refuse_prune(pruner, REPLY_BY_ENGINE, "");
 	else if (bad)
-		refuse_prune(w, 400, arena_printf(&w->fx->arena, "invalid filter '%.99s'", bad));
+		refuse_prune(pruner, 400,
+			     arena_printf(pruner->step->arena, "invalid filter '%.99s'", bad));
 	else
-		list_unused_volumes(w);
+		list_unused_volumes(pruner);
 	map_done(&needed);
 }
 
-void prune_pump(struct worker *w)
+void prune_pump(struct pruner *pruner)
 {
-	const struct prune *p = w->prune;
+	const struct prune *p = pruner->prune;
 
 	if (!p || p->step != PRUNE_WAIT)
 		return;
 	/* With any other filter, Podman takes named volumes also without `all`. */
-	if (w->engine == ENGINE_UP && !w->versions.is_podman && !takes_named_volumes(w))
-		refuse_prune(w, REPLY_BY_ENGINE, "");
-	else if (w->engine == ENGINE_UP && w->settled)
-		begin_prune(w);
-	else if (w->now_ms < p->end_ms)
-		worker_retry_at(w, p->end_ms);
-	else if (w->engine != ENGINE_UP)
-		refuse_prune(w, 503, "the engine does not answer");
+	if (pruner->engine->state == ENGINE_UP && !pruner->engine->versions.is_podman &&
+	    !takes_named_volumes(pruner))
+		refuse_prune(pruner, REPLY_BY_ENGINE, "");
+	else if (pruner->engine->state == ENGINE_UP && pruner->session->settled)
+		begin_prune(pruner);
+	else if (pruner->step->now_ms < p->end_ms)
+		worker_retry_at(pruner->step, p->end_ms);
+	else if (pruner->engine->state != ENGINE_UP)
+		refuse_prune(pruner, 503, "the engine does not answer");
 	else
 		refuse_prune(
-			w, 503,
+			pruner, 503,
 			"the managers have not said yet which volumes services need: try again "
 			"later, or name the volumes with 'docker volume rm'");
 }
 
 /* Docker takes only local volumes without options. It spares those with all labels of `label!`,
  * and Podman those with any. */
-static int matches_prune(struct worker *w, const struct json *volume)
+static int matches_prune(struct pruner *pruner, const struct json *volume)
 {
-	const struct json *wanted = json_get(w->prune->filters, "label");
-	const struct json *spared = json_get(w->prune->filters, "label!");
-	size_t sparing = count_filter_labels(w, volume, spared);
+	const struct json *wanted = json_get(pruner->prune->filters, "label");
+	const struct json *spared = json_get(pruner->prune->filters, "label!");
+	size_t sparing = count_filter_labels(pruner, volume, spared);
 
-	if (count_filter_labels(w, volume, wanted) < json_count(wanted))
+	if (count_filter_labels(pruner, volume, wanted) < json_count(wanted))
 		return 0;
-	if (w->versions.is_podman)
+	if (pruner->engine->versions.is_podman)
 		return !sparing &&
-		       (takes_named_volumes(w) ||
-			!volume_name_is_valid(json_text(&w->fx->arena, volume, "Name")));
+		       (takes_named_volumes(pruner) ||
+			!volume_name_is_valid(json_text(pruner->step->arena, volume, "Name")));
 	return slice_is(json_string(json_get(volume, "Driver")), "local") &&
 	       !json_count(json_get(volume, "Options")) &&
 	       (!sparing || sparing < json_count(spared));
 }
 
-static void choose_volumes(struct worker *w, const struct json *volumes)
+static void choose_volumes(struct pruner *pruner, const struct json *volumes)
 {
-	struct prune *p = w->prune;
+	struct prune *p = pruner->prune;
 	size_t count = json_count(volumes);
 
 	p->chosen.items = (const char **)arena_array(&p->arena, count, sizeof(char *));
@@ -298,7 +303,7 @@ static void choose_volumes(struct worker *w, const struct json *volumes)
 	for (const struct json *v = json_first(volumes); v; v = json_next(v)) {
 		struct slice name = json_string(json_get(v, "Name"));
 
-		if (name.len && name.len <= VOLUME_NAME_MAX && matches_prune(w, v))
+		if (name.len && name.len <= VOLUME_NAME_MAX && matches_prune(pruner, v))
 			p->chosen.items[p->chosen.count++] = arena_str(&p->arena, name);
 	}
 	strings_sort(&p->chosen);
@@ -320,9 +325,9 @@ static void note_sizes(struct prune *p, const struct json *volumes)
 	map_done(&sizes);
 }
 
-static void answer_prune(struct worker *w)
+static void answer_prune(struct pruner *pruner)
 {
-	const struct prune *p = w->prune;
+	const struct prune *p = pruner->prune;
 	struct json_writer writer;
 	struct buf text;
 
@@ -336,50 +341,50 @@ static void answer_prune(struct worker *w)
 	json_close_array(&writer);
 	json_put_u64(&writer, "SpaceReclaimed", p->reclaimed_bytes);
 	json_close_object(&writer);
-	attach_answer(w, p->client, 200, buf_slice(&text));
+	client_reply_json(pruner->step, p->client, 200, buf_slice(&text));
 	buf_done(&text);
-	prune_done(w);
+	prune_done(pruner);
 }
 
 /* Asks what is needed before each removal: a service may have been deployed meanwhile. */
-static void remove_next_volume(struct worker *w)
+static void remove_next_volume(struct pruner *pruner)
 {
-	struct arena *a = &w->fx->arena;
-	struct prune *p = w->prune;
+	struct arena *a = pruner->step->arena;
+	struct prune *p = pruner->prune;
 	struct map needed;
 
-	find_needed_volumes(w, &needed);
+	find_needed_volumes(pruner, &needed);
 	while (p->next < p->chosen.count && map_get(&needed, slice_of(p->chosen.items[p->next])))
 		p->next++;
 	map_done(&needed);
-	if (p->next == p->chosen.count || !w->settled) {
-		answer_prune(w);
+	if (p->next == p->chosen.count || !pruner->session->settled) {
+		answer_prune(pruner);
 	} else if (p->step == PRUNE_LIST) {
 		p->step = PRUNE_MEASURE;
-		ask_for_prune(w, "GET", "/system/df?type=volume");
+		ask_for_prune(pruner, "GET", "/system/df?type=volume");
 	} else {
 		p->step = PRUNE_REMOVE;
 		ask_for_prune(
-			w, "DELETE",
+			pruner, "DELETE",
 			arena_printf(a, "/volumes/%s", docker_escape(a, p->chosen.items[p->next])));
 	}
 }
 
-void prune_reply(struct worker *w, const struct event_engine_reply *ev)
+void prune_reply(struct pruner *pruner, const struct event_engine_reply *ev)
 {
 	const struct json *answer = NULL;
-	struct prune *p = w->prune;
+	struct prune *p = pruner->prune;
 
 	if (p->step == PRUNE_LIST && ev->status != 200) {
-		attach_answer(w, p->client, ev->status, ev->body);
-		prune_done(w);
+		client_reply_json(pruner->step, p->client, ev->status, ev->body);
+		prune_done(pruner);
 		return;
 	}
 	if (p->step != PRUNE_REMOVE)
-		(void)json_parse(&w->fx->arena, ev->body, &answer,
-				 NULL); /* else it lists nothing */
+		/* An invalid answer lists nothing. */
+		(void)json_parse(pruner->step->arena, ev->body, &answer, NULL);
 	if (p->step == PRUNE_LIST) {
-		choose_volumes(w, json_get(answer, "Volumes"));
+		choose_volumes(pruner, json_get(answer, "Volumes"));
 	} else if (p->step == PRUNE_MEASURE) {
 		note_sizes(p, json_get(answer, "Volumes"));
 	} else if (ev->status < 300) {
@@ -388,11 +393,11 @@ void prune_reply(struct worker *w, const struct event_engine_reply *ev)
 	}
 	p->next +=
 		p->step == PRUNE_REMOVE; /* the engine, too, passes over a volume that it keeps */
-	remove_next_volume(w);
+	remove_next_volume(pruner);
 }
 
-void prune_lost(struct worker *w)
+void prune_lost(struct pruner *pruner)
 {
-	if (w->prune && w->prune->step != PRUNE_WAIT)
-		refuse_prune(w, 503, "the engine has failed during this request");
+	if (pruner->prune && pruner->prune->step != PRUNE_WAIT)
+		refuse_prune(pruner, 503, "the engine has failed during this request");
 }

@@ -1,29 +1,26 @@
-/* The table of engine calls in progress, see private.h. */
-#include "applets/worker/private.h"
+/* The table of engine calls in progress, see engine.h. */
+#include "applets/worker/engine/engine.h"
 #include <assert.h>
 
-struct call *call_add(struct worker *w, enum call_kind kind, void *owner)
+struct call *call_add(struct worker_engine *engine, enum call_kind kind, void *owner)
 {
-	struct call *c = w->calls;
+	struct call *c = engine->calls;
 
 	while (c->id) {
 		c++;
-		assert(c < w->calls + WORKER_CALLS_ALL);
+		assert(c < engine->calls + WORKER_CALLS_ALL);
 	}
-	*c = (struct call){ .id = ++w->last_call, .kind = kind, .owner = owner };
+	*c = (struct call){ .id = ++engine->step->last_id, .kind = kind, .owner = owner };
 	return c;
 }
 
-uint64_t call_start(struct worker *w, enum call_kind kind, void *owner,
+uint64_t call_start(struct worker_engine *engine, enum call_kind kind, void *owner,
 		    const struct docker_request *request, int more)
 {
-	struct call *c = call_add(w, kind, owner);
+	struct call *c = call_add(engine, kind, owner);
 	struct effect_engine_call *x;
 
-	c->slow = kind == CALL_TASK && task_is_slow(owner);
-	if (kind == CALL_TASK)
-		c->slow ? w->slow++ : w->quick++;
-	x = &effects_add(w->fx, EFFECT_ENGINE_CALL)->engine_call;
+	x = &effects_add(engine->step->fx, EFFECT_ENGINE_CALL)->engine_call;
 	x->id = c->id;
 	x->method = slice_of(request->method);
 	x->target = slice_of(request->target);
@@ -35,47 +32,57 @@ uint64_t call_start(struct worker *w, enum call_kind kind, void *owner,
 	return c->id;
 }
 
-struct call *call_find(struct worker *w, uint64_t id)
+struct call *call_find(struct worker_engine *engine, uint64_t id)
 {
 	for (size_t i = 0; id && i < WORKER_CALLS_ALL; i++) {
-		if (w->calls[i].id == id)
-			return &w->calls[i];
+		if (engine->calls[i].id == id)
+			return &engine->calls[i];
 	}
 	return NULL;
 }
 
-struct call call_end(struct worker *w, struct call *c)
+struct call call_end(struct worker_engine *engine, struct call *c)
 {
 	struct call was = *c;
 
 	if (was.kind == CALL_TASK)
-		was.slow ? w->slow-- : w->quick--;
+		was.slow ? engine->slow-- : engine->quick--;
 	*c = (struct call){ 0 };
 	return was;
 }
 
-void call_cancel(struct worker *w, uint64_t id)
+void call_cancel(struct worker_engine *engine, uint64_t id)
 {
-	struct call *c = call_find(w, id);
+	struct call *c = call_find(engine, id);
 
 	if (!c)
 		return;
-	call_end(w, c);
-	effects_add(w->fx, EFFECT_ENGINE_CANCEL)->engine_cancel.id = id;
+	call_end(engine, c);
+	effects_add(engine->step->fx, EFFECT_ENGINE_CANCEL)->engine_cancel.id = id;
 }
 
-void call_forget(struct worker *w, const void *owner)
+void call_forget(struct worker_engine *engine, const void *owner)
 {
 	for (size_t i = 0; i < WORKER_CALLS_ALL; i++) {
-		if (w->calls[i].id && w->calls[i].owner == owner)
-			call_cancel(w, w->calls[i].id);
+		if (engine->calls[i].id && engine->calls[i].owner == owner)
+			call_cancel(engine, engine->calls[i].id);
 	}
 }
 
-void call_cancel_all(struct worker *w)
+void call_cancel_all(struct worker_engine *engine)
 {
 	for (size_t i = 0; i < WORKER_CALLS_ALL; i++) {
-		if (w->calls[i].id)
-			call_cancel(w, w->calls[i].id);
+		if (engine->calls[i].id)
+			call_cancel(engine, engine->calls[i].id);
 	}
+}
+
+uint64_t call_start_task(struct worker_engine *engine, void *task,
+			 const struct docker_request *request, int is_slow)
+{
+	uint64_t id = call_start(engine, CALL_TASK, task, request, 0);
+
+	call_find(engine, id)->slow = is_slow;
+	is_slow ? engine->slow++ : engine->quick++;
+	return id;
 }

@@ -5,10 +5,11 @@
  * to the registry in between. The order of such events comes from ticks, because many of them share
  * a millisecond.
  */
-#include "applets/worker/lifecycle/lifecycle.h"
+#include "applets/worker/images/pulls.h"
 #include <stdio.h>
 #include <string.h>
 #include "base/mem.h"
+#include "crypt/sha256.h"
 
 enum {
 	REVIEW_BUSY_MS = 1000, /* while an attempt runs, or a problem is open */
@@ -55,10 +56,10 @@ struct pull_service {
 	uint64_t wanted_ms;
 };
 
-static void review_within(struct worker *w, uint64_t ms)
+static void review_within(struct pulls *pulls, uint64_t ms)
 {
-	if (!w->pulls.review_ms || w->now_ms + ms < w->pulls.review_ms)
-		w->pulls.review_ms = w->now_ms + ms;
+	if (!pulls->review_ms || pulls->step->now_ms + ms < pulls->review_ms)
+		pulls->review_ms = pulls->step->now_ms + ms;
 }
 
 /* A change of the placement replaces no task that may stay. */
@@ -77,31 +78,31 @@ static void digest_task_spec(const struct task *t, uint8_t digest[SHA256_LEN])
 }
 
 /* Scaling raises spec_version too, so only the digest shows an update. */
-static struct pull_service *service_of_pull(struct worker *w, const struct task *t)
+static struct pull_service *service_of_pull(struct pulls *pulls, const struct task *t)
 {
-	struct pull_service *s = map_get(&w->pulls.services, slice_of(t->service_id));
+	struct pull_service *s = map_get(&pulls->services, slice_of(t->service_id));
 	uint8_t digest[SHA256_LEN];
 
 	if (s && t->spec_version <= s->spec_version)
 		return s;
 	if (!s) {
 		s = mem_new(sizeof(*s));
-		map_set(&w->pulls.services, slice_of(t->service_id), s);
-		review_within(w, REVIEW_IDLE_MS);
+		map_set(&pulls->services, slice_of(t->service_id), s);
+		review_within(pulls, REVIEW_IDLE_MS);
 	}
 	digest_task_spec(t, digest);
 	if (memcmp(digest, s->digest, sizeof(digest)) != 0) {
 		memcpy(s->digest, digest, sizeof(digest));
-		s->arrived = ++w->pulls.ticks;
+		s->arrived = ++pulls->ticks;
 		s->is_served = 0;
 	}
 	s->spec_version = t->spec_version;
-	s->wanted_ms = w->now_ms;
+	s->wanted_ms = pulls->step->now_ms;
 	return s;
 }
 
 /* A service without a login must not fail another service that has one, nor use its pull. */
-static struct slice key_of_pull(struct worker *w, const struct task *t)
+static struct slice key_of_pull(struct pulls *pulls, const struct task *t)
 {
 	const char *id = task_image_id(t);
 	uint8_t hash[SHA256_LEN];
@@ -111,23 +112,23 @@ static struct slice key_of_pull(struct worker *w, const struct task *t)
 		sha256(slice_of(t->registry_auth), hash);
 		sha256_hex(hash, login);
 	}
-	return slice_of(arena_printf(&w->fx->arena, "%s %s %s", t->spec.container_spec->image,
+	return slice_of(arena_printf(pulls->step->arena, "%s %s %s", t->spec.container_spec->image,
 				     id ? id : "", login));
 }
 
-static struct pull *pull_of_task(struct worker *w, const struct task *t)
+static struct pull *pull_of_task(struct pulls *pulls, const struct task *t)
 {
-	struct slice key = key_of_pull(w, t);
-	struct pull *p = map_get(&w->pulls.images, key);
+	struct slice key = key_of_pull(pulls, t);
+	struct pull *p = map_get(&pulls->images, key);
 
 	if (!p) {
 		p = mem_new(sizeof(*p));
 		arena_init(&p->arena);
 		lines_init(&p->lines);
 		p->image = arena_str(&p->arena, slice_of(t->spec.container_spec->image));
-		map_set(&w->pulls.images, key, p);
+		map_set(&pulls->images, key, p);
 	}
-	p->wanted_ms = w->now_ms;
+	p->wanted_ms = pulls->step->now_ms;
 	return p;
 }
 
@@ -149,22 +150,22 @@ void pulls_done(struct pulls *p)
 	map_done(&p->services);
 }
 
-static void clear_pull_problems(struct worker *w, struct pull *p)
+static void clear_pull_problems(struct pulls *pulls, struct pull *p)
 {
 	if (p->is_lacking)
-		problems_clear(&w->problems, PROBLEM_IMAGE, p->image);
+		problems_clear(&pulls->step->problems, PROBLEM_IMAGE, p->image);
 	if (p->is_outdated)
-		problems_clear(&w->problems, PROBLEM_PULL, p->image);
+		problems_clear(&pulls->step->problems, PROBLEM_PULL, p->image);
 	p->is_lacking = p->is_outdated = 0;
 }
 
-static void wake_pulling_tasks(struct worker *w)
+static void wake_pulling_tasks(struct pulls *pulls)
 {
-	for (struct map_entry *e = map_first(&w->tasks); e; e = map_next(e)) {
+	for (struct map_entry *e = map_first(&pulls->tasks->all); e; e = map_next(e)) {
 		struct worker_task *t = e->value;
 
 		if (t->phase == PHASE_PULL)
-			task_run(w, t);
+			task_run(pulls->tasks, t);
 	}
 }
 
@@ -172,103 +173,106 @@ static void wake_pulling_tasks(struct worker *w)
 
 /* A pull by digest leaves the name REPOSITORY@DIGEST, which keeps that version in containerd's
  * store. Podman has no other way to ask. */
-static struct docker_request request_of_pull_step(struct worker *w, enum pull_step step,
+static struct docker_request request_of_pull_step(struct pulls *pulls, enum pull_step step,
 						  const char *image, const char *login)
 {
-	struct arena *a = &w->fx->arena;
+	struct arena *a = pulls->step->arena;
 
 	if (step == STEP_LOOK || step == STEP_NOTE)
 		return image_inspect_request(a, image);
-	if (step == STEP_PROVE && !w->versions.is_podman)
+	if (step == STEP_PROVE && !pulls->engine->versions.is_podman)
 		return image_manifest_request(a, image, login);
 	return image_pull_request(a, image, login);
 }
 
-static void ask_for_pull(struct worker *w, struct pull *p, enum pull_step step, const char *image)
+static void ask_for_pull(struct pulls *pulls, struct pull *p, enum pull_step step,
+			 const char *image)
 {
 	int is_stream = step == STEP_PROVE || step == STEP_PULL;
 	const char *login = p->login.len ? buf_str(&p->login) : NULL;
-	struct docker_request request = request_of_pull_step(w, step, image, login);
+	struct docker_request request = request_of_pull_step(pulls, step, image, login);
 
 	p->step = step;
 	p->error.text[0] = '\0';
-	p->call = call_start(w, CALL_PULL, p, &request, is_stream);
+	p->call = call_start(pulls->engine, CALL_PULL, p, &request, is_stream);
 }
 
-static void begin_attempt(struct worker *w, struct pull *p, const struct task *t)
+static void begin_attempt(struct pulls *pulls, struct pull *p, const struct task *t)
 {
-	if (p->step != STEP_IDLE || w->pulls.running == PULLS_MAX)
+	if (p->step != STEP_IDLE || pulls->running == PULLS_MAX)
 		return;
-	w->pulls.running++;
-	p->began = ++w->pulls.ticks;
+	pulls->running++;
+	p->began = ++pulls->ticks;
 	p->must_replace = p->is_owed;
 	p->is_owed = 0;
 	buf_init(&p->login, DOCKER_BODY_MAX);
 	buf_add_str(&p->login, t->registry_auth ? t->registry_auth : "");
-	ask_for_pull(w, p, STEP_LOOK, p->image);
-	review_within(w, REVIEW_BUSY_MS);
+	ask_for_pull(pulls, p, STEP_LOOK, p->image);
+	review_within(pulls, REVIEW_BUSY_MS);
 }
 
-static void stop_attempt(struct worker *w, struct pull *p)
+static void stop_attempt(struct pulls *pulls, struct pull *p)
 {
-	call_cancel(w, p->call);
-	w->pulls.running--;
+	call_cancel(pulls->engine, p->call);
+	pulls->running--;
 	p->step = STEP_IDLE;
 	p->call = p->silent_ms = 0;
 	p->is_silent = 0;
 	buf_wipe(&p->login);
 	lines_done(&p->lines);
-	wake_pulling_tasks(w);
+	wake_pulling_tasks(pulls);
 }
 
-static void note_failed_pull(struct worker *w, struct pull *p, const char *why)
+static void note_failed_pull(struct pulls *pulls, struct pull *p, const char *why)
 {
 	errmsg_set(&p->why, 0, "%s", why);
-	p->due_ms =
-		w->now_ms + worker_backoff(w, p->failures++, PULLS_AGAIN_MS, PULLS_AGAIN_MAX_MS);
+	p->due_ms = pulls->step->now_ms +
+		    worker_backoff(pulls->step, p->failures++, PULLS_AGAIN_MS, PULLS_AGAIN_MAX_MS);
 	if (p->origin != IMAGE_PULLED && p->origin != IMAGE_UNSURE)
 		return;
-	clear_pull_problems(w, p);
+	clear_pull_problems(pulls, p);
 	p->is_owed = p->is_outdated = 1;
-	problems_set(&w->problems, PROBLEM_PULL, p->image, why);
+	problems_set(&pulls->step->problems, PROBLEM_PULL, p->image, why);
 }
 
 /* why: NULL after a success. */
-static void end_attempt(struct worker *w, struct pull *p, const char *why)
+static void end_attempt(struct pulls *pulls, struct pull *p, const char *why)
 {
-	stop_attempt(w, p);
+	stop_attempt(pulls, p);
 	p->answered = p->began;
-	p->ended = ++w->pulls.ticks;
+	p->ended = ++pulls->ticks;
 	if (why) {
-		note_failed_pull(w, p, why);
+		note_failed_pull(pulls, p, why);
 		return;
 	}
 	p->failures = 0;
-	clear_pull_problems(w, p);
+	clear_pull_problems(pulls, p);
 }
 
-static void looked_at_image(struct worker *w, struct pull *p, const struct event_engine_reply *ev)
+static void looked_at_image(struct pulls *pulls, struct pull *p,
+			    const struct event_engine_reply *ev)
 {
 	struct image found = { .origin = IMAGE_MISSING };
 
 	if (ev->status == 200)
-		found = image_parse(&w->fx->arena, ev->body, p->image, w->versions.is_podman);
+		found = image_parse(pulls->step->arena, ev->body, p->image,
+				    pulls->engine->versions.is_podman);
 	if (found.origin == IMAGE_UNSURE && strcmp(found.id, p->pulled_id) == 0)
 		found.origin = IMAGE_PULLED;
 	p->origin = found.origin;
 	if (p->origin != IMAGE_MISSING && (p->origin == IMAGE_FIXED || !p->must_replace)) {
-		end_attempt(w, p, NULL);
+		end_attempt(pulls, p, NULL);
 		return;
 	}
-	p->silent_ms = w->now_ms + PULLS_SILENT_MS;
-	review_within(w, PULLS_SILENT_MS);
+	p->silent_ms = pulls->step->now_ms + PULLS_SILENT_MS;
+	review_within(pulls, PULLS_SILENT_MS);
 	if (p->origin == IMAGE_UNSURE)
-		ask_for_pull(w, p, STEP_PROVE, found.with_digest);
+		ask_for_pull(pulls, p, STEP_PROVE, found.with_digest);
 	else
-		ask_for_pull(w, p, STEP_PULL, p->image);
+		ask_for_pull(pulls, p, STEP_PULL, p->image);
 }
 
-void pulls_data(struct worker *w, struct pull *p, struct slice piece)
+void pulls_data(struct pulls *pulls, struct pull *p, struct slice piece)
 {
 	struct slice line;
 
@@ -276,7 +280,7 @@ void pulls_data(struct worker *w, struct pull *p, struct slice piece)
 	p->is_silent = 0;
 	lines_feed(&p->lines, piece);
 	while (lines_next(&p->lines, &line)) {
-		const char *error = image_pull_error(&w->fx->arena, line);
+		const char *error = image_pull_error(pulls->step->arena, line);
 
 		if (error)
 			errmsg_set(&p->error, 0, "%s", error);
@@ -296,71 +300,72 @@ static int is_last_doubt(const struct pull *p, int status)
 	       p->failures + 1 >= PULLS_DOUBTS_MAX;
 }
 
-static void pull_has_ended(struct worker *w, struct pull *p, const struct event_engine_reply *ev)
+static void pull_has_ended(struct pulls *pulls, struct pull *p, const struct event_engine_reply *ev)
 {
-	pulls_data(w, p, SLICE("\n"));
+	pulls_data(pulls, p, SLICE("\n"));
 	if (p->step == STEP_PROVE && is_registrys_no(ev->status)) {
-		effects_log(w->fx, LOG_INFO, "image %s stays: no registry has this version (%d)",
-			    p->image, ev->status);
-		end_attempt(w, p, NULL);
+		effects_log(pulls->step->fx, LOG_INFO,
+			    "image %s stays: no registry has this version (%d)", p->image,
+			    ev->status);
+		end_attempt(pulls, p, NULL);
 	} else if (p->step == STEP_PROVE && is_last_doubt(p, ev->status)) {
-		effects_log(w->fx, LOG_INFO, "image %s stays: no registry answers for it",
+		effects_log(pulls->step->fx, LOG_INFO, "image %s stays: no registry answers for it",
 			    p->image);
-		end_attempt(w, p, NULL);
+		end_attempt(pulls, p, NULL);
 	} else if (p->error.text[0]) {
-		end_attempt(w, p, p->error.text);
+		end_attempt(pulls, p, p->error.text);
 	} else if (ev->status != 200) {
-		end_attempt(w, p, docker_error(&w->fx->arena, ev->status, ev->body));
+		end_attempt(pulls, p, docker_error(pulls->step->arena, ev->status, ev->body));
 	} else if (p->step == STEP_PROVE) {
 		p->origin = IMAGE_PULLED;
-		ask_for_pull(w, p, STEP_PULL, p->image);
+		ask_for_pull(pulls, p, STEP_PULL, p->image);
 	} else if (strchr(p->image, '@')) {
-		end_attempt(w, p, NULL);
+		end_attempt(pulls, p, NULL);
 	} else {
-		ask_for_pull(w, p, STEP_NOTE, p->image);
+		ask_for_pull(pulls, p, STEP_NOTE, p->image);
 	}
 }
 
-void pulls_reply(struct worker *w, struct pull *p, const struct event_engine_reply *ev)
+void pulls_reply(struct pulls *pulls, struct pull *p, const struct event_engine_reply *ev)
 {
 	switch (p->step) {
 	case STEP_LOOK:
-		looked_at_image(w, p, ev);
+		looked_at_image(pulls, p, ev);
 		break;
 	case STEP_PROVE:
 	case STEP_PULL:
-		pull_has_ended(w, p, ev);
+		pull_has_ended(pulls, p, ev);
 		break;
 	case STEP_NOTE:
 		snprintf(p->pulled_id, sizeof(p->pulled_id), "%s",
-			 image_parse(&w->fx->arena, ev->body, p->image, 0).id);
-		end_attempt(w, p, NULL);
+			 image_parse(pulls->step->arena, ev->body, p->image, 0).id);
+		end_attempt(pulls, p, NULL);
 		break;
 	case STEP_IDLE:
 		break;
 	}
 }
 
-void pulls_lost(struct worker *w)
+void pulls_lost(struct pulls *pulls)
 {
-	for (struct map_entry *e = map_first(&w->pulls.images); e; e = map_next(e)) {
+	for (struct map_entry *e = map_first(&pulls->images); e; e = map_next(e)) {
 		struct pull *p = e->value;
 
 		if (p->step == STEP_IDLE)
 			continue;
 		p->is_owed |= p->must_replace;
-		stop_attempt(w, p);
+		stop_attempt(pulls, p);
 	}
 }
 
 /* ---- tasks ---- */
 
-int pulls_is_current(struct worker *w, struct worker_task *t, enum image_origin origin)
+int pulls_is_current(struct pulls *pulls, struct worker_task *t, enum image_origin origin)
 {
-	const struct pull_service *s = service_of_pull(w, t->spec);
+	const struct pull_service *s = service_of_pull(pulls, t->spec);
 
 	t->origin = origin;
-	t->looked = ++w->pulls.ticks;
+	t->looked = ++pulls->ticks;
 	return origin == IMAGE_FIXED || (origin != IMAGE_MISSING && s->is_served);
 }
 
@@ -370,10 +375,10 @@ static enum pull_outcome outcome_of_failure(struct worker_task *t, const struct 
 	return t->origin == IMAGE_MISSING || t->origin == IMAGE_FETCHED ? PULL_FETCH : PULL_USE;
 }
 
-enum pull_outcome pulls_ask(struct worker *w, struct worker_task *t)
+enum pull_outcome pulls_ask(struct pulls *pulls, struct worker_task *t)
 {
-	const struct pull_service *s = service_of_pull(w, t->spec);
-	struct pull *p = pull_of_task(w, t->spec);
+	const struct pull_service *s = service_of_pull(pulls, t->spec);
+	struct pull *p = pull_of_task(pulls, t->spec);
 	int is_answered = s->is_served || p->answered > s->arrived;
 	int is_missing = t->origin == IMAGE_MISSING;
 
@@ -383,7 +388,7 @@ enum pull_outcome pulls_ask(struct worker *w, struct worker_task *t)
 		return PULL_USE;
 	if (is_answered && (!is_missing || p->ended > t->looked))
 		return p->failures ? outcome_of_failure(t, p) : PULL_USE;
-	if (is_answered && p->failures && w->now_ms < p->due_ms)
+	if (is_answered && p->failures && pulls->step->now_ms < p->due_ms)
 		return outcome_of_failure(t, p);
 	if (!is_answered && (p->step == STEP_IDLE || p->began < s->arrived))
 		p->is_owed = 1;
@@ -391,13 +396,13 @@ enum pull_outcome pulls_ask(struct worker *w, struct worker_task *t)
 		t->is_impatient = is_missing;
 		return outcome_of_failure(t, p);
 	}
-	begin_attempt(w, p, t->spec);
+	begin_attempt(pulls, p, t->spec);
 	return PULL_WAIT;
 }
 
-void pulls_served(struct worker *w, const struct worker_task *t)
+void pulls_served(struct pulls *pulls, const struct worker_task *t)
 {
-	struct pull_service *s = service_of_pull(w, t->spec);
+	struct pull_service *s = service_of_pull(pulls, t->spec);
 	uint8_t digest[SHA256_LEN];
 	struct pull *p;
 
@@ -405,95 +410,101 @@ void pulls_served(struct worker *w, const struct worker_task *t)
 		digest_task_spec(t->spec, digest);
 		s->is_served = memcmp(digest, s->digest, sizeof(digest)) == 0;
 	}
-	p = w->pulls.images.count ? map_get(&w->pulls.images, key_of_pull(w, t->spec)) : NULL;
+	p = pulls->images.count ? map_get(&pulls->images, key_of_pull(pulls, t->spec)) : NULL;
 	if (p && p->is_lacking && !task_has_failed(t))
-		clear_pull_problems(w, p);
+		clear_pull_problems(pulls, p);
 }
 
-void pulls_reject(struct worker *w, struct worker_task *t, const char *why)
+void pulls_reject(struct pulls *pulls, struct worker_task *t, const char *why)
 {
-	struct pull *p = pull_of_task(w, t->spec);
+	struct pull *p = pull_of_task(pulls, t->spec);
 
 	if (t->is_impatient) {
-		task_to(w, t, PHASE_PULL);
+		task_to(pulls->tasks, t, PHASE_PULL);
 		return;
 	}
 	if (p->is_outdated)
-		clear_pull_problems(w, p);
+		clear_pull_problems(pulls, p);
 	p->is_lacking = 1;
-	problems_set(&w->problems, PROBLEM_IMAGE, p->image, why);
-	review_within(w, REVIEW_BUSY_MS);
-	task_fail(w, t, "No such image: %s (%s)", p->image, why);
+	problems_set(&pulls->step->problems, PROBLEM_IMAGE, p->image, why);
+	review_within(pulls, REVIEW_BUSY_MS);
+	task_fail(pulls->tasks, t, "No such image: %s (%s)", p->image, why);
 }
 
 /* ---- the review ---- */
 
 /* A rejected task counts until the leader replaces it. */
-static void review_pulling_task(struct worker *w, const struct worker_task *t)
+static void review_pulling_task(struct pulls *pulls, const struct worker_task *t)
 {
 	const struct task *spec = t->spec;
-	struct pull_service *s = map_get(&w->pulls.services, slice_of(spec->service_id));
+	struct pull_service *s = map_get(&pulls->services, slice_of(spec->service_id));
 	struct pull *p = NULL;
 
 	if (s)
-		s->wanted_ms = w->now_ms;
-	if (w->pulls.images.count && task_desired(t) < TASK_SHUTDOWN && spec->spec.container_spec &&
+		s->wanted_ms = pulls->step->now_ms;
+	if (pulls->images.count && task_desired(t) < TASK_SHUTDOWN && spec->spec.container_spec &&
 	    spec->spec.container_spec->image)
-		p = map_get(&w->pulls.images, key_of_pull(w, spec));
+		p = map_get(&pulls->images, key_of_pull(pulls, spec));
 	if (!p)
 		return;
-	p->wanted_ms = w->now_ms;
-	if (p->is_owed && (!p->failures || w->now_ms >= p->due_ms) && w->engine == ENGINE_UP)
-		begin_attempt(w, p, spec);
+	p->wanted_ms = pulls->step->now_ms;
+	if (p->is_owed && (!p->failures || pulls->step->now_ms >= p->due_ms) &&
+	    pulls->engine->state == ENGINE_UP)
+		begin_attempt(pulls, p, spec);
 }
 
 /* Returns 1 if the record is no longer needed. */
-static int review_pull(struct worker *w, struct pull *p)
+static int review_pull(struct pulls *pulls, struct pull *p)
 {
-	if (p->wanted_ms != w->now_ms) {
+	if (p->wanted_ms != pulls->step->now_ms) {
 		if (p->step != STEP_IDLE)
-			stop_attempt(w, p);
-		clear_pull_problems(w, p);
+			stop_attempt(pulls, p);
+		clear_pull_problems(pulls, p);
 		p->is_owed = 0;
-		return w->now_ms - p->wanted_ms >= FORGET_MS;
+		return pulls->step->now_ms - p->wanted_ms >= FORGET_MS;
 	}
-	if (p->silent_ms > w->now_ms) {
-		review_within(w, p->silent_ms - w->now_ms);
+	if (p->silent_ms > pulls->step->now_ms) {
+		review_within(pulls, p->silent_ms - pulls->step->now_ms);
 	} else if (p->silent_ms && !p->is_silent) {
 		p->is_silent = 1;
 		errmsg_set(&p->why, 0, "the registry does not answer");
-		wake_pulling_tasks(w);
+		wake_pulling_tasks(pulls);
 	}
 	if (p->step != STEP_IDLE || p->is_lacking || p->is_owed)
-		review_within(w, REVIEW_BUSY_MS);
+		review_within(pulls, REVIEW_BUSY_MS);
 	return 0;
 }
 
-static void review_pulls(struct worker *w)
+static void review_pulls(struct pulls *pulls)
 {
-	struct pulls *all = &w->pulls;
-
-	all->review_ms = 0;
-	for (struct map_entry *e = map_first(&w->tasks); e; e = map_next(e)) {
+	pulls->review_ms = 0;
+	for (struct map_entry *e = map_first(&pulls->tasks->all); e; e = map_next(e)) {
 		if (((const struct worker_task *)e->value)->spec)
-			review_pulling_task(w, e->value);
+			review_pulling_task(pulls, e->value);
 	}
-	for (struct map_entry *e = map_first(&all->images), *next; e; e = next) {
+	for (struct map_entry *e = map_first(&pulls->images), *next; e; e = next) {
 		next = map_next(e);
-		if (review_pull(w, e->value))
-			free_pull(map_remove(&all->images, e->key));
+		if (review_pull(pulls, e->value))
+			free_pull(map_remove(&pulls->images, e->key));
 	}
-	for (struct map_entry *e = map_first(&all->services), *next; e; e = next) {
+	for (struct map_entry *e = map_first(&pulls->services), *next; e; e = next) {
 		next = map_next(e);
-		if (w->now_ms - ((const struct pull_service *)e->value)->wanted_ms >= FORGET_MS)
-			mem_free(map_remove(&all->services, e->key));
+		if (pulls->step->now_ms - ((const struct pull_service *)e->value)->wanted_ms >=
+		    FORGET_MS)
+			mem_free(map_remove(&pulls->services, e->key));
 	}
-	if (all->images.count || all->services.count)
-		review_within(w, REVIEW_IDLE_MS);
+	if (pulls->images.count || pulls->services.count)
+		review_within(pulls, REVIEW_IDLE_MS);
 }
 
-void pulls_pump(struct worker *w)
+void pulls_pump(struct pulls *pulls)
 {
-	if (w->pulls.review_ms && w->now_ms >= w->pulls.review_ms)
-		review_pulls(w);
+	if (pulls->review_ms && pulls->step->now_ms >= pulls->review_ms)
+		review_pulls(pulls);
+}
+
+void pulls_accept(struct pulls *pulls, struct worker_task *t)
+{
+	pulls_served(pulls, t);
+	task_to(pulls->tasks, t, PHASE_NETWORK);
 }

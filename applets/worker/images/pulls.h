@@ -1,16 +1,13 @@
 /* pulls.h - decides when this node pulls an image, once for all tasks that use it. Pure.
  *
- * A missing image is pulled. A tag that the engine has is pulled again when a service's tasks get a
- * new specification, unless the pull would replace an image that was made on this host.
- */
+ * A missing image is pulled. A tag that the engine has is pulled again when a service's tasks
+ * get a new specification, unless the pull would replace an image that was made on this host.
+ * Calls step/, engine/ and tasks/. */
 #ifndef SB_APPLETS_WORKER_PULLS_H
 #define SB_APPLETS_WORKER_PULLS_H
-#include "base/map.h"
-#include "step/step.h"
-#include "docker/image.h"
+#include "applets/worker/tasks/tasks.h"
 
 enum {
-	PULLS_MAX = 32, /* images at once */
 	/* A task waits so long for the registry's first word, if the engine or another node has its
 	 * tag. */
 	PULLS_SILENT_MS = 5000,
@@ -22,11 +19,11 @@ enum {
 };
 
 struct pull;
-struct worker;
-struct worker_task;
 
-/* Zeroed at first; private. */
 struct pulls {
+	struct step_context *step;
+	struct worker_engine *engine;
+	struct worker_tasks *tasks;
 	struct map images; /* image, pushed id and the login's digest -> struct pull */
 	struct map services; /* id -> its newest specification on this node */
 	uint64_t ticks; /* orders attempts, specifications and tasks' inspections */
@@ -40,21 +37,23 @@ enum pull_outcome {
 	PULL_FETCH, /* no registry gives it, but another node may; t->why has the reason */
 };
 
+/* Continues with a task whose image the engine has. */
+void pulls_accept(struct pulls *pulls, struct worker_task *t);
 void pulls_done(struct pulls *p);
 /* Returns 1 if the task needs no pull, although the engine has only now described its image. */
-int pulls_is_current(struct worker *w, struct worker_task *t, enum image_origin origin);
+int pulls_is_current(struct pulls *pulls, struct worker_task *t, enum image_origin origin);
 /* For a task in PHASE_PULL. Starts an attempt if one is needed and allowed. */
-enum pull_outcome pulls_ask(struct worker *w, struct worker_task *t);
+enum pull_outcome pulls_ask(struct pulls *pulls, struct worker_task *t);
 /* Notes that the task has got its image, perhaps from an earlier process: its successors with the
  * same specification keep what the engine has. */
-void pulls_served(struct worker *w, const struct worker_task *t);
+void pulls_served(struct pulls *pulls, const struct worker_task *t);
 /* Rejects a task that has got its image from nowhere, and reports that as a problem. If a
  * silent registry may still answer, the task waits for that instead. */
-void pulls_reject(struct worker *w, struct worker_task *t, const char *why);
-void pulls_data(struct worker *w, struct pull *p, struct slice piece);
-void pulls_reply(struct worker *w, struct pull *p, const struct event_engine_reply *ev);
+void pulls_reject(struct pulls *pulls, struct worker_task *t, const char *why);
+void pulls_data(struct pulls *pulls, struct pull *p, struct slice piece);
+void pulls_reply(struct pulls *pulls, struct pull *p, const struct event_engine_reply *ev);
 /* After losing the engine, whose calls are cancelled. */
-void pulls_lost(struct worker *w);
+void pulls_lost(struct pulls *pulls);
 /* Repeats the pulls that are owed, and ends pulls that no task wants. */
-void pulls_pump(struct worker *w);
+void pulls_pump(struct pulls *pulls);
 #endif

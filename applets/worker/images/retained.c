@@ -1,118 +1,120 @@
-/* Implements stock.h, with one call at a time. A call that is lost with the engine is not repeated:
- * the next list shows what remains to do. */
-#include "applets/worker/lifecycle/lifecycle.h"
+/* Implements retained.h, with one call at a time. A call that is lost with the engine is not
+ * repeated: the next list shows what remains to do. */
+#include "applets/worker/images/retained.h"
 #include <stdio.h>
 #include <string.h>
 #include "base/mem.h"
 
 enum { EVENTS_PAUSE_MS = 100 }; /* a prune or a fetch causes several events */
 
-struct stock_tag {
+struct retained_tag {
 	char config[OWN_TAG_SIZE]; /* the image's key of OWN_TAG_CONFIG, or "" */
 	uint64_t unused_ms; /* since when no service needs it; 0: one may */
 };
 
-static void free_stock_tags(struct map *tags)
+static void free_retained_tags(struct map *tags)
 {
 	for (struct map_entry *e = map_first(tags); e; e = map_next(e))
 		mem_free(e->value);
 	map_done(tags);
 }
 
-void stock_done(struct stock *s)
+void retained_done(struct retained *retained)
 {
-	free_stock_tags(&s->tags);
-	map_done(&s->needed);
-	map_done(&s->to_tag);
-	map_done(&s->to_check);
-	map_done(&s->to_remove);
+	free_retained_tags(&retained->tags);
+	map_done(&retained->needed);
+	map_done(&retained->to_tag);
+	map_done(&retained->to_check);
+	map_done(&retained->to_remove);
 }
 
-static void list_stock_within(struct worker *w, uint64_t ms)
+static void list_retained_within(struct retained *retained, uint64_t ms)
 {
-	if (w->config.transfer_port && (!w->stock.list_ms || w->now_ms + ms < w->stock.list_ms))
-		w->stock.list_ms = w->now_ms + ms;
+	if (retained->step->config.transfer_port &&
+	    (!retained->list_ms || retained->step->now_ms + ms < retained->list_ms))
+		retained->list_ms = retained->step->now_ms + ms;
 }
 
-void stock_changed(struct worker *w)
+void retained_changed(struct retained *retained)
 {
-	list_stock_within(w, EVENTS_PAUSE_MS);
-	w->stock.is_due = 1;
+	list_retained_within(retained, EVENTS_PAUSE_MS);
+	retained->is_due = 1;
 }
 
-void stock_event(struct worker *w, const struct docker_event *event)
+void retained_event(struct retained *retained, const struct docker_event *event)
 {
-	if (w->stock.tags.count || own_tags_key(event->image).len)
-		stock_changed(w);
+	if (retained->tags.count || own_tags_key(event->image).len)
+		retained_changed(retained);
 }
 
-static void tag_unless_held(struct stock *s, struct slice key)
+static void tag_unless_held(struct retained *retained, struct slice key)
 {
-	if (own_tags_kind(key) == OWN_TAG_PUSHED && !map_find(&s->tags, key))
-		map_set(&s->to_tag, key, NULL);
+	if (own_tags_kind(key) == OWN_TAG_PUSHED && !map_find(&retained->tags, key))
+		map_set(&retained->to_tag, key, NULL);
 }
 
-void stock_hold(struct worker *w, const char *id)
+void retained_hold(struct retained *retained, const char *id)
 {
-	if (w->config.transfer_port)
-		tag_unless_held(&w->stock,
-				slice_of(own_tags_of_id(&w->fx->arena, OWN_TAG_PUSHED, id)));
+	if (retained->step->config.transfer_port)
+		tag_unless_held(retained, slice_of(own_tags_of_id(retained->step->arena,
+								  OWN_TAG_PUSHED, id)));
 }
 
-void stock_assign(struct worker *w, const struct list *transfers)
+void retained_assign(struct retained *retained, const struct list *transfers)
 {
-	struct stock *s = &w->stock;
-	struct map old = s->needed;
+	struct map old = retained->needed;
 
-	map_init(&s->needed);
+	map_init(&retained->needed);
 	for (uint32_t i = 0; i < transfers->count; i++) {
 		const struct strings *keys = &LIST_AT(transfers, struct transfer, i)->images;
 
 		for (uint32_t n = 0; n < keys->count; n++) {
 			struct slice key = slice_of(keys->items[n]);
-			struct stock_tag *tag = map_get(&s->tags, key);
+			struct retained_tag *tag = map_get(&retained->tags, key);
 
-			map_set(&s->needed, key, NULL);
+			map_set(&retained->needed, key, NULL);
 			if (tag)
 				tag->unused_ms = 0;
 			if (map_find(&old, key))
 				continue;
-			tag_unless_held(s, key);
-			map_done(&s->to_remove); /* the next list finds the others again */
-			list_stock_within(w, STOCK_LIST_MS);
+			tag_unless_held(retained, key);
+			map_done(&retained->to_remove); /* the next list finds the others again */
+			list_retained_within(retained, RETAINED_LIST_MS);
 		}
 	}
 	map_done(&old);
-	s->is_due = 1;
+	retained->is_due = 1;
 }
 
 /* ---- the list ---- */
 
 /* Returns 1 if the leader has heard of this node's images, and knows which of them are needed. */
-static int has_leaders_word(const struct worker *w)
+static int has_leaders_word(const struct retained *retained)
 {
-	return w->session_up && w->synced && w->stores_volumes && w->stock.session == w->session;
+	return retained->session->is_up && retained->session->synced &&
+	       retained->session->stores_volumes && retained->sent_session == retained->session->id;
 }
 
-static void note_stock_tag(struct worker *w, struct slice key, struct slice config, int is_needed,
-			   const struct map *old)
+static void note_retained_tag(struct retained *retained, struct slice key, struct slice config,
+			      int is_needed, const struct map *old)
 {
-	const struct stock_tag *was = map_get(old, key);
-	struct stock_tag *tag = mem_new(sizeof(*tag));
+	const struct retained_tag *was = map_get(old, key);
+	struct retained_tag *tag = mem_new(sizeof(*tag));
 
 	snprintf(tag->config, sizeof(tag->config), "%.*s", SLICE_ARGS(config));
-	mem_free(map_set(&w->stock.tags, key, tag));
+	mem_free(map_set(&retained->tags, key, tag));
 	if (own_tags_kind(key) == OWN_TAG_NAMED)
-		map_set(&w->stock.to_check, key, NULL);
-	if (is_needed || !has_leaders_word(w))
+		map_set(&retained->to_check, key, NULL);
+	if (is_needed || !has_leaders_word(retained))
 		return;
-	tag->unused_ms = was && was->unused_ms ? was->unused_ms : w->now_ms;
-	if (w->now_ms - tag->unused_ms >= STOCK_UNUSED_MS)
-		map_set(&w->stock.to_remove, key, NULL);
+	tag->unused_ms = was && was->unused_ms ? was->unused_ms : retained->step->now_ms;
+	if (retained->step->now_ms - tag->unused_ms >= RETAINED_UNUSED_MS)
+		map_set(&retained->to_remove, key, NULL);
 }
 
 /* The tag of an image's configuration stays as long as another of its tags is needed. */
-static void note_stock_image(struct worker *w, const struct json *names, const struct map *old)
+static void note_retained_image(struct retained *retained, const struct json *names,
+				const struct map *old)
 {
 	struct slice config = SLICE("");
 	int is_needed = 0;
@@ -121,62 +123,63 @@ static void note_stock_image(struct worker *w, const struct json *names, const s
 		struct slice key = own_tags_key(json_string(e));
 
 		config = own_tags_kind(key) == OWN_TAG_CONFIG ? key : config;
-		is_needed |= map_find(&w->stock.needed, key) != NULL;
+		is_needed |= map_find(&retained->needed, key) != NULL;
 	}
 	for (const struct json *e = json_first(names); e; e = json_next(e)) {
 		struct slice key = own_tags_key(json_string(e));
 
-		if (key.len && w->stock.tags.count < SESSION_IMAGES_MAX)
-			note_stock_tag(w, key, config,
-				       slice_equal(key, config) ?
-					       is_needed :
-					       map_find(&w->stock.needed, key) != NULL,
-				       old);
+		if (key.len && retained->tags.count < SESSION_IMAGES_MAX)
+			note_retained_tag(retained, key, config,
+					  slice_equal(key, config) ?
+						  is_needed :
+						  map_find(&retained->needed, key) != NULL,
+					  old);
 	}
 }
 
-static void got_stock_list(struct worker *w, const struct event_engine_reply *ev)
+static void got_retained_list(struct retained *retained, const struct event_engine_reply *ev)
 {
-	struct stock *s = &w->stock;
-	struct map old = s->tags;
+	struct map old = retained->tags;
 	const struct json *all;
 
-	if (ev->status != 200 || json_parse(&w->fx->arena, ev->body, &all, NULL) < 0) {
-		list_stock_within(w, ENGINE_RETRY_MAX_MS);
+	if (ev->status != 200 || json_parse(retained->step->arena, ev->body, &all, NULL) < 0) {
+		list_retained_within(retained, ENGINE_RETRY_MAX_MS);
 		return;
 	}
-	map_init(&s->tags);
+	map_init(&retained->tags);
 	for (const struct json *e = json_first(all); e; e = json_next(e))
-		note_stock_image(w, json_get(e, "RepoTags"), &old);
-	free_stock_tags(&old);
-	for (struct map_entry *e = map_first(&s->needed); e; e = map_next(e))
-		tag_unless_held(s, e->key);
-	s->is_known = s->is_due = 1;
-	if (s->tags.count || s->needed.count)
-		list_stock_within(w, STOCK_LIST_MS);
+		note_retained_image(retained, json_get(e, "RepoTags"), &old);
+	free_retained_tags(&old);
+	for (struct map_entry *e = map_first(&retained->needed); e; e = map_next(e))
+		tag_unless_held(retained, e->key);
+	retained->is_known = retained->is_due = 1;
+	if (retained->tags.count || retained->needed.count)
+		list_retained_within(retained, RETAINED_LIST_MS);
 }
 
 /* ---- calls ---- */
 
-static void ask_for_stock(struct worker *w, enum stock_call asked, struct docker_request request)
+static void ask_for_retained(struct retained *retained, enum retained_call asked,
+			     struct docker_request request)
 {
-	w->stock.asked = asked;
-	w->stock.call = call_start(w, CALL_STOCK, NULL, &request, 0);
+	retained->asked = asked;
+	retained->call = call_start(retained->engine, CALL_RETAINED, NULL, &request, 0);
 }
 
-static void remove_own_tag(struct worker *w)
+static void remove_own_tag(struct retained *retained)
 {
-	struct arena *a = &w->fx->arena;
+	struct arena *a = retained->step->arena;
 
-	ask_for_stock(w, STOCK_REMOVE,
-		      image_remove_request(a, own_tags_reference(a, w->stock.key)));
+	ask_for_retained(retained, RETAINED_REMOVE,
+			 image_remove_request(a, own_tags_reference(a, retained->key)));
 }
 
 /* Removes the name that we gave to an unused image, or the key of an image that has lost the name.
  * A running fetch is about to give the name. */
-static void check_given_name(struct worker *w, const struct event_engine_reply *ev)
+static void check_given_name(struct retained *retained, const struct event_engine_reply *ev,
+			     int is_fetching)
 {
-	struct arena *a = &w->fx->arena;
+	struct arena *a = retained->step->arena;
 	const struct json *about;
 
 	if (ev->status != 200 || json_parse(a, ev->body, &about, NULL) < 0)
@@ -184,107 +187,107 @@ static void check_given_name(struct worker *w, const struct event_engine_reply *
 	for (const struct json *e = json_first(json_get(about, "RepoTags")); e; e = json_next(e)) {
 		const char *name = arena_str(a, json_string(e));
 
-		if (strcmp(own_tags_of_name(a, name), w->stock.key) != 0)
+		if (strcmp(own_tags_of_name(a, name), retained->key) != 0)
 			continue;
-		snprintf(w->stock.name, sizeof(w->stock.name), "%s", name);
-		if (w->stock.asked == STOCK_LOOK)
-			ask_for_stock(w, STOCK_USERS, image_users_request(a, name));
+		snprintf(retained->name, sizeof(retained->name), "%s", name);
+		if (retained->asked == RETAINED_LOOK)
+			ask_for_retained(retained, RETAINED_USERS, image_users_request(a, name));
 		return;
 	}
-	if (!w->jobs[TRANSFER_FETCH][1])
-		remove_own_tag(w);
+	if (!is_fetching)
+		remove_own_tag(retained);
 }
 
 /* The engine protects only the last name of a container's image, and our tags are further names.
  * The leader may have called for the image meanwhile. */
-static void unname_unless_used(struct worker *w, const struct event_engine_reply *ev)
+static void unname_unless_used(struct retained *retained, const struct event_engine_reply *ev)
 {
-	struct arena *a = &w->fx->arena;
+	struct arena *a = retained->step->arena;
 	const struct json *all;
 
 	if (ev->status != 200 || json_parse(a, ev->body, &all, NULL) < 0 ||
-	    map_find(&w->stock.needed, slice_of(w->stock.key)))
+	    map_find(&retained->needed, slice_of(retained->key)))
 		return;
 	for (const struct json *e = json_first(all); e; e = json_next(e)) {
 		if (!json_get(json_get(e, "Labels"), LABEL_TASK_ID))
 			return;
 	}
-	ask_for_stock(w, STOCK_UNNAME, image_remove_request(a, w->stock.name));
+	ask_for_retained(retained, RETAINED_UNNAME, image_remove_request(a, retained->name));
 }
 
-void stock_reply(struct worker *w, const struct event_engine_reply *ev)
+void retained_reply(struct retained *retained, const struct event_engine_reply *ev, int is_fetching)
 {
 	int is_done = ev->status / 100 == 2;
 
-	w->stock.call = 0;
-	switch (w->stock.asked) {
-	case STOCK_LIST:
-		got_stock_list(w, ev);
+	retained->call = 0;
+	switch (retained->asked) {
+	case RETAINED_LIST:
+		got_retained_list(retained, ev);
 		break;
-	case STOCK_CHECK:
-	case STOCK_LOOK:
-		check_given_name(w, ev);
+	case RETAINED_CHECK:
+	case RETAINED_LOOK:
+		check_given_name(retained, ev, is_fetching);
 		break;
-	case STOCK_USERS:
-		unname_unless_used(w, ev);
+	case RETAINED_USERS:
+		unname_unless_used(retained, ev);
 		break;
-	case STOCK_UNNAME:
+	case RETAINED_UNNAME:
 		if (is_done)
-			remove_own_tag(w);
+			remove_own_tag(retained);
 		break;
-	case STOCK_TAG:
-	case STOCK_REMOVE:
+	case RETAINED_TAG:
+	case RETAINED_REMOVE:
 		if (is_done)
-			stock_changed(w);
+			retained_changed(retained);
 		break;
 	}
 }
 
-/* Moves the map's first key to stock.key. Returns 0 if the map is empty. */
-static int take_stock_key(struct stock *s, struct map *keys)
+/* Moves the map's first key to retained.key. Returns 0 if the map is empty. */
+static int take_retained_key(struct retained *retained, struct map *keys)
 {
 	const struct map_entry *e = map_first(keys);
 
 	if (!e)
 		return 0;
-	snprintf(s->key, sizeof(s->key), "%s", e->key.data);
-	map_remove(keys, slice_of(s->key));
+	snprintf(retained->key, sizeof(retained->key), "%s", e->key.data);
+	map_remove(keys, slice_of(retained->key));
 	return 1;
 }
 
-static void make_stock_call(struct worker *w)
+static void make_retained_call(struct retained *retained)
 {
-	struct stock *s = &w->stock;
-	struct arena *a = &w->fx->arena;
+	struct arena *a = retained->step->arena;
 
-	if (take_stock_key(s, &s->to_tag)) {
-		ask_for_stock(w, STOCK_TAG,
-			      image_tag_request(a, own_tags_id(a, s->key),
-						own_tags_reference(a, s->key)));
-	} else if (take_stock_key(s, &s->to_remove)) {
-		if (own_tags_kind(slice_of(s->key)) == OWN_TAG_NAMED)
-			ask_for_stock(w, STOCK_LOOK,
-				      image_inspect_request(a, own_tags_reference(a, s->key)));
+	if (take_retained_key(retained, &retained->to_tag)) {
+		ask_for_retained(retained, RETAINED_TAG,
+				 image_tag_request(a, own_tags_id(a, retained->key),
+						   own_tags_reference(a, retained->key)));
+	} else if (take_retained_key(retained, &retained->to_remove)) {
+		if (own_tags_kind(slice_of(retained->key)) == OWN_TAG_NAMED)
+			ask_for_retained(
+				retained, RETAINED_LOOK,
+				image_inspect_request(a, own_tags_reference(a, retained->key)));
 		else
-			remove_own_tag(w);
-	} else if (take_stock_key(s, &s->to_check)) {
-		ask_for_stock(w, STOCK_CHECK,
-			      image_inspect_request(a, own_tags_reference(a, s->key)));
-	} else if (s->list_ms && w->now_ms >= s->list_ms) {
-		s->list_ms = 0;
-		ask_for_stock(w, STOCK_LIST, own_tags_list_request(a));
+			remove_own_tag(retained);
+	} else if (take_retained_key(retained, &retained->to_check)) {
+		ask_for_retained(retained, RETAINED_CHECK,
+				 image_inspect_request(a, own_tags_reference(a, retained->key)));
+	} else if (retained->list_ms && retained->step->now_ms >= retained->list_ms) {
+		retained->list_ms = 0;
+		ask_for_retained(retained, RETAINED_LIST, own_tags_list_request(a));
 	}
 }
 
 /* ---- the report ---- */
 
-static struct list describe_stock(struct worker *w)
+/* Appends the images to the list. */
+static struct list describe_retained(struct retained *retained, struct list all)
 {
-	struct arena *a = &w->fx->arena;
-	struct list all = duties_spares(w);
+	struct arena *a = retained->step->arena;
 
-	for (struct map_entry *e = map_first(&w->stock.tags); e; e = map_next(e)) {
-		const struct stock_tag *tag = e->value;
+	for (struct map_entry *e = map_first(&retained->tags); e; e = map_next(e)) {
+		const struct retained_tag *tag = e->value;
 		enum own_tag_kind kind = own_tags_kind(e->key);
 
 		if (kind != OWN_TAG_PUSHED && kind != OWN_TAG_NAMED)
@@ -298,10 +301,9 @@ static struct list describe_stock(struct worker *w)
 	return all;
 }
 
-static void report_stock(struct worker *w)
+void retained_report(struct retained *retained, struct list spares)
 {
-	struct stock *s = &w->stock;
-	struct session_images images = { describe_stock(w) };
+	struct session_images images = { describe_retained(retained, spares) };
 	uint8_t digest[SHA256_LEN];
 	struct json_writer writer;
 	struct buf text;
@@ -311,29 +313,37 @@ static void report_stock(struct worker *w)
 	model_encode(&writer, &session_images_table, MODEL_STORE, &images);
 	sha256(buf_slice(&text), digest);
 	buf_done(&text);
-	s->is_due = 0;
-	if (s->session == w->session && memcmp(digest, s->sent, sizeof(digest)) == 0)
+	retained->is_due = 0;
+	if (retained->sent_session == retained->session->id &&
+	    memcmp(digest, retained->sent, sizeof(digest)) == 0)
 		return;
-	if (s->session != w->session) {
-		for (struct map_entry *e = map_first(&s->tags); e; e = map_next(e))
-			((struct stock_tag *)e->value)->unused_ms = 0;
+	if (retained->sent_session != retained->session->id) {
+		for (struct map_entry *e = map_first(&retained->tags); e; e = map_next(e))
+			((struct retained_tag *)e->value)->unused_ms = 0;
 	}
-	s->session = w->session;
-	memcpy(s->sent, digest, sizeof(digest));
-	status_usage(w, &(struct session_report){ .images = &images });
+	retained->sent_session = retained->session->id;
+	memcpy(retained->sent, digest, sizeof(digest));
+	status_usage(retained->session, &(struct session_report){ .images = &images });
 }
 
-void stock_pump(struct worker *w)
+static int has_retained_room(const struct retained *retained)
 {
-	struct stock *s = &w->stock;
-
-	if (w->engine == ENGINE_UP && !call_find(w, s->call))
-		make_stock_call(w);
-	if (s->is_known && s->is_due && w->session_up && w->synced)
-		report_stock(w);
+	return retained->engine->state == ENGINE_UP && !call_find(retained->engine, retained->call);
 }
 
-uint64_t stock_due_ms(struct worker *w)
+void retained_pump(struct retained *retained)
 {
-	return w->engine == ENGINE_UP && !call_find(w, w->stock.call) ? w->stock.list_ms : 0;
+	if (has_retained_room(retained))
+		make_retained_call(retained);
+}
+
+uint64_t retained_due_ms(struct retained *retained)
+{
+	return has_retained_room(retained) ? retained->list_ms : 0;
+}
+
+int retained_is_report_due(const struct retained *retained)
+{
+	return retained->is_known && retained->is_due && retained->session->is_up &&
+	       retained->session->synced;
 }

@@ -1,8 +1,7 @@
-/* Gives the clients of a healthy task time to leave before the task is stopped. See private.h.
+/* Gives the clients of a healthy task time to leave before the task is stopped. See lifecycle.h.
  *
  * Each report of an open connection postpones the stop, and so does a search that has not ended: a
  * busy host needs long for it. Neither keeps a task running for more than DRAIN_MAX_MS. */
-#include "applets/worker/tasks/group_members.h"
 #include "applets/worker/lifecycle/lifecycle.h"
 
 enum {
@@ -25,30 +24,32 @@ static uint32_t address_in_network(const struct task *t, uint32_t i)
 	return address;
 }
 
-int drain_must_wait(struct worker *w, struct worker_task *t)
+int drain_must_wait(struct task_drain *drain, struct worker_task *t)
 {
-	const struct task *at = t->spec ? guests_addressee(w, t->spec) : NULL;
+	const struct task *at = t->spec ? group_members_addressee(drain->tasks, t->spec) : NULL;
 
-	if (w->leaving || t->unhealthy || task_has_failed(t) || !at ||
+	if (drain->session->leaving || t->unhealthy || task_has_failed(t) || !at ||
 	    !at->networks_attachments.count)
 		return 0;
 	if (!t->stop_ms) {
-		t->stop_ms = w->now_ms + DRAIN_MS;
+		t->stop_ms = drain->step->now_ms + DRAIN_MS;
 		/* Without another task, waiting would only make the service's outage longer. */
-		if (data_plane_has_open_task(&w->plane, at->service_id))
-			t->drain_end_ms = w->now_ms + DRAIN_MAX_MS;
+		if (data_plane_has_open_task(drain->plane, at->service_id))
+			t->drain_end_ms = drain->step->now_ms + DRAIN_MAX_MS;
 	}
-	if (w->now_ms >= t->stop_ms && (!t->may_be_connected || w->now_ms >= t->drain_end_ms))
+	if (drain->step->now_ms >= t->stop_ms &&
+	    (!t->may_be_connected || drain->step->now_ms >= t->drain_end_ms))
 		return 0;
 	t->retry_ms = t->stop_ms;
-	if (w->now_ms >= t->stop_ms) {
-		t->retry_ms = w->now_ms + DRAIN_LATE_MS;
-		w->drain_check = 1;
-	} else if (t->stop_ms < t->drain_end_ms && w->now_ms + DRAIN_CHECK_MS / 2 < t->stop_ms) {
-		t->retry_ms = w->now_ms + DRAIN_CHECK_MS;
-		t->may_be_connected = w->drain_check = 1;
+	if (drain->step->now_ms >= t->stop_ms) {
+		t->retry_ms = drain->step->now_ms + DRAIN_LATE_MS;
+		drain->is_due = 1;
+	} else if (t->stop_ms < t->drain_end_ms &&
+		   drain->step->now_ms + DRAIN_CHECK_MS / 2 < t->stop_ms) {
+		t->retry_ms = drain->step->now_ms + DRAIN_CHECK_MS;
+		t->may_be_connected = drain->is_due = 1;
 	}
-	worker_retry_at(w, t->retry_ms);
+	worker_retry_at(drain->step, t->retry_ms);
 	return 1;
 }
 
@@ -57,32 +58,35 @@ static int is_draining(const struct worker_task *t)
 	return t->phase == PHASE_RUNNING && t->stop_ms < t->drain_end_ms;
 }
 
-void drain_run(struct worker *w)
+void drain_run(struct task_drain *drain)
 {
 	uint32_t *addresses = NULL, count = 0;
 
-	if (!w->drain_check)
+	if (!drain->is_due)
 		return;
-	w->drain_check = 0;
-	for (struct map_entry *e = map_first(&w->tasks); e; e = map_next(e)) {
+	drain->is_due = 0;
+	for (struct map_entry *e = map_first(&drain->tasks->all); e; e = map_next(e)) {
 		const struct worker_task *t = e->value;
-		const struct task *at = is_draining(t) ? guests_addressee(w, t->spec) : NULL;
+		const struct task *at =
+			is_draining(t) ? group_members_addressee(drain->tasks, t->spec) : NULL;
 		uint32_t networks = at ? at->networks_attachments.count : 0;
 
 		for (uint32_t i = 0; i < networks; i++) {
-			addresses = arena_grow(&w->fx->arena, addresses, count, sizeof(*addresses));
+			addresses = arena_grow(drain->step->arena, addresses, count,
+					       sizeof(*addresses));
 			addresses[count++] = address_in_network(at, i);
 		}
 	}
-	effects_add(w->fx, EFFECT_CONNECTIONS)->connections =
+	effects_add(drain->step->fx, EFFECT_CONNECTIONS)->connections =
 		(struct effect_connections){ addresses, count, CONNECTIONS_REPORT };
 }
 
-void drain_connected(struct worker *w, const struct event_connected *ev)
+void drain_connected(struct task_drain *drain, const struct event_connected *ev)
 {
-	for (struct map_entry *e = map_first(&w->tasks); e; e = map_next(e)) {
+	for (struct map_entry *e = map_first(&drain->tasks->all); e; e = map_next(e)) {
 		struct worker_task *t = e->value;
-		const struct task *at = is_draining(t) ? guests_addressee(w, t->spec) : NULL;
+		const struct task *at =
+			is_draining(t) ? group_members_addressee(drain->tasks, t->spec) : NULL;
 		uint32_t networks = at ? at->networks_attachments.count : 0;
 
 		for (uint32_t i = 0; i < networks; i++) {
@@ -90,7 +94,7 @@ void drain_connected(struct worker *w, const struct event_connected *ev)
 				continue;
 			t->may_be_connected = !ev->is_idle;
 			if (!ev->is_idle)
-				t->stop_ms = w->now_ms + DRAIN_MS;
+				t->stop_ms = drain->step->now_ms + DRAIN_MS;
 		}
 	}
 }

@@ -1,8 +1,35 @@
-/* lifecycle.h - the phases of a task, and the functions of task.c that they need. Pure. */
+/* lifecycle.h - takes each task through its phases, with one engine call at a time. Pure.
+ *
+ * A phase asks a lower part for what the task needs: its image, networks, files or volumes. That
+ * part queues the task again when there is news. Only the wiring calls this folder. */
 #ifndef SB_APPLETS_WORKER_LIFECYCLE_H
 #define SB_APPLETS_WORKER_LIFECYCLE_H
-#include "applets/worker/private.h"
-#include "docker/image.h"
+#include "applets/worker/clients/clients.h"
+#include "applets/worker/tasks/group_members.h"
+#include "applets/worker/tasks/payloads.h"
+
+struct task_drain {
+	struct step_context *step;
+	const struct worker_session *session;
+	struct worker_tasks *tasks;
+	const struct data_plane *plane;
+	int is_due; /* ask the kernel for connections of stopping tasks */
+};
+
+/* The parts that the phases ask. The phases' own state is in each task. */
+struct lifecycle {
+	struct step_context *step;
+	struct worker_engine *engine;
+	struct worker_session *session;
+	struct worker_tasks *tasks;
+	struct task_payloads *payloads;
+	struct bridges *bridges;
+	struct pulls *pulls;
+	struct retained *retained;
+	struct duties *duties;
+	struct attach_requests *attach;
+	struct task_drain *drain;
+};
 
 /*
  * Functions of one phase. go: called when no call is in progress and there is room for one: makes
@@ -10,38 +37,42 @@
  * engine event. reply: handles the answer (status > 0).
  */
 struct wphase_row {
-	void (*go)(struct worker *w, struct worker_task *t);
-	void (*reply)(struct worker *w, struct worker_task *t, const struct event_engine_reply *ev);
+	void (*go)(struct lifecycle *life, struct worker_task *t);
+	void (*reply)(struct lifecycle *life, struct worker_task *t,
+		      const struct event_engine_reply *ev);
 };
 
 extern const struct wphase_row lifecycle_table[PHASE_COUNT];
 
-/* Fills in what the engine's calls need: the network's name in the engine, and its gateway, where
- * dns answers. */
-void lifecycle_describe_network(struct worker_task *t, struct network_attachment *n,
-				const struct task_bridge *bridge);
+/* ---- runner.c: assigns and runs tasks ---- */
 
-/* Continues with a task whose image the engine has. */
-void lifecycle_has_image(struct worker *w, struct worker_task *t);
+/* Applies the manager's version of a task. */
+void task_assign(struct lifecycle *life, struct worker_task *t, const struct task *spec);
+/* Runs queued tasks as long as there is room. */
+void task_pump(struct lifecycle *life);
+void task_reply(struct lifecycle *life, struct worker_task *t, const struct event_engine_reply *ev);
 
-/* Checks the networks of a running container, which may be one of the early version. Returns 1 if
- * that has chosen the task's next phase. */
-int early_task_check(struct worker *w, struct worker_task *t, const struct container *c);
-/* The functions of PHASE_REJOIN, which connects the network number t->attached. */
-void early_rejoin_go(struct worker *w, struct worker_task *t);
-void early_rejoin_reply(struct worker *w, struct worker_task *t,
-			const struct event_engine_reply *ev);
+/* ---- drain.c: lets the connections of a task end before it is stopped ---- */
 
-/* Advances the observed state; ignores an earlier state. */
-void task_observe(struct worker *w, struct worker_task *t, int state);
-/* Moves to a phase, whose `go` runs as soon as there is room. */
-void task_to(struct worker *w, struct worker_task *t, enum phase phase);
-/* Frees t, which must have no call in progress and no container. */
-void task_forget(struct worker *w, struct worker_task *t);
-int task_has_failed(const struct worker_task *t);
-int task_desired(const struct worker_task *t);
-/* Returns 1 if the task's container must not run. */
-int task_must_stop(const struct worker_task *t);
-/* Returns the time between the stop signal and the kill; -1 if only the engine knows it. */
-int64_t task_grace_ns(const struct worker_task *t);
+/* Returns 1 if a running task that must stop should wait, and sets its retry_ms. */
+int drain_must_wait(struct task_drain *drain, struct worker_task *t);
+/* Asks the kernel about all waiting tasks at once. */
+void drain_run(struct task_drain *drain);
+/* Handles EVENT_CONNECTED. */
+void drain_connected(struct task_drain *drain, const struct event_connected *ev);
+
+/* ---- shutdown.c: the daemon or its host stops ---- */
+
+/* Announces that the daemon is about to end. If the host shuts down, first stops the tasks that
+ * may write to shared storage. */
+void shutdown_run(struct lifecycle *life);
+/* Returns how far the host's shutdown has come. */
+enum vacancy shutdown_progress(const struct lifecycle *life);
+
+/* ---- silent_engine.c: tasks without an engine ---- */
+
+/* Handles EVENT_PROCESSES: decides what happens to the tasks while the engine is silent. */
+void engine_sync_processes(struct lifecycle *life, struct slice living);
+/* Asks the kernel which containers run, because the engine does not answer. */
+void silent_engine_ask_processes(struct lifecycle *life);
 #endif

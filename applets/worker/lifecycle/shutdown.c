@@ -1,14 +1,9 @@
-/* Tells the managers why this node's daemon is about to end. See enum farewell in worker.h.
+/* Tells the managers why this node's daemon is about to end. See enum farewell in config.h.
  *
  * The managers replace the tasks of a node that is down without waiting for their end. Two tasks
  * must not write to the same storage, so tasks whose storage other hosts may share end first. */
 #include <string.h>
 #include "applets/worker/lifecycle/lifecycle.h"
-
-static enum farewell farewell_of(const struct worker *w)
-{
-	return w->config.program ? w->config.program->farewell : FAREWELL_NONE;
-}
 
 static bool may_be_shared(const struct mount *m)
 {
@@ -40,17 +35,17 @@ static bool may_write_shared(const struct worker_task *t)
 	return false;
 }
 
-void farewell_run(struct worker *w)
+void shutdown_run(struct lifecycle *life)
 {
 	bool has_writer = false;
 
-	if (farewell_of(w) == FAREWELL_NONE || w->is_vacating)
+	if (context_exit_reason(life->step) == FAREWELL_NONE || life->session->is_vacating)
 		return;
-	w->news |= !w->has_said_farewell;
-	w->has_said_farewell = 1;
-	if (farewell_of(w) != FAREWELL_SHUTDOWN)
+	life->session->news |= !life->session->has_announced_exit;
+	life->session->has_announced_exit = 1;
+	if (context_exit_reason(life->step) != FAREWELL_SHUTDOWN)
 		return;
-	for (struct map_entry *e = map_first(&w->tasks); e; e = map_next(e)) {
+	for (struct map_entry *e = map_first(&life->tasks->all); e; e = map_next(e)) {
 		struct worker_task *t = e->value;
 
 		if (!may_write_shared(t))
@@ -58,35 +53,26 @@ void farewell_run(struct worker *w)
 		has_writer = true;
 		if (!t->is_evicted) {
 			t->is_evicted = 1;
-			task_changed(w, t);
-			task_run(w, t);
+			task_changed(life->tasks, t);
+			task_run(life->tasks, t);
 		}
 	}
 	if (!has_writer)
-		w->is_vacating = w->news = 1;
+		life->session->is_vacating = life->session->news = 1;
 }
 
-void farewell_report(const struct worker *w, struct session_report *report)
-{
-	if (farewell_of(w) == FAREWELL_SHUTDOWN)
-		report->node_message = FAREWELL_SHUTDOWN_TEXT;
-	else if (farewell_of(w) == FAREWELL_STOPPED && !w->engine_why.text[0])
-		report->node_message = "its daemon is stopped; its containers keep running";
-	report->gave_up |= w->is_vacating;
-}
-
-enum vacancy worker_vacancy(const struct worker *w)
+enum vacancy shutdown_progress(const struct lifecycle *life)
 {
 	enum vacancy vacancy = VACANCY_EMPTY;
 
-	if (!w->is_vacating && w->engine == ENGINE_UP)
+	if (!life->session->is_vacating && life->engine->state == ENGINE_UP)
 		return VACANCY_STOPPING;
-	for (struct map_entry *e = map_first(&w->tasks); e; e = map_next(e)) {
+	for (struct map_entry *e = map_first(&life->tasks->all); e; e = map_next(e)) {
 		const struct worker_task *t = e->value;
 
 		if (!runs_for_service(t))
 			continue;
-		if (task_must_stop(t) && w->engine == ENGINE_UP)
+		if (task_must_stop(t) && life->engine->state == ENGINE_UP)
 			return VACANCY_STOPPING;
 		vacancy = VACANCY_AWAITED;
 	}

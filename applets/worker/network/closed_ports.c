@@ -1,7 +1,7 @@
 /* Names the ports that this node needs and its firewall closes. Published ports count only where lb
  * relays IPv6: forwarded packets never meet the rules for the host's own ports. Also names the
  * addresses of ports that this host lacks; the leader finds out if another node has them. */
-#include "applets/worker/network/private.h"
+#include "applets/worker/network/host.h"
 #include <stdio.h>
 #include <string.h>
 #include "applets/routes/labelled.h"

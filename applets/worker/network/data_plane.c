@@ -4,7 +4,8 @@
 #include <linux/rtnetlink.h>
 #include <stdio.h>
 #include <string.h>
-#include "applets/worker/network/private.h"
+#include "applets/worker/network/host.h"
+#include "applets/worker/network/rules.h"
 #include "applets/worker/network/known_names.h"
 #include "base/mem.h"
 #include "codec/json.h"
@@ -12,12 +13,6 @@
 
 enum {
 	NEWS_MAX = 256 << 20,		/* the netmap of the largest swarm */
-};
-
-/* One use of a network by a record: by itself (node 0), and by each of its tasks. */
-struct member {
-	struct plane_network *network;
-	uint32_t node;		/* address of the task's node */
 };
 
 /* How much is left of a task, as this node sees it. */
@@ -83,49 +78,7 @@ void data_plane_done(struct data_plane *d)
 	buf_done(&d->news);
 }
 
-struct mac task_mac(uint32_t address)
-{
-	struct mac mac;
-
-	container_mac(address, mac.bytes);
-	return mac;
-}
-
-struct mac gateway_mac(uint32_t node, int is_encrypted)
-{
-	struct mac mac = task_mac(node);
-
-	mac.bytes[1] = is_encrypted ? 0x5d : 0x5b;
-	return mac;
-}
-
 /* ---- interfaces ---- */
-
-const struct link *find_link(const struct data_plane *d, const char *name)
-{
-	const struct link *newest = NULL;	/* the news of a removal may have been lost */
-
-	for (struct map_entry *e = map_first(&d->links); e; e = map_next(e)) {
-		const struct link *link = e->value;
-
-		if (strcmp(link->name, name) == 0)
-			newest = link;
-	}
-	return newest;
-}
-
-const struct link *link_at(const struct data_plane *d, uintptr_t index)
-{
-	char key[16];
-
-	snprintf(key, sizeof(key), "%08x", (unsigned)index);
-	return map_get(&d->links, slice_of(key));
-}
-
-uint16_t data_plane_port(const struct data_plane *d)
-{
-	return d->nodes.vxlan_port ? d->nodes.vxlan_port : VXLAN_PORT;
-}
 
 void data_plane_add_ingress(struct data_plane *d, const char *network_id, struct buf *out)
 {
@@ -142,14 +95,6 @@ void data_plane_drop_bridge(const struct data_plane *d, const char *network_id, 
 	bridge = find_link(d, name);
 	if (bridge)
 		link_remove(out, bridge->index);
-}
-
-const struct plane_network *find_overlay(const struct data_plane *d,
-					 const struct netmap_network *network)
-{
-	const struct plane_network *n = map_get(&d->networks, slice_of(network->id));
-
-	return n && n->bridge ? n : NULL;
 }
 
 /* Marks the networks that an interface belongs to. lost: the kernel has removed its settings, so
@@ -198,13 +143,6 @@ static int has_lost_settings(const struct data_plane *d, const struct link *befo
 	       (memcmp(before->address, now->address, sizeof(now->address)) != 0 &&
 		memcmp(now->address, plain.bytes, sizeof(plain)) != 0 &&
 		memcmp(now->address, encrypted.bytes, sizeof(encrypted)) != 0);
-}
-
-void networks_due(struct data_plane *d)
-{
-	for (struct map_entry *e = map_first(&d->networks); e; e = map_next(e))
-		((struct plane_network *)e->value)->is_due = 1;
-	d->links_due = 1;
 }
 
 /* Forgets the interfaces that a complete list lacks. */
@@ -287,35 +225,6 @@ void data_plane_links(struct data_plane *d, struct slice messages)
 }
 
 /* ---- records ---- */
-
-/* Marks a record for the next run. */
-static void record_due(struct data_plane *d, struct plane_record *r)
-{
-	if (r->is_due)
-		return;
-	r->is_due = 1;
-	r->next_due = d->due;
-	d->due = r;
-}
-
-void records_due(struct data_plane *d)
-{
-	for (struct map_entry *e = map_first(&d->records); e; e = map_next(e))
-		record_due(d, e->value);
-}
-
-void network_records_due(struct data_plane *d, const struct plane_network *n)
-{
-	for (struct map_entry *e = map_first(&d->records); e; e = map_next(e)) {
-		struct plane_record *r = e->value;
-		uint32_t i = 0;
-
-		while (i < r->member_count && r->members[i].network != n)
-			i++;
-		if (i < r->member_count)
-			record_due(d, r);
-	}
-}
 
 static struct plane_network *get_network(struct data_plane *d, const struct netmap_network *from)
 {
@@ -602,36 +511,6 @@ void data_plane_ports(struct data_plane *d, struct slice status, int whole)
 }
 
 /* ---- the next settings ---- */
-
-int data_plane_is_needed(const struct data_plane *d)
-{
-	for (struct map_entry *e = map_first(&d->networks); e && d->own && !d->leaving;
-	     e = map_next(e)) {
-		if (((const struct plane_network *)e->value)->bridge)
-			return 1;
-	}
-	return 0;
-}
-
-int data_plane_has_ipv6_network(const struct data_plane *d, int is_here)
-{
-	for (struct map_entry *e = map_first(&d->networks); e && !d->leaving; e = map_next(e)) {
-		const struct plane_network *n = e->value;
-
-		if (n->ipv6.bits && (n->bridge || !is_here))
-			return 1;
-	}
-	return 0;
-}
-
-int data_plane_needs_tunnel(const struct data_plane *d)
-{
-	for (struct map_entry *e = map_first(&d->networks); e && !d->leaving; e = map_next(e)) {
-		if (((const struct plane_network *)e->value)->is_encrypted)
-			return 1;
-	}
-	return 0;
-}
 
 static enum task_reach task_reach_of(const struct data_plane *d, const struct netmap_task *task,
 				     int is_encrypted)

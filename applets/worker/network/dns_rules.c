@@ -6,7 +6,7 @@
  * on the way out. So firewalls and conntrack see only port 53, and a client with a long-lived
  * socket does not notice when these rules come or go.
  */
-#include "applets/worker/network/private.h"
+#include "applets/worker/network/rules.h"
 #include <endian.h>
 #include <linux/in.h>
 #include <linux/netfilter.h>

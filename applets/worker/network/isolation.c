@@ -7,7 +7,7 @@
  * published port told from a direct one, by its translation. So the called task's node accepts what
  * comes from tasks on other nodes.
  */
-#include "applets/worker/network/private.h"
+#include "applets/worker/network/rules.h"
 #include <endian.h>
 #include <linux/netfilter.h>
 #include <linux/netfilter/nf_conntrack_common.h>

@@ -6,7 +6,7 @@
  * same IP address on every node's bridge, but its own MAC address, by which replies find the right
  * node (rules.c).
  */
-#include "applets/worker/network/private.h"
+#include "applets/worker/network/host.h"
 #include <stdio.h>
 #include <string.h>
 #include "net/fib.h"

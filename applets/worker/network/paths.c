@@ -1,7 +1,7 @@
 /* This host's addresses, and the family by which it reaches each node. Implements a part of
  * data_plane.h. */
 #include <string.h>
-#include "applets/worker/network/private.h"
+#include "applets/worker/network/host.h"
 #include "base/mem.h"
 
 enum {

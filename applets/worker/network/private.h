@@ -66,7 +66,16 @@ struct plane_record {
 	uint32_t listen_count;
 };
 
-/* Mark the records of a network, or all records, for the next run. */
+/* One use of a network by a record: by itself (node 0), and by each of its tasks. */
+struct member {
+	struct plane_network *network;
+	uint32_t node;		/* address of the task's node */
+};
+
+/* ---- plane_state.c ---- */
+
+/* Mark a record, those of a network, or all records, for the next run. */
+void record_due(struct data_plane *d, struct plane_record *r);
 void network_records_due(struct data_plane *d, const struct plane_network *n);
 void records_due(struct data_plane *d);
 void networks_due(struct data_plane *d);
@@ -131,87 +140,4 @@ void overlay_run(struct data_plane *d, struct buf *out);
 void free_plane_network(struct plane_network *n);
 void overlay_record(struct data_plane *d, struct plane_record *r, const struct netmap *map,
 		    struct buf *out);
-
-/* ---- dns_rules.c ---- */
-
-/* Adds the chains that lead containers' questions to dns, which listens only by IPv4. */
-void dns_rules_add(struct buf *out);
-/* Adds a rule to the chain that accepts such questions over TCP. */
-void dns_rules_accept(struct buf *out, const char *chain);
-
-/* ---- rules_table.c ---- */
-
-static inline struct nft_table plane_table(int family)
-{
-	/* NOLINTNEXTLINE(clang-analyzer-optin.core.EnumCastOutOfRange): below d->tables */
-	return (struct nft_table){ DATA_PLANE_TABLE, (enum ip_family)family };
-}
-
-/* The sets that rules.c fills. */
-enum plane_set {
-	SET_ZONE_OF, SET_GATEWAY_OF, SET_VIPS, SET_PORTS, SET_IDLE, SET_IDLE_PORTS, SET_SELF,
-	SET_NODES, SET_OVERLAYS, SET_BOUND, SET_ASTRAY, PLANE_SETS,
-};
-extern const struct nft_set plane_sets[PLANE_SETS];
-
-/* Replaces the table by one with the chains that do not depend on services. */
-void rules_table_add(struct buf *out, struct nft_table table);
-void rules_table_remove(struct buf *out, struct nft_table table);
-void match_protocol(struct nft_rule *rule, uint8_t protocol);
-
-/* ---- rules.c ---- */
-
-enum { CHAIN_NAME_MAX = 16 + IP_TEXT_MAX };
-/* Writes "tcp-8080", or "tcp-8080-127.0.0.1" for a port with an address. */
-void port_chain_name(const struct netmap_port *port, char name[CHAIN_NAME_MAX]);
-/* Begins a transaction: creates or removes the table, and updates its nodes. Returns the length of
- * an empty transaction, for rules_end. */
-size_t rules_begin(struct data_plane *d, struct buf *out);
-void rules_record(struct data_plane *d, struct plane_record *r, const struct netmap *map,
-		  struct buf *out);
-/* Ends the transaction, or removes it if it changes nothing. */
-void rules_end(struct buf *out, size_t empty);
-/* Names an element of a set in the current round. */
-void want_element(struct data_plane *d, int family, const struct nft_set *set,
-		  const struct nft_value *element, struct buf *out);
-/* The same for an element that is one address, in the table of its family. */
-void want_address(struct data_plane *d, const struct nft_set *set, struct ip address,
-		  struct buf *out);
-
-/* ---- isolation.c ---- */
-
-/* Adds its sets and chains to a new table. chain: of the hook "forward"; it gets its last rules. */
-void isolation_add(struct buf *out, struct nft_table table, const char *chain);
-/* These name the rules for all networks, and for a record's tasks, in the current round. */
-void isolation_networks(struct data_plane *d, struct buf *out);
-void isolation_record(struct data_plane *d, const struct netmap *map, struct buf *out);
-
-/* ---- repair.c: these get the kernel's news ---- */
-
-void repair_link(struct data_plane *d, const struct link *before, const struct link *now);
-void repair_link_gone(struct data_plane *d, const struct link *link);
-void repair_address(struct data_plane *d, const struct link_address *removed);
-void repair_message(struct data_plane *d, const struct netlink_message *message);
-/* Appends what the network's bridge needs, before the network's round. */
-void repair_network(struct data_plane *d, struct plane_network *n, struct buf *out);
-void repair_done(struct data_plane *d);
-
-/* ---- routes.c ---- */
-
-void routes_message(struct data_plane *d, const struct netlink_message *message);
-/* The kernel removes an interface's routes without news: when it is turned off or removed, and with
- * its last address. */
-void routes_forget_link(struct data_plane *d, int index);
-void routes_address_gone(struct data_plane *d, int index);
-/* Returns 0 for the loopback, and for interfaces that come and go with containers and networks. */
-int may_be_parent(const struct link *link);
-
-/* ---- closed_ports.c ---- */
-
-/* Returns 1 if a service is Traefik. */
-int has_traefik_record(const struct data_plane *d);
-/* Returns 1 if this host has the address. */
-int has_host_address(const struct data_plane *d, struct ip address);
-/* Notes the record's listens. */
-void closed_ports_record(struct data_plane *d, struct plane_record *r, const struct netmap *map);
 #endif

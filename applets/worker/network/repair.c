@@ -5,7 +5,7 @@
  * The engine's own removal of a container or a network begins with the same news. So a repair only
  * brings back what an interface had a moment ago, and does no harm if the interface is gone.
  */
-#include "applets/worker/network/private.h"
+#include "applets/worker/network/host.h"
 #include <stdio.h>
 #include <string.h>
 #include "base/mem.h"

@@ -5,7 +5,7 @@
 #include <string.h>
 #include "applets/routes/labelled.h"
 #include "applets/routes/route.h"
-#include "applets/worker/network/private.h"
+#include "applets/worker/network/host.h"
 #include "base/mem.h"
 
 enum {

@@ -3,7 +3,7 @@
  * swarm hides such a route where they overlap. The managers choose subnets that avoid the routes of
  * all nodes; an overlap that remains is a problem.
  */
-#include "applets/worker/network/private.h"
+#include "applets/worker/network/host.h"
 #include <string.h>
 #include "net/fib.h"
 

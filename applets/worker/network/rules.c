@@ -1,6 +1,6 @@
 /* Virtual IPs and published ports: a chain for each service, in the table of each family. Also the
  * nodes' entries in the sets of rules_table.c. */
-#include "applets/worker/network/private.h"
+#include "applets/worker/network/rules.h"
 #include <endian.h>
 #include <linux/in.h>
 #include <linux/netfilter.h>

@@ -7,7 +7,7 @@
  * (chain "enter"), and sends replies back to that node by its MAC address (chain "back"). So two
  * connections of one client with the same port can come through different nodes without a conflict.
  */
-#include "applets/worker/network/private.h"
+#include "applets/worker/network/rules.h"
 #include <endian.h>
 #include <linux/if_arp.h>
 #include <linux/netfilter.h>

@@ -1,66 +1,28 @@
-/* Sends reports to the manager, see private.h.
+/* Sends reports to the manager, see reports.h.
  *
  * After a pause, a status is sent at once, so that a single task is not delayed. In a burst they
  * are collected, so that a hundred of them need only one message and one commit. */
-#include "applets/worker/tasks/group_members.h"
+#include "applets/worker/reports/reports.h"
 #include <string.h>
 
-/* Returns ERR_LIMIT if the report must be sent in several parts. */
-static int send_report(struct worker *w, struct session_report *report)
+enum {
+	REPORT_QUIET_MS = 20,		/* after a pause of this length, a status is sent at
+					 * once, */
+	REPORT_DELAY_MS = 100,		/* otherwise after this time, together with others, */
+	REPORT_BATCH = 100,		/* or as soon as there are this many */
+};
+
+static void status_of(struct status_reports *status, const struct worker_task *t,
+		      struct session_status *out)
 {
-	int err = 0, fits;
-	struct json_writer writer;
-	struct buf b;
-
-	if (w->described || w->engine_why.text[0])
-		report->node_message = w->engine_why.text;
-	if (w->has_early_leader && !w->engine_why.text[0])
-		report->node_message = WORKER_EARLY_LEADER;
-	report->gave_up = w->gave_up;
-	farewell_report(w, report);
-	buf_init(&b, SESSION_REPORT_MAX);
-	json_begin(&writer, &b);
-	model_encode(&writer, &session_report_table, MODEL_STORE, report);
-	fits = !b.failed && session_report_fits(buf_slice(&b));
-	if (!fits && report->statuses.count > 1)
-		err = ERR_LIMIT;
-	else if (!fits)
-		effects_log(w->fx, LOG_ERROR, "a report of more than %d bytes or %d values is "
-			    "dropped", SESSION_REPORT_MAX, SESSION_VALUES_MAX);
-	else
-		effects_send(w->fx, (struct address){ .id = w->session }, buf_slice(&b));
-	buf_done(&b);
-	return err;
-}
-
-static void send_in_parts(struct worker *w, struct session_report *report)
-{
-	struct session_status *items = report->statuses.items;
-	uint32_t left = report->statuses.count, n = left;
-
-	do {
-		report->statuses = (struct list){ items, n };
-		if (send_report(w, report) < 0) {
-			n /= 2;
-			continue;
-		}
-		report->description = NULL;
-		items += n;
-		left -= n;
-		n = left < n ? left : n;
-	} while (left);
-}
-
-static void status_of(struct worker *w, const struct worker_task *t, struct session_status *out)
-{
-	struct arena *a = &w->fx->arena;
+	struct arena *a = status->step->arena;
 	const char *err = t->err.text[0] ? t->err.text : NULL;
 	uint64_t causes = t->err_causes;
 
-	if (w->engine_why.text[0] && t->state < TASK_COMPLETE)
-		err = w->engine_why.text;
+	if (status->engine->why.text[0] && t->state < TASK_COMPLETE)
+		err = status->engine->why.text;
 	else if (!err && t->state == TASK_RUNNING)
-		err = port_errors_error(w, t, &causes);
+		err = port_errors_error(status->ports, t, &causes);
 	if (err && !causes)
 		causes = CAUSE_OTHER;
 	if (t->state == TASK_PREPARING && t->is_fetching)
@@ -73,7 +35,7 @@ static void status_of(struct worker *w, const struct worker_task *t, struct sess
 		},
 	};
 	if (t->state == TASK_RUNNING &&
-	    (t->unhealthy || t->is_evicted || guests_has_lost_owner(t) || t->signalled_ms)) {
+	    (t->unhealthy || t->is_evicted || task_has_lost_owner(t) || t->signalled_ms)) {
 		out->status.message = SESSION_STOPPING;
 		out->status.causes |= CAUSE_STOPPING;
 	}
@@ -86,159 +48,133 @@ static void status_of(struct worker *w, const struct worker_task *t, struct sess
 	}
 }
 
-static void send_statuses(struct worker *w)
+static void send_statuses(struct status_reports *status)
 {
 	struct session_report report = { 0 };
-	uint32_t room = w->dirty < SESSION_TASKS_MAX ? w->dirty : SESSION_TASKS_MAX;
-	struct session_status *items = arena_array(&w->fx->arena, room, sizeof(*items));
+	uint32_t room =
+		status->tasks->dirty < SESSION_TASKS_MAX ? status->tasks->dirty : SESSION_TASKS_MAX;
+	struct session_status *items = arena_array(status->step->arena, room, sizeof(*items));
 
 	report.statuses.items = items;
-	if (w->description_due)
-		report.description = &w->description;
-	for (struct map_entry *e = map_first(&w->tasks); e && w->dirty; e = map_next(e)) {
+	if (status->description_due)
+		report.description = &status->engine->description;
+	for (struct map_entry *e = map_first(&status->tasks->all); e && status->tasks->dirty;
+	     e = map_next(e)) {
 		struct worker_task *t = e->value;
 
 		if (!t->dirty)
 			continue;
 		if (report.statuses.count == room) {
-			send_in_parts(w, &report);
+			send_in_parts(status->session, &report);
 			report = (struct session_report){ .statuses = { items, 0 } };
 		}
 		t->dirty = 0;
-		w->dirty--;
-		effects_log(w->fx, LOG_DEBUG, "task %s is %s%s%s", t->id,
+		status->tasks->dirty--;
+		effects_log(status->step->fx, LOG_DEBUG, "task %s is %s%s%s", t->id,
 			    task_state_names[t->state], t->err.text[0] ? ": " : "", t->err.text);
-		status_of(w, t, &items[report.statuses.count++]);
+		status_of(status, t, &items[report.statuses.count++]);
 	}
-	send_in_parts(w, &report);
+	send_in_parts(status->session, &report);
 }
 
-void status_resync(struct worker *w)
+void status_all(struct status_reports *status)
 {
-	struct session_report report = { .resync = 1 };
-
-	w->synced = 0;
-	if (w->session_up)
-		(void)send_report(w, &report);	/* it has one part */
-}
-
-void status_log(struct worker *w, const struct session_log *log)
-{
-	struct session_log copy = *log;
-	struct session_report report = { .log = &copy };
-
-	if (w->session_up)
-		(void)send_report(w, &report);	/* it has one part */
-}
-
-void status_output(struct worker *w, struct session_output *output)
-{
-	if (w->session_up)	/* the report has one part */
-		(void)send_report(w, &(struct session_report){ .output = output });
-}
-
-void status_usage(struct worker *w, struct session_report *report)
-{
-	if (w->session_up)
-		(void)send_report(w, report);	/* it has one part */
-}
-
-void status_attach(struct worker *w, const struct list *attach)
-{
-	struct session_report report = { .attach = *attach };
-
-	(void)send_report(w, &report);	/* it has one part */
-}
-
-void status_all(struct worker *w)
-{
-	if (!w->session_up || (!w->dirty && !w->news))
+	if (!status->session->is_up || (!status->tasks->dirty && !status->session->news))
 		return;
-	send_statuses(w);
-	w->news = 0;
-	w->description_due = 0;
-	w->report_ms = 0;
-	w->sent_ms = w->now_ms;
+	send_statuses(status);
+	status->session->news = 0;
+	status->description_due = 0;
+	status->report_ms = 0;
+	status->sent_ms = status->step->now_ms;
 }
 
-static void report_left(struct worker *w)
+static void report_left(struct status_reports *status)
 {
 	struct session_report report = { .left = 1 };
 	/* Without known tasks, waiting longer for a silent engine would only delay the user. */
-	int is_engine_done = w->gave_up ? w->engine == ENGINE_DOWN : w->engine == ENGINE_UP;
+	int is_engine_done = status->engine->gave_up ? status->engine->state == ENGINE_DOWN :
+						       status->engine->state == ENGINE_UP;
 
-	if (!w->leaving || w->left || !w->session_up || !is_engine_done ||
-	    w->tasks.count || w->networks.count || !kernel_is_clean(w))
+	if (!status->session->leaving || status->left || !status->session->is_up ||
+	    !is_engine_done || status->tasks->all.count || status->bridges->all.count ||
+	    !kernel_is_clean(status->kernel))
 		return;
-	w->left = 1;
-	(void)send_report(w, &report);	/* it has one part */
+	status->left = 1;
+	status_usage(status->session, &report);
 }
 
-static void report_load(struct worker *w)
+static void report_load(struct status_reports *status)
 {
-	struct session_report report = { .load = w->config.load };
+	struct session_report report = { .load = status->step->config.load };
 
-	if (!report.load || !w->session_up || !w->synced ||
-	    (report.load->number == w->load_number && w->session == w->load_session))
+	if (!report.load || !status->session->is_up || !status->session->synced ||
+	    (report.load->number == status->load_number &&
+	     status->session->id == status->load_session))
 		return;
-	w->load_number = report.load->number;
-	w->load_session = w->session;
-	(void)send_report(w, &report);	/* it has one part */
+	status->load_number = report.load->number;
+	status->load_session = status->session->id;
+	status_usage(status->session, &report);
 }
 
-void status_describe(struct worker *w, const struct node_description *d)
+void status_describe(struct status_reports *status, const struct node_description *d)
 {
 	struct node_description now = *d;
 	char second[IP_TEXT_MAX];
-	struct arena old;
 
-	if (w->config.tls)
-		now.tls_info = *w->config.tls;
-	now.tunnel_key = w->config.tunnel_key;
-	now.level = binary_level(w);
-	if (w->config.program) {
-		now.swarmbox_version = w->config.program->version;
-		now.is_on_trial = w->config.program->is_on_trial;
-		now.has_openssl = w->config.program->has_openssl;
-		now.is_stopped = w->config.program->farewell == FAREWELL_STOPPED;
-		now.installed_level = w->config.program->installed_level;
-		now.unit_lacks = w->config.program->unit_lacks;
+	if (status->step->config.tls)
+		now.tls_info = *status->step->config.tls;
+	now.tunnel_key = status->step->config.tunnel_key;
+	now.level = context_level(status->step);
+	if (status->step->config.program) {
+		now.swarmbox_version = status->step->config.program->version;
+		now.is_on_trial = status->step->config.program->is_on_trial;
+		now.has_openssl = status->step->config.program->has_openssl;
+		now.is_stopped = status->step->config.program->farewell == FAREWELL_STOPPED;
+		now.installed_level = status->step->config.program->installed_level;
+		now.unit_lacks = status->step->config.program->unit_lacks;
 	}
-	if (w->config.devices)
-		now.devices = *w->config.devices;
-	now.routes = w->routes;
-	now.interfaces = w->interfaces;
-	now.networks = w->host_networks.drivers;
-	now.second_address =
-		ip_is_set(w->second_address) ? ip_format(w->second_address, second) : NULL;
-	now.transfer_port = w->config.transfer_port;
-	if (w->described && model_equal(&node_description_table, &now, &w->description))
-		return;
-	old = w->description_arena;	/* d may be in it */
-	arena_init(&w->description_arena);
-	w->description = *(struct node_description *)
-		model_copy(&w->description_arena, &node_description_table, &now);
-	arena_done(&old);
-	w->described = w->description_due = w->news = 1;
+	if (status->step->config.devices)
+		now.devices = *status->step->config.devices;
+	now.routes = status->kernel->routes;
+	now.interfaces = status->kernel->interfaces;
+	now.networks = status->bridges->host.drivers;
+	now.second_address = ip_is_set(status->kernel->second_address) ?
+				     ip_format(status->kernel->second_address, second) :
+				     NULL;
+	now.transfer_port = status->step->config.transfer_port;
+	if (engine_state_describe(status->engine, &now))
+		status->description_due = status->session->news = 1;
 }
 
-void status_flush(struct worker *w)
+void status_flush(struct status_reports *status)
 {
 	int wait;
 
-	if (w->described)
-		status_describe(w, &w->description);
+	if (status->engine->described)
+		status_describe(status, &status->engine->description);
 
-	if (w->report_ms)
-		wait = w->now_ms < w->report_ms;
+	if (status->report_ms)
+		wait = status->step->now_ms < status->report_ms;
 	else
-		wait = w->sent_ms && w->now_ms < w->sent_ms + REPORT_QUIET_MS;
-	if (!w->session_up || (!w->dirty && !w->news))
-		w->report_ms = 0;
-	else if (wait && w->dirty < REPORT_BATCH)
-		w->report_ms = w->report_ms ? w->report_ms : w->sent_ms + REPORT_DELAY_MS;
+		wait = status->sent_ms && status->step->now_ms < status->sent_ms + REPORT_QUIET_MS;
+	if (!status->session->is_up || (!status->tasks->dirty && !status->session->news))
+		status->report_ms = 0;
+	else if (wait && status->tasks->dirty < REPORT_BATCH)
+		status->report_ms =
+			status->report_ms ? status->report_ms : status->sent_ms + REPORT_DELAY_MS;
 	else
-		status_all(w);
-	report_load(w);
-	report_left(w);
+		status_all(status);
+	report_load(status);
+	report_left(status);
+}
+
+void status_new_session(struct status_reports *status)
+{
+	status->description_due = status->engine->described;
+	status->report_ms = status->sent_ms = 0;
+	status->left = 0;
+	status->problems_sent = 0;
+	status->has_sent_problems = 0;
+	for (struct map_entry *e = map_first(&status->tasks->all); e; e = map_next(e))
+		task_changed(status->tasks, e->value);
 }

@@ -1,63 +1,67 @@
-/* Measures what tasks use, when the manager asks: to scale or show a service. See private.h. */
-#include "applets/worker/private.h"
+/* Measures what tasks use, when the manager asks: to scale or show a service. See reports.h. */
+#include "applets/worker/reports/reports.h"
 #include "base/id.h"
 
-static unsigned count_measures(const struct worker *w)
+static unsigned count_measures(const struct usage_meter *meter)
 {
 	unsigned count = 0;
 
 	for (size_t i = 0; i < WORKER_CALLS_ALL; i++)
-		count += w->calls[i].id && w->calls[i].kind == CALL_USAGE;
+		count += meter->engine->calls[i].id && meter->engine->calls[i].kind == CALL_USAGE;
 	return count;
 }
 
-static void measure_next(struct worker *w)
+static void measure_next(struct usage_meter *meter)
 {
-	while (w->measured < w->to_measure.count && count_measures(w) < WORKER_MEASURES_MAX) {
-		struct worker_task *t = task_get(w, slice_of(w->to_measure.items[w->measured++]));
+	while (meter->measured < meter->to_measure.count &&
+	       count_measures(meter) < WORKER_MEASURES_MAX) {
+		struct worker_task *t = task_get(
+			meter->tasks, slice_of(meter->to_measure.items[meter->measured++]));
 		struct docker_request request;
 
 		if (!t || t->phase != PHASE_RUNNING || !t->container[0])
 			continue;
-		request = container_usage_request(&w->fx->arena, t->container);
-		(void)call_start(w, CALL_USAGE, t, &request, 0);
+		request = container_usage_request(meter->step->arena, t->container);
+		(void)call_start(meter->engine, CALL_USAGE, t, &request, 0);
 	}
 }
 
-void usage_order(struct worker *w, const struct strings *task_ids)
+void usage_order(struct usage_meter *meter, const struct strings *task_ids)
 {
-	struct arena old = w->measure_arena;
-	struct strings rest = w->to_measure;
-	struct strings *all = &w->to_measure;
+	struct arena old = meter->arena;
+	struct strings rest = meter->to_measure;
+	struct strings *all = &meter->to_measure;
 
-	arena_init(&w->measure_arena);
+	arena_init(&meter->arena);
 	*all = (struct strings){
-		arena_array(&w->measure_arena, task_ids->count + rest.count, sizeof(char *)), 0 };
-	for (uint32_t i = w->measured; i < rest.count; i++) {
-		if (task_get(w, slice_of(rest.items[i])) && !strings_have(task_ids, rest.items[i]))
-			all->items[all->count++] = arena_str(&w->measure_arena,
+		arena_array(&meter->arena, task_ids->count + rest.count, sizeof(char *)), 0 };
+	for (uint32_t i = meter->measured; i < rest.count; i++) {
+		if (task_get(meter->tasks, slice_of(rest.items[i])) &&
+		    !strings_have(task_ids, rest.items[i]))
+			all->items[all->count++] = arena_str(&meter->arena,
 							     slice_of(rest.items[i]));
 	}
 	for (uint32_t i = 0; i < task_ids->count; i++)
-		all->items[all->count++] = arena_str(&w->measure_arena,
+		all->items[all->count++] = arena_str(&meter->arena,
 						     slice_of(task_ids->items[i]));
 	arena_done(&old);
-	w->measured = 0;
-	measure_next(w);
+	meter->measured = 0;
+	measure_next(meter);
 }
 
-void usage_reply(struct worker *w, const struct worker_task *t, const struct event_engine_reply *ev)
+void usage_reply(struct usage_meter *meter, const struct worker_task *t,
+		 const struct event_engine_reply *ev)
 {
 	struct session_usage usage = { .task_id = t->id };
 
-	if (ev->status == 200 && container_usage_read(&w->fx->arena, ev->body, &usage) == 0)
-		status_usage(w, &(struct session_report){ .usage = &usage });
-	measure_next(w);
+	if (ev->status == 200 && container_usage_read(meter->step->arena, ev->body, &usage) == 0)
+		status_usage(meter->session, &(struct session_report){ .usage = &usage });
+	measure_next(meter);
 }
 
-void usage_traffic(struct worker *w, struct slice lines)
+void usage_traffic(struct usage_meter *meter, struct slice lines)
 {
-	struct arena *a = &w->fx->arena;
+	struct arena *a = meter->step->arena;
 	struct session_traffic *all = NULL;
 	uint32_t count = 0;
 
@@ -81,5 +85,5 @@ void usage_traffic(struct worker *w, struct slice lines)
 		all[i].requests += requests;
 	}
 	if (count)
-		status_usage(w, &(struct session_report){ .traffic = { all, count } });
+		status_usage(meter->session, &(struct session_report){ .traffic = { all, count } });
 }

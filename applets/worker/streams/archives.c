@@ -1,11 +1,12 @@
 /*
  * The jobs that export a volume or stage an archive. commands.c moves their bytes, like those of a
- * command in a container. See private.h.
+ * command in a container. See streams.h.
  *
  * Easy to get wrong: an export freezes the containers that ran when it began. A task that starts
  * during the capture would write unnoticed.
  */
-#include "applets/worker/lifecycle/lifecycle.h"
+#include "applets/worker/streams/streams.h"
+#include "applets/worker/transfers/transfers.h"
 #include "base/mem.h"
 #include "model/volume.h"
 
@@ -44,47 +45,47 @@ void archives_free(struct archive_job *j)
 	mem_free(j);
 }
 
-static int is_exported_task(struct worker *w, const struct archive_job *j,
+static int is_exported_task(struct worker_tasks *tasks, const struct archive_job *j,
 			    const struct worker_task *t)
 {
 	int may_write = t->running || t->phase == PHASE_START ||
 			(t->phase == PHASE_INSPECT && t->state <= TASK_RUNNING);
 
 	return j->what.action == TRANSFER_EXPORT && may_write && t->spec &&
-	       writers_mounts(w, t->spec, &j->what.volumes);
+	       writers_mounts(tasks, t->spec, &j->what.volumes);
 }
 
-int archives_may_start(struct worker *w, const struct archive_job *j)
+int archives_may_start(struct worker_tasks *tasks, const struct archive_job *j)
 {
-	for (struct map_entry *e = map_first(&w->tasks); e; e = map_next(e)) {
+	for (struct map_entry *e = map_first(&tasks->all); e; e = map_next(e)) {
 		const struct worker_task *t = e->value;
 
-		if (!t->running && is_exported_task(w, j, t))
+		if (!t->running && is_exported_task(tasks, j, t))
 			return 0;
 	}
 	return 1;
 }
 
-void archives_start(struct worker *w, struct archive_job *j, uint64_t id)
+void archives_start(struct worker_tasks *tasks, struct archive_job *j, uint64_t id)
 {
 	struct strings *writers = &j->writers;
 
-	for (struct map_entry *e = map_first(&w->tasks); e; e = map_next(e)) {
-		if (!is_exported_task(w, j, e->value))
+	for (struct map_entry *e = map_first(&tasks->all); e; e = map_next(e)) {
+		if (!is_exported_task(tasks, j, e->value))
 			continue;
 		writers->items = (const char **)arena_grow(&j->arena, (void *)writers->items,
 							   writers->count, sizeof(*writers->items));
 		writers->items[writers->count++] = arena_str(&j->arena, e->key);
 	}
-	effects_add(w->fx, EFFECT_TRANSFER)->transfer = (struct effect_transfer){
-		.id = id, .what = model_copy(&w->fx->arena, &transfer_table, &j->what)
+	effects_add(tasks->step->fx, EFFECT_TRANSFER)->transfer = (struct effect_transfer){
+		.id = id, .what = model_copy(tasks->step->arena, &transfer_table, &j->what)
 	};
 }
 
-int archives_has_new_writer(struct worker *w, const struct archive_job *j)
+int archives_has_new_writer(struct worker_tasks *tasks, const struct archive_job *j)
 {
-	for (struct map_entry *e = map_first(&w->tasks); e; e = map_next(e)) {
-		if (!strings_have(&j->writers, e->key.data) && is_exported_task(w, j, e->value))
+	for (struct map_entry *e = map_first(&tasks->all); e; e = map_next(e)) {
+		if (!strings_have(&j->writers, e->key.data) && is_exported_task(tasks, j, e->value))
 			return 1;
 	}
 	return 0;

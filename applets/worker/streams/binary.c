@@ -1,16 +1,10 @@
 /* Receives a new swarmbox (struct session_upgrade), and checks it before the daemon tries it.
- * Implements the binary part of private.h. A follower may repeat a request, so each order must be
+ * Implements the binary part of streams.h. A follower may repeat a request, so each order must be
  * harmless the second time. */
-#include "applets/worker/private.h"
+#include "applets/worker/streams/streams.h"
 #include "codec/base64.h"
 #include "crypt/sha256.h"
-#include "model/level.h"
 #include "model/version.h"
-
-uint32_t binary_level(const struct worker *w)
-{
-	return w->config.program && w->config.program->level ? w->config.program->level : LEVEL_OWN;
-}
 
 /* Returns why the received file must not run, or NULL. */
 static const char *refuse_binary(struct slice binary, const struct session_upgrade *order)
@@ -33,39 +27,39 @@ static const char *refuse_binary(struct slice binary, const struct session_upgra
 	return NULL;
 }
 
-static void take_binary_piece(struct worker *w, const struct session_upgrade *order,
+static void take_binary_piece(struct binary_upgrade *upgrade, const struct session_upgrade *order,
 			      struct session_output *answer)
 {
-	if (base64_decode(slice_of(order->data), &w->binary) < 0 || w->binary.failed)
+	if (base64_decode(slice_of(order->data), &upgrade->binary) < 0 || upgrade->binary.failed)
 		answer->err = "the file is too large, or not base64";
 	else if (order->sha256)
-		answer->err = refuse_binary(buf_slice(&w->binary), order);
-	answer->offset = w->binary.len;
+		answer->err = refuse_binary(buf_slice(&upgrade->binary), order);
+	answer->offset = upgrade->binary.len;
 	if (order->sha256 && !answer->err)
-		effects_add(w->fx, EFFECT_UPGRADE)->upgrade.binary =
-			arena_copy(&w->fx->arena, buf_slice(&w->binary));
+		effects_add(upgrade->step->fx, EFFECT_UPGRADE)->upgrade.binary =
+			arena_copy(upgrade->step->arena, buf_slice(&upgrade->binary));
 	if (order->sha256 || answer->err)
-		buf_done(&w->binary);
+		buf_done(&upgrade->binary);
 }
 
-void binary_order(struct worker *w, const struct session_upgrade *order)
+void binary_order(struct binary_upgrade *upgrade, const struct session_upgrade *order)
 {
-	const struct worker_program *program = w->config.program;
+	const struct worker_program *program = upgrade->step->config.program;
 	struct session_output answer = { .id = order->id };
 
 	if (!program)
 		return;
 	if (order->offset == 0) {
-		buf_done(&w->binary);
-		buf_init(&w->binary, BINARY_MAX);
+		buf_done(&upgrade->binary);
+		buf_init(&upgrade->binary, BINARY_MAX);
 	}
 	if (program->is_changing)
 		answer.offset = order->offset;
 	else if (slice_is(slice_of(order->version), program->version))
 		answer.end = 1;
-	else if (order->offset == w->binary.len)
-		take_binary_piece(w, order, &answer);
+	else if (order->offset == upgrade->binary.len)
+		take_binary_piece(upgrade, order, &answer);
 	else if (order->sha256 && program->failure.text[0])
 		answer.err = program->failure.text;
-	status_output(w, &answer);
+	status_output(upgrade->session, &answer);
 }

@@ -1,6 +1,6 @@
 /*
  * Runs users' commands in the containers of tasks (struct session_exec; Engine API: ContainerExec,
- * ExecStart, ExecResize, ExecInspect). Implements the commands part of private.h.
+ * ExecStart, ExecResize, ExecInspect). Implements the commands part of streams.h.
  *
  * The job of an archive (archives.c) takes the place of the engine's command. It has ended when
  * both its connection and its process have.
@@ -8,7 +8,7 @@
  * Orders and answers only change a command's fields; continue_command does what has become
  * possible. So input may arrive before the command has started.
  */
-#include "applets/worker/private.h"
+#include "applets/worker/streams/streams.h"
 #include <stdio.h>
 #include "base/id.h"
 #include "base/mem.h"
@@ -39,40 +39,41 @@ struct task_command {
 	uint64_t job;			/* of the archive, while its process runs; else 0 */
 };
 
-static void forget_command(struct worker *w, struct task_command *c)
+static void forget_command(struct task_commands *commands, struct task_command *c)
 {
-	map_remove(&w->commands, slice_of(c->id));
+	map_remove(&commands->all, slice_of(c->id));
 	buf_wipe(&c->input);
 	archives_free(c->archive);
 	mem_free(c);
 }
 
-static void close_command(struct worker *w, struct task_command *c, int64_t *exit_code,
-			const char *why)
+static void close_command(struct task_commands *commands, struct task_command *c,
+			  int64_t *exit_code, const char *why)
 {
-	status_output(w, &(struct session_output){ c->id, .end = 1, .exit_code = exit_code,
-						   .err = why });
+	status_output(
+		commands->session,
+		&(struct session_output){ c->id, .end = 1, .exit_code = exit_code, .err = why });
 	if (c->job)	/* first, or the job would see the end of its input */
-		effects_add(w->fx, EFFECT_TRANSFER)->transfer.id = c->job;
-	call_forget(w, c);
-	forget_command(w, c);
+		effects_add(commands->step->fx, EFFECT_TRANSFER)->transfer.id = c->job;
+	call_forget(commands->engine, c);
+	forget_command(commands, c);
 }
 
-void commands_end_all(struct worker *w, const char *why)
+void commands_end_all(struct task_commands *commands, const char *why)
 {
-	while (w->commands.count)
-		close_command(w, map_first(&w->commands)->value, NULL, why);
+	while (commands->all.count)
+		close_command(commands, map_first(&commands->all)->value, NULL, why);
 }
 
-void commands_done(struct worker *w)
+void commands_done(struct task_commands *commands)
 {
-	while (w->commands.count)
-		forget_command(w, map_first(&w->commands)->value);
+	while (commands->all.count)
+		forget_command(commands, map_first(&commands->all)->value);
 }
 
-static void steer_command(struct worker *w, struct task_command *c)
+static void steer_command(struct task_commands *commands, struct task_command *c)
 {
-	struct arena *a = &w->fx->arena;
+	struct arena *a = commands->step->arena;
 	int pauses = c->pieces + LOGMUX_STREAMS > c->credit;
 
 	if (c->height && c->mux.raw && !c->resize_call) {
@@ -80,62 +81,65 @@ static void steer_command(struct worker *w, struct task_command *c)
 			"/exec/%s/resize?h=%u&w=%u", c->exec, (uint16_t)c->height,
 			(uint16_t)c->width);
 
-		c->resize_call = call_start(w, CALL_COMMAND, c, &r, 0);
+		c->resize_call = call_start(commands->engine, CALL_COMMAND, c, &r, 0);
 		c->height = 0;
 	}
 	if (c->has_input || pauses != c->is_paused)
-		effects_add(w->fx, EFFECT_ENGINE_FLOW)->engine_flow = (struct effect_engine_flow){
-			c->call, arena_copy(a, buf_slice(&c->input)), c->closes, pauses };
+		effects_add(commands->step->fx, EFFECT_ENGINE_FLOW)->engine_flow =
+			(struct effect_engine_flow){ c->call, arena_copy(a, buf_slice(&c->input)),
+						     c->closes, pauses };
 	c->is_writing |= c->input.len > 0;
 	if (c->has_input && !c->is_writing)
-		status_output(w, &(struct session_output){ c->id, .written = 1 });
+		status_output(commands->session, &(struct session_output){ c->id, .written = 1 });
 	buf_wipe(&c->input);
 	c->has_input = 0;
 	c->is_paused = pauses;
 }
 
 /* An export has no output before its capture is complete. */
-static void continue_archive(struct worker *w, struct task_command *c)
+static void continue_archive(struct task_commands *commands, struct task_command *c)
 {
 	int64_t exit_code = 0;
 
-	if (c->stage == CREATED && c->credit && archives_may_start(w, c->archive)) {
-		c->job = c->call = call_add(w, CALL_ARCHIVE, c)->id;
+	if (c->stage == CREATED && c->credit && archives_may_start(commands->tasks, c->archive)) {
+		c->job = c->call = call_add(commands->engine, CALL_ARCHIVE, c)->id;
 		c->stage = RUNNING;
-		archives_start(w, c->archive, c->job);
+		archives_start(commands->tasks, c->archive, c->job);
 	}
-	if (c->stage == RUNNING && !c->pieces && archives_has_new_writer(w, c->archive))
-		close_command(w, c, NULL, "a task has started during the capture: try again");
+	if (c->stage == RUNNING && !c->pieces &&
+	    archives_has_new_writer(commands->tasks, c->archive))
+		close_command(commands, c, NULL,
+			      "a task has started during the capture: try again");
 	else if (c->stage == RUNNING)
-		steer_command(w, c);
+		steer_command(commands, c);
 	else if (c->stage == ENDED && !c->job)
-		close_command(w, c, &exit_code, NULL);
+		close_command(commands, c, &exit_code, NULL);
 }
 
-int commands_job_ended(struct worker *w, const struct event_transfer_done *ev)
+int commands_job_ended(struct task_commands *commands, const struct event_transfer_done *ev)
 {
-	for (struct map_entry *e = map_first(&w->commands); e; e = map_next(e)) {
+	for (struct map_entry *e = map_first(&commands->all); e; e = map_next(e)) {
 		struct task_command *c = e->value;
 
 		if (!c->job || c->job != ev->id)
 			continue;
 		c->job = 0;
 		if (ev->err < 0)
-			close_command(w, c, NULL, arena_str(&w->fx->arena, ev->why));
+			close_command(commands, c, NULL, arena_str(commands->step->arena, ev->why));
 		return 1;
 	}
 	return 0;
 }
 
-static void continue_command(struct worker *w, struct task_command *c)
+static void continue_command(struct task_commands *commands, struct task_command *c)
 {
-	struct arena *a = &w->fx->arena;
+	struct arena *a = commands->step->arena;
 	struct docker_request r;
 
 	if (c->stage == CREATED && c->credit && c->is_detached) {
 		r = docker_request(a, "POST", ANSWER_MS, "/exec/%s/start", c->exec);
 		r.body = SLICE("{\"Detach\":true}");
-		c->call = call_start(w, CALL_COMMAND, c, &r, 0);
+		c->call = call_start(commands->engine, CALL_COMMAND, c, &r, 0);
 		c->stage = STARTING;
 	} else if (c->stage == CREATED && c->credit) {
 		r = docker_request(a, "POST", 0, "/exec/%s/start", c->exec);
@@ -143,70 +147,71 @@ static void continue_command(struct worker *w, struct task_command *c)
 			arena_printf(a, "{\"Tty\":true,\"ConsoleSize\":[%u,%u]}",
 				     (uint16_t)c->height, (uint16_t)c->width));
 		r.hijacks = 1;
-		c->call = call_start(w, CALL_COMMAND, c, &r, 1);
+		c->call = call_start(commands->engine, CALL_COMMAND, c, &r, 1);
 		c->stage = STARTING;
 	} else if (c->stage == RUNNING) {
-		steer_command(w, c);
-	} else if (c->stage == ENDED && w->now_ms < c->inspect_ms) {
-		worker_retry_at(w, c->inspect_ms);
+		steer_command(commands, c);
+	} else if (c->stage == ENDED && commands->step->now_ms < c->inspect_ms) {
+		worker_retry_at(commands->step, c->inspect_ms);
 	} else if (c->stage == ENDED && !c->call) {
 		r = docker_request(a, "GET", ANSWER_MS, "/exec/%s/json", c->exec);
-		c->call = call_start(w, CALL_COMMAND, c, &r, 0);
+		c->call = call_start(commands->engine, CALL_COMMAND, c, &r, 0);
 	}
 }
 
-void commands_pump(struct worker *w)
+void commands_pump(struct task_commands *commands)
 {
-	for (struct map_entry *e = map_first(&w->commands), *next; e; e = next) {
+	for (struct map_entry *e = map_first(&commands->all), *next; e; e = next) {
 		struct task_command *c = e->value;
 
 		next = map_next(e);
-		(c->archive ? continue_archive : continue_command)(w, c);
+		(c->archive ? continue_archive : continue_command)(commands, c);
 	}
 }
 
-static struct task_command *add_command(struct worker *w, const struct session_exec *order)
+static struct task_command *add_command(struct task_commands *commands,
+					const struct session_exec *order)
 {
 	struct task_command *c = mem_new(sizeof(*c));
 
 	snprintf(c->id, sizeof(c->id), "%s", order->id);
 	logmux_init(&c->mux, order->command.tty);
 	buf_init(&c->input, ARCHIVE_REQUEST_MAX);
-	map_set(&w->commands, slice_of(c->id), c);
+	map_set(&commands->all, slice_of(c->id), c);
 	return c;
 }
 
-static void begin_archive_job(struct worker *w, const struct session_exec *order)
+static void begin_archive_job(struct task_commands *commands, const struct session_exec *order)
 {
 	struct session_output refusal = { order->id, .end = 1 };
 	struct archive_job *job = archives_new(order);
 	unsigned archives = 0;
 	struct task_command *c;
 
-	for (struct map_entry *e = map_first(&w->commands); e; e = map_next(e))
+	for (struct map_entry *e = map_first(&commands->all); e; e = map_next(e))
 		archives += ((const struct task_command *)e->value)->archive != NULL;
-	if (!job || !w->config.transfer_port)
+	if (!job || !commands->step->config.transfer_port)
 		refusal.err = "this node cannot run that job";
-	else if (w->engine != ENGINE_UP)
+	else if (commands->engine->state != ENGINE_UP)
 		refusal.err = "the engine does not answer";
-	else if (archives >= WORKER_ARCHIVES_MAX || w->commands.count >= WORKER_COMMANDS_MAX)
+	else if (archives >= WORKER_ARCHIVES_MAX || commands->all.count >= WORKER_COMMANDS_MAX)
 		refusal.err = "too many exports, imports or commands run there: end one first";
 	if (refusal.err) {
 		archives_free(job);
-		status_output(w, &refusal);
+		status_output(commands->session, &refusal);
 		return;
 	}
-	c = add_command(w, order);
+	c = add_command(commands, order);
 	c->archive = job;
 	c->stage = CREATED;
 }
 
-static void request_command(struct worker *w, const struct session_exec *order,
+static void request_command(struct task_commands *commands, const struct session_exec *order,
 			const struct worker_task *t)
 {
-	struct docker_request r = docker_request(&w->fx->arena, "POST", ANSWER_MS,
+	struct docker_request r = docker_request(commands->step->arena, "POST", ANSWER_MS,
 						 "/containers/%s/exec", t->container);
-	struct task_command *c = add_command(w, order);
+	struct task_command *c = add_command(commands, order);
 	struct exec_command command = order->command;
 	struct json_writer json;
 	struct buf body;
@@ -218,41 +223,41 @@ static void request_command(struct worker *w, const struct session_exec *order,
 	buf_init(&body, DOCKER_BODY_MAX);
 	json_begin(&json, &body);
 	model_encode(&json, &exec_command_table, MODEL_API, &command);
-	r.body = arena_copy(&w->fx->arena, buf_slice(&body));
+	r.body = arena_copy(commands->step->arena, buf_slice(&body));
 	buf_wipe(&body);
-	c->call = call_start(w, CALL_COMMAND, c, &r, 0);
+	c->call = call_start(commands->engine, CALL_COMMAND, c, &r, 0);
 }
 
-static void begin_command(struct worker *w, const struct session_exec *order)
+static void begin_command(struct task_commands *commands, const struct session_exec *order)
 {
-	const struct worker_task *t = task_get(w, slice_of(order->task_id));
+	const struct worker_task *t = task_get(commands->tasks, slice_of(order->task_id));
 	struct session_output refusal = { order->id, .end = 1 };
 
-	if (w->engine != ENGINE_UP)
+	if (commands->engine->state != ENGINE_UP)
 		refusal.err = "the engine does not answer";
 	else if (!t || !t->container[0])
 		refusal.err = "the task has no container";
-	else if (w->commands.count >= WORKER_COMMANDS_MAX)
+	else if (commands->all.count >= WORKER_COMMANDS_MAX)
 		refusal.err = "too many commands run in the tasks of this node: end one first";
 	if (refusal.err)
-		status_output(w, &refusal);
+		status_output(commands->session, &refusal);
 	else
-		request_command(w, order, t);
+		request_command(commands, order, t);
 }
 
-void commands_order(struct worker *w, const struct session_exec *order)
+void commands_order(struct task_commands *commands, const struct session_exec *order)
 {
-	struct task_command *c = map_get(&w->commands, slice_of(order->id));
+	struct task_command *c = map_get(&commands->all, slice_of(order->id));
 
 	if (!c) {
 		if ((order->task_id || order->archive) && slice_of(order->id).len == ID_LEN)
-			(order->archive ? begin_archive_job : begin_command)(w, order);
+			(order->archive ? begin_archive_job : begin_command)(commands, order);
 	} else if (order->cancel) {
-		close_command(w, c, NULL, NULL);
+		close_command(commands, c, NULL, NULL);
 	} else if (order->credit) {
 		c->credit = order->credit;
 	} else if (base64_decode(slice_of(order->data), &c->input) < 0) {
-		close_command(w, c, NULL, "the input is not base64");
+		close_command(commands, c, NULL, "the input is not base64");
 	} else {
 		c->has_input = 1;
 		c->closes |= order->close;
@@ -262,7 +267,7 @@ void commands_order(struct worker *w, const struct session_exec *order)
 }
 
 /* Sends at most one piece for each stream, however many frames the bytes contain. */
-void commands_data(struct worker *w, struct task_command *c, struct slice bytes)
+void commands_data(struct task_commands *commands, struct task_command *c, struct slice bytes)
 {
 	struct buf runs[LOGMUX_STREAMS], text;
 	enum logmux_stream stream;
@@ -272,7 +277,7 @@ void commands_data(struct worker *w, struct task_command *c, struct slice bytes)
 	c->stage = RUNNING;
 	if (!bytes.len && c->is_writing) {
 		c->is_writing = 0;
-		status_output(w, &(struct session_output){ c->id, .written = 1 });
+		status_output(commands->session, &(struct session_output){ c->id, .written = 1 });
 	}
 	buf_init(&text, SESSION_REPORT_MAX);
 	runs[LOGMUX_STDOUT] = runs[LOGMUX_STDERR] = text;
@@ -282,19 +287,21 @@ void commands_data(struct worker *w, struct task_command *c, struct slice bytes)
 		if (!runs[i].len)
 			continue;
 		base64_encode(buf_slice(&runs[i]), &text);
-		status_output(w, &(struct session_output){
+		status_output(commands->session, &(struct session_output){
 			c->id, i == LOGMUX_STDOUT ? "stdout" : "stderr", .data = buf_str(&text) });
 		c->pieces++;
 		buf_done(&runs[i]);
 		buf_done(&text);
 	}
 	if (got < 0)
-		close_command(w, c, NULL, logmux_error(&c->mux, "the engine's stream is damaged"));
+		close_command(commands, c, NULL,
+			      logmux_error(&c->mux, "the engine's stream is damaged"));
 }
 
-void commands_reply(struct worker *w, struct task_command *c, const struct event_engine_reply *ev)
+void commands_reply(struct task_commands *commands, struct task_command *c,
+		    const struct event_engine_reply *ev)
 {
-	struct arena *a = &w->fx->arena;
+	struct arena *a = commands->step->arena;
 	const struct json *root = NULL;
 	int64_t exit_code;
 
@@ -309,22 +316,22 @@ void commands_reply(struct worker *w, struct task_command *c, const struct event
 	}
 	(void)json_parse(a, ev->body, &root, NULL);	/* else the members are missing */
 	if (ev->status >= 300) {
-		close_command(w, c, NULL, docker_error(a, ev->status, ev->body));
+		close_command(commands, c, NULL, docker_error(a, ev->status, ev->body));
 	} else if (c->stage == CREATING) {
 		snprintf(c->exec, sizeof(c->exec), "%s",
 			 docker_escape(a, json_text(a, root, "Id")));
 		c->stage = CREATED;
 	} else if (c->is_detached) {
-		close_command(w, c, &(int64_t){ 0 }, NULL);
+		close_command(commands, c, &(int64_t){ 0 }, NULL);
 	} else if (c->stage != ENDED) {
 		c->stage = ENDED;
 	} else if (!json_is_true(json_get(root, "Running")) &&
 		   json_to_i64(json_get(root, "ExitCode"), &exit_code) == 0) {
-		close_command(w, c, &exit_code, NULL);
+		close_command(commands, c, &exit_code, NULL);
 	} else if (++c->inspects == INSPECTS_MAX) {
-		close_command(w, c, NULL,
+		close_command(commands, c, NULL,
 			      "the engine ended the output, but the command still runs");
 	} else {
-		c->inspect_ms = w->now_ms + INSPECT_AGAIN_MS;
+		c->inspect_ms = commands->step->now_ms + INSPECT_AGAIN_MS;
 	}
 }

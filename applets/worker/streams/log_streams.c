@@ -1,11 +1,21 @@
-/* Forwards log streams from the engine in pieces of complete lines, see private.h. The managers ask
+/* Forwards log streams from the engine in pieces of complete lines, see streams.h. The managers ask
  * for a check of the network in the same way, and get its result as a log (struct session_logs). */
-#include "applets/worker/private.h"
+#include "applets/worker/streams/streams.h"
 #include <string.h>
 #include "base/mem.h"
 #include "codec/base64.h"
 
-enum { CHECK_TASKS_MAX = 200 };
+enum {
+	WORKER_LOG_PIECE = 32 * 1024,	/* bytes of log in one message */
+	CHECK_TASKS_MAX = 200,
+};
+
+struct log_stream {
+	uint64_t id;			/* the manager's id of the stream */
+	uint64_t call;
+	struct logmux mux;
+	struct buf lines[LOGMUX_STREAMS];	/* incomplete lines */
+};
 
 static struct slice log_key(uint64_t id, char out[8])
 {
@@ -14,33 +24,34 @@ static struct slice log_key(uint64_t id, char out[8])
 	return (struct slice){ out, 8 };
 }
 
-static void refuse_log(struct worker *w, uint64_t id, const char *why)
+static void refuse_log(struct log_streams *logs, uint64_t id, const char *why)
 {
-	status_log(w, &(struct session_log){ .id = id, .end = 1, .err = why });
+	status_log(logs->session, &(struct session_log){ .id = id, .end = 1, .err = why });
 }
 
-static void report_no_container(struct worker *w, uint64_t id)
+static void report_no_container(struct log_streams *logs, uint64_t id)
 {
-	status_log(w, &(struct session_log){ .id = id, .end = 1, .is_gone = 1,
-					     .err = "the task has no container" });
+	status_log(logs->session,
+		   &(struct session_log){
+			   .id = id, .end = 1, .is_gone = 1, .err = "the task has no container" });
 }
 
-void log_stream_free(struct log_stream *l)
+static void log_stream_free(struct log_stream *l)
 {
 	for (int i = 0; i < LOGMUX_STREAMS; i++)
 		buf_done(&l->lines[i]);
 	mem_free(l);
 }
 
-static void forget_log(struct worker *w, struct log_stream *l)
+static void forget_log(struct log_streams *logs, struct log_stream *l)
 {
 	char key[8];
 
-	map_remove(&w->logs, log_key(l->id, key));
+	map_remove(&logs->all, log_key(l->id, key));
 	log_stream_free(l);
 }
 
-static struct log_stream *add_log(struct worker *w, uint64_t id)
+static struct log_stream *add_log(struct log_streams *logs, uint64_t id)
 {
 	struct log_stream *l = mem_new(sizeof(*l));
 	char key[8];
@@ -48,29 +59,30 @@ static struct log_stream *add_log(struct worker *w, uint64_t id)
 	l->id = id;
 	for (int i = 0; i < LOGMUX_STREAMS; i++)
 		buf_init(&l->lines[i], (size_t)2 * WORKER_LOG_PIECE);
-	map_set(&w->logs, log_key(l->id, key), l);
+	map_set(&logs->all, log_key(l->id, key), l);
 	return l;
 }
 
-static void begin_log(struct worker *w, const struct session_logs *order,
+static void begin_log(struct log_streams *logs, const struct session_logs *order,
 		      const struct worker_task *t)
 {
-	struct docker_request request = container_logs_request(&w->fx->arena, t->container, order);
-	struct log_stream *l = add_log(w, order->id);
+	struct docker_request request =
+		container_logs_request(logs->step->arena, t->container, order);
+	struct log_stream *l = add_log(logs, order->id);
 
 	logmux_init(&l->mux, t->spec->spec.container_spec->tty);
-	l->call = call_start(w, CALL_LOG, l, &request, 1);
+	l->call = call_start(logs->engine, CALL_LOG, l, &request, 1);
 }
 
 /* Lists some running containers, from which the network can be checked. */
-static void check_network(struct worker *w, uint64_t id)
+static void check_network(struct log_streams *logs, uint64_t id)
 {
-	struct effect_check *x = &effects_add(w->fx, EFFECT_CHECK)->check;
+	struct effect_check *x = &effects_add(logs->step->fx, EFFECT_CHECK)->check;
 	struct buf lines;
 	int left = CHECK_TASKS_MAX;
 
 	buf_init(&lines, CHECK_TASKS_MAX * 2 * WORKER_ID_MAX);
-	for (struct map_entry *e = map_first(&w->tasks); e && left; e = map_next(e)) {
+	for (struct map_entry *e = map_first(&logs->tasks->all); e && left; e = map_next(e)) {
 		const struct worker_task *t = e->value;
 
 		if (!t->running || t->pid <= 0)
@@ -79,86 +91,90 @@ static void check_network(struct worker *w, uint64_t id)
 		left--;
 	}
 	x->id = id;
-	x->tasks = arena_str(&w->fx->arena, buf_slice(&lines));
+	x->tasks = arena_str(logs->step->arena, buf_slice(&lines));
 	buf_done(&lines);
 }
 
-static void add_log_bytes(struct worker *w, struct log_stream *l, int stream, struct slice piece);
+static void add_log_bytes(struct log_streams *logs, struct log_stream *l, int stream,
+			  struct slice piece);
 
-static void send_metrics(struct worker *w, const struct event_checked *ev)
+static void send_metrics(struct log_streams *logs, const struct event_checked *ev)
 {
 	char key[8];
-	struct log_stream *l = map_get(&w->logs, log_key(ev->id, key));
+	struct log_stream *l = map_get(&logs->all, log_key(ev->id, key));
 
 	if (l && !ev->why.len)
-		add_log_bytes(w, l, 0, ev->lines);
+		add_log_bytes(logs, l, 0, ev->lines);
 	if (l)
-		log_stream_end(w, l, ev->why.len ? arena_str(&w->fx->arena, ev->why) : NULL);
+		log_stream_end(logs, l, ev->why.len ? arena_str(logs->step->arena, ev->why) : NULL);
 }
 
-void log_stream_checked(struct worker *w, const struct event_checked *ev)
+void log_stream_checked(struct log_streams *logs, const struct event_checked *ev, int is_blocked)
 {
 	struct buf lines, text;
 
 	if (ev->is_metrics) {
-		send_metrics(w, ev);
+		send_metrics(logs, ev);
 		return;
 	}
 	buf_init(&lines, SESSION_REPORT_MAX);
 	buf_init(&text, SESSION_REPORT_MAX);
 	buf_add_str(&lines, "checked\n");
-	if (w->engine_why.text[0])
-		buf_printf(&lines, "engine %s\n", w->engine_why.text);
-	if (w->plane.is_blocked)
+	if (logs->engine->why.text[0])
+		buf_printf(&lines, "engine %s\n", logs->engine->why.text);
+	if (is_blocked)
 		buf_add_str(&lines, "iptables \n");
 	if (ev->why.len)
 		buf_printf(&lines, "failed %.*s\n", SLICE_ARGS(ev->why));
 	buf_add_slice(&lines, ev->lines);
-	worker_problems(w, &lines);
+	context_problems(logs->step, &lines);
 	base64_encode(buf_slice(&lines), &text);
-	status_log(w, &(struct session_log){ .id = ev->id, .data = buf_str(&text), .end = 1 });
+	status_log(logs->session,
+		   &(struct session_log){ .id = ev->id, .data = buf_str(&text), .end = 1 });
 	buf_done(&lines);
 	buf_done(&text);
 }
 
-void log_stream_order(struct worker *w, const struct session_logs *order)
+void log_stream_order(struct log_streams *logs, const struct session_logs *order)
 {
-	const struct worker_task *t = task_get(w, slice_of(order->task_id));
+	const struct worker_task *t = task_get(logs->tasks, slice_of(order->task_id));
 	struct log_stream *l;
 	char key[8];
 
-	l = map_get(&w->logs, log_key(order->id, key));
+	l = map_get(&logs->all, log_key(order->id, key));
 	if (order->cancel && l) {
-		call_cancel(w, l->call);
-		forget_log(w, l);
+		call_cancel(logs->engine, l->call);
+		forget_log(logs, l);
 	}
 	if (order->cancel || l)
 		return;
 	if (order->check) {
-		check_network(w, order->id);
+		check_network(logs, order->id);
 		return;
 	}
 	if (order->metrics)
-		effects_add(w->fx, EFFECT_CHECK)->check =
-			(struct effect_check){ .id = add_log(w, order->id)->id, .is_metrics = 1 };
-	else if (w->engine != ENGINE_UP)
-		refuse_log(w, order->id, "the engine does not answer");
+		effects_add(logs->step->fx, EFFECT_CHECK)->check =
+			(struct effect_check){ .id = add_log(logs, order->id)->id,
+					       .is_metrics = 1 };
+	else if (logs->engine->state != ENGINE_UP)
+		refuse_log(logs, order->id, "the engine does not answer");
 	else if (!t || !t->spec || !t->spec->spec.container_spec || !t->container[0])
-		report_no_container(w, order->id);
-	else if (w->logs.count >= WORKER_LOGS_MAX)
-		refuse_log(w, order->id, "too many log streams are open on this node");
+		report_no_container(logs, order->id);
+	else if (logs->all.count >= WORKER_LOGS_MAX)
+		refuse_log(logs, order->id, "too many log streams are open on this node");
 	else
-		begin_log(w, order, t);
+		begin_log(logs, order, t);
 }
 
-static void send_log_piece(struct worker *w, struct log_stream *l, int stream, struct slice bytes)
+static void send_log_piece(struct log_streams *logs, struct log_stream *l, int stream,
+			   struct slice bytes)
 {
 	static const char *const names[] = { "stdout", "stderr" };
 	struct buf text;
 
 	buf_init(&text, (size_t)2 * WORKER_LOG_PIECE);
 	base64_encode(bytes, &text);
-	status_log(w, &(struct session_log){
+	status_log(logs->session, &(struct session_log){
 			      .id = l->id,
 			      .stream = names[stream],
 			      .data = buf_str(&text),
@@ -167,7 +183,7 @@ static void send_log_piece(struct worker *w, struct log_stream *l, int stream, s
 }
 
 /* Sends all complete lines; with `all`, or if a line is too long, sends everything. */
-static void send_whole_lines(struct worker *w, struct log_stream *l, int stream, int all)
+static void send_whole_lines(struct log_streams *logs, struct log_stream *l, int stream, int all)
 {
 	struct buf *b = &l->lines[stream];
 	size_t n = b->len;
@@ -176,11 +192,12 @@ static void send_whole_lines(struct worker *w, struct log_stream *l, int stream,
 		n--;
 	if (n == 0)
 		return;
-	send_log_piece(w, l, stream, (struct slice){ b->data, n });
+	send_log_piece(logs, l, stream, (struct slice){ b->data, n });
 	buf_consume(b, n);
 }
 
-static void add_log_bytes(struct worker *w, struct log_stream *l, int stream, struct slice piece)
+static void add_log_bytes(struct log_streams *logs, struct log_stream *l, int stream,
+			  struct slice piece)
 {
 	struct buf *b = &l->lines[stream];
 
@@ -193,53 +210,62 @@ static void add_log_bytes(struct worker *w, struct log_stream *l, int stream, st
 		piece.data += n;
 		piece.len -= n;
 		if (b->len == WORKER_LOG_PIECE)
-			send_whole_lines(w, l, stream, 0);
+			send_whole_lines(logs, l, stream, 0);
 	}
 }
 
-void log_stream_data(struct worker *w, struct log_stream *l, struct slice piece)
+void log_stream_data(struct log_streams *logs, struct log_stream *l, struct slice piece)
 {
 	enum logmux_stream stream;
 	struct slice run;
 	int got;
 
 	while ((got = logmux_next(&l->mux, &piece, &stream, &run)) > 0)
-		add_log_bytes(w, l, stream, run);
+		add_log_bytes(logs, l, stream, run);
 	for (int i = 0; i < LOGMUX_STREAMS; i++)
-		send_whole_lines(w, l, i, 0);
+		send_whole_lines(logs, l, i, 0);
 	if (got < 0) {
-		call_cancel(w, l->call);
-		log_stream_end(w, l, logmux_error(&l->mux, "the engine's log stream is damaged"));
+		call_cancel(logs->engine, l->call);
+		log_stream_end(logs, l,
+			       logmux_error(&l->mux, "the engine's log stream is damaged"));
 	}
 }
 
-void log_stream_end(struct worker *w, struct log_stream *l, const char *err)
+void log_stream_end(struct log_streams *logs, struct log_stream *l, const char *err)
 {
 	for (int i = 0; i < LOGMUX_STREAMS; i++)
-		send_whole_lines(w, l, i, 1);
-	status_log(w, &(struct session_log){ .id = l->id, .end = 1, .err = err });
-	forget_log(w, l);
+		send_whole_lines(logs, l, i, 1);
+	status_log(logs->session, &(struct session_log){ .id = l->id, .end = 1, .err = err });
+	forget_log(logs, l);
 }
 
-void log_stream_reply(struct worker *w, struct log_stream *l, const struct event_engine_reply *ev)
+void log_stream_reply(struct log_streams *logs, struct log_stream *l,
+		      const struct event_engine_reply *ev)
 {
 	if (ev->status == 404 || ev->status == 409) {	/* 409: it is being removed */
-		report_no_container(w, l->id);
-		forget_log(w, l);
+		report_no_container(logs, l->id);
+		forget_log(logs, l);
 		return;
 	}
-	log_stream_end(w, l, ev->status == 200 ? NULL :
-		       docker_error(&w->fx->arena, ev->status, ev->body));
+	log_stream_end(logs, l, ev->status == 200 ? NULL :
+		       docker_error(logs->step->arena, ev->status, ev->body));
 }
 
-void log_stream_end_all(struct worker *w, const char *err)
+void log_stream_end_all(struct log_streams *logs, const char *err)
 {
 	struct map_entry *e;
 
-	while ((e = map_first(&w->logs)) != NULL) {
+	while ((e = map_first(&logs->all)) != NULL) {
 		struct log_stream *l = e->value;
 
-		call_cancel(w, l->call);
-		log_stream_end(w, l, err);
+		call_cancel(logs->engine, l->call);
+		log_stream_end(logs, l, err);
 	}
+}
+
+void log_stream_free_all(struct log_streams *logs)
+{
+	for (struct map_entry *e = map_first(&logs->all); e; e = map_next(e))
+		log_stream_free(e->value);
+	map_done(&logs->all);
 }

@@ -1,11 +1,9 @@
-/* Implements guests.h.
+/* Implements group_members.h.
  *
  * Easy to get wrong: a guest that has not started only waits for an owner that ends. If it ended
  * too, the managers would send the next guest to the same owner at once, until they know. */
 #include "applets/worker/tasks/group_members.h"
 #include <string.h>
-#include "applets/worker/lifecycle/lifecycle.h"
-#include "applets/worker/bridges/resolver.h"
 #include "model/settings.h"
 #include "model/share.h"
 
@@ -14,17 +12,12 @@ static int is_guest_task(const struct worker_task *t)
 	return t->spec && t->spec->owners.count;
 }
 
-int guests_has_lost_owner(const struct worker_task *t)
-{
-	return (t->err_causes & CAUSE_OWNER_ENDED) != 0;
-}
-
 /* Returns NULL if the node does not know that task yet, or no longer. */
-static struct worker_task *find_owner_named(struct worker *w, const struct task *t,
+static struct worker_task *find_owner_named(struct worker_tasks *tasks, const struct task *t,
 					    const char *service)
 {
 	for (uint32_t i = 0; service && i < t->owners.count; i++) {
-		struct worker_task *o = task_get(w, slice_of(t->owners.items[i]));
+		struct worker_task *o = task_get(tasks, slice_of(t->owners.items[i]));
 
 		if (o && o->spec && slice_is_nocase(slice_of(o->spec->service_name), service))
 			return o;
@@ -32,14 +25,14 @@ static struct worker_task *find_owner_named(struct worker *w, const struct task 
 	return NULL;
 }
 
-static int is_in_namespace_of(struct worker *w, const struct worker_task *t,
+static int is_in_namespace_of(struct worker_tasks *tasks, const struct worker_task *t,
 			      const struct worker_task *owner)
 {
 	struct list shares;
 
 	if (!is_guest_task(t) || !owner->spec || !strings_have(&t->spec->owners, owner->id))
 		return 0;
-	shares = share_list(&w->fx->arena, t->spec->spec.container_spec);
+	shares = share_list(tasks->step->arena, t->spec->spec.container_spec);
 	return share_needs_running(&shares, owner->spec->service_name);
 }
 
@@ -54,29 +47,29 @@ static const char *find_awaited_step(const struct worker_task *t, const struct w
 	return t->spec->awaits_health && o->state < TASK_RUNNING ? "become healthy" : NULL;
 }
 
-static void set_waiting_text(struct worker *w, struct worker_task *t, const char *text)
+static void set_waiting_text(struct worker_tasks *tasks, struct worker_task *t, const char *text)
 {
 	if (strcmp(t->err.text, text) == 0)
 		return;
 	errmsg_set(&t->err, 0, "%s", text);
-	task_changed(w, t);
+	task_changed(tasks, t);
 }
 
-int guests_hold_task(struct worker *w, struct worker_task *t)
+int group_members_hold_task(struct worker_tasks *tasks, struct worker_task *t)
 {
 	struct list shares;
 
 	if (!t->spec || !share_has_any(t->spec->spec.container_spec))
 		return 0;
 	if (!t->spec->owners.count) {
-		task_fail(w, t,
+		task_fail(tasks, t,
 			  "the managers' swarmbox is too old for the labels swarmbox.share.*");
 		return 1;
 	}
-	shares = share_list(&w->fx->arena, t->spec->spec.container_spec);
+	shares = share_list(tasks->step->arena, t->spec->spec.container_spec);
 	for (uint32_t i = 0; i < shares.count; i++) {
 		const struct share *share = LIST_AT(&shares, struct share, i);
-		const struct worker_task *o = find_owner_named(w, t->spec, share->owner);
+		const struct worker_task *o = find_owner_named(tasks, t->spec, share->owner);
 		const char *step = find_awaited_step(t, o, share);
 
 		if (!step)
@@ -84,40 +77,37 @@ int guests_hold_task(struct worker *w, struct worker_task *t)
 		if (o && o->phase == PHASE_DEAD && !o->container[0] && o->state != TASK_REJECTED &&
 		    task_desired(o) < TASK_REMOVE && !share_needs_running(&shares, share->owner)) {
 			t->err_causes = CAUSE_OWNER_ENDED;
-			task_fail(w, t, "the container of service %s was removed", share->owner);
+			task_fail(tasks, t, "the container of service %s was removed",
+				  share->owner);
 			return 1;
 		}
 		/* An ordinary start is no fault, and the owner's status tells about it. */
 		if (o && o->running && task_desired(t) >= TASK_RUNNING && !task_must_stop(o))
-			set_waiting_text(w, t,
-					 arena_printf(&w->fx->arena,
+			set_waiting_text(tasks, t,
+					 arena_printf(tasks->step->arena,
 						      "it waits for service %s to %s", share->owner,
 						      step));
 		return 1;
 	}
-	set_waiting_text(w, t, "");
+	set_waiting_text(tasks, t, "");
 	return 0;
 }
 
-void guests_fill_request(struct worker *w, struct task *t)
+void group_members_fill_request(struct worker_tasks *tasks, struct task *t)
 {
-	const struct task *addressee = guests_addressee(w, t);
-
-	if (addressee != t)
-		resolver_share(w, t, addressee);
-	t->shares = share_list(&w->fx->arena, t->spec.container_spec);
+	t->shares = share_list(tasks->step->arena, t->spec.container_spec);
 	for (uint32_t i = 0; i < t->shares.count; i++) {
 		struct share *share = LIST_AT(&t->shares, struct share, i);
 
-		share->owner = find_owner_named(w, t, share->owner)->container;
+		share->owner = find_owner_named(tasks, t, share->owner)->container;
 	}
 }
 
-const struct task *guests_addressee(struct worker *w, const struct task *t)
+const struct task *group_members_addressee(struct worker_tasks *tasks, const struct task *t)
 {
 	for (int depth = 0; depth < SHARE_GROUP_MAX && t->owners.count; depth++) {
 		const struct worker_task *o =
-			find_owner_named(w, t, share_network_owner(t->spec.container_spec));
+			find_owner_named(tasks, t, share_network_owner(t->spec.container_spec));
 
 		if (!o)
 			break;
@@ -126,60 +116,61 @@ const struct task *guests_addressee(struct worker *w, const struct task *t)
 	return t;
 }
 
-static void evict_guests_of(struct worker *w, const struct worker_task *owner)
+static void evict_guests_of(struct worker_tasks *tasks, const struct worker_task *owner)
 {
-	for (struct map_entry *e = map_first(&w->tasks); e; e = map_next(e)) {
+	for (struct map_entry *e = map_first(&tasks->all); e; e = map_next(e)) {
 		struct worker_task *t = e->value;
 
 		if ((t->state < TASK_STARTING && !t->running) || task_must_stop(t) ||
-		    !is_in_namespace_of(w, t, owner))
+		    !is_in_namespace_of(tasks, t, owner))
 			continue;
 		t->err_causes = CAUSE_OWNER_ENDED; /* the managers keep that for the next daemon */
-		task_changed(w, t);
-		task_run(w, t);
+		task_changed(tasks, t);
+		task_run(tasks, t);
 	}
 }
 
-int guests_hold_owner(struct worker *w, struct worker_task *owner)
+int group_members_hold_owner(struct worker_tasks *tasks, struct worker_task *owner)
 {
-	evict_guests_of(w, owner);
+	evict_guests_of(tasks, owner);
 	owner->awaits_guests = 0;
-	for (struct map_entry *e = map_first(&w->tasks); e; e = map_next(e)) {
+	for (struct map_entry *e = map_first(&tasks->all); e; e = map_next(e)) {
 		const struct worker_task *t = e->value;
 
-		if (t->running && t->phase != PHASE_DEAD && is_in_namespace_of(w, t, owner))
+		if (t->running && t->phase != PHASE_DEAD && is_in_namespace_of(tasks, t, owner))
 			owner->awaits_guests = 1;
 	}
 	return owner->awaits_guests;
 }
 
-void guests_owner_restarted(struct worker *w, struct worker_task *owner)
+void group_members_owner_restarted(struct worker_tasks *tasks, struct worker_task *owner)
 {
-	task_changed(w,
-		     owner); /* the next daemon compares with the process that the managers know */
-	evict_guests_of(w, owner);
+	/* The next daemon compares with the process that the managers know. */
+	task_changed(tasks, owner);
+	evict_guests_of(tasks, owner);
 }
 
-void guests_reassign(struct worker *w, struct worker_task *t, const struct task *next)
+void group_members_reassign(struct worker_tasks *tasks, struct worker_task *t,
+			    const struct task *next)
 {
 	if (!is_guest_task(t) || (t->state < TASK_STARTING && !t->running) ||
 	    t->phase == PHASE_DEAD)
 		return;
-	const struct list shares = share_list(&w->fx->arena, t->spec->spec.container_spec);
+	const struct list shares = share_list(tasks->step->arena, t->spec->spec.container_spec);
 
 	for (uint32_t i = 0; i < t->spec->owners.count; i++) {
 		const char *id = t->spec->owners.items[i];
-		const struct worker_task *o = task_get(w, slice_of(id));
+		const struct worker_task *o = task_get(tasks, slice_of(id));
 
 		if (strings_have(&next->owners, id) ||
 		    (o && o->spec && !share_needs_running(&shares, o->spec->service_name)))
 			continue;
 		t->err_causes = CAUSE_OWNER_ENDED;
-		task_changed(w, t);
+		task_changed(tasks, t);
 	}
 }
 
-int guests_may_be_killed(const struct worker_task *t, const struct container *c)
+int group_members_may_be_killed(const struct worker_task *t, const struct container *c)
 {
 	enum { KILLED_EXIT = 137, LOOKS_MAX = 4 }; /* about four seconds */
 
@@ -188,10 +179,11 @@ int guests_may_be_killed(const struct worker_task *t, const struct container *c)
 	       slice_of(settings_of_container(t->spec->spec.container_spec).shared_pid).len;
 }
 
-int guests_block_removal(struct worker *w, const struct worker_task *t)
+int group_members_block_removal(struct worker_tasks *tasks, const struct worker_task *t)
 {
-	for (uint32_t i = 0; w->versions.is_podman && t->spec && i < t->spec->owners.count; i++) {
-		const struct worker_task *o = task_get(w, slice_of(t->spec->owners.items[i]));
+	for (uint32_t i = 0;
+	     tasks->engine->versions.is_podman && t->spec && i < t->spec->owners.count; i++) {
+		const struct worker_task *o = task_get(tasks, slice_of(t->spec->owners.items[i]));
 
 		if (o && o->phase == PHASE_REMOVE)
 			return 1;
@@ -199,42 +191,42 @@ int guests_block_removal(struct worker *w, const struct worker_task *t)
 	return 0;
 }
 
-void guests_explain_end(struct worker_task *t)
+void group_members_explain_end(struct worker_task *t)
 {
 	if (!is_guest_task(t) || task_has_failed(t))
 		return;
 	t->err.text[0] = '\0';
-	if (!guests_has_lost_owner(t) || task_desired(t) >= TASK_SHUTDOWN)
+	if (!task_has_lost_owner(t) || task_desired(t) >= TASK_SHUTDOWN)
 		return;
 	errmsg_set(&t->err, 0, "the container whose namespaces it shared has ended");
 }
 
-static void check_one_guest(struct worker *w, struct worker_task *t)
+static void check_one_guest(struct worker_tasks *tasks, struct worker_task *t)
 {
 	for (uint32_t i = 0; i < t->spec->owners.count; i++) {
-		struct worker_task *o = task_get(w, slice_of(t->spec->owners.items[i]));
+		struct worker_task *o = task_get(tasks, slice_of(t->spec->owners.items[i]));
 
 		if (!o || !task_must_stop(o))
 			continue;
 		if (!task_must_stop(t))
-			evict_guests_of(w, o);
+			evict_guests_of(tasks, o);
 		if (o->phase == PHASE_RUNNING)
-			task_run(w, o);
+			task_run(tasks, o);
 	}
 	if (t->phase == PHASE_CREATE || t->phase == PHASE_READY ||
-	    (t->phase == PHASE_DEAD && t->container[0] && guests_block_removal(w, t)))
-		task_run(w, t);
+	    (t->phase == PHASE_DEAD && t->container[0] && group_members_block_removal(tasks, t)))
+		task_run(tasks, t);
 }
 
-void guests_run(struct worker *w)
+void group_members_run(struct worker_tasks *tasks)
 {
-	for (struct map_entry *e = map_first(&w->tasks); e; e = map_next(e)) {
+	for (struct map_entry *e = map_first(&tasks->all); e; e = map_next(e)) {
 		struct worker_task *t = e->value;
 
 		if (is_guest_task(t))
-			check_one_guest(w, t);
+			check_one_guest(tasks, t);
 		/* Restored managers may give its guest another owner, or none. */
 		if (t->awaits_guests && t->phase == PHASE_RUNNING)
-			task_run(w, t);
+			task_run(tasks, t);
 	}
 }

@@ -1,9 +1,9 @@
 /*
  * Keeps secrets and configs. Their data stays in memory from the manager's message until no living
  * task uses them. A task's files exist from just before its container is created until it has
- * ended. See private.h.
+ * ended. See payloads.h.
  */
-#include "applets/worker/lifecycle/lifecycle.h"
+#include "applets/worker/tasks/payloads.h"
 #include <string.h>
 #include "base/mem.h"
 #include "codec/base64.h"
@@ -24,14 +24,14 @@ static void free_payload(struct worker_payload *p)
 	mem_free(p);
 }
 
-void payloads_done(struct worker *w)
+void payloads_done(struct task_payloads *payloads)
 {
-	for (struct map_entry *e = map_first(&w->payloads); e; e = map_next(e))
+	for (struct map_entry *e = map_first(&payloads->all); e; e = map_next(e))
 		free_payload(e->value);
-	map_done(&w->payloads);
+	map_done(&payloads->all);
 }
 
-void payloads_take(struct worker *w, const struct session_payload *payload)
+void payloads_take(struct task_payloads *payloads, const struct session_payload *payload)
 {
 	struct worker_payload *p = mem_new(sizeof(*p)), *old;
 
@@ -42,16 +42,16 @@ void payloads_take(struct worker *w, const struct session_payload *payload)
 		free_payload(p);
 		return;		/* its tasks will request it again */
 	}
-	old = map_set(&w->payloads, slice_of(payload->id), p);
+	old = map_set(&payloads->all, slice_of(payload->id), p);
 	if (old)
 		free_payload(old);
 }
 
-void payloads_assigned(struct worker *w)
+void payloads_assigned(struct task_payloads *payloads)
 {
-	for (struct map_entry *e = map_first(&w->payloads); e; e = map_next(e))
+	for (struct map_entry *e = map_first(&payloads->all); e; e = map_next(e))
 		((struct worker_payload *)e->value)->awaited = 0;
-	w->payloads_check = 1;
+	payloads->is_due = 1;
 }
 
 static int has_payload_id(const struct list *all, const char *id)
@@ -65,9 +65,9 @@ static int has_payload_id(const struct list *all, const char *id)
 	return 0;
 }
 
-static int is_payload_used(struct worker *w, const char *id)
+static int is_payload_used(struct task_payloads *payloads, const char *id)
 {
-	for (struct map_entry *e = map_first(&w->tasks); e; e = map_next(e)) {
+	for (struct map_entry *e = map_first(&payloads->tasks->all); e; e = map_next(e)) {
 		const struct worker_task *t = e->value;
 		const struct container_spec *c = t->spec ? t->spec->spec.container_spec : NULL;
 
@@ -78,20 +78,20 @@ static int is_payload_used(struct worker *w, const char *id)
 	return 0;
 }
 
-void payloads_sweep(struct worker *w)
+void payloads_sweep(struct task_payloads *payloads)
 {
 	struct map_entry *next;
 
-	if (!w->payloads_check)
+	if (!payloads->is_due)
 		return;
-	w->payloads_check = 0;
-	for (struct map_entry *e = map_first(&w->payloads); e; e = next) {
+	payloads->is_due = 0;
+	for (struct map_entry *e = map_first(&payloads->all); e; e = next) {
 		struct worker_payload *p = e->value;
 
 		next = map_next(e);
-		if (p->awaited || is_payload_used(w, e->key.data))
+		if (p->awaited || is_payload_used(payloads, e->key.data))
 			continue;
-		map_remove(&w->payloads, e->key);
+		map_remove(&payloads->all, e->key);
 		free_payload(p);
 	}
 }
@@ -118,7 +118,7 @@ static int read_id(const char *text, uint32_t *id)
 /* ---- templates: {{secret "FILE"}}, {{config "FILE"}}, {{env "NAME"}} ---- */
 
 struct lookup {
-	struct worker *worker;
+	struct task_payloads *payloads;
 	struct template_values values;
 };
 
@@ -131,7 +131,7 @@ static struct slice look_up_variable(struct lookup *l, struct slice name)
 		struct slice rest = slice_of(env->items[i - 1]);
 
 		if (slice_equal(slice_cut(&rest, '='), name) && rest.data)
-			return slice_of(template_expand(&l->worker->fx->arena, &l->values,
+			return slice_of(template_expand(l->payloads->step->arena, &l->values,
 							rest.data, NULL));
 	}
 	return SLICE("");
@@ -148,7 +148,7 @@ static struct slice look_up_text(void *context, struct slice function, struct sl
 		return look_up_variable(l, name);
 	for (uint32_t i = 0; i < all->count; i++) {
 		const struct payload_reference *r = LIST_AT(all, struct payload_reference, i);
-		const struct worker_payload *p = map_get(&l->worker->payloads, slice_of(r->id));
+		const struct worker_payload *p = map_get(&l->payloads->all, slice_of(r->id));
 
 		if (p && slice_is(name, r->file->name))
 			return buf_slice(&p->data);
@@ -157,16 +157,16 @@ static struct slice look_up_text(void *context, struct slice function, struct sl
 }
 
 /* Sets *content to what the template gives for the task. 0, or an error with msg. */
-static int expand_payload(struct worker *w, const struct worker_task *t, struct slice text,
-			  struct slice *content, struct errmsg *msg)
+static int expand_payload(struct task_payloads *payloads, const struct worker_task *t,
+			  struct slice text, struct slice *content, struct errmsg *msg)
 {
-	const struct template_node node = task_template_node(w);
+	const struct template_node node = task_template_node(payloads->engine);
 	size_t work = 0;
 	struct lookup lookup = {
-		w, { t->spec, task_name(&w->fx->arena, t->spec), &node, 0, &work },
+		payloads, { t->spec, task_name(payloads->step->arena, t->spec), &node, 0, &work },
 	};
 	struct template_data data = {
-		.dot = template_task(&w->fx->arena, &lookup.values), .maps = "Labels",
+		.dot = template_task(payloads->step->arena, &lookup.values), .maps = "Labels",
 		.lookup = look_up_text, .context = &lookup,
 	};
 	struct buf out;
@@ -174,23 +174,23 @@ static int expand_payload(struct worker *w, const struct worker_task *t, struct 
 
 	buf_init(&out, CONFIG_DATA_MAX);
 	(void)buf_reserve(&out, CONFIG_DATA_MAX);	/* growing would leave copies */
-	err = template_run(&w->fx->arena, text, &data, &out, msg);
+	err = template_run(payloads->step->arena, text, &data, &out, msg);
 	if (err == 0)
-		*content = arena_copy(&w->fx->arena, buf_slice(&out));
+		*content = arena_copy(payloads->step->arena, buf_slice(&out));
 	buf_wipe(&out);
 	return err;
 }
 
 /* Fills in files with copies, which the daemon wipes. The result of a template counts as a secret.
  * 0; ERR_NOT_FOUND: the data is missing; or ERR_INVALID or ERR_LIMIT with msg. */
-static int fill_files(struct worker *w, const struct worker_task *t, const struct list *all,
-		      struct task_file *files, struct errmsg *msg)
+static int fill_files(struct task_payloads *payloads, const struct worker_task *t,
+		      const struct list *all, struct task_file *files, struct errmsg *msg)
 {
 	int is_secret = all == &t->spec->spec.container_spec->secrets;
 
 	for (uint32_t i = 0; i < all->count; i++) {
 		const struct payload_reference *r = LIST_AT(all, struct payload_reference, i);
-		const struct worker_payload *p = map_get(&w->payloads, slice_of(r->id));
+		const struct worker_payload *p = map_get(&payloads->all, slice_of(r->id));
 
 		if (!p)
 			return ERR_NOT_FOUND;
@@ -201,27 +201,28 @@ static int fill_files(struct worker *w, const struct worker_task *t, const struc
 			return errmsg_set(msg, ERR_INVALID,
 					  "the owner of a secret or config must be a number");
 		if (p->is_template) {
-			int err = expand_payload(w, t, buf_slice(&p->data), &files[i].content, msg);
+			int err = expand_payload(payloads, t, buf_slice(&p->data),
+						 &files[i].content, msg);
 
 			if (err < 0)
 				return errmsg_prefix(msg, err, "%s", r->name ? r->name : r->id);
 		} else {
-			files[i].content = arena_copy(&w->fx->arena, buf_slice(&p->data));
+			files[i].content = arena_copy(payloads->step->arena, buf_slice(&p->data));
 		}
 	}
 	return 0;
 }
 
-int payloads_write(struct worker *w, struct worker_task *t, struct errmsg *msg)
+int payloads_write(struct task_payloads *payloads, struct worker_task *t, const char *resolver,
+		   struct errmsg *msg)
 {
 	const struct container_spec *c = t->spec->spec.container_spec;
-	const char *resolver = resolver_text(w, t->spec);
 	uint32_t count = c->secrets.count + c->configs.count;
-	struct task_file *files = arena_array(&w->fx->arena, count + 1, sizeof(*files));
-	int err = fill_files(w, t, &c->secrets, files, msg);
+	struct task_file *files = arena_array(payloads->step->arena, count + 1, sizeof(*files));
+	int err = fill_files(payloads, t, &c->secrets, files, msg);
 
 	if (err == 0)
-		err = fill_files(w, t, &c->configs, files + c->secrets.count, msg);
+		err = fill_files(payloads, t, &c->configs, files + c->secrets.count, msg);
 	for (uint32_t i = 0; i < count && err < 0; i++)
 		mem_wipe((char *)(uintptr_t)files[i].content.data, files[i].content.len);
 	if (err < 0)
@@ -230,20 +231,20 @@ int payloads_write(struct worker *w, struct worker_task *t, struct errmsg *msg)
 	if (resolver)
 		files[count++] = (struct task_file){ .content = slice_of(resolver), .mode = 0644,
 						     .is_resolver = 1 };
-	effects_add(w->fx, EFFECT_TASK_FILES)->task_files = (struct effect_task_files){
-		.task_id = arena_copy(&w->fx->arena, slice_of(t->id)), .files = files,
+	effects_add(payloads->step->fx, EFFECT_TASK_FILES)->task_files = (struct effect_task_files){
+		.task_id = arena_copy(payloads->step->arena, slice_of(t->id)), .files = files,
 		.count = count,
 	};
 	t->may_have_files = t->writing_files = 1;
 	return 0;
 }
 
-void payloads_remove_files(struct worker *w, struct worker_task *t)
+void payloads_remove_files(struct task_payloads *payloads, struct worker_task *t)
 {
 	if (!t->may_have_files)
 		return;
 	t->may_have_files = 0;
-	w->payloads_check = 1;
-	effects_add(w->fx, EFFECT_TASK_FILES)->task_files.task_id =
-		arena_copy(&w->fx->arena, slice_of(t->id));
+	payloads->is_due = 1;
+	effects_add(payloads->step->fx, EFFECT_TASK_FILES)->task_files.task_id =
+		arena_copy(payloads->step->arena, slice_of(t->id));
 }

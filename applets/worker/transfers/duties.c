@@ -1,12 +1,12 @@
 /*
  * Decides when this node fetches or sends an image or volumes, and when it checks, restores, clears
- * or removes volumes. See private.h.
+ * or removes volumes. See transfers.h.
  *
  * A duty is one entry of the leader's list of transfers. A job is one attempt, which the driver
  * carries out. A duty that leaves the list loses its job at once: that fences a former home or
  * peer.
  */
-#include "applets/worker/lifecycle/lifecycle.h"
+#include "applets/worker/transfers/transfers.h"
 #include <stdio.h>
 #include "base/mem.h"
 #include "model/volume.h"
@@ -30,7 +30,7 @@ enum {
 };
 
 struct duty {
-	const struct transfer *what;	/* in worker.duties_arena */
+	const struct transfer *what;	/* in duties.arena */
 	uint64_t job;			/* 0: none runs */
 	uint64_t due_ms, started_ms;
 	unsigned tries;
@@ -43,61 +43,62 @@ struct duty {
 };
 
 /* Both ends must agree on the request. */
-static const char *request_of_transfer(struct worker *w, const struct transfer *x)
+static const char *request_of_transfer(struct duties *duties, const struct transfer *x)
 {
-	return arena_printf(&w->fx->arena, "%s %ju %d", x->task_id, x->generation, x->is_final);
+	return arena_printf(duties->step->arena, "%s %ju %d", x->task_id, x->generation,
+			    x->is_final);
 }
 
-static unsigned *jobs_like(struct worker *w, const struct duty *d)
+static unsigned *jobs_like(struct duties *duties, const struct duty *d)
 {
-	return &w->jobs[d->what->action][d->what->image != NULL];
+	return &duties->jobs[d->what->action][d->what->image != NULL];
 }
 
 /* Returns 1 if the duty would give its peer all jobs of a kind. That peer may hang. */
-static int would_starve_others(struct worker *w, const struct duty *d)
+static int would_starve_others(struct duties *duties, const struct duty *d)
 {
 	unsigned same = 0;
 
-	if (*jobs_like(w, d) < JOBS_MAX - 1 || !d->what->peer)
+	if (*jobs_like(duties, d) < JOBS_MAX - 1 || !d->what->peer)
 		return 0;
-	for (struct map_entry *e = map_first(&w->duties); e; e = map_next(e)) {
+	for (struct map_entry *e = map_first(&duties->all); e; e = map_next(e)) {
 		const struct duty *o = e->value;
 
-		same += o->job && jobs_like(w, o) == jobs_like(w, d) &&
+		same += o->job && jobs_like(duties, o) == jobs_like(duties, d) &&
 			slice_is(slice_of(o->what->peer), d->what->peer);
 	}
 	return same == JOBS_MAX - 1;
 }
 
-static struct effect_transfer *begin_duty(struct worker *w, struct duty *d)
+static struct effect_transfer *begin_duty(struct duties *duties, struct duty *d)
 {
-	struct effect_transfer *x = &effects_add(w->fx, EFFECT_TRANSFER)->transfer;
+	struct effect_transfer *x = &effects_add(duties->step->fx, EFFECT_TRANSFER)->transfer;
 
-	++*jobs_like(w, d);
-	d->started_ms = w->now_ms;
-	x->id = d->job = ++w->last_call;
+	++*jobs_like(duties, d);
+	d->started_ms = duties->step->now_ms;
+	x->id = d->job = ++duties->step->last_id;
 	x->what = d->what;
-	x->request = request_of_transfer(w, d->what);
-	x->is_ordered = w->stores_volumes;
+	x->request = request_of_transfer(duties, d->what);
+	x->is_ordered = duties->session->stores_volumes;
 	return x;
 }
 
 /* Runs the tasks that duties_hold_task may have held. */
-static void wake_held_tasks(struct worker *w)
+static void wake_held_tasks(struct duties *duties)
 {
-	for (struct map_entry *e = map_first(&w->tasks); e; e = map_next(e)) {
+	for (struct map_entry *e = map_first(&duties->tasks->all); e; e = map_next(e)) {
 		struct worker_task *t = e->value;
 
 		if (t->phase == PHASE_CREATE || t->phase == PHASE_READY)
-			task_run(w, t);
+			task_run(duties->tasks, t);
 	}
 }
 
-static void drop_unlisted(struct worker *w)
+static void drop_unlisted(struct duties *duties)
 {
 	int wakes = 0;
 
-	for (struct map_entry *e = map_first(&w->duties), *next; e; e = next) {
+	for (struct map_entry *e = map_first(&duties->all), *next; e; e = next) {
 		struct duty *d = e->value;
 
 		next = map_next(e);
@@ -106,16 +107,16 @@ static void drop_unlisted(struct worker *w)
 			continue;
 		}
 		if (d->job) {
-			--*jobs_like(w, d);
-			effects_add(w->fx, EFFECT_TRANSFER)->transfer.id = d->job;
+			--*jobs_like(duties, d);
+			effects_add(duties->step->fx, EFFECT_TRANSFER)->transfer.id = d->job;
 		}
 		if (d->what->is_spare && d->has_failed)
-			problems_clear(&w->problems, PROBLEM_SPARE, d->what->image);
+			problems_clear(&duties->step->problems, PROBLEM_SPARE, d->what->image);
 		wakes |= d->is_change || (d->job && d->what->is_final);
-		mem_free(map_remove(&w->duties, e->key));
+		mem_free(map_remove(&duties->all, e->key));
 	}
 	if (wakes)
-		wake_held_tasks(w);
+		wake_held_tasks(duties);
 }
 
 static int is_valid_duty(const struct transfer *x)
@@ -130,14 +131,14 @@ static int is_valid_duty(const struct transfer *x)
 }
 
 /* Workers come before managers. index: in the leader's list. */
-static struct slice key_of_duty(struct worker *w, const struct transfer *x, uint32_t index)
+static struct slice key_of_duty(struct duties *duties, const struct transfer *x, uint32_t index)
 {
-	struct arena *a = &w->fx->arena;
+	struct arena *a = duties->step->arena;
 
 	if (x->action == TRANSFER_KEEP)
 		return slice_of(arena_printf(a, "keep %u", index));
 	return slice_of(arena_printf(a, "%d %d %s %s %s %ju", x->is_trusted, x->action,
-				     request_of_transfer(w, x), x->peer ? x->peer : "",
+				     request_of_transfer(duties, x), x->peer ? x->peer : "",
 				     x->slot ? x->slot : "", x->restores));
 }
 
@@ -147,27 +148,27 @@ static int is_unlisted_removal(const struct transfer *x)
 	return x->action == TRANSFER_REMOVE && volume_name_is_anonymous(x->volumes.items[0]);
 }
 
-void duties_assign(struct worker *w, const struct list *transfers, int is_new_session)
+void duties_assign(struct duties *duties, const struct list *transfers, int is_new_session)
 {
-	struct arena old = w->duties_arena;
+	struct arena old = duties->arena;
 	int sends = 0;
 
-	if (!w->config.transfer_port)
+	if (!duties->step->config.transfer_port)
 		return;
-	arena_init(&w->duties_arena);
-	for (uint32_t i = 0; i < transfers->count && !w->leaving; i++) {
+	arena_init(&duties->arena);
+	for (uint32_t i = 0; i < transfers->count && !duties->session->leaving; i++) {
 		const struct transfer *x = LIST_AT(transfers, struct transfer, i);
 		struct slice key;
 		struct duty *d;
 
 		if (!is_valid_duty(x))
 			continue;
-		key = key_of_duty(w, x, i);
-		d = map_get(&w->duties, key);
+		key = key_of_duty(duties, x, i);
+		d = map_get(&duties->all, key);
 		if (!d) {
 			d = mem_new(sizeof(*d));
 			d->is_change = session_is_volume_duty(x);
-			map_set(&w->duties, key, d);
+			map_set(&duties->all, key, d);
 		}
 		if (d->what && x->action == TRANSFER_CHECK &&
 		    !model_equal(&transfer_table, d->what, x))
@@ -175,54 +176,56 @@ void duties_assign(struct worker *w, const struct list *transfers, int is_new_se
 		if (is_new_session && is_unlisted_removal(x))
 			d->is_over = 0;		/* the last leader may have lost the report */
 		if (!d->what || is_new_session || d->what->every_ms != x->every_ms)
-			d->due_ms = x->action != TRANSFER_FETCH ? 0 :
-				    w->now_ms + (x->is_spare ? SPARE_FIRST_MS : FIRST_TRY_MS);
-		d->what = model_copy(&w->duties_arena, &transfer_table, x);
+			d->due_ms = x->action != TRANSFER_FETCH ?
+					    0 :
+					    duties->step->now_ms +
+						    (x->is_spare ? SPARE_FIRST_MS : FIRST_TRY_MS);
+		d->what = model_copy(&duties->arena, &transfer_table, x);
 		d->is_listed = 1;
 		sends |= x->action == TRANSFER_SEND;
 	}
-	drop_unlisted(w);
+	drop_unlisted(duties);
 	arena_done(&old);
-	stock_assign(w, transfers);
-	effects_add(w->fx, EFFECT_TRANSFERS)->transfers.sends = sends;
+	retained_assign(duties->retained, transfers);
+	effects_add(duties->step->fx, EFFECT_TRANSFERS)->transfers.sends = sends;
 }
 
-void duties_done(struct worker *w)
+void duties_done(struct duties *duties)
 {
-	for (struct map_entry *e = map_first(&w->duties); e; e = map_next(e))
+	for (struct map_entry *e = map_first(&duties->all); e; e = map_next(e))
 		mem_free(e->value);
-	map_done(&w->duties);
-	arena_done(&w->duties_arena);
+	map_done(&duties->all);
+	arena_done(&duties->arena);
 }
 
-int worker_keeps_copy(const struct worker *w, const char *slot)
+int duties_keep_copy(const struct duties *duties, const char *slot)
 {
-	for (struct map_entry *e = map_first(&w->duties); e; e = map_next(e)) {
+	for (struct map_entry *e = map_first(&duties->all); e; e = map_next(e)) {
 		if (slice_is(slice_of(((struct duty *)e->value)->what->slot), slot))
 			return 1;
 	}
-	return !w->settled;
+	return !duties->session->settled;
 }
 
-int duties_copy_task(struct worker *w, const struct task *t)
+int duties_copy_task(struct duties *duties, const struct task *t)
 {
-	for (struct map_entry *e = map_first(&w->duties); e; e = map_next(e)) {
+	for (struct map_entry *e = map_first(&duties->all); e; e = map_next(e)) {
 		const struct transfer *x = ((struct duty *)e->value)->what;
 
-		if (x->slot && writers_mounts(w, t, &x->volumes))
+		if (x->slot && writers_mounts(duties->tasks, t, &x->volumes))
 			return 1;
 	}
 	return 0;
 }
 
 /* A change that waits for a running task holds no other task: that one may be its successor. */
-int duties_hold_task(struct worker *w, const struct worker_task *t)
+int duties_hold_task(struct duties *duties, const struct worker_task *t)
 {
 	int is_checked = 0;
 
 	if (!t->spec)
 		return 0;
-	for (struct map_entry *e = map_first(&w->duties); e; e = map_next(e)) {
+	for (struct map_entry *e = map_first(&duties->all); e; e = map_next(e)) {
 		const struct duty *d = e->value;
 		const struct transfer *x = d->what;
 		int is_next = d->is_change && !d->is_over && !d->has_failed;
@@ -231,29 +234,29 @@ int duties_hold_task(struct worker *w, const struct worker_task *t)
 
 		if (x->action == TRANSFER_CHECK && strcmp(x->task_id, t->id) == 0)
 			is_checked = d->is_over;
-		if ((is_busy || is_next) && writers_mounts(w, t->spec, &x->volumes) &&
-		    (is_busy || !writers_block(w, x)))
+		if ((is_busy || is_next) && writers_mounts(duties->tasks, t->spec, &x->volumes) &&
+		    (is_busy || !writers_block(duties->tasks, x)))
 			return 1;
 	}
 	return t->phase == PHASE_READY && t->spec->awaits_check && !is_checked;
 }
 
-void duties_volumes(struct worker *w, struct map *names)
+void duties_volumes(struct duties *duties, struct map *names)
 {
-	for (struct map_entry *e = map_first(&w->duties); e; e = map_next(e)) {
+	for (struct map_entry *e = map_first(&duties->all); e; e = map_next(e)) {
 		const struct transfer *x = ((struct duty *)e->value)->what;
 
 		/* A peer has the copy in its own folder, and needs no volume of that name. */
 		if (x->action == TRANSFER_REMOVE || x->action == TRANSFER_FETCH)
 			continue;
 		for (uint32_t i = 0; i < x->volumes.count; i++)
-			map_set(names, slice_of(x->volumes.items[i]), w);
+			map_set(names, slice_of(x->volumes.items[i]), duties);
 	}
 }
 
-void duties_doubt(struct worker *w)
+void duties_doubt(struct duties *duties)
 {
-	for (struct map_entry *e = map_first(&w->duties); e; e = map_next(e)) {
+	for (struct map_entry *e = map_first(&duties->all); e; e = map_next(e)) {
 		struct duty *d = e->value;
 
 		if (d->what->action == TRANSFER_CHECK ||
@@ -262,40 +265,41 @@ void duties_doubt(struct worker *w)
 	}
 }
 
-void duties_asked(struct worker *w, const struct event_transfer_asked *ev)
+void duties_asked(struct duties *duties, const struct event_transfer_asked *ev)
 {
-	for (struct map_entry *e = map_first(&w->duties); e; e = map_next(e)) {
+	for (struct map_entry *e = map_first(&duties->all); e; e = map_next(e)) {
 		struct duty *d = e->value;
 		const struct transfer *x = d->what;
-		const struct worker_task *t = task_get(w, slice_of(x->task_id));
+		const struct worker_task *t = task_get(duties->tasks, slice_of(x->task_id));
 		int freezes = x->slot && !x->is_final;
 		struct effect_transfer *job;
 
 		if (x->action != TRANSFER_SEND || !slice_equal(ev->node_id, slice_of(x->peer)) ||
-		    !slice_is(ev->request, request_of_transfer(w, x)))
+		    !slice_is(ev->request, request_of_transfer(duties, x)))
 			continue;
-		if (d->job || w->now_ms < d->due_ms || *jobs_like(w, d) == JOBS_MAX ||
-		    w->engine != ENGINE_UP || (freezes && !(t && t->running)) ||
-		    (x->slot && writers_block(w, x)) || would_starve_others(w, d))
+		if (d->job || duties->step->now_ms < d->due_ms ||
+		    *jobs_like(duties, d) == JOBS_MAX || duties->engine->state != ENGINE_UP ||
+		    (freezes && !(t && t->running)) ||
+		    (x->slot && writers_block(duties->tasks, x)) || would_starve_others(duties, d))
 			return;
-		job = begin_duty(w, d);
+		job = begin_duty(duties, d);
 		if (freezes)
-			writers_list(w, t, job);
+			writers_list(duties->tasks, t, job);
 		return;
 	}
 }
 
 /* ---- images: one task fetches, and the others wait for its result ---- */
 
-void duties_fetch(struct worker *w, struct worker_task *t)
+void duties_fetch(struct duties *duties, struct worker_task *t)
 {
-	if (w->fetcher[0])
+	if (duties->fetcher[0])
 		return;
-	memcpy(w->fetcher, t->id, sizeof(t->id));
-	w->fetcher_ms = w->now_ms;
+	memcpy(duties->fetcher, t->id, sizeof(t->id));
+	duties->fetcher_ms = duties->step->now_ms;
 	t->message = SESSION_FETCHING;
 	t->is_fetching = 1;
-	task_changed(w, t);
+	task_changed(duties->tasks, t);
 }
 
 static int has_same_image(const struct task *a, const struct task *b)
@@ -305,76 +309,79 @@ static int has_same_image(const struct task *a, const struct task *b)
 }
 
 /* is_over: 0 if the fetcher only gives up its turn. */
-static void end_fetching(struct worker *w, int is_over, int has_image)
+static void end_fetching(struct duties *duties, int is_over, int has_image)
 {
-	struct worker_task *fetcher = task_get(w, slice_of(w->fetcher));
+	struct worker_task *fetcher = task_get(duties->tasks, slice_of(duties->fetcher));
 
-	w->fetcher[0] = '\0';
+	duties->fetcher[0] = '\0';
 	if (fetcher && fetcher->state == TASK_PREPARING) {
 		fetcher->message = "preparing";
 		fetcher->is_fetching = 0;
-		task_changed(w, fetcher);
+		task_changed(duties->tasks, fetcher);
 	}
-	for (struct map_entry *e = map_first(&w->tasks); e; e = map_next(e)) {
+	for (struct map_entry *e = map_first(&duties->tasks->all); e; e = map_next(e)) {
 		struct worker_task *t = e->value;
 
 		if (t->phase != PHASE_FETCH)
 			continue;
 		if (!is_over || !fetcher || !has_same_image(t->spec, fetcher->spec)) {
-			task_run(w, t);
+			task_run(duties->tasks, t);
 		} else if (has_image) {
 			t->has_fetched = 1;
-			task_to(w, t, PHASE_IMAGE);
+			task_to(duties->tasks, t, PHASE_IMAGE);
 		} else if (t->origin == IMAGE_FETCHED) {
-			lifecycle_has_image(w, t);
+			pulls_accept(duties->pulls, t);
 		} else {
-			pulls_reject(w, t, fetcher->why.text);
+			pulls_reject(duties->pulls, t, fetcher->why.text);
 		}
 	}
-	worker_retry_at(w, w->now_ms);
+	worker_retry_at(duties->step, duties->step->now_ms);
 }
 
-static void image_job_ended(struct worker *w, struct duty *d, const struct event_transfer_done *ev)
+static void image_job_ended(struct duties *duties, struct duty *d,
+			    const struct event_transfer_done *ev)
 {
-	struct worker_task *t = task_get(w, slice_of(w->fetcher));
+	struct worker_task *t = task_get(duties->tasks, slice_of(duties->fetcher));
 
 	if (!t || strcmp(t->id, d->what->task_id) != 0)
 		return;
 	d->is_over = ev->err != ERR_DENIED || d->tries > IMAGE_TRIES;
 	if (ev->err == 0)
-		end_fetching(w, 1, 1);
+		end_fetching(duties, 1, 1);
 	else if (d->is_over && ev->err != ERR_NOT_FOUND)
 		errmsg_set(&t->why, 0, "%.*s", SLICE_ARGS(ev->why));
 }
 
 /* After a success the leader withdraws the duty; until then a further job finds nothing to do. */
-static void spare_job_ended(struct worker *w, struct duty *d, const struct event_transfer_done *ev)
+static void spare_job_ended(struct duties *duties, struct duty *d,
+			    const struct event_transfer_done *ev)
 {
 	if (ev->err == 0) {
 		d->tries = 0;
-		d->due_ms = w->now_ms + SOURCES_MS;
+		d->due_ms = duties->step->now_ms + SOURCES_MS;
 	} else if (ev->err != ERR_DENIED) {
-		d->due_ms = w->now_ms + worker_backoff(w, d->failures++, SPARE_FIRST_MS,
-						       SPARE_AGAIN_MAX_MS);
+		d->due_ms =
+			duties->step->now_ms + worker_backoff(duties->step, d->failures++,
+							      SPARE_FIRST_MS, SPARE_AGAIN_MAX_MS);
 	}
 	if (ev->err == 0 || (d->failures < SPARE_TRIES && d->tries <= IMAGE_TRIES))
 		return;
 	d->has_failed = 1;
-	problems_set(&w->problems, PROBLEM_SPARE, d->what->image,
-		     arena_str(&w->fx->arena, ev->why));
+	problems_set(&duties->step->problems, PROBLEM_SPARE, d->what->image,
+		     arena_str(duties->step->arena, ev->why));
 }
 
-struct list duties_spares(struct worker *w)
+struct list duties_spares(struct duties *duties)
 {
 	struct list all = { 0 };
 
-	for (struct map_entry *e = map_first(&w->duties); e; e = map_next(e)) {
+	for (struct map_entry *e = map_first(&duties->all); e; e = map_next(e)) {
 		const struct duty *d = e->value;
 
 		if (!d->what->is_spare || d->what->action != TRANSFER_FETCH ||
 		    all.count == SESSION_IMAGES_MAX / 2)
 			continue;
-		all.items = arena_grow(&w->fx->arena, all.items, all.count,
+		all.items = arena_grow(duties->step->arena, all.items, all.count,
 				       sizeof(struct session_image));
 		*LIST_AT(&all, struct session_image, all.count++) = (struct session_image){
 			.key = d->what->task_id,
@@ -393,12 +400,18 @@ static uint64_t cause_of_job(int err)
 	return err < 0 ? (uint64_t)CAUSE_OTHER : 0;
 }
 
-static void volume_job_ended(struct worker *w, struct duty *d, const struct event_transfer_done *ev)
+static void volume_job_ended(struct duties *duties, struct duty *d,
+			     const struct event_transfer_done *ev)
 {
 	const struct transfer *x = d->what;
-	uint64_t took_ms = w->now_ms - d->started_ms, lead_ms = 2 * took_ms + x->every_ms / 10;
-	struct session_copied copied = { x->task_id, x->generation, took_ms, x->is_final,
-					 arena_str(&w->fx->arena, ev->why), cause_of_job(ev->err) };
+	uint64_t took_ms = duties->step->now_ms - d->started_ms,
+		 lead_ms = 2 * took_ms + x->every_ms / 10;
+	struct session_copied copied = { x->task_id,
+					 x->generation,
+					 took_ms,
+					 x->is_final,
+					 arena_str(duties->step->arena, ev->why),
+					 cause_of_job(ev->err) };
 
 	/* The next copy should be complete before this copy is one interval old. */
 	if (ev->err == 0) {
@@ -409,12 +422,13 @@ static void volume_job_ended(struct worker *w, struct duty *d, const struct even
 	if (ev->err == ERR_DENIED && (d->tries < QUIET_TRIES || d->has_failed))
 		return;
 	d->has_failed = ev->err < 0;
-	status_usage(w, &(struct session_report){ .copied = &copied });
+	status_usage(duties->session, &(struct session_report){ .copied = &copied });
 }
 
-static void restore_ended(struct worker *w, struct duty *d, const struct event_transfer_done *ev)
+static void restore_ended(struct duties *duties, struct duty *d,
+			  const struct event_transfer_done *ev)
 {
-	struct worker_task *t = task_get(w, slice_of(d->what->task_id));
+	struct worker_task *t = task_get(duties->tasks, slice_of(d->what->task_id));
 
 	if (!t || t->phase != PHASE_READY)
 		return;
@@ -422,169 +436,189 @@ static void restore_ended(struct worker *w, struct duty *d, const struct event_t
 	if (!task_has_failed(t))
 		t->err_causes = cause_of_job(ev->err);
 	if (t->is_restored)
-		task_run(w, t);
+		task_run(duties->tasks, t);
 	else
-		task_fail(w, t, "its volume cannot be restored: %.*s", SLICE_ARGS(ev->why));
+		task_fail(duties->tasks, t, "its volume cannot be restored: %.*s",
+			  SLICE_ARGS(ev->why));
 }
 
-static void check_ended(struct worker *w, struct duty *d, const struct event_transfer_done *ev)
+static void check_ended(struct duties *duties, struct duty *d, const struct event_transfer_done *ev)
 {
-	struct worker_task *t = task_get(w, slice_of(d->what->task_id));
+	struct worker_task *t = task_get(duties->tasks, slice_of(d->what->task_id));
 
 	d->is_over = ev->err == 0;
 	if (!t || t->phase != PHASE_READY)
 		return;
 	if (d->is_over) {
-		task_run(w, t);
+		task_run(duties->tasks, t);
 	} else if (ev->err != ERR_NO_VOLUME && ev->err != ERR_STALE && ++d->tries < CHECK_TRIES) {
-		d->due_ms = w->now_ms + worker_backoff(w, d->tries, FIRST_TRY_MS, AGAIN_MAX_MS);
+		d->due_ms = duties->step->now_ms +
+			    worker_backoff(duties->step, d->tries, FIRST_TRY_MS, AGAIN_MAX_MS);
 	} else {
 		if (!task_has_failed(t))
 			t->err_causes = cause_of_job(ev->err);
-		task_fail(w, t, "%.*s", SLICE_ARGS(ev->why));
+		task_fail(duties->tasks, t, "%.*s", SLICE_ARGS(ev->why));
 	}
 }
 
-static void change_ended(struct worker *w, struct duty *d, const struct event_transfer_done *ev)
+static void change_ended(struct duties *duties, struct duty *d,
+			 const struct event_transfer_done *ev)
 {
 	struct session_copied copied = { .task_id = d->what->task_id,
 					 .generation = d->what->generation,
-					 .err = arena_str(&w->fx->arena, ev->why),
+					 .err = arena_str(duties->step->arena, ev->why),
 					 .causes = cause_of_job(ev->err) };
 
 	d->is_over = ev->err == 0;
-	wake_held_tasks(w);
+	wake_held_tasks(duties);
 	if (d->is_over && is_unlisted_removal(d->what))
-		status_usage(w, &(struct session_report){ .copied = &(struct session_copied){
-			.task_id = copied.task_id, .generation = copied.generation } });
-	if (d->is_over || w->engine != ENGINE_UP)
+		status_usage(duties->session,
+			     &(struct session_report){ .copied = &(struct session_copied){
+							       .task_id = copied.task_id,
+							       .generation = copied.generation } });
+	if (d->is_over || duties->engine->state != ENGINE_UP)
 		return;		/* the engine's failure is not the volume's */
 	d->has_failed = 1;
-	d->due_ms = w->now_ms + worker_backoff(w, ++d->tries, CHANGE_AGAIN_MS, CHANGE_AGAIN_MAX_MS);
-	status_usage(w, &(struct session_report){ .copied = &copied });
+	d->due_ms = duties->step->now_ms +
+		    worker_backoff(duties->step, ++d->tries, CHANGE_AGAIN_MS, CHANGE_AGAIN_MAX_MS);
+	status_usage(duties->session, &(struct session_report){ .copied = &copied });
 }
 
 /* Neither a greedy peer nor a large volume may keep the task frozen most of the time. */
-static void rest_after_sending(struct worker *w, struct duty *d, int err)
+static void rest_after_sending(struct duties *duties, struct duty *d, int err)
 {
-	uint64_t ms = (w->now_ms - d->started_ms) / 2 + d->what->every_ms / 8;
+	uint64_t ms = (duties->step->now_ms - d->started_ms) / 2 + d->what->every_ms / 8;
 
-	d->due_ms = w->now_ms + (err == ERR_TIMEOUT ? TOO_SLOW_MS : ms < REST_MAX_MS ? ms :
-				 REST_MAX_MS);
+	d->due_ms = duties->step->now_ms + (err == ERR_TIMEOUT ? TOO_SLOW_MS :
+					    ms < REST_MAX_MS   ? ms :
+								 REST_MAX_MS);
 }
 
-static void sending_ended(struct worker *w, struct duty *d, int err)
+static void sending_ended(struct duties *duties, struct duty *d, int err)
 {
-	rest_after_sending(w, d, err);
+	rest_after_sending(duties, d, err);
 	if (!d->what->slot)
 		return;
 	if (err < 0 || !d->has_marked)		/* each further copy leaves the marks as they are */
-		holdings_changed(w, 0);
+		volume_report_changed(duties->volumes, 0);
 	d->has_marked = err == 0;
 	if (d->what->is_final)
-		wake_held_tasks(w);
+		wake_held_tasks(duties);
 }
 
-static void duty_job_ended(struct worker *w, struct duty *d, const struct event_transfer_done *ev)
+static void duty_job_ended(struct duties *duties, struct duty *d,
+			   const struct event_transfer_done *ev)
 {
 	d->job = 0;
-	--*jobs_like(w, d);
+	--*jobs_like(duties, d);
 	if (d->what->action == TRANSFER_SEND) {
-		sending_ended(w, d, ev->err);
+		sending_ended(duties, d, ev->err);
 	} else if (d->what->action == TRANSFER_FETCH) {
-		d->due_ms = w->now_ms + worker_backoff(w, ++d->tries, FIRST_TRY_MS,
-			ev->err == ERR_DENIED ? AGAIN_MAX_MS : d->what->every_ms);
+		d->due_ms =
+			duties->step->now_ms +
+			worker_backoff(duties->step, ++d->tries, FIRST_TRY_MS,
+				       ev->err == ERR_DENIED ? AGAIN_MAX_MS : d->what->every_ms);
 		if (d->what->image && ev->err != ERR_DENIED)
-			stock_changed(w);
+			retained_changed(duties->retained);
 		(d->what->is_spare ? spare_job_ended :
-		 d->what->image ? image_job_ended : volume_job_ended)(w, d, ev);
+		 d->what->image ? image_job_ended : volume_job_ended)(duties, d, ev);
 	} else {
-		holdings_changed(w, d->what->action != TRANSFER_CHECK || ev->err < 0);
+		volume_report_changed(duties->volumes,
+				      d->what->action != TRANSFER_CHECK || ev->err < 0);
 		(d->is_change ? change_ended : d->what->action == TRANSFER_CHECK ? check_ended :
-		 restore_ended)(w, d, ev);
+		 restore_ended)(duties, d, ev);
 	}
 }
 
-void duties_ended(struct worker *w, const struct event_transfer_done *ev)
+void duties_ended(struct duties *duties, const struct event_transfer_done *ev)
 {
-	for (struct map_entry *e = map_first(&w->duties); e; e = map_next(e)) {
+	for (struct map_entry *e = map_first(&duties->all); e; e = map_next(e)) {
 		struct duty *d = e->value;
 
 		if (d->job == ev->id) {
-			duty_job_ended(w, d, ev);
+			duty_job_ended(duties, d, ev);
 			return;
 		}
 	}
-	holdings_changed(w, 0);		/* a cancelled job may have done a part of its work */
+	/* A cancelled job may have done a part of its work. */
+	volume_report_changed(duties->volumes, 0);
 }
 
 /* Returns 1 if the marks of a check would hide that the volumes still need their content. */
-static int awaits_content(struct worker *w, const struct worker_task *t)
+static int awaits_content(struct duties *duties, const struct worker_task *t)
 {
-	for (struct map_entry *e = map_first(&w->duties); e; e = map_next(e)) {
+	for (struct map_entry *e = map_first(&duties->all); e; e = map_next(e)) {
 		const struct duty *d = e->value;
 		const struct transfer *x = d->what;
 
 		if (d->is_change ? !d->is_over && x->action != TRANSFER_REMOVE &&
-				   writers_mounts(w, t->spec, &x->volumes) :
-		    x->action == TRANSFER_RESTORE && !t->is_restored && !strcmp(x->task_id, t->id))
+					   writers_mounts(duties->tasks, t->spec, &x->volumes) :
+				   x->action == TRANSFER_RESTORE && !t->is_restored &&
+					   !strcmp(x->task_id, t->id))
 			return 1;
 	}
 	return 0;
 }
 
-static int may_start_job(struct worker *w, const struct duty *d)
+static int may_start_job(struct duties *duties, const struct duty *d)
 {
 	const struct transfer *x = d->what;
 	const struct worker_task *t;
 
-	if (d->job || d->is_over || *jobs_like(w, d) >= (x->image ? 1 : JOBS_MAX))
+	if (d->job || d->is_over || *jobs_like(duties, d) >= (x->image ? 1 : JOBS_MAX))
 		return 0;
-	if (x->is_spare && (w->fetcher[0] || w->engine != ENGINE_UP))
+	if (x->is_spare && (duties->fetcher[0] || duties->engine->state != ENGINE_UP))
 		return 0;
 	if (d->is_change)
-		return w->engine == ENGINE_UP && w->settled && !writers_block(w, x);
+		return duties->engine->state == ENGINE_UP && duties->session->settled &&
+		       !writers_block(duties->tasks, x);
 	if (x->action != TRANSFER_RESTORE && x->action != TRANSFER_CHECK)
 		return x->action == TRANSFER_FETCH;
-	t = task_get(w, slice_of(x->task_id));
+	t = task_get(duties->tasks, slice_of(x->task_id));
 	if (!t || !t->spec || t->phase != PHASE_READY)
 		return 0;
-	return x->action == TRANSFER_CHECK ? !awaits_content(w, t) :
-	       !t->is_restored && !writers_block(w, x);
+	return x->action == TRANSFER_CHECK ? !awaits_content(duties, t) :
+	       !t->is_restored && !writers_block(duties->tasks, x);
 }
 
-void duties_pump(struct worker *w)
+void duties_pump(struct duties *duties)
 {
-	const struct worker_task *fetcher = task_get(w, slice_of(w->fetcher));
+	const struct worker_task *fetcher = task_get(duties->tasks, slice_of(duties->fetcher));
 	int is_answered = 0, sources = 0;
 	uint64_t end_ms;
 
-	if (w->fetcher[0] && (!fetcher || fetcher->phase != PHASE_FETCH))
-		end_fetching(w, 0, 0);
-	for (struct map_entry *e = map_first(&w->duties); e; e = map_next(e)) {
+	if (duties->fetcher[0] && (!fetcher || fetcher->phase != PHASE_FETCH))
+		end_fetching(duties, 0, 0);
+	for (struct map_entry *e = map_first(&duties->all); e; e = map_next(e)) {
 		struct duty *d = e->value;
 
 		if (d->what->image && !d->what->is_spare) {
-			if (strcmp(d->what->task_id, w->fetcher) != 0)
+			if (strcmp(d->what->task_id, duties->fetcher) != 0)
 				continue;
 			is_answered = 1;
 			sources += d->what->action == TRANSFER_FETCH && !d->is_over;
 		}
-		if (!may_start_job(w, d))
+		if (!may_start_job(duties, d))
 			continue;
-		if (w->now_ms < d->due_ms)
-			worker_retry_at(w, d->due_ms);
-		else if (!would_starve_others(w, d))
-			begin_duty(w, d);
+		if (duties->step->now_ms < d->due_ms)
+			worker_retry_at(duties->step, d->due_ms);
+		else if (!would_starve_others(duties, d))
+			begin_duty(duties, d);
 	}
-	if (!fetcher || !w->fetcher[0] || sources)
+	if (!fetcher || !duties->fetcher[0] || sources)
 		return;
-	if (!w->session_up)
-		w->fetcher_ms = w->now_ms;
-	end_ms = w->fetcher_ms + (!is_answered ? SOURCES_MS :
-				  task_image_id(fetcher->spec) ? HOLDERS_MS : 0);
-	if (w->now_ms >= end_ms)
-		end_fetching(w, 1, 0);
+	if (!duties->session->is_up)
+		duties->fetcher_ms = duties->step->now_ms;
+	end_ms = duties->fetcher_ms + (!is_answered		    ? SOURCES_MS :
+				       task_image_id(fetcher->spec) ? HOLDERS_MS :
+								      0);
+	if (duties->step->now_ms >= end_ms)
+		end_fetching(duties, 1, 0);
 	else
-		worker_retry_at(w, end_ms);
+		worker_retry_at(duties->step, end_ms);
+}
+
+int duties_is_fetching(const struct duties *duties)
+{
+	return duties->jobs[TRANSFER_FETCH][1] > 0;
 }

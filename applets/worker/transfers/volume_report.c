@@ -1,10 +1,10 @@
-/* Tells the leader which named volumes the engine has. See private.h.
+/* Tells the leader which named volumes the engine has. See transfers.h.
  *
  * Easy to get wrong: the leader takes each list for the whole and present truth. So a list that may
  * miss one of this node's own changes is dropped. Measuring may take minutes, so its job only
  * provides the sizes for the next list. */
 #include <stdlib.h>
-#include "applets/worker/private.h"
+#include "applets/worker/transfers/transfers.h"
 #include "model/volume.h"
 
 enum {
@@ -22,70 +22,63 @@ static const struct transfer first_list_order = { .action = TRANSFER_LIST,
 						  .task_id = "",
 						  .is_copied = 1 };
 
-void holdings_init(struct worker *w)
+void volume_report_done(struct volume_report *volumes)
 {
-	arena_init(&w->holdings.sizes_arena);
+	arena_done(&volumes->sizes_arena);
 }
 
-void holdings_done(struct worker *w)
+static void forget_sizes(struct volume_report *volumes)
 {
-	arena_done(&w->holdings.sizes_arena);
+	arena_done(&volumes->sizes_arena);
+	arena_init(&volumes->sizes_arena);
+	volumes->sizes = (struct list){ 0 };
+	volumes->sizing = SIZES_UNWANTED;
 }
 
-static void forget_sizes(struct holdings *h)
+void volume_report_changed(struct volume_report *volumes, int must_send)
 {
-	arena_done(&h->sizes_arena);
-	arena_init(&h->sizes_arena);
-	h->sizes = (struct list){ 0 };
-	h->sizing = SIZES_UNWANTED;
-}
-
-void holdings_changed(struct worker *w, int must_send)
-{
-	struct holdings *h = &w->holdings;
-
-	h->is_outdated = 1;
-	h->due_ms = 0;
+	volumes->is_outdated = 1;
+	volumes->due_ms = 0;
 	if (must_send)
-		memset(h->sent, 0, sizeof(h->sent));
+		memset(volumes->sent, 0, sizeof(volumes->sent));
 }
 
-void holdings_want(struct worker *w, int is_wanted)
+void volume_report_want(struct volume_report *volumes, int is_wanted)
 {
-	if (w->holdings.is_wanted == is_wanted)
+	if (volumes->is_wanted == is_wanted)
 		return;
-	w->holdings.is_wanted = is_wanted;
-	w->holdings.has_sent_copies = 0;
-	forget_sizes(&w->holdings);
-	holdings_changed(w, 1);
+	volumes->is_wanted = is_wanted;
+	volumes->has_sent_copies = 0;
+	forget_sizes(volumes);
+	volume_report_changed(volumes, 1);
 }
 
-void holdings_want_options(struct worker *w, int is_wanted)
+void volume_report_want_options(struct volume_report *volumes, int is_wanted)
 {
-	if (w->holdings.wants_options != is_wanted)
-		holdings_changed(w, 1);
-	w->holdings.wants_options = is_wanted;
+	if (volumes->wants_options != is_wanted)
+		volume_report_changed(volumes, 1);
+	volumes->wants_options = is_wanted;
 }
 
-void holdings_measure(struct worker *w)
+void volume_report_measure(struct volume_report *volumes)
 {
-	if (w->holdings.is_wanted && w->holdings.sizing == SIZES_UNWANTED)
-		w->holdings.sizing = SIZES_WANTED;
+	if (volumes->is_wanted && volumes->sizing == SIZES_UNWANTED)
+		volumes->sizing = SIZES_WANTED;
 }
 
-static void list_again_by(struct holdings *h, uint64_t when_ms)
+static void list_again_by(struct volume_report *volumes, uint64_t when_ms)
 {
-	if (when_ms < h->due_ms)
-		h->due_ms = when_ms;
+	if (when_ms < volumes->due_ms)
+		volumes->due_ms = when_ms;
 }
 
-void holdings_event(struct worker *w, struct slice name)
+void volume_report_event(struct volume_report *volumes, struct slice name)
 {
-	uint64_t soon_ms = w->now_ms + BURST_MS;
-	uint64_t rested_ms = w->holdings.listed_ms + PAUSE_MS;
+	uint64_t soon_ms = volumes->step->now_ms + BURST_MS;
+	uint64_t rested_ms = volumes->listed_ms + PAUSE_MS;
 
-	if (volume_name_is_valid(arena_str(&w->fx->arena, name)))
-		list_again_by(&w->holdings, soon_ms > rested_ms ? soon_ms : rested_ms);
+	if (volume_name_is_valid(arena_str(volumes->step->arena, name)))
+		list_again_by(volumes, soon_ms > rested_ms ? soon_ms : rested_ms);
 }
 
 static int compare_holdings(const void *a, const void *b)
@@ -121,7 +114,7 @@ static int read_holdings(struct arena *a, const struct event_transfer_done *ev,
 }
 
 /* Returns 1 if the list differs from the last list that was sent, and notes it as sent. */
-static int note_holdings(struct worker *w, const struct list *items)
+static int note_holdings(struct volume_report *volumes, const struct list *items)
 {
 	uint8_t digest[SHA256_LEN];
 	struct buf text;
@@ -135,14 +128,14 @@ static int note_holdings(struct worker *w, const struct list *items)
 	}
 	sha256(buf_slice(&text), digest);
 	buf_done(&text);
-	int differs = memcmp(digest, w->holdings.sent, sizeof(digest)) != 0;
+	int differs = memcmp(digest, volumes->sent, sizeof(digest)) != 0;
 
-	memcpy(w->holdings.sent, digest, sizeof(digest));
+	memcpy(volumes->sent, digest, sizeof(digest));
 	return differs;
 }
 
 /* Sends the first pieces of a list. A folder's name counts like a volume's. */
-static void send_copies(struct worker *w, const struct list *copies)
+static void send_copies(struct volume_report *volumes, const struct list *copies)
 {
 	struct session_stored *all = copies->items;
 	uint32_t total = 0;
@@ -157,117 +150,115 @@ static void send_copies(struct worker *w, const struct list *copies)
 		total += names;
 		struct session_holdings piece = { .copies = { all + at, n }, .more = 1 };
 
-		status_usage(w, &(struct session_report){ .holdings = &piece });
+		status_usage(volumes->session, &(struct session_report){ .holdings = &piece });
 	}
-	w->holdings.has_sent_copies = 1;
+	volumes->has_sent_copies = 1;
 }
 
-static void send_holdings(struct worker *w, const struct session_holdings *found)
+static void send_holdings(struct volume_report *volumes, const struct session_holdings *found)
 {
 	const struct list *items = &found->items;
-	struct holdings *h = &w->holdings;
 	struct session_holding *all = items->items;
 	uint32_t at = 0;
 
-	for (uint32_t i = 0; i < items->count && h->sizes.count; i++) {
-		const struct session_holding *measured = bsearch(
-			&all[i], h->sizes.items, h->sizes.count, sizeof(*all), compare_holdings);
+	for (uint32_t i = 0; i < items->count && volumes->sizes.count; i++) {
+		const struct session_holding *measured =
+			bsearch(&all[i], volumes->sizes.items, volumes->sizes.count, sizeof(*all),
+				compare_holdings);
 
 		all[i].bytes = measured ? measured->bytes : NULL;
 	}
-	status_all(w); /* the node's description and the tasks' states are older than the list */
-	send_copies(w, &found->copies);
+	/* The node's description and the tasks' states are older than the list. */
+	status_all(volumes->status);
+	send_copies(volumes, &found->copies);
 	do {
 		uint32_t n = items->count - at < PIECE_ITEMS ? items->count - at : PIECE_ITEMS;
 		struct session_holdings piece = { .items = { n ? all + at : NULL, n },
 						  .more = at + n < items->count,
-						  .is_measured = h->sizing == SIZES_KNOWN };
+						  .is_measured = volumes->sizing == SIZES_KNOWN };
 
-		status_usage(w, &(struct session_report){ .holdings = &piece });
+		status_usage(volumes->session, &(struct session_report){ .holdings = &piece });
 		at += n;
 	} while (at < items->count);
-	if (h->sizing == SIZES_KNOWN)
-		forget_sizes(h);
+	if (volumes->sizing == SIZES_KNOWN)
+		forget_sizes(volumes);
 }
 
-static void list_ended(struct worker *w, const struct event_transfer_done *ev)
+static void list_ended(struct volume_report *volumes, const struct event_transfer_done *ev)
 {
-	struct holdings *h = &w->holdings;
 	struct errmsg msg = { { 0 } };
 	struct session_holdings found = { .more = 0 };
 
-	h->list_job = 0;
-	if (h->is_outdated || w->engine != ENGINE_UP)
+	volumes->list_job = 0;
+	if (volumes->is_outdated || volumes->engine->state != ENGINE_UP)
 		return;
-	if (read_holdings(&w->fx->arena, ev, &found, &msg) < 0) {
-		if (h->tries == 1) /* a single failure is usual while the engine stops */
-			effects_log(w->fx, LOG_WARNING, "cannot list the engine's volumes: %s",
-				    msg.text);
-		list_again_by(h, w->now_ms + worker_backoff(w, h->tries++, FAILED_FIRST_MS,
-							    EMPTY_AGAIN_MS));
+	if (read_holdings(volumes->step->arena, ev, &found, &msg) < 0) {
+		if (volumes->tries == 1) /* a single failure is usual while the engine stops */
+			effects_log(volumes->step->fx, LOG_WARNING,
+				    "cannot list the engine's volumes: %s", msg.text);
+		list_again_by(volumes, volumes->step->now_ms +
+					       worker_backoff(volumes->step, volumes->tries++,
+							      FAILED_FIRST_MS, EMPTY_AGAIN_MS));
 		return;
 	}
-	h->tries = 0;
+	volumes->tries = 0;
 	for (uint32_t i = 0; i < found.items.count; i++) {
 		struct session_holding *v = LIST_AT(&found.items, struct session_holding, i);
 
-		if (!h->wants_options)
+		if (!volumes->wants_options)
 			v->options = 0;
 		if (v->is_empty)
-			list_again_by(h, w->now_ms + EMPTY_AGAIN_MS);
+			list_again_by(volumes, volumes->step->now_ms + EMPTY_AGAIN_MS);
 	}
-	if (note_holdings(w, &found.items) || h->sizing == SIZES_KNOWN)
-		send_holdings(w, &found);
+	if (note_holdings(volumes, &found.items) || volumes->sizing == SIZES_KNOWN)
+		send_holdings(volumes, &found);
 }
 
-int holdings_ended(struct worker *w, const struct event_transfer_done *ev)
+int volume_report_ended(struct volume_report *volumes, const struct event_transfer_done *ev)
 {
-	struct holdings *h = &w->holdings;
 	struct session_holdings found = { .more = 0 };
 
-	if (ev->id == h->list_job) {
-		list_ended(w, ev);
+	if (ev->id == volumes->list_job) {
+		list_ended(volumes, ev);
 		return 1;
 	}
-	if (ev->id != h->measure_job)
+	if (ev->id != volumes->measure_job)
 		return 0;
-	h->measure_job = 0;
-	if (h->sizing != SIZES_WANTED)
+	volumes->measure_job = 0;
+	if (volumes->sizing != SIZES_WANTED)
 		return 1;
-	(void)read_holdings(&h->sizes_arena, ev, &found, NULL); /* else no size is known */
-	h->sizes = found.items;
-	h->sizing = SIZES_KNOWN;
-	h->due_ms = 0;
+	(void)read_holdings(&volumes->sizes_arena, ev, &found, NULL); /* else no size is known */
+	volumes->sizes = found.items;
+	volumes->sizing = SIZES_KNOWN;
+	volumes->due_ms = 0;
 	return 1;
 }
 
-static uint64_t begin_list(struct worker *w, int measures)
+static uint64_t begin_list(struct volume_report *volumes, int measures)
 {
 	const struct transfer *what =
-		measures || w->holdings.has_sent_copies ? &list_order : &first_list_order;
+		measures || volumes->has_sent_copies ? &list_order : &first_list_order;
 
-	effects_add(w->fx, EFFECT_TRANSFER)->transfer = (struct effect_transfer){
-		.id = ++w->last_call, .what = what, .request = "", .measures = measures
+	effects_add(volumes->step->fx, EFFECT_TRANSFER)->transfer = (struct effect_transfer){
+		.id = ++volumes->step->last_id, .what = what, .request = "", .measures = measures
 	};
-	return w->last_call;
+	return volumes->step->last_id;
 }
 
-void holdings_pump(struct worker *w)
+void volume_report_pump(struct volume_report *volumes)
 {
-	struct holdings *h = &w->holdings;
-
-	if (!h->is_wanted || w->engine != ENGINE_UP || w->leaving)
+	if (!volumes->is_wanted || volumes->engine->state != ENGINE_UP || volumes->session->leaving)
 		return;
-	if (h->sizing == SIZES_WANTED && !h->measure_job)
-		h->measure_job = begin_list(w, 1);
-	if (h->list_job)
+	if (volumes->sizing == SIZES_WANTED && !volumes->measure_job)
+		volumes->measure_job = begin_list(volumes, 1);
+	if (volumes->list_job)
 		return;
-	if (w->now_ms < h->due_ms) {
-		worker_retry_at(w, h->due_ms);
+	if (volumes->step->now_ms < volumes->due_ms) {
+		worker_retry_at(volumes->step, volumes->due_ms);
 		return;
 	}
-	h->list_job = begin_list(w, 0);
-	h->is_outdated = 0;
-	h->listed_ms = w->now_ms;
-	h->due_ms = w->now_ms + RARELY_MS;
+	volumes->list_job = begin_list(volumes, 0);
+	volumes->is_outdated = 0;
+	volumes->listed_ms = volumes->step->now_ms;
+	volumes->due_ms = volumes->step->now_ms + RARELY_MS;
 }

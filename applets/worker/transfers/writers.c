@@ -1,14 +1,14 @@
-/* Finds the tasks that use a duty's volumes, by the volumes' names. See private.h.
+/* Finds the tasks that use a duty's volumes, by the volumes' names. See transfers.h.
  *
  * Easy to get wrong: a container whose task the leader has not named yet may mount anything. */
-#include "applets/worker/lifecycle/lifecycle.h"
+#include "applets/worker/transfers/transfers.h"
 #include "model/settings.h"
 
-struct strings writers_volumes(struct worker *w, const struct task *t)
+struct strings writers_volumes(struct worker_tasks *tasks, const struct task *t)
 {
 	const struct container_spec *c = t->spec.container_spec;
-	const struct template_node node = task_template_node(w);
-	struct arena *a = &w->fx->arena;
+	const struct template_node node = task_template_node(tasks->engine);
+	struct arena *a = tasks->step->arena;
 	struct strings names = { 0 };
 
 	for (uint32_t i = 0; c && i < c->mounts.count; i++) {
@@ -37,9 +37,9 @@ struct strings writers_volumes(struct worker *w, const struct task *t)
 	return names;
 }
 
-int writers_mounts(struct worker *w, const struct task *t, const struct strings *names)
+int writers_mounts(struct worker_tasks *tasks, const struct task *t, const struct strings *names)
 {
-	struct strings own = writers_volumes(w, t);
+	struct strings own = writers_volumes(tasks, t);
 
 	for (uint32_t i = 0; i < own.count; i++) {
 		if (strings_have(names, own.items[i]))
@@ -62,48 +62,49 @@ static int is_idle_container(const struct worker_task *t)
 }
 
 /* At level 1, services that share a volume do not stop together: only the same service counts. */
-static int would_disturb_job(struct worker *w, const struct transfer *x,
+static int would_disturb_job(struct worker_tasks *tasks, const struct transfer *x,
 			     const struct worker_task *t)
 {
-	const struct worker_task *own = task_get(w, slice_of(x->task_id));
+	const struct worker_task *own = task_get(tasks, slice_of(x->task_id));
 
 	if (x->action == TRANSFER_SEND && !x->is_final) /* it freezes the running containers */
 		return !is_idle_container(t) && !(t->running && t->pid > 0);
 	if (x->action == TRANSFER_SEND)
-		return w->stores_volumes ||
+		return tasks->session->stores_volumes ||
 		       slice_has_prefix(slice_of(x->slot), t->spec->service_id);
 	if (own && own->spec)
 		return slice_equal(slice_of(own->spec->service_id), slice_of(t->spec->service_id));
 	return x->action == TRANSFER_REMOVE || !is_idle_container(t);
 }
 
-int writers_block(struct worker *w, const struct transfer *x)
+int writers_block(struct worker_tasks *tasks, const struct transfer *x)
 {
-	for (struct map_entry *e = map_first(&w->tasks); e; e = map_next(e)) {
+	for (struct map_entry *e = map_first(&tasks->all); e; e = map_next(e)) {
 		const struct worker_task *t = e->value;
 
 		if (!has_living_container(t) || strcmp(t->id, x->task_id) == 0)
 			continue;
 		if (!t->spec ||
-		    (would_disturb_job(w, x, t) && writers_mounts(w, t->spec, &x->volumes)))
+		    (would_disturb_job(tasks, x, t) && writers_mounts(tasks, t->spec, &x->volumes)))
 			return 1;
 	}
 	return 0;
 }
 
-void writers_list(struct worker *w, const struct worker_task *first, struct effect_transfer *job)
+void writers_list(struct worker_tasks *tasks, const struct worker_task *first,
+		  struct effect_transfer *job)
 {
-	struct arena *a = &w->fx->arena;
-	struct volume_writer *all = arena_array(a, w->tasks.count, sizeof(*all));
+	struct arena *a = tasks->step->arena;
+	struct volume_writer *all = arena_array(a, tasks->all.count, sizeof(*all));
 	uint32_t count = 0;
 
 	all[count++] =
 		(struct volume_writer){ arena_str(a, slice_of(first->container)), first->pid };
-	for (struct map_entry *e = map_first(&w->tasks); e; e = map_next(e)) {
+	for (struct map_entry *e = map_first(&tasks->all); e; e = map_next(e)) {
 		const struct worker_task *t = e->value;
 
 		if (t != first && t->running && t->spec &&
-		    writers_mounts(w, t->spec, &job->what->volumes))
+		    writers_mounts(tasks, t->spec, &job->what->volumes))
 			all[count++] = (struct volume_writer){ arena_str(a, slice_of(t->container)),
 							       t->pid };
 	}

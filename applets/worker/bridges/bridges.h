@@ -1,0 +1,143 @@
+/* bridges.h - the swarm's networks in the engine, and what a container needs to join them. Pure.
+ *
+ * A task that waits for a network is queued when that exists, or fails with the reason. Calls
+ * step/, engine/, tasks/ and network/. */
+#ifndef SB_APPLETS_WORKER_BRIDGES_H
+#define SB_APPLETS_WORKER_BRIDGES_H
+#include "applets/worker/bridges/host_networks.h"
+#include "applets/worker/network/kernel.h"
+
+struct netview;
+
+enum {
+	WORKER_NETWORKS_MAX = 4096,
+	WORKER_GONE_MAX = 16, /* networks that are removed before their events arrive */
+};
+
+enum presence { NET_ABSENT, NET_UNKNOWN, NET_PRESENT };
+
+enum net_call { NET_CREATE, NET_INSPECT, NET_REMOVE, NET_DISCONNECT };
+
+struct task_bridge {
+	char id[WORKER_ID_MAX + 1];
+	struct arena arena; /* owns spec and name */
+	const struct network *spec; /* NULL: found in the engine, but not assigned */
+	const char *name;
+	uint64_t generation;
+	enum presence presence; /* in the engine */
+	enum net_call asked; /* kind of the call in progress */
+	int wanted; /* a task waits for it */
+	int removed;
+	int has_interface; /* on Podman: its bridge exists */
+	int checking; /* a network of that name exists: check whether it is ours */
+	int is_early; /* the engine's network must be replaced (legacy.c) */
+	enum net_call early_step; /* the next call for that, */
+	char early_container[WORKER_ID_MAX + 1]; /* and whom it disconnects */
+	int replaces_early; /* the kernel may not have reported that bridge's removal yet */
+	uint64_t retry_ms;
+	unsigned tries;
+};
+
+struct gone_bridge {
+	char id[WORKER_ID_MAX + 1], name[WORKER_ID_MAX + 2];
+	uint64_t shown_until_ms;
+};
+
+struct bridges {
+	struct step_context *step;
+	struct worker_engine *engine;
+	const struct worker_session *session;
+	struct worker_tasks *tasks;
+	struct data_plane *plane;
+	struct worker_kernel *kernel;
+	struct map all; /* id -> struct task_bridge */
+	struct task_bridge *busy; /* the network with a call in progress: only one at a time */
+	int is_early_call; /* that call is one of legacy_bridge_request */
+	int is_due; /* networks may need a call */
+	struct gone_bridge gone[WORKER_GONE_MAX]; /* the last networks that were removed */
+	unsigned gone_count;
+	struct host_networks host;
+};
+
+/* ---- bridges.c: creates and removes networks ---- */
+
+struct task_bridge *bridge_get(struct bridges *bridges, struct slice id);
+struct task_bridge *bridge_add(struct bridges *bridges, struct slice id, struct slice name);
+void bridge_assign(struct bridges *bridges, const struct network *spec);
+void bridge_remove(struct bridges *bridges, struct task_bridge *n);
+/* Returns 1 if the network exists, 0 if it will be created, ERR_NOT_FOUND if it is unknown. */
+int bridge_need(struct bridges *bridges, struct slice id);
+/* Checks the task's networks again before the next use, after a container could not be created. */
+void bridge_doubt(struct bridges *bridges, const struct task *t);
+/* Handles the start of a container. For a network's first container, Podman sets the bridge's MAC
+ * address, which removes our neighbour entries even if the address stays the same. */
+void bridge_started(struct bridges *bridges, const struct task *t);
+/* Handles a network's event: if a user has removed the network, perhaps with "docker system prune",
+ * it is created again when it is needed. */
+void bridge_event(struct bridges *bridges, const struct docker_event *event);
+void bridge_pump(struct bridges *bridges);
+void bridge_reply(struct bridges *bridges, struct task_bridge *n,
+		  const struct event_engine_reply *ev);
+/* Fills in what the engine's calls need: the network's name in the engine, and its gateway, where
+ * dns answers. */
+void bridge_describe(struct worker_task *t, struct network_attachment *n,
+		     const struct task_bridge *bridge);
+/* Returns the list for kernel_run, valid in this step; empty unless kernel_is_rebuild_due. */
+struct list bridge_expected(struct bridges *bridges);
+/* Informs the tasks that wait for the network: it exists (err NULL), or cannot be created. */
+void bridge_arrived(struct bridges *bridges, struct task_bridge *n, const char *err);
+/* Postpones the network's next call, longer each time. */
+void bridge_try_later(struct bridges *bridges, struct task_bridge *n);
+/* After losing the engine, whose calls are cancelled. */
+void bridge_lost(struct bridges *bridges);
+/* Compares the networks with the engine's list of struct bridge. */
+void bridge_adopt(struct bridges *bridges, const struct list *found);
+/* Looks at all networks again: one may have lost its last container. */
+void bridge_recheck(struct bridges *bridges);
+void bridge_free_all(struct bridges *bridges);
+
+/* ---- shown_networks.c: the swarm's networks in the engine's answers ---- */
+
+/* Keeps the name of a network that is being forgotten, for its last events. */
+void shown_networks_gone(struct bridges *bridges, const struct task_bridge *n);
+/* Returns the node's networks. The lists are in a; their texts last until the next step. */
+struct netview shown_networks_view(const struct bridges *bridges, struct arena *a, uint64_t now_ms,
+				   int with_aliases);
+
+/* ---- resolver.c: a task's own resolv.conf, the file after its secrets and configs ---- */
+
+/* Returns the file's text, valid in this step; NULL: the task uses the engine's file. */
+const char *resolver_text(struct bridges *bridges, const struct task *t);
+/* Adds the file to the mounts of t, a shallow copy of the task for its create request. */
+void resolver_mount(struct bridges *bridges, struct task *t);
+/* Returns one network of the task, with the names that the engine must not look up there. */
+struct network_attachment resolver_attachment(struct bridges *bridges, const struct task *t,
+					      uint32_t i);
+/* Does that for all networks of a shallow copy of a task. */
+void resolver_hide_names(struct bridges *bridges, struct task *t);
+/* Makes a running container that was created without our DNS server use it, unless the user has
+ * chosen how it resolves names. */
+void resolver_replace(struct bridges *bridges, const struct worker_task *t);
+/* As resolver_mount, but with the file of the task whose network t shares, if that has one. Does
+ * nothing if owner is t. */
+void resolver_share(struct bridges *bridges, struct task *t, const struct task *owner);
+
+/* ---- legacy.c: replaces the networks of release 0.1 ---- */
+
+/* Returns the call of n->early_step. */
+struct docker_request legacy_bridge_request(struct arena *a, const struct task_bridge *n);
+/* Handles the answer to that call. */
+void legacy_bridge_reply(struct bridges *bridges, struct task_bridge *n,
+			 const struct event_engine_reply *ev);
+/* Returns 1 if a task in PHASE_REJOIN waits for that network. */
+int legacy_task_waits_for(const struct worker_task *t, const struct task_bridge *n);
+/* Fails and stops a task whose container cannot get back into a network. */
+void legacy_task_fail(struct bridges *bridges, struct worker_task *t, const char *why);
+/* Checks the networks of a running container, which may be one of the early version. Returns 1 if
+ * that has chosen the task's next phase. */
+int legacy_task_check(struct bridges *bridges, struct worker_task *t, const struct container *c);
+/* The functions of PHASE_REJOIN, which connects the network number t->attached. */
+void legacy_rejoin_go(struct bridges *bridges, struct worker_task *t);
+void legacy_rejoin_reply(struct bridges *bridges, struct worker_task *t,
+			 const struct event_engine_reply *ev);
+#endif

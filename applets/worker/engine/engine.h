@@ -1,0 +1,120 @@
+/* engine.h - what is known of the engine, and the calls to it that are in progress. Pure.
+ *
+ * Each kind of call has its own maximum, so the table has room for every part. The answer to a
+ * cancelled call is ignored. Calls only step/. */
+#ifndef SB_APPLETS_WORKER_ENGINE_H
+#define SB_APPLETS_WORKER_ENGINE_H
+#include "applets/worker/step/context.h"
+#include "docker/container.h"
+
+enum {
+	/* Calls that keep the engine busy: more of them would only wait inside the engine (for
+	 * locks or the disk). */
+	WORKER_CALLS_MAX = 16,
+	/* Calls that mostly wait: stops, with a grace period each. */
+	WORKER_SLOW_MAX = 64,
+	WORKER_LOGS_MAX = 64, /* simultaneous log streams, with one connection each */
+	WORKER_COMMANDS_MAX = 32, /* users' commands in tasks, with two calls each */
+	WORKER_ARCHIVES_MAX = 8, /* of these, exports and imports, with a process each */
+	WORKER_ATTACHES_MAX = 16, /* calls for clients' containers */
+	/* Measurements of tasks at once. An engine before API 1.41 takes a second for each. */
+	WORKER_MEASURES_MAX = 8,
+	PULLS_MAX = 32, /* images that are pulled at once */
+	WORKER_CALLS_ALL = WORKER_CALLS_MAX + WORKER_SLOW_MAX + WORKER_LOGS_MAX +
+			   2 * WORKER_COMMANDS_MAX + PULLS_MAX + 1 + WORKER_ATTACHES_MAX +
+			   WORKER_MEASURES_MAX + 7,
+};
+
+enum call_kind {
+	CALL_NONE,
+	CALL_ENGINE,
+	CALL_EVENTS,
+	CALL_TASK,
+	CALL_NETWORK,
+	CALL_LOG,
+	CALL_USAGE,
+	CALL_ATTACH,
+	CALL_COMMAND,
+	CALL_PRUNE,
+	CALL_PULL,
+	CALL_RETAINED,
+	CALL_INFO,
+	CALL_HOST_NETWORKS,
+	CALL_ARCHIVE, /* not to the engine: the connection of an archive's job */
+};
+
+struct call {
+	uint64_t id;
+	enum call_kind kind;
+	int slow;
+	/* struct worker_task, task_bridge, log_stream, attach_request, pull or task_command. */
+	void *owner;
+};
+
+enum engine_state {
+	ENGINE_DOWN, /* waits until retry_ms */
+	ENGINE_VERSION, /* in these four states, one call is in progress */
+	ENGINE_INFO,
+	ENGINE_NETWORKS,
+	ENGINE_CONTAINERS,
+	ENGINE_UP,
+};
+
+struct worker_engine {
+	struct step_context *step;
+	enum engine_state state;
+	struct errmsg why; /* why it does not answer; "": it answers */
+	unsigned tries;
+	struct docker_versions versions;
+	char dir[256];
+	int lacks_memory_limits; /* the engine accepts and discards them */
+	uint64_t retry_ms, up_ms;
+	uint64_t heard_ms; /* when it last sent something */
+	uint64_t check_ms; /* when to check whether it still answers */
+	uint64_t check_call; /* the call for that check, or 0 */
+	uint64_t info_ms, info_call; /* when to ask for its description again; that call */
+	/* When the current or last period of silence began; 0: it was never silent. */
+	uint64_t silent_ms;
+	int gave_up; /* silent for too long: report that other nodes should run this node's tasks */
+	struct lines events;
+	struct arena description_arena;
+	struct node_description description;
+	int described;
+	struct call calls[WORKER_CALLS_ALL];
+	unsigned quick, slow; /* number of calls for tasks */
+};
+
+/* ---- calls.c: engine calls in progress ---- */
+
+/* Sends a request. more: the body arrives in pieces. Returns the call's id. There must be room. */
+uint64_t call_start(struct worker_engine *engine, enum call_kind kind, void *owner,
+		    const struct docker_request *request, int more);
+/* The same for CALL_TASK, which counts as quick or slow. */
+uint64_t call_start_task(struct worker_engine *engine, void *task,
+			 const struct docker_request *request, int is_slow);
+/* Only enters a call into the table. There must be room. */
+struct call *call_add(struct worker_engine *engine, enum call_kind kind, void *owner);
+void call_cancel(struct worker_engine *engine, uint64_t id);
+/* Cancels all calls for this owner, which is about to be freed. */
+void call_forget(struct worker_engine *engine, const void *owner);
+/* Returns the call, or NULL if it was cancelled. */
+struct call *call_find(struct worker_engine *engine, uint64_t id);
+/* Removes an answered call from the table and returns it. */
+struct call call_end(struct worker_engine *engine, struct call *c);
+void call_cancel_all(struct worker_engine *engine);
+
+/* ---- engine_state.c: its health and description ---- */
+
+/* Starts connecting: requests the engine's version. Ends in ENGINE_UP or engine_sync_lost. */
+void engine_sync_probe(struct worker_engine *engine);
+/* Checks whether a quiet engine still answers. */
+void engine_sync_check(struct worker_engine *engine);
+/* Returns what templates know of this node. */
+struct template_node task_template_node(const struct worker_engine *engine);
+/* Enters one of the states of connecting, with its call. */
+void engine_state_ask(struct worker_engine *engine, enum engine_state state,
+		      struct docker_request request);
+/* Stores a copy of the description. Returns 1 if that has changed. */
+int engine_state_describe(struct worker_engine *engine, const struct node_description *d);
+void engine_state_done(struct worker_engine *engine);
+#endif

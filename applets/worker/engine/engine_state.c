@@ -1,0 +1,76 @@
+/* Asks whether the engine answers, and keeps its description. See engine.h. */
+#include "applets/worker/engine/engine.h"
+
+void engine_state_ask(struct worker_engine *engine, enum engine_state state,
+		      struct docker_request request)
+{
+	uint64_t silence_ms = engine->silent_ms ? engine->step->now_ms - engine->silent_ms : 0;
+
+	if (silence_ms > request.timeout_ms)
+		request.timeout_ms = silence_ms < ENGINE_SLOW_MS ? silence_ms : ENGINE_SLOW_MS;
+	engine->state = state;
+	call_start(engine, CALL_ENGINE, NULL, &request, 0);
+}
+
+void engine_sync_probe(struct worker_engine *engine)
+{
+	engine->retry_ms = 0;
+	engine_state_ask(engine, ENGINE_VERSION, docker_version_request(engine->step->arena));
+}
+
+/* Podman has neither labels nor plug-ins that change while it runs. */
+static void ask_description(struct worker_engine *engine)
+{
+	struct docker_request request = docker_info_request(engine->step->arena);
+
+	if (engine->versions.is_podman || engine->step->now_ms < engine->info_ms ||
+	    call_find(engine, engine->info_call))
+		return;
+	engine->info_ms = engine->step->now_ms + ENGINE_INFO_MS;
+	engine->info_call = call_start(engine, CALL_INFO, NULL, &request, 0);
+}
+
+void engine_sync_check(struct worker_engine *engine)
+{
+	struct docker_request request =
+		docker_check_request(engine->step->arena, &engine->versions);
+
+	engine->check_ms = engine->step->now_ms + ENGINE_CHECK_MS;
+	ask_description(engine);
+	if (engine->step->now_ms - engine->heard_ms < ENGINE_CHECK_MS ||
+	    call_find(engine, engine->check_call))
+		return;
+	request.timeout_ms = ENGINE_HUNG_MS;
+	engine->check_call = call_start(engine, CALL_ENGINE, NULL, &request, 0);
+}
+
+struct template_node task_template_node(const struct worker_engine *engine)
+{
+	return (struct template_node){
+		.id = engine->step->config.node_id,
+		.hostname = engine->description.hostname,
+		.os = engine->description.platform.os,
+		.architecture = engine->description.platform.architecture,
+	};
+}
+
+int engine_state_describe(struct worker_engine *engine, const struct node_description *d)
+{
+	struct arena old;
+
+	if (engine->described && model_equal(&node_description_table, d, &engine->description))
+		return 0;
+	old = engine->description_arena; /* d may be in it */
+	arena_init(&engine->description_arena);
+	engine->description = *(struct node_description *)model_copy(&engine->description_arena,
+								     &node_description_table, d);
+	arena_done(&old);
+	engine->described = 1;
+	return 1;
+}
+
+void engine_state_done(struct worker_engine *engine)
+{
+	arena_done(&engine->description_arena);
+	lines_done(&engine->events);
+}

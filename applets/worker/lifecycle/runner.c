@@ -1,0 +1,111 @@
+/* Applies the manager's assignments, and runs the queued tasks' phases. See lifecycle.h. */
+#include "applets/worker/lifecycle/lifecycle.h"
+
+static void pump_queue(struct lifecycle *life, struct run_queue *q, const unsigned *busy,
+		       unsigned max)
+{
+	while (q->first && *busy < max) {
+		struct worker_task *t = q->first;
+
+		if (effects_room(life->step->fx) < EFFECTS_MAX / 4) {
+			worker_retry_at(life->step, life->step->now_ms);
+			return;
+		}
+		q->first = t->next_run;
+		if (!q->first)
+			q->last = NULL;
+		t->queued = 0;
+		t->next_run = NULL;
+		if (t->call)
+			continue;
+		if (task_queue_of(life->tasks, t) != q) /* its phase changed while it was queued */
+			task_run(life->tasks, t);
+		else if (t->retry_ms > life->step->now_ms)
+			worker_retry_at(life->step, t->retry_ms);
+		else
+			lifecycle_table[t->phase].go(life, t);
+	}
+}
+
+static void pump_both_queues(struct lifecycle *life)
+{
+	/* Both queues can make room for each other: a stop is followed by a quick call, and a quick
+	 * call may lead to a stop. */
+	do {
+		pump_queue(life, &life->tasks->slow_run, &life->engine->slow, WORKER_SLOW_MAX);
+		pump_queue(life, &life->tasks->quick_run, &life->engine->quick, WORKER_CALLS_MAX);
+	} while (life->tasks->slow_run.first && life->engine->slow < WORKER_SLOW_MAX &&
+		 effects_room(life->step->fx) >= EFFECTS_MAX / 4);
+}
+
+void task_pump(struct lifecycle *life)
+{
+	if (life->engine->state != ENGINE_UP)
+		return;
+	pump_both_queues(life);
+	group_members_run(life->tasks);
+	pump_both_queues(life);
+}
+
+void task_reply(struct lifecycle *life, struct worker_task *t, const struct event_engine_reply *ev)
+{
+	t->call = 0;
+	lifecycle_table[t->phase].reply(life, t, ev);
+}
+
+/* Sets the engine's names for the task's networks, and the options of its interfaces. */
+static void name_networks(struct lifecycle *life, struct worker_task *t)
+{
+	const struct list *nets = &t->spec->networks_attachments;
+
+	host_networks_attach(t);
+	for (uint32_t i = 0; i < nets->count; i++) {
+		struct network_attachment *in = LIST_AT(nets, struct network_attachment, i);
+		struct attached_network *n = &in->network;
+		const struct task_bridge *bridge = bridge_get(life->bridges, slice_of(n->id));
+
+		host_networks_describe(life->bridges, in);
+		if (bridge)
+			n->spec.name = arena_str(&t->arena, slice_of(bridge->name));
+	}
+}
+
+/* Returns 1 if an earlier process has brought the task beyond its image. */
+static int has_had_image(const struct task *t)
+{
+	const struct container_status *c = t->status.container_status;
+
+	return t->spec.container_spec && t->spec.container_spec->image &&
+	       (t->running_at || (c && slice_of(c->container_id).len));
+}
+
+void task_assign(struct lifecycle *life, struct worker_task *t, const struct task *spec)
+{
+	int is_new = !t->spec;
+	int is_forgotten = t->end_known && !task_is_dead(spec); /* the managers were restored */
+
+	t->generation = life->session->generation;
+	t->removed = life->session->leaving;
+	group_members_reassign(life->tasks, t, spec);
+	arena_reset(&t->arena);
+	t->spec = model_copy(&t->arena, &task_table, spec);
+	name_networks(life, t);
+	if (is_new) {
+		task_take_over_status(life->tasks, t, &t->spec->status);
+		if (has_had_image(t->spec))
+			pulls_served(life->pulls, t);
+	} else if (task_is_dead(t->spec) && !task_has_failed(t)) {
+		/* The manager has orphaned it, as it does with the tasks of a dead node. */
+		t->state = t->spec->status.state;
+	}
+	t->end_known = task_is_dead(t->spec);
+	if (t->phase == PHASE_DEAD && !task_has_failed(t))
+		t->phase = PHASE_HELD; /* it was considered a container without a task */
+	task_observe(life->tasks, t, TASK_ACCEPTED);
+	/* The manager's last status may be outdated: an error of an engine that is back, say. */
+	if (is_new || is_forgotten)
+		task_changed(life->tasks, t);
+	if (!t->spec->spec.container_spec && !task_has_failed(t) && !task_is_attachment(spec))
+		task_fail(life->tasks, t, "the task has no container specification");
+	task_reconsider(life->tasks, t);
+}

@@ -1,0 +1,78 @@
+/* Decides what happens to the tasks while the engine does not answer. See lifecycle.h. */
+#include "applets/worker/lifecycle/lifecycle.h"
+
+enum {
+	PROCESSES_TEXT_MAX = WORKER_TASKS_MAX * 160, /* two ids and a number for each task */
+};
+
+/* Returns 1 if the task should run here and has not ended. */
+static int is_wanted(const struct worker_task *t)
+{
+	return t->spec && !t->removed && !task_has_failed(t) && task_desired(t) <= TASK_COMPLETE &&
+	       !task_is_attachment(t->spec);
+}
+
+void silent_engine_ask_processes(struct lifecycle *life)
+{
+	struct buf lines;
+
+	buf_init(&lines, PROCESSES_TEXT_MAX);
+	for (struct map_entry *e = map_first(&life->tasks->all); e; e = map_next(e)) {
+		const struct worker_task *t = e->value;
+
+		if (is_wanted(t) && t->pid > 0 && t->container[0])
+			buf_printf(&lines, "%s %lld %s\n", t->id, (long long)t->pid, t->container);
+	}
+	effects_add(life->step->fx, EFFECT_PROCESSES)->processes.lines =
+		arena_copy(life->step->arena, buf_slice(&lines));
+	buf_done(&lines);
+}
+
+/* Marks the tasks whose process still runs. Returns their number. Sets *is_bound if such a task is
+ * bound to its volumes. */
+static uint32_t mark_living(struct lifecycle *life, struct slice living, int *is_bound)
+{
+	uint32_t count = 0;
+
+	for (struct map_entry *e = map_first(&life->tasks->all); e; e = map_next(e))
+		((struct worker_task *)e->value)->lives = 0;
+	while (living.len) {
+		struct slice line = slice_cut(&living, '\n');
+		struct worker_task *t = task_get(life->tasks, slice_cut(&line, ' '));
+
+		if (!t || !is_wanted(t))
+			continue;
+		t->lives = 1;
+		*is_bound |= t->spec->awaits_check || t->spec->copy ||
+			     duties_copy_task(life->duties, t->spec);
+		count++;
+	}
+	return count;
+}
+
+void engine_sync_processes(struct lifecycle *life, struct slice living)
+{
+	uint64_t silence_ms = life->step->now_ms - life->engine->silent_ms;
+	uint32_t count;
+	int is_bound = 0;
+
+	if (life->engine->state != ENGINE_DOWN)
+		return; /* the engine answers again, and is more reliable */
+	count = mark_living(life, living, &is_bound);
+	/* That task cannot be stopped now: a move would lose all its writes since the last copy. */
+	if (count == 0 || (silence_ms >= ENGINE_GRACE_LIVE_MS && !is_bound)) {
+		effects_log(life->step->fx, LOG_WARNING,
+			    "the engine has been silent for %llu s: other "
+			    "nodes should run this node's tasks",
+			    (unsigned long long)silence_ms / 1000);
+		life->engine->gave_up = life->session->news = 1;
+		return;
+	}
+	for (struct map_entry *e = map_first(&life->tasks->all); e; e = map_next(e)) {
+		struct worker_task *t = e->value;
+
+		if (is_wanted(t) && !t->lives)
+			task_fail(life->tasks, t, "its process has ended, and the %s",
+				  life->engine->why.text);
+	}
+}

@@ -1,0 +1,34 @@
+/* host.h - follows the host's interfaces, routes and listening ports. Pure. */
+#ifndef SB_APPLETS_WORKER_HOST_H
+#define SB_APPLETS_WORKER_HOST_H
+#include "applets/worker/network/private.h"
+
+/* ---- repair.c: these get the kernel's news ---- */
+
+void repair_link(struct data_plane *d, const struct link *before, const struct link *now);
+void repair_link_gone(struct data_plane *d, const struct link *link);
+void repair_address(struct data_plane *d, const struct link_address *removed);
+void repair_message(struct data_plane *d, const struct netlink_message *message);
+/* Appends what the network's bridge needs, before the network's round. */
+void repair_network(struct data_plane *d, struct plane_network *n, struct buf *out);
+void repair_done(struct data_plane *d);
+
+/* ---- routes.c ---- */
+
+void routes_message(struct data_plane *d, const struct netlink_message *message);
+/* The kernel removes an interface's routes without news: when it is turned off or removed, and with
+ * its last address. */
+void routes_forget_link(struct data_plane *d, int index);
+void routes_address_gone(struct data_plane *d, int index);
+/* Returns 0 for the loopback, and for interfaces that come and go with containers and networks. */
+int may_be_parent(const struct link *link);
+
+/* ---- closed_ports.c ---- */
+
+/* Returns 1 if a service is Traefik. */
+int has_traefik_record(const struct data_plane *d);
+/* Returns 1 if this host has the address. */
+int has_host_address(const struct data_plane *d, struct ip address);
+/* Notes the record's listens. */
+void closed_ports_record(struct data_plane *d, struct plane_record *r, const struct netmap *map);
+#endif

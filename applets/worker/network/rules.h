@@ -1,0 +1,69 @@
+/* rules.h - shared by the files that write the nftables rules. Pure. */
+#ifndef SB_APPLETS_WORKER_RULES_H
+#define SB_APPLETS_WORKER_RULES_H
+#include "applets/worker/network/private.h"
+
+/* ---- dns_rules.c ---- */
+
+/* Adds the chains that lead containers' questions to dns, which listens only by IPv4. */
+void dns_rules_add(struct buf *out);
+/* Adds a rule to the chain that accepts such questions over TCP. */
+void dns_rules_accept(struct buf *out, const char *chain);
+
+/* ---- rules_table.c ---- */
+
+static inline struct nft_table plane_table(int family)
+{
+	/* NOLINTNEXTLINE(clang-analyzer-optin.core.EnumCastOutOfRange): below d->tables */
+	return (struct nft_table){ DATA_PLANE_TABLE, (enum ip_family)family };
+}
+
+/* The sets that rules.c fills. */
+enum plane_set {
+	SET_ZONE_OF,
+	SET_GATEWAY_OF,
+	SET_VIPS,
+	SET_PORTS,
+	SET_IDLE,
+	SET_IDLE_PORTS,
+	SET_SELF,
+	SET_NODES,
+	SET_OVERLAYS,
+	SET_BOUND,
+	SET_ASTRAY,
+	PLANE_SETS,
+};
+extern const struct nft_set plane_sets[PLANE_SETS];
+
+/* Replaces the table by one with the chains that do not depend on services. */
+void rules_table_add(struct buf *out, struct nft_table table);
+void rules_table_remove(struct buf *out, struct nft_table table);
+void match_protocol(struct nft_rule *rule, uint8_t protocol);
+
+/* ---- rules.c ---- */
+
+enum { CHAIN_NAME_MAX = 16 + IP_TEXT_MAX };
+/* Writes "tcp-8080", or "tcp-8080-127.0.0.1" for a port with an address. */
+void port_chain_name(const struct netmap_port *port, char name[CHAIN_NAME_MAX]);
+/* Begins a transaction: creates or removes the table, and updates its nodes. Returns the length of
+ * an empty transaction, for rules_end. */
+size_t rules_begin(struct data_plane *d, struct buf *out);
+void rules_record(struct data_plane *d, struct plane_record *r, const struct netmap *map,
+		  struct buf *out);
+/* Ends the transaction, or removes it if it changes nothing. */
+void rules_end(struct buf *out, size_t empty);
+/* Names an element of a set in the current round. */
+void want_element(struct data_plane *d, int family, const struct nft_set *set,
+		  const struct nft_value *element, struct buf *out);
+/* The same for an element that is one address, in the table of its family. */
+void want_address(struct data_plane *d, const struct nft_set *set, struct ip address,
+		  struct buf *out);
+
+/* ---- isolation.c ---- */
+
+/* Adds its sets and chains to a new table. chain: of the hook "forward"; it gets its last rules. */
+void isolation_add(struct buf *out, struct nft_table table, const char *chain);
+/* These name the rules for all networks, and for a record's tasks, in the current round. */
+void isolation_networks(struct data_plane *d, struct buf *out);
+void isolation_record(struct data_plane *d, const struct netmap *map, struct buf *out);
+#endif

@@ -1,0 +1,61 @@
+/* reports.h - tells the leader the tasks' statuses and usage, and the node's description and
+ * problems. Pure.
+ *
+ * Each new session gets all but the usage again. Calls step/, engine/, session/ and tasks/, and
+ * reads network/ and bridges/. */
+#ifndef SB_APPLETS_WORKER_REPORTS_H
+#define SB_APPLETS_WORKER_REPORTS_H
+#include "applets/worker/bridges/bridges.h"
+
+struct status_reports {
+	struct step_context *step;
+	struct worker_engine *engine;
+	struct worker_session *session;
+	struct worker_tasks *tasks;
+	const struct port_errors *ports;
+	const struct worker_kernel *kernel;
+	const struct bridges *bridges;
+	int description_due;
+	int left; /* this session knows that the node has left */
+	uint64_t problems_sent; /* the changes of both lists that this session knows */
+	int has_sent_problems; /* the leader has a list that is not empty */
+	uint64_t load_number, load_session; /* of the last load that was sent */
+	uint64_t sent_ms, report_ms;
+};
+
+struct usage_meter {
+	struct step_context *step;
+	struct worker_engine *engine;
+	const struct worker_session *session;
+	struct worker_tasks *tasks;
+	struct arena arena; /* owns to_measure */
+	struct strings to_measure; /* ids of tasks whose usage the manager wants */
+	uint32_t measured; /* how many of them have been measured, or are */
+};
+
+/* ---- status.c: statuses and the description ---- */
+
+/* Sets the node's description, except for its certificate, which worker_config provides. Copies
+ * *d. */
+void status_describe(struct status_reports *status, const struct node_description *d);
+/* Sends reports that are due, or sets the timer for them. */
+void status_flush(struct status_reports *status);
+/* Sends all reports at once. */
+void status_all(struct status_reports *status);
+/* Reports everything again: a new leader may know nothing. */
+void status_new_session(struct status_reports *status);
+
+/* ---- problems.c: the node's list of problems ---- */
+
+/* Sends the leader the worker's and the driver's problems, if they have changed. */
+void problems_report(struct status_reports *status);
+
+/* ---- usage.c: what tasks use ---- */
+
+/* Measures what these tasks use, and reports each. Tasks of earlier orders come first. */
+void usage_order(struct usage_meter *meter, const struct strings *task_ids);
+/* Handles EVENT_TRAFFIC: reports the requests of each service. */
+void usage_traffic(struct usage_meter *meter, struct slice lines);
+void usage_reply(struct usage_meter *meter, const struct worker_task *t,
+		 const struct event_engine_reply *ev);
+#endif

@@ -1,0 +1,97 @@
+/* Encodes and sends the reports. Each also tells the node's condition. See session.h. */
+#include "applets/worker/session/session.h"
+
+static void add_exit_reason(const struct worker_session *session, struct session_report *report)
+{
+	if (context_exit_reason(session->step) == FAREWELL_SHUTDOWN)
+		report->node_message = HOST_SHUTDOWN_TEXT;
+	else if (context_exit_reason(session->step) == FAREWELL_STOPPED &&
+		 !session->engine->why.text[0])
+		report->node_message = "its daemon is stopped; its containers keep running";
+	report->gave_up |= session->is_vacating;
+}
+
+/* Returns ERR_LIMIT if the report must be sent in several parts. */
+static int send_report(const struct worker_session *session, struct session_report *report)
+{
+	int err = 0, fits;
+	struct json_writer writer;
+	struct buf b;
+
+	if (session->engine->described || session->engine->why.text[0])
+		report->node_message = session->engine->why.text;
+	if (session->has_early_leader && !session->engine->why.text[0])
+		report->node_message = WORKER_EARLY_LEADER;
+	report->gave_up = session->engine->gave_up;
+	add_exit_reason(session, report);
+	buf_init(&b, SESSION_REPORT_MAX);
+	json_begin(&writer, &b);
+	model_encode(&writer, &session_report_table, MODEL_STORE, report);
+	fits = !b.failed && session_report_fits(buf_slice(&b));
+	if (!fits && report->statuses.count > 1)
+		err = ERR_LIMIT;
+	else if (!fits)
+		effects_log(session->step->fx, LOG_ERROR,
+			    "a report of more than %d bytes or %d values is dropped",
+			    SESSION_REPORT_MAX, SESSION_VALUES_MAX);
+	else
+		effects_send(session->step->fx, (struct address){ .id = session->id },
+			     buf_slice(&b));
+	buf_done(&b);
+	return err;
+}
+
+void send_in_parts(const struct worker_session *session, struct session_report *report)
+{
+	struct session_status *items = report->statuses.items;
+	uint32_t left = report->statuses.count, n = left;
+
+	do {
+		report->statuses = (struct list){ items, n };
+		if (send_report(session, report) < 0) {
+			n /= 2;
+			continue;
+		}
+		report->description = NULL;
+		items += n;
+		left -= n;
+		n = left < n ? left : n;
+	} while (left);
+}
+
+void status_resync(struct worker_session *session)
+{
+	struct session_report report = { .resync = 1 };
+
+	session->synced = 0;
+	if (session->is_up)
+		(void)send_report(session, &report); /* it has one part */
+}
+
+void status_log(const struct worker_session *session, const struct session_log *log)
+{
+	struct session_log copy = *log;
+	struct session_report report = { .log = &copy };
+
+	if (session->is_up)
+		(void)send_report(session, &report); /* it has one part */
+}
+
+void status_output(const struct worker_session *session, struct session_output *output)
+{
+	if (session->is_up) /* the report has one part */
+		(void)send_report(session, &(struct session_report){ .output = output });
+}
+
+void status_usage(const struct worker_session *session, struct session_report *report)
+{
+	if (session->is_up)
+		(void)send_report(session, report); /* it has one part */
+}
+
+void status_attach(const struct worker_session *session, const struct list *attach)
+{
+	struct session_report report = { .attach = *attach };
+
+	(void)send_report(session, &report); /* it has one part */
+}

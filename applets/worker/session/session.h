@@ -1,0 +1,50 @@
+/* session.h - the session with the leader, and how much of the assignments has arrived. Pure.
+ *
+ * Sends each report at once; nothing waits here for the next session. Calls only step/, and
+ * reads engine/. */
+#ifndef SB_APPLETS_WORKER_SESSION_H
+#define SB_APPLETS_WORKER_SESSION_H
+#include "applets/worker/engine/engine.h"
+
+#define WORKER_EARLY_LEADER \
+	"the managers' swarmbox is too old for this node, which only keeps " \
+	"its containers running: install this node's version on all managers, and restart them " \
+	"together"
+#define HOST_SHUTDOWN_TEXT "its host shuts down"
+
+struct worker_session {
+	struct step_context *step;
+	const struct worker_engine *engine;
+	int is_up, synced; /* synced: changes apply to the assignment with `version` */
+	uint64_t id, version, generation; /* generation: counts the complete assignments */
+	int settled; /* the complete first assignment has arrived */
+	int netmap_settled; /* the complete first netmap of the session has arrived */
+	int has_early_leader; /* its assignments are refused */
+	int stores_volumes; /* the last leader had wants_holdings */
+	int leaving; /* the node leaves the swarm */
+	int news; /* the description or the engine's state must be sent */
+	int has_announced_exit; /* shutdown.c sets this and the next */
+	int is_vacating; /* the node reports that it is down */
+};
+
+/* ---- send.c: messages to the leader ---- */
+
+/* Asks the leader for a complete assignment. */
+void status_resync(struct worker_session *session);
+void status_log(const struct worker_session *session, const struct session_log *log);
+void status_output(const struct worker_session *session, struct session_output *output);
+/* Sends a report without statuses, if there is a session. */
+void status_usage(const struct worker_session *session, struct session_report *report);
+/* Asks for attachments: struct task (model/session.h). */
+void status_attach(const struct worker_session *session, const struct list *attach);
+/* Sends a report with statuses, in as many messages as they need. */
+void send_in_parts(const struct worker_session *session, struct session_report *report);
+
+/* ---- legacy.c: a leader of release 0.1 ---- */
+
+/* Returns 1 if a manager of release 0.1 sent the order. Its netmap is one object, without
+ * networks: tasks would find no names here. */
+int legacy_order_is_early(struct arena *a, struct slice text);
+/* Keeps the containers as they are. Asking again would only bring the same message. */
+void legacy_order_refuse(struct worker_session *session);
+#endif

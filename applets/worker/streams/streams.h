@@ -1,0 +1,81 @@
+/* streams.h - bytes that pass the session: logs, commands, archives and a new binary. Pure.
+ *
+ * No stream outlives its session. Calls step/, engine/, session/, tasks/ and
+ * transfers/writers.c. */
+#ifndef SB_APPLETS_WORKER_STREAMS_H
+#define SB_APPLETS_WORKER_STREAMS_H
+#include "applets/worker/tasks/tasks.h"
+#include "docker/logmux.h"
+
+struct archive_job;
+struct log_stream;
+struct task_command;
+
+struct log_streams {
+	struct step_context *step;
+	struct worker_engine *engine;
+	const struct worker_session *session;
+	struct worker_tasks *tasks;
+	struct map all; /* by id, 8 bytes big-endian */
+};
+
+struct task_commands {
+	struct step_context *step;
+	struct worker_engine *engine;
+	const struct worker_session *session;
+	struct worker_tasks *tasks;
+	struct map all; /* id -> struct task_command */
+};
+
+struct binary_upgrade {
+	struct step_context *step;
+	const struct worker_session *session;
+	struct buf binary; /* a new swarmbox, as far as it has arrived */
+};
+
+/* ---- log_streams.c: log streams ---- */
+
+void log_stream_order(struct log_streams *logs, const struct session_logs *order);
+void log_stream_data(struct log_streams *logs, struct log_stream *l, struct slice piece);
+/* Handles EVENT_CHECKED. is_blocked: the host's firewall cannot be opened. */
+void log_stream_checked(struct log_streams *logs, const struct event_checked *ev, int is_blocked);
+/* Ends a stream. err: why it ended early, or NULL. */
+void log_stream_end(struct log_streams *logs, struct log_stream *l, const char *err);
+/* Ends a stream with the engine's answer. */
+void log_stream_reply(struct log_streams *logs, struct log_stream *l,
+		      const struct event_engine_reply *ev);
+/* Ends all streams, and sends err to the manager if there is a session. */
+void log_stream_end_all(struct log_streams *logs, const char *err);
+void log_stream_free_all(struct log_streams *logs);
+
+/* ---- commands.c: users' commands in tasks ---- */
+
+void commands_order(struct task_commands *commands, const struct session_exec *order);
+void commands_data(struct task_commands *commands, struct task_command *c, struct slice bytes);
+void commands_reply(struct task_commands *commands, struct task_command *c,
+		    const struct event_engine_reply *ev);
+/* Makes the next step for each command. */
+void commands_pump(struct task_commands *commands);
+/* Disconnects from all commands, and tells the manager why if there is a session. */
+void commands_end_all(struct task_commands *commands, const char *why);
+/* Handles EVENT_TRANSFER_DONE. Returns 0 if the job was not that of an archive. */
+int commands_job_ended(struct task_commands *commands, const struct event_transfer_done *ev);
+void commands_done(struct task_commands *commands);
+
+/* ---- archives.c: the jobs that export a volume or stage an archive ---- */
+
+/* Returns NULL if the order's `archive` is invalid. */
+struct archive_job *archives_new(const struct session_exec *order);
+/* j may be NULL. */
+void archives_free(struct archive_job *j);
+/* Returns 1 if the job may start now: no task of an exported volume is just starting. */
+int archives_may_start(struct worker_tasks *tasks, const struct archive_job *j);
+/* Starts the job. Its connection is the call with the same id. */
+void archives_start(struct worker_tasks *tasks, struct archive_job *j, uint64_t id);
+/* Returns 1 if a task that the export does not freeze may write to its volume. */
+int archives_has_new_writer(struct worker_tasks *tasks, const struct archive_job *j);
+
+/* ---- binary.c: upgrades ---- */
+
+void binary_order(struct binary_upgrade *upgrade, const struct session_upgrade *order);
+#endif

@@ -1,0 +1,29 @@
+/* payloads.h - secrets and configs, in memory only while a living task uses them. Pure. */
+#ifndef SB_APPLETS_WORKER_PAYLOADS_H
+#define SB_APPLETS_WORKER_PAYLOADS_H
+#include "applets/worker/tasks/tasks.h"
+
+struct task_payloads {
+	struct step_context *step;
+	const struct worker_engine *engine;
+	struct worker_tasks *tasks;
+	struct map all; /* id -> data of a secret or config */
+	int is_due; /* a payload may have lost its last living task */
+};
+
+void payloads_done(struct task_payloads *payloads);
+void payloads_take(struct task_payloads *payloads, const struct session_payload *payload);
+/* Notes that an assignment was applied: the tasks of earlier payloads have arrived. */
+void payloads_assigned(struct task_payloads *payloads);
+/* Wipes payloads that no living task uses. Called at the end of a step. */
+void payloads_sweep(struct task_payloads *payloads);
+/* Returns 1 if the task uses secrets or configs. */
+int payloads_has(const struct worker_task *t);
+/* Writes the task's files; EVENT_TASK_FILES reports the result. 0; ERR_NOT_FOUND: the manager must
+ * send the data again; ERR_INVALID or ERR_LIMIT with msg: an owner is not a number, or an error in
+ * a template. resolver: the text of its resolv.conf, or NULL. */
+int payloads_write(struct task_payloads *payloads, struct worker_task *t, const char *resolver,
+		   struct errmsg *msg);
+/* Removes the files of a task that has ended. */
+void payloads_remove_files(struct task_payloads *payloads, struct worker_task *t);
+#endif

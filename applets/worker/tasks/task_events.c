@@ -1,0 +1,178 @@
+/* Applies the engine's events and the timer to the tasks. See tasks.h. */
+#include "applets/worker/tasks/tasks.h"
+#include <signal.h>
+#include <string.h>
+
+static void end_signalled(struct worker_tasks *tasks, struct worker_task *t)
+{
+	if (t->signalled_ms)
+		task_changed(tasks, t);
+	t->signalled_ms = 0;
+}
+
+void task_retry(struct worker_tasks *tasks)
+{
+	for (struct map_entry *e = map_first(&tasks->all); e; e = map_next(e)) {
+		struct worker_task *t = e->value;
+
+		if (t->check_ms && t->phase == PHASE_RUNNING)
+			task_run(tasks, t);
+		if (t->signalled_ms > tasks->step->now_ms)
+			worker_retry_at(tasks->step, t->signalled_ms);
+		else
+			end_signalled(tasks, t);
+		if (!t->retry_ms)
+			continue;
+		if (t->retry_ms > tasks->step->now_ms) {
+			worker_retry_at(tasks->step, t->retry_ms);
+			continue;
+		}
+		t->retry_ms = 0;
+		task_run(tasks, t);
+	}
+}
+
+void task_files_written(struct worker_tasks *tasks, const struct event_task_files *ev)
+{
+	struct worker_task *t = task_get(tasks, ev->task_id);
+
+	if (!t)
+		return;
+	t->writing_files = 0;
+	if (t->phase != PHASE_FILES)
+		return;
+	if (ev->why.len)
+		task_fail(tasks, t, "its secrets cannot be written: %.*s", SLICE_ARGS(ev->why));
+	else
+		task_to(tasks, t, PHASE_CREATE);
+}
+
+/* Handles a container that was created late: the engine executed the request after this daemon had
+ * crashed, or had given up. If it has no living task, it is removed. */
+static void created_late(struct worker_tasks *tasks, const struct docker_event *event)
+{
+	struct worker_task *t = task_get(tasks, event->task);
+	int is_new = !t;
+
+	if (is_new)
+		t = task_add(tasks, event->task);
+	/* A living task repeats its create, and so finds this container. */
+	if (!t || (!is_new && t->phase != PHASE_DEAD) || t->call || t->container[0] ||
+	    event->container.len > WORKER_ID_MAX)
+		return;
+	memcpy(t->container, event->container.data, event->container.len);
+	t->container[event->container.len] = '\0';
+	if (is_new) {
+		t->removed = tasks->session->settled;
+		task_hold(tasks, t);
+	}
+}
+
+/* Handles a container that was started late, although its task has ended: stops it again. */
+static void started_late(struct worker_tasks *tasks, struct worker_task *t)
+{
+	if (t->phase != PHASE_DEAD || t->call)
+		return;
+	t->running = 1;
+	t->ran = 1;
+	task_hold(tasks, t);
+}
+
+/* Handles a signal from `docker stop`, `docker kill` or an engine that shuts down. */
+static void note_signal(struct worker_tasks *tasks, struct worker_task *t, int signal)
+{
+	enum { MARGIN_MS = 2000 }; /* for the engine to kill the container and say so */
+
+	/* Other signals may ask for a reload. */
+	if (t->state != TASK_RUNNING || task_must_stop(t) || !signal ||
+	    (signal != SIGTERM && signal != SIGKILL && signal != t->stop_signal))
+		return;
+	t->signalled_ms = tasks->step->now_ms + (uint64_t)(task_grace_ns(t) / 1000000 + MARGIN_MS);
+	worker_retry_at(tasks->step, t->signalled_ms);
+	task_changed(tasks, t);
+}
+
+void task_event(struct worker_tasks *tasks, const struct docker_event *event)
+{
+	struct worker_task *t = task_get(tasks, event->task);
+
+	if (slice_is(event->action, "create")) {
+		created_late(tasks, event);
+		return;
+	}
+	if (!t || !slice_is(event->container, t->container))
+		return;
+	if (slice_is(event->action, "start")) {
+		end_signalled(tasks, t); /* `docker restart` */
+		started_late(tasks, t);
+		return;
+	}
+	if (slice_is(event->action, "kill")) {
+		note_signal(tasks, t, event->signal);
+		return;
+	}
+	if (slice_is(event->action, "destroy") && t->phase == PHASE_DEAD && !t->call) {
+		t->container[0] = '\0';
+		task_run(tasks, t);
+		return;
+	}
+	if (t->call) {
+		t->again = t->phase == PHASE_INSPECT;
+		return;
+	}
+	if (t->phase == PHASE_READY || t->phase == PHASE_RUNNING || t->phase == PHASE_CONNECT)
+		task_to(tasks, t, PHASE_INSPECT);
+}
+
+static void adopt_container(struct worker_tasks *tasks, const struct container *c)
+{
+	struct slice id = slice_of(c->task_id ? c->task_id : c->id);
+	struct worker_task *t = task_get(tasks, id);
+
+	/* Two containers with the label of one task. Their names prevent that, so a user has
+	 * renamed this one. */
+	if (t && t->listed)
+		t = NULL;
+	else if (!t)
+		t = task_add(tasks, id);
+	if (!t || strlen(c->id) > WORKER_ID_MAX) {
+		effects_log(tasks->step->fx, LOG_WARNING,
+			    "ignoring container %.12s: %.*s has another one", c->id,
+			    SLICE_ARGS(id));
+		return;
+	}
+	memcpy(t->container, c->id, strlen(c->id) + 1);
+	t->listed = 1;
+	t->running = c->state == CONTAINER_RUNNING;
+	t->ran = c->state != CONTAINER_CREATED;
+	if (tasks->session->settled && t->generation != tasks->session->generation)
+		t->removed = 1;
+}
+
+void task_events_adopt(struct worker_tasks *tasks, const struct list *found)
+{
+	for (struct map_entry *e = map_first(&tasks->all); e; e = map_next(e))
+		((struct worker_task *)e->value)->listed = 0;
+	for (uint32_t i = 0; i < found->count; i++)
+		adopt_container(tasks, LIST_AT(found, struct container, i));
+	for (struct map_entry *e = map_first(&tasks->all); e; e = map_next(e)) {
+		struct worker_task *t = e->value;
+
+		if (!t->listed && !(t->spec && task_is_attachment(t->spec))) {
+			t->container[0] = '\0';
+			t->running = 0;
+		}
+		task_hold(tasks, t);
+	}
+}
+
+void task_events_lost(struct worker_tasks *tasks)
+{
+	tasks->quick_run = tasks->slow_run = (struct run_queue){ 0 };
+	for (struct map_entry *e = map_first(&tasks->all); e; e = map_next(e)) {
+		struct worker_task *t = e->value;
+
+		t->queued = 0;
+		task_hold(tasks, t);
+	}
+}

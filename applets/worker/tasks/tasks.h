@@ -1,0 +1,186 @@
+/* tasks.h - this node's tasks, their states and their run queues. Pure.
+ *
+ * Only the answer to an inspection changes what we know about a container; an engine event
+ * merely causes an inspection. A task's next call is chosen only when there is room for it, so
+ * the queues never contain outdated calls.
+ *
+ * These functions only queue a task, so any part may call them; lifecycle/ runs it. Calls step/
+ * and engine/, and reads session/. */
+#ifndef SB_APPLETS_WORKER_TASKS_H
+#define SB_APPLETS_WORKER_TASKS_H
+#include "applets/worker/session/session.h"
+#include "docker/image.h"
+#include "docker/own_tags.h"
+
+enum {
+	WORKER_TASKS_MAX = 20000, /* on one node, including tasks being removed */
+	WORKER_ID_MAX = 64, /* length of a container's id in hex; a task's id has 25 characters */
+};
+
+/* The state of a task's container, which determines the next call (table in lifecycle.c). */
+enum phase {
+	/* The engine's containers are not listed yet, or the task is not assigned yet. */
+	PHASE_HELD,
+	PHASE_IMAGE, /* checks whether the image exists */
+	PHASE_PULL, /* waits for a registry (pulls.h) */
+	PHASE_FETCH, /* waits for the image from another node (duties.c) */
+	PHASE_NETWORK, /* waits for its networks */
+	PHASE_FILES, /* writes its secrets and configs */
+	PHASE_VOLUMES, /* creates its volumes: only on Podman */
+	PHASE_CREATE,
+	PHASE_INSPECT, /* reads the state of the container */
+	PHASE_CONNECT, /* connects the networks that the create request did not contain */
+	PHASE_READY, /* created; waits for the desired state RUNNING */
+	PHASE_START,
+	PHASE_RUNNING, /* runs, healthy or not yet */
+	PHASE_REJOIN, /* runs, and waits to be connected to a network again (bridges/legacy.c) */
+	PHASE_CHECK, /* runs, with a health check in progress: only on Podman */
+	PHASE_STOP,
+	PHASE_DEAD, /* ended; the container may be kept as history */
+	PHASE_REMOVE,
+	PHASE_ATTACHED, /* only keeps a user's container in a network (attach.c) */
+	PHASE_COUNT,
+};
+
+struct worker_task {
+	/* The task's id; for a container without that label, the container's id. */
+	char id[WORKER_ID_MAX + 1];
+	struct arena arena; /* owns spec */
+	struct task *spec; /* the manager's last version; NULL: not assigned (yet) */
+	uint64_t generation; /* the last complete assignment that contained it */
+	int removed; /* remove the container, then forget the task */
+	enum phase phase;
+	uint64_t call; /* the engine call in progress, or 0 */
+	int queued; /* 1: in a run queue */
+	struct worker_task *next_run;
+	uint64_t retry_ms; /* do nothing before this time; 0: no delay */
+	unsigned tries; /* number of consecutive failures of the last call */
+	/* the container: */
+	char container[WORKER_ID_MAX + 1]; /* the engine's id, or "" */
+	int running; /* at the last inspection */
+	int lives; /* the engine does not answer, but the task's process runs */
+	int ran; /* it was running at some time: only then it is kept as history */
+	int is_new; /* this process has created it */
+	int listed; /* the engine's list contains it (while adopting containers) */
+	int again; /* an event arrived during the inspection: inspect again */
+	int unhealthy; /* it is being stopped for being unhealthy */
+	int is_evicted; /* it is being stopped because the host shuts down */
+	int awaits_guests; /* it must stop, but its guests do so first (group_members.h) */
+	int stop_signal; /* as in struct container */
+	/* The engine or a user has told it to end; if it still runs at this time, it has ignored
+	 * that. 0: no signal. */
+	uint64_t signalled_ms;
+	/* When to stop it: set once all nodes know that it will stop; 0: not yet. */
+	uint64_t stop_ms;
+	int may_be_connected; /* the kernel has not reported it idle since we asked */
+	uint64_t drain_end_ms; /* open connections postpone stop_ms until then */
+	uint64_t check_ms; /* when a health check is due, on Podman; 0: never */
+	char checked[64]; /* start of the last check, in the engine's format */
+	/* It may have files of secrets and configs, also from an earlier daemon. */
+	int may_have_files;
+	int has_resolver; /* its files include a resolv.conf */
+	int writing_files; /* waits for EVENT_TASK_FILES */
+	uint32_t mounts_ready; /* so many of its mounts have passed PHASE_VOLUMES */
+	uint32_t attached; /* number of connected networks, in the order of the spec */
+	int may_lack_network; /* it is or was in an early bridge (bridges/legacy.c) */
+	uint32_t rejoins; /* how often it was connected again */
+	enum image_origin origin; /* of the engine's image, */
+	uint64_t looked; /* at this tick of pulls.c */
+	struct errmsg why; /* why no registry or node has given it */
+	int is_impatient; /* it asks other nodes while the registry is silent */
+	int has_fetched; /* another node has sent its image */
+	int looks_for_id; /* its pushed image lacks our tag */
+	char image_id[OWN_TAG_SIZE]; /* the engine's id of its pushed image, or "" */
+	int is_restored; /* its volumes have the content of their copy */
+	/* the reported status: */
+	int state; /* enum task_state; never goes back */
+	int dirty;
+	int end_known; /* the manager knows that it has ended: do not report that */
+	const char *message; /* a string literal */
+	int is_fetching; /* while it prepares: it wants other nodes' image */
+	struct errmsg err;
+	uint64_t err_causes; /* enum cause; 0 stands for CAUSE_OTHER */
+	int64_t timestamp;
+	int64_t pid, exit_code;
+	uint64_t mac; /* as in struct container_status, like the next */
+	int has_other_dns;
+	struct arena seen; /* owns ports, and the next two */
+	/* Of a user's container that was created without this network's dns; else NULL: */
+	const char *resolv_path, *gateway;
+	struct list ports; /* struct port_config */
+};
+
+struct run_queue {
+	struct worker_task *first, *last;
+};
+
+struct worker_tasks {
+	struct step_context *step;
+	struct worker_engine *engine;
+	const struct worker_session *session;
+	struct map all; /* id -> struct worker_task */
+	struct run_queue quick_run, slow_run;
+	unsigned dirty; /* how many statuses must be sent */
+};
+
+/* ---- task.c: the table and the queues ---- */
+
+struct worker_task *task_get(struct worker_tasks *tasks, struct slice id);
+/* Returns the task with that id, and creates it if needed; NULL if there are too many. */
+struct worker_task *task_add(struct worker_tasks *tasks, struct slice id);
+void task_remove(struct worker_tasks *tasks, struct worker_task *t);
+/* Returns 1 if its next call mostly waits. */
+int task_is_slow(const struct worker_task *t);
+/* Queues a changed task: its next call is chosen when there is room. */
+void task_run(struct worker_tasks *tasks, struct worker_task *t);
+/* Marks the container's state as unknown, after losing the engine. */
+void task_hold(struct worker_tasks *tasks, struct worker_task *t);
+void task_fail(struct worker_tasks *tasks, struct worker_task *t, const char *format, ...)
+	__attribute__((format(printf, 3, 4)));
+void task_changed(struct worker_tasks *tasks, struct worker_task *t);
+/* Advances the observed state; ignores an earlier state. */
+void task_observe(struct worker_tasks *tasks, struct worker_task *t, int state);
+/* Moves to a phase, whose `go` runs as soon as there is room. */
+void task_to(struct worker_tasks *tasks, struct worker_task *t, enum phase phase);
+/* Frees t, which must have no call in progress and no container. */
+void task_forget(struct worker_tasks *tasks, struct worker_task *t);
+int task_has_failed(const struct worker_task *t);
+int task_desired(const struct worker_task *t);
+/* Returns 1 if the task's container must not run. */
+int task_must_stop(const struct worker_task *t);
+/* Returns the time between the stop signal and the kill; -1 if only the engine knows it. */
+int64_t task_grace_ns(const struct worker_task *t);
+/* Returns 1 if the task must stop because a namespace of its container has ended. */
+int task_has_lost_owner(const struct worker_task *t);
+/* Returns the run queue for the task's phase. */
+struct run_queue *task_queue_of(struct worker_tasks *tasks, const struct worker_task *t);
+/* Queues the task, and cancels a health check in progress if the task must stop now. */
+void task_reconsider(struct worker_tasks *tasks, struct worker_task *t);
+/* Adopts the manager's status for a task that is new to this process. The engine's list will show
+ * whether the container still exists. */
+void task_take_over_status(struct worker_tasks *tasks, struct worker_task *t,
+			   const struct task_status *status);
+void task_free_all(struct worker_tasks *tasks);
+
+/* ---- task_events.c: news from the engine and the timer ---- */
+
+void task_event(struct worker_tasks *tasks, const struct docker_event *event);
+/* Handles EVENT_TASK_FILES. */
+void task_files_written(struct worker_tasks *tasks, const struct event_task_files *ev);
+/* Queues the tasks whose retry is due. */
+void task_retry(struct worker_tasks *tasks);
+/* Lets every task continue from the engine's list of struct container. */
+void task_events_adopt(struct worker_tasks *tasks, const struct list *found);
+/* After losing the engine, whose calls are cancelled: holds all tasks. */
+void task_events_lost(struct worker_tasks *tasks);
+
+/* ---- task_problems.c: the engine's shortcomings ---- */
+
+/* Makes the engine's warnings about a task's new container, or "", those of its service. */
+void task_problems_created(struct worker_tasks *tasks, const struct worker_task *t,
+			   const char *warnings);
+/* Drops these warnings if the task was its service's last on this node. */
+void task_problems_ended(struct worker_tasks *tasks, const struct worker_task *t);
+/* Sets a problem while the engine ignores a running task's memory limit. */
+void task_problems_review_memory(struct worker_tasks *tasks);
+#endif

@@ -1,0 +1,101 @@
+/* transfers.h - decides when the jobs of applets/transfer run, for images and volumes. Pure.
+ *
+ * No task starts while a job changes one of its volumes. Calls step/, session/, tasks/, images/
+ * and reports/, and reads engine/. */
+#ifndef SB_APPLETS_WORKER_TRANSFERS_H
+#define SB_APPLETS_WORKER_TRANSFERS_H
+#include "applets/worker/images/pulls.h"
+#include "applets/worker/images/retained.h"
+#include "applets/worker/reports/reports.h"
+
+/* What the leader has heard of the engine's volumes, and what it must hear (volume_report.c). */
+struct volume_report {
+	struct step_context *step;
+	const struct worker_engine *engine;
+	const struct worker_session *session;
+	struct status_reports *status;
+	int is_wanted; /* in this session */
+	int wants_options; /* likewise */
+	int has_sent_copies; /* likewise */
+	uint64_t list_job, measure_job; /* 0: none runs */
+	int is_outdated; /* the result of list_job may miss a change of ours */
+	uint64_t due_ms, listed_ms; /* start of the next list, and of the last */
+	unsigned tries;
+	uint8_t sent[SHA256_LEN]; /* digest of the last list; zeros: always send the next */
+	enum { SIZES_UNWANTED, SIZES_WANTED, SIZES_KNOWN } sizing;
+	struct arena sizes_arena;
+	struct list sizes; /* struct session_holding, by name */
+};
+
+struct duties {
+	struct step_context *step;
+	const struct worker_engine *engine;
+	const struct worker_session *session;
+	struct worker_tasks *tasks;
+	struct pulls *pulls;
+	struct retained *retained;
+	struct volume_report *volumes;
+	struct map all; /* of struct duty */
+	struct arena arena;
+	unsigned jobs[TRANSFER_ACTIONS][2]; /* how many run: for volumes, for images */
+	char fetcher[WORKER_ID_MAX + 1]; /* id of the task that fetches its image, or "" */
+	uint64_t fetcher_ms; /* since when it waits for the leader's sources */
+};
+
+/* ---- duties.c: images and volumes between nodes ---- */
+
+/* Replaces the list of struct transfer, which is copied. */
+void duties_assign(struct duties *duties, const struct list *transfers, int is_new_session);
+/* Asks for the image of a task in PHASE_FETCH, unless another task is fetching. */
+void duties_fetch(struct duties *duties, struct worker_task *t);
+/* Returns the second copies that this node should get: struct session_image, for this step. */
+struct list duties_spares(struct duties *duties);
+void duties_asked(struct duties *duties, const struct event_transfer_asked *ev);
+void duties_ended(struct duties *duties, const struct event_transfer_done *ev);
+/* Returns 1 if the task must not create or start its container yet; duties.c then runs it again. */
+int duties_hold_task(struct duties *duties, const struct worker_task *t);
+/* Returns 1 if the swarm copies a volume of the task. */
+int duties_copy_task(struct duties *duties, const struct task *t);
+/* Adds the names of the volumes that the swarm needs here to the map, as its keys. */
+void duties_volumes(struct duties *duties, struct map *names);
+/* Repeats the checks and restores that are still listed: the engine may have lost volumes. */
+void duties_doubt(struct duties *duties);
+/* Starts the jobs that are due. */
+void duties_pump(struct duties *duties);
+void duties_done(struct duties *duties);
+/* Returns 1 if the swarm may need this node's copy in that folder. */
+int duties_keep_copy(const struct duties *duties, const char *slot);
+/* Returns 1 while a job fetches an image. */
+int duties_is_fetching(const struct duties *duties);
+
+/* ---- writers.c: the tasks that use volumes ---- */
+
+/* Returns the engine's names of the task's named volumes, valid in this step. */
+struct strings writers_volumes(struct worker_tasks *tasks, const struct task *t);
+/* Returns 1 if the task mounts one of these volumes. */
+int writers_mounts(struct worker_tasks *tasks, const struct task *t, const struct strings *names);
+/* Returns 1 if a container of another task is in the way of a job with the duty's volumes. */
+int writers_block(struct worker_tasks *tasks, const struct transfer *x);
+/* Sets the containers that a copy must freeze, with `first` in front. */
+void writers_list(struct worker_tasks *tasks, const struct worker_task *first,
+		  struct effect_transfer *job);
+
+/* ---- volume_report.c: tells the leader which volumes the engine has ---- */
+
+void volume_report_done(struct volume_report *volumes);
+/* Handles wants_holdings; 0 also when a session begins or ends. */
+void volume_report_want(struct volume_report *volumes, int is_wanted);
+/* The same for the digests of the volumes' options. */
+void volume_report_want_options(struct volume_report *volumes, int is_wanted);
+/* Handles measure_volumes. */
+void volume_report_measure(struct volume_report *volumes);
+/* Lists the volumes again, and drops the result of a list that has begun. must_send: the leader
+ * waits for the list, even if it is the same. */
+void volume_report_changed(struct volume_report *volumes, int must_send);
+/* Handles an engine's event about a volume. */
+void volume_report_event(struct volume_report *volumes, struct slice name);
+/* Handles EVENT_TRANSFER_DONE. Returns 0 for the job of a duty. */
+int volume_report_ended(struct volume_report *volumes, const struct event_transfer_done *ev);
+/* Starts the jobs that are due. */
+void volume_report_pump(struct volume_report *volumes);
+#endif
