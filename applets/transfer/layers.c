@@ -15,9 +15,9 @@
  */
 #include "applets/transfer/job.h"
 #include <fcntl.h>
-#include <stdio.h>
 #include <unistd.h>
 #include "base/bytes.h"
+#include "codec/tar.h"
 #include "docker/image.h"
 #include "docker/own_tags.h"
 #include "docker/reference.h"
@@ -28,9 +28,8 @@
 enum {
 	WORKER_START_S = 300,	/* for a worker to read the image from its engine, */
 	WORKER_MB_S = 30,	/* and to send each MB */
-	TAR_BLOCK = 512,		/* then offsets in a header: POSIX, pax, "ustar" */
-	TAR_MODE = 100, TAR_SIZE = 124, TAR_SUM = 148, TAR_TYPE = 156, TAR_LINK = 157,
 	CONFIG_MAX = 1 << 20,
+	CHUNK_MAX = 2 * CONFIG_MAX,	/* the configuration or a piece of a layer, with framing */
 	ANSWER_MAX = 1 << 20,		/* to a load: a line for each layer, at most */
 	LAYERS_MAX = 256,		/* the engines allow about 128 */
 	IMAGES_MAX = 200,		/* the engine's newest images are searched for layers */
@@ -38,33 +37,49 @@ enum {
 };
 #define LAYER_MAX (UINT64_C(1) << 33)	/* a header has 11 octal digits */
 
+/* Reads the head of the entry that begins at `at`. Returns 0 if there is none. */
+static int read_member_head(int fd, off_t at, struct tar_reader *r)
+{
+	char block[TAR_BLOCK];
+	int event = TAR_HUNGRY;
+
+	while (event == TAR_HUNGRY &&
+	       pread(fd, block, TAR_BLOCK, at + (off_t)r->offset) == TAR_BLOCK)
+		event = tar_read_next(r, &(struct slice){ block, TAR_BLOCK }, NULL);
+	return event == TAR_ENTRY;
+}
+
 /* Moves to the content of a file in the engine's archive, and returns its size. A layer that occurs
  * twice is a link, "../NAME". */
 static uint64_t seek_member(int fd, const char *name)
 {
-	char head[TAR_BLOCK + 1] = "";
+	uint64_t size = 0;
 	off_t at = 0;
 
-	for (int links = 0; links < 2 && pread(fd, head, TAR_BLOCK, at) == TAR_BLOCK;) {
-		uint64_t size = 0;
+	for (int links = 0, is_found = 0; !is_found;) {
+		struct tar_reader r;	/* one for each entry, so that no layer is read */
 
-		if (head[TAR_SIZE] & 0x80)
+		tar_read_init(&r);
+		if (links == 2 || !read_member_head(fd, at, &r))
+			job_fail(ERR_CORRUPT, "the engine's archive lacks %s", name);
+		size = r.entry.size;
+		if (size >= LAYER_MAX)
 			job_fail(ERR_LIMIT, "a layer has more than 8 GB");
-		for (int i = 0; i < 11; i++)
-			size = size * 8 + (head[TAR_SIZE + i] & 7);
-		at += TAR_BLOCK;
-		if (strcmp(head, name) != 0) {
+		at += (off_t)r.offset;
+		if (!slice_is(r.entry.path, name)) {
 			at += (off_t)(size + -size % TAR_BLOCK);
-		} else if (head[TAR_TYPE] == '2') {
-			name = arena_str(&job_state.arena, slice_of(head + TAR_LINK + 3));
+		} else if (r.entry.kind == TAR_SYMLINK) {
+			(void)slice_cut(&r.entry.link, '/');
+			name = arena_str(&job_state.arena, r.entry.link);
 			at = 0;
 			links++;
 		} else {
-			(void)lseek(fd, at, SEEK_SET);
-			return size;
+			is_found = 1;
 		}
+		tar_read_done(&r);
 	}
-	job_fail(ERR_CORRUPT, "the engine's archive lacks %s", name);
+	(void)lseek(fd, at, SEEK_SET);
+	return size;
 }
 
 static struct slice read_spool(int fd, char *bytes, uint64_t left, size_t max)
@@ -200,35 +215,50 @@ static unsigned count_present(const struct json *layers)
 	return most;
 }
 
-/* Begins a file of the archive, in one chunk (RFC 9112, 7.1). Here and below, the engine's answer
- * says why a write has failed. */
-static void begin_member(int fd, const char *name, uint64_t size)
-{
-	char head[TAR_BLOCK] = "";
-	unsigned sum = 8 * ' ';
+/* The request that gives the engine an archive. Its answer says why a write has failed. */
+struct image_load {
+	int fd;
+	struct http_fetch fetch;
+	struct buf tar, chunks;		/* not yet sent: heads and padding; the body's next bytes */
+};
 
-	snprintf(head, TAR_SIZE, "%s", name);
-	memcpy(head + TAR_MODE, "0000600", 7);
-	snprintf(head + TAR_SIZE, TAR_SUM - TAR_SIZE, "%011jo", size);
-	head[TAR_TYPE] = '0';
-	for (int i = 0; i < TAR_BLOCK; i++)
-		sum += (uint8_t)head[i];
-	snprintf(head + TAR_SUM, 8, "%06o", sum & 0777777);
-	(void)job_put(fd, slice_of(arena_printf(&job_state.arena, "\r\n%jx\r\n",
-						TAR_BLOCK + size + -size % TAR_BLOCK)));
-	(void)job_put(fd, (struct slice){ head, TAR_BLOCK });
+static void begin_image_load(struct image_load *l)
+{
+	const struct http_request request = {
+		.method = SLICE("POST"), .target = SLICE("/images/load?quiet=1"),
+		.headers = SLICE("Connection: close\r\n"), .is_chunked = 1,
+	};
+
+	l->fd = job_check(sock_connect_unix(job_state.engine_path, NULL), job_state.engine_path);
+	buf_init(&l->tar, CHUNK_MAX);
+	buf_init(&l->chunks, CHUNK_MAX);
+	http_fetch_init(&l->fetch, ANSWER_MAX);
+	http_fetch_start(&l->fetch, &request, HTTP_FETCH_WHOLE);
+	(void)job_put(l->fd, http_fetch_out(&l->fetch));
+	http_fetch_sent(&l->fetch, http_fetch_out(&l->fetch).len);
 }
 
-static void end_member(int fd, uint64_t size)
+/* Sends what waits in l->tar, and then a piece of a file. */
+static void put_member_piece(struct image_load *l, struct slice piece)
 {
-	(void)job_put(fd, (struct slice){ (char[TAR_BLOCK]){ 0 }, -size % TAR_BLOCK });
+	http_chunk_add(&l->chunks, buf_slice(&l->tar));
+	http_chunk_add(&l->chunks, piece);
+	(void)job_put(l->fd, buf_slice(&l->chunks));
+	buf_reset(&l->tar);
+	buf_reset(&l->chunks);
 }
 
-static void put_whole_member(int fd, const char *name, struct slice content)
+static void begin_member(struct image_load *l, const char *name, uint64_t size)
 {
-	begin_member(fd, name, content.len);
-	(void)job_put(fd, content);
-	end_member(fd, content.len);
+	tar_write_head(&l->tar, &(struct tar_entry){ .kind = TAR_FILE, .path = slice_of(name),
+						     .mode = 0600, .size = size });
+}
+
+static void put_whole_member(struct image_load *l, const char *name, struct slice content)
+{
+	begin_member(l, name, content.len);
+	put_member_piece(l, content);
+	tar_write_padding(&l->tar, content.len);
 }
 
 /* Ends the job after so many seconds if its source is a worker, and else at the job's limit. */
@@ -245,7 +275,7 @@ static void limit_worker(unsigned seconds)
 
 /* Passes a layer on to the engine, which checks it only at its end. So a worker might send junk:
  * it may neither fill the engine's disk nor stall. Slow junk still takes IMAGE_MAX_S. */
-static void pass_layer(int engine_fd, int disk_fd, uint64_t size)
+static void pass_layer(struct image_load *l, int disk_fd, uint64_t size)
 {
 	for (uint64_t done = 0, due = 0; done < size;) {
 		struct slice piece;
@@ -256,39 +286,38 @@ static void pass_layer(int engine_fd, int disk_fd, uint64_t size)
 		}
 		piece = job_receive(size - done < CONFIG_MAX ? (size_t)(size - done) : CONFIG_MAX);
 		job_check_room(disk_fd);
-		(void)job_put(engine_fd, piece);
+		put_member_piece(l, piece);
 		done += piece.len;
 	}
 }
 
-/* Reads the answer to a load, and closes fd. Returns the engine's error, or NULL. */
-static const char *read_load_answer(int fd)
+/* Ends the request, reads the answer, and frees l. Returns the engine's error, or NULL. */
+static const char *read_load_answer(struct image_load *l)
 {
-	struct http_request sent = { .method = SLICE("POST"), .target = SLICE("/images/load") };
 	struct http_fetch_event ev = { .kind = HTTP_FETCH_NONE };
-	struct http_fetch fetch;
 	const char *error;
 
-	/* load_image has written the request, because http_fetch cannot stream a body. */
-	http_fetch_init(&fetch, ANSWER_MAX);
-	http_fetch_start(&fetch, &sent, HTTP_FETCH_WHOLE);
-	http_fetch_sent(&fetch, http_fetch_out(&fetch).len);
+	http_chunk_add(&l->chunks, buf_slice(&l->tar));
+	http_chunk_end(&l->chunks);
+	(void)job_put(l->fd, buf_slice(&l->chunks));
 	while (ev.kind != HTTP_FETCH_DONE && ev.kind != HTTP_FETCH_ERROR) {
 		char bytes[4096];
 		size_t n;
 
-		if (http_fetch_next(&fetch, &ev) != HTTP_FETCH_NONE)
+		if (http_fetch_next(&l->fetch, &ev) != HTTP_FETCH_NONE)
 			continue;
-		n = job_get(fd, bytes, sizeof(bytes));
+		n = job_get(l->fd, bytes, sizeof(bytes));
 		if (n)
-			http_fetch_feed(&fetch, (struct slice){ bytes, n });
+			http_fetch_feed(&l->fetch, (struct slice){ bytes, n });
 		else
-			http_fetch_eof(&fetch);
+			http_fetch_eof(&l->fetch);
 	}
 	error = ev.kind == HTTP_FETCH_ERROR ? ev.why :
 		image_load_error(&job_state.arena, ev.head.status, ev.body);
-	http_fetch_done(&fetch);
-	close(fd);
+	http_fetch_done(&l->fetch);
+	buf_done(&l->tar);
+	buf_done(&l->chunks);
+	close(l->fd);
 	return error;
 }
 
@@ -297,11 +326,10 @@ static const char *read_load_answer(int fd)
 static const char *load_image(struct slice config, unsigned first, unsigned count, int disk_fd)
 {
 	struct arena *a = &job_state.arena;
-	int fd = job_check(sock_connect_unix(job_state.engine_path, NULL), job_state.engine_path);
 	const char *names = "";
+	struct image_load l;
 
-	(void)job_put(fd, SLICE("POST /images/load?quiet=1 HTTP/1.1\r\nHost: localhost\r\n"
-				"Connection: close\r\nTransfer-Encoding: chunked\r\n"));
+	begin_image_load(&l);
 	limit_worker(WORKER_MB_S);
 	send_number(first);
 	for (unsigned i = 0; i < count; i++) {
@@ -312,17 +340,16 @@ static const char *load_image(struct slice config, unsigned first, unsigned coun
 			continue;
 		if (size >= LAYER_MAX)
 			job_fail(ERR_LIMIT, "a layer has more than 8 GB");
-		begin_member(fd, arena_printf(a, "%u", i), size);
-		pass_layer(fd, disk_fd, size);
-		end_member(fd, size);
+		begin_member(&l, arena_printf(a, "%u", i), size);
+		pass_layer(&l, disk_fd, size);
+		tar_write_padding(&l.tar, size);
 	}
 	alarm(IMAGE_MAX_S);	/* for the engine */
-	put_whole_member(fd, "config", config);
-	put_whole_member(fd, "manifest.json", slice_of(arena_printf(a,
+	put_whole_member(&l, "config", config);
+	put_whole_member(&l, "manifest.json", slice_of(arena_printf(a,
 		"[{\"Config\":\"config\",\"RepoTags\":[\"%s\"],\"Layers\":[%s]}]",
 		own_name(OWN_TAG_LOADING, digest_of_config(config)), names + (count > 0))));
-	(void)job_put(fd, SLICE("\r\n0\r\n\r\n"));
-	return read_load_answer(fd);
+	return read_load_answer(&l);
 }
 
 /* Only Docker's classic store takes an archive without the layers that it has. */

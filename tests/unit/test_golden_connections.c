@@ -12,6 +12,7 @@
 #include <unistd.h>
 #include "applets/transfer/job.h"
 #include "base/bytes.h"
+#include "codec/tar.h"
 #include "golden.h"
 #include "io/sock.h"
 #include "relay.h"
@@ -53,8 +54,6 @@ TEST(an_agents_connection_has_its_golden_bytes)
 
 /* ---- an engine with one volume and one image ---- */
 
-enum { TAR_BLOCK = 512, TAR_SIZE = 124, TAR_TYPE = 156 };
-
 static struct {
 	char folder[SCRATCH_PATH];
 	struct arena arena;
@@ -69,15 +68,9 @@ static const char *bench_path(const char *name)
 
 static void add_tar_member(struct buf *tar, const char *name, const char *text)
 {
-	char block[TAR_BLOCK] = "";
-
-	(void)snprintf(block, TAR_SIZE, "%s", name);
-	(void)snprintf(block + TAR_SIZE, TAR_TYPE - TAR_SIZE, "%011zo", strlen(text));
-	block[TAR_TYPE] = '0';
-	buf_add(tar, block, TAR_BLOCK);
-	memset(block, 0, TAR_BLOCK);
-	(void)snprintf(block, TAR_BLOCK, "%s", text);
-	buf_add(tar, block, TAR_BLOCK);
+	tar_write_head(tar, &(struct tar_entry){ .path = slice_of(name), .size = strlen(text) });
+	buf_add_str(tar, text);
+	tar_write_padding(tar, strlen(text));
 }
 
 /* The receiver has the first of the image's two layers. */
@@ -97,7 +90,11 @@ static void write_engine_answer(struct slice request, struct buf *body)
 			       "{\"architecture\":\"amd64\","
 			       "\"rootfs\":{\"diff_ids\":[\"sha256:01\",\"sha256:02\"]}}");
 		add_tar_member(body, "a", "first layer");
-		add_tar_member(body, "b", "second layer");
+		add_tar_member(body, "d", "second layer");
+		tar_write_head(body, &(struct tar_entry){ .kind = TAR_SYMLINK,
+							  .path = SLICE("b"),
+							  .link = SLICE("../d") });
+		tar_write_end(body);
 	} else if (slice_has_prefix(request, "POST /images/load")) {
 		scratch_write(bench_path("loaded"), request.data, request.len);
 		buf_add_str(body, "{\"stream\":\"Loaded image: shop:latest\\n\"}\n");
