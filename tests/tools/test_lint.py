@@ -190,6 +190,17 @@ class Lint(unittest.TestCase):
         self.commit()
         self.assertEqual(self.lint(), (0, ["0 passed, 0 failed, 0 skipped"]))
 
+    def test_a_move_changes_the_age_of_no_file(self):
+        added = "".join(f"int function_number_{i}(int argument);\n" for i in range(50))
+        self.write({"old.c": OLD["old.c"] + added, "new.c": "int another_new_function(void);\n"})
+        self.commit()
+        for before, after in [("", "a_"), ("a_", "b_")]:
+            for name in ["old.c", "new.c"]:
+                self.git("mv", before + name, after + name)
+            self.assertEqual(self.lint("--list"), (0, [f"{after}new.c"]))
+            self.commit()
+            self.assertEqual(self.lint("--list"), (0, [f"{after}new.c"]))
+
     def test_a_split_file_stays_old(self):
         head = f'/* {"A long new comment. " * 9} */\n#include "part.h"\n'
         self.write({"old.c": FIRST_HALF, "part.c": head + SECOND_HALF.removeprefix("static ")})
