@@ -8,16 +8,6 @@
 #include "http/parse.h"
 #include "model/settings.h"
 
-const struct label *labelled_label(const struct service_spec *spec, uint32_t i)
-{
-	const struct container_spec *c = spec->task_template.container_spec;
-
-	if (i < spec->labels.count)
-		return &spec->labels.items[i];
-	i -= spec->labels.count;
-	return c && i < c->labels.count ? &c->labels.items[i] : NULL;
-}
-
 int labelled_key_ends(const char *key, const char *end)
 {
 	size_t len = strlen(key), n = strlen(end);
@@ -77,8 +67,8 @@ static struct labels gather_route_labels(struct arena *a, const struct service_s
 	if (!has_own_route_label(first))
 		return *first;
 	map_init(&sorted);
-	for (uint32_t i = 0; is_joined && labelled_label(spec, i); i++) {
-		const struct label *l = labelled_label(spec, i);
+	for (uint32_t i = 0; is_joined && service_labels_at(spec, i); i++) {
+		const struct label *l = service_labels_at(spec, i);
 
 		if (labelled_is_route_key(l->key))
 			map_set(&sorted, slice_of(l->key), (void *)l);
@@ -110,7 +100,7 @@ static struct joining begin_joining(struct arena *a, const struct service_spec *
 /* Returns what all labels of this label's route begin with, with the last dot; else nothing. */
 static struct slice route_prefix_of(const struct labels *labels, const char *key)
 {
-	if (labelled_is_route_key(key) || traefik_first_is_rule(labels, key))
+	if (labelled_is_route_key(key) || traefik_legacy_is_rule(labels, key))
 		return (struct slice){ key, (size_t)(strrchr(key, '.') + 1 - key) };
 	return SLICE("");
 }
@@ -203,7 +193,7 @@ static void convert_route(struct conversion *c, const char *prefix)
 	if (labelled_is_route_key(prefix))
 		convert_own_labels(c, prefix);
 	else
-		traefik_first_convert(c, prefix);
+		traefik_legacy_convert(c, prefix);
 	if (!c->why.text[0] && route_parse(buf_str(&c->text), &route, &c->why) == 0 &&
 	    !route->set.port.given)
 		errmsg_set(&c->why, 0, "port: is needed: the port at which the tasks listen");
@@ -299,8 +289,8 @@ static void add_traefik_routes(struct joining *j, const struct strings *groups,
 	traefik_router_convert(j->arena, j->spec, shared, &defaults, j->out);
 	if (j->out->texts.count > own_count || !traefik_labels_need_ingress(j->spec))
 		return;
-	for (uint32_t i = 0; j->out->refusal.text[0] && labelled_label(j->spec, i); i++)
-		if (labelled_key_ends(labelled_label(j->spec, i)->key, ".middlewares"))
+	for (uint32_t i = 0; j->out->refusal.text[0] && service_labels_at(j->spec, i); i++)
+		if (labelled_key_ends(service_labels_at(j->spec, i)->key, ".middlewares"))
 			j->has_closed_routers = 1;
 }
 

@@ -8,7 +8,7 @@
  */
 #ifndef SB_APPLETS_ROUTES_LABELLED_H
 #define SB_APPLETS_ROUTES_LABELLED_H
-#include "model/service.h"
+#include "applets/routes/service_labels.h"
 
 enum { LABELLED_ROUTES_MAX = 32, LABELLED_TEXT_MAX = 16 << 10 };	/* every node gets them */
 enum { LABELLED_JOINED_LEVEL = 3 };	/* of has_joined_labels and has_near_auth */
@@ -27,8 +27,6 @@ struct labelled {
 	const char *unguarded, *router_guard;	/* for labelled_find_idle_guard; may be NULL */
 };
 
-/* Returns the service's labels, then the container's, then NULL. */
-const struct label *labelled_label(const struct service_spec *spec, uint32_t i);
 /* Returns 1 if a label's key has this end, in any case. */
 int labelled_key_ends(const char *key, const char *end);
 /* Returns 1 if has_joined_labels may change the spec's routes. */

@@ -66,7 +66,7 @@ static int has_value_part(struct slice value, const char *part)
 	return !*wanted;
 }
 
-int hidden_is_due(struct slice key, struct slice value)
+int redact_is_due(struct slice key, struct slice value)
 {
 	/* Users choose the name in "traefik.http.routers.NAME.", which may be one of the words. */
 	for (int words = slice_has_prefix(key, "traefik.http.") ? 4 : 0; words; words--)
@@ -80,7 +80,7 @@ int hidden_is_due(struct slice key, struct slice value)
 
 /* A Traefik may read the result in the catalog. It drops a router that it cannot parse, and gives
  * the requests to the next one. So users stay valid, without a password, and rules go together. */
-struct labels hidden_labels(struct arena *a, const struct labels *labels)
+struct labels redact_labels(struct arena *a, const struct labels *labels)
 {
 	struct label *items = arena_array(a, labels->count, sizeof(*items));
 	int hides_rules = 0;
@@ -89,7 +89,7 @@ struct labels hidden_labels(struct arena *a, const struct labels *labels)
 		struct slice key = slice_of(labels->items[i].key);
 
 		items[i] = labels->items[i];
-		if (!hidden_is_due(key, slice_of(items[i].value)))
+		if (!redact_is_due(key, slice_of(items[i].value)))
 			continue;
 		if (has_key_words(key, SLICE("basicauth.users")))
 			items[i].value = HIDDEN ":*";
@@ -111,13 +111,13 @@ static int has_hidden_setting(const struct netmap *record)
 		for (struct slice rest = slice_of(record->routes[i]); rest.len;) {
 			struct slice value = slice_cut(&rest, '\n'), key = slice_cut(&value, '=');
 
-			if (hidden_is_due(key, value))
+			if (redact_is_due(key, value))
 				return 1;
 		}
 	return 0;
 }
 
-void hidden_netmap(struct slice lines, struct buf *out)
+void redact_netmap(struct slice lines, struct buf *out)
 {
 	static const char member[] = "\"routes\":";
 

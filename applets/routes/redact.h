@@ -9,9 +9,9 @@
 #define HIDDEN_PARAMETER "hidden"
 
 /* Returns 1 if the value of this label, or of this setting of a route, may have a credential. */
-int hidden_is_due(struct slice key, struct slice value);
+int redact_is_due(struct slice key, struct slice value);
 /* Returns the labels with "(hidden)" for each such value, in a. Borrows the other texts. */
-struct labels hidden_labels(struct arena *a, const struct labels *labels);
+struct labels redact_labels(struct arena *a, const struct labels *labels);
 /* Appends lines of the netmap, without the routes of the services that have such a setting. */
-void hidden_netmap(struct slice lines, struct buf *out);
+void redact_netmap(struct slice lines, struct buf *out);
 #endif

@@ -466,7 +466,7 @@ static int take_route_texts(struct lb_route *r, const struct option *o, struct e
 	for (uint32_t i = 0; i < list->count; i++) {
 		const char *wanted = take_route_text(r, o->offset, &list->items[i]);
 
-		if (wanted && hidden_is_due(slice_of(o->name), slice_of(list->items[i])))
+		if (wanted && redact_is_due(slice_of(o->name), slice_of(list->items[i])))
 			return errmsg_set(msg, ERR_INVALID, "%s: entry %u is not %s", o->name,
 					  i + 1, wanted);
 		if (wanted)

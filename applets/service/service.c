@@ -152,7 +152,7 @@ static int apply_flags(struct cli *cli, void *context, struct service_spec *spec
 	if (service_spec_apply(cli->arena, f, spec, msg) < 0)
 		return CLI_USAGE;
 	if ((f->publish.count || run_is_used(&task->container_spec->labels)) &&
-	    port_level_check(cli, spec, msg) < 0)
+	    legacy_check_spec(cli, spec, msg) < 0)
 		return ERR_UNSUPPORTED;
 	resolve_zone(cli, &spec->labels);
 	cli->is_quiet = f->quiet == OPTION_YES;

@@ -2,7 +2,7 @@
 #include "applets/spec/legacy.h"
 #include "model/run.h"
 
-int port_level_check(struct cli *cli, const struct service_spec *spec, struct errmsg *msg)
+int legacy_check_spec(struct cli *cli, const struct service_spec *spec, struct errmsg *msg)
 {
 	const struct endpoint_spec *e = spec->endpoint_spec;
 	const struct container_spec *c = spec->task_template.container_spec;

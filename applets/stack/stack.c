@@ -179,7 +179,7 @@ static int resolve_stack(struct cli *cli, const struct stack *stack, const struc
 	for (uint32_t i = 0; i < stack->services.count; i++) {
 		struct service_spec *s = LIST_AT(&stack->services, struct service_spec, i);
 
-		if (port_level_check(cli, s, msg) < 0)
+		if (legacy_check_spec(cli, s, msg) < 0)
 			return ERR_UNSUPPORTED;
 		resolve_zone(cli, &s->labels);
 		if (o->resolve_image.value != RESOLVE_CHANGED || !plan_keeps_image(state, s))

@@ -187,8 +187,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	buf_init(&out, 1 << 24);
 	fuzz_http2_end(in, 1, &out);
 	fuzz_http2_end(in, 0, &out);
-	n = hello_find_name(in, &out, host);
-	before = hello_find_name((struct slice){ in.data, size / 2 }, &out, host);
+	n = client_hello_find_name(in, &out, host);
+	before = client_hello_find_name((struct slice){ in.data, size / 2 }, &out, host);
 	fuzz_require(n <= ROUTE_HOST_MAX && (before == ERR_MORE || before == n));
 	buf_done(&out);
 	return 0;

@@ -2,6 +2,8 @@
  * expression, a text and a replacement, one on each line. The request passes all middlewares to a
  * backend that answers with the request's own fields. What lb sends must be a valid head. */
 #include "applets/lb/middleware/middleware.h"
+#include "applets/lb/middleware/passwords.h"
+#include "applets/lb/middleware/rate.h"
 #include "fuzz.h"
 #include "applets/lb/http/http1.h"
 
@@ -102,7 +104,7 @@ static void account_nothing(struct lb_exchange *x, struct lb_access *access)
 	(void)access;
 }
 
-static void fuzz_exchange(const struct lb_router *router, struct lb_logins *logins,
+static void fuzz_exchange(const struct lb_router *router, struct lb_passwords *passwords,
 			  const struct http_piece *first)
 {
 	static const struct http_stream_kind kind = { read_fuzzed_stream, write_fuzzed_stream,
@@ -119,7 +121,7 @@ static void fuzz_exchange(const struct lb_router *router, struct lb_logins *logi
 				      .middlewares = middleware_table,
 				      .rng = &rng,
 				      .rates = &rates,
-				      .logins = logins,
+				      .passwords = passwords,
 				      .held = &held,
 				      .wake = wake_for_nothing,
 				      .connect = connect_fuzzed_backend,
@@ -135,10 +137,10 @@ static void fuzz_exchange(const struct lb_router *router, struct lb_logins *logi
 		       &(struct exchange_caller){ &host, NULL, &client, &from, { .port = 80 }, 0 },
 		       first, LB_FINE, 1);
 	for (int i = 0; i < 9 && exchange_run(&x, 1); i++)
-		if (logins_next(logins, &login))
-			logins_finish(logins, &login, login.password[0] & 1);
+		if (passwords_next(passwords, &login))
+			passwords_finish(passwords, &login, login.password[0] & 1);
 	exchange_abort(&x, LB_CLIENT_GONE, 1);
-	fuzz_require(!held && !host.compressions && !logins_next(logins, &login));
+	fuzz_require(!held && !host.compressions && !passwords_next(passwords, &login));
 	exchange_done(&x);
 	exchange_host_done(&host);
 	rate_done(&rates);
@@ -146,7 +148,7 @@ static void fuzz_exchange(const struct lb_router *router, struct lb_logins *logi
 
 static void fuzz_routed_request(struct lb_route *route, struct slice in, struct slice users)
 {
-	struct lb_logins logins = { .wake = wake_for_nothing };
+	struct lb_passwords passwords = { .wake = wake_for_nothing };
 	struct http1_reader reader = { 0 };
 	struct http1_scratch got;
 	struct lb_router router;
@@ -156,15 +158,15 @@ static void fuzz_routed_request(struct lb_route *route, struct slice in, struct 
 	fuzz_require(route_parse("name=open\nbackend=10.0.0.2:1\n", &route, NULL) == 0);
 	router_add(&router, "", route);
 	router_settle(&router);
-	(void)logins_add_file(&logins, "f", users, NULL);
+	(void)passwords_add_file(&passwords, "f", users, NULL);
 	http1_scratch_init(&got);
 	http1_scratch_init(&answer);
 	if (http1_read_request(&reader, in, 0, &got) > 0)
-		fuzz_exchange(&router, &logins, &(struct http_piece){ .head = &got.head });
+		fuzz_exchange(&router, &passwords, &(struct http_piece){ .head = &got.head });
 	http1_done(&reader);
 	http1_scratch_done(&got);
 	http1_scratch_done(&answer);
-	logins_done(&logins);
+	passwords_done(&passwords);
 	router_done(&router);
 }
 

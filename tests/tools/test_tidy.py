@@ -41,24 +41,24 @@ CLEAN = {
     "core/io/spawn.c": function("spawn_start", "\tfork();\n"),
     "tests/unit/unit.h": header("UNIT"),
     "tests/unit/test.c": '#include "applets/box/all.h"\n' + function("test_all", "\tfork();\n"),
-    "applets/box/all.h": header("ALL", '#include "applets/lb/routing/lb.h"\nextern const int all[];\n'),
+    "applets/box/all.h": header("ALL", '#include "applets/lb/lb.h"\nextern const int all[];\n'),
     "applets/box/all.c": "const int all[] = { 0 };\n" + function("all_run", "\tlb_run();\n"),
     "applets/cli/cli.h": header("CLI"),
     "applets/spec/spec.h": header("SPEC", '#include "applets/cli/cli.h"\n'),
     "applets/machine/world.h": header("WORLD"),
-    "applets/lb/routing/lb.h": header("LB", "struct lb {\n\tint all, (*all_run)(void);\n};\n"),
-    "applets/lb/routing/lb.c": '#include <stdio.h>\n#include "lb.h"\n#include "applets/spec/spec.h"\n'
+    "applets/lb/lb.h": header("LB", "struct lb {\n\tint all, (*all_run)(void);\n};\n"),
+    "applets/lb/lb.c": '#include <stdio.h>\n#include "lb.h"\n#include "applets/spec/spec.h"\n'
     + function("lb_run", '\tint all = lb->fork + lb.all_run();\t/* fork() */\n\tputs("fork()");\n'),
 }
 WRONG_DIRECTION = [
     ("applets/lb/x.c", '#include "applets/box/all.h"'),
     ("applets/lb/x.c", '#include "applets/machine/world.h"'),
-    ("applets/lb/edge/main.c", '#include "applets/machine/world.h"'),
+    ("applets/lb/main.c", '#include "applets/machine/world.h"'),
     ("applets/daemon/x.c", '#include "applets/box/all.h"'),
     ("applets/daemon/x.c", "void manager_step(void);"),
     ("applets/daemon/events/x.c", "void manager_step(void);"),
     ("applets/cli/x.c", '#include "applets/spec/spec.h"'),
-    ("applets/new/x.c", '#include "applets/lb/routing/lb.h"'),
+    ("applets/new/x.c", '#include "applets/lb/lb.h"'),
     ("applets/lb/x.c", "#include <applets/machine/world.h>"),
     ("applets/lb/x.c", '#include "../machine/world.h"'),
     ("applets/lb/deep/x.c", '#include "../../machine/world.h"'),
@@ -139,7 +139,7 @@ class Tidy(unittest.TestCase):
 
     def test_a_cycle_fails_even_if_the_table_allows_it(self):
         self.write("tools/parts.txt", TABLE + "applets/cli/ uses=lb\n")
-        self.assert_refused("applets/cli/x.c", '#include "applets/lb/routing/lb.h"', "cycle")
+        self.assert_refused("applets/cli/x.c", '#include "applets/lb/lb.h"', "cycle")
 
     def test_an_upward_call_between_subfolders_fails(self):
         name = "applets/daemon/events/x.c"

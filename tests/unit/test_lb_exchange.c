@@ -1,6 +1,7 @@
 /* Exchanges between streams in memory, on a clock that the test sets. */
 #include "applets/lb/middleware/middleware.h"
 #include "applets/lb/http/http1.h"
+#include "applets/lb/middleware/rate.h"
 #include "unit.h"
 
 enum { BACKENDS_MAX = 4, HOUR_MS = 3600 * 1000 };

@@ -18,17 +18,18 @@ TEST(a_name_is_found_however_records_and_reads_split_the_hello)
 	struct buf in, scratch;
 	int wrong = 0;
 
-	buf_init(&in, HELLO_MAX);
-	buf_init(&scratch, HELLO_MAX);
+	buf_init(&in, CLIENT_HELLO_MAX);
+	buf_init(&scratch, CLIENT_HELLO_MAX);
 	for (size_t split = 1; split < sizeof(hello) - 1; split++) {
 		buf_reset(&in);
 		add_hello_record(&in, 0, split);
 		add_hello_record(&in, split, sizeof(hello) - 1);
 		for (size_t n = 0; n < in.len; n++)
-			wrong += hello_find_name((struct slice){ in.data, n }, &scratch, host) !=
-				 ERR_MORE;
-		wrong += hello_find_name((struct slice){ unit_guard(in.data, in.len), in.len },
-					 &scratch, host) != 6 ||
+			wrong += client_hello_find_name((struct slice){ in.data, n }, &scratch,
+							host) != ERR_MORE;
+		wrong += client_hello_find_name(
+				 (struct slice){ unit_guard(in.data, in.len), in.len }, &scratch,
+				 host) != 6 ||
 			 memcmp(host, "a.test", 6) != 0;
 	}
 	buf_done(&in);
@@ -38,14 +39,16 @@ TEST(a_name_is_found_however_records_and_reads_split_the_hello)
 
 TEST(another_protocol_and_an_endless_hello_are_refused)
 {
-	static char endless[HELLO_MAX] = "\x16\3\1\xff\xff";
+	static char endless[CLIENT_HELLO_MAX] = "\x16\3\1\xff\xff";
 	char host[ROUTE_HOST_MAX];
 	struct buf scratch;
 
-	buf_init(&scratch, HELLO_MAX);
-	CHECK_INT(hello_find_name(SLICE("G"), &scratch, host), ERR_INVALID);
-	CHECK_INT(hello_find_name((struct slice){ endless, HELLO_MAX - 1 }, &scratch, host),
+	buf_init(&scratch, CLIENT_HELLO_MAX);
+	CHECK_INT(client_hello_find_name(SLICE("G"), &scratch, host), ERR_INVALID);
+	CHECK_INT(client_hello_find_name((struct slice){ endless, CLIENT_HELLO_MAX - 1 }, &scratch,
+					 host),
 		  ERR_MORE);
-	CHECK_INT(hello_find_name((struct slice){ endless, HELLO_MAX }, &scratch, host),
-		  ERR_INVALID);
+	CHECK_INT(
+		client_hello_find_name((struct slice){ endless, CLIENT_HELLO_MAX }, &scratch, host),
+		ERR_INVALID);
 }

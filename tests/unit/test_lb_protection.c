@@ -1,5 +1,6 @@
 /* What keeps clients from a protected route: routing, the queue of passwords, and settings. */
 #include "applets/lb/middleware/access.h"
+#include "applets/lb/middleware/passwords.h"
 #include "unit.h"
 
 #define LOCKED "allow=10.0.0.1\n"
@@ -7,7 +8,7 @@
 
 static struct {
 	struct lb_router router;
-	struct lb_logins logins;
+	struct lb_passwords passwords;
 	struct http_message request;
 	struct arena arena;
 	struct lb_pool *pool;
@@ -18,7 +19,7 @@ static struct {
 static void end_protection_test(void)
 {
 	router_done(&t.router);
-	logins_done(&t.logins);
+	passwords_done(&t.passwords);
 	message_done(&t.request);
 	arena_done(&t.arena);
 }
@@ -37,7 +38,7 @@ static void begin_protection_test(const char *texts)
 	t.at.port = 80;
 	router_init(&t.router);
 	message_init(&t.request);
-	t.logins.wake = wake_no_checker;
+	t.passwords.wake = wake_no_checker;
 	unit_after_test(end_protection_test);
 	for (struct slice rest = slice_of(texts); rest.len; name++) {
 		struct slice text = slice_cut(&rest, '|');
@@ -165,9 +166,9 @@ TEST(a_pool_has_the_protection_of_any_of_its_routes)
 			      "|host=y\nhost=z|host=y\n" LOCKED);
 	CHECK_STR(route_targets("h", "/"), "a");
 	CHECK_STR(t.pool->guard->route->set.name, "b");
-	CHECK_INT(admit_check(t.pool, &t.logins, NULL), 0);
+	CHECK_INT(access_check(t.pool, &t.passwords, NULL), 0);
 	(void)route_targets("x", "/");
-	CHECK_INT(admit_check(t.pool, &t.logins, NULL), ERR_INVALID);
+	CHECK_INT(access_check(t.pool, &t.passwords, NULL), ERR_INVALID);
 	CHECK_STR(route_targets("y", "/"), "f");
 }
 
@@ -200,7 +201,7 @@ static uint32_t find_asked_address(void)
 
 	(void)route_targets("h", "/");
 	gate = router_find_gate(&t.router, t.pool->guard, &t.request);
-	if (admit_check(t.pool, &t.logins, NULL) < 0 || !gate || gate->backend_count != 1)
+	if (access_check(t.pool, &t.passwords, NULL) < 0 || !gate || gate->backend_count != 1)
 		return 0;
 	return gate->backends[0]->port == 80 ? ip_v4(gate->backends[0]->address) : 0;
 }
@@ -272,10 +273,10 @@ TEST(forward_auth_takes_an_ipv6_address_in_brackets_but_not_the_nodes_own)
 
 static int queue_test_login(struct lb_login *login, uint32_t source, const char *credentials)
 {
-	logins_prepare(&t.logins, &t.pool->route->set, slice_of(credentials), login);
+	passwords_prepare(&t.passwords, &t.pool->route->set, slice_of(credentials), login);
 	login->source = source;
 	login->wake = wake_no_checker;
-	return login->state == LOGIN_NEW ? logins_add(&t.logins, login) : 1;
+	return login->state == LOGIN_NEW ? passwords_add(&t.passwords, login) : 1;
 }
 
 /* Returns the client whose password was checked, or 0. */
@@ -283,9 +284,9 @@ static uint32_t check_test_login(void)
 {
 	struct lb_login copy;
 
-	if (!logins_next(&t.logins, &copy))
+	if (!passwords_next(&t.passwords, &copy))
 		return 0;
-	logins_finish(&t.logins, &copy, password_matches(copy.password, copy.hash));
+	passwords_finish(&t.passwords, &copy, password_matches(copy.password, copy.hash));
 	return copy.source;
 }
 
@@ -295,19 +296,19 @@ TEST(clients_take_turns_with_their_passwords)
 
 	begin_protection_test("basic-auth-users=" ANN);
 	(void)route_targets("h", "/");
-	logins = arena_array(&t.arena, LOGINS_WAITING_MAX + 1, sizeof(*logins));
-	for (int i = 0; i <= LOGINS_OF_CLIENT_MAX; i++)
+	logins = arena_array(&t.arena, PASSWORDS_WAITING_MAX + 1, sizeof(*logins));
+	for (int i = 0; i <= PASSWORDS_OF_CLIENT_MAX; i++)
 		CHECK_INT(queue_test_login(&logins[i], 1, arena_printf(&t.arena, "ann:%d", i)),
-			  i < LOGINS_OF_CLIENT_MAX ? 0 : ERR_DENIED);
-	for (int i = LOGINS_OF_CLIENT_MAX; i <= LOGINS_WAITING_MAX; i++)
+			  i < PASSWORDS_OF_CLIENT_MAX ? 0 : ERR_DENIED);
+	for (int i = PASSWORDS_OF_CLIENT_MAX; i <= PASSWORDS_WAITING_MAX; i++)
 		CHECK_INT(queue_test_login(&logins[i], (uint32_t)i, "ann:myPassword"),
-			  i < LOGINS_WAITING_MAX ? 0 : ERR_LIMIT);
+			  i < PASSWORDS_WAITING_MAX ? 0 : ERR_LIMIT);
 	CHECK_INT(check_test_login(), 1);
-	CHECK_INT(check_test_login(), LOGINS_OF_CLIENT_MAX);
+	CHECK_INT(check_test_login(), PASSWORDS_OF_CLIENT_MAX);
 	CHECK(logins[0].state == LOGIN_WRONG &&
-	      logins[LOGINS_WAITING_MAX - 1].state == LOGIN_RIGHT);
-	for (int i = 1; i < LOGINS_OF_CLIENT_MAX; i++)
-		logins_cancel(&t.logins, &logins[i]);
+	      logins[PASSWORDS_WAITING_MAX - 1].state == LOGIN_RIGHT);
+	for (int i = 1; i < PASSWORDS_OF_CLIENT_MAX; i++)
+		passwords_cancel(&t.passwords, &logins[i]);
 	CHECK_INT(check_test_login(), 0);
 }
 
@@ -318,7 +319,7 @@ TEST(a_hundred_addresses_cannot_fill_the_queue_of_passwords)
 
 	begin_protection_test("basic-auth-users=" ANN);
 	(void)route_targets("h", "/");
-	logins = arena_array(&t.arena, LOGINS_WAITING_MAX + 1, sizeof(*logins));
+	logins = arena_array(&t.arena, PASSWORDS_WAITING_MAX + 1, sizeof(*logins));
 	for (uint32_t source = 1; source <= 100; source++)
 		while (queue_test_login(&logins[n], source, "ann:wrong") == 0)
 			n++;
@@ -331,18 +332,19 @@ TEST(a_password_is_remembered_only_for_its_user_and_its_hash)
 
 	begin_protection_test("basic-auth=f");
 	(void)route_targets("h", "/");
-	CHECK_INT(admit_check(t.pool, &t.logins, NULL), ERR_NOT_FOUND);
-	CHECK_INT(logins_add_file(&t.logins, "f", SLICE(ANN ":Ann A.\nann:rqXexS6ZhobKA"), NULL),
+	CHECK_INT(access_check(t.pool, &t.passwords, NULL), ERR_NOT_FOUND);
+	CHECK_INT(passwords_add_file(&t.passwords, "f", SLICE(ANN ":Ann A.\nann:rqXexS6ZhobKA"),
+				     NULL),
 		  0);
 	CHECK(queue_test_login(&login, 1, "ann:myPassword") == 0 && check_test_login());
 	CHECK(queue_test_login(&login, 1, "ann:myPassword") == 1 && login.state == LOGIN_RIGHT);
 	CHECK(queue_test_login(&login, 1, "bob:myPassword") == 0 && check_test_login());
 	CHECK_INT(login.state, LOGIN_WRONG);
-	CHECK_INT(logins_add_file(&t.logins, "f", SLICE("ann:rqXexS6ZhobKB"), NULL), 0);
+	CHECK_INT(passwords_add_file(&t.passwords, "f", SLICE("ann:rqXexS6ZhobKB"), NULL), 0);
 	CHECK(queue_test_login(&login, 1, "ann:myPassword") == 0 && check_test_login());
 	CHECK_INT(login.state, LOGIN_WRONG);
-	CHECK_INT(logins_add_file(&t.logins, "f", SLICE("# empty\n"), NULL), ERR_INVALID);
-	CHECK_INT(admit_check(t.pool, &t.logins, NULL), ERR_NOT_FOUND);
+	CHECK_INT(passwords_add_file(&t.passwords, "f", SLICE("# empty\n"), NULL), ERR_INVALID);
+	CHECK_INT(access_check(t.pool, &t.passwords, NULL), ERR_NOT_FOUND);
 }
 
 TEST(a_wrong_middleware_is_named_and_shows_no_password)

@@ -242,6 +242,6 @@ TEST(only_labels_with_credentials_are_hidden)
 	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
 		struct slice value = slice_of(cases[i] + 1), key = slice_cut(&value, '=');
 
-		CHECK_STR(hidden_is_due(key, value) == (*cases[i] == '+') ? "" : cases[i], "");
+		CHECK_STR(redact_is_due(key, value) == (*cases[i] == '+') ? "" : cases[i], "");
 	}
 }

@@ -235,7 +235,7 @@ void network_publish(struct daemon *d, const struct effect_publish *x)
 	snprintf(path, sizeof(path), "%s/%.*s", d->config->run_dir, SLICE_ARGS(x->name));
 	helper_own_path(path, d->lb.applet, "", whole);
 	buf_init(&public, x->body.len + HELPER_NETMAP_MAX);
-	hidden_netmap(x->body, &public);
+	redact_netmap(x->body, &public);
 	if (write_netmap_file(path, buf_slice(&public), x->append, &msg) < 0 ||
 	    write_netmap_file(whole, x->body, x->append, &msg) < 0 ||
 	    helper_share(path, d->tunnel.applet, x->append, &msg) < 0)

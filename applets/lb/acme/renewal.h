@@ -1,6 +1,8 @@
 /* renewal.h - when to order an automatic certificate, and what is kept between attempts. Pure.
  *
  * Source: Let's Encrypt's integration guide and rate limits. Times are Unix seconds.
+ *
+ * This folder decides what edge/main_acme.c asks an authority. It calls no other folder of lb.
  */
 #ifndef SB_APPLETS_LB_ACME_RENEWAL_H
 #define SB_APPLETS_LB_ACME_RENEWAL_H

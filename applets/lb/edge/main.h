@@ -1,7 +1,13 @@
-/* main.h - shared by the files of the lb process. I/O. */
+/* main.h - shared by the files of the lb process. I/O.
+ *
+ * This folder has all of lb's sockets, threads and files. It may call every other folder of lb,
+ * and none of them calls it.
+ */
 #ifndef SB_APPLETS_LB_EDGE_MAIN_H
 #define SB_APPLETS_LB_EDGE_MAIN_H
 #include "applets/lb/exchange/exchange.h"
+#include "applets/lb/middleware/passwords.h"
+#include "applets/lb/middleware/rate.h"
 #include "applets/lb/routing/lb.h"
 #include "applets/lb/report/report.h"
 #include "base/rng.h"
@@ -79,7 +85,7 @@ struct lb_app {
 	uint64_t refused;		/* time, port and address of the last client without room */
 	struct map sources;		/* port and address -> its connections, for client-limit */
 	struct lb_rates rates;		/* for client-rate and rate-limit */
-	struct lb_logins logins;
+	struct lb_passwords passwords;
 	struct map user_files;		/* value of basic-auth -> struct errmsg, maybe empty */
 	struct map unprotected;		/* names of the routes with PROBLEM_PROTECTION */
 	struct lb_connection *spare;	/* freed connections for reuse: a list */

@@ -252,10 +252,10 @@ static void on_greeting_late(struct loop_timer *t)
 static void look_at_hello(struct lb_greeting *g, uint32_t events)
 {
 	struct lb_app *app = g->client.app;
-	ssize_t got = recv(g->watch.fd, app->pool.buffer, HELLO_MAX, MSG_PEEK);
+	ssize_t got = recv(g->watch.fd, app->pool.buffer, CLIENT_HELLO_MAX, MSG_PEEK);
 	struct slice in = { app->pool.buffer, got > 0 ? (size_t)got : 0 };
 	char host[ROUTE_HOST_MAX];
-	int n = hello_find_name(in, &app->out, host);
+	int n = client_hello_find_name(in, &app->out, host);
 
 	if (n != ERR_MORE || events != EPOLLIN)
 		end_greeting(g, n < 0 ? NULL : router_find_passthrough(&app->lb.router,

@@ -265,7 +265,7 @@ void relay_init_host(struct lb_app *app)
 		.middlewares = middleware_table,
 		.rng = &app->rng,
 		.rates = &app->rates,
-		.logins = &app->logins,
+		.passwords = &app->passwords,
 		.held = &app->held,
 		.wake = wake_relay,
 		.connect = upstream_connect,

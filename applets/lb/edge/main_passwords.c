@@ -40,7 +40,7 @@ static void on_checker_done(void *context, int is_match)
 {
 	struct lb_checker *c = context;
 
-	logins_finish(&c->app->logins, &c->login, is_match);
+	passwords_finish(&c->app->passwords, &c->login, is_match);
 	mem_wipe(&c->login, sizeof(c->login));
 	wake_checker(c);
 }
@@ -49,7 +49,7 @@ static void check_next_login(void *context)
 {
 	struct lb_checker *c = context;
 
-	if (c->thread.busy || !logins_next(&c->app->logins, &c->login))
+	if (c->thread.busy || !passwords_next(&c->app->passwords, &c->login))
 		return;
 	if (!c->has_thread || background_begin(&c->thread) < 0)
 		on_checker_done(c, run_checker_job(c));
@@ -61,9 +61,9 @@ void lb_start_checker(struct lb_app *app)
 
 	c->app = app;
 	c->job = (struct lb_job){ .run = check_next_login, .context = c };
-	entropy_fill(app->logins.key, sizeof(app->logins.key));
-	app->logins.wake = wake_checker;
-	app->logins.context = c;
+	entropy_fill(app->passwords.key, sizeof(app->passwords.key));
+	app->passwords.wake = wake_checker;
+	app->passwords.context = c;
 	background_init(&c->thread, &app->loop, run_checker_job, on_checker_done, c);
 	c->thread.is_apart = 1;
 	c->has_thread = background_begin(&c->thread) == 0;
@@ -72,7 +72,7 @@ void lb_start_checker(struct lb_app *app)
 
 void lb_confine_checker(struct lb_app *app)
 {
-	struct lb_checker *c = app->logins.context;
+	struct lb_checker *c = app->passwords.context;
 
 	if (!c || !c->has_thread)
 		return;
@@ -101,7 +101,8 @@ static void load_user_file(struct lb_app *app, const char *name)
 	err = app->options.netmap ? lb_read_secret(app, name, 0, &text, why) :
 				    file_read(name, LB_TEXT_MAX, &text, why);
 	if (err == 0)
-		(void)logins_add_file(&app->logins, name, buf_slice(&text), why); /* sets `why` */
+		(void)passwords_add_file(&app->passwords, name, buf_slice(&text),
+					 why); /* sets `why` */
 	buf_wipe(&text);
 	map_set(&app->user_files, slice_of(name), why);
 }
@@ -110,7 +111,7 @@ int lb_load_users(struct lb_app *app, struct errmsg *msg)
 {
 	int err = 0;
 
-	logins_forget_files(&app->logins);
+	passwords_forget_files(&app->passwords);
 	clear_texts(&app->user_files);
 	for (struct map_entry *e = map_first(&app->lb.router.members); e; e = map_next(e)) {
 		const struct strings *names =
@@ -144,8 +145,8 @@ static void judge_protection(const struct lb_app *app, const struct lb_pool *p, 
 {
 	const struct strings *names = &p->guard->route->set.basic_auth;
 
-	if (admit_check(p, &app->logins, NULL) == ERR_INVALID) {
-		(void)admit_check(p, &app->logins, why);
+	if (access_check(p, &app->passwords, NULL) == ERR_INVALID) {
+		(void)access_check(p, &app->passwords, why);
 		return;
 	}
 	for (uint32_t i = 0; i < names->count && !is_only_redirected(app, p->route); i++) {

@@ -5,8 +5,7 @@
  */
 #include "applets/lb/exchange/exchange.h"
 #include <stdio.h>
-#include "applets/lb/middleware/middleware.h"
-#include "applets/lb/middleware/redirect.h"
+#include "applets/lb/exchange/hooks.h"
 #include "base/mem.h"
 #include "http/write.h"
 
@@ -565,7 +564,7 @@ static enum lb_reason route_exchange(struct lb_exchange *x)
 	x->prefix_len = (uint32_t)q.prefix_len;
 	if (x->pool) {
 		x->pool->holds++;
-		x->has_hooks = (uint8_t)middleware_may_apply(x->pool, q.at.kind);
+		x->has_hooks = (uint8_t)hooks_may_apply(x->pool, q.at.kind);
 	}
 	if (q.is_too_costly)
 		return LB_LARGE_TARGET;
@@ -619,7 +618,7 @@ void exchange_begin(struct lb_exchange *x, const struct exchange_caller *caller,
 			report_request(&x->request, &x->logged);
 	}
 	if (!fault && !refusal && x->pool)
-		refusal = steer_normalise(x);
+		refusal = hooks_normalise_path(x);
 	if (fault || refusal) {
 		exchange_refuse(x, fault ? fault : refusal);
 		return;

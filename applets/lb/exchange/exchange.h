@@ -10,13 +10,13 @@
  *      |                   v     another pool                                        |
  *      +---- body hooks <--+-- response hooks <--------------------------------------+
  *
- * The hooks are the rows of middleware.h. The edge gives an exchange its first piece, and calls
+ * The hooks are described in hooks.h. The edge gives an exchange its first piece, and calls
  * exchange_run after each `wake` and at the time that the last call has returned.
+ *
+ * This folder may call routing/, report/ and http/.
  */
 #ifndef SB_APPLETS_LB_EXCHANGE_EXCHANGE_H
 #define SB_APPLETS_LB_EXCHANGE_EXCHANGE_H
-#include "applets/lb/middleware/passwords.h"
-#include "applets/lb/middleware/rate.h"
 #include "applets/lb/report/report.h"
 #include "applets/lb/exchange/rewrite.h"
 #include "base/rng.h"
@@ -34,6 +34,8 @@ enum {
 
 struct lb_exchange;
 struct lb_middleware;
+struct lb_passwords;
+struct lb_rates;
 
 /* What all exchanges share, and how they reach the edge. The edge sets the first eleven members. */
 struct exchange_host {
@@ -41,7 +43,7 @@ struct exchange_host {
 	const struct lb_middleware *middlewares;
 	struct rng *rng;
 	struct lb_rates *rates;
-	struct lb_logins *logins;
+	struct lb_passwords *passwords;
 	size_t *held; /* counts the heap bytes of exchanges */
 	/* Asks for a call of exchange_run, later. */
 	void (*wake)(void *context);

@@ -7,6 +7,8 @@
  * Makers read RFC 5798 in two ways: keepalived's checksum includes a pseudo-header; Cisco's, as in
  * RFC 9568, does not. Both count here. Once a host has heard the second kind, it sends each
  * advertisement in both ways.
+ *
+ * edge/main_float.c sends the packets. This folder calls no other folder of lb.
  */
 #ifndef SB_APPLETS_LB_FLOAT_VRRP_H
 #define SB_APPLETS_LB_FLOAT_VRRP_H

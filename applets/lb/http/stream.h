@@ -7,6 +7,8 @@
  * The owner reads one side only while the other side is not STREAM_BLOCKED, which is all the flow
  * control that it needs. After a head with the status 101, each direction has further data and
  * another is_last: those of the tunnel.
+ *
+ * This folder turns HTTP/1 and HTTP/2 into such streams. It calls no other folder of lb.
  */
 #ifndef SB_APPLETS_LB_HTTP_STREAM_H
 #define SB_APPLETS_LB_HTTP_STREAM_H

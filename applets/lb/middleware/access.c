@@ -3,14 +3,15 @@
 #include "applets/lb/middleware/access.h"
 #include <stdio.h>
 #include "applets/lb/middleware/notes.h"
+#include "applets/lb/middleware/rate.h"
 #include "applets/routes/labelled.h"
 #include "base/mem.h"
 #include "codec/base64.h"
 
-int admit_check(const struct lb_pool *p, const struct lb_logins *logins, struct errmsg *msg)
+int access_check(const struct lb_pool *p, const struct lb_passwords *passwords, struct errmsg *msg)
 {
 	const struct lb_route *route = p->guard ? p->guard->route : NULL;
-	const char *missing = route ? logins_find_missing(logins, &route->set) : NULL;
+	const char *missing = route ? passwords_find_missing(passwords, &route->set) : NULL;
 
 	if (p->rival)
 		return errmsg_set(msg, ERR_INVALID,
@@ -37,7 +38,7 @@ int admit_check(const struct lb_pool *p, const struct lb_logins *logins, struct 
 /* Returns the route with the protection, or route_default; NULL after a refusal. */
 static const struct lb_route *find_protection(struct lb_exchange *x)
 {
-	if (admit_check(x->pool, x->caller.host->logins, NULL) == 0)
+	if (access_check(x->pool, x->caller.host->passwords, NULL) == 0)
 		return x->pool->guard ? x->pool->guard->route : &route_default;
 	exchange_refuse(x, LB_UNPROTECTED);
 	return NULL;
@@ -61,7 +62,7 @@ static struct origin find_real_client(const struct lb_exchange *x)
 	return client;
 }
 
-void admit_by_address(struct lb_exchange *x)
+void access_by_address(struct lb_exchange *x)
 {
 	const struct lb_route *route = find_protection(x);
 	struct origin client;
@@ -89,7 +90,7 @@ static uint64_t key_of_limit(const struct lb_exchange *x, const struct lb_limit 
 	return key;
 }
 
-void admit_by_rate(struct lb_exchange *x)
+void access_by_rate(struct lb_exchange *x)
 {
 	const struct lb_rules *rules = &x->pool->route->rules;
 
@@ -108,7 +109,7 @@ void admit_by_rate(struct lb_exchange *x)
 	}
 }
 
-void admit_by_size(struct lb_exchange *x)
+void access_by_size(struct lb_exchange *x)
 {
 	x->body_max = (uint64_t)x->pool->route->set.body_limit.value;
 	if (x->body_max && (x->request.has_length ? x->request.length : x->body.len) > x->body_max)
@@ -155,13 +156,13 @@ static void follow_login(struct lb_exchange *x, struct lb_login *login)
 	struct origin client = find_real_client(x);
 	int err = 0;
 
-	if (!n->login || !logins_are_equal(n->login, login)) {
+	if (!n->login || !passwords_are_equal(n->login, login)) {
 		notes_drop_login(x);
 		login->source = origin_source(client.address[0]);
 		login->wake = x->caller.host->wake;
 		login->context = x->caller.context;
 		n->login = memcpy(mem_new(sizeof(*login)), login, sizeof(*login));
-		err = logins_add(x->caller.host->logins, n->login);
+		err = passwords_add(x->caller.host->passwords, n->login);
 	}
 	login->state = n->login->state;
 	if (err < 0)
@@ -170,7 +171,7 @@ static void follow_login(struct lb_exchange *x, struct lb_login *login)
 		exchange_wait(x);
 }
 
-void admit_by_password(struct lb_exchange *x)
+void access_by_password(struct lb_exchange *x)
 {
 	const struct lb_route *route = x->pool->guard ? find_protection(x) : NULL;
 	const struct lb_settings *s = route ? &route->set : NULL;
@@ -181,7 +182,7 @@ void admit_by_password(struct lb_exchange *x)
 		return;
 	buf_init(&credentials, (size_t)4 * PASSWORD_MAX);
 	read_credentials(&x->request, &credentials);
-	logins_prepare(x->caller.host->logins, s, buf_slice(&credentials), &login);
+	passwords_prepare(x->caller.host->passwords, s, buf_slice(&credentials), &login);
 	if (login.state == LOGIN_NEW)
 		follow_login(x, &login);
 	if (login.state == LOGIN_WRONG)
@@ -296,7 +297,7 @@ static void take_consent(struct lb_exchange *x, const struct lb_route *route)
 	}
 }
 
-void admit_by_asking(struct lb_exchange *x)
+void access_by_forward_auth(struct lb_exchange *x)
 {
 	const struct lb_route *route = x->pool->guard ? find_protection(x) : NULL;
 	struct exchange_answer *a = route ? x->answer : NULL;

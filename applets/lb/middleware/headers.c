@@ -32,7 +32,7 @@ static void apply_field_lines(const struct strings *lines, struct http_message *
 	}
 }
 
-void decorate_request(struct lb_exchange *x)
+void headers_request(struct lb_exchange *x)
 {
 	apply_field_lines(&x->pool->route->set.request_header, &x->request);
 }
@@ -81,7 +81,7 @@ static void set_name_list(struct lb_exchange *x, struct http_message *head, cons
 				  asked.len && strings_have(names, "*") ? asked : buf_slice(list));
 }
 
-void decorate_preflight(struct lb_exchange *x)
+void headers_preflight(struct lb_exchange *x)
 {
 	static const char *usual[] = { "GET", "HEAD", "POST" };
 	const struct lb_settings *s = &x->pool->route->set;
@@ -110,7 +110,7 @@ void decorate_preflight(struct lb_exchange *x)
 	exchange_answer(x, head, SLICE(""));
 }
 
-void decorate_response(struct lb_exchange *x, struct http_message *head)
+void headers_response(struct lb_exchange *x, struct http_message *head)
 {
 	const struct lb_settings *s = &x->pool->route->set;
 	const struct lb_notes *n = x->notes;
@@ -155,7 +155,7 @@ static int is_gzip_accepted(const struct http_message *request)
 	return by_name < 0 ? by_star : by_name;
 }
 
-void decorate_note_request(struct lb_exchange *x)
+void headers_note_request(struct lb_exchange *x)
 {
 	const struct lb_route *route = x->pool->route;
 	struct slice origin = SLICE("");
@@ -241,7 +241,7 @@ static void begin_compression(struct lb_exchange *x, const struct http_piece *pi
 	if (!n || !n->takes_gzip || !head->has_body || head->status < 200 || head->status == 206 ||
 	    has_byte_field(head) || (head->has_length && head->length < min) ||
 	    (piece->is_last && piece->data.len < min) ||
-	    x->caller.host->compressions == DECORATE_GZIPS_MAX)
+	    x->caller.host->compressions == HEADERS_GZIPS_MAX)
 		return;
 	weaken_tag(x, head);
 	message_remove(head, SLICE("accept-ranges"));
@@ -252,7 +252,7 @@ static void begin_compression(struct lb_exchange *x, const struct http_piece *pi
 	notes_count(x);
 }
 
-void decorate_body(struct lb_exchange *x, struct http_piece *piece)
+void headers_compress_body(struct lb_exchange *x, struct http_piece *piece)
 {
 	struct buf *packed = &x->caller.host->packed;
 	const struct lb_notes *n = x->notes;

@@ -3,16 +3,16 @@
 #define SB_APPLETS_LB_MIDDLEWARE_HEADERS_H
 #include "applets/lb/exchange/exchange.h"
 
-enum { DECORATE_GZIPS_MAX = 256 }; /* at once, 11 MiB; further responses pass as they are */
+enum { HEADERS_GZIPS_MAX = 256 }; /* at once, 11 MiB; further responses pass as they are */
 
 /* Notes what the client accepts, before another hook answers or changes the request. */
-void decorate_note_request(struct lb_exchange *x);
+void headers_note_request(struct lb_exchange *x);
 /* Answers a preflight of CORS (fetch.spec.whatwg.org, 3.2). */
-void decorate_preflight(struct lb_exchange *x);
+void headers_preflight(struct lb_exchange *x);
 /* Applies request-header. */
-void decorate_request(struct lb_exchange *x);
+void headers_request(struct lb_exchange *x);
 /* Applies CORS, hsts and response-header. */
-void decorate_response(struct lb_exchange *x, struct http_message *head);
+void headers_response(struct lb_exchange *x, struct http_message *head);
 /* Applies `compress`. */
-void decorate_body(struct lb_exchange *x, struct http_piece *piece);
+void headers_compress_body(struct lb_exchange *x, struct http_piece *piece);
 #endif

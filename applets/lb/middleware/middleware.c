@@ -4,6 +4,8 @@
 #include "applets/lb/middleware/access.h"
 #include "applets/lb/middleware/headers.h"
 #include "applets/lb/middleware/notes.h"
+#include "applets/lb/middleware/path.h"
+#include "applets/lb/middleware/rate.h"
 #include "applets/lb/middleware/redirect.h"
 
 static void limit_client_rate(struct lb_exchange *x)
@@ -34,30 +36,22 @@ static void set_sticky_cookie(struct lb_exchange *x, struct http_message *head)
 }
 
 const struct lb_middleware middleware_table[] = {
-	{ .name = "accept", .request = decorate_note_request, .end = notes_end },
-	{ .name = "redirect", .request = steer_to_https },
-	{ .name = "allow", .request = admit_by_address },
+	{ .name = "accept", .request = headers_note_request, .end = notes_end },
+	{ .name = "redirect", .request = redirect_to_https },
+	{ .name = "allow", .request = access_by_address },
 	{ .name = "client-rate", .request = limit_client_rate },
-	{ .name = "rate-limit", .request = admit_by_rate },
-	{ .name = "redirect-regex", .request = steer_by_rules },
-	{ .name = "cors", .request = decorate_preflight },
-	{ .name = "body-limit", .request = admit_by_size },
-	{ .name = "basic-auth", .request = admit_by_password },
-	{ .name = "forward-auth", .request = admit_by_asking },
+	{ .name = "rate-limit", .request = access_by_rate },
+	{ .name = "redirect-regex", .request = redirect_by_rules },
+	{ .name = "cors", .request = headers_preflight },
+	{ .name = "body-limit", .request = access_by_size },
+	{ .name = "basic-auth", .request = access_by_password },
+	{ .name = "forward-auth", .request = access_by_forward_auth },
 	{ .name = "sticky", .request = read_sticky_cookie, .response = set_sticky_cookie },
 	{ .name = "headers",
 
-	  .request = decorate_request,
-	  .response = decorate_response },
-	{ .name = "path", .request = steer_path },
-	{ .name = "compress", .body = decorate_body },
+	  .request = headers_request,
+	  .response = headers_response },
+	{ .name = "path", .request = path_change },
+	{ .name = "compress", .body = headers_compress_body },
 	{ .name = NULL },
 };
-
-int middleware_may_apply(const struct lb_pool *p, enum lb_kind kind)
-{
-	const struct lb_settings *s = &p->route->set;
-
-	return p->guard || p->route->rules.is_used || s->sticky || s->client_rate.given ||
-	       s->strip_path > 0 || (kind != LB_HTTPS && s->listen_tls.count);
-}

@@ -29,7 +29,7 @@ void notes_drop_login(struct lb_exchange *x)
 
 	if (!n || !n->login)
 		return;
-	logins_cancel(x->caller.host->logins, n->login);
+	passwords_cancel(x->caller.host->passwords, n->login);
 	mem_wipe(n->login, sizeof(*n->login));
 	mem_free(n->login);
 	n->login = NULL;

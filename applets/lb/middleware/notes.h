@@ -2,6 +2,7 @@
 #ifndef SB_APPLETS_LB_MIDDLEWARE_NOTES_H
 #define SB_APPLETS_LB_MIDDLEWARE_NOTES_H
 #include "applets/lb/exchange/exchange.h"
+#include "applets/lb/middleware/passwords.h"
 
 struct lb_notes {
 	struct lb_login *login; /* or NULL */

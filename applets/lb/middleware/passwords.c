@@ -1,5 +1,6 @@
-/* Implements passwords.h. What is remembered is a keyed hash of user, password and the file's hash, so
- * a changed or removed line counts at once. An unknown user costs as much time as a known user. */
+/* Implements passwords.h. What is remembered is a keyed hash of user, password and the file's hash,
+ * so a changed or removed line counts at once. An unknown user costs as much time as a known
+ * user. */
 #include "applets/lb/middleware/passwords.h"
 #include "base/bytes.h"
 #include "base/mem.h"
@@ -20,21 +21,22 @@ static void free_user_file(struct user_file *f)
 	mem_free(f);
 }
 
-void logins_forget_files(struct lb_logins *l)
+void passwords_forget_files(struct lb_passwords *l)
 {
 	for (struct map_entry *e = map_first(&l->files); e; e = map_next(e))
 		free_user_file(e->value);
 	map_done(&l->files);
 }
 
-void logins_done(struct lb_logins *l)
+void passwords_done(struct lb_passwords *l)
 {
-	logins_forget_files(l);
+	passwords_forget_files(l);
 	mem_free(l->known);
 	l->known = NULL;
 }
 
-int logins_add_file(struct lb_logins *l, const char *name, struct slice text, struct errmsg *msg)
+int passwords_add_file(struct lb_passwords *l, const char *name, struct slice text,
+		       struct errmsg *msg)
 {
 	struct user_file *f = mem_new(sizeof(*f));
 	char line_end = slice_find(text, '\n') < text.len ? '\n' : '\r';
@@ -60,7 +62,7 @@ int logins_add_file(struct lb_logins *l, const char *name, struct slice text, st
 	return err;
 }
 
-const char *logins_find_missing(const struct lb_logins *l, const struct lb_settings *s)
+const char *passwords_find_missing(const struct lb_passwords *l, const struct lb_settings *s)
 {
 	for (uint32_t i = 0; i < s->basic_auth.count; i++) {
 		const struct user_file *f = map_get(&l->files, slice_of(s->basic_auth.items[i]));
@@ -72,8 +74,8 @@ const char *logins_find_missing(const struct lb_logins *l, const struct lb_setti
 }
 
 /* Returns 1 with the user's hash; else 0 with another user's, if the route has any. */
-static int find_user_hash(const struct lb_logins *l, const struct lb_settings *s, struct slice name,
-			  struct slice *hash)
+static int find_user_hash(const struct lb_passwords *l, const struct lb_settings *s,
+			  struct slice name, struct slice *hash)
 {
 	for (uint32_t i = 0; i < s->basic_auth_users.count; i++) {
 		struct htpasswd_user u;
@@ -96,15 +98,15 @@ static int find_user_hash(const struct lb_logins *l, const struct lb_settings *s
 	return 0;
 }
 
-static uint8_t *place_of_digest(struct lb_logins *l, const uint8_t *digest)
+static uint8_t *place_of_digest(struct lb_passwords *l, const uint8_t *digest)
 {
 	if (!l->known)
-		l->known = mem_new(LOGINS_KNOWN * sizeof(*l->known));
-	return l->known[bytes_get_u32(digest) % LOGINS_KNOWN];
+		l->known = mem_new(PASSWORDS_KNOWN * sizeof(*l->known));
+	return l->known[bytes_get_u32(digest) % PASSWORDS_KNOWN];
 }
 
-void logins_prepare(struct lb_logins *l, const struct lb_settings *s, struct slice credentials,
-		    struct lb_login *login)
+void passwords_prepare(struct lb_passwords *l, const struct lb_settings *s,
+		       struct slice credentials, struct lb_login *login)
 {
 	struct slice password = credentials, name = slice_cut(&password, ':'), hash = { 0 };
 	uint8_t key[SHA256_LEN];
@@ -125,12 +127,12 @@ void logins_prepare(struct lb_logins *l, const struct lb_settings *s, struct sli
 			LOGIN_NEW;
 }
 
-int logins_are_equal(const struct lb_login *a, const struct lb_login *b)
+int passwords_are_equal(const struct lb_login *a, const struct lb_login *b)
 {
 	return mem_equal_secret(a->digest, b->digest, SHA256_LEN);
 }
 
-int logins_add(struct lb_logins *l, struct lb_login *login)
+int passwords_add(struct lb_passwords *l, struct lb_login *login)
 {
 	struct lb_login **at = &l->first;
 	uint32_t all = 0, own = 0;
@@ -141,9 +143,10 @@ int logins_add(struct lb_logins *l, struct lb_login *login)
 			login->turn = other->turn + 1;
 			own++;
 		}
-	if (own >= (all < LOGINS_WAITING_MAX / 2 ? LOGINS_OF_CLIENT_MAX : LOGINS_OF_CLIENT_FEW))
+	if (own >=
+	    (all < PASSWORDS_WAITING_MAX / 2 ? PASSWORDS_OF_CLIENT_MAX : PASSWORDS_OF_CLIENT_FEW))
 		return ERR_DENIED;
-	if (all == LOGINS_WAITING_MAX)
+	if (all == PASSWORDS_WAITING_MAX)
 		return ERR_LIMIT;
 	login->turn += !own; /* or a client that sends one after the other would never yield */
 	while (*at && (*at)->turn <= login->turn)
@@ -155,7 +158,7 @@ int logins_add(struct lb_logins *l, struct lb_login *login)
 	return 0;
 }
 
-void logins_cancel(struct lb_logins *l, struct lb_login *login)
+void passwords_cancel(struct lb_passwords *l, struct lb_login *login)
 {
 	struct lb_login **at = &l->first;
 
@@ -167,7 +170,7 @@ void logins_cancel(struct lb_logins *l, struct lb_login *login)
 	login->state = LOGIN_NEW;
 }
 
-int logins_next(struct lb_logins *l, struct lb_login *copy)
+int passwords_next(struct lb_passwords *l, struct lb_login *copy)
 {
 	if (!l->first)
 		return 0;
@@ -176,7 +179,7 @@ int logins_next(struct lb_logins *l, struct lb_login *copy)
 	return 1;
 }
 
-void logins_finish(struct lb_logins *l, const struct lb_login *copy, int is_match)
+void passwords_finish(struct lb_passwords *l, const struct lb_login *copy, int is_match)
 {
 	int is_right = is_match && !copy->is_decoy;
 
@@ -185,7 +188,7 @@ void logins_finish(struct lb_logins *l, const struct lb_login *copy, int is_matc
 	for (struct lb_login **at = &l->first; *at;) {
 		struct lb_login *login = *at;
 
-		if (!logins_are_equal(login, copy)) {
+		if (!passwords_are_equal(login, copy)) {
 			at = &login->next;
 			continue;
 		}

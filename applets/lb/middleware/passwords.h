@@ -12,10 +12,11 @@
 #include "crypt/sha256.h"
 
 enum {
-	LOGINS_WAITING_MAX = 4096,
-	LOGINS_OF_CLIENT_MAX = 256, /* that wait: two connections with all their streams */
-	LOGINS_OF_CLIENT_FEW = 2, /* in a half full queue, so that a few addresses cannot fill it */
-	LOGINS_KNOWN = 4096, /* right passwords that are remembered: 128 KiB */
+	PASSWORDS_WAITING_MAX = 4096,
+	PASSWORDS_OF_CLIENT_MAX = 256, /* that wait: two connections with all their streams */
+	PASSWORDS_OF_CLIENT_FEW =
+		2, /* in a half full queue, so that a few addresses cannot fill it */
+	PASSWORDS_KNOWN = 4096, /* right passwords that are remembered: 128 KiB */
 };
 
 /* One password to check. It has the password: wipe it. */
@@ -32,9 +33,9 @@ struct lb_login {
 };
 
 /* Zeroed at first; the edge sets the first three members. */
-struct lb_logins {
+struct lb_passwords {
 	uint8_t key[SHA256_LEN]; /* random */
-	void (*wake)(void *context); /* asks for a later call of logins_next */
+	void (*wake)(void *context); /* asks for a later call of passwords_next */
 	void *context;
 	struct map files; /* private, as are the following: name -> its users */
 	struct lb_login *first;
@@ -42,26 +43,27 @@ struct lb_logins {
 	uint8_t (*known)[SHA256_LEN];
 };
 
-void logins_done(struct lb_logins *l);
+void passwords_done(struct lb_passwords *l);
 /* Forgets all files. */
-void logins_forget_files(struct lb_logins *l);
+void passwords_forget_files(struct lb_passwords *l);
 /* Keeps the users of an htpasswd file or secret. ERR_INVALID with msg: it has no user, or a line is
  * wrong; the other lines count. */
-int logins_add_file(struct lb_logins *l, const char *name, struct slice text, struct errmsg *msg);
+int passwords_add_file(struct lb_passwords *l, const char *name, struct slice text,
+		       struct errmsg *msg);
 /* Returns the first of the route's files that is missing or has no user, or NULL. */
-const char *logins_find_missing(const struct lb_logins *l, const struct lb_settings *s);
+const char *passwords_find_missing(const struct lb_passwords *l, const struct lb_settings *s);
 
 /* Fills in a login for "USER:PASSWORD". Its state is LOGIN_NEW unless the result is known. */
-void logins_prepare(struct lb_logins *l, const struct lb_settings *s, struct slice credentials,
-		    struct lb_login *login);
+void passwords_prepare(struct lb_passwords *l, const struct lb_settings *s,
+		       struct slice credentials, struct lb_login *login);
 /* Returns 1 if both are for the same user, password and hash. */
-int logins_are_equal(const struct lb_login *a, const struct lb_login *b);
-/* Queues a login, and borrows it until its state changes or logins_cancel. ERR_DENIED: its client
- * has too many waiting. ERR_LIMIT: the queue is full. */
-int logins_add(struct lb_logins *l, struct lb_login *login);
-void logins_cancel(struct lb_logins *l, struct lb_login *login);
+int passwords_are_equal(const struct lb_login *a, const struct lb_login *b);
+/* Queues a login, and borrows it until its state changes or passwords_cancel. ERR_DENIED: its
+ * client has too many waiting. ERR_LIMIT: the queue is full. */
+int passwords_add(struct lb_passwords *l, struct lb_login *login);
+void passwords_cancel(struct lb_passwords *l, struct lb_login *login);
 /* Copies the login whose turn it is. Returns 0 if the queue is empty. */
-int logins_next(struct lb_logins *l, struct lb_login *copy);
+int passwords_next(struct lb_passwords *l, struct lb_login *copy);
 /* Gives the result of password_matches to all logins that equal the copy. */
-void logins_finish(struct lb_logins *l, const struct lb_login *copy, int is_match);
+void passwords_finish(struct lb_passwords *l, const struct lb_login *copy, int is_match);
 #endif

@@ -3,28 +3,6 @@
 #include "applets/lb/middleware/redirect.h"
 #include "applets/lb/routing/normal_path.h"
 
-enum lb_reason steer_normalise(struct lb_exchange *x)
-{
-	const struct lb_member *guard = x->pool->guard;
-
-	if (!x->pool->route->rules.has_path_rules && !(guard && guard->route->rules.has_path_rules))
-		return LB_FINE;
-	struct slice sent = rewrite_path(&x->request);
-	struct slice query = slice_skip(message_part(&x->request, HTTP_TARGET), sent.len);
-	struct arena a;
-
-	arena_init(&a);
-	struct slice path = normal_path(&a, sent, NORMAL_ENCODED);
-
-	if (!slice_equal(path, sent)) {
-		sent.len = x->prefix_len;
-		x->prefix_len = (uint32_t)normal_path(&a, sent, NORMAL_ENCODED).len;
-		message_join_part(&x->request, HTTP_TARGET, path, query);
-	}
-	arena_done(&a);
-	return x->request.bytes.failed || path.len > MESSAGE_HEAD_MAX ? LB_LARGE_HEAD : LB_FINE;
-}
-
 static void send_redirect(struct lb_exchange *x, int status, struct slice location)
 {
 	struct http_message *head = exchange_new_answer(x, status);
@@ -47,7 +25,7 @@ static void redirect_to_scheme(struct lb_exchange *x, int status, int is_secure,
 	send_redirect(x, status, buf_slice(location));
 }
 
-void steer_to_https(struct lb_exchange *x)
+void redirect_to_https(struct lb_exchange *x)
 {
 	const struct lb_route *route = x->pool->route;
 	uint16_t port = x->is_secure ? 0 : route_port(route, LB_HTTPS);
@@ -104,7 +82,7 @@ static int is_redirect_evaded(struct lb_exchange *x, struct slice path)
 	return is_evaded;
 }
 
-void steer_by_rules(struct lb_exchange *x)
+void redirect_by_rules(struct lb_exchange *x)
 {
 	const struct lb_rules *rules = &x->pool->route->rules;
 
@@ -124,64 +102,5 @@ void steer_by_rules(struct lb_exchange *x)
 			      status_of_redirect(x, rules->redirects.items[line - 1].is_permanent),
 			      buf_slice(&x->caller.host->scratch));
 	else if (is_redirect_evaded(x, rewrite_path(&x->request)))
-		exchange_refuse(x, LB_AMBIGUOUS);
-}
-
-/* Returns 0, or ERR_LIMIT. */
-static int replace_request_path(struct lb_exchange *x, const struct lb_patterns *lines)
-{
-	struct buf *target = &x->caller.host->scratch;
-	int is_first = 1;
-
-	for (uint32_t i = 0; i < lines->count; i++) {
-		struct slice path = rewrite_path(&x->request);
-		int found;
-
-		buf_reset(target);
-		found = pattern_replace(lines->items[i].pattern, path, lines->items[i].replacement,
-					target);
-		if (found < 0)
-			return found;
-		if (!found)
-			continue;
-		buf_add_slice(target, slice_skip(message_part(&x->request, HTTP_TARGET), path.len));
-		if (target->failed || target->len > MESSAGE_HEAD_MAX)
-			return ERR_LIMIT;
-		if (is_first)
-			rewrite_set_field(&x->request, SLICE("X-Replaced-Path"), path);
-		is_first = 0;
-		rewrite_set_target(&x->request, buf_slice(target));
-	}
-	if (is_first && lines->count)
-		rewrite_set_field(&x->request, SLICE("X-Replaced-Path"), SLICE(""));
-	return 0;
-}
-
-void steer_path(struct lb_exchange *x)
-{
-	const struct lb_route *route = x->pool->route;
-	const struct lb_settings *s = &route->set;
-	int n;
-
-	if ((s->strip_path <= 0 && !route->rules.is_used) ||
-	    !slice_has_prefix(message_part(&x->request, HTTP_TARGET), "/"))
-		return;
-	if (s->strip_path > 0 && x->prefix_len)
-		rewrite_strip_path(&x->request, x->prefix_len);
-	n = match_prefixes(&s->strip_prefix, rewrite_path(&x->request));
-	if (n > 0)
-		rewrite_strip_path(&x->request, (size_t)n);
-	if (replace_request_path(x, &route->rules.paths) < 0) {
-		exchange_refuse(x, LB_LARGE_TARGET);
-		return;
-	}
-	if (s->add_prefix) {
-		struct slice prefix = slice_of(s->add_prefix);
-
-		prefix.len -= prefix.data[prefix.len - 1] == '/';
-		message_join_part(&x->request, HTTP_TARGET, prefix,
-				  message_part(&x->request, HTTP_TARGET));
-	}
-	if (rewrite_has_parent(rewrite_path(&x->request)))
 		exchange_refuse(x, LB_AMBIGUOUS);
 }

@@ -1,4 +1,7 @@
-/* report.h - what lb tells about its work: counters, metrics and the access log. Pure. */
+/* report.h - what lb tells about its work: counters, metrics and the access log. Pure.
+ *
+ * This folder only reads what routing/ has, and may call that and http/.
+ */
 #ifndef SB_APPLETS_LB_REPORT_REPORT_H
 #define SB_APPLETS_LB_REPORT_REPORT_H
 #include "applets/lb/routing/origin.h"

@@ -1,23 +1,23 @@
-/* Implements auth_servers.h. An alias counts only in a common network, as in dns: another stack may have
- * a service of the same short name. */
+/* Implements auth_servers.h. An alias counts only in a common network, as in dns: another stack may
+ * have a service of the same short name. */
 #include "applets/lb/routing/auth_servers.h"
 #include "base/mem.h"
 
-static void free_lb_peer(struct lb_peer *p)
+static void free_lb_peer(struct lb_auth_server *p)
 {
 	if (p)
 		arena_done(&p->arena);
 	mem_free(p);
 }
 
-void peers_done(struct map *peers)
+void auth_servers_done(struct map *servers)
 {
-	for (struct map_entry *e = map_first(peers); e; e = map_next(e))
+	for (struct map_entry *e = map_first(servers); e; e = map_next(e))
 		free_lb_peer(e->value);
-	map_done(peers);
+	map_done(servers);
 }
 
-static void take_peer_tasks(struct lb_peer *p, const struct netmap_service *s)
+static void take_peer_tasks(struct lb_auth_server *p, const struct netmap_service *s)
 {
 	p->name = arena_str(&p->arena, slice_of(s->name));
 	p->targets = arena_array(&p->arena, s->task_count, sizeof(*p->targets));
@@ -31,17 +31,17 @@ static void take_peer_tasks(struct lb_peer *p, const struct netmap_service *s)
 			};
 }
 
-static void add_peer_text(struct lb_peer *p, struct strings *to, const char *text)
+static void add_peer_text(struct lb_auth_server *p, struct strings *to, const char *text)
 {
 	to->items = arena_grow(&p->arena, (void *)to->items, to->count, sizeof(text));
 	to->items[to->count++] = text;
 }
 
-const struct lb_peer *peers_update(struct map *peers, const struct netmap *record)
+const struct lb_auth_server *auth_servers_update(struct map *servers, const struct netmap *record)
 {
-	struct lb_peer *p = mem_new(sizeof(*p));
+	struct lb_auth_server *p = mem_new(sizeof(*p));
 
-	free_lb_peer(map_remove(peers, slice_of(record->id)));
+	free_lb_peer(map_remove(servers, slice_of(record->id)));
 	arena_init(&p->arena);
 	for (uint32_t i = 0; i < record->network_count; i++)
 		if (record->networks[i].ingress && record->networks[i].service_count)
@@ -61,11 +61,12 @@ const struct lb_peer *peers_update(struct map *peers, const struct netmap *recor
 				p, &p->aliases,
 				arena_printf(&p->arena, "%s %s", n->id, n->services->aliases[k]));
 	}
-	map_set(peers, slice_of(record->id), p);
+	map_set(servers, slice_of(record->id), p);
 	return p;
 }
 
-static int has_common_alias(const struct lb_peer *p, const struct lb_peer *asker, struct slice name)
+static int has_common_alias(const struct lb_auth_server *p, const struct lb_auth_server *asker,
+			    struct slice name)
 {
 	for (uint32_t i = 0; asker && i < p->aliases.count; i++) {
 		struct slice alias = slice_of(p->aliases.items[i]),
@@ -79,15 +80,16 @@ static int has_common_alias(const struct lb_peer *p, const struct lb_peer *asker
 	return 0;
 }
 
-const struct lb_peer *peers_find(const struct map *peers, const char *asker_id, struct slice name)
+const struct lb_auth_server *auth_servers_find(const struct map *servers, const char *asker_id,
+					       struct slice name)
 {
-	const struct lb_peer *asker = map_get(peers, slice_of(asker_id)), *found = NULL;
+	const struct lb_auth_server *asker = map_get(servers, slice_of(asker_id)), *found = NULL;
 	int count = 0;
 
 	if (slice_has_prefix(name, "tasks."))
 		name = slice_after(name, "tasks.");
-	for (struct map_entry *e = map_first(peers); e; e = map_next(e)) {
-		const struct lb_peer *p = e->value;
+	for (struct map_entry *e = map_first(servers); e; e = map_next(e)) {
+		const struct lb_auth_server *p = e->value;
 
 		if (slice_is_nocase(name, p->name))
 			return p;

@@ -1,4 +1,4 @@
-/* auth_servers.h - the swarm's services that lb can reach, by the names that forward-auth uses. Pure. */
+/* auth_servers.h - the services that lb can reach, by the names that forward-auth uses. Pure. */
 #ifndef SB_APPLETS_LB_ROUTING_AUTH_SERVERS_H
 #define SB_APPLETS_LB_ROUTING_AUTH_SERVERS_H
 #include "applets/routes/route.h"
@@ -6,7 +6,7 @@
 #include "codec/netmap.h"
 
 /* A service with the ingress network. */
-struct lb_peer {
+struct lb_auth_server {
 	struct lb_target *targets; /* its open tasks, without port and weight */
 	uint32_t target_count;
 	const char *name; /* private, as are the following */
@@ -14,12 +14,13 @@ struct lb_peer {
 	struct arena arena;
 };
 
-/* peers: service id -> struct lb_peer. Replaces or removes the record's service. Returns it,
- * borrowed until the next change, or NULL. */
-const struct lb_peer *peers_update(struct map *peers, const struct netmap *record);
-void peers_done(struct map *peers);
+/* servers: service id -> struct lb_auth_server. Replaces or removes the record's service. Returns
+ * it, borrowed until the next change, or NULL. */
+const struct lb_auth_server *auth_servers_update(struct map *servers, const struct netmap *record);
+void auth_servers_done(struct map *servers);
 /* Returns the service that has this name, or else this alias in a network of the asking service;
  * NULL if there are none or several. "tasks." may precede the name. Where that would be the wrong
  * service, the manager has written the full name (applets/manager/state/auth_server.h). */
-const struct lb_peer *peers_find(const struct map *peers, const char *asker_id, struct slice name);
+const struct lb_auth_server *auth_servers_find(const struct map *servers, const char *asker_id,
+					       struct slice name);
 #endif

@@ -21,7 +21,7 @@ void router_init(struct lb_router *r)
 	map_init(&r->pools);
 	map_init(&r->traefiks);
 	map_init(&r->hosts);
-	map_init(&r->peers);
+	map_init(&r->auth_servers);
 	arena_init(&r->arena);
 }
 
@@ -195,7 +195,7 @@ void router_begin(struct lb_router *r)
 {
 	mark_members_stale(r, "");
 	map_done(&r->traefiks);
-	peers_done(&r->peers);
+	auth_servers_done(&r->auth_servers);
 	r->has_changed = 1;
 }
 
@@ -221,7 +221,7 @@ void router_add(struct lb_router *r, const char *service, struct lb_route *route
 }
 
 /* Makes a service's tasks the backends. peer: NULL for no backends. */
-static void target_tasks(struct lb_route *route, const struct lb_peer *peer)
+static void target_tasks(struct lb_route *route, const struct lb_auth_server *peer)
 {
 	route->target_count = peer ? peer->target_count : 0;
 	route->targets = arena_array(&route->arena, route->target_count, sizeof(*route->targets));
@@ -316,7 +316,7 @@ static void settle_member_gate(const struct lb_router *r, struct lb_member *m)
 	m->gate_kind = route ? GATE_POOL : GATE_MISSING;
 	if (route && m->service[0] &&
 	    (!ip_is_set(route->targets->address) || is_only_for_node(route->targets->address))) {
-		const struct lb_peer *peer = peers_find(&r->peers, m->service, host);
+		const struct lb_auth_server *peer = auth_servers_find(&r->auth_servers, m->service, host);
 
 		target_tasks(route, peer);
 		if (!peer)
@@ -327,7 +327,7 @@ static void settle_member_gate(const struct lb_router *r, struct lb_member *m)
 
 static void settle_gates(struct lb_router *r)
 {
-	r->have_peers_changed = 0;
+	r->have_servers_changed = 0;
 	for (struct map_entry *e = map_first(&r->members); e; e = map_next(e))
 		settle_member_gate(r, e->value);
 }
@@ -337,7 +337,7 @@ static void settle_gates(struct lb_router *r)
 void router_update(struct lb_router *r, const struct netmap *record)
 {
 	struct slice id = slice_of(record->id);
-	const struct lb_peer *peer;
+	const struct lb_auth_server *peer;
 	struct lb_route *route;
 	uint32_t missing;
 
@@ -348,9 +348,9 @@ void router_update(struct lb_router *r, const struct netmap *record)
 		return;
 	r->has_changed |= record->is_traefik ? !map_set(&r->traefiks, id, r) :
 		map_remove(&r->traefiks, id) != NULL;
-	r->have_peers_changed |= map_find(&r->peers, id) != NULL;
-	peer = peers_update(&r->peers, record);
-	r->have_peers_changed |= peer != NULL;
+	r->have_servers_changed |= map_find(&r->auth_servers, id) != NULL;
+	peer = auth_servers_update(&r->auth_servers, record);
+	r->have_servers_changed |= peer != NULL;
 	missing = mark_members_stale(r, record->id);
 	for (uint32_t i = 0; i < record->route_count; i++) {
 		if (route_parse(record->routes[i], &route, NULL) < 0)
@@ -373,7 +373,7 @@ static void index_pool(struct lb_router *r, struct lb_pool *p, const char *host)
 
 int router_settle(struct lb_router *r)
 {
-	if (!r->has_changed && r->have_peers_changed && r->has_guards)
+	if (!r->has_changed && r->have_servers_changed && r->has_guards)
 		settle_gates(r);
 	if (!r->has_changed)
 		return 0;

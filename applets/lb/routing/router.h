@@ -7,6 +7,8 @@
  * more conditions on headers and methods. Among routes with a priority, that comes first.
  *
  * If one route of a pool has protection, the whole pool has it: that route is the pool's guard.
+ *
+ * This folder chooses the route and the backend. Of lb, it calls only http/.
  */
 #ifndef SB_APPLETS_LB_ROUTING_ROUTER_H
 #define SB_APPLETS_LB_ROUTING_ROUTER_H
@@ -49,9 +51,9 @@ struct lb_router {
 	uint32_t zone;		/* read: this node's zone */
 	struct map traefiks;	/* read: ids of the services that are Traefik */
 	struct map hosts;	/* private, as are the following: host, ".domain" or "" -> pools */
-	struct map peers;	/* auth_servers.h */
+	struct map auth_servers;	/* auth_servers.h */
 	struct arena arena;
-	int has_priorities, have_peers_changed;
+	int has_priorities, have_servers_changed;
 	int has_changed;	/* the caller may set it, too */
 };
 

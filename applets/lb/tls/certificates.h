@@ -1,4 +1,7 @@
-/* certificates.h - the certificates of lb's routes: which a client gets, and their dates. Pure. */
+/* certificates.h - the certificates of lb's routes: which a client gets, and their dates. Pure.
+ *
+ * This folder chooses by the name that a client asks for. It calls no other folder of lb.
+ */
 #ifndef SB_APPLETS_LB_TLS_CERTIFICATES_H
 #define SB_APPLETS_LB_TLS_CERTIFICATES_H
 #include "applets/routes/route.h"

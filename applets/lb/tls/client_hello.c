@@ -69,11 +69,11 @@ static int read_hello_body(struct slice body, char host[ROUTE_HOST_MAX])
 	return extensions.data ? 0 : ERR_INVALID;
 }
 
-int hello_find_name(struct slice in, struct buf *scratch, char host[ROUTE_HOST_MAX])
+int client_hello_find_name(struct slice in, struct buf *scratch, char host[ROUTE_HOST_MAX])
 {
-	int is_full = in.len >= HELLO_MAX;
+	int is_full = in.len >= CLIENT_HELLO_MAX;
 
-	in.len = is_full ? HELLO_MAX : in.len;
+	in.len = is_full ? CLIENT_HELLO_MAX : in.len;
 	buf_reset(scratch);
 	while (in.len) {
 		struct slice record, message;

@@ -3,10 +3,11 @@
 #define SB_APPLETS_LB_TLS_CLIENT_HELLO_H
 #include "applets/routes/route.h"
 
-enum { HELLO_MAX = 17 << 10 }; /* a full record; browsers send 2 KB */
+enum { CLIENT_HELLO_MAX = 17 << 10 }; /* a full record; browsers send 2 KB */
 
 /* Reads a ClientHello (RFC 8446 4.1.2), which may span records. Returns the length of its server
  * name (RFC 6066, 3) in `host`: in lower case, without a dot at its end; 0 without a name.
- * ERR_MORE, or ERR_INVALID: not a ClientHello, or above HELLO_MAX. scratch: is overwritten. */
-int hello_find_name(struct slice in, struct buf *scratch, char host[ROUTE_HOST_MAX]);
+ * ERR_MORE, or ERR_INVALID: not a ClientHello, or above CLIENT_HELLO_MAX. scratch: is
+ * overwritten. */
+int client_hello_find_name(struct slice in, struct buf *scratch, char host[ROUTE_HOST_MAX]);
 #endif

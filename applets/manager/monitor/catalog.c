@@ -52,7 +52,7 @@ static const char *as_tag(struct call *c, const struct label *l)
 static struct labels tags_of_service(struct call *c, const struct service *s,
 				     const struct filters *f)
 {
-	return filters_have(f, HIDDEN_PARAMETER) ? hidden_labels(c->turn->arena, &s->spec.labels) :
+	return filters_have(f, HIDDEN_PARAMETER) ? redact_labels(c->turn->arena, &s->spec.labels) :
 						   s->spec.labels;
 }
 

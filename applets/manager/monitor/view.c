@@ -147,7 +147,7 @@ static void put_service_row(struct call *c, struct json_writer *w, const struct 
 	const struct service_counts n = service_count(c->turn->state, s);
 	const struct task_spec *t = &s->spec.task_template;
 	const struct update_status *u = s->update_status;
-	const struct labels labels = hidden_labels(c->turn->arena, &s->spec.labels);
+	const struct labels labels = redact_labels(c->turn->arena, &s->spec.labels);
 
 	json_printf(w, "'name':%s,'mode':%s,'running':%ju,'desired':%ju,'completed':%ju,"
 		    "'previous':%d", s->spec.name, service_mode_name(s), n.running,

@@ -155,9 +155,9 @@ struct strings auth_server_addresses(struct arena *a, const struct service_spec 
 {
 	struct strings addresses = { 0 };
 
-	for (uint32_t i = 0; labelled_label(spec, i) && addresses.count < 2 * LABELLED_ROUTES_MAX;
-	     i++) {
-		const struct label *l = labelled_label(spec, i);
+	for (uint32_t i = 0;
+	     service_labels_at(spec, i) && addresses.count < 2 * LABELLED_ROUTES_MAX; i++) {
+		const struct label *l = service_labels_at(spec, i);
 
 		if (labelled_key_ends(l->key, ".forward-auth") ||
 		    labelled_key_ends(l->key, ".forwardauth.address"))

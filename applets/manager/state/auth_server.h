@@ -10,9 +10,10 @@
 
 /* Returns the addresses in the spec's labels, of both kinds and both places, in a. */
 struct strings auth_server_addresses(struct arena *a, const struct service_spec *spec);
-/* Returns the address as lb needs it (applets/lb/routing/auth_servers.h), borrowed or in a: with the service's
- * full name, or with ".invalid" after a name that must lead nowhere. asker: has the address in its
- * labels; NULL for a file. is_shared: other services' routes may use it, as a middleware. */
+/* Returns the address as lb needs it (applets/lb/routing/auth_servers.h), borrowed or in a: with
+ * the service's full name, or with ".invalid" after a name that must lead nowhere. asker: has the
+ * address in its labels; NULL for a file. is_shared: other services' routes may use it, as a
+ * middleware. */
 const char *auth_server_complete(struct arena *a, const struct state *s,
 				 const struct service *asker, const char *address, int is_shared);
 /* Returns the name of a service outside the spec's networks that a short name in its addresses

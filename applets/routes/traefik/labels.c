@@ -44,8 +44,8 @@ struct labels traefik_labels_of(struct arena *a, const struct service_spec *spec
 	struct label *items = NULL;
 	uint32_t count = 0, kept = 0;
 
-	for (uint32_t i = 0; labelled_label(spec, i); i++) {
-		const struct label *l = labelled_label(spec, i);
+	for (uint32_t i = 0; service_labels_at(spec, i); i++) {
+		const struct label *l = service_labels_at(spec, i);
 
 		if (!has_key_prefix(l->key, ROOT))
 			continue;
@@ -130,8 +130,8 @@ const char *traefik_labels_local_name(struct arena *a, struct slice name)
 
 int traefik_labels_has(const struct service_spec *spec, const char *prefix)
 {
-	for (uint32_t i = 0; labelled_label(spec, i); i++)
-		if (has_key_prefix(labelled_label(spec, i)->key, prefix))
+	for (uint32_t i = 0; service_labels_at(spec, i); i++)
+		if (has_key_prefix(service_labels_at(spec, i)->key, prefix))
 			return 1;
 	return 0;
 }
@@ -140,8 +140,8 @@ int traefik_labels_need_ingress(const struct service_spec *spec)
 {
 	int is_enabled = 0, is_reached = 0;
 
-	for (uint32_t i = 0; labelled_label(spec, i); i++) {
-		const struct label *l = labelled_label(spec, i);
+	for (uint32_t i = 0; service_labels_at(spec, i); i++) {
+		const struct label *l = service_labels_at(spec, i);
 
 		if (slice_is_nocase(slice_of(l->key), ROOT "enable")) {
 			if (traefik_labels_bool(l->value) != 1)
@@ -303,8 +303,8 @@ const char *traefik_labels_find_unused(struct arena *a, const struct service_spe
 	static const char guards[] =
 		"basicauth,digestauth,forwardauth,ipallowlist,ipwhitelist,ratelimit";
 
-	for (uint32_t i = 0; labelled_label(spec, i); i++) {
-		const char *key = labelled_label(spec, i)->key;
+	for (uint32_t i = 0; service_labels_at(spec, i); i++) {
+		const char *key = service_labels_at(spec, i)->key;
 
 		if (!has_key_prefix(key, TRAEFIK_MIDDLEWARES))
 			continue;

@@ -7,7 +7,7 @@
 
 #define ROUTERS "traefik.http.routers."
 
-int traefik_first_is_rule(const struct labels *labels, const char *key)
+int traefik_legacy_is_rule(const struct labels *labels, const char *key)
 {
 	const char *dot = strrchr(key, '.');
 
@@ -116,7 +116,7 @@ static void convert_balancer_label(struct conversion *c, const char *key, const 
 		refuse_label(c, key);
 }
 
-void traefik_first_convert(struct conversion *c, const char *prefix)
+void traefik_legacy_convert(struct conversion *c, const char *prefix)
 {
 	const struct labels *all = c->labels;
 	const char *service = labels_get(all, arena_printf(c->arena, "%sservice", prefix));

@@ -17,7 +17,7 @@ struct conversion {
 };
 
 /* Returns 1 if the label is the rule of a router, and the labels enable Traefik. */
-int traefik_first_is_rule(const struct labels *labels, const char *key);
+int traefik_legacy_is_rule(const struct labels *labels, const char *key);
 /* Writes the router whose labels begin with the prefix, or sets c->why. */
-void traefik_first_convert(struct conversion *c, const char *prefix);
+void traefik_legacy_convert(struct conversion *c, const char *prefix);
 #endif

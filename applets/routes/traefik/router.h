@@ -2,6 +2,8 @@
  *
  * A service gets all its HTTP routers or none: else an open router could take the requests of a
  * protected one. docs/traefik.md has the rules for entry points, TLS and ports.
+ *
+ * This folder converts Traefik's settings for labelled.h. It may call route.h and all below that.
  */
 #ifndef SB_APPLETS_ROUTES_TRAEFIK_ROUTER_H
 #define SB_APPLETS_ROUTES_TRAEFIK_ROUTER_H

@@ -171,7 +171,7 @@ static int is_rule_token(struct rule_reader *r, const char *token)
 
 static int refuse_rule_here(const struct rule_reader *r, const char *expected)
 {
-	if (hidden_is_due(SLICE("rule"), r->whole))
+	if (redact_is_due(SLICE("rule"), r->whole))
 		errmsg_set(r->msg, 0, "expected %s after %zu characters", expected,
 			   r->whole.len - r->rest.len);
 	else

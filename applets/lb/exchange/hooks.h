@@ -1,0 +1,31 @@
+/* hooks.h - how an exchange calls the middlewares, whose table it gets from the edge. Pure.
+ *
+ * It calls the hooks of all rows in the table's order, for each request that passes
+ * hooks_may_apply. A hook looks at x->pool->route to see whether it applies, and keeps no pointer
+ * to the route. Any hook may be NULL.
+ */
+#ifndef SB_APPLETS_LB_EXCHANGE_HOOKS_H
+#define SB_APPLETS_LB_EXCHANGE_HOOKS_H
+#include "applets/lb/exchange/exchange.h"
+
+struct lb_middleware {
+	const char *name; /* NULL ends the table */
+	/* Acts on x->request, which has no hop-by-hop fields, and whose X-Forwarded-* are true. May
+	 * change it, answer it (exchange_answer, exchange_refuse), or wait (exchange_ask). */
+	void (*request)(struct lb_exchange *x);
+	/* Acts on the final head, also of lb's own answers, and also if `request` was not called.
+	 * To change the body's length, clear head->has_length. */
+	void (*response)(struct lb_exchange *x, struct http_message *head);
+	/* Acts on each piece of that response, the first one after `response`. May point
+	 * piece->data to its own bytes, which must last until its next call. */
+	void (*body)(struct lb_exchange *x, struct http_piece *piece);
+	/* Frees its part of x->notes; called only if that is not NULL. */
+	void (*end)(struct lb_exchange *x);
+};
+
+/* Returns 0 if no row has work with the pool's requests at such a port. */
+int hooks_may_apply(const struct lb_pool *p, enum lb_kind kind);
+/* Gives a routed request its normal path if the route has rules about it: the hooks and the backend
+ * then get what the rules have seen. Returns LB_FINE, or why the request is refused. */
+enum lb_reason hooks_normalise_path(struct lb_exchange *x);
+#endif
