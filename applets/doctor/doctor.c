@@ -233,16 +233,6 @@ static void add_try(struct doctor *d, const struct try *t)
 		close(t->fd);
 }
 
-/* Opens a socket and begins to connect. poll reports the result. */
-static int begin_connect(int type, struct ip address, uint16_t port)
-{
-	const union sock_address to = sock_address_of(address, port);
-	int fd = sock_open(ip_family(address), type);
-
-	(void)!connect(fd, &to.any, sock_address_size(&to));
-	return fd;
-}
-
 static void try_managers(struct doctor *d, char **addresses)
 {
 	for (; *addresses; addresses++) {
@@ -252,7 +242,7 @@ static void try_managers(struct doctor *d, char **addresses)
 		if (ip_parse_port(slice_of(*addresses), &address, &port) == 0)
 			add_try(d, &(struct try){
 				.check = "tcp", .where = *addresses, .is_manager = 1,
-				.fd = begin_connect(SOCK_STREAM, address, port), .events = POLLOUT,
+				.fd = sock_connect_tcp(address, port, NULL), .events = POLLOUT,
 			});
 	}
 }
@@ -262,14 +252,13 @@ static void try_managers(struct doctor *d, char **addresses)
  * address outside the network. */
 static void try_dns(struct doctor *d, const struct netmap_network *network, int is_inside)
 {
-	static const char question[] = "ok\0\0\0\1\0\0\0\0\0\0\7invalid\0\0\1\0\1";
 	struct try t = { .check = "names", .where = network->name };
 
 	t.events = is_inside ? POLLIN : POLLOUT;
-	t.fd = begin_connect(is_inside ? SOCK_DGRAM : SOCK_STREAM, ip_of_v4(network->gateway),
-			     is_inside ? 53 : NETMAP_DNS_PORT);
-	if (is_inside)
-		(void)!send(t.fd, question, sizeof(question) - 1, MSG_NOSIGNAL);
+	t.fd = is_inside ? sock_connect_udp(ip_of_v4(network->gateway), 53, NULL) :
+			   sock_connect_tcp(ip_of_v4(network->gateway), NETMAP_DNS_PORT, NULL);
+	if (is_inside && send(t.fd, CHECK_QUESTION, sizeof(CHECK_QUESTION) - 1, MSG_NOSIGNAL) < 0)
+		t.error = errno;
 	add_try(d, &t);
 }
 
@@ -321,7 +310,7 @@ static void try_container(struct doctor *d, const struct netmap_network *network
 	add_try(d, &(struct try){
 		.check = check, .where = peer->id, .peer = peer, .events = POLLOUT,
 		.is_encrypted = network->encrypted,
-		.fd = begin_connect(SOCK_STREAM, ip_of_v4(task->address), UNUSED_PORT),
+		.fd = sock_connect_tcp(ip_of_v4(task->address), UNUSED_PORT, NULL),
 	});
 }
 

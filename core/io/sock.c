@@ -590,3 +590,35 @@ void sock_reset_on_close(int fd)
 
 	setsockopt(fd, SOL_SOCKET, SO_LINGER, &now, sizeof(now));
 }
+
+union descriptors {
+	struct cmsghdr head;
+	char bytes[CMSG_SPACE(SOCK_DESCRIPTORS_MAX * sizeof(int))];
+};
+
+void sock_send_descriptors(int fd, char byte, const struct sock_descriptors *passed)
+{
+	union descriptors d = { .head = { .cmsg_level = SOL_SOCKET, .cmsg_type = SCM_RIGHTS } };
+	struct msghdr m = { .msg_iov = &(struct iovec){ &byte, 1 }, .msg_iovlen = 1,
+			    .msg_control = &d };
+
+	memcpy(d.bytes + CMSG_LEN(0), passed->fds, passed->count * sizeof(int));
+	d.head.cmsg_len = (socklen_t)CMSG_LEN(passed->count * sizeof(int));
+	m.msg_controllen = passed->count ? d.head.cmsg_len : 0;
+	(void)sendmsg(fd, &m, MSG_NOSIGNAL);	/* the other end then hears nothing */
+}
+
+ssize_t sock_receive_descriptors(int fd, void *data, size_t size, struct sock_descriptors *passed)
+{
+	union descriptors d = { .head.cmsg_len = CMSG_LEN(0) };
+	struct msghdr m = { .msg_iov = &(struct iovec){ data, size }, .msg_iovlen = 1,
+			    .msg_control = &d,
+			    .msg_controllen = passed ? CMSG_LEN(sizeof(passed->fds)) : 0 };
+	ssize_t n = recvmsg(fd, &m, MSG_CMSG_CLOEXEC);
+
+	if (passed) {
+		passed->count = (unsigned)((d.head.cmsg_len - CMSG_LEN(0)) / sizeof(int));
+		memcpy(passed->fds, d.bytes + CMSG_LEN(0), passed->count * sizeof(int));
+	}
+	return n;
+}

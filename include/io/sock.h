@@ -115,6 +115,16 @@ int sock_connect_unix(const char *path, struct errmsg *msg);
 /* Returns the result of connecting: 0, or ERR_UNAVAILABLE with msg. */
 int sock_connected(int fd, struct errmsg *msg);
 
+enum { SOCK_DESCRIPTORS_MAX = 253 };	/* the kernel's limit for one message */
+struct sock_descriptors {
+	int fds[SOCK_DESCRIPTORS_MAX];
+	unsigned count;
+};
+/* Sends a byte and copies of the descriptors over a unix socket. After an error, none arrives. */
+void sock_send_descriptors(int fd, char byte, const struct sock_descriptors *passed);
+/* Like recv(2). The caller owns the descriptors in *passed; with NULL the kernel closes them. */
+ssize_t sock_receive_descriptors(int fd, void *data, size_t size, struct sock_descriptors *passed);
+
 void sock_nodelay(int fd);
 /* Makes the kernel detect a dead peer on an idle connection. On a listener: for all connections
  * that it accepts. */

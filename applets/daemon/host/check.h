@@ -3,6 +3,8 @@
 #define SB_APPLETS_DAEMON_HOST_CHECK_H
 
 #define DOCTOR_OF_DAEMON "--connections"
+/* A DNS question for the name "invalid", which dns never forwards. */
+#define CHECK_QUESTION "ok\0\0\0\1\0\0\0\0\0\0\7invalid\0\0\1\0\1"
 
 enum {
 	DOCTOR_MS = 3000,		/* duration of a check */

@@ -6,11 +6,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 #include "applets/daemon/daemon.h"
+#include "applets/daemon/host/capture.h"
 #include "io/clock.h"
 #include "io/log.h"
 #include "io/spawn.h"
@@ -86,16 +86,20 @@ bool service_manager_run(const char *const *words)
 
 bool service_manager_wants(const char *unit)
 {
-	char state[32] = "";
-	int output = memfd_create("state", MFD_CLOEXEC);
+	struct buf state;
+	int output = capture_open();
 
 	if (output < 0)
 		return false;
 	/* Its exit status does not tell a unit that waits for its restart from a stopped unit. */
 	(void)run_systemctl((const char *[]){ "is-active", unit, NULL }, output);
-	(void)!pread(output, state, sizeof(state) - 1, 0);
-	close(output);
-	return strcmp(state, "active\n") == 0 || strcmp(state, "activating\n") == 0;
+	buf_init(&state, UNIT_NAME_MAX);
+	(void)capture_end(output, &state); /* else it is empty */
+	bool is_wanted = slice_is(buf_slice(&state), "active\n") ||
+			 slice_is(buf_slice(&state), "activating\n");
+
+	buf_done(&state);
+	return is_wanted;
 }
 
 pid_t service_manager_list_jobs(const struct loop *l, int output)

@@ -11,11 +11,6 @@
 
 enum { STANDBY_ANSWER_MS = 5000 };
 
-union one_descriptor {
-	struct cmsghdr head;
-	char bytes[CMSG_SPACE(sizeof(int))];
-};
-
 void standby_path(const char *api_path, const char *suffix, char path[STANDBY_PATH_MAX])
 {
 	(void)snprintf(path, STANDBY_PATH_MAX, "%s%s", api_path, suffix);
@@ -23,35 +18,23 @@ void standby_path(const char *api_path, const char *suffix, char path[STANDBY_PA
 
 void standby_send(int fd, enum standby_word word, int listener)
 {
-	union one_descriptor d = { .bytes = { 0 } };
-	char byte = (char)word;
-	struct msghdr m = { .msg_iov = &(struct iovec){ &byte, 1 }, .msg_iovlen = 1 };
+	const struct sock_descriptors passed = { { listener }, listener >= 0 };
 
-	if (listener >= 0) {
-		d.head.cmsg_len = CMSG_LEN(sizeof(int));
-		d.head.cmsg_level = SOL_SOCKET;
-		d.head.cmsg_type = SCM_RIGHTS;
-		memcpy(d.bytes + CMSG_LEN(0), &listener, sizeof(int));
-		m.msg_control = &d;
-		m.msg_controllen = sizeof(d);
-	}
-	(void)sendmsg(fd, &m, MSG_NOSIGNAL); /* the other end then hears nothing */
+	sock_send_descriptors(fd, (char)word, &passed);
 }
 
 enum standby_word standby_receive(int fd, int *listener)
 {
-	union one_descriptor d = { .bytes = { 0 } };
+	struct sock_descriptors passed;
 	unsigned char byte = 0;
-	struct msghdr m = { .msg_iov = &(struct iovec){ &byte, 1 },
-			    .msg_iovlen = 1,
-			    .msg_control = listener ? &d : NULL,
-			    .msg_controllen = listener ? sizeof(d) : 0 };
 
 	if (poll(&(struct pollfd){ .fd = fd, .events = POLLIN }, 1, STANDBY_ANSWER_MS) != 1 ||
-	    recvmsg(fd, &m, MSG_CMSG_CLOEXEC) != 1)
+	    sock_receive_descriptors(fd, &byte, 1, &passed) != 1)
 		return STANDBY_SILENT;
-	if (listener && d.head.cmsg_len == CMSG_LEN(sizeof(int)))
-		memcpy(listener, d.bytes + CMSG_LEN(0), sizeof(int));
+	if (listener && passed.count == 1)
+		*listener = passed.fds[--passed.count];
+	while (passed.count)
+		close(passed.fds[--passed.count]);
 	return (enum standby_word)byte;
 }
 

@@ -7,7 +7,6 @@
 #include <errno.h>
 #include <poll.h>
 #include <signal.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
@@ -18,6 +17,7 @@
 #include "io/spawn.h"
 
 enum { CLIENT_MS = 60000 };	/* a client that reads nothing for so long is considered gone */
+enum { BACKUP_CHUNK_MAX = 1 << 30 };	/* far above any piece of a snapshot */
 
 /* ---- sending -------------------------------------------------------------------------- */
 
@@ -38,32 +38,42 @@ static int send_bytes(int fd, struct slice bytes)
 	return 0;
 }
 
-/* Sends one chunk (RFC 9112 section 7.1). */
+struct backup_client {
+	int fd;
+	struct buf out;
+};
+
+static int flush_backup(struct backup_client *c)
+{
+	int err = c->out.failed ? ERR_LIMIT : send_bytes(c->fd, buf_slice(&c->out));
+
+	buf_reset(&c->out);
+	return err;
+}
+
 static int send_backup_chunk(void *context, struct slice piece)
 {
-	int err, fd = *(const int *)context;
-	char head[24];
+	struct backup_client *c = context;
 
-	if (!piece.len)
-		return 0;
-	snprintf(head, sizeof(head), "%zx\r\n", piece.len);
-	err = send_bytes(fd, slice_of(head));
-	if (err == 0)
-		err = send_bytes(fd, piece);
-	return err < 0 ? err : send_bytes(fd, SLICE("\r\n"));
+	http_chunk_add(&c->out, piece);
+	return flush_backup(c);
 }
 
 static void run_backup_copy(const struct daemon *d, int fd)
 {
-	struct sink sink = { send_backup_chunk, &fd };
+	const struct http_reply head = { 200, SLICE("application/octet-stream"), .more = 1 };
+	struct backup_client c = { .fd = fd };
+	struct sink sink = { send_backup_chunk, &c };
 	int err;
 
-	err = send_bytes(fd, SLICE("HTTP/1.1 200 OK\r\nContent-Type: application/octet-stream\r\n"
-				   "Transfer-Encoding: chunked\r\nConnection: close\r\n\r\n"));
+	buf_init(&c.out, BACKUP_CHUNK_MAX);
+	http_write_reply_head(&c.out, &head, SLICE(""), "close", 1);
+	err = flush_backup(&c);
 	if (err == 0)
 		err = export_write(&d->config->node, d->trust, d->manager, &sink);
+	http_chunk_end(&c.out);
 	if (err == 0)	/* otherwise the client notices that the last chunk is missing */
-		err = send_bytes(fd, SLICE("0\r\n\r\n"));
+		err = flush_backup(&c);
 	_exit(err < 0);
 }
 

@@ -4,11 +4,11 @@
 #include <fcntl.h>
 #include <netinet/in.h>
 #include <stdio.h>
-#include <sys/mman.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 #include "applets/daemon/host/address.h"
+#include "applets/daemon/host/capture.h"
 #include "applets/daemon/host/in_image.h"
 #include "io/file.h"
 #include "io/log.h"
@@ -276,12 +276,9 @@ static void on_firewall_done(struct loop_child *c, int status)
 	struct daemon *d = c->context;
 	struct daemon_firewall *f = &d->firewall;
 	struct buf rules;
-	char path[32];
 
 	buf_init(&rules, RULES_MAX);
-	snprintf(path, sizeof(path), "/proc/self/fd/%d", f->output);
-	(void)file_read(path, RULES_MAX, &rules, NULL); /* then no closed port is named */
-	close(f->output);
+	(void)capture_end(f->output, &rules); /* then no closed port is named */
 	f->has_seen_docker |= slice_has_prefix(buf_slice(&rules), HAS_DOCKER);
 	if (in_image() && strstr(buf_str(&rules), IS_REFUSED "\n"))
 		problems_set(&d->problems, PROBLEM_IMAGE_OPTION, APPARMOR_OPTION, "firewalld");
@@ -332,7 +329,7 @@ void firewall_set(struct daemon *d, int families)
 		f->timer = (struct loop_timer){ .call = on_firewall_timer, .context = d };
 		loop_timer_set(&d->loop, &f->timer, loop_now_ms(&d->loop) + LOOK_MS);
 	}
-	f->output = memfd_create("firewall", MFD_CLOEXEC);
+	f->output = capture_open();
 	f->script.call = on_firewall_done;
 	if (!network_start_program(d, &f->script, "/bin/sh", argv, f->output))
 		on_firewall_done(&f->script, NO_IPTABLES << 8); /* as waitpid gives it */

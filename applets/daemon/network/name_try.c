@@ -10,14 +10,13 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
-
-#define QUESTION "ok\0\0\0\1\0\0\0\0\0\0\7invalid\0\0\1\0\1"
+#include "applets/daemon/host/check.h"
 
 enum {
 	AT_IP = ETH_HLEN,
 	AT_UDP = AT_IP + sizeof(struct iphdr),
 	AT_QUESTION = AT_UDP + sizeof(struct udphdr),
-	QUESTION_FRAME_BYTES = AT_QUESTION + sizeof(QUESTION) - 1,
+	QUESTION_FRAME_BYTES = AT_QUESTION + sizeof(CHECK_QUESTION) - 1,
 };
 
 /* RFC 1071. */
@@ -52,7 +51,7 @@ static void build_question_frame(const struct round_try *t, uint8_t *frame)
 	ip.check = sum_ip_header(frame + AT_IP);
 	memcpy(frame + AT_IP, &ip, sizeof(ip));
 	memcpy(frame + AT_UDP, &udp, sizeof(udp));
-	memcpy(frame + AT_QUESTION, QUESTION, sizeof(QUESTION) - 1);
+	memcpy(frame + AT_QUESTION, CHECK_QUESTION, sizeof(CHECK_QUESTION) - 1);
 }
 
 /* Lets pass only what comes from that node's port 53 to the asking port. */

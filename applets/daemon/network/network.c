@@ -2,8 +2,8 @@
  * the kernel, lb and dns. Implements the network part of private.h. */
 #include "applets/daemon/private.h"
 #include <stdio.h>
-#include <sys/mman.h>
 #include <unistd.h>
+#include "applets/daemon/host/capture.h"
 #include "applets/daemon/host/check.h"
 #include "net/tunnel_rules.h"
 #include "applets/daemon/working/task_files.h"
@@ -187,13 +187,10 @@ static void on_check_done(struct loop_child *c, int status)
 	struct daemon *d = c->context;
 	uint64_t id = d->check_id;
 	struct buf lines;
-	char path[32];
 
 	buf_init(&lines, DOCTOR_OUTPUT_MAX);
-	snprintf(path, sizeof(path), "/proc/self/fd/%d", d->check_output);
-	if (file_read(path, DOCTOR_OUTPUT_MAX, &lines, NULL) < 0)
+	if (capture_end(d->check_output, &lines) < 0)
 		status = -1;
-	close(d->check_output);
 	d->check_id = 0;
 	answer_check(d, id, buf_slice(&lines), status == 0 ? "" : "the check failed");
 	buf_done(&lines);
@@ -212,7 +209,7 @@ void network_check(struct daemon *d, const struct effect_check *x)
 		return;
 	}
 	d->check_id = x->id;
-	d->check_output = memfd_create("check", MFD_CLOEXEC);
+	d->check_output = capture_open();
 	d->check.call = on_check_done;
 	if (!network_start_program(d, &d->check, SPAWN_SELF, argv, d->check_output))
 		on_check_done(&d->check, -1);

@@ -2,8 +2,8 @@
  * managers. Implements the stopping.c part of private.h. */
 #include <signal.h>
 #include <stdlib.h>
-#include <sys/mman.h>
 #include <unistd.h>
+#include "applets/daemon/host/capture.h"
 #include "applets/daemon/processes/standby.h"
 #include "applets/daemon/private.h"
 #include "applets/manager/state/state.h"
@@ -111,18 +111,16 @@ static void on_jobs_listed(struct loop_child *c, int status)
 	struct daemon *d = c->context;
 	struct stopping *s = &d->stopping;
 	char unit[UNIT_NAME_MAX];
-	struct arena a;
+	struct buf jobs;
 
 	if (s->phase != STOPPING_ASKS)
 		return;
-	arena_init(&a);
-	char *jobs = arena_new(&a, JOBS_TEXT_MAX);
-	ssize_t size = status == 0 ? pread(s->jobs, jobs, JOBS_TEXT_MAX, 0) : 0;
-
+	buf_init(&jobs, JOBS_TEXT_MAX);
+	(void)capture_end(s->jobs, &jobs); /* a part of the list may be enough */
 	service_manager_unit_of(getpid(), unit);
-	if (size > 0)
-		s->reason = service_manager_parse_jobs((struct slice){ jobs, (size_t)size }, unit);
-	arena_done(&a);
+	if (status == 0 && jobs.len)
+		s->reason = service_manager_parse_jobs(buf_slice(&jobs), unit);
+	buf_done(&jobs);
 	say_farewell(d);
 }
 
@@ -137,7 +135,7 @@ static bool ask_for_jobs(struct daemon *d)
 
 	if (s->reason != STOP_ASKED || !service_manager_is_systemd())
 		return false;
-	s->jobs = memfd_create("jobs", MFD_CLOEXEC); /* open until the process ends */
+	s->jobs = capture_open();
 	pid_t pid = s->jobs < 0 ? -1 : service_manager_list_jobs(&d->loop, s->jobs);
 
 	if (pid < 0)

@@ -3,12 +3,12 @@
 #include <dirent.h>
 #include <fcntl.h>
 #include <stdio.h>
-#include <sys/mman.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
+#include "applets/daemon/host/capture.h"
 #include "applets/daemon/private.h"
 #include "applets/transfer/job.h"
 #include "applets/transfer/launch.h"
@@ -35,45 +35,32 @@ struct job_process {
 	char archive[sizeof(ARCHIVE_FOLDER) + ID_LEN];	/* the folder of its archive, or "" */
 };
 
-static struct slice read_result(struct arena *a, int fd)
-{
-	struct stat st;
-	char *text;
-
-	if (fstat(fd, &st) < 0 || st.st_size > JSON_TEXT_MAX)
-		return SLICE("");
-	text = arena_new(a, (size_t)st.st_size + 1);
-	return pread(fd, text, (size_t)st.st_size, 0) == st.st_size ?
-	       (struct slice){ text, (size_t)st.st_size } : SLICE("");
-}
-
 static void on_job_ended(struct loop_child *child, int status)
 {
 	struct job_process *p = (struct job_process *)child;
 	struct daemon *d = child->context;
-	char why[ERRMSG_MAX];
-	ssize_t n = p->has_result ? pread(p->result_fd, why, sizeof(why), 0) :
-		    read(p->result_fd, why, sizeof(why));
-	struct arena a;
+	struct buf output;
 	struct event ev = { .kind = EVENT_TRANSFER_DONE, .transfer_done.id = p->id };
 
-	arena_init(&a);
+	buf_init(&output, JSON_TEXT_MAX);
+	int err = capture_end(p->result_fd, &output);
+	struct slice why = { output.data, output.len < ERRMSG_MAX ? output.len : ERRMSG_MAX };
+
 	if (status) {
 		ev.transfer_done.err = WIFEXITED(status) ? -WEXITSTATUS(status) : ERR_IO;
-		ev.transfer_done.why = n > 0 ? (struct slice){ why, (size_t)n } :
+		ev.transfer_done.why = why.len ? why :
 				       slice_of(status == SIGALRM ? "the transfer is too slow" :
 						"the transfer's process has failed");
 	} else if (p->has_result) {
-		ev.transfer_done.result = read_result(&a, p->result_fd);
-	} else if (n > 0) {
-		log_printf(LOG_INFO, "%.*s", (int)n, why);
+		ev.transfer_done.result = err < 0 ? SLICE("") : buf_slice(&output);
+	} else if (why.len) {
+		log_printf(LOG_INFO, "%.*s", SLICE_ARGS(why));
 	}
 	freezer_thaw(p->frozen_link);
 	loop_copied(&d->loop, 0);
-	close(p->result_fd);
 	mem_free(map_remove(&d->jobs, map_id_key(&p->id)));
 	daemon_deliver(d, WORKER, &ev);
-	arena_done(&a);
+	buf_done(&output);
 }
 
 /* The daemon reads only after the job has ended, and a pipe has no room for a long list. */
@@ -81,7 +68,7 @@ static int open_result(int ends[2], int has_result)
 {
 	if (!has_result)
 		return pipe2(ends, O_CLOEXEC | O_NONBLOCK);
-	ends[0] = memfd_create("result", MFD_CLOEXEC);
+	ends[0] = capture_open();
 	ends[1] = fcntl(ends[0], F_DUPFD_CLOEXEC, 0);
 	return ends[1];
 }

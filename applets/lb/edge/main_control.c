@@ -5,12 +5,7 @@
 #include "applets/lb/edge/main.h"
 #include "io/sock.h"
 
-enum { FDS_MAX = 253, ANSWER_MS = 2000 };	/* FDS_MAX: the kernel's limit for one message */
-
-union descriptors {
-	struct cmsghdr head;
-	char bytes[CMSG_SPACE(FDS_MAX * sizeof(int))];
-};
+enum { ANSWER_MS = 2000 };
 
 pid_t lb_control_peer(int fd)
 {
@@ -27,22 +22,17 @@ void lb_hand_over(struct lb_app *app, int fd)
 
 	app->has_successor = 1;
 	while (p) {
-		union descriptors d = { .head = { .cmsg_level = SOL_SOCKET,
-						  .cmsg_type = SCM_RIGHTS } };
-		struct msghdr m = { .msg_iov = &(struct iovec){ "+", 1 }, .msg_iovlen = 1,
-				    .msg_control = &d };
-		unsigned n = 0;
+		struct sock_descriptors passed = { .count = 0 };
 
-		for (; p && n + 1 < FDS_MAX; p = lb_next(&app->lb, p == &app->control ? NULL : p)) {
+		for (; p && passed.count + 1 < SOCK_DESCRIPTORS_MAX;
+		     p = lb_next(&app->lb, p == &app->control ? NULL : p)) {
 			const struct lb_listener *both[] = { p->listener, p->twin };
 
 			for (int i = 0; i < 2 && both[i]; i++)
-				memcpy(d.bytes + CMSG_LEN(n++ * sizeof(int)), &both[i]->watch.fd,
-				       sizeof(int));
+				passed.fds[passed.count++] = both[i]->watch.fd;
 		}
-		m.msg_controllen = d.head.cmsg_len = (socklen_t)CMSG_LEN(n * sizeof(int));
 		/* The other lb binds the ports that it does not get. */
-		(void)sendmsg(fd, &m, MSG_NOSIGNAL);
+		sock_send_descriptors(fd, '+', &passed);
 	}
 }
 
@@ -87,17 +77,13 @@ static pid_t ask_running_lb(const char *name, struct map *sockets, struct buf *o
 		return -1;
 	n = sockets && pid <= 0 ? -1 : send(p.fd, request, strlen(request), MSG_NOSIGNAL);
 	while (n > 0 && !out->failed && poll(&p, 1, ANSWER_MS) == 1) {
-		union descriptors d = { .head.cmsg_len = 0 };
+		struct sock_descriptors passed = { .count = 0 };
 		char bytes[4096];
-		struct msghdr m = { .msg_iov = &(struct iovec){ bytes, sizeof(bytes) },
-				    .msg_iovlen = 1,
-				    .msg_control = &d,
-				    .msg_controllen = sockets ? sizeof(d) : 0 };
 
-		n = recvmsg(p.fd, &m, MSG_CMSG_CLOEXEC);
+		n = sock_receive_descriptors(p.fd, bytes, sizeof(bytes), sockets ? &passed : NULL);
 		buf_add(out, bytes, n > 0 ? (size_t)n : 0);
-		for (size_t at = CMSG_LEN(0); at < d.head.cmsg_len; at += sizeof(int))
-			keep_inherited(sockets, *(int *)(void *)(d.bytes + at));
+		for (unsigned i = 0; i < passed.count; i++)
+			keep_inherited(sockets, passed.fds[i]);
 	}
 	close(p.fd);
 	return pid;
