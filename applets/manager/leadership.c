@@ -19,7 +19,7 @@ static void begin_leadership(struct step *s)
 	orchestrator_init(&m->lead->orchestrator);
 	orchestrator_all(&m->lead->orchestrator, &m->state);
 	assignments_init(&m->lead->assignments);
-	m->lead->orchestrator.era = m->lead->assignments.transfers.era =
+	m->lead->orchestrator.volumes.era = m->lead->assignments.transfers.era =
 		m->raft.hard.term / RAFT_FORCE_TERMS + 1;
 	m->lead->assignments.transfers.pushed = &m->lead->orchestrator.pushed;
 	autoscaler_init(&m->lead->autoscaler);

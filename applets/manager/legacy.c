@@ -1,4 +1,4 @@
-/* Implements early.h. Every message between managers passes here, so only messages of the right
+/* Implements legacy.h. Every message between managers passes here, so only messages of the right
  * length are read. */
 #include "applets/manager/legacy.h"
 #include "applets/manager/peer_message.h"
@@ -23,12 +23,12 @@ static int has_raft_type(struct slice message, enum raft_message_type type)
 	       message.data[1] == (char)type;
 }
 
-int early_needs_probe(struct slice message)
+int legacy_needs_probe(struct slice message)
 {
 	return has_raft_type(message, RAFT_VOTE) || has_raft_type(message, RAFT_VOTE_REPLY);
 }
 
-void early_probe_build(struct buf *out)
+void legacy_probe_build(struct buf *out)
 {
 	const struct raft_message probe = {
 		.type = RAFT_VOTE,
@@ -42,7 +42,7 @@ void early_probe_build(struct buf *out)
 	raft_message_build(out, &probe);
 }
 
-enum early_sign early_manager_sign(struct slice message)
+enum early_sign legacy_manager_sign(struct slice message)
 {
 	if (message.len == EARLY_HEARTBEAT_BYTES && has_raft_type(message, RAFT_APPEND))
 		return EARLY_LEADER;
@@ -52,7 +52,7 @@ enum early_sign early_manager_sign(struct slice message)
 	return EARLY_NO_SIGN;
 }
 
-int early_is_report(struct arena *a, struct slice report)
+int legacy_is_report(struct arena *a, struct slice report)
 {
 	const struct json *root;
 

@@ -9,8 +9,7 @@
 #include "base/arena.h"
 #include "base/buf.h"
 
-/* The status messages of such nodes. */
-#define EARLY_MANAGER_MESSAGE "its swarmbox is too old: install this version there, and restart it"
+/* The status message of such an agent. */
 #define EARLY_AGENT_MESSAGE \
 	"its swarmbox is too old for new tasks: install the managers' version there, and " \
 	"restart it"
@@ -21,10 +20,10 @@
  * Returns 1 if the message asks for a vote or answers that. Send the probe before it: an early
  * manager votes as we do, but ignores our entries, so a leader that it elects cannot last.
  */
-int early_needs_probe(struct slice message);
+int legacy_needs_probe(struct slice message);
 /* Appends the probe, a pre-vote for an impossibly high term. It changes nothing at any receiver. An
  * early manager grants it unless it has a leader; later versions ignore it. */
-void early_probe_build(struct buf *out);
+void legacy_probe_build(struct buf *out);
 
 enum early_sign {
 	EARLY_NO_SIGN,
@@ -33,9 +32,9 @@ enum early_sign {
 };
 
 /* Returns what a received message says about its sender. */
-enum early_sign early_manager_sign(struct slice message);
+enum early_sign legacy_manager_sign(struct slice message);
 
 /* Returns 1 if an agent's report (model/session.h) with a description is from an early agent: only
  * that sends "Addr". a: scratch memory. */
-int early_is_report(struct arena *a, struct slice report);
+int legacy_is_report(struct arena *a, struct slice report);
 #endif

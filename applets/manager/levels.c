@@ -209,7 +209,7 @@ void levels_raise(struct step *s, const struct api_context *view)
 
 	if (!stored || next > manager_level(s->m->config) || cluster_holds_level(&stored->spec) ||
 	    txn_touches(view->txn, OBJECT_CLUSTER, stored->meta.id) ||
-	    !txn_has_room(view->txn, 1) || rise_obstacle(view, next))
+	    !txn_has_room(view->txn, 1) || level_rise_obstacle(view, next))
 		return;
 	raised = *stored;
 	raised.level = next;

@@ -17,12 +17,15 @@
  */
 #ifndef SB_APPLETS_MANAGER_PRIVATE_H
 #define SB_APPLETS_MANAGER_PRIVATE_H
-#include "applets/manager/api/api.h"
 #include "applets/manager/leaving.h"
 #include "applets/manager/manager.h"
+#include "applets/manager/monitor/monitor.h"
+#include "applets/manager/orchestrate/autoscale.h"
+#include "applets/manager/orchestrate/orchestrator.h"
 #include "applets/manager/peer_message.h"
 #include "applets/manager/request_list.h"
 #include "applets/manager/reports.h"
+#include "applets/manager/router/router.h"
 #include "crypt/token.h"
 
 enum {
@@ -36,11 +39,11 @@ struct agent_session {
 	struct agent_session *next, *previous;	/* in the list of agents connected to us */
 	struct address at;
 	char node_id[ID_LEN + 1];
-	struct recipient *to;	/* at the leader: what the agent knows (orchestrator.h) */
+	struct recipient *to;	/* at the leader: what the agent knows (assignments.h) */
 	uint64_t leadership;	/* if the agent is connected to us: the leadership that was last
 				 * told about the session */
 	int announced;
-	int is_early;		/* at the leader: see early.h */
+	int is_early;		/* at the leader: see legacy.h */
 	int told_leave;		/* own agent: it got the order to leave */
 };
 
@@ -78,7 +81,7 @@ struct peer_up {
 struct membership {
 	struct peer_up up[PEERS_MAX];
 	uint32_t up_count;
-	uint64_t early[RAFT_MEMBERS_MAX];	/* ids of refused members (early.h), or 0 */
+	uint64_t early[RAFT_MEMBERS_MAX];	/* ids of refused members (legacy.h), or 0 */
 	int purge_due;			/* check `up` again: a node may have lost its role */
 	int admitted;			/* we are or were a member */
 	char about[RAFT_ABOUT_MAX];	/* our text in the configuration: "NODE-ID ADDRESS:PORT" */

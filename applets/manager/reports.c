@@ -9,6 +9,7 @@
 #include "applets/manager/authority/authority.h"
 #include "applets/manager/replaced.h"
 #include "applets/manager/config/init_options.h"
+#include "applets/manager/network/allocate.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
 #include "codec/netmap.h"
@@ -404,7 +405,7 @@ static void write_basics(const struct manager_config *config, const struct state
 	c.default_addr_pool = strings_with(arena, &pool, config->default_pool ?
 					   config->default_pool : "10.0.0.0/8");
 	if (config->wishes)
-		wishes_take(&c, config->wishes, arena);
+		init_options_take(&c, config->wishes, arena);
 	if (!cluster_holds_level(&c.spec) && config->level != LEVEL_FIRST)
 		c.level = manager_level(config);
 	/* Without the label, the swarms of earlier releases keep their behaviour. */

@@ -7,6 +7,7 @@
 #define SB_APPLETS_MANAGER_REPORTS_H
 #include "applets/manager/api/api.h"
 #include "applets/manager/manager.h"
+#include "base/ip.h"
 #include "model/session.h"
 
 enum {

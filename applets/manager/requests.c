@@ -118,7 +118,7 @@ static void await_commit(struct step *s, struct request *r, struct api_context *
 			err = txn_finish(turn->txn, &entry);
 	}
 	if (err == ERR_UNSUPPORTED) {
-		api_error(s->fx, r->from, 400, "%s", rise_refusal(turn, &turn->txn->need));
+		api_error(s->fx, r->from, 400, "%s", level_rise_refusal(turn, &turn->txn->need));
 		finish_request(s, r);
 		return;
 	}

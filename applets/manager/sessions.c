@@ -109,7 +109,7 @@ static void serve_session(struct step *s, struct agent_session *r, struct ip add
 	effects_log(s->fx, LOG_DEBUG, "session %llx of node %s begins",
 		    (unsigned long long)r->at.id, r->node_id);
 	r->to = assignments_up(&lead->assignments, r->at, r->node_id);
-	node_problems_forget(&s->m->api.monitor.problems, r->node_id);
+	node_problems_forget(&s->m->api.monitor->problems, r->node_id);
 	reports_session_begins(&lead->reports, r->node_id, address);
 	lead->pass_due = 1;
 }
@@ -118,7 +118,8 @@ static void take_images(struct manager *m, const char *node_id, const struct ses
 {
 	struct transfer_plan *plan = &m->lead->assignments.transfers;
 
-	if (pushed_report(&m->lead->orchestrator, &m->state, node_id, in))
+	if (pushed_report(&m->lead->orchestrator.pushed, &m->lead->orchestrator.queue, &m->state,
+			  node_id, in))
 		plan->is_due = plan->has_images = 1;
 }
 
@@ -131,7 +132,7 @@ static void stop_serving(struct step *s, struct agent_session *r)
 		return;
 	effects_log(s->fx, LOG_DEBUG, "session %llx of node %s ends",
 		    (unsigned long long)r->at.id, r->node_id);
-	census_forget(&m->lead->orchestrator, r->node_id);
+	inventory_forget(&m->lead->orchestrator.volumes, r->node_id);
 	take_images(m, r->node_id, NULL);
 	reports_session_ends(&m->lead->reports, r->node_id, s->ev->now_ms);
 	step_api_turn(s, &turn, NULL);
@@ -214,7 +215,7 @@ static void check_agent_version(struct step *s, struct agent_session *r, struct 
 
 	if (report->description) {
 		int is_early = !report->description->swarmbox_version &&
-			       early_is_report(&m->scratch, body);
+			       legacy_is_report(&m->scratch, body);
 
 		if (is_early && !r->is_early)
 			effects_log(s->fx, LOG_WARNING, "node %s: " EARLY_AGENT_MESSAGE,
@@ -249,12 +250,12 @@ static void take_session_report(struct step *s, struct agent_session *r, struct 
 	}
 	if (report.load) {
 		if (state_node(&m->state, r->node_id))
-			monitor_load(&m->api.monitor, r->node_id, report.load);
+			monitor_load(m->api.monitor, r->node_id, report.load);
 		return;
 	}
 	if (report.problems) {
 		if (state_node(&m->state, r->node_id))
-			node_problems_take(&m->api.monitor.problems, r->node_id,
+			node_problems_take(&m->api.monitor->problems, r->node_id,
 					   &report.problems->items);
 		return;
 	}
@@ -274,16 +275,17 @@ static void take_session_report(struct step *s, struct agent_session *r, struct 
 		api_output(&m->api, s->fx, r->at, report.output);
 	if (report.usage && runs_task(&m->state, r->node_id, report.usage->task_id)) {
 		autoscaler_measured(&m->lead->autoscaler, report.usage, s->ev->wall_ns);
-		monitor_usage(&m->api.monitor, report.usage, s->ev->now_ms);
+		monitor_usage(m->api.monitor, report.usage, s->ev->now_ms);
 	}
 	autoscaler_counted(&m->lead->autoscaler, r->node_id, &report.traffic, s->ev->wall_ns);
 	if (report.copied)
-		copies_report(&m->lead->orchestrator, &m->state, r->node_id, report.copied,
+		copies_report(&m->lead->orchestrator.volumes, &m->state, r->node_id, report.copied,
 			      s->ev->wall_ns);
 	if (report.holdings)
-		sizes_report(&m->api.monitor.sizes, r->node_id, report.holdings, s->ev->now_ms);
+		sizes_report(&m->api.sizes, r->node_id, report.holdings, s->ev->now_ms);
 	if (report.holdings && state_level(&m->state) >= VOLUMES_LEVEL)
-		census_report(&m->lead->orchestrator, r->node_id, report.holdings, s->ev->wall_ns);
+		inventory_report(&m->lead->orchestrator.volumes, r->node_id, report.holdings,
+				 s->ev->wall_ns);
 	if (report.images)
 		take_images(m, r->node_id, report.images);
 	if (report.resync)

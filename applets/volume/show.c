@@ -309,9 +309,9 @@ static int write_volume_summary(struct cli *cli, const struct json *object, stru
 	if (err < 0)
 		return err;
 	fill_volume_row(cli, &s, row);
-	for (uint32_t i = 0; i < s.v.group.count; i++) {
-		if (strcmp(s.v.group.items[i], row[NAME]) != 0)
-			group = join_word(a, group, s.v.group.items[i]);
+	for (uint32_t i = 0; i < s.v.set.count; i++) {
+		if (strcmp(s.v.set.items[i], row[NAME]) != 0)
+			group = join_word(a, group, s.v.set.items[i]);
 	}
 	write_fact(out, "Name:", row[NAME]);
 	write_fact(out, "State:", row[STATE]);

@@ -119,7 +119,7 @@ static const struct field task_fields[] = {
 	ROW(task, awaits_check, "AwaitsCheck", FIELD_BOOL, SINCE(2) | FIELD_INTERNAL),
 	ROW(task, owners, "Owners", FIELD_STRINGS, SINCE(2) | FIELD_INTERNAL),
 	ROW(task, awaits_health, "AwaitsHealth", FIELD_BOOL, SINCE(2) | FIELD_INTERNAL),
-	ROW_TABLE(task, pod_volumes, "PodVolumes", FIELD_LIST, SINCE(2) | FIELD_INTERNAL,
+	ROW_TABLE(task, group_volumes, "PodVolumes", FIELD_LIST, SINCE(2) | FIELD_INTERNAL,
 		  &mount_table),
 	{ 0 },
 };

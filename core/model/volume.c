@@ -81,7 +81,7 @@ static const struct field volume_fields[] = {
 	ROW(volume, since, "Since", FIELD_U64, OMIT | FIELD_INTERNAL),
 	ROW(volume, era, "Era", FIELD_U64, OMIT | FIELD_INTERNAL),
 	ROW(volume, turn, "Turn", FIELD_U64, OMIT | FIELD_INTERNAL),
-	ROW(volume, group, "Group", FIELD_STRINGS, OMIT),
+	ROW(volume, set, "Group", FIELD_STRINGS, OMIT),
 	ROW(volume, is_released, "Released", FIELD_BOOL, OMIT | FIELD_INTERNAL),
 	ROW(volume, folder, "Folder", FIELD_STRING, OMIT | FIELD_INTERNAL),
 	ROW_TABLE(volume, copy, "Copy", FIELD_POINTER, OMIT, &volume_copy_table),

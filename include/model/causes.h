@@ -25,7 +25,7 @@ enum cause {
 	CAUSE_HOME_AWAITED = 1 << 6, /* it waits for the node with its volume */
 	CAUSE_MAX_REPLICAS = 1 << 7, /* a node has as many tasks of the service as it may */
 	CAUSE_HOST_PORT = 1 << 8, /* a node's host-mode port is in use */
-	CAUSE_POD_MOVES = 1 << 9, /* the tasks that it must run with have to leave their node */
+	CAUSE_GROUP_MOVES = 1 << 9, /* the tasks that it must run with have to leave their node */
 	/* A guest (model/share.h) has ended, or cannot start, for lack of its owner's container. */
 	CAUSE_OWNER_ENDED = 1 << 10,
 	CAUSES_KNOWN = (1 << 11) - 1,

@@ -147,7 +147,7 @@ struct cluster_spec {
 
 /* A change of the root certificate. The new root issues certificates at once, and nodes trust it
  * beside the old root, which has signed it, until every node has a certificate from the new one
- * (applets/manager/authority/authority.h). All three are PEM. */
+ * (the manager's authority.h). All three are PEM. */
 struct root_rotation {
 	const char *next_cert, *next_key;
 	const char *cross_signed;	/* the new root's name and key, signed by the old root */

@@ -111,7 +111,7 @@ struct task {
 	int awaits_health;	/* it starts only when they are healthy */
 	/* struct mount, each with its volume's name as the source: it does not mount these volumes
 	 * itself, but must run where their data is */
-	struct list pod_volumes;
+	struct list group_volumes;
 	struct list shares;	/* struct share: set by the worker, not encoded */
 };
 

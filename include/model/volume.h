@@ -2,7 +2,7 @@
  * data counts. Pure.
  *
  * A volume outlives tasks, services and stacks. Nodes report what their engines hold, and the
- * leader decides (applets/manager/volumes/bound.h). A user's command only stores a wish: it
+ * leader decides (applets/manager/volumes/). A user's command only stores a wish: it
  * sets `move` or `import`, or changes a holder's standing.
  *
  * A generation orders the data of one name on different hosts. It is the swarm's time in ms, so it
@@ -97,9 +97,9 @@ struct volume {
 	uint64_t since; /* this state has given all generations from here on; older ones may fork */
 	uint64_t era; /* see struct node; of the last generation */
 	uint64_t turn; /* log index at which a task was last assigned to it */
-	struct strings group; /* names of the volumes that move with it, sorted, with its own */
+	struct strings set; /* names of the volumes that move with it, sorted, with its own */
 	int is_released; /* no service has used it since its last task */
-	const char *folder; /* of its group's copies, in each node's DATA/copies */
+	const char *folder; /* of its set's copies, in each node's DATA/copies */
 	struct volume_copy *copy; /* NULL: it is not copied. `restores` is not used */
 	struct list finds; /* struct volume_find, one for each node, until they are judged */
 	struct volume_move *move; /* NULL: it stays */

@@ -1,6 +1,7 @@
 /* The web page's gate: a request without a secret never passes, and a program's request reaches
  * only routes that read. */
 #include "applets/manager/api/api.h"
+#include "applets/manager/router/router.h"
 #include "applets/web/gate.h"
 #include "fuzz.h"
 

@@ -141,7 +141,7 @@ void check_tasks_change(struct sim *sim, const struct task *t, int state, int de
 	if (s->spec.mode.replicated && t->status.state == TASK_RUNNING && desired == TASK_RUNNING &&
 	    t->desired_state == TASK_SHUTDOWN && is_usable_node(sim, t->node_id) &&
 	    t->level <= node_level(state_node(&sim->checks.shadow, t->node_id)) &&
-	    !loses_volume(sim, t) && !pod_find(&sim->data, &sim->checks.shadow, s).count &&
+	    !loses_volume(sim, t) && !group_find(&sim->data, &sim->checks.shadow, s).count &&
 	    !t->owners.count)
 		check_parallelism(sim, s, t);
 	if (is_placed)

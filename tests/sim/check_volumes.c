@@ -6,7 +6,8 @@
  */
 #include "check_volumes.h"
 #include <string.h>
-#include "applets/manager/pass/service_pass.h"
+#include "applets/manager/placement/constraint.h"
+#include "applets/manager/volumes/bound.h"
 #include "applets/manager/state/mounted.h"
 #include "health.h"
 #include "model/settings.h"
@@ -304,7 +305,7 @@ static void trace_volume(struct sim *sim, const struct volume *v)
 				       h->is_empty ? ":empty" : "");
 	}
 	sim_trace(sim, "volumes: %s, generation %ju, era %ju, group %u,%s%s%s%s%s%s %s", v->name,
-		  v->generation % 1000000, v->era, v->group.count, holders,
+		  v->generation % 1000000, v->era, v->set.count, holders,
 		  !v->copy	     ? "" :
 		  v->copy->is_final  ? " final" :
 		  v->copy->copied_at ? " copied" :
@@ -431,7 +432,7 @@ static void note_first_run(struct sim *sim, const struct task *t)
 	}
 }
 
-/* The entry that assigns a task must end a final copy. The keeper's next look is too late: among
+/* The entry that assigns a task must end a final copy. The volume's next check is too late: among
  * many volumes, a short task may have ended by then. */
 static void check_copy_is_open(struct sim *sim, const struct task *t)
 {
@@ -684,8 +685,8 @@ static int admits_node(const struct state *state, const struct task *t, const st
 	return !s || constraints_match(state, s->spec.task_template.placement, n);
 }
 
-/* Returns 1 if a node other than t's meets the constraints of all tasks with that volume. In a pod,
- * these include the members that mount nothing. */
+/* Returns 1 if a node other than t's meets the constraints of all tasks with that volume. In a
+ * group, these include the members that mount nothing. */
 static int has_possible_peer(struct sim *sim, const struct task *t, const struct volume *v)
 {
 	const struct state *state = &sim->checks.shadow;

@@ -1,6 +1,7 @@
 /* Implements health.h. */
 #include "health.h"
 #include "applets/manager/monitor/private.h"
+#include "applets/manager/router/router.h"
 
 enum { HEALTH_MAX = 1 << 20 };
 

@@ -20,7 +20,7 @@ enum { HOSTS = 9 };
 struct identity {
 	int enrolled;		/* the host has a certificate */
 	enum node_role role;	/* role in the certificate */
-	uint64_t certified;	/* serial number of the certificate (applets/manager/authority/authority.h) */
+	uint64_t certified;	/* serial number of the certificate (the manager's authority.h) */
 	int64_t not_after_s, renew_at_s;
 	int due;		/* renew at once */
 	int removed;		/* the host knows that its node was removed */

@@ -1,4 +1,5 @@
 /* Implements api_fake.h. */
+#include "applets/manager/router/router.h"
 #include "api_fake.h"
 #include <assert.h>
 #include <string.h>

@@ -1,4 +1,5 @@
 /* Implements control_fixture.h. */
+#include "applets/manager/network/allocate.h"
 #include "control_fixture.h"
 #include <assert.h>
 #include <stdio.h>

@@ -1,6 +1,7 @@
 /* The swarm's certificate authority: certificates for nodes, join tokens, and the rotation of
  * both. */
 #include <string.h>
+#include "applets/manager/router/router.h"
 #include "api_fake.h"
 #include "manager_root.h"
 #include "unit.h"

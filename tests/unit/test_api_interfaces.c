@@ -1,7 +1,6 @@
 /* Fixed addresses, direct networks and local networks in the API, and what the engine is asked. */
 #include <string.h>
 #include "api_fake.h"
-#include "applets/manager/orchestrate/orchestrator.h"
 #include "applets/worker/bridges/bridges.h"
 #include "docker/bridge.h"
 #include "model/interface.h"

@@ -1,6 +1,7 @@
 /* /v1/kv/: requests and their answers, and reads that wait for a change. */
 #include <stdio.h>
 #include <string.h>
+#include "applets/manager/router/router.h"
 #include "api_fake.h"
 #include "unit.h"
 

@@ -3,6 +3,7 @@
 #include <string.h>
 #include "api_fake.h"
 #include "applets/manager/api/private.h"
+#include "applets/manager/router/router.h"
 #include "unit.h"
 
 static struct api_fake fake;

@@ -1,5 +1,6 @@
 /* Log streams: orders to the nodes, frames to the client. */
 #include <string.h>
+#include "applets/manager/router/router.h"
 #include "api_fake.h"
 #include "codec/base64.h"
 #include "unit.h"

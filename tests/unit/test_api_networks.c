@@ -1,5 +1,6 @@
 /* /networks, and containers outside services. */
 #include <string.h>
+#include "applets/manager/router/router.h"
 #include "api_fake.h"
 #include "docker/docker.h"
 #include "docker/docker.h"

@@ -1,4 +1,5 @@
 /* Specs that the API refuses, and the error texts. */
+#include "applets/manager/router/router.h"
 #include "api_fake.h"
 #include "unit.h"
 

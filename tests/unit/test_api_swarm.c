@@ -1,6 +1,7 @@
 /* /_ping, /version, /info, /swarm, /nodes; and the choice between the swarm's API and
  * the engine's. */
 #include <string.h>
+#include "applets/manager/router/router.h"
 #include "api_fake.h"
 #include "crypt/token.h"
 #include "unit.h"

@@ -1,7 +1,6 @@
 /* Routes from Traefik's labels in a swarm: the mark of a deploy, its warnings, and what the nodes
  * get when another service or the swarm's setting changes. */
 #include "api_fake.h"
-#include "applets/manager/orchestrate/orchestrator.h"
 #include "applets/routes/traefik/acme.h"
 #include "codec/base64.h"
 #include "unit.h"

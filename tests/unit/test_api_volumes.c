@@ -1,5 +1,6 @@
 /* /swarm/volumes, and what the API says about volumes at a deploy. */
 #include "applets/manager/api/warnings.h"
+#include "applets/manager/router/router.h"
 #include "quotes.h"
 #include "unit.h"
 #include "volume_fake.h"
@@ -145,7 +146,7 @@ static void report_size(const char *name, uint64_t bytes, int more)
 	struct session_holding h = { .name = name, .bytes = &bytes };
 
 	sizes_report(
-		&f.api.monitor.sizes, "node2",
+		&f.api.sizes, "node2",
 		&(struct session_holdings){ .items = { &h, 1 }, .more = more, .is_measured = 1 },
 		f.now_ms);
 }
@@ -182,11 +183,11 @@ TEST(sizes_come_from_the_nodes_which_rest_between_two_measurements)
 TEST(a_node_cannot_fill_the_leaders_memory_with_sizes)
 {
 	volume_fake_init(&f);
-	CHECK(sizes_ask(&f.api.monitor.sizes, "node2", 0));
+	CHECK(sizes_ask(&f.api.sizes, "node2", 0));
 	for (int i = 1; i <= VOLUMES_OF_NODE_MAX + 1; i++)
 		report_size(arena_printf(&f.arena, "v%d", i), 1, i <= VOLUMES_OF_NODE_MAX);
-	CHECK_INT(sizes_find(&f.api.monitor.sizes, "node2", "v10000"), 1);
-	CHECK_INT(sizes_find(&f.api.monitor.sizes, "node2", "v10001"), -1);
+	CHECK_INT(sizes_find(&f.api.sizes, "node2", "v10000"), 1);
+	CHECK_INT(sizes_find(&f.api.sizes, "node2", "v10001"), -1);
 	api_fake_done(&f);
 }
 

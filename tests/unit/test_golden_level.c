@@ -79,7 +79,7 @@ TEST(a_volume_keeps_its_id_and_its_bytes)
 		.since = 5,
 		.era = 2,
 		.turn = 40,
-		.group = { (const char *[]){ "data", "logs" }, 2 },
+		.set = { (const char *[]){ "data", "logs" }, 2 },
 		.is_released = 1,
 		.folder = "folder",
 		.copy = &(struct volume_copy){ .generation = 8, .peer = "node2", .copied_at = 3 },

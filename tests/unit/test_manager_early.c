@@ -19,14 +19,14 @@ TEST(an_early_manager_is_recognised_by_its_heartbeat_or_by_granting_the_probe)
 	struct buf probe;
 
 	buf_init(&probe, 256);
-	early_probe_build(&probe);
+	legacy_probe_build(&probe);
 	CHECK(slice_equal(buf_slice(&probe), BYTES(PROBE)));
 	buf_done(&probe);
-	CHECK_INT(early_manager_sign(BYTES(EARLY_HEARTBEAT)), EARLY_LEADER);
-	CHECK_INT(early_manager_sign(BYTES(PROBE_GRANTED)), EARLY_VOTER);
-	CHECK_INT(early_manager_sign(BYTES(PROBE)), EARLY_NO_SIGN);
+	CHECK_INT(legacy_manager_sign(BYTES(EARLY_HEARTBEAT)), EARLY_LEADER);
+	CHECK_INT(legacy_manager_sign(BYTES(PROBE_GRANTED)), EARLY_VOTER);
+	CHECK_INT(legacy_manager_sign(BYTES(PROBE)), EARLY_NO_SIGN);
 	for (size_t n = 0; n < sizeof(EARLY_HEARTBEAT) - 1; n++)
-		CHECK_INT(early_manager_sign((struct slice){ EARLY_HEARTBEAT, n }), EARLY_NO_SIGN);
+		CHECK_INT(legacy_manager_sign((struct slice){ EARLY_HEARTBEAT, n }), EARLY_NO_SIGN);
 }
 
 TEST(no_message_of_ours_looks_early_and_only_votes_need_the_probe)
@@ -45,8 +45,8 @@ TEST(no_message_of_ours_looks_early_and_only_votes_need_the_probe)
 						 .pre = 1,
 						 .granted = 1,
 					 });
-		CHECK_INT(early_manager_sign(buf_slice(&out)), EARLY_NO_SIGN);
-		CHECK_INT(early_needs_probe(buf_slice(&out)),
+		CHECK_INT(legacy_manager_sign(buf_slice(&out)), EARLY_NO_SIGN);
+		CHECK_INT(legacy_needs_probe(buf_slice(&out)),
 			  type == RAFT_VOTE || type == RAFT_VOTE_REPLY);
 	}
 	buf_done(&out);

@@ -5,7 +5,7 @@
 #include "api_fake.h"
 #include "applets/daemon/host/device_list.h"
 #include "applets/manager/placement/needs.h"
-#include "applets/manager/pass/service_pass.h"
+#include "applets/manager/placement/constraint.h"
 #include "applets/service/service.h"
 #include "cli_fake.h"
 #include "docker/container.h"

@@ -2,6 +2,7 @@
 #include "api_fake.h"
 #include "model/problem_causes.h"
 #include "unit.h"
+#include "applets/manager/monitor/monitor.h"
 
 static bool health_shows(const char *part, struct problem *problems, uint32_t count)
 {
@@ -9,7 +10,7 @@ static bool health_shows(const char *part, struct problem *problems, uint32_t co
 	bool has;
 
 	api_fake_init(&f);
-	node_problems_take(&f.api.monitor.problems, "node1", &(struct list){ problems, count });
+	node_problems_take(&f.api.monitor->problems, "node1", &(struct list){ problems, count });
 	has = api_fake_call(&f, "GET", "/swarm/health", NULL) == 200 && strstr(f.body, part);
 	api_fake_done(&f);
 	return has;
@@ -80,10 +81,10 @@ TEST(health_names_an_address_only_if_no_running_node_has_it)
 	api_fake_init(&f);
 	api_fake_put(&f, OBJECT_NODE, "{\"ID\":\"node2\",\"Status\":{\"State\":\"ready\"}}");
 	api_fake_put(&f, OBJECT_NODE, "{\"ID\":\"node3\",\"Status\":{\"State\":\"down\"}}");
-	node_problems_take(&f.api.monitor.problems, "node1", &report);
+	node_problems_take(&f.api.monitor->problems, "node1", &report);
 	CHECK_INT(api_fake_call(&f, "GET", "/swarm/health", NULL), 200);
 	CHECK(!strstr(f.body, "port_address"));
-	node_problems_take(&f.api.monitor.problems, "node2", &report);
+	node_problems_take(&f.api.monitor->problems, "node2", &report);
 	CHECK_INT(api_fake_call(&f, "GET", "/swarm/health", NULL), 200);
 	CHECK(strstr(f.body, "\"no running node has the address 198.51.100.1, so port 80 of"));
 	api_fake_done(&f);

@@ -1,5 +1,6 @@
 /* What `health` and the metrics say about volumes. */
 #include "applets/manager/monitor/private.h"
+#include "applets/manager/router/router.h"
 #include "codec/metrics.h"
 #include "unit.h"
 #include "volume_fake.h"
@@ -141,7 +142,7 @@ TEST(the_metric_of_copies_comes_from_the_volume)
 
 	begin_service(HOME(2), COPY(""), COPIED_EVERY_10, 2);
 	buf_init(&text, 1 << 20);
-	monitor_metrics(&f.api.monitor, &f.state, &out);
+	monitor_metrics(f.api.monitor, &f.state, &out);
 	CHECK(strstr(buf_str(&text),
 		     "swarm_volume_copy_timestamp_seconds{service=\"db\",slot=\"1\"} 1"));
 	buf_done(&text);

@@ -1,5 +1,5 @@
 /* Placement constraints and the nodes that match them. */
-#include "applets/manager/pass/service_pass.h"
+#include "applets/manager/placement/constraint.h"
 #include "control_fixture.h"
 #include "unit.h"
 

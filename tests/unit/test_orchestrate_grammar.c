@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "applets/manager/orchestrate/orchestrator.h"
 #include "api_fake.h"
 #include "base/timefmt.h"
 #include "unit.h"

@@ -1,4 +1,6 @@
 #include <stdio.h>
+#include "applets/manager/dispatch/netmap.h"
+#include "applets/manager/placement/constraint.h"
 #include "control_fixture.h"
 #include "control_specs.h"
 #include "unit.h"

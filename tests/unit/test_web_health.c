@@ -1,6 +1,7 @@
 /* The rules about a node's load, and what `health --notify` posts. */
 #include "api_fake.h"
 #include "applets/web/commands.h"
+#include "applets/manager/monitor/monitor.h"
 #include "cli_fake.h"
 #include "unit.h"
 
@@ -10,7 +11,7 @@ static int health_with_load(struct session_load load, const char *part)
 	int has;
 
 	api_fake_init(&f);
-	monitor_load(&f.api.monitor, "node1", &load);
+	monitor_load(f.api.monitor, "node1", &load);
 	has = api_fake_call(&f, "GET", "/swarm/health", NULL) == 200 && strstr(f.body, part);
 	api_fake_done(&f);
 	return has;

@@ -10,30 +10,31 @@
 #include "base/mem.h"
 #include "docker/docker.h"
 #include "applets/daemon/api/netview.h"
+#include "applets/manager/router/router.h"
 #include "io/log.h"
 
 enum {
-	ASK_MS = 2000,		/* a hung engine: then the manager answers alone */
-	NEEDED_MS = 50000,	/* for an answer without which the manager has none */
-	QUESTIONS_MAX = 512,	/* at once; each takes a connection with the engine */
-	LIST_MAX = 8 << 20,	/* some thousand networks or containers */
+	ASK_MS = 2000, /* a hung engine: then the manager answers alone */
+	NEEDED_MS = 50000, /* for an answer without which the manager has none */
+	QUESTIONS_MAX = 512, /* at once; each takes a connection with the engine */
+	LIST_MAX = 8 << 20, /* some thousand networks or containers */
 };
 
 /* What becomes of the engine's answer. */
 enum question_use {
-	USE_AS_BODY,	/* of the request to the manager */
-	USE_AS_FACT,	/* in the target of that request (netview_with_fact) */
-	USE_AS_ANSWER,	/* for the client */
-	USE_AS_VERSIONS,	/* of the engine's API, for the requests that follow a ping */
+	USE_AS_BODY, /* of the request to the manager */
+	USE_AS_FACT, /* in the target of that request (netview_with_fact) */
+	USE_AS_ANSWER, /* for the client */
+	USE_AS_VERSIONS, /* of the engine's API, for the requests that follow a ping */
 };
 
 struct engine_question {
 	struct engine_question *next;
-	uint64_t id;		/* of the request */
+	uint64_t id; /* of the request */
 	struct arena arena;
 	enum question_use use;
-	struct slice method, target, type, body;	/* of the request; in the arena */
-	struct slice asked;	/* the engine's target; likewise */
+	struct slice method, target, type, body; /* of the request; in the arena */
+	struct slice asked; /* the engine's target; likewise */
 };
 
 static struct engine_question **find_engine_question(struct daemon *d, uint64_t id)
@@ -86,8 +87,8 @@ static void learn_engine_versions(struct daemon *d, struct arena *a, int status,
 	struct docker_versions v;
 
 	if (status == 200 && docker_version_parse(a, body, &v, &ignored) == 0)
-		clients_versions(d, &(struct effect_engine_versions){ v.lowest, v.highest,
-								      v.is_podman });
+		clients_versions(
+			d, &(struct effect_engine_versions){ v.lowest, v.highest, v.is_podman });
 }
 
 /* The engine's part of an answer: the manager's turn. */
@@ -97,8 +98,10 @@ static void continue_with_manager(struct daemon *d, struct engine_question *q, i
 	const struct netview view = engine_calls_view(d, &q->arena, 0);
 	struct event ev = { .kind = EVENT_REQUEST };
 
-	ev.request = (struct event_request){ .id = q->id, .method = q->method,
-					     .target = q->target, .type = q->type,
+	ev.request = (struct event_request){ .id = q->id,
+					     .method = q->method,
+					     .target = q->target,
+					     .type = q->type,
 					     .body = q->body };
 	if (q->use == USE_AS_VERSIONS)
 		learn_engine_versions(d, &q->arena, status, body);
@@ -133,11 +136,13 @@ static void on_engine_reply(void *context, uint64_t id, int status, struct slice
 			    const char *why)
 {
 	const struct daemon *d = context;
-	struct event ev = {
-		.kind = EVENT_ENGINE_REPLY,
-		.engine_reply = { .id = id, .status = status, .body = body, .why = slice_of(why),
-				  .is_timeout = engine_client_is_timeout(&d->engine) }
-	};
+	struct event ev = { .kind = EVENT_ENGINE_REPLY,
+			    .engine_reply = { .id = id,
+					      .status = status,
+					      .body = body,
+					      .why = slice_of(why),
+					      .is_timeout =
+						      engine_client_is_timeout(&d->engine) } };
 
 	log_printf(LOG_DEBUG, "engine call %llu: answered %d %s", (unsigned long long)id, status,
 		   status ? "" : why);
@@ -219,9 +224,12 @@ static void send_question(struct daemon *d, struct engine_question *q, uint64_t 
 	}
 	q->next = d->questions;
 	d->questions = q;
-	engine_client_call(&d->questions_engine, &(struct engine_client_request){
-		.id = q->id, .method = q->use == USE_AS_BODY ? q->method : SLICE("GET"),
-		.target = q->asked, .timeout_ms = timeout_ms });
+	engine_client_call(&d->questions_engine,
+			   &(struct engine_client_request){
+				   .id = q->id,
+				   .method = q->use == USE_AS_BODY ? q->method : SLICE("GET"),
+				   .target = q->asked,
+				   .timeout_ms = timeout_ms });
 }
 
 /* Sets q->asked. Returns 0 if the request needs no question. */
@@ -239,8 +247,8 @@ static int find_question_for(struct daemon *d, struct engine_question *q, struct
 	if (kind != NETVIEW_NONE || slice_is(q->method, "DELETE"))
 		view = engine_calls_view(d, &q->arena, 0);
 	/* Only a manager has a part in these answers. */
-	if (!d->manager && (!slice_is(q->method, "GET") || kind == NETVIEW_NETWORK ||
-			    kind == NETVIEW_NETWORKS))
+	if (!d->manager &&
+	    (!slice_is(q->method, "GET") || kind == NETVIEW_NETWORK || kind == NETVIEW_NETWORKS))
 		return 0;
 	if (api_adds_engine(&q->arena, q->method, q->target, &q->asked)) {
 		if (kind == NETVIEW_NETWORK || kind == NETVIEW_CONTAINERS)
@@ -255,13 +263,12 @@ static int find_question_for(struct daemon *d, struct engine_question *q, struct
 	return q->asked.len > 0;
 }
 
-int engine_calls_ask(struct daemon *d, uint64_t id, const struct http_head *head,
-		     struct slice body)
+int engine_calls_ask(struct daemon *d, uint64_t id, const struct http_head *head, struct slice body)
 {
 	struct engine_question *q;
 	int is_needed;
 
-	if (slice_has_prefix(head->target, "/v1/kv/"))	/* the most frequent requests */
+	if (slice_has_prefix(head->target, "/v1/kv/")) /* the most frequent requests */
 		return 0;
 	if (netview_kind(head->method, head->target) != NETVIEW_NONE &&
 	    manager_serves(head->method, head->target) == 0) {
@@ -275,8 +282,8 @@ int engine_calls_ask(struct daemon *d, uint64_t id, const struct http_head *head
 		free_question(q);
 		return 0;
 	}
-	is_needed = q->use == USE_AS_BODY && (!slice_is(q->method, "GET") ||
-					      slice_has_prefix(q->asked, "/containers/"));
+	is_needed = q->use == USE_AS_BODY &&
+		    (!slice_is(q->method, "GET") || slice_has_prefix(q->asked, "/containers/"));
 	send_question(d, q, is_needed ? NEEDED_MS : ASK_MS);
 	return 1;
 }
@@ -292,8 +299,8 @@ void engine_calls_pass(struct daemon *d, uint64_t id)
 	if (d->began && api_server_head(&d->server, id, &head) == 0)
 		kind = netview_kind(head.method, head.target);
 	if (kind == NETVIEW_EVENTS) {
-		event_merge_open(d, &(struct effect_reply){ .to.id = id,
-							    .status = API_ALL_EVENTS });
+		event_merge_open(d,
+				 &(struct effect_reply){ .to.id = id, .status = API_ALL_EVENTS });
 		return;
 	}
 	if (kind == NETVIEW_NONE || count_questions(d) == QUESTIONS_MAX) {
@@ -304,7 +311,7 @@ void engine_calls_pass(struct daemon *d, uint64_t id)
 	q->use = USE_AS_ANSWER;
 	view = engine_calls_view(d, &q->arena, 0);
 	buf_init(&target, HTTP_SERVE_HIJACK_MAX);
-	(void)api_server_engine_target(&d->server, id, &target);	/* it has a head */
+	(void)api_server_engine_target(&d->server, id, &target); /* it has a head */
 	q->asked = netview_target(&view, arena_copy(&q->arena, buf_slice(&target)));
 	buf_done(&target);
 	send_question(d, q, 0);

@@ -14,6 +14,7 @@
 #include "applets/daemon/managing/recover.h"
 #include "applets/daemon/processes/standby.h"
 #include "applets/manager/api/api.h"
+#include "applets/manager/router/router.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
 #include "codec/json.h"

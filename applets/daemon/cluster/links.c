@@ -71,7 +71,7 @@ static void refuse_early_manager(struct daemon *d, uint64_t id, enum early_sign 
 static void on_peer_body(void *context, uint64_t id, struct slice body)
 {
 	struct event ev = { .kind = EVENT_PEER_MESSAGE, .peer_message = { id, body } };
-	enum early_sign sign = early_manager_sign(body);
+	enum early_sign sign = legacy_manager_sign(body);
 
 	if (sign == EARLY_NO_SIGN)
 		daemon_deliver(context, MANAGER, &ev);
@@ -355,11 +355,11 @@ static void set_managers(struct daemon *d, const struct effect_peers *x)
 
 static void send_to_manager(struct daemon *d, const struct effect_peer_send *x)
 {
-	if (early_needs_probe(x->body)) {
+	if (legacy_needs_probe(x->body)) {
 		struct buf probe;
 
 		buf_init(&probe, HELLO_MAX);
-		early_probe_build(&probe);
+		legacy_probe_build(&probe);
 		manager_links_send(&d->peers, x->id, buf_slice(&probe));
 		buf_done(&probe);
 	}

@@ -2,6 +2,7 @@
 #include "applets/daemon/managing/local_node.h"
 #include "applets/manager/api/api.h"
 #include "applets/manager/leaving.h"
+#include "applets/manager/router/router.h"
 #include "base/mem.h"
 #include "codec/json.h"
 

@@ -3,28 +3,31 @@
  * A handler reads the state and either replies at once, or fills a transaction and replies when
  * that has been applied. Texts and status codes are Docker's.
  *
- *	api.c           routes and versions; call.c: replies, errors, parts of a request
+ *	call.c          replies, errors, parts of a request
  *	services.c tasks.c nodes.c networks.c payloads.c system.c    one noun each
  *	service_spec.c  reads specs and adds defaults; validate.c, shape.c: check them
  *	filters.c       ?filters=; listing.c: long lists, in pieces
  *	certificate.c   nodes that want to join; logs.c: log streams
  *	events.c        the stream of changes; exec.c: commands in tasks
- *	rise.c          what keeps the swarm's level down
+ *	level_rise.c    what keeps the swarm's level down
  *	volumes.c       the volumes of all hosts; volume_use.c: their users and states
  *	volume_move.c volume_holders.c    their changes; sharing.c: what a deploy means for them
- *	batch.c         several changes as one
  *	containers.c    which of the engine's containers are tasks
  *	kv.c            /v1/kv/, like Consul's; kv_watch.c: reads that wait for a change
- *	../monitor/     what the web page, Prometheus and Consul's clients ask for
+ *
+ * ../router/ has the routes, and ../monitor/ further handlers. This folder calls neither; it calls
+ * orchestrate/ and the folders below that.
  */
 #ifndef SB_APPLETS_MANAGER_API_H
 #define SB_APPLETS_MANAGER_API_H
 #include "applets/manager/api/kv_watch.h"
-#include "applets/manager/monitor/monitor.h"
-#include "applets/manager/orchestrate/orchestrator.h"
-#include "applets/manager/manager.h"
+#include "applets/manager/config/config.h"
+#include "applets/manager/dispatch/assignments.h"
 #include "applets/manager/state/state.h"
+#include "applets/manager/volumes/sizes.h"
+#include "base/rng.h"
 #include "model/session.h"
+#include "model/settings.h"
 
 enum {
 	API_VERSION_MAJOR = 1,
@@ -80,16 +83,11 @@ struct api {
 	struct map execs;	/* private: id -> a command that runs in a task */
 	struct events events;	/* private */
 	struct kv_watch watch;	/* private: reads of the key-value store that wait for a change */
-	struct monitor monitor;
+	struct sizes sizes;	/* of the nodes' volumes */
+	struct monitor *monitor;	/* owned; unknown to this folder */
 	struct node self;	/* private: a worker's own description and message */
 	struct arena self_arena;
 };
-
-void api_init(struct api *api, const struct manager_config *config);
-void api_done(struct api *api);
-
-/* On a worker: stores the agent's report, which is all that the API can show about the node. */
-void api_self(struct api *api, const struct session_report *report);
 
 enum api_outcome {
 	API_REPLIED,	/* the reply, or its beginning, is among the effects */
@@ -114,7 +112,7 @@ struct api_manager {
 	int reachable;	/* from this manager */
 	int votes;	/* 0 = it is still catching up */
 	/* OUTDATED_LOG (raft/raft.h): it will join again as a new member. OUTDATED_BINARY
-	 * (early.h): it is refused. */
+	 * (legacy.h): it is refused. */
 	enum { OUTDATED_NOTHING, OUTDATED_LOG, OUTDATED_BINARY } outdated;
 	uint32_t level;	/* of the binary that runs there now; 0: it is not connected */
 };
@@ -150,21 +148,6 @@ struct api_context {
 	struct swarm_entry *swarm;	/* for API_INIT and API_JOIN; in the arena */
 };
 
-/* Which manager answers a request, and from which state. */
-enum api_place {
-	API_HERE,	/* any manager, from its current state, which may be old */
-	API_READ,	/* any manager, from a state that contains everything acknowledged before
-			 * the request */
-	API_AGENTS,	/* the leader, from such a state, because it has the agents' sessions */
-	API_CHANGE,	/* the leader; fills a transaction, one at a time */
-	API_COMMAND,	/* the leader; API_KV, or an error at once */
-};
-
-enum api_place api_place(const struct event_request *request);
-/* Returns the route with number i; "{}" represents its variable segment. 0, or ERR_NOT_FOUND if i
- * is too large. */
-int api_route(uint32_t i, const char **method, const char **pattern, enum api_place *place);
-
 /*
  * Returns the node's entry among the managers, or NULL. A node that lost its log has two entries
  * for a while; then this returns the voting member.
@@ -175,18 +158,11 @@ const struct api_manager *api_manager_find(const struct api_context *turn, const
 int api_has_majority(const struct api_context *turn);
 /* Refuses a request because there is no leader, and names the managers that do not answer. */
 void api_no_leader(const struct api_context *turn, struct address request);
-/* Handles an EVENT_REQUEST for which manager_serves returned 1. */
-enum api_outcome api_request(struct api *api, struct api_context *turn,
-			     const struct event_request *request);
 /* Replies with the outcome of an applied entry (state.outcome, state_recent). */
 void api_applied(struct effects *fx, struct address request, const struct outcome *outcome);
-/* The client has received all pieces so far: more of a list or of an output may follow. */
-void api_sent(struct api *api, struct effects *fx, struct address request);
 /* Sends the next pieces of lists, as many as one step may. Call it only in timer steps, which
  * api_deadline requests. */
 void api_listings(struct api *api, struct api_context *turn);
-/* The client has disconnected: ends its stream, list or waiting read. */
-void api_gone(struct api *api, struct api_context *turn, struct address request);
 /* Handles a piece of a task's log from that session. */
 void api_log(struct api *api, struct api_context *turn, struct address session,
 	     const struct session_log *log);
@@ -197,35 +173,12 @@ void api_output(struct api *api, struct effects *fx, struct address session,
 void api_changed(struct api *api, const struct change *change);
 /* To be called after each step: adds new tasks of followed services to their log streams. */
 void api_follow(struct api *api, struct api_context *turn);
-/* The session has ended: ends its commands and its parts of log streams. */
-void api_session_down(struct api *api, struct api_context *turn, struct address session);
 /* Replies with Docker's error for a transaction that was refused. */
 void api_refused(struct effects *fx, struct address request, int err, const struct errmsg *msg);
 /* Replies with {"message": ...}. */
 void api_error(struct effects *fx, struct address request, int status, const char *format, ...)
 	__attribute__((format(printf, 4, 5)));
-/* Returns 1 if the answer includes the engine's answer to the same request. The caller then passes
- * that answer as the request's body (empty if the engine does not answer). path: where to ask the
- * engine, in a. */
-int api_adds_engine(struct arena *a, struct slice method, struct slice target, struct slice *path);
 /* Returns the minor version to offer, so that clients can use all that the engine has. engines: its
  * newest version, numbered as by http_path_version. */
 int api_version_minor(int engines);
-/* See manager_serves. */
-int api_serves(struct slice method, struct slice target);
-
-/* ---- the key-value store ---- */
-
-/* Connects the waiting reads with this state. To be called when the state is created or replaced
- * (by a snapshot): then all waiting reads are answered, whether their key changed or not. */
-void api_watch(struct api *api, struct state *state);
-/* We are no longer the leader: ends all log streams and commands. */
-void api_lost(struct api *api, struct api_context *turn);
-/* Returns 1 if api_due or api_follow has something to do; usually they have not. */
-int api_is_due(const struct api *api, uint64_t now_ms);
-/* To be called after each step: answers waiting reads whose key has changed or whose time is up, as
- * many as fit. */
-void api_due(struct api *api, struct api_context *turn, uint64_t now_ms);
-/* Returns when api_due or api_listings is due, for the step's timer: 0 = never, 1 = now. */
-uint64_t api_deadline(const struct api *api);
 #endif

@@ -315,3 +315,8 @@ int check_version(struct call *c, const char *noun, uint64_t stored)
 	fail(c, 500, "%s", OUT_OF_SEQUENCE);
 	return -1;
 }
+
+const char *monitor_node_name(const struct node *n)
+{
+	return slice_of(n->description.hostname).len ? n->description.hostname : n->meta.id;
+}

@@ -4,6 +4,7 @@
 #include "applets/manager/api/private.h"
 #include "applets/manager/api/level_rise.h"
 #include "applets/manager/authority/authority.h"
+#include "applets/manager/network/allocate.h"
 #include "base/timefmt.h"
 #include "codec/netmap.h"
 
@@ -187,7 +188,7 @@ enum api_outcome swarm_enrol(struct call *c)
 	else if (!authority_token_fits(cluster->manager_token, token))
 		return fail(c, 400, INVALID_ARGUMENT "A valid join token is necessary to join "
 			    "this cluster");
-	too_old = rise_excludes(c->turn, level_of_number(read_level(root)));
+	too_old = level_rise_excludes(c->turn, level_of_number(read_level(root)));
 	if (role == ROLE_MANAGER && too_old)
 		return fail(c, 400, "this node cannot join as a manager: %s. Install a newer "
 			    "version, or join as a worker", too_old);

@@ -1,7 +1,7 @@
 /* Implements deployed.h. An answer has room for few warnings, so refusals come before notes. */
 #include "applets/manager/api/deployed.h"
 #include "applets/manager/api/warnings.h"
-#include "applets/manager/pass/service_pass.h"
+#include "applets/manager/network/allocate.h"
 #include "applets/manager/state/auth_server.h"
 #include "applets/manager/state/routing.h"
 #include "applets/routes/route.h"

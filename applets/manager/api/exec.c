@@ -313,7 +313,7 @@ enum api_outcome exec_upgrade(struct call *c)
 	x->is_upgrade = 1;
 	x->credit = 1;
 	order.id = x->id;
-	order.level = rise_floor(c->turn, node);
+	order.level = level_rise_floor(c->turn, node);
 	order_node(c->turn->fx, session, &(struct session_order){ .upgrade = &order });
 	return API_WAITS;
 }

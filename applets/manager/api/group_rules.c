@@ -1,9 +1,10 @@
-/* Implements pod_rules.h. A request must not add a fault; an existing fault blocks no update. */
+/* Implements group_rules.h. A request must not add a fault; an existing fault blocks no update. */
 #include "applets/manager/api/group_rules.h"
 #include <string.h>
 #include "applets/manager/api/deployed.h"
 #include "applets/manager/api/warnings.h"
 #include "applets/manager/orchestrate/group_tasks.h"
+#include "applets/manager/volumes/volume_control.h"
 #include "applets/routes/labelled.h"
 
 static int is_on_each_node(const struct service *s)
@@ -11,14 +12,14 @@ static int is_on_each_node(const struct service *s)
 	return s->spec.mode.global || s->spec.mode.global_job;
 }
 
-static const char *find_pod_fault(struct arena *a, const struct pod *pod)
+static const char *find_group_fault(struct arena *a, const struct group *group)
 {
 	const char *scaler = NULL;
 
-	if (pod->is_cut)
+	if (group->is_cut)
 		return arena_printf(a, "at most %d services can run together", SHARE_GROUP_MAX);
-	for (uint32_t i = 0; i < pod->count; i++) {
-		const struct pod_member *m = &pod->members[i];
+	for (uint32_t i = 0; i < group->count; i++) {
+		const struct group_member *m = &group->members[i];
 		const struct service_spec *spec = &m->service->spec;
 		const struct settings set = settings_of_service(spec);
 
@@ -30,11 +31,11 @@ static const char *find_pod_fault(struct arena *a, const struct pod *pod)
 		if (m->is_owner && (spec->mode.replicated_job || spec->mode.global_job))
 			return arena_printf(a, "no service can share the containers of the job %s",
 					    spec->name);
-		if (is_on_each_node(m->service) != is_on_each_node(pod->members->service))
+		if (is_on_each_node(m->service) != is_on_each_node(group->members->service))
 			return arena_printf(a,
 					    "services %s and %s run together, so both or neither "
 					    "must be global",
-					    pod->members->service->spec.name, spec->name);
+					    group->members->service->spec.name, spec->name);
 		if (set.moves_per_minute)
 			return arena_printf(a, POD_NOT_REBALANCED, spec->name);
 		if (set.autoscale.max && scaler)
@@ -53,7 +54,7 @@ static int is_start_first(const struct update_config *config)
 	return config && config->order == ORDER_START_FIRST;
 }
 
-static void warn_of_member(struct call *c, const struct pod *pod, const struct pod_member *m)
+static void warn_of_member(struct call *c, const struct group *group, const struct group_member *m)
 {
 	const struct service_spec *spec = &m->service->spec;
 	const struct placement *placement = spec->task_template.placement;
@@ -62,11 +63,11 @@ static void warn_of_member(struct call *c, const struct pod *pod, const struct p
 	for (uint32_t i = 0; i < m->shares.count; i++) {
 		const char *owner = LIST_AT(&m->shares, struct share, i)->owner;
 
-		if (!pod_member(pod, owner))
+		if (!group_find_member(group, owner))
 			warnings_add(c, "service %s does not exist: the tasks of %s wait for it",
 				     owner, spec->name);
 	}
-	if (pods_stop_first(m) &&
+	if (group_tasks_stop_first(m) &&
 	    (is_start_first(spec->update_config) || is_start_first(spec->rollback_config)))
 		warnings_add(c,
 			     "start-first has no effect: service %s runs in a group, so each old "
@@ -85,83 +86,85 @@ static void warn_of_member(struct call *c, const struct pod *pod, const struct p
 }
 
 /* Gives s the number of replicas that the others have, unless one of them has its number. */
-static void take_pod_replicas(struct call *c, const struct pod *pod, struct service *s)
+static void take_group_replicas(struct call *c, const struct group *group, struct service *s)
 {
 	const struct service *first = NULL;
 
-	for (uint32_t i = 1; i < pod->count && pod_replicas(s); i++) {
-		const struct service *other = pod->members[i].service;
+	for (uint32_t i = 1; i < group->count && group_replicas(s); i++) {
+		const struct service *other = group->members[i].service;
 
-		if (!other->spec.mode.replicated || !pod_replicas(other))
+		if (!other->spec.mode.replicated || !group_replicas(other))
 			continue;
-		if (pod_replicas(other) == pod_replicas(s))
+		if (group_replicas(other) == group_replicas(s))
 			return;
 		first = first ? first : other;
 	}
 	if (!first)
 		return;
-	s->spec.mode = pod_scaled(c->turn->arena, s, pod_replicas(first))->spec.mode;
+	s->spec.mode = group_scaled(c->turn->arena, s, group_replicas(first))->spec.mode;
 	warnings_add(c, "service %s has %ju replicas, like %s: they run together", s->spec.name,
-		     pod_replicas(s), first->spec.name);
+		     group_replicas(s), first->spec.name);
 }
 
-static int scale_followers(struct call *c, const struct pod *pod, struct txn *txn, int wakes_all)
+static int scale_followers(struct call *c, const struct group *group, struct txn *txn,
+			   int wakes_all)
 {
-	uint64_t replicas = pod_replicas(pod->members->service);
-	uint64_t followers = pod_followers(pod, replicas, wakes_all);
+	uint64_t replicas = group_replicas(group->members->service);
+	uint64_t followers = group_followers(group, replicas, wakes_all);
 	struct service *scaled[SHARE_GROUP_MAX];
 	struct errmsg why = { "" };
 	uint32_t count = 0;
 
-	for (uint32_t i = 1; i < pod->count; i++) {
-		const struct service *other = pod->members[i].service;
+	for (uint32_t i = 1; i < group->count; i++) {
+		const struct service *other = group->members[i].service;
 
 		if (!(followers >> i & 1))
 			continue;
-		scaled[count] = pod_scaled(c->turn->arena, other, replicas);
+		scaled[count] = group_scaled(c->turn->arena, other, replicas);
 		if (autoscale_limit(&other->spec, replicas) != replicas)
 			errmsg_set(&why, 0, "its label " AUTOSCALE_LABEL " forbids %ju replicas",
 				   replicas);
 		if (why.text[0] || copies_check(c->turn->arena, &scaled[count++]->spec, &why) < 0) {
 			fail(c, 400, INVALID_ARGUMENT "service %s scales with %s, but %s",
-			     other->spec.name, pod->members->service->spec.name, why.text);
+			     other->spec.name, group->members->service->spec.name, why.text);
 			return -1;
 		}
 	}
 	for (uint32_t i = 0; i < count; i++) {
 		txn_put(txn, OBJECT_SERVICE, scaled[i]);
 		warnings_add(c, "service %s is scaled to %ju, too: it runs together with %s",
-			     scaled[i]->spec.name, replicas, pod->members->service->spec.name);
+			     scaled[i]->spec.name, replicas, group->members->service->spec.name);
 	}
 	return 0;
 }
 
-int pod_rules_apply(struct call *c, const struct state *after, struct txn *txn, struct service *s)
+int group_rules_apply(struct call *c, const struct state *after, struct txn *txn, struct service *s)
 {
 	const struct state *before = c->turn->state;
 	const struct service *old = state_service(before, s->meta.id);
 	struct arena *a = c->turn->arena;
-	const struct pod pod = pod_find(a, after, s);
-	const struct pod was = old ? pod_find(a, before, old) : (struct pod){ .count = 0 };
-	const char *fault = find_pod_fault(a, &pod);
-	int is_scaled = pod.count && old && deployed_is_only_scaled(&old->spec, &s->spec);
+	const struct group group = group_find(a, after, s);
+	const struct group was = old ? group_find(a, before, old) : (struct group){ .count = 0 };
+	const char *fault = find_group_fault(a, &group);
+	int is_scaled = group.count && old && deployed_is_only_scaled(&old->spec, &s->spec);
 
-	if (fault && !find_pod_fault(a, &was)) {
+	if (fault && !find_group_fault(a, &was)) {
 		fail(c, 400, INVALID_ARGUMENT "%s", fault);
 		return -1;
 	}
-	for (uint32_t i = 0; i < pod.count && !is_scaled; i++) {
-		const struct service *other = pod.members[i].service;
+	for (uint32_t i = 0; i < group.count && !is_scaled; i++) {
+		const struct service *other = group.members[i].service;
 
-		if (i == 0 || !pod_find(a, before, other).count)
-			warn_of_member(c, &pod, &pod.members[i]);
+		if (i == 0 || !group_find(a, before, other).count)
+			warn_of_member(c, &group, &group.members[i]);
 	}
-	if (!pod.count || !s->spec.mode.replicated)
+	if (!group.count || !s->spec.mode.replicated)
 		return 0;
 	/* A batch says itself which services run. */
-	if (old && pod_replicas(old) != pod_replicas(s))
-		return scale_followers(c, &pod, txn, after == before);
-	take_pod_replicas(c, &pod, s);
-	/* It may join pods with several numbers of replicas. */
-	return pod_replicas(s) && pod.count != was.count ? scale_followers(c, &pod, txn, 0) : 0;
+	if (old && group_replicas(old) != group_replicas(s))
+		return scale_followers(c, &group, txn, after == before);
+	take_group_replicas(c, &group, s);
+	/* It may join groups with several numbers of replicas. */
+	return group_replicas(s) && group.count != was.count ? scale_followers(c, &group, txn, 0) :
+							       0;
 }

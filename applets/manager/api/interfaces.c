@@ -3,6 +3,7 @@
 #include "applets/manager/api/interfaces.h"
 #include <string.h>
 #include "applets/manager/api/private.h"
+#include "applets/manager/network/allocate.h"
 #include "codec/netmap.h"
 #include "docker/container.h"
 #include "model/interface.h"

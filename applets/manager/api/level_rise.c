@@ -1,10 +1,10 @@
-/* Implements rise.h. A manager's level has two sources: its connection says which binary runs now,
- * and its node's description, which may be older, says whether that binary is on trial. Both must
- * have the level, so that the description is one of that binary. */
+/* Implements level_rise.h. A manager's level has two sources: its connection says which binary runs
+ * now, and its node's description, which may be older, says whether that binary is on trial. Both
+ * must have the level, so that the description is one of that binary. */
 #include "applets/manager/api/level_rise.h"
 #include <string.h>
 #include "applets/manager/api/api.h"
-#include "applets/manager/monitor/private.h"
+#include "applets/manager/api/private.h"
 
 /* Names of nodes, for a sentence. */
 struct names {
@@ -48,7 +48,7 @@ static void find_blockers(const struct api_context *turn, uint32_t level, struct
 	}
 }
 
-const char *rise_obstacle(const struct api_context *turn, uint32_t level)
+const char *level_rise_obstacle(const struct api_context *turn, uint32_t level)
 {
 	static const char release[] = "run 'swarmbox swarm update --hold-level=false'";
 	int is_held = cluster_holds_level(&state_cluster(turn->state)->spec);
@@ -75,16 +75,16 @@ const char *rise_obstacle(const struct api_context *turn, uint32_t level)
 	return NULL;
 }
 
-const char *rise_refusal(const struct api_context *turn, const struct level_need *need)
+const char *level_rise_refusal(const struct api_context *turn, const struct level_need *need)
 {
-	const char *why = rise_obstacle(turn, need->level);
+	const char *why = level_rise_obstacle(turn, need->level);
 
 	return arena_printf(turn->arena, "%s needs level %u, but the swarm has level %u; %s",
 			    need->what, need->level, state_level(turn->state),
 			    why ? why : "it is rising now: try again");
 }
 
-const char *rise_excludes(const struct api_context *turn, uint32_t level)
+const char *level_rise_excludes(const struct api_context *turn, uint32_t level)
 {
 	if (level >= state_level(turn->state))
 		return NULL;
@@ -94,7 +94,7 @@ const char *rise_excludes(const struct api_context *turn, uint32_t level)
 			    level, state_level(turn->state));
 }
 
-const char *rise_lacking(const struct api_context *turn)
+const char *level_rise_lacking(const struct api_context *turn)
 {
 	return arena_printf(turn->arena,
 			    "this manager's version of swarmbox is too old for the swarm, which "
@@ -102,7 +102,7 @@ const char *rise_lacking(const struct api_context *turn)
 			    turn->lacks_level);
 }
 
-uint32_t rise_floor(const struct api_context *turn, const struct node *node)
+uint32_t level_rise_floor(const struct api_context *turn, const struct node *node)
 {
 	uint32_t floor = LEVEL_FIRST;
 	struct state_tasks it;

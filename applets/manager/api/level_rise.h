@@ -14,14 +14,14 @@ struct node;
 
 /* Returns why the swarm cannot have that level yet, and what to do; NULL: it can. In the turn's
  * arena. The state must have its cluster object. */
-const char *rise_obstacle(const struct api_context *turn, uint32_t level);
+const char *level_rise_obstacle(const struct api_context *turn, uint32_t level);
 /* Returns the error for a change that needs a higher level than the swarm has. */
-const char *rise_refusal(const struct api_context *turn, const struct level_need *need);
+const char *level_rise_refusal(const struct api_context *turn, const struct level_need *need);
 /* Returns why a binary of that level must not be a manager of this swarm, or NULL if it may. */
-const char *rise_excludes(const struct api_context *turn, uint32_t level);
+const char *level_rise_excludes(const struct api_context *turn, uint32_t level);
 /* Returns what to tell users of a manager with turn->lacks_level. */
-const char *rise_lacking(const struct api_context *turn);
+const char *level_rise_lacking(const struct api_context *turn);
 /* Returns the lowest level that the node's binary may have: the swarm's for a manager, and that of
  * its tasks for a worker. */
-uint32_t rise_floor(const struct api_context *turn, const struct node *node);
+uint32_t level_rise_floor(const struct api_context *turn, const struct node *node);
 #endif

@@ -4,6 +4,8 @@
 #include "applets/manager/api/private.h"
 #include "applets/manager/api/unapplied.h"
 #include "applets/manager/api/warnings.h"
+#include "applets/manager/network/allocate.h"
+#include "applets/manager/orchestrate/orchestrator.h"
 #include "applets/routes/labelled.h"
 #include "base/timefmt.h"
 #include "docker/bridge.h"

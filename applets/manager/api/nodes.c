@@ -3,7 +3,9 @@
 #include "applets/manager/api/private.h"
 #include "applets/manager/api/level_rise.h"
 #include "applets/manager/api/warnings.h"
-#include "applets/manager/legacy.h"
+
+/* The status message of a manager with OUTDATED_BINARY. */
+#define EARLY_MANAGER_MESSAGE "its swarmbox is too old: install this version there, and restart it"
 
 const struct api_manager *api_manager_find(const struct api_context *turn, const char *node_id)
 {
@@ -59,7 +61,7 @@ void api_no_leader(const struct api_context *turn, struct address request)
 	const char *away = managers_away(turn);
 
 	if (turn->lacks_level) {
-		api_error(turn->fx, request, 503, "%s", rise_lacking(turn));
+		api_error(turn->fx, request, 503, "%s", level_rise_lacking(turn));
 		return;
 	}
 	api_error(turn->fx, request, 503, "The swarm does not have a leader. It's possible that "
@@ -189,7 +191,7 @@ static int check_role_change(struct call *c, const struct node *stored,
 
 static int check_promotion(struct call *c, const struct node *stored, const struct node_spec *spec)
 {
-	const char *too_old = rise_excludes(c->turn, node_level(stored));
+	const char *too_old = level_rise_excludes(c->turn, node_level(stored));
 
 	if (spec->role == stored->spec.role || spec->role != ROLE_MANAGER || !too_old)
 		return 0;

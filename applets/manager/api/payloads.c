@@ -14,6 +14,7 @@
 #include "applets/manager/api/unapplied.h"
 #include "applets/manager/api/warnings.h"
 #include "applets/manager/api/deployed.h"
+#include "applets/manager/orchestrate/orchestrator.h"
 #include "applets/manager/state/routing.h"
 #include "applets/routes/keyring.h"
 #include "applets/routes/labelled.h"

@@ -1,10 +1,9 @@
-/* private.h - shared by the API's handlers. Pure. Only for applets/manager/api.
+/* private.h - shared by the API's handlers. Pure. Only for api/, monitor/ and router/.
  *
  * A handler gets a call. It either replies (the reply_* and fail functions return API_REPLIED, so a
  * handler can end with `return fail(...)`), or fills call->turn->txn and ends with reply_later.
  *
- * Three pairs of files call each other both ways: system.c, a handler of api.c, asks it for the
- * API's version; api.c runs batch.c like any handler, and batch.c has it run each of its requests;
+ * Two files call each other both ways:
  * services.c checks the secrets and configs that a service uses (payloads.c), and changed content
  * is a change of the services that use it.
  */
@@ -48,9 +47,6 @@ struct call {
 	const char *about;		/* precedes each error text */
 	const struct json *body;
 };
-
-/* Finds and runs the handler. */
-enum api_outcome call_run(struct call *c);
 
 /* ---- call.c: replies ---- */
 
@@ -103,6 +99,8 @@ int read_body(struct call *c, const struct json **root);
 int check_version(struct call *c, const char *noun, uint64_t stored);
 /* Returns a query parameter, or "". In the arena. */
 const char *query_text(struct call *c, const char *name);
+/* Returns the node's hostname, or else its id. */
+const char *monitor_node_name(const struct node *n);
 
 /* ---- filters.c ---- */
 
@@ -298,7 +296,6 @@ void exec_done(struct api *api);
 
 /* ---- handlers ---- */
 
-enum api_outcome batch_run(struct call *c);
 enum api_outcome system_ping(struct call *c);
 enum api_outcome system_version(struct call *c);
 enum api_outcome system_info(struct call *c);

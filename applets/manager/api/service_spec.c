@@ -5,6 +5,8 @@
 #include "applets/manager/api/private.h"
 #include "applets/manager/api/unapplied.h"
 #include "applets/manager/api/warnings.h"
+#include "applets/manager/network/allocate.h"
+#include "applets/manager/pass/service_pass.h"
 #include "applets/spec/ports.h"
 #include "model/interface.h"
 

@@ -4,7 +4,10 @@
 #include "applets/manager/api/group_rules.h"
 #include "applets/manager/api/sharing.h"
 #include "applets/manager/api/warnings.h"
+#include "applets/manager/orchestrate/autoscale.h"
+#include "applets/manager/orchestrate/orchestrator.h"
 #include "applets/manager/state/group.h"
+#include "applets/manager/volumes/legacy.h"
 #include "applets/routes/labelled.h"
 #include "base/ascii.h"
 
@@ -229,10 +232,10 @@ static int check_volumes(struct call *c, const struct service *s, int may_refuse
 	return 0;
 }
 
-/* The same for its pod. It is the last check, since it may change other services. */
-static int check_pod(struct call *c, struct service *s)
+/* The same for its group. It is the last check, since it may change other services. */
+static int check_group(struct call *c, struct service *s)
 {
-	return c->before ? 0 : pod_rules_apply(c, c->turn->state, c->turn->txn, s);
+	return c->before ? 0 : group_rules_apply(c, c->turn->state, c->turn->txn, s);
 }
 
 enum api_outcome service_create(struct call *c)
@@ -250,7 +253,7 @@ enum api_outcome service_create(struct call *c)
 	id_new(c->turn->rng, id);
 	service.meta.id = id;
 	if (service_endpoint(c, NULL, &service.spec, &service.endpoint) < 0 ||
-	    check_volumes(c, &service, 1) < 0 || check_pod(c, &service) < 0)
+	    check_volumes(c, &service, 1) < 0 || check_group(c, &service) < 0)
 		return API_REPLIED;
 	service.job_status = next_run(c, NULL, &service.spec);
 	deployed_service(c, NULL, &service);
@@ -442,7 +445,7 @@ enum api_outcome service_update(struct call *c)
 	service.spec = spec;
 	/* The way back stays open. */
 	if (check_volumes(c, &service, !rollback) < 0 || read_start_order(c, &service) < 0 ||
-	    read_registry_auth(c, &service.registry_auth) < 0 || check_pod(c, &service) < 0)
+	    read_registry_auth(c, &service.registry_auth) < 0 || check_group(c, &service) < 0)
 		return API_REPLIED;
 	if (!rollback)
 		deployed_service(c, stored, &service);
@@ -468,7 +471,7 @@ enum api_outcome service_rebalance(struct call *c)
 		return API_REPLIED;
 	if (rebalance_check(&stored->spec, &why) < 0)
 		return fail(c, 400, FAILED_PRECONDITION "%s: %s", stored->spec.name, why.text);
-	if (pod_find(c->turn->arena, c->turn->state, stored).count)
+	if (group_find(c->turn->arena, c->turn->state, stored).count)
 		return fail(c, 400, FAILED_PRECONDITION POD_NOT_REBALANCED, stored->spec.name);
 	service = *stored;
 	service.rebalancing_since = c->turn->wall_ns;

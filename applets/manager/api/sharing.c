@@ -3,8 +3,9 @@
 #include "applets/manager/api/sharing.h"
 #include <string.h>
 #include "applets/manager/api/volume_use.h"
-#include "applets/manager/orchestrate/orchestrator.h"
+#include "applets/manager/placement/constraint.h"
 #include "applets/manager/state/group.h"
+#include "model/settings.h"
 
 enum {
 	/* These limit the work for one request. Beyond them, a task's status names the conflict. */
@@ -46,7 +47,7 @@ static void add_sharer(struct arena *a, const struct state *state, struct sharer
 	for (uint32_t i = 0; i < mounts.count && all->volumes.count < SHARERS_MAX; i++) {
 		const struct mounted *m = LIST_AT(&mounts, struct mounted, i);
 
-		if (bound_by_spec(state, &u->service->spec, m) &&
+		if (mounted_is_bound(state, &u->service->spec, m) &&
 		    !strings_have(&all->volumes, m->name))
 			all->volumes = strings_with(a, &all->volumes, m->name);
 	}
@@ -55,14 +56,14 @@ static void add_sharer(struct arena *a, const struct state *state, struct sharer
 static void find_sharers(struct arena *a, const struct state *state, const struct service *s,
 			 uint64_t slot, struct sharers *all)
 {
-	const struct pod pod = pod_find(a, state, s);
+	const struct group group = group_find(a, state, s);
 
 	add_sharer(a, state, all, &(struct volume_user){ .service = s, .slot = slot }, NULL);
-	for (uint32_t i = 1; i < pod.count && !s->spec.mode.global && !s->spec.mode.global_job;
+	for (uint32_t i = 1; i < group.count && !s->spec.mode.global && !s->spec.mode.global_job;
 	     i++) {
-		const struct volume_user u = { .service = pod.members[i].service, .slot = slot };
+		const struct volume_user u = { .service = group.members[i].service, .slot = slot };
 
-		if (pod_replicas(u.service) && pod_replicas(s))
+		if (group_replicas(u.service) && group_replicas(s))
 			add_sharer(a, state, all, &u, NULL);
 	}
 	for (uint32_t i = 0; i < all->volumes.count; i++) {
@@ -163,8 +164,8 @@ const char *sharing_conflict(struct sharing *sh, const struct service *s)
 
 	/* A lower level could not even store the setting that allows the conflict. */
 	if (state_level(sh->after) < VOLUMES_LEVEL ||
-	    ((mounted_data(&s->spec.task_template) == DATA_NONE || bound_may_leave(sh->after)) &&
-	     !pod_find(sh->arena, sh->after, s).count))
+	    ((mounted_data(&s->spec.task_template) == DATA_NONE || mounted_may_leave(sh->after)) &&
+	     !group_find(sh->arena, sh->after, s).count))
 		return NULL;
 	conflict = find_conflict(sh->arena, sh->after, s);
 	return conflict && old && find_conflict(sh->arena, sh->before, old) ? NULL : conflict;
@@ -184,7 +185,7 @@ static const char *warn_of_replicas(struct sharing *sh, const struct service *s,
 {
 	const struct service *old = state_service(sh->before, s->meta.id);
 
-	if (!has_several_replicas(s) || bound_may_leave(sh->after) ||
+	if (!has_several_replicas(s) || mounted_may_leave(sh->after) ||
 	    volume_is_shared(state_volume(sh->after, m->name)) ||
 	    (has_several_replicas(old) && mounted_by_service(sh->arena, old, m->name, NULL)))
 		return NULL;
@@ -219,7 +220,7 @@ static const char *warn_of_home(struct sharing *sh, const struct service *s,
 	const struct node *n = h ? state_node(sh->after, h->node_id) : NULL;
 
 	if (!n || (h->standing != HOLDER_HOME && h->is_empty) || v->move ||
-	    settings_of_service(&s->spec).copy_every_ns || bound_may_leave(sh->after) ||
+	    settings_of_service(&s->spec).copy_every_ns || mounted_may_leave(sh->after) ||
 	    bound_fits(sh->after, &s->spec.task_template, n) || fits_other_user(sh, s, m->name, n))
 		return NULL;
 	return arena_printf(sh->arena,
@@ -240,7 +241,7 @@ void sharing_warn(struct sharing *sh, const struct service *s)
 			const struct mounted *m = LIST_AT(&mounts, struct mounted, i);
 			const char *text = NULL;
 
-			if (bound_by_spec(sh->after, &s->spec, m))
+			if (mounted_is_bound(sh->after, &s->spec, m))
 				text = warn_of_home(sh, s, m);
 			else if (!m->is_of_slot && !strstr(m->name, "{{"))
 				text = warn_of_replicas(sh, s, m);

@@ -1,7 +1,8 @@
 /* sharing.h - what a new or changed service means for its volumes. Pure.
  *
- * Services that are bound to one volume, or form a pod, run on one node, so one node must meet all
- * their constraints. A request must not add such a conflict; an existing conflict blocks no update.
+ * Services that are bound to one volume, or form a group, run on one node, so one node must meet
+ * all their constraints. A request must not add such a conflict; an existing conflict blocks no
+ * update.
  */
 #ifndef SB_APPLETS_MANAGER_API_SHARING_H
 #define SB_APPLETS_MANAGER_API_SHARING_H

@@ -5,8 +5,8 @@
 #include "applets/manager/api/unapplied.h"
 #include "applets/manager/api/warnings.h"
 #include "applets/manager/authority/authority.h"
+#include "applets/manager/network/allocate.h"
 #include "applets/routes/traefik/acme.h"
-#include "applets/manager/monitor/private.h"
 #include "model/version.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
@@ -605,4 +605,12 @@ enum api_outcome swarm_create(struct call *c)
 enum api_outcome swarm_enter(struct call *c)
 {
 	return enter_swarm(c, API_JOIN);
+}
+
+int api_version_minor(int engines)
+{
+	int minor = engines - 100 * API_VERSION_MAJOR;
+
+	return minor < API_VERSION_MINOR ? API_VERSION_MINOR :
+	       minor > API_VERSION_MINOR_MAX ? API_VERSION_MINOR_MAX : minor;
 }

@@ -1,7 +1,7 @@
 /* /tasks. Implements private.h. */
 #include <string.h>
 #include "applets/manager/api/private.h"
-#include "applets/manager/pass/service_pass.h"
+#include "applets/manager/placement/constraint.h"
 #include "applets/manager/volumes/bound.h"
 
 /* Replaces names in the service and node filters by ids. Returns 0, or -1 after replying with an

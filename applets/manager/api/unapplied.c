@@ -3,6 +3,7 @@
 #include <string.h>
 #include "applets/manager/api/volume_options.h"
 #include "applets/manager/api/warnings.h"
+#include "applets/manager/placement/constraint.h"
 #include "applets/routes/labelled.h"
 #include "codec/dns_message.h"
 #include "codec/netmap.h"

@@ -7,6 +7,9 @@
 #include <stdio.h>
 #include <string.h>
 #include "applets/manager/api/private.h"
+#include "applets/manager/orchestrate/autoscale.h"
+#include "applets/manager/orchestrate/orchestrator.h"
+#include "applets/manager/placement/constraint.h"
 #include "applets/spec/ports.h"
 #include "applets/routes/labelled.h"
 #include "base/timefmt.h"

@@ -1,10 +1,9 @@
 /* POST /swarm/volumes/NAME/move, see volumes.h. Stores only the wish; the leader moves the volume
- * with its whole group. So each check covers that group, and refuses what the leader could not
+ * with its whole set. So each check covers that set, and refuses what the leader could not
  * finish or what would hide data. */
 #include <string.h>
 #include "applets/manager/api/volume_use.h"
 #include "applets/manager/api/volumes.h"
-#include "applets/manager/monitor/private.h"
 
 /* The functions below return why the move is refused, or NULL. */
 
@@ -140,8 +139,8 @@ static const char *refuse_move(struct arena *a, const struct state *s, const str
 
 	if (!why)
 		why = refuse_member(a, s, v, to);
-	for (uint32_t i = 0; !why && i < v->group.count; i++) {
-		const struct volume *other = state_volume(s, v->group.items[i]);
+	for (uint32_t i = 0; !why && i < v->set.count; i++) {
+		const struct volume *other = state_volume(s, v->set.items[i]);
 
 		if (other && other != v)
 			why = refuse_member(a, s, other, to);
@@ -149,7 +148,7 @@ static const char *refuse_move(struct arena *a, const struct state *s, const str
 	return why;
 }
 
-/* Each volume of the group may have the wish. */
+/* Each volume of the set may have the wish. */
 static enum api_outcome cancel_move(struct call *c, const struct volume *v)
 {
 	const struct state *s = c->turn->state;
@@ -166,8 +165,8 @@ static enum api_outcome cancel_move(struct call *c, const struct volume *v)
 			    "%s moves because its host is drained or fails a constraint: "
 			    "undo that to end the move",
 			    v->name);
-	for (uint32_t i = 0; i <= v->group.count && txn_has_room(c->turn->txn, 1); i++) {
-		const struct volume *one = i ? state_volume(s, v->group.items[i - 1]) : v;
+	for (uint32_t i = 0; i <= v->set.count && txn_has_room(c->turn->txn, 1); i++) {
+		const struct volume *one = i ? state_volume(s, v->set.items[i - 1]) : v;
 		struct volume changed;
 
 		if (!one || !one->move || txn_touches(c->turn->txn, OBJECT_VOLUME, one->meta.id))

@@ -50,7 +50,7 @@ struct list volume_use_users(struct arena *a, const struct state *s, const char 
 		all[count++] = (struct volume_user){
 			.service = service,
 			.slot = slot,
-			.is_bound = bound_by_spec(s, &service->spec, &m),
+			.is_bound = mounted_is_bound(s, &service->spec, &m),
 			.is_scaled_down = mode->replicated && mode->replicated->replicas &&
 					  *mode->replicated->replicas < (slot ? slot : 1),
 		};

@@ -12,7 +12,7 @@ int volumes_check_level(struct call *c)
 
 	if (state_level(c->turn->state) >= VOLUMES_LEVEL)
 		return 0;
-	fail(c, 400, "%s", rise_refusal(c->turn, &need));
+	fail(c, 400, "%s", level_rise_refusal(c->turn, &need));
 	return -1;
 }
 
@@ -42,7 +42,7 @@ static void order_measuring(struct call *c, const struct volume *v)
 
 		if (session.id && n->status.state == NODE_READY && node_level(n) >= VOLUMES_LEVEL &&
 		    (!v || volume_holder(v, n->meta.id)) &&
-		    sizes_ask(&c->api->monitor.sizes, n->meta.id, turn->now_ms))
+		    sizes_ask(&c->api->sizes, n->meta.id, turn->now_ms))
 			order_node(turn->fx, session,
 				   &(struct session_order){ .measure_volumes = 1 });
 	}
@@ -71,7 +71,7 @@ static const struct volume_holder *sort_holders(struct call *c, const struct vol
 
 static void write_holders(struct call *c, struct json_writer *w, const struct volume *v)
 {
-	const struct sizes *sizes = &c->api->monitor.sizes;
+	const struct sizes *sizes = &c->api->sizes;
 	const struct volume_holder *all = sort_holders(c, v);
 	int is_measuring = 0;
 

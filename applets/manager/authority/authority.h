@@ -6,7 +6,7 @@
  * subject's serial number is the index of a log entry: the state had given the node this role when
  * that entry was applied. A manager that has applied the entry asks its state alone; a manager that
  * has not yet applied it believes the certificate, which is newer (membership.c). A founder's
- * certificate has no serial number, and neither has a worker's: an early worker (early.h) would
+ * certificate has no serial number, and neither has a worker's: an early worker (legacy.h) would
  * refuse it.
  *
  * During a rotation (cluster.rotation) the new root issues. A node that has changed over believes
@@ -16,7 +16,7 @@
  * nodes believe only the old root until the end.) */
 #ifndef SB_APPLETS_MANAGER_AUTHORITY_H
 #define SB_APPLETS_MANAGER_AUTHORITY_H
-#include "applets/manager/manager.h"
+#include "applets/manager/config/config.h"
 #include "base/rng.h"
 #include "crypt/token.h"
 #include "crypt/x509.h"

@@ -1,9 +1,9 @@
-/* Implements wishes.h. */
+/* Implements init_options.h. */
 #include "applets/manager/config/init_options.h"
 #include "codec/json.h"
 #include "model/node.h"
 
-void wishes_take(struct cluster *c, const char *wishes, struct arena *a)
+void init_options_take(struct cluster *c, const char *wishes, struct arena *a)
 {
 	struct swarm_entry e;
 	struct cluster_spec *to = &c->spec, *from = &e.spec;

@@ -1,6 +1,6 @@
 /*
  * Sends each node's session its tasks, networks and secrets. Implements the assignments part of
- * orchestrator.h; the messages are in model/session.h.
+ * assignments.h; the messages are in model/session.h.
  *
  * For each session this file remembers what the agent knows about each task, and which tasks may
  * have changed. A complete message is an incremental one after forgetting everything.
@@ -8,7 +8,7 @@
  * Easy to get wrong: a task's status comes from the agent and is not sent back. Each status changes
  * the task's version, so a new version alone does not mean that the agent needs a message.
  */
-#include "applets/manager/pass/service_pass.h"
+#include "applets/manager/network/allocate.h"
 #include <stddef.h>
 #include <assert.h>
 #include <stdio.h>

@@ -48,12 +48,12 @@ static void count_running_guests(struct guest_names *g, const struct state *s,
 void guest_names_init(struct guest_names *g, struct arena *a, const struct state *s,
 		      const struct service *owner)
 {
-	const struct pod pod = owner ? pod_find(a, s, owner) : (struct pod){ .count = 0 };
+	const struct group group = owner ? group_find(a, s, owner) : (struct group){ .count = 0 };
 
 	*g = (struct guest_names){ .most = 0 };
 	map_init(&g->running);
-	for (uint32_t i = 1; i < pod.count; i++) {
-		const struct service *guest = pod.members[i].service;
+	for (uint32_t i = 1; i < group.count; i++) {
+		const struct service *guest = group.members[i].service;
 		const char *key = labels_get(&guest->spec.labels, COMPOSE_SERVICE_LABEL);
 
 		if (find_addressee(s, guest) != owner)

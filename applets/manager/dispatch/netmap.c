@@ -1,6 +1,6 @@
 /*
  * Keeps the records of the netmap: the backends of published ports, and the members of each
- * network. Implements the netmap part of orchestrator.h.
+ * network. Implements the netmap part of netmap.h.
  *
  * A record is computed again only after a change of its service, of one of its tasks, or of the
  * address or state of a node that runs one. The records form a list by the time of their last
@@ -11,6 +11,8 @@
 #include "applets/manager/state/routing.h"
 #include "applets/manager/network/fixed_address.h"
 #include "applets/manager/dispatch/guest_names.h"
+#include "applets/manager/dispatch/netmap.h"
+#include "applets/manager/network/allocate.h"
 #include "applets/manager/pass/service_pass.h"
 #include "applets/manager/dispatch/task_names.h"
 #include <stdio.h>
@@ -311,7 +313,7 @@ static void add_service_networks(struct derivation *d, const struct service *ser
 	     t = state_tasks_next(&it)) {
 		const struct node *node = t->node_id ? state_node(d->state, t->node_id) : NULL;
 
-		if (node && task_occupies_node(t) && !fixed_is_succeeded(d->state, t))
+		if (node && task_occupies_node(t) && !fixed_address_is_succeeded(d->state, t))
 			add_service_task(d, service, t, node);
 	}
 }

@@ -1,9 +1,10 @@
-/* The secrets of the routes that a node may have. Implements netmap_keyring of orchestrator.h. */
+/* The secrets of the routes that a node may have. Implements netmap_keyring of netmap.h. */
 #include <string.h>
-#include "applets/manager/orchestrate/orchestrator.h"
+#include "applets/manager/dispatch/netmap.h"
 #include "applets/routes/keyring.h"
 #include "model/payload.h"
 #include "model/session.h"
+#include "model/settings.h"
 
 struct session_keyring *netmap_keyring(const struct netmap_feed *f, const struct state *s,
 				       const struct node *node, struct arena *a)

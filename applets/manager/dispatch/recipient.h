@@ -2,7 +2,7 @@
  * recipient.c. Pure. */
 #ifndef SB_APPLETS_MANAGER_DISPATCH_RECIPIENT_H
 #define SB_APPLETS_MANAGER_DISPATCH_RECIPIENT_H
-#include "applets/manager/pass/service_pass.h"
+#include "applets/manager/dispatch/assignments.h"
 #include "model/session.h"
 
 /* Was a node that our state does not contain really removed? If another manager leads by now, it

@@ -319,7 +319,7 @@ enum api_outcome catalog_read(struct call *c)
 {
 	const struct api_manager *leader = monitor_leader(c->turn);
 	const struct state *state = c->turn->state;
-	uint64_t *index = &c->api->monitor.catalog_index;
+	uint64_t *index = &c->api->monitor->catalog_index;
 	struct slice target = c->request->target, part = { NULL, 0 };
 	enum topic topic = find_topic(slice_cut(&target, '?'), &part);
 	const char *name = arena_str(c->turn->arena, part);

@@ -96,7 +96,7 @@ static void judge_managers(struct findings *f)
 	if (secret && !state_find_name(state, OBJECT_SECRET, secret))
 		add_problem(f, WARNING, "certificate", "--web-cert: secret %s not found", secret);
 	if (f->turn->lacks_level)
-		add_problem(f, CRITICAL, "version", "%s", rise_lacking(f->turn));
+		add_problem(f, CRITICAL, "version", "%s", level_rise_lacking(f->turn));
 	else if (f->turn->disk_error)
 		add_problem(f, CRITICAL, "disk", "the log cannot be written: %s",
 			    f->turn->disk_error);
@@ -130,7 +130,7 @@ static void judge_binary(struct findings *f, const struct node *n)
 	/* A node that was promoted while it was down may be too old to become a member. */
 	uint32_t level = m ? m->level : n->spec.role == ROLE_MANAGER && *node_version(n) ?
 					node_level(n) : 0;
-	const char *too_old = level ? rise_excludes(f->turn, level) : NULL;
+	const char *too_old = level ? level_rise_excludes(f->turn, level) : NULL;
 	const char *lacks = n->status.state == NODE_DOWN ? NULL : versions_unit_lacks(f->turn, n);
 
 	if (too_old)
@@ -398,9 +398,9 @@ void health_write(struct call *c, struct json_writer *w)
 	for (struct map_entry *e = state_first(state, OBJECT_NODE); e; e = map_next(e)) {
 		f.object = e->key.data;
 		judge_binary(&f, state_entry(e));
-		judge_node(&f, state_entry(e), monitor_load_of(&c->api->monitor, state_entry(e)));
+		judge_node(&f, state_entry(e), monitor_load_of(c->api->monitor, state_entry(e)));
 	}
-	node_problems_judge(&c->api->monitor.problems, c->turn, add_node_problem, &f);
+	node_problems_judge(&c->api->monitor->problems, c->turn, add_node_problem, &f);
 	for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e; e = map_next(e)) {
 		f.object = e->key.data;
 		judge_service(&f, state_entry(e));

@@ -10,7 +10,6 @@
 
 void monitor_init(struct monitor *m)
 {
-	sizes_init(&m->sizes);
 	map_init(&m->loads);
 	map_init(&m->restarts);
 	map_init(&m->usages);
@@ -25,7 +24,6 @@ void monitor_reset(struct monitor *m)
 		mem_free(map_remove(&m->loads, map_first(&m->loads)->key));
 	while (m->usages.count)
 		mem_free(map_remove(&m->usages, map_first(&m->usages)->key));
-	sizes_reset(&m->sizes);
 	node_problems_done(&m->problems);
 	m->catalog_index = 0;
 	view_lose_all(m);
@@ -38,11 +36,6 @@ void monitor_done(struct monitor *m)
 	map_done(&m->restarts);
 	buf_done(&m->acts);
 	buf_done(&m->health);
-}
-
-const char *monitor_node_name(const struct node *n)
-{
-	return slice_of(n->description.hostname).len ? n->description.hostname : n->meta.id;
 }
 
 const char *monitor_stack(const struct labels *labels)
@@ -75,7 +68,7 @@ static int ends_unasked(const struct change *change)
 void monitor_note(struct api *api, const struct state *state, const struct change *change,
 		  int is_live)
 {
-	struct monitor *m = &api->monitor;
+	struct monitor *m = api->monitor;
 	const char *service_id = change->service_id;
 
 	view_note(m, change->kind, change->id);
@@ -87,7 +80,7 @@ void monitor_note(struct api *api, const struct state *state, const struct chang
 	if (change->action == CHANGE_REMOVE && change->kind == OBJECT_TASK)
 		mem_free(map_remove(&m->usages, slice_of(change->id)));
 	if (change->action == CHANGE_REMOVE && !service_id) {
-		sizes_forget(&m->sizes, change->id);
+		sizes_forget(&api->sizes, change->id);
 		node_problems_forget(&m->problems, change->id);
 		map_remove(&m->restarts, slice_of(change->id));
 		mem_free(map_remove(&m->loads, slice_of(change->id)));

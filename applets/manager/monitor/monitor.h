@@ -3,7 +3,6 @@
  *	monitor.c	keeps what the state lacks: the nodes' load, counts of restarts; metrics
  *	view.c		GET /swarm/view: a summary of everything, then the differences
  *	health.c	GET /swarm/health: what is wrong now; volume_rules.c: with volumes
- *	sizes.c		the sizes of the nodes' volumes
  *	recent.c	the tasks' usage and the last changes, for the web page
  *	catalog.c	GET /v1/catalog/, /v1/health/: services and tasks, like Consul's
  *	acts.c		POST /swarm/act/: the few changes that the web page may make
@@ -11,11 +10,11 @@
  *
  * monitor.c passes changes on to view.c and catalog.c, which read its names and loads.
  * Nothing in struct monitor is replicated: a new leader begins a new history of the load.
+ * This folder calls api/ and the folders below that.
  */
 #ifndef SB_APPLETS_MANAGER_MONITOR_H
 #define SB_APPLETS_MANAGER_MONITOR_H
 #include "applets/manager/monitor/node_problems.h"
-#include "applets/manager/volumes/sizes.h"
 #include "applets/manager/state/state.h"
 #include "model/session.h"
 
@@ -24,8 +23,7 @@ struct api_context;
 struct metrics;
 
 struct monitor {
-	struct node_problems problems;
-	struct sizes sizes;	/* of the nodes' volumes; all below is private */
+	struct node_problems problems;	/* all below is private */
 	struct map loads;	/* node id -> struct load_history */
 	struct map restarts;	/* service id -> number */
 	struct map usages;	/* id of a task that a page has shown -> what it uses */

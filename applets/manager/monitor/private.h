@@ -2,6 +2,7 @@
 #ifndef SB_APPLETS_MANAGER_MONITOR_PRIVATE_H
 #define SB_APPLETS_MANAGER_MONITOR_PRIVATE_H
 #include "applets/manager/api/private.h"
+#include "applets/manager/monitor/monitor.h"
 #include "base/timefmt.h"
 #include "model/web.h"
 
@@ -16,8 +17,6 @@ struct load_history {
 
 /* Returns the load that a ready node has reported, or NULL. */
 const struct load_history *monitor_load_of(const struct monitor *m, const struct node *n);
-/* Returns the node's hostname, or else its id. */
-const char *monitor_node_name(const struct node *n);
 /* Returns the stack that an object with these labels belongs to, or NULL. */
 const char *monitor_stack(const struct labels *labels);
 /* Returns the leader among the managers, or NULL. */

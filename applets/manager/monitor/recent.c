@@ -52,7 +52,7 @@ static void ask_for_usage(struct call *c, const struct task *t, struct watched_t
 
 static void write_usage(struct call *c, struct json_writer *w, const struct task *t, int may_ask)
 {
-	struct map *usages = &c->api->monitor.usages;
+	struct map *usages = &c->api->monitor->usages;
 	struct watched_task *u = map_get(usages, slice_of(t->meta.id));
 
 	if (!u) {
@@ -98,7 +98,7 @@ enum api_outcome recent_usage(struct call *c)
 
 void recent_note_act(struct call *c, const char *id)
 {
-	struct monitor *m = &c->api->monitor;
+	struct monitor *m = c->api->monitor;
 	const char *by = query_text(c, "by");
 	struct json_writer w;
 
@@ -120,7 +120,7 @@ enum api_outcome recent_changes(struct call *c)
 
 	body_begin(&b);
 	events_write_recent(&c->api->events, &b.text);
-	buf_add_slice(&b.text, buf_slice(&c->api->monitor.acts));
+	buf_add_slice(&b.text, buf_slice(&c->api->monitor->acts));
 	effects_add(c->turn->fx, EFFECT_REPLY)->reply =
 		(struct effect_reply){ .to = c->from,
 				       .status = 200,

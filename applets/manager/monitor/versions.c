@@ -60,7 +60,7 @@ const char *versions_waiting(const struct api_context *turn)
 		if (node_level(state_entry(e)) > highest)
 			highest = node_level(state_entry(e));
 	}
-	why = highest > level ? rise_obstacle(turn, level + 1) : NULL;
+	why = highest > level ? level_rise_obstacle(turn, level + 1) : NULL;
 	return why ? arena_printf(turn->arena, "the swarm stays at level %u; %s", level, why) :
 		     NULL;
 }

@@ -44,7 +44,7 @@ struct viewer {
 static void put_node_row(struct call *c, struct json_writer *w, const struct node *n,
 			 uint64_t history)
 {
-	const struct load_history *l = monitor_load_of(&c->api->monitor, n);
+	const struct load_history *l = monitor_load_of(c->api->monitor, n);
 	const struct api_manager *m = api_manager_find(c->turn, n->meta.id);
 
 	json_printf(w, "'name':%s,'role':%s,'state':%s,'availability':%s,'message':%s,'address':%s,"
@@ -213,7 +213,7 @@ static void put_payload_row(struct json_writer *w, const struct payload *p, int 
 
 static void put_swarm_row(struct call *c, struct json_writer *w, int is_first)
 {
-	struct monitor *m = &c->api->monitor;
+	struct monitor *m = c->api->monitor;
 	struct json_writer health;
 
 	if (is_first || m->health_s != c->turn->now_ms / VIEW_HEALTH_MS) {
@@ -377,7 +377,7 @@ static size_t next_piece_bytes(const struct call *c)
 {
 	size_t pieces = 1;
 
-	for (struct map_entry *e = map_first(&c->api->monitor.viewers); e; e = map_next(e))
+	for (struct map_entry *e = map_first(&c->api->monitor->viewers); e; e = map_next(e))
 		pieces += !((struct viewer *)e->value)->is_sent;
 	return VIEW_PIECE_BYTES / pieces;
 }
@@ -397,7 +397,7 @@ static void send_view_piece(struct call *c, struct viewer *v)
 	effects_add(c->turn->fx, EFFECT_REPLY_CHUNK)->reply_chunk = piece;
 	v->is_sent = 0;
 	if (!piece.more)
-		view_gone(&c->api->monitor, v->request);
+		view_gone(c->api->monitor, v->request);
 }
 
 /* ---- viewers ---- */
@@ -425,7 +425,7 @@ uint64_t view_deadline(const struct monitor *m, uint64_t deadline_ms)
 void view_run(struct api *api, struct api_context *turn)
 {
 	struct call c = { .api = api, .turn = turn };
-	struct map_entry *next, *e = map_first(&api->monitor.viewers);
+	struct map_entry *next, *e = map_first(&api->monitor->viewers);
 	size_t end = turn->fx->arena.used + VIEW_PIECE_BYTES;
 
 	for (; e && turn->fx->arena.used < end &&
@@ -440,7 +440,7 @@ void view_run(struct api *api, struct api_context *turn)
 
 enum api_outcome view_open(struct call *c)
 {
-	struct map *viewers = &c->api->monitor.viewers;
+	struct map *viewers = &c->api->monitor->viewers;
 	struct viewer *v;
 
 	if (viewers->count >= VIEWERS_MAX)

@@ -169,7 +169,7 @@ void volume_rules_level(const struct volume_rules *r)
 
 	if (state_level(r->turn->state) >= VOLUMES_LEVEL || !needs_volume_level(r->turn->state))
 		return;
-	why = rise_obstacle(r->turn, VOLUMES_LEVEL);
+	why = level_rise_obstacle(r->turn, VOLUMES_LEVEL);
 	if (why)
 		r->found(r->context, HEALTH_NOTICE, "volume-level",
 			 arena_printf(r->turn->arena,

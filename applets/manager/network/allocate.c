@@ -1,6 +1,5 @@
-/* Subnets for networks and addresses for tasks. Implements parts of orchestrator.h and
- * service_pass.h. */
-#include "applets/manager/pass/service_pass.h"
+/* Subnets for networks and addresses for tasks. Implements parts of allocate.h. */
+#include "applets/manager/network/allocate.h"
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -521,7 +520,8 @@ int allocate_check_address(const struct network *n, const char *wanted, struct e
 	return 0;
 }
 
-/* Returns 1 if an earlier task of t's service has the address. Its node is lost (fixed.h). */
+/* Returns 1 if an earlier task of t's service has the address. Its node is lost:
+ * fixed_address.h. */
 static int is_predecessors(const struct state *s, const struct task *t, uint32_t address)
 {
 	struct state_tasks it;

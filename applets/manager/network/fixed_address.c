@@ -1,29 +1,11 @@
-/* Implements fixed.h. The tasks of a service with a fixed address follow each other strictly: the
- * managers do not know the addresses in local networks, and an engine does not know other nodes. */
+/* Implements fixed_address.h. The tasks of a service with a fixed address follow each other
+ * strictly: the managers do not know the addresses in local networks, and an engine does not know
+ * other nodes. */
 #include "applets/manager/network/fixed_address.h"
-#include "applets/manager/pass/service_pass.h"
+#include "applets/manager/pass/pass.h"
 #include "model/interface.h"
 
-const char *fixed_missing_network(struct arena *a, const struct state *s,
-				  const struct task_spec *spec, const struct node *node)
-{
-	const struct network_target *all = spec->networks.items;
-
-	for (uint32_t i = 0; i < spec->networks.count; i++) {
-		const struct network *n = state_network(s, all[i].target);
-
-		if (n && interface_is_direct_driver(n->spec.driver) &&
-		    !interface_has_parent(&node->description, &n->spec))
-			return arena_printf(a, "interface %.32s",
-					    labels_get(&n->spec.options, INTERFACE_PARENT_OPTION));
-		if (interface_is_local(&all[i]) &&
-		    !labels_get(&node->description.networks, all[i].target))
-			return arena_printf(a, "network %.64s", all[i].target);
-	}
-	return NULL;
-}
-
-const char *fixed_must_wait(const struct pass *turn, const struct task *t)
+const char *fixed_address_must_wait(const struct pass *turn, const struct task *t)
 {
 	struct state_tasks it;
 
@@ -36,7 +18,7 @@ const char *fixed_must_wait(const struct pass *turn, const struct task *t)
 	return NULL;
 }
 
-int fixed_is_succeeded(const struct state *s, const struct task *t)
+int fixed_address_is_succeeded(const struct state *s, const struct task *t)
 {
 	struct state_tasks it;
 

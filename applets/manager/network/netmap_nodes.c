@@ -1,6 +1,6 @@
 /* The nodes' addresses in the netmap. Each address belongs to one node only: the kernel would
  * refuse all rules of the swarm's networks otherwise, on every node. */
-#include "applets/manager/orchestrate/orchestrator.h"
+#include "applets/manager/network/allocate.h"
 #include "codec/netmap.h"
 #include "model/settings.h"
 

@@ -1,6 +1,6 @@
 /* Published ports: at each address, a port belongs to one service only. Implements allocate_ports
- * of orchestrator.h. */
-#include "applets/manager/orchestrate/orchestrator.h"
+ * of allocate.h. */
+#include "applets/manager/network/allocate.h"
 #include <string.h>
 #include "applets/spec/ports.h"
 

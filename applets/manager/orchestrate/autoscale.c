@@ -1,5 +1,5 @@
 /*
- * Scales services by what their tasks use. Implements the autoscaler of orchestrator.h.
+ * Scales services by what their tasks use. Implements the autoscaler of autoscale.h.
  *
  * The rules are those of Kubernetes' HorizontalPodAutoscaler (its documentation, "Algorithm
  * details" and "Default behavior"):
@@ -11,6 +11,8 @@
  *  - it shrinks only to the largest number that was right in the last five minutes.
  */
 #include "applets/manager/orchestrate/group_tasks.h"
+#include "applets/manager/dispatch/assignments.h"
+#include "applets/manager/orchestrate/autoscale.h"
 #include <stdio.h>
 #include <string.h>
 #include "applets/routes/labelled.h"
@@ -69,15 +71,6 @@ int autoscale_check(const struct service_spec *spec, struct errmsg *msg)
 		return errmsg_set(msg, ERR_INVALID, "autoscale: only the HTTP balancer counts "
 				  "requests: the service needs a route (labels swarmbox.http.*)");
 	return 0;
-}
-
-uint64_t autoscale_limit(const struct service_spec *spec, uint64_t replicas)
-{
-	const struct scale_range range = settings_of_service(spec).autoscale;
-
-	if (!range.max)
-		return replicas;
-	return replicas < range.min ? range.min : replicas > range.max ? range.max : replicas;
 }
 
 void autoscale_keep(struct arena *a, const struct service_spec *stored, struct service_spec *spec)
@@ -295,7 +288,7 @@ static void scale_service(struct autoscaler *a, struct pass *turn, const struct 
 	if (txn_touches(turn->txn, OBJECT_SERVICE, s->meta.id) || !txn_has_room(turn->txn, 1))
 		return;
 	wanted = choose_replicas(a, turn, s);
-	if (wanted == *s->spec.mode.replicated->replicas || !pods_scale(turn, s, wanted))
+	if (wanted == *s->spec.mode.replicated->replicas || !group_tasks_scale(turn, s, wanted))
 		return;
 	effects_log(turn->fx, LOG_INFO, "autoscale: service %s has %llu replicas, and gets %llu",
 		    s->spec.name, (unsigned long long)*s->spec.mode.replicated->replicas,

@@ -1,12 +1,13 @@
 /* Global services and jobs: one task on each eligible node. Implements the global part of
- * service_pass.h. */
+ * loops.h. */
 #include "applets/manager/orchestrate/group_tasks.h"
+#include "applets/manager/placement/constraint.h"
 
 static int is_eligible(const struct service_pass *sc, const struct node *n)
 {
 	const struct placement *placement = sc->service->spec.task_template.placement;
 
-	return node_fitness(sc->turn, n->meta.id) == NODE_FITS && pods_fit_owners(sc, n) &&
+	return node_fitness(sc->turn, n->meta.id) == NODE_FITS && group_tasks_fit_owners(sc, n) &&
 	       constraints_match(sc->turn->state, placement, n) && platforms_match(placement, n);
 }
 

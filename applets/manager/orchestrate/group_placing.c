@@ -1,10 +1,10 @@
-/* Implements pod_placing.h.
+/* Implements group_placing.h.
  *
  * Easy to get wrong: a request to move stops tasks that run. So it needs a node to which the roots
- * will really go, and on which the asking task will fit; else the pod would move forever. */
+ * will really go, and on which the asking task will fit; else the group would move forever. */
 #include "applets/manager/orchestrate/group_placing.h"
 #include <string.h>
-#include "applets/manager/volumes/reconcile.h"
+#include "applets/manager/volumes/bound.h"
 
 /* ---- what all members need ---- */
 
@@ -66,10 +66,11 @@ static int add_member_needs(struct arena *a, struct task *whole, const struct ta
 	return fits;
 }
 
-struct pod_needs pod_placing_begin(struct placing *all, const struct task *t)
+struct group_needs group_placing_begin(struct placing *all, const struct task *t)
 {
 	struct pass *turn = all->turn;
-	struct pod_needs n = { .view = pods_view(turn, state_service(turn->state, t->service_id)) };
+	struct group_needs n = { .view = group_tasks_view(
+					 turn, state_service(turn->state, t->service_id)) };
 	struct arena *a = turn->arena;
 
 	if (!n.view || !t->slot)
@@ -81,13 +82,13 @@ struct pod_needs pod_placing_begin(struct placing *all, const struct task *t)
 	n.unfit = arena_array(a, all->node_count, sizeof(*n.unfit));
 	for (uint32_t k = 0; k < all->node_count; k++)
 		n.unfit[k].filter = FILTER_NONE;
-	for (uint32_t i = 1; i < n.view->pod.count; i++) {
-		const struct pod_member *m = &n.view->pod.members[i];
+	for (uint32_t i = 1; i < n.view->group.count; i++) {
+		const struct group_member *m = &n.view->group.members[i];
 		const struct service_pass sc = { .turn = turn, .service = m->service };
 		struct task *model;
 		int has_ports;
 
-		if (!pods_is_counted(m))
+		if (!group_tasks_is_counted(m))
 			continue;
 		model = arena_new(a, sizeof(*model));
 		*model = service_pass_task(&sc);
@@ -105,7 +106,8 @@ struct pod_needs pod_placing_begin(struct placing *all, const struct task *t)
 	return n;
 }
 
-void pod_placing_reserve(const struct pod_needs *needs, const struct task *t, struct candidate *c)
+void group_placing_reserve(const struct group_needs *needs, const struct task *t,
+			   struct candidate *c)
 {
 	const struct resource_limits *sum = task_reservations(&needs->whole);
 
@@ -119,7 +121,7 @@ void pod_placing_reserve(const struct pod_needs *needs, const struct task *t, st
 
 struct joining {
 	struct placing *all;
-	const struct pod_needs *needs;
+	const struct group_needs *needs;
 	struct task *task;
 	struct place at;
 	const struct task *beside; /* the task that it must join, or NULL */
@@ -134,7 +136,7 @@ static const char *name_in_place(struct arena *a, const struct task *t)
 }
 
 static const char *explain_owner(struct arena *a, const struct share *share,
-				 const struct pod_member *m, const struct task *t)
+				 const struct group_member *m, const struct task *t)
 {
 	static const char *const parts[SHARE_KINDS] = { "network", "processes", "IPC", "volumes" };
 	const char *start = arena_printf(a, "it shares the %s of", parts[share->kind]);
@@ -160,22 +162,22 @@ static int must_be_healthy(const struct service *guest, const char *owner)
 /* Sets the task's owners. Returns why it must wait, or NULL. */
 static const char *find_owner_tasks(struct joining *j, const struct list *shares)
 {
-	const struct pod *pod = &j->needs->view->pod;
+	const struct group *group = &j->needs->view->group;
 	struct arena *a = j->all->turn->arena;
 	struct task *t = j->task;
 
 	for (uint32_t i = 0; i < shares->count; i++) {
 		const struct share *share = LIST_AT(shares, struct share, i);
-		const struct pod_member *m = pod_member(pod, share->owner);
-		const struct task *o = m ? pods_task_of(j->at, m) : NULL;
+		const struct group_member *m = group_find_member(group, share->owner);
+		const struct task *o = m ? group_tasks_find(j->at, m) : NULL;
 
-		if (!o || !pods_can_lend(o, share_needs_running(shares, share->owner))) {
+		if (!o || !group_tasks_can_lend(o, share_needs_running(shares, share->owner))) {
 			j->is_early = o && task_is_active(o) && !o->status.err && !t->status.err;
 			return explain_owner(a, share, m, o);
 		}
 		if (!strings_have(&t->owners, o->meta.id))
 			t->owners = strings_with(a, &t->owners, o->meta.id);
-		t->awaits_health |= must_be_healthy(pod->members->service, o->service_name);
+		t->awaits_health |= must_be_healthy(group->members->service, o->service_name);
 		j->is_apart |= j->beside && strcmp(j->beside->node_id, o->node_id) != 0;
 		j->beside = j->beside ? j->beside : o;
 	}
@@ -185,15 +187,15 @@ static const char *find_owner_tasks(struct joining *j, const struct list *shares
 /* Returns the task of another root that has its node, and stays there; or NULL. */
 static const struct task *find_other_root(const struct joining *j)
 {
-	const struct pod_view *v = j->needs->view;
+	const struct group_view *v = j->needs->view;
 
-	for (const struct pod_member *m = v->pod.members + 1; m < v->pod.members + v->pod.count;
-	     m++) {
-		const struct task *t = m->shares.count ? NULL : pods_task_of(j->at, m);
+	for (const struct group_member *m = v->group.members + 1;
+	     m < v->group.members + v->group.count; m++) {
+		const struct task *t = m->shares.count ? NULL : group_tasks_find(j->at, m);
 
-		if (t && pods_can_lend(t, m->must_run) &&
+		if (t && group_tasks_can_lend(t, m->must_run) &&
 		    (task_is_dead(t) || (node_fitness(v->turn, t->node_id) == NODE_FITS &&
-					 !pods_must_stop(v->turn, v, t))))
+					 !group_tasks_must_stop(v->turn, v, t))))
 			return t;
 	}
 	return NULL;
@@ -202,7 +204,7 @@ static const struct task *find_other_root(const struct joining *j)
 /* Returns 1 if the pass has changed a task on which the choice depends. */
 static int is_place_changing(const struct joining *j)
 {
-	for (const struct pod_task *p = j->at.first; p != j->at.end; p++) {
+	for (const struct group_task *p = j->at.first; p != j->at.end; p++) {
 		if ((!p->member->shares.count ||
 		     strings_have(&j->task->owners, p->task->meta.id)) &&
 		    txn_touches(j->all->turn->txn, OBJECT_TASK, p->task->meta.id))
@@ -215,21 +217,22 @@ static int is_place_changing(const struct joining *j)
  * pass has changed, or that the waiting task follows. */
 static int is_being_vacated(const struct joining *j, const char *node_id)
 {
-	const struct pod_view *v = j->needs->view;
+	const struct group_view *v = j->needs->view;
 
-	for (const struct pod_task *p = j->at.first; p != j->at.end; p++) {
+	for (const struct group_task *p = j->at.first; p != j->at.end; p++) {
 		const struct task *t = p->task;
 
 		if (txn_touches(v->turn->txn, OBJECT_TASK, t->meta.id) ||
 		    (task_occupies_node(t) && strcmp(t->node_id, node_id) == 0 &&
-		     (!task_is_active(t) || p->member == v->pod.members ||
-		      pods_must_stop(v->turn, v, t))))
+		     (!task_is_active(t) || p->member == v->group.members ||
+		      group_tasks_must_stop(v->turn, v, t))))
 			return 1;
 	}
 	return 0;
 }
 
-/* Returns the node of the task's data; NULL: any node. *is_clear: 0 if homing.c has more to say. */
+/* Returns the node of the task's data; NULL: any node. *is_clear: 0 if pinning.c has more to
+ * say. */
 static const char *find_data_node(const struct joining *j, int *is_clear)
 {
 	const struct state *s = j->all->turn->state;
@@ -254,7 +257,7 @@ static const char *find_data_node(const struct joining *j, int *is_clear)
 static int has_current_spec(const struct joining *j)
 {
 	const struct service_pass sc = { .turn = j->all->turn,
-					 .service = j->needs->view->pod.members->service };
+					 .service = j->needs->view->group.members->service };
 
 	return !task_is_dirty(&sc, j->task);
 }
@@ -278,7 +281,7 @@ static int has_better_node(const struct joining *j, const struct candidate *anch
 	return 0;
 }
 
-static struct pod_choice join_other_task(const struct joining *j)
+static struct group_choice join_other_task(const struct joining *j)
 {
 	struct placing *all = j->all;
 	struct arena *a = all->turn->arena;
@@ -294,30 +297,30 @@ static struct pod_choice join_other_task(const struct joining *j)
 	is_elsewhere = is_clear && data_node && strcmp(data_node, j->beside->node_id) != 0;
 	if (anchor && !j->is_apart &&
 	    (!is_clear || (anchor->filter == FILTER_NONE && !is_elsewhere)))
-		return (struct pod_choice){ 1, where, 0, anchor };
+		return (struct group_choice){ 1, where, 0, anchor };
 	if (is_clear && has_better_node(j, anchor, data_node))
-		return (struct pod_choice){ 0,
-					    arena_printf(a, "its group moves away from %s", host),
-					    CAUSE_POD_MOVES, NULL };
+		return (struct group_choice){ 0,
+					      arena_printf(a, "its group moves away from %s", host),
+					      CAUSE_GROUP_MOVES, NULL };
 	home = placing_find(all, data_node);
 	if (is_elsewhere && (!home || home->filter != FILTER_NONE))
-		return (struct pod_choice){ 1, where, 0, NULL }; /* homing.c says why it waits */
+		return (struct group_choice){ 1, where, 0, NULL }; /* pinning.c says why it waits */
 	if (j->is_apart)
 		where = "the tasks that it shares with are on several nodes, and cannot move";
 	if (!anchor || j->is_apart || is_elsewhere)
-		return (struct pod_choice){ 0, where, 0, NULL };
+		return (struct group_choice){ 0, where, 0, NULL };
 	placing_narrow(all, NULL, NULL, anchor);
-	return (struct pod_choice){ 1, where, 0, anchor };
+	return (struct group_choice){ 1, where, 0, anchor };
 }
 
-static const char *name_other_members(struct arena *a, const struct pod *pod)
+static const char *name_other_members(struct arena *a, const struct group *group)
 {
 	const char *names = NULL;
 
-	for (uint32_t i = 1; i < pod->count; i++) {
-		const char *name = pod->members[i].service->spec.name;
+	for (uint32_t i = 1; i < group->count; i++) {
+		const char *name = group->members[i].service->spec.name;
 
-		if (pods_is_counted(&pod->members[i]))
+		if (group_tasks_is_counted(&group->members[i]))
 			names = names ? arena_printf(a, "%s, %s", names, name) : name;
 	}
 	return names ? arena_printf(a, "it needs a node together with %.200s", names) : NULL;
@@ -325,7 +328,7 @@ static const char *name_other_members(struct arena *a, const struct pod *pod)
 
 /* The last node has the data of replicas with a volume on each node. While the old guests stop
  * there, it only seems too full. */
-static struct pod_choice begin_place(const struct joining *j)
+static struct group_choice begin_place(const struct joining *j)
 {
 	struct placing *all = j->all;
 	const struct candidate *last = placing_find(all, j->task->home);
@@ -335,28 +338,30 @@ static struct pod_choice begin_place(const struct joining *j)
 	    last->unfit == FILTER_NONE &&
 	    j->needs->unfit[last - all->nodes].filter == FILTER_NONE &&
 	    is_being_vacated(j, j->task->home))
-		return (struct pod_choice){ 0, "the old tasks of its group are stopping", 0, NULL };
-	return (struct pod_choice){ 1, name_other_members(all->turn->arena, &j->needs->view->pod),
-				    0, NULL };
+		return (struct group_choice){ 0, "the old tasks of its group are stopping", 0,
+					      NULL };
+	return (struct group_choice){ 1,
+				      name_other_members(all->turn->arena, &j->needs->view->group),
+				      0, NULL };
 }
 
-struct pod_choice pod_placing_narrow(struct placing *all, const struct pod_needs *needs,
-				     struct task *t)
+struct group_choice group_placing_narrow(struct placing *all, const struct group_needs *needs,
+					 struct task *t)
 {
 	struct arena *a = all->turn->arena;
 	const struct list shares = share_list(a, t->spec.container_spec);
 	struct joining j = { .all = all, .needs = needs, .task = t };
-	const struct list volumes = pods_volumes(needs->view, t);
+	const struct list volumes = group_tasks_volumes(needs->view, t);
 	const char *why;
 
-	if (!model_equal_lists(&mount_table, &volumes, &t->pod_volumes))
-		return (struct pod_choice){ .why = NULL }; /* pods_tend_slot comes first */
-	j.at = pods_place(needs->view, t->slot, t->node_id);
+	if (!model_equal_lists(&mount_table, &volumes, &t->group_volumes))
+		return (struct group_choice){ .why = NULL }; /* group_tasks_tend_slot comes first */
+	j.at = group_tasks_place(needs->view, t->slot, t->node_id);
 	why = find_owner_tasks(&j, &shares);
 	if (why || is_place_changing(&j))
-		return (struct pod_choice){ .why = j.is_early ? NULL : why };
+		return (struct group_choice){ .why = j.is_early ? NULL : why };
 	if (!t->slot)
-		return (struct pod_choice){ .may_place = 1 };
+		return (struct group_choice){ .may_place = 1 };
 	if (!shares.count)
 		j.beside = find_other_root(&j);
 	return j.beside ? join_other_task(&j) : begin_place(&j);

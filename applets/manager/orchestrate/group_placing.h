@@ -1,20 +1,20 @@
-/* group_placing.h - narrows the nodes for a task of a pod (pods.h). Pure. Only for schedule.c. */
+/* group_placing.h - narrows the nodes for a task of a group (group_tasks.h). Pure. */
 #ifndef SB_APPLETS_MANAGER_ORCHESTRATE_GROUP_PLACING_H
 #define SB_APPLETS_MANAGER_ORCHESTRATE_GROUP_PLACING_H
 #include "applets/manager/placement/placing.h"
 #include "applets/manager/orchestrate/group_tasks.h"
 
 /* What the other members need from a node. */
-struct pod_needs {
-	struct pod_view *view; /* NULL: the service belongs to no pod */
+struct group_needs {
+	struct group_view *view; /* NULL: the service belongs to no group */
 	struct task whole; /* has the reservations and host ports of all members */
 	struct unfitness *unfit; /* for each node */
 };
 
-/* Rates the nodes for the other members of t's pod; placing_group for t must follow. */
-struct pod_needs pod_placing_begin(struct placing *all, const struct task *t);
+/* Rates the nodes for the other members of t's group; placing_group for t must follow. */
+struct group_needs group_placing_begin(struct placing *all, const struct task *t);
 
-struct pod_choice {
+struct group_choice {
 	int may_place; /* only nodes that t may get are left */
 	const char *why; /* with may_place: precedes the reason why no node fits. Else: why t
 			  * waits, or NULL if the next pass decides */
@@ -23,8 +23,9 @@ struct pod_choice {
 };
 
 /* Decides where t may run, and sets its owners. */
-struct pod_choice pod_placing_narrow(struct placing *all, const struct pod_needs *needs,
-				     struct task *t);
+struct group_choice group_placing_narrow(struct placing *all, const struct group_needs *needs,
+					 struct task *t);
 /* Before placing_assign of a task without an anchor: keeps room for the other members. */
-void pod_placing_reserve(const struct pod_needs *needs, const struct task *t, struct candidate *c);
+void group_placing_reserve(const struct group_needs *needs, const struct task *t,
+			   struct candidate *c);
 #endif

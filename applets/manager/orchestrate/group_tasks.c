@@ -1,5 +1,6 @@
-/* The places of a pod, and what the control loops do for them. Implements pods.h. */
+/* The places of a group, and what the control loops do for them. Implements group_tasks.h. */
 #include "applets/manager/orchestrate/group_tasks.h"
+#include "applets/manager/volumes/bound.h"
 #include <stdlib.h>
 #include <string.h>
 
@@ -30,17 +31,18 @@ static int is_older_service(const struct service *a, const struct service *b)
 }
 
 /* All members must choose the same one, and a new member must not restart the others. */
-static void choose_lead(struct pod_view *v)
+static void choose_lead(struct group_view *v)
 {
 	int best = 0;
 
 	v->first_slot = 1;
-	for (const struct pod_member *m = v->pod.members; m < v->pod.members + v->pod.count; m++) {
+	for (const struct group_member *m = v->group.members; m < v->group.members + v->group.count;
+	     m++) {
 		uint64_t first = find_first_slot(v->turn->state, m->service);
 		int rank = 1 + (first ? 2 : 0) + !m->shares.count;
 
-		if (!m->service->spec.mode.replicated || !pod_replicas(m->service) || rank < best ||
-		    (rank == best && is_older_service(v->lead, m->service)))
+		if (!m->service->spec.mode.replicated || !group_replicas(m->service) ||
+		    rank < best || (rank == best && is_older_service(v->lead, m->service)))
 			continue;
 		best = rank;
 		v->lead = m->service;
@@ -48,16 +50,16 @@ static void choose_lead(struct pod_view *v)
 	}
 }
 
-static int compare_to_place(const struct pod_task *t, uint64_t slot, const char *node_id)
+static int compare_to_place(const struct group_task *t, uint64_t slot, const char *node_id)
 {
 	if (t->slot != slot)
 		return t->slot < slot ? -1 : 1;
 	return slot ? 0 : slice_compare(slice_of(t->task->node_id), slice_of(node_id));
 }
 
-static int compare_pod_tasks(const void *left, const void *right)
+static int compare_group_tasks(const void *left, const void *right)
 {
-	const struct pod_task *a = left, *b = right;
+	const struct group_task *a = left, *b = right;
 	int order = compare_to_place(a, b->slot, b->task->node_id);
 
 	if (order)
@@ -67,47 +69,48 @@ static int compare_pod_tasks(const void *left, const void *right)
 	return strcmp(b->task->meta.id, a->task->meta.id);
 }
 
-static uint64_t slot_in_pod(const struct pod_view *v, const struct pod_member *m, uint64_t slot)
+static uint64_t slot_in_group(const struct group_view *v, const struct group_member *m,
+			      uint64_t slot)
 {
 	return slot && m->service->job_status ? v->first_slot : slot;
 }
 
-struct pod_view *pods_view(struct pass *turn, const struct service *service)
+struct group_view *group_tasks_view(struct pass *turn, const struct service *service)
 {
 	const struct state *s = turn->state;
-	struct pod_view *v;
+	struct group_view *v;
 	struct state_tasks it;
-	struct pod pod;
+	struct group group;
 
 	if (!service || state_level(s) < SHARE_LEVEL)
 		return NULL;
-	pod = pod_find(turn->arena, s, service);
-	if (!pod.count)
+	group = group_find(turn->arena, s, service);
+	if (!group.count)
 		return NULL;
 	v = arena_new(turn->arena, sizeof(*v));
-	*v = (struct pod_view){ .turn = turn, .pod = pod };
+	*v = (struct group_view){ .turn = turn, .group = group };
 	choose_lead(v);
-	for (const struct pod_member *m = pod.members; m < pod.members + pod.count; m++) {
+	for (const struct group_member *m = group.members; m < group.members + group.count; m++) {
 		for (const struct task *t = state_service_tasks(s, m->service->meta.id, &it); t;
 		     t = state_tasks_next(&it)) {
 			v->tasks =
 				arena_grow(turn->arena, v->tasks, v->task_count, sizeof(*v->tasks));
 			v->tasks[v->task_count++] =
-				(struct pod_task){ t, m, slot_in_pod(v, m, t->slot) };
+				(struct group_task){ t, m, slot_in_group(v, m, t->slot) };
 		}
 	}
 	if (v->task_count)
-		qsort(v->tasks, v->task_count, sizeof(*v->tasks), compare_pod_tasks);
+		qsort(v->tasks, v->task_count, sizeof(*v->tasks), compare_group_tasks);
 	return v;
 }
 
-struct place pods_place(const struct pod_view *v, uint64_t slot, const char *node_id)
+struct place group_tasks_place(const struct group_view *v, uint64_t slot, const char *node_id)
 {
 	uint32_t low = 0, high = v->task_count;
 
 	if (!v->tasks)
 		return (struct place){ NULL, NULL };
-	slot = slot_in_pod(v, v->pod.members, slot);
+	slot = slot_in_group(v, v->group.members, slot);
 	while (low < high) {
 		uint32_t middle = low + (high - low) / 2;
 
@@ -121,11 +124,11 @@ struct place pods_place(const struct pod_view *v, uint64_t slot, const char *nod
 	return (struct place){ v->tasks + low, v->tasks + high };
 }
 
-const struct task *pods_task_of(struct place at, const struct pod_member *m)
+const struct task *group_tasks_find(struct place at, const struct group_member *m)
 {
 	const struct task *newest = NULL;
 
-	for (const struct pod_task *p = at.first; p != at.end; p++) {
+	for (const struct group_task *p = at.first; p != at.end; p++) {
 		if (p->member != m || p->task->desired_state == TASK_REMOVE)
 			continue;
 		if (task_is_active(p->task))
@@ -135,23 +138,23 @@ const struct task *pods_task_of(struct place at, const struct pod_member *m)
 	return newest;
 }
 
-int pods_is_counted(const struct pod_member *m)
+int group_tasks_is_counted(const struct group_member *m)
 {
-	return pod_replicas(m->service) > 0;
+	return group_replicas(m->service) > 0;
 }
 
 /* ---- owners ---- */
 
-int pods_is_kept(const struct task *t)
+int group_tasks_is_kept(const struct task *t)
 {
 	return task_is_dead(t) && t->desired_state != TASK_REMOVE &&
 	       (t->running_at || task_has_begun(t));
 }
 
-int pods_can_lend(const struct task *t, int must_run)
+int group_tasks_can_lend(const struct task *t, int must_run)
 {
-	return t &&
-	       ((task_is_active(t) && task_occupies_node(t)) || (!must_run && pods_is_kept(t)));
+	return t && ((task_is_active(t) && task_occupies_node(t)) ||
+		     (!must_run && group_tasks_is_kept(t)));
 }
 
 static int has_successor_task(const struct state *s, const struct task *t)
@@ -175,46 +178,47 @@ static int has_lost_owner(struct pass *turn, const struct task *t)
 	for (uint32_t i = 0; i < t->owners.count; i++) {
 		const struct task *o = state_task(turn->state, t->owners.items[i]);
 
-		if (!o || !pods_can_lend(o, share_needs_running(&shares, o->service_name)) ||
+		if (!o || !group_tasks_can_lend(o, share_needs_running(&shares, o->service_name)) ||
 		    (task_is_dead(o) && has_successor_task(turn->state, o)))
 			return 1;
 	}
 	return 0;
 }
 
-/* A task that is newer than the request was placed for the whole pod. */
+/* A task that is newer than the request was placed for the whole group. */
 static int is_asked_to_move(struct place at, const struct task *t)
 {
-	for (const struct pod_task *p = at.first; p != at.end; p++) {
+	for (const struct group_task *p = at.first; p != at.end; p++) {
 		const struct task_status *asker = &p->task->status;
 
 		if (asker->state == TASK_PENDING && task_is_active(p->task) &&
-		    (causes_of_status(asker) & CAUSE_POD_MOVES) &&
+		    (causes_of_status(asker) & CAUSE_GROUP_MOVES) &&
 		    asker->timestamp >= t->meta.created_at)
 			return 1;
 	}
 	return 0;
 }
 
-int pods_must_stop(struct pass *turn, const struct pod_view *v, const struct task *t)
+int group_tasks_must_stop(struct pass *turn, const struct group_view *v, const struct task *t)
 {
 	return task_occupies_node(t) &&
 	       ((t->owners.count && has_lost_owner(turn, t)) ||
-		(v && is_asked_to_move(pods_place(v, t->slot, t->node_id), t)));
+		(v && is_asked_to_move(group_tasks_place(v, t->slot, t->node_id), t)));
 }
 
 /* Returns 1 if the guest's owners have tasks, and t does not know them all. */
-static int has_new_owner(const struct pod_view *v, struct place at, const struct task *t)
+static int has_new_owner(const struct group_view *v, struct place at, const struct task *t)
 {
-	const struct pod_member *own = v->pod.members;
+	const struct group_member *own = v->group.members;
 	int is_new = 0;
 
-	for (uint32_t i = 0; i < v->pod.count && t->owners.count; i++) {
-		const struct pod_member *m = &v->pod.members[i];
-		const struct task *o = own->owners >> i & 1 ? pods_task_of(at, m) : NULL;
+	for (uint32_t i = 0; i < v->group.count && t->owners.count; i++) {
+		const struct group_member *m = &v->group.members[i];
+		const struct task *o = own->owners >> i & 1 ? group_tasks_find(at, m) : NULL;
 
 		if (own->owners >> i & 1 &&
-		    !pods_can_lend(o, share_needs_running(&own->shares, m->service->spec.name)))
+		    !group_tasks_can_lend(o,
+					  share_needs_running(&own->shares, m->service->spec.name)))
 			return 0;
 		is_new |= o && !strings_have(&t->owners, o->meta.id);
 	}
@@ -224,7 +228,7 @@ static int has_new_owner(const struct pod_view *v, struct place at, const struct
 /* Returns 1 if a guest has found that the container of the ended task was removed. */
 static int is_missed_by_guest(struct place at, const struct task *t)
 {
-	for (const struct pod_task *p = at.first; p != at.end; p++) {
+	for (const struct group_task *p = at.first; p != at.end; p++) {
 		if (p->task->status.state == TASK_REJECTED &&
 		    (causes_of_status(&p->task->status) & CAUSE_OWNER_ENDED) &&
 		    strings_have(&p->task->owners, t->meta.id))
@@ -237,38 +241,24 @@ static int is_missed_by_guest(struct place at, const struct task *t)
  * and an owner that only lends its volumes runs again where its guests need them. */
 static int must_run_again(const struct service_pass *sc, const struct slot *slot)
 {
-	const struct place at = pods_place(sc->pod, slot->number, slot->node_id);
-	const struct pod_member *own = sc->pod->pod.members;
+	const struct place at = group_tasks_place(sc->group, slot->number, slot->node_id);
+	const struct group_member *own = sc->group->group.members;
 	const struct task *last = slot->tasks[0];
 
 	if (sc->service->job_status || slot_active(slot) ||
 	    (slot->node_id && node_fitness(sc->turn, slot->node_id) != NODE_FITS))
 		return 0;
-	return has_new_owner(sc->pod, at, last) ||
-	       (own->is_owner && !own->must_run && pods_is_kept(last) &&
+	return has_new_owner(sc->group, at, last) ||
+	       (own->is_owner && !own->must_run && group_tasks_is_kept(last) &&
 		(is_asked_to_move(at, last) || is_missed_by_guest(at, last)));
 }
 
 /* ---- volumes ---- */
 
-static int has_mount_named(const struct list *mounts, const char *name)
+static void add_group_volume(struct arena *a, struct list *to, const struct mount *m,
+			     const char *name)
 {
-	for (uint32_t i = 0; i < mounts->count; i++) {
-		if (strcmp(LIST_AT(mounts, struct mount, i)->source, name) == 0)
-			return 1;
-	}
-	return 0;
-}
-
-int pods_has_volume(const struct task *t, const char *name)
-{
-	return has_mount_named(&t->pod_volumes, name);
-}
-
-static void add_pod_volume(struct arena *a, struct list *to, const struct mount *m,
-			   const char *name)
-{
-	if (has_mount_named(to, name))
+	if (group_has_volume(to, name))
 		return;
 	to->items = arena_grow(a, to->items, to->count, sizeof(*m));
 	*LIST_AT(to, struct mount, to->count) = *m;
@@ -280,7 +270,7 @@ static int compare_sources(const void *left, const void *right)
 	return strcmp(((const struct mount *)left)->source, ((const struct mount *)right)->source);
 }
 
-struct list pods_volumes(const struct pod_view *v, const struct task *t)
+struct list group_tasks_volumes(const struct group_view *v, const struct task *t)
 {
 	struct list all = { NULL, 0 }, own;
 	struct task bare = *t;
@@ -290,22 +280,22 @@ struct list pods_volumes(const struct pod_view *v, const struct task *t)
 	if (!v || !t->slot)
 		return all;
 	a = v->turn->arena;
-	slot = slot_in_pod(v, v->pod.members, t->slot);
-	bare.pod_volumes = all;
+	slot = slot_in_group(v, v->group.members, t->slot);
+	bare.group_volumes = all;
 	own = mounted_by_task(a, &bare);
-	for (const struct pod_member *m = v->pod.members + 1; m < v->pod.members + v->pod.count;
-	     m++) {
+	for (const struct group_member *m = v->group.members + 1;
+	     m < v->group.members + v->group.count; m++) {
 		const struct list theirs =
 			mounted_by_slot(a, m->service, m->service->job_status ? 1 : slot);
 
-		if (!pods_is_counted(m) || (m->service->job_status && slot != v->first_slot))
+		if (!group_tasks_is_counted(m) || (m->service->job_status && slot != v->first_slot))
 			continue;
 		for (uint32_t i = 0; i < theirs.count; i++) {
 			const struct mounted *one = LIST_AT(&theirs, struct mounted, i);
 
-			if (bound_by_spec(v->turn->state, &m->service->spec, one) &&
+			if (mounted_is_bound(v->turn->state, &m->service->spec, one) &&
 			    !mounted_find(&own, one->name))
-				add_pod_volume(a, &all, one->mount, one->name);
+				add_group_volume(a, &all, one->mount, one->name);
 		}
 	}
 	if (all.count)
@@ -327,49 +317,51 @@ static int is_home_of(struct service_pass *sc, const struct task *t, const char 
 	return 0;
 }
 
-/* A task that has its node gains only volumes whose home that is: keeper.c would take the node for
- * the home of any other. */
-static void update_pod_volumes(struct service_pass *sc, struct slot *slot, const struct task *t)
+/* A task that has its node gains only volumes whose home that is: reconcile.c would take the node
+ * for the home of any other. */
+static void update_group_volumes(struct service_pass *sc, struct slot *slot, const struct task *t)
 {
-	const struct list wanted = pods_volumes(sc->pod, t);
+	const struct list wanted = group_tasks_volumes(sc->group, t);
 	struct task changed = *t;
 
-	changed.pod_volumes = wanted;
+	changed.group_volumes = wanted;
 	if (t->status.state >= TASK_ASSIGNED) {
-		changed.pod_volumes = (struct list){ NULL, 0 };
+		changed.group_volumes = (struct list){ NULL, 0 };
 		for (uint32_t i = 0; i < wanted.count; i++) {
 			const struct mount *m = LIST_AT(&wanted, struct mount, i);
 
-			if (pods_has_volume(t, m->source) || is_home_of(sc, t, m->source))
-				add_pod_volume(sc->turn->arena, &changed.pod_volumes, m, m->source);
+			if (group_has_volume(&t->group_volumes, m->source) ||
+			    is_home_of(sc, t, m->source))
+				add_group_volume(sc->turn->arena, &changed.group_volumes, m,
+						 m->source);
 		}
 	}
-	if (model_equal_lists(&mount_table, &changed.pod_volumes, &t->pod_volumes) ||
+	if (model_equal_lists(&mount_table, &changed.group_volumes, &t->group_volumes) ||
 	    !service_pass_room(sc, 1))
 		return;
 	txn_put(sc->turn->txn, OBJECT_TASK, &changed);
 	slot->busy = 1;
 }
 
-enum local_data pods_data(const struct service_pass *sc)
+enum local_data group_tasks_data(const struct service_pass *sc)
 {
 	enum local_data most = mounted_data(&sc->service->spec.task_template);
 
-	for (uint32_t i = 1; sc->pod && i < sc->pod->pod.count; i++) {
+	for (uint32_t i = 1; sc->group && i < sc->group->group.count; i++) {
 		enum local_data data =
-			mounted_data(&sc->pod->pod.members[i].service->spec.task_template);
+			mounted_data(&sc->group->group.members[i].service->spec.task_template);
 
 		most = data > most ? data : most;
 	}
 	return most;
 }
 
-int pods_is_at_home(const struct service_pass *sc, const struct slot *slot)
+int group_tasks_is_at_home(const struct service_pass *sc, const struct slot *slot)
 {
-	const struct place at =
-		sc->pod ? pods_place(sc->pod, slot->number, NULL) : (struct place){ NULL, NULL };
+	const struct place at = sc->group ? group_tasks_place(sc->group, slot->number, NULL) :
+					    (struct place){ NULL, NULL };
 
-	for (const struct pod_task *p = at.first; p != at.end; p++) {
+	for (const struct group_task *p = at.first; p != at.end; p++) {
 		if (task_is_active(p->task) &&
 		    bound_is_at_home(sc->turn->arena, sc->turn->state, p->task))
 			return 1;
@@ -379,39 +371,39 @@ int pods_is_at_home(const struct service_pass *sc, const struct slot *slot)
 
 /* ---- slots ---- */
 
-void pods_tend_slot(struct service_pass *sc, struct slot *slot)
+void group_tasks_tend_slot(struct service_pass *sc, struct slot *slot)
 {
 	const struct task *t = slot_active(slot);
 
 	if (slot->busy)
 		return;
-	if (sc->pod && must_run_again(sc, slot) && service_pass_room(sc, 1)) {
+	if (sc->group && must_run_again(sc, slot) && service_pass_room(sc, 1)) {
 		slot->move_to = slot->tasks[0]->node_id; /* a move is no attempt to restart */
 		slot_add(sc, slot, TASK_READY, sc->turn->wall_ns);
 		slot->move_to = NULL;
 		slot->busy = 1;
-	} else if (t && (sc->pod || t->pod_volumes.count) && !task_is_dead(t) &&
-		   !pods_must_stop(sc->turn, sc->pod, t)) {
-		update_pod_volumes(sc, slot, t);
+	} else if (t && (sc->group || t->group_volumes.count) && !task_is_dead(t) &&
+		   !group_tasks_must_stop(sc->turn, sc->group, t)) {
+		update_group_volumes(sc, slot, t);
 	}
 }
 
-static int has_lead_slot(const struct pod_view *v, const struct pod_member *lead, uint64_t slot)
+static int has_lead_slot(const struct group_view *v, const struct group_member *lead, uint64_t slot)
 {
-	return pods_task_of(pods_place(v, slot, NULL), lead) != NULL;
+	return group_tasks_find(group_tasks_place(v, slot, NULL), lead) != NULL;
 }
 
-int pods_follow_lead(struct service_pass *sc)
+int group_tasks_follow_lead(struct service_pass *sc)
 {
-	const struct pod_view *v = sc->pod;
-	const struct pod_member *lead;
+	const struct group_view *v = sc->group;
+	const struct group_member *lead;
 	uint64_t last = 0;
 	uint32_t next = 0;
 
 	if (!v || !v->lead || v->lead == sc->service ||
-	    pod_replicas(v->lead) != pod_replicas(sc->service))
+	    group_replicas(v->lead) != group_replicas(sc->service))
 		return 0;
-	lead = pod_member(&v->pod, v->lead->spec.name);
+	lead = group_find_member(&v->group, v->lead->spec.name);
 	for (uint32_t i = 0; i < sc->slot_count; i++) {
 		if (!sc->slots[i].busy && !has_lead_slot(v, lead, sc->slots[i].number))
 			slot_drop(sc, &sc->slots[i]);
@@ -431,10 +423,10 @@ int pods_follow_lead(struct service_pass *sc)
 	return 1;
 }
 
-int pods_fit_owners(const struct service_pass *sc, const struct node *n)
+int group_tasks_fit_owners(const struct service_pass *sc, const struct node *n)
 {
-	for (uint32_t i = 1; sc->pod && i < sc->pod->pod.count; i++) {
-		const struct pod_member *all = sc->pod->pod.members;
+	for (uint32_t i = 1; sc->group && i < sc->group->group.count; i++) {
+		const struct group_member *all = sc->group->group.members;
 
 		if (all->needs >> i & 1 &&
 		    !bound_fits(sc->turn->state, &all[i].service->spec.task_template, n))
@@ -446,14 +438,14 @@ int pods_fit_owners(const struct service_pass *sc, const struct node *n)
 /* ---- updates ---- */
 
 /* Returns 1 if the guest has neither run nor ended by itself since its owner's task was created. */
-static int is_guest_starting(struct pass *turn, struct place at, const struct pod_member *guest,
+static int is_guest_starting(struct pass *turn, struct place at, const struct group_member *guest,
 			     const struct task *owner)
 {
-	const struct task *t = pods_task_of(at, guest);
+	const struct task *t = group_tasks_find(at, guest);
 
 	if (!t || !task_is_active(t) || guest->service->job_status)
 		return 0;
-	for (const struct pod_task *p = at.first; p != at.end; p++) {
+	for (const struct group_task *p = at.first; p != at.end; p++) {
 		if (p->member == guest && p->task->meta.created_at >= owner->meta.created_at &&
 		    (p->task->running_at || task_ended_by_itself(p->task)))
 			return 0;
@@ -461,17 +453,18 @@ static int is_guest_starting(struct pass *turn, struct place at, const struct po
 	return t->status.state != TASK_RUNNING || has_lost_owner(turn, t);
 }
 
-int pods_are_starting(struct service_pass *sc, const struct task *t)
+int group_tasks_are_starting(struct service_pass *sc, const struct task *t)
 {
 	int64_t until = time_after(t->running_at, GUESTS_WAIT_NS);
 
-	if (!sc->pod || !pods_can_lend(t, 1) || sc->turn->wall_ns >= until)
+	if (!sc->group || !group_tasks_can_lend(t, 1) || sc->turn->wall_ns >= until)
 		return 0;
-	for (uint32_t i = 1; i < sc->pod->pod.count; i++) {
-		const struct pod_member *m = &sc->pod->pod.members[i];
+	for (uint32_t i = 1; i < sc->group->group.count; i++) {
+		const struct group_member *m = &sc->group->group.members[i];
 
 		if (m->needs & 1 &&
-		    is_guest_starting(sc->turn, pods_place(sc->pod, t->slot, t->node_id), m, t)) {
+		    is_guest_starting(sc->turn, group_tasks_place(sc->group, t->slot, t->node_id),
+				      m, t)) {
 			service_pass_wake(sc, until);
 			return 1;
 		}
@@ -480,83 +473,28 @@ int pods_are_starting(struct service_pass *sc, const struct task *t)
 }
 
 /* A new owner would get clients before it has guests, and two guests would need the same ports. */
-int pods_stop_first(const struct pod_member *m)
+int group_tasks_stop_first(const struct group_member *m)
 {
 	return m->is_owner || share_network_owner(m->service->spec.task_template.container_spec);
 }
 
-/* ---- changes ---- */
+/* ---- scaling ---- */
 
-/* is_left: the service may have lost its last guest, and so belong to no pod. */
-static void note_member_name(struct orchestrator *c, const char *name, int is_left)
+int group_tasks_scale(struct pass *turn, const struct service *service, uint64_t replicas)
 {
-	if (name && (is_left || !map_find(&c->pods, slice_of(name))))
-		map_set(&c->pods, slice_of(name), is_left ? c : NULL);
-}
+	const struct group group = group_find(turn->arena, turn->state, service);
+	uint64_t followers = group_followers(&group, replicas, 0);
 
-static void note_owner_names(struct orchestrator *c, const struct service *s)
-{
-	struct list shares;
-	struct arena a;
-
-	arena_init(&a);
-	shares = share_list(&a, s->spec.task_template.container_spec);
-	for (uint32_t i = 0; i < shares.count; i++)
-		note_member_name(c, LIST_AT(&shares, struct share, i)->owner, 1);
-	arena_done(&a);
-}
-
-void pods_note(struct orchestrator *c, const struct change *change)
-{
-	const void *object = change->object ? change->object : change->old;
-
-	if (change->kind == OBJECT_TASK && c->has_guests)
-		note_member_name(c, ((const struct task *)object)->service_name, 0);
-	if (change->kind != OBJECT_SERVICE)
-		return;
-	note_member_name(c, ((const struct service *)object)->spec.name, 0);
-	if (change->old)
-		note_owner_names(c, change->old);
-}
-
-void pods_mark_due(struct orchestrator *c, struct pass *turn)
-{
-	const struct state *s = turn->state;
-	struct state_guests it;
-
-	for (struct map_entry *e = map_first(&c->pods); e; e = map_next(e)) {
-		const struct service *service = state_find_name(s, OBJECT_SERVICE, e->key.data);
-		const struct pod pod =
-			service ? pod_find(turn->arena, s, service) : (struct pod){ .count = 0 };
-
-		for (uint32_t i = 0; i < pod.count; i++)
-			orchestrator_due(c, pod.members[i].service->meta.id);
-		if (service && e->value)
-			orchestrator_due(c, service->meta.id);
-		for (const struct service *guest = state_guests(s, e->key.data, &it); guest;
-		     guest = state_guests_next(&it))
-			orchestrator_due(c, guest->meta.id);
-	}
-	map_done(&c->pods);
-	map_init(&c->pods);
-	c->has_guests = s->guests.count > 0;
-}
-
-int pods_scale(struct pass *turn, const struct service *service, uint64_t replicas)
-{
-	const struct pod pod = pod_find(turn->arena, turn->state, service);
-	uint64_t followers = pod_followers(&pod, replicas, 0);
-
-	if (!txn_has_room(turn->txn, pod.count + 1))
+	if (!txn_has_room(turn->txn, group.count + 1))
 		return 0;
-	for (uint32_t i = 1; i < pod.count; i++) {
-		if (txn_touches(turn->txn, OBJECT_SERVICE, pod.members[i].service->meta.id))
+	for (uint32_t i = 1; i < group.count; i++) {
+		if (txn_touches(turn->txn, OBJECT_SERVICE, group.members[i].service->meta.id))
 			return 0;
 	}
-	for (uint32_t i = 1; i < pod.count; i++) {
+	for (uint32_t i = 1; i < group.count; i++) {
 		if (followers >> i & 1)
 			txn_put(turn->txn, OBJECT_SERVICE,
-				pod_scaled(turn->arena, pod.members[i].service, replicas));
+				group_scaled(turn->arena, group.members[i].service, replicas));
 	}
 	return 1;
 }

@@ -1,9 +1,9 @@
 /* Jobs: a task for each completion that is wanted, some of them at a time, once or by a schedule.
- * Implements the jobs part of service_pass.h.
+ * Implements the jobs part of loops.h.
  *
  * Each run of a job has a number (struct job_status). The tasks of earlier runs stay in their slots
  * as history. */
-#include "applets/manager/pass/service_pass.h"
+#include "applets/manager/orchestrate/loops.h"
 #include "base/cron.h"
 
 /* A run that begins so much later than the schedule says was missed. */

@@ -1,6 +1,7 @@
 /* Chooses the services to check, and calls the control loops in order. Implements orchestrator.h.
  */
-#include "applets/manager/volumes/reconcile.h"
+#include "applets/manager/orchestrate/orchestrator.h"
+#include "applets/manager/volumes/legacy.h"
 #include "applets/manager/orchestrate/group_tasks.h"
 #include <stdio.h>
 #include <string.h>
@@ -12,51 +13,18 @@ enum { TASKS_PER_TURN = 4000 };
 void orchestrator_init(struct orchestrator *c)
 {
 	*c = (struct orchestrator){ 0 };
-	map_init(&c->services);
-	map_init(&c->waiting);
+	work_queue_init(&c->queue);
+	volume_control_init(&c->volumes, &c->queue);
 	map_init(&c->followers);
-	map_init(&c->pods);
-	map_init(&c->volumes);
-	map_init(&c->lists);
-	map_init(&c->copied);
 }
 
 void orchestrator_done(struct orchestrator *c)
 {
 	pushed_done(&c->pushed);
-	for (struct map_entry *e = map_first(&c->services); e; e = map_next(e))
-		mem_free(e->value);
-	map_done(&c->services);
-	map_done(&c->waiting);
+	group_changes_done(&c->groups);
 	map_done(&c->followers);
-	map_done(&c->pods);
-	for (struct map_entry *e = map_first(&c->copied); e; e = map_next(e))
-		mem_free(e->value);
-	map_done(&c->copied);
-	map_done(&c->volumes);
-	census_done(c);
-}
-
-/* Checks the service at that time or earlier. */
-static void due_at(struct orchestrator *c, const char *service_id, int64_t at_ns)
-{
-	int64_t *at;
-
-	if (!service_id)
-		return;
-	at = map_get(&c->services, slice_of(service_id));
-	if (!at) {
-		at = mem_new(sizeof(*at));
-		map_set(&c->services, slice_of(service_id), at);
-		*at = at_ns;
-	} else if (at_ns < *at) {
-		*at = at_ns;
-	}
-}
-
-void orchestrator_due(struct orchestrator *c, const char *service_id)
-{
-	due_at(c, service_id, 0);
+	volume_control_done(&c->volumes);
+	work_queue_done(&c->queue);
 }
 
 /* The service has changed, or a task of it. */
@@ -64,10 +32,10 @@ static void service_changed(struct orchestrator *c, const char *id)
 {
 	struct map_entry *e = id ? map_from(&c->followers, slice_of(id)) : NULL, *next;
 
-	due_at(c, id, 0);
+	work_queue_add(&c->queue, id);
 	for (; e && slice_has_prefix(e->key, id); e = next) {
 		next = map_next(e);
-		due_at(c, strchr(e->key.data, ' ') + 1, 0);
+		work_queue_add(&c->queue, strchr(e->key.data, ' ') + 1);
 		(void)map_remove(&c->followers, e->key);
 	}
 }
@@ -77,17 +45,9 @@ static void service_changed(struct orchestrator *c, const char *id)
 static void all_services(struct orchestrator *c, const struct state *s)
 {
 	for (struct map_entry *e = state_first(s, OBJECT_SERVICE); e; e = map_next(e))
-		due_at(c, e->key.data, 0);
+		work_queue_add(&c->queue, e->key.data);
 	for (struct map_entry *e = map_first(&s->service_tasks); e; e = map_next(e))
-		due_at(c, e->key.data, 0);
-}
-
-static void note_waiting(struct orchestrator *c, const char *service_id, const char *id)
-{
-	char key[2 * ID_LEN + 2];
-
-	snprintf(key, sizeof(key), "%.*s %s", ID_LEN, service_id ? service_id : "", id);
-	map_set(&c->waiting, slice_of(key), NULL);
+		work_queue_add(&c->queue, e->key.data);
 }
 
 void orchestrator_all(struct orchestrator *c, const struct state *s)
@@ -99,21 +59,19 @@ void orchestrator_all(struct orchestrator *c, const struct state *s)
 		/* Services of the commit 44a9554 lack their virtual IPs. */
 		if (service->spec.task_template.networks.count &&
 		    !service->endpoint.virtual_ips.count)
-			note_waiting(c, service->meta.id, "");
+			work_queue_add_task(&c->queue, service->meta.id, "");
 	}
 	for (struct map_entry *e = state_first(s, OBJECT_TASK); e; e = map_next(e)) {
 		const struct task *t = state_entry(e);
 
 		if (t->status.state <= TASK_PENDING)
-			note_waiting(c, t->service_id, t->meta.id);
+			work_queue_add_task(&c->queue, t->service_id, t->meta.id);
 	}
-	c->placeable = 1;
+	c->queue.placeable = 1;
 	c->networks_due = 1;
 	c->payloads_due = 1;
 	c->newcomers_due = 1;
-	c->volumes_changed = 1;
-	c->has_adopted = 0;
-	c->next_volume[0] = '\0';
+	volume_control_all(&c->volumes);
 }
 
 void orchestrator_refused(struct orchestrator *c, const struct state *s)
@@ -130,33 +88,33 @@ static int is_only_placed(const struct task *old, const struct task *t)
 
 void orchestrator_note(struct orchestrator *c, const struct change *change)
 {
-	keeper_note(c, change);
-	pods_note(c, change);
+	reconcile_note(&c->volumes, change, c->groups.has_groups);
+	group_changes_note(&c->groups, change);
 	switch (change->kind) {
 	case OBJECT_SERVICE:
 		service_changed(c, change->id);
-		c->placeable |= change->action != CHANGE_CREATE;	/* it may free addresses */
+		c->queue.placeable |= change->action != CHANGE_CREATE;	/* it may free addresses */
 		c->payloads_due = 1;
 		break;
 	case OBJECT_TASK:
 		if (!is_only_placed(change->old, change->object))
 			service_changed(c, change->service_id);
 		if (change->action == CHANGE_REMOVE)
-			copies_forget_news(c, change->id);
+			copies_forget_news(&c->volumes, change->id);
 		if (change->action == CHANGE_CREATE &&
 		    ((const struct task *)change->object)->status.state <= TASK_PENDING)
-			note_waiting(c, change->service_id, change->id);
-		c->placeable = 1;
+			work_queue_add_task(&c->queue, change->service_id, change->id);
+		c->queue.placeable = 1;
 		c->networks_due = 1;
 		c->payloads_due = 1;
 		break;
 	case OBJECT_NETWORK:
-		c->placeable = 1;
+		c->queue.placeable = 1;
 		c->networks_due = 1;
 		break;
 	case OBJECT_CLUSTER:
 	case OBJECT_NODE:
-		c->placeable = 1;
+		c->queue.placeable = 1;
 		c->nodes_changed = 1;
 		c->newcomers_due |= change->action == CHANGE_CREATE;
 		break;
@@ -165,7 +123,7 @@ void orchestrator_note(struct orchestrator *c, const struct change *change)
 		c->payloads_due = 1;
 		break;
 	case OBJECT_VOLUME:
-		c->placeable = 1;
+		c->queue.placeable = 1;
 		break;
 	case OBJECT_KINDS:
 		break;
@@ -183,14 +141,14 @@ static uint32_t run_service(struct orchestrator *c, struct service_pass *sc, con
 		return 0;
 	}
 	sc->settings = settings_of_service(&sc->service->spec);
-	sc->pod = pods_view(sc->turn, sc->service);
-	sc->data = pods_data(sc);
+	sc->group = group_tasks_view(sc->turn, sc->service);
+	sc->data = group_tasks_data(sc);
 	sc->run_state = sc->service->job_status ? TASK_COMPLETE : TASK_RUNNING;
 	service_pass_collect(sc);
 	for (uint32_t i = 0; i < sc->slot_count; i++)
 		tasks += sc->slots[i].count;
 	for (uint32_t i = 0; i < sc->slot_count; i++) {
-		pods_tend_slot(sc, &sc->slots[i]);
+		group_tasks_tend_slot(sc, &sc->slots[i]);
 		restart_slot(sc, &sc->slots[i]);
 	}
 	if (sc->service->job_status && !job_schedule(sc))
@@ -205,11 +163,11 @@ static uint32_t run_service(struct orchestrator *c, struct service_pass *sc, con
 		update_run(sc);
 	if (sc->service->update_status &&
 	    sc->service->update_status->state >= UPDATE_ROLLBACK_STARTED) {
-		note_waiting(c, id, "");	/* for the old networks' virtual IPs */
-		c->placeable = 1;
+		work_queue_add_task(&c->queue, id, "");	/* for the old networks' virtual IPs */
+		c->queue.placeable = 1;
 	}
 	rebalance_run(sc);
-	copies_run(sc, c);
+	copies_run(sc, &c->volumes);
 	pushed_run(sc, &c->pushed);
 	for (uint32_t i = 0; i < sc->slot_count; i++)
 		reap_slot(sc, &sc->slots[i]);
@@ -228,14 +186,14 @@ static void note_follower(struct orchestrator *c, struct pass *turn, const char 
  * next pass. */
 static void run_services(struct orchestrator *c, struct pass *turn)
 {
-	struct map_entry *e = map_from(&c->services, slice_of(c->next_service)), *next;
+	struct map_entry *e = map_from(&c->queue.services, slice_of(c->next_service)), *next;
 	uint32_t tasks = 0;
 
-	for (size_t n = c->services.count; n > 0; n--, e = next) {
+	for (size_t n = c->queue.services.count; n > 0; n--, e = next) {
 		struct service_pass sc = { .turn = turn };
 		int64_t *at;
 
-		e = e ? e : map_first(&c->services);
+		e = e ? e : map_first(&c->queue.services);
 		next = map_next(e);
 		at = e->value;
 		if (*at <= turn->wall_ns &&
@@ -251,7 +209,7 @@ static void run_services(struct orchestrator *c, struct pass *turn)
 			note_follower(c, turn, sc.awaited, e->key.data);
 		}
 		if (*at == 0) {
-			mem_free(map_remove(&c->services, e->key));
+			mem_free(map_remove(&c->queue.services, e->key));
 			continue;
 		}
 		if (turn->next_ns == 0 || *at < turn->next_ns)
@@ -346,7 +304,7 @@ static void forget_unwritten(struct orchestrator *c, struct pass *turn)
 	const struct task *last = turn->unwritten[turn->unwritten_count - 1];
 
 	if (!txn_touches(turn->txn, OBJECT_TASK, last->meta.id)) {
-		due_at(c, last->service_id, 0);
+		work_queue_add(&c->queue, last->service_id);
 		turn->next_ns = turn->wall_ns;
 	}
 	turn->unwritten = NULL;
@@ -358,8 +316,8 @@ void orchestrator_run(struct orchestrator *c, struct pass *turn)
 	turn->next_ns = 0;
 	turn->awaited = NULL;
 	turn->knows_awaited = 0;
-	pods_mark_due(c, turn);
-	if (keeper_run(c, turn)) {
+	group_changes_flush(&c->groups, &c->queue, turn);
+	if (reconcile_run(&c->volumes, turn)) {
 		turn->next_ns = turn->wall_ns;
 		return;
 	}
@@ -367,25 +325,25 @@ void orchestrator_run(struct orchestrator *c, struct pass *turn)
 		all_services(c, turn->state);
 	c->nodes_changed = 0;
 	/* Of very many tasks, the first ones start while the others are still being created. */
-	if (c->placeable && c->waiting.count >= TXN_CHANGES_MAX / 2) {
+	if (c->queue.placeable && c->queue.waiting.count >= TXN_CHANGES_MAX / 2) {
 		uint32_t before = turn->txn->count;
 
-		c->placeable = schedule_run(c, turn);
+		c->queue.placeable = schedule_run(&c->queue, &c->volumes, turn);
 		if (turn->txn->count > before) {
 			turn->next_ns = turn->wall_ns;
 			return;
 		}
 	}
 	run_services(c, turn);
-	if (c->placeable || turn->unwritten)
-		c->placeable = schedule_run(c, turn);
+	if (c->queue.placeable || turn->unwritten)
+		c->queue.placeable = schedule_run(&c->queue, &c->volumes, turn);
 	if (turn->unwritten)
 		forget_unwritten(c, turn);
-	if (c->volumes_ns && (!turn->next_ns || c->volumes_ns < turn->next_ns))
-		turn->next_ns = c->volumes_ns;
+	if (c->volumes.all_due_ns && (!turn->next_ns || c->volumes.all_due_ns < turn->next_ns))
+		turn->next_ns = c->volumes.all_due_ns;
 	run_networks(c, turn);
 	run_when_due(turn, payloads_run, &c->payloads_due, &c->payloads_ns);
 	run_when_due(turn, newcomers_run, &c->newcomers_due, &c->newcomers_ns);
-	if (c->placeable || c->networks_due || c->payloads_due || c->newcomers_due)
+	if (c->queue.placeable || c->networks_due || c->payloads_due || c->newcomers_due)
 		turn->next_ns = turn->wall_ns;
 }

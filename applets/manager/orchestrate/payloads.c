@@ -1,6 +1,7 @@
 /* Secrets and configs that have new data: removes the old object when its last task has ended.
- * Implements the payloads part of orchestrator.h and service_pass.h. */
-#include "applets/manager/pass/service_pass.h"
+ * Implements the payloads part of orchestrator.h and loops.h. */
+#include "applets/manager/orchestrate/loops.h"
+#include "applets/manager/orchestrate/orchestrator.h"
 #include <string.h>
 #include "base/timefmt.h"
 #include "model/payload.h"

@@ -1,7 +1,7 @@
 /* Removes old ended tasks from the history of each slot. Implements the
- * reaper of service_pass.h.
+ * reaper of loops.h.
  */
-#include "applets/manager/pass/service_pass.h"
+#include "applets/manager/orchestrate/loops.h"
 
 static int64_t history_limit(const struct service_pass *sc)
 {

@@ -1,12 +1,14 @@
 /*
  * Moves a service's tasks from full nodes to empty nodes. Implements the rebalance parts of
- * orchestrator.h and service_pass.h.
+ * orchestrator.h and loops.h.
  *
  * A move only adds a task to a slot: restart.c stops the old task when the new task runs, and keeps
  * the old task if the new task fails. Every move narrows a difference of two or more between two
  * branches of the placement preferences, or between two nodes of one branch, so the moves end.
  */
 #include "applets/manager/placement/placing.h"
+#include "applets/manager/orchestrate/loops.h"
+#include "applets/manager/orchestrate/orchestrator.h"
 
 #define MINUTE_NS (60 * SECOND_NS)
 
@@ -105,7 +107,7 @@ static int move_one_task(struct service_pass *sc)
 	struct slot *slot = NULL;
 	struct placing p;
 
-	if (sc->pod)	/* it has joined one since the API's check */
+	if (sc->group)	/* it has joined one since the API's check */
 		return 0;
 	placing_init(&p, sc->turn);
 	placing_group(&p, &model);

@@ -1,6 +1,8 @@
 /* Replicated services: as many numbered slots as replicas. Implements replicated_scale of
- * service_pass.h. */
+ * loops.h. */
 #include "applets/manager/orchestrate/group_tasks.h"
+#include "applets/manager/volumes/bound.h"
+#include "applets/manager/volumes/legacy.h"
 #include <stdlib.h>
 
 /* For so many new tasks, a pass of their own costs less than writing each task twice. */
@@ -34,7 +36,7 @@ static void describe_candidate(struct service_pass *sc, struct candidate *c, str
 	uint32_t active = 0;
 
 	c->slot = slot;
-	c->is_at_home = pods_is_at_home(sc, slot);
+	c->is_at_home = group_tasks_is_at_home(sc, slot);
 	for (uint32_t i = 0; i < slot->count; i++) {
 		const struct task *t = slot->tasks[i];
 
@@ -94,7 +96,7 @@ static void scale_down(struct service_pass *sc, uint32_t occupied, uint32_t want
 /* Creates slots with the lowest free numbers. */
 static void scale_up(struct service_pass *sc, uint64_t missing)
 {
-	int is_bulk = missing >= BULK_MIN && sc->data == DATA_NONE && !sc->pod;
+	int is_bulk = missing >= BULK_MIN && sc->data == DATA_NONE && !sc->group;
 	uint32_t next = 0;
 
 	for (uint64_t number = 1; missing > 0; number++) {
@@ -128,7 +130,7 @@ void replicated_scale(struct service_pass *sc)
 		}
 	}
 	sc->slot_count = left;
-	if (pods_follow_lead(sc))
+	if (group_tasks_follow_lead(sc))
 		return;
 	if (occupied <= wanted)
 		scale_up(sc, wanted - occupied);

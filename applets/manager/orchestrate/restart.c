@@ -1,12 +1,14 @@
 /*
  * Replaces tasks that ended, by the rules of swarmkit's restart supervisor. Implements the restart
- * part of service_pass.h.
+ * part of loops.h.
  *
  * Restarts are counted from the stored tasks alone: in one slot, the oldest task with a spec
  * version is the first one, the others are its restarts. The reaper keeps MaxAttempts + 1 of them,
  * so the count stays correct.
  */
 #include "applets/manager/orchestrate/group_tasks.h"
+#include "applets/manager/placement/constraint.h"
+#include "applets/manager/volumes/bound.h"
 #include <assert.h>
 #include <string.h>
 
@@ -104,7 +106,7 @@ static int64_t start_time(const struct task *t, enum node_fitness fitness, int64
 	return fitness == NODE_FITS ? time_after(now, RESTART_DELAY_DEFAULT) : now;
 }
 
-/* Returns 1 if the task has to end for its volume or its pod. That is no failure of the task, so
+/* Returns 1 if the task has to end for its volume or its group. That is no failure of the task, so
  * the restart policy does not apply. */
 static int is_made_to_end(const struct service_pass *sc, const struct task *t)
 {
@@ -112,7 +114,7 @@ static int is_made_to_end(const struct service_pass *sc, const struct task *t)
 		return t->status.state == TASK_SHUTDOWN &&
 		       (causes_of_status(&t->status) & CAUSE_OWNER_ENDED);
 	return bound_must_stop(sc->turn->arena, sc->turn->state, t) ||
-	       pods_must_stop(sc->turn, sc->pod, t);
+	       group_tasks_must_stop(sc->turn, sc->group, t);
 }
 
 static void replace_task(struct service_pass *sc, struct slot *slot, const struct task *t)
@@ -220,8 +222,8 @@ static int is_crowded_out(const struct state *s, const struct node *n, const str
 
 /*
  * Returns 1 if the task must leave its node: the node is drained, down or too small, has returned
- * to an older version, its labels no longer match the constraints, or its volume or pod leaves it.
- * If the service's constraints changed, the updater replaces the task instead; global services
+ * to an older version, its labels no longer match the constraints, or its volume or group leaves
+ * it. If the service's constraints changed, the updater replaces the task instead; global services
  * remove it themselves.
  */
 static int is_misplaced(const struct service_pass *sc, const struct slot *slot,

@@ -1,10 +1,12 @@
 /*
- * Gives waiting tasks addresses and then a node. Implements schedule_run of service_pass.h.
+ * Gives waiting tasks addresses and then a node. Implements schedule_run of loops.h.
  *
  * Writes both in one change where possible, and handles the tasks of one service together.
  */
 #include "applets/manager/network/fixed_address.h"
-#include "applets/manager/volumes/reconcile.h"
+#include "applets/manager/network/allocate.h"
+#include "applets/manager/volumes/bound.h"
+#include "applets/manager/volumes/legacy.h"
 #include "applets/manager/orchestrate/group_placing.h"
 #include "applets/manager/placement/required_volumes.h"
 #include <stdlib.h>
@@ -15,12 +17,13 @@ enum { LOOKS_MAX = 300000 };
 
 struct scheduler {
 	struct pass *turn;
-	struct orchestrator *control;
+	struct work_queue *queue;
+	struct volume_control *volumes;
 	struct placing nodes;		/* all 0 until a task waits */
 	struct pools *pools;
 	int has_written;
 	/* For the current group: */
-	struct pod_needs pod;
+	struct group_needs members;
 	const char *too_early;		/* what the service must wait for, or NULL */
 	const char *hopeless;		/* why no node fits, or NULL */
 	uint64_t hopeless_causes;	/* the same, as enum cause */
@@ -47,8 +50,8 @@ static struct candidate *choose_node(struct scheduler *p, struct task *t, const 
 	struct candidate *c = placing_find(all, t->node_id ? t->node_id : t->home);
 
 	if (volumes.count && (has_objects || t->home)) {
-		struct homing h = has_objects ? homing_place(p->control, all, t, &volumes) :
-						homes_place(all, t);
+		struct pinning h = has_objects ? pinning_place(p->volumes, all, t, &volumes) :
+						legacy_place(all, t);
 
 		*why = h.why;
 		*causes = h.causes;
@@ -81,7 +84,7 @@ static struct candidate *choose_node(struct scheduler *p, struct task *t, const 
 static struct candidate *choose_for_slot(struct scheduler *p, struct task *t, const char **why,
 					 uint64_t *causes)
 {
-	const struct unfitness *unfit = premade_rate(&p->nodes, t, 1);
+	const struct unfitness *unfit = required_volumes_rate(&p->nodes, t, 1);
 	struct candidate *c;
 
 	if (!unfit)
@@ -93,20 +96,20 @@ static struct candidate *choose_for_slot(struct scheduler *p, struct task *t, co
 	return c;
 }
 
-/* The same for a task that may belong to a pod. */
-static struct candidate *choose_in_pod(struct scheduler *p, struct task *t, const char **why,
+/* The same for a task that may belong to a group. */
+static struct candidate *choose_in_group(struct scheduler *p, struct task *t, const char **why,
 				       uint64_t *causes)
 {
-	struct pod_choice choice;
+	struct group_choice choice;
 	struct candidate *c;
 
-	if (!p->pod.view && share_has_any(t->spec.container_spec)) {
+	if (!p->members.view && share_has_any(t->spec.container_spec)) {
 		*why = "it needs an update of its service, or a higher level of the swarm";
 		return NULL;
 	}
-	if (!p->pod.view)
+	if (!p->members.view)
 		return choose_for_slot(p, t, why, causes);
-	choice = pod_placing_narrow(&p->nodes, &p->pod, t);
+	choice = group_placing_narrow(&p->nodes, &p->members, t);
 	*causes = choice.causes;
 	if (!choice.may_place) {
 		*why = choice.why;
@@ -120,7 +123,7 @@ static struct candidate *choose_in_pod(struct scheduler *p, struct task *t, cons
 		c = choose_node(p, t, why, causes);
 	}
 	if (c && !choice.anchor)
-		pod_placing_reserve(&p->pod, t, c);
+		group_placing_reserve(&p->members, t, c);
 	if (!c && *why && choice.why && !(*causes & CAUSE_HOME_AWAITED))
 		*why = arena_printf(p->turn->arena, "%s: %s", choice.why, *why);
 	return c;
@@ -181,11 +184,11 @@ static void place_task(struct scheduler *p, const struct task *stored)
 	uint64_t causes = 0;
 
 	if (!why)
-		why = p->too_early ? p->too_early : fixed_must_wait(p->turn, &t);
+		why = p->too_early ? p->too_early : fixed_address_must_wait(p->turn, &t);
 	if (!why && task_is_attachment(&t))
 		c = placing_find(&p->nodes, t.node_id);
 	else if (!why)
-		c = choose_in_pod(p, &t, &why, &causes);
+		c = choose_in_group(p, &t, &why, &causes);
 	else if (task_is_attachment(&t))
 		t.status.state = TASK_REJECTED;		/* a client waits for the answer */
 	if (!c && !why && !task_is_attachment(&t))
@@ -244,7 +247,7 @@ static int compare_waiting(const void *left, const void *right)
 }
 
 /* Returns the tasks of one service that still wait, sorted, and forgets the service's other tasks.
- * *from: the service's first entry in orchestrator.waiting; afterwards the next service's. */
+ * *from: the service's first entry in work_queue.waiting; afterwards the next service's. */
 static const struct task **waiting_tasks(struct scheduler *p, struct map_entry **from,
 					 uint32_t *count)
 {
@@ -260,7 +263,7 @@ static const struct task **waiting_tasks(struct scheduler *p, struct map_entry *
 
 		*from = map_next(*from);
 		if (!t || t->status.state > TASK_PENDING || !task_is_active(t)) {
-			map_remove(&p->control->waiting, key);
+			map_remove(&p->queue->waiting, key);
 		} else if (!txn_touches(turn->txn, OBJECT_TASK, t->meta.id)) {
 			list = arena_grow(turn->arena, list, *count, sizeof(*list));
 			list[(*count)++] = t;
@@ -294,7 +297,7 @@ static int place_tasks(struct scheduler *p, const struct task **list, uint32_t c
 		if (!may_place_more(p) || (begins_group && p->turn->txn->count > before))
 			return 1;
 		if (begins_group) {
-			p->pod = pod_placing_begin(&p->nodes, list[i]);
+			p->members = group_placing_begin(&p->nodes, list[i]);
 			placing_group(&p->nodes, list[i]);
 			p->hopeless = NULL;
 		}
@@ -318,10 +321,10 @@ static void write_new_tasks(struct scheduler *p)
 		txn_put(turn->txn, OBJECT_TASK, turn->unwritten[i]);
 }
 
-int schedule_run(struct orchestrator *c, struct pass *turn)
+int schedule_run(struct work_queue *queue, struct volume_control *volumes, struct pass *turn)
 {
-	struct scheduler p = { .turn = turn, .control = c };
-	struct map_entry *e = map_first(&c->waiting);
+	struct scheduler p = { .turn = turn, .queue = queue, .volumes = volumes };
+	struct map_entry *e = map_first(&queue->waiting);
 	int must_repeat = 0;
 
 	p.pools = pools_new(turn->state, turn->arena);

@@ -1,6 +1,6 @@
 /*
  * Rolling updates, computed from the state alone. Implements the updater
- * of service_pass.h.
+ * of loops.h.
  *
  * A slot is dirty when its task differs from the service's current spec. The first task that this
  * update creates in a slot (with the service's spec version, after the update's start) decides
@@ -13,6 +13,9 @@
  * Unlike in Docker, a task that has succeeded (task_has_succeeded) did not end too early.
  */
 #include "applets/manager/orchestrate/group_tasks.h"
+#include "applets/manager/network/allocate.h"
+#include "applets/manager/orchestrate/autoscale.h"
+#include "applets/manager/orchestrate/orchestrator.h"
 #include <string.h>
 #include "model/interface.h"
 
@@ -115,7 +118,8 @@ static void count_done(struct update *u, const struct task *first)
 	int64_t done_at = first->running_at ? first->running_at : first->status.timestamp;
 	int64_t settled_at = time_after(done_at, u->config.delay);
 
-	if ((!first->running_at && !task_is_dead(first)) || pods_are_starting(u->scene, first)) {
+	if ((!first->running_at && !task_is_dead(first)) ||
+	    group_tasks_are_starting(u->scene, first)) {
 		u->in_flight++;
 		return;
 	}
@@ -220,7 +224,7 @@ static void put_rollback(struct update *u)
 	}
 	changed.spec = *service->previous_spec;
 	autoscale_keep(turn->arena, &service->spec, &changed.spec);
-	if (u->scene->pod)	/* the other members keep their replicas */
+	if (u->scene->group)	/* the other members keep their replicas */
 		changed.spec.mode = service->spec.mode;
 	changed.previous_spec = NULL;
 	changed.spec_version = 0;
@@ -252,7 +256,7 @@ static void replace_slot(struct update *u, struct slot *slot)
 	int start_first = u->config.order == ORDER_START_FIRST && slot_active(slot) &&
 			  sc->data != DATA_OF_SLOT && !sc->settings.copy_every_ns &&
 			  !interface_is_fixed(&sc->service->spec.task_template) &&
-			  !(sc->pod && pods_stop_first(sc->pod->pod.members));
+			  !(sc->group && group_tasks_stop_first(sc->group->group.members));
 
 	slot->busy = 1;
 	for (uint32_t i = 0; i < slot->count && !start_first; i++) {

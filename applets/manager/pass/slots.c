@@ -1,9 +1,7 @@
-/* Sorts a service's tasks into slots and changes them. Implements the slots part of
- * service_pass.h. */
-#include "applets/manager/orchestrate/group_tasks.h"
+/* Sorts a service's tasks into slots and changes them. Implements service_pass.h and pass.h. */
+#include "applets/manager/pass/service_pass.h"
 #include <stdlib.h>
 #include <string.h>
-#include "applets/routes/labelled.h"
 #include "docker/template.h"
 
 #define NODE_LOST_MAX_NS (24 * 3600 * SECOND_NS)
@@ -195,8 +193,7 @@ void slot_drop(struct service_pass *sc, struct slot *slot)
 		drop_task(sc, slot->tasks[i]);
 }
 
-/* Returns the host ports that the service's tasks publish on their nodes; in the pass's arena. */
-static struct list service_host_ports(struct arena *a, const struct service *service)
+struct list service_host_ports(struct arena *a, const struct service *service)
 {
 	const struct list *all = &service->endpoint.ports;
 	struct port_config *ports = arena_array(a, all->count, sizeof(*ports));
@@ -209,29 +206,6 @@ static struct list service_host_ports(struct arena *a, const struct service *ser
 			ports[host.count++] = *p;
 	}
 	return host;
-}
-
-int service_has_ingress(const struct service *service)
-{
-	const struct list *all = &service->endpoint.ports;
-
-	for (uint32_t i = 0; i < all->count; i++) {
-		if (LIST_AT(all, struct port_config, i)->publish_mode == PUBLISH_INGRESS)
-			return 1;
-	}
-	return labelled_needs_ingress(service) &&
-	       !share_network_owner(service->spec.task_template.container_spec);
-}
-
-const struct network *ingress_network(const struct state *s)
-{
-	for (struct map_entry *e = state_first(s, OBJECT_NETWORK); e; e = map_next(e)) {
-		const struct network *n = state_entry(e);
-
-		if (n->spec.ingress && !n->pending_delete)
-			return n;
-	}
-	return NULL;
 }
 
 /* A service may use more than the swarm's level, see txn_limit; that part is not promised yet. */
@@ -277,42 +251,6 @@ struct task service_pass_task(const struct service_pass *sc)
 	return t;
 }
 
-/* Returns a new task for the slot, in the pass's arena. */
-static struct task *make_slot_task(struct service_pass *sc, const struct slot *slot, int desired)
-{
-	struct task *t = arena_new(sc->turn->arena, sizeof(*t));
-	char *id = arena_new(sc->turn->arena, ID_LEN + 1);
-
-	*t = service_pass_task(sc);
-	t->slot = slot->number;
-	t->node_id = slot->node_id;
-	t->home = home_of_slot(sc, slot);
-	t->move_to = slot->move_to;
-	t->copy = copies_inherit(sc, slot);
-	t->desired_state = desired;
-	id_new(sc->turn->rng, id);
-	t->meta.id = id;
-	t->pod_volumes = pods_volumes(sc->pod, t);
-	return t;
-}
-
-void slot_add(struct service_pass *sc, const struct slot *slot, int desired, int64_t start_after)
-{
-	struct task *t = make_slot_task(sc, slot, desired);
-
-	t->start_after = start_after;
-	txn_put(sc->turn->txn, OBJECT_TASK, t);
-}
-
-void slot_add_unwritten(struct service_pass *sc, const struct slot *slot)
-{
-	struct pass *turn = sc->turn;
-
-	turn->unwritten = arena_grow(turn->arena, turn->unwritten, turn->unwritten_count,
-				     sizeof(*turn->unwritten));
-	turn->unwritten[turn->unwritten_count++] = make_slot_task(sc, slot, TASK_RUNNING);
-}
-
 const struct task *slot_active(const struct slot *slot)
 {
 	for (uint32_t i = 0; i < slot->count; i++) {
@@ -322,71 +260,11 @@ const struct task *slot_active(const struct slot *slot)
 	return NULL;
 }
 
-static int is_attached(const struct task *t, const char *network_id)
+uint64_t autoscale_limit(const struct service_spec *spec, uint64_t replicas)
 {
-	const struct list *has = &t->networks_attachments;
+	const struct scale_range range = settings_of_service(spec).autoscale;
 
-	for (uint32_t i = 0; i < has->count; i++) {
-		if (strcmp(LIST_AT(has, struct network_attachment, i)->network.id, network_id) == 0)
-			return 1;
-	}
-	return 0;
-}
-
-static int targets_network(const struct task_spec *spec, const char *network_id)
-{
-	const struct list *targets = &spec->networks;
-
-	for (uint32_t i = 0; i < targets->count; i++) {
-		if (strcmp(LIST_AT(targets, struct network_target, i)->target, network_id) == 0)
-			return 1;
-	}
-	return 0;
-}
-
-/* Checks the task's networks. It needs the ingress network if its service publishes ports there;
- * and it must not use a network that only an earlier spec named, because then users could not
- * remove that network. */
-static int networks_fit(const struct service_pass *sc, const struct task *t)
-{
-	const struct network *ingress = service_has_ingress(sc->service) ?
-		ingress_network(sc->turn->state) : NULL;
-	const struct list *has = &t->networks_attachments;
-
-	for (uint32_t i = 0; i < has->count; i++) {
-		const char *id = LIST_AT(has, struct network_attachment, i)->network.id;
-
-		if (!targets_network(&t->spec, id) &&
-		    !(ingress && strcmp(ingress->meta.id, id) == 0))
-			return 0;
-	}
-	return !ingress || is_attached(t, ingress->meta.id) || t->status.state == TASK_NEW ||
-	       (t->status.state == TASK_PENDING && state_level(sc->turn->state) > LEVEL_FIRST);
-}
-
-/* Returns 1 if the task publishes the ports that the service wants. */
-static int ports_fit(const struct service_pass *sc, const struct task *t)
-{
-	struct list ports = service_host_ports(sc->turn->arena, sc->service);
-
-	return model_equal_lists(&port_config_table, &ports, &t->ports) && networks_fit(sc, t);
-}
-
-int task_is_dirty(const struct service_pass *sc, const struct task *t)
-{
-	struct task_spec wanted = sc->service->spec.task_template;
-	const struct node *n;
-
-	if (t->spec_version == sc->service->spec_version)
-		return 0;
-	wanted.placement = t->spec.placement;
-	if (!model_equal(&task_spec_table, &wanted, &t->spec) || !ports_fit(sc, t))
-		return 1;
-	if (model_equal(&task_spec_table, &sc->service->spec.task_template, &t->spec))
-		return 0;
-	/* Only the placement differs: keeps a task whose node matches the new one. */
-	n = state_node(sc->turn->state, t->node_id);
-	return !n || t->status.state < TASK_ASSIGNED ||
-	       !constraints_match(sc->turn->state, sc->service->spec.task_template.placement,
-				  n);
+	if (!range.max)
+		return replicas;
+	return replicas < range.min ? range.min : replicas > range.max ? range.max : replicas;
 }

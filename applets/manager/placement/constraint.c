@@ -1,8 +1,8 @@
 /*
  * Placement constraints such as "node.role==manager". Implements parts of
- * orchestrator.h and service_pass.h.
+ * constraint.h.
  */
-#include "applets/manager/pass/service_pass.h"
+#include "applets/manager/placement/constraint.h"
 #include <string.h>
 #include "base/ascii.h"
 #include "codec/netmap.h"

@@ -1,6 +1,7 @@
 /* Implements needs.h. run_get returns only valid values, so no parser can fail here. */
 #include "applets/manager/placement/needs.h"
 #include "model/devices.h"
+#include "model/interface.h"
 
 struct need { /* of one of the first three members */
 	struct slice device;
@@ -89,6 +90,25 @@ const char *needs_missing(const struct needs *needs, const struct node *node)
 		    n->gpus    ? !devices_has_gpus(d, n->gpus) :
 				 !devices_has(d, n->device))
 			return n->text;
+	}
+	return NULL;
+}
+
+const char *needs_missing_network(struct arena *a, const struct state *s,
+				  const struct task_spec *spec, const struct node *node)
+{
+	const struct network_target *all = spec->networks.items;
+
+	for (uint32_t i = 0; i < spec->networks.count; i++) {
+		const struct network *n = state_network(s, all[i].target);
+
+		if (n && interface_is_direct_driver(n->spec.driver) &&
+		    !interface_has_parent(&node->description, &n->spec))
+			return arena_printf(a, "interface %.32s",
+					    labels_get(&n->spec.options, INTERFACE_PARENT_OPTION));
+		if (interface_is_local(&all[i]) &&
+		    !labels_get(&node->description.networks, all[i].target))
+			return arena_printf(a, "network %.64s", all[i].target);
 	}
 	return NULL;
 }

@@ -1,9 +1,7 @@
-/* needs.h - what a task's options (model/run.h) demand of its node. Pure.
- *
- * Only for applets/manager/orchestrate. */
+/* needs.h - what a task's options (model/run.h) and networks demand of its node. Pure. */
 #ifndef SB_APPLETS_MANAGER_PLACEMENT_NEEDS_H
 #define SB_APPLETS_MANAGER_PLACEMENT_NEEDS_H
-#include "model/node.h"
+#include "applets/manager/state/state.h"
 
 struct needs {
 	struct list all; /* private: devices, GPUs and the runtime */
@@ -14,4 +12,8 @@ struct needs {
 struct needs needs_read(struct arena *a, const struct task_spec *spec);
 /* Returns the first need that the node lacks, as in "device /dev/ttyUSB0"; NULL: it has all. */
 const char *needs_missing(const struct needs *needs, const struct node *node);
+/* Returns what the node lacks for the spec's networks, as in "interface eth1" or "network lan", in
+ * a; or NULL. */
+const char *needs_missing_network(struct arena *a, const struct state *s,
+				  const struct task_spec *spec, const struct node *node);
 #endif

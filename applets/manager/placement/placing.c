@@ -4,7 +4,6 @@
 #include "applets/manager/placement/placing.h"
 #include <stdio.h>
 #include <string.h>
-#include "applets/manager/network/fixed_address.h"
 #include "applets/manager/placement/needs.h"
 #include "applets/manager/placement/required_volumes.h"
 
@@ -325,7 +324,7 @@ void placing_group(struct placing *p, const struct task *t)
 	const struct state *s = p->turn->state;
 	struct arena *a = p->turn->arena;
 	const struct needs needs = needs_read(a, &t->spec);
-	const struct unfitness *premade = premade_rate(p, t, 0);
+	const struct unfitness *required = required_volumes_rate(p, t, 0);
 	struct strings volumes;
 	struct map branches;
 	const char *log;
@@ -338,9 +337,9 @@ void placing_group(struct placing *p, const struct task *t)
 		c->of_service = c->leaving = c->failures = 0;
 		c->missing = needs_missing(&needs, c->node);
 		if (!c->missing)
-			c->missing = fixed_missing_network(a, s, &t->spec, c->node);
-		if (!c->missing && premade)
-			c->missing = premade[c - p->nodes].missing;
+			c->missing = needs_missing_network(a, s, &t->spec, c->node);
+		if (!c->missing && required)
+			c->missing = required[c - p->nodes].missing;
 		c->unfit = !drivers_match(&volumes, log, c->node) ? FILTER_PLUGIN :
 			   !constraints_match(s, placement, c->node) ? FILTER_CONSTRAINT :
 			   !platforms_match(placement, c->node) ? FILTER_PLATFORM :

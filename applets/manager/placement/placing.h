@@ -1,12 +1,16 @@
 /* placing.h - which nodes can take a task, and which node is the best, in one pass. Pure.
  *
- * Only for applets/manager/orchestrate. Follows the filters and the order of swarmkit's scheduler.
+ * Follows the filters and the order of swarmkit's scheduler.
  * A group is the tasks of one service with the same spec: the nodes are rated once for each group,
- * and every placement updates the ratings.
+ * and every placement updates the ratings. (This is not the group of state/group.h.)
+ *
+ * This folder writes nothing, and calls only pass/ and state/. orchestrate/schedule.c assigns the
+ * tasks; volumes/pinning.c chooses the node for a task that is bound to a volume.
  */
 #ifndef SB_APPLETS_MANAGER_PLACEMENT_PLACING_H
 #define SB_APPLETS_MANAGER_PLACEMENT_PLACING_H
-#include "applets/manager/pass/service_pass.h"
+#include "applets/manager/pass/pass.h"
+#include "applets/manager/placement/constraint.h"
 
 /* A node where this many tasks of the group failed within the window is chosen last. Only
  * failures in the task history count. */

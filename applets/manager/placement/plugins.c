@@ -1,10 +1,10 @@
 /*
  * Finds the drivers that a task needs, and checks whether a node's engine has them, by the rules of
- * swarmkit's plugin filter. Implements the plugins part of service_pass.h.
+ * swarmkit's plugin filter. Implements the plugins part of constraint.h.
  *
  * Does not check network drivers: swarmbox creates every network of the swarm itself.
  */
-#include "applets/manager/pass/service_pass.h"
+#include "applets/manager/placement/constraint.h"
 #include <string.h>
 
 /* Returns 1 if the engine lists this driver; *of_type = 1 if it lists any driver of that type. */

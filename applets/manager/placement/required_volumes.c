@@ -1,22 +1,22 @@
-/* Implements premade.h. A volume that no node has is created as in Docker. */
+/* Implements required_volumes.h. A volume that no node has is created as in Docker. */
 #include "applets/manager/placement/required_volumes.h"
-#include "applets/manager/volumes/bound.h"
+#include "applets/manager/state/mounted.h"
 
-static int needs_premade(const struct state *s, const struct task *t, const struct mounted *m,
-			 const struct volume *v)
+static int is_volume_required(const struct state *s, const struct task *t, const struct mounted *m,
+			      const struct volume *v)
 {
 	const struct service *service = state_service(s, t->service_id);
 	const struct volume_options *o = m->mount->volume_options;
 	int is_external = volume_is_external(t->spec.container_spec, m->mount);
 
-	if (!v || !service || m->is_of_pod || (o && o->driver && o->driver->options.count))
+	if (!v || !service || m->is_of_group || (o && o->driver && o->driver->options.count))
 		return 0;
 	if (volume_is_shared(v))
 		return is_external || !(service->spec.mode.global || service->spec.mode.global_job);
-	return is_external && !bound_may_leave(s) && !bound_by_spec(s, &service->spec, m);
+	return is_external && !mounted_may_leave(s) && !mounted_is_bound(s, &service->spec, m);
 }
 
-int premade_is_needed(struct arena *a, const struct state *s, const struct volume *v)
+int required_volumes_is_needed(struct arena *a, const struct state *s, const struct volume *v)
 {
 	struct state_tasks it;
 
@@ -25,14 +25,14 @@ int premade_is_needed(struct arena *a, const struct state *s, const struct volum
 		const struct list mounts = mounted_by_task(a, t);
 		const struct mounted *m = mounted_find(&mounts, v->name);
 
-		if (m && task_is_active(t) && needs_premade(s, t, m, v))
+		if (m && task_is_active(t) && is_volume_required(s, t, m, v))
 			return 1;
 	}
 	return 0;
 }
 
 /* Returns a flag for each node that has the volume; NULL if no host has it. */
-static const char *find_premade(const struct placing *p, const struct volume *v)
+static const char *find_volume_nodes(const struct placing *p, const struct volume *v)
 {
 	char *has_volume = arena_new(p->turn->arena, p->node_count + 1);
 	int is_shared = volume_is_shared(v), exists = 0;
@@ -50,7 +50,8 @@ static const char *find_premade(const struct placing *p, const struct volume *v)
 	return exists ? has_volume : NULL;
 }
 
-const struct unfitness *premade_rate(const struct placing *p, const struct task *t, int of_slot)
+const struct unfitness *required_volumes_rate(const struct placing *p, const struct task *t,
+					      int of_slot)
 {
 	const struct state *s = p->turn->state;
 	struct arena *a = p->turn->arena;
@@ -61,9 +62,9 @@ const struct unfitness *premade_rate(const struct placing *p, const struct task 
 		const struct mounted *m = LIST_AT(&mounts, struct mounted, i);
 		const struct volume *v = state_find(s, OBJECT_VOLUME, m->id);
 
-		if (m->is_of_slot != of_slot || !needs_premade(s, t, m, v))
+		if (m->is_of_slot != of_slot || !is_volume_required(s, t, m, v))
 			continue;
-		const char *has_volume = find_premade(p, v);
+		const char *has_volume = find_volume_nodes(p, v);
 		const char *missing = arena_printf(a, "volume %.64s", m->name);
 
 		if (has_volume && !all)

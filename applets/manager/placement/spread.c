@@ -1,12 +1,12 @@
 /*
  * Placement preferences: spreads a service's tasks evenly over the values of
  * a label, and within each value over those of the next label. Implements the spread part of
- * service_pass.h.
+ * constraint.h.
  *
  * Sends each task to the branch with the fewest tasks. Docker divides a whole group at once; for
  * equal tasks the result is the same.
  */
-#include "applets/manager/pass/service_pass.h"
+#include "applets/manager/placement/constraint.h"
 
 void spread_read(const struct placement *placement, struct spread *out)
 {

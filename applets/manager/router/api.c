@@ -1,5 +1,5 @@
-/* Routes and versions. Implements api.h. */
-#include "applets/manager/api/api.h"
+/* Routes and versions. Implements router.h. */
+#include "applets/manager/router/router.h"
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -7,6 +7,7 @@
 #include "applets/manager/api/private.h"
 #include "applets/manager/api/volumes.h"
 #include "applets/manager/monitor/private.h"
+#include "base/mem.h"
 
 struct route {
 	const char *method, *pattern;
@@ -113,7 +114,9 @@ void api_init(struct api *api, const struct manager_config *config)
 	map_init(&api->events.listeners);
 	arena_init(&api->self_arena);
 	kv_watch_init(&api->watch);
-	monitor_init(&api->monitor);
+	sizes_init(&api->sizes);
+	api->monitor = mem_new(sizeof(*api->monitor));
+	monitor_init(api->monitor);
 }
 
 void api_done(struct api *api)
@@ -126,7 +129,9 @@ void api_done(struct api *api)
 	map_done(&api->log_parts);
 	arena_done(&api->self_arena);
 	kv_watch_done(&api->watch);
-	monitor_done(&api->monitor);
+	sizes_reset(&api->sizes);
+	monitor_done(api->monitor);
+	mem_free(api->monitor);
 }
 
 void api_self(struct api *api, const struct session_report *report)
@@ -295,14 +300,6 @@ int api_adds_engine(struct arena *a, struct slice method, struct slice target, s
 	return 1;
 }
 
-int api_version_minor(int engines)
-{
-	int minor = engines - 100 * API_VERSION_MAJOR;
-
-	return minor < API_VERSION_MINOR ? API_VERSION_MINOR :
-	       minor > API_VERSION_MINOR_MAX ? API_VERSION_MINOR_MAX : minor;
-}
-
 /* Returns 0, or -1 after replying with an error. */
 static int check_api_version(struct call *c, int version)
 {
@@ -411,7 +408,7 @@ void api_gone(struct api *api, struct api_context *turn, struct address request)
 {
 	kv_watch_drop(&api->watch, request);
 	listings_gone(&api->listings, request);
-	view_gone(&api->monitor, request);
+	view_gone(api->monitor, request);
 	logs_gone(api, turn, request);
 	exec_gone(api, turn->fx, request);
 	events_gone(&api->events, request);
@@ -420,7 +417,7 @@ void api_gone(struct api *api, struct api_context *turn, struct address request)
 void api_sent(struct api *api, struct effects *fx, struct address request)
 {
 	listings_sent(&api->listings, request);
-	view_sent(&api->monitor, request);
+	view_sent(api->monitor, request);
 	exec_sent(api, fx, request);
 }
 
@@ -464,14 +461,16 @@ void api_watch(struct api *api, struct state *state)
 	state->kv.note = kv_watch_note;
 	state->kv.note_context = &api->watch;
 	kv_watch_all(&api->watch);
-	monitor_reset(&api->monitor);
+	sizes_reset(&api->sizes);
+	monitor_reset(api->monitor);
 	events_skipped(&api->events);
 }
 
 void api_lost(struct api *api, struct api_context *turn)
 {
 	logs_lost(api, turn);
-	monitor_reset(&api->monitor);
+	sizes_reset(&api->sizes);
+	monitor_reset(api->monitor);
 	exec_lost(api, turn->fx, NULL);
 }
 
@@ -508,7 +507,7 @@ int api_is_due(const struct api *api, uint64_t now_ms)
 
 uint64_t api_deadline(const struct api *api)
 {
-	uint64_t watch_ms = view_deadline(&api->monitor, kv_watch_deadline(&api->watch));
+	uint64_t watch_ms = view_deadline(api->monitor, kv_watch_deadline(&api->watch));
 	uint64_t events_ms = api->events.due_ms;
 
 	if (api->listings.due)

@@ -10,6 +10,7 @@
 #include "applets/manager/api/group_rules.h"
 #include "applets/manager/api/sharing.h"
 #include "applets/manager/api/warnings.h"
+#include "applets/manager/router/router.h"
 #include "applets/manager/state/draft.h"
 #include "applets/manager/state/group.h"
 
@@ -91,8 +92,8 @@ static int check_shared_volumes(struct call *c, struct sharing *sh)
 	return 0;
 }
 
-/* Likewise for pods. Services that the batch scales come first: the others follow them. */
-static int check_pods(struct call *c, struct draft *draft)
+/* Likewise for groups. Services that the batch scales come first: the others follow them. */
+static int check_groups(struct call *c, struct draft *draft)
 {
 	struct txn txn = { .draft = draft };
 	struct strings ids = { NULL, 0 };
@@ -105,12 +106,12 @@ static int check_pods(struct call *c, struct draft *draft)
 		const struct service *old = state_service(c->turn->state, ids.items[i % ids.count]);
 		struct service settled;
 
-		if (!s || (old && pod_replicas(old) != pod_replicas(s)) != (i < ids.count))
+		if (!s || (old && group_replicas(old) != group_replicas(s)) != (i < ids.count))
 			continue;
 		settled = *s;
-		if (pod_rules_apply(c, &draft->state, &txn, &settled) < 0)
+		if (group_rules_apply(c, &draft->state, &txn, &settled) < 0)
 			return -1;
-		if (pod_replicas(&settled) != pod_replicas(s))
+		if (group_replicas(&settled) != group_replicas(s))
 			draft_put(draft, OBJECT_SERVICE, &settled);
 	}
 	return 0;
@@ -182,7 +183,7 @@ enum api_outcome batch_run(struct call *c)
 			outcome = fail(c, 413, "the changes need more than %d bytes of memory",
 				       BATCH_BYTES_MAX);
 	}
-	if (outcome == API_PROPOSED && check_pods(c, &draft) < 0)
+	if (outcome == API_PROPOSED && check_groups(c, &draft) < 0)
 		outcome = API_REPLIED;
 	if (outcome == API_PROPOSED &&
 	    (parts > TXN_CHANGES_MAX || draft.changed.count > TXN_CHANGES_MAX))

@@ -1,7 +1,9 @@
 /* Implements mounted.h. */
 #include "applets/manager/state/mounted.h"
 #include <string.h>
+#include "applets/manager/state/state.h"
 #include "docker/template.h"
+#include "model/settings.h"
 
 #define PLAIN_SLOT "{{" SLOT_TEMPLATE "}}"
 
@@ -49,7 +51,7 @@ const char *mounted_expand(struct arena *a, const struct task *t, const char *so
 
 int mounted_has_any(const struct task *t)
 {
-	return t->pod_volumes.count || mounted_data(&t->spec) != DATA_NONE;
+	return t->group_volumes.count || mounted_data(&t->spec) != DATA_NONE;
 }
 
 struct list mounted_by_task(struct arena *a, const struct task *t)
@@ -74,13 +76,13 @@ struct list mounted_by_task(struct arena *a, const struct task *t)
 		all[count].is_of_slot = t->slot && strstr(m->source, SLOT_TEMPLATE);
 		volume_id(name, all[count++].id);
 	}
-	for (uint32_t i = 0; i < t->pod_volumes.count; i++) {
-		const struct mount *m = LIST_AT(&t->pod_volumes, struct mount, i);
+	for (uint32_t i = 0; i < t->group_volumes.count; i++) {
+		const struct mount *m = LIST_AT(&t->group_volumes, struct mount, i);
 
 		if (!m->source)
 			continue;
 		all = arena_grow(a, all, count, sizeof(*all));
-		all[count] = (struct mounted){ .name = m->source, .mount = m, .is_of_pod = 1 };
+		all[count] = (struct mounted){ .name = m->source, .mount = m, .is_of_group = 1 };
 		volume_id(m->source, all[count++].id);
 	}
 	return (struct list){ all, count };
@@ -128,4 +130,33 @@ int mounted_by_service(struct arena *a, const struct service *s, const char *nam
 	if (found && slot)
 		*slot = found->is_of_slot ? number : 0;
 	return found != NULL;
+}
+
+static int runs_one_task(const struct service_spec *spec)
+{
+	const struct service_mode *mode = &spec->mode;
+
+	if (mode->replicated_job)
+		return !mode->replicated_job->max_concurrent ||
+		       *mode->replicated_job->max_concurrent <= 1;
+	return mode->replicated &&
+	       (!mode->replicated->replicas || *mode->replicated->replicas <= 1);
+}
+
+int mounted_may_leave(const struct state *s)
+{
+	const struct cluster *c = state_cluster(s);
+
+	return c && settings_of_swarm(&c->spec).volumes_mode == VOLUMES_LEAVE;
+}
+
+int mounted_is_bound(const struct state *s, const struct service_spec *spec,
+		     const struct mounted *m)
+{
+	if (spec->mode.global || spec->mode.global_job ||
+	    volume_is_shared(state_find(s, OBJECT_VOLUME, m->id)))
+		return 0;
+	return m->is_of_slot || m->is_of_group ||
+	       (runs_one_task(spec) &&
+		(!mounted_may_leave(s) || settings_of_service(spec).copy_every_ns));
 }

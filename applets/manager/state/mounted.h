@@ -8,12 +8,14 @@
 #define SB_APPLETS_MANAGER_STATE_MOUNTED_H
 #include "model/volume.h"
 
+struct state;
+
 struct mounted {
 	const char *name; /* with its template evaluated */
 	char id[ID_LEN + 1]; /* volume_id(name) */
 	const struct mount *mount; /* borrowed from the task */
 	int is_of_slot; /* each slot has its own */
-	int is_of_pod; /* only another member of the task's pod mounts it (task.pod_volumes) */
+	int is_of_group; /* only another member of its group mounts it (task.group_volumes) */
 };
 
 /* What the tasks of a spec leave on their nodes. */
@@ -38,4 +40,9 @@ const struct mounted *mounted_find(const struct list *all, const char *name);
 /* Returns 1 if a slot of the service mounts the volume, or would after scaling up. Sets *slot to
  * that slot; to 0 if all slots do. slot may be NULL. a: scratch memory. */
 int mounted_by_service(struct arena *a, const struct service *s, const char *name, uint64_t *slot);
+/* Returns 1 if the tasks of a service with this spec are bound to that volume of theirs. */
+int mounted_is_bound(const struct state *s, const struct service_spec *spec,
+		     const struct mounted *m);
+/* Returns 1 if the swarm's setting lets tasks leave their data, as in Docker. */
+int mounted_may_leave(const struct state *s);
 #endif

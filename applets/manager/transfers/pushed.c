@@ -2,7 +2,9 @@
  * stays the same while other nodes get the image. */
 #include "applets/manager/transfers/pushed.h"
 #include <string.h>
-#include "applets/manager/volumes/reconcile.h"
+#include "applets/manager/pass/service_pass.h"
+#include "applets/manager/pass/work_queue.h"
+#include "applets/manager/transfers/transfer_plan.h"
 #include "base/mem.h"
 #include "docker/own_tags.h"
 #include "model/session.h"
@@ -90,10 +92,9 @@ static struct pushed_node *read_node_report(struct pushed *p, const struct pushe
 	return n;
 }
 
-int pushed_report(struct orchestrator *c, const struct state *s, const char *node_id,
-		  const struct session_images *in)
+int pushed_report(struct pushed *p, struct work_queue *queue, const struct state *s,
+		  const char *node_id, const struct session_images *in)
 {
-	struct pushed *p = &c->pushed;
 	struct pushed_node *old = map_remove(&p->nodes, slice_of(node_id));
 	const struct node *n = state_node(s, node_id);
 	int has_images = in && in->items.count;
@@ -105,7 +106,7 @@ int pushed_report(struct orchestrator *c, const struct state *s, const char *nod
 		return has_images || p->arrivals;
 	for (struct map_entry *e = state_first(s, OBJECT_SERVICE); e; e = map_next(e)) {
 		if (has_pushed_image(state_entry(e)))
-			orchestrator_due(c, e->key.data);
+			work_queue_add(queue, e->key.data);
 	}
 	return 1;
 }

@@ -13,10 +13,10 @@
 
 enum { PUSHED_LEVEL = 2 };
 
-struct orchestrator;
 struct service_pass;
 struct session_images;
 struct transfer_plan;
+struct work_queue;
 
 /* Zeroed at first; private. */
 struct pushed {
@@ -27,8 +27,8 @@ struct pushed {
 void pushed_done(struct pushed *p);
 /* Notes what a node holds; copies *in. NULL: its session has ended. Returns 1 if the transfers may
  * change. */
-int pushed_report(struct orchestrator *c, const struct state *s, const char *node_id,
-		  const struct session_images *in);
+int pushed_report(struct pushed *p, struct work_queue *queue, const struct state *s,
+		  const char *node_id, const struct session_images *in);
 /* Stores the digests that managers have reported for the service's pushed images. */
 void pushed_run(struct service_pass *sc, const struct pushed *p);
 /* Returns 1 if the change may alter what pushed_plan_copies adds. */

@@ -1,35 +1,6 @@
-/* Which tasks are bound to a volume, and what follows for users. Implements volumes.h, and the
- * bound part of keeper.h. */
-#include "applets/manager/volumes/reconcile.h"
+/* Which tasks are bound to a volume, and what follows for users. Implements bound.h. */
+#include "applets/manager/volumes/private.h"
 #include <string.h>
-
-static int runs_one_task(const struct service_spec *spec)
-{
-	const struct service_mode *mode = &spec->mode;
-
-	if (mode->replicated_job)
-		return !mode->replicated_job->max_concurrent ||
-		       *mode->replicated_job->max_concurrent <= 1;
-	return mode->replicated &&
-	       (!mode->replicated->replicas || *mode->replicated->replicas <= 1);
-}
-
-int bound_may_leave(const struct state *s)
-{
-	const struct cluster *c = state_cluster(s);
-
-	return c && settings_of_swarm(&c->spec).volumes_mode == VOLUMES_LEAVE;
-}
-
-int bound_by_spec(const struct state *s, const struct service_spec *spec, const struct mounted *m)
-{
-	if (spec->mode.global || spec->mode.global_job ||
-	    volume_is_shared(state_find(s, OBJECT_VOLUME, m->id)))
-		return 0;
-	return m->is_of_slot || m->is_of_pod ||
-	       (runs_one_task(spec) &&
-		(!bound_may_leave(s) || settings_of_service(spec).copy_every_ns));
-}
 
 struct list bound_volumes(struct arena *a, const struct state *s, const struct task *t)
 {
@@ -39,7 +10,7 @@ struct list bound_volumes(struct arena *a, const struct state *s, const struct t
 	uint32_t count = 0;
 
 	for (uint32_t i = 0; service && t->slot && i < all.count; i++) {
-		if (bound_by_spec(s, &service->spec, &items[i]))
+		if (mounted_is_bound(s, &service->spec, &items[i]))
 			items[count++] = items[i];
 	}
 	return (struct list){ items, count };
@@ -166,7 +137,7 @@ int bound_minds_no_data(const struct state *s, const struct task *t)
 	const struct service *service = t ? state_service(s, t->service_id) : NULL;
 
 	return service &&
-	       (bound_may_leave(s) || settings_of_service(&service->spec).volume_wait_ns >= 0);
+	       (mounted_may_leave(s) || settings_of_service(&service->spec).volume_wait_ns >= 0);
 }
 
 /* Returns 1 if another service keeps the name on the home; without at_home, on another node. With

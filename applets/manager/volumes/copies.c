@@ -1,6 +1,6 @@
 /* The peer that keeps a copy of a task's volumes, and its reports, at both levels. Implements the
- * copies parts of keeper.h and orchestrator.h. */
-#include "applets/manager/volumes/reconcile.h"
+ * copies parts of private.h and volume_control.h. */
+#include "applets/manager/volumes/private.h"
 #include <stdio.h>
 #include "base/mem.h"
 #include "model/session.h"
@@ -42,7 +42,7 @@ struct slice copies_news_key(char key[2 * ID_LEN + 2], const char *id, const cha
 	return slice_of(key);
 }
 
-void copies_forget_news(struct orchestrator *c, const char *id)
+void copies_forget_news(struct volume_control *c, const char *id)
 {
 	struct map_entry *e;
 
@@ -70,13 +70,13 @@ static const struct volume *volume_of_ticket(const struct state *s, const char *
 			v = NULL; /* the task has run beside that home since level 1 */
 	}
 	arena_done(&a);
-	return v && v->group.count ? state_volume(s, v->group.items[0]) : NULL;
+	return v && v->set.count ? state_volume(s, v->set.items[0]) : NULL;
 }
 
 /* The fence: only the word of a node that takes part counts, and only about the present
  * generation. Returns the id under which the report is kept, or NULL. */
-static const char *accept_report(struct orchestrator *c, const struct state *s, const char *node_id,
-				 const struct session_copied *in)
+static const char *accept_report(struct volume_control *c, const struct state *s,
+				 const char *node_id, const struct session_copied *in)
 {
 	const struct task *t = state_task(s, in->task_id);
 	const struct volume *v;
@@ -85,7 +85,7 @@ static const char *accept_report(struct orchestrator *c, const struct state *s, 
 		if (!t || !t->copy || t->copy->generation != in->generation ||
 		    !slice_is(slice_of(t->copy->peer), node_id))
 			return NULL;
-		orchestrator_due(c, t->service_id);
+		work_queue_add(c->queue, t->service_id);
 		return t->meta.id;
 	}
 	v = volume_of_ticket(s, in->task_id);
@@ -93,11 +93,11 @@ static const char *accept_report(struct orchestrator *c, const struct state *s, 
 	    !(volume_holder(v, node_id) || (v->move && slice_is(slice_of(v->move->to), node_id)) ||
 	      (v->copy && slice_is(slice_of(v->copy->peer), node_id))))
 		return NULL;
-	map_set(&c->volumes, slice_of(v->meta.id), NULL);
+	map_set(&c->due, slice_of(v->meta.id), NULL);
 	return v->meta.id;
 }
 
-void copies_report(struct orchestrator *c, const struct state *s, const char *node_id,
+void copies_report(struct volume_control *c, const struct state *s, const char *node_id,
 		   const struct session_copied *in, int64_t wall_ns)
 {
 	const char *id = in->task_id && in->age_ms <= INT32_MAX ? accept_report(c, s, node_id, in) :
@@ -188,4 +188,23 @@ void copies_choose_peer(struct placing *all, const struct node *home,
 		copy->peer = best->node->meta.id;
 		best->of_service++;
 	}
+}
+
+int copies_move_has_failed(const struct task *t)
+{
+	const struct container_status *c = t->status.container_status;
+
+	/* A node that has restarted also rejects a task whose container has run and failed. */
+	return t->copy && t->copy->restores && t->status.state == TASK_REJECTED && !t->running_at &&
+	       !(c && c->exit_code);
+}
+
+const struct copy_news *copies_find_news(const struct volume_control *c, const struct volume *v,
+				    const char *node_id)
+{
+	char key[2 * ID_LEN + 2];
+	const struct copy_news *n =
+		node_id ? map_get(&c->copied, copies_news_key(key, v->meta.id, node_id)) : NULL;
+
+	return n && n->generation == v->generation ? n : NULL;
 }

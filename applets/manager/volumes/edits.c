@@ -1,5 +1,5 @@
-/* Changes to volumes in one pass. Implements the edits part of keeper.h. */
-#include "applets/manager/volumes/reconcile.h"
+/* Changes to volumes in one pass. Implements the edits part of private.h. */
+#include "applets/manager/volumes/private.h"
 #include <string.h>
 
 void edits_init(struct edits *e, struct pass *turn)

@@ -1,23 +1,23 @@
-/* Judges the copies that nodes report after the managers were restored. Implements the salvage part
- * of keeper.h.
+/* Judges the copies that nodes report after the managers were restored. Implements the found_copies
+ * part of private.h.
  *
  * The backup may name the wrong peer, or no copy at all, and the newest data may exist only as a
  * copy. Easy to get wrong: a volume with a mark is newer than each copy of that generation, so
  * nothing is decided before all nodes have reported. A volume that the user has removed leaves its
  * copies for a day, so only a service's need brings it back. */
-#include "applets/manager/volumes/reconcile.h"
+#include "applets/manager/volumes/private.h"
 #include <string.h>
 
 #define UNNEEDED_NS VOLUME_LOSS_NS /* a copy waits so long for its service to be deployed again */
 
-int salvage_is_newer(const struct volume_find *a, const struct volume_find *b)
+int found_copies_is_newer(const struct volume_find *a, const struct volume_find *b)
 {
 	if (!b || a->generation != b->generation)
 		return !b || a->generation > b->generation;
 	return a->is_own != b->is_own ? a->is_own : a->copied_at > b->copied_at;
 }
 
-struct volume_find *salvage_find(const struct volume *v, const char *node_id)
+struct volume_find *found_copies_find(const struct volume *v, const char *node_id)
 {
 	for (uint32_t i = 0; v && i < v->finds.count; i++) {
 		struct volume_find *find = LIST_AT(&v->finds, struct volume_find, i);
@@ -28,8 +28,8 @@ struct volume_find *salvage_find(const struct volume *v, const char *node_id)
 	return NULL;
 }
 
-void salvage_note(struct pass *turn, struct volume *v, const char *node_id,
-		  const struct volume_find *find)
+void found_copies_note(struct pass *turn, struct volume *v, const char *node_id,
+		       const struct volume_find *find)
 {
 	struct volume_find *all = arena_array(turn->arena, v->finds.count + 1, sizeof(*all));
 	uint32_t count = 0;
@@ -57,7 +57,7 @@ static const struct volume_find *find_newest_copy(const struct state *s, const s
 
 		if (state_node(s, find->node_id) && find->volumes.count &&
 		    !(other_than && strcmp(find->node_id, other_than) == 0) &&
-		    salvage_is_newer(find, best))
+		    found_copies_is_newer(find, best))
 			best = find;
 	}
 	return best;
@@ -77,7 +77,7 @@ static int has_unbound_user(struct pass *turn, const struct volume *v)
 }
 
 /* Returns 1 if the copy is the newest data that the swarm can have. */
-static int is_newest_data(const struct orchestrator *c, struct pass *turn, const struct volume *v,
+static int is_newest_data(const struct volume_control *c, struct pass *turn, const struct volume *v,
 			  const struct volume_find *find)
 {
 	const struct volume_holder *home = volume_home(v), *all = v->holders.items;
@@ -111,7 +111,7 @@ static void take_as_copy(struct pass *turn, struct volume *v, const struct volum
 				      .lost_at = v->copy ? v->copy->lost_at : 0 };
 	v->copy = copy;
 	v->folder = find->folder;
-	v->group = find->volumes;
+	v->set = find->volumes;
 }
 
 static void continue_from_copy(struct pass *turn, struct volume *v, const struct volume_find *find)
@@ -159,22 +159,23 @@ static int is_better_copy(const struct state *s, const struct volume *v,
 }
 
 /* Returns 1 if the copies may go on waiting for a service. */
-static int awaits_service(struct orchestrator *c, struct pass *turn, const struct volume_find *find)
+static int awaits_service(struct volume_control *c, struct pass *turn,
+			  const struct volume_find *find)
 {
 	int64_t until_ns = time_after(find->found_at, UNNEEDED_NS);
 
 	if (turn->wall_ns < until_ns)
-		keeper_wake(c, until_ns);
+		volume_control_wake(c, until_ns);
 	return turn->wall_ns < until_ns;
 }
 
-void salvage_run(struct orchestrator *c, struct pass *turn, struct volume *v)
+void found_copies_run(struct volume_control *c, struct pass *turn, struct volume *v)
 {
-	if (!v->finds.count || census_awaited(c, turn))
+	if (!v->finds.count || inventory_awaited(c, turn))
 		return;
 	const struct volume_holder *home = volume_home(v);
 	const struct volume_find *best = find_newest_copy(turn->state, v, NULL);
-	const struct volume_find *own = home ? salvage_find(v, home->node_id) : NULL;
+	const struct volume_find *own = home ? found_copies_find(v, home->node_id) : NULL;
 	struct bound_tasks it = { 0 };
 
 	/* Of a generation that the state knows, the home has made the copies, or used its own. */

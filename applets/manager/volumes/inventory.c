@@ -1,8 +1,8 @@
-/* Sorts what the nodes hold into the volumes' holders. Implements the census parts of keeper.h and
- * orchestrator.h.
+/* Sorts what the nodes hold into the volumes' holders. Implements the inventory parts of private.h
+ * and volume_control.h.
  *
  * A node's list is kept only until the state agrees with it. After that it may be outdated. */
-#include "applets/manager/volumes/reconcile.h"
+#include "applets/manager/volumes/private.h"
 #include <string.h>
 #include "base/mem.h"
 #include "model/session.h"
@@ -36,14 +36,14 @@ static void free_node_list(struct node_list *l)
 	mem_free(l);
 }
 
-void census_done(struct orchestrator *c)
+void inventory_done(struct volume_control *c)
 {
 	for (struct map_entry *e = map_first(&c->lists); e; e = map_next(e))
 		free_node_list(e->value);
 	map_done(&c->lists);
 }
 
-void census_forget(struct orchestrator *c, const char *node_id)
+void inventory_forget(struct volume_control *c, const char *node_id)
 {
 	free_node_list(map_remove(&c->lists, slice_of(node_id)));
 }
@@ -78,13 +78,13 @@ static void add_stored_copy(struct node_list *l, const struct session_stored *in
 	for (uint32_t i = 0; i < in->volumes.count; i++) {
 		struct slice name = slice_of(in->volumes.items[i]);
 
-		if (salvage_is_newer(kept, map_get(&l->copies, name)))
+		if (found_copies_is_newer(kept, map_get(&l->copies, name)))
 			map_set(&l->copies, name, kept);
 	}
 }
 
-void census_report(struct orchestrator *c, const char *node_id, const struct session_holdings *in,
-		   int64_t wall_ns)
+void inventory_report(struct volume_control *c, const char *node_id,
+		      const struct session_holdings *in, int64_t wall_ns)
 {
 	struct node_list *l = map_get(&c->lists, slice_of(node_id));
 
@@ -218,13 +218,13 @@ static int knows_absence(const struct state *s, const struct volume *v,
 		(h->standing == HOLDER_HOME || bound_writer(s, v->meta.id, h->node_id)));
 }
 
-struct census {
+struct inventory {
 	struct edits edits;
 	size_t looks, weight;
 };
 
 /* Returns NULL if the volume must wait for the next pass. */
-static struct volume *begin_edit(struct census *c, const char *name)
+static struct volume *begin_edit(struct inventory *c, const char *name)
 {
 	struct pass *turn = c->edits.turn;
 	struct volume *v;
@@ -244,7 +244,7 @@ static struct volume *begin_edit(struct census *c, const char *name)
 }
 
 /* Returns 1 if the state agrees with the list. */
-static int sort_list(struct census *c, const char *node_id, const struct node_list *l)
+static int sort_list(struct inventory *c, const char *node_id, const struct node_list *l)
 {
 	struct pass *turn = c->edits.turn;
 	int agrees = 1;
@@ -283,7 +283,7 @@ static int sort_list(struct census *c, const char *node_id, const struct node_li
 
 /* Returns the node's newest copy of that volume if the state may not know it, else NULL. A copy of
  * level 1 has a log index for its generation, which says nothing beside today's marks. */
-static const struct volume_find *find_news(const struct census *c, const struct node_list *l,
+static const struct volume_find *find_news(const struct inventory *c, const struct node_list *l,
 					   const char *name, uint64_t era)
 {
 	const struct state *s = c->edits.turn->state;
@@ -309,12 +309,13 @@ static int has_made_copy(const struct node_list *l, const struct volume_find *fi
 }
 
 /* Returns 1 if the state agrees with the list about the node's copy of that volume. */
-static int sort_copy(struct census *c, const char *node_id, const struct node_list *l,
+static int sort_copy(struct inventory *c, const char *node_id, const struct node_list *l,
 		     const char *name, uint64_t era)
 {
 	struct pass *turn = c->edits.turn;
 	const struct volume_find *in = find_news(c, l, name, era);
-	const struct volume_find *known = salvage_find(state_volume(turn->state, name), node_id);
+	const struct volume_find *known =
+		found_copies_find(state_volume(turn->state, name), node_id);
 
 	c->looks++;
 	if (in ? known && known->found_at == in->found_at : !known)
@@ -323,14 +324,14 @@ static int sort_copy(struct census *c, const char *node_id, const struct node_li
 
 	if (!v)
 		return 0;
-	salvage_note(turn, v, node_id, in);
+	found_copies_note(turn, v, node_id, in);
 	if (in)
-		salvage_find(v, node_id)->is_own = has_made_copy(l, in);
+		found_copies_find(v, node_id)->is_own = has_made_copy(l, in);
 	return 0;
 }
 
 /* Returns 1 if the state agrees with the list's copies. */
-static int sort_copies(struct census *c, const char *node_id, const struct node_list *l,
+static int sort_copies(struct inventory *c, const char *node_id, const struct node_list *l,
 		       uint64_t era)
 {
 	int agrees = 1;
@@ -348,7 +349,7 @@ static int sort_copies(struct census *c, const char *node_id, const struct node_
 }
 
 /* Returns 1 if the state says so already. */
-static int mark_counted(struct census *c, const struct node *stored, uint64_t era)
+static int mark_counted(struct inventory *c, const struct node *stored, uint64_t era)
 {
 	struct txn *txn = c->edits.turn->txn;
 	struct node n = *stored;
@@ -364,7 +365,7 @@ static int mark_counted(struct census *c, const struct node *stored, uint64_t er
 
 /* A node of the backup may have gained volumes since, also if it had yet to send its first list. So
  * it gets the backup's era, before any node has the present one. Returns 1 when that is stored. */
-static int note_former_nodes(struct census *c, uint64_t era)
+static int note_former_nodes(struct inventory *c, uint64_t era)
 {
 	const struct state *s = c->edits.turn->state;
 	uint64_t last = 0;
@@ -385,9 +386,9 @@ static int note_former_nodes(struct census *c, uint64_t era)
 	return is_stored;
 }
 
-int census_run(struct orchestrator *c, struct pass *turn)
+int inventory_run(struct volume_control *c, struct pass *turn)
 {
-	struct census all = { .looks = 0 };
+	struct inventory all = { .looks = 0 };
 	struct map_entry *e = map_first(&c->lists), *next;
 
 	edits_init(&all.edits, turn);
@@ -407,13 +408,13 @@ int census_run(struct orchestrator *c, struct pass *turn)
 			agrees = sort_copies(&all, n->meta.id, l, c->era);
 		agrees &= sort_list(&all, n->meta.id, l);
 		if (agrees && mark_counted(&all, n, c->era))
-			census_forget(c, n->meta.id);
+			inventory_forget(c, n->meta.id);
 	}
 	edits_write(&all.edits);
 	return e != NULL;
 }
 
-int census_has_run_since(const struct volume *v, const struct task *t)
+int inventory_has_run_since(const struct volume *v, const struct task *t)
 {
 	for (uint32_t i = 0; i < v->holders.count; i++) {
 		const struct volume_holder *h = LIST_AT(&v->holders, struct volume_holder, i);
@@ -439,7 +440,7 @@ static int has_counted_heir(const struct state *s, const struct node *old, uint6
 	return 0;
 }
 
-const struct node *census_awaited(struct orchestrator *c, struct pass *turn)
+const struct node *inventory_awaited(struct volume_control *c, struct pass *turn)
 {
 	const struct state *s = turn->state;
 	int64_t raised_at = state_cluster(s)->meta.updated_at;
@@ -466,7 +467,7 @@ const struct node *census_awaited(struct orchestrator *c, struct pass *turn)
 		} else if (n->status.state == NODE_READY &&
 			   turn->wall_ns < time_after(from, FIRST_COUNT_NS)) {
 			turn->awaited = n;
-			keeper_wake(c, time_after(from, FIRST_COUNT_NS));
+			volume_control_wake(c, time_after(from, FIRST_COUNT_NS));
 		}
 	}
 	return turn->awaited;

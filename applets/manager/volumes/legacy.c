@@ -1,40 +1,18 @@
 /*
  * The records of level 1, where the swarm stores no volumes: each task passes its slot's home and
- * copy on to its successor, and a service keeps those of its stopped slots. Implements the homes
- * parts of service_pass.h, keeper.h and orchestrator.h.
+ * copy on to its successor, and a service keeps those of its stopped slots. Implements legacy.h.
  *
  * A manager of that level may lead again, so they stay current until the level rises; but no task
  * leaves its home meanwhile. Then they are adopted. Only a task's `home` remains in use: replicas
  * that have a volume on each node prefer their last node.
  */
-#include "applets/manager/volumes/reconcile.h"
+#include "applets/manager/volumes/private.h"
+#include "applets/manager/volumes/legacy.h"
 #include <string.h>
 #include "base/mem.h"
+#include "model/session.h"
 
 enum { HOMES_MAX = 500 }; /* in cluster.homes: 50 KB */
-
-const char *home_of_slot(const struct service_pass *sc, const struct slot *slot)
-{
-	const struct strings *homes = &sc->service->homes;
-
-	if (sc->data == DATA_NONE || slot->number == 0)
-		return NULL;
-	for (uint32_t i = 0; i < slot->count; i++) {
-		const struct task *t = slot->tasks[i];
-
-		if (t->running_at || t->status.state == TASK_COMPLETE)
-			return t->node_id;
-		if (copies_move_has_failed(t))
-			return t->copy->peer;
-		if (t->home)
-			return t->home;
-	}
-	if (slot->number <= homes->count && *homes->items[slot->number - 1])
-		return homes->items[slot->number - 1];
-	return labels_get(
-		&state_cluster(sc->turn->state)->homes,
-		arena_printf(sc->turn->arena, "%s.%ju", sc->service->spec.name, slot->number));
-}
 
 void home_remember(struct service_pass *sc)
 {
@@ -67,28 +45,6 @@ void home_remember(struct service_pass *sc)
 	}
 	if (!model_equal(&service_table, &changed, sc->service))
 		txn_put(sc->turn->txn, OBJECT_SERVICE, &changed);
-}
-
-int home_is_being_freed(const struct state *s, const struct task *t)
-{
-	struct state_tasks it;
-
-	for (const struct task *o = state_node_tasks(s, t->home, &it); o;
-	     o = state_tasks_next(&it)) {
-		if (o->slot == t->slot && !task_is_active(o) && task_occupies_node(o) &&
-		    strcmp(o->service_id, t->service_id) == 0)
-			return 1;
-	}
-	return 0;
-}
-
-int copies_move_has_failed(const struct task *t)
-{
-	const struct container_status *c = t->status.container_status;
-
-	/* A node that has restarted also rejects a task whose container has run and failed. */
-	return t->copy && t->copy->restores && t->status.state == TASK_REJECTED && !t->running_at &&
-	       !(c && c->exit_code);
 }
 
 struct volume_copy *copies_inherit(const struct service_pass *sc, const struct slot *slot)
@@ -165,7 +121,7 @@ void copies_bequeath(const struct state *s, const struct service *service, struc
 		txn_put(txn, OBJECT_CLUSTER, &c);
 }
 
-void copies_run(struct service_pass *sc, struct orchestrator *c)
+void copies_run(struct service_pass *sc, struct volume_control *c)
 {
 	const struct state *s = sc->turn->state;
 	struct placing all = { 0 };
@@ -215,7 +171,7 @@ void copies_run(struct service_pass *sc, struct orchestrator *c)
 		placing_done(&all);
 }
 
-struct homing homes_place(struct placing *all, struct task *t)
+struct pinning legacy_place(struct placing *all, struct task *t)
 {
 	struct candidate *c = placing_find(all, t->home);
 	struct arena *a = all->turn->arena;
@@ -226,7 +182,7 @@ struct homing homes_place(struct placing *all, struct task *t)
 		t->copy = t->copy ? model_copy(a, &volume_copy_table, t->copy) : NULL;
 		if (t->copy)
 			t->copy->lost_at = t->copy->is_final = 0;
-		return (struct homing){ .node = c };
+		return (struct pinning){ .node = c };
 	}
 	why = !n					 ? "that node was removed" :
 	      n->status.state == NODE_DOWN		 ? "that node is down" :
@@ -237,7 +193,7 @@ struct homing homes_place(struct placing *all, struct task *t)
 		MOUNTS_AWAITED "%s: %s; volumes move only when the swarm's level has "
 			       "risen, see 'swarmbox health'",
 		bound_host(all->turn->state, &(struct volume_holder){ .node_id = t->home }), why);
-	return (struct homing){ NULL, why, CAUSE_HOME_AWAITED | placing_causes(c, c ? 1 : 0) };
+	return (struct pinning){ NULL, why, CAUSE_HOME_AWAITED | placing_causes(c, c ? 1 : 0) };
 }
 
 /* ---- adoption ---- */
@@ -251,12 +207,12 @@ static void adopt_slot(struct pass *turn, struct volume *v, const struct task *t
 	edits_set_home(turn, v, home);
 	for (uint32_t i = 0; copy && copy->generation && i < all.count; i++) {
 		if (LIST_AT(&all, struct mounted, i)->is_of_slot)
-			v->group = strings_with(turn->arena, &v->group,
-						LIST_AT(&all, struct mounted, i)->name);
+			v->set = strings_with(turn->arena, &v->set,
+					      LIST_AT(&all, struct mounted, i)->name);
 	}
-	strings_sort(&v->group);
-	if (!copy || !strings_have(&v->group, v->name)) {
-		v->group = (struct strings){ 0 };
+	strings_sort(&v->set);
+	if (!copy || !strings_have(&v->set, v->name)) {
+		v->set = (struct strings){ 0 };
 		edits_begin(v, edits_next_generation(turn, v, 0));
 		return;
 	}
@@ -275,7 +231,7 @@ static void adopt_slot(struct pass *turn, struct volume *v, const struct task *t
 					 .copied_at = copy->copied_at };
 }
 
-int homes_adopt_task(struct pass *turn, struct volume *v, const struct task *t)
+int legacy_adopt_task(struct pass *turn, struct volume *v, const struct task *t)
 {
 	const char *home = t->copy && t->node_id ? t->node_id : t->home;
 	const struct volume_holder *h = volume_holder(v, home);
@@ -317,7 +273,7 @@ static void adopt_stopped_slot(struct edits *e, const struct service *s, uint32_
 	}
 }
 
-int homes_adopt_stopped(struct pass *turn)
+int legacy_adopt_stopped(struct pass *turn)
 {
 	int has_changed = 0;
 	struct edits e;
@@ -346,4 +302,34 @@ int homes_adopt_stopped(struct pass *turn)
 		has_changed = 1;
 	}
 	return has_changed;
+}
+
+void legacy_plan_slot(struct transfer_plan *p, const struct state *s, const struct task *t)
+{
+	const struct list all = mounted_by_task(&p->arena, t);
+	const char *home = t->node_id ? t->node_id : t->home;
+	const struct service *service = state_service(s, t->service_id);
+	int64_t every_ns = service ? settings_of_service(&service->spec).copy_every_ns : 0;
+	struct transfer x = {
+		.task_id = t->meta.id,
+		.generation = t->copy->generation,
+		.slot = arena_printf(&p->arena, "%s.%ju", t->service_id, t->slot),
+		.restores = t->copy->restores,
+		.every_ms = (uint64_t)(every_ns / MS_NS),
+		.is_copied = t->copy->copied_at != 0,
+		.is_final = !t->node_id && home && !home_is_being_freed(s, t),
+	};
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		if (LIST_AT(&all, struct mounted, i)->is_of_slot)
+			x.volumes = strings_with(&p->arena, &x.volumes,
+						 LIST_AT(&all, struct mounted, i)->name);
+	}
+	if (!x.restores && x.every_ms && !t->copy->is_final && (x.is_final || t->running_at) &&
+	    state_node(s, t->copy->peer) &&
+	    transfers_add_both(p, x, state_node(s, home), t->copy->peer))
+		return;
+	transfers_add(p, t->copy->peer, &x);
+	x.action = t->node_id && !t->running_at ? TRANSFER_RESTORE : TRANSFER_NONE;
+	transfers_add(p, home, &x);
 }

@@ -1,12 +1,12 @@
-/* Copies a group of volumes to a peer, and moves its home: by a command, for a drain, or after the
- * home was lost. Implements the moves part of keeper.h. */
-#include "applets/manager/volumes/reconcile.h"
+/* Copies a set of volumes to a peer, and moves its home: by a command, for a drain, or after the
+ * home was lost. Implements the moves part of private.h. */
+#include "applets/manager/volumes/private.h"
 #include <string.h>
 
 #define RETRY_NS      (10 * SECOND_NS) /* after a failure, until the swarm tries again by itself */
 #define MOVE_TRIES_NS (10 * SECOND_NS) /* a move ends when its copies have failed for so long */
 
-static const char *home_id_of(const struct group *g)
+static const char *home_id_of(const struct volume_set *g)
 {
 	return volume_home(g->members[0])->node_id;
 }
@@ -21,7 +21,7 @@ static int is_node_lost(const struct node *n)
 	return !n || n->status.state == NODE_DOWN;
 }
 
-static int fits_all_tasks(const struct group *g, const struct node *n)
+static int fits_all_tasks(const struct volume_set *g, const struct node *n)
 {
 	for (uint32_t i = 0; i < g->task_count; i++) {
 		if (!bound_fits(g->turn->state, bound_spec(g->turn->state, g->tasks[i]), n))
@@ -31,7 +31,7 @@ static int fits_all_tasks(const struct group *g, const struct node *n)
 }
 
 /* Returns a task on the home that may write to a member, or NULL. */
-static const struct task *group_writer(const struct group *g)
+static const struct task *find_set_writer(const struct volume_set *g)
 {
 	const struct task *t = NULL;
 
@@ -40,7 +40,7 @@ static const struct task *group_writer(const struct group *g)
 	return t;
 }
 
-static void begin_generation(struct group *g)
+static void begin_generation(struct volume_set *g)
 {
 	uint64_t next = 0;
 
@@ -51,7 +51,7 @@ static void begin_generation(struct group *g)
 }
 
 /* err NULL: forgets the last failure. */
-static void note_failure(struct group *g, const char *err)
+static void note_failure(struct volume_set *g, const char *err)
 {
 	for (uint32_t i = 0; i < g->count; i++) {
 		g->members[i]->err = err;
@@ -62,19 +62,19 @@ static void note_failure(struct group *g, const char *err)
 }
 
 /* Returns 1 if the last failure is too recent for another attempt. */
-static int must_rest(struct group *g)
+static int must_rest(struct volume_set *g)
 {
 	int64_t until = time_after(g->members[0]->failed_at, RETRY_NS);
 
 	if (!g->members[0]->err || g->turn->wall_ns >= until)
 		return 0;
-	keeper_wake(g->control, until);
+	volume_control_wake(g->control, until);
 	return 1;
 }
 
 /* Makes the node that keeps this copy the home. A copy that is not final lacks the last writes of
  * a lost home. */
-static void hand_over(struct group *g, const struct volume_copy *copy, int can_undo)
+static void hand_over(struct volume_set *g, const struct volume_copy *copy, int can_undo)
 {
 	const char *from = can_undo ? home_id_of(g) : NULL;
 
@@ -106,7 +106,7 @@ struct progress {
 };
 
 /* A node of level 1 unpacks a copy only for a task, and tells only of that task. */
-static void ask_tasks(const struct group *g, const struct volume *v, struct progress *p)
+static void ask_tasks(const struct volume_set *g, const struct volume *v, struct progress *p)
 {
 	struct state_tasks it;
 
@@ -124,10 +124,10 @@ static void ask_tasks(const struct group *g, const struct volume *v, struct prog
 	}
 }
 
-static struct progress progress_of(const struct group *g, const struct volume *v)
+static struct progress progress_of(const struct volume_set *g, const struct volume *v)
 {
 	const struct volume_holder *home = volume_home(v);
-	const struct copy_news *n = keeper_news(g->control, v, home->node_id);
+	const struct copy_news *n = copies_find_news(g->control, v, home->node_id);
 	struct progress p = { .is_done = home->generation >= v->generation };
 
 	if (n && n->causes && strcmp(n->ticket, v->meta.id) == 0) {
@@ -144,7 +144,7 @@ static int is_import_arriving(const struct volume *v)
 	return v->import && slice_is(slice_of(v->arrival->folder), v->import);
 }
 
-static void end_arrivals(struct group *g)
+static void end_arrivals(struct volume_set *g)
 {
 	struct volume_copy *copy = g->members[0]->copy;
 
@@ -167,7 +167,7 @@ static void end_arrivals(struct group *g)
 }
 
 /* That node's engine may have lost the volume meanwhile. The node still has the copy it sent. */
-static void return_to_former_home(struct group *g, struct volume *v, const char *from)
+static void return_to_former_home(struct volume_set *g, struct volume *v, const char *from)
 {
 	const struct volume_arrival *undone = v->arrival;
 	int has_vanished = !volume_holder(v, from);
@@ -181,7 +181,7 @@ static void return_to_former_home(struct group *g, struct volume *v, const char 
 	edits_arrive(g->turn, v, undone->folder, undone->generation);
 }
 
-static void undo_arrivals(struct group *g, const char *from, const struct progress *p)
+static void undo_arrivals(struct volume_set *g, const char *from, const struct progress *p)
 {
 	struct volume_copy *copy = g->members[0]->copy;
 	const char *target = home_id_of(g);
@@ -192,7 +192,7 @@ static void undo_arrivals(struct group *g, const char *from, const struct progre
 		struct volume *v = g->members[i];
 
 		if (!v->arrival || !slice_is(slice_of(v->arrival->from), from))
-			continue; /* it has joined the group since, and its data is on the target */
+			continue; /* it has joined the set since, and its data is on the target */
 		if (v->loss && v->loss->cause == LOSS_FAILOVER)
 			v->loss = v->arrival->loss;
 		return_to_former_home(g, v, from);
@@ -203,7 +203,7 @@ static void undo_arrivals(struct group *g, const char *from, const struct progre
 }
 
 /* Returns 1 if the home's own copy was the last: the peer is that node, or was removed. */
-static int was_last_copy(const struct group *g)
+static int was_last_copy(const struct volume_set *g)
 {
 	const struct volume_copy *copy = g->members[0]->copy;
 
@@ -213,7 +213,7 @@ static int was_last_copy(const struct group *g)
 
 /* The volume begins empty, as if it had never had a copy. An earlier attempt may have unpacked it,
  * and have failed only for another member. */
-static void give_up_copy(struct group *g, struct volume *v)
+static void give_up_copy(struct volume_set *g, struct volume *v)
 {
 	const struct volume_loss *promised = v->loss;
 
@@ -236,7 +236,7 @@ static int is_intact(const struct volume *v)
 	return !v->arrival && volume_home(v)->is_seen;
 }
 
-static int has_intact_member(const struct group *g)
+static int has_intact_member(const struct volume_set *g)
 {
 	for (uint32_t i = 0; i < g->count; i++) {
 		if (is_intact(g->members[i]))
@@ -245,8 +245,8 @@ static int has_intact_member(const struct group *g)
 	return 0;
 }
 
-/* Takes the intact members out of g. They become a group that keeps the folder and the copy. */
-static void split_off_intact(struct group *g)
+/* Takes the intact members out of g. They become a set that keeps the folder and the copy. */
+static void split_off_intact(struct volume_set *g)
 {
 	struct arena *a = g->turn->arena;
 	struct volume **intact = arena_array(a, g->count, sizeof(*intact));
@@ -265,14 +265,14 @@ static void split_off_intact(struct group *g)
 	}
 	g->count = lost.count;
 	for (uint32_t i = 0; i < lost.count; i++)
-		g->members[i]->group = lost;
+		g->members[i]->set = lost;
 	for (uint32_t i = 0; i < staying.count; i++)
-		intact[i]->group = staying;
+		intact[i]->set = staying;
 }
 
 /* The home has lost volumes, and its own copy, too. The peer unpacks them. If the home still has
  * other members, the lost ones then move back to these. */
-static void restore_on_peer(struct group *g)
+static void restore_on_peer(struct volume_set *g)
 {
 	const char *home = home_id_of(g);
 	int returns = has_intact_member(g);
@@ -292,7 +292,7 @@ static void restore_on_peer(struct group *g)
 }
 
 /* A peer of level 1 unpacks only for a task, which cannot start apart from its other volumes. */
-static int may_restore_on_peer(const struct group *g, int lacks_copy)
+static int may_restore_on_peer(const struct volume_set *g, int lacks_copy)
 {
 	const struct volume_copy *copy = g->members[0]->copy;
 	const struct node *peer = copy ? state_node(g->turn->state, copy->peer) : NULL;
@@ -302,7 +302,7 @@ static int may_restore_on_peer(const struct group *g, int lacks_copy)
 	       (!has_intact_member(g) || (lacks_copy && node_level(peer) >= VOLUMES_LEVEL));
 }
 
-static void fail_arrival(struct group *g, struct volume *v, const struct progress *p)
+static void fail_arrival(struct volume_set *g, struct volume *v, const struct progress *p)
 {
 	const struct state *s = g->turn->state;
 	int lacks_copy = v->arrival->folder && (p->causes & CAUSE_COPY_LOST);
@@ -328,7 +328,8 @@ static void fail_arrival(struct group *g, struct volume *v, const struct progres
 }
 
 /* Returns why the node cannot give up or replace its data of v's name, or NULL. */
-static const char *find_own_user(const struct group *g, const struct volume *v, const char *node_id)
+static const char *find_own_user(const struct volume_set *g, const struct volume *v,
+				 const char *node_id)
 {
 	const struct state *s = g->turn->state;
 	struct state_tasks it;
@@ -348,7 +349,7 @@ static const char *find_own_user(const struct group *g, const struct volume *v, 
 }
 
 /* Returns 1 if some member has an arrival. All end together, so that all can be undone. */
-static int run_arrivals(struct group *g)
+static int run_arrivals(struct volume_set *g)
 {
 	const struct node *home = state_node(g->turn->state, home_id_of(g));
 	int has_any = 0, is_done = 1;
@@ -388,19 +389,19 @@ const char *moves_ticket(struct arena *a, const struct volume *v)
 	return arena_printf(a, "%s.%ju", v->meta.id, v->turn);
 }
 
-static void take_group_news(struct group *g, struct volume_copy *copy)
+static void take_set_news(struct volume_set *g, struct volume_copy *copy)
 {
 	const struct volume *first = g->members[0];
-	const struct copy_news *n = keeper_news(g->control, first, copy->peer);
+	const struct copy_news *n = copies_find_news(g->control, first, copy->peer);
 
 	if (!n || (n->is_final && strcmp(n->ticket, moves_ticket(g->turn->arena, first)) != 0))
 		return;
 	if (!n->causes && !copy->is_final)
 		copy->generation = n->generation;
-	copies_take_news(g->turn->arena, n, n->is_final && !group_writer(g), copy);
+	copies_take_news(g->turn->arena, n, n->is_final && !find_set_writer(g), copy);
 }
 
-static void need_folder(struct group *g)
+static void need_folder(struct volume_set *g)
 {
 	char *id;
 
@@ -411,7 +412,7 @@ static void need_folder(struct group *g)
 	g->members[0]->folder = id;
 }
 
-static void keep_copy(struct group *g, const struct node *home)
+static void keep_copy(struct volume_set *g, const struct node *home)
 {
 	struct volume *first = g->members[0];
 	int is_ready = home && home->status.state == NODE_READY;
@@ -426,9 +427,9 @@ static void keep_copy(struct group *g, const struct node *home)
 	if (!first->copy)
 		return;
 	need_folder(g);
-	if (group_writer(g)) /* also a task that does not follow the volume */
+	if (find_set_writer(g)) /* also a task that does not follow the volume */
 		first->copy->is_final = 0;
-	take_group_news(g, first->copy);
+	take_set_news(g, first->copy);
 	copies_note_home(home, first->copy);
 	if (!is_ready || !g->task_count)
 		return;
@@ -443,7 +444,7 @@ static void keep_copy(struct group *g, const struct node *home)
 		copies_choose_peer(&all, home, g->tasks, g->task_count, first->copy);
 		placing_done(&all);
 	}
-	keeper_wake(g->control, wake_ns);
+	volume_control_wake(g->control, wake_ns);
 }
 
 /* ---- a lost home ---- */
@@ -475,13 +476,13 @@ const char *moves_forbid_failover(const struct pass *turn, const struct volume *
 			    host_with_id(turn->state, copy->peer));
 }
 
-static void fail_over(struct group *g)
+static void fail_over(struct volume_set *g)
 {
 	const struct volume_copy *copy = g->members[0]->copy;
 	int64_t until_ns = 0;
 
 	if (moves_forbid_failover(g->turn, g->members[0], &g->settings, &until_ns)) {
-		keeper_wake(g->control, until_ns);
+		volume_control_wake(g->control, until_ns);
 		return;
 	}
 	if (must_rest(g) || !fits_all_tasks(g, state_node(g->turn->state, copy->peer)))
@@ -494,7 +495,8 @@ static void fail_over(struct group *g)
 }
 
 /* Returns when the waiting task may start without its data; 0: never. */
-static int64_t end_of_patience(const struct group *g, const struct task *t, const struct node *home)
+static int64_t end_of_patience(const struct volume_set *g, const struct task *t,
+			       const struct node *home)
 {
 	const struct state *s = g->turn->state;
 	int64_t wait_ns =
@@ -505,7 +507,7 @@ static int64_t end_of_patience(const struct group *g, const struct task *t, cons
 		return 0;
 	if (wait_ns >= 0)
 		return time_after(t->meta.created_at, wait_ns);
-	if (!bound_may_leave(s))
+	if (!mounted_may_leave(s))
 		return 0;
 	if (!fits)
 		return t->meta.created_at;
@@ -515,7 +517,7 @@ static int64_t end_of_patience(const struct group *g, const struct task *t, cons
 }
 
 /* Returns a node other than the home that can take all tasks, or NULL. */
-static const struct node *find_other_node(const struct group *g, uint32_t level)
+static const struct node *find_other_node(const struct volume_set *g, uint32_t level)
 {
 	const struct state *s = g->turn->state;
 
@@ -529,7 +531,7 @@ static const struct node *find_other_node(const struct group *g, uint32_t level)
 	return NULL;
 }
 
-static void leave_data(struct group *g, const struct node *home)
+static void leave_data(struct volume_set *g, const struct node *home)
 {
 	int64_t last = 0;
 
@@ -541,7 +543,7 @@ static void leave_data(struct group *g, const struct node *home)
 		last = end > last ? end : last;
 	}
 	if (g->turn->wall_ns < last) {
-		keeper_wake(g->control, last);
+		volume_control_wake(g->control, last);
 		return;
 	}
 	if (!find_other_node(g, LEVEL_FIRST))
@@ -555,9 +557,9 @@ static void leave_data(struct group *g, const struct node *home)
 
 /* ---- moves and imports ---- */
 
-/* Returns the node to which the swarm moves the group by itself, or NULL. A copied group leaves a
+/* Returns the node to which the swarm moves the set by itself, or NULL. A copied set leaves a
  * node that is drained or unfit; services that share a volume need a node that fits them all. */
-static const struct node *automatic_target(const struct group *g, const struct node *home)
+static const struct node *automatic_target(const struct volume_set *g, const struct node *home)
 {
 	const struct state *s = g->turn->state;
 	const struct volume *first = g->members[0];
@@ -578,8 +580,8 @@ static const struct node *automatic_target(const struct group *g, const struct n
 	return find_other_node(g, VOLUMES_LEVEL);
 }
 
-/* Returns why the group's data on that node cannot be replaced or taken away now, or NULL. */
-static const char *find_obstacle(const struct group *g, const struct node *n)
+/* Returns why the set's data on that node cannot be replaced or taken away now, or NULL. */
+static const char *find_obstacle(const struct volume_set *g, const struct node *n)
 {
 	const char *why = NULL;
 
@@ -593,7 +595,7 @@ static const char *find_obstacle(const struct group *g, const struct node *n)
 
 /* Each move takes its own final copy: a container outside the swarm may have written since the
  * peer's. */
-static const char *advance_move(struct group *g, struct volume_move *move)
+static const char *advance_move(struct volume_set *g, struct volume_move *move)
 {
 	const struct node *target = state_node(g->turn->state, move->to);
 
@@ -605,8 +607,8 @@ static const char *advance_move(struct group *g, struct volume_move *move)
 	if (!move->copy.peer)
 		note_failure(g, NULL);
 	move->copy.peer = move->to;
-	take_group_news(g, &move->copy);
-	if (move->copy.is_final && !group_writer(g)) {
+	take_set_news(g, &move->copy);
+	if (move->copy.is_final && !find_set_writer(g)) {
 		hand_over(g, &move->copy, 1);
 		return NULL;
 	}
@@ -617,11 +619,11 @@ static const char *advance_move(struct group *g, struct volume_move *move)
 		return NULL;
 	if (g->turn->wall_ns >= time_after(move->failed_at, MOVE_TRIES_NS))
 		return move->copy.err;
-	keeper_wake(g->control, time_after(move->failed_at, MOVE_TRIES_NS));
+	volume_control_wake(g->control, time_after(move->failed_at, MOVE_TRIES_NS));
 	return NULL;
 }
 
-static void run_move(struct group *g, const struct node *home)
+static void run_move(struct volume_set *g, const struct node *home)
 {
 	struct volume *first = g->members[0];
 	const struct node *wanted = is_node_lost(home) ? NULL : automatic_target(g, home);
@@ -648,7 +650,7 @@ static void run_move(struct group *g, const struct node *home)
 }
 
 /* Returns 1 if a member waits for new content. */
-static int run_imports(struct group *g, const struct node *home)
+static int run_imports(struct volume_set *g, const struct node *home)
 {
 	int has_any = 0;
 
@@ -673,13 +675,13 @@ static int run_imports(struct group *g, const struct node *home)
 	return has_any;
 }
 
-void moves_run(struct group *g)
+void moves_run(struct volume_set *g)
 {
 	const struct node *home = state_node(g->turn->state, home_id_of(g));
 	const struct volume *first = g->members[0];
 
 	/* After a restore, a volume is left alone until all nodes have said what they hold. */
-	if (first->era && first->era != g->control->era && census_awaited(g->control, g->turn))
+	if (first->era && first->era != g->control->era && inventory_awaited(g->control, g->turn))
 		return;
 	if (run_arrivals(g))
 		return;

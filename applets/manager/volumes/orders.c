@@ -1,30 +1,30 @@
-/* Derives from the volumes what each node must do with them. Implements the errands part of
- * keeper.h. */
-#include "applets/manager/volumes/reconcile.h"
-#include "applets/manager/orchestrate/group_tasks.h"
+/* Derives from the volumes what each node must do with them. Implements orders.h. */
+#include "applets/manager/volumes/private.h"
+#include "applets/manager/state/group.h"
+#include "applets/manager/volumes/orders.h"
 #include <string.h>
 #include "model/session.h"
 
 enum { MOVE_EVERY_MS = 2500 }; /* between two attempts of a move's copy, or of a final copy */
 
-/* The tasks of a group on its home. */
+/* The tasks of a set on its home. */
 struct users {
 	const struct task *runner; /* the first that runs */
 	int has_writer;
 	int64_t every_ns;
 };
 
-static struct users find_group_users(struct arena *a, const struct state *s, const struct volume *v)
+static struct users find_set_users(struct arena *a, const struct state *s, const struct volume *v)
 {
 	const char *home = volume_home(v)->node_id;
 	struct users u = { .runner = NULL };
 	const struct task *t;
 	char id[ID_LEN + 1];
 
-	for (uint32_t i = 0; i < v->group.count; i++) {
+	for (uint32_t i = 0; i < v->set.count; i++) {
 		struct bound_tasks it = { 0 };
 
-		volume_id(v->group.items[i], id);
+		volume_id(v->set.items[i], id);
 		u.has_writer |= bound_writer(s, id, home) != NULL;
 		while ((t = bound_next(a, s, id, &it))) {
 			const struct service *service = state_service(s, t->service_id);
@@ -41,8 +41,8 @@ static struct users find_group_users(struct arena *a, const struct state *s, con
 
 static int has_any_arrival(const struct state *s, const struct volume *v)
 {
-	for (uint32_t i = 0; i < v->group.count; i++) {
-		const struct volume *member = state_volume(s, v->group.items[i]);
+	for (uint32_t i = 0; i < v->set.count; i++) {
+		const struct volume *member = state_volume(s, v->set.items[i]);
 
 		if (!member || member->arrival || member->generation != v->generation)
 			return 1;
@@ -50,18 +50,18 @@ static int has_any_arrival(const struct state *s, const struct volume *v)
 	return 0;
 }
 
-/* v: the first of its group. copy: at the peer, or at a move's target. awaited: the folders from
- * which volumes must yet be unpacked; a new copy would lack a volume that has left the group. */
+/* v: the first of its set. copy: at the peer, or at a move's target. awaited: the folders from
+ * which volumes must yet be unpacked; a new copy would lack a volume that has left the set. */
 static void plan_copy(struct transfer_plan *p, const struct state *s, const struct volume *v,
 		      const struct volume_copy *copy, const struct map *awaited)
 {
 	int is_move = copy != v->copy;
 	const char *home = volume_home(v)->node_id;
-	const struct users u = find_group_users(&p->arena, s, v);
+	const struct users u = find_set_users(&p->arena, s, v);
 	struct transfer x = {
 		.task_id = u.runner ? u.runner->meta.id : moves_ticket(&p->arena, v),
 		.slot = v->folder,
-		.volumes = v->group,
+		.volumes = v->set,
 		.generation = v->generation,
 		.is_copied = copy->copied_at != 0,
 		.is_final = !u.has_writer,
@@ -87,13 +87,14 @@ static int expects_mark(const struct state *s, const struct volume *v)
 				       NULL :
 				       state_volume_tasks(s, v->meta.id, &it);
 
-	while (t && !(t->awaits_check && bound_has_started(t) && !pods_has_volume(t, v->name) &&
+	while (t && !(t->awaits_check && bound_has_started(t) &&
+		      !group_has_volume(&t->group_volumes, v->name) &&
 		      strcmp(t->node_id, home->node_id) == 0))
 		t = state_tasks_next(&it);
 	return !v->is_released && (home->generation || t);
 }
 
-void errands_of_task(struct transfer_plan *p, const struct state *s, const struct task *t)
+void orders_of_task(struct transfer_plan *p, const struct state *s, const struct task *t)
 {
 	const struct list all = bound_volumes(&p->arena, s, t);
 	struct transfer x = { .action = t->copy ? TRANSFER_RESTORE : TRANSFER_CHECK,
@@ -107,14 +108,14 @@ void errands_of_task(struct transfer_plan *p, const struct state *s, const struc
 		if (!home || v->era != p->era || bound_must_stop(&p->arena, s, t))
 			return;
 		if (strcmp(home->node_id, t->node_id) != 0 || !volume_name_is_valid(v->name) ||
-		    pods_has_volume(t, v->name))
+		    group_has_volume(&t->group_volumes, v->name))
 			continue;
 		x.volumes = strings_with(&p->arena, &x.volumes, v->name);
 		x.generation = v->generation > x.generation ? v->generation : x.generation;
 		if (!t->copy && expects_mark(s, v))
 			x.marked = strings_with(&p->arena, &x.marked, v->name);
 		if (t->copy && v->arrival && v->arrival->folder) {
-			x.slot = v->arrival->folder; /* the group may have got another since */
+			x.slot = v->arrival->folder; /* the set may have got another since */
 			x.restores = v->arrival->generation;
 			x.is_copied = 1;
 		} else if (t->copy && v->folder && !x.restores) {
@@ -206,7 +207,7 @@ static void plan_finds(struct transfer_plan *p, const struct volume *v)
 	}
 }
 
-void errands_of_volumes(struct transfer_plan *p, const struct state *s)
+void orders_of_volumes(struct transfer_plan *p, const struct state *s)
 {
 	struct map needed, awaited;
 
@@ -227,8 +228,8 @@ void errands_of_volumes(struct transfer_plan *p, const struct state *s)
 		plan_finds(p, v);
 		if (volume_home(v) && v->arrival && !v->finds.count)
 			plan_arrival(p, s, v);
-		if (!volume_home(v) || !v->folder || !v->group.count ||
-		    strcmp(v->group.items[0], v->name) != 0)
+		if (!volume_home(v) || !v->folder || !v->set.count ||
+		    strcmp(v->set.items[0], v->name) != 0)
 			continue;
 		if (moved)
 			plan_copy(p, s, v, moved, &awaited);

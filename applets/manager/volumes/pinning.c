@@ -1,6 +1,7 @@
 /* Gives a bound task the node of its data, or says why it waits and what the operator can do.
- * Implements the homing part of keeper.h. */
-#include "applets/manager/volumes/reconcile.h"
+ * Implements pinning.h. */
+#include "applets/manager/volumes/private.h"
+#include "applets/manager/volumes/pinning.h"
 #include <string.h>
 
 #define FORGET "give up the data with 'swarmbox volume forget %s'"
@@ -11,9 +12,9 @@ static const struct volume *volume_at(const struct state *s, const struct list *
 	return state_find(s, OBJECT_VOLUME, LIST_AT(volumes, struct mounted, i)->id);
 }
 
-static struct homing keep_waiting(const char *why)
+static struct pinning keep_waiting(const char *why)
 {
-	return (struct homing){ NULL, why, CAUSE_HOME_AWAITED };
+	return (struct pinning){ NULL, why, CAUSE_HOME_AWAITED };
 }
 
 static const char *explain_lost(struct placing *all, const struct task *t, const struct volume *v,
@@ -29,7 +30,7 @@ static const char *explain_lost(struct placing *all, const struct task *t, const
 	if (v->copy && h == volume_home(v)) {
 		more = moves_forbid_failover(turn, v, &set, &until_ns);
 		more = more || !v->err ? more : v->err;
-	} else if (set.volume_wait_ns >= 0 || (bound_may_leave(turn->state) && !is_removed)) {
+	} else if (set.volume_wait_ns >= 0 || (mounted_may_leave(turn->state) && !is_removed)) {
 		duration_format(set.volume_wait_ns >= 0 ? set.volume_wait_ns : HOME_WAIT_NS, wait);
 		more = arena_printf(turn->arena, "has %s to return", wait);
 	}
@@ -40,9 +41,9 @@ static const char *explain_lost(struct placing *all, const struct task *t, const
 }
 
 /* The holder's node cannot take the task. c: that node; NULL if it was removed. */
-static struct homing explain_holder(struct placing *all, const struct task *t,
-				    const struct volume *v, const struct volume_holder *h,
-				    const struct candidate *c)
+static struct pinning explain_holder(struct placing *all, const struct task *t,
+				     const struct volume *v, const struct volume_holder *h,
+				     const struct candidate *c)
 {
 	struct arena *a = all->turn->arena;
 	const char *why;
@@ -62,10 +63,10 @@ static struct homing explain_holder(struct placing *all, const struct task *t,
 	/* The swarm tries that move again by itself, so its failure is why the task still waits. */
 	if (c && c->node->status.state != NODE_DOWN && v->copy && v->err)
 		why = arena_printf(a, "%s (%s)", why, v->err);
-	return (struct homing){ NULL,
-				arena_printf(a, MOUNTS_AWAITED "%s: %s",
-					     bound_host(all->turn->state, h), why),
-				CAUSE_HOME_AWAITED | placing_causes(c, c ? 1 : 0) };
+	return (struct pinning){ NULL,
+				 arena_printf(a, MOUNTS_AWAITED "%s: %s",
+					      bound_host(all->turn->state, h), why),
+				 CAUSE_HOME_AWAITED | placing_causes(c, c ? 1 : 0) };
 }
 
 /* Returns what happens to the volume that a task must wait for, or NULL. */
@@ -96,7 +97,7 @@ static const char *explain_change(const struct pass *turn, const struct volume *
 			    err ? err : "");
 }
 
-static const char *explain_census(const struct pass *turn, const struct node *n)
+static const char *explain_inventory(const struct pass *turn, const struct node *n)
 {
 	const char *host =
 		bound_host(turn->state, &(struct volume_holder){ .node_id = n->meta.id });
@@ -118,7 +119,7 @@ static int rate_for_volumes(const struct placing *all, const struct list *volume
 	const struct state *s = all->turn->state;
 	int rating = 1;
 
-	for (uint32_t i = 0; i < volumes->count && !bound_may_leave(s); i++) {
+	for (uint32_t i = 0; i < volumes->count && !mounted_may_leave(s); i++) {
 		const struct volume_holder *h = volume_holder(volume_at(s, volumes, i), n->meta.id);
 
 		if (h && (h->standing == HOLDER_DOOMED ||
@@ -159,7 +160,7 @@ static struct list find_other_specs(struct pass *turn, const struct task *t,
 			if (!p || !p->constraints.count ||
 			    strcmp(other->meta.id, t->service_id) == 0 ||
 			    !mounted_by_service(turn->arena, other, m->name, NULL) ||
-			    !bound_by_spec(s, &other->spec, m))
+			    !mounted_is_bound(s, &other->spec, m))
 				continue;
 			all = arena_grow(turn->arena, all, count, sizeof(*all));
 			all[count++] = &other->spec.task_template;
@@ -173,7 +174,7 @@ struct place {
 	const struct volume_holder *holder;
 };
 
-/* Why the command would refuse to move a group. */
+/* Why the command would refuse to move a set. */
 struct hindrance {
 	const char *question; /* the operator must first choose a member's data */
 	const struct volume *barred; /* the target has other data of this member's name */
@@ -187,8 +188,8 @@ static struct hindrance find_hindrance(struct pass *turn, const struct task *t,
 	const struct node *n = state_node(s, to->node_id);
 	struct hindrance found = { .is_unfit = !bound_fits(s, &t->spec, n) };
 
-	for (uint32_t i = 0; i <= v->group.count; i++) {
-		const struct volume *one = i ? state_volume(s, v->group.items[i - 1]) : v;
+	for (uint32_t i = 0; i <= v->set.count; i++) {
+		const struct volume *one = i ? state_volume(s, v->set.items[i - 1]) : v;
 		const struct volume_holder *h = volume_holder(one, to->node_id);
 		struct mounted m = { .name = one ? one->name : NULL };
 		struct list specs;
@@ -267,7 +268,7 @@ static struct candidate *choose_first_home(struct placing *all, const struct tas
 }
 
 /* Makes the node the home of the volumes that have none. Returns 1 if one must be emptied first. */
-static int settle_volumes(struct orchestrator *c, struct edits *e, const struct list *volumes,
+static int settle_volumes(struct volume_control *c, struct edits *e, const struct list *volumes,
 			  const struct node *n)
 {
 	uint64_t next = 0;
@@ -283,7 +284,7 @@ static int settle_volumes(struct orchestrator *c, struct edits *e, const struct 
 		if (volume_home(v))
 			continue;
 		if (h && h->standing >= HOLDER_LEFT && node_level(n) >= VOLUMES_LEVEL &&
-		    !bound_may_leave(e->turn->state)) {
+		    !mounted_may_leave(e->turn->state)) {
 			edits_arrive(e->turn, v, NULL, 0);
 			must_wait = 1;
 		}
@@ -313,7 +314,7 @@ static void note_ignored_data(struct pass *turn, struct volume *v)
 }
 
 /* A node of level 1 unpacks an arrival only for a task with a copy. v may have lost its copy since,
- * with the label or in a new group. */
+ * with the label or in a new set. */
 static struct volume_copy *copy_for_first_level(struct pass *turn, const struct task *t,
 						const struct volume *v)
 {
@@ -327,8 +328,8 @@ static struct volume_copy *copy_for_first_level(struct pass *turn, const struct 
 	return copy;
 }
 
-static struct homing assign_volumes(struct orchestrator *c, struct placing *all, struct task *t,
-				    const struct list *volumes, struct candidate *to)
+static struct pinning assign_volumes(struct volume_control *c, struct placing *all, struct task *t,
+				     const struct list *volumes, struct candidate *to)
 {
 	const struct node *n = to->node;
 	struct pass *turn = all->turn;
@@ -351,22 +352,21 @@ static struct homing assign_volumes(struct orchestrator *c, struct placing *all,
 		if (node_level(n) < VOLUMES_LEVEL)
 			t->copy = copy_for_first_level(turn, t, v);
 		else if (n->description.transfer_port && volume_name_is_valid(v->name) &&
-			 !LIST_AT(volumes, struct mounted, i)->is_of_pod)
+			 !LIST_AT(volumes, struct mounted, i)->is_of_group)
 			t->awaits_check = 1;
 	}
 	edits_write(&e);
-	return (struct homing){ .node = must_wait ? NULL : to };
+	return (struct pinning){ .node = must_wait ? NULL : to };
 }
 
-/* Returns 1 if keeper.c has yet to look at one of the volumes, or the pass has changed it. */
-static int is_unsettled(const struct orchestrator *c, const struct pass *turn,
+/* Returns 1 if reconcile.c has yet to look at one of the volumes, or the pass has changed it. */
+static int is_unsettled(const struct volume_control *c, const struct pass *turn,
 			const struct list *volumes)
 {
 	for (uint32_t i = 0; i < volumes->count; i++) {
 		const char *id = LIST_AT(volumes, struct mounted, i)->id;
 
-		if (map_find(&c->volumes, slice_of(id)) ||
-		    txn_touches(turn->txn, OBJECT_VOLUME, id))
+		if (map_find(&c->due, slice_of(id)) || txn_touches(turn->txn, OBJECT_VOLUME, id))
 			return 1;
 	}
 	return 0;
@@ -379,8 +379,8 @@ static int is_holder_lost(const struct state *s, const struct volume_holder *h)
 	return !n || n->status.state == NODE_DOWN;
 }
 
-struct homing homing_place(struct orchestrator *c, struct placing *all, struct task *t,
-			   const struct list *volumes)
+struct pinning pinning_place(struct volume_control *c, struct placing *all, struct task *t,
+			     const struct list *volumes)
 {
 	struct pass *turn = all->turn;
 	const struct volume_holder *target = NULL;
@@ -388,15 +388,15 @@ struct homing homing_place(struct orchestrator *c, struct placing *all, struct t
 	struct candidate *to;
 
 	if (is_unsettled(c, turn, volumes) || !txn_has_room(turn->txn, volumes->count + 1))
-		return (struct homing){ .node = NULL };
+		return (struct pinning){ .node = NULL };
 	for (uint32_t i = 0; i < volumes->count; i++) {
 		const struct volume *v = volume_at(turn->state, volumes, i);
 		const char *why = explain_change(turn, v);
 		int is_open;
 		const struct volume_holder *h = bound_target(turn->state, v, t, &is_open);
 
-		if ((!volume_home(v) || v->era != c->era) && census_awaited(c, turn))
-			return keep_waiting(explain_census(turn, census_awaited(c, turn)));
+		if ((!volume_home(v) || v->era != c->era) && inventory_awaited(c, turn))
+			return keep_waiting(explain_inventory(turn, inventory_awaited(c, turn)));
 		if (why || is_open)
 			return keep_waiting(why ? why :
 						  bound_question(turn->arena, turn->state, v));
@@ -416,6 +416,42 @@ struct homing homing_place(struct orchestrator *c, struct placing *all, struct t
 		return assign_volumes(c, all, t, volumes, to);
 	if (target)
 		return explain_holder(all, t, of_target, target, to);
-	return (struct homing){ NULL, placing_explain(all, all->nodes, all->node_count),
-				placing_causes(all->nodes, all->node_count) };
+	return (struct pinning){ NULL, placing_explain(all, all->nodes, all->node_count),
+				 placing_causes(all->nodes, all->node_count) };
+}
+
+const char *home_of_slot(const struct service_pass *sc, const struct slot *slot)
+{
+	const struct strings *homes = &sc->service->homes;
+
+	if (sc->data == DATA_NONE || slot->number == 0)
+		return NULL;
+	for (uint32_t i = 0; i < slot->count; i++) {
+		const struct task *t = slot->tasks[i];
+
+		if (t->running_at || t->status.state == TASK_COMPLETE)
+			return t->node_id;
+		if (copies_move_has_failed(t))
+			return t->copy->peer;
+		if (t->home)
+			return t->home;
+	}
+	if (slot->number <= homes->count && *homes->items[slot->number - 1])
+		return homes->items[slot->number - 1];
+	return labels_get(
+		&state_cluster(sc->turn->state)->homes,
+		arena_printf(sc->turn->arena, "%s.%ju", sc->service->spec.name, slot->number));
+}
+
+int home_is_being_freed(const struct state *s, const struct task *t)
+{
+	struct state_tasks it;
+
+	for (const struct task *o = state_node_tasks(s, t->home, &it); o;
+	     o = state_tasks_next(&it)) {
+		if (o->slot == t->slot && !task_is_active(o) && task_occupies_node(o) &&
+		    strcmp(o->service_id, t->service_id) == 0)
+			return 1;
+	}
+	return 0;
 }

@@ -1,8 +1,9 @@
-/* Decides whose data counts for each volume, and which volumes belong together. Implements the
- * keeper part of keeper.h. */
-#include "applets/manager/volumes/reconcile.h"
-#include "applets/manager/orchestrate/group_tasks.h"
+/* Decides whose data counts for each volume, and which volumes belong together. Implements a part
+ * of volume_control.h. */
+#include "applets/manager/volumes/private.h"
+#include "applets/manager/state/group.h"
 #include "applets/manager/placement/required_volumes.h"
+#include "applets/manager/volumes/legacy.h"
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,12 +11,12 @@
 
 enum {
 	VOLUMES_PER_PASS = 1000,
-	GROUP_MAX = SESSION_STORED_VOLUMES_MAX, /* a larger group is cut; its parts move singly */
+	SET_MAX = SESSION_STORED_VOLUMES_MAX, /* a larger set is cut; its parts move singly */
 };
 
 /* ---- which volumes are due ---- */
 
-static void note_task_volumes(struct orchestrator *c, const struct task *t)
+static void note_task_volumes(struct volume_control *c, const struct task *t)
 {
 	struct list all;
 	struct arena a;
@@ -25,7 +26,7 @@ static void note_task_volumes(struct orchestrator *c, const struct task *t)
 	arena_init(&a);
 	all = mounted_by_task(&a, t);
 	for (uint32_t i = 0; i < all.count; i++)
-		map_set(&c->volumes, slice_of(LIST_AT(&all, struct mounted, i)->id), NULL);
+		map_set(&c->due, slice_of(LIST_AT(&all, struct mounted, i)->id), NULL);
 	arena_done(&a);
 }
 
@@ -34,50 +35,34 @@ static int has_local_data(const struct service *s)
 	return s && mounted_data(&s->spec.task_template) != DATA_NONE;
 }
 
-void keeper_note(struct orchestrator *c, const struct change *change)
+void reconcile_note(struct volume_control *c, const struct change *change, int has_groups)
 {
 	if (change->kind == OBJECT_TASK) {
 		const struct task *old = change->old;
 
 		note_task_volumes(c, change->object ? change->object : old);
-		if (old && old->pod_volumes.count) /* it may have lost some */
+		if (old && old->group_volumes.count) /* it may have lost some */
 			note_task_volumes(c, old);
 	} else if (change->kind == OBJECT_VOLUME) {
-		map_set(&c->volumes, slice_of(change->id), NULL);
+		map_set(&c->due, slice_of(change->id), NULL);
 	} else if (change->kind == OBJECT_SERVICE) {
 		const struct service *old = change->old, *s = change->object;
 
-		/* In a pod, the constraints of a member without volumes count, too. */
-		c->volumes_changed |= (has_local_data(old) || has_local_data(s) || c->has_guests) &&
-				      (!old || !s || old->spec_version != s->spec_version ||
-				       !model_equal(&service_spec_table, &old->spec, &s->spec));
+		/* In a group, the constraints of a member without volumes count, too. */
+		c->all_due |= (has_local_data(old) || has_local_data(s) || has_groups) &&
+			      (!old || !s || old->spec_version != s->spec_version ||
+			       !model_equal(&service_spec_table, &old->spec, &s->spec));
 	} else if (change->kind == OBJECT_NODE || change->kind == OBJECT_CLUSTER) {
-		c->volumes_changed = 1;
+		c->all_due = 1;
 	}
 	if (change->kind == OBJECT_NODE && !change->object)
-		census_forget(c, change->id);
-}
-
-void keeper_wake(struct orchestrator *c, int64_t at_ns)
-{
-	if (at_ns && (!c->volumes_ns || at_ns < c->volumes_ns))
-		c->volumes_ns = at_ns;
-}
-
-const struct copy_news *keeper_news(const struct orchestrator *c, const struct volume *v,
-				    const char *node_id)
-{
-	char key[2 * ID_LEN + 2];
-	const struct copy_news *n =
-		node_id ? map_get(&c->copied, copies_news_key(key, v->meta.id, node_id)) : NULL;
-
-	return n && n->generation == v->generation ? n : NULL;
+		inventory_forget(c, change->id);
 }
 
 /* ---- holders ---- */
 
-struct keeping {
-	struct orchestrator *control;
+struct volume_pass {
+	struct volume_control *control;
 	struct pass *turn;
 	struct edits edits;
 	/* Of all services, if has_users: */
@@ -130,31 +115,31 @@ static int pass_on_holder(struct arena *a, const struct state *s, struct volume 
 		}
 		knows_any |= h->standing == HOLDER_HOME || state_node(s, h->node_id);
 	}
-	if (!knows_any && old->standing < HOLDER_LEFT && premade_is_needed(a, s, v))
+	if (!knows_any && old->standing < HOLDER_LEFT && required_volumes_is_needed(a, s, v))
 		return 0; /* else its tasks would get an empty one */
 	return !state_node(s, old->node_id) && old->standing != HOLDER_HOME &&
 	       (old->standing != HOLDER_LEFT || !(knows_any || v->loss));
 }
 
-/* Returns 1 if a pod has chosen the home, and the member that mounts the volume never started. */
+/* Returns 1 if a group has chosen the home, and the member that mounts the volume never started. */
 static int is_only_promised(const struct state *s, const struct volume *v)
 {
 	struct state_tasks it;
-	int is_of_pod = 0;
+	int is_of_group = 0;
 
 	for (const struct task *t = state_volume_tasks(s, v->meta.id, &it); t;
 	     t = state_tasks_next(&it)) {
-		if (pods_has_volume(t, v->name))
-			is_of_pod = 1;
+		if (group_has_volume(&t->group_volumes, v->name))
+			is_of_group = 1;
 		else if (bound_has_started(t))
 			return 0;
 	}
-	return is_of_pod && v->is_released && !v->loss;
+	return is_of_group && v->is_released && !v->loss;
 }
 
 /* Returns 1 if the home has no volume, and staying there would harm: a move finds nothing to copy,
  * or other hosts have data. A node's report may lag behind its tasks, so they count, too. */
-static int is_home_void(const struct keeping *k, const struct volume *v)
+static int is_home_void(const struct volume_pass *k, const struct volume *v)
 {
 	const struct state *s = k->turn->state;
 	const struct volume_holder *home = volume_home(v), *all = v->holders.items;
@@ -177,7 +162,7 @@ static int is_home_void(const struct keeping *k, const struct volume *v)
 }
 
 /* A node that was cut off may have gained and lost a volume between two of its lists. */
-static void note_unseen_loss(struct keeping *k, struct volume *v)
+static void note_unseen_loss(struct volume_pass *k, struct volume *v)
 {
 	const struct volume_holder *home = volume_home(v);
 	struct state_tasks it;
@@ -192,13 +177,13 @@ static void note_unseen_loss(struct keeping *k, struct volume *v)
 	}
 }
 
-static void check_holders(struct keeping *k, struct volume *v)
+static void check_holders(struct volume_pass *k, struct volume *v)
 {
 	const struct state *s = k->turn->state;
 
 	for (uint32_t i = v->holders.count; i-- > 0;) {
 		struct volume_holder *h = LIST_AT(&v->holders, struct volume_holder, i);
-		const struct copy_news *n = keeper_news(k->control, v, h->node_id);
+		const struct copy_news *n = copies_find_news(k->control, v, h->node_id);
 		int has_tried =
 			h->standing == HOLDER_DOOMED && n && strcmp(n->ticket, v->meta.id) == 0;
 
@@ -219,7 +204,7 @@ static void check_holders(struct keeping *k, struct volume *v)
 }
 
 /* Tasks that have a volume on each node make their nodes' data their own. */
-static void note_own_data(struct keeping *k, struct volume *v)
+static void note_own_data(struct volume_pass *k, struct volume *v)
 {
 	const struct state *s = k->turn->state;
 	struct state_tasks it;
@@ -237,7 +222,7 @@ static void note_own_data(struct keeping *k, struct volume *v)
 
 /* The newest mark wins, unless the state is known to be newer than all marks: a node could
  * otherwise draw tasks away from their data by a false report. */
-static void follow_marks(struct keeping *k, struct volume *v)
+static void follow_marks(struct volume_pass *k, struct volume *v)
 {
 	struct volume_holder *all = v->holders.items, *home = volume_home(v), *newest = NULL;
 	int is_behind = v->era != k->control->era || !v->generation;
@@ -272,7 +257,7 @@ static void follow_marks(struct keeping *k, struct volume *v)
 
 /* ---- the home ---- */
 
-static void elect_home(struct keeping *k, struct volume *v, const char *node_id)
+static void elect_home(struct volume_pass *k, struct volume *v, const char *node_id)
 {
 	edits_set_home(k->turn, v, node_id);
 	edits_begin(v, edits_next_generation(k->turn, v, 0));
@@ -281,7 +266,7 @@ static void elect_home(struct keeping *k, struct volume *v, const char *node_id)
 }
 
 /* Returns 1 while a service that was scaled down still has several slots on one volume. */
-static int is_scaling_down(struct keeping *k, const struct volume *v)
+static int is_scaling_down(struct volume_pass *k, const struct volume *v)
 {
 	const struct state *s = k->turn->state;
 	struct bound_tasks it = { 0 };
@@ -302,7 +287,7 @@ static int is_scaling_down(struct keeping *k, const struct volume *v)
 
 /* Only a home is given up after some time. So the data for which such a task must wait becomes
  * the home at once, and not only when the task is assigned. */
-static void elect_awaited(struct keeping *k, struct volume *v, const struct task *t)
+static void elect_awaited(struct volume_pass *k, struct volume *v, const struct task *t)
 {
 	const struct state *s = k->turn->state;
 	int is_open;
@@ -310,16 +295,16 @@ static void elect_awaited(struct keeping *k, struct volume *v, const struct task
 	const struct node *n = h ? state_node(s, h->node_id) : NULL;
 
 	if (h && bound_minds_no_data(s, t) && !(bound_is_open(n) && bound_fits(s, &t->spec, n)) &&
-	    !census_awaited(k->control, k->turn))
+	    !inventory_awaited(k->control, k->turn))
 		elect_home(k, v, h->node_id);
 }
 
 /* A task that runs stays. If it is not on the home, its data is of unknown order. */
-static void follow_task(struct keeping *k, struct volume *v, const struct task *t)
+static void follow_task(struct volume_pass *k, struct volume *v, const struct task *t)
 {
 	struct volume_holder *h = volume_holder(v, t->node_id);
 
-	if (!v->generation && !volume_home(v) && homes_adopt_task(k->turn, v, t))
+	if (!v->generation && !volume_home(v) && legacy_adopt_task(k->turn, v, t))
 		return;
 	if (!t->node_id && !volume_home(v))
 		elect_awaited(k, v, t);
@@ -333,7 +318,7 @@ static void follow_task(struct keeping *k, struct volume *v, const struct task *
 }
 
 /* The operator has given the home up, and perhaps chosen other data. */
-static void replace_forgotten(struct keeping *k, struct volume *v)
+static void replace_forgotten(struct volume_pass *k, struct volume *v)
 {
 	const struct volume_holder *from = v->arrival ? volume_holder(v, v->arrival->from) : NULL;
 	int is_open, has_copy = v->copy && v->copy->copied_at && v->folder && !v->arrival &&
@@ -359,7 +344,7 @@ static void replace_forgotten(struct keeping *k, struct volume *v)
 	}
 }
 
-static void settle_home(struct keeping *k, struct volume *v)
+static void settle_home(struct volume_pass *k, struct volume *v)
 {
 	const struct state *s = k->turn->state;
 	struct bound_tasks it = { 0 };
@@ -396,7 +381,7 @@ static void settle_home(struct keeping *k, struct volume *v)
 
 /* ---- users ---- */
 
-static void find_users(struct keeping *k)
+static void find_users(struct volume_pass *k)
 {
 	k->has_users = 1;
 	for (struct map_entry *e = state_first(k->turn->state, OBJECT_SERVICE); e;
@@ -416,7 +401,7 @@ static void find_users(struct keeping *k)
 }
 
 /* Returns one of the services that mount the volume, or NULL. */
-static const struct service *find_naming_service(struct keeping *k, const char *name)
+static const struct service *find_naming_service(struct volume_pass *k, const char *name)
 {
 	if (!k->has_users)
 		find_users(k);
@@ -428,14 +413,6 @@ static const struct service *find_naming_service(struct keeping *k, const char *
 			return e->value;
 	}
 	return NULL;
-}
-
-/* Returns 1 if the service has changed, and has yet to get its tasks for that. */
-static int is_service_due(const struct orchestrator *c, const struct service *s)
-{
-	const int64_t *at_ns = map_get(&c->services, slice_of(s->meta.id));
-
-	return at_ns && !*at_ns;
 }
 
 static void take_mount_options(struct arena *a, struct volume *v, const struct task *t)
@@ -455,7 +432,7 @@ static void take_mount_options(struct arena *a, struct volume *v, const struct t
 
 /* A volume stays released until a task has run on it again: the report that a user has removed it
  * may arrive after the new service. A backup does not tell whether a task has run since. */
-static void check_users(struct keeping *k, struct volume *v)
+static void check_users(struct volume_pass *k, struct volume *v)
 {
 	const struct state *s = k->turn->state;
 	const struct volume_holder *home = volume_home(v);
@@ -470,18 +447,19 @@ static void check_users(struct keeping *k, struct volume *v)
 			continue;
 		if (task_is_active(t) && (!first || strcmp(t->service_id, first->service_id) < 0))
 			first = t;
-		if (bound_has_started(t) && !pods_has_volume(t, v->name))
+		if (bound_has_started(t) && !group_has_volume(&t->group_volumes, v->name))
 			v->is_released = 0;
 	}
-	if (first && (home ? v->era && v->era != k->control->era : census_has_run_since(v, first)))
+	if (first &&
+	    (home ? v->era && v->era != k->control->era : inventory_has_run_since(v, first)))
 		v->is_released = 0;
 	if (first && home)
 		take_mount_options(k->turn->arena, v, first);
 	if (first)
 		return;
 	user = find_naming_service(k, v->name);
-	if (user && v->is_released && is_service_due(k->control, user))
-		keeper_wake(k->control, k->turn->wall_ns);
+	if (user && v->is_released && work_queue_is_due(k->control->queue, user->meta.id))
+		volume_control_wake(k->control, k->turn->wall_ns);
 	else
 		v->is_released = !user;
 	/* A node of level 1 would restore a volume that the user has removed. */
@@ -490,7 +468,7 @@ static void check_users(struct keeping *k, struct volume *v)
 }
 
 /* The warning lasts until a task has run without the data, however late it starts. */
-static void expire_loss(struct keeping *k, struct volume *v)
+static void expire_loss(struct volume_pass *k, struct volume *v)
 {
 	struct state_tasks it;
 	const struct task *t = state_volume_tasks(k->turn->state, v->meta.id, &it);
@@ -503,12 +481,12 @@ static void expire_loss(struct keeping *k, struct volume *v)
 		v->loss->at = k->turn->wall_ns;
 }
 
-static void check_volume(struct keeping *k, struct volume *v)
+static void check_volume(struct volume_pass *k, struct volume *v)
 {
 	check_holders(k, v);
 	follow_marks(k, v);
 	note_own_data(k, v);
-	salvage_run(k->control, k->turn, v);
+	found_copies_run(k->control, k->turn, v);
 	if (!is_scaling_down(k, v))
 		settle_home(k, v);
 	check_users(k, v);
@@ -517,22 +495,22 @@ static void check_volume(struct keeping *k, struct volume *v)
 	if (v->err && k->turn->wall_ns >= time_after(v->failed_at, VOLUME_LOSS_NS))
 		v->err = NULL;
 	if (v->loss)
-		keeper_wake(k->control, time_after(v->loss->at, VOLUME_LOSS_NS));
+		volume_control_wake(k->control, time_after(v->loss->at, VOLUME_LOSS_NS));
 	if (v->err)
-		keeper_wake(k->control, time_after(v->failed_at, VOLUME_LOSS_NS));
+		volume_control_wake(k->control, time_after(v->failed_at, VOLUME_LOSS_NS));
 }
 
-/* ---- groups ---- */
+/* ---- sets ---- */
 
-/* Checks a volume that may belong to the group. Returns 0 if it must wait for the next pass. */
-static int add_to_group(struct keeping *k, struct group *g, const char *name, int is_stopped)
+/* Checks a volume that may belong to the set. Returns 0 if it must wait for the next pass. */
+static int add_to_set(struct volume_pass *k, struct volume_set *g, const char *name, int is_stopped)
 {
 	struct bound_tasks it = { 0 };
 	char id[ID_LEN + 1];
 	struct volume *v;
 
 	volume_id(name, id);
-	if (map_find(&k->edits.volumes, slice_of(id)) || k->edits.volumes.count == GROUP_MAX ||
+	if (map_find(&k->edits.volumes, slice_of(id)) || k->edits.volumes.count == SET_MAX ||
 	    (is_stopped && bound_next(k->turn->arena, k->turn->state, id, &it)))
 		return 1;
 	if (txn_touches(k->turn->txn, OBJECT_VOLUME, id))
@@ -547,7 +525,7 @@ static int add_to_group(struct keeping *k, struct group *g, const char *name, in
 	return 1;
 }
 
-static int add_task_of_group(struct keeping *k, struct group *g, const struct task *t)
+static int add_task_of_set(struct volume_pass *k, struct volume_set *g, const struct task *t)
 {
 	const struct list all = bound_volumes(k->turn->arena, k->turn->state, t);
 	const struct settings set =
@@ -564,7 +542,7 @@ static int add_task_of_group(struct keeping *k, struct group *g, const struct ta
 	g->tasks = arena_grow(k->turn->arena, g->tasks, g->task_count, sizeof(*g->tasks));
 	g->tasks[g->task_count++] = t;
 	for (uint32_t i = 0; i < all.count; i++) {
-		if (!add_to_group(k, g, LIST_AT(&all, struct mounted, i)->name, 0))
+		if (!add_to_set(k, g, LIST_AT(&all, struct mounted, i)->name, 0))
 			return 0;
 	}
 	return 1;
@@ -576,9 +554,9 @@ static int compare_members(const void *a, const void *b)
 }
 
 /* Without tasks, the volumes that were last used together stay together. */
-static int gather_group(struct keeping *k, struct group *g, const char *name)
+static int gather_set(struct volume_pass *k, struct volume_set *g, const char *name)
 {
-	if (!add_to_group(k, g, name, 0))
+	if (!add_to_set(k, g, name, 0))
 		return 0;
 	for (uint32_t i = 0; i < g->count; i++) {
 		const struct volume *v = g->members[i];
@@ -586,11 +564,11 @@ static int gather_group(struct keeping *k, struct group *g, const char *name)
 		const struct task *t;
 
 		while ((t = bound_next(k->turn->arena, k->turn->state, v->meta.id, &it))) {
-			if (!add_task_of_group(k, g, t))
+			if (!add_task_of_set(k, g, t))
 				return 0;
 		}
-		for (uint32_t n = 0; !g->task_count && n < v->group.count; n++) {
-			if (!add_to_group(k, g, v->group.items[n], 1))
+		for (uint32_t n = 0; !g->task_count && n < v->set.count; n++) {
+			if (!add_to_set(k, g, v->set.items[n], 1))
 				return 0;
 		}
 	}
@@ -599,14 +577,14 @@ static int gather_group(struct keeping *k, struct group *g, const char *name)
 	return 1;
 }
 
-/* Returns 1 if the member's copy has all of these volumes, and no other group continues it. */
+/* Returns 1 if the member's copy has all of these volumes, and no other set continues it. */
 static int has_copy_of(const struct volume *v, const struct strings *names)
 {
 	for (uint32_t i = 0; i < names->count; i++) {
-		if (!strings_have(&v->group, names->items[i]))
+		if (!strings_have(&v->set, names->items[i]))
 			return 0;
 	}
-	return strcmp(v->group.items[0], names->items[0]) == 0;
+	return strcmp(v->set.items[0], names->items[0]) == 0;
 }
 
 /* A backup may be from before an arrival was over. With a new generation, the home would unpack the
@@ -619,13 +597,13 @@ static void end_past_arrival(struct volume *v)
 	v->import = NULL;
 }
 
-/* Gives the members one generation, and the first of them the group's copy and move. */
-static void unite_group(struct keeping *k, struct group *g)
+/* Gives the members one generation, and the first of them the set's copy and move. */
+static void unite_set(struct volume_pass *k, struct volume_set *g)
 {
 	struct volume *first = g->members[0];
 	struct strings names = { arena_array(k->turn->arena, g->count, sizeof(char *)), g->count };
 	uint64_t next = 0;
-	int differs = 0, is_behind = 0, is_regrouped = 0;
+	int differs = 0, is_behind = 0, is_new_set = 0;
 
 	for (uint32_t i = 0; i < g->count; i++)
 		names.items[i] = g->members[i]->name;
@@ -634,18 +612,18 @@ static void unite_group(struct keeping *k, struct group *g)
 
 		differs |= v->generation != first->generation;
 		is_behind |= v->era && v->era != k->control->era;
-		is_regrouped |= !strings_equal(&v->group, &names);
+		is_new_set |= !strings_equal(&v->set, &names);
 		next = edits_next_generation(k->turn, v, next);
 		first->move = first->move ? first->move : v->move;
 	}
-	if (is_regrouped && first->move)
+	if (is_new_set && first->move)
 		first->move->copy = (struct volume_copy){ 0 };
-	if (is_regrouped && !has_copy_of(first, &names)) {
+	if (is_new_set && !has_copy_of(first, &names)) {
 		differs |= first->folder != NULL;
 		first->copy = NULL;
 		first->folder = NULL;
 	}
-	if (g->task_count && !census_awaited(k->control, k->turn)) {
+	if (g->task_count && !inventory_awaited(k->control, k->turn)) {
 		differs |= is_behind;
 		if (is_behind && first->copy)
 			first->copy->is_final = 0;
@@ -659,21 +637,21 @@ static void unite_group(struct keeping *k, struct group *g)
 		differs = 0; /* a new generation would hide a newer mark that is yet to come */
 	}
 	for (uint32_t i = 0; i < g->count; i++) {
-		g->members[i]->group = names;
+		g->members[i]->set = names;
 		if (differs)
 			edits_begin(g->members[i], next);
 	}
 }
 
 /* A command cancels a move at one member only. */
-static void cancel_group_move(const struct state *s, struct group *g)
+static void cancel_set_move(const struct state *s, struct volume_set *g)
 {
 	int is_cancelled = 0, has_begun = 0;
 
 	for (uint32_t i = 0; i < g->count; i++) {
 		const struct volume *v = state_find(s, OBJECT_VOLUME, g->members[i]->meta.id);
 
-		is_cancelled |= v && !v->move && v->group.count == g->count;
+		is_cancelled |= v && !v->move && v->set.count == g->count;
 		has_begun |= v && v->move && v->move->copy.peer;
 	}
 	for (uint32_t i = 0; i < g->count && is_cancelled && has_begun; i++)
@@ -681,19 +659,19 @@ static void cancel_group_move(const struct state *s, struct group *g)
 }
 
 /* The scheduler has waited for this check, and restart.c may have to stop a task. */
-static void tell_other_loops(struct keeping *k, const char *id)
+static void tell_other_loops(struct volume_pass *k, const char *id)
 {
 	struct bound_tasks it = { 0 };
 	const struct task *t;
 
 	while ((t = bound_next(k->turn->arena, k->turn->state, id, &it))) {
-		k->control->placeable |= t->status.state < TASK_ASSIGNED;
+		k->control->queue->placeable |= t->status.state < TASK_ASSIGNED;
 		if (bound_must_stop(k->turn->arena, k->turn->state, t))
-			orchestrator_due(k->control, t->service_id);
+			work_queue_add(k->control->queue, t->service_id);
 	}
 }
 
-static const char *name_of_volume(struct keeping *k, const char *id)
+static const char *name_of_volume(struct volume_pass *k, const char *id)
 {
 	const struct volume *v = state_find(k->turn->state, OBJECT_VOLUME, id);
 	struct state_tasks it;
@@ -707,20 +685,20 @@ static const char *name_of_volume(struct keeping *k, const char *id)
 	return v ? v->name : NULL;
 }
 
-/* Checks a volume with its group. A change makes them due again. */
-static void run_group(struct keeping *k, const char *id)
+/* Checks a volume with its set. A change makes them due again. */
+static void run_volume_set(struct volume_pass *k, const char *id)
 {
-	struct group g = { .control = k->control, .turn = k->turn };
+	struct volume_set g = { .control = k->control, .turn = k->turn };
 	const char *name = name_of_volume(k, id);
 
 	edits_init(&k->edits, k->turn);
-	if (name && !gather_group(k, &g, name)) {
+	if (name && !gather_set(k, &g, name)) {
 		map_done(&k->edits.volumes);
 		return;
 	}
 	if (g.count) {
-		cancel_group_move(k->turn->state, &g);
-		unite_group(k, &g);
+		cancel_set_move(k->turn->state, &g);
+		unite_set(k, &g);
 		moves_run(&g);
 	}
 	for (uint32_t i = 1; i < g.count; i++) {
@@ -735,34 +713,34 @@ static void run_group(struct keeping *k, const char *id)
 
 		tell_other_loops(k, done);
 		copies_forget_news(k->control, done);
-		map_remove(&k->control->volumes, slice_of(done));
+		map_remove(&k->control->due, slice_of(done));
 	}
 }
 
-static void make_all_due(struct orchestrator *c, const struct state *s)
+static void make_all_due(struct volume_control *c, const struct state *s)
 {
 	for (struct map_entry *e = state_first(s, OBJECT_VOLUME); e; e = map_next(e))
-		map_set(&c->volumes, e->key, NULL);
+		map_set(&c->due, e->key, NULL);
 	for (struct map_entry *e = map_first(&s->volume_tasks); e; e = map_next(e))
-		map_set(&c->volumes, e->key, NULL);
-	c->volumes_changed = 0;
-	c->volumes_ns = 0;
+		map_set(&c->due, e->key, NULL);
+	c->all_due = 0;
+	c->all_due_ns = 0;
 }
 
 /* Continues where the last pass stopped. Returns 1 if it has reached the end. */
-static int run_due_volumes(struct orchestrator *c, struct pass *turn)
+static int run_due_volumes(struct volume_control *c, struct pass *turn)
 {
-	struct keeping k = { .control = c, .turn = turn };
-	const struct map_entry *e = map_from(&c->volumes, slice_of(c->next_volume));
+	struct volume_pass k = { .control = c, .turn = turn };
+	const struct map_entry *e = map_from(&c->due, slice_of(c->next_volume));
 
 	map_init(&k.names);
 	map_init(&k.slotted);
 	/* Leaves room for the other loops. */
-	for (int n = 0; e && n < VOLUMES_PER_PASS && txn_has_room(turn->txn, 2 * GROUP_MAX); n++) {
+	for (int n = 0; e && n < VOLUMES_PER_PASS && txn_has_room(turn->txn, 2 * SET_MAX); n++) {
 		const char *id = arena_str(turn->arena, e->key);
 
-		run_group(&k, id);
-		e = map_from(&c->volumes, (struct slice){ id, strlen(id) + 1 });
+		run_volume_set(&k, id);
+		e = map_from(&c->due, (struct slice){ id, strlen(id) + 1 });
 	}
 	snprintf(c->next_volume, sizeof(c->next_volume), "%s", e ? e->key.data : "");
 	map_done(&k.names);
@@ -770,25 +748,25 @@ static int run_due_volumes(struct orchestrator *c, struct pass *turn)
 	return !e;
 }
 
-int keeper_run(struct orchestrator *c, struct pass *turn)
+int reconcile_run(struct volume_control *c, struct pass *turn)
 {
 	int is_through;
 
 	if (state_level(turn->state) < VOLUMES_LEVEL) {
-		map_done(&c->volumes);
-		map_init(&c->volumes);
+		map_done(&c->due);
+		map_init(&c->due);
 		c->has_adopted = 0;
 		return 0;
 	}
 	/* The other loops would drop the records of level 1 before they are adopted. */
-	if (!c->has_adopted && homes_adopt_stopped(turn))
+	if (!c->has_adopted && legacy_adopt_stopped(turn))
 		return 1;
-	if (c->volumes_changed || (c->volumes_ns && turn->wall_ns >= c->volumes_ns))
+	if (c->all_due || (c->all_due_ns && turn->wall_ns >= c->all_due_ns))
 		make_all_due(c, turn->state);
 	is_through = run_due_volumes(c, turn);
 	c->has_adopted |= is_through;
-	if ((c->has_adopted && census_run(c, turn)) || !is_through ||
-	    (c->volumes.count && !turn->txn->count))
+	if ((c->has_adopted && inventory_run(c, turn)) || !is_through ||
+	    (c->due.count && !turn->txn->count))
 		turn->next_ns = turn->wall_ns;
 	return !c->has_adopted;
 }

@@ -31,9 +31,10 @@ struct strings writers_volumes(struct worker_tasks *tasks, const struct task *t)
 		names.items[names.count++] = name;
 	}
 	/* Its owners' volumes are among these. */
-	for (uint32_t i = 0; i < t->pod_volumes.count && settings_of_container(c).shared_volumes;
+	for (uint32_t i = 0; i < t->group_volumes.count && settings_of_container(c).shared_volumes;
 	     i++)
-		names = strings_with(a, &names, LIST_AT(&t->pod_volumes, struct mount, i)->source);
+		names = strings_with(a, &names,
+				     LIST_AT(&t->group_volumes, struct mount, i)->source);
 	return names;
 }
 

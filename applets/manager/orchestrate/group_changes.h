@@ -1,0 +1,18 @@
+/* group_changes.h - when a member of a group changes, has the others checked, too. Pure. */
+#ifndef SB_APPLETS_MANAGER_ORCHESTRATE_GROUP_CHANGES_H
+#define SB_APPLETS_MANAGER_ORCHESTRATE_GROUP_CHANGES_H
+#include "applets/manager/pass/pass.h"
+#include "applets/manager/pass/work_queue.h"
+
+/* Zeroed at first. */
+struct group_changes {
+	struct map names; /* private: of the services whose groups have changed */
+	int has_groups; /* read: the state had groups in the last pass */
+};
+
+void group_changes_done(struct group_changes *c);
+/* Notes a change of a task or service; ignores other changes. */
+void group_changes_note(struct group_changes *c, const struct change *change);
+/* Adds the members of the noted groups to the queue, and forgets them. */
+void group_changes_flush(struct group_changes *c, struct work_queue *queue, struct pass *turn);
+#endif

@@ -1,0 +1,62 @@
+/* loops.h - the control loops that orchestrator.c calls, and what they share. Pure. */
+#ifndef SB_APPLETS_MANAGER_ORCHESTRATE_LOOPS_H
+#define SB_APPLETS_MANAGER_ORCHESTRATE_LOOPS_H
+#include "applets/manager/pass/service_pass.h"
+#include "applets/manager/pass/work_queue.h"
+
+/* ---- new_task.c, dirty.c ---- */
+
+/* Creates a task in this slot, which may have no tasks yet. */
+void slot_add(struct service_pass *sc, const struct slot *slot, int desired, int64_t start_after);
+/* Creates the first task of a slot, but leaves it to schedule_run, which writes the task once,
+ * with its node. At most TXN_CHANGES_MAX in a pass, which then checks no further service. */
+void slot_add_unwritten(struct service_pass *sc, const struct slot *slot);
+/* Returns 1 if the task differs from the service's current spec. */
+int task_is_dirty(const struct service_pass *sc, const struct task *t);
+
+/* ---- restart.c ---- */
+
+/* Replaces tasks that ended, and starts those whose delay is over. */
+void restart_slot(struct service_pass *sc, struct slot *slot);
+/* Returns 1 if a task should run, if the restart policy ended the slot for good, or if its task of
+ * the job's current run has completed. */
+int slot_is_occupied(const struct service_pass *sc, const struct slot *slot);
+
+/* ---- scaling, updates, history: after restart_slot on every slot ---- */
+
+void replicated_scale(struct service_pass *sc);
+void global_scale(struct service_pass *sc);
+void job_scale(struct service_pass *sc);
+/* For a job with a schedule: begins its next run when it is due. Returns 0 if the job has not run
+ * yet: it must not start. */
+int job_schedule(struct service_pass *sc);
+void update_run(struct service_pass *sc);
+void rebalance_run(struct service_pass *sc);
+void reap_slot(struct service_pass *sc, struct slot *slot);
+
+/* ---- start_order.c ---- */
+
+/* Return what the service waits for before its first task starts, or before an update of a running
+ * service begins; else NULL. In the pass's arena. service may be NULL. start_order_update also sets
+ * sc->awaited. */
+const char *start_order_first(struct pass *turn, const struct service *service);
+const char *start_order_update(struct service_pass *sc);
+
+/* ---- payloads.c ---- */
+
+/* Removes secrets and configs that have been replaced, as soon as no task uses them, and staged
+ * data whose time is over. Returns 1 if the transaction had no room for all. */
+int payloads_run(struct pass *turn);
+
+/* ---- newcomers.c ---- */
+
+/* Removes workers that joined and never reported. Returns 1 if the transaction had no room for
+ * all. */
+int newcomers_run(struct pass *turn);
+
+/* ---- schedule.c ---- */
+
+struct volume_control;
+/* Gives waiting tasks addresses and nodes. Returns 1 if some must wait for the next pass. */
+int schedule_run(struct work_queue *queue, struct volume_control *volumes, struct pass *turn);
+#endif

@@ -1,0 +1,39 @@
+/* Creates a slot's next task. Implements a part of loops.h. */
+#include "applets/manager/orchestrate/group_tasks.h"
+#include "applets/manager/volumes/legacy.h"
+
+/* Returns a new task for the slot, in the pass's arena. */
+static struct task *make_slot_task(struct service_pass *sc, const struct slot *slot, int desired)
+{
+	struct task *t = arena_new(sc->turn->arena, sizeof(*t));
+	char *id = arena_new(sc->turn->arena, ID_LEN + 1);
+
+	*t = service_pass_task(sc);
+	t->slot = slot->number;
+	t->node_id = slot->node_id;
+	t->home = home_of_slot(sc, slot);
+	t->move_to = slot->move_to;
+	t->copy = copies_inherit(sc, slot);
+	t->desired_state = desired;
+	id_new(sc->turn->rng, id);
+	t->meta.id = id;
+	t->group_volumes = group_tasks_volumes(sc->group, t);
+	return t;
+}
+
+void slot_add(struct service_pass *sc, const struct slot *slot, int desired, int64_t start_after)
+{
+	struct task *t = make_slot_task(sc, slot, desired);
+
+	t->start_after = start_after;
+	txn_put(sc->turn->txn, OBJECT_TASK, t);
+}
+
+void slot_add_unwritten(struct service_pass *sc, const struct slot *slot)
+{
+	struct pass *turn = sc->turn;
+
+	turn->unwritten = arena_grow(turn->arena, turn->unwritten, turn->unwritten_count,
+				     sizeof(*turn->unwritten));
+	turn->unwritten[turn->unwritten_count++] = make_slot_task(sc, slot, TASK_RUNNING);
+}

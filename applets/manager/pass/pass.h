@@ -1,0 +1,45 @@
+/* pass.h - one run of the leader's control loops: what they read, and where they write. Pure.
+ *
+ * The state does not change during a pass. All loops write into one transaction.
+ *
+ *	work_queue.c  the services and tasks that the next pass must check
+ *	slots.c       one service's tasks, sorted into slots (service_pass.h); the functions below
+ *
+ * This folder calls only state/.
+ */
+#ifndef SB_APPLETS_MANAGER_PASS_PASS_H
+#define SB_APPLETS_MANAGER_PASS_PASS_H
+#include "applets/manager/state/state.h"
+#include "base/rng.h"
+#include "step/step.h"
+#include "base/timefmt.h"
+
+struct pass {
+	const struct state *state;
+	struct rng *rng;
+	struct arena *arena;	/* scratch memory, which the caller resets after the pass */
+	int64_t wall_ns;
+	int64_t ahead_ns;	/* how far that time, the swarm's, is ahead of the leader's clock */
+	struct txn *txn;	/* receives the changes; empty if there is nothing to do */
+	struct effects *fx;	/* for log lines */
+	int64_t next_ns;	/* out: when to run again even if nothing changes; 0 = no need */
+	/* private, at first zero: new tasks of one service, which schedule_run has yet to write */
+	const struct task **unwritten;
+	uint32_t unwritten_count;
+	const struct node *awaited;	/* private, at first zero: see inventory_awaited */
+	int knows_awaited;
+};
+
+/* Limits delays that users set: the log's times end in the year 2262. */
+#define AFTER_MAX_NS (INT64_C(36500) * 86400 * SECOND_NS)
+/* Returns at_ns + ns, with ns at most AFTER_MAX_NS. ns must not be negative. */
+int64_t time_after(int64_t at_ns, int64_t ns);
+
+enum node_fitness { NODE_FITS, NODE_DRAINED, NODE_LOST, NODE_GONE };
+/* Returns whether tasks can stay on this node. DRAINED; LOST = down; GONE = removed, or down for a
+ * day: then its tasks are given up, so that their addresses are free again, as in Docker's
+ * swarm. */
+enum node_fitness node_fitness(const struct pass *turn, const char *node_id);
+/* Returns 1 if the task has ended, or its node is lost. */
+int task_has_ended(const struct pass *turn, const struct task *t);
+#endif

@@ -1,0 +1,26 @@
+/* work_queue.h - the services and tasks that the control loops must check. Pure.
+ *
+ * Any part of the leader may add work; orchestrator.c and schedule.c take it. Nothing here is
+ * stored: a new leader checks everything.
+ */
+#ifndef SB_APPLETS_MANAGER_PASS_WORK_QUEUE_H
+#define SB_APPLETS_MANAGER_PASS_WORK_QUEUE_H
+#include "base/map.h"
+
+struct work_queue {
+	struct map services; /* ids of services to check -> int64_t: when, wall ns; 0 = at once */
+	struct map waiting; /* "SERVICE TASK", ids: the task may need an address or a node */
+	int placeable; /* something changed that may allow placing a waiting task */
+};
+
+void work_queue_init(struct work_queue *q);
+void work_queue_done(struct work_queue *q);
+/* Checks the service at that time or earlier. Ignores NULL. */
+void work_queue_add_at(struct work_queue *q, const char *service_id, int64_t at_ns);
+/* Checks the service in the next pass. Ignores NULL. */
+void work_queue_add(struct work_queue *q, const char *service_id);
+/* Returns 1 if the service has changed, and has yet to get its tasks for that. */
+int work_queue_is_due(const struct work_queue *q, const char *service_id);
+/* Hands a task to the scheduler. id "": only the service's virtual IPs. service_id may be NULL. */
+void work_queue_add_task(struct work_queue *q, const char *service_id, const char *id);
+#endif

@@ -1,0 +1,57 @@
+/* Implements transfer_plan.h. */
+#include "applets/manager/transfers/transfer_plan.h"
+#include "applets/manager/network/allocate.h"
+#include "model/session.h"
+
+void transfers_init(struct transfer_plan *p)
+{
+	*p = (struct transfer_plan){ .is_due = 1 };
+	map_init(&p->tasks);
+	map_init(&p->nodes);
+	arena_init(&p->arena);
+}
+
+void transfers_done(struct transfer_plan *p)
+{
+	map_done(&p->tasks);
+	map_done(&p->nodes);
+	arena_done(&p->arena);
+}
+
+void transfers_add(struct transfer_plan *p, const char *node_id, const struct transfer *x)
+{
+	struct list *l = map_get(&p->nodes, slice_of(node_id));
+
+	if (!l) {
+		l = arena_new(&p->arena, sizeof(*l));
+		map_set(&p->nodes, slice_of(node_id), l);
+	}
+	if (l->count >= SESSION_TRANSFERS_MAX && x->action < TRANSFER_RESTORE)
+		return;		/* the health rule "copy" names such slots */
+	l->items = arena_grow(&p->arena, l->items, l->count, sizeof(*x));
+	*LIST_AT(l, struct transfer, l->count++) =
+		*(struct transfer *)model_copy(&p->arena, &transfer_table, x);
+}
+
+int transfers_add_both(struct transfer_plan *p, struct transfer x, const struct node *from,
+		       const char *to)
+{
+	const struct node *fetcher = to ? state_node(p->state, to) : NULL;
+	char text[IP_TEXT_MAX];
+	struct ip address;
+
+	if (!from || !fetcher || from->status.state != NODE_READY ||
+	    !from->description.transfer_port || strcmp(from->meta.id, to) == 0)
+		return 0;
+	address = netmap_cluster_address(fetcher, from);
+	if (!ip_is_set(address))
+		return 0;
+	x.action = TRANSFER_SEND;
+	x.peer = to;
+	transfers_add(p, from->meta.id, &x);
+	x.action = TRANSFER_FETCH;
+	x.peer = from->meta.id;
+	x.address = ip_format_port(address, (uint16_t)from->description.transfer_port, text);
+	transfers_add(p, to, &x);
+	return 1;
+}

@@ -1,0 +1,33 @@
+/* transfer_plan.h - which node may fetch which image or copy from which other node. Pure.
+ *
+ * These lists are the only permission that a node has. pushed.c adds the images to them, and
+ * volumes/orders.c the volumes; dispatch/transfers.c decides when they are computed again.
+ *
+ * This folder calls only network/, pass/ and state/.
+ */
+#ifndef SB_APPLETS_MANAGER_TRANSFERS_TRANSFER_PLAN_H
+#define SB_APPLETS_MANAGER_TRANSFERS_TRANSFER_PLAN_H
+#include "applets/manager/state/state.h"
+
+struct transfer_plan {
+	struct map nodes; /* read: node id -> struct list of struct transfer */
+	int is_due; /* call transfers_run */
+	uint64_t era; /* set: see struct node */
+	const struct pushed *pushed; /* set; NULL: no node holds images */
+	int has_images; /* services may need such images; set when a node reports some */
+	struct map tasks; /* private, as all below: ids of the tasks that need transfers */
+	const struct state *state; /* during transfers_run */
+	int has_volumes; /* the state has some */
+	int has_read; /* `tasks` covers the whole state */
+	struct arena arena;
+};
+
+void transfers_init(struct transfer_plan *p);
+void transfers_done(struct transfer_plan *p);
+struct transfer;
+/* Adds a copy of x to the node's list. */
+void transfers_add(struct transfer_plan *p, const char *node_id, const struct transfer *x);
+/* Tells both ends. Returns 0 if `from` cannot send. */
+int transfers_add_both(struct transfer_plan *p, struct transfer x, const struct node *from,
+		       const char *to);
+#endif

@@ -1,0 +1,10 @@
+/* orders.h - adds the nodes' jobs with volumes to the plan of transfers. Pure. */
+#ifndef SB_APPLETS_MANAGER_VOLUMES_ORDERS_H
+#define SB_APPLETS_MANAGER_VOLUMES_ORDERS_H
+#include "applets/manager/transfers/transfer_plan.h"
+
+/* Lets an assigned task start, once the state is known to have its volumes' newest generation. */
+void orders_of_task(struct transfer_plan *p, const struct state *s, const struct task *t);
+/* Adds the jobs that follow from the volumes themselves, such as copies and moves. */
+void orders_of_volumes(struct transfer_plan *p, const struct state *s);
+#endif

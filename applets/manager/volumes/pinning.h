@@ -1,0 +1,22 @@
+/* pinning.h - chooses the node for a task with local data. Pure. */
+#ifndef SB_APPLETS_MANAGER_VOLUMES_PINNING_H
+#define SB_APPLETS_MANAGER_VOLUMES_PINNING_H
+#include "applets/manager/pass/service_pass.h"
+
+struct placing;
+struct volume_control;
+
+struct pinning {
+	struct candidate *node; /* NULL: the task waits */
+	const char *why; /* NULL, without a node: ask again in the next pass */
+	uint64_t causes;
+};
+
+/* Decides where a task with these bound volumes runs, and writes what follows for the volumes. */
+struct pinning pinning_place(struct volume_control *c, struct placing *all, struct task *t,
+			     const struct list *volumes);
+/* Returns the id of the node where the slot last ran with local data, or NULL. */
+const char *home_of_slot(const struct service_pass *sc, const struct slot *slot);
+/* Returns 1 if an earlier task of t's slot has yet to end on t's home. */
+int home_is_being_freed(const struct state *s, const struct task *t);
+#endif
