@@ -1,93 +1,14 @@
 /* daemon.h - the node's daemon: runs manager, worker and lb. I/O. */
 #ifndef SB_APPLETS_DAEMON_DAEMON_H
 #define SB_APPLETS_DAEMON_DAEMON_H
-#include "applets/manager/manager.h"
-#include "base/id.h"
-#include "crypt/token.h"
-#include "base/ip.h"
-#include "io/file.h"
-
-/* Defaults of the options. */
-#define DAEMON_DATA_DIR "/var/lib/swarmbox"
-#define DAEMON_RUN_DIR "/run/swarmbox"
-#define DAEMON_DOCKER_SOCKET "/var/run/docker.sock"
-#define DAEMON_ENGINE_HELP \
-	"The container engine's socket, as unix:///PATH; without it, the node's own or the " \
-	"first of Docker, Podman and balenaEngine"
-
-enum { TLS_FILE_CA, TLS_FILE_CERT, TLS_FILE_KEY, TLS_FILES };
-
-/* Where the engine's socket comes from (engine_socket.h). */
-enum engine_origin {
-	ORIGIN_NONE,	/* no engine was found yet */
-	ORIGIN_FOUND,	/* the search among the usual sockets */
-	ORIGIN_NODE,	/* the data folder, or the request that creates the node */
-	ORIGIN_OPTION,	/* this process's --engine */
-};
-
-struct daemon_config {
-	char data_dir[FILE_PATH_MAX];
-	char run_dir[FILE_PATH_MAX];
-	char engine_path[FILE_PATH_MAX];	/* the engine's socket */
-	enum engine_origin engine_origin;
-	char api_path[FILE_PATH_MAX];		/* our own */
-	/* "127.0.0.1:2375": an address where the API is also served; "": none. */
-	char api_tcp[IP_TEXT_MAX];
-	const char *tls_files[TLS_FILES];	/* for api_tcp; all NULL: no TLS, only loopback */
-	char record[FILE_PATH_MAX];	/* file for a recording of the manager's input; "": none */
-	int core_dumps;		/* allow core dumps, also after a restart */
-	/* Receives "ready\n" (also outside a swarm), "locked\n" (the node waits for its unlock key)
-	 * or one line with an error; -1: none. */
-	int ready_fd;
-	/* The first request, if `swarmbox init` or `join` started this daemon: the body of POST
-	 * /swarm/init or (joins) /swarm/join. Wiped after use. If it fails, the daemon ends;
-	 * without such a request, it waits for one while the data folder contains no node. */
-	struct slice request;
-	int joins;
-	/* All below are set by the daemon. create: it creates a new node (as founder if node.begin
-	 * is RAFT_FOUND), and removes it again if it cannot start. */
-	int create;
-	/* With create and RAFT_JOIN, to join at the managers in node.contacts. token: wiped after
-	 * use; a token that is too long is cut, but stays too long to be valid. availability: "" or
-	 * a word. */
-	char token[TOKEN_TEXT_LEN + 2];
-	const char *availability;
-	/* With create: the new swarm's unlock key, or "". Later: the key that seals the data
-	 * folder. Wipe it. */
-	char unlock_key[UNLOCK_TEXT_LEN + 1];
-	/* With create: given by the caller. Otherwise read from the data folder (node_file.h),
-	 * except node.begin, which the caller sets to RAFT_JOIN, or to RAFT_FORCE for this
-	 * start. */
-	struct manager_config node;
-};
+#include "applets/daemon/host/config.h"
 
 /* Runs the node until it is stopped. Returns the exit status; logs errors and writes them to
  * ready_fd. config must live as long. */
 int daemon_run(struct daemon_config *config);
 
-/* Returns 1 if a program answers at this unix socket, and is no standby without a daemon. */
-int daemon_is_served(const char *path);
-struct http_request;
-/* Send a request, or a GET, to a unix socket. Return the HTTP status with *answer in a, or an error
- * of api_client_exchange with msg. */
-int daemon_ask(const char *path, struct arena *a, const struct http_request *request,
-	       uint64_t timeout_ms, struct slice *answer, struct errmsg *msg);
-int daemon_get(const char *path, struct arena *a, const char *target, struct slice *answer,
-	       struct errmsg *msg);
-
-/* Hides this process's memory from other processes of the same user, and forbids core files. Call
- * it before reading any key. */
-void daemon_hide(void);
-/* Allows core files again, and logs that they contain the node's keys. */
-void daemon_allow_dumps(void);
-
 int init_main(int argc, char **argv);
 int join_main(int argc, char **argv);
 int manager_main(int argc, char **argv);
 int worker_main(int argc, char **argv);
-
-struct datadir;
-/* As datadir_open, but waits 2 s for the lock: a killed daemon holds it until the kernel has closed
- * all its files. */
-int daemon_open_folder(struct datadir *dir, const char *path, struct errmsg *msg);
 #endif

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 #include "applets/cli/cli.h"
+#include "applets/daemon/host/ask.h"
 #include "applets/daemon/host/docker_socket.h"
 #include "applets/daemon/host/engine_socket.h"
 #include "applets/daemon/processes/standby.h"

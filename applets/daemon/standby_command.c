@@ -7,6 +7,7 @@
 #include <unistd.h>
 #include "applets/cli/cli.h"
 #include "applets/daemon/commands.h"
+#include "applets/daemon/host/ask.h"
 #include "applets/daemon/host/docker_socket.h"
 #include "applets/daemon/processes/helper_process.h"
 #include "applets/daemon/processes/standby.h"

@@ -10,6 +10,7 @@
 #include <sys/statvfs.h>
 #include <sys/sysinfo.h>
 #include <unistd.h>
+#include "applets/daemon/host/ask.h"
 #include "applets/daemon/host/engine_socket.h"
 #include "applets/daemon/host/in_image.h"
 #include "applets/network/network.h"

@@ -362,3 +362,20 @@ int identity_load(struct identity *t, const struct datadir *dir, struct errmsg *
 	buf_wipe(&file);
 	return err;
 }
+
+const char *const identity_manager_unit = authority_manager_unit;
+
+int identity_is_manager(const struct identity *t)
+{
+	return strcmp(t->cert.subject.unit, authority_manager_unit) == 0;
+}
+
+int64_t identity_life_s(const struct identity *t)
+{
+	return t->cert.not_after_s - t->cert.not_before_s - CA_BEFORE_S;
+}
+
+int64_t identity_renew_at(const struct identity *t)
+{
+	return authority_renew_at(&t->cert);
+}

@@ -30,6 +30,13 @@ struct identity {			/* read */
 	uint64_t until_ms;
 };
 
+/* The unit in the subject of a manager's certificate. */
+extern const char *const identity_manager_unit;
+
+int identity_is_manager(const struct identity *t);
+/* Return the certificate's life from its issue on, and the Unix time for its renewal. */
+int64_t identity_life_s(const struct identity *t);
+int64_t identity_renew_at(const struct identity *t);
 /* Wipes the keys. May be called again, and for a zeroed struct. */
 void identity_done(struct identity *t);
 /* Builds an identity from PEM texts; root_key may be empty. ERR_INVALID with msg: malformed, or the

@@ -1,18 +1,20 @@
 /* How the daemon restarts. */
-#include "applets/daemon/private.h"
+#include "applets/daemon/events/events.h"
 #include "unit.h"
 
 /* Several peers can tell an outdated manager at the same time that it has to restart. */
 TEST(two_reasons_cause_one_restart)
 {
-	static struct daemon d;
+	static struct loop loop;
+	struct api_server server = { .loop = &loop };
+	struct event_queue queue = { .loop = &loop };
+	struct daemon_process p = { .loop = &loop, .server = &server, .queue = &queue };
 	struct errmsg msg;
 
-	CHECK_INT(loop_init(&d.loop, &msg), 0);
-	d.server.loop = &d.loop;
-	daemon_restart(&d);
-	daemon_restart(&d);
-	CHECK_INT(loop_run(&d.loop, &msg), 0);
-	CHECK(d.ended && d.restart);
-	loop_done(&d.loop);
+	CHECK_INT(loop_init(&loop, &msg), 0);
+	daemon_restart(&p);
+	daemon_restart(&p);
+	CHECK_INT(loop_run(&loop, &msg), 0);
+	CHECK(queue.ended && p.restart);
+	loop_done(&loop);
 }

@@ -1,15 +1,17 @@
 /* The API's TCP port with TLS, for clients with a certificate, like `dockerd --tlsverify`.
- * Implements the api_tls part of private.h. */
+ * Implements the api_tls part of api.h. */
 #include <fcntl.h>
 #include <unistd.h>
-#include "applets/daemon/private.h"
+#include "applets/daemon/api/api.h"
+#include "applets/daemon/events/events.h"
+#include "applets/daemon/ports/ports.h"
+#include "applets/daemon/processes/program.h"
+#include "crypt/web.h"
 #include "io/sock.h"
 
 enum { PEM_MAX = 1 << 20 };
 
 #define LISTENER_NAME "SWARMBOX_API_TLS_FD"
-
-const char *const api_tls_options[TLS_FILES] = { "--tlscacert", "--tlscert", "--tlskey" };
 
 static void on_tls_client(void *context, int fd)
 {
@@ -42,9 +44,9 @@ static int read_tls_files(const char *const *paths, struct site_config *site, st
 	return err;
 }
 
-int api_tls_start(struct daemon *d, struct errmsg *msg)
+int api_tls_start(struct api_clients *c, struct errmsg *msg)
 {
-	int err = read_tls_files(d->config->tls_files, &d->api_tls.site, msg);
+	int err = read_tls_files(c->config->tls_files, &c->ports->api.site, msg);
 	int fd = daemon_inherit(LISTENER_NAME);
 	struct ip address;
 	uint16_t port = 0;
@@ -52,21 +54,21 @@ int api_tls_start(struct daemon *d, struct errmsg *msg)
 	if (err < 0)
 		return err;
 	if (fcntl(fd, F_SETFD, FD_CLOEXEC) < 0 &&
-	    ip_parse_port(slice_of(d->config->api_tcp), &address, &port) == 0)
+	    ip_parse_port(slice_of(c->config->api_tcp), &address, &port) == 0)
 		fd = sock_listen_tcp(address, port, msg);
-	d->api_tls.accepted = on_tls_client;
-	d->api_tls.context = &d->server;
-	err = fd < 0 ? fd : tls_port_start(&d->api_tls, &d->loop, fd);
-	families_open_ports(d);
-	return err < 0 ? errmsg_prefix(msg, err, "tcp://%s", d->config->api_tcp) : 0;
+	c->ports->api.accepted = on_tls_client;
+	c->ports->api.context = c->server;
+	err = fd < 0 ? fd : tls_port_start(&c->ports->api, c->loop, fd);
+	ports_open_twins(c->ports);
+	return err < 0 ? errmsg_prefix(msg, err, "tcp://%s", c->config->api_tcp) : 0;
 }
 
-void api_tls_stop(struct daemon *d)
+void api_tls_stop(struct api_clients *c)
 {
-	int fd = tls_port_stop(&d->api_tls);
+	int fd = tls_port_stop(&c->ports->api);
 
-	site_cert_free(d->api_tls.site.cert);
-	if (fd >= 0 && d->restart && fcntl(fd, F_SETFD, 0) == 0)
+	site_cert_free(c->ports->api.site.cert);
+	if (fd >= 0 && c->process->restart && fcntl(fd, F_SETFD, 0) == 0)
 		daemon_bequeath(LISTENER_NAME, fd);
 	else if (fd >= 0)
 		close(fd);

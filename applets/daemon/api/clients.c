@@ -1,11 +1,24 @@
-/* Passes the requests of the API's clients to the part of the node that answers them, and the
- * answers back. Implements the clients part of private.h. */
-#include <stdio.h>
+/* Listens for the API's clients, and passes each request to the part of the node that answers
+ * it. Implements the clients part of api.h. */
+#include <stdlib.h>
 #include <string.h>
-#include "model/version.h"
-#include "applets/daemon/private.h"
-#include "applets/manager/api/api.h"
+#include "applets/daemon/api/api.h"
+#include "applets/daemon/events/events.h"
+#include "applets/daemon/host/address.h"
+#include "applets/daemon/managing/managing.h"
+#include "applets/daemon/node/own_node.h"
+#include "applets/daemon/processes/processes.h"
+#include "applets/worker/worker.h"
 #include "http/url.h"
+
+enum {
+	FLUSH_MS = 1000,	/* for the last replies at the end of the process */
+};
+
+/* Environment variables that pass the API's listeners to the next program. */
+static const char *const listener_names[SERVER_LISTENERS] = {
+	[SERVER_UNIX] = "SWARMBOX_API_FD", [SERVER_TCP] = "SWARMBOX_API_TCP_FD",
+};
 
 /* Returns the target for the manager, with the credentials for a registry as a parameter, so that
  * they reach the leader, too. */
@@ -22,27 +35,31 @@ static struct slice target_with_auth(const struct http_head *head, struct buf *o
 	return buf_slice(out);
 }
 
-void daemon_request(struct daemon *d, struct event *ev)
+void daemon_request(void *context, struct event *ev)
 {
-	if (d->began)
-		daemon_deliver(d, worker_serves(ev->request.method, ev->request.target) ?
+	struct api_clients *c = context;
+
+	if (c->queue->began)
+		daemon_deliver(c->queue, worker_serves(ev->request.method, ev->request.target) ?
 			       WORKER : MANAGER, ev);
 	else if (!worker_prunes(ev->request.method, ev->request.target))
-		waiting_request(d, &ev->request);
-	else if (d->dir.locked)
-		daemon_refuse(d, ev->request.id, 503, "this node is locked, and cannot know which "
+		waiting_request(c->waiting, &ev->request);
+	else if (c->node->dir.locked)
+		daemon_refuse(c->server, ev->request.id, 503,
+			      "this node is locked, and cannot know which "
 			      "volumes services need: run 'swarmbox swarm unlock' first");
 	else
-		api_server_pass(&d->server, ev->request.id);
+		api_server_pass(c->server, ev->request.id);
 }
 
-void clients_request(void *context, uint64_t id, const struct http_head *head, struct slice body)
+static void clients_request(void *context, uint64_t id, const struct http_head *head,
+			    struct slice body)
 {
-	struct daemon *d = context;
+	struct api_clients *c = context;
 	struct event ev = { .kind = EVENT_REQUEST };
 	struct buf target;
 
-	if (local_request(d, id, head, body) || engine_calls_ask(d, id, head, body))
+	if (local_request(c->local, id, head, body) || engine_calls_ask(c->calls, id, head, body))
 		return;
 	buf_init(&target, 4 * HTTP_SERVE_LONG_HEAD_MAX);
 	ev.request = (struct event_request){
@@ -50,73 +67,77 @@ void clients_request(void *context, uint64_t id, const struct http_head *head, s
 		.body = body,
 		.type = http_head_find(head, "Content-Type"),
 	};
-	daemon_request(d, &ev);
+	daemon_request(c, &ev);
 	buf_done(&target);
 }
 
-void clients_gone(void *context, uint64_t id)
+static void clients_gone(void *context, uint64_t id)
 {
-	struct event ev = { .kind = EVENT_REQUEST_GONE, .request_gone = { id } };
-	struct daemon *d = context;
+	struct api_clients *c = context;
 
-	engine_calls_gone(d, id);
-	event_merge_close(d, id);
-	if (d->began)
-		daemon_deliver(d, MANAGER, &ev);
+	engine_calls_gone(c->calls, id);
+	event_merge_close(c->events, id);
+	event_queue_gone(c->queue, id);
 }
 
-void clients_sent(void *context, uint64_t id)
+static void clients_sent(void *context, uint64_t id)
 {
-	struct event ev = { .kind = EVENT_REQUEST_SENT, .request_sent = { id } };
-	struct daemon *d = context;
+	struct api_clients *c = context;
 
-	if (d->began)
-		daemon_deliver(d, MANAGER, &ev);
+	event_queue_sent(c->queue, id);
 }
 
-static struct api_server *server_of(struct daemon *d, uint64_t id)
+/* Adopts the previous program's listener. Returns 1 if there is one. */
+static int adopt_listener(struct api_clients *c, int which)
 {
-	return id > SERVER_PUBLIC_IDS ? &d->page.server : &d->server;
+	int fd = daemon_inherit(listener_names[which]);
+
+	return fd >= 0 && api_server_adopt(c->server, which, fd, NULL) == 0;
 }
 
-void daemon_answer(struct daemon *d, const struct effect_reply *x)
+int daemon_listen(struct api_clients *c, struct errmsg *msg)
 {
-	struct http_reply reply = { .status = x->status, .content_type = x->type,
-				    .headers = x->headers, .body = x->body, .more = x->more };
+	int err = 0;
 
-	if (x->status == REPLY_BY_ENGINE)
-		engine_calls_pass(d, x->to.id);
-	else if (x->status == API_START_ALONE)
-		waiting_alone(d, x);
-	else if (x->status == API_SWARM_EVENTS || x->status == API_ALL_EVENTS)
-		event_merge_open(d, x);
-	else if (x->to.id == d->renewal.id)
-		renewal_answer(d, x->status, x->body);
-	else if (!links_answer(d, x))
-		api_server_reply(server_of(d, x->to.id), x->to.id, &reply);
+	*c->server_handler = (struct api_server_handler){ c, local_serves, clients_request,
+							  clients_sent, clients_gone };
+	api_server_init(c->server, c->loop, c->server_handler, clients_headers(0),
+			c->config->engine_path);
+	engine_calls_begin(c->calls);
+	event_merge_begin(c->events);
+	if (!adopt_listener(c, SERVER_UNIX))
+		err = helpers_listen(c->helpers, msg);
+	if (err == 0)
+		engine_choice_begin(c->choice);
+	if (err == 0 && c->config->tls_files[TLS_FILE_CA])
+		return api_tls_start(c, msg);
+	if (err == 0 && c->config->api_tcp[0] && !adopt_listener(c, SERVER_TCP))
+		err = api_server_listen_tcp(c->server, address_ip(c->config->api_tcp),
+					    address_port(c->config->api_tcp), msg);
+	return err;
 }
 
-void clients_piece(struct daemon *d, const struct effect_reply_chunk *x)
+void clients_end(struct api_clients *c)
 {
-	if (x->broken)
-		api_server_break(server_of(d, x->to.id), x->to.id);
-	else if (!event_merge_take(d, x))
-		api_server_piece(server_of(d, x->to.id), x->to.id, x->body, x->more);
+	api_server_flush(c->server, FLUSH_MS);
+	for (int i = 0; c->process->restart && i < SERVER_LISTENERS; i++)
+		c->listeners[i] = api_server_release(c->server, i);
+	api_server_done(c->server);
+	api_tls_stop(c);
+	engine_calls_end(c->calls);
+	event_merge_end(c->events);
+	loop_timer_clear(c->loop, &c->choice->timer);
 }
 
-struct slice clients_headers(int engines)
+void clients_bequeath(const struct api_clients *c)
 {
-	static char headers[256];
-
-	snprintf(headers, sizeof(headers),
-		 "Api-Version: 1.%d\r\nDocker-Experimental: false\r\nOstype: linux\r\n"
-		 "Server: Docker/swarmbox-%.99s (linux)\r\n", api_version_minor(engines),
-		 version_text);
-	return slice_of(headers);
+	for (int i = 0; i < SERVER_LISTENERS; i++) {
+		if (c->listeners[i] >= 0)
+			daemon_bequeath(listener_names[i], c->listeners[i]);
+	}
 }
 
-void clients_versions(struct daemon *d, const struct effect_engine_versions *x)
+int clients_has_inherited(void)
 {
-	api_server_engine_versions(&d->server, x->lowest, x->highest);
-	(void)clients_headers(x->highest);	/* the server has this slice */
+	return getenv(listener_names[SERVER_UNIX]) != NULL;
 }

@@ -1,16 +1,17 @@
 /*
- * Calls to the engine: those of the worker, and those for requests that manager and engine answer
- * together (api_adds_engine). For these the engine is asked first, and the manager gets its answer
- * as the body of the request. The answers that mention networks are translated (docker/netview.h).
- * Implements private.h.
+ * Calls to the engine for requests that manager and engine answer together (api_adds_engine). The
+ * engine is asked first, and the manager gets its answer as the body of the request. The answers
+ * that mention networks are translated (netview.h). See api.h.
  */
-#include "applets/daemon/private.h"
+#include "applets/daemon/api/api.h"
+#include "applets/daemon/events/events.h"
+#include "applets/daemon/managing/managing.h"
+#include "applets/daemon/node/own_node.h"
 #include "applets/daemon/processes/standby.h"
-#include "applets/manager/api/api.h"
+#include "applets/daemon/working/working.h"
 #include "base/mem.h"
 #include "docker/docker.h"
 #include "applets/daemon/api/netview.h"
-#include "applets/manager/router/router.h"
 #include "io/log.h"
 
 enum {
@@ -37,9 +38,9 @@ struct engine_question {
 	struct slice asked; /* the engine's target; likewise */
 };
 
-static struct engine_question **find_engine_question(struct daemon *d, uint64_t id)
+static struct engine_question **find_engine_question(struct engine_calls *c, uint64_t id)
 {
-	struct engine_question **at = &d->questions;
+	struct engine_question **at = &c->questions;
 
 	while (*at && (*at)->id != id)
 		at = &(*at)->next;
@@ -60,42 +61,37 @@ static void free_question(struct engine_question *q)
 	mem_free(q);
 }
 
-struct netview engine_calls_view(const struct daemon *d, struct arena *a, int with_aliases)
-{
-	return d->began ? worker_netview(d->worker, a, loop_now_ms(&d->loop), with_aliases) :
-			  (struct netview){ .arena = a };
-}
-
 /* Without an answer, the engine gets the request itself: its answer may be too long for us. */
-static void answer_from_engine(struct daemon *d, struct engine_question *q, int status,
+static void answer_from_engine(struct engine_calls *c, struct engine_question *q, int status,
 			       struct slice body)
 {
-	const struct netview view = engine_calls_view(d, &q->arena, 1);
+	const struct netview view = engine_calls_view(c->working, &q->arena, 1);
 	struct http_reply reply = { .status = status, .content_type = SLICE("application/json") };
 
 	if (!status) {
-		api_server_pass(&d->server, q->id);
+		api_server_pass(c->server, q->id);
 		return;
 	}
 	reply.body = netview_answer(&view, q->target, body, &reply.status);
-	api_server_reply(&d->server, q->id, &reply);
+	api_server_reply(c->server, q->id, &reply);
 }
 
-static void learn_engine_versions(struct daemon *d, struct arena *a, int status, struct slice body)
+static void learn_engine_versions(struct engine_calls *c, struct arena *a, int status,
+				  struct slice body)
 {
 	struct errmsg ignored = { "" };
 	struct docker_versions v;
 
 	if (status == 200 && docker_version_parse(a, body, &v, &ignored) == 0)
-		clients_versions(
-			d, &(struct effect_engine_versions){ v.lowest, v.highest, v.is_podman });
+		clients_versions(c->server, &(struct effect_engine_versions){ v.lowest, v.highest,
+									      v.is_podman });
 }
 
 /* The engine's part of an answer: the manager's turn. */
-static void continue_with_manager(struct daemon *d, struct engine_question *q, int status,
+static void continue_with_manager(struct engine_calls *c, struct engine_question *q, int status,
 				  struct slice body)
 {
-	const struct netview view = engine_calls_view(d, &q->arena, 0);
+	const struct netview view = engine_calls_view(c->working, &q->arena, 0);
 	struct event ev = { .kind = EVENT_REQUEST };
 
 	ev.request = (struct event_request){ .id = q->id,
@@ -104,7 +100,7 @@ static void continue_with_manager(struct daemon *d, struct engine_question *q, i
 					     .type = q->type,
 					     .body = q->body };
 	if (q->use == USE_AS_VERSIONS)
-		learn_engine_versions(d, &q->arena, status, body);
+		learn_engine_versions(c, &q->arena, status, body);
 	else if (q->use == USE_AS_FACT)
 		ev.request.target = netview_with_fact(&view, q->target, q->asked, body);
 	else if (!status || body.len > LIST_MAX)
@@ -115,89 +111,41 @@ static void continue_with_manager(struct daemon *d, struct engine_question *q, i
 		ev.request.body = netview_answer(&view, q->target, body, &status);
 	else
 		ev.request.body = body;
-	daemon_request(d, &ev);
+	c->resume(c->context, &ev);
 }
 
 static void on_question_reply(void *context, uint64_t id, int status, struct slice body,
 			      const char *why)
 {
-	struct daemon *d = context;
-	struct engine_question **at = find_engine_question(d, id), *q;
+	struct engine_calls *c = context;
+	struct engine_question **at = find_engine_question(c, id), *q;
 
 	(void)why;
 	if (!*at)
 		return;
 	q = unlink_question(at);
-	(q->use == USE_AS_ANSWER ? answer_from_engine : continue_with_manager)(d, q, status, body);
+	(q->use == USE_AS_ANSWER ? answer_from_engine : continue_with_manager)(c, q, status, body);
 	free_question(q);
 }
 
-static void on_engine_reply(void *context, uint64_t id, int status, struct slice body,
-			    const char *why)
+void engine_calls_begin(struct engine_calls *c)
 {
-	const struct daemon *d = context;
-	struct event ev = { .kind = EVENT_ENGINE_REPLY,
-			    .engine_reply = { .id = id,
-					      .status = status,
-					      .body = body,
-					      .why = slice_of(why),
-					      .is_timeout =
-						      engine_client_is_timeout(&d->engine) } };
-
-	log_printf(LOG_DEBUG, "engine call %llu: answered %d %s", (unsigned long long)id, status,
-		   status ? "" : why);
-	daemon_deliver(context, WORKER, &ev);
+	c->handler = (struct engine_client_handler){ c, on_question_reply, NULL };
+	engine_client_init(&c->engine, c->loop, &c->handler, c->config->engine_path);
 }
 
-static void on_engine_data(void *context, uint64_t id, struct slice piece)
+void engine_calls_end(struct engine_calls *c)
 {
-	struct event ev = { .kind = EVENT_ENGINE_DATA, .engine_data = { id, piece } };
-
-	daemon_deliver(context, WORKER, &ev);
+	engine_client_done(&c->engine);
+	while (c->questions)
+		free_question(unlink_question(&c->questions));
 }
 
-void engine_calls_begin(struct daemon *d)
-{
-	d->engine_handler = (struct engine_client_handler){ d, on_engine_reply, on_engine_data };
-	engine_client_init(&d->engine, &d->loop, &d->engine_handler, d->config->engine_path);
-	d->questions_handler = (struct engine_client_handler){ d, on_question_reply, NULL };
-	engine_client_init(&d->questions_engine, &d->loop, &d->questions_handler,
-			   d->config->engine_path);
-}
-
-void engine_calls_end(struct daemon *d)
-{
-	engine_client_done(&d->engine);
-	engine_client_done(&d->questions_engine);
-	while (d->questions)
-		free_question(unlink_question(&d->questions));
-}
-
-void engine_calls_start(struct daemon *d, const struct effect_engine_call *x)
-{
-	struct engine_client_request request = {
-		.id = x->id,
-		.method = x->method,
-		.target = x->target,
-		.body = x->body,
-		.headers = x->headers,
-		.timeout_ms = x->timeout_ms,
-		.pieces = x->pieces,
-		.hijacks = x->hijacks,
-	};
-	struct slice query = x->target, path = slice_cut(&query, '?');
-
-	/* Without the query: a client may have put a registry's login into it. */
-	log_printf(LOG_DEBUG, "engine call %llu: %.*s %.*s", (unsigned long long)request.id,
-		   SLICE_ARGS(request.method), SLICE_ARGS(path));
-	engine_client_call(&d->engine, &request);
-}
-
-static uint32_t count_questions(const struct daemon *d)
+static uint32_t count_questions(const struct engine_calls *c)
 {
 	uint32_t count = 0;
 
-	for (const struct engine_question *q = d->questions; q; q = q->next)
+	for (const struct engine_question *q = c->questions; q; q = q->next)
 		count++;
 	return count;
 }
@@ -215,16 +163,17 @@ static struct engine_question *new_question(uint64_t id, const struct http_head 
 }
 
 /* Takes over q. */
-static void send_question(struct daemon *d, struct engine_question *q, uint64_t timeout_ms)
+static void send_question(struct engine_calls *c, struct engine_question *q, uint64_t timeout_ms)
 {
-	if (count_questions(d) == QUESTIONS_MAX) {
-		daemon_refuse(d, q->id, 503, "too many requests wait for the engine: try again");
+	if (count_questions(c) == QUESTIONS_MAX) {
+		daemon_refuse(c->server, q->id, 503,
+			      "too many requests wait for the engine: try again");
 		free_question(q);
 		return;
 	}
-	q->next = d->questions;
-	d->questions = q;
-	engine_client_call(&d->questions_engine,
+	q->next = c->questions;
+	c->questions = q;
+	engine_client_call(&c->engine,
 			   &(struct engine_client_request){
 				   .id = q->id,
 				   .method = q->use == USE_AS_BODY ? q->method : SLICE("GET"),
@@ -233,27 +182,28 @@ static void send_question(struct daemon *d, struct engine_question *q, uint64_t 
 }
 
 /* Sets q->asked. Returns 0 if the request needs no question. */
-static int find_question_for(struct daemon *d, struct engine_question *q, struct slice body)
+static int find_question_for(struct engine_calls *c, struct engine_question *q, struct slice body)
 {
 	enum netview_kind kind = netview_kind(q->method, q->target);
 	struct netview view = { .arena = &q->arena };
 
 	/* No worker follows the engine yet, and the client is about to choose its version. */
-	if (!d->began && standby_is_below(q->target, (const char *const[]){ "_ping", NULL })) {
+	if (!c->queue->began &&
+	    standby_is_below(q->target, (const char *const[]){ "_ping", NULL })) {
 		q->use = USE_AS_VERSIONS;
 		q->asked = SLICE("/version");
 		return 1;
 	}
 	if (kind != NETVIEW_NONE || slice_is(q->method, "DELETE"))
-		view = engine_calls_view(d, &q->arena, 0);
+		view = engine_calls_view(c->working, &q->arena, 0);
 	/* Only a manager has a part in these answers. */
-	if (!d->manager &&
+	if (!c->managing->manager &&
 	    (!slice_is(q->method, "GET") || kind == NETVIEW_NETWORK || kind == NETVIEW_NETWORKS))
 		return 0;
-	if (api_adds_engine(&q->arena, q->method, q->target, &q->asked)) {
+	if (managing_adds_engine(&q->arena, q->method, q->target, &q->asked)) {
 		if (kind == NETVIEW_NETWORK || kind == NETVIEW_CONTAINERS)
 			q->asked = netview_target(&view, q->asked);
-		return !d->dir.locked || slice_has_prefix(q->asked, "/info") ||
+		return !c->node->dir.locked || slice_has_prefix(q->asked, "/info") ||
 		       slice_has_prefix(q->asked, "/version");
 	}
 	q->use = USE_AS_FACT;
@@ -263,7 +213,8 @@ static int find_question_for(struct daemon *d, struct engine_question *q, struct
 	return q->asked.len > 0;
 }
 
-int engine_calls_ask(struct daemon *d, uint64_t id, const struct http_head *head, struct slice body)
+int engine_calls_ask(struct engine_calls *c, uint64_t id, const struct http_head *head,
+		     struct slice body)
 {
 	struct engine_question *q;
 	int is_needed;
@@ -271,24 +222,24 @@ int engine_calls_ask(struct daemon *d, uint64_t id, const struct http_head *head
 	if (slice_has_prefix(head->target, "/v1/kv/")) /* the most frequent requests */
 		return 0;
 	if (netview_kind(head->method, head->target) != NETVIEW_NONE &&
-	    manager_serves(head->method, head->target) == 0) {
-		if (d->dir.locked)
+	    managing_serves(head->method, head->target) == 0) {
+		if (c->node->dir.locked)
 			return 0;
-		engine_calls_pass(d, id);
+		engine_calls_pass(c, id);
 		return 1;
 	}
 	q = new_question(id, head);
-	if (!find_question_for(d, q, body)) {
+	if (!find_question_for(c, q, body)) {
 		free_question(q);
 		return 0;
 	}
 	is_needed = q->use == USE_AS_BODY &&
 		    (!slice_is(q->method, "GET") || slice_has_prefix(q->asked, "/containers/"));
-	send_question(d, q, is_needed ? NEEDED_MS : ASK_MS);
+	send_question(c, q, is_needed ? NEEDED_MS : ASK_MS);
 	return 1;
 }
 
-void engine_calls_pass(struct daemon *d, uint64_t id)
+void engine_calls_pass(struct engine_calls *c, uint64_t id)
 {
 	enum netview_kind kind = NETVIEW_NONE;
 	struct engine_question *q;
@@ -296,33 +247,33 @@ void engine_calls_pass(struct daemon *d, uint64_t id)
 	struct netview view;
 	struct buf target;
 
-	if (d->began && api_server_head(&d->server, id, &head) == 0)
+	if (c->queue->began && api_server_head(c->server, id, &head) == 0)
 		kind = netview_kind(head.method, head.target);
 	if (kind == NETVIEW_EVENTS) {
-		event_merge_open(d,
+		event_merge_open(c->events,
 				 &(struct effect_reply){ .to.id = id, .status = API_ALL_EVENTS });
 		return;
 	}
-	if (kind == NETVIEW_NONE || count_questions(d) == QUESTIONS_MAX) {
-		api_server_pass(&d->server, id);
+	if (kind == NETVIEW_NONE || count_questions(c) == QUESTIONS_MAX) {
+		api_server_pass(c->server, id);
 		return;
 	}
 	q = new_question(id, &head);
 	q->use = USE_AS_ANSWER;
-	view = engine_calls_view(d, &q->arena, 0);
+	view = engine_calls_view(c->working, &q->arena, 0);
 	buf_init(&target, HTTP_SERVE_HIJACK_MAX);
-	(void)api_server_engine_target(&d->server, id, &target); /* it has a head */
+	(void)api_server_engine_target(c->server, id, &target); /* it has a head */
 	q->asked = netview_target(&view, arena_copy(&q->arena, buf_slice(&target)));
 	buf_done(&target);
-	send_question(d, q, 0);
+	send_question(c, q, 0);
 }
 
-void engine_calls_gone(struct daemon *d, uint64_t id)
+void engine_calls_gone(struct engine_calls *c, uint64_t id)
 {
-	struct engine_question **at = find_engine_question(d, id);
+	struct engine_question **at = find_engine_question(c, id);
 
 	if (!*at)
 		return;
-	engine_client_cancel(&d->questions_engine, id);
+	engine_client_cancel(&c->engine, id);
 	free_question(unlink_question(at));
 }

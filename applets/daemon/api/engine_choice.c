@@ -1,13 +1,15 @@
 /* Changes a running daemon's engine: when the first one appears, and when `init` or `join` names
  * one. All clients of the engine read config->engine_path for each new connection. Implements the
- * engine_choice.c part of private.h. */
+ * engine_choice.c part of api.h. */
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/un.h>
 #include <unistd.h>
+#include "applets/daemon/api/api.h"
 #include "applets/daemon/host/engine_socket.h"
-#include "applets/daemon/private.h"
+#include "applets/daemon/node/own_node.h"
+#include "applets/daemon/processes/processes.h"
 #include "http/url.h"
 #include "io/clock.h"
 #include "io/log.h"
@@ -24,57 +26,57 @@ static void share_api_socket(const struct daemon_config *c)
 			      engine.st_mode & S_IWGRP ? engine.st_gid : getegid());
 }
 
-static void use_chosen_engine(struct daemon *d)
+static void use_chosen_engine(struct engine_choice *e)
 {
-	helpers_keep_api(d);
-	engine_client_close_idle(&d->questions_engine);
-	engine_client_close_idle(&d->events_engine);
-	share_api_socket(d->config);
-	if (d->config->engine_origin == ORIGIN_NONE)
-		loop_timer_set(&d->loop, &d->engine_timer, clock_now_ms() + SEARCH_EVERY_MS);
+	helpers_keep_api(e->helpers);
+	engine_client_close_idle(&e->calls->engine);
+	engine_client_close_idle(&e->events->engine);
+	share_api_socket(e->config);
+	if (e->config->engine_origin == ORIGIN_NONE)
+		loop_timer_set(e->loop, &e->timer, clock_now_ms() + SEARCH_EVERY_MS);
 	else
-		loop_timer_clear(&d->loop, &d->engine_timer);
+		loop_timer_clear(e->loop, &e->timer);
 }
 
 /* Stores an engine that a node has found after its creation. */
-static void keep_found_engine(struct daemon *d)
+static void keep_found_engine(struct engine_choice *e)
 {
-	struct daemon_config *c = d->config;
+	struct daemon_config *c = e->config;
 	struct errmsg msg = { "" };
 
 	if (c->engine_origin != ORIGIN_FOUND)
 		return;
 	log_printf(LOG_INFO, "found a container engine at unix://%s", c->engine_path);
-	if (d->dir.folder.fd < 0 || !node_file_exists(c->data_dir))
+	if (e->node->dir.folder.fd < 0 || !node_file_exists(c->data_dir))
 		return;
-	if (engine_socket_save(c, &d->dir, &msg) < 0)
+	if (engine_socket_save(c, &e->node->dir, &msg) < 0)
 		log_printf(LOG_ERROR, "the next start may choose another engine: %s", msg.text);
 }
 
 static void on_engine_search_time(struct loop_timer *t)
 {
-	struct daemon *d = t->context;
+	struct engine_choice *e = t->context;
 
-	engine_socket_search(d->config);
-	keep_found_engine(d);
-	use_chosen_engine(d);
+	engine_socket_search(e->config);
+	keep_found_engine(e);
+	use_chosen_engine(e);
 }
 
-void engine_choice_begin(struct daemon *d)
+void engine_choice_begin(struct engine_choice *e)
 {
-	d->engine_timer = (struct loop_timer){ .call = on_engine_search_time, .context = d };
-	keep_found_engine(d);
-	use_chosen_engine(d);
+	e->timer = (struct loop_timer){ .call = on_engine_search_time, .context = e };
+	keep_found_engine(e);
+	use_chosen_engine(e);
 }
 
-int engine_choice_check(struct daemon *d, struct slice target, const char **path,
+int engine_choice_check(struct engine_choice *e, struct slice target, const char **path,
 			struct errmsg *msg)
 {
-	const struct daemon_config *c = d->config;
+	const struct daemon_config *c = e->config;
 	struct slice named;
 
 	(void)slice_cut(&target, '?'); /* the query remains */
-	int err = http_query_find(target, "engine", &d->arena, &named);
+	int err = http_query_find(target, "engine", e->arena, &named);
 
 	if (err == ERR_NOT_FOUND) {
 		*path = NULL;
@@ -84,7 +86,7 @@ int engine_choice_check(struct daemon *d, struct slice target, const char **path
 	    named.len >= sizeof(((struct sockaddr_un *)NULL)->sun_path))
 		return errmsg_set(msg, ERR_INVALID,
 				  "--engine: must be an absolute path of at most 107 bytes");
-	const char *text = arena_str(&d->arena, named);
+	const char *text = arena_str(e->arena, named);
 
 	if (engine_socket_is_same(text, c->api_path))
 		return errmsg_set(msg, ERR_INVALID,
@@ -102,9 +104,9 @@ int engine_choice_check(struct daemon *d, struct slice target, const char **path
 	return 0;
 }
 
-void engine_choice_take(struct daemon *d, const char *path)
+void engine_choice_take(struct engine_choice *e, const char *path)
 {
-	struct daemon_config *c = d->config;
+	struct daemon_config *c = e->config;
 
 	if (c->engine_origin == ORIGIN_OPTION)
 		return;
@@ -114,5 +116,5 @@ void engine_choice_take(struct daemon *d, const char *path)
 	} else {
 		engine_socket_search(c);
 	}
-	use_chosen_engine(d);
+	use_chosen_engine(e);
 }

@@ -1,13 +1,15 @@
 /*
  * Merges the manager's events (applets/manager/api/events.c) with the engine's into one stream for
- * a client. Implements the event_merge part of private.h.
+ * a client. Implements the event_merge part of api.h.
  *
  * Easy to get wrong: many clients parse each HTTP chunk as one event. Writing a chunk may report
  * that the client is gone, which frees the stream.
  */
-#include "applets/daemon/private.h"
 #include <string.h>
-#include "applets/manager/api/api.h"
+#include "applets/daemon/api/api.h"
+#include "applets/daemon/events/events.h"
+#include "applets/daemon/managing/managing.h"
+#include "applets/daemon/working/working.h"
 #include "base/mem.h"
 #include "docker/docker.h"
 #include "applets/daemon/api/netview.h"
@@ -18,7 +20,7 @@ enum {
 };
 
 struct event_stream {
-	struct daemon *daemon;
+	struct event_merge *merge;
 	uint64_t id;		/* of the request, and of the call to the engine */
 	int has_engine;		/* then the engine's stream decides when this stream ends */
 	int has_begun;		/* the client has the answer's head */
@@ -66,14 +68,14 @@ static int64_t first_event_ns(struct slice lines)
 /* Frees the lines. */
 static void send_event_lines(struct event_stream *s, struct buf lines)
 {
-	struct daemon *d = s->daemon;
+	struct event_merge *m = s->merge;
 	uint64_t id = s->id;
 	int is_sequence = slice_is(slice_of(s->type), SEQUENCE_TYPE);
 	struct buf record;
 
 	if (!s->has_begun) {
 		s->has_begun = 1;
-		api_server_reply(&d->server, id, &(struct http_reply){
+		api_server_reply(m->server, id, &(struct http_reply){
 			.status = 200, .content_type = slice_of(s->type), .more = 1 });
 	}
 	buf_init(&record, SERVER_OUT_MAX);
@@ -84,7 +86,7 @@ static void send_event_lines(struct event_stream *s, struct buf lines)
 		buf_reset(&record);
 		buf_add(&record, "\x1e", is_sequence != 0);
 		buf_add_slice(&record, line);
-		api_server_piece(&d->server, id, buf_slice(&record), 1);
+		api_server_piece(m->server, id, buf_slice(&record), 1);
 	}
 	buf_done(&record);
 	buf_done(&lines);
@@ -99,14 +101,14 @@ static void send_held_events(struct loop_timer *t)
 	send_event_lines(s, lines);
 }
 
-static void add_engine_event(const struct daemon *d, struct slice line, struct buf *out)
+static void add_engine_event(const struct event_merge *m, struct slice line, struct buf *out)
 {
 	struct netview view;
 	struct arena a;
 
 	arena_init(&a);
 	if (memmem(line.data, line.len, "\"network\"", strlen("\"network\""))) {
-		view = engine_calls_view(d, &a, 0);
+		view = engine_calls_view(m->working, &a, 0);
 		line = netview_event(&view, line);
 	}
 	buf_add_slice(out, line);
@@ -116,8 +118,8 @@ static void add_engine_event(const struct daemon *d, struct slice line, struct b
 
 static void on_engine_events(void *context, uint64_t id, struct slice piece)
 {
-	struct daemon *d = context;
-	struct event_stream *s = map_get(&d->event_streams, map_id_key(&id));
+	struct event_merge *m = context;
+	struct event_stream *s = map_get(&m->streams, map_id_key(&id));
 	struct slice line;
 	struct buf out;
 
@@ -130,7 +132,7 @@ static void on_engine_events(void *context, uint64_t id, struct slice piece)
 			buf_add(&out, s->held.data, n);
 			buf_consume(&s->held, n);
 		}
-		add_engine_event(d, line, &out);
+		add_engine_event(m, line, &out);
 	}
 	send_event_lines(s, out);
 }
@@ -138,52 +140,53 @@ static void on_engine_events(void *context, uint64_t id, struct slice piece)
 static void on_events_end(void *context, uint64_t id, int status, struct slice body,
 			  const char *why)
 {
-	struct daemon *d = context;
-	struct event_stream *s = map_get(&d->event_streams, map_id_key(&id));
+	struct event_merge *m = context;
+	struct event_stream *s = map_get(&m->streams, map_id_key(&id));
 
 	if (status == 200) {
 		send_held_events(&s->timer);
-		api_server_piece(&d->server, id, SLICE(""), 0);
+		api_server_piece(m->server, id, SLICE(""), 0);
 	} else if (s->has_begun) {
-		api_server_break(&d->server, id);
+		api_server_break(m->server, id);
 	} else if (status) {
-		api_server_reply(&d->server, id, &(struct http_reply){
+		api_server_reply(m->server, id, &(struct http_reply){
 			.status = 400, .content_type = SLICE("application/json"), .body = body });
 	} else {
-		daemon_refuse(d, id, 502, why);
+		daemon_refuse(m->server, id, 502, why);
 	}
-	clients_gone(d, id);
+	event_merge_close(m, id);
+	event_queue_gone(m->queue, id);
 }
 
-void event_merge_begin(struct daemon *d)
+void event_merge_begin(struct event_merge *m)
 {
-	d->events_handler = (struct engine_client_handler){ d, on_events_end, on_engine_events };
-	engine_client_init(&d->events_engine, &d->loop, &d->events_handler, d->config->engine_path);
-	map_init(&d->event_streams);
+	m->handler = (struct engine_client_handler){ m, on_events_end, on_engine_events };
+	engine_client_init(&m->engine, m->loop, &m->handler, m->config->engine_path);
+	map_init(&m->streams);
 }
 
-void event_merge_close(struct daemon *d, uint64_t id)
+void event_merge_close(struct event_merge *m, uint64_t id)
 {
-	struct event_stream *s = map_remove(&d->event_streams, map_id_key(&id));
+	struct event_stream *s = map_remove(&m->streams, map_id_key(&id));
 
 	if (!s)
 		return;
-	engine_client_cancel(&d->events_engine, id);
-	loop_timer_clear(&d->loop, &s->timer);
+	engine_client_cancel(&m->engine, id);
+	loop_timer_clear(m->loop, &s->timer);
 	lines_done(&s->lines);
 	buf_done(&s->held);
 	mem_free(s);
 }
 
-void event_merge_end(struct daemon *d)
+void event_merge_end(struct event_merge *m)
 {
-	while (d->event_streams.count)
-		event_merge_close(d,
-				  ((struct event_stream *)map_first(&d->event_streams)->value)->id);
-	engine_client_done(&d->events_engine);
+	while (m->streams.count)
+		event_merge_close(m,
+				  ((struct event_stream *)map_first(&m->streams)->value)->id);
+	engine_client_done(&m->engine);
 }
 
-void event_merge_open(struct daemon *d, const struct effect_reply *x)
+void event_merge_open(struct event_merge *m, const struct effect_reply *x)
 {
 	struct event_stream *s;
 	struct http_head head;
@@ -191,39 +194,39 @@ void event_merge_open(struct daemon *d, const struct effect_reply *x)
 	struct buf target;
 	struct arena a;
 
-	if (api_server_head(&d->server, x->to.id, &head) < 0)
+	if (api_server_head(m->server, x->to.id, &head) < 0)
 		return;
 	arena_init(&a);
-	view = engine_calls_view(d, &a, 0);
+	view = engine_calls_view(m->working, &a, 0);
 	buf_init(&target, HTTP_SERVE_HIJACK_MAX);
-	(void)api_server_engine_target(&d->server, x->to.id, &target);	/* it has a head */
+	(void)api_server_engine_target(m->server, x->to.id, &target);	/* it has a head */
 	s = mem_new(sizeof(*s));
-	*s = (struct event_stream){ d, x->to.id, x->status == API_ALL_EVENTS,
+	*s = (struct event_stream){ m, x->to.id, x->status == API_ALL_EVENTS,
 				    .type = accepted_event_type(&head),
 				    .timer = { .call = send_held_events, .context = s } };
 	lines_init(&s->lines);
 	buf_init(&s->held, SERVER_OUT_MAX);
 	buf_add_slice(&s->held, x->body);
-	map_set(&d->event_streams, map_id_key(&s->id), s);
-	loop_timer_set(&d->loop, &s->timer, !s->has_engine ? 0 :
-		       loop_now_ms(&d->loop) + (s->held.len ? PAST_MS : REFUSAL_MS));
+	map_set(&m->streams, map_id_key(&s->id), s);
+	loop_timer_set(m->loop, &s->timer, !s->has_engine ? 0 :
+		       loop_now_ms(m->loop) + (s->held.len ? PAST_MS : REFUSAL_MS));
 	if (s->has_engine)
-		engine_client_call(&d->events_engine, &(struct engine_client_request){
+		engine_client_call(&m->engine, &(struct engine_client_request){
 			s->id, SLICE("GET"), netview_target(&view, buf_slice(&target)),
 			.pieces = 1 });
 	buf_done(&target);
 	arena_done(&a);
 }
 
-int event_merge_take(struct daemon *d, const struct effect_reply_chunk *x)
+int event_merge_take(struct event_merge *m, const struct effect_reply_chunk *x)
 {
-	struct event_stream *s = map_get(&d->event_streams, map_id_key(&x->to.id));
+	struct event_stream *s = map_get(&m->streams, map_id_key(&x->to.id));
 
 	if (!s)
 		return 0;
 	buf_add_slice(&s->held, x->body);
 	if (!x->more && !s->has_engine)
-		on_events_end(d, s->id, 200, x->body, NULL);
+		on_events_end(m, s->id, 200, x->body, NULL);
 	else if (!s->timer.place)
 		send_held_events(&s->timer);
 	return 1;

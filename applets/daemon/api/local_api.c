@@ -1,38 +1,44 @@
 /*
  * Requests that the daemon itself answers, whatever the node's role: they reach neither the manager
- * nor the engine. See private.h.
+ * nor the engine. See api.h.
  */
+#include "applets/daemon/api/api.h"
+#include "applets/daemon/events/events.h"
 #include "applets/daemon/host/docker_socket.h"
 #include "applets/daemon/host/address.h"
+#include "applets/daemon/managing/disk.h"
 #include "applets/daemon/managing/export.h"
-#include "applets/daemon/private.h"
-#include "applets/manager/api/api.h"
+#include "applets/daemon/managing/managing.h"
+#include "applets/daemon/managing/page.h"
+#include "applets/daemon/metrics/exporter.h"
+#include "applets/daemon/processes/processes.h"
+#include "applets/daemon/working/working.h"
 #include "codec/json.h"
 #include "applets/daemon/api/netview.h"
 #include "io/log.h"
 
 enum { TEXT_MAX = 2 * LOG_RECENT_MAX };
 
-static void reply_text(struct daemon *d, uint64_t id, const char *type, const struct buf *text)
+static void reply_text(struct local_api *l, uint64_t id, const char *type, const struct buf *text)
 {
 	const struct http_reply reply = { .status = 200, .content_type = slice_of(type),
 					  .body = buf_slice(text) };
 
-	api_server_reply(&d->server, id, &reply);
+	api_server_reply(l->server, id, &reply);
 }
 
-static void send_log(struct daemon *d, uint64_t id, struct slice body)
+static void send_log(struct local_api *l, uint64_t id, struct slice body)
 {
 	struct buf text;
 
 	(void)body;
 	buf_init(&text, TEXT_MAX);
 	log_recent(&text);
-	reply_text(d, id, "text/plain", &text);
+	reply_text(l, id, "text/plain", &text);
 	buf_done(&text);
 }
 
-static void send_level(struct daemon *d, uint64_t id, struct slice body)
+static void send_level(struct local_api *l, uint64_t id, struct slice body)
 {
 	char place[FILE_PATH_MAX];
 	struct json_writer w;
@@ -47,11 +53,11 @@ static void send_level(struct daemon *d, uint64_t id, struct slice body)
 	json_put_str(&w, "Place", place);
 	json_close_object(&w);
 	buf_add_char(&text, '\n');
-	reply_text(d, id, "application/json", &text);
+	reply_text(l, id, "application/json", &text);
 	buf_done(&text);
 }
 
-static void set_level(struct daemon *d, uint64_t id, struct slice body)
+static void set_level(struct local_api *l, uint64_t id, struct slice body)
 {
 	const struct json *root = NULL;
 	enum log_level level;
@@ -64,69 +70,87 @@ static void set_level(struct daemon *d, uint64_t id, struct slice body)
 		err = log_level_parse(json_string(json_get(root, "Level")), &level);
 	arena_done(&a);
 	if (err < 0) {
-		daemon_refuse(d, id, 400, "Level must be error, warn, info or debug");
+		daemon_refuse(l->server, id, 400, "Level must be error, warn, info or debug");
 		return;
 	}
 	log_printf(LOG_INFO, "log level: %s", log_level_names[level]);
 	log_set_level(level);
-	send_level(d, id, body);
+	send_level(l, id, body);
 }
 
-static void send_backup(struct daemon *d, uint64_t id, struct slice body)
+static void send_backup(struct local_api *l, uint64_t id, struct slice body)
 {
 	(void)body;
-	backup_request(d, id);
+	backup_request(l->backup, id);
 }
 
-static void send_page_status(struct daemon *d, uint64_t id, struct slice body)
+static void send_page_status(struct local_api *l, uint64_t id, struct slice body)
 {
 	char address[IP_TEXT_MAX];
 	struct json_writer w;
 	struct buf text;
 
 	(void)body;
-	page_follow(d, 1);
+	page_follow(l->page, 1);
 	buf_init(&text, TEXT_MAX);
 	json_begin(&w, &text);
 	json_open_object(&w);
-	json_put_str(&w, "Error", d->page.why.text);
+	json_put_str(&w, "Error", l->page->why.text);
 	json_put_str(&w, "NodeAddr",
-		     ip_format(address_ip(d->config->node.advertise_addr), address));
+		     ip_format(address_ip(l->config->node.advertise_addr), address));
 	json_close_object(&w);
-	reply_text(d, id, "application/json", &text);
+	reply_text(l, id, "application/json", &text);
 	buf_done(&text);
 }
 
-static void send_problems(struct daemon *d, uint64_t id, struct slice body)
+static void send_problems(struct local_api *l, uint64_t id, struct slice body)
 {
 	struct buf text;
 
 	(void)body;
 	buf_init(&text, 2 * PROBLEMS_TEXT_MAX);
-	worker_problems(d->worker, &text);
-	reply_text(d, id, "text/plain", &text);
+	worker_problems(l->working->worker, &text);
+	reply_text(l, id, "text/plain", &text);
 	buf_done(&text);
 }
 
-static void take_socket_on(struct daemon *d, uint64_t id, struct slice body)
+static void send_own_metrics(struct local_api *l, uint64_t id, struct slice body)
 {
 	(void)body;
-	helpers_docker_socket(d, id, true);
+	exporter_request(l->exporter, l->server, id);
 }
 
-static void take_socket_off(struct daemon *d, uint64_t id, struct slice body)
+static void switch_docker_socket(struct local_api *l, uint64_t id, bool is_wanted)
+{
+	struct errmsg msg = { "" };
+	int err = helpers_docker_socket(l->helpers, is_wanted, &msg);
+
+	waiting_follow_socket(l->waiting);
+	if (err < 0)
+		daemon_refuse(l->server, id, 409, msg.text);
+	else
+		api_server_reply(l->server, id, &(struct http_reply){ .status = 200 });
+}
+
+static void take_socket_on(struct local_api *l, uint64_t id, struct slice body)
 {
 	(void)body;
-	helpers_docker_socket(d, id, false);
+	switch_docker_socket(l, id, true);
+}
+
+static void take_socket_off(struct local_api *l, uint64_t id, struct slice body)
+{
+	(void)body;
+	switch_docker_socket(l, id, false);
 }
 
 static const struct local_route {
 	const char *method, *path;
-	void (*answer)(struct daemon *d, uint64_t id, struct slice body);
+	void (*answer)(struct local_api *l, uint64_t id, struct slice body);
 	int needs_node;	/* 1: not available while the node is locked, or in no swarm */
 } routes[] = {
 	{ "GET", EXPORT_PATH, send_backup, 1 },
-	{ "GET", "/metrics", exporter_request, 1 },
+	{ "GET", "/metrics", send_own_metrics, 1 },
 	{ "GET", "/v1/problems", send_problems, 1 },
 	{ "GET", "/v1/web", send_page_status, 1 },
 	{ "GET", "/v1/log", send_log, 0 },
@@ -149,17 +173,17 @@ int local_serves(struct slice method, struct slice target)
 {
 	if (find_route(method, target) || worker_serves(method, target))
 		return 1;
-	int serves = manager_serves(method, target);
+	int serves = managing_serves(method, target);
 
 	return serves ? serves : netview_kind(method, target) != NETVIEW_NONE;
 }
 
-int local_request(struct daemon *d, uint64_t id, const struct http_head *head, struct slice body)
+int local_request(struct local_api *l, uint64_t id, const struct http_head *head, struct slice body)
 {
 	const struct local_route *r = find_route(head->method, head->target);
 
-	if (!r || (r->needs_node && !d->began))
+	if (!r || (r->needs_node && !l->queue->began))
 		return 0;
-	r->answer(d, id, body);
+	r->answer(l, id, body);
 	return 1;
 }

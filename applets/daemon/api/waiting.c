@@ -1,20 +1,24 @@
 /*
  * The daemon while it has neither manager nor worker, because the host is in no swarm, or because
  * the data folder is locked. It serves the part of the API that works without them, until a client
- * creates or joins a swarm, or sends the unlock key. See private.h.
+ * creates or joins a swarm, or sends the unlock key. See api.h.
  *
  * That client gets its answer when the node is ready, or the reason why it cannot start.
  */
 #include <stdio.h>
 #include <string.h>
 #include <netinet/in.h>
+#include "applets/daemon/api/api.h"
+#include "applets/daemon/cluster/cluster.h"
+#include "applets/daemon/events/events.h"
 #include "applets/daemon/host/address.h"
 #include "applets/daemon/host/docker_socket.h"
-#include "applets/daemon/private.h"
+#include "applets/daemon/host/service_manager.h"
+#include "applets/daemon/managing/managing.h"
+#include "applets/daemon/network/network.h"
+#include "applets/daemon/node/own_node.h"
 #include "applets/daemon/managing/recover.h"
 #include "applets/daemon/processes/standby.h"
-#include "applets/manager/api/api.h"
-#include "applets/manager/router/router.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
 #include "codec/json.h"
@@ -26,78 +30,8 @@
 #include "io/sock.h"
 
 enum {
-	ACTIVE_MS = 2000,	/* longest time between an unlocked node's start and the answer; an
-				 * election takes less */
-	ENTER_MS = 60000,	/* the same for a new node, which may have to copy a large log */
 	REQUEST_MAX = 16 << 10,	/* bytes of a new swarm's settings: they fit into node.json */
 };
-
-/* ---- the answer ------------------------------------------------------------------------- */
-
-/* Answers an init as Docker does. */
-static void answer_node_id(struct daemon *d, uint64_t request, const char *node_id)
-{
-	char text[ID_LEN + 4];
-
-	snprintf(text, sizeof(text), "\"%s\"\n", node_id);
-	api_server_reply(&d->server, request, &(struct http_reply){
-		.status = 200, .content_type = SLICE("application/json"), .body = slice_of(text) });
-}
-
-void waiting_answer(struct daemon *d, int status, const char *why)
-{
-	const struct manager_config *node = &d->config->node;
-
-	loop_timer_clear(&d->loop, &d->starter_timer);
-	if (!d->starter)
-		return;
-	if (why)
-		daemon_refuse(d, d->starter, status, why);
-	else if (d->config->create && node->begin == RAFT_FOUND)
-		answer_node_id(d, d->starter, node->node_id);
-	else
-		api_server_reply(&d->server, d->starter, &(struct http_reply){ .status = 200 });
-	d->starter = 0;
-}
-
-/* The next program does the same as `swarmbox init --force-new-cluster` on a stopped node. */
-void waiting_alone(struct daemon *d, const struct effect_reply *x)
-{
-	struct swarm_entry *e = arena_new(&d->arena, sizeof(*e));
-	struct manager_config node;
-	struct errmsg msg = { { 0 } };
-	int founder;
-
-	if (node_file_load(&d->arena, d->config->data_dir, &node, &founder, &msg) < 0 ||
-	    model_parse(&d->arena, &swarm_entry_table, MODEL_API, x->body, e, &msg) < 0) {
-		daemon_refuse(d, x->to.id, 400, msg.text);
-		return;
-	}
-	d->alone = e;
-	answer_node_id(d, x->to.id, node.node_id);
-	daemon_restart(d);
-}
-
-static void on_starter_time(struct loop_timer *t)
-{
-	static const char late[] = "Timeout was reached before node joined. The attempt to join "
-		"the swarm will continue in the background. Use the \"docker info\" command to see "
-		"the current swarm status of your node. Keep all other managers running until it "
-		"votes. If this host was a manager under another name, demote that node";
-	struct daemon *d = t->context;
-
-	waiting_answer(d, 503, d->config->create ? late : NULL);
-	daemon_tell(d, late);
-}
-
-void waiting_ended(struct daemon *d)
-{
-	if (!d->starter)
-		return;
-	d->starter_timer = (struct loop_timer){ .call = on_starter_time, .context = d };
-	loop_timer_set(&d->loop, &d->starter_timer,
-		       clock_now_ms() + (d->config->create ? ENTER_MS : ACTIVE_MS));
-}
 
 /* ---- outside a swarm --------------------------------------------------------------------- */
 
@@ -117,9 +51,9 @@ static const char *text_given(const char *text)
 }
 
 /* Sets the addresses of a new node, and those of the managers to join. */
-static int take_addresses(struct daemon *d, const struct swarm_entry *e, struct errmsg *msg)
+static int take_addresses(struct waiting *w, const struct swarm_entry *e, struct errmsg *msg)
 {
-	struct manager_config *node = &d->config->node;
+	struct manager_config *node = &w->config->node;
 	enum { NAME_MS = 3000 };	/* for each address of a host name */
 	const char *manager;
 	char address[IP_TEXT_MAX];
@@ -127,22 +61,22 @@ static int take_addresses(struct daemon *d, const struct swarm_entry *e, struct 
 
 	node->contacts = (struct strings){ 0 };
 	for (uint32_t i = 0; i < e->remote_addrs.count; i++) {
-		err = address_of_manager(&d->arena, e->remote_addrs.items[i], false, NAME_MS,
+		err = address_of_manager(w->arena, e->remote_addrs.items[i], false, NAME_MS,
 					 &manager, msg);
 		if (err < 0)
 			return errmsg_prefix(msg, ERR_INVALID, err == ERR_INVALID ?
 					     "remote address" : "manager %s",
 					     e->remote_addrs.items[i]);
-		node->contacts = strings_with(&d->arena, &node->contacts, manager);
+		node->contacts = strings_with(w->arena, &node->contacts, manager);
 	}
 	ip_format(address_usual(node), address);
-	err = address_full(&d->arena, "--listen-addr", text_given(e->listen_addr), "0.0.0.0",
+	err = address_full(w->arena, "--listen-addr", text_given(e->listen_addr), "0.0.0.0",
 			   &node->listen_addr, msg);
 	if (err == 0)
-		err = address_advertise(&d->arena, text_given(e->advertise_addr), address, node,
+		err = address_advertise(w->arena, text_given(e->advertise_addr), address, node,
 					msg);
 	if (err == 0)
-		err = address_data_path(&d->arena, text_given(e->data_path_addr), node, msg);
+		err = address_data_path(w->arena, text_given(e->data_path_addr), node, msg);
 	/* Only a swarm whose level has IPv6 nodes answers by IPv6. */
 	if (err == 0 && node->contacts.count &&
 	    ip_family(address_ip(node->contacts.items[0])) == IP_V4 &&
@@ -154,11 +88,11 @@ static int take_addresses(struct daemon *d, const struct swarm_entry *e, struct 
 }
 
 /* Sets the properties of a new node, as the client wants them. */
-static int describe_node(struct daemon *d, const struct swarm_entry *e, int joins,
+static int describe_node(struct waiting *w, const struct swarm_entry *e, int joins,
 			 struct slice request, struct errmsg *msg)
 {
-	struct daemon_config *c = d->config;
-	char *ids = arena_new(&d->arena, 2 * (ID_LEN + 1));
+	struct daemon_config *c = w->config;
+	char *ids = arena_new(w->arena, 2 * (ID_LEN + 1));
 	struct rng rng;
 	uint64_t seed;
 	int err;
@@ -168,7 +102,7 @@ static int describe_node(struct daemon *d, const struct swarm_entry *e, int join
 	if (!joins && !time_is_set(clock_wall_ns()))
 		return errmsg_set(msg, ERR_INVALID, "this host's clock is not set, and the swarm's "
 				  "certificates need the date: wait for NTP, or run 'date -s'");
-	err = take_addresses(d, e, msg);
+	err = take_addresses(w, e, msg);
 	if (err < 0)
 		return err;
 	if (joins && !c->node.contacts.count)
@@ -179,7 +113,7 @@ static int describe_node(struct daemon *d, const struct swarm_entry *e, int join
 				  e->availability);
 	c->node.begin = joins ? RAFT_JOIN : RAFT_FOUND;
 	recover_draw_raft_id(&c->node);
-	c->availability = arena_str(&d->arena, slice_of(e->availability));
+	c->availability = arena_str(w->arena, slice_of(e->availability));
 	if (joins) {	/* the managers give it an id */
 		snprintf(c->token, sizeof(c->token), "%s", e->join_token ? e->join_token : "");
 		return 0;
@@ -188,7 +122,7 @@ static int describe_node(struct daemon *d, const struct swarm_entry *e, int join
 	rng_init(&rng, seed);
 	id_new(&rng, ids);
 	id_new(&rng, ids + ID_LEN + 1);
-	c->node.wishes = arena_str(&d->arena, request);
+	c->node.wishes = arena_str(w->arena, request);
 	c->node.default_pool = address_other_pool();
 	c->node.node_id = ids;
 	c->node.swarm_id = ids + ID_LEN + 1;
@@ -197,86 +131,83 @@ static int describe_node(struct daemon *d, const struct swarm_entry *e, int join
 	return 0;
 }
 
-static void enter_from_outside(struct daemon *d, const struct api_context *turn, int joins,
+static void enter_from_outside(struct waiting *w, const struct api_context *turn, int joins,
 			       const struct event_request *ev)
 {
-	const struct manager_config before = d->config->node;
+	const struct manager_config before = w->config->node;
 	const struct swarm_entry *e = turn->swarm;
 	struct errmsg msg = { { 0 } };
 	const char *engine = NULL;
 
-	if (d->config->create) {
-		api_error(turn->fx, address_here(ev->id), 503, "this node is already joining a "
-			  "swarm");
+	if (w->config->create) {
+		managing_error(turn->fx, ev->id, 503, "this node is already joining a swarm");
 		return;
 	}
-	if (engine_choice_check(d, ev->target, &engine, &msg) < 0 ||
-	    describe_node(d, e, joins, ev->body, &msg) < 0) {
-		api_error(turn->fx, address_here(ev->id), 400, "%s", msg.text);
-		d->config->node = before;
-		arena_reset(&d->arena);
+	if (engine_choice_check(w->choice, ev->target, &engine, &msg) < 0 ||
+	    describe_node(w, e, joins, ev->body, &msg) < 0) {
+		managing_error(turn->fx, ev->id, 400, msg.text);
+		w->config->node = before;
+		arena_reset(w->arena);
 		return;
 	}
-	engine_choice_take(d, engine);
-	d->config->create = 1;
-	d->starter = ev->id;
+	engine_choice_take(w->choice, engine);
+	w->config->create = 1;
+	w->starter->id = ev->id;
 	if (e->join_token)
 		mem_wipe((char *)(uintptr_t)e->join_token, strlen(e->join_token));
-	loop_stop(&d->loop);
+	loop_stop(w->loop);
 }
 
 /* The request of the command that started this daemon is refused: tells the command, and ends. */
-static void end_command(struct daemon *d, struct slice body)
+static void end_command(struct waiting *w, struct slice body)
 {
 	const struct json *root = NULL;
 	const char *why;
 
-	(void)json_parse(&d->arena, body, &root, NULL);		/* our own text */
-	why = json_text(&d->arena, root, "message");
+	(void)json_parse(w->arena, body, &root, NULL);		/* our own text */
+	why = json_text(w->arena, root, "message");
 	log_printf(LOG_ERROR, "%s", why);
-	daemon_tell(d, why);
-	d->ended = 1;
-	d->status = 1;
+	daemon_tell(w->process, why);
+	w->queue->ended = 1;
+	w->process->status = 1;
 }
 
 /* A service whose folder was restored waits for `init --force-new-cluster`: if it ended, that
  * command would start a daemon outside the service. */
-int waiting_is_outside(struct daemon *d)
+int waiting_is_outside(struct waiting *w)
 {
-	const char *folder = d->config->data_dir;
+	const char *folder = w->config->data_dir;
 	struct manager_config node = { 0 };
 	int founder;
 
 	return !node_file_exists(folder) ||
 	       (service_manager_is_parent() &&
-		node_file_load(&d->arena, folder, &node, &founder, NULL) == 0 && node.raft_id == 0);
+		node_file_load(w->arena, folder, &node, &founder, NULL) == 0 && node.raft_id == 0);
 }
 
-int waiting_outside(struct daemon *d, struct errmsg *msg)
+int waiting_outside(struct waiting *w, struct errmsg *msg)
 {
-	struct daemon_config *c = d->config;
+	struct daemon_config *c = w->config;
 	struct event_request first = {
 		.method = SLICE("POST"), .body = c->request, .type = SLICE("application/json"),
 		.target = c->joins ? SLICE("/swarm/join") : SLICE("/swarm/init"),
 	};
-	int err = daemon_listen(d, local_serves, msg);
+	int err = 0;
 
 	c->node.node_id = c->node.advertise_addr = "";
-	if (err < 0)
-		return err;
 	/* The lb and dns of a node that has left end when their last connection does. */
-	loop_reap_all(&d->loop);
+	loop_reap_all(w->loop);
 	if (c->request.len) {
-		first.id = api_server_draw(&d->server);
-		waiting_request(d, &first);
+		first.id = api_server_draw(w->server);
+		waiting_request(w, &first);
 		mem_wipe((char *)(uintptr_t)c->request.data, c->request.len);
 	} else {
 		log_printf(LOG_INFO, "this host is in no swarm: 'swarmbox init' creates one, "
 			   "'swarmbox join' joins one");
-		daemon_tell(d, "ready\n");
+		daemon_tell(w->process, "ready\n");
 	}
-	while (err == 0 && !c->create && !d->ended)
-		err = loop_run(&d->loop, msg);
+	while (err == 0 && !c->create && !w->queue->ended)
+		err = loop_run(w->loop, msg);
 	return err;
 }
 
@@ -297,94 +228,85 @@ static int serves_only_swarm(struct slice method, struct slice target)
 }
 
 /* At Docker's own socket, a refusal would take `docker ps` from the whole host. */
-void waiting_follow_socket(struct daemon *d)
+void waiting_follow_socket(struct waiting *w)
 {
-	if (d->dir.locked)
-		d->server_handler.serves =
-			docker_socket_is_wanted(d->config) ? serves_only_swarm : serves_all;
+	if (w->node->dir.locked)
+		w->server_handler->serves =
+			docker_socket_is_wanted(w->config) ? serves_only_swarm : serves_all;
 }
 
-static void leave_locked(struct daemon *d)
+static void leave_locked(struct waiting *w)
 {
 	struct errmsg msg = { { 0 } };
 
-	if (network_init(d, &msg) < 0)
+	if (network_init(w->network, &msg) < 0)
 		log_printf(LOG_ERROR, "%s", msg.text);
-	daemon_left(d);
+	w->leave(w->context);
 	log_printf(LOG_WARNING, "left the swarm while locked, so this node's containers still "
 		   "exist. Remove them with: docker rm -f $(docker ps -aq --filter "
 		   "label=" LABEL_NODE_ID "=%s)",
-		   d->config->node.node_id);
-	d->restart = 1;
-	d->ended = 1;
-	loop_stop(&d->loop);
+		   w->config->node.node_id);
+	w->process->restart = 1;
+	event_queue_end(w->queue);
 }
 
-static void try_key(struct daemon *d, struct api_context *turn, uint64_t request)
+static void try_key(struct waiting *w, struct api_context *turn, uint64_t request)
 {
 	struct errmsg msg = { { 0 } };
-	int err = lock_try(d, &turn->unlock_key, &msg);
+	int err = lock_try(w->node, &turn->unlock_key, &msg);
 
 	mem_wipe(&turn->unlock_key, sizeof(turn->unlock_key));
 	if (err == 0) {
 		log_printf(LOG_INFO, "unlocked");
-		d->starter = request;
-		loop_stop(&d->loop);
+		w->starter->id = request;
+		loop_stop(w->loop);
 		return;
 	}
 	log_printf(LOG_WARNING, "not unlocked: %s", msg.text);
-	api_error(turn->fx, address_here(request), err == ERR_DENIED ? 401 : 500,
-		  "swarm could not be unlocked: %s", msg.text);
+	managing_error(turn->fx, request, err == ERR_DENIED ? 401 : 500,
+		       arena_printf(turn->arena, "swarm could not be unlocked: %s", msg.text));
 }
 
-int waiting_locked(struct daemon *d, struct errmsg *msg)
+int waiting_locked(struct waiting *w, struct errmsg *msg)
 {
-	int err;
+	int (*serves)(struct slice method, struct slice target) = w->server_handler->serves;
+	int err = 0;
 
-	lock_inherit(d);
-	if (!d->dir.locked)
-		return 0;
-	err = daemon_listen(d, serves_all, msg);
-	if (err < 0)
-		return err;
-	waiting_follow_socket(d);
+	waiting_follow_socket(w);
 	log_printf(LOG_WARNING, "this node is locked: unlock it with 'swarmbox swarm unlock'");
-	daemon_tell(d, "locked\n");
-	while (err == 0 && d->dir.locked && !d->ended)
-		err = loop_run(&d->loop, msg);
-	d->server_handler.serves = local_serves;
+	daemon_tell(w->process, "locked\n");
+	while (err == 0 && w->node->dir.locked && !w->queue->ended)
+		err = loop_run(w->loop, msg);
+	w->server_handler->serves = serves;
 	return err;
 }
 
 /* ---- requests ---------------------------------------------------------------------------- */
 
-void waiting_request(struct daemon *d, const struct event_request *ev)
+void waiting_request(struct waiting *w, const struct event_request *ev)
 {
 	struct arena arena;
 	struct effects fx;
-	struct api api;
-	struct api_context turn = { .arena = &arena, .fx = &fx, .locked = d->dir.locked };
+	struct api_context turn = { .arena = &arena, .fx = &fx, .locked = w->node->dir.locked };
 	enum api_outcome outcome;
 
 	arena_init(&arena);
 	effects_init(&fx);
-	api_init(&api, &d->config->node);
-	outcome = api_request(&api, &turn, ev);
+	outcome = managing_request(&w->config->node, &turn, ev);
 	if (outcome == API_UNLOCK)
-		try_key(d, &turn, ev->id);
+		try_key(w, &turn, ev->id);
 	else if (outcome == API_INIT || outcome == API_JOIN)
-		enter_from_outside(d, &turn, outcome == API_JOIN, ev);
+		enter_from_outside(w, &turn, outcome == API_JOIN, ev);
 	if (outcome == API_LEAVE) {
-		leave_locked(d);
+		leave_locked(w);
 		effects_add(&fx, EFFECT_REPLY)->reply =
 			(struct effect_reply){ .to.id = ev->id, .status = 200 };
 	}
 	for (uint32_t i = 0; i < fx.count; i++) {
-		daemon_answer(d, &fx.items[i].reply);
-		if (d->config->request.len && !d->config->create)
-			end_command(d, fx.items[i].reply.body);
+		daemon_answer(w->answers, &fx.items[i].reply);
+		if (w->config->request.len && !w->config->create)
+			end_command(w, fx.items[i].reply.body);
 	}
-	api_done(&api);
 	effects_done(&fx);
 	arena_done(&arena);
 }

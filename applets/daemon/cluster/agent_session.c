@@ -1,6 +1,6 @@
 /*
  * Connects this node's worker with managers, and handles what the managers say about the node
- * itself. See private.h, applets/daemon/cluster/agent_client.h, model/session.h.
+ * itself. See cluster.h, applets/daemon/cluster/agent_client.h, model/session.h.
  *
  * Between this node's own manager and worker there is always a session, through which the node
  * leaves the swarm. The session with the swarm's leader uses it too on a manager; on a worker it
@@ -8,8 +8,11 @@
  */
 #include <stdio.h>
 #include <string.h>
-#include "applets/manager/authority/authority.h"
-#include "applets/daemon/private.h"
+#include "applets/daemon/cluster/cluster.h"
+#include "applets/daemon/events/events.h"
+#include "applets/daemon/managing/managing.h"
+#include "applets/daemon/network/network.h"
+#include "applets/daemon/node/own_node.h"
 #include "applets/daemon/host/address.h"
 #include "base/mem.h"
 #include "io/log.h"
@@ -17,39 +20,39 @@
 
 /* ---- the worker's session -------------------------------------------------------------- */
 
-static void worker_down(struct daemon *d)
+static void worker_down(struct own_session *s)
 {
-	struct event down = { .kind = EVENT_SESSION_DOWN, .session_down.id = d->session };
+	struct event down = { .kind = EVENT_SESSION_DOWN, .session_down.id = s->session };
 
-	if (!d->session)
+	if (!s->session)
 		return;
-	d->session = 0;
-	daemon_deliver(d, WORKER, &down);
+	s->session = 0;
+	daemon_deliver(s->queue, WORKER, &down);
 }
 
-static void worker_up(struct daemon *d)
+static void worker_up(struct own_session *s)
 {
 	struct event up = { .kind = EVENT_SESSION_UP,
-			    .session_up = { .node_id = slice_of(d->config->node.node_id) } };
+			    .session_up = { .node_id = slice_of(s->config->node.node_id) } };
 
-	worker_down(d);
-	up.session_up.id = d->session = ++d->last_session;
-	daemon_deliver(d, WORKER, &up);
+	worker_down(s);
+	up.session_up.id = s->session = ++s->links->last_session;
+	daemon_deliver(s->queue, WORKER, &up);
 }
 
-static void worker_hears(struct daemon *d, struct slice body)
+static void worker_hears(struct own_session *s, struct slice body)
 {
 	struct event ev = { .kind = EVENT_SESSION_MESSAGE,
-			    .session_message = { d->session, body } };
+			    .session_message = { s->session, body } };
 
-	daemon_deliver(d, WORKER, &ev);
+	daemon_deliver(s->queue, WORKER, &ev);
 }
 
-static void manager_hears(struct daemon *d, struct slice body)
+static void manager_hears(struct own_session *s, struct slice body)
 {
-	struct event ev = { .kind = EVENT_SESSION_MESSAGE, .session_message = { d->own, body } };
+	struct event ev = { .kind = EVENT_SESSION_MESSAGE, .session_message = { s->own, body } };
 
-	daemon_deliver(d, MANAGER, &ev);
+	daemon_deliver(s->queue, MANAGER, &ev);
 }
 
 /* ---- with a manager on another node ------------------------------------------------------ */
@@ -66,115 +69,123 @@ static void on_session_down(void *context)
 
 static void on_session_body(void *context, struct slice body)
 {
-	struct daemon *d = context;
+	struct own_session *s = context;
 
-	d->welcome = 1;
-	worker_hears(d, body);
+	s->welcome = 1;
+	worker_hears(s, body);
 }
 
 static void on_removed(void *context)
 {
-	daemon_removed(context);
+	struct own_session *s = context;
+
+	daemon_removed(s->process);
 }
 
 /* A worker has the address from which it connects, so it must not connect from another one. */
 static int lacks_named_address(void *context)
 {
-	const struct daemon *d = context;
+	const struct own_session *s = context;
 
-	return address_is_missing(address_awaited(&d->config->node, (char[IP_TEXT_MAX]){ 0 }));
+	return address_is_missing(address_awaited(&s->config->node, (char[IP_TEXT_MAX]){ 0 }));
 }
 
-/* ---- functions of private.h -------------------------------------------------------------- */
+/* ---- functions of cluster.h -------------------------------------------------------------- */
 
-void agent_session_begin(struct daemon *d)
+void agent_session_begin(struct own_session *s)
 {
 	struct event up = { .kind = EVENT_SESSION_UP,
-			    .session_up = { ++d->last_session,
-					    slice_of(d->config->node.node_id) } };
+			    .session_up = { ++s->links->last_session,
+					    slice_of(s->config->node.node_id) } };
 
-	d->own = up.session_up.id;
-	daemon_deliver(d, MANAGER, &up);
-	if (d->is_manager) {
-		worker_up(d);
+	s->own = up.session_up.id;
+	daemon_deliver(s->queue, MANAGER, &up);
+	if (s->node->is_manager) {
+		worker_up(s);
 		return;
 	}
-	d->agent_handler =
-		(struct agent_client_handler){ d, on_session_up, on_session_down, on_session_body,
+	s->agent_handler =
+		(struct agent_client_handler){ s, on_session_up, on_session_down, on_session_body,
 					       on_removed };
-	agent_client_init(&d->agent, &d->loop, &d->agent_handler, &d->channels,
-			  authority_manager_unit);
-	agent_client_wait_while(&d->agent, lacks_named_address);
-	agent_client_managers(&d->agent, &d->config->node.contacts);
+	agent_client_init(&s->agent, s->loop, &s->agent_handler, &s->node->channels,
+			  identity_manager_unit);
+	agent_client_wait_while(&s->agent, lacks_named_address);
+	agent_client_managers(&s->agent, &s->config->node.contacts);
 }
 
-void agent_session_send_up(struct daemon *d, const struct effect_session_send *x)
+static void agent_session_send_up(struct own_session *s, const struct effect_session_send *x)
 {
-	if (x->to.id != d->session)
+	if (x->to.id != s->session)
 		return;
-	if (!d->is_manager)
-		agent_client_send(&d->agent, x->body);
-	manager_hears(d, x->body);
+	if (!s->node->is_manager)
+		agent_client_send(&s->agent, x->body);
+	manager_hears(s, x->body);
 }
 
-void agent_session_send_down(struct daemon *d, const struct effect_session_send *x)
+static void agent_session_send_down(struct own_session *s, const struct effect_session_send *x)
 {
-	if (!d->session)
-		worker_up(d);	/* without a manager, the node can still leave */
-	worker_hears(d, x->body);
+	if (!s->session)
+		worker_up(s);	/* without a manager, the node can still leave */
+	worker_hears(s, x->body);
 }
 
-void agent_session_restart_own(struct daemon *d)
+static void agent_session_restart_own(struct own_session *s)
 {
-	struct event down = { .kind = EVENT_SESSION_DOWN, .session_down.id = d->own };
+	struct event down = { .kind = EVENT_SESSION_DOWN, .session_down.id = s->own };
 	struct event up = { .kind = EVENT_SESSION_UP,
-			    .session_up = { ++d->last_session,
-					    slice_of(d->config->node.node_id) } };
+			    .session_up = { ++s->links->last_session,
+					    slice_of(s->config->node.node_id) } };
 
-	daemon_deliver(d, MANAGER, &down);
-	d->own = up.session_up.id;
-	worker_down(d);
-	daemon_deliver(d, MANAGER, &up);
-	worker_up(d);
+	daemon_deliver(s->queue, MANAGER, &down);
+	s->own = up.session_up.id;
+	worker_down(s);
+	daemon_deliver(s->queue, MANAGER, &up);
+	worker_up(s);
 }
 
-void agent_session_end(struct daemon *d)
+void agent_session_end(struct own_session *s)
 {
-	if (!d->is_manager && d->agent.loop)
-		agent_client_done(&d->agent);
+	if (!s->node->is_manager && s->agent.loop)
+		agent_client_done(&s->agent);
 }
 
 /* ---- role, managers and trusted roots ---------------------------------------------------- */
 
 /* Stores the managers' addresses for the next start, and uses them for new connections; the node
  * ids are not stored, as all managers may have been replaced after a long absence. */
-void agent_session_take_managers(struct daemon *d, const struct manager_address *managers,
-				 uint32_t count)
+static void agent_session_take_managers(struct own_session *s,
+					const struct manager_address *managers, uint32_t count)
 {
-	const char *own = d->config->node.advertise_addr;
+	const char *own = s->config->node.advertise_addr;
 	int has_others = 0;
 
 	for (uint32_t i = 0; i < count; i++)
 		has_others |= !slice_is(managers[i].address, own);
-	if (has_others && links_remember(d, managers, count) && !d->is_manager)
-		agent_client_managers(&d->agent, &d->config->node.contacts);
-	if (!d->is_manager)
-		agent_client_know(&d->agent, managers, count);
+	if (has_others && links_remember(s->contacts, managers, count) && !s->node->is_manager)
+		agent_client_managers(&s->agent, &s->config->node.contacts);
+	if (!s->node->is_manager)
+		agent_client_know(&s->agent, managers, count);
+}
+
+void agent_session_follow_netmap(struct own_session *s)
+{
+	if (s->contacts->manager_count)
+		agent_session_take_managers(s, s->contacts->managers, s->contacts->manager_count);
 }
 
 /* Replaces the roots that this node trusts. */
-static void trust_roots(struct daemon *d, struct slice roots)
+static void trust_roots(struct own_session *s, struct slice roots)
 {
 	struct errmsg msg = { { 0 } };
 	struct identity *next;
 	int err;
 
-	if (roots.len == 0 || slice_equal(d->trust->roots, roots))
+	if (roots.len == 0 || slice_equal(s->node->trust->roots, roots))
 		return;
 	next = mem_new(sizeof(*next));
-	err = identity_with_roots(next, d->trust, roots, &msg);
+	err = identity_with_roots(next, s->node->trust, roots, &msg);
 	if (err == 0)
-		err = links_trust(d, next, &msg);
+		err = links_trust(s->node, next, &msg);
 	else
 		mem_free(next);
 	if (err < 0) {
@@ -185,16 +196,44 @@ static void trust_roots(struct daemon *d, struct slice roots)
 	log_printf(LOG_INFO, "this node trusts the swarm's new root certificate");
 }
 
-void agent_session_node(struct daemon *d, const struct effect_node *x)
+void agent_session_node(struct own_session *s, const struct effect_node *x)
 {
 	/* A manager knows the other managers from Raft's configuration. */
-	if (!d->is_manager || x->role == ROLE_WORKER)
-		families_keep_managers(d, x->managers, x->manager_count);
-	agent_session_take_managers(d, x->managers, x->manager_count);
-	trust_roots(d, x->trust);
+	if (!s->node->is_manager || x->role == ROLE_WORKER)
+		contacts_keep_managers(s->contacts, x->managers, x->manager_count);
+	agent_session_take_managers(s, x->managers, x->manager_count);
+	trust_roots(s, x->trust);
 	/* A manager without a leader goes on serving HTTPS; a demoted one must lose the keys. */
 	if (x->has_keyring || x->role == ROLE_WORKER)
-		network_keyring(d, x);
-	if (x->renew || (x->role == ROLE_MANAGER) != d->is_manager)
-		renewal_now(d);
+		network_keyring(s->network, x);
+	if (x->renew || (x->role == ROLE_MANAGER) != s->node->is_manager)
+		renewal_now(s->renewal);
+}
+
+void agent_session_send(struct own_session *s, enum who from, const struct effect_session_send *x)
+{
+	if (from == WORKER)
+		agent_session_send_up(s, x);
+	else if (x->to.id == s->own)
+		agent_session_send_down(s, x);
+	else
+		agent_server_send(&s->links->agents, x->to.id, x->body);
+}
+
+void agent_session_drop(struct own_session *s, const struct effect_session_drop *x)
+{
+	if (x->to.id == s->own)
+		agent_session_restart_own(s);
+	else
+		links_agent_drop(s->links, x);
+}
+
+void links_flush(struct own_session *s)
+{
+	if (s->node->is_manager) {
+		manager_links_flush(&s->peers->links);
+		agent_server_flush(&s->links->agents);
+	} else {
+		agent_client_flush(&s->agent);
+	}
 }

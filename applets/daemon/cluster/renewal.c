@@ -1,11 +1,12 @@
 /* Renews the node's certificate before it expires, or when its role or issuer must change. See
- * private.h and agent_client.h. Every manager accepts the request. A manager asks the
+ * cluster.h and agent_client.h. Every manager accepts the request. A manager asks the
  * others first and itself last, because a removed manager has no leader to ask. But asking itself
  * needs no valid certificate, so a single manager can always continue, even after a long
  * absence. */
 #include <stdio.h>
-#include "applets/manager/authority/authority.h"
-#include "applets/daemon/private.h"
+#include "applets/daemon/cluster/cluster.h"
+#include "applets/daemon/events/events.h"
+#include "applets/daemon/node/own_node.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
 #include "codec/frames.h"
@@ -19,32 +20,31 @@ enum {
 	ADDRESS_TEXT_MAX = 32,
 };
 
-static void look_after(struct daemon *d, int64_t s)
+static void look_after(struct renewal *r, int64_t s)
 {
 	s = s < 0 ? 0 : s > LOOK_S ? LOOK_S : s;
-	loop_timer_set(&d->loop, &d->renewal.timer, loop_now_ms(&d->loop) + (uint64_t)s * 1000);
+	loop_timer_set(r->loop, &r->timer, loop_now_ms(r->loop) + (uint64_t)s * 1000);
 }
 
-static int64_t seconds_left(const struct daemon *d)
+static int64_t seconds_left(const struct renewal *r)
 {
-	return authority_renew_at(&d->trust->cert) - clock_wall_ns() / SECOND_NS;
+	return identity_renew_at(r->node->trust) - clock_wall_ns() / SECOND_NS;
 }
 
 static void on_renewal_answer(void *context, int status, struct slice body);
 
 /* Asks the other managers, and this node's own one if none of them helps. */
-static void ask_renewal(struct daemon *d)
+static void ask_renewal(struct renewal *r)
 {
-	struct renewal *r = &d->renewal;
 	struct errmsg msg = { { 0 } };
 
 	buf_init(&r->key, X509_PEM_MAX);
 	buf_init(&r->request, GREETING_MAX);
 	identity_request(&r->key, NULL, &r->request);
-	r->enrol = (struct enrol){ .context = d,
-				   .loop = &d->loop,
-				   .channels = &d->channels,
-				   .manager_unit = authority_manager_unit,
+	r->enrol = (struct enrol){ .context = r,
+				   .loop = r->loop,
+				   .channels = &r->node->channels,
+				   .manager_unit = identity_manager_unit,
 				   .done = on_renewal_answer,
 				   .request = buf_slice(&r->request) };
 	r->asking = 1;
@@ -52,48 +52,48 @@ static void ask_renewal(struct daemon *d)
 	/* The required role may change while we wait for the answer. */
 	r->asked_now = r->now;
 	r->now = 0;
-	if (enrol_start(&r->enrol, &d->config->node.contacts, &msg) < 0)
-		on_renewal_answer(d, ERR_UNAVAILABLE, slice_of(msg.text));
+	if (enrol_start(&r->enrol, &r->config->node.contacts, &msg) < 0)
+		on_renewal_answer(r, ERR_UNAVAILABLE, slice_of(msg.text));
 }
 
-static void forget_request(struct daemon *d)
+static void forget_request(struct renewal *r)
 {
-	d->renewal.asking = 0;
-	buf_wipe(&d->renewal.key);
-	buf_wipe(&d->renewal.request);
+	r->asking = 0;
+	buf_wipe(&r->key);
+	buf_wipe(&r->request);
 }
 
 static void on_renewal_timer(struct loop_timer *t)
 {
-	struct daemon *d = t->context;
-	int64_t left = seconds_left(d);
+	struct renewal *r = t->context;
+	int64_t left = seconds_left(r);
 
-	if (d->renewal.asking)
+	if (r->asking)
 		return;
-	if (left > 0 && !d->renewal.now)
-		look_after(d, left);
+	if (left > 0 && !r->now)
+		look_after(r, left);
 	else
-		ask_renewal(d);
-	if (!d->renewal.asking && (left <= 0 || d->renewal.now))
-		look_after(d, AGAIN_S);
+		ask_renewal(r);
+	if (!r->asking && (left <= 0 || r->now))
+		look_after(r, AGAIN_S);
 }
 
-void renewal_now(struct daemon *d)
+void renewal_now(struct renewal *r)
 {
-	d->renewal.now = 1;
-	if (!d->renewal.asking)
-		look_after(d, 0);
+	r->now = 1;
+	if (!r->asking)
+		look_after(r, 0);
 }
 
-void renewal_start(struct daemon *d)
+void renewal_start(struct renewal *r)
 {
-	d->renewal.timer.call = on_renewal_timer;
-	d->renewal.timer.context = d;
-	look_after(d, seconds_left(d));
+	r->timer.call = on_renewal_timer;
+	r->timer.context = r;
+	look_after(r, seconds_left(r));
 }
 
 /* Uses the new certificate. */
-static int take_renewed(struct daemon *d, struct slice body, struct errmsg *msg)
+static int take_renewed(struct renewal *r, struct slice body, struct errmsg *msg)
 {
 	struct identity *next = mem_new(sizeof(*next));
 	const struct json *root;
@@ -104,14 +104,14 @@ static int take_renewed(struct daemon *d, struct slice body, struct errmsg *msg)
 	err = json_parse(&arena, body, &root, msg);
 	if (err == 0)
 		err = identity_take(next, json_string(json_get(root, "Certificate")),
-				    buf_slice(&d->renewal.key),
+				    buf_slice(&r->key),
 				    json_string(json_get(root, "Trust")), (struct slice){ NULL, 0 },
 				    msg);
 	if (err == 0 && next->cert.not_after_s < clock_wall_ns() / SECOND_NS &&
-	    next->cert.not_after_s < d->trust->cert.not_after_s)
+	    next->cert.not_after_s < r->node->trust->cert.not_after_s)
 		err = errmsg_set(msg, ERR_INVALID, "the manager's clock is behind");
 	if (err == 0)
-		err = links_trust(d, next, msg);
+		err = links_trust(r->node, next, msg);
 	else
 		mem_free(next);
 	arena_done(&arena);
@@ -134,71 +134,71 @@ static void log_refusal(int status, struct slice body)
 }
 
 /* Restarts the process if the new certificate has another role. */
-static void check_role(struct daemon *d)
+static void check_role(struct renewal *r)
 {
-	int is_manager = strcmp(d->trust->cert.subject.unit, authority_manager_unit) == 0;
+	int is_manager = identity_is_manager(r->node->trust);
 
-	if (is_manager == d->is_manager)
+	if (is_manager == r->node->is_manager)
 		return;
 	log_printf(LOG_INFO, "this node is now a %s", is_manager ? "manager" : "worker");
 	/* The command that started this node waits for this process. */
-	daemon_tell(d, "ready\n");
-	waiting_answer(d, 200, NULL);
-	daemon_restart(d);
+	daemon_tell(r->process, "ready\n");
+	waiting_answer(r->starter, 200, NULL);
+	daemon_restart(r->process);
 }
 
 /* Reports an expired certificate: all managers refuse this node. */
-static void check_life(struct daemon *d)
+static void check_life(struct renewal *r)
 {
-	if (clock_wall_ns() / SECOND_NS <= d->trust->cert.not_after_s || d->config->node.error)
+	if (clock_wall_ns() / SECOND_NS <= r->node->trust->cert.not_after_s ||
+	    r->config->node.error)
 		return;
-	d->config->node.error = "this node's certificate has expired, or its clock is wrong. If "
+	r->config->node.error = "this node's certificate has expired, or its clock is wrong. If "
 		"the clock is right, run 'swarmbox leave --force' and join again";
-	log_printf(LOG_ERROR, "%s", d->config->node.error);
-	daemon_tell(d, d->config->node.error);
+	log_printf(LOG_ERROR, "%s", r->config->node.error);
+	daemon_tell(r->process, r->config->node.error);
 }
 
-static void take_answer(struct daemon *d, struct slice body)
+static void take_answer(struct renewal *r, struct slice body)
 {
 	struct errmsg msg = { { 0 } };
-	int err = take_renewed(d, body, &msg);
+	int err = take_renewed(r, body, &msg);
 
 	if (err < 0) {
 		log_printf(LOG_ERROR, "this node's certificate cannot be renewed: %s", msg.text);
-		d->renewal.now |= d->renewal.asked_now;
+		r->now |= r->asked_now;
 	} else {
 		log_printf(LOG_INFO, "this node has a new certificate");
-		d->config->node.error = NULL;
+		r->config->node.error = NULL;
 	}
 }
 
-void renewal_answer(struct daemon *d, int status, struct slice body)
+void renewal_answer(struct renewal *r, int status, struct slice body)
 {
-	struct renewal *r = &d->renewal;
-
 	r->id = 0;
 	if (!r->asking)
 		return;
-	if ((status < 0 || status >= 500) && d->is_manager && !r->own) {
+	if ((status < 0 || status >= 500) && r->node->is_manager && !r->own) {
 		r->own = 1;
-		links_ask(d, buf_slice(&r->request));
+		r->id = api_server_draw(r->server);
+		links_ask(r->links, r->id, buf_slice(&r->request));
 		return;
 	}
 	if (status == 200) {
-		take_answer(d, body);
+		take_answer(r, body);
 	} else if (status == 403) {
-		daemon_removed(d);
+		daemon_removed(r->process);
 	} else {
 		r->now |= r->asked_now;
 		log_refusal(status, body);
-		check_life(d);
+		check_life(r);
 	}
-	forget_request(d);
+	forget_request(r);
 	if (status == 403)
 		return;		/* permanently refused */
-	look_after(d, !r->now && seconds_left(d) > AGAIN_S ? seconds_left(d) : AGAIN_S);
+	look_after(r, !r->now && seconds_left(r) > AGAIN_S ? seconds_left(r) : AGAIN_S);
 	if (status == 200)
-		check_role(d);
+		check_role(r);
 }
 
 static void on_renewal_answer(void *context, int status, struct slice body)
@@ -210,37 +210,37 @@ static void on_renewal_answer(void *context, int status, struct slice body)
 
 static void on_removed_answer(void *context, int status, struct slice body)
 {
-	struct daemon *d = context;
-	struct event ev = { .kind = EVENT_REMOVED, .removed = { d->question.number } };
+	struct renewal *r = context;
+	struct event ev = { .kind = EVENT_REMOVED, .removed = { r->question.number } };
 
 	(void)body;
-	d->question.channels = NULL;
+	r->question.channels = NULL;
 	if (status == 403)
-		daemon_deliver(d, MANAGER, &ev);
+		daemon_deliver(r->queue, MANAGER, &ev);
 }
 
 /* A manager refuses a removed node before it looks for a key in the request. */
-void renewal_ask_removed(struct daemon *d, struct slice address)
+void renewal_ask_removed(struct renewal *r, struct slice address)
 {
 	char text[ADDRESS_TEXT_MAX];
 	const char *item = text;
 
-	if (d->question.channels)
+	if (r->question.channels)
 		return;		/* the last one is not answered yet */
 	snprintf(text, sizeof(text), "%.*s", SLICE_ARGS(address));
-	d->question = (struct enrol){ .context = d, .loop = &d->loop, .channels = &d->channels,
-				      .manager_unit = authority_manager_unit,
+	r->question = (struct enrol){ .context = r, .loop = r->loop, .channels = &r->node->channels,
+				      .manager_unit = identity_manager_unit,
 				      .done = on_removed_answer, .request = SLICE("{}") };
-	if (enrol_start(&d->question, &(struct strings){ &item, 1 }, NULL) < 0)
-		d->question.channels = NULL;
+	if (enrol_start(&r->question, &(struct strings){ &item, 1 }, NULL) < 0)
+		r->question.channels = NULL;
 }
 
-void renewal_done(struct daemon *d)
+void renewal_done(struct renewal *r)
 {
-	if (d->question.channels)
-		enrol_done(&d->question);
-	if (d->renewal.asking)
-		enrol_done(&d->renewal.enrol);
-	forget_request(d);
-	loop_timer_clear(&d->loop, &d->renewal.timer);
+	if (r->question.channels)
+		enrol_done(&r->question);
+	if (r->asking)
+		enrol_done(&r->enrol);
+	forget_request(r);
+	loop_timer_clear(r->loop, &r->timer);
 }

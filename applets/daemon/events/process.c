@@ -1,44 +1,43 @@
 /* This process as others see it: the command that started it, its clients, the next program.
- * Implements the process.c part of private.h; calls no other file of the daemon. */
+ * Implements the process.c part of events.h. */
+#include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-#include "applets/daemon/private.h"
-#include "applets/manager/api/api.h"
+#include "applets/daemon/events/events.h"
 #include "io/log.h"
 
 enum { ANSWER_MS = 50 };	/* to answer open requests before this program restarts */
 
-void daemon_tell(struct daemon *d, const char *text)
+void daemon_tell(struct daemon_process *p, const char *text)
 {
-	if (d->config->ready_fd < 0)
+	if (p->config->ready_fd < 0)
 		return;
-	if (write(d->config->ready_fd, text, strlen(text)) < 0)
+	if (write(p->config->ready_fd, text, strlen(text)) < 0)
 		log_printf(LOG_WARNING, "the command that started this node no longer waits for "
 					"it");
-	close(d->config->ready_fd);
-	d->config->ready_fd = -1;
+	close(p->config->ready_fd);
+	p->config->ready_fd = -1;
 }
 
 static void on_restart_time(struct loop_timer *t)
 {
-	struct daemon *d = t->context;
+	struct daemon_process *p = t->context;
 
-	d->ended = 1;
-	loop_stop(&d->loop);
+	event_queue_end(p->queue);
 }
 
 /* From now on new clients wait for the next program. */
-void daemon_restart(struct daemon *d)
+void daemon_restart(struct daemon_process *p)
 {
-	if (d->restart)
+	if (p->restart)
 		return;		/* the timer is running */
-	d->restart = 1;
-	d->restart_timer = (struct loop_timer){ .call = on_restart_time, .context = d };
-	api_server_hold(&d->server);
-	loop_timer_set(&d->loop, &d->restart_timer, loop_now_ms(&d->loop) + ANSWER_MS);
+	p->restart = 1;
+	p->restart_timer = (struct loop_timer){ .call = on_restart_time, .context = p };
+	api_server_hold(p->server);
+	loop_timer_set(p->loop, &p->restart_timer, loop_now_ms(p->loop) + ANSWER_MS);
 }
 
 void daemon_bequeath(const char *name, int fd)
@@ -61,26 +60,36 @@ int daemon_inherit(const char *name)
 	return (int)fd;
 }
 
-void daemon_removed(struct daemon *d)
+void daemon_removed(struct daemon_process *p)
 {
-	if (d->config->node.error)
+	if (p->config->node.error)
 		return;
-	d->config->node.error = "this node was removed from the swarm: its containers keep running "
+	p->config->node.error = "this node was removed from the swarm: its containers keep running "
 		"unsupervised. Remove them with 'swarmbox leave --force'; then the node can join "
 		"again";
-	log_printf(LOG_ERROR, "%s", d->config->node.error);
-	daemon_tell(d, d->config->node.error);
+	log_printf(LOG_ERROR, "%s", p->config->node.error);
+	daemon_tell(p, p->config->node.error);
 }
 
-void daemon_refuse(struct daemon *d, uint64_t id, int status, const char *why)
+void daemon_stop(struct daemon_process *p)
 {
-	const struct effect_reply *x;
-	struct effects fx;
+	struct event ev = { .kind = EVENT_STOP };
 
-	effects_init(&fx);
-	api_error(&fx, address_here(id), status, "%s", why);
-	x = &fx.items[0].reply;
-	api_server_reply(&d->server, id, &(struct http_reply){
-		.status = x->status, .content_type = x->type, .body = x->body });
-	effects_done(&fx);
+	p->is_stopping = 1;
+	if (!p->queue->began) {
+		event_queue_end(p->queue);
+		return;
+	}
+	log_printf(LOG_INFO, "stopping: containers keep running");
+	(p->restart ? api_server_hold : api_server_stop)(p->server);
+	daemon_deliver(p->queue, WORKER, &ev);
+	daemon_deliver(p->queue, MANAGER, &ev);
+}
+
+void daemon_inherit_ready(struct daemon_config *c)
+{
+	int fd = daemon_inherit(DAEMON_READY_NAME);
+
+	if (fd >= 0 && fcntl(fd, F_SETFD, FD_CLOEXEC) == 0)
+		c->ready_fd = fd;
 }

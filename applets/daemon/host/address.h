@@ -1,7 +1,7 @@
 /* address.h - the node's own address, and its changes. I/O. */
 #ifndef SB_APPLETS_DAEMON_HOST_ADDRESS_H
 #define SB_APPLETS_DAEMON_HOST_ADDRESS_H
-#include "applets/manager/manager.h"
+#include "applets/store/node_file.h"
 #include "base/arena.h"
 #include "base/err.h"
 #include "base/ip.h"

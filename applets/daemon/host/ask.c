@@ -1,6 +1,7 @@
-/* Requests to a daemon or an engine, for commands that run on its host. See daemon.h. */
+/* Implements ask.h. */
 #include <unistd.h>
-#include "applets/daemon/processes/standby.h"
+#include "applets/daemon/host/ask.h"
+#include "applets/daemon/host/standby_link.h"
 #include "io/api_client.h"
 #include "io/sock.h"
 

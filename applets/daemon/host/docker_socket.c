@@ -11,7 +11,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 #include "applets/daemon/host/engine_socket.h"
-#include "applets/daemon/processes/standby.h"
+#include "applets/daemon/host/standby_link.h"
 #include "applets/store/datadir.h"
 
 #define DOCKER_SOCKET_NEXT DOCKER_SOCKET_MOVED ".new"

@@ -9,7 +9,7 @@
 #define SB_APPLETS_DAEMON_HOST_DOCKER_SOCKET_H
 #include <stdbool.h>
 #include "applets/cli/option.h"
-#include "applets/daemon/daemon.h"
+#include "applets/daemon/host/config.h"
 
 #define DOCKER_SOCKET_FOLDER "/var/run"
 #define DOCKER_SOCKET_MOVED  DOCKER_SOCKET_FOLDER "/swarmbox-engine.sock"

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include "applets/daemon/host/ask.h"
 #include "applets/daemon/host/docker_socket.h"
 #include "applets/store/node_file.h"
 #include "codec/json.h"

@@ -8,7 +8,9 @@
 #ifndef SB_APPLETS_DAEMON_HOST_ENGINE_SOCKET_H
 #define SB_APPLETS_DAEMON_HOST_ENGINE_SOCKET_H
 #include <stdbool.h>
-#include "applets/daemon/daemon.h"
+#include "applets/daemon/host/config.h"
+
+struct datadir;
 
 /* Sets engine_path and engine_origin, unless --engine has: to the node's engine, or else as
  * engine_socket_search. Errors of file_read, or ERR_CORRUPT. */

@@ -9,7 +9,8 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
-#include "applets/daemon/daemon.h"
+#include "applets/daemon/host/ask.h"
+#include "applets/daemon/host/config.h"
 #include "applets/daemon/host/capture.h"
 #include "io/clock.h"
 #include "io/log.h"

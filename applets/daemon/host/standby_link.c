@@ -1,4 +1,4 @@
-/* The files and the socket that a standby shares with daemons and commands. See standby.h. */
+/* Implements standby_link.h. */
 #include <errno.h>
 #include <poll.h>
 #include <stdio.h>
@@ -6,7 +6,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 #include "applets/daemon/host/engine_socket.h"
-#include "applets/daemon/processes/standby.h"
+#include "applets/daemon/host/standby_link.h"
 #include "io/sock.h"
 
 enum { STANDBY_ANSWER_MS = 5000 };

@@ -1,5 +1,5 @@
 /*
- * Sends a backup to the client, see private.h and export.h. A forked copy of the process does it:
+ * Sends a backup to the client, see disk.h and export.h. A forked copy of the process does it:
  * the copy has the manager's state at the time of the request, can take its time, and may change
  * that state. The copy writes directly to the client's connection; the daemon closes its own end at
  * once.
@@ -11,8 +11,10 @@
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
+#include "applets/daemon/managing/disk.h"
 #include "applets/daemon/managing/export.h"
-#include "applets/daemon/private.h"
+#include "applets/daemon/managing/managing.h"
+#include "applets/daemon/node/own_node.h"
 #include "io/log.h"
 #include "io/spawn.h"
 
@@ -59,7 +61,7 @@ static int send_backup_chunk(void *context, struct slice piece)
 	return flush_backup(c);
 }
 
-static void run_backup_copy(const struct daemon *d, int fd)
+static void run_backup_copy(const struct backup_sender *b, int fd)
 {
 	const struct http_reply head = { 200, SLICE("application/octet-stream"), .more = 1 };
 	struct backup_client c = { .fd = fd };
@@ -70,7 +72,7 @@ static void run_backup_copy(const struct daemon *d, int fd)
 	http_write_reply_head(&c.out, &head, SLICE(""), "close", 1);
 	err = flush_backup(&c);
 	if (err == 0)
-		err = export_write(&d->config->node, d->trust, d->manager, &sink);
+		err = export_write(&b->config->node, b->node->trust, b->managing->manager, &sink);
 	http_chunk_end(&c.out);
 	if (err == 0)	/* otherwise the client notices that the last chunk is missing */
 		err = flush_backup(&c);
@@ -90,59 +92,59 @@ static int is_root(int fd)
 
 static void on_backup_ended(struct loop_child *child, int status)
 {
-	struct daemon *d = child->context;
+	struct backup_sender *b = child->context;
 
-	loop_copied(&d->loop, 0);
-	d->exporting.is_running = 0;
+	loop_copied(b->loop, 0);
+	b->is_running = 0;
 	if (status)
 		log_printf(LOG_WARNING, "a backup was interrupted");
 }
 
 /* Starts the copy. 0, or an HTTP status with msg. */
-static int start_copy(struct daemon *d, int fd, struct errmsg *msg)
+static int start_copy(struct backup_sender *b, int fd, struct errmsg *msg)
 {
 	const struct raft *raft;
 	pid_t pid;
 
 	if (!is_root(fd))
 		return errmsg_set(msg, 403, "only root may back up a manager, through its socket");
-	if (!d->is_manager)
+	if (!b->node->is_manager)
 		return errmsg_set(msg, 409, "this node is not a manager: run the command on a "
 					    "manager");
-	raft = manager_raft(d->manager);
+	raft = manager_raft(b->managing->manager);
 	if (raft->snapshot_index == 0 && raft_tail_count(raft) == 0)
 		return errmsg_set(msg, 409, "this manager has no state yet");
-	if (d->exporting.is_running)
+	if (b->is_running)
 		return errmsg_set(msg, 409, "another backup is in progress");
 	pid = spawn_fork(&(struct spawn_copy){ .closes_others = true, .kept = { fd },
 					       .death_signal = SIGKILL }, msg);
 	if (pid == 0)
-		run_backup_copy(d, fd);
+		run_backup_copy(b, fd);
 	if (pid < 0)
 		return 500;
-	loop_copied(&d->loop, 1);
-	d->exporting.is_running = 1;
-	d->exporting.child = (struct loop_child){ .call = on_backup_ended, .context = d };
-	loop_child(&d->loop, &d->exporting.child, pid);
+	loop_copied(b->loop, 1);
+	b->is_running = 1;
+	b->child = (struct loop_child){ .call = on_backup_ended, .context = b };
+	loop_child(b->loop, &b->child, pid);
 	return 0;
 }
 
-void backup_request(struct daemon *d, uint64_t id)
+void backup_request(struct backup_sender *b, uint64_t id)
 {
 	struct errmsg msg = { { 0 } };
-	int status = start_copy(d, api_server_client(&d->server, id), &msg);
+	int status = start_copy(b, api_server_client(b->server, id), &msg);
 
 	if (status == 0)
-		api_server_break(&d->server, id);
+		api_server_break(b->server, id);
 	else
-		daemon_refuse(d, id, status, msg.text);
+		daemon_refuse(b->server, id, status, msg.text);
 }
 
-void backup_done(struct daemon *d)
+void backup_done(struct backup_sender *b)
 {
-	if (!d->exporting.is_running)
+	if (!b->is_running)
 		return;
-	loop_child_forget(&d->loop, &d->exporting.child);
-	(void)kill(d->exporting.child.pid, SIGKILL);
-	(void)waitpid(d->exporting.child.pid, NULL, 0);
+	loop_child_forget(b->loop, &b->child);
+	(void)kill(b->child.pid, SIGKILL);
+	(void)waitpid(b->child.pid, NULL, 0);
 }

@@ -4,7 +4,10 @@
 #include <stdio.h>
 #include <sys/wait.h>
 #include <unistd.h>
-#include "applets/daemon/private.h"
+#include "applets/daemon/events/events.h"
+#include "applets/daemon/managing/managing.h"
+#include "applets/daemon/managing/page.h"
+#include "applets/daemon/ports/ports.h"
 #include "applets/manager/authority/authority.h"
 #include "applets/manager/state/state.h"
 #include "applets/web/gate.h"
@@ -57,9 +60,11 @@ static int admit_request(struct page *p, uint64_t id, const struct web_login *lo
 static void on_page_request(void *context, uint64_t id, const struct http_head *head,
 			    struct slice body)
 {
-	struct daemon *d = context;
-	struct gate_request r = { .cluster = state_cluster(manager_state(d->manager)), .head = head,
-				  .hostname = d->config->node.hostname, .now_ns = clock_wall_ns() };
+	struct page *p = context;
+	struct gate_request r = { .cluster = state_cluster(manager_state(p->managing->manager)),
+				  .head = head,
+				  .hostname = p->config->node.hostname,
+				  .now_ns = clock_wall_ns() };
 	struct gate_verdict v;
 	struct arena a;
 
@@ -68,24 +73,38 @@ static void on_page_request(void *context, uint64_t id, const struct http_head *
 	gate_decide(&a, &r, &v);
 	/* Logging in and out removes the request's own login. */
 	if (!v.reply.status && !slice_has_prefix(v.target, "/swarm/logins/") &&
-	    !admit_request(&d->page, id, v.login)) {
+	    !admit_request(p, id, v.login)) {
 		v.reply.status = 429;
 		v.reply.body = SLICE("{\"message\":\"too many requests are open\"}\n");
 	}
 	if (v.reply.status) {
-		api_server_reply(&d->page.server, id, &v.reply);
+		api_server_reply(&p->server, id, &v.reply);
 	} else {
 		if (v.is_change)
 			log_printf(LOG_INFO, "web page: %s asks for %.*s", v.login->name,
 				   SLICE_SHOWN(head->target));
 		if (slice_is(v.target, "/metrics"))
-			exporter_request(d, id, body);
+			p->metrics(p->context, &p->server, id);
 		else
-			daemon_deliver(d, MANAGER, &(struct event){ .kind = EVENT_REQUEST,
+			daemon_deliver(p->queue, MANAGER, &(struct event){ .kind = EVENT_REQUEST,
 				.request = { id, v.method, v.target, SLICE("application/json"),
 					     body } });
 	}
 	arena_done(&a);
+}
+
+static void on_page_sent(void *context, uint64_t id)
+{
+	struct page *p = context;
+
+	event_queue_sent(p->queue, id);
+}
+
+static void on_page_gone(void *context, uint64_t id)
+{
+	struct page *p = context;
+
+	event_queue_gone(p->queue, id);
 }
 
 static void on_page_client(void *context, int fd)
@@ -98,14 +117,13 @@ static void on_page_client(void *context, int fd)
 /* ---- the port ---- */
 
 /* Keeps the present certificate after an error. */
-static int renew_page_cert(struct daemon *d, const struct cluster *c, struct arena *a,
+static int renew_page_cert(struct page *p, const struct cluster *c, struct arena *a,
 			   struct errmsg *msg)
 {
 	const char *name = settings_of_swarm(&c->spec).web_cert;
 	const struct payload *secret = !name ? NULL :
-		state_find_name(manager_state(d->manager), OBJECT_SECRET, name);
+		state_find_name(manager_state(p->managing->manager), OBJECT_SECRET, name);
 	int64_t now_s = clock_wall_ns() / SECOND_NS;
-	struct page *p = &d->page;
 	uint8_t source[SHA256_LEN];
 	struct site_cert *cert;
 	struct buf pem;
@@ -115,18 +133,18 @@ static int renew_page_cert(struct daemon *d, const struct cluster *c, struct are
 		return errmsg_set(msg, ERR_NOT_FOUND, "--web-cert: secret %s not found", name);
 	sha256(slice_of(secret ? secret->meta.id :
 			arena_printf(a, "%ju %jd", c->meta.version, now_s / CA_PAGE_S)), source);
-	if (p->port.site.cert && memcmp(source, p->cert_source, sizeof(source)) == 0)
+	if (p->ports->page.site.cert && memcmp(source, p->cert_source, sizeof(source)) == 0)
 		return 0;
 	buf_init(&pem, SECRET_DATA_MAX);
 	err = secret ? base64_decode(slice_of(secret->spec.data), &pem) :
-		       authority_certify_page(c, &d->config->node, now_s, &pem, msg);
+		       authority_certify_page(c, &p->config->node, now_s, &pem, msg);
 	if (err == 0)
 		err = site_cert_new(buf_slice(&pem), buf_slice(&pem), &cert, msg);
 	buf_wipe(&pem);
 	if (err < 0)
 		return errmsg_prefix(msg, err, "--web-cert");
-	site_cert_free(p->port.site.cert);
-	p->port.site.cert = cert;
+	site_cert_free(p->ports->page.site.cert);
+	p->ports->page.site.cert = cert;
 	memcpy(p->cert_source, source, sizeof(source));
 	return 0;
 }
@@ -134,15 +152,14 @@ static int renew_page_cert(struct daemon *d, const struct cluster *c, struct are
 static void close_page_port(struct page *p)
 {
 	if (p->address[0])
-		close(tls_port_stop(&p->port));
+		close(tls_port_stop(&p->ports->page));
 	p->address[0] = '\0';
-	site_cert_free(p->port.site.cert);
-	p->port.site.cert = NULL;
+	site_cert_free(p->ports->page.site.cert);
+	p->ports->page.site.cert = NULL;
 }
 
-static int open_page_port(struct daemon *d, const char *text, struct errmsg *msg)
+static int open_page_port(struct page *p, const char *text, struct errmsg *msg)
 {
-	struct page *p = &d->page;
 	struct ip address;
 	uint16_t port = 0;
 	int fd = ip_parse_port(slice_of(text), &address, &port);
@@ -151,33 +168,32 @@ static int open_page_port(struct daemon *d, const char *text, struct errmsg *msg
 		fd = sock_listen_tcp(address, port, msg);
 	if (fd < 0)
 		return errmsg_prefix(msg, fd, "--web-addr %s", text);
-	p->handler = (struct api_server_handler){ d, serves_everything, on_page_request,
-						  clients_sent, clients_gone };
+	p->handler = (struct api_server_handler){ p, serves_everything, on_page_request,
+						  on_page_sent, on_page_gone };
 	if (!p->server.loop)
-		api_server_init_public(&p->server, &d->loop, &p->handler, SLICE(GATE_HEADERS));
-	p->port.accepted = on_page_client;
-	p->port.context = p;
-	if (tls_port_start(&p->port, &d->loop, fd) < 0) {
+		api_server_init_public(&p->server, p->loop, &p->handler, SLICE(GATE_HEADERS));
+	p->ports->page.accepted = on_page_client;
+	p->ports->page.context = p;
+	if (tls_port_start(&p->ports->page, p->loop, fd) < 0) {
 		close(fd);
 		return errmsg_set(msg, ERR_LIMIT, "too many descriptors");
 	}
 	snprintf(p->address, sizeof(p->address), "%s", text);
-	families_open_ports(d);
+	ports_open_twins(p->ports);
 	log_printf(LOG_INFO, "web page: https://%s", text);
 	return 0;
 }
 
-static void follow_port(struct daemon *d, const struct cluster *c, const char *address)
+static void follow_port(struct page *p, const struct cluster *c, const char *address)
 {
 	struct errmsg msg = { "" };
-	struct page *p = &d->page;
 	struct arena a;
 
 	arena_init(&a);
 	if (!address || (p->address[0] && strcmp(address, p->address) != 0))
 		close_page_port(p);
-	if (address && renew_page_cert(d, c, &a, &msg) == 0 && !p->address[0])
-		(void)open_page_port(d, address, &msg);		/* msg has the error */
+	if (address && renew_page_cert(p, c, &a, &msg) == 0 && !p->address[0])
+		(void)open_page_port(p, address, &msg);		/* msg has the error */
 	if (msg.text[0] && strcmp(msg.text, p->why.text) != 0)
 		log_printf(LOG_ERROR, "web page: %s", msg.text);
 	p->why = msg;
@@ -195,66 +211,62 @@ static void on_notifier_end(struct loop_child *c, int status)
 }
 
 /* The process reads the hook's URL from the API, because such a URL is a secret. */
-static void start_notifier(struct daemon *d)
+static void start_notifier(struct page *p)
 {
 	char host[FILE_PATH_MAX + 16];
 	const char *argv[] = { "swarmbox", "health", "--notify=swarm", host, NULL };
-	const struct spawn_program notifier = { .path = SPAWN_SELF, .argv = argv, .loop = &d->loop,
+	const struct spawn_program notifier = { .path = SPAWN_SELF, .argv = argv, .loop = p->loop,
 						.closes_others = true, .death_signal = SIGKILL };
 	struct errmsg msg = { { 0 } };
-	struct page *p = &d->page;
 	pid_t pid;
 
-	snprintf(host, sizeof(host), "--host=unix://%s", d->config->api_path);
+	snprintf(host, sizeof(host), "--host=unix://%s", p->config->api_path);
 	pid = spawn_start(&notifier, &msg);
 	if (pid < 0)
 		log_printf(LOG_ERROR, "no alerts are sent: %s", msg.text);
 	p->notifier = (struct loop_child){ .call = on_notifier_end, .context = p };
 	p->is_notifying = pid > 0;
 	if (pid > 0)
-		loop_child(&d->loop, &p->notifier, pid);
+		loop_child(p->loop, &p->notifier, pid);
 }
 
-static void stop_notifier(struct daemon *d)
+static void stop_notifier(struct page *p)
 {
-	struct page *p = &d->page;
-
 	if (!p->is_notifying)
 		return;
 	p->is_notifying = 0;
 	if (kill(p->notifier.pid, SIGKILL) == 0)
 		(void)waitpid(p->notifier.pid, NULL, 0);
-	loop_child_forget(&d->loop, &p->notifier);
+	loop_child_forget(p->loop, &p->notifier);
 }
 
 /* A manager that has not been ready yet, or was removed, may still know revoked logins. */
-void page_follow(struct daemon *d, int is_due)
+void page_follow(struct page *p, int is_due)
 {
-	const struct cluster *c = d->manager && d->announced ?
-				  state_cluster(manager_state(d->manager)) : NULL;
-	struct page *p = &d->page;
+	const struct cluster *c = p->managing->manager && p->process->announced ?
+				  state_cluster(manager_state(p->managing->manager)) : NULL;
 	struct settings set;
 
 	if (!c || (!is_due && c->meta.version == p->version))
 		return;
 	p->version = c->meta.version;
 	set = settings_of_swarm(&c->spec);
-	follow_port(d, c, d->config->node.error || !set.has_web ? NULL : set.web_address);
+	follow_port(p, c, p->config->node.error || !set.has_web ? NULL : set.web_address);
 	for (struct page_request *r = p->requests; r < p->requests + SERVER_PUBLIC_MAX && r->id;
 	     r++) {
 		if (!web_login_find(&c->logins, r->login, clock_wall_ns()))
 			api_server_break(&p->server, r->id);
 	}
-	if (d->config->node.error || !set.notify_url)
-		stop_notifier(d);
+	if (p->config->node.error || !set.notify_url)
+		stop_notifier(p);
 	else if (!p->is_notifying)
-		start_notifier(d);
+		start_notifier(p);
 }
 
-void page_done(struct daemon *d)
+void page_done(struct page *p)
 {
-	close_page_port(&d->page);
-	if (d->page.server.loop)
-		api_server_done(&d->page.server);
-	stop_notifier(d);
+	close_page_port(p);
+	if (p->server.loop)
+		api_server_done(&p->server);
+	stop_notifier(p);
 }

@@ -4,15 +4,19 @@
 #define SB_APPLETS_DAEMON_MANAGING_PAGE_H
 #include "crypt/sha256.h"
 #include "io/api_server.h"
-#include "applets/daemon/ports/tls_port.h"
 
-struct daemon;
-
-/* Zeroed at first. */
 struct page {
+	struct loop *loop;
+	struct daemon_config *config;
+	struct event_queue *queue;
+	struct daemon_process *process;
+	struct ports *ports;
+	struct managing *managing;
+	/* Answers GET /metrics, maybe later. */
+	void (*metrics)(void *context, struct api_server *server, uint64_t id);
+	void *context;
 	struct api_server server;	/* read: answers the ids from SERVER_PUBLIC_IDS on */
 	struct errmsg why;		/* read: why the port or a new certificate fails, or "" */
-	struct tls_port port;		/* read: site.cert, NULL while the page is off */
 	struct api_server_handler handler;	/* private, as all below */
 	struct loop_child notifier;
 	int is_notifying;
@@ -28,6 +32,6 @@ struct page {
 
 /* Applies the settings if they have changed. is_due: in any case, because logins and certificates
  * expire, and a port may have become free. Does nothing on a worker. */
-void page_follow(struct daemon *d, int is_due);
-void page_done(struct daemon *d);
+void page_follow(struct page *p, int is_due);
+void page_done(struct page *p);
 #endif

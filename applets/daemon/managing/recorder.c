@@ -1,5 +1,5 @@
 /*
- * Records the manager's input, see private.h and recording.h. Each event is written before its
+ * Records the manager's input, see disk.h and recording.h. Each event is written before its
  * step, so that the recording of a failed assertion contains the event that caused it.
  */
 #include <errno.h>
@@ -7,7 +7,8 @@
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
-#include "applets/daemon/private.h"
+#include "applets/daemon/events/events.h"
+#include "applets/daemon/managing/disk.h"
 #include "applets/manager/peer_message.h"
 #include "applets/manager/recording/recording.h"
 #include "base/mem.h"
@@ -19,6 +20,7 @@ enum {
 	/* The log that a start reads (never WAL_SEGMENTS_MAX segments), and a large state. */
 	START_MAX = 1 << 30,
 	OUT_KEEP = 1 << 20,
+	RECORDING_MAX = 32 << 20,	/* then the node restarts, with a new file */
 };
 
 static void stop_recording(struct recorder *r, const char *why)
@@ -49,11 +51,10 @@ static void write_out(struct recorder *r)
 }
 
 /* Keeps the previous file as FILE.1: the daemon may have just crashed. */
-int recorder_open(struct daemon *d, struct errmsg *msg)
+int recorder_open(struct recorder *r, struct errmsg *msg)
 {
-	const char *path = d->config->record;
+	const char *path = r->config->record;
 	char former[FILE_PATH_MAX + 2];
-	struct recorder *r = &d->recorder;
 
 	r->fd = -1;
 	if (!*path)
@@ -73,35 +74,27 @@ int recorder_open(struct daemon *d, struct errmsg *msg)
 
 /* ---- the start: kept until recovery has ended, because that may begin again ----------------- */
 
-void recorder_recovers(void *context)
+void recorder_recovers(struct recorder *r)
 {
-	struct daemon *d = context;
-
-	buf_reset(&d->recorder.snapshot);
-	buf_reset(&d->recorder.records);
+	buf_reset(&r->snapshot);
+	buf_reset(&r->records);
 }
 
-void recorder_piece(void *context, struct slice piece)
+void recorder_piece(struct recorder *r, struct slice piece)
 {
-	struct daemon *d = context;
-
-	buf_add_slice(&d->recorder.snapshot, piece);
+	buf_add_slice(&r->snapshot, piece);
 }
 
-void recorder_record(void *context, uint64_t number, struct slice body)
+void recorder_record(struct recorder *r, uint64_t number, struct slice body)
 {
-	struct daemon *d = context;
-
-	recording_add_record(&d->recorder.records, number, body, &d->recorder.key);
+	recording_add_record(&r->records, number, body, &r->key);
 }
 
-void recorder_recovered(struct daemon *d, uint64_t seed)
+void recorder_recovered(struct recorder *r, uint64_t seed)
 {
-	struct recorder *r = &d->recorder;
-
 	if (r->fd < 0)
 		return;
-	recording_begin(&r->out, &d->config->node, seed, &r->key);
+	recording_begin(&r->out, &r->config->node, seed, &r->key);
 	if (r->snapshot.len)
 		recording_add_snapshot(&r->out, buf_slice(&r->snapshot), &r->key);
 	buf_add_slice(&r->out, buf_slice(&r->records));
@@ -114,7 +107,7 @@ void recorder_recovered(struct daemon *d, uint64_t seed)
 	write_out(r);
 	if (r->fd >= 0)
 		log_printf(LOG_WARNING, "recording to %s: this slows the manager down",
-			   d->config->record);
+			   r->config->record);
 }
 
 /* ---- events ---------------------------------------------------------------------------- */
@@ -137,10 +130,8 @@ static int is_snapshot(const struct event *ev)
 	return is_piece;
 }
 
-void recorder_event(struct daemon *d, const struct event *ev)
+void recorder_event(struct recorder *r, const struct event *ev)
 {
-	struct recorder *r = &d->recorder;
-
 	if (r->fd < 0)
 		return;
 	if (is_snapshot(ev)) {
@@ -152,16 +143,14 @@ void recorder_event(struct daemon *d, const struct event *ev)
 	write_out(r);
 }
 
-void recorder_effects(struct daemon *d, const struct effects *fx)
+void recorder_effects(struct recorder *r, const struct effects *fx)
 {
-	struct recorder *r = &d->recorder;
-
 	if (r->fd < 0)
 		return;
 	recording_add_effects(&r->out, fx);
 	write_out(r);
-	if (r->written < RECORDING_MAX || d->restart)
+	if (r->written < RECORDING_MAX || r->process->restart)
 		return;
 	log_printf(LOG_INFO, "the recording is full: starting a new one");
-	daemon_restart(d);
+	daemon_restart(r->process);
 }

@@ -3,11 +3,19 @@
 #include <stdio.h>
 #include <sys/statvfs.h>
 #include <stdlib.h>
+#include "applets/daemon/events/events.h"
 #include "applets/daemon/host/device_list.h"
-#include "applets/daemon/private.h"
+#include "applets/daemon/managing/disk.h"
+#include "applets/daemon/managing/managing.h"
+#include "applets/daemon/managing/page.h"
+#include "applets/daemon/metrics/exporter.h"
+#include "applets/daemon/metrics/own_problems.h"
+#include "applets/daemon/node/own_node.h"
+#include "applets/daemon/ports/ports.h"
+#include "applets/daemon/processes/processes.h"
+#include "applets/daemon/working/working.h"
 #include "io/host_root.h"
 #include "model/devices.h"
-#include "applets/manager/authority/authority.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
 #include "io/clock.h"
@@ -26,7 +34,7 @@ enum {
 struct scrape {
 	struct {
 		uint64_t id;
-		int is_for_leader;
+		struct api_server *server;	/* NULL: the leader asks */
 	} clients[SCRAPE_CLIENTS_MAX];
 	int client_count, container_count;
 	struct engine_client engine;
@@ -57,9 +65,10 @@ struct disk_room {
 };
 
 /* Returns the number of different writable file systems. */
-static int measure_disks(const struct daemon *d, struct disk_room disks[FOLDERS])
+static int measure_disks(const struct exporter *x, struct disk_room disks[FOLDERS])
 {
-	const char *folders[FOLDERS] = { "/", d->config->data_dir, worker_engine_dir(d->worker) };
+	const char *folders[FOLDERS] = { "/", x->config->data_dir,
+					 worker_engine_dir(x->working->worker) };
 	unsigned long ids[FOLDERS];
 	struct statvfs s;
 	int count = 0;
@@ -83,18 +92,18 @@ static int measure_disks(const struct daemon *d, struct disk_room disks[FOLDERS]
 
 /* Returns the seconds that a certificate has left, if nine tenths of its life are over; else 0. A
  * node renews its own certificate after four fifths at the latest. */
-static uint64_t overdue_cert_s(const struct daemon *d)
+static uint64_t overdue_cert_s(const struct exporter *x)
 {
-	const struct site_cert *page = d->page.port.site.cert;
-	const struct x509_cert *own = &d->trust->cert;
+	const struct site_cert *page = x->ports->page.site.cert;
+	const struct x509_cert *own = &x->node->trust->cert;
 	int64_t now_s = clock_wall_ns() / SECOND_NS, left_s = own->not_after_s - now_s;
 
-	if (left_s >= (own->not_after_s - own->not_before_s - CA_BEFORE_S) / 10) {
+	if (left_s >= identity_life_s(x->node->trust) / 10) {
 		if (!page || now_s < site_cert_age_s(page, 90))
 			return 0;
 		left_s = site_cert_age_s(page, 100) - now_s;
 	}
-	if (!d->exporter.load.cert_left_s)
+	if (!x->load.cert_left_s)
 		log_printf(LOG_WARNING, "a certificate expires soon: %s",
 			   now_s + left_s == own->not_after_s ? "this node cannot renew its own" :
 			   "rotate the secret of --web-cert");
@@ -116,17 +125,17 @@ static void list_host_devices(struct exporter *x)
 
 static void measure_load(struct loop_timer *t)
 {
-	struct daemon *d = t->context;
-	struct session_load *load = &d->exporter.load;
+	struct exporter *x = t->context;
+	struct session_load *load = &x->load;
 	struct disk_room disks[FOLDERS];
 	uint64_t fullest = 0;
 	struct arena a;
 
 	arena_init(&a);
-	host_load(&(struct host_files){ &a, read_kernel_file }, &d->exporter.ticks, load);
+	host_load(&(struct host_files){ &a, read_kernel_file }, &x->ticks, load);
 	arena_done(&a);
 	/* As in df, the blocks that are reserved for root do not count. */
-	for (int i = measure_disks(d, disks); i--;) {
+	for (int i = measure_disks(x, disks); i--;) {
 		uint64_t used = disks[i].amounts[SIZE] - disks[i].amounts[FREE];
 		uint64_t bytes = used + disks[i].amounts[AVAILABLE];
 
@@ -136,26 +145,25 @@ static void measure_load(struct loop_timer *t)
 		load->disk_used = used;
 		load->disk_bytes = bytes;
 	}
-	page_follow(d, 1);	/* shares this timer, so that an idle node wakes only once */
-	load->cert_left_s = overdue_cert_s(d);
+	page_follow(x->page, 1); /* shares this timer, so that an idle node wakes only once */
+	load->cert_left_s = overdue_cert_s(x);
 	load->number++;
-	list_host_devices(&d->exporter);
-	families_retry_ports(d);
-	own_problems_gather(d);
-	loop_timer_set(&d->loop, t, loop_now_ms(&d->loop) + SESSION_LOAD_MS);
-	daemon_deliver(d, WORKER, &(struct event){ .kind = EVENT_TIMER });
+	list_host_devices(x);
+	ports_retry_twins(x->ports);
+	own_problems_gather(x->own_problems);
+	loop_timer_set(x->loop, t, loop_now_ms(x->loop) + SESSION_LOAD_MS);
+	daemon_deliver(x->queue, WORKER, &(struct event){ .kind = EVENT_TIMER });
 }
 
-void exporter_start(struct daemon *d)
+void exporter_start(struct exporter *x)
 {
-	d->exporter.timer = (struct loop_timer){ .call = measure_load, .context = d };
-	measure_load(&d->exporter.timer);
+	x->timer = (struct loop_timer){ .call = measure_load, .context = x };
+	measure_load(&x->timer);
 }
 
-void exporter_time_commits(struct daemon *d)
+void exporter_time_commits(struct exporter *x)
 {
-	const struct raft *r = d->manager ? manager_raft(d->manager) : NULL;
-	struct exporter *x = &d->exporter;
+	const struct raft *r = managing_raft(x->managing);
 
 	if (!r || r->leader != r->id) {
 		x->timed_index = 0;
@@ -203,19 +211,19 @@ static void add_helper_metrics(const char *path, struct buf *out)
 		out->len = len;
 }
 
-static void write_node_metrics(struct daemon *d, struct arena *a, struct metrics *m)
+static void write_node_metrics(struct exporter *x, struct arena *a, struct metrics *m)
 {
 	static const char amounts[AMOUNTS][6] = { "size", "free", "avail" };
-	const struct manager_config *node = &d->config->node;
+	const struct manager_config *node = &x->config->node;
 	struct disk_room disks[FOLDERS];
-	int count = measure_disks(d, disks);
+	int count = measure_disks(x, disks);
 
 	metrics_family(m, "swarm_node_info gauge This node and its swarm.");
-	metrics_sample(m, 1, "swarm_id node_id", d->trust->cert.subject.organisation,
+	metrics_sample(m, 1, "swarm_id node_id", x->node->trust->cert.subject.organisation,
 		       node->node_id);
-	metrics_single(m, "swarm_node_manager gauge 1 on a manager.", d->manager != NULL);
+	metrics_single(m, "swarm_node_manager gauge 1 on a manager.", x->managing->manager != NULL);
 	metrics_single(m, "swarm_node_certificate_expiry_seconds gauge Unix time.",
-		       d->trust->cert.not_after_s * 1000000);
+		       x->node->trust->cert.not_after_s * 1000000);
 	metrics_family(m, "node_meta gauge Names of this node, for joins.");
 	metrics_sample(m, 1, "node_id container_label_com_docker_swarm_node_id node_name",
 		       node->node_id, node->node_id, node->hostname);
@@ -229,43 +237,43 @@ static void write_node_metrics(struct daemon *d, struct arena *a, struct metrics
 				       disks[i].folder);
 	}
 	host_metrics(&(struct host_files){ a, read_kernel_file }, m);
-	add_helper_metrics(arena_printf(a, "%s.metrics", d->lb.netmap), m->out);
-	add_helper_metrics(arena_printf(a, "%s.dns", d->lb.netmap), m->out);
-	if (!d->manager)
+	add_helper_metrics(arena_printf(a, "%s.metrics", x->helpers->lb.netmap), m->out);
+	add_helper_metrics(arena_printf(a, "%s.dns", x->helpers->lb.netmap), m->out);
+	if (!x->managing->manager)
 		return;
 	metrics_histogram(m, "swarm_raft_transaction_latency_seconds histogram From a log entry to "
-			  "its commit, sampled.", &d->exporter.commits);
+			  "its commit, sampled.", &x->commits);
 	metrics_histogram(m, "swarm_raft_disk_latency_seconds histogram Syncs of the log.",
-			  &d->exporter.syncs);
-	manager_metrics(d->manager, m);
+			  &x->disk->syncs);
+	managing_metrics(x->managing, m);
 }
 
 /* why: NULL, or why there is no text. */
-static void answer_scrape(struct daemon *d, uint64_t id, int is_for_leader, struct slice text,
-			  const char *why)
+static void answer_scrape(struct exporter *x, uint64_t id, struct api_server *server,
+			  struct slice text, const char *why)
 {
-	if (is_for_leader)
-		daemon_deliver(d, WORKER, &(struct event){ .kind = EVENT_CHECKED,
+	if (!server)
+		daemon_deliver(x->queue, WORKER, &(struct event){ .kind = EVENT_CHECKED,
 			.checked = { id, text, slice_of(why), 1 } });
 	else
-		daemon_answer(d, &(struct effect_reply){ .to.id = id, .status = why ? 503 : 200,
-			.type = SLICE(METRICS_TYPE), .body = why ? slice_of(why) : text });
+		api_server_reply(server, id, &(struct http_reply){ .status = why ? 503 : 200,
+			.content_type = SLICE(METRICS_TYPE), .body = why ? slice_of(why) : text });
 }
 
 /* An answer may cause the next scrape. */
-static void end_scrape(struct daemon *d, const char *why)
+static void end_scrape(struct exporter *x, const char *why)
 {
-	struct scrape *s = d->exporter.scrape;
+	struct scrape *s = x->scrape;
 
-	d->exporter.scrape = NULL;
+	x->scrape = NULL;
 	for (int i = 0; i < HOST_CONTAINER_FAMILIES; i++) {
 		buf_add_slice(&s->text, buf_slice(&s->texts[i]));
 		buf_done(&s->texts[i]);
 	}
 	for (int i = 0; i < s->client_count; i++)
-		answer_scrape(d, s->clients[i].id, s->clients[i].is_for_leader, buf_slice(&s->text),
+		answer_scrape(x, s->clients[i].id, s->clients[i].server, buf_slice(&s->text),
 			      s->text.failed ? "too many metrics" : why);
-	loop_timer_clear(&d->loop, &s->timer);
+	loop_timer_clear(x->loop, &s->timer);
 	engine_client_done(&s->engine);
 	buf_done(&s->text);
 	mem_free(s);
@@ -273,15 +281,15 @@ static void end_scrape(struct daemon *d, const char *why)
 
 static void scrape_containers(struct loop_timer *t)
 {
-	struct daemon *d = t->context;
-	struct scrape *s = d->exporter.scrape;
+	struct exporter *x = t->context;
+	struct scrape *s = x->scrape;
 	struct host_container c;
 	struct arena a;
 
 	for (int i = 0; i < SCRAPE_AT_ONCE; i++) {
-		c.task = worker_next_running(d->worker, s->after, &c.id, &c.pid);
+		c.task = worker_next_running(x->working->worker, s->after, &c.id, &c.pid);
 		if (!c.task || s->container_count++ == SCRAPE_CONTAINERS_MAX) {
-			end_scrape(d, NULL);
+			end_scrape(x, NULL);
 			return;
 		}
 		snprintf(s->after, sizeof(s->after), "%s", c.task->meta.id);
@@ -290,14 +298,14 @@ static void scrape_containers(struct loop_timer *t)
 			       clock_wall_ns() / 1000, s->families);
 		arena_done(&a);
 	}
-	loop_timer_set(&d->loop, t, loop_now_ms(&d->loop));
+	loop_timer_set(x->loop, t, loop_now_ms(x->loop));
 }
 
 static void on_engine_info(void *context, uint64_t id, int status, struct slice body,
 			   const char *why)
 {
-	struct daemon *d = context;
-	struct scrape *s = d->exporter.scrape;
+	struct exporter *x = context;
+	struct scrape *s = x->scrape;
 	struct metrics m = { .out = &s->text };
 	const struct json *info;
 	struct arena a;
@@ -307,14 +315,14 @@ static void on_engine_info(void *context, uint64_t id, int status, struct slice 
 	arena_init(&a);
 	if (status == 200 && json_parse(&a, body, &info, NULL) == 0)
 		write_engine_metrics(&a, info, &m);
-	write_node_metrics(d, &a, &m);
+	write_node_metrics(x, &a, &m);
 	arena_done(&a);
-	loop_timer_set(&d->loop, &s->timer, loop_now_ms(&d->loop));
+	loop_timer_set(x->loop, &s->timer, loop_now_ms(x->loop));
 }
 
-static void begin_scrape(struct daemon *d)
+static void begin_scrape(struct exporter *x)
 {
-	struct scrape *s = d->exporter.scrape = mem_new(sizeof(*s));
+	struct scrape *s = x->scrape = mem_new(sizeof(*s));
 
 	buf_init(&s->text, SCRAPE_BYTES_MAX);
 	for (int i = 0; i < HOST_CONTAINER_FAMILIES; i++) {
@@ -322,45 +330,44 @@ static void begin_scrape(struct daemon *d)
 		s->families[i].out = &s->texts[i];
 	}
 	host_containers_begin(s->families);
-	s->timer = (struct loop_timer){ .call = scrape_containers, .context = d };
-	s->handler = (struct engine_client_handler){ .context = d, .reply = on_engine_info };
-	engine_client_init(&s->engine, &d->loop, &s->handler, d->config->engine_path);
+	s->timer = (struct loop_timer){ .call = scrape_containers, .context = x };
+	s->handler = (struct engine_client_handler){ .context = x, .reply = on_engine_info };
+	engine_client_init(&s->engine, x->loop, &s->handler, x->config->engine_path);
 	engine_client_call(&s->engine, &(struct engine_client_request){ .id = 1,
 		.method = SLICE("GET"), .target = SLICE("/info"), .timeout_ms = SCRAPE_ENGINE_MS });
 }
 
-static void join_scrape(struct daemon *d, uint64_t id, int is_for_leader)
+static void join_scrape(struct exporter *x, uint64_t id, struct api_server *server)
 {
 	struct scrape *s;
 
-	if (!d->exporter.scrape)
-		begin_scrape(d);
-	s = d->exporter.scrape;
+	if (!x->scrape)
+		begin_scrape(x);
+	s = x->scrape;
 	if (s->client_count == SCRAPE_CLIENTS_MAX) {
-		answer_scrape(d, id, is_for_leader, SLICE(""), "too many scrapes at once");
+		answer_scrape(x, id, server, SLICE(""), "too many scrapes at once");
 		return;
 	}
 	s->clients[s->client_count].id = id;
-	s->clients[s->client_count++].is_for_leader = is_for_leader;
+	s->clients[s->client_count++].server = server;
 }
 
-void exporter_request(struct daemon *d, uint64_t id, struct slice body)
+void exporter_request(void *exporter, struct api_server *server, uint64_t id)
 {
-	(void)body;
-	join_scrape(d, id, 0);
+	join_scrape(exporter, id, server);
 }
 
-void exporter_check(struct daemon *d, const struct effect_check *x)
+void exporter_check(struct exporter *x, const struct effect_check *check)
 {
-	join_scrape(d, x->id, 1);
+	join_scrape(x, check->id, NULL);
 }
 
-void exporter_done(struct daemon *d)
+void exporter_done(struct exporter *x)
 {
-	arena_done(&d->exporter.devices_arena);
-	d->exporter.devices.count = 0;
-	own_problems_done(d);
-	loop_timer_clear(&d->loop, &d->exporter.timer);
-	if (d->exporter.scrape)
-		end_scrape(d, "the daemon stops");
+	arena_done(&x->devices_arena);
+	x->devices.count = 0;
+	own_problems_done(x->own_problems);
+	loop_timer_clear(x->loop, &x->timer);
+	if (x->scrape)
+		end_scrape(x, "the daemon stops");
 }

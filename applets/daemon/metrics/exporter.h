@@ -4,16 +4,24 @@
 #include "applets/web/host.h"
 #include "io/loop.h"
 
-struct daemon;
+struct api_server;
 struct effect_check;
 
-/* Zeroed at first. */
 struct exporter {
+	struct loop *loop;
+	struct daemon_config *config;
+	struct event_queue *queue;
+	struct own_node *node;
+	struct ports *ports;
+	struct working *working;
+	struct managing *managing;
+	struct manager_disk *disk;
+	struct page *page;
+	struct helpers *helpers;
+	struct own_problems *own_problems;
 	struct session_load load;		/* for worker_config */
 	struct strings devices;			/* likewise; in devices_arena */
 	struct arena devices_arena;
-	struct metrics_histogram syncs;		/* of the log; disk.c counts them */
-	uint64_t sync_us;			/* the last one; written by the syncing thread */
 	struct metrics_histogram commits;	/* private, as all below */
 	uint64_t timed_index, timed_us;		/* the entry whose commit is being timed */
 	struct host_ticks ticks;
@@ -23,11 +31,11 @@ struct exporter {
 
 /* Measures the load and lists the devices, now and every SESSION_LOAD_MS, and calls page_follow
  * each time. */
-void exporter_start(struct daemon *d);
-void exporter_done(struct daemon *d);
+void exporter_start(struct exporter *x);
+void exporter_done(struct exporter *x);
 /* Times the commits of log entries, one at a time. Call it in each iteration of the loop. */
-void exporter_time_commits(struct daemon *d);
+void exporter_time_commits(struct exporter *x);
 /* Answer with the metrics a little later: a client's request, or EFFECT_CHECK with is_metrics. */
-void exporter_request(struct daemon *d, uint64_t id, struct slice body);
-void exporter_check(struct daemon *d, const struct effect_check *x);
+void exporter_request(void *exporter, struct api_server *server, uint64_t id);
+void exporter_check(struct exporter *x, const struct effect_check *check);
 #endif

@@ -2,13 +2,14 @@
  * host has stood still, the helpers are no later than the daemon. */
 #include "applets/daemon/metrics/own_problems.h"
 #include <signal.h>
-#include "applets/daemon/private.h"
+#include "applets/daemon/processes/processes.h"
+#include "applets/daemon/working/working.h"
 #include "io/helper_problems.h"
 #include "io/log.h"
 
 enum { MISSED_TO_REPORT = 2, MISSED_TO_KILL = 4 };
 
-static void read_helper_problems(struct daemon *d, const struct helper_process *p,
+static void read_helper_problems(struct own_problems *own, const struct helper_process *p,
 				 struct helper_pulse *pulse, struct buf *lines)
 {
 	uint64_t beats = p->pid > 0 ? helper_problems_read(p->netmap, p->applet, lines) : 0;
@@ -16,35 +17,35 @@ static void read_helper_problems(struct daemon *d, const struct helper_process *
 	pulse->missed = beats && beats == pulse->beats && !p->is_stopped ? pulse->missed + 1 : 0;
 	pulse->beats = beats;
 	if (pulse->missed >= MISSED_TO_REPORT)
-		problems_set(&d->problems, PROBLEM_HANGS, p->applet, NULL);
+		problems_set(own->problems, PROBLEM_HANGS, p->applet, NULL);
 	else
-		problems_clear(&d->problems, PROBLEM_HANGS, p->applet);
+		problems_clear(own->problems, PROBLEM_HANGS, p->applet);
 	if (pulse->missed == MISSED_TO_KILL) {
 		log_printf(LOG_ERROR, "%s hangs: killing process %d", p->applet, (int)p->pid);
 		(void)kill(p->pid, SIGKILL); /* it may have ended */
 	}
 }
 
-void own_problems_gather(struct daemon *d)
+void own_problems_gather(struct own_problems *own)
 {
-	const struct helper_process *helpers[WATCHED_HELPERS] = { &d->lb, &d->acme, &d->dns,
-								  &d->tunnel };
-	struct own_problems *own = &d->own_problems;
+	const struct helper_process *helpers[WATCHED_HELPERS] = {
+		&own->helpers->lb, &own->helpers->acme, &own->helpers->dns, &own->helpers->tunnel
+	};
 	struct buf lines;
 
 	buf_init(&lines, (size_t)(WATCHED_HELPERS + 2) * PROBLEMS_TEXT_MAX);
 	for (size_t i = 0; i < WATCHED_HELPERS; i++)
-		read_helper_problems(d, helpers[i], &own->pulses[i], &lines);
-	tries_next_round(&own->tries, &d->loop, worker_plane(d->worker));
-	problems_write(&d->problems, &lines);
+		read_helper_problems(own, helpers[i], &own->pulses[i], &lines);
+	tries_next_round(&own->tries, own->loop, worker_plane(own->working->worker));
+	problems_write(own->problems, &lines);
 	problems_write(&own->tries.rounds.problems, &lines);
 	problems_read(&own->all, buf_slice(&lines));
 	buf_done(&lines);
 }
 
-void own_problems_done(struct daemon *d)
+void own_problems_done(struct own_problems *own)
 {
-	tries_done(&d->own_problems.tries);
-	problems_done(&d->own_problems.all);
-	problems_done(&d->problems);
+	tries_done(&own->tries);
+	problems_done(&own->all);
+	problems_done(own->problems);
 }

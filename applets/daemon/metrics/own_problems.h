@@ -4,12 +4,13 @@
 #define SB_APPLETS_DAEMON_METRICS_OWN_PROBLEMS_H
 #include "applets/daemon/network/tries.h"
 
-struct daemon;
-
 enum { WATCHED_HELPERS = 4 };
 
-/* Zeroed at first. */
 struct own_problems {
+	struct loop *loop;
+	struct problems *problems;
+	struct working *working;
+	struct helpers *helpers;
 	struct problems all; /* for worker_config */
 	struct tries tries; /* private, as the following */
 	struct helper_pulse {
@@ -19,6 +20,6 @@ struct own_problems {
 };
 
 /* Call it every SESSION_LOAD_MS. */
-void own_problems_gather(struct daemon *d);
-void own_problems_done(struct daemon *d);
+void own_problems_gather(struct own_problems *own);
+void own_problems_done(struct own_problems *own);
 #endif

@@ -1,15 +1,16 @@
 /* Opens the host's firewalls for the swarm's networks, reports what they allow, and keeps the
- * kernel's settings that tasks need. Implements the firewall part of private.h. */
-#include "applets/daemon/private.h"
+ * kernel's settings that tasks need. Implements the firewall part of network.h. */
 #include <fcntl.h>
 #include <netinet/in.h>
 #include <stdio.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
+#include "applets/daemon/events/events.h"
 #include "applets/daemon/host/address.h"
 #include "applets/daemon/host/capture.h"
 #include "applets/daemon/host/in_image.h"
+#include "applets/daemon/network/network.h"
 #include "io/file.h"
 #include "io/log.h"
 #include "net/device.h"
@@ -146,19 +147,19 @@ static int raise_setting(const char *name, uint64_t least, struct errmsg *msg)
 
 /* Returns what raise_setting does for forwarding. Podman turns that on only for its first
  * container, and Docker with nftables never. */
-static int keep_settings(struct daemon *d)
+static int keep_settings(struct daemon_firewall *f)
 {
 	struct errmsg msg = { { 0 } };
 	int result = raise_setting(IP_FORWARD, 1, &msg);
 
 	(void)raise_setting(CLOSE_WAIT, CLOSE_WAIT_S, NULL); /* few programs need it */
 	if (result < 0)
-		problems_set(&d->problems, PROBLEM_FORWARDING, "net.ipv4.ip_forward", msg.text);
-	else if (d->firewall.has_ipv6 && raise_setting(IPV6_FORWARD, 1, &msg) < 0)
-		problems_set(&d->problems, PROBLEM_FORWARDING, "net.ipv6.conf.all.forwarding",
+		problems_set(f->problems, PROBLEM_FORWARDING, "net.ipv4.ip_forward", msg.text);
+	else if (f->has_ipv6 && raise_setting(IPV6_FORWARD, 1, &msg) < 0)
+		problems_set(f->problems, PROBLEM_FORWARDING, "net.ipv6.conf.all.forwarding",
 			     msg.text);
 	else
-		problems_clear(&d->problems, PROBLEM_FORWARDING, NULL);
+		problems_clear(f->problems, PROBLEM_FORWARDING, NULL);
 	return result;
 }
 
@@ -202,30 +203,29 @@ static uint64_t measure_legacy_filter(void)
 }
 
 /* Counts a look. An ip6tables that refuses is tried again at the looks 1, 2, 4, 8 and so on. */
-static int is_ip6tables_due(struct daemon *d)
+static int is_ip6tables_due(struct daemon_firewall *f)
 {
-	unsigned *looks = &d->firewall.ipv6_looks;
+	unsigned *looks = &f->ipv6_looks;
 
-	*looks = problems_find(&d->problems, PROBLEM_IPV6_RULES, "ip6tables") ? *looks + 1 : 0;
+	*looks = problems_find(f->problems, PROBLEM_IPV6_RULES, "ip6tables") ? *looks + 1 : 0;
 	return *looks && ((*looks & (*looks - 1)) == 0 || *looks % IPV6_LOOKS_MAX == 0);
 }
 
 static void on_firewall_timer(struct loop_timer *t)
 {
 	struct event news = { .kind = EVENT_FIREWALL, .firewall.has_changed = 1 };
-	struct daemon *d = t->context;
-	struct daemon_firewall *f = &d->firewall;
-	int could_forward = !problems_find(&d->problems, PROBLEM_FORWARDING, NULL);
-	int forwarding = keep_settings(d);
+	struct daemon_firewall *f = t->context;
+	int could_forward = !problems_find(f->problems, PROBLEM_FORWARDING, NULL);
+	int forwarding = keep_settings(f);
 
 	if (forwarding > 0)
 		log_printf(LOG_WARNING, "another program has set net.ipv4.ip_forward to 0; "
 					"containers need it, so it is 1 again");
-	netlink_watch_bridges(&d->links_watch);
-	loop_timer_set(&d->loop, t, loop_now_ms(&d->loop) + LOOK_MS);
-	if (is_ip6tables_due(d) || (could_forward && forwarding < 0) ||
+	netlink_watch_bridges(&f->network->links_watch);
+	loop_timer_set(f->loop, t, loop_now_ms(f->loop) + LOOK_MS);
+	if (is_ip6tables_due(f) || (could_forward && forwarding < 0) ||
 	    f->legacy != measure_legacy_filter() || f->has_vrrp != has_vrrp_socket())
-		daemon_deliver(d, WORKER, &news);
+		daemon_deliver(f->queue, WORKER, &news);
 }
 
 /* Lists the rules of a table of nftables. If that fails, the list is empty or short. */
@@ -241,7 +241,7 @@ static void list_table_rules(struct nft_table table, struct buf *listed)
 }
 
 /* If the engine removes a chain meanwhile, this fails, and the news of that cause another try. */
-static void open_docker_table(struct daemon *d, enum ip_family family)
+static void open_docker_table(struct daemon_firewall *f, enum ip_family family)
 {
 	struct buf listed, rules;
 
@@ -249,7 +249,8 @@ static void open_docker_table(struct daemon *d, enum ip_family family)
 	buf_init(&rules, RULES_MAX);
 	firewall_open_docker(family, buf_slice(&listed), &rules);
 	if (rules.len)
-		(void)netlink_send_kept(&d->rules_fd, NETLINK_RULES, buf_slice(&rules), NULL);
+		(void)netlink_send_kept(&f->network->rules_fd, NETLINK_RULES, buf_slice(&rules),
+					NULL);
 	buf_done(&rules);
 	buf_done(&listed);
 }
@@ -273,38 +274,36 @@ static int needs_iptables(const struct daemon_firewall *f)
 static void on_firewall_done(struct loop_child *c, int status)
 {
 	struct event ev = { .kind = EVENT_FIREWALL };
-	struct daemon *d = c->context;
-	struct daemon_firewall *f = &d->firewall;
+	struct daemon_firewall *f = c->context;
 	struct buf rules;
 
 	buf_init(&rules, RULES_MAX);
 	(void)capture_end(f->output, &rules); /* then no closed port is named */
 	f->has_seen_docker |= slice_has_prefix(buf_slice(&rules), HAS_DOCKER);
 	if (in_image() && strstr(buf_str(&rules), IS_REFUSED "\n"))
-		problems_set(&d->problems, PROBLEM_IMAGE_OPTION, APPARMOR_OPTION, "firewalld");
+		problems_set(f->problems, PROBLEM_IMAGE_OPTION, APPARMOR_OPTION, "firewalld");
 	else
-		problems_clear(&d->problems, PROBLEM_IMAGE_OPTION, APPARMOR_OPTION);
+		problems_clear(f->problems, PROBLEM_IMAGE_OPTION, APPARMOR_OPTION);
 	if (f->has_vrrp)
 		buf_add_str(&rules, "\n" FIREWALL_VRRP_USER "\n");
 	ev.firewall.rules = buf_slice(&rules);
 	if (strstr(buf_str(&rules), IPV6_REFUSED "\n"))
-		problems_set(&d->problems, PROBLEM_IPV6_RULES, "ip6tables", NULL);
+		problems_set(f->problems, PROBLEM_IPV6_RULES, "ip6tables", NULL);
 	else
-		problems_clear(&d->problems, PROBLEM_IPV6_RULES, "ip6tables");
-	problems_clear(&d->problems, PROBLEM_IPTABLES, NULL);
+		problems_clear(f->problems, PROBLEM_IPV6_RULES, "ip6tables");
+	problems_clear(f->problems, PROBLEM_IPTABLES, NULL);
 	if (status != 0 && (WEXITSTATUS(status) != NO_IPTABLES || needs_iptables(f))) {
 		ev.firewall.why = SLICE("iptables failed, or is not installed");
-		problems_set(&d->problems, PROBLEM_IPTABLES, NULL, NULL);
-	} else if (f->timer.place && keep_settings(d) < 0) {
+		problems_set(f->problems, PROBLEM_IPTABLES, NULL, NULL);
+	} else if (f->timer.place && keep_settings(f) < 0) {
 		ev.firewall.why = SLICE("net.ipv4.ip_forward cannot be set");
 	}
-	daemon_deliver(d, WORKER, &ev);
+	daemon_deliver(f->queue, WORKER, &ev);
 	buf_done(&rules);
 }
 
-void firewall_set(struct daemon *d, int families)
+void firewall_set(struct daemon_firewall *f, int families)
 {
-	struct daemon_firewall *f = &d->firewall;
 	char interfaces[ADDRESS_INTERFACES_MAX];
 	const char *argv[] = { "sh",
 			       "-c",
@@ -316,26 +315,27 @@ void firewall_set(struct daemon *d, int families)
 			       NULL };
 
 	f->has_ipv6 = families == IP_FAMILIES;
-	address_interfaces(&d->config->node, interfaces);
-	firewall_stop(d);
-	problems_clear(&d->problems, PROBLEM_FORWARDING, NULL);
+	address_interfaces(&f->config->node, interfaces);
+	firewall_stop(f);
+	problems_clear(f->problems, PROBLEM_FORWARDING, NULL);
 	if (families) {
 		/* Before the script: a change during it then causes another run. */
 		f->legacy = measure_legacy_filter();
 		f->has_vrrp = has_vrrp_socket();
-		(void)keep_settings(d); /* the answer says if it fails */
+		(void)keep_settings(f); /* the answer says if it fails */
 		for (enum ip_family family = IP_V4; (int)family < families; family++)
-			open_docker_table(d, family);
-		f->timer = (struct loop_timer){ .call = on_firewall_timer, .context = d };
-		loop_timer_set(&d->loop, &f->timer, loop_now_ms(&d->loop) + LOOK_MS);
+			open_docker_table(f, family);
+		f->timer = (struct loop_timer){ .call = on_firewall_timer, .context = f };
+		loop_timer_set(f->loop, &f->timer, loop_now_ms(f->loop) + LOOK_MS);
 	}
 	f->output = capture_open();
 	f->script.call = on_firewall_done;
-	if (!network_start_program(d, &f->script, "/bin/sh", argv, f->output))
+	f->script.context = f;
+	if (!network_start_program(f->network, &f->script, "/bin/sh", argv, f->output))
 		on_firewall_done(&f->script, NO_IPTABLES << 8); /* as waitpid gives it */
 }
 
-void firewall_stop(struct daemon *d)
+void firewall_stop(struct daemon_firewall *f)
 {
-	loop_timer_clear(&d->loop, &d->firewall.timer);
+	loop_timer_clear(f->loop, &f->timer);
 }

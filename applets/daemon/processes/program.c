@@ -1,5 +1,4 @@
 /* Implements program.h. */
-#include "applets/daemon/private.h"
 #include "applets/daemon/host/unit.h"
 #include <errno.h>
 #include <fcntl.h>
@@ -9,6 +8,12 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
+#include "applets/daemon/events/events.h"
+#include "applets/daemon/host/ask.h"
+#include "applets/daemon/node/own_node.h"
+#include "applets/daemon/processes/processes.h"
+#include "applets/daemon/processes/program.h"
+#include "applets/daemon/working/working.h"
 #include "crypt/channel_build.h"
 #include "model/level.h"
 #include "model/version.h"
@@ -30,9 +35,9 @@ enum {
 	CRASHES_MAX = 3, CRASH_MS = 600000,	/* in a row, each so soon after its start */
 };
 
-static const char *stored_path(struct daemon *d, const char *suffix)
+static const char *stored_path(struct program *p, const char *suffix)
 {
-	return arena_printf(&d->arena, "%s/swarmbox%s", d->config->data_dir, suffix);
+	return arena_printf(p->arena, "%s/swarmbox%s", p->config->data_dir, suffix);
 }
 
 static int has_installed_version(const char *base_path)
@@ -71,9 +76,9 @@ static int keeps_crashing(const char *path)
 	return starts.count % (CRASHES_MAX + 1) == 0;
 }
 
-void program_done(struct daemon *d)
+void program_done(struct program *p)
 {
-	(void)unlink(arena_printf(&d->arena, "%s/starts", d->config->run_dir));
+	(void)unlink(arena_printf(p->arena, "%s/starts", p->config->run_dir));
 }
 
 const char *program_installed_path(void)
@@ -132,36 +137,36 @@ void program_choose(const struct daemon_config *c, const char *command, char **a
 
 static void stop_for_next(struct loop_timer *t)
 {
-	struct daemon *d = t->context;
+	struct program *p = t->context;
 
-	if (d->is_stopping || d->restart || d->left) {
-		d->program.next = PROGRAM_SAME;
+	if (p->process->is_stopping || p->process->restart || p->process->left) {
+		p->next = PROGRAM_SAME;
 		return;
 	}
 	if (getenv(ON_TRIAL))
-		d->program.next = PROGRAM_PASSED;
-	d->restart = 1;
-	daemon_stop(d);
+		p->next = PROGRAM_PASSED;
+	p->process->restart = 1;
+	daemon_stop(p->process);
 }
 
 /* Returns the version in the installed file, or NULL. Notes its level for the node's report. */
-static const struct version *read_installed(struct daemon *d, struct buf *binary)
+static const struct version *read_installed(struct program *p, struct buf *binary)
 {
 	const struct version *v = NULL;
 
 	buf_init(binary, BINARY_MAX);
 	if (file_read(getenv(INSTALLED_PATH), BINARY_MAX, binary, NULL) == 0)
 		v = version_find(buf_slice(binary));
-	d->program.told.installed_level = v && version_level(v) < LEVEL_OWN ? version_level(v) : 0;
+	p->told.installed_level = v && version_level(v) < LEVEL_OWN ? version_level(v) : 0;
 	return v;
 }
 
 /* Returns 1 if the binary that the node starts without this trial has OpenSSL. */
-static int previous_has_openssl(struct daemon *d)
+static int previous_has_openssl(struct program *p)
 {
-	int is_stored = has_installed_version(stored_path(d, ".base")) &&
-			access(stored_path(d, ""), F_OK) == 0;
-	const char *path = is_stored ? stored_path(d, "") : program_installed_path();
+	int is_stored = has_installed_version(stored_path(p, ".base")) &&
+			access(stored_path(p, ""), F_OK) == 0;
+	const char *path = is_stored ? stored_path(p, "") : program_installed_path();
 	struct buf binary;
 	int has;
 
@@ -172,21 +177,19 @@ static int previous_has_openssl(struct daemon *d)
 	return has;
 }
 
-int program_init(struct daemon *d, struct errmsg *msg)
+int program_init(struct program *p, struct errmsg *msg)
 {
-	struct program *p = &d->program;
-
-	p->timer = (struct loop_timer){ .call = stop_for_next, .context = d };
+	p->timer = (struct loop_timer){ .call = stop_for_next, .context = p };
 	p->told.version = version_text;
 	p->told.is_changing = 1;
 	p->told.is_on_trial = getenv(ON_TRIAL) != NULL;
 	p->told.has_openssl = channel_has_openssl();
-	p->told.unit_lacks = unit_lacks(&d->arena);
+	p->told.unit_lacks = unit_lacks(p->arena);
 	if (getenv(INSTALLED_PATH) &&
 	    !slice_is(slice_of(getenv(INSTALLED_VERSION)), version_text)) {
 		struct buf binary;
 
-		(void)read_installed(d, &binary);	/* only for its level */
+		(void)read_installed(p, &binary);	/* only for its level */
 		buf_done(&binary);
 	}
 	if (getenv(FAILURE)) {
@@ -194,83 +197,81 @@ int program_init(struct daemon *d, struct errmsg *msg)
 		log_printf(LOG_ERROR, "the upgrade failed: %s", p->told.failure.text);
 	}
 	(void)unsetenv(FAILURE);
-	if (p->told.is_on_trial && !p->told.has_openssl && previous_has_openssl(d))
+	if (p->told.is_on_trial && !p->told.has_openssl && previous_has_openssl(p))
 		return errmsg_set(msg, ERR_DENIED, VERSION_LACKS_OPENSSL);
 	return 0;
 }
 
-void program_ready(struct daemon *d)
+void program_ready(struct program *p)
 {
 	if (getenv(ON_TRIAL)) {
-		loop_timer_set(&d->loop, &d->program.timer, clock_now_ms() + PROOF_MS);
+		loop_timer_set(p->loop, &p->timer, clock_now_ms() + PROOF_MS);
 		return;
 	}
-	d->program.told.is_changing = 0;
-	(void)unlink(stored_path(d, ".new"));
-	if (!has_installed_version(stored_path(d, ".base"))) {
-		(void)unlink(stored_path(d, ".base"));
-		(void)unlink(stored_path(d, ""));
+	p->told.is_changing = 0;
+	(void)unlink(stored_path(p, ".new"));
+	if (!has_installed_version(stored_path(p, ".base"))) {
+		(void)unlink(stored_path(p, ".base"));
+		(void)unlink(stored_path(p, ""));
 	}
 }
 
-void program_upgrade(struct daemon *d, struct slice binary)
+void program_upgrade(struct program *p, struct slice binary)
 {
-	struct program *p = &d->program;
-
-	if (!is_only_ours(d->config->data_dir)) {
-		errmsg_set(&p->told.failure, 0, "other users may write to %s", d->config->data_dir);
+	if (!is_only_ours(p->config->data_dir)) {
+		errmsg_set(&p->told.failure, 0, "other users may write to %s", p->config->data_dir);
 		return;
 	}
-	if (file_write(stored_path(d, ".new"), binary, 0700, FILE_VOLATILE, &p->told.failure) < 0)
+	if (file_write(stored_path(p, ".new"), binary, 0700, FILE_VOLATILE, &p->told.failure) < 0)
 		return;
 	log_printf(LOG_INFO, "upgrade: trying version %s", version_find(binary)->text);
 	p->told.is_changing = 1;
 	p->next = PROGRAM_TRIAL;
-	loop_timer_set(&d->loop, &p->timer, clock_now_ms());
+	loop_timer_set(p->loop, &p->timer, clock_now_ms());
 }
 
-void program_reload(struct daemon *d)
+void program_reload(struct program *p)
 {
 	const struct version *v;
 	struct buf binary;
 
-	if (d->program.next == PROGRAM_INSTALLED)
+	if (p->next == PROGRAM_INSTALLED)
 		return;
-	v = read_installed(d, &binary);
+	v = read_installed(p, &binary);
 	if (!v || slice_is(slice_of(getenv(INSTALLED_VERSION)), v->text) || getenv(ON_TRIAL)) {
 		log_printf(LOG_INFO, "SIGHUP: found no other installed version");
-	} else if (version_level(v) < d->dir.level) {
+	} else if (version_level(v) < p->node->dir.level) {
 		log_printf(LOG_ERROR, "the installed version %s is too old for this manager's "
 			   "data, which has level %u: install a newer one before the next restart",
-			   v->text, d->dir.level);
+			   v->text, p->node->dir.level);
 	} else {
 		log_printf(LOG_INFO, "restarting with the installed version %s", v->text);
-		d->program.next = PROGRAM_INSTALLED;
-		stop_for_next(&d->program.timer);
+		p->next = PROGRAM_INSTALLED;
+		stop_for_next(&p->timer);
 	}
 	buf_done(&binary);
 }
 
 /* ---- after it has stopped ---- */
 
-static void exec_binary(struct daemon *d, const char *path, char **argv)
+static void exec_binary(struct program *p, const char *path, char **argv)
 {
 	const struct spawn_program next = { .path = path, .argv = (const char *const *)argv,
-					    .loop = &d->loop };
+					    .loop = p->loop };
 	struct errmsg msg = { { 0 } };
 
-	sigaddset(&d->loop.old_mask, SIGHUP);	/* it waits for the next program's loop */
-	lock_bequeath(d);
-	if (d->config->ready_fd >= 0 && fcntl(d->config->ready_fd, F_SETFD, 0) == 0)
-		daemon_bequeath(DAEMON_READY_NAME, d->config->ready_fd);
+	sigaddset(&p->loop->old_mask, SIGHUP);	/* it waits for the next program's loop */
+	lock_bequeath(p->node);
+	if (p->config->ready_fd >= 0 && fcntl(p->config->ready_fd, F_SETFD, 0) == 0)
+		daemon_bequeath(DAEMON_READY_NAME, p->config->ready_fd);
 	(void)spawn_replace(&next, &msg);	/* always an error */
-	path = arena_printf(&d->arena, "cannot run %s", msg.text);
+	path = arena_printf(p->arena, "cannot run %s", msg.text);
 	log_printf(LOG_ERROR, "%s", path);
-	daemon_tell(d, path);
+	daemon_tell(p->process, path);
 }
 
 /* Returns the child's status as of waitpid, or -1 if it took too long. Passes SIGTERM on. */
-static int wait_for_trial(struct daemon *d, pid_t child)
+static int wait_for_trial(struct program *p, pid_t child)
 {
 	uint64_t end_ms = clock_now_ms() + TRIAL_MS;
 	sigset_t wanted;
@@ -283,7 +284,7 @@ static int wait_for_trial(struct daemon *d, pid_t child)
 		if (waitpid(child, &status, WNOHANG) == child)
 			return status;
 		if (sigtimedwait(&wanted, NULL, &(struct timespec){ .tv_nsec = 10000000 }) > 0) {
-			d->restart = 0;
+			p->process->restart = 0;
 			(void)kill(child, SIGTERM);
 		}
 	}
@@ -292,7 +293,7 @@ static int wait_for_trial(struct daemon *d, pid_t child)
 	return -1;
 }
 
-static int try_binary(struct daemon *d, const char *path, char **argv, struct errmsg *msg)
+static int try_binary(struct program *p, const char *path, char **argv, struct errmsg *msg)
 {
 	char said[ERRMSG_MAX] = "";
 	int fds[2], status;
@@ -305,11 +306,11 @@ static int try_binary(struct daemon *d, const char *path, char **argv, struct er
 		return child;
 	if (child == 0) {
 		(void)setenv(ON_TRIAL, "1", 1);
-		d->config->ready_fd = fds[1];
-		exec_binary(d, path, argv);
+		p->config->ready_fd = fds[1];
+		exec_binary(p, path, argv);
 		_exit(1);
 	}
-	status = wait_for_trial(d, child);
+	status = wait_for_trial(p, child);
 	if (status < 0)
 		return errmsg_set(msg, ERR_TIMEOUT, "the new version did not work within %d s",
 				  TRIAL_MS / 1000);
@@ -324,56 +325,94 @@ static int try_binary(struct daemon *d, const char *path, char **argv, struct er
 }
 
 /* Writes the base before the rename, so that an error leaves the old version in place. */
-static int keep_binary(struct daemon *d, const char *path, struct errmsg *msg)
+static int keep_binary(struct program *p, const char *path, struct errmsg *msg)
 {
-	if (file_write(stored_path(d, ".base"), slice_of(getenv(INSTALLED_VERSION)), 0600,
+	if (file_write(stored_path(p, ".base"), slice_of(getenv(INSTALLED_VERSION)), 0600,
 		       FILE_DURABLE, msg) < 0)
 		return ERR_IO;
-	if (fsync(open(path, O_RDONLY | O_CLOEXEC)) < 0 || rename(path, stored_path(d, "")) < 0)
+	if (fsync(open(path, O_RDONLY | O_CLOEXEC)) < 0 || rename(path, stored_path(p, "")) < 0)
 		return errmsg_set(msg, ERR_IO, "%s: %s", path, strerror(errno));
-	(void)fsync(open(d->config->data_dir, O_RDONLY | O_CLOEXEC));	/* exec closes both */
+	(void)fsync(open(p->config->data_dir, O_RDONLY | O_CLOEXEC));	/* exec closes both */
 	return 0;
 }
 
 /* Returns the exit status of a trial whose node became ready. */
-static int judge_trial(const struct daemon *d)
+static int judge_trial(const struct program *p)
 {
 	/* On some kernels no version can start the tunnel. */
-	int has_failed = d->lb.failure || d->dns.failure || WIFSIGNALED(d->tunnel.failure);
+	int has_failed = p->helpers->lb.failure || p->helpers->dns.failure ||
+			 WIFSIGNALED(p->helpers->tunnel.failure);
 
-	if (!has_failed && worker_knows_engine(d->worker))
+	if (!has_failed && worker_knows_engine(p->working->worker))
 		return PASSED_STATUS;
 	log_printf(LOG_ERROR, "this version fails its trial: %s",
 		   has_failed ? "lb, dns or the tunnel has failed" : "the engine does not answer");
 	return 1;
 }
 
-void program_exec(struct daemon *d, char **argv)
+static void program_exec(struct program *p, char **argv)
 {
-	const char *path = stored_path(d, ".new");
+	const char *path = stored_path(p, ".new");
 	struct errmsg msg = { { 0 } };
 
-	switch (d->left ? PROGRAM_INSTALLED : d->program.next) {
+	switch (p->process->left ? PROGRAM_INSTALLED : p->next) {
 	case PROGRAM_SAME:
 		break;
 	case PROGRAM_PASSED:
-		d->status = judge_trial(d);
+		p->process->status = judge_trial(p);
 		return;
 	case PROGRAM_INSTALLED:
-		path = arena_str(&d->arena, slice_of(getenv(INSTALLED_PATH)));
+		path = arena_str(p->arena, slice_of(getenv(INSTALLED_PATH)));
 		(void)unsetenv(INSTALLED_PATH);
-		exec_binary(d, path, argv);
+		exec_binary(p, path, argv);
 		(void)setenv(INSTALLED_PATH, path, 1);
 		break;
 	case PROGRAM_TRIAL:
-		if (try_binary(d, path, argv, &msg) == 0 && d->restart &&
-		    keep_binary(d, path, &msg) == 0)
-			exec_binary(d, stored_path(d, ""), argv);
-		if (!d->restart)
+		if (try_binary(p, path, argv, &msg) == 0 && p->process->restart &&
+		    keep_binary(p, path, &msg) == 0)
+			exec_binary(p, stored_path(p, ""), argv);
+		if (!p->process->restart)
 			return;
 		(void)setenv(FAILURE, msg.text, 1);
 		break;
 	}
-	exec_binary(d, SPAWN_SELF, argv);
-	d->status = 1;
+	exec_binary(p, SPAWN_SELF, argv);
+	p->process->status = 1;
+}
+
+const char *const api_tls_options[TLS_FILES] = { "--tlscacert", "--tlscert", "--tlskey" };
+
+void program_exec_again(struct program *p)
+{
+	struct daemon_config *c = p->config;
+	char engine[FILE_PATH_MAX + 8], host[FILE_PATH_MAX + 8];
+	char *argv[24] = { "swarmbox", p->process->alone ? "init" : "manager", "--foreground",
+			   "--data-dir", c->data_dir, "--run-dir", c->run_dir, "--host", host };
+	int n = 9;
+
+	snprintf(engine, sizeof(engine), "unix://%s", c->engine_path);
+	snprintf(host, sizeof(host), c->api_tcp[0] ? "tcp://%s" : "unix://%s",
+		 c->api_tcp[0] ? c->api_tcp : c->api_path);
+	if (c->engine_origin == ORIGIN_OPTION) {
+		argv[n++] = "--engine";
+		argv[n++] = engine;
+	}
+	for (int i = 0; i < TLS_FILES && c->tls_files[i]; i++) {
+		argv[n++] = (char *)(uintptr_t)api_tls_options[i];
+		argv[n++] = (char *)(uintptr_t)c->tls_files[i];
+	}
+	if (p->process->alone)
+		argv[n++] = "--force-new-cluster";
+	if (p->process->alone && p->process->alone->advertise_addr &&
+	    *p->process->alone->advertise_addr) {
+		argv[n++] = "--advertise-addr";
+		argv[n++] = (char *)(uintptr_t)p->process->alone->advertise_addr;
+	}
+	if (!p->process->alone && c->record[0]) {
+		argv[n++] = "--record";
+		argv[n++] = c->record;
+	}
+	if (!p->process->alone && c->core_dumps)
+		argv[n++] = "--core-dumps";
+	program_exec(p, argv);
 }

@@ -18,13 +18,18 @@
  */
 #ifndef SB_APPLETS_DAEMON_PROCESSES_PROGRAM_H
 #define SB_APPLETS_DAEMON_PROCESSES_PROGRAM_H
+#include "applets/daemon/host/config.h"
 #include "applets/worker/worker.h"
 #include "io/loop.h"
 
-struct daemon;
-struct daemon_config;
-
 struct program {
+	struct loop *loop;
+	struct daemon_config *config;
+	struct arena *arena;
+	struct daemon_process *process;
+	struct own_node *node;
+	struct working *working;
+	struct helpers *helpers;
 	struct worker_program told;
 	/* What follows when the node has stopped for a restart. */
 	enum { PROGRAM_SAME, PROGRAM_INSTALLED, PROGRAM_TRIAL, PROGRAM_PASSED } next;
@@ -39,18 +44,20 @@ void program_choose(const struct daemon_config *c, const char *command, char **a
 const char *program_installed_path(void);
 /* Returns 1 if that binary is of the first release. */
 int program_is_first_installed(void);
-/* Prepares d->program, and logs the failure of the trial that came before this program.
+/* Prepares p, and logs the failure of the trial that came before this program.
  * ERR_DENIED with msg: this program is on trial, and would take OpenSSL away from the node. */
-int program_init(struct daemon *d, struct errmsg *msg);
+int program_init(struct program *p, struct errmsg *msg);
 /* Notes that this program ends in order, not by a crash. */
-void program_done(struct daemon *d);
+void program_done(struct program *p);
 /* The node is ready: begins the proof of a trial, or else removes outdated binaries. */
-void program_ready(struct daemon *d);
+void program_ready(struct program *p);
 /* Carries out EFFECT_UPGRADE. */
-void program_upgrade(struct daemon *d, struct slice binary);
+void program_upgrade(struct program *p, struct slice binary);
 /* Handles SIGHUP: restarts with the installed binary, if its version has changed. */
-void program_reload(struct daemon *d);
+void program_reload(struct program *p);
 /* Replaces the process of a stopped node by the next program. Returns only if the process must
- * end, with d->status. */
-void program_exec(struct daemon *d, char **argv);
+ * end, with process->status. */
+void program_exec_again(struct program *p);
+/* The options that name config->tls_files. */
+extern const char *const api_tls_options[TLS_FILES];
 #endif

@@ -11,6 +11,7 @@
 #include <unistd.h>
 #include "applets/daemon/host/docker_socket.h"
 #include "applets/daemon/host/engine_socket.h"
+#include "applets/daemon/node/own_node.h"
 #include "applets/daemon/processes/helper_process.h"
 #include "applets/daemon/processes/program.h"
 #include "applets/daemon/host/service_manager.h"

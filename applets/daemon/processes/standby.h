@@ -18,54 +18,9 @@
 #define SB_APPLETS_DAEMON_PROCESSES_STANDBY_H
 #include "applets/cli/option.h"
 #include <stdbool.h>
-#include "applets/daemon/daemon.h"
-
-#define STANDBY_KEPT	".kept"
-#define STANDBY_CONTROL ".standby"
-#define STANDBY_NEW	".new"
-
-enum {
-	STANDBY_WAIT_MS = 10000, /* less than clients' usual time limits, more than a restart */
-	STANDBY_PATH_MAX = FILE_PATH_MAX + 16,
-	STANDBY_ARGS = 16,
-};
-
-enum standby_word {
-	STANDBY_SILENT = 0, /* no standby answers */
-	STANDBY_ASK = '?',
-	STANDBY_TAKE = 'T', /* the request of a daemon; as an answer it comes with the listener */
-	STANDBY_HAS_DAEMON = 'D',
-	STANDBY_IS_ALONE = 'A',
-};
+#include "applets/daemon/host/standby_link.h"
 
 extern const struct command standby_commands[];
-
-/* ---- standby_link.c ---- */
-
-/* Names a file beside the API's socket. */
-void standby_path(const char *api_path, const char *suffix, char path[STANDBY_PATH_MAX]);
-/* Sends a request, and returns the answer. *listener: set with STANDBY_TAKE; may be NULL for
- * STANDBY_ASK. */
-enum standby_word standby_ask(const char *api_path, enum standby_word request, int *listener);
-/* Sends one byte over the standby's socket, with the listener unless that is -1. */
-void standby_send(int fd, enum standby_word word, int listener);
-/* Waits for such a byte. *listener: set if a listener comes with it; may be NULL. */
-enum standby_word standby_receive(int fd, int *listener);
-/* Gives the API's socket its second name. Returns 1 if that name is new, 0 if it had the name, or
- * an error of file_code with msg. */
-int standby_link(const char *api_path, struct errmsg *msg);
-/* Notes that the API's socket has just been created. */
-void standby_note_new(const char *api_path);
-/* Removes the standby's socket, and the second name of the API's. */
-void standby_unlink(const char *api_path);
-/* Returns the command line of a standby, in a, which expects the listener as its standard input.
- * daemon: the process that serves the API, or 0. */
-const char *const *standby_argv(struct arena *a, const struct daemon_config *c, pid_t daemon);
-/* Sets the folders and the API's socket from a command's options, which may be NULL. */
-void standby_set_places(struct daemon_config *c, const char *data_dir, const char *run_dir,
-			const char *host);
-
-/* ---- standby.c ---- */
 
 /* Returns true if the target's path, without a version, begins with one of these folders, or if it
  * is malformed. NULL ends the list. */

@@ -1,12 +1,16 @@
 /* What the daemon does between SIGTERM and its stop: finds out why it got the signal, and tells the
- * managers. Implements the stopping.c part of private.h. */
+ * managers. Implements the stopping.c part of processes.h. */
 #include <signal.h>
 #include <stdlib.h>
 #include <unistd.h>
+#include "applets/daemon/events/events.h"
 #include "applets/daemon/host/capture.h"
+#include "applets/daemon/managing/managing.h"
+#include "applets/daemon/node/own_node.h"
+#include "applets/daemon/processes/processes.h"
+#include "applets/daemon/processes/program.h"
 #include "applets/daemon/processes/standby.h"
-#include "applets/daemon/private.h"
-#include "applets/manager/state/state.h"
+#include "applets/daemon/working/working.h"
 #include "io/clock.h"
 #include "io/host_root.h"
 #include "io/log.h"
@@ -22,28 +26,27 @@ enum {
 	FAREWELL_LOOK_MS = 20,
 };
 
-static void finish_stopping(struct daemon *d)
+static void finish_stopping(struct stopping *s)
 {
-	loop_timer_clear(&d->loop, &d->stopping.timer);
-	d->stopping.phase = STOPPING_DONE;
-	d->restart = 0;
-	daemon_stop(d);
+	loop_timer_clear(s->loop, &s->timer);
+	s->phase = STOPPING_DONE;
+	s->process->restart = 0;
+	daemon_stop(s->process);
 }
 
-static bool is_stop_noted(const struct daemon *d)
+static bool is_stop_noted(const struct stopping *s)
 {
-	if (!d->is_manager)
+	if (!s->node->is_manager)
 		return true; /* the worker's last report is sent before the process ends */
-	const struct node *n = state_node(manager_state(d->manager), d->config->node.node_id);
+	const struct node *n = managing_own_node(s->managing);
 
 	return !n || n->description.is_stopped;
 }
 
 /* lb ends after the tasks, because other nodes may connect to them through it. */
-static bool is_host_vacated(struct daemon *d, uint64_t now_ms)
+static bool is_host_vacated(struct stopping *s, uint64_t now_ms)
 {
-	struct stopping *s = &d->stopping;
-	enum vacancy vacancy = worker_vacancy(d->worker);
+	enum vacancy vacancy = worker_vacancy(s->working->worker);
 
 	if (vacancy == VACANCY_STOPPING)
 		s->until_ms = now_ms + DISMISSED_MS;
@@ -51,49 +54,47 @@ static bool is_host_vacated(struct daemon *d, uint64_t now_ms)
 		return false;
 	if (vacancy != VACANCY_STOPPING && !s->has_ended_lb) {
 		s->has_ended_lb = true;
-		helper_process_stop(&d->lb);
+		helper_process_stop(&s->helpers->lb);
 	}
-	return s->has_ended_lb && (!d->lb.pid || now_ms >= s->until_ms);
+	return s->has_ended_lb && (!s->helpers->lb.pid || now_ms >= s->until_ms);
 }
 
 static void on_farewell_time(struct loop_timer *t)
 {
-	struct daemon *d = t->context;
+	struct stopping *s = t->context;
 	uint64_t now_ms = clock_now_ms();
-	bool is_shutdown = d->stopping.reason == STOP_SHUTDOWN;
+	bool is_shutdown = s->reason == STOP_SHUTDOWN;
 
-	if (now_ms >= d->stopping.began_ms + (is_shutdown ? VACATED_MS : NOTED_MS) ||
-	    (is_shutdown ? is_host_vacated(d, now_ms) : is_stop_noted(d)))
-		finish_stopping(d);
+	if (now_ms >= s->began_ms + (is_shutdown ? VACATED_MS : NOTED_MS) ||
+	    (is_shutdown ? is_host_vacated(s, now_ms) : is_stop_noted(s)))
+		finish_stopping(s);
 	else
-		loop_timer_set(&d->loop, t, now_ms + FAREWELL_LOOK_MS);
+		loop_timer_set(s->loop, t, now_ms + FAREWELL_LOOK_MS);
 }
 
-static enum farewell choose_farewell(struct daemon *d)
+static enum farewell choose_farewell(struct stopping *s)
 {
 	const char *container = NULL;
 	int64_t pid = 0;
 
-	if (!d->began || d->ended || d->left ||
-	    (d->is_manager && manager_state(d->manager)->objects[OBJECT_NODE].count < 2))
+	if (!s->queue->began || s->queue->ended || s->process->left ||
+	    (s->node->is_manager && managing_node_count(s->managing) < 2))
 		return FAREWELL_NONE;
-	if (d->stopping.reason == STOP_SHUTDOWN)
+	if (s->reason == STOP_SHUTDOWN)
 		return FAREWELL_SHUTDOWN;
 	/* If the standby has got the signal, too, so have dns and the tunnel. */
-	if (d->stopping.reason == STOP_ASKED &&
-	    worker_next_running(d->worker, "", &container, &pid) &&
-	    standby_ask(d->config->api_path, STANDBY_ASK, NULL) == STANDBY_HAS_DAEMON)
+	if (s->reason == STOP_ASKED &&
+	    worker_next_running(s->working->worker, "", &container, &pid) &&
+	    standby_ask(s->config->api_path, STANDBY_ASK, NULL) == STANDBY_HAS_DAEMON)
 		return FAREWELL_STOPPED;
 	return FAREWELL_NONE;
 }
 
-static void say_farewell(struct daemon *d)
+static void say_farewell(struct stopping *s)
 {
-	struct stopping *s = &d->stopping;
-
-	d->program.told.farewell = choose_farewell(d);
-	if (d->program.told.farewell == FAREWELL_NONE) {
-		finish_stopping(d);
+	s->program->told.farewell = choose_farewell(s);
+	if (s->program->told.farewell == FAREWELL_NONE) {
+		finish_stopping(s);
 		return;
 	}
 	if (s->reason == STOP_SHUTDOWN)
@@ -102,14 +103,13 @@ static void say_farewell(struct daemon *d)
 	s->began_ms = clock_now_ms();
 	s->until_ms = s->began_ms + DISMISSED_MS;
 	s->timer.call = on_farewell_time;
-	loop_timer_set(&d->loop, &s->timer, s->began_ms);
-	daemon_deliver(d, WORKER, &(struct event){ .kind = EVENT_TIMER });
+	loop_timer_set(s->loop, &s->timer, s->began_ms);
+	daemon_deliver(s->queue, WORKER, &(struct event){ .kind = EVENT_TIMER });
 }
 
 static void on_jobs_listed(struct loop_child *c, int status)
 {
-	struct daemon *d = c->context;
-	struct stopping *s = &d->stopping;
+	struct stopping *s = c->context;
 	char unit[UNIT_NAME_MAX];
 	struct buf jobs;
 
@@ -121,7 +121,7 @@ static void on_jobs_listed(struct loop_child *c, int status)
 	if (status == 0 && jobs.len)
 		s->reason = service_manager_parse_jobs(buf_slice(&jobs), unit);
 	buf_done(&jobs);
-	say_farewell(d);
+	say_farewell(s);
 }
 
 static void on_jobs_late(struct loop_timer *t)
@@ -129,40 +129,36 @@ static void on_jobs_late(struct loop_timer *t)
 	say_farewell(t->context);
 }
 
-static bool ask_for_jobs(struct daemon *d)
+static bool ask_for_jobs(struct stopping *s)
 {
-	struct stopping *s = &d->stopping;
-
 	if (s->reason != STOP_ASKED || !service_manager_is_systemd())
 		return false;
 	s->jobs = capture_open();
-	pid_t pid = s->jobs < 0 ? -1 : service_manager_list_jobs(&d->loop, s->jobs);
+	pid_t pid = s->jobs < 0 ? -1 : service_manager_list_jobs(s->loop, s->jobs);
 
 	if (pid < 0)
 		return false;
-	s->child = (struct loop_child){ .call = on_jobs_listed, .context = d };
-	loop_child(&d->loop, &s->child, pid);
-	loop_timer_set(&d->loop, &s->timer, clock_now_ms() + JOBS_MS);
+	s->child = (struct loop_child){ .call = on_jobs_listed, .context = s };
+	loop_child(s->loop, &s->child, pid);
+	loop_timer_set(s->loop, &s->timer, clock_now_ms() + JOBS_MS);
 	return true;
 }
 
-void stopping_begin(struct daemon *d, int signal)
+void stopping_begin(struct stopping *s, int signal)
 {
-	struct stopping *s = &d->stopping;
-
-	d->restart = 0;
-	d->is_stopping = 1;
+	s->process->restart = 0;
+	s->process->is_stopping = 1;
 	if (s->phase != STOPPING_NOT) {
 		if (signal == SIGINT && s->phase != STOPPING_DONE)
-			finish_stopping(d);
+			finish_stopping(s);
 		return;
 	}
-	helpers_release(d);
+	helpers_release(s->helpers);
 	s->phase = STOPPING_ASKS;
-	s->timer = (struct loop_timer){ .call = on_jobs_late, .context = d };
+	s->timer = (struct loop_timer){ .call = on_jobs_late, .context = s };
 	s->reason = signal == SIGINT || getenv(HOST_ROOT_IN_IMAGE) ?
 			    STOP_ALL :
-			    service_manager_take_note(d->config->run_dir);
-	if (!ask_for_jobs(d))
-		say_farewell(d);
+			    service_manager_take_note(s->config->run_dir);
+	if (!ask_for_jobs(s))
+		say_farewell(s);
 }

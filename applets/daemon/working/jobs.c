@@ -1,5 +1,5 @@
 /* Runs each transfer in a process of its own (applets/transfer/launch.h), so that neither disks
- * nor encryption delay the loop. See private.h. */
+ * nor encryption delay the loop. See working.h. */
 #include <dirent.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -8,8 +8,10 @@
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
+#include "applets/daemon/events/events.h"
 #include "applets/daemon/host/capture.h"
-#include "applets/daemon/private.h"
+#include "applets/daemon/node/own_node.h"
+#include "applets/daemon/working/working.h"
 #include "applets/transfer/job.h"
 #include "applets/transfer/launch.h"
 #include "base/mem.h"
@@ -38,7 +40,7 @@ struct job_process {
 static void on_job_ended(struct loop_child *child, int status)
 {
 	struct job_process *p = (struct job_process *)child;
-	struct daemon *d = child->context;
+	struct jobs *j = child->context;
 	struct buf output;
 	struct event ev = { .kind = EVENT_TRANSFER_DONE, .transfer_done.id = p->id };
 
@@ -57,9 +59,9 @@ static void on_job_ended(struct loop_child *child, int status)
 		log_printf(LOG_INFO, "%.*s", SLICE_ARGS(why));
 	}
 	freezer_thaw(p->frozen_link);
-	loop_copied(&d->loop, 0);
-	mem_free(map_remove(&d->jobs, map_id_key(&p->id)));
-	daemon_deliver(d, WORKER, &ev);
+	loop_copied(j->loop, 0);
+	mem_free(map_remove(&j->running, map_id_key(&p->id)));
+	daemon_deliver(j->queue, WORKER, &ev);
 	buf_done(&output);
 }
 
@@ -74,7 +76,7 @@ static int open_result(int ends[2], int has_result)
 }
 
 /* Returns the job in the new process, which keeps the descriptor `kept`; NULL in the daemon. */
-static const struct job_process *fork_job(struct daemon *d, uint64_t id, int kept, int has_result)
+static const struct job_process *fork_job(struct jobs *j, uint64_t id, int kept, int has_result)
 {
 	struct job_process *p = mem_new(sizeof(*p));
 	int ends[2] = { -1, -1 };
@@ -84,7 +86,7 @@ static const struct job_process *fork_job(struct daemon *d, uint64_t id, int kep
 						     .kept = { ends[1], kept },
 						     .death_signal = SIGKILL }, &msg);
 
-	snprintf(p->frozen_link, sizeof(p->frozen_link), "%s/frozen.%ju", d->config->run_dir, id);
+	snprintf(p->frozen_link, sizeof(p->frozen_link), "%s/frozen.%ju", j->config->run_dir, id);
 	if (pid == 0) {
 		p->result_fd = ends[1];
 		/* Without memory, the kernel should end this process first. */
@@ -94,51 +96,51 @@ static const struct job_process *fork_job(struct daemon *d, uint64_t id, int kep
 	if (pid < 0)
 		(void)dprintf(ends[1], "%s", msg.text);	/* for on_job_ended */
 	close(ends[1]);
-	p->child = (struct loop_child){ .call = on_job_ended, .context = d };
+	p->child = (struct loop_child){ .call = on_job_ended, .context = j };
 	p->id = id;
 	p->has_result = has_result;
 	p->result_fd = ends[0];
-	map_set(&d->jobs, map_id_key(&id), p);
-	loop_copied(&d->loop, 1);
+	map_set(&j->running, map_id_key(&id), p);
+	loop_copied(j->loop, 1);
 	if (pid < 0)
 		on_job_ended(&p->child, SIGKILL);
 	else
-		loop_child(&d->loop, &p->child, pid);
+		loop_child(j->loop, &p->child, pid);
 	return NULL;
 }
 
 /* A sweep that is planned keeps its time, or a series of short jobs would put it off. */
-static void sweep_soon(struct daemon *d)
+static void sweep_soon(struct jobs *j)
 {
-	uint64_t now_ms = loop_now_ms(&d->loop);
+	uint64_t now_ms = loop_now_ms(j->loop);
 
-	if (d->archive_timer.deadline_ms <= now_ms)
-		loop_timer_set(&d->loop, &d->archive_timer, now_ms + ARCHIVE_SWEEP_MS);
+	if (j->archive_timer.deadline_ms <= now_ms)
+		loop_timer_set(j->loop, &j->archive_timer, now_ms + ARCHIVE_SWEEP_MS);
 }
 
 /* Returns the job's end of a connection that the worker uses like a call with the job's id. */
-static int connect_archive(struct daemon *d, uint64_t id)
+static int connect_archive(struct jobs *j, uint64_t id)
 {
 	int ends[2];
 
 	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) < 0)
 		return -1;	/* then the job fails */
-	engine_client_adopt(&d->engine, id, ends[0]);
+	engine_client_adopt(&j->working->engine, id, ends[0]);
 	return ends[1];
 }
 
 /* Notes that a staged archive no longer waits for its import. */
-static void claim_archive(const struct daemon *d, const char *slot)
+static void claim_archive(const struct jobs *j, const char *slot)
 {
 	char path[JOB_PATH_MAX];
 
-	snprintf(path, sizeof(path), "%s/%s/claimed", d->copies_dir, slot);
+	snprintf(path, sizeof(path), "%s/%s/claimed", j->copies_dir, slot);
 	(void)close(open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600));	/* else it stays longer */
 }
 
-void jobs_transfer(struct daemon *d, const struct effect_transfer *x)
+void jobs_transfer(struct jobs *j, const struct effect_transfer *x)
 {
-	const struct job_process *p = map_get(&d->jobs, map_id_key(&x->id));
+	const struct job_process *p = map_get(&j->running, map_id_key(&x->id));
 	int has_archive = x->what && slice_has_prefix(slice_of(x->what->slot), ARCHIVE_FOLDER);
 	struct job_process *started;
 	struct tls *tls = NULL;
@@ -149,42 +151,44 @@ void jobs_transfer(struct daemon *d, const struct effect_transfer *x)
 	if (!x->what)
 		return;
 	if (x->what->action == TRANSFER_SEND)
-		tls = channel_detach(d->asking, &fd);
+		tls = channel_detach(j->asking, &fd);
 	else if (x->what->action == TRANSFER_EXPORT || x->what->action == TRANSFER_STAGE)
-		fd = connect_archive(d, x->id);
+		fd = connect_archive(j, x->id);
 	else if (has_archive)
-		claim_archive(d, x->what->slot);
-	p = fork_job(d, x->id, fd, x->what->action == TRANSFER_LIST);
+		claim_archive(j, x->what->slot);
+	p = fork_job(j, x->id, fd, x->what->action == TRANSFER_LIST);
 	if (p)
-		launch_job(&(struct launch){ .order = x, .folder = d->copies_dir,
+		launch_job(&(struct launch){ .order = x,
+					     .folder = j->copies_dir,
 					     .frozen_link = p->frozen_link,
-					     .engine_path = d->config->engine_path,
-					     .channels = &d->channels, .result_fd = p->result_fd,
-					     .fd = fd, .tls = tls });
+					     .engine_path = j->config->engine_path,
+					     .channels = &j->node->channels,
+					     .result_fd = p->result_fd,
+					     .fd = fd,
+					     .tls = tls });
 	if (fd >= 0)
 		close(fd);
-	started = map_get(&d->jobs, map_id_key(&x->id));
+	started = map_get(&j->running, map_id_key(&x->id));
 	if (started && has_archive) {
 		snprintf(started->archive, sizeof(started->archive), "%s", x->what->slot);
-		sweep_soon(d);
+		sweep_soon(j);
 	}
 }
 
-void jobs_asked(void *context, struct channel *c, struct slice request)
+void jobs_asked(struct jobs *j, struct channel *c, struct slice request)
 {
 	struct event ev = { .kind = EVENT_TRANSFER_ASKED,
 			    .transfer_asked = { slice_of(channel_peer_name(c)), request } };
-	struct daemon *d = context;
 
-	d->asking = c;
-	daemon_deliver(d, WORKER, &ev);
-	d->asking = NULL;
+	j->asking = c;
+	daemon_deliver(j->queue, WORKER, &ev);
+	j->asking = NULL;
 }
 
 /* Calls `visit` for the names in a folder that have this prefix, except hidden names. Returns 1
  * if one of these calls has. */
-static int visit_folder(const struct daemon *d, const char *folder, const char *prefix,
-			int (*visit)(const struct daemon *d, const char *path))
+static int visit_folder(const struct jobs *j, const char *folder, const char *prefix,
+			int (*visit)(const struct jobs *j, const char *path))
 {
 	DIR *names = opendir(folder);
 	char path[JOB_PATH_MAX];
@@ -195,16 +199,16 @@ static int visit_folder(const struct daemon *d, const char *folder, const char *
 	for (const struct dirent *e = readdir(names); e; e = readdir(names)) {
 		snprintf(path, sizeof(path), "%s/%s", folder, e->d_name);
 		if (*e->d_name != '.' && slice_has_prefix(slice_of(e->d_name), prefix))
-			found |= visit(d, path);
+			found |= visit(j, path);
 	}
 	closedir(names);
 	return found;
 }
 
 /* Returns 1 if a job uses that folder; for NULL, the folder of any archive. */
-static int has_archive_job(const struct daemon *d, const char *name)
+static int has_archive_job(const struct jobs *j, const char *name)
 {
-	for (struct map_entry *e = map_first(&d->jobs); e; e = map_next(e)) {
+	for (struct map_entry *e = map_first(&j->running); e; e = map_next(e)) {
 		const struct job_process *p = e->value;
 
 		if (name ? strcmp(p->archive, name) == 0 : p->archive[0] != '\0')
@@ -214,75 +218,76 @@ static int has_archive_job(const struct daemon *d, const char *name)
 }
 
 /* Only a staged archive has a manifest, and outlives its job. */
-static int is_archive_needed(const struct daemon *d, const char *path)
+static int is_archive_needed(const struct jobs *j, const char *path)
 {
 	const char *name = strrchr(path, '/') + 1;
 	char file[JOB_PATH_MAX + sizeof("/manifest")];
 	struct stat st;
 
-	if (has_archive_job(d, name))
+	if (has_archive_job(j, name))
 		return 1;
 	snprintf(file, sizeof(file), "%s/manifest", path);
 	if (stat(file, &st) < 0)
 		return 0;
 	snprintf(file, sizeof(file), "%s/claimed", path);
-	return worker_keeps_copy(d->worker, name) ||
+	return worker_keeps_copy(j->working->worker, name) ||
 	       (access(file, F_OK) < 0 && time(NULL) - st.st_mtime <= STAGED_S);
 }
 
 /* Renames a spent folder: the process that removes it does not know the jobs that start later. */
-static int retire_archive(const struct daemon *d, const char *path)
+static int retire_archive(const struct jobs *j, const char *path)
 {
 	char spent[JOB_PATH_MAX];
 
-	snprintf(spent, sizeof(spent), "%s/" SPENT_FOLDER "%s", d->copies_dir,
+	snprintf(spent, sizeof(spent), "%s/" SPENT_FOLDER "%s", j->copies_dir,
 		 strrchr(path, '.') + 1);
-	if (!is_archive_needed(d, path))
+	if (!is_archive_needed(j, path))
 		(void)rename(path, spent);	/* or the next time */
 	return 1;
 }
 
-static int note_spent(const struct daemon *d, const char *path)
+static int note_spent(const struct jobs *j, const char *path)
 {
-	(void)d, (void)path;
+	(void)j, (void)path;
 	return 1;
 }
 
-static int remove_spent(const struct daemon *d, const char *path)
+static int remove_spent(const struct jobs *j, const char *path)
 {
-	(void)d;
+	(void)j;
 	job_remove_tree(path);
 	return 0;
 }
 
 /* Returns 1 in a new copy of the daemon, unless the last one still sweeps. */
-static int fork_sweeper(struct daemon *d)
+static int fork_sweeper(struct jobs *j)
 {
 	uint64_t id = UINT64_MAX;	/* the worker has no such job */
 
-	return !map_get(&d->jobs, map_id_key(&id)) && fork_job(d, id, -1, 0);
+	return !map_get(&j->running, map_id_key(&id)) && fork_job(j, id, -1, 0);
 }
 
 static void on_archive_timer(struct loop_timer *t)
 {
-	struct daemon *d = t->context;
-	int has_any = !d->began || visit_folder(d, d->copies_dir, ARCHIVE_FOLDER, retire_archive);
-	int has_spent = d->began && visit_folder(d, d->copies_dir, SPENT_FOLDER, note_spent);
+	struct jobs *j = t->context;
+	int has_any =
+		!j->queue->began || visit_folder(j, j->copies_dir, ARCHIVE_FOLDER, retire_archive);
+	int has_spent = j->queue->began && visit_folder(j, j->copies_dir, SPENT_FOLDER, note_spent);
 
-	if (has_any || has_spent || has_archive_job(d, NULL))
-		sweep_soon(d);
-	if (!has_spent || !fork_sweeper(d))
+	if (has_any || has_spent || has_archive_job(j, NULL))
+		sweep_soon(j);
+	if (!has_spent || !fork_sweeper(j))
 		return;
-	visit_folder(d, d->copies_dir, SPENT_FOLDER, remove_spent);
+	visit_folder(j, j->copies_dir, SPENT_FOLDER, remove_spent);
 	_exit(0);
 }
 
-static int sweep_copy(const struct daemon *d, const char *path)
+static int sweep_copy(const struct jobs *j, const char *path)
 {
 	const char *name = strrchr(path, '/') + 1;
 	struct stat st;
 
-	if (worker_keeps_copy(d->worker, name) || has_archive_job(d, name))
+	if (worker_keeps_copy(j->working->worker, name) || has_archive_job(j, name))
 		(void)utimensat(AT_FDCWD, path, NULL, 0);
 	else if (stat(path, &st) == 0 && time(NULL) - st.st_mtime > UNUSED_S)
 		job_remove_tree(path);
@@ -291,46 +296,46 @@ static int sweep_copy(const struct daemon *d, const char *path)
 
 static void on_sweep_timer(struct loop_timer *t)
 {
-	struct daemon *d = t->context;
+	struct jobs *j = t->context;
 
-	loop_timer_set(&d->loop, t, loop_now_ms(&d->loop) + SWEEP_MS);
-	if (!d->began || access(d->copies_dir, F_OK) < 0 || !fork_sweeper(d))
+	loop_timer_set(j->loop, t, loop_now_ms(j->loop) + SWEEP_MS);
+	if (!j->queue->began || access(j->copies_dir, F_OK) < 0 || !fork_sweeper(j))
 		return;
-	visit_folder(d, d->copies_dir, "", sweep_copy);
+	visit_folder(j, j->copies_dir, "", sweep_copy);
 	_exit(0);
 }
 
-static int thaw_left(const struct daemon *d, const char *path)
+static int thaw_left(const struct jobs *j, const char *path)
 {
-	(void)d;
+	(void)j;
 	freezer_thaw(path);
 	return 0;
 }
 
-void jobs_init(struct daemon *d)
+void jobs_init(struct jobs *j)
 {
-	map_init(&d->jobs);
-	d->copies_dir = arena_printf(&d->arena, "%s/copies", d->config->data_dir);
-	d->sweep_timer = (struct loop_timer){ .call = on_sweep_timer, .context = d };
-	loop_timer_set(&d->loop, &d->sweep_timer, loop_now_ms(&d->loop) + SWEEP_MS);
-	d->archive_timer = (struct loop_timer){ .call = on_archive_timer, .context = d };
-	sweep_soon(d);
-	visit_folder(d, d->config->run_dir, "frozen.", thaw_left);
+	map_init(&j->running);
+	j->copies_dir = arena_printf(j->arena, "%s/copies", j->config->data_dir);
+	j->sweep_timer = (struct loop_timer){ .call = on_sweep_timer, .context = j };
+	loop_timer_set(j->loop, &j->sweep_timer, loop_now_ms(j->loop) + SWEEP_MS);
+	j->archive_timer = (struct loop_timer){ .call = on_archive_timer, .context = j };
+	sweep_soon(j);
+	visit_folder(j, j->config->run_dir, "frozen.", thaw_left);
 }
 
-void jobs_done(struct daemon *d)
+void jobs_done(struct jobs *j)
 {
-	while (d->jobs.count) {
-		struct job_process *p = map_first(&d->jobs)->value;
+	while (j->running.count) {
+		struct job_process *p = map_first(&j->running)->value;
 
-		loop_child_forget(&d->loop, &p->child);
+		loop_child_forget(j->loop, &p->child);
 		(void)kill(p->child.pid, SIGKILL);
 		(void)waitpid(p->child.pid, NULL, 0);
 		on_job_ended(&p->child, SIGKILL);
 	}
 }
 
-void jobs_wipe(struct daemon *d)
+void jobs_wipe(struct jobs *j)
 {
-	job_remove_tree(arena_printf(&d->arena, "%s/copies", d->config->data_dir));
+	job_remove_tree(arena_printf(j->arena, "%s/copies", j->config->data_dir));
 }

@@ -1,0 +1,198 @@
+/* api.h - routes requests to manager, worker, engine or daemon, and the replies back. I/O.
+ *
+ * Each part here calls only the parts above it in this file, and other folders. Only daemon.c
+ * calls this folder.
+ */
+#ifndef SB_APPLETS_DAEMON_API_API_H
+#define SB_APPLETS_DAEMON_API_API_H
+#include "io/api_server.h"
+#include "io/engine_client.h"
+#include "step/step.h"
+
+/* ---- event_merge.c ---- */
+
+/* The engine's events and the manager's, as one stream for each client. */
+struct event_merge {
+	struct loop *loop;
+	struct daemon_config *config;
+	struct api_server *server;
+	struct event_queue *queue;
+	struct working *working;
+	struct engine_client engine;
+	struct engine_client_handler handler;
+	struct map streams;
+};
+
+void event_merge_begin(struct event_merge *m);
+/* Frees the stream of that request, if it has one. */
+void event_merge_close(struct event_merge *m, uint64_t id);
+void event_merge_end(struct event_merge *m);
+/* Carries out a reply with API_SWARM_EVENTS or API_ALL_EVENTS. */
+void event_merge_open(struct event_merge *m, const struct effect_reply *x);
+/* Takes a piece of such a reply. Returns 0 if the piece belongs to another answer. */
+int event_merge_take(struct event_merge *m, const struct effect_reply_chunk *x);
+
+/* ---- engine_calls.c ---- */
+
+/* Questions to the engine for clients' requests. */
+struct engine_calls {
+	struct loop *loop;
+	struct daemon_config *config;
+	struct api_server *server;
+	struct event_queue *queue;
+	struct own_node *node;
+	struct working *working;
+	struct managing *managing;
+	struct event_merge *events;
+	/* Gets a request back, with the engine's part. */
+	void (*resume)(void *context, struct event *ev);
+	void *context;
+	struct engine_client engine;
+	struct engine_client_handler handler;
+	struct engine_question *questions;
+};
+
+void engine_calls_begin(struct engine_calls *c);
+void engine_calls_end(struct engine_calls *c);
+/* Takes a request that manager and engine answer together: asks the engine, then gives the request
+ * to the manager. 0: it is no such request. */
+int engine_calls_ask(struct engine_calls *c, uint64_t id, const struct http_head *head,
+		     struct slice body);
+/* Lets the engine answer a request that has been received. */
+void engine_calls_pass(struct engine_calls *c, uint64_t id);
+/* The client of a request left. */
+void engine_calls_gone(struct engine_calls *c, uint64_t id);
+
+/* ---- engine_choice.c ---- */
+
+struct engine_choice {
+	struct loop *loop;
+	struct daemon_config *config;
+	struct arena *arena;
+	struct own_node *node;
+	struct helpers *helpers;
+	struct event_merge *events;
+	struct engine_calls *calls;
+	struct loop_timer timer;	/* searches while no engine is known */
+};
+
+/* Gives the API's socket the engine's group, and searches for an engine until there is one. */
+void engine_choice_begin(struct engine_choice *e);
+/* Reads the parameter `engine` of a request that creates the node. *path: in the arena; NULL if
+ * there is none. ERR_INVALID; ERR_IN_USE: the daemon's own --engine names another socket. */
+int engine_choice_check(struct engine_choice *e, struct slice target, const char **path,
+			struct errmsg *msg);
+/* Sets a new node's engine: that path, or for NULL the result of a new search. */
+void engine_choice_take(struct engine_choice *e, const char *path);
+
+/* ---- answers.c ---- */
+
+/* The parts that may wait for a reply. */
+struct answers {
+	struct api_server *server;
+	struct page *page;
+	struct starter *starter;
+	struct links *links;
+	struct renewal *renewal;
+	struct event_merge *events;
+	struct engine_calls *calls;
+};
+
+/* Carry out EFFECT_REPLY and EFFECT_REPLY_CHUNK. */
+void daemon_answer(struct answers *a, const struct effect_reply *x);
+void clients_piece(struct answers *a, const struct effect_reply_chunk *x);
+
+/* ---- waiting.c ---- */
+
+/* The API while the node is locked, or in no swarm. */
+struct waiting {
+	struct loop *loop;
+	struct daemon_config *config;
+	struct arena *arena;
+	struct api_server *server;
+	struct api_server_handler *server_handler;
+	struct event_queue *queue;
+	struct daemon_process *process;
+	struct own_node *node;
+	struct daemon_network *network;
+	struct starter *starter;
+	struct engine_choice *choice;
+	struct answers *answers;
+	/* Removes everything of a locked node that leaves its swarm. */
+	void (*leave)(void *context);
+	void *context;
+};
+
+/* Returns 1 if the data folder has no node that could start. */
+int waiting_is_outside(struct waiting *w);
+/* Answers a request while there is neither manager nor worker. */
+void waiting_request(struct waiting *w, const struct event_request *ev);
+/* Run the loop until a client creates or joins a swarm, and then describe the new node in
+ * config; or until the data folder is open. If the queue has ended, the
+ * process was stopped, or the node has left. 0, or an error with msg. */
+int waiting_outside(struct waiting *w, struct errmsg *msg);
+int waiting_locked(struct waiting *w, struct errmsg *msg);
+/* Lets a locked node pass the engine's requests on, if and only if `docker-socket` is on. */
+void waiting_follow_socket(struct waiting *w);
+
+/* ---- local_api.c ---- */
+
+/* The parts behind the requests that the daemon itself answers. */
+struct local_api {
+	struct daemon_config *config;
+	struct api_server *server;
+	struct event_queue *queue;
+	struct working *working;
+	struct backup_sender *backup;
+	struct page *page;
+	struct helpers *helpers;
+	struct exporter *exporter;
+	struct waiting *waiting;
+};
+
+/* Returns the same as manager_serves, and 1 for the requests that the daemon itself answers. */
+int local_serves(struct slice method, struct slice target);
+/* Answers the request and returns 1, if it is one of these. */
+int local_request(struct local_api *l, uint64_t id, const struct http_head *head,
+		  struct slice body);
+
+/* ---- clients.c ---- */
+
+struct api_clients {
+	struct loop *loop;
+	struct daemon_config *config;
+	struct api_server *server;
+	struct api_server_handler *server_handler;
+	struct event_queue *queue;
+	struct daemon_process *process;
+	struct own_node *node;
+	struct ports *ports;
+	struct helpers *helpers;
+	struct event_merge *events;
+	struct engine_calls *calls;
+	struct engine_choice *choice;
+	struct waiting *waiting;
+	struct local_api *local;
+	int listeners[SERVER_LISTENERS];	/* the API's listeners for the next program; -1:
+						 * none */
+};
+
+/* Gives a client's request to the manager, or to waiting_request if no manager runs yet.
+ * context: the struct api_clients. */
+void daemon_request(void *context, struct event *ev);
+/* Serves the API at its socket and port. 0, or an error with msg. */
+int daemon_listen(struct api_clients *c, struct errmsg *msg);
+/* Sends the last replies, and keeps the listeners for the next program. */
+void clients_end(struct api_clients *c);
+/* Names these listeners in the environment. */
+void clients_bequeath(const struct api_clients *c);
+/* Returns 1 if the previous program has passed the API's socket on. */
+int clients_has_inherited(void);
+
+/* ---- api_tls.c ---- */
+
+/* Reads config->tls_files, and listens at config->api_tcp. 0, or an error with msg. */
+int api_tls_start(struct api_clients *c, struct errmsg *msg);
+/* Closes the connections; before a restart, keeps the listener for the next program. */
+void api_tls_stop(struct api_clients *c);
+#endif

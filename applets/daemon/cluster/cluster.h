@@ -1,0 +1,163 @@
+/* cluster.h - this node as a member of the swarm: joining, sessions and renewals. I/O.
+ *
+ * The worker has at most one session at a time. This folder calls network/, managing/, working/
+ * and the folders below them.
+ */
+#ifndef SB_APPLETS_DAEMON_CLUSTER_CLUSTER_H
+#define SB_APPLETS_DAEMON_CLUSTER_CLUSTER_H
+#include "applets/daemon/cluster/agent_client.h"
+#include "applets/daemon/cluster/agent_server.h"
+#include "applets/daemon/events/events.h"
+#include "applets/daemon/node/own_node.h"
+#include "applets/daemon/ports/cluster_port.h"
+
+/* ---- join.c ---- */
+
+/* Requests a certificate from the manager at config->node.contacts: sets n->trust and the node's
+ * id. Waits for at most 20 s. 0, or an error with msg. */
+int join_swarm(struct own_node *n, struct errmsg *msg);
+
+/* ---- starter.c ---- */
+
+/* The request that started this node: init, join or unlock. */
+struct starter {
+	struct loop *loop;
+	struct daemon_config *config;
+	struct arena *arena;
+	struct api_server *server;
+	struct daemon_process *process;
+	uint64_t id;	/* until it is answered; 0: none */
+	struct loop_timer timer;
+};
+
+/* Answers the request that started this node, unless it is already answered: the node is ready (why
+ * = NULL), or why it cannot start, with an HTTP status. */
+void waiting_answer(struct starter *s, int status, const char *why);
+/* Carries out API_START_ALONE. */
+void waiting_alone(struct starter *s, const struct effect_reply *x);
+/* Notes that the node has started, and limits the time until waiting_answer: other managers may be
+ * locked, and then there is no leader. */
+void waiting_ended(struct starter *s);
+
+/* ---- contacts.c ---- */
+
+struct manager_contacts {
+	struct daemon_config *config;
+	struct own_node *node;
+	struct working *working;
+	struct arena saved_arena;	/* of config->node.contacts, since links_remember */
+	struct arena managers_arena;
+	struct manager_address *managers;	/* the last list, if it has both families */
+	uint32_t manager_count;
+};
+
+/* Keeps the list, for the time when the netmap has more paths. */
+void contacts_keep_managers(struct manager_contacts *m, const struct manager_address *managers,
+			    uint32_t count);
+void contacts_done(struct manager_contacts *m);
+/* Saves where the other managers are, for the next start. Returns 1 if that was not known yet. */
+int links_remember(struct manager_contacts *m, const struct manager_address *managers,
+		   uint32_t count);
+
+/* ---- links.c ---- */
+
+/* What comes in at the cluster port. */
+struct links {
+	struct loop *loop;
+	struct daemon_config *config;
+	struct api_server *server;
+	struct event_queue *queue;
+	struct own_node *node;
+	struct ports *ports;
+	struct jobs *jobs;
+	struct peers *peers;
+	struct agent_server agents;
+	struct agent_server_handler agents_handler;
+	struct cluster_port_handler port_handler;
+	uint64_t last_session;
+};
+
+/* Asks this node's own manager, and so the leader, for a certificate: renewal_answer follows
+ * later. */
+void links_ask(struct links *l, uint64_t id, struct slice request);
+/* Replies to a node that requested a certificate. Returns 0 if the request was not such a one. */
+int links_answer(struct links *l, const struct effect_reply *x);
+/* Carries out EFFECT_SESSION_DROP for an agent on another node. */
+void links_agent_drop(struct links *l, const struct effect_session_drop *x);
+/* Opens a manager's cluster port. 0, or an error with msg. */
+int links_start(struct links *l, struct errmsg *msg);
+/* Carries out EFFECT_TRANSFERS: opens or closes a worker's cluster port. */
+void links_offer(struct links *l, int sends);
+/* Closes the port, and all connections with agents and managers. */
+void links_done(struct links *l);
+
+/* ---- renewal.c ---- */
+
+/* A request for the next certificate. */
+struct renewal {
+	struct loop *loop;
+	struct daemon_config *config;
+	struct api_server *server;
+	struct event_queue *queue;
+	struct daemon_process *process;
+	struct own_node *node;
+	struct starter *starter;
+	struct links *links;
+	struct loop_timer timer;
+	struct enrol enrol;
+	uint64_t id;			/* of the request to this node's own manager; 0 = none */
+	int asking;
+	int own;			/* 1: this node's own manager was asked */
+	int now;			/* 1: the present certificate has the wrong role or
+					 * issuer */
+	int asked_now;			/* value of `now` when the request was sent */
+	struct buf key, request;	/* the new private key in PEM, and the request for it */
+	struct enrol question;		/* asks whether this node was removed; channels
+					 * NULL: no question is open */
+};
+
+/* Renews the certificate at once, because its role or issuer is wrong. */
+void renewal_now(struct renewal *r);
+/* Starts watching the lifetime of the node's certificate. */
+void renewal_start(struct renewal *r);
+/* Handles the answer to the request: an HTTP status, or an error with its reason
+ * (applets/daemon/cluster/agent_client.h). */
+void renewal_answer(struct renewal *r, int status, struct slice body);
+/* Carries out EFFECT_ASK_REMOVED. */
+void renewal_ask_removed(struct renewal *r, struct slice address);
+void renewal_done(struct renewal *r);
+
+/* ---- agent_session.c ---- */
+
+/* The sessions of this node's own agent. */
+struct own_session {
+	struct loop *loop;
+	struct daemon_config *config;
+	struct event_queue *queue;
+	struct daemon_process *process;
+	struct own_node *node;
+	struct peers *peers;
+	struct daemon_network *network;
+	struct manager_contacts *contacts;
+	struct links *links;
+	struct renewal *renewal;
+	struct agent_client agent;		/* only on a worker */
+	struct agent_client_handler agent_handler;
+	uint64_t own;			/* the manager's id of our own agent's session */
+	uint64_t session;		/* the worker's id of its session; 0: none */
+	int welcome;			/* on a worker: a leader has sent it something */
+};
+
+/* Opens the sessions, after EVENT_START of manager and worker. */
+void agent_session_begin(struct own_session *s);
+void agent_session_end(struct own_session *s);
+/* Tries the last list of managers again, because a new netmap may have more paths to them. */
+void agent_session_follow_netmap(struct own_session *s);
+/* Carries out EFFECT_NODE. */
+void agent_session_node(struct own_session *s, const struct effect_node *x);
+/* Carry out EFFECT_SESSION_SEND and EFFECT_SESSION_DROP, also for agents on other nodes. */
+void agent_session_send(struct own_session *s, enum who from, const struct effect_session_send *x);
+void agent_session_drop(struct own_session *s, const struct effect_session_drop *x);
+/* Sends what is queued for other nodes. */
+void links_flush(struct own_session *s);
+#endif

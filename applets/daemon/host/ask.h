@@ -1,0 +1,16 @@
+/* ask.h - requests to a daemon or an engine, for commands that run on its host. I/O. */
+#ifndef SB_APPLETS_DAEMON_HOST_ASK_H
+#define SB_APPLETS_DAEMON_HOST_ASK_H
+#include "base/arena.h"
+#include "base/err.h"
+
+/* Returns 1 if a program answers at this unix socket, and is no standby without a daemon. */
+int daemon_is_served(const char *path);
+struct http_request;
+/* Send a request, or a GET, to a unix socket. Return the HTTP status with *answer in a, or an error
+ * of api_client_exchange with msg. */
+int daemon_ask(const char *path, struct arena *a, const struct http_request *request,
+	       uint64_t timeout_ms, struct slice *answer, struct errmsg *msg);
+int daemon_get(const char *path, struct arena *a, const char *target, struct slice *answer,
+	       struct errmsg *msg);
+#endif

@@ -1,0 +1,51 @@
+/* Steps the manager, and answers the other parts' questions about its state. See managing.h. */
+#include "applets/daemon/managing/disk.h"
+#include "applets/daemon/managing/managing.h"
+#include "applets/daemon/node/own_node.h"
+#include "applets/manager/state/state.h"
+
+void managing_begin(struct managing *m, struct event *start)
+{
+	if (m->manager)
+		committed_open(&m->committed, &m->node->dir.raft, manager_raft(m->manager),
+			       &start->start);
+}
+
+void managing_step(struct managing *m, const struct event *ev, struct effects *fx)
+{
+	if (!m->manager) {
+		local_node_step(m->local, ev, fx);
+		return;
+	}
+	recorder_event(m->recorder, ev);
+	manager_step(m->manager, ev, fx);
+	recorder_effects(m->recorder, fx);
+	if (!manager_is_behind(m->manager))
+		committed_note(&m->committed, manager_raft(m->manager));
+}
+
+const struct raft *managing_raft(const struct managing *m)
+{
+	return m->manager ? manager_raft(m->manager) : NULL;
+}
+
+const struct node *managing_own_node(const struct managing *m)
+{
+	return state_node(manager_state(m->manager), m->config->node.node_id);
+}
+
+size_t managing_node_count(const struct managing *m)
+{
+	return manager_state(m->manager)->objects[OBJECT_NODE].count;
+}
+
+int managing_is_ready(const struct managing *m)
+{
+	return manager_is_ready(m->manager) &&
+	       (!m->node->founder || managing_own_node(m)->status.state != NODE_UNKNOWN);
+}
+
+void managing_metrics(const struct managing *m, struct metrics *out)
+{
+	manager_metrics(m->manager, out);
+}

@@ -1,0 +1,76 @@
+/* managing.h - the manager, as the rest of the daemon sees it. I/O.
+ *
+ * No other folder of the daemon calls applets/manager. This folder calls node/, ports/, events/
+ * and host/.
+ */
+#ifndef SB_APPLETS_DAEMON_MANAGING_MANAGING_H
+#define SB_APPLETS_DAEMON_MANAGING_MANAGING_H
+#include "applets/daemon/managing/local_node.h"
+#include "applets/daemon/managing/manager_links.h"
+#include "applets/manager/api/api.h"
+#include "applets/store/committed.h"
+#include "io/api_server.h"
+
+/* ---- managing.c ---- */
+
+struct managing {
+	struct daemon_config *config;
+	struct own_node *node;
+	struct recorder *recorder;
+	struct manager *manager;	/* NULL on a worker */
+	struct local_node *local;	/* of a worker */
+	struct committed committed;
+};
+
+/* Tells EVENT_START what was committed before the restart. */
+void managing_begin(struct managing *m, struct event *start);
+/* Steps the manager, or what a worker has in its place. */
+void managing_step(struct managing *m, const struct event *ev, struct effects *fx);
+/* Returns NULL on a worker, which must not call the next four functions. */
+const struct raft *managing_raft(const struct managing *m);
+/* Returns this node in the swarm's state, until the next step; or NULL. */
+const struct node *managing_own_node(const struct managing *m);
+size_t managing_node_count(const struct managing *m);
+/* Returns 1 if the node can serve. A client that has created a swarm may use or update the node at
+ * once, so the agent's first report must be stored by then. */
+int managing_is_ready(const struct managing *m);
+/* Appends the manager's metrics. */
+void managing_metrics(const struct managing *m, struct metrics *out);
+
+/* ---- requests.c ---- */
+
+/* As manager_serves and api_adds_engine. */
+int managing_serves(struct slice method, struct slice target);
+int managing_adds_engine(struct arena *a, struct slice method, struct slice target,
+			 struct slice *asked);
+/* As api_request, for a node that is locked or in no swarm. */
+enum api_outcome managing_request(const struct manager_config *node, struct api_context *turn,
+				  const struct event_request *ev);
+/* Adds a reply with this HTTP status and an error text. */
+void managing_error(struct effects *fx, uint64_t id, int status, const char *why);
+/* Answers with this HTTP status and an error text. */
+void daemon_refuse(struct api_server *server, uint64_t id, int status, const char *why);
+/* Writes the header lines of all answers, always to the same place and with the same length.
+ * engines: as for api_version_minor. */
+struct slice clients_headers(int engines);
+/* Carries out EFFECT_ENGINE_VERSIONS. */
+void clients_versions(struct api_server *server, const struct effect_engine_versions *x);
+
+/* ---- peers.c ---- */
+
+struct peers {
+	struct loop *loop;
+	struct daemon_config *config;
+	struct event_queue *queue;
+	struct daemon_process *process;
+	struct own_node *node;
+	struct managing *managing;
+	struct manager_links links;
+	struct manager_links_handler handler;
+};
+
+/* Prepares the links. Only for a manager. */
+void peers_start(struct peers *p);
+/* Carries out EFFECT_PEERS, EFFECT_PEER_DIAL, EFFECT_PEER_DROP and EFFECT_PEER_SEND. */
+void links_effect(struct peers *p, const struct effect *x);
+#endif

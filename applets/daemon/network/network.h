@@ -1,0 +1,103 @@
+/* network.h - carries out the worker's effects on the host's network, and reports changes. I/O.
+ *
+ * The worker decides. This folder calls processes/, working/ and the folders below them.
+ */
+#ifndef SB_APPLETS_DAEMON_NETWORK_NETWORK_H
+#define SB_APPLETS_DAEMON_NETWORK_NETWORK_H
+#include "applets/daemon/network/connections.h"
+#include "applets/daemon/network/probe.h"
+#include "io/netlink.h"
+#include "step/step.h"
+
+/* ---- network.c ---- */
+
+struct daemon_network {
+	struct loop *loop;
+	struct daemon_config *config;
+	struct event_queue *queue;
+	struct ports *ports;
+	struct working *working;
+	struct helpers *helpers;
+	struct netlink_watch links_watch;
+	int rules_fd;			/* of netlink_send_kept */
+	struct connections connections;
+	struct probe probe;
+	char tunnel_key[64];		/* public, in base64 */
+	struct loop_child check;	/* of the network (doctor.c) */
+	uint64_t check_id;		/* of EFFECT_CHECK; 0: no check is running */
+	int check_output;		/* descriptor of a file in memory */
+	bool keeps_routes;		/* adverts_keep has run */
+};
+
+/* Prepares lb, dns and the tunnel. 0 or an error with msg. */
+int network_init(struct daemon_network *n, struct errmsg *msg);
+/* Removes the netmap and lb's keyring: the node has left the swarm. */
+void network_wipe(struct daemon_network *n);
+/* Starts lb and dns, and reports the kernel's interfaces to the worker from now on. */
+void network_start(struct daemon_network *n);
+/* EFFECT_NETWORK. */
+void network_tell(struct daemon_network *n, const struct effect_network *x);
+/* Starts a program and watches it for its exit. out: its output; -1: it is discarded. Returns 0 if
+ * it cannot start. */
+int network_start_program(struct daemon_network *n, struct loop_child *child, const char *path,
+			  const char *const *argv, int out);
+/* Gives lb the certificates of an EFFECT_NODE, and starts or stops acme. */
+void network_keyring(struct daemon_network *n, const struct effect_node *x);
+/* Carries out EFFECT_TUNNEL. */
+void network_tunnel(struct daemon_network *n, int is_needed);
+/* Carries out EFFECT_CHECK. */
+void network_check(struct daemon_network *n, const struct effect_check *x);
+/* Carries out EFFECT_PUBLISH. Every user may read the netmap, as dns must. Only lb's folder has
+ * all routes. */
+void network_publish(struct daemon_network *n, const struct effect_publish *x);
+/* Carry out EFFECT_PROBE and EFFECT_TRAFFIC. */
+void network_probe(struct daemon_network *n, const struct effect_probe *x);
+void network_traffic(struct daemon_network *n);
+/* Closes the sockets; the helpers go on. */
+void network_done(struct daemon_network *n);
+
+/* ---- firewall.c ---- */
+
+/* The host's firewalls, and forwarding. */
+struct daemon_firewall {
+	struct loop *loop;
+	struct daemon_config *config;
+	struct problems *problems;
+	struct event_queue *queue;
+	struct daemon_network *network;
+	int has_ipv6;		/* it is open for networks with IPv6, too */
+	unsigned ipv6_looks;	/* of the timer, since ip6tables began to refuse */
+	struct loop_child script;	/* changes it */
+	int output;		/* the script's: descriptor of a file in memory */
+	struct loop_timer timer;	/* set while it is open */
+	uint64_t legacy;	/* the state of iptables-legacy before the script */
+	int has_vrrp;		/* likewise: a program speaks VRRP */
+	int has_seen_docker;	/* Docker has had its chain in iptables */
+};
+
+/* Carries out EFFECT_FIREWALL. While the firewall is open, a timer looks for changes. */
+void firewall_set(struct daemon_firewall *f, int families);
+void firewall_stop(struct daemon_firewall *f);
+
+/* ---- address_watch.c ---- */
+
+struct address_watch {
+	struct loop *loop;
+	struct daemon_config *config;
+	struct arena *arena;
+	struct problems *problems;
+	struct event_queue *queue;
+	struct daemon_process *process;
+	struct own_node *node;
+	struct loop_watch addresses;	/* reports changes of this host's addresses */
+	struct loop_timer addresses_timer;
+};
+
+/* Calls adverts_restore for this host (adverts.h). */
+void address_watch_restore_routes(const struct address_watch *a);
+/* Follows a change now, and saves it. Returns 1 if this node has a new address. */
+int address_watch_follow(struct address_watch *a);
+/* From now on, restarts the node when its address changes. */
+void address_watch_start(struct address_watch *a);
+void address_watch_stop(struct address_watch *a);
+#endif

@@ -1,0 +1,28 @@
+/* ports.h - the daemon's three TCP ports, and who reaches them by IPv6. I/O.
+ *
+ * This folder accepts connections and speaks TLS; other parts answer. It calls only host/.
+ */
+#ifndef SB_APPLETS_DAEMON_PORTS_PORTS_H
+#define SB_APPLETS_DAEMON_PORTS_PORTS_H
+#include "applets/daemon/host/config.h"
+#include "applets/daemon/ports/cluster_port.h"
+#include "applets/daemon/ports/tls_port.h"
+#include "model/problem.h"
+
+struct ports {
+	struct daemon_config *config;
+	struct problems *problems;
+	struct cluster_port cluster; /* cluster/links.c serves it */
+	struct tls_port page; /* managing/page.c; site.cert is NULL while the page is off */
+	struct tls_port api; /* api/api_tls.c */
+	bool is_open, has_ipv6_peers; /* of ports_set_ipv6 */
+};
+
+/* Gives the cluster port, the page and the API's port their twins (twin.h). Call it after one of
+ * them was opened. A failure is logged, and may set PROBLEM_IPV6_PORT. */
+void ports_open_twins(struct ports *p);
+/* Does that again, without the log, while that problem exists. Call it every SESSION_LOAD_MS. */
+void ports_retry_twins(struct ports *p);
+/* Takes the swarm's setting for IPv6 clients, and whether some node is reached by IPv6. */
+void ports_set_ipv6(struct ports *p, bool is_open, bool has_ipv6_peers);
+#endif

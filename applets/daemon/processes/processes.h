@@ -1,0 +1,74 @@
+/* processes.h - the daemon's helpers, and its orderly stop. I/O.
+ *
+ * The helpers and the API's socket outlive a restart. This folder calls managing/, working/ and
+ * the folders below them.
+ */
+#ifndef SB_APPLETS_DAEMON_PROCESSES_PROCESSES_H
+#define SB_APPLETS_DAEMON_PROCESSES_PROCESSES_H
+#include "applets/daemon/host/service_manager.h"
+#include "applets/daemon/processes/helper_process.h"
+#include "base/arena.h"
+
+/* ---- helpers.c ---- */
+
+/* The helpers and the API's socket, across restarts. */
+struct helpers {
+	struct loop *loop;
+	struct daemon_config *config;
+	struct problems *problems;
+	struct api_server *server;
+	struct event_queue *queue;
+	struct daemon_process *process;
+	struct working *working;
+	struct helper_process lb, acme, dns, tunnel, standby;
+	struct arena standby_arena;	/* of its arguments */
+	int api_is_new;			/* running tasks may mount an earlier socket of the API */
+	bool is_on_trial;		/* this program (program.h) */
+};
+
+/* Returns 1 if running containers may mount a socket that is dead. has_listener: the previous
+ * program has passed the API's socket on. */
+int helpers_is_api_new(const struct helpers *h, int has_listener);
+/* Notes when the worker has replaced these containers. */
+void helpers_check_api(struct helpers *h);
+/* Listens with the standby's socket, or else with a new socket. Errors of api_server_listen. */
+int helpers_listen(struct helpers *h, struct errmsg *msg);
+/* Starts or adopts the standby if the daemon needs it, and applies docker_socket.h. */
+void helpers_keep_api(struct helpers *h);
+/* Does the same for a request of `swarmbox docker-socket`. 0, or an error with msg. */
+int helpers_docker_socket(struct helpers *h, bool is_wanted, struct errmsg *msg);
+/* Takes over from the last daemon, before network_start. */
+void helpers_begin(struct helpers *h);
+/* Ends the helpers of a node that no longer exists. */
+void helpers_end_all(struct helpers *h);
+/* Restarts no helper from now on. */
+void helpers_release(struct helpers *h);
+/* At the end of the process: ends what the reason does not spare. */
+void helpers_leave(struct helpers *h, enum stop_reason reason);
+
+/* ---- stopping.c ---- */
+
+/* From SIGTERM on. */
+struct stopping {
+	struct loop *loop;
+	struct daemon_config *config;
+	struct event_queue *queue;
+	struct daemon_process *process;
+	struct own_node *node;
+	struct working *working;
+	struct managing *managing;
+	struct helpers *helpers;
+	struct program *program;
+	enum { STOPPING_NOT, STOPPING_ASKS, STOPPING_TELLS, STOPPING_DONE } phase;
+	enum stop_reason reason;
+	struct loop_child child;	/* lists systemd's jobs */
+	int jobs;			/* its output, a file in memory */
+	struct loop_timer timer;
+	uint64_t began_ms;		/* of STOPPING_TELLS */
+	uint64_t until_ms;		/* the end of a wait that makes no progress */
+	bool has_ended_lb;
+};
+
+/* Handles SIGTERM and SIGINT; daemon_stop follows, maybe later. */
+void stopping_begin(struct stopping *s, int signal);
+#endif

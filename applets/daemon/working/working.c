@@ -1,0 +1,110 @@
+/* Carries out the worker's effects on the engine and on the tasks' files. See working.h. */
+#include <stdio.h>
+#include "applets/daemon/events/events.h"
+#include "applets/daemon/host/process.h"
+#include "applets/daemon/working/task_files.h"
+#include "applets/daemon/working/working.h"
+#include "io/entropy.h"
+#include "io/log.h"
+
+enum {
+	LEFT_FILES_MAX = 1 << 20,	/* bytes of task ids */
+};
+
+void working_create(struct working *w, struct worker_config *config)
+{
+	struct buf left_files;
+	uint64_t seed;
+
+	buf_init(&left_files, LEFT_FILES_MAX);
+	task_files_list(w->config->run_dir, &left_files);
+	entropy_fill(&seed, sizeof(seed));
+	snprintf(w->files_dir, sizeof(w->files_dir), "%s/tasks", w->config->run_dir);
+	config->node_id = w->config->node.node_id;
+	config->hostname = w->config->node.hostname;
+	config->files_dir = w->files_dir;
+	config->left_files = buf_slice(&left_files);
+	w->worker = worker_new(config, seed);
+	buf_done(&left_files);
+}
+
+struct netview engine_calls_view(const struct working *w, struct arena *a, int with_aliases)
+{
+	return w->queue->began ? worker_netview(w->worker, a, loop_now_ms(w->loop), with_aliases) :
+			  (struct netview){ .arena = a };
+}
+
+static void on_engine_reply(void *context, uint64_t id, int status, struct slice body,
+			    const char *why)
+{
+	const struct working *w = context;
+	struct event ev = { .kind = EVENT_ENGINE_REPLY,
+			    .engine_reply = { .id = id,
+					      .status = status,
+					      .body = body,
+					      .why = slice_of(why),
+					      .is_timeout =
+						      engine_client_is_timeout(&w->engine) } };
+
+	log_printf(LOG_DEBUG, "engine call %llu: answered %d %s", (unsigned long long)id, status,
+		   status ? "" : why);
+	daemon_deliver(w->queue, WORKER, &ev);
+}
+
+static void on_engine_data(void *context, uint64_t id, struct slice piece)
+{
+	struct working *w = context;
+	struct event ev = { .kind = EVENT_ENGINE_DATA, .engine_data = { id, piece } };
+
+	daemon_deliver(w->queue, WORKER, &ev);
+}
+
+void working_init(struct working *w)
+{
+	w->engine_handler = (struct engine_client_handler){ w, on_engine_reply, on_engine_data };
+	engine_client_init(&w->engine, w->loop, &w->engine_handler, w->config->engine_path);
+}
+
+void engine_calls_start(struct working *w, const struct effect_engine_call *x)
+{
+	struct engine_client_request request = {
+		.id = x->id,
+		.method = x->method,
+		.target = x->target,
+		.body = x->body,
+		.headers = x->headers,
+		.timeout_ms = x->timeout_ms,
+		.pieces = x->pieces,
+		.hijacks = x->hijacks,
+	};
+	struct slice query = x->target, path = slice_cut(&query, '?');
+
+	/* Without the query: a client may have put a registry's login into it. */
+	log_printf(LOG_DEBUG, "engine call %llu: %.*s %.*s", (unsigned long long)request.id,
+		   SLICE_ARGS(request.method), SLICE_ARGS(path));
+	engine_client_call(&w->engine, &request);
+}
+
+void working_task_files(struct working *w, const struct effect_task_files *x)
+{
+	struct event ev = { .kind = EVENT_TASK_FILES, .task_files.task_id = x->task_id };
+	struct errmsg msg = { { 0 } };
+
+	if (task_files_apply(w->config->run_dir, x, &msg) < 0)
+		log_printf(LOG_ERROR, "%s", msg.text);
+	ev.task_files.why = slice_of(msg.text);
+	if (x->count)
+		daemon_deliver(w->queue, WORKER, &ev);
+}
+
+void working_processes(struct working *w, const struct effect_processes *x)
+{
+	struct event ev = { .kind = EVENT_PROCESSES };
+	struct buf living;
+
+	buf_init(&living, x->lines.len + 1);
+	process_living(x->lines, &living);
+	ev.processes.living = buf_slice(&living);
+	daemon_deliver(w->queue, WORKER, &ev);
+	buf_done(&living);
+}

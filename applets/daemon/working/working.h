@@ -1,0 +1,63 @@
+/* working.h - the worker, with its engine, its tasks' files and its transfers. I/O.
+ *
+ * Results reach the worker only as events. This folder calls node/, ports/, events/ and host/.
+ */
+#ifndef SB_APPLETS_DAEMON_WORKING_WORKING_H
+#define SB_APPLETS_DAEMON_WORKING_WORKING_H
+#include "applets/daemon/ports/channel.h"
+#include "applets/worker/worker.h"
+#include "base/map.h"
+#include "docker/netview.h"
+#include "io/engine_client.h"
+#include "io/file.h"
+
+/* ---- working.c ---- */
+
+struct working {
+	struct loop *loop;
+	struct daemon_config *config;
+	struct event_queue *queue;
+	struct worker *worker;
+	struct engine_client engine;	/* for the worker */
+	char files_dir[FILE_PATH_MAX + 8];	/* task_files.h */
+	struct engine_client_handler engine_handler;
+};
+
+/* Creates the worker. config: what other parts tell it; this adds the node's names and files. */
+void working_create(struct working *w, struct worker_config *config);
+/* Returns this node's networks, until the worker's next step; without a worker, no networks. */
+struct netview engine_calls_view(const struct working *w, struct arena *a, int with_aliases);
+/* Prepares `engine`, which connects at the first call. */
+void working_init(struct working *w);
+/* EFFECT_ENGINE_CALL of the worker. */
+void engine_calls_start(struct working *w, const struct effect_engine_call *x);
+/* Carry out EFFECT_TASK_FILES and EFFECT_PROCESSES. */
+void working_task_files(struct working *w, const struct effect_task_files *x);
+void working_processes(struct working *w, const struct effect_processes *x);
+
+/* ---- jobs.c ---- */
+
+/* The processes that move images and volumes between nodes. */
+struct jobs {
+	struct loop *loop;
+	struct daemon_config *config;
+	struct arena *arena;
+	struct event_queue *queue;
+	struct own_node *node;
+	struct working *working;
+	struct map running;		/* id -> struct job_process */
+	struct channel *asking;		/* during EVENT_TRANSFER_ASKED */
+	const char *copies_dir;
+	struct loop_timer sweep_timer, archive_timer;
+};
+
+/* Carries out EFFECT_TRANSFER. */
+void jobs_transfer(struct jobs *j, const struct effect_transfer *x);
+/* Passes another node's request for a transfer to the worker. */
+void jobs_asked(struct jobs *j, struct channel *c, struct slice request);
+/* Also thaws the containers that a killed daemon has left frozen. */
+void jobs_init(struct jobs *j);
+void jobs_done(struct jobs *j);
+/* Removes all copies of volumes. */
+void jobs_wipe(struct jobs *j);
+#endif
