@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "applets/cli/progress.h"
-#include "applets/cli/staying.h"
+#include "applets/cli/node_volumes.h"
 #include "base/map.h"
 #include "model/settings.h"
 #include "model/task.h"
@@ -23,7 +23,7 @@ struct moves {
 	uint64_t moved_ms;	/* when a task last made progress */
 	int64_t since_ns;	/* rebalancing: tasks that were created later are new */
 	unsigned on_node;	/* draining: number of tasks on the node */
-	struct staying staying;	/* draining: the node's volumes, in `look` */
+	struct node_volumes volumes;	/* draining: the node's volumes, in `look` */
 	unsigned held;		/* draining: tasks that wait for one of them */
 	uint64_t copying_ms;	/* draining: when a volume was last on its way */
 	unsigned arrived, failed;	/* new tasks */
@@ -125,7 +125,7 @@ static int awaits_successor(struct moves *m, const struct task *old, const struc
 		if (!task_is_active(t) || t->status.state == TASK_RUNNING)
 			continue;
 		if ((causes_of_status(&t->status) & CAUSE_HOME_AWAITED) &&
-		    staying_holds(&m->staying, t))
+		    node_volumes_holds(&m->volumes, t))
 			m->held++;
 		else
 			waits = 1;
@@ -152,9 +152,9 @@ static int compare_by_slot(const void *left, const void *right)
 /* Returns 1 while volumes leave the node, 0, or an error. A large one may take hours. */
 static int poll_drained_volumes(struct moves *m, int is_down)
 {
-	const struct staying *s = &m->staying;
+	const struct node_volumes *s = &m->volumes;
 	uint64_t now_ms = m->cli->now_ms(m->cli);
-	int err = staying_read(m->cli, &m->look, m->subject, &m->staying, &m->msg);
+	int err = node_volumes_read(m->cli, &m->look, m->subject, &m->volumes, &m->msg);
 
 	if (err < 0)
 		return err;
@@ -216,8 +216,8 @@ int moves_wait_drained(struct cli *cli, const char *node_id)
 
 	arena_init(&m.look);
 	status = wait_for_moves(&m, poll_drain);
-	if (status == 0 && (m.staying.count || m.held) && !is_leaving_data(&m)) {
-		staying_print(cli, &m.staying);
+	if (status == 0 && (m.volumes.count || m.held) && !is_leaving_data(&m)) {
+		node_volumes_print(cli, &m.volumes);
 		(void)cli_fail(cli, "the node is drained, but services need the data on it: their "
 			       "tasks wait until it is active again");
 		status = MOVES_DATA_STAYS;

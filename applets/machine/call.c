@@ -127,7 +127,7 @@ static int send_call(struct machine *m, struct call *c, const struct remote_requ
 		c->status = 0;
 		c->code = "";
 		c->answer = NULL;
-		if (c->pace && !m->is_unpaced && pace_wait(m, c->pace))
+		if (c->rate_limit && !m->skips_rate_limit && rate_limit_wait(m, c->rate_limit))
 			break;
 		err = attempt_call(m, c, r, answer, msg);
 		if (i >= tries_for(c, err) || answer->retry_after_s > CALL_WAIT_MAX_S)

@@ -9,7 +9,7 @@
 #ifndef SB_MACHINE_CALL_H
 #define SB_MACHINE_CALL_H
 #include "applets/machine/machine.h"
-#include "applets/machine/pace.h"
+#include "applets/machine/rate_limit.h"
 #include "applets/cli/tree.h"
 
 enum {
@@ -32,7 +32,7 @@ struct call {
 	const struct tree *body;	/* JSON, or NULL */
 	const char *headers;	/* more headers, each with "\r\n"; or NULL */
 	const char *form;	/* for call_form: the body, as an HTML form sends it */
-	const struct pace *pace;	/* or NULL */
+	const struct rate_limit *rate_limit;	/* or NULL */
 	/*
 	 * For a request that creates something: a member of "Driver". It is saved as 1, with
 	 * CALL_TIME, before each attempt. It is 0 again, in memory, if no attempt can have created

@@ -13,7 +13,7 @@
 #ifndef SB_MACHINE_CLOUD_H
 #define SB_MACHINE_CLOUD_H
 #include "applets/machine/driver.h"
-#include "applets/machine/pace.h"
+#include "applets/machine/rate_limit.h"
 
 enum {
 	CLOUD_SETTLE_S = 150
@@ -51,7 +51,7 @@ struct cloud {
 	cloud_step find_key;
 	/* Finds the secret that requests use now. ERR_DENIED: there is no secret. */
 	int (*secret)(struct machine *m, const char **value, struct errmsg *msg);
-	struct pace pace;
+	struct rate_limit rate_limit;
 	/* For rest.h: "/v2"; the member of a page that announces another; the largest page. */
 	const char *prefix, *next_page;
 	int page_size;

@@ -91,9 +91,9 @@ int commands_state(struct machine *m, enum machine_state *state, struct errmsg *
 		return errmsg_set(msg, ERR_UNSUPPORTED, "there is no driver \"%s\"; programs named "
 			"docker-machine-driver-%s cannot be used", name, name);
 	/* One question should not wait behind a large `create`, nor write to the store. */
-	m->is_unpaced = 1;
+	m->skips_rate_limit = 1;
 	err = m->driver->state(m, state, msg);
-	m->is_unpaced = 0;
+	m->skips_rate_limit = 0;
 	return err;
 }
 

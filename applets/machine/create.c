@@ -7,7 +7,7 @@
 #include "applets/machine/create_flags.h"
 #include "applets/machine/provision.h"
 #include "applets/machine/release.h"
-#include "applets/machine/several.h"
+#include "applets/machine/host_values.h"
 #include "applets/machine/swarm.h"
 
 /* ---- create ------------------------------------------------------------------------- */
@@ -237,7 +237,7 @@ static int check_several(struct cli *cli, const struct driver *driver)
 		err = create_flags_take_own(cli, &all[i], (uint32_t)i, &msg);
 	}
 	if (err == 0)
-		err = several_check(all, (uint32_t)cli->arg_count, &msg);
+		err = host_values_check(all, (uint32_t)cli->arg_count, &msg);
 	return err < 0 ? cli_usage(cli, "%s", msg.text) : 0;
 }
 

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "applets/machine/cloud.h"
-#include "applets/machine/several.h"
+#include "applets/machine/host_values.h"
 
 static const char *const roles[] = { "worker", "manager", NULL };
 
@@ -237,8 +237,8 @@ int create_flags_take_own(struct cli *cli, struct machine *m, uint32_t index, st
 		const union value *v = value_at(cli, i);
 
 		if (setting_at(m->driver, i)->flags & SETTING_EACH)
-			err = several_take(m, setting_at(m->driver, i), v->list,
-				(struct several_place){ index, (uint32_t)cli->arg_count }, msg);
+			err = host_values_take(m, setting_at(m->driver, i), v->list,
+				(struct host_values_place){ index, (uint32_t)cli->arg_count }, msg);
 	}
 	return err;
 }

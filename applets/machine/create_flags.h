@@ -5,7 +5,7 @@
 
 /* Stores the settings that are the same for all names of the command. */
 void create_flags_take(struct cli *cli, struct machine *m);
-/* Stores the settings that differ for the name number `index`. Errors of several_take. */
+/* Stores the settings that differ for the name number `index`. Errors of host_values_take. */
 int create_flags_take_own(struct cli *cli, struct machine *m, uint32_t index, struct errmsg *msg);
 /* Refuses a flag that would make --resume look elsewhere for what exists: prints why, and returns
  * CLI_FAILED. */

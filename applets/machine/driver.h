@@ -40,7 +40,7 @@ enum {
 };
 
 enum { SETTING_EACH = 64 };	/* a text or a number that may be given once for each name of
-				 * `create`: see several.h */
+				 * `create`: see host_values.h */
 
 /* One flag of `create`, and its place in the config. */
 struct setting {

@@ -39,7 +39,7 @@ struct machine {
 	struct world *world;
 	int is_saved_secret_refused;	/* 1: prefer any other secret to the saved one */
 	int is_account_unproven;	/* 1: cloud_check_account has failed */
-	int is_unpaced;			/* 1: requests skip the queue of pace.h */
+	int skips_rate_limit;		/* 1: requests skip the queue of rate_limit.h */
 };
 
 /* Members of "Driver" that all drivers share, for driver_text and driver_number. */

@@ -20,7 +20,7 @@ int rest_send(struct machine *m, struct call c, struct tree **answer, struct err
 	if (err < 0)
 		return err;
 	c.provider = cloud->name;
-	c.pace = &cloud->pace;
+	c.rate_limit = &cloud->rate_limit;
 	c.url = arena_printf(m->arena, "%s%s%s", driver_text_or_default(m, "APIURL"), cloud->prefix,
 			     c.url);
 	err = call_provider(m, &c, answer, msg);

@@ -5,7 +5,7 @@
 #include "applets/cli/moves.h"
 #include "applets/node/node.h"
 #include "applets/cli/rows.h"
-#include "applets/cli/staying.h"
+#include "applets/cli/node_volumes.h"
 #include "applets/cli/task_table.h"
 #include "model/node.h"
 
@@ -170,7 +170,7 @@ static int remove_nodes(struct cli *cli)
 	const struct remove_options *o = cli->options;
 	int status = cli_delete(cli, o->force > 0 ? "/nodes/%s?force=1" : "/nodes/%s");
 
-	staying_print_removed(cli);
+	node_volumes_print_removed(cli);
 	return status;
 }
 

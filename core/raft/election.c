@@ -165,7 +165,7 @@ static void pre_campaign(struct raft *r, struct raft_update *u)
 
 void raft_election_tick(struct raft *r, struct raft_update *u)
 {
-	raft_patience_missed(r);
+	raft_timeout_missed(r);
 	if (!raft_may_campaign(r)) {
 		r->leader = 0;
 		r->role = RAFT_FOLLOWER;

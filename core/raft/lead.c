@@ -291,7 +291,7 @@ static void quorum_check(struct raft *r, struct raft_update *u)
 void raft_lead_tick(struct raft *r, struct raft_update *u)
 {
 	if (r->heartbeat_ms && u->now_ms > r->heartbeat_ms)
-		raft_patience_late(r, u->now_ms - r->heartbeat_ms, u->now_ms);
+		raft_timeout_late(r, u->now_ms - r->heartbeat_ms, u->now_ms);
 	if (r->transfer_to && u->now_ms >= r->transfer_ms)
 		r->transfer_to = 0;
 	if (u->now_ms >= r->quorum_ms)

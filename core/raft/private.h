@@ -189,14 +189,14 @@ void raft_end(const struct raft *r, const struct raft_standing *before, struct r
 struct raft_message *raft_send_new(struct raft *r, enum raft_message_type type, uint64_t to,
 				   struct raft_update *u);
 
-/* ---- patience.c: the election timeout follows the delays that living members show ---- */
+/* ---- timeout.c: the election timeout follows the delays that living members show ---- */
 
 /* Call these before and after a member's message is handled; the first before heard_ms changes. */
-void raft_patience_heard(struct raft *r, const struct raft_peer *peer, const struct raft_message *m,
+void raft_timeout_heard(struct raft *r, const struct raft_peer *peer, const struct raft_message *m,
 			 uint64_t now_ms);
-void raft_patience_expect(struct raft *r, uint64_t from, const struct raft_message *m);
+void raft_timeout_expect(struct raft *r, uint64_t from, const struct raft_message *m);
 /* Notes that we give up our leader for its silence. */
-void raft_patience_missed(struct raft *r);
+void raft_timeout_missed(struct raft *r);
 /* Notes that this process was so late for a heartbeat. */
-void raft_patience_late(struct raft *r, uint64_t late_ms, uint64_t now_ms);
+void raft_timeout_late(struct raft *r, uint64_t late_ms, uint64_t now_ms);
 #endif

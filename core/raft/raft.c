@@ -314,13 +314,13 @@ void raft_receive(struct raft *r, uint64_t from, const struct raft_message *m,
 		return;
 	}
 	if (peer) {
-		raft_patience_heard(r, peer, m, u->now_ms);
+		raft_timeout_heard(r, peer, m, u->now_ms);
 		peer->heard_ms = u->now_ms;
 		peer->active |= m->term == r->hard.term;
 		raft_had_heard(peer, m);
 	}
 	receive_message(r, from, m, u);
-	raft_patience_expect(r, from, m);
+	raft_timeout_expect(r, from, m);
 	raft_end(r, &before, u);
 }
 

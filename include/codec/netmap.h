@@ -152,7 +152,7 @@ struct netmap {
 	uint8_t forwards_short_names;	/* dns forwards unknown names without a dot */
 	/* Only in the record of a service: */
 	const char *stack;		/* NULL: none */
-	const char **routes;		/* the service's routes, as texts (applets/routes/route.h) */
+	const char **routes;		/* the service's routes as texts (applets/routes/route.h) */
 	uint32_t route_count;
 	int is_unprobed;		/* the nodes do not try its ports, routes and tasks */
 	int is_traefik;			/* the service is Traefik: lb leaves Traefik's labels to

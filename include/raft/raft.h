@@ -50,9 +50,9 @@ enum {
 	 * connections close, and its followers begin an election at once. */
 	RAFT_ELECTION_MS = 300,
 	/* Where leaders or followers were late and alive, the timeout grows up to this. The longest
-	 * delay counts in full for RAFT_PATIENCE_MS, and by half as much after each such time. */
+	 * delay counts in full for RAFT_DELAY_KEPT_MS, and by half as much after each such time. */
 	RAFT_ELECTION_MAX_MS = 5000,
-	RAFT_PATIENCE_MS = 5 * 60 * 1000,
+	RAFT_DELAY_KEPT_MS = 5 * 60 * 1000,
 	RAFT_HEARTBEAT_MS = 100,
 	/* RAFT_FORCE raises the term by this much: by more than the elections that this member
 	 * missed. */

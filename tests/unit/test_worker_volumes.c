@@ -3,7 +3,7 @@
 #include <string.h>
 #include "docker/docker.h"
 #include "model/volume.h"
-#include "rig.h"
+#include "worker_rig.h"
 #include "unit.h"
 
 /* ---- holdings ---- */

@@ -10,7 +10,7 @@
 enum { RETRIES_MAX = 100 };
 
 /* These two actions have allowances of their own: 5 requests, and 2 more each second. */
-static const struct pace launches = { "amazonec2-launches", 3, 600 };
+static const struct rate_limit launches = { "amazonec2-launches", 3, 600 };
 
 const char *amazon_api_add(struct machine *m, const char *parameters, const char *name,
 			   const char *value)
@@ -194,7 +194,7 @@ int amazon_api_send(struct machine *m, struct amazon_request *r, const struct tr
 		.url = "",
 		.form = arena_printf(m->arena, "Action=%s&Version=2016-11-15%s", r->action,
 				     r->parameters),
-		.pace = is_launch ? &launches : &m->driver->cloud->pace,
+		.rate_limit = is_launch ? &launches : &m->driver->cloud->rate_limit,
 		.pending = r->pending,
 		.tries = count_amazon_tries(m),
 		.parse = parse_amazon_answer,

@@ -592,7 +592,7 @@ static const struct cloud amazonec2 = {
 		 delete_key_pair, has_borrowed_pair, NULL },
 	.choose = choose_amazonec2, .find_key = find_account_witness, .secret = amazon_api_secret,
 	/* The tightest allowance of these actions is 50 requests, and 5 more each second. */
-	.pace = { "amazonec2", 40, 250 },
+	.rate_limit = { "amazonec2", 40, 250 },
 };
 
 const struct driver driver_amazonec2 = {

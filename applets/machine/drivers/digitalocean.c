@@ -418,7 +418,7 @@ static const struct cloud digitalocean = {
 		 delete_account_key, has_fingerprint, MACHINE_SSH_KEY },
 	.choose = choose_droplet, .find_key = find_droplet_key, .secret = rest_secret,
 	/* The limits are 250 requests in a minute, and 5,000 in an hour. */
-	.pace = { "digitalocean", 140, 750 },
+	.rate_limit = { "digitalocean", 140, 750 },
 	.prefix = "/v2", .next_page = "links.pages.next", .page_size = 200,
 };
 

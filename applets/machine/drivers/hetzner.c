@@ -448,7 +448,7 @@ static const struct cloud hetzner = {
 		 delete_hetzner_key, NULL, NULL },
 	.choose = choose_hetzner, .find_key = find_hetzner_key, .secret = rest_secret,
 	/* A project has 3,600 requests, and regains one each second. Others may need some. */
-	.pace = { "hetzner", 600, 1000 },
+	.rate_limit = { "hetzner", 600, 1000 },
 	.prefix = "/v1", .next_page = "meta.pagination.next_page", .page_size = 50,
 };
 

@@ -1,13 +1,14 @@
-/* staying.h - the volumes that keep services on a node, for commands that take the node away. Pure.
+/* node_volumes.h - the volumes that keep services on a node, for commands that take it away.
+ * Pure.
  */
-#ifndef SB_APPLETS_CLI_STAYING_H
-#define SB_APPLETS_CLI_STAYING_H
+#ifndef SB_APPLETS_CLI_NODE_VOLUMES_H
+#define SB_APPLETS_CLI_NODE_VOLUMES_H
 #include "applets/cli/cli.h"
 
 struct task;
 
 /* The volumes of a drained node at one moment. */
-struct staying {
+struct node_volumes {
 	const struct json *volumes; /* private; NULL: the swarm's level has no volumes */
 	const char *node_id; /* private */
 	unsigned count; /* whose home the node is, and that services need */
@@ -17,13 +18,13 @@ struct staying {
 };
 
 /* Reads the node's volumes into a. 0, or an error of cli_get. */
-int staying_read(struct cli *cli, struct arena *a, const char *node_id, struct staying *out,
-		 struct errmsg *msg);
+int node_volumes_read(struct cli *cli, struct arena *a, const char *node_id,
+		      struct node_volumes *out, struct errmsg *msg);
 /* Returns 1 if the task needs a volume that is still on the node, or if that is not known. */
-int staying_holds(const struct staying *s, const struct task *t);
+int node_volumes_holds(const struct node_volumes *s, const struct task *t);
 /* Prints a line on stderr for each volume of `count`, with the command that moves it. */
-void staying_print(struct cli *cli, const struct staying *s);
+void node_volumes_print(struct cli *cli, const struct node_volumes *s);
 /* After `node rm`: prints on stderr what becomes of the volumes on the nodes that the command's
  * arguments name. Prints nothing if the API does not tell. */
-void staying_print_removed(struct cli *cli);
+void node_volumes_print_removed(struct cli *cli);
 #endif

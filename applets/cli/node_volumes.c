@@ -1,5 +1,5 @@
-/* Implements staying.h with GET /swarm/volumes (applets/manager/api/volumes.h). */
-#include "applets/cli/staying.h"
+/* Implements node_volumes.h with GET /swarm/volumes (applets/manager/api/volumes.h). */
+#include "applets/cli/node_volumes.h"
 #include "model/task.h"
 
 /* Returns "db, etcd.2": the users that run where the volume is; "" without any. */
@@ -41,10 +41,10 @@ static int read_volume_list(struct cli *cli, struct arena *a, const char *node,
 	return err < 0 ? err : cli_parse_shown(a, answer.body, list, msg);
 }
 
-int staying_read(struct cli *cli, struct arena *a, const char *node_id, struct staying *out,
-		 struct errmsg *msg)
+int node_volumes_read(struct cli *cli, struct arena *a, const char *node_id,
+		      struct node_volumes *out, struct errmsg *msg)
 {
-	struct staying s = { .node_id = node_id };
+	struct node_volumes s = { .node_id = node_id };
 	int err = read_volume_list(cli, a, node_id, &s.volumes, msg);
 
 	/* The first release lacks the route, and a swarm of its level refuses it. */
@@ -63,7 +63,7 @@ int staying_read(struct cli *cli, struct arena *a, const char *node_id, struct s
 	return 0;
 }
 
-int staying_holds(const struct staying *s, const struct task *t)
+int node_volumes_holds(const struct node_volumes *s, const struct task *t)
 {
 	for (const struct json *v = json_first(s->volumes); v; v = json_next(v)) {
 		const struct json *users =
@@ -82,7 +82,7 @@ int staying_holds(const struct staying *s, const struct task *t)
 	return !s->volumes;
 }
 
-void staying_print(struct cli *cli, const struct staying *s)
+void node_volumes_print(struct cli *cli, const struct node_volumes *s)
 {
 	struct arena *a = cli->arena;
 
@@ -113,7 +113,7 @@ static int is_removed_home(const struct cli *cli, const struct json *holder)
 	       slice_is(json_string(json_get(holder, "NodeState")), "removed");
 }
 
-void staying_print_removed(struct cli *cli)
+void node_volumes_print_removed(struct cli *cli)
 {
 	struct arena *a = cli->arena;
 	const struct json *list = NULL;

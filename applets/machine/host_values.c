@@ -1,5 +1,5 @@
-/* Implements several.h. */
-#include "applets/machine/several.h"
+/* Implements host_values.h. */
+#include "applets/machine/host_values.h"
 #include <string.h>
 
 enum { PORT_MAX = 65535 };
@@ -24,8 +24,8 @@ static struct strings split_given(struct machine *m, const struct setting *s, st
 	return all;
 }
 
-int several_take(struct machine *m, const struct setting *s, struct strings given,
-		 struct several_place place, struct errmsg *msg)
+int host_values_take(struct machine *m, const struct setting *s, struct strings given,
+		     struct host_values_place place, struct errmsg *msg)
 {
 	struct strings all = split_given(m, s, given);
 	int is_address = strcmp(s->key, MACHINE_ADDRESS) == 0;
@@ -61,7 +61,7 @@ static int is_same_host(const struct machine *a, const struct machine *b)
 	       driver_number(a, MACHINE_SSH_PORT) == driver_number(b, MACHINE_SSH_PORT);
 }
 
-int several_check(const struct machine *all, uint32_t count, struct errmsg *msg)
+int host_values_check(const struct machine *all, uint32_t count, struct errmsg *msg)
 {
 	for (const struct machine *b = all; b < all + count; b++) {
 		for (const struct machine *a = all; a < b; a++) {

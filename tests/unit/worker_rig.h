@@ -1,10 +1,10 @@
-/* rig.h - a worker between an engine, a driver and a leader, for tests of volumes. Pure.
+/* worker_rig.h - a worker between an engine, a driver and a leader, for tests of volumes. Pure.
  *
  * The engine answers at once, and each test ends the jobs itself. JSON is written with ' in place
  * of ".
  */
-#ifndef SB_UNIT_RIG_H
-#define SB_UNIT_RIG_H
+#ifndef SB_UNIT_WORKER_RIG_H
+#define SB_UNIT_WORKER_RIG_H
 #include "applets/worker/worker.h"
 #include "model/session.h"
 

@@ -75,7 +75,7 @@ TEST(the_election_timeout_returns_when_the_hosts_are_fast_again)
 	for (int i = 0; i < 3; i++)
 		stall_member(cluster_lead(&slow)->id, 500);
 	CHECK(cluster_lead(&slow)->raft.election_ms > 1000);
-	cluster_run(&slow, (uint64_t)8 * RAFT_PATIENCE_MS);
+	cluster_run(&slow, (uint64_t)8 * RAFT_DELAY_KEPT_MS);
 	CHECK(failover_ms(0) <= 450);
 	cluster_done(&slow);
 }

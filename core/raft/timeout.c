@@ -15,7 +15,7 @@ static void learn_from_gap(struct raft *r, uint64_t gap_ms, uint64_t now_ms)
 {
 	uint64_t wanted_ms = gap_ms * MARGIN;
 
-	if (now_ms - r->election_since_ms >= RAFT_PATIENCE_MS) {
+	if (now_ms - r->election_since_ms >= RAFT_DELAY_KEPT_MS) {
 		r->election_ms = RAFT_ELECTION_MS + (r->election_ms - RAFT_ELECTION_MS) / 2;
 		r->election_since_ms = now_ms;
 	}
@@ -28,15 +28,15 @@ static void learn_from_gap(struct raft *r, uint64_t gap_ms, uint64_t now_ms)
 
 /* After a transfer of the leadership, the old leader has no reason to send anything. So a message
  * of a later term ends a gap only if we have waited for the member in vain. */
-void raft_patience_heard(struct raft *r, const struct raft_peer *peer, const struct raft_message *m,
-			 uint64_t now_ms)
+void raft_timeout_heard(struct raft *r, const struct raft_peer *peer, const struct raft_message *m,
+			uint64_t now_ms)
 {
 	if (peer->heard_ms && peer->regular_term &&
 	    (peer->regular_term == m->term || peer->is_missed))
 		learn_from_gap(r, now_ms - peer->heard_ms, now_ms);
 }
 
-void raft_patience_expect(struct raft *r, uint64_t from, const struct raft_message *m)
+void raft_timeout_expect(struct raft *r, uint64_t from, const struct raft_message *m)
 {
 	struct raft_peer *peer = raft_peer_find(r, from);
 	int is_regular =
@@ -49,7 +49,7 @@ void raft_patience_expect(struct raft *r, uint64_t from, const struct raft_messa
 	peer->is_missed = 0;
 }
 
-void raft_patience_missed(struct raft *r)
+void raft_timeout_missed(struct raft *r)
 {
 	struct raft_peer *peer = r->leader ? raft_peer_find(r, r->leader) : NULL;
 
@@ -57,7 +57,7 @@ void raft_patience_missed(struct raft *r)
 		peer->is_missed = 1;
 }
 
-void raft_patience_late(struct raft *r, uint64_t late_ms, uint64_t now_ms)
+void raft_timeout_late(struct raft *r, uint64_t late_ms, uint64_t now_ms)
 {
 	learn_from_gap(r, RAFT_HEARTBEAT_MS + late_ms, now_ms);
 }

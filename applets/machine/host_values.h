@@ -1,10 +1,10 @@
-/* several.h - one `create` for several hosts that exist: pairs values with names. Pure. */
-#ifndef SB_MACHINE_SEVERAL_H
-#define SB_MACHINE_SEVERAL_H
+/* host_values.h - one `create` for several hosts that exist: pairs values with names. Pure. */
+#ifndef SB_MACHINE_HOST_VALUES_H
+#define SB_MACHINE_HOST_VALUES_H
 #include "applets/machine/driver.h"
 
 /* A machine's place among the names of one command. */
-struct several_place {
+struct host_values_place {
 	uint32_t index, count;
 };
 
@@ -14,8 +14,8 @@ struct several_place {
  * separate values, too, except in a key's path. ERR_INVALID with msg: another number of values, an
  * empty one among several, or a number that is no port.
  */
-int several_take(struct machine *m, const struct setting *s, struct strings given,
-		 struct several_place place, struct errmsg *msg);
+int host_values_take(struct machine *m, const struct setting *s, struct strings given,
+		     struct host_values_place place, struct errmsg *msg);
 /* ERR_INVALID with msg: two machines have the same name, or the same address and SSH port. */
-int several_check(const struct machine *all, uint32_t count, struct errmsg *msg);
+int host_values_check(const struct machine *all, uint32_t count, struct errmsg *msg);
 #endif

@@ -1,5 +1,5 @@
-/* Implements pace.h. */
-#include "applets/machine/pace.h"
+/* Implements rate_limit.h. */
+#include "applets/machine/rate_limit.h"
 
 #include "base/timefmt.h"
 
@@ -19,7 +19,7 @@ static int64_t read_whole_at_ms(struct machine *m, const char *path)
 	return at_ms;
 }
 
-int pace_wait(struct machine *m, const struct pace *p)
+int rate_limit_wait(struct machine *m, const struct rate_limit *p)
 {
 	const char *folder = arena_printf(m->arena, "%s/cache", m->store);
 	const char *path = arena_printf(m->arena, "%s/%s.pace", folder, p->name);

@@ -1,5 +1,5 @@
-/* Implements rig.h. */
-#include "rig.h"
+/* Implements worker_rig.h. */
+#include "worker_rig.h"
 #include <stdio.h>
 #include <string.h>
 #include "base/mem.h"
