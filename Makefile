@@ -77,7 +77,7 @@ ifneq ($(filter-out bearssl openssl,$(TLS)),)
 $(error TLS=$(TLS): use openssl, or leave it out for bearssl)
 endif
 APPLETS := $(filter applets/%.c,$(subst :, ,$(PARTS)))
-UNIT := $(sort $(wildcard tests/unit/*.c))
+UNIT := $(sort $(wildcard tests/unit/*.c tests/unit/*/*.c tests/unit/*/*/*.c))
 MAIN := applets/box/main.c
 PURE := $(filter-out $(call with,edge),$(CORE) $(APPLETS))
 FUZZERS := $(patsubst tests/fuzz/%.c,%,$(sort $(wildcard tests/fuzz/fuzz_*.c)))
@@ -101,7 +101,7 @@ WARN := -Wall -Wextra -Wshadow -Wconversion -Wvla -Wmissing-prototypes $(if $(WE
 # clang means more by these than gcc: each enum that is kept in an int, each { 0 } within a struct.
 WARN_CC := $(WARN) $(if $(findstring clang,$(shell $(CC) --version 2>&1)), \
 	-Wno-conversion -Wno-missing-field-initializers -Wno-string-plus-int)
-BASE := -std=c11 -D_GNU_SOURCE -Iinclude -I. -Itests/unit -pipe -fno-common
+BASE := -std=c11 -D_GNU_SOURCE -Iinclude -I. -Itests/unit/support -pipe -fno-common
 SAN := -fsanitize=address,undefined -fno-sanitize-recover=all
 LIBS := -lbearssl -lsodium -ltomcrypt -lcjson -lyaml -lnghttp2 -lz
 # musl has crypt_r itself; glibc, which the tests use, has it in libcrypt.
@@ -151,7 +151,7 @@ cc_asan = $(HOSTCC)
 flags_asan := $(BASE) $(WARN) -Wno-maybe-uninitialized -Og $(DEBUG) -fno-omit-frame-pointer $(SAN)
 # Tests run only once: optimising them would cost more time than it saves.
 $(BUILD)/obj/asan/tests/%.o: speed := -O0 --param asan-instrumentation-with-call-threshold=0
-$(BUILD)/obj/asan/tests/unit/test_io_splice.o: speed := -O1	# except this: it compares many MB
+$(BUILD)/obj/asan/tests/unit/io/test_io_splice.o: speed := -O1	# except this: it compares many MB
 cc_cov = $(HOSTCC)
 flags_cov := $(BASE) $(WARN) -O0 -g -DSB_COVERAGE --coverage -fprofile-update=atomic
 cc_host = $(HOSTCC)
@@ -275,7 +275,7 @@ release:
 # For clangd and its like: how each file is compiled. No file needs to be built before.
 compile_commands.json: how = $(HOSTCC) $(BASE) $(WARN) $(patsubst %,-DSB_%=__FILE__,VERSION SYSTEMD OPENRC) $(LIBS_INCLUDE)
 compile_commands.json: FORCE
-	$Qseparator='['; for f in $(CORE) $(OPENSSL) $(APPLETS) $(wildcard tests/*/*.c); do \
+	$Qseparator='['; for f in $(CORE) $(OPENSSL) $(APPLETS) $(sort $(UNIT) $(wildcard tests/*/*.c)); do \
 		printf '%s\n{"directory": "%s", "file": "%s", "command": "%s"}' "$$separator" \
 			'$(CURDIR)' "$$f" "$(how) -c $$f"; separator=,; \
 	done >$@; echo ']' >>$@
@@ -329,7 +329,7 @@ $(BUILD)/clock/swarmbox: $(call obj,release,$(MAIN) tests/lab/preload/clock.c) \
 	$Q$(link_release) -s
 
 # Benchmarks of single parts.
-$(BUILD)/handshake: $(call obj,host,tests/bench/handshake.c tests/unit/devcert.c) \
+$(BUILD)/handshake: $(call obj,host,tests/bench/handshake.c tests/unit/support/devcert.c) \
 		$(BUILD)/obj/host/libswarmbox.a
 	$(call say,LD,$@)
 	$Q$(HOSTCC) -o $@ $^ $(LIBS)

@@ -8,7 +8,7 @@
  * A driver decides what to request and interprets the answers. It reaches the provider with
  * call_provider (call.h: JSON, retries, rate limits), and programs, files and the clock with
  * m->world (world.h). So its test can provide answers and check the requests:
- * tests/unit/test_machine_store.c and machine_fake.h.
+ * tests/unit/machine/test_machine_store.c and machine_fake.h.
  *
  * Rules for `create`; a driver whose machines cost money follows cloud.h, too:
  *

@@ -6,7 +6,7 @@
 #include <string.h>
 #include <time.h>
 #include "applets/daemon/ports/channel.h"
-#include "tests/unit/devcert.h"
+#include "tests/unit/support/devcert.h"
 
 enum { CLIENT, SERVER, ENDS, ROUNDS = 300, TURNS_MAX = 200 };
 

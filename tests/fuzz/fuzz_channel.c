@@ -8,7 +8,7 @@
 #include "crypt/x509.h"
 #include "fuzz.h"
 /* NOLINTNEXTLINE(bugprone-suspicious-include): the fuzzers' archive has no file of the tests */
-#include "tests/unit/devcert.c"
+#include "tests/unit/support/devcert.c"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -7,7 +7,7 @@
 #include <string.h>
 #include "crypt/tls.h"
 #include "fuzz.h"
-#include "tests/unit/devcert.c"	/* the seeds were recorded with this certificate */
+#include "tests/unit/support/devcert.c"	/* the seeds were recorded with this certificate */
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

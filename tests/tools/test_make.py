@@ -29,14 +29,15 @@ class Make(unittest.TestCase):
     def test_layers_bring_the_folders_that_they_use_but_not_their_tests(self):
         files = compiled("ONLY=base http")
         self.assertEqual({os.path.dirname(file) for file in files},
-                         {"core/base", "core/codec", "core/http", "tests/unit"})
-        tests = [*TREE.glob("tests/unit/test_base_*.c"), *TREE.glob("tests/unit/test_http_*.c")]
+                         {"core/base", "core/codec", "core/http",
+                          "tests/unit/base", "tests/unit/http", "tests/unit/support"})
+        tests = [*TREE.glob("tests/unit/base/*.c"), *TREE.glob("tests/unit/http/*.c")]
         self.assertCountEqual([TREE / file for file in files if "/test_" in file], tests)
 
     def test_a_word_chooses_by_the_name_of_a_file_or_of_a_test(self):
         files = compiled("TESTS=base_cron a_master_answers_a_weaker")
         self.assertEqual([file for file in files if "/test_" in file],
-                         ["tests/unit/test_base_cron.c", "tests/unit/test_lb_vrrp.c"])
+                         ["tests/unit/base/test_base_cron.c", "tests/unit/lb/float/test_lb_vrrp.c"])
 
     def test_a_misspelled_choice_is_refused_in_one_line(self):
         for setting, why in [("ONLY=base htp", "'htp' is not a layer; .* http "),

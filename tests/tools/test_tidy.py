@@ -39,7 +39,7 @@ CLEAN = {
     "include/base/buf.h": header("BASE_BUF"),
     "include/io/spawn.h": header("IO_SPAWN", '#include "base/buf.h"\n'),
     "core/io/spawn.c": function("spawn_start", "\tfork();\n"),
-    "tests/unit/unit.h": header("UNIT"),
+    "tests/unit/support/unit.h": header("UNIT"),
     "tests/unit/test.c": '#include "applets/box/all.h"\n' + function("test_all", "\tfork();\n"),
     "applets/box/all.h": header("ALL", '#include "applets/lb/lb.h"\nextern const int all[];\n'),
     "applets/box/all.c": "const int all[] = { 0 };\n" + function("all_run", "\tlb_run();\n"),

@@ -1,7 +1,7 @@
 /* unapplied.h - the settings that the API accepts, and the swarm does not apply. Pure.
  *
- * Each function adds warnings to the call (warnings.h). tests/unit/test_api_effects.c fails for a
- * field of the model that has neither an effect nor a warning.
+ * Each function adds warnings to the call (warnings.h). tests/unit/manager/api/test_api_effects.c
+ * fails for a field of the model that has neither an effect nor a warning.
  */
 #ifndef SB_APPLETS_MANAGER_API_UNAPPLIED_H
 #define SB_APPLETS_MANAGER_API_UNAPPLIED_H

@@ -12,7 +12,7 @@
 
 #define SCENARIO(name) "tests/sim/scenario/" name ".scenario"
 #define LAB(name)      "tests/lab/test_" name ".sh"
-#define UNIT(name)     "tests/unit/test_" name ".c"
+#define UNIT(name)     "tests/unit/" name ".c"
 #define COMPARISON     "tests/lab/docker/commands"
 #define COUNT(array)   (sizeof(array) / sizeof(*(array)))
 
@@ -116,8 +116,9 @@ static row tested_elsewhere[] = {
 	{ "Constraints", SCENARIO("constraint"), "--constraint" },
 	{ "SpreadDescriptor", SCENARIO("placement_preferences"), "--placement-pref" },
 	{ "MaxReplicas", SCENARIO("placement_filters"), "--replicas-max-per-node" },
-	{ "Platforms.Architecture", UNIT("orchestrate_placing"), "Architecture" },
-	{ "Platforms.OS", UNIT("orchestrate_placing"), "OS" },
+	{ "Platforms.Architecture", UNIT("manager/placement/test_orchestrate_placing"),
+	  "Architecture" },
+	{ "Platforms.OS", UNIT("manager/placement/test_orchestrate_placing"), "OS" },
 	{ "Networks.Aliases", LAB("network"), "alias=" },
 	{ "ForceUpdate", SCENARIO("rollback_settings"), "--force" },
 	{ "Replicated.Replicas", SCENARIO("rollback_settings"), "--replicas" },
@@ -138,8 +139,8 @@ static row tested_elsewhere[] = {
 	{ "RollbackConfig.MaxFailureRatio", SCENARIO("rollback_settings"), "-failure-ratio" },
 	{ "RollbackConfig.Order", SCENARIO("rollback_settings"), "--rollback-order" },
 	{ "EndpointSpec.Mode", COMPARISON, "dnsrr" },
-	{ "Ports.Name", UNIT("dns_names"), "SRV" },
-	{ "Ports.HostIP", UNIT("api_port_addresses"), "HostIP" },
+	{ "Ports.Name", UNIT("dns/test_dns_names"), "SRV" },
+	{ "Ports.HostIP", UNIT("manager/api/test_api_port_addresses"), "HostIP" },
 	{ "Ports.Protocol", COMPARISON, "protocol=udp" },
 	{ "Ports.TargetPort", COMPARISON, "target=" },
 	{ "Ports.PublishedPort", COMPARISON, "published=" },
@@ -159,7 +160,7 @@ static row tested_elsewhere[] = {
 	{ "node.Role", SCENARIO("levels"), "node promote" },
 	{ "node.Availability", SCENARIO("drain"), "--availability" },
 	{ "secret.Name", SCENARIO("secret"), "secret create" },
-	{ "secret.Labels", UNIT("api_payloads"), "Labels" },
+	{ "secret.Labels", UNIT("manager/api/test_api_payloads"), "Labels" },
 	{ "secret.Data", SCENARIO("secret"), "secret create" },
 	{ "Templating.Name", LAB("secrets"), "--template-driver" },
 };

@@ -2,9 +2,9 @@
 #include <string.h>
 
 #include "applets/cli/progress.h"
-#include "tests/unit/cli_fake.h"
-#include "tests/unit/quotes.h"
-#include "tests/unit/unit.h"
+#include "cli_fake.h"
+#include "quotes.h"
+#include "unit.h"
 
 #define POLICY "'RestartPolicy':{'Condition':'on-failure','MaxAttempts':1,'Delay':600000000000}"
 #define SERVICE(update) \

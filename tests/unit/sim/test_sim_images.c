@@ -1,8 +1,8 @@
 /* Failing pulls and failing second copies in a simulated swarm. The scenarios image_*.scenario have
  * the cases with few events. */
 #include <string.h>
-#include "../sim/images.h"
-#include "../sim/scenario.h"
+#include "tests/sim/images.h"
+#include "tests/sim/scenario.h"
 #include "unit.h"
 
 static int step_shows(struct scenario *s, const char *step, const char *part)
