@@ -5,7 +5,7 @@
  */
 #ifndef SB_APPLETS_DAEMON_API_API_H
 #define SB_APPLETS_DAEMON_API_API_H
-#include "io/api_server.h"
+#include "applets/daemon/server/api_server.h"
 #include "io/engine_client.h"
 #include "step/step.h"
 

@@ -6,7 +6,7 @@
 #ifndef SB_APPLETS_DAEMON_EVENTS_EVENTS_H
 #define SB_APPLETS_DAEMON_EVENTS_EVENTS_H
 #include "applets/daemon/host/config.h"
-#include "io/api_server.h"
+#include "applets/daemon/server/api_server.h"
 #include "step/step.h"
 
 enum who { MANAGER, WORKER };

@@ -9,7 +9,7 @@
 #include "applets/daemon/managing/manager_links.h"
 #include "applets/manager/api/api.h"
 #include "applets/store/committed.h"
-#include "io/api_server.h"
+#include "applets/daemon/server/api_server.h"
 
 /* ---- managing.c ---- */
 

@@ -3,7 +3,7 @@
 #ifndef SB_APPLETS_DAEMON_MANAGING_PAGE_H
 #define SB_APPLETS_DAEMON_MANAGING_PAGE_H
 #include "crypt/sha256.h"
-#include "io/api_server.h"
+#include "applets/daemon/server/api_server.h"
 
 struct page {
 	struct loop *loop;

@@ -17,7 +17,7 @@
 #include "applets/daemon/host/service_manager.h"
 #include "applets/worker/worker.h"
 #include "http/url.h"
-#include "io/api_server.h"
+#include "applets/daemon/server/api_server.h"
 #include "io/clock.h"
 #include "io/helper.h"
 #include "io/log.h"

@@ -10,7 +10,7 @@
  * get its answer, and is then considered gone. If it is gone already, its reset arrives as soon as
  * we send.
  */
-#include "io/api_server.h"
+#include "applets/daemon/server/api_server.h"
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>

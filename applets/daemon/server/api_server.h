@@ -6,8 +6,8 @@
  * that hijacked connections (attach, exec) and uploads of any size work. Only their path is
  * rewritten: into the normal form (http_path_normal), and to a version that the engine accepts.
  */
-#ifndef SB_IO_API_SERVER_H
-#define SB_IO_API_SERVER_H
+#ifndef SB_DAEMON_API_SERVER_H
+#define SB_DAEMON_API_SERVER_H
 #include <sys/types.h>
 #include "base/err.h"
 #include "base/map.h"

@@ -2,7 +2,7 @@
  * I/O. */
 #ifndef SB_UNIT_SERVER_BENCH_H
 #define SB_UNIT_SERVER_BENCH_H
-#include "io/api_server.h"
+#include "applets/daemon/server/api_server.h"
 #include "scratch.h"
 
 struct server_bench {
