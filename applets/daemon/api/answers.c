@@ -11,8 +11,11 @@ static struct api_server *server_of(struct answers *a, uint64_t id)
 
 void daemon_answer(struct answers *a, const struct effect_reply *x)
 {
-	struct http_reply reply = { .status = x->status, .content_type = x->type,
-				    .headers = x->headers, .body = x->body, .more = x->more };
+	struct http_reply reply = { .status = x->status,
+				    .content_type = x->type,
+				    .headers = x->headers,
+				    .body = x->body,
+				    .more = x->more };
 
 	if (x->status == REPLY_BY_ENGINE)
 		engine_calls_pass(a->calls, x->to.id);

@@ -73,7 +73,7 @@ struct engine_choice {
 	struct helpers *helpers;
 	struct event_merge *events;
 	struct engine_calls *calls;
-	struct loop_timer timer;	/* searches while no engine is known */
+	struct loop_timer timer; /* searches while no engine is known */
 };
 
 /* Gives the API's socket the engine's group, and searches for an engine until there is one. */
@@ -173,7 +173,7 @@ struct api_clients {
 	struct engine_choice *choice;
 	struct waiting *waiting;
 	struct local_api *local;
-	int listeners[SERVER_LISTENERS];	/* the API's listeners for the next program; -1:
+	int listeners[SERVER_LISTENERS]; /* the API's listeners for the next program; -1:
 						 * none */
 };
 

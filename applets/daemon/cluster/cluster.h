@@ -26,7 +26,7 @@ struct starter {
 	struct arena *arena;
 	struct api_server *server;
 	struct daemon_process *process;
-	uint64_t id;	/* until it is answered; 0: none */
+	uint64_t id; /* until it is answered; 0: none */
 	struct loop_timer timer;
 };
 
@@ -45,9 +45,9 @@ struct manager_contacts {
 	struct daemon_config *config;
 	struct own_node *node;
 	struct working *working;
-	struct arena saved_arena;	/* of config->node.contacts, since links_remember */
+	struct arena saved_arena; /* of config->node.contacts, since links_remember */
 	struct arena managers_arena;
-	struct manager_address *managers;	/* the last list, if it has both families */
+	struct manager_address *managers; /* the last list, if it has both families */
 	uint32_t manager_count;
 };
 
@@ -105,14 +105,14 @@ struct renewal {
 	struct links *links;
 	struct loop_timer timer;
 	struct enrol enrol;
-	uint64_t id;			/* of the request to this node's own manager; 0 = none */
+	uint64_t id; /* of the request to this node's own manager; 0 = none */
 	int asking;
-	int own;			/* 1: this node's own manager was asked */
-	int now;			/* 1: the present certificate has the wrong role or
+	int own; /* 1: this node's own manager was asked */
+	int now; /* 1: the present certificate has the wrong role or
 					 * issuer */
-	int asked_now;			/* value of `now` when the request was sent */
-	struct buf key, request;	/* the new private key in PEM, and the request for it */
-	struct enrol question;		/* asks whether this node was removed; channels
+	int asked_now; /* value of `now` when the request was sent */
+	struct buf key, request; /* the new private key in PEM, and the request for it */
+	struct enrol question; /* asks whether this node was removed; channels
 					 * NULL: no question is open */
 };
 
@@ -141,11 +141,11 @@ struct own_session {
 	struct manager_contacts *contacts;
 	struct links *links;
 	struct renewal *renewal;
-	struct agent_client agent;		/* only on a worker */
+	struct agent_client agent; /* only on a worker */
 	struct agent_client_handler agent_handler;
-	uint64_t own;			/* the manager's id of our own agent's session */
-	uint64_t session;		/* the worker's id of its session; 0: none */
-	int welcome;			/* on a worker: a leader has sent it something */
+	uint64_t own; /* the manager's id of our own agent's session */
+	uint64_t session; /* the worker's id of its session; 0: none */
+	int welcome; /* on a worker: a leader has sent it something */
 };
 
 /* Opens the sessions, after EVENT_START of manager and worker. */

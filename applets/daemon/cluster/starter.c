@@ -6,9 +6,9 @@
 #include "io/clock.h"
 
 enum {
-	ACTIVE_MS = 2000,	/* longest time between an unlocked node's start and the answer; an
+	ACTIVE_MS = 2000, /* longest time between an unlocked node's start and the answer; an
 				 * election takes less */
-	ENTER_MS = 60000,	/* the same for a new node, which may have to copy a large log */
+	ENTER_MS = 60000, /* the same for a new node, which may have to copy a large log */
 };
 
 /* Answers an init as Docker does. */
@@ -17,8 +17,10 @@ static void answer_node_id(struct starter *s, uint64_t request, const char *node
 	char text[ID_LEN + 4];
 
 	snprintf(text, sizeof(text), "\"%s\"\n", node_id);
-	api_server_reply(s->server, request, &(struct http_reply){
-		.status = 200, .content_type = SLICE("application/json"), .body = slice_of(text) });
+	api_server_reply(s->server, request,
+			 &(struct http_reply){ .status = 200,
+					       .content_type = SLICE("application/json"),
+					       .body = slice_of(text) });
 }
 
 void waiting_answer(struct starter *s, int status, const char *why)
@@ -57,7 +59,8 @@ void waiting_alone(struct starter *s, const struct effect_reply *x)
 
 static void on_starter_time(struct loop_timer *t)
 {
-	static const char late[] = "Timeout was reached before node joined. The attempt to join "
+	static const char late[] =
+		"Timeout was reached before node joined. The attempt to join "
 		"the swarm will continue in the background. Use the \"docker info\" command to see "
 		"the current swarm status of your node. Keep all other managers running until it "
 		"votes. If this host was a manager under another name, demote that node";

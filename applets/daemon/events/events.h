@@ -30,8 +30,8 @@ struct event_queue {
 	/* Follows each step. Its own events come before those that wait. */
 	void (*stepped)(void *context);
 	void *context;
-	int began;			/* the machines have got their first events */
-	int ended;			/* no further event is delivered */
+	int began; /* the machines have got their first events */
+	int ended; /* no further event is delivered */
 	int stepping;
 	struct machine machines[2];
 	struct queued *first, **last;
@@ -58,13 +58,13 @@ struct daemon_process {
 	struct daemon_config *config;
 	struct api_server *server;
 	struct event_queue *queue;
-	int announced;			/* the node has been ready */
+	int announced; /* the node has been ready */
 	int is_stopping;
-	int restart;			/* with `ended`: restart from the disk's content */
-	int left;			/* this node has left its swarm */
-	struct swarm_entry *alone;	/* restart as the swarm's only manager; NULL: do not */
+	int restart; /* with `ended`: restart from the disk's content */
+	int left; /* this node has left its swarm */
+	struct swarm_entry *alone; /* restart as the swarm's only manager; NULL: do not */
 	struct loop_timer restart_timer;
-	int status;			/* for exit */
+	int status; /* for exit */
 };
 
 /* Informs the process that started this daemon, once: "ready\n", "locked\n", or why the node cannot

@@ -8,7 +8,7 @@
 /* A snapshot that a forked copy of this process is writing. */
 struct saving {
 	struct loop_child child;
-	int result_fd;			/* the copy reports the result here */
+	int result_fd; /* the copy reports the result here */
 };
 
 /* ---- recorder.c ---- */
@@ -17,7 +17,7 @@ struct saving {
 struct recorder {
 	struct daemon_config *config;
 	struct daemon_process *process;
-	int fd;				/* -1: nothing is recorded */
+	int fd; /* -1: nothing is recorded */
 	uint64_t written;
 	struct seal_key key;
 	struct buf out, snapshot, records;
@@ -46,12 +46,12 @@ struct manager_disk {
 	struct recorder *recorder;
 	struct storage storage;
 	struct background log_syncer;
-	struct background store_syncer;	/* publishes the leader's snapshot */
-	struct saving saving;		/* valid while storage.saving_index is set */
-	struct loop_timer probe_timer;	/* after a disk failure: tests whether the disk is writable
+	struct background store_syncer; /* publishes the leader's snapshot */
+	struct saving saving; /* valid while storage.saving_index is set */
+	struct loop_timer probe_timer; /* after a disk failure: tests whether the disk is writable
 					 * again */
-	struct metrics_histogram syncs;	/* of the log */
-	uint64_t sync_us;		/* the last one; written by the syncing thread */
+	struct metrics_histogram syncs; /* of the log */
+	uint64_t sync_us; /* the last one; written by the syncing thread */
 };
 
 /* Syncs the log in a thread; the loop reports the result. Returns 1 if the manager has already

@@ -17,8 +17,8 @@ struct managing {
 	struct daemon_config *config;
 	struct own_node *node;
 	struct recorder *recorder;
-	struct manager *manager;	/* NULL on a worker */
-	struct local_node *local;	/* of a worker */
+	struct manager *manager; /* NULL on a worker */
+	struct local_node *local; /* of a worker */
 	struct committed committed;
 };
 

@@ -16,8 +16,7 @@ static int is_welcome(void *context, uint64_t id, const char *name, uint64_t num
 static void on_peer_up(void *context, uint64_t id, const char *name, uint64_t number)
 {
 	struct peers *p = context;
-	struct event ev = { .kind = EVENT_PEER_UP,
-			    .peer_up = { id, slice_of(name), number } };
+	struct event ev = { .kind = EVENT_PEER_UP, .peer_up = { id, slice_of(name), number } };
 
 	daemon_deliver(p->queue, MANAGER, &ev);
 }
@@ -52,7 +51,8 @@ static void refuse_early_manager(struct peers *p, uint64_t id, enum early_sign s
 	struct errmsg line;
 
 	manager_links_refuse(&p->links, id);
-	errmsg_set(&line, 0, "the manager%s%s runs a swarmbox that is too old to work with this "
+	errmsg_set(&line, 0,
+		   "the manager%s%s runs a swarmbox that is too old to work with this "
 		   "one: install this version on all managers, and restart them together",
 		   address ? " at" : " that answers", address ? address : "");
 	log_printf(LOG_ERROR, "%s", line.text);
@@ -75,9 +75,8 @@ static void on_peer_body(void *context, uint64_t id, struct slice body)
 
 void peers_start(struct peers *p)
 {
-	p->handler =
-		(struct manager_links_handler){ p, is_welcome, on_peer_up, on_peer_down,
-						on_peer_body };
+	p->handler = (struct manager_links_handler){ p, is_welcome, on_peer_up, on_peer_down,
+						     on_peer_body };
 	manager_links_init(&p->links, p->loop, &p->handler, &p->node->channels,
 			   identity_manager_unit, p->config->node.raft_id);
 }

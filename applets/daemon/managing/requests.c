@@ -40,8 +40,9 @@ void daemon_refuse(struct api_server *server, uint64_t id, int status, const cha
 	effects_init(&fx);
 	managing_error(&fx, id, status, why);
 	x = &fx.items[0].reply;
-	api_server_reply(server, id, &(struct http_reply){
-		.status = x->status, .content_type = x->type, .body = x->body });
+	api_server_reply(server, id,
+			 &(struct http_reply){
+				 .status = x->status, .content_type = x->type, .body = x->body });
 	effects_done(&fx);
 }
 
@@ -51,13 +52,13 @@ struct slice clients_headers(int engines)
 
 	snprintf(headers, sizeof(headers),
 		 "Api-Version: 1.%d\r\nDocker-Experimental: false\r\nOstype: linux\r\n"
-		 "Server: Docker/swarmbox-%.99s (linux)\r\n", api_version_minor(engines),
-		 version_text);
+		 "Server: Docker/swarmbox-%.99s (linux)\r\n",
+		 api_version_minor(engines), version_text);
 	return slice_of(headers);
 }
 
 void clients_versions(struct api_server *server, const struct effect_engine_versions *x)
 {
 	api_server_engine_versions(server, x->lowest, x->highest);
-	(void)clients_headers(x->highest);	/* the server has this slice */
+	(void)clients_headers(x->highest); /* the server has this slice */
 }

@@ -10,7 +10,7 @@
 #include "io/sock.h"
 
 enum {
-	SETTLE_MS = 300,	/* between a change of the host's addresses and our check */
+	SETTLE_MS = 300, /* between a change of the host's addresses and our check */
 };
 
 void address_watch_restore_routes(const struct address_watch *a)
@@ -60,7 +60,7 @@ static void on_addresses_timer(struct loop_timer *t)
 	address_watch_restore_routes(a);
 	if (address_watch_follow(a))
 		daemon_restart(a->process);
-	else	/* a wait may end, or a route may come, without news */
+	else /* a wait may end, or a route may come, without news */
 		loop_timer_set(a->loop, t, loop_now_ms(a->loop) + ADDRESS_WAIT_MS / 10);
 }
 
@@ -85,7 +85,7 @@ void address_watch_start(struct address_watch *a)
 	if (fd >= 0 && loop_watch(a->loop, &a->addresses, fd, EPOLLIN) == 0)
 		return;
 	log_printf(LOG_WARNING, "cannot watch this host's addresses: changes take effect after a "
-		   "restart");
+				"restart");
 	if (fd >= 0)
 		close(fd);
 }

@@ -4,6 +4,7 @@
  */
 #ifndef SB_APPLETS_DAEMON_NETWORK_NETWORK_H
 #define SB_APPLETS_DAEMON_NETWORK_NETWORK_H
+#include <stdbool.h>
 #include "applets/daemon/network/connections.h"
 #include "applets/daemon/network/probe.h"
 #include "io/netlink.h"
@@ -19,14 +20,14 @@ struct daemon_network {
 	struct working *working;
 	struct helpers *helpers;
 	struct netlink_watch links_watch;
-	int rules_fd;			/* of netlink_send_kept */
+	int rules_fd; /* of netlink_send_kept */
 	struct connections connections;
 	struct probe probe;
-	char tunnel_key[64];		/* public, in base64 */
-	struct loop_child check;	/* of the network (doctor.c) */
-	uint64_t check_id;		/* of EFFECT_CHECK; 0: no check is running */
-	int check_output;		/* descriptor of a file in memory */
-	bool keeps_routes;		/* adverts_keep has run */
+	char tunnel_key[64]; /* public, in base64 */
+	struct loop_child check; /* of the network (doctor.c) */
+	uint64_t check_id; /* of EFFECT_CHECK; 0: no check is running */
+	int check_output; /* descriptor of a file in memory */
+	bool keeps_routes; /* adverts_keep has run */
 };
 
 /* Prepares lb, dns and the tunnel. 0 or an error with msg. */
@@ -65,14 +66,14 @@ struct daemon_firewall {
 	struct problems *problems;
 	struct event_queue *queue;
 	struct daemon_network *network;
-	int has_ipv6;		/* it is open for networks with IPv6, too */
-	unsigned ipv6_looks;	/* of the timer, since ip6tables began to refuse */
-	struct loop_child script;	/* changes it */
-	int output;		/* the script's: descriptor of a file in memory */
-	struct loop_timer timer;	/* set while it is open */
-	uint64_t legacy;	/* the state of iptables-legacy before the script */
-	int has_vrrp;		/* likewise: a program speaks VRRP */
-	int has_seen_docker;	/* Docker has had its chain in iptables */
+	int has_ipv6; /* it is open for networks with IPv6, too */
+	unsigned ipv6_looks; /* of the timer, since ip6tables began to refuse */
+	struct loop_child script; /* changes it */
+	int output; /* the script's: descriptor of a file in memory */
+	struct loop_timer timer; /* set while it is open */
+	uint64_t legacy; /* the state of iptables-legacy before the script */
+	int has_vrrp; /* likewise: a program speaks VRRP */
+	int has_seen_docker; /* Docker has had its chain in iptables */
 };
 
 /* Carries out EFFECT_FIREWALL. While the firewall is open, a timer looks for changes. */
@@ -89,7 +90,7 @@ struct address_watch {
 	struct event_queue *queue;
 	struct daemon_process *process;
 	struct own_node *node;
-	struct loop_watch addresses;	/* reports changes of this host's addresses */
+	struct loop_watch addresses; /* reports changes of this host's addresses */
 	struct loop_timer addresses_timer;
 };
 

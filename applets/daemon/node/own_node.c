@@ -43,7 +43,8 @@ int own_node_open(struct own_node *n, struct errmsg *msg)
 	if (err < 0)
 		return err;
 	if (c->create && node_file_exists(c->data_dir))
-		return errmsg_set(msg, ERR_EXISTS, "This node is already part of a swarm. Use "
+		return errmsg_set(msg, ERR_EXISTS,
+				  "This node is already part of a swarm. Use "
 				  "\"swarmbox leave\" to leave this swarm first.");
 	return 0;
 }
@@ -56,7 +57,8 @@ int own_node_load(struct own_node *n, struct errmsg *msg)
 	if (err < 0)
 		return err;
 	if (c->node.raft_id == 0)
-		return errmsg_set(msg, ERR_INVALID, "%s: restored from a backup: run 'swarmbox "
+		return errmsg_set(msg, ERR_INVALID,
+				  "%s: restored from a backup: run 'swarmbox "
 				  "init --force-new-cluster' to make it the swarm's only manager; "
 				  "if others still run, remove the folder and join them instead",
 				  c->data_dir);
@@ -71,7 +73,8 @@ int own_node_load_identity(struct own_node *n, struct errmsg *msg)
 	int err = identity_load(n->trust, &n->dir, msg);
 
 	if (err == ERR_NOT_FOUND)
-		return errmsg_set(msg, ERR_CORRUPT, "%s/identity: missing, so this node has no "
+		return errmsg_set(msg, ERR_CORRUPT,
+				  "%s/identity: missing, so this node has no "
 				  "certificate: restore the folder from a copy, or leave the swarm "
 				  "with 'swarmbox leave --force' and join again",
 				  c->data_dir);
@@ -100,8 +103,8 @@ void own_node_take_keys(struct own_node *n)
 	struct daemon_config *c = n->config;
 
 	if (n->trust->root_key.len) {
-		c->node.swarm_id = arena_str(n->arena,
-					     slice_of(n->trust->cert.subject.organisation));
+		c->node.swarm_id =
+			arena_str(n->arena, slice_of(n->trust->cert.subject.organisation));
 		c->node.root_cert = arena_str(n->arena, n->trust->roots);
 		c->node.root_key = arena_str(n->arena, n->trust->root_key);
 	}
@@ -160,7 +163,7 @@ int links_trust(struct own_node *n, struct identity *next, struct errmsg *msg)
 	n->tls_info = next->tls_info;
 	free_older(next, loop_now_ms(n->loop));
 	show_identity(n);
-	daemon_deliver(n->queue, WORKER, &look);	/* it reports the new certificate */
+	daemon_deliver(n->queue, WORKER, &look); /* it reports the new certificate */
 	return 0;
 }
 

@@ -17,10 +17,10 @@ struct own_node {
 	struct arena *arena;
 	struct event_queue *queue;
 	struct datadir dir;
-	int founder;			/* as in node.json, until the swarm is founded */
-	int is_manager;			/* from the certificate's role */
-	struct identity *trust;		/* our certificate, and the roots that we trust */
-	struct tls_info tls_info;	/* for the worker's report */
+	int founder; /* as in node.json, until the swarm is founded */
+	int is_manager; /* from the certificate's role */
+	struct identity *trust; /* our certificate, and the roots that we trust */
+	struct tls_info tls_info; /* for the worker's report */
 	struct channel_config channels;
 };
 

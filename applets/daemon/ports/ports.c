@@ -6,8 +6,8 @@
 #include "io/sock.h"
 
 /* As in lb, only a port that should be open to IPv6 clients is a problem. */
-static void note_failed_twin(struct ports *p, const struct loop_watch *first,
-			     enum ipv6_reach reach, const char *why, bool is_retry)
+static void note_failed_twin(struct ports *p, const struct loop_watch *first, enum ipv6_reach reach,
+			     const char *why, bool is_retry)
 {
 	const union sock_address at = sock_own_end(first->fd);
 	const bool is_ipv6 = ip_family(sock_address_ip(&at.any)) == IP_V4;

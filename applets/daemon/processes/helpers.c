@@ -21,8 +21,7 @@ enum { TAKE_TRIES = 50, TAKE_AGAIN_MS = 10 };
 /* In a container, all processes end with the first. */
 static bool may_have_standby(const struct helpers *h)
 {
-	return h->config->api_path[0] == '/' && !getenv(HOST_ROOT_IN_IMAGE) &&
-	       !h->is_on_trial;
+	return h->config->api_path[0] == '/' && !getenv(HOST_ROOT_IN_IMAGE) && !h->is_on_trial;
 }
 
 int helpers_is_api_new(const struct helpers *h, int has_listener)

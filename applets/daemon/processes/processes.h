@@ -21,9 +21,9 @@ struct helpers {
 	struct daemon_process *process;
 	struct working *working;
 	struct helper_process lb, acme, dns, tunnel, standby;
-	struct arena standby_arena;	/* of its arguments */
-	int api_is_new;			/* running tasks may mount an earlier socket of the API */
-	bool is_on_trial;		/* this program (program.h) */
+	struct arena standby_arena; /* of its arguments */
+	int api_is_new; /* running tasks may mount an earlier socket of the API */
+	bool is_on_trial; /* this program (program.h) */
 };
 
 /* Returns 1 if running containers may mount a socket that is dead. has_listener: the previous
@@ -61,11 +61,11 @@ struct stopping {
 	struct program *program;
 	enum { STOPPING_NOT, STOPPING_ASKS, STOPPING_TELLS, STOPPING_DONE } phase;
 	enum stop_reason reason;
-	struct loop_child child;	/* lists systemd's jobs */
-	int jobs;			/* its output, a file in memory */
+	struct loop_child child; /* lists systemd's jobs */
+	int jobs; /* its output, a file in memory */
 	struct loop_timer timer;
-	uint64_t began_ms;		/* of STOPPING_TELLS */
-	uint64_t until_ms;		/* the end of a wait that makes no progress */
+	uint64_t began_ms; /* of STOPPING_TELLS */
+	uint64_t until_ms; /* the end of a wait that makes no progress */
 	bool has_ended_lb;
 };
 

@@ -8,7 +8,7 @@
 #include "io/log.h"
 
 enum {
-	LEFT_FILES_MAX = 1 << 20,	/* bytes of task ids */
+	LEFT_FILES_MAX = 1 << 20, /* bytes of task ids */
 };
 
 void working_create(struct working *w, struct worker_config *config)
@@ -31,7 +31,7 @@ void working_create(struct working *w, struct worker_config *config)
 struct netview engine_calls_view(const struct working *w, struct arena *a, int with_aliases)
 {
 	return w->queue->began ? worker_netview(w->worker, a, loop_now_ms(w->loop), with_aliases) :
-			  (struct netview){ .arena = a };
+				 (struct netview){ .arena = a };
 }
 
 static void on_engine_reply(void *context, uint64_t id, int status, struct slice body,

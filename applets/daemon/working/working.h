@@ -18,8 +18,8 @@ struct working {
 	struct daemon_config *config;
 	struct event_queue *queue;
 	struct worker *worker;
-	struct engine_client engine;	/* for the worker */
-	char files_dir[FILE_PATH_MAX + 8];	/* task_files.h */
+	struct engine_client engine; /* for the worker */
+	char files_dir[FILE_PATH_MAX + 8]; /* task_files.h */
 	struct engine_client_handler engine_handler;
 };
 
@@ -45,8 +45,8 @@ struct jobs {
 	struct event_queue *queue;
 	struct own_node *node;
 	struct working *working;
-	struct map running;		/* id -> struct job_process */
-	struct channel *asking;		/* during EVENT_TRANSFER_ASKED */
+	struct map running; /* id -> struct job_process */
+	struct channel *asking; /* during EVENT_TRANSFER_ASKED */
 	const char *copies_dir;
 	struct loop_timer sweep_timer, archive_timer;
 };
