@@ -9,6 +9,7 @@
  *	filters.c       ?filters=; listing.c: long lists, in pieces
  *	certificate.c   nodes that want to join; logs.c: log streams
  *	events.c        the stream of changes; exec.c: commands in tasks
+ *	node_stream.c   what logs and commands share: the way from a node to a client
  *	level_rise.c    what keeps the swarm's level down
  *	volumes.c       the volumes of all hosts; volume_use.c: their users and states
  *	volume_move.c volume_holders.c    their changes; sharing.c: what a deploy means for them

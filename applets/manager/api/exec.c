@@ -8,18 +8,16 @@
  * starts the command only with its first credit, which proves that the client has the answer.
  */
 #include <string.h>
+#include "applets/manager/api/node_stream.h"
 #include "applets/manager/api/private.h"
 #include "applets/manager/api/level_rise.h"
-#include "base/mem.h"
 
 enum { EXECS_MAX = 256 };	/* one step may have to end all, with two effects each */
 enum { NAMES_MAX = 4096 };	/* runc hangs over a very long error text */
 
 struct exec {
-	char id[ID_LEN + 1];
-	struct address output;	/* the request that gets the output */
+	struct node_stream way;
 	struct address input;	/* the request whose input is on its way; id 0: none */
-	struct address session;
 	uint64_t pieces;	/* of output, received so far */
 	uint64_t credit;	/* as last sent */
 	int is_upgrade, is_archive;
@@ -27,8 +25,8 @@ struct exec {
 
 static void order_exec(struct effects *fx, const struct exec *x, struct session_exec *order)
 {
-	order->id = x->id;
-	order_node(fx, x->session, &(struct session_order){ .exec = order });
+	order->id = x->way.id;
+	order_node(fx, x->way.session, &(struct session_order){ .exec = order });
 }
 
 static void answer_input(struct effects *fx, struct exec *x)
@@ -41,7 +39,7 @@ static void answer_input(struct effects *fx, struct exec *x)
 static void forget_exec(struct api *api, struct effects *fx, struct exec *x)
 {
 	answer_input(fx, x);
-	mem_free(map_remove(&api->execs, slice_of(x->id)));
+	node_stream_close(&api->execs, &x->way);
 }
 
 static void send_output(struct api *api, struct effects *fx, struct exec *x,
@@ -53,9 +51,9 @@ static void send_output(struct api *api, struct effects *fx, struct exec *x,
 	model_encode(&b.w, &session_output_table, MODEL_API, output);
 	buf_add_char(&b.text, '\n');
 	if (x->is_upgrade)
-		api_applied(fx, x->output, &(struct outcome){ 200, buf_slice(&b.text) });
+		api_applied(fx, x->way.client, &(struct outcome){ 200, buf_slice(&b.text) });
 	else
-		reply_piece(fx, x->output, buf_slice(&b.text), !output->end);
+		reply_piece(fx, x->way.client, buf_slice(&b.text), !output->end);
 	buf_done(&b.text);
 	if (output->end || x->is_upgrade)
 		forget_exec(api, fx, x);
@@ -66,9 +64,9 @@ void api_output(struct api *api, struct effects *fx, struct address session,
 {
 	static const struct session_output flood = { .end = 1,
 		.err = "the task's node sends more output than it may" };
-	struct exec *x = map_get(&api->execs, slice_of(output->id));
+	struct exec *x = node_stream_find(&api->execs, output->id, session);
 
-	if (!x || !address_equal(&x->session, &session))
+	if (!x)
 		return;
 	if (output->written)
 		answer_input(fx, x);
@@ -78,10 +76,10 @@ void api_output(struct api *api, struct effects *fx, struct address session,
 
 void exec_sent(struct api *api, struct effects *fx, struct address request)
 {
-	for (struct map_entry *e = map_first(&api->execs); e; e = map_next(e)) {
-		struct exec *x = e->value;
+	struct node_stream_walk w = { map_first(&api->execs), .client = &request };
 
-		if (!address_equal(&x->output, &request) || x->credit > x->pieces + EXEC_WINDOW / 2)
+	for (struct exec *x = node_stream_next(&w); x; x = node_stream_next(&w)) {
+		if (x->credit > x->pieces + EXEC_WINDOW / 2)
 			continue;
 		x->credit = x->pieces + EXEC_WINDOW;
 		order_exec(fx, x, &(struct session_exec){ .credit = x->credit });
@@ -90,33 +88,27 @@ void exec_sent(struct api *api, struct effects *fx, struct address request)
 
 void exec_gone(struct api *api, struct effects *fx, struct address request)
 {
-	for (struct map_entry *e = map_first(&api->execs); e; e = map_next(e)) {
-		struct exec *x = e->value;
+	struct node_stream_walk w = { map_first(&api->execs), .client = &request };
+	struct exec *x = node_stream_next(&w);
 
-		if (!address_equal(&x->output, &request))
-			continue;
+	if (x) {
 		order_exec(fx, x, &(struct session_exec){ .cancel = 1 });
 		forget_exec(api, fx, x);
-		return;
 	}
 }
 
 void exec_lost(struct api *api, struct effects *fx, const struct address *session)
 {
-	struct map_entry *next;
+	struct node_stream_walk w = { map_first(&api->execs), .session = session };
 
-	for (struct map_entry *e = map_first(&api->execs); e; e = next) {
-		struct exec *x = e->value;
+	for (struct exec *x = node_stream_next(&w); x; x = node_stream_next(&w)) {
 		const struct session_output end = { .end = 1, .err =
 			!session ? "the swarm's leader changed" :
 			x->is_archive ? "the connection to this node broke" :
 			"the connection to the task's node broke" };
 
-		next = map_next(e);
-		if (session && !address_equal(&x->session, session))
-			continue;
 		if (x->is_upgrade) {
-			api_error(fx, x->output, 503, "%s", end.err);
+			api_error(fx, x->way.client, 503, "%s", end.err);
 			forget_exec(api, fx, x);
 		} else {
 			send_output(api, fx, x, &end);
@@ -126,9 +118,7 @@ void exec_lost(struct api *api, struct effects *fx, const struct address *sessio
 
 void exec_done(struct api *api)
 {
-	for (struct map_entry *e = map_first(&api->execs); e; e = map_next(e))
-		mem_free(e->value);
-	map_done(&api->execs);
+	node_stream_close_all(&api->execs);
 }
 
 /* ---- requests ---- */
@@ -153,18 +143,14 @@ static int read_order(struct call *c, const struct table *table, int max, void *
 /* Returns NULL after replying with an error. */
 static struct exec *open_exec(struct call *c, struct address session)
 {
-	struct exec *x;
+	struct node_stream way = { .client = c->from, .session = session };
 
 	if (c->api->execs.count >= EXECS_MAX) {
 		fail(c, 503, "%d commands run in tasks: end one first", EXECS_MAX);
 		return NULL;
 	}
-	x = mem_new(sizeof(*x));
-	id_new(c->turn->rng, x->id);
-	x->output = c->from;
-	x->session = session;
-	map_set(&c->api->execs, slice_of(x->id), x);
-	return x;
+	id_new(c->turn->rng, way.id);
+	return node_stream_open(&c->api->execs, &way, sizeof(struct exec));
 }
 
 static enum api_outcome reply_first_line(struct call *c, const char *line)
@@ -207,7 +193,7 @@ static enum api_outcome begin_exec(struct call *c, const struct task *t)
 	order.task_id = t->meta.id;
 	order_exec(fx, x, &order);
 	effects_log(fx, LOG_INFO, "a client runs a command in task %s", t->meta.id);
-	return reply_first_line(c, arena_printf(c->turn->arena, "{\"ID\":\"%s\"}", x->id));
+	return reply_first_line(c, arena_printf(c->turn->arena, "{\"ID\":\"%s\"}", x->way.id));
 }
 
 enum api_outcome exec_archive(struct call *c, const struct node *node, struct transfer *job)
@@ -224,7 +210,7 @@ enum api_outcome exec_archive(struct call *c, const struct node *node, struct tr
 		    job->action == TRANSFER_EXPORT ? "exports" : "stages an archive for",
 		    job->volumes.items[0], node->meta.id);
 	body_begin(&b);
-	json_printf(&b.w, "{'ID':%s,'NodeID':%s,'Host':%s}", x->id, node->meta.id, host);
+	json_printf(&b.w, "{'ID':%s,'NodeID':%s,'Host':%s}", x->way.id, node->meta.id, host);
 	reply_first_line(c, buf_str(&b.text));
 	buf_done(&b.text);
 	return API_REPLIED;
@@ -312,7 +298,7 @@ enum api_outcome exec_upgrade(struct call *c)
 		return API_REPLIED;
 	x->is_upgrade = 1;
 	x->credit = 1;
-	order.id = x->id;
+	order.id = x->way.id;
 	order.level = level_rise_floor(c->turn, node);
 	order_node(c->turn->fx, session, &(struct session_order){ .upgrade = &order });
 	return API_WAITS;

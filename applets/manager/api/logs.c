@@ -5,7 +5,9 @@
  *
  * /swarm/check is such a stream, too: its parts are the nodes' results. So are a node's metrics.
  */
+#include <stdio.h>
 #include <string.h>
+#include "applets/manager/api/node_stream.h"
 #include "applets/manager/api/private.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
@@ -36,25 +38,19 @@ struct stream {
 };
 
 struct part {
+	struct node_stream way;
 	uint64_t id;
-	struct address session;
 	struct stream *stream;
-	char *details;			/* "com.docker.swarm.node.id=...,... " */
 	int has_more;			/* the engine sends further details with each line */
 	char stamps[2][STAMP_MAX];	/* of the last line on stdout, stderr */
+	char details[];			/* "com.docker.swarm.node.id=...,... " */
 };
 
-static struct slice number_key(uint64_t n, char key[8])
+/* Returns the id of a part's node_stream, which sorts like the number. */
+static const char *number_key(uint64_t n, char key[ID_LEN + 1])
 {
-	for (int i = 7; i >= 0; i--, n >>= 8)
-		key[i] = (char)(n & 0xff);
-	return (struct slice){ key, 8 };
-}
-
-static void part_free(struct part *p)
-{
-	mem_free(p->details);
-	mem_free(p);
+	snprintf(key, ID_LEN + 1, "%016jx", (uintmax_t)n);
+	return key;
 }
 
 static void stream_free(struct stream *s)
@@ -68,8 +64,7 @@ static void stream_free(struct stream *s)
 
 void logs_done(struct api *api)
 {
-	for (struct map_entry *e = map_first(&api->log_parts); e; e = map_next(e))
-		part_free(e->value);
+	node_stream_close_all(&api->log_parts);
 	for (struct map_entry *e = map_first(&api->log_streams); e; e = map_next(e))
 		stream_free(e->value);
 }
@@ -175,12 +170,10 @@ static void end_stream(struct api *api, struct api_context *turn, struct stream 
 static void end_part(struct api *api, struct api_context *turn, struct part *p, const char *why)
 {
 	struct stream *s = p->stream;
-	char key[8];
 
 	if (why && !*s->why.text)
 		errmsg_set(&s->why, ERR_UNAVAILABLE, "%s", why);
-	map_remove(&api->log_parts, number_key(p->id, key));
-	part_free(p);
+	node_stream_close(&api->log_parts, &p->way);
 	s->open--;
 	/* As in Docker, a followed stream stays open until its client disconnects, except for a
 	 * single task that never started. */
@@ -190,15 +183,10 @@ static void end_part(struct api *api, struct api_context *turn, struct part *p, 
 
 void logs_session_down(struct api *api, struct api_context *turn, struct address session)
 {
-	struct map_entry *next;
+	struct node_stream_walk w = { map_first(&api->log_parts), .session = &session };
 
-	for (struct map_entry *e = map_first(&api->log_parts); e; e = next) {
-		struct part *p = e->value;
-
-		next = map_next(e);
-		if (address_equal(&p->session, &session))
-			end_part(api, turn, p, "the node's session ended");
-	}
+	for (struct part *p = node_stream_next(&w); p; p = node_stream_next(&w))
+		end_part(api, turn, p, "the node's session ended");
 }
 
 /* The nodes stop sending when their sessions end. */
@@ -206,11 +194,7 @@ void logs_lost(struct api *api, struct api_context *turn)
 {
 	struct map_entry *next;
 
-	for (struct map_entry *e = map_first(&api->log_parts); e; e = next) {
-		next = map_next(e);
-		part_free(e->value);
-		map_remove(&api->log_parts, e->key);
-	}
+	node_stream_close_all(&api->log_parts);
 	for (struct map_entry *e = map_first(&api->log_streams); e; e = next) {
 		next = map_next(e);
 		end_stream(api, turn, e->value);
@@ -227,11 +211,9 @@ static void send_log_order(struct effects *fx, struct address session, struct se
 void api_log(struct api *api, struct api_context *turn, struct address session,
 	     const struct session_log *log)
 {
-	char key[8];
-	struct part *p = map_get(&api->log_parts, number_key(log->id, key));
+	char key[ID_LEN + 1];
+	struct part *p = node_stream_find(&api->log_parts, number_key(log->id, key), session);
 
-	if (p && !address_equal(&p->session, &session))
-		p = NULL;	/* the part belongs to another node */
 	/* The client disconnected while this piece was on its way, or the step had no room to
 	 * cancel the part. */
 	if (!p && !log->end)
@@ -250,19 +232,14 @@ void api_log(struct api *api, struct api_context *turn, struct address session,
 void logs_gone(struct api *api, struct api_context *turn, struct address request)
 {
 	struct stream *s = map_remove(&api->log_streams, address_key(&request));
-	struct map_entry *next;
+	struct node_stream_walk w = { s ? map_first(&api->log_parts) : NULL, .client = &request };
 
-	for (struct map_entry *e = s ? map_first(&api->log_parts) : NULL; e; e = next) {
-		struct part *p = e->value;
+	for (struct part *p = node_stream_next(&w); p; p = node_stream_next(&w)) {
 		struct session_logs order = { .id = p->id, .cancel = 1 };
 
-		next = map_next(e);
-		if (p->stream != s)
-			continue;
 		if (effects_room(turn->fx) > EFFECTS_MAX / 4)
-			send_log_order(turn->fx, p->session, &order);
-		map_remove(&api->log_parts, e->key);
-		part_free(p);
+			send_log_order(turn->fx, p->way.session, &order);
+		node_stream_close(&api->log_parts, &p->way);
 	}
 	stream_free(s);
 }
@@ -297,29 +274,23 @@ static void note_absent_node(const struct call *c, struct sources *from, const s
 		from->absent = state_node(c->turn->state, t->node_id);
 }
 
-static char *heap_text(const char *text)
-{
-	char *copy = mem_new(strlen(text) + 1);
-
-	memcpy(copy, text, strlen(text));
-	return copy;
-}
-
 /* Sends the order with the part's id. */
-static struct part *add_part(struct api *api, struct api_context *turn, struct stream *s,
-			     const char *node_id, struct session_logs *order)
+static void add_part(struct api *api, struct api_context *turn, struct stream *s,
+		     const char *node_id, const char *details, struct session_logs *order)
 {
-	struct part *p = mem_new(sizeof(*p));
-	char key[8];
+	struct node_stream way = { .client = s->request,
+				   .session = assignments_session(turn->dispatch, node_id) };
+	struct part *p;
 
-	p->id = order->id = ++api->log_last;
-	p->session = assignments_session(turn->dispatch, node_id);
+	order->id = ++api->log_last;
+	number_key(order->id, way.id);
+	p = node_stream_open(&api->log_parts, &way, sizeof(*p) + strlen(details) + 1);
+	memcpy(p->details, details, strlen(details));
+	p->id = order->id;
 	p->stream = s;
 	p->has_more = order->details;
-	map_set(&api->log_parts, number_key(p->id, key), p);
 	s->open++;
-	send_log_order(turn->fx, p->session, order);
-	return p;
+	send_log_order(turn->fx, way.session, order);
 }
 
 /* Returns 1 if the log driver adds details to each line. Others are not asked for, because not all
@@ -339,16 +310,16 @@ static int has_log_details(const struct driver_config *driver)
 static void begin_part(struct api *api, struct api_context *turn, struct stream *s,
 		       const struct task *t, const char *since, const char *tail)
 {
-	struct part *p = add_part(api, turn, s, t->node_id, &(struct session_logs){
+	const char *details = arena_printf(turn->arena,
+		"com.docker.swarm.node.id=%s,com.docker.swarm.service.id=%s,"
+		"com.docker.swarm.task.id=%s ", t->node_id, t->service_id ? t->service_id : "",
+		t->meta.id);
+
+	add_part(api, turn, s, t->node_id, details, &(struct session_logs){
 		.task_id = t->meta.id, .stdout_too = s->stdout_too, .stderr_too = s->stderr_too,
 		.follow = s->follow, .details = s->details && has_log_details(task_log_driver(t)),
 		.since = since, .tail = tail,
 	});
-
-	p->details = heap_text(arena_printf(turn->arena,
-		"com.docker.swarm.node.id=%s,com.docker.swarm.service.id=%s,"
-		"com.docker.swarm.task.id=%s ", t->node_id, t->service_id ? t->service_id : "",
-		t->meta.id));
 	map_set(&s->seen, slice_of(t->meta.id), NULL);
 }
 
@@ -490,14 +461,13 @@ enum api_outcome swarm_check(struct call *c)
 	for (struct map_entry *e = state_first(c->turn->state, OBJECT_NODE);
 	     e && s->open < PARTS_MAX; e = map_next(e)) {
 		const struct node *node = state_entry(e);
-		struct part *p;
 
 		if (!assignments_session(c->turn->dispatch, node->meta.id).id)
 			continue;
-		p = add_part(c->api, c->turn, s, node->meta.id,
-			     &(struct session_logs){ .check = 1 });
-		/* Begins each line, so that a node cannot report in another node's name. */
-		p->details = heap_text(arena_printf(c->turn->arena, "\n%s ", node->meta.id));
+		/* The id begins each line, so that a node cannot report in another node's name. */
+		add_part(c->api, c->turn, s, node->meta.id,
+			 arena_printf(c->turn->arena, "\n%s ", node->meta.id),
+			 &(struct session_logs){ .check = 1 });
 	}
 	if (s->open == 0)
 		end_stream(c->api, c->turn, s);
@@ -516,7 +486,7 @@ enum api_outcome node_metrics(struct call *c)
 	if (c->api->log_streams.count >= 2 * STREAMS_MAX)
 		return fail(c, 503, "%d log streams are open: end one first", STREAMS_MAX);
 	c->query.len = 0;	/* the options of logs do not apply */
-	add_part(c->api, c->turn, begin_stream(c, 1, 1), node->meta.id,
+	add_part(c->api, c->turn, begin_stream(c, 1, 1), node->meta.id, "",
 		 &(struct session_logs){ .metrics = 1 });
 	return API_REPLIED;
 }

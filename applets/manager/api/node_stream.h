@@ -1,0 +1,34 @@
+/* node_stream.h - output that a node sends through its session to a client of the leader. Pure.
+ *
+ * Logs, checks and metrics (logs.c), and commands, upgrades and archives (exec.c) have different
+ * messages. Each file keeps its streams in a table: a map from the id to a struct that begins
+ * with struct node_stream. Only the session that got the order can write to a stream.
+ */
+#ifndef SB_APPLETS_MANAGER_API_NODE_STREAM_H
+#define SB_APPLETS_MANAGER_API_NODE_STREAM_H
+#include "base/id.h"
+#include "base/map.h"
+#include "step/step.h"
+
+struct node_stream {
+	char id[ID_LEN + 1];
+	struct address client; /* the request that gets the output */
+	struct address session;
+};
+
+/* Adds a stream with an unused id. Returns its struct, which the table owns; the rest is zeroed. */
+void *node_stream_open(struct map *table, const struct node_stream *stream, size_t size_bytes);
+/* Returns the stream, or NULL if it has ended or belongs to another session. id may be NULL. */
+void *node_stream_find(const struct map *table, const char *id, struct address session);
+/* These free streams, and tell neither end. */
+void node_stream_close(struct map *table, struct node_stream *s);
+void node_stream_close_all(struct map *table);
+
+struct node_stream_walk {
+	struct map_entry *next; /* at first map_first of the table */
+	const struct address *client, *session; /* only their streams; NULL: any */
+};
+
+/* Returns the next stream by id, or NULL. The caller may close that stream, but no other. */
+void *node_stream_next(struct node_stream_walk *w);
+#endif
