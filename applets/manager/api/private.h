@@ -3,9 +3,8 @@
  * A handler gets a call. It either replies (the reply_* and fail functions return API_REPLIED, so a
  * handler can end with `return fail(...)`), or fills call->turn->txn and ends with reply_later.
  *
- * Two files call each other both ways:
- * services.c checks the secrets and configs that a service uses (payloads.c), and changed content
- * is a change of the services that use it.
+ * Two files call each other both ways: services.c checks the secrets and configs that a service
+ * uses (payloads.c), and changed content is a change of the services that use it.
  */
 #ifndef SB_APPLETS_MANAGER_API_PRIVATE_H
 #define SB_APPLETS_MANAGER_API_PRIVATE_H

@@ -8,13 +8,13 @@
  */
 #include "codec/netmap.h"
 #include "applets/routes/keyring.h"
-#include "applets/manager/state/routing.h"
-#include "applets/manager/network/fixed_address.h"
-#include "applets/manager/dispatch/guest_names.h"
 #include "applets/manager/dispatch/netmap.h"
-#include "applets/manager/network/allocate.h"
-#include "applets/manager/pass/service_pass.h"
+#include "applets/manager/dispatch/guest_names.h"
 #include "applets/manager/dispatch/task_names.h"
+#include "applets/manager/network/allocate.h"
+#include "applets/manager/network/fixed_address.h"
+#include "applets/manager/pass/service_pass.h"
+#include "applets/manager/state/routing.h"
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /* Derives from the state which node may fetch what from which other node. Implements the transfers
- * part of assignments.h. These lists are the only permission that a node has. */
+ * part of assignments.h. */
 #include "applets/manager/dispatch/assignments.h"
 #include "applets/manager/transfers/pushed.h"
 #include "applets/manager/volumes/legacy.h"

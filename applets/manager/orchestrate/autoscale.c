@@ -10,9 +10,9 @@
  *  - in one period a service grows to twice its size or by four at most;
  *  - it shrinks only to the largest number that was right in the last five minutes.
  */
-#include "applets/manager/orchestrate/group_tasks.h"
-#include "applets/manager/dispatch/assignments.h"
 #include "applets/manager/orchestrate/autoscale.h"
+#include "applets/manager/dispatch/assignments.h"
+#include "applets/manager/orchestrate/group_tasks.h"
 #include <stdio.h>
 #include <string.h>
 #include "applets/routes/labelled.h"

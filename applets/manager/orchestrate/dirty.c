@@ -1,6 +1,6 @@
 /* Compares a task with its service's current spec. Implements task_is_dirty of loops.h. */
-#include "applets/manager/orchestrate/loops.h"
 #include "applets/manager/network/allocate.h"
+#include "applets/manager/orchestrate/loops.h"
 #include "applets/manager/placement/constraint.h"
 #include <string.h>
 

@@ -6,7 +6,7 @@
 
 /* ---- new_task.c, dirty.c ---- */
 
-/* Creates a task in this slot, which may have no tasks yet. */
+/* Creates a task in this slot, which may have no tasks yet. First call service_pass_room. */
 void slot_add(struct service_pass *sc, const struct slot *slot, int desired, int64_t start_after);
 /* Creates the first task of a slot, but leaves it to schedule_run, which writes the task once,
  * with its node. At most TXN_CHANGES_MAX in a pass, which then checks no further service. */

@@ -1,8 +1,8 @@
 /* Chooses the services to check, and calls the control loops in order. Implements orchestrator.h.
  */
 #include "applets/manager/orchestrate/orchestrator.h"
-#include "applets/manager/volumes/legacy.h"
 #include "applets/manager/orchestrate/group_tasks.h"
+#include "applets/manager/volumes/legacy.h"
 #include <stdio.h>
 #include <string.h>
 #include "base/mem.h"

@@ -6,9 +6,9 @@
  * the old task if the new task fails. Every move narrows a difference of two or more between two
  * branches of the placement preferences, or between two nodes of one branch, so the moves end.
  */
-#include "applets/manager/placement/placing.h"
 #include "applets/manager/orchestrate/loops.h"
 #include "applets/manager/orchestrate/orchestrator.h"
+#include "applets/manager/placement/placing.h"
 
 #define MINUTE_NS (60 * SECOND_NS)
 

@@ -3,12 +3,12 @@
  *
  * Writes both in one change where possible, and handles the tasks of one service together.
  */
-#include "applets/manager/network/fixed_address.h"
 #include "applets/manager/network/allocate.h"
-#include "applets/manager/volumes/bound.h"
-#include "applets/manager/volumes/legacy.h"
+#include "applets/manager/network/fixed_address.h"
 #include "applets/manager/orchestrate/group_placing.h"
 #include "applets/manager/placement/required_volumes.h"
+#include "applets/manager/volumes/bound.h"
+#include "applets/manager/volumes/legacy.h"
 #include <stdlib.h>
 #include <string.h>
 

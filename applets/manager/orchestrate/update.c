@@ -12,9 +12,9 @@
  *
  * Unlike in Docker, a task that has succeeded (task_has_succeeded) did not end too early.
  */
-#include "applets/manager/orchestrate/group_tasks.h"
 #include "applets/manager/network/allocate.h"
 #include "applets/manager/orchestrate/autoscale.h"
+#include "applets/manager/orchestrate/group_tasks.h"
 #include "applets/manager/orchestrate/orchestrator.h"
 #include <string.h>
 #include "model/interface.h"

@@ -5,7 +5,7 @@
  *
  * Each request is checked by its own handler, against a draft that has the changes of the earlier
  * ones. The answer says for each request whether its object has kept its settings:
- * {"Unchanged":[false]}, with "Warnings" if it has any. Implements batch_run of private.h. */
+ * {"Unchanged":[false]}, with "Warnings" if it has any. Implements batch_run of router.h. */
 #include "applets/manager/api/deployed.h"
 #include "applets/manager/api/group_rules.h"
 #include "applets/manager/api/sharing.h"

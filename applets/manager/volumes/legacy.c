@@ -6,8 +6,8 @@
  * leaves its home meanwhile. Then they are adopted. Only a task's `home` remains in use: replicas
  * that have a volume on each node prefer their last node.
  */
-#include "applets/manager/volumes/private.h"
 #include "applets/manager/volumes/legacy.h"
+#include "applets/manager/volumes/private.h"
 #include <string.h>
 #include "base/mem.h"
 #include "model/session.h"

@@ -1,7 +1,7 @@
 /* Derives from the volumes what each node must do with them. Implements orders.h. */
-#include "applets/manager/volumes/private.h"
-#include "applets/manager/state/group.h"
 #include "applets/manager/volumes/orders.h"
+#include "applets/manager/state/group.h"
+#include "applets/manager/volumes/private.h"
 #include <string.h>
 #include "model/session.h"
 

@@ -1,7 +1,7 @@
 /* Gives a bound task the node of its data, or says why it waits and what the operator can do.
  * Implements pinning.h. */
-#include "applets/manager/volumes/private.h"
 #include "applets/manager/volumes/pinning.h"
+#include "applets/manager/volumes/private.h"
 #include <string.h>
 
 #define FORGET "give up the data with 'swarmbox volume forget %s'"

@@ -1,9 +1,9 @@
 /* Decides whose data counts for each volume, and which volumes belong together. Implements a part
  * of volume_control.h. */
-#include "applets/manager/volumes/private.h"
-#include "applets/manager/state/group.h"
 #include "applets/manager/placement/required_volumes.h"
+#include "applets/manager/state/group.h"
 #include "applets/manager/volumes/legacy.h"
+#include "applets/manager/volumes/private.h"
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
