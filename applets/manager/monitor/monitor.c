@@ -170,8 +170,11 @@ static void write_service_metrics(const struct monitor *m, const struct state *s
 			int update = s->update_status ? s->update_status->state : UPDATE_NONE;
 			uint64_t value = i == RESTARTS ? restarts_of(m, s->meta.id) : 1;
 
+			/* Unlike in Docker's status, a job that has ended wants no tasks. */
 			if (i == DESIRED)
-				value = service_count(state, s).due;
+				value = s->spec.mode.replicated ?
+					*s->spec.mode.replicated->replicas :
+					service_count(state, s).active;
 			if (i == RUNNING)
 				value = service_count(state, s).running;
 			if (i == COMPLETED && !task_may_succeed(s))

@@ -26,6 +26,18 @@ static int tells_of_update(const struct service_pass *sc, const struct slot *slo
 	       (i + 1 == slot->count || slot->tasks[i + 1]->spec_version != version);
 }
 
+/* Returns 1 for the last task before an unfinished update of a one-off service. The updater reads
+ * from it whether the service was running. */
+static int precedes_update(const struct service_pass *sc, const struct slot *slot, uint32_t i)
+{
+	const struct update_status *status = sc->service->update_status;
+	uint64_t version = sc->service->spec_version;
+
+	return status && (status->state == UPDATE_UPDATING || status->state == UPDATE_PAUSED) &&
+	       task_may_succeed(sc->service) && slot->tasks[i]->spec_version != version &&
+	       slot->tasks[i - 1]->spec_version == version;
+}
+
 void reap_slot(struct service_pass *sc, struct slot *slot)
 {
 	int64_t limit = history_limit(sc), count = slot->count;
@@ -37,6 +49,7 @@ void reap_slot(struct service_pass *sc, struct slot *slot)
 		const struct task *t = slot->tasks[i];
 
 		if (task_is_active(t) || tells_of_update(sc, slot, i) ||
+		    precedes_update(sc, slot, i) ||
 		    !(task_is_dead(t) || t->status.state < TASK_ASSIGNED))
 			continue;
 		if (!service_pass_room(sc, 1))

@@ -264,9 +264,8 @@ static void stop_task(struct service_pass *sc, struct slot *slot, const struct t
 void restart_slot(struct service_pass *sc, struct slot *slot)
 {
 	const struct task *newest = slot_active(slot);
-	/* A short task may succeed before its node has reported that it runs. */
-	int newest_runs = newest && newest->desired_state == sc->run_state &&
-			  (newest->status.state == TASK_RUNNING || task_has_succeeded(newest));
+	int newest_runs = newest && newest->status.state == TASK_RUNNING &&
+			  newest->desired_state == sc->run_state;
 
 	if (slot->busy)
 		return;

@@ -10,7 +10,7 @@
  * many fail. The updater replaces as many dirty slots at a time as parallelism allows, minus those
  * in flight. It begins with the slots that do not run, so that no more than so many are missing.
  *
- * Unlike in Docker, a task that has succeeded (task_has_succeeded) did not end too early.
+ * Unlike in Docker, a one-off service that exits with 0 did not end too early: see is_success.
  */
 #include "applets/manager/orchestrate/pods.h"
 #include <string.h>
@@ -40,10 +40,33 @@ static const struct task *current_task(const struct service_pass *sc, const stru
 	return newest;
 }
 
-/* Returns 1 if the task ended badly before it ran, or soon afterwards. */
-static int is_failure(const struct update *u, const struct task *t)
+/* Returns 1 if the slot's last task before the current spec ran until it was replaced. */
+static int replaces_running_task(const struct service_pass *sc, const struct slot *slot)
 {
-	return task_ended_badly(t) &&
+	for (uint32_t i = 0; i < slot->count; i++) {
+		const struct task *t = slot->tasks[i];
+
+		if (t->spec_version != sc->service->spec_version)
+			return t->running_at && !task_ended_by_itself(t);
+	}
+	return 0;
+}
+
+/* Returns 1 if t has done a one-off's work. Servers have such restart conditions, too, and a bad
+ * release of one may exit with 0. A server was running, and has a port, several replicas or a
+ * policy for updates; without those, a hanging migration is more likely. */
+static int is_success(const struct service_pass *sc, const struct slot *slot, const struct task *t)
+{
+	const struct service *s = sc->service;
+	int may_serve = s->endpoint.ports.count || sc->slot_count > 1 || s->spec.update_config;
+
+	return task_has_succeeded(t) && !(may_serve && replaces_running_task(sc, slot));
+}
+
+/* Returns 1 if the task ended without success before it ran, or soon afterwards. */
+static int is_failure(const struct update *u, const struct slot *slot, const struct task *t)
+{
+	return task_ended_by_itself(t) && !is_success(u->scene, slot, t) &&
 	       (t->running_at == 0 ||
 		t->status.timestamp < time_after(t->running_at, u->config.monitor));
 }
@@ -132,7 +155,7 @@ static void count_slot(struct update *u, const struct slot *slot)
 	const struct task *first = first_of_update(u, slot);
 	int is_dirty = !slot->busy && slot_is_dirty(u->scene, slot);
 
-	if (first && is_failure(u, first) && u->failed++ == 0)
+	if (first && is_failure(u, slot, first) && u->failed++ == 0)
 		u->failed_task = first->meta.id;
 	u->total += slot->busy || is_dirty || first;
 	if (is_out_of_reach(u->scene, slot))
@@ -147,22 +170,18 @@ static void count_slot(struct update *u, const struct slot *slot)
 		count_done(u, first);
 }
 
-/* Returns 1 if each slot's last task before the current spec has succeeded. */
-static int had_succeeded(const struct service_pass *sc)
+/* Returns 1 if the previous spec would bring a server back, and not repeat a one-off's work. */
+static int was_running(const struct service_pass *sc)
 {
-	for (const struct slot *slot = sc->slots; slot < sc->slots + sc->slot_count; slot++) {
-		uint32_t i = 0;
-
-		while (i < slot->count && slot->tasks[i]->spec_version == sc->service->spec_version)
-			i++;
-		if (i == slot->count || !task_has_succeeded(slot->tasks[i]))
-			return 0;
+	for (uint32_t i = 0; i < sc->slot_count; i++) {
+		if (replaces_running_task(sc, &sc->slots[i]))
+			return 1;
 	}
-	return 1;
+	return !task_may_succeed(sc->service);
 }
 
 /* Without a policy of its own, a service returns to the old data of its secrets and configs if it
- * fails with the new one. A one-off service does not: it would repeat work that is done. */
+ * fails with the new one. */
 static struct update_config update_config_of(const struct service_pass *sc, int rollback)
 {
 	const struct service *service = sc->service;
@@ -172,7 +191,7 @@ static struct update_config update_config_of(const struct service_pass *sc, int 
 
 	if (given)
 		config = *given;
-	else if (!rollback && payload_is_rotating(sc->turn->state, service) && !had_succeeded(sc))
+	else if (!rollback && payload_is_rotating(sc->turn->state, service) && was_running(sc))
 		config.failure_action = FAILURE_ROLLBACK;
 	if (config.monitor == 0)
 		config.monitor = UPDATE_MONITOR_DEFAULT;
@@ -314,7 +333,7 @@ static void put_completed(struct update *u)
 static int has_succeeded_everywhere(const struct service_pass *sc)
 {
 	for (const struct slot *slot = sc->slots; slot < sc->slots + sc->slot_count; slot++) {
-		if (slot->busy || slot_active(slot) || !task_has_succeeded(slot->tasks[0]) ||
+		if (slot->busy || slot_active(slot) || !is_success(sc, slot, slot->tasks[0]) ||
 		    task_is_dirty(sc, slot->tasks[0]))
 			return 0;
 	}
