@@ -50,7 +50,9 @@ released=$LAB_TREE/tests/golden/47c62312/volume.tar
 mkdir released && tar -C released --xattrs --numeric-owner -xpf "$released"
 check "an archive of 0.3 becomes a volume" sb 1 volume import released "$released"
 check "  with all that tar finds in it" diff <(describe released) <(describe "$(volume_folder 1 released)")
-check "  and is exported with the same bytes" cmp "$released" <(sb 1 volume export -q released)
+# The order of the entries is the file system's, so the bytes may differ.
+mkdir again && sb 1 volume export -q released | tar -C again --xattrs --numeric-owner -xpf -
+check "  and its export has the same" diff <(describe released) <(describe again)
 check "GNU tar's pax format becomes a new volume" piped new \
 	tar -C tree --format=pax --xattrs --xattrs-include='*' --sparse -cf - .
 check "which exports to a file" has "new: exported .*MB from h1" sb 1 volume export new "$PWD/ours.tar"
