@@ -103,10 +103,12 @@ void legacy_bridge_reply(struct bridges *bridges, struct task_bridge *n,
 
 	n->early_step = NET_INSPECT;
 	if (n->asked != NET_DISCONNECT &&
-	    (ev->status == 404 || (is_done && n->asked == NET_REMOVE)))
+	    (ev->status == 404 || (is_done && n->asked == NET_REMOVE))) {
 		early_bridge_gone(bridges, n);
-	else if (!is_done || (n->asked == NET_INSPECT &&
-			      bridge_parse(bridges->step->arena, ev->body, &b, NULL) < 0))
+		return;
+	}
+	if (!is_done ||
+	    (n->asked == NET_INSPECT && bridge_parse(bridges->step->arena, ev->body, &b, NULL) < 0))
 		bridge_try_later(bridges, n);
 	else if (n->asked == NET_INSPECT &&
 		 (!b.is_early || !slice_is(slice_of(b.network_id), n->id)))
