@@ -610,7 +610,7 @@ int worker_keeps_copy(const struct worker *w, const char *slot)
 	return duties_keep_copy(&w->duties, slot);
 }
 
-enum vacancy worker_vacancy(const struct worker *w)
+enum shutdown_stage worker_shutdown_stage(const struct worker *w)
 {
 	return shutdown_progress(&w->life);
 }

@@ -36,7 +36,7 @@ void worker_problems(const struct worker *w, struct buf *lines);
 int worker_knows_engine(const struct worker *w);
 /* Returns 1 if the worker has its tasks, and has looked at all their containers. */
 int worker_is_settled(const struct worker *w);
-enum vacancy worker_vacancy(const struct worker *w);
+enum shutdown_stage worker_shutdown_stage(const struct worker *w);
 /* Returns 1 if the swarm may need this node's copy in that folder: `slot` of struct transfer. */
 int worker_keeps_copy(const struct worker *w, const char *slot);
 

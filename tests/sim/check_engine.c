@@ -87,7 +87,7 @@ void check_stop(struct host *host, const struct container *c)
 	const struct task *t = state_task(&host->sim->checks.shadow, c->task);
 
 	if (c->health == UNHEALTHY || c->disowned || host->sim->clients.leaving || host->to_leave ||
-	    host->removed_index || host->program.farewell == FAREWELL_SHUTDOWN)
+	    host->removed_index || host->program.exit_reason == EXIT_REASON_SHUTDOWN)
 		return;
 	if (shares_is_orphan(host, c))
 		return;

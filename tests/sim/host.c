@@ -687,7 +687,7 @@ static void start_due(struct sim *sim, struct happening *h)
 	host->program.version = host->binary.level == LEVEL_FIRST ? "first" :
 				*host->version ? host->version : "1";
 	host->program.is_changing = 0;
-	host->program.farewell = FAREWELL_NONE;
+	host->program.exit_reason = EXIT_REASON_NONE;
 	host->worker = worker_new(&worker, rng_next(&sim->rng));
 	host->is_worker = !nodes_is_manager(host);
 	if (host->is_worker) {

@@ -329,24 +329,24 @@ static void disk_fails(struct scenario *s, char *const *args)
 		host->store.disk_fails = 1;
 }
 
-static void announce_farewell(struct scenario *s, const char *name, enum farewell farewell)
+static void announce_exit(struct scenario *s, const char *name, enum exit_reason exit_reason)
 {
 	struct host *host = scenario_host(s, name);
 
 	if (!host)
 		return;
-	host->program.farewell = farewell;
+	host->program.exit_reason = exit_reason;
 	host_deliver(host, 0, WORKER, &(struct event){ .kind = EVENT_TIMER });
 }
 
 static void host_announces_stop(struct scenario *s, char *const *args)
 {
-	announce_farewell(s, args[0], FAREWELL_STOPPED);
+	announce_exit(s, args[0], EXIT_REASON_STOPPED);
 }
 
 static void host_announces_shutdown(struct scenario *s, char *const *args)
 {
-	announce_farewell(s, args[0], FAREWELL_SHUTDOWN);
+	announce_exit(s, args[0], EXIT_REASON_SHUTDOWN);
 }
 
 static void engine_stops(struct scenario *s, char *const *args)

@@ -23,7 +23,7 @@ enum {
 	 * drain and the usual grace period, and is below systemd's limit for a stop. */
 	DISMISSED_MS = 5000,
 	VACATED_MS = 30000,
-	FAREWELL_LOOK_MS = 20,
+	SHUTDOWN_LOOK_MS = 20,
 };
 
 static void finish_stopping(struct stopping *s)
@@ -46,20 +46,20 @@ static bool is_stop_noted(const struct stopping *s)
 /* lb ends after the tasks, because other nodes may connect to them through it. */
 static bool is_host_vacated(struct stopping *s, uint64_t now_ms)
 {
-	enum vacancy vacancy = worker_vacancy(s->working->worker);
+	enum shutdown_stage stage = worker_shutdown_stage(s->working->worker);
 
-	if (vacancy == VACANCY_STOPPING)
+	if (stage == SHUTDOWN_STOPPING)
 		s->until_ms = now_ms + DISMISSED_MS;
-	if (vacancy == VACANCY_AWAITED && now_ms < s->until_ms)
+	if (stage == SHUTDOWN_AWAITED && now_ms < s->until_ms)
 		return false;
-	if (vacancy != VACANCY_STOPPING && !s->has_ended_lb) {
+	if (stage != SHUTDOWN_STOPPING && !s->has_ended_lb) {
 		s->has_ended_lb = true;
 		helper_process_stop(&s->helpers->lb);
 	}
 	return s->has_ended_lb && (!s->helpers->lb.pid || now_ms >= s->until_ms);
 }
 
-static void on_farewell_time(struct loop_timer *t)
+static void on_shutdown_time(struct loop_timer *t)
 {
 	struct stopping *s = t->context;
 	uint64_t now_ms = clock_now_ms();
@@ -69,31 +69,31 @@ static void on_farewell_time(struct loop_timer *t)
 	    (is_shutdown ? is_host_vacated(s, now_ms) : is_stop_noted(s)))
 		finish_stopping(s);
 	else
-		loop_timer_set(s->loop, t, now_ms + FAREWELL_LOOK_MS);
+		loop_timer_set(s->loop, t, now_ms + SHUTDOWN_LOOK_MS);
 }
 
-static enum farewell choose_farewell(struct stopping *s)
+static enum exit_reason choose_exit_reason(struct stopping *s)
 {
 	const char *container = NULL;
 	int64_t pid = 0;
 
 	if (!s->queue->began || s->queue->ended || s->process->left ||
 	    (s->node->is_manager && managing_node_count(s->managing) < 2))
-		return FAREWELL_NONE;
+		return EXIT_REASON_NONE;
 	if (s->reason == STOP_SHUTDOWN)
-		return FAREWELL_SHUTDOWN;
+		return EXIT_REASON_SHUTDOWN;
 	/* If the standby has got the signal, too, so have dns and the tunnel. */
 	if (s->reason == STOP_ASKED &&
 	    worker_next_running(s->working->worker, "", &container, &pid) &&
 	    standby_ask(s->config->api_path, STANDBY_ASK, NULL) == STANDBY_HAS_DAEMON)
-		return FAREWELL_STOPPED;
-	return FAREWELL_NONE;
+		return EXIT_REASON_STOPPED;
+	return EXIT_REASON_NONE;
 }
 
-static void say_farewell(struct stopping *s)
+static void tell_exit_reason(struct stopping *s)
 {
-	s->program->told.farewell = choose_farewell(s);
-	if (s->program->told.farewell == FAREWELL_NONE) {
+	s->program->told.exit_reason = choose_exit_reason(s);
+	if (s->program->told.exit_reason == EXIT_REASON_NONE) {
 		finish_stopping(s);
 		return;
 	}
@@ -102,7 +102,7 @@ static void say_farewell(struct stopping *s)
 	s->phase = STOPPING_TELLS;
 	s->began_ms = clock_now_ms();
 	s->until_ms = s->began_ms + DISMISSED_MS;
-	s->timer.call = on_farewell_time;
+	s->timer.call = on_shutdown_time;
 	loop_timer_set(s->loop, &s->timer, s->began_ms);
 	daemon_deliver(s->queue, WORKER, &(struct event){ .kind = EVENT_TIMER });
 }
@@ -121,12 +121,12 @@ static void on_jobs_listed(struct loop_child *c, int status)
 	if (status == 0 && jobs.len)
 		s->reason = service_manager_parse_jobs(buf_slice(&jobs), unit);
 	buf_done(&jobs);
-	say_farewell(s);
+	tell_exit_reason(s);
 }
 
 static void on_jobs_late(struct loop_timer *t)
 {
-	say_farewell(t->context);
+	tell_exit_reason(t->context);
 }
 
 static bool ask_for_jobs(struct stopping *s)
@@ -160,5 +160,5 @@ void stopping_begin(struct stopping *s, int signal)
 			    STOP_ALL :
 			    service_manager_take_note(s->config->run_dir);
 	if (!ask_for_jobs(s))
-		say_farewell(s);
+		tell_exit_reason(s);
 }

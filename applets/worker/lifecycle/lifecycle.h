@@ -67,7 +67,7 @@ void drain_connected(struct task_drain *drain, const struct event_connected *ev)
  * may write to shared storage. */
 void shutdown_run(struct lifecycle *life);
 /* Returns how far the host's shutdown has come. */
-enum vacancy shutdown_progress(const struct lifecycle *life);
+enum shutdown_stage shutdown_progress(const struct lifecycle *life);
 
 /* ---- silent_engine.c: tasks without an engine ---- */
 

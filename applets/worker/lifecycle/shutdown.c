@@ -1,4 +1,4 @@
-/* Tells the managers why this node's daemon is about to end. See enum farewell in config.h.
+/* Tells the managers why this node's daemon is about to end. See enum exit_reason in config.h.
  *
  * The managers replace the tasks of a node that is down without waiting for their end. Two tasks
  * must not write to the same storage, so tasks whose storage other hosts may share end first. */
@@ -39,11 +39,11 @@ void shutdown_run(struct lifecycle *life)
 {
 	bool has_writer = false;
 
-	if (context_exit_reason(life->step) == FAREWELL_NONE || life->session->is_vacating)
+	if (context_exit_reason(life->step) == EXIT_REASON_NONE || life->session->is_vacating)
 		return;
 	life->session->news |= !life->session->has_announced_exit;
 	life->session->has_announced_exit = 1;
-	if (context_exit_reason(life->step) != FAREWELL_SHUTDOWN)
+	if (context_exit_reason(life->step) != EXIT_REASON_SHUTDOWN)
 		return;
 	for (struct map_entry *e = map_first(&life->tasks->all); e; e = map_next(e)) {
 		struct worker_task *t = e->value;
@@ -61,20 +61,20 @@ void shutdown_run(struct lifecycle *life)
 		life->session->is_vacating = life->session->news = 1;
 }
 
-enum vacancy shutdown_progress(const struct lifecycle *life)
+enum shutdown_stage shutdown_progress(const struct lifecycle *life)
 {
-	enum vacancy vacancy = VACANCY_EMPTY;
+	enum shutdown_stage stage = SHUTDOWN_EMPTY;
 
 	if (!life->session->is_vacating && life->engine->state == ENGINE_UP)
-		return VACANCY_STOPPING;
+		return SHUTDOWN_STOPPING;
 	for (struct map_entry *e = map_first(&life->tasks->all); e; e = map_next(e)) {
 		const struct worker_task *t = e->value;
 
 		if (!runs_for_service(t))
 			continue;
 		if (task_must_stop(t) && life->engine->state == ENGINE_UP)
-			return VACANCY_STOPPING;
-		vacancy = VACANCY_AWAITED;
+			return SHUTDOWN_STOPPING;
+		stage = SHUTDOWN_AWAITED;
 	}
-	return vacancy;
+	return stage;
 }

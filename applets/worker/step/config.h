@@ -27,17 +27,17 @@ enum {
 };
 
 /* Why the daemon is about to end, if the managers must know. */
-enum farewell {
-	FAREWELL_NONE,
-	FAREWELL_STOPPED, /* the containers and their networks go on: wait for this node */
-	FAREWELL_SHUTDOWN, /* the host shuts down: replace the tasks now */
+enum exit_reason {
+	EXIT_REASON_NONE,
+	EXIT_REASON_STOPPED, /* the containers and their networks go on: wait for this node */
+	EXIT_REASON_SHUTDOWN, /* the host shuts down: replace the tasks now */
 };
 
-/* How far FAREWELL_SHUTDOWN has come. */
-enum vacancy {
-	VACANCY_AWAITED, /* tasks run, and the managers have not told them to stop */
-	VACANCY_STOPPING,
-	VACANCY_EMPTY,
+/* How far EXIT_REASON_SHUTDOWN has come. */
+enum shutdown_stage {
+	SHUTDOWN_AWAITED, /* tasks run, and the managers have not told them to stop */
+	SHUTDOWN_STOPPING,
+	SHUTDOWN_EMPTY,
 };
 
 /* The swarmbox that runs the worker. The driver may change this between two steps. */
@@ -46,7 +46,7 @@ struct worker_program {
 	uint32_t level; /* 0: LEVEL_OWN; the simulator also runs older binaries */
 	int is_changing; /* it starts, stops for an upgrade, or is on trial */
 	int is_on_trial, has_openssl;
-	enum farewell farewell;
+	enum exit_reason exit_reason;
 	uint32_t installed_level; /* as in struct node_description, like the next */
 	struct strings unit_lacks;
 	struct errmsg failure; /* of the last EFFECT_UPGRADE, or "" */

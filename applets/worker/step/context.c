@@ -26,9 +26,9 @@ uint32_t context_level(const struct step_context *step)
 								     LEVEL_OWN;
 }
 
-enum farewell context_exit_reason(const struct step_context *step)
+enum exit_reason context_exit_reason(const struct step_context *step)
 {
-	return step->config.program ? step->config.program->farewell : FAREWELL_NONE;
+	return step->config.program ? step->config.program->exit_reason : EXIT_REASON_NONE;
 }
 
 void context_problems(const struct step_context *step, struct buf *lines)

@@ -29,7 +29,7 @@ void worker_retry_at(struct step_context *step, uint64_t when_ms);
 uint64_t worker_backoff(struct step_context *step, unsigned tries, uint64_t first_ms,
 			uint64_t max_ms);
 /* Returns why the daemon is about to end. */
-enum farewell context_exit_reason(const struct step_context *step);
+enum exit_reason context_exit_reason(const struct step_context *step);
 /* Appends the worker's and the driver's problems, as problems_write does. */
 void context_problems(const struct step_context *step, struct buf *lines);
 #endif
