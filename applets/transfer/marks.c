@@ -22,6 +22,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "applets/transfer/job.h"
+#include "applets/transfer/links.h"
 #include "base/bytes.h"
 #include "base/map.h"
 #include "io/file.h"
@@ -192,6 +193,11 @@ const char *marks_fresh(const char *place)
 	const char *content = content_folder(place);
 	const char *fresh = exchange_folder(place, "new");
 
+	if (marks_link_target(place) && links_is_at_top(&job_state.arena, content))
+		job_fail(ERR_UNSUPPORTED,
+			 "%s is in the root directory, where no folder is replaced: make the "
+			 "volume's folder a link to a folder below it",
+			 content);
 	if (marks_link_target(place) && !has_name(content))
 		job_fail(ERR_IO,
 			 "the volume's folder is a link to %s, which is missing: mount its disk",

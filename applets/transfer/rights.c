@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include "applets/transfer/links.h"
 #include "io/file.h"
 #include "io/sandbox.h"
 
@@ -76,17 +77,16 @@ static void limit_to_volumes(int captures)
 		folders[n++] = (struct sandbox_folder){ ".", SANDBOX_ALL };
 	for (uint32_t i = 0; i < count; i++) {
 		const char *root = job_state.volumes[i].place;
+		const char *target = root ? marks_link_target(root) : NULL;
 
 		if (!root)
 			continue;
 		/* The folder above has the mark. The volume's own may be a link to elsewhere. */
 		folders[n++] = (struct sandbox_folder){ folder_above(root), SANDBOX_ALL };
 		folders[n++] = (struct sandbox_folder){ root, SANDBOX_READ };
-		if (marks_link_target(root) && (!captures || marks_is_replacing(root))) {
-			const char *above = folder_above(marks_link_target(root));
-
-			folders[n++] = (struct sandbox_folder){ *above ? above : "/", SANDBOX_ALL };
-		}
+		if (target && (!captures || marks_is_replacing(root)) &&
+		    !links_is_at_top(&job_state.arena, target))
+			folders[n++] = (struct sandbox_folder){ folder_above(target), SANDBOX_ALL };
 	}
 	if (captures) {
 		folders[n++] = (struct sandbox_folder){ "/proc", SANDBOX_READ };

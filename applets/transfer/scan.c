@@ -19,6 +19,7 @@
 #include <unistd.h>
 #include "applets/transfer/job.h"
 #include "applets/transfer/room.h"
+#include "applets/transfer/links.h"
 #include "base/bytes.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
@@ -51,6 +52,7 @@ struct walk {
 	uint32_t depth; /* the number of open levels */
 	struct level levels[MANIFEST_DEPTH_MAX + 1];
 	struct buf attributes, data;
+	struct map firsts; /* see links_add_entry */
 	uint32_t sync_count;
 	dev_t synced_device;
 	int64_t synced_ns; /* when the last sync of that file system began; 0: never */
@@ -253,6 +255,8 @@ static void leave_folder(struct walk *w)
 		closedir(l->names);
 	else
 		close(l->fd);
+	if (!w->depth)
+		map_done(&w->firsts);
 }
 
 static struct manifest_entry describe_file(const struct walk *w, const struct stat *st,
@@ -282,8 +286,10 @@ static void capture_entry(struct walk *w, int fd, const char *name)
 	int is_current;
 
 	job_check(fstat(fd, &st), name);
-	if (!w->depth)
+	if (!w->depth) {
 		w->device = st.st_dev;
+		map_init(&w->firsts);
+	}
 	e = describe_file(w, &st, name);
 	known = outline_find(s->base, w->volume, e.numbers[ENTRY_INODE], &old);
 	is_current = is_entry_current(w, &old, &st);
@@ -305,7 +311,7 @@ static void capture_entry(struct walk *w, int fd, const char *name)
 	e.attributes = buf_slice(&w->attributes);
 	e.data = buf_slice(&w->data);
 	if (!S_ISSOCK(st.st_mode) && !S_ISCHR(st.st_mode) && !S_ISBLK(st.st_mode))
-		manifest_add(&s->out, &e);
+		links_add_entry(&s->out, &w->firsts, &e);
 	check_manifest_limits(w, S_ISDIR(st.st_mode) && w->depth == MANIFEST_DEPTH_MAX);
 	if (S_ISDIR(st.st_mode))
 		enter_folder(w, fd, st.st_dev, name,
@@ -353,7 +359,7 @@ static void visit_name(struct walk *w, const char *name, struct manifest_entry *
 	    fstatat(l->fd, name, &st, AT_SYMLINK_NOFOLLOW) == 0 && is_entry_current(w, old, &st)) {
 		old->name = slice_of(name);
 		old->numbers[ENTRY_DEPTH] = w->depth;
-		manifest_add(&w->scan->out, old);
+		links_add_entry(&w->scan->out, &w->firsts, old);
 		check_manifest_limits(w, 0);
 		return;
 	}

@@ -56,6 +56,8 @@ check "  and returns" sb 1 volume move db h1
 check "  to that disk" is later x 1 cat $DISK/db/f
 check "a link to a mount point" linked top $DISK
 check "  is not replaced" has 'is a mount point' sb 1 volume import top "$LAB_TMP/v.tar"
+check "a link to a name in the root directory" linked high /run/../swarmbox-test-absent
+check "  is not replaced" has 'is in the root directory' sb 1 volume import high "$LAB_TMP/v.tar"
 check "a link to a missing disk" linked away /run/unmounted/db
 check "  is not replaced" has 'mount its disk' sb 1 volume import away "$LAB_TMP/v.tar"
 

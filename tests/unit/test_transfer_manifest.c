@@ -2,6 +2,7 @@
 #include <sys/stat.h>
 #include "applets/transfer/manifest.h"
 #include "base/err.h"
+#include "applets/transfer/links.h"
 #include "unit.h"
 
 /* Reads a volume, a link in it, and this entry, without the last `cut` bytes. Returns the result
@@ -82,4 +83,41 @@ TEST(an_equal_number_alone_makes_no_hard_link)
 		other.numbers[i]--;
 		CHECK(!are_linked(&one, &other));
 	}
+}
+
+TEST(a_file_that_changes_between_its_names_stays_one_file)
+{
+	static const char hash[SHA256_LEN] = "new";
+	struct manifest_entry e = { { 1, S_IFREG, [ENTRY_LINKS] = 2, [ENTRY_INODE] = 257 },
+				    .name = SLICE("one") }, got[3];
+	struct manifest_reader r = { .depth_max = 1 };
+	struct map firsts;
+	struct buf out;
+
+	map_init(&firsts);
+	buf_init(&out, 4096);
+	links_add_entry(&out, &firsts, &e);
+	e.name = SLICE("two");
+	e.numbers[ENTRY_SIZE] = e.numbers[ENTRY_MTIME_S] = 1;
+	e.data = (struct slice){ hash, sizeof(hash) };
+	links_add_entry(&out, &firsts, &e);
+	e.numbers[ENTRY_INODE] = manifest_inode(40, 41, 257);
+	links_add_entry(&out, &firsts, &e);
+	r.rest = buf_slice(&out);
+	for (int i = 0; i < 3; i++)
+		CHECK_INT(manifest_next(&r, &got[i]), 1);
+	CHECK(are_linked(&got[0], &got[1]) && slice_is(got[1].name, "two"));
+	CHECK(!are_linked(&got[0], &got[2]) && slice_equal(got[2].data, e.data));
+	buf_done(&out);
+	map_done(&firsts);
+}
+
+TEST(a_name_in_the_root_directory_is_known_in_each_spelling)
+{
+	struct arena a;
+
+	arena_init(&a);
+	CHECK(links_is_at_top(&a, "/data") && links_is_at_top(&a, "/dev/..//data"));
+	CHECK(!links_is_at_top(&a, "/dev/data"));
+	arena_done(&a);
 }

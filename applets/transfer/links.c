@@ -1,0 +1,48 @@
+/* Implements links.h. `firsts` maps a file's number to its entry's offset in the manifest. */
+#include "applets/transfer/links.h"
+#include <string.h>
+#include <sys/stat.h>
+
+/* Returns 0 if the first entry has no hashes, as in a pass that only measures. */
+static int repeat_entry(struct buf *out, size_t offset, const struct manifest_entry *e)
+{
+	struct manifest_reader r = { .rest = { out->data + offset, out->len - offset },
+				     .depth_max = MANIFEST_DEPTH_MAX };
+	struct manifest_entry first;
+	struct buf copy; /* `out` may move as it grows */
+
+	if (manifest_next(&r, &first) <= 0)
+		return 0;
+	first.name = e->name;
+	first.numbers[ENTRY_DEPTH] = e->numbers[ENTRY_DEPTH];
+	buf_init(&copy, out->len + e->name.len + sizeof(e->numbers));
+	manifest_add(&copy, &first);
+	buf_add_slice(out, buf_slice(&copy));
+	out->failed |= copy.failed;
+	buf_done(&copy);
+	return 1;
+}
+
+void links_add_entry(struct buf *out, struct map *firsts, const struct manifest_entry *e)
+{
+	const struct slice key = { (const char *)&e->numbers[ENTRY_INODE], sizeof(uint64_t) };
+
+	if (S_ISREG(e->numbers[ENTRY_MODE]) && e->numbers[ENTRY_LINKS] > 1) {
+		const struct map_entry *first = map_find(firsts, key);
+
+		if (!first)
+			map_set(firsts, key, (void *)(uintptr_t)out->len);
+		else if (repeat_entry(out, (uintptr_t)first->value, e))
+			return;
+	}
+	manifest_add(out, e);
+}
+
+int links_is_at_top(struct arena *a, const char *path)
+{
+	const struct slice folder = { path, (size_t)(strrchr(path, '/') + 1 - path) };
+	struct stat above, root;
+
+	return stat(arena_str(a, folder), &above) == 0 && stat("/", &root) == 0 &&
+	       above.st_dev == root.st_dev && above.st_ino == root.st_ino;
+}
