@@ -11,10 +11,21 @@
 
 /* ---- mounts ---- */
 
-/* Only the short form keeps these options. It cannot express a path with a colon. */
-static void shorten_mount(struct arena *a, struct mount *m, const char *option)
+/* Returns "" for an error in the template, which fails the container's request later. */
+static const char *expand_path(struct arena *a, const struct template_values *values,
+			       const char *path)
 {
-	if (!m->target || strchr(m->source, ':') || strchr(m->target, ':'))
+	const char *text = path ? template_expand(a, values, path, NULL) : NULL;
+
+	return text ? text : "";
+}
+
+/* Only the short form keeps these options. It cannot express a path with a colon. */
+static void shorten_mount(struct arena *a, const struct template_values *values, struct mount *m,
+			  const char *option)
+{
+	if (!m->target || strchr(expand_path(a, values, m->source), ':') ||
+	    strchr(expand_path(a, values, m->target), ':'))
 		return;
 	m->type = PODMAN_SHORT_MOUNT;
 	m->source = arena_printf(a, "%s:%s:%s,%s", m->source, m->target, m->read_only ? "ro" : "rw",
@@ -22,14 +33,15 @@ static void shorten_mount(struct arena *a, struct mount *m, const char *option)
 }
 
 /* With any BindOptions, Podman leaves out the mounts below the source. */
-static void fit_bind(struct arena *a, struct mount *m)
+static void fit_bind(struct arena *a, const struct template_values *values, struct mount *m)
 {
 	const struct bind_options *o = m->bind_options;
 
-	if (*m->source == '/' && !(o && o->create_mountpoint))
+	if (*expand_path(a, values, m->source) == '/' && !(o && o->create_mountpoint))
 		m->source = arena_printf(a, UP_TO_ROOT "%s", m->source);
 	if (o && !o->non_recursive)
-		shorten_mount(a, m, slice_of(o->propagation).len ? o->propagation : "rprivate");
+		shorten_mount(a, values, m,
+			      slice_of(o->propagation).len ? o->propagation : "rprivate");
 }
 
 /* Returns the mount as a value of RUN_TMPFS, or NULL. In TmpfsOptions, Podman takes an absent mode
@@ -38,9 +50,9 @@ static const char *tmpfs_as_flag(struct arena *a, const struct template_values *
 				 const struct mount *m)
 {
 	const struct tmpfs_options *o = m->tmpfs_options;
-	const char *text = m->target ? template_expand(a, values, m->target, NULL) : NULL;
+	const char *text = expand_path(a, values, m->target);
 
-	if (!text || *text != '/' || strpbrk(text, ":\n"))
+	if (*text != '/' || strpbrk(text, ":\n"))
 		return NULL;
 	text = arena_printf(a, "%s:%s", text, m->read_only ? "ro" : "rw");
 	if (o && o->size_bytes)
@@ -79,10 +91,10 @@ static void fit_mounts(struct arena *a, const struct template_values *values,
 		}
 		if (has_source && slice_is(type, "bind") &&
 		    !container_run_bind_options(a, &c->labels, &m))
-			fit_bind(a, &m);
+			fit_bind(a, values, &m);
 		else if (has_source && slice_is(type, "volume") && *m.source != '/' &&
 			 *m.source != '.' && o && o->no_copy && !slice_of(o->subpath).len)
-			shorten_mount(a, &m, "nocopy");
+			shorten_mount(a, values, &m, "nocopy");
 		all[count++] = m;
 	}
 	c->mounts.count = count;

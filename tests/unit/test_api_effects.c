@@ -530,6 +530,9 @@ TEST(a_warning_names_what_podman_does_not_get)
 		  "MemorySwappiness may have no effect on host1: it needs Docker, not Podman" },
 		{ SECCOMP("'Mode':'custom','Profile':'e30='"),
 		  "Profile may have no effect on host1: it needs Docker, not Podman" },
+		{ IN_CONTAINER("'Mounts':[{'Type':'volume','Source':'v1','Target':'/a:b',"
+			       "'VolumeOptions':{'NoCopy':true}}]"),
+		  "NoCopy may have no effect on host1: it needs Docker, not Podman" },
 	};
 	struct api_fake f;
 	struct arena a;

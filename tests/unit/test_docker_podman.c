@@ -48,6 +48,8 @@ TEST(a_check_keeps_its_words_on_each_podman)
 
 TEST(podman_may_create_a_source_only_on_request)
 {
+	expect_fitted(NULL, MOUNT("bind", "'Source':'{{if .Task.Slot}}/s{{end}}'"),
+		      "/../s','Target':'/t'");
 	expect_fitted(NULL, MOUNT("bind", "'Source':'/s'"), "/../s','Target':'/t'");
 	expect_fitted(NULL, MOUNT("bind", "'Source':'/s','BindOptions':{'CreateMountpoint':true}"),
 		      "'Binds':['/s:/t:rw,rprivate']");

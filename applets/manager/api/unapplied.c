@@ -134,6 +134,11 @@ static void warn_of_mount(struct call *c, const struct mount *m)
 				(volume->driver || volume->no_copy || volume->labels.count),
 			CONTAINER_PATH "Mounts.VolumeOptions of a volume without a name",
 			ANY_DOCKER);
+	warn_of_engines(
+		c,
+		volume && volume->no_copy &&
+			(is_given(volume->subpath) || (m->target && strchr(m->target, ':'))),
+		CONTAINER_PATH "Mounts.VolumeOptions.NoCopy", ANY_DOCKER);
 	warn_of_engines(c, m->tmpfs_options && m->tmpfs_options->options.count,
 			CONTAINER_PATH "Mounts.TmpfsOptions.Options", 27);
 }
