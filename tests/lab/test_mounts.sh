@@ -11,6 +11,7 @@ deploy() { sb 1 stack deploy -d --resolve-image never -c "$FILE" "$1" 2>&1; }
 up() { sb 1 compose -f "$FILE" -p "$1" up -d; }
 inside() { sb 1 service exec "$1" sh -c "$2"; }
 tasks() { sb 1 service ps --no-trunc "$1"; }
+prune() { x "$1" curl -sS -X POST --unix-socket /run/swarmbox/docker.sock http://swarm/v1.41/volumes/prune; }
 nodes() { sb 1 service ps --filter desired-state=running --format '{{.Node}}' "$1" | xargs; }
 # one_volume DEFINITION [MORE]: a file whose service mounts such a volume.
 one_volume() { printf 'services: {db: {%s, volumes: ["v:/v"], %s}}\nvolumes: {v: %s}\n' "$BOX" "${2:-}" "$1" >"$FILE"; }
@@ -70,6 +71,13 @@ check "compose up names other options" has 'volume p_v on h2 keeps the driver an
 check "  as health does" eventually 10 has 'warning.*volume p_v on h2 keeps' sb 1 health
 one_volume '{}' "$ON_H2"
 check "stack deploy names removed options" has 'volume p_v on h2 keeps' deploy p
+
+check "two plain volumes" eval 'd 2 volume create n_v && d 2 volume create needless'
+one_volume '{driver_opts: {type: nosuchfs, device: ":/export"}}' 'deploy: {replicas: 0}'
+check "  of which a stopped service takes one for remote" deploy n
+check "  as health says" eventually 10 has 'volume n_v is on the disk of h2' sb 1 health
+check "  so a prune takes the other" has needless prune 2
+check "  and spares that one" d 2 volume inspect n_v
 
 one_volume '{external: true, name: mistyped}'
 check "compose up refuses a missing external volume" fails 'external volume "mistyped" not found' up e

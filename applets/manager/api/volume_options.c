@@ -1,6 +1,7 @@
 /* Implements volume_options.h. */
 #include "applets/manager/api/volume_options.h"
 #include <string.h>
+#include "applets/manager/orchestrate/premade.h"
 #include "applets/manager/orchestrate/volumes.h"
 
 enum { SLOTS_COMPARED = 100 }; /* at a deploy: each may cost the evaluation of templates */
@@ -116,11 +117,39 @@ struct strings volume_options_of_spec(struct arena *a, const struct state *s,
 	return found;
 }
 
+/* Returns a warning if the service has stranded data (premade.h), with or without a task. */
+static const char *name_stranded(struct arena *a, const struct state *s,
+				 const struct service *service)
+{
+	if (!premade_has_remote(&service->spec.task_template))
+		return NULL;
+	struct service local = *service;
+
+	local.spec.task_template = premade_as_local(a, &service->spec.task_template);
+	const struct list first = mounted_by_slot(a, &local, 1);
+	int has_slots = mounted_data(&local.spec.task_template) == DATA_OF_SLOT;
+
+	for (struct map_entry *e = state_first(s, OBJECT_VOLUME); e; e = map_next(e)) {
+		const struct volume *v = state_entry(e);
+		const struct volume_holder *h = v->is_released ? NULL : premade_stranded(v);
+
+		if (h && (mounted_find(&first, v->name) ||
+			  (has_slots && mounted_by_service(a, &local, v->name, NULL))))
+			return arena_printf(
+				a,
+				"volume %s is on the disk of %.64s, not on the storage that "
+				"service %s asks for: save its data with 'swarmbox volume "
+				"export', and remove it on that host",
+				v->name, bound_host(s, h), service->spec.name);
+	}
+	return NULL;
+}
+
 const char *volume_options_of_tasks(struct arena *a, const struct state *s,
 				    const struct service *service)
 {
 	const struct container_spec *c = service->spec.task_template.container_spec;
-	const char *text = NULL;
+	const char *text = name_stranded(a, s, service);
 
 	for (uint32_t i = 0; c && i < c->mounts.count; i++) {
 		const struct mount *m = LIST_AT(&c->mounts, struct mount, i);

@@ -11,7 +11,7 @@
 struct strings volume_options_of_spec(struct arena *a, const struct state *s,
 				      const struct service_spec *spec);
 /* For `health`: returns a warning if a task of the service runs without the driver or the options
- * that it asks for; else NULL. */
+ * that it asks for, or a node's disk has the data instead; else NULL. */
 const char *volume_options_of_tasks(struct arena *a, const struct state *s,
 				    const struct service *service);
 #endif

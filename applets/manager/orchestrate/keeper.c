@@ -31,7 +31,8 @@ static void note_task_volumes(struct orchestrator *c, const struct task *t)
 
 static int has_local_data(const struct service *s)
 {
-	return s && mounted_data(&s->spec.task_template) != DATA_NONE;
+	return s && (mounted_data(&s->spec.task_template) != DATA_NONE ||
+		     premade_has_remote(&s->spec.task_template)); /* it may have stranded data */
 }
 
 void keeper_note(struct orchestrator *c, const struct change *change)
@@ -81,6 +82,7 @@ struct keeping {
 	struct pass *turn;
 	struct edits edits;
 	/* Of all services, if has_users: */
+	struct premade_users remote;
 	int has_users;
 	struct map names; /* a volume of its first slot -> struct service */
 	struct map slotted; /* id -> struct service that has volumes for each slot */
@@ -112,9 +114,9 @@ static int is_node_away(const struct state *s, const char *id)
 
 /* Returns 1 if the holder should go: another has taken its place, or its node has left. Data that
  * was left behind is remembered, for the day when its host joins again. */
-static int pass_on_holder(struct arena *a, const struct state *s, struct volume *v,
-			  struct volume_holder *old)
+static int pass_on_holder(struct keeping *k, struct volume *v, struct volume_holder *old)
 {
+	const struct state *s = k->turn->state;
 	int knows_any = 0;
 
 	if (!is_node_away(s, old->node_id))
@@ -130,7 +132,8 @@ static int pass_on_holder(struct arena *a, const struct state *s, struct volume 
 		}
 		knows_any |= h->standing == HOLDER_HOME || state_node(s, h->node_id);
 	}
-	if (!knows_any && old->standing < HOLDER_LEFT && premade_is_needed(a, s, v))
+	if (!knows_any && old->standing < HOLDER_LEFT &&
+	    (premade_is_needed(k->turn->arena, s, v) || premade_strands(k->turn, &k->remote, v)))
 		return 0; /* else its tasks would get an empty one */
 	return !state_node(s, old->node_id) && old->standing != HOLDER_HOME &&
 	       (old->standing != HOLDER_LEFT || !(knows_any || v->loss));
@@ -194,8 +197,6 @@ static void note_unseen_loss(struct keeping *k, struct volume *v)
 
 static void check_holders(struct keeping *k, struct volume *v)
 {
-	const struct state *s = k->turn->state;
-
 	for (uint32_t i = v->holders.count; i-- > 0;) {
 		struct volume_holder *h = LIST_AT(&v->holders, struct volume_holder, i);
 		const struct copy_news *n = keeper_news(k->control, v, h->node_id);
@@ -207,7 +208,7 @@ static void check_holders(struct keeping *k, struct volume *v)
 			h->err = arena_str(k->turn->arena, slice_of(n->err));
 		}
 		if ((has_tried && !n->causes && volume_name_is_anonymous(v->name)) ||
-		    pass_on_holder(k->turn->arena, s, v, h))
+		    pass_on_holder(k, v, h))
 			edits_drop_holder(v, h);
 	}
 	note_unseen_loss(k, v);
@@ -483,7 +484,7 @@ static void check_users(struct keeping *k, struct volume *v)
 	if (user && v->is_released && is_service_due(k->control, user))
 		keeper_wake(k->control, k->turn->wall_ns);
 	else
-		v->is_released = !user;
+		v->is_released = !user && !premade_strands(k->turn, &k->remote, v);
 	/* A node of level 1 would restore a volume that the user has removed. */
 	if (!user && n && node_level(n) < VOLUMES_LEVEL)
 		v->copy = NULL;

@@ -2,6 +2,87 @@
 #include "applets/manager/orchestrate/premade.h"
 #include "applets/manager/orchestrate/volumes.h"
 
+static int is_remote_mount(const struct mount *m)
+{
+	const struct driver_config *driver = m->volume_options ? m->volume_options->driver : NULL;
+
+	return driver && !volume_is_local(slice_of(driver->name),
+					  slice_of(labels_get(&driver->options, "device")));
+}
+
+int premade_has_remote(const struct task_spec *spec)
+{
+	const struct container_spec *c = spec->container_spec;
+
+	for (uint32_t i = 0; c && i < c->mounts.count; i++) {
+		if (is_remote_mount(LIST_AT(&c->mounts, struct mount, i)))
+			return 1;
+	}
+	return 0;
+}
+
+struct task_spec premade_as_local(struct arena *a, const struct task_spec *spec)
+{
+	const struct list *mounts = &spec->container_spec->mounts;
+	struct mount *all = arena_array(a, mounts->count, sizeof(*all));
+	struct task_spec local = *spec;
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; i < mounts->count; i++) {
+		const struct mount *m = LIST_AT(mounts, struct mount, i);
+
+		if (is_remote_mount(m))
+			all[count++] = (struct mount){ .type = m->type, .source = m->source };
+	}
+	local.container_spec = arena_new(a, sizeof(*local.container_spec));
+	*local.container_spec = *spec->container_spec;
+	local.container_spec->mounts = (struct list){ all, count };
+	return local;
+}
+
+/* An empty one counts: a task may have written to it since the node's report. */
+static int is_on_disk(const struct volume_holder *h)
+{
+	return h->is_seen && !h->is_shared && h->standing < HOLDER_LEFT;
+}
+
+const struct volume_holder *premade_stranded(const struct volume *v)
+{
+	for (uint32_t i = 0; v && i < v->holders.count; i++) {
+		if (is_on_disk(LIST_AT(&v->holders, struct volume_holder, i)))
+			return LIST_AT(&v->holders, struct volume_holder, i);
+	}
+	return NULL;
+}
+
+static void find_remote_users(struct pass *turn, struct premade_users *users)
+{
+	users->is_known = 1;
+	for (struct map_entry *e = state_first(turn->state, OBJECT_SERVICE); e; e = map_next(e)) {
+		const struct service *s = state_entry(e);
+
+		if (!premade_has_remote(&s->spec.task_template))
+			continue;
+		users->items = arena_grow(turn->arena, users->items, users->count, sizeof(*s));
+		users->items[users->count] = *s;
+		users->items[users->count++].spec.task_template =
+			premade_as_local(turn->arena, &s->spec.task_template);
+	}
+}
+
+int premade_strands(struct pass *turn, struct premade_users *users, const struct volume *v)
+{
+	if (!premade_stranded(v))
+		return 0;
+	if (!users->is_known)
+		find_remote_users(turn, users);
+	for (uint32_t i = 0; i < users->count; i++) {
+		if (mounted_by_service(turn->arena, &users->items[i], v->name, NULL))
+			return 1;
+	}
+	return 0;
+}
+
 static int needs_premade(const struct state *s, const struct task *t, const struct mounted *m,
 			 const struct volume *v)
 {
@@ -11,9 +92,8 @@ static int needs_premade(const struct state *s, const struct task *t, const stru
 
 	if (!v || !service || m->is_of_pod || (o && o->driver && o->driver->options.count))
 		return 0;
-	if (volume_is_shared(v))
-		return is_external || !(service->spec.mode.global || service->spec.mode.global_job);
-	return is_external && !bound_may_leave(s) && !bound_by_spec(s, &service->spec, m);
+	return volume_is_shared(v) && !bound_may_leave(s) &&
+	       (is_external || !(service->spec.mode.global || service->spec.mode.global_job));
 }
 
 int premade_is_needed(struct arena *a, const struct state *s, const struct volume *v)
@@ -35,13 +115,13 @@ int premade_is_needed(struct arena *a, const struct state *s, const struct volum
 static const char *find_premade(const struct placing *p, const struct volume *v)
 {
 	char *has_volume = arena_new(p->turn->arena, p->node_count + 1);
-	int is_shared = volume_is_shared(v), exists = 0;
+	int exists = 0;
 
 	for (uint32_t i = 0; i < v->holders.count; i++) {
 		const struct volume_holder *h = LIST_AT(&v->holders, struct volume_holder, i);
 		const struct candidate *c = placing_find(p, h->node_id);
 
-		if (!h->is_seen || h->standing == HOLDER_DOOMED || (is_shared && !h->is_shared))
+		if (!h->is_seen || h->standing == HOLDER_DOOMED || !h->is_shared)
 			continue;
 		exists |= h->standing != HOLDER_LEFT;
 		if (c)
@@ -50,30 +130,81 @@ static const char *find_premade(const struct placing *p, const struct volume *v)
 	return exists ? has_volume : NULL;
 }
 
-const struct unfitness *premade_rate(const struct placing *p, const struct task *t, int of_slot)
+/* The same for stranded data. NULL also if a node has the volume that the mount asks for: tasks
+ * may have written newer data to that. */
+static const char *find_stranded(const struct placing *p, const struct volume *v)
+{
+	char *has_data = arena_new(p->turn->arena, p->node_count + 1);
+	int exists = 0;
+
+	for (uint32_t i = 0; i < v->holders.count; i++) {
+		const struct volume_holder *h = LIST_AT(&v->holders, struct volume_holder, i);
+		const struct candidate *c = placing_find(p, h->node_id);
+
+		if (h->is_shared)
+			return NULL;
+		if (!is_on_disk(h) || volume_is_blank(h) || (volume_home(v) && h != volume_home(v)))
+			continue;
+		exists = 1;
+		if (c)
+			has_data[c - p->nodes] = 1;
+	}
+	return exists ? has_data : NULL;
+}
+
+/* Bars the nodes without a flag. all, has_volume and the result may be NULL: none is barred. */
+static struct unfitness *bar_others(const struct placing *p, struct unfitness *all,
+				    const struct volume *v, const char *has_volume)
+{
+	if (!has_volume)
+		return all;
+	const char *missing = arena_printf(p->turn->arena, "volume %.64s", v->name);
+
+	all = all ? all : arena_array(p->turn->arena, p->node_count + 1, sizeof(*all));
+	for (uint32_t n = 0; n < p->node_count; n++) {
+		/* A node of level 1 reports no volumes. */
+		if (!has_volume[n] && node_level(p->nodes[n].node) >= VOLUMES_LEVEL)
+			all[n].missing = missing;
+		all[n].filter = all[n].missing ? FILTER_NEEDS : FILTER_NONE;
+	}
+	return all;
+}
+
+static struct unfitness *rate_stranded(const struct placing *p, const struct task *t, int of_slot)
 {
 	const struct state *s = p->turn->state;
-	struct arena *a = p->turn->arena;
-	const struct list mounts = mounted_by_task(a, t);
+	const struct service *service = state_service(s, t->service_id);
 	struct unfitness *all = NULL;
+	struct task local = *t;
+
+	if (!service || bound_may_leave(s))
+		return NULL;
+	local.spec = premade_as_local(p->turn->arena, &t->spec);
+	const struct list mounts = mounted_by_task(p->turn->arena, &local);
 
 	for (uint32_t i = 0; i < mounts.count; i++) {
 		const struct mounted *m = LIST_AT(&mounts, struct mounted, i);
 		const struct volume *v = state_find(s, OBJECT_VOLUME, m->id);
 
-		if (m->is_of_slot != of_slot || !needs_premade(s, t, m, v))
-			continue;
-		const char *has_volume = find_premade(p, v);
-		const char *missing = arena_printf(a, "volume %.64s", m->name);
+		if (v && m->is_of_slot == of_slot && !m->is_of_pod &&
+		    bound_by_spec(s, &service->spec, m))
+			all = bar_others(p, all, v, find_stranded(p, v));
+	}
+	return all;
+}
 
-		if (has_volume && !all)
-			all = arena_array(a, p->node_count + 1, sizeof(*all));
-		for (uint32_t n = 0; has_volume && n < p->node_count; n++) {
-			/* A node of level 1 reports no volumes. */
-			if (!has_volume[n] && node_level(p->nodes[n].node) >= VOLUMES_LEVEL)
-				all[n].missing = missing;
-			all[n].filter = all[n].missing ? FILTER_NEEDS : FILTER_NONE;
-		}
+const struct unfitness *premade_rate(const struct placing *p, const struct task *t, int of_slot)
+{
+	const struct state *s = p->turn->state;
+	const struct list mounts = mounted_by_task(p->turn->arena, t);
+	struct unfitness *all = premade_has_remote(&t->spec) ? rate_stranded(p, t, of_slot) : NULL;
+
+	for (uint32_t i = 0; i < mounts.count; i++) {
+		const struct mounted *m = LIST_AT(&mounts, struct mounted, i);
+		const struct volume *v = state_find(s, OBJECT_VOLUME, m->id);
+
+		if (m->is_of_slot == of_slot && needs_premade(s, t, m, v))
+			all = bar_others(p, all, v, find_premade(p, v));
 	}
 	return all;
 }
