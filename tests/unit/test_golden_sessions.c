@@ -8,6 +8,7 @@
 #include "golden.h"
 #include "model/session.h"
 #include "place.h"
+#include "model/volume.h"
 #include "unit.h"
 
 #define TEXTS(...) \
@@ -164,6 +165,8 @@ TEST(each_order_has_its_golden_bytes)
 	ORDER("measure", .measure = TEXTS("task1", "task2"));
 	ORDER("count-requests", .count_requests = 1);
 	ORDER("node-holdings", .node = &(struct session_node){ .wants_holdings = 1 });
+	ORDER("node-options", .node = &(struct session_node){
+		.wants_holdings = 1, .wants_options = 1 });
 	ORDER("measure-volumes", .measure_volumes = 1);
 	ORDER("leave", .leave = 1);
 	check_all_kinds_seen(&session_order_table);
@@ -216,6 +219,10 @@ TEST(each_report_has_its_golden_bytes)
 	REPORT("holdings", .holdings = &(struct session_holdings){
 		.more = 1, .is_measured = 1, .items = { &(struct session_holding){
 		"data", 9, .is_empty = 1, .is_shared = 1, .bytes = &(uint64_t){ 4096 } }, 1 } });
+	REPORT("holdings-options", .holdings = &(struct session_holdings){
+		.items = { &(struct session_holding){ "data", .options = volume_digest(
+		&(struct driver_config){ .options = { &(struct label){ "o", "bind,ro" }, 1 } }) },
+		1 } });
 	REPORT("images", .images = &(struct session_images){ { (struct session_image[]){
 		{ "pushed-00", "sha256:01", IMAGE_HELD }, { "pushed-02", NULL, IMAGE_COMING },
 		{ "pushed-03", NULL, IMAGE_FAILED } }, 3 } });
