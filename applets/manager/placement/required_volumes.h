@@ -1,13 +1,31 @@
 /* required_volumes.h - keeps a task where a volume exists that its mount cannot create. Pure.
  *
  * On any other node, the engine would create a plain and empty volume of that name. This concerns
- * a compose file's external volumes, and volumes such as NFS whose mount names no driver. A task
- * that is bound to the volume follows its home instead (volumes/bound.h).
+ * volumes such as NFS whose mount names no driver.
+ *
+ * The reverse is stranded data: a mount asks for NFS or another driver, but a node's volume of that
+ * name is on its disk. It is older than the mount's options, or 0.3 has created it on Podman.
  */
 #ifndef SB_APPLETS_MANAGER_PLACEMENT_REQUIRED_VOLUMES_H
 #define SB_APPLETS_MANAGER_PLACEMENT_REQUIRED_VOLUMES_H
 #include "applets/manager/placement/placing.h"
 
+/* The services with such mounts, found once in a pass. Begins zeroed. */
+struct remote_volume_users {
+	struct service *items; /* after required_volumes_as_local */
+	uint32_t count;
+	int is_known;
+};
+
+/* Returns 1 if a mount of the spec asks for a volume whose data is not on its node. */
+int required_volumes_has_remote(const struct task_spec *spec);
+/* Returns the spec with only those mounts, as plain volumes, for the questions of mounted.h. */
+struct task_spec required_volumes_as_local(struct arena *a, const struct task_spec *spec);
+/* Returns a holder whose data such a mount would strand, or NULL. v may be NULL. */
+const struct volume_holder *required_volumes_stranded(const struct volume *v);
+/* Returns 1 if the volume has stranded data of any service. */
+int required_volumes_strands(struct pass *turn, struct remote_volume_users *users,
+			     const struct volume *v);
 /* Returns 1 if a task may run only where this volume exists. a: scratch memory. */
 int required_volumes_is_needed(struct arena *a, const struct state *s, const struct volume *v);
 /* Returns why each node of p cannot take the task, for placing_narrow; in the pass's arena. NULL:

@@ -30,9 +30,11 @@ static void note_task_volumes(struct volume_control *c, const struct task *t)
 	arena_done(&a);
 }
 
+/* A remote volume may have stranded data. */
 static int has_local_data(const struct service *s)
 {
-	return s && mounted_data(&s->spec.task_template) != DATA_NONE;
+	return s && (mounted_data(&s->spec.task_template) != DATA_NONE ||
+		     required_volumes_has_remote(&s->spec.task_template));
 }
 
 void reconcile_note(struct volume_control *c, const struct change *change, int has_groups)
@@ -65,6 +67,7 @@ struct volume_pass {
 	struct volume_control *control;
 	struct pass *turn;
 	struct edits edits;
+	struct remote_volume_users remote;
 	/* Of all services, if has_users: */
 	int has_users;
 	struct map names; /* a volume of its first slot -> struct service */
@@ -97,9 +100,9 @@ static int is_node_away(const struct state *s, const char *id)
 
 /* Returns 1 if the holder should go: another has taken its place, or its node has left. Data that
  * was left behind is remembered, for the day when its host joins again. */
-static int pass_on_holder(struct arena *a, const struct state *s, struct volume *v,
-			  struct volume_holder *old)
+static int pass_on_holder(struct volume_pass *k, struct volume *v, struct volume_holder *old)
 {
+	const struct state *s = k->turn->state;
 	int knows_any = 0;
 
 	if (!is_node_away(s, old->node_id))
@@ -115,7 +118,9 @@ static int pass_on_holder(struct arena *a, const struct state *s, struct volume 
 		}
 		knows_any |= h->standing == HOLDER_HOME || state_node(s, h->node_id);
 	}
-	if (!knows_any && old->standing < HOLDER_LEFT && required_volumes_is_needed(a, s, v))
+	if (!knows_any && old->standing < HOLDER_LEFT &&
+	    (required_volumes_is_needed(k->turn->arena, s, v) ||
+	     required_volumes_strands(k->turn, &k->remote, v)))
 		return 0; /* else its tasks would get an empty one */
 	return !state_node(s, old->node_id) && old->standing != HOLDER_HOME &&
 	       (old->standing != HOLDER_LEFT || !(knows_any || v->loss));
@@ -179,8 +184,6 @@ static void note_unseen_loss(struct volume_pass *k, struct volume *v)
 
 static void check_holders(struct volume_pass *k, struct volume *v)
 {
-	const struct state *s = k->turn->state;
-
 	for (uint32_t i = v->holders.count; i-- > 0;) {
 		struct volume_holder *h = LIST_AT(&v->holders, struct volume_holder, i);
 		const struct copy_news *n = copies_find_news(k->control, v, h->node_id);
@@ -192,7 +195,7 @@ static void check_holders(struct volume_pass *k, struct volume *v)
 			h->err = arena_str(k->turn->arena, slice_of(n->err));
 		}
 		if ((has_tried && !n->causes && volume_name_is_anonymous(v->name)) ||
-		    pass_on_holder(k->turn->arena, s, v, h))
+		    pass_on_holder(k, v, h))
 			edits_drop_holder(v, h);
 	}
 	note_unseen_loss(k, v);
@@ -461,7 +464,7 @@ static void check_users(struct volume_pass *k, struct volume *v)
 	if (user && v->is_released && work_queue_is_due(k->control->queue, user->meta.id))
 		volume_control_wake(k->control, k->turn->wall_ns);
 	else
-		v->is_released = !user;
+		v->is_released = !user && !required_volumes_strands(k->turn, &k->remote, v);
 	/* A node of level 1 would restore a volume that the user has removed. */
 	if (!user && n && node_level(n) < VOLUMES_LEVEL)
 		v->copy = NULL;
