@@ -5,36 +5,36 @@
 
 /* Another node wants data. Unless this step gives an EFFECT_TRANSFER that sends, it is refused. */
 struct event_transfer_asked {
-	struct slice node_id;	/* from its certificate */
+	struct slice node_id; /* from its certificate */
 	struct slice request;
 };
 
-struct event_transfer_done {	/* the answer to EFFECT_TRANSFER */
+struct event_transfer_done { /* the answer to EFFECT_TRANSFER */
 	uint64_t id;
-	int err;		/* ERR_DENIED: refused for now. ERR_NOT_FOUND: no such image.
+	int err; /* ERR_DENIED: refused for now. ERR_NOT_FOUND: no such image.
 				 * ERR_NO_COPY, ERR_NO_VOLUME: this node lacks that data.
 				 * ERR_STALE: it has newer data */
 	struct slice why;
-	struct slice result;	/* of TRANSFER_LIST: the JSON of session_holdings_table */
+	struct slice result; /* of TRANSFER_LIST: the JSON of session_holdings_table */
 };
 
-struct volume_writer {		/* a running container */
+struct volume_writer { /* a running container */
 	const char *container;
 	int64_t pid;
 };
 
-struct effect_transfer {	/* start a job, which EVENT_TRANSFER_DONE ends */
+struct effect_transfer { /* start a job, which EVENT_TRANSFER_DONE ends */
 	uint64_t id;
-	const struct transfer *what;	/* model/session.h; NULL: cancel the job */
-	const char *request;	/* for the sender */
-	const struct volume_writer *writers;	/* freeze them while the volumes are read */
+	const struct transfer *what; /* model/session.h; NULL: cancel the job */
+	const char *request; /* for the sender */
+	const struct volume_writer *writers; /* freeze them while the volumes are read */
 	uint32_t writer_count;
-	int is_ordered;		/* generations only grow: refuse data that is newer than the
+	int is_ordered; /* generations only grow: refuse data that is newer than the
 				 * order. At level 1, a manager's restore turns them back */
-	int measures;		/* TRANSFER_LIST adds the volumes' sizes */
+	int measures; /* TRANSFER_LIST adds the volumes' sizes */
 };
 
 struct effect_transfers {
-	int sends;		/* other nodes will ask: a worker, too, needs its cluster port */
+	int sends; /* other nodes will ask: a worker, too, needs its cluster port */
 };
 #endif
