@@ -24,7 +24,8 @@ class Manual(unittest.TestCase):
 class Scratch(unittest.TestCase):
     def setUp(self):
         self.tree = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        for folder in ("applets/cli", "applets/routes", "applets/stack", "core/model"):
+        for folder in ("applets/cli", "applets/routes", "applets/spec", "applets/stack",
+                       "core/model"):
             shutil.copytree(TREE / folder, self.tree / folder)
         (self.tree / "include").symlink_to(TREE / "include")
         self.write("tools/docs", (TREE / "tools/docs").read_text())
