@@ -10,6 +10,7 @@
 #include "docker/container.h"
 #include "model/interface.h"
 #include "model/run.h"
+#include "model/settings.h"
 #include "net/device.h"
 #include "net/link.h"
 
@@ -412,8 +413,11 @@ void unapplied_service(struct call *c, const struct service_spec *spec)
 {
 	const struct task_spec *t = &spec->task_template;
 	const struct strings others = volume_options_of_spec(c->turn->arena, c->turn->state, spec);
+	struct errmsg why = { "" };
 
 	warnings_add_all(c, NULL, &others);
+	if (settings_find_ignored(&t->container_spec->labels, SETTING_OF_CONTAINER, &why))
+		warnings_add(c, "%s", why.text);
 	warn_of_container(c, t->container_spec);
 	if (t->resources)
 		warn_of_resources(c, t->resources);

@@ -117,7 +117,7 @@ struct strings volume_options_of_spec(struct arena *a, const struct state *s,
 	return found;
 }
 
-/* Returns a warning if the service has stranded data (premade.h), with or without a task. */
+/* Returns a warning if the service has stranded data (required_volumes.h), even without a task. */
 static const char *name_stranded(struct arena *a, const struct state *s,
 				 const struct service *service)
 {

@@ -479,6 +479,8 @@ TEST(a_value_reaches_the_engine_or_is_named)
 		{ "'Mode':{'Replicated':{'Replicas':4097}},"
 		  "'EndpointSpec':{'Ports':[{'TargetPort':1}]}," IN_CONTAINER("'TTY':true"),
 		  "reaches only 4096 tasks", "" },
+		{ IN_CONTAINER("'Labels':{'swarmbox.https.allow':'::1'}"),
+		  "did you mean swarmbox.http.allow", "" },
 	};
 	struct api_fake f;
 	struct arena a;
