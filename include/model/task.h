@@ -57,7 +57,7 @@ struct network_attachment {
 	struct labels driver_opts;	/* of the spec's network_target: likewise */
 	struct strings hidden;	/* likewise: names that the engine must not look up there */
 	uint64_t mac;		/* likewise; 0: derived from the address */
-	/* Likewise, see worker/host_networks.h: */
+	/* Likewise, see worker/bridges/host_networks.h: */
 	int is_local;		/* a network of the node's engine */
 	int is_outside;		/* no overlay: the engine resolves the aliases */
 	int shares_mac;		/* ipvlan: the interface has its parent's MAC address */

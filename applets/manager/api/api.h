@@ -5,7 +5,7 @@
  *
  *	call.c          replies, errors, parts of a request
  *	services.c tasks.c nodes.c networks.c payloads.c system.c    one noun each
- *	service_spec.c  reads specs and adds defaults; validate.c, shape.c: check them
+ *	service_spec.c  reads specs and adds defaults; validate.c checks them
  *	filters.c       ?filters=; listing.c: long lists, in pieces
  *	certificate.c   nodes that want to join; logs.c: log streams
  *	events.c        the stream of changes; exec.c: commands in tasks

@@ -390,7 +390,7 @@ TEST(the_table_of_rights_is_true)
 	buf_init(&out, sizeof(have) - 1);
 	invite_party(&p);
 	buf_add_str(&out, "What each sender may do on the cluster port: the leader checks every "
-		    "message.\ntests/unit/test_sim_rights.c tries each case and compares this "
+		    "message.\ntests/unit/sim/test_sim_rights.c tries each case and compares this "
 		    "file; with `RIGHTS=write` it\nupdates the file. An expired certificate, or "
 		    "one of another authority, opens no connection.\n\n"
 		    "yes: the leader reads the message. A JOIN makes a member only of a node that "
