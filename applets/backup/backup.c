@@ -463,6 +463,7 @@ static const struct option options[] = {
 const struct command backup_commands[] = {
 	{ .name = "",
 	  .summary = "Save this manager's state to an encrypted file; -: standard output",
+	  .example = "swarm.backup",
 	  .arguments = "FILE", .options = options, .size = sizeof(struct backup_options),
 	  .run = run_backup, .args_min = 1, .args_max = 1 },
 	{ .name = NULL },

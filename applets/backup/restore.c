@@ -150,6 +150,7 @@ static const struct option options[] = {
 
 const struct command restore_commands[] = {
 	{ .name = "", .summary = "Create a data folder from a backup; asks for the backup's key",
+	  .example = "--key-file backup.key swarm.backup",
 	  .arguments = "FILE", .options = options, .size = sizeof(struct restore_options),
 	  .run = run_restore, .args_min = 1, .args_max = 1 },
 	{ .name = NULL },

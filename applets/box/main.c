@@ -35,17 +35,13 @@ static int is_swarm_entry(const struct applet *applet, const char *word)
 /* The kernel names a process after its file, so top and ss would show our own children as "exe". */
 static void name_process(const struct applet *applet)
 {
-	static const char *const helpers[] = { "acme", "dns", "lb", "standby", "transfer",
-					       "tunnel" };
 	char name[16] = "";
 
 	if (prctl(PR_GET_NAME, name) < 0 || strcmp(name, "exe") != 0)
 		return;
 	snprintf(name, sizeof(name), "swarmbox");
-	for (size_t i = 0; i < sizeof(helpers) / sizeof(helpers[0]); i++) {
-		if (strcmp(applet->name, helpers[i]) == 0)
-			snprintf(name, sizeof(name), "swarmbox-%.6s", helpers[i]);
-	}
+	if (applet->flags & APPLET_HELPER)
+		snprintf(name, sizeof(name), "swarmbox-%.6s", applet->name);
 	(void)prctl(PR_SET_NAME, name);	/* only for people */
 }
 
@@ -61,9 +57,8 @@ static int run_applet(const struct applet *applet, int argc, char **argv)
 	name_process(applet);
 	if (!applet->main)
 		return cli_main(applet, argc, argv);
-	/* The help of `machine` depends on the program's name; that of `compose` has options. */
 	if (argc < 2 || strcmp(argv[1], "--help") != 0 || !applet->commands ||
-	    strcmp(applet->name, "machine") == 0 || strcmp(applet->name, "compose") == 0)
+	    (applet->flags & APPLET_OWN_HELP))
 		return applet->main(argc, argv);
 	snprintf(path, sizeof(path), "swarmbox %s", applet->name);
 	buf_init(&help, HELP_MAX);
@@ -147,6 +142,23 @@ static int refuse_unknown(const char *name)
 	return UNKNOWN;
 }
 
+/* Answers `help [COMMAND [SUBCOMMAND]]`; words follow "help". Options and arguments are dropped:
+ * after them --help might be taken as a value, and the command would run. */
+static int print_help_of(char **words)
+{
+	static char help[] = "--help";
+	const struct applet *applet;
+
+	if (!words[0] || words[0][0] == '-' || strcmp(words[0], "help") == 0)
+		return print_help();
+	applet = applet_find(applets, slice_of(words[0]));
+	if (!applet)
+		return refuse_unknown(words[0]);
+	if (applet_is_single(applet) || !words[1] || words[1][0] == '-')
+		return run_applet(applet, 2, (char *[]){ words[0], help, NULL });
+	return run_applet(applet, 3, (char *[]){ words[0], words[1], help, NULL });
+}
+
 /* The options before the command. Each is NULL if it was not given. */
 struct box_options {
 	const char *host, *context, *config;
@@ -221,16 +233,9 @@ static int read_box_options(int argc, char **argv, bool is_plugin, struct box_op
 /* Returns 1 for a command that works on this host: a daemon would listen at another address. */
 static int is_for_this_host(char **words)
 {
-	static const char *const names[] = { "acme", "dns", "doctor", "init", "join", "lb",
-					     "machine", "manager", "restore", "transfer", "tunnel",
-					     "worker" };
 	const struct applet *applet = applet_find(applets, slice_of(words[0]));
 
-	for (size_t i = 0; applet && i < sizeof(names) / sizeof(names[0]); i++) {
-		if (strcmp(applet->name, names[i]) == 0)
-			return 1;
-	}
-	return applet && is_swarm_entry(applet, words[1]);
+	return applet && ((applet->flags & APPLET_LOCAL) || is_swarm_entry(applet, words[1]));
 }
 
 /* words: the command. Returns 0, or an exit status. */
@@ -265,8 +270,10 @@ static int run_box(int argc, char **argv)
 		print_help();
 		return USAGE;
 	}
-	if (strcmp(argv[1], "--help") == 0 || strcmp(argv[1], "help") == 0)
+	if (strcmp(argv[1], "--help") == 0)
 		return print_help();
+	if (strcmp(argv[1], "help") == 0)
+		return print_help_of(argv + 2);
 	if (strcmp(argv[1], "--list") == 0)
 		return list_applets();
 	if (strcmp(argv[1], "--complete") == 0 && argc > 3)
@@ -359,8 +366,8 @@ static int run_plugin(int argc, char **argv)
 		return printf("{\"SchemaVersion\":\"0.1.0\",\"Vendor\":\"swarmbox\",\"Version\":"
 			      "\"%s\",\"ShortDescription\":\"Manage a swarm\"}\n",
 			      version_text) < 0;
-	if (argc > 2 && strcmp(argv[1], "help") == 0)
-		return print_help();
+	if (argc > 2 && strcmp(argv[1], "help") == 0)	/* "help swarmbox [COMMAND]" */
+		return print_help_of(argv + 3);
 	at = read_box_options(argc, argv, true, &o);
 	if (at >= argc || strcmp(argv[at], "swarmbox") != 0) {
 		fputs("swarmbox: usage as a plug-in: docker [-H ADDRESS | --context NAME] swarmbox "

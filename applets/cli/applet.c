@@ -83,11 +83,20 @@ struct slice applet_called(const char *argv0, int *is_link)
 
 void applet_help_all(const struct applet *table, struct buf *out)
 {
+	static const char *const titles[APPLET_GROUPS] = {
+		[APPLET_EVERYDAY] = "Everyday", [APPLET_RESOURCES] = "Resource",
+		[APPLET_MONITORING] = "Monitoring", [APPLET_CLUSTER] = "Cluster",
+		[APPLET_HOST] = "Host", [APPLET_INTERNAL] = "Internal",
+	};
+
 	buf_add_str(out, "Usage:  swarmbox [-H ADDRESS] COMMAND\n\n"
-		"A swarm of Docker-compatible hosts in one binary\n\n"
-		"Commands:\n");
-	for (; table->name; table++)
-		buf_printf(out, "  %-12s %s\n", table->name, table->summary);
+		"A swarm of Docker-compatible hosts in one binary\n");
+	for (enum applet_group group = 0; group < APPLET_GROUPS; group++) {
+		buf_printf(out, "\n%s Commands:\n", titles[group]);
+		for (const struct applet *a = table; a->name; a++)
+			if (a->group == group)
+				buf_printf(out, "  %-14s %s\n", a->name, a->summary);
+	}
 	buf_add_str(out, "\n"
 		"Options:\n"
 		"  -H, --host address        Address of the manager's API\n"
@@ -96,7 +105,20 @@ void applet_help_all(const struct applet *table, struct buf *out)
 		"      --install [-s] DIR    Create links swarmbox-COMMAND in DIR (-s: symbolic)\n"
 		"      --list                Print the commands, one in each line\n"
 		"      --version             Print the version\n\n"
-		"Run 'swarmbox COMMAND --help' for more information on a command.\n");
+		"Run 'swarmbox help COMMAND [SUBCOMMAND]' for options and examples.\n");
+}
+
+static void list_examples(const struct applet *applet, const char *path, struct buf *out)
+{
+	const char *heading = "\nExamples:\n";
+
+	for (const struct command *c = applet->commands; c && c->name; c++) {
+		if (!c->example)
+			continue;
+		buf_printf(out, "%s  %s %s", heading, path, c->name);
+		option_add_example(c, out);
+		heading = "";
+	}
 }
 
 void applet_help(const struct applet *applet, const char *path, struct buf *out)
@@ -112,6 +134,7 @@ void applet_help(const struct applet *applet, const char *path, struct buf *out)
 		width = strlen(c->name) > (size_t)width ? (int)strlen(c->name) : width;
 	for (const struct command *c = applet->commands; c && c->name; c++)
 		buf_printf(out, "  %-*s %s\n", width, c->name, c->summary);
+	list_examples(applet, path, out);
 	buf_printf(out, "\nRun '%s COMMAND --help' for more information on a command.\n", path);
 }
 

@@ -7,6 +7,23 @@
 #include "applets/cli/option.h"
 #include "base/slice.h"
 
+/* The sections of the help, in their order. */
+enum applet_group {
+	APPLET_EVERYDAY,	/* each of their commands has an example */
+	APPLET_RESOURCES,
+	APPLET_MONITORING,
+	APPLET_CLUSTER,
+	APPLET_HOST,
+	APPLET_INTERNAL,
+	APPLET_GROUPS,
+};
+
+enum applet_flag {
+	APPLET_LOCAL = 1,	/* works on this host: docker's address and context do not apply */
+	APPLET_HELPER = 2,	/* as the daemon's child, its process is named swarmbox-NAME */
+	APPLET_OWN_HELP = 4,	/* its main answers --help */
+};
+
 /*
  * commands, ended by name = NULL, are run by applets/cli, which handles parsing, --help, the API's
  * address and errors. An applet without subcommands has one command, named "".
@@ -19,6 +36,8 @@ struct applet {
 	const char *summary;	/* one line, no full stop */
 	int (*main)(int argc, char **argv);
 	const struct command *commands;
+	enum applet_group group;
+	unsigned flags;		/* of enum applet_flag */
 };
 
 /* Returns NULL if there is no such applet. */

@@ -348,13 +348,23 @@ static const struct option *next_option(const struct command *c, const char *las
 	return best;
 }
 
+void option_add_example(const struct command *c, struct buf *out)
+{
+	buf_printf(out, "%s%s\n", *c->example ? " " : "", c->example);
+}
+
 void option_help(const struct command *c, const char *path, struct buf *out)
 {
 	const struct option *o;
 	size_t width = 0;
 
-	buf_printf(out, "Usage:  %s [OPTIONS]%s%s\n\n%s\n\nOptions:\n", path,
+	buf_printf(out, "Usage:  %s [OPTIONS]%s%s\n\n%s\n", path,
 		*c->arguments ? " " : "", c->arguments, c->summary);
+	if (c->example) {
+		buf_printf(out, "\nExample:\n  %s", path);
+		option_add_example(c, out);
+	}
+	buf_add_str(out, "\nOptions:\n");
 	for (o = next_option(c, NULL); o; o = next_option(c, o->name))
 		if (head_width(o) > width)
 			width = head_width(o);

@@ -54,6 +54,7 @@ struct command {
 	const char *name;		/* "create"; "" in an applet without subcommands */
 	const char *summary;		/* one line, no full stop */
 	const char *arguments;		/* "IMAGE [COMMAND] [ARG...]", or "" */
+	const char *example;		/* the words after the command's name; NULL: no example */
 	const struct option *options;	/* ended by name = NULL; NULL: none */
 	size_t size;			/* size of the command's struct */
 	int (*run)(struct cli *cli);	/* returns the exit status; see applets/cli/cli.h */
@@ -84,6 +85,9 @@ int option_parse(const struct command *c, struct arena *a, int argc, char **argv
 
 /* Writes the help text. path: the command, such as "swarmbox service create". */
 void option_help(const struct command *c, const char *path, struct buf *out);
+
+/* Ends a line that has the command's name with the words of c->example, which is not NULL. */
+void option_add_example(const struct command *c, struct buf *out);
 
 /* Writes what may stand in place of `word`, which follows `previous`; as applet_complete. */
 void option_complete(const struct command *c, const char *previous, const char *word,

@@ -172,11 +172,14 @@ static const struct option config_rows[] = {
 	.size = sizeof(struct word##_options), .run = (function), .args_max = -1
 
 const struct command compose_commands[] = {
-	{ OF_SERVICES(build, build_run, "Build the images of services") },
-	{ OF_SERVICES(config, config_run, "Print what the project's files say together") },
-	{ OF_SERVICES(down, down_run, "Remove the project's services and networks") },
+	{ OF_SERVICES(build, build_run, "Build the images of services"), .example = "web" },
+	{ OF_SERVICES(config, config_run, "Print what the project's files say together"),
+	  .example = "--services" },
+	{ OF_SERVICES(down, down_run, "Remove the project's services and networks"),
+	  .example = "--remove-orphans" },
 	{ .name = "exec",
 	  .summary = "Run a command in a service's task, on any node",
+	  .example = "db psql -U postgres",
 	  .arguments = "SERVICE COMMAND [ARG...]",
 	  .options = exec_rows,
 	  .size = sizeof(struct exec_options),
@@ -184,8 +187,9 @@ const struct command compose_commands[] = {
 	  .args_min = 2,
 	  .args_max = -1,
 	  .options_first = 1 },
-	{ OF_SERVICES(logs, logs_run_compose, "Print the logs of services") },
-	{ OF_SERVICES(ps, ps_run, "List the project's tasks"), .shows = 1 },
-	{ OF_SERVICES(up, up_run, "Build, create, update and start services") },
+	{ OF_SERVICES(logs, logs_run_compose, "Print the logs of services"), .example = "-f web" },
+	{ OF_SERVICES(ps, ps_run, "List the project's tasks"), .example = "web", .shows = 1 },
+	{ OF_SERVICES(up, up_run, "Build, create, update and start services"),
+	  .example = "-d --build" },
 	{ .name = NULL },
 };

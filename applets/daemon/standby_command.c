@@ -53,12 +53,12 @@ static int run_standby_process(struct cli *cli)
 	return standby_run(c, (pid_t)o->daemon.value, STDIN_FILENO);
 }
 
-static const char *find_run_dir_value(const struct option_result *r)
+static const char *find_daemon_option(const struct option_result *r, const char *name)
 {
 	const struct option *o = manager_commands->options;
 	const char *value = NULL;
 
-	while (strcmp(o->name, "run-dir") != 0)
+	while (strcmp(o->name, name) != 0)
 		o++;
 	memcpy(&value, (const char *)r->values + o->offset, sizeof(value));
 	return value;
@@ -68,6 +68,7 @@ static const char *find_run_dir_value(const struct option_result *r)
 static bool read_daemon_places(struct cli *cli, pid_t daemon, struct daemon_config *c)
 {
 	char *words[COMMAND_WORDS_MAX + 1] = { NULL };
+	const char *host;
 	struct option_result r;
 	struct buf line;
 	int count = 0;
@@ -82,8 +83,9 @@ static bool read_daemon_places(struct cli *cli, pid_t daemon, struct daemon_conf
 	if (count < 2 || (strcmp(words[1], "manager") != 0 && strcmp(words[1], "worker") != 0) ||
 	    option_parse(manager_commands, cli->arena, count - 1, words + 1, &r, NULL) < 0)
 		return false;
-	standby_set_places(c, NULL, find_run_dir_value(&r),
-			   r.host ? r.host : cli->env(cli, "SWARMBOX_HOST"));
+	host = find_daemon_option(&r, "host");
+	standby_set_places(c, NULL, find_daemon_option(&r, "run-dir"),
+			   host ? host : cli->env(cli, "SWARMBOX_HOST"));
 	return true;
 }
 

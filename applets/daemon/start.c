@@ -55,7 +55,7 @@ enum {
 };
 
 struct start_options {
-	const char *data_dir, *run_dir, *engine;
+	const char *data_dir, *run_dir, *engine, *host;
 	const char *listen_addr, *advertise_addr, *data_path_addr, *token, *availability;
 	const char *record;
 	const char *tls_files[TLS_FILES];
@@ -76,6 +76,10 @@ struct start_options {
 	OPTION(run_dir, "run-dir", OPTION_STRING, "DIR", DAEMON_RUN_DIR, \
 	       "Folder of its sockets and other runtime files"), \
 	OPTION(engine, "engine", OPTION_STRING, "ADDRESS", NULL, DAEMON_ENGINE_HELP), \
+	{ .name = "host", .letter = 'H', .kind = OPTION_STRING, .placeholder = "address", \
+	  .help = "Address to serve the API at: unix://PATH or tcp://IP:PORT (default: " \
+		  "$SWARMBOX_HOST, or this host's socket)", \
+	  .offset = offsetof(struct start_options, host) }, \
 	OPTION(tls_files[TLS_FILE_CA], "tlscacert", OPTION_STRING, "FILE", NULL, \
 	       "Serve --host tcp://ADDRESS:2376 with TLS, to clients of this authority"), \
 	OPTION(tls_files[TLS_FILE_CERT], "tlscert", OPTION_STRING, "FILE", NULL, \
@@ -146,11 +150,13 @@ static const struct option manager_options[] = {
 
 const struct command init_commands[] = {
 	{ .name = "", .summary = "Create a swarm with this node as its manager", .arguments = "",
+	  .example = "--advertise-addr 192.0.2.11",
 	  .options = init_options, .size = sizeof(struct start_options) },
 	{ 0 },
 };
 const struct command join_commands[] = {
 	{ .name = "", .summary = "Join a swarm; the token decides whether as worker or manager",
+	  .example = "--token SWMTKN-1-... 192.0.2.11",
 	  .arguments = "HOST[:PORT]",
 	  .options = join_options, .size = sizeof(struct start_options), .args_min = 1,
 	  .args_max = 1 },
@@ -220,7 +226,7 @@ static int copy_path(const char *given, const char *fallback, char out[FILE_PATH
 static int take_options(const struct option_result *r, struct daemon_config *c, struct errmsg *msg)
 {
 	const struct start_options *o = r->values;
-	const char *host = r->host ? r->host : getenv("SWARMBOX_HOST");
+	const char *host = o->host ? o->host : getenv("SWARMBOX_HOST");
 	int err = copy_path(o->data_dir, DAEMON_DATA_DIR, c->data_dir, msg);
 
 	for (int i = 0; i < TLS_FILES; i++) {

@@ -192,7 +192,10 @@ const struct command machine_commands[] = {
 	COMMAND("config", "Print the options that connect docker to a machine", "[NAME]",
 		config_options, show_config, 0, 1),
 	/* For the list of commands; machine_main runs the result of create_command. */
-	COMMAND("create", "Create machines", "NAME [NAME...]", create_options, create_run, 1, -1),
+	{ .name = "create", .summary = "Create machines", .arguments = "NAME [NAME...]",
+	  .example = "--driver hetzner --swarm shop shop-1 shop-2 shop-3",
+	  .options = create_options, .size = sizeof(struct machine_options), .run = create_run,
+	  .args_min = 1, .args_max = -1, .alone = 1 },
 	COMMAND("env", "Print the commands that connect docker to a machine", "[NAME]",
 		env_options, show_env, 0, 1),
 	COMMAND("export", "Write a machine with its keys to an encrypted file", "NAME FILE", NULL,

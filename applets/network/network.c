@@ -253,6 +253,7 @@ const struct command network_commands[] = {
 	  .size = sizeof(struct network_flags), .run = network_connect_run, .args_min = 2,
 	  .args_max = 2 },
 	{ .name = "create", .summary = "Create a network", .arguments = "NETWORK",
+	  .example = "-d overlay --opt encrypted back",
 	  .options = create_options, .size = sizeof(struct create_options), .run = create_network,
 	  .args_min = 1, .args_max = 1 },
 	{ .name = "disconnect", .summary = "Disconnect a container from a network",

@@ -327,9 +327,11 @@ static const struct option update_options[] = {
 
 #define PROMOTE(name_) \
 	{ .name = name_, .summary = "Make nodes managers of the swarm", \
+	  .example = "h2 h3", \
 	  .arguments = "NODE [NODE...]", .run = promote_nodes, .args_min = 1, .args_max = -1 }
 #define DEMOTE(name_) \
 	{ .name = name_, .summary = "Make managers workers", \
+	  .example = "h3", \
 	  .arguments = "NODE [NODE...]", .run = demote_nodes, .args_min = 1, .args_max = -1 }
 
 const struct command node_promote_commands[] = { PROMOTE(""), { .name = NULL } };
@@ -338,22 +340,27 @@ const struct command node_demote_commands[] = { DEMOTE(""), { .name = NULL } };
 const struct command node_commands[] = {
 	DEMOTE("demote"),
 	{ .name = "inspect", .summary = "Show details of one or more nodes",
+	  .example = "--pretty h2",
 	  .arguments = "NODE [NODE...]", .options = node_inspect_options,
 	  .size = sizeof(struct inspect_options), .run = node_inspect_run,
 	  .shows = 1, .args_min = 1,
 	  .args_max = -1 },
 	{ .name = "ls", .summary = "List the nodes of the swarm", .arguments = "",
+	  .example = "--filter role=manager",
 	  .options = list_options, .size = sizeof(struct rows_options), .run = list_node_rows,
 	  .shows = 1 },
 	PROMOTE("promote"),
 	{ .name = "ps", .summary = "List the tasks on one or more nodes, or on this one",
+	  .example = "h2",
 	  .arguments = "[NODE...]", .options = task_options, .size = sizeof(struct rows_options),
 	  .run = list_node_tasks, .shows = 1, .args_max = -1 },
 	{ .name = "rm", .summary = "Remove nodes that have left the swarm",
+	  .example = "h3",
 	  .arguments = "NODE [NODE...]", .options = remove_options,
 	  .size = sizeof(struct remove_options), .run = remove_nodes, .args_min = 1,
 	  .args_max = -1 },
 	{ .name = "update", .summary = "Update a node", .arguments = "NODE",
+	  .example = "--availability drain --wait h2",
 	  .options = update_options, .size = sizeof(struct update_options), .run = update_node,
 	  .args_min = 1, .args_max = 1 },
 	{ .name = NULL },

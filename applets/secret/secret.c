@@ -383,6 +383,7 @@ static const struct option list_options[] = {
 
 #define COMMANDS(noun, NOUN, data) \
 	{ .name = "create", .summary = "Create a " noun " from a file or standard input", \
+	  .example = "site site.txt", \
 	  .arguments = NOUN " [FILE|-]", .options = create_options, \
 	  .size = sizeof(struct create_options), .run = run_##data##_create, .args_min = 1, \
 	  .args_max = 2 }, \
@@ -397,6 +398,7 @@ static const struct option list_options[] = {
 	  .arguments = NOUN " [" NOUN "...]", .run = run_##data##_remove, .args_min = 1, \
 	  .args_max = -1 }, \
 	{ .name = "rotate", .summary = "Replace the data, and update the services that use it", \
+	  .example = "site new.txt", \
 	  .arguments = NOUN " [FILE|-]", .options = rotate_options, \
 	  .size = sizeof(struct rotate_options), .run = run_##data##_rotate, .args_min = 1, \
 	  .args_max = 2 }, \

@@ -173,6 +173,7 @@ static int exec_task(struct cli *cli)
 
 const struct command task_commands[] = {
 	{ .name = "exec", .summary = "Run a command in a task, on any node",
+	  .example = "k2j4x0 sh",
 	  .arguments = "TASK COMMAND [ARG...]", .options = service_exec_options,
 	  .size = sizeof(struct exec_command), .run = exec_task, .args_min = 2, .args_max = -1,
 	  .options_first = 1 },

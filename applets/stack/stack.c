@@ -700,30 +700,37 @@ static const struct option tasks_options[] = {
 
 #define DEPLOY(name_) { \
 	.name = name_, .summary = "Create or update a stack", \
+	.example = "-c compose.yml shop", \
 	.arguments = "STACK", .options = deploy_options, .size = sizeof(struct deploy_options), \
 	.run = deploy_stack, .args_min = 1, .args_max = 1 }
 #define REMOVE(name_) { \
 	.name = name_, .summary = "Remove one or more stacks", .arguments = "STACK [STACK...]", \
+	.example = "shop", \
 	.options = remove_options, .size = sizeof(struct remove_options), .run = remove_stacks, \
 	.args_min = 1, .args_max = -1 }
 
 const struct command stack_commands[] = {
 	{ .name = "config", .summary = "Print what several compose files say together",
+	  .example = "-c compose.yml -c production.yml",
 	  .arguments = "", .options = config_options, .size = sizeof(struct deploy_options),
 	  .run = print_config },
 	DEPLOY("deploy"),
 	{ .name = "diff", .summary = "Print what a deploy would change; status 2 if anything",
+	  .example = "-c compose.yml shop",
 	  .arguments = "STACK", .options = diff_options, .size = sizeof(struct deploy_options),
 	  .run = diff_stack, .args_min = 1, .args_max = 1 },
 	REMOVE("down"),
 	{ .name = "ls", .summary = "List stacks", .arguments = "", .options = stacks_options,
+	  .example = "",
 	  .size = sizeof(struct rows_options), .run = list_stacks, .shows = 1 },
 	{ .name = "ps", .summary = "List the tasks of a stack", .arguments = "STACK",
+	  .example = "shop",
 	  .options = tasks_options, .size = sizeof(struct rows_options), .run = list_tasks,
 	  .shows = 1,
 	  .args_min = 1, .args_max = 1 },
 	REMOVE("rm"),
 	{ .name = "services", .summary = "List the services of a stack", .arguments = "STACK",
+	  .example = "shop",
 	  .options = services_options, .size = sizeof(struct rows_options), .run = list_services,
 	  .shows = 1,
 	  .args_min = 1, .args_max = 1 },

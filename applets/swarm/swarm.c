@@ -192,6 +192,7 @@ const struct command swarm_commands[] = {
 	  .arguments = "", .run = swarm_run_unlock },
 	TOKEN("unlock-key", "Print the key that unlocks a manager", "", swarm_run_unlock_key, 0),
 	{ .name = "update", .summary = "Change the swarm's settings", .arguments = "",
+	  .example = "--autolock=true",
 	  .options = swarm_update_options, .size = sizeof(struct update_options),
 	  .run = swarm_run_update },
 	{ .name = NULL },

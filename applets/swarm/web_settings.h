@@ -40,7 +40,7 @@ extern const char *const web_settings_traefik_labels[];
 	{ "traefik-config", 0, OPTION_STRING, "CONFIG,...", NULL, \
 	  "Traefik's files with the middlewares NAME@file", offsetof(type, web.texts[5]), NULL }, \
 	{ "traefik-labels", 0, OPTION_CHOICE, NULL, "follow", \
-	  "Whether the load balancer serves Traefik's labels while no service is Traefik", \
+	  "Whether lb serves Traefik's labels, unless Traefik itself runs as a service", \
 	  offsetof(type, web.traefik_labels), web_settings_traefik_labels }, \
 	{ "volumes", 0, OPTION_CHOICE, NULL, "wait", \
 	  "Whether a task waits for its volume's node, or leaves its data as in Docker", \

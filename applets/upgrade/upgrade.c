@@ -348,6 +348,7 @@ static const struct option upgrade_options[] = {
 
 const struct command upgrade_commands[] = {
 	{ .name = "", .summary = "Replace swarmbox on all nodes; name a binary for each processor",
+	  .example = "swarmbox-linux-amd64",
 	  .arguments = "FILE...", .options = upgrade_options,
 	  .size = sizeof(struct upgrade_options), .run = upgrade_run, .args_min = 1,
 	  .args_max = -1 },

@@ -128,6 +128,7 @@ static const struct option events_options[] = {
 
 const struct command events_commands[] = {
 	{ .name = "", .summary = "Print what happens in the swarm", .arguments = "",
+	  .example = "--since 1h --filter type=service",
 	  .options = events_options, .size = sizeof(struct events_options), .run = run_events },
 	{ .name = NULL },
 };

@@ -351,6 +351,7 @@ static const struct option health_options[] = {
 const struct command health_commands[] = {
 	{ .name = "", .summary = "Say what is wrong now; exit status 1: a warning, 2: critical, 3: "
 	  "no answer", .arguments = "", .options = health_options,
+	  .example = "--routes",
 	  .size = sizeof(struct health_options), .run = run_health },
 	{ .name = NULL },
 };

@@ -145,6 +145,7 @@ static const struct option login_options[] = {
 const struct command web_commands[] = {
 	{ .name = "", .summary = "Print a login link for the web page, or a token for metrics and "
 	  "the catalog; list or remove logins", .arguments = "[token NAME | ls | rm ID|NAME...]",
+	  .example = "--read-only --name bob",
 	  .options = login_options, .size = sizeof(struct login_options), .run = run_web,
 	  .args_max = -1 },
 	{ .name = NULL },

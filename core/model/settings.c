@@ -143,7 +143,7 @@ const struct setting settings_table[] = {
 	{ SETTING(TRAEFIK_LABELS_LABEL, SWARM, 2, CHOICE, traefik_labels),
 	  .choices = traefik_labels_names,
 	  .refusal = "--traefik-labels: \"$\" is neither follow nor ignore",
-	  .help = "Whether the load balancer serves Traefik's labels while no service is Traefik" },
+	  .help = "Whether lb serves Traefik's labels, unless Traefik itself runs as a service" },
 	{ SETTING(VOLUMES_LABEL, SWARM, 2, CHOICE, volumes_mode), .choices = volumes_names,
 	  .refusal = "--volumes: \"$\" is neither wait nor leave",
 	  .help = "Whether a task waits for its volume's node, or leaves its data as in Docker" },

@@ -28,21 +28,21 @@ enum { ANSWER_MAX = 64 << 20, LOOK_US = 1 * MS, REPEAT_MAX = 10000, LOG_HEAD = 8
 
 /* Those of applets/box/applets.c that are no daemons. */
 static const struct applet commands[] = {
-	{ "config", NULL, NULL, config_commands },
-	{ "demote", NULL, NULL, node_demote_commands },
-	{ "health", NULL, NULL, health_commands },
-	{ "image", NULL, NULL, image_commands },
-	{ "info", NULL, NULL, swarm_info_commands },
-	{ "leave", NULL, NULL, swarm_leave_commands },
-	{ "network", NULL, NULL, network_commands },
-	{ "node", NULL, NULL, node_commands },
-	{ "promote", NULL, NULL, node_promote_commands },
-	{ "secret", NULL, NULL, secret_commands },
-	{ "service", NULL, NULL, service_commands },
-	{ "swarm", NULL, NULL, swarm_commands },
-	{ "upgrade", NULL, NULL, upgrade_commands },
-	{ "volume", NULL, NULL, volume_commands },
-	{ NULL, NULL, NULL, NULL },
+	{ .name = "config", .commands = config_commands },
+	{ .name = "demote", .commands = node_demote_commands },
+	{ .name = "health", .commands = health_commands },
+	{ .name = "image", .commands = image_commands },
+	{ .name = "info", .commands = swarm_info_commands },
+	{ .name = "leave", .commands = swarm_leave_commands },
+	{ .name = "network", .commands = network_commands },
+	{ .name = "node", .commands = node_commands },
+	{ .name = "promote", .commands = node_promote_commands },
+	{ .name = "secret", .commands = secret_commands },
+	{ .name = "service", .commands = service_commands },
+	{ .name = "swarm", .commands = swarm_commands },
+	{ .name = "upgrade", .commands = upgrade_commands },
+	{ .name = "volume", .commands = volume_commands },
+	{ .name = NULL },
 };
 
 /* What a command's functions get. */

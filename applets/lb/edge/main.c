@@ -635,6 +635,7 @@ static int run_lb_top(struct cli *cli)
 const struct command lb_commands[] = {
 	{ .name = "run",
 	  .summary = "Balance requests; 'swarmbox lb OPTIONS' does the same",
+	  .example = "--listen :80 --backend 10.0.0.1:80 --backend 10.0.0.2:80",
 	  .arguments = "",
 	  .options = route_options,
 	  .size = sizeof(struct lb_settings),

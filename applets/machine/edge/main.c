@@ -189,8 +189,8 @@ static const char *find_program_folder(struct arena *a)
 
 int machine_main(int argc, char **argv)
 {
-	struct applet applet = { "machine", "Create, provision and remove Docker hosts, like "
-		"docker-machine", NULL, machine_commands };
+	struct applet applet = { .name = "machine", .commands = machine_commands,
+		.summary = "Create, provision and remove Docker hosts, like docker-machine" };
 	struct command only[2] = { { .name = NULL }, { .name = NULL } };
 	static const char metadata[] = "{\"SchemaVersion\":\"0.1.0\",\"Vendor\":\"swarmbox\","
 		"\"ShortDescription\":\"Create and manage Docker hosts\"}";

@@ -220,8 +220,9 @@ static const struct command subs[] = { { .name = "a", .summary = "A" },
 static const struct command single[] = { { .name = "", .summary = "S", .arguments = "" },
 	{ .name = NULL } };
 static const struct applet table[] = {
-	{ "one", "First", NULL, single }, { "two", "Second", NULL, subs },
-	{ NULL, NULL, NULL, NULL },
+	{ "one", "First", NULL, single, APPLET_INTERNAL, 0 },
+	{ "two", "Second", NULL, subs, APPLET_EVERYDAY, 0 },
+	{ .name = NULL },
 };
 
 TEST(the_name_of_the_program_names_the_applet)
