@@ -188,11 +188,8 @@ int helper_process_init(struct helper_process *p, struct loop *l, const char *ru
 	helper_process_netmap(run_dir, p->netmap);
 	if (!p->user)
 		return 0;
-	helper_own_path(p->netmap, p->applet, "", path);
-	int has_own_netmap = p->user == SANDBOX_LB && access(path, F_OK) == 0;
-
 	if (helper_make_folder(p->netmap, p->applet, p->user, msg) < 0 ||
-	    (!has_own_netmap && helper_share(p->netmap, p->applet, 0, msg) < 0))
+	    helper_share(p->netmap, p->applet, 0, msg) < 0)
 		return ERR_IO;
 	helper_own_path(p->netmap, p->applet, p->status_suffix, path);
 	return file_watch_start(&p->status_watch, l, path, msg);

@@ -1,6 +1,7 @@
 /* The node's network: passes changes of its interfaces to the worker, and the worker's messages to
  * the kernel, lb and dns. Implements the network part of private.h. */
 #include "applets/daemon/private.h"
+#include <errno.h>
 #include <stdio.h>
 #include <sys/mman.h>
 #include <unistd.h>
@@ -13,6 +14,8 @@
 #include "io/host_root.h"
 #include "io/log.h"
 #include "io/spawn.h"
+
+#define NETMAP_LINES ".lines"	/* the suffix of the file to which the netmap's name leads */
 
 static void on_link_news(void *context, struct slice messages)
 {
@@ -90,6 +93,12 @@ void network_wipe(struct daemon *d)
 	(void)unlink(netmap);
 	(void)helper_share(netmap, "lb", 0, NULL);
 	(void)helper_share(netmap, "tunnel", 0, NULL);
+	helper_own_path(netmap, "lb", NETMAP_LINES, status);
+	(void)unlink(status);
+	helper_own_path(netmap, "tunnel", NETMAP_LINES, status);
+	(void)unlink(status);
+	snprintf(status, sizeof(status), "%s/netmap.json" NETMAP_LINES, d->config->run_dir);
+	(void)unlink(status);
 	helper_own_path(netmap, "lb", ".status", status);
 	(void)unlink(status);
 	snprintf(status, sizeof(status), "%s/netmap.json.status", d->config->run_dir);
@@ -218,27 +227,42 @@ void network_check(struct daemon *d, const struct effect_check *x)
 		on_check_done(&d->check, -1);
 }
 
+/*
+ * The netmap's name is a relative symbolic link. A daemon that starts, also of an older release,
+ * links that name into the helpers' folders, where it then leads to each helper's own lines.
+ * Readers watch the name, so each change renews the link.
+ */
 static int write_netmap_file(const char *path, struct slice lines, int append, struct errmsg *msg)
 {
-	return append ? file_append(path, lines, msg) :
-			file_write(path, lines, 0644, FILE_VOLATILE, msg);
+	char file[HELPER_PATH_MAX + sizeof(NETMAP_LINES)], fresh[sizeof(file)];
+
+	snprintf(file, sizeof(file), "%s" NETMAP_LINES, path);
+	snprintf(fresh, sizeof(fresh), "%s.tmp", path);
+	int err = append ? file_append(file, lines, msg) :
+			   file_write(file, lines, 0644, FILE_VOLATILE, msg);
+
+	(void)unlink(fresh);	/* a crash may have left it */
+	if (err == 0 && (symlink(strrchr(file, '/') + 1, fresh) < 0 || rename(fresh, path) < 0))
+		return errmsg_set(msg, file_code(errno), "%s: %s", path, strerror(errno));
+	return err;
 }
 
 /* Every user may read the netmap, as dns must. Only lb's folder has all routes. */
 void network_publish(struct daemon *d, const struct effect_publish *x)
 {
 	struct event ev = { .kind = EVENT_PUBLISHED };
-	char path[HELPER_PATH_MAX], whole[HELPER_PATH_MAX];
+	char path[HELPER_PATH_MAX], whole[HELPER_PATH_MAX], tunnel[HELPER_PATH_MAX];
 	struct errmsg msg = { { 0 } };
 	struct buf public;
 
 	snprintf(path, sizeof(path), "%s/%.*s", d->config->run_dir, SLICE_ARGS(x->name));
 	helper_own_path(path, d->lb.applet, "", whole);
+	helper_own_path(path, d->tunnel.applet, "", tunnel);
 	buf_init(&public, x->body.len + HELPER_NETMAP_MAX);
 	hidden_netmap(x->body, &public);
-	if (write_netmap_file(path, buf_slice(&public), x->append, &msg) < 0 ||
-	    write_netmap_file(whole, x->body, x->append, &msg) < 0 ||
-	    helper_share(path, d->tunnel.applet, x->append, &msg) < 0)
+	if (write_netmap_file(whole, x->body, x->append, &msg) < 0 ||
+	    write_netmap_file(tunnel, buf_slice(&public), x->append, &msg) < 0 ||
+	    write_netmap_file(path, buf_slice(&public), x->append, &msg) < 0)
 		log_printf(LOG_ERROR, "%s", msg.text);
 	buf_done(&public);
 	families_follow(d);

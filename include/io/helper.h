@@ -66,7 +66,7 @@ int helper_read(struct helper_netmap *n, struct errmsg *msg);
 /*
  * The netmap's folder has the tasks' secrets. So the daemon gives lb and the tunnel a folder each,
  * NETMAP.APPLET, which becomes the helper's root directory. It has the files that the helper
- * writes, and the netmap: a hard link for the tunnel; for lb a file with the routes' credentials.
+ * writes, and a copy of the netmap. Only lb's has the routes with credentials.
  */
 
 /* Names that folder. */

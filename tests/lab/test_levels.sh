@@ -85,6 +85,8 @@ for i in 2 3; do check "a manager joins" join $i --token "$(token 1 manager)" "$
 check "a worker joins" join 4 --token "$(token 1 worker)" "$(address 1)"
 fill_swarm 4 3
 [ $OLD_LEVEL = 1 ] || check "a project" fill_project
+[ $OLD_LEVEL = 1 ] || check "the route under load has a value that only lb may read" \
+	sb 1 service update -q --label-add 'swarmbox.http.request-header=X-Key: k3y' web
 inventory 1 >"$LAB_TMP/inventory"
 check "the inventory has each kind" is "configs keys logins networks nodes secrets services swarm tasks" \
 	sh -c "cut -d' ' -f1 $LAB_TMP/inventory | uniq | xargs"

@@ -215,7 +215,7 @@ else
 fi
 check "host 2 holds a copy, on an overlay file system" has manifest x 2 find /var/lib/swarmbox/copies
 check "host 2 leaves" sb 2 leave --force
-check "  and keeps no certificate" eventually 10 is "" x 2 find /run/swarmbox -name '*keyring*' -o -name netmap.json
+check "  and keeps no certificate" eventually 10 is "" x 2 find /run/swarmbox -name '*keyring*' -o -name netmap.json -o -name '*.lines'
 check "  nor the copy" eventually 10 is "" x 2 ls /var/lib/swarmbox
 PROGRAM=/usr/local/bin/client
 check "  and can join again" join 2 --token "$(token 1 worker)" "$(address 1)"
