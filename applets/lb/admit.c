@@ -2,6 +2,7 @@
  * with the present settings. */
 #include "applets/lb/admit.h"
 #include <stdio.h>
+#include "applets/lb/normal.h"
 #include "applets/lb/notes.h"
 #include "applets/spec/labelled.h"
 #include "base/mem.h"
@@ -218,11 +219,16 @@ static void write_question(struct lb_exchange *x, const struct lb_route *route,
 	const struct strings *wanted = &route->set.forward_auth_request_header;
 	const struct http_message *request = &x->request;
 	struct buf *url = &x->caller.host->scratch;
+	struct slice path = rewrite_path(request);
+	struct arena a;
 
 	buf_reset(url);
 	exchange_add_authority(x, url);
 	message_set_part(question, HTTP_AUTHORITY, buf_slice(url));
-	message_set_part(question, HTTP_TARGET, message_part(request, HTTP_TARGET));
+	arena_init(&a);
+	message_join_part(question, HTTP_TARGET, normal_path(&a, path, NORMAL_ENCODED),
+			  slice_skip(message_part(request, HTTP_TARGET), path.len));
+	arena_done(&a);
 	for (struct http_field f = { 0 }; message_next(request, &f);)
 		if (!slice_is_nocase(f.name, "expect") &&
 		    (!wanted->count || is_listed_field(wanted, f.name) || rewrite_is_claim(f.name)))
@@ -233,7 +239,7 @@ static void write_question(struct lb_exchange *x, const struct lb_route *route,
 	rewrite_set_field(question, SLICE("X-Original-Method"), message_part(request, HTTP_METHOD));
 	rewrite_set_field(question, SLICE("X-Forwarded-Method"),
 			  message_part(request, HTTP_METHOD));
-	rewrite_set_field(question, SLICE("X-Forwarded-Uri"), message_part(request, HTTP_TARGET));
+	rewrite_set_field(question, SLICE("X-Forwarded-Uri"), message_part(question, HTTP_TARGET));
 	rewrite_set_field(question, SLICE("X-Forwarded-Host"),
 			  message_part(question, HTTP_AUTHORITY));
 	rewrite_set_field(question, SLICE("X-Forwarded-Proto"),

@@ -304,6 +304,40 @@ int match_port(const struct lb_route *route, struct lb_listen at)
 	return 0;
 }
 
+int match_place(const struct lb_route *route, struct lb_question *q, enum match_reading reading)
+{
+	const struct lb_settings *s = &route->set;
+	int fits = match_port(route, q->at);
+
+	if (fits && (s->path.count || s->exact_path.count))
+		fits = match_paths(&s->path, 0, q, reading) >= 0 ||
+		       match_paths(&s->exact_path, EXACT, q, reading) >= 0;
+	for (uint32_t i = 0; fits && i < route->rules.condition_count; i++) {
+		const struct lb_condition *c = &route->rules.conditions[i];
+
+		if (c->part == WHEN_HOST || (c->part == WHEN_PATH && !c->is_negated))
+			fits = match_condition(c, q, reading) != c->is_negated;
+	}
+	return fits;
+}
+
+/* Case counts here: else "!path ^/api" would refuse "/API-guide", and "!path [A-Z]" every word. */
+int match_may_exclude(const struct lb_route *route, struct lb_question *q)
+{
+	for (uint32_t i = 0; i < route->rules.condition_count; i++) {
+		const struct lb_condition *c = &route->rules.conditions[i];
+
+		if (c->part != WHEN_PATH || !c->is_negated)
+			continue;
+		read_question_path(q);
+		for (int k = EARLY_PARAMETERS; k < READINGS; k++)
+			if (q->has_parent || (!slice_equal(q->readings[k], q->readings[USUAL]) &&
+					      has_match(q, c->pattern, q->readings[k])))
+				return 1;
+	}
+	return 0;
+}
+
 int64_t match_route(const struct lb_route *route, struct lb_question *q, enum match_reading reading,
 		    size_t *prefix_len)
 {

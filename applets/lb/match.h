@@ -38,6 +38,11 @@ struct lb_question {
  * list is not looked at. *prefix_len: how much of the path the route names. */
 int64_t match_route(const struct lb_route *route, struct lb_question *q, enum match_reading reading,
 		    size_t *prefix_len);
+/* Returns 1 if the route has the request's port, host and path, whatever its other conditions and
+ * its excluded paths say. The host list is not looked at. */
+int match_place(const struct lb_route *route, struct lb_question *q, enum match_reading reading);
+/* Returns 1 if a server may take an oddly spelt path for an excluded path. */
+int match_may_exclude(const struct lb_route *route, struct lb_question *q);
 void match_done(struct lb_question *q);
 /* Returns how much of the path the longest prefix covers, usually; or -1. A prefix ends with a
  * segment, unless its last character is '*'. */

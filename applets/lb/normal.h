@@ -1,6 +1,6 @@
 /* normal.h - the normal form of a request's path, which all rules see. Pure.
  *
- * It follows RFC 3986, 6.2.2, and has no empty segment either. ".." stays: lb refuses such a path.
+ * Beyond RFC 3986, 6.2.2, it has no empty segment. ".." stays: lb refuses such a path.
  */
 #ifndef SB_APPLETS_LB_NORMAL_H
 #define SB_APPLETS_LB_NORMAL_H

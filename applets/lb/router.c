@@ -371,6 +371,11 @@ static void index_pool(struct lb_router *r, struct lb_pool *p, const char *host)
 	entry->next = map_set(&r->hosts, slice_of(host + (*host == '*')), entry);
 }
 
+static int has_route_limit(const struct lb_route *route)
+{
+	return route->rules.limit_count || route->set.client_rate.given;
+}
+
 int router_settle(struct lb_router *r)
 {
 	if (!r->has_changed && r->have_peers_changed && r->has_guards)
@@ -392,7 +397,7 @@ int router_settle(struct lb_router *r)
 			mem_free(map_remove(&r->members, e->key));
 		}
 	}
-	r->has_passthrough = r->has_guards = r->has_priorities = 0;
+	r->has_passthrough = r->has_guards = r->has_limits = r->has_priorities = 0;
 	map_done(&r->hosts);
 	arena_done(&r->arena);
 	for (struct map_entry *e = map_first(&r->pools); e; e = map_next(e)) {
@@ -401,6 +406,7 @@ int router_settle(struct lb_router *r)
 
 		r->has_passthrough |= p->route->set.passthrough > 0;
 		r->has_guards |= p->guard != NULL;
+		r->has_limits |= has_route_limit(p->route);
 		r->has_priorities |= p->route->set.priority.given;
 		if (!hosts->count)
 			index_pool(r, e->value, "");
@@ -547,30 +553,166 @@ static void protect_at_all_ports(const struct lb_router *r, struct lb_question *
 	q->at = at;
 }
 
-/* Returns 1 if Traefik may give the request to another router, or to none: there "%2F" is no
- * slash. */
+/* Returns 1 if another reading of the path leads to another pool with a rate limit. */
+static int is_limit_evaded(const struct lb_router *r, struct lb_question *q,
+			   const struct candidate *chosen)
+{
+	for (int key = 0; key < HOST_KEYS; key++)
+		for (const struct host_entry *e = find_host_entries(r, q->host, key); e;
+		     e = e->next) {
+			if (e->pool == chosen->pool || !has_route_limit(e->pool->route) ||
+			    judge_pool(e->pool, key, q, MATCH_USUALLY).pool)
+				continue;
+			struct candidate other = judge_pool(e->pool, key, q, MATCH_POSSIBLY);
+
+			if (is_better_candidate(&other, chosen))
+				return 1;
+		}
+	return 0;
+}
+
+/* Returns 1 if Traefik may read the path in another way: there "%2F" is no slash. */
+static int is_odd_for_traefik(struct slice path)
+{
+	return path.len && (slice_find(path, '%') < path.len || path.data[path.len - 1] == '.');
+}
+
+/* Returns 1 if Traefik may give the request to another router, or to none. chosen: may be NULL. */
 static int is_other_for_traefik(const struct lb_router *r, struct lb_question *q,
 				const struct lb_pool *chosen)
 {
-	if (!q->path.len ||
-	    (slice_find(q->path, '%') == q->path.len && q->path.data[q->path.len - 1] != '.'))
-		return 0;
-	if (chosen->route->is_router && normal_is_disputed(q->path))
+	int is_router = chosen && chosen->route->is_router;
+
+	if (is_router && normal_is_disputed(q->path))
 		return 1;
-	q->traefik_path = normal_path(&q->arena, q->path, NORMAL_RESERVED);
 	const struct lb_pool *other = find_best_candidate(r, q, MATCH_AS_TRAEFIK).pool;
 
-	return other != chosen && (chosen->route->is_router || (other && other->route->is_router));
+	return other != chosen && (is_router || (other && other->route->is_router));
+}
+
+/* ---- own routes beside the routers of their service ---- */
+
+static int has_all_lines(const struct strings *own, const struct strings *wanted)
+{
+	for (uint32_t i = 0; i < wanted->count; i++)
+		if (!strings_have(own, wanted->items[i]))
+			return 0;
+	return 1;
+}
+
+static int is_within_limit(struct option_number own, struct option_number wanted)
+{
+	return !wanted.given || (own.given && own.value <= wanted.value);
+}
+
+/* Returns 1 if a pool has the protection and the limits of another. */
+static int has_guards_of(const struct lb_pool *p, const struct lb_pool *other)
+{
+	const struct lb_settings *own = &p->route->set, *wanted = &other->route->set;
+
+	if (!has_all_lines(&own->rate_limit, &wanted->rate_limit) ||
+	    !is_within_limit(own->client_rate, wanted->client_rate) ||
+	    !is_within_limit(own->body_limit, wanted->body_limit))
+		return 0;
+	if (!p->guard || !other->guard)
+		return !other->guard;
+	own = &p->guard->route->set;
+	wanted = &other->guard->route->set;
+	return (!wanted->allow.count || strings_equal(&own->allow, &wanted->allow)) &&
+	       (!wanted->forward_auth ||
+		slice_is(slice_of(own->forward_auth), wanted->forward_auth)) &&
+	       (!(wanted->basic_auth.count + wanted->basic_auth_users.count) ||
+		(strings_equal(&own->basic_auth, &wanted->basic_auth) &&
+		 strings_equal(&own->basic_auth_users, &wanted->basic_auth_users)));
+}
+
+static int have_common_service(const struct lb_pool *a, const struct lb_pool *b)
+{
+	for (const struct lb_member *m = a->members; m; m = m->next)
+		for (const struct lb_member *other = b->members; other; other = other->next)
+			if (strcmp(m->service, other->service) == 0)
+				return 1;
+	return 0;
+}
+
+/* Asks the routers of the chosen route's service. If the best has a guard that the route lacks, it
+ * takes the request; no pool does if each lacks a guard of the other, or if the routers' conditions
+ * turn it away. Returns 1 if a router has the request's host and path. */
+static int yield_at_port(const struct lb_router *r, struct lb_question *q,
+			 enum match_reading reading, struct candidate *chosen)
+{
+	const struct lb_pool *own = chosen->pool;
+	struct candidate best = { 0 };
+	int is_claimed = 0;
+
+	for (int key = 0; key < HOST_KEYS; key++)
+		for (const struct host_entry *e = find_host_entries(r, q->host, key); e;
+		     e = e->next) {
+			if (!e->pool->route->is_router || !have_common_service(e->pool, own) ||
+			    !match_place(e->pool->route, q, reading))
+				continue;
+			struct candidate c = judge_pool(e->pool, key, q, reading);
+
+			is_claimed = 1;
+			if (is_better_candidate(&c, &best))
+				best = c;
+		}
+	if (!best.pool) {
+		chosen->pool = is_claimed ? NULL : chosen->pool;
+		return is_claimed;
+	}
+	const struct lb_route *router = best.pool->route;
+
+	q->is_ambiguous |= normal_is_disputed(q->path) || match_may_exclude(router, q);
+	if (!router->set.weight.value && !router->set.redirect_scheme)
+		*chosen = best;	/* it has no backend */
+	else if (!has_guards_of(own, best.pool) ||
+		 !has_all_lines(&own->route->set.redirect_regex, &router->set.redirect_regex))
+		*chosen = has_guards_of(best.pool, own) ? best : (struct candidate){ 0 };
+	return 1;
+}
+
+/* An own route opens nothing that its service's routers deny, also not at another port of their
+ * host. A route with its own port and no host is like a published port. */
+static struct candidate yield_to_routers(const struct lb_router *r, struct lb_question *q,
+					 enum match_reading reading, struct candidate chosen)
+{
+	const struct lb_pool *own = chosen.pool;
+	struct lb_listen at = q->at;
+	int is_claimed = yield_at_port(r, q, reading, &chosen);
+
+	if (!own->route->set.host.count && at.port != 80 && at.port != 443)
+		return chosen;
+	q->at = (struct lb_listen){ .port = 443, .kind = LB_HTTPS };
+	if (chosen.pool == own)
+		is_claimed |= yield_at_port(r, q, reading, &chosen);
+	q->at = (struct lb_listen){ .port = 80, .kind = LB_HTTP };
+	if (!is_claimed)
+		(void)yield_at_port(r, q, reading, &chosen);
+	q->at = at;
+	return chosen;
 }
 
 struct lb_pool *router_find(const struct lb_router *r, struct lb_question *q)
 {
 	struct candidate best = find_best_candidate(r, q, MATCH_USUALLY);
+	int is_odd = r->has_priorities && is_odd_for_traefik(q->path);
 
-	q->is_ambiguous = best.pool && r->has_guards && is_ambiguous_request(r, q, &best, NULL);
-	q->is_ambiguous |= best.pool && r->has_priorities && is_other_for_traefik(r, q, best.pool);
+	if (is_odd)
+		q->traefik_path = normal_path(&q->arena, q->path, NORMAL_RESERVED);
+	q->is_ambiguous = is_odd && is_other_for_traefik(r, q, best.pool);
+	q->is_ambiguous |= best.pool && r->has_guards && is_ambiguous_request(r, q, &best, NULL);
+	q->is_ambiguous |= best.pool && r->has_limits && is_limit_evaded(r, q, &best);
+	q->is_ambiguous |= best.pool && match_may_exclude(best.pool->route, q);
 	if (best.pool && r->has_guards && !q->is_ambiguous && best.pool->route->listen_count > 1)
 		protect_at_all_ports(r, q, &best);
+	if (best.pool && r->has_priorities && !best.pool->route->is_router) {
+		struct candidate own = best;
+
+		best = yield_to_routers(r, q, MATCH_USUALLY, own);
+		if (is_odd && yield_to_routers(r, q, MATCH_AS_TRAEFIK, own).pool != best.pool)
+			q->is_ambiguous = 1;
+	}
 	q->prefix_len = best.prefix_len;
 	match_done(q);
 	return best.pool;

@@ -51,7 +51,7 @@ struct lb_router {
 	struct map hosts;	/* private, as are the following: host, ".domain" or "" -> pools */
 	struct map peers;	/* peers.h */
 	struct arena arena;
-	int has_priorities, have_peers_changed;
+	int has_priorities, has_limits, have_peers_changed;
 	int has_changed;	/* the caller may set it, too */
 };
 

@@ -4,8 +4,8 @@
 #define SB_APPLETS_LB_STEER_H
 #include "applets/lb/exchange.h"
 
-/* Gives a routed request its normal path if the route has rules about it: the hooks and the backend
- * then get what the rules have seen. Returns LB_FINE, or why the request is refused. */
+/* Gives a routed request its normal path if the client's spelling could get past a rule at the
+ * backend. Returns LB_FINE, or why the request is refused. */
 enum lb_reason steer_normalise(struct lb_exchange *x);
 /* Applies `redirect`. */
 void steer_to_https(struct lb_exchange *x);

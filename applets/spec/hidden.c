@@ -5,7 +5,7 @@
 
 #define HIDDEN "(hidden)"
 
-/* key: words that end the key; with a dot after them, further words follow. value: a part of it. */
+/* key: words that end the key; with a dot after them, more may follow. value: a part of it. */
 static const struct {
 	const char *key, *value;
 } hidden_rows[] = {
@@ -15,7 +15,6 @@ static const struct {
 	{ "header", ":" },
 	{ "when", "header:" },
 	{ "when", "query:" },
-	{ "forward-auth", "?" },
 	/* Traefik */
 	{ "users", ":" },
 	{ "auth.basic", ":" },
@@ -28,23 +27,25 @@ static const struct {
 	{ "rule", "headersregexp(" },
 	{ "rule", "query(" },
 	{ "rule", "queryregexp(" },
-	{ "forwardauth.address", "?" },
-	{ "forwardauth.address", "@" },
 	{ "tls.key", "" },
 	{ "password", "" },
+	{ "secret", "" },
+	{ "token", "" },
 	{ "plugin.", "" },
 	/* Caddy */
 	{ "basicauth.", "$" },
 	{ "basic_auth.", "$" },
-	{ "header_up", "" },
+	{ "header_up.", "" },
+	{ "header_down.", "" },
 };
 
 static int has_key_words(struct slice key, struct slice words)
 {
 	int is_open = words.data[words.len - 1] == '.';
 
+	words.len -= (size_t)is_open;
 	for (; key.len >= words.len; (void)slice_cut(&key, '.'))
-		if ((is_open || key.len == words.len) &&
+		if ((key.len == words.len || (is_open && key.data[words.len] == '.')) &&
 		    slice_same_nocase(key.data, words.data, words.len))
 			return 1;
 	return 0;
@@ -66,6 +67,20 @@ static int has_value_part(struct slice value, const char *part)
 	return !*wanted;
 }
 
+/* Returns 1 for a URL or a path that has a user or a query. */
+static int is_url_with_credential(struct slice value)
+{
+	struct slice scheme = slice_cut(&value, '/');
+
+	if (!value.len || slice_find(scheme, ' ') < scheme.len ||
+	    (scheme.len && scheme.data[scheme.len - 1] != ':'))
+		return 0;
+	if (slice_find(value, '?') < value.len)
+		return 1;
+	value = slice_skip(value, 1);
+	return scheme.len && slice_find(value, '@') < slice_find(value, '/');
+}
+
 int hidden_is_due(struct slice key, struct slice value)
 {
 	/* Users choose the name in "traefik.http.routers.NAME.", which may be one of the words. */
@@ -75,7 +90,8 @@ int hidden_is_due(struct slice key, struct slice value)
 		if (has_key_words(key, slice_of(hidden_rows[i].key)) &&
 		    has_value_part(value, hidden_rows[i].value))
 			return 1;
-	return 0;
+	return is_url_with_credential(slice_trim(value)) && !has_value_part(key, "regex") &&
+	       !has_key_words(key, SLICE("replace-path"));
 }
 
 /* A Traefik may read the result in the catalog. It drops a router that it cannot parse, and gives

@@ -4,6 +4,7 @@
 #include <strings.h>
 #include "applets/spec/route.h"
 #include "applets/spec/traefik_labels.h"
+#include "applets/spec/traefik_rule.h"
 #include "http/parse.h"
 
 #define CHOOSING  "host,path,exact-path,header,method,when,priority,listen,listen-tls,passthrough"
@@ -20,7 +21,8 @@ static struct slice family_of_setting(struct slice key)
 static int is_guard_setting(struct slice key, struct slice value)
 {
 	static const char *const guards[] = { "allow",	    "basic-auth",  "forward-auth",
-					      "rate-limit", "client-rate", "body-limit" };
+					      "rate-limit", "client-rate", "client-limit",
+					      "body-limit" };
 
 	for (size_t i = 0; i < sizeof(guards) / sizeof(*guards); i++)
 		if (slice_is(family_of_setting(key), guards[i]))
@@ -87,12 +89,20 @@ static struct slice find_text_setting(const char *text, const char *setting)
 	return (struct slice){ 0 };
 }
 
+/* A router also turns requests away by a redirect, and by a condition on more than their place. */
+static int is_router_guard(struct slice key, struct slice value)
+{
+	if (slice_is(key, "when"))
+		return !slice_has_prefix(value, "host ") && !slice_has_prefix(value, "path ");
+	return is_guard_setting(key, value) || slice_is(key, "redirect-regex");
+}
+
 static int has_text_guard(const char *text)
 {
 	for (struct slice rest = slice_of(text); rest.len;) {
 		struct slice value = slice_cut(&rest, '\n'), key = slice_cut(&value, '=');
 
-		if (is_guard_setting(key, value))
+		if (is_router_guard(key, value))
 			return 1;
 	}
 	return 0;
@@ -110,16 +120,34 @@ static int is_router_text(const char *text)
 	return !find_text_setting(text, "mode").data;
 }
 
-static int have_common_host(struct arena *a, const char *text, const char *hosts)
+/* Returns the route with only its hosts that are in the list, or only the others; NULL if none is
+ * left. */
+static const char *keep_text_hosts(struct arena *a, const char *text, const char *hosts,
+				   int are_listed)
 {
+	char *kept = arena_new(a, strlen(text) + 2), *to = kept;
+
 	for (struct slice rest = slice_of(text); rest.len;) {
-		struct slice value = slice_cut(&rest, '\n');
+		struct slice line = slice_cut(&rest, '\n'), value = line;
 
 		if (slice_is(slice_cut(&value, '='), "host") &&
-		    http_list_has(slice_of(hosts), arena_str(a, value)))
-			return 1;
+		    http_list_has(slice_of(hosts), arena_str(a, value)) != are_listed)
+			continue;
+		memcpy(to, line.data, line.len);
+		to += line.len;
+		*to++ = '\n';
 	}
-	return 0;
+	return find_text_setting(kept, "host").data ? kept : NULL;
+}
+
+/* A route with its own port and no host is like a published port. */
+static int may_meet_routers(const struct lb_route *route)
+{
+	int may = route->set.host.count > 0;
+
+	for (uint32_t i = 0; i < route->listen_count; i++)
+		may |= route->listens[i].port == 80 || route->listens[i].port == 443;
+	return may && route->set.mode.value == LB_HTTP;
 }
 
 /* ---- groups ---- */
@@ -182,31 +210,83 @@ static void lend_group(const struct joining *j, const char *prefix, int of_guard
 	buf_done(&lent);
 }
 
+/* Guards a router at the group's hosts. If it has others, too, it becomes two routes. Returns 1 if
+ * it has one of these hosts. */
+static int lend_at_hosts(const struct joining *j, const char *prefix, uint32_t router)
+{
+	const char *hosts = labels_get(&j->all, arena_printf(j->arena, "%shost", prefix));
+	struct strings *texts = &j->out->texts;
+	const char *common = keep_text_hosts(j->arena, texts->items[router], hosts, 1);
+	const char *others = keep_text_hosts(j->arena, texts->items[router], hosts, 0);
+	const char *guarded = common;
+
+	if (!common)
+		return 0;
+	lend_group(j, prefix, 1, &guarded);
+	if (guarded == common)
+		return 1;
+	texts->items[router] = others ? others : guarded;
+	if (!others)
+		return 1;
+	struct slice name = find_text_setting(guarded, "name");
+	const char *end = name.data + name.len - strlen(LABELLED_TRAEFIK);
+
+	*texts = strings_with(j->arena, texts,
+			      arena_printf(j->arena, "%.*s.hosts%u%s", (int)(end - guarded),
+					   guarded, texts->count, end));
+	return 1;
+}
+
 /* A group that chooses only hosts guards the routers for these hosts, too. Returns 1 if a router
  * has taken the group. */
 static int lend_to_routers(const struct joining *j, const char *prefix)
 {
-	const char *hosts = labels_get(&j->all, arena_printf(j->arena, "%shost", prefix));
 	const char *start =
 		arena_printf(j->arena, "%s.", joined_route_name(j->arena, j->spec, prefix));
 	int is_for_routers = joined_is_for_routers(j, prefix), is_taken = 0;
 
 	if (!is_for_routers && count_choosing_labels(j, prefix) != 1)
 		return 0;
-	for (uint32_t i = 0; i < j->out->texts.count; i++) {
+	for (uint32_t i = 0, count = j->out->texts.count; i < count; i++) {
 		const char **text = &j->out->texts.items[i];
-		int is_meant = is_for_routers ? strncasecmp(find_text_setting(*text, "name").data,
-							    start, strlen(start)) == 0 :
-						have_common_host(j->arena, *text, hosts);
 
-		if (!is_meant || !is_router_text(*text))
+		if (!is_router_text(*text))
+			continue;
+		if (!is_for_routers) {
+			is_taken |= lend_at_hosts(j, prefix, i);
+			continue;
+		}
+		if (strncasecmp(find_text_setting(*text, "name").data, start, strlen(start)) != 0)
 			continue;
 		lend_group(j, prefix, 1, text);
-		if (is_for_routers && j->is_joined)
+		if (j->is_joined)
 			lend_group(j, prefix, 0, text);
 		is_taken = 1;
 	}
 	return is_taken;
+}
+
+/* lb does not know the guards of routers that it refuses. Returns 1 if the route may have one of
+ * their hosts. */
+static int may_replace_closed_router(const struct joining *j, const char *text)
+{
+	struct lb_route *route = NULL;
+	int may = 0;
+
+	if (route_parse(text, &route, NULL) < 0)
+		return 1;
+	struct traefik_rule own = { &(struct traefik_match){ .hosts = route->set.host }, 1 }, rule;
+
+	for (uint32_t i = 0; may_meet_routers(route) && labelled_label(j->spec, i); i++) {
+		const struct label *l = labelled_label(j->spec, i);
+		struct errmsg why = { "" };
+
+		if (labelled_key_ends(l->key, ".rule"))
+			may |= traefik_rule_parse(j->arena, l->value, 0, &rule, &why) < 0 ||
+			       traefik_rule_may_overlap(&own, &rule);
+	}
+	route_free(route);
+	return may;
 }
 
 /* Returns 1 if the group's own route is served. Beside guarded routers, a route for every host and
@@ -216,15 +296,22 @@ static int judge_own_route(const struct joining *j, const char *prefix, const ch
 {
 	if (joined_is_for_routers(j, prefix))
 		return !j->is_joined && !has_guarded_router;
-	if (!has_guarded_router || has_text_protection(text))
-		return 1;
 	struct slice name = find_text_setting(text, "name"), path = find_text_setting(text, "path");
 
+	if (j->has_closed_routers && may_replace_closed_router(j, text)) {
+		add_joined_note(j, arena_printf(j->arena,
+						"route %.*s is closed with Traefik's routers",
+						SLICE_ARGS(name)));
+		return 0;
+	}
+	if (!has_guarded_router || has_text_protection(text))
+		return 1;
 	if (find_text_setting(text, "host").data || strstr(text, "\nlisten") ||
 	    strstr(text, "\npassthrough") || strstr(text, "\nexact-path=") ||
 	    strstr(text, "\nwhen=") || (path.len > 1 && !slice_is(path, "/*"))) {
 		add_joined_note(j, arena_printf(j->arena,
-						"route %.*s lacks the guards of Traefik's routers",
+						"route %.*s has the guards of Traefik's routers "
+						"only at their hosts and paths",
 						SLICE_ARGS(name)));
 		return 1;
 	}
@@ -296,6 +383,124 @@ static void apply_label_group(const struct joining *j, const char *prefix, int h
 	name_idle_labels(j, prefix, has_route, lend_to_routers(j, prefix));
 }
 
+/* ---- the guards of routers, for own routes ---- */
+
+enum overlap { OVERLAP_NONE, OVERLAP_PART, OVERLAP_ALL };
+
+/* Returns how many of a route's hosts or paths a router has. A '*' ends a prefix. */
+static enum overlap find_list_overlap(const struct strings *own, const struct strings *router)
+{
+	uint32_t n = 0;
+
+	for (uint32_t i = 0; i < own->count; i++) {
+		int is_within = 0;
+
+		for (uint32_t k = 0; k < router->count; k++) {
+			const char *item = router->items[k];
+			size_t len = strlen(item);
+
+			is_within |= strncmp(own->items[i], item,
+					     item[len - 1] == '*' ? len - 1 : len + 1) == 0;
+		}
+		n += (uint32_t)is_within;
+	}
+	if (!router->count || strings_have(router, "/*") || (n && n == own->count))
+		return OVERLAP_ALL;
+	return n || !own->count ? OVERLAP_PART : OVERLAP_NONE;
+}
+
+/* Returns how many of a route's requests a router takes, as far as their lists tell. */
+static enum overlap find_route_overlap(const char *own_text, const char *router_text)
+{
+	struct lb_route *own = NULL, *router = NULL;
+	enum overlap overlap = OVERLAP_NONE;
+
+	if (route_parse(own_text, &own, NULL) == 0 &&
+	    route_parse(router_text, &router, NULL) == 0 && may_meet_routers(own)) {
+		enum overlap paths = find_list_overlap(own->set.path.count ? &own->set.path :
+									     &own->set.exact_path,
+						       &router->set.path);
+
+		overlap = find_list_overlap(&own->set.host, &router->set.host);
+		overlap = paths < overlap ? paths : overlap;
+		if (overlap && (router->rules.condition_count || router->set.exact_path.count))
+			overlap = OVERLAP_PART;
+	}
+	route_free(own);
+	route_free(router);
+	return overlap;
+}
+
+/* Adds a router's guards to a route. Returns 0 if they do not go together. */
+static int borrow_router_guards(struct arena *a, const char **text, const char *router)
+{
+	struct lb_route *route = NULL;
+	struct buf both;
+	int fits = 1;
+
+	buf_init(&both, 2 * (size_t)LABELLED_TEXT_MAX);
+	buf_add_str(&both, *text);
+	for (struct slice rest = slice_of(router); rest.len;) {
+		struct slice value = slice_cut(&rest, '\n');
+		const char *line = arena_printf(a, "\n%.*s\n", SLICE_ARGS(value));
+		const char *key = arena_str(a, slice_cut(&value, '='));
+
+		if (!is_router_guard(slice_of(key), value) || strstr(*text, line))
+			continue;
+		fits &= http_list_has(SLICE(ADDING_UP), key) || !find_text_setting(*text, key).data;
+		buf_add_str(&both, line + 1);
+	}
+	fits = fits && !both.failed && route_parse(buf_str(&both), &route, NULL) == 0;
+	if (fits)
+		*text = arena_str(a, buf_slice(&both));
+	route_free(route);
+	buf_done(&both);
+	return fits;
+}
+
+static int is_passthrough_for_host(const char *text)
+{
+	struct lb_route *route = NULL;
+	int is_so = route_parse(text, &route, NULL) == 0 && route->set.passthrough > 0 &&
+		    route->set.host.count;
+
+	route_free(route);
+	return is_so;
+}
+
+/* A route within a router gets its guards. Where it lacks them, lb gives it no request. Returns 0
+ * if lb could not see to that, as the route passes TLS through. */
+static int guard_own_route(const struct joining *j, const char **text)
+{
+	for (uint32_t i = 0; i < j->out->texts.count; i++) {
+		const char *router = j->out->texts.items[i];
+
+		if (!is_router_text(router) || !has_text_guard(router))
+			continue;
+		enum overlap overlap = find_route_overlap(*text, router);
+		struct slice name = find_text_setting(*text, "name");
+		struct slice other = find_text_setting(router, "name");
+		const char *both = *text;
+
+		if (!overlap)
+			continue;
+		if (borrow_router_guards(j->arena, &both, router) &&
+		    (overlap == OVERLAP_ALL || strcmp(both, *text) == 0)) {
+			*text = both;
+			continue;
+		}
+		if (!j->out->unguarded && find_text_setting(*text, "host").data)
+			j->out->unguarded = arena_printf(
+				j->arena,
+				"route %.*s gets no request that the guards of %.*s may deny: "
+				"use one kind of labels for their host",
+				SLICE_ARGS(name), SLICE_ARGS(other));
+		if (is_passthrough_for_host(*text))
+			return 0;
+	}
+	return 1;
+}
+
 void joined_apply(struct joining *j, const struct strings *prefixes)
 {
 	int has_guarded_router = j->has_closed_routers;
@@ -303,8 +508,7 @@ void joined_apply(struct joining *j, const struct strings *prefixes)
 	for (uint32_t i = 0; prefixes->count && i < j->out->texts.count; i++) {
 		const char *text = j->out->texts.items[i];
 
-		has_guarded_router |= is_router_text(text) &&
-				      (has_text_guard(text) || strstr(text, "\nwhen=header:"));
+		has_guarded_router |= is_router_text(text) && has_text_guard(text);
 	}
 	/* A router's own group comes before the group for all routers. */
 	for (uint32_t i = 0; i < prefixes->count; i++)
@@ -312,4 +516,13 @@ void joined_apply(struct joining *j, const struct strings *prefixes)
 			apply_label_group(j, prefixes->items[i], has_guarded_router);
 	if (strings_have(prefixes, JOINED_FIRST))
 		apply_label_group(j, JOINED_FIRST, has_guarded_router || j->out->router_guard);
+	struct strings kept = { 0 };
+
+	for (uint32_t i = 0; i < j->out->texts.count; i++) {
+		const char *text = j->out->texts.items[i];
+
+		if (is_router_text(text) || guard_own_route(j, &text))
+			kept = strings_with(j->arena, &kept, text);
+	}
+	j->out->texts = kept;
 }

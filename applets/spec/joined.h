@@ -17,7 +17,7 @@ struct joining {
 	struct labels all; /* with the groups of both places */
 	struct labels read; /* those that have made the routes; `all` if is_joined */
 	int is_joined;
-	int has_closed_routers; /* lb refuses Traefik's routers, and they have middlewares */
+	int has_closed_routers; /* lb refuses Traefik's routers, and they may have guards */
 	struct labelled *out;
 };
 

@@ -4,6 +4,7 @@
 #include "applets/spec/route.h"
 #include "applets/spec/traefik_first.h"
 #include "applets/spec/traefik_router.h"
+#include "applets/spec/traefik_rule.h"
 #include "base/map.h"
 #include "http/parse.h"
 #include "model/settings.h"
@@ -281,6 +282,21 @@ static struct strings list_label_groups(const struct joining *j)
 	return groups;
 }
 
+/* Returns 1 for middlewares, and for a rule with more than hosts and paths. */
+static int may_guard_router(struct arena *a, const struct label *l)
+{
+	struct traefik_rule rule = { 0 };
+	struct errmsg why = { "" };
+
+	if (!labelled_key_ends(l->key, ".rule"))
+		return labelled_key_ends(l->key, ".middlewares");
+	int may = traefik_rule_parse(a, l->value, 0, &rule, &why) < 0;
+
+	for (uint32_t i = 0; i < rule.count; i++)
+		may |= rule.items[i].others.count > 0;
+	return may;
+}
+
 static void add_traefik_routes(struct joining *j, const struct strings *groups,
 			       const struct traefik_shared *shared)
 {
@@ -300,7 +316,7 @@ static void add_traefik_routes(struct joining *j, const struct strings *groups,
 	if (j->out->texts.count > own_count || !traefik_labels_need_ingress(j->spec))
 		return;
 	for (uint32_t i = 0; j->out->refusal.text[0] && labelled_label(j->spec, i); i++)
-		if (labelled_key_ends(labelled_label(j->spec, i)->key, ".middlewares"))
+		if (may_guard_router(j->arena, labelled_label(j->spec, i)))
 			j->has_closed_routers = 1;
 }
 

@@ -391,8 +391,7 @@ int rules_complete(struct lb_route *r, struct errmsg *msg)
 		    slice_has_prefix(name, "forward-auth"))
 			describe_setting(&r->set, o, &text);
 	}
-	r->rules.has_path_rules = r->is_router || r->set.forward_auth || r->rules.redirects.count ||
-				  r->rules.paths.count;
+	r->rules.has_path_rules = r->is_router || r->set.forward_auth;
 	for (uint32_t i = 0; i < r->rules.condition_count; i++)
 		r->rules.has_path_rules |= r->rules.conditions[i].part == WHEN_PATH;
 	if (text.len)

@@ -16,7 +16,7 @@ import time
 
 SWARMBOX, SEED = sys.argv[1], int(sys.argv[2])
 TRAEFIK, LB = 8000, 80
-HOSTS = [f"h{i}-{SEED}.test" for i in range(4)]
+HOSTS = [f"h{i}-{SEED}.test" for i in range(5)]
 PATHS = ["/admin", "/admin/", "/admin/x", "/pub", "/pub/", "/pub/a.css", "/.git", "/a@b", "/"]
 SLASHES = ["//", "/./", "/%2e/", "/%2E/", "%2f", "/%2F", "/.%2f", "/x/../", "/;x/", "\\", "/%252e/"]
 ENDS = ["/", "/.", "/%2e", "//", ";x", "%2f", "%20", "%00", "%0a", "%3f", "%", ".", "?a=/pub", "|"]
@@ -31,6 +31,11 @@ MIDDLEWARES = {
     "both": {"chain.middlewares": "away,login"},
 }
 OWN = {"port": "8000", "response-timeout": "10m", "access-log": "json", "body-limit": "1m"}
+# The last host also has a route from swarmbox's labels. Its first router has all paths but for its
+# guards, so whatever Traefik does not serve there, it denies.
+SHARED = HOSTS[-1]
+OWN_ROUTE = {"path": "/admin", "allow": "127.0.0.0/9", "priority": "99999999", "method": "GET"}
+GUARDS = ["!PathPrefix(`/admin`)", "ClientIP(`192.0.2.0/24`)", "Query(`a`,`/pub`)", "Method(`PUT`)"]
 rng = random.Random(SEED)
 
 
@@ -57,6 +62,8 @@ def random_labels():
         for k in range(rng.randint(1, 3)):
             a, b = condition(), condition()
             more = rng.choice(["", f" && {a}", f" && {a}", f" && {a} && {b}", f" && ({a} || {b})"])
+            if host == SHARED and k == 0:
+                more = rng.choice(["", f" && {rng.choice(GUARDS)}"])
             router, rule = f"routers.r{i}{k}", f"Host(`{host}`){more}"
             http[f"{router}.rule"] = rule
             if len(rule) in priorities or rng.random() < 0.2:
@@ -67,6 +74,8 @@ def random_labels():
     labels = {f"traefik.http.{key}": value for key, value in http.items()}
     for key in rng.sample(list(OWN), rng.randint(0, 2)):
         labels[f"swarmbox.http.{rng.choice(['', 'r00.'])}{key}"] = OWN[key]
+    route = dict(rng.sample(list(OWN_ROUTE.items()), rng.randint(0, 2)), host=SHARED, port="8000")
+    labels |= {f"swarmbox.http.own.{key}": value for key, value in route.items()}
     return labels | {"traefik.enable": "true"}
 
 
@@ -132,7 +141,7 @@ def main():
             counts[theirs] += 1
             # lb answers 400 where a server might take a path for a protected one.
             is_lost = target in PATHS and theirs == 200 and ours not in (200, 400)
-            if (ours == 200 and theirs != 200) or is_lost:
+            if (ours == 200 and theirs != 200) or (is_lost and host != SHARED):  # guards add up
                 faults.append(f"{request}: Traefik {theirs}, lb {ours}")
     if faults:
         routers = [f"{k}={v}" for k, v in labels.items() if ".middlewares." not in k]

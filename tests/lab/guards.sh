@@ -20,7 +20,7 @@ HASH=$(printf right | openssl sha1 -binary | base64)
 cat >"$LAB_TMP/shop.yml" <<END
 x-box: &box
   image: lab/box
-  command: [sh, -c, "mkdir -p /w/admin && echo >/w/index.html && echo >/w/admin/index.html && exec httpd -f -h /w"]
+  command: [sh, -c, "mkdir -p /w/admin && echo ok >/w/index.html && echo >/w/admin/index.html && exec httpd -f -h /w"]
   stop_signal: SIGKILL
 services:
   kinds:
@@ -33,6 +33,10 @@ services:
         traefik.http.routers.closed.rule: Host(\`closed.test\`)
         traefik.http.routers.closed.middlewares: login
         traefik.http.middlewares.login.basicauth.users: "ann:{SHA}$HASH"
+        swarmbox.http.part.host: closed.test
+        swarmbox.http.part.path: /admin
+        swarmbox.http.part.port: "80"
+        swarmbox.http.part.allow: 0.0.0.0/0,::/0
         traefik.http.routers.open.rule: Host(\`open.test\`) && !PathPrefix(\`/admin\`)
         traefik.http.routers.office.rule: Host(\`office.test\`)
         swarmbox.http.office.port: "80"
@@ -48,6 +52,9 @@ services:
       labels:
         swarmbox.http.host: places.test
         swarmbox.http.port: "80"
+        swarmbox.http.load.host: x
+        swarmbox.http.load.port: "80"
+        swarmbox.http.load.request-header: "X-Key: k3y-value"
         swarmbox.http.sso.host: sso.test
         swarmbox.http.sso.port: "80"
         swarmbox.http.sso.forward-auth: http://auth/verify
@@ -60,13 +67,16 @@ END
 check_guards() {
 	check "a router admits its user" eventually 40 is 200 status closed.test -u ann:right
 	check "  and nobody else" is 401 status closed.test
+	check "  also not by a route within it" eventually 10 is 401 status closed.test/admin/
+	check "  which admits that user" is 200 status closed.test/admin/ -u ann:right
 	check "  also not by another host" eventually 10 is 404 status other.test
 	check "swarmbox's limit applies to a router" is 413 status office.test -d large
 	check "a password in the container's labels admits its user" eventually 40 is 200 status places.test -u ann:right
 	check "  and nobody else" is 401 status places.test
-	for path in /admin/ /%2e/admin/ //%61dmin/ /.%2fadmin/; do
+	for path in /admin/ /%2e/admin/ //%61dmin/; do
 		check "a rule excludes $path" is 404 status "open.test$path"
 	done
+	check "  and a path that Traefik reads as another" is 400 status open.test/.%2fadmin/
 	check "forward authentication asks the stack's service" eventually 40 is 401 status sso.test
 	check "  and follows its answer" is 200 status sso.test -u a:b
 	check "lb can read the credentials" has netmap.json.lb/ readable 65520

@@ -71,8 +71,15 @@ static void serve_joined_labels(int when, const char *labels)
 static const char *find_joined_route(const char *host, const char *path)
 {
 	struct lb_question q = { .host = slice_of(host), .path = slice_of(path), .at.port = 80 };
+	struct http_message request;
+
+	message_init(&request);
+	message_set_part(&request, HTTP_METHOD, SLICE("GET"));
+	message_set_part(&request, HTTP_TARGET, q.path);
+	q.request = &request;
 	const struct lb_pool *p = router_find(&t.router, &q);
 
+	message_done(&request);
 	return p && !q.is_ambiguous ? (p->guard ? p->guard->route : p->route)->text : "";
 }
 
@@ -192,10 +199,88 @@ TEST(a_route_with_its_own_host_or_path_stays_beside_routers)
 		CHECK(is_open_request("a", "/") && !is_open_request("b", "/"));
 		serve_joined_labels(when, OPEN OWN "path=/admin\n" OWN "allow=::1");
 		CHECK(is_open_request("a", "/") && !is_open_request("a", "/admin"));
-		serve_joined_labels(when, OPEN LOCK OWN "host=a\n" OWN "path=/hook");
-		CHECK(is_open_request("a", "/hook") && !is_open_request("a", "/"));
-		CHECK(t.routes.own_notes.count && strstr(t.routes.own_notes.items[0], "lacks the"));
+		serve_joined_labels(when, OPEN LOCK OWN "host=b\n" OWN "path=/hook");
+		CHECK(is_open_request("b", "/hook") && !is_open_request("a", "/"));
+		CHECK(t.routes.own_notes.count && strstr(t.routes.own_notes.items[0], "only at"));
 	}
+}
+
+#define USES(option) R "r.middlewares=m\n" M "m." option "\n"
+#define LOGIN	     USES("basicauth.usersfile=/run/secrets/u")
+
+TEST(no_own_route_opens_what_a_router_denies_on_its_host)
+{
+	/* Labels, and what a route must have to serve /admin/x; NULL: none may. */
+	static const char *const routers[][2] = {
+		{ OPEN LOGIN, "\nbasic-auth=u\n" },
+		{ OPEN LOCK, "\nallow=::1\n" },
+		{ RULE("PathRegexp(`^/ad`)") LOGIN, "\nbasic-auth=u\n" },
+		{ RULE("HostRegexp(`^a`)") USES("ratelimit.average=1"), "\nrate-limit=1/" },
+		{ OPEN USES("redirectregex.regex=admin") M "m.redirectregex.replacement=x\n",
+		  "\nredirect-regex=" },
+		{ OPEN R "r.middlewares=missing\n", NULL },
+		{ RULE("Host(`a`) && !PathPrefix(`/admin`)"), NULL },
+		{ RULE("Host(`a`) && ClientIP(`::1`)"), NULL },
+		{ RULE("Host(`a`) && Header(`K`, `s`)"), NULL },
+		{ RULE("Host(`a`) && Query(`k`, `s`)"), NULL },
+		{ RULE("Host(`a`) && ClientIP(`::1`)") R "r.tls=true\n", NULL },
+		{ RULE("Host(`a`) && Method(`PUT`)"), NULL },
+	};
+	static const char *const own[] = { "host=a",	     "host=a,b",
+					   "path=/admin",    "exact-path=/admin/x",
+					   "allow=::2",	     "basic-auth=v",
+					   "rate-limit=9/s", "priority=99999999",
+					   "method=GET",     "listen=80" };
+	struct rng rng;
+
+	begin_joined_test();
+	for (size_t seed = 0; seed < (size_t)5 * SEEDS; seed++) {
+		const char *const *router = routers[seed % (sizeof(routers) / sizeof(*routers))];
+		const char *labels = router[0];
+
+		rng_init(&rng, seed);
+		for (size_t i = 0; i < sizeof(own) / sizeof(*own); i++)
+			if (rng_chance(&rng, 1, 3))
+				labels = arena_printf(&t.arena, "%s" OWN "%s\n", labels, own[i]);
+		serve_joined_labels((int)rng_below(&rng, 2), labels);
+		const char *text = find_joined_route(
+			"a", rng_chance(&rng, 1, 2) ? "/admin/x" :
+						      spell_path_randomly(&rng, "/admin/x"));
+
+		CHECK_STR(*text && !(router[1] && strstr(text, router[1])) ? labels : "", "");
+	}
+}
+
+TEST(an_own_route_within_a_router_serves_with_the_guards_of_both)
+{
+	begin_joined_test();
+	serve_joined_labels(UPGRADED, OPEN LOGIN OWN "host=a\n" OWN "path=/x\n" OWN "allow=::1");
+	const char *text = find_joined_route("a", "/x");
+
+	CHECK(strstr(text, "name=s\n") && strstr(text, "allow=::1") && strstr(text, "auth=u"));
+	CHECK(!t.idle);
+	serve_joined_labels(UPGRADED, RULE("Host(`a`) && PathPrefix(`/x`)") LOCK OWN "host=a");
+	CHECK(is_open_request("a", "/") && !is_open_request("a", "/x"));
+	serve_joined_labels(UPGRADED, RULE("Host(`a`) && Query(`k`, `s`)") OWN "port=8");
+	CHECK(!is_open_request("b", "/"));
+	serve_joined_labels(UPGRADED, OPEN LOCK OWN "host=a\n" OWN "passthrough=true");
+	CHECK(!t.router.has_passthrough && t.idle);
+}
+
+TEST(a_guard_for_one_host_leaves_the_other_hosts_of_a_router_open)
+{
+	begin_joined_test();
+	serve_joined_labels(UPGRADED, RULE("(Host(`a`) || Host(`b`)) && PathPrefix(`/x`)") OWN
+			    "host=b\n" OWN "allow=::1");
+	CHECK(is_open_request("a", "/x") && !t.idle);
+	CHECK(strstr(find_joined_route("b", "/x"), "\nallow=::1\n"));
+}
+
+TEST(an_upgrade_gives_routers_the_limit_of_connections)
+{
+	begin_joined_test();
+	serve_joined_labels(UPGRADED, OPEN OWN "client-limit=2");
+	CHECK(strstr(find_joined_route("a", "/"), "\nclient-limit=2\n"));
 }
 
 TEST(a_guard_that_does_not_apply_is_named)
@@ -204,6 +289,7 @@ TEST(a_guard_that_does_not_apply_is_named)
 		{ OPEN OFFICE, "middleware m applies to no route" },
 		{ OPEN OFFICE M "c.chain.middlewares=m", "middleware m applies to no route" },
 		{ OPEN LOCK OWN "allow=::2", "route s.r.traefik, which has its own" },
+		{ RULE("Host(`a`) && !Path(`/x`)") OWN "host=a", "route s gets no request that" },
 		{ OPEN OWN "typo.allow=::1", "typo.allow applies to no route" },
 		{ OWN "api.host=a\n" OWN "allow=::1", "http.allow applies to no route" },
 		{ OWN "allow=::1\n+" OWN "allow=::2", "of the container has no effect" },
@@ -231,6 +317,14 @@ TEST(only_labels_with_credentials_are_hidden)
 		"+" M "m.digestAuth.Users=a:b:c",
 		"+" M "m.headers.customRequestHeaders.X-Key=k",
 		"+" R "r.rule=Host(`h`) && HEADER (`a`, `k`)",
+		"+" OWN "check=/health?token=k",
+		"+" OWN "forward-auth=http://auth?k",
+		"+traefik.http.services.s.loadbalancer.healthcheck.path=/h?key=k",
+		"+traefik.http.services.s.loadbalancer.server.url=http://u:k@h",
+		"+traefik.frontend.headers.customRequestHeaders=X-Key:k",
+		"+any.label=postgres://u:k@h/db",
+		"-" OWN "check=/@health",
+		"-" M "m.redirectregex.regex=http://a/b?",
 		"-" R "r.rule=Host(`header.test`)",
 		"-" R "users.middlewares=basicauth",
 		"-" R "plugin.middlewares=m",

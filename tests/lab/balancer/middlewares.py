@@ -457,19 +457,55 @@ class ByHttp1(Cases):
             statuses = [self.curl(f"http://{host}{path}").status for host in "aBc"]
             self.assertEqual(statuses, [404, 400 if "%2f" in path else 302, 429], path)
 
-    def test_a_backend_gets_the_path_that_the_rules_have_seen(self):
+    def test_a_backend_gets_the_clients_path_unless_that_could_pass_a_rule(self):
         self.serve(
             a={"host": "a", "when": "!path ^/admin"},
-            b={"host": "b", "when": "!path x$", "path": "/api", "strip_path": "true"},
+            b={"host": "b", "when": "path ^/api/y", "path": "/api", "strip_path": "true"},
             c={"host": "c", "strip_prefix": "/api/*"},
+            d={"host": "d", "redirect_regex": "^(http://d/.+)/$ $1", "replace_path": "^/old /new"},
+            f={"host": "f", "forward_auth": "http://127.0.0.1:4/verify"},
+            **{"e.traefik": {"host": "e", "priority": 1, "path": "/b/*"}},
         )
+        for path in "/b/k//x", "/b/https://x.test/a.png", "/b/a|%7e", "/b/http%3a%2F%2Fx.test%2F":
+            for host in "ade":
+                self.assertEqual(self.curl(f"http://{host}{path}").seen["target"], path)
         for url, target in (
-            ("a//x/./%61%2fb?q=//%61", "/x/a%2Fb?q=//%61"),
-            ("a/%%32e/admin", "/%252e/admin"),
-            ("b//%61pi//y", "/y"),
+            ("b//%61pi//y?q=//%61", "/y?q=//%61"),
             ("c/api/%2f//%61", "/%2f//%61"),
+            ("d/old/k//x", "/new/k//x"),
+            ("d//%6fld", "/new"),
+            ("e//b/x", "/b/x"),
+            ("f//public/x", "/public/x"),
+            ("f/a|b%2f", "/a|b%2f"),
         ):
-            self.assertEqual(self.curl("http://" + url).seen["target"], target)
+            answer = self.curl("http://" + url, "Cookie: session=good")
+            self.assertEqual(answer.seen["target"], target)
+        self.assertEqual(Server.questions[-1]["x-forwarded-uri"], "/a%7Cb%2F")
+
+    def test_no_other_reading_of_a_request_passes_a_rule(self):
+        self.serve(
+            a={"host": "a", "when": "!path ^/admin"},
+            b={"host": "b", "redirect_regex": "^http://b/admin/.* /"},
+            c={"host": "c", "replace_path": "^/admin.* /denied"},
+            d={"host": "c", "path": "/login", "rate_limit": "1/1h"},
+            **{"e.traefik": {"host": "e", "priority": 1, "when": "path ^/p/[^/]+/x"}},
+        )
+        for host in "b:80", "b:", "b:81":
+            self.assertEqual(get("/admin/", Host=host).status, 302, host)
+        for url in (
+            "a/;x/admin",
+            "a/.;/admin",
+            "a/%%32e/admin",
+            "b/admin%2Fx",
+            "c/%2Fadmin",
+            "c/.%2Fadmin",
+            "c/LOGIN",
+            "c/;x/login",
+            "e/p/a%2Fb/x",
+        ):
+            self.assertEqual(self.curl("http://" + url).status, 400, url)
+        for url in "a/x;y", "a/Administration", "c/Logins", "c/login;x":
+            self.assertEqual(self.curl("http://" + url).status, 200, url)
 
     def test_no_spelling_of_a_path_passes_its_protection(self):
         self.serve(a={}, b={"path": "/admin", "allow": "10.0.0.0/8"}, c={"path": "/admin/open"})
