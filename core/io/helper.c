@@ -216,18 +216,12 @@ int helper_make_folder(const char *netmap, const char *applet, enum sandbox_user
 	return err;
 }
 
-int helper_share(const char *netmap, const char *applet, int is_appended, struct errmsg *msg)
+int helper_share(const char *netmap, const char *applet, struct errmsg *msg)
 {
 	char path[HELPER_PATH_MAX], fresh[HELPER_PATH_MAX];
-	int fd, err = 0;
+	int err = 0;
 
 	helper_own_path(netmap, applet, "", path);
-	/* inotify reports a write only to the folder of the name that was opened. */
-	fd = is_appended ? open(path, O_WRONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK) : -1;
-	if (fd >= 0) {
-		close(fd);
-		return 0;
-	}
 	if (access(netmap, F_OK) < 0) {
 		(void)unlink(path);	/* it may not exist */
 		return 0;

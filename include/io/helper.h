@@ -66,7 +66,7 @@ int helper_read(struct helper_netmap *n, struct errmsg *msg);
 /*
  * The netmap's folder has the tasks' secrets. So the daemon gives lb and the tunnel a folder each,
  * NETMAP.APPLET, which becomes the helper's root directory. It has the files that the helper
- * writes, and the netmap: a hard link for the tunnel; for lb a file with the routes' credentials.
+ * writes, and a copy of the netmap. Only lb's has the routes with credentials.
  */
 
 /* Names that folder. */
@@ -78,9 +78,9 @@ void helper_own_path(const char *netmap, const char *applet, const char *suffix,
  * group. 0, or an error of io/file.h. */
 int helper_make_folder(const char *netmap, const char *applet, enum sandbox_user user,
 		       struct errmsg *msg);
-/* For the daemon: shows the helper that the netmap was appended to, or else replaced or removed. 0,
+/* For the daemon: links the netmap's name into the helper's folder, or removes it there, too. 0,
  * or an error of io/file.h. */
-int helper_share(const char *netmap, const char *applet, int is_appended, struct errmsg *msg);
+int helper_share(const char *netmap, const char *applet, struct errmsg *msg);
 /* Makes the helper's own folder the working directory; without a daemon there is none, and the
  * netmap's folder serves. Sets n->path to the netmap there. outputs: the suffixes of the files that
  * the helper writes, then NULL; borrowed. Each such file gets a symbolic link beside the daemon's

@@ -10,6 +10,36 @@ int hooks_may_apply(const struct lb_pool *p, enum lb_kind kind)
 	       s->strip_path > 0 || (kind != LB_HTTPS && s->listen_tls.count);
 }
 
+/* Returns 1 if the normal form drops a segment of the path, or decodes a character. */
+static int is_path_shortened(struct slice path)
+{
+	while (path.len) {
+		size_t len = path.len;
+
+		if (normal_cut(&path, NORMAL_ENCODED) < NORMAL_CODE && len - path.len > 1)
+			return 1;
+	}
+	return 0;
+}
+
+/* Returns 1 if a backend that takes the path literally may serve what the rules have not admitted.
+ * lb does not know the rules of forward-auth. prefix: what the route names, in its normal form. */
+static int may_pass_literally(const struct lb_pool *p, struct slice sent, struct slice prefix)
+{
+	const struct lb_rules *rules = &p->route->rules;
+
+	if (p->guard && p->guard->route->set.forward_auth && is_path_shortened(sent))
+		return 1;
+	for (uint32_t i = 0; i < rules->condition_count; i++) {
+		const struct lb_condition *c = &rules->conditions[i];
+
+		if (c->part == WHEN_PATH && pattern_matches(c->pattern, sent) != !c->is_negated)
+			return 1;
+	}
+	return p->route->is_router &&
+	       (sent.len < prefix.len || memcmp(sent.data, prefix.data, prefix.len) != 0);
+}
+
 enum lb_reason hooks_normalise_path(struct lb_exchange *x)
 {
 	const struct lb_member *guard = x->pool->guard;
@@ -22,10 +52,11 @@ enum lb_reason hooks_normalise_path(struct lb_exchange *x)
 
 	arena_init(&a);
 	struct slice path = normal_path(&a, sent, NORMAL_ENCODED);
+	struct slice prefix =
+		normal_path(&a, (struct slice){ sent.data, x->prefix_len }, NORMAL_ENCODED);
 
-	if (!slice_equal(path, sent)) {
-		sent.len = x->prefix_len;
-		x->prefix_len = (uint32_t)normal_path(&a, sent, NORMAL_ENCODED).len;
+	if (!slice_equal(path, sent) && may_pass_literally(x->pool, sent, prefix)) {
+		x->prefix_len = (uint32_t)prefix.len;
 		message_join_part(&x->request, HTTP_TARGET, path, query);
 	}
 	arena_done(&a);

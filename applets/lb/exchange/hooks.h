@@ -25,7 +25,7 @@ struct lb_middleware {
 
 /* Returns 0 if no row has work with the pool's requests at such a port. */
 int hooks_may_apply(const struct lb_pool *p, enum lb_kind kind);
-/* Gives a routed request its normal path if the route has rules about it: the hooks and the backend
- * then get what the rules have seen. Returns LB_FINE, or why the request is refused. */
+/* Gives a routed request its normal path if the client's spelling could get past a rule at the
+ * backend. Returns LB_FINE, or why the request is refused. */
 enum lb_reason hooks_normalise_path(struct lb_exchange *x);
 #endif

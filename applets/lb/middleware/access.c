@@ -5,6 +5,7 @@
 #include "applets/lb/middleware/notes.h"
 #include "applets/lb/middleware/rate.h"
 #include "applets/routes/labelled.h"
+#include "applets/lb/routing/normal_path.h"
 #include "base/mem.h"
 #include "codec/base64.h"
 
@@ -219,11 +220,16 @@ static void write_question(struct lb_exchange *x, const struct lb_route *route,
 	const struct strings *wanted = &route->set.forward_auth_request_header;
 	const struct http_message *request = &x->request;
 	struct buf *url = &x->caller.host->scratch;
+	struct slice path = rewrite_path(request);
+	struct arena a;
 
 	buf_reset(url);
 	exchange_add_authority(x, url);
 	message_set_part(question, HTTP_AUTHORITY, buf_slice(url));
-	message_set_part(question, HTTP_TARGET, message_part(request, HTTP_TARGET));
+	arena_init(&a);
+	message_join_part(question, HTTP_TARGET, normal_path(&a, path, NORMAL_ENCODED),
+			  slice_skip(message_part(request, HTTP_TARGET), path.len));
+	arena_done(&a);
 	for (struct http_field f = { 0 }; message_next(request, &f);)
 		if (!slice_is_nocase(f.name, "expect") &&
 		    (!wanted->count || is_listed_field(wanted, f.name) || rewrite_is_claim(f.name)))
@@ -234,7 +240,7 @@ static void write_question(struct lb_exchange *x, const struct lb_route *route,
 	rewrite_set_field(question, SLICE("X-Original-Method"), message_part(request, HTTP_METHOD));
 	rewrite_set_field(question, SLICE("X-Forwarded-Method"),
 			  message_part(request, HTTP_METHOD));
-	rewrite_set_field(question, SLICE("X-Forwarded-Uri"), message_part(request, HTTP_TARGET));
+	rewrite_set_field(question, SLICE("X-Forwarded-Uri"), message_part(question, HTTP_TARGET));
 	rewrite_set_field(question, SLICE("X-Forwarded-Host"),
 			  message_part(question, HTTP_AUTHORITY));
 	rewrite_set_field(question, SLICE("X-Forwarded-Proto"),

@@ -1,7 +1,7 @@
 /* Implements redirect.h. Targets stay percent-encoded throughout, so no step can make a blank or a
  * line break. */
 #include "applets/lb/middleware/redirect.h"
-#include "applets/lb/routing/normal_path.h"
+#include "applets/lb/middleware/path.h"
 
 static void send_redirect(struct lb_exchange *x, int status, struct slice location)
 {
@@ -44,42 +44,41 @@ static int status_of_redirect(const struct lb_exchange *x, int is_permanent)
 	return is_permanent ? 308 : 307;
 }
 
-/* Finds the first line of redirect-regex that changes the URL with this path, and leaves the new
- * URL in the scratch buffer. Returns the line's number from 1, else 0 or ERR_LIMIT. */
-static int find_redirect_line(struct lb_exchange *x, struct slice path)
+/* Returns the scheme and the host, with lb's own port: routes ignore the client's port. */
+static const char *write_normal_origin(const struct lb_exchange *x, struct arena *a)
 {
-	const struct lb_patterns *lines = &x->pool->route->rules.redirects;
-	struct slice target = message_part(&x->request, HTTP_TARGET);
-	struct buf url, *location = &x->caller.host->scratch;
-	int found = 0;
+	uint16_t port = x->caller.at.port;
 
-	buf_init(&url, MESSAGE_BYTES_MAX);
-	buf_add_str(&url, x->is_secure ? "https://" : "http://");
-	exchange_add_authority(x, &url);
-	buf_add_slice(&url, slice_is(path, "*") ? SLICE("/") : path);
-	buf_add_slice(&url, slice_skip(target, slice_find(target, '?')));
-	for (uint32_t i = 0; i < lines->count && !found; i++) {
-		buf_reset(location);
-		found = pattern_replace(lines->items[i].pattern, buf_slice(&url),
-					lines->items[i].replacement, location);
-		if (found > 0)
-			found = slice_equal(buf_slice(location), buf_slice(&url)) ? 0 : (int)i + 1;
-	}
-	buf_done(&url);
-	return found > 0 && location->len > MESSAGE_HEAD_MAX ? ERR_LIMIT : found;
+	return arena_printf(a, "http%s://%.*s%s", x->is_secure ? "s" : "", (int)x->host_len,
+			    x->host, port == 80 || port == 443 ? "" : arena_printf(a, ":%u", port));
 }
 
-/* Returns 1 if only its encoding keeps the path from a redirect, as in "/%2Fadmin". */
-static int is_redirect_evaded(struct lb_exchange *x, struct slice path)
+/* Applies a line of redirect-regex, and leaves the new URL in the scratch buffer. Returns as
+ * path_rule_apply does. */
+static int apply_redirect_line(struct lb_exchange *x, const struct lb_pattern *line,
+			       struct arena *a)
 {
-	struct arena a;
+	struct slice path = rewrite_path(&x->request);
+	struct path_rule rule = { .line = line, .arena = a, .out = &x->caller.host->scratch };
 
-	arena_init(&a);
-	struct slice decoded = normal_path(&a, path, NORMAL_DECODED);
-	int is_evaded = !slice_equal(decoded, path) && find_redirect_line(x, decoded) != 0;
+	rule.query = slice_skip(message_part(&x->request, HTTP_TARGET), path.len);
+	path = slice_is(path, "*") ? SLICE("/") : path;
+	buf_reset(rule.out);
+	buf_add_str(rule.out, x->is_secure ? "https://" : "http://");
+	exchange_add_authority(x, rule.out);
+	const char *sent = arena_str(a, buf_slice(rule.out));
 
-	arena_done(&a);
-	return is_evaded;
+	rule.origin = slice_of(sent);
+	int found = path_rule_apply(&rule, path);
+
+	rule.origin = slice_of(write_normal_origin(x, a));
+	if (!found && !slice_is(rule.origin, sent))
+		found = path_rule_apply(&rule, path);
+	if (found <= 0)
+		return found;
+	/* A redirect to the client's own spelling would never end. */
+	return !slice_is(buf_slice(rule.out), arena_printf(a, "%s%.*s%.*s", sent, SLICE_ARGS(path),
+							   SLICE_ARGS(rule.query)));
 }
 
 void redirect_by_rules(struct lb_exchange *x)
@@ -91,16 +90,19 @@ void redirect_by_rules(struct lb_exchange *x)
 				   rules->scheme.is_secure, rules->scheme.port);
 		return;
 	}
-	if (!rules->redirects.count)
-		return;
-	int line = find_redirect_line(x, rewrite_path(&x->request));
+	int found = 0;
 
-	if (line < 0)
-		exchange_refuse(x, LB_LARGE_TARGET);
-	else if (line)
-		send_redirect(x,
-			      status_of_redirect(x, rules->redirects.items[line - 1].is_permanent),
-			      buf_slice(&x->caller.host->scratch));
-	else if (is_redirect_evaded(x, rewrite_path(&x->request)))
-		exchange_refuse(x, LB_AMBIGUOUS);
+	for (uint32_t i = 0; i < rules->redirects.count && !found; i++) {
+		const struct lb_pattern *line = &rules->redirects.items[i];
+		struct arena a;
+
+		arena_init(&a);
+		found = apply_redirect_line(x, line, &a);
+		arena_done(&a);
+		if (found < 0)
+			path_rule_refuse(x, found);
+		else if (found)
+			send_redirect(x, status_of_redirect(x, line->is_permanent),
+				      buf_slice(&x->caller.host->scratch));
+	}
 }

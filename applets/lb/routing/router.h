@@ -53,7 +53,7 @@ struct lb_router {
 	struct map hosts;	/* private, as are the following: host, ".domain" or "" -> pools */
 	struct map auth_servers;	/* auth_servers.h */
 	struct arena arena;
-	int has_priorities, have_servers_changed;
+	int has_priorities, has_limits, have_servers_changed;
 	int has_changed;	/* the caller may set it, too */
 };
 
