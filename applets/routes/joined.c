@@ -322,14 +322,28 @@ static int judge_own_route(const struct joining *j, const char *prefix, const ch
 	return 0;
 }
 
+/* Returns 1 if a router leads to that port of the tasks, without any guard. */
+static int has_open_router_to(const struct joining *j, const char *port)
+{
+	for (uint32_t i = 0; i < j->out->texts.count; i++) {
+		const char *text = j->out->texts.items[i];
+
+		if (is_router_text(text) && !has_text_guard(text) &&
+		    slice_is(find_text_setting(text, "port"), port))
+			return 1;
+	}
+	return 0;
+}
+
 /* Names the group's labels that have no effect, or another than their writer expects. */
 static void name_idle_labels(const struct joining *j, const char *prefix, int has_route,
 			     int is_lent)
 {
 	const struct container_spec *c = j->spec->task_template.container_spec;
+	const char *port = labels_get(&j->all, arena_printf(j->arena, "%sport", prefix));
 	int is_stray = has_route && !is_lent && j->out->texts.count > 1 &&
 		       !count_choosing_labels(j, prefix) &&
-		       !labels_get(&j->all, arena_printf(j->arena, "%sport", prefix));
+		       (!port || has_open_router_to(j, port));
 
 	for (uint32_t i = 0; i < j->all.count; i++) {
 		const struct label *l = &j->all.items[i];
@@ -351,7 +365,7 @@ static void name_idle_labels(const struct joining *j, const char *prefix, int ha
 		else if (is_stray && is_guard_label(l))
 			name_unapplied_label(j, l,
 					     "applies to no route but a new one for all hosts: "
-					     "put it among a route's labels");
+					     "give it the name of a route or router");
 		else if (!j->is_joined && !is_guard_label(l) &&
 			 !(has_route && labels_get(&j->read, l->key)))
 			name_unapplied_label(j, l,

@@ -291,6 +291,7 @@ TEST(a_guard_that_does_not_apply_is_named)
 		{ OPEN LOCK OWN "allow=::2", "route s.r.traefik, which has its own" },
 		{ RULE("Host(`a`) && !Path(`/x`)") OWN "host=a", "route s gets no request that" },
 		{ OPEN OWN "typo.allow=::1", "typo.allow applies to no route" },
+		{ OPEN OWN "typo.port=8\n" OWN "typo.allow=::1", "typo.allow applies to no route" },
 		{ OWN "api.host=a\n" OWN "allow=::1", "http.allow applies to no route" },
 		{ OWN "allow=::1\n+" OWN "allow=::2", "of the container has no effect" },
 		{ OWN "host=a\n+" OWN "allow=office", "is not a network" },
