@@ -2,6 +2,7 @@
  * Wires the daemon's parts: gives each effect to its part, and starts and ends the parts in order.
  * See daemon.h and step/step.h. A folder calls only those before it:
  *
+ *	server/     HTTP at the API's sockets
  *	host/       the options; the host's addresses, sockets and service manager
  *	events/     the queue of events; stop and restart
  *	ports/      the TCP ports, and TLS between nodes

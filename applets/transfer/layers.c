@@ -35,7 +35,7 @@ enum {
 	IMAGES_MAX = 200,		/* the engine's newest images are searched for layers */
 	IMAGE_MAX_S = 3600,		/* as for a pull */
 };
-#define LAYER_MAX (UINT64_C(1) << 33)	/* a header has 11 octal digits */
+#define LAYER_MAX (UINT64_C(1) << 33)	/* receivers up to 0.3 take no more */
 
 /* Reads the head of the entry that begins at `at`. Returns 0 if there is none. */
 static int read_member_head(int fd, off_t at, struct tar_reader *r)

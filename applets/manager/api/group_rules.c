@@ -37,7 +37,7 @@ static const char *find_group_fault(struct arena *a, const struct group *group)
 					    "must be global",
 					    group->members->service->spec.name, spec->name);
 		if (set.moves_per_minute)
-			return arena_printf(a, POD_NOT_REBALANCED, spec->name);
+			return arena_printf(a, GROUP_NOT_REBALANCED, spec->name);
 		if (set.autoscale.max && scaler)
 			return arena_printf(
 				a,

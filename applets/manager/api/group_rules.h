@@ -3,7 +3,7 @@
 #define SB_APPLETS_MANAGER_API_GROUP_RULES_H
 #include "applets/manager/api/private.h"
 
-#define POD_NOT_REBALANCED "service %s runs in a group, which cannot be rebalanced"
+#define GROUP_NOT_REBALANCED "service %s runs in a group, which cannot be rebalanced"
 
 /*
  * Checks the group of a service that a request creates or changes, and adds warnings to the call.

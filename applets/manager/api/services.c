@@ -472,7 +472,7 @@ enum api_outcome service_rebalance(struct call *c)
 	if (rebalance_check(&stored->spec, &why) < 0)
 		return fail(c, 400, FAILED_PRECONDITION "%s: %s", stored->spec.name, why.text);
 	if (group_find(c->turn->arena, c->turn->state, stored).count)
-		return fail(c, 400, FAILED_PRECONDITION POD_NOT_REBALANCED, stored->spec.name);
+		return fail(c, 400, FAILED_PRECONDITION GROUP_NOT_REBALANCED, stored->spec.name);
 	service = *stored;
 	service.rebalancing_since = c->turn->wall_ns;
 	txn_put(c->turn->txn, OBJECT_SERVICE, &service);
