@@ -201,12 +201,13 @@ fi
 PROGRAM=/usr/local/bin/swarmbox
 if [ -n "${RELEASED:-}" ]; then
 	check "host 2 returns to the released version" change_to 2 "$RELEASED"
-	[ "$RELEASE" = 7f8de1ea ] && user=0 || user=$LB
+	# The lb of 0.2 has neither a user nor a folder of its own, so its status is no link.
+	[ "$RELEASE" = 7f8de1ea ] && user=0 type=f || user=$LB type=l
 	check "  whose lb runs that binary" eventually 20 x 2 sh -c \
 		'cmp /proc/$(pgrep -nf "^swarmbox lb")/exe "$0"' $PROGRAM
 	check "  as its user" eventually 20 is "$user net_bind_service filtered" look 2 lb rights
 	serves
-	check "  it writes its status" eventually 10 has '\b81\b' x 2 find /run/swarmbox/netmap.json.status -type f -exec cat {} +
+	check "  it writes its status" eventually 10 has '\b81\b' x 2 find /run/swarmbox/netmap.json.status -type $type -exec cat {} +
 	check "it is upgraded once more" change_to 2 "$SWARMBOX"
 	check "  lb has its own user again" eventually 20 is "$LB net_bind_service filtered" look 2 lb rights
 	serves
