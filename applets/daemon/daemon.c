@@ -523,10 +523,6 @@ static void wire_node_parts(struct daemon *d)
 	d->jobs = (struct jobs){
 		.loop = &d->loop, .config = d->config, .arena = &d->arena, .queue = &d->queue,
 		.node = &d->node, .working = &d->working };
-	d->helpers = (struct helpers){
-		.loop = &d->loop, .config = d->config, .problems = &d->problems,
-		.server = &d->server, .queue = &d->queue, .process = &d->process,
-		.working = &d->working };
 	d->program = (struct program){
 		.loop = &d->loop, .config = d->config, .arena = &d->arena, .process = &d->process,
 		.node = &d->node, .working = &d->working, .helpers = &d->helpers };
@@ -543,9 +539,6 @@ static void wire_node_parts(struct daemon *d)
 	d->address_watch = (struct address_watch){
 		.loop = &d->loop, .config = d->config, .arena = &d->arena, .problems = &d->problems,
 		.queue = &d->queue, .process = &d->process, .node = &d->node };
-	d->own_problems = (struct own_problems){
-		.loop = &d->loop, .problems = &d->problems, .working = &d->working,
-		.helpers = &d->helpers };
 	d->exporter = (struct exporter){
 		.loop = &d->loop, .config = d->config, .queue = &d->queue, .node = &d->node,
 		.ports = &d->ports, .working = &d->working, .managing = &d->managing.machine,
@@ -561,17 +554,41 @@ static void wire_managing_parts(struct daemon *d)
 		.loop = &d->loop, .config = d->config, .queue = &d->queue, .process = &d->process,
 		.node = &d->node, .managing = &d->managing.machine };
 	d->managing.recorder = (struct recorder){ .config = d->config, .process = &d->process };
-	d->managing.disk = (struct manager_disk){
-		.loop = &d->loop, .config = d->config, .queue = &d->queue, .process = &d->process,
-		.node = &d->node, .managing = &d->managing.machine,
-		.recorder = &d->managing.recorder };
 	d->managing.backup = (struct backup_sender){
 		.loop = &d->loop, .config = d->config, .server = &d->server, .node = &d->node,
 		.managing = &d->managing.machine };
-	d->managing.page = (struct page){
-		.loop = &d->loop, .config = d->config, .queue = &d->queue, .process = &d->process,
-		.ports = &d->ports, .managing = &d->managing.machine, .metrics = exporter_request,
-		.context = &d->exporter };
+}
+
+/* Sets single members: assigning these structs as a whole would make their unused buffers resident,
+ * about 400 KB. */
+static void wire_large_parts(struct daemon *d)
+{
+	d->helpers.loop = &d->loop;
+	d->helpers.config = d->config;
+	d->helpers.problems = &d->problems;
+	d->helpers.server = &d->server;
+	d->helpers.queue = &d->queue;
+	d->helpers.process = &d->process;
+	d->helpers.working = &d->working;
+	d->own_problems.loop = &d->loop;
+	d->own_problems.problems = &d->problems;
+	d->own_problems.working = &d->working;
+	d->own_problems.helpers = &d->helpers;
+	d->managing.disk.loop = &d->loop;
+	d->managing.disk.config = d->config;
+	d->managing.disk.queue = &d->queue;
+	d->managing.disk.process = &d->process;
+	d->managing.disk.node = &d->node;
+	d->managing.disk.managing = &d->managing.machine;
+	d->managing.disk.recorder = &d->managing.recorder;
+	d->managing.page.loop = &d->loop;
+	d->managing.page.config = d->config;
+	d->managing.page.queue = &d->queue;
+	d->managing.page.process = &d->process;
+	d->managing.page.ports = &d->ports;
+	d->managing.page.managing = &d->managing.machine;
+	d->managing.page.metrics = exporter_request;
+	d->managing.page.context = &d->exporter;
 }
 
 static void wire_cluster_parts(struct daemon *d)
@@ -640,6 +657,7 @@ int daemon_run(struct daemon_config *config)
 	d->config = config;
 	wire_node_parts(d);
 	wire_managing_parts(d);
+	wire_large_parts(d);
 	wire_cluster_parts(d);
 	wire_api_parts(d);
 	d->node.trust = mem_new(sizeof(*d->node.trust));
