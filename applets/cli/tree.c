@@ -65,6 +65,12 @@ const struct tree *tree_find(const struct tree *t, const char *path)
 	return t;
 }
 
+struct tree *tree_items(const struct tree *t, const char *path)
+{
+	t = tree_find(t, path);
+	return t ? t->first : NULL;
+}
+
 const char *tree_text(const struct tree *t, const char *path)
 {
 	const struct tree *n = tree_find(t, path);

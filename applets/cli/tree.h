@@ -30,6 +30,8 @@ struct tree *tree_new(struct arena *a);
 
 /* Returns the value at path, or NULL. t may be NULL. */
 const struct tree *tree_find(const struct tree *t, const char *path);
+/* Returns the first element inside the value at path, or NULL; the others follow by `next`. */
+struct tree *tree_items(const struct tree *t, const char *path);
 /* Returns a string; "" if it is missing or has another type. */
 const char *tree_text(const struct tree *t, const char *path);
 /* Returns an integer; 0 if it is missing or has another type. */

@@ -372,9 +372,7 @@ void names_init(struct names *n)
 
 void names_done(struct names *n)
 {
-	for (struct map_entry *e = map_first(&n->records); e; e = map_next(e))
-		mem_free(e->value);
-	map_done(&n->records);
+	map_done_with_values(&n->records);
 	map_done(&n->network_ids);
 	mem_free(n->networks);
 	mem_free(n->by_name);

@@ -113,12 +113,6 @@ const struct tree *rest_find(const struct tree *first, const char *key, const ch
 	return first;
 }
 
-const struct tree *rest_items(const struct tree *t, const char *path)
-{
-	t = tree_find(t, path);
-	return t ? t->first : NULL;
-}
-
 int64_t rest_hundredths(const struct tree *t, const char *path)
 {
 	const struct tree *number = tree_find(t, path);

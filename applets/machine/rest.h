@@ -35,8 +35,6 @@ int rest_list(struct machine *m, const char *target, const char *member, const s
 /* Returns the first element from `first` on whose member `key` has this text, or NULL. key "": the
  * element itself is the text. */
 const struct tree *rest_find(const struct tree *first, const char *key, const char *text);
-/* Returns the first element of the array at path, or NULL. */
-const struct tree *rest_items(const struct tree *t, const char *path);
 /* Returns the decimal number or text at path in hundredths, rounded down; 0 if it is not one. */
 int64_t rest_hundredths(const struct tree *t, const char *path);
 /* Returns 13 for ("debian-13-x64", "-x64"); 0 for a name of another form. */

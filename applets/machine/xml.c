@@ -81,9 +81,3 @@ struct tree *xml_parse(struct arena *a, struct slice text)
 	}
 	return document.first;
 }
-
-const struct tree *xml_items(const struct tree *t, const char *path)
-{
-	t = tree_find(t, path);
-	return t ? t->first : NULL;
-}

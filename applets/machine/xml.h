@@ -13,6 +13,4 @@ enum { XML_DEPTH_MAX = 24 }; /* an instance's description has 12 levels */
 /* Returns the outermost element, in a; its `key` is its name. NULL: the text is not a complete
  * document, or is nested too deeply. */
 struct tree *xml_parse(struct arena *a, struct slice text);
-/* Returns the first element inside the one at path, or NULL; the others follow by `next`. */
-const struct tree *xml_items(const struct tree *t, const char *path);
 #endif

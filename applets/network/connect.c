@@ -32,10 +32,7 @@ const struct option network_prune_options[] = {
 static void put_flag_list(struct json_writer *w, const char *key, const struct strings *list)
 {
 	json_write_key(w, key);
-	json_open_array(w);
-	for (uint32_t i = 0; i < list->count; i++)
-		json_write_str(w, list->items[i]);
-	json_close_array(w);
+	json_write_strings(w, list->items, list->count);
 }
 
 /* Each of the two requests ignores the other's members. */

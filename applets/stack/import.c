@@ -38,12 +38,6 @@ static struct tree *ask_docker(struct import *m, const char *path)
 	return tree_new(m->arena);
 }
 
-static struct tree *first_in(const struct tree *t, const char *path)
-{
-	t = tree_find(t, path);
-	return t ? t->first : NULL;
-}
-
 /* Writes the file NAME.ENDING, and empties content. */
 static void save_import(struct import *m, const char *name, const char *ending, struct buf *content)
 {
@@ -82,7 +76,7 @@ static void write_plan(struct import *m, const char *format, const char *a, cons
 /* Appends format for each member of the object at path, with its key and its value. */
 static void plan_pairs(struct import *m, const char *format, const struct tree *t, const char *path)
 {
-	for (t = first_in(t, path); t && t->key; t = t->next)
+	for (t = tree_items(t, path); t && t->key; t = t->next)
 		if (!strstr(t->key, "vxlanid_list"))	/* Docker has chosen these ids */
 			write_plan(m, format, t->key, tree_text(t, ""));
 }
@@ -131,7 +125,7 @@ static void import_networks(struct import *m)
 		plan_flag(m, " --attachable", n, "Attachable");
 		plan_flag(m, " --internal", n, "Internal");
 		plan_flag(m, " --ipv6", n, "EnableIPv6");
-		for (const struct tree *c = first_in(n, "IPAM.Config"); c; c = c->next)
+		for (const struct tree *c = tree_items(n, "IPAM.Config"); c; c = c->next)
 			plan_flag(m, " --subnet %", c, "Subnet");
 		plan_pairs(m, " --opt %=%", n, "Options");
 		plan_pairs(m, " --label %=%", n, "Labels");
@@ -165,7 +159,7 @@ static void import_payloads(struct import *m, int is_secret)
 static void import_mounts(struct import *m, const char *name, const struct tree *spec)
 {
 	static const char field[] = ".Service.Name";
-	struct tree *t = first_in(spec, "TaskTemplate.ContainerSpec.Mounts");
+	struct tree *t = tree_items(spec, "TaskTemplate.ContainerSpec.Mounts");
 	int has_data = 0;
 
 	for (; t; t = t->next) {
@@ -199,7 +193,7 @@ static void import_service(struct import *m, struct tree *service)
 
 	if (!*name)
 		return;
-	for (t = first_in(spec, "Labels"); t; t = t->next) {
+	for (t = tree_items(spec, "Labels"); t; t = t->next) {
 		size_t n = strlen(tree_text(t, ""));
 
 		if (slice_is(slice_of(t->key), STACK_LABEL) && n &&
@@ -212,12 +206,12 @@ static void import_service(struct import *m, struct tree *service)
 		write_plan(m, "# - %: becomes imported_% in imported.yml\n", name, name);
 	if (tree_find(service, "JobStatus"))
 		write_plan(m, "# - %: this job runs again\n", name, NULL);
-	for (t = first_in(spec, "TaskTemplate.Placement.Constraints"); t; t = t->next)
+	for (t = tree_items(spec, "TaskTemplate.Placement.Constraints"); t; t = t->next)
 		if (strstr(tree_text(t, ""), "node.id"))
 			write_plan(m, "# - %: %: nodes get new ids\n", name, t->text);
 	import_mounts(m, name, spec);
 	/* The list of networks lacks the swarm's ids of "host" and "bridge". */
-	for (t = first_in(spec, "TaskTemplate.Networks"); t; t = t->next)
+	for (t = tree_items(spec, "TaskTemplate.Networks"); t; t = t->next)
 		tree_set_text(a, t, "Target", tree_text(ask_docker(m,
 			cli_path(a, "/networks/%s", tree_text(t, "Target"))), "Name"));
 	/* Clients also know the ports that Docker has chosen. */

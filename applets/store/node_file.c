@@ -66,10 +66,7 @@ int node_file_load(struct arena *a, const char *data_dir, struct manager_config 
 static void put_contacts(struct json_writer *w, const struct strings *contacts)
 {
 	json_write_key(w, "Managers");
-	json_open_array(w);
-	for (uint32_t i = 0; i < contacts->count; i++)
-		json_write_str(w, contacts->items[i]);
-	json_close_array(w);
+	json_write_strings(w, contacts->items, contacts->count);
 }
 
 void node_file_build(const struct manager_config *node, int founder, struct buf *out)

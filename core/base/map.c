@@ -47,6 +47,13 @@ void map_done(struct map *m)
 	map_init(m);
 }
 
+void map_done_with_values(struct map *m)
+{
+	for (struct map_entry *e = map_first(m); e; e = map_next(e))
+		mem_free(e->value);
+	map_done(m);
+}
+
 static const struct map_slot *nth_slot(const void *items, size_t i, size_t size)
 {
 	return (const void *)((const char *)items + i * size);

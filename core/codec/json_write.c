@@ -177,6 +177,14 @@ void json_write_str(struct json_writer *w, const char *s)
 	json_write_string(w, slice_of(s));
 }
 
+void json_write_strings(struct json_writer *w, const char *const *items, size_t count)
+{
+	json_open_array(w);
+	for (size_t i = 0; i < count; i++)
+		json_write_str(w, items[i]);
+	json_close_array(w);
+}
+
 void json_write_i64(struct json_writer *w, int64_t value)
 {
 	begin_value(w);

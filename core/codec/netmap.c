@@ -139,10 +139,7 @@ static void put_name_list(struct json_writer *w, const char *key, const char *co
 	if (count == 0)
 		return;
 	json_write_key(w, key);
-	json_open_array(w);
-	for (uint32_t i = 0; i < count; i++)
-		json_write_str(w, names[i]);
-	json_close_array(w);
+	json_write_strings(w, names, count);
 }
 
 static void build_tasks(const struct netmap *map, const struct netmap_service *service,

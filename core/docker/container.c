@@ -58,10 +58,7 @@ static void put_filled_strings(struct create *c, const char *key, const struct s
 	if (s->count == 0)
 		return;
 	json_write_key(c->w, key);
-	json_open_array(c->w);
-	for (uint32_t i = 0; i < s->count; i++)
-		json_write_str(c->w, s->items[i]);
-	json_close_array(c->w);
+	json_write_strings(c->w, s->items, s->count);
 }
 
 static void put_container_labels(struct create *c, const char *key, const struct labels *labels)

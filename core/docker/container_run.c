@@ -6,14 +6,6 @@
 #include "base/timefmt.h"
 #include "model/run.h"
 
-static void put_text_list(struct json_writer *w, const struct strings *all)
-{
-	json_open_array(w);
-	for (uint32_t i = 0; i < all->count; i++)
-		json_write_str(w, all->items[i]);
-	json_close_array(w);
-}
-
 static void put_run_pairs(struct arena *a, struct json_writer *w, enum run_id id,
 			  const struct strings *values)
 {
@@ -51,11 +43,11 @@ static void put_gpus_request(struct json_writer *w, const struct run_gpus *g)
 	json_put_str(w, "Driver", g->driver);
 	json_put_i64(w, "Count", g->count);
 	json_write_key(w, "DeviceIDs");
-	put_text_list(w, &g->ids);
+	json_write_strings(w, g->ids.items, g->ids.count);
 	if (g->capabilities.count) {
 		json_write_key(w, "Capabilities");
 		json_open_array(w);
-		put_text_list(w, &g->capabilities);
+		json_write_strings(w, g->capabilities.items, g->capabilities.count);
 		json_close_array(w);
 	}
 	model_write_labels(w, "Options", &g->options);
@@ -129,7 +121,7 @@ static void put_run_option(struct arena *a, struct json_writer *w, enum run_id i
 		break;
 	case RUN_AS_RULE:
 		json_write_key(w, o->member);
-		put_text_list(w, values);
+		json_write_strings(w, values->items, values->count);
 		break;
 	case RUN_AS_PLATFORM: /* only for the scheduler */
 	case RUN_AS_DEVICE:

@@ -101,10 +101,7 @@ static void encode_labels(struct json_writer *w, const struct labels *l)
 
 static void encode_strings(struct json_writer *w, const struct strings *s)
 {
-	json_open_array(w);
-	for (uint32_t i = 0; i < s->count; i++)
-		json_write_str(w, s->items[i]);
-	json_close_array(w);
+	json_write_strings(w, s->items, s->count);
 }
 
 static void encode_list(struct json_writer *w, const struct table *table, enum model_form form,

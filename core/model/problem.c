@@ -68,9 +68,7 @@ static void store_problem(struct problems *p, struct slice kind, struct slice su
 
 void problems_done(struct problems *p)
 {
-	for (struct map_entry *e = map_first(&p->items); e; e = map_next(e))
-		mem_free(e->value);
-	map_done(&p->items);
+	map_done_with_values(&p->items);
 }
 
 void problems_set(struct problems *p, enum problem_kind kind, const char *subject,

@@ -351,10 +351,7 @@ struct labels run_set(struct arena *a, const struct labels *labels, enum run_id 
 		return labels_with(a, labels, run_label_of(a, id), values->items[0]);
 	buf_init(&list, LIST_BYTES_MAX);
 	json_begin(&w, &list);
-	json_open_array(&w);
-	for (uint32_t i = 0; i < values->count; i++)
-		json_write_str(&w, values->items[i]);
-	json_close_array(&w);
+	json_write_strings(&w, values->items, values->count);
 	text = arena_str(a, buf_slice(&list)); /* the API refuses a list that is cut short */
 	buf_done(&list);
 	return labels_with(a, labels, run_label_of(a, id), text);

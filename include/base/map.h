@@ -35,6 +35,8 @@ static inline struct slice map_id_key(const uint64_t *id)
 void map_init(struct map *m);
 /* Frees the entries, but not the values. */
 void map_done(struct map *m);
+/* Frees the entries, and each value with mem_free. */
+void map_done_with_values(struct map *m);
 /* Returns the value, or NULL. */
 void *map_get(const struct map *m, struct slice key);
 struct map_entry *map_find(const struct map *m, struct slice key);

@@ -88,7 +88,7 @@ static int has_wanted_family(struct machine *m, const struct tree *subnet)
 {
 	if (!driver_flag(m, AMAZON_BY_IPV6))
 		return !lacks_ipv4(subnet);
-	return rest_find(xml_items(subnet, "ipv6CidrBlockAssociationSet"),
+	return rest_find(tree_items(subnet, "ipv6CidrBlockAssociationSet"),
 			 "ipv6CidrBlockState.state", "associated") != NULL;
 }
 
@@ -218,7 +218,7 @@ static int find_type_processor(struct machine *m, const char **processor, struct
 	const struct tree *answer = NULL;
 	int err = amazon_api_ask(m, "DescribeInstanceTypes", form, &answer, msg);
 	const struct tree *all =
-		xml_items(answer, "instanceTypeSet.item.processorInfo.supportedArchitectures");
+		tree_items(answer, "instanceTypeSet.item.processorInfo.supportedArchitectures");
 
 	*processor = rest_find(all, "", "x86_64") ? "x86_64" : tree_text(all, "");
 	return err == ERR_UNSUPPORTED ? 0 : err;
@@ -282,7 +282,7 @@ static int find_named_image(struct machine *m, const char *processor, const stru
 		return errmsg_prefix(msg, err, "--amazonec2-ami %s", driver_text(m, "AMI"));
 	if (err < 0 && err != ERR_NOT_FOUND)
 		return err;
-	*image = xml_items(answer, "imagesSet");
+	*image = tree_items(answer, "imagesSet");
 	if (!*image)
 		return driver_refuse(m, "AMI", msg,
 				     "Amazon has no such image in %s; each region has its own ids",
@@ -318,7 +318,7 @@ static int take_image_defaults(struct machine *m, const struct tree *image, stru
 {
 	const char *device = tree_text(image, "rootDeviceName");
 	const struct tree *root =
-		rest_find(xml_items(image, "blockDeviceMapping"), "deviceName", device);
+		rest_find(tree_items(image, "blockDeviceMapping"), "deviceName", device);
 	int64_t size_gb = 0;
 
 	(void)slice_to_i64(slice_of(tree_text(root, "ebs.volumeSize")), &size_gb); /* or unknown */

@@ -121,9 +121,9 @@ static enum admission admission_to(const struct tree *group, int64_t port, enum 
 	const struct source_names *names = &sources[family];
 	enum admission widest = ADMITS_NONE;
 
-	for (const struct tree *t = xml_items(group, "ipPermissions"); t; t = t->next) {
+	for (const struct tree *t = tree_items(group, "ipPermissions"); t; t = t->next) {
 		const char *protocol = tree_text(t, "ipProtocol");
-		const struct tree *peer = xml_items(t, "groups");
+		const struct tree *peer = tree_items(t, "groups");
 		int64_t from = 0, to = 0;
 
 		if (peer && strcmp(tree_text(peer, "groupId"), tree_text(group, "groupId")) == 0)
@@ -134,9 +134,9 @@ static enum admission admission_to(const struct tree *group, int64_t port, enum 
 		if (strcmp(protocol, "-1") != 0 &&
 		    (strcmp(protocol, "tcp") != 0 || port < from || to < port))
 			continue;
-		if (rest_find(xml_items(t, names->set), names->member, names->all))
+		if (rest_find(tree_items(t, names->set), names->member, names->all))
 			return ADMITS_ALL;
-		if (peer || xml_items(t, names->set) || xml_items(t, "prefixListIds"))
+		if (peer || tree_items(t, names->set) || tree_items(t, "prefixListIds"))
 			widest = ADMITS_SOME;
 	}
 	return widest;
@@ -157,8 +157,8 @@ static int may_open_port(const struct machine *m, const struct tree *group, int6
 
 static int has_members_rule(const struct tree *group)
 {
-	for (const struct tree *t = xml_items(group, "ipPermissions"); t; t = t->next)
-		for (const struct tree *peer = xml_items(t, "groups"); peer; peer = peer->next)
+	for (const struct tree *t = tree_items(group, "ipPermissions"); t; t = t->next)
+		for (const struct tree *peer = tree_items(t, "groups"); peer; peer = peer->next)
 			if (strcmp(tree_text(t, "ipProtocol"), "-1") == 0 &&
 			    strcmp(tree_text(peer, "groupId"), tree_text(group, "groupId")) == 0)
 				return 1;
@@ -223,7 +223,7 @@ static int open_usual_ports(struct machine *m, const struct tree *group, struct 
 static int is_unfinished_group(const struct tree *group)
 {
 	return strcmp(tree_text(group, "groupDescription"), DESCRIPTION) == 0 &&
-	       !xml_items(group, "ipPermissions");
+	       !tree_items(group, "ipPermissions");
 }
 
 /* Creates the group, unless another `create` is faster, and waits until Amazon lists it. */

@@ -135,7 +135,7 @@ static int describe_key_pair(struct machine *m, const char *name, const struct t
 	int err = amazon_api_ask(m, "DescribeKeyPairs",
 		amazon_api_add(m, "&IncludePublicKey=true", "KeyName.1", name), &answer, msg);
 
-	*pair = xml_items(answer, "keySet");
+	*pair = tree_items(answer, "keySet");
 	return err < 0 || *pair ? err : ERR_NOT_FOUND;
 }
 
@@ -314,7 +314,7 @@ static int run_in_subnet(struct machine *m, const char *form, const char *subnet
 	r.parameters = amazon_api_add(m, form, "ClientToken",
 		cloud_request_token(m, "ClientToken"));
 	err = amazon_api_send(m, &r, &answer, msg);
-	take_instance_id(m, xml_items(answer, "instancesSet"));
+	take_instance_id(m, tree_items(answer, "instancesSet"));
 	/* Amazon refuses a token that it has seen with other parameters. */
 	if (!driver_number(m, "InstancePending"))
 		driver_set_text(m, "ClientToken", "");
@@ -351,7 +351,7 @@ static int describe_instance(struct machine *m, const char *form, const struct t
 	int err = amazon_api_list(m, (struct amazon_request){ .action = "DescribeInstances",
 		.parameters = form }, "reservationSet", &first, msg);
 
-	*instance = xml_items(first, "instancesSet");
+	*instance = tree_items(first, "instancesSet");
 	return err;
 }
 

@@ -58,7 +58,7 @@ static int refuse_droplet_size(struct machine *m, const struct tree *region, str
 	wanted = rest_find(sizes, "slug", driver_text(m, "Size"));
 	for (const struct tree *t = sizes; t; t = t->next)
 		if (tree_is_true(t, "available") &&
-		    rest_find(rest_items(region, "sizes"), "", tree_text(t, "slug")) &&
+		    rest_find(tree_items(region, "sizes"), "", tree_text(t, "slug")) &&
 		    tree_number(t, "memory") >= tree_number(wanted, "memory"))
 			rest_offer(&offers, tree_text(t, "slug"),
 				rest_hundredths(t, "price_monthly"));
@@ -78,7 +78,7 @@ static int check_region_and_size(struct machine *m, struct errmsg *msg)
 		return err;
 	region = rest_find(regions, "slug", driver_text(m, "Region"));
 	if (tree_is_true(region, "available"))
-		return rest_find(rest_items(region, "sizes"), "", driver_text(m, "Size")) ? 0 :
+		return rest_find(tree_items(region, "sizes"), "", driver_text(m, "Size")) ? 0 :
 			refuse_droplet_size(m, region, msg);
 	for (const struct tree *t = regions; t && strlen(open) < ERRMSG_MAX; t = t->next)
 		if (tree_is_true(t, "available"))
@@ -119,8 +119,8 @@ static int check_droplet_image(struct machine *m, struct errmsg *msg)
 			"has no such image" : "has retired that image",
 			*debian ? ". Its newest Debian is " : "", debian);
 	}
-	if (!tree_is_true(answer, "image.public") && rest_items(answer, "image.regions") &&
-	    !rest_find(rest_items(answer, "image.regions"), "", driver_text(m, "Region")))
+	if (!tree_is_true(answer, "image.public") && tree_items(answer, "image.regions") &&
+	    !rest_find(tree_items(answer, "image.regions"), "", driver_text(m, "Region")))
 		return driver_refuse(m, "Image", msg, "it is not in %s: transfer it there, or "
 			"change --digitalocean-region", driver_text(m, "Region"));
 	return 0;

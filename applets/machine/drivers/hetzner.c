@@ -54,7 +54,7 @@ static int is_on_sale(struct machine *m, const struct tree *place)
 
 static int64_t price_in(const struct tree *type, const struct tree *place)
 {
-	return rest_hundredths(rest_find(rest_items(type, "prices"), "location",
+	return rest_hundredths(rest_find(tree_items(type, "prices"), "location",
 		tree_text(place, "name")), "price_monthly.net");
 }
 
@@ -64,7 +64,7 @@ static const struct tree *find_cheapest_place(struct machine *m, const struct tr
 {
 	const struct tree *best = NULL;
 
-	for (const struct tree *p = rest_items(type, "locations"); p; p = p->next)
+	for (const struct tree *p = tree_items(type, "locations"); p; p = p->next)
 		if (is_on_sale(m, p) && (!*only || strcmp(tree_text(p, "name"), only) == 0) &&
 		    (!best || price_in(type, p) < price_in(type, best)))
 			best = p;
@@ -86,7 +86,7 @@ static int refuse_server_type(struct machine *m, const struct tree *types, struc
 		    (uint64_t)rest_hundredths(wanted, "memory"))
 			rest_offer(&others, tree_text(t, "name"), price_in(t, place));
 	}
-	for (const struct tree *p = rest_items(wanted, "locations"); p; p = p->next)
+	for (const struct tree *p = tree_items(wanted, "locations"); p; p = p->next)
 		if (is_on_sale(m, p) && strcmp(tree_text(p, "name"), location) != 0)
 			rest_offer(&places, tree_text(p, "name"), price_in(wanted, p));
 	return driver_refuse(m, "Type", msg, "%s%s%s. On sale, without tax: %s%s%s",
@@ -104,7 +104,7 @@ static int check_hetzner_location(struct machine *m, const struct tree *types, s
 
 	(void)slice_to_i64(slice_of(driver_text(m, "Location")), &id);	/* or a name */
 	for (const struct tree *t = types; t; t = t->next)
-		for (const struct tree *p = rest_items(t, "locations"); p; p = p->next) {
+		for (const struct tree *p = tree_items(t, "locations"); p; p = p->next) {
 			const char *word = arena_printf(m->arena, " %s ", tree_text(p, "name"));
 
 			if (id > 0 && tree_number(p, "id") == id)
@@ -136,7 +136,7 @@ static int choose_type_and_place(struct machine *m, const struct tree **type, st
 	if (!place)
 		return refuse_server_type(m, types, msg);
 	driver_set_text(m, "ChosenLocation", "");
-	for (const struct tree *p = rest_items(*type, "locations"); p && !*location; p = p->next) {
+	for (const struct tree *p = tree_items(*type, "locations"); p && !*location; p = p->next) {
 		if (price_in(*type, p) && price_in(*type, p) < price_in(*type, place))
 			return refuse_server_type(m, types, msg);
 		if (!is_on_sale(m, p))

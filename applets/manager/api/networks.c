@@ -383,22 +383,11 @@ static int check_network_options(struct call *c, const struct network_spec *spec
 	return 0;
 }
 
-static const struct network *find_ingress(const struct state *state)
-{
-	for (struct map_entry *e = state_first(state, OBJECT_NETWORK); e; e = map_next(e)) {
-		const struct network *n = state_entry(e);
-
-		if (n->spec.ingress && !n->pending_delete)
-			return n;
-	}
-	return NULL;
-}
-
 static int check_name_free(struct call *c, const struct network_spec *spec)
 {
 	static const char *const engines[] = { "bridge", "host", "none" };
 	int taken = state_find_name(c->turn->state, OBJECT_NETWORK, spec->name) != NULL;
-	const struct network *ingress = find_ingress(c->turn->state);
+	const struct network *ingress = ingress_network(c->turn->state);
 
 	for (size_t i = 0; i < sizeof(engines) / sizeof(engines[0]); i++)
 		taken |= strcmp(spec->name, engines[i]) == 0;
@@ -498,7 +487,7 @@ static int needs_ingress(const struct endpoint *endpoint)
 
 int check_ingress(struct call *c, const struct endpoint *endpoint)
 {
-	if (!needs_ingress(endpoint) || find_ingress(c->turn->state))
+	if (!needs_ingress(endpoint) || ingress_network(c->turn->state))
 		return 0;
 	fail(c, 400, FAILED_PRECONDITION "service needs ingress network, but no ingress network "
 	     "is present");
@@ -611,7 +600,7 @@ static int read_until(struct call *c, const struct filters *f, int64_t *ns)
 /* Writes what the engine has pruned, without our workers' bridges, which return when needed. */
 static void write_pruned_by_engine(struct call *c, struct body *b)
 {
-	const struct network *ingress = find_ingress(c->turn->state);
+	const struct network *ingress = ingress_network(c->turn->state);
 	struct arena *a = c->turn->arena;
 	const struct json *n = NULL;
 

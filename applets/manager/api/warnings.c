@@ -45,10 +45,7 @@ void warnings_ignored(struct call *c, const struct table *table, const struct js
 static void write_as_array(struct arena *a, struct json_writer *w, const struct strings *texts)
 {
 	(void)a;
-	json_open_array(w);
-	for (uint32_t i = 0; i < texts->count; i++)
-		json_write_str(w, texts->items[i]);
-	json_close_array(w);
+	json_write_strings(w, texts->items, texts->count);
 }
 
 static void write_as_line(struct arena *a, struct json_writer *w, const struct strings *texts)

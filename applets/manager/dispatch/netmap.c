@@ -604,15 +604,11 @@ void netmap_done(struct netmap_feed *f)
 {
 	for (struct map_entry *e = map_first(&f->records); e; e = map_next(e))
 		free_netmap_record(e->value);
-	for (struct map_entry *e = map_first(&f->nodes); e; e = map_next(e))
-		mem_free(e->value);
-	for (struct map_entry *e = map_first(&f->secrets); e; e = map_next(e))
-		mem_free(e->value);
-	map_done(&f->secrets);
+	map_done_with_values(&f->secrets);
 	arena_done(&f->shared_arena);
 	map_done(&f->entries);
 	map_done(&f->records);
-	map_done(&f->nodes);
+	map_done_with_values(&f->nodes);
 	map_done(&f->due);
 }
 

@@ -86,10 +86,7 @@ static void put_payload_ids(struct json_writer *w, const struct list *references
 static void put_words(struct json_writer *w, const char *key, const struct strings *words)
 {
 	json_write_key(w, key);
-	json_open_array(w);
-	for (uint32_t i = 0; i < words->count; i++)
-		json_write_str(w, words->items[i]);
-	json_close_array(w);
+	json_write_strings(w, words->items, words->count);
 }
 
 static void put_route_row(struct json_writer *w, struct lb_route *route)
@@ -106,10 +103,7 @@ static void put_route_row(struct json_writer *w, struct lb_route *route)
 		struct strings chains = routes_chains(route, route->set.host.count ?
 						      route->set.host.items[i] : "*");
 
-		json_open_array(w);
-		for (uint32_t k = 0; k < chains.count; k++)
-			json_write_str(w, chains.items[k]);
-		json_close_array(w);
+		json_write_strings(w, chains.items, chains.count);
 	}
 	json_close_array(w);
 	json_write_key(w, "listens");

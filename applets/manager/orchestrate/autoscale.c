@@ -94,23 +94,16 @@ void autoscaler_init(struct autoscaler *a)
 	map_init(&a->services);
 }
 
-static void free_values(struct map *m)
-{
-	for (struct map_entry *e = map_first(m); e; e = map_next(e))
-		mem_free(e->value);
-	map_done(m);
-}
-
 static void free_scaled_services(struct map *m)
 {
 	for (struct map_entry *e = map_first(m); e; e = map_next(e))
-		free_values(&((struct scaled_service *)e->value)->traffic);
-	free_values(m);
+		map_done_with_values(&((struct scaled_service *)e->value)->traffic);
+	map_done_with_values(m);
 }
 
 void autoscaler_done(struct autoscaler *a)
 {
-	free_values(&a->tasks);
+	map_done_with_values(&a->tasks);
 	free_scaled_services(&a->services);
 }
 

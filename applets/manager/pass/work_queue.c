@@ -13,9 +13,7 @@ void work_queue_init(struct work_queue *q)
 
 void work_queue_done(struct work_queue *q)
 {
-	for (struct map_entry *e = map_first(&q->services); e; e = map_next(e))
-		mem_free(e->value);
-	map_done(&q->services);
+	map_done_with_values(&q->services);
 	map_done(&q->waiting);
 }
 

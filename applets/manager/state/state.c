@@ -205,9 +205,7 @@ void state_done(struct state *s)
 	free_task_groups(&s->service_tasks);
 	free_task_groups(&s->volume_tasks);
 	free_task_groups(&s->node_tasks);
-	for (struct map_entry *e = map_first(&s->addresses); e; e = map_next(e))
-		mem_free(e->value);
-	map_done(&s->addresses);
+	map_done_with_values(&s->addresses);
 	assert(s->shared.count == 0);
 	arena_done(&s->scratch);
 	kv_done(&s->kv);

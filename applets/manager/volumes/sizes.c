@@ -11,9 +11,7 @@ struct node_sizes {
 
 static void empty_sizes(struct map *sizes)
 {
-	for (struct map_entry *e = map_first(sizes); e; e = map_next(e))
-		mem_free(e->value);
-	map_done(sizes);
+	map_done_with_values(sizes);
 	map_init(sizes);
 }
 

@@ -1,7 +1,6 @@
 /* The memory and the timer of the volumes' loop. Implements a part of volume_control.h. */
 #include "applets/manager/volumes/volume_control.h"
 #include "applets/manager/volumes/private.h"
-#include "base/mem.h"
 
 void volume_control_init(struct volume_control *c, struct work_queue *queue)
 {
@@ -13,9 +12,7 @@ void volume_control_init(struct volume_control *c, struct work_queue *queue)
 
 void volume_control_done(struct volume_control *c)
 {
-	for (struct map_entry *e = map_first(&c->copied); e; e = map_next(e))
-		mem_free(e->value);
-	map_done(&c->copied);
+	map_done_with_values(&c->copied);
 	map_done(&c->due);
 	inventory_done(c);
 }

@@ -335,10 +335,7 @@ static void answer_prune(struct pruner *pruner)
 	json_begin(&writer, &text);
 	json_open_object(&writer);
 	json_write_key(&writer, "VolumesDeleted");
-	json_open_array(&writer);
-	for (uint32_t i = 0; i < p->removed.count; i++)
-		json_write_str(&writer, p->removed.items[i]);
-	json_close_array(&writer);
+	json_write_strings(&writer, p->removed.items, p->removed.count);
 	json_put_u64(&writer, "SpaceReclaimed", p->reclaimed_bytes);
 	json_close_object(&writer);
 	client_reply_json(pruner->step, p->client, 200, buf_slice(&text));

@@ -144,10 +144,8 @@ void pulls_done(struct pulls *p)
 {
 	for (struct map_entry *e = map_first(&p->images); e; e = map_next(e))
 		free_pull(e->value);
-	for (struct map_entry *e = map_first(&p->services); e; e = map_next(e))
-		mem_free(e->value);
 	map_done(&p->images);
-	map_done(&p->services);
+	map_done_with_values(&p->services);
 }
 
 static void clear_pull_problems(struct pulls *pulls, struct pull *p)

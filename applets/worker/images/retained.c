@@ -12,16 +12,9 @@ struct retained_tag {
 	uint64_t unused_ms; /* since when no service needs it; 0: one may */
 };
 
-static void free_retained_tags(struct map *tags)
-{
-	for (struct map_entry *e = map_first(tags); e; e = map_next(e))
-		mem_free(e->value);
-	map_done(tags);
-}
-
 void retained_done(struct retained *retained)
 {
-	free_retained_tags(&retained->tags);
+	map_done_with_values(&retained->tags);
 	map_done(&retained->needed);
 	map_done(&retained->to_tag);
 	map_done(&retained->to_check);
@@ -149,7 +142,7 @@ static void got_retained_list(struct retained *retained, const struct event_engi
 	map_init(&retained->tags);
 	for (const struct json *e = json_first(all); e; e = json_next(e))
 		note_retained_image(retained, json_get(e, "RepoTags"), &old);
-	free_retained_tags(&old);
+	map_done_with_values(&old);
 	for (struct map_entry *e = map_first(&retained->needed); e; e = map_next(e))
 		tag_unless_held(retained, e->key);
 	retained->is_known = retained->is_due = 1;

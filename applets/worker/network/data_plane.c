@@ -58,13 +58,11 @@ void data_plane_done(struct data_plane *d)
 {
 	wanted_done(&d->entries);	/* before the groups in records and networks */
 	wanted_done(&d->rules);
-	for (struct map_entry *e = map_first(&d->links); e; e = map_next(e))
-		mem_free(e->value);
 	for (struct map_entry *e = map_first(&d->records); e; e = map_next(e))
 		free_plane_record(e->value);
 	for (struct map_entry *e = map_first(&d->networks); e; e = map_next(e))
 		free_plane_network(e->value);
-	map_done(&d->links);
+	map_done_with_values(&d->links);
 	paths_forget_addresses(d);
 	map_done(&d->records);
 	map_done(&d->networks);

@@ -35,9 +35,7 @@ void paths_note_address(struct data_plane *d, const struct link_address *a)
 
 void paths_forget_addresses(struct data_plane *d)
 {
-	for (struct map_entry *e = map_first(&d->addresses); e; e = map_next(e))
-		mem_free(e->value);
-	map_done(&d->addresses);
+	map_done_with_values(&d->addresses);
 }
 
 const struct link *link_with(const struct data_plane *d, struct ip address)

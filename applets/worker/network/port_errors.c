@@ -53,9 +53,7 @@ static void take_port_status(struct port_errors *ports, const struct json *port)
 
 void port_errors_done(struct port_errors *ports)
 {
-	for (struct map_entry *e = map_first(&ports->errors); e; e = map_next(e))
-		mem_free(e->value);
-	map_done(&ports->errors);
+	map_done_with_values(&ports->errors);
 }
 
 void port_errors_status(struct port_errors *ports, struct slice status, int whole)

@@ -186,9 +186,7 @@ void repair_network(struct data_plane *d, struct plane_network *n, struct buf *o
 
 void repair_done(struct data_plane *d)
 {
-	for (struct map_entry *e = map_first(&d->orphans); e; e = map_next(e))
-		mem_free(e->value);
-	map_done(&d->orphans);
+	map_done_with_values(&d->orphans);
 	map_done(&d->rebuilt);
 	buf_done(&d->repairs);
 }

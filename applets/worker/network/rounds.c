@@ -58,9 +58,7 @@ struct round_planning {
 
 void rounds_done(struct rounds *r)
 {
-	for (struct map_entry *e = map_first(&r->suspects); e; e = map_next(e))
-		mem_free(e->value);
-	map_done(&r->suspects);
+	map_done_with_values(&r->suspects);
 	problems_done(&r->problems);
 	arena_done(&r->arena);
 	r->visits = NULL;

@@ -192,9 +192,7 @@ void duties_assign(struct duties *duties, const struct list *transfers, int is_n
 
 void duties_done(struct duties *duties)
 {
-	for (struct map_entry *e = map_first(&duties->all); e; e = map_next(e))
-		mem_free(e->value);
-	map_done(&duties->all);
+	map_done_with_values(&duties->all);
 	arena_done(&duties->arena);
 }
 

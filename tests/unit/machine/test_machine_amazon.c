@@ -551,8 +551,8 @@ TEST(xml_is_read_only_if_it_is_complete)
 
 	CHECK_STR(t->key, "a");
 	CHECK_STR(tree_text(t, "s.i"), "1 <&lt;??");
-	CHECK_STR(xml_items(t, "s")->next->next->text, "3");
-	CHECK(tree_find(t, "e") && !xml_items(t, "e"));
+	CHECK_STR(tree_items(t, "s")->next->next->text, "3");
+	CHECK(tree_find(t, "e") && !tree_items(t, "e"));
 	CHECK(!xml_parse(&a, SLICE("<a><b></a></b>")));
 	const char *nested = "";
 
