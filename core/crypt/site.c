@@ -201,12 +201,6 @@ void site_sessions_clear(struct site_sessions *s)
 	br_ssl_session_cache_lru_init(&s->cache, s->store, sizeof(s->store));
 }
 
-void site_sessions_free(struct site_sessions *s)
-{
-	site_sessions_clear(s);
-	mem_free(s);
-}
-
 static struct site *site_of_policy(const br_ssl_server_policy_class **policy)
 {
 	return (struct site *)(void *)((char *)policy - offsetof(struct site, policy));

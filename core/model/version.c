@@ -62,11 +62,3 @@ int version_runs_on(struct slice binary, struct slice processor)
 			return (uint8_t)binary.data[ELF_MACHINE] == known[i].low;
 	return 0;
 }
-
-const char *version_processor(struct slice binary)
-{
-	for (size_t i = 0; binary.len > ELF_MACHINE && i < sizeof(known) / sizeof(*known); i++)
-		if ((uint8_t)binary.data[ELF_MACHINE] == known[i].low)
-			return known[i].name;
-	return "unknown";
-}

@@ -7,7 +7,8 @@
 #include <assert.h>
 #include "private.h"
 
-void raft_term_begin(struct raft *r, struct raft_hard hard, struct raft_update *u)
+/* Begins the term hard.term and writes hard. */
+static void raft_term_begin(struct raft *r, struct raft_hard hard, struct raft_update *u)
 {
 	assert(hard.term > r->hard.term);
 	r->hard = hard;
@@ -18,7 +19,9 @@ void raft_term_begin(struct raft *r, struct raft_hard hard, struct raft_update *
 	r->reply_due = r->refuse_due = r->vote_due = r->asked = 0;
 }
 
-uint64_t raft_turn_ms(const struct raft *r)
+/* Returns how long we wait for members that may ask for votes before us, when our leader is
+ * gone. */
+static uint64_t raft_turn_ms(const struct raft *r)
 {
 	uint64_t turn_ms = 0;
 

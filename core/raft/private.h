@@ -97,13 +97,8 @@ uint64_t raft_quorum(const struct raft *r, uint64_t own,
 		     uint64_t (*of)(const struct raft_peer *));
 
 /* ---- election.c */
-/* Begins the term hard.term and writes hard. */
-void raft_term_begin(struct raft *r, struct raft_hard hard, struct raft_update *u);
 /* Becomes follower in that term (>= ours). leader: 0 if not known. */
 void raft_follow(struct raft *r, uint64_t term, uint64_t leader, struct raft_update *u);
-/* Returns how long we wait for members that may ask for votes before us, when our leader is
- * gone. */
-uint64_t raft_turn_ms(const struct raft *r);
 /* Sets the deadline of a member that does not lead. */
 void raft_wait(struct raft *r, uint64_t now_ms);
 void raft_campaign(struct raft *r, int transferred, struct raft_update *u);

@@ -47,11 +47,10 @@ int64_t site_cert_age_s(const struct site_cert *cert, int percent);
  * ERR_NOT_FOUND: the certificate does not name its issuer's key. */
 int site_cert_id(const struct site_cert *cert, struct slice *key_id, struct slice *serial);
 
+/* The sessions live as long as the process. */
 struct site_sessions *site_sessions_new(void);
 /* Forgets all sessions, and wipes their keys. */
 void site_sessions_clear(struct site_sessions *sessions);
-/* Frees the sessions, after all their connections. */
-void site_sessions_free(struct site_sessions *sessions);
 
 struct site_config {
 	struct site_cert *cert;		/* the only certificate; NULL: call `choose` */

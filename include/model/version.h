@@ -31,8 +31,6 @@ const struct version *version_find(struct slice binary);
 uint32_t version_level(const struct version *v);
 /* Returns 1 if the file is a build with OpenSSL. */
 int version_has_openssl(struct slice binary);
-/* Returns what `uname -m` prints where this ELF program runs, or "unknown". */
-const char *version_processor(struct slice binary);
 /* Returns 1 if this ELF program is for the processor that an engine reports. */
 int version_runs_on(struct slice binary, struct slice processor);
 #endif

@@ -29,7 +29,6 @@ static void on_restart_time(struct loop_timer *t)
 	event_queue_end(p->queue);
 }
 
-/* From now on new clients wait for the next program. */
 void daemon_restart(struct daemon_process *p)
 {
 	if (p->restart)

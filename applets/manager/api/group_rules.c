@@ -1,6 +1,6 @@
-/* Implements group_rules.h. A request must not add a fault; an existing fault blocks no update. */
-#include "applets/manager/api/group_rules.h"
-#include <string.h>
+/* Checks the group of a new or changed service; see private.h. A request must not add a fault; an
+ * existing fault blocks no update. */
+#include "applets/manager/api/private.h"
 #include "applets/manager/api/deployed.h"
 #include "applets/manager/api/warnings.h"
 #include "applets/manager/orchestrate/group_tasks.h"

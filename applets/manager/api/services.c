@@ -1,7 +1,7 @@
 /* /services. Implements private.h. */
 #include <string.h>
 #include "applets/manager/api/deployed.h"
-#include "applets/manager/api/group_rules.h"
+#include "applets/manager/api/private.h"
 #include "applets/manager/api/sharing.h"
 #include "applets/manager/api/warnings.h"
 #include "applets/manager/orchestrate/autoscale.h"

@@ -86,7 +86,9 @@ static const char *fitting_warnings(const struct call *c,
 	return text;
 }
 
-const char *warnings_json(const struct call *c)
+/* Returns the warnings as a JSON array of at most WARNINGS_BYTES, in the arena; NULL without any.
+ * The last element says if some do not fit. */
+static const char *warnings_json(const struct call *c)
 {
 	return c->warnings.count ? fitting_warnings(c, write_as_array) : NULL;
 }

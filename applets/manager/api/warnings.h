@@ -15,9 +15,6 @@ void warnings_add(struct call *c, const char *format, ...) __attribute__((format
 void warnings_add_all(struct call *c, const char *about, const struct strings *texts);
 /* Adds a warning for each member of the request that the table lacks (model_ignored). */
 void warnings_ignored(struct call *c, const struct table *table, const struct json *root);
-/* Returns the warnings as a JSON array of at most WARNINGS_BYTES, in the arena; NULL without any.
- * The last element says if some do not fit. */
-const char *warnings_json(const struct call *c);
 /* Like reply_later, with an object of `members` (JSON without braces, or "") and, if there are any,
  * "Warnings". Without both, the answer has no body. */
 enum api_outcome warnings_reply(struct call *c, int status, const char *members);

@@ -12,7 +12,6 @@
 #include "applets/manager/dispatch/guest_names.h"
 #include "applets/manager/dispatch/task_names.h"
 #include "applets/manager/network/allocate.h"
-#include "applets/manager/network/fixed_address.h"
 #include "applets/manager/pass/service_pass.h"
 #include "applets/manager/state/routing.h"
 #include <stdio.h>

@@ -521,7 +521,7 @@ int allocate_check_address(const struct network *n, const char *wanted, struct e
 }
 
 /* Returns 1 if an earlier task of t's service has the address. Its node is lost:
- * fixed_address.h. */
+ * fixed_address.c. */
 static int is_predecessors(const struct state *s, const struct task *t, uint32_t address)
 {
 	struct state_tasks it;

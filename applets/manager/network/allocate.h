@@ -14,6 +14,8 @@
 #include "applets/manager/state/state.h"
 #include "base/ip.h"
 
+struct pass;
+
 /*
  * For the API: checks that the ports in a service's spec are free, and fills endpoint->ports.
  * Chooses a dynamic port (30000-32767) where the spec names none; keeps the ports that `old` had.
@@ -75,4 +77,11 @@ struct netmap;
 void netmap_list_nodes(const struct state *s, struct netmap *map);
 /* Returns the address at which `from` reaches the cluster port of `to`; not set: none. */
 struct ip netmap_cluster_address(const struct node *from, const struct node *to);
+
+/* ---- fixed_address.c: gives a fixed address to one task at a time (model/interface.h) ---- */
+
+/* Returns why a task with a fixed address cannot get a node yet, or NULL. */
+const char *fixed_address_must_wait(const struct pass *turn, const struct task *t);
+/* Returns 1 if a task's successor has got its fixed address, as after the loss of its node. */
+int fixed_address_is_succeeded(const struct state *s, const struct task *t);
 #endif

@@ -1,7 +1,7 @@
-/* Implements fixed_address.h. The tasks of a service with a fixed address follow each other
+/* See allocate.h. The tasks of a service with a fixed address follow each other
  * strictly: the managers do not know the addresses in local networks, and an engine does not know
  * other nodes. */
-#include "applets/manager/network/fixed_address.h"
+#include "applets/manager/network/allocate.h"
 #include "applets/manager/pass/pass.h"
 #include "model/interface.h"
 

@@ -145,7 +145,8 @@ int group_tasks_is_counted(const struct group_member *m)
 
 /* ---- owners ---- */
 
-int group_tasks_is_kept(const struct task *t)
+/* Returns 1 if the task has ended, and has left a container whose volumes a guest can use. */
+static int group_tasks_is_kept(const struct task *t)
 {
 	return task_is_dead(t) && t->desired_state != TASK_REMOVE &&
 	       (t->running_at || task_has_begun(t));

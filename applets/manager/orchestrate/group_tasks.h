@@ -43,8 +43,6 @@ struct group_view *group_tasks_view(struct pass *turn, const struct service *ser
 struct place group_tasks_place(const struct group_view *v, uint64_t slot, const char *node_id);
 /* Returns the member's newest task that should run, else its newest task, or NULL. */
 const struct task *group_tasks_find(struct place at, const struct group_member *m);
-/* Returns 1 if the task has ended, and has left a container whose volumes a guest can use. */
-int group_tasks_is_kept(const struct task *t);
 /* Returns 1 if an owner's task has a node, and a guest can join it. t may be NULL. */
 int group_tasks_can_lend(const struct task *t, int must_run);
 /* Returns 1 if a task must leave because an owner's task has ended, or its place moves. v may be

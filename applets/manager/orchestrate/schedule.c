@@ -4,7 +4,6 @@
  * Writes both in one change where possible, and handles the tasks of one service together.
  */
 #include "applets/manager/network/allocate.h"
-#include "applets/manager/network/fixed_address.h"
 #include "applets/manager/orchestrate/group_placing.h"
 #include "applets/manager/placement/required_volumes.h"
 #include "applets/manager/volumes/bound.h"

@@ -7,7 +7,7 @@
  * ones. The answer says for each request whether its object has kept its settings:
  * {"Unchanged":[false]}, with "Warnings" if it has any. Implements batch_run of router.h. */
 #include "applets/manager/api/deployed.h"
-#include "applets/manager/api/group_rules.h"
+#include "applets/manager/api/private.h"
 #include "applets/manager/api/sharing.h"
 #include "applets/manager/api/warnings.h"
 #include "applets/manager/router/router.h"

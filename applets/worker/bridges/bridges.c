@@ -13,7 +13,7 @@ struct task_bridge *bridge_get(struct bridges *bridges, struct slice id)
 	return map_get(&bridges->all, id);
 }
 
-struct task_bridge *bridge_add(struct bridges *bridges, struct slice id, struct slice name)
+static struct task_bridge *bridge_add(struct bridges *bridges, struct slice id, struct slice name)
 {
 	struct task_bridge *n = bridge_get(bridges, id);
 

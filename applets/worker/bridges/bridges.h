@@ -62,7 +62,6 @@ struct bridges {
 /* ---- bridges.c: creates and removes networks ---- */
 
 struct task_bridge *bridge_get(struct bridges *bridges, struct slice id);
-struct task_bridge *bridge_add(struct bridges *bridges, struct slice id, struct slice name);
 void bridge_assign(struct bridges *bridges, const struct network *spec);
 void bridge_remove(struct bridges *bridges, struct task_bridge *n);
 /* Returns 1 if the network exists, 0 if it will be created, ERR_NOT_FOUND if it is unknown. */

@@ -61,7 +61,6 @@ void networks_due(struct data_plane *d)
 	d->links_due = 1;
 }
 
-/* Marks a record for the next run. */
 void record_due(struct data_plane *d, struct plane_record *r)
 {
 	if (r->is_due)

@@ -16,7 +16,6 @@ enum {
 	REPAIRS_MAX = 1 << 20,	/* bytes, for thousands of interfaces */
 };
 
-
 /* A port of a route, or a published port that has an address or is relayed. */
 struct plane_listen {
 	struct ip address;	/* not set: all */
