@@ -74,7 +74,7 @@ static void share_keys(struct end ends[2])
 
 static void use_piece(struct end *e, const uint8_t *piece, size_t n, uint64_t *now_ms)
 {
-	struct tunnel_endpoint from = { 3, 4 };
+	struct tunnel_endpoint from = { ip_of_v4(3), 4 };
 	uint8_t message[TUNNEL_DATAGRAM_MAX], packet[60] = { 0x45, 0, 0, 60 };
 	size_t len = e->other->last_len;
 
