@@ -99,11 +99,6 @@ void manager_metrics(const struct manager *m, struct metrics *out)
 	monitor_metrics(m->api.monitor, &m->state, out);
 }
 
-int manager_serves(struct slice method, struct slice target)
-{
-	return api_serves(method, target);
-}
-
 /* ---- called by the other files --------------------------------------------------- */
 
 int step_propose(struct step *s, struct slice entry, uint64_t *index)

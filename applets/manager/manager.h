@@ -80,9 +80,4 @@ const struct state *manager_state(const struct manager *m);
 const struct raft *manager_raft(const struct manager *m);
 /* Writes the metrics of the swarm, as this manager knows it (codec/metrics.h). */
 void manager_metrics(const struct manager *m, struct metrics *out);
-/*
- * Returns 1 if the API answers this request, so its body must be read first; 0 if the request goes
- * to the engine; ERR_NOT_FOUND if it belongs to the swarm's API, but users may not send it.
- */
-int manager_serves(struct slice method, struct slice target);
 #endif

@@ -461,3 +461,21 @@ int folder_probe(const struct folder *f, struct errmsg *msg)
 	folder_file_close(f, fd);
 	return err < 0 ? err : folder_sync(f, msg);
 }
+
+int folder_name_number(const char *name, const char *prefix, uint64_t *number)
+{
+	size_t len = strlen(prefix);
+	uint64_t value = 0;
+
+	if (strncmp(name, prefix, len) != 0 || strlen(name) != len + 16)
+		return 0;
+	for (const char *p = name + len; *p; p++) {
+		const char *digits = "0123456789abcdef", *at = strchr(digits, *p);
+
+		if (!at)
+			return 0;
+		value = value << 4 | (uint64_t)(at - digits);
+	}
+	*number = value;
+	return 1;
+}

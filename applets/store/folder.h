@@ -110,4 +110,6 @@ int folder_probe(const struct folder *f, struct errmsg *msg);
 
 /* Returns the code for errno, with the message "path/name: reason". */
 int folder_error(const struct folder *f, const char *name, struct errmsg *msg);
+/* Returns 1, with *number, if a file's name is the prefix and 16 lowercase hex digits; else 0. */
+int folder_name_number(const char *name, const char *prefix, uint64_t *number);
 #endif

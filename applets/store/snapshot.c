@@ -18,24 +18,6 @@ static void write_snapshot_name(char out[NAME_SIZE], uint64_t index)
 	snprintf(out, NAME_SIZE, "snapshot-%016llx", (unsigned long long)index);
 }
 
-/* Parses the name of a snapshot: 1 and its index, or 0. */
-static int index_of(const char *name, uint64_t *index)
-{
-	uint64_t value = 0;
-
-	if (strncmp(name, "snapshot-", 9) != 0 || strlen(name) != 25)
-		return 0;
-	for (const char *p = name + 9; *p; p++) {
-		const char *digits = "0123456789abcdef", *at = strchr(digits, *p);
-
-		if (!at)
-			return 0;
-		value = value << 4 | (uint64_t)(at - digits);
-	}
-	*index = value;
-	return 1;
-}
-
 static struct sealed_place place_of(const struct folder *folder, int fd, uint64_t index)
 {
 	struct sealed_place place = { .folder = folder, .fd = fd };
@@ -96,7 +78,7 @@ static int older_remove(void *arg, const char *name)
 	const struct older *o = arg;
 	uint64_t index;
 
-	if (!index_of(name, &index) || index >= o->index)
+	if (!folder_name_number(name, "snapshot-", &index) || index >= o->index)
 		return 0;
 	return folder_remove(o->folder, name, NULL);
 }
@@ -146,7 +128,7 @@ static int newest_note(void *arg, const char *name)
 	struct newest *n = arg;
 	uint64_t index;
 
-	if (index_of(name, &index) && (!n->found || index > n->index))
+	if (folder_name_number(name, "snapshot-", &index) && (!n->found || index > n->index))
 		*n = (struct newest){ index, 1 };
 	return 0;
 }

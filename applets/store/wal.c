@@ -366,19 +366,7 @@ void wal_close(struct wal *w)
 
 int wal_sequence(const char *name, uint64_t *sequence)
 {
-	uint64_t value = 0;
-
-	if (strncmp(name, "wal-", 4) != 0 || strlen(name) != 20)
-		return 0;
-	for (const char *p = name + 4; *p; p++) {
-		const char *digits = "0123456789abcdef", *at = strchr(digits, *p);
-
-		if (!at)
-			return 0;
-		value = value << 4 | (uint64_t)(at - digits);
-	}
-	*sequence = value;
-	return 1;
+	return folder_name_number(name, "wal-", sequence);
 }
 
 /* The file to remove next: any that is not a segment, then the newest segment. */

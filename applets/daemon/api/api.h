@@ -150,7 +150,7 @@ struct local_api {
 	struct waiting *waiting;
 };
 
-/* Returns the same as manager_serves, and 1 for the requests that the daemon itself answers. */
+/* Returns the same as api_serves, and 1 for the requests that the daemon itself answers. */
 int local_serves(struct slice method, struct slice target);
 /* Answers the request and returns 1, if it is one of these. */
 int local_request(struct local_api *l, uint64_t id, const struct http_head *head,

@@ -39,7 +39,7 @@ void managing_metrics(const struct managing *m, struct metrics *out);
 
 /* ---- requests.c ---- */
 
-/* As manager_serves and api_adds_engine. */
+/* As api_serves and api_adds_engine. */
 int managing_serves(struct slice method, struct slice target);
 int managing_adds_engine(struct arena *a, struct slice method, struct slice target,
 			 struct slice *asked);

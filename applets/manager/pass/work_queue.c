@@ -17,7 +17,8 @@ void work_queue_done(struct work_queue *q)
 	map_done(&q->waiting);
 }
 
-void work_queue_add_at(struct work_queue *q, const char *service_id, int64_t at_ns)
+/* Checks the service at that time or earlier. Ignores NULL. */
+static void work_queue_add_at(struct work_queue *q, const char *service_id, int64_t at_ns)
 {
 	int64_t *at;
 

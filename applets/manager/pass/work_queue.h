@@ -15,8 +15,6 @@ struct work_queue {
 
 void work_queue_init(struct work_queue *q);
 void work_queue_done(struct work_queue *q);
-/* Checks the service at that time or earlier. Ignores NULL. */
-void work_queue_add_at(struct work_queue *q, const char *service_id, int64_t at_ns);
 /* Checks the service in the next pass. Ignores NULL. */
 void work_queue_add(struct work_queue *q, const char *service_id);
 /* Returns 1 if the service has changed, and has yet to get its tasks for that. */

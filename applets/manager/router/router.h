@@ -29,7 +29,7 @@ enum api_place api_place(const struct event_request *request);
  * is too large. */
 int api_route(uint32_t i, const char **method, const char **pattern, enum api_place *place);
 
-/* Handles an EVENT_REQUEST for which manager_serves returned 1. */
+/* Handles an EVENT_REQUEST for which api_serves returned 1. */
 enum api_outcome api_request(struct api *api, struct api_context *turn,
 			     const struct event_request *request);
 /* The client has received all pieces so far: more of a list or of an output may follow. */
@@ -42,7 +42,10 @@ void api_session_down(struct api *api, struct api_context *turn, struct address 
  * that answer as the request's body (empty if the engine does not answer). path: where to ask the
  * engine, in a. */
 int api_adds_engine(struct arena *a, struct slice method, struct slice target, struct slice *path);
-/* See manager_serves. */
+/*
+ * Returns 1 if the API answers this request, so its body must be read first; 0 if the request goes
+ * to the engine; ERR_NOT_FOUND if it belongs to the swarm's API, but users may not send it.
+ */
 int api_serves(struct slice method, struct slice target);
 
 /* Connects the waiting reads with this state. To be called when the state is created or replaced

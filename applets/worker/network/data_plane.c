@@ -63,7 +63,7 @@ void data_plane_done(struct data_plane *d)
 	for (struct map_entry *e = map_first(&d->networks); e; e = map_next(e))
 		free_plane_network(e->value);
 	map_done_with_values(&d->links);
-	paths_forget_addresses(d);
+	map_done_with_values(&d->addresses);
 	map_done(&d->records);
 	map_done(&d->networks);
 	map_done(&d->served);
@@ -173,7 +173,7 @@ static void begin_whole_list(struct data_plane *d, unsigned type, struct slice l
 	if (type == RTM_NEWLINK)
 		forget_unlisted_links(d, list);
 	else if (type == RTM_NEWADDR)
-		paths_forget_addresses(d);
+		map_done_with_values(&d->addresses);
 	else
 		map_done(&d->routes);
 	d->routes_due = d->ports_due = 1;

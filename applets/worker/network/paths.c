@@ -33,11 +33,6 @@ void paths_note_address(struct data_plane *d, const struct link_address *a)
 		routes_address_gone(d, a->index);
 }
 
-void paths_forget_addresses(struct data_plane *d)
-{
-	map_done_with_values(&d->addresses);
-}
-
 const struct link *link_with(const struct data_plane *d, struct ip address)
 {
 	const struct link_address *a = map_get(&d->addresses, ip_packed(&address));
