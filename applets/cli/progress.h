@@ -2,7 +2,6 @@
 #ifndef SB_APPLETS_CLI_PROGRESS_H
 #define SB_APPLETS_CLI_PROGRESS_H
 #include "applets/cli/cli.h"
-#include "model/service.h"
 #include "model/task.h"
 
 enum {

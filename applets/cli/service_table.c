@@ -1,5 +1,4 @@
 #include <stdlib.h>
-#include <string.h>
 
 #include "applets/cli/service_table.h"
 #include "applets/cli/task_table.h"

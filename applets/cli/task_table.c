@@ -3,7 +3,6 @@
 
 #include "applets/cli/task_table.h"
 #include "base/ascii.h"
-#include "base/timefmt.h"
 #include "model/node.h"
 #include "model/task.h"
 

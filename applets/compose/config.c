@@ -1,6 +1,5 @@
 /* `compose config`. As in Compose's output, the project has its name, and `environment` has what
  * the env files say. Other keys keep the form in which the files have them. */
-#include <string.h>
 
 #include "applets/cli/stream.h"
 #include "applets/compose/private.h"

@@ -1,7 +1,6 @@
 /* `swarmbox dns query NAME`: asks this node's dns. Uses TCP, so the answer is complete. */
 #include <poll.h>
 #include <stdio.h>
-#include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 

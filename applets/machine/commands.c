@@ -1,7 +1,6 @@
 /* The table of commands, and what they share. */
 #include "applets/machine/commands.h"
 #include <stddef.h>
-#include <string.h>
 
 struct world *commands_world(const struct cli *cli)
 {

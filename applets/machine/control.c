@@ -1,6 +1,5 @@
 /* The commands that change a machine: start, stop, restart, kill; provision, upgrade and
  * regenerate-certs. */
-#include <string.h>
 
 #include "applets/machine/cloud.h"
 #include "applets/machine/commands.h"

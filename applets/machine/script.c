@@ -10,7 +10,6 @@
 #include "applets/cli/words.h"
 #include "applets/machine/driver.h"
 #include "applets/machine/script.h"
-#include "applets/machine/ssh.h"
 
 const char script_engine[] =
 "set -eu\n"

@@ -3,7 +3,6 @@
  * like "user-data" as they are, so no extension (Rock Ridge, Joliet) is needed.
  */
 #include "applets/machine/seed.h"
-#include <string.h>
 #include "applets/machine/script.h"
 
 enum {

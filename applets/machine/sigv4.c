@@ -1,6 +1,5 @@
 /* Implements sigv4.h. The names of the parts are those of Amazon's description. */
 #include "applets/machine/sigv4.h"
-#include <string.h>
 
 #include "base/buf.h"
 #include "base/timefmt.h"

@@ -1,8 +1,6 @@
 /* Implements xml.h. */
 #include "applets/machine/xml.h"
 
-#include <string.h>
-
 /* An element whose end has not been read. */
 struct open_element {
 	struct tree *element, *last;

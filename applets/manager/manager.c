@@ -8,7 +8,6 @@
  */
 #include "applets/manager/private.h"
 #include <assert.h>
-#include <stdio.h>
 #include <string.h>
 #include "base/mem.h"
 #include "base/timefmt.h"

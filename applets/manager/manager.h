@@ -13,7 +13,6 @@
 #define SB_APPLETS_MANAGER_H
 #include "applets/manager/config/config.h"
 #include "base/err.h"
-#include "base/rng.h"
 #include "base/sink.h"
 #include "step/step.h"
 

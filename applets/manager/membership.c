@@ -9,7 +9,6 @@
 #include <stdio.h>
 #include <string.h>
 #include "applets/manager/private.h"
-#include "base/mem.h"
 
 enum {
 	ASK_MS = 300,	/* first pause between two requests to join or to leave; doubled after each,

@@ -18,7 +18,6 @@
 #ifndef SB_APPLETS_MANAGER_PRIVATE_H
 #define SB_APPLETS_MANAGER_PRIVATE_H
 #include "applets/manager/leaving.h"
-#include "applets/manager/manager.h"
 #include "applets/manager/monitor/monitor.h"
 #include "applets/manager/orchestrate/autoscale.h"
 #include "applets/manager/orchestrate/orchestrator.h"

@@ -1,7 +1,6 @@
 /* Implements request_list.h. Searches lists from both ends: most answers arrive in the order of the
  * requests, but the oldest requests are often watches, which stay. */
 #include "applets/manager/request_list.h"
-#include <string.h>
 #include "base/mem.h"
 
 static void unlink_request(struct requests *q, struct request *r)

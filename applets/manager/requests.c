@@ -12,7 +12,6 @@
  */
 #include <assert.h>
 #include <stdio.h>
-#include <string.h>
 #include "applets/manager/api/level_rise.h"
 #include "applets/manager/private.h"
 #include "base/bytes.h"

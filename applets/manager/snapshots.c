@@ -6,9 +6,7 @@
  * state while it stores them, and switches to that state when all of it is durable.
  */
 #include <assert.h>
-#include <string.h>
 #include "applets/manager/private.h"
-#include "base/mem.h"
 
 enum {
 	RETRY_MS = 60000,	/* after a failure: each try writes the whole state */

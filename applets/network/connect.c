@@ -1,5 +1,4 @@
 /* `network connect`, `disconnect` and `prune`. */
-#include <string.h>
 
 #include "applets/cli/words.h"
 #include "applets/network/network.h"

@@ -1,7 +1,6 @@
 /* `swarmbox network doctor`: every node checks its connections to the others. Says in words what
  * they have found, or what `swarmbox doctor` has, and what to do. */
 #include "applets/network/network.h"
-#include <string.h>
 #include "base/map.h"
 #include "model/problem_causes.h"
 

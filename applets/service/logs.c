@@ -9,7 +9,6 @@
 #include "applets/cli/rows.h"
 #include "applets/service/service.h"
 #include "base/map.h"
-#include "base/timefmt.h"
 #include "docker/logmux.h"
 #include "model/task.h"
 

@@ -1,6 +1,5 @@
 /* Applies options to a spec. `create` is an update of the empty spec: each option changes its part,
  * the rest stays. */
-#include <string.h>
 
 #include "applets/service/spec.h"
 #include "applets/cli/words.h"

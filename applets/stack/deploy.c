@@ -1,5 +1,4 @@
 /* Loads a service's `deploy:`, and `restart:`, which replaces a missing restart_policy. */
-#include <string.h>
 
 #include "applets/stack/private.h"
 

@@ -1,10 +1,8 @@
 /* `include` and `extends` of the Compose Specification: files and services that build on others.
  * Changes the tree before it is loaded. Paths in such a file are relative to that file, and become
  * absolute while it is read. */
-#include <string.h>
 
 #include "applets/stack/private.h"
-#include "base/mem.h"
 
 enum {
 	EXTEND_MAX = 16,	/* services that a service may build on, one after the other */

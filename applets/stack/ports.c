@@ -1,6 +1,4 @@
 /* A service's ports: the short form is read by applets/spec/ports.c, the long one by a table. */
-#include <stdlib.h>
-#include <string.h>
 
 #include "applets/spec/ports.h"
 #include "applets/stack/private.h"

@@ -1,7 +1,6 @@
 /* Implements node_file.h. */
 #include "applets/store/node_file.h"
 #include <stdio.h>
-#include <string.h>
 #include "codec/json.h"
 #include "io/file.h"
 

@@ -5,7 +5,6 @@
  * begins below them, and so replaces them as soon as it has its name.
  */
 #include <assert.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include "io/entropy.h"

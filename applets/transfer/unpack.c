@@ -13,7 +13,6 @@
 #include <unistd.h>
 #include "base/bytes.h"
 #include "base/map.h"
-#include "io/file.h"
 
 /* Leaves holes for blocks of zeros. */
 static void unpack_file(const struct manifest_entry *e, const char *path)

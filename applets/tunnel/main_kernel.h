@@ -21,7 +21,6 @@ void kernel_tunnel_apply(struct kernel_tunnel *k, const struct noise_identity *o
 /* Removes the interface. */
 void kernel_tunnel_close(struct kernel_tunnel *k);
 
-struct tunnel;
 /* Passes the kernel's counters of all peers to tunnel_count. */
 void kernel_tunnel_count(struct kernel_tunnel *k, struct tunnel *t);
 #endif

@@ -11,7 +11,6 @@
 #include "base/timefmt.h"
 #include "model/node.h"
 #include "model/settings.h"
-#include "model/web.h"
 
 enum {
 	EXIT_WARNING = 1, EXIT_CRITICAL, EXIT_UNKNOWN,	/* as for the plug-ins of Nagios */

@@ -7,7 +7,6 @@
 #ifndef SB_APPLETS_WORKER_H
 #define SB_APPLETS_WORKER_H
 #include "applets/worker/step/config.h"
-#include "base/rng.h"
 #include "step/step.h"
 
 struct data_plane;

@@ -4,7 +4,6 @@
  * and a critical extended key usage.
  */
 #include "chain.h"
-#include <string.h>
 #include "der.h"
 
 enum { PERMITTED = DER_CONTEXT, EXCLUDED = DER_CONTEXT | 1, DER_MAIL = 0x81, DER_URI = 0x86 };

@@ -1,7 +1,6 @@
 /* Implements page.h. */
 #include "http/page.h"
 #include "base/ip.h"
-#include "http/url.h"
 
 /* text: a Host header. */
 static int is_loopback(struct slice text)

@@ -2,7 +2,6 @@
 #include "io/background.h"
 #include <assert.h>
 #include <errno.h>
-#include <limits.h>
 #include <stdint.h>
 #include <sys/eventfd.h>
 #include <sys/syscall.h>

@@ -3,7 +3,6 @@
  * in decode.c.
  */
 #include <assert.h>
-#include <string.h>
 #include "base/timefmt.h"
 #include "model_private.h"
 

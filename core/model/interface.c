@@ -3,7 +3,6 @@
 #include <string.h>
 #include "base/err.h"
 #include "base/ip.h"
-#include "codec/netmap.h"
 #include "model/node.h"
 #include "model/service.h"
 #include "model/settings.h"

@@ -83,7 +83,8 @@ void json_write_plain_key(struct json_writer *w, const char *key);
 /* Replaces invalid UTF-8 by U+FFFD. */
 void json_write_string(struct json_writer *w, struct slice s);
 void json_write_str(struct json_writer *w, const char *s);	/* NULL writes "" */
-void json_write_strings(struct json_writer *w, const char *const *items, size_t count); /* an array */
+/* Writes an array of strings. */
+void json_write_strings(struct json_writer *w, const char *const *items, size_t count);
 void json_write_i64(struct json_writer *w, int64_t value);
 void json_write_u64(struct json_writer *w, uint64_t value);
 void json_write_nano(struct json_writer *w, int64_t value);	/* 500000000 -> 0.5 */

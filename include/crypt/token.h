@@ -7,7 +7,6 @@
 #ifndef SB_CRYPT_TOKEN_H
 #define SB_CRYPT_TOKEN_H
 #include <stdint.h>
-#include "base/err.h"
 #include "base/slice.h"
 #include "crypt/seal.h"
 

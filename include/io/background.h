@@ -7,7 +7,6 @@
 #ifndef SB_IO_BACKGROUND_H
 #define SB_IO_BACKGROUND_H
 #include <pthread.h>
-#include "base/err.h"
 #include "io/loop.h"
 
 struct background {

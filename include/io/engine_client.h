@@ -6,7 +6,6 @@
  */
 #ifndef SB_IO_ENGINE_CLIENT_H
 #define SB_IO_ENGINE_CLIENT_H
-#include "base/err.h"
 #include "base/map.h"
 #include "base/slice.h"
 #include "io/loop.h"

@@ -12,7 +12,6 @@
 #include <sys/types.h>
 #include "base/err.h"
 #include "base/ip.h"
-#include "base/slice.h"
 
 enum {
 	SOCK_BACKLOG = 4096,	/* connections that wait to be accepted: the default of

@@ -18,7 +18,6 @@
 #ifndef SB_IO_SPLICE_H
 #define SB_IO_SPLICE_H
 #include <stdint.h>
-#include "base/err.h"
 #include "base/slice.h"
 #include "io/loop.h"
 

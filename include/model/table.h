@@ -8,7 +8,6 @@
 #define SB_MODEL_TABLE_H
 #include <stdint.h>
 #include "base/arena.h"
-#include "base/buf.h"
 #include "base/err.h"
 #include "codec/json.h"
 

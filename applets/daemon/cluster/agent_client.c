@@ -12,7 +12,6 @@
 #include "applets/daemon/cluster/agent_server.h"
 #include "io/entropy.h"
 #include "io/log.h"
-#include "io/sock.h"
 #include "model/session.h"
 
 static const struct slice nothing = { NULL, 0 };

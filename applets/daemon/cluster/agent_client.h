@@ -51,8 +51,6 @@ struct agent_manager {
 	uint16_t port;
 };
 
-struct agent_link;
-
 struct agent_client {		/* all private */
 	struct loop *loop;
 	const struct agent_client_handler *handler;

@@ -27,7 +27,6 @@
  */
 #ifndef SB_APPLETS_DAEMON_CLUSTER_AGENT_SERVER_H
 #define SB_APPLETS_DAEMON_CLUSTER_AGENT_SERVER_H
-#include "base/err.h"
 #include "base/map.h"
 #include "base/slice.h"
 #include "applets/daemon/ports/channel.h"

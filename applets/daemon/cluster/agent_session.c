@@ -7,7 +7,6 @@
  * uses the cluster port of another node.
  */
 #include <stdio.h>
-#include <string.h>
 #include "applets/daemon/cluster/cluster.h"
 #include "applets/daemon/events/events.h"
 #include "applets/daemon/managing/managing.h"

@@ -1,7 +1,6 @@
 /* Serves the cluster port: other managers, agents, and nodes that request a certificate. See
  * cluster.h, cluster_port.h, manager_links.h, step/step.h. */
 #include <stdio.h>
-#include <string.h>
 #include "applets/daemon/cluster/cluster.h"
 #include "applets/daemon/events/events.h"
 #include "applets/daemon/managing/managing.h"

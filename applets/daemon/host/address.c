@@ -6,7 +6,6 @@
 #include <unistd.h>
 #include "docker/bridge.h"
 #include "io/api_client.h"
-#include "io/file.h"
 #include "io/netlink.h"
 #include "io/sock.h"
 #include "net/fib.h"

@@ -20,7 +20,6 @@
 #include "applets/daemon/managing/managing.h"
 #include "applets/daemon/node/own_node.h"
 #include "applets/daemon/managing/recover.h"
-#include "base/mem.h"
 #include "io/clock.h"
 #include "io/log.h"
 #include "io/spawn.h"

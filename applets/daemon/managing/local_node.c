@@ -4,7 +4,6 @@
 #include "applets/manager/leaving.h"
 #include "applets/manager/router/router.h"
 #include "base/mem.h"
-#include "codec/json.h"
 
 struct local_node {
 	struct api api;

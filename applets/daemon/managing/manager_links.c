@@ -18,7 +18,6 @@
 #include "codec/netmap.h"
 #include "io/entropy.h"
 #include "io/log.h"
-#include "io/sock.h"
 
 enum link_stage {
 	LINK_STRANGER,	/* the other end has not identified itself */

@@ -18,7 +18,6 @@
  */
 #ifndef SB_APPLETS_DAEMON_MANAGING_MANAGER_LINKS_H
 #define SB_APPLETS_DAEMON_MANAGING_MANAGER_LINKS_H
-#include "base/err.h"
 #include "base/rng.h"
 #include "base/slice.h"
 #include "step/step.h"

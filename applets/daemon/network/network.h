@@ -8,7 +8,6 @@
 #include "applets/daemon/network/connections.h"
 #include "applets/daemon/network/probe.h"
 #include "io/netlink.h"
-#include "step/step.h"
 
 /* ---- network.c ---- */
 

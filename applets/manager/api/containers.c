@@ -1,7 +1,6 @@
 /* /containers/json with the filter is-task. The engine does not know which of its containers are
  * tasks, so it gets the other filters, and this file selects by the containers' labels.
  * Implements the containers part of private.h. */
-#include <string.h>
 #include "applets/manager/api/private.h"
 #include "docker/docker.h"
 

@@ -2,7 +2,6 @@
  * now, and its node's description, which may be older, says whether that binary is on trial. Both
  * must have the level, so that the description is one of that binary. */
 #include "applets/manager/api/level_rise.h"
-#include <string.h>
 #include "applets/manager/api/api.h"
 #include "applets/manager/api/private.h"
 

@@ -1,6 +1,5 @@
 /* Implements guest_names.h. */
 #include "applets/manager/dispatch/guest_names.h"
-#include <string.h>
 #include "applets/manager/state/group.h"
 
 #define COMPOSE_SERVICE_LABEL "com.docker.compose.service"

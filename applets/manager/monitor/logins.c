@@ -1,7 +1,6 @@
 /* /swarm/logins, see private.h. The logins are replicated, so that a link works once in the whole
  * swarm, and a session outlives its manager's restart. */
 #include "applets/manager/monitor/private.h"
-#include "codec/netmap.h"
 
 static const struct list *logins_of(const struct call *c)
 {

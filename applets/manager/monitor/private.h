@@ -3,7 +3,6 @@
 #define SB_APPLETS_MANAGER_MONITOR_PRIVATE_H
 #include "applets/manager/api/private.h"
 #include "applets/manager/monitor/monitor.h"
-#include "base/timefmt.h"
 #include "model/web.h"
 
 enum { LOAD_CPU, LOAD_MEMORY, LOAD_DISK, LOAD_KINDS };

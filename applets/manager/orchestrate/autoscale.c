@@ -14,7 +14,6 @@
 #include "applets/manager/dispatch/assignments.h"
 #include "applets/manager/orchestrate/group_tasks.h"
 #include <stdio.h>
-#include <string.h>
 #include "applets/routes/labelled.h"
 #include "base/mem.h"
 #include "codec/json.h"

@@ -10,7 +10,6 @@
 #include "applets/manager/placement/constraint.h"
 #include "applets/manager/volumes/bound.h"
 #include <assert.h>
-#include <string.h>
 
 /* Maximum time to wait for a task that does not stop. */
 #define STOP_WAIT_MAX_NS (60 * SECOND_NS)

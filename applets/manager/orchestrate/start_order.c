@@ -1,7 +1,6 @@
 /* Services that start after others (`depends_on` in compose files). Implements the start order's
  * part of loops.h. */
 #include "applets/manager/orchestrate/loops.h"
-#include <string.h>
 
 static int has_ever_run(const struct state *s, const struct service *service)
 {

@@ -16,7 +16,6 @@
 #include "applets/manager/orchestrate/autoscale.h"
 #include "applets/manager/orchestrate/group_tasks.h"
 #include "applets/manager/orchestrate/orchestrator.h"
-#include <string.h>
 #include "model/interface.h"
 
 struct update {

@@ -1,7 +1,5 @@
 /* Routes and versions. Implements router.h. */
 #include "applets/manager/router/router.h"
-#include <stdarg.h>
-#include <stdio.h>
 #include <string.h>
 #include "applets/manager/api/archive.h"
 #include "applets/manager/api/private.h"

@@ -9,7 +9,6 @@
 #define SB_APPLETS_MANAGER_STATE_H
 #include "applets/manager/state/kv.h"
 #include "applets/manager/state/recent.h"
-#include "base/id.h"
 #include "base/map.h"
 #include "base/sink.h"
 #include "step/step.h"

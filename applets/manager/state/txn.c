@@ -15,7 +15,6 @@
 #include <assert.h>
 #include <string.h>
 #include "applets/routes/labelled.h"
-#include "base/mem.h"
 #include "model/payload.h"
 #include "model/settings.h"
 

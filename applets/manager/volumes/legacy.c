@@ -9,7 +9,6 @@
 #include "applets/manager/volumes/legacy.h"
 #include "applets/manager/volumes/private.h"
 #include <string.h>
-#include "base/mem.h"
 #include "model/session.h"
 
 enum { HOMES_MAX = 500 }; /* in cluster.homes: 50 KB */

@@ -9,7 +9,6 @@
 #include "applets/worker/network/known_names.h"
 #include "base/mem.h"
 #include "codec/json.h"
-#include "docker/container.h"
 
 enum {
 	NEWS_MAX = 256 << 20,		/* the netmap of the largest swarm */

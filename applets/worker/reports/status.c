@@ -3,7 +3,6 @@
  * After a pause, a status is sent at once, so that a single task is not delayed. In a burst they
  * are collected, so that a hundred of them need only one message and one commit. */
 #include "applets/worker/reports/reports.h"
-#include <string.h>
 
 enum {
 	REPORT_QUIET_MS = 20,		/* after a pause of this length, a status is sent at

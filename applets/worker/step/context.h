@@ -5,7 +5,6 @@
 #ifndef SB_APPLETS_WORKER_CONTEXT_H
 #define SB_APPLETS_WORKER_CONTEXT_H
 #include "applets/worker/step/config.h"
-#include "base/map.h"
 #include "base/rng.h"
 #include "step/step.h"
 

@@ -1,7 +1,6 @@
 /* Forwards log streams from the engine in pieces of complete lines, see streams.h. The managers ask
  * for a check of the network in the same way, and get its result as a log (struct session_logs). */
 #include "applets/worker/streams/streams.h"
-#include <string.h>
 #include "base/mem.h"
 #include "codec/base64.h"
 
