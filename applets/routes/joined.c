@@ -342,8 +342,7 @@ static void name_idle_labels(const struct joining *j, const char *prefix, int ha
 	const struct container_spec *c = j->spec->task_template.container_spec;
 	const char *port = labels_get(&j->all, arena_printf(j->arena, "%sport", prefix));
 	int is_stray = has_route && !is_lent && j->out->texts.count > 1 &&
-		       !count_choosing_labels(j, prefix) &&
-		       (!port || has_open_router_to(j, port));
+		       !count_choosing_labels(j, prefix) && (!port || has_open_router_to(j, port));
 
 	for (uint32_t i = 0; i < j->all.count; i++) {
 		const struct label *l = &j->all.items[i];

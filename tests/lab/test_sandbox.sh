@@ -207,7 +207,7 @@ if [ -n "${RELEASED:-}" ]; then
 		'cmp /proc/$(pgrep -nf "^swarmbox lb")/exe "$0"' $PROGRAM
 	check "  as its user" eventually 20 is "$user net_bind_service filtered" look 2 lb rights
 	serves
-	check "  it writes its status" eventually 10 has '\b81\b' x 2 find /run/swarmbox/netmap.json.status -type $type -exec cat {} +
+	check "  it writes its status" eventually 10 has '\b81\b' x 2 find /run/swarmbox/netmap.json.status -type "$type" -exec cat {} +
 	check "it is upgraded once more" change_to 2 "$SWARMBOX"
 	check "  lb has its own user again" eventually 20 is "$LB net_bind_service filtered" look 2 lb rights
 	serves
