@@ -28,6 +28,11 @@ static const struct field transfer_fields[] = {
 	ROW(transfer, config, "Config", FIELD_STRING, SINCE(2)),
 	ROW(transfer, is_spare, "Spare", FIELD_BOOL, SINCE(2)),
 	ROW(transfer, images, "Images", FIELD_STRINGS, SINCE(2)),
+	ROW_TABLE(transfer, marks, "Marks", FIELD_LIST, SINCE(3), &volume_mark_table),
+	ROW(transfer, level, "Level", FIELD_U64, SINCE(3)),
+	ROW(transfer, step, "Step", FIELD_U64, SINCE(3)),
+	ROW(transfer, is_move, "Move", FIELD_BOOL, SINCE(3)),
+	ROW(transfer, fence_ms, "Fence", FIELD_U64, SINCE(3)),
 	{ 0 },
 };
 const struct table transfer_table = {
@@ -41,6 +46,10 @@ static const struct field holding_fields[] = {
 	ROW(session_holding, is_shared, "Shared", FIELD_BOOL, OMIT),
 	ROW(session_holding, options, "Options", FIELD_U64, SINCE(3)),
 	ROW(session_holding, bytes, "Bytes", FIELD_U64_OPT, OMIT),
+	ROW(session_holding, step, "Step", FIELD_U64, SINCE(3)),
+	ROW(session_holding, identity, "Identity", FIELD_U64, SINCE(3)),
+	ROW(session_holding, is_behind, "Behind", FIELD_BOOL, SINCE(3)),
+	ROW(session_holding, displaced, "Displaced", FIELD_STRINGS, SINCE(3)),
 	{ 0 },
 };
 const struct table session_holding_table = {
@@ -52,6 +61,7 @@ static const struct field stored_fields[] = {
 	ROW(session_stored, volumes, "Volumes", FIELD_STRINGS, OMIT),
 	ROW(session_stored, generation, "Generation", FIELD_U64, OMIT),
 	ROW(session_stored, age_ms, "AgeMs", FIELD_U64, OMIT),
+	ROW(session_stored, step, "Step", FIELD_U64, SINCE(3)),
 	{ 0 },
 };
 const struct table session_stored_table = {
@@ -95,6 +105,8 @@ static const struct field copied_fields[] = {
 	ROW(session_copied, is_final, "Final", FIELD_BOOL, OMIT),
 	ROW(session_copied, err, "Err", FIELD_STRING, OMIT),
 	ROW(session_copied, causes, "Causes", FIELD_U64, SINCE(CAUSES_LEVEL)),
+	ROW(session_copied, step, "Step", FIELD_U64, SINCE(3)),
+	ROW(session_copied, is_full, "Full", FIELD_BOOL, SINCE(3)),
 	{ 0 },
 };
 static const struct table copied_table = {

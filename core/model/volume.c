@@ -18,11 +18,14 @@ static const struct field holder_fields[] = {
 	ROW(volume_holder, host, "Host", FIELD_STRING, OMIT),
 	ROW_ENUM(volume_holder, standing, "Standing", holder_standing_names, 0),
 	ROW(volume_holder, generation, "Generation", FIELD_U64, OMIT),
+	ROW(volume_holder, step, "Step", FIELD_U64, SINCE(3) | FIELD_INTERNAL),
+	ROW(volume_holder, identity, "Identity", FIELD_U64, SINCE(3) | FIELD_INTERNAL),
 	ROW(volume_holder, is_seen, "Seen", FIELD_BOOL, OMIT),
 	ROW(volume_holder, is_empty, "Empty", FIELD_BOOL, OMIT),
 	ROW(volume_holder, is_shared, "Shared", FIELD_BOOL, OMIT),
 	ROW(volume_holder, options, "Options", FIELD_U64, SINCE(3) | FIELD_INTERNAL),
 	ROW(volume_holder, err, "Err", FIELD_STRING, OMIT),
+	ROW(volume_holder, displaced, "Displaced", FIELD_STRINGS, SINCE(3)),
 	{ 0 },
 };
 static const struct table holder_table = { "VolumeHolder", sizeof(struct volume_holder),
@@ -41,6 +44,7 @@ static const struct table loss_table = { "VolumeLoss", sizeof(struct volume_loss
 static const struct field arrival_fields[] = {
 	ROW(volume_arrival, folder, "Folder", FIELD_STRING, OMIT),
 	ROW(volume_arrival, generation, "Generation", FIELD_U64, OMIT),
+	ROW(volume_arrival, step, "Step", FIELD_U64, SINCE(3) | FIELD_INTERNAL),
 	ROW(volume_arrival, from, "From", FIELD_STRING, OMIT),
 	ROW_TABLE(volume_arrival, loss, "Loss", FIELD_POINTER, OMIT, &loss_table),
 	{ 0 },
@@ -63,6 +67,7 @@ static const struct field find_fields[] = {
 	ROW(volume_find, folder, "Folder", FIELD_STRING, FIELD_INTERNAL),
 	ROW(volume_find, volumes, "Volumes", FIELD_STRINGS, OMIT),
 	ROW(volume_find, generation, "Generation", FIELD_U64, OMIT),
+	ROW(volume_find, step, "Step", FIELD_U64, SINCE(3) | FIELD_INTERNAL),
 	ROW(volume_find, copied_at, "CopiedAt", FIELD_TIME, OMIT),
 	ROW(volume_find, found_at, "FoundAt", FIELD_TIME, OMIT),
 	ROW(volume_find, is_own, "Own", FIELD_BOOL, OMIT | FIELD_INTERNAL),
@@ -88,6 +93,8 @@ static const struct field volume_fields[] = {
 	ROW_TABLE(volume, finds, "FoundCopies", FIELD_LIST, OMIT, &volume_find_table),
 	ROW_TABLE(volume, move, "Move", FIELD_POINTER, OMIT, &move_table),
 	ROW(volume, import, "Import", FIELD_STRING, OMIT),
+	ROW(volume, import_node, "ImportNodeID", FIELD_STRING, SINCE(3) | FIELD_INTERNAL),
+	ROW_TABLE(volume, displaced, "DisplacedCopy", FIELD_POINTER, SINCE(3), &volume_find_table),
 	ROW_TABLE(volume, arrival, "Arrival", FIELD_POINTER, OMIT, &arrival_table),
 	ROW_TABLE(volume, loss, "Loss", FIELD_POINTER, OMIT, &loss_table),
 	ROW(volume, err, "Err", FIELD_STRING, OMIT),
@@ -210,6 +217,30 @@ struct volume_holder *volume_holder(const struct volume *v, const char *node_id)
 			return &all[i];
 	}
 	return NULL;
+}
+
+enum volume_state volume_state(const struct volume *v, int is_home_up)
+{
+	if (!volume_home(v))
+		return VOLUME_HOMELESS;
+	if (v->arrival)
+		return VOLUME_ARRIVING;
+	if (v->import)
+		return VOLUME_IMPORTING;
+	if (!is_home_up || volume_is_missing(volume_home(v)))
+		return VOLUME_LOST;
+	return v->move ? VOLUME_MOVING : VOLUME_SETTLED;
+}
+
+struct volume_mark volume_mark(const struct volume *v, const struct volume_holder *h)
+{
+	return (struct volume_mark){ v->name, h->generation, h->step,
+				     volume_is_blank(h) ? 0 : h->identity };
+}
+
+int volume_is_missing(const struct volume_holder *h)
+{
+	return h && h->err && h->standing < HOLDER_LEFT;
 }
 
 int volume_is_rival(const struct volume_holder *h)

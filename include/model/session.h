@@ -64,6 +64,15 @@ struct transfer {
 	const char *config;
 	int is_spare;		/* a pushed image's second copy; task_id is its key */
 	struct strings images;	/* TRANSFER_KEEP: keys of docker/own_tags.h */
+	/* struct volume_mark: the newest known state of the node's volumes. The leader sends them
+	 * with TRANSFER_KEEP, and the node passes them on to its other jobs. */
+	struct list marks;
+	uint64_t level;		/* that the swarm and all nodes of the job have; 0: less than 3 */
+	/* TRANSFER_RESTORE: the least of the copy, beside `restores`. The node sets the others:
+	 * for TRANSFER_SEND that of the peer's copy, for TRANSFER_CHECK what the marks gain. */
+	uint64_t step;
+	int is_move;		/* the peer is to become the home */
+	uint64_t fence_ms;	/* TRANSFER_CHECK: the task may run so long without a session */
 };
 
 /* Returns 1 for a RESTORE, CLEAR or REMOVE without a task: task_id is the id of its volume. */
@@ -78,6 +87,9 @@ struct session_holding {
 	int is_empty, is_shared;
 	uint64_t options;
 	uint64_t *bytes;	/* on the disk; only after `measure_volumes`, and if it is known */
+	uint64_t step, identity;	/* as in struct volume_holder, like `displaced` */
+	struct strings displaced;
+	int is_behind;		/* the mark does not descend from the one in TRANSFER_KEEP */
 };
 
 /* The last whole copy in a folder of the node's DATA/copies. */
@@ -86,6 +98,7 @@ struct session_stored {
 	struct strings volumes;
 	uint64_t generation;
 	uint64_t age_ms;	/* since its last change */
+	uint64_t step;
 };
 
 enum { SESSION_STORED_VOLUMES_MAX = 200 };	/* of one copy: as many as a group may have */
@@ -128,6 +141,8 @@ struct session_copied {
 	int is_final;
 	const char *err;
 	uint64_t causes;	/* enum cause; read them with causes_of_copy */
+	uint64_t step;		/* of the peer's copy; 0: not known */
+	int is_full;		/* the error: this node's disk has no room */
 };
 
 struct session_assign {

@@ -16,6 +16,7 @@
 #define AUTOSCALE_LABEL	       "swarmbox.autoscale"
 #define CATALOG_PORT_LABEL     "swarmbox.catalog.port"
 #define COPY_LABEL	       "swarmbox.copy"
+#define COPY_FENCE_LABEL       "swarmbox.copy.fence"
 #define COPY_AGE_LABEL	       "swarmbox.copy.max-age"
 #define COPY_WAIT_LABEL	       "swarmbox.copy.wait"
 #define PROBE_LABEL	       "swarmbox.probes"
@@ -89,6 +90,7 @@ struct settings {
 	struct scale_range autoscale;
 	int64_t catalog_port; /* -1: not set */
 	int64_t copy_every_ns, copy_age_max_ns, copy_wait_ns;
+	int is_fenced;
 	int is_unprobed;
 	int64_t moves_per_minute;
 	struct schedule schedule;

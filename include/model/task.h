@@ -77,6 +77,7 @@ struct volume_copy {
 	/* Not 0: the slot has moved, and no task has started since. The task needs the copy of this
 	 * generation, from copied_at; `peer` is the node that the slot has left. */
 	uint64_t restores;
+	uint64_t step;		/* of the copy's mark (lineage.h) */
 };
 
 struct task {

@@ -7,11 +7,28 @@
  *
  * A generation orders the data of one name on different hosts. It is the swarm's time in ms, so it
  * also grows when the managers have returned to a backup. A node keeps it in a file beside the
- * volume's folder, the mark. Volumes that tasks use together have one home and one generation.
+ * volume's folder, the mark (lineage.h). Volumes that tasks use together have one home and one
+ * generation.
+ *
+ * A volume is in one of these states. Tasks start only in SETTLED.
+ *
+ *	HOMELESS --- a task, a move or an import needs it ---> SETTLED <---------------------+
+ *	   ^                                                   | ^ | |                       |
+ *	   |            +--- the home is down, removed, or ----+ | | +--- move ---> MOVING   |
+ *	   | forget,    |    lacks the newest known state        | |      or drain    |      |
+ *	   | or a wait  v                                        | | import     final |      |
+ *	   +-- ends -- LOST ------- that state is back ----------+ v             copy |      |
+ *	                |  +------- import ------------------> IMPORTING              |      |
+ *	                |                                          | tasks have ended v      |
+ *	                +---------- failover, or forget -----------+------------> ARRIVING --+
+ *	                            with a copy                                        unpacked
+ *
+ * A move, import or arrival that fails returns to the former home; without one, to LOST.
  */
 #ifndef SB_MODEL_VOLUME_H
 #define SB_MODEL_VOLUME_H
 #include "base/id.h"
+#include "model/lineage.h"
 #include "model/task.h"
 
 enum {
@@ -24,6 +41,15 @@ enum {
 
 /* A volume's loss is named for so long, unless the data that was left is removed before. */
 #define VOLUME_LOSS_NS (86400 * INT64_C(1000000000))
+
+enum volume_state {
+	VOLUME_HOMELESS, /* no host's data counts yet */
+	VOLUME_SETTLED, /* the home has the newest data; a peer may get copies */
+	VOLUME_LOST, /* tasks wait for that data */
+	VOLUME_MOVING, /* the target gets copies; tasks stop for the final one */
+	VOLUME_IMPORTING, /* tasks stop for new content */
+	VOLUME_ARRIVING, /* the home unpacks a copy or an archive, or empties the volume */
+};
 
 /* What a host's data means for the swarm. */
 enum holder_standing {
@@ -38,18 +64,21 @@ struct volume_holder {
 	const char *node_id; /* the node may have been removed */
 	const char *host; /* its hostname */
 	int standing; /* enum holder_standing */
-	uint64_t generation; /* of its mark; 0: it has none */
+	/* Its mark. While the swarm counts on this data, the newest that is known. */
+	uint64_t generation, step, identity;
 	int is_seen; /* the node has reported the volume; 0: a task will create it */
 	int is_empty;
 	int is_shared; /* its engine keeps the data elsewhere: another driver, NFS, CIFS */
 	uint64_t options; /* volume_digest of its driver and options; 0: not known */
-	const char *err; /* why it could not be deleted */
+	/* Of data that counts: why the node lacks it now. Else why it could not be deleted. */
+	const char *err;
+	struct strings displaced; /* folders on that host with content that was replaced */
 };
 
 /* The home must get its content before a task starts. */
 struct volume_arrival {
 	const char *folder; /* in the node's DATA/copies; NULL: the volume begins empty */
-	uint64_t generation; /* the least that the copy in that folder may have */
+	uint64_t generation, step; /* the least that the copy in that folder may have */
 	const char *from; /* id of the node that is the home again if this fails; may be NULL */
 	struct volume_loss *loss; /* the volume's before the home changed; it then counts again */
 };
@@ -67,7 +96,7 @@ struct volume_find {
 	const char *node_id;
 	const char *folder; /* in the node's DATA/copies */
 	struct strings volumes; /* all that the copy has */
-	uint64_t generation;
+	uint64_t generation, step;
 	int64_t copied_at, found_at; /* Unix ns */
 	int is_own; /* the node has made it: it has one of these volumes, with such a mark */
 };
@@ -76,7 +105,7 @@ enum volume_loss_cause {
 	LOSS_FAILOVER, /* the home was lost, and tasks continue from the copy */
 	LOSS_WAITED, /* a label or the swarm's setting let a task start without the data */
 	LOSS_FORGOTTEN, /* the operator gave the home up */
-	LOSS_VANISHED, /* the home's engine has lost the volume */
+	LOSS_VANISHED, /* likewise a failover, from a home that runs but lacks the data */
 };
 
 /* Tasks continue without the newest data. */
@@ -104,6 +133,10 @@ struct volume {
 	struct list finds; /* struct volume_find, one for each node, until they are judged */
 	struct volume_move *move; /* NULL: it stays */
 	const char *import; /* a user's wish: the home's folder in DATA/copies with new content */
+	const char *import_node; /* id of the node with that folder, if it replaces a lost home */
+	/* A copy that is newer than the data with which the operator continues. Its node unpacks
+	 * it, as data that was left behind. */
+	struct volume_find *displaced;
 	struct volume_arrival *arrival; /* NULL: the home has the data */
 	struct volume_loss *loss;
 	const char *err; /* why the last move, import or failover has failed; NULL: it has not */
@@ -133,6 +166,12 @@ int volume_is_external(const struct container_spec *c, const struct mount *m);
 /* Return the holder with HOLDER_HOME, and that of a node; or NULL. v may be NULL. */
 struct volume_holder *volume_home(const struct volume *v);
 struct volume_holder *volume_holder(const struct volume *v, const char *node_id);
+/* is_home_up: the home is a node of the swarm, and not down. v may be NULL. */
+enum volume_state volume_state(const struct volume *v, int is_home_up);
+/* Returns the holder's mark. */
+struct volume_mark volume_mark(const struct volume *v, const struct volume_holder *h);
+/* Returns 1 if the holder's node lacks the data that the swarm counts on. h may be NULL. */
+int volume_is_missing(const struct volume_holder *h);
 /* Returns 1 if the holder may have newer data than the home: the operator must choose. */
 int volume_is_rival(const struct volume_holder *h);
 /* Returns 1 if the holder is known to be empty. After a task has run there, the last report may be

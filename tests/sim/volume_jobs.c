@@ -105,7 +105,8 @@ static struct list list_stored(struct arena *a, const struct host *host)
 		for (uint32_t i = 0; i < copy->count; i++)
 			names = strings_with(a, &names, copy->volumes[i].name);
 		all[count++] = (struct session_stored){ e->key.data, names, copy->generation,
-							(host->sim->now_us - copy->at_us) / MS };
+							.age_ms = (host->sim->now_us -
+								   copy->at_us) / MS };
 	}
 	return (struct list){ all, count };
 }

@@ -404,12 +404,12 @@ static void volume_job_ended(struct duties *duties, struct duty *d,
 	const struct transfer *x = d->what;
 	uint64_t took_ms = duties->step->now_ms - d->started_ms,
 		 lead_ms = 2 * took_ms + x->every_ms / 10;
-	struct session_copied copied = { x->task_id,
-					 x->generation,
-					 took_ms,
-					 x->is_final,
-					 arena_str(duties->step->arena, ev->why),
-					 cause_of_job(ev->err) };
+	struct session_copied copied = { .task_id = x->task_id,
+					 .generation = x->generation,
+					 .age_ms = took_ms,
+					 .is_final = x->is_final,
+					 .err = arena_str(duties->step->arena, ev->why),
+					 .causes = cause_of_job(ev->err) };
 
 	/* The next copy should be complete before this copy is one interval old. */
 	if (ev->err == 0) {

@@ -85,7 +85,7 @@ TEST(a_volume_keeps_its_id_and_its_bytes)
 		.copy = &(struct volume_copy){ .generation = 8, .peer = "node2", .copied_at = 3 },
 		.move = &(struct volume_move){ "node3", 1, 4, .copy.peer = "node3" },
 		.import = "staged",
-		.arrival = &(struct volume_arrival){ "folder", 8, "node2", NULL },
+		.arrival = &(struct volume_arrival){ "folder", 8, .from = "node2" },
 		.loss = &(struct volume_loss){ LOSS_VANISHED, 5, "h1", 3 },
 		.err = "why",
 		.failed_at = 6,

@@ -1,0 +1,47 @@
+/* Implements lineage.h. */
+#include "model/lineage.h"
+#include "model_private.h"
+
+static const struct field mark_fields[] = {
+	ROW(volume_mark, name, "Name", FIELD_STRING, 0),
+	ROW(volume_mark, generation, "Generation", FIELD_U64, OMIT),
+	ROW(volume_mark, step, "Step", FIELD_U64, OMIT),
+	ROW(volume_mark, identity, "Identity", FIELD_U64, OMIT),
+	{ 0 },
+};
+const struct table volume_mark_table = { "VolumeMark", sizeof(struct volume_mark), TABLE_NO_EXTRA,
+					 mark_fields };
+
+int lineage_descends(struct volume_mark found, struct volume_mark known)
+{
+	int is_mark_enough = found.generation && !found.identity;
+
+	if (known.identity > LINEAGE_NO_FOLDER && found.identity != known.identity &&
+	    !is_mark_enough)
+		return 0;
+	if (found.generation != known.generation)
+		return found.generation > known.generation;
+	return found.step >= known.step;
+}
+
+struct volume_mark lineage_find(const struct list *marks, const char *name)
+{
+	for (uint32_t i = 0; i < marks->count; i++) {
+		const struct volume_mark *mark = LIST_AT(marks, struct volume_mark, i);
+
+		if (slice_is(slice_of(mark->name), name))
+			return *mark;
+	}
+	return (struct volume_mark){ .name = name };
+}
+
+void lineage_add(struct arena *a, struct list *marks, struct volume_mark mark)
+{
+	marks->items = arena_grow(a, marks->items, marks->count, sizeof(mark));
+	*LIST_AT(marks, struct volume_mark, marks->count++) = mark;
+}
+
+uint64_t lineage_copy_step(uint64_t step)
+{
+	return (step / LINEAGE_COPY_STEPS + 1) * LINEAGE_COPY_STEPS;
+}
