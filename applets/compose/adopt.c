@@ -1,4 +1,4 @@
-/* Keeps the data in volumes without a name, and takes a project over from Docker's Compose.
+/* Keeps the data in volumes without a name, also those of Docker's Compose.
  *
  * Compose's container keeps such a volume through restarts, and hands it to its successor. A task
  * would get a new one each time. So the volume gets a name, which the service keeps. Nodes do not
@@ -31,17 +31,7 @@ int adopt_is_anonymous(const struct mount *m)
 	       (!o || o->no_copy || is_images_volume(m));
 }
 
-static const char *project_filter_path(const struct project *p, const char *format_front,
-				       const char *more)
-{
-	struct arena *a = p->cli->arena;
-	const char *filters = arena_printf(a, "{\"label\":[\"" STACK_PROJECT_LABEL "=%s\",\"%s\"]}",
-					   p->name, more);
-
-	return arena_printf(a, "%s%s", format_front, cli_path(a, "filters=%s", filters));
-}
-
-static struct member *member_of_container(const struct project *p, const struct json *container)
+struct member *adopt_member_of(const struct project *p, const struct json *container)
 {
 	const struct json *labels = json_get(container, "Labels");
 
@@ -52,28 +42,6 @@ static struct member *member_of_container(const struct project *p, const struct 
 		    slice_is(json_string(json_get(labels, STACK_SERVICE_LABEL)), m->details->key))
 			return m;
 	return NULL;
-}
-
-int adopt_find(struct project *p, const struct host *host, const struct json **containers,
-	       struct errmsg *msg)
-{
-	const char *path =
-		project_filter_path(p, "/containers/json?all=1&", "com.docker.compose.config-hash");
-	int err = cli_get(p->cli, p->cli->arena, path, containers, msg);
-
-	for (const struct json *e = err ? NULL : json_first(*containers); e; e = json_next(e)) {
-		struct slice state = json_string(json_get(e, "State"));
-
-		if (!slice_is(state, "exited") && !slice_is(state, "created") &&
-		    !slice_is(state, "stopped"))
-			return errmsg_set(
-				msg, ERR_IN_USE,
-				"Docker's Compose runs the project %s on %s: run 'docker "
-				"compose stop' there first; the swarm then takes over its "
-				"volumes",
-				p->name, host->name);
-	}
-	return err;
 }
 
 /* Returns the volume that the member had at this target, or NULL. */
@@ -90,7 +58,7 @@ static const char *find_earlier_volume(const struct project *p, const struct mem
 			return old->source;
 	}
 	for (const struct json *c = json_first(containers); c; c = json_next(c)) {
-		if (member_of_container(p, c) != m)
+		if (adopt_member_of(p, c) != m)
 			continue;
 		for (const struct json *e = json_first(json_get(c, "Mounts")); e;
 		     e = json_next(e)) {
@@ -187,53 +155,5 @@ void adopt_volumes(struct project *p, const struct host *host, const struct json
 			name_member_volumes(p, m, host, containers, renews);
 		else if (m->is_chosen && m->stored)
 			warn_of_left_volumes(p, m);
-	}
-}
-
-static int has_network_named(const struct stack *stack, const char *name)
-{
-	for (uint32_t i = 0; i < stack->networks.count; i++)
-		if (strcmp(LIST_AT(&stack->networks, struct network_spec, i)->name, name) == 0)
-			return 1;
-	return 0;
-}
-
-int adopt_remove_networks(struct project *p, struct errmsg *msg)
-{
-	const char *path = project_filter_path(p, "/networks?", "com.docker.compose.network");
-	struct arena *a = p->cli->arena;
-	const struct json *all = NULL;
-	int err = cli_get(p->cli, a, path, &all, msg);
-
-	for (const struct json *e = json_first(all); e && err == 0; e = json_next(e)) {
-		const char *name = json_text(a, e, "Name");
-
-		if (!slice_is(json_string(json_get(e, "Scope")), "local") ||
-		    !has_network_named(&p->stack, name))
-			continue;
-		cli_printf(p->cli, CLI_OUT, "Removing Compose's network %s\n", name);
-		err = cli_send(p->cli, "DELETE", cli_path(a, "/networks/%s", json_text(a, e, "Id")),
-			       SLICE(""), msg);
-	}
-	return err;
-}
-
-/* With `restart: always` the engine would start them again, beside the tasks. */
-void adopt_remove_containers(struct project *p, const struct json *containers)
-{
-	struct arena *a = p->cli->arena;
-
-	for (const struct json *e = json_first(containers); e; e = json_next(e)) {
-		const struct member *m = member_of_container(p, e);
-		struct errmsg msg = { "" };
-
-		if (!m)
-			continue;
-		cli_printf(p->cli, CLI_OUT, "Removing Compose's container of %s\n",
-			   m->details->key);
-		if (cli_send(p->cli, "DELETE", cli_path(a, "/containers/%s", json_text(a, e, "Id")),
-			     SLICE(""), &msg) < 0)
-			cli_printf(p->cli, CLI_ERR, "warning: remove it with 'docker rm': %s\n",
-				   msg.text);
 	}
 }

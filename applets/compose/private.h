@@ -11,6 +11,9 @@
 
 /* ---- project.c ---- */
 
+/* "True" on the service and the container of a `run`. */
+#define PROJECT_ONE_OFF_LABEL "com.docker.compose.oneoff"
+
 /* A service of the project. */
 struct member {
 	struct service_spec *spec;
@@ -27,6 +30,7 @@ struct project {
 	struct cli *cli;
 	const struct compose_edge *edge;
 	const char *name, *folder;
+	int is_quiet; /* no progress */
 	int has_files; /* 0: only -p or a variable has named the project */
 	struct labels variables; /* from env files and options */
 	struct stack stack;
@@ -36,6 +40,7 @@ struct project {
 	struct plan_state state;
 	struct service *services; /* the stack's, in the swarm */
 	uint32_t service_count;
+	struct list one_offs; /* struct service: those of `run`, which `services` lacks */
 };
 
 enum project_depth {
@@ -69,6 +74,12 @@ const char *project_key_of(const struct project *p, const struct service *s);
  * service *. */
 int project_stored(const struct project *p, const struct strings *keys, struct list *to,
 		   struct errmsg *msg);
+/* Loads the outline, reads the swarm, and gives the stored services with these keys; without keys,
+ * those that the files have and that are active. to: as above. */
+int project_open(struct cli *cli, const struct strings *keys, struct project *p, struct list *to,
+		 struct errmsg *msg);
+/* Prints a line of progress as Compose does, unless that is off: " Container p-web-1 Started". */
+void project_tell(const struct project *p, const char *kind, const char *name, const char *event);
 /* Gives the stack's tasks (struct task) in a. is_newest: only those of their service's spec. */
 int project_tasks(const struct project *p, struct arena *a, int is_newest, struct list *to,
 		  struct errmsg *msg);
@@ -116,12 +127,7 @@ int build_member(struct project *p, const struct member *m, const struct build_o
 int context_build(struct project *p, const struct stack_build *b, const char *query, int quiet,
 		  struct errmsg *msg);
 
-enum {
-	/* What travels is kept in the memory of every manager, and each file is a mount. */
-	BINDS_FILES_MAX = 256,
-	BINDS_BYTES_MAX = 4 << 20,
-};
-/* Turns read-only binds into secrets, and ties services with other binds to the host. Changes
+/* Ties services whose binds have not travelled to the host. Changes
  * nothing outside of p. missing: the folders that the caller must create. */
 int binds_prepare(struct project *p, const struct host *host, struct strings *missing,
 		  struct errmsg *msg);
@@ -132,19 +138,13 @@ void binds_tie(struct arena *a, struct member *m, const struct host *host);
  * network, or in a local bridge, to the host. Changes nothing outside of p. */
 int lans_prepare(struct project *p, const struct host *host, struct errmsg *msg);
 
-/* Gives the containers that Docker's Compose has for the project on the manager. ERR_IN_USE: one of
- * them runs. */
-int adopt_find(struct project *p, const struct host *host, const struct json **containers,
-	       struct errmsg *msg);
+/* Returns the chosen member for a container of Docker's Compose, or NULL. */
+struct member *adopt_member_of(const struct project *p, const struct json *container);
 /* Names the chosen members' anonymous volumes; as before, unless `renews`. */
 void adopt_volumes(struct project *p, const struct host *host, const struct json *containers,
 		   int renews);
 /* Returns 1 if a mount is such a volume. */
 int adopt_is_anonymous(const struct mount *m);
-/* Remove what Docker's Compose has left: before the deploy its networks, whose names the swarm
- * needs, and after it the chosen members' containers. No volume is removed. */
-int adopt_remove_networks(struct project *p, struct errmsg *msg);
-void adopt_remove_containers(struct project *p, const struct json *containers);
 
 /* Shows the chosen members' logs since that time until their tasks end, or stops them after Ctrl-C.
  * Returns the exit status. */

@@ -330,6 +330,9 @@ int project_load(struct cli *cli, enum project_depth depth, const struct strings
 	int err;
 
 	*p = (struct project){ .cli = cli, .edge = cli->edge, .name = globals->name };
+	p->is_quiet = slice_is(
+		slice_of(globals->progress ? globals->progress : cli->env(cli, "COMPOSE_PROGRESS")),
+		"quiet");
 	/* With -p alone, the files of the working directory may be another project's. */
 	if (p->name && *p->name && !globals->files.count && !needs_files)
 		return choose_project_name(&s, NULL);
@@ -484,6 +487,7 @@ int project_read_swarm(struct project *p, struct errmsg *msg)
 		return err;
 	p->services = arena_array(a, json_count(p->state.services) + 1, sizeof(*p->services));
 	p->service_count = 0;
+	p->one_offs = (struct list){ NULL, 0 };
 	for (const struct json *e = json_first(p->state.services); e; e = json_next(e)) {
 		const struct json *labels = json_get(json_get(e, "Spec"), "Labels");
 		struct service *s = &p->services[p->service_count];
@@ -496,6 +500,10 @@ int project_read_swarm(struct project *p, struct errmsg *msg)
 		    !s->spec.task_template.container_spec)
 			return errmsg_set(msg, ERR_INVALID,
 					  "the API's answer has no valid service");
+		if (slice_is(json_string(json_get(labels, PROJECT_ONE_OFF_LABEL)), "True")) {
+			copy_list_item(a, &p->one_offs, s, sizeof(*s));
+			continue;
+		}
 		p->service_count++;
 		m = project_find(p, s->spec.name);
 		if (m)
@@ -537,6 +545,31 @@ int project_stored(const struct project *p, const struct strings *keys, struct l
 			return errmsg_set(msg, ERR_NOT_FOUND, "project %s runs no service %s",
 					  p->name, keys->items[i]);
 	return 0;
+}
+
+int project_open(struct cli *cli, const struct strings *keys, struct project *p, struct list *to,
+		 struct errmsg *msg)
+{
+	const struct service **all;
+	uint32_t kept = 0;
+
+	if (project_load(cli, PROJECT_OUTLINE, keys, p, msg) < 0 ||
+	    project_read_swarm(p, msg) < 0 || project_stored(p, keys, to, msg) < 0)
+		return ERR_INVALID;
+	all = to->items;
+	for (uint32_t i = 0; i < to->count; i++)
+		if (keys->count || !p->has_files ||
+		    yaml_get(yaml_get(p->stack.tree, "services"), project_key_of(p, all[i])))
+			all[kept++] = all[i];
+	to->count = kept;
+	return 0;
+}
+
+void project_tell(const struct project *p, const char *kind, const char *name, const char *event)
+{
+	if (!p->is_quiet)
+		cli_printf(p->cli, CLI_ERR, " %s%s %s %s\n",
+			   p->edge->globals.is_dry > 0 ? "DRY-RUN MODE - " : "", kind, name, event);
 }
 
 int project_tasks(const struct project *p, struct arena *a, int is_newest, struct list *to,

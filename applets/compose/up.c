@@ -5,6 +5,7 @@
 #include "applets/cli/progress.h"
 #include "applets/cli/resolve.h"
 #include "applets/compose/groups.h"
+#include "applets/compose/steps/steps.h"
 #include "applets/stack/externals.h"
 #include "crypt/sha256.h"
 
@@ -197,8 +198,10 @@ static int check_project(struct up *u)
 	if (project_choose(p, &keys, u->o.no_deps <= 0, &u->msg) < 0 || apply_up_scales(u) < 0 ||
 	    project_read_swarm(p, &u->msg) < 0 || find_manager_host(u) < 0 ||
 	    groups_find_outside(p, &u->msg) < 0 || choose_restarts(u) < 0 ||
-	    adopt_find(p, &u->host, &u->containers, &u->msg) < 0 ||
-	    binds_prepare(p, &u->host, &u->folders, &u->msg) < 0 ||
+	    takeover_find(p, &u->host, &u->containers, &u->msg) < 0)
+		return ERR_INVALID;
+	travel_prepare(p, &u->host);
+	if (binds_prepare(p, &u->host, &u->folders, &u->msg) < 0 ||
 	    lans_prepare(p, &u->host, &u->msg) < 0)
 		return ERR_INVALID;
 	stack = project_chosen_stack(p);
@@ -231,7 +234,7 @@ static int prepare_project(struct up *u)
 		if (err < 0)
 			return errmsg_prefix(&u->msg, err, "create the folder of a bind yourself");
 	}
-	return adopt_remove_networks(p, &u->msg);
+	return takeover_remove_networks(p, &u->msg);
 }
 
 static void warn_of_orphans(const struct project *p)
@@ -313,7 +316,7 @@ int up_run(struct cli *cli)
 	status = stack_deploy(cli, &stack, &how, &plan);
 	if (status != 0)
 		return status;
-	adopt_remove_containers(p, u.containers);
+	takeover_remove_containers(p, u.containers);
 	if (u.o.detach <= 0 && u.o.wait <= 0 && u.o.no_start <= 0)
 		return attach_project(p, &u.o, u.host.time);
 	status = wait_for_members(&u, quiet);

@@ -75,6 +75,7 @@ struct stack_bind {
 	uint32_t mount;		/* the index among the container's mounts */
 	int is_users;		/* the source lies in the project, or begins with . or ~ */
 	int may_create;		/* a missing source becomes a folder */
+	const char *why_kept;	/* for the caller: why the files do not travel */
 	const char *place;	/* "FILE:LINE:COLUMN: path" */
 };
 

@@ -1,0 +1,241 @@
+/* Read-only files of the user's travel as secrets, because they may be keys: each node keeps them
+ * in memory, and new content replaces the tasks. A folder becomes an empty tmpfs with its files
+ * mounted in it. */
+#include <string.h>
+
+#include "applets/compose/steps/steps.h"
+#include "applets/spec/mounts.h"
+#include "applets/spec/payloads.h"
+#include "codec/base64.h"
+#include "crypt/sha256.h"
+
+struct travel {
+	struct project *project;
+	const struct host *host;
+	struct strings written; /* sources that a service may write to */
+	struct map secrets; /* path -> name */
+	uint64_t files, bytes; /* that travel so far */
+};
+
+/* A file or an empty folder in a bind. */
+struct piece {
+	const char *below; /* "" or "/path" */
+	struct tar_entry entry;
+};
+
+static void add_bind_piece(struct arena *a, struct list *all, const struct piece *piece)
+{
+	all->items = arena_grow(a, all->items, all->count, sizeof(*piece));
+	*LIST_AT(all, struct piece, all->count++) = *piece;
+}
+
+/* Lists what the source has. Returns why that cannot travel, or NULL. */
+static const char *list_pieces(struct travel *t, const char *source, struct list *pieces)
+{
+	const struct compose_edge *edge = t->project->edge;
+	struct arena *a = t->project->cli->arena;
+	struct strings queue = strings_with(a, &(struct strings){ NULL, 0 }, ""), names;
+	uint64_t bytes = t->bytes, files = t->files;
+	struct errmsg why = { "" };
+
+	for (uint32_t i = 0; i < queue.count; i++) {
+		const char *path = arena_printf(a, "%s%s", source, queue.items[i]);
+		struct piece piece = { .below = queue.items[i] };
+
+		names.count = 0;
+		if (edge->look(a, path, i == 0, &piece.entry, &why) < 0 ||
+		    (piece.entry.kind == TAR_FOLDER && edge->list(a, path, &names, &why) < 0))
+			return arena_str(a, slice_of(why.text));
+		if (piece.entry.kind != TAR_FOLDER && piece.entry.kind != TAR_FILE)
+			return arena_printf(a, "%s is a link or a special file", path);
+		if (piece.entry.size > SECRET_DATA_MAX)
+			return arena_printf(a, "%s has 500 KiB or more", path);
+		if (!names.count && !map_get(&t->secrets, slice_of(path))) {
+			bytes += piece.entry.size;
+			files++;
+		}
+		if (bytes > BINDS_BYTES_MAX || files > BINDS_FILES_MAX ||
+		    queue.count + names.count > 4 * BINDS_FILES_MAX)
+			return arena_printf(a, "at most %d files with %d MiB travel in a project",
+					    BINDS_FILES_MAX, BINDS_BYTES_MAX >> 20);
+		if (!names.count)
+			add_bind_piece(a, pieces, &piece);
+		for (uint32_t k = 0; k < names.count; k++)
+			queue = strings_with(a, &queue,
+					     arena_printf(a, "%s/%s", piece.below, names.items[k]));
+	}
+	/* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): without names, it is a piece */
+	return queue.count == 1 && LIST_AT(pieces, struct piece, 0)->entry.kind == TAR_FOLDER ?
+		       "it is empty" :
+		       NULL;
+}
+
+/* The name does not depend on where the project lies. */
+static const char *secret_name_of(const struct project *p, const char *path)
+{
+	const char *own = stack_is_within(path, p->folder) ? path + strlen(p->folder) : path;
+	uint8_t hash[SHA256_LEN];
+	char hex[SHA256_HEX];
+
+	sha256(slice_of(own), hash);
+	sha256_hex(hash, hex);
+	return stack_fit_name(p->cli->arena, arena_printf(p->cli->arena, "%s_%.24s-%.12s", p->name,
+							  strrchr(path, '/') + 1, hex));
+}
+
+/* Makes a secret of the file, unless that exists. Returns why it cannot, or NULL. */
+static const char *add_file_secret(struct travel *t, const char *path)
+{
+	struct project *p = t->project;
+	struct arena *a = p->cli->arena;
+	struct list *all = &p->stack.payloads[PAYLOAD_SECRET];
+	struct payload_spec spec = {
+		.name = secret_name_of(p, path),
+		.labels = labels_with(a, &(struct labels){ NULL, 0 }, STACK_LABEL, p->name),
+	};
+	struct errmsg why = { "" };
+	struct buf bytes, text;
+	int err;
+
+	if (map_get(&t->secrets, slice_of(path)))
+		return NULL;
+	buf_init(&bytes, SECRET_DATA_MAX);
+	buf_init(&text, 2 * (size_t)SECRET_DATA_MAX);
+	err = p->cli->read_file(p->cli, path, SECRET_DATA_MAX, &bytes, &why);
+	base64_encode(buf_slice(&bytes), &text);
+	spec.data = bytes.len ? arena_str(a, buf_slice(&text)) : STACK_EMPTY_TEMPLATE;
+	if (!bytes.len) {
+		spec.templating = arena_new(a, sizeof(*spec.templating));
+		spec.templating->name = "golang";
+	}
+	t->bytes += bytes.len;
+	t->files++;
+	buf_wipe(&bytes);
+	buf_wipe(&text);
+	if (err < 0)
+		return arena_str(a, slice_of(why.text));
+	all->items = arena_grow(a, all->items, all->count, sizeof(struct stack_payload));
+	*LIST_AT(all, struct stack_payload, all->count++) = (struct stack_payload){ .spec = spec };
+	map_set(&t->secrets, slice_of(path), arena_str(a, slice_of(spec.name)));
+	return NULL;
+}
+
+static void add_empty_folder(struct arena *a, struct list *mounts, const char *target)
+{
+	const struct mount_draft draft = {
+		.type = MOUNT_TMPFS, .target = target, .read_only = 1, .tmpfs_mode = 0755
+	};
+
+	mounts->items = arena_grow(a, mounts->items, mounts->count, sizeof(struct mount));
+	/* The draft is valid. */
+	(void)mounts_finish(a, &draft, LIST_AT(mounts, struct mount, mounts->count++), NULL);
+}
+
+/* Returns 1 if another mount in the bind's folder hides this path. */
+static int is_hidden_piece(struct arena *a, const struct member *m, const char *top,
+			   const char *path)
+{
+	for (uint32_t i = 0; i < m->container->mounts.count; i++) {
+		const char *target = LIST_AT(&m->container->mounts, struct mount, i)->target;
+
+		target = stack_path(a, "/", slice_of(target));
+		if (strlen(target) > strlen(top) && stack_is_within(path, target))
+			return 1;
+	}
+	return 0;
+}
+
+/* Adds what replaces the bind to the member's secrets and to mounts. Returns why the bind cannot
+ * travel, or NULL. */
+static const char *send_bind(struct travel *t, struct member *m, const struct mount *bind,
+			     struct list *mounts)
+{
+	struct arena *a = t->project->cli->arena;
+	const char *top = stack_path(a, "/", slice_of(bind->target)), *why = NULL;
+	struct list pieces = { NULL, 0 }, *secrets = &m->container->secrets;
+
+	if (!bind->read_only)
+		return "it is writable";
+	/* A node keeps the files only while their task runs. */
+	if (m->details->lends_volumes &&
+	    m->spec->task_template.restart_policy->condition != RESTART_ANY)
+		return "another service needs it after this one has ended";
+	for (uint32_t i = 0; i < t->written.count; i++)
+		if (stack_is_within(bind->source, t->written.items[i]) ||
+		    stack_is_within(t->written.items[i], bind->source))
+			return arena_printf(a, "a service writes to %s", t->written.items[i]);
+	why = list_pieces(t, bind->source, &pieces);
+	for (uint32_t i = 0; i < pieces.count && !why; i++)
+		if (LIST_AT(&pieces, struct piece, i)->entry.kind == TAR_FILE)
+			why = add_file_secret(
+				t, arena_printf(a, "%s%s", bind->source,
+						LIST_AT(&pieces, struct piece, i)->below));
+	for (uint32_t i = 0; i < pieces.count && !why; i++) {
+		const struct piece *piece = LIST_AT(&pieces, struct piece, i);
+		const char *target = arena_printf(a, "%s%s", top, piece->below);
+		const char *name = map_get(
+			&t->secrets, slice_of(arena_printf(a, "%s%s", bind->source, piece->below)));
+
+		if (i == 0 && *piece->below)
+			add_empty_folder(a, mounts, top);
+		if (is_hidden_piece(a, m, top, target))
+			continue;
+		if (piece->entry.kind == TAR_FOLDER) {
+			add_empty_folder(a, mounts, target);
+			continue;
+		}
+		secrets->items = arena_grow(a, secrets->items, secrets->count,
+					    sizeof(struct payload_reference));
+		*LIST_AT(secrets, struct payload_reference, secrets->count++) =
+			payload_reference_new(
+				a, name, target, arena_printf(a, "%u", piece->entry.uid),
+				arena_printf(a, "%u", piece->entry.gid), piece->entry.mode & 0777);
+	}
+	return why;
+}
+
+static void send_member_binds(struct travel *t, struct member *m)
+{
+	struct arena *a = t->project->cli->arena;
+	struct stack_bind *binds = m->details->binds.items;
+	struct list mounts = { NULL, 0 };
+	uint32_t next = 0, kept = 0;
+
+	for (uint32_t i = 0; i < m->container->mounts.count; i++) {
+		const struct mount *one = LIST_AT(&m->container->mounts, struct mount, i);
+
+		if (next < m->details->binds.count && binds[next].mount == i) {
+			struct stack_bind b = binds[next++];
+
+			b.why_kept = b.is_users ? send_bind(t, m, one, &mounts) : "";
+			if (!b.why_kept)
+				continue;
+			b.mount = mounts.count;
+			binds[kept++] = b;
+		}
+		mounts.items = arena_grow(a, mounts.items, mounts.count, sizeof(*one));
+		*LIST_AT(&mounts, struct mount, mounts.count++) = *one;
+	}
+	m->container->mounts = mounts;
+	m->details->binds.count = kept;
+}
+
+void travel_prepare(struct project *p, const struct host *host)
+{
+	struct travel t = { .project = p, .host = host };
+
+	for (const struct member *m = p->members; m < p->members + p->count; m++) {
+		const struct stack_bind *binds = m->details->binds.items;
+		const struct mount *mounts = m->container->mounts.items;
+
+		for (uint32_t i = 0; i < m->details->binds.count; i++)
+			if (binds[i].is_users && !mounts[binds[i].mount].read_only)
+				t.written = strings_with(p->cli->arena, &t.written,
+							 mounts[binds[i].mount].source);
+	}
+	map_init(&t.secrets);
+	/* Also members that are not chosen, so the limits always hit the same binds. */
+	for (struct member *m = p->members; m < p->members + p->count; m++)
+		send_member_binds(&t, m);
+	map_done(&t.secrets);
+}
