@@ -197,7 +197,7 @@ int config_run(struct cli *cli)
 	if (depth == PROJECT_TEXT && (keys.count || o->images > 0))
 		return cli_usage(cli, "--no-interpolate excludes --images and names of services");
 	if (project_load(cli, o->profiles > 0 ? PROJECT_TEXT : depth, &keys, &p, &msg) < 0 ||
-	    (p.count && project_choose(&p, &keys, 1, &msg) < 0))
+	    (p.count && project_choose(&p, &keys, 1, &msg) < 0) || project_check(&p, 0, &msg) < 0)
 		return cli_failed(cli, &msg);
 	if (o->quiet > 0)
 		return 0;

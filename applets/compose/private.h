@@ -54,6 +54,9 @@ enum project_depth {
  * are active. */
 int project_load(struct cli *cli, enum project_depth depth, const struct strings *named,
 		 struct project *p, struct errmsg *msg);
+/* The same with `typed` of struct stack_source. */
+int project_load_typed(struct cli *cli, enum project_depth depth, const struct strings *named,
+		       struct slice typed, struct project *p, struct errmsg *msg);
 /* Returns 1 if COMPOSE_REMOVE_ORPHANS or COMPOSE_IGNORE_ORPHANS is true. */
 int project_is_set(const struct project *p, const char *name);
 /* Returns 1 if the flag --remove-orphans says so, or without it the variable. */
@@ -63,9 +66,15 @@ struct strings project_arguments(const struct cli *cli);
 /* Chooses the members with these keys, or all without keys. */
 int project_choose(struct project *p, const struct strings *keys, int with_dependencies,
 		   struct errmsg *msg);
+/* Refuses a chosen member that lacks a file; with_claims: or has another one's port or name. */
+int project_check(const struct project *p, int with_claims, struct errmsg *msg);
+/* Returns the member with this key, or NULL. */
+struct member *project_member(const struct project *p, struct slice key);
+/* Returns 1 if the spec has this network: a member's by its name, a stored one by its id. */
+int project_has_network(const struct service_spec *spec, const char *network);
 /* Returns the member with this name in the API, which a colon may end; or NULL. */
 struct member *project_find(const struct project *p, const char *name);
-/* Returns the stack of the chosen members, with their secrets and configs. It spares the others. */
+/* Returns the stack of the chosen members, with what they use. It spares the others. */
 struct stack project_chosen_stack(const struct project *p);
 int project_read_swarm(struct project *p, struct errmsg *msg);
 /* Returns a stored service's key in the file. */

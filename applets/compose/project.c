@@ -14,6 +14,7 @@ struct search {
 	struct project *project;
 	struct map values; /* of the env files */
 	struct strings files, warnings;
+	struct slice typed;
 	struct errmsg *msg;
 };
 
@@ -37,6 +38,13 @@ static int read_project_file(void *context, const char *path, struct buf *out, s
 	struct cli *cli = ((struct search *)context)->project->cli;
 
 	return cli->read_file(cli, path, out->max, out, msg);
+}
+
+static int look_at_project_file(void *context, const char *path, struct tar_entry *out)
+{
+	const struct project *p = ((struct search *)context)->project;
+
+	return p->edge->look(p->cli->arena, path, 1, out, NULL);
 }
 
 static int is_plain_file(const struct project *p, const char *path)
@@ -306,6 +314,9 @@ static int load_found_files(struct search *s, enum project_depth depth, const st
 	source->context = s;
 	source->env = find_project_variable;
 	source->read = read_project_file;
+	source->look = look_at_project_file;
+	source->typed = s->typed;
+	source->defers_faults = 1;
 	p->has_files = 1;
 	err = stack_load(a, p->name, source, &p->stack, s->msg);
 	if (err == 0)
@@ -322,11 +333,17 @@ static void print_load_warnings(struct cli *cli, const struct strings *all)
 int project_load(struct cli *cli, enum project_depth depth, const struct strings *named,
 		 struct project *p, struct errmsg *msg)
 {
+	return project_load_typed(cli, depth, named, SLICE(""), p, msg);
+}
+
+int project_load_typed(struct cli *cli, enum project_depth depth, const struct strings *named,
+		       struct slice typed, struct project *p, struct errmsg *msg)
+{
 	static const char *const settings[] = { "COMPOSE_REMOVE_ORPHANS",
 						"COMPOSE_IGNORE_ORPHANS" };
 	const struct compose_globals *globals = &((struct compose_edge *)cli->edge)->globals;
 	int needs_files = depth == PROJECT_TEXT || depth == PROJECT_WHOLE;
-	struct search s = { .project = p, .msg = msg };
+	struct search s = { .project = p, .typed = typed, .msg = msg };
 	int err;
 
 	*p = (struct project){ .cli = cli, .edge = cli->edge, .name = globals->name };
@@ -424,6 +441,59 @@ int project_choose(struct project *p, const struct strings *keys, int with_depen
 	return 0;
 }
 
+struct member *project_member(const struct project *p, struct slice key)
+{
+	for (struct member *m = p->members; m < p->members + p->count; m++)
+		if (slice_is(key, m->details->key))
+			return m;
+	return NULL;
+}
+
+static int is_key_chosen(const struct project *p, const char *key)
+{
+	const struct member *m = project_member(p, slice_of(key));
+
+	return m && m->is_chosen;
+}
+
+int project_check(const struct project *p, int with_claims, struct errmsg *msg)
+{
+	struct stack_fault *faults = p->stack.faults.items;
+	struct map taken; /* the claims of chosen members */
+	int err = 0;
+
+	map_init(&taken);
+	for (uint32_t i = 0; i < p->stack.faults.count && err == 0; i++) {
+		struct stack_fault *f = &faults[i];
+
+		if (f->claim && is_key_chosen(p, f->other))
+			map_set(&taken, slice_of(f->claim), f);
+		if (is_key_chosen(p, f->key) &&
+		    (!f->claim || (with_claims && map_set(&taken, slice_of(f->claim), f))))
+			err = errmsg_set(msg, ERR_INVALID, "%s", f->text);
+	}
+	map_done(&taken);
+	return err;
+}
+
+int project_has_network(const struct service_spec *spec, const char *network)
+{
+	const struct list *all = &spec->task_template.networks;
+
+	for (uint32_t i = 0; i < all->count; i++)
+		if (slice_is(slice_of(LIST_AT(all, struct network_target, i)->target), network))
+			return 1;
+	return 0;
+}
+
+static int is_network_chosen(const struct project *p, const char *name)
+{
+	for (const struct member *m = p->members; m < p->members + p->count; m++)
+		if (m->is_chosen && project_has_network(m->spec, name))
+			return 1;
+	return 0;
+}
+
 static int is_payload_chosen(const struct project *p, int kind, const char *name)
 {
 	for (uint32_t i = 0; i < p->count; i++) {
@@ -446,10 +516,15 @@ static void copy_list_item(struct arena *a, struct list *to, const void *item, s
 struct stack project_chosen_stack(const struct project *p)
 {
 	struct arena *a = p->cli->arena;
-	struct stack s = { .name = p->name,
-			   .networks = p->stack.networks,
-			   .externals = p->stack.externals };
+	const struct network_spec *networks = p->stack.networks.items;
+	struct stack s = { .name = p->name };
 
+	for (uint32_t i = 0; i < p->stack.networks.count; i++)
+		if (is_network_chosen(p, networks[i].name))
+			copy_list_item(a, &s.networks, &networks[i], sizeof(*networks));
+	for (uint32_t i = 0; i < p->stack.externals.count; i++)
+		if (is_network_chosen(p, p->stack.externals.items[i]))
+			s.externals = strings_with(a, &s.externals, p->stack.externals.items[i]);
 	for (uint32_t i = 0; i < p->count; i++) {
 		const struct member *m = &p->members[i];
 

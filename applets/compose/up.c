@@ -195,7 +195,8 @@ static int check_project(struct up *u)
 	struct stack stack;
 	struct plan plan;
 
-	if (project_choose(p, &keys, u->o.no_deps <= 0, &u->msg) < 0 || apply_up_scales(u) < 0 ||
+	if (project_choose(p, &keys, u->o.no_deps <= 0, &u->msg) < 0 ||
+	    project_check(p, 1, &u->msg) < 0 || apply_up_scales(u) < 0 ||
 	    project_read_swarm(p, &u->msg) < 0 || find_manager_host(u) < 0 ||
 	    groups_find_outside(p, &u->msg) < 0 || choose_restarts(u) < 0 ||
 	    takeover_find(p, &u->host, &u->containers, &u->msg) < 0)

@@ -294,7 +294,9 @@ static int add_one_env_file(struct loader *l, const struct yaml *at, struct map 
 		err = load_fail(l, at, "the only \"format\" is raw");
 	if (err == 0)
 		err = add_file_pairs(l, at, file.path, file.format != NULL, m);
-	return err == ERR_NOT_FOUND && !file.required ? 0 : err;
+	if (err == ERR_NOT_FOUND && !file.required)
+		return 0;
+	return err == ERR_NOT_FOUND || err == ERR_DENIED ? load_defer(l, err, NULL, NULL) : err;
 }
 
 int files_load_pairs(struct loader *l, const struct yaml *node, struct map *m)

@@ -59,6 +59,17 @@ int load_error(struct loader *l, int err, const struct yaml *at, const char *for
 	return errmsg_set(l->msg, err, "%s", message_with_place(l, at, text));
 }
 
+int load_defer(struct loader *l, int err, const char *claim, const char *other)
+{
+	if (err == 0 || !l->source->defers_faults || !l->service ||
+	    l->stack->faults.count == STACK_PORTS_MAX)
+		return err;
+	*(struct stack_fault *)load_item(l, &l->stack->faults, sizeof(struct stack_fault)) =
+		(struct stack_fault){ l->service->key, claim, other,
+				      arena_str(l->arena, slice_of(l->msg->text)) };
+	return 0;
+}
+
 const char *load_place(struct loader *l, const struct yaml *at)
 {
 	struct slice line = slice_of(message_with_place(l, at, ""));
@@ -400,6 +411,10 @@ int load_file(struct loader *l, const struct stack_source *source, struct yaml *
 	if (err > 0)
 		load_warn(l, NULL, "only the first document is read: the next begins in line %d",
 			err);
+	if (yaml_is_null(*root) && load_is_compose(l)) {
+		*root = arena_new(l->arena, sizeof(**root));
+		**root = (struct yaml){ .type = YAML_MAP, .line = 1, .column = 1 };
+	}
 	if (!*root || (*root)->type != YAML_MAP)
 		return load_fail(l, *root, "a compose file is a mapping with \"services\"");
 	err = load_map(l, *root, top_keys, &top);
@@ -511,6 +526,12 @@ static int read_all_files(struct loader *l, struct yaml **root)
 			err = load_file(l, s, &later);
 		if (err == 0 && load_is_compose(l))
 			err = extend_files(l, &later);
+		if (err == 0)
+			merge_files(l, *root, later);
+	}
+	if (err == 0 && source->typed.len &&
+	    yaml_get(yaml_get(*root, "services"), source->named.items[0])) {
+		err = yaml_parse(l->arena, LOAD_TYPED, source->typed, &later, l->msg);
 		if (err == 0)
 			merge_files(l, *root, later);
 	}

@@ -10,6 +10,7 @@
 #include "model/node.h"
 #include "model/payload.h"
 
+struct tar_entry;
 struct yaml;
 
 #define STACK_LABEL "com.docker.stack.namespace"
@@ -41,11 +42,23 @@ struct stack_source {
 	int skip_services;	/* load only stack.tree, profiles and volumes */
 	enum dialect dialect;
 	struct strings named;	/* keys of services whose profiles are active, too */
+	struct slice typed;	/* options for named[0], as a file that wins; without variables */
+	int defers_faults;	/* see struct stack_fault */
 	void *context;
 	/* Returns a variable of the caller's environment, or NULL. */
 	const char *(*env)(void *context, const char *name);
 	/* Appends a file's content to out, up to out's limit. 0, or an error with msg. */
 	int (*read)(void *context, const char *path, struct buf *out, struct errmsg *msg);
+	/* Gives a path's kind, mode and owner. 0 or an error. May be NULL. */
+	int (*look)(void *context, const char *path, struct tar_entry *out);
+};
+
+/* An error that counts only if a command uses the service. */
+struct stack_fault {
+	const char *key;	/* of the service */
+	const char *claim;	/* a port or name that `other` has, too; NULL: a file is missing */
+	const char *other;
+	const char *text;
 };
 
 enum payload_kind { PAYLOAD_SECRET, PAYLOAD_CONFIG, PAYLOAD_KINDS };
@@ -89,6 +102,7 @@ struct stack_service {
 	struct strings owners;	/* keys of the services that it shares with (model/share.h) */
 	uint32_t group;		/* equal for services that run together */
 	int lends_volumes;	/* another service names it in `volumes_from` */
+	struct strings optional;	/* names in its `after` that may fail */
 	struct strings env;	/* the container's, without the escapes for templates */
 	struct list binds;	/* struct stack_bind */
 	struct stack_build *build;	/* or NULL */
@@ -114,6 +128,7 @@ struct stack {
 				 * prefix in their names */
 	struct list payloads[PAYLOAD_KINDS];	/* struct stack_payload */
 	struct strings externals;	/* names of networks that must already exist */
+	struct list faults;	/* struct stack_fault */
 	struct strings warnings;	/* "FILE:LINE:COLUMN: path: what is ignored" */
 };
 

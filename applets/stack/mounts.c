@@ -273,6 +273,8 @@ static int use_volume(struct loader *l, const struct yaml *item, struct mount_dr
 	const struct volume_entry *entry = map_get(&l->volume_specs, slice_of(d->source));
 	struct labels own;
 
+	if (!entry && slice_is(slice_of(item->file), LOAD_TYPED))
+		return 0;
 	if (!entry)
 		return load_fail(l, item, "undefined volume \"%.*s\"",
 			SLICE_SHOWN(slice_of(d->source)));
@@ -324,6 +326,19 @@ static int finish_mount(struct loader *l, const struct yaml *item, struct mount_
 	/* A volume's labels come again with each mount. */
 	return err < 0 ? load_placed(l, err, item) :
 	       load_spend(l, item, m->volume_options_text.len);
+}
+
+int mounts_add_folder(struct loader *l, const struct yaml *at, const char *source,
+		      const char *target, struct list *to)
+{
+	struct mount_draft d = {
+		.type = MOUNT_BIND, .source = source, .target = target, .read_only = 1,
+	};
+	int err = finish_mount(l, at, &d, load_item(l, to, sizeof(struct mount)));
+
+	if (err == 0)
+		note_bind(l, at, ".", to);
+	return err;
 }
 
 int mounts_load(struct loader *l, const struct yaml *value, void *to)

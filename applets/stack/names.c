@@ -38,9 +38,13 @@ int names_claim(struct loader *l, const struct yaml *at, const char *kind, const
 	const char *key = arena_printf(l->arena, "%s %s", kind, name);
 	const char *other = map_set(&l->names, slice_of(key), arena_str(l->arena, at->key));
 
-	return other ? load_fail(l, at, "its %s is also that of \"%s\": rename either", key,
-				 other) :
-		       0;
+	if (!other)
+		return 0;
+	if (strcmp(kind, "container_name") != 0)
+		return load_fail(l, at, "its %s is also that of \"%s\": rename either", key, other);
+	load_fail(l, at, "container name \"%s\" is already in use by \"%s\": rename either", name,
+		  other);
+	return load_defer(l, ERR_INVALID, key, other);
 }
 
 void names_add_alias(struct loader *l, struct list *targets, const char *alias)

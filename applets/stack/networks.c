@@ -132,13 +132,22 @@ static int check_network_driver(struct loader *l, const struct yaml *node, struc
 	return err;
 }
 
-/* Compose's networks have any name, and admit every container. */
+/* Compose's networks have any name, and admit every container. Without IPv6, the engine skips
+ * their IPv6 subnets. */
 static void adapt_to_compose(struct loader *l, struct network_entry *entry)
 {
+	struct ipam_config *subnets = entry->spec.ipam.config.items;
+	uint32_t kept = 0;
+
 	if (!load_is_compose(l) || entry->external)
 		return;
 	entry->spec.name = stack_fit_name(l->arena, entry->spec.name);
 	entry->spec.attachable = 1;
+	for (uint32_t i = 0; i < entry->spec.ipam.config.count; i++)
+		if (entry->spec.enable_ipv6 || !subnets[i].subnet ||
+		    !strchr(subnets[i].subnet, ':'))
+			subnets[kept++] = subnets[i];
+	entry->spec.ipam.config.count = kept;
 }
 
 static int load_network(struct loader *l, const struct yaml *node)

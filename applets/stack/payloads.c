@@ -80,6 +80,11 @@ static void set_templating(struct loader *l, struct payload_spec *spec, const ch
 	spec->templating->name = driver;
 }
 
+static int is_folder_payload(const struct payload_entry *entry)
+{
+	return entry->path && entry->file.kind == TAR_FOLDER;
+}
+
 static int load_payload(struct loader *l, const struct yaml *node, enum payload_kind kind,
 			struct payload_entry *entry)
 {
@@ -105,8 +110,21 @@ static int load_payload(struct loader *l, const struct yaml *node, enum payload_
 		return load_fail(l, node, "a %s needs one of \"file\", \"environment\"%s and "
 				 "\"external\"", nouns[kind],
 				 kind == PAYLOAD_CONFIG ? ", \"content\"" : "");
+	if (d.file && l->source->look) {
+		const char *path = files_path(l, l->source->dir, slice_of(d.file));
+
+		if (l->source->look(l->source->context, path, &entry->file) == 0 &&
+		    entry->file.kind != TAR_FIFO)
+			entry->path = path;
+	}
+	if (is_folder_payload(entry))
+		return 0;
 	err = read_payload(l, node, kind, &d, &entry->spec.data);
-	if (err == 0 && !*entry->spec.data) {
+	if (err < 0) {
+		entry->unread = node;	/* the next service gets the error, too */
+		return load_defer(l, err, NULL, NULL);
+	}
+	if (!*entry->spec.data) {
 		entry->spec.data = STACK_EMPTY_TEMPLATE;
 		set_templating(l, &entry->spec, "golang");
 	}
@@ -154,7 +172,7 @@ void payloads_finish(struct loader *l)
 			const struct payload_entry *entry = e->value;
 			struct stack_payload *to;
 
-			if (entry->unread)
+			if (entry->unread || is_folder_payload(entry))
 				continue;
 			to = load_item(l, &l->stack->payloads[kind], sizeof(*to));
 			*to = (struct stack_payload){ entry->spec, entry->external };
@@ -182,8 +200,9 @@ static const struct key reference_keys[] = {
 };
 
 static int attach_payload(struct loader *l, const struct yaml *item, enum payload_kind kind,
-			  struct list *to)
+			  struct container_spec *c)
 {
+	struct list *to = kind == PAYLOAD_SECRET ? &c->secrets : &c->configs;
 	struct reference_draft d = { .mode = -1 };
 	struct payload_entry *entry;
 	int err = item->type == YAML_MAP ? load_map(l, item, reference_keys, &d) :
@@ -200,6 +219,16 @@ static int attach_payload(struct loader *l, const struct yaml *item, enum payloa
 	err = entry->unread ? load_payload(l, entry->unread, kind, entry) : 0;
 	if (err < 0)
 		return err;
+	if (is_folder_payload(entry))
+		return mounts_add_folder(l, item, entry->path,
+			stack_path(l->arena, kind == PAYLOAD_SECRET ? "/run/secrets" : "/",
+				   slice_of(d.target ? d.target : d.source)), &c->mounts);
+	/* Compose mounts the file itself. */
+	if (entry->path && d.mode < 0 && !d.uid && !d.gid) {
+		d.mode = entry->file.mode & 0777;
+		d.uid = arena_printf(l->arena, "%u", entry->file.uid);
+		d.gid = arena_printf(l->arena, "%u", entry->file.gid);
+	}
 	*(struct payload_reference *)load_item(l, to, sizeof(struct payload_reference)) =
 		payload_reference_new(l->arena, entry->spec.name, d.target ? d.target : d.source,
 				      d.uid, d.gid, d.mode);
@@ -215,8 +244,9 @@ static int by_payload_name(const void *a, const void *b)
 }
 
 int payloads_attach(struct loader *l, const struct yaml *node, enum payload_kind kind,
-		    struct list *to)
+		    struct container_spec *c)
 {
+	struct list *to = kind == PAYLOAD_SECRET ? &c->secrets : &c->configs;
 	int err;
 
 	if (!node || yaml_is_null(node))
@@ -224,7 +254,7 @@ int payloads_attach(struct loader *l, const struct yaml *node, enum payload_kind
 	load_enter(l, node->key);
 	err = load_check_list(l, node);
 	for (const struct yaml *item = node->first; item && err == 0; item = item->next)
-		err = attach_payload(l, item, kind, to);
+		err = attach_payload(l, item, kind, c);
 	if (err == 0 && to->count)
 		qsort(to->items, to->count, sizeof(struct payload_reference), by_payload_name);
 	load_leave(l);

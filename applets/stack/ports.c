@@ -32,10 +32,11 @@ static int claim_port(struct loader *l, const struct yaml *at, const struct port
 		any->value :
 		map_set(&l->published, slice_of(key_of_port(l, p, p->host_ip)),
 			(void *)(uintptr_t)service);
-	if (other)
-		return load_fail(l, at, "port %s is already published by service \"%.*s\"", key,
-			SLICE_SHOWN(slice_of(other)));
-	return 0;
+	if (!other)
+		return 0;
+	load_fail(l, at, "port %s is already published by service \"%.*s\"", key,
+		  SLICE_SHOWN(slice_of(other)));
+	return load_defer(l, ERR_INVALID, key, other);
 }
 
 /* Returns the earlier port that p replaces in Compose, without its claim; or NULL. */

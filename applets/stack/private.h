@@ -3,6 +3,7 @@
 #define SB_STACK_PRIVATE_H
 #include "applets/stack/load.h"
 #include "base/map.h"
+#include "codec/tar.h"
 #include "codec/yaml.h"
 #include "model/run.h"
 #include "model/service.h"
@@ -40,6 +41,8 @@ struct payload_entry {
 	int external;
 	/* Compose reads only what a service uses. Until then: the mapping, else NULL. */
 	const struct yaml *unread;
+	const char *path;	/* of its file, if `file` describes that; else NULL */
+	struct tar_entry file;
 };
 
 struct volume_entry {
@@ -79,6 +82,11 @@ int load_error(struct loader *l, int err, const struct yaml *at, const char *for
 int load_placed(struct loader *l, int err, const struct yaml *at);
 void load_warn(struct loader *l, const struct yaml *at, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
+
+/* Returns err; or 0, and notes l->msg as a struct stack_fault of the service being loaded. */
+int load_defer(struct loader *l, int err, const char *claim, const char *other);
+/* The file's name for source->typed. */
+#define LOAD_TYPED "(options)"
 
 /* Returns "FILE:LINE:COLUMN: path". */
 const char *load_place(struct loader *l, const struct yaml *at);
@@ -239,9 +247,9 @@ int interfaces_attach(struct loader *l, const struct yaml *service, struct servi
 
 int secrets_load(struct loader *l, const struct yaml *node);
 int configs_load(struct loader *l, const struct yaml *node);
-/* Appends a service's secrets or configs (NULL: none) to `to`, as struct payload_reference. */
+/* Appends a service's secrets or configs (NULL: none) to its container. */
 int payloads_attach(struct loader *l, const struct yaml *node, enum payload_kind kind,
-		    struct list *to);
+		    struct container_spec *c);
 /* Copies all secrets and configs of the top level to l->stack. */
 void payloads_finish(struct loader *l);
 
@@ -249,6 +257,9 @@ int volumes_load(struct loader *l, const struct yaml *node);
 /* Returns the `device` of a top-level volume that binds a folder with the local driver, or NULL. */
 struct yaml *volumes_bound_folder(const struct yaml *volume);
 int mounts_load(struct loader *l, const struct yaml *value, void *to);	/* struct list */
+/* Appends a read-only bind of one of the user's folders. 0 or an error. */
+int mounts_add_folder(struct loader *l, const struct yaml *at, const char *source,
+		      const char *target, struct list *to);
 int ports_load(struct loader *l, const struct yaml *value, void *to);	/* struct list */
 int services_load(struct loader *l, const struct yaml *node);
 /* Returns 1 for the value "service:NAME" or "container:NAME". value may be NULL. */

@@ -9,6 +9,7 @@
 #include "applets/stack/private.h"
 #include "base/ascii.h"
 #include "base/id.h"
+#include "crypt/sha256.h"
 #include "docker/reference.h"
 
 struct health_draft {
@@ -368,6 +369,9 @@ static int finish_container(struct loader *l, const struct yaml *node, struct dr
 	if (!d->c.image || !*d->c.image)
 		return load_fail(l, node, load_is_compose(l) ? "needs \"image\" or \"build\"" :
 				 "an image is required: stacks do not build images");
+	if (load_is_compose(l) && strlen(d->c.image) == SHA256_HEX - 1 &&
+	    !d->c.image[strspn(d->c.image, "0123456789abcdef")])
+		d->c.image = arena_printf(l->arena, "sha256:%s", d->c.image);
 	if (!reference_is_valid(slice_of(d->c.image)))
 		return load_fail(l, yaml_get(node, "image"), "image \"%s\" is not a valid name",
 				 d->c.image);
@@ -378,9 +382,9 @@ static int finish_container(struct loader *l, const struct yaml *node, struct dr
 		load_leave(l);
 	}
 	if (err == 0)
-		err = payloads_attach(l, d->secrets, PAYLOAD_SECRET, &d->c.secrets);
+		err = payloads_attach(l, d->secrets, PAYLOAD_SECRET, &d->c);
 	if (err == 0)
-		err = payloads_attach(l, d->configs, PAYLOAD_CONFIG, &d->c.configs);
+		err = payloads_attach(l, d->configs, PAYLOAD_CONFIG, &d->c);
 	d->c.labels = load_stack_labels(l, &d->c.labels);
 	d->c.privileges_text = SLICE(PRIVILEGES);
 	d->c.healthcheck = d->health ? &d->health->config : NULL;
