@@ -159,7 +159,8 @@ class Check(unittest.TestCase):
         self.assertEqual(self.run_in_tree(".ci/run"), 0)
         for name in ["upgrade", "database", "browser", "service_life"]:
             self.assertIn(f"tests/lab/run test_{name}.sh", self.calls)
-        self.assertEqual(self.lines[-1], f"{len(self.calls)} passed, 0 failed")
+        tests = [call for call in self.calls if not call.startswith("tools/engines get")]
+        self.assertEqual(self.lines[-1], f"{len(tests)} passed, 0 failed")
 
     def test_ci_fails_if_a_part_fails_or_a_users_test_skips(self):
         for how in [{"SKIPS": "*browser.sh"}, {"SKIPS_ALL": "*upgrade.sh"},
