@@ -37,5 +37,6 @@ uint64_t causes_to_store(uint64_t causes, uint32_t level)
 {
 	if (level < CAUSES_LEVEL || !causes)
 		return 0;
-	return causes & CAUSES_KNOWN ? causes & CAUSES_KNOWN : CAUSE_OTHER;
+	causes &= level == CAUSES_LEVEL ? CAUSES_OF_LEVEL_2 : CAUSES_KNOWN;
+	return causes ? causes : CAUSE_OTHER;
 }

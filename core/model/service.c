@@ -1,6 +1,7 @@
 /* The tables of service.h, with the JSON keys and the omissions of Docker's API (definitions
  * ServiceSpec, TaskSpec, Service; docker-swarm facts 2.2). */
 #include "model/task.h"
+#include "model/in_place.h"
 #include "model_private.h"
 #include "model/service.h"
 
@@ -546,6 +547,7 @@ static const struct field service_fields[] = {
 	ROW(service, registry_auth, "RegistryAuth", FIELD_STRING, OMIT | FIELD_INTERNAL),
 	ROW_TABLE(service, job_status, "JobStatus", FIELD_POINTER, OMIT, &job_status_table),
 	ROW(service, rebalancing_since, "RebalancingSince", FIELD_TIME, OMIT),
+	ROW_TABLE(service, wish, "SwarmboxWish", FIELD_POINTER, SINCE(3), &wish_table),
 	ROW(service, homes, "Homes", FIELD_STRINGS, OMIT | FIELD_INTERNAL),
 	ROW_TABLE(service, copies, "Copies", FIELD_LIST, OMIT | FIELD_INTERNAL, &volume_copy_table),
 	ROW(service, image_configs, "ImageConfigs", FIELD_LABELS, SINCE(2) | FIELD_INTERNAL),

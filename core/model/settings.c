@@ -20,6 +20,7 @@ enum {
 static const char *const probes_names[] = { "on", "off", NULL };
 static const char *const missed_names[] = { "run", "skip", NULL };
 static const char *const overlap_names[] = { "skip", "replace", NULL };
+static const char *const restart_names[] = { "new-task", "in-place", NULL };
 static const char *const short_names_names[] = { "inside", "forward", NULL };
 static const char *const traefik_labels_names[] = { "follow", "ignore", NULL };
 static const char *const volumes_names[] = { "wait", "leave", NULL };
@@ -97,6 +98,9 @@ const struct setting settings_table[] = {
 	  .help = "The service whose containers' shared memory the tasks use" },
 	{ SETTING(SHARE_VOLUMES_LABEL, CONTAINER, 2, TEXT, shared_volumes),
 	  .help = "The services whose containers' mounts the tasks get, as in data,logs:ro" },
+	{ SETTING(RESTART_LABEL, CONTAINER, 3, CHOICE, restart_way), .choices = restart_names,
+	  .refusal = "label " RESTART_LABEL ": \"$\" is neither new-task nor in-place",
+	  .help = "Whether a container that has ended is replaced, or started again by its node" },
 
 	{ SETTING(GW_PRIORITY_OPTION, INTERFACE, 2, TEXT, gw_priority),
 	  .help = "A number; the network with the highest has the default route (Docker 28)" },

@@ -40,6 +40,7 @@ static const struct field task_status_fields[] = {
 		  &container_status_table),
 	ROW_TABLE(task_status, port_status, "PortStatus", FIELD_STRUCT, 0, &port_status_table),
 	ROW(task_status, causes, "SwarmboxCauses", FIELD_U64, SINCE(CAUSES_LEVEL)),
+	ROW_TABLE(task_status, run, "SwarmboxRun", FIELD_POINTER, SINCE(3), &task_run_table),
 	{ 0 },
 };
 const struct table task_status_table = {
@@ -122,6 +123,10 @@ static const struct field task_fields[] = {
 	ROW(task, awaits_health, "AwaitsHealth", FIELD_BOOL, SINCE(2) | FIELD_INTERNAL),
 	ROW_TABLE(task, group_volumes, "PodVolumes", FIELD_LIST, SINCE(2) | FIELD_INTERNAL,
 		  &mount_table),
+	ROW_TABLE(task, wish, "SwarmboxWish", FIELD_POINTER, SINCE(3), &wish_table),
+	ROW(task, is_lost, "Lost", FIELD_BOOL, SINCE(3) | FIELD_INTERNAL),
+	ROW(task, may_restart_alone, "RestartsAlone", FIELD_BOOL, SINCE(3) | FIELD_INTERNAL),
+	ROW(task, is_held, "Held", FIELD_BOOL, SINCE(3) | FIELD_INTERNAL),
 	{ 0 },
 };
 const struct table task_table = { "Task", sizeof(struct task), TABLE_NO_EXTRA, task_fields };
@@ -133,8 +138,13 @@ int task_is_attachment(const struct task *t)
 
 int task_is_active(const struct task *t)
 {
-	return t->desired_state <= TASK_COMPLETE &&
+	return t->desired_state <= TASK_COMPLETE && !t->is_lost &&
 	       !(t->job_iteration && t->status.state == TASK_COMPLETE);
+}
+
+int task_shown_desire(const struct task *t)
+{
+	return t->is_lost ? TASK_SHUTDOWN : t->desired_state;
 }
 
 int task_is_of_run(const struct service *s, const struct task *t)
@@ -150,8 +160,9 @@ int task_is_dead(const struct task *t)
 
 int task_ended_by_itself(const struct task *t)
 {
-	return t->status.state == TASK_COMPLETE || t->status.state == TASK_FAILED ||
-		t->status.state == TASK_REJECTED;
+	if (t->status.state == TASK_FAILED || t->status.state == TASK_REJECTED)
+		return !(t->status.causes & CAUSE_INTERRUPTED);
+	return t->status.state == TASK_COMPLETE || in_place_has_ended(t);
 }
 
 static int is_one_off(const struct task_spec *spec)
@@ -166,6 +177,8 @@ int task_may_succeed(const struct service *s)
 
 int task_has_succeeded(const struct task *t)
 {
+	if (in_place_has_ended(t))
+		return t->status.run->exit_code == 0 && is_one_off(&t->spec);
 	return t->status.state == TASK_COMPLETE && (t->job_iteration || is_one_off(&t->spec));
 }
 
@@ -191,6 +204,8 @@ int task_has_begun(const struct task *t)
 {
 	const struct container_status *c = t->status.container_status;
 
+	if (t->status.run && (!task_is_dead(t) || in_place_has_ended(t)))
+		return t->status.run->started_at && t->status.run->activity != ACTIVITY_STOPPED;
 	if (t->status.state == TASK_STARTING)
 		return c && c->pid;
 	if (t->status.state == TASK_FAILED)

@@ -28,7 +28,10 @@ enum cause {
 	CAUSE_GROUP_MOVES = 1 << 9, /* the tasks that it must run with have to leave their node */
 	/* A guest (model/share.h) has ended, or cannot start, for lack of its owner's container. */
 	CAUSE_OWNER_ENDED = 1 << 10,
-	CAUSES_KNOWN = (1 << 11) - 1,
+	CAUSES_OF_LEVEL_2 = (1 << 11) - 1,
+	/* A task has failed because its host or engine stopped. That uses up no attempt. */
+	CAUSE_INTERRUPTED = 1 << 11,
+	CAUSES_KNOWN = (1 << 12) - 1,
 };
 
 enum { CAUSES_LEVEL = 2 }; /* from this level on, the swarm stores them */

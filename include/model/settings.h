@@ -27,6 +27,7 @@
 #define SCHEDULE_ZONE_LABEL    "swarmbox.schedule.zone"
 #define VOLUME_WAIT_LABEL      "swarmbox.volume.wait"
 #define PUSHED_LABEL	       "swarmbox.image"
+#define RESTART_LABEL	       "swarmbox.restart"
 #define SHARE_IPC_LABEL	       "swarmbox.share.ipc"
 #define SHARE_NETWORK_LABEL    "swarmbox.share.network"
 #define SHARE_PID_LABEL	       "swarmbox.share.pid"
@@ -80,6 +81,7 @@ struct schedule {
 enum short_names { SHORT_NAMES_INSIDE, SHORT_NAMES_FORWARD };
 enum traefik_labels { TRAEFIK_LABELS_FOLLOW, TRAEFIK_LABELS_IGNORE };
 enum volumes_mode { VOLUMES_WAIT, VOLUMES_LEAVE };
+enum restart_way { RESTART_BY_NEW_TASK, RESTART_IN_PLACE };
 enum schedule_missed { MISSED_RUN, MISSED_SKIP };
 enum schedule_overlap { OVERLAP_SKIP, OVERLAP_REPLACE };
 
@@ -99,6 +101,7 @@ struct settings {
 	int64_t volume_wait_ns; /* -1: no limit */
 	/* of a service's container */
 	const char *pushed_image;
+	int restart_way; /* enum restart_way */
 	const char *shared_network, *shared_pid, *shared_ipc, *shared_volumes; /* see share.h */
 	/* of a service's interface; model/interface.h checks the texts */
 	const char *ip, *ip6, *mac_address, *link_local_ips, *gw_priority;

@@ -1,7 +1,8 @@
-/* task.h - tasks: each runs once, on one node, and its state only moves forward. Pure. */
+/* task.h - tasks: each runs on one node, and its state only moves forward. Pure. */
 #ifndef SB_MODEL_TASK_H
 #define SB_MODEL_TASK_H
 #include "model/causes.h"
+#include "model/in_place.h"
 #include "model/service.h"
 
 /* In order of time; the observed state never goes back (as in swarmkit's task model). The JSON text
@@ -37,6 +38,7 @@ struct task_status {
 	struct container_status *container_status;
 	struct port_status port_status;
 	uint64_t causes;	/* enum cause; read them with causes_of_status */
+	struct task_run *run;	/* NULL: its container starts only once, or does not exist yet */
 };
 
 struct attached_network_spec {
@@ -107,6 +109,16 @@ struct task {
 	/* internal: the swarm's default when the task was created, if its spec has no driver */
 	const struct driver_config *log_driver;
 	int awaits_check;	/* internal: it starts only after TRANSFER_CHECK (session.h) */
+	const struct task_wish *wish;	/* NULL: no user has stopped or started its slot */
+	/* Internal: its node was down, and it may yet be replaced elsewhere. The node leaves its
+	 * container alone, and starts it only with may_restart_alone. */
+	int is_lost;
+	/* Internal: the managers cannot replace it elsewhere by themselves. While no manager
+	 * answers, its node restarts it in place, by its policy. */
+	int may_restart_alone;
+	/* Internal: it starts after other services. If its container has stopped with its host or
+	 * engine, a node with a session reports ACTIVITY_HELD, and waits until this is 0. */
+	int is_held;
 	/* Internal, for tasks that run together (model/share.h): */
 	struct strings owners;	/* ids of the tasks that it shares with; set with its node */
 	int awaits_health;	/* it starts only when they are healthy */
@@ -122,15 +134,17 @@ extern const char *const task_state_names[];
 /* Returns 1 for a task that only keeps a user's container in a network of the swarm. Its node runs
  * that container, whose name is service_name. It has no service: service_id is its own id. */
 int task_is_attachment(const struct task *t);
-/* Returns 1 if the task should run: nothing has ordered it to stop, and it is not a job's task that
- * has completed. */
+/* Returns 1 if the task should run: nothing has ordered it to stop, it is not lost, and it is not a
+ * job's task that has completed. */
 int task_is_active(const struct task *t);
+/* Returns the desired state that users see: SHUTDOWN for a lost task, as in Docker. */
+int task_shown_desire(const struct task *t);
 /* Returns 1 if the task belongs to the last run of its job, or to a service that is no job. */
 int task_is_of_run(const struct service *s, const struct task *t);
 /* Returns 1 if the observed state is beyond RUNNING: the container does not run. */
 int task_is_dead(const struct task *t);
-/* Returns 1 if the task ended without an order to stop, and not because its node was drained or
- * lost. */
+/* Returns 1 if the task ended without an order to stop, and not with its host or engine. A
+ * container that is kept counts, too (in_place_has_ended). */
 int task_ended_by_itself(const struct task *t);
 /* Returns 1 if the service's tasks get no successor after an exit with 0: it is a job, or a one-off
  * service, whose restart condition is "none" or "on-failure". */

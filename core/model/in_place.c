@@ -1,0 +1,68 @@
+/* Implements in_place.h. */
+#include "model/in_place.h"
+#include "model/settings.h"
+#include "model/task.h"
+#include "model_private.h"
+
+#define ADDED SINCE(IN_PLACE_LEVEL)
+
+const char *const wish_names[] = { "start", "stop", "restart", NULL };
+const char *const activity_names[] = {
+	"up", "restarting", "held", "ended", "stopped", "paused", NULL,
+};
+const char *const checkup_names[] = { "none", "starting", "healthy", "unhealthy", NULL };
+
+static const struct field wish_fields[] = {
+	ROW(task_wish, serial, "Serial", FIELD_U64, ADDED),
+	ROW_ENUM(task_wish, kind, "Kind", wish_names, ADDED),
+	ROW(task_wish, timeout, "Timeout", FIELD_I64_OPT, ADDED),
+	{ 0 },
+};
+const struct table wish_table = { "Wish", sizeof(struct task_wish), TABLE_NO_EXTRA, wish_fields };
+
+static const struct field task_run_fields[] = {
+	ROW_ENUM(task_run, activity, "Activity", activity_names, ADDED),
+	ROW_ENUM(task_run, health, "Health", checkup_names, ADDED),
+	ROW(task_run, health_output, "HealthOutput", FIELD_STRING, ADDED),
+	ROW(task_run, restarts, "Restarts", FIELD_U64, ADDED),
+	ROW(task_run, exit_code, "ExitCode", FIELD_I64, ADDED),
+	ROW(task_run, started_at, "StartedAt", FIELD_TIME, ADDED),
+	ROW(task_run, ended_at, "EndedAt", FIELD_TIME, ADDED),
+	ROW(task_run, fulfilled, "Fulfilled", FIELD_U64, ADDED),
+	{ 0 },
+};
+const struct table task_run_table = { "TaskRun", sizeof(struct task_run), TABLE_NO_EXTRA,
+				      task_run_fields };
+
+int in_place_is_set(const struct task_spec *spec)
+{
+	const struct container_spec *c = spec->container_spec;
+
+	return c && labels_get(&c->labels, RESTART_LABEL) &&
+	       settings_of_container(c).restart_way == RESTART_IN_PLACE;
+}
+
+int in_place_is_pending(const struct task *t)
+{
+	return t->wish && (!t->status.run || t->status.run->fulfilled < t->wish->serial);
+}
+
+int in_place_is_stopped(const struct task *t)
+{
+	return t->wish && t->wish->kind == WISH_STOP;
+}
+
+int in_place_has_ended(const struct task *t)
+{
+	return t->status.run && t->status.run->activity == ACTIVITY_ENDED &&
+	       (!in_place_is_pending(t) || in_place_is_stopped(t));
+}
+
+int in_place_is_well(const struct task *t)
+{
+	const struct task_run *run = t->status.run;
+
+	return t->status.state == TASK_RUNNING &&
+	       (!run || (run->activity == ACTIVITY_UP &&
+			 (run->health == CHECKUP_NONE || run->health == CHECKUP_HEALTHY)));
+}

@@ -1,0 +1,65 @@
+/* in_place.h - tasks whose node stops and starts the same container. Pure.
+ *
+ * Such a task keeps the desired state RUNNING, and does not end with its container. Its observed
+ * state only moves forward: to READY when the container is created, to STARTING at its first start,
+ * and to RUNNING when it is first healthy. Beside that, struct task_run says what the container
+ * does now, and struct task_wish what a user has last asked of it.
+ */
+#ifndef SB_MODEL_IN_PLACE_H
+#define SB_MODEL_IN_PLACE_H
+#include "model/table.h"
+
+enum { IN_PLACE_LEVEL = 3 };
+
+enum wish_kind {
+	WISH_START, /* starts a container that is stopped or has ended; leaves any other alone */
+	WISH_STOP, /* a new task's container is only created */
+	WISH_RESTART,
+};
+
+/* A node carries out each wish once. A new task inherits the last wish of its slot. */
+struct task_wish {
+	uint64_t serial; /* a later wish has a higher one */
+	int kind; /* enum wish_kind */
+	int64_t *timeout; /* ns from the stop signal to the kill; NULL: the spec's grace period */
+};
+
+enum activity {
+	ACTIVITY_UP,
+	ACTIVITY_RESTARTING, /* it waits for its next start */
+	ACTIVITY_HELD, /* likewise, until the managers clear task.is_held */
+	ACTIVITY_ENDED, /* by itself, and its restart policy does not start it again */
+	ACTIVITY_STOPPED, /* by a wish */
+	ACTIVITY_PAUSED,
+};
+
+enum checkup { CHECKUP_NONE, CHECKUP_STARTING, CHECKUP_HEALTHY, CHECKUP_UNHEALTHY };
+
+/* A part of a task's status. A task that is shut down keeps ACTIVITY_ENDED and its exit code. */
+struct task_run {
+	int activity; /* enum activity */
+	int health; /* enum checkup */
+	const char *health_output; /* of the last check, while the container is unhealthy */
+	uint64_t restarts; /* after the program's own ends; not for wishes, reboots or the engine */
+	int64_t exit_code; /* of its last end */
+	int64_t started_at, ended_at; /* Unix ns of its last start and end; 0: never */
+	uint64_t fulfilled; /* serial of the last wish that the node has carried out */
+};
+
+extern const struct table wish_table, task_run_table;
+extern const char *const wish_names[], *const activity_names[], *const checkup_names[];
+
+struct task;
+struct task_spec;
+
+/* Returns 1 if the tasks of this spec restart in place (RESTART_LABEL). */
+int in_place_is_set(const struct task_spec *spec);
+/* Returns 1 if the task has a wish that its node has yet to carry out. */
+int in_place_is_pending(const struct task *t);
+/* Returns 1 if the task's last wish is to stop. */
+int in_place_is_stopped(const struct task *t);
+/* Returns 1 if the task's container has ended for good, and no wish starts it again. */
+int in_place_has_ended(const struct task *t);
+/* Returns 1 if the container of any task runs now, and is healthy or has no check. */
+int in_place_is_well(const struct task *t);
+#endif
