@@ -44,6 +44,7 @@ struct cli_request {
 	int (*upload)(void *context, struct buf *out, struct errmsg *msg);
 	uint64_t idle_ms;
 	const char *registry_config;	/* the header X-Registry-Config, or NULL */
+	int hijacks;		/* with `piece`: a stream in both directions, see `send` below */
 };
 
 struct cli_answer {
@@ -83,6 +84,8 @@ struct cli {
 	/* Sends a request. 0 with any status, or an error of api_client_exchange with msg. */
 	int (*exchange)(struct cli *cli, const struct cli_request *r, struct arena *a,
 			struct cli_answer *answer, struct errmsg *msg);
+	/* As api_client_send, for the request that hijacks. */
+	int (*send)(struct cli *cli, struct slice bytes);
 	void (*write)(struct cli *cli, int to, struct slice text);	/* to: CLI_OUT or CLI_ERR */
 	uint64_t (*now_ms)(struct cli *cli);
 	int64_t (*wall_ns)(struct cli *cli);

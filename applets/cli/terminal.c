@@ -53,6 +53,7 @@ struct world {
 	struct api_client_web web;
 	struct web_trust trust;
 	int busy;	/* a stream is using it */
+	pid_t user;	/* the process of the last request */
 };
 
 /* Sends a request. Uses a second connection while a stream occupies the first one. */
@@ -67,6 +68,12 @@ static int send_api_request(struct world *w, struct api_client_exchange *x, stru
 			return err;
 		api_client_init(&w->client, address);
 	}
+	/* A copy of the process must not use its parent's connections. */
+	if (w->user && w->user != getpid()) {
+		api_client_done(&w->other);
+		w->busy = 1;
+	}
+	w->user = getpid();
 	if (w->busy) {
 		w->other.host = w->client.host;
 		return api_client_exchange(&w->other, x, msg);
@@ -124,6 +131,7 @@ static int exchange_request(struct cli *cli, const struct cli_request *r, struct
 			!r->registry_auth ? "" :
 			arena_printf(a, "X-Registry-Auth: %s\r\n", r->registry_auth)),
 		.body = r->body,
+		.upgrade = slice_of(r->hijacks ? "tcp" : NULL),
 	};
 	struct buf body;
 	struct api_client_exchange x = {
@@ -144,11 +152,16 @@ static int exchange_request(struct cli *cli, const struct cli_request *r, struct
 	if (err < 0)
 		name_users_address(cli, msg);
 	if (err == 0) {
-		answer->status = x.status;
+		answer->status = r->hijacks && x.status == 101 ? 200 : x.status;
 		answer->body = arena_copy(a, buf_slice(&body));
 	}
 	buf_done(&body);
 	return err;
+}
+
+static int send_hijacked(struct cli *cli, struct slice bytes)
+{
+	return api_client_send(&((struct world *)cli->world)->client, bytes);
 }
 
 static uint64_t now_ms(struct cli *cli)
@@ -335,6 +348,7 @@ static int run_command(const struct applet *applet, const struct command *comman
 		.wait = wait_ms, .read_file = read_whole, .read_secret = read_secret,
 		.env = get_environment, .folder = current_folder,
 		.window = terminal_input_window, .pass_input = terminal_input_pass,
+		.send = send_hijacked,
 		.read_key = terminal_input_key, .stream = &terminal_stream,
 		.ask_program = terminal_program_ask,
 	};

@@ -24,6 +24,8 @@ struct member {
 	int is_tied; /* to a host, by binds_tie */
 	const struct service *stored; /* after project_read_swarm; NULL: the swarm lacks it */
 	const struct json *image; /* from the manager's engine, or NULL */
+	/* Of binds that travel; the host's own tasks read the live ones themselves. */
+	struct strings copied_sources, live_sources;
 };
 
 struct project {
@@ -101,6 +103,8 @@ const char *project_task_name(struct arena *a, const char *key, const struct tas
 struct host {
 	const char *node_id, *name, *time;
 	int is_here; /* the command runs on it */
+	int is_alone; /* the swarm has no other node */
+	uint64_t level; /* of the swarm */
 };
 
 enum builder { BUILDER_AUTO, BUILDER_DOCKER, BUILDER_MANAGER };

@@ -83,12 +83,18 @@ static int find_manager_host(struct up *u)
 {
 	struct cli *cli = u->project.cli;
 	struct slice address = slice_of(cli->host);
-	const struct json *info;
+	const struct json *info, *swarm = NULL;
+	uint64_t nodes = 0;
 	struct buf name;
 	int err = cli_get(cli, cli->arena, "/info", &info, &u->msg);
 
+	if (err == 0)
+		err = cli_get(cli, cli->arena, "/swarm", &swarm, &u->msg);
 	if (err < 0)
 		return err;
+	(void)json_to_u64(json_get(swarm, "SwarmboxLevel"), &u->host.level); /* absent at level 1 */
+	u->host.is_alone =
+		json_to_u64(json_get(json_get(info, "Swarm"), "Nodes"), &nodes) == 0 && nodes == 1;
 	u->host.node_id = json_text(cli->arena, json_get(info, "Swarm"), "NodeID");
 	u->host.name = json_text(cli->arena, info, "Name");
 	u->host.time = json_text(cli->arena, info, "SystemTime");
@@ -317,6 +323,7 @@ int up_run(struct cli *cli)
 	status = stack_deploy(cli, &stack, &how, &plan);
 	if (status != 0)
 		return status;
+	travel_tell(p, &u.host);
 	takeover_remove_containers(p, u.containers);
 	if (u.o.detach <= 0 && u.o.wait <= 0 && u.o.no_start <= 0)
 		return attach_project(p, &u.o, u.host.time);

@@ -30,6 +30,7 @@
 #include "applets/daemon/managing/disk.h"
 #include "applets/daemon/managing/managing.h"
 #include "applets/daemon/managing/page.h"
+#include "applets/daemon/managing/sources.h"
 #include "applets/daemon/metrics/exporter.h"
 #include "applets/daemon/metrics/own_problems.h"
 #include "applets/daemon/network/network.h"
@@ -53,6 +54,7 @@ enum {
 
 struct managing_parts {
 	struct managing machine;
+	struct sources sources;
 	struct peers peers;
 	struct recorder recorder;
 	struct manager_disk disk;
@@ -192,6 +194,12 @@ static void meet_engine(struct daemon *d, const struct effect_engine_versions *x
 	dns_settings_store(d->config->run_dir, d->config->engine_path, x->is_podman);
 }
 
+static void write_task_files(struct daemon *d, const struct effect_task_files *x)
+{
+	working_task_files(&d->working, x);
+	sources_link(&d->managing.sources, x);
+}
+
 static void set_managers(struct daemon *d, const struct effect *x)
 {
 	links_effect(&d->managing.peers, x);
@@ -265,7 +273,7 @@ static void carry_out_effect(struct daemon *d, enum who who, const struct effect
 	case EFFECT_ENGINE_VERSIONS: meet_engine(d, &x->engine_versions); break;
 	case EFFECT_TRAFFIC: network_traffic(&d->network); break;
 	case EFFECT_PROCESSES: working_processes(&d->working, &x->processes); break;
-	case EFFECT_TASK_FILES: working_task_files(&d->working, &x->task_files); break;
+	case EFFECT_TASK_FILES: write_task_files(d, &x->task_files); break;
 	case EFFECT_RESOLVER: task_files_resolver(d->config->run_dir, &x->resolver); break;
 	case EFFECT_PUBLISH:
 		network_publish(&d->network, &x->publish);
@@ -399,6 +407,7 @@ static void begin_machines(struct daemon *d)
 	struct event start = { .kind = EVENT_START,
 			       .start = { d->managing.disk.storage.wal.last } };
 
+	sources_start(&d->managing.sources);
 	managing_begin(&d->managing.machine, &start);
 	/* Deliver all four before their effects: both ends must know the session before the first
 	 * message arrives. */
@@ -429,6 +438,7 @@ static void end_daemon(struct daemon *d)
 	renewal_done(&d->cluster.renewal);
 	backup_done(&d->managing.backup);
 	jobs_done(&d->jobs);
+	sources_done(&d->managing.sources);
 	firewall_stop(&d->firewall);
 	network_done(&d->network);
 	address_watch_stop(&d->address_watch);
@@ -550,6 +560,8 @@ static void wire_managing_parts(struct daemon *d)
 {
 	d->managing.machine = (struct managing){
 		.config = d->config, .node = &d->node, .recorder = &d->managing.recorder };
+	d->managing.sources = (struct sources){
+		.loop = &d->loop, .managing = &d->managing.machine, .problems = &d->problems };
 	d->managing.peers = (struct peers){
 		.loop = &d->loop, .config = d->config, .queue = &d->queue, .process = &d->process,
 		.node = &d->node, .managing = &d->managing.machine };

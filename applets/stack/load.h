@@ -102,7 +102,6 @@ struct stack_service {
 	struct strings owners;	/* keys of the services that it shares with (model/share.h) */
 	uint32_t group;		/* equal for services that run together */
 	int lends_volumes;	/* another service names it in `volumes_from` */
-	struct strings optional;	/* names in its `after` that may fail */
 	struct strings env;	/* the container's, without the escapes for templates */
 	struct list binds;	/* struct stack_bind */
 	struct stack_build *build;	/* or NULL */

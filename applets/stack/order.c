@@ -87,8 +87,6 @@ static int add_dependency(struct order *o, struct vertex *v, const struct yaml *
 		run_until_complete(o->l, (size_t)(other - o->all));
 	if (d.condition == CONDITION_STARTED)
 		load_string(o->l, &details_of_vertex(o, v)->started, scoped);
-	if (!d.required)
-		load_string(o->l, &details_of_vertex(o, v)->optional, scoped);
 	if (d.restart && load_is_compose(o->l))
 		load_string(o->l, &details_of_vertex(o, v)->restarts_with, scoped);
 	v->before[v->after.count] = (uint32_t)(other - o->all);

@@ -10,6 +10,7 @@
 #include "docker/podman.h"
 #include "model/interface.h"
 #include "model/run.h"
+#include "model/sent.h"
 #include "model/settings.h"
 #include "model/share.h"
 
@@ -202,22 +203,41 @@ static void put_raw(struct create *c, const char *key, struct slice json)
 	json_write_raw(c->w, slice_of(fill_template(c, arena_str(c->a, json), 1)));
 }
 
+/* Writes the mount of a file or link in the task's folder. */
+static void put_task_file(struct create *c, const char *prefix, uint32_t number, const char *target)
+{
+	json_open_object(c->w);
+	put_filled(c, "Type", "bind");
+	put_filled(c, "Source", arena_printf(c->a, "%s/%s/%s%u", c->files_dir, c->task->meta.id,
+					     prefix, (unsigned)number));
+	put_filled(c, "Target", target);
+	json_put_bool(c->w, "ReadOnly", 1);
+	json_close_object(c->w);
+}
+
 /* Writes the mounts of secrets or configs; number is that of the first file. */
 static void put_payloads(struct create *c, const struct list *all, const char *folder,
 			 uint32_t number)
 {
 	for (uint32_t i = 0; i < all->count; i++) {
-		const char *name = LIST_AT(all, struct payload_reference, i)->file->name;
+		const struct payload_reference *r = LIST_AT(all, struct payload_reference, i);
+		const char *name = r->file->name;
 
-		json_open_object(c->w);
-		put_filled(c, "Type", "bind");
-		put_filled(c, "Source",
-			   arena_printf(c->a, "%s/%s/%u", c->files_dir, c->task->meta.id,
-					(unsigned)(number + i)));
-		put_filled(c, "Target", *name == '/' ? name :
-			   arena_printf(c->a, "%s/%s", folder, name));
-		json_put_bool(c->w, "ReadOnly", 1);
-		json_close_object(c->w);
+		if (!sent_path_of(c->spec, r))
+			put_task_file(c, "", number + i, *name == '/' ? name :
+				      arena_printf(c->a, "%s/%s", folder, name));
+	}
+}
+
+static void put_sent_binds(struct create *c)
+{
+	const struct list all = sent_list(c->a, c->spec);
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct sent_entry *e = LIST_AT(&all, struct sent_entry, i);
+
+		if (e->kind == SENT_BIND)
+			put_task_file(c, SENT_LINK, e->number, sent_target(e));
 	}
 }
 
@@ -253,6 +273,7 @@ static void put_mounts(struct create *c)
 		put_raw(c, "TmpfsOptions", m->tmpfs_options_text);
 		json_close_object(c->w);
 	}
+	put_sent_binds(c);
 	put_payloads(c, &c->spec->secrets, "/run/secrets", 0);
 	put_payloads(c, &c->spec->configs, "", c->spec->secrets.count);
 	json_close_array(c->w);
@@ -606,6 +627,8 @@ static void put_container_body(struct create *c)
 	put_filled(c, "WorkingDir", s->dir);
 	json_put_bool(c->w, "Tty", s->tty);
 	json_put_bool(c->w, "OpenStdin", s->open_stdin);
+	if (s->open_stdin && !s->tty && settings_of_container(s).is_one_off)
+		json_put_bool(c->w, "StdinOnce", 1);
 	put_filled_strings(c, "Entrypoint", &s->command);
 	put_filled_strings(c, "Cmd", &s->args);
 	put_container_env(c);

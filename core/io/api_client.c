@@ -20,6 +20,8 @@
 #include "io/entropy.h"
 #include "io/sock.h"
 
+enum { STATUS_UPGRADED = 101 };
+
 struct api_client_tls {
 	struct web web;
 	char buffer[TLS_BUFFER_FULL];
@@ -357,6 +359,13 @@ static int send_all(struct api_client *c, struct slice bytes, uint64_t deadline_
 	return 0;
 }
 
+int api_client_send(struct api_client *c, struct slice bytes)
+{
+	if (!bytes.len)
+		return shutdown(c->fd, SHUT_WR) < 0 ? ERR_IO : 0;
+	return send_all(c, bytes, 0, NULL);
+}
+
 /* Sends the body in chunks. A server that stops reading may have answered why, so a failure to
  * send is left to receive_answer. */
 static int send_upload(struct api_client *c, struct api_client_exchange *x, uint64_t deadline_ms,
@@ -428,7 +437,9 @@ static int take_answer_event(struct api_client *c, struct api_client_exchange *x
 		for (unsigned i = 0; x->headers && i < ev->head.header_count; i++)
 			buf_printf(x->headers, "%.*s:%.*s\n", SLICE_ARGS(ev->head.headers[i].name),
 				   SLICE_ARGS(ev->head.headers[i].value));
-		return 0;
+		/* Podman 4 answers an upgrade with 200, and a body until it closes. */
+		return x->request->upgrade.len && x->status == 200 &&
+		       x->piece(x->context, SLICE(""));
 	case HTTP_FETCH_PIECE:
 		if (x->piece && x->status / 100 == 2)
 			return x->piece(x->context, ev->body) ? 1 : 0;
@@ -448,6 +459,9 @@ static int take_answer_event(struct api_client *c, struct api_client_exchange *x
 		return errmsg_set(msg, ev->err == ERR_LIMIT ? ERR_LIMIT : ERR_CORRUPT, "%s: %s",
 			c->host, ev->why);
 	case HTTP_FETCH_RAW:
+		x->status = STATUS_UPGRADED;
+		return x->piece(x->context, SLICE("")) ||
+		       (ev->body.len && x->piece(x->context, ev->body));
 	case HTTP_FETCH_NONE:
 		break;
 	}
@@ -471,6 +485,11 @@ static int receive_answer(struct api_client *c, struct api_client_exchange *x, u
 		}
 		if (n < 0)
 			return n;
+		if (x->status == STATUS_UPGRADED) {
+			if (n == 0 || x->piece(x->context, (struct slice){ bytes, (size_t)n }))
+				return 0;
+			continue;
+		}
 		if (n == 0)
 			http_fetch_eof(&c->fetch);
 		else

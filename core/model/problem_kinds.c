@@ -53,6 +53,9 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 		"its container lacks '$1', which is needed for $2",
 		"Remove swarmbox's container, and run it again with that option and the same "
 		"volume" },
+	[PROBLEM_STALE_FILES] = { "stale-files", PROBLEM_WARNING,
+		"$2 has changed, but a task of service $1 reads an older copy",
+		"Run 'swarmbox compose up -d' in the project's folder" },
 
 	/* The kernel and the firewall */
 	[PROBLEM_IPTABLES] = { "iptables", PROBLEM_WARNING,

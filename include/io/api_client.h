@@ -39,7 +39,8 @@ struct api_client_exchange {
 	const struct http_request *request;
 	uint64_t timeout_ms;	/* for the whole exchange; 0: no limit */
 	/* If set, receives the body of a 2xx answer in pieces, and `body` stays empty. A non-zero
-	 * result ends the exchange. */
+	 * result ends the exchange. With request->upgrade, it first gets an empty slice, and then
+	 * all that the server sends until it closes. */
 	int (*piece)(void *context, struct slice bytes);
 	void *context;
 	int status;		/* out */
@@ -76,4 +77,7 @@ int api_client_connect(const char *name, uint16_t port, uint64_t timeout_ms, str
  * can do.
  */
 int api_client_exchange(struct api_client *c, struct api_client_exchange *x, struct errmsg *msg);
+/* During such an upgraded exchange, sends bytes; no bytes end the sending. A copy of the process
+ * may call this, so not with TLS. 0 or ERR_IO. */
+int api_client_send(struct api_client *c, struct slice bytes);
 #endif

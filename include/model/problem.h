@@ -38,6 +38,7 @@ enum problem_kind {
 	PROBLEM_ENGINE_WARNING,
 	PROBLEM_HELPER,
 	PROBLEM_IMAGE_OPTION,
+	PROBLEM_STALE_FILES,
 
 	/* The kernel and the firewall */
 	PROBLEM_IPTABLES,

@@ -26,6 +26,10 @@
 #define SCHEDULE_OVERLAP_LABEL "swarmbox.schedule.overlap"
 #define SCHEDULE_ZONE_LABEL    "swarmbox.schedule.zone"
 #define VOLUME_WAIT_LABEL      "swarmbox.volume.wait"
+#define SOURCES_LABEL	       "swarmbox.sources"
+#define ONE_OFF_REMOVE_LABEL   "swarmbox.one-off.remove"
+#define ONE_OFF_LABEL	       "swarmbox.one-off"
+#define FILES_LABEL	       "swarmbox.files"
 #define PUSHED_LABEL	       "swarmbox.image"
 #define RESTART_LABEL	       "swarmbox.restart"
 #define SHARE_IPC_LABEL	       "swarmbox.share.ipc"
@@ -99,7 +103,11 @@ struct settings {
 	int schedule_missed, schedule_overlap; /* the enums above */
 	const char *schedule_zone;
 	int64_t volume_wait_ns; /* -1: no limit */
+	const char *sent_sources; /* see sent.h */
+	int64_t one_off_remove_ns; /* -1: never */
 	/* of a service's container */
+	const char *sent_files; /* see sent.h */
+	int is_one_off;
 	const char *pushed_image;
 	int restart_way; /* enum restart_way */
 	const char *shared_network, *shared_pid, *shared_ipc, *shared_volumes; /* see share.h */

@@ -69,6 +69,9 @@ struct effect_task_files {
 	struct slice task_id;
 	const struct task_file *files;
 	uint32_t count;		/* 0: remove the task's files; no event answers this */
+	struct slice service_id;
+	const struct sent_entry *sent;	/* model/sent.h: where some of the files belong */
+	uint32_t sent_count;
 };
 
 /* Overwrite a container's resolv.conf in the engine's folder. The file must stay the same one,

@@ -10,6 +10,8 @@ enum {
 };
 /* Turns read-only binds into secrets. The members' lists of binds keep the others. */
 void travel_prepare(struct project *p, const struct host *host);
+/* Says which of the chosen members' binds are copies. */
+void travel_tell(const struct project *p, const struct host *host);
 
 /* Gives the containers that Docker's Compose has for the project on the manager. ERR_IN_USE: one of
  * them runs. */

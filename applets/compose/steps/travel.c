@@ -1,6 +1,6 @@
 /* Read-only files of the user's travel as secrets, because they may be keys: each node keeps them
- * in memory, and new content replaces the tasks. A folder becomes an empty tmpfs with its files
- * mounted in it. */
+ * in memory, and new content replaces the tasks. See model/sent.h. Where that way is closed, a
+ * folder becomes an empty tmpfs with its files mounted in it. */
 #include <string.h>
 
 #include "applets/compose/steps/steps.h"
@@ -8,6 +8,8 @@
 #include "applets/spec/payloads.h"
 #include "codec/base64.h"
 #include "crypt/sha256.h"
+#include "model/sent.h"
+#include "model/settings.h"
 
 struct travel {
 	struct project *project;
@@ -15,12 +17,14 @@ struct travel {
 	struct strings written; /* sources that a service may write to */
 	struct map secrets; /* path -> name */
 	uint64_t files, bytes; /* that travel so far */
+	uint32_t binds; /* in the tree of the present member */
 };
 
-/* A file or an empty folder in a bind. */
+/* A file or a folder in a bind. */
 struct piece {
 	const char *below; /* "" or "/path" */
 	struct tar_entry entry;
+	int has_names;
 };
 
 static void add_bind_piece(struct arena *a, struct list *all, const struct piece *piece)
@@ -58,16 +62,16 @@ static const char *list_pieces(struct travel *t, const char *source, struct list
 		    queue.count + names.count > 4 * BINDS_FILES_MAX)
 			return arena_printf(a, "at most %d files with %d MiB travel in a project",
 					    BINDS_FILES_MAX, BINDS_BYTES_MAX >> 20);
-		if (!names.count)
-			add_bind_piece(a, pieces, &piece);
+		piece.has_names = names.count > 0;
+		add_bind_piece(a, pieces, &piece);
 		for (uint32_t k = 0; k < names.count; k++)
 			queue = strings_with(a, &queue,
 					     arena_printf(a, "%s/%s", piece.below, names.items[k]));
 	}
-	/* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): without names, it is a piece */
-	return queue.count == 1 && LIST_AT(pieces, struct piece, 0)->entry.kind == TAR_FOLDER ?
-		       "it is empty" :
-		       NULL;
+	for (uint32_t i = 0; i < pieces->count; i++)
+		if (LIST_AT(pieces, struct piece, i)->entry.kind == TAR_FILE)
+			return NULL;
+	return "it is empty";
 }
 
 /* The name does not depend on where the project lies. */
@@ -120,11 +124,14 @@ static const char *add_file_secret(struct travel *t, const char *path)
 	return NULL;
 }
 
-static void add_empty_folder(struct arena *a, struct list *mounts, const char *target)
+static void add_empty_folder(struct arena *a, struct list *mounts, const char *target,
+			     const struct tar_entry *e)
 {
-	const struct mount_draft draft = {
-		.type = MOUNT_TMPFS, .target = target, .read_only = 1, .tmpfs_mode = 0755
-	};
+	/* It belongs to root, so another owner needs the rights of all. */
+	const struct mount_draft draft = { .type = MOUNT_TMPFS,
+					   .target = target,
+					   .read_only = 1,
+					   .tmpfs_mode = e->uid ? 0755 : e->mode & 0777 };
 
 	mounts->items = arena_grow(a, mounts->items, mounts->count, sizeof(struct mount));
 	/* The draft is valid. */
@@ -145,14 +152,117 @@ static int is_hidden_piece(struct arena *a, const struct member *m, const char *
 	return 0;
 }
 
+static void refer_to_piece(struct travel *t, struct member *m, const char *source, const char *top,
+			   const struct piece *piece)
+{
+	struct arena *a = t->project->cli->arena;
+	struct list *secrets = &m->container->secrets;
+	const struct payload_reference r = payload_reference_new(
+		a, map_get(&t->secrets, slice_of(arena_printf(a, "%s%s", source, piece->below))),
+		arena_printf(a, "%s%s", top, piece->below), arena_printf(a, "%u", piece->entry.uid),
+		arena_printf(a, "%u", piece->entry.gid), piece->entry.mode & 0777);
+
+	secrets->items = arena_grow(a, secrets->items, secrets->count, sizeof(r));
+	*LIST_AT(secrets, struct payload_reference, secrets->count++) = r;
+}
+
+static void mount_each_piece(struct travel *t, struct member *m, const struct mount *bind,
+			     const struct list *pieces, struct list *mounts)
+{
+	struct arena *a = t->project->cli->arena;
+
+	for (uint32_t i = 0; i < pieces->count; i++) {
+		const struct piece *piece = LIST_AT(pieces, struct piece, i);
+		const char *target = arena_printf(a, "%s%s", bind->target, piece->below);
+
+		if (is_hidden_piece(a, m, bind->target, target))
+			continue;
+		if (piece->entry.kind == TAR_FILE)
+			refer_to_piece(t, m, bind->source, bind->target, piece);
+		else if (i == 0 || !piece->has_names)
+			add_empty_folder(a, mounts, target, &piece->entry);
+	}
+}
+
+static void add_label_line(struct arena *a, struct labels *all, const char *key, const char *line)
+{
+	const char *before = labels_get(all, key);
+
+	*all = labels_with(a, all, key, before ? arena_printf(a, "%s\n%s", before, line) : line);
+}
+
+static void add_pieces_to_tree(struct travel *t, struct member *m, const struct mount *bind,
+			       const struct list *pieces)
+{
+	struct arena *a = t->project->cli->arena;
+	const char *top = arena_printf(a, "%u%s", t->binds++, bind->target);
+
+	add_label_line(a, &m->container->labels, FILES_LABEL, top);
+	for (uint32_t i = 0; i < pieces->count; i++) {
+		const struct piece *piece = LIST_AT(pieces, struct piece, i);
+		const struct tar_entry *e = &piece->entry;
+
+		if (e->kind == TAR_FILE)
+			refer_to_piece(t, m, bind->source, arena_printf(a, SENT_PREFIX "%s", top),
+				       piece);
+		else
+			add_label_line(a, &m->container->labels, FILES_LABEL,
+				       arena_printf(a, "%s%s\t%u %u %u", top, piece->below, e->uid,
+						    e->gid, e->mode & 0777));
+	}
+	if (!t->host->is_here)
+		return;
+	if (t->binds == 1)
+		m->spec->labels = labels_with(a, &m->spec->labels, SOURCES_LABEL, t->host->node_id);
+	add_label_line(a, &m->spec->labels, SOURCES_LABEL,
+		       arena_printf(a, "%s\t%s", bind->target, bind->source));
+}
+
+/* Returns 1 if the path lies in the bind, and its source has nothing there. */
+static int lacks_mount_point(struct travel *t, const struct mount *bind, const char *folder,
+			     const char *name)
+{
+	struct arena *a = t->project->cli->arena;
+	const char *path = stack_path(a, folder, slice_of(name));
+	struct tar_entry found;
+
+	return stack_is_within(path, bind->target) &&
+	       t->project->edge->look(
+		       a, arena_printf(a, "%s%s", bind->source, path + strlen(bind->target)), 1,
+		       &found, NULL) < 0;
+}
+
+/* The engine cannot create a mount point in a read-only bind. */
+static int fits_in_tree(struct travel *t, const struct member *m, const struct mount *bind,
+			const struct list *pieces)
+{
+	const struct container_spec *c = m->container;
+	const struct payload_reference *secrets = c->secrets.items, *configs = c->configs.items;
+	int fits = t->host->level >= SENT_LEVEL && bind->target[1] &&
+		   !strpbrk(bind->source, "\t\n") && !strpbrk(bind->target, "\t\n");
+
+	for (uint32_t i = 0; i < pieces->count; i++)
+		fits &= !strpbrk(LIST_AT(pieces, struct piece, i)->below, "\t\n");
+	for (uint32_t i = 0; i < c->mounts.count; i++)
+		fits &= !lacks_mount_point(t, bind, "/",
+					   LIST_AT(&c->mounts, struct mount, i)->target);
+	for (uint32_t i = 0; i < c->secrets.count; i++)
+		fits &= !lacks_mount_point(t, bind, "/run/secrets", secrets[i].file->name);
+	for (uint32_t i = 0; i < c->configs.count; i++)
+		fits &= !lacks_mount_point(t, bind, "/", configs[i].file->name);
+	return fits;
+}
+
 /* Adds what replaces the bind to the member's secrets and to mounts. Returns why the bind cannot
  * travel, or NULL. */
 static const char *send_bind(struct travel *t, struct member *m, const struct mount *bind,
 			     struct list *mounts)
 {
 	struct arena *a = t->project->cli->arena;
-	const char *top = stack_path(a, "/", slice_of(bind->target)), *why = NULL;
-	struct list pieces = { NULL, 0 }, *secrets = &m->container->secrets;
+	const struct mount plain = { .source = bind->source,
+				     .target = stack_path(a, "/", slice_of(bind->target)) };
+	const char *why = NULL;
+	struct list pieces = { NULL, 0 };
 
 	if (!bind->read_only)
 		return "it is writable";
@@ -170,28 +280,17 @@ static const char *send_bind(struct travel *t, struct member *m, const struct mo
 			why = add_file_secret(
 				t, arena_printf(a, "%s%s", bind->source,
 						LIST_AT(&pieces, struct piece, i)->below));
-	for (uint32_t i = 0; i < pieces.count && !why; i++) {
-		const struct piece *piece = LIST_AT(&pieces, struct piece, i);
-		const char *target = arena_printf(a, "%s%s", top, piece->below);
-		const char *name = map_get(
-			&t->secrets, slice_of(arena_printf(a, "%s%s", bind->source, piece->below)));
+	if (why)
+		return why;
+	const int fits = fits_in_tree(t, m, &plain, &pieces);
+	struct strings *told = fits && t->host->is_here ? &m->live_sources : &m->copied_sources;
 
-		if (i == 0 && *piece->below)
-			add_empty_folder(a, mounts, top);
-		if (is_hidden_piece(a, m, top, target))
-			continue;
-		if (piece->entry.kind == TAR_FOLDER) {
-			add_empty_folder(a, mounts, target);
-			continue;
-		}
-		secrets->items = arena_grow(a, secrets->items, secrets->count,
-					    sizeof(struct payload_reference));
-		*LIST_AT(secrets, struct payload_reference, secrets->count++) =
-			payload_reference_new(
-				a, name, target, arena_printf(a, "%u", piece->entry.uid),
-				arena_printf(a, "%u", piece->entry.gid), piece->entry.mode & 0777);
-	}
-	return why;
+	if (fits)
+		add_pieces_to_tree(t, m, &plain, &pieces);
+	else
+		mount_each_piece(t, m, &plain, &pieces, mounts);
+	*told = strings_with(a, told, bind->source);
+	return NULL;
 }
 
 static void send_member_binds(struct travel *t, struct member *m)
@@ -201,6 +300,7 @@ static void send_member_binds(struct travel *t, struct member *m)
 	struct list mounts = { NULL, 0 };
 	uint32_t next = 0, kept = 0;
 
+	t->binds = 0;
 	for (uint32_t i = 0; i < m->container->mounts.count; i++) {
 		const struct mount *one = LIST_AT(&m->container->mounts, struct mount, i);
 
@@ -238,4 +338,20 @@ void travel_prepare(struct project *p, const struct host *host)
 	for (struct member *m = p->members; m < p->members + p->count; m++)
 		send_member_binds(&t, m);
 	map_done(&t.secrets);
+}
+
+void travel_tell(const struct project *p, const struct host *host)
+{
+	for (const struct member *m = p->members; m < p->members + p->count; m++) {
+		if (!m->is_chosen || p->is_quiet)
+			continue;
+		for (uint32_t i = 0; i < m->copied_sources.count; i++)
+			cli_printf(p->cli, CLI_ERR,
+				   "%s gets a copy of %s: run 'up' after a change\n",
+				   m->details->key, m->copied_sources.items[i]);
+		for (uint32_t i = 0; i < m->live_sources.count && !host->is_alone; i++)
+			cli_printf(p->cli, CLI_ERR,
+				   "%s gets a copy of %s, except on %s: run 'up' after a change\n",
+				   m->details->key, m->live_sources.items[i], host->name);
+	}
 }

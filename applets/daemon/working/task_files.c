@@ -1,5 +1,5 @@
 /* Implements task_files.h. File names consist of a task's id and a number, never of text that a
- * client chose. */
+ * client chose; but see task_tree.h. */
 #include "applets/daemon/working/task_files.h"
 #include <dirent.h>
 #include <errno.h>
@@ -15,6 +15,7 @@
 #include "applets/daemon/working/dns_settings.h"
 #include "applets/daemon/working/resolver_line.h"
 #include "applets/daemon/working/resolv_conf.h"
+#include "applets/daemon/working/task_tree.h"
 #include "base/mem.h"
 #include "applets/routes/keyring.h"
 #include "io/file.h"
@@ -51,6 +52,7 @@ static void remove_folder(const char *folder)
 	DIR *dir = opendir(folder);
 	char path[PATH_MAX_LEN + 64];
 
+	task_tree_remove(folder);
 	for (struct dirent *d = dir ? readdir(dir) : NULL; d; d = readdir(dir)) {
 		snprintf(path, sizeof(path), "%s/%.32s", folder, d->d_name);
 		if (d->d_name[0] != '.')
@@ -141,6 +143,8 @@ int task_files_apply(const char *run_dir, const struct effect_task_files *x, str
 	}
 	for (uint32_t i = 0; i < x->count; i++)
 		mem_wipe((char *)(uintptr_t)x->files[i].content.data, x->files[i].content.len);
+	if (err == 0)
+		err = task_tree_build(folder, x, msg);
 	if (err < 0)
 		remove_folder(folder);
 	return err;

@@ -1,0 +1,358 @@
+/* Implements sources.h. The engine resolves a link at each start, so only the kernel's list of a
+ * process's mounts tells what a running task reads. */
+#include "applets/daemon/managing/sources.h"
+#include <dirent.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/xattr.h>
+#include <unistd.h>
+#include "applets/daemon/host/config.h"
+#include "applets/manager/manager.h"
+#include "codec/base64.h"
+#include "io/file.h"
+#include "io/log.h"
+#include "model/payload.h"
+#include "model/sent.h"
+#include "model/settings.h"
+
+enum {
+	ROUND_MS = 1000,
+	ROUNDS_PER_COMPARISON = 5, /* that reads all files */
+	MOUNTS_TEXT_MAX = 1 << 20,
+};
+
+/* One bind of one service. */
+struct watched {
+	struct sources *sources;
+	struct arena *arena;
+	const struct state *state;
+	const struct service *service;
+	const char *target, *source;
+};
+
+/* ---- has the source changed? ---- */
+
+static int has_sent_content(const struct watched *w, const char *path, uint32_t index)
+{
+	const struct list *secrets = &w->service->spec.task_template.container_spec->secrets;
+	const struct payload *p = state_find(w->state, OBJECT_SECRET,
+					     LIST_AT(secrets, struct payload_reference, index)->id);
+	struct buf now, sent;
+	int is_same;
+
+	buf_init(&now, SECRET_DATA_MAX);
+	buf_init(&sent, SECRET_DATA_MAX);
+	/* An empty file was sent as a template. */
+	is_same = p && (p->spec.templating || base64_decode(slice_of(p->spec.data), &sent) == 0) &&
+		  file_read(path, SECRET_DATA_MAX, &now, NULL) == 0 &&
+		  slice_equal(buf_slice(&now), buf_slice(&sent));
+	buf_wipe(&now);
+	buf_wipe(&sent);
+	return is_same;
+}
+
+static uint32_t count_source_names(const char *path)
+{
+	DIR *dir = opendir(path);
+	uint32_t n = 0;
+
+	if (!dir)
+		return 0;
+	for (const struct dirent *d = readdir(dir); d && n < SENT_ENTRIES_MAX; d = readdir(dir))
+		n += strcmp(d->d_name, ".") != 0 && strcmp(d->d_name, "..") != 0;
+	closedir(dir);
+	return n;
+}
+
+static const struct sent_entry *find_sent_entry(const struct list *all, enum sent_kind kind,
+						const char *target)
+{
+	const struct sent_entry *entries = all->items;
+
+	for (uint32_t i = 0; i < all->count; i++)
+		if (entries[i].kind == kind && strcmp(sent_target(&entries[i]), target) == 0)
+			return &entries[i];
+	return NULL;
+}
+
+/* A source that is gone has not changed: the copy is all there is. */
+static int has_source_changed(const struct watched *w)
+{
+	const struct list all = sent_list(w->arena, w->service->spec.task_template.container_spec);
+	const struct sent_entry *bind = find_sent_entry(&all, SENT_BIND, w->target);
+	uint32_t sent = 0, present = 1;
+	struct stat s;
+
+	if (!bind || stat(w->source, &s) < 0)
+		return 0;
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct sent_entry *e = LIST_AT(&all, struct sent_entry, i);
+		const char *path;
+
+		if (e->kind == SENT_BIND || !slice_has_prefix(slice_of(e->path), bind->path))
+			continue;
+		sent++;
+		path = arena_printf(w->arena, "%s%s", w->source, e->path + strlen(bind->path));
+		if (stat(path, &s) < 0)
+			return 1;
+		if (e->kind == SENT_FOLDER)
+			present += count_source_names(path);
+		else if (!S_ISREG(s.st_mode) || !has_sent_content(w, path, e->number))
+			return 1;
+	}
+	return present != sent;
+}
+
+/* ---- what a task gets at its next start ---- */
+
+static int is_source_usable(const struct watched *w, const char *copy)
+{
+	const struct update_status *update = w->service->update_status;
+	struct stat source, sent;
+	char label[256] = "";
+
+	if (stat(w->source, &source) < 0 || stat(copy, &sent) < 0 ||
+	    (source.st_mode & S_IFMT) != (sent.st_mode & S_IFMT))
+		return 0;
+	if (getxattr(w->source, "security.selinux", label, sizeof(label) - 1) > 0 &&
+	    !strstr(label, ":container_file_t:"))
+		return 0;
+	return !update || update->state < UPDATE_ROLLBACK_STARTED || !has_source_changed(w);
+}
+
+static void point_bind_link(const struct watched *w, struct slice task_id,
+			    const struct sent_entry *bind)
+{
+	const char *folder =
+		arena_printf(w->arena, "%s/tasks/%.*s", w->sources->managing->config->run_dir,
+			     SLICE_ARGS(task_id));
+	const char *link = arena_printf(w->arena, "%s/" SENT_LINK "%u", folder, bind->number);
+	const char *copy = arena_printf(w->arena, "%s/" SENT_TREE "/%s", folder, bind->path);
+	const char *fresh = arena_printf(w->arena, "%s.new", link);
+	const char *wanted = is_source_usable(w, copy) ? w->source : copy;
+	char now[FILE_PATH_MAX] = "";
+
+	if (readlink(link, now, sizeof(now) - 1) < 0 || strcmp(now, wanted) == 0)
+		return;
+	(void)unlink(fresh); /* only a crash leaves it */
+	if (symlink(wanted, fresh) < 0 || rename(fresh, link) < 0)
+		log_printf(LOG_WARNING, "cannot link %s to %s", link, wanted);
+}
+
+void sources_link(struct sources *s, const struct effect_task_files *x)
+{
+	struct labels all = { NULL, 0 };
+	struct arena a;
+	struct watched w = { .sources = s, .arena = &a };
+
+	if (!x->sent_count || !s->managing->manager)
+		return;
+	arena_init(&a);
+	w.state = manager_state(s->managing->manager);
+	w.service = state_service(w.state, arena_str(&a, x->service_id));
+	if (w.service)
+		all = sent_sources(&a, &w.service->spec, s->managing->config->node.node_id);
+	for (uint32_t i = 0; i < x->sent_count && w.service; i++) {
+		w.target = sent_target(&x->sent[i]);
+		w.source = labels_get(&all, w.target);
+		if (w.source && x->sent[i].kind == SENT_BIND)
+			point_bind_link(&w, x->task_id, &x->sent[i]);
+	}
+	arena_done(&a);
+}
+
+/* ---- what a task reads now ---- */
+
+/* proc_pid_mountinfo(5) writes a blank and a backslash as three octal digits. */
+static const char *decode_mount_path(struct arena *a, struct slice text)
+{
+	char *path = arena_new(a, text.len + 1);
+
+	for (size_t i = 0, n = 0; i < text.len; i++, n++) {
+		const char *c = &text.data[i];
+
+		path[n] = *c;
+		if (*c != '\\' || i + 3 >= text.len)
+			continue;
+		path[n] = (char)((c[1] & 3) << 6 | (c[2] & 7) << 3 | (c[3] & 7));
+		i += 3;
+	}
+	return path;
+}
+
+/* Returns what the process has mounted at the target, as a path in its file system; or NULL. A
+ * link of the image may have moved the target, as from /var/run to /run. */
+static const char *find_mounted_root(const struct watched *w, int64_t pid)
+{
+	const char *found = NULL;
+	struct buf text;
+
+	buf_init(&text, MOUNTS_TEXT_MAX);
+	(void)file_read(arena_printf(w->arena, "/proc/%lld/mountinfo", (long long)pid),
+			MOUNTS_TEXT_MAX, &text, NULL); /* it may have ended */
+	for (struct slice rest = buf_slice(&text); rest.len;) {
+		struct slice line = slice_cut(&rest, '\n'), root;
+		const char *point;
+
+		for (int i = 0; i < 4; i++)
+			root = slice_word(&line);
+		point = decode_mount_path(w->arena, slice_word(&line));
+		if (slice_is(slice_of(strrchr(point, '/')), strrchr(w->target, '/')))
+			found = decode_mount_path(w->arena, root);
+		if (strcmp(point, w->target) == 0)
+			break;
+	}
+	buf_done(&text);
+	return found;
+}
+
+/* restarted: collects the next s->restarted. */
+static void restart_emptied_task(const struct watched *w, const struct task *t,
+				 struct map *restarted)
+{
+	struct sources *s = w->sources;
+	struct slice pid = { (const char *)&t->status.container_status->pid, sizeof(int64_t) };
+	const char *which = t->slot ? arena_printf(w->arena, "slot=%u", (unsigned)t->slot) :
+				      arena_printf(w->arena, "node=%s", t->node_id);
+	const struct engine_client_request request = {
+		.id = ++s->calls,
+		.method = SLICE("POST"),
+		.target = slice_of(
+			arena_printf(w->arena, "/services/%s/restart?%s", t->service_id, which)),
+	};
+
+	if (map_set(restarted, pid, s) || map_get(&s->restarted, pid))
+		return;
+	log_printf(LOG_INFO, "%s was deleted: restarting a task of %s", w->source, t->service_name);
+	engine_client_call(&s->api, &request);
+}
+
+/* Tends a task of this node. Returns 1 if it runs, and does not read the source. */
+static int tend_local_reader(const struct watched *w, const struct task *t, struct map *restarted)
+{
+	const struct list all = sent_list(w->arena, t->spec.container_spec);
+	const struct sent_entry *bind = find_sent_entry(&all, SENT_BIND, w->target);
+	const struct container_status *c = t->status.container_status;
+	const char *root = bind && c && c->pid ? find_mounted_root(w, c->pid) : NULL;
+	char real[PATH_MAX];
+
+	if (bind)
+		point_bind_link(w, slice_of(t->meta.id), bind);
+	if (!root)
+		return 0;
+	/* A deleted file stays readable, but a deleted folder is empty. */
+	if (strstr(root, "//deleted") && find_sent_entry(&all, SENT_FOLDER, w->target) &&
+	    !settings_of_container(t->spec.container_spec).is_one_off)
+		restart_emptied_task(w, t, restarted);
+	return strstr(root, t->meta.id) || !realpath(w->source, real) ||
+	       (root[1] && !slice_is(slice_of(strrchr(root, '/')), strrchr(real, '/')));
+}
+
+/* Returns 1 if a task reads a copy. */
+static int tend_source_readers(const struct watched *w, struct map *restarted)
+{
+	struct state_tasks it;
+	int has_copy = 0;
+
+	for (const struct task *t = state_service_tasks(w->state, w->service->meta.id, &it); t;
+	     t = state_tasks_next(&it)) {
+		if (!task_is_active(t) || !task_occupies_node(t))
+			continue;
+		if (strcmp(t->node_id, w->sources->managing->config->node.node_id) == 0)
+			has_copy |= tend_local_reader(w, t, restarted);
+		else
+			has_copy = 1;
+	}
+	return has_copy;
+}
+
+/* Returns the number of the service's sources on this host. */
+static uint32_t watch_service_sources(struct watched *w, struct problems *stale,
+				      struct map *restarted)
+{
+	const struct labels all = sent_sources(w->arena, &w->service->spec,
+					       w->sources->managing->config->node.node_id);
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		w->target = all.items[i].key;
+		w->source = all.items[i].value;
+		if (tend_source_readers(w, restarted) && stale && has_source_changed(w))
+			problems_set(stale, PROBLEM_STALE_FILES, w->service->meta.id, w->source);
+	}
+	return all.count;
+}
+
+static void report_stale_sources(struct sources *s, const struct problems *stale)
+{
+	for (struct map_entry *e = map_first(&s->stale.items); e; e = map_next(e)) {
+		const struct problem *old = e->value;
+
+		if (!problems_find(stale, PROBLEM_STALE_FILES, old->subject))
+			problems_clear(s->problems, PROBLEM_STALE_FILES, old->subject);
+	}
+	for (struct map_entry *e = map_first(&stale->items); e; e = map_next(e))
+		problems_add(s->problems, e->value);
+	problems_done(&s->stale);
+	s->stale = *stale;
+}
+
+static void on_sources_timer(struct loop_timer *timer)
+{
+	struct sources *s = timer->context;
+	int compares = s->rounds++ % ROUNDS_PER_COMPARISON == 0;
+	struct problems stale = { .changes = 0 };
+	struct map restarted;
+	struct arena a;
+	struct watched w = { s, &a, manager_state(s->managing->manager), NULL, NULL, NULL };
+	uint64_t count = 0, pause_ms = ROUND_MS;
+
+	arena_init(&a);
+	map_init(&restarted);
+	for (struct map_entry *e = state_first(w.state, OBJECT_SERVICE); e; e = map_next(e)) {
+		w.service = state_entry(e);
+		count += watch_service_sources(&w, compares ? &stale : NULL, &restarted);
+		arena_reset(&a);
+	}
+	if (compares || !count)
+		report_stale_sources(s, &stale);
+	map_done(&s->restarted);
+	s->restarted = restarted;
+	arena_done(&a);
+	if (!count)
+		pause_ms *= ROUNDS_PER_COMPARISON;
+	loop_timer_set(s->loop, timer, loop_now_ms(s->loop) + pause_ms);
+}
+
+/* Without a leader, the next round asks again. */
+static void on_restart_reply(void *context, uint64_t id, int status, struct slice body,
+			     const char *why)
+{
+	struct sources *s = context;
+
+	(void)id;
+	if (status != 200)
+		log_printf(LOG_WARNING, "cannot restart a task whose folder was deleted: %s%.*s",
+			   status ? "" : why, SLICE_SHOWN(body));
+	if (!status || status >= 500) {
+		map_done(&s->restarted);
+		map_init(&s->restarted);
+	}
+}
+
+void sources_start(struct sources *s)
+{
+	s->handler = (struct engine_client_handler){ .context = s, .reply = on_restart_reply };
+	engine_client_init(&s->api, s->loop, &s->handler, s->managing->config->api_path);
+	s->timer = (struct loop_timer){ .call = on_sources_timer, .context = s };
+	if (s->managing->manager)
+		loop_timer_set(s->loop, &s->timer, loop_now_ms(s->loop) + ROUND_MS);
+}
+
+void sources_done(struct sources *s)
+{
+	engine_client_done(&s->api);
+	problems_done(&s->stale);
+	map_done(&s->restarted);
+}

@@ -1,0 +1,31 @@
+/* sources.h - the sources of sent files (model/sent.h) that this manager's host has. I/O.
+ *
+ * A task of this node starts with the source itself, unless that is gone, or has changed and the
+ * service was rolled back. A task whose folder is deleted restarts in place. A task on any node
+ * that reads a copy of a changed source is a problem of this node.
+ */
+#ifndef SB_APPLETS_DAEMON_MANAGING_SOURCES_H
+#define SB_APPLETS_DAEMON_MANAGING_SOURCES_H
+#include "applets/daemon/managing/managing.h"
+#include "io/engine_client.h"
+#include "model/problem.h"
+
+struct sources {
+	struct loop *loop;
+	struct managing *managing;
+	struct problems *problems;
+	/* private */
+	struct loop_timer timer;
+	struct engine_client api; /* this node's own */
+	struct engine_client_handler handler;
+	struct problems stale; /* of the last comparison */
+	struct map restarted; /* the processes that have lost their folders, by their ids */
+	uint64_t rounds, calls;
+};
+
+/* Starts to watch, on a manager. */
+void sources_start(struct sources *s);
+void sources_done(struct sources *s);
+/* Points the links that EFFECT_TASK_FILES has just made to their sources. */
+void sources_link(struct sources *s, const struct effect_task_files *x);
+#endif

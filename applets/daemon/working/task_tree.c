@@ -1,0 +1,71 @@
+/* Implements task_tree.h. The tree has only folders and files, so no path leads through a link. */
+#include "applets/daemon/working/task_tree.h"
+#include <errno.h>
+#include <ftw.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/xattr.h>
+#include <unistd.h>
+#include "io/file.h"
+#include "model/sent.h"
+
+enum { TREE_DEPTH_MAX = FILE_PATH_MAX / 2 };
+
+/* Returns 0, or -1 with errno. */
+static int make_tree_entry(struct arena *a, const char *folder, const char *path,
+			   const struct sent_entry *e)
+{
+	static const char label[] = "system_u:object_r:container_file_t:s0";
+
+	switch (e->kind) {
+	case SENT_BIND:
+		return symlink(path, arena_printf(a, "%s/" SENT_LINK "%u", folder, e->number));
+	case SENT_FILE:
+		return rename(arena_printf(a, "%s/%u", folder, e->number), path);
+	case SENT_FOLDER:
+		break;
+	}
+	if (mkdir(path, 0700) < 0)
+		return -1;
+	if (getxattr(folder, "security.selinux", NULL, 0) > 0) /* the files report a failure */
+		(void)setxattr(path, "security.selinux", label, sizeof(label), 0);
+	return chmod(path, e->mode) < 0 ? -1 : chown(path, e->uid, e->gid);
+}
+
+int task_tree_build(const char *folder, const struct effect_task_files *x, struct errmsg *msg)
+{
+	struct arena a;
+	int err = 0;
+
+	arena_init(&a);
+	for (uint32_t i = 0; i < x->sent_count && err == 0; i++) {
+		const char *path = arena_printf(&a, "%s/" SENT_TREE "/%s", folder, x->sent[i].path);
+		struct slice above = { path, (size_t)(strrchr(path, '/') - path) };
+
+		if (x->sent[i].kind == SENT_BIND)
+			err = file_mkdirs(arena_str(&a, above), 0700, msg);
+		if (err == 0 && make_tree_entry(&a, folder, path, &x->sent[i]) < 0)
+			err = errmsg_set(msg, file_code(errno), "%s: %s", path, strerror(errno));
+	}
+	arena_done(&a);
+	return err;
+}
+
+static int remove_sent_entry(const char *path, const struct stat *s, int type, struct FTW *at)
+{
+	(void)s;
+	(void)type;
+	(void)at;
+	(void)remove(path); /* the others must go, too */
+	return 0;
+}
+
+void task_tree_remove(const char *folder)
+{
+	char path[FILE_PATH_MAX];
+
+	if (snprintf(path, sizeof(path), "%s/" SENT_TREE, folder) < (int)sizeof(path))
+		(void)nftw(path, remove_sent_entry, TREE_DEPTH_MAX,
+			   FTW_DEPTH | FTW_PHYS | FTW_MOUNT); /* most tasks have none */
+}
