@@ -274,3 +274,45 @@ int moves_rebalance(struct cli *cli, const char *service, int detach, int quiet)
 			   m.arrived == 1 ? "task" : "tasks");
 	return status;
 }
+
+/* ---- stops and starts ---- */
+
+static int poll_wish(struct moves *m)
+{
+	const struct json *object;
+	struct service service;
+	struct task *all = NULL;
+	int n = cli_get(m->cli, &m->look, cli_path(&m->look, "/services/%s", m->subject), &object,
+			&m->msg), waits = 0;
+
+	if (n == 0)
+		n = model_decode(&m->look, &service_table, MODEL_API, object, &service, &m->msg);
+	if (n == 0)
+		n = read_moving_tasks(m, "service", m->subject, &all);
+	for (int i = 0; i < n; i++) {
+		struct task *t = &all[i];
+
+		t->wish = in_place_newer_wish(t->wish, service.wish);
+		if (!task_is_active(t) || !in_place_is_pending(t) ||
+		    (in_place_is_stopped(t) && !task_occupies_node(t)))
+			continue;
+		if (t->status.err && t->status.state != TASK_RUNNING)
+			return errmsg_set(&m->msg, ERR_UNAVAILABLE, "%s: %s (the manager keeps "
+					  "trying)", m->subject, t->status.err);
+		if (task_occupies_node(t))	/* its grace period limits this */
+			m->moved_ms = m->cli->now_ms(m->cli);
+		waits = 1;
+	}
+	return n < 0 ? n : waits;
+}
+
+int moves_wait_wish(struct cli *cli, const char *service)
+{
+	struct moves m = { .cli = cli, .subject = service };
+	int status;
+
+	arena_init(&m.look);
+	status = wait_for_moves(&m, poll_wish);
+	arena_done(&m.look);
+	return status;
+}

@@ -1,4 +1,4 @@
-/* moves.h - waits while tasks move to other nodes. Pure.
+/* moves.h - waits while tasks move to other nodes, stop or start. Pure.
  *
  * The functions print a line on stderr for each task that has moved or must wait, and return the
  * exit status: CLI_FAILED, with a message, after Ctrl-C or PROGRESS_STALL_MS without progress.
@@ -16,4 +16,6 @@ int moves_wait_drained(struct cli *cli, const char *node_id);
 /* Starts to rebalance a service, given by name or id, and waits for the end unless detach is set.
  * Also fails if a new task fails. quiet: prints only errors. */
 int moves_rebalance(struct cli *cli, const char *service, int detach, int quiet);
+/* Waits until the service's tasks have carried out their last wish (model/in_place.h). */
+int moves_wait_wish(struct cli *cli, const char *service);
 #endif

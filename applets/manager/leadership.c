@@ -163,6 +163,7 @@ static void run_pass(struct step *s)
 	reports_write(&lead->reports, &view, m->config, s->ev->now_ms);
 	pass = (struct pass){
 		.state = &m->state,
+		.sessions = &lead->assignments,
 		.rng = &m->rng,
 		.arena = &m->scratch,
 		.wall_ns = s->ev->wall_ns,

@@ -165,11 +165,31 @@ struct remove_options {
 	int force;
 };
 
+static int remove_one_node(struct cli *cli, const char *name, int force)
+{
+	struct cli_request r = { .method = "DELETE" };
+	struct errmsg msg = { "" };
+	struct cli_answer answer;
+	const struct json *root;
+
+	r.path = cli_path(cli->arena, force ? "/nodes/%s?force=1" : "/nodes/%s", name);
+	if (cli_call(cli, &r, cli->arena, &answer, &msg) < 0)
+		return cli_failed(cli, &msg);
+	cli_printf(cli, CLI_OUT, "%s\n", name);
+	if (json_parse(cli->arena, answer.body, &root, NULL) < 0)
+		return 0;	/* without warnings, the answer has no body */
+	for (const struct json *w = json_first(json_get(root, "Warnings")); w; w = json_next(w))
+		cli_printf(cli, CLI_ERR, "warning: %.*s\n", SLICE_ARGS(json_string(w)));
+	return 0;
+}
+
 static int remove_nodes(struct cli *cli)
 {
 	const struct remove_options *o = cli->options;
-	int status = cli_delete(cli, o->force > 0 ? "/nodes/%s?force=1" : "/nodes/%s");
+	int status = 0;
 
+	for (int i = 0; i < cli->arg_count; i++)
+		status |= remove_one_node(cli, cli->args[i], o->force > 0);
 	node_volumes_print_removed(cli);
 	return status;
 }

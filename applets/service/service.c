@@ -480,6 +480,47 @@ static int rebalance_services(struct cli *cli)
 	return status;
 }
 
+struct wish_options {
+	int detach;
+	const char *slot, *timeout;
+};
+
+static int send_service_wishes(struct cli *cli, const char *verb)
+{
+	const struct wish_options *o = cli->options;
+	int status = 0;
+
+	for (int i = 0; i < cli->arg_count; i++) {
+		const char *path = cli_path(cli->arena, "/services/%s/%s?slot=%s&t=%s",
+					    cli->args[i], verb, o->slot ? o->slot : "",
+					    o->timeout ? o->timeout : "");
+		struct errmsg msg = { "" };
+
+		if (cli_send(cli, "POST", path, SLICE(""), &msg) < 0)
+			status = cli_failed(cli, &msg);
+		else if (o->detach != OPTION_YES && moves_wait_wish(cli, cli->args[i]) != 0)
+			status = CLI_FAILED;
+		else
+			cli_printf(cli, CLI_OUT, "%s\n", cli->args[i]);
+	}
+	return status;
+}
+
+static int stop_kept_containers(struct cli *cli)
+{
+	return send_service_wishes(cli, "stop");
+}
+
+static int start_kept_containers(struct cli *cli)
+{
+	return send_service_wishes(cli, "start");
+}
+
+static int restart_kept_containers(struct cli *cli)
+{
+	return send_service_wishes(cli, "restart");
+}
+
 static int remove_services(struct cli *cli)
 {
 	return cli_delete(cli, "/services/%s");
@@ -553,6 +594,17 @@ static const struct option task_options[] = {
 	{ .name = NULL },
 };
 
+/* `start` has all but the first. */
+static const struct option wish_options[] = {
+	{ "timeout", 't', OPTION_STRING, "seconds", NULL, "Time until the containers are killed",
+	  offsetof(struct wish_options, timeout), NULL },
+	{ "detach", 'd', OPTION_FLAG, NULL, NULL, "Do not wait until the nodes have done it",
+	  offsetof(struct wish_options, detach), NULL },
+	{ "slot", 0, OPTION_STRING, "number", NULL, "Only the replica with this number",
+	  offsetof(struct wish_options, slot), NULL },
+	{ .name = NULL },
+};
+
 static const struct option wait_options[] = {
 	{ "detach", 'd', OPTION_FLAG, NULL, NULL, "Do not wait until the service runs",
 	  offsetof(struct wait_options, detach), NULL },
@@ -597,6 +649,10 @@ const struct command service_commands[] = {
 	  .arguments = "SERVICE [SERVICE...]", .options = wait_options,
 	  .size = sizeof(struct wait_options), .run = rebalance_services, .args_min = 1,
 	  .args_max = -1 },
+	{ .name = "restart", .summary = "Restart the containers of services in place",
+	  .example = "web", .arguments = "SERVICE [SERVICE...]", .options = wish_options,
+	  .size = sizeof(struct wish_options), .run = restart_kept_containers, .args_min = 1,
+	  .args_max = -1 },
 	{ .name = "rm", .summary = "Remove one or more services",
 	  .example = "web",
 	  .arguments = "SERVICE [SERVICE...]", .run = remove_services, .args_min = 1,
@@ -610,6 +666,14 @@ const struct command service_commands[] = {
 	  .arguments = "SERVICE=REPLICAS [SERVICE=REPLICAS...]", .options = wait_options,
 	  .size = sizeof(struct wait_options), .run = scale_services, .args_min = 1,
 		  .args_max = -1 },
+	{ .name = "start", .summary = "Start the stopped containers of services",
+	  .example = "web", .arguments = "SERVICE [SERVICE...]", .options = wish_options + 1,
+	  .size = sizeof(struct wish_options), .run = start_kept_containers, .args_min = 1,
+	  .args_max = -1 },
+	{ .name = "stop", .summary = "Stop the containers of services, and keep them",
+	  .example = "web", .arguments = "SERVICE [SERVICE...]", .options = wish_options,
+	  .size = sizeof(struct wish_options), .run = stop_kept_containers, .args_min = 1,
+	  .args_max = -1 },
 	{ .name = "update", .summary = "Update a service", .arguments = "SERVICE",
 	  .example = "--image nginx:1.27-alpine web",
 	  .options = service_update_options, .size = sizeof(struct service_flags),

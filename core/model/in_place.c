@@ -42,6 +42,11 @@ int in_place_is_set(const struct task_spec *spec)
 	       settings_of_container(c).restart_way == RESTART_IN_PLACE;
 }
 
+const struct task_wish *in_place_newer_wish(const struct task_wish *a, const struct task_wish *b)
+{
+	return !a || (b && b->serial > a->serial) ? b : a;
+}
+
 int in_place_is_pending(const struct task *t)
 {
 	return t->wish && (!t->status.run || t->status.run->fulfilled < t->wish->serial);

@@ -19,9 +19,11 @@ enum wish_kind {
 
 /* A node carries out each wish once. A new task inherits the last wish of its slot. */
 struct task_wish {
-	uint64_t serial; /* a later wish has a higher one */
+	uint64_t serial; /* the swarm's time in ms; a later wish has a higher one */
 	int kind; /* enum wish_kind */
-	int64_t *timeout; /* ns from the stop signal to the kill; NULL: the spec's grace period */
+	/* ns from the stop signal to the kill, for any stop while the wish is pending; NULL: the
+	 * spec's grace period */
+	int64_t *timeout;
 };
 
 enum activity {
@@ -40,7 +42,7 @@ struct task_run {
 	int activity; /* enum activity */
 	int health; /* enum checkup */
 	const char *health_output; /* of the last check, while the container is unhealthy */
-	uint64_t restarts; /* after the program's own ends; not for wishes, reboots or the engine */
+	uint64_t restarts; /* counts at each end of the program's own that a start will follow */
 	int64_t exit_code; /* of its last end */
 	int64_t started_at, ended_at; /* Unix ns of its last start and end; 0: never */
 	uint64_t fulfilled; /* serial of the last wish that the node has carried out */
@@ -54,6 +56,8 @@ struct task_spec;
 
 /* Returns 1 if the tasks of this spec restart in place (RESTART_LABEL). */
 int in_place_is_set(const struct task_spec *spec);
+/* Returns b if it is newer, else a. Either may be NULL. */
+const struct task_wish *in_place_newer_wish(const struct task_wish *a, const struct task_wish *b);
 /* Returns 1 if the task has a wish that its node has yet to carry out. */
 int in_place_is_pending(const struct task *t);
 /* Returns 1 if the task's last wish is to stop. */

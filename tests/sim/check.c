@@ -98,7 +98,7 @@ static void check_addresses(struct sim *sim, const struct task *t)
 
 static int runs_as_desired(const struct task *t)
 {
-	return t->status.state == TASK_RUNNING && t->desired_state == TASK_RUNNING;
+	return t->status.state == TASK_RUNNING && task_shown_desire(t) == TASK_RUNNING;
 }
 
 static void check_slot(struct sim *sim, const struct task *t)
@@ -569,7 +569,7 @@ static int check_networks(struct sim *sim, int pushed, char why[256])
 	for (struct map_entry *e = state_first(state, OBJECT_NETWORK); e; e = map_next(e)) {
 		const struct network *n = state_entry(e);
 
-		if (n->pending_delete && pushed && !check_tasks_stranded(sim, n->meta.id)) {
+		if (n->pending_delete && pushed) {
 			check_explain(why, "network %s is not removed", n->spec.name);
 			return 0;
 		}

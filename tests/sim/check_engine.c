@@ -44,7 +44,7 @@ void check_engine_back(struct host *host)
 		const struct task *t = state_task(&sim->checks.shadow, c->task);
 
 		if (c->state == EXITED && sim->now_us > c->ended_us + RETRY_US + HEARD_US && t &&
-		    !task_is_dead(t) && t->desired_state <= TASK_RUNNING)
+		    !task_is_dead(t) && task_shown_desire(t) <= TASK_RUNNING)
 			sim_fail(sim, "task %s ended %llu ms ago, and waits for a silent engine",
 				 t->meta.id, (unsigned long long)(sim->now_us - c->ended_us) / MS);
 	}

@@ -44,7 +44,8 @@ static void check_parallelism(struct sim *sim, const struct service *s, const st
 		/* The same entry may add slots, whose first tasks have no start time. */
 		if (task_is_active(t) && (t->start_after || t->status.state > TASK_NEW))
 			wanted |= bit;
-		if (is_up_and_wanted(t) || task_ended_by_itself(t) || t->status.err)
+		if (is_up_and_wanted(t) || task_ended_by_itself(t) || t->status.err ||
+		    in_place_is_stopped(t))
 			excused |= bit;
 	}
 	if (!((wanted & ~excused) >> stopped->slot % SLOTS & 1))
@@ -83,7 +84,7 @@ static void check_job_tasks(struct sim *sim, const struct service *s)
 	EACH_TASK(t, sim, s->meta.id, &it) {
 		uint64_t bit = UINT64_C(1) << t->slot % SLOTS;
 
-		if (!task_is_of_run(s, t) || t->desired_state > TASK_COMPLETE)
+		if (!task_is_of_run(s, t) || task_shown_desire(t) > TASK_COMPLETE)
 			continue;
 		active += task_is_active(t) ? 1 : 0;
 		if (taken & bit)
@@ -125,6 +126,44 @@ static void check_placed_task(struct sim *sim, const struct task *placed)
 		sim_fail(sim, "task %s is placed against its constraint", placed->meta.id);
 }
 
+/* Returns 1 if a user has given up the task's data. */
+static int has_forgotten_data(struct sim *sim, const struct task *t)
+{
+	const struct list mounts = mounted_by_task(&sim->data, t);
+
+	for (uint32_t i = 0; i < mounts.count; i++) {
+		const struct volume *v = state_volume(&sim->checks.shadow,
+						      LIST_AT(&mounts, struct mounted, i)->name);
+
+		if (v && v->loss && v->loss->cause == LOSS_FORGOTTEN)
+			return 1;
+	}
+	return 0;
+}
+
+/* A lost task stays when its node returns. If that node may restart it alone, only a user's change
+ * gives it a successor elsewhere. */
+static void check_lost_predecessor(struct sim *sim, const struct service *s, const struct task *t)
+{
+	const struct state *state = &sim->checks.shadow;
+	struct state_tasks it;
+
+	EACH_TASK(old, sim, s->meta.id, &it) {
+		int is_beside = slice_is(slice_of(old->node_id), t->node_id);
+
+		if (old->slot != t->slot || !task_occupies_node(old) || old == t)
+			continue;
+		if (is_beside && old->is_lost)
+			sim_fail(sim, "task %s is replaced though its node is back", old->meta.id);
+		if (!is_beside && t->slot && old->may_restart_alone &&
+		    old->spec_version == s->spec_version && state_node(state, old->node_id) &&
+		    state_cluster(state)->meta.updated_at < old->meta.created_at &&
+		    !has_forgotten_data(sim, old))
+			sim_fail(sim, "task %s is replaced, and its node may restart it alone",
+				 old->meta.id);
+	}
+}
+
 void check_tasks_change(struct sim *sim, const struct task *t, int state, int desired)
 {
 	const struct service *s = state_service(&sim->checks.shadow, t->service_id);
@@ -144,6 +183,10 @@ void check_tasks_change(struct sim *sim, const struct task *t, int state, int de
 	    !loses_volume(sim, t) && !group_find(&sim->data, &sim->checks.shadow, s).count &&
 	    !t->owners.count)
 		check_parallelism(sim, s, t);
+	if (t->may_restart_alone && t->job_iteration)
+		sim_fail(sim, "a node may run the job's task %s again", t->meta.id);
+	if (is_placed)
+		check_lost_predecessor(sim, s, t);
 	if (is_placed)
 		shares_check_placed(sim, t);
 	if (is_placed && !sim->scenario)
@@ -208,8 +251,19 @@ void check_tasks_scaled(struct sim *sim)
 int check_tasks_settled(struct sim *sim, const struct service *s, char why[256])
 {
 	unsigned completed = 0, most = 0, fewest = SLOTS;
+	uint64_t filled = 0;
 	struct state_tasks it;
 
+	EACH_TASK(t, sim, s->meta.id, &it) {
+		uint64_t bit = UINT64_C(1) << t->slot % SLOTS;
+
+		if (!t->slot || t->desired_state > TASK_RUNNING || s->job_status)
+			continue;
+		check_explain(why, "slot %u of %s has two tasks", (unsigned)t->slot, s->spec.name);
+		if (filled & bit)
+			return 0;
+		filled |= bit;
+	}
 	if (s->spec.mode.replicated_job) {
 		uint64_t slots = 0;
 
@@ -278,24 +332,6 @@ void check_tasks_trace(struct sim *sim)
 				  task_state_names[t->desired_state],
 				  t->status.err ? t->status.err : "no error");
 	}
-}
-
-int check_tasks_stranded(struct sim *sim, const char *id)
-{
-	for (struct map_entry *e = state_first(&sim->checks.shadow, OBJECT_TASK); e;
-	     e = map_next(e)) {
-		const struct task *t = state_entry(e);
-		const struct network_attachment *in = t->networks_attachments.items;
-		const struct node *n = state_node(&sim->checks.shadow, t->node_id);
-
-		if (!n || n->status.state != NODE_DOWN || task_is_dead(t))
-			continue;
-		for (uint32_t i = 0; i < t->networks_attachments.count; i++) {
-			if (strcmp(in[i].network.id, id) == 0)
-				return 1;
-		}
-	}
-	return 0;
 }
 
 int check_tasks_pass_address(const struct task *a, const struct task *b)

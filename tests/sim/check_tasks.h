@@ -10,10 +10,8 @@ enum { SCALED_MAX = 6, SCALED_TARGET = 50 };	/* SERVICE_SCALED: replicas; percen
 void check_tasks_change(struct sim *sim, const struct task *t, int state, int desired);
 /* Checks a committed change of a service. */
 void check_tasks_service(struct sim *sim, const struct service *s);
-/* Returns 1 if a job has completed, and if a service that rebalances is spread evenly. */
+/* Returns 1 if each slot has one task, a job has completed, and a rebalanced service is even. */
 int check_tasks_settled(struct sim *sim, const struct service *s, char why[256]);
-/* Returns 1 if a network waits for `node rm`: a node that is down has a task in it. */
-int check_tasks_stranded(struct sim *sim, const char *id);
 /* After a long time under steady load: checks the size of SERVICE_SCALED. */
 void check_tasks_scaled(struct sim *sim);
 /* Adds all services, their tasks and the nodes to the trace, after a run that did not settle. */

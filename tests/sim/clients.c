@@ -169,6 +169,8 @@ static void write_random_spec(struct sim *sim, struct buf *b, int slot, uint64_t
 		buf_add_str(b, ",\"StopGracePeriod\":2500000000");
 	if (sim->plan.is_mixed && !easy && mark % 2)	/* see versions.h */
 		buf_add_str(b, ",\"DNSConfig\":{\"Search\":[\"test\"],\"Options\":[\"rotate\"]}");
+	if (!easy && slot != SERVICE_JOB && mark / 4 % 2)
+		buf_add_str(b, ",\"Labels\":{\"" RESTART_LABEL "\":\"in-place\"}");
 	if (slot == SERVICE_WITH_VOLUME)
 		buf_add_str(b, ",\"Mounts\":[{\"Type\":\"volume\",\"Target\":\"/data\","
 			    "\"Source\":\"data.{{.Task.Slot}}\"}]");
@@ -232,14 +234,44 @@ static void remove_client_service(struct sim *sim, int slot)
 	s->busy = s->removing = 1;
 }
 
+/* replica 0: all. Like a change of the swarm, it needs no answer. */
+static void ask_wish(struct sim *sim, const char *id, const char *verb, uint64_t replica)
+{
+	char target[96];
+
+	snprintf(target, sizeof(target), "/services/%s/%s?slot=%.0u", id, verb, (unsigned)replica);
+	clients_send(sim, NULL, REQUEST_SWARM, "POST", target, (struct slice){ NULL, 0 });
+}
+
+static void start_stopped_services(struct sim *sim)
+{
+	const struct state *state = &sim->checks.shadow;
+
+	for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e; e = map_next(e)) {
+		const struct service *s = state_entry(e);
+		const struct task_wish *last = s->wish;
+		struct state_tasks it;
+
+		for (const struct task *t = state_service_tasks(state, s->meta.id, &it); t;
+		     t = state_tasks_next(&it))
+			last = in_place_is_stopped(t) ? in_place_newer_wish(last, t->wish) : last;
+		if (last && last->kind == WISH_STOP && in_place_is_set(&s->spec.task_template))
+			ask_wish(sim, s->meta.id, "start", 0);
+	}
+}
+
 static void change_random_service(struct sim *sim)
 {
 	int slot = (int)rng_below(&sim->rng, SERVICES);
 	struct client_service *s = &sim->clients.services[slot];
+	const struct service *stored = state_service(&sim->checks.shadow, s->id);
 
 	if (s->busy)
 		return;
-	if (*s->id && rng_chance(&sim->rng, 1, 4))
+	if (stored && in_place_is_set(&stored->spec.task_template) && rng_chance(&sim->rng, 1, 2))
+		ask_wish(sim, s->id, pick_text(sim, "stop", "start", "restart"),
+			 sim->clients.last_request % 3);
+	else if (*s->id && rng_chance(&sim->rng, 1, 4))
 		remove_client_service(sim, slot);
 	else
 		send_service_spec(sim, slot, 0);
@@ -480,6 +512,7 @@ static void client_acts(struct sim *sim, struct happening *h)
 	if (sim->clients.leaving)
 		return;
 	if (!sim->faults) {
+		start_stopped_services(sim);
 		if (inactive_host(sim))
 			change_node(sim, inactive_host(sim));
 	} else if (what < 11) {

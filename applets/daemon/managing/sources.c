@@ -2,6 +2,7 @@
  * process's mounts tells what a running task reads. */
 #include "applets/daemon/managing/sources.h"
 #include <dirent.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -218,6 +218,24 @@ enum api_outcome node_update(struct call *c)
 	return warnings_reply(c, 200, "");
 }
 
+/* Returns 1 if the node has a task that has not ended, and its host has not joined again. */
+static int may_run_unseen(const struct state *s, const struct node *n)
+{
+	struct state_tasks it;
+	const struct task *t = state_node_tasks(s, n->meta.id, &it);
+
+	while (t && !task_occupies_node(t))
+		t = state_tasks_next(&it);
+	for (struct map_entry *e = state_first(s, OBJECT_NODE); e && t; e = map_next(e)) {
+		const struct node *o = state_entry(e);
+
+		if (o != n && slice_equal(slice_of(o->status.addr), slice_of(n->status.addr)) &&
+		    strcmp(monitor_node_name(o), monitor_node_name(n)) == 0)
+			return 0;
+	}
+	return t != NULL;
+}
+
 enum api_outcome node_remove(struct call *c)
 {
 	const struct node *n = find_object(c, OBJECT_NODE);
@@ -232,5 +250,8 @@ enum api_outcome node_remove(struct call *c)
 		return fail(c, 400, FAILED_PRECONDITION "node %s is not down and can't be removed",
 			    n->meta.id);
 	txn_remove(c->turn->txn, OBJECT_NODE, n->meta.id, n->meta.version);
-	return reply_later(c, 200, NULL);
+	if (n->status.state == NODE_DOWN && may_run_unseen(c->turn->state, n))
+		warnings_add(c, "if %s is only cut off, it may still run and restart its tasks: "
+			     "switch it off", monitor_node_name(n));
+	return warnings_reply(c, 200, "");
 }

@@ -224,6 +224,7 @@ struct service_counts {
 	uint64_t running, desired, completed;	/* as in Docker's ServiceStatus */
 	uint64_t active, ended;		/* tasks that should run; that ended by themselves */
 	uint64_t succeeded;	/* replicas of a one-off service that have exited with 0 */
+	uint64_t stopped;	/* other replicas that a user has stopped */
 	uint64_t due;		/* tasks that should run now, also those not created yet */
 };
 struct service_counts service_count(const struct state *state, const struct service *s);

@@ -4,6 +4,7 @@
 #include "applets/manager/api/private.h"
 #include "applets/manager/api/sharing.h"
 #include "applets/manager/api/warnings.h"
+#include "applets/manager/api/wishes.h"
 #include "applets/manager/orchestrate/autoscale.h"
 #include "applets/manager/orchestrate/orchestrator.h"
 #include "applets/manager/state/group.h"
@@ -21,12 +22,12 @@ const char *service_mode_name(const struct service *s)
 	       m->replicated_job ? "replicated-job" : "global-job";
 }
 
-/* Counts the slots, or nodes, whose newest task has succeeded. */
-static uint64_t count_succeeded(const struct state *state, const struct service *s)
+/* Counts the slots, or nodes, whose newest task has succeeded or is stopped. */
+static void count_resting(const struct state *state, const struct service *s,
+			  struct service_counts *n)
 {
 	struct state_tasks it;
 	struct map newest;	/* slot or node -> task */
-	uint64_t count = 0;
 
 	map_init(&newest);
 	for (const struct task *t = state_service_tasks(state, s->meta.id, &it); t;
@@ -37,12 +38,21 @@ static uint64_t count_succeeded(const struct state *state, const struct service 
 		if (t->desired_state == TASK_REMOVE ||
 		    (other && other->meta.created_at > t->meta.created_at))
 			continue;
-		count += task_has_succeeded(t) != 0;
-		count -= other && task_has_succeeded(other);
 		map_set(&newest, place, (void *)(uintptr_t)t);
 	}
+	for (struct map_entry *e = map_first(&newest); e; e = map_next(e)) {
+		const struct task *t = e->value;
+		const struct task_wish *wish = in_place_newer_wish(t->wish, s->wish);
+
+		if (task_has_succeeded(t))
+			n->succeeded++;
+		else if (wish && wish->kind == WISH_STOP)
+			n->stopped++;
+		else
+			continue;
+		n->due -= n->due && (t->slot || task_is_active(t));
+	}
 	map_done(&newest);
-	return count;
 }
 
 struct service_counts service_count(const struct state *state, const struct service *s)
@@ -54,16 +64,18 @@ struct service_counts service_count(const struct state *state, const struct serv
 	for (const struct task *t = state_service_tasks(state, s->meta.id, &it); t;
 	     t = state_tasks_next(&it)) {
 		n.active += task_is_active(t) != 0;
-		n.running += t->status.state == TASK_RUNNING && task_is_active(t);
+		n.running += t->status.state == TASK_RUNNING && task_is_active(t) &&
+			     (!t->status.run || t->status.run->activity == ACTIVITY_UP);
 		n.completed += s->job_status && t->status.state == TASK_COMPLETE &&
 			       task_is_of_run(s, t);
 		n.ended += task_ended_by_itself(t) != 0;
 	}
 	n.desired = m->replicated ? *m->replicated->replicas :
 		    m->replicated_job ? *m->replicated_job->max_concurrent : n.active;
-	if (n.ended && !s->job_status && task_may_succeed(s))
-		n.succeeded = count_succeeded(state, s);
-	n.due = !m->replicated ? n.active : n.desired > n.succeeded ? n.desired - n.succeeded : 0;
+	n.due = m->replicated ? n.desired : n.active;
+	if ((n.ended && !s->job_status && task_may_succeed(s)) ||
+	    in_place_is_set(&s->spec.task_template))
+		count_resting(state, s, &n);
 	return n;
 }
 
@@ -252,6 +264,8 @@ enum api_outcome service_create(struct call *c)
 			    "service %s already exists", service.spec.name);
 	id_new(c->turn->rng, id);
 	service.meta.id = id;
+	if (http_query_bool(c->query, "stopped") && wishes_read(c, WISH_STOP, &service) < 0)
+		return API_REPLIED;
 	if (service_endpoint(c, NULL, &service.spec, &service.endpoint) < 0 ||
 	    check_volumes(c, &service, 1) < 0 || check_group(c, &service) < 0)
 		return API_REPLIED;
@@ -417,6 +431,8 @@ void service_change(struct call *c, const struct service *stored, const struct s
 	service.previous_spec = &previous;
 	service.replaces_spec = 1;
 	service.rebalancing_since = 0;
+	if (!in_place_is_set(&spec->task_template))
+		service.wish = NULL;
 	/* The way back leads to the last content that has worked. */
 	if (!rollback && is_rotation_open(c, before ? before : stored)) {
 		service.previous_spec = (before ? before : stored)->previous_spec;
@@ -425,6 +441,22 @@ void service_change(struct call *c, const struct service *stored, const struct s
 	service.job_status = next_run(c, stored, spec);
 	service.update_status = rollback ? &manual : NULL;
 	txn_put(c->turn->txn, OBJECT_SERVICE, &service);
+}
+
+/* A node that is cut off cannot learn that its task may now be replaced elsewhere. */
+static void warn_of_lost_tasks(struct call *c, const struct service *stored)
+{
+	const struct state *s = c->before ? c->before : c->turn->state;
+	struct state_tasks it;
+
+	for (const struct task *t = state_service_tasks(s, stored->meta.id, &it); t;
+	     t = state_tasks_next(&it)) {
+		if (t->is_lost && t->may_restart_alone && t->slot && state_node(s, t->node_id))
+			warnings_add(c, "%s is down: if it is only cut off, it still runs and "
+				     "restarts %s.%ju as it was",
+				     monitor_node_name(state_node(s, t->node_id)), t->service_name,
+				     t->slot);
+	}
 }
 
 enum api_outcome service_update(struct call *c)
@@ -452,6 +484,8 @@ enum api_outcome service_update(struct call *c)
 	spec = service.spec;
 	service.spec = stored->spec;
 	service_change(c, &service, &spec, &endpoint, rollback);
+	if (!model_equal(&service_spec_table, &spec, &stored->spec))
+		warn_of_lost_tasks(c, stored);
 	/* As after `docker service scale`. */
 	if (!c->before && settings_of_service(&spec).autoscale.max &&
 	    model_equal(&service_spec_table, &spec, &stored->spec))

@@ -50,7 +50,7 @@ static int is_task_listed(struct call *c, const struct task *t, const struct fil
 
 	return !task_is_attachment(t) && filters_exact(f, "service", t->service_id) &&
 	       filters_exact(f, "node", t->node_id) &&
-	       filters_exact(f, "desired-state", task_state_names[t->desired_state]) &&
+	       filters_exact(f, "desired-state", task_state_names[task_shown_desire(t)]) &&
 	       filters_prefix(f, "id", t->meta.id) &&
 	       filters_exact(f, "runtime", "container") &&
 	       (!filters_have(f, "name") ||
@@ -70,6 +70,7 @@ static void write_task(struct call *c, struct body *b, const void *object, const
 	 * 0, and would wait forever for slot 0. */
 	if (t.job_iteration && t.slot && filters_have(f, "_up-to-date"))
 		t.slot--;
+	t.desired_state = task_shown_desire(&t);
 	t.copy = bound_copy(c->turn->arena, c->turn->state, object);
 	body_object(b, &task_table, &t, (struct slice){ NULL, 0 });
 }
@@ -99,6 +100,7 @@ enum api_outcome task_inspect(struct call *c)
 	if (!t)
 		return API_REPLIED;
 	shown = *t;
+	shown.desired_state = task_shown_desire(t);
 	shown.copy = bound_copy(c->turn->arena, c->turn->state, t);
 	body_begin(&b);
 	body_object(&b, &task_table, &shown, (struct slice){ NULL, 0 });

@@ -359,6 +359,8 @@ static int check_job(const struct service_spec *spec, struct errmsg *msg)
 
 	if (!job && !spec->mode.global_job)
 		return 0;
+	if (in_place_is_set(&spec->task_template))
+		return INVALID(msg, "a job cannot restart in place: drop the label " RESTART_LABEL);
 	if (job && (*job->max_concurrent == 0 || *job->max_concurrent > REPLICAS_MAX))
 		return INVALID(msg, "Maximum concurrent jobs must be 1 to %d", REPLICAS_MAX);
 	if (job && *job->total_completions > REPLICAS_MAX)

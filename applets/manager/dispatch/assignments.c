@@ -40,8 +40,9 @@ enum {
 /* What the agent knows about a task, as far as it can change: everything else is fixed when the
  * task is assigned. */
 struct told {
-	int desired_state;
-	int is_orphaned;	/* the manager gave up the task while its node was down */
+	uint32_t orders;	/* see flags_to_tell */
+	uint32_t pid;		/* as the agent has last reported it; 0: not yet, or none */
+	uint64_t wish;		/* its serial, or 0 */
 	struct strings networks, payloads;	/* ids, in arena */
 	struct arena arena;
 };
@@ -179,6 +180,30 @@ void assignments_described(struct assignments *d, struct recipient *s, int is_ea
 	if (s->agent == AGENT_UNKNOWN && !s->is_left_out && s->complete_due)
 		mark_due(d, s);
 	s->agent = is_early ? AGENT_EARLY : AGENT_CURRENT;
+}
+
+static uint32_t pid_of_status(const struct task_status *status)
+{
+	return status->container_status ? (uint32_t)status->container_status->pid : 0;
+}
+
+void assignments_confirm(struct recipient *s, const struct list *statuses)
+{
+	for (uint32_t i = 0; i < statuses->count; i++) {
+		const struct session_status *in = LIST_AT(statuses, struct session_status, i);
+		struct told *told = map_get(&s->tasks, slice_of(in->task_id));
+
+		if (told)
+			told->pid = pid_of_status(&in->status);
+	}
+}
+
+int assignments_is_confirmed(const struct assignments *d, const struct task *t)
+{
+	const struct recipient *s = d ? map_get(&d->nodes, slice_of(t->node_id)) : NULL;
+	const struct told *told = s ? map_get(&s->tasks, slice_of(t->meta.id)) : NULL;
+
+	return told && told->pid && told->pid == pid_of_status(&t->status);
 }
 
 void assignments_resync(struct assignments *d, struct recipient *s)
@@ -423,17 +448,24 @@ static void drop_payloads(struct recipient *s, struct told *told)
 	told->payloads.count = 0;
 }
 
+/* Returns the desired state and the flags that the agent acts on, as one number. */
+static uint32_t flags_to_tell(const struct task *t)
+{
+	return (uint32_t)(t->desired_state << 4 | (t->status.state == TASK_ORPHANED) << 3 |
+			  t->is_lost << 2 | t->is_held << 1 | t->may_restart_alone);
+}
+
 static void tell_task(struct message *m, const struct task *t)
 {
 	struct told *told = map_get(&m->session->tasks, slice_of(t->meta.id));
-	int is_orphaned = t->status.state == TASK_ORPHANED;
+	uint64_t wish = t->wish ? t->wish->serial : 0;
 
 	if (m->session->agent == AGENT_EARLY && t->status.state == TASK_ASSIGNED &&
 	    t->desired_state <= TASK_COMPLETE)
 		return;
 	if (told && task_is_dead(t))
 		drop_payloads(m->session, told);
-	if (told && told->desired_state == t->desired_state && told->is_orphaned == is_orphaned)
+	if (told && told->orders == flags_to_tell(t) && told->wish == wish)
 		return;
 	m->tasks[m->assign.tasks.count++] = *t;
 	if (!told) {
@@ -448,8 +480,8 @@ static void tell_task(struct message *m, const struct task *t)
 						     i)->network.id);
 		use_payloads(m, told, t);
 	}
-	told->desired_state = t->desired_state;
-	told->is_orphaned = is_orphaned;
+	told->orders = flags_to_tell(t);
+	told->wish = wish;
 }
 
 static void tell_removed(struct message *m, const char *id)

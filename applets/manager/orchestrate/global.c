@@ -57,8 +57,8 @@ void global_scale(struct service_pass *sc)
 		if (!service_pass_room(sc, 1))
 			return;
 		/* A job's task waits until the one of the run before has stopped. */
-		slot_add(sc, &fresh, slot && sc->service->job_status ? TASK_READY : sc->run_state,
-			 0);
+		slot_add(sc, slot ? slot : &fresh,
+			 slot && sc->service->job_status ? TASK_READY : sc->run_state, 0);
 		if (slot)
 			slot->busy = 1;		/* so that the updater skips it */
 	}

@@ -179,6 +179,8 @@ static int has_lost_owner(struct pass *turn, const struct task *t)
 	for (uint32_t i = 0; i < t->owners.count; i++) {
 		const struct task *o = state_task(turn->state, t->owners.items[i]);
 
+		if (o && o->is_lost) /* it may return with its guest */
+			continue;
 		if (!o || !group_tasks_can_lend(o, share_needs_running(&shares, o->service_name)) ||
 		    (task_is_dead(o) && has_successor_task(turn->state, o)))
 			return 1;
@@ -444,7 +446,7 @@ static int is_guest_starting(struct pass *turn, struct place at, const struct gr
 {
 	const struct task *t = group_tasks_find(at, guest);
 
-	if (!t || !task_is_active(t) || guest->service->job_status)
+	if (!t || !task_is_active(t) || in_place_is_stopped(t) || guest->service->job_status)
 		return 0;
 	for (const struct group_task *p = at.first; p != at.end; p++) {
 		if (p->member == guest && p->task->meta.created_at >= owner->meta.created_at &&

@@ -41,6 +41,11 @@ void reap_slot(struct service_pass *sc, struct slot *slot);
  * sc->awaited. */
 const char *start_order_first(struct pass *turn, const struct service *service);
 const char *start_order_update(struct service_pass *sc);
+/* The same for a task that an outage has stopped. It waits only while no task of its service is
+ * up, and not for a completion, which lasts. */
+const char *start_order_again(struct pass *turn, const struct service *service);
+/* Returns 1 if such a task, which has waited since then, must wait longer: two minutes at most. */
+int start_order_holds(struct service_pass *sc, int64_t since_ns);
 
 /* ---- payloads.c ---- */
 

@@ -1,6 +1,18 @@
 /* Creates a slot's next task. Implements a part of loops.h. */
 #include "applets/manager/orchestrate/group_tasks.h"
+#include "applets/manager/orchestrate/keeping.h"
 #include "applets/manager/volumes/legacy.h"
+
+/* Returns 1 if the slot's last task has stopped with its host or engine, perhaps in a power cut of
+ * the whole site. */
+static int follows_outage(const struct service_pass *sc, const struct slot *slot)
+{
+	const struct task *last = slot->count ? slot->tasks[0] : NULL;
+
+	return last && last->node_id && state_level(sc->turn->state) >= IN_PLACE_LEVEL &&
+	       ((last->status.causes & CAUSE_INTERRUPTED) ||
+		node_fitness(sc->turn, last->node_id) == NODE_LOST);
+}
 
 /* Returns a new task for the slot, in the pass's arena. */
 static struct task *make_slot_task(struct service_pass *sc, const struct slot *slot, int desired)
@@ -18,6 +30,9 @@ static struct task *make_slot_task(struct service_pass *sc, const struct slot *s
 	id_new(sc->turn->rng, id);
 	t->meta.id = id;
 	t->group_volumes = group_tasks_volumes(sc->group, t);
+	t->wish = keeping_wish(sc, slot);
+	t->may_restart_alone = keeping_may_restart_alone(sc, t);
+	t->is_held = sc->service->start_after.count && follows_outage(sc, slot);
 	return t;
 }
 

@@ -2,6 +2,8 @@
  */
 #include "applets/manager/orchestrate/orchestrator.h"
 #include "applets/manager/orchestrate/group_tasks.h"
+#include "applets/manager/orchestrate/keeping.h"
+#include "applets/manager/orchestrate/lost_tasks.h"
 #include "applets/manager/volumes/legacy.h"
 #include <stdio.h>
 #include <string.h>
@@ -86,6 +88,12 @@ static int is_only_placed(const struct task *old, const struct task *t)
 	       t->desired_state == TASK_RUNNING;
 }
 
+/* Returns 1 if the volume may get another home without a command, see keeping.h. */
+static int is_mobile_volume(const struct volume *v)
+{
+	return v && (v->copy || v->move || v->arrival);
+}
+
 void orchestrator_note(struct orchestrator *c, const struct change *change)
 {
 	reconcile_note(&c->volumes, change, c->groups.has_groups);
@@ -116,6 +124,7 @@ void orchestrator_note(struct orchestrator *c, const struct change *change)
 	case OBJECT_NODE:
 		c->queue.placeable = 1;
 		c->nodes_changed = 1;
+		c->networks_due = 1;
 		c->newcomers_due |= change->action == CHANGE_CREATE;
 		break;
 	case OBJECT_SECRET:
@@ -123,6 +132,8 @@ void orchestrator_note(struct orchestrator *c, const struct change *change)
 		c->payloads_due = 1;
 		break;
 	case OBJECT_VOLUME:
+		if (is_mobile_volume(change->old) != is_mobile_volume(change->object))
+			c->nodes_changed = 1;
 		c->queue.placeable = 1;
 		break;
 	case OBJECT_KINDS:
@@ -148,6 +159,7 @@ static uint32_t run_service(struct orchestrator *c, struct service_pass *sc, con
 	for (uint32_t i = 0; i < sc->slot_count; i++)
 		tasks += sc->slots[i].count;
 	for (uint32_t i = 0; i < sc->slot_count; i++) {
+		lost_tasks_settle(sc, &sc->slots[i]);
 		group_tasks_tend_slot(sc, &sc->slots[i]);
 		restart_slot(sc, &sc->slots[i]);
 	}
@@ -169,8 +181,10 @@ static uint32_t run_service(struct orchestrator *c, struct service_pass *sc, con
 	rebalance_run(sc);
 	copies_run(sc, &c->volumes);
 	pushed_run(sc, &c->pushed);
-	for (uint32_t i = 0; i < sc->slot_count; i++)
+	for (uint32_t i = 0; i < sc->slot_count; i++) {
+		keeping_tend_slot(sc, &sc->slots[i]);
 		reap_slot(sc, &sc->slots[i]);
+	}
 	return tasks;
 }
 
@@ -224,7 +238,7 @@ static int task_needs_network(const struct task *t, const char *id)
 
 	if (task_is_dead(t))
 		return 0;
-	for (uint32_t i = 0; i < wants->count; i++) {
+	for (uint32_t i = 0; i < wants->count && t->status.state < TASK_ASSIGNED; i++) {
 		const char *target = LIST_AT(wants, struct network_target, i)->target;
 
 		if (target && strcmp(target, id) == 0)
@@ -239,13 +253,18 @@ static int task_needs_network(const struct task *t, const char *id)
 	return 0;
 }
 
-static int network_is_needed(const struct state *s, const char *id)
+/* Takes the tasks of lost nodes out of a removed network. Returns 1 if no task was in it. */
+static int vacate_network(struct pass *turn, const char *id)
 {
-	for (struct map_entry *e = state_first(s, OBJECT_TASK); e; e = map_next(e)) {
-		if (task_needs_network(state_entry(e), id))
-			return 1;
+	int is_empty = 1;
+
+	for (struct map_entry *e = state_first(turn->state, OBJECT_TASK); e; e = map_next(e)) {
+		if (!task_needs_network(state_entry(e), id))
+			continue;
+		lost_tasks_detach(turn, state_entry(e));
+		is_empty = 0;
 	}
-	return 0;
+	return is_empty;
 }
 
 const struct task *network_task(const struct state *s, const char *network_id,
@@ -274,7 +293,7 @@ static void run_networks(struct orchestrator *c, struct pass *turn)
 		const struct network *n = state_entry(e);
 
 		if (!n->pending_delete || txn_touches(turn->txn, OBJECT_NETWORK, n->meta.id) ||
-		    network_is_needed(turn->state, n->meta.id))
+		    !vacate_network(turn, n->meta.id))
 			continue;
 		if (!txn_has_room(turn->txn, 1)) {
 			c->networks_due = 1;

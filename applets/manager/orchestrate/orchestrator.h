@@ -10,6 +10,8 @@
  *	global.c      global services: one task on each node
  *	job.c         jobs: run until enough tasks have completed, also by a schedule
  *	restart.c     replaces tasks that ended
+ *	lost_tasks.c  keeps the tasks of a node that returns
+ *	keeping.c     users' wishes, and when a node may restart a task in place
  *	update.c      rolling updates
  *	rebalance.c   moves tasks from full nodes to empty nodes
  *	reap.c        removes old ended tasks

@@ -38,9 +38,21 @@ static int precedes_update(const struct service_pass *sc, const struct slot *slo
 	       slot->tasks[i - 1]->spec_version == version;
 }
 
+/* Returns the number of the slot's newest tasks among which restart.c counts the attempts. */
+static uint32_t span_of_attempts(const struct service_pass *sc, const struct slot *slot)
+{
+	const struct restart_policy *p = sc->service->spec.task_template.restart_policy;
+	uint32_t i = 1;
+
+	for (uint64_t ends = 0; p && ends < p->max_attempts && i < slot->count; i++)
+		ends += task_ended_by_itself(slot->tasks[i]) != 0;
+	return i;
+}
+
 void reap_slot(struct service_pass *sc, struct slot *slot)
 {
 	int64_t limit = history_limit(sc), count = slot->count;
+	uint32_t span = span_of_attempts(sc, slot);
 
 	if (slot->busy || limit < 0)
 		return;
@@ -48,8 +60,8 @@ void reap_slot(struct service_pass *sc, struct slot *slot)
 	for (uint32_t i = slot->count; i-- > 1 && count > limit;) {
 		const struct task *t = slot->tasks[i];
 
-		if (task_is_active(t) || tells_of_update(sc, slot, i) ||
-		    precedes_update(sc, slot, i) ||
+		if (task_is_active(t) || t->is_lost || tells_of_update(sc, slot, i) ||
+		    precedes_update(sc, slot, i) || (i < span && task_ended_by_itself(t)) ||
 		    !(task_is_dead(t) || t->status.state < TASK_ASSIGNED))
 			continue;
 		if (!service_pass_room(sc, 1))

@@ -35,7 +35,7 @@ static int is_at_rest(const struct service_pass *sc, struct past_moves *past)
 			const struct task *t = slot->tasks[i];
 			int64_t moved_ns = t->move_to ? t->meta.created_at : 0;
 
-			if (slot->busy || (task_is_active(t) ? t->status.state != TASK_RUNNING :
+			if (slot->busy || (task_is_active(t) ? !in_place_is_well(t) :
 							       !task_has_ended(sc->turn, t)))
 				return 0;
 			if (moved_ns > past->last_ns)

@@ -49,6 +49,8 @@ static void describe_candidate(struct service_pass *sc, struct candidate *c, str
 	}
 	if (active != 1)
 		c->node_id = NULL;
+	if (in_place_is_set(&sc->service->spec.task_template))	/* as in Compose */
+		*c = (struct candidate){ .slot = slot, .is_at_home = c->is_at_home };
 }
 
 /* Numbers the copies on each node: running ones first, then by slot number. */
@@ -73,7 +75,7 @@ static void number_copies(struct candidate *list, uint32_t count)
 }
 
 /* Removes slots from the nodes with most copies first, then those that do not run, then high
- * numbers. Slots with a volume of their own go by their numbers alone. */
+ * numbers. Slots with a volume of their own, or that restart in place, go by their numbers. */
 static void scale_down(struct service_pass *sc, uint32_t occupied, uint32_t wanted)
 {
 	struct candidate *list = arena_array(sc->turn->arena, occupied, sizeof(*list));

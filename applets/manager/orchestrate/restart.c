@@ -2,11 +2,13 @@
  * Replaces tasks that ended, by the rules of swarmkit's restart supervisor. Implements the restart
  * part of loops.h.
  *
- * Restarts are counted from the stored tasks alone: in one slot, the oldest task with a spec
- * version is the first one, the others are its restarts. The reaper keeps MaxAttempts + 1 of them,
- * so the count stays correct.
+ * Unlike there, the restart policy applies only to a task that has ended by itself. Restarts are
+ * counted from the slot's stored tasks that did so. The reaper keeps MaxAttempts + 1 of them, so
+ * the count stays correct.
  */
 #include "applets/manager/orchestrate/group_tasks.h"
+#include "applets/manager/orchestrate/keeping.h"
+#include "applets/manager/orchestrate/lost_tasks.h"
 #include "applets/manager/placement/constraint.h"
 #include "applets/manager/volumes/bound.h"
 #include <assert.h>
@@ -21,27 +23,20 @@ static int is_same_attempt(const struct task *a, const struct task *b)
 	       (!a->job_iteration || !b->job_iteration || *a->job_iteration == *b->job_iteration);
 }
 
-/* Counts the restarts of this version in the slot up to t, within the window before t ended. In a
- * global service, the successor of a stopped task is not a restart; nor is a move. */
+/* Counts the restarts of this version in the slot up to t, within the window before t ended. */
 static uint64_t restarts_until(const struct slot *slot, const struct task *t, int64_t window)
 {
-	uint64_t n = 0, in_window = 0;
+	uint64_t n = 0;
 	int seen = 0;
 
-	for (uint32_t i = 0; i < slot->count; i++) {
-		const struct task *other = slot->tasks[i];
+	for (uint32_t i = 0; i + 1 < slot->count; i++) {
+		const struct task *next = slot->tasks[i], *ended = slot->tasks[i + 1];
 
-		seen |= other == t;
-		if (!seen || !is_same_attempt(other, t) ||
-		    (other->move_to && i + 1 < slot->count) ||
-		    (slot->node_id && !task_ended_by_itself(other)))
-			continue;
-		n++;
-		if (window == 0 || other->meta.created_at > t->status.timestamp - window)
-			in_window++;
+		seen |= next == t;
+		n += seen && is_same_attempt(ended, t) && task_ended_by_itself(ended) &&
+		     (window == 0 || next->meta.created_at > t->status.timestamp - window);
 	}
-	/* The oldest task is not a restart. It is in the window only if all others are. */
-	return n > 0 && in_window == n ? n - 1 : in_window;
+	return n;
 }
 
 /* Returns 1 if t, a task of this slot that has ended, gets a successor. */
@@ -64,8 +59,11 @@ int slot_is_occupied(const struct service_pass *sc, const struct slot *slot)
 	const struct task *newest = slot->tasks[0];
 
 	assert(slot->count > 0);
-	return slot->busy || slot_active(slot) ||
-	       (task_is_of_run(sc->service, newest) && !restart_wanted(slot, newest));
+	if (slot->busy || slot_active(slot) || lost_tasks_find(slot) || keeping_is_at_rest(slot))
+		return 1;
+	/* A global task that had to leave its node gets its successor when the node fits again. */
+	return task_is_of_run(sc->service, newest) && !restart_wanted(slot, newest) &&
+	       (!slot->node_id || task_ended_by_itself(newest));
 }
 
 /* Returns 1 if another task of the slot already runs with the current spec: after a rollback, the
@@ -96,7 +94,7 @@ static int64_t start_time(const struct task *t, enum node_fitness fitness, int64
 {
 	const struct restart_policy *p = t->spec.restart_policy;
 
-	if (fitness == NODE_DRAINED)
+	if (fitness == NODE_DRAINED || (t->status.causes & CAUSE_INTERRUPTED))
 		return now;
 	if (fitness != NODE_FITS && t->status.state < TASK_STARTING)
 		return t->start_after > now ? t->start_after : now;
@@ -105,8 +103,7 @@ static int64_t start_time(const struct task *t, enum node_fitness fitness, int64
 	return fitness == NODE_FITS ? time_after(now, RESTART_DELAY_DEFAULT) : now;
 }
 
-/* Returns 1 if the task has to end for its volume or its group. That is no failure of the task, so
- * the restart policy does not apply. */
+/* Returns 1 if the task has to end for its volume or its group. Its successor needs no delay. */
 static int is_made_to_end(const struct service_pass *sc, const struct task *t)
 {
 	if (task_is_dead(t))
@@ -120,28 +117,29 @@ static void replace_task(struct service_pass *sc, struct slot *slot, const struc
 {
 	enum node_fitness fitness = t->node_id ? node_fitness(sc->turn, t->node_id) : NODE_FITS;
 	int64_t now = sc->turn->wall_ns, due;
-	int is_blameless = fitness == NODE_FITS && is_made_to_end(sc, t);
+	int is_moved = fitness == NODE_FITS && is_made_to_end(sc, t);
 
 	/* A task that fails while it waits for its start time must not shorten the delay. */
 	if (t->desired_state == TASK_READY && fitness == NODE_FITS && now < t->start_after &&
-	    !is_blameless) {
+	    !is_moved) {
 		service_pass_wake(sc, t->start_after);
 		return;
 	}
 	if (!service_pass_room(sc, 2))
 		return;
-	slot_desire(sc, slot, t, TASK_SHUTDOWN);
-	if (t != slot_active(slot) || has_better(sc, slot, t) ||
-	    !(is_blameless || restart_wanted(slot, t)))
+	if (has_better(sc, slot, t) || !lost_tasks_mark(sc, slot, t))
+		slot_desire(sc, slot, t, TASK_SHUTDOWN);
+	if (t != slot_active(slot) || has_better(sc, slot, t) || keeping_is_at_rest(slot) ||
+	    (task_ended_by_itself(t) && !restart_wanted(slot, t)))
 		return;
 	if (slot->node_id && fitness != NODE_FITS)
 		return;		/* a global task cannot move to another node */
-	due = is_blameless ? now : start_time(t, fitness, now);
+	due = is_moved ? now : start_time(t, fitness, now);
 	effects_log(sc->turn->fx, LOG_DEBUG, "restart: task %s of service %s, slot %llu, is %s: "
 		    "its successor starts in %lld ms", t->meta.id, t->service_id,
 		    (unsigned long long)slot->number, task_state_names[t->status.state],
 		    (long long)((due - now) / 1000000));
-	slot->move_to = is_blameless ? t->node_id : NULL;
+	slot->move_to = is_moved ? t->node_id : NULL;
 	slot_add(sc, slot, TASK_READY, due);
 	slot->move_to = NULL;
 }
@@ -180,7 +178,7 @@ static void promote_successor(struct service_pass *sc, struct slot *slot, const 
 /* Gives up a task that should stop, if its node was removed or has been down for long. */
 static void end_lost_task(struct service_pass *sc, struct slot *slot, const struct task *t)
 {
-	if (!t->node_id || task_is_dead(t))
+	if (!t->node_id || task_is_dead(t) || t->is_lost)
 		return;
 	if (node_fitness(sc->turn, t->node_id) != NODE_GONE)
 		service_pass_wake_when_gone(sc, t->node_id);
@@ -265,9 +263,13 @@ static void stop_task(struct service_pass *sc, struct slot *slot, const struct t
 void restart_slot(struct service_pass *sc, struct slot *slot)
 {
 	const struct task *newest = slot_active(slot);
-	int newest_runs = newest && newest->status.state == TASK_RUNNING &&
+	int newest_runs = newest && in_place_is_well(newest) &&
 			  newest->desired_state == sc->run_state;
 
+	if (keeping_needs_task(sc, slot) && service_pass_room(sc, 1)) {
+		slot_add(sc, slot, TASK_READY, sc->turn->wall_ns);
+		slot->busy = 1;
+	}
 	if (slot->busy)
 		return;
 	for (uint32_t i = 0; i < slot->count; i++) {

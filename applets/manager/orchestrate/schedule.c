@@ -5,6 +5,7 @@
  */
 #include "applets/manager/network/allocate.h"
 #include "applets/manager/orchestrate/group_placing.h"
+#include "applets/manager/orchestrate/lost_tasks.h"
 #include "applets/manager/placement/required_volumes.h"
 #include "applets/manager/volumes/bound.h"
 #include "applets/manager/volumes/legacy.h"
@@ -24,6 +25,7 @@ struct scheduler {
 	/* For the current group: */
 	struct group_needs members;
 	const char *too_early;		/* what the service must wait for, or NULL */
+	const char *not_back;		/* the same for a task that is held after an outage */
 	const char *hopeless;		/* why no node fits, or NULL */
 	uint64_t hopeless_causes;	/* the same, as enum cause */
 };
@@ -136,6 +138,8 @@ static const char *give_addresses(struct scheduler *p, struct task *t)
 	if (t->networks_attachments.count ||
 	    pools_attach(p->pools, state_service(p->turn->state, t->service_id), t, &msg) == 0)
 		return NULL;
+	for (uint32_t i = 0; i < p->nodes.node_count; i++)
+		lost_tasks_free_addresses(p->turn, p->nodes.nodes[i].node, t);
 	return arena_str(p->turn->arena, slice_of(msg.text));
 }
 
@@ -182,8 +186,10 @@ static void place_task(struct scheduler *p, const struct task *stored)
 	struct candidate *c = NULL;
 	uint64_t causes = 0;
 
+	if (!why && !in_place_is_stopped(&t))
+		why = t.is_held && !p->too_early ? p->not_back : p->too_early;
 	if (!why)
-		why = p->too_early ? p->too_early : fixed_address_must_wait(p->turn, &t);
+		why = fixed_address_must_wait(p->turn, &t);
 	if (!why && task_is_attachment(&t))
 		c = placing_find(&p->nodes, t.node_id);
 	else if (!why)
@@ -286,9 +292,11 @@ static int place_tasks(struct scheduler *p, const struct task **list, uint32_t c
 
 	if (!p->nodes.turn)
 		placing_init(&p->nodes, p->turn);
-	if (!give_virtual_ips(p, list[0]->service_id))
+	if (!give_virtual_ips(p, list[0]->service_id) ||
+	    lost_tasks_are_back(s, list[0]->service_id))
 		return 1;
 	p->too_early = start_order_first(p->turn, state_service(s, list[0]->service_id));
+	p->not_back = start_order_again(p->turn, state_service(s, list[0]->service_id));
 	for (uint32_t i = 0, before = p->turn->txn->count; i < count; i++) {
 		int begins_group = i == 0 || list[i]->spec_version != list[i - 1]->spec_version;
 

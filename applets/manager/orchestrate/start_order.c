@@ -1,6 +1,10 @@
 /* Services that start after others (`depends_on` in compose files). Implements the start order's
  * part of loops.h. */
 #include "applets/manager/orchestrate/loops.h"
+#include "applets/manager/dispatch/assignments.h"
+
+/* A node that confirms its tasks changes no object, so nothing else would end the wait. */
+#define LOOK_AGAIN_NS (250 * MS_NS)
 
 static int has_ever_run(const struct state *s, const struct service *service)
 {
@@ -20,27 +24,54 @@ static int has_come_so_far(const struct task *t, enum awaited awaited)
 {
 	if (awaited == AWAITS_START)
 		return task_has_begun(t);
-	return t->status.state == TASK_COMPLETE ||
-	       (t->status.state == TASK_RUNNING && awaited == AWAITS_HEALTH);
+	return t->status.state == TASK_COMPLETE || task_has_succeeded(t) ||
+	       (in_place_is_well(t) && awaited == AWAITS_HEALTH);
+}
+
+/* Returns 1 if a user does not want the service to run. */
+static int is_switched_off(const struct service *service)
+{
+	const struct replicated_mode *mode = service->spec.mode.replicated;
+
+	return (mode && *mode->replicas == 0) ||
+	       (service->wish && service->wish->kind == WISH_STOP);
+}
+
+/* Returns 1 if a task of the service has come so far since an outage. The stored status may be from
+ * before that outage, so the task's node must have confirmed it. */
+static int is_up_again(struct pass *turn, const struct service *service, enum awaited awaited)
+{
+	struct state_tasks it;
+
+	for (const struct task *t = state_service_tasks(turn->state, service->meta.id, &it); t;
+	     t = state_tasks_next(&it)) {
+		if (task_has_succeeded(t) ||
+		    (task_is_active(t) && has_come_so_far(t, awaited) &&
+		     assignments_is_confirmed(turn->sessions, t)))
+			return 1;
+	}
+	return awaited == AWAITS_COMPLETION;
 }
 
 /* Returns 1 if a task of the service's newest spec has come so far. */
 static int has_started(struct pass *turn, const struct service *service, enum awaited awaited)
 {
-	const struct replicated_mode *mode = service->spec.mode.replicated;
 	struct service_pass sc = { .turn = turn, .service = service };
 	struct state_tasks it;
 
 	for (const struct task *t = state_service_tasks(turn->state, service->meta.id, &it); t;
 	     t = state_tasks_next(&it)) {
-		if (has_come_so_far(t, awaited) && !task_is_dirty(&sc, t))
+		if (has_come_so_far(t, awaited) && !task_is_dirty(&sc, t) &&
+		    (!t->is_lost || task_has_succeeded(t)) && !in_place_is_pending(t) &&
+		    in_place_newer_wish(t->wish, service->wish) == t->wish)
 			return 1;
 	}
-	return mode && *mode->replicas == 0;
+	return 0;
 }
 
 /* Returns what the service waits for, with the id of the other service; or NULL. */
-static const char *find_missing(struct pass *turn, const struct service *service, const char **id)
+static const char *find_missing(struct pass *turn, const struct service *service, int is_again,
+				const char **id)
 {
 	static const char *const lacks[] = {
 		"has not started", "is not healthy", "has not completed",
@@ -53,7 +84,8 @@ static const char *find_missing(struct pass *turn, const struct service *service
 		enum awaited awaited = how.len ? AWAITS_COMPLETION :
 			strings_have(&service->start_only, name) ? AWAITS_START : AWAITS_HEALTH;
 
-		if (!other || has_started(turn, other, awaited))
+		if (!other || is_switched_off(other) ||
+		    (is_again ? is_up_again : has_started)(turn, other, awaited))
 			continue;
 		*id = other->meta.id;
 		return arena_printf(turn->arena, "service %s %s yet", name, lacks[awaited]);
@@ -67,10 +99,33 @@ const char *start_order_first(struct pass *turn, const struct service *service)
 
 	if (!service || service->start_after.count == 0 || has_ever_run(turn->state, service))
 		return NULL;
-	return find_missing(turn, service, &id);
+	return find_missing(turn, service, 0, &id);
 }
 
 const char *start_order_update(struct service_pass *sc)
 {
-	return find_missing(sc->turn, sc->service, &sc->awaited);
+	if (is_switched_off(sc->service))
+		return NULL;
+	return find_missing(sc->turn, sc->service, 0, &sc->awaited);
+}
+
+const char *start_order_again(struct pass *turn, const struct service *service)
+{
+	const char *id;
+
+	if (!service || service->start_after.count == 0 ||
+	    is_up_again(turn, service, AWAITS_HEALTH))
+		return NULL;
+	return find_missing(turn, service, 1, &id);
+}
+
+int start_order_holds(struct service_pass *sc, int64_t since_ns)
+{
+	if (sc->turn->wall_ns >= time_after(since_ns, HOME_WAIT_NS))
+		return 0;
+	if (!sc->is_held && !start_order_again(sc->turn, sc->service))
+		return 0;
+	sc->is_held = 1;
+	service_pass_wake(sc, sc->turn->wall_ns + LOOK_AGAIN_NS);
+	return 1;
 }

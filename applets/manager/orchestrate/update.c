@@ -15,8 +15,12 @@
 #include "applets/manager/network/allocate.h"
 #include "applets/manager/orchestrate/autoscale.h"
 #include "applets/manager/orchestrate/group_tasks.h"
+#include "applets/manager/orchestrate/keeping.h"
+#include "applets/manager/orchestrate/lost_tasks.h"
 #include "applets/manager/orchestrate/orchestrator.h"
 #include "model/interface.h"
+
+enum { CRASH_LOOP_RESTARTS = 3 };	/* fail an update even after its monitor period */
 
 struct update {
 	struct service_pass *scene;
@@ -24,6 +28,7 @@ struct update {
 	int rollback;		/* this is a rollback */
 	int64_t started_at;	/* now, if it is just starting */
 	uint32_t dirty, in_flight;
+	uint32_t stranded;	/* slots that wait for a lost node: the others need not wait */
 	uint32_t failed;	/* slots whose first task of this update failed */
 	uint32_t total;		/* slots that were replaced or will be */
 	const char *failed_task;	/* id of the first task that failed */
@@ -65,11 +70,21 @@ static int is_success(const struct service_pass *sc, const struct slot *slot, co
 	return task_has_succeeded(t) && !(may_serve && replaces_running_task(sc, slot));
 }
 
-/* Returns 1 if the task ended without success before it ran, or soon afterwards. */
+/* Returns 1 if the task has ended by itself, or would have if it did not restart in place. */
+static int has_broken_down(const struct task *t)
+{
+	const struct task_run *run = t->status.run;
+
+	return task_ended_by_itself(t) ||
+	       (run && (run->restarts || run->health == CHECKUP_UNHEALTHY));
+}
+
+/* Returns 1 if the task broke down before it ran, soon afterwards, or again and again. */
 static int is_failure(const struct update *u, const struct slot *slot, const struct task *t)
 {
-	return task_ended_by_itself(t) && !is_success(u->scene, slot, t) &&
+	return has_broken_down(t) && !is_success(u->scene, slot, t) &&
 	       (t->running_at == 0 ||
+		(t->status.run && t->status.run->restarts >= CRASH_LOOP_RESTARTS) ||
 		t->status.timestamp < time_after(t->running_at, u->config.monitor));
 }
 
@@ -87,7 +102,7 @@ static const struct task *first_of_update(const struct update *u, const struct s
 		const struct task *t = slot->tasks[i];
 
 		if (is_of_update(u, t) &&
-		    (t->running_at || task_ended_by_itself(t) ||
+		    (t->running_at || has_broken_down(t) ||
 		     (task_is_active(t) && !task_is_dead(t))))
 			return t;
 	}
@@ -112,7 +127,7 @@ static int slot_is_dirty(const struct service_pass *sc, const struct slot *slot)
 static int is_serving(const struct slot *slot)
 {
 	for (uint32_t i = 0; i < slot->count; i++) {
-		if (task_is_active(slot->tasks[i]) && slot->tasks[i]->status.state == TASK_RUNNING)
+		if (task_is_active(slot->tasks[i]) && in_place_is_well(slot->tasks[i]))
 			return 1;
 	}
 	return 0;
@@ -124,11 +139,12 @@ static int is_recovering(const struct slot *slot)
 {
 	const struct task *t = slot_active(slot);
 
-	if (!t || is_serving(slot) || (t->status.err && *t->status.err))
+	if (!t || is_serving(slot) || t->running_at || in_place_is_stopped(t) ||
+	    (t->status.err && *t->status.err))
 		return 0;
 	for (uint32_t i = 0; i < slot->count; i++) {
 		if (slot->tasks[i]->spec_version == t->spec_version &&
-		    task_ended_by_itself(slot->tasks[i]))
+		    has_broken_down(slot->tasks[i]))
 			return 0;
 	}
 	return 1;
@@ -137,10 +153,13 @@ static int is_recovering(const struct slot *slot)
 /* first: the update's first task in the slot. */
 static void count_done(struct update *u, const struct task *first)
 {
-	int64_t done_at = first->running_at ? first->running_at : first->status.timestamp;
+	int64_t done_at = first->running_at ? first->running_at :
+			  task_is_dead(first) ? first->status.timestamp : first->meta.created_at;
 	int64_t settled_at = time_after(done_at, u->config.delay);
 
-	if ((!first->running_at && !task_is_dead(first)) ||
+	if (in_place_is_stopped(first))
+		return;
+	if ((!first->running_at && !task_is_dead(first) && !has_broken_down(first)) ||
 	    group_tasks_are_starting(u->scene, first)) {
 		u->in_flight++;
 		return;
@@ -169,6 +188,8 @@ static void count_slot(struct update *u, const struct slot *slot)
 		u->dirty++;
 	else if (is_recovering(slot))
 		u->in_flight++;
+	else if (first && first->status.state < TASK_ASSIGNED && lost_tasks_find(slot))
+		u->stranded++;
 	else if (first)
 		count_done(u, first);
 }
@@ -244,6 +265,8 @@ static void put_rollback(struct update *u)
 	autoscale_keep(turn->arena, &service->spec, &changed.spec);
 	if (u->scene->group)	/* the other members keep their replicas */
 		changed.spec.mode = service->spec.mode;
+	if (!in_place_is_set(&changed.spec.task_template))
+		changed.wish = NULL;
 	changed.previous_spec = NULL;
 	changed.spec_version = 0;
 	u->started_at = turn->wall_ns;
@@ -272,6 +295,7 @@ static void replace_slot(struct update *u, struct slot *slot)
 	struct service_pass *sc = u->scene;
 	/* Two tasks must not use a slot's volume, a copied one or a fixed address at once. */
 	int start_first = u->config.order == ORDER_START_FIRST && slot_active(slot) &&
+			  !keeping_is_at_rest(slot) &&
 			  sc->data != DATA_OF_SLOT && !sc->settings.copy_every_ns &&
 			  !interface_is_fixed(&sc->service->spec.task_template) &&
 			  !(sc->group && group_tasks_stop_first(sc->group->group.members));
@@ -332,12 +356,16 @@ static void put_completed(struct update *u)
 		   u->rollback ? "rollback completed" : "update completed");
 }
 
-/* Returns 1 if the current spec has succeeded in each slot, at whichever attempt. */
+/* Returns 1 if the current spec has succeeded in each slot, at whichever attempt. So has a
+ * container that was only slow to get healthy. */
 static int has_succeeded_everywhere(const struct service_pass *sc)
 {
 	for (const struct slot *slot = sc->slots; slot < sc->slots + sc->slot_count; slot++) {
-		if (slot->busy || slot_active(slot) || !is_success(sc, slot, slot->tasks[0]) ||
-		    task_is_dirty(sc, slot->tasks[0]))
+		const struct task *t = slot->tasks[0], *active = slot_active(slot);
+		int is_well = active && t->status.run && in_place_is_well(t) && !has_broken_down(t);
+
+		if (slot->busy || (active && active != t) || task_is_dirty(sc, t) ||
+		    !(is_well || is_success(sc, slot, t)))
 			return 0;
 	}
 	return sc->slot_count > 0;
@@ -383,7 +411,7 @@ void update_run(struct service_pass *sc)
 		count_slot(&u, &sc->slots[i]);
 	if (under_way && stop_on_failure(&u))
 		return;
-	if (u.dirty == 0 && u.in_flight == 0 && under_way)
+	if (u.dirty == 0 && u.in_flight == 0 && u.stranded == 0 && under_way)
 		end_when_due(&u);
 	if (u.dirty == 0 || must_update_later(&u))
 		return;

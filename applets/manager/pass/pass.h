@@ -22,6 +22,7 @@ struct pass {
 	int64_t ahead_ns;	/* how far that time, the swarm's, is ahead of the leader's clock */
 	struct txn *txn;	/* receives the changes; empty if there is nothing to do */
 	struct effects *fx;	/* for log lines */
+	const struct assignments *sessions;	/* NULL: no node has one */
 	int64_t next_ns;	/* out: when to run again even if nothing changes; 0 = no need */
 	/* private, at first zero: new tasks of one service, which schedule_run has yet to write */
 	const struct task **unwritten;

@@ -31,6 +31,7 @@ struct service_pass {
 	struct settings settings;	/* of that spec */
 	int64_t wake_ns;	/* check again then even if nothing changes; 0 = no need */
 	int cut;		/* the transaction had no room for all changes */
+	int is_held;		/* private to start_order_holds */
 	const char *awaited;	/* id of the service that its update waits for; NULL: none */
 };
 
@@ -45,6 +46,7 @@ void service_pass_wake(struct service_pass *sc, int64_t at_ns);
 /* To change a slot, first call service_pass_room, and only if the slot is not busy (other than by
  * these functions). slot_desire deletes a task at once if it should stop and no node knows it. */
 void slot_desire(struct service_pass *sc, struct slot *slot, const struct task *t, int desired);
+void slot_put(struct service_pass *sc, struct slot *slot, const struct task *changed);
 /* Removes every task of the slot: deletes it, or sets its desired state to REMOVE if it may still
  * run. */
 void slot_drop(struct service_pass *sc, struct slot *slot);

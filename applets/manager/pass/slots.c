@@ -81,6 +81,7 @@ static void drop_task(struct service_pass *sc, const struct task *t)
 	service_pass_wake_when_gone(sc, t->node_id);
 	if (t->desired_state != TASK_REMOVE) {
 		changed.desired_state = TASK_REMOVE;
+		changed.is_lost = 0;
 		txn_put(txn, OBJECT_TASK, &changed);
 	}
 }
@@ -177,6 +178,7 @@ void slot_desire(struct service_pass *sc, struct slot *slot, const struct task *
 		return;
 	}
 	changed.desired_state = desired;
+	changed.is_lost = 0;
 	if (desired > TASK_COMPLETE && t->node_id && !task_is_dead(t) &&
 	    node_fitness(sc->turn, t->node_id) == NODE_GONE) {
 		changed.status.timestamp = sc->turn->wall_ns;
@@ -184,6 +186,12 @@ void slot_desire(struct service_pass *sc, struct slot *slot, const struct task *
 		changed.status.message = "Task belonged to a node that has been deleted";
 	}
 	txn_put(sc->turn->txn, OBJECT_TASK, &changed);
+}
+
+void slot_put(struct service_pass *sc, struct slot *slot, const struct task *changed)
+{
+	slot->busy = 1;
+	txn_put(sc->turn->txn, OBJECT_TASK, changed);
 }
 
 void slot_drop(struct service_pass *sc, struct slot *slot)

@@ -211,6 +211,20 @@ int constraints_match(const struct state *s, const struct placement *placement,
 	return 1;
 }
 
+int constraint_names_node(const struct state *s, const struct placement *placement,
+			  const struct node *node)
+{
+	struct constraint c;
+
+	for (uint32_t i = 0; placement && i < placement->constraints.count; i++) {
+		if (parse_constraint(placement->constraints.items[i], &c, NULL) == 0 &&
+		    !c.negated && matches_node(s, &c, node) &&
+		    (slice_is_nocase(c.key, "node.id") || slice_is_nocase(c.key, "node.hostname")))
+			return 1;
+	}
+	return 0;
+}
+
 int platforms_match(const struct placement *placement, const struct node *node)
 {
 	const struct platform *have = &node->description.platform;

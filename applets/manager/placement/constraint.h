@@ -13,6 +13,9 @@ int constraint_excludes(const struct placement *a, const struct placement *b);
 /* Returns 1 if the node, which must be in s, meets all constraints. */
 int constraints_match(const struct state *s, const struct placement *placement,
 		      const struct node *node);
+/* Returns 1 if a constraint admits only this node, by its id or its hostname. */
+int constraint_names_node(const struct state *s, const struct placement *placement,
+			  const struct node *node);
 /* Returns 1 if the node has one of the placement's platforms. */
 int platforms_match(const struct placement *placement, const struct node *node);
 

@@ -4,6 +4,7 @@
 #include "applets/manager/api/archive.h"
 #include "applets/manager/api/private.h"
 #include "applets/manager/api/volumes.h"
+#include "applets/manager/api/wishes.h"
 #include "applets/manager/monitor/private.h"
 #include "base/mem.h"
 
@@ -59,6 +60,9 @@ static const struct route routes[] = {
 	{ "GET", "/services/{}", service_inspect, API_READ },
 	{ "POST", "/services/{}/update", service_update, API_CHANGE },
 	{ "POST", "/services/{}/rebalance", service_rebalance, API_CHANGE },
+	{ "POST", "/services/{}/stop", wishes_stop, API_CHANGE },
+	{ "POST", "/services/{}/start", wishes_start, API_CHANGE },
+	{ "POST", "/services/{}/restart", wishes_restart, API_CHANGE },
 	{ "DELETE", "/services/{}", service_remove, API_CHANGE },
 	{ "GET", "/services/{}/logs", service_logs, API_AGENTS },
 	{ "GET", "/swarm/logs", swarm_logs, API_AGENTS },

@@ -7,6 +7,7 @@
 #include "model/interface.h"
 
 enum { NET_EARLIER_TRIES = 5, NET_RETRY_FIRST_MS = 250, NET_RETRY_MAX_MS = 10000 };
+enum { NET_FORERUNNER_TRIES = 7 };	/* longer than the usual grace period of a stop */
 
 struct task_bridge *bridge_get(struct bridges *bridges, struct slice id)
 {
@@ -267,6 +268,24 @@ static void bridge_refused(struct bridges *bridges, struct task_bridge *n, const
 		bridge_try_later(bridges, n);
 }
 
+/* Returns 1 if a removed network may still have n's subnet here. The managers give a subnet away
+ * without waiting for a node that is down. */
+static int may_have_forerunner(const struct bridges *bridges, const struct task_bridge *n)
+{
+	const struct list *own = &n->spec->spec.ipam.config;
+
+	for (struct map_entry *e = map_first(&bridges->all); e && own->count; e = map_next(e)) {
+		const struct task_bridge *old = e->value;
+		const struct ipam_config *ip = old->spec ? old->spec->spec.ipam.config.items : NULL;
+
+		if (old->removed && old->presence != NET_ABSENT &&
+		    (!ip || slice_equal(slice_of(ip->subnet),
+					 slice_of(LIST_AT(own, struct ipam_config, 0)->subnet))))
+			return 1;
+	}
+	return 0;
+}
+
 /* Returns 1 if it has made the call. */
 static int create_bridge(struct bridges *bridges, struct task_bridge *n)
 {
@@ -277,6 +296,11 @@ static int create_bridge(struct bridges *bridges, struct task_bridge *n)
 	uint32_t mtu = data_plane_mtu(bridges->plane, network_mtu(spec),
 				      network_is_encrypted(n->spec), spec->enable_ipv6);
 
+	if (n->tries < NET_FORERUNNER_TRIES && may_have_forerunner(bridges, n)) {
+		bridge_try_later(bridges, n);
+		worker_retry_at(bridges->step, n->retry_ms);
+		return 0;
+	}
 	for (uint32_t i = 0; i < spec->ipam.config.count && !interface; i++) {
 		subnet = config[i].subnet;
 		interface = data_plane_conflict(bridges->plane, slice_of(subnet));

@@ -169,6 +169,7 @@ static int turn_loops(struct world *w)
 	effects_init(&log);
 	log.log_level = LOG_DEBUG;
 	t.fx = &log;
+	t.sessions = &w->dispatch;
 	arena_reset(&w->arena);
 	txn_init(&txn, w->now_ns);
 	t.wall_ns = w->now_ns;
@@ -213,10 +214,40 @@ static void put_state(struct world *w, struct txn *txn, const struct task *t, in
 {
 	struct task changed = *t;
 
-	changed.status = (struct task_status){ .timestamp = w->now_ns, .state = state };
+	changed.status = (struct task_status){ .timestamp = w->now_ns, .state = state,
+					       .run = t->status.run };
 	if (state == TASK_RUNNING && !changed.running_at)
 		changed.running_at = w->now_ns;
 	txn_put(txn, OBJECT_TASK, &changed);
+}
+
+/* Starts or stops the container of a task that restarts in place. */
+static void put_run(struct world *w, struct txn *txn, const struct task *t)
+{
+	struct slice image = slice_of(t->spec.container_spec->image);
+	struct task_run run = t->status.run ? *t->status.run : (struct task_run){ 0 };
+	struct task changed = *t;
+	int state = TASK_STARTING;
+
+	if (t->status.run && !in_place_is_pending(t) &&
+	    (run.activity != ACTIVITY_HELD || t->is_held))
+		return;
+	changed.status.run = &run;
+	run.fulfilled = t->wish ? t->wish->serial : 0;
+	if (in_place_is_stopped(t)) {
+		run.activity = ACTIVITY_STOPPED;
+		put_state(w, txn, &changed, t->status.state);
+		return;
+	}
+	run.started_at = w->now_ns;
+	run.activity = slice_is(image, "once") ? ACTIVITY_ENDED : ACTIVITY_UP;
+	if (slice_is(image, "ill"))
+		run.health = CHECKUP_UNHEALTHY;
+	else if (slice_is(image, "crash"))
+		run.restarts++;
+	else if (run.activity == ACTIVITY_UP)
+		state = TASK_RUNNING;
+	put_state(w, txn, &changed, state);
 }
 
 static int run_agents(struct world *w)
@@ -229,7 +260,10 @@ static int run_agents(struct world *w)
 		const struct task *t = state_entry(e);
 		int next = agent_next(w, t);
 
-		if (next != t->status.state && txn_has_room(&txn, 1))
+		if (in_place_is_set(&t->spec) && task_shown_desire(t) == TASK_RUNNING &&
+		    t->status.state >= TASK_READY && !task_is_dead(t))
+			put_run(w, &txn, t);
+		else if (next != t->status.state && txn_has_room(&txn, 1))
 			put_state(w, &txn, t, next);
 	}
 	changed = txn.count > 0;
@@ -270,7 +304,7 @@ void world_pass(struct world *w, int64_t seconds)
 	world_settle(w);
 }
 
-static void put_one(struct world *w, enum object_kind kind, const void *object)
+void world_put(struct world *w, enum object_kind kind, const void *object)
 {
 	struct txn txn;
 
@@ -301,7 +335,7 @@ void world_node(struct world *w, const char *name)
 	n.description.resources.nano_cpus = 4 * SECOND_NS;
 	n.description.resources.memory_bytes = INT64_C(8) << 30;
 	n.status.state = NODE_READY;
-	put_one(w, OBJECT_NODE, &n);
+	world_put(w, OBJECT_NODE, &n);
 }
 
 void world_node_state(struct world *w, const char *name, int state, int availability)
@@ -310,12 +344,12 @@ void world_node_state(struct world *w, const char *name, int state, int availabi
 
 	n.status.state = state;
 	n.spec.availability = availability;
-	put_one(w, OBJECT_NODE, &n);
+	world_put(w, OBJECT_NODE, &n);
 }
 
 void world_put_node(struct world *w, const struct node *n)
 {
-	put_one(w, OBJECT_NODE, n);
+	world_put(w, OBJECT_NODE, n);
 }
 
 void world_node_remove(struct world *w, const char *name)
@@ -337,7 +371,7 @@ void world_network(struct world *w, const char *name, const char *subnet, int in
 	if (allocate_subnet(&w->state, state_cluster(&w->state), &w->arena, &n.spec, &msg) < 0)
 		buf_printf(&w->trace, "%s: %s\n", name, msg.text);
 	else
-		put_one(w, OBJECT_NETWORK, &n);
+		world_put(w, OBJECT_NETWORK, &n);
 }
 
 void world_network_delete(struct world *w, const char *name)
@@ -345,7 +379,7 @@ void world_network_delete(struct world *w, const char *name)
 	struct network n = *state_network(&w->state, name);
 
 	n.pending_delete = 1;
-	put_one(w, OBJECT_NETWORK, &n);
+	world_put(w, OBJECT_NETWORK, &n);
 }
 
 static int put_world_service(struct world *w, const char *name, const char *text,
@@ -369,7 +403,7 @@ static int put_world_service(struct world *w, const char *name, const char *text
 	if (err == 0)
 		err = allocate_ports(&w->state, &a, old, &s.spec, &s.endpoint, msg);
 	if (err == 0)
-		put_one(w, OBJECT_SERVICE, &s);
+		world_put(w, OBJECT_SERVICE, &s);
 	arena_done(&a);
 	return err;
 }
@@ -381,7 +415,7 @@ void world_secret(struct world *w, const char *id, int replaced)
 		.meta.id = id, .spec = { .name = "key", .data = "YQ==" } };
 
 	p.replaced = replaced;
-	put_one(w, OBJECT_SECRET, &p);
+	world_put(w, OBJECT_SECRET, &p);
 }
 
 int world_create(struct world *w, const char *name, const char *spec, struct errmsg *msg)
@@ -399,7 +433,7 @@ void world_order(struct world *w, const char *name, const char *after)
 	struct service s = *state_service(&w->state, name);
 
 	s.start_after = (struct strings){ &after, 1 };
-	put_one(w, OBJECT_SERVICE, &s);
+	world_put(w, OBJECT_SERVICE, &s);
 }
 
 void world_scale(struct world *w, const char *name, uint64_t replicas)
@@ -412,7 +446,7 @@ void world_scale(struct world *w, const char *name, uint64_t replicas)
 	s.spec.mode.replicated = &mode;
 	s.update_status = NULL;
 	s.spec_version = 0;
-	put_one(w, OBJECT_SERVICE, &s);
+	world_put(w, OBJECT_SERVICE, &s);
 }
 
 void world_remove(struct world *w, const char *name)

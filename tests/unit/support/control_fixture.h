@@ -52,6 +52,7 @@ const char *world_trace(struct world *w);
 void world_node(struct world *w, const char *name);
 void world_node_state(struct world *w, const char *name, int state, int availability);
 void world_put_node(struct world *w, const struct node *n);
+void world_put(struct world *w, enum object_kind kind, const void *object);
 void world_node_remove(struct world *w, const char *name);
 /* The id is the name. subnet NULL: from the pool. */
 void world_network(struct world *w, const char *name, const char *subnet, int ingress);
@@ -69,7 +70,8 @@ void world_remove(struct world *w, const char *name);
 
 /*
  * Agents run each task at once, up to its desired state. The image chooses the result: "bad" is
- * rejected, "crash" fails before it runs, "once" ends with status 0 as soon as it has run.
+ * rejected, "crash" fails before it runs, "once" ends with status 0 as soon as it has run. A task
+ * that restarts in place follows its wish; there "crash" keeps restarting, and "ill" is unhealthy.
  */
 void world_end(struct world *w, uint32_t task, int state);
 const struct task *world_task(struct world *w, uint32_t task);

@@ -122,7 +122,7 @@ TEST(a_successor_that_found_no_node_waits_for_the_old_task_on_the_returned_node)
 	world_free(w);
 }
 
-TEST(a_restart_policy_of_none_holds_for_lost_nodes_too)
+TEST(a_restart_policy_of_none_does_not_apply_to_a_lost_node)
 {
 	struct world *w = three_nodes();
 
@@ -131,7 +131,8 @@ TEST(a_restart_policy_of_none_holds_for_lost_nodes_too)
 	world_pass(w, 60);
 	CHECK_STR(world_trace(w),
 		"0 t1 job.1 n1 running want running\n"
-		"0 t1 job.1 n1 running want shutdown\n");
+		"0 t1 job.1 n1 running want shutdown\n"
+		"0 t2 job.1 n2 running want running\n");
 	world_free(w);
 }
 

@@ -1,0 +1,119 @@
+/* Implements wishes.h. A service may have more tasks than a transaction can change, so it stores
+ * the wish itself, and orchestrate/keeping.c passes that on. */
+#include "applets/manager/api/wishes.h"
+
+static uint64_t next_wish_serial(const struct call *c, const struct service *service)
+{
+	const struct state *s = c->before ? c->before : c->turn->state;
+	const struct task_wish *last = service->wish;
+	uint64_t now_ms = (uint64_t)(c->turn->wall_ns / MS_NS);
+	struct state_tasks it;
+
+	for (const struct task *t = state_service_tasks(s, service->meta.id, &it); t;
+	     t = state_tasks_next(&it))
+		last = in_place_newer_wish(last, t->wish);
+	return last && last->serial >= now_ms ? last->serial + 1 : now_ms;
+}
+
+int wishes_read(struct call *c, enum wish_kind kind, struct service *service)
+{
+	struct task_wish *wish = arena_new(c->turn->arena, sizeof(*wish));
+	struct slice timeout = slice_of(query_text(c, "t"));
+	uint64_t seconds = INT32_MAX; /* for Docker's -1, which means no limit */
+
+	if (!in_place_is_set(&service->spec.task_template)) {
+		fail(c, 409,
+		     "service %s does not restart in place, so it has no containers to %s: give "
+		     "it the container label " RESTART_LABEL "=in-place, or scale it",
+		     service->spec.name, wish_names[kind]);
+		return -1;
+	}
+	if (timeout.len && !slice_is(timeout, "-1") &&
+	    slice_to_u64(timeout, INT32_MAX, &seconds) < 0) {
+		fail(c, 400, INVALID_ARGUMENT "t: \"%.*s\" is not a number of seconds",
+		     SLICE_SHOWN(timeout));
+		return -1;
+	}
+	*wish = (struct task_wish){ .serial = next_wish_serial(c, service), .kind = (int)kind };
+	if (timeout.len) {
+		wish->timeout = arena_new(c->turn->arena, sizeof(*wish->timeout));
+		*wish->timeout = (int64_t)seconds * SECOND_NS;
+	}
+	service->wish = wish;
+	return 0;
+}
+
+/* Gives the service's wish only to the newest task of one slot. */
+static enum api_outcome wish_for_replica(struct call *c, const struct service *service,
+					 struct slice slot, struct slice node)
+{
+	const struct task *newest = NULL;
+	struct state_tasks it;
+	uint64_t number = 0;
+
+	if (c->before)
+		return fail(c, 400, "a batch cannot stop or start a single replica");
+	if (slot.len && (node.len || slice_to_u64(slot, UINT32_MAX, &number) < 0 || !number))
+		return fail(c, 400, INVALID_ARGUMENT "give either a slot from 1, or a node's id");
+	for (const struct task *t = state_service_tasks(c->turn->state, service->meta.id, &it); t;
+	     t = state_tasks_next(&it)) {
+		if (t->slot == number && (number || slice_is(node, t->node_id)) &&
+		    t->desired_state != TASK_REMOVE &&
+		    (!newest || t->meta.created_at > newest->meta.created_at))
+			newest = t;
+	}
+	if (!newest)
+		return fail(c, 404, "service %s has no such replica: see 'swarmbox service ps %s'",
+			    service->spec.name, service->spec.name);
+	if (!in_place_is_set(&newest->spec))
+		return fail(c, 409, "that replica restarts in place only after its update");
+	struct task changed = *newest;
+
+	changed.wish = service->wish;
+	txn_put(c->turn->txn, OBJECT_TASK, &changed);
+	return reply_later(c, 200, "{}");
+}
+
+static int has_started_once(const struct state *s, const struct service *service)
+{
+	struct state_tasks it;
+	const struct task *t = state_service_tasks(s, service->meta.id, &it);
+
+	return t && t->status.state >= TASK_STARTING;
+}
+
+static enum api_outcome store_wish(struct call *c, enum wish_kind kind)
+{
+	const struct service *stored = find_object(c, OBJECT_SERVICE);
+	struct slice slot = slice_of(query_text(c, "slot")), node = slice_of(query_text(c, "node"));
+	struct service service;
+
+	if (!stored)
+		return API_REPLIED;
+	service = *stored;
+	if (wishes_read(c, kind, &service) < 0)
+		return API_REPLIED;
+	if (settings_of_container(stored->spec.task_template.container_spec).is_one_off &&
+	    kind != WISH_STOP && has_started_once(c->turn->state, stored))
+		return fail(c, 409, "service %s runs only once: repeat its 'compose run'",
+			    stored->spec.name);
+	if (slot.len || node.len)
+		return wish_for_replica(c, &service, slot, node);
+	txn_put(c->turn->txn, OBJECT_SERVICE, &service);
+	return reply_later(c, 200, "{}");
+}
+
+enum api_outcome wishes_stop(struct call *c)
+{
+	return store_wish(c, WISH_STOP);
+}
+
+enum api_outcome wishes_start(struct call *c)
+{
+	return store_wish(c, WISH_START);
+}
+
+enum api_outcome wishes_restart(struct call *c)
+{
+	return store_wish(c, WISH_RESTART);
+}

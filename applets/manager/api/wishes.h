@@ -1,0 +1,14 @@
+/* wishes.h - stops, starts and restarts the containers of a service (model/in_place.h). Pure. */
+#ifndef SB_APPLETS_MANAGER_API_WISHES_H
+#define SB_APPLETS_MANAGER_API_WISHES_H
+#include "applets/manager/api/private.h"
+
+/* Gives the service a new wish, with the timeout ?t=SECONDS. Returns 0, or -1 after replying with
+ * an error: the timeout is invalid, or the service does not restart in place. */
+int wishes_read(struct call *c, enum wish_kind kind, struct service *service);
+
+/* POST /services/ID/stop, start and restart. ?slot=N or ?node=ID selects one replica. */
+enum api_outcome wishes_stop(struct call *c);
+enum api_outcome wishes_start(struct call *c);
+enum api_outcome wishes_restart(struct call *c);
+#endif

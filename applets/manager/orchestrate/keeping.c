@@ -1,0 +1,155 @@
+/*
+ * Implements keeping.h.
+ *
+ * Easy to get wrong: a node that is cut off keeps its permission to restart a task. So only a
+ * user's change may end the reason for it, never the managers' own doing, such as a rollback.
+ */
+#include "applets/manager/orchestrate/keeping.h"
+#include <string.h>
+#include "applets/manager/orchestrate/group_tasks.h"
+#include "applets/manager/placement/constraint.h"
+#include "applets/manager/volumes/bound.h"
+
+static int state_of_update(const struct service *s)
+{
+	return s->update_status ? s->update_status->state : UPDATE_NONE;
+}
+
+/* ---- wishes ---- */
+
+const struct task_wish *keeping_wish(const struct service_pass *sc, const struct slot *slot)
+{
+	const struct task_wish *wish = sc->service->wish;
+
+	for (uint32_t i = 0; i < slot->count; i++)
+		wish = in_place_newer_wish(wish, slot->tasks[i]->wish);
+	return wish && in_place_is_set(&sc->service->spec.task_template) ? wish : NULL;
+}
+
+int keeping_is_at_rest(const struct slot *slot)
+{
+	const struct task *t = slot_active(slot) ? slot_active(slot) : slot->tasks[0];
+
+	return in_place_is_stopped(t) || in_place_has_ended(t);
+}
+
+/* An outdated container, such as the last release's migration, must not start: the updater replaces
+ * it. */
+static int is_wish_due(struct service_pass *sc, const struct task_wish *wish, const struct task *t)
+{
+	int update = state_of_update(sc->service);
+
+	return wish->kind != WISH_START || update == UPDATE_PAUSED ||
+	       update == UPDATE_ROLLBACK_PAUSED || !task_is_dirty(sc, t);
+}
+
+int keeping_needs_task(struct service_pass *sc, const struct slot *slot)
+{
+	const struct task_wish *wish = keeping_wish(sc, slot);
+	const struct task *last = slot->tasks[0];
+
+	return wish && wish->kind != WISH_STOP && !slot->busy && !slot_active(slot) &&
+	       (!slot->node_id || node_fitness(sc->turn, slot->node_id) == NODE_FITS) &&
+	       wish->serial > (uint64_t)(last->meta.created_at / MS_NS) &&
+	       (!last->status.run || last->status.run->fulfilled < wish->serial) &&
+	       is_wish_due(sc, wish, last);
+}
+
+/* ---- restarts without a manager ---- */
+
+static int is_held_by_data(struct pass *turn, const struct service_spec *spec, const struct task *t)
+{
+	const struct state *s = turn->state;
+	struct task next = *t;
+	int is_held = 0;
+
+	next.spec = spec->task_template;
+	if (!mounted_has_any(&next) || mounted_may_leave(s))
+		return 0;
+	const struct settings set = settings_of_service(spec);
+	const struct list all = mounted_by_task(turn->arena, &next);
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct mounted *m = LIST_AT(&all, struct mounted, i);
+		const struct volume *v = state_find(s, OBJECT_VOLUME, m->id);
+
+		if (!mounted_is_bound(s, spec, m) || !volume_home(v))
+			continue;
+		if (v->copy || v->move || v->arrival)
+			return 0;
+		is_held |= strcmp(volume_home(v)->node_id, t->node_id) == 0;
+	}
+	return is_held && !set.copy_every_ns && set.volume_wait_ns < 0;
+}
+
+/* t: the task whose volumes count, or NULL. */
+static int is_tied_by_spec(struct pass *turn, const struct service_spec *spec, const struct node *n,
+			   const struct task *t)
+{
+	return constraint_names_node(turn->state, spec->task_template.placement, n) ||
+	       (t && is_held_by_data(turn, spec, t));
+}
+
+static int is_tied_by_service(struct pass *turn, const struct service *s, const struct node *n,
+			      const struct task *t)
+{
+	return is_tied_by_spec(turn, &s->spec, n, t) &&
+	       (state_of_update(s) != UPDATE_UPDATING || !s->previous_spec ||
+		is_tied_by_spec(turn, s->previous_spec, n, t));
+}
+
+int keeping_may_restart_alone(const struct service_pass *sc, const struct task *t)
+{
+	const struct node *n = state_node(sc->turn->state, t->node_id);
+
+	if (!n || t->job_iteration || node_level(n) < IN_PLACE_LEVEL ||
+	    state_level(sc->turn->state) < IN_PLACE_LEVEL)
+		return 0;
+	for (uint32_t i = 1; sc->group && i < sc->group->group.count; i++) {
+		const struct group_member *m = &sc->group->group.members[i];
+
+		if (group_tasks_is_counted(m) && is_tied_by_service(sc->turn, m->service, n, NULL))
+			return 1;
+	}
+	return !t->slot || is_tied_by_service(sc->turn, sc->service, n, t);
+}
+
+/* ---- all three ---- */
+
+static int must_be_held(struct service_pass *sc, const struct task *t)
+{
+	const struct task_run *run = t->status.run;
+
+	if (!sc->service->start_after.count)
+		return 0;
+	if (t->status.state < TASK_ASSIGNED)
+		return t->is_held && start_order_holds(sc, t->meta.created_at);
+	if (run && run->activity == ACTIVITY_HELD)
+		return t->is_held && start_order_holds(sc, t->meta.updated_at);
+	return in_place_is_set(&t->spec);
+}
+
+void keeping_tend_slot(struct service_pass *sc, struct slot *slot)
+{
+	const struct task_wish *wish = keeping_wish(sc, slot);
+
+	if (slot->busy || txn_touches(sc->turn->txn, OBJECT_SERVICE, sc->service->meta.id))
+		return;
+	for (uint32_t i = 0; i < slot->count; i++) {
+		const struct task *t = slot->tasks[i];
+
+		if (t->desired_state > TASK_RUNNING || task_is_dead(t))
+			continue;
+		struct task changed = *t;
+
+		if (in_place_newer_wish(t->wish, wish) != t->wish && in_place_is_set(&t->spec) &&
+		    is_wish_due(sc, wish, t))
+			changed.wish = wish;
+		changed.may_restart_alone = keeping_may_restart_alone(sc, t);
+		changed.is_held = must_be_held(sc, t);
+		if ((changed.wish != t->wish || changed.is_held != t->is_held ||
+		     changed.may_restart_alone != t->may_restart_alone) &&
+		    service_pass_room(sc, 1))
+			slot_put(sc, slot, &changed);
+	}
+}

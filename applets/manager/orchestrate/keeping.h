@@ -1,0 +1,21 @@
+/* keeping.h - what a node must know to keep a task (model/in_place.h): the user's wish, whether it
+ * may restart the task alone, and whether the task waits for other services. Pure.
+ *
+ * A slot rests if a user has stopped it, or if its container has ended for good. If its task must
+ * leave its node, it gets no successor until the next wish to start.
+ */
+#ifndef SB_APPLETS_MANAGER_ORCHESTRATE_KEEPING_H
+#define SB_APPLETS_MANAGER_ORCHESTRATE_KEEPING_H
+#include "applets/manager/pass/service_pass.h"
+
+/* Returns the newest wish for the service or the slot, which may have no tasks; or NULL. */
+const struct task_wish *keeping_wish(const struct service_pass *sc, const struct slot *slot);
+/* Returns 1 if the slot rests, as far as its newest task knows. */
+int keeping_is_at_rest(const struct slot *slot);
+/* Returns 1 if a wish to start needs a new task, because the slot's last task is gone. */
+int keeping_needs_task(struct service_pass *sc, const struct slot *slot);
+/* Returns task.may_restart_alone for a task of the service. */
+int keeping_may_restart_alone(const struct service_pass *sc, const struct task *t);
+/* Brings the slot's tasks up to date. Call it after all loops that replace tasks. */
+void keeping_tend_slot(struct service_pass *sc, struct slot *slot);
+#endif

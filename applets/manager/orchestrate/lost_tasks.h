@@ -1,0 +1,27 @@
+/* lost_tasks.h - what becomes of a task whose node is down. Pure.
+ *
+ * The node may only be cut off. So its task is marked as lost, and gets no order to stop. It counts
+ * for nothing, and its slot gets a successor at once. If that successor is assigned to another
+ * node, or the task's data is given up, the task must stop. If its node returns before, the task
+ * stays, and the successor is deleted.
+ */
+#ifndef SB_APPLETS_MANAGER_ORCHESTRATE_LOST_TASKS_H
+#define SB_APPLETS_MANAGER_ORCHESTRATE_LOST_TASKS_H
+#include "applets/manager/pass/service_pass.h"
+
+/* Marks t as lost, and returns 1, if it may be running on a node that is down. An older node
+ * would report a reboot as the task's failure. First call service_pass_room. */
+int lost_tasks_mark(struct service_pass *sc, struct slot *slot, const struct task *t);
+/* Takes a lost task of the slot back, or stops it, as soon as that can be decided. */
+void lost_tasks_settle(struct service_pass *sc, struct slot *slot);
+/* Returns the slot's newest lost task, or NULL. */
+const struct task *lost_tasks_find(const struct slot *slot);
+/* Returns 1 if lost_tasks_settle must run before the service's waiting tasks get nodes. */
+int lost_tasks_are_back(const struct state *s, const char *service_id);
+
+/* Takes t out of its networks, if its node is down and it is not active. It can no longer stay. */
+void lost_tasks_detach(struct pass *turn, const struct task *t);
+/* For a waiting task that lacks an address: detaches its predecessor on that node, and the tasks
+ * there that must stop anyway. Leaves room for one change. */
+void lost_tasks_free_addresses(struct pass *turn, const struct node *n, const struct task *waiting);
+#endif
