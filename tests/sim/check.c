@@ -7,6 +7,7 @@
 #include "codec/netmap.h"
 #include "raft/raft.h"
 #include "scenario.h"
+#include "check_restarts.h"
 #include "check_tasks.h"
 #include "check_volumes.h"
 
@@ -19,6 +20,7 @@ struct seen_task {
 	char node[32];
 	int gone;
 	int attached;
+	struct restart_entries restarts;
 	int64_t not_before;	/* earliest start, if its predecessor ended by itself */
 };
 
@@ -58,43 +60,6 @@ void check_done(struct sim *sim)
 }
 
 /* ---- tasks --------------------------------------------------------------------- */
-
-/* Returns 1 if the task uses its addresses: it runs or should run. */
-static int holds_addresses(const struct task *t)
-{
-	return !task_is_dead(t) && (t->status.state >= TASK_ASSIGNED || task_is_active(t));
-}
-
-static int share_address(const struct task *a, const struct task *b)
-{
-	for (uint32_t i = 0; i < a->networks_attachments.count; i++) {
-		const struct network_attachment *x = LIST_AT(&a->networks_attachments,
-							     struct network_attachment, i);
-
-		for (uint32_t k = 0; k < b->networks_attachments.count; k++) {
-			const struct network_attachment *y = LIST_AT(&b->networks_attachments,
-				struct network_attachment, k);
-
-			if (strcmp(x->network.id, y->network.id) == 0 &&
-			    strcmp(x->addresses.items[0], y->addresses.items[0]) == 0)
-				return 1;
-		}
-	}
-	return 0;
-}
-
-static void check_addresses(struct sim *sim, const struct task *t)
-{
-	for (struct map_entry *e = state_first(&sim->checks.shadow, OBJECT_TASK); e;
-	     e = map_next(e)) {
-		const struct task *other = state_entry(e);
-
-		if (other != t && holds_addresses(other) && share_address(t, other) &&
-		    !check_tasks_pass_address(t, other))
-			sim_fail(sim, "tasks %s and %s share an address", t->meta.id,
-				 other->meta.id);
-	}
-}
 
 static int runs_as_desired(const struct task *t)
 {
@@ -144,9 +109,10 @@ static void note_delay(struct sim *sim, const struct task *t, struct seen_task *
 	    before->spec_version != t->spec_version ||
 	    before->desired_state != TASK_SHUTDOWN || !n ||
 	    n->spec.availability != AVAILABILITY_ACTIVE || n->meta.version + 5 > t->meta.version ||
-	    (before->status.state != TASK_COMPLETE && before->status.state != TASK_FAILED &&
-	     before->status.state != TASK_REJECTED))
+	    !task_ended_by_itself(before))
 		return;
+	if (t->wish && t->wish->serial >= (uint64_t)before->status.timestamp / 1000000)
+		return;		/* a user has started it */
 	seen->not_before = before->status.timestamp +
 			   (policy && policy->delay ? *policy->delay : RESTART_DELAY_DEFAULT);
 }
@@ -182,12 +148,13 @@ static void check_task_change(struct sim *sim, const struct change *change)
 		sim_fail(sim, "task %s starts before its restart delay is over", change->id);
 	if (!seen->attached && t->networks_attachments.count) {
 		seen->attached = 1;
-		check_addresses(sim, t);
+		check_tasks_addresses(sim, t);
 	}
 	if (seen->state < TASK_ASSIGNED && t->status.state == TASK_ASSIGNED)
 		check_engine_placed(sim, t);
 	if (t->node_id)
 		snprintf(seen->node, sizeof(seen->node), "%s", t->node_id);
+	check_restarts_entry(sim, change, &seen->restarts);
 	check_tasks_change(sim, t, seen->state, seen->desired);
 	seen->state = t->status.state;
 	seen->desired = t->desired_state;

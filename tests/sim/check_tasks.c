@@ -334,8 +334,47 @@ void check_tasks_trace(struct sim *sim)
 	}
 }
 
-int check_tasks_pass_address(const struct task *a, const struct task *b)
+/* Returns 1 if one of the tasks has got the other's fixed address on another node, as after a
+ * node's loss. fixed_address.scenario shows when that happens. */
+static int passes_address(const struct task *a, const struct task *b)
 {
 	return interface_is_fixed(&a->spec) && strcmp(a->service_id, b->service_id) == 0 &&
 	       task_is_active(a) != task_is_active(b) && strcmp(a->node_id, b->node_id) != 0;
+}
+
+/* Returns 1 if the task uses its addresses: it runs or should run. */
+static int holds_addresses(const struct task *t)
+{
+	return !task_is_dead(t) && (t->status.state >= TASK_ASSIGNED || task_is_active(t));
+}
+
+static int share_address(const struct task *a, const struct task *b)
+{
+	for (uint32_t i = 0; i < a->networks_attachments.count; i++) {
+		const struct network_attachment *x = LIST_AT(&a->networks_attachments,
+							     struct network_attachment, i);
+
+		for (uint32_t k = 0; k < b->networks_attachments.count; k++) {
+			const struct network_attachment *y = LIST_AT(&b->networks_attachments,
+				struct network_attachment, k);
+
+			if (strcmp(x->network.id, y->network.id) == 0 &&
+			    strcmp(x->addresses.items[0], y->addresses.items[0]) == 0)
+				return 1;
+		}
+	}
+	return 0;
+}
+
+void check_tasks_addresses(struct sim *sim, const struct task *t)
+{
+	for (struct map_entry *e = state_first(&sim->checks.shadow, OBJECT_TASK); e;
+	     e = map_next(e)) {
+		const struct task *other = state_entry(e);
+
+		if (other != t && holds_addresses(other) && share_address(t, other) &&
+		    !passes_address(t, other))
+			sim_fail(sim, "tasks %s and %s share an address", t->meta.id,
+				 other->meta.id);
+	}
 }

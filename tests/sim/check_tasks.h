@@ -22,7 +22,6 @@ int check_tasks_is_of(const struct container *c, int service);
 int64_t check_tasks_load(const struct sim *sim, const struct container *c, uint64_t us);
 /* Returns the number of the service's ports with that enum publish_mode. */
 uint32_t check_tasks_ports(const struct service *s, int mode);
-/* Returns 1 if one of the tasks has got the other's fixed address on another node, as after a
- * node's loss. fixed_address.scenario shows when that happens. */
-int check_tasks_pass_address(const struct task *a, const struct task *b);
+/* Checks that no other task uses an address that t has got. */
+void check_tasks_addresses(struct sim *sim, const struct task *t);
 #endif

@@ -9,6 +9,7 @@
 #include "base/timefmt.h"
 #include "codec/netmap.h"
 #include "raft/record.h"
+#include "check_restarts.h"
 #include "check_volumes.h"
 #include "scenario.h"
 #include "sim.h"
@@ -386,6 +387,8 @@ static void step_host(struct host *host, enum who who, struct event *ev)
 	else
 		manager_step(host->manager, ev, fx);
 	versions_leave(host);
+	if (who == WORKER)
+		check_restarts_effects(host, fx);
 	if (who == MANAGER && !host->is_worker) {
 		if (fx->arena.used > host->longest_bytes)
 			host->longest_bytes = fx->arena.used;

@@ -1,0 +1,70 @@
+/* Implements check_restarts.h. It judges by the specs, and not by the managers' permission, which
+ * may be wrong itself. */
+#include "check_restarts.h"
+#include <string.h>
+#include "applets/manager/state/group.h"
+#include "applets/manager/state/mounted.h"
+#include "model/settings.h"
+
+/* Docker's back-off allows ten restarts in a minute. Each has an end, a start and a health. */
+enum { ENTRIES_PER_MINUTE_MAX = 30 };
+
+void check_restarts_entry(struct sim *sim, const struct change *change,
+			  struct restart_entries *seen)
+{
+	const struct task *old = change->old, *t = change->object;
+
+	if (!old || !old->status.run || !t->status.run || in_place_is_pending(old) ||
+	    model_equal(&task_run_table, old->status.run, t->status.run))
+		return;
+	if (sim->now_us > seen->since_us + UINT64_C(60) * SECOND)
+		*seen = (struct restart_entries){ sim->now_us, 0 };
+	if (++seen->count > ENTRIES_PER_MINUTE_MAX)
+		sim_fail(sim, "the restarts of task %s flood the log", t->meta.id);
+}
+
+/* Returns 1 if the managers have always been free to replace the task elsewhere. After a user's
+ * change, its node may not have heard of that. */
+static int has_been_movable(struct sim *sim, const struct task *t)
+{
+	const struct state *state = &sim->checks.shadow;
+	const struct service *s = state_service(state, t->service_id);
+	const struct placement *p = t->spec.placement;
+
+	if (!s || !t->slot || s->spec_version != t->spec_version ||
+	    group_find(&sim->data, state, s).count)
+		return 0;
+	for (uint32_t i = 0; p && i < p->constraints.count; i++) {
+		if (strstr(p->constraints.items[i], "node.hostname==") ||
+		    strstr(p->constraints.items[i], "node.id=="))
+			return 0;
+	}
+	return !mounted_has_any(t) || labels_get(&s->spec.labels, COPY_LABEL) ||
+	       labels_get(&s->spec.labels, VOLUME_WAIT_LABEL) ||
+	       (mounted_may_leave(state) &&
+		state_cluster(state)->meta.updated_at < t->meta.created_at);
+}
+
+void check_restarts_effects(struct host *host, const struct effects *fx)
+{
+	struct sim *sim = host->sim;
+
+	/* A process that was suspended has yet to read that its session has ended. */
+	if (!host->is_worker || host->session || sim->now_us < host->resumed_us + SECOND)
+		return;
+	for (uint32_t i = 0; i < fx->count; i++) {
+		if (fx->items[i].kind != EFFECT_ENGINE_CALL)
+			continue;
+		struct slice rest = fx->items[i].engine_call.target;
+
+		while (rest.len && !slice_is(slice_cut(&rest, '/'), "containers"))
+			;
+		const struct slice id = slice_cut(&rest, '/');
+		const struct container *c = slice_is(rest, "start") ? engine_find(host, id) : NULL;
+		const struct task *t =
+			c && c->state == EXITED ? state_task(&sim->checks.shadow, c->task) : NULL;
+
+		if (t && (t->job_iteration || has_been_movable(sim, t)))
+			sim_fail(sim, "%s restarts %s without a manager", host->name, c->name);
+	}
+}

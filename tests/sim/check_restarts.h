@@ -1,0 +1,17 @@
+/* check_restarts.h - invariants of restarts in place. Part of sim.h. Pure. */
+#ifndef SB_SIM_CHECK_RESTARTS_H
+#define SB_SIM_CHECK_RESTARTS_H
+#include "sim.h"
+
+/* A task's log entries for its restarts. Zeroed at first. */
+struct restart_entries {
+	uint64_t since_us;
+	unsigned count;
+};
+
+/* Checks a committed change of a task: a crash loop must not flood the log. */
+void check_restarts_entry(struct sim *sim, const struct change *change,
+			  struct restart_entries *seen);
+/* Checks a worker's effects: without a manager, it restarts no task that may run elsewhere. */
+void check_restarts_effects(struct host *host, const struct effects *fx);
+#endif
