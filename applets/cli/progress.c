@@ -96,6 +96,8 @@ static int share_slot(const struct task *a, const struct task *b)
  * its predecessor, while an update finds the tasks that ended earlier given up already. */
 const struct task *progress_find_ended(const struct task *tasks, size_t n, const struct task *t)
 {
+	if (t->status.run && t->status.run->activity == ACTIVITY_RESTARTING && task_is_active(t))
+		return t;
 	if (t->desired_state != TASK_READY)
 		return NULL;
 	for (const struct task *o = tasks; o < tasks + n; o++)
@@ -173,6 +175,33 @@ static void count_progress(const struct service *s, const struct task *tasks, si
 	out->running += completed;
 }
 
+/* Gives a task that restarts in place the state that its container has now. */
+static void show_kept_task(struct arena *a, const struct service *s, struct task *t,
+			   struct progress *out)
+{
+	const struct task_run *run = t->status.run;
+
+	if (!run || task_is_dead(t) || !task_is_active(t))
+		return;
+	if (run->activity == ACTIVITY_STOPPED || in_place_is_stopped(t)) {
+		t->status.state = in_place_is_stopped(t) ? TASK_RUNNING : TASK_STARTING;
+	} else if (in_place_has_ended(t) || run->activity == ACTIVITY_RESTARTING) {
+		t->status.state = run->exit_code || !run->started_at ? TASK_FAILED :
+			in_place_has_ended(t) && task_may_succeed(s) ? TASK_COMPLETE :
+			TASK_STARTING;
+		if (in_place_has_ended(t))
+			t->desired_state = TASK_SHUTDOWN;
+		if (run->exit_code && !t->status.err)
+			t->status.err = arena_printf(a, "task: non-zero exit (%d)",
+						     (int)run->exit_code);
+		/* It has begun, but task_has_begun no longer says so. */
+		out->begun += run->started_at && !task_has_begun(t);
+	} else if (t->status.state >= TASK_STARTING && !in_place_is_well(t)) {
+		t->status.state = TASK_STARTING;
+		out->unhealthy += run->health == CHECKUP_UNHEALTHY;
+	}
+}
+
 int progress_read(struct arena *a, const struct json *service, const struct json *tasks,
 		  int64_t since_ns, struct progress *out, struct errmsg *msg)
 {
@@ -186,6 +215,8 @@ int progress_read(struct arena *a, const struct json *service, const struct json
 		err = model_decode(a, &task_table, MODEL_API, e, &all[n], msg);
 	if (err < 0)
 		return err;
+	for (size_t i = 0; i < n; i++)
+		show_kept_task(a, &s, &all[i], out);
 	count_progress(&s, all, n, out);
 	if (s.update_status) {
 		out->update = s.update_status->state;
@@ -263,6 +294,10 @@ static int progress_is_stuck(const struct progress *p, struct errmsg *why)
 		errmsg_set(why, 0, "a task failed, and %s%s%s", p->attempts ?
 			"its restart attempts are used up" : "its restart condition is \"none\"",
 			*p->error ? ": " : "", p->error);
+		return 1;
+	}
+	if (p->unhealthy) {
+		errmsg_set(why, 0, "a container is unhealthy: 'swarmbox health' says why");
 		return 1;
 	}
 	if (p->errors >= PROGRESS_ERRORS) {
@@ -457,8 +492,8 @@ static void note_progress(struct waits *w, struct wait *s, const struct progress
  * read that outcome. It never comes if the update may continue. */
 static int awaits_failure_action(const struct wait *s, uint64_t now_ms)
 {
-	return (s->last.given_up || s->last.put_off) && is_under_way(&s->last) &&
-		now_ms < s->changed_ms + PROGRESS_STABLE_MS;
+	return (s->last.given_up || s->last.put_off || s->last.unhealthy) &&
+		is_under_way(&s->last) && now_ms < s->changed_ms + PROGRESS_STABLE_MS;
 }
 
 /* Then a task's start proves nothing: it may be undone, or belong to the old spec. */
@@ -485,6 +520,8 @@ static void poll_service(struct waits *w, struct wait *s)
 		now.working += now.running;
 		now.running = 0;
 	}
+	if (s->is_start_enough && !is_under_way(&now))
+		now.unhealthy = 0;
 	if (w->goal->ends_at_failure)
 		now.running += now.resting;
 	if (s->is_start_enough && now.begun >= now.desired && !is_rollback_in_sight(&now)) {
@@ -594,7 +631,9 @@ int progress_wait_for(struct cli *cli, const char *const *services, uint32_t n,
 	arena_init(&w.look);
 	while ((first = poll_services(&w)) != NULL) {
 		if (goal->timeout_ms && cli->now_ms(cli) - begin_ms >= goal->timeout_ms)
-			stop_waiting(&w, &w.all[first - w.all], "it is not ready in time");
+			stop_waiting(&w, &w.all[first - w.all], arena_printf(cli->arena,
+				"it is not ready in time: application not healthy after %us",
+				(unsigned)(goal->timeout_ms / 1000)));
 		if (w.status && goal->ends_at_failure) {
 			erase_lines(&w);
 			break;

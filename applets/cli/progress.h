@@ -30,6 +30,7 @@ struct progress {
 	int64_t delay_ns;		/* that delay */
 	uint64_t attempts;		/* the restarts that the policy allows; 0: none, or all */
 	uint64_t begun;			/* tasks that have started, and may have ended for good */
+	uint64_t unhealthy;		/* tasks that keep running although their check fails */
 	uint64_t working;		/* a job's tasks that run */
 	int is_unfinished;		/* its tasks run only once, and none has completed */
 	int update;			/* enum update_state */
@@ -49,7 +50,8 @@ struct progress {
  */
 int progress_read(struct arena *a, const struct json *service, const struct json *tasks,
 		  int64_t since_ns, struct progress *out, struct errmsg *msg);
-/* Returns the task among these that has ended and that t waits to restart, or NULL. */
+/* Returns the task among these that has ended and that t waits to restart, or NULL. That is t
+ * itself if it restarts in place. */
 const struct task *progress_find_ended(const struct task *tasks, size_t n, const struct task *t);
 /* Returns the same task, but only if the restart delay is long. */
 const struct task *progress_find_put_off(const struct task *tasks, size_t n, const struct task *t);

@@ -1,19 +1,17 @@
-/* `compose up` in the foreground. A swarm has no stopped container, so stopping scales a service to
- * 0; the next `up` gives it its replicas again. */
+/* `compose up` in the foreground. It watches and stops only the services that it names, not their
+ * dependencies. The logs go on while it starts and stops them. */
 #include <string.h>
 
-#include "applets/compose/private.h"
-#include "base/timefmt.h"
-
-enum { INTERRUPTED = 130 }; /* the exit status after SIGINT */
+#include "applets/compose/up.h"
 
 struct attachment {
+	struct up *up;
 	struct project *project;
 	const struct up_options *o;
-	struct map told; /* ids of ended tasks, and reasons for waiting */
+	struct map told; /* ends of tasks, and reasons for waiting */
 	struct strings lines; /* for the end, after the last logs */
-	uint8_t *is_live; /* for each member: it has a task that runs or will run */
-	int must_stop, status;
+	struct wishes stop;
+	int must_stop, is_stopping, is_interrupted, status;
 };
 
 static void tell_once(struct attachment *x, const char *key, const char *line, int is_for_end)
@@ -38,29 +36,59 @@ static void abort_project(struct attachment *x, int status)
 	x->must_stop = 1;
 }
 
+static int is_member_watched(const struct project *p, const struct member *m)
+{
+	int is_named = !p->cli->arg_count;
+
+	for (int i = 0; i < p->cli->arg_count; i++)
+		is_named |= strcmp(p->cli->args[i], m->details->key) == 0;
+	return m->is_chosen && is_named;
+}
+
+static int is_completion_awaited(const struct project *p, const struct member *m)
+{
+	for (const struct member *o = p->members; o < p->members + p->count; o++)
+		for (uint32_t k = 0; k < o->after->count && o->is_chosen; k++)
+			if (strchr(o->after->items[k], ':') &&
+			    project_find(p, o->after->items[k]) == m)
+				return 1;
+	return 0;
+}
+
+/* Returns a name for the task's last end, or NULL without any. */
+static const char *name_task_end(struct arena *a, const struct task *t)
+{
+	if (t->status.run && t->status.run->ended_at && task_is_active(t))
+		return arena_printf(a, "%s %lld", t->meta.id, (long long)t->status.run->ended_at);
+	return task_ended_by_itself(t) && !(t->status.run && t->status.state == TASK_SHUTDOWN) ?
+		       t->meta.id :
+		       NULL;
+}
+
 static void note_task_end(struct attachment *x, struct arena *a, const struct member *m,
 			  const struct task *t)
 {
-	const struct container_status *c = t->status.container_status;
-	const char *name = project_task_name(a, m->details->key, t);
-	int code = t->status.state == TASK_COMPLETE ? 0 : c && c->exit_code ? (int)c->exit_code : 1;
+	const char *name = project_task_name(a, m->details->key, t), *end = name_task_end(a, t);
+	const char *from = x->o->exit_code_from;
+	int code = wishes_exit_code(t), is_decisive = slice_is(slice_of(from), m->details->key);
+	int has_run = t->status.run ? t->status.run->started_at != 0 : task_has_begun(t);
+	int is_watched = is_member_watched(x->project, m);
 
-	if (t->status.state != TASK_COMPLETE && t->status.state != TASK_FAILED &&
-	    t->status.state != TASK_REJECTED)
+	if (!end || map_get(&x->told, slice_of(end)))
 		return;
-	if (map_get(&x->told, slice_of(t->meta.id)))
-		return;
-	if (x->o->exit_code_from ? strcmp(x->o->exit_code_from, m->details->key) == 0 :
-				   x->o->aborts_on_exit > 0)
-		abort_project(x, code);
-	if (code && x->o->aborts_on_failure > 0)
-		abort_project(x, code);
-	if (!task_has_begun(t) && !x->must_stop)
+	if (is_decisive ||
+	    (is_watched &&
+	     (from ? !is_completion_awaited(x->project, m) : x->o->aborts_on_exit > 0)) ||
+	    (code && x->o->aborts_on_failure > 0))
+		abort_project(x, from ? CLI_FAILED : code);
+	if (is_decisive && !x->is_interrupted)
+		x->status = code;
+	if (!has_run && !x->must_stop)
 		x->status = CLI_FAILED;
-	tell_once(x, t->meta.id,
-		  task_has_begun(t) ? arena_printf(a, "%s exited with code %d", name, code) :
-				      arena_printf(a, "%s failed: %s", name,
-						   t->status.err ? t->status.err : ""),
+	tell_once(x, end,
+		  has_run ? arena_printf(a, "%s exited with code %d", name, code) :
+			    arena_printf(a, "%s failed: %s", name,
+					 t->status.err ? t->status.err : ""),
 		  x->must_stop);
 }
 
@@ -75,14 +103,10 @@ static struct fate look_at_member(struct attachment *x, struct arena *a, const s
 	const struct replicated_mode *mode = m->spec->mode.replicated;
 	struct fate f = { .has_any = mode && mode->replicas && !*mode->replicas };
 
-	for (uint32_t i = 0; i < tasks->count; i++) {
-		const struct task *t = LIST_AT(tasks, struct task, i);
-
-		if (strcmp(t->service_id, m->stored->meta.id) != 0)
-			continue;
+	for (const struct task *t = NULL; project_next_task(tasks, m->stored, &t);) {
 		f.has_any = 1;
-		f.is_live |= task_is_active(t);
-		f.has_failed |= task_is_dead(t) && t->status.state != TASK_COMPLETE;
+		f.is_live |= task_is_active(t) && (task_is_dead(t) || !wishes_is_resting(t));
+		f.has_failed |= (task_is_dead(t) || in_place_has_ended(t)) && wishes_exit_code(t);
 		f.has_begun |= task_has_begun(t);
 		f.is_pending |= task_is_active(t) && t->status.state <= TASK_PENDING;
 		note_task_end(x, a, m, t);
@@ -93,7 +117,7 @@ static struct fate look_at_member(struct attachment *x, struct arena *a, const s
 			tell_once(x, line, line, 0);
 		}
 	}
-	f.is_live |= !f.has_any;
+	f.is_live |= !f.has_any || wishes_are_open(&x->up->starts, m->stored);
 	return f;
 }
 
@@ -117,130 +141,123 @@ static void check_dependencies(struct attachment *x, const struct fate *fates)
 	}
 }
 
+static void begin_project_stop(struct attachment *x, const struct fate *fates)
+{
+	const struct project *p = x->project;
+
+	x->is_stopping = 1;
+	for (const struct member *m = p->members; m < p->members + p->count; m++) {
+		int is_kept = m->stored && in_place_is_set(&m->stored->spec.task_template);
+		int is_live = fates[m - p->members].is_live;
+
+		if (!is_member_watched(p, m) || (!is_live && !is_kept))
+			continue;
+		if (!is_kept && !m->spec->mode.replicated) {
+			cli_printf(p->cli, CLI_ERR, "%s is not replicated, and runs until 'down'\n",
+				   m->details->key);
+			continue;
+		}
+		if (is_live)
+			cli_printf(p->cli, CLI_ERR, "Stopping %s\n", m->details->key);
+		wishes_add(&x->stop, m->stored);
+	}
+}
+
+/* Returns 1 if a watched service runs, or will. */
+static int look_at_members(struct attachment *x, struct arena *a)
+{
+	const struct project *p = x->project;
+	struct fate *fates = arena_array(a, p->count, sizeof(*fates));
+	struct errmsg ignored = { "" };
+	struct list tasks;
+	int has_live = 0;
+
+	if (project_tasks(p, a, 1, &tasks, &ignored) < 0)
+		return 1; /* the stream ends, too, if the manager is gone */
+	for (uint32_t i = 0; i < p->count; i++) {
+		if (p->members[i].is_chosen)
+			fates[i] = look_at_member(x, a, &p->members[i], &tasks);
+		has_live |= fates[i].is_live && is_member_watched(p, &p->members[i]);
+	}
+	if (!x->must_stop)
+		check_dependencies(x, fates);
+	if (x->must_stop && !x->is_stopping)
+		begin_project_stop(x, fates);
+	return has_live;
+}
+
 static int is_attachment_over(void *context)
 {
 	struct attachment *x = context;
-	const struct project *p = x->project;
-	struct errmsg ignored = { "" };
-	int has_live = 0;
-	struct fate *fates;
-	struct list tasks;
+	struct cli *cli = x->project->cli;
+	const int was_stopping = x->is_stopping;
+	struct errmsg msg = { "" };
+	int has_live, result = 0;
 	struct arena a;
 
-	if (p->cli->wait(p->cli, 0)) {
-		abort_project(x, INTERRUPTED);
-		return 1;
+	if (!x->is_interrupted && cli->wait(cli, 0)) {
+		x->is_interrupted = 1;
+		abort_project(x, PROJECT_INTERRUPTED);
+		(void)x->project->edge->pause(cli, 0); /* the next Ctrl-C ends the process */
+	}
+	if (was_stopping || !x->must_stop)
+		result = wishes_step(was_stopping ? &x->stop : &x->up->starts, &msg);
+	if (result < 0) {
+		x->status = cli_failed(cli, &msg);
+		x->must_stop = 1;
 	}
 	arena_init(&a);
-	fates = arena_array(&a, p->count, sizeof(*fates));
-	if (project_tasks(p, &a, 1, &tasks, &ignored) < 0) {
-		arena_done(&a);
-		return 0; /* the stream ends, too, if the manager is gone */
-	}
-	for (uint32_t i = 0; i < p->count; i++) {
-		if (p->members[i].is_chosen && p->members[i].stored)
-			fates[i] = look_at_member(x, &a, &p->members[i], &tasks);
-		x->is_live[i] = (uint8_t)fates[i].is_live;
-		has_live |= fates[i].is_live;
-	}
-	check_dependencies(x, fates);
+	has_live = look_at_members(x, &a);
 	arena_done(&a);
-	return x->must_stop || !has_live;
-}
-
-static int stop_live_members(struct attachment *x)
-{
-	struct project *p = x->project;
-	struct cli patient = *p->cli;
-	struct strings ids = { NULL, 0 };
-	struct stack stack;
-	struct plan plan;
-	int status;
-
-	for (uint32_t i = 0; i < p->count; i++) {
-		struct member *m = &p->members[i];
-
-		m->is_chosen &= x->is_live[i] && m->stored;
-		if (m->is_chosen && !m->spec->mode.replicated) {
-			cli_printf(p->cli, CLI_ERR, "%s is not replicated, and runs until 'down'\n",
-				   m->details->key);
-			m->is_chosen = 0;
-		}
-		if (!m->is_chosen)
-			continue;
-		m->spec->mode.replicated->replicas = arena_new(patient.arena, sizeof(uint64_t));
-		m->spec->task_template.force_update = 0;
-		ids = strings_with(patient.arena, &ids, m->stored->meta.id);
-		cli_printf(p->cli, CLI_ERR, "Stopping %s\n", m->details->key);
-	}
-	stack = project_chosen_stack(p);
-	stack.payloads[PAYLOAD_SECRET].count = stack.payloads[PAYLOAD_CONFIG].count = 0;
-	patient.wait = p->edge->pause;
-	status = stack_deploy(&patient, &stack, &(struct stack_deploy){ .prunes = 0 }, &plan);
-	return status || !ids.count ? status : stack_wait_until_gone(&patient, p->name, &ids);
+	return was_stopping ? result != 0 : !has_live && !x->must_stop;
 }
 
 static int is_member_shown(const struct project *p, const struct up_options *o,
 			   const struct member *m)
 {
-	struct strings named = project_arguments(p->cli);
-	const char *key = m->details->key;
-
-	if (!m->is_chosen || !m->stored || strings_have(&o->no_attach, key))
+	if (!m->is_chosen || strings_have(&o->no_attach, m->details->key))
 		return 0;
 	if (o->attach.count)
-		return strings_have(&o->attach, key);
-	return (!named.count || strings_have(&named, key)) &&
+		return strings_have(&o->attach, m->details->key);
+	return (o->attaches_all > 0 || is_member_watched(p, m)) &&
 	       (!m->details->is_attached || *m->details->is_attached);
 }
 
-/* Notes the tasks that ended before this command, so that they do not count. */
-static int ignore_earlier_ends(struct attachment *x, const char *since, struct errmsg *msg)
+int attach_project(struct up *u)
 {
-	struct list tasks;
-	int64_t since_ns = 0;
-	int err = project_tasks(x->project, x->project->cli->arena, 1, &tasks, msg);
-
-	(void)time_parse(slice_of(since), &since_ns); /* else all count */
-	for (uint32_t i = 0; i < tasks.count; i++) {
-		const struct task *t = LIST_AT(&tasks, struct task, i);
-
-		if (task_is_dead(t) && t->meta.created_at < since_ns)
-			map_set(&x->told, slice_of(t->meta.id), x);
-	}
-	return err;
-}
-
-int attach_project(struct project *p, const struct up_options *o, const char *since)
-{
+	struct project *p = &u->project;
 	struct arena *a = p->cli->arena;
-	struct attachment x = { .project = p, .o = o, .is_live = arena_new(a, p->count) };
+	struct attachment x = { .up = u, .project = p, .o = &u->o };
 	const struct logs_options logs = {
 		.follow = OPTION_YES,
-		.timestamps = o->timestamps,
-		.no_prefix = o->no_prefix,
-		.since = *since ? since : NULL,
+		.timestamps = u->o.timestamps,
+		.no_prefix = u->o.no_prefix,
+		.since = *u->host.time ? u->host.time : NULL,
 	};
-	const struct service **all = arena_array(a, p->count, sizeof(void *));
-	struct list shown = { (void *)all, 0 };
-	struct errmsg msg = { "" };
-	int err = project_read_swarm(p, &msg);
+	struct list shown = { NULL, 0 };
+	const char *names = "";
+	int err;
 
 	(void)p->cli->wait(p->cli, 0); /* from now on, Ctrl-C does not end the process */
-	memset(x.is_live, 1, p->count);
+	x.stop = (struct wishes){
+		.project = p, .kind = WISH_STOP, .timeout = u->o.timeout, .is_final = 1
+	};
 	map_init(&x.told);
-	for (const struct member *m = p->members; m < p->members + p->count; m++)
-		if (is_member_shown(p, o, m))
-			all[shown.count++] = m->stored;
-	if (err == 0)
-		err = ignore_earlier_ends(&x, since, &msg);
-	if (err == 0)
-		err = logs_print(p, &shown, &logs, &(struct logs_watch){ is_attachment_over, &x },
-				 &msg);
+	/* Ends before this command do not count. */
+	for (uint32_t i = 0; i < u->before.count; i++)
+		map_set(&x.told, slice_of(name_task_end(a, LIST_AT(&u->before, struct task, i))),
+			&x);
+	for (const struct member *m = p->members; m < p->members + p->count; m++) {
+		if (!is_member_shown(p, x.o, m))
+			continue;
+		project_add_service(p, &shown, m->stored);
+		names = arena_printf(a, "%s%s%s-1", names, *names ? ", " : "", m->details->key);
+	}
+	if (!p->is_quiet)
+		cli_printf(p->cli, CLI_OUT, "Attaching to %s\n", names);
+	err = logs_print(p, &shown, &logs, &(struct logs_watch){ is_attachment_over, &x }, &u->msg);
 	map_done(&x.told);
 	for (uint32_t i = 0; i < x.lines.count; i++)
 		cli_printf(p->cli, CLI_ERR, "%s\n", x.lines.items[i]);
-	if (err < 0)
-		return cli_fail(p->cli, "%s (the services continue)", msg.text);
-	return x.must_stop && stop_live_members(&x) != 0 ? CLI_FAILED : x.status;
+	return err < 0 ? cli_fail(p->cli, "%s (the services continue)", u->msg.text) : x.status;
 }

@@ -241,6 +241,10 @@ int build_member(struct project *p, const struct member *m, const struct build_o
 
 	if (err == 0 && folder.kind != TAR_FOLDER)
 		err = errmsg_set(msg, ERR_INVALID, "%s is not a folder", b.context);
+	if (err == 0 && p->is_dry) {
+		project_tell(p, "Image", m->container->image, "Built");
+		return 0;
+	}
 	if (err == 0 && o->quiet <= 0)
 		cli_printf(p->cli, CLI_ERR, "Building %s\n", m->container->image);
 	if (err == 0 && (o->builder.value == BUILDER_DOCKER ||

@@ -1,5 +1,5 @@
 /* The tables of `swarmbox compose`. Options have the names and meanings of Docker's Compose. */
-#include "applets/compose/private.h"
+#include "applets/compose/verbs/verbs.h"
 
 #define ROW_OF(type, letter, name, kind, value, member, help) \
 	{ name, letter, OPTION_##kind, value, NULL, help, offsetof(struct type, member), NULL }
@@ -13,7 +13,7 @@
 	FLAG_OF(type, 0, "no-log-prefix", no_prefix, "Do not begin a line with its task's name")
 #define TIMEOUT(type) \
 	ROW_OF(type, 't', "timeout", COUNT, "seconds", timeout, \
-	       "Ignored with a warning: stop_grace_period applies")
+	       "Kill a container so long after its stop signal (default: stop_grace_period)")
 #define BUILDER(type, member) \
 	CHOICE_OF(type, "builder", member, builder_names, \
 		  "Build with your docker or the manager's engine (auto: docker if it works)")
@@ -35,7 +35,10 @@ static const struct option global_options[] = {
 	GLOBAL(0, "env-file", LIST, "file", env_files, "A file with variables, in place of .env"),
 	GLOBAL(0, "profile", LIST, "name", profiles, "Also use the services of this profile"),
 	GLOBAL(0, "ansi", STRING, "when", ansi, "No effect: the output has no colours"),
-	GLOBAL(0, "dry-run", FLAG, NULL, is_dry, "Refused: 'config --quiet' checks the files"),
+	GLOBAL(0, "dry-run", FLAG, NULL, is_dry, "Say what would change, and change nothing"),
+	GLOBAL(0, "verbose", FLAG, NULL, is_verbose, "Print each request to the manager"),
+	GLOBAL(0, "no-ansi", FLAG, NULL, unused, "No effect: the output has no colours"),
+	GLOBAL(0, "parallel", INT, NULL, parallel, "No effect: the nodes set their own pace"),
 	GLOBAL(0, "progress", STRING, "kind", progress, "With quiet, show no progress"),
 	{ .name = NULL },
 };
@@ -52,31 +55,45 @@ const struct command compose_front = {
 
 #define UP(...) FLAG_OF(up_options, __VA_ARGS__)
 
+#define PREPARING_ROWS \
+	UP(0, "build", builds, "Build images even if they exist"), \
+		BUILDER(up_options, build.builder), \
+		CHOICE_OF(up_options, "pull", pull, pull_names, \
+			  "Use this in place of each pull_policy"), \
+		UP(0, "quiet-build", build.quiet, "Do not show the output of builds"), \
+		UP(0, "quiet-pull", quiet_pull, "Do not show the progress of pulls"), \
+		UP(0, "remove-orphans", remove_orphans, \
+		   "Remove services that the files no longer have")
+#define CREATING_ROWS \
+	PREPARING_ROWS, \
+		UP(0, "force-recreate", force_recreate, \
+		   "Replace the tasks even if nothing has changed"), \
+		UP(0, "no-build", no_build, "Build no image"), \
+		UP(0, "no-recreate", no_recreate, "Do not change services that run"), \
+		ROW_OF(up_options, 0, "scale", LIST, "service=number", scales, \
+		       "The number of replicas"), \
+		UP('y', "yes", unused, "No effect: the command asks nothing")
+#define NO_DEPS UP(0, "no-deps", no_deps, "Do not start the services that the named ones depend on")
+
 static const struct option up_rows[] = {
+	CREATING_ROWS,
+	NO_DEPS,
 	UP(0, "abort-on-container-exit", aborts_on_exit, "Stop all services when a task ends"),
 	UP(0, "abort-on-container-failure", aborts_on_failure,
 	   "Stop all services when a task fails"),
 	ROW_OF(up_options, 0, "attach", LIST, "service", attach, "Show only this service's logs"),
-	UP(0, "build", builds, "Build images even if they exist"),
-	BUILDER(up_options, build.builder),
+	UP(0, "always-recreate-deps", recreates_all, "Replace the tasks of dependencies, too"),
+	UP(0, "attach-dependencies", attaches_all, "Also show the logs of dependencies"),
 	UP('d', "detach", detach, "Return when the containers have started"),
 	ROW_OF(up_options, 0, "exit-code-from", STRING, "service", exit_code_from,
 	       "Stop all services when this one ends, and exit with its status"),
-	UP(0, "force-recreate", force_recreate, "Replace the tasks even if nothing has changed"),
 	ROW_OF(up_options, 0, "no-attach", LIST, "service", no_attach,
 	       "Do not show this service's logs"),
-	UP(0, "no-build", no_build, "Build no image"),
+	UP(0, "menu", unused, "No effect: there is no menu"),
 	NO_COLOR(up_options),
-	UP(0, "no-deps", no_deps, "Do not start the services that the named ones depend on"),
 	NO_PREFIX(up_options),
-	UP(0, "no-recreate", no_recreate, "Do not change services that run"),
-	UP(0, "no-start", no_start, "Create the services without tasks"),
-	CHOICE_OF(up_options, "pull", pull, pull_names, "Use this in place of each pull_policy"),
-	UP(0, "quiet-build", build.quiet, "Do not show the output of builds"),
-	UP(0, "quiet-pull", quiet_pull, "Do not show the progress of pulls"),
-	UP(0, "remove-orphans", remove_orphans, "Remove services that the files no longer have"),
+	UP(0, "no-start", no_start, "Create the containers, and do not start them"),
 	UP('V', "renew-anon-volumes", renews_volumes, "Give services empty anonymous volumes"),
-	ROW_OF(up_options, 0, "scale", LIST, "service=number", scales, "The number of replicas"),
 	TIMEOUT(up_options),
 	UP(0, "timestamps", timestamps, "Print the time of each line"),
 	UP(0, "wait", wait, "Return when the services run and are healthy"),
@@ -84,7 +101,6 @@ static const struct option up_rows[] = {
 	       "Fail if that takes longer"),
 	UP(0, "with-registry-auth", with_logins,
 	   "Give the nodes your logins for the images' registries (default: true)"),
-	UP('y', "yes", unused, "No effect: the command asks nothing"),
 	{ .name = NULL },
 };
 
@@ -167,6 +183,113 @@ static const struct option config_rows[] = {
 	{ .name = NULL },
 };
 
+static const struct option create_rows[] = { CREATING_ROWS, { .name = NULL } };
+static const struct option scale_rows[] = { NO_DEPS, { .name = NULL } };
+
+#define RUN(...) ROW_OF(one_off_options, __VA_ARGS__)
+
+static const struct option run_rows[] = {
+	PREPARING_ROWS,
+	NO_DEPS,
+	RUN(0, "cap-add", LIST, "name", cap_add, "Add a Linux capability"),
+	RUN(0, "cap-drop", LIST, "name", cap_drop, "Drop a Linux capability"),
+	UP('d', "detach", detach, "Print the container's ID, and return when it has started"),
+	RUN(0, "entrypoint", STRING, "command", entrypoint, "Replace the image's entrypoint"),
+	RUN('e', "env", LIST, NULL, env, "An environment variable (NAME=value)"),
+	RUN(0, "env-from-file", LIST, "file", env_files, "A file with environment variables"),
+	RUN('i', "interactive", FLAG, NULL, interactive, "Pass standard input on (default: true)"),
+	RUN('l', "label", LIST, "name=value", labels, "A label of the container"),
+	RUN(0, "name", STRING, "name", name, "The name of the one-off service"),
+	RUN('T', "no-tty", FLAG, NULL, no_tty, "Do not give the command a terminal"),
+	RUN(0, "no-TTY", FLAG, NULL, no_tty, "The same"),
+	RUN('p', "publish", LIST, "port", ports, "Publish a port on the task's node"),
+	RUN('q', "quiet", FLAG, NULL, quiet, "Show no progress"),
+	RUN(0, "rm", FLAG, NULL, removes, "Remove the container at the end"),
+	RUN('P', "service-ports", FLAG, NULL, has_service_ports,
+	    "Publish the service's ports on the task's node"),
+	RUN('t', "tty", FLAG, NULL, tty, "Give the command a terminal (default: in a terminal)"),
+	RUN(0, "use-aliases", FLAG, NULL, uses_aliases, "Answer to the service's names, too"),
+	RUN('u', "user", STRING, NULL, user, "User name or id, with an optional :group"),
+	RUN('v', "volume", LIST, "source:target", volumes, "Mount a volume or a folder"),
+	RUN(0, "volumes", LIST, "source:target", volumes, "The same"),
+	RUN('w', "workdir", STRING, NULL, working_dir, "Working directory of the command"),
+	{ .name = NULL },
+};
+
+#define STATE(...) FLAG_OF(states_options, __VA_ARGS__)
+
+static const struct option stop_rows[] = { TIMEOUT(states_options), { .name = NULL } };
+
+static const struct option start_rows[] = {
+	STATE(0, "wait", wait, "Return when the services are healthy"),
+	ROW_OF(states_options, 0, "wait-timeout", COUNT, "seconds", wait_timeout,
+	       "Fail if that takes longer"),
+	{ .name = NULL },
+};
+
+static const struct option restart_rows[] = {
+	STATE(0, "no-deps", no_deps, "Do not restart the services that depend on these"),
+	TIMEOUT(states_options),
+	{ .name = NULL },
+};
+
+static const struct option wait_rows[] = {
+	STATE(0, "down-project", downs, "Then remove the whole project"),
+	{ .name = NULL },
+};
+
+static const struct option rm_rows[] = {
+	STATE('f', "force", force, "Do not ask"),
+	STATE('s', "stop", stops, "Stop the containers first"),
+	STATE('v', "volumes", volumes, "Also delete their anonymous volumes"),
+	{ .name = NULL },
+};
+
+#define REGISTRY(...) FLAG_OF(registry_options, __VA_ARGS__)
+#define REGISTRY_ROWS(failures) \
+	REGISTRY(0, failures, forgives, "Only warn of an image that fails"), \
+		REGISTRY(0, "include-deps", with_dependencies, "Also those of dependencies"), \
+		REGISTRY('q', "quiet", quiet, "Show no progress")
+
+static const char *const policy_names[] = { "missing", "always", NULL };
+
+static const struct option pull_rows[] = {
+	REGISTRY_ROWS("ignore-pull-failures"),
+	REGISTRY(0, "ignore-buildable", skips_buildable, "Skip the images that can be built"),
+	REGISTRY(0, "no-parallel", unused, "No effect: images are pulled one by one"),
+	REGISTRY(0, "parallel", unused, "The same"),
+	CHOICE_OF(registry_options, "policy", policy, policy_names,
+		  "Use this in place of each pull_policy"),
+	{ .name = NULL },
+};
+
+static const struct option push_rows[] = { REGISTRY_ROWS("ignore-push-failures"),
+					   { .name = NULL } };
+
+#define ONLY_NAMES FLAG_OF(overview_options, 'q', "quiet", rows.quiet, "Only print the names")
+
+static const struct option ls_rows[] = {
+	FLAG_OF(overview_options, 'a', "all", all, "Also list stopped projects"),
+	ROW_OF(overview_options, 0, "filter", LIST, "name=text", rows.filter,
+	       "List the projects with this in their name"),
+	ROW_OF(overview_options, 0, "format", STRING, NULL, rows.format,
+	       "Output format: table, json (an array), or a Go template"),
+	ONLY_NAMES,
+	{ .name = NULL },
+};
+
+static const struct option volumes_rows[] = { ROWS_FORMAT, ONLY_NAMES, { .name = NULL } };
+
+static const struct option version_rows[] = {
+	ROW_OF(overview_options, 'f', "format", STRING, NULL, rows.format, "pretty or json"),
+	FLAG_OF(overview_options, 0, "short", is_short, "Only print the number"),
+	{ .name = NULL },
+};
+
+#define VERB(word, type, function, text, sample) \
+	.name = #word, .summary = (text), .options = word##_rows, \
+	.size = sizeof(struct type##_options), .run = (function), .example = (sample)
+#define ANY_SERVICES .arguments = "[SERVICE...]", .args_max = -1
 #define OF_SERVICES(word, function, text) \
 	.name = #word, .summary = (text), .arguments = "[SERVICE...]", .options = word##_rows, \
 	.size = sizeof(struct word##_options), .run = (function), .args_max = -1
@@ -175,6 +298,8 @@ const struct command compose_commands[] = {
 	{ OF_SERVICES(build, build_run, "Build the images of services"), .example = "web" },
 	{ OF_SERVICES(config, config_run, "Print what the project's files say together"),
 	  .example = "--services" },
+	{ VERB(create, up, states_create, "Create containers without starting them", "db"),
+	  ANY_SERVICES },
 	{ OF_SERVICES(down, down_run, "Remove the project's services and networks"),
 	  .example = "--remove-orphans" },
 	{ .name = "exec",
@@ -188,8 +313,34 @@ const struct command compose_commands[] = {
 	  .args_max = -1,
 	  .options_first = 1 },
 	{ OF_SERVICES(logs, logs_run_compose, "Print the logs of services"), .example = "-f web" },
+	{ VERB(ls, overview, overview_projects, "List the projects", "--all"), .arguments = "",
+	  .shows = 1 },
 	{ OF_SERVICES(ps, ps_run, "List the project's tasks"), .example = "web", .shows = 1 },
+	{ VERB(pull, registry, registry_pull, "Pull the images for the next 'up'", "web"),
+	  ANY_SERVICES },
+	{ VERB(push, registry, registry_push, "Push built images to their registries", "web"),
+	  ANY_SERVICES },
+	{ VERB(restart, states, states_restart, "Restart the same containers", "web"),
+	  ANY_SERVICES },
+	{ VERB(rm, states, states_remove, "Remove stopped services", "-sf web"), ANY_SERVICES },
+	{ VERB(run, one_off, run_one_off, "Run a command once, in a new container of a service",
+	       "--rm web ./migrate"),
+	  .arguments = "SERVICE [COMMAND] [ARG...]", .args_min = 1, .args_max = -1,
+	  .options_first = 1 },
+	{ VERB(scale, up, states_scale, "Set the replicas of services", "web=3"),
+	  .arguments = "SERVICE=NUMBER...", .args_min = 1, .args_max = -1 },
+	{ VERB(start, states, states_start, "Start stopped containers", "web"), ANY_SERVICES },
+	{ VERB(stop, states, states_stop, "Stop containers, and keep them", "-t 30 web"),
+	  ANY_SERVICES },
 	{ OF_SERVICES(up, up_run, "Build, create, update and start services"),
 	  .example = "-d --build" },
+	{ VERB(version, overview, overview_version,
+	       "Print the version of Compose that this follows", "--short"),
+	  .arguments = "", .alone = 1 },
+	{ VERB(volumes, overview, overview_volumes, "List the project's volumes", "db"),
+	  ANY_SERVICES },
+	{ VERB(wait, states, states_wait, "Wait until services end, and exit with their status",
+	       "tests"),
+	  .arguments = "SERVICE...", .args_min = 1, .args_max = -1 },
 	{ .name = NULL },
 };

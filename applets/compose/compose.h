@@ -4,21 +4,25 @@
  *	project.c	finds a project's files, variables and name, and loads it (stack/load.h)
  *	up.c		prepares the stack with the next four, and deploys it (stack/stack.h)
  *	images.c	chooses each image; build.c, context.c and ignore.c build it
- *	binds.c		sends files with their services, or keeps the services with their folders
- *	adopt.c		keeps volumes without a name; takes over from Docker's Compose
+ *	binds.c		keeps services with their folders
+ *	adopt.c		keeps volumes without a name
+ *	steps/		sends files; takes over from Docker's Compose; replaces networks
+ *	wishes.c	stops and starts services in their order
  *	attach.c	`up` in the foreground
- *	down.c, ps.c, logs.c, config.c	the other commands
+ *	down.c, ps.c, logs.c, config.c, verbs/	the other commands
  */
 #ifndef SB_COMPOSE_COMPOSE_H
 #define SB_COMPOSE_COMPOSE_H
 #include "applets/cli/cli.h"
 #include "codec/tar.h"
+#include "model/service.h"
 
 /* The options before the command. */
 struct compose_globals {
 	struct strings files, env_files, profiles;
 	const char *name, *folder, *ansi, *progress;
-	int is_dry;
+	int is_dry, is_verbose, unused;
+	struct option_number parallel;
 };
 
 struct compose_program {
@@ -48,6 +52,16 @@ struct compose_edge {
 	int (*finish)(void);
 	/* As cli->wait, after Ctrl-C: the next one ends the process. */
 	int (*pause)(struct cli *cli, uint64_t ms);
+	/* Asks "Are you sure?". Returns 1 for yes. */
+	int (*confirm)(void);
+	/* Returns 1 if a program of this computer has the published port. */
+	int (*is_port_busy)(const struct port_config *port);
+	/* Starts a copy of the process, which calls `take` with 0 if this process dies; take = NULL
+	 * ends that copy. 0, or an error with msg. */
+	int (*guard)(void (*take)(void *context, int signal), void *context, struct errmsg *msg);
+	/* From now on `take` gets our signals; but the third Ctrl-C ends this process. */
+	void (*pass_signals)(void);
+	struct cli plain; /* private to project.c: the functions that it has replaced */
 };
 
 extern const struct command compose_commands[];

@@ -3,20 +3,19 @@
 #include <string.h>
 
 #include "applets/cli/applet.h"
-#include "applets/compose/private.h"
+#include "applets/compose/wishes.h"
 #include "applets/volume/volume.h"
 #include "base/ascii.h"
 #include "codec/yaml.h"
 #include "docker/reference.h"
 
-static int is_removed_by_down(const struct project *p, const struct service *s)
+static int is_removed_by_down(const struct project *p, const struct service *s,
+			      const struct strings *keys, const struct down_options *o)
 {
-	const struct down_options *o = p->cli->options;
-	struct strings keys = project_arguments(p->cli);
 	const char *key = project_key_of(p, s);
 
-	if (keys.count)
-		return strings_have(&keys, key);
+	if (keys->count)
+		return strings_have(keys, key);
 	if (!p->has_files || yaml_get(yaml_get(p->stack.tree, "services"), key))
 		return 1;
 	if (project_removes_orphans(p, o->remove_orphans) && !strings_have(&p->stack.inactive, key))
@@ -26,8 +25,8 @@ static int is_removed_by_down(const struct project *p, const struct service *s)
 	return 0;
 }
 
-/* Adds the volumes that the project has made for a service. */
-static void add_own_volumes(const struct project *p, const struct service *s, struct strings *names)
+static void add_own_volumes(const struct project *p, const struct service *s, unsigned kinds,
+			    struct strings *names)
 {
 	const struct list *mounts = &s->spec.task_template.container_spec->mounts;
 
@@ -41,13 +40,20 @@ static void add_own_volumes(const struct project *p, const struct service *s, st
 			       (!p->has_files || strstr(m->source, SLOT_TEMPLATE) ||
 				strings_have(&p->stack.volumes, m->source));
 
-		if (is_named || adopt_is_anonymous(m))
+		if ((is_named && (kinds & VOLUMES_NAMED)) ||
+		    (adopt_is_anonymous(m) && (kinds & VOLUMES_ANONYMOUS)))
 			*names = strings_with(p->cli->arena, names, m->source);
 	}
 }
 
-/* Returns 1 if the name is among these, where "data.{{.Task.Slot}}" stands for "data.2", too. */
-static int is_among_volumes(const struct strings *names, const char *name)
+void down_add_volumes(const struct project *p, const struct list *services, unsigned kinds,
+		      struct strings *names)
+{
+	for (uint32_t i = 0; i < services->count; i++)
+		add_own_volumes(p, *LIST_AT(services, const struct service *, i), kinds, names);
+}
+
+int down_has_volume(const struct strings *names, const char *name)
 {
 	for (uint32_t i = 0; i < names->count; i++) {
 		const char *own = names->items[i];
@@ -62,37 +68,36 @@ static int is_among_volumes(const struct strings *names, const char *name)
 	return 0;
 }
 
-/* `volume rm` prints each name, which would repeat our line. Its edge is the outer command. */
-static void write_errors_only(struct cli *inner, int to, struct slice text)
+static int delete_own_volumes(const struct project *p, const struct strings *names)
 {
-	struct cli *outer = inner->edge;
-
-	if (to == CLI_ERR)
-		outer->write(outer, to, text);
-}
-
-static int delete_own_volumes(struct cli *cli, const struct strings *names)
-{
+	struct cli *cli = p->cli;
 	const struct applet volume = { .name = "volume", .commands = volume_commands };
 	struct errmsg msg = { "" };
 	struct cli inner = *cli;
 	const struct json *all;
 	char **words;
 
+	if (!names->count)
+		return 0;
+	if (cli->wait(cli, 0)) /* after Ctrl-C, no volume is deleted */
+		return CLI_FAILED;
 	if (cli_get(cli, cli->arena, "/swarm/volumes", &all, &msg) < 0)
 		return cli_failed(cli, &msg);
 	words = arena_array(cli->arena, json_count(all) + 1, sizeof(*words));
 	inner.command = applet_command(&volume, "rm");
 	inner.options = arena_new(cli->arena, inner.command->size);
-	inner.edge = cli;
-	inner.write = write_errors_only;
+	project_mute(&(struct project){ .cli = &inner }, 1); /* it would repeat each name */
 	inner.args = words;
 	inner.arg_count = 0;
 	for (const struct json *e = json_first(all); e; e = json_next(e)) {
 		char *name = arena_str(cli->arena, json_string(json_get(e, "Name")));
 
-		if (!is_among_volumes(names, name))
+		if (!down_has_volume(names, name))
 			continue;
+		if (p->is_dry) {
+			project_tell(p, "Volume", name, "Removed");
+			continue;
+		}
 		if (json_count(json_get(e, "Users"))) {
 			cli_printf(cli, CLI_ERR, "warning: volume %s stays: a service uses it\n",
 				   name);
@@ -160,42 +165,151 @@ static int remove_project_images(const struct project *p, const struct strings *
 	return status;
 }
 
-int down_run(struct cli *cli)
+/* Returns 1 if s must stay until one of these services is removed. Wishes keep the order by
+ * themselves, if all services take them. */
+static int has_running_dependent(const struct list *services, const struct service *s)
 {
-	const struct down_options *o = cli->options;
-	struct strings keys = project_arguments(cli), volumes = { NULL, 0 };
+	const struct service *const *all = services->items;
+	int has_dependent = 0, all_in_place = 1;
+
+	for (uint32_t i = 0; i < services->count; i++) {
+		has_dependent |= wishes_depends_on(all[i], s);
+		all_in_place &= in_place_is_set(&all[i]->spec.task_template);
+	}
+	return has_dependent && !all_in_place;
+}
+
+/* Returns the stack that keeps all services but these. */
+static struct stack stack_without(const struct project *p, const struct list *doomed)
+{
+	const struct service *one_offs = p->one_offs.items;
+	struct stack rest = { .name = p->name };
+
+	for (uint32_t i = 0; i < p->service_count + p->one_offs.count; i++) {
+		const struct service *s =
+			i < p->service_count ? &p->services[i] : &one_offs[i - p->service_count];
+
+		if (!project_lists_service(doomed, s))
+			rest.spared = strings_with(p->cli->arena, &rest.spared, s->spec.name);
+	}
+	return rest;
+}
+
+static int remove_service_wave(struct project *p, const struct list *wave,
+			       const struct down_options *o)
+{
+	const struct service *const *all = wave->items;
+	const struct stack rest = stack_without(p, wave);
+	struct wishes stop = {
+		.project = p, .kind = WISH_STOP, .timeout = o->timeout, .is_final = 1
+	};
 	struct errmsg msg = { "" };
-	struct list named;
-	struct project p;
-	struct stack rest;
+	struct list tasks;
 	struct plan plan;
 	int status;
 
-	up_warn_of_timeout(cli, &o->timeout);
-	if (project_load(cli, PROJECT_OUTLINE, &keys, &p, &msg) < 0 ||
-	    project_read_swarm(&p, &msg) < 0 || project_stored(&p, &keys, &named, &msg) < 0)
-		return cli_failed(cli, &msg);
-	if (!p.service_count && o->volumes <= 0 && !o->images.given)
-		cli_printf(cli, CLI_ERR, "warning: the swarm has no service of the project %s\n",
-			   p.name);
-	rest = (struct stack){ .name = p.name };
-	if (!keys.count)
-		volumes = p.stack.volumes;
-	for (const struct service *s = p.services; s < p.services + p.service_count; s++) {
-		if (is_removed_by_down(&p, s))
-			add_own_volumes(&p, s, &volumes);
-		else
-			rest.spared = strings_with(cli->arena, &rest.spared, s->spec.name);
+	for (uint32_t i = 0; i < wave->count; i++) {
+		if (in_place_is_set(&all[i]->spec.task_template))
+			wishes_add(&stop, all[i]);
+		else if (o->timeout.given)
+			cli_printf(p->cli, CLI_ERR,
+				   "warning: --timeout is ignored for %s: "
+				   "stop_grace_period applies\n",
+				   project_key_of(p, all[i]));
 	}
-	status = stack_deploy(cli, &rest, &(struct stack_deploy){ .prunes = 1 }, &plan);
-	if (status == 0 && plan.services.count)
-		status = stack_wait_until_gone(cli, p.name, &plan.services);
-	if (status == 0)
+	if (project_tasks(p, p->cli->arena, 0, &tasks, &msg) < 0 || wishes_finish(&stop, &msg) < 0)
+		return cli_failed(p->cli, &msg);
+	status = stack_deploy(p->cli, &rest, &(struct stack_deploy){ .prunes = 1 }, &plan);
+	if (status == 0 && plan.services.count && !p->is_dry)
+		status = stack_wait_until_gone(p->cli, p->name, &plan.services);
+	for (uint32_t i = 0; i < wave->count && status == 0; i++)
+		for (const struct task *t = NULL; project_next_task(&tasks, all[i], &t);)
+			if (task_is_active(t))
+				project_tell_task(p, all[i], t, "Removed");
+	return status;
+}
+
+/* A service that cannot stop in place stops only by its removal, so that comes first. */
+int down_services(struct project *p, const struct list *services, const struct down_options *o)
+{
+	struct strings volumes = { NULL, 0 };
+	int status = 0;
+
+	for (struct list left = *services; left.count && status == 0;) {
+		struct list wave = { NULL, 0 }, later = { NULL, 0 };
+
+		for (uint32_t i = 0; i < left.count; i++) {
+			const struct service *s = *LIST_AT(&left, const struct service *, i);
+
+			project_add_service(p, has_running_dependent(&left, s) ? &later : &wave, s);
+		}
+		status = remove_service_wave(p, wave.count ? &wave : &later, o);
+		left = wave.count ? later : wave; /* a circle has gone as a whole */
+	}
+	if (o->volumes > 0)
+		down_add_volumes(p, services, VOLUMES_ANONYMOUS, &volumes);
+	return status ? status : delete_own_volumes(p, &volumes);
+}
+
+/* The service of a `run` that has ended would keep the project's networks and volumes. */
+static int add_doomed_one_offs(struct project *p, const struct strings *keys, int also_running,
+			       struct list *doomed, struct errmsg *msg)
+{
+	struct list tasks;
+	int err = p->one_offs.count ? project_tasks(p, p->cli->arena, 0, &tasks, msg) : 0;
+
+	for (uint32_t i = 0; i < p->one_offs.count && err == 0; i++) {
+		const struct service *s = LIST_AT(&p->one_offs, struct service, i);
+
+		if (keys->count && !strings_have(keys, project_key_of(p, s)))
+			continue;
+		if (also_running || wishes_all_rest(s, &tasks))
+			project_add_service(p, doomed, s);
+		else
+			cli_printf(p->cli, CLI_ERR,
+				   "warning: %s still runs: --remove-orphans removes it\n",
+				   s->spec.name);
+	}
+	return err;
+}
+
+int down_project(struct project *p, const struct strings *keys, const struct down_options *o)
+{
+	struct strings volumes = keys->count ? (struct strings){ NULL, 0 } : p->stack.volumes;
+	struct list doomed = { NULL, 0 };
+	struct errmsg msg = { "" };
+	struct cli *cli = p->cli;
+
+	for (const struct service *s = p->services; s < p->services + p->service_count; s++)
+		if (is_removed_by_down(p, s, keys, o))
+			project_add_service(p, &doomed, s);
+	if (add_doomed_one_offs(p, keys, project_removes_orphans(p, o->remove_orphans), &doomed,
+				&msg) < 0)
+		return cli_failed(cli, &msg);
+	down_add_volumes(p, &doomed, VOLUMES_NAMED | VOLUMES_ANONYMOUS, &volumes);
+	const struct stack rest = stack_without(p, &doomed);
+	int status = down_services(p, &doomed, &(struct down_options){ .timeout = o->timeout });
+
+	/* Only the manager knows what the other services still use. */
+	if (status == 0 && !(p->is_dry && rest.spared.count))
 		status = stack_prune(cli, &rest);
 	if (status == 0 && o->images.given)
-		status = cli->wait(cli, 0) ? CLI_FAILED : remove_project_images(&p, &rest.spared);
-	if (status != 0 || o->volumes <= 0 || !volumes.count)
-		return status;
-	/* After Ctrl-C, no volume is deleted. */
-	return cli->wait(cli, 0) ? CLI_FAILED : delete_own_volumes(cli, &volumes);
+		status = cli->wait(cli, 0) ? CLI_FAILED : remove_project_images(p, &rest.spared);
+	return status != 0 || o->volumes <= 0 ? status : delete_own_volumes(p, &volumes);
+}
+
+int down_run(struct cli *cli)
+{
+	const struct down_options *o = cli->options;
+	const struct strings keys = project_arguments(cli);
+	struct errmsg msg = { "" };
+	struct list named;
+	struct project p;
+
+	if (project_open(cli, &keys, &p, &named, &msg) < 0)
+		return cli_failed(cli, &msg);
+	if (!p.service_count && !p.one_offs.count && o->volumes <= 0 && !o->images.given)
+		cli_printf(cli, CLI_ERR, "warning: the swarm has no service of the project %s\n",
+			   p.name);
+	return down_project(&p, &keys, o);
 }

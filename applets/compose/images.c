@@ -12,6 +12,7 @@
 #include "model/settings.h"
 
 enum { PULL_BY_POLICY = PULL_BUILD + 1 }; /* of --pull */
+enum { SHORT_ID_DIGITS = 12 };
 
 /* ---- an engine's progress ------------------------------------------------------ */
 
@@ -93,7 +94,7 @@ int images_login(struct cli *cli, const char *image, const char **query, struct 
 	return 0;
 }
 
-static const char *login_header_for(struct cli *cli, const char *image)
+const char *images_login_header(struct cli *cli, const char *image)
 {
 	struct errmsg ignored = { "" };
 	const char *query;
@@ -102,29 +103,40 @@ static const char *login_header_for(struct cli *cli, const char *image)
 	return *query ? strchr(query, '=') + 1 : NULL;
 }
 
-static int inspect_member_image(struct project *p, struct member *m, struct errmsg *msg)
+int images_inspect(struct project *p, struct member *m, struct errmsg *msg)
 {
 	struct arena *a = p->cli->arena;
 	const char *path = arena_printf(a, "/images/%s/json", m->container->image);
+	const char *written = labels_get(&m->spec->labels, STACK_IMAGE_LABEL);
 	int err = cli_get(p->cli, a, path, &m->image, msg);
 
+	/* The engine takes the start of an id, too. */
+	if (err == ERR_NOT_FOUND && strlen(written) >= SHORT_ID_DIGITS &&
+	    !written[strspn(written, "0123456789abcdef")]) {
+		err = cli_get(p->cli, a, cli_path(a, "/images/%s/json", written), &m->image, msg);
+		if (err == 0)
+			m->container->image = json_text(a, m->image, "Id");
+	}
 	if (err < 0)
 		m->image = NULL;
 	return err == ERR_NOT_FOUND ? 0 : err;
 }
 
-static int pull_member_image(struct project *p, struct member *m, int quiet, struct errmsg *msg)
+int images_pull(struct project *p, struct member *m, int quiet, struct errmsg *msg)
 {
 	struct cli_request r = {
 		.path = cli_path(p->cli->arena, "/images/create?fromImage=%s", m->container->image),
-		.registry_auth = login_header_for(p->cli, m->container->image),
+		.registry_auth = images_login_header(p->cli, m->container->image),
 	};
 	int err;
 
-	if (!quiet)
+	project_tell(p, "Image", labels_get(&m->spec->labels, STACK_IMAGE_LABEL), "Pulling");
+	if (!quiet && !p->is_dry)
 		cli_printf(p->cli, CLI_ERR, "Pulling %s\n", m->container->image);
 	err = images_post(p->cli, &r, NULL, quiet, msg);
-	return err < 0 ? err : inspect_member_image(p, m, msg);
+	if (err == 0)
+		project_tell(p, "Image", labels_get(&m->spec->labels, STACK_IMAGE_LABEL), "Pulled");
+	return err < 0 ? err : images_inspect(p, m, msg);
 }
 
 /* ---- versions ------------------------------------------------------------------ */
@@ -155,8 +167,9 @@ static int ask_members_registry(struct project *p, struct member *m)
 {
 	struct task_spec *task = &m->spec->task_template;
 	struct errmsg ignored = { "" };
-	int err = resolve_images(p->cli, &task, 1,
-				 login_header_for(p->cli, m->container->image) != NULL, &ignored);
+	int err =
+		resolve_images(p->cli, &task, 1,
+			       images_login_header(p->cli, m->container->image) != NULL, &ignored);
 	int has_answered = err == 0 && !p->cli->warning;
 
 	p->cli->warning = NULL;
@@ -204,7 +217,7 @@ static void use_engines_version(struct project *p, struct member *m, int is_buil
 	const char *pushed = arena_printf(a, "%s@%s", name, json_text(a, m->image, "Id"));
 	const char *pinned = digest ? arena_printf(a, "%s@%s", name, digest) : "";
 
-	if (strchr(name, '@'))
+	if (strchr(name, '@') || slice_has_prefix(slice_of(name), "sha256:"))
 		return;
 	if (had && (strcmp(had->container_spec->image, pinned) == 0 ||
 		    (strcmp(had->container_spec->image, name) == 0 &&
@@ -243,7 +256,7 @@ static int prepare_member_image(struct project *p, struct member *m, const struc
 	int can_build = m->details->build && o->no_build <= 0;
 	int builds = can_build && (o->builds > 0 || policy == PULL_BUILD);
 	const struct task_spec *had = stored_with_same_image(m);
-	int err = builds ? 0 : inspect_member_image(p, m, msg);
+	int err = builds ? 0 : images_inspect(p, m, msg);
 
 	if (err < 0)
 		return err;
@@ -253,13 +266,15 @@ static int prepare_member_image(struct project *p, struct member *m, const struc
 	}
 	if (!builds && m->details->has_own_image &&
 	    (policy == PULL_ALWAYS || (policy == PULL_MISSING && !m->image)))
-		err = pull_member_image(p, m, o->quiet_pull > 0, msg);
+		err = images_pull(p, m, o->quiet_pull > 0, msg);
 	if (err < 0 && !can_build)
 		return leave_to_nodes(p, m, msg);
 	builds |= can_build && !m->image;
 	err = builds ? build_member(p, m, &o->build, msg) : 0;
 	if (err == 0 && builds)
-		err = inspect_member_image(p, m, msg);
+		err = images_inspect(p, m, msg);
+	if (!m->image && p->is_dry)
+		return err;
 	if (err == 0 && !m->image)
 		err = errmsg_set(
 			msg, ERR_NOT_FOUND,

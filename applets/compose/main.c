@@ -16,10 +16,11 @@
 #include "applets/cli/terminal.h"
 #include "applets/compose/compose.h"
 #include "io/file.h"
+#include "io/sock.h"
 #include "io/spawn.h"
 
-static pid_t child;
-static int child_output = -1;
+static pid_t child, guard;
+static int child_output = -1, guard_input = -1;
 
 static int fail_with_errno(const char *path, struct errmsg *msg)
 {
@@ -160,6 +161,75 @@ static int pause_after_interrupt(struct cli *cli, uint64_t ms)
 	return 0;
 }
 
+static int confirm_at_terminal(void)
+{
+	char line[64] = "";
+
+	fputs("Are you sure? [y/N] ", stderr);
+	return fgets(line, sizeof(line), stdin) && (*line == 'y' || *line == 'Y');
+}
+
+static int is_host_port_busy(const struct port_config *port)
+{
+	struct errmsg ignored = { "" };
+	struct ip address;
+	int fd;
+
+	if (ip_parse(slice_of(port->host_ip ? port->host_ip : "0.0.0.0"), &address) < 0)
+		return 0;
+	fd = sock_bind_ahead(address, (uint16_t)port->published_port,
+			     port->protocol == PROTOCOL_TCP, &ignored);
+	if (fd >= 0)
+		close(fd);
+	return fd == ERR_IN_USE;
+}
+
+/* The guard reads signals' numbers from a pipe, which ends with this process. */
+static int set_process_guard(void (*take)(void *context, int signal), void *context,
+			     struct errmsg *msg)
+{
+	unsigned char number;
+	int ends[2];
+
+	if (!take) {
+		kill(guard, SIGKILL);
+		waitpid(guard, NULL, 0);
+		return 0;
+	}
+	if (pipe2(ends, O_CLOEXEC) < 0)
+		return fail_with_errno("pipe", msg);
+	guard = spawn_fork(&(struct spawn_copy){ .has_own_session = true }, msg);
+	close(ends[guard ? 0 : 1]);
+	guard_input = ends[1];
+	if (guard)
+		return guard < 0 ? guard : 0;
+	signal(SIGTERM, SIG_IGN);
+	while (read(ends[0], &number, 1) == 1)
+		take(context, number);
+	take(context, 0);
+	_exit(0);
+}
+
+static void on_passed_signal(int number)
+{
+	static volatile sig_atomic_t interrupts;
+	int before = errno;
+
+	(void)!write(guard_input, &(unsigned char){ (unsigned char)number }, 1);
+	interrupts += number == SIGINT;
+	if (interrupts == 2)
+		signal(SIGINT, SIG_DFL);
+	errno = before;
+}
+
+static void pass_signals_to_guard(void)
+{
+	static const int numbers[] = { SIGINT, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2 };
+
+	for (size_t i = 0; i < sizeof(numbers) / sizeof(*numbers); i++)
+		signal(numbers[i], on_passed_signal);
+}
+
 static void print_compose_help(const struct applet *applet)
 {
 	struct buf commands, options;
@@ -179,24 +249,14 @@ static void print_compose_help(const struct applet *applet)
 static const struct {
 	const char *name, *advice;
 } other_commands[] = {
+	{ "bridge", "it makes files for Kubernetes: use Docker's Compose for that" },
+	{ "commit", "use 'docker commit' on the task's node" },
 	{ "cp", "use 'swarmbox compose exec -T' with cat or tar" },
-	{ "create", "use 'swarmbox compose up --no-start'" },
 	{ "events", "use 'swarmbox events'" },
 	{ "images", "use 'swarmbox compose config --images'" },
 	{ "kill", "use 'swarmbox compose down [SERVICE...]'" },
-	{ "ls", "use 'swarmbox stack ls'" },
 	{ "port", "use 'swarmbox compose ps'" },
-	{ "pull", "'swarmbox compose up -d --pull always' pulls the images and rolls them out" },
-	{ "push", "the nodes fetch built images without a registry" },
-	{ "restart", "use 'swarmbox compose up -d --force-recreate --no-deps [SERVICE...]'" },
-	{ "rm", "use 'swarmbox compose down [SERVICE...]'" },
-	{ "run",
-	  "use 'swarmbox compose exec', or 'swarmbox compose up SERVICE' for a one-off service" },
-	{ "scale", "use 'swarmbox compose up -d --scale SERVICE=NUMBER'" },
-	{ "start", "use 'swarmbox compose up -d [SERVICE...]'" },
-	{ "stop",
-	  "'swarmbox service scale PROJECT_SERVICE=0' stops a service until the next 'up'" },
-	{ "version", "use 'swarmbox --version'" },
+	{ "publish", "it needs no swarm: use Docker's Compose for that" },
 	{ "watch", "run 'swarmbox compose up -d --build' after a change" },
 };
 
@@ -234,13 +294,41 @@ static const struct option *find_late_option(const struct applet *applet,
 	return NULL;
 }
 
-/* Compose takes the option after the command, too. The words after `exec` are a user's. */
-static int asks_for_dry_run(const struct option_result *words)
+/* Returns the index of --dry-run among a command's words, or 0. After the service of `exec` or
+ * `run`, the words are the user's. */
+static int find_late_dry_run(const struct command *command, const struct option_result *words)
 {
-	for (int i = 1; i < words->arg_count && strcmp(words->args[0], "exec") != 0; i++)
-		if (strcmp(words->args[i], "--dry-run") == 0)
-			return 1;
-	return ((const struct compose_globals *)words->values)->is_dry > 0;
+	for (int i = 1; command && i < words->arg_count; i++) {
+		const char *word = words->args[i];
+		const struct option *o =
+			command->options ? find_typed_option(command->options, word) : NULL;
+
+		if (strcmp(word, "--dry-run") == 0)
+			return i;
+		if (strcmp(word, "--") == 0 || (command->options_first && *word != '-'))
+			break;
+		i += o && o->kind != OPTION_FLAG &&
+		     (word[1] == '-' ? !strchr(word, '=') : !word[2]);
+	}
+	return 0;
+}
+
+/* Compose takes --dry-run after the command, too: that moves to the front. */
+static int parse_front_options(const struct applet *applet, struct arena *a, int argc, char **argv,
+			       struct option_result *words, struct errmsg *msg)
+{
+	int err = option_parse(&compose_front, a, argc, argv, words, msg);
+	int late = err < 0 || !words->arg_count ?
+			   0 :
+			   find_late_dry_run(applet_command(applet, words->args[0]), words);
+
+	if (!late)
+		return err;
+	char **first = argv + argc - words->arg_count, *option = first[late];
+
+	memmove((void *)(first + 1), (const void *)first, (size_t)late * sizeof(*first));
+	*first = option;
+	return option_parse(&compose_front, a, argc, argv, words, msg);
 }
 
 int compose_main(int argc, char **argv)
@@ -258,6 +346,10 @@ int compose_main(int argc, char **argv)
 		.read = read_helper_program,
 		.finish = finish_helper_program,
 		.pause = pause_after_interrupt,
+		.confirm = confirm_at_terminal,
+		.is_port_busy = is_host_port_busy,
+		.guard = set_process_guard,
+		.pass_signals = pass_signals_to_guard,
 	};
 	struct option_result words;
 	struct errmsg msg = { "" };
@@ -265,15 +357,13 @@ int compose_main(int argc, char **argv)
 	int status = CLI_USAGE;
 
 	arena_init(&a);
-	if (option_parse(&compose_front, &a, argc, argv, &words, &msg) < 0) {
+	if (argc == 2 && (strcmp(argv[1], "--version") == 0 || strcmp(argv[1], "-v") == 0))
+		argv[1] = arena_str(&a, SLICE("version"));
+	if (parse_front_options(&applet, &a, argc, argv, &words, &msg) < 0) {
 		fprintf(stderr, "swarmbox: compose: %s: see 'swarmbox compose --help'\n", msg.text);
 	} else if (!words.arg_count) {
 		print_compose_help(&applet);
 		status = words.help ? 0 : CLI_USAGE;
-	} else if (asks_for_dry_run(&words)) {
-		fprintf(stderr,
-			"swarmbox: compose: --dry-run is not supported, and nothing "
-			"was changed: 'swarmbox compose config --quiet' checks the files\n");
 	} else if (find_command_advice(words.args[0])) {
 		fprintf(stderr, "swarmbox: compose: there is no command \"%s\": %s\n",
 			words.args[0], find_command_advice(words.args[0]));

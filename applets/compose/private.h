@@ -13,6 +13,13 @@
 
 /* "True" on the service and the container of a `run`. */
 #define PROJECT_ONE_OFF_LABEL "com.docker.compose.oneoff"
+/* On a service or network: the hash of its settings. */
+#define PROJECT_HASH_LABEL "com.docker.compose.config-hash"
+/* On a service, with commas: its files, and the services whose restart it follows. */
+#define PROJECT_FILES_LABEL    "com.docker.compose.project.config_files"
+#define PROJECT_RESTARTS_LABEL "com.docker.compose.depends_on.restart"
+
+enum { PROJECT_INTERRUPTED = 130 }; /* the exit status after SIGINT */
 
 /* A service of the project. */
 struct member {
@@ -21,6 +28,7 @@ struct member {
 	struct stack_service *details;
 	struct strings *after;
 	int is_chosen; /* the command is about it */
+	int is_kept; /* --no-recreate: it is started and scaled, but not deployed */
 	int is_tied; /* to a host, by binds_tie */
 	const struct service *stored; /* after project_read_swarm; NULL: the swarm lacks it */
 	const struct json *image; /* from the manager's engine, or NULL */
@@ -32,6 +40,8 @@ struct project {
 	struct cli *cli;
 	const struct compose_edge *edge;
 	const char *name, *folder;
+	const char *files; /* their absolute paths, with commas */
+	int is_dry; /* requests that would change something succeed, and are not sent */
 	int is_quiet; /* no progress */
 	int has_files; /* 0: only -p or a variable has named the project */
 	struct labels variables; /* from env files and options */
@@ -79,6 +89,13 @@ struct member *project_find(const struct project *p, const char *name);
 /* Returns the stack of the chosen members, with what they use. It spares the others. */
 struct stack project_chosen_stack(const struct project *p);
 int project_read_swarm(struct project *p, struct errmsg *msg);
+/* The same for p->state as it is. */
+int project_take_state(struct project *p, struct errmsg *msg);
+/* Discards standard output, or ends that. */
+void project_mute(const struct project *p, int is_on);
+/* For lists of const struct service *; a list that grows must have begun empty. */
+void project_add_service(const struct project *p, struct list *to, const struct service *s);
+int project_lists_service(const struct list *services, const struct service *s);
 /* Returns a stored service's key in the file. */
 const char *project_key_of(const struct project *p, const struct service *s);
 /* Gives the stored services with these keys, or all without keys. to: of const struct
@@ -94,6 +111,18 @@ void project_tell(const struct project *p, const char *kind, const char *name, c
 /* Gives the stack's tasks (struct task) in a. is_newest: only those of their service's spec. */
 int project_tasks(const struct project *p, struct arena *a, int is_newest, struct list *to,
 		  struct errmsg *msg);
+/* Moves *t, at first NULL, to the service's next task among these. Returns 0 at the end. */
+int project_next_task(const struct list *tasks, const struct service *s, const struct task **t);
+/* Returns the service's newest task among these, or NULL. */
+const struct task *project_last_task(const struct list *tasks, const struct service *s);
+/* Returns the task with this id among these, or NULL. */
+const struct task *project_find_task(const struct list *tasks, const char *id);
+/* Returns Compose's name for a task's container. */
+const char *project_container_name(const struct project *p, const struct service *s,
+				   const struct task *t);
+/* As project_tell, for that container. */
+void project_tell_task(const struct project *p, const struct service *s, const struct task *t,
+		       const char *event);
 /* Returns "web-1"; for a global service, "web-" and the start of the node's id. */
 const char *project_task_name(struct arena *a, const char *key, const struct task *t);
 
@@ -104,7 +133,7 @@ struct host {
 	const char *node_id, *name, *time;
 	int is_here; /* the command runs on it */
 	int is_alone; /* the swarm has no other node */
-	uint64_t level; /* of the swarm */
+	uint64_t level; /* that the swarm and all nodes that are up have */
 };
 
 enum builder { BUILDER_AUTO, BUILDER_DOCKER, BUILDER_MANAGER };
@@ -118,7 +147,7 @@ struct build_options {
 struct up_options {
 	int detach, wait, builds, no_build, no_deps, no_start, force_recreate, no_recreate;
 	int remove_orphans, renews_volumes, with_logins, quiet_pull, unused;
-	int aborts_on_exit, aborts_on_failure, no_prefix, timestamps;
+	int aborts_on_exit, aborts_on_failure, no_prefix, timestamps, attaches_all, recreates_all;
 	const char *exit_code_from;
 	struct strings scales, attach, no_attach;
 	struct option_number pull, wait_timeout, timeout;
@@ -127,6 +156,12 @@ struct up_options {
 
 /* Builds or pulls the chosen members' images as necessary, and puts the versions in the specs. */
 int images_prepare(struct project *p, const struct up_options *o, struct errmsg *msg);
+/* Sets m->image; to NULL if the manager's engine lacks it. */
+int images_inspect(struct project *p, struct member *m, struct errmsg *msg);
+/* Pulls it there first. quiet: without the layers' progress. */
+int images_pull(struct project *p, struct member *m, int quiet, struct errmsg *msg);
+/* Returns the header X-Registry-Auth for an image, or NULL. */
+const char *images_login_header(struct cli *cli, const char *image);
 /* As registry_auth_query, but a login that cannot be read counts as absent. */
 int images_login(struct cli *cli, const char *image, const char **query, struct errmsg *msg);
 /* Sends a POST whose answer is an engine's stream of progress, and prints that unless quiet.
@@ -158,10 +193,6 @@ void adopt_volumes(struct project *p, const struct host *host, const struct json
 		   int renews);
 /* Returns 1 if a mount is such a volume. */
 int adopt_is_anonymous(const struct mount *m);
-
-/* Shows the chosen members' logs since that time until their tasks end, or stops them after Ctrl-C.
- * Returns the exit status. */
-int attach_project(struct project *p, const struct up_options *o, const char *since);
 
 /* ---- logs.c ---- */
 
@@ -215,8 +246,20 @@ int ps_run(struct cli *cli);
 int ps_exec(struct cli *cli);
 int logs_run_compose(struct cli *cli);
 int config_run(struct cli *cli);
-/* Warns that --timeout has no effect, if it was given. */
-void up_warn_of_timeout(struct cli *cli, const struct option_number *timeout);
+
+/* ---- down.c ---- */
+
+/* Does `down` for a project whose swarm is read. Returns the exit status. */
+int down_project(struct project *p, const struct strings *keys, const struct down_options *o);
+/* Only removes these services (const struct service *), dependents first; with o->volumes also
+ * their anonymous volumes. Returns the exit status. */
+int down_services(struct project *p, const struct list *services, const struct down_options *o);
+enum own_volumes { VOLUMES_NAMED = 1, VOLUMES_ANONYMOUS = 2 };
+/* Adds the volumes of these kinds that the project has made for such services. */
+void down_add_volumes(const struct project *p, const struct list *services, unsigned kinds,
+		      struct strings *names);
+/* Returns 1 if the name is among these, where "data.{{.Task.Slot}}" stands for "data.2", too. */
+int down_has_volume(const struct strings *names, const char *name);
 
 /* ---- proxies.c ---- */
 

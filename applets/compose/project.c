@@ -1,5 +1,5 @@
 /* Finds a project's files, variables and name in Compose's order (compose-spec/compose-go,
- * cli/options.go), and joins its services with those of the swarm. */
+ * cli/options.go), and chooses among its services. */
 #include <string.h>
 
 #include "applets/compose/private.h"
@@ -318,6 +318,10 @@ static int load_found_files(struct search *s, enum project_depth depth, const st
 	source->typed = s->typed;
 	source->defers_faults = 1;
 	p->has_files = 1;
+	for (uint32_t i = 0; i < s->files.count; i++)
+		p->files = arena_printf(
+			a, "%s%s%s", i ? p->files : "", i ? "," : "",
+			stack_path(a, p->cli->folder(p->cli), slice_of(s->files.items[i])));
 	err = stack_load(a, p->name, source, &p->stack, s->msg);
 	if (err == 0)
 		list_members(p);
@@ -328,6 +332,41 @@ static void print_load_warnings(struct cli *cli, const struct strings *all)
 {
 	for (uint32_t i = 0; i < all->count; i++)
 		cli_printf(cli, CLI_ERR, "warning: %s\n", all->items[i]);
+}
+
+static int exchange_for_project(struct cli *cli, const struct cli_request *r, struct arena *a,
+				struct cli_answer *answer, struct errmsg *msg)
+{
+	const struct compose_edge *edge = cli->edge;
+	const char *method = r->method ? r->method : "GET";
+
+	/* A query may have a login. */
+	if (edge->globals.is_verbose > 0)
+		cli_printf(cli, CLI_ERR, "%s %.*s\n", method, (int)strcspn(r->path, "?"), r->path);
+	if (edge->globals.is_dry <= 0 || strcmp(method, "GET") == 0 || strcmp(method, "HEAD") == 0)
+		return edge->plain.exchange(cli, r, a, answer, msg);
+	*answer = (struct cli_answer){ .status = 200, .body = SLICE("{}") };
+	return 0;
+}
+
+static void apply_global_options(struct cli *cli)
+{
+	struct compose_edge *edge = cli->edge;
+
+	if (cli->exchange != exchange_for_project)
+		edge->plain = *cli;
+	cli->exchange = exchange_for_project;
+}
+
+static void write_errors_only(struct cli *cli, int to, struct slice text)
+{
+	if (to == CLI_ERR)
+		((struct compose_edge *)cli->edge)->plain.write(cli, to, text);
+}
+
+void project_mute(const struct project *p, int is_on)
+{
+	p->cli->write = is_on ? write_errors_only : p->edge->plain.write;
 }
 
 int project_load(struct cli *cli, enum project_depth depth, const struct strings *named,
@@ -350,6 +389,8 @@ int project_load_typed(struct cli *cli, enum project_depth depth, const struct s
 	p->is_quiet = slice_is(
 		slice_of(globals->progress ? globals->progress : cli->env(cli, "COMPOSE_PROGRESS")),
 		"quiet");
+	p->is_dry = globals->is_dry > 0;
+	apply_global_options(cli);
 	/* With -p alone, the files of the working directory may be another project's. */
 	if (p->name && *p->name && !globals->files.count && !needs_files)
 		return choose_project_name(&s, NULL);
@@ -539,6 +580,9 @@ struct stack project_chosen_stack(const struct project *p)
 	for (uint32_t i = 0; i < p->service_count; i++)
 		if (strings_have(&p->stack.inactive, project_key_of(p, &p->services[i])))
 			s.spared = strings_with(a, &s.spared, p->services[i].spec.name);
+	for (uint32_t i = 0; i < p->one_offs.count; i++)
+		s.spared = strings_with(a, &s.spared,
+					LIST_AT(&p->one_offs, struct service, i)->spec.name);
 	for (int kind = 0; kind < PAYLOAD_KINDS; kind++) {
 		for (uint32_t i = 0; i < p->stack.payloads[kind].count; i++) {
 			const struct stack_payload *one =
@@ -549,125 +593,4 @@ struct stack project_chosen_stack(const struct project *p)
 		}
 	}
 	return s;
-}
-
-/* ---- the swarm ----------------------------------------------------------------- */
-
-int project_read_swarm(struct project *p, struct errmsg *msg)
-{
-	struct arena *a = p->cli->arena;
-	int err = stack_get_state(p->cli, &p->state, msg);
-
-	if (err < 0)
-		return err;
-	p->services = arena_array(a, json_count(p->state.services) + 1, sizeof(*p->services));
-	p->service_count = 0;
-	p->one_offs = (struct list){ NULL, 0 };
-	for (const struct json *e = json_first(p->state.services); e; e = json_next(e)) {
-		const struct json *labels = json_get(json_get(e, "Spec"), "Labels");
-		struct service *s = &p->services[p->service_count];
-		struct member *m;
-
-		if (!slice_is(json_string(json_get(labels, STACK_LABEL)), p->name))
-			continue;
-		err = model_decode(a, &service_table, MODEL_API, e, s, msg);
-		if (err < 0 || !s->meta.id || !s->spec.name ||
-		    !s->spec.task_template.container_spec)
-			return errmsg_set(msg, ERR_INVALID,
-					  "the API's answer has no valid service");
-		if (slice_is(json_string(json_get(labels, PROJECT_ONE_OFF_LABEL)), "True")) {
-			copy_list_item(a, &p->one_offs, s, sizeof(*s));
-			continue;
-		}
-		p->service_count++;
-		m = project_find(p, s->spec.name);
-		if (m)
-			m->stored = s;
-	}
-	return 0;
-}
-
-const char *project_key_of(const struct project *p, const struct service *s)
-{
-	const char *key = labels_get(&s->spec.labels, STACK_SERVICE_LABEL);
-	size_t n = strlen(p->name);
-
-	if (key)
-		return key;
-	return s->spec.name +
-	       (strncmp(s->spec.name, p->name, n) == 0 && s->spec.name[n] ? n + 1 : 0);
-}
-
-int project_stored(const struct project *p, const struct strings *keys, struct list *to,
-		   struct errmsg *msg)
-{
-	const struct service **all =
-		arena_array(p->cli->arena, p->service_count + 1, sizeof(void *));
-	struct strings found = { NULL, 0 };
-
-	*to = (struct list){ (void *)all, 0 };
-	for (uint32_t i = 0; i < p->service_count; i++) {
-		const char *key = project_key_of(p, &p->services[i]);
-
-		if (keys->count && !strings_have(keys, key))
-			continue;
-		all[to->count++] = &p->services[i];
-		found = strings_with(p->cli->arena, &found, key);
-	}
-	for (uint32_t i = 0; i < keys->count; i++)
-		if (!strings_have(&found, keys->items[i]) &&
-		    !yaml_get(yaml_get(p->stack.tree, "services"), keys->items[i]))
-			return errmsg_set(msg, ERR_NOT_FOUND, "project %s runs no service %s",
-					  p->name, keys->items[i]);
-	return 0;
-}
-
-int project_open(struct cli *cli, const struct strings *keys, struct project *p, struct list *to,
-		 struct errmsg *msg)
-{
-	const struct service **all;
-	uint32_t kept = 0;
-
-	if (project_load(cli, PROJECT_OUTLINE, keys, p, msg) < 0 ||
-	    project_read_swarm(p, msg) < 0 || project_stored(p, keys, to, msg) < 0)
-		return ERR_INVALID;
-	all = to->items;
-	for (uint32_t i = 0; i < to->count; i++)
-		if (keys->count || !p->has_files ||
-		    yaml_get(yaml_get(p->stack.tree, "services"), project_key_of(p, all[i])))
-			all[kept++] = all[i];
-	to->count = kept;
-	return 0;
-}
-
-void project_tell(const struct project *p, const char *kind, const char *name, const char *event)
-{
-	if (!p->is_quiet)
-		cli_printf(p->cli, CLI_ERR, " %s%s %s %s\n",
-			   p->edge->globals.is_dry > 0 ? "DRY-RUN MODE - " : "", kind, name, event);
-}
-
-int project_tasks(const struct project *p, struct arena *a, int is_newest, struct list *to,
-		  struct errmsg *msg)
-{
-	const char *filters =
-		arena_printf(a, "{\"label\":{\"" STACK_LABEL "=%s\":true}%s}", p->name,
-			     is_newest ? ",\"_up-to-date\":{\"true\":true}" : "");
-	const struct json *all = NULL;
-	int err = cli_get(p->cli, a, cli_path(a, "/tasks?filters=%s", filters), &all, msg);
-
-	*to = (struct list){ arena_array(a, json_count(all) + 1, sizeof(struct task)), 0 };
-	for (const struct json *e = json_first(all); e && err == 0; e = json_next(e)) {
-		struct task *t = LIST_AT(to, struct task, to->count);
-
-		err = model_decode(a, &task_table, MODEL_API, e, t, msg);
-		to->count += err == 0 && t->meta.id && t->service_id && t->spec.container_spec;
-	}
-	return err;
-}
-
-const char *project_task_name(struct arena *a, const char *key, const struct task *t)
-{
-	return t->slot ? arena_printf(a, "%s-%llu", key, (unsigned long long)t->slot) :
-			 arena_printf(a, "%s-%.5s", key, t->node_id ? t->node_id : "");
 }

@@ -2,35 +2,20 @@
  * and containers change only just before the deploy. */
 #include <string.h>
 
-#include "applets/cli/progress.h"
 #include "applets/cli/resolve.h"
 #include "applets/compose/groups.h"
 #include "applets/compose/steps/steps.h"
+#include "applets/compose/up.h"
+#include "applets/stack/changes.h"
 #include "applets/stack/externals.h"
+#include "applets/stack/send.h"
 #include "crypt/sha256.h"
+#include "model/settings.h"
 
-/* On a service: the hash of its container's settings. */
-#define HASH_LABEL "com.docker.compose.config-hash"
 /* On a container: these hashes of the services that it restarts with. */
 #define DEPENDS_LABEL "com.docker.compose.depends_on.hashes"
 
 enum { HASH_DIGITS_SHOWN = 16 };
-
-struct up {
-	struct project project;
-	struct up_options o;
-	struct host host;
-	const struct json *containers; /* of Docker's Compose */
-	struct strings folders; /* to create */
-	struct errmsg msg;
-};
-
-void up_warn_of_timeout(struct cli *cli, const struct option_number *timeout)
-{
-	if (timeout->given)
-		cli_printf(cli, CLI_ERR,
-			   "warning: --timeout is ignored: stop_grace_period applies\n");
-}
 
 /* Returns why the options do not go together, or NULL. */
 static const char *find_option_conflict(const struct up_options *o)
@@ -48,11 +33,11 @@ static const char *find_option_conflict(const struct up_options *o)
 
 static struct member *find_by_key(struct up *u, struct slice key)
 {
-	for (uint32_t i = 0; i < u->project.count; i++)
-		if (slice_is(key, u->project.members[i].details->key))
-			return &u->project.members[i];
-	errmsg_set(&u->msg, 0, "no such service: %.*s", SLICE_SHOWN(key));
-	return NULL;
+	struct member *m = project_member(&u->project, key);
+
+	if (!m)
+		errmsg_set(&u->msg, 0, "no such service: %.*s", SLICE_SHOWN(key));
+	return m;
 }
 
 static int apply_up_scales(struct up *u)
@@ -78,23 +63,43 @@ static int apply_up_scales(struct up *u)
 		       0;
 }
 
+/* A task of a higher level could not run on an older node, which may have its data. */
+static int find_common_level(struct up *u)
+{
+	struct cli *cli = u->project.cli;
+	const struct json *swarm, *nodes;
+	int has_risen = 0;
+
+	if (cli_get(cli, cli->arena, "/swarm", &swarm, &u->msg) < 0 ||
+	    cli_get(cli, cli->arena, "/nodes", &nodes, &u->msg) < 0)
+		return ERR_IO;
+	(void)json_to_u64(json_get(swarm, "SwarmboxLevel"), &u->host.level); /* absent at level 1 */
+	u->host.is_alone = json_count(nodes) == 1;
+	for (uint32_t i = 0; i < u->project.service_count; i++)
+		has_risen |= in_place_is_set(&u->project.services[i].spec.task_template);
+	for (const struct json *n = json_first(nodes); n && !has_risen; n = json_next(n)) {
+		const struct json *description = json_get(n, "Description");
+		uint64_t level = 0;
+
+		(void)json_to_u64(json_get(description, "SwarmboxLevel"), &level); /* likewise */
+		if (level < u->host.level && json_string(json_get(description, "Hostname")).len &&
+		    slice_is(json_string(json_get(json_get(n, "Status"), "State")), "ready"))
+			u->host.level = level;
+	}
+	return 0;
+}
+
 /* A socket may be forwarded from elsewhere, and two computers may have one name: both must fit. */
 static int find_manager_host(struct up *u)
 {
 	struct cli *cli = u->project.cli;
 	struct slice address = slice_of(cli->host);
-	const struct json *info, *swarm = NULL;
-	uint64_t nodes = 0;
+	const struct json *info;
 	struct buf name;
 	int err = cli_get(cli, cli->arena, "/info", &info, &u->msg);
 
-	if (err == 0)
-		err = cli_get(cli, cli->arena, "/swarm", &swarm, &u->msg);
-	if (err < 0)
-		return err;
-	(void)json_to_u64(json_get(swarm, "SwarmboxLevel"), &u->host.level); /* absent at level 1 */
-	u->host.is_alone =
-		json_to_u64(json_get(json_get(info, "Swarm"), "Nodes"), &nodes) == 0 && nodes == 1;
+	if (err < 0 || find_common_level(u) < 0)
+		return ERR_IO;
 	u->host.node_id = json_text(cli->arena, json_get(info, "Swarm"), "NodeID");
 	u->host.name = json_text(cli->arena, info, "Name");
 	u->host.time = json_text(cli->arena, info, "SystemTime");
@@ -107,64 +112,133 @@ static int find_manager_host(struct up *u)
 	return 0;
 }
 
-/* Returns 1 if all of the service's tasks have ended for good, or for a long delay. */
+/* Returns 1 if only a new task can run the service soon: all its tasks have ended, or wait for a
+ * long delay. */
 static int has_service_ended(const struct service *s, const struct list *tasks)
 {
-	int has_any = 0;
-
-	for (uint32_t i = 0; i < tasks->count; i++) {
-		const struct task *t = LIST_AT(tasks, struct task, i);
-
-		if (strcmp(t->service_id, s->meta.id) != 0)
-			continue;
+	for (const struct task *t = NULL; project_next_task(tasks, s, &t);)
 		if (task_is_active(t) && !task_is_dead(t) &&
 		    !progress_find_put_off(tasks->items, tasks->count, t))
 			return 0;
-		has_any = 1;
-	}
-	return has_any;
+	return project_last_task(tasks, s) != NULL;
 }
 
-/* As Compose starts stopped containers, `up` runs the services again that have ended. Each update
- * of a job is a new run. */
-static int choose_restarts(struct up *u)
+static int is_service_stopped(const struct service *s)
+{
+	return s && s->wish && s->wish->kind == WISH_STOP;
+}
+
+static int is_member_changed(const struct member *m)
+{
+	return !m->stored || m->spec->task_template.force_update ||
+	       !slice_equal(slice_of(labels_get(&m->spec->labels, PROJECT_HASH_LABEL)),
+			    slice_of(labels_get(&m->stored->spec.labels, PROJECT_HASH_LABEL)));
+}
+
+/* Each update of a job is a new run. */
+static int choose_restarts(struct up *u, const struct strings *keys)
 {
 	struct project *p = &u->project;
-	struct list tasks = { NULL, 0 };
-	int err = p->service_count ? project_tasks(p, p->cli->arena, 1, &tasks, &u->msg) : 0;
+	int err = p->service_count + p->one_offs.count ?
+			  project_tasks(p, p->cli->arena, 1, &u->before, &u->msg) :
+			  0;
 
-	for (uint32_t i = 0; i < p->count && err == 0; i++) {
-		struct member *m = &p->members[i];
-		const struct replicated_mode *had =
-			m->stored ? m->stored->spec.mode.replicated : NULL;
-		int has_ended =
-			m->stored && !m->stored->job_status && has_service_ended(m->stored, &tasks);
-		int is_stopped = had && had->replicas && !*had->replicas;
+	for (struct member *m = p->members; m < p->members + p->count && err == 0; m++) {
+		if (!m->stored || !m->is_chosen)
+			continue;
+		const struct replicated_mode *had = m->stored->spec.mode.replicated;
+		int has_ended = !m->stored->job_status && u->o.no_start <= 0 &&
+				has_service_ended(m->stored, &u->before);
+		int is_named = !keys->count || strings_have(keys, m->details->key);
 
-		if (m->stored && u->o.no_recreate > 0 && !has_ended && !is_stopped)
-			m->is_chosen = 0;
+		m->is_kept = (u->o.no_recreate > 0 && !has_ended &&
+			      !(had && had->replicas && !*had->replicas)) ||
+			     (u->o.no_start > 0 && m->stored->job_status);
+		m->is_chosen = !m->is_kept;
 		m->spec->task_template.force_update =
-			m->stored && (has_ended || u->o.force_recreate > 0);
+			has_ended || (is_named ? u->o.force_recreate : u->o.recreates_all) > 0;
 	}
 	return err;
 }
 
-static const char *hash_of_container(struct arena *a, const struct member *m)
+/* The managers would take an earlier run of a migration as the go for a changed dependent. */
+static void rerun_awaited_members(struct up *u)
+{
+	const struct project *p = &u->project;
+
+	for (const struct member *m = p->members; m < p->members + p->count; m++) {
+		for (uint32_t k = 0; k < m->after->count && m->is_chosen && is_member_changed(m);
+		     k++) {
+			const struct member *d = project_find(p, m->after->items[k]);
+
+			if (strchr(m->after->items[k], ':') && d->stored &&
+			    !is_service_stopped(d->stored) &&
+			    wishes_all_rest(d->stored, &u->before))
+				d->spec->task_template.force_update = 1;
+		}
+	}
+}
+
+/* The managers let nothing wait for a stopped service. So beside one, new services begin stopped,
+ * too, and this command starts all in their order. */
+static int choose_stopped_members(struct up *u)
+{
+	struct project *p = &u->project;
+	int begins_stopped = u->o.no_start > 0;
+
+	for (const struct member *m = p->members; m < p->members + p->count; m++)
+		begins_stopped |= (m->is_chosen || m->is_kept) && is_service_stopped(m->stored);
+	for (struct member *m = p->members; m < p->members + p->count; m++) {
+		const struct service_mode *mode = &m->spec->mode;
+		struct labels *labels = &m->container->labels;
+
+		if (u->host.level >= IN_PLACE_LEVEL && (mode->replicated || mode->global) &&
+		    !labels_get(labels, RESTART_LABEL))
+			*labels = labels_with(p->cli->arena, labels, RESTART_LABEL, "in-place");
+		m->details->is_stopped = begins_stopped && in_place_is_set(&m->spec->task_template);
+		if (u->o.no_start <= 0 || !m->is_chosen || m->details->is_stopped)
+			continue;
+		if (!mode->replicated)
+			return errmsg_set(&u->msg, ERR_INVALID,
+					  "%s: --no-start needs a replicated service",
+					  m->details->place);
+		if (!m->stored || !project_last_task(&u->before, m->stored))
+			mode->replicated->replicas = arena_new(p->cli->arena, sizeof(uint64_t));
+	}
+	return 0;
+}
+
+static const char *hash_of_settings(struct arena *a, const struct table *table, const void *object)
+{
+	uint8_t hash[SHA256_LEN];
+	char hex[SHA256_HEX];
+
+	sha256(plan_encode(a, table, object), hash);
+	sha256_hex(hash, hex);
+	return arena_str(a, (struct slice){ hex, HASH_DIGITS_SHOWN });
+}
+
+/* The same files in another folder change no service. */
+static void label_member(const struct project *p, struct member *m)
 {
 	const struct task_spec settings = { .container_spec = m->container,
 					    .resources = m->spec->task_template.resources };
-	uint8_t hash[SHA256_LEN];
-	char hex[SHA256_HEX];
-	struct json_writer w;
-	struct buf text;
+	const struct strings *followed = &m->details->restarts_with;
+	struct labels *labels = &m->spec->labels;
+	struct arena *a = p->cli->arena;
+	const char *names = "", *files;
 
-	buf_init(&text, JSON_TEXT_MAX);
-	json_begin(&w, &text);
-	model_encode(&w, &task_spec_table, MODEL_API, &settings);
-	sha256(buf_slice(&text), hash);
-	buf_done(&text);
-	sha256_hex(hash, hex);
-	return arena_str(a, (struct slice){ hex, HASH_DIGITS_SHOWN });
+	*labels = labels_with(a, labels, PROJECT_HASH_LABEL,
+			      hash_of_settings(a, &task_spec_table, &settings));
+	files = is_member_changed(m) ? p->files :
+				       labels_get(&m->stored->spec.labels, PROJECT_FILES_LABEL);
+	if (files)
+		*labels = labels_with(a, labels, PROJECT_FILES_LABEL, files);
+	for (uint32_t k = 0; k < followed->count; k++)
+		names = arena_printf(a, "%s%s%s", names, k ? "," : "", followed->items[k]);
+	if (followed->count)
+		*labels = labels_with(a, labels, PROJECT_RESTARTS_LABEL, names);
+	resolve_zone(p->cli, labels);
 }
 
 /* Applies `restart: true` of depends_on: the dependency's new settings change a label. */
@@ -174,8 +248,7 @@ static void label_restarts(struct project *p)
 
 	for (struct member *m = p->members; m < p->members + p->count; m++)
 		if (m->is_chosen)
-			m->spec->labels = labels_with(a, &m->spec->labels, HASH_LABEL,
-						      hash_of_container(a, m));
+			label_member(p, m);
 	for (struct member *m = p->members; m < p->members + p->count; m++) {
 		const char *all = "";
 
@@ -184,7 +257,7 @@ static void label_restarts(struct project *p)
 				project_find(p, m->details->restarts_with.items[k]);
 			const struct service_spec *spec =
 				d->is_chosen || !d->stored ? d->spec : &d->stored->spec;
-			const char *hash = labels_get(&spec->labels, HASH_LABEL);
+			const char *hash = labels_get(&spec->labels, PROJECT_HASH_LABEL);
 
 			all = arena_printf(a, "%s%s%s", all, k ? "," : "", hash ? hash : "");
 		}
@@ -194,27 +267,39 @@ static void label_restarts(struct project *p)
 	}
 }
 
-static int check_project(struct up *u)
+int up_check(struct up *u, const struct strings *keys)
 {
 	struct project *p = &u->project;
-	struct strings keys = project_arguments(p->cli);
+	struct arena *a = p->cli->arena;
+	struct network_spec *networks = p->stack.networks.items;
 	struct stack stack;
 	struct plan plan;
 
-	if (project_choose(p, &keys, u->o.no_deps <= 0, &u->msg) < 0 ||
+	if (p->is_quiet)
+		u->o.quiet_pull = u->o.build.quiet = OPTION_YES;
+	proxies_apply(p);
+	for (uint32_t i = 0; i < p->stack.networks.count; i++)
+		networks[i].labels =
+			labels_with(a, &networks[i].labels, PROJECT_HASH_LABEL,
+				    hash_of_settings(a, &network_spec_table, &networks[i]));
+	if (project_choose(p, keys, u->o.no_deps <= 0, &u->msg) < 0 ||
 	    project_check(p, 1, &u->msg) < 0 || apply_up_scales(u) < 0 ||
 	    project_read_swarm(p, &u->msg) < 0 || find_manager_host(u) < 0 ||
-	    groups_find_outside(p, &u->msg) < 0 || choose_restarts(u) < 0 ||
-	    takeover_find(p, &u->host, &u->containers, &u->msg) < 0)
+	    groups_find_outside(p, &u->msg) < 0 || choose_restarts(u, keys) < 0 ||
+	    choose_stopped_members(u) < 0)
 		return ERR_INVALID;
 	travel_prepare(p, &u->host);
 	if (binds_prepare(p, &u->host, &u->folders, &u->msg) < 0 ||
 	    lans_prepare(p, &u->host, &u->msg) < 0)
 		return ERR_INVALID;
 	stack = project_chosen_stack(p);
-	if (externals_check(p->cli, &stack, DIALECT_COMPOSE, &u->msg) < 0)
+	/* The advice to stop Docker's Compose comes last: by then all else is in order. */
+	if (externals_check(p->cli, &stack, DIALECT_COMPOSE, &u->msg) < 0 ||
+	    plan_deploy(a, &stack, 0, &p->state, &plan, &u->msg) < 0 ||
+	    takeover_find(p, &u->host, &u->containers, &u->msg) < 0)
 		return ERR_INVALID;
-	return plan_deploy(p->cli->arena, &stack, 0, &p->state, &plan, &u->msg);
+	u->changed_networks = plan.old_networks;
+	return 0;
 }
 
 static int prepare_project(struct up *u)
@@ -224,109 +309,279 @@ static int prepare_project(struct up *u)
 
 	if (err < 0)
 		return err;
+	if (u->one_off)
+		u->one_off->is_chosen = 0;
 	adopt_volumes(p, &u->host, u->containers, u->o.renews_volumes > 0);
 	label_restarts(p);
-	for (struct member *m = p->members; m < p->members + p->count; m++) {
-		resolve_zone(p->cli, &m->spec->labels);
-		if (u->o.no_start > 0 && m->is_chosen && !m->spec->mode.replicated)
-			return errmsg_set(&u->msg, ERR_INVALID,
-					  "%s: --no-start needs a replicated service",
-					  m->details->place);
-		if (u->o.no_start > 0 && m->is_chosen)
-			m->spec->mode.replicated->replicas =
-				arena_new(p->cli->arena, sizeof(uint64_t));
-	}
+	if (u->o.no_start <= 0)
+		rerun_awaited_members(u);
+	if (p->is_dry)
+		return 0;
+	if (json_count(u->containers) && u->host.level >= IN_PLACE_LEVEL &&
+	    takeover_rehearse(p, project_removes_orphans(p, u->o.remove_orphans), &u->msg) < 0)
+		return ERR_INVALID;
 	for (uint32_t i = 0; i < u->folders.count; i++) {
 		err = p->edge->make_folder(u->folders.items[i], &u->msg);
 		if (err < 0)
 			return errmsg_prefix(&u->msg, err, "create the folder of a bind yourself");
 	}
+	u->has_busy_port = u->o.no_start <= 0 && rewire_has_busy_port(p, &u->host);
 	return takeover_remove_networks(p, &u->msg);
 }
 
-static void warn_of_orphans(const struct project *p)
+/* Removes or names the services that the files lack, and those of each `run` that has ended. */
+static int tend_orphans(struct up *u, int removes)
 {
-	for (uint32_t i = 0; i < p->service_count; i++) {
-		const struct service *s = &p->services[i];
+	struct project *p = &u->project;
+	int warns = !removes && !project_is_set(p, "COMPOSE_IGNORE_ORPHANS");
+	struct list ended = { NULL, 0 };
 
+	for (const struct service *s = p->services; s < p->services + p->service_count && warns;
+	     s++)
 		if (!project_find(p, s->spec.name) &&
 		    !strings_have(&p->stack.inactive, project_key_of(p, s)))
 			cli_printf(p->cli, CLI_ERR,
 				   "warning: the files no longer have the service %s: "
 				   "--remove-orphans removes it\n",
 				   project_key_of(p, s));
+	for (uint32_t i = 0; i < p->one_offs.count; i++) {
+		const struct service *s = LIST_AT(&p->one_offs, struct service, i);
+		const struct task *t = project_last_task(&u->before, s);
+
+		if (t && (task_is_dead(t) || in_place_has_ended(t)) &&
+		    !labels_get(&s->spec.labels, ONE_OFF_REMOVE_LABEL))
+			project_add_service(p, &ended, s);
 	}
+	if (ended.count && warns)
+		cli_printf(p->cli, CLI_ERR,
+			   "warning: 'run' has left %u orphan container(s): "
+			   "--remove-orphans removes them\n",
+			   ended.count);
+	return removes ? down_services(p, &ended, &(struct down_options){ 0 }) : 0;
+}
+
+static int print_dry_deploy(struct up *u, const struct stack *stack, int prunes)
+{
+	struct project *p = &u->project;
+	struct cli real = p->edge->plain; /* a comparison is a POST that changes nothing */
+	struct plan plan;
+	struct buf out;
+
+	if (plan_deploy(real.arena, stack, prunes, &p->state, &plan, &u->msg) < 0 ||
+	    send_comparisons(&real, &plan, &u->msg) < 0)
+		return cli_failed(p->cli, &u->msg);
+	buf_init(&out, CLI_TEXT_MAX);
+	changes_write(real.arena, &plan, &p->state, &out);
+	cli_write(p->cli, CLI_OUT, &out);
+	buf_done(&out);
+	project_tell(p, "Project", p->name, "Unchanged");
+	return 0;
+}
+
+/* An update stops a task with its grace period, so --timeout stops the outdated ones before. */
+static int stop_changed_members(struct up *u)
+{
+	struct project *p = &u->project;
+	struct wishes stop = {
+		.project = p, .kind = WISH_STOP, .timeout = u->o.timeout, .is_final = 1
+	};
+
+	for (const struct member *m = p->members; m < p->members + p->count && stop.timeout.given;
+	     m++)
+		if (m->is_chosen && m->stored && is_member_changed(m) && !m->spec->update_config &&
+		    in_place_is_set(&m->stored->spec.task_template) &&
+		    !wishes_all_rest(m->stored, &u->before))
+			wishes_add(&stop, m->stored);
+	if (stop.entries.count && !p->is_dry &&
+	    takeover_rehearse(p, project_removes_orphans(p, u->o.remove_orphans), &u->msg) < 0)
+		return ERR_INVALID;
+	return wishes_finish(&stop, &u->msg);
+}
+
+/* A task that the deploy has replaced starts by itself, and must not run twice. */
+static int needs_start_wish(const struct up *u, const struct service *s, const struct list *newest)
+{
+	for (const struct task *t = NULL; project_next_task(&u->before, s, &t);)
+		if (task_is_active(t) &&
+		    (in_place_is_stopped(t) ||
+		     (in_place_has_ended(t) && project_find_task(newest, t->meta.id))))
+			return in_place_is_set(&s->spec.task_template);
+	return is_service_stopped(s);
+}
+
+static int choose_starts(struct up *u)
+{
+	struct project *p = &u->project;
+	struct list newest = { NULL, 0 };
+	int err = project_read_swarm(p, &u->msg);
+
+	u->starts = (struct wishes){ .project = p, .kind = WISH_START, .is_silent = !p->is_dry };
+	if (err == 0 && u->before.count)
+		err = project_tasks(p, p->cli->arena, 1, &newest, &u->msg);
+	for (struct member *m = p->members; m < p->members + p->count && err == 0; m++) {
+		const struct replicated_mode *mode = m->spec->mode.replicated;
+
+		m->is_chosen = (m->is_chosen || m->is_kept) && m->stored;
+		if (m->is_chosen && m->is_kept && mode && mode->replicas &&
+		    m->stored->spec.mode.replicated && u->o.scales.count)
+			err = wishes_scale(p->cli, m->stored, *mode->replicas, &u->msg);
+		if (m->is_chosen && u->o.no_start <= 0 && needs_start_wish(u, m->stored, &newest))
+			wishes_add(&u->starts, m->stored);
+	}
+	return err;
+}
+
+int up_deploy(struct up *u)
+{
+	struct project *p = &u->project;
+	const struct stack_deploy how = { .prunes = project_removes_orphans(p, u->o.remove_orphans),
+					  .login = u->o.with_logins < 0 ? NULL : images_login };
+	struct stack stack;
+	struct plan plan;
+
+	if (prepare_project(u) < 0 || stop_changed_members(u) < 0)
+		return cli_failed(p->cli, &u->msg);
+	if (tend_orphans(u, how.prunes) != 0 ||
+	    (!u->one_off && u->o.no_start <= 0 && rewire_networks(p, &u->changed_networks) != 0))
+		return CLI_FAILED;
+	stack = project_chosen_stack(p);
+	if ((p->is_dry ? print_dry_deploy(u, &stack, how.prunes) :
+			 stack_deploy(p->cli, &stack, &how, &plan)) != 0)
+		return CLI_FAILED;
+	travel_tell(p, &u->host);
+	takeover_remove_containers(p, u->containers);
+	return choose_starts(u) < 0 ? cli_failed(p->cli, &u->msg) : 0;
 }
 
 /* Returns 1 if another chosen service needs more of this one than its start. */
-static int is_awaited_fully(const struct project *p, const struct member *m)
+static int is_awaited_fully(const struct up *u, const struct member *m)
 {
+	const struct project *p = &u->project;
+
 	for (const struct member *o = p->members; o < p->members + p->count; o++)
-		for (uint32_t k = 0; k < o->after->count && o->is_chosen; k++)
+		for (uint32_t k = 0; k < o->after->count && (o->is_chosen || o == u->one_off); k++)
 			if (project_find(p, o->after->items[k]) == m &&
 			    !strings_have(&o->details->started, m->spec->name))
 				return 1;
 	return 0;
 }
 
-static int wait_for_members(struct up *u, int quiet)
+static void tell_of_member(const struct up *u, const struct member *m, const struct task *t)
 {
-	struct project *p = &u->project;
-	struct arena *a = p->cli->arena;
-	struct progress_goal goal = {
-		.quiet = quiet,
+	const struct project *p = &u->project;
+	const struct task *old = project_find_task(&u->before, t->meta.id);
+	int had_slot = 0;
+
+	for (const struct task *o = NULL; project_next_task(&u->before, m->stored, &o);)
+		had_slot |= o->slot == t->slot && o->desired_state != TASK_REMOVE;
+	if (!old && had_slot)
+		project_tell_task(p, m->stored, t, "Stopped");
+	if (!old)
+		project_tell_task(p, m->stored, t, had_slot ? "Recreated" : "Created");
+	if (u->o.no_start > 0)
+		return;
+	project_tell_task(p, m->stored, t, old && !wishes_is_resting(old) ? "Running" : "Started");
+	if (u->o.wait > 0 || is_awaited_fully(u, m))
+		project_tell_task(p, m->stored, t, wishes_is_resting(t) ? "Exited" : "Healthy");
+}
+
+/* Waits for the replicas that scaling drops, and says what became of the others. */
+static int conclude_members(struct up *u)
+{
+	const struct project *p = &u->project;
+	uint64_t begin_ms = p->cli->now_ms(p->cli);
+	struct list tasks;
+	struct arena a;
+	int err, is_leaving;
+
+	arena_init(&a);
+	do {
+		arena_reset(&a);
+		err = project_tasks(p, &a, 0, &tasks, &u->msg);
+		is_leaving = 0;
+		for (uint32_t i = 0; i < tasks.count; i++) {
+			const struct task *t = LIST_AT(&tasks, struct task, i);
+
+			if (t->desired_state != TASK_REMOVE)
+				continue;
+			t = project_find_task(&u->before, t->meta.id);
+			is_leaving |= t && task_is_active(t);
+		}
+	} while (is_leaving && p->cli->now_ms(p->cli) < begin_ms + STACK_GONE_MS &&
+		 !wishes_pause(p->cli, begin_ms));
+	for (const struct member *m = p->members; m < p->members + p->count; m++)
+		for (const struct task *t = NULL;
+		     m->is_chosen && project_next_task(&tasks, m->stored, &t);)
+			if (task_is_active(t))
+				tell_of_member(u, m, t);
+	arena_done(&a);
+	return err;
+}
+
+struct progress_goal up_goal(const struct project *p, const struct option_number *timeout)
+{
+	return (struct progress_goal){
+		.quiet = p->is_quiet,
 		.ends_at_failure = 1,
 		.retry = "up",
 		.is_eager = 1,
-		.timeout_ms = u->o.wait_timeout.value < INT32_MAX ?
-				      (uint64_t)u->o.wait_timeout.value * 1000 :
-				      0,
+		.timeout_ms = timeout->value < INT32_MAX ? (uint64_t)timeout->value * 1000 : 0,
 	};
+}
+
+int up_wait(struct up *u)
+{
+	struct project *p = &u->project;
+	struct arena *a = p->cli->arena;
+	struct progress_goal goal = up_goal(p, &u->o.wait_timeout);
 	struct strings names = { NULL, 0 };
 
 	for (const struct member *m = p->members; m < p->members + p->count; m++) {
-		if (!m->is_chosen)
+		if ((m->is_chosen || m == u->one_off) && u->o.no_start <= 0)
+			progress_add_order(a, &goal, m->after);
+		if (!m->is_chosen || (u->o.no_start > 0 && !is_service_stopped(m->stored)))
 			continue;
 		names = strings_with(a, &names, m->spec->name);
-		progress_add_order(a, &goal, m->after);
-		if (u->o.wait <= 0 && !is_awaited_fully(p, m))
+		if (u->o.wait <= 0 && !is_awaited_fully(u, m))
 			goal.started = strings_with(a, &goal.started, m->spec->name);
 	}
-	return progress_wait_for(p->cli, names.items, names.count, &goal);
+	u->starts.limit_ms = goal.timeout_ms;
+	if (wishes_finish(&u->starts, &u->msg) < 0)
+		return cli_failed(p->cli, &u->msg);
+	if (p->is_dry || !names.count)
+		return 0;
+	if (progress_wait_for(p->cli, names.items, names.count, &goal) != 0)
+		return CLI_FAILED;
+	if (p->cli->wait(p->cli, 0))
+		return 0;
+	return conclude_members(u) < 0 ? cli_failed(p->cli, &u->msg) :
+					 rewire_check_ports(p, &u->host, u->has_busy_port);
+}
+
+int up_services(struct cli *cli, const struct up_options *o, const struct strings *keys)
+{
+	struct up u = { .o = *o };
+	struct project *p = &u.project;
+
+	if (find_option_conflict(o))
+		return cli_usage(cli, "%s", find_option_conflict(o));
+	if (project_load(cli, PROJECT_WHOLE, keys, p, &u.msg) < 0 || up_check(&u, keys) < 0)
+		return cli_failed(cli, &u.msg);
+	const int is_update = p->service_count > 0;
+	int status = up_deploy(&u);
+
+	if (status != 0)
+		return status;
+	if (o->detach <= 0 && o->wait <= 0 && o->no_start <= 0 && !p->is_dry)
+		return u.has_busy_port && rewire_check_ports(p, &u.host, 1) ? CLI_FAILED :
+									      attach_project(&u);
+	status = up_wait(&u);
+	return status == 0 && is_update && !p->is_dry ? stack_prune(cli, &p->stack) : status;
 }
 
 int up_run(struct cli *cli)
 {
-	struct up u = { .o = *(const struct up_options *)cli->options };
-	struct strings keys = project_arguments(cli);
-	struct project *p = &u.project;
-	struct stack_deploy how = { .login = u.o.with_logins < 0 ? NULL : images_login };
-	struct stack stack;
-	struct plan plan;
-	int status, quiet;
+	const struct strings keys = project_arguments(cli);
 
-	if (find_option_conflict(&u.o))
-		return cli_usage(cli, "%s", find_option_conflict(&u.o));
-	up_warn_of_timeout(cli, &u.o.timeout);
-	if (project_load(cli, PROJECT_WHOLE, &keys, p, &u.msg) < 0)
-		return cli_failed(cli, &u.msg);
-	quiet = slice_is(slice_of(p->edge->globals.progress), "quiet");
-	if (quiet)
-		u.o.quiet_pull = u.o.build.quiet = OPTION_YES;
-	proxies_apply(p);
-	if (check_project(&u) < 0 || prepare_project(&u) < 0)
-		return cli_failed(cli, &u.msg);
-	how.prunes = project_removes_orphans(p, u.o.remove_orphans);
-	if (!how.prunes && !project_is_set(p, "COMPOSE_IGNORE_ORPHANS"))
-		warn_of_orphans(p);
-	stack = project_chosen_stack(p);
-	status = stack_deploy(cli, &stack, &how, &plan);
-	if (status != 0)
-		return status;
-	travel_tell(p, &u.host);
-	takeover_remove_containers(p, u.containers);
-	if (u.o.detach <= 0 && u.o.wait <= 0 && u.o.no_start <= 0)
-		return attach_project(p, &u.o, u.host.time);
-	status = wait_for_members(&u, quiet);
-	return status == 0 && p->service_count ? stack_prune(cli, &p->stack) : status;
+	return up_services(cli, cli->options, &keys);
 }

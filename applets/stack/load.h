@@ -107,6 +107,7 @@ struct stack_service {
 	struct stack_build *build;	/* or NULL */
 	int has_own_image;	/* the file names the image */
 	int is_placed;		/* the file has constraints */
+	int is_stopped;		/* for the caller: a new service is only created */
 	int pull;		/* enum stack_pull */
 	int *is_attached;	/* NULL: `up` shows its logs */
 };

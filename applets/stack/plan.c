@@ -89,7 +89,7 @@ static void remove_service(struct planner *p, const struct service *s)
 	p->plan->services.items[p->plan->services.count++] = s->meta.id;
 }
 
-static struct slice encode_object(struct arena *a, const struct table *table, const void *object)
+struct slice plan_encode(struct arena *a, const struct table *table, const void *object)
 {
 	struct json_writer w;
 	struct slice text;
@@ -244,7 +244,7 @@ static void create_payloads(struct planner *p, const struct stack *stack,
 		step->kind = (enum payload_kind)kind;
 		step->before = have;
 		/* Both kinds have the same members, but a secret's table omits the data. */
-		step->body = encode_object(p->arena, &config_spec_table, &want->spec);
+		step->body = plan_encode(p->arena, &config_spec_table, &want->spec);
 	}
 }
 
@@ -258,7 +258,7 @@ void plan_use_staged(struct arena *a, struct plan_step *step, const char *id)
 	struct payload_spec spec = *step->payload;
 
 	spec.data = NULL;
-	step->body = encode_object(a, &config_spec_table, &spec);
+	step->body = plan_encode(a, &config_spec_table, &spec);
 	step->path = arena_printf(a, "%s%cstaged=%s", step->path, step->before ? '&' : '?', id);
 }
 
@@ -303,7 +303,7 @@ static void create_networks(struct planner *p, const struct stack *stack,
 		if (have)
 			continue;
 		add_step(p, "/networks/create", "Creating", "network", want->name)->body =
-			encode_object(p->arena, &network_spec_table, want);
+			plan_encode(p->arena, &network_spec_table, want);
 	}
 }
 
@@ -384,7 +384,7 @@ static struct plan_step *update_service(struct planner *p, const struct service_
 					(unsigned long long)s->meta.version),
 			"Updating", "service", want->name);
 	step->line = arena_printf(p->arena, "%s (id: %s)", step->line, s->meta.id);
-	step->body = encode_object(p->arena, &service_spec_table, &spec);
+	step->body = plan_encode(p->arena, &service_spec_table, &spec);
 	step->service = want->name;
 	step->before = plan_find_listed(services, s->meta.id);
 	return step;
@@ -422,13 +422,15 @@ int plan_deploy(struct arena *a, const struct stack *stack, int prune,
 			step = update_service(&p, want, s, state->services);
 		} else {
 			step = add_step(&p, "/services/create", "Creating", "service", want->name);
-			step->body = encode_object(a, &service_spec_table, want);
+			step->body = plan_encode(a, &service_spec_table, want);
 			step->service = want->name;
 		}
 		step->after = *LIST_AT(&stack->after, struct strings, i);
 		step->started = LIST_AT(&stack->details, struct stack_service, i)->started;
 		step->path = arena_printf(a, "%s%c%s", step->path, s ? '&' : '?',
 					  start_order_query(&p, step));
+		if (!s && LIST_AT(&stack->details, struct stack_service, i)->is_stopped)
+			step->path = arena_printf(a, "%s&stopped=1", step->path);
 	}
 	return 0;
 }

@@ -46,6 +46,8 @@ const char *plan_stage_path(struct arena *a, const struct plan_step *step);
 /* Replaces the data in such a step by the id that the manager has answered. */
 void plan_use_staged(struct arena *a, struct plan_step *step, const char *id);
 
+/* Returns an object as the body of a request, in a. */
+struct slice plan_encode(struct arena *a, const struct table *table, const void *object);
 /* Returns the service, secret or config with this id in a list of the API, or NULL. */
 const struct json *plan_find_listed(const struct json *list, const char *id);
 /* Returns 1 if the service exists and the file still names the same image. */

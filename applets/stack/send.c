@@ -68,7 +68,8 @@ static int post_step_to(struct cli *cli, const struct plan_step *step, const cha
 	return err < 0 ? errmsg_prefix(msg, err, "%s", step->about) : 0;
 }
 
-int send_plan(struct cli *cli, struct plan *plan, struct errmsg *msg)
+/* Sends secrets and configs ahead until the rest fits into one request. */
+static int stage_large_payloads(struct cli *cli, struct plan *plan, struct errmsg *msg)
 {
 	struct plan_step *steps = plan->steps.items;
 	size_t rest = 0, data = 0;
@@ -88,7 +89,28 @@ int send_plan(struct cli *cli, struct plan *plan, struct errmsg *msg)
 		data -= steps[i].body.len;
 		plan_use_staged(cli->arena, &steps[i], json_text(cli->arena, answer, "ID"));
 	}
-	return send_steps(cli, steps, plan->steps.count, msg);
+	return 0;
+}
+
+int send_plan(struct cli *cli, struct plan *plan, struct errmsg *msg)
+{
+	int err = stage_large_payloads(cli, plan, msg);
+
+	return err < 0 ? err : send_steps(cli, plan->steps.items, plan->steps.count, msg);
+}
+
+int send_rehearsal(struct cli *cli, struct plan *plan, struct errmsg *msg)
+{
+	int err = stage_large_payloads(cli, plan, msg);
+	struct buf body;
+
+	if (err < 0)
+		return err;
+	buf_init(&body, CLI_TEXT_MAX);
+	write_batch(plan->steps.items, plan->steps.count, &body);
+	err = cli_send(cli, "POST", "/swarm/batch?check=1", buf_slice(&body), msg);
+	buf_wipe(&body);
+	return err;
 }
 
 int send_comparisons(struct cli *cli, struct plan *plan, struct errmsg *msg)

@@ -71,14 +71,17 @@ check "data in an anonymous volume" in_web 'echo kept >/scratch/note'
 check "exec -d returns while the command runs" \
 	c exec -d web sh -c 'until [ -e /tmp/go ]; do echo x; sleep 0.1; done; echo late >/tmp/late'
 check "  and that goes on" eventually 10 is late in_web 'touch /tmp/go; cat /tmp/late'
-check "--dry-run is refused" fails "dry-run is not supported" c --dry-run down
-check "  also after the command" fails "dry-run is not supported" c down --dry-run
 
 before=$(lasting)
+check "--dry-run says what down would do" has "DRY-RUN.* the.base Removed" c --dry-run down -v
+check "  also after the command" has "DRY-RUN.* myshop-web-1 Stopped" c stop --dry-run
+check "stop" has '^ Container myshop-web-1 Stopped$' c stop -t 0 web
+check "run, with piped input" is "in 1" eval 'echo in | c run --rm --no-deps web cat - /www/index.html 2>/dev/null | xargs'
 check "up with an unchanged build" c up --wait --build --builder manager
-check "  restarts nothing" is "$before" lasting
+check "  keeps the containers" is "$before" lasting
 check "  but runs the one-off service again" eventually 10 is 2 c exec -T db.main grep -c run /db/runs
 echo 2 >site/index.html
+check "a task sees a changed file at once" is 2 in_web 'cat /www/index.html'
 check "up with a changed file" c up -d web --no-deps
 check "  brings it" eventually 10 is 2 in_web 'cat /www/index.html'
 check "  and keeps the anonymous volume" is kept in_web 'cat /scratch/note'

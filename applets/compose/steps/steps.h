@@ -14,11 +14,22 @@ void travel_prepare(struct project *p, const struct host *host);
 void travel_tell(const struct project *p, const struct host *host);
 
 /* Gives the containers that Docker's Compose has for the project on the manager. ERR_IN_USE: one of
- * them runs. */
+ * them runs, or another container is in one of its networks. */
 int takeover_find(struct project *p, const struct host *host, const struct json **containers,
 		  struct errmsg *msg);
+/* Asks whether the managers would accept the deploy. Needs level 3. */
+int takeover_rehearse(struct project *p, int prunes, struct errmsg *msg);
 /* Remove what Docker's Compose has left: before the deploy its networks, whose names the swarm
- * needs, and after it the chosen members' containers. No volume is removed. */
+ * needs, and after it the chosen members' containers. No volume is removed, and a container's own
+ * files stay in an image. */
 int takeover_remove_networks(struct project *p, struct errmsg *msg);
 void takeover_remove_containers(struct project *p, const struct json *containers);
+
+/* Removes these networks with their services, for the deploy to create again; but none with a
+ * service that is not chosen. Prints its errors, and returns an exit status. */
+int rewire_networks(struct project *p, const struct strings *changed);
+/* Before the deploy: returns 1 if a program of the host has a port that is new to the project. */
+int rewire_has_busy_port(const struct project *p, const struct host *host);
+/* After it: fails if the host does not serve a chosen member's port. Returns an exit status. */
+int rewire_check_ports(const struct project *p, const struct host *host, int was_busy);
 #endif

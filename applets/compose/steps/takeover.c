@@ -2,6 +2,12 @@
 #include <string.h>
 
 #include "applets/compose/steps/steps.h"
+#include "applets/stack/send.h"
+#include "docker/docker.h"
+
+#define SAVED_IMAGE "before-swarmbox"
+
+enum { SAVE_MS = 3600000 }; /* a container may have written many GB */
 
 static const char *project_filter_path(const struct project *p, const char *format_front,
 				       const char *more)
@@ -13,16 +19,79 @@ static const char *project_filter_path(const struct project *p, const char *form
 	return arena_printf(a, "%s%s", format_front, cli_path(a, "filters=%s", filters));
 }
 
+static int has_network_named(const struct stack *stack, const char *name)
+{
+	for (uint32_t i = 0; i < stack->networks.count; i++)
+		if (strcmp(LIST_AT(&stack->networks, struct network_spec, i)->name, name) == 0)
+			return 1;
+	return 0;
+}
+
+/* Gives Compose's networks that the swarm's must replace: their ids by their names. */
+static int list_composes_networks(struct project *p, struct labels *ids, struct errmsg *msg)
+{
+	const char *path = project_filter_path(p, "/networks?", "com.docker.compose.network");
+	struct arena *a = p->cli->arena;
+	const struct json *all = NULL;
+	int err = cli_get(p->cli, a, path, &all, msg);
+
+	*ids = (struct labels){ NULL, 0 };
+	for (const struct json *e = json_first(all); e && err == 0; e = json_next(e))
+		if (slice_is(json_string(json_get(e, "Scope")), "local") &&
+		    has_network_named(&p->stack, json_text(a, e, "Name")))
+			*ids = labels_with(a, ids, json_text(a, e, "Name"), json_text(a, e, "Id"));
+	return err;
+}
+
+static int check_network_guests(struct project *p, const struct label *network,
+				const struct json *own, struct errmsg *msg)
+{
+	struct arena *a = p->cli->arena;
+	const struct json *found = NULL;
+	int err = cli_get(p->cli, a, cli_path(a, "/networks/%s", network->value), &found, msg);
+
+	for (const struct json *e = json_first(json_get(found, "Containers")); e;
+	     e = json_next(e)) {
+		const struct json *c = json_first(own);
+		const char *name = json_text(a, e, "Name");
+
+		while (c && !slice_equal(json_string(json_get(c, "Id")), json_key(e)))
+			c = json_next(c);
+		if (!c)
+			return errmsg_set(
+				msg, ERR_IN_USE,
+				"container %s uses Compose's network %s, which the swarm "
+				"must replace: run 'docker network disconnect %s %s', and "
+				"connect it again at swarmbox's socket after 'up'",
+				name, network->key, network->key, name);
+	}
+	return err;
+}
+
+static int is_tasks_container(const struct json *container)
+{
+	return json_get(json_get(container, "Labels"), LABEL_TASK_ID) != NULL;
+}
+
 int takeover_find(struct project *p, const struct host *host, const struct json **containers,
 		  struct errmsg *msg)
 {
-	const char *path =
-		project_filter_path(p, "/containers/json?all=1&", "com.docker.compose.config-hash");
-	int err = cli_get(p->cli, p->cli->arena, path, containers, msg);
+	const char *path = project_filter_path(p, "/containers/json?all=1&", PROJECT_HASH_LABEL);
+	struct labels networks;
+	int has_any = 0;
 
-	for (const struct json *e = err ? NULL : json_first(*containers); e; e = json_next(e)) {
+	if (cli_get(p->cli, p->cli->arena, path, containers, msg) < 0 ||
+	    list_composes_networks(p, &networks, msg) < 0)
+		return ERR_IO;
+	for (uint32_t i = 0; i < networks.count; i++)
+		if (check_network_guests(p, &networks.items[i], *containers, msg) < 0)
+			return ERR_IN_USE;
+	for (const struct json *e = json_first(*containers); e; e = json_next(e)) {
 		struct slice state = json_string(json_get(e, "State"));
 
+		if (is_tasks_container(e))
+			continue;
+		has_any = 1;
 		if (!slice_is(state, "exited") && !slice_is(state, "created") &&
 		    !slice_is(state, "stopped"))
 			return errmsg_set(
@@ -32,35 +101,76 @@ int takeover_find(struct project *p, const struct host *host, const struct json 
 				"volumes",
 				p->name, host->name);
 	}
-	return err;
+	if (!has_any)
+		*containers = NULL;
+	return 0;
 }
 
-static int has_network_named(const struct stack *stack, const char *name)
+int takeover_rehearse(struct project *p, int prunes, struct errmsg *msg)
 {
-	for (uint32_t i = 0; i < stack->networks.count; i++)
-		if (strcmp(LIST_AT(&stack->networks, struct network_spec, i)->name, name) == 0)
-			return 1;
-	return 0;
+	const struct stack stack = project_chosen_stack(p);
+	struct plan plan;
+	int err = plan_deploy(p->cli->arena, &stack, prunes, &p->state, &plan, msg);
+
+	err = err < 0 ? err : send_rehearsal(p->cli, &plan, msg);
+	return err == ERR_STALE ? 0 : err; /* the deploy reads the swarm again */
 }
 
 int takeover_remove_networks(struct project *p, struct errmsg *msg)
 {
-	const char *path = project_filter_path(p, "/networks?", "com.docker.compose.network");
-	struct arena *a = p->cli->arena;
-	const struct json *all = NULL;
-	int err = cli_get(p->cli, a, path, &all, msg);
+	struct labels all;
+	int err = list_composes_networks(p, &all, msg);
 
-	for (const struct json *e = json_first(all); e && err == 0; e = json_next(e)) {
-		const char *name = json_text(a, e, "Name");
-
-		if (!slice_is(json_string(json_get(e, "Scope")), "local") ||
-		    !has_network_named(&p->stack, name))
-			continue;
-		cli_printf(p->cli, CLI_OUT, "Removing Compose's network %s\n", name);
-		err = cli_send(p->cli, "DELETE", cli_path(a, "/networks/%s", json_text(a, e, "Id")),
+	for (uint32_t i = 0; i < all.count && err == 0; i++) {
+		cli_printf(p->cli, CLI_OUT, "Removing Compose's network %s\n", all.items[i].key);
+		err = cli_send(p->cli, "DELETE",
+			       cli_path(p->cli->arena, "/networks/%s", all.items[i].value),
 			       SLICE(""), msg);
 	}
 	return err;
+}
+
+/* Returns the longest path that the container has written, apart from mount points; or "". */
+static const char *find_own_file(struct arena *a, const struct json *container,
+				 const struct json *changes)
+{
+	const char *longest = "";
+
+	for (const struct json *e = json_first(changes); e; e = json_next(e)) {
+		const struct json *m = json_first(json_get(container, "Mounts"));
+		const char *path = json_text(a, e, "Path");
+
+		while (m && *path && !stack_is_within(json_text(a, m, "Destination"), path))
+			m = json_next(m);
+		if (!m && strlen(path) > strlen(longest))
+			longest = path;
+	}
+	return longest;
+}
+
+static int save_own_files(struct project *p, const struct member *m, const struct json *container,
+			  struct errmsg *msg)
+{
+	struct arena *a = p->cli->arena;
+	const char *id = json_text(a, container, "Id"), *tag = rows_id(a, id, 0);
+	const struct cli_request r = {
+		.method = "POST",
+		.path = cli_path(a, "/commit?container=%s&repo=" SAVED_IMAGE "&tag=%s", id, tag),
+		.body = SLICE("{}"),
+		.timeout_ms = SAVE_MS,
+	};
+	const struct json *changes = NULL;
+	struct cli_answer answer;
+	int err = cli_get(p->cli, a, cli_path(a, "/containers/%s/changes", id), &changes, msg);
+
+	if (err < 0 || !*find_own_file(a, container, changes))
+		return err;
+	errmsg_set(msg, 0,
+		   "Compose's container of %s has files outside of volumes, such as %.200s: "
+		   "the task starts without them; saving them in the image " SAVED_IMAGE ":%s",
+		   m->details->key, find_own_file(a, container, changes), tag);
+	cli_printf(p->cli, CLI_ERR, "warning: %s\n", msg->text);
+	return cli_call(p->cli, &r, a, &answer, msg);
 }
 
 /* With `restart: always` the engine would start them again, beside the tasks. */
@@ -72,11 +182,14 @@ void takeover_remove_containers(struct project *p, const struct json *containers
 		const struct member *m = adopt_member_of(p, e);
 		struct errmsg msg = { "" };
 
-		if (!m)
+		if (!m || is_tasks_container(e))
 			continue;
-		cli_printf(p->cli, CLI_OUT, "Removing Compose's container of %s\n",
-			   m->details->key);
-		if (cli_send(p->cli, "DELETE", cli_path(a, "/containers/%s", json_text(a, e, "Id")),
+		const int err = save_own_files(p, m, e, &msg);
+
+		cli_printf(p->cli, CLI_OUT, "%s Compose's container of %s\n",
+			   err < 0 ? "Keeping" : "Removing", m->details->key);
+		if (err < 0 ||
+		    cli_send(p->cli, "DELETE", cli_path(a, "/containers/%s", json_text(a, e, "Id")),
 			     SLICE(""), &msg) < 0)
 			cli_printf(p->cli, CLI_ERR, "warning: remove it with 'docker rm': %s\n",
 				   msg.text);

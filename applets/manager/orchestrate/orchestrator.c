@@ -3,6 +3,7 @@
 #include "applets/manager/orchestrate/orchestrator.h"
 #include "applets/manager/orchestrate/group_tasks.h"
 #include "applets/manager/orchestrate/keeping.h"
+#include "applets/manager/pass/one_off.h"
 #include "applets/manager/orchestrate/lost_tasks.h"
 #include "applets/manager/volumes/legacy.h"
 #include <stdio.h>
@@ -158,6 +159,11 @@ static uint32_t run_service(struct orchestrator *c, struct service_pass *sc, con
 	service_pass_collect(sc);
 	for (uint32_t i = 0; i < sc->slot_count; i++)
 		tasks += sc->slots[i].count;
+	if (one_off_run(sc)) {
+		keeping_tend_slot(sc, &sc->slots[0]);
+		pushed_run(sc, &c->pushed);
+		return tasks;
+	}
 	for (uint32_t i = 0; i < sc->slot_count; i++) {
 		lost_tasks_settle(sc, &sc->slots[i]);
 		group_tasks_tend_slot(sc, &sc->slots[i]);

@@ -3,6 +3,7 @@
  * The state does not change during a pass. All loops write into one transaction.
  *
  *	work_queue.c  the services and tasks that the next pass must check
+ *	one_off.c     the service of a `compose run`, which takes no part in the loops
  *	slots.c       one service's tasks, sorted into slots (service_pass.h); the functions below
  *
  * This folder calls only state/.

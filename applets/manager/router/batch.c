@@ -143,6 +143,19 @@ static enum api_outcome reply_to_batch(struct call *c, const struct draft *draft
 	return warnings_reply(c, 200, text);
 }
 
+static enum api_outcome reply_to_check(struct call *c, const struct draft *draft)
+{
+	struct arena *a = c->turn->arena;
+	struct sharing sh = { .arena = a, .before = c->turn->state, .after = &draft->state };
+	struct body b;
+
+	if (check_shared_volumes(c, &sh) < 0)
+		return API_REPLIED;
+	body_begin(&b);
+	json_write_raw(&b.w, SLICE("{}"));
+	return body_send(c, 200, &b);
+}
+
 /* Releases the ports of a service that this part updates: services may exchange their ports. */
 static void release_ports(struct arena *a, struct draft *draft, const struct json *part)
 {
@@ -189,6 +202,8 @@ enum api_outcome batch_run(struct call *c)
 	    (parts > TXN_CHANGES_MAX || draft.changed.count > TXN_CHANGES_MAX))
 		outcome = fail(c, 413, "one request cannot change more than %d objects",
 			       TXN_CHANGES_MAX);
+	if (outcome == API_PROPOSED && http_query_bool(c->query, "check"))
+		outcome = reply_to_check(c, &draft);
 	if (outcome == API_PROPOSED)
 		draft_write(&draft, c->turn->txn);
 	if (outcome == API_PROPOSED && txn_is_full(c->turn->txn))

@@ -1,0 +1,198 @@
+/* Joins a project with its services and tasks in the swarm. See private.h. */
+#include <string.h>
+
+#include "applets/compose/private.h"
+#include "codec/yaml.h"
+
+int project_read_swarm(struct project *p, struct errmsg *msg)
+{
+	int err = stack_get_state(p->cli, &p->state, msg);
+
+	return err < 0 ? err : project_take_state(p, msg);
+}
+
+int project_take_state(struct project *p, struct errmsg *msg)
+{
+	struct arena *a = p->cli->arena;
+	int err;
+
+	for (uint32_t i = 0; i < p->count; i++)
+		p->members[i].stored = NULL;
+	p->services = arena_array(a, json_count(p->state.services) + 1, sizeof(*p->services));
+	p->service_count = 0;
+	p->one_offs = (struct list){ NULL, 0 };
+	for (const struct json *e = json_first(p->state.services); e; e = json_next(e)) {
+		const struct json *labels = json_get(json_get(e, "Spec"), "Labels");
+		struct service *s = &p->services[p->service_count];
+		struct member *m;
+
+		if (!slice_is(json_string(json_get(labels, STACK_LABEL)), p->name))
+			continue;
+		err = model_decode(a, &service_table, MODEL_API, e, s, msg);
+		if (err < 0 || !s->meta.id || !s->spec.name ||
+		    !s->spec.task_template.container_spec)
+			return errmsg_set(msg, ERR_INVALID,
+					  "the API's answer has no valid service");
+		if (slice_is(json_string(json_get(labels, PROJECT_ONE_OFF_LABEL)), "True")) {
+			p->one_offs.items =
+				arena_grow(a, p->one_offs.items, p->one_offs.count, sizeof(*s));
+			*LIST_AT(&p->one_offs, struct service, p->one_offs.count++) = *s;
+			continue;
+		}
+		p->service_count++;
+		m = project_find(p, s->spec.name);
+		if (m)
+			m->stored = s;
+	}
+	return 0;
+}
+
+const char *project_key_of(const struct project *p, const struct service *s)
+{
+	const char *key = labels_get(&s->spec.labels, STACK_SERVICE_LABEL);
+	size_t n = strlen(p->name);
+
+	if (key)
+		return key;
+	return s->spec.name +
+	       (strncmp(s->spec.name, p->name, n) == 0 && s->spec.name[n] ? n + 1 : 0);
+}
+
+int project_stored(const struct project *p, const struct strings *keys, struct list *to,
+		   struct errmsg *msg)
+{
+	const struct service **all =
+		arena_array(p->cli->arena, p->service_count + 1, sizeof(void *));
+	struct strings found = { NULL, 0 };
+
+	*to = (struct list){ (void *)all, 0 };
+	for (uint32_t i = 0; i < p->service_count; i++) {
+		const char *key = project_key_of(p, &p->services[i]);
+
+		if (keys->count && !strings_have(keys, key))
+			continue;
+		all[to->count++] = &p->services[i];
+		found = strings_with(p->cli->arena, &found, key);
+	}
+	for (uint32_t i = 0; i < keys->count; i++)
+		if (!strings_have(&found, keys->items[i]) &&
+		    !yaml_get(yaml_get(p->stack.tree, "services"), keys->items[i]))
+			return errmsg_set(msg, ERR_NOT_FOUND, "project %s runs no service %s",
+					  p->name, keys->items[i]);
+	return 0;
+}
+
+int project_open(struct cli *cli, const struct strings *keys, struct project *p, struct list *to,
+		 struct errmsg *msg)
+{
+	const struct service **all;
+	uint32_t kept = 0;
+
+	if (project_load(cli, PROJECT_OUTLINE, keys, p, msg) < 0 ||
+	    project_read_swarm(p, msg) < 0 || project_stored(p, keys, to, msg) < 0)
+		return ERR_INVALID;
+	all = to->items;
+	for (uint32_t i = 0; i < to->count; i++)
+		if (keys->count || !p->has_files ||
+		    yaml_get(yaml_get(p->stack.tree, "services"), project_key_of(p, all[i])))
+			all[kept++] = all[i];
+	to->count = kept;
+	return 0;
+}
+
+void project_tell(const struct project *p, const char *kind, const char *name, const char *event)
+{
+	if (!p->is_quiet)
+		cli_printf(p->cli, CLI_ERR, " %s%s %s %s\n", p->is_dry ? "DRY-RUN MODE - " : "",
+			   kind, name, event);
+}
+
+int project_tasks(const struct project *p, struct arena *a, int is_newest, struct list *to,
+		  struct errmsg *msg)
+{
+	const char *filters =
+		arena_printf(a, "{\"label\":{\"" STACK_LABEL "=%s\":true}%s}", p->name,
+			     is_newest ? ",\"_up-to-date\":{\"true\":true}" : "");
+	const struct json *all = NULL;
+	int err = cli_get(p->cli, a, cli_path(a, "/tasks?filters=%s", filters), &all, msg);
+
+	*to = (struct list){ arena_array(a, json_count(all) + 1, sizeof(struct task)), 0 };
+	for (const struct json *e = json_first(all); e && err == 0; e = json_next(e)) {
+		struct task *t = LIST_AT(to, struct task, to->count);
+
+		err = model_decode(a, &task_table, MODEL_API, e, t, msg);
+		to->count += err == 0 && t->meta.id && t->service_id && t->spec.container_spec;
+	}
+	return err;
+}
+
+const char *project_task_name(struct arena *a, const char *key, const struct task *t)
+{
+	return t->slot ? arena_printf(a, "%s-%llu", key, (unsigned long long)t->slot) :
+			 arena_printf(a, "%s-%.5s", key, t->node_id ? t->node_id : "");
+}
+
+void project_add_service(const struct project *p, struct list *to, const struct service *s)
+{
+	to->items = arena_grow(p->cli->arena, to->items, to->count, sizeof(void *));
+	*LIST_AT(to, const struct service *, to->count++) = s;
+}
+
+int project_lists_service(const struct list *services, const struct service *s)
+{
+	for (uint32_t i = 0; i < services->count; i++)
+		if (*LIST_AT(services, const struct service *, i) == s)
+			return 1;
+	return 0;
+}
+
+int project_next_task(const struct list *tasks, const struct service *s, const struct task **t)
+{
+	const struct task *all = tasks->items;
+
+	for (size_t i = *t ? (size_t)(*t - all) + 1 : 0; i < tasks->count; i++) {
+		*t = &all[i];
+		if (strcmp(all[i].service_id, s->meta.id) == 0)
+			return 1;
+	}
+	return 0;
+}
+
+const struct task *project_last_task(const struct list *tasks, const struct service *s)
+{
+	const struct task *last = NULL;
+
+	for (const struct task *t = NULL; project_next_task(tasks, s, &t);)
+		if (t->desired_state != TASK_REMOVE &&
+		    (!last || t->meta.created_at > last->meta.created_at))
+			last = t;
+	return last;
+}
+
+const struct task *project_find_task(const struct list *tasks, const char *id)
+{
+	for (uint32_t i = 0; i < tasks->count; i++)
+		if (strcmp(LIST_AT(tasks, struct task, i)->meta.id, id) == 0)
+			return LIST_AT(tasks, struct task, i);
+	return NULL;
+}
+
+const char *project_container_name(const struct project *p, const struct service *s,
+				   const struct task *t)
+{
+	const char *key = project_key_of(p, s);
+	const struct yaml *own =
+		yaml_get(yaml_get(yaml_get(p->stack.tree, "services"), key), "container_name");
+	struct arena *a = p->cli->arena;
+
+	if (slice_is(slice_of(labels_get(&s->spec.labels, PROJECT_ONE_OFF_LABEL)), "True"))
+		return s->spec.name;
+	return yaml_is_null(own) ? arena_printf(a, "%s-%s", p->name, project_task_name(a, key, t)) :
+				   arena_str(a, own->text);
+}
+
+void project_tell_task(const struct project *p, const struct service *s, const struct task *t,
+		       const char *event)
+{
+	project_tell(p, "Container", project_container_name(p, s, t), event);
+}

@@ -1,0 +1,142 @@
+/* What `up` does about networks whose settings have changed, and about ports of the host. */
+#include <string.h>
+
+#include "applets/compose/steps/steps.h"
+#include "applets/spec/ports.h"
+#include "model/session.h"
+
+enum { PORT_REPORT_MS = SESSION_LOAD_MS + 3000, PORT_POLL_MS = 250 };
+
+/* Adds the network's services. Returns 0 if the command is not about one of them. */
+static int add_network_users(const struct project *p, const char *id, struct list *users)
+{
+	for (const struct json *e = json_first(p->state.services); e; e = json_next(e)) {
+		const struct json *spec = json_get(e, "Spec");
+		const struct json *n =
+			json_first(json_get(json_get(spec, "TaskTemplate"), "Networks"));
+		const struct member *m = project_find(p, json_text(p->cli->arena, spec, "Name"));
+
+		while (n && !slice_is(json_string(json_get(n, "Target")), id))
+			n = json_next(n);
+		if (!n)
+			continue;
+		if (!m || !m->is_chosen || !m->stored)
+			return 0;
+		project_add_service(p, users, m->stored);
+	}
+	return 1;
+}
+
+static int remove_changed_network(struct project *p, const struct network_spec *want,
+				  const struct json *have)
+{
+	const char *id = json_text(p->cli->arena, have, "Id");
+	struct list users = { NULL, 0 };
+	struct errmsg msg = { "" };
+
+	/* The manager may store a setting in another form than the file has. */
+	if (slice_is(json_string(json_get(json_get(have, "Labels"), PROJECT_HASH_LABEL)),
+		     labels_get(&want->labels, PROJECT_HASH_LABEL)) ||
+	    !add_network_users(p, id, &users))
+		return 0;
+	cli_printf(p->cli, CLI_ERR,
+		   "Network %s has new settings: replacing it and its containers\n", want->name);
+	if (down_services(p, &users, &(struct down_options){ 0 }) != 0)
+		return CLI_FAILED;
+	if (cli_send(p->cli, "DELETE", cli_path(p->cli->arena, "/networks/%s", id), SLICE(""),
+		     &msg) < 0)
+		cli_printf(p->cli, CLI_ERR, "warning: %s\n", msg.text);
+	return project_read_swarm(p, &msg) < 0 ? cli_failed(p->cli, &msg) : 0;
+}
+
+int rewire_networks(struct project *p, const struct strings *changed)
+{
+	int status = 0;
+
+	for (uint32_t i = 0; i < p->stack.networks.count && status == 0; i++) {
+		const struct network_spec *want =
+			LIST_AT(&p->stack.networks, struct network_spec, i);
+		const struct json *have = json_first(p->state.networks);
+
+		while (have && !slice_is(json_string(json_get(have, "Name")), want->name))
+			have = json_next(have);
+		if (have && strings_have(changed, want->name))
+			status = remove_changed_network(p, want, have);
+	}
+	return status;
+}
+
+static int is_port_published(const struct project *p, const struct port_config *port)
+{
+	for (const struct service *s = p->services; s < p->services + p->service_count; s++) {
+		const struct port_config *all = s->endpoint.ports.items;
+
+		for (uint32_t i = 0; i < s->endpoint.ports.count; i++)
+			if (all[i].published_port == port->published_port &&
+			    all[i].protocol == port->protocol)
+				return 1;
+	}
+	return 0;
+}
+
+int rewire_has_busy_port(const struct project *p, const struct host *host)
+{
+	for (const struct member *m = p->members; m < p->members + p->count && host->is_here; m++) {
+		const struct port_config *all = m->spec->endpoint_spec->ports.items;
+
+		for (uint32_t i = 0; i < m->spec->endpoint_spec->ports.count && m->is_chosen; i++)
+			if (all[i].publish_mode == PUBLISH_INGRESS && all[i].published_port &&
+			    !is_port_published(p, &all[i]) && p->edge->is_port_busy(&all[i]))
+				return 1;
+	}
+	return 0;
+}
+
+/* name: "80/tcp", or NULL for any. */
+static int has_chosen_port(const struct project *p, const char *name)
+{
+	for (const struct member *m = p->members; m < p->members + p->count; m++) {
+		const struct port_config *all = m->spec->endpoint_spec->ports.items;
+
+		for (uint32_t i = 0; i < m->spec->endpoint_spec->ports.count && m->is_chosen; i++)
+			if (!name ||
+			    strcmp(name, arena_printf(p->cli->arena, "%u/%s",
+						      (unsigned)all[i].published_port,
+						      ports_protocols[all[i].protocol])) == 0)
+				return 1;
+	}
+	return 0;
+}
+
+/* Returns the text of the host's problem with a port of the chosen members, or NULL. */
+static const char *find_port_problem(const struct project *p, const struct host *host)
+{
+	struct arena *a = p->cli->arena;
+	struct errmsg ignored = { "" };
+	const struct json *health;
+
+	if (!has_chosen_port(p, NULL) || cli_get(p->cli, a, "/swarm/health", &health, &ignored) < 0)
+		return NULL;
+	for (const struct json *e = json_first(json_get(health, "problems")); e; e = json_next(e)) {
+		const char *subject = json_text(a, e, "subject"), *colon = strrchr(subject, ':');
+
+		if (strcmp(json_text(a, e, "rule"), "listen") == 0 &&
+		    strcmp(json_text(a, e, "object"), host->node_id) == 0 &&
+		    has_chosen_port(p, colon ? colon + 1 : subject))
+			return json_text(a, e, "text");
+	}
+	return NULL;
+}
+
+/* The report lags either way: it may yet come, or be about a port that the user has just freed. */
+int rewire_check_ports(const struct project *p, const struct host *host, int was_busy)
+{
+	struct cli *cli = p->cli;
+	uint64_t end_ms = cli->now_ms(cli) + PORT_REPORT_MS;
+	const char *problem = find_port_problem(p, host);
+
+	while ((problem != NULL) != was_busy && cli->now_ms(cli) < end_ms &&
+	       !cli->wait(cli, PORT_POLL_MS))
+		problem = find_port_problem(p, host);
+	return problem ? cli_fail(cli, "%s", problem) : 0;
+}

@@ -1,0 +1,34 @@
+/* up.h - the three parts of `up`, which `run` has, too. Pure. */
+#ifndef SB_COMPOSE_UP_H
+#define SB_COMPOSE_UP_H
+#include "applets/cli/progress.h"
+#include "applets/compose/wishes.h"
+
+struct up {
+	struct project project; /* loaded as a whole */
+	struct up_options o;
+	struct member *one_off; /* is prepared, but not deployed; or NULL */
+	/* The parts fill in the rest, which is at first zero. */
+	struct host host;
+	const struct json *containers; /* of Docker's Compose */
+	struct strings folders; /* to create */
+	struct strings changed_networks;
+	int has_busy_port;
+	struct list before; /* struct task: the newest ones, before the deploy */
+	struct wishes starts; /* of the services that the deploy has left at rest */
+	struct errmsg msg;
+};
+
+/* Chooses the services and checks them. Changes nothing. 0, or an error with u->msg. */
+int up_check(struct up *u, const struct strings *keys);
+/* The next three print their errors, and return an exit status. */
+int up_deploy(struct up *u);
+/* Starts what rests, and waits for the services. */
+int up_wait(struct up *u);
+/* In place of that, shows the logs until the named services end, or stops them after Ctrl-C. */
+int attach_project(struct up *u);
+/* Runs a whole `up` with other options and arguments. Returns the exit status. */
+int up_services(struct cli *cli, const struct up_options *o, const struct strings *keys);
+/* Returns how `up --wait` waits. timeout: in seconds. */
+struct progress_goal up_goal(const struct project *p, const struct option_number *timeout);
+#endif

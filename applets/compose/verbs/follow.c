@@ -1,0 +1,281 @@
+/* Follows the task of a `run`. Its container is created stopped, and starts only when the client is
+ * attached, so that no output is lost. */
+#include <string.h>
+
+#include "applets/cli/progress.h"
+#include "applets/compose/verbs/verbs.h"
+#include "applets/compose/wishes.h"
+#include "docker/logmux.h"
+
+enum {
+	SILENCE_MS = 1000, /* then the client asks whether the task still exists */
+	END_REPORT_MS = 10000, /* from the stream's end until the managers know the exit status */
+};
+
+enum stage { STAGE_CREATED, STAGE_STARTED, STAGE_ENDED };
+
+struct follower {
+	struct project *project;
+	struct cli *cli;
+	const struct member *member;
+	const char *path; /* of the service */
+	struct arena look;
+	struct task task; /* in `look`; zero while there is none */
+	struct logmux mux;
+	int is_started, err;
+	struct errmsg msg;
+};
+
+static int look_at_one_off(struct follower *f)
+{
+	const struct json *all = NULL;
+	struct arena *a = &f->look;
+
+	arena_reset(a);
+	const char *filter = arena_printf(a, "{\"service\":{\"%s\":true}}", f->member->spec->name);
+	int err = cli_get(f->cli, a, cli_path(a, "/tasks?filters=%s", filter), &all, &f->msg);
+
+	f->task = (struct task){ .slot = 0 };
+	if (err < 0 || !json_first(all))
+		return err;
+	return model_decode(a, &task_table, MODEL_API, json_first(all), &f->task, &f->msg);
+}
+
+static const char *container_of_one_off(const struct follower *f)
+{
+	const struct container_status *c = f->task.status.container_status;
+
+	return c && c->container_id ? c->container_id : "";
+}
+
+static const char *path_in_one_off(const struct follower *f, const char *rest)
+{
+	struct arena *a = f->cli->arena;
+
+	return arena_printf(a, "%s/%s", cli_path(a, "/containers/%s", container_of_one_off(f)),
+			    rest);
+}
+
+/* Returns 1 if the task has come so far, 0 if it still may, or an error. */
+static int check_one_off_stage(struct follower *f, enum stage stage)
+{
+	const struct task *t = &f->task;
+	int has_run = t->status.run ? t->status.run->started_at != 0 : task_has_begun(t);
+	int has_ended = task_is_dead(t) || in_place_has_ended(t) ||
+			(has_run && in_place_is_stopped(t) && !in_place_is_pending(t));
+
+	if (has_ended && !has_run)
+		return errmsg_set(&f->msg, ERR_IO, "the container cannot start: %s",
+				  t->status.err ? t->status.err : "it was stopped");
+	if (stage == STAGE_CREATED)
+		return *container_of_one_off(f) != '\0';
+	return stage == STAGE_STARTED ? has_run : has_ended;
+}
+
+static int check_one_off_node(struct follower *f)
+{
+	const struct json *node = NULL;
+	struct arena *a = &f->look;
+	int err = f->task.node_id ? cli_get(f->cli, a, cli_path(a, "/nodes/%s", f->task.node_id),
+					    &node, &f->msg) :
+				    0;
+
+	if (!slice_is(json_string(json_get(json_get(node, "Status"), "State")), "down"))
+		return err;
+	return errmsg_set(&f->msg, ERR_IO,
+			  "its node %s is down, and the command will not run again: "
+			  "check how far it has come",
+			  json_text(a, json_get(node, "Description"), "Hostname"));
+}
+
+static int await_one_off(struct follower *f, enum stage stage)
+{
+	uint64_t begin_ms = f->cli->now_ms(f->cli);
+	int is_told = 0;
+
+	for (;;) {
+		uint64_t waited_ms = f->cli->now_ms(f->cli) - begin_ms;
+		int result = look_at_one_off(f);
+		const char *why = stage == STAGE_ENDED ? NULL : f->task.status.err;
+
+		if (result == 0)
+			result = check_one_off_stage(f, stage);
+		if (result == 0 && waited_ms >= SILENCE_MS)
+			result = check_one_off_node(f);
+		if (result != 0)
+			return result < 0 ? result : 0;
+		if (why && waited_ms >= PROGRESS_STALL_MS)
+			return errmsg_set(&f->msg, ERR_TIMEOUT,
+					  "the task has not started for a minute: %s", why);
+		if (stage == STAGE_ENDED && waited_ms >= END_REPORT_MS)
+			why = "the output has ended, but not the container";
+		if (why && waited_ms >= SILENCE_MS && !is_told) {
+			cli_printf(f->cli, CLI_ERR, "waiting: %s\n", why);
+			is_told = 1;
+		}
+		if (wishes_pause(f->cli, begin_ms))
+			return errmsg_set(&f->msg, ERR_UNAVAILABLE, "interrupted");
+	}
+}
+
+/* For a signal and a size, which need a container that runs. After its end, neither matters. */
+static void post_to_one_off(struct follower *f, const char *verb)
+{
+	if (await_one_off(f, STAGE_STARTED) == 0)
+		(void)cli_send(f->cli, "POST", path_in_one_off(f, verb), SLICE(""), &f->msg);
+}
+
+static void resize_one_off(struct follower *f)
+{
+	uint64_t height, width;
+
+	if (f->member->container->tty && f->cli->window(f->cli, &height, &width))
+		post_to_one_off(f, arena_printf(f->cli->arena, "resize?h=%u&w=%u", (unsigned)height,
+						(unsigned)width));
+}
+
+static int pass_one_off_input(void *context, struct slice bytes, int is_end)
+{
+	struct follower *f = context;
+
+	if (bytes.len || is_end)
+		return f->cli->send(f->cli, bytes) < 0;
+	resize_one_off(f);
+	return 0;
+}
+
+static int start_attached_task(struct follower *f)
+{
+	const struct container_spec *c = f->member->container;
+	const struct cli_input input = { pass_one_off_input, f, c->open_stdin, c->tty };
+	int err = cli_send(f->cli, "POST", arena_printf(f->cli->arena, "%s/start", f->path),
+			   SLICE(""), &f->msg);
+
+	f->is_started = 1;
+	if (err < 0)
+		return err;
+	resize_one_off(f);
+	err = f->cli->pass_input(f->cli, &input, &f->msg);
+	f->project->edge->pass_signals();
+	return err;
+}
+
+static int take_one_off_output(void *context, struct slice bytes)
+{
+	struct follower *f = context;
+	enum logmux_stream stream;
+	struct slice part;
+
+	if (!f->is_started)
+		f->err = start_attached_task(f);
+	else if (!bytes.len && !task_has_begun(&f->task) && look_at_one_off(f) == 0 &&
+		 check_one_off_stage(f, STAGE_STARTED) < 0)
+		f->err = ERR_IO;
+	while (bytes.len && f->err == 0) {
+		int more = logmux_next(&f->mux, &bytes, &stream, &part);
+
+		if (more < 0)
+			f->err = errmsg_set(
+				&f->msg, ERR_IO, "%s",
+				logmux_error(&f->mux, "the API's answer is not a stream"));
+		else if (more)
+			f->cli->write(f->cli, stream == LOGMUX_STDERR ? CLI_ERR : CLI_OUT, part);
+	}
+	return f->err < 0;
+}
+
+static int attach_to_one_off(struct follower *f)
+{
+	const struct container_spec *c = f->member->container;
+	const struct cli_request r = {
+		.method = "POST",
+		.path = path_in_one_off(f, c->open_stdin ?
+						   "attach?stream=1&stdout=1&stderr=1&stdin=1" :
+						   "attach?stream=1&stdout=1&stderr=1"),
+		.hijacks = 1,
+		.piece = take_one_off_output,
+		.context = f,
+		.idle_ms = SILENCE_MS,
+	};
+	struct cli_answer answer;
+	int err;
+
+	logmux_init(&f->mux, c->tty);
+	err = cli_call(f->cli, &r, f->cli->arena, &answer, &f->msg);
+	(void)f->cli->pass_input(f->cli, NULL, NULL); /* it only ends that */
+	if (f->err < 0 || (err < 0 && !f->is_started))
+		return ERR_IO;
+	/* Else a program that has left input unread may have reset the connection. */
+	if (f->mux.left)
+		return errmsg_set(&f->msg, ERR_IO,
+				  "the connection broke: the output is incomplete");
+	return await_one_off(f, STAGE_ENDED);
+}
+
+/* Runs in the guard's process. */
+static void guard_one_off(void *context, int signal)
+{
+	struct follower *f = context;
+	const struct one_off_options *o = f->cli->options;
+
+	if (signal)
+		post_to_one_off(f, arena_printf(f->cli->arena, "kill?signal=%d", signal));
+	else if (o->removes > 0) /* after a failure, the managers remove it when it has ended */
+		(void)cli_send(f->cli, "DELETE", f->path, SLICE(""), &f->msg);
+}
+
+/* Waits, as a script may go on to delete the container's volume or image. */
+static void remove_one_off(struct follower *f)
+{
+	const struct cli_request r = { .method = "POST",
+				       .path = path_in_one_off(f, "wait?condition=removed"),
+				       .timeout_ms = END_REPORT_MS };
+	struct cli_answer answer;
+
+	if (cli_send(f->cli, "DELETE", f->path, SLICE(""), &f->msg) == 0 &&
+	    *container_of_one_off(f))
+		(void)cli_call(f->cli, &r, &f->look, &answer, &f->msg); /* it may be gone */
+}
+
+static int follow_created_service(struct follower *f)
+{
+	const struct one_off_options *o = f->cli->options;
+	int is_attached = o->up.detach <= 0, status = 0;
+	int err = await_one_off(f, is_attached ? STAGE_CREATED : STAGE_STARTED);
+
+	if (err == 0)
+		project_tell(f->project, "Container", f->member->spec->name, "Created");
+	if (err == 0 && is_attached)
+		err = attach_to_one_off(f);
+	if (err < 0)
+		status = cli_failed(f->cli, &f->msg);
+	else if (is_attached)
+		status = wishes_exit_code(&f->task);
+	else
+		cli_printf(f->cli, CLI_OUT, "%s\n", container_of_one_off(f));
+	/* A task that has not started must not start after the error. */
+	if (f->is_started ? o->removes > 0 : err < 0)
+		remove_one_off(f);
+	return status;
+}
+
+int follow_one_off(struct project *p, const struct member *m, const struct stack *stack)
+{
+	struct follower f = { .project = p, .cli = p->cli, .member = m };
+	struct plan plan;
+	int status;
+
+	f.path = cli_path(p->cli->arena, "/services/%s", m->spec->name);
+	arena_init(&f.look);
+	if (p->edge->guard(guard_one_off, &f, &f.msg) < 0)
+		return cli_failed(p->cli, &f.msg);
+	project_mute(p, 1);
+	status =
+		stack_deploy(p->cli, stack, &(struct stack_deploy){ .login = images_login }, &plan);
+	project_mute(p, 0);
+	if (status == 0)
+		status = follow_created_service(&f);
+	(void)p->edge->guard(NULL, NULL, NULL); /* it only ends that */
+	arena_done(&f.look);
+	return status;
+}

@@ -1,0 +1,198 @@
+/* `compose ls`, `volumes` and `version`. */
+#include <string.h>
+
+#include "applets/compose/verbs/verbs.h"
+#include "applets/compose/wishes.h"
+#include "model/version.h"
+
+/* Makers' scripts compare this with the oldest Compose that they support. */
+#define FOLLOWED_VERSION "5.5.0"
+
+enum counted_state { CREATED, EXITED, PAUSED, RESTARTING, RUNNING, STATES };
+
+static enum counted_state counted_state_of(const struct task *t)
+{
+	const struct task_run *run = t->status.run;
+
+	if (!task_is_dead(t) && !(run ? run->started_at != 0 : task_has_begun(t)))
+		return CREATED;
+	if (wishes_is_resting(t))
+		return EXITED;
+	if (!run || run->activity == ACTIVITY_UP)
+		return RUNNING;
+	return run->activity == ACTIVITY_PAUSED ? PAUSED : RESTARTING;
+}
+
+/* Returns "exited(1), running(2)", or "". */
+static const char *count_project_states(const struct project *p, const struct list *tasks, int all)
+{
+	static const char *const names[STATES] = { "created", "exited", "paused", "restarting",
+						   "running" };
+	unsigned counts[STATES] = { 0 };
+	const char *text = "";
+
+	for (const struct service *s = p->services; s < p->services + p->service_count; s++)
+		for (const struct task *t = NULL; project_next_task(tasks, s, &t);)
+			counts[counted_state_of(t)] +=
+				task_is_active(t) || t == project_last_task(tasks, s);
+	for (int i = all ? CREATED : PAUSED; i < STATES; i++)
+		if (counts[i])
+			text = arena_printf(p->cli->arena, "%s%s%s(%u)", text, *text ? ", " : "",
+					    names[i], counts[i]);
+	return text;
+}
+
+/* as_array: JSON is one array, not an object in each line. */
+static int print_overview(struct cli *cli, const struct rows *rows, enum rows_form form,
+			  int as_array)
+{
+	struct errmsg msg = { "" };
+	struct buf out;
+	int err;
+
+	buf_init(&out, CLI_TEXT_MAX);
+	rows_write(rows, form, &out);
+	err = rows_finish(cli->options, cli->arena, &out, &msg);
+	if (form == ROWS_JSON && as_array) {
+		struct slice rest = arena_copy(cli->arena, buf_slice(&out));
+
+		buf_reset(&out);
+		buf_add_char(&out, '[');
+		while (rest.len) {
+			buf_add_slice(&out, slice_cut(&rest, '\n'));
+			buf_add_str(&out, rest.len ? "," : "");
+		}
+		buf_add_str(&out, "]\n");
+	}
+	cli_write(cli, CLI_OUT, &out);
+	buf_done(&out);
+	return err < 0 ? cli_failed(cli, &msg) : 0;
+}
+
+/* A filter is a part of the name, which ^ and $ tie to its ends. */
+static int fits_name_filters(struct arena *a, const struct strings *filters, const char *name)
+{
+	for (uint32_t i = 0; i < filters->count; i++)
+		if (strstr(arena_printf(a, "^%s$", name), filters->items[i] + strlen("name=")))
+			return 1;
+	return !filters->count;
+}
+
+int overview_projects(struct cli *cli)
+{
+	static const struct column columns[] = { { "NAME", "Name" },
+						 { "STATUS", "Status" },
+						 { "CONFIG FILES", "ConfigFiles" } };
+	const struct overview_options *o = cli->options;
+	struct project p = { .cli = cli };
+	struct labels files = { NULL, 0 }; /* by the projects' names */
+	struct errmsg msg = { "" };
+	enum rows_form form;
+	struct list tasks;
+	struct rows rows;
+
+	for (uint32_t i = 0; i < o->rows.filter.count; i++)
+		if (!slice_has_prefix(slice_of(o->rows.filter.items[i]), "name="))
+			return cli_usage(cli, "the only filter is name=TEXT");
+	if (rows_form(&o->rows, &form, &msg) < 0)
+		return cli_usage(cli, "%s", msg.text);
+	if (cli_get(cli, cli->arena, "/services", &p.state.services, &msg) < 0)
+		return cli_failed(cli, &msg);
+	for (const struct json *e = json_first(p.state.services); e; e = json_next(e)) {
+		const struct json *labels = json_get(json_get(e, "Spec"), "Labels");
+		const char *name = json_text(cli->arena, labels, STACK_PROJECT_LABEL);
+
+		if (*name && !slice_of(labels_get(&files, name)).len &&
+		    fits_name_filters(cli->arena, &o->rows.filter, name))
+			files = labels_with(cli->arena, &files, name,
+					    json_text(cli->arena, labels, PROJECT_FILES_LABEL));
+	}
+	rows_init(&rows, cli->arena, columns, 3);
+	for (uint32_t i = 0; i < files.count; i++) {
+		p.name = files.items[i].key;
+		if (project_take_state(&p, &msg) < 0 ||
+		    project_tasks(&p, cli->arena, 0, &tasks, &msg) < 0)
+			return cli_failed(cli, &msg);
+		const char *cells[] = { p.name, count_project_states(&p, &tasks, o->all > 0),
+					files.items[i].value };
+
+		if (*cells[1])
+			memcpy((void *)rows_add(&rows), (const void *)cells, sizeof(cells));
+	}
+	return print_overview(cli, &rows, form, 1);
+}
+
+/* Returns the driver with which these services mount a volume. */
+static const char *find_volume_driver(const struct list *services, const char *name)
+{
+	for (uint32_t i = 0; i < services->count; i++) {
+		const struct service *s = *LIST_AT(services, const struct service *, i);
+		const struct list *mounts = &s->spec.task_template.container_spec->mounts;
+
+		for (uint32_t k = 0; k < mounts->count; k++) {
+			const struct mount *m = LIST_AT(mounts, struct mount, k);
+			const struct driver_config *d =
+				m->volume_options ? m->volume_options->driver : NULL;
+
+			if (slice_is(slice_of(m->source), name) && d && d->name)
+				return d->name;
+		}
+	}
+	return "local";
+}
+
+int overview_volumes(struct cli *cli)
+{
+	static const struct column columns[] = { { "DRIVER", "Driver" },
+						 { "VOLUME NAME", "Name" },
+						 { "NODE", "Node" } };
+	const struct strings keys = project_arguments(cli);
+	struct strings names = { NULL, 0 };
+	struct errmsg msg = { "" };
+	const struct json *all;
+	struct list services;
+	enum rows_form form;
+	struct project p;
+	struct rows rows;
+
+	if (rows_form(cli->options, &form, &msg) < 0)
+		return cli_usage(cli, "%s", msg.text);
+	if (project_open(cli, &keys, &p, &services, &msg) < 0 ||
+	    cli_get(cli, cli->arena, "/swarm/volumes", &all, &msg) < 0)
+		return cli_failed(cli, &msg);
+	const unsigned first = form == ROWS_QUIET;
+
+	if (!keys.count)
+		names = p.stack.volumes;
+	down_add_volumes(&p, &services, VOLUMES_NAMED, &names);
+	rows_init(&rows, cli->arena, columns + first, 3 - first);
+	for (const struct json *e = json_first(all); e; e = json_next(e)) {
+		const char *name = json_text(cli->arena, e, "Name");
+		const char *cells[] = { find_volume_driver(&services, name), name,
+					json_text(cli->arena, e, "Host") };
+
+		if (down_has_volume(&names, name))
+			memcpy((void *)rows_add(&rows), (const void *)(cells + first),
+			       (3 - first) * sizeof(*cells));
+	}
+	return print_overview(cli, &rows, form, 0);
+}
+
+int overview_version(struct cli *cli)
+{
+	const struct overview_options *o = cli->options;
+	const char *format = o->rows.format ? o->rows.format : "pretty";
+
+	if (o->is_short > 0)
+		cli_printf(cli, CLI_OUT, FOLLOWED_VERSION "\n");
+	else if (strcmp(format, "json") == 0)
+		cli_printf(cli, CLI_OUT,
+			   "{\"version\":\"v" FOLLOWED_VERSION "\",\"swarmbox\":\"%s\"}\n",
+			   version_text);
+	else if (strcmp(format, "pretty") == 0)
+		cli_printf(cli, CLI_OUT,
+			   "Docker Compose version v" FOLLOWED_VERSION " (compatible: swarmbox)\n");
+	else
+		return cli_usage(cli, "--format is pretty or json");
+	return 0;
+}

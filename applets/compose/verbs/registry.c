@@ -1,0 +1,127 @@
+/* `compose pull` and `push`, with the manager's engine. The next `up` rolls out what it has. */
+#include <string.h>
+
+#include "applets/compose/verbs/verbs.h"
+#include "codec/yaml.h"
+#include "docker/reference.h"
+
+static int choose_registry_members(struct cli *cli, struct project *p, struct errmsg *msg)
+{
+	const struct registry_options *o = cli->options;
+	const struct strings keys = project_arguments(cli);
+	int err = project_load(cli, PROJECT_WHOLE, &keys, p, msg);
+
+	p->is_quiet |= o->quiet > 0;
+	return err < 0 ? err : project_choose(p, &keys, o->with_dependencies > 0, msg);
+}
+
+/* Returns the line of progress for an image that is not pulled, or NULL. */
+static const char *find_pull_skip(struct project *p, struct member *m)
+{
+	const struct registry_options *o = p->cli->options;
+	const struct yaml *service = yaml_get(yaml_get(p->stack.tree, "services"), m->details->key);
+	int policy = yaml_get(service, "pull_policy") ? m->details->pull : PULL_ALWAYS;
+	struct errmsg ignored = { "" };
+
+	policy = o->policy.given ? (int)o->policy.value : policy;
+	if (!m->details->has_own_image)
+		return "Skipped No image to be pulled";
+	if (policy == PULL_NEVER || policy == PULL_BUILD)
+		return "Skipped";
+	if (m->details->build && o->skips_buildable > 0)
+		return "Skipped Image can be built";
+	if (policy == PULL_MISSING &&
+	    !slice_is(slice_of(strrchr(m->container->image, ':')), ":latest") &&
+	    images_inspect(p, m, &ignored) == 0 && m->image)
+		return "Skipped Image is already present locally";
+	return NULL;
+}
+
+/* Returns 1 if the error fails the command; else prints it as a warning. */
+static int is_registry_fatal(const struct project *p, const struct member *m, int is_forgiven,
+			     struct errmsg *msg)
+{
+	errmsg_prefix(msg, 0, "%s", m->details->key);
+	if (is_forgiven)
+		cli_printf(p->cli, CLI_ERR, "warning: %s\n", msg->text);
+	return !is_forgiven;
+}
+
+int registry_pull(struct cli *cli)
+{
+	const struct registry_options *o = cli->options;
+	struct strings pulled = { NULL, 0 };
+	struct errmsg msg = { "" };
+	const char *unbuilt = "";
+	struct project p;
+	int status = 0;
+
+	if (choose_registry_members(cli, &p, &msg) < 0)
+		return cli_failed(cli, &msg);
+	for (struct member *m = p.members; m < p.members + p.count; m++) {
+		if (!m->is_chosen || strings_have(&pulled, m->container->image))
+			continue;
+		const char *skip = find_pull_skip(&p, m);
+
+		if (skip)
+			project_tell(&p, "Image", labels_get(&m->spec->labels, STACK_IMAGE_LABEL),
+				     skip);
+		else if (images_pull(&p, m, p.is_quiet, &msg) == 0)
+			pulled = strings_with(cli->arena, &pulled, m->container->image);
+		else if (is_registry_fatal(&p, m, o->forgives > 0 || m->details->build, &msg))
+			status = cli_failed(cli, &msg);
+		else if (m->details->build)
+			unbuilt = arena_printf(cli->arena, "%s %s", unbuilt, m->details->key);
+	}
+	if (*unbuilt)
+		cli_printf(cli, CLI_ERR,
+			   "warning: Some service image(s) must be built from source by running: "
+			   "swarmbox compose build%s\n",
+			   unbuilt);
+	return status;
+}
+
+static int push_tagged_image(struct project *p, const char *name, struct errmsg *msg)
+{
+	struct arena *a = p->cli->arena;
+
+	if (!reference_is_valid(slice_of(name)) || strchr(name, '@'))
+		return errmsg_set(msg, ERR_INVALID, "\"%s\" is not a name with a tag", name);
+	const char *image = reference_familiar(a, name), *colon = strrchr(image, ':');
+	const char *login = images_login_header(p->cli, image);
+	struct cli_request r = {
+		.path = arena_printf(a, "/images/%.*s/push?tag=%s", (int)(colon - image), image,
+				     colon + 1),
+		.registry_auth = login ? login : "e30=", /* the engine needs at least {} */
+	};
+
+	project_tell(p, "Image", name, "Pushing");
+	if (images_post(p->cli, &r, NULL, p->is_quiet, msg) < 0)
+		return ERR_IO;
+	project_tell(p, "Image", name, "Pushed");
+	return 0;
+}
+
+int registry_push(struct cli *cli)
+{
+	const struct registry_options *o = cli->options;
+	struct errmsg msg = { "" };
+	struct project p;
+
+	if (choose_registry_members(cli, &p, &msg) < 0)
+		return cli_failed(cli, &msg);
+	for (const struct member *m = p.members; m < p.members + p.count; m++) {
+		struct strings tags = { NULL, 0 };
+
+		if (m->is_chosen && m->details->build && m->details->has_own_image)
+			tags = strings_with(cli->arena, &m->details->build->tags,
+					    m->container->image);
+		else if (m->is_chosen)
+			project_tell(&p, "Image", m->container->image, "Skipped");
+		for (uint32_t i = 0; i < tags.count; i++)
+			if (push_tagged_image(&p, tags.items[i], &msg) < 0 &&
+			    is_registry_fatal(&p, m, o->forgives > 0, &msg))
+				return cli_failed(cli, &msg);
+	}
+	return 0;
+}

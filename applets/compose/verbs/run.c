@@ -1,0 +1,288 @@
+/* `compose run`: a service of its own with one task (ONE_OFF_LABEL), prepared as `up` would. It has
+ * the same volumes and folders, so it runs where they are; but no name, port, address or route that
+ * would bring it the service's traffic. */
+#include <string.h>
+
+#include "applets/compose/up.h"
+#include "applets/compose/verbs/verbs.h"
+#include "applets/stack/dotenv.h"
+#include "codec/yaml.h"
+#include "crypt/sha256.h"
+#include "model/settings.h"
+
+/* How long the managers keep the end of a `run --rm` for a client that reads slowly. */
+#define REMOVE_AFTER "30s"
+
+static void put_typed_list(struct json_writer *w, const char *key, const struct strings *list)
+{
+	if (!list->count)
+		return;
+	json_write_key(w, key);
+	json_write_strings(w, list->items, list->count);
+}
+
+static const char *find_run_variable(void *cli, const char *name)
+{
+	return ((struct cli *)cli)->env(cli, name);
+}
+
+/* Gives the variables of --env-from-file, and then those of --env. */
+static int read_run_variables(struct cli *cli, struct strings *env, struct errmsg *msg)
+{
+	const struct one_off_options *o = cli->options;
+	struct map values;
+	struct dotenv file = { .arena = cli->arena,
+			       .outside = { cli, find_run_variable, DIALECT_COMPOSE },
+			       .values = &values };
+	struct buf text;
+	int err = 0;
+
+	map_init(&values);
+	buf_init(&text, CLI_FILE_MAX);
+	for (uint32_t i = 0; i < o->env_files.count && err == 0; i++) {
+		file.path = o->env_files.items[i];
+		buf_reset(&text);
+		err = cli->read_file(cli, file.path, CLI_FILE_MAX, &text, msg);
+		if (err == 0)
+			err = dotenv_read(&file, buf_slice(&text), msg);
+	}
+	for (uint32_t i = 0; i < file.warnings.count; i++)
+		cli_printf(cli, CLI_ERR, "warning: %s\n", file.warnings.items[i]);
+	env->items = arena_array(cli->arena, values.count + o->env.count + 1, sizeof(char *));
+	for (struct map_entry *e = map_first(&values); e; e = map_next(e))
+		env->items[env->count++] = arena_printf(cli->arena, "%.*s=%s", SLICE_ARGS(e->key),
+							(const char *)e->value);
+	for (uint32_t i = 0; i < o->env.count; i++)
+		env->items[env->count++] = o->env.items[i];
+	buf_wipe(&text);
+	map_done(&values);
+	return err;
+}
+
+/* Returns the options as a compose file, so that the loader reads and checks them. */
+static struct slice write_typed_options(struct cli *cli, const struct strings *env)
+{
+	const struct one_off_options *o = cli->options;
+	struct strings volumes = { NULL, 0 };
+	struct json_writer w;
+	struct slice text;
+	struct buf out;
+
+	for (uint32_t i = 0; i < o->volumes.count; i++) {
+		const char *v = o->volumes.items[i];
+
+		/* A relative path begins here, and not in the project's folder. */
+		volumes = strings_with(
+			cli->arena, &volumes,
+			*v == '.' ? arena_printf(cli->arena, "%s/%s", cli->folder(cli), v) : v);
+	}
+	buf_init(&out, YAML_TEXT_MAX);
+	json_begin(&w, &out);
+	json_open_object(&w);
+	json_write_key(&w, "services");
+	json_open_object(&w);
+	json_write_key(&w, cli->args[0]);
+	json_open_object(&w);
+	put_typed_list(&w, "environment", env);
+	put_typed_list(&w, "labels", &o->labels);
+	put_typed_list(&w, "volumes", &volumes);
+	put_typed_list(&w, "cap_add", &o->cap_add);
+	put_typed_list(&w, "cap_drop", &o->cap_drop);
+	if (o->entrypoint)
+		json_put_str(&w, "entrypoint", o->entrypoint);
+	if (o->has_service_ports <= 0) {
+		json_write_key(&w, "ports");
+		buf_add_str(&out, " !override ");
+		json_write_strings(&w, o->ports.items, o->ports.count);
+	}
+	for (int i = 0; i < 3; i++)
+		json_close_object(&w);
+	text = arena_copy(cli->arena, buf_slice(&out));
+	buf_wipe(&out);
+	return text;
+}
+
+static void apply_run_command(struct cli *cli, struct container_spec *c, int has_tty)
+{
+	const struct one_off_options *o = cli->options;
+	const struct strings words = project_arguments(cli);
+
+	if (words.count > 1 || o->entrypoint)
+		c->args = (struct strings){ words.items + 1, words.count - 1 };
+	c->user = o->user ? o->user : c->user;
+	c->dir = o->working_dir ? o->working_dir : c->dir;
+	c->tty = has_tty;
+	c->open_stdin = o->interactive >= 0;
+}
+
+/* With the service's own secrets, a changed file would replace its running tasks. */
+static void own_one_off_payloads(struct project *p, const struct member *m, enum payload_kind kind)
+{
+	const struct list *used =
+		kind == PAYLOAD_SECRET ? &m->container->secrets : &m->container->configs;
+	struct payload_reference *references = used->items;
+	struct arena *a = p->cli->arena;
+
+	for (uint32_t i = 0; i < p->stack.payloads[kind].count; i++) {
+		struct stack_payload *one =
+			LIST_AT(&p->stack.payloads[kind], struct stack_payload, i);
+		const char *name = stack_fit_name(a, arena_printf(a, "%s-%u", m->spec->name, i));
+
+		if (one->external)
+			continue;
+		for (uint32_t k = 0; k < used->count; k++)
+			if (strcmp(references[k].name, one->spec.name) == 0)
+				references[k].name = name;
+		one->spec.name = name;
+		one->spec.labels = labels_with(a, &one->spec.labels, ONE_OFF_LABEL, m->spec->name);
+	}
+}
+
+static void shun_services_traffic(struct arena *a, struct member *m, int uses_aliases)
+{
+	static const char *const fixed[] = { IP_OPTION, IP6_OPTION, MAC_OPTION };
+	const struct list *networks = &m->spec->task_template.networks;
+	const struct list *ports = &m->spec->endpoint_spec->ports;
+	const struct labels labels = m->container->labels;
+
+	for (uint32_t i = 0; i < networks->count; i++) {
+		struct network_target *t = LIST_AT(networks, struct network_target, i);
+
+		if (!uses_aliases)
+			t->aliases.count = 0;
+		for (size_t k = 0; k < sizeof(fixed) / sizeof(*fixed); k++)
+			t->driver_opts = labels_without(a, &t->driver_opts, fixed[k]);
+	}
+	for (uint32_t i = 0; i < labels.count; i++) {
+		const char *key = labels.items[i].key;
+		const struct setting *s = settings_find(key, SETTING_OF_CONTAINER);
+
+		if ((s && s->type == SETTING_ROUTES) || slice_has_prefix(slice_of(key), "traefik."))
+			m->container->labels = labels_without(a, &m->container->labels, key);
+	}
+	/* In the mesh, the service would keep its ports after its task has ended. */
+	for (uint32_t i = 0; i < ports->count; i++)
+		LIST_AT(ports, struct port_config, i)->publish_mode = PUBLISH_HOST;
+	m->spec->endpoint_spec->mode = ENDPOINT_DNSRR;
+}
+
+static void label_one_off(const struct project *p, struct member *m)
+{
+	const struct one_off_options *o = p->cli->options;
+	const struct label both[] = {
+		{ STACK_LABEL, p->name },
+		{ STACK_PROJECT_LABEL, p->name },
+		{ STACK_SERVICE_LABEL, m->details->key },
+		{ PROJECT_ONE_OFF_LABEL, "True" },
+	};
+	const char *sources = labels_get(&m->spec->labels, SOURCES_LABEL);
+	struct labels *own = &m->spec->labels, *inner = &m->container->labels;
+	struct arena *a = p->cli->arena;
+
+	*own = labels_with(a, &(struct labels){ NULL, 0 }, STACK_IMAGE_LABEL,
+			   labels_get(own, STACK_IMAGE_LABEL));
+	for (size_t i = 0; i < sizeof(both) / sizeof(*both); i++) {
+		*own = labels_with(a, own, both[i].key, both[i].value);
+		*inner = labels_with(a, inner, both[i].key, both[i].value);
+	}
+	*own = labels_with(a, own, PROBE_LABEL, "off");
+	if (sources)
+		*own = labels_with(a, own, SOURCES_LABEL, sources);
+	if (o->removes > 0)
+		*own = labels_with(a, own, ONE_OFF_REMOVE_LABEL,
+				   o->up.detach > 0 ? "2s" : REMOVE_AFTER);
+	*inner = labels_with(a, inner, ONE_OFF_LABEL, "true");
+	*inner = labels_with(a, inner, RESTART_LABEL, "in-place");
+}
+
+static const char *name_one_off(const struct project *p, const char *key)
+{
+	const struct one_off_options *o = p->cli->options;
+	struct arena *a = p->cli->arena;
+	uint8_t hash[SHA256_LEN];
+	char hex[SHA256_HEX];
+
+	sha256(slice_of(arena_printf(a, "%lld", (long long)p->cli->wall_ns(p->cli))), hash);
+	sha256_hex(hash, hex);
+	return stack_fit_name(a, o->name ? o->name :
+					   arena_printf(a, "%s-%s-run-%.12s", p->name, key, hex));
+}
+
+/* Turns the prepared member into the one-off service, and returns the stack of that alone. */
+static struct stack make_one_off(struct up *u, const char *name)
+{
+	struct project *p = &u->project;
+	const struct one_off_options *o = p->cli->options;
+	struct arena *a = p->cli->arena;
+	struct member *m = u->one_off;
+
+	for (struct member *other = p->members; other < p->members + p->count; other++)
+		other->is_chosen = other == m;
+	m->spec->name = name;
+	m->spec->mode =
+		(struct service_mode){ .replicated = arena_new(a, sizeof(struct replicated_mode)) };
+	*m->spec->task_template.restart_policy =
+		(struct restart_policy){ .condition = RESTART_NONE };
+	m->after->count = m->details->started.count = 0;
+	m->details->is_stopped = o->up.detach <= 0;
+	label_one_off(p, m);
+	shun_services_traffic(a, m, o->uses_aliases > 0);
+	own_one_off_payloads(p, m, PAYLOAD_SECRET);
+	own_one_off_payloads(p, m, PAYLOAD_CONFIG);
+	return project_chosen_stack(p);
+}
+
+static int check_one_off(struct up *u, const char *name)
+{
+	if (u->host.level < IN_PLACE_LEVEL)
+		return errmsg_set(
+			&u->msg, ERR_UNSUPPORTED,
+			"this needs level %d: upgrade all nodes, or see 'swarmbox health'",
+			IN_PLACE_LEVEL);
+	for (const struct json *e = json_first(u->project.state.services); e; e = json_next(e))
+		if (slice_is(json_string(json_get(json_get(e, "Spec"), "Name")), name))
+			return errmsg_set(&u->msg, ERR_EXISTS,
+					  "the name %s is in use: choose another, or run "
+					  "'swarmbox service rm %s'",
+					  name, name);
+	return 0;
+}
+
+int run_one_off(struct cli *cli)
+{
+	const struct one_off_options *o = cli->options;
+	struct strings key = project_arguments(cli), env = { NULL, 0 };
+	struct up u = { .o = o->up };
+	struct project *p = &u.project;
+	uint64_t size;
+	int types = cli->window(cli, &size, &size), asked = o->no_tty ? -o->no_tty : o->tty, status;
+
+	key.count = 1;
+	if (o->has_service_ports > 0 && o->ports.count)
+		return cli_usage(cli, "--service-ports and --publish exclude each other");
+	if (asked > 0 && o->interactive >= 0 && o->up.detach <= 0 && !types)
+		return cli_fail(cli, "cannot attach stdin to a TTY-enabled container because "
+				     "stdin is not a terminal: use -T");
+	if (read_run_variables(cli, &env, &u.msg) < 0 ||
+	    project_load_typed(cli, PROJECT_WHOLE, &key, write_typed_options(cli, &env), p,
+			       &u.msg) < 0)
+		return cli_failed(cli, &u.msg);
+	const char *name = name_one_off(p, cli->args[0]);
+
+	p->is_quiet |= o->quiet > 0;
+	u.one_off = project_member(p, slice_of(cli->args[0]));
+	if (up_check(&u, &key) < 0 || check_one_off(&u, name) < 0)
+		return cli_failed(cli, &u.msg);
+	project_mute(p, 1);
+	status = up_deploy(&u);
+	if (status == 0)
+		status = up_wait(&u);
+	project_mute(p, 0);
+	if (status != 0 || cli->wait(cli, 0))
+		return status ? status : PROJECT_INTERRUPTED;
+	apply_run_command(cli, u.one_off->container, asked ? asked > 0 : types && cli->out_is_tty);
+	const struct stack stack = make_one_off(&u, name);
+
+	project_tell(p, "Container", name, "Creating");
+	return p->is_dry ? 0 : follow_one_off(p, u.one_off, &stack);
+}

@@ -1,0 +1,215 @@
+/* The commands that stop, start, await and remove a project's containers. They act on the stored
+ * services, so they need no files. */
+#include <string.h>
+
+#include "applets/compose/up.h"
+#include "applets/compose/verbs/verbs.h"
+
+static int restarts_with_other(const struct service *s, const struct service *other)
+{
+	for (struct slice rest = slice_of(labels_get(&s->spec.labels, PROJECT_RESTARTS_LABEL));
+	     rest.len;)
+		if (slice_is(slice_cut(&rest, ','), other->spec.name))
+			return 1;
+	return 0;
+}
+
+/* A start takes its dependencies along, and a restart the dependents that ask for it. The list has
+ * room for all services. */
+static void add_related_services(const struct project *p, enum wish_kind kind,
+				 struct list *services)
+{
+	const struct service **all = services->items;
+
+	for (uint32_t i = 0; i < services->count; i++)
+		for (const struct service *s = p->services; s < p->services + p->service_count; s++)
+			if ((kind == WISH_START ? wishes_depends_on(all[i], s) :
+						  restarts_with_other(s, all[i])) &&
+			    !project_lists_service(services, s))
+				all[services->count++] = s;
+}
+
+/* Checks all services before the first wish. names: of those that got it. */
+static int wish_for_services(struct wishes *w, const struct list *services, struct strings *names,
+			     struct errmsg *msg)
+{
+	const struct project *p = w->project;
+
+	for (uint32_t i = 0; i < services->count; i++) {
+		const struct service *s = *LIST_AT(services, const struct service *, i);
+
+		if (s->job_status) {
+			cli_printf(p->cli, CLI_ERR, "warning: %s is a job, and stays as it is\n",
+				   project_key_of(p, s));
+			continue;
+		}
+		if (!in_place_is_set(&s->spec.task_template))
+			return errmsg_set(
+				msg, ERR_UNSUPPORTED,
+				"service %s does not keep its containers yet: run 'swarmbox "
+				"compose up -d' once, after all nodes are upgraded",
+				project_key_of(p, s));
+		wishes_add(w, s);
+		*names = strings_with(p->cli->arena, names, s->spec.name);
+	}
+	return wishes_finish(w, msg);
+}
+
+static int change_states(struct cli *cli, enum wish_kind kind)
+{
+	const struct states_options *o = cli->options;
+	struct strings keys = project_arguments(cli), names = { NULL, 0 };
+	struct errmsg msg = { "" };
+	struct list services;
+	struct project p;
+	struct wishes w = { .project = &p, .kind = kind, .timeout = o->timeout };
+
+	if (project_open(cli, &keys, &p, &services, &msg) < 0)
+		return cli_failed(cli, &msg);
+	if (kind == WISH_START && !services.count)
+		return cli_fail(cli, "project %s has no container to start: use 'up -d'", p.name);
+	if (kind != WISH_STOP && o->no_deps <= 0)
+		add_related_services(&p, kind, &services);
+	const struct progress_goal goal = up_goal(&p, &o->wait_timeout);
+
+	w.limit_ms = goal.timeout_ms;
+	if (wish_for_services(&w, &services, &names, &msg) < 0)
+		return cli_failed(cli, &msg);
+	return o->wait <= 0 || p.is_dry ? 0 :
+					  progress_wait_for(cli, names.items, names.count, &goal);
+}
+
+int states_stop(struct cli *cli)
+{
+	return change_states(cli, WISH_STOP);
+}
+
+int states_start(struct cli *cli)
+{
+	return change_states(cli, WISH_START);
+}
+
+int states_restart(struct cli *cli)
+{
+	return change_states(cli, WISH_RESTART);
+}
+
+/* Returns the exit status, and prints the ends, once all these services rest; until then -1. */
+static int report_awaited_ends(const struct project *p, const struct list *services,
+			       const struct list *tasks)
+{
+	const struct service *const *all = services->items;
+	int status = 0;
+
+	for (uint32_t i = 0; i < services->count; i++)
+		if (!wishes_all_rest(all[i], tasks))
+			return -1;
+	for (uint32_t i = 0; i < services->count; i++) {
+		for (const struct task *t = NULL; project_next_task(tasks, all[i], &t);) {
+			const struct container_status *c = t->status.container_status;
+
+			if (!task_is_active(t) && t != project_last_task(tasks, all[i]))
+				continue;
+			cli_printf(p->cli, CLI_OUT, "container \"%s\" exited with status code %d\n",
+				   rows_id(p->cli->arena, c ? c->container_id : NULL, 1),
+				   wishes_exit_code(t));
+			status = status ? status : wishes_exit_code(t);
+		}
+	}
+	return status;
+}
+
+int states_wait(struct cli *cli)
+{
+	const struct states_options *o = cli->options;
+	struct strings keys = project_arguments(cli);
+	uint64_t begin_ms = cli->now_ms(cli);
+	struct errmsg msg = { "" };
+	struct list services, tasks;
+	struct project p;
+	struct arena a;
+	int status, err;
+
+	if (project_open(cli, &keys, &p, &services, &msg) < 0)
+		return cli_failed(cli, &msg);
+	if (!services.count)
+		return cli_fail(cli, "no containers for project \"%s\": use 'up -d'", p.name);
+	arena_init(&a);
+	do {
+		arena_reset(&a);
+		err = project_tasks(&p, &a, 0, &tasks, &msg);
+		status = err < 0 ? cli_failed(cli, &msg) :
+				   report_awaited_ends(&p, &services, &tasks);
+	} while (status < 0 && !wishes_pause(cli, begin_ms));
+	arena_done(&a);
+	if (status < 0)
+		return PROJECT_INTERRUPTED;
+	p.has_files = 0; /* so all its services go */
+	if (err == 0 && o->downs > 0 &&
+	    down_project(&p, &(struct strings){ NULL, 0 },
+			 &(struct down_options){ .remove_orphans = OPTION_YES }) != 0)
+		return CLI_FAILED;
+	return status;
+}
+
+int states_remove(struct cli *cli)
+{
+	const struct states_options *o = cli->options;
+	struct strings keys = project_arguments(cli), stopped = { NULL, 0 };
+	struct list services, tasks, doomed = { NULL, 0 };
+	struct errmsg msg = { "" };
+	const char *names = "";
+	struct project p;
+	struct wishes stop = { .project = &p, .kind = WISH_STOP };
+
+	if (project_open(cli, &keys, &p, &services, &msg) < 0 ||
+	    (o->stops > 0 && o->force <= 0 &&
+	     wish_for_services(&stop, &services, &stopped, &msg) < 0) ||
+	    project_tasks(&p, cli->arena, 0, &tasks, &msg) < 0)
+		return cli_failed(cli, &msg);
+	for (uint32_t i = 0; i < services.count; i++) {
+		const struct service *s = *LIST_AT(&services, const struct service *, i);
+		const struct task *last = project_last_task(&tasks, s);
+
+		if (!last || (o->stops <= 0 && (s->job_status || !wishes_all_rest(s, &tasks))))
+			continue;
+		project_add_service(&p, &doomed, s);
+		names = arena_printf(cli->arena, "%s%s%s", names, *names ? ", " : "",
+				     project_container_name(&p, s, last));
+	}
+	if (!doomed.count) {
+		cli_printf(cli, CLI_ERR, "No stopped containers\n");
+		return 0;
+	}
+	cli_printf(cli, CLI_OUT, "Going to remove %s\n", names);
+	if (o->force <= 0 && !p.edge->confirm())
+		return 0;
+	project_mute(&p, 1);
+	const int status =
+		down_services(&p, &doomed, &(struct down_options){ .volumes = o->volumes });
+
+	project_mute(&p, 0);
+	return status;
+}
+
+int states_create(struct cli *cli)
+{
+	struct up_options o = *(const struct up_options *)cli->options;
+	const struct strings keys = project_arguments(cli);
+
+	o.no_start = OPTION_YES;
+	return up_services(cli, &o, &keys);
+}
+
+int states_scale(struct cli *cli)
+{
+	struct up_options o = *(const struct up_options *)cli->options;
+	struct strings keys = project_arguments(cli);
+
+	o.detach = OPTION_YES;
+	o.scales = project_arguments(cli);
+	for (uint32_t i = 0; i < keys.count; i++)
+		keys.items[i] = arena_str(
+			cli->arena, (struct slice){ keys.items[i], strcspn(keys.items[i], "=") });
+	return up_services(cli, &o, &keys);
+}

@@ -1,0 +1,54 @@
+/* verbs.h - commands about a project's services. Pure. Each returns its exit status.
+ *
+ *	states.c	stop, start, restart, wait, rm; create and scale, which are kinds of `up`
+ *	run.c		makes a one-off service; follow.c: connects the user with its task
+ *	registry.c	pull, push
+ *	overview.c	ls, volumes, version
+ */
+#ifndef SB_COMPOSE_VERBS_VERBS_H
+#define SB_COMPOSE_VERBS_VERBS_H
+#include "applets/compose/private.h"
+
+struct states_options {
+	int no_deps, wait, downs, force, stops, volumes;
+	struct option_number timeout, wait_timeout;
+};
+
+int states_stop(struct cli *cli);
+int states_start(struct cli *cli);
+int states_restart(struct cli *cli);
+int states_wait(struct cli *cli);
+int states_remove(struct cli *cli);
+/* These two have struct up_options. */
+int states_create(struct cli *cli);
+int states_scale(struct cli *cli);
+
+struct one_off_options {
+	struct up_options up; /* first, so that the rows of `up` fit */
+	struct strings env, env_files, labels, volumes, ports, cap_add, cap_drop;
+	const char *name, *user, *working_dir, *entrypoint;
+	int removes, interactive, tty, no_tty, uses_aliases, has_service_ports, quiet;
+};
+
+int run_one_off(struct cli *cli);
+/* Creates the one-off member's service by `stack`, starts its task, and unless that is detached,
+ * passes input, output and signals on until its end. */
+int follow_one_off(struct project *p, const struct member *m, const struct stack *stack);
+
+struct registry_options {
+	int quiet, with_dependencies, forgives, skips_buildable, unused;
+	struct option_number policy; /* enum stack_pull */
+};
+
+int registry_pull(struct cli *cli);
+int registry_push(struct cli *cli);
+
+struct overview_options {
+	struct rows_options rows;
+	int all, is_short;
+};
+
+int overview_projects(struct cli *cli);
+int overview_volumes(struct cli *cli);
+int overview_version(struct cli *cli);
+#endif

@@ -1,0 +1,334 @@
+/* Implements wishes.h. */
+#include "applets/compose/wishes.h"
+#include <string.h>
+#include "applets/cli/progress.h"
+
+enum { PAUSE_MIN_MS = 5, PAUSE_SHARE = 25 }; /* a pause is that part of the time so far */
+
+struct wish_entry {
+	const struct service *service;
+	enum { ENTRY_WAITS, ENTRY_SENT, ENTRY_DONE } state;
+	uint64_t moved_ms; /* when none of its tasks last waited for a node or a volume */
+	uint64_t serial; /* of its wish, which reaches the tasks a moment later */
+	uint32_t met; /* so many of its dependencies have come far enough */
+	struct strings running; /* ids of the tasks that a start has found running */
+};
+
+int wishes_pause(struct cli *cli, uint64_t begin_ms)
+{
+	uint64_t ms = PAUSE_MIN_MS + (cli->now_ms(cli) - begin_ms) / PAUSE_SHARE;
+
+	return cli->wait(cli, ms < PROGRESS_POLL_MAX_MS ? ms : PROGRESS_POLL_MAX_MS);
+}
+
+int wishes_depends_on(const struct service *s, const struct service *other)
+{
+	for (uint32_t i = 0; i < s->start_after.count; i++) {
+		struct slice how = slice_of(s->start_after.items[i]);
+
+		if (slice_is(slice_cut(&how, ':'), other->spec.name))
+			return 1;
+	}
+	return 0;
+}
+
+int wishes_is_resting(const struct task *t)
+{
+	return task_is_dead(t) || !task_is_active(t) || in_place_has_ended(t) ||
+	       (in_place_is_stopped(t) && (!t->status.run || !in_place_is_pending(t)));
+}
+
+int wishes_all_rest(const struct service *s, const struct list *tasks)
+{
+	for (const struct task *t = NULL; project_next_task(tasks, s, &t);)
+		if (!wishes_is_resting(t))
+			return 0;
+	return 1;
+}
+
+int wishes_exit_code(const struct task *t)
+{
+	const struct container_status *c = t->status.container_status;
+
+	if (t->status.run && t->status.run->ended_at && (!task_is_dead(t) || in_place_has_ended(t)))
+		return (uint8_t)t->status.run->exit_code;
+	if (c && c->exit_code)
+		return (uint8_t)c->exit_code;
+	return t->status.state != TASK_COMPLETE;
+}
+
+static int read_service_again(struct cli *cli, const struct service *s, struct service *now,
+			      struct errmsg *msg)
+{
+	const struct json *found;
+	int err = cli_get(cli, cli->arena, cli_path(cli->arena, "/services/%s", s->meta.id), &found,
+			  msg);
+
+	return err < 0 ? err : model_decode(cli->arena, &service_table, MODEL_API, found, now, msg);
+}
+
+int wishes_scale(struct cli *cli, const struct service *s, uint64_t replicas, struct errmsg *msg)
+{
+	const char *path = cli_path(cli->arena, "/services/%s", s->meta.id);
+	int err = ERR_STALE;
+
+	for (int i = 0; i < CLI_STALE_TRIES && err == ERR_STALE; i++) {
+		struct service now;
+
+		if (read_service_again(cli, s, &now, msg) < 0)
+			return ERR_IO;
+		now.spec.mode.replicated = &(struct replicated_mode){ &replicas };
+		err = cli_send(cli, "POST",
+			       arena_printf(cli->arena, "%s/update?version=%llu", path,
+					    (unsigned long long)now.meta.version),
+			       plan_encode(cli->arena, &service_spec_table, &now.spec), msg);
+	}
+	return err;
+}
+
+void wishes_add(struct wishes *w, const struct service *s)
+{
+	struct list *all = &w->entries;
+
+	all->items = arena_grow(w->project->cli->arena, all->items, all->count,
+				sizeof(struct wish_entry));
+	*LIST_AT(all, struct wish_entry, all->count++) = (struct wish_entry){ .service = s };
+}
+
+int wishes_are_open(const struct wishes *w, const struct service *s)
+{
+	const struct wish_entry *all = w->entries.items;
+
+	for (uint32_t i = 0; i < w->entries.count; i++)
+		if (strcmp(all[i].service->meta.id, s->meta.id) == 0)
+			return all[i].state != ENTRY_DONE;
+	return 0;
+}
+
+static void tell_of_wish(const struct wishes *w, const struct wish_entry *e,
+			 const struct list *tasks, const char *event)
+{
+	for (const struct task *t = NULL;
+	     project_next_task(tasks, e->service, &t) && !w->is_silent;)
+		if (task_is_active(t) && !strings_have(&e->running, t->meta.id))
+			project_tell_task(w->project, e->service, t, event);
+}
+
+static int fail_with_task(const struct wishes *w, const struct service *s, const struct task *t,
+			  struct errmsg *msg)
+{
+	const char *name = project_container_name(w->project, s, t);
+
+	if (t->status.err && *t->status.err && !task_has_begun(t))
+		return errmsg_set(msg, ERR_IO, "container %s: %s", name, t->status.err);
+	if (wishes_is_resting(t))
+		return errmsg_set(msg, ERR_IO, "container %s exited (%d): see its logs", name,
+				  wishes_exit_code(t));
+	return errmsg_set(msg, ERR_IO, "container %s is unhealthy: see 'swarmbox health'", name);
+}
+
+/* Returns 1 if a dependency is healthy, or has completed; 0 if it still may, or an error. */
+static int check_dependency(const struct wishes *w, const struct service *s, int must_complete,
+			    const struct list *tasks, struct errmsg *msg)
+{
+	const struct task *last = project_last_task(tasks, s);
+	const struct task_run *run = last ? last->status.run : NULL;
+
+	if (!last)
+		return s->spec.mode.replicated && s->spec.mode.replicated->replicas &&
+		       !*s->spec.mode.replicated->replicas;
+	if (task_has_succeeded(last) || (!must_complete && in_place_is_well(last))) {
+		tell_of_wish(w, &(struct wish_entry){ .service = s }, tasks,
+			     must_complete ? "Exited" : "Healthy");
+		return 1;
+	}
+	if (!(task_is_dead(last) && task_is_active(last)) &&
+	    (wishes_all_rest(s, tasks) ||
+	     (!must_complete && run && run->health == CHECKUP_UNHEALTHY) ||
+	     (run && run->activity == ACTIVITY_RESTARTING && run->restarts >= PROGRESS_ERRORS)))
+		return errmsg_prefix(msg, fail_with_task(w, s, last, msg),
+				     "dependency failed to start");
+	return 0;
+}
+
+/* Returns 1 if the entry's conditions hold, as far as the command is about these services. */
+static int check_conditions(const struct wishes *w, struct wish_entry *e, const struct list *tasks,
+			    struct errmsg *msg)
+{
+	const struct project *p = w->project;
+	const struct wish_entry *all = w->entries.items;
+
+	for (; e->met < e->service->start_after.count; e->met++) {
+		struct slice how = slice_of(e->service->start_after.items[e->met]);
+		struct slice name = slice_cut(&how, ':');
+		const struct member *m = project_find(p, name.data);
+		const struct service *s = m && m->is_chosen ? m->stored : NULL;
+		int holds = 1;
+
+		for (uint32_t i = 0; i < w->entries.count; i++)
+			if (slice_is(name, all[i].service->spec.name))
+				s = all[i].service;
+		if (s && !strings_have(&e->service->start_only, s->spec.name))
+			holds = check_dependency(w, s, how.len > 0, tasks, msg);
+		if (holds <= 0)
+			return holds;
+	}
+	return 1;
+}
+
+static int has_open_forerunner(const struct wishes *w, const struct wish_entry *e)
+{
+	const struct wish_entry *all = w->entries.items;
+
+	for (uint32_t i = 0; i < w->entries.count; i++)
+		if (all[i].state != ENTRY_DONE &&
+		    (w->kind == WISH_STOP ? wishes_depends_on(all[i].service, e->service) :
+					    wishes_depends_on(e->service, all[i].service)))
+			return 1;
+	return 0;
+}
+
+static int send_entrys_wish(const struct wishes *w, struct wish_entry *e, const struct list *tasks,
+			    struct errmsg *msg)
+{
+	static const char *const events[] = { "Starting", "Stopping", "Restarting" };
+	const struct service *s = e->service;
+	struct cli *cli = w->project->cli;
+	const char *path = cli_path(cli->arena, "/services/%s/%s", s->meta.id, wish_names[w->kind]);
+	struct service now;
+
+	for (const struct task *t = NULL; project_next_task(tasks, s, &t);)
+		if (w->kind == WISH_START && !wishes_is_resting(t))
+			e->running = strings_with(cli->arena, &e->running,
+						  arena_str(cli->arena, slice_of(t->meta.id)));
+	e->state = ENTRY_SENT;
+	e->moved_ms = cli->now_ms(cli);
+	tell_of_wish(w, e, tasks, events[w->kind]);
+	if (!in_place_is_set(&s->spec.task_template))
+		return wishes_scale(cli, s, 0, msg);
+	if (w->timeout.given)
+		path = arena_printf(cli->arena, "%s?t=%lld", path, (long long)w->timeout.value);
+	if (cli_send(cli, "POST", path, SLICE(""), msg) < 0 ||
+	    read_service_again(cli, s, &now, msg) < 0)
+		return ERR_IO;
+	e->serial = now.wish ? now.wish->serial : 0;
+	return 0;
+}
+
+static int has_fulfilled_wish(const struct wish_entry *e, const struct task *t)
+{
+	return t->status.run && t->status.run->fulfilled >= e->serial;
+}
+
+static int is_still_stopping(const struct wishes *w, const struct wish_entry *e,
+			     const struct task *t)
+{
+	if (!in_place_is_set(&t->spec))
+		return task_occupies_node(t) && t->desired_state != TASK_SHUTDOWN && !e->serial;
+	if (!task_is_active(t) || !task_occupies_node(t))
+		return 0;
+	return !has_fulfilled_wish(e, t) && (t->status.run || (!w->is_final && !t->status.err));
+}
+
+/* Returns 1 if the entry's wish is carried out, 0 if not yet, or an error. */
+static int check_sent_wish(const struct wishes *w, struct wish_entry *e, const struct list *tasks,
+			   struct errmsg *msg)
+{
+	const struct service *s = e->service;
+	const struct task *last = project_last_task(tasks, s), *stuck = NULL;
+	uint64_t now_ms = w->project->cli->now_ms(w->project->cli);
+	int is_done = 1;
+
+	for (const struct task *t = NULL; project_next_task(tasks, s, &t);) {
+		if (w->kind == WISH_STOP) {
+			is_done &= !is_still_stopping(w, e, t);
+			continue;
+		}
+		if (t->status.state >= TASK_FAILED && task_ended_badly(t) && !task_has_begun(t) &&
+		    t->wish && t->wish->serial >= e->serial)
+			return fail_with_task(w, s, t, msg);
+		if ((!task_is_active(t) && t != last) ||
+		    (has_fulfilled_wish(e, t) && task_has_begun(t)))
+			continue;
+		is_done = 0;
+		if (t->status.err || wishes_is_resting(t))
+			stuck = t;
+	}
+	if (!stuck)
+		e->moved_ms = now_ms;
+	else if (now_ms >= e->moved_ms + PROGRESS_STALL_MS ||
+		 (stuck->status.err && has_fulfilled_wish(e, stuck)))
+		return fail_with_task(w, s, stuck, msg);
+	return is_done;
+}
+
+static int step_with_tasks(struct wishes *w, const struct list *tasks, struct errmsg *msg)
+{
+	struct wish_entry *all = w->entries.items, *blocked = NULL;
+	int is_dry = w->project->is_dry, is_busy = 0, result = 0;
+
+	for (uint32_t i = 0; i < w->entries.count && result >= 0; i++) {
+		if (all[i].state != ENTRY_SENT)
+			continue;
+		result = is_dry ? 1 : check_sent_wish(w, &all[i], tasks, msg);
+		is_busy |= result == 0;
+		if (result <= 0)
+			continue;
+		all[i].state = ENTRY_DONE;
+		tell_of_wish(w, &all[i], tasks, w->kind == WISH_STOP ? "Stopped" : "Started");
+	}
+	for (uint32_t i = 0; i < w->entries.count && result >= 0; i++) {
+		if (all[i].state != ENTRY_WAITS)
+			continue;
+		if (has_open_forerunner(w, &all[i])) {
+			blocked = &all[i];
+			continue;
+		}
+		is_busy = 1;
+		result = is_dry || w->kind == WISH_STOP ? 1 :
+							  check_conditions(w, &all[i], tasks, msg);
+		if (result > 0)
+			result = send_entrys_wish(w, &all[i], tasks, msg);
+	}
+	/* Services of different deploys may wait for each other. */
+	if (result >= 0 && blocked && !is_busy)
+		return send_entrys_wish(w, blocked, tasks, msg);
+	return result < 0 ? result : !is_busy;
+}
+
+int wishes_step(struct wishes *w, struct errmsg *msg)
+{
+	struct list tasks;
+	struct arena a;
+	int result;
+
+	if (!w->entries.count)
+		return 1;
+	arena_init(&a);
+	/* After a deploy, a task of an older spec must not stand for its service. */
+	result = project_tasks(w->project, &a, w->project->count && w->kind == WISH_START, &tasks,
+			       msg);
+	if (result == 0)
+		result = step_with_tasks(w, &tasks, msg);
+	arena_done(&a);
+	if (result != 0)
+		w->entries.count = 0;
+	return result;
+}
+
+int wishes_finish(struct wishes *w, struct errmsg *msg)
+{
+	struct cli *cli = w->project->cli;
+	uint64_t begin_ms = cli->now_ms(cli);
+	int result = wishes_step(w, msg);
+
+	for (; result == 0; result = wishes_step(w, msg)) {
+		if (w->limit_ms && cli->now_ms(cli) >= begin_ms + w->limit_ms)
+			return errmsg_set(msg, ERR_TIMEOUT,
+					  "the services have not started in time");
+		if (wishes_pause(cli, begin_ms))
+			return errmsg_set(msg, ERR_UNAVAILABLE,
+					  "interrupted: run the command again to finish it");
+	}
+	return result < 0 ? result : 0;
+}

@@ -1,0 +1,41 @@
+/* wishes.h - stops, starts or restarts services in the order of depends_on. Pure.
+ *
+ * The managers store each wish (model/in_place.h), so it holds without this command. Services that
+ * do not depend on each other go at the same time. Errors are as in private.h.
+ */
+#ifndef SB_COMPOSE_WISHES_H
+#define SB_COMPOSE_WISHES_H
+#include "applets/compose/private.h"
+
+struct wishes {
+	struct project *project;
+	enum wish_kind kind;
+	struct option_number timeout; /* seconds until the kill */
+	uint64_t limit_ms; /* for wishes_finish; 0: none */
+	int is_silent; /* prints no progress */
+	int is_final; /* does not wait for tasks that have no container yet */
+	struct list entries; /* private, at first zero */
+};
+
+/* Adds a stored service. Unless it restarts in place, it stops by scaling to 0. */
+void wishes_add(struct wishes *w, const struct service *s);
+/* Returns 1 if the service was added, and its wish has yet to be carried out. */
+int wishes_are_open(const struct wishes *w, const struct service *s);
+/* Sends the wishes whose turn has come. Returns 1 when all are carried out, else 0 or an error:
+ * a start has failed, a dependency has, or a task has waited for a node for a minute. */
+int wishes_step(struct wishes *w, struct errmsg *msg);
+/* Steps until the end. Ctrl-C gives ERR_UNAVAILABLE. */
+int wishes_finish(struct wishes *w, struct errmsg *msg);
+/* Waits before the next look at the tasks: briefly at first. Returns 1 after Ctrl-C. */
+int wishes_pause(struct cli *cli, uint64_t begin_ms);
+/* Returns 1 if the first service starts after the second. */
+int wishes_depends_on(const struct service *s, const struct service *other);
+/* Returns 1 if the task neither runs nor will by itself. */
+int wishes_is_resting(const struct task *t);
+/* Returns 1 if that is true of all the service's tasks among these (struct task). */
+int wishes_all_rest(const struct service *s, const struct list *tasks);
+/* Returns the exit status of the task's last end; 1 if it has failed without one. */
+int wishes_exit_code(const struct task *t);
+/* Sets a replicated service's replicas, and changes nothing else. */
+int wishes_scale(struct cli *cli, const struct service *s, uint64_t replicas, struct errmsg *msg);
+#endif

@@ -1,0 +1,62 @@
+/* Implements one_off.h. The task is never deleted before its service, as it is the only record that
+ * the program may have run. On a node that is drained or down, it may finish. */
+#include "applets/manager/pass/one_off.h"
+#include "model/payload.h"
+
+/* Takes the names from the service's own secrets or configs, so that they go when it does. */
+static void unname_own_payloads(struct service_pass *sc, enum object_kind kind,
+				const struct list *all)
+{
+	for (uint32_t i = 0; i < all->count; i++) {
+		const char *id = LIST_AT(all, struct payload_reference, i)->id;
+		const struct payload *p = state_find(sc->turn->state, kind, id);
+		struct payload unnamed;
+
+		if (!p || p->replaced || txn_touches(sc->turn->txn, kind, id) ||
+		    !slice_is(slice_of(labels_get(&p->spec.labels, ONE_OFF_LABEL)),
+			      sc->service->spec.name) ||
+		    !service_pass_room(sc, 1))
+			continue;
+		unnamed = *p;
+		unnamed.replaced = 1;
+		txn_put(sc->turn->txn, kind, &unnamed);
+	}
+}
+
+static int is_one_off_over(struct service_pass *sc, const struct task *t)
+{
+	const enum node_fitness fitness =
+		t->node_id ? node_fitness(sc->turn, t->node_id) : NODE_FITS;
+	/* A client that has died leaves its task stopped. */
+	const int rests = task_is_dead(t) || in_place_has_ended(t) ||
+			  (in_place_is_stopped(t) && !in_place_is_pending(t));
+
+	if (fitness == NODE_GONE)
+		return 1;
+	if (fitness == NODE_LOST)
+		service_pass_wake_when_gone(sc, t->node_id);
+	if (!rests || sc->settings.one_off_remove_ns < 0)
+		return 0;
+	const int64_t end_ns = time_after(t->meta.updated_at, sc->settings.one_off_remove_ns);
+
+	if (sc->turn->wall_ns < end_ns)
+		service_pass_wake(sc, end_ns);
+	return sc->turn->wall_ns >= end_ns;
+}
+
+int one_off_run(struct service_pass *sc)
+{
+	const struct service *s = sc->service;
+	const struct container_spec *c = s->spec.task_template.container_spec;
+
+	if (!c || !labels_get(&c->labels, ONE_OFF_LABEL) || !settings_of_container(c).is_one_off)
+		return 0;
+	unname_own_payloads(sc, OBJECT_SECRET, &c->secrets);
+	unname_own_payloads(sc, OBJECT_CONFIG, &c->configs);
+	if (!sc->slot_count || !sc->slots[0].count)
+		return 0;
+	if (is_one_off_over(sc, sc->slots[0].tasks[0]) &&
+	    !txn_touches(sc->turn->txn, OBJECT_SERVICE, s->meta.id) && service_pass_room(sc, 1))
+		txn_remove(sc->turn->txn, OBJECT_SERVICE, s->meta.id, s->meta.version);
+	return 1;
+}

@@ -1,0 +1,9 @@
+/* one_off.h - services that never get a second task (ONE_OFF_LABEL). Pure. */
+#ifndef SB_APPLETS_MANAGER_PASS_ONE_OFF_H
+#define SB_APPLETS_MANAGER_PASS_ONE_OFF_H
+#include "applets/manager/pass/service_pass.h"
+
+/* Returns 1 if the service is such, and has its task: then no other loop may touch it. Removes the
+ * service when ONE_OFF_REMOVE_LABEL says so, and when its node is gone. */
+int one_off_run(struct service_pass *sc);
+#endif
