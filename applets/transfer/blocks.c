@@ -21,6 +21,7 @@
 #include "applets/transfer/lookup.h"
 #include "applets/transfer/packs.h"
 #include "applets/transfer/room.h"
+#include "applets/transfer/steps.h"
 #include "base/bytes.h"
 #include "io/clock.h"
 #include "io/entropy.h"
@@ -424,6 +425,7 @@ void blocks_send(void)
 	job_find_volumes();
 	rights_capture();
 	refuse_older(x->generation);
+	steps_check();
 	/* Then the engine has an empty volume in its place, which must not replace the copies. */
 	is_lost = (x->is_final || job_state.order.is_ordered) && unpack_is_needed(manifest);
 	/* The leader will restore that volume. An older copy must not pass for the final one. */
@@ -434,9 +436,11 @@ void blocks_send(void)
 		job_state.note = "the engine has lost a volume: the slot moves with its last copy";
 	else
 		manifest = capture_volumes(manifest);
+	steps_advance();
 	blocks_commit(manifest);
 	rights_move_blocks();
 	known = job_receive(SHA256_LEN);
+	steps_send();
 	job_send((is_lost && x->is_copied) || slice_equal(known, hash_of_bytes(manifest)) ?
 		 SLICE("") : manifest);
 	wanted = job_receive(manifest.len);
@@ -468,10 +472,12 @@ void blocks_fetch(void)
 	blocks_enter();
 	job_connect();
 	rights_move_blocks();
+	steps_request();
 	job_request();
 	old = blocks_open();
 	refuse_older(job_state.order.what->generation);
 	job_send(hash_of_bytes(old));
+	steps_receive();
 	manifest = job_receive(MANIFEST_MAX);
 	manifest = manifest.len ? arena_copy(&job_state.arena, manifest) : old;
 	buf_done(&job_state.message);
@@ -493,5 +499,6 @@ void blocks_fetch(void)
 		if (compare_hashes(blocks_add(job_receive(MANIFEST_BLOCK)).data, wanted.data + at))
 			job_fail(ERR_CORRUPT, "a block has the wrong digest");
 	}
+	steps_commit();
 	blocks_commit(manifest);
 }

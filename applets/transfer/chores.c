@@ -68,14 +68,15 @@ void chores_check(void)
 			v->place = NULL;
 		if (v->place)
 			marks_refuse_newer(v->place);
-		if (strings_have(&x->marked, name) &&
-		    (!v->exists || (v->place && !marks_read(v->place))))
-			job_fail(ERR_NO_VOLUME, "the engine has lost the volume %s", name);
+		if (v->place || !v->exists)
+			marks_require(name, v);
 	}
 	for (uint32_t i = 0; i < x->volumes.count; i++) {
 		const char *place = job_state.volumes[i].place;
 
-		if (place && marks_settle(place) && marks_write(place, &why) < 0)
+		if (place &&
+		    marks_write(place, marks_of_volume(&job_state.volumes[i]).step + x->step,
+				&why) < 0)
 			job_state.note =
 				arena_printf(&job_state.arena, "cannot mark the volume %s: %s",
 					     x->volumes.items[i], why.text);
@@ -148,7 +149,7 @@ void chores_clear(void)
 	if (is_seen)
 		marks_refuse_newer(v->place);
 	if (is_seen && v->is_foreign) { /* its device is the user's */
-		if (marks_write(v->place, &why) < 0)
+		if (marks_write(v->place, 0, &why) < 0)
 			job_fail(ERR_IO, "%s", why.text);
 		job_state.note = arena_printf(
 			&job_state.arena, "volume %s has a device, so it keeps its content", name);

@@ -27,6 +27,7 @@
 #include "step/step.h"
 #include "codec/frames.h"
 #include "io/channel_config.h"
+#include "model/lineage.h"
 #include "model/session.h"
 
 /* What the engine says about one of the order's volumes. */
@@ -34,6 +35,7 @@ struct job_volume {
 	const char *root;		/* its folder; NULL: it has none that we can copy */
 	const char *place;		/* where it has its mark: also the folder on which its
 					 * device is mounted; NULL: its data is not on this host */
+	uint64_t identity;		/* of the folder that has its data */
 	int exists;
 	int is_foreign;			/* it has a device or a driver */
 	const char *user;		/* name of a running container that mounts it; known only
@@ -168,6 +170,17 @@ int unpack_is_needed(struct slice manifest);
 /* Replaces volumes by the last whole copy: after a move, or if the engine has lost them. */
 void unpack_volumes(void);
 
+/* Reads a file with a mark; zeros if it is missing. */
+struct volume_mark marks_load(const char *path);
+/* Writes the order's generation and this step, durably. 0, or an error of file_write with msg. */
+int marks_store(const char *path, uint64_t step, struct errmsg *msg);
+/* Returns a folder's identity (model/lineage.h). Call it before the job is confined. */
+uint64_t marks_identify(const char *folder);
+/* Returns the volume's mark, without its name. */
+struct volume_mark marks_of_volume(const struct job_volume *v);
+/* Fails with ERR_NO_VOLUME unless the order allows that mark (lineage_allows). */
+void marks_require(const char *name, const struct job_volume *v);
+
 /* Each of these takes a volume's `place`. Returns its generation; 0: it has none. */
 uint64_t marks_read(const char *place);
 /* Notes where the place leads if it is a symbolic link, while the job may still read links. */
@@ -176,8 +189,10 @@ void marks_follow_link(const char *place);
 const char *marks_link_target(const char *place);
 /* Fails with ERR_STALE if that generation is newer than the order's. */
 void marks_refuse_newer(const char *place);
-/* Writes the order's generation, durably. 0, or an error of file_write with msg. */
-int marks_write(const char *place, struct errmsg *msg);
+/* Raises the mark as marks_store does, unless marks_refuse_newer fails. */
+int marks_write(const char *place, uint64_t least_step, struct errmsg *msg);
+/* Returns the paths of the folders with content that was replaced. */
+struct strings marks_displaced(const char *place);
 /* Returns 1 if a job replaces the volume's content, or was interrupted while it did so. */
 int marks_is_replacing(const char *place);
 /* Locks the volume until the next call, and finishes or undoes what an interrupted job has left.

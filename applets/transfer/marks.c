@@ -1,9 +1,9 @@
 /*
- * Keeps a volume's generation, and replaces its content. Implements the marks part of job.h.
+ * Keeps a volume's mark, and replaces its content. Implements the marks part of job.h.
  *
  * The files are beside the volume's folder, so the engine removes them with the volume:
  *
- *	_data.generation	the mark: 8 bytes
+ *	_data.generation	the mark: generation and step, 8 bytes each; 0.3 has only the first
  *	_data.new		the next content, until it is whole
  *	_data.next		the next mark
  *	_data.old		the last content, during the exchange
@@ -15,11 +15,14 @@
  * Easy to get wrong: a job may end at any step, and its duty may never return. Renaming the next
  * mark decides the exchange: marks_settle undoes it before that, and finishes it afterwards.
  */
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <stdio.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <sys/statfs.h>
 #include <unistd.h>
 #include "applets/transfer/job.h"
 #include "applets/transfer/links.h"
@@ -27,7 +30,9 @@
 #include "base/map.h"
 #include "io/file.h"
 
-enum { MARK_BYTES = 8, ASIDE_TRIES = 100, LINKS_MAX = 40 };
+enum { NUMBER_BYTES = 8, ASIDE_TRIES = 100, LINKS_MAX = 40 };
+enum { DISPLACED_MAX = 20 }; /* that one volume's report names */
+enum { XFS_TYPE = 0x58465342, ZFS_TYPE = 0x2fc12fc1 }; /* statfs(2) */
 
 static const char *path_beside(const char *place, const char *suffix)
 {
@@ -94,6 +99,20 @@ static int open_parent(const char *place)
 		O_RDONLY | O_DIRECTORY);
 }
 
+/* Locks the volume until the next call. Returns 0 if its folders cannot be opened. */
+static int lock_place(const char *place)
+{
+	static int locked_fd = -1;
+
+	if (locked_fd >= 0) /* with two locks, two jobs could wait for each other */
+		close(locked_fd);
+	locked_fd = open_parent(place);
+	if (locked_fd < 0)
+		return 0;
+	(void)flock(locked_fd, LOCK_EX); /* NFS may refuse */
+	return 1;
+}
+
 static void sync_parent(const char *place)
 {
 	int fd = job_check(open_parent(place), place);
@@ -102,16 +121,92 @@ static void sync_parent(const char *place)
 	close(fd);
 }
 
+struct volume_mark marks_load(const char *path)
+{
+	int fd = open(path, O_RDONLY);
+	char bytes[2 * NUMBER_BYTES] = "";
+
+	if (fd >= 0) {
+		job_check(read(fd, bytes, sizeof(bytes)), path);
+		close(fd);
+	}
+	return (struct volume_mark){ .generation = bytes_get_u64(bytes),
+				     .step = bytes_get_u64(bytes + NUMBER_BYTES) };
+}
+
 uint64_t marks_read(const char *place)
 {
-	int fd = open(path_beside(place, "generation"), O_RDONLY);
-	char bytes[MARK_BYTES] = "";
+	return marks_load(path_beside(place, "generation")).generation;
+}
 
-	if (fd < 0)
-		return 0;
-	job_check(read(fd, bytes, sizeof(bytes)), place);
-	close(fd);
-	return bytes_get_u64(bytes);
+/* Devices get other numbers at a boot, and so do the inodes of some file systems. */
+uint64_t marks_identify(const char *folder)
+{
+	static const uint32_t lasting[] = { EXT4_SUPER_MAGIC, XFS_TYPE, BTRFS_SUPER_MAGIC,
+					    F2FS_SUPER_MAGIC, ZFS_TYPE, TMPFS_MAGIC };
+	uint64_t facts[4] = { 0 };
+	uint8_t hash[SHA256_LEN];
+	struct statx born = { 0 };
+	struct statfs disk;
+	struct stat st;
+
+	if (stat(folder, &st) < 0 || !S_ISDIR(st.st_mode) || statfs(folder, &disk) < 0)
+		return LINEAGE_NO_FOLDER;
+	facts[0] = (uint32_t)disk.f_type;
+	for (size_t i = 0; i < sizeof(lasting) / sizeof(*lasting); i++)
+		facts[1] |= facts[0] == lasting[i] ? st.st_ino : 0;
+	if ((facts[1] || facts[0] == OVERLAYFS_SUPER_MAGIC) &&
+	    statx(AT_FDCWD, folder, 0, STATX_BTIME, &born) == 0 && (born.stx_mask & STATX_BTIME)) {
+		facts[2] = (uint64_t)born.stx_btime.tv_sec;
+		facts[3] = born.stx_btime.tv_nsec;
+	}
+	sha256((struct slice){ (const char *)facts, sizeof(facts) }, hash);
+	return bytes_get_u64((const char *)hash) % (LINEAGE_NUMBER_MAX / 2) + LINEAGE_NO_FOLDER + 1;
+}
+
+struct volume_mark marks_of_volume(const struct job_volume *v)
+{
+	if (!v->place)
+		return (struct volume_mark){ 0 };
+	struct volume_mark mark = marks_load(path_beside(v->place, "generation"));
+
+	if (!mark.generation || v->is_foreign || marks_link_target(v->place))
+		mark.identity = v->identity;
+	return mark;
+}
+
+void marks_require(const char *name, const struct job_volume *v)
+{
+	struct volume_mark found = marks_of_volume(v);
+
+	found.name = name;
+	if (!lineage_allows(job_state.order.what, found))
+		job_fail(ERR_NO_VOLUME, "the engine has lost the %svolume %s",
+			 found.generation ? "newest data of the " : "", name);
+}
+
+struct strings marks_displaced(const char *place)
+{
+	struct strings all = { 0 };
+	const char *content = content_folder(place), *name = strrchr(content, '/');
+	int fd = open_parent(content);
+	DIR *folder = fd < 0 || !name ? NULL : fdopendir(fd);
+
+	if (!folder)
+		return all;
+	for (const struct dirent *e = readdir(folder); e && all.count < DISPLACED_MAX;
+	     e = readdir(folder)) {
+		if (!slice_has_prefix(slice_of(e->d_name), name + 1))
+			continue;
+		const struct slice end = slice_of(e->d_name + strlen(name + 1));
+
+		if (slice_has_prefix(end, ".before-") || slice_has_prefix(end, ".undone-"))
+			all = strings_with(&job_state.arena, &all,
+					   path_beside(content, end.data + 1));
+	}
+	closedir(folder);
+	strings_sort(&all);
+	return all;
 }
 
 void marks_refuse_newer(const char *place)
@@ -120,19 +215,39 @@ void marks_refuse_newer(const char *place)
 		job_fail(ERR_STALE, "this node has newer data than the managers know: %s", place);
 }
 
-static int write_generation(const char *path, struct errmsg *msg)
+int marks_store(const char *path, uint64_t step, struct errmsg *msg)
 {
-	char bytes[MARK_BYTES];
+	char bytes[2 * NUMBER_BYTES];
+	int fd = open(path, O_WRONLY);
 
-	bytes_put(bytes, MARK_BYTES, job_state.order.what->generation);
-	return file_write(path, (struct slice){ bytes, MARK_BYTES }, 0600, FILE_DURABLE, msg);
+	bytes_put(bytes, NUMBER_BYTES, job_state.order.what->generation);
+	bytes_put(bytes + NUMBER_BYTES, NUMBER_BYTES, step);
+	if (fd >= 0) { /* a write within one sector is atomic, and needs no room */
+		int is_written = write(fd, bytes, sizeof(bytes)) == sizeof(bytes) && fsync(fd) == 0;
+
+		close(fd);
+		if (is_written)
+			return 0;
+	}
+	return file_write(path, (struct slice){ bytes, sizeof(bytes) }, 0600, FILE_DURABLE, msg);
 }
 
-int marks_write(const char *place, struct errmsg *msg)
+int marks_write(const char *place, uint64_t least_step, struct errmsg *msg)
 {
-	if (marks_read(place) == job_state.order.what->generation)
-		return 0;
-	return write_generation(path_beside(place, "generation"), msg);
+	const char *path = path_beside(place, "generation");
+	int lock_fd = open(path, O_RDONLY);
+
+	if (lock_fd >= 0) /* a start and a copy may both raise the step */
+		(void)flock(lock_fd, LOCK_EX);
+	const struct volume_mark old = marks_load(path);
+	int err = 0;
+
+	marks_refuse_newer(place);
+	if (old.generation != job_state.order.what->generation || old.step < least_step)
+		err = marks_store(path, old.step > least_step ? old.step : least_step, msg);
+	if (lock_fd >= 0)
+		close(lock_fd);
+	return err;
 }
 
 int marks_is_replacing(const char *place)
@@ -161,15 +276,9 @@ int marks_settle(const char *place)
 	const char *content = content_folder(place);
 	const char *old = exchange_folder(place, "old");
 	const char *next = path_beside(place, "next");
-	static int locked_fd = -1;
 
-	if (locked_fd >= 0) /* with two locks, two jobs could wait for each other */
-		close(locked_fd);
-	locked_fd = open_parent(place);
-	if (locked_fd < 0)
+	if (!lock_place(place))
 		return 0;
-	(void)flock(locked_fd,
-		    LOCK_EX); /* for a killed job that is still at work; NFS may refuse */
 	if (has_name(old) && has_name(next)) {
 		/* Another program's container may have written to the new content since. */
 		keep_aside(place, content, "undone");
@@ -219,7 +328,7 @@ void marks_replace(const char *place)
 	const char *next = path_beside(place, "next");
 	struct errmsg why;
 
-	if (write_generation(next, &why) < 0)
+	if (marks_store(next, 0, &why) < 0)
 		job_fail(ERR_IO, "%s", why.text);
 	if (rename(content, old) < 0 && errno != ENOENT)
 		job_check(-1, content);

@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "applets/transfer/job.h"
+#include "applets/transfer/steps.h"
 #include "base/bytes.h"
 #include "base/timefmt.h"
 #include "io/clock.h"
@@ -74,8 +75,12 @@ static uint64_t *measure_folder(const char *path)
 
 static void look_at_volume(const struct job_volume *v, struct session_holding *h)
 {
+	const struct volume_mark mark = marks_of_volume(v);
+
 	h->is_shared = !v->place;
-	h->generation = v->place ? marks_read(v->place) : 0;
+	h->generation = mark.generation;
+	h->step = mark.step;
+	h->identity = mark.identity;
 	if (!v->root)
 		return;
 	h->is_empty = is_empty_folder(v->root) && !marks_is_replacing(v->root);
@@ -102,6 +107,8 @@ static int look_at_copy(const char *name, struct session_stored *copy)
 					 .age_ms = age_ns > 0 ? (uint64_t)(age_ns / MS_NS) : 0 };
 	if (got > 0) {
 		copy->generation = bytes_get_u64(manifest.data);
+		copy->step = steps_read(arena_printf(a, "%s/%s", job_state.folder, name),
+					copy->generation);
 		r = blocks_reader(buf_slice(&manifest));
 		got = manifest_next(&r, &e);
 	}
@@ -166,6 +173,10 @@ void survey_volumes(void)
 		items[count].options = digest_of_volume(about);
 		if (volume_name_is_valid(items[count].name))
 			volumes[count++] = job_read_volume(about);
+	}
+	for (uint32_t i = 0; i < count; i++) { /* these may lie beside a link's target */
+		if (volumes[i].root)
+			items[i].displaced = marks_displaced(volumes[i].root);
 	}
 	if (job_state.order.measures)
 		(void)setpriority(PRIO_PROCESS, 0, NICEST); /* the tasks come first */

@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 #include <sys/xattr.h>
 #include <unistd.h>
+#include "applets/transfer/steps.h"
 #include "base/bytes.h"
 #include "base/map.h"
 
@@ -99,8 +100,7 @@ void unpack_mark(const char *root)
 		(void)marks_settle(root);
 	if (job_state.order.what->action == TRANSFER_EXPORT)
 		return;
-	marks_refuse_newer(root);
-	if (marks_write(root, &why) < 0)
+	if (marks_write(root, 0, &why) < 0)
 		job_fail(ERR_IO, "%s", why.text);
 }
 
@@ -191,6 +191,7 @@ static int is_wanted_copy(struct slice manifest)
 
 	if (job_state.order.is_ordered && generation > x->generation)
 		job_fail(ERR_STALE, "this node has a newer copy than the managers know");
+	steps_require();
 	if (x->restores ? generation >= x->restores : generation == x->generation)
 		return 1;
 	if (x->restores || session_is_volume_duty(x))
@@ -232,6 +233,8 @@ void unpack_volumes(void)
 		if (root)
 			restore_volume(at, name, root);
 	}
+	if (!is_in_copy && x->step)
+		job_fail(ERR_NO_COPY, SESSION_COPY_LOST);
 	/* The volume has joined its group after this copy, or its last home never created it. */
 	if (is_alone && !is_in_copy && chores_outdated(x->volumes.items[0]))
 		chores_empty(x->volumes.items[0], job_state.volumes[0].root);

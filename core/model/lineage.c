@@ -1,5 +1,6 @@
 /* Implements lineage.h. */
 #include "model/lineage.h"
+#include "model/session.h"
 #include "model_private.h"
 
 static const struct field mark_fields[] = {
@@ -24,15 +25,19 @@ int lineage_descends(struct volume_mark found, struct volume_mark known)
 	return found.step >= known.step;
 }
 
-struct volume_mark lineage_find(const struct list *marks, const char *name)
+int lineage_allows(const struct transfer *x, struct volume_mark found)
 {
-	for (uint32_t i = 0; i < marks->count; i++) {
-		const struct volume_mark *mark = LIST_AT(marks, struct volume_mark, i);
+	const struct volume_mark copy = { .generation = x->generation, .step = x->step };
 
-		if (slice_is(slice_of(mark->name), name))
-			return *mark;
+	for (uint32_t i = 0; i < x->marks.count; i++) {
+		const struct volume_mark *known = LIST_AT(&x->marks, struct volume_mark, i);
+
+		if (slice_is(slice_of(known->name), found.name) && !lineage_descends(found, *known))
+			return 0;
 	}
-	return (struct volume_mark){ .name = name };
+	if (x->action == TRANSFER_SEND && x->step)
+		return lineage_descends(found, copy);
+	return found.generation || !strings_have(&x->marked, found.name);
 }
 
 void lineage_add(struct arena *a, struct list *marks, struct volume_mark mark)

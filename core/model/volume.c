@@ -3,6 +3,7 @@
 #include <string.h>
 #include "base/bytes.h"
 #include "crypt/sha256.h"
+#include "model/session.h"
 #include "model_private.h"
 
 #define NAMESPACE_LABEL "com.docker.stack.namespace"
@@ -28,7 +29,7 @@ static const struct field holder_fields[] = {
 	ROW(volume_holder, displaced, "Displaced", FIELD_STRINGS, SINCE(3)),
 	{ 0 },
 };
-static const struct table holder_table = { "VolumeHolder", sizeof(struct volume_holder),
+const struct table volume_holder_table = { "VolumeHolder", sizeof(struct volume_holder),
 					   TABLE_NO_EXTRA, holder_fields };
 
 static const struct field loss_fields[] = {
@@ -81,7 +82,7 @@ static const struct field volume_fields[] = {
 	ROW(volume, name, "Name", FIELD_STRING, 0),
 	ROW(volume, labels, "Labels", FIELD_LABELS, OMIT),
 	ROW(volume, options, "Options", FIELD_LABELS, OMIT | FIELD_INTERNAL),
-	ROW_TABLE(volume, holders, "Holders", FIELD_LIST, OMIT, &holder_table),
+	ROW_TABLE(volume, holders, "Holders", FIELD_LIST, OMIT, &volume_holder_table),
 	ROW(volume, generation, "Generation", FIELD_U64, OMIT),
 	ROW(volume, since, "Since", FIELD_U64, OMIT | FIELD_INTERNAL),
 	ROW(volume, era, "Era", FIELD_U64, OMIT | FIELD_INTERNAL),
@@ -235,7 +236,28 @@ enum volume_state volume_state(const struct volume *v, int is_home_up)
 struct volume_mark volume_mark(const struct volume *v, const struct volume_holder *h)
 {
 	return (struct volume_mark){ v->name, h->generation, h->step,
-				     volume_is_blank(h) ? 0 : h->identity };
+				     v->is_released && volume_is_blank(h) ? 0 : h->identity };
+}
+
+struct volume_mark volume_mark_of_holding(const struct session_holding *in)
+{
+	return in ? (struct volume_mark){ in->name, in->generation, in->step, in->identity } :
+		    (struct volume_mark){ 0 };
+}
+
+void volume_strip_holding(struct session_holding *in)
+{
+	*in = (struct session_holding){ in->name, in->generation, in->is_empty, in->is_shared,
+					.bytes = in->bytes };
+}
+
+void volume_accept(struct volume_holder *h)
+{
+	if (!h->err)
+		return;
+	h->generation = h->step = h->identity = 0;
+	h->is_empty = 0;
+	h->err = NULL;
 }
 
 int volume_is_missing(const struct volume_holder *h)

@@ -30,8 +30,10 @@ extern const struct table volume_mark_table;
 
 /* Returns 1 if data with the mark `found` has all that the data with the mark `known` had. */
 int lineage_descends(struct volume_mark found, struct volume_mark known);
-/* Returns the volume's mark in a list of struct volume_mark; zeros if the list has none. */
-struct volume_mark lineage_find(const struct list *marks, const char *name);
+struct transfer;
+/* Returns 1 if a job may use the volume with this mark: it descends from the order's, and for a
+ * sender from the receiver's copy. */
+int lineage_allows(const struct transfer *x, struct volume_mark found);
 /* Adds a mark to a list that only this function has filled. */
 void lineage_add(struct arena *a, struct list *marks, struct volume_mark mark);
 /* Returns the step of a copy of volumes whose highest step is this one. */

@@ -42,11 +42,12 @@ enum {
 /* A volume's loss is named for so long, unless the data that was left is removed before. */
 #define VOLUME_LOSS_NS (86400 * INT64_C(1000000000))
 
+/* Volumes that move together are in the last of their states. */
 enum volume_state {
 	VOLUME_HOMELESS, /* no host's data counts yet */
 	VOLUME_SETTLED, /* the home has the newest data; a peer may get copies */
-	VOLUME_LOST, /* tasks wait for that data */
 	VOLUME_MOVING, /* the target gets copies; tasks stop for the final one */
+	VOLUME_LOST, /* tasks wait for the newest data */
 	VOLUME_IMPORTING, /* tasks stop for new content */
 	VOLUME_ARRIVING, /* the home unpacks a copy or an archive, or empties the volume */
 };
@@ -143,7 +144,7 @@ struct volume {
 	int64_t failed_at; /* Unix ns */
 };
 
-extern const struct table volume_table, volume_find_table;
+extern const struct table volume_table, volume_find_table, volume_holder_table;
 extern const char *const holder_standing_names[];
 
 /* Writes the id of the volume with this name. */
@@ -170,6 +171,13 @@ struct volume_holder *volume_holder(const struct volume *v, const char *node_id)
 enum volume_state volume_state(const struct volume *v, int is_home_up);
 /* Returns the holder's mark. */
 struct volume_mark volume_mark(const struct volume *v, const struct volume_holder *h);
+struct session_holding;
+/* Returns the mark in a node's report; zeros for NULL. */
+struct volume_mark volume_mark_of_holding(const struct session_holding *in);
+/* Removes from a report what a swarm below LINEAGE_LEVEL does not know. */
+void volume_strip_holding(struct session_holding *in);
+/* Lets the holder stand for whatever its node has now, if it stood for missing data. */
+void volume_accept(struct volume_holder *h);
 /* Returns 1 if the holder's node lacks the data that the swarm counts on. h may be NULL. */
 int volume_is_missing(const struct volume_holder *h);
 /* Returns 1 if the holder may have newer data than the home: the operator must choose. */

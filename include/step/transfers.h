@@ -15,7 +15,8 @@ struct event_transfer_done { /* the answer to EFFECT_TRANSFER */
 				 * ERR_NO_COPY, ERR_NO_VOLUME: this node lacks that data.
 				 * ERR_STALE: it has newer data */
 	struct slice why;
-	struct slice result; /* of TRANSFER_LIST: the JSON of session_holdings_table */
+	/* Of TRANSFER_LIST: the JSON of session_holdings_table. Of a fetched copy: its step. */
+	struct slice result;
 };
 
 struct volume_writer { /* a running container */

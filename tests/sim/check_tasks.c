@@ -69,6 +69,8 @@ static int loses_volume(struct sim *sim, const struct task *t)
 						      LIST_AT(&mounts, struct mounted, i)->name);
 		const struct volume_holder *h = volume_holder(v, t->node_id);
 
+		if (volume_is_missing(h))
+			return 1;
 		if (v && (v->move || v->import || v->arrival || (h && h->standing >= HOLDER_LEFT) ||
 			  v->meta.version == sim->checks.shadow.applied))
 			return 1;

@@ -6,7 +6,6 @@
  */
 #include "check_volumes.h"
 #include <string.h>
-#include "applets/manager/placement/constraint.h"
 #include "applets/manager/volumes/bound.h"
 #include "applets/manager/state/mounted.h"
 #include "health.h"
@@ -20,6 +19,7 @@ enum {
 struct excuse {
 	uint64_t from; /* 0: not set */
 	int is_told; /* health must say so */
+	int is_chosen; /* by a command or a label, which may give a copy up, too */
 	const struct write *least; /* the copy from which they must continue */
 };
 
@@ -33,6 +33,8 @@ struct line {
 	uint64_t free_until; /* the last entry for which that was so */
 	int was_released; /* no service has used it at some time since the last start */
 	int has_vanished; /* the volume with `newest` was removed since the last start */
+	int is_set_back; /* likewise, it has returned to an earlier state */
+	uint64_t proof_us; /* the managers know of a start or a copy of `newest` from then */
 	uint64_t commanded_us; /* when the operator last gave a command for it; 0: never */
 	struct excuse excuse;
 	int is_restored; /* restored managers have neither found `newest` nor started a task */
@@ -40,7 +42,7 @@ struct line {
 
 /* A task as it was assigned. */
 struct placed {
-	uint64_t index;
+	uint64_t index, at_us;
 	/* For each name whose data the swarm knew on another node: the content there. */
 	struct content_copy elsewhere;
 };
@@ -134,7 +136,12 @@ static struct line *line_of_name(struct sim *sim, const char *name)
 	return line;
 }
 
-static struct host *machine_of_node(struct sim *sim, const char *node_id)
+int check_volumes_is_free(struct sim *sim, const char *name)
+{
+	return uses_of_name(&sim->checks.shadow, name).is_free;
+}
+
+struct host *check_volumes_host(struct sim *sim, const char *node_id)
 {
 	for (struct host *host = sim->hosts; node_id && host < sim->hosts + HOSTS; host++) {
 		if (host->used && strcmp(host->node_id, node_id) == 0)
@@ -155,7 +162,8 @@ static int has_newest(const struct host *host, const struct line *line)
 static void grant_excuse(struct sim *sim, struct line *line, int is_told, const struct write *least)
 {
 	sim_trace(sim, "volumes: tasks may continue without the newest data of %s", line->name);
-	line->excuse = (struct excuse){ sim->checks.shadow.applied, is_told, least };
+	line->excuse = (struct excuse){ sim->checks.shadow.applied, is_told, line->excuse.is_chosen,
+					least };
 }
 
 static int was_commanded(const struct sim *sim, const struct line *line)
@@ -163,15 +171,14 @@ static int was_commanded(const struct sim *sim, const struct line *line)
 	return line->commanded_us && sim->now_us < line->commanded_us + COMMAND_US;
 }
 
-/* Returns the content of the volume's copy, if the swarm knows one and a node has it. */
-static const struct write *copied_content(struct sim *sim, const struct volume *v)
+const struct write *check_volumes_copied(struct sim *sim, const struct volume *v)
 {
 	const struct host *peer;
 	const struct content *copied;
 
 	if (!v || !v->copy || !v->copy->copied_at)
 		return NULL;
-	peer = machine_of_node(sim, v->copy->peer);
+	peer = check_volumes_host(sim, v->copy->peer);
 	if (!peer || peer->exited || peer->removed_index || peer->restore_error)
 		return NULL;
 	copied = contents_in_copy(contents_copy(peer, v->folder), v->name);
@@ -183,7 +190,8 @@ static const struct write *copied_content(struct sim *sim, const struct volume *
 static const struct write *least_content(struct sim *sim, const struct line *line,
 					 const struct volume *old, const struct volume *v)
 {
-	const struct write *known = copied_content(sim, old), *found = copied_content(sim, v);
+	const struct write *known = check_volumes_copied(sim, old),
+			   *found = check_volumes_copied(sim, v);
 
 	if (line->is_restored && known && found && !contents_include(line->newest, known) &&
 	    contents_include(line->newest, found))
@@ -210,9 +218,11 @@ static const char *refute_loss(struct sim *sim, const struct line *line, const s
 	case LOSS_FORGOTTEN:
 		return line->commanded_us ? NULL : "the operator has given no command";
 	case LOSS_VANISHED:
-		if (line->has_vanished)
+		if (!old || !(old->copy || old->finds.count))
+			return "it is not copied";
+		if (line->has_vanished || line->is_set_back || volume_is_missing(home))
 			return NULL;
-		return home && has_newest(machine_of_node(sim, home->node_id), line) ?
+		return home && has_newest(check_volumes_host(sim, home->node_id), line) ?
 			       "its home has it" :
 			       NULL;
 	}
@@ -232,11 +242,14 @@ static void note_loss(struct sim *sim, struct line *line, const struct volume *o
 	const char *wrong = refute_loss(sim, line, old, cause);
 	int has_copy = cause == LOSS_FAILOVER || cause == LOSS_VANISHED;
 
+	if (has_copy && !v->loss->copied_at)
+		wrong = "only a warning says so";
 	if (wrong) {
 		sim_fail(sim, "the data of volume %s is given up, but %s", v->name, wrong);
 		return;
 	}
 	sim->marks[marks[cause]]++;
+	line->excuse.is_chosen |= !has_copy;
 	grant_excuse(sim, line, 1, has_copy ? least_content(sim, line, old, v) : NULL);
 }
 
@@ -258,8 +271,11 @@ static void note_command(struct sim *sim, struct line *line, const struct volume
 		const struct volume_holder *now = v ? volume_holder(v, h->node_id) : NULL;
 
 		if (h->standing != HOLDER_HOME && !is_given_up(h) && is_given_up(now) &&
-		    has_newest(machine_of_node(sim, h->node_id), line))
+		    (volume_is_missing(h) ||
+		     has_newest(check_volumes_host(sim, h->node_id), line))) {
 			grant_excuse(sim, line, 0, NULL);
+			line->excuse.is_chosen = 1;
+		}
 	}
 }
 
@@ -282,12 +298,12 @@ static void excuse_unheard(struct sim *sim)
 static void check_copy_exists(struct sim *sim, const struct volume_copy *old,
 			      const struct volume_copy *copy, const char *folder)
 {
-	const struct host *peer = copy ? machine_of_node(sim, copy->peer) : NULL;
+	const struct host *peer = copy ? check_volumes_host(sim, copy->peer) : NULL;
 
 	if (!peer || !old || copy->copied_at <= old->copied_at || peer->exited)
 		return;
 	sim->marks[MARK_COPIED]++;
-	if (!contents_copy(peer, folder))
+	if (!contents_copy(peer, folder) && !peer->saved)
 		sim_fail(sim, "the swarm counts on a copy that %s lacks", peer->name);
 }
 
@@ -297,12 +313,12 @@ static void trace_volume(struct sim *sim, const struct volume *v)
 
 	for (uint32_t i = 0; i < v->holders.count; i++) {
 		const struct volume_holder *h = LIST_AT(&v->holders, struct volume_holder, i);
-		const struct host *host = machine_of_node(sim, h->node_id);
+		const struct host *host = check_volumes_host(sim, h->node_id);
 
-		holders = arena_printf(&sim->data, "%s %s:%s:%ju%s%s", holders,
+		holders = arena_printf(&sim->data, "%s %s:%s:%ju.%jx%s%s%s", holders,
 				       host ? host->name : "?", holder_standing_names[h->standing],
-				       h->generation % 1000000, h->is_seen ? "" : ":unseen",
-				       h->is_empty ? ":empty" : "");
+				       h->generation % 1000000, h->step, h->err ? ":missing" : "",
+				       h->is_seen ? "" : ":unseen", h->is_empty ? ":empty" : "");
 	}
 	sim_trace(sim, "volumes: %s, generation %ju, era %ju, group %u,%s%s%s%s%s%s %s", v->name,
 		  v->generation % 1000000, v->era, v->set.count, holders,
@@ -319,7 +335,7 @@ static void note_import(struct sim *sim, struct line *line, const struct volume 
 {
 	const struct volume_holder *home = volume_home(v);
 	const struct content *volume =
-		home ? contents_find(machine_of_node(sim, home->node_id), v->name) : NULL;
+		home ? contents_find(check_volumes_host(sim, home->node_id), v->name) : NULL;
 
 	if (!old || !old->import || !old->arrival || v->import || !line->imported || !volume ||
 	    volume->last != line->imported || home->generation != v->generation || line->is_free)
@@ -328,7 +344,7 @@ static void note_import(struct sim *sim, struct line *line, const struct volume 
 	line->is_known = 1;
 	line->newest = line->imported;
 	line->imported = NULL;
-	line->has_vanished = 0;
+	line->has_vanished = line->is_set_back = 0;
 	line->excuse = (struct excuse){ 0 };
 }
 
@@ -347,6 +363,16 @@ static int is_earlier_loss(const struct volume *old, const struct volume *v)
 	       earlier->cause == v->loss->cause && earlier->copied_at == v->loss->copied_at;
 }
 
+static void note_proof(struct sim *sim, struct line *line, const struct volume *v)
+{
+	const struct content_copy *copy =
+		v->copy ? contents_copy(check_volumes_host(sim, v->copy->peer), v->folder) : NULL;
+
+	if (copy && copy->step && copy->step == v->copy->step &&
+	    copy->generation == v->copy->generation && copy->at_us > line->proof_us)
+		line->proof_us = copy->at_us;
+}
+
 static void note_volume_change(struct sim *sim, const struct volume *old, const struct volume *v)
 {
 	struct line *line = line_of_name(sim, v ? v->name : old->name);
@@ -358,12 +384,9 @@ static void note_volume_change(struct sim *sim, const struct volume *old, const 
 	if (!v)
 		return;
 	note_import(sim, line, old, v);
-	/* Restored managers cannot tell whether a later mark came from a move or from a loss. */
-	if (line->is_restored && before && !v->loss && volume_home(v) &&
-	    volume_home(v)->generation > old->generation)
-		line->excuse.is_told = 0;
+	note_proof(sim, line, v);
 	if (old && old->era != v->era && volume_home(v) &&
-	    has_newest(machine_of_node(sim, volume_home(v)->node_id), line))
+	    has_newest(check_volumes_host(sim, volume_home(v)->node_id), line))
 		line->is_restored = 0;
 	if (v->loss && !is_earlier_loss(old, v) &&
 	    (!before || is_later_loss(before, v->loss) || before->cause != v->loss->cause ||
@@ -382,7 +405,8 @@ static const struct content *known_elsewhere(struct sim *sim, const struct task 
 
 	for (uint32_t i = 0; v && i < v->holders.count; i++) {
 		const struct volume_holder *h = LIST_AT(&v->holders, struct volume_holder, i);
-		const struct content *there = contents_find(machine_of_node(sim, h->node_id), name);
+		const struct content *there =
+			contents_find(check_volumes_host(sim, h->node_id), name);
 
 		if (h->is_seen && !h->is_empty && !is_given_up(h) && there && there->last &&
 		    strcmp(h->node_id, t->node_id) != 0)
@@ -402,6 +426,7 @@ static void note_placed(struct sim *sim, const struct task *t)
 		  t->meta.id, t->node_id);
 	placed = arena_new(&sim->data, sizeof(*placed));
 	placed->index = sim->checks.shadow.applied;
+	placed->at_us = sim->now_us;
 	map_set(&sim->checks.placed, slice_of(t->meta.id), placed);
 	for (uint32_t i = 0; i < mounts.count && i < COPY_VOLUMES; i++) {
 		const char *name =
@@ -423,7 +448,7 @@ static void note_first_run(struct sim *sim, const struct task *t)
 	for (uint32_t i = 0; i < mounts.count; i++) {
 		struct line *line = line_of_name(sim, LIST_AT(&mounts, struct mounted, i)->name);
 		const struct content *volume =
-			contents_find(machine_of_node(sim, t->node_id), line->name);
+			contents_find(check_volumes_host(sim, t->node_id), line->name);
 
 		if (!volume || line->is_known || line->is_free || placed->index <= line->free_until)
 			continue;
@@ -464,7 +489,7 @@ static void note_task_of_volume(struct sim *sim, const struct task *old, const s
 
 static void note_counted(struct sim *sim, const struct node *old, const struct node *n)
 {
-	struct host *host = n ? machine_of_node(sim, n->meta.id) : NULL;
+	struct host *host = n ? check_volumes_host(sim, n->meta.id) : NULL;
 	const struct entry_seen *last = sim->checks.committed[sim->checks.committed_count - 1];
 
 	if (!n)
@@ -512,11 +537,9 @@ void check_volumes_restored(struct sim *sim)
 	for (struct map_entry *e = map_first(&sim->checks.lines); e; e = map_next(e)) {
 		struct line *line = e->value;
 
-		/* A backup from before the volume's first task knows no use of it. */
-		line->was_released |= !state_volume(&sim->checks.shadow, line->name);
-		line->free_until = 0;
+		line->free_until = line->proof_us = 0;
 		line->is_restored = 1;
-		if (line->excuse.from || line->has_vanished)
+		if (line->excuse.from || line->has_vanished || line->is_set_back)
 			grant_excuse(sim, line, 0, NULL);
 	}
 	review_lines(sim);
@@ -532,9 +555,7 @@ void check_volumes_restored(struct sim *sim)
 static const struct host *find_better_copy(const struct sim *sim, const struct line *line,
 					   const struct content *volume)
 {
-	const struct volume *v = state_volume(&sim->checks.shadow, line->name);
-
-	if (line->commanded_us || (v && v->loss && v->loss->cause == LOSS_WAITED))
+	if (line->excuse.is_chosen)
 		return NULL;
 	for (const struct host *host = sim->hosts; host < sim->hosts + HOSTS; host++) {
 		if (host->exited || !state_node(&sim->checks.shadow, host->node_id))
@@ -606,7 +627,9 @@ void check_volumes_start(struct host *host, const struct container *c, const str
 		line->excuse = (struct excuse){ 0 };
 	line->is_known = 1;
 	line->newest = volume->last;
-	line->has_vanished = line->was_released = line->is_restored = 0;
+	line->has_vanished = line->is_set_back = line->was_released = line->is_restored = 0;
+	if (placed && placed->at_us > line->proof_us)
+		line->proof_us = placed->at_us;
 }
 
 void check_volumes_written(struct host *host, const struct content *volume)
@@ -623,149 +646,37 @@ void check_volumes_imported(struct host *host, const struct content *volume)
 	line_of_name(host->sim, volume->name)->imported = volume->last;
 }
 
-void check_volumes_removed(struct host *host, const struct content *volume)
+void check_volumes_replaced(struct host *host, const struct content *old, uint64_t from_us)
 {
-	struct line *line = line_of_name(host->sim, volume->name);
+	struct line *line = line_of_name(host->sim, old->name);
+	const struct content *now = contents_find(host, old->name);
 
-	if (!line->is_known || !contents_include(volume->last, line->newest))
+	if (!line->is_known || !contents_include(old->last, line->newest) || has_newest(host, line))
 		return;
-	line->has_vanished = 1;
+	/* Nothing outside that disk can know of the writes since the last start or copy. */
+	if (now && from_us >= line->proof_us && contents_include(line->newest, now->last))
+		line->newest = now->last;
+	line->is_set_back = 1;
+	line->has_vanished |= !now || !now->mark;
 	/* As before a restore: the managers cannot learn that this data has existed. */
 	if (host->is_unheard && !line->excuse.from)
 		grant_excuse(host->sim, line, 0, NULL);
 }
 
-/* ---- the end ---- */
-
-static int knows_holdings(const struct host *host, char why[256])
+void check_volumes_stored(struct host *host, const struct content_copy *old,
+			  const struct content_copy *copy)
 {
-	for (struct map_entry *e = map_first(&host->volumes); e; e = map_next(e)) {
-		const struct content *volume = e->value;
-		const struct volume *v = state_volume(&host->sim->checks.shadow, volume->name);
-		const struct volume_holder *h = v ? volume_holder(v, host->node_id) : NULL;
+	for (uint32_t i = 0; old && old->step && i < copy->count; i++) {
+		const struct line *line = line_of_name(host->sim, copy->volumes[i].name);
+		const struct content *was = contents_in_copy(old, line->name);
 
-		if (!h || !h->is_seen || h->generation != volume->mark) {
-			check_explain(why, "the swarm does not know volume %s of %s", volume->name,
-				      host->name);
-			return 0;
-		}
-	}
-	return 1;
-}
-
-static int has_settled_volume(struct sim *sim, const struct volume *v, char why[256])
-{
-	for (uint32_t i = 0; i < v->holders.count; i++) {
-		const struct volume_holder *h = LIST_AT(&v->holders, struct volume_holder, i);
-		const struct host *host = machine_of_node(sim, h->node_id);
-
-		check_explain(why, "the swarm is wrong about volume %s of node %s", v->name,
-			      h->node_id);
-		if (host && !host->exited &&
-		    (h->standing == HOLDER_DOOMED || (h->is_seen && !contents_find(host, v->name))))
-			return 0;
-	}
-	check_explain(why, "volume %s is still on its way", v->name);
-	return v->is_released || (!v->move && !v->arrival);
-}
-
-static int has_other_member(const struct sim *sim, const struct task *t)
-{
-	for (const struct host *host = sim->hosts; host < sim->hosts + HOSTS; host++) {
-		if (host->used && !host->exited && strcmp(host->node_id, t->node_id) != 0)
-			return 1;
-	}
-	return 0;
-}
-
-static int admits_node(const struct state *state, const struct task *t, const struct node *n)
-{
-	const struct service *s = state_service(state, t->service_id);
-
-	return !s || constraints_match(state, s->spec.task_template.placement, n);
-}
-
-/* Returns 1 if a node other than t's meets the constraints of all tasks with that volume. In a
- * group, these include the members that mount nothing. */
-static int has_possible_peer(struct sim *sim, const struct task *t, const struct volume *v)
-{
-	const struct state *state = &sim->checks.shadow;
-	struct state_tasks it;
-
-	for (const struct host *host = sim->hosts; host < sim->hosts + HOSTS; host++) {
-		const struct node *n = state_node(state, host->node_id);
-		const struct task *o = state_volume_tasks(state, v->meta.id, &it);
-
-		if (!host->used || host->exited || strcmp(host->node_id, t->node_id) == 0)
+		if (!was || contents_include(copy->volumes[i].last, was->last))
 			continue;
-		while (o && (!n || !task_is_active(o) || admits_node(state, o, n)))
-			o = state_tasks_next(&it);
-		if (!o)
-			return 1;
+		if (old->generation == copy->generation ||
+		    (line->is_known && contents_include(line->newest, was->last) &&
+		     !line->excuse.from && !line->imported &&
+		     !(line->has_vanished && line->was_released)))
+			sim_fail(host->sim, "older data replaces the copy of volume %s on %s",
+				 line->name, host->name);
 	}
-	return 0;
-}
-
-/* Returns 1 if the peer has each bound volume of the running task, from the present run. */
-static int has_fresh_copies(struct sim *sim, const struct task *t, char why[256])
-{
-	const struct list mounts = mounted_by_task(&sim->data, t);
-	const struct service *s = state_service(&sim->checks.shadow, t->service_id);
-
-	for (uint32_t i = 0; s && labels_get(&s->spec.labels, COPY_LABEL) && i < mounts.count;
-	     i++) {
-		const char *name = LIST_AT(&mounts, struct mounted, i)->name;
-		const struct volume *v = state_volume(&sim->checks.shadow, name);
-		const struct uses uses = uses_of_name(&sim->checks.shadow, name);
-		const struct content *volume =
-			contents_find(machine_of_node(sim, t->node_id), name);
-		const struct write *copied = copied_content(sim, v);
-
-		if (volume_home(v) && strcmp(volume_home(v)->node_id, t->node_id) != 0)
-			continue; /* it has run there since before the volume had a home */
-		if (v && !has_possible_peer(sim, t, v))
-			continue;
-		check_explain(why, "volume %s has no fresh copy", name);
-		if (!uses.is_free && volume && volume->last &&
-		    (!copied || copied->runs != volume->last->runs))
-			return 0;
-	}
-	return 1;
-}
-
-/* A constraint may leave no peer. */
-static int are_copies_fresh(struct sim *sim, char why[256])
-{
-	const struct state *state = &sim->checks.shadow;
-	struct map_entry *e;
-
-	for (e = state_first(state, OBJECT_SERVICE); e; e = map_next(e)) {
-		const struct service *s = state_entry(e);
-		const struct placement *p = s->spec.task_template.placement;
-
-		if (p && p->constraints.count && mounted_data(&s->spec.task_template) != DATA_NONE)
-			return 1;
-	}
-	for (e = state_first(state, OBJECT_TASK); e; e = map_next(e)) {
-		const struct task *t = state_entry(e);
-
-		if (t->status.state == TASK_RUNNING && task_is_active(t) &&
-		    has_other_member(sim, t) && !has_fresh_copies(sim, t, why))
-			return 0;
-	}
-	return 1;
-}
-
-int check_volumes_settled(struct sim *sim, char why[256])
-{
-	for (const struct host *host = sim->hosts; host < sim->hosts + HOSTS; host++) {
-		if (host->used && !host->exited && !knows_holdings(host, why))
-			return 0;
-	}
-	for (struct map_entry *e = state_first(&sim->checks.shadow, OBJECT_VOLUME); e;
-	     e = map_next(e)) {
-		if (!has_settled_volume(sim, state_entry(e), why))
-			return 0;
-	}
-	return are_copies_fresh(sim, why);
 }

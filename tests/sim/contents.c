@@ -77,6 +77,7 @@ struct content *contents_create(struct host *host, const char *name)
 		return volume;
 	volume = arena_new(&host->sim->data, sizeof(*volume));
 	volume->name = arena_str(&host->sim->data, slice_of(name));
+	volume->identity = LINEAGE_NO_FOLDER + 1 + host->sim->now_us;
 	volume->options = volume_digest(&(struct driver_config){ .name = "local" });
 	map_set(&host->volumes, slice_of(name), volume);
 	engine_volume_event(host, name, "create");
@@ -89,7 +90,7 @@ void contents_remove(struct host *host, const char *name)
 
 	if (!volume)
 		return;
-	check_volumes_removed(host, volume);
+	check_volumes_replaced(host, volume, 0);
 	engine_volume_event(host, name, "destroy");
 }
 
@@ -157,7 +158,7 @@ void contents_stage(struct host *host, const char *name, const char *id)
 {
 	struct arena *a = &host->sim->data;
 	struct write *w = arena_new(a, sizeof(*w));
-	struct content_copy copy = { ARCHIVE_GENERATION, host->sim->now_us, .count = 1 };
+	struct content_copy copy = { ARCHIVE_GENERATION, .at_us = host->sim->now_us, .count = 1 };
 
 	w->is_imported = 1;
 	copy.volumes[0] = (struct content){ .name = arena_str(a, slice_of(name)), .last = w };

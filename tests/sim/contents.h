@@ -20,14 +20,15 @@ struct write {
 struct content {
 	const char *name;
 	const struct write *last;
-	uint64_t mark; /* 0: it has none */
+	uint64_t mark, step; /* 0: it has none */
+	uint64_t identity; /* of its folder */
 	int is_shared;
 	uint64_t options; /* volume_digest */
 };
 
 /* A folder of DATA/copies. */
 struct content_copy {
-	uint64_t generation, at_us;
+	uint64_t generation, step, at_us;
 	uint64_t needed_us; /* when the node last had a use for it */
 	struct content volumes[COPY_VOLUMES];
 	uint32_t count;

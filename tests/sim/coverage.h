@@ -117,13 +117,15 @@
 	X(MARK_FOUND, "task started on data that was found") \
 	X(MARK_DATA_LEFT, "task allowed to start without the newest data") \
 	X(MARK_AFRESH, "new service started afresh") \
+	X(MARK_DATA_SET_BACK, "disk with volumes set back") \
+	X(MARK_DATA_HIDDEN, "disk with volumes hidden") \
 	X(MARK_COPIED, "volume copied") \
 	X(MARK_VOLUME_MOVED, "volume moved") \
 	X(MARK_IMPORTED, "archive imported") \
 	X(MARK_FAILOVER, "failover to a copy") \
 	X(MARK_WAITED_OUT, "wait for a volume ended by a setting") \
 	X(MARK_FORGOTTEN, "home given up by the operator") \
-	X(MARK_VANISHED, "vanished volume noticed") \
+	X(MARK_VANISHED, "failover from a home without its volume") \
 	X(MARK_FOLLOWED, "command of a waiting task followed") \
 	X(MARK_JOB_FAILED, "job with volumes failed") \
 	X(MARK_OFF_LONG, "machine off for minutes") \

@@ -605,7 +605,7 @@ static void host_asks_for_volumes(struct scenario *s, char *const *args)
 
 		if (copy && task_is_active(t))
 			scenario_event(s->sim, "%s is %s", t->meta.id, transfers_ask(home, thief,
-				arena_printf(&s->arena, "%s %ju 0", t->meta.id,
+				arena_printf(&s->arena, "%s %ju 0+0", t->meta.id,
 					     copy->generation)) ? "sent" : "refused");
 	}
 }
@@ -697,6 +697,7 @@ static const struct {
 	{ "* has data in volume *", volume_steps_fill },
 	{ "* gets the NFS volume *", volume_steps_add_nfs },
 	{ "volume * of * is pruned", volume_steps_prune },
+	{ "the data disk of * is *", volume_steps_change_disk },
 	{ "the machines show their volumes", volume_steps_show },
 	{ "a backup is made", backup_is_made },
 	{ "the backup is restored", backup_is_restored },

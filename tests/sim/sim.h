@@ -274,8 +274,7 @@ struct host {
 		int is_on_trial;
 		uint32_t top_level, settled_level;	/* the highest run; also without a trial */
 	} binary;		/* for its next start */
-	int restore_error;	/* of volumes */
-	int dies_restoring;	/* it loses power before its next restore of a volume ends */
+	int restore_error, dies_restoring, is_full;	/* faults of its jobs with volumes */
 	char tunnel_key[32];	/* for encrypted networks */
 	struct map netmap;	/* as the worker published it: id of a record -> its text */
 	uint64_t requests, counted_us;	/* lb's counter, and when it was last read */
@@ -289,6 +288,7 @@ struct host {
 	struct copy copy;
 	struct engine engine;
 	struct map volumes, copies;	/* contents.h: by name, and by folder */
+	const struct data_image *saved, *hidden;	/* data_disks.h; NULL: none */
 	int is_unheard;		/* since a restore, the swarm has not learned its volumes */
 	int has_rejoined;	/* the machine is another host now */
 	struct peer_end peers[HOSTS];

@@ -86,7 +86,6 @@ static void fetch_ends(struct sim *sim, struct happening *h)
 	struct sim_job *job = job_of_host(h->host, h->id);
 	int err;
 
-	(void)sim;
 	if (job->is_cancelled || job->sender->life != job->sender_life ||
 	    !can_transfer(job->sender, job->host) ||
 	    job_of_host(job->sender, job->sender_id)->is_cancelled)
@@ -97,13 +96,19 @@ static void fetch_ends(struct sim *sim, struct happening *h)
 		err = job_of_host(job->sender, job->sender_id)->err ? ERR_IO : fault_of_job(job);
 	if (!err && !job->what->image)
 		err = volume_jobs_receive(job->host, &job->order, job->sent);
-	end_sim_job(job, err, SLICE(""));
+	end_sim_job(job, err, slice_of(arena_printf(&sim->data, "%ju", job->sent->step)));
 }
 
 static void fetch_begins(struct sim *sim, struct happening *h)
 {
 	struct sim_job *job = job_of_host(h->host, h->id);
+	const struct content_copy *last = contents_copy(h->host, job->what->slot);
 
+	if (job->what->level)
+		job->order.request =
+			arena_printf(&sim->data, "%s+%ju", job->order.request,
+				     last && last->generation == job->what->generation ?
+					     last->step : 0);
 	for (struct host *other = sim->hosts; other < sim->hosts + HOSTS; other++) {
 		if (strcmp(other->node_id, job->what->peer) == 0 && can_transfer(other, job->host))
 			job->sender = other;

@@ -14,6 +14,35 @@ static uint64_t mark_of_content(const struct host *host, const char *name)
 	return volume ? volume->mark : 0;
 }
 
+static struct volume_mark whole_mark(const struct host *host, const char *name)
+{
+	const struct content *c = contents_find(host, name);
+
+	if (!c || c->is_shared)
+		return (struct volume_mark){ name, .generation = c ? c->mark : 0 };
+	return (struct volume_mark){ name, c->mark, c->step, c->mark ? 0 : c->identity };
+}
+
+static int has_older_mark(const struct host *host, const struct transfer *x)
+{
+	for (uint32_t i = 0; i < x->volumes.count; i++) {
+		if (!lineage_allows(x, whole_mark(host, x->volumes.items[i])))
+			return 1;
+	}
+	return 0;
+}
+
+static void advance_marks(struct host *host, const struct transfer *x, struct content_copy *sent)
+{
+	uint64_t highest = 0;
+
+	for (uint32_t i = 0; i < sent->count; i++)
+		highest = sent->volumes[i].step > highest ? sent->volumes[i].step : highest;
+	for (uint32_t i = 0; i < sent->count; i++)
+		contents_find(host, sent->volumes[i].name)->step = lineage_copy_step(highest);
+	sent->step = sent->count == x->volumes.count ? lineage_copy_step(highest) : 0;
+}
+
 static int has_newer_mark(const struct host *host, const struct effect_transfer *job)
 {
 	const struct transfer *x = job->what;
@@ -56,7 +85,7 @@ int volume_jobs_capture(struct host *host, const struct effect_transfer *job,
 
 	if (has_newer_mark(host, job) || has_newer_copy(host, job))
 		return ERR_STALE;
-	if (job->is_ordered && has_lost_content(host, x))
+	if (has_older_mark(host, x) || (job->is_ordered && has_lost_content(host, x)))
 		return ERR_NO_VOLUME;
 	if (x->is_final && has_lost_content(host, x)) {
 		*sent = own && !x->is_copied ? *own : (struct content_copy){ 0 };
@@ -73,6 +102,8 @@ int volume_jobs_capture(struct host *host, const struct effect_transfer *job,
 	}
 	if (!sent->count)
 		return ERR_IO;
+	if (x->level)
+		advance_marks(host, x, sent);
 	contents_store(host, x->slot, sent);
 	return 0;
 }
@@ -87,6 +118,9 @@ int volume_jobs_receive(struct host *host, const struct effect_transfer *job,
 		return ERR_STALE;
 	if (!copy || copy->generation != job->what->generation)
 		return copy == sent ? ERR_CORRUPT : ERR_NO_COPY;
+	if (host->is_full)
+		return ERR_FULL;
+	check_volumes_stored(host, contents_copy(host, job->what->slot), copy);
 	contents_store(host, job->what->slot, copy);
 	return 0;
 }
@@ -104,9 +138,10 @@ static struct list list_stored(struct arena *a, const struct host *host)
 			continue;
 		for (uint32_t i = 0; i < copy->count; i++)
 			names = strings_with(a, &names, copy->volumes[i].name);
-		all[count++] = (struct session_stored){ e->key.data, names, copy->generation,
-							.age_ms = (host->sim->now_us -
-								   copy->at_us) / MS };
+		all[count++] =
+			(struct session_stored){ e->key.data, names, copy->generation,
+						 .age_ms = (host->sim->now_us - copy->at_us) / MS,
+						 .step = copy->step };
 	}
 	return (struct list){ all, count };
 }
@@ -129,6 +164,8 @@ static void list_contents(const struct host *host, const struct effect_transfer 
 		items[all.items.count++] = (struct session_holding){
 			.name = volume->name,
 			.generation = volume->mark,
+			.step = whole_mark(host, volume->name).step,
+			.identity = whole_mark(host, volume->name).identity,
 			.is_empty = !volume->last,
 			.is_shared = volume->is_shared,
 			.options = volume->options,
@@ -144,15 +181,15 @@ static void list_contents(const struct host *host, const struct effect_transfer 
 
 static int check_marks(struct host *host, const struct transfer *x)
 {
-	for (uint32_t i = 0; i < x->marked.count; i++) {
-		if (!mark_of_content(host, x->marked.items[i]))
-			return ERR_NO_VOLUME;
-	}
+	if (has_older_mark(host, x))
+		return ERR_NO_VOLUME;
 	for (uint32_t i = 0; i < x->volumes.count; i++) {
 		struct content *volume = contents_find(host, x->volumes.items[i]);
 
-		if (volume)
-			volume->mark = x->generation;
+		if (!volume)
+			continue;
+		volume->mark = x->generation;
+		volume->step += x->step;
 	}
 	return 0;
 }
@@ -169,6 +206,7 @@ static int replace_content(struct host *host, const struct transfer *x, const ch
 	volume = contents_create(host, name);
 	volume->last = copied ? copied->last : NULL;
 	volume->mark = x->generation;
+	volume->step = 0;
 	if (volume->last && volume->last->is_imported && copy->generation == ARCHIVE_GENERATION)
 		check_volumes_imported(host, volume);
 	if (volume->last)
@@ -213,6 +251,9 @@ static int change_content(struct host *host, const struct transfer *x)
 		return 0;
 	}
 	if (x->action == TRANSFER_RESTORE && (!copy || copy->generation < x->restores))
+		return ERR_NO_COPY;
+	if (x->step && (!contents_in_copy(copy, name) ||
+			(copy->generation == x->restores && copy->step < x->step)))
 		return ERR_NO_COPY;
 	return mark_of_content(host, name) == x->generation ? 0 :
 							      replace_content(host, x, name, copy);

@@ -1,6 +1,7 @@
 /* Implements volume_steps.h. */
 #include "volume_steps.h"
-#include "contents.h"
+#include <string.h>
+#include "data_disks.h"
 
 void volume_steps_fill(struct scenario *s, char *const *args)
 {
@@ -24,6 +25,24 @@ void volume_steps_prune(struct scenario *s, char *const *args)
 
 	if (host && !contents_prune(host, args[0]))
 		errmsg_set(&s->error, 0, "volume %s is in use, or does not exist", args[0]);
+}
+
+void volume_steps_change_disk(struct scenario *s, char *const *args)
+{
+	struct host *host = scenario_host(s, args[0]);
+
+	if (!host)
+		return;
+	if (strcmp(args[1], "saved") == 0)
+		data_disks_save(host);
+	else if (strcmp(args[1], "full") == 0)
+		host->is_full = 1;
+	else if (host->engine.away && strcmp(args[1], "reverted") == 0)
+		data_disks_set_back(host);
+	else if (host->engine.away && strcmp(args[1], host->hidden ? "mounted" : "unmounted") == 0)
+		data_disks_toggle(host);
+	else
+		errmsg_set(&s->error, 0, "the disk cannot be %s now", args[1]);
 }
 
 void volume_steps_show(struct scenario *s, char *const *args)

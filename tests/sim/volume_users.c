@@ -9,6 +9,7 @@
 #include <string.h>
 #include "backups.h"
 #include "check_volumes.h"
+#include "data_disks.h"
 #include "model/causes.h"
 #include "model/settings.h"
 #include "model/share.h"
@@ -64,6 +65,8 @@ enum habit {
 	HABIT_EARLIER_DATA,
 	HABIT_IMPORT,
 	HABIT_SHARES, /* in a third of those */
+	HABIT_SET_BACK,
+	HABIT_HIDE,
 };
 
 static int has_habit(const struct sim *sim, enum habit habit)
@@ -304,7 +307,7 @@ static void import_some_archive(struct sim *sim)
 	if (!has_habit(sim, HABIT_IMPORT))
 		return;
 	for (struct host *other = sim->hosts; home && other < sim->hosts + HOSTS; other++) {
-		if (strcmp(other->node_id, home->node_id) == 0)
+		if (strcmp(other->node_id, home->node_id) == 0 && other->up)
 			host = other;
 	}
 	id_new(&sim->rng, id);
@@ -382,6 +385,12 @@ static void switch_machine_off(struct sim *sim)
 	host_crash_for(host, 1, for_us);
 	host_forget_netmap(host);
 	engine_leave(host, for_us, 1);
+	if (sim->plan.is_mixed) /* as in prune_machine */
+		return;
+	if (host->hidden || does_sometimes(sim, HABIT_HIDE, 2))
+		data_disks_toggle(host);
+	else if (does_sometimes(sim, HABIT_SET_BACK, 1))
+		data_disks_set_back(host);
 }
 
 static void cut_for_long(struct sim *sim)
@@ -423,6 +432,8 @@ static void volume_user_acts(struct sim *sim, struct happening *h)
 		return;
 	sim_at(sim, sim_between(sim, 10 * MS, sim->plan.user_us), volume_user_acts, NULL);
 	tend_former_hosts(sim);
+	if (does_sometimes(sim, HABIT_SET_BACK, 2))
+		data_disks_save(draw_machine(sim));
 	acts[rng_below(&sim->rng, sizeof(acts) / sizeof(*acts))](sim);
 }
 
@@ -479,7 +490,17 @@ static int has_living_machine(const struct sim *sim, const struct volume_holder 
 	return 0;
 }
 
-/* The operator gives up data only if its machine is gone, or if the swarm asks for a choice. */
+static int is_really_missing(struct sim *sim, const struct volume *v)
+{
+	const struct volume_holder *home = volume_home(v);
+	const struct content *c = contents_find(check_volumes_host(sim, home->node_id), v->name);
+
+	return volume_is_missing(home) &&
+	       (!c || c->mark < home->generation || c->step < home->step ||
+		(!c->mark && c->identity != home->identity));
+}
+
+/* The operator gives up data only if it is gone, or if the swarm asks for a choice. */
 static int follow_advice(struct sim *sim, const char *text)
 {
 	const struct volume *forgotten = volume_of_advice(sim, text, "'swarmbox volume forget ");
@@ -501,7 +522,13 @@ static int follow_advice(struct sim *sim, const char *text)
 				   arena_printf(&sim->data, "service %s ", keeper_names[keeper])))
 				deploy_keeper(sim, keeper, "");
 		}
-	} else if (forgotten && !has_living_machine(sim, volume_home(forgotten))) {
+	} else if (forgotten && strstr(text, "(--keep ") && rng_chance(&sim->rng, 1, 2)) {
+		struct slice host = slice_of(strstr(text, "(--keep ") + strlen("(--keep "));
+
+		send_volume_command(sim, forgotten->name,
+				    "/forget?keep=", arena_str(&sim->data, slice_cut(&host, ' ')));
+	} else if (forgotten && (!has_living_machine(sim, volume_home(forgotten)) ||
+				 is_really_missing(sim, forgotten))) {
 		send_volume_command(sim, forgotten->name, "/forget", "");
 	} else if (moved && strstr(text, ", but its volume ")) {
 		struct slice host = slice_of(strstr(text, MOUNTS_AWAITED) + strlen(MOUNTS_AWAITED));

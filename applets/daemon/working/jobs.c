@@ -32,7 +32,7 @@ struct job_process {
 	struct loop_child child;	/* first */
 	uint64_t id;
 	int result_fd;
-	int has_result;			/* its output is a list, in a file in memory */
+	int has_result;			/* its output is a result, in a file in memory */
 	char frozen_link[JOB_PATH_MAX];
 	char archive[sizeof(ARCHIVE_FOLDER) + ID_LEN];	/* the folder of its archive, or "" */
 };
@@ -156,7 +156,9 @@ void jobs_transfer(struct jobs *j, const struct effect_transfer *x)
 		fd = connect_archive(j, x->id);
 	else if (has_archive)
 		claim_archive(j, x->what->slot);
-	p = fork_job(j, x->id, fd, x->what->action == TRANSFER_LIST);
+	p = fork_job(j, x->id, fd,
+		     x->what->action == TRANSFER_LIST ||
+			     (x->what->action == TRANSFER_FETCH && x->what->slot));
 	if (p)
 		launch_job(&(struct launch){ .order = x,
 					     .folder = j->copies_dir,

@@ -95,6 +95,9 @@ enum api_outcome archive_export(struct call *c)
 	if (h && h->standing == HOLDER_HOME && v->arrival)
 		return fail(c, 409, "volume %s is getting its content: try again afterwards",
 			    c->ref);
+	if (h && volume_is_missing(h) && !*query_text(c, "node"))
+		return fail(c, 409, "the host of volume %s %s: --node HOST exports what is there",
+			    c->ref, h->err);
 	if (!h)
 		return fail(c, 404, "that host has no volume %s: see 'swarmbox volume inspect %s'",
 			    c->ref, c->ref);
@@ -136,7 +139,9 @@ static const char *choose_import_node(struct call *c)
 	if (!node_id)
 		return NULL;
 	user = find_unbound_user(c);
-	if (home && strcmp(home->node_id, node_id) != 0)
+	if (home && strcmp(home->node_id, node_id) != 0 &&
+	    (bound_state(c->turn->state, v) != VOLUME_LOST ||
+	     state_level(c->turn->state) < LINEAGE_LEVEL))
 		fail(c, 409,
 		     "volume %s is on %s: omit --node, or first use 'swarmbox volume move' or "
 		     "'swarmbox volume forget'",
@@ -149,10 +154,9 @@ static const char *choose_import_node(struct call *c)
 		     "service %s is not bound to one volume %s, so its tasks would not stop for "
 		     "the import: give it one replica, or import before you deploy it",
 		     user->spec.name, c->ref);
-	else if (check_archive_node(
-			 c, v, node_id,
-			 home ? "bring it back, or give it up with 'swarmbox volume forget'" :
-				"choose another one with --node HOST") == 0)
+	else if (check_archive_node(c, v, node_id,
+				    home ? "bring it back, or choose another one with --node HOST" :
+					   "choose another one with --node HOST") == 0)
 		return node_id;
 	return NULL;
 }
@@ -208,6 +212,8 @@ enum api_outcome archive_import(struct call *c)
 	}
 	if (!volume_home(v))
 		make_first_home(c, v, node_id);
+	else if (strcmp(volume_home(v)->node_id, node_id) != 0)
+		v->import_node = node_id;
 	v->import = arena_printf(a, ARCHIVE_FOLDER "%s", staged);
 	v->err = NULL;
 	v->failed_at = 0;

@@ -79,19 +79,29 @@ static int give_up_holder(struct call *c, struct volume *v, struct volume_holder
 static int keep_holder(struct call *c, struct volume *v, struct volume_holder *kept)
 {
 	const struct state *s = c->turn->state;
+	/* The answer to the question may be data for which the tasks must wait. */
+	int is_answer = kept->standing < HOLDER_LEFT && bound_question(c->turn->arena, s, v);
 
 	if (kept->standing == HOLDER_DOOMED ||
-	    (kept->standing != HOLDER_HOME && !state_node(s, kept->node_id))) {
+	    (kept->standing != HOLDER_HOME && (volume_home(v) || !is_answer) &&
+	     !state_node(s, kept->node_id))) {
 		fail(c, 409, "%s %s: choose another host", bound_host(s, kept),
 		     kept->standing == HOLDER_DOOMED ? "is deleting that data" : "was removed");
+		return -1;
+	}
+	if (kept->err && !kept->is_seen && !is_answer) {
+		fail(c, 409, "%s has no volume %s now: mount its disk, or omit --keep",
+		     bound_host(s, kept), v->name);
 		return -1;
 	}
 	for (uint32_t i = 0; i < v->holders.count; i++) {
 		struct volume_holder *h = LIST_AT(&v->holders, struct volume_holder, i);
 
-		if (h != kept && give_up_holder(c, v, h) < 0)
+		if ((h != kept || (h->err && !is_answer)) && give_up_holder(c, v, h) < 0)
 			return -1;
 	}
+	if (!is_answer)
+		volume_accept(kept);
 	if (kept->standing != HOLDER_HOME)
 		kept->standing = HOLDER_UNSORTED;
 	return 0;
@@ -142,7 +152,13 @@ static enum api_outcome reply_to_forget(struct call *c, const struct volume *v,
 	for (uint32_t i = 0; i < v->holders.count; i++) {
 		const struct volume_holder *h = LIST_AT(&v->holders, struct volume_holder, i);
 
-		if (!volume_use_is_left(s, h) || volume_is_blank(h))
+		if (h->standing == HOLDER_LEFT && !bound_is_up(s, h->node_id) &&
+		    volume_use_task(s, v, h->node_id))
+			text = arena_printf(a,
+					    "%s\nIf %s is only cut off, it may still run the task: "
+					    "switch it off.",
+					    text, bound_host(s, h));
+		if (!volume_use_is_left(s, h) || volume_is_blank(h) || (h->err && !h->is_seen))
 			continue;
 		if (volume_holder(stored, h->node_id)->standing != HOLDER_LEFT)
 			left = left ? "HOST" : bound_host(s, h);
@@ -358,8 +374,10 @@ enum api_outcome volumes_remove(struct call *c)
 			    writer->service_name, volume_use_host(s, v, writer->node_id));
 	if (!one || bound_has_lost(s, v, one))
 		v->loss = NULL;
-	if (!one)
+	if (!one) {
 		v->finds.count = 0;
+		v->displaced = NULL;
+	}
 	all = v->holders.items;
 	for (uint32_t i = 0; i < v->holders.count; i++) {
 		if (!one || one == &all[i]) {

@@ -147,6 +147,8 @@ const char *volume_use_state(struct arena *a, const struct state *s, const struc
 		return "removing";
 	if (volume_use_has_waiter(s, v))
 		return "waiting";
+	if (volume_is_missing(volume_home(v)))
+		return "lost";
 	if (volume_use_task(s, v, NULL))
 		return "in use";
 	return users->count ? "stopped" : "unused";
@@ -171,10 +173,11 @@ static const char *tell_remains(struct arena *a, const struct state *s, const st
 		if (volume_use_is_left(s, h) && bound_has_lost(s, v, h))
 			return arena_printf(
 				a,
-				"The data on %s is still there: return to it with "
+				"The data on %s is still there%s: return to it with "
 				"'swarmbox volume forget %s --keep %s%s', or delete it with "
 				"'swarmbox volume rm %s --node %s'",
-				host, v->name, host, force, v->name, host);
+				host, v->loss->cause == LOSS_FAILOVER ? ", and has diverged" : "",
+				v->name, host, force, v->name, host);
 	}
 	return arena_printf(a, "'swarmbox volume forget %s --warnings' ends this warning", v->name);
 }

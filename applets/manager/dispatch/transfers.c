@@ -19,7 +19,7 @@ static int wants_image(const struct task *t)
 static void note_transfer_task(struct transfer_plan *p, const char *id, const struct task *t)
 {
 	if (t && task_is_active(t) &&
-	    (t->copy || wants_image(t) || (t->awaits_check && !t->running_at)))
+	    (t->copy || wants_image(t) || mounted_has_any(t)))
 		map_set(&p->tasks, slice_of(id), p);
 	else if (!map_remove(&p->tasks, slice_of(id)) && !(t && t->copy))
 		return;
@@ -56,7 +56,7 @@ static void plan_transfers(struct transfer_plan *p, const struct state *s,
 
 		if (t && t->copy && state_level(s) < VOLUMES_LEVEL)
 			legacy_plan_slot(p, s, t);
-		else if (t && (t->copy || t->awaits_check) && t->node_id && !t->running_at)
+		else if (t && (t->copy || t->awaits_check || t->running_at) && t->node_id)
 			orders_of_task(p, s, t);
 		if (t && wants_image(t) && fetchers.count < FETCHERS_MAX &&
 		    !map_set(&fetchers, slice_of(t->node_id), p))

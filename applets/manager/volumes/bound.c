@@ -63,7 +63,8 @@ const char *bound_host(const struct state *s, const struct volume_holder *h)
 
 int bound_has_lost(const struct state *s, const struct volume *v, const struct volume_holder *h)
 {
-	return v->loss && v->loss->cause != LOSS_VANISHED && h->standing == HOLDER_LEFT &&
+	return v->loss && h->standing == HOLDER_LEFT &&
+	       (v->loss->cause != LOSS_VANISHED || (h->generation && !h->err)) &&
 	       slice_is(slice_of(v->loss->host), bound_host(s, h));
 }
 
@@ -76,6 +77,26 @@ int bound_bars_move(const struct state *s, const struct volume *v, const struct 
 int bound_is_open(const struct node *n)
 {
 	return n && n->status.state == NODE_READY && n->spec.availability == AVAILABILITY_ACTIVE;
+}
+
+int bound_is_up(const struct state *s, const char *node_id)
+{
+	const struct node *n = state_node(s, node_id);
+
+	return n && n->status.state != NODE_DOWN;
+}
+
+uint32_t bound_level(const struct state *s, const char *node_id)
+{
+	const struct node *n = state_node(s, node_id);
+	uint32_t level = n && node_level(n) < state_level(s) ? node_level(n) : state_level(s);
+
+	return n && level >= LINEAGE_LEVEL ? level : 0;
+}
+
+enum volume_state bound_state(const struct state *s, const struct volume *v)
+{
+	return volume_state(v, volume_home(v) && bound_is_up(s, volume_home(v)->node_id));
 }
 
 int bound_to(struct arena *a, const struct state *s, const struct task *t, const char *id)
@@ -122,6 +143,25 @@ static int is_contender(const struct volume_holder *h, const struct volume_holde
 {
 	return h == home || volume_is_rival(h) ||
 	       (!home && h->standing == HOLDER_OWN && !h->is_empty && !h->is_shared);
+}
+
+int bound_is_awaited(struct arena *a, const struct state *s, const struct volume *v,
+		     const struct volume_holder *h)
+{
+	return is_contender(h, volume_home(v)) &&
+	       bound_next(a, s, v->meta.id, &(struct bound_tasks){ 0 });
+}
+
+const char *bound_ways_out(struct arena *a, const struct state *s, const struct volume *v,
+			   const struct volume_holder *h)
+{
+	return arena_printf(
+		a,
+		"mount its disk, run 'swarmbox volume import %s', or give up the data "
+		"with 'swarmbox volume forget %s'%s",
+		v->name, v->name,
+		h->is_seen ? arena_printf(a, " (--keep %s uses what is there)", bound_host(s, h)) :
+			     "");
 }
 
 /* A node that was removed may return with any labels. */
@@ -178,7 +218,7 @@ static int is_home_empty(const struct state *s, const struct volume *v)
 	const struct volume_holder *home = volume_home(v);
 	const struct node *n = state_node(s, home->node_id);
 
-	if (v->arrival)
+	if (v->arrival || volume_is_missing(home))
 		return 0;
 	if (home->is_seen)
 		return home->is_empty;
@@ -270,7 +310,7 @@ int bound_must_stop(struct arena *a, const struct state *s, const struct task *t
 			state_find(s, OBJECT_VOLUME, LIST_AT(&all, struct mounted, i)->id);
 		const struct volume_holder *h = volume_holder(v, t->node_id);
 
-		if (h && (h->standing == HOLDER_LEFT || h->standing == HOLDER_DOOMED))
+		if (h && (h->standing >= HOLDER_LEFT || volume_is_missing(h)))
 			return 1;
 		if (!h || h->standing != HOLDER_HOME)
 			continue;

@@ -52,6 +52,18 @@ int bound_minds_no_data(const struct state *s, const struct task *t);
 /* Returns the spec that says which nodes may get the task's data. A task keeps running, with its
  * old spec, if its node meets the service's new constraints; then these count. */
 const struct task_spec *bound_spec(const struct state *s, const struct task *t);
+/* Returns 1 if the holder may have the newest data, and a task is bound to the volume. */
+int bound_is_awaited(struct arena *a, const struct state *s, const struct volume *v,
+		     const struct volume_holder *h);
+/* Returns the ways out for a volume whose data that holder is missing; in a. */
+const char *bound_ways_out(struct arena *a, const struct state *s, const struct volume *v,
+			   const struct volume_holder *h);
+/* Returns the volume's state. v may be NULL. */
+enum volume_state bound_state(const struct state *s, const struct volume *v);
+/* Returns the level that both the swarm and that node have; 0: less than LINEAGE_LEVEL. */
+uint32_t bound_level(const struct state *s, const char *node_id);
+/* Returns 1 for a node of the swarm that is not down. */
+int bound_is_up(const struct state *s, const char *node_id);
 /* Returns 1 for a node that takes new tasks. n may be NULL. */
 int bound_is_open(const struct node *n);
 #endif

@@ -5,6 +5,8 @@
 #include "base/mem.h"
 #include "model/session.h"
 
+#define FULL_NS (600 * SECOND_NS) /* a full node is passed over for up to so long */
+
 int copies_check(struct arena *a, const struct service_spec *spec, struct errmsg *msg)
 {
 	const struct replicated_mode *mode = spec->mode.replicated;
@@ -113,8 +115,24 @@ void copies_report(struct volume_control *c, const struct state *s, const char *
 	n->generation = in->generation;
 	n->copied_at = wall_ns - (int64_t)in->age_ms * MS_NS;
 	n->is_final = in->is_final;
+	n->step = in->step < LINEAGE_NUMBER_MAX && bound_level(s, node_id) ? in->step : 0;
 	n->causes = causes_of_copy(in);
 	mem_free(map_set(&c->copied, copies_news_key(key, id, node_id), n));
+	if (wall_ns >= c->full_until_ns) {
+		map_done(&c->full);
+		c->full_until_ns = time_after(wall_ns, FULL_NS);
+	}
+	if (in->is_full)
+		map_set(&c->full, slice_of(key), NULL);
+	else if (!n->causes)
+		(void)map_remove(&c->full, slice_of(key)); /* it has no value */
+}
+
+int copies_is_full(const struct volume_control *c, const struct volume *v, const char *node_id)
+{
+	char key[2 * ID_LEN + 2];
+
+	return map_find(&c->full, copies_news_key(key, v->meta.id, node_id)) != NULL;
 }
 
 void copies_take_news(struct arena *a, const struct copy_news *n, int is_final,
@@ -126,6 +144,7 @@ void copies_take_news(struct arena *a, const struct copy_news *n, int is_final,
 	if (n->causes || copy->is_final)
 		return;
 	copy->copied_at = n->copied_at;
+	copy->step = n->step;
 	copy->is_final = is_final;
 }
 

@@ -70,13 +70,56 @@ void edits_drop_holder(struct volume *v, struct volume_holder *h)
 
 void edits_set_home(struct pass *turn, struct volume *v, const char *node_id)
 {
-	struct volume_holder *old = volume_home(v), *h;
+	struct volume_holder *h = edits_holder(turn, v, node_id), *old = volume_home(v);
 
+	if (h->standing >= HOLDER_LEFT)
+		volume_accept(h);
 	if (old)
 		old->standing = HOLDER_LEFT;
-	h = edits_holder(turn, v, node_id);
 	h->standing = HOLDER_HOME;
-	h->err = NULL;
+}
+
+void edits_return_home(struct pass *turn, struct volume *v)
+{
+	int is_gone = !volume_holder(v, v->arrival->from);
+	struct volume_holder *h = edits_holder(turn, v, v->arrival->from);
+
+	h->standing = HOLDER_UNSORTED;
+	if (is_gone) {
+		h->generation = v->arrival->generation;
+		h->err = MISSING_GONE;
+	}
+	edits_set_home(turn, v, h->node_id);
+	v->arrival = NULL;
+}
+
+void edits_raise_mark(struct volume *v, uint64_t generation, uint64_t step)
+{
+	struct volume_holder *home = volume_home(v);
+
+	if (lineage_descends(volume_mark(v, home),
+			     (struct volume_mark){ .generation = generation, .step = step }))
+		return;
+	home->generation = generation;
+	home->step = step;
+}
+
+void edits_displace_copy(struct pass *turn, struct volume *v)
+{
+	const struct volume_holder *all = v->holders.items;
+	const struct volume_copy *copy = v->copy;
+
+	v->copy = NULL;
+	if (!copy || !copy->copied_at || !v->folder || !bound_level(turn->state, copy->peer))
+		return;
+	for (uint32_t i = 0; i < v->holders.count; i++) {
+		if (all[i].generation == copy->generation && all[i].step >= copy->step &&
+		    !all[i].err && bound_is_up(turn->state, all[i].node_id))
+			return;
+	}
+	v->displaced = arena_new(turn->arena, sizeof(*v->displaced));
+	*v->displaced = (struct volume_find){ copy->peer, v->folder, .generation = copy->generation,
+					      .copied_at = copy->copied_at };
 }
 
 uint64_t edits_next_generation(const struct pass *turn, const struct volume *v, uint64_t least)

@@ -14,6 +14,8 @@ int found_copies_is_newer(const struct volume_find *a, const struct volume_find 
 {
 	if (!b || a->generation != b->generation)
 		return !b || a->generation > b->generation;
+	if (a->step != b->step)
+		return a->step > b->step;
 	return a->is_own != b->is_own ? a->is_own : a->copied_at > b->copied_at;
 }
 
@@ -92,12 +94,8 @@ static int is_newest_data(const struct volume_control *c, struct pass *turn, con
 		if (all[i].generation >= find->generation)
 			return 0;
 	}
-	if (find->generation > v->generation)
-		return 1;
-	/* Without a home, the state has given this generation up. */
-	return home &&
-	       (find->generation == v->generation ||
-		(v->loss && v->loss->cause == LOSS_VANISHED && !home->generation && !v->arrival));
+	/* Without a home, the state has given its own generation up. */
+	return find->generation > v->generation || (home && find->generation == v->generation);
 }
 
 /* Failovers and restores will use this copy. */
@@ -106,41 +104,32 @@ static void take_as_copy(struct pass *turn, struct volume *v, const struct volum
 	struct volume_copy *copy = arena_new(turn->arena, sizeof(*copy));
 
 	*copy = (struct volume_copy){ .generation = find->generation,
+				      .step = find->step,
 				      .peer = find->node_id,
 				      .copied_at = find->copied_at,
-				      .lost_at = v->copy ? v->copy->lost_at : 0 };
+				      .lost_at = v->copy ? v->copy->lost_at : find->copied_at };
 	v->copy = copy;
 	v->folder = find->folder;
 	v->set = find->volumes;
 }
 
-static void continue_from_copy(struct pass *turn, struct volume *v, const struct volume_find *find)
+/* No host has the data from which the copy was made. */
+static void miss_source_of_copy(struct pass *turn, struct volume *v, const struct volume_find *find)
 {
-	const struct volume_find *second = find_newest_copy(turn->state, v, find->node_id);
-	struct volume_holder *home = volume_home(v), *all = v->holders.items;
-	int has_second = second && second->generation == find->generation &&
-			 strcmp(second->folder, find->folder) == 0;
+	struct volume_holder *all = v->holders.items;
 
-	if (find->generation > v->generation) { /* no known host has had the newest data */
-		v->loss = NULL;
-		if (home)
-			home->standing = HOLDER_LEFT;
-	}
-	edits_note_loss(turn, v, LOSS_VANISHED, find->copied_at);
 	for (uint32_t i = 0; i < v->holders.count; i++) {
 		if (all[i].standing == HOLDER_UNSORTED && all[i].generation)
 			all[i].standing = HOLDER_LEFT;
 	}
-	edits_set_home(turn, v, find->node_id);
-	/* Not the time: a host that joins again with a later mark must still win. */
-	v->generation = (find->generation > v->generation ? find->generation : v->generation) + 1;
-	v->since = v->generation;
-	take_as_copy(turn, v, has_second ? second : find);
-	edits_arrive(turn, v, find->folder, find->generation);
+	if (!volume_home(v))
+		edits_set_home(turn, v, find->node_id);
+	volume_home(v)->err = volume_home(v)->is_seen ? MISSING_OLDER : MISSING_GONE;
+	edits_raise_mark(v, find->generation, find->step);
+	v->generation = v->since = find->generation;
+	v->arrival = NULL;
 	v->move = NULL;
 	v->import = NULL;
-	v->err = NULL;
-	v->failed_at = 0;
 }
 
 /* Returns 1 if the copy continues the home's data, and is better than the copy that v names. */
@@ -152,45 +141,35 @@ static int is_better_copy(const struct state *s, const struct volume *v,
 	if (v->arrival && (v->arrival->from || v->import))
 		return 0;
 	if (!known)
-		return find->generation >= v->generation;
+		return find->generation >= v->generation || volume_is_missing(volume_home(v));
 	if (find->generation != known->generation)
 		return find->generation > known->generation;
-	return !state_node(s, known->peer) || find->copied_at > known->copied_at;
-}
-
-/* Returns 1 if the copies may go on waiting for a service. */
-static int awaits_service(struct volume_control *c, struct pass *turn,
-			  const struct volume_find *find)
-{
-	int64_t until_ns = time_after(find->found_at, UNNEEDED_NS);
-
-	if (turn->wall_ns < until_ns)
-		volume_control_wake(c, until_ns);
-	return turn->wall_ns < until_ns;
+	return !state_node(s, known->peer) || find->step > known->step ||
+	       find->copied_at > known->copied_at;
 }
 
 void found_copies_run(struct volume_control *c, struct pass *turn, struct volume *v)
 {
 	if (!v->finds.count || inventory_awaited(c, turn))
 		return;
-	const struct volume_holder *home = volume_home(v);
 	const struct volume_find *best = find_newest_copy(turn->state, v, NULL);
-	const struct volume_find *own = home ? found_copies_find(v, home->node_id) : NULL;
 	struct bound_tasks it = { 0 };
 
-	/* Of a generation that the state knows, the home has made the copies, or used its own. */
-	if (best && own && own->generation == best->generation && own->volumes.count &&
-	    own->generation <= v->generation && state_node(turn->state, own->node_id))
-		best = own;
 	if (best && is_newest_data(c, turn, v, best)) {
-		if (!v->is_released || bound_next(turn->arena, turn->state, v->meta.id, &it))
-			continue_from_copy(turn, v, best);
-		else if (awaits_service(c, turn, best))
+		if (!v->is_released || bound_next(turn->arena, turn->state, v->meta.id, &it)) {
+			miss_source_of_copy(turn, v, best);
+		} else if (turn->wall_ns < time_after(best->found_at, UNNEEDED_NS)) {
+			volume_control_wake(c, time_after(best->found_at, UNNEEDED_NS));
 			return;
-	} else if (home) {
-		best = find_newest_copy(turn->state, v, home->node_id);
-		if (best && is_better_copy(turn->state, v, best))
-			take_as_copy(turn, v, best);
+		}
 	}
+	const struct volume_holder *home = volume_home(v);
+
+	if (home && best && best->generation == home->generation)
+		edits_raise_mark(v, best->generation, best->step);
+	if (home && !volume_is_missing(home))
+		best = find_newest_copy(turn->state, v, home->node_id);
+	if (home && best && is_better_copy(turn->state, v, best))
+		take_as_copy(turn, v, best);
 	v->finds = (struct list){ 0 };
 }

@@ -15,7 +15,6 @@ enum {
 };
 /* A node that has never reported delays new volumes only for so long. */
 #define FIRST_COUNT_NS (30 * SECOND_NS)
-#define GENERATION_MAX (UINT64_C(1) << 53)
 
 struct node_list {
 	struct arena arena, copies_arena;
@@ -57,7 +56,8 @@ static int is_valid_copy(const struct session_stored *in)
 	}
 	return volume_name_is_valid(in->folder) && strlen(in->folder) <= 2 * ID_LEN &&
 	       !slice_has_prefix(slice_of(in->folder), ARCHIVE_FOLDER) &&
-	       in->volumes.count <= SESSION_STORED_VOLUMES_MAX && in->generation < GENERATION_MAX;
+	       in->volumes.count <= SESSION_STORED_VOLUMES_MAX &&
+	       (in->generation | in->step) < LINEAGE_NUMBER_MAX;
 }
 
 static void add_stored_copy(struct node_list *l, const struct session_stored *in, int64_t wall_ns)
@@ -65,6 +65,7 @@ static void add_stored_copy(struct node_list *l, const struct session_stored *in
 	struct volume_find find = { .folder = in->folder,
 				    .volumes = in->volumes,
 				    .generation = in->generation,
+				    .step = in->step,
 				    .copied_at = 1, /* older than the swarm's clock can say */
 				    .found_at = wall_ns };
 
@@ -106,7 +107,8 @@ void inventory_report(struct volume_control *c, const char *node_id,
 	for (uint32_t i = 0; i < in->items.count && l->holdings.count < VOLUMES_OF_NODE_MAX; i++) {
 		const struct session_holding *h = LIST_AT(&in->items, struct session_holding, i);
 
-		if (volume_name_is_valid(h->name) && h->generation < GENERATION_MAX &&
+		if (volume_name_is_valid(h->name) &&
+		    (h->generation | h->step | h->identity) < LINEAGE_NUMBER_MAX &&
 		    !map_find(&l->holdings, slice_of(h->name)))
 			map_set(&l->holdings, slice_of(h->name),
 				model_copy(&l->arena, &session_holding_table, h));
@@ -114,108 +116,71 @@ void inventory_report(struct volume_control *c, const char *node_id,
 	l->is_whole = !in->more;
 }
 
-/* The home's engine no longer has the data. */
-static void note_vanished(struct pass *turn, struct volume *v, struct volume_holder *home)
+/* Returns 1 if tasks may yet need the holder's data, so that its mark must never go back. */
+static int is_counted_on(struct pass *turn, const struct volume *v, const struct volume_holder *h)
 {
-	int64_t copied_at = v->copy && v->folder ? v->copy->copied_at : 0;
-
-	*home = (struct volume_holder){ .node_id = home->node_id,
-					.host = home->host,
-					.standing = HOLDER_HOME };
-	if (v->arrival)
-		return;
-	v->move = NULL;
-	if (v->is_released) { /* the user wants to start afresh */
-		v->copy = NULL;
-		v->loss = NULL;
-		edits_drop_holder(v, home);
-		return;
-	}
-	edits_note_loss(turn, v, LOSS_VANISHED, copied_at);
-	if (!copied_at) {
-		/* The node sends nothing while it lacks a volume of this generation's copy. Not the
-		 * time, which would hide the newer marks that a restored state has yet to hear. */
-		v->generation += v->folder != NULL;
-		return;
-	}
-	edits_arrive(turn, v, v->folder, v->copy->generation);
-	v->err = NULL; /* it would count as a failure of this arrival */
-	v->failed_at = 0;
+	return h->standing == HOLDER_HOME ||
+	       (v->arrival && slice_is(slice_of(v->arrival->from), h->node_id)) ||
+	       (!volume_home(v) && bound_is_awaited(turn->arena, turn->state, v, h));
 }
 
-/* The holder's data is gone. If the backup was from before the volume had a home, the newest mark
- * shows the home, and a task that waits for it has lost its data. */
-static void note_lost_mark(struct pass *turn, struct volume *v, const struct volume_holder *h)
-{
-	struct bound_tasks it = { 0 };
-
-	if (volume_home(v) || h->standing != HOLDER_UNSORTED || h->generation <= v->generation ||
-	    !bound_next(turn->arena, turn->state, v->meta.id, &it))
-		return;
-	for (uint32_t i = 0; i < v->holders.count; i++) {
-		if (LIST_AT(&v->holders, struct volume_holder, i)->generation > h->generation)
-			return;
-	}
-	v->loss = arena_new(turn->arena, sizeof(*v->loss));
-	v->loss->host = bound_host(turn->state, h);
-	edits_note_loss(turn, v, LOSS_VANISHED, 0);
-}
-
-static void note_absence(struct pass *turn, struct volume *v, struct volume_holder *h)
-{
-	if (h->standing == HOLDER_HOME) {
-		note_vanished(turn, v, h);
-		return;
-	}
-	note_lost_mark(turn, v, h);
-	edits_drop_holder(v, h);
-}
-
-static void note_holding(struct pass *turn, struct volume *v, const char *node_id,
+static void take_holding(const struct volume *v, struct volume_holder *h,
 			 const struct session_holding *in)
 {
-	struct volume_holder *h = volume_holder(v, node_id);
-	int is_news;
+	/* A home that is away keeps its mark, and its host may return as another node. */
+	const struct volume_holder *home = volume_home(v);
+	int is_older = in->generation >= v->since && in->generation < v->generation &&
+		       !(home && home->generation == in->generation);
 
-	if (h && h->standing == HOLDER_HOME && h->generation && !in->generation) {
-		note_vanished(turn, v, h); /* and a task has created it again */
-		h = volume_holder(v, node_id);
-	} else if (h && !in->generation) {
-		note_lost_mark(turn, v, h);
-	}
-	is_news = !h || in->generation > h->generation;
-	h = edits_holder(turn, v, node_id);
+	is_older |= v->displaced && in->generation == v->displaced->generation;
+	if ((!h->host || in->generation > h->generation) && h->standing != HOLDER_HOME &&
+	    (!is_older || h->standing != HOLDER_DOOMED))
+		h->standing = is_older ? HOLDER_LEFT : HOLDER_UNSORTED;
 	h->generation = in->generation;
+	h->step = in->step;
+	h->identity = in->identity;
 	h->is_seen = 1;
 	h->is_empty = in->is_empty;
 	h->is_shared = in->is_shared;
 	h->options = in->options;
-	h->host = bound_host(turn->state, h);
-	if (is_news && h->standing != HOLDER_HOME) {
-		/* A home that is away keeps its mark, and its host may return as another node. */
-		const struct volume_holder *home = volume_home(v);
-		int is_older = h->generation >= v->since && h->generation < v->generation &&
-			       !(home && home->generation == h->generation);
+	h->displaced = in->displaced;
+}
 
-		if (!is_older || h->standing != HOLDER_DOOMED)
-			h->standing = is_older ? HOLDER_LEFT : HOLDER_UNSORTED;
+/* Applies a node's report to a copy of its holder. in: NULL if the node has no such volume. Returns
+ * 0 if the holder ends. */
+static int judge_holding(struct pass *turn, const struct volume *v, struct volume_holder *h,
+			 const struct session_holding *in)
+{
+	const struct volume_mark found = volume_mark_of_holding(in);
+	int has_steps = bound_level(turn->state, h->node_id) != 0;
+	int counts = is_counted_on(turn, v, h);
+	int descends = (has_steps ? lineage_descends(found, volume_mark(v, h)) :
+				    found.generation >= h->generation) ||
+		       (v->arrival && found.generation >= v->generation);
+
+	if (counts && v->is_released && !v->arrival && !h->err && !found.generation &&
+	    (!descends || (!in && h->is_seen)))
+		return 0; /* the user wants to start afresh */
+	if (counts && !descends) {
+		/* A peer's report of a copy may have overtaken this list. */
+		if (!in || in->is_behind || !has_steps || found.identity != h->identity)
+			h->err = !found.generation	       ? MISSING_GONE :
+				 found.identity == h->identity ? MISSING_OLDER :
+								 MISSING_OTHER;
+		h->is_seen = in != NULL;
+		return 1;
 	}
-}
-
-static int knows_holding(const struct volume_holder *h, const struct session_holding *in)
-{
-	return h && h->is_seen && h->generation == in->generation && h->is_empty == in->is_empty &&
-	       h->is_shared == in->is_shared && h->options == in->options;
-}
-
-/* A task that is on its way creates the volume. No list has an anonymous volume. */
-static int knows_absence(const struct state *s, const struct volume *v,
-			 const struct volume_holder *h)
-{
-	return !h ||
-	       (volume_name_is_anonymous(v->name) && (h->standing == HOLDER_DOOMED || h->err)) ||
-	       (!h->is_seen &&
-		(h->standing == HOLDER_HOME || bound_writer(s, v->meta.id, h->node_id)));
+	if (counts || !descends || volume_is_missing(h))
+		h->err = NULL;
+	if (in) {
+		take_holding(v, h, in);
+		return 1;
+	}
+	/* A task that is on its way creates the volume. */
+	counts = h->standing == HOLDER_HOME ||
+		 (!h->is_seen && bound_writer(turn->state, v->meta.id, h->node_id));
+	*h = (struct volume_holder){ h->node_id, h->host, .standing = h->standing };
+	return counts;
 }
 
 struct inventory {
@@ -243,40 +208,61 @@ static struct volume *begin_edit(struct inventory *c, const char *name)
 	return v;
 }
 
+/* Returns 1 if the state agrees with the node about this volume. */
+static int sort_holding(struct inventory *c, const struct volume *stored, const char *node_id,
+			const struct session_holding *in)
+{
+	struct pass *turn = c->edits.turn;
+	const struct volume_holder *old = volume_holder(stored, node_id);
+	struct volume_holder h = old ? *old : (struct volume_holder){ .node_id = node_id };
+	int stays = judge_holding(turn, stored, &h, in);
+
+	if (old ? stays && model_equal(&volume_holder_table, old, &h) :
+		  stored->holders.count >= VOLUME_HOLDERS_MAX)
+		return 1;
+	struct volume *v = begin_edit(c, stored->name);
+
+	if (v && stays) {
+		if (old && h.standing == HOLDER_HOME && h.step > old->step &&
+		    bound_writer(turn->state, v->meta.id, node_id))
+			v->is_released = 0; /* that task may start now */
+		h.host = bound_host(turn->state, &h);
+		*edits_holder(turn, v, node_id) = h;
+	} else if (v) {
+		if (h.standing == HOLDER_HOME) {
+			v->move = NULL;
+			v->copy = NULL;
+			v->loss = NULL;
+		}
+		edits_drop_holder(v, volume_holder(v, node_id));
+	}
+	return 0;
+}
+
 /* Returns 1 if the state agrees with the list. */
 static int sort_list(struct inventory *c, const char *node_id, const struct node_list *l)
 {
-	struct pass *turn = c->edits.turn;
+	const struct state *s = c->edits.turn->state;
 	int agrees = 1;
 
 	for (struct map_entry *e = map_first(&l->holdings); e; e = map_next(e), c->looks++) {
-		const struct volume *stored = state_volume(turn->state, e->key.data);
-		const struct volume_holder *h = volume_holder(stored, node_id);
+		const struct volume unknown = { .meta.id = "", .name = e->key.data };
+		const struct volume *v = state_volume(s, e->key.data);
 		struct session_holding *in = e->value;
-		struct volume *v;
 
-		if (state_level(turn->state) < VOLUME_OPTIONS_LEVEL)
-			in->options = 0;
-		if (knows_holding(h, in) ||
-		    (!h && stored && stored->holders.count >= VOLUME_HOLDERS_MAX))
-			continue;
-		agrees = 0;
-		v = begin_edit(c, e->key.data);
-		if (v)
-			note_holding(turn, v, node_id, in);
+		if (state_level(s) < LINEAGE_LEVEL)
+			volume_strip_holding(in);
+		agrees &= sort_holding(c, v ? v : &unknown, node_id, in);
 	}
-	for (struct map_entry *e = state_first(turn->state, OBJECT_VOLUME); e;
-	     e = map_next(e), c->looks++) {
-		const struct volume *stored = state_entry(e);
-		struct volume *v;
+	for (struct map_entry *e = state_first(s, OBJECT_VOLUME); e; e = map_next(e), c->looks++) {
+		const struct volume *v = state_entry(e);
+		const struct volume_holder *h = volume_holder(v, node_id);
 
-		if (knows_absence(turn->state, stored, volume_holder(stored, node_id)) ||
-		    map_find(&l->holdings, slice_of(stored->name)))
-			continue;
-		agrees = 0;
-		v = begin_edit(c, stored->name);
-		if (v)
-			note_absence(turn, v, volume_holder(v, node_id));
+		/* No list has an anonymous volume. */
+		if (h && !map_find(&l->holdings, slice_of(v->name)) &&
+		    !(volume_name_is_anonymous(v->name) &&
+		      (h->standing == HOLDER_DOOMED || h->err)))
+			agrees &= sort_holding(c, v, node_id, NULL);
 	}
 	return agrees;
 }

@@ -1,7 +1,8 @@
-/* Copies a set of volumes to a peer, and moves its home: by a command, for a drain, or after the
- * home was lost. Implements the moves part of private.h. */
+/* The state machine of model/volume.h, for a set of volumes with one home. Implements the moves
+ * part of private.h. */
 #include "applets/manager/volumes/private.h"
 #include <string.h>
+#include "model/session.h"
 
 #define RETRY_NS      (10 * SECOND_NS) /* after a failure, until the swarm tries again by itself */
 #define MOVE_TRIES_NS (10 * SECOND_NS) /* a move ends when its copies have failed for so long */
@@ -74,18 +75,20 @@ static int must_rest(struct volume_set *g)
 
 /* Makes the node that keeps this copy the home. A copy that is not final lacks the last writes of
  * a lost home. */
-static void hand_over(struct volume_set *g, const struct volume_copy *copy, int can_undo)
+static void hand_over(struct volume_set *g, const struct volume_copy *copy)
 {
-	const char *from = can_undo ? home_id_of(g) : NULL;
+	const char *from = home_id_of(g);
+	int cause = bound_is_up(g->turn->state, from) ? LOSS_VANISHED : LOSS_FAILOVER;
 
 	for (uint32_t i = 0; i < g->count; i++) {
 		struct volume *v = g->members[i];
 
 		edits_arrive(g->turn, v, g->members[0]->folder, copy->generation);
 		v->arrival->from = from;
-		v->arrival->loss = from ? v->loss : NULL;
-		if (from && !copy->is_final)
-			edits_note_loss(g->turn, v, LOSS_FAILOVER, copy->copied_at);
+		v->arrival->loss = v->loss;
+		v->arrival->step = copy->step;
+		if (!copy->is_final)
+			edits_note_loss(g->turn, v, cause, copy->copied_at);
 		edits_set_home(g->turn, v, copy->peer);
 		v->move = NULL;
 		v->import = NULL;
@@ -138,7 +141,6 @@ static struct progress progress_of(const struct volume_set *g, const struct volu
 	return p;
 }
 
-/* An import may still wait while the home restores a volume that it has lost. */
 static int is_import_arriving(const struct volume *v)
 {
 	return v->import && slice_is(slice_of(v->arrival->folder), v->import);
@@ -153,7 +155,9 @@ static void end_arrivals(struct volume_set *g)
 
 		if (!v->arrival)
 			continue;
-		if (copy && slice_is(slice_of(copy->peer), home_id_of(g)))
+		if (is_import_arriving(v) && copy && (copy->lost_at || v->arrival->from))
+			edits_displace_copy(g->turn, v);
+		else if (copy && slice_is(slice_of(copy->peer), home_id_of(g)))
 			*copy = (struct volume_copy){ .peer = v->arrival->from };
 		if (is_import_arriving(v)) {
 			v->loss = NULL;
@@ -166,158 +170,47 @@ static void end_arrivals(struct volume_set *g)
 	note_failure(g, NULL);
 }
 
-/* That node's engine may have lost the volume meanwhile. The node still has the copy it sent. */
-static void return_to_former_home(struct volume_set *g, struct volume *v, const char *from)
-{
-	const struct volume_arrival *undone = v->arrival;
-	int has_vanished = !volume_holder(v, from);
-
-	edits_set_home(g->turn, v, from);
-	v->arrival = NULL;
-	if (!has_vanished)
-		return;
-	edits_note_loss(g->turn, v, LOSS_VANISHED,
-			v->copy && v->copy->copied_at ? v->copy->copied_at : g->turn->wall_ns);
-	edits_arrive(g->turn, v, undone->folder, undone->generation);
-}
-
 static void undo_arrivals(struct volume_set *g, const char *from, const struct progress *p)
 {
-	struct volume_copy *copy = g->members[0]->copy;
 	const char *target = home_id_of(g);
 
-	if (copy && (p->causes & CAUSE_COPY_LOST) && slice_is(slice_of(copy->peer), target))
-		copy->copied_at = copy->is_final = 0;
 	for (uint32_t i = 0; i < g->count; i++) {
 		struct volume *v = g->members[i];
 
 		if (!v->arrival || !slice_is(slice_of(v->arrival->from), from))
 			continue; /* it has joined the set since, and its data is on the target */
-		if (v->loss && v->loss->cause == LOSS_FAILOVER)
+		if (v->loss)
 			v->loss = v->arrival->loss;
-		return_to_former_home(g, v, from);
+		edits_return_home(g->turn, v);
+		v->move = NULL;
 	}
 	begin_generation(g);
 	note_failure(g, arena_printf(g->turn->arena, "the move to %s is undone: %s",
 				     host_with_id(g->turn->state, target), p->err));
 }
 
-/* Returns 1 if the home's own copy was the last: the peer is that node, or was removed. */
-static int was_last_copy(const struct volume_set *g)
-{
-	const struct volume_copy *copy = g->members[0]->copy;
-
-	return copy && copy->copied_at &&
-	       (!state_node(g->turn->state, copy->peer) || strcmp(copy->peer, home_id_of(g)) == 0);
-}
-
-/* The volume begins empty, as if it had never had a copy. An earlier attempt may have unpacked it,
- * and have failed only for another member. */
-static void give_up_copy(struct volume_set *g, struct volume *v)
-{
-	const struct volume_loss *promised = v->loss;
-
-	note_failure(g, NULL);
-	if (volume_home(v)->generation && volume_home(v)->generation >= v->arrival->generation) {
-		v->arrival = NULL;
-		return;
-	}
-	edits_note_loss(g->turn, v, LOSS_VANISHED, 0);
-	if (promised && promised->cause == LOSS_FORGOTTEN)
-		v->loss->cause = LOSS_FORGOTTEN;
-	if (promised)
-		v->loss->host = promised->host;
-	edits_arrive(g->turn, v, NULL, 0);
-}
-
-/* Returns 1 if the home still has the volume's newest data, which a move to the peer would lose. */
-static int is_intact(const struct volume *v)
-{
-	return !v->arrival && volume_home(v)->is_seen;
-}
-
-static int has_intact_member(const struct volume_set *g)
-{
-	for (uint32_t i = 0; i < g->count; i++) {
-		if (is_intact(g->members[i]))
-			return 1;
-	}
-	return 0;
-}
-
-/* Takes the intact members out of g. They become a set that keeps the folder and the copy. */
-static void split_off_intact(struct volume_set *g)
-{
-	struct arena *a = g->turn->arena;
-	struct volume **intact = arena_array(a, g->count, sizeof(*intact));
-	const struct volume first = *g->members[0];
-	struct strings staying = { 0 }, lost = { 0 };
-
-	for (uint32_t i = 0; i < g->count; i++) {
-		struct volume *v = g->members[i];
-		struct strings *names = is_intact(v) ? &staying : &lost;
-
-		(is_intact(v) ? intact : g->members)[names->count] = v;
-		*names = strings_with(a, names, v->name);
-		v->folder = first.folder;
-		v->copy = model_copy(a, &volume_copy_table, first.copy);
-		v->move = NULL;
-	}
-	g->count = lost.count;
-	for (uint32_t i = 0; i < lost.count; i++)
-		g->members[i]->set = lost;
-	for (uint32_t i = 0; i < staying.count; i++)
-		intact[i]->set = staying;
-}
-
-/* The home has lost volumes, and its own copy, too. The peer unpacks them. If the home still has
- * other members, the lost ones then move back to these. */
-static void restore_on_peer(struct volume_set *g)
-{
-	const char *home = home_id_of(g);
-	int returns = has_intact_member(g);
-
-	if (returns)
-		split_off_intact(g);
-	struct volume *first = g->members[0];
-
-	for (uint32_t i = 0; i < g->count; i++)
-		edits_note_loss(g->turn, g->members[i], LOSS_VANISHED, first->copy->copied_at);
-	hand_over(g, first->copy, 0);
-	if (!returns)
-		return;
-	first->folder = NULL;
-	first->move = arena_new(g->turn->arena, sizeof(*first->move));
-	first->move->to = home;
-}
-
-/* A peer of level 1 unpacks only for a task, which cannot start apart from its other volumes. */
-static int may_restore_on_peer(const struct volume_set *g, int lacks_copy)
-{
-	const struct volume_copy *copy = g->members[0]->copy;
-	const struct node *peer = copy ? state_node(g->turn->state, copy->peer) : NULL;
-
-	return copy && copy->copied_at && bound_is_open(peer) &&
-	       strcmp(copy->peer, home_id_of(g)) != 0 &&
-	       (!has_intact_member(g) || (lacks_copy && node_level(peer) >= VOLUMES_LEVEL));
-}
-
 static void fail_arrival(struct volume_set *g, struct volume *v, const struct progress *p)
 {
 	const struct state *s = g->turn->state;
-	int lacks_copy = v->arrival->folder && (p->causes & CAUSE_COPY_LOST);
+	struct volume_copy *copy = g->members[0]->copy;
+	int is_hopeless = !state_node(s, home_id_of(g)) || (p->causes & CAUSE_COPY_LOST);
 
+	if (copy && is_hopeless && !is_import_arriving(v) &&
+	    slice_is(slice_of(copy->peer), home_id_of(g)))
+		copy->copied_at = copy->is_final = 0;
 	if (is_import_arriving(v)) {
+		if (v->arrival->from)
+			edits_return_home(g->turn, v);
 		v->import = NULL;
 		v->arrival = NULL;
 		note_failure(g, arena_printf(g->turn->arena, "the import has failed: %s", p->err));
-	} else if (state_node(s, v->arrival->from) || (lacks_copy && v->arrival->from)) {
-		/* Without the copy, tasks must wait even for a home that was removed. */
+	} else if (state_node(s, v->arrival->from) || (is_hopeless && v->arrival->from)) {
 		undo_arrivals(g, v->arrival->from, p);
-	} else if (lacks_copy && was_last_copy(g)) {
-		give_up_copy(g, v);
-	} else if (v->arrival->folder && may_restore_on_peer(g, lacks_copy)) {
-		restore_on_peer(g);
+	} else if (is_hopeless) {
+		edits_raise_mark(v, v->generation, 0);
+		volume_home(v)->err = MISSING_GONE;
+		v->arrival = NULL;
+		v->loss = NULL;
 	} else if (!v->err) {
 		note_failure(g, p->err);
 		(void)must_rest(g);
@@ -348,22 +241,22 @@ static const char *find_own_user(const struct volume_set *g, const struct volume
 	return NULL;
 }
 
-/* Returns 1 if some member has an arrival. All end together, so that all can be undone. */
-static int run_arrivals(struct volume_set *g)
+/* All end together, so that all can be undone. */
+static void run_arrivals(struct volume_set *g)
 {
 	const struct node *home = state_node(g->turn->state, home_id_of(g));
-	int has_any = 0, is_done = 1;
+	int is_done = 1;
 
 	for (uint32_t i = 0; i < g->count; i++) {
 		struct volume *v = g->members[i];
 		struct progress p =
 			v->arrival ? progress_of(g, v) : (struct progress){ .is_done = 1 };
 
-		has_any |= v->arrival != NULL;
 		is_done &= p.is_done;
 		if (p.is_done || (p.may_have_started && home))
 			continue;
-		if (!p.err && is_node_lost(home) && state_node(g->turn->state, v->arrival->from))
+		if (!p.err && is_node_lost(home) &&
+		    (!home || state_node(g->turn->state, v->arrival->from)))
 			p.err = home ? "that node is down" : "that node was removed";
 		if (!p.err && home && find_own_user(g, v, home->meta.id))
 			p.err = arena_printf(g->turn->arena,
@@ -374,12 +267,11 @@ static int run_arrivals(struct volume_set *g)
 			p.err = v->err;
 		if (p.err) {
 			fail_arrival(g, v, &p);
-			return 1;
+			return;
 		}
 	}
-	if (has_any && is_done)
+	if (is_done)
 		end_arrivals(g);
-	return has_any;
 }
 
 /* ---- copies ---- */
@@ -389,11 +281,20 @@ const char *moves_ticket(struct arena *a, const struct volume *v)
 	return arena_printf(a, "%s.%ju", v->meta.id, v->turn);
 }
 
+/* A copy's step shows that the home has had that mark. n may be NULL. */
+static void learn_from_copy(struct volume_set *g, const struct copy_news *n)
+{
+	for (uint32_t i = 0; n && n->step && i < g->count; i++)
+		edits_raise_mark(g->members[i], n->generation, n->step);
+}
+
 static void take_set_news(struct volume_set *g, struct volume_copy *copy)
 {
 	const struct volume *first = g->members[0];
 	const struct copy_news *n = copies_find_news(g->control, first, copy->peer);
 
+	learn_from_copy(g, n);
+	learn_from_copy(g, copies_find_news(g->control, first, home_id_of(g)));
 	if (!n || (n->is_final && strcmp(n->ticket, moves_ticket(g->turn->arena, first)) != 0))
 		return;
 	if (!n->causes && !copy->is_final)
@@ -415,7 +316,7 @@ static void need_folder(struct volume_set *g)
 static void keep_copy(struct volume_set *g, const struct node *home)
 {
 	struct volume *first = g->members[0];
-	int is_ready = home && home->status.state == NODE_READY;
+	int is_ready = home->status.state == NODE_READY;
 	int64_t wake_ns = 0;
 	struct placing all;
 	struct task next;
@@ -430,7 +331,7 @@ static void keep_copy(struct volume_set *g, const struct node *home)
 	if (find_set_writer(g)) /* also a task that does not follow the volume */
 		first->copy->is_final = 0;
 	take_set_news(g, first->copy);
-	copies_note_home(home, first->copy);
+	first->copy->lost_at = 0;
 	if (!is_ready || !g->task_count)
 		return;
 	next = *g->tasks[0];
@@ -438,9 +339,14 @@ static void keep_copy(struct volume_set *g, const struct node *home)
 	if (copies_need_peer(g->turn, &next.spec, g->settings.copy_wait_ns, first->copy,
 			     &wake_ns) ||
 	    strcmp(first->copy->peer, home->meta.id) == 0 ||
+	    copies_is_full(g->control, first, first->copy->peer) ||
 	    !fits_all_tasks(g, state_node(g->turn->state, first->copy->peer))) {
 		placing_init(&all, g->turn);
 		placing_group(&all, &next);
+		for (struct candidate *c = all.nodes; c < all.nodes + all.node_count; c++) {
+			if (copies_is_full(g->control, first, c->node->meta.id))
+				c->filter = FILTER_CLOSED;
+		}
 		copies_choose_peer(&all, home, g->tasks, g->task_count, first->copy);
 		placing_done(&all);
 	}
@@ -476,9 +382,48 @@ const char *moves_forbid_failover(const struct pass *turn, const struct volume *
 			    host_with_id(turn->state, copy->peer));
 }
 
+static int is_intact(const struct volume_set *g, const struct volume *v)
+{
+	return bound_state(g->turn->state, v) != VOLUME_LOST;
+}
+
+/* Takes the intact members out of g. */
+static void split_off_intact(struct volume_set *g)
+{
+	const struct volume first = *g->members[0];
+	uint32_t lost = 0;
+
+	for (uint32_t i = 0; i < g->count; i++) {
+		g->members[i]->folder = first.folder;
+		g->members[i]->copy = first.copy;
+		if (!is_intact(g, g->members[i]))
+			g->members[lost++] = g->members[i];
+	}
+	g->count = lost;
+}
+
+static int uses_intact_volume(const struct volume_set *g, const char *home)
+{
+	for (uint32_t i = 0; i < g->task_count; i++) {
+		const struct list all = bound_volumes(g->turn->arena, g->turn->state, g->tasks[i]);
+
+		for (uint32_t n = 0; n < all.count; n++) {
+			const struct volume *v = state_volume(
+				g->turn->state, LIST_AT(&all, struct mounted, n)->name);
+
+			if (volume_home(v) && volume_home(v) == volume_holder(v, home) &&
+			    is_intact(g, v))
+				return 1;
+		}
+	}
+	return 0;
+}
+
+/* If the home still has some members, the peer unpacks the others, which then move back. */
 static void fail_over(struct volume_set *g)
 {
 	const struct volume_copy *copy = g->members[0]->copy;
+	const char *home = home_id_of(g);
 	int64_t until_ns = 0;
 
 	if (moves_forbid_failover(g->turn, g->members[0], &g->settings, &until_ns)) {
@@ -488,10 +433,19 @@ static void fail_over(struct volume_set *g)
 	if (must_rest(g) || !fits_all_tasks(g, state_node(g->turn->state, copy->peer)))
 		return;
 	for (uint32_t i = 0; i < g->count; i++) {
-		if (bound_writer(g->turn->state, g->members[i]->meta.id, copy->peer))
+		if (!is_intact(g, g->members[i]) &&
+		    bound_writer(g->turn->state, g->members[i]->meta.id, copy->peer))
 			return; /* the copy could not be unpacked under that task */
 	}
-	hand_over(g, copy, 1);
+	int is_split = node_level(state_node(g->turn->state, copy->peer)) >= VOLUMES_LEVEL;
+
+	if (is_split)
+		split_off_intact(g); /* a peer of level 1 unpacks only for a task */
+	hand_over(g, copy);
+	if (!is_split || !uses_intact_volume(g, home))
+		return;
+	g->members[0]->move = arena_new(g->turn->arena, sizeof(struct volume_move));
+	g->members[0]->move->to = home;
 }
 
 /* Returns when the waiting task may start without its data; 0: never. */
@@ -501,7 +455,7 @@ static int64_t end_of_patience(const struct volume_set *g, const struct task *t,
 	const struct state *s = g->turn->state;
 	int64_t wait_ns =
 		settings_of_service(&state_service(s, t->service_id)->spec).volume_wait_ns;
-	int fits = bound_fits(s, &t->spec, home);
+	int fits = home && bound_fits(s, &t->spec, home);
 
 	if (t->status.state >= TASK_ASSIGNED || (fits && bound_is_open(home)))
 		return 0;
@@ -531,12 +485,19 @@ static const struct node *find_other_node(const struct volume_set *g, uint32_t l
 	return NULL;
 }
 
-static void leave_data(struct volume_set *g, const struct node *home)
+/* A copy is better than an empty volume. Without one, the swarm's setting alone gives up copied
+ * data only when it is gone. is_missing: the home runs, but lacks members. */
+static void leave_data(struct volume_set *g, const struct node *home, int is_missing)
 {
+	const struct volume *first = g->members[0];
 	int64_t last = 0;
 
+	if (!g->task_count || first->move || first->arrival ||
+	    (first->copy &&
+	     (first->copy->copied_at || (home && !is_missing && g->settings.volume_wait_ns < 0))))
+		return;
 	for (uint32_t i = 0; i < g->task_count; i++) {
-		int64_t end = end_of_patience(g, g->tasks[i], home);
+		int64_t end = end_of_patience(g, g->tasks[i], is_missing ? NULL : home);
 
 		if (!end)
 			return;
@@ -546,9 +507,11 @@ static void leave_data(struct volume_set *g, const struct node *home)
 		volume_control_wake(g->control, last);
 		return;
 	}
-	if (!find_other_node(g, LEVEL_FIRST))
+	if (!is_missing && !find_other_node(g, LEVEL_FIRST))
 		return;
 	for (uint32_t i = 0; i < g->count; i++) {
+		if (is_missing && is_intact(g, g->members[i]))
+			continue;
 		edits_note_loss(g->turn, g->members[i], LOSS_WAITED, 0);
 		g->members[i]->copy = NULL;
 		volume_home(g->members[i])->standing = HOLDER_LEFT;
@@ -609,7 +572,7 @@ static const char *advance_move(struct volume_set *g, struct volume_move *move)
 	move->copy.peer = move->to;
 	take_set_news(g, &move->copy);
 	if (move->copy.is_final && !find_set_writer(g)) {
-		hand_over(g, &move->copy, 1);
+		hand_over(g, &move->copy);
 		return NULL;
 	}
 	move->failed_at = !move->copy.err ? 0 :
@@ -623,10 +586,17 @@ static const char *advance_move(struct volume_set *g, struct volume_move *move)
 	return NULL;
 }
 
+static void undo_move(struct volume_set *g, const char *why)
+{
+	note_failure(g, arena_printf(g->turn->arena, "the move to %s is undone: %s",
+				     host_with_id(g->turn->state, g->members[0]->move->to), why));
+	g->members[0]->move = NULL;
+}
+
 static void run_move(struct volume_set *g, const struct node *home)
 {
 	struct volume *first = g->members[0];
-	const struct node *wanted = is_node_lost(home) ? NULL : automatic_target(g, home);
+	const struct node *wanted = automatic_target(g, home);
 	const char *err = find_obstacle(g, home);
 	struct volume_move *move = first->move;
 
@@ -642,61 +612,84 @@ static void run_move(struct volume_set *g, const struct node *home)
 	if (!move)
 		return;
 	err = err ? err : advance_move(g, move);
-	if (!err)
-		return;
-	first->move = NULL;
-	note_failure(g, arena_printf(g->turn->arena, "the move to %s is undone: %s",
-				     host_with_id(g->turn->state, move->to), err));
+	if (err)
+		undo_move(g, err);
 }
 
-/* Returns 1 if a member waits for new content. */
-static int run_imports(struct volume_set *g, const struct node *home)
+static void run_imports(struct volume_set *g, const struct node *home)
 {
-	int has_any = 0;
+	const char *err = find_obstacle(g, home);
 
+	g->members[0]->move = NULL;
 	for (uint32_t i = 0; i < g->count; i++) {
 		struct volume *v = g->members[i];
-		const char *err = v->import ? find_obstacle(g, home) : NULL;
 
-		if (err) {
+		if (err)
 			v->import = NULL;
-			note_failure(
-				g, arena_printf(g->turn->arena, "the import has failed: %s", err));
-		}
-		has_any |= v->import != NULL;
 		if (!v->import || bound_writer(g->turn->state, v->meta.id, home_id_of(g)))
 			continue;
-		edits_arrive(g->turn, v, v->import, 1);
-		note_failure(g, NULL);
+		if (volume_is_missing(volume_home(v)) && g->members[0]->copy)
+			g->members[0]->copy->lost_at = g->turn->wall_ns;
+		edits_arrive(g->turn, v, v->import, ARCHIVE_GENERATION);
 		begin_generation(g);
 	}
-	if (has_any)
-		g->members[0]->move = NULL;
-	return has_any;
+	note_failure(g,
+		     err ? arena_printf(g->turn->arena, "the import has failed: %s", err) : NULL);
+}
+
+/* The copy stays as it is: it may be all that remains. */
+static void run_lost(struct volume_set *g, const struct node *home)
+{
+	struct volume *first = g->members[0];
+	struct volume_copy *copy = first->copy;
+	int is_missing = !is_node_lost(home);
+
+	if (first->move && !first->move->is_automatic)
+		undo_move(g, is_missing ? "its home lacks the data" : find_obstacle(g, home));
+	for (uint32_t i = 0; i < g->count; i++)
+		g->members[i]->move = NULL;
+	if (copy) {
+		take_set_news(g, copy);
+		if (home && !copy->lost_at)
+			copy->lost_at = is_missing ? g->turn->wall_ns : home->meta.updated_at;
+		if (is_missing && copy->copied_at && !state_node(g->turn->state, copy->peer))
+			copy->peer = home->meta.id; /* a sender keeps what it has sent */
+		if (g->task_count)
+			fail_over(g);
+	}
+	leave_data(g, home, is_missing);
 }
 
 void moves_run(struct volume_set *g)
 {
 	const struct node *home = state_node(g->turn->state, home_id_of(g));
 	const struct volume *first = g->members[0];
+	enum volume_state state = VOLUME_HOMELESS;
 
 	/* After a restore, a volume is left alone until all nodes have said what they hold. */
 	if (first->era && first->era != g->control->era && inventory_awaited(g->control, g->turn))
 		return;
-	if (run_arrivals(g))
-		return;
-	keep_copy(g, home);
-	if (run_imports(g, home))
-		return;
-	run_move(g, home);
-	if (!g->task_count || first->move || first->arrival)
-		return;
-	if (first->copy && is_node_lost(home))
-		fail_over(g);
-	/* A copy is better than an empty volume. Without one, the swarm's setting alone gives up
-	 * copied data only when its node is removed. */
-	if (first->arrival || (first->copy && first->copy->copied_at) ||
-	    (first->copy && home && g->settings.volume_wait_ns < 0))
-		return;
-	leave_data(g, home);
+	for (uint32_t i = 0; i < g->count; i++) {
+		if (bound_state(g->turn->state, g->members[i]) > state)
+			state = bound_state(g->turn->state, g->members[i]);
+	}
+	switch (state) {
+	case VOLUME_HOMELESS: /* in no set: homes.c and pinning.c choose a home */
+		break;
+	case VOLUME_SETTLED:
+	case VOLUME_MOVING:
+		keep_copy(g, home);
+		run_move(g, home);
+		leave_data(g, home, 0);
+		break;
+	case VOLUME_LOST:
+		run_lost(g, home);
+		break;
+	case VOLUME_IMPORTING:
+		run_imports(g, home);
+		break;
+	case VOLUME_ARRIVING:
+		run_arrivals(g);
+		break;
+	}
 }

@@ -39,12 +39,13 @@ static struct users find_set_users(struct arena *a, const struct state *s, const
 	return u;
 }
 
-static int has_any_arrival(const struct state *s, const struct volume *v)
+static int is_set_unready(const struct state *s, const struct volume *v)
 {
 	for (uint32_t i = 0; i < v->set.count; i++) {
 		const struct volume *member = state_volume(s, v->set.items[i]);
 
-		if (!member || member->arrival || member->generation != v->generation)
+		if (!member || member->arrival || member->generation != v->generation ||
+		    volume_is_missing(volume_home(member)))
 			return 1;
 	}
 	return 0;
@@ -65,10 +66,12 @@ static void plan_copy(struct transfer_plan *p, const struct state *s, const stru
 		.generation = v->generation,
 		.is_copied = copy->copied_at != 0,
 		.is_final = !u.has_writer,
+		.level = bound_level(s, copy->peer) ? bound_level(s, home) : 0,
 		.every_ms = is_move || !u.runner ? MOVE_EVERY_MS : (uint64_t)(u.every_ns / MS_NS),
 	};
 
-	if (!copy->is_final && (u.runner || x.is_final) && x.every_ms && !has_any_arrival(s, v) &&
+	x.is_move = is_move && x.level;
+	if (!copy->is_final && (u.runner || x.is_final) && x.every_ms && !is_set_unready(s, v) &&
 	    !map_find(awaited, slice_of(v->folder)) && !v->finds.count &&
 	    (!v->era || v->era == p->era || x.is_final) && state_node(s, copy->peer) &&
 	    transfers_add_both(p, x, state_node(s, home), copy->peer))
@@ -78,28 +81,15 @@ static void plan_copy(struct transfer_plan *p, const struct state *s, const stru
 	transfers_add(p, home, &x);
 }
 
-/* Returns 1 if the home must have a mark. Its list may not have told of the first task yet. */
-static int expects_mark(const struct state *s, const struct volume *v)
-{
-	const struct volume_holder *home = volume_home(v);
-	struct state_tasks it;
-	const struct task *t = home->is_seen || v->loss || (v->copy && v->copy->copied_at) ?
-				       NULL :
-				       state_volume_tasks(s, v->meta.id, &it);
-
-	while (t && !(t->awaits_check && bound_has_started(t) &&
-		      !group_has_volume(&t->group_volumes, v->name) &&
-		      strcmp(t->node_id, home->node_id) == 0))
-		t = state_tasks_next(&it);
-	return !v->is_released && (home->generation || t);
-}
-
 void orders_of_task(struct transfer_plan *p, const struct state *s, const struct task *t)
 {
 	const struct list all = bound_volumes(&p->arena, s, t);
 	struct transfer x = { .action = t->copy ? TRANSFER_RESTORE : TRANSFER_CHECK,
-			      .task_id = t->meta.id };
+			      .task_id = t->meta.id,
+			      .level = bound_level(s, t->node_id) };
 
+	if (t->running_at && (t->copy || !x.level || !(all.count || t->awaits_check)))
+		return;
 	for (uint32_t i = 0; i < all.count; i++) {
 		const struct volume *v =
 			state_find(s, OBJECT_VOLUME, LIST_AT(&all, struct mounted, i)->id);
@@ -111,11 +101,13 @@ void orders_of_task(struct transfer_plan *p, const struct state *s, const struct
 		    group_has_volume(&t->group_volumes, v->name))
 			continue;
 		x.volumes = strings_with(&p->arena, &x.volumes, v->name);
-		x.generation = v->generation > x.generation ? v->generation : x.generation;
-		if (!t->copy && expects_mark(s, v))
+		if (!x.restores && v->generation > x.generation)
+			x.generation = v->generation;
+		if (!t->copy && !x.level && !v->is_released && home->generation)
 			x.marked = strings_with(&p->arena, &x.marked, v->name);
 		if (t->copy && v->arrival && v->arrival->folder) {
 			x.slot = v->arrival->folder; /* the set may have got another since */
+			x.generation = v->generation;
 			x.restores = v->arrival->generation;
 			x.is_copied = 1;
 		} else if (t->copy && v->folder && !x.restores) {
@@ -142,6 +134,8 @@ static void plan_arrival(struct transfer_plan *p, const struct state *s, const s
 			      .task_id = v->meta.id,
 			      .slot = v->arrival->folder,
 			      .restores = v->arrival->generation,
+			      .level = bound_level(s, n->meta.id),
+			      .step = bound_level(s, n->meta.id) ? v->arrival->step : 0,
 			      .volumes = strings_with(&p->arena, &(struct strings){ 0 }, v->name),
 			      .generation = v->generation,
 			      .labels = v->labels });
@@ -193,6 +187,8 @@ static void plan_holders(struct transfer_plan *p, const struct state *s, const s
 		keep->volumes.items = arena_grow(&p->arena, keep->volumes.items,
 						 keep->volumes.count, sizeof(*keep->volumes.items));
 		keep->volumes.items[keep->volumes.count++] = v->name;
+		if (bound_level(s, h->node_id))
+			lineage_add(&p->arena, &keep->marks, volume_mark(v, h));
 	}
 }
 
@@ -205,6 +201,22 @@ static void plan_finds(struct transfer_plan *p, const struct volume *v)
 		transfers_add(p, find->node_id,
 			      &(struct transfer){ .task_id = v->meta.id, .slot = find->folder });
 	}
+}
+
+/* The node keeps the copy, and unpacks it unless it has a use for its volume of that name. */
+static void plan_displaced(struct transfer_plan *p, const struct volume *v)
+{
+	const struct volume_find *copy = v->displaced;
+	const struct volume_holder *h = volume_holder(v, copy->node_id);
+	int unpacks = volume_home(v) && !v->arrival && (!h || h->standing == HOLDER_LEFT);
+
+	transfers_add(p, copy->node_id,
+		      &(struct transfer){ .action = unpacks ? TRANSFER_RESTORE : TRANSFER_NONE,
+					  .task_id = v->meta.id,
+					  .slot = copy->folder,
+					  .volumes = { (const char *[]){ v->name }, 1 },
+					  .generation = copy->generation,
+					  .restores = copy->generation });
 }
 
 void orders_of_volumes(struct transfer_plan *p, const struct state *s)
@@ -226,6 +238,11 @@ void orders_of_volumes(struct transfer_plan *p, const struct state *s)
 
 		plan_holders(p, s, v, &needed);
 		plan_finds(p, v);
+		if (v->displaced)
+			plan_displaced(p, v);
+		if (v->copy && v->copy->peer && v->folder && bound_state(s, v) == VOLUME_LOST)
+			transfers_add(p, v->copy->peer,
+				      &(struct transfer){ .task_id = "lost", .slot = v->folder });
 		if (volume_home(v) && v->arrival && !v->finds.count)
 			plan_arrival(p, s, v);
 		if (!volume_home(v) || !v->folder || !v->set.count ||

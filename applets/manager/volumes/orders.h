@@ -3,7 +3,7 @@
 #define SB_APPLETS_MANAGER_VOLUMES_ORDERS_H
 #include "applets/manager/transfers/transfer_plan.h"
 
-/* Lets an assigned task start, once the state is known to have its volumes' newest generation. */
+/* Lets a task start or restart, once the state is known to have its volumes' newest marks. */
 void orders_of_task(struct transfer_plan *p, const struct state *s, const struct task *t);
 /* Adds the jobs that follow from the volumes themselves, such as copies and moves. */
 void orders_of_volumes(struct transfer_plan *p, const struct state *s);

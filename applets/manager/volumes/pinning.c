@@ -34,6 +34,10 @@ static const char *explain_lost(struct placing *all, const struct task *t, const
 		duration_format(set.volume_wait_ns >= 0 ? set.volume_wait_ns : HOME_WAIT_NS, wait);
 		more = arena_printf(turn->arena, "has %s to return", wait);
 	}
+	if (bound_is_up(turn->state, h->node_id))
+		return arena_printf(turn->arena, "that node %s%s%s; %s", h->err,
+				    more ? ", and " : "", more ? more : "",
+				    bound_ways_out(turn->arena, turn->state, v, h));
 	return arena_printf(turn->arena, "that node %s%s%s; %s, or " FORGET,
 			    is_removed ? "was removed" : "is down", more ? ", and " : "",
 			    more ? more : "", is_removed ? "let its host join again" : "start it",
@@ -48,7 +52,7 @@ static struct pinning explain_holder(struct placing *all, const struct task *t,
 	struct arena *a = all->turn->arena;
 	const char *why;
 
-	if (!c || c->node->status.state == NODE_DOWN)
+	if (!c || c->node->status.state == NODE_DOWN || volume_is_missing(h))
 		why = explain_lost(all, t, v, h, !c);
 	else if (c->node->spec.availability != AVAILABILITY_ACTIVE)
 		why = arena_printf(a, "that node is %s; activate it, or " MOVE,
@@ -61,7 +65,7 @@ static struct pinning explain_holder(struct placing *all, const struct task *t,
 		why = arena_printf(a, "%s; change that, or " MOVE, placing_explain(all, c, 1),
 				   v->name);
 	/* The swarm tries that move again by itself, so its failure is why the task still waits. */
-	if (c && c->node->status.state != NODE_DOWN && v->copy && v->err)
+	if (c && c->node->status.state != NODE_DOWN && !h->err && v->copy && v->err)
 		why = arena_printf(a, "%s (%s)", why, v->err);
 	return (struct pinning){ NULL,
 				 arena_printf(a, MOUNTS_AWAITED "%s: %s",
@@ -372,13 +376,6 @@ static int is_unsettled(const struct volume_control *c, const struct pass *turn,
 	return 0;
 }
 
-static int is_holder_lost(const struct state *s, const struct volume_holder *h)
-{
-	const struct node *n = state_node(s, h->node_id);
-
-	return !n || n->status.state == NODE_DOWN;
-}
-
 struct pinning pinning_place(struct volume_control *c, struct placing *all, struct task *t,
 			     const struct list *volumes)
 {
@@ -400,7 +397,7 @@ struct pinning pinning_place(struct volume_control *c, struct placing *all, stru
 		if (why || is_open)
 			return keep_waiting(why ? why :
 						  bound_question(turn->arena, turn->state, v));
-		if (h && is_holder_lost(turn->state, h))
+		if (h && (!bound_is_up(turn->state, h->node_id) || volume_is_missing(h)))
 			return explain_holder(all, t, v, h, placing_find(all, h->node_id));
 		if (h && target && strcmp(h->node_id, target->node_id) != 0)
 			return keep_waiting(explain_apart(turn, t,

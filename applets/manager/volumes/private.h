@@ -2,14 +2,31 @@
 #ifndef SB_APPLETS_MANAGER_VOLUMES_PRIVATE_H
 #define SB_APPLETS_MANAGER_VOLUMES_PRIVATE_H
 #include "applets/manager/placement/placing.h"
+#include "applets/manager/placement/required_volumes.h"
 #include "applets/manager/volumes/bound.h"
 #include "applets/manager/volumes/volume_control.h"
 #include "model/settings.h"
+
+/* Why a holder's data is missing; each follows a host's name. */
+#define MISSING_GONE  "no longer has the data"
+#define MISSING_OLDER "has an older state of the data"
+#define MISSING_OTHER "has another folder in its place"
 
 /* Changed copies of volumes, in the pass's arena. */
 struct edits {
 	struct pass *turn;
 	struct map volumes; /* id -> struct volume */
+};
+
+struct volume_pass {
+	struct volume_control *control;
+	struct pass *turn;
+	struct edits edits;
+	struct remote_volume_users remote;
+	/* Of all services, if has_users: */
+	int has_users;
+	struct map names; /* a volume of its first slot -> struct service */
+	struct map slotted; /* id -> struct service that has volumes for each slot */
 };
 
 /* The volumes that tasks use together, with the same home. They have one generation, one copy and
@@ -27,7 +44,7 @@ struct volume_set {
 /* A node's last report about a job with volumes, until the state has it. */
 struct copy_news {
 	char ticket[2 * ID_LEN]; /* task_id of the transfer */
-	uint64_t generation;
+	uint64_t generation, step;
 	int64_t copied_at;
 	int is_final;
 	uint64_t causes; /* of the error; 0: the copy is stored */
@@ -48,6 +65,12 @@ struct volume_holder *edits_holder(struct pass *turn, struct volume *v, const ch
 void edits_drop_holder(struct volume *v, struct volume_holder *h);
 /* Makes that node the home. An earlier home's data is left behind. */
 void edits_set_home(struct pass *turn, struct volume *v, const char *node_id);
+/* Likewise for the home from before v's arrival, which must still have the data that it had. */
+void edits_return_home(struct pass *turn, struct volume *v);
+/* Notes that the home has had this mark, if it is newer than the known one. */
+void edits_raise_mark(struct volume *v, uint64_t generation, uint64_t step);
+/* Takes v's copy away. Its node keeps it as displaced data, unless a host has all that it has. */
+void edits_displace_copy(struct pass *turn, struct volume *v);
 /* Returns a generation above all that the volume has had, and at least `least`. */
 uint64_t edits_next_generation(const struct pass *turn, const struct volume *v, uint64_t least);
 /* Gives the volume a generation. */
@@ -56,6 +79,13 @@ void edits_begin(struct volume *v, uint64_t generation);
 void edits_arrive(struct pass *turn, struct volume *v, const char *folder, uint64_t generation);
 /* Notes that tasks will continue without the data of the present home, if there is one. */
 void edits_note_loss(struct pass *turn, struct volume *v, int cause, int64_t copied_at);
+
+/* ---- homes.c ---- */
+
+/* Returns 1 if the service may have data on a node. s may be NULL. */
+int homes_has_data(const struct service *s);
+/* Brings one volume's holders, home, users and warnings up to date. */
+void homes_check(struct volume_pass *k, struct volume *v);
 
 /* ---- inventory.c ---- */
 
@@ -83,15 +113,16 @@ struct volume_find *found_copies_find(const struct volume *v, const char *node_i
 /* Replaces that; find NULL: removes it. */
 void found_copies_note(struct pass *turn, struct volume *v, const char *node_id,
 		       const struct volume_find *find);
-/* Once all nodes have reported, makes the newest copy the volume's copy; or its content, if no node
- * has the data from which it was made. */
+/* Once all nodes have reported, makes the newest copy the volume's copy. If no node has the
+ * data from which it was made, the volume is lost. */
 void found_copies_run(struct volume_control *c, struct pass *turn, struct volume *v);
 
 /* ---- moves.c ---- */
 
+/* Does what the state of the set (model/volume.h) asks for. */
 void moves_run(struct volume_set *g);
-/* Returns why the tasks of a home that is down or removed cannot continue from the copy now, or
- * NULL. *until_ns: when that ends by itself; else unchanged. */
+/* Returns why the tasks of a lost volume cannot continue from the copy now, or NULL.
+ * *until_ns: when that ends by itself; else unchanged. */
 const char *moves_forbid_failover(const struct pass *turn, const struct volume *v,
 				  const struct settings *set, int64_t *until_ns);
 /* Returns task_id of the volume's final copy; it differs after each task. */
@@ -106,6 +137,8 @@ int copies_need_peer(const struct pass *turn, const struct task_spec *spec, int6
  * constraints count, too. */
 void copies_choose_peer(struct placing *all, const struct node *home,
 			const struct task *const *tasks, uint32_t count, struct volume_copy *copy);
+/* Returns 1 if that node has lately had no room for the volume's copy. */
+int copies_is_full(const struct volume_control *c, const struct volume *v, const char *node_id);
 /* Notes since when the home is down: its object changes with each drain or label, too. */
 void copies_note_home(const struct node *home, struct volume_copy *copy);
 void copies_take_news(struct arena *a, const struct copy_news *n, int is_final,

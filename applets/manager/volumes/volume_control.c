@@ -8,11 +8,13 @@ void volume_control_init(struct volume_control *c, struct work_queue *queue)
 	map_init(&c->due);
 	map_init(&c->lists);
 	map_init(&c->copied);
+	map_init(&c->full);
 }
 
 void volume_control_done(struct volume_control *c)
 {
 	map_done_with_values(&c->copied);
+	map_done(&c->full);
 	map_done(&c->due);
 	inventory_done(c);
 }

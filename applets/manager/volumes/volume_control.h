@@ -7,8 +7,8 @@
  *	bound.c         which tasks must run where a volume's data is
  *	pinning.c       chooses the node for such a task, and so a new volume's host
  *	inventory.c     what the nodes hold: sorts their reports into the volumes' holders
- *	reconcile.c     each volume's home and set, and the commands' wishes
- *	moves.c         copies, moves, failovers and imports
+ *	reconcile.c     the volumes that are due, and their sets; homes.c: each one's home
+ *	moves.c         the state machine: copies, moves, failovers and imports
  *	copies.c        the peer that keeps a copy, and its reports
  *	found_copies.c  the copies that nodes report after the managers were restored
  *	orders.c        the jobs that follow for the nodes
@@ -32,6 +32,8 @@ struct volume_control {
 	int has_adopted; /* each volume has been checked once */
 	struct map lists; /* node id -> what it holds (inventory.c) */
 	struct map copied; /* nodes' reports of their jobs (copies.c) */
+	struct map full; /* with the same keys: the peers that had no room */
+	int64_t full_until_ns;
 };
 
 /* The queue is borrowed until volume_control_done. */

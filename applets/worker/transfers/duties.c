@@ -6,7 +6,7 @@
  * carries out. A duty that leaves the list loses its job at once: that fences a former home or
  * peer.
  */
-#include "applets/worker/transfers/transfers.h"
+#include "applets/worker/transfers/duty.h"
 #include <stdio.h>
 #include "base/mem.h"
 #include "model/volume.h"
@@ -24,22 +24,8 @@ enum {
 	SPARE_TRIES = 3,	/* then another node tries, too */
 	REST_MAX_MS = 20000,	/* between two captures */
 	TOO_SLOW_MS = 300000,	/* after a capture that froze the task for too long */
-	CHECK_TRIES = 5,	/* then the task is rejected */
 	CHANGE_AGAIN_MS = 2500,	/* the leader withdraws a failed duty, if it gets the report */
 	CHANGE_AGAIN_MAX_MS = 60000,
-};
-
-struct duty {
-	const struct transfer *what;	/* in duties.arena */
-	uint64_t job;			/* 0: none runs */
-	uint64_t due_ms, started_ms;
-	unsigned tries;
-	unsigned failures;		/* of a second copy, without refusals */
-	int is_listed, is_over;
-	int is_change;			/* restores, clears or removes a volume, without a task */
-	int has_marked;			/* a job has sent the volumes, and so has marked them */
-	int has_failed;			/* the last report had an error, which says more than a
-					 * refusal */
 };
 
 /* Both ends must agree on the request. */
@@ -73,11 +59,20 @@ static int would_starve_others(struct duties *duties, const struct duty *d)
 static struct effect_transfer *begin_duty(struct duties *duties, struct duty *d)
 {
 	struct effect_transfer *x = &effects_add(duties->step->fx, EFFECT_TRANSFER)->transfer;
+	struct transfer *what = model_copy(duties->step->arena, &transfer_table, d->what);
 
+	for (uint32_t i = 0; i < what->volumes.count; i++)
+		lineage_add(duties->step->arena, &what->marks,
+			    volume_report_known(duties->volumes, what->volumes.items[i]));
+	if (what->action == TRANSFER_SEND)
+		what->step = d->step;
+	/* Without managers, restarts on older data could catch up with the newest mark. */
+	if (what->action == TRANSFER_CHECK)
+		what->step = what->level && duties->session->is_up;
 	++*jobs_like(duties, d);
 	d->started_ms = duties->step->now_ms;
 	x->id = d->job = ++duties->step->last_id;
-	x->what = d->what;
+	x->what = what;
 	x->request = request_of_transfer(duties, d->what);
 	x->is_ordered = duties->session->stores_volumes;
 	return x;
@@ -112,7 +107,8 @@ static void drop_unlisted(struct duties *duties)
 		}
 		if (d->what->is_spare && d->has_failed)
 			problems_clear(&duties->step->problems, PROBLEM_SPARE, d->what->image);
-		wakes |= d->is_change || (d->job && d->what->is_final);
+		wakes |= d->is_change || d->what->action == TRANSFER_CHECK ||
+			 (d->job && d->what->is_final);
 		mem_free(map_remove(&duties->all, e->key));
 	}
 	if (wakes)
@@ -186,6 +182,7 @@ void duties_assign(struct duties *duties, const struct list *transfers, int is_n
 	}
 	drop_unlisted(duties);
 	arena_done(&old);
+	volume_report_assign(duties->volumes, transfers);
 	retained_assign(duties->retained, transfers);
 	effects_add(duties->step->fx, EFFECT_TRANSFERS)->transfers.sends = sends;
 }
@@ -219,7 +216,7 @@ int duties_copy_task(struct duties *duties, const struct task *t)
 /* A change that waits for a running task holds no other task: that one may be its successor. */
 int duties_hold_task(struct duties *duties, const struct worker_task *t)
 {
-	int is_checked = 0;
+	int is_checked = t->spec && !t->spec->awaits_check;
 
 	if (!t->spec)
 		return 0;
@@ -231,12 +228,12 @@ int duties_hold_task(struct duties *duties, const struct worker_task *t)
 		int is_busy = d->job && (d->is_change || is_final);
 
 		if (x->action == TRANSFER_CHECK && strcmp(x->task_id, t->id) == 0)
-			is_checked = d->is_over;
+			is_checked = d->is_over && d->is_passed;
 		if ((is_busy || is_next) && writers_mounts(duties->tasks, t->spec, &x->volumes) &&
 		    (is_busy || !writers_block(duties->tasks, x)))
 			return 1;
 	}
-	return t->phase == PHASE_READY && t->spec->awaits_check && !is_checked;
+	return t->phase == PHASE_READY && !is_checked;
 }
 
 void duties_volumes(struct duties *duties, struct map *names)
@@ -265,6 +262,12 @@ void duties_doubt(struct duties *duties)
 
 void duties_asked(struct duties *duties, const struct event_transfer_asked *ev)
 {
+	struct slice rest = ev->request;
+	const struct slice request = slice_cut(&rest, '+');
+	uint64_t step = 0; /* of the receiver's copy */
+
+	if (rest.len && slice_to_u64(rest, LINEAGE_NUMBER_MAX, &step) < 0)
+		return;
 	for (struct map_entry *e = map_first(&duties->all); e; e = map_next(e)) {
 		struct duty *d = e->value;
 		const struct transfer *x = d->what;
@@ -273,13 +276,15 @@ void duties_asked(struct duties *duties, const struct event_transfer_asked *ev)
 		struct effect_transfer *job;
 
 		if (x->action != TRANSFER_SEND || !slice_equal(ev->node_id, slice_of(x->peer)) ||
-		    !slice_is(ev->request, request_of_transfer(duties, x)))
+		    !slice_is(request, request_of_transfer(duties, x)) ||
+		    (x->slot && !x->level != !rest.len))
 			continue;
 		if (d->job || duties->step->now_ms < d->due_ms ||
 		    *jobs_like(duties, d) == JOBS_MAX || duties->engine->state != ENGINE_UP ||
 		    (freezes && !(t && t->running)) ||
 		    (x->slot && writers_block(duties->tasks, x)) || would_starve_others(duties, d))
 			return;
+		d->step = step;
 		job = begin_duty(duties, d);
 		if (freezes)
 			writers_list(duties->tasks, t, job);
@@ -411,6 +416,9 @@ static void volume_job_ended(struct duties *duties, struct duty *d,
 					 .err = arena_str(duties->step->arena, ev->why),
 					 .causes = cause_of_job(ev->err) };
 
+	copied.is_full = ev->err == ERR_FULL && duties->volumes->wants_options;
+	if (ev->err == 0) /* without steps, the job has no result */
+		(void)slice_to_u64(ev->result, LINEAGE_NUMBER_MAX, &copied.step);
 	/* The next copy should be complete before this copy is one interval old. */
 	if (ev->err == 0) {
 		d->tries = 0;
@@ -438,25 +446,6 @@ static void restore_ended(struct duties *duties, struct duty *d,
 	else
 		task_fail(duties->tasks, t, "its volume cannot be restored: %.*s",
 			  SLICE_ARGS(ev->why));
-}
-
-static void check_ended(struct duties *duties, struct duty *d, const struct event_transfer_done *ev)
-{
-	struct worker_task *t = task_get(duties->tasks, slice_of(d->what->task_id));
-
-	d->is_over = ev->err == 0;
-	if (!t || t->phase != PHASE_READY)
-		return;
-	if (d->is_over) {
-		task_run(duties->tasks, t);
-	} else if (ev->err != ERR_NO_VOLUME && ev->err != ERR_STALE && ++d->tries < CHECK_TRIES) {
-		d->due_ms = duties->step->now_ms +
-			    worker_backoff(duties->step, d->tries, FIRST_TRY_MS, AGAIN_MAX_MS);
-	} else {
-		if (!task_has_failed(t))
-			t->err_causes = cause_of_job(ev->err);
-		task_fail(duties->tasks, t, "%.*s", SLICE_ARGS(ev->why));
-	}
 }
 
 static void change_ended(struct duties *duties, struct duty *d,
@@ -497,7 +486,12 @@ static void sending_ended(struct duties *duties, struct duty *d, int err)
 	rest_after_sending(duties, d, err);
 	if (!d->what->slot)
 		return;
-	if (err < 0 || !d->has_marked)		/* each further copy leaves the marks as they are */
+	if (err == ERR_NO_VOLUME && d->step)	/* the managers may not know the peer's copy */
+		status_usage(duties->session,
+			     &(struct session_report){ .copied = &(struct session_copied){
+				     d->what->task_id, d->what->generation,
+				     .causes = CAUSE_VOLUME_LOST, .step = d->step } });
+	if (err < 0 || !d->has_marked)		/* the peer reports each further step */
 		volume_report_changed(duties->volumes, 0);
 	d->has_marked = err == 0;
 	if (d->what->is_final)
@@ -523,7 +517,7 @@ static void duty_job_ended(struct duties *duties, struct duty *d,
 	} else {
 		volume_report_changed(duties->volumes,
 				      d->what->action != TRANSFER_CHECK || ev->err < 0);
-		(d->is_change ? change_ended : d->what->action == TRANSFER_CHECK ? check_ended :
+		(d->is_change ? change_ended : d->what->action == TRANSFER_CHECK ? checks_ended :
 		 restore_ended)(duties, d, ev);
 	}
 }
@@ -596,6 +590,8 @@ void duties_pump(struct duties *duties)
 			is_answered = 1;
 			sources += d->what->action == TRANSFER_FETCH && !d->is_over;
 		}
+		if (d->what->action == TRANSFER_CHECK)
+			checks_pump(duties, d);
 		if (!may_start_job(duties, d))
 			continue;
 		if (duties->step->now_ms < d->due_ms)

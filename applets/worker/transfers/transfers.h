@@ -7,6 +7,7 @@
 #include "applets/worker/images/pulls.h"
 #include "applets/worker/images/retained.h"
 #include "applets/worker/reports/reports.h"
+#include "model/lineage.h"
 
 /* What the leader has heard of the engine's volumes, and what it must hear (volume_report.c). */
 struct volume_report {
@@ -25,6 +26,11 @@ struct volume_report {
 	enum { SIZES_UNWANTED, SIZES_WANTED, SIZES_KNOWN } sizing;
 	struct arena sizes_arena;
 	struct list sizes; /* struct session_holding, by name */
+	/* Each maps a volume's name to its struct volume_mark: */
+	struct map known; /* the newest that the managers know */
+	struct map expected; /* likewise, when list_job began */
+	struct map listed; /* the result of the job `listed_id` */
+	uint64_t listed_id;
 };
 
 struct duties {
@@ -87,6 +93,14 @@ void volume_report_done(struct volume_report *volumes);
 void volume_report_want(struct volume_report *volumes, int is_wanted);
 /* The same for the digests of the volumes' options. */
 void volume_report_want_options(struct volume_report *volumes, int is_wanted);
+/* Takes the known marks from the leader's list of struct transfer. */
+void volume_report_assign(struct volume_report *volumes, const struct list *transfers);
+/* Returns the newest mark that the managers know of this volume; zeros: none. */
+struct volume_mark volume_report_known(const struct volume_report *volumes, const char *name);
+/* Returns 1 if the managers have stored these volumes' marks, from a job with an id above after_id.
+ * Also 1 if the node keeps failing to list its volumes. */
+int volume_report_is_heard(const struct volume_report *volumes, const struct strings *names,
+			   uint64_t after_id);
 /* Handles measure_volumes. */
 void volume_report_measure(struct volume_report *volumes);
 /* Lists the volumes again, and drops the result of a list that has begun. must_send: the leader

@@ -5,26 +5,98 @@
  * provides the sizes for the next list. */
 #include <stdlib.h>
 #include "applets/worker/transfers/transfers.h"
+#include "base/mem.h"
 #include "model/volume.h"
 
 enum {
 	BURST_MS = 20, /* after an engine's event, further ones may follow */
 	PAUSE_MS = 250, /* at least, from one list to the next that events cause */
 	EMPTY_AGAIN_MS = 60000, /* no event tells that a volume has got its first file */
+	MISSING_AGAIN_MS = 3000, /* nor that a disk is mounted */
+	HOPELESS_TRIES = 6, /* about 15 s */
 	RARELY_MS = 1800000,
 	FAILED_FIRST_MS = 500,
 	PIECE_ITEMS = 500, /* so many of the longest names fit into a report */
 };
 
-static const struct transfer list_order = { .action = TRANSFER_LIST, .task_id = "" };
-/* Only managers that were restored need the copies, and they begin a new session. */
-static const struct transfer first_list_order = { .action = TRANSFER_LIST,
-						  .task_id = "",
-						  .is_copied = 1 };
-
 void volume_report_done(struct volume_report *volumes)
 {
 	arena_done(&volumes->sizes_arena);
+	map_done_with_values(&volumes->known);
+	map_done_with_values(&volumes->expected);
+	map_done_with_values(&volumes->listed);
+}
+
+static void put_mark(struct map *marks, struct volume_mark mark)
+{
+	struct volume_mark *kept = mem_new(sizeof(*kept));
+
+	*kept = mark;
+	kept->name = NULL; /* the key has it */
+	mem_free(map_set(marks, slice_of(mark.name), kept));
+}
+
+static struct volume_mark get_mark(const struct map *marks, const char *name)
+{
+	const struct volume_mark *kept = map_get(marks, slice_of(name));
+	struct volume_mark mark = kept ? *kept : (struct volume_mark){ 0 };
+
+	mark.name = name;
+	return mark;
+}
+
+struct volume_mark volume_report_known(const struct volume_report *volumes, const char *name)
+{
+	return get_mark(&volumes->known, name);
+}
+
+/* Returns 1 if the last list differs from the mark in more than the steps of copies. */
+static int differs_from_list(const struct volume_report *volumes, struct volume_mark mark)
+{
+	const struct volume_mark listed = get_mark(&volumes->listed, mark.name);
+
+	return listed.generation != mark.generation || listed.identity != mark.identity ||
+	       !map_find(&volumes->listed, slice_of(mark.name));
+}
+
+/* The leader judges a list by what it counts on, so it needs a new list when that changes. */
+void volume_report_assign(struct volume_report *volumes, const struct list *transfers)
+{
+	struct map old = volumes->known;
+	int must_list = 0;
+
+	map_init(&volumes->known);
+	for (uint32_t i = 0; i < transfers->count; i++) {
+		const struct list *marks = &LIST_AT(transfers, struct transfer, i)->marks;
+
+		for (uint32_t n = 0; n < marks->count; n++) {
+			const struct volume_mark *mark = LIST_AT(marks, struct volume_mark, n);
+			struct volume_mark *was = map_remove(&old, slice_of(mark->name));
+
+			must_list |= !was || ((was->generation != mark->generation ||
+					       was->identity != mark->identity) &&
+					      differs_from_list(volumes, *mark));
+			put_mark(&volumes->known, *mark);
+			mem_free(was);
+		}
+	}
+	if (must_list || old.count)
+		volume_report_changed(volumes, 1);
+	map_done_with_values(&old);
+}
+
+int volume_report_is_heard(const struct volume_report *volumes, const struct strings *names,
+			   uint64_t after_id)
+{
+	for (uint32_t i = 0; i < names->count && volumes->tries < HOPELESS_TRIES; i++) {
+		const struct volume_mark listed = get_mark(&volumes->listed, names->items[i]);
+
+		if (volumes->listed_id <= after_id ||
+		    (listed.generation &&
+		     !lineage_descends(volume_report_known(volumes, listed.name), listed)))
+			return 0;
+	}
+	return 1;
 }
 
 static void forget_sizes(struct volume_report *volumes)
@@ -123,8 +195,9 @@ static int note_holdings(struct volume_report *volumes, const struct list *items
 	for (uint32_t i = 0; i < items->count; i++) {
 		const struct session_holding *v = LIST_AT(items, struct session_holding, i);
 
-		buf_printf(&text, "%s %ju %d %d %ju\n", v->name, v->generation, v->is_empty,
-			   v->is_shared, v->options);
+		buf_printf(&text, "%s %ju %d %d %ju %ju %ju %d %u\n", v->name, v->generation,
+			   v->is_empty, v->is_shared, v->options, v->step, v->identity,
+			   v->is_behind, v->displaced.count);
 	}
 	sha256(buf_slice(&text), digest);
 	buf_done(&text);
@@ -172,7 +245,10 @@ static void send_holdings(struct volume_report *volumes, const struct session_ho
 	status_all(volumes->status);
 	send_copies(volumes, &found->copies);
 	do {
-		uint32_t n = items->count - at < PIECE_ITEMS ? items->count - at : PIECE_ITEMS;
+		uint32_t n = 0;
+
+		for (uint32_t names = 0; at + n < items->count && names < PIECE_ITEMS; n++)
+			names += 1 + all[at + n].displaced.count;
 		struct session_holdings piece = { .items = { n ? all + at : NULL, n },
 						  .more = at + n < items->count,
 						  .is_measured = volumes->sizing == SIZES_KNOWN };
@@ -202,13 +278,25 @@ static void list_ended(struct volume_report *volumes, const struct event_transfe
 		return;
 	}
 	volumes->tries = 0;
+	volumes->listed_id = ev->id;
+	map_done_with_values(&volumes->listed);
 	for (uint32_t i = 0; i < found.items.count; i++) {
 		struct session_holding *v = LIST_AT(&found.items, struct session_holding, i);
 
+		put_mark(&volumes->listed, volume_mark_of_holding(v));
+		v->is_behind = !lineage_descends(volume_mark_of_holding(v),
+						 get_mark(&volumes->expected, v->name));
 		if (!volumes->wants_options)
-			v->options = 0;
+			volume_strip_holding(v);
 		if (v->is_empty)
 			list_again_by(volumes, volumes->step->now_ms + EMPTY_AGAIN_MS);
+	}
+	for (uint32_t i = 0; i < found.copies.count && !volumes->wants_options; i++)
+		LIST_AT(&found.copies, struct session_stored, i)->step = 0;
+	for (struct map_entry *e = map_first(&volumes->expected); e; e = map_next(e)) {
+		if (!lineage_descends(get_mark(&volumes->listed, e->key.data),
+				      get_mark(&volumes->expected, e->key.data)))
+			list_again_by(volumes, volumes->step->now_ms + MISSING_AGAIN_MS);
 	}
 	if (note_holdings(volumes, &found.items) || volumes->sizing == SIZES_KNOWN)
 		send_holdings(volumes, &found);
@@ -236,9 +324,21 @@ int volume_report_ended(struct volume_report *volumes, const struct event_transf
 
 static uint64_t begin_list(struct volume_report *volumes, int measures)
 {
-	const struct transfer *what =
-		measures || volumes->has_sent_copies ? &list_order : &first_list_order;
+	struct transfer *what = arena_new(volumes->step->arena, sizeof(*what));
 
+	/* Only managers that were restored need the copies, and they begin a new session. */
+	*what = (struct transfer){ TRANSFER_LIST, "",
+				   .is_copied = !measures && !volumes->has_sent_copies };
+	if (!measures)
+		map_done_with_values(&volumes->expected);
+	for (struct map_entry *e = map_first(&volumes->known); e; e = map_next(e)) {
+		const struct volume_mark mark =
+			volume_report_known(volumes, arena_str(volumes->step->arena, e->key));
+
+		lineage_add(volumes->step->arena, &what->marks, mark);
+		if (!measures)
+			put_mark(&volumes->expected, mark);
+	}
 	effects_add(volumes->step->fx, EFFECT_TRANSFER)->transfer = (struct effect_transfer){
 		.id = ++volumes->step->last_id, .what = what, .request = "", .measures = measures
 	};

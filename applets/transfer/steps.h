@@ -1,0 +1,28 @@
+/* steps.h - the lineage (model/lineage.h) of copies. I/O.
+ *
+ * Each copy raises its volumes' marks to one step, which both nodes keep in the file `step` of the
+ * slot's folder, the working directory. An order without a level has no steps. */
+#ifndef SB_APPLETS_TRANSFER_STEPS_H
+#define SB_APPLETS_TRANSFER_STEPS_H
+#include <stdint.h>
+
+/* Returns the step of the copy of this generation in that folder; 0: it has none. */
+uint64_t steps_read(const char *folder, uint64_t generation);
+
+/* For a sender, in this order. Fails with ERR_NO_VOLUME unless each volume descends from its newest
+ * known state, and from the receiver's copy. */
+void steps_check(void);
+/* Raises the marks. Call it after the capture: a disk with that mark must have the whole copy. */
+void steps_advance(void);
+void steps_send(void);
+
+/* For a receiver, in this order. Adds the step of its last copy to the order's request. */
+void steps_request(void);
+/* Makes the new copy's step the job's result. */
+void steps_receive(void);
+/* Stores that step. Call it just before the manifest is stored. */
+void steps_commit(void);
+
+/* For TRANSFER_RESTORE: fails with ERR_NO_COPY if the copy is older than the order's step. */
+void steps_require(void);
+#endif

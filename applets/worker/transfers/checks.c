@@ -1,0 +1,56 @@
+/* The gate that each start of a container passes: a job checks the marks of its volumes
+ * (model/lineage.h). See duty.h.
+ *
+ * A task's first start also waits until the managers have stored the new marks, so that it writes
+ * nothing that they could overlook. A restart needs no manager. */
+#include "applets/worker/transfers/duty.h"
+
+enum {
+	CHECK_TRIES = 5, /* then the task is rejected */
+	CHECK_FIRST_MS = 100,
+	CHECK_AGAIN_MAX_MS = 2000,
+};
+
+void checks_ended(struct duties *duties, struct duty *d, const struct event_transfer_done *ev)
+{
+	struct worker_task *t = task_get(duties->tasks, slice_of(d->what->task_id));
+	/* The data may return; else the managers replace the task, without blaming it. */
+	int waits = d->what->level && (ev->err == ERR_NO_VOLUME || !duties->session->is_up);
+
+	d->is_over = ev->err == 0;
+	d->is_passed = 0;
+	d->checked_id = duties->step->last_id;
+	d->tries = d->is_over ? 0 : d->tries + 1;
+	if (d->is_over || !t || t->phase != PHASE_READY)
+		return;
+	if (waits && d->tries == 1)
+		effects_log(duties->step->fx, LOG_WARNING, "task %s waits: %.*s",
+			    task_name(duties->step->arena, t->spec), SLICE_ARGS(ev->why));
+	if (waits || (ev->err != ERR_NO_VOLUME && ev->err != ERR_STALE && d->tries < CHECK_TRIES)) {
+		d->due_ms =
+			duties->step->now_ms +
+			worker_backoff(duties->step, d->tries, CHECK_FIRST_MS, CHECK_AGAIN_MAX_MS);
+		return;
+	}
+	if (!task_has_failed(t))
+		t->err_causes = ev->err == ERR_NO_VOLUME ? CAUSE_VOLUME_LOST : CAUSE_OTHER;
+	task_fail(duties->tasks, t, "%.*s", SLICE_ARGS(ev->why));
+}
+
+void checks_pump(struct duties *duties, struct duty *d)
+{
+	const struct transfer *x = d->what;
+	struct worker_task *t = task_get(duties->tasks, slice_of(x->task_id));
+
+	if (!t || t->phase != PHASE_READY) {
+		d->is_over = 0; /* a check serves one start */
+		return;
+	}
+	if (!d->is_over || d->is_passed ||
+	    (x->level && t->state < TASK_STARTING &&
+	     !volume_report_is_heard(duties->volumes, &x->volumes, d->checked_id)))
+		return;
+	d->is_passed = 1;
+	task_run(duties->tasks, t);
+	worker_retry_at(duties->step, duties->step->now_ms);
+}
