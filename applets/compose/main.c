@@ -225,9 +225,10 @@ static void on_passed_signal(int number)
 static void pass_signals_to_guard(void)
 {
 	static const int numbers[] = { SIGINT, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2 };
+	const struct sigaction how = { .sa_handler = on_passed_signal, .sa_flags = SA_RESTART };
 
 	for (size_t i = 0; i < sizeof(numbers) / sizeof(*numbers); i++)
-		signal(numbers[i], on_passed_signal);
+		sigaction(numbers[i], &how, NULL);
 }
 
 static void print_compose_help(const struct applet *applet)

@@ -378,7 +378,8 @@ static int print_dry_deploy(struct up *u, const struct stack *stack, int prunes)
 	return 0;
 }
 
-/* An update stops a task with its grace period, so --timeout stops the outdated ones before. */
+/* An update stops a task with its grace period, and starts its successor. So --timeout and
+ * --no-start stop the outdated tasks before. */
 static int stop_changed_members(struct up *u)
 {
 	struct project *p = &u->project;
@@ -386,12 +387,14 @@ static int stop_changed_members(struct up *u)
 		.project = p, .kind = WISH_STOP, .timeout = u->o.timeout, .is_final = 1
 	};
 
-	for (const struct member *m = p->members; m < p->members + p->count && stop.timeout.given;
-	     m++)
-		if (m->is_chosen && m->stored && is_member_changed(m) && !m->spec->update_config &&
-		    in_place_is_set(&m->stored->spec.task_template) &&
-		    !wishes_all_rest(m->stored, &u->before))
+	for (const struct member *m = p->members; m < p->members + p->count; m++) {
+		if (!m->is_chosen || !m->stored || !is_member_changed(m) ||
+		    !in_place_is_set(&m->stored->spec.task_template))
+			continue;
+		if (u->o.no_start > 0 || (stop.timeout.given && !m->spec->update_config &&
+					  !wishes_all_rest(m->stored, &u->before)))
 			wishes_add(&stop, m->stored);
+	}
 	if (stop.entries.count && !p->is_dry &&
 	    takeover_rehearse(p, project_removes_orphans(p, u->o.remove_orphans), &u->msg) < 0)
 		return ERR_INVALID;

@@ -1,6 +1,6 @@
 """`compose up -d` of ten services in one lab host: compose.py SWARMBOX DOCKER_COMPOSE ROUNDS.
 swarmbox and Docker's Compose take turns on the same engine, which has the image. The time runs from
-the command's start to its end, when all containers run."""
+the command's start to its end, when all containers run. Then everyday commands on one service."""
 
 import statistics
 import subprocess
@@ -28,7 +28,7 @@ def project(in_order):
 
 def run(command):
     begin = time.monotonic()
-    done = subprocess.run(command, check=False, capture_output=True, text=True)
+    done = subprocess.run(command, check=False, input="", capture_output=True, text=True)
     if done.returncode:
         sys.exit(f"{' '.join(command)}: {done.stderr}")
     return (time.monotonic() - begin) * 1000, done.stdout
@@ -56,6 +56,22 @@ def medians(path):
     return [[statistics.median(t[i] for t in times[name]) for name in PROGRAMS] for i in (0, 1)]
 
 
+def everyday(path):
+    commands = {name: [*words, "-p", name, "-f", path] for name, words in PROGRAMS.items()}
+    for command in commands.values():
+        run([*command, "up", "-d", "s0"])
+    for words in "run --rm s0 echo ran", "restart s0", "exec s0 echo ran":
+        times = {name: [] for name in PROGRAMS}
+        for turn in range(2 * ROUNDS):
+            for name in sorted(PROGRAMS, reverse=turn % 2 == 1):
+                took, said = run([*commands[name], *words.split()])
+                if "echo" in words and said != "ran\n":
+                    sys.exit(f"{name}: `{words}` printed {said!r}")
+                times[name].append(took)
+        what = f"compose {words.split(' s0')[0]} (ms)"
+        row(what, *map(statistics.median, times.values()), "goal 1.00", name="docker-compose")
+
+
 def main():
     run([SWARMBOX, "init"])
     with tempfile.TemporaryDirectory() as folder:
@@ -66,6 +82,7 @@ def main():
             first, second = medians(path)
             row(what, *first, "goal 1.00", name="docker-compose")
         row("  again, without a change (ms)", *second, "goal 1.00", name="docker-compose")
+        everyday(path)
 
 
 main()

@@ -53,6 +53,18 @@ check "down" c down
 check "  leaves the user's files" test -e folder/f
 check "  and no copy" eventually 10 is "" x 1 ls /run/swarmbox/tasks
 
+project data <<'Y'
+services:
+  db: {image: lab/box, stop_grace_period: 0s, volumes: ["db:/db", /anonymous], deploy: {labels: {swarmbox.copy: 1h}}}
+volumes: {db: }
+Y
+check "a copied volume on host 2" eval 'sb 1 node update --availability pause h1 && c up -d && sb 1 node update --availability active h1'
+volumes=$(d 2 volume ls -q)
+check "run" c run -d --rm db touch /db/ran
+check "  goes there" eventually 10 c exec -T db test -e /db/ran
+check "  and leaves no volume" eventually 20 is "$volumes" d 2 volume ls -q
+check "down" c down -v
+
 project undo <<'Y'
 services:
   app:

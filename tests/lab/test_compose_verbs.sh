@@ -43,8 +43,8 @@ signalled() {
 		"${@:3}" >said 2>&1 &
 	local pid=$!
 	eventually 20 has "$2" cat said
-	kill "-$1" $pid
-	wait $pid
+	kill "-$1" "$pid"
+	wait "$pid"
 }
 
 check "a swarm of one" sb 1 init

@@ -205,11 +205,16 @@ static int attach_to_one_off(struct follower *f)
 	(void)f->cli->pass_input(f->cli, NULL, NULL); /* it only ends that */
 	if (f->err < 0 || (err < 0 && !f->is_started))
 		return ERR_IO;
-	/* Else a program that has left input unread may have reset the connection. */
-	if (f->mux.left)
-		return errmsg_set(&f->msg, ERR_IO,
-				  "the connection broke: the output is incomplete");
-	return await_one_off(f, STAGE_ENDED);
+	/* The connection is also reset if a program leaves input unread. Only a stream that ends in
+	 * a frame, or long before its container, shows a loss. */
+	const uint64_t end_ms = f->cli->now_ms(f->cli);
+
+	err = await_one_off(f, STAGE_ENDED);
+	if (err < 0 || (!f->mux.left && f->cli->now_ms(f->cli) < end_ms + END_REPORT_MS))
+		return err;
+	return errmsg_set(&f->msg, ERR_IO,
+			  "the command has exited with %d, but its output may be incomplete",
+			  wishes_exit_code(&f->task));
 }
 
 /* Runs in the guard's process. */

@@ -1,0 +1,100 @@
+/* The order in which commands send their wishes, and what they refuse. */
+#include <string.h>
+
+#include "applets/compose/compose.h"
+#include "cli_fake.h"
+#include "quotes.h"
+#include "unit.h"
+
+#define KEPT "{'ContainerSpec':{'Labels':{'swarmbox.restart':'in-place'}}}"
+#define SERVICE(key, task, after) \
+	"{'ID':'" key "','SwarmboxWish':{'Serial':5},'StartAfter':[" after "]," \
+	"'Spec':{'Name':'p_" key "','Labels':{'com.docker.stack.namespace':'p'}," \
+	"'TaskTemplate':" task "}}"
+#define TASK(key, run) \
+	"{'ID':'t" key "','ServiceID':'" key "','Slot':1,'NodeID':'n'," \
+	"'DesiredState':'running','Spec':" KEPT ",'Status':{'State':'running'," \
+	"'SwarmboxRun':{'StartedAt':'2026-01-01T00:00:00Z'," run "}}}"
+#define DONE	       "'Fulfilled':5"
+#define TASKS(db, web) "[" TASK("db", db) "," TASK("web", web) "]"
+#define WEB	       SERVICE("web", KEPT, "'p_db'")
+#define BOTH	       "[" SERVICE("db", KEPT, "") "," WEB "]"
+
+struct verb_case {
+	const char *words, *services, *tasks;
+	int is_dry, status;
+	const char *sent, *said;
+};
+
+static void check_verb_case(struct verb_case c)
+{
+	struct compose_edge edge = { .globals = { .name = "p", .is_dry = c.is_dry } };
+	const char *sent = "";
+	struct cli_fake f;
+
+	cli_fake_init(&f, NULL);
+	f.answers = (struct fake_answer[]){
+		{ .request = "GET /services/", .status = 200, .body = quotes(&f.arena, WEB) },
+		{ .request = "GET /services", .status = 200, .body = quotes(&f.arena, c.services) },
+		{ .request = "GET /tasks", .status = 200, .body = quotes(&f.arena, c.tasks) },
+		{ .request = "GET /networks", .status = 200, .body = "[]" },
+		{ .request = "POST /services/", .status = 200, .body = "{}" },
+		{ .request = NULL },
+	};
+	f.cli.edge = &edge;
+	f.interrupt_at = 20;
+	cli_fake_run(&f, compose_commands, c.words);
+	for (struct slice rest = buf_slice(&f.log); rest.len;) {
+		struct slice line = slice_cut(&rest, '\n');
+
+		if (!slice_has_prefix(line, "GET"))
+			sent = arena_printf(&f.arena, "%s%.*s", sent,
+					    SLICE_ARGS(slice_skip(line, strlen("POST /services"))));
+	}
+	CHECK_STR(sent, c.sent);
+	CHECK_STR(strstr(buf_str(&f.err), c.said) ? c.said : buf_str(&f.err), c.said);
+	CHECK(f.status == c.status);
+	cli_fake_done(&f);
+}
+
+#define VERB(...) check_verb_case((struct verb_case){ __VA_ARGS__ })
+
+TEST(compose_stops_dependents_first)
+{
+	VERB("stop -t 3", BOTH, TASKS(DONE, DONE), 0, 0, "/web/stop?t=3/db/stop?t=3",
+	     " Container p-web-1 Stopped\n Container p-db-1 Stopping\n");
+}
+
+TEST(an_earlier_wish_does_not_count_as_the_stop)
+{
+	VERB("stop", BOTH, TASKS(DONE, "'Fulfilled':4"), 0, 1, "/web/stop", "interrupted");
+}
+
+TEST(a_start_waits_for_a_healthy_dependency)
+{
+	VERB("start web", BOTH, TASKS(DONE, DONE), 0, 0, "/db/start/web/start", "p-db-1 Healthy");
+	VERB("start web", BOTH, TASKS(DONE ",'Health':'starting'", DONE), 0, 1, "/db/start",
+	     "interrupted");
+	VERB("start web", BOTH, TASKS(DONE ",'Health':'unhealthy'", DONE), 0, 1, "/db/start",
+	     "dependency failed to start: container p-db-1 is unhealthy");
+}
+
+TEST(services_that_wait_for_each_other_stop)
+{
+	VERB("stop", "[" SERVICE("db", KEPT, "'p_web'") "," WEB "]", TASKS(DONE, DONE), 0, 0,
+	     "/web/stop/db/stop", "p-db-1 Stopped");
+}
+
+TEST(one_wrong_service_stops_no_other)
+{
+	VERB("stop web nosuch", BOTH, "[]", 0, 1, "", "no service nosuch");
+	VERB("stop", "[" WEB "," SERVICE("db", "{'ContainerSpec':{}}", "") "]", "[]", 0, 1, "",
+	     "db does not keep its containers yet");
+}
+
+TEST(a_dry_run_sends_no_change)
+{
+	VERB("restart", BOTH, TASKS(DONE, DONE), 1, 0, "",
+	     "DRY-RUN MODE - Container p-web-1 Started");
+	VERB("down", BOTH, TASKS(DONE, DONE), 1, 0, "", "DRY-RUN MODE - Container p-db-1 Removed");
+}
