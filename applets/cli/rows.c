@@ -120,7 +120,11 @@ static void write_json_row(const struct rows *r, const char *const *cells, struc
 	json_open_object(&w);
 	for (unsigned k = next_field(r, last); k < r->width; k = next_field(r, last)) {
 		last = r->columns[k].field;
-		json_put_str(&w, last, cells ? cells[k] : r->columns[k].title);
+		json_write_key(&w, last);
+		if (cells && (r->json_columns >> k & 1))
+			json_write_raw(&w, slice_of(cells[k]));
+		else
+			json_write_str(&w, cells ? cells[k] : r->columns[k].title);
 	}
 	json_close_object(&w);
 	buf_add_char(out, '\n');

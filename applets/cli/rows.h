@@ -17,7 +17,8 @@ struct column {
 };
 
 struct rows {
-	struct arena *arena;		/* private, as all fields */
+	uint32_t json_columns;		/* a bit for each column whose cells are JSON values */
+	struct arena *arena;		/* private, as all further fields */
 	const struct column *columns;
 	unsigned width;
 	const char **cells;

@@ -3,6 +3,7 @@
 
 #include "applets/cli/task_table.h"
 #include "base/ascii.h"
+#include "model/doing.h"
 #include "model/node.h"
 #include "model/task.h"
 
@@ -14,8 +15,9 @@ static const struct column columns[] = {
 	{ "DESIRED STATE", "DesiredState" }, { "CURRENT STATE", "CurrentState" },
 	{ "ERROR", "Error" }, { "PORTS", "Ports" },
 	{ "VOLUME COPY", "VolumeCopy" },	/* only if a task has a copy */
+	{ "RESTARTS", "Restarts" }, { "LAST EXIT", "LastExit" },	/* or restarts in place */
 };
-enum { COLUMNS = sizeof(columns) / sizeof(*columns) };
+enum { COPY_COLUMN = 8, RESTARTS_COLUMN, EXIT_COLUMN, COLUMNS };
 
 struct tasklist {
 	const struct json *tasks;	/* the API's arrays */
@@ -166,8 +168,8 @@ static const char *capitalise_word(struct arena *a, const char *word)
 
 static const char *state_since(struct arena *a, const struct task *t, int64_t now_ns)
 {
-	return arena_printf(a, "%s %s", capitalise_word(a, task_state_names[t->status.state]),
-			    rows_ago(a, t->status.timestamp, now_ns));
+	return arena_printf(a, "%s %s", capitalise_word(a, doing_word(t)),
+			    rows_ago(a, doing_since(t), now_ns));
 }
 
 static const char *task_error_text(struct arena *a, const char *text, int no_trunc)
@@ -210,11 +212,14 @@ static void fill_task_row(struct arena *a, const struct line *l, const struct ta
 	row[3] = l->node;
 	row[4] = capitalise_word(a, task_state_names[t->desired_state]);
 	row[5] = state_since(a, t, list->now_ns);
-	row[6] = task_error_text(a, t->status.err, o->no_trunc);
+	row[6] = task_error_text(a, doing_complaint(t), o->no_trunc);
 	row[7] = task_table_ports(a, &t->status.port_status.ports, 1);
+	row[COPY_COLUMN] = "";
+	row[RESTARTS_COLUMN] = t->status.run ? arena_printf(a, "%ju", t->status.run->restarts) : "";
+	row[EXIT_COLUMN] = doing_last_exit(t) < 0 ? "" : arena_printf(a, "%jd", doing_last_exit(t));
 	if (!t->copy || !task_is_active(t))
 		return;
-	row[8] = copy_cell(a, list, t->copy);
+	row[COPY_COLUMN] = copy_cell(a, list, t->copy);
 	if (!*row[6] && t->copy->err)
 		row[6] = task_error_text(a, arena_printf(a, "copy: %s", t->copy->err), o->no_trunc);
 }
@@ -243,7 +248,9 @@ static int task_table_write(struct arena *a, const struct tasklist *list,
 	struct line *lines = arena_array(a, count + 1, sizeof(*lines));
 	enum rows_form form;
 	struct rows rows;
-	unsigned width = COLUMNS - 1;
+	struct column shown[COLUMNS];
+	unsigned chosen[COLUMNS], width = 0;
+	int has_copy = 0, has_run = 0;
 	int err = rows_form(o, &form, msg);
 
 	if (err < 0)
@@ -254,14 +261,23 @@ static int task_table_write(struct arena *a, const struct tasklist *list,
 			return err;
 		lines[n].name = slot_name(a, list, &lines[n].task);
 		lines[n].node = node_name(a, list, lines[n].task.node_id);
-		width = lines[n].task.copy ? COLUMNS : width;
+		has_copy |= lines[n].task.copy != NULL;
+		has_run |= in_place_is_set(&lines[n].task.spec) || lines[n].task.status.run;
+	}
+	for (unsigned k = 0; k < COLUMNS; k++) {
+		if (k < COPY_COLUMN || (k == COPY_COLUMN ? has_copy : has_run)) {
+			shown[width] = columns[k];
+			chosen[width++] = k;
+		}
 	}
 	qsort(lines, n, sizeof(*lines), compare_task_lines);
-	rows_init(&rows, a, columns, width);
+	rows_init(&rows, a, shown, width);
 	for (size_t i = 0; i < n; i++) {
-		const char **row = rows_add(&rows);
+		const char **row = rows_add(&rows), *cells[COLUMNS];
 
-		fill_task_row(a, &lines[i], list, o, row);
+		fill_task_row(a, &lines[i], list, o, cells);
+		for (unsigned k = 0; k < width; k++)
+			row[k] = cells[chosen[k]];
 		/* an earlier task of the same slot */
 		if (form == ROWS_TABLE && i > 0 && strcmp(lines[i].name, lines[i - 1].name) == 0)
 			row[1] = arena_printf(a, " \\_ %s", lines[i].name);

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "applets/cli/absent_logs.h"
+#include "applets/cli/log_order.h"
 #include "applets/compose/private.h"
 #include "base/timefmt.h"
 #include "docker/docker.h"
@@ -26,7 +27,8 @@ struct printer {
 	struct map writers; /* task id -> struct writer */
 	struct logmux mux;
 	struct buf lines[LOGMUX_STREAMS], out;
-	int64_t until_ns;
+	struct log_order order;
+	int64_t until_ns, line_ns;
 	uint64_t watched_ms;
 	size_t width; /* of the names */
 	int is_over, is_repeat, is_garbled;
@@ -81,26 +83,26 @@ static struct writer *find_writer(struct printer *x, struct slice details)
 static void print_task_line(struct printer *x, enum logmux_stream stream, struct slice line)
 {
 	struct slice text = line, stamp = slice_cut(&text, ' '), details = slice_cut(&text, ' ');
-	struct cli *cli = x->project->cli;
+	const int to = x->watch && stream == LOGMUX_STDERR ? CLI_ERR : CLI_OUT;
 	struct writer *w;
 	int64_t ns;
 
 	if (time_parse(stamp, &ns) < 0) {
-		cli->write(cli, CLI_OUT, line); /* the rest of a long line */
+		log_order_add(&x->order, x->line_ns, to, line); /* the rest of a long line */
 		return;
 	}
 	w = find_writer(x, details);
 	if ((x->is_repeat && ns <= w->printed_ns[stream]) || (x->until_ns && ns >= x->until_ns) ||
 	    (x->o->index.given && (uint64_t)x->o->index.value != w->slot))
 		return;
-	w->printed_ns[stream] = ns;
+	w->printed_ns[stream] = x->line_ns = ns;
 	buf_reset(&x->out);
 	if (x->o->no_prefix <= 0)
 		buf_printf(&x->out, "%-*s  | ", (int)x->width, w->name);
 	if (x->o->timestamps > 0)
 		buf_printf(&x->out, "%.*s ", SLICE_ARGS(stamp));
 	buf_add_slice(&x->out, text);
-	cli->write(cli, CLI_OUT, buf_slice(&x->out));
+	log_order_add(&x->order, ns, to, buf_slice(&x->out));
 }
 
 /* A frame is one line, with or without its line break. */
@@ -132,6 +134,8 @@ static int take_stream_piece(void *context, struct slice bytes)
 			break;
 		take_frame_part(x, stream, part);
 	}
+	if (x->o->follow > 0)
+		log_order_follow(&x->order);
 	if (x->watch && !x->is_repeat && cli->now_ms(cli) >= x->watched_ms + WATCH_MS) {
 		x->is_over = x->watch->is_over(x->watch->context);
 		x->watched_ms = cli->now_ms(cli);
@@ -145,7 +149,7 @@ static int request_logs(struct printer *x, const char *path, struct errmsg *msg)
 		.path = path,
 		.piece = take_stream_piece,
 		.context = x,
-		.idle_ms = x->watch ? WATCH_MS : 0,
+		.idle_ms = x->watch || x->o->follow > 0 ? WATCH_MS : 0,
 	};
 	struct cli_answer answer;
 	int err;
@@ -153,7 +157,9 @@ static int request_logs(struct printer *x, const char *path, struct errmsg *msg)
 	logmux_init(&x->mux, 0);
 	for (int i = 0; i < LOGMUX_STREAMS; i++)
 		buf_init(&x->lines[i], 2 * (size_t)LINE_MAX_BYTES);
+	log_order_init(&x->order, x->project->cli, x->project->cli->write);
 	err = cli_call(x->project->cli, &r, x->project->cli->arena, &answer, msg);
+	log_order_done(&x->order);
 	for (int i = 0; i < LOGMUX_STREAMS; i++)
 		buf_done(&x->lines[i]);
 	if (err == 0 && x->is_garbled)

@@ -7,82 +7,166 @@
 #include "applets/cli/task_table.h"
 #include "applets/compose/private.h"
 #include "applets/service/service.h"
+#include "model/doing.h"
+#include "model/node.h"
 #include "model/session.h"
 
-enum { ID, NAME, IMAGE, SERVICE, NODE, CREATED, STATUS, PORTS, STATE, EXIT_CODE, PROJECT, COLUMNS };
+/* clang-format off */
+enum {
+	ID, NAME, IMAGE, SERVICE, NODE, CREATED, STATUS, PORTS, STATE, HEALTH, PROJECT,
+	EXIT_CODE, RESTARTS, PUBLISHERS, COLUMNS
+};
+/* clang-format on */
 
 static const struct column ps_columns[COLUMNS] = {
-	{ "ID", "ID" },		  { "NAME", "Name" },
-	{ "IMAGE", "Image" },	  { "SERVICE", "Service" },
-	{ "NODE", "Node" },	  { "CREATED", "RunningFor" },
-	{ "STATUS", "Status" },	  { "PORTS", "Ports" },
-	{ "STATE", "State" },	  { "EXIT CODE", "ExitCode" },
+	{ "ID", "ID" },
+	{ "NAME", "Name" },
+	{ "IMAGE", "Image" },
+	{ "SERVICE", "Service" },
+	{ "NODE", "Node" },
+	{ "CREATED", "RunningFor" },
+	{ "STATUS", "Status" },
+	{ "PORTS", "Ports" },
+	{ "STATE", "State" },
+	{ "HEALTH", "Health" },
 	{ "PROJECT", "Project" },
+	{ "EXIT CODE", "ExitCode" },
+	{ "RESTARTS", "Restarts" },
+	{ "PUBLISHERS", "Publishers" },
 };
+
+enum ps_state { PS_CREATED, PS_RUNNING, PS_PAUSED, PS_RESTARTING, PS_EXITED, PS_DEAD };
+static const char *const ps_states[] = { "created",    "running", "paused",
+					 "restarting", "exited",  "dead" };
 
 struct listed {
 	const struct task *task;
 	const struct service *service;
 	const char *name;
 	const struct task *ended; /* the task that it waits to restart, or NULL */
+	const struct json *node; /* NULL: none */
+	enum ps_state state;
 };
 
-static const char *listed_state_of(const struct listed *l)
+static enum ps_state listed_state_of(const struct listed *l)
 {
 	const struct task *t = l->task;
+	const struct task_run *run = t->status.run;
+	const struct slice node = json_string(json_get(json_get(l->node, "Status"), "State"));
 
-	if (l->ended)
-		return "restarting";
-	return task_is_dead(t) ? "exited" : task_has_begun(t) ? "running" : "created";
+	if (task_is_dead(t))
+		return PS_EXITED;
+	if (run && (run->activity == ACTIVITY_ENDED || run->activity == ACTIVITY_STOPPED))
+		return run->started_at ? PS_EXITED : PS_CREATED;
+	if (t->node_id && (!l->node || slice_is(node, node_state_names[NODE_DOWN])))
+		return PS_DEAD;
+	if (l->ended || (run && run->started_at && !doing_is_up(t)))
+		return PS_RESTARTING;
+	if (run && run->activity == ACTIVITY_PAUSED)
+		return PS_PAUSED;
+	return task_has_begun(t) ? PS_RUNNING : PS_CREATED;
+}
+
+static enum checkup listed_health_of(const struct listed *l)
+{
+	const struct task *t = l->task;
+	const struct health_config *check = t->spec.container_spec->healthcheck;
+
+	if (l->state != PS_RUNNING)
+		return CHECKUP_NONE;
+	if (t->status.run)
+		return (enum checkup)t->status.run->health;
+	if (t->status.state == TASK_STARTING)
+		return CHECKUP_STARTING;
+	return check && !strings_have(&check->test, "NONE") ? CHECKUP_HEALTHY : CHECKUP_NONE;
 }
 
 static const char *status_text_of(struct cli *cli, const struct listed *l, int64_t code)
 {
+	static const char *const healths[] = { "", " (health: starting)", " (healthy)",
+					       " (unhealthy)" };
 	const struct task *t = l->ended ? l->ended : l->task;
-	const char *ago = rows_ago(cli->arena, t->status.timestamp, cli->wall_ns(cli));
+	const char *ago = rows_ago(cli->arena, doing_since(t), cli->wall_ns(cli));
 	const char *why = t->status.err && *t->status.err ? t->status.err : NULL;
 
+	if (l->state == PS_DEAD)
+		return "Dead: its node is down";
 	if (task_is_dead(t) && why && !task_has_begun(t))
 		return arena_printf(cli->arena, "%s %s: %s",
 				    l->ended ? "Restarting, failed" : "Failed", ago, why);
-	if (task_is_dead(t))
-		return arena_printf(cli->arena, "%s (%lld) %s", l->ended ? "Restarting" : "Exited",
-				    (long long)code, ago);
-	if (!task_has_begun(t))
-		return why ? arena_printf(cli->arena, "Waiting: %s", why) : "Starting";
-	return arena_printf(
-		cli->arena, "Up %.*s%s", (int)(strlen(ago) - strlen(" ago")), ago,
-		t->status.state == TASK_STARTING ? " (health: starting)" :
-		!t->spec.container_spec->healthcheck ||
-				strings_have(&t->spec.container_spec->healthcheck->test, "NONE") ?
-						   "" :
-						   " (healthy)");
+	if (l->state == PS_EXITED || l->state == PS_RESTARTING)
+		return arena_printf(cli->arena, "%s (%jd) %s",
+				    l->state == PS_EXITED ? "Exited" : "Restarting", code, ago);
+	if (l->state == PS_CREATED && why)
+		return arena_printf(cli->arena, "Waiting: %s", why);
+	if (l->state == PS_CREATED)
+		return in_place_is_stopped(t) ? "Created" : "Starting";
+	return arena_printf(cli->arena, "Up %.*s%s", (int)(strlen(ago) - strlen(" ago")), ago,
+			    l->state == PS_PAUSED ? " (Paused)" : healths[listed_health_of(l)]);
 }
 
-static void describe_listed(const struct project *p, const struct listed *l,
-			    const struct json *nodes, const char **cells)
+static void write_publishers(struct json_writer *w, const struct list *ports, int mode)
+{
+	static const char *const protocol_names[] = { "tcp", "udp", "sctp" };
+
+	for (uint32_t i = 0; i < ports->count; i++) {
+		const struct port_config *p = LIST_AT(ports, struct port_config, i);
+
+		if (p->publish_mode == mode)
+			json_printf(w,
+				    "{'URL':%s,'TargetPort':%ju,'PublishedPort':%ju,'Protocol':%s}",
+				    p->host_ip ? p->host_ip : "0.0.0.0", p->target_port,
+				    p->published_port, protocol_names[p->protocol]);
+	}
+}
+
+static const char *publishers_of(struct arena *a, const struct listed *l)
+{
+	struct json_writer w;
+	const char *copy;
+	struct buf text;
+
+	buf_init(&text, CLI_TEXT_MAX);
+	json_begin(&w, &text);
+	json_open_array(&w);
+	write_publishers(&w, &l->service->endpoint.ports, PUBLISH_INGRESS);
+	write_publishers(&w, &l->task->status.port_status.ports, PUBLISH_HOST);
+	json_close_array(&w);
+	copy = arena_str(a, buf_slice(&text));
+	buf_done(&text);
+	return copy;
+}
+
+static void describe_listed(const struct project *p, const struct listed *l, const char **cells)
 {
 	const struct ps_options *o = p->cli->options;
 	const struct container_status *c = l->task->status.container_status;
-	const struct json *node =
-		l->task->node_id ? plan_find_listed(nodes, l->task->node_id) : NULL;
 	struct arena *a = p->cli->arena;
 	const char *ingress = task_table_ports(a, &l->service->endpoint.ports, 0);
 	const char *host = task_table_ports(a, &l->task->status.port_status.ports, 1);
-	const struct container_status *last = l->ended ? l->ended->status.container_status : c;
-	int64_t code = last ? last->exit_code : 0;
+	const uint64_t restarts = l->task->status.run ? l->task->status.run->restarts : 0;
+	const int64_t last = doing_last_exit(l->ended ? l->ended : l->task);
+	const int is_up = l->state == PS_RUNNING || l->state == PS_PAUSED;
+	const int64_t code = is_up || last < 0 ? 0 : last;
 
 	cells[ID] =
 		rows_id(a, c ? c->container_id : NULL, o->rows.no_trunc > 0 || o->rows.quiet > 0);
-	cells[NAME] = arena_printf(a, "%s-%s", p->name, l->name);
+	cells[NAME] = l->name;
 	cells[IMAGE] =
 		task_table_image(a, l->task->spec.container_spec->image, o->rows.no_trunc > 0);
 	cells[SERVICE] = project_key_of(p, l->service);
-	cells[NODE] = json_text(a, json_get(node, "Description"), "Hostname");
+	cells[NODE] = json_text(a, json_get(l->node, "Description"), "Hostname");
 	cells[CREATED] = rows_ago(a, l->task->meta.created_at, p->cli->wall_ns(p->cli));
 	cells[STATUS] = status_text_of(p->cli, l, code);
+	if (restarts)
+		cells[STATUS] = arena_printf(a, "%s, %ju restart%s%s", cells[STATUS], restarts,
+					     restarts == 1 ? "" : "s",
+					     is_up ? arena_printf(a, ", last exit %jd", last) : "");
 	cells[PORTS] = arena_printf(a, "%s%s%s", ingress, *ingress && *host ? ", " : "", host);
-	cells[STATE] = listed_state_of(l);
+	cells[STATE] = ps_states[l->state];
+	cells[HEALTH] = listed_health_of(l) ? checkup_names[listed_health_of(l)] : "";
+	cells[RESTARTS] = arena_printf(a, "%ju", restarts);
+	cells[PUBLISHERS] = is_up ? publishers_of(a, l) : "[]";
 	cells[EXIT_CODE] = arena_printf(a, "%lld", (long long)code);
 	cells[PROJECT] = p->name;
 }
@@ -94,8 +178,8 @@ static int compare_listed(const void *a, const void *b)
 	int order = rows_compare_names(x->name, y->name);
 
 	if (!order)
-		order = (y->task->status.state == TASK_RUNNING) -
-			(x->task->status.state == TASK_RUNNING);
+		order = (y->state == PS_RUNNING && y->task->status.state == TASK_RUNNING) -
+			(x->state == PS_RUNNING && x->task->status.state == TASK_RUNNING);
 	if (!order)
 		order = (y->task->meta.created_at > x->task->meta.created_at) -
 			(y->task->meta.created_at < x->task->meta.created_at);
@@ -104,7 +188,7 @@ static int compare_listed(const void *a, const void *b)
 
 /* Returns struct listed for the tasks that the options select. */
 static struct list select_listed(const struct project *p, const struct list *services,
-				 const struct list *tasks)
+				 const struct list *tasks, const struct json *nodes)
 {
 	const struct ps_options *o = p->cli->options;
 	struct listed *all = arena_array(p->cli->arena, tasks->count + 1, sizeof(*all));
@@ -117,29 +201,36 @@ static struct list select_listed(const struct project *p, const struct list *ser
 		for (uint32_t k = 0; k < services->count; k++) {
 			const struct service *s = *LIST_AT(services, const struct service *, k);
 
-			if (strcmp(s->meta.id, t->service_id) == 0)
-				all[n++] = (struct listed){
-					t, s,
-					project_task_name(p->cli->arena, project_key_of(p, s), t),
-					progress_find_ended(tasks->items, tasks->count, t)
-				};
+			if (strcmp(s->meta.id, t->service_id) != 0)
+				continue;
+			all[n] = (struct listed){
+				.task = t,
+				.service = s,
+				.name = project_container_name(p, s, t),
+				.ended = progress_find_ended(tasks->items, tasks->count, t),
+				.node = t->node_id ? plan_find_listed(nodes, t->node_id) : NULL,
+			};
+			all[n].state = listed_state_of(&all[n]);
+			n++;
 		}
 	}
 	qsort(all, n, sizeof(*all), compare_listed);
 	for (uint32_t i = 0; i < n; i++) {
-		const char *state = listed_state_of(&all[i]);
+		const enum ps_state state = all[i].state;
+		int rests = state == PS_EXITED ||
+			    (state == PS_CREATED && in_place_is_stopped(all[i].task));
 		int is_first = strcmp(previous, all[i].name) != 0;
 
 		previous = all[i].name;
-		if (is_first && (o->states.count ? strings_have(&o->states, state) :
-						   o->all > 0 || strcmp(state, "exited") != 0))
+		if (is_first && (o->states.count ? strings_have(&o->states, ps_states[state]) :
+						   o->all > 0 || !rests))
 			all[kept++] = all[i];
 	}
 	return (struct list){ all, kept };
 }
 
-static void write_listed(const struct project *p, const struct list *all, const struct json *nodes,
-			 enum rows_form form, struct buf *out)
+static void write_listed(const struct project *p, const struct list *all, enum rows_form form,
+			 struct buf *out)
 {
 	const struct ps_options *o = p->cli->options;
 	unsigned first = form == ROWS_TABLE ? NAME : ID, end = form == ROWS_TABLE ? STATE : COLUMNS;
@@ -147,10 +238,11 @@ static void write_listed(const struct project *p, const struct list *all, const 
 	struct rows rows;
 
 	rows_init(&rows, p->cli->arena, ps_columns + first, end - first);
+	rows.json_columns = ~0U << EXIT_CODE;
 	for (uint32_t i = 0; i < all->count; i++) {
 		const char *cells[COLUMNS];
 
-		describe_listed(p, LIST_AT(all, struct listed, i), nodes, cells);
+		describe_listed(p, LIST_AT(all, struct listed, i), cells);
 		if (o->services > 0 && strcmp(previous, cells[SERVICE]) != 0)
 			buf_printf(out, "%s\n", cells[SERVICE]);
 		previous = cells[SERVICE];
@@ -160,6 +252,22 @@ static void write_listed(const struct project *p, const struct list *all, const 
 	}
 	if (o->services <= 0)
 		rows_write(&rows, form, out);
+}
+
+/* Adds the services of `compose run`. */
+static void add_one_offs(const struct project *p, const struct strings *keys, struct list *services)
+{
+	const struct service **all = (const struct service **)arena_array(
+		p->cli->arena, services->count + p->one_offs.count + 1, sizeof(void *));
+
+	memcpy((void *)all, services->items, services->count * sizeof(void *));
+	services->items = (void *)all;
+	for (uint32_t i = 0; i < p->one_offs.count; i++) {
+		const struct service *s = LIST_AT(&p->one_offs, struct service, i);
+
+		if (!keys->count || strings_have(keys, project_key_of(p, s)))
+			all[services->count++] = s;
+	}
 }
 
 int ps_run(struct cli *cli)
@@ -181,9 +289,11 @@ int ps_run(struct cli *cli)
 	    project_tasks(&p, cli->arena, 0, &tasks, &msg) < 0 ||
 	    cli_get(cli, cli->arena, "/nodes", &nodes, &msg) < 0)
 		return cli_failed(cli, &msg);
-	listed = select_listed(&p, &services, &tasks);
+	if (o->all > 0)
+		add_one_offs(&p, &keys, &services);
+	listed = select_listed(&p, &services, &tasks, nodes);
 	buf_init(&out, CLI_TEXT_MAX);
-	write_listed(&p, &listed, nodes, form, &out);
+	write_listed(&p, &listed, form, &out);
 	err = o->services > 0 ? 0 : rows_finish(&o->rows, cli->arena, &out, &msg);
 	cli_write(cli, CLI_OUT, &out);
 	buf_done(&out);

@@ -126,7 +126,7 @@ static void add_task(const struct names *n, struct names_record *r, const struct
 	refs[r->host_count - 1] = (struct task_ref){ task->id, h };
 	h->closed = task->closed;
 	h->flags = task->flags;
-	h->stack = s->stack;
+	h->service = s;
 	for (uint32_t i = 0; i < task->name_count; i++) {
 		const uint8_t *name = add_entry(n, r, task->names[i], s, h);
 

@@ -82,6 +82,7 @@ struct wanted {
 	int all;		/* 1: all.tasks.NAME */
 	const char *stack;	/* search only its names; NULL: all names */
 	int is_container;	/* the kind of name to search */
+	const struct names_host *sole;	/* the asker, if it has NETMAP_SOLE */
 };
 
 static int is_label(const uint8_t *label, const char *text)
@@ -177,8 +178,10 @@ static const struct names_entry *find_nearest(const struct names *n,
 	const struct names_entry *e = NULL;
 	struct view v;
 
-	if (view_first(&v, n, asker) && v.host && v.host->stack) {
-		w->stack = v.host->stack;
+	if (view_first(&v, n, asker) && v.host && (v.host->flags & NETMAP_SOLE))
+		w->sole = v.host;
+	if (v.host && v.host->service && v.host->service->stack) {
+		w->stack = v.host->service->stack;
 		e = find_known(n, asker, w);
 	}
 	if (e)
@@ -254,10 +257,22 @@ static void add_tasks(struct names *n, const struct names_host *hosts, uint32_t 
 	}
 }
 
+/* Returns the address of a task in the service, or NULL. task: any of its addresses, or NULL. */
+static const struct names_host *find_own_host(const struct names_host *task,
+					      const struct names_service *s)
+{
+	const struct names_host *h = task;
+
+	while (h && h->service != s)
+		h = h->same == task ? NULL : h->same;
+	return h;
+}
+
 static void add_meaning(struct names *n, const struct names_entry *e, const struct wanted *w,
 			enum dns_type type, struct dns_writer *to)
 {
 	const struct names_service *s = e->service;
+	const struct names_host *own = w->tasks ? NULL : find_own_host(w->sole, s);
 	uint16_t port = w->port ? find_port(s, w) : 0;
 
 	if (type != DNS_A && type != DNS_ANY && type != DNS_SRV &&
@@ -266,6 +281,8 @@ static void add_meaning(struct names *n, const struct names_entry *e, const stru
 	if (e->host)
 		add_tasks(n, e->host, !e->host->closed ||
 			  (w->all && (e->host->flags & NETMAP_STARTING)), port, type, to);
+	else if (own)
+		add_tasks(n, own, 1, port, type, to);
 	else if (w->tasks || !s->vip || n->no_vips || (type == DNS_AAAA && !n->has_ipv6_rules))
 		add_tasks(n, s->hosts, w->all ? s->all_count : s->host_count, port, type, to);
 	else if (type == DNS_SRV)

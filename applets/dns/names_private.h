@@ -41,7 +41,7 @@ struct names_host {
 	struct names_host *same;	/* links the addresses of one task in several networks in a
 					 * ring */
 	const uint8_t *name;	/* for PTR and SRV; NULL: no name */
-	const char *stack;	/* of its service */
+	const struct names_service *service;	/* NULL for a virtual IP */
 	uint8_t closed;
 	uint8_t flags;		/* enum netmap_task_flag */
 };

@@ -6,9 +6,11 @@
 
 #include "applets/cli/absent_logs.h"
 #include "applets/cli/escapes.h"
+#include "applets/cli/log_order.h"
 #include "applets/cli/rows.h"
 #include "applets/service/service.h"
 #include "base/map.h"
+#include "base/timefmt.h"
 #include "docker/logmux.h"
 #include "model/task.h"
 
@@ -43,6 +45,10 @@ struct logs {
 	struct logmux mux;
 	struct buf lines[LOGMUX_STREAMS];	/* incomplete lines */
 	struct map heads;		/* task id -> "web.1.x@node    | " */
+	struct log_order order;
+	struct buf frame;		/* incomplete */
+	int64_t frame_ns;		/* the time of the last frame */
+	int has_frames;
 	const char *error;
 };
 
@@ -112,7 +118,7 @@ static void print_line(struct logs *l, int to, struct slice line)
 	struct buf out;
 
 	if (l->flags->raw > 0) {
-		escapes_write(l->cli, to, line);
+		log_order_add(&l->order, l->frame_ns, to, line);
 		return;
 	}
 	arena_init(&scratch);
@@ -131,7 +137,7 @@ static void print_line(struct logs *l, int to, struct slice line)
 		buf_add_char(&out, slice_has_prefix(details, OWN_DETAILS) ? ' ' : ',');
 	}
 	buf_add_slice(&out, line);
-	escapes_write(l->cli, to, buf_slice(&out));
+	log_order_add(&l->order, l->frame_ns, to, buf_slice(&out));
 	buf_done(&out);
 	arena_done(&scratch);
 }
@@ -168,6 +174,21 @@ static void take_bytes(struct logs *l, enum logmux_stream stream, struct slice b
 	}
 }
 
+/* A frame is a line, or a part of a long one, and begins with its time. */
+static void take_framed_bytes(struct logs *l, enum logmux_stream stream, struct slice part)
+{
+	struct slice text;
+
+	buf_add_slice(&l->frame, part);
+	if (l->mux.left && l->frame.len < LINE_BYTES_MAX)
+		return;
+	text = buf_slice(&l->frame);
+	if (time_parse(slice_cut(&text, ' '), &l->frame_ns) < 0 || l->flags->timestamps > 0)
+		text = buf_slice(&l->frame);
+	take_bytes(l, stream, text);
+	buf_reset(&l->frame);
+}
+
 static int take_log_piece(void *context, struct slice bytes)
 {
 	struct logs *l = context;
@@ -175,8 +196,14 @@ static int take_log_piece(void *context, struct slice bytes)
 	struct slice part;
 	int r;
 
-	while ((r = logmux_next(&l->mux, &bytes, &stream, &part)) > 0)
-		take_bytes(l, stream, part);
+	while ((r = logmux_next(&l->mux, &bytes, &stream, &part)) > 0) {
+		if (l->has_frames)
+			take_framed_bytes(l, stream, part);
+		else
+			take_bytes(l, stream, part);
+	}
+	if (l->flags->follow > 0)
+		log_order_follow(&l->order);
 	if (r < 0)
 		l->error = logmux_error(&l->mux, "the API's answer is not a log stream");
 	return r < 0;
@@ -241,11 +268,14 @@ static int find_source(struct cli *cli, struct source *from, struct errmsg *msg)
 
 static int stream_logs(struct cli *cli, struct logs *l, const char *path, struct errmsg *msg)
 {
-	struct cli_request r = { .path = path, .piece = take_log_piece, .context = l };
+	struct cli_request r = { .path = path, .piece = take_log_piece, .context = l,
+				 .idle_ms = l->flags->follow > 0 ? LOG_ORDER_IDLE_MS : 0 };
 	struct cli_answer answer;
 	int err;
 
 	map_init(&l->heads);
+	log_order_init(&l->order, cli, escapes_write);
+	buf_init(&l->frame, CLI_TEXT_MAX);
 	for (int i = 0; i < LOGMUX_STREAMS; i++)
 		buf_init(&l->lines[i], LINE_BYTES_MAX);
 	err = cli_call(cli, &r, cli->arena, &answer, msg);
@@ -255,6 +285,8 @@ static int stream_logs(struct cli *cli, struct logs *l, const char *path, struct
 			take_bytes(l, (enum logmux_stream)i, SLICE("\n"));
 		buf_done(&l->lines[i]);
 	}
+	log_order_done(&l->order);
+	buf_done(&l->frame);
 	map_done(&l->heads);
 	return err;
 }
@@ -274,9 +306,11 @@ int service_logs_run(struct cli *cli)
 	if (from.tty && f->raw <= 0)
 		return cli_fail(cli, "the service has a terminal: use --raw");
 	l.service = from.name;
+	l.has_frames = !from.tty;
 	logmux_init(&l.mux, from.tty);
 	path = arena_printf(cli->arena, "%s/logs?stdout=1&stderr=1%s%s%s%s%s%s%s", from.path,
-		f->follow > 0 ? "&follow=1" : "", f->timestamps > 0 ? "&timestamps=1" : "",
+		f->follow > 0 ? "&follow=1" : "",
+		f->timestamps > 0 || l.has_frames ? "&timestamps=1" : "",
 		f->raw > 0 && f->details <= 0 ? "" : "&details=1", since ? "&since=" : "",
 		since ? cli_path(cli->arena, "%s", since) : "", f->tail ? "&tail=" : "",
 		f->tail ? f->tail : "");

@@ -7,6 +7,7 @@
 #include "codec/json.h"
 #include "codec/netmap.h"
 #include "docker/container_run.h"
+#include "docker/hostname.h"
 #include "docker/podman.h"
 #include "model/interface.h"
 #include "model/run.h"
@@ -617,11 +618,12 @@ static void put_container_body(struct create *c)
 {
 	const struct container_spec *s = c->spec;
 	const struct strings domain = run_get(c->a, &s->labels, RUN_DOMAINNAME);
+	const char *hostname = hostname_of_task(c->a, c->task);
 
 	json_open_object(c->w);
 	json_put_str(c->w, "Image", s->image);
-	if (s->hostname && *s->hostname)
-		put_filled(c, "Hostname", fill_template(c, s->hostname, 0));
+	if (hostname)
+		put_filled(c, "Hostname", fill_template(c, hostname, 0));
 	put_filled(c, "Domainname", domain.count ? domain.items[0] : NULL);
 	put_filled(c, "User", s->user);
 	put_filled(c, "WorkingDir", s->dir);

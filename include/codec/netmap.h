@@ -71,9 +71,10 @@ struct netmap_port {
 
 /* What dns must know about a task. They are bits of one number, as a record has a size limit. */
 enum netmap_task_flag {
-	NETMAP_STARTING = 1,	/* it is closed only because it is not healthy yet */
+	NETMAP_STARTING = 1,	/* it is closed only because it is not healthy */
 	NETMAP_OWN_SERVERS = 2,	/* its container has further DNS servers, for outside names */
 	NETMAP_OWN_SHORT_NAMES = 4,	/* those also know names without a dot: other containers */
+	NETMAP_SOLE = 8,	/* for the task itself, its service's names give its own address */
 };
 
 /* A task or a standalone container in one network. It is listed as soon as it has an address, so

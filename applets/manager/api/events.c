@@ -11,13 +11,15 @@
 #include "applets/manager/api/private.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
+#include "model/doing.h"
 #include "model/payload.h"
 
 enum {
 	LISTENERS_MAX = 256,	/* each may need an effect in every step */
 	WAITING_MAX = 1 << 20,	/* bytes of one step's events: several full transactions */
 	NAME_SHOWN = 255,	/* a node chooses its own name, and must not fill WAITING_MAX */
-	FACTS = 3,
+	FACTS = 5,
+	RESTARTS = 3, EXIT_CODE = 4,	/* among the facts of a task */
 };
 
 struct listener {
@@ -39,7 +41,7 @@ struct summary {
 static const char *const fact_names[OBJECT_KINDS][FACTS] = {
 	[OBJECT_NODE] = { "availability", "role", "state" },
 	[OBJECT_SERVICE] = { "image", "replicas", "updatestate" },
-	[OBJECT_TASK] = { "state", "desiredstate" },
+	[OBJECT_TASK] = { "state", "desiredstate", "container", "restarts", "exitcode" },
 };
 
 /* ---- from changes to lines ---- */
@@ -56,10 +58,20 @@ static struct summary summarise_service(struct arena *a, const struct service *s
 		s->update_status ? update_state_names[s->update_status->state] : NULL } };
 }
 
+static struct summary summarise_task(struct arena *a, const struct task *t)
+{
+	const struct task_run *run = t->status.run;
+
+	return (struct summary){ task_name(a, t), {
+		task_state_names[t->status.state], task_state_names[task_shown_desire(t)],
+		run ? doing_word(t) : NULL,
+		run && run->restarts ? arena_printf(a, "%ju", run->restarts) : NULL,
+		run && run->ended_at ? arena_printf(a, "%jd", doing_last_exit(t)) : NULL } };
+}
+
 static struct summary summarise_object(struct arena *a, enum object_kind kind, const void *object)
 {
 	const struct node *n = object;
-	const struct task *t = object;
 
 	if (!object || is_going(kind, object))
 		return (struct summary){ .name = NULL };
@@ -71,8 +83,7 @@ static struct summary summarise_object(struct arena *a, enum object_kind kind, c
 	case OBJECT_SERVICE:
 		return summarise_service(a, object);
 	case OBJECT_TASK:
-		return (struct summary){ task_name(a, t), { task_state_names[t->status.state],
-							    task_state_names[t->desired_state] } };
+		return summarise_task(a, object);
 	case OBJECT_NETWORK:
 		return (struct summary){ .name = ((const struct network *)object)->spec.name };
 	}
@@ -101,6 +112,9 @@ static void write_swarm_event(struct arena *a, const struct change *c, struct bo
 	if (c->kind == OBJECT_TASK) {
 		json_put_str(w, "service", c->service_id);
 		json_put_str(w, "node", c->node_id);
+		/* Each restart names its exit status, also a repeated one. */
+		if (!slice_equal(slice_of(old.facts[RESTARTS]), slice_of(now.facts[RESTARTS])))
+			old.facts[EXIT_CODE] = NULL;
 	}
 	for (int i = 0; old.name && i < FACTS; i++) {
 		const char *fact = fact_names[c->kind][i];

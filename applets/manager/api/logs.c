@@ -24,10 +24,26 @@ enum {
 
 enum frame_kind { FRAME_STDOUT = 1, FRAME_STDERR = 2, FRAME_ERROR = 3 };
 
+/* How far the client has the stdout or stderr of a task. Podman's times may be whole seconds. */
+struct log_mark {
+	int64_t time_ns;
+	uint64_t lines;		/* with exactly that time */
+};
+
+/* A task in a stream. The engine ends a log with its container, so a followed task needs another
+ * part after a restart in place, and after its node's return. */
+struct log_source {
+	int is_open;		/* it has a part */
+	int is_cut;		/* its last part ended with its node's session */
+	int64_t started_at;	/* of its container, when its last part began */
+	struct log_mark sent[2];
+};
+
 struct stream {
 	struct address request;
 	uint32_t open;		/* number of parts that have not ended */
-	struct map seen;	/* ids of the tasks that have or had a part */
+	struct map seen;	/* task id -> struct log_source */
+	int64_t since_ns;	/* the client wants no older lines */
 	struct map services;	/* ids: their new tasks join the stream */
 	int stdout_too, stderr_too;
 	int timestamps, details, follow;
@@ -41,6 +57,9 @@ struct part {
 	struct node_stream way;
 	uint64_t id;
 	struct stream *stream;
+	struct log_source *source;	/* NULL: not a task's log */
+	struct log_mark skip[2];	/* what earlier parts have sent */
+	int is_skipping[2];		/* the current line */
 	int has_more;			/* the engine sends further details with each line */
 	char stamps[2][STAMP_MAX];	/* of the last line on stdout, stderr */
 	char details[];			/* "com.docker.swarm.node.id=...,... " */
@@ -56,7 +75,7 @@ static const char *number_key(uint64_t n, char key[ID_LEN + 1])
 static void stream_free(struct stream *s)
 {
 	if (s) {
-		map_done(&s->seen);
+		map_done_with_values(&s->seen);
 		map_done(&s->services);
 	}
 	mem_free(s);
@@ -85,17 +104,30 @@ static void add_frame(struct buf *out, enum frame_kind kind, struct slice head, 
 }
 
 /* Removes the engine's timestamp from the line. The rest of a split line has none: returns 0. */
-static int take_stamp(struct slice *line, char stamp[STAMP_MAX])
+static int take_stamp(struct slice *line, char stamp[STAMP_MAX], int64_t *ns)
 {
 	struct slice rest = *line, text = slice_cut(&rest, ' ');
-	int64_t ns;
 
-	if (!rest.data || text.len >= STAMP_MAX || time_parse(text, &ns) < 0)
+	if (!rest.data || text.len >= STAMP_MAX || time_parse(text, ns) < 0)
 		return 0;
 	memcpy(stamp, text.data, text.len);
 	stamp[text.len] = '\0';
 	*line = rest;
 	return 1;
+}
+
+/* Counts a line. Returns 1 if an earlier part has sent it. */
+static int count_log_line(struct part *p, int stream, int64_t ns)
+{
+	struct log_mark *skip = &p->skip[stream], *sent = &p->source->sent[stream];
+
+	if (skip->time_ns && (ns < skip->time_ns || (ns == skip->time_ns && skip->lines))) {
+		skip->lines -= ns == skip->time_ns;
+		return 1;
+	}
+	skip->time_ns = 0;
+	*sent = (struct log_mark){ ns, ns == sent->time_ns ? sent->lines + 1 : 1 };
+	return 0;
 }
 
 static void add_line(struct arena *a, struct part *p, int stream, struct slice line,
@@ -104,9 +136,15 @@ static void add_line(struct arena *a, struct part *p, int stream, struct slice l
 	const struct stream *s = p->stream;
 	char *stamp = p->stamps[stream];
 	struct slice head, more = { NULL, 0 };
+	int64_t ns;
 
-	if (take_stamp(&line, stamp) && p->has_more)
-		more = slice_cut(&line, ' ');
+	if (take_stamp(&line, stamp, &ns)) {
+		p->is_skipping[stream] = p->source && count_log_line(p, stream, ns);
+		if (p->has_more)
+			more = slice_cut(&line, ' ');
+	}
+	if (p->is_skipping[stream])
+		return;
 	head = slice_of(arena_printf(a, "%s%s%.*s%s%s", s->timestamps ? stamp : "",
 				     s->timestamps && *stamp ? " " : "", SLICE_ARGS(more),
 				     more.len ? "," : "", s->details ? p->details : ""));
@@ -173,6 +211,8 @@ static void end_part(struct api *api, struct api_context *turn, struct part *p, 
 
 	if (why && !*s->why.text)
 		errmsg_set(&s->why, ERR_UNAVAILABLE, "%s", why);
+	if (p->source)
+		p->source->is_open = 0;
 	node_stream_close(&api->log_parts, &p->way);
 	s->open--;
 	/* As in Docker, a followed stream stays open until its client disconnects, except for a
@@ -185,8 +225,11 @@ void logs_session_down(struct api *api, struct api_context *turn, struct address
 {
 	struct node_stream_walk w = { map_first(&api->log_parts), .session = &session };
 
-	for (struct part *p = node_stream_next(&w); p; p = node_stream_next(&w))
+	for (struct part *p = node_stream_next(&w); p; p = node_stream_next(&w)) {
+		if (p->source)
+			p->source->is_cut = 1;
 		end_part(api, turn, p, "the node's session ended");
+	}
 }
 
 /* The nodes stop sending when their sessions end. */
@@ -275,8 +318,8 @@ static void note_absent_node(const struct call *c, struct sources *from, const s
 }
 
 /* Sends the order with the part's id. */
-static void add_part(struct api *api, struct api_context *turn, struct stream *s,
-		     const char *node_id, const char *details, struct session_logs *order)
+static struct part *add_part(struct api *api, struct api_context *turn, struct stream *s,
+			     const char *node_id, const char *details, struct session_logs *order)
 {
 	struct node_stream way = { .client = s->request,
 				   .session = assignments_session(turn->dispatch, node_id) };
@@ -291,6 +334,7 @@ static void add_part(struct api *api, struct api_context *turn, struct stream *s
 	p->has_more = order->details;
 	s->open++;
 	send_log_order(turn->fx, way.session, order);
+	return p;
 }
 
 /* Returns 1 if the log driver adds details to each line. Others are not asked for, because not all
@@ -314,13 +358,23 @@ static void begin_part(struct api *api, struct api_context *turn, struct stream 
 		"com.docker.swarm.node.id=%s,com.docker.swarm.service.id=%s,"
 		"com.docker.swarm.task.id=%s ", t->node_id, t->service_id ? t->service_id : "",
 		t->meta.id);
-
-	add_part(api, turn, s, t->node_id, details, &(struct session_logs){
+	struct part *p = add_part(api, turn, s, t->node_id, details, &(struct session_logs){
 		.task_id = t->meta.id, .stdout_too = s->stdout_too, .stderr_too = s->stderr_too,
 		.follow = s->follow, .details = s->details && has_log_details(task_log_driver(t)),
 		.since = since, .tail = tail,
 	});
-	map_set(&s->seen, slice_of(t->meta.id), NULL);
+
+	p->source = map_get(&s->seen, slice_of(t->meta.id));
+	if (p->source) {
+		memcpy(p->skip, p->source->sent, sizeof(p->skip));
+	} else {
+		p->source = mem_new(sizeof(*p->source));
+		p->source->sent[0].time_ns = p->source->sent[1].time_ns = s->since_ns;
+		map_set(&s->seen, slice_of(t->meta.id), p->source);
+	}
+	p->source->is_open = 1;
+	p->source->is_cut = 0;
+	p->source->started_at = t->status.run ? t->status.run->started_at : 0;
 }
 
 static struct stream *begin_stream(struct call *c, int raw, int is_metrics)
@@ -368,6 +422,9 @@ static enum api_outcome start_stream(struct call *c, const struct sources *from,
 	if (c->api->log_streams.count >= STREAMS_MAX)
 		return fail(c, 503, "%d log streams are open: end one first", STREAMS_MAX);
 	s = begin_stream(c, raw, 0);
+	(void)slice_to_fixed(slice_of(since), 9, &s->since_ns);	/* the engine checks it */
+	if (slice_is(slice_of(tail), "0"))
+		s->since_ns = c->turn->clock_ns;
 	for (uint32_t i = 0; i < from->services.count; i++)
 		map_set(&s->services, slice_of(from->services.items[i]), NULL);
 	for (uint32_t i = 0; i < from->count; i++)
@@ -500,8 +557,8 @@ static void forget_removed(const struct state *state, struct stream *s)
 
 	for (struct map_entry *e = map_first(&s->seen); e; e = next) {
 		next = map_next(e);
-		if (!state_task(state, e->key.data))
-			map_remove(&s->seen, e->key);
+		if (!state_task(state, e->key.data) && !((struct log_source *)e->value)->is_open)
+			mem_free(map_remove(&s->seen, e->key));
 	}
 }
 
@@ -521,11 +578,30 @@ static void follow_service(struct api *api, struct api_context *turn, struct str
 	}
 }
 
+static void resume_sources(struct api *api, struct api_context *turn, struct stream *s)
+{
+	for (struct map_entry *e = map_first(&s->seen);
+	     e && effects_room(turn->fx) >= EFFECTS_MAX / 4; e = map_next(e)) {
+		const struct log_source *from = e->value;
+		const struct task *t = from->is_open ? NULL : state_task(turn->state, e->key.data);
+		const int last = from->sent[1].time_ns > from->sent[0].time_ns;
+		const int64_t since_s = from->sent[last].time_ns / SECOND_NS;
+
+		if (t && (from->is_cut ||
+			  (t->status.run && t->status.run->started_at != from->started_at)) &&
+		    has_log(turn, t))
+			begin_part(api, turn, s, t, arena_printf(turn->arena, "%jd", since_s),
+				   NULL);
+	}
+}
+
 void api_follow(struct api *api, struct api_context *turn)
 {
 	for (struct map_entry *e = map_first(&api->log_streams); e; e = map_next(e)) {
 		struct stream *s = e->value;
 
+		if (s->follow)
+			resume_sources(api, turn, s);
 		for (struct map_entry *id = map_first(&s->services); id && s->follow;
 		     id = map_next(id))
 			follow_service(api, turn, s, id->key.data);

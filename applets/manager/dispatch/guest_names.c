@@ -27,7 +27,7 @@ static void count_running_guests(struct guest_names *g, const struct state *s,
 		const struct task *at = t;
 		uintptr_t n;
 
-		if (t->status.state != TASK_RUNNING || !task_is_active(t) ||
+		if (!in_place_is_well(t) || !task_is_active(t) ||
 		    (causes_of_status(&t->status) & CAUSE_STOPPING))
 			continue;
 		/* The owner of the network is the first. */

@@ -19,6 +19,7 @@
 #include <string.h>
 #include "base/map.h"
 #include "base/mem.h"
+#include "model/doing.h"
 #include "model/interface.h"
 #include "model/payload.h"
 #include "model/session.h"
@@ -39,6 +40,15 @@ struct known_node {
 	struct ip ipv6;
 };
 
+/* How well a task would serve. Only a task that restarts in place serves without health. */
+enum fitness {
+	FIT_NOT,
+	FIT_PAUSED,
+	FIT_NEW,	/* it has never been healthy */
+	FIT_AILING,	/* it has been healthy, or belongs to the version that an update replaces */
+	FIT_WELL,
+};
+
 /* One record while it is computed. */
 struct derivation {
 	const struct state *state;
@@ -49,6 +59,8 @@ struct derivation {
 	uint32_t task_count;	/* of the service */
 	struct guest_names guests;	/* in the network of its tasks */
 	int has_ready;		/* a task runs on a ready node, and is not stopping */
+	enum fitness best;	/* of the tasks on nodes that are not down */
+	uint64_t spec_version;	/* of the service */
 };
 
 /* Returns the task's address in the ingress network or, if it has none there, its first address. */
@@ -100,9 +112,17 @@ static int is_closed_to_others(const struct task *t, const struct node *node)
 	       (causes_of_status(&t->status) & CAUSE_PORT_CLOSED);
 }
 
-static int should_run(const struct task *t)
+static enum fitness fitness_of(const struct derivation *d, const struct task *t)
 {
-	return t->status.state == TASK_RUNNING && task_is_active(t);
+	if (!task_is_active(t))
+		return FIT_NOT;
+	if (in_place_is_well(t))
+		return FIT_WELL;
+	if (!doing_is_up(t))
+		return FIT_NOT;
+	if (t->status.run->activity == ACTIVITY_PAUSED)
+		return FIT_PAUSED;
+	return t->running_at || t->spec_version != d->spec_version ? FIT_AILING : FIT_NEW;
 }
 
 /* Returns 1 if the worker expects the task to end, or its engine does not answer, or a
@@ -111,13 +131,18 @@ static int may_be_stopping(const struct derivation *d, const struct task *t,
 			   const struct node *node)
 {
 	return node->status.state == NODE_DISCONNECTED || !guest_names_all_run(&d->guests, t) ||
-	       (causes_of_status(&t->status) & CAUSE_STOPPING);
+	       (causes_of_status(&t->status) & CAUSE_STOPPING) ||
+	       (in_place_is_pending(t) && t->wish->kind != WISH_START);
 }
 
-/* Returns 1 if the task should get new connections: a stopping task only without a ready task. */
+/* Returns 1 if the task should get new connections: if no task is fitter, and a stopping task only
+ * without a ready task. */
 static int is_open_task(const struct derivation *d, const struct task *t, const struct node *node)
 {
-	return should_run(t) && !(d->has_ready && may_be_stopping(d, t, node));
+	const enum fitness fitness = fitness_of(d, t);
+
+	return fitness != FIT_NOT && fitness >= d->best &&
+	       !(d->has_ready && may_be_stopping(d, t, node));
 }
 
 static void add_backends(struct netmap_port *port, struct derivation *d,
@@ -271,6 +296,9 @@ static void add_service_task(struct derivation *d, const struct service *service
 {
 	const struct netmap_node *node = netmap_node_of(d, home);
 	const struct list *has = &t->networks_attachments;
+	const struct replicated_mode *mode = service->spec.mode.replicated;
+	const int is_sole = mode && mode->replicas && *mode->replicas == 1 &&
+			    in_place_is_set(&t->spec);
 
 	for (uint32_t i = 0; i < has->count; i++) {
 		const struct network_attachment *n = LIST_AT(has, struct network_attachment, i);
@@ -282,6 +310,8 @@ static void add_service_task(struct derivation *d, const struct service *service
 			continue;
 		task.closed = !is_open_task(d, t, home) || home->status.state == NODE_DOWN;
 		task_names_fill(d->arena, t, home, &task);
+		if (is_sole)
+			task_names_make_sole(&n->aliases, &task);
 		add_aliases(d, to, &n->aliases);
 		to->tasks = arena_grow(d->arena, to->tasks, to->task_count, sizeof(*to->tasks));
 		to->tasks[to->task_count++] = task;
@@ -330,7 +360,9 @@ static void add_service_routes(struct derivation *d, const struct service *servi
 	route_tie_levels(d->arena, &routes.texts);
 	d->map.routes = routes.texts.items;
 	d->map.route_count = routes.texts.count;
-	d->map.is_unprobed = settings_of_service(&service->spec).is_unprobed;
+	/* A program that is not healthy need not listen. */
+	d->map.is_unprobed = settings_of_service(&service->spec).is_unprobed ||
+			     (d->best != FIT_NOT && d->best != FIT_WELL);
 	d->map.is_traefik = routing_is_traefik(service);
 }
 
@@ -458,12 +490,17 @@ static void derive_service(struct netmap_feed *f, const struct state *s, const c
 	arena_init(&a);
 	map_init(&d.nodes);
 	d.arena = &a;
+	d.spec_version = service ? service->spec_version : 0;
 	guest_names_init(&d.guests, &a, s, service);
 	for (const struct task *t = state_service_tasks(s, id, &it); t; t = state_tasks_next(&it)) {
 		const struct node *node = t->node_id ? state_node(s, t->node_id) : NULL;
+		const enum fitness fitness = fitness_of(&d, t);
 
 		d.task_count++;
-		d.has_ready |= node && node->status.state == NODE_READY && should_run(t) &&
+		if (!node || node->status.state == NODE_DOWN)
+			continue;
+		d.best = fitness > d.best ? fitness : d.best;
+		d.has_ready |= node->status.state == NODE_READY && fitness == FIT_WELL &&
 			       !may_be_stopping(&d, t, node);
 	}
 	d.map.nodes = arena_array(&a, d.task_count, sizeof(*d.map.nodes));

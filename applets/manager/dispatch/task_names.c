@@ -2,7 +2,9 @@
 #include "applets/manager/dispatch/task_names.h"
 #include <string.h>
 #include "docker/container.h"
+#include "docker/hostname.h"
 #include "docker/template.h"
+#include "model/doing.h"
 #include "model/node.h"
 #include "model/settings.h"
 #include "model/task.h"
@@ -11,7 +13,7 @@
  * the container's id, which the task's node reports. */
 static const char *task_hostname(struct arena *a, const struct task *t, const struct node *home)
 {
-	const struct container_spec *spec = t->spec.container_spec;
+	const char *chosen = hostname_of_task(a, t);
 	const struct container_status *seen = t->status.container_status;
 	const struct node_description *about = &home->description;
 	const struct template_node node = { home->meta.id, about->hostname, about->platform.os,
@@ -22,8 +24,11 @@ static const char *task_hostname(struct arena *a, const struct task *t, const st
 	const char *id = seen && seen->container_id ? seen->container_id : "";
 	struct errmsg ignored = { "" };
 
-	if (spec && spec->hostname && *spec->hostname)
-		return template_expand(a, &values, spec->hostname, &ignored);
+	/* The container of `compose run` must not get its service's clients. */
+	if (chosen && settings_of_container(t->spec.container_spec).is_one_off)
+		return NULL;
+	if (chosen)
+		return template_expand(a, &values, chosen, &ignored);
 	return strspn(id, "0123456789abcdef") >= TASK_NAMES_SHORT_ID ?
 		       arena_str(a, (struct slice){ id, TASK_NAMES_SHORT_ID }) :
 		       NULL;
@@ -59,6 +64,21 @@ static uint64_t chosen_mac(const struct task *t, uint32_t address)
 	return 0;
 }
 
+static int awaits_own_health(const struct task *t)
+{
+	if (t->status.run && t->status.run->started_at)
+		return doing_is_up(t) && !in_place_is_well(t);
+	return t->status.state < TASK_RUNNING && t->desired_state >= TASK_RUNNING &&
+	       !in_place_is_stopped(t);
+}
+
+void task_names_make_sole(const struct strings *aliases, struct netmap_task *to)
+{
+	to->flags |= NETMAP_SOLE;
+	if (to->name_count > 1 && strings_have(aliases, to->names[1]))
+		to->name_count--;
+}
+
 void task_names_fill(struct arena *a, const struct task *t, const struct node *home,
 		     struct netmap_task *to)
 {
@@ -69,8 +89,7 @@ void task_names_fill(struct arena *a, const struct task *t, const struct node *h
 	to->names[to->name_count++] = task_name(a, t);
 	if (hostname && *hostname && strlen(hostname) <= TASK_NAMES_HOST_MAX)
 		to->names[to->name_count++] = hostname;
-	if (t->status.state < TASK_RUNNING && t->desired_state >= TASK_RUNNING &&
-	    task_is_active(t) && home->status.state != NODE_DOWN)
+	if (awaits_own_health(t) && task_is_active(t) && home->status.state != NODE_DOWN)
 		to->flags |= NETMAP_STARTING;
 	if (spec && spec->dns_config && spec->dns_config->nameservers.count)
 		to->flags |= NETMAP_OWN_SERVERS;

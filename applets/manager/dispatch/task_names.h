@@ -4,6 +4,7 @@
 #include "codec/netmap.h"
 
 struct node;
+struct strings;
 struct task;
 
 /* Bytes of a host name: the engine's default, and the kernel's limit. */
@@ -13,4 +14,7 @@ enum { TASK_NAMES_SHORT_ID = 12, TASK_NAMES_HOST_MAX = 64 };
  * `home`. to->address must be set. */
 void task_names_fill(struct arena *a, const struct task *t, const struct node *home,
 		     struct netmap_task *to);
+/* Marks a filled task as its service's only replica. A host name that is also an alias then gives
+ * only the virtual IP, which outlives the task. */
+void task_names_make_sole(const struct strings *aliases, struct netmap_task *to);
 #endif

@@ -157,7 +157,7 @@ static int find_instance(struct call *c, const struct task *t, const struct filt
 				 state_node(c->turn->state, t->node_id), "critical", { 0 } };
 	if (!in->service || !in->node)
 		return 0;
-	if (t->status.state == TASK_RUNNING && in->node->status.state != NODE_DOWN)
+	if (in_place_is_well(t) && in->node->status.state != NODE_DOWN)
 		in->status = "passing";
 	in->tags = tags_of_service(c, in->service, f);
 	return filters_exact(f, "status", in->status) &&

@@ -1,26 +1,25 @@
 /*
  * The rules of GET /swarm/health, see private.h.
  *
- * The rules have no memory: they read durations from the time stamps in the state. So they cost
- * nothing while no client asks, and a new leader comes to the same result.
+ * The rules have no memory but crashes.h: they read durations from the time stamps in the state.
+ * So they cost nothing while no client asks, and a new leader comes to the same result.
  */
 #include <stdarg.h>
 #include <stdio.h>
 #include "applets/manager/api/level_rise.h"
 #include "applets/manager/api/volume_use.h"
+#include "applets/manager/monitor/crashes.h"
 #include "applets/manager/monitor/private.h"
 #include "applets/manager/monitor/versions.h"
 #include "applets/manager/monitor/volume_rules.h"
 #include "applets/routes/keyring.h"
+#include "model/doing.h"
 #include "model/payload.h"
 #include "applets/manager/state/routing.h"
 
 enum {
 	PROBLEMS_MAX = 100,		/* listed of each severity; the status counts all */
 	STEADY_S = 60,			/* a task that ran so long had started well */
-	FAILURES_MIN = 3,		/* a service keeps failing with so many ends */
-	FAILURES_S = 300,		/* within this time */
-	RECOVERED_S = 10,		/* see has_recovered */
 	ROLLBACK_S = 3600,		/* how long a failed update remains a problem */
 	DISK_WARNING = 90, DISK_CRITICAL = 97, MEMORY_WARNING = 95,	/* percent used */
 };
@@ -37,6 +36,7 @@ struct findings {
 	const char *object;	/* id of the object that the rules look at */
 	int counts[SEVERITIES];
 	struct volume_rules volumes;
+	const struct map *crashes;
 };
 
 __attribute__((format(printf, 4, 5)))
@@ -194,7 +194,7 @@ static struct record read_task_record(const struct api_context *turn, const stru
 
 	for (const struct task *t = state_service_tasks(turn->state, s->meta.id, &it); t;
 	     t = state_tasks_next(&it)) {
-		int runs = t->status.state == TASK_RUNNING && task_is_active(t);
+		int runs = in_place_is_well(t) && task_is_active(t);
 		int64_t at_ns = t->meta.updated_at;
 
 		if (!task_is_of_run(s, t) || task_has_succeeded(t))
@@ -204,6 +204,9 @@ static struct record read_task_record(const struct api_context *turn, const stru
 			error_ns = at_ns;
 			r.error = t->status.err;
 		}
+		if (!r.error && in_place_has_ended(t) && task_is_active(t))
+			r.error = arena_printf(turn->arena, "a container exited with status %jd",
+					       doing_last_exit(t));
 		if (runs && t->running_at > r.started_ns)
 			r.started_ns = t->running_at;
 		if (task_ended_by_itself(t) && t->running_at &&
@@ -212,7 +215,8 @@ static struct record read_task_record(const struct api_context *turn, const stru
 			r.failed_life_ns = at_ns - t->running_at;
 		if (runs)
 			r.has_steady |= now_ns - t->running_at > STEADY_S * SECOND_NS;
-		else if (t->running_at && at_ns - t->running_at > STEADY_S * SECOND_NS)
+		else if ((t->status.run && !task_is_dead(t)) ||
+			 (t->running_at && at_ns - t->running_at > STEADY_S * SECOND_NS))
 			r.since_ns = at_ns > r.since_ns ? at_ns : r.since_ns;
 		else if (task_ended_by_itself(t))
 			r.failures += t->meta.created_at >= s->meta.updated_at &&
@@ -268,6 +272,75 @@ static void judge_update(struct findings *f, const struct service *s, const stru
 			    s->spec.name);
 }
 
+enum ailment { AIL_LOOP, AIL_UNHEALTHY, AIL_PAUSED, AIL_STARTING, AIL_NONE };
+
+static enum ailment ailment_of(const struct findings *f, const struct task *t)
+{
+	if (crashes_is_loop(f->crashes, t, f->turn->wall_ns))
+		return AIL_LOOP;
+	if (!doing_is_up(t) || in_place_is_well(t))
+		return AIL_NONE;
+	if (t->status.run->activity == ACTIVITY_PAUSED)
+		return AIL_PAUSED;
+	return t->status.run->health == CHECKUP_UNHEALTHY ? AIL_UNHEALTHY : AIL_STARTING;
+}
+
+/* t: the first of `count` tasks with that ailment. */
+static void add_ailment(struct findings *f, enum severity severity, enum ailment ailment,
+			const struct task *t, uint64_t count)
+{
+	struct arena *a = f->turn->arena;
+	const struct node *node = state_node(f->turn->state, t->node_id);
+	const char *who = arena_printf(a, "%s%s on %s%s", t->service_name,
+				       t->slot ? arena_printf(a, ".%ju", t->slot) : "",
+				       node ? monitor_node_name(node) : t->node_id,
+				       count > 1 ? arena_printf(a, " (and %ju more)", count - 1) :
+						   "");
+
+	if (ailment == AIL_LOOP)
+		add_problem(f, severity, "restarts", "%s keeps failing: %ju restarts, last exit "
+			    "status %jd%s", who, t->status.run->restarts, t->status.run->exit_code,
+			    as_reason(f, t->status.err));
+	else if (ailment == AIL_UNHEALTHY)
+		add_problem(f, severity, "unhealthy", "%s is unhealthy%s", who,
+			    as_reason(f, t->status.run->health_output));
+	else if (ailment == AIL_PAUSED)
+		add_problem(f, WARNING, "paused", "%s is paused", who);
+	else
+		add_problem(f, NOTICE, "starting", "%s waits for its health check", who);
+}
+
+/* Names the troubled containers that restart in place. Returns how many of them service_count does
+ * not count as running. */
+static uint64_t judge_containers(struct findings *f, const struct service *s)
+{
+	const struct task *first[AIL_NONE] = { NULL };
+	uint64_t counts[AIL_NONE] = { 0 }, missing = 0;
+	enum severity severity = CRITICAL;
+	struct state_tasks it;
+
+	for (const struct task *t = state_service_tasks(f->turn->state, s->meta.id, &it); t;
+	     t = state_tasks_next(&it)) {
+		if (!task_is_active(t) || !task_occupies_node(t) || in_place_is_stopped(t))
+			continue;
+		const enum ailment ailment = ailment_of(f, t);
+
+		if (ailment == AIL_NONE) {
+			severity = in_place_is_well(t) ? WARNING : severity;
+			continue;
+		}
+		if (!counts[ailment]++)
+			first[ailment] = t;
+		missing += t->status.state != TASK_RUNNING ||
+			   t->status.run->activity != ACTIVITY_UP;
+	}
+	for (enum ailment i = 0; i < AIL_NONE; i++) {
+		if (first[i])
+			add_ailment(f, severity, i, first[i], counts[i]);
+	}
+	return missing;
+}
+
 static void judge_service(struct findings *f, const struct service *s)
 {
 	const struct state *state = f->turn->state;
@@ -276,14 +349,17 @@ static void judge_service(struct findings *f, const struct service *s)
 	/* A slot's history includes its living task. */
 	int64_t kept = state_cluster(state)->spec.orchestration.task_history_retention_limit - 1;
 	int64_t after_ns = settings_of_service(&s->spec).alert_after_ns;
-	uint64_t awaiting = volume_rules_service(&f->volumes, s, n.running);
+	uint64_t explained = volume_rules_service(&f->volumes, s, n.running);
 	struct record r;
 
+	if (container && settings_of_container(container).is_one_off)
+		return;		/* `compose run` tells its user */
 	judge_labels(f, &s->spec.labels, SETTING_OF_SERVICE, s->spec.name);
 	if (container)
 		judge_labels(f, &container->labels, SETTING_OF_CONTAINER, s->spec.name);
 	if (s->update_status)
 		judge_update(f, s, s->update_status);
+	explained += judge_containers(f, s);
 	if (n.running >= n.desired && n.running == n.active && !n.ended)
 		return;
 	r = read_task_record(f->turn, s);
@@ -299,7 +375,7 @@ static void judge_service(struct findings *f, const struct service *s)
 		add_problem(f, r.has_steady ? WARNING : CRITICAL, "replicas",
 			    "the tasks of service %s keep failing%s", s->spec.name,
 			    as_reason(f, r.error));
-	else if (!s->job_status && n.running + awaiting < n.due)
+	else if (!s->job_status && n.running + explained < n.due)
 		add_problem(f, f->turn->wall_ns - r.since_ns < after_ns ? NOTICE :
 			    n.running ? WARNING : CRITICAL, "replicas",
 			    "service %s runs %ju of %ju replicas%s", s->spec.name, n.running,
@@ -400,6 +476,7 @@ void health_write(struct call *c, struct json_writer *w)
 		judge_binary(&f, state_entry(e));
 		judge_node(&f, state_entry(e), monitor_load_of(c->api->monitor, state_entry(e)));
 	}
+	f.crashes = &c->api->monitor->crashes;
 	node_problems_judge(&c->api->monitor->problems, c->turn, add_node_problem, &f);
 	for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e; e = map_next(e)) {
 		f.object = e->key.data;

@@ -1,10 +1,12 @@
 /* Keeps the nodes' load and the services' restarts, and writes the swarm's metrics. Implements
  * monitor.h. */
 #include <stdio.h>
+#include "applets/manager/monitor/crashes.h"
 #include "applets/manager/monitor/private.h"
 #include "applets/manager/volumes/bound.h"
 #include "base/mem.h"
 #include "codec/metrics.h"
+#include "model/doing.h"
 
 #define LOAD_BYTES_MAX (UINT64_C(1) << 56)	/* a hundred times as much fits into 64 bits */
 
@@ -12,6 +14,7 @@ void monitor_init(struct monitor *m)
 {
 	map_init(&m->loads);
 	map_init(&m->restarts);
+	map_init(&m->crashes);
 	map_init(&m->usages);
 	buf_init(&m->acts, API_BODY_MAX);
 	map_init(&m->viewers);
@@ -34,6 +37,7 @@ void monitor_done(struct monitor *m)
 	monitor_reset(m);
 	view_free_all(m);
 	map_done(&m->restarts);
+	map_done_with_values(&m->crashes);
 	buf_done(&m->acts);
 	buf_done(&m->health);
 }
@@ -62,7 +66,7 @@ static int ends_unasked(const struct change *change)
 	const struct task *old = change->old, *t = change->object;
 
 	return change->action == CHANGE_UPDATE && !task_is_dead(old) && task_is_active(old) &&
-	       task_ended_badly(t);
+	       !in_place_has_ended(old) && task_ended_badly(t);
 }
 
 void monitor_note(struct api *api, const struct state *state, const struct change *change,
@@ -70,13 +74,15 @@ void monitor_note(struct api *api, const struct state *state, const struct chang
 {
 	struct monitor *m = api->monitor;
 	const char *service_id = change->service_id;
+	const uint64_t ends = service_id ? crashes_note(&m->crashes, change) +
+					   (uint64_t)ends_unasked(change) : 0;
 
 	view_note(m, change->kind, change->id);
 	if (service_id)
 		view_note(m, OBJECT_SERVICE, service_id);
-	if (service_id && is_live && ends_unasked(change) && state_service(state, service_id))
+	if (ends && is_live && state_service(state, service_id))
 		map_set(&m->restarts, slice_of(service_id),
-			(void *)(restarts_of(m, service_id) + 1));
+			(void *)(restarts_of(m, service_id) + (uintptr_t)ends));
 	if (change->action == CHANGE_REMOVE && change->kind == OBJECT_TASK)
 		mem_free(map_remove(&m->usages, slice_of(change->id)));
 	if (change->action == CHANGE_REMOVE && !service_id) {
@@ -183,6 +189,31 @@ static void write_service_metrics(const struct monitor *m, const struct state *s
 	}
 }
 
+static void write_exit_metrics(const struct state *state, struct metrics *out)
+{
+	int count = 0;
+
+	for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e; e = map_next(e)) {
+		const struct service *s = state_entry(e);
+		const struct task *last = NULL;
+		struct state_tasks it;
+
+		for (const struct task *t = state_service_tasks(state, s->meta.id, &it); t;
+		     t = state_tasks_next(&it)) {
+			if (t->status.run && task_is_active(t) &&
+			    t->status.run->ended_at > (last ? last->status.run->ended_at : 0))
+				last = t;
+		}
+		if (!last)
+			continue;
+		if (!count++)
+			metrics_family(out, "swarm_service_last_exit_code gauge Of the last end of "
+				       "a kept container.");
+		metrics_sample(out, doing_last_exit(last), "service stack", s->spec.name,
+			       monitor_stack(&s->spec.labels));
+	}
+}
+
 static void write_copy_metrics(const struct state *state, struct metrics *out)
 {
 	struct arena scratch;
@@ -227,6 +258,7 @@ void monitor_metrics(const struct monitor *m, const struct state *state, struct 
 	metrics_family(out, "swarm_manager_tasks_total untyped Tasks in each state.");
 	write_states(state, OBJECT_TASK, task_state_names, out);
 	write_service_metrics(m, state, out);
+	write_exit_metrics(state, out);
 	write_copy_metrics(state, out);
 	node_problems_metrics(&m->problems, state, out);
 }

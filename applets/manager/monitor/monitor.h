@@ -26,6 +26,7 @@ struct monitor {
 	struct node_problems problems;	/* all below is private */
 	struct map loads;	/* node id -> struct load_history */
 	struct map restarts;	/* service id -> number */
+	struct map crashes;	/* see crashes.h */
 	struct map usages;	/* id of a task that a page has shown -> what it uses */
 	struct buf acts;	/* the last lines of recent_note_act, */
 	uint32_t act_count;	/* and their number */

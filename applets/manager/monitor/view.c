@@ -13,6 +13,7 @@
 #include "applets/routes/labelled.h"
 #include "applets/routes/route.h"
 #include "base/mem.h"
+#include "model/doing.h"
 #include "model/payload.h"
 
 enum {
@@ -147,6 +148,8 @@ static void put_service_row(struct call *c, struct json_writer *w, const struct 
 		    "'previous':%d", s->spec.name, service_mode_name(s), n.running,
 		    s->job_status ? n.active : n.desired, n.completed + n.succeeded,
 		    s->previous_spec != NULL);
+	if (n.stopped)
+		json_put_u64(w, "stopped", n.stopped);
 	put_image(w, t);
 	model_write_labels(w, "labels", &labels);
 	put_routes(c, w, s);
@@ -179,11 +182,14 @@ static void put_task_row(struct json_writer *w, const struct task *t)
 {
 	json_printf(w, "'service':%s,'slot':%ju,'node':%s,'state':%s,'active':%d,'started':%jd,"
 		    "'since':%jd", t->service_id, t->slot, t->node_id,
-		    task_state_names[t->status.state], task_is_active(t), t->running_at / MS_NS,
-		    t->status.timestamp / MS_NS);
+		    doing_word(t), task_is_active(t), t->running_at / MS_NS,
+		    doing_since(t) / MS_NS);
 	put_image(w, &t->spec);
-	if (t->status.err)
-		json_put_str(w, "error", t->status.err);
+	if (doing_complaint(t))
+		json_put_str(w, "error", doing_complaint(t));
+	if (t->status.run)
+		json_printf(w, "'restarts':%ju,'exit':%jd", t->status.run->restarts,
+			    doing_last_exit(t));
 }
 
 static void put_network_row(struct json_writer *w, const struct network *n)
@@ -259,6 +265,7 @@ static int is_like_task(const struct task *a, const struct task *b)
 {
 	return strcmp(a->service_id, b->service_id) == 0 && a->spec_version == b->spec_version &&
 	       a->status.state == b->status.state && task_is_active(a) == task_is_active(b) &&
+	       !a->status.run && !b->status.run &&
 	       slice_equal(slice_of(a->status.err), slice_of(b->status.err));
 }
 

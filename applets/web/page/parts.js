@@ -6,6 +6,11 @@ const tones = {
 	ready: "ok",
 	complete: "idle",
 	shutdown: "idle",
+	created: "idle",
+	stopped: "idle",
+	exited: "bad",
+	restarting: "bad",
+	unhealthy: "bad",
 	failed: "bad",
 	rejected: "bad",
 	orphaned: "bad",
@@ -59,21 +64,25 @@ const taskMatches = task =>
 	!filter || matches(nameOf(task), stateOf(task), task.image, task.error, nodeOf(task)?.name);
 
 // The last report of a task on a lost node says "running".
+const LIVING = ["running", "unhealthy", "restarting", "paused"];
 const stateOf = task =>
 	task.state === "ready"
 		? "waiting"
-		: task.state !== "running"
+		: !LIVING.includes(task.state)
 			? task.state
 			: nodeOf(task)?.state === "down"
 				? "orphaned"
 				: task.active
-					? "running"
+					? task.state
 					: "stopping";
-const taskTone = task => tones[stateOf(task)] ?? "busy";
-// Replicas of a one-off service that have completed need not run.
-const dueOf = s => Math.max(0, s.desired - (s.mode === "replicated" ? s.completed : 0));
+const taskTone = task =>
+	task.state === "exited" && !task.exit ? "idle" : (tones[stateOf(task)] ?? "busy");
+const restartsOf = task => task.exit >= 0 && `${task.restarts}, last exit status ${task.exit}`;
+// Stopped replicas need not run, nor the completed ones of a one-off service.
+const dueOf = s =>
+	Math.max(0, s.desired - (s.stopped ?? 0) - (s.mode === "replicated" ? s.completed : 0));
 const serviceTone = s =>
-	health.problems.some(p => p.object === s.id && p.rule === "job")
+	health.problems.some(p => p.object === s.id && ["job", "unhealthy", "restarts"].includes(p.rule))
 		? "bad"
 		: !dueOf(s)
 			? "idle"
@@ -91,6 +100,7 @@ const section = (title, ...content) => h("section", h("h2", title), content);
 const empty = () => h("p.empty", filter ? "Nothing matches the filter." : "Nothing here yet.");
 function progressOf(s) {
 	if (isJob(s) && serviceTone(s) === "bad" && !s.desired) return "failed";
+	if (s.stopped && !dueOf(s)) return "stopped";
 	if (s.completed && !dueOf(s)) return `${s.completed} completed`;
 	if (isJob(s) && !s.desired) return "not run yet";
 	return `${s.running} / ${dueOf(s)}`;
@@ -284,6 +294,7 @@ const taskTable = (tasks, usage) =>
 				Memory: t => usage[t.id]?.memory > 0 && size(usage[t.id].memory)
 			}),
 			Image: t => h("code.cut", t.image),
+			...(tasks.some(restartsOf) && {Restarts: restartsOf}),
 			Since: t => ago(t.since),
 			Error: t => t.error && h("span.error.tone.bad", t.error)
 		}
@@ -505,7 +516,7 @@ function timeLine(service, tasks) {
 	const x = ms => Math.max(0, Math.min(100, ((ms - from) / (to - from)) * 100));
 	const span = (start, end) => `left:${x(start)}%;width:${x(end) - x(start)}%`;
 	const endOf = t =>
-		t.state === "running" || (t.active && taskTone(t) === "busy") ? to : t.since;
+		LIVING.includes(t.state) || (t.active && taskTone(t) === "busy") ? to : t.since;
 	const lanes = [
 		...groups(
 			tasks.filter(t => endOf(t) > from && t.created < to),

@@ -167,7 +167,7 @@ const details = {
 			t,
 			badge(stateOf(t)),
 			login.role === "operator" &&
-				(hasShell || stateOf(t) === "running") &&
+				(hasShell || ["running", "unhealthy"].includes(stateOf(t))) &&
 				h(
 					"button",
 					{
@@ -188,10 +188,13 @@ const details = {
 				Image: h("code", t.image),
 				Created: ago(t.created),
 				Started: ago(t.started),
+				Restarts: restartsOf(t),
 				ID: h("code", t.id)
 			})
 		),
-		hasShell ? shell(t) : (t.started > 0 || t.state === "failed") && logs(t, [t])
+		hasShell
+			? shell(t)
+			: (t.started > 0 || t.restarts >= 0 || t.state === "failed") && logs(t, [t])
 	],
 	node: n => [
 		title(

@@ -329,6 +329,25 @@ TEST(inspect_pretty_says_what_matters)
 	cli_fake_done(&f);
 }
 
+TEST(log_lines_come_in_order_of_time_and_long_ones_stay_whole)
+{
+	static const char frames[] = "\1\0\0\0\0\0\0\x17" "2026-01-01T08:41:00Z c\n"
+				     "\1\0\0\0\0\0\0\x17" "2026-01-01T08:41:00Z b\n"
+				     "\1\0\0\0\0\0\0\x17" "2026-01-01T08:24:00Z lo"
+				     "\1\0\0\0\0\0\0\x18" "2026-01-01T08:24:00Z ng\n";
+	static struct fake_answer answers[3];
+	struct cli_fake f;
+
+	cli_fake_init(&f, answers);
+	answers[0] = (struct fake_answer){ "GET /services/s1/logs", 200, frames, 0,
+		sizeof(frames) - 1 };
+	answers[1] = (struct fake_answer){ "GET /services/web", 200,
+		quotes(&f.arena, standing), 0, 0 };
+	cli_fake_run(&f, service_commands, "logs --raw web");
+	CHECK_STR(buf_str(&f.out), "long\nc\nb\n");
+	cli_fake_done(&f);
+}
+
 TEST(log_lines_carry_their_task)
 {
 	/* Two frames with one line. */
@@ -347,8 +366,8 @@ TEST(log_lines_carry_their_task)
 	answers[3] = (struct fake_answer){ "GET /nodes/n1", 200,
 		"{\"Description\":{\"Hostname\":\"box\"}}", 0, 0 };
 	cli_fake_run(&f, service_commands, "logs --tail 5 --since 10s web");
-	CHECK(strstr(buf_str(&f.log), "GET /services/s1/logs?stdout=1&stderr=1&details=1&"
-		"since=1795478400.000000000&tail=5\n"));
+	CHECK(strstr(buf_str(&f.log), "GET /services/s1/logs?stdout=1&stderr=1&timestamps=1&"
+		"details=1&since=1795478400.000000000&tail=5\n"));
 	CHECK_STR(buf_str(&f.out), "web.3.t1@box    | hi\n");
 	cli_fake_done(&f);
 }

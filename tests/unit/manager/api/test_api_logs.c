@@ -453,3 +453,29 @@ TEST(a_task_without_a_container_is_an_error_only_in_its_own_log)
 		api_fake_done(&fake);
 	}
 }
+
+/* Equal times stand for an engine that writes whole seconds. */
+TEST(a_followed_log_goes_on_after_a_restart_in_place_and_repeats_no_line)
+{
+	struct task_run run = { .started_at = 1 };
+	struct api_context turn;
+	struct slice rest;
+	uint64_t id;
+
+	begin_logs();
+	api_fake_call(&fake, "GET", "/tasks/t1/logs?stdout=1&follow=1", NULL);
+	id = nth_order(0).id;
+	report_lines(id, "stdout", STAMP " one\n" STAMP " two\n", NULL);
+	report_lines(id, NULL, NULL, NULL);
+	turn = api_fake_turn(&fake);
+	api_follow(&fake.api, &turn);
+	CHECK_INT(nth_order(0).id, 0);
+	((struct task *)(uintptr_t)state_task(&fake.state, "t1"))->status.run = &run;
+	api_follow(&fake.api, &turn);
+	CHECK_STR(nth_order(0).since, "1795482000");
+	rest = report_lines(nth_order(0).id, "stdout", "2026-11-24T01:00:00Z early\n" STAMP " one\n"
+			    STAMP " two\n" STAMP " three\n", NULL)->body;
+	check_frame(&rest, 1, "three\n");
+	CHECK_INT(rest.len, 0);
+	api_fake_done(&fake);
+}

@@ -1,0 +1,34 @@
+/* log_order.h - prints the past lines of several tasks in order of time. Pure.
+ *
+ * The nodes send their tasks' logs side by side. So the lines are held until the stream ends, or
+ * until a followed stream has caught up. From then on, each line is printed as it comes.
+ */
+#ifndef SB_APPLETS_CLI_LOG_ORDER_H
+#define SB_APPLETS_CLI_LOG_ORDER_H
+#include "applets/cli/cli.h"
+
+enum {
+	LOG_ORDER_BYTES_MAX = 64 << 20, /* a longer log is sorted in parts of this size */
+	LOG_ORDER_IDLE_MS = 300, /* without a line for so long, a followed stream has caught up; */
+	LOG_ORDER_WAIT_MS = 2000, /* also so long after its first line */
+};
+
+struct log_order {
+	struct cli *cli; /* private, as all fields */
+	void (*write)(struct cli *cli, int to, struct slice text);
+	struct buf text, lines;
+	uint64_t first_ms, last_ms;
+	int is_live;
+};
+
+/* write: prints a line. */
+void log_order_init(struct log_order *o, struct cli *cli,
+		    void (*write)(struct cli *cli, int to, struct slice text));
+/* Copies a line for CLI_OUT or CLI_ERR. Lines with the same time keep their order. */
+void log_order_add(struct log_order *o, int64_t time_ns, int to, struct slice text);
+/* Prints the held lines if the stream has caught up. Call it after each piece of a followed stream,
+ * and when that is idle. */
+void log_order_follow(struct log_order *o);
+/* Prints the held lines, and frees the memory. */
+void log_order_done(struct log_order *o);
+#endif

@@ -1,0 +1,47 @@
+/* Implements hostname.h. */
+#include "docker/hostname.h"
+#include <string.h>
+#include "crypt/sha256.h"
+#include "model/run.h"
+#include "model/share.h"
+
+/* Returns 1 if the container has the name of its host, or of another container. */
+static int borrows_hostname(struct arena *a, const struct task_spec *spec)
+{
+	for (uint32_t i = 0; i < spec->networks.count; i++) {
+		if (strcmp(LIST_AT(&spec->networks, struct network_target, i)->target, "host") == 0)
+			return 1;
+	}
+	return share_network_owner(spec->container_spec) ||
+	       run_get(a, &spec->container_spec->labels, RUN_UTS).count;
+}
+
+/* Programs with the engine's socket take their host name for their container's id. */
+static int mounts_engine_socket(const struct container_spec *c)
+{
+	for (uint32_t i = 0; i < c->mounts.count; i++) {
+		const char *target = LIST_AT(&c->mounts, struct mount, i)->target;
+
+		if (target && slice_is(slice_of(strrchr(target, '/')), "/docker.sock"))
+			return 1;
+	}
+	return 0;
+}
+
+const char *hostname_of_task(struct arena *a, const struct task *t)
+{
+	const struct container_spec *c = t->spec.container_spec;
+	uint8_t hash[SHA256_LEN];
+	char hex[SHA256_HEX];
+
+	if (c && c->hostname && *c->hostname)
+		return c->hostname;
+	if (!c || !in_place_is_set(&t->spec) || borrows_hostname(a, &t->spec) ||
+	    mounts_engine_socket(c))
+		return NULL;
+	sha256(slice_of(t->slot ? arena_printf(a, "%s.%ju", t->service_name, t->slot) :
+				  arena_printf(a, "%s.%s", t->service_name, t->node_id)),
+	       hash);
+	sha256_hex(hash, hex);
+	return arena_str(a, (struct slice){ hex, HOSTNAME_DEFAULT_LEN });
+}

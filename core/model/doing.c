@@ -1,0 +1,60 @@
+/* Implements doing.h. */
+#include "model/doing.h"
+
+int doing_is_up(const struct task *t)
+{
+	const struct task_run *run = t->status.run;
+
+	return run && run->started_at && !task_is_dead(t) &&
+	       (run->activity == ACTIVITY_UP || run->activity == ACTIVITY_PAUSED);
+}
+
+const char *doing_word(const struct task *t)
+{
+	const struct task_run *run = t->status.run;
+
+	if (!run || task_is_dead(t))
+		return task_state_names[t->status.state];
+	switch ((enum activity)run->activity) {
+	case ACTIVITY_UP:
+		if (run->health == CHECKUP_STARTING || run->health == CHECKUP_UNHEALTHY)
+			return checkup_names[run->health];
+		return task_state_names[t->status.state];
+	case ACTIVITY_HELD:
+		return "waiting";
+	case ACTIVITY_ENDED:
+		return "exited";
+	case ACTIVITY_STOPPED:
+		return run->started_at ? "stopped" : "created";
+	case ACTIVITY_RESTARTING:
+	case ACTIVITY_PAUSED:
+		break;
+	}
+	return activity_names[run->activity];
+}
+
+int64_t doing_since(const struct task *t)
+{
+	const struct task_run *run = t->status.run;
+
+	if (doing_is_up(t))
+		return run->started_at;
+	return run && run->ended_at && !task_is_dead(t) ? run->ended_at : t->status.timestamp;
+}
+
+int64_t doing_last_exit(const struct task *t)
+{
+	const struct container_status *c = t->status.container_status;
+	const struct task_run *run = t->status.run;
+
+	if (run && run->ended_at && (!task_is_dead(t) || run->ended_at >= run->started_at))
+		return run->exit_code;
+	return c && task_is_dead(t) ? c->exit_code : -1;
+}
+
+const char *doing_complaint(const struct task *t)
+{
+	if (t->status.err && *t->status.err)
+		return t->status.err;
+	return doing_is_up(t) ? t->status.run->health_output : NULL;
+}

@@ -1,0 +1,17 @@
+/* doing.h - what a task's container does now, for traffic and for users. Pure. */
+#ifndef SB_MODEL_DOING_H
+#define SB_MODEL_DOING_H
+#include "model/task.h"
+
+/* Returns 1 if the task restarts in place and its program exists: healthy, or not, or paused. */
+int doing_is_up(const struct task *t);
+/* Returns the name of the observed state; for a container that restarts in place also "created",
+ * "unhealthy", "paused", "restarting", "waiting", "exited" or "stopped". */
+const char *doing_word(const struct task *t);
+/* Returns since when the container is up or down, in Unix ns. */
+int64_t doing_since(const struct task *t);
+/* Returns the exit status of the container's last end, or -1 if it has never ended. */
+int64_t doing_last_exit(const struct task *t);
+/* Returns the task's error, or else the output of its failing check; NULL without either. */
+const char *doing_complaint(const struct task *t);
+#endif
