@@ -112,6 +112,8 @@ static void got_info(struct worker *w, const struct event_engine_reply *ev)
 	if (json_parse(w->step.arena, ev->body, &info, NULL) == 0) {
 		snprintf(w->engine.dir, sizeof(w->engine.dir), "%s",
 			 json_text(w->step.arena, info, "DockerRootDir"));
+		w->engine.keeps_containers = w->engine.versions.is_podman ||
+					     json_is_true(json_get(info, "LiveRestoreEnabled"));
 		w->engine.lacks_memory_limits = json_get(info, "MemoryLimit") &&
 						!json_is_true(json_get(info, "MemoryLimit"));
 	}
@@ -139,6 +141,9 @@ static void got_networks(struct worker *w, const struct event_engine_reply *ev)
 
 static void engine_up(struct worker *w)
 {
+	if (w->engine.has_left && !w->engine.keeps_containers)
+		w->engine.since_ns = w->step.wall_ns;
+	w->engine.has_left = 0;
 	w->engine.state = ENGINE_UP;
 	w->engine.up_ms = w->step.now_ms;
 	w->engine.info_ms = w->step.now_ms + ENGINE_INFO_MS;

@@ -74,6 +74,7 @@ struct worker *worker_new(const struct worker_config *config, uint64_t seed)
 
 	connect_parts(w);
 	w->step.config = *config;
+	w->engine.since_ns = config->engine_since_ns;
 	rng_init(&w->step.rng, seed);
 	lines_init(&w->engine.events);
 	data_plane_init(&w->plane);
@@ -349,6 +350,8 @@ static void engine_reply(struct worker *w, const struct event_engine_reply *ev)
 		return;
 	}
 	w->engine.heard_ms = w->step.now_ms;
+	w->engine.has_left |= (ev->status == 0 || c.kind == CALL_EVENTS) && ev->status < 300 &&
+			      !ev->is_timeout;
 	if (ev->status == 0) {
 		if (c.kind == CALL_LOG)
 			log_stream_end(&w->logs, c.owner, "the engine does not answer");

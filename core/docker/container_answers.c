@@ -1,5 +1,6 @@
 /* Parses the engine's answers, see container.h. */
 #include "docker/container.h"
+#include "base/timefmt.h"
 #include "codec/json.h"
 
 static const char *text_or_null(struct arena *a, const struct json *node)
@@ -40,14 +41,22 @@ static enum container_health health_of(const struct json *state)
 	return slice_is(word, "unhealthy") ? HEALTH_UNHEALTHY : HEALTH_NONE;
 }
 
-static struct slice last_check(const struct json *state)
+/* The engines write the year 1 for "never". */
+static int64_t time_of_state(const struct json *state, const char *key)
 {
-	struct slice begun = { NULL, 0 };
+	int64_t ns = 0;
+
+	return time_parse(json_string(json_get(state, key)), &ns) < 0 || ns < 0 ? 0 : ns;
+}
+
+static const struct json *last_check(const struct json *state)
+{
+	const struct json *last = NULL;
 
 	for (const struct json *e = json_first(json_get(json_get(state, "Health"), "Log")); e;
 	     e = json_next(e))
-		begun = json_string(json_get(e, "Start"));
-	return begun;
+		last = e;
+	return last;
 }
 
 /* Parses "80/tcp" with one of its bindings. 0 or ERR_INVALID. */
@@ -140,7 +149,12 @@ int container_parse(struct arena *a, struct slice body, struct container *out,
 		.state = container_state_of(json_string(json_get(state, "Status"))),
 		.health = health_of(state),
 		.stop_signal = docker_signal(json_get(json_get(root, "Config"), "StopSignal")),
-		.checked = last_check(state),
+		.checked = json_string(json_get(last_check(state), "Start")),
+		.check_output = json_string(json_get(last_check(state), "Output")),
+		.started_at = time_of_state(state, "StartedAt"),
+		.finished_at = time_of_state(state, "FinishedAt"),
+		.is_paused = json_is_true(json_get(state, "Paused")),
+		.is_stopped_by_user = json_is_true(json_get(state, "StoppedByUser")),
 		.out_of_memory = json_is_true(json_get(state, "OOMKilled")),
 		.error = text_or_null(a, json_get(state, "Error")),
 		.ports = read_ports(a, json_get(net, "Ports")),
@@ -152,6 +166,7 @@ int container_parse(struct arena *a, struct slice body, struct container *out,
 	if (host)
 		out->first_dns = arena_str(a, json_string(json_first(json_get(host, "Dns"))));
 	json_to_i64(json_get(state, "Pid"), &out->pid);
+	json_to_i64(json_get(json_get(state, "Health"), "FailingStreak"), &out->failed_checks);
 	json_to_i64(json_get(state, "ExitCode"), &out->exit_code);
 	read_labels(a, json_get(json_get(root, "Config"), "Labels"), out);
 	if (!out->id || !json_get(state, "Status"))

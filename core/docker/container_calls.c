@@ -45,6 +45,12 @@ struct docker_request container_inspect_request(struct arena *a, const char *nam
 			      docker_escape(a, name_or_id));
 }
 
+struct docker_request container_podman_inspect_request(struct arena *a, const char *container)
+{
+	return docker_request(a, "GET", INSPECT_TIMEOUT_MS, "/v5.0.0/libpod/containers/%s/json",
+			      container);
+}
+
 struct docker_request container_check_request(struct arena *a, const char *container)
 {
 	return docker_request(a, "GET", CHECK_TIMEOUT_MS,

@@ -28,6 +28,7 @@ static const struct field task_run_fields[] = {
 	ROW(task_run, exit_code, "ExitCode", FIELD_I64, ADDED),
 	ROW(task_run, started_at, "StartedAt", FIELD_TIME, ADDED),
 	ROW(task_run, ended_at, "EndedAt", FIELD_TIME, ADDED),
+	ROW(task_run, hook_error, "HookError", FIELD_STRING, ADDED),
 	ROW(task_run, fulfilled, "Fulfilled", FIELD_U64, ADDED),
 	{ 0 },
 };

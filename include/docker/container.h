@@ -72,6 +72,8 @@ struct docker_request container_stop_request(struct arena *a, const char *contai
 /* Removes the container and its anonymous volumes. */
 struct docker_request container_remove_request(struct arena *a, const char *container);
 struct docker_request container_inspect_request(struct arena *a, const char *name_or_id);
+/* The same by Podman's own route, whose answer also has is_stopped_by_user. */
+struct docker_request container_podman_inspect_request(struct arena *a, const char *container);
 /* Makes Podman run the container's health check now; the answer arrives when the check has
  * ended. */
 struct docker_request container_check_request(struct arena *a, const char *container);
@@ -96,6 +98,10 @@ struct container {
 	/* the fields below are only set from an inspect answer */
 	enum container_health health;	/* HEALTH_NONE: the container has no health check */
 	struct slice checked;		/* when its last check began; empty: never */
+	struct slice check_output;	/* of that check */
+	int64_t failed_checks;		/* in a row */
+	int64_t started_at, finished_at;	/* Unix ns of its last start and end; 0: never */
+	int is_paused, is_stopped_by_user;
 	int stop_signal;		/* 0: the default, or not known */
 	int64_t pid;
 	int64_t exit_code;

@@ -38,7 +38,7 @@ struct docker_request {
 	struct slice body;	/* JSON, or empty */
 	struct slice headers;	/* further lines, each "Name: value\r\n"; may be empty */
 	uint64_t timeout_ms;	/* 0: no timeout */
-	int hijacks;		/* as in struct effect_engine_call */
+	int hijacks, is_fresh;	/* as in struct effect_engine_call */
 };
 
 /* Builds a request without a body. format: the target (printf rules). */
@@ -92,7 +92,7 @@ struct docker_event {
 	struct slice container;	/* the engine's id; in a network's event: was disconnected */
 	struct slice node, task;	/* from the container's labels */
 	struct slice action;	/* "create", "start", "die", "destroy", "disconnect",
-				 * "kill", "health_status: x" */
+				 * "kill", "pause", "unpause", "health_status: x" */
 	int signal;		/* of "kill"; 0 from Podman */
 };
 

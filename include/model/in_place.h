@@ -31,7 +31,7 @@ enum activity {
 	ACTIVITY_RESTARTING, /* it waits for its next start */
 	ACTIVITY_HELD, /* likewise, until the managers clear task.is_held */
 	ACTIVITY_ENDED, /* by itself, and its restart policy does not start it again */
-	ACTIVITY_STOPPED, /* by a wish */
+	ACTIVITY_STOPPED, /* by a wish, or by `docker stop` or `docker kill` */
 	ACTIVITY_PAUSED,
 };
 
@@ -45,6 +45,7 @@ struct task_run {
 	uint64_t restarts; /* counts at each end of the program's own that a start will follow */
 	int64_t exit_code; /* of its last end */
 	int64_t started_at, ended_at; /* Unix ns of its last start and end; 0: never */
+	const char *hook_error; /* of a hook at its last start or stop (hooks.h), or NULL */
 	uint64_t fulfilled; /* serial of the last wish that the node has carried out */
 };
 

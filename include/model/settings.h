@@ -32,6 +32,9 @@
 #define FILES_LABEL	       "swarmbox.files"
 #define PUSHED_LABEL	       "swarmbox.image"
 #define RESTART_LABEL	       "swarmbox.restart"
+#define RESTART_ALWAYS_LABEL   "swarmbox.restart.always"
+#define RESTART_HEALTH_LABEL   "swarmbox.restart.unhealthy"
+#define HOOKS_LABEL	       "swarmbox.hooks"
 #define SHARE_IPC_LABEL	       "swarmbox.share.ipc"
 #define SHARE_NETWORK_LABEL    "swarmbox.share.network"
 #define SHARE_PID_LABEL	       "swarmbox.share.pid"
@@ -110,6 +113,8 @@ struct settings {
 	int is_one_off;
 	const char *pushed_image;
 	int restart_way; /* enum restart_way */
+	int restarts_always, restarts_unhealthy;
+	const char *hooks; /* see hooks.h */
 	const char *shared_network, *shared_pid, *shared_ipc, *shared_volumes; /* see share.h */
 	/* of a service's interface; model/interface.h checks the texts */
 	const char *ip, *ip6, *mac_address, *link_local_ips, *gw_priority;

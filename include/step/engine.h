@@ -31,6 +31,7 @@ struct effect_engine_call {
 	struct slice headers;	/* further lines, each "Name: value\r\n"; may be empty */
 	uint64_t timeout_ms;
 	int pieces;		/* deliver the body in pieces as it comes (EVENT_ENGINE_DATA) */
+	int is_fresh;		/* on a new connection, which an engine that shuts down refuses */
 	int hijacks;		/* with pieces: the answer turns the connection into a stream in
 				 * both directions. An empty piece: the engine can take input */
 };

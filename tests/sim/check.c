@@ -350,6 +350,9 @@ void check_start(struct host *host, const struct container *c)
 	 * end. */
 	if (host->engine.alone)
 		return;
+	/* check_restarts.c judges these when the worker decides. */
+	if (c->starts && (!t || in_place_is_set(&t->spec) || c->is_restarted_alone))
+		return;
 	if (c->starts && !c->unasked)
 		sim_fail(host->sim, "container %s is started a second time", c->name);
 	/* With several managers, a report from before the restart may still be on its way. */
@@ -475,6 +478,12 @@ static int has_gone(const struct sim *sim, const char *node_id)
 	return 0;
 }
 
+static int is_reported_up(const struct task *t)
+{
+	return t->status.state == TASK_RUNNING &&
+	       (!t->status.run || t->status.run->activity == ACTIVITY_UP);
+}
+
 static int check_containers(struct sim *sim, char why[256])
 {
 	const struct state *state = &sim->checks.shadow;
@@ -485,7 +494,7 @@ static int check_containers(struct sim *sim, char why[256])
 
 		if (!*c->task)
 			continue;	/* a user's */
-		if (!t || (c->state == RUNNING) != (t->status.state == TASK_RUNNING)) {
+		if (!t || (c->state == RUNNING) != is_reported_up(t)) {
 			check_explain(why, "container %s is %s, its task %s", c->name,
 				 c->state == RUNNING ? "running" : "not running",
 				 t ? task_state_names[t->status.state] : "gone");
@@ -509,7 +518,7 @@ static int check_containers(struct sim *sim, char why[256])
 		do {
 			c = next_container(sim, &host, c);
 		} while (c && strcmp(c->task, t->meta.id) != 0);
-		if (t->status.state == TASK_RUNNING && (!c || c->state != RUNNING)) {
+		if (is_reported_up(t) && (!c || c->state != RUNNING)) {
 			check_explain(why, "task %s is running without a container", t->meta.id);
 			return 0;
 		}

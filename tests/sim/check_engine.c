@@ -4,6 +4,7 @@
  * reports. */
 #include <string.h>
 #include "codec/netmap.h"
+#include "model/settings.h"
 #include "sim.h"
 #include "shares.h"
 
@@ -44,7 +45,8 @@ void check_engine_back(struct host *host)
 		const struct task *t = state_task(&sim->checks.shadow, c->task);
 
 		if (c->state == EXITED && sim->now_us > c->ended_us + RETRY_US + HEARD_US && t &&
-		    !task_is_dead(t) && task_shown_desire(t) <= TASK_RUNNING)
+		    !task_is_dead(t) && task_shown_desire(t) <= TASK_RUNNING &&
+		    !in_place_is_set(&t->spec))
 			sim_fail(sim, "task %s ended %llu ms ago, and waits for a silent engine",
 				 t->meta.id, (unsigned long long)(sim->now_us - c->ended_us) / MS);
 	}
@@ -86,6 +88,14 @@ void check_stop(struct host *host, const struct container *c)
 {
 	const struct task *t = state_task(&host->sim->checks.shadow, c->task);
 
+	if (t && c->health == UNHEALTHY && in_place_is_set(&t->spec) && task_is_active(t) &&
+	    !t->wish && !t->owners.count && !c->disowned && !host->sim->checks.restored_ns &&
+	    !host->sim->clients.leaving && !host->to_leave && !host->removed_index &&
+	    !labels_get(&t->spec.container_spec->labels, RESTART_HEALTH_LABEL))
+		sim_fail(host->sim, "container %s is stopped for its health", c->name);
+	/* The order may be that of a wish that a later one has replaced. */
+	if (t && t->wish)
+		return;
 	if (c->health == UNHEALTHY || c->disowned || host->sim->clients.leaving || host->to_leave ||
 	    host->removed_index || host->program.exit_reason == EXIT_REASON_SHUTDOWN)
 		return;

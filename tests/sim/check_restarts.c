@@ -45,13 +45,15 @@ static int has_been_movable(struct sim *sim, const struct task *t)
 		state_cluster(state)->meta.updated_at < t->meta.created_at);
 }
 
-void check_restarts_effects(struct host *host, const struct effects *fx)
+void check_restarts_effects(struct host *host, const struct event *ev, const struct effects *fx)
 {
 	struct sim *sim = host->sim;
 
-	/* A process that was suspended has yet to read that its session has ended. */
-	if (!host->is_worker || host->session || sim->now_us < host->resumed_us + SECOND)
-		return;
+	if (ev->kind == EVENT_SESSION_UP)
+		host->worker_session = ev->session_up.id;
+	if (ev->kind == EVENT_START ||
+	    (ev->kind == EVENT_SESSION_DOWN && ev->session_down.id == host->worker_session))
+		host->worker_session = 0;
 	for (uint32_t i = 0; i < fx->count; i++) {
 		if (fx->items[i].kind != EFFECT_ENGINE_CALL)
 			continue;
@@ -60,11 +62,13 @@ void check_restarts_effects(struct host *host, const struct effects *fx)
 		while (rest.len && !slice_is(slice_cut(&rest, '/'), "containers"))
 			;
 		const struct slice id = slice_cut(&rest, '/');
-		const struct container *c = slice_is(rest, "start") ? engine_find(host, id) : NULL;
+		struct container *c = slice_is(rest, "start") ? engine_find(host, id) : NULL;
 		const struct task *t =
 			c && c->state == EXITED ? state_task(&sim->checks.shadow, c->task) : NULL;
 
-		if (t && (t->job_iteration || has_been_movable(sim, t)))
+		if (t)
+			c->is_restarted_alone = !host->worker_session;
+		if (t && c->is_restarted_alone && (t->job_iteration || has_been_movable(sim, t)))
 			sim_fail(sim, "%s restarts %s without a manager", host->name, c->name);
 	}
 }

@@ -13,5 +13,5 @@ struct restart_entries {
 void check_restarts_entry(struct sim *sim, const struct change *change,
 			  struct restart_entries *seen);
 /* Checks a worker's effects: without a manager, it restarts no task that may run elsewhere. */
-void check_restarts_effects(struct host *host, const struct effects *fx);
+void check_restarts_effects(struct host *host, const struct event *ev, const struct effects *fx);
 #endif

@@ -166,8 +166,9 @@ void engine_event(struct host *host, const struct container *c, const char *acti
 
 	snprintf(text, sizeof(text), "{\"Type\":\"container\",\"Action\":\"%s\",\"Actor\":{"
 		 "\"ID\":\"%s\",\"Attributes\":{\"com.docker.swarm.node.id\":\"%s\","
-		 "\"com.docker.swarm.task.id\":\"%s\"}}}\n",
-		 action, c->id, *c->task ? host->node_id : "", c->task);
+		 "\"com.docker.swarm.task.id\":\"%s\"%s}}}\n",
+		 action, c->id, *c->task ? host->node_id : "", c->task,
+		 strcmp(action, "kill") == 0 ? ",\"signal\":\"15\"" : "");
 	sim_trace(host->sim, "engine: %s %s %d", action, c->name, c->exit_code);
 	publish_event(host, slice_of(text));
 }
@@ -463,6 +464,8 @@ void engine_return(struct host *host)
 	if (host->engine.away) {
 		sim_trace(sim, "engine: is back");
 		check_engine_back(host);
+		if (host->engine.was_cold)
+			host->engine.since_ns = (uint64_t)host_wall_ns(host);
 	}
 	host->engine.away = 0;
 }
@@ -483,6 +486,7 @@ void engine_leave(struct host *host, uint64_t for_us, int cold)
 	sim_trace(sim, "engine: goes away, %s", cold ? "cold" : "containers live");
 	sim->marks[MARK_AWAY]++;
 	sim->marks[cold ? MARK_COLD : MARK_LIVE]++;
+	e->was_cold = cold || (e->away && e->was_cold);
 	e->away = 1;
 	e->told_us = 0;
 	e->events_call = 0;
@@ -496,8 +500,8 @@ void engine_leave(struct host *host, uint64_t for_us, int cold)
 	while (map_first(&e->calls))	/* calls whose callers no longer wait */
 		call_free(host, map_first(&e->calls)->value);
 	for (struct container *c = e->containers; c && cold; c = c->next) {
-		if (c->state == RUNNING)
-			engine_ended(host, c, 137);
+		if (c->state == RUNNING)	/* by SIGTERM, or by a power cut */
+			engine_ended(host, c, host->up ? 0 : 255);
 	}
 	sim_at_host(host, 1, for_us, engine_back, NULL);
 }
@@ -579,6 +583,17 @@ static void gets_well(struct sim *sim, struct happening *h)
 	engine_event(host, c, "health_status: healthy");
 }
 
+static void recovers_in_place(struct sim *sim, struct happening *h)
+{
+	struct container *c = by_serial(h->host, h->id);
+	const struct task *t = c ? state_task(&sim->checks.shadow, c->task) : NULL;
+
+	if (!t || !in_place_is_set(&t->spec))
+		return;
+	c->health = STARTING;
+	gets_well(sim, h);
+}
+
 static void gets_ill(struct sim *sim, struct happening *h)
 {
 	struct host *host = h->host;
@@ -589,6 +604,8 @@ static void gets_ill(struct sim *sim, struct happening *h)
 	sim->marks[MARK_UNHEALTHY]++;
 	c->health = UNHEALTHY;
 	engine_event(host, c, "health_status: unhealthy");
+	if (!sim->scenario)
+		sim_at_host(host, 1, 20 * SECOND, recovers_in_place, NULL)->id = c->serial;
 }
 
 static uint64_t some_time(struct host *host)
@@ -606,7 +623,10 @@ void engine_started(struct host *host, struct container *c)
 
 	contents_started(host, c);
 	c->state = RUNNING;
+	c->restarts += c->starts > 0;
 	c->starts++;
+	c->exit_code = 0;
+	c->started_ns = (uint64_t)host_wall_ns(host);
 	if (sim_fault(sim, OPT_DEATH, 10000))
 		sim_at_host(host, 1, some_time(host), container_dies, NULL)->id = c->serial;
 	if (check_tasks_is_of(c, SERVICE_JOB))
@@ -632,6 +652,7 @@ void engine_ended(struct host *host, struct container *c, int code)
 	c->state = EXITED;
 	c->exit_code = code;
 	c->ended_us = host->sim->now_us;
+	c->ended_ns = (uint64_t)host_wall_ns(host);
 	engine_event(host, c, "die");
 }
 

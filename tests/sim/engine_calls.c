@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "base/mem.h"
+#include "base/timefmt.h"
 #include "http/url.h"
 #include "scenario.h"
 #include "check_tasks.h"
@@ -37,6 +38,8 @@ static int reply_info(struct answer *r)
 {
 	buf_add_str(r->out, "{\"ServerVersion\":\"20.10\",\"NCPU\":4,\"MemTotal\":8000000000,"
 		    "\"Architecture\":\"x86_64\",\"OSType\":\"linux\",\"Name\":\"host1\"");
+	buf_printf(r->out, ",\"LiveRestoreEnabled\":%s",
+		   r->host->engine.was_cold ? "false" : "true");
 	if (r->host->runtimes.count)
 		buf_printf(r->out, ",\"Runtimes\":{\"%s\":{}}", r->host->runtimes.items[0]);
 	buf_add_char(r->out, '}');
@@ -216,6 +219,14 @@ static void put_container_networks(struct json_writer *w, const struct container
 	json_close_object(w);
 }
 
+static void put_engine_time(struct json_writer *w, const char *key, uint64_t ns)
+{
+	char text[TIME_TEXT_MAX];
+
+	time_format((int64_t)ns, text);
+	json_put_str(w, key, ns ? text : "0001-01-01T00:00:00Z");
+}
+
 static int container_inspect(struct answer *r, struct container *c)
 {
 	struct json_writer w;
@@ -229,10 +240,16 @@ static int container_inspect(struct answer *r, struct container *c)
 	json_put_str(&w, "Status", states[c->state]);
 	json_put_i64(&w, "Pid", c->state == RUNNING ? (int64_t)shares_pid(c) : 0);
 	json_put_i64(&w, "ExitCode", c->exit_code);
+	put_engine_time(&w, "StartedAt", c->started_ns);
+	put_engine_time(&w, "FinishedAt", c->ended_ns);
 	if (c->health != NO_CHECK) {
 		json_write_key(&w, "Health");
 		json_open_object(&w);
 		json_put_str(&w, "Status", healths[c->health]);
+		json_put_i64(&w, "FailingStreak", c->health == UNHEALTHY ? 3 : 0);
+		json_write_key(&w, "Log");
+		json_write_raw(&w, slice_of(c->health == UNHEALTHY ?
+					    "[{\"Output\":\"no\\nanswer\\n\"}]" : "[]"));
 		json_close_object(&w);
 	}
 	json_close_object(&w);

@@ -388,7 +388,7 @@ static void step_host(struct host *host, enum who who, struct event *ev)
 		manager_step(host->manager, ev, fx);
 	versions_leave(host);
 	if (who == WORKER)
-		check_restarts_effects(host, fx);
+		check_restarts_effects(host, ev, fx);
 	if (who == MANAGER && !host->is_worker) {
 		if (fx->arena.used > host->longest_bytes)
 			host->longest_bytes = fx->arena.used;
@@ -672,6 +672,8 @@ static void start_due(struct sim *sim, struct happening *h)
 		.node_id = host->node_id, .hostname = host->name, .program = &host->program,
 		.files_dir = "/run/tasks", .tunnel_key = host->tunnel_key, .transfer_port = 2377,
 		.devices = &host->devices,
+		.engine_since_ns = host->engine.away ? host_wall_ns(host) :
+						       (int64_t)host->engine.since_ns,
 	};
 	struct event start = { .kind = EVENT_START };
 

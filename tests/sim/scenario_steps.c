@@ -9,6 +9,7 @@
 #include "scenario.h"
 #include "transfers.h"
 #include "versions.h"
+#include "container_steps.h"
 #include "volume_steps.h"
 #include "shares.h"
 
@@ -478,30 +479,6 @@ static void containers_recover(struct scenario *s, char *const *args)
 	s->image_count = 0;
 }
 
-static void container_crashes(struct scenario *s, char *const *args)
-{
-	const char *prefix = arena_printf(&s->arena, "%s.", args[0]);
-
-	for (struct host *host = s->sim->hosts; host < s->sim->hosts + HOSTS; host++) {
-		for (struct container *c = host->engine.containers; c; c = c->next) {
-			if (c->state == RUNNING && slice_has_prefix(slice_of(c->name), prefix))
-				engine_ended(host, c, 1);
-		}
-	}
-}
-
-static void container_is_restarted(struct scenario *s, char *const *args)
-{
-	const char *prefix = arena_printf(&s->arena, "%s.", args[0]);
-
-	for (struct host *host = s->sim->hosts; host < s->sim->hosts + HOSTS; host++) {
-		for (struct container *c = host->engine.containers; c; c = c->next) {
-			if (c->state == RUNNING && slice_has_prefix(slice_of(c->name), prefix))
-				shares_restart(host, c);
-		}
-	}
-}
-
 static void ended_are_pruned(struct scenario *s, char *const *args)
 {
 	struct host *host = scenario_host(s, args[0]);
@@ -717,8 +694,10 @@ static const struct {
 	{ "* is plugged into *", device_is_plugged },
 	{ "* loses its devices", devices_are_unplugged },
 	{ "* has only the runtime *", host_gets_runtime },
-	{ "* crashes", container_crashes },
-	{ "* is restarted by hand", container_is_restarted },
+	{ "* crashes", container_steps_crash },
+	{ "* is * by hand", container_steps_act },
+	{ "* turns *", container_steps_act },
+	{ "the machines show their containers", container_steps_show },
 	{ "* prunes its containers", ended_are_pruned },
 	{ "the machines show their namespaces", show_dead_namespaces },
 	{ "containers of * never get healthy", containers_stay_ill },

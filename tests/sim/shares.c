@@ -83,6 +83,7 @@ void shares_restart(struct host *host, struct container *c)
 			engine_ended(host, o, KILLED_EXIT);
 	}
 	c->restarts++;
+	c->started_ns = (uint64_t)host_wall_ns(host);
 	engine_event(host, c, "die");
 	engine_event(host, c, "start");
 }
@@ -117,7 +118,7 @@ int shares_is_orphan(struct host *host, const struct container *c)
 		if (t && c->life != host->life && t->status.container_status &&
 		    (uint64_t)t->status.container_status->pid != shares_pid(owner))
 			return 1;
-		if (owner && (!t || !task_is_active(t) || owner->health == UNHEALTHY ||
+		if (owner && (!t || !task_is_active(t) || owner->health == UNHEALTHY || t->wish ||
 			      owner->disowned || shares_is_orphan(host, owner)))
 			return 1;
 	}

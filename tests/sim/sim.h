@@ -94,10 +94,10 @@ struct container {
 	enum life state;
 	enum health health;
 	int exit_code, app, image_version;	/* the last two: see images.h */
-	uint64_t ended_us;
+	uint64_t ended_us, started_ns, ended_ns;	/* the last two by its host's clock */
 	uint64_t measured_us;	/* when its usage was last asked for */
 	int64_t cpu_ns;		/* what it had used then */
-	unsigned starts;
+	unsigned starts, is_restarted_alone;	/* its worker had no session */
 	unsigned life;		/* life of the process that started it */
 	int unasked;		/* the process that started it had already ended */
 	int disowned;		/* the start succeeded, but the engine reported an error */
@@ -124,11 +124,11 @@ struct engine {
 	struct container *containers;
 	struct bridge_net *networks;
 	struct map calls;	/* life and id of the call, as one number -> struct ecall */
-	int away;
+	int away, was_cold;	/* was_cold: its last outage ended the containers */
 	uint64_t told_us;	/* when a worker first learned that the engine is away */
 	unsigned told_life;	/* life of that worker's process */
 	int alone;		/* no caller waits for what is carried out now */
-	uint64_t serial;
+	uint64_t serial, since_ns;	/* since_ns: when it last came back from that */
 	struct image_store *store;	/* images.c */
 	uint64_t events_call;	/* 0 = none */
 	struct past_event *past;	/* since the engine started */
@@ -264,7 +264,7 @@ struct host {
 	size_t longest_bytes;	/* of the effects of one step of its manager */
 	uint64_t timer[2];	/* id of the current timer */
 	uint64_t deadline[2];	/* the timer's deadline; 0 = not set */
-	uint64_t session;
+	uint64_t session, worker_session;	/* the latter as its worker knows; 0: none */
 	uint64_t channel_us[2];	/* arrival of the last message to each machine: later ones arrive
 				 * after it */
 	struct worker_program program;

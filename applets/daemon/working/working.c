@@ -1,5 +1,7 @@
 /* Carries out the worker's effects on the engine and on the tasks' files. See working.h. */
 #include <stdio.h>
+#include <sys/stat.h>
+#include <time.h>
 #include "applets/daemon/events/events.h"
 #include "applets/daemon/host/process.h"
 #include "applets/daemon/working/task_files.h"
@@ -10,6 +12,16 @@
 enum {
 	LEFT_FILES_MAX = 1 << 20, /* bytes of task ids */
 };
+
+/* Returns when the engine or the booting host has made the socket; now, if that is yet to come. */
+static int64_t birth_of_socket(const char *path)
+{
+	struct stat s;
+
+	if (stat(path, &s) < 0)
+		clock_gettime(CLOCK_REALTIME, &s.st_mtim);
+	return (int64_t)s.st_mtim.tv_sec * 1000000000 + s.st_mtim.tv_nsec;
+}
 
 void working_create(struct working *w, struct worker_config *config)
 {
@@ -22,6 +34,7 @@ void working_create(struct working *w, struct worker_config *config)
 	snprintf(w->files_dir, sizeof(w->files_dir), "%s/tasks", w->config->run_dir);
 	config->node_id = w->config->node.node_id;
 	config->hostname = w->config->node.hostname;
+	config->engine_since_ns = birth_of_socket(w->config->engine_path);
 	config->files_dir = w->files_dir;
 	config->left_files = buf_slice(&left_files);
 	w->worker = worker_new(config, seed);
@@ -82,6 +95,8 @@ void engine_calls_start(struct working *w, const struct effect_engine_call *x)
 	/* Without the query: a client may have put a registry's login into it. */
 	log_printf(LOG_DEBUG, "engine call %llu: %.*s %.*s", (unsigned long long)request.id,
 		   SLICE_ARGS(request.method), SLICE_ARGS(path));
+	if (x->is_fresh)
+		engine_client_close_idle(&w->engine);
 	engine_client_call(&w->engine, &request);
 }
 

@@ -451,7 +451,12 @@ static void drop_payloads(struct recipient *s, struct told *told)
 /* Returns the desired state and the flags that the agent acts on, as one number. */
 static uint32_t flags_to_tell(const struct task *t)
 {
-	return (uint32_t)(t->desired_state << 4 | (t->status.state == TASK_ORPHANED) << 3 |
+	/* The agent ends such a task when it sees that a manager has stored this. */
+	int is_heard = t->status.run && t->status.run->activity == ACTIVITY_RESTARTING &&
+		       !in_place_is_set(&t->spec);
+
+	return (uint32_t)(t->desired_state << 5 | is_heard << 4 |
+			  (t->status.state == TASK_ORPHANED) << 3 |
 			  t->is_lost << 2 | t->is_held << 1 | t->may_restart_alone);
 }
 

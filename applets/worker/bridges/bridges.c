@@ -90,7 +90,8 @@ static int is_due_for_mtu(const struct bridges *bridges, const struct task_bridg
 		return 0;
 	for (struct map_entry *e = map_first(&bridges->tasks->all); e; e = map_next(e)) {
 		const struct worker_task *t = e->value;
-		const int is_outside = (t->phase >= PHASE_IMAGE && t->phase <= PHASE_NETWORK) ||
+		const int is_outside = (t->phase >= PHASE_IMAGE && t->phase <= PHASE_NETWORK &&
+					!t->container[0]) ||
 				       t->phase == PHASE_DEAD || t->phase == PHASE_REMOVE;
 
 		if ((t->running || !is_outside) && t->spec && task_attaches(t->spec, n))

@@ -29,6 +29,7 @@ uint64_t call_start(struct worker_engine *engine, enum call_kind kind, void *own
 	x->timeout_ms = request->timeout_ms;
 	x->pieces = more;
 	x->hijacks = request->hijacks;
+	x->is_fresh = request->is_fresh;
 	return c->id;
 }
 

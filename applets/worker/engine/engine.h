@@ -68,6 +68,9 @@ struct worker_engine {
 	struct docker_versions versions;
 	char dir[256];
 	int lacks_memory_limits; /* the engine accepts and discards them */
+	int keeps_containers; /* they outlive its process: live-restore, or Podman */
+	int has_left; /* it has closed its connections, and is not back yet */
+	int64_t since_ns; /* Unix ns of its last start that may have ended the containers */
 	uint64_t retry_ms, up_ms;
 	uint64_t heard_ms; /* when it last sent something */
 	uint64_t check_ms; /* when to check whether it still answers */

@@ -9,7 +9,6 @@
 enum {
 	RETRY_FIRST_MS = 250, RETRY_MAX_MS = 10000,
 	PAYLOAD_TRIES = 8, VOLUME_TRIES = 2,
-	UNHEALTHY_EXIT = 137,	/* as in Docker's own swarm */
 };
 #define CHECK_INTERVAL_NS INT64_C(30000000000)	/* the engines' default */
 
@@ -36,14 +35,6 @@ static void again_later(struct lifecycle *life, struct worker_task *t, enum phas
 	task_to(life->tasks, t, phase);
 }
 
-/* Ends a task that has no running container: it has reached the desired state. */
-static void end_as_asked(struct lifecycle *life, struct worker_task *t)
-{
-	group_members_explain_end(t);
-	task_observe(life->tasks, t, TASK_SHUTDOWN);
-	task_to(life->tasks, t, PHASE_DEAD);
-}
-
 static int is_attachment(const struct worker_task *t)
 {
 	return t->spec && task_is_attachment(t->spec);
@@ -61,8 +52,8 @@ static void container_vanished(struct lifecycle *life, struct worker_task *t)
 	t->running = 0;
 	t->pid = 0;
 	bridge_recheck(life->bridges);
-	if (task_desired(t) >= TASK_SHUTDOWN || task_has_lost_owner(t))
-		end_as_asked(life, t);
+	if (task_desired(t) >= TASK_SHUTDOWN || task_has_lost_owner(t) || kept_is_at_rest(t))
+		ends_as_asked(life, t);
 	else
 		task_fail(life->tasks, t, "No such container: %s", name);
 }
@@ -77,7 +68,7 @@ static void held_go(struct lifecycle *life, struct worker_task *t)
 	else if (task_has_failed(t))
 		task_to(life->tasks, t, PHASE_DEAD);
 	else if (task_must_stop(t))
-		end_as_asked(life, t);
+		ends_as_asked(life, t);
 	else if (is_attachment(t) && attach_is_wanted(life->attach, t->id))
 		task_to(life->tasks, t, PHASE_NETWORK);
 	else if (is_attachment(t) || t->state >= TASK_READY)
@@ -106,7 +97,7 @@ static void image_go(struct lifecycle *life, struct worker_task *t)
 	const char *image = image_to_inspect(life, t);
 
 	if (task_must_stop(t)) {
-		end_as_asked(life, t);
+		ends_as_asked(life, t);
 		return;
 	}
 	task_observe(life->tasks, t, TASK_PREPARING);
@@ -164,7 +155,7 @@ static void pull_go(struct lifecycle *life, struct worker_task *t)
 	enum pull_outcome outcome;
 
 	if (task_must_stop(t)) {
-		end_as_asked(life, t);
+		ends_as_asked(life, t);
 		return;
 	}
 	outcome = pulls_ask(life->pulls, t);
@@ -182,7 +173,7 @@ static void pull_go(struct lifecycle *life, struct worker_task *t)
 static void fetch_go(struct lifecycle *life, struct worker_task *t)
 {
 	if (task_must_stop(t))
-		end_as_asked(life, t);
+		ends_as_asked(life, t);
 	else
 		duties_fetch(life->duties, t);
 }
@@ -194,7 +185,7 @@ static void network_go(struct lifecycle *life, struct worker_task *t)
 	int missing = 0;
 
 	if (task_must_stop(t)) {
-		end_as_asked(life, t);
+		ends_as_asked(life, t);
 		return;
 	}
 	for (uint32_t i = 0; i < nets->count; i++) {
@@ -234,11 +225,15 @@ static void files_go(struct lifecycle *life, struct worker_task *t)
 	if (t->writing_files)
 		return;
 	if (task_must_stop(t)) {
-		end_as_asked(life, t);
+		ends_as_asked(life, t);
+		return;
+	}
+	if (t->has_files && t->container[0]) {
+		task_to(life->tasks, t, PHASE_CREATE);
 		return;
 	}
 	err = payloads_write(life->payloads, t, resolver_text(life->bridges, t->spec), &msg);
-	if (err == ERR_NOT_FOUND && t->tries < PAYLOAD_TRIES) {
+	if (err == ERR_NOT_FOUND && (t->tries < PAYLOAD_TRIES || t->ran)) {
 		again_later(life, t, PHASE_FILES);
 		status_resync(life->session);
 	} else if (err < 0) {
@@ -324,6 +319,10 @@ static void create_go(struct lifecycle *life, struct worker_task *t)
 	struct docker_request request;
 	struct errmsg msg = { { 0 } };
 
+	if (t->container[0]) {	/* it was kept */
+		task_to(life->tasks, t, PHASE_READY);
+		return;
+	}
 	if (!task_must_stop(t) &&
 	    (duties_hold_task(life->duties, t) || group_members_hold_task(life->tasks, t))) {
 		t->mounts_ready = 0;	/* a duty or a prune may remove a volume meanwhile */
@@ -355,7 +354,7 @@ static void create_go(struct lifecycle *life, struct worker_task *t)
 			   life->engine->description.engine.engine_version);
 	task.networks_attachments.count = networks_at_create(life, t);
 	if (task_must_stop(t))
-		end_as_asked(life, t);
+		ends_as_asked(life, t);
 	else if (container_create_request(life->step->arena, &task, &node,
 					  life->step->config.files_dir, &request, &msg) < 0)
 		task_fail(life->tasks, t, "%s", msg.text);
@@ -407,9 +406,13 @@ static void create_reply(struct lifecycle *life, struct worker_task *t,
 static void inspect_go(struct lifecycle *life, struct worker_task *t)
 {
 	const char *name = t->container[0] ? t->container : name_in_log(life, t);
+	struct docker_request request = container_inspect_request(life->step->arena, name);
 
 	t->again = 0;
-	ask_for_task(life, t, container_inspect_request(life->step->arena, name));
+	if (life->engine->versions.is_podman && t->kept.is_in_place && t->kept.has_died)
+		request = container_podman_inspect_request(life->step->arena, name);
+	request.is_fresh = t->kept.is_signalled && !task_must_halt(t);	/* see ends.c */
+	ask_for_task(life, t, request);
 }
 
 /* Returns 1 if we must request a health check. Podman lets systemd run health checks, so without
@@ -433,11 +436,16 @@ static int must_check(struct lifecycle *life, struct worker_task *t, const struc
 
 static void saw_running(struct lifecycle *life, struct worker_task *t, const struct container *c)
 {
-	/* Others may wait for the start alone (task_has_begun). */
-	if (c->health == HEALTH_STARTING && t->pid != c->pid)
+	int has_closed_socket =
+		life->step->config.api_is_new && !t->is_new && find_api_mount(life, t->spec);
+
+	/* Others may wait for the start alone (task_has_begun), and the next daemon compares with
+	 * the process that the managers know. */
+	if (t->pid != c->pid && !t->kept.is_in_place)
 		task_changed(life->tasks, t);
 	if (t->pid && t->pid != c->pid)
 		group_members_owner_restarted(life->tasks, t);
+	restarts_saw_running(life, t, c);
 	t->running = t->ran = 1;
 	t->pid = c->pid;
 	t->stop_signal = c->stop_signal;
@@ -449,13 +457,15 @@ static void saw_running(struct lifecycle *life, struct worker_task *t, const str
 		memcpy(t->ports.items, c->ports.items, c->ports.count * sizeof(struct port_config));
 	if (!task_has_failed(t))
 		task_observe(life->tasks, t, TASK_STARTING);
-	if (life->step->config.api_is_new && !t->is_new && find_api_mount(life, t->spec))
-		task_fail(life->tasks, t,
-			  "swarmbox has restarted: the mounted docker.sock is closed");
-	if (c->health == HEALTH_UNHEALTHY && !task_must_stop(t)) {
+	if (has_closed_socket && t->kept.is_in_place)
+		kept_halt(life->tasks, t, END_ORDERED);
+	else if (has_closed_socket)
+		ends_blameless(life, t,
+			       "swarmbox has restarted: the mounted docker.sock is closed");
+	if (c->health == HEALTH_UNHEALTHY && !task_must_stop(t) && !t->kept.is_in_place) {
 		t->unhealthy = 1;
 		task_changed(life->tasks, t);
-	} else if (c->health != HEALTH_STARTING && !task_has_failed(t)) {
+	} else if (c->health == HEALTH_NONE || c->health == HEALTH_HEALTHY) {
 		task_observe(life->tasks, t, TASK_RUNNING);
 	}
 	if (!legacy_task_check(life->bridges, t, c))
@@ -464,8 +474,6 @@ static void saw_running(struct lifecycle *life, struct worker_task *t, const str
 
 static void saw_exited(struct lifecycle *life, struct worker_task *t, const struct container *c)
 {
-	const char *more = c->error ? c->error : c->out_of_memory ? "out of memory" : NULL;
-
 	t->running = 0;
 	t->ran = 1;
 	if (group_members_may_be_killed(t, c)) {
@@ -478,22 +486,12 @@ static void saw_exited(struct lifecycle *life, struct worker_task *t, const stru
 		t->exit_code = c->exit_code;
 	}
 	bridge_recheck(life->bridges);
-	if (task_has_failed(t))
-		task_to(life->tasks, t, PHASE_DEAD);
-	else if (t->is_evicted)
-		task_fail(life->tasks, t, HOST_SHUTDOWN_TEXT);
-	else if (t->unhealthy)
-		task_fail(life->tasks, t,
-			  "task: non-zero exit (%d): dockerexec: unhealthy container",
-			  UNHEALTHY_EXIT);
-	else if (task_desired(t) >= TASK_SHUTDOWN || task_has_lost_owner(t))
-		end_as_asked(life, t);
-	else if (c->exit_code)
-		task_fail(life->tasks, t, "task: non-zero exit (%lld)%s%s", (long long)c->exit_code,
-			  more ? ": " : "", more ? more : "");
+	if (!t->kept.end)
+		t->kept.end = ends_judge(life, t, c);
+	if (restarts_keep(life, t, c))
+		task_to(life->tasks, t, PHASE_KEPT);
 	else
-		task_observe(life->tasks, t, TASK_COMPLETE);
-	task_to(life->tasks, t, PHASE_DEAD);
+		ends_finish(life, t, c);
 }
 
 static void attached_go(struct lifecycle *life, struct worker_task *t)
@@ -517,13 +515,20 @@ static void attached_reply(struct lifecycle *life, struct worker_task *t,
 
 static void saw_container(struct lifecycle *life, struct worker_task *t, const struct container *c)
 {
+	if (t->is_unverified) {
+		t->is_unverified = 0;
+		task_changed(life->tasks, t);
+	}
 	if (is_attachment(t)) {
 		attached_inspected(life->bridges, t, c);
 		return;
 	}
-	switch (c->state) {
+	restarts_saw_start(life, t, c);
+	/* After a reboot, old versions of Podman call each container created. */
+	switch (c->state == CONTAINER_CREATED && t->kept.run.started_at ? CONTAINER_EXITED :
+									  c->state) {
 	case CONTAINER_CREATED:
-		t->running = 0;
+		t->running = t->ran = 0;
 		t->attached = 1;
 		task_to(life->tasks, t, PHASE_CONNECT);
 		break;
@@ -574,7 +579,7 @@ static void connect_go(struct lifecycle *life, struct worker_task *t)
 	const struct list *nets = t->spec ? &t->spec->networks_attachments : NULL;
 
 	if (task_must_stop(t)) {
-		end_as_asked(life, t);
+		ends_as_asked(life, t);
 	} else if (nets && t->attached < nets->count) {
 		const struct network_attachment n =
 			resolver_attachment(life->bridges, t->spec, t->attached);
@@ -582,7 +587,7 @@ static void connect_go(struct lifecycle *life, struct worker_task *t)
 		ask_for_task(life, t,
 			     container_connect_request(life->step->arena, t->container, &n));
 	} else {
-		task_to(life->tasks, t, PHASE_READY);
+		task_to(life->tasks, t, t->kept.is_in_place ? PHASE_KEPT : PHASE_READY);
 	}
 }
 
@@ -601,12 +606,22 @@ static void connect_reply(struct lifecycle *life, struct worker_task *t,
 	task_fail(life->tasks, t, "%s", err);
 }
 
+/* Returns 1 if the container must not start now; the task is then in another phase. */
+static int cancel_start(struct lifecycle *life, struct worker_task *t)
+{
+	if (task_must_stop(t))
+		ends_as_asked(life, t);
+	else if (restarts_hold_start(life, t))
+		task_to(life->tasks, t, PHASE_KEPT);
+	else
+		return 0;
+	return 1;
+}
+
 static void ready_go(struct lifecycle *life, struct worker_task *t)
 {
-	if (task_must_stop(t)) {
-		end_as_asked(life, t);
+	if (cancel_start(life, t))
 		return;
-	}
 	if (t->spec && !t->spec->awaits_check && t->spec->copy && !t->is_restored)
 		return;		/* duties.c first restores volumes that are outdated or lost */
 	if (duties_hold_task(life->duties, t) || group_members_hold_task(life->tasks, t))
@@ -618,10 +633,11 @@ static void ready_go(struct lifecycle *life, struct worker_task *t)
 
 static void start_go(struct lifecycle *life, struct worker_task *t)
 {
-	if (task_must_stop(t)) {
-		end_as_asked(life, t);
+	if (cancel_start(life, t))
 		return;
-	}
+	t->kept.halt = END_NONE;
+	t->kept.is_signalled = t->kept.has_died = 0;
+	t->kept.is_watched = t->is_new = 1;
 	task_observe(life->tasks, t, TASK_STARTING);
 	ask_for_task(life, t, container_start_request(life->step->arena, t->container));
 }
@@ -632,16 +648,24 @@ static void start_reply(struct lifecycle *life, struct worker_task *t,
 	if (ev->status == 204 || ev->status == 304) {
 		bridge_started(life->bridges, t->spec);
 		task_to(life->tasks, t, PHASE_INSPECT);
-	} else {
-		bridge_doubt(life->bridges, t->spec);
-		task_fail(life->tasks, t, "starting container failed: %s",
-			  engine_error_text(life, ev));
+		return;
 	}
+	const char *why = arena_printf(life->step->arena, "starting container failed: %s",
+				       engine_error_text(life, ev));
+
+	bridge_doubt(life->bridges, t->spec);
+	if (!t->ran)
+		task_fail(life->tasks, t, "%s", why);
+	else if (ev->status == 404)	/* a prune has taken the container or its network */
+		ends_blameless(life, t, why);
+	else
+		restarts_refused(life, t, why);
 }
 
 static void running_go(struct lifecycle *life, struct worker_task *t)
 {
-	if (task_must_stop(t)) {
+	restarts_review_running(life, t);
+	if (task_must_halt(t)) {
 		if (!drain_must_wait(life->drain, t) && !group_members_hold_owner(life->tasks, t))
 			task_to(life->tasks, t, PHASE_STOP);
 	} else if (t->check_ms && life->step->now_ms >= t->check_ms) {
@@ -664,7 +688,7 @@ static void rejoin_reply(struct lifecycle *life, struct worker_task *t,
 
 static void check_go(struct lifecycle *life, struct worker_task *t)
 {
-	if (task_must_stop(t))
+	if (task_must_halt(t))
 		task_to(life->tasks, t, PHASE_RUNNING);
 	else
 		ask_for_task(life, t, container_check_request(life->step->arena, t->container));
@@ -756,6 +780,7 @@ const struct wphase_row lifecycle_table[PHASE_COUNT] = {
 	[PHASE_REJOIN] = { rejoin_go, rejoin_reply },
 	[PHASE_CHECK] = { check_go, check_reply },
 	[PHASE_STOP] = { stop_go, stop_reply },
+	[PHASE_KEPT] = { restarts_kept_go, no_reply },
 	[PHASE_DEAD] = { dead_go, no_reply },
 	[PHASE_REMOVE] = { remove_go, remove_reply },
 	[PHASE_ATTACHED] = { attached_go, attached_reply },

@@ -52,6 +52,41 @@ void task_assign(struct lifecycle *life, struct worker_task *t, const struct tas
 void task_pump(struct lifecycle *life);
 void task_reply(struct lifecycle *life, struct worker_task *t, const struct event_engine_reply *ev);
 
+/* ---- ends.c: why a container has ended, and the end of its task ---- */
+
+/* Ends a task that has no running container: it has reached the desired state. */
+void ends_as_asked(struct lifecycle *life, struct worker_task *t);
+/* Fails a task for a cause outside its program. That uses up no attempt. */
+void ends_blameless(struct lifecycle *life, struct worker_task *t, const char *why);
+/* Returns why the container has ended; never END_NONE. */
+enum end_kind ends_judge(const struct lifecycle *life, const struct worker_task *t,
+			 const struct container *c);
+/* Returns the error text for an exit status other than 0, in the step's arena. */
+const char *ends_describe(struct lifecycle *life, const struct container *c);
+/* Ends the task with its container, by kept.end. */
+void ends_finish(struct lifecycle *life, struct worker_task *t, const struct container *c);
+
+/* ---- restarts.c: stops and starts the same container (tasks/kept.h) ---- */
+
+/* Returns the end of a command's output as one line, in the step's arena. */
+const char *restarts_one_line(struct lifecycle *life, struct slice output);
+/* Notes a start since the last inspection, by us or by hand. */
+void restarts_saw_start(struct lifecycle *life, struct worker_task *t, const struct container *c);
+/* Notes the health and the pauses of a running container. */
+void restarts_saw_running(struct lifecycle *life, struct worker_task *t, const struct container *c);
+/* Returns 1 if the task outlives this end of its container, and plans the next start. */
+int restarts_keep(struct lifecycle *life, struct worker_task *t, const struct container *c);
+/* Plans another attempt after the engine has refused a restart. */
+void restarts_refused(struct lifecycle *life, struct worker_task *t, const char *why);
+/* Halts a running container if a wish or its health asks for that. */
+void restarts_review_running(struct lifecycle *life, struct worker_task *t);
+/* Returns 1 if the container must wait in PHASE_KEPT. */
+int restarts_hold_start(const struct lifecycle *life, const struct worker_task *t);
+/* Runs that phase. A restart passes all phases from PHASE_NETWORK, like the first start. */
+void restarts_kept_go(struct lifecycle *life, struct worker_task *t);
+/* Once in each step: queues the tasks that wait for their time, a session or their owner. */
+void restarts_run(struct lifecycle *life);
+
 /* ---- drain.c: lets the connections of a task end before it is stopped ---- */
 
 /* Returns 1 if a running task that must stop should wait, and sets its retry_ms. */

@@ -44,6 +44,7 @@ void task_pump(struct lifecycle *life)
 		return;
 	pump_both_queues(life);
 	group_members_run(life->tasks);
+	restarts_run(life);
 	pump_both_queues(life);
 }
 
@@ -89,6 +90,7 @@ void task_assign(struct lifecycle *life, struct worker_task *t, const struct tas
 	group_members_reassign(life->tasks, t, spec);
 	arena_reset(&t->arena);
 	t->spec = model_copy(&t->arena, &task_table, spec);
+	t->kept.is_in_place = in_place_is_set(&spec->spec) && !spec->job_iteration;
 	name_networks(life, t);
 	if (is_new) {
 		task_take_over_status(life->tasks, t, &t->spec->status);

@@ -51,7 +51,9 @@ void shutdown_run(struct lifecycle *life)
 		if (!may_write_shared(t))
 			continue;
 		has_writer = true;
-		if (!t->is_evicted) {
+		if (t->kept.is_in_place) {
+			kept_halt(life->tasks, t, END_INTERRUPTED);
+		} else if (!t->is_evicted) {
 			t->is_evicted = 1;
 			task_changed(life->tasks, t);
 			task_run(life->tasks, t);
@@ -74,7 +76,8 @@ enum shutdown_stage shutdown_progress(const struct lifecycle *life)
 			continue;
 		if (task_must_stop(t) && life->engine->state == ENGINE_UP)
 			return SHUTDOWN_STOPPING;
-		stage = SHUTDOWN_AWAITED;
+		if (!t->spec->is_lost || !t->spec->may_restart_alone) /* else it stays here */
+			stage = SHUTDOWN_AWAITED;
 	}
 	return stage;
 }

@@ -71,8 +71,12 @@ void engine_sync_processes(struct lifecycle *life, struct slice living)
 	for (struct map_entry *e = map_first(&life->tasks->all); e; e = map_next(e)) {
 		struct worker_task *t = e->value;
 
-		if (is_wanted(t) && !t->lives)
-			task_fail(life->tasks, t, "its process has ended, and the %s",
-				  life->engine->why.text);
+		if (!is_wanted(t) || t->lives || t->kept.is_in_place ||
+		    (kept_applies(t) && !life->session->is_up))
+			continue;
+		if (!t->pid || !life->engine->keeps_containers)
+			t->err_causes = CAUSE_INTERRUPTED | CAUSE_OTHER;
+		task_fail(life->tasks, t, "its process has ended, and the %s",
+			  life->engine->why.text);
 	}
 }

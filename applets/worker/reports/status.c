@@ -11,7 +11,7 @@ enum {
 	REPORT_BATCH = 100,		/* or as soon as there are this many */
 };
 
-static void status_of(struct status_reports *status, const struct worker_task *t,
+static void status_of(struct status_reports *status, struct worker_task *t,
 		      struct session_status *out)
 {
 	struct arena *a = status->step->arena;
@@ -31,11 +31,16 @@ static void status_of(struct status_reports *status, const struct worker_task *t
 		.status = {
 			.timestamp = t->timestamp, .state = t->state, .message = t->message,
 			.err = err, .port_status = { t->ports }, .causes = causes,
+			.run = kept_tell(status->tasks, t),
 		},
 	};
 	if (t->state == TASK_RUNNING &&
 	    (t->unhealthy || t->is_evicted || task_has_lost_owner(t) || t->signalled_ms)) {
 		out->status.message = SESSION_STOPPING;
+		out->status.causes |= CAUSE_STOPPING;
+	}
+	if (!task_has_failed(t) && t->kept.run.activity != ACTIVITY_UP) {
+		out->status.message = activity_names[t->kept.run.activity];
 		out->status.causes |= CAUSE_STOPPING;
 	}
 	if (t->container[0] || t->exit_code) {

@@ -40,11 +40,17 @@ static int is_in_namespace_of(struct worker_tasks *tasks, const struct worker_ta
 static const char *find_awaited_step(const struct worker_task *t, const struct worker_task *o,
 				     const struct share *share)
 {
-	if (o && share->kind == SHARE_VOLUMES && o->container[0] && o->ran && task_has_failed(o))
+	if (o && share->kind == SHARE_VOLUMES && o->container[0] && o->ran &&
+	    (task_has_failed(o) || kept_is_at_rest(o)))
 		return NULL;
-	if (!o || !o->running || o->state < TASK_STARTING || task_must_stop(o))
+	if (o && o->container[0] && !t->container[0] && in_place_is_stopped(t->spec))
+		return NULL; /* it is only created */
+	if (!o || !o->running || o->state < TASK_STARTING || task_must_halt(o) || o->kept.end)
 		return "start";
-	return t->spec->awaits_health && o->state < TASK_RUNNING ? "become healthy" : NULL;
+	if (t->spec->awaits_health &&
+	    (o->state < TASK_RUNNING || o->kept.run.health == CHECKUP_STARTING))
+		return "become healthy";
+	return NULL;
 }
 
 static void set_waiting_text(struct worker_tasks *tasks, struct worker_task *t, const char *text)
@@ -82,7 +88,8 @@ int group_members_hold_task(struct worker_tasks *tasks, struct worker_task *t)
 			return 1;
 		}
 		/* An ordinary start is no fault, and the owner's status tells about it. */
-		if (o && o->running && task_desired(t) >= TASK_RUNNING && !task_must_stop(o))
+		if (o && (o->running || kept_is_at_rest(o)) && task_desired(t) >= TASK_RUNNING &&
+		    !task_must_halt(o))
 			set_waiting_text(tasks, t,
 					 arena_printf(tasks->step->arena,
 						      "it waits for service %s to %s", share->owner,
@@ -124,6 +131,11 @@ static void evict_guests_of(struct worker_tasks *tasks, const struct worker_task
 		if ((t->state < TASK_STARTING && !t->running) || task_must_stop(t) ||
 		    !is_in_namespace_of(tasks, t, owner))
 			continue;
+		if (kept_applies(t) && kept_applies(owner) && !task_must_stop(owner)) {
+			if (!t->kept.end || t->phase == PHASE_START || t->phase == PHASE_INSPECT)
+				kept_halt(tasks, t, END_ORDERED);
+			continue;
+		}
 		t->err_causes = CAUSE_OWNER_ENDED; /* the managers keep that for the next daemon */
 		task_changed(tasks, t);
 		task_run(tasks, t);
@@ -145,8 +157,6 @@ int group_members_hold_owner(struct worker_tasks *tasks, struct worker_task *own
 
 void group_members_owner_restarted(struct worker_tasks *tasks, struct worker_task *owner)
 {
-	/* The next daemon compares with the process that the managers know. */
-	task_changed(tasks, owner);
 	evict_guests_of(tasks, owner);
 }
 
@@ -174,8 +184,8 @@ int group_members_may_be_killed(const struct worker_task *t, const struct contai
 {
 	enum { KILLED_EXIT = 137, LOOKS_MAX = 4 }; /* about four seconds */
 
-	return is_guest_task(t) && !task_must_stop(t) && c->exit_code == KILLED_EXIT &&
-	       !c->out_of_memory && t->tries < LOOKS_MAX &&
+	return is_guest_task(t) && !task_must_halt(t) && !t->kept.end &&
+	       c->exit_code == KILLED_EXIT && !c->out_of_memory && t->tries < LOOKS_MAX &&
 	       slice_of(settings_of_container(t->spec->spec.container_spec).shared_pid).len;
 }
 
@@ -201,12 +211,22 @@ void group_members_explain_end(struct worker_task *t)
 	errmsg_set(&t->err, 0, "the container whose namespaces it shared has ended");
 }
 
+/* Returns 1 if the last daemon has ended between the restarts of an owner and its guest. */
+static int is_older_than_owner(struct worker_tasks *tasks, const struct worker_task *t,
+			       const struct worker_task *o)
+{
+	return t->phase == PHASE_RUNNING && !t->is_new && kept_applies(t) &&
+	       t->kept.run.started_at < o->kept.run.started_at && is_in_namespace_of(tasks, t, o);
+}
+
 static void check_one_guest(struct worker_tasks *tasks, struct worker_task *t)
 {
 	for (uint32_t i = 0; i < t->spec->owners.count; i++) {
 		struct worker_task *o = task_get(tasks, slice_of(t->spec->owners.items[i]));
 
-		if (!o || !task_must_stop(o))
+		if (o && is_older_than_owner(tasks, t, o))
+			kept_halt(tasks, t, END_ORDERED);
+		if (!o || !(task_must_halt(o) || o->kept.end))
 			continue;
 		if (!task_must_stop(t))
 			evict_guests_of(tasks, o);

@@ -2,7 +2,8 @@
  * share something with their containers (model/share.h). Pure.
  *
  * The managers replace a guest whose owner has ended. The node stops it by itself, too, because
- * it knows first, and may have no manager: a guest in a dead namespace only seems to work. */
+ * it knows first, and may have no manager: a guest in a dead namespace only seems to work. If the
+ * owner restarts in place, a guest that may do so follows it. */
 #ifndef SB_APPLETS_WORKER_GROUP_MEMBERS_H
 #define SB_APPLETS_WORKER_GROUP_MEMBERS_H
 #include "applets/worker/tasks/tasks.h"

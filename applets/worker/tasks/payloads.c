@@ -246,7 +246,7 @@ void payloads_remove_files(struct task_payloads *payloads, struct worker_task *t
 {
 	if (!t->may_have_files)
 		return;
-	t->may_have_files = 0;
+	t->may_have_files = t->has_files = 0;
 	payloads->is_due = 1;
 	effects_add(payloads->step->fx, EFFECT_TASK_FILES)->task_files.task_id =
 		arena_copy(payloads->step->arena, slice_of(t->id));

@@ -80,6 +80,8 @@ void task_changed(struct worker_tasks *tasks, struct worker_task *t)
 {
 	if (t->dirty || !t->spec || t->removed || t->end_known || t->state < TASK_ACCEPTED)
 		return;
+	if (t->is_unverified && !task_has_failed(t) && !tasks->engine->why.text[0])
+		return;
 	t->dirty = 1;
 	tasks->dirty++;
 }
@@ -118,10 +120,18 @@ int task_must_stop(const struct worker_task *t)
 	       task_desired(t) >= TASK_SHUTDOWN;
 }
 
+int task_must_halt(const struct worker_task *t)
+{
+	return t->kept.halt || task_must_stop(t);
+}
+
 int64_t task_grace_ns(const struct worker_task *t)
 {
 	const struct container_spec *s = t->spec ? t->spec->spec.container_spec : NULL;
+	const struct task_wish *wish = kept_find_wish(t);
 
+	if (wish && wish->timeout)
+		return *wish->timeout;
 	return !s ? -1 : s->stop_grace_period ? *s->stop_grace_period : STOP_GRACE_DEFAULT;
 }
 
@@ -170,7 +180,7 @@ void task_run(struct worker_tasks *tasks, struct worker_task *t)
 
 void task_reconsider(struct worker_tasks *tasks, struct worker_task *t)
 {
-	if (t->call && t->phase == PHASE_CHECK && task_must_stop(t)) {
+	if (t->call && t->phase == PHASE_CHECK && (task_must_halt(t) || kept_find_wish(t))) {
 		call_cancel(tasks->engine, t->call);
 		t->call = 0;
 		t->phase = PHASE_RUNNING;
@@ -188,8 +198,15 @@ void task_take_over_status(struct worker_tasks *tasks, struct worker_task *t,
 	t->err_causes = causes_of_status(status) & CAUSE_OWNER_ENDED;
 	if (messages[status->state])
 		t->message = messages[status->state];
+	if (status->run) {
+		t->kept.run = *status->run;
+		t->kept.run.health_output = NULL;
+		errmsg_set(&t->kept.health_output, 0, "%s",
+			   status->run->health_output ? status->run->health_output : "");
+	}
 	if (!c)
 		return;
+	t->is_unverified = c->pid && t->phase == PHASE_HELD;
 	t->pid = c->pid;
 	t->exit_code = c->exit_code;
 	if ((tasks->engine->state != ENGINE_UP || task_is_attachment(t->spec)) &&

@@ -17,6 +17,8 @@ void task_retry(struct worker_tasks *tasks)
 
 		if (t->check_ms && t->phase == PHASE_RUNNING)
 			task_run(tasks, t);
+		if (t->kept.is_report_owed)
+			kept_report(tasks, t);
 		if (t->signalled_ms > tasks->step->now_ms)
 			worker_retry_at(tasks->step, t->signalled_ms);
 		else
@@ -39,6 +41,7 @@ void task_files_written(struct worker_tasks *tasks, const struct event_task_file
 	if (!t)
 		return;
 	t->writing_files = 0;
+	t->has_files = !ev->why.len;
 	if (t->phase != PHASE_FILES)
 		return;
 	if (ev->why.len)
@@ -84,8 +87,10 @@ static void note_signal(struct worker_tasks *tasks, struct worker_task *t, int s
 	enum { MARGIN_MS = 2000 }; /* for the engine to kill the container and say so */
 
 	/* Other signals may ask for a reload. */
-	if (t->state != TASK_RUNNING || task_must_stop(t) || !signal ||
-	    (signal != SIGTERM && signal != SIGKILL && signal != t->stop_signal))
+	if (!signal || (signal != SIGTERM && signal != SIGKILL && signal != t->stop_signal))
+		return;
+	t->kept.is_signalled = 1;
+	if (t->state != TASK_RUNNING || task_must_stop(t) || t->kept.end)
 		return;
 	t->signalled_ms = tasks->step->now_ms + (uint64_t)(task_grace_ns(t) / 1000000 + MARGIN_MS);
 	worker_retry_at(tasks->step, t->signalled_ms);
@@ -105,8 +110,15 @@ void task_event(struct worker_tasks *tasks, const struct docker_event *event)
 	if (slice_is(event->action, "start")) {
 		end_signalled(tasks, t); /* `docker restart` */
 		started_late(tasks, t);
-		return;
+		t->kept.is_signalled = t->kept.has_died = 0;
+		if (!kept_applies(t) || (!t->ran && t->phase != PHASE_KEPT))
+			return;
 	}
+	/* Docker calls a paused container unhealthy, which would end any other task. */
+	if (!t->kept.is_in_place &&
+	    (slice_is(event->action, "pause") || slice_is(event->action, "unpause")))
+		return;
+	t->kept.has_died |= slice_is(event->action, "die");
 	if (slice_is(event->action, "kill")) {
 		note_signal(tasks, t, event->signal);
 		return;
@@ -120,7 +132,8 @@ void task_event(struct worker_tasks *tasks, const struct docker_event *event)
 		t->again = t->phase == PHASE_INSPECT;
 		return;
 	}
-	if (t->phase == PHASE_READY || t->phase == PHASE_RUNNING || t->phase == PHASE_CONNECT)
+	if (t->phase == PHASE_READY || t->phase == PHASE_RUNNING || t->phase == PHASE_CONNECT ||
+	    t->phase == PHASE_KEPT)
 		task_to(tasks, t, PHASE_INSPECT);
 }
 
@@ -172,7 +185,7 @@ void task_events_lost(struct worker_tasks *tasks)
 	for (struct map_entry *e = map_first(&tasks->all); e; e = map_next(e)) {
 		struct worker_task *t = e->value;
 
-		t->queued = 0;
+		t->queued = t->kept.is_watched = 0;
 		task_hold(tasks, t);
 	}
 }

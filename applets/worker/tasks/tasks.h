@@ -9,6 +9,7 @@
 #ifndef SB_APPLETS_WORKER_TASKS_H
 #define SB_APPLETS_WORKER_TASKS_H
 #include "applets/worker/session/session.h"
+#include "applets/worker/tasks/kept.h"
 #include "docker/image.h"
 #include "docker/own_tags.h"
 
@@ -36,6 +37,7 @@ enum phase {
 	PHASE_REJOIN, /* runs, and waits to be connected to a network again (bridges/legacy.c) */
 	PHASE_CHECK, /* runs, with a health check in progress: only on Podman */
 	PHASE_STOP,
+	PHASE_KEPT, /* does not run, and may start later (kept.h) */
 	PHASE_DEAD, /* ended; the container may be kept as history */
 	PHASE_REMOVE,
 	PHASE_ATTACHED, /* only keeps a user's container in a network (attach.c) */
@@ -60,7 +62,9 @@ struct worker_task {
 	int running; /* at the last inspection */
 	int lives; /* the engine does not answer, but the task's process runs */
 	int ran; /* it was running at some time: only then it is kept as history */
-	int is_new; /* this process has created it */
+	int is_new; /* this process has created or started it */
+	int is_unverified; /* only the managers say that it runs: inspect before reporting */
+	struct kept kept;
 	int listed; /* the engine's list contains it (while adopting containers) */
 	int again; /* an event arrived during the inspection: inspect again */
 	int unhealthy; /* it is being stopped for being unhealthy */
@@ -78,6 +82,7 @@ struct worker_task {
 	char checked[64]; /* start of the last check, in the engine's format */
 	/* It may have files of secrets and configs, also from an earlier daemon. */
 	int may_have_files;
+	int has_files; /* this process has written them */
 	int has_resolver; /* its files include a resolv.conf */
 	int writing_files; /* waits for EVENT_TASK_FILES */
 	uint32_t mounts_ready; /* so many of its mounts have passed PHASE_VOLUMES */
@@ -148,6 +153,8 @@ int task_has_failed(const struct worker_task *t);
 int task_desired(const struct worker_task *t);
 /* Returns 1 if the task's container must not run. */
 int task_must_stop(const struct worker_task *t);
+/* Returns 1 if it must stop, for good or for a while. */
+int task_must_halt(const struct worker_task *t);
 /* Returns the time between the stop signal and the kill; -1 if only the engine knows it. */
 int64_t task_grace_ns(const struct worker_task *t);
 /* Returns 1 if the task must stop because a namespace of its container has ended. */

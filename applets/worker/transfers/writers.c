@@ -59,7 +59,8 @@ static int has_living_container(const struct worker_task *t)
 static int is_idle_container(const struct worker_task *t)
 {
 	return !t->running &&
-	       (t->phase == PHASE_CONNECT || t->phase == PHASE_READY || t->phase == PHASE_REMOVE);
+	       (t->phase == PHASE_CONNECT || t->phase == PHASE_READY || t->phase == PHASE_KEPT ||
+		t->phase == PHASE_REMOVE);
 }
 
 /* At level 1, services that share a volume do not stop together: only the same service counts. */

@@ -1,0 +1,87 @@
+/* Finds out why a container has ended, and ends its task. See lifecycle.h.
+ *
+ * Easy to get wrong: an engine that shuts down stops containers as `docker stop` does, and many
+ * programs then exit with 0. But it closes its socket first, so we see that end only later. */
+#include "applets/worker/lifecycle/lifecycle.h"
+
+enum {
+	KILLED_EXIT = 137,
+	TERMINATED_EXIT = 143,
+	LOST_EXIT = 255, /* Docker's, for a process that is gone when it starts */
+};
+
+void ends_as_asked(struct lifecycle *life, struct worker_task *t)
+{
+	group_members_explain_end(t);
+	task_observe(life->tasks, t, TASK_SHUTDOWN);
+	task_to(life->tasks, t, PHASE_DEAD);
+}
+
+void ends_blameless(struct lifecycle *life, struct worker_task *t, const char *why)
+{
+	if (!task_has_failed(t))
+		t->err_causes = CAUSE_INTERRUPTED | CAUSE_OTHER;
+	task_fail(life->tasks, t, "%s", why);
+}
+
+static int was_interrupted(const struct lifecycle *life, const struct worker_task *t,
+			   const struct container *c)
+{
+	int is_killed = c->exit_code == KILLED_EXIT || c->exit_code == TERMINATED_EXIT;
+	int64_t since = life->engine->since_ns;
+
+	if (context_exit_reason(life->step) == EXIT_REASON_SHUTDOWN &&
+	    (t->is_evicted || t->kept.is_signalled || is_killed))
+		return 1;
+	if (t->kept.is_watched || c->out_of_memory)
+		return 0;
+	/* Podman notes no end for a container that ran when the power failed. */
+	return c->exit_code == LOST_EXIT || c->state == CONTAINER_CREATED ||
+	       (c->started_at && c->started_at < since && (c->finished_at <= since || is_killed));
+}
+
+enum end_kind ends_judge(const struct lifecycle *life, const struct worker_task *t,
+			 const struct container *c)
+{
+	if (t->unhealthy)
+		return END_UNHEALTHY;
+	if (t->kept.halt != END_UNHEALTHY && was_interrupted(life, t, c))
+		return END_INTERRUPTED;
+	if (t->kept.halt)
+		return t->kept.halt;
+	return t->kept.is_in_place && (t->kept.is_signalled || c->is_stopped_by_user) ?
+		       END_BY_HAND :
+		       END_OWN;
+}
+
+const char *ends_describe(struct lifecycle *life, const struct container *c)
+{
+	const char *more = !c->error && c->out_of_memory ? "out of memory" : c->error;
+
+	return arena_printf(life->step->arena, "task: non-zero exit (%lld)%s%s",
+			    (long long)c->exit_code, more ? ": " : "", more ? more : "");
+}
+
+void ends_finish(struct lifecycle *life, struct worker_task *t, const struct container *c)
+{
+	/* Its end may be older than the order to stop. */
+	int is_asked =
+		task_desired(t) >= TASK_SHUTDOWN && (t->kept.is_in_place || !kept_is_waiting(t));
+
+	if (!task_has_failed(t) && !t->kept.is_in_place && t->kept.end == END_ORDERED)
+		t->err_causes = CAUSE_OWNER_ENDED;
+	if (t->is_evicted)
+		ends_blameless(life, t, HOST_SHUTDOWN_TEXT);
+	else if (t->kept.end == END_UNHEALTHY && !t->kept.is_in_place)
+		task_fail(life->tasks, t, /* as in Docker's own swarm */
+			  "task: non-zero exit (%d): dockerexec: unhealthy container", KILLED_EXIT);
+	else if (is_asked || task_has_lost_owner(t))
+		ends_as_asked(life, t);
+	else if (t->kept.end == END_INTERRUPTED)
+		ends_blameless(life, t, "its engine or host has stopped");
+	else if (c->exit_code)
+		task_fail(life->tasks, t, "%s", ends_describe(life, c));
+	else
+		task_observe(life->tasks, t, TASK_COMPLETE);
+	task_to(life->tasks, t, PHASE_DEAD);
+}

@@ -1,0 +1,300 @@
+/* Decides when the same container stops and starts again. See lifecycle.h.
+ *
+ * Easy to get wrong: a session seems alive for some seconds after its link has failed. So a task of
+ * Docker's rule that the node may restart alone ends only when the managers have answered the
+ * report of its container's end. */
+#include "applets/worker/lifecycle/lifecycle.h"
+#include "base/timefmt.h"
+#include "model/settings.h"
+
+/* Docker's back-off: it doubles, and begins again after a run of STEADY_MS. */
+enum { BACKOFF_FIRST_MS = 100, BACKOFF_MAX_MS = 60000, STEADY_MS = 10000 };
+
+static struct settings settings_of_kept(const struct worker_task *t)
+{
+	return settings_of_container(t->spec->spec.container_spec);
+}
+
+static int has_manager(const struct lifecycle *life)
+{
+	return life->session->synced && life->session->settled;
+}
+
+/* Returns 1 if no successor can be on its way to another node. */
+static int may_start_again(const struct lifecycle *life, const struct worker_task *t)
+{
+	if (context_exit_reason(life->step) == EXIT_REASON_SHUTDOWN)
+		return 0;
+	if (!life->session->is_up)
+		return t->spec->may_restart_alone;
+	return t->kept.is_in_place && has_manager(life) && !t->spec->is_lost &&
+	       !life->engine->gave_up;
+}
+
+static void note_wish_done(struct lifecycle *life, struct worker_task *t)
+{
+	t->kept.run.fulfilled = t->spec->wish->serial;
+	t->timestamp = life->step->wall_ns;
+	task_changed(life->tasks, t);
+}
+
+static int is_start_wished(const struct worker_task *t)
+{
+	return kept_find_wish(t) && !in_place_is_stopped(t->spec);
+}
+
+/* ---- news from the engine ---- */
+
+const char *restarts_one_line(struct lifecycle *life, struct slice output)
+{
+	enum { OUTPUT_MAX = 160 }; /* leaves room in a struct errmsg */
+
+	if (output.len > OUTPUT_MAX)
+		output = (struct slice){ output.data + output.len - OUTPUT_MAX, OUTPUT_MAX };
+	char *line = arena_str(life->step->arena, output);
+
+	for (char *at = line; *at; at++) {
+		if (*at == '\n' || *at == '\r' || *at == '\t')
+			*at = ' ';
+	}
+	return arena_str(life->step->arena, slice_trim(slice_of(line)));
+}
+
+void restarts_saw_start(struct lifecycle *life, struct worker_task *t, const struct container *c)
+{
+	struct kept *k = &t->kept;
+
+	if (c->started_at == k->run.started_at || c->state == CONTAINER_CREATED)
+		return;
+	if (k->run.started_at)
+		group_members_owner_restarted(life->tasks, t);
+	/* As in Docker, a user's start begins the count again. */
+	if (is_start_wished(t) || kept_is_at_rest(t))
+		k->run.restarts = k->forgiven = k->backoff_ms = k->paid_ms = 0;
+	if (is_start_wished(t))
+		note_wish_done(life, t);
+	if (k->is_in_place && !task_has_failed(t))
+		t->err.text[0] = '\0';
+	k->run.started_at = c->started_at;
+	k->run.activity = ACTIVITY_UP;
+	k->run.health = c->health == HEALTH_NONE ? CHECKUP_NONE : CHECKUP_STARTING;
+	k->end = END_NONE;
+	if (c->state == CONTAINER_RUNNING)
+		kept_report(life->tasks, t);
+}
+
+void restarts_saw_running(struct lifecycle *life, struct worker_task *t, const struct container *c)
+{
+	static const int checkups[] = {
+		[HEALTH_NONE] = CHECKUP_NONE,
+		[HEALTH_STARTING] = CHECKUP_STARTING,
+		[HEALTH_HEALTHY] = CHECKUP_HEALTHY,
+		[HEALTH_UNHEALTHY] = CHECKUP_UNHEALTHY,
+	};
+	struct kept *k = &t->kept;
+	int activity = c->is_paused && k->is_in_place ? ACTIVITY_PAUSED : ACTIVITY_UP;
+	/* Docker calls a container unhealthy from a pause until its next check. */
+	int health = c->health == HEALTH_UNHEALTHY && !c->failed_checks ? k->run.health :
+									  checkups[c->health];
+
+	k->is_watched = 1;
+	k->end = END_NONE;
+	if (activity == k->run.activity && health == k->run.health)
+		return;
+	k->run.activity = activity;
+	k->run.health = health;
+	errmsg_set(&k->health_output, 0, "%s", restarts_one_line(life, c->check_output));
+	kept_report(life->tasks, t);
+}
+
+static void back_off(struct lifecycle *life, struct worker_task *t)
+{
+	const struct restart_policy *p = t->spec->spec.restart_policy;
+	int64_t delay = p && p->delay ? *p->delay : RESTART_DELAY_DEFAULT;
+	struct kept *k = &t->kept;
+
+	k->backoff_ms = k->backoff_ms ? 2 * k->backoff_ms : BACKOFF_FIRST_MS;
+	if (k->backoff_ms > BACKOFF_MAX_MS)
+		k->backoff_ms = BACKOFF_MAX_MS;
+	/* Clients fill in the default. */
+	if (delay / MS_NS < (int64_t)k->backoff_ms ||
+	    (k->is_in_place && delay == RESTART_DELAY_DEFAULT))
+		k->due_ms = life->step->now_ms + k->backoff_ms;
+	else
+		k->due_ms = life->step->now_ms + (uint64_t)(delay / MS_NS);
+}
+
+/* Returns 1 if the restart policy has another attempt for the program's own end. */
+static int take_attempt(struct lifecycle *life, struct worker_task *t)
+{
+	const struct restart_policy *p = t->spec->spec.restart_policy;
+	struct kept *k = &t->kept;
+
+	if (!p || (k->is_in_place && k->end == END_UNHEALTHY))
+		return 1;
+	if (p->condition == RESTART_NONE ||
+	    (p->condition == RESTART_ON_FAILURE && !t->exit_code && k->end == END_OWN))
+		return 0;
+	if (p->window && *p->window > 0 && life->step->now_ms >= k->window_ms) {
+		k->window_ms = life->step->now_ms + (uint64_t)(*p->window / MS_NS);
+		k->forgiven = k->run.restarts;
+	}
+	return !p->max_attempts || k->run.restarts - k->forgiven < p->max_attempts;
+}
+
+static enum activity plan_after_end(struct lifecycle *life, struct worker_task *t)
+{
+	t->kept.due_ms = 0;
+	if (settings_of_kept(t).is_one_off)
+		return ACTIVITY_ENDED;
+	/* The last daemon may have stopped it for this wish. */
+	if (kept_find_wish(t) && (t->kept.halt || !t->kept.is_watched))
+		return in_place_is_stopped(t->spec) ? ACTIVITY_STOPPED : ACTIVITY_RESTARTING;
+	switch (t->kept.end) {
+	case END_BY_HAND:
+		return ACTIVITY_STOPPED;
+	case END_INTERRUPTED:
+		return t->spec->is_held && t->kept.is_in_place ? ACTIVITY_HELD :
+								 ACTIVITY_RESTARTING;
+	case END_OWN:
+	case END_UNHEALTHY:
+		if (!take_attempt(life, t))
+			return ACTIVITY_ENDED;
+		t->kept.run.restarts++;
+		back_off(life, t);
+		break;
+	case END_NONE:
+	case END_ORDERED:
+		break;
+	}
+	return ACTIVITY_RESTARTING;
+}
+
+int restarts_keep(struct lifecycle *life, struct worker_task *t, const struct container *c)
+{
+	struct kept *k = &t->kept;
+
+	t->unhealthy = 0; /* `end` has it now */
+	if (!kept_applies(t) || task_must_stop(t))
+		return 0;
+	if (!kept_is_waiting(t) && !kept_is_at_rest(t)) {
+		k->run.exit_code = c->exit_code;
+		k->run.ended_at =
+			c->finished_at > c->started_at ? c->finished_at : life->step->wall_ns;
+		k->run.health = CHECKUP_NONE;
+		if ((k->run.ended_at - c->started_at) / MS_NS >= STEADY_MS)
+			k->backoff_ms = 0;
+		k->run.activity = (int)plan_after_end(life, t);
+		if (k->is_in_place && k->end == END_OWN && c->exit_code &&
+		    k->run.activity != ACTIVITY_STOPPED)
+			errmsg_set(&t->err, 0, "%s", ends_describe(life, c));
+		kept_report(life->tasks, t);
+	}
+	k->halt = END_NONE;
+	t->signalled_ms = t->check_ms = t->stop_ms = t->drain_end_ms = 0;
+	task_observe(life->tasks, t, TASK_STARTING);
+	return k->is_in_place || kept_is_waiting(t);
+}
+
+void restarts_refused(struct lifecycle *life, struct worker_task *t, const char *why)
+{
+	if (t->kept.is_in_place)
+		errmsg_set(&t->err, 0, "%s", why);
+	if (is_start_wished(t))
+		note_wish_done(life, t);
+	back_off(life, t);
+	kept_report(life->tasks, t);
+	task_to(life->tasks, t, PHASE_INSPECT);
+}
+
+/* ---- what to do next ---- */
+
+void restarts_review_running(struct lifecycle *life, struct worker_task *t)
+{
+	const struct task_wish *wish = kept_find_wish(t);
+
+	if (!t->kept.is_in_place || t->kept.halt)
+		return;
+	if (wish && wish->kind == WISH_START)
+		note_wish_done(life, t);
+	else if (wish)
+		kept_halt(life->tasks, t, END_ORDERED);
+	if (t->kept.run.health == CHECKUP_UNHEALTHY && t->kept.run.activity == ACTIVITY_UP &&
+	    may_start_again(life, t) && settings_of_kept(t).restarts_unhealthy)
+		kept_halt(life->tasks, t, END_UNHEALTHY);
+}
+
+int restarts_hold_start(const struct lifecycle *life, const struct worker_task *t)
+{
+	if (!t->spec)
+		return 0;
+	if (kept_is_at_rest(t) || (kept_find_wish(t) && in_place_is_stopped(t->spec)))
+		return 1;
+	if (!t->ran)
+		return t->spec->is_lost;
+	return !may_start_again(life, t) || life->step->now_ms < t->kept.due_ms ||
+	       (t->kept.run.activity == ACTIVITY_HELD && t->spec->is_held && life->session->is_up);
+}
+
+/* Applies the users' wishes to a container that does not run. */
+static void review_resting(struct lifecycle *life, struct worker_task *t)
+{
+	struct task_run *run = &t->kept.run;
+
+	if (!kept_find_wish(t)) {
+		if (run->activity == ACTIVITY_STOPPED && !in_place_is_stopped(t->spec) &&
+		    run->ended_at < life->engine->since_ns && settings_of_kept(t).restarts_always)
+			run->activity = ACTIVITY_HELD;
+		else
+			return;
+		task_changed(life->tasks, t);
+	} else if (in_place_is_stopped(t->spec) || (t->ran && settings_of_kept(t).is_one_off)) {
+		if (run->activity != ACTIVITY_ENDED) {
+			run->activity = ACTIVITY_STOPPED;
+			t->err.text[0] = '\0';
+		}
+		task_observe(life->tasks, t, TASK_READY);
+		note_wish_done(life, t);
+	} else {
+		if (kept_is_at_rest(t))
+			run->activity = ACTIVITY_RESTARTING;
+		t->kept.due_ms = 0;
+	}
+}
+
+static int is_left_to_managers(const struct lifecycle *life, const struct worker_task *t)
+{
+	const struct task_run *stored = t->spec->status.run;
+
+	return !t->kept.is_in_place &&
+	       (!t->spec->may_restart_alone ||
+		(has_manager(life) && stored && stored->activity == ACTIVITY_RESTARTING));
+}
+
+void restarts_kept_go(struct lifecycle *life, struct worker_task *t)
+{
+	if (t->ran && (task_must_stop(t) || is_left_to_managers(life, t))) {
+		t->kept.is_given_up = 1;
+		task_to(life->tasks, t, PHASE_INSPECT);
+		return;
+	}
+	if (task_must_stop(t)) {
+		ends_as_asked(life, t);
+		return;
+	}
+	review_resting(life, t);
+	if (life->step->now_ms < t->kept.due_ms)
+		worker_retry_at(life->step, t->kept.due_ms);
+	if (!restarts_hold_start(life, t) && !group_members_hold_task(life->tasks, t))
+		task_to(life->tasks, t, PHASE_NETWORK);
+}
+
+void restarts_run(struct lifecycle *life)
+{
+	for (struct map_entry *e = map_first(&life->tasks->all); e; e = map_next(e)) {
+		struct worker_task *t = e->value;
+
+		if (t->phase == PHASE_KEPT && !kept_is_at_rest(t))
+			task_run(life->tasks, t);
+	}
+}

@@ -1,0 +1,91 @@
+/* Implements kept.h. */
+#include "applets/worker/tasks/kept.h"
+#include "applets/worker/tasks/tasks.h"
+
+enum { REPORT_COST_MS = 5000, REPORT_CREDIT_MS = 8 * REPORT_COST_MS };
+enum { RANK_DOWN, RANK_UP, RANK_WELL };
+
+int kept_applies(const struct worker_task *t)
+{
+	return t->kept.is_in_place ||
+	       (t->spec && t->spec->may_restart_alone && !t->kept.is_given_up);
+}
+
+const struct task_wish *kept_find_wish(const struct worker_task *t)
+{
+	const struct task_wish *wish = t->kept.is_in_place ? t->spec->wish : NULL;
+
+	return wish && wish->serial > t->kept.run.fulfilled ? wish : NULL;
+}
+
+int kept_is_waiting(const struct worker_task *t)
+{
+	return t->kept.run.activity == ACTIVITY_RESTARTING || t->kept.run.activity == ACTIVITY_HELD;
+}
+
+int kept_is_at_rest(const struct worker_task *t)
+{
+	return t->kept.run.activity == ACTIVITY_ENDED || t->kept.run.activity == ACTIVITY_STOPPED;
+}
+
+void kept_halt(struct worker_tasks *tasks, struct worker_task *t, enum end_kind why)
+{
+	if (t->kept.halt)
+		return;
+	t->kept.halt = why;
+	task_reconsider(tasks, t);
+}
+
+static int rank_of_run(const struct task_run *run)
+{
+	if (run->activity != ACTIVITY_UP || !run->started_at)
+		return RANK_DOWN;
+	return run->health == CHECKUP_NONE || run->health == CHECKUP_HEALTHY ? RANK_WELL : RANK_UP;
+}
+
+/* A task of Docker's rule has no run until its container ends without it. */
+static int has_run_to_tell(const struct worker_task *t)
+{
+	if (t->kept.is_in_place)
+		return t->kept.run.started_at || t->kept.run.activity != ACTIVITY_UP;
+	return t->kept.run.ended_at && !task_has_failed(t);
+}
+
+void kept_report(struct worker_tasks *tasks, struct worker_task *t)
+{
+	struct kept *k = &t->kept;
+	uint64_t now = tasks->step->now_ms;
+
+	k->is_report_owed = 0;
+	if (!has_run_to_tell(t) || task_has_failed(t))
+		return;
+	t->timestamp = tasks->step->wall_ns;
+	if (t->dirty)
+		return;
+	if (k->paid_ms > now + REPORT_CREDIT_MS && rank_of_run(&k->run) <= k->told_rank &&
+	    !kept_is_at_rest(t)) {
+		k->is_report_owed = 1;
+		worker_retry_at(tasks->step, k->paid_ms - REPORT_CREDIT_MS);
+		return;
+	}
+	k->paid_ms = (k->paid_ms > now ? k->paid_ms : now) + REPORT_COST_MS;
+	task_changed(tasks, t);
+}
+
+struct task_run *kept_tell(struct worker_tasks *tasks, struct worker_task *t)
+{
+	t->kept.is_report_owed = 0;
+	t->kept.told_rank = rank_of_run(&t->kept.run);
+	if (!has_run_to_tell(t))
+		return NULL;
+	struct task_run *run = arena_new(tasks->step->arena, sizeof(*run));
+
+	*run = t->kept.run;
+	if (task_has_failed(t) && run->activity != ACTIVITY_ENDED) {
+		run->activity = ACTIVITY_STOPPED;
+		run->exit_code = t->exit_code;
+	}
+	if (run->health == CHECKUP_UNHEALTHY)
+		run->health_output = t->kept.health_output.text;
+	return run;
+}

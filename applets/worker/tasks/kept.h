@@ -1,0 +1,54 @@
+/* kept.h - what a node knows of a container that it may start again (model/in_place.h). Pure.
+ *
+ * The managers store `run`, and give it to the node's next daemon. lifecycle/restarts.c decides. */
+#ifndef SB_APPLETS_WORKER_TASKS_KEPT_H
+#define SB_APPLETS_WORKER_TASKS_KEPT_H
+#include "base/err.h"
+#include "model/in_place.h"
+
+/* Why a container's last run is over. */
+enum end_kind {
+	END_NONE,
+	END_OWN,
+	END_UNHEALTHY, /* the node has stopped it for its health check */
+	END_ORDERED, /* the node has stopped it for a wish, or to start it again */
+	END_BY_HAND, /* `docker stop` or `docker kill` */
+	END_INTERRUPTED, /* with its engine or host */
+};
+
+struct kept {
+	int is_in_place; /* by its spec */
+	int is_given_up; /* the managers replace it, although the node may restart it alone */
+	struct task_run run;
+	struct errmsg health_output;
+	enum end_kind end;
+	enum end_kind halt; /* why the node now stops the container, to keep it */
+	int is_watched; /* the engine's events have covered its run since the last inspection */
+	int is_signalled, has_died; /* events since its last start */
+	uint64_t due_ms; /* of its next start */
+	uint64_t backoff_ms;
+	uint64_t window_ms, forgiven; /* the end of the policy's window; the restarts before it */
+	uint64_t paid_ms; /* its reports have used up their budget until then */
+	int is_report_owed;
+	int told_rank; /* how well it was in the last report */
+};
+
+struct worker_task;
+struct worker_tasks;
+
+/* Returns 1 if the task may outlive its container's run. */
+int kept_applies(const struct worker_task *t);
+/* Returns the wish that the node has yet to carry out, or NULL. */
+const struct task_wish *kept_find_wish(const struct worker_task *t);
+/* Returns 1 if the container waits for its next start. */
+int kept_is_waiting(const struct worker_task *t);
+/* Returns 1 if the container stays down until a user starts it. */
+int kept_is_at_rest(const struct worker_task *t);
+/* Stops a running container. It starts again, unless a wish says otherwise. */
+void kept_halt(struct worker_tasks *tasks, struct worker_task *t, enum end_kind why);
+/* Reports a change of `run`. After a burst, bad news waits, so that a crash loop or a flapping
+ * check causes twelve reports a minute. While is_report_owed, call it again at each retry. */
+void kept_report(struct worker_tasks *tasks, struct worker_task *t);
+/* Returns the run for a status that is sent now, in the step's arena; NULL if it needs none. */
+struct task_run *kept_tell(struct worker_tasks *tasks, struct worker_task *t);
+#endif

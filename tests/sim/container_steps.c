@@ -1,0 +1,70 @@
+/* Implements container_steps.h. */
+#include "container_steps.h"
+#include <string.h>
+#include "shares.h"
+
+static void act_on_container(struct host *host, struct container *c, const char *what)
+{
+	if (strcmp(what, "crashes") == 0) {
+		engine_ended(host, c, 1);
+	} else if (strcmp(what, "stopped") == 0) {
+		engine_event(host, c, "kill");
+		engine_ended(host, c, 0);
+	} else if (strcmp(what, "started") == 0) {
+		engine_started(host, c);
+		engine_event(host, c, "start");
+	} else if (strcmp(what, "restarted") == 0) {
+		shares_restart(host, c);
+	} else {
+		c->health = strcmp(what, "healthy") == 0 ? HEALTHY : UNHEALTHY;
+		engine_event(host, c, arena_printf(&host->sim->data, "health_status: %s", what));
+	}
+}
+
+static void act_on_task(struct scenario *s, const char *task, const char *what)
+{
+	const char *prefix = arena_printf(&s->arena, "%s.", task);
+	enum life state = strcmp(what, "started") == 0 ? EXITED : RUNNING;
+
+	for (struct host *host = s->sim->hosts; host < s->sim->hosts + HOSTS; host++) {
+		for (struct container *c = host->engine.containers; c; c = c->next) {
+			if (c->state == state && slice_has_prefix(slice_of(c->name), prefix))
+				act_on_container(host, c, what);
+		}
+	}
+}
+
+void container_steps_act(struct scenario *s, char *const *args)
+{
+	act_on_task(s, args[0], args[1]);
+}
+
+void container_steps_crash(struct scenario *s, char *const *args)
+{
+	act_on_task(s, args[0], "crashes");
+}
+
+static const char *describe_stored_run(struct scenario *s, const struct task *t)
+{
+	const struct task_run *run = t ? t->status.run : NULL;
+
+	if (!run)
+		return "";
+	return arena_printf(&s->arena, "; stored: %s, restarts %u%s%s%s%s",
+			    activity_names[run->activity], (unsigned)run->restarts,
+			    run->health ? ", " : "", run->health ? checkup_names[run->health] : "",
+			    run->health_output ? ": " : "",
+			    run->health_output ? run->health_output : "");
+}
+
+void container_steps_show(struct scenario *s, char *const *args)
+{
+	(void)args;
+	for (struct host *host = s->sim->hosts; host < s->sim->hosts + HOSTS; host++) {
+		for (const struct container *c = host->engine.containers; c; c = c->next)
+			scenario_event(s->sim, "%s on %s: %s, starts %u%s", c->task, host->name,
+				       c->state == RUNNING ? "running" : "down", c->starts,
+				       describe_stored_run(
+					       s, state_task(&s->sim->checks.shadow, c->task)));
+	}
+}

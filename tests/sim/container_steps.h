@@ -1,0 +1,13 @@
+/* container_steps.h - the steps of scenarios that act on a task's container, and what scenarios see
+ * of its restarts. Pure. */
+#ifndef SB_TESTS_SIM_CONTAINER_STEPS_H
+#define SB_TESTS_SIM_CONTAINER_STEPS_H
+#include "scenario.h"
+
+/* args: the task, as "web.1", and "stopped", "started", "restarted", "healthy" or "unhealthy". */
+void container_steps_act(struct scenario *s, char *const *args);
+/* args: the task. Its program exits with 1. */
+void container_steps_crash(struct scenario *s, char *const *args);
+/* Shows each container that the engines have, and what the managers know of its run. */
+void container_steps_show(struct scenario *s, char *const *args);
+#endif
