@@ -85,4 +85,5 @@ def main():
         everyday(path)
 
 
-main()
+if __name__ == "__main__":
+    main()
