@@ -628,6 +628,9 @@ static const char *refuse_forced(const struct start_options *o)
 		return "the address pool cannot change: omit --default-addr-pool";
 	if (o->data_path_addr || o->data_path_port.given)
 		return "the data path cannot change: omit --data-path-addr and --data-path-port";
+	if (o->availability && strcmp(o->availability, "active") != 0)
+		return "this does not change the node: omit --availability, and use 'swarmbox node "
+			"update' afterwards";
 	if (o->autolock != 0)
 		return "this does not change autolock: omit --autolock, and use 'swarmbox swarm "
 			"update' afterwards";

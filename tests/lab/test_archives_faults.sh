@@ -12,7 +12,7 @@ sum() { inside db 'md5sum payload'; }
 size_of() { inside "$1" "wc -c <$1.z"; }
 grows() { [ "$(size_of "$1")" -lt "$(size_of "$1")" ]; }
 has_job() { has 'archive\.' staged 3; }
-mark() { md5sum <"$(volume_folder 3 data).generation"; }
+mark() { od -N8 <"$(volume_folder 3 data).generation"; } # the copies raise the step behind these
 leader() { sb 1 node ls --format '{{.Hostname}} {{.ManagerStatus}}' | sed -n 's/^h\(.\) Leader$/\1/p'; }
 is_ready() { is "Ready Ready Ready" eval "sb 1 node ls --format '{{.Status}}' | xargs"; }
 remote() { x 0 env SWARMBOX_CERT_PATH="$PWD" "$SWARMBOX" -H "tcp://$("$LAB" ip 1):2376" volume "$@"; }
@@ -61,7 +61,7 @@ for i in 1 2 3; do
 	check "manager $i exports them at one moment" exports_one_moment $i data
 	check "  and the small disk gets its room back" eventually 10 is "" staged 3
 done
-check "the mark is the same" is "$MARK" mark
+check "the generation is the same" is "$MARK" mark
 check "an import waits for no container outside the swarm" fails "import has failed.*guest" \
 	sb 2 volume import -q data "$PWD/other.tar"
 d 3 rm -f guest >/dev/null

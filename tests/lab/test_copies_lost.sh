@@ -19,7 +19,7 @@ check "init" sb 1 init --advertise-addr "$(address 1)"
 check "a worker joins" join 2 --token "$(token 1 worker)" "$(address 1)"
 check "a service with two volumes" sb 1 service create -q --name db --copy-every 1h --stop-signal KILL \
 	--constraint node.role==worker --mount source=data,target=/data --mount source=logs,target=/logs \
-	lab/box sleep 1000
+	--label swarmbox.copy.wait=1s lab/box sleep 1000
 inside 2 data 'touch a'
 inside 2 logs 'touch a'
 check "its peer joins" join 3 --token "$(token 1 worker)" "$(address 1)"
@@ -29,7 +29,7 @@ check "a backup of the managers" save
 inside 2 data 'touch b'
 wipe 2 logs
 sb 1 volume move -d data h3 >/dev/null
-check "a move notices a lost volume" eventually 60 has "h2 no longer has the volume" sb 1 health
+check "a move notices a lost volume" eventually 60 has "h2 no longer has the data" sb 1 health
 check "the service starts" sb 1 service scale -q db=1
 check "with the intact volume, and the other's copy" eventually 60 runs_on 2 "a b" a
 
@@ -52,5 +52,5 @@ check "a new swarm from it" sb 1 init --force-new-cluster --advertise-addr "$(ad
 check "the last home is removed" sb 1 node rm --force h3
 check "the service starts" sb 1 service scale -d db=1
 check "from the newest copy, not from the older volume" eventually 60 runs_on 2 "a b c d" a
-check "and health says so" has "no node has its newest data" sb 1 health
+check "and health says so" has "continues on h2 from the copy" sb 1 health
 lab_end

@@ -133,9 +133,9 @@ hold() { x "$1" sh -c 'systemd-run -q --unit hold flock /var/lib/swarmbox/copies
 mark() { echo "$(d "$1" volume inspect -f '{{.Mountpoint}}' db.1).generation"; }
 block() {
 	local mark
-	mark=$(mark "$1") && x "$1" sh -c "mkfifo $mark.fifo && ln $mark.fifo $mark.new && mv $mark.new $mark"
+	mark=$(mark "$1") && x "$1" sh -c "cp $mark $mark.kept; mkfifo $mark.fifo && ln $mark.fifo $mark.new && mv $mark.new $mark"
 }
-unblock() { x "$1" sh -c "rm $(mark "$1"); : 3<>$(mark "$1").fifo; rm $(mark "$1").fifo"; }
+unblock() { x "$1" sh -c "mv $(mark "$1").kept $(mark "$1") || rm $(mark "$1"); : 3<>$(mark "$1").fifo; rm $(mark "$1").fifo"; }
 
 hold 2
 examine 2 "the receiver of a volume has no capability" "0 filtered" "$SLOT $OUTPUT socket"

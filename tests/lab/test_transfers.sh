@@ -93,7 +93,9 @@ check "the node returns" eval '"$LAB" boot $A && start $A'
 check "as the peer" fresh "$A"
 check "the engine loses the volume" x $B sh -c 'docker rm -f $(docker ps -aq) && docker volume rm data.1 ||
 	{ sleep 1; docker rm -f $(docker ps -aq); docker volume rm data.1; }'
-check "the next task has the last copy" eventually 60 is "$BEFORE" describe $B
+check "the next task runs on the peer" eventually 60 is 1 running "$A"
+check "with the last copy" eventually 60 is "$BEFORE" describe "$A"
+check "and moves back" sb 1 volume move -q data.1 h$B
 check "a path that no restore could create" eventually 20 inside $B db 'cd /data; mkdir p
 	for i in $(seq 17); do mkdir u; mv p u/$(printf %0250d 0); mv u p; done'
 check "fails the copy" eventually 30 has "path is too long" copy
@@ -112,13 +114,13 @@ check "replaces a damaged block, and loses nothing" eventually 90 is last inside
 check "the node has kept its older data" x "$A" sh -c "ls $(volume "$A").before-*/t/big"
 check "copies go to the other node again" eval 'sb 1 node update --availability active h$B &&
 	sb 1 service update -d --copy-every 1s db && fresh $B'
-check "the volume is lost while no task runs" eval 'sb 1 service scale db=0 && eventually 20 d $A volume rm data.1'
-check "it comes back from the node's own copy" eventually 60 is last eval 'x $A cat $(volume $A)/last'
-check "and gets a last copy" eventually 60 has '"Final": true' sb 1 volume inspect data.1
+check "a stopped volume" sb 1 service scale db=0
+check "gets a last copy" eventually 60 has '"Final": true' sb 1 volume inspect data.1
 check "a node loses the volume and its own copy" eval 'x $A rm -r /var/lib/swarmbox/copies &&
-	eventually 20 d $A volume rm data.1 && sb 1 service scale -d db=1'
-check "the task starts from the peer's copy" eventually 60 is last inside $B db 'cat /data/last'
-check "and health says so" has "data.1.*copy" sb 1 health
+	eventually 20 d $A volume rm data.1'
+check "and health says so" eventually 20 has "data.1: h$A no longer has the data" sb 1 health
+check "the service starts" sb 1 service scale -d db=1
+check "from the peer's copy" eventually 60 is last inside $B db 'cat /data/last'
 check "a node that leaves" sb $B leave
 check "removes its copies" eventually 10 x $B test ! -e /var/lib/swarmbox/copies
 lab_end

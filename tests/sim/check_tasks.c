@@ -1,6 +1,7 @@
 /* Implements check_tasks.h. The checks read the state after a whole entry, so they skip a decision
  * if the same entry has changed what the decision was based on. */
 #include "check_tasks.h"
+#include "check_volumes.h"
 #include <stdio.h>
 #include <string.h>
 #include "applets/manager/state/mounted.h"
@@ -128,7 +129,7 @@ static void check_placed_task(struct sim *sim, const struct task *placed)
 		sim_fail(sim, "task %s is placed against its constraint", placed->meta.id);
 }
 
-/* Returns 1 if a user has given up the task's data. */
+/* Returns 1 if a user has taken the task's data from its node. */
 static int has_forgotten_data(struct sim *sim, const struct task *t)
 {
 	const struct list mounts = mounted_by_task(&sim->data, t);
@@ -136,8 +137,9 @@ static int has_forgotten_data(struct sim *sim, const struct task *t)
 	for (uint32_t i = 0; i < mounts.count; i++) {
 		const struct volume *v = state_volume(&sim->checks.shadow,
 						      LIST_AT(&mounts, struct mounted, i)->name);
+		const struct volume_holder *h = volume_holder(v, t->node_id);
 
-		if (v && v->loss && v->loss->cause == LOSS_FORGOTTEN)
+		if (v && (!h || h->standing != HOLDER_HOME) && check_volumes_was_led(sim, v->name))
 			return 1;
 	}
 	return 0;
@@ -151,6 +153,7 @@ static void check_lost_predecessor(struct sim *sim, const struct service *s, con
 	struct state_tasks it;
 
 	EACH_TASK(old, sim, s->meta.id, &it) {
+		const struct host *host = check_volumes_host(sim, old->node_id);
 		int is_beside = slice_is(slice_of(old->node_id), t->node_id);
 
 		if (old->slot != t->slot || !task_occupies_node(old) || old == t)
@@ -160,7 +163,7 @@ static void check_lost_predecessor(struct sim *sim, const struct service *s, con
 		if (!is_beside && t->slot && old->may_restart_alone &&
 		    old->spec_version == s->spec_version && state_node(state, old->node_id) &&
 		    state_cluster(state)->meta.updated_at < old->meta.created_at &&
-		    !has_forgotten_data(sim, old))
+		    host && !host->exited && !has_forgotten_data(sim, old))
 			sim_fail(sim, "task %s is replaced, and its node may restart it alone",
 				 old->meta.id);
 	}

@@ -31,12 +31,14 @@ struct line {
 	const struct write *imported; /* it may take the place of `newest`; NULL: nothing may */
 	int is_free; /* a service has that volume on each of its nodes */
 	uint64_t free_until; /* the last entry for which that was so */
+	int may_wait; /* as in struct uses, at the last change of a service */
 	int was_released; /* no service has used it at some time since the last start */
 	int has_vanished; /* the volume with `newest` was removed since the last start */
 	int is_set_back; /* likewise, it has returned to an earlier state */
 	uint64_t proof_us; /* the managers know of a start or a copy of `newest` from then */
 	uint64_t commanded_us; /* when the operator last gave a command for it; 0: never */
 	struct excuse excuse;
+	const struct write *failed_over; /* the copy that the managers chose before their restore */
 	int is_restored; /* restored managers have neither found `newest` nor started a task */
 };
 
@@ -120,6 +122,7 @@ static void review_line(struct sim *sim, struct line *line)
 		line->free_until = state->applied;
 	}
 	line->is_free = is_free;
+	line->may_wait = uses.may_wait;
 	line->was_released |= !uses.count;
 }
 
@@ -134,6 +137,11 @@ static struct line *line_of_name(struct sim *sim, const char *name)
 	map_set(&sim->checks.lines, slice_of(name), line);
 	review_line(sim, line);
 	return line;
+}
+
+int check_volumes_was_led(struct sim *sim, const char *name)
+{
+	return line_of_name(sim, name)->commanded_us || sim->checks.restored_ns;
 }
 
 int check_volumes_is_free(struct sim *sim, const char *name)
@@ -214,7 +222,9 @@ static const char *refute_loss(struct sim *sim, const struct line *line, const s
 			return "its home is ready";
 		return uses.is_copied || (old && old->copy) ? NULL : "it is not copied";
 	case LOSS_WAITED:
-		return uses.may_wait || leaves_volumes(state) ? NULL : "nothing limits the wait";
+		return uses.may_wait || line->may_wait || leaves_volumes(state) ?
+			       NULL :
+			       "nothing limits the wait";
 	case LOSS_FORGOTTEN:
 		return line->commanded_us ? NULL : "the operator has given no command";
 	case LOSS_VANISHED:
@@ -264,6 +274,7 @@ static void note_command(struct sim *sim, struct line *line, const struct volume
 {
 	if (!old || !was_commanded(sim, line))
 		return;
+	line->excuse.is_chosen |= old->finds.count && old->is_released && !(v && v->finds.count);
 	if (old->loss && !(v && v->loss))
 		line->excuse.is_told = 0;
 	for (uint32_t i = 0; i < old->holders.count; i++) {
@@ -327,7 +338,10 @@ static void trace_volume(struct sim *sim, const struct volume *v)
 		  v->copy->copied_at ? " copied" :
 				       " uncopied",
 		  v->move ? " moves" : "", v->arrival ? " arrives" : "", v->loss ? " loss" : "",
-		  v->is_released ? " released" : "", v->err ? v->err : "");
+		  v->is_released ? " released" : "",
+		  v->err		  ? v->err :
+		  v->copy && v->copy->err ? v->copy->err :
+					    "");
 }
 
 static void note_import(struct sim *sim, struct line *line, const struct volume *old,
@@ -539,6 +553,8 @@ void check_volumes_restored(struct sim *sim)
 
 		line->free_until = line->proof_us = 0;
 		line->is_restored = 1;
+		if (line->excuse.least)
+			line->failed_over = line->excuse.least;
 		if (line->excuse.from || line->has_vanished || line->is_set_back)
 			grant_excuse(sim, line, 0, NULL);
 	}
@@ -555,7 +571,7 @@ void check_volumes_restored(struct sim *sim)
 static const struct host *find_better_copy(const struct sim *sim, const struct line *line,
 					   const struct content *volume)
 {
-	if (line->excuse.is_chosen)
+	if (line->excuse.is_chosen || (volume->last && volume->last == line->failed_over))
 		return NULL;
 	for (const struct host *host = sim->hosts; host < sim->hosts + HOSTS; host++) {
 		if (host->exited || !state_node(&sim->checks.shadow, host->node_id))
@@ -563,7 +579,8 @@ static const struct host *find_better_copy(const struct sim *sim, const struct l
 		for (struct map_entry *e = map_first(&host->copies); e; e = map_next(e)) {
 			const struct content *copied = contents_in_copy(e->value, line->name);
 
-			if (copied && contents_include(line->newest, copied->last) &&
+			if (copied && !slice_has_prefix(e->key, ARCHIVE_FOLDER) &&
+			    contents_include(line->newest, copied->last) &&
 			    !contents_include(volume->last, copied->last))
 				return host;
 		}
@@ -632,6 +649,17 @@ void check_volumes_start(struct host *host, const struct container *c, const str
 		line->proof_us = placed->at_us;
 }
 
+void check_volumes_fences(struct host *host)
+{
+	for (struct container *c = host->engine.containers; c; c = c->next) {
+		const struct state *state = &host->sim->checks.shadow;
+		const struct task *t = host->agent.epoch ? NULL : state_task(state, c->task);
+		const struct service *s = t ? state_service(state, t->service_id) : NULL;
+
+		c->disowned |= s && labels_get(&s->spec.labels, COPY_FENCE_LABEL);
+	}
+}
+
 void check_volumes_written(struct host *host, const struct content *volume)
 {
 	struct line *line = line_of_name(host->sim, volume->name);
@@ -651,6 +679,7 @@ void check_volumes_replaced(struct host *host, const struct content *old, uint64
 	struct line *line = line_of_name(host->sim, old->name);
 	const struct content *now = contents_find(host, old->name);
 
+	line->has_vanished |= line->is_set_back && !now;
 	if (!line->is_known || !contents_include(old->last, line->newest) || has_newest(host, line))
 		return;
 	/* Nothing outside that disk can know of the writes since the last start or copy. */

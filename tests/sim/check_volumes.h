@@ -26,6 +26,8 @@ void check_volumes_written(struct host *host, const struct content *volume);
 void check_volumes_imported(struct host *host, const struct content *volume);
 /* The volume is gone, or has the state that it had at from_us. */
 void check_volumes_replaced(struct host *host, const struct content *old, uint64_t from_us);
+/* Each second: lets a node without a session stop the containers that have a fence. */
+void check_volumes_fences(struct host *host);
 /* A peer is about to store a copy. old may be NULL. */
 void check_volumes_stored(struct host *host, const struct content_copy *old,
 			  const struct content_copy *copy);
@@ -34,6 +36,8 @@ void check_volumes_stored(struct host *host, const struct content_copy *old,
 struct host *check_volumes_host(struct sim *sim, const char *node_id);
 /* Returns the content of the volume's copy, if the swarm knows one and a node has it. */
 const struct write *check_volumes_copied(struct sim *sim, const struct volume *v);
+/* Returns 1 if a command or a restore has concerned the volume. */
+int check_volumes_was_led(struct sim *sim, const char *name);
 /* Returns 1 if a service has that volume on each of its nodes. */
 int check_volumes_is_free(struct sim *sim, const char *name);
 

@@ -54,7 +54,7 @@ static int admits_node(const struct state *state, const struct task *t, const st
 	return !s || constraints_match(state, s->spec.task_template.placement, n);
 }
 
-/* Returns 1 if a node other than t's meets the constraints of all tasks with that volume. In a
+/* Returns 1 if a node other than t's meets the constraints of all tasks of v's set. In a
  * group, these include the members that mount nothing. */
 static int has_possible_peer(struct sim *sim, const struct task *t, const struct volume *v)
 {
@@ -63,12 +63,18 @@ static int has_possible_peer(struct sim *sim, const struct task *t, const struct
 
 	for (const struct host *host = sim->hosts; host < sim->hosts + HOSTS; host++) {
 		const struct node *n = state_node(state, host->node_id);
-		const struct task *o = state_volume_tasks(state, v->meta.id, &it);
+		const struct task *o = NULL;
 
 		if (!host->used || host->exited || strcmp(host->node_id, t->node_id) == 0)
 			continue;
-		while (o && (!n || !task_is_active(o) || admits_node(state, o, n)))
-			o = state_tasks_next(&it);
+		for (uint32_t i = 0; i < v->set.count && !o; i++) {
+			char id[ID_LEN + 1];
+
+			volume_id(v->set.items[i], id);
+			o = state_volume_tasks(state, id, &it);
+			while (o && (!n || !task_is_active(o) || admits_node(state, o, n)))
+				o = state_tasks_next(&it);
+		}
 		if (!o)
 			return 1;
 	}

@@ -34,7 +34,7 @@ static void mount_data_image(struct host *host, const struct data_image *image)
 
 	for (struct container *c = host->engine.containers, *next; c; c = next) {
 		next = c->next;
-		if (c->volume_count)
+		if (c->volume_count && host->engine.away)
 			engine_free(host, c);
 	}
 	map_init(&host->volumes);

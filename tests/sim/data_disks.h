@@ -1,6 +1,6 @@
 /* data_disks.h - faults of the disk that has a machine's volumes. Pure.
  *
- * All but the first need an engine that is away, and remove its containers that mount volumes. */
+ * No container may run on a disk that changes. An engine that is away loses those with volumes. */
 #ifndef SB_TESTS_SIM_DATA_DISKS_H
 #define SB_TESTS_SIM_DATA_DISKS_H
 #include "contents.h"

@@ -37,9 +37,9 @@ void volume_steps_change_disk(struct scenario *s, char *const *args)
 		data_disks_save(host);
 	else if (strcmp(args[1], "full") == 0)
 		host->is_full = 1;
-	else if (host->engine.away && strcmp(args[1], "reverted") == 0)
+	else if (strcmp(args[1], "reverted") == 0)
 		data_disks_set_back(host);
-	else if (host->engine.away && strcmp(args[1], host->hidden ? "mounted" : "unmounted") == 0)
+	else if (strcmp(args[1], host->hidden ? "mounted" : "unmounted") == 0)
 		data_disks_toggle(host);
 	else
 		errmsg_set(&s->error, 0, "the disk cannot be %s now", args[1]);

@@ -11,6 +11,6 @@ void volume_steps_add_nfs(struct scenario *s, char *const *args);
 void volume_steps_prune(struct scenario *s, char *const *args);
 /* "the machines show their volumes" */
 void volume_steps_show(struct scenario *s, char *const *args);
-/* HOST, and saved or full; while it is off, also reverted, unmounted or mounted. */
+/* "the data disk of HOST is saved", or reverted, unmounted, mounted, full */
 void volume_steps_change_disk(struct scenario *s, char *const *args);
 #endif

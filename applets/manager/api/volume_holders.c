@@ -61,7 +61,7 @@ static int give_up_holder(struct call *c, struct volume *v, struct volume_holder
 
 	if (h->standing == HOLDER_LEFT || h->standing == HOLDER_DOOMED)
 		return 0;
-	if (t && task_is_active(t) && n && n->status.state == NODE_READY &&
+	if (t && task_is_active(t) && n && n->status.state == NODE_READY && !h->err &&
 	    !http_query_bool(c->query, "force")) {
 		fail(c, 409, "service %s is running on the data on %s: --force stops it there",
 		     t->service_name, bound_host(s, h));
@@ -213,7 +213,8 @@ enum api_outcome volumes_forget(struct call *c)
 		return reply_later(c, 200, "{}");
 	}
 	users = volume_use_users(c->turn->arena, c->turn->state, v->name);
-	if (users.count && !has_bound_user(&users) && volume_use_task(c->turn->state, v, NULL))
+	if (users.count && !has_bound_user(&users) && volume_use_task(c->turn->state, v, NULL) &&
+	    !volume_is_missing(volume_home(v)))
 		return fail(c, 409, "the tasks of %s do not follow %s: each uses what its node has",
 			    volume_use_names(c->turn->arena, &users), v->name);
 	h = *node || *keep ? resolve_holder(c, v, *node ? node : keep) : volume_use_source(v);

@@ -94,6 +94,10 @@ static void write_holders(struct call *c, struct json_writer *w, const struct vo
 			json_put_i64(w, "Bytes", bytes);
 		if (h->err)
 			json_put_str(w, "Err", h->err);
+		if (h->displaced.count) {
+			json_write_key(w, "Displaced");
+			json_write_strings(w, h->displaced.items, h->displaced.count);
+		}
 		json_close_object(w);
 		is_measuring |= n && n->status.state == NODE_READY &&
 				sizes_is_awaited(sizes, h->node_id, c->turn->now_ms);

@@ -135,7 +135,9 @@ void volume_rules_volume(const struct volume_rules *r, const struct volume *v)
 	if (question && !volume_use_has_waiter(s, v))
 		r->found(r->context, HEALTH_WARNING, "volume-choice", question);
 	if (volume_is_missing(home) && !v->arrival && !volume_use_has_waiter(s, v))
-		r->found(r->context, HEALTH_WARNING, "volume-missing",
+		r->found(r->context,
+			 volume_use_task(s, v, home->node_id) ? HEALTH_CRITICAL : HEALTH_WARNING,
+			 "volume-missing",
 			 arena_printf(a, "volume %s: %s %s: %s", v->name, bound_host(s, home),
 				      home->err, bound_ways_out(a, s, v, home)));
 	if (v->loss)

@@ -299,6 +299,15 @@ static int is_disputed(const struct state *s, const struct volume *v, const stru
 	return is_open;
 }
 
+/* Returns 1 if the task keeps its container until its data returns: its node will not start it. */
+static int waits_in_place(const struct state *s, const struct volume *v, const struct task *t)
+{
+	const struct task_run *run = t->status.run;
+
+	return in_place_is_set(&t->spec) && run && run->activity != ACTIVITY_UP &&
+	       run->activity != ACTIVITY_PAUSED && !v->copy && !bound_minds_no_data(s, t);
+}
+
 int bound_must_stop(struct arena *a, const struct state *s, const struct task *t)
 {
 	struct list all = { 0 };
@@ -310,14 +319,16 @@ int bound_must_stop(struct arena *a, const struct state *s, const struct task *t
 			state_find(s, OBJECT_VOLUME, LIST_AT(&all, struct mounted, i)->id);
 		const struct volume_holder *h = volume_holder(v, t->node_id);
 
-		if (h && (h->standing >= HOLDER_LEFT || volume_is_missing(h)))
+		if (h && (h->standing >= HOLDER_LEFT ||
+			  (volume_is_missing(h) && !waits_in_place(s, v, t))))
 			return 1;
 		if (!h || h->standing != HOLDER_HOME)
 			continue;
 		if (t->awaits_check && t->status.state < TASK_STARTING && is_disputed(s, v, t))
 			return 1;
 		if (v->import || (v->arrival && !t->copy) ||
-		    (v->move && (v->move->copy.copied_at || t->status.state != TASK_RUNNING)))
+		    (v->move && (v->move->copy.copied_at || t->status.state != TASK_RUNNING ||
+				 (v->move->copy.err && !h->is_seen))))
 			return 1;
 	}
 	return 0;
@@ -328,10 +339,10 @@ int bound_is_at_home(struct arena *a, const struct state *s, const struct task *
 	const struct list all = t->node_id ? bound_volumes(a, s, t) : (struct list){ 0 };
 
 	for (uint32_t i = 0; i < all.count; i++) {
-		const struct volume_holder *home = volume_home(
-			state_find(s, OBJECT_VOLUME, LIST_AT(&all, struct mounted, i)->id));
+		const struct volume *v = state_volume(s, LIST_AT(&all, struct mounted, i)->name);
+		const struct volume_holder *h = volume_holder(v, t->node_id);
 
-		if (home && strcmp(home->node_id, t->node_id) == 0)
+		if (h && (volume_home(v) ? h == volume_home(v) : is_contender(h, NULL)))
 			return 1;
 	}
 	return 0;

@@ -17,7 +17,7 @@ struct volume_copy *bound_copy(struct arena *a, const struct state *s, const str
 /* Returns 1 if the task must stop for its volume: that is replaced or moves, or its node's data no
  * longer counts. a: scratch memory, as in the next. */
 int bound_must_stop(struct arena *a, const struct state *s, const struct task *t);
-/* Returns 1 if the task is on the home of a volume to which it is bound. */
+/* Returns 1 if the task is on the home of one of its volumes; without a home, on its data. */
 int bound_is_at_home(struct arena *a, const struct state *s, const struct task *t);
 /* Returns 1 if the task is bound to the volume with that id. a: scratch memory. */
 int bound_to(struct arena *a, const struct state *s, const struct task *t, const char *id);

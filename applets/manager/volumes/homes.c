@@ -142,8 +142,11 @@ static void note_own_data(struct volume_pass *k, struct volume *v)
 		int runs = task_is_active(t) && task_occupies_node(t);
 
 		if (h && (h->standing == HOLDER_UNSORTED || (h->standing == HOLDER_LEFT && runs)) &&
-		    state_service(s, t->service_id) && !bound_to(k->turn->arena, s, t, v->meta.id))
+		    state_service(s, t->service_id) &&
+		    !bound_to(k->turn->arena, s, t, v->meta.id)) {
+			volume_accept(h);
 			h->standing = HOLDER_OWN;
+		}
 	}
 }
 
@@ -211,8 +214,8 @@ static int is_scaling_down(struct volume_pass *k, const struct volume *v)
 	return is_shared;
 }
 
-/* Only a home is given up after some time. So the data for which such a task must wait becomes
- * the home at once, and not only when the task is assigned. */
+/* Only a home is lost, or given up after some time. So the data for which a task must wait
+ * becomes the home at once, and not only when the task is assigned. */
 static void elect_awaited(struct volume_pass *k, struct volume *v, const struct task *t)
 {
 	const struct state *s = k->turn->state;
@@ -220,8 +223,9 @@ static void elect_awaited(struct volume_pass *k, struct volume *v, const struct 
 	const struct volume_holder *h = bound_target(s, v, t, &is_open);
 	const struct node *n = h ? state_node(s, h->node_id) : NULL;
 
-	if (h && bound_minds_no_data(s, t) &&
-	    (volume_is_missing(h) || !bound_is_open(n) || !bound_fits(s, &t->spec, n)) &&
+	if (h &&
+	    (volume_is_missing(h) || !bound_is_up(s, h->node_id) ||
+	     (bound_minds_no_data(s, t) && !(bound_is_open(n) && bound_fits(s, &t->spec, n)))) &&
 	    !inventory_awaited(k->control, k->turn))
 		elect_home(k, v, h->node_id);
 }

@@ -157,6 +157,8 @@ static void end_arrivals(struct volume_set *g)
 			continue;
 		if (is_import_arriving(v) && copy && (copy->lost_at || v->arrival->from))
 			edits_displace_copy(g->turn, v);
+		else if (is_import_arriving(v) && copy) /* no failover may undo the import */
+			*copy = (struct volume_copy){ .peer = copy->peer };
 		else if (copy && slice_is(slice_of(copy->peer), home_id_of(g)))
 			*copy = (struct volume_copy){ .peer = v->arrival->from };
 		if (is_import_arriving(v)) {

@@ -11,7 +11,8 @@ enum { MOVE_EVERY_MS = 2500 }; /* between two attempts of a move's copy, or of a
 struct users {
 	const struct task *runner; /* the first that runs */
 	int has_writer;
-	int64_t every_ns;
+	int64_t every_ns, wait_ns; /* the shortest of their services */
+	int is_fenced;
 };
 
 static struct users find_set_users(struct arena *a, const struct state *s, const struct volume *v)
@@ -28,8 +29,12 @@ static struct users find_set_users(struct arena *a, const struct state *s, const
 		u.has_writer |= bound_writer(s, id, home) != NULL;
 		while ((t = bound_next(a, s, id, &it))) {
 			const struct service *service = state_service(s, t->service_id);
-			int64_t ns = settings_of_service(&service->spec).copy_every_ns;
+			const struct settings set = settings_of_service(&service->spec);
+			int64_t ns = set.copy_every_ns;
 
+			u.is_fenced |= set.is_fenced;
+			if (ns && (!u.wait_ns || set.copy_wait_ns < u.wait_ns))
+				u.wait_ns = set.copy_wait_ns;
 			u.every_ns = ns && (!u.every_ns || ns < u.every_ns) ? ns : u.every_ns;
 			if (!u.runner && t->status.state == TASK_RUNNING &&
 			    strcmp(t->node_id, home) == 0)
@@ -95,11 +100,17 @@ void orders_of_task(struct transfer_plan *p, const struct state *s, const struct
 			state_find(s, OBJECT_VOLUME, LIST_AT(&all, struct mounted, i)->id);
 		const struct volume_holder *home = volume_home(v);
 
-		if (!home || v->era != p->era || bound_must_stop(&p->arena, s, t))
+		if (!home || v->era != p->era || bound_must_stop(&p->arena, s, t) ||
+		    (t->awaits_check && volume_is_missing(volume_holder(v, t->node_id))))
 			return;
 		if (strcmp(home->node_id, t->node_id) != 0 || !volume_name_is_valid(v->name) ||
 		    group_has_volume(&t->group_volumes, v->name))
 			continue;
+		const struct users u =
+			x.level && v->copy ? find_set_users(&p->arena, s, v) : (struct users){ 0 };
+
+		if (u.is_fenced)
+			x.fence_ms = (uint64_t)(u.wait_ns / MS_NS);
 		x.volumes = strings_with(&p->arena, &x.volumes, v->name);
 		if (!x.restores && v->generation > x.generation)
 			x.generation = v->generation;

@@ -4,6 +4,7 @@
  * A task's first start also waits until the managers have stored the new marks, so that it writes
  * nothing that they could overlook. A restart needs no manager. */
 #include "applets/worker/transfers/duty.h"
+#include "base/timefmt.h"
 
 enum {
 	CHECK_TRIES = 5, /* then the task is rejected */
@@ -37,11 +38,44 @@ void checks_ended(struct duties *duties, struct duty *d, const struct event_tran
 	task_fail(duties->tasks, t, "%.*s", SLICE_ARGS(ev->why));
 }
 
+/* The stop begins after half of the time, and may take a quarter. */
+static void fence_task(struct duties *duties, struct duty *d, struct worker_task *t)
+{
+	const uint64_t quarter_ms = d->what->fence_ms / 4;
+
+	if (!d->alone_ms)
+		d->alone_ms = duties->step->now_ms;
+	if (duties->step->now_ms < d->alone_ms + 2 * quarter_ms) {
+		worker_retry_at(duties->step, d->alone_ms + 2 * quarter_ms);
+		return;
+	}
+	if (task_must_halt(t) || (t->kept.is_in_place && !t->running))
+		return;
+	if (task_grace_ns(t) / MS_NS > (int64_t)quarter_ms) { /* until the next assignment */
+		int64_t *grace_ns = arena_new(&t->arena, sizeof(*grace_ns));
+
+		*grace_ns = (int64_t)quarter_ms * MS_NS;
+		t->spec->spec.container_spec->stop_grace_period = grace_ns;
+	}
+	t->spec->may_restart_alone = 0;
+	if (t->kept.is_in_place) {
+		kept_halt(duties->tasks, t, END_ORDERED);
+	} else {
+		t->err_causes = CAUSE_INTERRUPTED | CAUSE_OTHER;
+		task_fail(duties->tasks, t, "its node was cut off from the managers");
+	}
+	worker_retry_at(duties->step, duties->step->now_ms);
+}
+
 void checks_pump(struct duties *duties, struct duty *d)
 {
 	const struct transfer *x = d->what;
 	struct worker_task *t = task_get(duties->tasks, slice_of(x->task_id));
 
+	if (duties->session->synced)
+		d->alone_ms = 0;
+	else if (x->fence_ms && t && t->spec && t->spec->spec.container_spec)
+		fence_task(duties, d, t);
 	if (!t || t->phase != PHASE_READY) {
 		d->is_over = 0; /* a check serves one start */
 		return;

@@ -16,12 +16,13 @@ struct duty {
 					 * refusal */
 	uint64_t step; /* for its next job, see struct transfer */
 	uint64_t checked_id; /* each job with a higher id has begun after the last check */
+	uint64_t alone_ms; /* since when a check's task has had no manager; 0: it has one */
 	int is_passed; /* with is_over: the check's task may start */
 };
 
 /* ---- checks.c: for TRANSFER_CHECK ---- */
 
 void checks_ended(struct duties *duties, struct duty *d, const struct event_transfer_done *ev);
-/* Lets the task start when it may. Call it after each event. */
+/* Lets the task start when it may, and stops it at its fence. Call it after each event. */
 void checks_pump(struct duties *duties, struct duty *d);
 #endif
