@@ -56,14 +56,17 @@ check "  and no copy" eventually 10 is "" x 1 ls /run/swarmbox/tasks
 project data <<'Y'
 services:
   db: {image: lab/box, stop_grace_period: 0s, volumes: ["db:/db", /anonymous], deploy: {labels: {swarmbox.copy: 1h}}}
-volumes: {db: }
+  many: {image: lab/box, stop_grace_period: 0s, volumes: ["own:/own"], scale: 2, profiles: [x]}
+volumes: {db: , own: }
 Y
 check "a copied volume on host 2" eval 'sb 1 node update --availability pause h1 && c up -d && sb 1 node update --availability active h1'
 volumes=$(d 2 volume ls -q)
 check "run" c run -d --rm db touch /db/ran
 check "  goes there" eventually 10 c exec -T db test -e /db/ran
 check "  and leaves no volume" eventually 20 is "$volumes" d 2 volume ls -q
-check "down" c down -v
+check "replicas with a volume on each host" eval 'c up -d many && for i in 1 2; do c exec -T --index $i many touch /own/f; done'
+check "  run goes to the first" eval 'c run -d --rm many touch /own/ran && eventually 10 c exec -T --index 1 many test -e /own/ran'
+check "down" c --profile x down -v --remove-orphans
 
 project undo <<'Y'
 services:

@@ -208,6 +208,32 @@ static const char *name_one_off(const struct project *p, const char *key)
 					   arena_printf(a, "%s-%s-run-%.12s", p->name, key, hex));
 }
 
+/* Replicas on several nodes have a volume on each, so the managers cannot choose. */
+static void join_first_replica(const struct up *u, const struct member *m)
+{
+	struct strings *constraints = &m->spec->task_template.placement->constraints;
+	struct arena *a = u->project.cli->arena;
+	const struct task *first = NULL;
+	uint32_t count = 0;
+	int has_volume = 0;
+
+	for (uint32_t i = 0; i < m->container->mounts.count; i++) {
+		const struct mount *v = LIST_AT(&m->container->mounts, struct mount, i);
+
+		has_volume |= slice_is(slice_of(v->type), "volume") && v->source;
+	}
+	for (const struct task *t = NULL;
+	     m->stored && project_next_task(&u->before, m->stored, &t);) {
+		if (!task_is_active(t) || !t->node_id)
+			continue;
+		count++;
+		first = first && first->slot <= t->slot ? first : t;
+	}
+	if (count > 1 && has_volume)
+		*constraints = strings_with(a, constraints,
+					    arena_printf(a, "node.id==%s", first->node_id));
+}
+
 /* Turns the prepared member into the one-off service, and returns the stack of that alone. */
 static struct stack make_one_off(struct up *u, const char *name)
 {
@@ -226,6 +252,7 @@ static struct stack make_one_off(struct up *u, const char *name)
 	m->after->count = m->details->started.count = 0;
 	m->details->is_stopped = o->up.detach <= 0;
 	label_one_off(p, m);
+	join_first_replica(u, m);
 	shun_services_traffic(a, m, o->uses_aliases > 0);
 	own_one_off_payloads(p, m, PAYLOAD_SECRET);
 	own_one_off_payloads(p, m, PAYLOAD_CONFIG);
