@@ -91,7 +91,8 @@ static void describe_service(struct arena *a, const struct json *o, const char *
 	for (; port && strlen(ports) < TOP_CELL_MAX; port = json_next(port))
 		ports = arena_printf(a, "%s%jd ", ports,
 				     number_in(json_get(port, "PublishedPort")));
-	row->look = running >= due ? PLAIN : running ? YELLOW : RED;
+	row->look = running + number_in(json_get(o, "stopped")) >= due ? PLAIN :
+		    running ? YELLOW : RED;
 	row->text = arena_printf(a, "%s\t%jd/%jd%s\t%s\t%s\t%s\t%s\t%s", json_text(a, o, "name"),
 				 running, desired, done ? arena_printf(a, ", %jd done", done) : "",
 				 json_text(a, o, "mode"),

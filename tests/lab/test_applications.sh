@@ -6,7 +6,7 @@
 . "$LAB_TREE/tests/lab/applications/lib.sh"
 only_slow "real applications on three hosts"
 command -v mmdebstrap >/dev/null || { unavailable "real applications" "no mmdebstrap"; lab_end; }
-read -ra apps <<<"${APPS:-queue blog shop}"
+read -ra apps <<<"${APPS:-queue broker blog shop}"
 lab_begin 3
 
 # must NAME CMD...: a check after whose failure the later ones would only wait.
@@ -67,6 +67,34 @@ new_containers() {
 	check "  and no old container runs" eventually 30 not has "$before" containers
 }
 
+queue_down_and_up() {
+	must "the cluster goes down" queue down
+	must "  and comes up healthy" queue up --wait
+	all_is_kept
+}
+
+broker_host() { broker ps --format '{{.Node}}' | tr -d h; }
+
+broker_crash_and_reboot() {
+	local host container
+	host=$(broker_host) container=$(broker ps -q)
+	must "the broker crashes" x "$host" kill -KILL "$(d "$host" inspect -f '{{.State.Pid}}' "$container")"
+	must "  and restarts" eventually 10 has '1 restart, last exit 137' broker ps
+	all_is_kept
+	must "its host loses power" "$LAB" crash "$host"
+	must "  and boots" "$LAB" boot "$host"
+	must "  with swarmbox" start "$host"
+	all_is_kept
+	check "  in the same container" is "$container" broker ps -q
+}
+
+broker_move() {
+	local to=$(($(broker_host) % 3 + 1))
+	must "the broker's volume moves" sb "$MANAGER" volume move -q broker_data "h$to"
+	must "  and so does the broker" eventually 30 is $to broker_host
+	all_is_kept
+}
+
 shop_release() {
 	local runs
 	runs=$(shop_runs)
@@ -99,6 +127,11 @@ second_up
 if [[ ${apps[*]} = *shop* ]]; then
 	shop_release
 	shop_rotation
+fi
+[[ ${apps[*]} != *queue* ]] || queue_down_and_up
+if [[ ${apps[*]} = *broker* ]]; then
+	broker_crash_and_reboot
+	broker_move
 fi
 new_containers
 lab_end

@@ -204,9 +204,9 @@ static struct record read_task_record(const struct api_context *turn, const stru
 			error_ns = at_ns;
 			r.error = t->status.err;
 		}
-		if (!r.error && in_place_has_ended(t) && task_is_active(t))
-			r.error = arena_printf(turn->arena, "a container exited with status %jd",
-					       doing_last_exit(t));
+		if (!r.error && t->status.run && t->status.run->activity == ACTIVITY_STOPPED &&
+		    task_is_active(t) && !in_place_is_stopped(t))
+			r.error = "a container was stopped at its engine";
 		if (runs && t->running_at > r.started_ns)
 			r.started_ns = t->running_at;
 		if (task_ended_by_itself(t) && t->running_at &&

@@ -2,6 +2,7 @@
 # Real applications for lab tests. Sourced after ../lib.sh.
 #
 #	blog	WordPress and MariaDB, behind lb with HTTPS
+#	broker	one RabbitMQ without a host name of its own
 #	queue	a cluster of three RabbitMQ nodes
 #	shop	a built application: a migration, two web servers, a worker and MariaDB
 #
@@ -100,15 +101,17 @@ blog_has_data() {
 
 queue() { in_project queue "$@"; }
 
-# queue_request NODE PATH OPTION...: the management API of rabbit1, 2 or 3.
+# queue_request NODE PATH OPTION...: the management API of rabbit1, 2 or 3; 4 is the broker.
 queue_request() {
 	request -u "clerk:$queue_password" -H 'Content-Type: application/json' \
 		"http://$("$LAB" ip "$ENTRY"):1567$1/api/$2" "${@:3}"
 }
 
-queue_prepare() {
-	queue_password=$(new_password)
-	copy_project queue && cat >"$LAB_TMP/queue/rabbitmq.env" <<-END
+queue_prepare() { rabbit_prepare queue; }
+
+rabbit_prepare() {
+	queue_password=${queue_password:-$(new_password)}
+	copy_project "$1" && cat >"$LAB_TMP/$1/rabbitmq.env" <<-END
 		RABBITMQ_DEFAULT_USER=clerk
 		RABBITMQ_DEFAULT_PASS=$queue_password
 		RABBITMQ_ERLANG_COOKIE=$(new_password)
@@ -123,22 +126,34 @@ queue_is_ready() {
 	done
 }
 
-queue_fill() {
-	queue_request 1 queues/%2F/orders -X PUT -d '{"durable": true,
+queue_fill() { rabbit_fill 1; }
+
+rabbit_fill() {
+	queue_request "$1" queues/%2F/orders -X PUT -d '{"durable": true,
 		"arguments": {"x-queue-type": "quorum", "x-delivery-limit": -1}}' &&
-		is '{"routed":true}' queue_request 1 exchanges/%2F/amq.default/publish -d '{"routing_key": "orders",
+		is '{"routed":true}' queue_request "$1" exchanges/%2F/amq.default/publish -d '{"routing_key": "orders",
 			"properties": {"delivery_mode": 2}, "payload": "ten crates", "payload_encoding": "string"}'
 }
 
-# Each node delivers the message, which then returns to the queue.
+# The node delivers the message, which then returns to the queue.
+rabbit_has_data() {
+	has '"payload":"ten crates"' queue_request "$1" queues/%2F/orders/get \
+		-d '{"count": 1, "ackmode": "ack_requeue_true", "encoding": "auto"}'
+}
+
 queue_has_data() {
 	local node
 	queue_is_ready || return
-	for node in 1 2 3; do
-		has '"payload":"ten crates"' queue_request $node queues/%2F/orders/get \
-			-d '{"count": 1, "ackmode": "ack_requeue_true", "encoding": "auto"}' || return
-	done
+	for node in 1 2 3; do rabbit_has_data $node || return; done
 }
+
+# ---- broker ----
+
+broker() { in_project broker "$@"; }
+broker_prepare() { rabbit_prepare broker; }
+broker_is_ready() { has '"running":true' queue_request 4 'nodes?columns=name,running'; }
+broker_fill() { rabbit_fill 4; }
+broker_has_data() { rabbit_has_data 4; }
 
 # ---- shop ----
 

@@ -32,46 +32,9 @@ def predict(step, theirs, unchanged, without=None):
     return facts, names
 
 
-def aspects(facts, replica):
-    return [aspect for subject, aspect in facts if subject == replica]
-
-
-def count_workers(facts):
-    return len({subject for subject, _ in facts if subject.startswith("worker-")})
-
-
-def has_ended_worker(facts):
-    """Returns whether the first worker has ended while the second runs."""
-    return [facts.get((f"worker-{n}", "state")) for n in (1, 2)] == ["exited 0", "running"]
-
-
-def replace(facts, replica):
-    facts[replica, "container"] = "new"
-    if (replica, "/root") in facts:
-        facts[replica, "/root"] = "empty"
-
-
-def replace_restarted(facts):
-    for (replica, _), value in list(facts.items()):
-        if value == "restarted":
-            replace(facts, replica)
-
-
-def silence(facts, service):
-    for key, value in list(facts.items()):
-        if key[0] in ("name", "port") and value == service:
-            del facts[key]
-
-
-def end(facts, replica, status):
-    facts[replica, "state"] = f"exited {status}"
-    del facts[replica, "/root"]
-    silence(facts, replica.split("-")[0])
-
-
 # ---- the list ----
 
-for command in "create kill pause restart rm run scale start stop unpause".split():
+for command in "kill pause unpause".split():
 
     @difference(f"the command {command} is missing", f"compose {command}(?: .*)?")
     def _(facts, unchanged):
@@ -80,79 +43,18 @@ for command in "create kill pause restart rm run scale start stop unpause".split
         facts["command", "status"] = "125"
 
 
-@difference("scaling down removes a replica that has ended, not the last one", "compose up .*")
+# On purpose: only a program's own end counts for its restart policy.
+@difference("a container that ended with its engine or host starts again", "restart-engine|reboot")
 def _(facts, unchanged):
-    count = count_workers(facts)
-    if has_ended_worker(unchanged) and 0 < count < count_workers(unchanged):
-        first, next_one = "worker-1", f"worker-{count + 1}"
-        is_recreated = facts[first, "container"] == "new"
-        for aspect in aspects(facts, first):
-            value = facts.pop((first, aspect))
-            facts[next_one, aspect] = value if is_recreated else unchanged[next_one, aspect]
-
-
-@difference("up does not start a replica that has ended while another runs", "compose up .*")
-def _(facts, unchanged):
-    if has_ended_worker(unchanged) and facts.get(("worker-1", "container")) == "restarted":
-        del facts["worker-1", "/root"]
-        for aspect in aspects(unchanged, "worker-1"):
-            facts["worker-1", aspect] = unchanged["worker-1", aspect]
-
-
-@difference("up replaces a container that has ended", "compose up .*")
-def _(facts, unchanged):
-    replace_restarted(facts)
-
-
-@difference("a restart policy replaces the container", "exit .*")
-def _(facts, unchanged):
-    replace_restarted(facts)
-
-
-@difference("the engine's restart replaces containers", "restart-engine")
-def _(facts, unchanged):
-    replace_restarted(facts)
-
-
-@difference("a reboot replaces containers", "reboot")
-def _(facts, unchanged):
-    replace_restarted(facts)
-
-
-@difference("a restart policy also applies after docker kill", r"docker-kill ((?!plain).*)")
-def _(facts, unchanged, replica):
-    facts.update(unchanged)
-    replace(facts, replica)
-
-
-@difference("an unhealthy container with a restart policy is replaced", "fail-check db-1")
-def _(facts, unchanged):
-    facts["db-1", "state"] = "running"
-    replace(facts, "db-1")
-
-
-@difference("an unhealthy container without a restart policy is stopped", "fail-check plain-1")
-def _(facts, unchanged):
-    end(facts, "plain-1", 0)
-
-
-@difference("names and ports are closed until the first health check", "compose up -d slow")
-def _(facts, unchanged):
-    silence(facts, "slow")
-
-
-@difference("a read-only bind does not show changes", "write .*")
-def _(facts, unchanged):
-    facts["web-1", "/bound"] = unchanged["web-1", "/bound"]
-
-
-@difference("up --no-start removes all containers", "compose up --no-start")
-def _(facts, unchanged):
-    facts.clear()
-    facts["command", "status"] = "0"
+    for (replica, aspect), state in list(facts.items()):
+        if aspect == "state" and state.startswith("exited") and (replica, "/root") in unchanged:
+            service = replica.split("-")[0]
+            facts.update({k: v for k, v in unchanged.items() if k[0] == replica or v == service})
+            facts[replica, "container"] = "restarted"
 
 
 @difference("scaling from or to one replica empties its anonymous volume", ".* --scale db=[12] db")
 def _(facts, unchanged):
-    replace(facts, "db-1")
+    facts["db-1", "container"] = "new"
+    facts["db-1", "/root"] = "empty"
     facts["db-1", "/anonymous"] = "empty"

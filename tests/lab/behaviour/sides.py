@@ -268,6 +268,15 @@ class Swarmbox(Side):
         wanted = set()
         for task in self.get("/tasks", self.API):
             state, desired = task["Status"]["State"], task["DesiredState"]
+            kept = task["Status"].get("SwarmboxRun", {})
+            activity = kept.get("Activity", "up")
+            if desired == "running":
+                if kept.get("Fulfilled", 0) < task.get("SwarmboxWish", {}).get("Serial", 0):
+                    raise UnsettledError("a task has yet to be stopped or started")
+                if activity in ("restarting", "held"):
+                    raise UnsettledError(f"a container is {activity}")
+                if activity in ("ended", "stopped"):
+                    continue
             if desired == "running" and state in ("starting", "running"):
                 wanted.add(task["ID"])
             elif desired in ("ready", "remove") or state in self.PASSING:

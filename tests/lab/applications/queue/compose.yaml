@@ -4,8 +4,8 @@ x-rabbit: &rabbit
   env_file: rabbitmq.env
   stop_grace_period: 2m
   healthcheck:
-    # Like `rabbitmq-diagnostics ping`, but cheaper: it passes while the node waits for its peers.
-    test: [CMD, bash, -c, ": </dev/tcp/127.0.0.1/25672"]
+    # A node opens this port only after it has reached its peers by their names.
+    test: [CMD, bash, -c, ": </dev/tcp/127.0.0.1/5672"]
     interval: 5s
     start_period: 10m
 
