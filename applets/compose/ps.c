@@ -64,7 +64,7 @@ static enum ps_state listed_state_of(const struct listed *l)
 		return PS_RESTARTING;
 	if (run && run->activity == ACTIVITY_PAUSED)
 		return PS_PAUSED;
-	return task_has_begun(t) ? PS_RUNNING : PS_CREATED;
+	return task_has_begun(t) || doing_is_up(t) ? PS_RUNNING : PS_CREATED;
 }
 
 static enum checkup listed_health_of(const struct listed *l)

@@ -179,6 +179,26 @@ static void rerun_awaited_members(struct up *u)
 	}
 }
 
+static void label_kept_member(struct cli *cli, const struct member *m)
+{
+	const struct slice hooks = plan_encode(cli->arena, &hooks_table, &m->details->hooks);
+	struct labels *labels = &m->container->labels;
+	int is_kept = in_place_is_set(&m->spec->task_template);
+
+	if (is_kept && m->details->restarts_always)
+		*labels = labels_with(cli->arena, labels, RESTART_ALWAYS_LABEL, "true");
+	if (slice_is(hooks, "{}"))
+		return;
+	if (is_kept)
+		*labels =
+			labels_with(cli->arena, labels, HOOKS_LABEL, arena_str(cli->arena, hooks));
+	else if (m->is_chosen)
+		cli_printf(cli, CLI_ERR,
+			   "warning: %s: hooks are ignored: they need managers of version 0.4, "
+			   "and a service that restarts in place\n",
+			   m->details->place);
+}
+
 /* The managers let nothing wait for a stopped service. So beside one, new services begin stopped,
  * too, and this command starts all in their order. */
 static int choose_stopped_members(struct up *u)
@@ -195,6 +215,7 @@ static int choose_stopped_members(struct up *u)
 		if (u->host.level >= IN_PLACE_LEVEL && (mode->replicated || mode->global) &&
 		    !labels_get(labels, RESTART_LABEL))
 			*labels = labels_with(p->cli->arena, labels, RESTART_LABEL, "in-place");
+		label_kept_member(p->cli, m);
 		m->details->is_stopped = begins_stopped && in_place_is_set(&m->spec->task_template);
 		if (u->o.no_start <= 0 || !m->is_chosen || m->details->is_stopped)
 			continue;
@@ -488,6 +509,19 @@ static void tell_of_member(const struct up *u, const struct member *m, const str
 		project_tell_task(p, m->stored, t, wishes_is_resting(t) ? "Exited" : "Healthy");
 }
 
+/* An earlier command has told of the hooks of a task that it has made. */
+static int conclude_task(struct up *u, const struct member *m, const struct task *t)
+{
+	int is_new = 1;
+
+	for (const struct task *old = NULL; project_next_task(&u->before, m->stored, &old);)
+		is_new &= strcmp(old->meta.id, t->meta.id) != 0;
+	if (is_new && wishes_check_hooks(&u->project, m->stored, t, &u->msg) < 0)
+		return ERR_IO;
+	tell_of_member(u, m, t);
+	return 0;
+}
+
 /* Waits for the replicas that scaling drops, and says what became of the others. */
 static int conclude_members(struct up *u)
 {
@@ -515,8 +549,8 @@ static int conclude_members(struct up *u)
 	for (const struct member *m = p->members; m < p->members + p->count; m++)
 		for (const struct task *t = NULL;
 		     m->is_chosen && project_next_task(&tasks, m->stored, &t);)
-			if (task_is_active(t))
-				tell_of_member(u, m, t);
+			if (task_is_active(t) && err == 0)
+				err = conclude_task(u, m, t);
 	arena_done(&a);
 	return err;
 }

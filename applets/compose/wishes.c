@@ -114,6 +114,14 @@ static void tell_of_wish(const struct wishes *w, const struct wish_entry *e,
 			project_tell_task(w->project, e->service, t, event);
 }
 
+int wishes_check_hooks(const struct project *p, const struct service *s, const struct task *t,
+		       struct errmsg *msg)
+{
+	if (!task_is_active(t) || !t->status.run || !t->status.run->hook_error)
+		return 0;
+	return errmsg_set(msg, ERR_IO, "%s %s", project_key_of(p, s), t->status.run->hook_error);
+}
+
 static int fail_with_task(const struct wishes *w, const struct service *s, const struct task *t,
 			  struct errmsg *msg)
 {
@@ -240,6 +248,8 @@ static int check_sent_wish(const struct wishes *w, struct wish_entry *e, const s
 	int is_done = 1;
 
 	for (const struct task *t = NULL; project_next_task(tasks, s, &t);) {
+		if (has_fulfilled_wish(e, t) && wishes_check_hooks(w->project, s, t, msg) < 0)
+			return ERR_IO;
 		if (w->kind == WISH_STOP) {
 			is_done &= !is_still_stopping(w, e, t);
 			continue;

@@ -38,4 +38,7 @@ int wishes_all_rest(const struct service *s, const struct list *tasks);
 int wishes_exit_code(const struct task *t);
 /* Sets a replicated service's replicas, and changes nothing else. */
 int wishes_scale(struct cli *cli, const struct service *s, uint64_t replicas, struct errmsg *msg);
+/* 0, or ERR_IO with msg if a hook has failed at the task's last start or stop. */
+int wishes_check_hooks(const struct project *p, const struct service *s, const struct task *t,
+		       struct errmsg *msg);
 #endif

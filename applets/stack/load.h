@@ -8,6 +8,7 @@
 #define SB_STACK_LOAD_H
 #include "applets/stack/interpolate.h"
 #include "model/node.h"
+#include "model/hooks.h"
 #include "model/payload.h"
 
 struct tar_entry;
@@ -105,6 +106,8 @@ struct stack_service {
 	struct strings env;	/* the container's, without the escapes for templates */
 	struct list binds;	/* struct stack_bind */
 	struct stack_build *build;	/* or NULL */
+	struct hooks hooks;
+	int restarts_always;	/* `always`, and not `unless-stopped` */
 	int has_own_image;	/* the file names the image */
 	int is_placed;		/* the file has constraints */
 	int is_stopped;		/* for the caller: a new service is only created */

@@ -148,6 +148,9 @@ int value_choice(struct loader *l, const struct yaml *value, const char *const *
  * "key=value". */
 int value_pairs(struct loader *l, const struct yaml *value, struct map *m);
 
+/* Loads a list of struct hook. */
+int hook_keys_load(struct loader *l, const struct yaml *value, void *to);
+
 /* Parses one of the files, and gives its variables their values. */
 int load_file(struct loader *l, const struct stack_source *source, struct yaml **root);
 

@@ -200,6 +200,9 @@ static const struct key service_keys[] = {
 	COMPOSE("mac_address", value_node, networks),	/* for interfaces.c */
 	COMPOSE("network_mode", value_node, networks),	/* likewise */
 	COMPOSE("volumes_from", value_node, volumes_from),	/* for shares.c */
+	COMPOSE("pre_start", hook_keys_load, details.hooks.at[HOOK_PRE_START]),
+	COMPOSE("post_start", hook_keys_load, details.hooks.at[HOOK_POST_START]),
+	COMPOSE("pre_stop", hook_keys_load, details.hooks.at[HOOK_PRE_STOP]),
 	COMPOSE("pull_policy", build_load_pull_policy, details.pull),
 	{ "annotations cgroup cgroup_parent cpu_count cpu_percent cpu_period cpu_quota "
 	  "cpu_rt_period cpu_rt_runtime cpu_shares cpuset device_cgroup_rules devices domainname "
@@ -208,8 +211,8 @@ static const struct key service_keys[] = {
 	{ "blkio_config", run_load_blkio, 0, KEY_IGNORED },
 	{ "gpus", run_load_gpus, 0, KEY_IGNORED },
 	COMPOSE("mem_swappiness memswap_limit", value_node, swap),	/* for run_load_swap */
-	IGNORED("cgroupns_mode develop external_links models post_start pre_start pre_stop "
-		"provider pull_refresh_after use_api_socket volume_driver"),
+	IGNORED("cgroupns_mode develop external_links models provider pull_refresh_after "
+		"use_api_socket volume_driver"),
 	{ NULL },
 };
 
@@ -498,6 +501,12 @@ static int finish_for_compose(struct loader *l, const struct yaml *node, struct 
 	run_finish(l, &d->c.labels);
 	if (run_load_swap(l, node, task->resources) < 0)
 		return ERR_INVALID;
+	d->details.restarts_always = d->restart && slice_is(d->restart->text, "always");
+	for (uint32_t i = 0; i < d->details.hooks.at[HOOK_PRE_START].count; i++) {
+		struct hook *h = LIST_AT(&d->details.hooks.at[HOOK_PRE_START], struct hook, i);
+
+		h->env = escape_templates(l, &h->env);
+	}
 	d->details.env = d->c.env;
 	d->c.env = escape_templates(l, &d->c.env);
 	/* The engine takes an empty word for no entrypoint, and no word for the image's. */

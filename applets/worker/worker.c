@@ -404,6 +404,8 @@ static void engine_data(struct worker *w, const struct event_engine_data *ev)
 		w->engine.heard_ms = w->step.now_ms;
 	if (c && c->kind == CALL_EVENTS)
 		engine_sync_events(w, ev->body);
+	else if (c && c->kind == CALL_TASK)
+		hook_calls_data(&w->life, c->owner, ev->body);
 	else if (c && c->kind == CALL_PULL)
 		pulls_data(&w->pulls, c->owner, ev->body);
 	else if (c && c->kind == CALL_LOG)

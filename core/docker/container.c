@@ -13,6 +13,7 @@
 #include "model/run.h"
 #include "model/sent.h"
 #include "model/settings.h"
+#include "model/settings.h"
 #include "model/share.h"
 
 /* Shared by all parts of the request; err is the first error. */
@@ -118,6 +119,7 @@ static void put_task_labels(struct create *c)
 
 	for (enum run_id id = 0; id < RUN_IDS && run_is_used(&l); id++)
 		l = run_set(c->a, &l, id, &(struct strings){ NULL, 0 });
+	l = labels_without(c->a, &l, HOOKS_LABEL);	/* its variables may be passwords */
 	l = labels_with(c->a, &l, LABEL_TASK_ID, t->meta.id);
 	l = labels_with(c->a, &l, LABEL_TASK_NAME, c->values.task_name);
 	l = labels_with(c->a, &l, LABEL_NODE_ID, c->values.node->id);

@@ -23,7 +23,7 @@ const char *doing_word(const struct task *t)
 	case ACTIVITY_HELD:
 		return "waiting";
 	case ACTIVITY_ENDED:
-		return "exited";
+		return run->started_at ? "exited" : "created";
 	case ACTIVITY_STOPPED:
 		return run->started_at ? "stopped" : "created";
 	case ACTIVITY_RESTARTING:

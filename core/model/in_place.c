@@ -28,6 +28,7 @@ static const struct field task_run_fields[] = {
 	ROW(task_run, exit_code, "ExitCode", FIELD_I64, ADDED),
 	ROW(task_run, started_at, "StartedAt", FIELD_TIME, ADDED),
 	ROW(task_run, ended_at, "EndedAt", FIELD_TIME, ADDED),
+	ROW(task_run, is_in_hook, "InHook", FIELD_BOOL, ADDED),
 	ROW(task_run, hook_error, "HookError", FIELD_STRING, ADDED),
 	ROW(task_run, fulfilled, "Fulfilled", FIELD_U64, ADDED),
 	{ 0 },
@@ -69,6 +70,6 @@ int in_place_is_well(const struct task *t)
 	const struct task_run *run = t->status.run;
 
 	return t->status.state == TASK_RUNNING &&
-	       (!run || (run->activity == ACTIVITY_UP &&
+	       (!run || (run->activity == ACTIVITY_UP && !run->is_in_hook &&
 			 (run->health == CHECKUP_NONE || run->health == CHECKUP_HEALTHY)));
 }

@@ -205,7 +205,8 @@ int task_has_begun(const struct task *t)
 	const struct container_status *c = t->status.container_status;
 
 	if (t->status.run && (!task_is_dead(t) || in_place_has_ended(t)))
-		return t->status.run->started_at && t->status.run->activity != ACTIVITY_STOPPED;
+		return t->status.run->started_at && t->status.run->activity != ACTIVITY_STOPPED &&
+		       !t->status.run->is_in_hook;
 	if (t->status.state == TASK_STARTING)
 		return c && c->pid;
 	if (t->status.state == TASK_FAILED)

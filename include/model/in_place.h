@@ -42,9 +42,10 @@ struct task_run {
 	int activity; /* enum activity */
 	int health; /* enum checkup */
 	const char *health_output; /* of the last check, while the container is unhealthy */
-	uint64_t restarts; /* counts at each end of the program's own that a start will follow */
+	uint64_t restarts; /* counts each own end that a start will follow, from a user's start */
 	int64_t exit_code; /* of its last end */
 	int64_t started_at, ended_at; /* Unix ns of its last start and end; 0: never */
+	int is_in_hook; /* its post_start has not ended */
 	const char *hook_error; /* of a hook at its last start or stop (hooks.h), or NULL */
 	uint64_t fulfilled; /* serial of the last wish that the node has carried out */
 };

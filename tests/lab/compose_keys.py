@@ -196,8 +196,6 @@ NAMED = {
     "develop",
     "external_links",
     "models",
-    "post_start",
-    "pre_stop",
     "provider",
     "pull_refresh_after",
     "use_api_socket",

@@ -15,6 +15,7 @@
 #include "base/timefmt.h"
 #include "docker/reference.h"
 #include "docker/template.h"
+#include "model/hooks.h"
 #include "model/share.h"
 
 enum {
@@ -465,7 +466,8 @@ int validate_service(struct call *c, const struct service_spec *spec, struct err
 	    (status = check_update(spec->rollback_config, msg)) ||
 	    (status = check_task_room(c, spec, msg)))
 		return status;
-	if (share_check(c->turn->arena, spec, &why) < 0)
+	if (share_check(c->turn->arena, spec, &why) < 0 ||
+	    hooks_check(c->turn->arena, &spec->task_template, &why) < 0)
 		return INVALID(msg, "%s", why.text);
 	return check_endpoint(spec->endpoint_spec, msg);
 }

@@ -36,6 +36,8 @@ void reap_slot(struct service_pass *sc, struct slot *slot);
 
 /* ---- start_order.c ---- */
 
+/* Returns why a new task waits for the hooks of slot 1 (model/hooks.h), or NULL. */
+const char *start_order_hooks(struct pass *turn, const struct task *t);
 /* Return what the service waits for before its first task starts, or before an update of a running
  * service begins; else NULL. In the pass's arena. service may be NULL. start_order_update also sets
  * sc->awaited. */

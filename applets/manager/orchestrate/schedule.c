@@ -188,6 +188,8 @@ static void place_task(struct scheduler *p, const struct task *stored)
 
 	if (!why && !in_place_is_stopped(&t))
 		why = t.is_held && !p->too_early ? p->not_back : p->too_early;
+	if (!why && !in_place_is_stopped(&t))
+		why = start_order_hooks(p->turn, &t);
 	if (!why)
 		why = fixed_address_must_wait(p->turn, &t);
 	if (!why && task_is_attachment(&t))

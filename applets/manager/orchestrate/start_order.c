@@ -2,6 +2,7 @@
  * part of loops.h. */
 #include "applets/manager/orchestrate/loops.h"
 #include "applets/manager/dispatch/assignments.h"
+#include "model/hooks.h"
 
 /* A node that confirms its tasks changes no object, so nothing else would end the wait. */
 #define LOOK_AGAIN_NS (250 * MS_NS)
@@ -100,6 +101,24 @@ const char *start_order_first(struct pass *turn, const struct service *service)
 	if (!service || service->start_after.count == 0 || has_ever_run(turn->state, service))
 		return NULL;
 	return find_missing(turn, service, 0, &id);
+}
+
+const char *start_order_hooks(struct pass *turn, const struct task *t)
+{
+	struct state_tasks it;
+	int has_first = 0;
+
+	if (t->slot <= 1 || !hooks_of_spec(turn->arena, &t->spec).at[HOOK_PRE_START].count)
+		return NULL;
+	for (const struct task *o = state_service_tasks(turn->state, t->service_id, &it); o;
+	     o = state_tasks_next(&it)) {
+		if (o->spec_version != t->spec_version)
+			continue;
+		if (o->status.run && o->status.run->started_at)
+			return NULL;
+		has_first |= o->slot == 1 && task_is_active(o);
+	}
+	return has_first ? "the first replica has not passed pre_start yet" : NULL;
 }
 
 const char *start_order_update(struct service_pass *sc)

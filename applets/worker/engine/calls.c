@@ -81,7 +81,7 @@ void call_cancel_all(struct worker_engine *engine)
 uint64_t call_start_task(struct worker_engine *engine, void *task,
 			 const struct docker_request *request, int is_slow)
 {
-	uint64_t id = call_start(engine, CALL_TASK, task, request, 0);
+	uint64_t id = call_start(engine, CALL_TASK, task, request, request->hijacks);
 
 	call_find(engine, id)->slow = is_slow;
 	is_slow ? engine->slow++ : engine->quick++;

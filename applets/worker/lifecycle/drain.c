@@ -31,7 +31,7 @@ int drain_must_wait(struct task_drain *drain, struct worker_task *t)
 	if (drain->session->leaving || t->unhealthy || task_has_failed(t) || !at ||
 	    !at->networks_attachments.count)
 		return 0;
-	if (!task_must_stop(t) &&
+	if (t->kept.halt && !task_must_stop(t) &&
 	    !(kept_find_wish(t) && data_plane_has_open_task(drain->plane, at->service_id)))
 		return 0;
 	if (!t->stop_ms) {

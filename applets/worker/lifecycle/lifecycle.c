@@ -244,15 +244,6 @@ static void files_go(struct lifecycle *life, struct worker_task *t)
 	}
 }
 
-/* Returns how many of the task's networks the create request contains. Docker 28 ignores the MAC
- * address of a network that is connected later, so it is all of them if the engine permits. */
-static uint32_t networks_at_create(const struct lifecycle *life, const struct worker_task *t)
-{
-	uint32_t count = t->spec->networks_attachments.count;
-
-	return count > 1 && life->engine->versions.highest < API_MANY_NETWORKS ? 1 : count;
-}
-
 /* Returns the mount by which a task such as Traefik expects to reach the swarm, or NULL. */
 static struct mount *find_api_mount(const struct lifecycle *life, const struct task *t)
 {
@@ -352,7 +343,7 @@ static void create_go(struct lifecycle *life, struct worker_task *t)
 	if (life->engine->versions.is_podman)
 		podman_fit(life->step->arena, &task, &node,
 			   life->engine->description.engine.engine_version);
-	task.networks_attachments.count = networks_at_create(life, t);
+	task.networks_attachments.count = task_networks_at_create(life->tasks, t);
 	if (task_must_stop(t))
 		ends_as_asked(life, t);
 	else if (container_create_request(life->step->arena, &task, &node,
@@ -399,7 +390,7 @@ static void create_reply(struct lifecycle *life, struct worker_task *t,
 					*warnings ? " " : "", SLICE_ARGS(json_string(e)));
 	}
 	task_problems_created(life->tasks, t, warnings);
-	t->attached = networks_at_create(life, t);
+	t->attached = task_networks_at_create(life->tasks, t);
 	task_to(life->tasks, t, PHASE_CONNECT);
 }
 
@@ -465,7 +456,8 @@ static void saw_running(struct lifecycle *life, struct worker_task *t, const str
 	if (c->health == HEALTH_UNHEALTHY && !task_must_stop(t) && !t->kept.is_in_place) {
 		t->unhealthy = 1;
 		task_changed(life->tasks, t);
-	} else if (c->health == HEALTH_NONE || c->health == HEALTH_HEALTHY) {
+	} else if ((c->health == HEALTH_NONE || c->health == HEALTH_HEALTHY) &&
+		   !t->kept.run.is_in_hook) {
 		task_observe(life->tasks, t, TASK_RUNNING);
 	}
 	if (!legacy_task_check(life->bridges, t, c))
@@ -627,7 +619,7 @@ static void ready_go(struct lifecycle *life, struct worker_task *t)
 	if (duties_hold_task(life->duties, t) || group_members_hold_task(life->tasks, t))
 		return;
 	task_observe(life->tasks, t, TASK_READY);
-	if (task_desired(t) >= TASK_RUNNING)
+	if (task_desired(t) >= TASK_RUNNING && !hook_calls_begin(life, t, HOOK_PRE_START))
 		task_to(life->tasks, t, PHASE_START);
 }
 
@@ -665,8 +657,11 @@ static void start_reply(struct lifecycle *life, struct worker_task *t,
 static void running_go(struct lifecycle *life, struct worker_task *t)
 {
 	restarts_review_running(life, t);
+	if (hook_calls_begin(life, t, HOOK_POST_START))
+		return;
 	if (task_must_halt(t)) {
-		if (!drain_must_wait(life->drain, t) && !group_members_hold_owner(life->tasks, t))
+		if (!drain_must_wait(life->drain, t) && !group_members_hold_owner(life->tasks, t) &&
+		    !hook_calls_begin(life, t, HOOK_PRE_STOP))
 			task_to(life->tasks, t, PHASE_STOP);
 	} else if (t->check_ms && life->step->now_ms >= t->check_ms) {
 		task_to(life->tasks, t, PHASE_INSPECT);
@@ -779,6 +774,7 @@ const struct wphase_row lifecycle_table[PHASE_COUNT] = {
 	[PHASE_RUNNING] = { running_go, no_reply },
 	[PHASE_REJOIN] = { rejoin_go, rejoin_reply },
 	[PHASE_CHECK] = { check_go, check_reply },
+	[PHASE_HOOK] = { hook_calls_go, hook_calls_reply },
 	[PHASE_STOP] = { stop_go, stop_reply },
 	[PHASE_KEPT] = { restarts_kept_go, no_reply },
 	[PHASE_DEAD] = { dead_go, no_reply },

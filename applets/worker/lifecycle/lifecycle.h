@@ -68,8 +68,6 @@ void ends_finish(struct lifecycle *life, struct worker_task *t, const struct con
 
 /* ---- restarts.c: stops and starts the same container (tasks/kept.h) ---- */
 
-/* Returns the end of a command's output as one line, in the step's arena. */
-const char *restarts_one_line(struct lifecycle *life, struct slice output);
 /* Notes a start since the last inspection, by us or by hand. */
 void restarts_saw_start(struct lifecycle *life, struct worker_task *t, const struct container *c);
 /* Notes the health and the pauses of a running container. */
@@ -84,8 +82,19 @@ void restarts_review_running(struct lifecycle *life, struct worker_task *t);
 int restarts_hold_start(const struct lifecycle *life, const struct worker_task *t);
 /* Runs that phase. A restart passes all phases from PHASE_NETWORK, like the first start. */
 void restarts_kept_go(struct lifecycle *life, struct worker_task *t);
-/* Once in each step: queues the tasks that wait for their time, a session or their owner. */
-void restarts_run(struct lifecycle *life);
+
+/* ---- hook_calls.c: runs a task's hooks ---- */
+
+/* Returns 1 if a hook of that stage is due. The task is then in PHASE_HOOK, and asks again after
+ * the stage's last hook. */
+int hook_calls_begin(struct lifecycle *life, struct worker_task *t, enum hook_stage stage);
+void hook_calls_go(struct lifecycle *life, struct worker_task *t);
+void hook_calls_reply(struct lifecycle *life, struct worker_task *t,
+		      const struct event_engine_reply *ev);
+/* Takes a piece of the hook's output. */
+void hook_calls_data(struct lifecycle *life, struct worker_task *t, struct slice input);
+/* Gives up a hook that keeps the task from stopping. Call it in each step of PHASE_HOOK. */
+void hook_calls_review(struct lifecycle *life, struct worker_task *t);
 
 /* ---- drain.c: lets the connections of a task end before it is stopped ---- */
 

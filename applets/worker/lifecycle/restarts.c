@@ -34,6 +34,8 @@ static int may_start_again(const struct lifecycle *life, const struct worker_tas
 static void note_wish_done(struct lifecycle *life, struct worker_task *t)
 {
 	t->kept.run.fulfilled = t->spec->wish->serial;
+	if (t->kept.hook_wish != t->kept.run.fulfilled)
+		t->kept.hook_error.text[0] = '\0';
 	t->timestamp = life->step->wall_ns;
 	task_changed(life->tasks, t);
 }
@@ -45,21 +47,6 @@ static int is_start_wished(const struct worker_task *t)
 
 /* ---- news from the engine ---- */
 
-const char *restarts_one_line(struct lifecycle *life, struct slice output)
-{
-	enum { OUTPUT_MAX = 160 }; /* leaves room in a struct errmsg */
-
-	if (output.len > OUTPUT_MAX)
-		output = (struct slice){ output.data + output.len - OUTPUT_MAX, OUTPUT_MAX };
-	char *line = arena_str(life->step->arena, output);
-
-	for (char *at = line; *at; at++) {
-		if (*at == '\n' || *at == '\r' || *at == '\t')
-			*at = ' ';
-	}
-	return arena_str(life->step->arena, slice_trim(slice_of(line)));
-}
-
 void restarts_saw_start(struct lifecycle *life, struct worker_task *t, const struct container *c)
 {
 	struct kept *k = &t->kept;
@@ -68,6 +55,10 @@ void restarts_saw_start(struct lifecycle *life, struct worker_task *t, const str
 		return;
 	if (k->run.started_at)
 		group_members_owner_restarted(life->tasks, t);
+	k->hook = (struct hook_progress){ 0 };
+	k->run.is_in_hook =
+		k->is_in_place && (is_start_wished(t) || !k->run.started_at) &&
+		hooks_of_spec(life->step->arena, &t->spec->spec).at[HOOK_POST_START].count;
 	/* As in Docker, a user's start begins the count again. */
 	if (is_start_wished(t) || kept_is_at_rest(t))
 		k->run.restarts = k->forgiven = k->backoff_ms = k->paid_ms = 0;
@@ -103,7 +94,7 @@ void restarts_saw_running(struct lifecycle *life, struct worker_task *t, const s
 		return;
 	k->run.activity = activity;
 	k->run.health = health;
-	errmsg_set(&k->health_output, 0, "%s", restarts_one_line(life, c->check_output));
+	errmsg_set(&k->health_output, 0, "%s", kept_one_line(life->tasks, c->check_output));
 	kept_report(life->tasks, t);
 }
 
@@ -191,6 +182,7 @@ int restarts_keep(struct lifecycle *life, struct worker_task *t, const struct co
 		kept_report(life->tasks, t);
 	}
 	k->halt = END_NONE;
+	k->run.is_in_hook = 0;
 	t->signalled_ms = t->check_ms = t->stop_ms = t->drain_end_ms = 0;
 	task_observe(life->tasks, t, TASK_STARTING);
 	return k->is_in_place || kept_is_waiting(t);
@@ -256,8 +248,10 @@ static void review_resting(struct lifecycle *life, struct worker_task *t)
 		task_observe(life->tasks, t, TASK_READY);
 		note_wish_done(life, t);
 	} else {
-		if (kept_is_at_rest(t))
-			run->activity = ACTIVITY_RESTARTING;
+		if (kept_is_at_rest(t)) {
+			run->activity = t->ran ? ACTIVITY_RESTARTING : ACTIVITY_UP;
+			t->kept.hook_error.text[0] = '\0';
+		}
 		t->kept.due_ms = 0;
 	}
 }
@@ -287,14 +281,4 @@ void restarts_kept_go(struct lifecycle *life, struct worker_task *t)
 		worker_retry_at(life->step, t->kept.due_ms);
 	if (!restarts_hold_start(life, t) && !group_members_hold_task(life->tasks, t))
 		task_to(life->tasks, t, PHASE_NETWORK);
-}
-
-void restarts_run(struct lifecycle *life)
-{
-	for (struct map_entry *e = map_first(&life->tasks->all); e; e = map_next(e)) {
-		struct worker_task *t = e->value;
-
-		if (t->phase == PHASE_KEPT && !kept_is_at_rest(t))
-			task_run(life->tasks, t);
-	}
 }

@@ -38,13 +38,26 @@ static void pump_both_queues(struct lifecycle *life)
 		 effects_room(life->step->fx) >= EFFECTS_MAX / 4);
 }
 
+/* Any event may end these waits: the timer, a session, a wish or an owner's start. */
+static void review_waiting_tasks(struct lifecycle *life)
+{
+	for (struct map_entry *e = map_first(&life->tasks->all); e; e = map_next(e)) {
+		struct worker_task *t = e->value;
+
+		if (t->phase == PHASE_KEPT && !kept_is_at_rest(t))
+			task_run(life->tasks, t);
+		else if (t->phase == PHASE_HOOK && effects_room(life->step->fx) > EFFECTS_MAX / 2)
+			hook_calls_review(life, t);
+	}
+}
+
 void task_pump(struct lifecycle *life)
 {
 	if (life->engine->state != ENGINE_UP)
 		return;
 	pump_both_queues(life);
 	group_members_run(life->tasks);
-	restarts_run(life);
+	review_waiting_tasks(life);
 	pump_both_queues(life);
 }
 

@@ -22,6 +22,8 @@ static void status_of(struct status_reports *status, struct worker_task *t,
 		err = status->engine->why.text;
 	else if (!err && t->state == TASK_RUNNING)
 		err = port_errors_error(status->ports, t, &causes);
+	if (!err && t->kept.hook_error.text[0])
+		err = t->kept.hook_error.text;
 	if (err && !causes)
 		causes = CAUSE_OTHER;
 	if (t->state == TASK_PREPARING && t->is_fetching)

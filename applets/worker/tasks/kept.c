@@ -36,6 +36,21 @@ void kept_halt(struct worker_tasks *tasks, struct worker_task *t, enum end_kind 
 	task_reconsider(tasks, t);
 }
 
+const char *kept_one_line(struct worker_tasks *tasks, struct slice output)
+{
+	enum { OUTPUT_MAX = 160 }; /* leaves room in a struct errmsg */
+
+	if (output.len > OUTPUT_MAX)
+		output = (struct slice){ output.data + output.len - OUTPUT_MAX, OUTPUT_MAX };
+	char *line = arena_str(tasks->step->arena, output);
+
+	for (char *at = line; *at; at++) {
+		if (*at == '\n' || *at == '\r' || *at == '\t')
+			*at = ' ';
+	}
+	return arena_str(tasks->step->arena, slice_trim(slice_of(line)));
+}
+
 static int rank_of_run(const struct task_run *run)
 {
 	if (run->activity != ACTIVITY_UP || !run->started_at)
@@ -87,5 +102,7 @@ struct task_run *kept_tell(struct worker_tasks *tasks, struct worker_task *t)
 	}
 	if (run->health == CHECKUP_UNHEALTHY)
 		run->health_output = t->kept.health_output.text;
+	if (t->kept.hook_error.text[0])
+		run->hook_error = t->kept.hook_error.text;
 	return run;
 }

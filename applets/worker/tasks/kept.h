@@ -4,7 +4,10 @@
 #ifndef SB_APPLETS_WORKER_TASKS_KEPT_H
 #define SB_APPLETS_WORKER_TASKS_KEPT_H
 #include "base/err.h"
-#include "model/in_place.h"
+#include "docker/logmux.h"
+#include "model/hooks.h"
+
+#define HOOK_ID_ENDING "-hook" /* after the task's id, in a pre_start's container */
 
 /* Why a container's last run is over. */
 enum end_kind {
@@ -16,11 +19,40 @@ enum end_kind {
 	END_INTERRUPTED, /* with its engine or host */
 };
 
+/* The engine call that a hook needs next (lifecycle/hook_calls.c). */
+enum hook_step {
+	HOOK_EXEC,
+	HOOK_EXEC_START,
+	HOOK_EXEC_INSPECT,
+	HOOK_CLEAR, /* removes the container of an earlier attempt */
+	HOOK_PULL,
+	HOOK_CREATE,
+	HOOK_CONNECT,
+	HOOK_START,
+	HOOK_WAIT,
+	HOOK_LOGS,
+	HOOK_REMOVE,
+};
+
+struct hook_progress {
+	enum hook_stage stage;
+	uint32_t index; /* among the stage's hooks; beyond them: the stage is over */
+	enum hook_step step;
+	int has_pulled, has_failed;
+	int64_t code;
+	uint64_t end_ms; /* the deadline of pre_stop */
+	char exec[65]; /* the engine's id of the command */
+	char output[ERRMSG_MAX];
+	struct logmux mux;
+};
+
 struct kept {
 	int is_in_place; /* by its spec */
 	int is_given_up; /* the managers replace it, although the node may restart it alone */
 	struct task_run run;
-	struct errmsg health_output;
+	struct errmsg health_output, hook_error;
+	uint64_t hook_wish; /* the serial of the last wish at that error */
+	struct hook_progress hook;
 	enum end_kind end;
 	enum end_kind halt; /* why the node now stops the container, to keep it */
 	int is_watched; /* the engine's events have covered its run since the last inspection */
@@ -46,6 +78,8 @@ int kept_is_waiting(const struct worker_task *t);
 int kept_is_at_rest(const struct worker_task *t);
 /* Stops a running container. It starts again, unless a wish says otherwise. */
 void kept_halt(struct worker_tasks *tasks, struct worker_task *t, enum end_kind why);
+/* Returns the end of a command's output as one line, in the step's arena. */
+const char *kept_one_line(struct worker_tasks *tasks, struct slice output);
 /* Reports a change of `run`. After a burst, bad news waits, so that a crash loop or a flapping
  * check causes twelve reports a minute. While is_report_owed, call it again at each retry. */
 void kept_report(struct worker_tasks *tasks, struct worker_task *t);

@@ -106,7 +106,7 @@ int task_has_failed(const struct worker_task *t)
 
 int task_is_slow(const struct worker_task *t)
 {
-	return t->phase == PHASE_STOP;
+	return t->phase == PHASE_STOP || t->phase == PHASE_HOOK;
 }
 
 int task_desired(const struct worker_task *t)
@@ -123,6 +123,13 @@ int task_must_stop(const struct worker_task *t)
 int task_must_halt(const struct worker_task *t)
 {
 	return t->kept.halt || task_must_stop(t);
+}
+
+uint32_t task_networks_at_create(const struct worker_tasks *tasks, const struct worker_task *t)
+{
+	uint32_t count = t->spec->networks_attachments.count;
+
+	return count > 1 && tasks->engine->versions.highest < API_MANY_NETWORKS ? 1 : count;
 }
 
 int64_t task_grace_ns(const struct worker_task *t)
@@ -200,7 +207,9 @@ void task_take_over_status(struct worker_tasks *tasks, struct worker_task *t,
 		t->message = messages[status->state];
 	if (status->run) {
 		t->kept.run = *status->run;
-		t->kept.run.health_output = NULL;
+		t->kept.run.health_output = t->kept.run.hook_error = NULL;
+		errmsg_set(&t->kept.hook_error, 0, "%s",
+			   status->run->hook_error ? status->run->hook_error : "");
 		errmsg_set(&t->kept.health_output, 0, "%s",
 			   status->run->health_output ? status->run->health_output : "");
 	}

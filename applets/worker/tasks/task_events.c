@@ -102,7 +102,8 @@ void task_event(struct worker_tasks *tasks, const struct docker_event *event)
 	struct worker_task *t = task_get(tasks, event->task);
 
 	if (slice_is(event->action, "create")) {
-		created_late(tasks, event);
+		if (!strstr(arena_str(tasks->step->arena, event->task), HOOK_ID_ENDING))
+			created_late(tasks, event);
 		return;
 	}
 	if (!t || !slice_is(event->container, t->container))

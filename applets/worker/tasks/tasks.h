@@ -36,6 +36,7 @@ enum phase {
 	PHASE_RUNNING, /* runs, healthy or not yet */
 	PHASE_REJOIN, /* runs, and waits to be connected to a network again (bridges/legacy.c) */
 	PHASE_CHECK, /* runs, with a health check in progress: only on Podman */
+	PHASE_HOOK, /* before its start, after it, or before its stop (model/hooks.h) */
 	PHASE_STOP,
 	PHASE_KEPT, /* does not run, and may start later (kept.h) */
 	PHASE_DEAD, /* ended; the container may be kept as history */
@@ -155,6 +156,9 @@ int task_desired(const struct worker_task *t);
 int task_must_stop(const struct worker_task *t);
 /* Returns 1 if it must stop, for good or for a while. */
 int task_must_halt(const struct worker_task *t);
+/* Returns how many of the task's networks the create request contains. Docker 28 ignores the MAC
+ * address of a network that is connected later, so it is all of them if the engine permits. */
+uint32_t task_networks_at_create(const struct worker_tasks *tasks, const struct worker_task *t);
 /* Returns the time between the stop signal and the kill; -1 if only the engine knows it. */
 int64_t task_grace_ns(const struct worker_task *t);
 /* Returns 1 if the task must stop because a namespace of its container has ended. */

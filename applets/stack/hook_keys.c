@@ -1,0 +1,51 @@
+/* Loads a service's pre_start, post_start and pre_stop (model/hooks.h). See private.h. */
+#include "applets/spec/environment.h"
+#include "applets/stack/private.h"
+#include "model/hooks.h"
+
+/* A name without a value gets the caller's value, if there is one. */
+static int load_hook_environment(struct loader *l, const struct yaml *value, void *to)
+{
+	struct map pairs;
+
+	map_init(&pairs);
+	int err = value_pairs(l, value, &pairs);
+
+	for (struct map_entry *e = map_first(&pairs); e && err == 0; e = map_next(e)) {
+		const char *text =
+			e->value ? e->value : files_variable(l, arena_str(l->arena, e->key));
+
+		if (text)
+			load_string(l, to, environment_join(l->arena, e->key, slice_of(text)));
+	}
+	map_done(&pairs);
+	return err;
+}
+
+enum { PRE_START_KEYS = 2 }; /* the first rows */
+
+static const struct key hook_keys[] = {
+	{ "image", value_text, offsetof(struct hook, image), KEY_LOAD },
+	{ "per_replica", value_bool, offsetof(struct hook, per_replica), KEY_LOAD },
+	{ "command", value_command, offsetof(struct hook, cmd), KEY_LOAD },
+	{ "environment", load_hook_environment, offsetof(struct hook, env), KEY_LOAD },
+	{ "privileged", value_bool, offsetof(struct hook, privileged), KEY_LOAD },
+	{ "user", value_text, offsetof(struct hook, user), KEY_LOAD },
+	{ "working_dir", value_text, offsetof(struct hook, working_dir), KEY_LOAD },
+	{ NULL },
+};
+
+int hook_keys_load(struct loader *l, const struct yaml *value, void *to)
+{
+	int is_pre_start = slice_is(value->key, "pre_start");
+	int err = load_check_list(l, value);
+
+	for (const struct yaml *item = value->first; item && err == 0; item = item->next) {
+		struct hook *h = load_item(l, to, sizeof(*h));
+
+		err = load_map(l, item, is_pre_start ? hook_keys : hook_keys + PRE_START_KEYS, h);
+		if (err == 0 && !h->cmd.count && !h->image)
+			err = load_fail(l, item, "needs \"command\"");
+	}
+	return err;
+}

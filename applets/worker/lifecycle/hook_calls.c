@@ -1,0 +1,372 @@
+/* Runs a task's hooks (model/hooks.h), one engine call at a time. See lifecycle.h.
+ *
+ * A hook runs again if the daemon or the engine ends in the middle of it. A pre_start's container
+ * has the label of a task that no manager assigns, so the node then removes it like any other. */
+#include <stdio.h>
+#include <string.h>
+#include "applets/worker/lifecycle/lifecycle.h"
+#include "base/timefmt.h"
+#include "model/run.h"
+#include "model/settings.h"
+#include "model/share.h"
+
+enum {
+	ANSWER_MS = 30000,
+	LOOK_AGAIN_MS = 50, /* the engine notes a command's end after its output has ended */
+	/* A pre_stop that hangs must not block a drain. A longer grace period extends this. */
+	PRE_STOP_MAX_MS = 60000,
+	CANNOT_RUN_EXIT = 125, /* as from `docker run` */
+};
+
+/* Returns the hook that is due, or NULL. Skips those that another replica runs. */
+static const struct hook *find_due_hook(struct lifecycle *life, struct worker_task *t)
+{
+	struct hook_progress *p = &t->kept.hook;
+	const struct list all = hooks_of_spec(life->step->arena, &t->spec->spec).at[p->stage];
+
+	for (; p->index < all.count; p->index++) {
+		const struct hook *h = LIST_AT(&all, struct hook, p->index);
+
+		if (p->stage != HOOK_PRE_START || h->per_replica || t->spec->slot <= 1)
+			return h;
+	}
+	return NULL;
+}
+
+static int begin_hook(struct lifecycle *life, struct worker_task *t)
+{
+	struct hook_progress *p = &t->kept.hook;
+
+	if (!find_due_hook(life, t))
+		return 0;
+	p->step = p->stage == HOOK_PRE_START ? HOOK_CLEAR : HOOK_EXEC;
+	p->has_pulled = p->has_failed = 0;
+	p->output[0] = '\0';
+	logmux_init(&p->mux, 0);
+	task_to(life->tasks, t, PHASE_HOOK);
+	return 1;
+}
+
+static int is_stage_wanted(const struct worker_task *t, enum hook_stage stage)
+{
+	const struct task_wish *wish = kept_find_wish(t);
+	int is_stopped = task_must_stop(t) || (wish && wish->kind == WISH_STOP);
+
+	if (stage == HOOK_PRE_STOP)
+		return (is_stopped || wish) && t->kept.run.activity == ACTIVITY_UP;
+	if (stage == HOOK_POST_START)
+		return t->kept.run.is_in_hook && !task_must_halt(t) &&
+		       !(wish && wish->kind != WISH_START);
+	return !is_stopped && (!t->ran || (wish && wish->kind == WISH_START)) &&
+	       !settings_of_container(t->spec->spec.container_spec).is_one_off;
+}
+
+int hook_calls_begin(struct lifecycle *life, struct worker_task *t, enum hook_stage stage)
+{
+	struct hook_progress *p = &t->kept.hook;
+
+	if (!t->kept.is_in_place || !is_stage_wanted(t, stage))
+		return 0;
+	if (p->stage != stage) {
+		int64_t grace_ms = task_grace_ns(t) / MS_NS;
+
+		*p = (struct hook_progress){ .stage = stage };
+		p->end_ms = life->step->now_ms +
+			    (uint64_t)(grace_ms > PRE_STOP_MAX_MS ? grace_ms : PRE_STOP_MAX_MS);
+	}
+	return begin_hook(life, t);
+}
+
+/* Continues with the next hook, or with the task. */
+static void finish_hook(struct lifecycle *life, struct worker_task *t)
+{
+	struct hook_progress *p = &t->kept.hook;
+
+	p->index = p->has_failed ? UINT32_MAX : p->index + 1;
+	if (begin_hook(life, t))
+		return;
+	if (p->stage == HOOK_PRE_START && p->has_failed)
+		p->index = 0; /* for the next start */
+	t->kept.run.is_in_hook = 0;
+	if (p->stage == HOOK_POST_START || p->has_failed)
+		task_changed(life->tasks, t);
+	task_to(life->tasks, t, p->stage == HOOK_PRE_START ? PHASE_KEPT : PHASE_INSPECT);
+}
+
+static void leave_hook(struct lifecycle *life, struct worker_task *t)
+{
+	if (t->kept.hook.stage == HOOK_PRE_START)
+		t->kept.hook.step = HOOK_REMOVE;
+	else
+		finish_hook(life, t);
+}
+
+/* Only a pre_start's failure changes what happens to the container. */
+static void fail_hook(struct lifecycle *life, struct worker_task *t, int64_t code, const char *why)
+{
+	struct kept *k = &t->kept;
+
+	errmsg_set(&k->hook_error, 0, "hook exited with status %lld (%s[%u])%s%s", (long long)code,
+		   hooks_stage_names[k->hook.stage], k->hook.index, *why ? ": " : "", why);
+	effects_log(life->step->fx, LOG_WARNING, "task %s: %s[%u] has failed with status %lld",
+		    t->id, hooks_stage_names[k->hook.stage], k->hook.index, (long long)code);
+	k->hook_wish = t->spec->wish ? t->spec->wish->serial : 0;
+	k->hook.has_failed = 1;
+	if (k->hook.stage == HOOK_PRE_START) {
+		k->run.activity = ACTIVITY_ENDED;
+		k->run.exit_code = code;
+		k->run.fulfilled = k->hook_wish;
+	}
+	leave_hook(life, t);
+}
+
+/* ---- requests ---- */
+
+/* Returns the task that a pre_start's container is made from. */
+static struct task task_of_hook(struct lifecycle *life, struct worker_task *t, const struct hook *h)
+{
+	struct arena *a = life->step->arena;
+	const struct container_spec *own = t->spec->spec.container_spec;
+	struct container_spec *c = arena_new(a, sizeof(*c));
+	const char *pushed = t->image_id[0] ? t->image_id : task_image_id(t->spec);
+	struct task task = *t->spec;
+	const struct task *owner = group_members_addressee(life->tasks, t->spec);
+	struct share *shares = arena_array(a, 2, sizeof(*shares));
+
+	*c = (struct container_spec){ .image = pushed ? pushed : own->image,
+				      .args = h->cmd,
+				      .env = own->env,
+				      .user = h->user,
+				      .dir = h->working_dir,
+				      .hosts = own->hosts,
+				      .dns_config = own->dns_config };
+	if (h->image)
+		c->image = h->image;
+	for (uint32_t i = 0; i < h->env.count; i++)
+		c->env = strings_with(a, &c->env, h->env.items[i]);
+	if (h->privileged)
+		c->labels = labels_with(a, &c->labels, RUN_PREFIX "privileged", "true");
+	shares[0] = (struct share){ SHARE_VOLUMES, t->container, 0 };
+	shares[1] = (struct share){ SHARE_NETWORK,
+				    task_get(life->tasks, slice_of(owner->meta.id))->container, 0 };
+	task.shares = (struct list){ shares, owner == t->spec ? 1 : 2 };
+	task.meta.id = arena_printf(a, "%s" HOOK_ID_ENDING, t->id);
+	task.spec.container_spec = c;
+	task.spec.resources = NULL;
+	task.ports.count = 0;
+	return task;
+}
+
+static int create_hook_request(struct lifecycle *life, struct worker_task *t, struct task *task,
+			       struct docker_request *out, struct errmsg *msg)
+{
+	const struct template_node node = task_template_node(life->engine);
+	struct network_attachment *n = task->networks_attachments.items;
+
+	for (uint32_t i = 0; i < task->networks_attachments.count; i++) {
+		const struct task_bridge *b = bridge_get(life->bridges, slice_of(n[i].network.id));
+
+		if (b && !n[i].is_local)
+			bridge_describe(t, &n[i], b);
+	}
+	host_networks_complete(life->bridges, t);
+	resolver_hide_names(life->bridges, task);
+	t->attached = task->networks_attachments.count = task_networks_at_create(life->tasks, t);
+	return container_create_request(life->step->arena, task, &node,
+					life->step->config.files_dir, out, msg);
+}
+
+static struct docker_request exec_hook_request(struct arena *a, const struct worker_task *t,
+					       const struct hook *h)
+{
+	struct docker_request r =
+		docker_request(a, "POST", ANSWER_MS, "/containers/%s/exec", t->container);
+	struct json_writer w;
+	struct buf b;
+
+	buf_init(&b, DOCKER_BODY_MAX);
+	json_begin(&w, &b);
+	model_encode(&w, &hook_table, MODEL_API, h);
+	struct slice members = buf_slice(&b);
+
+	(void)slice_cut(&members, '{');
+	r.body = slice_of(arena_printf(a, "{\"AttachStdout\":true,\"AttachStderr\":true,%.*s",
+				       SLICE_ARGS(members)));
+	buf_wipe(&b);
+	return r;
+}
+
+/* The service's login goes to no other registry or account than that of its own image. */
+static const char *login_for_image(const struct task *t, const char *image)
+{
+	size_t n = strcspn(image, "/");
+
+	return strncmp(image, t->spec.container_spec->image, n + 1) == 0 ? t->registry_auth : NULL;
+}
+
+void hook_calls_go(struct lifecycle *life, struct worker_task *t)
+{
+	static const struct session_logs tail = { .stdout_too = 1, .stderr_too = 1, .tail = "1" };
+	struct arena *a = life->step->arena;
+	const struct hook *h = find_due_hook(life, t);
+	struct task task = task_of_hook(life, t, h);
+	const char *name = task_name(a, &task), *image = task.spec.container_spec->image;
+	struct network_attachment n;
+	struct docker_request r;
+	struct errmsg msg;
+
+	switch (t->kept.hook.step) {
+	case HOOK_EXEC:
+		r = exec_hook_request(a, t, h);
+		break;
+	case HOOK_EXEC_START:
+		r = docker_request(a, "POST", 0, "/exec/%s/start", t->kept.hook.exec);
+		r.body = SLICE("{}");
+		r.hijacks = 1;
+		break;
+	case HOOK_EXEC_INSPECT:
+		r = docker_request(a, "GET", ANSWER_MS, "/exec/%s/json", t->kept.hook.exec);
+		break;
+	case HOOK_CLEAR:
+	case HOOK_REMOVE:
+		r = container_remove_request(a, name);
+		break;
+	case HOOK_PULL:
+		r = image_pull_request(a, image, login_for_image(t->spec, image));
+		break;
+	case HOOK_CREATE:
+		if (create_hook_request(life, t, &task, &r, &msg) == 0)
+			break;
+		fail_hook(life, t, CANNOT_RUN_EXIT, msg.text);
+		task_run(life->tasks, t);
+		return;
+	case HOOK_CONNECT:
+		n = resolver_attachment(life->bridges, t->spec, t->attached++);
+		r = container_connect_request(a, name, &n);
+		break;
+	case HOOK_START:
+		task_observe(life->tasks, t, TASK_STARTING);
+		r = container_start_request(a, name);
+		break;
+	case HOOK_WAIT:
+		r = docker_request(a, "POST", 0, "/containers/%s/wait", name);
+		break;
+	case HOOK_LOGS:
+		r = container_logs_request(a, name, &tail);
+		break;
+	}
+	t->call = call_start_task(life->engine, t, &r, task_is_slow(t));
+}
+
+/* ---- answers ---- */
+
+void hook_calls_data(struct lifecycle *life, struct worker_task *t, struct slice input)
+{
+	struct hook_progress *p = &t->kept.hook;
+	enum logmux_stream stream;
+	struct slice piece;
+
+	while (logmux_next(&p->mux, &input, &stream, &piece) > 0) {
+		if (p->step == HOOK_LOGS)
+			(void)slice_cut(&piece, ' '); /* the time */
+		const char *all =
+			arena_printf(life->step->arena, "%s %.*s", p->output, SLICE_ARGS(piece));
+
+		snprintf(p->output, sizeof(p->output), "%s",
+			 kept_one_line(life->tasks, slice_of(all)));
+	}
+}
+
+static void take_hook_answer(struct lifecycle *life, struct worker_task *t, struct slice body)
+{
+	struct hook_progress *p = &t->kept.hook;
+	const struct json *root = NULL;
+
+	(void)json_parse(life->step->arena, body, &root, NULL); /* most answers have none */
+	switch (p->step) {
+	case HOOK_EXEC:
+		snprintf(p->exec, sizeof(p->exec), "%s", json_text(life->step->arena, root, "Id"));
+		p->step = HOOK_EXEC_START;
+		break;
+	case HOOK_EXEC_START:
+		p->step = HOOK_EXEC_INSPECT;
+		break;
+	case HOOK_EXEC_INSPECT:
+		if (json_is_true(json_get(root, "Running")) ||
+		    json_to_i64(json_get(root, "ExitCode"), &p->code) < 0)
+			t->retry_ms = life->step->now_ms + LOOK_AGAIN_MS;
+		else if (p->code)
+			fail_hook(life, t, p->code, p->output);
+		else
+			finish_hook(life, t);
+		break;
+	case HOOK_CLEAR:
+	case HOOK_PULL:
+		p->step = HOOK_CREATE;
+		break;
+	case HOOK_CREATE:
+	case HOOK_CONNECT:
+		p->step = t->attached < t->spec->networks_attachments.count ? HOOK_CONNECT :
+									      HOOK_START;
+		break;
+	case HOOK_START:
+		bridge_started(life->bridges, t->spec);
+		p->step = HOOK_WAIT;
+		break;
+	case HOOK_WAIT:
+		if (json_to_i64(json_get(root, "StatusCode"), &p->code) < 0)
+			p->code = CANNOT_RUN_EXIT;
+		p->step = p->code ? HOOK_LOGS : HOOK_REMOVE;
+		break;
+	case HOOK_LOGS:
+		hook_calls_data(life, t, body);
+		fail_hook(life, t, p->code, p->output);
+		break;
+	case HOOK_REMOVE:
+		finish_hook(life, t);
+		break;
+	}
+}
+
+void hook_calls_reply(struct lifecycle *life, struct worker_task *t,
+		      const struct event_engine_reply *ev)
+{
+	struct hook_progress *p = &t->kept.hook;
+
+	if (p->step == HOOK_CLEAR && ev->status == 409) { /* it is being removed */
+		t->retry_ms = life->step->now_ms + LOOK_AGAIN_MS;
+	} else if (ev->status < 300 || p->step == HOOK_CLEAR || p->step >= HOOK_LOGS) {
+		take_hook_answer(life, t, ev->body);
+	} else if (p->step == HOOK_CREATE && ev->status == 404 && !p->has_pulled) {
+		p->has_pulled = 1;
+		p->step = HOOK_PULL;
+	} else if (p->stage == HOOK_PRE_STOP && (ev->status == 404 || ev->status == 409)) {
+		finish_hook(life, t); /* the container has ended */
+	} else {
+		fail_hook(life, t, CANNOT_RUN_EXIT,
+			  docker_error(life->step->arena, ev->status, ev->body));
+	}
+	task_run(life->tasks, t);
+}
+
+void hook_calls_review(struct lifecycle *life, struct worker_task *t)
+{
+	struct hook_progress *p = &t->kept.hook;
+
+	if (p->stage == HOOK_PRE_STOP && life->step->now_ms < p->end_ms) {
+		worker_retry_at(life->step, p->end_ms);
+		return;
+	}
+	/* The engine would carry out a cancelled create after the removal. */
+	if (p->stage != HOOK_PRE_STOP &&
+	    (is_stage_wanted(t, p->stage) || p->step == HOOK_CREATE || p->step == HOOK_REMOVE))
+		return;
+	call_cancel(life->engine, t->call);
+	t->call = 0;
+	p->has_failed = 1;
+	if (p->stage == HOOK_PRE_STOP)
+		fail_hook(life, t, CANNOT_RUN_EXIT, "it takes too long: raise stop_grace_period");
+	else
+		leave_hook(life, t);
+	task_run(life->tasks, t);
+}

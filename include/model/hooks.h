@@ -1,0 +1,38 @@
+/* hooks.h - commands that run when a user starts or stops a container: Compose's pre_start,
+ * post_start and pre_stop. Pure.
+ *
+ * HOOKS_LABEL has them as JSON, for tasks that restart in place. As in Compose, no hook runs when
+ * the node restarts a container by itself. */
+#ifndef SB_MODEL_HOOKS_H
+#define SB_MODEL_HOOKS_H
+#include "model/task.h"
+
+enum hook_stage {
+	HOOK_PRE_START, /* in a container of its own, with the task's mounts and addresses */
+	HOOK_POST_START, /* in the task's container, like the next */
+	HOOK_PRE_STOP,
+	HOOK_STAGES,
+};
+
+struct hook {
+	struct strings cmd, env;
+	const char *user, *working_dir;
+	int privileged;
+	/* Only for HOOK_PRE_START: */
+	const char *image; /* NULL: the task's */
+	int per_replica; /* 0: only for slot 1, or for each task of a global service */
+};
+
+struct hooks {
+	struct list at[HOOK_STAGES]; /* struct hook, in their order */
+};
+
+/* hook_table has the keys of the engine's POST /containers/{id}/exec. */
+extern const struct table hook_table, hooks_table;
+extern const char *const hooks_stage_names[HOOK_STAGES];
+
+/* Returns the spec's hooks, in a; none for an invalid label. */
+struct hooks hooks_of_spec(struct arena *a, const struct task_spec *spec);
+/* Checks the spec's label. 0, or ERR_INVALID with msg. */
+int hooks_check(struct arena *a, const struct task_spec *spec, struct errmsg *msg);
+#endif
