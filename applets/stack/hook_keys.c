@@ -32,7 +32,7 @@ static const struct key hook_keys[] = {
 	{ "privileged", value_bool, offsetof(struct hook, privileged), KEY_LOAD },
 	{ "user", value_text, offsetof(struct hook, user), KEY_LOAD },
 	{ "working_dir", value_text, offsetof(struct hook, working_dir), KEY_LOAD },
-	{ NULL },
+	{ 0 },
 };
 
 int hook_keys_load(struct loader *l, const struct yaml *value, void *to)

@@ -3,13 +3,15 @@
 #include <string.h>
 #include "shares.h"
 
+enum { KILLED_EXIT = 137 };
+
 static void act_on_container(struct host *host, struct container *c, const char *what)
 {
 	if (strcmp(what, "crashes") == 0) {
 		engine_ended(host, c, 1);
-	} else if (strcmp(what, "stopped") == 0) {
+	} else if (strcmp(what, "stopped") == 0 || strcmp(what, "killed") == 0) {
 		engine_event(host, c, "kill");
-		engine_ended(host, c, 0);
+		engine_ended(host, c, strcmp(what, "killed") == 0 ? KILLED_EXIT : 0);
 	} else if (strcmp(what, "started") == 0) {
 		engine_started(host, c);
 		engine_event(host, c, "start");

@@ -4,7 +4,7 @@
 #define SB_TESTS_SIM_CONTAINER_STEPS_H
 #include "scenario.h"
 
-/* args: the task, as "web.1", and "stopped", "started", "restarted", "healthy" or "unhealthy". */
+/* args: the task, and "killed", "stopped", "started", "restarted", "healthy" or "unhealthy". */
 void container_steps_act(struct scenario *s, char *const *args);
 /* args: the task. Its program exits with 1. */
 void container_steps_crash(struct scenario *s, char *const *args);

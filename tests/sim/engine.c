@@ -410,7 +410,7 @@ void engine_flow_sim(struct host *host, const struct effect_engine_flow *x)
 
 static int changes_something(const struct ecall *c)
 {
-	return !c->hangs && !slice_is(c->request.method, "GET");
+	return !c->hangs && !c->streaming && !slice_is(c->request.method, "GET");
 }
 
 /* The process no longer waits for its calls. The engine carries out some of them. */

@@ -197,7 +197,7 @@ static struct docker_request exec_hook_request(struct arena *a, const struct wor
 }
 
 /* The service's login goes to no other registry or account than that of its own image. */
-static const char *login_for_image(const struct task *t, const char *image)
+static const char *login_for_hook(const struct task *t, const char *image)
 {
 	size_t n = strcspn(image, "/");
 
@@ -232,7 +232,7 @@ void hook_calls_go(struct lifecycle *life, struct worker_task *t)
 		r = container_remove_request(a, name);
 		break;
 	case HOOK_PULL:
-		r = image_pull_request(a, image, login_for_image(t->spec, image));
+		r = image_pull_request(a, image, login_for_hook(t->spec, image));
 		break;
 	case HOOK_CREATE:
 		if (create_hook_request(life, t, &task, &r, &msg) == 0)

@@ -228,17 +228,29 @@ int restarts_hold_start(const struct lifecycle *life, const struct worker_task *
 	       (t->kept.run.activity == ACTIVITY_HELD && t->spec->is_held && life->session->is_up);
 }
 
+/* When Docker starts, it forgets a stop by hand, except for `unless-stopped`. */
+static int returns_with_engine(const struct lifecycle *life, const struct worker_task *t)
+{
+	const struct restart_policy *p = t->spec->spec.restart_policy;
+	const struct task_run *run = &t->kept.run;
+
+	if (run->activity != ACTIVITY_STOPPED || in_place_is_stopped(t->spec) ||
+	    run->ended_at >= life->engine->since_ns)
+		return 0;
+	if (p && p->condition == RESTART_ON_FAILURE)
+		return run->exit_code && (!p->max_attempts || run->restarts < p->max_attempts);
+	return settings_of_kept(t).restarts_always;
+}
+
 /* Applies the users' wishes to a container that does not run. */
 static void review_resting(struct lifecycle *life, struct worker_task *t)
 {
 	struct task_run *run = &t->kept.run;
 
 	if (!kept_find_wish(t)) {
-		if (run->activity == ACTIVITY_STOPPED && !in_place_is_stopped(t->spec) &&
-		    run->ended_at < life->engine->since_ns && settings_of_kept(t).restarts_always)
-			run->activity = ACTIVITY_HELD;
-		else
+		if (!returns_with_engine(life, t))
 			return;
+		run->activity = ACTIVITY_HELD;
 		task_changed(life->tasks, t);
 	} else if (in_place_is_stopped(t->spec) || (t->ran && settings_of_kept(t).is_one_off)) {
 		if (run->activity != ACTIVITY_ENDED) {

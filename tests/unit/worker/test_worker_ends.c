@@ -1,0 +1,69 @@
+/* Tells a program's own end from an end with its engine or host, by the engine's answer. */
+#include "applets/worker/lifecycle/lifecycle.h"
+#include "unit.h"
+
+#define BEFORE "1970-01-01T00:00:20Z" /* the engine starts at second 30 */
+#define AFTER  "1970-01-01T00:00:40.5Z"
+#define NEVER  "0001-01-01T00:00:00Z"
+
+static enum end_kind judge_end(struct kept kept, const char *finished, int code, const char *more)
+{
+	static struct worker_engine engine = { .since_ns = INT64_C(30000000000) };
+	struct step_context step = { 0 };
+	const struct lifecycle life = { .step = &step, .engine = &engine };
+	const struct worker_task t = { .kept = kept };
+	enum end_kind end = END_NONE;
+	struct container c;
+	struct arena a;
+
+	arena_init(&a);
+	const char *answer =
+		arena_printf(&a,
+			     "{\"Id\":\"c\",\"State\":{\"Status\":\"exited\",\"ExitCode\":%d,%s"
+			     "\"StartedAt\":\"1970-01-01T00:00:10Z\",\"FinishedAt\":\"%s\"}}",
+			     code, more, finished);
+
+	if (container_parse(&a, slice_of(answer), &c, NULL) == 0)
+		end = ends_judge(&life, &t, &c);
+	arena_done(&a);
+	return end;
+}
+
+TEST(an_unseen_end_before_the_engines_start_is_an_interruption)
+{
+	const struct kept unseen = { .is_in_place = 1, .is_signalled = 1 };
+
+	CHECK_INT(judge_end(unseen, BEFORE, 0, ""), END_INTERRUPTED);
+	CHECK_INT(judge_end(unseen, BEFORE, 1, ""), END_INTERRUPTED);
+	CHECK_INT(judge_end(unseen, NEVER, 0, ""), END_INTERRUPTED);
+	CHECK_INT(judge_end(unseen, AFTER, 255, ""), END_INTERRUPTED);
+	CHECK_INT(judge_end(unseen, AFTER, 137, ""), END_INTERRUPTED);
+}
+
+TEST(a_job_that_ends_while_only_the_daemon_is_away_has_ended_by_itself)
+{
+	const struct kept unseen = { 0 };
+
+	CHECK_INT(judge_end(unseen, AFTER, 0, ""), END_OWN);
+	CHECK_INT(judge_end(unseen, AFTER, 1, ""), END_OWN);
+	CHECK_INT(judge_end(unseen, AFTER, 137, "\"OOMKilled\":true,"), END_OWN);
+}
+
+TEST(a_seen_end_is_the_programs_own_with_any_status)
+{
+	const struct kept seen = { .is_in_place = 1, .is_watched = 1 };
+
+	CHECK_INT(judge_end(seen, AFTER, 255, ""), END_OWN);
+	CHECK_INT(judge_end(seen, BEFORE, 137, ""), END_OWN);
+}
+
+TEST(a_stop_by_hand_holds_only_for_a_task_that_restarts_in_place)
+{
+	struct kept seen = { .is_in_place = 1, .is_watched = 1 };
+
+	CHECK_INT(judge_end(seen, AFTER, 0, "\"StoppedByUser\":true,"), END_BY_HAND);
+	seen.is_signalled = 1;
+	CHECK_INT(judge_end(seen, AFTER, 137, ""), END_BY_HAND);
+	seen.is_in_place = 0;
+	CHECK_INT(judge_end(seen, AFTER, 137, ""), END_OWN);
+}
