@@ -245,6 +245,8 @@ void hook_calls_go(struct lifecycle *life, struct worker_task *t)
 		r = container_connect_request(a, name, &n);
 		break;
 	case HOOK_START:
+		t->err.text[0] = '\0'; /* of its last end; clients would take it for this start's */
+		task_changed(life->tasks, t);
 		task_observe(life->tasks, t, TASK_STARTING);
 		r = container_start_request(a, name);
 		break;
