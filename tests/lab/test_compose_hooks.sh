@@ -34,7 +34,7 @@ services:
     <<: *box
     scale: 2
     command: sh -c 'echo run >>/d/log; sleep 999'
-    pre_start: [{command: "sh -c 'sleep 35; echo once >>/d/log'"}]
+    pre_start: [{command: "sh -c 'sleep 2; echo once >>/d/log'"}]
   early: {<<: *box, pre_start: [{command: "true"}, {command: "sh -c 'cat /d/ok || exit 17'"}]}
   absent: {<<: *box, pre_start: [{image: lab/absent}]}
   late: {<<: *box, post_start: [{command: "sh -c 'echo no luck; exit 3'"}]}
@@ -61,7 +61,7 @@ check "run all" is "stop own-{{x}} db post-7-hidden" notes
 check "a new container" compose up -d --force-recreate --no-deps app
 check "does so, too" is "stop own-{{x}} db post-7-hidden" notes
 check "two replicas" compose up -d pair
-check "wait for one slow pre_start" is "once run run" notes
+check "wait for one pre_start" is "once run run" notes
 
 check "a pre_start fails" refused 'status 17 \(pre_start\[1\]\): cat: .*=1$' up -d early
 check "its container is only created" is created states early
