@@ -57,7 +57,7 @@ static void capture_pass(struct capture *c, enum scan_kind kind, int freezes)
 	job_state.is_frozen = 0;
 	if (freezes)
 		c->pause->thaw();
-	c->is_same = slice_equal(c->last, buf_slice(&c->scan.out));
+	c->is_same = manifest_equal(c->last, buf_slice(&c->scan.out));
 	outline_done(&base);
 	c->scan.base = NULL;
 	buf_done(&newest);
@@ -110,8 +110,6 @@ static int catch_up(struct capture *c, enum scan_kind kind)
 
 	for (int i = 0; i < RUNNING_PASSES_MAX; i++) {
 		capture_pass(c, i ? SCAN_ALL : kind, 0);
-		if (c->last.len == MANIFEST_HEAD)	/* the last copy is better than that */
-			job_fail(ERR_IO, "the volume does not exist");
 		blocks_sync();
 		if (!c->pause->freeze || (c->is_same && !c->scan.is_unsettled))
 			return 1;
@@ -122,18 +120,28 @@ static int catch_up(struct capture *c, enum scan_kind kind)
 	return 0;
 }
 
-struct slice capture_with(struct slice old_manifest, const struct capture_pause *pause)
+const char **capture_roots(void)
 {
 	const struct strings *names = &job_state.order.what->volumes;
-	struct capture c = { .pause = pause, .last = old_manifest };
+	const char **roots = arena_array(&job_state.arena, names->count, sizeof(*roots));
+	int has_any = 0;
+
+	for (uint32_t i = 0; i < names->count; i++) {
+		roots[i] = job_volume(names->items[i])->root;
+		has_any |= roots[i] != NULL;
+		if (roots[i])
+			unpack_mark(roots[i]);
+	}
+	if (!has_any)	/* the last copy is better than that */
+		job_fail(ERR_IO, "the volume does not exist");
+	return roots;
+}
+
+struct slice capture_with(struct slice old_manifest, const struct capture_pause *pause)
+{
+	struct capture c = { .pause = pause, .roots = capture_roots(), .last = old_manifest };
 	uint32_t doubts = 0;
 
-	c.roots = arena_array(&job_state.arena, names->count, sizeof(*c.roots));
-	for (uint32_t i = 0; i < names->count; i++) {
-		c.roots[i] = job_volume(names->items[i])->root;
-		if (c.roots[i])
-			unpack_mark(c.roots[i]);
-	}
 	refuse_without_room(&c);
 	for (int i = 0; !catch_up(&c, i ? SCAN_ALL : SCAN_FIRST); i++) {
 		int is_short = i < SHORT_FREEZES_MAX && doubts <= FEW_DOUBTS;

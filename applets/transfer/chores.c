@@ -11,10 +11,8 @@
 #include "model/volume.h"
 
 /* The name becomes a part of a request's path. */
-static const char *name_of_chore(void)
+static const char *check_chore_name(const char *name)
 {
-	const char *name = job_state.order.what->volumes.items[0];
-
 	if (!volume_name_is_valid(name) && !volume_name_is_anonymous(name))
 		job_fail(ERR_INVALID, "%s: invalid name", name);
 	return name;
@@ -83,19 +81,18 @@ void chores_check(void)
 	}
 }
 
-void chores_create(void)
+void chores_create(const char *name, const struct labels *labels)
 {
-	const char *name = name_of_chore();
 	struct json_writer writer;
 	struct buf body;
 
-	if (job_ask("/volumes/%s", name, 0))
+	if (job_ask("/volumes/%s", check_chore_name(name), 0))
 		return;
 	buf_init(&body, DOCKER_BODY_MAX);
 	json_begin(&writer, &body);
 	json_open_object(&writer);
 	json_put_str(&writer, "Name", name);
-	model_write_labels(&writer, "Labels", &job_state.order.what->labels);
+	model_write_labels(&writer, "Labels", labels);
 	json_close_object(&writer);
 	job_tell("POST", "/volumes/create", buf_slice(&body));
 	buf_done(&body);
@@ -137,10 +134,10 @@ void chores_empty(const char *name, const char *root)
 
 void chores_clear(void)
 {
-	const char *name = name_of_chore();
+	const char *name = check_chore_name(job_state.order.what->volumes.items[0]);
 	struct errmsg why;
 
-	chores_create();
+	chores_create(name, &job_state.order.what->labels);
 	job_find_volumes();
 	rights_restore();
 	const struct job_volume *v = job_state.volumes;
@@ -168,22 +165,23 @@ static int is_ended_task(const struct json *container)
 
 void chores_remove(void)
 {
-	const char *name = name_of_chore();
+	const char *name = check_chore_name(job_state.order.what->volumes.items[0]);
 	struct arena *a = &job_state.arena;
 
 	job_find_volumes();
-	if (!job_state.volumes->exists)
-		return;
 	if (job_state.volumes->place)
 		marks_refuse_newer(job_state.volumes->place);
-	rights_load_image();
-	const struct json *users = job_volume_users(name, 1);
+	rights_remove();
+	const struct json *users = job_state.volumes->exists ? job_volume_users(name, 1) : NULL;
 
 	for (const struct json *c = json_first(users); c; c = json_next(c)) {
 		if (!is_ended_task(c))
 			job_fail(ERR_IN_USE, "another container uses %s: remove %s", name,
 				 job_user_name(c));
 	}
+	shelf_free(name); /* first: the order ends when the engine lacks the volume */
+	if (!job_state.volumes->exists)
+		return;
 	for (const struct json *c = json_first(users); c; c = json_next(c)) {
 		const char *id = docker_escape(a, json_text(a, c, "Id"));
 

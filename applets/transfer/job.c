@@ -8,9 +8,12 @@
 #include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include "applets/transfer/lookup.h"
 #include "applets/transfer/room.h"
 #include "base/bytes.h"
 #include "base/mem.h"
+#include "base/mem_spill.h"
+#include "crypt/seal.h"
 #include "docker/docker.h"
 #include "io/api_client.h"
 #include "io/clock.h"
@@ -21,7 +24,8 @@
 
 enum {
 	DEAD_HOST_MS = 30000,
-	SILENT_MS = 3600000,	/* the other end reads a whole volume or image before it sends */
+	SILENT_MS = 3600000,	/* the other end reads a whole image before it sends */
+	CAPTURE_MS = 24 * SILENT_MS,	/* or a volume: 4 TB at 50 MB/s */
 	PROMPT_MS = 120000,	/* for a list or a check, which others wait for */
 	HANDSHAKE_STACK_BYTES = 32 << 10,	/* BearSSL needs about 4 KB */
 };
@@ -30,8 +34,12 @@ struct job job_state;
 
 static int await_socket(int fd, short events)
 {
+	const struct transfer *x = job_state.order.what;
+	int max_ms = x->action == TRANSFER_FETCH && x->level && !x->is_move ?
+		     CAPTURE_MS : SILENT_MS;
+
 	return errno == EAGAIN && poll(&(struct pollfd){ fd, events, 0 }, 1,
-				       job_state.is_accepted ? SILENT_MS : CHANNEL_SHAKE_MS) > 0;
+				       job_state.is_accepted ? max_ms : CHANNEL_SHAKE_MS) > 0;
 }
 
 int job_put(int fd, struct slice bytes)
@@ -84,7 +92,8 @@ static void move_records(void)
 	job_state.tls = NULL;
 	if (tls_is_open(tls) && !job_state.is_accepted)
 		job_fail(ERR_DENIED, "that node is not ready to send");
-	job_fail(ERR_IO, "%s", why.text[0] ? why.text : "the connection broke");
+	job_fail(job_state.is_accepted ? ERR_IO : ERR_UNAVAILABLE, "%s",
+		 why.text[0] ? why.text : "the connection broke");
 }
 
 static void write_plain(struct slice text)
@@ -93,6 +102,7 @@ static void write_plain(struct slice text)
 		size_t n = tls_write(job_state.tls, text);
 
 		text = slice_skip(text, n);
+		mem_passed(n);
 		if (!n)
 			move_records();
 	}
@@ -135,7 +145,7 @@ static struct slice read_plain(size_t n)
 		struct slice text = tls_read(job_state.tls);
 
 		text.len = text.len < n - b->len ? text.len : n - b->len;
-		buf_add_slice(b, text);
+		manifest_append(b, text);
 		if (text.len)
 			tls_taken(job_state.tls, text.len);
 		else
@@ -174,13 +184,15 @@ void job_connect(void)
 	uint16_t port = 0;
 	int fd = ip_parse_port(slice_of(x->address), &address, &port);
 
+	if (job_state.is_accepted)
+		return;
 	if (fd == 0)
 		fd = sock_connect_tcp(address, port, &why);
 	errno = EAGAIN;
 	if (fd >= 0 && !await_socket(fd, POLLOUT))
-		job_fail(ERR_IO, "no answer: open that TCP port");
+		job_fail(ERR_UNAVAILABLE, "no answer: open that TCP port");
 	if (fd < 0 || sock_connected(fd, &why) < 0)
-		job_fail(ERR_IO, "%s", why.text);
+		job_fail(ERR_UNAVAILABLE, "%s", why.text);
 	job_state.fd = fd;
 	sock_end_when_silent(fd, DEAD_HOST_MS);
 }
@@ -210,7 +222,7 @@ void job_request(void)
 	forget_node_key();
 	(void)receive_frame(HELLO_MAX);		/* only managers need the port's hello */
 	if (!slice_is(slice_of(x->peer), tls_peer_name(job_state.tls)))
-		job_fail(ERR_IO, "another node answers");
+		job_fail(ERR_UNAVAILABLE, "another node answers");
 	send_job_frame(SLICE(TRANSFER_GREETING), slice_of(job_state.order.request));
 	job_receive(0);
 	job_state.is_accepted = 1;
@@ -234,7 +246,7 @@ void job_fail(int err, const char *format, ...)
 	if (x->address)
 		errmsg_prefix(&why, 0, "from %s", x->address);
 	(void)!write(STDOUT_FILENO, why.text, strlen(why.text));
-	if (x->action == TRANSFER_SEND && job_state.tls) {
+	if (x->action == TRANSFER_SEND && job_state.tls && job_state.is_accepted) {
 		send_job_frame((struct slice){ &code, 1 }, slice_of(text));
 		/* With unread bytes, the kernel would reset the connection and drop that frame. */
 		(void)recv(job_state.fd, text, sizeof(text), MSG_DONTWAIT);
@@ -410,20 +422,28 @@ static void make_absolute(const char **path)
 		*path = arena_printf(&job_state.arena, "%s/%s", folder, *path);
 }
 
+void job_enter_copies(void)
+{
+	(void)mkdir(job_state.folder, 0700);	/* it may exist */
+	job_check(chdir(job_state.folder), job_state.folder);
+}
+
 static void move_data(void)
 {
 	const struct transfer *x = job_state.order.what;
 
-	(void)mkdir(job_state.folder, 0700);	/* it may exist */
-	job_check(chdir(job_state.folder), job_state.folder);
+	if (x->action != TRANSFER_SEND || !x->is_move)
+		job_enter_copies();
 	if (x->action == TRANSFER_RESTORE)
-		unpack_volumes();
-	else if (x->action == TRANSFER_EXPORT || x->action == TRANSFER_STAGE)
-		(x->action == TRANSFER_EXPORT ? tar_jobs_export : tar_jobs_stage)();
-	else if (x->action == TRANSFER_SEND)
-		(x->image ? layers_send : blocks_send)();
+		(x->is_move ? ready_prepare : unpack_volumes)();
+	else if (x->action == TRANSFER_STAGE)
+		tar_jobs_stage();
+	else if (x->image)
+		(x->action == TRANSFER_SEND ? layers_send : layers_fetch)();
+	else if (x->is_move)
+		(x->action == TRANSFER_SEND ? move_send : move_fetch)();
 	else
-		(x->image ? layers_fetch : blocks_fetch)();
+		(x->action == TRANSFER_SEND ? copy_send : copy_fetch)();
 }
 
 void job_run(void)
@@ -431,14 +451,20 @@ void job_run(void)
 	static void (*const actions[TRANSFER_ACTIONS])(void) = {
 		[TRANSFER_CLEAR] = chores_clear, [TRANSFER_CHECK] = chores_check,
 		[TRANSFER_REMOVE] = chores_remove, [TRANSFER_LIST] = survey_volumes,
+		[TRANSFER_EXPORT] = tar_jobs_export,
 	};
 	const struct transfer *x = job_state.order.what;
+	uint64_t seed;
 
+	make_absolute(&job_state.folder);
 	make_absolute(&job_state.frozen_link);
 	make_absolute(&job_state.engine_path);
+	seal_init();
+	entropy_fill(&seed, sizeof(seed));
+	lookup_seed(seed);
 	room_init(job_state.folder);
 	buf_init(&job_state.message, MANIFEST_MAX + 1);
-	if (x->action == TRANSFER_SEND) {
+	if (job_state.tls) {
 		job_send(SLICE(""));
 		job_state.is_accepted = 1;
 		sock_end_when_silent(job_state.fd, DEAD_HOST_MS);

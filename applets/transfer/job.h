@@ -5,16 +5,21 @@
  *
  * The receiver dials the sender's cluster port and sends its request (codec/frames.h). The sender
  * closes the connection, or accepts with an empty message. A message is a frame whose first byte is
- * 0; any other first byte is a negated error code, and the rest says why the sender gives up.
+ * 0; any other first byte is a negated error code, and the rest says why the sender gives up. A
+ * volume's sender that cannot be reached dials instead, and then the receiver accepts.
  *
  *	job.c       the connection, the engine, errors
  *	rights.c    confines the process
  *	layers.c    sends and fetches an image
- *	blocks.c    a slot's folder in DATA/copies: stores, sends and fetches its blocks
+ *	blocks.c    a slot's folder in DATA/copies
+ *	copy.c      from that folder to another node's
+ *	move.c      from the volumes straight to another node's folder
  *	capture.c   from the volumes to that folder; freezer.c stops the containers meanwhile
  *	scan.c      one of its passes over the volumes
  *	room.c      keeps the disks from filling
- *	unpack.c    from that folder to the volumes
+ *	spill.c     keeps the memory from filling
+ *	unpack.c    from that folder to the volumes; ready.c begins early, mirror.c writes the files
+ *	shelf.c     measures and frees the copies of a volume
  *	marks.c     a volume's generation; replaces its content
  *	chores.c    checks, clears and removes volumes
  *	survey.c    lists the engine's volumes, and the node's copies
@@ -22,7 +27,7 @@
  */
 #ifndef SB_APPLETS_TRANSFER_JOB_H
 #define SB_APPLETS_TRANSFER_JOB_H
-#include "applets/transfer/manifest.h"
+#include "applets/transfer/stored.h"
 #include "base/ip.h"
 #include "step/step.h"
 #include "codec/frames.h"
@@ -48,10 +53,10 @@ struct job {
 	const char *folder;		/* DATA/copies */
 	const char *frozen_link;	/* see freezer_freeze */
 	const char *engine_path;
-	struct tls_identity identity;	/* for TRANSFER_FETCH; job_request wipes the key */
+	struct tls_identity identity;	/* to dial; job_request wipes the key */
 	struct tls_anchor anchors[TLS_ANCHORS_MAX];
 	uint32_t anchor_count;
-	int fd;				/* for TRANSFER_SEND: the accepted connection; for an
+	int fd;				/* the accepted connection; for an
 					 * archive: a blocking socket to the daemon */
 	struct tls *tls;		/* its state; else NULL */
 	struct arena arena;
@@ -59,7 +64,7 @@ struct job {
 	struct buf message;		/* the last received message */
 	const char *unfinished;		/* a folder to remove after a failure, or NULL */
 	const char *note;		/* for the node's log after a success, or NULL */
-	int is_accepted, is_frozen;
+	int is_accepted, is_frozen, is_in_slot;
 };
 
 extern struct job job_state;
@@ -77,9 +82,11 @@ void job_write(int fd, struct slice bytes);
 /* Removes a folder with its content, as far as possible. Works outside a job, too. */
 void job_remove_tree(const char *path);
 
-/* For a receiver: connects to the sender, and reads nothing yet. */
+/* Makes DATA/copies the working directory. */
+void job_enter_copies(void);
+/* Dials unless the other end has, and reads nothing yet. Fails with ERR_UNAVAILABLE. */
 void job_connect(void);
-/* Then makes the TLS handshake, sends the request, and waits until the sender accepts. */
+/* Then makes the TLS handshake, sends the request, and waits until the other end accepts. */
 void job_request(void);
 void job_send(struct slice body);
 /* Likewise, but the message may wait for the next job_send. */
@@ -116,6 +123,10 @@ void rights_send_image(void);
 /* The slot's folder, the volumes and the freezer, until rights_move_blocks. No new sockets. Call
  * blocks_enter and job_find_volumes first. */
 void rights_capture(void);
+/* After that, for a job without a folder: only reads the volumes. */
+void rights_stream(void);
+/* The engine's socket and all copies. */
+void rights_remove(void);
 /* The slot's folder and the volumes, with files of any owner; likewise. */
 void rights_restore(void);
 /* Only the folders of the order's volumes, with files of any owner. */
@@ -124,39 +135,81 @@ void rights_mark(void);
 void rights_survey(const struct job_volume *volumes, size_t count);
 /* Only the slot's folder, which becomes the root directory. */
 void rights_move_blocks(void);
+/* Returns 1 if this absolute path, which may be missing, is a name in the root directory. To
+ * replace it, a job would need the right to change every file. */
+int rights_is_at_top(const char *path);
 
 void layers_send(void);
 void layers_fetch(void);
 
 /* Makes the slot's folder the working directory. */
 void blocks_enter(void);
-/* Then locks that folder. Returns the last whole manifest; at least its head. */
+/* Then locks that folder. Returns the last whole manifest; at least its head. It is valid
+ * until blocks_commit stores another. */
 struct slice blocks_open(void);
-/* Reads any folder's manifest into *out, which it initializes. Returns 0 if that file is missing or
- * damaged. */
-int blocks_read_manifest(const char *path, struct buf *out);
+/* For a receiver: both of these, with its connection and its rights. */
+struct slice blocks_begin_fetch(void);
+/* Return the format that both ends of the order can read, and its limit. */
+enum manifest_digest blocks_digest(void);
+size_t blocks_manifest_max(void);
+/* Returns 1 if the last manifest has a newer format than that. */
+int blocks_are_newer(void);
 /* Return a reader of the manifest's entries, and like manifest_next the next entry. */
 struct manifest_reader blocks_reader(struct slice manifest);
 int blocks_next(struct manifest_reader *r, struct manifest_entry *e);
+/* Takes the first of a file's hashes, with its repetitions. */
+const char *blocks_next_hash(struct slice *hashes);
 /* Returns 1 if all these blocks are stored. */
 int blocks_have(struct slice hashes);
 /* Return a block, valid until the next call. blocks_peek: empty if it is missing. blocks_read
  * checks the digest. */
 struct slice blocks_peek(const char *hash);
 struct slice blocks_read(const char *hash);
-/* Adds a block, which counts as stored after blocks_sync. Returns its hash, until the next call. */
+/* Adds a block, which is durable after blocks_sync. Returns its hash, until the next call. */
 struct slice blocks_add(struct slice bytes);
+/* Adds these blocks from the next messages. */
+void blocks_receive(struct slice hashes);
 void blocks_sync(void);
+/* Removes the draft, and the blocks that are neither in the last manifest nor in this one. */
+void blocks_sweep(struct slice coming);
+/* Fails with ERR_STALE if the last manifest has a newer generation, and the order is_ordered. */
+void blocks_refuse_older(uint64_t generation);
 /* Makes the manifest the last whole one, durably, and removes the blocks that it does not use.
- * Fails with ERR_STALE if the last one has a newer generation, and the order is_ordered. */
+ * Calls blocks_refuse_older. */
 void blocks_commit(struct slice manifest);
+/* Stores a draft (stored.h), and removes nothing. */
+void blocks_commit_draft(struct slice manifest);
 /* For job_fail: removes the blocks of a failed copy, unless the next fetch can use them. */
 void blocks_abandon(int err);
 /* Returns how many bytes the folder may still take (room.h). */
 uint64_t blocks_room(void);
-void blocks_send(void);
-void blocks_fetch(void);
+/* Fails unless that manifest and so many bytes of blocks fit. */
+void blocks_require_room(struct slice manifest, uint64_t bytes);
 
+/* Carry out TRANSFER_SEND and TRANSFER_FETCH of volumes, without and with is_move. */
+void copy_send(void);
+void copy_fetch(void);
+void move_send(void);
+void move_fetch(void);
+
+/* Notes in DATA/copies, the working directory, that the slot may need ready_sweep. */
+void ready_note_move(void);
+/* Returns the folder in which a move prepares the content of a volume's root. */
+const char *ready_folder(const char *root);
+/* Carries out TRANSFER_RESTORE with is_move: unpacks the draft into those folders. */
+void ready_prepare(void);
+/* Fills the folder of marks_fresh, from what is ready if possible. Returns a warning, or NULL. */
+const char *ready_finish(const char *root, struct manifest_reader from);
+/* Outside a job: removes what a move has left, unless a job has the slot's folder. */
+void ready_sweep(const char *note, const char *slot_folder);
+
+/* Adds to `sizes`, by survey_add, the room that the node's copies take for each volume. */
+void shelf_measure(struct list *sizes);
+/* Removes the volume from the copies, except those that the order keeps, and newer ones. */
+void shelf_free(const char *name);
+
+/* Marks the volumes, and returns their roots; NULL: the engine lacks it. Fails without any. */
+const char **capture_roots(void);
 /* Stores the volumes as they are at one moment, and returns their manifest. */
 struct slice capture_volumes(struct slice old_manifest);
 #define CAPTURE_CAPABILITY "security.capability"
@@ -167,6 +220,8 @@ int capture_keeps(const char *attribute);
 void unpack_mark(const char *root);
 /* Returns 1 if the engine has lost a volume that has been copied. manifest: this node's last. */
 int unpack_is_needed(struct slice manifest);
+/* Returns the volume's name if the entry is the root of one of the order's volumes, else NULL. */
+const char *unpack_volume_of(const struct manifest_entry *e);
 /* Replaces volumes by the last whole copy: after a move, or if the engine has lost them. */
 void unpack_volumes(void);
 
@@ -205,8 +260,8 @@ const char *marks_fresh(const char *place);
  * the earlier content beside it. */
 void marks_replace(const char *place);
 
-/* Creates the order's volume in the engine, unless it exists. */
-void chores_create(void);
+/* Creates a volume in the engine, unless it exists. */
+void chores_create(const char *name, const struct labels *labels);
 /* Returns the volume's root if it needs the content of the order's generation; NULL if it has that.
  * Fails if the content cannot be replaced. Call marks_settle first. */
 const char *chores_outdated(const char *name);
@@ -218,6 +273,10 @@ void chores_clear(void);
 void chores_remove(void);
 /* Carries out TRANSFER_LIST. */
 void survey_volumes(void);
+/* Returns the bytes that a folder takes on the disk; 0 if that is not known. */
+uint64_t survey_bytes(const char *path);
+/* Adds a struct session_holding with a name and bytes. */
+void survey_add(struct list *sizes, const char *name, uint64_t bytes);
 
 /* Carry out TRANSFER_EXPORT and TRANSFER_STAGE. */
 void tar_jobs_export(void);

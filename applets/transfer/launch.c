@@ -31,10 +31,10 @@ enum order_text {
 
 struct order_head {
 	uint32_t writer_count;
-	int is_ordered, measures;
+	int is_ordered, measures, is_accepted;
 	int fd;
-	struct tls_moved connection; /* of a sender */
-	uint8_t key[TLS_KEY_LEN]; /* of a receiver, as are the following */
+	struct tls_moved connection; /* if it is accepted */
+	uint8_t key[TLS_KEY_LEN]; /* to dial, as are the following */
 	struct tls_anchor anchors[TLS_ANCHORS_MAX];
 	uint32_t anchor_count;
 };
@@ -77,12 +77,13 @@ static void add_order_keys(const struct launch *l, struct order_head *head, stru
 {
 	const struct channel_config *c = l->channels;
 
-	if (l->order->what->action == TRANSFER_SEND) {
+	head->is_accepted = l->tls != NULL;
+	if (l->tls) {
 		tls_taken(l->tls, tls_read(l->tls).len);
 		if (!tls_is_idle(l->tls))
-			refuse_launch(l, "the receiver has not waited for an answer");
+			refuse_launch(l, "the other node has not waited for an answer");
 		tls_move_out(l->tls, &head->connection);
-	} else if (l->order->what->action == TRANSFER_FETCH) {
+	} else if (l->order->what->address) {
 		memcpy(head->key, c->identity->key, sizeof(head->key));
 		memcpy(head->anchors, c->anchors, c->anchor_count * sizeof(*c->anchors));
 		head->anchor_count = c->anchor_count;
@@ -197,7 +198,7 @@ static int take_order(struct order_head *head, struct slice rest)
 	memcpy(own->key, head->key, sizeof(own->key));
 	memcpy(job->anchors, head->anchors, sizeof(job->anchors));
 	job->anchor_count = head->anchor_count;
-	if (what->action == TRANSFER_SEND) {
+	if (head->is_accepted) {
 		job->tls = arena_new(a, sizeof(*job->tls));
 		tls_move_in(job->tls, &head->connection, arena_new(a, TLS_BUFFER_FULL));
 	}

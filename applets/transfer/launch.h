@@ -1,7 +1,7 @@
 /* launch.h - starts a job (job.h) in a new program, `swarmbox transfer`. I/O.
  *
- * That program has none of the daemon's memory. Of all keys, a sender gets those of its connection,
- * and a receiver the node's own for its handshake. They travel in a file in memory, which the
+ * That program has none of the daemon's memory. Of all keys, it gets those of its connection, or
+ * if it dials the node's own for its handshake. They travel in a file in memory, which the
  * program closes at once. Its environment is empty.
  */
 #ifndef SB_APPLETS_TRANSFER_LAUNCH_H

@@ -17,32 +17,23 @@ static int repeat_entry(struct buf *out, size_t offset, const struct manifest_en
 	first.numbers[ENTRY_DEPTH] = e->numbers[ENTRY_DEPTH];
 	buf_init(&copy, out->len + e->name.len + sizeof(e->numbers));
 	manifest_add(&copy, &first);
-	buf_add_slice(out, buf_slice(&copy));
+	manifest_append(out, buf_slice(&copy));
 	out->failed |= copy.failed;
 	buf_done(&copy);
 	return 1;
 }
 
-void links_add_entry(struct buf *out, struct map *firsts, const struct manifest_entry *e)
+void links_add_entry(struct buf *out, struct ledger *firsts, const struct manifest_entry *e)
 {
 	const struct slice key = { (const char *)&e->numbers[ENTRY_INODE], sizeof(uint64_t) };
 
 	if (S_ISREG(e->numbers[ENTRY_MODE]) && e->numbers[ENTRY_LINKS] > 1) {
-		const struct map_entry *first = map_find(firsts, key);
+		const struct ledger_entry *first = ledger_find(firsts, key);
 
 		if (!first)
-			map_set(firsts, key, (void *)(uintptr_t)out->len);
-		else if (repeat_entry(out, (uintptr_t)first->value, e))
+			ledger_add(firsts, key)->number = out->len;
+		else if (repeat_entry(out, first->number, e))
 			return;
 	}
 	manifest_add(out, e);
-}
-
-int links_is_at_top(struct arena *a, const char *path)
-{
-	const struct slice folder = { path, (size_t)(strrchr(path, '/') + 1 - path) };
-	struct stat above, root;
-
-	return stat(arena_str(a, folder), &above) == 0 && stat("/", &root) == 0 &&
-	       above.st_dev == root.st_dev && above.st_ino == root.st_ino;
 }

@@ -10,10 +10,18 @@ struct lookup_slot {
 	uint32_t position;
 };
 
+static uint64_t seed;
+
+void lookup_seed(uint64_t random)
+{
+	seed = random;
+}
+
 /* Fibonacci hashing, because inode numbers come in runs. */
 static uint32_t tag_of_key(uint64_t key)
 {
-	uint32_t tag = (uint32_t)((key * UINT64_C(0x9e3779b97f4a7c15)) >> 32);
+	const uint64_t golden = UINT64_C(0x9e3779b97f4a7c15), mixed = (key ^ seed) * golden;
+	uint32_t tag = (uint32_t)(((mixed ^ mixed >> 32) * golden) >> 32);
 
 	return tag ? tag : 1;
 }

@@ -1,6 +1,6 @@
 /* lookup.h - a hash table from 64-bit keys to positions in the caller's array. Pure.
  *
- * It takes 11 to 21 bytes for each item, a fifth of base/map.h: a copy has up to a million blocks.
+ * It takes 11 to 21 bytes for each item, a fifth of base/map.h: a copy has millions of blocks.
  * It keeps only a part of each key, so the caller compares each candidate with what it seeks.
  */
 #ifndef SB_APPLETS_TRANSFER_LOOKUP_H
@@ -15,6 +15,8 @@ struct lookup {
 	uint32_t capacity, count;
 };
 
+/* Keeps another node from choosing keys that collide. Call it while all tables are empty. */
+void lookup_seed(uint64_t random);
 /* Frees the memory, and leaves the table empty. */
 void lookup_done(struct lookup *l);
 /* Adds a position, also if the key has one. The caller limits the count to less than 2^30. */

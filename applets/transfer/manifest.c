@@ -3,6 +3,55 @@
 #include <sys/stat.h>
 #include "base/bytes.h"
 #include "base/err.h"
+#include "base/mem_spill.h"
+#include "crypt/blake2b.h"
+
+void manifest_hash(enum manifest_digest digest, struct slice bytes, char hash[SHA256_LEN])
+{
+	(digest == DIGEST_SHA256 ? sha256 : blake2b_hash)(bytes, (uint8_t *)hash);
+}
+
+enum manifest_digest manifest_match(struct slice bytes, const char *hash)
+{
+	enum manifest_digest digest = DIGEST_BLAKE2B;
+	char found[SHA256_LEN];
+
+	for (; digest != DIGEST_NONE; digest--) {
+		manifest_hash(digest, bytes, found);
+		if (memcmp(found, hash, SHA256_LEN) == 0)
+			break;
+	}
+	return digest;
+}
+
+static struct slice cut_next_pass(struct slice *rest)
+{
+	struct slice part = { rest->data, rest->len < MEM_PASS_BYTES ? rest->len : MEM_PASS_BYTES };
+
+	*rest = slice_skip(*rest, part.len);
+	mem_passed(part.len);
+	return part;
+}
+
+void manifest_append(struct buf *out, struct slice bytes)
+{
+	while (bytes.len)
+		buf_add_slice(out, cut_next_pass(&bytes));
+}
+
+int manifest_equal(struct slice a, struct slice b)
+{
+	int is_equal = a.len == b.len;
+
+	while (is_equal && a.len)
+		is_equal = slice_equal(cut_next_pass(&a), cut_next_pass(&b));
+	return is_equal;
+}
+
+int manifest_keeps(uint64_t mode)
+{
+	return S_ISDIR(mode) || S_ISREG(mode) || S_ISLNK(mode) || S_ISFIFO(mode);
+}
 
 static void add_varint(struct buf *out, uint64_t value)
 {
@@ -23,7 +72,7 @@ static int cut_varint(struct slice *rest, uint64_t *value)
 void manifest_add_string(struct buf *out, struct slice bytes)
 {
 	add_varint(out, bytes.len);
-	buf_add_slice(out, bytes);
+	manifest_append(out, bytes);
 }
 
 int manifest_cut_string(struct slice *rest, struct slice *bytes)
@@ -41,6 +90,7 @@ void manifest_add(struct buf *out, const struct manifest_entry *e)
 {
 	for (int i = 0; i < ENTRY_NUMBERS; i++)
 		add_varint(out, e->numbers[i]);
+	mem_passed(sizeof(e->numbers));
 	manifest_add_string(out, e->name);
 	manifest_add_string(out, e->attributes);
 	manifest_add_string(out, e->data);
@@ -51,29 +101,43 @@ static int is_sound_entry(const struct manifest_entry *e)
 	uint64_t mode = e->numbers[ENTRY_MODE], size = e->numbers[ENTRY_SIZE];
 	uint64_t blocks = size / MANIFEST_BLOCK + (size % MANIFEST_BLOCK != 0);
 
-	if (!e->name.len || e->name.len > 255 || memchr(e->name.data, '/', e->name.len) ||
+	if (!e->name.len || e->name.len > 255 ||
+	    (e->numbers[ENTRY_DEPTH] && memchr(e->name.data, '/', e->name.len)) ||
 	    memchr(e->name.data, 0, e->name.len) || slice_is(e->name, ".") ||
 	    slice_is(e->name, ".."))
 		return 0;
 	if (S_ISDIR(mode) || !e->numbers[ENTRY_DEPTH])
 		return S_ISDIR(mode) && e->numbers[ENTRY_DEPTH] < MANIFEST_DEPTH_MAX;
-	return S_ISREG(mode) ? e->data.len == blocks * SHA256_LEN : S_ISLNK(mode) || S_ISFIFO(mode);
+	return S_ISREG(mode) ? e->data.len == blocks * SHA256_LEN : manifest_keeps(mode);
+}
+
+int manifest_cut(struct slice *rest, struct manifest_entry *e)
+{
+	for (int i = 0; i < ENTRY_NUMBERS; i++) {
+		if (!cut_varint(rest, &e->numbers[i]))
+			return 0;
+	}
+	return manifest_cut_string(rest, &e->name) && manifest_cut_string(rest, &e->attributes) &&
+	       manifest_cut_string(rest, &e->data);
+}
+
+int manifest_may_follow(uint64_t *depth_max, const struct manifest_entry *e)
+{
+	if (e->numbers[ENTRY_DEPTH] > *depth_max || !is_sound_entry(e))
+		return 0;
+	*depth_max = e->numbers[ENTRY_DEPTH] + S_ISDIR(e->numbers[ENTRY_MODE]);
+	return 1;
 }
 
 int manifest_next(struct manifest_reader *r, struct manifest_entry *e)
 {
-	if (!r->rest.len)
+	const size_t before = r->rest.len;
+
+	if (!before)
 		return 0;
-	for (int i = 0; i < ENTRY_NUMBERS; i++) {
-		if (!cut_varint(&r->rest, &e->numbers[i]))
-			return ERR_CORRUPT;
-	}
-	if (!manifest_cut_string(&r->rest, &e->name) ||
-	    !manifest_cut_string(&r->rest, &e->attributes) ||
-	    !manifest_cut_string(&r->rest, &e->data) ||
-	    e->numbers[ENTRY_DEPTH] > r->depth_max || !is_sound_entry(e))
+	if (!manifest_cut(&r->rest, e) || !manifest_may_follow(&r->depth_max, e))
 		return ERR_CORRUPT;
-	r->depth_max = e->numbers[ENTRY_DEPTH] + S_ISDIR(e->numbers[ENTRY_MODE]);
+	mem_passed(before - r->rest.len);
 	return 1;
 }
 
@@ -94,7 +158,7 @@ struct slice manifest_link_key(const struct manifest_entry *e, uint8_t key[SHA25
 		return SLICE("");
 	memcpy(file.numbers, e->numbers, sizeof(file.numbers));
 	file.numbers[ENTRY_DEPTH] = file.numbers[ENTRY_STAMP] = file.numbers[ENTRY_LINKS] = 0;
-	sha256(e->data, file.content);
-	sha256((struct slice){ (const char *)&file, sizeof(file) }, key);
+	blake2b_hash(e->data, file.content);
+	blake2b_hash((struct slice){ (const char *)&file, sizeof(file) }, key);
 	return (struct slice){ (const char *)key, SHA256_LEN };
 }

@@ -3,7 +3,7 @@
  *	manifest	generation u64, then entries; a folder comes directly before its content
  *	entry		ENTRY_NUMBERS varints; then name, attributes and data, each after its length
  *
- * A file's data is the SHA-256 of each of its blocks, a symbolic link's data is its target. Another
+ * A file's data is the digest of each of its blocks, a symbolic link's data is its target. Another
  * node has written the manifest, so the reader trusts nothing in it.
  */
 #ifndef SB_APPLETS_TRANSFER_MANIFEST_H
@@ -11,11 +11,22 @@
 #include "base/buf.h"
 #include "crypt/sha256.h"
 
+/* For 10 million files and 4 TB. A job maps up to three manifests into its memory. */
+#define MANIFEST_MAX ((size_t)(sizeof(size_t) > 4 ? 3072 : 256) << 20)
+#define MANIFEST_TOO_LARGE "the volume has more files or data than a copy can hold"
+
 enum {
 	MANIFEST_BLOCK = 128 << 10,
-	MANIFEST_MAX = 32 << 20,	/* it is kept in memory: 300,000 files, or 128 GB */
+	MANIFEST_SHA256_MAX = 32 << 20,	/* what 0.3 reads: 300,000 files, or 128 GB */
 	MANIFEST_DEPTH_MAX = 64,	/* folders inside each other: two descriptors each */
 	MANIFEST_HEAD = 8,
+};
+
+/* Both have SHA256_LEN bytes. A block keeps the digest that it has, so a copy may mix them. */
+enum manifest_digest {
+	DIGEST_NONE,
+	DIGEST_SHA256,	/* below level 3 */
+	DIGEST_BLAKE2B,
 };
 
 enum manifest_number {
@@ -40,9 +51,20 @@ struct manifest_reader {
 };
 
 void manifest_add(struct buf *out, const struct manifest_entry *e);
-/* Returns 1 and the next entry, which points into the manifest; 0 at the end; or ERR_CORRUPT. The
- * entry's parent is a folder, its name is one part of a path, and its data fits its size. */
+/* Returns 1 and the next entry, which points into the manifest; 0 at the end; or ERR_CORRUPT. Its
+ * data fits its size. Unless it is a volume, it is in a folder, and its name has no slash. */
 int manifest_next(struct manifest_reader *r, struct manifest_entry *e);
+/* Its two steps, for an entry that comes in parts. Each returns 0 for ERR_CORRUPT. */
+int manifest_cut(struct slice *rest, struct manifest_entry *e);
+int manifest_may_follow(uint64_t *depth_max, const struct manifest_entry *e);
+/* Returns 1 for the st_mode of a folder, file, symbolic link or FIFO. */
+int manifest_keeps(uint64_t mode);
+void manifest_hash(enum manifest_digest digest, struct slice bytes, char hash[SHA256_LEN]);
+/* Returns which digest of these bytes the hash is. */
+enum manifest_digest manifest_match(struct slice bytes, const char *hash);
+/* As buf_add_slice and slice_equal, for bytes that may be too many for the memory (spill.h). */
+void manifest_append(struct buf *out, struct slice bytes);
+int manifest_equal(struct slice a, struct slice b);
 /* Returns the number of a file in its volume: the inode, mixed with the device unless that is the
  * volume's own. A btrfs subvolume, or a mount below the volume, has its own inode numbers. */
 uint64_t manifest_inode(uint64_t volume_device, uint64_t device, uint64_t inode);

@@ -25,7 +25,6 @@
 #include <sys/statfs.h>
 #include <unistd.h>
 #include "applets/transfer/job.h"
-#include "applets/transfer/links.h"
 #include "base/bytes.h"
 #include "base/map.h"
 #include "io/file.h"
@@ -302,7 +301,7 @@ const char *marks_fresh(const char *place)
 	const char *content = content_folder(place);
 	const char *fresh = exchange_folder(place, "new");
 
-	if (marks_link_target(place) && links_is_at_top(&job_state.arena, content))
+	if (marks_link_target(place) && rights_is_at_top(content))
 		job_fail(ERR_UNSUPPORTED,
 			 "%s is in the root directory, where no folder is replaced: make the "
 			 "volume's folder a link to a folder below it",

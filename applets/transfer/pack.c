@@ -9,18 +9,17 @@ void pack_add_row(struct buf *table, const char *hash, uint32_t length)
 	buf_add_uint(table, 4, length);
 }
 
-void pack_end_table(struct buf *table)
+void pack_end_table(struct buf *table, enum manifest_digest digest)
 {
-	uint8_t hash[SHA256_LEN];
+	char hash[SHA256_LEN];
 
 	buf_add_uint(table, 4, table->len / PACK_ROW);
-	sha256(buf_slice(table), hash);
+	manifest_hash(digest, buf_slice(table), hash);
 	buf_add(table, hash, SHA256_LEN);
 }
 
 int pack_parse(struct slice tail, uint64_t file_bytes, struct slice *rows)
 {
-	uint8_t hash[SHA256_LEN];
 	struct slice found;
 	uint64_t sum = 0;
 	size_t count;
@@ -35,14 +34,14 @@ int pack_parse(struct slice tail, uint64_t file_bytes, struct slice *rows)
 	for (size_t at = 0; at < found.len; at += PACK_ROW) {
 		uint32_t length = bytes_get_u32(found.data + at + SHA256_LEN);
 
-		if (length >= MANIFEST_BLOCK)
+		if (length > MANIFEST_BLOCK)
 			return ERR_CORRUPT;
 		sum += length;
 	}
 	if (sum > PACK_BYTES_MAX || sum + found.len + PACK_END != file_bytes)
 		return ERR_CORRUPT;
-	sha256((struct slice){ found.data, found.len + 4 }, hash);
-	if (memcmp(hash, tail.data + tail.len - SHA256_LEN, SHA256_LEN) != 0)
+	if (!manifest_match((struct slice){ found.data, found.len + 4 },
+			    tail.data + tail.len - SHA256_LEN))
 		return ERR_CORRUPT;
 	*rows = found;
 	return 0;

@@ -12,16 +12,17 @@
 #include "applets/transfer/room.h"
 #include "base/bytes.h"
 #include "base/mem.h"
+#include "base/mem_spill.h"
 #include "io/entropy.h"
 
-enum {
-	NAME_LENGTH = 2 * (size_t)SHA256_LEN + sizeof(PACK_SUFFIX) - 1,
-	INDEX_MAX = 1 << 30, /* bytes; a manifest names far fewer blocks */
-};
+#define INDEX_MAX (4 * MANIFEST_MAX) /* bytes; two manifests name fewer blocks */
+
+enum { NAME_LENGTH = 2 * (size_t)SHA256_LEN + sizeof(PACK_SUFFIX) - 1 };
 
 struct packed {
 	char hash[SHA256_LEN];
 	uint32_t pack, offset, length;
+	unsigned flags; /* enum block_flag */
 };
 
 struct pack {
@@ -52,6 +53,7 @@ static struct pack *pack_at(uint32_t number)
 
 static struct packed *packed_at(uint32_t position)
 {
+	mem_passed(sizeof(struct packed));
 	return (struct packed *)store.blocks.data + position;
 }
 
@@ -68,7 +70,7 @@ static uint32_t find_packed(const char *hash)
 
 static void add_to_index(struct buf *array, const void *item, size_t size)
 {
-	buf_add(array, item, size);
+	manifest_append(array, (struct slice){ item, size });
 	if (array->failed)
 		job_fail(ERR_LIMIT, "%s has too many blocks", job_state.folder);
 }
@@ -83,11 +85,12 @@ static void note_pack(const char *name)
 }
 
 /* The block is the next of the last pack. */
-static void note_packed(const char *hash, uint32_t length)
+static void note_packed(const char *hash, uint32_t length, unsigned flags)
 {
 	struct pack *p = pack_at(count_packs() - 1);
 	struct packed b = { .pack = count_packs() - 1, .offset = p->size_bytes, .length = length };
 
+	b.flags = flags | BLOCK_STORED;
 	memcpy(b.hash, hash, SHA256_LEN);
 	add_to_index(&store.blocks, &b, sizeof(b));
 	if (find_packed(b.hash) == LOOKUP_NONE)
@@ -102,15 +105,17 @@ static void read_pack_table(const char *name, char *tail)
 	int fd = job_check(open(name, O_RDONLY | O_CLOEXEC), job_state.folder);
 	struct slice rows;
 	struct stat st;
-	size_t n;
+	size_t n = 0;
 
 	job_check(fstat(fd, &st), job_state.folder);
-	n = st.st_size < PACK_TAIL_MAX ? (size_t)st.st_size : PACK_TAIL_MAX;
+	if (pread(fd, tail, PACK_END, st.st_size - PACK_END) == PACK_END &&
+	    bytes_get_u32(tail) <= PACK_BLOCKS_MAX)
+		n = (size_t)bytes_get_u32(tail) * PACK_ROW + PACK_END;
 	if (pread(fd, tail, n, st.st_size - (off_t)n) == (ssize_t)n &&
 	    pack_parse((struct slice){ tail, n }, (uint64_t)st.st_size, &rows) == 0) {
 		note_pack(name);
 		for (; rows.len; rows = slice_skip(rows, PACK_ROW))
-			note_packed(rows.data, bytes_get_u32(rows.data + SHA256_LEN));
+			note_packed(rows.data, bytes_get_u32(rows.data + SHA256_LEN), 0);
 	} else {
 		(void)unlink(name); /* the next copy stores its blocks again */
 	}
@@ -120,7 +125,8 @@ static void read_pack_table(const char *name, char *tail)
 int packs_is_name(const char *name)
 {
 	return strlen(name) == NAME_LENGTH &&
-	       strcmp(name + 2 * (size_t)SHA256_LEN, PACK_SUFFIX) == 0;
+	       (strcmp(name + 2 * (size_t)SHA256_LEN, PACK_SUFFIX) == 0 ||
+		strcmp(name + 2 * (size_t)SHA256_LEN, ".pack2") == 0);
 }
 
 void packs_open(int folder_fd)
@@ -152,9 +158,15 @@ void packs_open(int folder_fd)
 	closedir(names);
 }
 
-int packs_have(const char *hash)
+unsigned packs_flag(const char *hash, unsigned flags)
 {
-	return find_packed(hash) != LOOKUP_NONE;
+	uint32_t at = find_packed(hash);
+
+	if (at == LOOKUP_NONE)
+		return 0;
+	if (flags) /* a write makes the kernel store that page again */
+		packed_at(at)->flags |= flags;
+	return packed_at(at)->flags;
 }
 
 static struct slice read_packed(const struct packed *b, char *bytes)
@@ -177,7 +189,12 @@ struct slice packs_read(const char *hash, char *bytes)
 	return read_packed(packed_at(find_packed(hash)), bytes);
 }
 
-static void begin_pack(void)
+static enum manifest_digest format_of_pack(const struct pack *p)
+{
+	return (enum manifest_digest)(p->name[NAME_LENGTH] - '0');
+}
+
+static void begin_pack(enum manifest_digest format)
 {
 	uint8_t random[SHA256_LEN];
 	char name[NAME_LENGTH + 1];
@@ -185,22 +202,27 @@ static void begin_pack(void)
 	entropy_fill(random, sizeof(random));
 	sha256_hex(random, name);
 	memcpy(name + 2 * (size_t)SHA256_LEN, PACK_SUFFIX, sizeof(PACK_SUFFIX));
+	name[NAME_LENGTH - 1] = (char)('0' + format);
 	note_pack(name);
 	store.writing_fd = job_check(open(pack_at(count_packs() - 1)->name,
 					  O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600),
 				     job_state.folder);
 }
 
-int packs_add(const char *hash, struct slice bytes)
+int packs_add(enum manifest_digest format, const char *hash, struct slice bytes)
 {
 	if (!store.table.len)
-		begin_pack();
+		begin_pack(format);
 	if (pack_at(count_packs() - 1)->count == PACK_BLOCKS_MAX ||
 	    pack_at(count_packs() - 1)->size_bytes + bytes.len > PACK_BYTES_MAX)
 		return 0;
 	pack_add_row(&store.table, hash, (uint32_t)bytes.len);
 	job_write(store.writing_fd, bytes);
-	note_packed(hash, (uint32_t)bytes.len);
+	if (!job_state.is_frozen && bytes.len == MANIFEST_BLOCK &&
+	    pack_at(count_packs() - 1)->count % 16 ==
+		    0) /* the disk works while others are hashed */
+		(void)sync_file_range(store.writing_fd, 0, 0, SYNC_FILE_RANGE_WRITE);
+	note_packed(hash, (uint32_t)bytes.len, BLOCK_NEW);
 	return 1;
 }
 
@@ -211,7 +233,7 @@ void packs_sync(void)
 	if (!store.table.len)
 		return;
 	name = pack_at(count_packs() - 1)->name;
-	pack_end_table(&store.table);
+	pack_end_table(&store.table, format_of_pack(pack_at(count_packs() - 1)));
 	job_write(store.writing_fd, buf_slice(&store.table));
 	job_check(fdatasync(store.writing_fd), job_state.folder);
 	job_check(rename(name, name + 1), job_state.folder);
@@ -221,25 +243,13 @@ void packs_sync(void)
 
 /* ---- removing blocks ---- */
 
-struct choice {
-	int (*is_used)(const void *context, const char *hash);
-	const void *context;
-};
-
-static int is_kept_block(const struct choice *c, uint32_t position)
-{
-	const char *hash = packed_at(position)->hash;
-
-	return find_packed(hash) == position && c->is_used(c->context, hash);
-}
-
 /* Returns the size of a pack of only the kept blocks, without its end. */
-static uint64_t measure_kept(const struct choice *c, const struct pack *p)
+static uint64_t measure_kept(const struct pack *p)
 {
 	uint64_t bytes = 0;
 
 	for (uint32_t i = p->first; i < p->first + p->count; i++)
-		bytes += is_kept_block(c, i) ? packed_at(i)->length + PACK_ROW : 0;
+		bytes += packed_at(i)->flags & BLOCK_USED ? packed_at(i)->length + PACK_ROW : 0;
 	return bytes;
 }
 
@@ -249,46 +259,42 @@ static int has_room_to_rewrite(void)
 }
 
 /* Writes a new pack with the kept blocks. The index is outdated afterwards. */
-static void copy_kept(const struct choice *c, const struct pack *p)
+static void copy_kept(const struct pack *p)
 {
 	static char bytes[MANIFEST_BLOCK];
 
 	for (uint32_t i = p->first; i < p->first + p->count; i++) {
 		struct packed b = *packed_at(i);
-		struct slice block = is_kept_block(c, i) ? read_packed(&b, bytes) : SLICE("");
+		struct slice block = b.flags & BLOCK_USED ? read_packed(&b, bytes) : SLICE("");
 
 		if (block.len)
-			(void)packs_add(b.hash, block); /* they all came from one pack */
+			(void)packs_add(format_of_pack(p), b.hash, block); /* they all fitted */
 	}
 	packs_sync();
 	job_check(fsync(store.folder_fd), job_state.folder);
 }
 
-void packs_sweep(int (*is_used)(const void *context, const char *hash), const void *context)
+void packs_sweep(void)
 {
-	const struct choice c = { is_used, context };
 	uint32_t count = count_packs();
 	int has_changed = 0;
 
 	for (uint32_t i = 0; i < count; i++) {
 		struct pack p = *pack_at(i);
-		uint64_t kept = measure_kept(&c, &p);
+		uint64_t kept = measure_kept(&p);
 		uint64_t all = p.size_bytes + (uint64_t)p.count * PACK_ROW;
 
 		if (kept && (4 * kept >= 3 * all || !has_room_to_rewrite()))
 			continue;
 		if (kept)
-			copy_kept(&c, &p);
+			copy_kept(&p);
 		(void)unlink(p.name + 1); /* or the next sweep removes it */
 		has_changed = 1;
 	}
 	if (has_changed)
 		packs_open(store.folder_fd);
-}
-
-static int is_other_block(const void *dropped, const char *hash)
-{
-	return memcmp(dropped, hash, SHA256_LEN) != 0;
+	for (uint32_t i = 0; !has_changed && i < store.blocks.len / sizeof(struct packed); i++)
+		packed_at(i)->flags &= ~(unsigned)BLOCK_USED;
 }
 
 void packs_drop(const char *hash)
@@ -297,8 +303,11 @@ void packs_drop(const char *hash)
 
 	packs_sync();
 	p = *pack_at(packed_at(find_packed(hash))->pack);
+	for (uint32_t i = p.first; i < p.first + p.count; i++)
+		packed_at(i)->flags =
+			memcmp(packed_at(i)->hash, hash, SHA256_LEN) != 0 ? BLOCK_USED : 0;
 	if (has_room_to_rewrite())
-		copy_kept(&(struct choice){ is_other_block, hash }, &p);
+		copy_kept(&p);
 	(void)unlink(p.name + 1); /* or the next read finds the damage again */
 	packs_open(store.folder_fd);
 }

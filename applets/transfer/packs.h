@@ -4,25 +4,30 @@
  */
 #ifndef SB_APPLETS_TRANSFER_PACKS_H
 #define SB_APPLETS_TRANSFER_PACKS_H
-#include "base/slice.h"
+#include "applets/transfer/manifest.h"
+
+enum block_flag {
+	BLOCK_STORED = 1,
+	BLOCK_NEW = 2, /* this job has checked its digest */
+	BLOCK_USED = 4, /* the next sweep spares it */
+};
 
 /* Reads the packs' tables, and removes packs with a damaged table. Forgets an unfinished pack.
  * folder_fd: the working directory, which must stay open. */
 void packs_open(int folder_fd);
 /* Returns 1 for the name of a finished pack. */
 int packs_is_name(const char *name);
-/* Returns 1 if a pack has the block, also an unfinished pack. */
-int packs_have(const char *hash);
+/* Adds flags to a block, also in an unfinished pack, and returns all of them; 0: no pack has it. */
+unsigned packs_flag(const char *hash, unsigned flags);
 /* Reads such a block into MANIFEST_BLOCK bytes. Returns it; empty if it cannot be read. */
 struct slice packs_read(const char *hash, char *bytes);
-/* Adds a block that is shorter than MANIFEST_BLOCK. Returns 0 if the pack is full: call packs_sync
- * first. */
-int packs_add(const char *hash, struct slice bytes);
+/* Adds a block. Returns 0 if the pack is full: call packs_sync first. */
+int packs_add(enum manifest_digest format, const char *hash, struct slice bytes);
 /* Finishes the pack. Its name is durable after a sync of the folder. */
 void packs_sync(void);
 /* Removes the packs without a used block. If there is room, rewrites those of which more than a
  * quarter is unused. No pack may be unfinished. */
-void packs_sweep(int (*is_used)(const void *context, const char *hash), const void *context);
+void packs_sweep(void);
 /* Removes one block, and keeps the others of its pack if there is room to rewrite that. */
 void packs_drop(const char *hash);
 #endif

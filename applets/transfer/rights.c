@@ -2,13 +2,13 @@
  * Confines each kind of job (io/sandbox.h). Implements the rights part of job.h.
  *
  * A job keeps the daemon's user, who owns the copies and may use the engine. Easy to get wrong: no
- * job may read from its connection before the last of these calls.
+ * job may read from its connection before the last of these calls. A sender that dials must: it
+ * learns the step of the receiver's copy after rights_capture.
  */
 #include "applets/transfer/job.h"
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "applets/transfer/links.h"
 #include "io/file.h"
 #include "io/sandbox.h"
 
@@ -27,6 +27,15 @@ static const char *folder_above(const char *path)
 
 	return arena_str(&job_state.arena,
 			 (struct slice){ path, slash ? (size_t)(slash - path) : 0 });
+}
+
+int rights_is_at_top(const char *path)
+{
+	const struct slice folder = { path, (size_t)(strrchr(path, '/') + 1 - path) };
+	struct stat above, root;
+
+	return stat(arena_str(&job_state.arena, folder), &above) == 0 && stat("/", &root) == 0 &&
+	       above.st_dev == root.st_dev && above.st_ino == root.st_ino;
 }
 
 /* The socket of a rootless engine, and the folders above it, belong to another user. */
@@ -73,7 +82,7 @@ static void limit_to_volumes(int captures)
 		arena_array(&job_state.arena, 3 * (size_t)count + OTHER_FOLDERS, sizeof(*folders));
 	size_t n = 0;
 
-	if (job_state.order.what->slot)
+	if (job_state.is_in_slot)
 		folders[n++] = (struct sandbox_folder){ ".", SANDBOX_ALL };
 	for (uint32_t i = 0; i < count; i++) {
 		const char *root = job_state.volumes[i].place;
@@ -84,8 +93,7 @@ static void limit_to_volumes(int captures)
 		/* The folder above has the mark. The volume's own may be a link to elsewhere. */
 		folders[n++] = (struct sandbox_folder){ folder_above(root), SANDBOX_ALL };
 		folders[n++] = (struct sandbox_folder){ root, SANDBOX_READ };
-		if (target && (!captures || marks_is_replacing(root)) &&
-		    !links_is_at_top(&job_state.arena, target))
+		if (target && (!captures || marks_is_replacing(root)) && !rights_is_at_top(target))
 			folders[n++] = (struct sandbox_folder){ folder_above(target), SANDBOX_ALL };
 	}
 	if (captures) {
@@ -103,6 +111,28 @@ void rights_capture(void)
 	sandbox_confine(SANDBOX_STORE | SANDBOX_ANY_OWNER | SANDBOX_CAPTURE | SANDBOX_NARROW);
 }
 
+void rights_stream(void)
+{
+	uint32_t count = job_state.order.what->volumes.count;
+	struct sandbox_folder *folders = arena_array(&job_state.arena, count, sizeof(*folders));
+	size_t n = 0;
+
+	for (const struct job_volume *v = job_state.volumes; v < job_state.volumes + count; v++) {
+		if (v->root)
+			folders[n++] = (struct sandbox_folder){ v->root, SANDBOX_READ };
+	}
+	sandbox_limit_files(folders, n);
+	sandbox_confine(SANDBOX_STORE | SANDBOX_ANY_OWNER | SANDBOX_CAPTURE);
+}
+
+void rights_remove(void)
+{
+	unsigned rights = rights_to_reach_engine() | right_for_owner(job_state.folder);
+
+	sandbox_limit_files(&(struct sandbox_folder){ job_state.folder, SANDBOX_ALL }, 1);
+	sandbox_confine(rights | SANDBOX_STORE | SANDBOX_NARROW);
+}
+
 void rights_restore(void)
 {
 	limit_to_volumes(0);
@@ -118,16 +148,20 @@ void rights_mark(void)
 void rights_survey(const struct job_volume *volumes, size_t count)
 {
 	struct sandbox_folder *folders =
-		arena_array(&job_state.arena, 2 * count + 1, sizeof(*folders));
+		arena_array(&job_state.arena, 3 * count + 1, sizeof(*folders));
 	size_t n = 0;
 
-	if (job_state.order.what->is_copied && access(job_state.folder, F_OK) == 0)
+	if (job_state.order.what->is_copied || job_state.order.measures)
 		folders[n++] = (struct sandbox_folder){ job_state.folder, SANDBOX_READ };
 	for (const struct job_volume *v = volumes; v < volumes + count; v++) {
 		if (!v->place)
 			continue;
 		folders[n++] = (struct sandbox_folder){ folder_above(v->place), SANDBOX_READ };
 		folders[n++] = (struct sandbox_folder){ v->place, SANDBOX_READ };
+		if (job_state.order.measures && marks_link_target(v->place))
+			folders[n++] =
+				(struct sandbox_folder){ folder_above(marks_link_target(v->place)),
+							 SANDBOX_READ };
 	}
 	sandbox_limit_files(folders, n);
 	sandbox_confine(SANDBOX_STORE | SANDBOX_ANY_OWNER);

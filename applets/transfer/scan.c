@@ -1,37 +1,23 @@
-/*
- * Implements scan.h, and capture_keeps of job.h.
- *
- * Easy to get wrong: the container may replace any name by a link or a device at any time. So a
- * name that has changed is opened once, with O_PATH, and everything else goes through that
- * descriptor.
- */
+/* Implements scan.h. A name that has changed is opened only once, as source.h demands. */
 #include "applets/transfer/scan.h"
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <inttypes.h>
 #include <limits.h>
-#include <linux/magic.h>
 #include <stdio.h>
 #include <sys/stat.h>
-#include <sys/vfs.h>
-#include <sys/xattr.h>
 #include <unistd.h>
 #include "applets/transfer/job.h"
 #include "applets/transfer/room.h"
 #include "applets/transfer/links.h"
+#include "applets/transfer/source.h"
 #include "base/bytes.h"
 #include "base/mem.h"
-#include "base/timefmt.h"
-#include "io/clock.h"
-
-/* Two changes within this time may have the same ctime. */
-#define SETTLED_NS (2 * SECOND_NS)
 
 enum {
-	INNER_PATH_MAX = 3500, /* unpack.c uses whole paths, and Linux allows 4096 bytes */
-	SINGLE_SYNCS = 64, /* after so many files, a sync of their file system is faster */
 	STAT_BLOCK = 512, /* the unit of st_blocks */
+	TOUCHED_MAX =
+		16 << 20, /* bytes of the next manifest that get their pages before a freeze */
 };
 
 /* A folder that the pass is in. */
@@ -51,37 +37,22 @@ struct walk {
 	dev_t device; /* of its folder */
 	uint32_t depth; /* the number of open levels */
 	struct level levels[MANIFEST_DEPTH_MAX + 1];
-	struct buf attributes, data;
-	struct map firsts; /* see links_add_entry */
-	uint32_t sync_count;
-	dev_t synced_device;
-	int64_t synced_ns; /* when the last sync of that file system began; 0: never */
+	struct buf data;
+	struct ledger firsts; /* see links_add_entry */
 	struct lookup counted; /* the blocks that SCAN_COUNT has seen */
 	int has_zeros;
 	char zeros_hash[SHA256_LEN]; /* of a whole block of zeros */
-	char bytes[MANIFEST_BLOCK];
 };
 
 struct span {
 	size_t from, to;
 };
 
-int capture_keeps(const char *attribute)
-{
-	return strncmp(attribute, "user.", 5) == 0 || strncmp(attribute, "system.posix", 12) == 0 ||
-	       strcmp(attribute, CAPTURE_CAPABILITY) == 0;
-}
-
-static int64_t ctime_ns_of(const struct stat *st)
-{
-	return st->st_ctim.tv_sec * SECOND_NS + st->st_ctim.tv_nsec;
-}
-
 static int matches_stamp(const struct manifest_entry *e, const struct stat *st, dev_t of_volume)
 {
 	const uint64_t *n = e->numbers;
 
-	return n[ENTRY_STAMP] && n[ENTRY_STAMP] == (uint64_t)ctime_ns_of(st) &&
+	return n[ENTRY_STAMP] && n[ENTRY_STAMP] == (uint64_t)source_ctime_ns(st) &&
 	       n[ENTRY_INODE] == manifest_inode(of_volume, st->st_dev, st->st_ino) &&
 	       n[ENTRY_MODE] == st->st_mode && n[ENTRY_SIZE] == (uint64_t)st->st_size &&
 	       n[ENTRY_LINKS] == st->st_nlink;
@@ -99,51 +70,11 @@ static int is_entry_current(const struct walk *w, const struct manifest_entry *o
 
 /* ---- a file's content ---- */
 
-static void capture_attributes(struct walk *w, const char *path)
-{
-	char *value = w->bytes + MANIFEST_BLOCK / 2; /* Linux allows 64 KiB for either */
-	ssize_t size = listxattr(path, w->bytes, MANIFEST_BLOCK / 2);
-
-	for (const char *name = w->bytes; name - w->bytes < size; name += strlen(name) + 1) {
-		ssize_t n = getxattr(path, name, value, MANIFEST_BLOCK / 2);
-
-		if (n < 0 || !capture_keeps(name))
-			continue;
-		manifest_add_string(&w->attributes, slice_of(name));
-		manifest_add_string(&w->attributes, (struct slice){ value, (size_t)n });
-	}
-}
-
-/*
- * Returns 1 if each write that the next read misses will alter the file's ctime.
- *
- * A write through mmap alters it only if the page was clean, so the pages are written back first.
- * A write(2) alters it at its beginning, and may last long; SEEK_DATA waits for the inode's lock.
- */
-static int earn_stamp(struct walk *w, int fd, const struct stat *st)
-{
-	if (job_state.is_frozen || w->levels[w->depth - 1].is_in_memory)
-		return 0;
-	if (!st->st_size || w->scan->kind == SCAN_COUNT)
-		return 1;
-	(void)lseek(fd, 0, SEEK_DATA); /* the position does not matter */
-	if (w->synced_ns && w->synced_device == st->st_dev &&
-	    ctime_ns_of(st) < w->synced_ns - SETTLED_NS)
-		return 1;
-	if (++w->sync_count % SINGLE_SYNCS == 0) {
-		int64_t began_ns = clock_wall_ns();
-
-		w->synced_ns = syncfs(fd) == 0 ? began_ns : 0;
-		w->synced_device = st->st_dev;
-	}
-	return fdatasync(fd) == 0;
-}
-
 static void count_block(struct walk *w, struct slice block, char hash[SHA256_LEN])
 {
 	uint32_t probes = 0;
 
-	sha256(block, (uint8_t *)hash);
+	manifest_hash(blocks_digest(), block, hash);
 	if (lookup_next(&w->counted, bytes_get_u64(hash), &probes) != LOOKUP_NONE)
 		return;
 	lookup_add(&w->counted, bytes_get_u64(hash), 0);
@@ -155,8 +86,7 @@ static void count_block(struct walk *w, struct slice block, char hash[SHA256_LEN
 /* Adds the block's hash to w->data. Comparing is several times as fast as hashing. */
 static void capture_block(struct walk *w, struct slice block, struct slice old_hashes)
 {
-	int is_zeros = block.len == MANIFEST_BLOCK && !*block.data &&
-		       memcmp(block.data, block.data + 1, block.len - 1) == 0;
+	int is_zeros = block.data == source_zeros().data;
 	char hash[SHA256_LEN];
 
 	if (is_zeros && w->has_zeros) {
@@ -173,65 +103,60 @@ static void capture_block(struct walk *w, struct slice block, struct slice old_h
 	if (is_zeros)
 		memcpy(w->zeros_hash, hash, SHA256_LEN);
 	w->has_zeros |= is_zeros;
-	buf_add(&w->data, hash, SHA256_LEN);
+	manifest_append(&w->data, (struct slice){ hash, SHA256_LEN });
 }
 
 /* Puts the file's hashes into w->data. old: the base's entry of that inode, or zeroed. */
-static void capture_file(struct walk *w, const char *path, const struct stat *st,
+static void capture_file(struct walk *w, const struct source_file *f,
 			 const struct manifest_entry *old, struct manifest_entry *e)
 {
 	struct slice old_hashes = S_ISREG(old->numbers[ENTRY_MODE]) ? old->data : SLICE("");
 	uint64_t *size = &e->numbers[ENTRY_SIZE];
-	uint64_t done = 0;
-	int fd;
 
 	if (w->scan->kind == SCAN_MEASURE) {
-		uint64_t bytes = (uint64_t)st->st_blocks * STAT_BLOCK;
+		uint64_t bytes = (uint64_t)f->st.st_blocks * STAT_BLOCK;
 
 		bytes = bytes < *size ? bytes : *size;
 		if (bytes > old->numbers[ENTRY_SIZE])
 			w->scan->needed_bytes += bytes - old->numbers[ENTRY_SIZE];
 		return;
 	}
-	fd = job_check(open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC), e->name.data);
-	w->scan->work++;
-	if (e->numbers[ENTRY_STAMP] && !earn_stamp(w, fd, st))
+	if (w->scan->kind == SCAN_COUNT) /* a stamp would cost a sync */
 		e->numbers[ENTRY_STAMP] = 0;
-	while (done < *size && done % MANIFEST_BLOCK == 0 && !w->data.failed) {
-		int n = job_check(pread(fd, w->bytes, MANIFEST_BLOCK, (off_t)done), e->name.data);
+	struct source_reader r = source_open(f, &e->numbers[ENTRY_STAMP]);
 
-		if (!n)
-			break;
-		done += (uint64_t)n;
-		capture_block(w, (struct slice){ w->bytes, (size_t)n }, old_hashes);
-	}
-	if (done != *size && job_state.is_frozen)
+	w->scan->work++;
+	buf_reset(&w->data);
+	for (struct slice b = source_next(&r); b.len && !w->data.failed; b = source_next(&r))
+		capture_block(w, b, old_hashes);
+	if (r.done != *size && job_state.is_frozen)
 		job_fail(ERR_IO, "%s: changes outside the task, or cannot be read", e->name.data);
-	*size = done;
-	close(fd);
+	*size = r.done;
+	e->data = buf_slice(&w->data);
 }
 
 /* ---- entries ---- */
 
-static void check_manifest_limits(const struct walk *w, int is_too_deep)
+static void check_manifest_limits(const struct walk *w)
 {
-	if (w->scan->out.failed || w->data.failed || is_too_deep)
-		job_fail(ERR_LIMIT, "the volume is too large, or its folders are too deep");
+	if (w->scan->out.failed || w->data.failed || w->scan->assumed.failed)
+		job_fail(ERR_LIMIT, MANIFEST_TOO_LARGE "%s",
+			 blocks_digest() == DIGEST_SHA256 ? " below level 3: upgrade all nodes" :
+							    "");
 }
 
 /* Takes fd. known: the base's entry if that has the folder's names, else LOOKUP_NONE. */
 static void enter_folder(struct walk *w, int fd, dev_t device, const char *name, uint32_t known)
 {
 	struct level *l = &w->levels[w->depth];
-	struct statfs disk;
 
-	job_check(fstatfs(fd, &disk), name);
+	if (w->depth == MANIFEST_DEPTH_MAX)
+		job_fail(ERR_LIMIT, "%s: the folders are too deep", name);
 	*l = (struct level){
 		.fd = fd,
 		.device = device,
 		.path_length = w->depth ? l[-1].path_length + 1 + strlen(name) : 0,
-		.is_in_memory = (uint32_t)disk.f_type == TMPFS_MAGIC ||
-				(uint32_t)disk.f_type == RAMFS_MAGIC,
+		.is_in_memory = source_is_in_memory(fd),
 	};
 	w->depth++;
 	if (known != LOOKUP_NONE) {
@@ -256,22 +181,7 @@ static void leave_folder(struct walk *w)
 	else
 		close(l->fd);
 	if (!w->depth)
-		map_done(&w->firsts);
-}
-
-static struct manifest_entry describe_file(const struct walk *w, const struct stat *st,
-					   const char *name)
-{
-	int is_settled = imaxabs(clock_wall_ns() - ctime_ns_of(st)) > SETTLED_NS;
-
-	return (struct manifest_entry){
-		.name = slice_of(name),
-		.numbers = { w->depth, st->st_mode, st->st_uid, st->st_gid,
-			     (uint64_t)st->st_mtim.tv_sec, (uint64_t)st->st_mtim.tv_nsec,
-			     (uint64_t)st->st_size, st->st_nlink,
-			     manifest_inode(w->device, st->st_dev, st->st_ino),
-			     is_settled ? (uint64_t)ctime_ns_of(st) : 0 },
-	};
+		ledger_done(&w->firsts);
 }
 
 /* Adds the file at fd, and takes fd. Enters it if it is a folder. */
@@ -279,42 +189,32 @@ static void capture_entry(struct walk *w, int fd, const char *name)
 {
 	struct scan *s = w->scan;
 	struct manifest_entry old = { 0 };
-	struct manifest_entry e;
-	struct stat st;
-	char path[32];
-	uint32_t known;
-	int is_current;
+	struct source_file f = { .fd = fd, .depth = w->depth };
 
-	job_check(fstat(fd, &st), name);
-	if (!w->depth) {
-		w->device = st.st_dev;
-		map_init(&w->firsts);
-	}
-	e = describe_file(w, &st, name);
-	known = outline_find(s->base, w->volume, e.numbers[ENTRY_INODE], &old);
-	is_current = is_entry_current(w, &old, &st);
-	(void)snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
-	buf_reset(&w->data);
-	buf_reset(&w->attributes);
+	job_check(fstat(fd, &f.st), name);
+	if (!w->depth)
+		w->device = f.st.st_dev;
+	f.volume_device = w->device;
+	f.is_in_memory = w->depth && w->levels[w->depth - 1].is_in_memory;
+	(void)snprintf(f.name, sizeof(f.name), "%s", name);
+	struct manifest_entry e = source_describe(&f);
+	uint32_t known = outline_find(s->base, w->volume, e.numbers[ENTRY_INODE], &old);
+	int is_current = is_entry_current(w, &old, &f.st);
+
 	s->is_unsettled |= !e.numbers[ENTRY_STAMP];
 	if (is_current && s->kind != SCAN_FIRST)
-		buf_add_slice(&w->attributes, old.attributes);
-	else if (!S_ISLNK(st.st_mode) && s->kind != SCAN_MEASURE)
-		capture_attributes(w, path);
+		e.attributes = old.attributes;
+	else if (s->kind != SCAN_MEASURE)
+		source_complete(&f, &e);
 	if (is_current)
-		buf_add_slice(&w->data, old.data);
-	else if (S_ISLNK(st.st_mode))
-		buf_add(&w->data, w->bytes,
-			(size_t)job_check(readlinkat(fd, "", w->bytes, MANIFEST_BLOCK), name));
-	else if (S_ISREG(st.st_mode))
-		capture_file(w, path, &st, &old, &e);
-	e.attributes = buf_slice(&w->attributes);
-	e.data = buf_slice(&w->data);
-	if (!S_ISSOCK(st.st_mode) && !S_ISCHR(st.st_mode) && !S_ISBLK(st.st_mode))
+		e.data = old.data;
+	else if (S_ISREG(f.st.st_mode))
+		capture_file(w, &f, &old, &e);
+	if (manifest_keeps(f.st.st_mode))
 		links_add_entry(&s->out, &w->firsts, &e);
-	check_manifest_limits(w, S_ISDIR(st.st_mode) && w->depth == MANIFEST_DEPTH_MAX);
-	if (S_ISDIR(st.st_mode))
-		enter_folder(w, fd, st.st_dev, name,
+	check_manifest_limits(w);
+	if (S_ISDIR(f.st.st_mode))
+		enter_folder(w, fd, f.st.st_dev, name,
 			     is_current && s->kind > SCAN_FIRST ? known : LOOKUP_NONE);
 	else
 		close(fd);
@@ -326,7 +226,7 @@ static void assume_tree(struct walk *w, uint32_t known)
 	struct span span = { .from = s->out.len };
 	struct span last = { 0 };
 
-	buf_add_slice(&s->out, outline_tree(s->base, known));
+	manifest_append(&s->out, outline_tree(s->base, known));
 	span.to = s->out.len;
 	if (s->assumed.len)
 		memcpy(&last, s->assumed.data + s->assumed.len - sizeof(last), sizeof(last));
@@ -335,7 +235,7 @@ static void assume_tree(struct walk *w, uint32_t known)
 		span.from = last.from;
 	}
 	buf_add(&s->assumed, &span, sizeof(span));
-	check_manifest_limits(w, s->assumed.failed);
+	check_manifest_limits(w);
 }
 
 static int is_assumed_entry(const struct walk *w, uint32_t known)
@@ -353,14 +253,14 @@ static void visit_name(struct walk *w, const char *name, struct manifest_entry *
 	struct stat st;
 	int fd;
 
-	if (l->path_length + 1 + strlen(name) > INNER_PATH_MAX)
+	if (l->path_length + 1 + strlen(name) > SOURCE_PATH_MAX)
 		job_fail(ERR_LIMIT, "a path is too long");
 	if (old && !S_ISDIR(mode) && !may_lack_attributes &&
 	    fstatat(l->fd, name, &st, AT_SYMLINK_NOFOLLOW) == 0 && is_entry_current(w, old, &st)) {
 		old->name = slice_of(name);
 		old->numbers[ENTRY_DEPTH] = w->depth;
 		links_add_entry(&w->scan->out, &w->firsts, old);
-		check_manifest_limits(w, 0);
+		check_manifest_limits(w);
 		return;
 	}
 	fd = openat(l->fd, name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
@@ -434,9 +334,9 @@ void scan_init(struct scan *s)
 	size_t likely = s->base->manifest.len;
 
 	buf_init(&s->assumed, MANIFEST_MAX);
-	buf_init(&s->out, MANIFEST_MAX);
+	buf_init(&s->out, blocks_manifest_max());
 	if (s->kind == SCAN_CHOSEN && buf_reserve(&s->out, likely))
-		memset(s->out.data, 0, likely); /* for the page faults */
+		memset(s->out.data, 0, likely < TOUCHED_MAX ? likely : TOUCHED_MAX);
 	buf_add_uint(&s->out, MANIFEST_HEAD, job_state.order.what->generation);
 }
 
@@ -446,13 +346,11 @@ void scan_run(struct scan *s)
 	struct walk *w = mem_new(sizeof(*w));
 
 	w->scan = s;
-	buf_init(&w->attributes, MANIFEST_MAX);
 	buf_init(&w->data, MANIFEST_MAX);
 	for (uint32_t i = 0; i < names->count; i++) {
 		if (s->roots[i])
 			capture_tree(w, names->items[i], s->roots[i]);
 	}
-	buf_done(&w->attributes);
 	buf_done(&w->data);
 	lookup_done(&w->counted);
 	mem_free(w);

@@ -44,7 +44,8 @@ void steps_advance(void)
 		else if (marks_write(place, lineage_copy_step(highest), &why) < 0)
 			job_fail(ERR_IO, "%s", why.text);
 	}
-	steps_commit();
+	if (!x->is_move) /* whose source stores no copy */
+		steps_commit();
 }
 
 void steps_send(void)
@@ -56,24 +57,42 @@ void steps_send(void)
 		job_queue((struct slice){ bytes, sizeof(bytes) });
 }
 
-void steps_request(void)
+static uint64_t receive_step(void)
+{
+	const struct slice bytes = job_receive(sizeof(uint64_t));
+
+	if (bytes.len != sizeof(uint64_t))
+		job_fail(ERR_CORRUPT, "invalid message");
+	return bytes_get_u64(bytes.data);
+}
+
+void steps_meet(void)
 {
 	struct effect_transfer *order = &job_state.order;
+	struct transfer *x = model_copy(&job_state.arena, &transfer_table, order->what);
+	const uint64_t step = x->action == TRANSFER_FETCH ? steps_read(".", x->generation) : 0;
+	char bytes[sizeof(step)];
 
-	if (order->what->level)
-		order->request = arena_printf(&job_state.arena, "%s+%ju", order->request,
-					      steps_read(".", order->what->generation));
+	if (x->action == TRANSFER_FETCH && job_state.is_accepted) {
+		bytes_put(bytes, sizeof(bytes), step);
+		job_send((struct slice){ bytes, sizeof(bytes) });
+	} else if (x->action == TRANSFER_FETCH) {
+		if (x->level)
+			order->request =
+				arena_printf(&job_state.arena, "%s+%ju", order->request, step);
+		job_request();
+	} else if (!job_state.is_accepted) {
+		job_request();
+		x->step = receive_step();
+		order->what = x;
+	}
 }
 
 void steps_receive(void)
 {
 	if (!job_state.order.what->level)
 		return;
-	const struct slice bytes = job_receive(sizeof(copy_step));
-
-	if (bytes.len != sizeof(copy_step))
-		job_fail(ERR_CORRUPT, "invalid message");
-	copy_step = bytes_get_u64(bytes.data);
+	copy_step = receive_step();
 	job_state.note = arena_printf(&job_state.arena, "%ju", copy_step);
 }
 

@@ -9,6 +9,10 @@
 /* Returns the step of the copy of this generation in that folder; 0: it has none. */
 uint64_t steps_read(const char *folder, uint64_t generation);
 
+/* First, at each end. Calls job_request if this end has dialled. The sender learns the step of the
+ * receiver's copy: from the request, or if the sender dials, from the first message. */
+void steps_meet(void);
+
 /* For a sender, in this order. Fails with ERR_NO_VOLUME unless each volume descends from its newest
  * known state, and from the receiver's copy. */
 void steps_check(void);
@@ -16,9 +20,7 @@ void steps_check(void);
 void steps_advance(void);
 void steps_send(void);
 
-/* For a receiver, in this order. Adds the step of its last copy to the order's request. */
-void steps_request(void);
-/* Makes the new copy's step the job's result. */
+/* For a receiver, in this order. Makes the new copy's step the job's result. */
 void steps_receive(void);
 /* Stores that step. Call it just before the manifest is stored. */
 void steps_commit(void);

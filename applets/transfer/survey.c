@@ -73,6 +73,42 @@ static uint64_t *measure_folder(const char *path)
 	return is_whole ? bytes : NULL;
 }
 
+uint64_t survey_bytes(const char *path)
+{
+	const uint64_t *bytes = measure_folder(path);
+
+	return bytes ? *bytes : 0;
+}
+
+void survey_add(struct list *sizes, const char *name, uint64_t bytes)
+{
+	struct session_holding h = { .name = name };
+
+	if (!bytes || sizes->count == VOLUMES_OF_NODE_MAX)
+		return;
+	h.bytes = memcpy(arena_new(&job_state.arena, sizeof(bytes)), &bytes, sizeof(bytes));
+	sizes->items = arena_grow(&job_state.arena, sizes->items, sizes->count, sizeof(h));
+	*LIST_AT(sizes, struct session_holding, sizes->count++) = h;
+}
+
+static struct list measure_stored(const struct job_volume *volumes,
+				  const struct session_holding *items, uint32_t count)
+{
+	struct list sizes = { 0 };
+
+	if (!job_state.order.measures)
+		return sizes;
+	for (uint32_t i = 0; i < count; i++) {
+		uint64_t bytes = volumes[i].root ? survey_bytes(ready_folder(volumes[i].root)) : 0;
+
+		for (uint32_t n = 0; n < items[i].displaced.count; n++)
+			bytes += survey_bytes(items[i].displaced.items[n]);
+		survey_add(&sizes, items[i].name, bytes);
+	}
+	shelf_measure(&sizes);
+	return sizes;
+}
+
 static void look_at_volume(const struct job_volume *v, struct session_holding *h)
 {
 	const struct volume_mark mark = marks_of_volume(v);
@@ -94,22 +130,22 @@ static int look_at_copy(const char *name, struct session_stored *copy)
 	struct arena *a = &job_state.arena;
 	const char *path = arena_printf(a, "%s/%s/manifest", job_state.folder, name);
 	struct manifest_entry e;
-	struct buf manifest;
 	struct stat st;
 
 	if (slice_has_prefix(slice_of(name), ARCHIVE_FOLDER) || stat(path, &st) < 0)
 		return 0;
 	int64_t age_ns = clock_wall_ns() - (st.st_mtim.tv_sec * SECOND_NS + st.st_mtim.tv_nsec);
-	int got = blocks_read_manifest(path, &manifest) ? 1 : ERR_CORRUPT;
+	struct stored file = stored_read(path);
+	int got = file.digest ? 1 : ERR_CORRUPT;
 	struct manifest_reader r = { 0 };
 
 	*copy = (struct session_stored){ .folder = arena_str(a, slice_of(name)),
 					 .age_ms = age_ns > 0 ? (uint64_t)(age_ns / MS_NS) : 0 };
 	if (got > 0) {
-		copy->generation = bytes_get_u64(manifest.data);
+		copy->generation = bytes_get_u64(file.manifest.data);
 		copy->step = steps_read(arena_printf(a, "%s/%s", job_state.folder, name),
 					copy->generation);
-		r = blocks_reader(buf_slice(&manifest));
+		r = blocks_reader(file.manifest);
 		got = manifest_next(&r, &e);
 	}
 	for (; got > 0; got = manifest_next(&r, &e)) {
@@ -119,7 +155,7 @@ static int look_at_copy(const char *name, struct session_stored *copy)
 		    copy->volumes.count < SESSION_STORED_VOLUMES_MAX)
 			copy->volumes = strings_with(a, &copy->volumes, volume);
 	}
-	buf_done(&manifest);
+	stored_done(&file);
 	return got == 0 && copy->volumes.count;
 }
 
@@ -185,9 +221,10 @@ void survey_volumes(void)
 		look_at_volume(&volumes[i], &items[i]);
 	buf_init(&text, JSON_TEXT_MAX);
 	json_begin(&writer, &text);
-	model_encode(
-		&writer, &session_holdings_table, MODEL_STORE,
-		&(struct session_holdings){ .items = { items, count }, .copies = list_copies() });
+	model_encode(&writer, &session_holdings_table, MODEL_STORE,
+		     &(struct session_holdings){ .items = { items, count },
+						 .copies = list_copies(),
+						 .stored = measure_stored(volumes, items, count) });
 	if (text.failed)
 		job_fail(ERR_LIMIT, "there are too many: remove some");
 	job_state.note = buf_str(&text);

@@ -5,7 +5,8 @@
  * connection leads to the daemon, and looks like that of a command in a container: plain input, and
  * output in frames (docker/logmux.h).
  *
- * Easy to get wrong: the client may stall at any time, so nothing is sent during the capture.
+ * Easy to get wrong: the client may stall at any time, so nothing is sent during the capture. An
+ * idle volume needs neither a capture nor that folder.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -14,8 +15,10 @@
 #include <sys/time.h>
 #include <unistd.h>
 #include "applets/transfer/job.h"
+#include "applets/transfer/source.h"
 #include "applets/transfer/tar_tree.h"
 #include "applets/transfer/tar_walk.h"
+#include "base/bytes.h"
 
 enum {
 	STALLED_S = 600, /* a client that moves no byte for so long loses its job */
@@ -57,8 +60,8 @@ static void send_tar_frame(enum frame_stream stream, struct slice bytes)
 /* ---- export ---- */
 
 /* Asks the engine, because containers outside the swarm write to volumes, too. A paused
- * container needs no freezing. */
-static void find_all_writers(const char *volume)
+ * container needs no freezing. Returns 0 if no container has the volume open. */
+static int find_all_writers(const char *volume)
 {
 	const struct json *list = job_volume_users(volume, 0);
 	struct effect_transfer *order = &job_state.order;
@@ -75,6 +78,7 @@ static void find_all_writers(const char *volume)
 			all[order->writer_count++] = w;
 	}
 	order->writers = all;
+	return json_count(list) > 0;
 }
 
 static void send_when_full(struct buf *out, size_t bytes_min)
@@ -112,15 +116,86 @@ static void send_tar_archive(struct slice manifest)
 	tar_walk_done(&walk);
 }
 
+struct idle_export {
+	struct tar_walk walk;
+	struct buf out;
+	uint64_t sum; /* of all entries' fingerprints */
+};
+
+static _Noreturn void refuse_changed_volume(void)
+{
+	job_fail(ERR_IO, "the volume has changed during the export: try again");
+}
+
+static void add_fingerprint(void *sum, const struct source_file *f)
+{
+	struct manifest_entry e = source_describe(f);
+	char hash[SHA256_LEN];
+
+	e.numbers[ENTRY_STAMP] = (uint64_t)source_ctime_ns(&f->st);
+	manifest_hash(DIGEST_BLAKE2B, (struct slice){ (char *)e.numbers, sizeof(e.numbers) }, hash);
+	*(uint64_t *)sum += bytes_get_u64(hash);
+	close(f->fd);
+}
+
+static void send_idle_entry(void *context, const struct source_file *f)
+{
+	struct manifest_entry e = source_describe(f);
+	struct idle_export *x = context;
+
+	source_complete(f, &e);
+	if (tar_walk_next(&x->walk, &e, &x->out)) {
+		struct source_reader r = source_open(f, &(uint64_t){ 0 });
+
+		for (struct slice b = source_next(&r); b.len && r.done <= e.numbers[ENTRY_SIZE];
+		     b = source_next(&r)) {
+			buf_add_slice(&x->out, b);
+			send_when_full(&x->out, PIECE_BYTES);
+		}
+		if (r.done != e.numbers[ENTRY_SIZE])
+			refuse_changed_volume();
+		tar_write_padding(&x->out, r.done);
+	}
+	send_when_full(&x->out, PIECE_BYTES);
+	add_fingerprint(&x->sum, f);
+}
+
+/* A container may start meanwhile. The archive gets its end only if nothing has changed. */
+static void send_idle_volume(const char *name)
+{
+	struct idle_export x = { .sum = 0 };
+	uint64_t sum_after = 0;
+
+	rights_capture();
+	const char *root = capture_roots()[0];
+
+	rights_stream();
+	tar_walk_init(&x.walk);
+	buf_init(&x.out, OUTPUT_MAX);
+	source_walk(name, root, send_idle_entry, &x);
+	source_walk(name, root, add_fingerprint, &sum_after);
+	if (sum_after != x.sum)
+		refuse_changed_volume();
+	tar_write_end(&x.out);
+	send_when_full(&x.out, 0);
+	buf_done(&x.out);
+	tar_walk_done(&x.walk);
+}
+
 void tar_jobs_export(void)
 {
-	struct slice manifest;
+	const char *name = job_state.order.what->volumes.items[0];
 
 	limit_stalls();
-	blocks_enter();
-	manifest = blocks_open();
 	job_find_volumes();
-	find_all_writers(job_state.order.what->volumes.items[0]);
+	if (!find_all_writers(name)) {
+		send_idle_volume(name);
+		return;
+	}
+	job_enter_copies();
+	blocks_enter();
+	struct slice manifest = blocks_open();
+
 	rights_capture();
 	manifest = capture_volumes(manifest);
 	rights_move_blocks();
@@ -192,6 +267,7 @@ void tar_jobs_stage(void)
 	struct tar_tree *t = arena_new(&job_state.arena, sizeof(*t));
 	struct tar_tree_config config = { .volume = x->volumes.items[0],
 					  .generation = ARCHIVE_GENERATION,
+					  .manifest_max = MANIFEST_MAX,
 					  .strip = x->strip,
 					  .mode = NEW_VOLUME_MODE,
 					  .store = blocks_add,

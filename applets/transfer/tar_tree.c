@@ -1,7 +1,8 @@
-/* Implements tar_tree.h. A NUL sorts before every other byte, so the map of names has each folder
+/* Implements tar_tree.h. A NUL sorts before every other byte, so the sorted names have each folder
  * directly before its content, as the manifest needs it. */
 #include "applets/transfer/tar_tree.h"
 #include <sys/stat.h>
+#include "base/mem_spill.h"
 
 enum {
 	NAME_BYTES_MAX = 255,
@@ -26,17 +27,14 @@ void tar_tree_init(struct tar_tree *t, const struct tar_tree_config *config)
 	memset(t, 0, sizeof(*t));
 	t->config = *config;
 	tar_read_init(&t->reader);
-	arena_init(&t->arena);
-	map_init(&t->names);
 	buf_init(&t->key, TAR_TREE_PATH_MAX);
-	buf_init(&t->scratch, MANIFEST_MAX);
+	buf_init(&t->scratch, t->config.manifest_max);
 }
 
 void tar_tree_done(struct tar_tree *t)
 {
 	tar_read_done(&t->reader);
-	arena_done(&t->arena);
-	map_done(&t->names);
+	ledger_done(&t->names);
 	buf_done(&t->key);
 	buf_done(&t->scratch);
 }
@@ -46,6 +44,7 @@ void tar_tree_done(struct tar_tree *t)
 static void put_block_hash(struct tar_tree *t, const char *hash)
 {
 	memcpy(t->open->hashes + (t->filled - 1) / MANIFEST_BLOCK * SHA256_LEN, hash, SHA256_LEN);
+	mem_passed(SHA256_LEN);
 }
 
 /* Appends n bytes to the open file; zeros for bytes = NULL. */
@@ -88,6 +87,18 @@ static void close_open_file(struct tar_tree *t)
 }
 
 /* ---- names ---- */
+
+static struct tar_node *find_tar_node(const struct tar_tree *t, struct slice key)
+{
+	const struct ledger_entry *e = ledger_find(&t->names, key);
+
+	return e ? e->value : NULL;
+}
+
+static struct slice keep_tar_bytes(struct tar_tree *t, struct slice bytes)
+{
+	return (struct slice){ ledger_copy(&t->names, bytes), bytes.len };
+}
 
 static struct slice parent_of_key(struct slice key)
 {
@@ -155,12 +166,13 @@ static int refuse_large_archive(struct errmsg *msg)
 /* Counts the memory for a name, and for so many more bytes of the manifest. */
 static int charge_tar_name(struct tar_tree *t, struct slice key, uint64_t bytes, struct errmsg *msg)
 {
-	if (bytes > MANIFEST_MAX)
+	if (bytes > t->config.manifest_max)
 		return refuse_large_archive(msg);
 	t->manifest_bytes += (size_t)bytes + ENTRY_BYTES_MIN + (key.len ? name_of_key(key).len : 0);
 	t->memory_bytes +=
-		(size_t)bytes + key.len + sizeof(struct tar_node) + sizeof(struct map_entry);
-	if (t->manifest_bytes > MANIFEST_MAX || t->memory_bytes > TAR_TREE_MEMORY_MAX)
+		(size_t)bytes + key.len + sizeof(struct tar_node) + sizeof(struct ledger_entry);
+	if (t->manifest_bytes > t->config.manifest_max ||
+	    t->memory_bytes > TAR_TREE_MEMORY_FACTOR * t->config.manifest_max)
 		return refuse_large_archive(msg);
 	return 0;
 }
@@ -168,7 +180,7 @@ static int charge_tar_name(struct tar_tree *t, struct slice key, uint64_t bytes,
 static struct tar_node *new_tar_node(struct tar_tree *t, uint32_t mode)
 {
 	const struct tar_entry *e = &t->reader.entry;
-	struct tar_node *n = arena_new(&t->arena, sizeof(*n));
+	struct tar_node *n = ledger_reserve(&t->names, sizeof(*n));
 
 	*n = (struct tar_node){ .mode = mode,
 				.uid = e->uid,
@@ -187,7 +199,7 @@ static int imply_folders(struct tar_tree *t, struct slice key, struct errmsg *ms
 		int err;
 
 		key = parent_of_key(key);
-		n = map_get(&t->names, key);
+		n = find_tar_node(t, key);
 		if (n && !S_ISDIR(n->mode))
 			return refuse_tar_name(t->reader.entry.path,
 					       "it lies below a link or a file, not in a folder",
@@ -200,7 +212,7 @@ static int imply_folders(struct tar_tree *t, struct slice key, struct errmsg *ms
 		n = new_tar_node(t, S_IFDIR | (key.len ? IMPLIED_MODE : t->config.mode));
 		n->uid = t->config.uid;
 		n->gid = t->config.gid;
-		map_set(&t->names, key, n);
+		ledger_add(&t->names, key)->value = n;
 	}
 	return 0;
 }
@@ -215,7 +227,7 @@ static struct tar_node *node_for_hard_link(struct tar_tree *t, struct errmsg *ms
 
 	if (make_tar_key(t, e->link, msg) < 0)
 		return NULL;
-	n = map_get(&t->names, buf_slice(&t->key));
+	n = find_tar_node(t, buf_slice(&t->key));
 	if (n && S_ISDIR(n->mode)) {
 		refuse_tar_name(e->path, "a hard link cannot point to a folder", msg);
 		return NULL;
@@ -223,7 +235,7 @@ static struct tar_node *node_for_hard_link(struct tar_tree *t, struct errmsg *ms
 	if (n)
 		return n;
 	n = new_tar_node(t, 0);
-	n->data = arena_copy(&t->arena, buf_slice(&t->key));
+	n->data = keep_tar_bytes(t, buf_slice(&t->key));
 	return n;
 }
 
@@ -238,7 +250,7 @@ static struct slice keep_tar_attributes(struct tar_tree *t)
 		manifest_add_string(&t->scratch, x->key);
 		manifest_add_string(&t->scratch, *(const struct slice *)x->value);
 	}
-	return t->scratch.len ? arena_copy(&t->arena, buf_slice(&t->scratch)) : SLICE("");
+	return t->scratch.len ? keep_tar_bytes(t, buf_slice(&t->scratch)) : SLICE("");
 }
 
 /* Returns the node of any other entry; NULL after an error. */
@@ -253,7 +265,7 @@ static struct tar_node *node_for_entry(struct tar_tree *t, struct errmsg *msg)
 	struct tar_node *n = new_tar_node(t, types[e->kind] | e->mode);
 	uint64_t blocks = e->size / MANIFEST_BLOCK + (e->size % MANIFEST_BLOCK != 0);
 
-	if (blocks > MANIFEST_MAX / SHA256_LEN) {
+	if (blocks > t->config.manifest_max / SHA256_LEN) {
 		refuse_large_archive(msg);
 		return NULL;
 	}
@@ -264,10 +276,10 @@ static struct tar_node *node_for_entry(struct tar_tree *t, struct errmsg *msg)
 	n->attributes = keep_tar_attributes(t);
 	n->size = e->size;
 	if (e->kind == TAR_SYMLINK) {
-		n->data = arena_copy(&t->arena, e->link);
+		n->data = keep_tar_bytes(t, e->link);
 		n->size = e->link.len;
 	} else if (blocks) {
-		n->hashes = arena_array(&t->arena, (size_t)blocks, SHA256_LEN);
+		n->hashes = ledger_reserve(&t->names, (size_t)blocks * SHA256_LEN);
 		n->data = (struct slice){ n->hashes, (size_t)blocks * SHA256_LEN };
 		t->open = n;
 	}
@@ -293,13 +305,13 @@ static int take_tar_entry(struct tar_tree *t, struct errmsg *msg)
 				       msg);
 	if (e->kind == TAR_FOLDER && depth_of_key(key) == MANIFEST_DEPTH_MAX)
 		return refuse_tar_name(e->path, "the path is too long or too deep", msg);
-	old = map_get(&t->names, key);
+	old = find_tar_node(t, key);
 	if (old && S_ISDIR(old->mode) && e->kind != TAR_FOLDER)
 		return refuse_tar_name(e->path, "the name is also that of a folder", msg);
 	got = imply_folders(t, key, msg);
 	if (got == 0)
 		got = charge_tar_name(t, key, n->attributes.len + n->data.len, msg);
-	map_set(&t->names, key, n);
+	ledger_add(&t->names, key)->value = n;
 	t->has_root |= !key.len;
 	return got;
 }
@@ -327,11 +339,12 @@ int tar_tree_feed(struct tar_tree *t, struct slice bytes, struct errmsg *msg)
 /* Gives each hard link its target, and counts each node's names. */
 static int resolve_hard_links(struct tar_tree *t, struct errmsg *msg)
 {
-	for (struct map_entry *x = map_first(&t->names); x; x = map_next(x)) {
+	for (struct ledger_entry *x = t->names.entries; x < t->names.entries + t->names.count;
+	     x++) {
 		struct tar_node *n = x->value;
 
 		for (int hops = 0; n && !n->mode && hops < LINK_HOPS_MAX; hops++)
-			n = map_get(&t->names, n->data);
+			n = find_tar_node(t, n->data);
 		if (n != x->value && n && S_ISDIR(n->mode))
 			return refuse_tar_name(name_of_key(x->key),
 					       "a hard link cannot point to a folder", msg);
@@ -380,19 +393,20 @@ int tar_tree_finish(struct tar_tree *t, struct buf *manifest, struct errmsg *msg
 	if (err < 0)
 		return err;
 	close_open_file(t);
+	ledger_sort(&t->names);
 	buf_add_uint(manifest, MANIFEST_HEAD, t->config.generation);
-	for (struct map_entry *x = map_first(&t->names); x; x = map_next(x))
+	for (struct ledger_entry *x = t->names.entries; x < t->names.entries + t->names.count; x++)
 		add_tar_node(t, x->key, x->value, manifest);
 	return manifest->failed ? refuse_large_archive(msg) : 0;
 }
 
 struct slice tar_tree_wrapper(const struct tar_tree *t)
 {
-	const struct map_entry *first = t->names.count > 1 ? map_next(map_first(&t->names)) : NULL;
+	const struct ledger_entry *first = t->names.count > 1 ? &t->names.entries[1] : NULL;
 
 	if (t->has_root || !first || !S_ISDIR(((const struct tar_node *)first->value)->mode))
 		return SLICE("");
-	for (const struct map_entry *x = map_next(first); x; x = map_next(x)) {
+	for (const struct ledger_entry *x = first + 1; x < t->names.entries + t->names.count; x++) {
 		if (depth_of_key(x->key) == 1)
 			return SLICE("");
 	}

@@ -6,19 +6,20 @@
  */
 #ifndef SB_APPLETS_TRANSFER_TAR_TREE_H
 #define SB_APPLETS_TRANSFER_TAR_TREE_H
+#include "applets/transfer/ledger.h"
 #include "applets/transfer/manifest.h"
 #include "codec/tar.h"
 
 enum {
 	TAR_TREE_PATH_MAX =
 		3500, /* as in a copy: Linux allows 4096 bytes with the volume's folder */
-	TAR_TREE_MEMORY_MAX =
-		4 * MANIFEST_MAX, /* it keeps whole paths, and the manifest only names */
+	TAR_TREE_MEMORY_FACTOR = 4, /* it keeps whole paths, and the manifest only names */
 };
 
 struct tar_tree_config {
 	const char *volume;
 	uint64_t generation; /* of the manifest */
+	size_t manifest_max; /* bytes */
 	uint64_t strip; /* how many parts to remove from the start of each path */
 	/* For the volume's own folder if the archive lacks it; implied folders get its owner. */
 	uint32_t mode, uid, gid;
@@ -32,8 +33,7 @@ struct tar_tree {
 	/* private: */
 	struct tar_tree_config config;
 	struct tar_reader reader;
-	struct arena arena;
-	struct map names; /* path, with a NUL before each part -> struct tar_node */
+	struct ledger names; /* path, with a NUL before each part -> struct tar_node */
 	struct buf key, scratch;
 	struct tar_node *open; /* the file whose data is arriving, or NULL */
 	uint64_t filled; /* bytes of that file, so far */
@@ -52,7 +52,7 @@ void tar_tree_done(struct tar_tree *t);
 int tar_tree_feed(struct tar_tree *t, struct slice bytes, struct errmsg *msg);
 /* At the archive's end: appends the manifest. Errors likewise. */
 int tar_tree_finish(struct tar_tree *t, struct buf *manifest, struct errmsg *msg);
-/* Returns the name of the folder that has all else in it, if the archive does not also have the
+/* Then returns the name of the folder that has all else in it, if the archive does not have the
  * volume's own folder; else empty. Its author has probably meant that folder's content. */
 struct slice tar_tree_wrapper(const struct tar_tree *t);
 #endif

@@ -6,15 +6,12 @@ void tar_walk_init(struct tar_walk *w)
 {
 	*w = (struct tar_walk){ 0 };
 	buf_init(&w->path, TAR_EXTENSION_MAX);
-	map_init(&w->links);
-	arena_init(&w->arena);
 }
 
 void tar_walk_done(struct tar_walk *w)
 {
 	buf_done(&w->path);
-	map_done(&w->links);
-	arena_done(&w->arena);
+	ledger_done(&w->links);
 }
 
 static void choose_tar_kind(struct tar_walk *w, const struct manifest_entry *e,
@@ -22,6 +19,7 @@ static void choose_tar_kind(struct tar_walk *w, const struct manifest_entry *e,
 {
 	uint8_t key[SHA256_LEN];
 	struct slice file = manifest_link_key(e, key);
+	struct ledger_entry *first = file.len ? ledger_add(&w->links, file) : NULL;
 	uint64_t mode = e->numbers[ENTRY_MODE];
 
 	if (S_ISLNK(mode)) {
@@ -29,14 +27,14 @@ static void choose_tar_kind(struct tar_walk *w, const struct manifest_entry *e,
 		to->link = e->data;
 	} else if (!S_ISREG(mode)) {
 		to->kind = S_ISDIR(mode) ? TAR_FOLDER : TAR_FIFO;
-	} else if (map_get(&w->links, file)) {
+	} else if (first && first->value) {
 		to->kind = TAR_HARD_LINK;
-		to->link = slice_of(map_get(&w->links, file));
+		to->link = slice_of(first->value);
 	} else {
 		to->kind = TAR_FILE;
 		to->size = e->numbers[ENTRY_SIZE];
-		if (file.len)
-			map_set(&w->links, file, arena_str(&w->arena, to->path));
+		if (first)
+			first->value = ledger_copy(&w->links, to->path);
 	}
 }
 

@@ -4,14 +4,14 @@
  */
 #ifndef SB_APPLETS_TRANSFER_TAR_WALK_H
 #define SB_APPLETS_TRANSFER_TAR_WALK_H
+#include "applets/transfer/ledger.h"
 #include "applets/transfer/manifest.h"
 #include "codec/tar.h"
 
 struct tar_walk { /* all private */
 	struct buf path;
 	size_t ends[MANIFEST_DEPTH_MAX + 1]; /* the path's length at each depth */
-	struct map links; /* manifest_link_key -> the file's first path */
-	struct arena arena; /* for these paths */
+	struct ledger links; /* manifest_link_key -> the file's first path */
 };
 
 void tar_walk_init(struct tar_walk *w);

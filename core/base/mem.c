@@ -1,12 +1,27 @@
-/* Implements mem.h. */
+/* Implements mem.h and mem_spill.h. */
 #include "base/mem.h"
 #include <stdlib.h>
 #include <string.h>
+#include "base/mem_spill.h"
+
+static const struct mem_spill *large;
+
+void mem_spill_to(const struct mem_spill *spill)
+{
+	large = spill;
+}
+
+void mem_passed(size_t n)
+{
+	if (large)
+		large->passed(n);
+}
 
 void *mem_new(size_t n)
 {
-	void *p = calloc(1, n ? n : 1);
+	void *p = large ? large->create(n) : NULL;
 
+	p = p ? p : calloc(1, n ? n : 1);
 	if (!p)
 		abort();
 	return p;
@@ -14,8 +29,9 @@ void *mem_new(size_t n)
 
 void *mem_resize(void *p, size_t n)
 {
-	void *q = realloc(p, n ? n : 1);
+	void *q = large ? large->resize(p, n) : NULL;
 
+	q = q ? q : realloc(p, n ? n : 1);
 	if (!q)
 		abort();
 	return q;
@@ -23,7 +39,8 @@ void *mem_resize(void *p, size_t n)
 
 void mem_free(void *p)
 {
-	free(p);
+	if (!large || !large->release(p))
+		free(p);
 }
 
 void mem_wipe(void *p, size_t n)

@@ -6,6 +6,15 @@
 static const char *const action_names[] = { "none", "send", "fetch", "restore", "clear", "check",
 					    "remove", "keep", "list", "export", "stage", NULL };
 static const uint8_t action_levels[TRANSFER_ACTIONS] = { 1, 1, 1, 1, 2, 2, 2, 2, 2, 2, 2 };
+static const struct field member_fields[] = {
+	ROW(transfer_member, name, "Name", FIELD_STRING, 0),
+	ROW(transfer_member, labels, "Labels", FIELD_LABELS, OMIT),
+	{ 0 },
+};
+static const struct table member_table = {
+	"TransferMember", sizeof(struct transfer_member), TABLE_NO_EXTRA, member_fields,
+};
+
 static const struct field transfer_fields[] = {
 	{ .name = "Action", .kind = FIELD_ENUM, .offset = offsetof(struct transfer, action),
 	  .names = action_names, .levels = action_levels },
@@ -32,6 +41,8 @@ static const struct field transfer_fields[] = {
 	ROW(transfer, level, "Level", FIELD_U64, SINCE(3)),
 	ROW(transfer, step, "Step", FIELD_U64, SINCE(3)),
 	ROW(transfer, is_move, "Move", FIELD_BOOL, SINCE(3)),
+	ROW_TABLE(transfer, members, "Members", FIELD_LIST, SINCE(3), &member_table),
+	ROW(transfer, kept, "Kept", FIELD_STRINGS, SINCE(3)),
 	ROW(transfer, fence_ms, "Fence", FIELD_U64, SINCE(3)),
 	{ 0 },
 };
@@ -71,6 +82,7 @@ const struct table session_stored_table = {
 static const struct field holdings_fields[] = {
 	ROW_TABLE(session_holdings, copies, "Copies", FIELD_LIST, OMIT, &session_stored_table),
 	ROW_TABLE(session_holdings, items, "Items", FIELD_LIST, OMIT, &session_holding_table),
+	ROW_TABLE(session_holdings, stored, "Stored", FIELD_LIST, SINCE(3), &session_holding_table),
 	ROW(session_holdings, more, "More", FIELD_BOOL, OMIT),
 	ROW(session_holdings, is_measured, "Measured", FIELD_BOOL, OMIT),
 	{ 0 },
@@ -107,6 +119,7 @@ static const struct field copied_fields[] = {
 	ROW(session_copied, causes, "Causes", FIELD_U64, SINCE(CAUSES_LEVEL)),
 	ROW(session_copied, step, "Step", FIELD_U64, SINCE(3)),
 	ROW(session_copied, is_full, "Full", FIELD_BOOL, SINCE(3)),
+	ROW(session_copied, is_draft, "Draft", FIELD_BOOL, SINCE(3)),
 	{ 0 },
 };
 static const struct table copied_table = {

@@ -26,7 +26,7 @@ enum sandbox_right {
 	SANDBOX_ANY_OWNER = 1 << 5, /* CAP_DAC_OVERRIDE */
 	SANDBOX_CAPTURE = 1 << 6, /* read links and attributes; freeze a container */
 	SANDBOX_RESTORE = 1 << 7, /* create files of all kinds but devices, for any owner */
-	SANDBOX_NARROW = 1 << 8, /* call sandbox_enter and sandbox_confine once more */
+	SANDBOX_NARROW = 1 << 8, /* limit its files and confine itself once more */
 };
 
 enum sandbox_access {

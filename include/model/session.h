@@ -42,12 +42,18 @@ enum transfer_action {
 	TRANSFER_ACTIONS,
 };
 
+/* A volume that the target of a move must create. */
+struct transfer_member {
+	const char *name;
+	struct labels labels;
+};
+
 /* A node's part in moving a task's image or volumes. It has either `image` or `volumes`. */
 struct transfer {
 	int action;		/* enum transfer_action */
 	const char *task_id;
 	const char *peer;	/* id of the node at the other end */
-	const char *address;	/* to fetch: "ADDRESS:PORT" of that node */
+	const char *address;	/* "ADDRESS:PORT" of that node, for an end that may dial */
 	const char *image, *image_id;	/* image_id: see task_image_id */
 	int is_trusted;		/* the image's sender is a manager */
 	const char *slot;	/* the folder of the copies; at level 1, "SERVICE-ID.SLOT" */
@@ -71,7 +77,11 @@ struct transfer {
 	/* TRANSFER_RESTORE: the least of the copy, beside `restores`. The node sets the others:
 	 * for TRANSFER_SEND that of the peer's copy, for TRANSFER_CHECK what the marks gain. */
 	uint64_t step;
-	int is_move;		/* the peer is to become the home */
+	/* The peer is to become the home. Unless is_final, it gets only a draft, which it unpacks
+	 * beside the volumes by a TRANSFER_RESTORE of its own. */
+	int is_move;
+	struct list members;	/* struct transfer_member, for that job */
+	struct strings kept;	/* TRANSFER_REMOVE: the node sets the slots that its duties need */
 	uint64_t fence_ms;	/* TRANSFER_CHECK: the task may run so long without a session */
 };
 
@@ -108,6 +118,9 @@ enum { SESSION_STORED_VOLUMES_MAX = 200 };	/* of one copy: as many as a group ma
 struct session_holdings {
 	struct list items;	/* struct session_holding */
 	struct list copies;	/* struct session_stored; only in the first list of a session */
+	/* struct session_holding with only `bytes`, if is_measured: of copies, and content beside
+	 * the volume. A name may occur several times. */
+	struct list stored;
 	int more;		/* the next report continues the list */
 	int is_measured;	/* it answers `measure_volumes` */
 };
@@ -143,6 +156,7 @@ struct session_copied {
 	uint64_t causes;	/* enum cause; read them with causes_of_copy */
 	uint64_t step;		/* of the peer's copy; 0: not known */
 	int is_full;		/* the error: this node's disk has no room */
+	int is_draft;		/* no copy was made, but the move's target is ready */
 };
 
 struct session_assign {
@@ -204,6 +218,7 @@ enum {
 
 /* The folder of an archive's job in DATA/copies; the id of its struct session_exec follows. */
 #define ARCHIVE_FOLDER "archive."
+#define MOVE_FOLDER "move."	/* before a slot, in DATA/copies: a move to this node has begun */
 enum {
 	ARCHIVE_GENERATION = 1,		/* of a staged copy */
 	ARCHIVE_PIECE_MAX = 192 << 10,	/* bytes of input in one request: each is a round trip */

@@ -43,7 +43,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		uint64_t depth = e.numbers[ENTRY_DEPTH];
 
 		fuzz_require(depth <= MANIFEST_DEPTH_MAX && (!depth || is_folder[depth - 1]));
-		fuzz_require(slice_find(e.name, '/') == e.name.len && !slice_is(e.name, ".."));
+		fuzz_require(!depth || slice_find(e.name, '/') == e.name.len);
+		fuzz_require(!slice_is(e.name, ".."));
 		is_folder[depth] = S_ISDIR(e.numbers[ENTRY_MODE]);
 		manifest_add(&back, &e);
 	}

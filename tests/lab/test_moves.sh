@@ -1,53 +1,56 @@
 #!/bin/bash
-# Tasks move when they should, and only then: rebalancing, volumes of a slot, a drain, a daemon that
-# hangs, a host without power.
+# A volume leaves a full disk behind NAT; a full target stops no task; `volume rm` frees the copies.
+# shellcheck disable=SC2016 # scripts for the hosts' and tasks' shells
 . "$(dirname "$0")/lib.sh"
-lab_begin 2
+. "$(dirname "$0")/archives.sh"
+only_slow "moves from full disks and from behind NAT"
+lab_begin 3
+VOLUME=/var/lib/docker/volumes/data COPIES=/var/lib/swarmbox/copies
 
-of() { running "$1" --filter "label=com.docker.swarm.service.name=$2"; }
-spread() { echo "$(of 1 "$1") $(of 2 "$1")"; }
-state() { sb 1 node inspect -f '{{.Status.State}}' h2; }
-starts() { d 1 exec "$(d 1 ps -q --filter "name=shop_db.$1")" cat /data/starts; }
-cat >"$LAB_TMP/shop.yml" <<'END'
-services:
-  web: {image: lab/box, deploy: {replicas: 2}}
-  db:
-    image: lab/box
-    command: sh -c 'printf $$SLOT >>/data/starts; exec sleep 1000'
-    environment: {SLOT: "{{.Task.Slot}}"}
-    volumes: [{type: volume, source: data, target: /data, volume: {slot: true}}]
-    deploy: {replicas: 2, update_config: {parallelism: 0}}
-volumes: {data: {}}
-END
+# small_disk I FOLDER MB
+small_disk() { x "$1" sh -c "mkdir -p $2 && mount -t tmpfs -o size=${3}m none $2"; }
+fill_disk() { fails "No space" x "$1" sh -c "cat /dev/zero >$2/ballast"; }
+sums() { inside db 'find . -type f | sort | xargs md5sum | md5sum; stat -c %h big'; }
+task_id() { sb 1 service ps -q -f desired-state=running db; }
+leftovers() { x "$1" find $COPIES ${VOLUME%/*} -name '*.ready' -o -name 'move.*' -o -name draft; }
+exported_sum() { (set -o pipefail && sb 1 volume export -q --node h2 data | tar -xO ./sub/1 | md5sum); }
 
 check "init" sb 1 init --advertise-addr "$(address 1)"
-check "a stack on one host" sb 1 stack deploy --detach=false -c "$LAB_TMP/shop.yml" shop
-check "a worker joins" join 2 --token "$(token 1 worker)" "$(address 1)"
-check "and is ready" eventually 20 is ready state
-check "tasks with volumes are replaced" sb 1 service update --detach --force shop_db
-check "slot 1 finds its own data" eventually 30 is 11 starts 1
-check "slot 2, too" eventually 30 is 22 starts 2
+for i in 2 3; do check "host $i joins" join $i --token "$(token 1 worker)" "$(address 1)"; done
+check "host 2 takes no connections" x 2 "$WIRE_TABLES" -I INPUT -p tcp --dport 2377 -j DROP
+check "and has small disks" eval "small_disk 2 $VOLUME 40 && small_disk 2 $COPIES 1"
+d 2 volume create data >/dev/null
+check "with a volume" x 2 sh -c "cd $VOLUME/_data && mkdir sub && head -c 20000000 /dev/urandom >big &&
+	ln big sub/link && for i in \$(seq 3000); do echo \$i >sub/\$i; done"
+check "which the swarm knows" eventually 10 has h2 sb 1 volume ls
+check "a task uses it" sb 1 service create -q --name db --stop-signal KILL --constraint node.role==worker \
+	--mount source=data,target=/data lab/box sleep 1000
+check "both disks are full" eval "fill_disk 2 $VOLUME && fill_disk 2 $COPIES"
+SUMS=$(sums) TASK=$(task_id)
 
-check "rebalancing moves one task" has "1 task moved" sb 1 service rebalance shop_web
-check "to the new host" is "1 1" spread shop_web
-check "a drain waits" has "runs on h1" sb 1 node update --availability drain --wait h2
-check "until the task has moved" is "2 0" spread shop_web
-check "automatic rebalancing" sb 1 service update --detach --rebalance 60 shop_web
-check "the node is active again" sb 1 node update --availability active h2
-check "and gets its task back" eventually 30 is "1 1" spread shop_web
+for disk in $COPIES $VOLUME; do
+	small_disk 3 "$disk" 10
+	check "a move fails if $disk is small" has "undone: .*receiver's disk is almost full" sb 1 volume move -q data h3
+	check "  the task has not stopped" is "$TASK" task_id
+	check "  nothing remains" eventually 10 is "" leftovers 3
+	x 3 sh -c "umount $disk && mkdir -p $VOLUME/_data"
+done
+check "with room at the target, it moves" sb 1 volume move data h3
+check "  with all files" eventually 10 is "$SUMS" sums
+check "  nothing remains" eventually 10 is "" leftovers 3
+check "the idle volume on the full disk can be exported" is "$(echo 1 | md5sum)" exported_sum
+check "  but not if it changes meanwhile" has "changed during the export" eval 'sb 1 volume export -q --node h2 data |
+	{ head -c 1000 >/dev/null; x 2 touch $VOLUME/_data; cat >/dev/null; }'
 
-d 1 tag lab/box lab/own
-check "a task on the worker, with the manager's image" sb 1 service create -q --name kept \
-	--copy-every 1s --label swarmbox.copy.wait=1s --mount source=kept,target=/data,volume-slot \
-	--hostname '{{.Node.Hostname}}' lab/own sh -c 'hostname >>/data/hosts; exec sleep 1000'
-check "its volume is copied" eventually 30 has "on h1" sb 1 service ps kept
-
-sb_signal 2 STOP "$DAEMON"
-check "a host whose daemon gets no CPU is not down" always 5 is ready state
-sb_signal 2 CONT "$DAEMON"
-"$LAB" crash 2
-check "a host without power is down" eventually 12 is down state
-check "and its task is replaced" eventually 30 is 2 of 1 shop_web
-check "the volume has survived" eventually 30 is "h2 h1" \
-	sb 1 service exec kept sh -c 'echo $(cat /data/hosts)'
+x 2 sh -c "umount $COPIES && umount -l $VOLUME && mkdir -p $VOLUME/_data"
+check "it moves back" sb 1 volume move data h2
+check "and is copied from there" sb 1 service update -d --copy-every 2s db
+for name in first second; do
+	check "the $name change" eventually 10 inside db "echo new >$name"
+	check "  reaches the peer" eventually 30 x 3 sh -c "grep -qa $name $COPIES/*/manifest"
+done
+check "all is well" eventually 10 has "All is well" sb 1 health
+check "the service goes" sb 1 service rm db
+check "and the volume" eventually 30 sb 1 volume rm data
+for i in 2 3; do check "host $i has freed its copy" eventually 10 is "" x $i ls $COPIES; done
 lab_end

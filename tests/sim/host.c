@@ -650,7 +650,7 @@ static void carry_out_host_effect(struct host *host, enum who who, const struct 
 	case EFFECT_PROBE: break;
 	case EFFECT_CONNECTIONS: finish_search(host, &x->connections); break;
 	case EFFECT_UPGRADE: try_version(host, x->upgrade.binary); break;
-	case EFFECT_TRANSFERS:
+	case EFFECT_TRANSFERS: host->listens = x->transfers.sends; break;
 	case EFFECT_RESOLVER:
 	case EFFECT_TUNNEL: break;
 	case EFFECT_TRANSFER: transfers_effect(host, &x->transfer); break;

@@ -675,6 +675,7 @@ static const struct {
 	{ "* gets the NFS volume *", volume_steps_add_nfs },
 	{ "volume * of * is pruned", volume_steps_prune },
 	{ "the data disk of * is *", volume_steps_change_disk },
+	{ "* is behind NAT", volume_steps_hide_host },
 	{ "the machines show their volumes", volume_steps_show },
 	{ "a backup is made", backup_is_made },
 	{ "the backup is restored", backup_is_restored },

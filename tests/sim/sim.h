@@ -274,7 +274,7 @@ struct host {
 		int is_on_trial;
 		uint32_t top_level, settled_level;	/* the highest run; also without a trial */
 	} binary;		/* for its next start */
-	int restore_error, dies_restoring, is_full;	/* faults of its jobs with volumes */
+	int restore_error, dies_restoring, is_full, is_behind_nat, listens;	/* for its jobs */
 	char tunnel_key[32];	/* for encrypted networks */
 	struct map netmap;	/* as the worker published it: id of a record -> its text */
 	uint64_t requests, counted_us;	/* lb's counter, and when it was last read */

@@ -99,29 +99,60 @@ static void fetch_ends(struct sim *sim, struct happening *h)
 	end_sim_job(job, err, slice_of(arena_printf(&sim->data, "%ju", job->sent->step)));
 }
 
-static void fetch_begins(struct sim *sim, struct happening *h)
+static uint64_t step_of_copy(const struct host *host, const struct transfer *x)
 {
-	struct sim_job *job = job_of_host(h->host, h->id);
-	const struct content_copy *last = contents_copy(h->host, job->what->slot);
+	const struct content_copy *last = contents_copy(host, x->slot);
 
-	if (job->what->level)
-		job->order.request =
-			arena_printf(&sim->data, "%s+%ju", job->order.request,
-				     last && last->generation == job->what->generation ?
-					     last->step : 0);
+	return last && last->generation == x->generation ? last->step : 0;
+}
+
+static void dial_times_out(struct sim *sim, struct happening *h)
+{
+	(void)sim;
+	end_sim_job(job_of_host(h->host, h->id), ERR_UNAVAILABLE, SLICE(""));
+}
+
+/* Returns the job that the peer starts for this one. Else it ends this one, and returns NULL. */
+static struct sim_job *dial_job_peer(struct sim *sim, struct sim_job *job)
+{
+	struct host *peer = NULL;
+
 	for (struct host *other = sim->hosts; other < sim->hosts + HOSTS; other++) {
 		if (strcmp(other->node_id, job->what->peer) == 0 && can_transfer(other, job->host))
-			job->sender = other;
+			peer = other;
 	}
-	if (job->sender)
-		job->sender_id = transfers_ask(job->sender, job->host, job->order.request);
-	if (!job->sender || !job->sender_id) {
-		end_sim_job(job, job->sender ? ERR_DENIED : ERR_IO, SLICE(""));
-		return;
+	if (peer && peer->is_behind_nat) {
+		sim_at_host(job->host, 0, 10 * SECOND, dial_times_out, NULL)->id = job->id;
+		return NULL;
 	}
+	if (peer && job->what->action == TRANSFER_SEND && (!peer->listens || job->is_cancelled))
+		peer = NULL;
+	uint64_t id = peer ? transfers_ask(peer, job->host, job->order.request) : 0;
+
+	if (!id)
+		end_sim_job(job, peer ? ERR_DENIED : ERR_UNAVAILABLE, SLICE(""));
+	return id ? job_of_host(peer, id) : NULL;
+}
+
+static void begin_fetching(struct sim *sim, struct sim_job *job, const struct sim_job *sending)
+{
+	job->sender = sending->host;
+	job->sender_id = sending->id;
 	job->sender_life = job->sender->life;
-	job->sent = job_of_host(job->sender, job->sender_id)->sent;
+	job->sent = sending->sent;
 	sim_at_host(job->host, 0, time_of_job(sim, 200 * MS), fetch_ends, NULL)->id = job->id;
+}
+
+static void fetch_begins(struct sim *sim, struct happening *h)
+{
+	struct sim_job *job = job_of_host(h->host, h->id), *sending;
+
+	if (job->what->level)
+		job->order.request = arena_printf(&sim->data, "%s+%ju", job->order.request,
+						  step_of_copy(h->host, job->what));
+	sending = dial_job_peer(sim, job);
+	if (sending)
+		begin_fetching(sim, job, sending);
 }
 
 static void send_ends(struct sim *sim, struct happening *h)
@@ -134,13 +165,25 @@ static void send_ends(struct sim *sim, struct happening *h)
 
 static void begin_sending(struct sim *sim, struct sim_job *job)
 {
-	sim->accepted_job = job->id;
 	job->sent = arena_new(&sim->data, sizeof(*job->sent));
 	if (job->what->slot)
 		job->err = fault_of_job(job);
 	if (job->what->slot && !job->err)
 		job->err = volume_jobs_capture(job->host, &job->order, job->sent);
 	sim_at_host(job->host, 0, 200 * MS, send_ends, NULL)->id = job->id;
+}
+
+static void call_begins(struct sim *sim, struct happening *h)
+{
+	struct sim_job *job = job_of_host(h->host, h->id), *fetching = dial_job_peer(sim, job);
+	struct transfer *x = model_copy(&sim->data, &transfer_table, job->what);
+
+	if (!fetching)
+		return;
+	x->step = step_of_copy(fetching->host, x);
+	job->order.what = x;
+	begin_sending(sim, job);
+	begin_fetching(sim, fetching, job);
 }
 
 /* A job that fails may have done its work. */
@@ -150,7 +193,8 @@ static void local_job_ends(struct sim *sim, struct happening *h)
 	int fault = job->is_cancelled ? ERR_IO : fault_of_job(job), err = 0;
 	struct buf result;
 
-	if (job->what->action == TRANSFER_RESTORE && h->host->dies_restoring) {
+	if (job->what->action == TRANSFER_RESTORE && !job->what->is_move &&
+	    h->host->dies_restoring) {
 		h->host->dies_restoring = 0;
 		host_crash_for(h->host, 1, NEVER_US);
 		engine_leave(h->host, NEVER_US, 1);
@@ -177,13 +221,18 @@ void transfers_effect(struct host *host, const struct effect_transfer *x)
 	job->order = (struct effect_transfer){ .what = job->what, .is_ordered = x->is_ordered,
 					       .measures = x->measures };
 	job->order.request = arena_str(&sim->data, slice_of(x->request));
-	if (x->what->action == TRANSFER_FETCH)
-		sim_at_host(host, 0, 1 * MS, fetch_begins, NULL)->id = x->id;
-	else if (x->what->action == TRANSFER_SEND)
-		begin_sending(sim, job);
-	else
+	if (x->what->address) {
+		sim_at_host(host, 0, 1 * MS,
+			    x->what->action == TRANSFER_FETCH ? fetch_begins : call_begins, NULL)
+			->id = x->id;
+	} else if (x->what->action == TRANSFER_SEND || x->what->action == TRANSFER_FETCH) {
+		sim->accepted_job = job->id;
+		if (x->what->action == TRANSFER_SEND)
+			begin_sending(sim, job);
+	} else {
 		sim_at_host(host, 0, time_of_job(sim, x->what->slot ? 300 * MS : 10 * MS),
 			    local_job_ends, NULL)->id = x->id;
+	}
 }
 
 void transfers_free(struct sim *sim)

@@ -82,12 +82,13 @@ int volume_jobs_capture(struct host *host, const struct effect_transfer *job,
 {
 	const struct transfer *x = job->what;
 	const struct content_copy *own = contents_copy(host, x->slot);
+	const int is_lost = !x->is_move && has_lost_content(host, x);
 
-	if (has_newer_mark(host, job) || has_newer_copy(host, job))
+	if (has_newer_mark(host, job) || (!x->is_move && has_newer_copy(host, job)))
 		return ERR_STALE;
-	if (has_older_mark(host, x) || (job->is_ordered && has_lost_content(host, x)))
+	if (has_older_mark(host, x) || (job->is_ordered && is_lost))
 		return ERR_NO_VOLUME;
-	if (x->is_final && has_lost_content(host, x)) {
+	if (x->is_final && is_lost) {
 		*sent = own && !x->is_copied ? *own : (struct content_copy){ 0 };
 		return 0;
 	}
@@ -102,9 +103,10 @@ int volume_jobs_capture(struct host *host, const struct effect_transfer *job,
 	}
 	if (!sent->count)
 		return ERR_IO;
-	if (x->level)
+	if (x->level && (x->is_final || !x->is_move))
 		advance_marks(host, x, sent);
-	contents_store(host, x->slot, sent);
+	if (!x->is_move)
+		contents_store(host, x->slot, sent);
 	return 0;
 }
 
@@ -120,6 +122,8 @@ int volume_jobs_receive(struct host *host, const struct effect_transfer *job,
 		return copy == sent ? ERR_CORRUPT : ERR_NO_COPY;
 	if (host->is_full)
 		return ERR_FULL;
+	if (job->what->is_move && !job->what->is_final)
+		return 0; /* a draft */
 	check_volumes_stored(host, contents_copy(host, job->what->slot), copy);
 	contents_store(host, job->what->slot, copy);
 	return 0;
@@ -259,6 +263,18 @@ static int change_content(struct host *host, const struct transfer *x)
 							      replace_content(host, x, name, copy);
 }
 
+static int prepare_move(struct host *host, const struct transfer *x)
+{
+	for (uint32_t i = 0; i < x->members.count; i++) {
+		const char *name = LIST_AT(&x->members, struct transfer_member, i)->name;
+
+		if (contents_are_used(host, name, 1))
+			return ERR_IN_USE;
+		contents_create(host, name);
+	}
+	return 0;
+}
+
 int volume_jobs_run(struct host *host, const struct effect_transfer *job, struct buf *out)
 {
 	const struct transfer *x = job->what;
@@ -271,6 +287,8 @@ int volume_jobs_run(struct host *host, const struct effect_transfer *job, struct
 		return ERR_STALE;
 	if (x->action == TRANSFER_CHECK)
 		return check_marks(host, x);
+	if (x->is_move)
+		return prepare_move(host, x);
 	if (x->action == TRANSFER_RESTORE && x->restores && host->restore_error)
 		return host->restore_error;
 	return session_is_volume_duty(x) ? change_content(host, x) : restore_for_task(host, x);

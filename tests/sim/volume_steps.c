@@ -57,3 +57,11 @@ void volume_steps_show(struct scenario *s, char *const *args)
 		}
 	}
 }
+
+void volume_steps_hide_host(struct scenario *s, char *const *args)
+{
+	struct host *host = scenario_host(s, args[0]);
+
+	if (host)
+		host->is_behind_nat = 1;
+}

@@ -13,4 +13,6 @@ void volume_steps_prune(struct scenario *s, char *const *args);
 void volume_steps_show(struct scenario *s, char *const *args);
 /* "the data disk of HOST is saved", or reverted, unmounted, mounted, full */
 void volume_steps_change_disk(struct scenario *s, char *const *args);
+/* Transfers can no longer dial that host. */
+void volume_steps_hide_host(struct scenario *s, char *const *args);
 #endif

@@ -21,7 +21,7 @@
 enum {
 	SWEEP_MS = 3600000,
 	UNUSED_S = 86400,	/* a copy outlives its service for so long */
-	ARCHIVE_SWEEP_MS = 2000,	/* while the folder of an archive exists */
+	ARCHIVE_SWEEP_MS = 2000,	/* while the folder of an archive or a move exists */
 	STAGED_S = 600,		/* a staged archive waits so long for its import */
 	JOB_PATH_MAX = FILE_PATH_MAX + 300,
 };
@@ -150,7 +150,8 @@ void jobs_transfer(struct jobs *j, const struct effect_transfer *x)
 		(void)kill(p->child.pid, SIGKILL);
 	if (!x->what)
 		return;
-	if (x->what->action == TRANSFER_SEND)
+	if ((x->what->action == TRANSFER_SEND || x->what->action == TRANSFER_FETCH) &&
+	    !x->what->address && j->asking)
 		tls = channel_detach(j->asking, &fd);
 	else if (x->what->action == TRANSFER_EXPORT || x->what->action == TRANSFER_STAGE)
 		fd = connect_archive(j, x->id);
@@ -170,6 +171,8 @@ void jobs_transfer(struct jobs *j, const struct effect_transfer *x)
 					     .tls = tls });
 	if (fd >= 0)
 		close(fd);
+	if (x->what->is_move)
+		sweep_soon(j);
 	started = map_get(&j->running, map_id_key(&x->id));
 	if (started && has_archive) {
 		snprintf(started->archive, sizeof(started->archive), "%s", x->what->slot);
@@ -248,7 +251,7 @@ static int retire_archive(const struct jobs *j, const char *path)
 	return 1;
 }
 
-static int note_spent(const struct jobs *j, const char *path)
+static int note_present(const struct jobs *j, const char *path)
 {
 	(void)j, (void)path;
 	return 1;
@@ -258,6 +261,22 @@ static int remove_spent(const struct jobs *j, const char *path)
 {
 	(void)j;
 	job_remove_tree(path);
+	return 0;
+}
+
+static int is_move_over(const struct jobs *j, const char *path)
+{
+	return !worker_keeps_copy(j->working->worker, strrchr(path, '/') + 1);
+}
+
+static int sweep_move(const struct jobs *j, const char *path)
+{
+	char slot[JOB_PATH_MAX];
+
+	snprintf(slot, sizeof(slot), "%s/%s", j->copies_dir,
+		 strrchr(path, '/') + 1 + strlen(MOVE_FOLDER));
+	if (is_move_over(j, path))
+		ready_sweep(path, slot);
 	return 0;
 }
 
@@ -274,13 +293,17 @@ static void on_archive_timer(struct loop_timer *t)
 	struct jobs *j = t->context;
 	int has_any =
 		!j->queue->began || visit_folder(j, j->copies_dir, ARCHIVE_FOLDER, retire_archive);
-	int has_spent = j->queue->began && visit_folder(j, j->copies_dir, SPENT_FOLDER, note_spent);
+	int has_spent = j->queue->began &&
+			(visit_folder(j, j->copies_dir, SPENT_FOLDER, note_present) ||
+			 visit_folder(j, j->copies_dir, MOVE_FOLDER, is_move_over));
 
-	if (has_any || has_spent || has_archive_job(j, NULL))
+	if (has_any || has_spent || has_archive_job(j, NULL) ||
+	    visit_folder(j, j->copies_dir, MOVE_FOLDER, note_present))
 		sweep_soon(j);
 	if (!has_spent || !fork_sweeper(j))
 		return;
 	visit_folder(j, j->copies_dir, SPENT_FOLDER, remove_spent);
+	visit_folder(j, j->copies_dir, MOVE_FOLDER, sweep_move);
 	_exit(0);
 }
 

@@ -27,7 +27,7 @@ void transfers_add(struct transfer_plan *p, const char *node_id, const struct tr
 		map_set(&p->nodes, slice_of(node_id), l);
 	}
 	if (l->count >= SESSION_TRANSFERS_MAX && x->action < TRANSFER_RESTORE)
-		return;		/* the health rule "copy" names such slots */
+		return; /* the health rule "copy" names such slots */
 	l->items = arena_grow(&p->arena, l->items, l->count, sizeof(*x));
 	*LIST_AT(l, struct transfer, l->count++) =
 		*(struct transfer *)model_copy(&p->arena, &transfer_table, x);
@@ -48,6 +48,10 @@ int transfers_add_both(struct transfer_plan *p, struct transfer x, const struct 
 		return 0;
 	x.action = TRANSFER_SEND;
 	x.peer = to;
+	if (x.level && fetcher->status.state == NODE_READY && fetcher->description.transfer_port &&
+	    ip_is_set(netmap_cluster_address(from, fetcher)))
+		x.address = ip_format_port(netmap_cluster_address(from, fetcher),
+					   (uint16_t)fetcher->description.transfer_port, text);
 	transfers_add(p, from->meta.id, &x);
 	x.action = TRANSFER_FETCH;
 	x.peer = from->meta.id;

@@ -115,6 +115,7 @@ void copies_report(struct volume_control *c, const struct state *s, const char *
 	n->generation = in->generation;
 	n->copied_at = wall_ns - (int64_t)in->age_ms * MS_NS;
 	n->is_final = in->is_final;
+	n->is_draft = in->is_draft;
 	n->step = in->step < LINEAGE_NUMBER_MAX && bound_level(s, node_id) ? in->step : 0;
 	n->causes = causes_of_copy(in);
 	mem_free(map_set(&c->copied, copies_news_key(key, id, node_id), n));

@@ -299,6 +299,11 @@ static void take_set_news(struct volume_set *g, struct volume_copy *copy)
 	learn_from_copy(g, copies_find_news(g->control, first, home_id_of(g)));
 	if (!n || (n->is_final && strcmp(n->ticket, moves_ticket(g->turn->arena, first)) != 0))
 		return;
+	/* A draft is no copy, and after a copy the target is not ready for the tasks' stop. */
+	if (!n->causes && !n->is_final &&
+	    n->is_draft != (copy != first->copy && bound_level(g->turn->state, copy->peer) &&
+			    bound_level(g->turn->state, home_id_of(g))))
+		return;
 	if (!n->causes && !copy->is_final)
 		copy->generation = n->generation;
 	copies_take_news(g->turn->arena, n, n->is_final && !find_set_writer(g), copy);

@@ -56,6 +56,20 @@ static int is_set_unready(const struct state *s, const struct volume *v)
 	return 0;
 }
 
+static struct list list_set_members(struct arena *a, const struct state *s, const struct volume *v)
+{
+	struct transfer_member *all = arena_array(a, v->set.count, sizeof(*all));
+	uint32_t count = 0;
+
+	for (uint32_t i = 0; i < v->set.count; i++) {
+		const struct volume *member = state_volume(s, v->set.items[i]);
+
+		if (member)
+			all[count++] = (struct transfer_member){ member->name, member->labels };
+	}
+	return (struct list){ all, count };
+}
+
 /* v: the first of its set. copy: at the peer, or at a move's target. awaited: the folders from
  * which volumes must yet be unpacked; a new copy would lack a volume that has left the set. */
 static void plan_copy(struct transfer_plan *p, const struct state *s, const struct volume *v,
@@ -76,6 +90,8 @@ static void plan_copy(struct transfer_plan *p, const struct state *s, const stru
 	};
 
 	x.is_move = is_move && x.level;
+	if (x.is_move)
+		x.members = list_set_members(&p->arena, s, v);
 	if (!copy->is_final && (u.runner || x.is_final) && x.every_ms && !is_set_unready(s, v) &&
 	    !map_find(awaited, slice_of(v->folder)) && !v->finds.count &&
 	    (!v->era || v->era == p->era || x.is_final) && state_node(s, copy->peer) &&

@@ -46,7 +46,7 @@ struct copy_news {
 	char ticket[2 * ID_LEN]; /* task_id of the transfer */
 	uint64_t generation, step;
 	int64_t copied_at;
-	int is_final;
+	int is_final, is_draft;
 	uint64_t causes; /* of the error; 0: the copy is stored */
 	char err[ERRMSG_MAX];
 };

@@ -3,8 +3,12 @@
 #include "base/mem.h"
 #include "model/volume.h"
 
+struct volume_size {
+	int64_t bytes, stored_bytes;
+};
+
 struct node_sizes {
-	struct map known, coming; /* name -> int64_t */
+	struct map known, coming; /* name -> struct volume_size */
 	int is_asked;
 	uint64_t asked_ms, rests_until_ms;
 };
@@ -62,6 +66,26 @@ int sizes_ask(struct sizes *s, const char *node_id, uint64_t now_ms)
 	return 1;
 }
 
+static void add_sizes(struct map *sizes, const struct list *items, int are_stored)
+{
+	for (uint32_t i = 0; i < items->count && sizes->count < VOLUMES_OF_NODE_MAX; i++) {
+		const struct session_holding *h = LIST_AT(items, struct session_holding, i);
+		struct volume_size *size = map_get(sizes, slice_of(h->name));
+
+		if (!h->bytes || *h->bytes > INT64_MAX || !volume_name_is_valid(h->name))
+			continue;
+		if (!size) {
+			size = mem_new(sizeof(*size));
+			size->bytes = -1;
+			(void)map_set(sizes, slice_of(h->name), size); /* it had none */
+		}
+		if (!are_stored)
+			size->bytes = (int64_t)*h->bytes;
+		else if ((int64_t)*h->bytes <= INT64_MAX - size->stored_bytes)
+			size->stored_bytes += (int64_t)*h->bytes;
+	}
+}
+
 void sizes_report(struct sizes *s, const char *node_id, const struct session_holdings *in,
 		  uint64_t now_ms)
 {
@@ -69,16 +93,8 @@ void sizes_report(struct sizes *s, const char *node_id, const struct session_hol
 
 	if (!n || !n->is_asked || !in->is_measured)
 		return;
-	for (uint32_t i = 0; i < in->items.count && n->coming.count < VOLUMES_OF_NODE_MAX; i++) {
-		const struct session_holding *h = LIST_AT(&in->items, struct session_holding, i);
-		int64_t *bytes;
-
-		if (!h->bytes || *h->bytes > INT64_MAX || !volume_name_is_valid(h->name))
-			continue;
-		bytes = mem_new(sizeof(*bytes));
-		*bytes = (int64_t)*h->bytes;
-		mem_free(map_set(&n->coming, slice_of(h->name), bytes));
-	}
+	add_sizes(&n->coming, &in->items, 0);
+	add_sizes(&n->coming, &in->stored, 1);
 	if (in->more)
 		return;
 	empty_sizes(&n->known);
@@ -88,10 +104,20 @@ void sizes_report(struct sizes *s, const char *node_id, const struct session_hol
 	n->rests_until_ms = now_ms + SIZES_REST_FACTOR * (now_ms - n->asked_ms);
 }
 
-int64_t sizes_find(const struct sizes *s, const char *node_id, const char *name)
+static struct volume_size find_size(const struct sizes *s, const char *node_id, const char *name)
 {
 	const struct node_sizes *n = map_get(&s->nodes, slice_of(node_id));
-	const int64_t *bytes = n ? map_get(&n->known, slice_of(name)) : NULL;
+	const struct volume_size *size = n ? map_get(&n->known, slice_of(name)) : NULL;
 
-	return bytes ? *bytes : -1;
+	return size ? *size : (struct volume_size){ .bytes = -1 };
+}
+
+int64_t sizes_find(const struct sizes *s, const char *node_id, const char *name)
+{
+	return find_size(s, node_id, name).bytes;
+}
+
+int64_t sizes_find_stored(const struct sizes *s, const char *node_id, const char *name)
+{
+	return find_size(s, node_id, name).stored_bytes;
 }

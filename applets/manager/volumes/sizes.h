@@ -32,4 +32,6 @@ void sizes_report(struct sizes *s, const char *node_id, const struct session_hol
 int sizes_is_awaited(const struct sizes *s, const char *node_id, uint64_t now_ms);
 /* Returns the last size that the node has reported, in bytes; -1 if it is not known. */
 int64_t sizes_find(const struct sizes *s, const char *node_id, const char *name);
+/* Returns the bytes of the volume's copies on that node, and of content beside the volume. */
+int64_t sizes_find_stored(const struct sizes *s, const char *node_id, const char *name);
 #endif

@@ -26,13 +26,15 @@ enum {
 	TOO_SLOW_MS = 300000,	/* after a capture that froze the task for too long */
 	CHANGE_AGAIN_MS = 2500,	/* the leader withdraws a failed duty, if it gets the report */
 	CHANGE_AGAIN_MAX_MS = 60000,
+	QUICK_DRAFT_MS = 5000,	/* during a slower one, so much has changed that another follows */
+	DRAFTS_MAX = 3,
 };
 
 /* Both ends must agree on the request. */
 static const char *request_of_transfer(struct duties *duties, const struct transfer *x)
 {
-	return arena_printf(duties->step->arena, "%s %ju %d", x->task_id, x->generation,
-			    x->is_final);
+	return arena_printf(duties->step->arena, "%s %ju %d%s", x->task_id, x->generation,
+			    x->is_final, x->is_move ? " move" : "");
 }
 
 static unsigned *jobs_like(struct duties *duties, const struct duty *d)
@@ -56,7 +58,31 @@ static int would_starve_others(struct duties *duties, const struct duty *d)
 	return same == JOBS_MAX - 1;
 }
 
-static struct effect_transfer *begin_duty(struct duties *duties, struct duty *d)
+static int is_draft_duty(const struct transfer *x)
+{
+	return x->is_move && !x->is_final;
+}
+
+static int freezes_writers(const struct transfer *x)
+{
+	return x->action == TRANSFER_SEND && x->slot && !x->is_final && !x->is_move;
+}
+
+static struct strings list_kept_slots(struct duties *duties)
+{
+	struct strings slots = { 0 };
+
+	for (struct map_entry *e = map_first(&duties->all); e; e = map_next(e)) {
+		const char *slot = ((struct duty *)e->value)->what->slot;
+
+		if (slot)
+			slots = strings_with(duties->step->arena, &slots,
+					     arena_str(duties->step->arena, slice_of(slot)));
+	}
+	return slots;
+}
+
+static void begin_duty(struct duties *duties, struct duty *d, int may_dial)
 {
 	struct effect_transfer *x = &effects_add(duties->step->fx, EFFECT_TRANSFER)->transfer;
 	struct transfer *what = model_copy(duties->step->arena, &transfer_table, d->what);
@@ -69,13 +95,31 @@ static struct effect_transfer *begin_duty(struct duties *duties, struct duty *d)
 	/* Without managers, restarts on older data could catch up with the newest mark. */
 	if (what->action == TRANSFER_CHECK)
 		what->step = what->level && duties->session->is_up;
+	if (what->action == TRANSFER_REMOVE)
+		what->kept = list_kept_slots(duties);
+	if (d->is_unpacking)
+		what->action = TRANSFER_RESTORE;
+	else
+		d->started_ms = duties->step->now_ms;
+	what->address = may_dial ? what->address : NULL;
+	d->is_dialling = what->address != NULL;
 	++*jobs_like(duties, d);
-	d->started_ms = duties->step->now_ms;
 	x->id = d->job = ++duties->step->last_id;
 	x->what = what;
 	x->request = request_of_transfer(duties, d->what);
 	x->is_ordered = duties->session->stores_volumes;
-	return x;
+	if (what->action == TRANSFER_SEND && d->is_dialling)
+		x->request = arena_printf(duties->step->arena, "%s+" REVERSE_REQUEST, x->request);
+	if (freezes_writers(what))
+		writers_list(duties->tasks, task_get(duties->tasks, slice_of(what->task_id)), x);
+}
+
+static void cancel_duty_job(struct duties *duties, const struct duty *d)
+{
+	if (!d->job)
+		return;
+	--*jobs_like(duties, d);
+	effects_add(duties->step->fx, EFFECT_TRANSFER)->transfer.id = d->job;
 }
 
 /* Runs the tasks that duties_hold_task may have held. */
@@ -101,10 +145,7 @@ static void drop_unlisted(struct duties *duties)
 			d->is_listed = 0;
 			continue;
 		}
-		if (d->job) {
-			--*jobs_like(duties, d);
-			effects_add(duties->step->fx, EFFECT_TRANSFER)->transfer.id = d->job;
-		}
+		cancel_duty_job(duties, d);
 		if (d->what->is_spare && d->has_failed)
 			problems_clear(&duties->step->problems, PROBLEM_SPARE, d->what->image);
 		wakes |= d->is_change || d->what->action == TRANSFER_CHECK ||
@@ -147,7 +188,6 @@ static int is_unlisted_removal(const struct transfer *x)
 void duties_assign(struct duties *duties, const struct list *transfers, int is_new_session)
 {
 	struct arena old = duties->arena;
-	int sends = 0;
 
 	if (!duties->step->config.transfer_port)
 		return;
@@ -171,32 +211,41 @@ void duties_assign(struct duties *duties, const struct list *transfers, int is_n
 			d->is_over = 0;
 		if (is_new_session && is_unlisted_removal(x))
 			d->is_over = 0;		/* the last leader may have lost the report */
-		if (!d->what || is_new_session || d->what->every_ms != x->every_ms)
+		int is_fresh = !d->what || is_new_session || d->what->every_ms != x->every_ms;
+
+		if (is_fresh)
 			d->due_ms = x->action != TRANSFER_FETCH ?
 					    0 :
 					    duties->step->now_ms +
 						    (x->is_spare ? SPARE_FIRST_MS : FIRST_TRY_MS);
 		d->what = model_copy(&duties->arena, &transfer_table, x);
 		d->is_listed = 1;
-		sends |= x->action == TRANSFER_SEND;
+		if (is_fresh)
+			reverse_begin(duties, d);
 	}
 	drop_unlisted(duties);
 	arena_done(&old);
 	volume_report_assign(duties->volumes, transfers);
 	retained_assign(duties->retained, transfers);
-	effects_add(duties->step->fx, EFFECT_TRANSFERS)->transfers.sends = sends;
+	reverse_listen(duties);
 }
 
 void duties_done(struct duties *duties)
 {
 	map_done_with_values(&duties->all);
+	map_done(&duties->reversed);
 	arena_done(&duties->arena);
 }
 
 int duties_keep_copy(const struct duties *duties, const char *slot)
 {
+	const int is_move = slice_has_prefix(slice_of(slot), MOVE_FOLDER);
+
 	for (struct map_entry *e = map_first(&duties->all); e; e = map_next(e)) {
-		if (slice_is(slice_of(((struct duty *)e->value)->what->slot), slot))
+		const struct transfer *x = ((struct duty *)e->value)->what;
+
+		if (slice_is(slice_of(x->slot), slot + (is_move ? strlen(MOVE_FOLDER) : 0)) &&
+		    (!is_move || x->is_move || x->action == TRANSFER_RESTORE))
 			return 1;
 	}
 	return !duties->session->settled;
@@ -242,7 +291,7 @@ void duties_volumes(struct duties *duties, struct map *names)
 		const struct transfer *x = ((struct duty *)e->value)->what;
 
 		/* A peer has the copy in its own folder, and needs no volume of that name. */
-		if (x->action == TRANSFER_REMOVE || x->action == TRANSFER_FETCH)
+		if (x->action == TRANSFER_REMOVE || (x->action == TRANSFER_FETCH && !x->is_move))
 			continue;
 		for (uint32_t i = 0; i < x->volumes.count; i++)
 			map_set(names, slice_of(x->volumes.items[i]), duties);
@@ -260,34 +309,54 @@ void duties_doubt(struct duties *duties)
 	}
 }
 
+/* A draft is of no single moment, so any container may run or start. */
+static int may_send_now(struct duties *duties, const struct duty *d)
+{
+	const struct transfer *x = d->what;
+	const struct worker_task *t = task_get(duties->tasks, slice_of(x->task_id));
+
+	return duties->engine->state == ENGINE_UP && (!freezes_writers(x) || (t && t->running)) &&
+	       (!x->slot || is_draft_duty(x) || !writers_block(duties->tasks, x));
+}
+
+/* A job that is still dialling gives way, unless its direction has worked. */
+static int may_accept(struct duties *duties, const struct duty *d)
+{
+	const int sends = d->what->action == TRANSFER_SEND;
+	const int is_early = duties->step->now_ms < d->due_ms;
+
+	if (sends ? is_early || !may_send_now(duties, d) :
+		    !reverse_is_needed(duties, d) || (is_early && d->drafts && !d->tries))
+		return 0;
+	if (d->job)
+		return d->is_dialling && !(sends && reverse_is_needed(duties, d));
+	return *jobs_like(duties, d) < JOBS_MAX && !would_starve_others(duties, d);
+}
+
 void duties_asked(struct duties *duties, const struct event_transfer_asked *ev)
 {
 	struct slice rest = ev->request;
 	const struct slice request = slice_cut(&rest, '+');
+	const int action = slice_is(rest, REVERSE_REQUEST) ? TRANSFER_FETCH : TRANSFER_SEND;
 	uint64_t step = 0; /* of the receiver's copy */
 
-	if (rest.len && slice_to_u64(rest, LINEAGE_NUMBER_MAX, &step) < 0)
+	if (rest.len && action == TRANSFER_SEND &&
+	    slice_to_u64(rest, LINEAGE_NUMBER_MAX, &step) < 0)
 		return;
 	for (struct map_entry *e = map_first(&duties->all); e; e = map_next(e)) {
 		struct duty *d = e->value;
 		const struct transfer *x = d->what;
-		const struct worker_task *t = task_get(duties->tasks, slice_of(x->task_id));
-		int freezes = x->slot && !x->is_final;
-		struct effect_transfer *job;
 
-		if (x->action != TRANSFER_SEND || !slice_equal(ev->node_id, slice_of(x->peer)) ||
+		if (x->action != action || !slice_equal(ev->node_id, slice_of(x->peer)) ||
 		    !slice_is(request, request_of_transfer(duties, x)) ||
 		    (x->slot && !x->level != !rest.len))
 			continue;
-		if (d->job || duties->step->now_ms < d->due_ms ||
-		    *jobs_like(duties, d) == JOBS_MAX || duties->engine->state != ENGINE_UP ||
-		    (freezes && !(t && t->running)) ||
-		    (x->slot && writers_block(duties->tasks, x)) || would_starve_others(duties, d))
-			return;
-		d->step = step;
-		job = begin_duty(duties, d);
-		if (freezes)
-			writers_list(duties->tasks, t, job);
+		if (may_accept(duties, d)) {
+			cancel_duty_job(duties, d);
+			d->step = step;
+			begin_duty(duties, d, 0);
+		}
+		reverse_asked(duties, d);
 		return;
 	}
 }
@@ -407,23 +476,27 @@ static void volume_job_ended(struct duties *duties, struct duty *d,
 			     const struct event_transfer_done *ev)
 {
 	const struct transfer *x = d->what;
-	uint64_t took_ms = duties->step->now_ms - d->started_ms,
-		 lead_ms = 2 * took_ms + x->every_ms / 10;
+	uint64_t took_ms = duties->step->now_ms - d->started_ms;
 	struct session_copied copied = { .task_id = x->task_id,
 					 .generation = x->generation,
 					 .age_ms = took_ms,
 					 .is_final = x->is_final,
+					 .is_draft = is_draft_duty(x),
 					 .err = arena_str(duties->step->arena, ev->why),
 					 .causes = cause_of_job(ev->err) };
 
 	copied.is_full = ev->err == ERR_FULL && duties->volumes->wants_options;
 	if (ev->err == 0) /* without steps, the job has no result */
 		(void)slice_to_u64(ev->result, LINEAGE_NUMBER_MAX, &copied.step);
-	/* The next copy should be complete before this copy is one interval old. */
 	if (ev->err == 0) {
 		d->tries = 0;
-		d->due_ms = d->started_ms + x->every_ms -
-			    (lead_ms < x->every_ms / 2 ? lead_ms : x->every_ms / 2);
+		d->due_ms = reverse_next_copy_ms(duties, d);
+	}
+	if (ev->err == 0 && copied.is_draft) {
+		if (++d->drafts < DRAFTS_MAX && took_ms > QUICK_DRAFT_MS && !d->has_failed)
+			return;
+		/* The tasks stop now, and an unpacking that their end cancels would be lost. */
+		d->due_ms = duties->step->now_ms + TOO_SLOW_MS;
 	}
 	if (ev->err == ERR_DENIED && (d->tries < QUIET_TRIES || d->has_failed))
 		return;
@@ -483,7 +556,8 @@ static void rest_after_sending(struct duties *duties, struct duty *d, int err)
 
 static void sending_ended(struct duties *duties, struct duty *d, int err)
 {
-	rest_after_sending(duties, d, err);
+	if (!d->what->is_move || err < 0)
+		rest_after_sending(duties, d, err);
 	if (!d->what->slot)
 		return;
 	if (err == ERR_NO_VOLUME && d->step)	/* the managers may not know the peer's copy */
@@ -498,22 +572,38 @@ static void sending_ended(struct duties *duties, struct duty *d, int err)
 		wake_held_tasks(duties);
 }
 
+static void fetching_ended(struct duties *duties, struct duty *d,
+			   const struct event_transfer_done *ev)
+{
+	const int is_quiet = reverse_ended(duties, d, ev->err);
+
+	d->is_unpacking = !d->is_unpacking && ev->err == 0 && is_draft_duty(d->what);
+	if (d->is_unpacking) {
+		begin_duty(duties, d, 0);
+		return;
+	}
+	d->due_ms = duties->step->now_ms +
+		    worker_backoff(duties->step, ++d->tries, FIRST_TRY_MS,
+				   ev->err == ERR_DENIED ? AGAIN_MAX_MS : d->what->every_ms);
+	if (d->what->image && ev->err != ERR_DENIED)
+		retained_changed(duties->retained);
+	if (!is_quiet)
+		(d->what->is_spare ? spare_job_ended :
+		 d->what->image ? image_job_ended : volume_job_ended)(duties, d, ev);
+}
+
 static void duty_job_ended(struct duties *duties, struct duty *d,
 			   const struct event_transfer_done *ev)
 {
 	d->job = 0;
 	--*jobs_like(duties, d);
 	if (d->what->action == TRANSFER_SEND) {
-		sending_ended(duties, d, ev->err);
+		if (!reverse_ended(duties, d, ev->err))
+			sending_ended(duties, d, ev->err);
+		else if (d->what->is_final)
+			wake_held_tasks(duties);
 	} else if (d->what->action == TRANSFER_FETCH) {
-		d->due_ms =
-			duties->step->now_ms +
-			worker_backoff(duties->step, ++d->tries, FIRST_TRY_MS,
-				       ev->err == ERR_DENIED ? AGAIN_MAX_MS : d->what->every_ms);
-		if (d->what->image && ev->err != ERR_DENIED)
-			retained_changed(duties->retained);
-		(d->what->is_spare ? spare_job_ended :
-		 d->what->image ? image_job_ended : volume_job_ended)(duties, d, ev);
+		fetching_ended(duties, d, ev);
 	} else {
 		volume_report_changed(duties->volumes,
 				      d->what->action != TRANSFER_CHECK || ev->err < 0);
@@ -561,6 +651,8 @@ static int may_start_job(struct duties *duties, const struct duty *d)
 		return 0;
 	if (x->is_spare && (duties->fetcher[0] || duties->engine->state != ENGINE_UP))
 		return 0;
+	if (x->action == TRANSFER_SEND)
+		return x->address && x->slot && may_send_now(duties, d);
 	if (d->is_change)
 		return duties->engine->state == ENGINE_UP && duties->session->settled &&
 		       !writers_block(duties->tasks, x);
@@ -596,8 +688,10 @@ void duties_pump(struct duties *duties)
 			continue;
 		if (duties->step->now_ms < d->due_ms)
 			worker_retry_at(duties->step, d->due_ms);
+		else if (d->what->action == TRANSFER_SEND && duties->step->now_ms < d->call_ms)
+			worker_retry_at(duties->step, d->call_ms);
 		else if (!would_starve_others(duties, d))
-			begin_duty(duties, d);
+			begin_duty(duties, d, 1);
 	}
 	if (!fetcher || !duties->fetcher[0] || sources)
 		return;

@@ -18,7 +18,29 @@ struct duty {
 	uint64_t checked_id; /* each job with a higher id has begun after the last check */
 	uint64_t alone_ms; /* since when a check's task has had no manager; 0: it has one */
 	int is_passed; /* with is_over: the check's task may start */
+	int is_unpacking; /* the job is the second of a draft's two */
+	unsigned drafts; /* that the target has unpacked */
+	int is_dialling; /* the job has not accepted its connection */
+	uint64_t
+		call_ms; /* a sender dials then; a receiver waits for that until then. 0: no time */
 };
+
+/* ---- reverse.c: the sender of volumes dials, if the receiver cannot reach it ---- */
+
+#define REVERSE_REQUEST "call" /* follows the request and a '+' */
+
+/* Takes a new duty. */
+void reverse_begin(struct duties *duties, struct duty *d);
+/* Returns 1 if this node has last seen that the duty's receiver cannot reach its sender. */
+int reverse_is_needed(const struct duties *duties, const struct duty *d);
+/* Notes that the other end has dialled. */
+void reverse_asked(struct duties *duties, struct duty *d);
+/* Takes the end of a job that sends or fetches. Returns 1 if it is not worth a report or a rest. */
+int reverse_ended(struct duties *duties, struct duty *d, int err);
+/* Tells the driver whether other nodes may dial this one. */
+void reverse_listen(struct duties *duties);
+/* Returns when the next copy should begin, after the job of one. */
+uint64_t reverse_next_copy_ms(const struct duties *duties, const struct duty *d);
 
 /* ---- checks.c: for TRANSFER_CHECK ---- */
 

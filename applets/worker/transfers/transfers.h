@@ -26,6 +26,7 @@ struct volume_report {
 	enum { SIZES_UNWANTED, SIZES_WANTED, SIZES_KNOWN } sizing;
 	struct arena sizes_arena;
 	struct list sizes; /* struct session_holding, by name */
+	struct list stored; /* likewise, as in struct session_holdings */
 	/* Each maps a volume's name to its struct volume_mark: */
 	struct map known; /* the newest that the managers know */
 	struct map expected; /* likewise, when list_job began */
@@ -42,6 +43,7 @@ struct duties {
 	struct retained *retained;
 	struct volume_report *volumes;
 	struct map all; /* of struct duty */
+	struct map reversed; /* its keys: see reverse.c */
 	struct arena arena;
 	unsigned jobs[TRANSFER_ACTIONS][2]; /* how many run: for volumes, for images */
 	char fetcher[WORKER_ID_MAX + 1]; /* id of the task that fetches its image, or "" */

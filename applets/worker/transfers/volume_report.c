@@ -228,6 +228,21 @@ static void send_copies(struct volume_report *volumes, const struct list *copies
 	volumes->has_sent_copies = 1;
 }
 
+static void send_stored_sizes(struct volume_report *volumes)
+{
+	for (uint32_t at = 0; at < volumes->stored.count; at += PIECE_ITEMS) {
+		const uint32_t left = volumes->stored.count - at;
+		struct session_holdings piece = {
+			.stored = { LIST_AT(&volumes->stored, struct session_holding, at),
+				    left < PIECE_ITEMS ? left : PIECE_ITEMS },
+			.more = 1,
+			.is_measured = 1,
+		};
+
+		status_usage(volumes->session, &(struct session_report){ .holdings = &piece });
+	}
+}
+
 static void send_holdings(struct volume_report *volumes, const struct session_holdings *found)
 {
 	const struct list *items = &found->items;
@@ -244,6 +259,8 @@ static void send_holdings(struct volume_report *volumes, const struct session_ho
 	/* The node's description and the tasks' states are older than the list. */
 	status_all(volumes->status);
 	send_copies(volumes, &found->copies);
+	if (volumes->sizing == SIZES_KNOWN && volumes->wants_options)
+		send_stored_sizes(volumes);
 	do {
 		uint32_t n = 0;
 
@@ -317,6 +334,7 @@ int volume_report_ended(struct volume_report *volumes, const struct event_transf
 		return 1;
 	(void)read_holdings(&volumes->sizes_arena, ev, &found, NULL); /* else no size is known */
 	volumes->sizes = found.items;
+	volumes->stored = found.stored;
 	volumes->sizing = SIZES_KNOWN;
 	volumes->due_ms = 0;
 	return 1;

@@ -62,7 +62,7 @@ static void job_reads(void)
 	for (int i = first_block; i < end_block; i++) {
 		char hash[SHA256_LEN];
 
-		sha256(numbered_block(i), (uint8_t *)hash);
+		manifest_hash(blocks_digest(), numbered_block(i), hash);
 		if (!blocks_have((struct slice){ hash, SHA256_LEN }))
 			job_fail(ERR_NOT_FOUND, "missing");
 		if (!slice_equal(blocks_read(hash), numbered_block(i)))
@@ -183,6 +183,35 @@ TEST(a_pack_has_its_golden_bytes)
 	CHECK_INT(run_on_blocks(job_reads, 0, MANY), ERR_NOT_FOUND);
 	put_pack(golden, 1);
 	CHECK_INT(run_on_blocks(job_reads, 0, MANY), 0);
+}
+
+static void job_reads_manifest(void)
+{
+	struct manifest_reader r = blocks_reader(blocks_open());
+	struct manifest_entry e;
+	int count = 0;
+
+	while (blocks_next(&r, &e))
+		count += e.data.len && slice_equal(blocks_read(e.data.data), e.name);
+	if (count != end_block - first_block)
+		_exit(FAILED_CHECK);
+}
+
+TEST(a_copy_of_level_3_replaces_an_older_one_and_has_its_golden_bytes)
+{
+	char path[2 * SCRATCH_PATH];
+
+	make_block_folder();
+	CHECK_INT(run_on_blocks(job_stores, 0, MANY), 0);
+	order.level = 3;
+	CHECK_INT(run_on_blocks(job_reads_manifest, 0, MANY), 0);
+	CHECK_INT(run_on_blocks(job_stores, 0, MANY), 0);
+	CHECK_INT(count_by_ending("", NULL), LOOSE + 1);
+	CHECK_INT(count_by_ending(".pack2", path), 1);
+	golden_check("level-3/copy.pack2", golden_read_path(path));
+	golden_check("level-3/copy.manifest", golden_read_path(scratch_file(folder, STORED_COPY)));
+	order.level = 0;
+	CHECK_INT(run_on_blocks(job_reads_manifest, 0, MANY), 0);
 }
 
 TEST(a_full_pack_is_followed_by_another)

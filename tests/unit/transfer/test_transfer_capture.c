@@ -475,6 +475,7 @@ static void copy_lost_blocks(void)
 
 	sha256_hex((const uint8_t *)blocks_add(SLICE("other")).data, name);
 	REQUIRE(unlink(name) == 0);
+	blocks_open(); /* as the next job does */
 	copy_and_compare(old, on_thaw, 0);
 }
 

@@ -1,6 +1,6 @@
 /* The manifest of a volume's copy, which a compromised node may have written. */
 #include <sys/stat.h>
-#include "applets/transfer/manifest.h"
+#include "applets/transfer/job.h"
 #include "base/err.h"
 #include "applets/transfer/links.h"
 #include "unit.h"
@@ -91,10 +91,9 @@ TEST(a_file_that_changes_between_its_names_stays_one_file)
 	struct manifest_entry e = { { 1, S_IFREG, [ENTRY_LINKS] = 2, [ENTRY_INODE] = 257 },
 				    .name = SLICE("one") }, got[3];
 	struct manifest_reader r = { .depth_max = 1 };
-	struct map firsts;
+	struct ledger firsts = { 0 };
 	struct buf out;
 
-	map_init(&firsts);
 	buf_init(&out, 4096);
 	links_add_entry(&out, &firsts, &e);
 	e.name = SLICE("two");
@@ -109,15 +108,13 @@ TEST(a_file_that_changes_between_its_names_stays_one_file)
 	CHECK(are_linked(&got[0], &got[1]) && slice_is(got[1].name, "two"));
 	CHECK(!are_linked(&got[0], &got[2]) && slice_equal(got[2].data, e.data));
 	buf_done(&out);
-	map_done(&firsts);
+	ledger_done(&firsts);
 }
 
 TEST(a_name_in_the_root_directory_is_known_in_each_spelling)
 {
-	struct arena a;
-
-	arena_init(&a);
-	CHECK(links_is_at_top(&a, "/data") && links_is_at_top(&a, "/dev/..//data"));
-	CHECK(!links_is_at_top(&a, "/dev/data"));
-	arena_done(&a);
+	arena_init(&job_state.arena);
+	CHECK(rights_is_at_top("/data") && rights_is_at_top("/dev/..//data"));
+	CHECK(!rights_is_at_top("/dev/data"));
+	arena_done(&job_state.arena);
 }

@@ -1,0 +1,14 @@
+/* mirror.h - makes a folder equal to one volume of a manifest. I/O; an error ends the job (job.h).
+ *
+ * A forged manifest cannot write outside the folder: each entry is created exclusively, or is known
+ * to have been, in a folder that only jobs have written to.
+ */
+#ifndef SB_APPLETS_TRANSFER_MIRROR_H
+#define SB_APPLETS_TRANSFER_MIRROR_H
+#include "applets/transfer/manifest.h"
+
+/* Writes, durably, only what differs from `old`: the manifest from which the folder was last
+ * written. If that lacks the volume, the folder must not exist. from: at the volume's own entry.
+ * Returns a warning, or NULL. */
+const char *mirror_write(const char *root, struct manifest_reader from, struct slice old);
+#endif

@@ -1,0 +1,145 @@
+/* Finds a volume in all of the node's copies. Implements the shelf part of job.h.
+ *
+ * Easy to get wrong: one copy may have several volumes, which share its blocks. */
+#include <dirent.h>
+#include <unistd.h>
+#include "applets/transfer/job.h"
+#include "applets/transfer/spill.h"
+#include "base/bytes.h"
+
+enum { WEIGHT_BYTES = 4096 };
+
+struct shelved_volume {
+	const char *name;
+	struct slice entries;
+	uint64_t weight; /* its files' sizes, in WEIGHT_BYTES */
+};
+
+struct shelved {
+	const char *slot, *path;
+	struct stored file;
+	struct shelved_volume volumes[SESSION_STORED_VOLUMES_MAX];
+	uint32_t count; /* 0: the folder has no valid copy or draft */
+	uint64_t weight;
+};
+
+static void list_shelved_volumes(struct shelved *s, struct slice manifest)
+{
+	struct manifest_reader r = blocks_reader(manifest);
+	struct shelved_volume *v = s->volumes;
+	struct manifest_entry e;
+
+	s->weight = s->count = 0;
+	while (r.rest.len) {
+		const char *at = r.rest.data;
+
+		if (manifest_next(&r, &e) < 0 ||
+		    (!e.numbers[ENTRY_DEPTH] && s->count == SESSION_STORED_VOLUMES_MAX)) {
+			s->count = 0;
+			return;
+		}
+		if (!e.numbers[ENTRY_DEPTH]) {
+			v = &s->volumes[s->count++];
+			*v = (struct shelved_volume){ arena_str(&job_state.arena, e.name),
+						      { at, 0 },
+						      0 };
+		}
+		const uint64_t weight =
+			1 + (uint64_t)(uint32_t)(e.numbers[ENTRY_SIZE] / WEIGHT_BYTES);
+
+		v->entries.len += (size_t)(r.rest.data - at);
+		v->weight += weight;
+		s->weight += weight;
+	}
+}
+
+/* Replaces *s, which is zeroed at first, by the next folder. Returns 0 at the end. */
+static int next_shelved(DIR *folders, struct shelved *s)
+{
+	struct arena *a = &job_state.arena;
+	const struct dirent *e;
+
+	stored_done(&s->file);
+	do
+		e = readdir(folders);
+	while (e && *e->d_name == '.');
+	if (!e)
+		return 0;
+	s->slot = e->d_name;
+	s->path = arena_printf(a, "%s/%s", job_state.folder, e->d_name);
+	s->file = stored_read(arena_printf(a, "%s/" STORED_COPY, s->path));
+	if (!s->file.digest)
+		s->file = stored_read(arena_printf(a, "%s/" STORED_DRAFT, s->path));
+	list_shelved_volumes(s, s->file.manifest);
+	return 1;
+}
+
+void shelf_measure(struct list *sizes)
+{
+	DIR *folders = opendir(job_state.folder);
+	struct shelved s = { 0 };
+
+	if (!folders)
+		return;
+	while (next_shelved(folders, &s)) {
+		const uint64_t bytes = s.count ? survey_bytes(s.path) : 0;
+
+		for (const struct shelved_volume *v = s.volumes; v < s.volumes + s.count; v++)
+			survey_add(sizes, v->name,
+				   bytes / s.weight * v->weight +
+					   bytes % s.weight * v->weight / s.weight);
+	}
+	closedir(folders);
+}
+
+static int has_shelved_volume(const struct shelved *s, const char *name)
+{
+	for (uint32_t i = 0; i < s->count; i++) {
+		if (strcmp(s->volumes[i].name, name) == 0)
+			return 1;
+	}
+	return 0;
+}
+
+/* Reads the manifest again under its lock: another job may have removed another volume. */
+static void remove_shelved_volume(struct shelved *s, const char *name)
+{
+	struct buf rest;
+
+	if (chdir(s->path) < 0)
+		return;
+	spill_init();
+	const struct slice manifest = blocks_open();
+
+	list_shelved_volumes(s, manifest);
+	buf_init(&rest, MANIFEST_MAX);
+	buf_add(&rest, manifest.data, MANIFEST_HEAD);
+	for (const struct shelved_volume *v = s->volumes; v < s->volumes + s->count; v++) {
+		if (strcmp(v->name, name) != 0)
+			manifest_append(&rest, v->entries);
+	}
+	if (rest.len > MANIFEST_HEAD) {
+		blocks_commit(buf_slice(&rest));
+	} else {
+		(void)unlink(STORED_COPY); /* first, so that no half passes for a copy */
+		job_remove_tree(s->path);
+	}
+	buf_done(&rest);
+}
+
+void shelf_free(const char *name)
+{
+	const struct transfer *x = job_state.order.what;
+	DIR *folders = opendir(job_state.folder);
+	struct shelved s = { 0 };
+
+	if (!folders)
+		return;
+	while (next_shelved(folders, &s)) {
+		if (has_shelved_volume(&s, name) && !strings_have(&x->kept, s.slot) &&
+		    !slice_has_prefix(slice_of(s.slot), ARCHIVE_FOLDER) &&
+		    bytes_get_u64(s.file.manifest.data) <= x->generation)
+			remove_shelved_volume(&s, name);
+	}
+	closedir(folders);
+}

@@ -1,0 +1,115 @@
+/*
+ * Decides when the sender of volumes dials, as it must from behind NAT. See duty.h.
+ *
+ * A receiver always dials. Only after a failure does it open its cluster port, and a call then
+ * replaces its next attempt. A sender calls when the receiver is overdue. Both remember that for
+ * the pair of nodes, so that a move's final copy need not find it out while the task is stopped.
+ */
+#include "applets/worker/transfers/duty.h"
+
+enum {
+	CALL_FIRST_MS = 100, /* the other end gets its list at about the same time */
+	OVERDUE_MS = 3000,
+	CALL_AGAIN_MAX_MS = 5000,
+	PATIENCE_MS = 10000, /* of a receiver, before it reports that neither end gets through */
+	PAIRS_MAX = 4096, /* then all are forgotten */
+};
+
+static struct slice key_of_pair(const struct duties *duties, const struct transfer *x)
+{
+	return slice_of(
+		arena_printf(duties->step->arena, "%d %s", x->action, x->peer ? x->peer : ""));
+}
+
+int reverse_is_needed(const struct duties *duties, const struct duty *d)
+{
+	return d->what->level && duties->reversed.count &&
+	       map_find(&duties->reversed, key_of_pair(duties, d->what));
+}
+
+void reverse_listen(struct duties *duties)
+{
+	int listens = 0;
+
+	for (struct map_entry *e = map_first(&duties->all); e && !listens; e = map_next(e)) {
+		const struct duty *d = e->value;
+
+		listens = d->what->action == TRANSFER_SEND || reverse_is_needed(duties, d);
+	}
+	effects_add(duties->step->fx, EFFECT_TRANSFERS)->transfers.sends = listens;
+}
+
+static void note_direction(struct duties *duties, const struct duty *d, int is_reversed)
+{
+	if (reverse_is_needed(duties, d) == is_reversed)
+		return;
+	if (duties->reversed.count == PAIRS_MAX)
+		map_done(&duties->reversed);
+	if (is_reversed)
+		map_set(&duties->reversed, key_of_pair(duties, d->what), NULL);
+	else
+		(void)map_remove(&duties->reversed, key_of_pair(duties, d->what)); /* no value */
+	if (d->what->action == TRANSFER_FETCH)
+		reverse_listen(duties);
+}
+
+void reverse_begin(struct duties *duties, struct duty *d)
+{
+	if (d->what->action == TRANSFER_SEND)
+		d->call_ms = duties->step->now_ms +
+			     (reverse_is_needed(duties, d) ? CALL_FIRST_MS : OVERDUE_MS);
+}
+
+void reverse_asked(struct duties *duties, struct duty *d)
+{
+	d->call_ms = 0;
+	if (d->what->action != TRANSFER_SEND)
+		return;
+	note_direction(duties, d, 0);
+	d->call_ms = duties->step->now_ms + d->what->every_ms + OVERDUE_MS;
+}
+
+/* The next copy should be complete before this copy is one interval old. */
+uint64_t reverse_next_copy_ms(const struct duties *duties, const struct duty *d)
+{
+	const uint64_t every_ms = d->what->every_ms;
+	const uint64_t lead_ms = 2 * (duties->step->now_ms - d->started_ms) + every_ms / 10;
+
+	return d->started_ms + every_ms - (lead_ms < every_ms / 2 ? lead_ms : every_ms / 2);
+}
+
+static int sender_has_ended(struct duties *duties, struct duty *d, int err)
+{
+	const int is_refused = d->is_dialling && (err == ERR_UNAVAILABLE || err == ERR_DENIED);
+
+	if (!d->is_dialling) {
+		reverse_asked(duties, d);
+	} else if (err == 0) {
+		note_direction(duties, d, 1);
+		d->tries = 0;
+		d->call_ms = reverse_next_copy_ms(duties, d);
+	} else if (d->call_ms <= duties->step->now_ms) {
+		d->call_ms = duties->step->now_ms +
+			     worker_backoff(duties->step, ++d->tries, CALL_FIRST_MS,
+					    is_refused ? CALL_AGAIN_MAX_MS : d->what->every_ms);
+	}
+	return is_refused;
+}
+
+int reverse_ended(struct duties *duties, struct duty *d, int err)
+{
+	if (!d->what->level)
+		return 0;
+	if (d->what->action == TRANSFER_SEND)
+		return sender_has_ended(duties, d, err);
+	if (d->is_dialling)
+		note_direction(duties, d, err == ERR_UNAVAILABLE);
+	if (err != ERR_UNAVAILABLE) {
+		d->call_ms = 0;
+		return 0;
+	}
+	if (!d->call_ms)
+		d->call_ms = duties->step->now_ms + PATIENCE_MS;
+	/* The error of the last call says more, and the sender rests after it. */
+	return duties->step->now_ms < d->call_ms || d->has_failed;
+}
