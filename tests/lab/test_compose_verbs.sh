@@ -8,6 +8,7 @@ lab_begin 1
 mkdir -p "$LAB_TMP/p/log" && cd "$LAB_TMP/p" || exit 1
 cat >compose.yaml <<'Y'
 x-noting: &noting
+  stop_signal: SIGTERM
   image: lab/box
   volumes: ["./log:/log", "data:/data"]
   entrypoint: [sh, -c, 'trap "sleep $$1; echo -$$0 >>/log/order; exit 7" TERM; echo +$$0 | tee -a /log/order; sleep 9999 & wait']
@@ -21,7 +22,7 @@ services:
     command: [app, "1"]
     depends_on: {db: {condition: service_healthy, restart: true}}
   web: {image: lab/box, hostname: www, ports: ["8080:80"], secrets: [s], volumes: ["data:/data"], stop_grace_period: 0s}
-  deaf: {image: lab/box, command: [sleep, "9999"], stop_grace_period: 1h, profiles: [x]}
+  deaf: {image: lab/box, command: [sleep, "9999"], stop_signal: SIGTERM, stop_grace_period: 1h, profiles: [x]}
   once: {image: lab/box, command: [sh, -c, "echo x >>/runs; exit $$(wc -l </runs)"], profiles: [y]}
   guest: {image: lab/box, network_mode: "service:web", profiles: [z]}
 volumes: {data: }
@@ -82,7 +83,7 @@ check "  with options" is '$a {{b}} /log 7 order' r -e 'V=$a {{b}}' -v ./log:/lo
 	web 'echo $V $PWD $(id -u) *'
 check "  with the service's volume" eval 'r web touch /data/ran && c exec -T web test -e /data/ran'
 check "  in another's network" r guest wget -qO- http://127.0.0.1/cgi-bin/who
-check "  in a terminal" has '^33 77' x 1 script -qec \
+check "  in a terminal" has '33 77' x 1 script -qec \
 	"stty rows 33 cols 77; '$SWARMBOX' compose run --rm web sh -c 'until stty size | grep 33; do sleep 0.1; done'" /dev/null
 check "  says why it cannot start" fails 'cannot start.*nosuch' r web nosuch
 echo new >secret

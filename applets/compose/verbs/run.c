@@ -160,6 +160,9 @@ static void shun_services_traffic(struct arena *a, struct member *m, int uses_al
 		if ((s && s->type == SETTING_ROUTES) || slice_has_prefix(slice_of(key), "traefik."))
 			m->container->labels = labels_without(a, &m->container->labels, key);
 	}
+	/* The engine resolves a host name for the other containers of its node. */
+	if (!uses_aliases && m->stored)
+		m->container->hostname = NULL;
 	/* In the mesh, the service would keep its ports after its task has ended. */
 	for (uint32_t i = 0; i < ports->count; i++)
 		LIST_AT(ports, struct port_config, i)->publish_mode = PUBLISH_HOST;

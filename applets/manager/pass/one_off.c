@@ -58,10 +58,11 @@ int one_off_run(struct service_pass *sc)
 	const struct task *t = sc->slots[0].tasks[0];
 
 	/* Frees its ports and volumes. The container stays, as that of any ended task. */
-	if (task_is_active(t) && (in_place_has_ended(t) || task_is_dead(t)) && !sc->slots[0].busy && service_pass_room(sc, 1))
+	if (task_is_active(t) && (in_place_has_ended(t) || task_is_dead(t)) && !sc->slots[0].busy &&
+	    service_pass_room(sc, 1))
 		slot_desire(sc, &sc->slots[0], t, TASK_SHUTDOWN);
-	if (is_one_off_over(sc, t) &&
-	    !txn_touches(sc->turn->txn, OBJECT_SERVICE, s->meta.id) && service_pass_room(sc, 1))
+	if (is_one_off_over(sc, t) && !txn_touches(sc->turn->txn, OBJECT_SERVICE, s->meta.id) &&
+	    service_pass_room(sc, 1))
 		txn_remove(sc->turn->txn, OBJECT_SERVICE, s->meta.id, s->meta.version);
 	return 1;
 }
