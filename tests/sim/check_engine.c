@@ -93,6 +93,11 @@ void check_stop(struct host *host, const struct container *c)
 	    !host->sim->clients.leaving && !host->to_leave && !host->removed_index &&
 	    !labels_get(&t->spec.container_spec->labels, RESTART_HEALTH_LABEL))
 		sim_fail(host->sim, "container %s is stopped for its health", c->name);
+	const struct service *s =
+		t ? state_service(&host->sim->checks.shadow, t->service_id) : NULL;
+
+	if (s && !host->session && labels_get(&s->spec.labels, COPY_FENCE_LABEL))
+		return;
 	/* The order may be that of a wish that a later one has replaced. */
 	if (t && t->wish)
 		return;

@@ -139,6 +139,8 @@ static int has_forgotten_data(struct sim *sim, const struct task *t)
 						      LIST_AT(&mounts, struct mounted, i)->name);
 		const struct volume_holder *h = volume_holder(v, t->node_id);
 
+		if (v && v->is_released && group_has_volume(&t->group_volumes, v->name))
+			return 1;
 		if (v && (!h || h->standing != HOLDER_HOME) && check_volumes_was_led(sim, v->name))
 			return 1;
 	}

@@ -65,7 +65,7 @@ void check_volumes_done(struct sim *sim)
 
 struct uses {
 	int count;
-	int is_free, may_wait, is_copied; /* for one of them */
+	int is_free, may_wait, is_copied, is_fenced; /* for one of them */
 };
 
 static int leaves_volumes(const struct state *state)
@@ -92,6 +92,7 @@ static struct uses uses_of_name(const struct state *state, const char *name)
 			continue;
 		uses.count++;
 		uses.is_copied |= is_copied;
+		uses.is_fenced |= labels_get(&s->spec.labels, COPY_FENCE_LABEL) != NULL;
 		uses.may_wait |= labels_get(&s->spec.labels, VOLUME_WAIT_LABEL) != NULL;
 		uses.is_free |= !s->spec.mode.replicated ||
 				(!slot && (*s->spec.mode.replicated->replicas > 1 ||
@@ -220,7 +221,12 @@ static const char *refute_loss(struct sim *sim, const struct line *line, const s
 	case LOSS_FAILOVER:
 		if (n && n->status.state == NODE_READY && n->meta.version < state->applied)
 			return "its home is ready";
-		return uses.is_copied || (old && old->copy) ? NULL : "it is not copied";
+		if (n && uses.is_fenced &&
+		    contents_are_used(check_volumes_host(sim, n->meta.id), line->name, 1))
+			return "its home still runs the task, in spite of the fence";
+		return uses.is_copied || (old && (old->copy || old->finds.count)) ?
+			       NULL :
+			       "it is not copied";
 	case LOSS_WAITED:
 		return uses.may_wait || line->may_wait || leaves_volumes(state) ?
 			       NULL :
@@ -647,17 +653,6 @@ void check_volumes_start(struct host *host, const struct container *c, const str
 	line->has_vanished = line->is_set_back = line->was_released = line->is_restored = 0;
 	if (placed && placed->at_us > line->proof_us)
 		line->proof_us = placed->at_us;
-}
-
-void check_volumes_fences(struct host *host)
-{
-	for (struct container *c = host->engine.containers; c; c = c->next) {
-		const struct state *state = &host->sim->checks.shadow;
-		const struct task *t = host->agent.epoch ? NULL : state_task(state, c->task);
-		const struct service *s = t ? state_service(state, t->service_id) : NULL;
-
-		c->disowned |= s && labels_get(&s->spec.labels, COPY_FENCE_LABEL);
-	}
 }
 
 void check_volumes_written(struct host *host, const struct content *volume)

@@ -26,8 +26,6 @@ void check_volumes_written(struct host *host, const struct content *volume);
 void check_volumes_imported(struct host *host, const struct content *volume);
 /* The volume is gone, or has the state that it had at from_us. */
 void check_volumes_replaced(struct host *host, const struct content *old, uint64_t from_us);
-/* Each second: lets a node without a session stop the containers that have a fence. */
-void check_volumes_fences(struct host *host);
 /* A peer is about to store a copy. old may be NULL. */
 void check_volumes_stored(struct host *host, const struct content_copy *old,
 			  const struct content_copy *copy);

@@ -65,14 +65,14 @@ static int has_possible_peer(struct sim *sim, const struct task *t, const struct
 		const struct node *n = state_node(state, host->node_id);
 		const struct task *o = NULL;
 
-		if (!host->used || host->exited || strcmp(host->node_id, t->node_id) == 0)
+		if (!n || host->exited || strcmp(host->node_id, t->node_id) == 0)
 			continue;
 		for (uint32_t i = 0; i < v->set.count && !o; i++) {
 			char id[ID_LEN + 1];
 
 			volume_id(v->set.items[i], id);
 			o = state_volume_tasks(state, id, &it);
-			while (o && (!n || !task_is_active(o) || admits_node(state, o, n)))
+			while (o && (!task_is_active(o) || admits_node(state, o, n)))
 				o = state_tasks_next(&it);
 		}
 		if (!o)

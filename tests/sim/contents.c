@@ -167,7 +167,6 @@ void contents_stage(struct host *host, const char *name, const char *id)
 
 void contents_sweep(struct host *host)
 {
-	check_volumes_fences(host);
 	for (struct map_entry *e = map_first(&host->copies), *next; e; e = next) {
 		struct content_copy *copy = e->value;
 

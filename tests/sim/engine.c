@@ -317,6 +317,11 @@ static void call_due(struct sim *sim, struct happening *h)
 	} else if (is_events(c)) {
 		open_events(host, c);
 	} else if (sim_fault(sim, OPT_ERROR, 10000)) {
+		for (struct container *o = host->engine.containers; o; o = o->next) {
+			/* A late call of the last daemon may start it all the same. */
+			o->disowned |= slice_is(c->request.target, arena_printf(
+				&sim->data, "/containers/%s/start", o->id));
+		}
 		sim->marks[MARK_ERROR]++;
 		say_end(host, c, 500, SLICE("{\"message\":\"the engine stumbled\"}"), NULL);
 		call_free(host, c);

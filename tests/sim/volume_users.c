@@ -20,6 +20,7 @@ enum {
 	SPEC_MAX = 4096,
 	TARGET_MAX = 200,
 	PATIENCE_S = 20, /* of the operator, who reads a message only if a task waits so long */
+	LAST_RESORT_S = 90, /* then the operator also changes services that run */
 };
 
 enum { SINGLE, SLOTS, FRONT, BACK, VPN, KEEPERS };
@@ -67,6 +68,7 @@ enum habit {
 	HABIT_SHARES, /* in a third of those */
 	HABIT_SET_BACK,
 	HABIT_HIDE,
+	HABIT_IN_PLACE,
 };
 
 static int has_habit(const struct sim *sim, enum habit habit)
@@ -130,14 +132,12 @@ static void add_keeper_mounts(struct sim *sim, struct buf *b, int keeper)
 /* `vpn` lends its network, `single` its processes or volumes. */
 static void add_keeper_shares(struct sim *sim, struct buf *b, int keeper)
 {
-	buf_add_str(b, ",\"Labels\":{\"kind\":\"member\"");
 	if (keeper != VPN && rng_chance(&sim->rng, keeper == SINGLE ? 3 : 1, 4))
 		buf_add_str(b, ",\"" SHARE_NETWORK_LABEL "\":\"vpn\"");
 	if (keeper == FRONT && rng_chance(&sim->rng, 1, 3))
 		buf_add_str(b, ",\"" SHARE_PID_LABEL "\":\"single\"");
 	if (keeper == BACK && rng_chance(&sim->rng, 1, 3))
 		buf_add_str(b, ",\"" SHARE_VOLUMES_LABEL "\":\"single:ro\"");
-	buf_add_char(b, '}');
 }
 
 static void write_keeper_spec(struct sim *sim, struct buf *b, int keeper)
@@ -163,9 +163,12 @@ static void write_keeper_spec(struct sim *sim, struct buf *b, int keeper)
 		   ++sim->clients.last_mark);
 	if (keeper != VPN)
 		add_keeper_mounts(sim, b, keeper);
+	buf_add_str(b, ",\"Labels\":{\"kind\":\"member\"");
+	if (has_habit(sim, HABIT_IN_PLACE) && !sim->plan.is_mixed && rng_chance(&sim->rng, 1, 2))
+		buf_add_str(b, ",\"" RESTART_LABEL "\":\"in-place\"");
 	if (has_groups(sim))
 		add_keeper_shares(sim, b, keeper);
-	buf_add_str(b, "}}}");
+	buf_add_str(b, "}}}}");
 }
 
 static const struct service *find_keeper(const struct sim *sim, int keeper)
@@ -545,12 +548,18 @@ static int follow_advice(struct sim *sim, const char *text)
 static int lift_constraint(struct sim *sim)
 {
 	char why[256];
+	int is_stuck = 0;
 
+	/* Services that run together or share a volume block each other. */
+	for (int keeper = 0; keeper < KEEPERS; keeper++)
+		is_stuck |= find_keeper(sim, keeper) &&
+			    !check_service(sim, find_keeper(sim, keeper), why);
+	is_stuck &= sim->now_us > sim->kv.whole_us + (uint64_t)LAST_RESORT_S * SECOND;
 	for (int keeper = 0; keeper < KEEPERS; keeper++) {
 		const struct service *s = find_keeper(sim, keeper);
 		const struct placement *p = s ? s->spec.task_template.placement : NULL;
 
-		if (p && p->constraints.count && !check_service(sim, s, why)) {
+		if (p && p->constraints.count && (is_stuck || !check_service(sim, s, why))) {
 			deploy_keeper(sim, keeper, "");
 			return 1;
 		}
@@ -567,7 +576,8 @@ static int bring_back_owner(struct sim *sim)
 
 		if (state_guests(&sim->checks.shadow, keeper_names[keeper], &it) &&
 		    (!s || !*s->spec.mode.replicated->replicas)) {
-			deploy_keeper(sim, keeper, "");
+			if (!lift_constraint(sim)) /* it may forbid the group */
+				deploy_keeper(sim, keeper, "");
 			return 1;
 		}
 	}

@@ -225,6 +225,22 @@ static int is_home_empty(const struct state *s, const struct volume *v)
 	return v->is_released || (n && node_level(n) >= VOLUMES_LEVEL);
 }
 
+/* Returns 1 if t's service has run on the holder's data, or another user could not move there. */
+static int is_its_own_data(const struct state *s, const struct volume *v, const struct task *t,
+			   const struct volume_holder *h)
+{
+	struct state_tasks it;
+
+	for (const struct task *o = state_volume_tasks(s, v->meta.id, &it); o;
+	     o = state_tasks_next(&it)) {
+		if (strcmp(o->service_id, t->service_id) == 0 ?
+			    slice_is(slice_of(o->node_id), h->node_id) :
+			    task_is_active(o) && !may_run_at(s, o, h))
+			return 1;
+	}
+	return 0;
+}
+
 /* Returns 1 if no question is needed, since the task's constraints admit only this contender. They
  * are no reason to start empty while another host has data. */
 static int is_chosen_by_constraints(const struct state *s, const struct volume *v,
@@ -232,7 +248,7 @@ static int is_chosen_by_constraints(const struct state *s, const struct volume *
 {
 	if (h == volume_home(v))
 		return !is_home_empty(s, v) || has_other_user(s, v, t, 0);
-	return !volume_home(v) || has_other_user(s, v, t, 1);
+	return !volume_home(v) || (has_other_user(s, v, t, 1) && is_its_own_data(s, v, t, h));
 }
 
 const struct volume_holder *bound_target(const struct state *s, const struct volume *v,

@@ -243,18 +243,36 @@ static const char *find_own_user(const struct volume_set *g, const struct volume
 	return NULL;
 }
 
+static int is_set_arrived(const struct volume_set *g)
+{
+	for (uint32_t i = 0; i < g->count; i++) {
+		if (g->members[i]->arrival && !progress_of(g, g->members[i]).is_done)
+			return 0;
+	}
+	return 1;
+}
+
 /* All end together, so that all can be undone. */
 static void run_arrivals(struct volume_set *g)
 {
 	const struct node *home = state_node(g->turn->state, home_id_of(g));
-	int is_done = 1;
 
+	if (is_set_arrived(g)) {
+		end_arrivals(g);
+		return;
+	}
+	for (uint32_t i = 0; i < g->count; i++) {
+		struct progress p = { 0 };
+
+		ask_tasks(g, g->members[i], &p);
+		if (p.is_done)
+			g->members[i]->arrival = NULL; /* undoing it would lose a task's writes */
+	}
 	for (uint32_t i = 0; i < g->count; i++) {
 		struct volume *v = g->members[i];
 		struct progress p =
 			v->arrival ? progress_of(g, v) : (struct progress){ .is_done = 1 };
 
-		is_done &= p.is_done;
 		if (p.is_done || (p.may_have_started && home))
 			continue;
 		if (!p.err && is_node_lost(home) &&
@@ -272,8 +290,6 @@ static void run_arrivals(struct volume_set *g)
 			return;
 		}
 	}
-	if (is_done)
-		end_arrivals(g);
 }
 
 /* ---- copies ---- */
@@ -355,6 +371,10 @@ static void keep_copy(struct volume_set *g, const struct node *home)
 				c->filter = FILTER_CLOSED;
 		}
 		copies_choose_peer(&all, home, g->tasks, g->task_count, first->copy);
+		if (!first->copy->peer) { /* a full node may get room */
+			placing_group(&all, &next);
+			copies_choose_peer(&all, home, g->tasks, g->task_count, first->copy);
+		}
 		placing_done(&all);
 	}
 	volume_control_wake(g->control, wake_ns);

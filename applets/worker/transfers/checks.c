@@ -49,7 +49,7 @@ static void fence_task(struct duties *duties, struct duty *d, struct worker_task
 		worker_retry_at(duties->step, d->alone_ms + 2 * quarter_ms);
 		return;
 	}
-	if (task_must_halt(t) || (t->kept.is_in_place && !t->running))
+	if (t->call || task_must_halt(t) || (t->kept.is_in_place && !t->running))
 		return;
 	if (task_grace_ns(t) / MS_NS > (int64_t)quarter_ms) { /* until the next assignment */
 		int64_t *grace_ns = arena_new(&t->arena, sizeof(*grace_ns));
@@ -63,6 +63,8 @@ static void fence_task(struct duties *duties, struct duty *d, struct worker_task
 	} else {
 		t->err_causes = CAUSE_INTERRUPTED | CAUSE_OTHER;
 		task_fail(duties->tasks, t, "its node was cut off from the managers");
+		if (t->container[0])
+			task_to(duties->tasks, t, PHASE_STOP);
 	}
 	worker_retry_at(duties->step, duties->step->now_ms);
 }
