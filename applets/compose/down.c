@@ -106,7 +106,9 @@ static int delete_own_volumes(const struct project *p, const struct strings *nam
 		cli_printf(cli, CLI_ERR, "Removing volume %s\n", name);
 		words[inner.arg_count++] = name;
 	}
-	return inner.command->run(&inner);
+	if (inner.command->run(&inner) == 0)
+		return 0;
+	return cli_fail(cli, "the services are gone: use 'swarmbox volume rm' for what remains");
 }
 
 /* Notes a service's image. Without a name of its own, that is the name that a build gives. */

@@ -66,7 +66,8 @@ check "  goes there" eventually 10 c exec -T db test -e /db/ran
 check "  and leaves no volume" eventually 20 is "$volumes" d 2 volume ls -q
 check "replicas with a volume on each host" eval 'c up -d many && for i in 1 2; do c exec -T --index $i many touch /own/f; done'
 check "  run goes to the first" eval 'c run -d --rm many touch /own/ran && eventually 10 c exec -T --index 1 many test -e /own/ran'
-check "down" c --profile x down -v --remove-orphans
+check "down -v leaves different data of one name to the user" has "use 'swarmbox volume rm'" c --profile x down -v --remove-orphans
+check "  who deletes it" sb 1 volume rm --force data_own
 
 project undo <<'Y'
 services:
