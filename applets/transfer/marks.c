@@ -3,7 +3,7 @@
  *
  * The files are beside the volume's folder, so the engine removes them with the volume:
  *
- *	_data.generation	the mark: generation and step, 8 bytes each; 0.3 has only the first
+ *	_data.generation	the mark: generation and step, 8 bytes each; a step of 0 is omitted
  *	_data.new		the next content, until it is whole
  *	_data.next		the next mark
  *	_data.old		the last content, during the exchange
@@ -217,7 +217,7 @@ void marks_refuse_newer(const char *place)
 int marks_store(const char *path, uint64_t step, struct errmsg *msg)
 {
 	char bytes[2 * NUMBER_BYTES];
-	int fd = open(path, O_WRONLY);
+	int fd = step ? open(path, O_WRONLY) : -1;
 
 	bytes_put(bytes, NUMBER_BYTES, job_state.order.what->generation);
 	bytes_put(bytes + NUMBER_BYTES, NUMBER_BYTES, step);
@@ -228,7 +228,8 @@ int marks_store(const char *path, uint64_t step, struct errmsg *msg)
 		if (is_written)
 			return 0;
 	}
-	return file_write(path, (struct slice){ bytes, sizeof(bytes) }, 0600, FILE_DURABLE, msg);
+	return file_write(path, (struct slice){ bytes, step ? sizeof(bytes) : NUMBER_BYTES }, 0600,
+			  FILE_DURABLE, msg);
 }
 
 int marks_write(const char *place, uint64_t least_step, struct errmsg *msg)

@@ -74,8 +74,23 @@ check "  and the task still waits" eventually 10 waits found "was removed"
 check "an import on another host" sb 1 volume import -q --node h2 found "$LAB_TMP/plain.tar"
 check "  ends the wait" eventually 30 holds found h2 monday
 
+check "a container that restarts in place" create kept --container-label swarmbox.restart=in-place \
+	--mount "source=bound,target=/data,volume-opt=type=none,volume-opt=o=bind,volume-opt=device=$DEVICE"
+check "  finds the mark set back with its host" eventually 30 waits kept "an older state"
+check "  which the operator accepts" sb 1 volume forget bound --keep h2
+check "  so it runs" eventually 30 holds kept h2 monday
+KEPT=$(d 2 ps -q -f name=kept)
+sb_kill 1
+mv "$DEVICE" "$DEVICE.disk" && mkdir "$DEVICE"
+x 2 kill -KILL "$(d 2 inspect -f '{{.State.Pid}}' "$KEPT")"
+check "without a manager, it notices another folder" eventually 30 has "task kept.* waits" sb 2 logs
+check "  and stays down" always 2 is "" d 2 ps -q -f name=kept
+rmdir "$DEVICE" && mv "$DEVICE.disk" "$DEVICE"
+check "  until its own is back" eventually 30 is "$KEPT" d 2 ps -q -f name=kept
+check "the manager returns" start 1
+
 check "the manager takes tasks" available h1 active
-check "  and a volume" sb 1 volume move -q plain h1
+check "  and a volume" eventually 20 sb 1 volume move -q plain h1
 check "  with its task" eventually 30 holds plain h1 monday
 (umask 077 && sb 1 backup -q "$LAB_TMP/backup" >"$LAB_TMP/key")
 sb_kill 1

@@ -68,6 +68,13 @@ static int freezes_writers(const struct transfer *x)
 	return x->action == TRANSFER_SEND && x->slot && !x->is_final && !x->is_move;
 }
 
+static int is_task_resting(struct duties *duties, const struct transfer *x)
+{
+	const struct worker_task *t = task_get(duties->tasks, slice_of(x->task_id));
+
+	return t && t->phase == PHASE_KEPT;
+}
+
 static struct strings list_kept_slots(struct duties *duties)
 {
 	struct strings slots = { 0 };
@@ -110,8 +117,14 @@ static void begin_duty(struct duties *duties, struct duty *d, int may_dial)
 	x->is_ordered = duties->session->stores_volumes;
 	if (what->action == TRANSFER_SEND && d->is_dialling)
 		x->request = arena_printf(duties->step->arena, "%s+" REVERSE_REQUEST, x->request);
-	if (freezes_writers(what))
-		writers_list(duties->tasks, task_get(duties->tasks, slice_of(what->task_id)), x);
+	if (!freezes_writers(what))
+		return;
+	writers_list(duties->tasks, task_get(duties->tasks, slice_of(what->task_id)), x);
+	d->needs_rest = is_task_resting(duties, what);
+	if (d->needs_rest) {	/* the first has no process to freeze */
+		x->writers++;
+		x->writer_count--;
+	}
 }
 
 static void cancel_duty_job(struct duties *duties, const struct duty *d)
@@ -315,7 +328,8 @@ static int may_send_now(struct duties *duties, const struct duty *d)
 	const struct transfer *x = d->what;
 	const struct worker_task *t = task_get(duties->tasks, slice_of(x->task_id));
 
-	return duties->engine->state == ENGINE_UP && (!freezes_writers(x) || (t && t->running)) &&
+	return duties->engine->state == ENGINE_UP &&
+	       (!freezes_writers(x) || (t && t->running) || is_task_resting(duties, x)) &&
 	       (!x->slot || is_draft_duty(x) || !writers_block(duties->tasks, x));
 }
 
@@ -681,6 +695,10 @@ void duties_pump(struct duties *duties)
 				continue;
 			is_answered = 1;
 			sources += d->what->action == TRANSFER_FETCH && !d->is_over;
+		}
+		if (d->job && d->needs_rest && !is_task_resting(duties, d->what)) {
+			cancel_duty_job(duties, d);
+			d->job = 0;
 		}
 		if (d->what->action == TRANSFER_CHECK)
 			checks_pump(duties, d);

@@ -17,6 +17,7 @@ struct duty {
 	uint64_t step; /* for its next job, see struct transfer */
 	uint64_t checked_id; /* each job with a higher id has begun after the last check */
 	uint64_t alone_ms; /* since when a check's task has had no manager; 0: it has one */
+	int needs_rest; /* it copies a stopped container's volumes, and ends when that starts */
 	int is_passed; /* with is_over: the check's task may start */
 	int is_unpacking; /* the job is the second of a draft's two */
 	unsigned drafts; /* that the target has unpacked */
