@@ -43,7 +43,7 @@ services:
     <<: *box
     environment: [VERSION]
     command: sh -c 'sleep 3; exec httpd -f -h /www'
-    healthcheck: {<<: *check, start_period: 10m, test: "pidof httpd >/dev/null && ! cat /sick"}
+    healthcheck: {<<: *check, test: "until pidof httpd >/dev/null; do sleep 1; done; ! cat /sick"}
     deploy: {update_config: {order: start-first}, placement: {constraints: [node.hostname==h1]}}
     ports: ["8082:80"]
   crash:

@@ -112,7 +112,8 @@ void resolver_mount(struct bridges *bridges, struct task *t);
 /* Returns one network of the task, with the names that the engine must not look up there. */
 struct network_attachment resolver_attachment(struct bridges *bridges, const struct task *t,
 					      uint32_t i);
-/* Does that for all networks of a shallow copy of a task. */
+/* Does that for all networks of a shallow copy of a task. If the task restarts in place, also keeps
+ * its own host name from leading to the ingress network. */
 void resolver_hide_names(struct bridges *bridges, struct task *t);
 /* Makes a running container that was created without our DNS server use it, unless the user has
  * chosen how it resolves names. */

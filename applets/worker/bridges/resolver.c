@@ -8,6 +8,8 @@
 #include "applets/worker/network/known_names.h"
 #include <string.h>
 #include "codec/dns_message.h"
+#include "docker/hostname.h"
+#include "model/run.h"
 
 #define RESOLV_CONF "/etc/resolv.conf"
 
@@ -74,6 +76,42 @@ struct network_attachment resolver_attachment(struct bridges *bridges, const str
 	return n;
 }
 
+static int is_ingress_attachment(struct bridges *bridges, const struct network_attachment *n)
+{
+	const struct task_bridge *b = bridge_get(bridges, slice_of(n->network.id));
+
+	return b && b->spec && b->spec->spec.ingress;
+}
+
+/* The engines may list the ingress address first in /etc/hosts, where other tasks cannot reach a
+ * program that listens at its host name. An earlier line would hide a domain name. */
+static void list_own_address_first(struct bridges *bridges, struct task *t)
+{
+	const struct network_attachment *n = t->networks_attachments.items, *own = NULL;
+	struct arena *a = bridges->step->arena;
+	const char *name = in_place_is_set(&t->spec) ? hostname_of_task(a, t) : NULL;
+	struct container_spec *c;
+	int has_ingress = 0;
+
+	for (uint32_t i = 0; i < t->networks_attachments.count; i++) {
+		if (is_ingress_attachment(bridges, &n[i]))
+			has_ingress = 1;
+		else if (!own)
+			own = &n[i];
+	}
+	if (!name || !has_ingress || !own || strstr(name, "{{") ||
+	    run_get(a, &t->spec.container_spec->labels, RUN_DOMAINNAME).count)
+		return;
+	c = memcpy(arena_new(a, sizeof(*c)), t->spec.container_spec, sizeof(*c));
+	for (uint32_t i = 0; i < own->addresses.count; i++) {
+		const char *at = own->addresses.items[i];
+		const char *line = arena_printf(a, "%.*s %s", (int)strcspn(at, "/"), at, name);
+
+		c->hosts = strings_with(a, &c->hosts, line);
+	}
+	t->spec.container_spec = c;
+}
+
 void resolver_hide_names(struct bridges *bridges, struct task *t)
 {
 	uint32_t count = t->networks_attachments.count;
@@ -82,6 +120,7 @@ void resolver_hide_names(struct bridges *bridges, struct task *t)
 	for (uint32_t i = 0; i < count; i++)
 		all[i] = resolver_attachment(bridges, t, i);
 	t->networks_attachments.items = all;
+	list_own_address_first(bridges, t);
 }
 
 /* Returns the first network besides the ingress network, if the task needs a file; else NULL. */
@@ -92,11 +131,9 @@ static const struct network_attachment *find_name_network(struct bridges *bridge
 	int has_ingress = 0;
 
 	for (uint32_t i = 0; i < t->networks_attachments.count; i++) {
-		const struct task_bridge *b = bridge_get(bridges, slice_of(n[i].network.id));
-
 		if (n[i].is_outside)	/* only the engine knows the names there */
 			return NULL;
-		if (b && b->spec && b->spec->spec.ingress)
+		if (is_ingress_attachment(bridges, &n[i]))
 			has_ingress = 1;
 		else if (!server)
 			server = &n[i];
