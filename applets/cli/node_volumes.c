@@ -1,5 +1,7 @@
 /* Implements node_volumes.h with GET /swarm/volumes (applets/manager/api/volumes.h). */
 #include "applets/cli/node_volumes.h"
+#include "applets/cli/progress.h"
+#include "model/kept.h"
 #include "model/task.h"
 
 /* Returns "db, etcd.2": the users that run where the volume is; "" without any. */
@@ -101,38 +103,132 @@ void node_volumes_print(struct cli *cli, const struct node_volumes *s)
 	}
 }
 
-/* Returns 1 if the holder is the home, on a removed node that an argument of the command names. */
-static int is_removed_home(const struct cli *cli, const struct json *holder)
-{
-	int is_named = 0;
-
-	for (int i = 0; i < cli->arg_count; i++)
-		is_named |= slice_is_nocase(json_string(json_get(holder, "Host")), cli->args[i]) ||
-			    slice_has_prefix(json_string(json_get(holder, "NodeID")), cli->args[i]);
-	return is_named && slice_is(json_string(json_get(holder, "Standing")), "home") &&
-	       slice_is(json_string(json_get(holder, "NodeState")), "removed");
-}
-
-void node_volumes_print_removed(struct cli *cli)
+static void print_removed_holder(struct cli *cli, const struct json *v, const struct json *h)
 {
 	struct arena *a = cli->arena;
-	const struct json *list = NULL;
-	struct errmsg ignored = { "" };
+	const char *name = json_text(a, v, "Name"), *users = name_bound_users(a, v);
+	const char *standing = json_text(a, h, "Standing"), *then = "the data stays there";
+	const int is_home = strcmp(standing, "home") == 0;
+	const int is_left = strcmp(standing, "left") == 0 || strcmp(standing, "doomed") == 0;
 
-	if (read_volume_list(cli, a, NULL, &list, &ignored) < 0)
+	if (json_is_true(json_get(h, "Shared")) || (!is_home && json_is_true(json_get(h, "Empty"))))
 		return;
-	for (const struct json *v = json_first(list); v; v = json_next(v)) {
-		const char *name = json_text(a, v, "Name"), *users = name_bound_users(a, v);
-		const struct json *h = json_first(json_get(v, "Holders"));
+	if (is_left)
+		then = "that data was left behind";
+	else if (is_home && json_get(json_get(v, "Copy"), "CopiedAt"))
+		then = arena_printf(a, "%s continues from the copy",
+				    *users ? users : "its next task");
+	else if (*users && (is_home || !json_get(v, "NodeID") || json_get(v, "Question")))
+		then = arena_printf(a,
+				    "%s waits until that host joins again, or until 'swarmbox "
+				    "volume forget %s' gives the data up",
+				    users, name);
+	cli_printf(cli, CLI_ERR, "warning: volume %s is on %s: %s\n", name, json_text(a, h, "Host"),
+		   then);
+}
 
-		while (h && !is_removed_home(cli, h))
-			h = json_next(h);
-		if (h && *users)
-			cli_printf(
-				cli, CLI_ERR,
-				"warning: volume %s is on %s: %s waits until that host "
-				"joins again, or until 'swarmbox volume forget %s' gives the data "
-				"up\n",
-				name, json_text(a, h, "Host"), users, name);
+void node_volumes_print_removed(struct cli *cli, const struct node_volumes *s)
+{
+	for (const struct json *v = json_first(s->volumes); v; v = json_next(v)) {
+		for (const struct json *h = json_first(json_get(v, "Holders")); h;
+		     h = json_next(h)) {
+			if (slice_is(json_string(json_get(h, "NodeID")), s->node_id))
+				print_removed_holder(cli, v, h);
+		}
 	}
+}
+
+const char *node_volumes_ref(struct cli *cli, struct arena *a, const char *name)
+{
+	if (strcmp(name, ".") == 0 || slice_has_prefix(slice_of(name), "./"))
+		name = arena_printf(a, "%s%s", cli->folder(cli), name + 1);
+	if (*name == '/' && name[1] && name[strlen(name) - 1] == '/')
+		name = arena_str(a, (struct slice){ name, strlen(name) - 1 });
+	return kept_path(name) ? cli_path(a, "%s", name) : name;
+}
+
+/* ---- moving all ---- */
+
+struct evacuation {
+	struct cli *cli;
+	const char *node_id;
+	struct strings targets; /* ids of the nodes that take tasks */
+	uint32_t turn; /* index of the target that the next set tries first */
+	struct arena look;
+	struct errmsg *msg;
+};
+
+/* Waits until the volume rests, and gives it in e->look. */
+static int await_rest(struct evacuation *e, const char *path, const struct json **v)
+{
+	for (;;) {
+		arena_reset(&e->look);
+		int err = cli_get(e->cli, &e->look, path, v, e->msg);
+
+		if (err < 0 || (!json_get(*v, "Move") && !json_get(*v, "Arrival")))
+			return err;
+		if (e->cli->wait(e->cli, PROGRESS_POLL_MAX_MS))
+			return errmsg_set(e->msg, ERR_UNAVAILABLE,
+					  "interrupted (the present move continues)");
+	}
+}
+
+/* The peer comes first: it has most of the data. */
+static int move_one_away(struct evacuation *e, const char *name, const char *peer)
+{
+	struct cli *cli = e->cli;
+	struct arena *a = cli->arena;
+	const char *path = cli_path(a, "/swarm/volumes/%s", node_volumes_ref(cli, a, name));
+	struct errmsg why = { "no other node takes tasks" };
+	const struct json *v = NULL;
+
+	e->turn++;
+	for (uint32_t i = *peer ? 0 : 1; i <= e->targets.count; i++) {
+		const char *to = i ? e->targets.items[(e->turn + i) % e->targets.count] : peer;
+
+		if (cli_send(cli, "POST", arena_printf(a, "%s/move?node=%s", path, to), SLICE(""),
+			     &why) < 0)
+			continue;
+		cli_printf(cli, CLI_ERR, "%s: moving\n", name);
+		if (await_rest(e, path, &v) < 0)
+			return ERR_UNAVAILABLE;
+		if (!slice_is(json_string(json_get(v, "NodeID")), e->node_id)) {
+			cli_printf(cli, CLI_ERR, "%s: is on %s\n", name, json_text(a, v, "Host"));
+			return 0;
+		}
+		errmsg_set(&why, 0, "%s", json_text(a, v, "Err"));
+	}
+	cli_printf(cli, CLI_ERR, "%s: cannot move: %s\n", name, why.text);
+	return 0;
+}
+
+int node_volumes_move(struct cli *cli, const char *node_id, struct errmsg *msg)
+{
+	struct arena *a = cli->arena;
+	struct evacuation e = { cli, node_id, .msg = msg };
+	const struct json *nodes = NULL, *volumes = NULL;
+	struct strings tried = { 0 };
+	int err = cli_get(cli, a, "/nodes", &nodes, msg);
+
+	if (err == 0)
+		err = read_volume_list(cli, a, node_id, &volumes, msg);
+	for (const struct json *n = json_first(nodes); n; n = json_next(n)) {
+		if (!slice_is(json_string(json_get(n, "ID")), node_id) &&
+		    slice_is(json_string(json_get(json_get(n, "Status"), "State")), "ready") &&
+		    slice_is(json_string(json_get(json_get(n, "Spec"), "Availability")), "active"))
+			e.targets = strings_with(a, &e.targets, json_text(a, n, "ID"));
+	}
+	arena_init(&e.look);
+	for (const struct json *v = json_first(volumes); v && err == 0; v = json_next(v)) {
+		const char *name = json_text(a, v, "Name");
+
+		if (!slice_is(json_string(json_get(v, "NodeID")), node_id) ||
+		    strings_have(&tried, name))
+			continue;
+		for (const struct json *m = json_first(json_get(v, "Group")); m; m = json_next(m))
+			tried = strings_with(a, &tried, arena_str(a, json_string(m)));
+		err = move_one_away(&e, name, json_text(a, json_get(v, "Copy"), "NodeID"));
+	}
+	arena_done(&e.look);
+	return err;
 }

@@ -24,7 +24,12 @@ int node_volumes_read(struct cli *cli, struct arena *a, const char *node_id,
 int node_volumes_holds(const struct node_volumes *s, const struct task *t);
 /* Prints a line on stderr for each volume of `count`, with the command that moves it. */
 void node_volumes_print(struct cli *cli, const struct node_volumes *s);
-/* After `node rm`: prints on stderr what becomes of the volumes on the nodes that the command's
- * arguments name. Prints nothing if the API does not tell. */
-void node_volumes_print_removed(struct cli *cli);
+/* After `node rm`: prints on stderr what stays on the host. s: from before the removal. */
+void node_volumes_print_removed(struct cli *cli, const struct node_volumes *s);
+/* Moves each volume whose home the node is to the first other node that takes it, and prints what
+ * happens. A volume that cannot move is no error. 0, or an error of cli_get. */
+int node_volumes_move(struct cli *cli, const char *node_id, struct errmsg *msg);
+/* Returns what stands for a volume's name among the arguments of cli_path. "." and "./data" mean
+ * folders in the working directory. */
+const char *node_volumes_ref(struct cli *cli, struct arena *a, const char *name);
 #endif

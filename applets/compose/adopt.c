@@ -1,35 +1,13 @@
 /* Keeps the data in volumes without a name, also those of Docker's Compose.
  *
  * Compose's container keeps such a volume through restarts, and hands it to its successor. A task
- * would get a new one each time. So the volume gets a name, which the service keeps. Nodes do not
- * report a volume that the engine has named, so a service that takes such a volume over stays on
- * this host. Named volumes need nothing: Compose and a stack both call them PROJECT_NAME. */
+ * would get a new one each time. So the volume gets a name, which the service keeps.
+ * Named volumes need nothing: Compose and a stack both call them PROJECT_NAME. */
 #include <string.h>
 
+#include "applets/cli/image_volumes.h"
 #include "applets/compose/groups.h"
-#include "applets/spec/mounts.h"
-#include "crypt/sha256.h"
-#include "model/volume.h"
-
-/* On a volume that the image declares, and the file does not. */
-#define IMAGE_VOLUME_LABEL "com.docker.volume.anonymous"
-/* In the names that we give: SERVICE.anonymous.HASH */
-#define ANONYMOUS_PART ".anonymous."
-
-static int is_images_volume(const struct mount *m)
-{
-	return m->volume_options && labels_get(&m->volume_options->labels, IMAGE_VOLUME_LABEL);
-}
-
-int adopt_is_anonymous(const struct mount *m)
-{
-	const struct volume_options *o = m->volume_options;
-
-	/* An external volume has options without a member. */
-	return slice_is(slice_of(m->type), "volume") && m->source &&
-	       (volume_name_is_anonymous(m->source) || strstr(m->source, ANONYMOUS_PART)) &&
-	       (!o || o->no_copy || is_images_volume(m));
-}
+#include "model/settings.h"
 
 struct member *adopt_member_of(const struct project *p, const struct json *container)
 {
@@ -44,92 +22,125 @@ struct member *adopt_member_of(const struct project *p, const struct json *conta
 	return NULL;
 }
 
-/* Returns the volume that the member had at this target, or NULL. */
-static const char *find_earlier_volume(const struct project *p, const struct member *m,
-				       const struct json *containers, const char *target)
+struct adoption {
+	const struct project *project;
+	const struct host *host;
+	const struct json *containers; /* of Docker's Compose */
+	int renews;
+	struct list tasks; /* of the project; read when they are needed */
+};
+
+/* Returns the name of the container's anonymous volume at this target, or NULL. */
+static const char *volume_of_container(struct arena *a, const struct json *c, const char *target)
 {
-	const struct list *had = m->stored ? &m->stored->spec.task_template.container_spec->mounts :
-					     &(struct list){ NULL, 0 };
-
-	for (uint32_t i = 0; i < had->count; i++) {
-		const struct mount *old = LIST_AT(had, struct mount, i);
-
-		if (adopt_is_anonymous(old) && slice_is(slice_of(old->target), target))
-			return old->source;
-	}
-	for (const struct json *c = json_first(containers); c; c = json_next(c)) {
-		if (adopt_member_of(p, c) != m)
-			continue;
-		for (const struct json *e = json_first(json_get(c, "Mounts")); e;
-		     e = json_next(e)) {
-			const char *name = json_text(p->cli->arena, e, "Name");
-
-			if (volume_name_is_anonymous(name) &&
-			    slice_is(json_string(json_get(e, "Destination")),
-				     stack_path(p->cli->arena, "/", slice_of(target))))
-				return name;
-		}
+	for (const struct json *e = json_first(json_get(c, "Mounts")); e; e = json_next(e)) {
+		if (volume_name_is_anonymous(json_text(a, e, "Name")) &&
+		    slice_is(json_string(json_get(e, "Destination")),
+			     stack_path(a, "/", slice_of(target))))
+			return json_text(a, e, "Name");
 	}
 	return NULL;
 }
 
-static const char *new_volume_name(const struct project *p, const struct member *m,
-				   const char *target)
+/* Returns the member's newest task that has had a container, or NULL. */
+static const struct task *find_last_task(struct adoption *t, const struct member *m)
 {
-	char hex[SHA256_HEX];
-	uint8_t hash[SHA256_LEN];
+	const struct task *last = NULL;
+	struct errmsg ignored = { "" };
 
-	sha256(slice_of(arena_printf(p->cli->arena, "%lld %s %s",
-				     (long long)p->cli->wall_ns(p->cli), m->spec->name, target)),
-	       hash);
-	sha256_hex(hash, hex);
-	return arena_printf(p->cli->arena, "%s" ANONYMOUS_PART "%.12s", m->spec->name, hex);
+	if (!m->stored || t->host->level < KEPT_LEVEL ||
+	    (!t->tasks.count &&
+	     project_tasks(t->project, t->project->cli->arena, 0, &t->tasks, &ignored) < 0))
+		return NULL;
+	for (uint32_t i = 0; i < t->tasks.count; i++) {
+		const struct task *one = LIST_AT(&t->tasks, struct task, i);
+
+		if (strcmp(one->service_id, m->stored->meta.id) == 0 &&
+		    one->status.container_status &&
+		    slice_of(one->status.container_status->container_id).len &&
+		    (!last || one->meta.created_at > last->meta.created_at))
+			last = one;
+	}
+	return last;
 }
 
-/* Adds a mount for a volume that the image declares, unless the file mounts something there. */
+/* Returns the volume that the member had at this target, or NULL. last may be NULL. */
+static const char *find_earlier_volume(const struct adoption *t, const struct member *m,
+				       const struct task *last, const char *target)
+{
+	struct cli *cli = t->project->cli;
+	struct arena *a = cli->arena;
+	const struct mount *old =
+		m->stored ? kept_find_mount(m->stored->spec.task_template.container_spec, target) :
+			    NULL;
+	const struct json *found = NULL;
+	struct errmsg why = { "" };
+
+	if (old && kept_is_anonymous(old))
+		return old->source;
+	for (const struct json *c = json_first(t->containers); c; c = json_next(c)) {
+		if (adopt_member_of(t->project, c) == m && volume_of_container(a, c, target))
+			return volume_of_container(a, c, target);
+	}
+	if (last &&
+	    cli_get(cli, a,
+		    cli_path(a, "/containers/%s/json", last->status.container_status->container_id),
+		    &found, &why) < 0)
+		cli_printf(cli, CLI_ERR, "warning: %s starts without its last task's %s: %s\n",
+			   m->details->key, target, why.text);
+	if (volume_of_container(a, found, target))
+		return volume_of_container(a, found, target);
+	found = binds_find_volume(t->project, "Key", kept_anonymous_key(a, m->spec->name, target));
+	return found ? json_text(a, found, "Name") : NULL;
+}
+
+/* Below KEPT_LEVEL, nodes do not report a volume that the engine has named. */
+static void name_one_volume(struct adoption *t, struct member *m, struct mount *v)
+{
+	struct cli *cli = t->project->cli;
+	struct arena *a = cli->arena;
+	const struct task *last = find_last_task(t, m);
+	const char *name = t->renews ? NULL : find_earlier_volume(t, m, last, v->target);
+	const int is_kept = t->host->level >= KEPT_LEVEL;
+	const uint64_t slot = name && last ? last->slot : 1;
+
+	if (!name)
+		name = kept_anonymous_name(a, m->spec->name, v->target,
+					   t->renews || !is_kept ? cli->wall_ns(cli) : 0);
+	v->source = is_kept ? kept_for_slots(a, name, slot) : name;
+	if (!volume_name_is_anonymous(arena_str(a, (struct slice){ name, strcspn(name, "{") })))
+		return;
+	if (is_kept)
+		m->spec->labels =
+			labels_with(a, &m->spec->labels, ORIGIN_LABEL,
+				    json_count(t->containers) ? t->host->node_id : m->origin);
+	else
+		binds_tie(cli, m, t->host);
+}
+
 static void add_images_volume(const struct project *p, struct member *m, struct slice path)
 {
-	struct arena *a = p->cli->arena;
-	struct list *mounts = &m->container->mounts;
-	struct mount *all = arena_array(a, mounts->count + 1, sizeof(*all));
-	const struct mount_draft draft = {
-		.target = stack_path(a, "/", path),
-		.labels = labels_with(a, &(struct labels){ NULL, 0 }, IMAGE_VOLUME_LABEL, ""),
-	};
+	const char *target = stack_path(p->cli->arena, "/", path);
 
-	for (uint32_t i = 0; i < mounts->count; i++) {
-		all[i] = *LIST_AT(mounts, struct mount, i);
-		if (strcmp(stack_path(a, "/", slice_of(all[i].target)), draft.target) == 0)
-			return;
-	}
-	if (!groups_inherits(p, m, draft.target) &&
-	    mounts_finish(a, &draft, &all[mounts->count], NULL) == 0)
-		*mounts = (struct list){ all, mounts->count + 1 };
+	if (!groups_inherits(p, m, target))
+		image_volumes_add(p->cli->arena, m->container, target);
 }
 
-static void name_member_volumes(const struct project *p, struct member *m, const struct host *host,
-				const struct json *containers, int renews)
+static void name_member_volumes(struct adoption *t, struct member *m)
 {
 	const struct json *declared = json_get(json_get(m->image, "Config"), "Volumes");
 	const struct list *had = m->stored ? &m->stored->spec.task_template.container_spec->mounts :
 					     &(struct list){ NULL, 0 };
 
 	for (const struct json *e = json_first(declared); e; e = json_next(e))
-		add_images_volume(p, m, json_key(e));
+		add_images_volume(t->project, m, json_key(e));
 	for (uint32_t i = 0; i < had->count && !m->image; i++)
-		if (is_images_volume(LIST_AT(had, struct mount, i)))
-			add_images_volume(p, m, slice_of(LIST_AT(had, struct mount, i)->target));
-	for (uint32_t i = 0; i < m->container->mounts.count; i++) {
-		struct mount *v = LIST_AT(&m->container->mounts, struct mount, i);
-
-		if (!slice_is(slice_of(v->type), "volume") || (v->source && *v->source))
-			continue;
-		v->source = renews ? NULL : find_earlier_volume(p, m, containers, v->target);
-		if (!v->source)
-			v->source = new_volume_name(p, m, v->target);
-		if (volume_name_is_anonymous(v->source))
-			binds_tie(p->cli->arena, m, host);
-	}
+		if (kept_is_of_image(LIST_AT(had, struct mount, i)))
+			add_images_volume(t->project, m,
+					  slice_of(LIST_AT(had, struct mount, i)->target));
+	for (uint32_t i = 0; i < m->container->mounts.count; i++)
+		if (kept_is_nameless(LIST_AT(&m->container->mounts, struct mount, i)))
+			name_one_volume(t, m, LIST_AT(&m->container->mounts, struct mount, i));
 }
 
 static void warn_of_left_volumes(const struct project *p, const struct member *m)
@@ -137,7 +148,7 @@ static void warn_of_left_volumes(const struct project *p, const struct member *m
 	const struct list *had = &m->stored->spec.task_template.container_spec->mounts;
 
 	for (uint32_t i = 0; i < had->count; i++)
-		if (adopt_is_anonymous(LIST_AT(had, struct mount, i)))
+		if (kept_is_anonymous(LIST_AT(had, struct mount, i)))
 			cli_printf(p->cli, CLI_ERR,
 				   "warning: with several replicas, each task of %s starts with an "
 				   "empty %s; the data stays in the volume %s\n",
@@ -148,11 +159,16 @@ static void warn_of_left_volumes(const struct project *p, const struct member *m
 void adopt_volumes(struct project *p, const struct host *host, const struct json *containers,
 		   int renews)
 {
+	struct adoption t = { p, host, containers, .renews = renews };
+
 	for (struct member *m = p->members; m < p->members + p->count; m++) {
 		const struct replicated_mode *mode = m->spec->mode.replicated;
 
-		if (m->is_chosen && mode && (!mode->replicas || *mode->replicas <= 1))
-			name_member_volumes(p, m, host, containers, renews);
+		if (kept_is_declined(m->container))
+			continue;
+		if (m->is_chosen && mode &&
+		    (host->level >= KEPT_LEVEL || !mode->replicas || *mode->replicas <= 1))
+			name_member_volumes(&t, m);
 		else if (m->is_chosen && m->stored)
 			warn_of_left_volumes(p, m);
 	}

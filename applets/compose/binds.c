@@ -1,142 +1,303 @@
 /* Binds of a project. Under Compose they all lie on one host; a swarm's task may run on another.
- * A bind that does not travel (steps/travel.c) keeps its service on the host that has the path. */
+ * So the managers keep each bind that does not travel (steps/travel.c), see model/kept.h. Where
+ * they cannot, as for a global service or in an older swarm, a constraint does. */
 #include <string.h>
 
 #include "applets/compose/private.h"
-
-#define HOST_CONSTRAINT "node.id=="
+#include "model/kept.h"
+#include "model/settings.h"
 
 struct keeping {
 	struct project *project;
 	const struct host *host;
+	struct strings written; /* sources of the project's binds with data */
 	struct strings *missing;
 	struct errmsg *msg;
+	/* For the present member: the node of its constraint so far, of a folder that the managers
+	 * know, and of a folder that is new to them. Each may be NULL. */
+	const char *tied_to, *home, *origin;
 };
-
-/* Returns 1 for what each host has of its own. */
-static int is_system_path(const char *path)
-{
-	static const char *const folders[] = {
-		"/dev",
-		"/proc",
-		"/sys",
-		"/run",
-		"/var/run",
-		"/var/log",
-		"/var/lib/docker",
-		"/var/lib/containers",
-		"/lib/modules",
-		"/etc/localtime",
-		"/etc/timezone",
-		"/etc/machine-id",
-		"/etc/os-release",
-		"/etc/ssl/certs",
-		"/usr/share/zoneinfo",
-	};
-
-	for (size_t i = 0; i < sizeof(folders) / sizeof(*folders); i++)
-		if (stack_is_within(path, folders[i]))
-			return 1;
-	return !path[1];
-}
 
 static struct mount *mount_of_bind(const struct member *m, const struct stack_bind *b)
 {
 	return LIST_AT(&m->container->mounts, struct mount, b->mount);
 }
 
-/* Returns the constraint with which an earlier `up` has tied the member to a host, or NULL. */
-static const char *find_earlier_tie(const struct member *m)
+/* Returns the id of the node to which an earlier `up` has tied the member, or NULL. A node that was
+ * removed does not count, nor this host's former node. */
+static const char *find_tied_node(struct cli *cli, const struct member *m, const struct host *host)
 {
-	const struct placement *had = m->stored ? m->stored->spec.task_template.placement : NULL;
+	const char *tie = m->stored ? kept_find_constraint(&m->stored->spec, m->spec) : NULL;
+	const char *id = tie ? tie + strlen(KEPT_CONSTRAINT) : NULL;
+	const struct json *n = NULL;
+	struct errmsg ignored = { "" };
 
-	for (uint32_t i = 0; had && i < had->constraints.count; i++)
-		if (slice_has_prefix(slice_of(had->constraints.items[i]), HOST_CONSTRAINT) &&
-		    !strings_have(&m->spec->task_template.placement->constraints,
-				  had->constraints.items[i]))
-			return had->constraints.items[i];
-	return NULL;
+	if (!id || strcmp(id, host->node_id) == 0 || host->level < KEPT_LEVEL)
+		return id;
+	if (cli_get(cli, cli->arena, cli_path(cli->arena, "/nodes/%s", id), &n, &ignored) ==
+		    ERR_NOT_FOUND ||
+	    (slice_is(json_string(json_get(json_get(n, "Description"), "Hostname")), host->name) &&
+	     slice_is(json_string(json_get(json_get(n, "Status"), "State")), "down")))
+		return NULL;
+	return id;
 }
 
-void binds_tie(struct arena *a, struct member *m, const struct host *host)
+void binds_tie(struct cli *cli, struct member *m, const struct host *host)
 {
 	struct strings *constraints = &m->spec->task_template.placement->constraints;
-	const char *tie = find_earlier_tie(m);
 
 	if (m->is_tied)
 		return;
+	const char *id = find_tied_node(cli, m, host);
+	const char *tie = arena_printf(cli->arena, KEPT_CONSTRAINT "%s", id ? id : host->node_id);
+
 	m->is_tied = 1;
-	if (!tie)
-		tie = arena_printf(a, HOST_CONSTRAINT "%s", host->node_id);
 	if (!strings_have(constraints, tie))
-		*constraints = strings_with(a, constraints, tie);
+		*constraints = strings_with(cli->arena, constraints, tie);
+}
+
+enum presence { PATH_MISSING, PATH_EMPTY, PATH_FILLED };
+
+static enum presence look_at_source(const struct keeping *t, const char *path)
+{
+	struct arena *a = t->project->cli->arena;
+	struct strings names = { 0 };
+	struct tar_entry found;
+
+	if (t->project->edge->look(a, path, 1, &found, NULL) == ERR_NOT_FOUND)
+		return PATH_MISSING;
+	return t->project->edge->list(a, path, &names, NULL) == 0 && !names.count ? PATH_EMPTY :
+										    PATH_FILLED;
+}
+
+static int is_this_host(const struct keeping *t, const char *node_id)
+{
+	return t->host->is_here && (!node_id || strcmp(node_id, t->host->node_id) == 0);
 }
 
 /* Notes a missing source, which becomes a folder. */
-static int check_bind_source(struct keeping *t, const struct stack_bind *b, const char *source)
+static int check_bind_source(struct keeping *t, const struct stack_bind *b,
+			     const struct mount *bind)
 {
-	struct arena *a = t->project->cli->arena;
-	struct tar_entry found;
+	const char *source = bind->source;
 
-	if (t->project->edge->look(a, source, 1, &found, NULL) != ERR_NOT_FOUND)
+	if (look_at_source(t, source) != PATH_MISSING)
 		return 0;
 	if (!b->may_create)
 		return errmsg_set(t->msg, ERR_NOT_FOUND,
 				  "%s: %s does not exist: create it, or set bind.create_host_path",
 				  b->place, source);
-	*t->missing = strings_with(a, t->missing, source);
+	/* Else the engine creates it, as after each boot. */
+	if (b->is_users || bind->bind_options || !kept_is_volatile(source) ||
+	    t->host->level < KEPT_LEVEL)
+		*t->missing = strings_with(t->project->cli->arena, t->missing, source);
 	return 0;
 }
 
-/* Sets *needs_tie if the member must stay on the host of this bind. why: it cannot travel. */
-static int keep_bind(struct keeping *t, const struct member *m, const struct stack_bind *b,
-		     const char *why, int *needs_tie)
+/* Checks a bind that the managers do not know. */
+static int check_new_bind(struct keeping *t, const struct member *m, const struct stack_bind *b)
 {
 	const struct mount *bind = mount_of_bind(m, b);
-	struct cli *cli = t->project->cli;
-	const char *here = arena_printf(cli->arena, HOST_CONSTRAINT "%s", t->host->node_id);
-	const char *before = find_earlier_tie(m);
 
 	if (b->is_users && !t->host->is_here)
 		return errmsg_set(t->msg, ERR_UNSUPPORTED,
 				  "%s: %s is on this computer, and cannot go to the nodes: %s; "
 				  "%suse a named volume, or copy the project to %s and run this "
 				  "command there",
-				  b->place, bind->source, why,
+				  b->place, bind->source, b->why_kept,
 				  bind->read_only ? "" : "add :ro to send its files, ",
 				  t->host->name);
-	if (b->is_users && before && strcmp(before, here) != 0)
+	if (b->is_users && !is_this_host(t, t->tied_to))
 		return errmsg_set(
 			t->msg, ERR_EXISTS,
 			"%s: the service has its folders on node %s: run this command "
 			"there, or copy them here and run 'swarmbox compose down %s' first",
-			b->place, before + strlen(HOST_CONSTRAINT), m->details->key);
-	/* A file that places the service itself means the paths of those nodes. */
-	if (!b->is_users &&
-	    (m->spec->mode.global || m->spec->mode.global_job || m->details->is_placed))
-		return 0;
+			b->place, t->tied_to, m->details->key);
+	if (!t->tied_to && m->stored && kept_find_constraint(&m->stored->spec, m->spec) &&
+	    (!t->host->is_here || look_at_source(t, bind->source) == PATH_MISSING))
+		return errmsg_set(t->msg, ERR_NOT_FOUND,
+				  "%s: the node that had %s has left: run this command on a host "
+				  "that has it, or run 'swarmbox compose down %s' to start afresh",
+				  b->place, bind->source, m->details->key);
 	if (b->is_users && bind->read_only)
-		cli_printf(cli, CLI_ERR, "%s runs on %s, because %s does not travel: %s\n",
-			   m->details->key, t->host->name, bind->source, why);
-	*needs_tie = 1;
-	return t->host->is_here && (!before || strcmp(before, here) == 0) ?
-		       check_bind_source(t, b, bind->source) :
-		       0;
+		cli_printf(t->project->cli, CLI_ERR,
+			   "%s runs on %s, because %s does not travel: %s\n", m->details->key,
+			   t->host->name, bind->source, b->why_kept);
+	return is_this_host(t, t->tied_to) ? check_bind_source(t, b, bind) : 0;
+}
+
+const struct json *binds_find_volume(const struct project *p, const char *member, const char *text)
+{
+	const struct json *best = NULL;
+
+	for (const struct json *v = json_first(p->volumes); v; v = json_next(v)) {
+		if (!slice_is(json_string(json_get(v, member)), text) || !json_get(v, "NodeID"))
+			continue;
+		if (json_count(json_get(v, "Users")))
+			return v;
+		if (!best || slice_compare(json_string(json_get(v, "CreatedAt")),
+					   json_string(json_get(best, "CreatedAt"))) > 0)
+			best = v;
+	}
+	return best;
+}
+
+/* Returns the outermost folder with data that contains the path, or NULL. */
+static const char *find_outer_folder(const struct keeping *t, const char *path)
+{
+	const char *outer = binds_find_volume(t->project, "Name", path) ? path : NULL;
+
+	for (uint32_t i = 0; i < t->written.count; i++) {
+		if (kept_is_within(outer ? outer : path, t->written.items[i]))
+			outer = t->written.items[i];
+	}
+	return outer;
+}
+
+/* Returns the volume that the project has used for this folder, or NULL. A user who has moved the
+ * project on its host, with its data, means the new path. */
+static const struct json *find_known_folder(const struct keeping *t, const char *name,
+					    const char *key)
+{
+	struct arena *a = t->project->cli->arena;
+	const struct json *v = *key ? binds_find_volume(t->project, "Key", key) : NULL;
+	const char *known = json_text(a, v, "Name");
+
+	if (!kept_path(known) || !kept_path(name) || (kept_is_tie(known) && !kept_is_tie(name)) ||
+	    (is_this_host(t, json_text(a, v, "NodeID")) &&
+	     (look_at_source(t, kept_path(name)) == PATH_FILLED ||
+	      look_at_source(t, kept_path(known)) == PATH_MISSING)))
+		return binds_find_volume(t->project, "Name", name);
+	return v;
+}
+
+/* name: the folder's on this host. */
+static int follow_known_folder(struct keeping *t, struct member *m, const struct stack_bind *b,
+			       const char *name, const struct json *v)
+{
+	struct cli *cli = t->project->cli;
+	struct mount *bind = mount_of_bind(m, b);
+	const char *known = json_text(cli->arena, v, "Name");
+
+	t->home = json_text(cli->arena, v, "NodeID");
+	bind->source = arena_printf(cli->arena, "%s%s", kept_path(known),
+				    bind->source + strlen(kept_path(name)));
+	if (!is_this_host(t, t->home) || strcmp(known, name) != 0)
+		cli_printf(cli, CLI_ERR, "%s uses %s on %s%s\n", m->details->key, bind->source,
+			   json_text(cli->arena, v, "Host"),
+			   b->is_users && look_at_source(t, kept_path(name)) == PATH_FILLED ?
+				   ", and not the files here: see 'swarmbox volume ls'" :
+				   "");
+	else if (!json_count(json_get(v, "Users")))
+		return check_bind_source(t, b, bind);
+	return 0;
+}
+
+/* Returns 1 if another project has that path on another host: these are two folders. */
+static int is_other_folder(const struct keeping *t, const struct member *m, const struct json *v)
+{
+	struct arena *a = t->project->cli->arena;
+	const struct labels had =
+		kept_folders(a, m->stored ? m->stored->spec.task_template.container_spec : NULL);
+	struct slice key = json_string(json_get(v, "Key"));
+	const char *name = json_text(a, v, "Name");
+
+	return *name == '/' && !labels_get(&had, name) && key.len &&
+	       !slice_is(slice_cut(&key, ':'), t->project->name) &&
+	       strcmp(json_text(a, v, "NodeID"), t->tied_to ? t->tied_to : t->host->node_id) != 0;
+}
+
+/* Returns 1 if only a constraint can keep the member with this bind, else 0 or an error. */
+static int keep_bind(struct keeping *t, struct member *m, const struct stack_bind *b)
+{
+	const struct project *p = t->project;
+	struct arena *a = p->cli->arena;
+	const char *source = mount_of_bind(m, b)->source, *outer = find_outer_folder(t, source);
+	const char *name = outer ? outer : arena_printf(a, "%s:%s", p->name, source), *key = "";
+	const struct json *inner = binds_find_volume(p, "Name", source);
+	const char *path = outer ? outer : source;
+
+	if (kept_is_within(path, p->folder))
+		key = arena_printf(a, "%s:.%s", p->name, path + strlen(p->folder));
+	else if (strings_have(&t->written, path))
+		key = arena_printf(a, "%s:%s", p->name, path);
+	const struct json *v = find_known_folder(t, name, key);
+
+	if (t->host->level < KEPT_LEVEL || m->spec->mode.global || m->spec->mode.global_job ||
+	    !kept_path(name) || is_other_folder(t, m, v))
+		return check_new_bind(t, m, b) < 0 ? ERR_INVALID : 1;
+	if (!v && inner && !is_this_host(t, json_text(a, inner, "NodeID")))
+		return errmsg_set(
+			t->msg, ERR_EXISTS,
+			"%s: %s is on %s, but %s is here: first use 'swarmbox volume move'",
+			b->place, source, json_text(a, inner, "Host"), name);
+	if (!v && (b->is_users || !kept_is_volatile(source)) &&
+	    (!t->host->is_here || look_at_source(t, source) == PATH_FILLED))
+		t->origin = t->host->node_id;
+	int err = v ? follow_known_folder(t, m, b, name, v) : check_new_bind(t, m, b);
+
+	kept_add_folder(a, m->container, v ? json_text(a, v, "Name") : name, key);
+	return err;
+}
+
+/* Returns 1 if each node uses its own path. A file that places the service itself means the paths
+ * of those nodes, unless the project has kept data there. */
+static int is_of_each_node(const struct keeping *t, const struct member *m,
+			   const struct stack_bind *b)
+{
+	const struct project *p = t->project;
+	const char *path = mount_of_bind(m, b)->source;
+	struct tar_entry e;
+
+	if (b->is_users)
+		return 0;
+	if (kept_is_of_system(path) || kept_is_declined(m->container) || m->spec->mode.global ||
+	    m->spec->mode.global_job)
+		return 1;
+	if (m->details->is_placed)
+		return !settings_of_container(m->container).keeps_data &&
+		       !binds_find_volume(p, "Key",
+					  arena_printf(p->cli->arena, "%s:%s", p->name, path));
+	return kept_is_volatile(path) && !kept_is_within(path, "/tmp") &&
+	       p->edge->look(p->cli->arena, path, 1, &e, NULL) == 0 && e.kind != TAR_FOLDER;
+}
+
+/* Returns the id of a node that has one of the project's folders, or NULL. */
+static const char *find_project_home(const struct project *p)
+{
+	for (const struct json *v = json_first(p->volumes); v; v = json_next(v)) {
+		struct slice key = json_string(json_get(v, "Key"));
+
+		if (slice_is(slice_cut(&key, ':'), p->name) && json_get(v, "NodeID"))
+			return json_text(p->cli->arena, v, "NodeID");
+	}
+	return NULL;
 }
 
 static int prepare_member_binds(struct keeping *t, struct member *m)
 {
+	struct cli *cli = t->project->cli;
 	int needs_tie = 0;
 
+	t->tied_to = find_tied_node(cli, m, t->host);
+	t->home = find_project_home(t->project);
+	t->origin = NULL;
 	for (uint32_t i = 0; i < m->details->binds.count; i++) {
 		const struct stack_bind *b = LIST_AT(&m->details->binds, struct stack_bind, i);
+		int result = is_of_each_node(t, m, b) ? 0 : keep_bind(t, m, b);
 
-		if ((b->is_users || !is_system_path(mount_of_bind(m, b)->source)) &&
-		    keep_bind(t, m, b, b->why_kept, &needs_tie) < 0)
+		if (result < 0)
 			return ERR_INVALID;
+		needs_tie |= result;
 	}
 	if (needs_tie)
-		binds_tie(t->project->cli->arena, m, t->host);
+		binds_tie(cli, m, t->host);
+	m->origin = t->home && !t->origin ? t->home : t->host->node_id;
+	if (t->tied_to)
+		m->origin = t->tied_to;
+	if (kept_has_folders(m->container))
+		m->spec->labels =
+			labels_with(cli->arena, &m->spec->labels, ORIGIN_LABEL, m->origin);
 	return 0;
 }
 
@@ -144,8 +305,21 @@ int binds_prepare(struct project *p, const struct host *host, struct strings *mi
 		  struct errmsg *msg)
 {
 	struct keeping t = { .project = p, .host = host, .missing = missing, .msg = msg };
-	int err = 0;
+	struct arena *a = p->cli->arena;
+	int err = host->level < KEPT_LEVEL ? 0 :
+					     cli_get(p->cli, a, "/swarm/volumes", &p->volumes, msg);
 
+	for (const struct member *m = p->members; m < p->members + p->count; m++) {
+		for (uint32_t i = 0; i < m->details->binds.count; i++) {
+			const struct stack_bind *b =
+				LIST_AT(&m->details->binds, struct stack_bind, i);
+			const struct mount *bind = mount_of_bind(m, b);
+
+			if (!bind->read_only && !is_of_each_node(&t, m, b) &&
+			    (b->is_users || !kept_is_volatile(bind->source)))
+				t.written = strings_with(a, &t.written, bind->source);
+		}
+	}
 	for (struct member *m = p->members; m < p->members + p->count && err == 0; m++)
 		err = m->is_chosen ? prepare_member_binds(&t, m) : 0;
 	return err;

@@ -8,6 +8,7 @@
 #include "base/ascii.h"
 #include "codec/yaml.h"
 #include "docker/reference.h"
+#include "model/kept.h"
 
 static int is_removed_by_down(const struct project *p, const struct service *s,
 			      const struct strings *keys, const struct down_options *o)
@@ -41,7 +42,7 @@ static void add_own_volumes(const struct project *p, const struct service *s, un
 				strings_have(&p->stack.volumes, m->source));
 
 		if ((is_named && (kinds & VOLUMES_NAMED)) ||
-		    (adopt_is_anonymous(m) && (kinds & VOLUMES_ANONYMOUS)))
+		    (kept_is_anonymous(m) && (kinds & VOLUMES_ANONYMOUS)))
 			*names = strings_with(p->cli->arena, names, m->source);
 	}
 }
@@ -59,13 +60,45 @@ int down_has_volume(const struct strings *names, const char *name)
 		const char *own = names->items[i];
 		size_t n = strcspn(own, "{");
 
-		if (strcmp(own, name) == 0)
-			return 1;
-		if (strcmp(own + n, "{{" SLOT_TEMPLATE "}}") == 0 && strncmp(own, name, n) == 0 &&
-		    name[n] && !name[n + strspn(name + n, "0123456789")])
+		if (strncmp(own, name, n) != 0)
+			continue;
+		const int is_anonymous =
+			own[n] && kept_is_anonymous(&(struct mount){ .source = own });
+		const int has_slot = is_anonymous ? name[n] == '.' :
+						    strcmp(own + n, "{{" SLOT_TEMPLATE "}}") == 0;
+		const char *slot = name + n + (is_anonymous && has_slot);
+
+		if (strcmp(own, name) == 0 || (is_anonymous && !name[n]) ||
+		    (has_slot && *slot && !slot[strspn(slot, "0123456789")]))
 			return 1;
 	}
 	return 0;
+}
+
+/* Adds the anonymous volumes that the next `up` would find, also those of an earlier `down`. */
+static void add_resting_volumes(const struct project *p, const struct strings *keys,
+				struct strings *names)
+{
+	const struct yaml *services = p->has_files ? yaml_get(p->stack.tree, "services") : NULL;
+	struct arena *a = p->cli->arena;
+	struct errmsg ignored = { "" };
+	const struct json *all = NULL;
+
+	if (!services || cli_get(p->cli, a, "/swarm/volumes", &all, &ignored) < 0)
+		return;
+	for (const struct yaml *s = services->first; s; s = s->next) {
+		const char *key = arena_str(a, s->key);
+		const char *own = arena_printf(
+			a, "%s:", stack_fit_name(a, arena_printf(a, "%s_%s", p->name, key)));
+
+		for (const struct json *v = json_first(all); v; v = json_next(v)) {
+			const char *name = json_text(a, v, "Name");
+
+			if ((!keys->count || strings_have(keys, key)) && !kept_path(name) &&
+			    slice_has_prefix(json_string(json_get(v, "Key")), own))
+				*names = strings_with(a, names, kept_for_slots(a, name, 1));
+		}
+	}
 }
 
 static int delete_own_volumes(const struct project *p, const struct strings *names)
@@ -297,7 +330,10 @@ int down_project(struct project *p, const struct strings *keys, const struct dow
 		status = stack_prune(cli, &rest);
 	if (status == 0 && o->images.given)
 		status = cli->wait(cli, 0) ? CLI_FAILED : remove_project_images(p, &rest.spared);
-	return status != 0 || o->volumes <= 0 ? status : delete_own_volumes(p, &volumes);
+	if (status != 0 || o->volumes <= 0)
+		return status;
+	add_resting_volumes(p, keys, &volumes);
+	return delete_own_volumes(p, &volumes);
 }
 
 int down_run(struct cli *cli)

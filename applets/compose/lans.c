@@ -132,7 +132,7 @@ static void fit_member_to_lans(const struct lans *l, struct member *m)
 	}
 	if (is_of_host && !m->details->is_placed && !m->spec->mode.global &&
 	    !m->spec->mode.global_job)
-		binds_tie(l->project->cli->arena, m, l->host);
+		binds_tie(l->project->cli, m, l->host);
 	if (!direct)
 		return;
 	warn_of_lan_names(l, m);

@@ -7,14 +7,14 @@
 #define SB_COMPOSE_PRIVATE_H
 #include "applets/compose/compose.h"
 #include "applets/stack/stack.h"
-#include "model/task.h"
+#include "model/kept.h"
 
 /* ---- project.c ---- */
 
 /* "True" on the service and the container of a `run`. */
 #define PROJECT_ONE_OFF_LABEL "com.docker.compose.oneoff"
 /* On a service or network: the hash of its settings. */
-#define PROJECT_HASH_LABEL "com.docker.compose.config-hash"
+#define PROJECT_HASH_LABEL KEPT_COMPOSE_LABEL
 /* On a service, with commas: its files, and the services whose restart it follows. */
 #define PROJECT_FILES_LABEL    "com.docker.compose.project.config_files"
 #define PROJECT_RESTARTS_LABEL "com.docker.compose.depends_on.restart"
@@ -30,6 +30,7 @@ struct member {
 	int is_chosen; /* the command is about it */
 	int is_kept; /* --no-recreate: it is started and scaled, but not deployed */
 	int is_tied; /* to a host, by binds_tie */
+	const char *origin; /* after binds_prepare: id of the node that has its new data */
 	const struct service *stored; /* after project_read_swarm; NULL: the swarm lacks it */
 	const struct json *image; /* from the manager's engine, or NULL */
 	/* Of binds that travel; the host's own tasks read the live ones themselves. */
@@ -52,6 +53,7 @@ struct project {
 	struct plan_state state;
 	struct service *services; /* the stack's, in the swarm */
 	uint32_t service_count;
+	const struct json *volumes; /* after binds_prepare, from KEPT_LEVEL on: the swarm's */
 	struct list one_offs; /* struct service: those of `run`, which `services` lacks */
 };
 
@@ -175,12 +177,15 @@ int build_member(struct project *p, const struct member *m, const struct build_o
 int context_build(struct project *p, const struct stack_build *b, const char *query, int quiet,
 		  struct errmsg *msg);
 
-/* Ties services whose binds have not travelled to the host. Changes
+/* Keeps services with their binds that have not travelled. Changes
  * nothing outside of p. missing: the folders that the caller must create. */
 int binds_prepare(struct project *p, const struct host *host, struct strings *missing,
 		  struct errmsg *msg);
 /* Keeps a member on the host of its earlier tie, or else on this host. */
-void binds_tie(struct arena *a, struct member *m, const struct host *host);
+void binds_tie(struct cli *cli, struct member *m, const struct host *host);
+/* Returns the one of p->volumes that has a home and this "Name" or "Key", or NULL. Of several, that
+ * is one in use, or else the newest. */
+const struct json *binds_find_volume(const struct project *p, const char *member, const char *text);
 
 /* Finds the external networks that are local networks of nodes, and ties a member in the host's
  * network, or in a local bridge, to the host. Changes nothing outside of p. */
@@ -191,8 +196,6 @@ struct member *adopt_member_of(const struct project *p, const struct json *conta
 /* Names the chosen members' anonymous volumes; as before, unless `renews`. */
 void adopt_volumes(struct project *p, const struct host *host, const struct json *containers,
 		   int renews);
-/* Returns 1 if a mount is such a volume. */
-int adopt_is_anonymous(const struct mount *m);
 
 /* ---- logs.c ---- */
 

@@ -7,6 +7,7 @@
 #include "base/ascii.h"
 #include "base/id.h"
 #include "codec/yaml.h"
+#include "model/kept.h"
 
 #define NAME_VARIABLE "COMPOSE_PROJECT_NAME"
 
@@ -198,7 +199,7 @@ static int read_sources(struct search *s, struct stack_source *sources)
 		const char *path = s->files.items[i];
 		int is_input = strcmp(path, "-") == 0;
 
-		if (here[1] && stack_is_within(path, here) && path[strlen(here)])
+		if (here[1] && kept_is_within(path, here) && path[strlen(here)])
 			path += strlen(here) + 1;
 		buf_reset(&text);
 		err = read_project_file(s, is_input ? "/dev/stdin" : path, &text, s->msg);

@@ -3,6 +3,7 @@
 
 #include "applets/cli/inspect.h"
 #include "applets/cli/moves.h"
+#include "applets/cli/progress.h"
 #include "applets/node/node.h"
 #include "applets/cli/rows.h"
 #include "applets/cli/node_volumes.h"
@@ -165,8 +166,27 @@ struct remove_options {
 	int force;
 };
 
+/* Reads the node's volumes, as far as the API tells. A dead manager that was just demoted needs a
+ * moment to leave the Raft cluster. */
+static struct node_volumes prepare_removal(struct cli *cli, const char *name)
+{
+	const uint64_t end_ms = cli->now_ms(cli) + PROGRESS_STALL_MS;
+	struct node_volumes volumes = { NULL };
+	struct errmsg ignored = { "" };
+	struct node n;
+
+	do {
+		if (get_node(cli, name, &n, &ignored) < 0)
+			return volumes;
+	} while (n.spec.role == ROLE_WORKER && n.manager_status && n.status.state == NODE_DOWN &&
+		 cli->now_ms(cli) < end_ms && !cli->wait(cli, PROGRESS_POLL_MAX_MS));
+	(void)node_volumes_read(cli, cli->arena, n.meta.id, &volumes, &ignored);
+	return volumes;
+}
+
 static int remove_one_node(struct cli *cli, const char *name, int force)
 {
+	const struct node_volumes volumes = prepare_removal(cli, name);
 	struct cli_request r = { .method = "DELETE" };
 	struct errmsg msg = { "" };
 	struct cli_answer answer;
@@ -177,9 +197,10 @@ static int remove_one_node(struct cli *cli, const char *name, int force)
 		return cli_failed(cli, &msg);
 	cli_printf(cli, CLI_OUT, "%s\n", name);
 	if (json_parse(cli->arena, answer.body, &root, NULL) < 0)
-		return 0;	/* without warnings, the answer has no body */
+		root = NULL;	/* without warnings, the answer has no body */
 	for (const struct json *w = json_first(json_get(root, "Warnings")); w; w = json_next(w))
 		cli_printf(cli, CLI_ERR, "warning: %.*s\n", SLICE_ARGS(json_string(w)));
+	node_volumes_print_removed(cli, &volumes);
 	return 0;
 }
 
@@ -190,7 +211,6 @@ static int remove_nodes(struct cli *cli)
 
 	for (int i = 0; i < cli->arg_count; i++)
 		status |= remove_one_node(cli, cli->args[i], o->force > 0);
-	node_volumes_print_removed(cli);
 	return status;
 }
 
@@ -199,7 +219,7 @@ static int remove_nodes(struct cli *cli)
 struct update_options {
 	struct option_number availability, role;
 	struct strings label_add, label_rm;
-	int wait;
+	int wait, moves_volumes;
 };
 
 static void apply_node_update(struct arena *a, const struct update_options *o,
@@ -270,12 +290,18 @@ static int update_node(struct cli *cli)
 
 	if (o->wait == OPTION_YES && o->availability.value != AVAILABILITY_DRAIN)
 		return cli_usage(cli, "--wait needs --availability drain");
+	if (o->moves_volumes == OPTION_YES && o->availability.value != AVAILABILITY_DRAIN)
+		return cli_usage(cli, "--move-volumes needs --availability drain");
 	if (!o->availability.given && !o->role.given && !o->label_add.count && !o->label_rm.count)
 		return cli_usage(cli, "no change is given: use at least one option");
+	/* Before the drain, so that the tasks run while their volumes are copied. */
+	if (o->moves_volumes == OPTION_YES && (get_node(cli, cli->args[0], &n, &msg) < 0 ||
+					       node_volumes_move(cli, n.meta.id, &msg) < 0))
+		return cli_failed(cli, &msg);
 	if (change_one_node(cli, cli->args[0], o, &msg) < 0)
 		return cli_failed(cli, &msg);
 	cli_printf(cli, CLI_OUT, "%s\n", cli->args[0]);
-	if (o->wait != OPTION_YES)
+	if (o->wait != OPTION_YES && o->moves_volumes != OPTION_YES)
 		return 0;
 	return get_node(cli, cli->args[0], &n, &msg) < 0 ? cli_failed(cli, &msg) :
 	       moves_wait_drained(cli, n.meta.id);
@@ -340,6 +366,8 @@ static const struct option update_options[] = {
 	    availabilities),
 	ROW("label-add", OPTION_LIST, label_add, "Add a label (key=value)", NULL),
 	ROW("label-rm", OPTION_LIST, label_rm, "Remove a label by its key", NULL),
+	ROW("move-volumes", OPTION_FLAG, moves_volumes,
+	    "With a drain: move the node's volumes and folders away, and wait", NULL),
 	ROW("role", OPTION_CHOICE, role, "Role of the node", roles),
 	ROW("wait", OPTION_FLAG, wait, "Wait until a drained node's tasks run elsewhere", NULL),
 	{ .name = NULL },

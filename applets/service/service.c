@@ -1,5 +1,6 @@
 #include <string.h>
 
+#include "applets/cli/image_volumes.h"
 #include "applets/cli/inspect.h"
 #include "applets/cli/moves.h"
 #include "applets/cli/progress.h"
@@ -156,6 +157,8 @@ static int apply_flags(struct cli *cli, void *context, struct service_spec *spec
 		return ERR_UNSUPPORTED;
 	resolve_zone(cli, &spec->labels);
 	cli->is_quiet = f->quiet == OPTION_YES;
+	if (f->image || settings_of_container(task->container_spec).keeps_data)
+		image_volumes_apply(cli, spec);
 	return !f->image || f->no_resolve_image == OPTION_YES ? 0 :
 		resolve_images(cli, &task, 1, f->with_registry_auth == OPTION_YES, msg);
 }

@@ -34,13 +34,6 @@ const char *stack_path(struct arena *a, const char *folder, struct slice path)
 	return out;
 }
 
-int stack_is_within(const char *path, const char *folder)
-{
-	size_t n = strlen(folder);
-
-	return strncmp(path, folder, n) == 0 && (n == 1 || !path[n] || path[n] == '/');
-}
-
 const char *files_path(struct loader *l, const char *folder, struct slice path)
 {
 	int is_home = load_is_compose(l) && (slice_is(path, "~") || slice_has_prefix(path, "~/"));

@@ -149,6 +149,4 @@ int stack_check_name(const char *name, struct errmsg *msg);
 const char *stack_fit_name(struct arena *a, const char *text);
 /* Returns path as an absolute path without "." and "..", in a. A relative path begins in folder. */
 const char *stack_path(struct arena *a, const char *folder, struct slice path);
-/* Returns 1 if path is the folder or lies in it. Both are results of stack_path. */
-int stack_is_within(const char *path, const char *folder);
 #endif

@@ -6,6 +6,7 @@
 
 #include "applets/spec/mounts.h"
 #include "applets/stack/private.h"
+#include "model/kept.h"
 
 /* ---- the top level ------------------------------------------------------------- */
 
@@ -303,7 +304,7 @@ static void note_bind(struct loader *l, const struct yaml *item, const char *wri
 	b->mount = mounts->count - 1;
 	b->place = load_place(l, item);
 	b->is_users = *written != '/' ||
-		(l->source->dir[1] && stack_is_within(m->source, l->source->dir));
+		(l->source->dir[1] && kept_is_within(m->source, l->source->dir));
 	b->may_create = item->type != YAML_MAP || yaml_get(item, "bind");
 	if (create)
 		(void)value_bool(l, create, &b->may_create);	/* it is checked */

@@ -1,5 +1,6 @@
 #include <string.h>
 
+#include "applets/cli/image_volumes.h"
 #include "applets/cli/progress.h"
 #include "applets/spec/legacy.h"
 #include "applets/cli/registry_auth.h"
@@ -167,6 +168,24 @@ static int load_stack(struct cli *cli, const char *name, struct stack *stack, in
 	return -1;
 }
 
+/* The managers do the same for any client; here it keeps the plan free of false changes. */
+static void keep_stored_data(struct cli *cli, const struct plan_state *state,
+			     struct service_spec *s)
+{
+	struct errmsg ignored = { { 0 } };
+	struct service_spec stored;
+
+	for (const struct json *e = json_first(state->services); e; e = json_next(e)) {
+		const struct json *spec = json_get(e, "Spec");
+
+		if (slice_is(json_string(json_get(spec, "Name")), s->name) &&
+		    model_decode(cli->arena, &service_spec_table, MODEL_API, spec, &stored,
+				 &ignored) == 0)
+			kept_inherit(cli->arena, &stored, s);
+	}
+	image_volumes_apply(cli, s);
+}
+
 /* Asks the registries for the digests of the services' images, and looks up time zones. */
 static int resolve_stack(struct cli *cli, const struct stack *stack, const struct plan_state *state,
 			 struct errmsg *msg)
@@ -182,6 +201,7 @@ static int resolve_stack(struct cli *cli, const struct stack *stack, const struc
 		if (legacy_check_spec(cli, s, msg) < 0)
 			return ERR_UNSUPPORTED;
 		resolve_zone(cli, &s->labels);
+		keep_stored_data(cli, state, s);
 		if (o->resolve_image.value != RESOLVE_CHANGED || !plan_keeps_image(state, s))
 			tasks[n++] = &s->task_template;
 	}

@@ -6,14 +6,16 @@
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include "applets/transfer/folders.h"
 #include "applets/transfer/job.h"
 #include "docker/docker.h"
+#include "model/kept.h"
 #include "model/volume.h"
 
 /* The name becomes a part of a request's path. */
 static const char *check_chore_name(const char *name)
 {
-	if (!volume_name_is_valid(name) && !volume_name_is_anonymous(name))
+	if (!kept_name_is_valid(name))
 		job_fail(ERR_INVALID, "%s: invalid name", name);
 	return name;
 }
@@ -86,7 +88,9 @@ void chores_create(const char *name, const struct labels *labels)
 	struct json_writer writer;
 	struct buf body;
 
-	if (job_ask("/volumes/%s", check_chore_name(name), 0))
+	if (kept_path(name))
+		folders_create(name);
+	if (kept_path(name) || job_ask("/volumes/%s", check_chore_name(name), 0))
 		return;
 	buf_init(&body, DOCKER_BODY_MAX);
 	json_begin(&writer, &body);
@@ -168,6 +172,11 @@ void chores_remove(void)
 	const char *name = check_chore_name(job_state.order.what->volumes.items[0]);
 	struct arena *a = &job_state.arena;
 
+	if (kept_path(name)) {
+		shelf_free(name);
+		folders_forget(name);
+		return;
+	}
 	job_find_volumes();
 	if (job_state.volumes->place)
 		marks_refuse_newer(job_state.volumes->place);

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include "applets/transfer/folders.h"
 #include "applets/transfer/lookup.h"
 #include "applets/transfer/room.h"
 #include "base/bytes.h"
@@ -20,6 +21,7 @@
 #include "io/entropy.h"
 #include "io/file.h"
 #include "io/sock.h"
+#include "model/kept.h"
 #include "model/volume.h"
 
 enum {
@@ -370,7 +372,8 @@ struct job_volume job_read_volume(const struct json *about)
 const struct json *job_volume_users(const char *name, int all)
 {
 	return job_ask(all ? "/containers/json?all=1&filters={\"volume\":[\"%s\"]}" :
-		       "/containers/json?filters={\"volume\":[\"%s\"]}", name, 0);
+		       "/containers/json?filters={\"volume\":[\"%s\"]}",
+		       docker_escape(&job_state.arena, name), 0);
 }
 
 const char *job_user_name(const struct json *container)
@@ -393,7 +396,8 @@ void job_find_volumes(void)
 
 		if (strstr(name, "{{"))
 			continue;	/* the leader cannot evaluate what depends on the node */
-		*v = job_read_volume(job_ask("/volumes/%s", name, 0));
+		*v = kept_path(name) ? folders_find(name) :
+				       job_read_volume(job_ask("/volumes/%s", name, 0));
 		if (v->place && (x->action == TRANSFER_RESTORE || x->action == TRANSFER_CLEAR))
 			user = json_first(job_volume_users(name, 0));
 		v->user = user ? job_user_name(user) : NULL;
@@ -462,6 +466,7 @@ void job_run(void)
 	seal_init();
 	entropy_fill(&seed, sizeof(seed));
 	lookup_seed(seed);
+	folders_begin();
 	room_init(job_state.folder);
 	buf_init(&job_state.message, MANIFEST_MAX + 1);
 	if (job_state.tls) {

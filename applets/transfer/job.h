@@ -273,6 +273,8 @@ void chores_clear(void);
 void chores_remove(void);
 /* Carries out TRANSFER_LIST. */
 void survey_volumes(void);
+/* Returns 1 for a folder that can be read, and has nothing in it. */
+int survey_is_empty(const char *path);
 /* Returns the bytes that a folder takes on the disk; 0 if that is not known. */
 uint64_t survey_bytes(const char *path);
 /* Adds a struct session_holding with a name and bytes. */

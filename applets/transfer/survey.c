@@ -8,11 +8,13 @@
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include "applets/transfer/folders.h"
 #include "applets/transfer/job.h"
 #include "applets/transfer/steps.h"
 #include "base/bytes.h"
 #include "base/timefmt.h"
 #include "io/clock.h"
+#include "model/kept.h"
 #include "model/volume.h"
 
 enum { WALK_DEPTH_MAX = 256, STAT_BLOCK = 512, NICEST = 19 };
@@ -29,7 +31,7 @@ static const char *next_name(DIR *folder)
 	return e ? e->d_name : NULL;
 }
 
-static int is_empty_folder(const char *path)
+int survey_is_empty(const char *path)
 {
 	DIR *folder = opendir(path);
 
@@ -119,7 +121,7 @@ static void look_at_volume(const struct job_volume *v, struct session_holding *h
 	h->identity = mark.identity;
 	if (!v->root)
 		return;
-	h->is_empty = is_empty_folder(v->root) && !marks_is_replacing(v->root);
+	h->is_empty = survey_is_empty(v->root) && !marks_is_replacing(v->root);
 	if (job_state.order.measures)
 		h->bytes = measure_folder(v->root);
 }
@@ -151,8 +153,7 @@ static int look_at_copy(const char *name, struct session_stored *copy)
 	for (; got > 0; got = manifest_next(&r, &e)) {
 		const char *volume = e.numbers[ENTRY_DEPTH] ? NULL : arena_str(a, e.name);
 
-		if (volume_name_is_valid(volume) &&
-		    copy->volumes.count < SESSION_STORED_VOLUMES_MAX)
+		if (kept_name_is_valid(volume) && copy->volumes.count < SESSION_STORED_VOLUMES_MAX)
 			copy->volumes = strings_with(a, &copy->volumes, volume);
 	}
 	stored_done(&file);
@@ -191,13 +192,29 @@ static uint64_t digest_of_volume(const struct json *about)
 	return volume_digest(&driver);
 }
 
+/* An engine may have thousands of anonymous volumes that no service needs. */
+static int is_volume_listed(const char *name, const struct json *about)
+{
+	const struct list *marks = &job_state.order.what->marks;
+
+	if (!volume_name_is_anonymous(name))
+		return volume_name_is_valid(name);
+	for (uint32_t i = 0; i < marks->count; i++) {
+		if (strcmp(LIST_AT(marks, struct volume_mark, i)->name, name) == 0)
+			return 1;
+	}
+	return marks_read(json_text(&job_state.arena, about, "Mountpoint")) != 0;
+}
+
 void survey_volumes(void)
 {
 	struct arena *a = &job_state.arena;
 	const struct json *answer = job_ask("/volumes%s", "", 0);
 	const struct json *list = json_get(answer, "Volumes");
-	struct job_volume *volumes = arena_array(a, json_count(list), sizeof(*volumes));
-	struct session_holding *items = arena_array(a, json_count(list), sizeof(*items));
+	const struct strings folders = folders_names();
+	const size_t most = json_count(list) + folders.count;
+	struct job_volume *volumes = arena_array(a, most, sizeof(*volumes));
+	struct session_holding *items = arena_array(a, most, sizeof(*items));
 	struct json_writer writer;
 	struct buf text;
 	uint32_t count = 0;
@@ -207,8 +224,13 @@ void survey_volumes(void)
 	for (const struct json *about = json_first(list); about; about = json_next(about)) {
 		items[count].name = json_text(a, about, "Name");
 		items[count].options = digest_of_volume(about);
-		if (volume_name_is_valid(items[count].name))
+		if (is_volume_listed(items[count].name, about))
 			volumes[count++] = job_read_volume(about);
+	}
+	for (uint32_t i = 0; i < folders.count; i++) {
+		items[count] = (struct session_holding){ .name = folders.items[i] };
+		volumes[count] = folders_find(folders.items[i]);
+		count += volumes[count].exists != 0;
 	}
 	for (uint32_t i = 0; i < count; i++) { /* these may lie beside a link's target */
 		if (volumes[i].root)

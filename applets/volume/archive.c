@@ -6,6 +6,7 @@
  * over a second connection. The node says nothing meanwhile, unless it gives up.
  */
 #include "applets/volume/archive.h"
+#include "applets/cli/node_volumes.h"
 #include "applets/cli/stream.h"
 #include "applets/volume/show.h"
 #include "codec/base64.h"
@@ -254,8 +255,8 @@ static int export_archive(struct archive_run *x)
 	int err;
 
 	tar_read_init(&x->reader);
-	err = run_archive_job(
-		x, cli_path(cli->arena, "/swarm/volumes/%s/export?node=%s", x->volume, node));
+	err = run_archive_job(x, cli_path(cli->arena, "/swarm/volumes/%s/export?node=%s",
+					  node_volumes_ref(cli, cli->arena, x->volume), node));
 	/* The end marker comes last, so whatever fails after it takes nothing from the archive. */
 	if (x->is_written && tar_read_end(&x->reader, err < 0 ? NULL : &x->why) == 0)
 		err = 0;
@@ -356,15 +357,16 @@ int archive_import_run(struct cli *cli)
 	if (err < 0)
 		return err == ERR_INVALID ? cli_usage(cli, "%s", x.why.text) :
 					    cli_failed(cli, &x.why);
-	err = run_archive_job(&x, cli_path(a, "/swarm/volumes/%s/stage?node=%s&strip=%s", x.volume,
-					   o->node ? o->node : "",
-					   arena_printf(a, "%jd", (intmax_t)o->strip.value)));
+	err = run_archive_job(&x,
+			      cli_path(a, "/swarm/volumes/%s/stage?node=%s&strip=%s",
+				       node_volumes_ref(cli, a, x.volume), o->node ? o->node : "",
+				       arena_printf(a, "%jd", (intmax_t)o->strip.value)));
 	(void)cli->stream->close(0, NULL); /* it was only read */
 	if (err < 0)
 		return cli_fail(cli, "%s%s", x.why.text, x.id ? "; the volume is unchanged" : "");
 	if (cli_send(cli, "POST",
-		     cli_path(a, "/swarm/volumes/%s/import?node=%s&staged=%s", x.volume, x.node_id,
-			      x.id),
+		     cli_path(a, "/swarm/volumes/%s/import?node=%s&staged=%s",
+			      node_volumes_ref(cli, a, x.volume), x.node_id, x.id),
 		     SLICE(""), &x.why) < 0)
 		return cli_failed(cli, &x.why);
 	tell_stage(&x, "the archive is whole: stopping the tasks, and unpacking");

@@ -2,6 +2,7 @@
  * and bears a minute without an answer. */
 #include "applets/volume/change.h"
 #include <string.h>
+#include "applets/cli/node_volumes.h"
 #include "applets/cli/progress.h"
 #include "applets/volume/show.h"
 #include "base/timefmt.h"
@@ -132,8 +133,10 @@ int change_move(struct cli *cli)
 	if (cli->arg_count != (cancels ? 1 : 2))
 		return cli_usage(cli, cancels ? "--cancel takes no node" : "the node is missing");
 	if (post_wish(cli,
-		      cancels ? cli_path(a, "/swarm/volumes/%s/move?cancel=1", w.name) :
-				cli_path(a, "/swarm/volumes/%s/move?node=%s", w.name, cli->args[1]),
+		      cancels ? cli_path(a, "/swarm/volumes/%s/move?cancel=1",
+					 node_volumes_ref(cli, a, w.name)) :
+				cli_path(a, "/swarm/volumes/%s/move?node=%s",
+					 node_volumes_ref(cli, a, w.name), cli->args[1]),
 		      &answer, &w.msg) < 0)
 		return cli_failed(cli, &w.msg);
 	w.node_id = json_text(a, answer, "NodeID");
@@ -143,7 +146,10 @@ int change_move(struct cli *cli)
 		tell_step(&w, arena_printf(a, "is already on %s", w.host));
 	} else if (*w.node_id && o->detach != OPTION_YES) {
 		status = watch_volume(&w, judge_move);
-		if (status == 0)
+		if (status == 0 && strchr(w.name, '/'))
+			tell_step(&w, arena_printf(a, "is on %s. The old folder remains on %s",
+						   w.host, from));
+		else if (status == 0)
 			tell_step(&w,
 				  arena_printf(a,
 					       "is on %s. The old data remains on %s: 'swarmbox "
@@ -168,7 +174,8 @@ int change_forget(struct cli *cli)
 	if (!!o->node + !!o->keep + (o->warnings == OPTION_YES) > 1)
 		return cli_usage(cli, "--node, --keep and --warnings cannot be combined");
 	if (post_wish(cli,
-		      cli_path(cli->arena, "/swarm/volumes/%s/forget?force=%s&%s=%s", cli->args[0],
+		      cli_path(cli->arena, "/swarm/volumes/%s/forget?force=%s&%s=%s",
+			       node_volumes_ref(cli, cli->arena, cli->args[0]),
 			       o->force == OPTION_YES ? "1" : "0", value ? key : "warnings",
 			       value			 ? value :
 			       o->warnings == OPTION_YES ? "1" :
@@ -248,15 +255,18 @@ static int remove_volume(struct cli *cli, const char *name)
 	const struct change_options *o = cli->options;
 	const char *force = o->force == OPTION_YES ? "1" : "0";
 	struct watch w = { .cli = cli, .name = name };
-	const char *path = o->node ?
-				   cli_path(cli->arena, "/swarm/volumes/%s?force=%s&node=%s", name,
-					    force, o->node) :
-				   cli_path(cli->arena, "/swarm/volumes/%s?force=%s", name, force);
+	const char *path =
+		o->node ? cli_path(cli->arena, "/swarm/volumes/%s?force=%s&node=%s",
+				   node_volumes_ref(cli, cli->arena, name), force, o->node) :
+			  cli_path(cli->arena, "/swarm/volumes/%s?force=%s",
+				   node_volumes_ref(cli, cli->arena, name), force);
 
 	if (send_removal(&w, path) < 0)
 		return cli_failed(cli, &w.msg);
 	if (watch_volume(&w, judge_removal) != 0)
 		return CLI_FAILED;
+	if (strchr(name, '/'))
+		tell_step(&w, "the swarm has forgotten the folder; its files remain");
 	cli_printf(cli, CLI_OUT, "%s\n", name);
 	return 0;
 }

@@ -4,9 +4,11 @@
 #include <stdlib.h>
 #include <string.h>
 #include "applets/cli/inspect.h"
+#include "applets/cli/node_volumes.h"
+#include "model/kept.h"
 
 enum { POLL_FIRST_MS = 20, POLL_MAX_MS = 400, HOSTS_SHOWN = 3, THOUSAND = 1000 };
-enum { NAME, HOST, SIZE, USERS, COPY, STATE, LEFT, COLUMNS };
+enum { NAME, HOST, SIZE, USERS, COPY, STATE, LEFT, EXTRA, COLUMNS };
 
 static const struct column columns[COLUMNS] = {
 	{ "NAME", "Name" },
@@ -16,6 +18,7 @@ static const struct column columns[COLUMNS] = {
 	{ "COPY", "Copy" },
 	{ "STATE", "State" },
 	{ "LEFT BEHIND", "LeftBehind" },
+	{ "EXTRA", "Extra" },
 };
 
 const char *show_size(struct arena *a, uint64_t bytes)
@@ -41,7 +44,8 @@ static int decode_volume(struct arena *a, const struct json *object, struct show
 int show_read(struct cli *cli, struct arena *a, const char *name, struct shown_volume *out,
 	      struct errmsg *msg)
 {
-	struct cli_request r = { .path = cli_path(a, "/swarm/volumes/%s", name) };
+	struct cli_request r = { .path = cli_path(a, "/swarm/volumes/%s",
+						  node_volumes_ref(cli, a, name)) };
 	struct cli_answer answer;
 	const struct json *object = NULL;
 	int err = cli_call(cli, &r, a, &answer, msg);
@@ -168,6 +172,7 @@ static int has_only_bound_users(const struct json *volume)
 static void fill_hosts(struct arena *a, const struct shown_volume *s, const char **row)
 {
 	struct hosts counted = { .text = "" }, left = { .text = "" };
+	const char *displaced = "";
 	int has_home = volume_home(&s->v) != NULL;
 	int own_counts = !has_home || !has_only_bound_users(s->json);
 
@@ -183,6 +188,10 @@ static void fill_hosts(struct arena *a, const struct shown_volume *s, const char
 
 		if (!is_home && member_is(h, "NodeState", "removed"))
 			continue;
+		if (json_count(json_get(h, "Displaced")))
+			displaced = join_word(
+				a, displaced,
+				arena_printf(a, "%s (displaced)", json_text(a, h, "Host")));
 		if (is_home || (own_counts && member_is(h, "Standing", "own")) ||
 		    (!has_home && !is_given_up))
 			count_host(a, &counted, h, 0);
@@ -192,6 +201,8 @@ static void fill_hosts(struct arena *a, const struct shown_volume *s, const char
 	row[HOST] = name_hosts(a, &counted);
 	row[SIZE] = counted.is_measured ? show_size(a, counted.bytes) : "";
 	row[LEFT] = name_hosts(a, &left);
+	if (*displaced)
+		row[LEFT] = join_word(a, row[LEFT], displaced);
 }
 
 static const char *name_users(struct arena *a, const struct json *volume)
@@ -230,6 +241,7 @@ static const char *describe_copy(struct cli *cli, const struct shown_volume *s)
 static void fill_volume_row(struct cli *cli, const struct shown_volume *s, const char **row)
 {
 	struct arena *a = cli->arena;
+	uint64_t bytes = 0;
 
 	row[NAME] = s->v.name ? s->v.name : "";
 	row[USERS] = name_users(a, s->json);
@@ -238,6 +250,9 @@ static void fill_volume_row(struct cli *cli, const struct shown_volume *s, const
 	if (s->v.move && member_is(s->json, "State", "moving"))
 		row[STATE] = arena_printf(a, "moving to %s", json_text(a, s->json, "MoveHost"));
 	fill_hosts(a, s, row);
+	row[EXTRA] = json_to_u64(json_get(s->json, "ExtraBytes"), &bytes) == 0 ?
+			     show_size(a, bytes) :
+			     "";
 }
 
 /* ---- ls ---- */
@@ -255,17 +270,26 @@ static int write_volume_list(struct cli *cli, const struct json *array, enum row
 	struct shown_volume *all = arena_array(cli->arena, json_count(array) + 1, sizeof(*all));
 	struct rows rows;
 	size_t n = 0;
+	unsigned shown = form == ROWS_TABLE ? EXTRA : COLUMNS;
 
 	for (const struct json *e = json_first(array); e; e = json_next(e)) {
 		int err = decode_volume(cli->arena, e, &all[n++], msg);
 
 		if (err < 0)
 			return err;
+		shown = json_get(e, "ExtraBytes") ? COLUMNS : shown;
+		if (form == ROWS_QUIET && kept_path(all[n - 1].v.name))
+			n--; /* scripts pass these names to the engine */
 	}
 	qsort(all, n, sizeof(*all), compare_volumes);
-	rows_init(&rows, cli->arena, columns, COLUMNS);
-	for (size_t i = 0; i < n; i++)
-		fill_volume_row(cli, &all[i], rows_add(&rows));
+	rows_init(&rows, cli->arena, columns, shown);
+	for (size_t i = 0; i < n; i++) {
+		const char *whole[COLUMNS], **row = rows_add(&rows);
+
+		fill_volume_row(cli, &all[i], whole);
+		for (size_t k = 0; k < shown; k++)
+			row[k] = whole[k];
+	}
 	rows_write(&rows, form, out);
 	return 0;
 }
@@ -286,7 +310,8 @@ int show_list(struct cli *cli)
 
 static const char *measured_path(struct cli *cli, const char *name)
 {
-	const char *path = cli_path(cli->arena, "/swarm/volumes/%s", name);
+	const char *path =
+		cli_path(cli->arena, "/swarm/volumes/%s", node_volumes_ref(cli, cli->arena, name));
 
 	(void)await_sizes(cli, path); /* the request that follows has the error */
 	return path;
@@ -317,11 +342,20 @@ static int write_volume_summary(struct cli *cli, const struct json *object, stru
 	write_fact(out, "State:", row[STATE]);
 	write_fact(out, "Host:", row[HOST]);
 	write_fact(out, "Size:", row[SIZE]);
+	write_fact(out, "Extra:", row[EXTRA]);
 	write_fact(out, "Used by:", row[USERS]);
+	write_fact(out, "Used as:", s.v.key);
 	write_fact(out, "Moves with:", group);
 	write_fact(out, "Copy:", row[COPY]);
 	write_fact(out, "Copy error:", s.v.copy ? s.v.copy->err : NULL);
 	write_fact(out, "Left behind:", row[LEFT]);
+	for (uint32_t i = 0; i < s.v.holders.count; i++) {
+		const struct volume_holder *h = LIST_AT(&s.v.holders, struct volume_holder, i);
+
+		for (uint32_t k = 0; k < h->displaced.count; k++)
+			write_fact(out, "Displaced:",
+				   arena_printf(a, "%s on %s", h->displaced.items[k], h->host));
+	}
 	write_fact(out, "Question:", json_text(a, object, "Question"));
 	write_fact(out, "Loss:", json_text(a, object, "LossText"));
 	write_fact(out, "Last error:", s.v.err);

@@ -83,6 +83,13 @@ const struct setting settings_table[] = {
 	{ ROUTES("swarmbox.tcp.", 1), .help = "A route of the load balancer, for TCP" },
 	{ ROUTES("swarmbox.udp.", 1), .help = "A route of the load balancer, for UDP" },
 
+	{ SETTING(KEEP_LABEL, CONTAINER, 3, BOOL, keeps_data),
+	  .refusal = KEEP_LABEL ": must be true or false",
+	  .help = "Keeps the tasks with the data in their writable binds and anonymous volumes" },
+	{ SETTING(FOLDERS_LABEL, CONTAINER, 3, TEXT, kept_folders),
+	  .help = "From 'compose up': the folders that keep the tasks on their host" },
+	{ SETTING(ORIGIN_LABEL, SERVICE, 3, TEXT, origin),
+	  .help = "From 'compose up': the node that has the folders which are new to the swarm" },
 	{ SETTING(SOURCES_LABEL, SERVICE, 3, TEXT, sent_sources),
 	  .help = "From 'compose up': the node and the paths that read-only binds came from" },
 	{ SETTING(ONE_OFF_REMOVE_LABEL, SERVICE, 3, DURATION, one_off_remove_ns), .usual = -1,

@@ -6,8 +6,6 @@
 #include "model/session.h"
 #include "model_private.h"
 
-#define NAMESPACE_LABEL "com.docker.stack.namespace"
-
 enum { ANONYMOUS_LEN = 64 }; /* hex digits */
 enum { DIGEST_SHIFT = 12 }; /* a JSON number holds the rest exactly */
 
@@ -80,6 +78,7 @@ const struct table volume_find_table = { "VolumeFind", sizeof(struct volume_find
 static const struct field volume_fields[] = {
 	ROW_TABLE(volume, meta, NULL, FIELD_FLAT, 0, &meta_table),
 	ROW(volume, name, "Name", FIELD_STRING, 0),
+	ROW(volume, key, "Key", FIELD_STRING, SINCE(3)),
 	ROW(volume, labels, "Labels", FIELD_LABELS, OMIT),
 	ROW(volume, options, "Options", FIELD_LABELS, OMIT | FIELD_INTERNAL),
 	ROW_TABLE(volume, holders, "Holders", FIELD_LIST, OMIT, &volume_holder_table),
@@ -187,7 +186,7 @@ uint64_t volume_digest(const struct driver_config *driver)
 
 int volume_is_declared(const struct mount *m)
 {
-	return m->volume_options && labels_get(&m->volume_options->labels, NAMESPACE_LABEL);
+	return m->volume_options && labels_get(&m->volume_options->labels, VOLUME_STACK_LABEL);
 }
 
 int volume_is_external(const struct container_spec *c, const struct mount *m)
@@ -195,7 +194,7 @@ int volume_is_external(const struct container_spec *c, const struct mount *m)
 	const struct volume_options *o = m->volume_options;
 
 	return o && !o->labels.count && !o->driver && m->source && *m->source &&
-	       labels_get(&c->labels, NAMESPACE_LABEL);
+	       labels_get(&c->labels, VOLUME_STACK_LABEL);
 }
 
 struct volume_holder *volume_home(const struct volume *v)

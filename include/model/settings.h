@@ -26,6 +26,9 @@
 #define SCHEDULE_OVERLAP_LABEL "swarmbox.schedule.overlap"
 #define SCHEDULE_ZONE_LABEL    "swarmbox.schedule.zone"
 #define VOLUME_WAIT_LABEL      "swarmbox.volume.wait"
+#define KEEP_LABEL	       "swarmbox.volume.keep"
+#define FOLDERS_LABEL	       "swarmbox.folders"
+#define ORIGIN_LABEL	       "swarmbox.origin"
 #define SOURCES_LABEL	       "swarmbox.sources"
 #define ONE_OFF_REMOVE_LABEL   "swarmbox.one-off.remove"
 #define ONE_OFF_LABEL	       "swarmbox.one-off"
@@ -106,10 +109,13 @@ struct settings {
 	int schedule_missed, schedule_overlap; /* the enums above */
 	const char *schedule_zone;
 	int64_t volume_wait_ns; /* -1: no limit */
+	const char *origin; /* id of a node */
 	const char *sent_sources; /* see sent.h */
 	int64_t one_off_remove_ns; /* -1: never */
 	/* of a service's container */
 	const char *sent_files; /* see sent.h */
+	int keeps_data; /* see kept.h, as for the next */
+	const char *kept_folders;
 	int is_one_off;
 	const char *pushed_image;
 	int restart_way; /* enum restart_way */

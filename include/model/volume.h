@@ -39,6 +39,8 @@ enum {
 	VOLUME_HOLDERS_MAX = 2000,
 };
 
+#define VOLUME_STACK_LABEL "com.docker.stack.namespace"
+
 /* A volume's loss is named for so long, unless the data that was left is removed before. */
 #define VOLUME_LOSS_NS (86400 * INT64_C(1000000000))
 
@@ -120,6 +122,7 @@ struct volume_loss {
 struct volume {
 	struct meta meta; /* the id is volume_id(name) */
 	const char *name;
+	const char *key; /* what a project has last used it as (kept.h); may be NULL */
 	struct labels labels; /* of the last mount, like `options`; for creating it on a new home */
 	struct labels options; /* of the local driver */
 	struct list holders; /* struct volume_holder, in no order */
@@ -149,8 +152,8 @@ extern const char *const holder_standing_names[];
 
 /* Writes the id of the volume with this name. */
 void volume_id(const char *name, char id[ID_LEN + 1]);
-/* Returns 1 for a name such as the engines give to anonymous volumes. Nodes do not list these, but
- * a service may mount one. name may be NULL. */
+/* Returns 1 for a name such as the engines give to anonymous volumes. Nodes list these only if
+ * a service mounts them. name may be NULL. */
 int volume_name_is_anonymous(const char *name);
 /* Returns 1 for a name that the engines accept, and that is not that of an anonymous volume. */
 int volume_name_is_valid(const char *name);

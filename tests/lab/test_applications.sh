@@ -9,27 +9,6 @@ command -v mmdebstrap >/dev/null || { unavailable "real applications" "no mmdebs
 read -ra apps <<<"${APPS:-queue broker blog shop}"
 lab_begin 3
 
-# must NAME CMD...: a check after whose failure the later ones would only wait.
-must() {
-	local app
-	check "$@" && return
-	{
-		sb "$MANAGER" health
-		for app in "${apps[@]}"; do sb "$MANAGER" stack ps --no-trunc "$app" && "$app" logs --tail 15; done
-	} 2>&1 | sed 's/^/      /'
-	lab_end
-}
-
-# Asks once a second, to leave the processors to the applications.
-awaits() { eventually "$START_S" or_pause "$@"; }
-or_pause() { "$@" || ! sleep 1; }
-
-all_is_kept() {
-	local app
-	for app in "${apps[@]}"; do must "  $app has its data" awaits "${app}_has_data"; done
-	must "  all is well" eventually 30 has '^All is well' sb "$MANAGER" health
-}
-
 # Prints the id and start time of each running container.
 containers() {
 	local host

@@ -9,6 +9,7 @@
 #include "applets/manager/volumes/bound.h"
 #include "applets/manager/state/mounted.h"
 #include "health.h"
+#include "http/url.h"
 #include "model/settings.h"
 
 enum {
@@ -95,8 +96,9 @@ static struct uses uses_of_name(const struct state *state, const char *name)
 		uses.is_fenced |= labels_get(&s->spec.labels, COPY_FENCE_LABEL) != NULL;
 		uses.may_wait |= labels_get(&s->spec.labels, VOLUME_WAIT_LABEL) != NULL;
 		uses.is_free |= !s->spec.mode.replicated ||
-				(!slot && (*s->spec.mode.replicated->replicas > 1 ||
-					   (leaves_volumes(state) && !is_copied)));
+				(!slot && !kept_has_folders(s->spec.task_template.container_spec) &&
+				 (*s->spec.mode.replicated->replicas > 1 ||
+				  (leaves_volumes(state) && !is_copied)));
 	}
 	/* An update may have added the label, and removed the mount. */
 	volume_id(name, id);
@@ -547,6 +549,8 @@ void check_volumes_request(struct sim *sim, const struct event_request *request)
 	name = slice_skip(name, sizeof(routes) - 1);
 	name = slice_cut(&name, '?');
 	name = slice_cut(&name, '/');
+	for (int i = 0; i < 2; i++) /* a folder's name is encoded twice */
+		(void)http_url_decode(&sim->data, name, &name);
 	line_of_name(sim, arena_str(&sim->data, name))->commanded_us = sim->now_us;
 }
 

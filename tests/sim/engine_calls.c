@@ -133,7 +133,7 @@ static uint64_t digest_of_driver(const struct json *driver)
 	return digest;
 }
 
-/* The engine creates the named volumes with the container. */
+/* The engine creates the named volumes, and the folders of short binds, with the container. */
 static void mount_volumes(struct answer *r, struct container *c)
 {
 	const struct json *m = json_first(json_get(json_get(r->body, "HostConfig"), "Mounts"));
@@ -152,6 +152,13 @@ static void mount_volumes(struct answer *r, struct container *c)
 			continue;
 		contents_create(r->host, name)->is_shared = slice_is(type, "nfs");
 		contents_find(r->host, name)->options = digest_of_driver(driver);
+	}
+	m = json_first(json_get(json_get(r->body, "HostConfig"), "Binds"));
+	for (; m && c->volume_count < CONTAINER_VOLUMES; m = json_next(m)) {
+		struct slice rest = json_string(m), source = slice_cut(&rest, ':');
+
+		COPY(c->volumes[c->volume_count], source);
+		contents_create(r->host, c->volumes[c->volume_count++]);
 	}
 }
 

@@ -69,6 +69,7 @@ enum habit {
 	HABIT_SET_BACK,
 	HABIT_HIDE,
 	HABIT_IN_PLACE,
+	HABIT_FOLDER, /* `single` keeps a folder instead of its volume */
 };
 
 static int has_habit(const struct sim *sim, enum habit habit)
@@ -84,6 +85,16 @@ static int does_sometimes(struct sim *sim, enum habit habit, uint64_t of)
 static int has_groups(const struct sim *sim)
 {
 	return has_habit(sim, HABIT_SHARES) && sim->seed % 3 == 0;
+}
+
+static int has_folder(const struct sim *sim)
+{
+	return has_habit(sim, HABIT_FOLDER) && !sim->plan.is_mixed && !has_groups(sim);
+}
+
+static const char *content_name(const struct sim *sim, uint64_t index)
+{
+	return index == 0 && has_folder(sim) ? "/own" : content_names[index];
 }
 
 static uint64_t count_keepers(const struct sim *sim)
@@ -108,7 +119,7 @@ static struct host *draw_machine(struct sim *sim)
 
 static const char *draw_content_name(struct sim *sim)
 {
-	return content_names[rng_below(&sim->rng, NAMES)];
+	return content_name(sim, rng_below(&sim->rng, NAMES));
 }
 
 /* ---- services ---- */
@@ -120,7 +131,10 @@ static void add_keeper_mounts(struct sim *sim, struct buf *b, int keeper)
 	static const char mount[] = "{\"Type\":\"volume\",\"Source\":\"%s\",\"Target\":\"/%s\"}";
 
 	buf_add_str(b, ",\"Mounts\":[");
-	buf_printf(b, mount, sources[keeper], "data");
+	if (keeper == SINGLE && has_folder(sim))
+		buf_add_str(b, "{\"Type\":\"bind\",\"Source\":\"/own\",\"Target\":\"/data\"}");
+	else
+		buf_printf(b, mount, sources[keeper], "data");
 	if (keeper == FRONT ? !does_sometimes(sim, HABIT_MOUNTS, 3) :
 			      keeper == SINGLE && does_sometimes(sim, HABIT_MOUNTS, 4)) {
 		buf_add_char(b, ',');
@@ -166,6 +180,8 @@ static void write_keeper_spec(struct sim *sim, struct buf *b, int keeper)
 	buf_add_str(b, ",\"Labels\":{\"kind\":\"member\"");
 	if (has_habit(sim, HABIT_IN_PLACE) && !sim->plan.is_mixed && rng_chance(&sim->rng, 1, 2))
 		buf_add_str(b, ",\"" RESTART_LABEL "\":\"in-place\"");
+	if (keeper == SINGLE && has_folder(sim))
+		buf_add_str(b, ",\"" FOLDERS_LABEL "\":\"/own\"");
 	if (has_groups(sim))
 		add_keeper_shares(sim, b, keeper);
 	buf_add_str(b, "}}}}");
@@ -285,7 +301,8 @@ static void send_volume_command(struct sim *sim, const char *name, const char *r
 {
 	char target[TARGET_MAX];
 
-	snprintf(target, sizeof(target), "/swarm/volumes/%s%s%s", name, rest, node);
+	snprintf(target, sizeof(target), "/swarm/volumes/%s%s%s%s", *name == '/' ? "%252F" : "",
+		 name + (*name == '/'), rest, node);
 	send_wish(sim, *rest == '/' ? "POST" : "DELETE", target, "");
 }
 
@@ -345,7 +362,7 @@ static void prune_machine(struct host *host)
 	const struct sim *sim = host->sim;
 
 	for (int i = 0; i < NAMES && has_habit(sim, HABIT_PRUNE) && !sim->plan.is_mixed; i++)
-		(void)contents_prune(host, content_names[i]);
+		(void)contents_prune(host, content_name(sim, (uint64_t)i));
 }
 
 static void prune_some_machine(struct sim *sim)

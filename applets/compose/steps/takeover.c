@@ -4,6 +4,7 @@
 #include "applets/compose/steps/steps.h"
 #include "applets/stack/send.h"
 #include "docker/docker.h"
+#include "model/kept.h"
 
 #define SAVED_IMAGE "before-swarmbox"
 
@@ -140,7 +141,7 @@ static const char *find_own_file(struct arena *a, const struct json *container,
 		const struct json *m = json_first(json_get(container, "Mounts"));
 		const char *path = json_text(a, e, "Path");
 
-		while (m && *path && !stack_is_within(json_text(a, m, "Destination"), path))
+		while (m && *path && !kept_is_within(json_text(a, m, "Destination"), path))
 			m = json_next(m);
 		if (!m && strlen(path) > strlen(longest))
 			longest = path;

@@ -8,6 +8,7 @@
 #include "applets/spec/payloads.h"
 #include "codec/base64.h"
 #include "crypt/sha256.h"
+#include "model/kept.h"
 #include "model/sent.h"
 #include "model/settings.h"
 
@@ -77,7 +78,7 @@ static const char *list_pieces(struct travel *t, const char *source, struct list
 /* The name does not depend on where the project lies. */
 static const char *secret_name_of(const struct project *p, const char *path)
 {
-	const char *own = stack_is_within(path, p->folder) ? path + strlen(p->folder) : path;
+	const char *own = kept_is_within(path, p->folder) ? path + strlen(p->folder) : path;
 	uint8_t hash[SHA256_LEN];
 	char hex[SHA256_HEX];
 
@@ -146,7 +147,7 @@ static int is_hidden_piece(struct arena *a, const struct member *m, const char *
 		const char *target = LIST_AT(&m->container->mounts, struct mount, i)->target;
 
 		target = stack_path(a, "/", slice_of(target));
-		if (strlen(target) > strlen(top) && stack_is_within(path, target))
+		if (strlen(target) > strlen(top) && kept_is_within(path, target))
 			return 1;
 	}
 	return 0;
@@ -226,7 +227,7 @@ static int lacks_mount_point(struct travel *t, const struct mount *bind, const c
 	const char *path = stack_path(a, folder, slice_of(name));
 	struct tar_entry found;
 
-	return stack_is_within(path, bind->target) &&
+	return kept_is_within(path, bind->target) &&
 	       t->project->edge->look(
 		       a, arena_printf(a, "%s%s", bind->source, path + strlen(bind->target)), 1,
 		       &found, NULL) < 0;
@@ -271,8 +272,8 @@ static const char *send_bind(struct travel *t, struct member *m, const struct mo
 	    m->spec->task_template.restart_policy->condition != RESTART_ANY)
 		return "another service needs it after this one has ended";
 	for (uint32_t i = 0; i < t->written.count; i++)
-		if (stack_is_within(bind->source, t->written.items[i]) ||
-		    stack_is_within(t->written.items[i], bind->source))
+		if (kept_is_within(bind->source, t->written.items[i]) ||
+		    kept_is_within(t->written.items[i], bind->source))
 			return arena_printf(a, "a service writes to %s", t->written.items[i]);
 	why = list_pieces(t, bind->source, &pieces);
 	for (uint32_t i = 0; i < pieces.count && !why; i++)

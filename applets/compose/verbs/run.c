@@ -179,6 +179,7 @@ static void label_one_off(const struct project *p, struct member *m)
 		{ PROJECT_ONE_OFF_LABEL, "True" },
 	};
 	const char *sources = labels_get(&m->spec->labels, SOURCES_LABEL);
+	const char *origin = labels_get(&m->spec->labels, ORIGIN_LABEL);
 	struct labels *own = &m->spec->labels, *inner = &m->container->labels;
 	struct arena *a = p->cli->arena;
 
@@ -191,6 +192,8 @@ static void label_one_off(const struct project *p, struct member *m)
 	*own = labels_with(a, own, PROBE_LABEL, "off");
 	if (sources)
 		*own = labels_with(a, own, SOURCES_LABEL, sources);
+	if (origin)
+		*own = labels_with(a, own, ORIGIN_LABEL, origin);
 	if (o->removes > 0)
 		*own = labels_with(a, own, ONE_OFF_REMOVE_LABEL,
 				   o->up.detach > 0 ? "2s" : REMOVE_AFTER);

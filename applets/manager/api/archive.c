@@ -62,13 +62,15 @@ static int check_archive_node(struct call *c, const struct volume *v, const char
 
 	if (!host)
 		host = node_id;
-	if (h && h->is_shared)
+	if (kept_is_tie(c->ref))
+		fail(c, 400, "%s only keeps tasks on its host: they store no data there", c->ref);
+	else if (h && h->is_shared)
 		fail(c, 400, "volume %s has a device or a driver: use the tools of that storage",
 		     c->ref);
 	else if (!n || !assignments_session(c->turn->dispatch, node_id).id)
 		fail(c, 409, "%s, the host for volume %s, is not connected: %s", host, c->ref,
 		     way_out);
-	else if (node_level(n) < VOLUMES_LEVEL)
+	else if (node_level(n) < (volume_name_is_valid(c->ref) ? VOLUMES_LEVEL : KEPT_LEVEL))
 		fail(c, 409, "the swarmbox of %s is too old for archives: run 'swarmbox upgrade'",
 		     host);
 	else if (h && h->standing == HOLDER_DOOMED)
@@ -129,7 +131,8 @@ static const char *choose_import_node(struct call *c)
 
 	if (volumes_check_level(c) < 0)
 		return NULL;
-	if (!volume_name_is_valid(c->ref)) {
+	if (!(state_level(c->turn->state) < KEPT_LEVEL ? volume_name_is_valid(c->ref) :
+							 kept_name_is_valid(c->ref))) {
 		fail(c, 400,
 		     "\"%.80s\" is no name for a volume: use letters, digits, '_', '.' and '-'",
 		     c->ref);

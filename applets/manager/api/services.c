@@ -11,6 +11,7 @@
 #include "applets/manager/volumes/legacy.h"
 #include "applets/routes/labelled.h"
 #include "base/ascii.h"
+#include "model/kept.h"
 
 /* ---- reading ---- */
 
@@ -264,6 +265,7 @@ enum api_outcome service_create(struct call *c)
 			    "service %s already exists", service.spec.name);
 	id_new(c->turn->rng, id);
 	service.meta.id = id;
+	kept_complete(c->turn->arena, NULL, &service.spec);
 	if (http_query_bool(c->query, "stopped") && wishes_read(c, WISH_STOP, &service) < 0)
 		return API_REPLIED;
 	if (service_endpoint(c, NULL, &service.spec, &service.endpoint) < 0 ||
@@ -318,6 +320,8 @@ static int wanted_spec(struct call *c, const struct service *stored, struct serv
 		if (service_spec_read(c, spec) < 0)
 			return -1;
 		end_former_push(c->turn->arena, &stored->spec, spec);
+		if (state_level(c->turn->state) >= KEPT_LEVEL)
+			kept_complete(c->turn->arena, &stored->spec, spec);
 		keep_template(c->turn->arena, &stored->spec, spec);
 		autoscale_keep(c->turn->arena, &stored->spec, spec);
 		return 0;

@@ -229,11 +229,61 @@ static const char *warn_of_home(struct sharing *sh, const struct service *s,
 			    m->name, bound_host(sh->after, h), s->spec.name, m->name);
 }
 
+/* Returns 1 if the constraints admit at most one of the swarm's nodes. */
+static int has_one_place(const struct state *state, const struct service *s)
+{
+	int count = 0;
+
+	for (struct map_entry *e = state_first(state, OBJECT_NODE); e && count < 2; e = map_next(e))
+		count += bound_fits(state, &s->spec.task_template, state_entry(e));
+	return count < 2;
+}
+
+static const char *warn_of_unkept(struct sharing *sh, const struct service *s,
+				  const struct mount *m)
+{
+	if (!kept_wants_warning(&s->spec) || mounted_may_leave(sh->after) ||
+	    state_level(sh->after) < KEPT_LEVEL)
+		return NULL;
+	if (kept_is_nameless(m) && !m->read_only)
+		return arena_printf(sh->arena, KEPT_VOLUME_WARNING, s->spec.name, m->target);
+	if (!kept_bind_name(sh->arena, m) ||
+	    kept_has_folders(s->spec.task_template.container_spec) || has_one_place(sh->after, s))
+		return NULL;
+	return arena_printf(sh->arena,
+			    "%s may start on another node, without its data if %s is on a local "
+			    "disk: " KEPT_ADVICE,
+			    s->spec.name, m->source);
+}
+
+static void warn_of_losses(struct sharing *sh, const struct service *s)
+{
+	const struct service *old = state_service(sh->before, s->meta.id);
+	const struct list *mounts = &s->spec.task_template.container_spec->mounts;
+
+	for (uint32_t i = 0; i < mounts->count && sh->warnings.count < WARNINGS_MAX; i++) {
+		const char *text = warn_of_unkept(sh, s, LIST_AT(mounts, struct mount, i));
+
+		if (text)
+			sh->warnings = strings_with(sh->arena, &sh->warnings, text);
+	}
+	if (old && settings_of_service(&old->spec).copy_every_ns &&
+	    !settings_of_service(&s->spec).copy_every_ns &&
+	    labels_get(&s->spec.labels, VOLUME_STACK_LABEL))
+		sh->warnings = strings_with(
+			sh->arena, &sh->warnings,
+			arena_printf(sh->arena,
+				     "the volumes of %s are no longer copied: to keep the copies, "
+				     "add '" COPY_LABEL ": %s' to its deploy.labels",
+				     s->spec.name, labels_get(&old->spec.labels, COPY_LABEL)));
+}
+
 void sharing_warn(struct sharing *sh, const struct service *s)
 {
 	const struct placement *p = s->spec.task_template.placement;
 	uint64_t slots = p && p->constraints.count ? count_slots(s) : 1;
 
+	warn_of_losses(sh, s);
 	for (uint64_t slot = 1; slot <= slots && slot <= SLOTS_CHECKED; slot++) {
 		const struct list mounts = mounted_by_slot(sh->arena, s, slot);
 

@@ -290,8 +290,11 @@ static const char *refuse_deleting(struct call *c, const struct volume *v,
 	if (http_query_bool(c->query, "force") || h->standing == HOLDER_DOOMED)
 		return NULL;
 	if (n->status.state != NODE_READY)
-		return arena_printf(a, "%s is not ready: --force has it delete %s when it returns",
-				    host, v->name);
+		return arena_printf(
+			a,
+			"%s is not ready: 'swarmbox volume rm --force %s' has it delete "
+			"that when it returns",
+			host, v->name);
 	if (h->is_shared)
 		return arena_printf(a,
 				    "%s keeps the data of %s elsewhere, and its driver may delete "

@@ -50,6 +50,11 @@ static const char *refuse_source(struct arena *a, const struct state *s, const s
 				    "%s has no single host whose data counts: choose one with "
 				    "'swarmbox volume forget %s --keep HOST'",
 				    v->name, v->name);
+	if (kept_path(v->name) && from->identity == LINEAGE_NO_FOLDER)
+		return arena_printf(a,
+				    "%s is a file, and only folders move: drain its host, copy it "
+				    "yourself, then run 'swarmbox volume forget %s'",
+				    v->name, v->name);
 	if (!n || n->status.state != NODE_READY)
 		return arena_printf(a,
 				    "volume %s is on %s, which %s: bring it back, or give the "
@@ -130,6 +135,9 @@ static const char *refuse_member(struct arena *a, const struct state *s, const s
 				   "%s is already moving to %s: first run 'swarmbox volume move "
 				   "--cancel %s'",
 				   v->name, volume_use_host(s, v, v->move->to), v->name);
+	if (!why && kept_name_is_valid(v->name) && !bound_is_listed(s, v->name, to->meta.id))
+		why = arena_printf(a, "%s cannot move before the managers and %s are upgraded",
+				   v->name, monitor_node_name(to));
 	if (!why)
 		why = refuse_replacing(a, s, v, to);
 	return why ? why : refuse_users(a, s, v, to);

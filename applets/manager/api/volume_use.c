@@ -12,6 +12,8 @@ static int may_mount(const struct task_spec *spec, const char *name)
 {
 	const struct container_spec *c = spec->container_spec;
 
+	if (kept_path(name))
+		return kept_has_folders(c);
 	for (uint32_t i = 0; c && i < c->mounts.count; i++) {
 		const char *source = LIST_AT(&c->mounts, struct mount, i)->source;
 		const char *template = source ? strstr(source, "{{") : NULL;

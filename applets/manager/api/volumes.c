@@ -28,7 +28,13 @@ const struct volume *volumes_find(struct call *c)
 	return v;
 }
 
-/* Asks each node that can answer; with v, only its holders. */
+static int stores_volume(const struct node *n, const struct volume *v)
+{
+	return volume_holder(v, n->meta.id) ||
+	       (v->copy && slice_is(slice_of(v->copy->peer), n->meta.id));
+}
+
+/* Asks each node that can answer; with v, only its holders and its peer. */
 static void order_measuring(struct call *c, const struct volume *v)
 {
 	const struct api_context *turn = c->turn;
@@ -41,7 +47,7 @@ static void order_measuring(struct call *c, const struct volume *v)
 		struct address session = assignments_session(turn->dispatch, n->meta.id);
 
 		if (session.id && n->status.state == NODE_READY && node_level(n) >= VOLUMES_LEVEL &&
-		    (!v || volume_holder(v, n->meta.id)) &&
+		    (!v || stores_volume(n, v)) &&
 		    sizes_ask(&c->api->sizes, n->meta.id, turn->now_ms))
 			order_node(turn->fx, session,
 				   &(struct session_order){ .measure_volumes = 1 });
@@ -73,7 +79,6 @@ static void write_holders(struct call *c, struct json_writer *w, const struct vo
 {
 	const struct sizes *sizes = &c->api->sizes;
 	const struct volume_holder *all = sort_holders(c, v);
-	int is_measuring = 0;
 
 	json_write_key(w, "Holders");
 	json_open_array(w);
@@ -99,11 +104,29 @@ static void write_holders(struct call *c, struct json_writer *w, const struct vo
 			json_write_strings(w, h->displaced.items, h->displaced.count);
 		}
 		json_close_object(w);
-		is_measuring |= n && n->status.state == NODE_READY &&
-				sizes_is_awaited(sizes, h->node_id, c->turn->now_ms);
 	}
 	json_close_array(w);
+}
+
+/* Any node may still have a copy. */
+static void write_stored_bytes(struct call *c, struct json_writer *w, const struct volume *v)
+{
+	const struct sizes *sizes = &c->api->sizes;
+	int64_t sum = 0;
+	int is_measuring = 0;
+
+	for (struct map_entry *e = state_first(c->turn->state, OBJECT_NODE); e; e = map_next(e)) {
+		const struct node *n = state_entry(e);
+		int64_t bytes = sizes_find_stored(sizes, n->meta.id, v->name);
+
+		sum = bytes > INT64_MAX - sum ? INT64_MAX : sum + bytes;
+		is_measuring |= n->status.state == NODE_READY &&
+				sizes_is_awaited(sizes, n->meta.id, c->turn->now_ms) &&
+				stores_volume(n, v);
+	}
 	json_put_bool(w, "Measuring", is_measuring);
+	if (sum)
+		json_put_i64(w, "ExtraBytes", sum);
 }
 
 static void write_users(struct json_writer *w, const struct list *users)
@@ -140,6 +163,7 @@ static void write_volume(struct call *c, struct body *b, const struct volume *v,
 		json_printf(&more.w, "'NodeID':%s,'Host':%s", home->node_id, bound_host(s, home));
 	write_users(&more.w, users);
 	write_holders(c, &more.w, v);
+	write_stored_bytes(c, &more.w, v);
 	if (v->copy && v->copy->peer)
 		json_put_str(&more.w, "CopyHost", volume_use_host(s, v, v->copy->peer));
 	else if (v->finds.count)

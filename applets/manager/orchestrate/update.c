@@ -296,7 +296,10 @@ static void replace_slot(struct update *u, struct slot *slot)
 	/* Two tasks must not use a slot's volume, a copied one or a fixed address at once. */
 	int start_first = u->config.order == ORDER_START_FIRST && slot_active(slot) &&
 			  !keeping_is_at_rest(slot) &&
-			  sc->data != DATA_OF_SLOT && !sc->settings.copy_every_ns &&
+			  (sc->data != DATA_OF_SLOT ||
+			   !(sc->group || kept_has_slot_volume(
+					  sc->service->spec.task_template.container_spec))) &&
+			  !sc->settings.copy_every_ns &&
 			  !interface_is_fixed(&sc->service->spec.task_template) &&
 			  !(sc->group && group_tasks_stop_first(sc->group->group.members));
 

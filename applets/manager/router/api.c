@@ -390,6 +390,10 @@ enum api_outcome call_run(struct call *c)
 	if (asked.part.len) {
 		if (http_url_decode(c->turn->arena, asked.part, &ref) < 0)
 			return fail(c, 400, "the path is not correctly percent-encoded");
+		/* A folder's name is encoded twice, because "%2F" in a path is a slash. */
+		if (slice_has_prefix(slice_of(asked.route->pattern), "/swarm/volumes/") &&
+		    http_url_decode(c->turn->arena, ref, &ref) < 0)
+			return fail(c, 400, "the path is not correctly percent-encoded");
 		c->ref = ref.data;	/* a NUL follows it */
 	}
 	c->kind = slice_has_prefix(slice_of(asked.route->pattern), "/configs") ? OBJECT_CONFIG :

@@ -21,7 +21,7 @@ static int is_local_volume(const struct mount *m)
 enum local_data mounted_data(const struct task_spec *spec)
 {
 	const struct container_spec *c = spec->container_spec;
-	enum local_data data = DATA_NONE;
+	enum local_data data = kept_has_folders(c) ? DATA_OF_NODE : DATA_NONE;
 
 	for (uint32_t i = 0; c && i < c->mounts.count && data != DATA_OF_SLOT; i++) {
 		const struct mount *m = LIST_AT(&c->mounts, struct mount, i);
@@ -57,6 +57,7 @@ int mounted_has_any(const struct task *t)
 struct list mounted_by_task(struct arena *a, const struct task *t)
 {
 	const struct container_spec *c = t->spec.container_spec;
+	const struct labels folders = kept_folders(a, c);
 	struct mounted *all = NULL;
 	uint32_t count = 0;
 
@@ -75,6 +76,14 @@ struct list mounted_by_task(struct arena *a, const struct task *t)
 		all[count] = (struct mounted){ .name = name, .mount = m };
 		all[count].is_of_slot = t->slot && strstr(m->source, SLOT_TEMPLATE);
 		volume_id(name, all[count++].id);
+	}
+	for (uint32_t i = 0; i < folders.count; i++) {
+		struct mount *m = arena_new(a, sizeof(*m));
+
+		*m = (struct mount){ .type = "bind", .source = folders.items[i].key };
+		all = arena_grow(a, all, count, sizeof(*all));
+		all[count] = (struct mounted){ .name = m->source, .mount = m };
+		volume_id(m->source, all[count++].id);
 	}
 	for (uint32_t i = 0; i < t->group_volumes.count; i++) {
 		const struct mount *m = LIST_AT(&t->group_volumes, struct mount, i);
@@ -157,6 +166,7 @@ int mounted_is_bound(const struct state *s, const struct service_spec *spec,
 	    volume_is_shared(state_find(s, OBJECT_VOLUME, m->id)))
 		return 0;
 	return m->is_of_slot || m->is_of_group ||
+	       kept_has_folders(spec->task_template.container_spec) ||
 	       (runs_one_task(spec) &&
 		(!mounted_may_leave(s) || settings_of_service(spec).copy_every_ns));
 }

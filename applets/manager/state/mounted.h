@@ -1,12 +1,13 @@
-/* mounted.h - the named volumes that a task leaves on its node's disk. Pure.
+/* mounted.h - the volumes that a task leaves on its node's disk. Pure.
  *
- * Other drivers, NFS and CIFS, binds, anonymous volumes and volumes named after a task's id are not
- * among them. A name that depends on the node keeps that part of its template: no engine has such a
+ * Binds and anonymous volumes are among them only if the service keeps them (model/kept.h); other
+ * drivers, NFS, CIFS and volumes named after a task's id never are.
+ * A name that depends on the node keeps that part of its template: no engine has such a
  * volume, but its home is known like any other.
  */
 #ifndef SB_APPLETS_MANAGER_STATE_MOUNTED_H
 #define SB_APPLETS_MANAGER_STATE_MOUNTED_H
-#include "model/volume.h"
+#include "model/kept.h"
 
 struct state;
 

@@ -94,6 +94,12 @@ uint32_t bound_level(const struct state *s, const char *node_id)
 	return n && level >= LINEAGE_LEVEL ? level : 0;
 }
 
+int bound_is_listed(const struct state *s, const char *name, const char *node_id)
+{
+	return bound_level(s, node_id) >= KEPT_LEVEL ? kept_name_is_valid(name) :
+						       volume_name_is_valid(name);
+}
+
 enum volume_state bound_state(const struct state *s, const struct volume *v)
 {
 	return volume_state(v, volume_home(v) && bound_is_up(s, volume_home(v)->node_id));

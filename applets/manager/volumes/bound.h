@@ -2,7 +2,8 @@
  *
  * A task is bound to a volume if it must run where that volume's data is. That holds for the
  * volumes of a slot, and for the other local volumes of a service that runs one task at a time.
- * Several replicas and global services have a volume of that name on each node.
+ * Several replicas and global services have a volume of that name on each node, unless a folder
+ * keeps all replicas on one host.
  */
 #ifndef SB_APPLETS_MANAGER_VOLUMES_BOUND_H
 #define SB_APPLETS_MANAGER_VOLUMES_BOUND_H
@@ -62,6 +63,8 @@ const char *bound_ways_out(struct arena *a, const struct state *s, const struct 
 enum volume_state bound_state(const struct state *s, const struct volume *v);
 /* Returns the level that both the swarm and that node have; 0: less than LINEAGE_LEVEL. */
 uint32_t bound_level(const struct state *s, const char *node_id);
+/* Returns 1 if that node can check and report a volume with this name. */
+int bound_is_listed(const struct state *s, const char *name, const char *node_id);
 /* Returns 1 for a node of the swarm that is not down. */
 int bound_is_up(const struct state *s, const char *node_id);
 /* Returns 1 for a node that takes new tasks. n may be NULL. */

@@ -21,7 +21,7 @@ int copies_check(struct arena *a, const struct service_spec *spec, struct errmsg
 		const struct mounted *m = LIST_AT(&all, struct mounted, i);
 		const struct volume_options *o = m->mount->volume_options;
 
-		if (!m->is_of_slot && !is_single)
+		if (kept_is_tie(m->name) || (!m->is_of_slot && !is_single && !kept_path(m->name)))
 			continue;
 		count++;
 		if (!strstr(m->mount->source, ".Node.") &&

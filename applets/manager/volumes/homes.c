@@ -21,6 +21,9 @@ static int is_heir_of(const struct state *s, const struct volume *v,
 	if (!is || !heir->is_seen || heir->standing != HOLDER_UNSORTED || old == heir ||
 	    (heir->generation == old->generation && heir->step < old->step))
 		return 0;
+	if (kept_path(v->name) && !heir->generation) /* a new data directory has no marks */
+		return heir->identity == old->identity && !bound_is_up(s, old->node_id) &&
+		       slice_is(slice_of(old->host), bound_host(s, heir));
 	if (old->standing == HOLDER_HOME && heir->generation && heir->generation == v->generation)
 		return 1;
 	return heir->generation == old->generation && old->host &&
@@ -90,6 +93,8 @@ static int is_home_void(const struct volume_pass *k, const struct volume *v)
 	    n->counted_era != k->control->era || node_level(n) < VOLUMES_LEVEL ||
 	    bound_writer(s, v->meta.id, n->meta.id))
 		return 0;
+	if (kept_path(v->name) || volume_name_is_anonymous(v->name))
+		return origins_is_mistaken(k->turn, v);
 	if ((v->move && v->move->copy.err) || is_only_promised(s, v))
 		return 1;
 	for (uint32_t i = 0; i < v->holders.count; i++)
@@ -207,7 +212,7 @@ static int is_scaling_down(struct volume_pass *k, const struct volume *v)
 	while (!is_shared && (t = bound_next(k->turn->arena, s, v->meta.id, &it))) {
 		const uint64_t *other = map_get(&slots, slice_of(t->service_id));
 
-		is_shared = other && *other != t->slot;
+		is_shared = other && *other != t->slot && !kept_has_folders(t->spec.container_spec);
 		map_set(&slots, slice_of(t->service_id), (void *)(uintptr_t)&t->slot);
 	}
 	map_done(&slots);
@@ -400,6 +405,8 @@ static void check_users(struct volume_pass *k, struct volume *v)
 		v->is_released = 0;
 	if (first && home)
 		take_mount_options(k->turn->arena, v, first);
+	if (first && state_level(s) >= KEPT_LEVEL && kept_key(k->turn->arena, first, v->name))
+		v->key = kept_key(k->turn->arena, first, v->name);
 	if (first)
 		return;
 	user = find_naming_service(k, v->name);
@@ -434,6 +441,22 @@ static void expire_loss(struct volume_pass *k, struct volume *v)
 		v->loss->at = k->turn->wall_ns;
 }
 
+static void follow_origin(struct volume_pass *k, struct volume *v)
+{
+	const struct service *user = find_naming_service(k, v->name);
+	const char *node_id = user && !volume_home(v) ? origins_first_home(k->turn, user, v) : NULL;
+	struct volume_holder *all = v->holders.items;
+
+	if (node_id && !inventory_awaited(k->control, k->turn))
+		elect_home(k, v, node_id);
+	if (user || !origins_is_spent(k->turn->state, v))
+		return;
+	for (uint32_t i = 0; i < v->holders.count; i++) {
+		if (!all[i].err && !bound_writer(k->turn->state, v->meta.id, all[i].node_id))
+			all[i].standing = HOLDER_DOOMED;
+	}
+}
+
 void homes_check(struct volume_pass *k, struct volume *v)
 {
 	check_holders(k, v);
@@ -445,6 +468,9 @@ void homes_check(struct volume_pass *k, struct volume *v)
 	v->import_node = NULL;
 	if (!is_scaling_down(k, v))
 		settle_home(k, v);
+	if (kept_path(v->name) ||
+	    (volume_name_is_anonymous(v->name) && state_level(k->turn->state) >= KEPT_LEVEL))
+		follow_origin(k, v);
 	check_users(k, v);
 	if (v->loss && k->turn->wall_ns >= time_after(v->loss->at, VOLUME_LOSS_NS))
 		expire_loss(k, v);

@@ -51,7 +51,7 @@ void inventory_forget(struct volume_control *c, const char *node_id)
 static int is_valid_copy(const struct session_stored *in)
 {
 	for (uint32_t i = 0; i < in->volumes.count; i++) {
-		if (!volume_name_is_valid(in->volumes.items[i]))
+		if (!kept_name_is_valid(in->volumes.items[i]))
 			return 0;
 	}
 	return volume_name_is_valid(in->folder) && strlen(in->folder) <= 2 * ID_LEN &&
@@ -107,7 +107,7 @@ void inventory_report(struct volume_control *c, const char *node_id,
 	for (uint32_t i = 0; i < in->items.count && l->holdings.count < VOLUMES_OF_NODE_MAX; i++) {
 		const struct session_holding *h = LIST_AT(&in->items, struct session_holding, i);
 
-		if (volume_name_is_valid(h->name) &&
+		if (kept_name_is_valid(h->name) &&
 		    (h->generation | h->step | h->identity) < LINEAGE_NUMBER_MAX &&
 		    !map_find(&l->holdings, slice_of(h->name)))
 			map_set(&l->holdings, slice_of(h->name),
@@ -158,8 +158,15 @@ static int judge_holding(struct pass *turn, const struct volume *v, struct volum
 				    found.generation >= h->generation) ||
 		       (v->arrival && found.generation >= v->generation);
 
-	if (counts && v->is_released && !v->arrival && !h->err && !found.generation &&
-	    (!descends || (!in && h->is_seen)))
+	/* A folder keeps its mark when the user replaces it. A missing folder may have been
+	 * carried to another host, so a task must not start without it. */
+	int is_folder = kept_path(v->name) != NULL;
+
+	descends |= kept_is_tie(v->name);
+	descends |= is_folder && in && v->is_released && !h->err && found.identity != h->identity;
+	if (counts && v->is_released &&
+	    !(is_folder && bound_is_awaited(turn->arena, turn->state, v, h)) && !v->arrival &&
+	    !h->err && !found.generation && (!descends || (!in && h->is_seen)))
 		return 0; /* the user wants to start afresh */
 	if (counts && !descends) {
 		/* A peer's report of a copy may have overtaken this list. */
@@ -258,9 +265,9 @@ static int sort_list(struct inventory *c, const char *node_id, const struct node
 		const struct volume *v = state_entry(e);
 		const struct volume_holder *h = volume_holder(v, node_id);
 
-		/* No list has an anonymous volume. */
+		/* An older node's list has no anonymous volume. */
 		if (h && !map_find(&l->holdings, slice_of(v->name)) &&
-		    !(volume_name_is_anonymous(v->name) &&
+		    !(volume_name_is_anonymous(v->name) && !h->is_seen &&
 		      (h->standing == HOLDER_DOOMED || h->err)))
 			agrees &= sort_holding(c, v, node_id, NULL);
 	}

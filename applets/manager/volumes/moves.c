@@ -488,6 +488,8 @@ static int64_t end_of_patience(const struct volume_set *g, const struct task *t,
 		return 0;
 	if (wait_ns >= 0)
 		return time_after(t->meta.created_at, wait_ns);
+	if (kept_has_folders(t->spec.container_spec))
+		return 0;
 	if (!mounted_may_leave(s))
 		return 0;
 	if (!fits)

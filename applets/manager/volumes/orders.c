@@ -119,7 +119,8 @@ void orders_of_task(struct transfer_plan *p, const struct state *s, const struct
 		if (!home || v->era != p->era || bound_must_stop(&p->arena, s, t) ||
 		    (t->awaits_check && volume_is_missing(volume_holder(v, t->node_id))))
 			return;
-		if (strcmp(home->node_id, t->node_id) != 0 || !volume_name_is_valid(v->name) ||
+		if (strcmp(home->node_id, t->node_id) != 0 ||
+		    !bound_is_listed(s, v->name, t->node_id) ||
 		    group_has_volume(&t->group_volumes, v->name))
 			continue;
 		const struct users u =
@@ -189,7 +190,7 @@ static void plan_holders(struct transfer_plan *p, const struct state *s, const s
 		struct transfer *keep = map_get(needed, slice_of(h->node_id));
 
 		if (!n || node_level(n) < VOLUMES_LEVEL ||
-		    !(volume_name_is_valid(v->name) ||
+		    !(bound_is_listed(s, v->name, h->node_id) ||
 		      (h->standing == HOLDER_DOOMED && volume_name_is_anonymous(v->name))))
 			continue;
 		if (h->standing == HOLDER_DOOMED && n->counted_era == p->era)
@@ -265,6 +266,7 @@ void orders_of_volumes(struct transfer_plan *p, const struct state *s)
 
 		plan_holders(p, s, v, &needed);
 		plan_finds(p, v);
+		origins_ask_heirs(p, s, v);
 		if (v->displaced)
 			plan_displaced(p, v);
 		if (v->copy && v->copy->peer && v->folder && bound_state(s, v) == VOLUME_LOST)

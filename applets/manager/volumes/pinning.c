@@ -153,13 +153,15 @@ static struct list find_other_specs(struct pass *turn, const struct task *t,
 
 		while ((o = bound_next(turn->arena, s, m->id, &it))) {
 			all = arena_grow(turn->arena, all, count, sizeof(*all));
-			all[count] = &o->spec;
+			all[count] = origins_spec(turn, &o->spec);
 			count += strcmp(o->meta.id, t->meta.id) != 0;
 		}
 		for (struct map_entry *e = state_first(s, OBJECT_SERVICE); e && !m->is_of_slot;
 		     e = map_next(e)) {
 			const struct service *other = state_entry(e);
-			const struct placement *p = other->spec.task_template.placement;
+			const struct task_spec *spec =
+				origins_spec(turn, &other->spec.task_template);
+			const struct placement *p = spec->placement;
 
 			if (!p || !p->constraints.count ||
 			    strcmp(other->meta.id, t->service_id) == 0 ||
@@ -167,7 +169,7 @@ static struct list find_other_specs(struct pass *turn, const struct task *t,
 			    !mounted_is_bound(s, &other->spec, m))
 				continue;
 			all = arena_grow(turn->arena, all, count, sizeof(*all));
-			all[count++] = &other->spec.task_template;
+			all[count++] = spec;
 		}
 	}
 	return (struct list){ all, count };
@@ -355,7 +357,8 @@ static struct pinning assign_volumes(struct volume_control *c, struct placing *a
 			v->copy->is_final = 0;
 		if (node_level(n) < VOLUMES_LEVEL)
 			t->copy = copy_for_first_level(turn, t, v);
-		else if (n->description.transfer_port && volume_name_is_valid(v->name) &&
+		else if (n->description.transfer_port &&
+			 bound_is_listed(turn->state, v->name, n->meta.id) &&
 			 !LIST_AT(volumes, struct mounted, i)->is_of_group)
 			t->awaits_check = 1;
 	}

@@ -1,7 +1,7 @@
 /* Implements sizes.h. An answer comes in parts, and replaces the last one only when it is whole. */
 #include "applets/manager/volumes/sizes.h"
 #include "base/mem.h"
-#include "model/volume.h"
+#include "model/kept.h"
 
 struct volume_size {
 	int64_t bytes, stored_bytes;
@@ -72,7 +72,7 @@ static void add_sizes(struct map *sizes, const struct list *items, int are_store
 		const struct session_holding *h = LIST_AT(items, struct session_holding, i);
 		struct volume_size *size = map_get(sizes, slice_of(h->name));
 
-		if (!h->bytes || *h->bytes > INT64_MAX || !volume_name_is_valid(h->name))
+		if (!h->bytes || *h->bytes > INT64_MAX || !kept_name_is_valid(h->name))
 			continue;
 		if (!size) {
 			size = mem_new(sizeof(*size));

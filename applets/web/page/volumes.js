@@ -1,12 +1,13 @@
 // The swarm's volumes (GET /swarm/volumes), in the list of all and on a service's page.
 
-/* global h, ago, badge, collator, link, matches, polled, section, size, swarm, table */
+/* global h, ago, badge, collator, link, matches, polled, section, swarm, table */
 
 const VOLUME_TONES = {
 	"in use": "ok",
 	stopped: "idle",
 	unused: "idle",
 	waiting: "bad",
+	lost: "bad",
 	undecided: "bad"
 };
 
@@ -14,9 +15,16 @@ function hostOf(id, name) {
 	return link(swarm.node.get(id)) ?? h("span", name);
 }
 
+// In decimal units, as `volume ls` prints them.
+function diskSize(bytes) {
+	const units = ["B", "kB", "MB", "GB", "TB", "PB"];
+	const unit = Math.min(Math.floor((String(bytes).length - 1) / 3), units.length - 1);
+	return `${Math.floor((bytes * 10) / 1000 ** unit) / 10} ${units[unit]}`;
+}
+
 function sizeOf(holder) {
 	if (holder.Empty) return "empty";
-	return holder.Bytes >= 0 && size(holder.Bytes);
+	return holder.Bytes >= 0 && diskSize(holder.Bytes);
 }
 
 function holderLine(holder, ...more) {
@@ -87,15 +95,18 @@ function volumeTable(volumes) {
 		".stack",
 		shown.map(remarksOf),
 		table(shown, {
-			Volume: v => h("span.name", v.Name),
+			Volume: v => [h("span.name", v.Name), v.Key && h("small", v.Key)],
 			State: stateOfVolume,
 			"Host and size": v => v.Holders.filter(o => !isLeft(v, o)).map(o => holderLine(o)),
 			"Used by": usersOfVolume,
 			Copy: copyOf,
-			"Left behind": v =>
+			"Left behind": v => [
 				v.Holders.filter(o => isLeft(v, o) && !o.Empty && !o.Shared).map(o =>
 					holderLine(o, o.Standing === "doomed" && badge("removing"))
-				)
+				),
+				v.Holders.map(o => o.Displaced?.map(path => h("small", `${o.Host}: ${path}`))),
+				v.ExtraBytes && h("small", `${diskSize(v.ExtraBytes)} in copies and displaced data`)
+			]
 		})
 	);
 }

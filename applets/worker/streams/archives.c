@@ -8,6 +8,7 @@
 #include "applets/worker/streams/streams.h"
 #include "applets/worker/transfers/transfers.h"
 #include "base/mem.h"
+#include "model/kept.h"
 #include "model/volume.h"
 
 struct archive_job {
@@ -22,7 +23,7 @@ struct archive_job *archives_new(const struct session_exec *order)
 	struct archive_job *j;
 
 	if ((x->action != TRANSFER_EXPORT && x->action != TRANSFER_STAGE) ||
-	    x->volumes.count != 1 || !volume_name_is_valid(x->volumes.items[0]) ||
+	    x->volumes.count != 1 || !kept_name_is_valid(x->volumes.items[0]) ||
 	    !name_is_valid(slice_of(order->id)))
 		return NULL;
 	j = mem_new(sizeof(*j));

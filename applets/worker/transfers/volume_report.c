@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include "applets/worker/transfers/transfers.h"
 #include "base/mem.h"
+#include "model/kept.h"
 #include "model/volume.h"
 
 enum {
@@ -175,7 +176,7 @@ static int read_holdings(struct arena *a, const struct event_transfer_done *ev,
 		return errmsg_set(msg, ERR_LIMIT, "it has more than %d: remove some",
 				  VOLUMES_OF_NODE_MAX);
 	for (uint32_t i = 0; i < found.items.count; i++) {
-		if (!volume_name_is_valid(LIST_AT(&found.items, struct session_holding, i)->name))
+		if (!kept_name_is_valid(LIST_AT(&found.items, struct session_holding, i)->name))
 			return errmsg_set(msg, ERR_INVALID, "one has an invalid name");
 	}
 	if (found.items.count)
@@ -311,6 +312,8 @@ static void list_ended(struct volume_report *volumes, const struct event_transfe
 	for (uint32_t i = 0; i < found.copies.count && !volumes->wants_options; i++)
 		LIST_AT(&found.copies, struct session_stored, i)->step = 0;
 	for (struct map_entry *e = map_first(&volumes->expected); e; e = map_next(e)) {
+		if (kept_path(e->key.data) && !map_find(&volumes->listed, e->key))
+			list_again_by(volumes, volumes->step->now_ms + EMPTY_AGAIN_MS);
 		if (!lineage_descends(get_mark(&volumes->listed, e->key.data),
 				      get_mark(&volumes->expected, e->key.data)))
 			list_again_by(volumes, volumes->step->now_ms + MISSING_AGAIN_MS);

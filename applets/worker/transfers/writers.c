@@ -2,6 +2,7 @@
  *
  * Easy to get wrong: a container whose task the leader has not named yet may mount anything. */
 #include "applets/worker/transfers/transfers.h"
+#include "model/kept.h"
 #include "model/settings.h"
 
 struct strings writers_volumes(struct worker_tasks *tasks, const struct task *t)
@@ -9,6 +10,7 @@ struct strings writers_volumes(struct worker_tasks *tasks, const struct task *t)
 	const struct container_spec *c = t->spec.container_spec;
 	const struct template_node node = task_template_node(tasks->engine);
 	struct arena *a = tasks->step->arena;
+	const struct labels folders = kept_folders(a, c);
 	struct strings names = { 0 };
 
 	for (uint32_t i = 0; c && i < c->mounts.count; i++) {
@@ -30,6 +32,8 @@ struct strings writers_volumes(struct worker_tasks *tasks, const struct task *t)
 							sizeof(*names.items));
 		names.items[names.count++] = name;
 	}
+	for (uint32_t i = 0; i < folders.count; i++)
+		names = strings_with(a, &names, folders.items[i].key);
 	/* Its owners' volumes are among these. */
 	for (uint32_t i = 0; i < t->group_volumes.count && settings_of_container(c).shared_volumes;
 	     i++)
@@ -58,9 +62,8 @@ static int has_living_container(const struct worker_task *t)
 /* Returns 1 if the container is known to wait for its start, or for its removal. */
 static int is_idle_container(const struct worker_task *t)
 {
-	return !t->running &&
-	       (t->phase == PHASE_CONNECT || t->phase == PHASE_READY || t->phase == PHASE_KEPT ||
-		t->phase == PHASE_REMOVE);
+	return !t->running && (t->phase == PHASE_CONNECT || t->phase == PHASE_READY ||
+			       t->phase == PHASE_KEPT || t->phase == PHASE_REMOVE);
 }
 
 /* At level 1, services that share a volume do not stop together: only the same service counts. */

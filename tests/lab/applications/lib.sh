@@ -16,6 +16,7 @@
 APPLICATIONS=$LAB_TREE/tests/lab/applications
 IMAGES=(php wordpress mariadb rabbitmq) # folders of images/, each after its base
 MANAGER=1 ENTRY=2
+apps=() # the test names those that it runs
 START_S=300 # for an application to start, while all hosts share two cores
 
 # ---- images ----
@@ -53,6 +54,27 @@ request() { x 0 curl -sS --fail-with-body -m $((30 + PATIENCE_S)) "$@"; }
 
 in_project() {
 	(cd "$LAB_TMP/$1" && x "$MANAGER" timeout $((START_S + PATIENCE_S)) "$SWARMBOX" compose "${@:2}")
+}
+
+# must NAME CMD...: a check after whose failure the later ones would only wait.
+must() {
+	local app
+	check "$@" && return
+	{
+		sb "$MANAGER" health
+		for app in "${apps[@]}"; do sb "$MANAGER" stack ps --no-trunc "$app" && "$app" logs --tail 15; done
+	} 2>&1 | sed 's/^/      /'
+	lab_end
+}
+
+# Asks once a second, to leave the processors to the applications.
+awaits() { eventually "$START_S" or_pause "$@"; }
+or_pause() { "$@" || ! sleep 1; }
+
+all_is_kept() {
+	local app
+	for app in "${apps[@]}"; do must "  $app has its data" awaits "${app}_has_data"; done
+	must "  all is well" eventually 30 has '^All is well' sb "$MANAGER" health
 }
 
 # ---- blog ----

@@ -51,10 +51,3 @@ def _(facts, unchanged):
             service = replica.split("-")[0]
             facts.update({k: v for k, v in unchanged.items() if k[0] == replica or v == service})
             facts[replica, "container"] = "restarted"
-
-
-@difference("scaling from or to one replica empties its anonymous volume", ".* --scale db=[12] db")
-def _(facts, unchanged):
-    facts["db-1", "container"] = "new"
-    facts["db-1", "/root"] = "empty"
-    facts["db-1", "/anonymous"] = "empty"

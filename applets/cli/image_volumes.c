@@ -1,0 +1,48 @@
+/* Implements image_volumes.h. */
+#include "applets/cli/image_volumes.h"
+#include "docker/reference.h"
+#include "model/settings.h"
+
+void image_volumes_add(struct arena *a, struct container_spec *c, const char *path)
+{
+	struct volume_options *o = arena_new(a, sizeof(*o));
+	const struct mount m = {
+		.type = "volume",
+		.target = path,
+		.volume_options = o,
+		.volume_options_text = SLICE("{\"Labels\":{\"" KEPT_IMAGE_LABEL "\":\"\"}}"),
+	};
+
+	o->labels = labels_with(a, &o->labels, KEPT_IMAGE_LABEL, "");
+	if (!kept_find_mount(c, path))
+		kept_add_mount(a, c, &m);
+}
+
+void image_volumes_apply(struct cli *cli, struct service_spec *spec)
+{
+	struct arena *a = cli->arena;
+	struct container_spec *c = spec->task_template.container_spec;
+	const struct settings set = settings_of_container(c);
+	const struct json *image = NULL;
+	struct errmsg ignored = { "" };
+
+	if (!(set.keeps_data || kept_wants_warning(spec)) || set.shared_volumes ||
+	    !reference_is_valid(slice_of(c->image)))
+		return;
+	if (cli_get(cli, a, arena_printf(a, "/images/%s/json", c->image), &image, &ignored) < 0 &&
+	    set.keeps_data)
+		cli_printf(cli, CLI_ERR,
+			   "warning: the manager lacks the image %s, so " KEEP_LABEL " misses any "
+			   "new VOLUME of it: pull it there, or mount a volume at that path\n",
+			   c->image);
+	for (const struct json *e = json_first(json_get(json_get(image, "Config"), "Volumes")); e;
+	     e = json_next(e)) {
+		const char *path = arena_str(a, json_key(e));
+
+		if (set.keeps_data)
+			image_volumes_add(a, c, *path == '/' ? path : arena_printf(a, "/%s", path));
+		else if (!kept_find_mount(c, path))
+			cli_printf(cli, CLI_ERR, "warning: " KEPT_VOLUME_WARNING "\n",
+				   spec->name ? spec->name : c->image, path);
+	}
+}

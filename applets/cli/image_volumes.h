@@ -1,0 +1,12 @@
+/* image_volumes.h - the volumes that a service's image declares with VOLUME. Pure. */
+#ifndef SB_APPLETS_CLI_IMAGE_VOLUMES_H
+#define SB_APPLETS_CLI_IMAGE_VOLUMES_H
+#include "applets/cli/cli.h"
+#include "model/kept.h"
+
+/* Adds an anonymous volume, unless the container mounts something at that path. */
+void image_volumes_add(struct arena *a, struct container_spec *c, const char *path);
+/* Under KEEP_LABEL, adds those of the image, so that the managers keep them. Without that label,
+ * warns if a single replica would lose them. Asks only the engine behind the API. */
+void image_volumes_apply(struct cli *cli, struct service_spec *spec);
+#endif

@@ -1,0 +1,110 @@
+/* No node reports a folder or an engine's anonymous volume unasked (model/kept.h), so their first
+ * home is where the service has come from. Implements the origins part of private.h. */
+#include <string.h>
+#include "applets/manager/transfers/transfer_plan.h"
+#include "applets/manager/volumes/private.h"
+#include "model/session.h"
+
+/* Returns the node of the last task that has used the data without keeping it, or NULL. */
+static const struct node *find_last_user(struct pass *turn, const struct service *s,
+					 const char *name)
+{
+	const struct task *last = NULL;
+	struct state_tasks it;
+
+	for (const struct task *t = state_service_tasks(turn->state, s->meta.id, &it); t;
+	     t = state_tasks_next(&it)) {
+		const struct list kept = mounted_by_task(turn->arena, t);
+
+		if (bound_has_started(t) && !mounted_find(&kept, name) &&
+		    (!kept_path(name) || kept_has_bind(t->spec.container_spec, kept_path(name))) &&
+		    (!last || t->meta.created_at > last->meta.created_at))
+			last = t;
+	}
+	return last ? state_node(turn->state, last->node_id) : NULL;
+}
+
+static const struct node *find_origin(struct pass *turn, const struct service *s, const char *name)
+{
+	const struct node *n = find_last_user(turn, s, name);
+
+	return n ? n : state_node(turn->state, settings_of_service(&s->spec).origin);
+}
+
+const char *origins_first_home(struct pass *turn, const struct service *s, const struct volume *v)
+{
+	const struct node *n = find_origin(turn, s, v->name);
+	const struct volume_holder *h = n ? volume_holder(v, n->meta.id) : NULL;
+	int is_open;
+
+	if (!n || bound_target(turn->state, v, NULL, &is_open) || is_open ||
+	    (h && h->standing >= HOLDER_LEFT && (v->loss || !kept_is_tie(v->name))) ||
+	    (v->generation && v->loss && !bound_is_open(n)))
+		return NULL;
+	return n->meta.id;
+}
+
+int origins_is_spent(const struct state *s, const struct volume *v)
+{
+	if (!kept_is_tie(v->name))
+		return 0;
+	for (struct map_entry *e = state_first(s, OBJECT_VOLUME); e; e = map_next(e)) {
+		const struct volume *other = state_entry(e);
+
+		if (*other->name == '/' && other->key && volume_home(other) &&
+		    strncmp(other->key, v->name, strcspn(v->name, "/")) == 0)
+			return 0;
+	}
+	return 1;
+}
+
+int origins_is_mistaken(struct pass *turn, const struct volume *v)
+{
+	struct state_tasks it;
+	int is_rejected = 0;
+
+	for (const struct task *t = state_volume_tasks(turn->state, v->meta.id, &it); t;
+	     t = state_tasks_next(&it)) {
+		const struct service *s = state_service(turn->state, t->service_id);
+
+		if (bound_has_started(t) || (s && find_origin(turn, s, v->name)))
+			return 0;
+		is_rejected |= t->status.state == TASK_REJECTED;
+	}
+	return is_rejected;
+}
+
+const struct task_spec *origins_spec(struct pass *turn, const struct task_spec *spec)
+{
+	struct arena *a = turn->arena;
+	const struct labels folders = kept_folders(a, spec->container_spec);
+	const struct volume_holder *home =
+		folders.count ? volume_home(state_volume(turn->state, folders.items[0].key)) : NULL;
+
+	if (!home)
+		return spec;
+	struct task_spec *tied = arena_new(a, sizeof(*tied));
+
+	tied->placement = arena_new(a, sizeof(*tied->placement));
+	tied->placement->constraints = strings_with(
+		a, &(struct strings){ 0 }, arena_printf(a, KEPT_CONSTRAINT "%s", home->node_id));
+	return tied;
+}
+
+void origins_ask_heirs(struct transfer_plan *p, const struct state *s, const struct volume *v)
+{
+	const struct volume_holder *home = volume_home(v);
+
+	if (!home || !kept_path(v->name) || bound_is_up(s, home->node_id))
+		return;
+	for (struct map_entry *e = state_first(s, OBJECT_NODE); e; e = map_next(e)) {
+		const struct node *n = state_entry(e);
+		struct transfer x = { .action = TRANSFER_KEEP, .task_id = "keep" };
+
+		if (volume_holder(v, n->meta.id) || !bound_level(s, n->meta.id) ||
+		    !slice_is(slice_of(n->description.hostname), bound_host(s, home)))
+			continue;
+		lineage_add(&p->arena, &x.marks, (struct volume_mark){ .name = v->name });
+		transfers_add(p, n->meta.id, &x);
+	}
+}

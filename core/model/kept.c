@@ -1,0 +1,394 @@
+/* Implements kept.h. Any client may write the labels, so a line without a valid name is skipped. */
+#include "model/kept.h"
+#include <string.h>
+#include "crypt/sha256.h"
+#include "model/settings.h"
+
+#define ANONYMOUS_PART ".anonymous."
+
+/* ---- paths ---- */
+
+static struct slice without_end_slashes(const char *path)
+{
+	struct slice s = slice_of(path);
+
+	while (s.len > 1 && s.data[s.len - 1] == '/')
+		s.len--;
+	return s;
+}
+
+/* One folder must have one name. */
+static int is_canonical_path(struct slice path)
+{
+	if (path.len > VOLUME_NAME_MAX || !slice_has_prefix(path, "/") || strstr(path.data, "{{"))
+		return 0;
+	for (size_t i = 0; i < path.len; i++) {
+		if (slice_control(slice_skip(path, i)))
+			return 0;
+	}
+	for (struct slice rest = slice_skip(path, 1); rest.data;) {
+		const struct slice part = slice_cut(&rest, '/');
+
+		if (!part.len || slice_is(part, ".") || slice_is(part, ".."))
+			return 0;
+	}
+	return 1;
+}
+
+const char *kept_path(const char *name)
+{
+	const char *path = name ? strchr(name, '/') : NULL;
+
+	if (!path || (path > name && path[-1] != ':') || strlen(name) > VOLUME_NAME_MAX)
+		return NULL;
+	return is_canonical_path(slice_of(path)) ? path : NULL;
+}
+
+int kept_is_tie(const char *name)
+{
+	return kept_path(name) && *name != '/';
+}
+
+int kept_name_is_valid(const char *name)
+{
+	return volume_name_is_valid(name) || volume_name_is_anonymous(name) || kept_path(name);
+}
+
+int kept_is_within(const char *path, const char *folder)
+{
+	size_t n = strlen(folder);
+
+	return strncmp(path, folder, n) == 0 && (n == 1 || !path[n] || path[n] == '/');
+}
+
+static int is_within_any(const char *path, const char *const *folders)
+{
+	while (*folders && !kept_is_within(path, *folders))
+		folders++;
+	return *folders != NULL;
+}
+
+int kept_is_of_system(const char *path)
+{
+	static const char *const folders[] = {
+		"/dev",
+		"/proc",
+		"/sys",
+		"/var/log",
+		"/var/lib/docker",
+		"/var/lib/containers",
+		"/lib/modules",
+		"/etc/localtime",
+		"/etc/timezone",
+		"/etc/machine-id",
+		"/etc/os-release",
+		"/etc/ssl/certs",
+		"/usr/share/zoneinfo",
+		NULL,
+	};
+	static const char *const in_run[] = {
+		"/containerd", "/dbus",	   "/docker", "/log",  "/netns", "/podman",
+		"/swarmbox",   "/systemd", "/udev",   "/user", "/utmp",	 NULL,
+	};
+
+	if (!kept_is_within(path, "/run") && !kept_is_within(path, "/var/run"))
+		return !path[1] || is_within_any(path, folders);
+	path = strstr(path, "/run") + strlen("/run");
+	return !*path || strstr(path, ".sock") || strstr(path, ".lock") ||
+	       is_within_any(path, in_run);
+}
+
+int kept_is_volatile(const char *path)
+{
+	static const char *const folders[] = { "/run", "/var/run", "/tmp", NULL };
+
+	return is_within_any(path, folders) && !kept_is_within(path, "/run/media");
+}
+
+/* ---- folders ---- */
+
+static int is_path_bind(const struct mount *m)
+{
+	return slice_is(slice_of(m->type), "bind") && slice_has_prefix(slice_of(m->source), "/");
+}
+
+static int is_data_bind(const struct mount *m)
+{
+	return is_path_bind(m) && !m->read_only &&
+	       is_canonical_path(without_end_slashes(m->source)) && !kept_is_of_system(m->source) &&
+	       (!kept_is_volatile(m->source) || slice_has_prefix(slice_of(m->source), "/tmp/"));
+}
+
+const char *kept_bind_name(struct arena *a, const struct mount *m)
+{
+	return is_data_bind(m) ? arena_str(a, without_end_slashes(m->source)) : NULL;
+}
+
+int kept_has_bind(const struct container_spec *c, const char *path)
+{
+	for (uint32_t i = 0; i < c->mounts.count; i++) {
+		const struct mount *m = LIST_AT(&c->mounts, struct mount, i);
+
+		if (is_path_bind(m) && kept_is_within(m->source, path))
+			return 1;
+	}
+	return 0;
+}
+
+int kept_has_folders(const struct container_spec *c)
+{
+	if (!c || !kept_has_bind(c, "/"))
+		return 0;
+	const struct settings set = settings_of_container(c);
+
+	for (uint32_t i = 0; i < c->mounts.count && set.keeps_data; i++) {
+		if (is_data_bind(LIST_AT(&c->mounts, struct mount, i)))
+			return 1;
+	}
+	return set.kept_folders != NULL;
+}
+
+struct labels kept_folders(struct arena *a, const struct container_spec *c)
+{
+	struct labels all = { 0 };
+
+	if (!kept_has_folders(c))
+		return all;
+	const struct settings set = settings_of_container(c);
+
+	for (uint32_t i = 0; i < c->mounts.count && !set.kept_folders; i++) {
+		const char *name = kept_bind_name(a, LIST_AT(&c->mounts, struct mount, i));
+
+		if (name)
+			all = labels_with(a, &all, name, "");
+	}
+	for (struct slice rest = slice_of(set.kept_folders);
+	     rest.len && all.count < c->mounts.count;) {
+		struct slice key = slice_cut(&rest, '\n');
+		const char *name = arena_str(a, slice_cut(&key, '\t'));
+
+		if (kept_path(name) && kept_has_bind(c, kept_path(name)))
+			all = labels_with(a, &all, name, arena_str(a, key));
+	}
+	return all;
+}
+
+void kept_add_folder(struct arena *a, struct container_spec *c, const char *name, const char *key)
+{
+	const char *before = settings_of_container(c).kept_folders;
+	const struct labels all = kept_folders(a, c);
+
+	if (!before || !labels_get(&all, name))
+		c->labels =
+			labels_with(a, &c->labels, FOLDERS_LABEL,
+				    arena_printf(a, "%s%s%s%s%s", before ? before : "",
+						 before ? "\n" : "", name, *key ? "\t" : "", key));
+}
+
+int kept_creates_source(struct arena *a, const struct labels *labels, const struct mount *m)
+{
+	struct mount only = *m;
+	const struct container_spec c = { .labels = *labels, .mounts = { &only, 1 } };
+
+	if (!is_path_bind(m) || m->bind_options || strchr(m->source, ':') || !m->target ||
+	    strchr(m->target, ':') || !settings_of_container(&c).kept_folders)
+		return 0;
+	const struct labels all = kept_folders(a, &c);
+
+	return all.count && (!kept_is_tie(all.items[0].key) || kept_is_volatile(m->source));
+}
+
+/* ---- anonymous volumes ---- */
+
+static int is_volume_type(const struct mount *m)
+{
+	return !slice_of(m->type).len || strcmp(m->type, "volume") == 0;
+}
+
+int kept_is_nameless(const struct mount *m)
+{
+	const struct volume_options *o = m->volume_options;
+
+	return is_volume_type(m) && !slice_of(m->source).len && !(o && o->driver);
+}
+
+int kept_is_of_image(const struct mount *m)
+{
+	return m->volume_options && labels_get(&m->volume_options->labels, KEPT_IMAGE_LABEL);
+}
+
+#define OTHER_SLOTS "{{if ne " SLOT_TEMPLATE " \""
+
+int kept_is_anonymous(const struct mount *m)
+{
+	const struct volume_options *o = m->volume_options;
+
+	if (!is_volume_type(m) || !m->source)
+		return 0;
+	/* An external volume has options without a member. */
+	return strstr(m->source, OTHER_SLOTS) ||
+	       ((volume_name_is_anonymous(m->source) || strstr(m->source, ANONYMOUS_PART)) &&
+		(!o || o->no_copy || kept_is_of_image(m)));
+}
+
+struct mount *kept_find_mount(const struct container_spec *c, const char *target)
+{
+	for (uint32_t i = 0; i < c->mounts.count; i++) {
+		struct mount *m = LIST_AT(&c->mounts, struct mount, i);
+
+		if (slice_equal(without_end_slashes(m->target), without_end_slashes(target)))
+			return m;
+	}
+	return NULL;
+}
+
+void kept_add_mount(struct arena *a, struct container_spec *c, const struct mount *m)
+{
+	struct mount *all = arena_array(a, c->mounts.count + 1, sizeof(*all));
+
+	for (uint32_t i = 0; i < c->mounts.count; i++)
+		all[i] = *LIST_AT(&c->mounts, struct mount, i);
+	all[c->mounts.count++] = *m;
+	c->mounts.items = all;
+}
+
+const char *kept_anonymous_key(struct arena *a, const char *service, const char *target)
+{
+	return arena_printf(a, "%s:%.*s", service, SLICE_ARGS(without_end_slashes(target)));
+}
+
+const char *kept_anonymous_name(struct arena *a, const char *service, const char *target,
+				int64_t salt)
+{
+	char hex[SHA256_HEX];
+	uint8_t hash[SHA256_LEN];
+
+	sha256(slice_of(arena_printf(a, "%jd %s", salt, kept_anonymous_key(a, service, target))),
+	       hash);
+	sha256_hex(hash, hex);
+	return arena_printf(a, "%s" ANONYMOUS_PART "%.12s", service, hex);
+}
+
+const char *kept_for_slots(struct arena *a, const char *name, uint64_t slot)
+{
+	if (strchr(name, '{'))
+		return name;
+	return arena_printf(a, "%s" OTHER_SLOTS "%ju\"}}.{{" SLOT_TEMPLATE "}}{{end}}", name, slot);
+}
+
+const char *kept_key(struct arena *a, const struct task *t, const char *name)
+{
+	const struct container_spec *c = t->spec.container_spec;
+	const struct labels folders = kept_folders(a, c);
+
+	for (uint32_t i = 0; i < c->mounts.count; i++) {
+		const struct mount *m = LIST_AT(&c->mounts, struct mount, i);
+		struct slice source = slice_of(m->source);
+
+		if (kept_is_anonymous(m) && slice_is(slice_cut(&source, '{'), name))
+			return kept_anonymous_key(a, t->service_name, m->target);
+	}
+	return slice_of(labels_get(&folders, name)).len ? labels_get(&folders, name) : NULL;
+}
+
+int kept_wants_warning(const struct service_spec *spec)
+{
+	const struct service_mode *mode = &spec->mode;
+
+	return !mode->global && !mode->global_job && !mode->replicated_job &&
+	       !settings_of_container(spec->task_template.container_spec).is_one_off &&
+	       (!mode->replicated || !mode->replicated->replicas ||
+		*mode->replicated->replicas == 1) &&
+	       !labels_get(&spec->task_template.container_spec->labels, KEEP_LABEL);
+}
+
+int kept_has_slot_volume(const struct container_spec *c)
+{
+	for (uint32_t i = 0; i < c->mounts.count; i++) {
+		const struct mount *m = LIST_AT(&c->mounts, struct mount, i);
+
+		if (m->source && strstr(m->source, SLOT_TEMPLATE) && !kept_is_anonymous(m))
+			return 1;
+	}
+	return 0;
+}
+
+/* ---- from one spec to the next ---- */
+
+const char *kept_find_constraint(const struct service_spec *had, const struct service_spec *spec)
+{
+	const struct placement *old = had->task_template.placement;
+	const struct placement *now = spec->task_template.placement;
+
+	for (uint32_t i = 0; old && i < old->constraints.count; i++) {
+		if (slice_has_prefix(slice_of(old->constraints.items[i]), KEPT_CONSTRAINT) &&
+		    !(now && strings_have(&now->constraints, old->constraints.items[i])))
+			return old->constraints.items[i];
+	}
+	return NULL;
+}
+
+int kept_is_declined(const struct container_spec *c)
+{
+	return labels_get(&c->labels, KEEP_LABEL) && !settings_of_container(c).keeps_data;
+}
+
+static int may_inherit(const struct service_spec *spec)
+{
+	return !labels_get(&spec->labels, KEPT_COMPOSE_LABEL) &&
+	       !kept_is_declined(spec->task_template.container_spec);
+}
+
+/* Returns 1 if the path is the project's folder with that key, wherever the project lies now. */
+static int is_same_in_project(const char *path, const char *key)
+{
+	const char *own = key ? strstr(key, ":./") : NULL;
+	size_t len = own ? strlen(own + 2) : SIZE_MAX;
+
+	return own && len <= strlen(path) && strcmp(path + strlen(path) - len, own + 2) == 0;
+}
+
+void kept_inherit(struct arena *a, const struct service_spec *stored, struct service_spec *spec)
+{
+	const struct container_spec *had = stored->task_template.container_spec;
+	struct container_spec *c = spec->task_template.container_spec;
+	const struct labels folders = kept_folders(a, had);
+
+	if (!had || !may_inherit(spec))
+		return;
+	for (uint32_t i = 0; i < had->mounts.count; i++) {
+		const struct mount *old = LIST_AT(&had->mounts, struct mount, i);
+		struct mount *m = kept_find_mount(c, old->target);
+
+		if (!m && kept_is_anonymous(old) && kept_is_of_image(old))
+			kept_add_mount(a, c, old);
+		if (m && ((kept_is_nameless(m) && kept_is_anonymous(old)) ||
+			  (is_path_bind(m) && is_path_bind(old) &&
+			   is_same_in_project(m->source, labels_get(&folders, old->source)))))
+			m->source = old->source;
+	}
+	if (settings_of_container(had).keeps_data)
+		c->labels = labels_with(a, &c->labels, KEEP_LABEL, "true");
+	for (uint32_t i = 0; i < folders.count && !settings_of_container(c).keeps_data; i++) {
+		if (kept_has_bind(c, kept_path(folders.items[i].key)))
+			kept_add_folder(a, c, folders.items[i].key, folders.items[i].value);
+	}
+}
+
+void kept_complete(struct arena *a, const struct service_spec *stored, struct service_spec *spec)
+{
+	struct container_spec *c = spec->task_template.container_spec;
+
+	if (stored)
+		kept_inherit(a, stored, spec);
+	if (stored && labels_get(&stored->labels, KEPT_COMPOSE_LABEL) && may_inherit(spec) &&
+	    kept_find_constraint(stored, spec)) /* that has kept the folders so far */
+		c->labels = labels_with(a, &c->labels, KEEP_LABEL, "true");
+	for (uint32_t i = 0; i < c->mounts.count; i++) {
+		struct mount *m = LIST_AT(&c->mounts, struct mount, i);
+
+		if (kept_is_nameless(m) && settings_of_container(c).keeps_data)
+			m->source = kept_for_slots(
+				a, kept_anonymous_name(a, spec->name, m->target, 0), 1);
+	}
+}

@@ -1,0 +1,89 @@
+/* kept.h - the binds and anonymous volumes that a service keeps like named volumes. Pure.
+ *
+ * Each is a struct volume (volume.h), whose name tells its kind:
+ *
+ *	/srv/shop/data		a folder or file of the user's, to which tasks write
+ *	shop:/run/shop		a tie: the project's tasks need that path of one host, but keep
+ *				no data there, because they only read it or a boot empties it
+ *	shop_db.anonymous.HASH	an anonymous volume that we have named
+ *	64 hexadecimal digits	an engine's anonymous volume, which a service has taken over
+ *
+ * A volume's key says what it was used as: "shop:./data" or "shop_db:/var/lib/mysql". By that a
+ * deploy finds it again, also from another folder and after the service was removed.
+ *
+ * KEEP_LABEL keeps all writable binds. FOLDERS_LABEL lists the kept ones instead, a line for each:
+ * the name, and perhaps a tab and the key. Results are in `a`, or borrowed from the arguments.
+ */
+#ifndef SB_MODEL_KEPT_H
+#define SB_MODEL_KEPT_H
+#include "model/volume.h"
+
+enum { KEPT_LEVEL = 3 };
+
+/* On a volume that the image declares, and the user does not. */
+#define KEPT_IMAGE_LABEL "com.docker.volume.anonymous"
+/* On each service of `compose up`. */
+#define KEPT_COMPOSE_LABEL "com.docker.compose.config-hash"
+/* Ties a service to a host where no volume can. */
+#define KEPT_CONSTRAINT "node.id=="
+
+#define KEPT_ADVICE \
+	"the container label swarmbox.volume.keep=true keeps it; =false ends this warning"
+/* With the service's name and the target. */
+#define KEPT_VOLUME_WARNING "each new task of %s starts without the data in %s: " KEPT_ADVICE
+
+/* Returns the path in the name of a folder or tie; NULL for any other text, and for NULL. */
+const char *kept_path(const char *name);
+int kept_is_tie(const char *name);
+/* Returns 1 for the name of a volume of any kind. name may be NULL. */
+int kept_name_is_valid(const char *name);
+/* Returns 1 if the path is that folder, or lies below it. Both are absolute. */
+int kept_is_within(const char *path, const char *folder);
+/* Return 1 for a path that each host has of its own, and for a path that a boot may empty. */
+int kept_is_of_system(const char *path);
+int kept_is_volatile(const char *path);
+
+/* Returns the name of the folder if the mount is a bind that may have data, else NULL. */
+const char *kept_bind_name(struct arena *a, const struct mount *m);
+/* Returns 1 if the container binds that path, or something below it. */
+int kept_has_bind(const struct container_spec *c, const char *path);
+/* Returns 1 if kept_folders has any. c may be NULL in both. */
+int kept_has_folders(const struct container_spec *c);
+/* Returns the container's folders and ties: name -> key, or "". */
+struct labels kept_folders(struct arena *a, const struct container_spec *c);
+/* Adds a line to FOLDERS_LABEL, unless it has that name. */
+void kept_add_folder(struct arena *a, struct container_spec *c, const char *name, const char *key);
+/* Returns 1 if the engine should create the bind's missing source, as it does for Compose. */
+int kept_creates_source(struct arena *a, const struct labels *labels, const struct mount *m);
+
+/* Return 1 for an anonymous volume without a name, with a name, and from an image. */
+int kept_is_nameless(const struct mount *m);
+int kept_is_anonymous(const struct mount *m);
+int kept_is_of_image(const struct mount *m);
+/* Returns the container's mount at that target, or NULL. */
+struct mount *kept_find_mount(const struct container_spec *c, const char *target);
+void kept_add_mount(struct arena *a, struct container_spec *c, const struct mount *m);
+const char *kept_anonymous_key(struct arena *a, const char *service, const char *target);
+/* Returns a name that depends only on the arguments. */
+const char *kept_anonymous_name(struct arena *a, const char *service, const char *target,
+				int64_t salt);
+/* Returns a mount's source that gives this slot that volume, and each other slot one of its own. */
+const char *kept_for_slots(struct arena *a, const char *name, uint64_t slot);
+/* Returns the key of the task's volume with this name, or NULL. */
+const char *kept_key(struct arena *a, const struct task *t, const char *name);
+/* Returns 1 if KEEP_LABEL is false. */
+int kept_is_declined(const struct container_spec *c);
+/* Returns 1 for a service with one replica and without KEEP_LABEL. */
+int kept_wants_warning(const struct service_spec *spec);
+/* Returns 1 if the user has asked for a volume for each slot. */
+int kept_has_slot_volume(const struct container_spec *c);
+
+/* Returns the constraint of `had` that names a node's id and that `spec` lacks, or NULL. */
+const char *kept_find_constraint(const struct service_spec *had, const struct service_spec *spec);
+/* Lets a spec that is not from `compose up` keep what the stored one keeps, unless KEEP_LABEL is
+ * false. */
+void kept_inherit(struct arena *a, const struct service_spec *stored, struct service_spec *spec);
+/* The same for a manager at KEPT_LEVEL, which also names the anonymous volumes under KEEP_LABEL.
+ * stored may be NULL. */
+void kept_complete(struct arena *a, const struct service_spec *stored, struct service_spec *spec);
+#endif
