@@ -19,6 +19,27 @@ static const struct fake_answer created[] = {
 };
 
 /* Checks that a create command with these words sends this spec. */
+TEST(a_volume_of_the_image_gets_a_warning_or_with_the_label_a_mount)
+{
+	static const struct fake_answer replies[] = {
+		{ "GET /images/db:latest/json", 200, "{\"Config\":{\"Volumes\":{\"/d\":{}}}}", 0,
+		  0 },
+		{ "POST /services/create", 201, "{\"ID\":\"abc\"}", 0, 0 }, { NULL, 0, NULL, 0, 0 },
+	};
+
+	for (int keeps = 0; keeps < 2; keeps++) {
+		struct cli_fake f;
+
+		cli_fake_init(&f, replies);
+		cli_fake_run(&f, service_commands, arena_printf(
+			&f.arena, "create -d --no-resolve-image %sdb",
+			keeps ? "--container-label swarmbox.volume.keep=true " : ""));
+		CHECK_INT(strstr(buf_str(&f.err), "without the data in /d") == NULL, keeps);
+		CHECK_INT(strstr(buf_str(&f.log), "\"Target\":\"/d\"") != NULL, keeps);
+		cli_fake_done(&f);
+	}
+}
+
 static void check_created_spec(const char *words, const char *spec)
 {
 	char command[512], expected[2048];
@@ -28,7 +49,11 @@ static void check_created_spec(const char *words, const char *spec)
 	snprintf(command, sizeof(command), "create -d --no-resolve-image %s", words);
 	snprintf(expected, sizeof(expected), "POST /services/create\n%s\n", spec);
 	cli_fake_run(&f, service_commands, command);
-	CHECK_STR(buf_str(&f.log), expected);
+	struct slice log = slice_of(buf_str(&f.log));
+
+	if (slice_has_prefix(log, "GET /images/"))	/* for its VOLUME */
+		slice_cut(&log, '\n');
+	CHECK_STR(log.data, expected);
 	CHECK_STR(buf_str(&f.out), "abc\n");
 	CHECK_STR(buf_str(&f.err), "swarmbox: warning: look out\n");
 	CHECK_INT(f.status, 0);

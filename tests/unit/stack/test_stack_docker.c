@@ -271,6 +271,8 @@ static void compare_create(const char *flags, struct slice recorded)
 	cli_fake_run(&f, service_commands,
 		     arena_printf(&f.arena, "create -d --no-resolve-image %s", flags));
 	body = buf_slice(&f.log);
+	if (slice_has_prefix(body, "GET /images/"))	/* for its VOLUME */
+		slice_cut(&body, '\n');
 	slice_cut(&body, '\n');
 	if (json_has(recorded, "hostip is not supported")) {
 		CHECK(json_has(body, "\"HostIP\":\"127.0.0.1\""));
