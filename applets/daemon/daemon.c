@@ -154,12 +154,25 @@ static void on_daemon_signal(void *context, int signal)
 
 /* ---- effects ------------------------------------------------------------------ */
 
+/* An idle daemon keeps no spare blocks. */
+static void recycle_memory(uint64_t now_ms)
+{
+	enum { RECYCLE_MS = 500 };
+	static uint64_t next_ms;
+
+	if (now_ms < next_ms)
+		return;
+	next_ms = now_ms + RECYCLE_MS;
+	mem_recycle();
+}
+
 /* Ends an iteration, before the loop sleeps: sends the queued messages to the followers and then
  * writes to our own disk, so that both work in parallel. Handles the resulting events at once. */
 static void end_turn(void *context)
 {
 	struct daemon *d = context;
 
+	recycle_memory(loop_now_ms(&d->loop));
 	log_settle();
 	helpers_check_api(&d->helpers);
 	exporter_time_commits(&d->exporter);

@@ -9,6 +9,7 @@
 #include "applets/cli/node_volumes.h"
 #include "applets/cli/stream.h"
 #include "applets/volume/show.h"
+#include "base/mem.h"
 #include "codec/base64.h"
 #include "codec/tar.h"
 #include "docker/docker.h"
@@ -234,6 +235,7 @@ static int run_archive_job(struct archive_run *x, const char *path)
 	struct errmsg msg = { "the connection to the manager broke" };
 	struct cli_answer answer;
 
+	mem_recycle();
 	lines_init(&x->lines);
 	buf_init(&x->bytes, CLI_TEXT_MAX);
 	(void)cli_call(x->cli, &r, x->cli->arena, &answer, &msg); /* only the last line counts */

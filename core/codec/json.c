@@ -85,10 +85,11 @@ static const char *duplicate_key(const cJSON *object)
 				 : duplicate_among_many(object, count);
 }
 
-/* Visits every node without recursion; json_scan has limited the depth. */
-static int check_unique_keys(const cJSON *root, struct errmsg *msg)
+/* Visits every node without recursion; json_scan has limited the depth. Checks that keys are
+ * unique, and puts the bulk, which may be NULL, in its place. */
+static int finish_json_tree(cJSON *root, char *bulk, struct errmsg *msg)
 {
-	const cJSON *parents[JSON_DEPTH_MAX], *item = root;
+	cJSON *parents[JSON_DEPTH_MAX], *item = root;
 	unsigned depth = 0;
 
 	for (;;) {
@@ -97,6 +98,8 @@ static int check_unique_keys(const cJSON *root, struct errmsg *msg)
 		if (key)
 			return errmsg_set(msg, ERR_INVALID, "invalid JSON: the key \"%s\" occurs "
 					  "twice in an object", key);
+		if (bulk && is_item(item, cJSON_String) && *item->valuestring == JSON_MARK_BULK)
+			item->valuestring = bulk;
 		if (item->child) {
 			assert(depth < JSON_DEPTH_MAX);
 			parents[depth++] = item;
@@ -111,6 +114,15 @@ static int check_unique_keys(const cJSON *root, struct errmsg *msg)
 	}
 }
 
+/* The mark replaces the opening quote. */
+static char *copy_json_bulk(struct arena *a, struct slice bulk)
+{
+	char *text = arena_str(a, (struct slice){ bulk.data - 1, bulk.len + 1 });
+
+	*text = JSON_MARK_STRING;
+	return text;
+}
+
 int json_parse(struct arena *a, struct slice text, const struct json **root, struct errmsg *msg)
 {
 	return json_parse_first(a, text, root, NULL, msg);
@@ -120,13 +132,14 @@ int json_parse_first(struct arena *a, struct slice text, const struct json **roo
 		     struct slice *rest, struct errmsg *msg)
 {
 	cJSON_Hooks hooks = { .malloc_fn = parse_alloc, .free_fn = parse_free };
+	struct slice bulk = { NULL, 0 };
 	struct buf marked;
 	cJSON *item = NULL;
 	int err;
 
 	buf_init(&marked, JSON_MARKED_MAX);
 	buf_reserve(&marked, MARKED_USUAL);
-	err = json_scan(text, &marked, rest, msg);
+	err = json_scan(text, &marked, rest, &bulk, msg);
 	if (err == 0) {
 		assert(!parse_arena);
 		parse_arena = a;
@@ -139,7 +152,7 @@ int json_parse_first(struct arena *a, struct slice text, const struct json **roo
 	}
 	buf_done(&marked);
 	if (err == 0)
-		err = check_unique_keys(item, msg);
+		err = finish_json_tree(item, bulk.len ? copy_json_bulk(a, bulk) : NULL, msg);
 	if (err == 0)
 		*root = node_of(item);
 	return err;
@@ -327,7 +340,9 @@ struct slice json_shown(struct arena *a, struct slice text, int keep_lines)
 		/* Keep the line breaks between values. */
 		while (step < text.len && (unsigned char)text.data[step] <= '~' &&
 		       text.data[step] != '\\')
-			shown[n++] = text.data[step++];
+			step += 1 + json_plain_length(slice_skip(text, step + 1));
+		memcpy(shown + n, text.data, step);
+		n += step;
 		text = slice_skip(text, step);
 		if (!text.len)
 			break;

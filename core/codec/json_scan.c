@@ -7,6 +7,7 @@ struct scan {
 	const char *start, *at, *end;
 	const char *copied;	/* out has the text up to here */
 	struct buf *out;
+	struct slice *bulk;
 	struct errmsg *msg;
 	uint64_t objects;	/* one bit for each level: an object */
 	unsigned depth;
@@ -171,6 +172,18 @@ size_t json_utf8_length(struct slice s)
 	return n;
 }
 
+enum { PLAIN_RUN = 128 };
+
+/* Has no branch, so that compilers use vector instructions. */
+static int is_plain_run(const unsigned char *c)
+{
+	unsigned char others = 0;
+
+	for (int i = 0; i < PLAIN_RUN; i++)
+		others |= ((unsigned char)(c[i] - 0x20) >= 0x5f) | (c[i] == '"') | (c[i] == '\\');
+	return !others;
+}
+
 size_t json_plain_length(struct slice s)
 {
 	const unsigned char *c = (const unsigned char *)s.data;
@@ -187,6 +200,9 @@ size_t json_plain_length(struct slice s)
 			 ((w ^ ones * '\\') - ones)) & ones * 0x80;
 		if (marks)
 			return n + (size_t)__builtin_ctzll(marks) / 8;
+		while (n && n % PLAIN_RUN == 0 && s.len - n >= sizeof(w) + PLAIN_RUN &&
+		       is_plain_run(c + n + sizeof(w)))
+			n += PLAIN_RUN;
 	}
 	while (n < s.len && c[n] >= 0x20 && c[n] < 0x7f && c[n] != '"' && c[n] != '\\')
 		n++;
@@ -198,9 +214,18 @@ static int scan_string(struct scan *s, char mark)
 {
 	if (!take_byte(s, '"'))
 		return fail_scan(s, "a string is missing");
-	if (mark)
+	const struct slice rest = { s->at, (size_t)(s->end - s->at) };
+	const size_t plain = json_plain_length(rest);
+
+	if (plain >= JSON_BULK_MIN && mark && !s->bulk->len && plain < rest.len &&
+	    s->at[plain] == '"') {
+		insert_byte(s, JSON_MARK_BULK);
+		*s->bulk = (struct slice){ s->at, plain };
+		s->copied += plain;
+	} else if (mark) {
 		insert_byte(s, mark);
-	s->at += json_plain_length((struct slice){ s->at, (size_t)(s->end - s->at) });
+	}
+	s->at += plain;
 	while (!take_byte(s, '"')) {
 		int c = peek_byte(s);
 		size_t n;
@@ -310,12 +335,13 @@ static int scan_after(struct scan *s)
 	}
 }
 
-int json_scan(struct slice text, struct buf *out, struct slice *rest, struct errmsg *msg)
+int json_scan(struct slice text, struct buf *out, struct slice *rest, struct slice *bulk,
+	      struct errmsg *msg)
 {
 	/* Avoid computing with a NULL pointer. */
 	const char *start = text.data ? text.data : "";
 	struct scan s = { .start = start, .at = start, .end = start + text.len,
-			  .copied = start, .out = out, .msg = msg };
+			  .copied = start, .out = out, .bulk = bulk, .msg = msg };
 	int more, open;
 
 	if (text.len > JSON_TEXT_MAX)

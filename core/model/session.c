@@ -1,5 +1,6 @@
 /* The tables of session.h. */
 #include "model/session.h"
+#include "codec/json_plain.h"
 #include "model/volume.h"
 #include "model_private.h"
 
@@ -386,6 +387,7 @@ int session_report_fits(struct slice report)
 			values += c == ',' || c == '[' || c == '{';
 			continue;
 		}
+		i += json_plain_length(slice_skip(report, i + 1));
 		for (i++; i < report.len && report.data[i] != '"'; i++) {
 			if (report.data[i] == '\\')
 				i++;

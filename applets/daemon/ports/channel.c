@@ -340,7 +340,9 @@ static int write_tls_records(struct channel *c)
 			return 0;
 		if (out.len == 0)
 			continue;
-		n = send(c->watch.fd, out.data, out.len, MSG_NOSIGNAL | MSG_DONTWAIT);
+		/* Without MSG_MORE, each record of a long message would be a packet. */
+		n = send(c->watch.fd, out.data, out.len,
+			 MSG_NOSIGNAL | MSG_DONTWAIT | (c->out_at < c->out.len ? MSG_MORE : 0));
 		if (n < 0 && errno == EINTR)
 			continue;
 		if (n < 0 && errno == EAGAIN)

@@ -65,3 +65,29 @@ TEST(nul_bytes_travel)
 	buf_done(&text);
 	buf_done(&back);
 }
+
+TEST(a_long_text_is_that_of_its_groups)
+{
+	static char bytes[20006];
+	struct buf whole, groups, back;
+
+	for (size_t i = 0; i < sizeof(bytes); i++)
+		bytes[i] = (char)(i * i / 7);
+	for (size_t n = sizeof(bytes) - 6; n <= sizeof(bytes); n++) {
+		buf_init(&whole, 2 * n);
+		buf_init(&groups, 2 * n);
+		buf_init(&back, n);
+		base64_encode((struct slice){ bytes, n }, &whole);
+		for (size_t i = 0; i < n; i += 3)
+			base64_encode((struct slice){ bytes + i, n - i < 3 ? n - i : 3 }, &groups);
+		CHECK(slice_equal(buf_slice(&whole), buf_slice(&groups)));
+		CHECK_INT(base64_decode(buf_slice(&whole), &back), 0);
+		CHECK(slice_equal(buf_slice(&back), (struct slice){ bytes, n }));
+		buf_reset(&back);
+		whole.data[n] = '=';
+		CHECK_INT(base64_decode(buf_slice(&whole), &back), ERR_INVALID);
+		buf_done(&whole);
+		buf_done(&groups);
+		buf_done(&back);
+	}
+}

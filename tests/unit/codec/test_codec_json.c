@@ -1,8 +1,10 @@
 /* The JSON reader and writer. */
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include "base/mem.h"
 #include "codec/json.h"
+#include "codec/json_plain.h"
 #include "unit.h"
 #include "unit_text.h"
 
@@ -404,4 +406,35 @@ TEST(a_full_buf_is_an_error)
 	CHECK_INT(out.failed, ERR_LIMIT);
 	CHECK_INT(out.len, 8);
 	buf_done(&out);
+}
+
+TEST(long_strings_keep_their_places)
+{
+	static char word[5000], text[5 * sizeof(word)];
+	const struct json *root = NULL;
+	struct arena a;
+
+	memset(word, 'b', sizeof(word) - 1);
+	snprintf(text, sizeof(text), "{\"%s\":\"b\",\"x\":\"%s\\n\",\"y\":[\"%s\"],\"z\":\"%s\"}",
+		 word, word, word + 1, word + 2);
+	arena_init(&a);
+	CHECK_INT(json_parse(&a, slice_of(text), &root, NULL), 0);
+	CHECK_STR(json_text(&a, root, word), "b");
+	CHECK_INT(json_string(json_get(root, "x")).len, sizeof(word));
+	CHECK(slice_is(json_string(json_first(json_get(root, "y"))), word + 1));
+	CHECK_STR(json_text(&a, root, "z"), word + 2);
+	arena_done(&a);
+}
+
+TEST(a_long_plain_run_ends_at_each_other_byte)
+{
+	char text[500];
+
+	for (size_t at = 0; at < sizeof(text); at++) {
+		for (const char *other = "\37\"\\\177\200\377"; *other; other++) {
+			memset(text, at % 2 ? ' ' : '~', sizeof(text));
+			text[at] = *other;
+			CHECK_INT(json_plain_length((struct slice){ text, sizeof(text) }), at);
+		}
+	}
 }
