@@ -343,6 +343,8 @@ void blocks_abandon(int err)
 {
 	int may_resume = job_state.order.what->action == TRANSFER_FETCH && err != ERR_FULL;
 
+	if (err == ERR_FULL && job_state.is_in_slot && job_state.order.what->is_move)
+		close(open(STORED_FULL, O_WRONLY | O_CREAT, 0600));
 	/* ERR_TIMEOUT comes from a signal handler. */
 	if (!has_spare_blocks || may_resume || err == ERR_TIMEOUT)
 		return;

@@ -200,7 +200,8 @@ const char *ready_folder(const char *root);
 void ready_prepare(void);
 /* Fills the folder of marks_fresh, from what is ready if possible. Returns a warning, or NULL. */
 const char *ready_finish(const char *root, struct manifest_reader from);
-/* Outside a job: removes what a move has left, unless a job has the slot's folder. */
+/* Outside a job: removes what a move has unpacked, unless a job has the slot's folder. The blocks
+ * stay for the next attempt, if they have fitted. */
 void ready_sweep(const char *note, const char *slot_folder);
 
 /* Adds to `sizes`, by survey_add, the room that the node's copies take for each volume. */

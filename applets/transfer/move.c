@@ -190,6 +190,21 @@ static void receive_offers(struct offer_reader *r)
 	job_send(SLICE(""));
 }
 
+/* If the move breaks, shelf.c must know whose blocks these are. */
+static void store_empty_draft(const struct transfer *x)
+{
+	struct buf names;
+
+	buf_init(&names, MANIFEST_MAX);
+	buf_add_uint(&names, MANIFEST_HEAD, 0);
+	for (uint32_t i = 0; i < x->volumes.count; i++)
+		manifest_add(&names,
+			     &(struct manifest_entry){ { 0, S_IFDIR },
+						       .name = slice_of(x->volumes.items[i]) });
+	blocks_commit_draft(buf_slice(&names));
+	buf_done(&names);
+}
+
 void move_fetch(void)
 {
 	const struct transfer *x = job_state.order.what;
@@ -203,6 +218,8 @@ void move_fetch(void)
 	if (outline_init(&base, draft.digest ? draft.manifest : copy) < 0)
 		job_fail(ERR_CORRUPT, "invalid manifest");
 	steps_receive();
+	if (!draft.digest && copy.len == MANIFEST_HEAD)
+		store_empty_draft(x);
 	offer_init(&r, x->generation, MANIFEST_MAX);
 	receive_offers(&r);
 	outline_done(&base);

@@ -180,7 +180,8 @@ void ready_sweep(const char *note, const char *slot_folder)
 
 	if (fd < 0 || flock(fd, LOCK_EX | LOCK_NB) == 0) {
 		remove_ready_folders(note);
-		if (fd >= 0 && faccessat(fd, STORED_COPY, F_OK, 0) < 0 && errno == ENOENT)
+		if (fd >= 0 && unlinkat(fd, STORED_FULL, 0) == 0 &&
+		    faccessat(fd, STORED_COPY, F_OK, 0) < 0 && errno == ENOENT)
 			job_remove_tree(slot_folder);
 		job_remove_tree(note);
 	}

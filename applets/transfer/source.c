@@ -181,12 +181,10 @@ struct source_folder {
 	int is_in_memory;
 };
 
-static void open_source_folder(struct source_folder *all, const struct source_file *f)
+static void open_source_folder(struct source_folder *d, const struct source_file *f)
 {
 	if (f->depth == MANIFEST_DEPTH_MAX)
 		job_fail(ERR_LIMIT, "%s: the folders are too deep", f->name);
-	struct source_folder *d = &all[f->depth];
-
 	d->fd = job_check(openat(f->fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC), f->name);
 	d->names = fdopendir(d->fd);
 	if (!d->names)
@@ -202,8 +200,9 @@ static int open_next_source(const struct source_folder *d, struct source_file *f
 		errno = 0;
 		const struct dirent *e = readdir(d->names);
 
+		job_check(e ? 0 : -errno, "readdir");
 		if (!e)
-			return job_check(-errno, "readdir");
+			return 0;
 		if (strcmp(e->d_name, ".") == 0 || strcmp(e->d_name, "..") == 0)
 			continue;
 		if (d->path_length + 1 + strlen(e->d_name) > SOURCE_PATH_MAX)
@@ -211,7 +210,8 @@ static int open_next_source(const struct source_folder *d, struct source_file *f
 		f->fd = openat(d->fd, e->d_name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
 		if (f->fd < 0 && errno == ENOENT)
 			continue;
-		job_check(f->fd < 0 ? -1 : fstat(f->fd, &f->st), e->d_name);
+		if (f->fd < 0 || fstat(f->fd, &f->st) < 0)
+			job_fail(ERR_IO, "%s: %s", e->d_name, strerror(errno));
 		(void)snprintf(f->name, sizeof(f->name), "%s", e->d_name);
 		f->is_in_memory = d->is_in_memory;
 		if (manifest_keeps(f->st.st_mode))
@@ -226,17 +226,18 @@ void source_walk(const char *volume, const char *root,
 	struct source_folder folders[MANIFEST_DEPTH_MAX] = { 0 };
 	struct source_file f = { .fd = open(root, O_PATH | O_DIRECTORY | O_CLOEXEC) };
 
-	job_check(f.fd < 0 ? -1 : fstat(f.fd, &f.st), root);
+	if (f.fd < 0 || fstat(f.fd, &f.st) < 0)
+		job_fail(ERR_IO, "%s: %s", root, strerror(errno));
 	f.volume_device = f.st.st_dev;
 	(void)snprintf(f.name, sizeof(f.name), "%s", volume);
-	do {
-		const int is_folder = S_ISDIR(f.st.st_mode);
+	size_t depth = 0;
 
-		if (is_folder)
-			open_source_folder(folders, &f);
+	do {
+		f.depth = depth;
+		if (S_ISDIR(f.st.st_mode))
+			open_source_folder(&folders[depth++], &f);
 		visit(context, &f);
-		f.depth += is_folder ? 1 : 0;
-		while (f.depth && !open_next_source(&folders[f.depth - 1], &f))
-			closedir(folders[--f.depth].names);
-	} while (f.depth);
+		while (depth && !open_next_source(&folders[depth - 1], &f))
+			closedir(folders[--depth].names);
+	} while (depth);
 }

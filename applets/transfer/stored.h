@@ -11,6 +11,7 @@
 /* In a slot's folder: */
 #define STORED_COPY  "manifest" /* the last whole copy */
 #define STORED_DRAFT "draft" /* what a move has read while its task ran; blocks may be missing */
+#define STORED_FULL  "full" /* an empty file: a move has not fitted, so its blocks need not stay */
 
 struct stored {
 	struct slice manifest; /* at least its head */

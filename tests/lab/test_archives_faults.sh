@@ -76,6 +76,7 @@ check "a volume on a small disk" sb 2 volume import --node h3 small "$PWD/little
 check "has no room to unpack" fails "import has failed.*(full|space|room)" sb 2 volume import -q small "$PWD/other.tar"
 check "and keeps its content" is old cat "$(volume_folder 3 small)/f"
 check "and no archive" nothing_is_left
+check "a container uses that volume" d 3 run -d --rm -v small:/data lab/box sleep 1000
 check "exports without a pause do not put off the deletion" eventually 10 export_outlasts_folder
 check "and leave nothing" nothing_is_left
 

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Transfers under our systemd unit, beside a worker of a version without them (a135864, or PREVIOUS).
-# Then copies in both directions with a worker of the release 7f8de1ea (or RELEASED).
+# Then copies in both directions with a worker of the release 7f8de1ea (or RELEASED), and with one of 0.3.
 . "$(dirname "$0")/lib.sh"
 only_slow "transfers beside an old node"
 PREVIOUS=${PREVIOUS:-${BUILD:-$LAB_TREE/build}/a135864/build/swarmbox}
@@ -49,7 +49,7 @@ change_to() { x "$1" systemctl stop swarmbox && put "$1" "$2" && x "$1" systemct
 write_files() { sb 1 service exec db sh -c "cd /data; for i in \$(seq 300); do echo $1 \$i >$1\$i; done
 	head -c 300000 /dev/urandom >$1"; }
 sums() { sb 1 service exec db sh -c 'cd /data; md5sum * | md5sum'; }
-has_pack() { has pack1 x "$1" find /var/lib/swarmbox/copies; }
+has_pack() { has 'pack[12]' x "$1" find /var/lib/swarmbox/copies; }
 move_to() {
 	sb 1 node update --availability active "h$1" &&
 		sb 1 node update --availability drain --wait "h$((3 - $1))" && eventually 30 is 1 running "$1"
@@ -67,4 +67,17 @@ SUMS=$(sums)
 check "the release fetches from packs" move_to 2
 check "all arrive" eventually 10 is "$SUMS" sums
 check "it has removed the packs" not has_pack 2
+
+RELEASED=${BUILD:-$LAB_TREE/build}/47c62312/build/swarmbox
+[ -x "$RELEASED" ] || check "0.3 builds" "$LAB_TREE/tests/lab/previous" 47c62312 || lab_end
+round=0
+for binary in "$SWARMBOX" "$RELEASED" "$SWARMBOX"; do
+	check "host 2 changes to $binary" change_to 2 "$binary"
+	for to in 1 2; do
+		check "  the task writes" eventually 30 write_files "round$((++round))"
+		SUMS=$(sums)
+		check "  it moves to host $to" move_to $to
+		check "  all arrive" eventually 10 is "$SUMS" sums
+	done
+done
 lab_end

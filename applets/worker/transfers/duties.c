@@ -27,6 +27,7 @@ enum {
 	CHANGE_AGAIN_MS = 2500,	/* the leader withdraws a failed duty, if it gets the report */
 	CHANGE_AGAIN_MAX_MS = 60000,
 	QUICK_DRAFT_MS = 5000,	/* during a slower one, so much has changed that another follows */
+	LONG_DRAFT_MS = 60000,
 	DRAFTS_MAX = 3,
 };
 
@@ -513,6 +514,10 @@ static void volume_job_ended(struct duties *duties, struct duty *d,
 		d->due_ms = duties->step->now_ms + TOO_SLOW_MS;
 	}
 	if (ev->err == ERR_DENIED && (d->tries < QUIET_TRIES || d->has_failed))
+		return;
+	/* A report would end the move, although its next job continues where this job broke. */
+	if (ev->err == ERR_IO && copied.is_draft && took_ms > LONG_DRAFT_MS &&
+	    ++d->failures <= DRAFTS_MAX)
 		return;
 	d->has_failed = ev->err < 0;
 	status_usage(duties->session, &(struct session_report){ .copied = &copied });

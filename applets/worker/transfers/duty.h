@@ -8,7 +8,7 @@ struct duty {
 	uint64_t job; /* 0: none runs */
 	uint64_t due_ms, started_ms;
 	unsigned tries;
-	unsigned failures; /* of a second copy, without refusals */
+	unsigned failures; /* of a second copy or a draft, without refusals */
 	int is_listed, is_over;
 	int is_change; /* restores, clears or removes a volume, without a task */
 	int has_marked; /* a job has sent the volumes, and so has marked them */
