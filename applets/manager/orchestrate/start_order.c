@@ -54,6 +54,26 @@ static int is_up_again(struct pass *turn, const struct service *service, enum aw
 	return awaited == AWAITS_COMPLETION;
 }
 
+/* Returns 1 if the service has containers, and only a user would start any of them. */
+static int has_only_resting_tasks(const struct state *s, const struct service *service)
+{
+	struct state_tasks it;
+	int has_any = 0;
+
+	for (const struct task *t = state_service_tasks(s, service->meta.id, &it); t;
+	     t = state_tasks_next(&it)) {
+		const struct task_run *run = t->status.run;
+
+		if (!task_is_active(t))
+			continue;
+		if (!run || in_place_is_pending(t) ||
+		    (run->activity != ACTIVITY_STOPPED && run->activity != ACTIVITY_ENDED))
+			return 0;
+		has_any = 1;
+	}
+	return has_any;
+}
+
 /* Returns 1 if a task of the service's newest spec has come so far. */
 static int has_started(struct pass *turn, const struct service *service, enum awaited awaited)
 {
@@ -86,6 +106,7 @@ static const char *find_missing(struct pass *turn, const struct service *service
 			strings_have(&service->start_only, name) ? AWAITS_START : AWAITS_HEALTH;
 
 		if (!other || is_switched_off(other) ||
+		    (is_again && has_only_resting_tasks(turn->state, other)) ||
 		    (is_again ? is_up_again : has_started)(turn, other, awaited))
 			continue;
 		*id = other->meta.id;

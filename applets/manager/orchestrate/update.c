@@ -70,13 +70,19 @@ static int is_success(const struct service_pass *sc, const struct slot *slot, co
 	return task_has_succeeded(t) && !(may_serve && replaces_running_task(sc, slot));
 }
 
-/* Returns 1 if the task has ended by itself, or would have if it did not restart in place. */
+/* Returns 1 if the task has ended by itself, or would have if it did not restart in place. Before
+ * its first health, a program may need some starts: its peers may be starting, too. */
 static int has_broken_down(const struct task *t)
 {
 	const struct task_run *run = t->status.run;
 
-	return task_ended_by_itself(t) ||
-	       (run && (run->restarts || run->health == CHECKUP_UNHEALTHY));
+	if (task_ended_by_itself(t) || (run && run->health == CHECKUP_UNHEALTHY))
+		return 1;
+	if (!run || !run->restarts)
+		return 0;
+	if (!t->running_at)
+		return run->restarts >= CRASH_LOOP_RESTARTS;
+	return run->health != CHECKUP_HEALTHY || run->ended_at >= t->running_at;
 }
 
 /* Returns 1 if the task broke down before it ran, soon afterwards, or again and again. */

@@ -51,3 +51,18 @@ def _(facts, unchanged):
             service = replica.split("-")[0]
             facts.update({k: v for k, v in unchanged.items() if k[0] == replica or v == service})
             facts[replica, "container"] = "restarted"
+
+
+@difference("a service that compose has stopped stays stopped", "restart-engine|reboot")
+def _(facts, unchanged):
+    if unchanged.get(("web-1", "state")) == "exited 0":  # only a stop gives that with `always`
+        for key in [k for k, v in facts.items() if k[0] == "web-1" or v == "web"]:
+            del facts[key]
+        facts.update({k: v for k, v in unchanged.items() if k[0] == "web-1"})
+
+
+# Only the scene with `write` has this step. Other nodes need the new copy.
+@difference("up replaces a container whose read-only bind has changed", ".* up -d --no-deps web")
+def _(facts, unchanged):
+    facts["web-1", "container"] = "new"
+    facts["web-1", "/root"] = "empty"

@@ -31,7 +31,7 @@ SCENES = [
     "compose up --no-start",
     "add extra; compose up -d; drop extra; compose up -d; compose up -d --remove-orphans",
     "add slow; compose up -d slow; drop slow; compose up -d --remove-orphans",
-    "write second",
+    "write second; compose up -d --no-deps web",
     "compose down; compose up -d web",
     "compose down {web,worker,plain}",
     "compose down db",
@@ -53,6 +53,8 @@ SCENES = [
     "fail-check plain-1; pass-check plain-1",
     "restart-engine",
     "reboot",
+    "compose stop web; {restart-engine,reboot}",
+    "docker-kill {db,web,worker}-1; {restart-engine,reboot}",
 ]
 
 # A walk takes these in any order, in whatever state the project is.

@@ -244,7 +244,7 @@ static void put_run(struct world *w, struct txn *txn, const struct task *t)
 	if (slice_is(image, "ill"))
 		run.health = CHECKUP_UNHEALTHY;
 	else if (slice_is(image, "crash"))
-		run.restarts++;
+		run.restarts += 3;	/* one report of a crash loop */
 	else if (run.activity == ACTIVITY_UP)
 		state = TASK_RUNNING;
 	put_state(w, txn, &changed, state);

@@ -45,6 +45,7 @@ static void report_run(struct world *w, uint32_t task, struct task_run run)
 	t.status.run = &run;
 	t.status.state = TASK_RUNNING;
 	t.status.timestamp = w->now_ns;
+	t.running_at = t.running_at ? t.running_at : w->now_ns;
 	world_put(w, OBJECT_TASK, &t);
 }
 
@@ -184,6 +185,17 @@ TEST(a_paused_update_completes_when_its_slow_container_gets_healthy)
 	world_free(w);
 }
 
+TEST(restarts_before_the_first_health_do_not_keep_an_update_paused)
+{
+	struct world *w = keeping_world(KEPT(1, "a", "", ""));
+
+	CHECK_INT(update_web(w, KEPT(1, "ill", "", "")), UPDATE_PAUSED);
+	report_run(w, 2,
+		   (struct task_run){ .health = CHECKUP_HEALTHY, .restarts = 4, .ended_at = 1 });
+	CHECK_INT(world_service(w, "web")->update_status->state, UPDATE_COMPLETED);
+	world_free(w);
+}
+
 TEST(a_service_that_restarts_in_place_loses_its_highest_slots)
 {
 	struct world *w = keeping_world(KEPT(1, "a", "", ""));
@@ -194,6 +206,18 @@ TEST(a_service_that_restarts_in_place_loses_its_highest_slots)
 	world_scale(w, "web", 3);
 	world_scale(w, "web", 2);
 	CHECK_STR(kept_tasks(w), "t1 up t2 up ");
+	world_free(w);
+}
+
+TEST(a_held_container_does_not_wait_for_one_that_was_stopped_by_hand)
+{
+	struct world *w = keeping_world(KEPT(1, "a", "", ""));
+
+	world_create(w, "db", KEPT(1, "a", "", ""), NULL);
+	world_order(w, "web", "db");
+	report_run(w, 2, (struct task_run){ .activity = ACTIVITY_STOPPED });
+	report_run(w, 1, (struct task_run){ .activity = ACTIVITY_HELD });
+	CHECK_STR(kept_tasks(w), "t1 up t2 stopped ");
 	world_free(w);
 }
 
