@@ -181,6 +181,9 @@ static void show_kept_task(struct arena *a, const struct service *s, struct task
 {
 	const struct task_run *run = t->status.run;
 
+	/* A stopped task needs no node yet. */
+	if (in_place_is_stopped(t) && t->status.state == TASK_PENDING && t->status.err)
+		t->status.state = TASK_RUNNING;
 	if (!run || task_is_dead(t) || !task_is_active(t))
 		return;
 	if (run->activity == ACTIVITY_STOPPED || in_place_is_stopped(t)) {

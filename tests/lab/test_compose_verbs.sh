@@ -120,5 +120,6 @@ check "  and down" c down -t 0 deaf
 check "down" c --profile y down -v --remove-orphans
 check "  stops the dependency last" is "-app -db" order
 check "  and leaves nothing" is "" ids
+check "create needs no free node" eval 'sb 1 node update --availability drain h1 && c create web'
 cd / || exit 1
 lab_end

@@ -32,7 +32,8 @@ int drain_must_wait(struct task_drain *drain, struct worker_task *t)
 	    !at->networks_attachments.count)
 		return 0;
 	if (t->kept.halt && !task_must_stop(t) &&
-	    !(kept_find_wish(t) && data_plane_has_open_task(drain->plane, at->service_id)))
+	    !(kept_find_wish(t) &&
+	      data_plane_has_other_open(drain->plane, at->service_id, at->meta.id)))
 		return 0;
 	if (!t->stop_ms) {
 		t->stop_ms = drain->step->now_ms + DRAIN_MS;

@@ -34,6 +34,7 @@ static int may_start_again(const struct lifecycle *life, const struct worker_tas
 static void note_wish_done(struct lifecycle *life, struct worker_task *t)
 {
 	t->kept.run.fulfilled = t->spec->wish->serial;
+	life->tasks->is_awaited = 1;
 	if (t->kept.hook_wish != t->kept.run.fulfilled)
 		t->kept.hook_error.text[0] = '\0';
 	t->timestamp = life->step->wall_ns;
@@ -179,6 +180,7 @@ int restarts_keep(struct lifecycle *life, struct worker_task *t, const struct co
 		if (k->is_in_place && k->end == END_OWN && c->exit_code &&
 		    k->run.activity != ACTIVITY_STOPPED)
 			errmsg_set(&t->err, 0, "%s", ends_describe(life, c));
+		life->tasks->is_awaited |= settings_of_kept(t).is_one_off;
 		kept_report(life->tasks, t);
 	}
 	k->halt = END_NONE;

@@ -271,6 +271,19 @@ static void add_record_use(struct data_plane *d, struct plane_record *r,
 	count_member(d, m, 1);
 }
 
+static void note_open_task(struct plane_record *r, const struct netmap_task *t)
+{
+	struct slice id = slice_of(t->id);
+
+	if (t->closed)
+		return;
+	if (!r->has_open_task && id.len == ID_LEN)
+		memcpy(r->only_open, id.data, ID_LEN);
+	else if (!slice_is(id, r->only_open))
+		r->only_open[0] = '\0';
+	r->has_open_task = 1;
+}
+
 static void set_members(struct data_plane *d, struct plane_record *r, const struct netmap *map)
 {
 	struct member *old = r->members;
@@ -290,7 +303,7 @@ static void set_members(struct data_plane *d, struct plane_record *r, const stru
 		for (uint32_t k = 0; k < from->service_count; k++)
 			for (uint32_t n = 0; n < from->services[k].task_count; n++) {
 				add_record_use(d, r, network, from->services[k].tasks[n].node);
-				r->has_open_task |= !from->services[k].tasks[n].closed;
+				note_open_task(r, &from->services[k].tasks[n]);
 			}
 	}
 	/* The next run removes a network that has lost its last member. */
@@ -451,6 +464,14 @@ int data_plane_has_open_task(const struct data_plane *d, const char *service_id)
 	const struct plane_record *r = map_get(&d->records, slice_of(service_id));
 
 	return r && r->has_open_task;
+}
+
+int data_plane_has_other_open(const struct data_plane *d, const char *service_id,
+			      const char *task_id)
+{
+	const struct plane_record *r = map_get(&d->records, slice_of(service_id));
+
+	return r && r->has_open_task && strcmp(r->only_open, task_id) != 0;
 }
 
 void data_plane_leave(struct data_plane *d)

@@ -3,6 +3,7 @@
 #define SB_APPLETS_WORKER_NETWORK_PRIVATE_H
 #include <stdio.h>
 #include "applets/worker/network/data_plane.h"
+#include "base/id.h"
 #include "docker/bridge.h"
 #include "net/nft.h"
 
@@ -56,6 +57,7 @@ struct plane_record {
 	size_t bytes;
 	char *names;			/* see known_names.h */
 	int has_ports, has_open_task, is_traefik, is_unprobed;
+	char only_open[ID_LEN + 1];	/* that task's id; "": there are several */
 	struct wanted_group entries, rules;
 	struct member *members;
 	uint32_t member_count;

@@ -165,11 +165,12 @@ void status_flush(struct status_reports *status)
 		wait = status->sent_ms && status->step->now_ms < status->sent_ms + REPORT_QUIET_MS;
 	if (!status->session->is_up || (!status->tasks->dirty && !status->session->news))
 		status->report_ms = 0;
-	else if (wait && status->tasks->dirty < REPORT_BATCH)
+	else if (wait && status->tasks->dirty < REPORT_BATCH && !status->tasks->is_awaited)
 		status->report_ms =
 			status->report_ms ? status->report_ms : status->sent_ms + REPORT_DELAY_MS;
 	else
 		status_all(status);
+	status->tasks->is_awaited = 0;
 	report_load(status);
 	report_left(status);
 }

@@ -127,6 +127,7 @@ struct worker_tasks {
 	struct map all; /* id -> struct worker_task */
 	struct run_queue quick_run, slow_run;
 	unsigned dirty; /* how many statuses must be sent */
+	int is_awaited; /* a user's command waits for one of them: it is not delayed */
 };
 
 /* ---- task.c: the table and the queues ---- */
