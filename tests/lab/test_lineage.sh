@@ -76,9 +76,7 @@ check "  ends the wait" eventually 30 holds found h2 monday
 
 check "a container that restarts in place" create kept --container-label swarmbox.restart=in-place \
 	--mount "source=bound,target=/data,volume-opt=type=none,volume-opt=o=bind,volume-opt=device=$DEVICE"
-check "  finds the mark set back with its host" eventually 30 waits kept "an older state"
-check "  which the operator accepts" sb 1 volume forget bound --keep h2
-check "  so it runs" eventually 30 holds kept h2 monday
+check "  has its row" eventually 30 holds kept h2 monday
 KEPT=$(d 2 ps -q -f name=kept)
 sb_kill 1
 mv "$DEVICE" "$DEVICE.disk" && mkdir "$DEVICE"

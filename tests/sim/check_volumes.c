@@ -36,9 +36,12 @@ struct line {
 	int was_released; /* no service has used it at some time since the last start */
 	int has_vanished; /* the volume with `newest` was removed since the last start */
 	int is_set_back; /* likewise, it has returned to an earlier state */
+	const struct host *lost_on; /* where and when either has happened */
+	uint64_t lost_us;
 	uint64_t proof_us; /* the managers know of a start or a copy of `newest` from then */
 	uint64_t commanded_us; /* when the operator last gave a command for it; 0: never */
 	struct excuse excuse;
+	const struct host *failed_from; /* the home that had sent the copy of the last failover */
 	const struct write *failed_over; /* the copy that the managers chose before their restore */
 	int is_restored; /* restored managers have neither found `newest` nor started a task */
 };
@@ -268,6 +271,10 @@ static void note_loss(struct sim *sim, struct line *line, const struct volume *o
 	}
 	sim->marks[marks[cause]]++;
 	line->excuse.is_chosen |= !has_copy;
+	/* The home's last capture may not have reached the peer. */
+	if (has_copy && v->arrival && volume_home(old) &&
+	    v->arrival->generation == volume_home(old)->generation)
+		line->failed_from = check_volumes_host(sim, v->arrival->from);
 	grant_excuse(sim, line, 1, has_copy ? least_content(sim, line, old, v) : NULL);
 }
 
@@ -584,7 +591,8 @@ static const struct host *find_better_copy(const struct sim *sim, const struct l
 	if (line->excuse.is_chosen || (volume->last && volume->last == line->failed_over))
 		return NULL;
 	for (const struct host *host = sim->hosts; host < sim->hosts + HOSTS; host++) {
-		if (host->exited || !state_node(&sim->checks.shadow, host->node_id))
+		if (host->exited || host == line->failed_from ||
+		    !state_node(&sim->checks.shadow, host->node_id))
 			continue;
 		for (struct map_entry *e = map_first(&host->copies); e; e = map_next(e)) {
 			const struct content *copied = contents_in_copy(e->value, line->name);
@@ -654,6 +662,7 @@ void check_volumes_start(struct host *host, const struct container *c, const str
 		line->excuse = (struct excuse){ 0 };
 	line->is_known = 1;
 	line->newest = volume->last;
+	line->failed_from = NULL;
 	line->has_vanished = line->is_set_back = line->was_released = line->is_restored = 0;
 	if (placed && placed->at_us > line->proof_us)
 		line->proof_us = placed->at_us;
@@ -673,22 +682,32 @@ void check_volumes_imported(struct host *host, const struct content *volume)
 	line_of_name(host->sim, volume->name)->imported = volume->last;
 }
 
-void check_volumes_replaced(struct host *host, const struct content *old, uint64_t from_us)
+void check_volumes_replaced(struct host *host, const struct content *old)
 {
 	struct line *line = line_of_name(host->sim, old->name);
 	const struct content *now = contents_find(host, old->name);
 
-	line->has_vanished |= line->is_set_back && !now;
+	line->has_vanished |=
+		!now && (line->is_set_back || (line->imported && old->last == line->imported));
 	if (!line->is_known || !contents_include(old->last, line->newest) || has_newest(host, line))
 		return;
-	/* Nothing outside that disk can know of the writes since the last start or copy. */
-	if (now && from_us >= line->proof_us && contents_include(line->newest, now->last))
-		line->newest = now->last;
 	line->is_set_back = 1;
+	line->lost_on = host;
+	line->lost_us = host->sim->now_us;
 	line->has_vanished |= !now || !now->mark;
 	/* As before a restore: the managers cannot learn that this data has existed. */
 	if (host->is_unheard && !line->excuse.from)
 		grant_excuse(host->sim, line, 0, NULL);
+}
+
+/* Nothing outside a disk can know of its writes since the last start or copy. */
+void check_volumes_mounted(struct host *host, const struct content *volume, uint64_t from_us)
+{
+	struct line *line = line_of_name(host->sim, volume->name);
+
+	if (line->is_set_back && line->lost_on == host && from_us >= line->proof_us &&
+	    from_us <= line->lost_us && contents_include(line->newest, volume->last))
+		line->newest = volume->last;
 }
 
 void check_volumes_stored(struct host *host, const struct content_copy *old,

@@ -24,8 +24,10 @@ void check_volumes_start(struct host *host, const struct container *c,
 			 const struct content *volume);
 void check_volumes_written(struct host *host, const struct content *volume);
 void check_volumes_imported(struct host *host, const struct content *volume);
-/* The volume is gone, or has the state that it had at from_us. */
-void check_volumes_replaced(struct host *host, const struct content *old, uint64_t from_us);
+/* The volume is gone, or has other content. */
+void check_volumes_replaced(struct host *host, const struct content *old);
+/* After that: it has the state that it had at from_us. */
+void check_volumes_mounted(struct host *host, const struct content *volume, uint64_t from_us);
 /* A peer is about to store a copy. old may be NULL. */
 void check_volumes_stored(struct host *host, const struct content_copy *old,
 			  const struct content_copy *copy);

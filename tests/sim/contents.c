@@ -90,7 +90,7 @@ void contents_remove(struct host *host, const char *name)
 
 	if (!volume)
 		return;
-	check_volumes_replaced(host, volume, 0);
+	check_volumes_replaced(host, volume);
 	engine_volume_event(host, name, "destroy");
 }
 

@@ -45,7 +45,9 @@ static void mount_data_image(struct host *host, const struct data_image *image)
 		map_set(&host->volumes, slice_of(volume->name), volume);
 	}
 	for (struct map_entry *e = map_first(&old); e; e = map_next(e))
-		check_volumes_replaced(host, e->value, image->at_us);
+		check_volumes_replaced(host, e->value);
+	for (size_t i = 0; i < image->volume_count; i++)
+		check_volumes_mounted(host, &image->volumes[i], image->at_us);
 	map_done(&old);
 }
 

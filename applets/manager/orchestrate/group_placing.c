@@ -303,7 +303,7 @@ static struct group_choice join_other_task(const struct joining *j)
 					      arena_printf(a, "its group moves away from %s", host),
 					      CAUSE_GROUP_MOVES, NULL };
 	home = placing_find(all, data_node);
-	if (is_elsewhere && (!home || home->filter != FILTER_NONE))
+	if ((j->is_apart && !is_clear) || (is_elsewhere && (!home || home->filter != FILTER_NONE)))
 		return (struct group_choice){ 1, where, 0, NULL }; /* pinning.c says why it waits */
 	if (j->is_apart)
 		where = "the tasks that it shares with are on several nodes, and cannot move";

@@ -144,18 +144,37 @@ const struct task *bound_writer(const struct state *s, const char *volume_id, co
 	return t;
 }
 
-/* Returns 1 if the holder may have the newest data. */
-static int is_contender(const struct volume_holder *h, const struct volume_holder *home)
+/* Returns 1 if the home has no data as far as the swarm knows. A node of level 1 reports none. */
+static int is_home_empty(const struct state *s, const struct volume *v)
 {
-	return h == home || volume_is_rival(h) ||
-	       (!home && h->standing == HOLDER_OWN && !h->is_empty && !h->is_shared);
+	const struct volume_holder *home = volume_home(v);
+	const struct node *n = state_node(s, home->node_id);
+
+	if (v->arrival || volume_is_missing(home))
+		return 0;
+	if (home->is_seen)
+		return home->is_empty;
+	return v->is_released || (n && node_level(n) >= VOLUMES_LEVEL);
+}
+
+/* Returns 1 if there is no home, or if the home has never had data. */
+static int is_unwritten(const struct state *s, const struct volume *v)
+{
+	return !volume_home(v) || (!volume_home(v)->generation && is_home_empty(s, v));
+}
+
+/* Returns 1 if the holder may have the newest data. */
+static int is_contender(const struct state *s, const struct volume *v,
+			const struct volume_holder *h)
+{
+	return h->standing == HOLDER_HOME || volume_is_rival(h) ||
+	       (h->standing == HOLDER_OWN && !h->is_empty && !h->is_shared && is_unwritten(s, v));
 }
 
 int bound_is_awaited(struct arena *a, const struct state *s, const struct volume *v,
 		     const struct volume_holder *h)
 {
-	return is_contender(h, volume_home(v)) &&
-	       bound_next(a, s, v->meta.id, &(struct bound_tasks){ 0 });
+	return is_contender(s, v, h) && bound_next(a, s, v->meta.id, &(struct bound_tasks){ 0 });
 }
 
 const char *bound_ways_out(struct arena *a, const struct state *s, const struct volume *v,
@@ -218,19 +237,6 @@ static int is_used_on_each_node(const struct state *s, const struct volume *v)
 	return t != NULL;
 }
 
-/* Returns 1 if the home has no data as far as the swarm knows. A node of level 1 reports none. */
-static int is_home_empty(const struct state *s, const struct volume *v)
-{
-	const struct volume_holder *home = volume_home(v);
-	const struct node *n = state_node(s, home->node_id);
-
-	if (v->arrival || volume_is_missing(home))
-		return 0;
-	if (home->is_seen)
-		return home->is_empty;
-	return v->is_released || (n && node_level(n) >= VOLUMES_LEVEL);
-}
-
 /* Returns 1 if t's service has run on the holder's data, or another user could not move there. */
 static int is_its_own_data(const struct state *s, const struct volume *v, const struct task *t,
 			   const struct volume_holder *h)
@@ -261,14 +267,16 @@ const struct volume_holder *bound_target(const struct state *s, const struct vol
 					 const struct task *t, int *is_open)
 {
 	const struct volume_holder *home = volume_home(v), *any = NULL, *fitting = NULL;
-	uint32_t count = 0, fit = 0;
+	uint32_t count = 0, fit = 0, rivals = 0;
 
 	for (uint32_t i = 0; v && i < v->holders.count; i++) {
 		const struct volume_holder *h = LIST_AT(&v->holders, struct volume_holder, i);
 
-		if (!is_contender(h, home))
+		if (!is_contender(s, v, h))
 			continue;
-		any = h;
+		if (!any || h->generation >= any->generation)
+			any = h;
+		rivals += volume_is_rival(h) != 0;
 		count++;
 		if (may_run_at(s, t, h)) {
 			if (!fitting || !bound_is_open(state_node(s, fitting->node_id)))
@@ -277,7 +285,13 @@ const struct volume_holder *bound_target(const struct state *s, const struct vol
 		}
 	}
 	*is_open = 0;
-	if (count <= 1 || bound_minds_no_data(s, t) || (t && !home && is_used_on_each_node(s, v)))
+	if (!home && fitting && any->standing == HOLDER_UNSORTED &&
+	    fitting->generation < any->generation) { /* a task has run on that since */
+		fitting = NULL;
+		fit = 0;
+	}
+	if (count <= 1 || bound_minds_no_data(s, t) ||
+	    (t && !(home && rivals) && is_used_on_each_node(s, v)))
 		return home ? home : fitting ? fitting : any;
 	if (fit == 1 && is_chosen_by_constraints(s, v, t, fitting))
 		return fitting;
@@ -299,7 +313,7 @@ const char *bound_question(struct arena *a, const struct state *s, const struct 
 		const struct volume_holder *h = LIST_AT(&v->holders, struct volume_holder, i);
 		const char *host = named == NAMED_MAX ? "others" : bound_host(s, h);
 
-		if (!is_contender(h, volume_home(v)))
+		if (!is_contender(s, v, h))
 			continue;
 		if (h == volume_home(v) && named < NAMED_MAX)
 			host = arena_printf(a, "%s (last used)", host);
@@ -364,7 +378,7 @@ int bound_is_at_home(struct arena *a, const struct state *s, const struct task *
 		const struct volume *v = state_volume(s, LIST_AT(&all, struct mounted, i)->name);
 		const struct volume_holder *h = volume_holder(v, t->node_id);
 
-		if (h && (volume_home(v) ? h == volume_home(v) : is_contender(h, NULL)))
+		if (h && (volume_home(v) ? h == volume_home(v) : is_contender(s, v, h)))
 			return 1;
 	}
 	return 0;

@@ -107,7 +107,9 @@ static void take_as_copy(struct pass *turn, struct volume *v, const struct volum
 				      .step = find->step,
 				      .peer = find->node_id,
 				      .copied_at = find->copied_at,
-				      .lost_at = v->copy ? v->copy->lost_at : find->copied_at };
+				      .lost_at = v->copy ? v->copy->lost_at : 0 };
+	if (strcmp(volume_home(v)->node_id, find->node_id) == 0)
+		copy->lost_at = find->copied_at; /* no known host has had the data since */
 	v->copy = copy;
 	v->folder = find->folder;
 	v->set = find->volumes;

@@ -121,7 +121,9 @@ static int is_counted_on(struct pass *turn, const struct volume *v, const struct
 {
 	return h->standing == HOLDER_HOME ||
 	       (v->arrival && slice_is(slice_of(v->arrival->from), h->node_id)) ||
-	       (!volume_home(v) && bound_is_awaited(turn->arena, turn->state, v, h));
+	       (!volume_home(v) &&
+		((h->standing == HOLDER_UNSORTED && h->generation && !v->is_released) ||
+		 bound_is_awaited(turn->arena, turn->state, v, h)));
 }
 
 static void take_holding(const struct volume *v, struct volume_holder *h,
@@ -175,6 +177,7 @@ static int judge_holding(struct pass *turn, const struct volume *v, struct volum
 				 found.identity == h->identity ? MISSING_OLDER :
 								 MISSING_OTHER;
 		h->is_seen = in != NULL;
+		h->is_empty &= !h->err;
 		return 1;
 	}
 	if (counts || !descends || volume_is_missing(h))
