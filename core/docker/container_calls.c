@@ -39,6 +39,11 @@ struct docker_request container_remove_request(struct arena *a, const char *cont
 			      container);
 }
 
+struct docker_request container_release_request(struct arena *a, const char *container)
+{
+	return docker_request(a, "DELETE", REMOVE_TIMEOUT_MS, "/containers/%s?force=1", container);
+}
+
 struct docker_request container_inspect_request(struct arena *a, const char *name_or_id)
 {
 	return docker_request(a, "GET", INSPECT_TIMEOUT_MS, "/containers/%s/json",

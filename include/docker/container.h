@@ -71,6 +71,8 @@ struct docker_request container_stop_request(struct arena *a, const char *contai
 					     int64_t grace_ns);
 /* Removes the container and its anonymous volumes. */
 struct docker_request container_remove_request(struct arena *a, const char *container);
+/* The same, but the volumes stay. */
+struct docker_request container_release_request(struct arena *a, const char *container);
 struct docker_request container_inspect_request(struct arena *a, const char *name_or_id);
 /* The same by Podman's own route, whose answer also has is_stopped_by_user. */
 struct docker_request container_podman_inspect_request(struct arena *a, const char *container);

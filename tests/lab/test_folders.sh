@@ -69,7 +69,8 @@ check "  without deleting it" is folder x 1 cat "$DATA/rows"
 
 "$LAB" crash 3 && "$LAB" boot 3 && x 3 mv "$TOP" "$TOP.disk"
 check "the host boots without the folder's disk" sb 3 worker --foreground=false
-check "  so the task waits" eventually 40 has "shop_db.1 waits: .*$DATA" sb 2 health
+check "  so the task waits" eventually 40 has "critical +volume $DATA: h3 no longer has" sb 2 health
+check "  and creates no empty folder" always 3 not x 3 test -e "$DATA"
 x 3 rm -rf "$TOP" && x 3 mv "$TOP.disk" "$TOP"
 kept h3
 
@@ -97,6 +98,7 @@ check "a stack with an anonymous volume gets a warning" has "new task of old_web
 check "  and a row" eventually 30 add_row old_web volume
 check "up takes it over" at 2 compose -p old up -d
 check "  with the row" eventually 30 is volume rows old_web
+check "the next up replaces the stack's network" has "has new settings" at 2 compose -p old up -d
 x 2 touch "$TOP/2/shop/data/rows"
 check "down" at 2 compose -p old down
 x 2 rm -r "$TOP/2/shop/data"

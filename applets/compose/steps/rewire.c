@@ -4,6 +4,7 @@
 #include "applets/compose/steps/steps.h"
 #include "applets/spec/ports.h"
 #include "model/session.h"
+#include "model/settings.h"
 
 enum { PORT_REPORT_MS = SESSION_LOAD_MS + 3000, PORT_POLL_MS = 250 };
 
@@ -21,6 +22,10 @@ static int add_network_users(const struct project *p, const char *id, struct lis
 		if (!n)
 			continue;
 		if (!m || !m->is_chosen || !m->stored)
+			return 0;
+		/* Until this deploy, only the tasks of a stack tell where its data is. */
+		if (!labels_get(&m->stored->spec.labels, PROJECT_HASH_LABEL) &&
+		    settings_of_service(m->spec).origin)
 			return 0;
 		project_add_service(p, users, m->stored);
 	}

@@ -733,7 +733,9 @@ static void dead_go(struct lifecycle *life, struct worker_task *t)
 
 static void remove_go(struct lifecycle *life, struct worker_task *t)
 {
-	ask_for_task(life, t, container_remove_request(life->step->arena, t->container));
+	ask_for_task(life, t, writers_has_heir(life->tasks, t) ?
+		     container_release_request(life->step->arena, t->container) :
+		     container_remove_request(life->step->arena, t->container));
 }
 
 static void remove_reply(struct lifecycle *life, struct worker_task *t,

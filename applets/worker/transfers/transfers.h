@@ -82,6 +82,8 @@ int duties_is_fetching(const struct duties *duties);
 struct strings writers_volumes(struct worker_tasks *tasks, const struct task *t);
 /* Returns 1 if the task mounts one of these volumes. */
 int writers_mounts(struct worker_tasks *tasks, const struct task *t, const struct strings *names);
+/* Returns 1 if another task of its service may have taken over the task's anonymous volume. */
+int writers_has_heir(struct worker_tasks *tasks, const struct worker_task *t);
 /* Returns 1 if a container of another task is in the way of a job with the duty's volumes. */
 int writers_block(struct worker_tasks *tasks, const struct transfer *x);
 /* Sets the containers that a copy must freeze, with `first` in front. */

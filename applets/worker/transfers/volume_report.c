@@ -306,7 +306,7 @@ static void list_ended(struct volume_report *volumes, const struct event_transfe
 						 get_mark(&volumes->expected, v->name));
 		if (!volumes->wants_options)
 			volume_strip_holding(v);
-		if (v->is_empty)
+		if (v->is_empty || kept_path(v->name)) /* no event tells of a folder */
 			list_again_by(volumes, volumes->step->now_ms + EMPTY_AGAIN_MS);
 	}
 	for (uint32_t i = 0; i < found.copies.count && !volumes->wants_options; i++)

@@ -53,6 +53,24 @@ int writers_mounts(struct worker_tasks *tasks, const struct task *t, const struc
 	return 0;
 }
 
+int writers_has_heir(struct worker_tasks *tasks, const struct worker_task *t)
+{
+	for (struct map_entry *e = map_first(&tasks->all); e; e = map_next(e)) {
+		const struct task *other = ((const struct worker_task *)e->value)->spec;
+
+		if (!other || (t->spec && (other->slot != t->spec->slot ||
+					   strcmp(other->service_id, t->spec->service_id) != 0)))
+			continue;
+		const struct strings names = writers_volumes(tasks, other);
+
+		for (uint32_t i = 0; i < names.count; i++) {
+			if (volume_name_is_anonymous(names.items[i]))
+				return 1;
+		}
+	}
+	return 0;
+}
+
 static int has_living_container(const struct worker_task *t)
 {
 	return t->container[0] && (t->phase != PHASE_DEAD || t->running) &&

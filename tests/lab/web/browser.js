@@ -64,7 +64,7 @@ const parts = {
 			["nodes", "3 nodes", "Nodes"], ["node", "Load in the last", "h1"], ["stacks", "network shop_back", "Stacks"],
 			["networks", "10.0.0.0/24", "Networks"], ["network", "shop_db", "shop_back"], ["secrets", "shop_password", "Secrets"],
 			["config", "listen 80;", "Configs", "shop_site"], ["events", "joined the swarm", "Events"],
-			["routes", "shop.example.org", "Routes"], ["volumes", /^\d+ KB$/, "Volumes"], ["database", "shop_data", "shop_db"],
+			["routes", "shop.example.org", "Routes"], ["volumes", /^[\d.]+ kB$/, "Volumes"], ["database", "shop_data", "shop_db"],
 			["service", "shop_web.4@h", "Services", "shop_web"]]) {
 			await go(...links);
 			await see(text);

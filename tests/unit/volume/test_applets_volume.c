@@ -294,8 +294,9 @@ TEST(a_drain_ends_when_a_move_keeps_failing)
 TEST(removing_a_home_says_what_waits)
 {
 	static const char list[] = "[{" OF_DB "'Holders':[" HOME_GONE "]}]";
-	const struct fake_answer *answers =
-		ANSWERS(ALWAYS("DELETE /nodes/", ""), ALWAYS("GET /swarm/volumes", list));
+	const struct fake_answer *answers = ANSWERS(
+		ALWAYS("GET /nodes/h9", "{'ID':'n9'}"), ALWAYS("GET /nodes/h3", "{'ID':'n3'}"),
+		ALWAYS("DELETE /nodes/", ""), ALWAYS("GET /swarm/volumes", list));
 
 	run_fake(node_commands, "rm h9", answers);
 	expect_end(0, "h9\n",
