@@ -122,7 +122,9 @@ static void sync_parent(const char *place)
 
 struct volume_mark marks_load(const char *path)
 {
-	int fd = open(path, O_RDONLY);
+	/* All starts wait for the list, so one odd file must not block it. */
+	int is_list = job_state.order.what->action == TRANSFER_LIST;
+	int fd = open(path, is_list ? O_RDONLY | O_NONBLOCK : O_RDONLY);
 	char bytes[2 * NUMBER_BYTES] = "";
 
 	if (fd >= 0) {

@@ -576,7 +576,8 @@ static int lift_constraint(struct sim *sim)
 		const struct service *s = find_keeper(sim, keeper);
 		const struct placement *p = s ? s->spec.task_template.placement : NULL;
 
-		if (p && p->constraints.count && (is_stuck || !check_service(sim, s, why))) {
+		if ((p && p->constraints.count && (is_stuck || !check_service(sim, s, why))) ||
+		    (is_stuck && s && keeper != SLOTS && *s->spec.mode.replicated->replicas > 1)) {
 			deploy_keeper(sim, keeper, "");
 			return 1;
 		}

@@ -32,7 +32,7 @@ struct job_process {
 	struct loop_child child;	/* first */
 	uint64_t id;
 	int result_fd;
-	int has_result;			/* its output is a result, in a file in memory */
+	int has_result;			/* its output is for the worker, not for the log */
 	char frozen_link[JOB_PATH_MAX];
 	char archive[sizeof(ARCHIVE_FOLDER) + ID_LEN];	/* the folder of its archive, or "" */
 };
@@ -157,9 +157,7 @@ void jobs_transfer(struct jobs *j, const struct effect_transfer *x)
 		fd = connect_archive(j, x->id);
 	else if (has_archive)
 		claim_archive(j, x->what->slot);
-	p = fork_job(j, x->id, fd,
-		     x->what->action == TRANSFER_LIST ||
-			     (x->what->action == TRANSFER_FETCH && x->what->slot));
+	p = fork_job(j, x->id, fd, x->what->action == TRANSFER_LIST);
 	if (p)
 		launch_job(&(struct launch){ .order = x,
 					     .folder = j->copies_dir,
@@ -174,6 +172,8 @@ void jobs_transfer(struct jobs *j, const struct effect_transfer *x)
 	if (x->what->is_move)
 		sweep_soon(j);
 	started = map_get(&j->running, map_id_key(&x->id));
+	if (started && x->what->action == TRANSFER_FETCH && x->what->slot)
+		started->has_result = 1;	/* a step, for which the pipe has room */
 	if (started && has_archive) {
 		snprintf(started->archive, sizeof(started->archive), "%s", x->what->slot);
 		sweep_soon(j);

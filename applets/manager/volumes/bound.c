@@ -160,7 +160,16 @@ static int is_home_empty(const struct state *s, const struct volume *v)
 /* Returns 1 if there is no home, or if the home has never had data. */
 static int is_unwritten(const struct state *s, const struct volume *v)
 {
-	return !volume_home(v) || (!volume_home(v)->generation && is_home_empty(s, v));
+	const struct volume_holder *home = volume_home(v);
+	struct state_tasks it;
+
+	if (!home || !is_home_empty(s, v))
+		return !home;
+	const struct task *t = state_volume_tasks(s, v->meta.id, &it);
+
+	while (t && !(bound_has_started(t) && slice_is(slice_of(t->node_id), home->node_id)))
+		t = state_tasks_next(&it);
+	return !t; /* the node's last list may be older than a task's writes */
 }
 
 /* Returns 1 if the holder may have the newest data. */

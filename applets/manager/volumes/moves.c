@@ -162,6 +162,7 @@ static void end_arrivals(struct volume_set *g)
 		else if (copy && slice_is(slice_of(copy->peer), home_id_of(g)))
 			*copy = (struct volume_copy){ .peer = v->arrival->from };
 		if (is_import_arriving(v)) {
+			v->is_released &= !g->task_count;
 			v->loss = NULL;
 			v->import = NULL;
 		}
@@ -181,7 +182,7 @@ static void undo_arrivals(struct volume_set *g, const char *from, const struct p
 
 		if (!v->arrival || !slice_is(slice_of(v->arrival->from), from))
 			continue; /* it has joined the set since, and its data is on the target */
-		if (v->loss)
+		if (v->loss && strcmp(from, target) != 0) /* else the copy may be unpacked */
 			v->loss = v->arrival->loss;
 		edits_return_home(g->turn, v);
 		v->move = NULL;
