@@ -356,6 +356,28 @@ static int follow_docker(const struct box_options *o, char **words)
 	return follow_tls(o);
 }
 
+static int print_plugin_metadata(const char *summary)
+{
+	return printf("{\"SchemaVersion\":\"0.1.0\",\"Vendor\":\"swarmbox\",\"Version\":"
+		      "\"%s\",\"ShortDescription\":\"%s\"}\n", version_text, summary) < 0;
+}
+
+/* As docker-compose, it takes docker's options. As docker's plug-in, "compose" follows them. */
+static int run_as_compose(const struct applet *applet, int argc, char **argv)
+{
+	static char name[] = "compose";
+	struct box_options o = { NULL };
+	int at, status;
+
+	if (argc > 1 && strcmp(argv[1], "docker-cli-plugin-metadata") == 0)
+		return print_plugin_metadata(applet->summary);
+	at = read_box_options(argc, argv, true, &o);
+	if (at == argc || strcmp(argv[at], name) != 0)
+		argv[--at] = name;
+	status = follow_docker(&o, argv + at);
+	return status ? status : run_applet(applet, argc - at, argv + at);
+}
+
 /* `docker -H ADDRESS swarmbox ARG...` runs "docker-swarmbox -H ADDRESS swarmbox ARG...". */
 static int run_plugin(int argc, char **argv)
 {
@@ -363,9 +385,7 @@ static int run_plugin(int argc, char **argv)
 	int at, status;
 
 	if (argc > 1 && strcmp(argv[1], "docker-cli-plugin-metadata") == 0)
-		return printf("{\"SchemaVersion\":\"0.1.0\",\"Vendor\":\"swarmbox\",\"Version\":"
-			      "\"%s\",\"ShortDescription\":\"Manage a swarm\"}\n",
-			      version_text) < 0;
+		return print_plugin_metadata("Manage a swarm");
 	if (argc > 2 && strcmp(argv[1], "help") == 0)	/* "help swarmbox [COMMAND]" */
 		return print_help_of(argv + 3);
 	at = read_box_options(argc, argv, true, &o);
@@ -390,6 +410,8 @@ int main(int argc, char **argv)
 		return 1;
 	}
 	cli_suggest_from(applets);
+	if (applet && slice_is(name, "compose") && strstr(argv[0], "docker-compose"))
+		return run_as_compose(applet, argc, argv);
 	if (applet)
 		return run_applet(applet, argc, argv);
 	if (is_link && slice_is(name, "swarmbox"))

@@ -45,6 +45,7 @@ struct cli_request {
 	uint64_t idle_ms;
 	const char *registry_config;	/* the header X-Registry-Config, or NULL */
 	int hijacks;		/* with `piece`: a stream in both directions, see `send` below */
+	struct buf *headers;	/* gets a line "NAME:VALUE" for each of the answer's; or NULL */
 };
 
 struct cli_answer {

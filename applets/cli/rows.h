@@ -18,9 +18,9 @@ struct column {
 
 struct rows {
 	uint32_t json_columns;		/* a bit for each column whose cells are JSON values */
-	struct arena *arena;		/* private, as all further fields */
-	const struct column *columns;
+	const struct column *columns;	/* read, as the next */
 	unsigned width;
+	struct arena *arena;		/* private, as all further fields */
 	const char **cells;
 	uint32_t count, capacity;
 };

@@ -139,7 +139,7 @@ static int exchange_request(struct cli *cli, const struct cli_request *r, struct
 		.timeout_ms = r->piece ? 0 : r->timeout_ms ? r->timeout_ms : CLI_TIMEOUT_MS,
 		.piece = r->piece, .upload = r->upload, .idle_ms = r->idle_ms,
 		.context = r->context,
-		.body = &body,
+		.body = &body, .headers = r->headers,
 	};
 	int err;
 

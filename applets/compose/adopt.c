@@ -7,13 +7,15 @@
 
 #include "applets/cli/image_volumes.h"
 #include "applets/compose/groups.h"
+#include "docker/docker.h"
 #include "model/settings.h"
 
 struct member *adopt_member_of(const struct project *p, const struct json *container)
 {
 	const struct json *labels = json_get(container, "Labels");
 
-	if (slice_is(json_string(json_get(labels, "com.docker.compose.oneoff")), "True"))
+	if (json_get(labels, LABEL_TASK_ID) ||
+	    slice_is(json_string(json_get(labels, PROJECT_ONE_OFF_LABEL)), "True"))
 		return NULL;
 	for (struct member *m = p->members; m < p->members + p->count; m++)
 		if (m->is_chosen &&

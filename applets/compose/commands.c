@@ -1,4 +1,5 @@
 /* The tables of `swarmbox compose`. Options have the names and meanings of Docker's Compose. */
+#include "applets/compose/containers/containers.h"
 #include "applets/compose/verbs/verbs.h"
 
 #define ROW_OF(type, letter, name, kind, value, member, help) \
@@ -153,19 +154,61 @@ static const struct option logs_rows[] = {
 };
 
 static const struct option exec_rows[] = {
-	FLAG_OF(exec_options, 'd', "detach", detach, "Run the command in the background"),
-	ROW_OF(exec_options, 'e', "env", LIST, NULL, env, "An environment variable (NAME=value)"),
-	ROW_OF(exec_options, 0, "index", COUNT, NULL, index, "The replica, from 1"),
-	FLAG_OF(exec_options, 'i', "interactive", interactive,
+	FLAG_OF(containers_options, 'd', "detach", detach, "Run the command in the background"),
+	ROW_OF(containers_options, 'e', "env", LIST, NULL, env,
+	       "An environment variable (NAME=value)"),
+	ROW_OF(containers_options, 0, "index", COUNT, NULL, index, "The replica, from 1"),
+	FLAG_OF(containers_options, 'i', "interactive", interactive,
 		"Pass standard input on (default: true)"),
-	FLAG_OF(exec_options, 'T', "no-tty", no_tty, "Do not give the command a terminal"),
-	FLAG_OF(exec_options, 0, "no-TTY", no_tty, "The same"),
-	FLAG_OF(exec_options, 't', "tty", tty,
+	FLAG_OF(containers_options, 'T', "no-tty", no_tty, "Do not give the command a terminal"),
+	FLAG_OF(containers_options, 0, "no-TTY", no_tty, "The same"),
+	FLAG_OF(containers_options, 0, "privileged", privileged,
+		"Give the command all capabilities"),
+	FLAG_OF(containers_options, 't', "tty", tty,
 		"Give the command a terminal (default: in a terminal)"),
-	ROW_OF(exec_options, 'u', "user", STRING, NULL, user,
+	ROW_OF(containers_options, 'u', "user", STRING, NULL, user,
 	       "User name or id, with an optional :group"),
-	ROW_OF(exec_options, 'w', "workdir", STRING, NULL, working_dir,
+	ROW_OF(containers_options, 'w', "workdir", STRING, NULL, working_dir,
 	       "Working directory of the command"),
+	{ .name = NULL },
+};
+
+#define ON(...) ROW_OF(containers_options, __VA_ARGS__)
+
+static const struct option cp_rows[] = {
+	ON(0, "all", FLAG, NULL, all, "Also copy to the containers of 'run'"),
+	ON('a', "archive", FLAG, NULL, keeps_owners, "Give the files to the container's user"),
+	ON('L', "follow-link", FLAG, NULL, follows_link,
+	   "If the source is a link, copy its target"),
+	ON(0, "index", COUNT, NULL, index, "The replica (default: to all, from the first)"),
+	{ .name = NULL },
+};
+
+static const struct option events_rows[] = {
+	ON(0, "json", FLAG, NULL, json, "Print a JSON object in each line"),
+	ON(0, "since", STRING, "time", since,
+	   "Begin at a time (2026-01-02T13:23:37Z) or duration (42m)"),
+	ON(0, "until", STRING, "time", until, "End at such a time"),
+	{ .name = NULL },
+};
+
+static const struct option images_rows[] = {
+	ON(0, "format", STRING, NULL, rows.format,
+	   "Output format: table, json (an array), or a Go template"),
+	ROWS_QUIET_FLAG,
+	{ .name = NULL },
+};
+
+static const struct option kill_rows[] = {
+	ON(0, "remove-orphans", FLAG, NULL, remove_orphans,
+	   "Also kill services that the files no longer have"),
+	ON('s', "signal", STRING, "signal", signal, "The signal to send (default: SIGKILL)"),
+	{ .name = NULL },
+};
+
+static const struct option port_rows[] = {
+	ON(0, "index", COUNT, NULL, index, "The replica, from 1"),
+	ON(0, "protocol", STRING, NULL, protocol, "tcp (the default) or udp"),
 	{ .name = NULL },
 };
 
@@ -293,28 +336,43 @@ static const struct option version_rows[] = {
 #define OF_SERVICES(word, function, text) \
 	.name = #word, .summary = (text), .arguments = "[SERVICE...]", .options = word##_rows, \
 	.size = sizeof(struct word##_options), .run = (function), .args_max = -1
+#define PLAIN(word, function, text) \
+	.name = #word, .summary = (text), .size = sizeof(struct containers_options), \
+	.run = (function), .example = "web", ANY_SERVICES
 
 const struct command compose_commands[] = {
 	{ OF_SERVICES(build, build_run, "Build the images of services"), .example = "web" },
 	{ OF_SERVICES(config, config_run, "Print what the project's files say together"),
 	  .example = "--services" },
+	{ VERB(cp, containers, copy_run, "Copy files to or from a service's containers",
+	       "db:/tmp/dump.sql ."),
+	  .arguments = "[SERVICE:]SOURCE [SERVICE:]TARGET", .args_min = 2, .args_max = 2 },
 	{ VERB(create, up, states_create, "Create containers without starting them", "db"),
 	  ANY_SERVICES },
 	{ OF_SERVICES(down, down_run, "Remove the project's services and networks"),
 	  .example = "--remove-orphans" },
+	{ VERB(events, containers, journal_run, "Follow the events of the containers", "--json"),
+	  ANY_SERVICES },
 	{ .name = "exec",
 	  .summary = "Run a command in a service's task, on any node",
 	  .example = "db psql -U postgres",
 	  .arguments = "SERVICE COMMAND [ARG...]",
 	  .options = exec_rows,
-	  .size = sizeof(struct exec_options),
-	  .run = ps_exec,
+	  .size = sizeof(struct containers_options),
+	  .run = enter_run,
 	  .args_min = 2,
 	  .args_max = -1,
 	  .options_first = 1 },
+	{ VERB(images, containers, facts_images, "List the images of the containers", "web"),
+	  ANY_SERVICES },
+	{ VERB(kill, containers, signals_kill, "Send a signal to the containers", "-s HUP web"),
+	  ANY_SERVICES },
 	{ OF_SERVICES(logs, logs_run_compose, "Print the logs of services"), .example = "-f web" },
 	{ VERB(ls, overview, overview_projects, "List the projects", "--all"), .arguments = "",
 	  .shows = 1 },
+	{ PLAIN(pause, signals_pause, "Freeze the containers") },
+	{ VERB(port, containers, facts_port, "Print where a port is published", "web 80"),
+	  .arguments = "SERVICE PORT", .args_min = 2, .args_max = 2 },
 	{ OF_SERVICES(ps, ps_run, "List the project's tasks"), .example = "web", .shows = 1 },
 	{ VERB(pull, registry, registry_pull, "Pull the images for the next 'up'", "web"),
 	  ANY_SERVICES },
@@ -332,6 +390,8 @@ const struct command compose_commands[] = {
 	{ VERB(start, states, states_start, "Start stopped containers", "web"), ANY_SERVICES },
 	{ VERB(stop, states, states_stop, "Stop containers, and keep them", "-t 30 web"),
 	  ANY_SERVICES },
+	{ PLAIN(top, facts_top, "List the processes of the containers") },
+	{ PLAIN(unpause, signals_unpause, "Let frozen containers continue") },
 	{ OF_SERVICES(up, up_run, "Build, create, update and start services"),
 	  .example = "-d --build" },
 	{ VERB(version, overview, overview_version,

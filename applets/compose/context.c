@@ -1,11 +1,11 @@
 /* Streams a build's folder to the manager's engine as a tar archive (Engine API: ImageBuild). The
  * Dockerfile may lie elsewhere, so it goes under a name of its own, which an added line of
- * .dockerignore keeps out of the image. */
+ * .dockerignore keeps out of the image. `cp` sends its files in the same way. */
 #include <string.h>
 
 #include "applets/cli/stream.h"
 #include "applets/compose/ignore.h"
-#include "applets/compose/private.h"
+#include "applets/compose/context.h"
 #include "codec/base64.h"
 
 #define DOCKERFILE_NAME ".dockerfile.swarmbox"
@@ -14,6 +14,7 @@
 struct packer {
 	struct project *project;
 	const char *folder;
+	const char *name; /* of the folder in the archive; NULL for a build */
 	struct slice dockerfile, ignore_text;
 	struct ignore rules;
 	struct strings stack; /* paths below the folder that are still to come; the last is next */
@@ -49,12 +50,13 @@ static int pack_next_entry(struct packer *x, struct buf *out, struct errmsg *msg
 {
 	struct cli *cli = x->project->cli;
 	const char *below = x->stack.items[--x->stack.count];
-	const char *path = arena_printf(cli->arena, "%s/%s", x->folder, below);
+	const char *path = arena_printf(cli->arena, "%s%s%s", x->folder, *below ? "/" : "", below);
 	int is_ignored = ignore_has(&x->rules, slice_of(below)), err;
 	struct tar_entry e;
 	uint64_t size;
 
-	if ((is_ignored && !x->rules.has_exceptions) || strcmp(below, IGNORE_NAME) == 0)
+	if ((is_ignored && !x->rules.has_exceptions) ||
+	    (!x->name && strcmp(below, IGNORE_NAME) == 0))
 		return 0;
 	err = x->project->edge->look(cli->arena, path, 0, &e, msg);
 	if (err == 0 && e.kind == TAR_FOLDER)
@@ -62,7 +64,11 @@ static int pack_next_entry(struct packer *x, struct buf *out, struct errmsg *msg
 	if (is_ignored || err < 0 || e.kind == TAR_FIFO)
 		return is_ignored ? 0 : err; /* an ignored folder may be another user's */
 	e.path = slice_of(below);
-	e.uid = e.gid = 0;
+	if (!x->name)
+		e.uid = e.gid = 0;
+	else if (*x->name)
+		e.path = slice_of(
+			arena_printf(cli->arena, "%s%s", x->name, path + strlen(x->folder)));
 	tar_write_head(out, &e);
 	if (!e.size)
 		return 0;
@@ -102,8 +108,10 @@ static int give_context_piece(void *packer, struct buf *out, struct errmsg *msg)
 			return 1;
 		err = x->open ? pack_file_bytes(x, out, msg) : pack_next_entry(x, out, msg);
 	}
-	put_text_entry(out, DOCKERFILE_NAME, x->dockerfile);
-	put_text_entry(out, IGNORE_NAME, x->ignore_text);
+	if (!x->name) {
+		put_text_entry(out, DOCKERFILE_NAME, x->dockerfile);
+		put_text_entry(out, IGNORE_NAME, x->ignore_text);
+	}
 	tar_write_end(out);
 	return err;
 }
@@ -168,9 +176,9 @@ static void swap_alphabet(char *text, size_t n, const char *from, const char *to
 		text[i] = text[i] == from[0] ? to[0] : text[i] == from[1] ? to[1] : text[i];
 }
 
-static int decode_login_query(struct arena *a, const char *query, struct buf *out)
+int context_decode(struct arena *a, struct slice encoded, struct buf *out)
 {
-	char *text = arena_str(a, slice_of(strchr(query, '=') + 1));
+	char *text = arena_str(a, encoded);
 
 	swap_alphabet(text, strlen(text), "-_", "+/");
 	return base64_decode(slice_of(text), out);
@@ -198,7 +206,7 @@ static const char *logins_for_bases(struct cli *cli, struct slice dockerfile)
 		buf_reset(&one);
 		if (image.len)
 			(void)images_login(cli, arena_str(a, image), &query, &ignored);
-		if (!*query || decode_login_query(a, query, &one) < 0 ||
+		if (!*query || context_decode(a, slice_of(strchr(query, '=') + 1), &one) < 0 ||
 		    json_parse(a, buf_slice(&one), &login, NULL) < 0 ||
 		    strings_have(&servers, json_text(a, login, "serveraddress")))
 			continue;
@@ -240,6 +248,28 @@ int context_build(struct project *p, const struct stack_build *b, const char *qu
 	r.path = arena_printf(a, "/build?%s&dockerfile=" DOCKERFILE_NAME, query);
 	r.registry_config = logins_for_bases(p->cli, x.dockerfile);
 	err = images_post(p->cli, &r, &x, quiet, msg);
+	if (x.open)
+		(void)p->cli->stream->close(0, NULL); /* it was only read */
+	return err;
+}
+
+int context_send(struct project *p, struct cli_request *r, const char *path, const char *name,
+		 struct errmsg *msg)
+{
+	struct packer x = { .project = p, .folder = path, .name = name };
+	struct cli_answer answer;
+
+	if (*name) {
+		x.stack.items = arena_grow(p->cli->arena, NULL, 0, sizeof(char *));
+		x.stack.items[x.stack.count++] = "";
+	} else if (push_folder_names(&x, "", msg) < 0) {
+		return ERR_IO;
+	}
+	r->upload = give_context_piece;
+	r->context = &x;
+	const int err = cli_call(p->cli, r, p->cli->arena, &answer, msg);
+
+	r->context = NULL;
 	if (x.open)
 		(void)p->cli->stream->close(0, NULL); /* it was only read */
 	return err;

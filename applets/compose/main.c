@@ -252,11 +252,6 @@ static const struct {
 } other_commands[] = {
 	{ "bridge", "it makes files for Kubernetes: use Docker's Compose for that" },
 	{ "commit", "use 'docker commit' on the task's node" },
-	{ "cp", "use 'swarmbox compose exec -T' with cat or tar" },
-	{ "events", "use 'swarmbox events'" },
-	{ "images", "use 'swarmbox compose config --images'" },
-	{ "kill", "use 'swarmbox compose down [SERVICE...]'" },
-	{ "port", "use 'swarmbox compose ps'" },
 	{ "publish", "it needs no swarm: use Docker's Compose for that" },
 	{ "watch", "run 'swarmbox compose up -d --build' after a change" },
 };
@@ -349,6 +344,7 @@ int compose_main(int argc, char **argv)
 		.pause = pause_after_interrupt,
 		.confirm = confirm_at_terminal,
 		.is_port_busy = is_host_port_busy,
+		.extract = &extract_to_disk,
 		.guard = set_process_guard,
 		.pass_signals = pass_signals_to_guard,
 	};

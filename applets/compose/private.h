@@ -11,10 +11,6 @@
 
 /* ---- project.c ---- */
 
-/* "True" on the service and the container of a `run`. */
-#define PROJECT_ONE_OFF_LABEL "com.docker.compose.oneoff"
-/* On a service or network: the hash of its settings. */
-#define PROJECT_HASH_LABEL KEPT_COMPOSE_LABEL
 /* On a service, with commas: its files, and the services whose restart it follows. */
 #define PROJECT_FILES_LABEL    "com.docker.compose.project.config_files"
 #define PROJECT_RESTARTS_LABEL "com.docker.compose.depends_on.restart"
@@ -229,13 +225,6 @@ struct ps_options {
 	struct strings states;
 };
 
-struct exec_options {
-	struct strings env;
-	const char *user, *working_dir;
-	int interactive, tty, no_tty, detach;
-	struct option_number index;
-};
-
 struct config_options {
 	int quiet, services, volumes, networks, images, profiles, no_interpolate;
 	const char *output;
@@ -246,7 +235,6 @@ int up_run(struct cli *cli);
 int build_run(struct cli *cli);
 int down_run(struct cli *cli);
 int ps_run(struct cli *cli);
-int ps_exec(struct cli *cli);
 int logs_run_compose(struct cli *cli);
 int config_run(struct cli *cli);
 

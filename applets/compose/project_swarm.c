@@ -77,8 +77,8 @@ int project_stored(const struct project *p, const struct strings *keys, struct l
 	for (uint32_t i = 0; i < keys->count; i++)
 		if (!strings_have(&found, keys->items[i]) &&
 		    !yaml_get(yaml_get(p->stack.tree, "services"), keys->items[i]))
-			return errmsg_set(msg, ERR_NOT_FOUND, "project %s runs no service %s",
-					  p->name, keys->items[i]);
+			return errmsg_set(msg, ERR_NOT_FOUND, "no such service: %s",
+					  keys->items[i]);
 	return 0;
 }
 
@@ -180,15 +180,12 @@ const struct task *project_find_task(const struct list *tasks, const char *id)
 const char *project_container_name(const struct project *p, const struct service *s,
 				   const struct task *t)
 {
-	const char *key = project_key_of(p, s);
-	const struct yaml *own =
-		yaml_get(yaml_get(yaml_get(p->stack.tree, "services"), key), "container_name");
 	struct arena *a = p->cli->arena;
+	const char *name = project_labels_name(a, s, t);
 
-	if (slice_is(slice_of(labels_get(&s->spec.labels, PROJECT_ONE_OFF_LABEL)), "True"))
-		return s->spec.name;
-	return yaml_is_null(own) ? arena_printf(a, "%s-%s", p->name, project_task_name(a, key, t)) :
-				   arena_str(a, own->text);
+	return name ? name :
+		      arena_printf(a, "%s-%s", p->name,
+				   project_task_name(a, project_key_of(p, s), t));
 }
 
 void project_tell_task(const struct project *p, const struct service *s, const struct task *t,

@@ -1,15 +1,12 @@
-/* `compose ps` and `compose exec`. A slot counts as Compose's container: only its newest task is
- * listed. */
+/* `compose ps`. A slot counts as Compose's container: only its newest task is listed. */
 #include <stdlib.h>
 #include <string.h>
 
 #include "applets/cli/progress.h"
 #include "applets/cli/task_table.h"
 #include "applets/compose/private.h"
-#include "applets/service/service.h"
 #include "model/doing.h"
 #include "model/node.h"
-#include "model/session.h"
 
 /* clang-format off */
 enum {
@@ -298,36 +295,4 @@ int ps_run(struct cli *cli)
 	cli_write(cli, CLI_OUT, &out);
 	buf_done(&out);
 	return err < 0 ? cli_failed(cli, &msg) : 0;
-}
-
-int ps_exec(struct cli *cli)
-{
-	const struct exec_options *o = cli->options;
-	const struct exec_command command = {
-		.env = o->env,
-		.user = o->user,
-		.detach = o->detach,
-		.working_dir = o->working_dir,
-		.tty = o->no_tty > 0 ? OPTION_NO : o->tty,
-		.attach_stdin = o->interactive ? o->interactive : OPTION_YES,
-	};
-	char **words = arena_array(cli->arena, (size_t)cli->arg_count + 1, sizeof(*words));
-	struct strings key = project_arguments(cli);
-	struct errmsg msg = { "" };
-	struct cli inner = *cli;
-	struct list services;
-	struct project p;
-
-	key.count = 1;
-	if (project_load(cli, PROJECT_NAME, &key, &p, &msg) < 0 ||
-	    project_read_swarm(&p, &msg) < 0 || project_stored(&p, &key, &services, &msg) < 0)
-		return cli_failed(cli, &msg);
-	memcpy((void *)words, (const void *)cli->args, (size_t)cli->arg_count * sizeof(*words));
-	words[0] = arena_str(cli->arena,
-			     slice_of((*LIST_AT(&services, const struct service *, 0))->spec.name));
-	if (o->index.value)
-		words[0] = arena_printf(cli->arena, "%s.%lld", words[0], (long long)o->index.value);
-	inner.args = words;
-	inner.options = &command;
-	return service_exec_run(&inner);
 }

@@ -247,14 +247,22 @@ static void label_member(const struct project *p, struct member *m)
 	const struct strings *followed = &m->details->restarts_with;
 	struct labels *labels = &m->spec->labels;
 	struct arena *a = p->cli->arena;
-	const char *names = "", *files;
+	const struct label origin[] = { { PROJECT_FILES_LABEL, p->files },
+					{ PROJECT_FOLDER_LABEL, p->folder },
+					{ PROJECT_LABELS "image", json_text(a, m->image, "Id") },
+					{ PROJECT_VERSION_LABEL, PROJECT_VERSION } };
+	const char *names = "";
 
 	*labels = labels_with(a, labels, PROJECT_HASH_LABEL,
 			      hash_of_settings(a, &task_spec_table, &settings));
-	files = is_member_changed(m) ? p->files :
-				       labels_get(&m->stored->spec.labels, PROJECT_FILES_LABEL);
-	if (files)
-		*labels = labels_with(a, labels, PROJECT_FILES_LABEL, files);
+	for (size_t i = 0; i < sizeof(origin) / sizeof(*origin); i++) {
+		const char *value = is_member_changed(m) ?
+					    origin[i].value :
+					    labels_get(&m->stored->spec.labels, origin[i].key);
+
+		if (value)
+			*labels = labels_with(a, labels, origin[i].key, value);
+	}
 	for (uint32_t k = 0; k < followed->count; k++)
 		names = arena_printf(a, "%s%s%s", names, k ? "," : "", followed->items[k]);
 	if (followed->count)

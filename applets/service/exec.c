@@ -129,13 +129,10 @@ static void fill_variables(struct cli *cli, const struct strings *env)
 	}
 }
 
-static int run_exec(struct cli *cli, const char *path)
+int service_exec_prepare(struct cli *cli, struct session_exec *order)
 {
-	struct session_exec order = { .command = *(const struct exec_command *)cli->options };
-	struct exec_command *c = &order.command;
-	struct exec_run x = { .cli = cli, .status = -1, .why = { "the output is incomplete" } };
-	struct cli_request r = { .path = path, .piece = take_exec_piece, .context = &x };
-	int types = cli->window(cli, &order.height, &order.width);
+	struct exec_command *c = &order->command;
+	int types = cli->window(cli, &order->height, &order->width);
 	int first = strcmp(cli->args[1], "--") == 0 ? 2 : 1;
 
 	c->tty = c->tty ? c->tty > 0 : types && cli->out_is_tty;
@@ -148,12 +145,29 @@ static int run_exec(struct cli *cli, const char *path)
 	c->cmd = (struct strings){ (const char **)(uintptr_t)(cli->args + first),
 				   (uint32_t)(cli->arg_count - first) };
 	fill_variables(cli, &c->env);
+	return 0;
+}
+
+int service_exec_send(struct cli *cli, const char *path, const struct session_exec *order)
+{
+	const struct exec_command *c = &order->command;
+	struct exec_run x = { .cli = cli, .status = -1, .why = { "the output is incomplete" } };
+	struct cli_request r = { .path = path, .piece = take_exec_piece, .context = &x };
+
 	x.input = (struct cli_input){ send_exec_input, &x, c->attach_stdin, c->tty };
 	lines_init(&x.lines);
-	(void)post_exec(cli, &r, &order, &x.why);	/* after an error there is no status */
+	(void)post_exec(cli, &r, order, &x.why);	/* after an error there is no status */
 	(void)cli->pass_input(cli, NULL, NULL);
 	lines_done(&x.lines);
 	return x.status < 0 ? cli_failed(cli, &x.why) : x.status;
+}
+
+static int run_exec(struct cli *cli, const char *path)
+{
+	struct session_exec order = { .command = *(const struct exec_command *)cli->options };
+	int status = service_exec_prepare(cli, &order);
+
+	return status ? status : service_exec_send(cli, path, &order);
 }
 
 int service_exec_run(struct cli *cli)

@@ -10,6 +10,7 @@
 #include "model/node.h"
 #include "model/hooks.h"
 #include "model/payload.h"
+#include "docker/project_labels.h"
 
 struct tar_entry;
 struct yaml;
@@ -17,8 +18,8 @@ struct yaml;
 #define STACK_LABEL "com.docker.stack.namespace"
 #define STACK_IMAGE_LABEL "com.docker.stack.image"
 /* On the services and volumes of a Compose project. */
-#define STACK_PROJECT_LABEL "com.docker.compose.project"
-#define STACK_SERVICE_LABEL "com.docker.compose.service"
+#define STACK_PROJECT_LABEL PROJECT_NAME_LABEL
+#define STACK_SERVICE_LABEL PROJECT_SERVICE_LABEL
 #define STACK_VOLUME_LABEL "com.docker.compose.volume"
 /* A secret or config has data. As a template, this base64 of {{""}} gives an empty file. */
 #define STACK_EMPTY_TEMPLATE "e3siIn19"

@@ -134,8 +134,9 @@ static int check_network_driver(struct loader *l, const struct yaml *node, struc
 
 /* Compose's networks have any name, and admit every container. Without IPv6, the engine skips
  * their IPv6 subnets. */
-static void adapt_to_compose(struct loader *l, struct network_entry *entry)
+static void adapt_to_compose(struct loader *l, struct slice key, struct network_entry *entry)
 {
+	struct labels *labels = &entry->spec.labels;
 	struct ipam_config *subnets = entry->spec.ipam.config.items;
 	uint32_t kept = 0;
 
@@ -143,6 +144,9 @@ static void adapt_to_compose(struct loader *l, struct network_entry *entry)
 		return;
 	entry->spec.name = stack_fit_name(l->arena, entry->spec.name);
 	entry->spec.attachable = 1;
+	*labels = labels_with(l->arena, labels, PROJECT_NAME_LABEL, l->stack->name);
+	*labels = labels_with(l->arena, labels, PROJECT_NETWORK_LABEL, arena_str(l->arena, key));
+	*labels = labels_with(l->arena, labels, PROJECT_VERSION_LABEL, PROJECT_VERSION);
 	for (uint32_t i = 0; i < entry->spec.ipam.config.count; i++)
 		if (entry->spec.enable_ipv6 || !subnets[i].subnet ||
 		    !strchr(subnets[i].subnet, ':'))
@@ -174,7 +178,7 @@ static int load_network(struct loader *l, const struct yaml *node)
 		entry->spec.driver = d.driver;
 		entry->spec.extra = SLICE("\"Scope\":\"swarm\"");
 	}
-	adapt_to_compose(l, entry);
+	adapt_to_compose(l, node->key, entry);
 	map_set(&l->network_specs, node->key, entry);
 	return load_is_compose(l) && !entry->external ?
 		names_claim(l, node, "network", entry->spec.name) : 0;
@@ -208,7 +212,7 @@ static struct network_entry *add_plain_network(struct loader *l, struct slice ke
 		.name = load_scoped(l, key), .driver = "overlay",
 		.labels = load_stack_labels(l, &none),
 	};
-	adapt_to_compose(l, entry);
+	adapt_to_compose(l, key, entry);
 	map_set(&l->network_specs, key, entry);
 	return entry;
 }

@@ -492,6 +492,9 @@ static int finish_for_compose(struct loader *l, const struct yaml *node, struct 
 
 	spec->labels = labels_with(l->arena, &spec->labels, STACK_PROJECT_LABEL, l->stack->name);
 	spec->labels = labels_with(l->arena, &spec->labels, STACK_SERVICE_LABEL, d->details.key);
+	if (d->container_name)
+		spec->labels = labels_with(l->arena, &spec->labels, PROJECT_CONTAINER_LABEL,
+					   d->container_name);
 	d->details.is_placed = task->placement->constraints.count > 0;
 	if (platform && *platform && !l->run[RUN_PLATFORM].count &&
 	    run_add(l, node, RUN_PLATFORM, platform) < 0)

@@ -23,6 +23,7 @@ struct worker {
 	struct retained retained;
 	struct status_reports status;
 	struct usage_meter meter;
+	struct strays strays;
 	struct volume_report volumes;
 	struct duties duties;
 	struct attach_requests attach;

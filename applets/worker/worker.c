@@ -383,9 +383,8 @@ static void engine_reply(struct worker *w, const struct event_engine_reply *ev)
 	case CALL_COMMAND:
 		commands_reply(&w->commands, c.owner, ev);
 		break;
-	case CALL_PRUNE:
-		prune_reply(&w->pruner, ev);
-		break;
+	case CALL_PRUNE: prune_reply(&w->pruner, ev); break;
+	case CALL_STRAYS: strays_reply(&w->tasks, ev); break;
 	case CALL_PULL: pulls_reply(&w->pulls, c.owner, ev); break;
 	case CALL_RETAINED: retained_reply(&w->retained, ev, duties_is_fetching(&w->duties)); break;
 	case CALL_ARCHIVE:
@@ -483,6 +482,7 @@ static void continue_work(struct worker *w)
 	attach_pump(&w->attach);
 	prune_pump(&w->pruner);
 	commands_pump(&w->commands);
+	strays_pump(&w->strays, &w->engine, &w->tasks);
 	duties_pump(&w->duties);
 	volume_report_pump(&w->volumes);
 	host_networks_pump(&w->bridges);

@@ -15,6 +15,7 @@
 #include "model/settings.h"
 #include "model/settings.h"
 #include "model/share.h"
+#include "docker/project_labels.h"
 
 /* Shared by all parts of the request; err is the first error. */
 struct create {
@@ -115,8 +116,9 @@ static void put_container_env(struct create *c)
 static void put_task_labels(struct create *c)
 {
 	const struct task *t = c->task;
-	struct labels l = labels_with(c->a, &c->spec->labels, LABEL_TASK, "");
+	struct labels l = project_labels_of_task(c->a, t);
 
+	l = labels_with(c->a, &l, LABEL_TASK, "");
 	for (enum run_id id = 0; id < RUN_IDS && run_is_used(&l); id++)
 		l = run_set(c->a, &l, id, &(struct strings){ NULL, 0 });
 	l = labels_without(c->a, &l, HOOKS_LABEL);	/* its variables may be passwords */

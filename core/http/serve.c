@@ -199,7 +199,7 @@ void http_serve_head(const struct http_serve *s, struct http_head *head)
 	int n = http_parse_long_request((struct slice){ s->in.data, s->head_len }, 0,
 					longest_head(s), head);
 
-	assert(s->state == ANSWER && n == (int)s->head_len);
+	assert((s->state == ANSWER || s->state == DECIDE) && n == (int)s->head_len);
 }
 
 /* Continues reading the body. has_head: ev still has the head. */

@@ -56,6 +56,10 @@ const struct problem_words problem_kinds[PROBLEM_KINDS] = {
 	[PROBLEM_STALE_FILES] = { "stale-files", PROBLEM_WARNING,
 		"$2 has changed, but a task of service $1 reads an older copy",
 		"Run 'swarmbox compose up -d' in the project's folder" },
+	[PROBLEM_COMPOSE] = { "compose", PROBLEM_WARNING,
+		"Docker's Compose runs the container $1 beside the swarm's project $2",
+		"Both may write to the same data: run 'docker rm -f $1' there, and use 'swarmbox "
+		"compose' for this project" },
 
 	/* The kernel and the firewall */
 	[PROBLEM_IPTABLES] = { "iptables", PROBLEM_WARNING,

@@ -212,6 +212,7 @@ static const struct field session_exec_fields[] = {
 	ROW_TABLE(session_exec, command, "", FIELD_FLAT, 0, &exec_command_table),
 	ROW_TABLE(session_exec, archive, "Archive", FIELD_POINTER, SINCE(2) | FIELD_INTERNAL,
 		  &transfer_table),
+	ROW(session_exec, is_engine, "Engine", FIELD_BOOL, SINCE(3) | FIELD_INTERNAL),
 	ROW(session_exec, data, "Data", FIELD_STRING, OMIT),
 	ROW(session_exec, close, "Close", FIELD_BOOL, OMIT),
 	ROW(session_exec, height, "Height", FIELD_U64, OMIT),

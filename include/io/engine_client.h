@@ -56,7 +56,7 @@ void engine_client_close_idle(struct engine_client *e);
 /* Begins a call. handler->reply always reports its end, but never from inside this function. */
 void engine_client_call(struct engine_client *e, const struct engine_client_request *request);
 /* Takes over a connected socket, and treats it as a call that has been hijacked. Its end is
- * reported like that of any call. */
+ * reported like that of any call. fd -1: a new connection to the engine. */
 void engine_client_adopt(struct engine_client *e, uint64_t id, int fd);
 /* Carries out EFFECT_ENGINE_FLOW. Ignores a call that is not hijacked, or has ended. */
 void engine_client_flow(struct engine_client *e, const struct effect_engine_flow *flow);

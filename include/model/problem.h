@@ -39,6 +39,7 @@ enum problem_kind {
 	PROBLEM_HELPER,
 	PROBLEM_IMAGE_OPTION,
 	PROBLEM_STALE_FILES,
+	PROBLEM_COMPOSE,
 
 	/* The kernel and the firewall */
 	PROBLEM_IPTABLES,

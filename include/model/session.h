@@ -212,6 +212,7 @@ struct exec_command {
 
 enum {
 	EXEC_DETACH_LEVEL = 2,
+	EXEC_ENGINE_LEVEL = 3,
 	EXEC_REQUEST_MAX = 128 << 10,	/* bytes of a client's struct session_exec */
 	EXEC_WINDOW = 8,	/* pieces of output, of up to 64 KB, that may wait for the client */
 };
@@ -226,14 +227,15 @@ enum {
 };
 
 /* Runs a command in a task's container, or an archive's job. The first order has task_id and
- * command, or `archive`. Each later order has credit, or cancel, or else is input, which the agent
- * confirms with `written`. */
+ * command, or `archive`, or `is_engine`. Each later order has credit, or cancel, or else is input,
+ * which the agent confirms with `written`. */
 struct session_exec {
 	const char *id, *task_id;	/* internal, as the next two */
 	uint64_t credit;	/* how many pieces of output the agent may send in all */
 	int cancel;		/* the client has disconnected */
 	struct exec_command command;
 	struct transfer *archive;	/* internal */
+	int is_engine;		/* internal: input and output are a connection to the engine */
 	const char *data;	/* base64 of standard input */
 	int close;		/* standard input ends after the data */
 	uint64_t height, width;	/* of the terminal; 0: unchanged */

@@ -27,7 +27,8 @@ struct event_task_files {	/* the answer to EFFECT_TASK_FILES, unless that remove
 
 struct effect_engine_call {
 	uint64_t id;
-	struct slice method, target, body;	/* body: JSON or empty */
+	/* body: JSON or empty. No method: only connects, and the call is hijacked at once. */
+	struct slice method, target, body;
 	struct slice headers;	/* further lines, each "Name: value\r\n"; may be empty */
 	uint64_t timeout_ms;
 	int pieces;		/* deliver the body in pieces as it comes (EVENT_ENGINE_DATA) */

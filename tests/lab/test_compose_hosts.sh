@@ -29,7 +29,7 @@ check "up refuses to run beside it" fails "docker compose stop" c up -d
 check "Compose stops" x 1 "$theirs" stop
 check "up takes over" c up --wait
 check "  with both volumes" is $'named\nunnamed' c exec -T db cat /db/f /anonymous/f
-check "  and leaves no container of Compose" is "" x 1 "$theirs" ps -aq
+check "  and leaves no container of Compose" is "" api 1 ps -aq --filter is-task=false
 check "its daemon restarts" eval 'sb_kill 1 TERM && start 1'
 check "new tasks" eventually 10 c up --wait --force-recreate
 check "  keep both" is $'named\nunnamed' c exec -T db cat /db/f /anonymous/f

@@ -274,7 +274,7 @@ static void answer_call(struct host *host, struct ecall *c)
 
 	buf_init(&out, (size_t)4 << 20);
 	host->engine.alone = c->cancelled;
-	status = engine_carry_out(host, &c->request, &out);
+	status = c->request.method.len ? engine_carry_out(host, &c->request, &out) : 101;
 	host->engine.alone = 0;
 	if (c->pieces && status < 300) {
 		say_pieces(host, c, buf_slice(&out));

@@ -31,7 +31,7 @@ static int has_network_named(const struct stack *stack, const char *name)
 /* Gives Compose's networks that the swarm's must replace: their ids by their names. */
 static int list_composes_networks(struct project *p, struct labels *ids, struct errmsg *msg)
 {
-	const char *path = project_filter_path(p, "/networks?", "com.docker.compose.network");
+	const char *path = project_filter_path(p, "/networks?", PROJECT_NETWORK_LABEL);
 	struct arena *a = p->cli->arena;
 	const struct json *all = NULL;
 	int err = cli_get(p->cli, a, path, &all, msg);
@@ -183,7 +183,7 @@ void takeover_remove_containers(struct project *p, const struct json *containers
 		const struct member *m = adopt_member_of(p, e);
 		struct errmsg msg = { "" };
 
-		if (!m || is_tasks_container(e))
+		if (!m)
 			continue;
 		const int err = save_own_files(p, m, e, &msg);
 

@@ -5,9 +5,6 @@
 #include "applets/compose/wishes.h"
 #include "model/version.h"
 
-/* Makers' scripts compare this with the oldest Compose that they support. */
-#define FOLLOWED_VERSION "5.5.0"
-
 enum counted_state { CREATED, EXITED, PAUSED, RESTARTING, RUNNING, STATES };
 
 static enum counted_state counted_state_of(const struct task *t)
@@ -42,9 +39,7 @@ static const char *count_project_states(const struct project *p, const struct li
 	return text;
 }
 
-/* as_array: JSON is one array, not an object in each line. */
-static int print_overview(struct cli *cli, const struct rows *rows, enum rows_form form,
-			  int as_array)
+int overview_print(struct cli *cli, const struct rows *rows, enum rows_form form, int as_array)
 {
 	struct errmsg msg = { "" };
 	struct buf out;
@@ -119,7 +114,7 @@ int overview_projects(struct cli *cli)
 		if (*cells[1])
 			memcpy((void *)rows_add(&rows), (const void *)cells, sizeof(cells));
 	}
-	return print_overview(cli, &rows, form, 1);
+	return overview_print(cli, &rows, form, 1);
 }
 
 /* Returns the driver with which these services mount a volume. */
@@ -175,7 +170,7 @@ int overview_volumes(struct cli *cli)
 			memcpy((void *)rows_add(&rows), (const void *)(cells + first),
 			       (3 - first) * sizeof(*cells));
 	}
-	return print_overview(cli, &rows, form, 0);
+	return overview_print(cli, &rows, form, 0);
 }
 
 int overview_version(struct cli *cli)
@@ -184,14 +179,14 @@ int overview_version(struct cli *cli)
 	const char *format = o->rows.format ? o->rows.format : "pretty";
 
 	if (o->is_short > 0)
-		cli_printf(cli, CLI_OUT, FOLLOWED_VERSION "\n");
+		cli_printf(cli, CLI_OUT, PROJECT_VERSION "\n");
 	else if (strcmp(format, "json") == 0)
 		cli_printf(cli, CLI_OUT,
-			   "{\"version\":\"v" FOLLOWED_VERSION "\",\"swarmbox\":\"%s\"}\n",
+			   "{\"version\":\"v" PROJECT_VERSION "\",\"swarmbox\":\"%s\"}\n",
 			   version_text);
 	else if (strcmp(format, "pretty") == 0)
 		cli_printf(cli, CLI_OUT,
-			   "Docker Compose version v" FOLLOWED_VERSION " (compatible: swarmbox)\n");
+			   "Docker Compose version v" PROJECT_VERSION " (compatible: swarmbox)\n");
 	else
 		return cli_usage(cli, "--format is pretty or json");
 	return 0;

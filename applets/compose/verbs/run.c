@@ -177,6 +177,7 @@ static void label_one_off(const struct project *p, struct member *m)
 		{ STACK_PROJECT_LABEL, p->name },
 		{ STACK_SERVICE_LABEL, m->details->key },
 		{ PROJECT_ONE_OFF_LABEL, "True" },
+		{ PROJECT_VERSION_LABEL, PROJECT_VERSION },
 	};
 	const char *sources = labels_get(&m->spec->labels, SOURCES_LABEL);
 	const char *origin = labels_get(&m->spec->labels, ORIGIN_LABEL);

@@ -51,4 +51,6 @@ struct overview_options {
 int overview_projects(struct cli *cli);
 int overview_volumes(struct cli *cli);
 int overview_version(struct cli *cli);
+/* Prints a list. as_array: JSON is one array, not an object in each line. */
+int overview_print(struct cli *cli, const struct rows *rows, enum rows_form form, int as_array);
 #endif

@@ -25,12 +25,14 @@ void daemon_answer(struct answers *a, const struct effect_reply *x)
 		event_merge_open(a->events, x);
 	else if (x->to.id == a->renewal->id)
 		renewal_answer(a->renewal, x->status, x->body);
-	else if (!links_answer(a->links, x))
+	else if (!links_answer(a->links, x) && !passage_take_reply(&a->calls->passages, x))
 		api_server_reply(server_of(a, x->to.id), x->to.id, &reply);
 }
 
 void clients_piece(struct answers *a, const struct effect_reply_chunk *x)
 {
+	if (passage_take_piece(&a->calls->passages, x))
+		return;
 	if (x->broken)
 		api_server_break(server_of(a, x->to.id), x->to.id);
 	else if (!event_merge_take(a->events, x))

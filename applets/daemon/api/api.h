@@ -5,6 +5,7 @@
  */
 #ifndef SB_APPLETS_DAEMON_API_API_H
 #define SB_APPLETS_DAEMON_API_API_H
+#include "applets/daemon/api/passage.h"
 #include "applets/daemon/server/api_server.h"
 #include "io/engine_client.h"
 #include "step/step.h"
@@ -50,6 +51,7 @@ struct engine_calls {
 	struct engine_client engine;
 	struct engine_client_handler handler;
 	struct engine_question *questions;
+	struct passages passages;
 };
 
 void engine_calls_begin(struct engine_calls *c);
@@ -58,6 +60,9 @@ void engine_calls_end(struct engine_calls *c);
  * to the manager. 0: it is no such request. */
 int engine_calls_ask(struct engine_calls *c, uint64_t id, const struct http_head *head,
 		     struct slice body);
+/* Takes a request, before its body, if it is about a task's container that this engine does not
+ * know by that word. A local container of that name comes first. 0: it is no such request. */
+int engine_calls_hold(struct engine_calls *c, uint64_t id, const struct http_head *head);
 /* Lets the engine answer a request that has been received. */
 void engine_calls_pass(struct engine_calls *c, uint64_t id);
 /* The client of a request left. */

@@ -71,6 +71,13 @@ static void clients_request(void *context, uint64_t id, const struct http_head *
 	buf_done(&target);
 }
 
+static int clients_hold(void *context, uint64_t id, const struct http_head *head)
+{
+	struct api_clients *c = context;
+
+	return c->queue->began && engine_calls_hold(c->calls, id, head);
+}
+
 static void clients_gone(void *context, uint64_t id)
 {
 	struct api_clients *c = context;
@@ -100,7 +107,8 @@ int daemon_listen(struct api_clients *c, struct errmsg *msg)
 	int err = 0;
 
 	*c->server_handler = (struct api_server_handler){ c, local_serves, clients_request,
-							  clients_sent, clients_gone };
+							  clients_sent, clients_gone,
+							  clients_hold };
 	api_server_init(c->server, c->loop, c->server_handler, clients_headers(0),
 			c->config->engine_path);
 	engine_calls_begin(c->calls);

@@ -27,6 +27,7 @@ enum question_use {
 	USE_AS_FACT, /* in the target of that request (netview_with_fact) */
 	USE_AS_ANSWER, /* for the client */
 	USE_AS_VERSIONS, /* of the engine's API, for the requests that follow a ping */
+	USE_AS_RIVAL, /* a local container comes before that of `reach` */
 };
 
 struct engine_question {
@@ -36,6 +37,7 @@ struct engine_question {
 	enum question_use use;
 	struct slice method, target, type, body; /* of the request; in the arena */
 	struct slice asked; /* the engine's target; likewise */
+	struct reach reach;
 };
 
 static struct engine_question **find_engine_question(struct engine_calls *c, uint64_t id)
@@ -114,6 +116,67 @@ static void continue_with_manager(struct engine_calls *c, struct engine_question
 	c->resume(c->context, &ev);
 }
 
+static int is_own_engine(const struct engine_calls *c, const struct reach *r)
+{
+	return slice_is(slice_of(r->node_id), c->config->node.node_id);
+}
+
+static void ask_for_answer(struct engine_calls *c, uint64_t id, const struct http_head *head);
+
+static void pass_to_own_engine(struct engine_calls *c, const struct engine_question *q,
+			       struct slice target)
+{
+	if (netview_kind(q->method, target) == NETVIEW_CONTAINER)
+		ask_for_answer(c, q->id,
+			       &(struct http_head){ .method = q->method, .target = target });
+	else
+		api_server_pass_to(c->server, q->id, target, -1);
+}
+
+static void pass_to_other_engine(struct engine_calls *c, const struct engine_question *q)
+{
+	const int engine =
+		passage_open(&c->passages, &q->reach, api_server_client(c->server, q->id));
+
+	if (engine < 0)
+		daemon_refuse(c->server, q->id, 503, "too many connections are open: try again");
+	else
+		api_server_pass_to(c->server, q->id, slice_of(q->reach.target), engine);
+}
+
+/* The engine also finds a container by the start of its id, which may be a name such as "db". */
+static int has_local_rival(struct engine_question *q, int status, struct slice body)
+{
+	const struct json *found;
+
+	if (status != 200 || json_parse(&q->arena, body, &found, NULL) < 0)
+		return 0;
+	const char *name = json_text(&q->arena, found, "Name");
+
+	return !q->reach.is_name || strcmp(name + (*name == '/'), q->reach.word) == 0;
+}
+
+static void choose_container(struct engine_calls *c, struct engine_question *q, int status,
+			     struct slice body)
+{
+	const struct reach *r = &q->reach;
+
+	if (r->word && has_local_rival(q, status, body))
+		pass_to_own_engine(c, q, q->target);
+	else if (r->refusal)
+		daemon_refuse(c->server, q->id, 409, r->refusal);
+	else if (r->is_name && !status && engine_client_is_timeout(&c->engine))
+		daemon_refuse(c->server, q->id, 503,
+			      "this host's engine does not answer: use the container's id");
+	else if (is_own_engine(c, r))
+		pass_to_own_engine(c, q, slice_of(r->target));
+	else if (r->is_too_new)
+		daemon_refuse(c->server, q->id, 501,
+			      "another node's container needs level 3: run 'swarmbox upgrade'");
+	else
+		pass_to_other_engine(c, q);
+}
+
 static void on_question_reply(void *context, uint64_t id, int status, struct slice body,
 			      const char *why)
 {
@@ -124,7 +187,12 @@ static void on_question_reply(void *context, uint64_t id, int status, struct sli
 	if (!*at)
 		return;
 	q = unlink_question(at);
-	(q->use == USE_AS_ANSWER ? answer_from_engine : continue_with_manager)(c, q, status, body);
+	if (q->use == USE_AS_RIVAL)
+		choose_container(c, q, status, body);
+	else if (q->use == USE_AS_ANSWER)
+		answer_from_engine(c, q, status, body);
+	else
+		continue_with_manager(c, q, status, body);
 	free_question(q);
 }
 
@@ -132,11 +200,13 @@ void engine_calls_begin(struct engine_calls *c)
 {
 	c->handler = (struct engine_client_handler){ c, on_question_reply, NULL };
 	engine_client_init(&c->engine, c->loop, &c->handler, c->config->engine_path);
+	c->passages = (struct passages){ .loop = c->loop, .server = c->server, .queue = c->queue };
 }
 
 void engine_calls_end(struct engine_calls *c)
 {
 	engine_client_done(&c->engine);
+	passage_close_all(&c->passages);
 	while (c->questions)
 		free_question(unlink_question(&c->questions));
 }
@@ -239,13 +309,36 @@ int engine_calls_ask(struct engine_calls *c, uint64_t id, const struct http_head
 	return 1;
 }
 
+int engine_calls_hold(struct engine_calls *c, uint64_t id, const struct http_head *head)
+{
+	if (slice_has_prefix(head->target, "/v1/kv/") || count_questions(c) == QUESTIONS_MAX)
+		return 0;
+	struct engine_question *q = new_question(id, head);
+	struct reach *r = &q->reach;
+
+	*r = managing_reach(c->managing, &q->arena, head);
+	const struct passage_exec *exec = r->exec ? passage_find_exec(&c->passages, r->exec) : NULL;
+
+	if (exec)
+		r->node_id = arena_str(&q->arena, slice_of(exec->node_id));
+	/* Docker's client would take a command that still runs for a success. */
+	if (exec && exec->is_cut)
+		r->refusal = "the output is incomplete: the connection to the task's node broke";
+	if (!r->refusal && (!r->node_id || (r->word && !r->is_name && is_own_engine(c, r)))) {
+		free_question(q);
+		return 0;
+	}
+	q->use = USE_AS_RIVAL;
+	q->asked = slice_of(r->word ? arena_printf(&q->arena, "/containers/%s/json", r->word) :
+				      "/_ping");
+	send_question(c, q, r->is_name ? NEEDED_MS : ASK_MS);
+	return 1;
+}
+
 void engine_calls_pass(struct engine_calls *c, uint64_t id)
 {
 	enum netview_kind kind = NETVIEW_NONE;
-	struct engine_question *q;
 	struct http_head head;
-	struct netview view;
-	struct buf target;
 
 	if (c->queue->began && api_server_head(c->server, id, &head) == 0)
 		kind = netview_kind(head.method, head.target);
@@ -258,11 +351,18 @@ void engine_calls_pass(struct engine_calls *c, uint64_t id)
 		api_server_pass(c->server, id);
 		return;
 	}
-	q = new_question(id, &head);
+	ask_for_answer(c, id, &head);
+}
+
+static void ask_for_answer(struct engine_calls *c, uint64_t id, const struct http_head *head)
+{
+	struct engine_question *q = new_question(id, head);
+	const struct netview view = engine_calls_view(c->working, &q->arena, 0);
+	struct buf target;
+
 	q->use = USE_AS_ANSWER;
-	view = engine_calls_view(c->working, &q->arena, 0);
 	buf_init(&target, HTTP_SERVE_HIJACK_MAX);
-	(void)api_server_engine_target(c->server, id, &target); /* it has a head */
+	api_server_fit_target(c->server, head->target, &target);
 	q->asked = netview_target(&view, arena_copy(&q->arena, buf_slice(&target)));
 	buf_done(&target);
 	send_question(c, q, 0);

@@ -199,7 +199,7 @@ void event_merge_open(struct event_merge *m, const struct effect_reply *x)
 	arena_init(&a);
 	view = engine_calls_view(m->working, &a, 0);
 	buf_init(&target, HTTP_SERVE_HIJACK_MAX);
-	(void)api_server_engine_target(m->server, x->to.id, &target);	/* it has a head */
+	api_server_fit_target(m->server, head.target, &target);
 	s = mem_new(sizeof(*s));
 	*s = (struct event_stream){ m, x->to.id, x->status == API_ALL_EVENTS,
 				    .type = accepted_event_type(&head),

@@ -8,6 +8,7 @@
 #include "applets/daemon/managing/local_node.h"
 #include "applets/daemon/managing/manager_links.h"
 #include "applets/manager/api/api.h"
+#include "applets/manager/api/reach.h"
 #include "applets/store/committed.h"
 #include "applets/daemon/server/api_server.h"
 
@@ -36,6 +37,9 @@ size_t managing_node_count(const struct managing *m);
 int managing_is_ready(const struct managing *m);
 /* Appends the manager's metrics. */
 void managing_metrics(const struct managing *m, struct metrics *out);
+/* As reach_find; a worker finds nothing. */
+struct reach managing_reach(const struct managing *m, struct arena *a,
+			    const struct http_head *head);
 
 /* ---- requests.c ---- */
 

@@ -309,8 +309,12 @@ static int start_standby(struct standby *k, struct errmsg *msg)
 		err = helper_take_over(path, "standby", msg); /* the lock stays until the end */
 	if (err < 0)
 		return err;
-	k->handler = (struct api_server_handler){ k, standby_needs_daemon, refuse_without_daemon,
-						  ignore_client_news, ignore_client_news };
+	k->handler = (struct api_server_handler){ k,
+						  standby_needs_daemon,
+						  refuse_without_daemon,
+						  ignore_client_news,
+						  ignore_client_news,
+						  NULL };
 	api_server_init(&k->server, &k->loop, &k->handler, SLICE(""), k->config->engine_path);
 	(void)engine_socket_choose(k->config, NULL); /* the daemon reports that */
 	watch_docker_socket(k);

@@ -152,10 +152,7 @@ static void refuse_head(struct server_connection *c, int status, const struct er
 
 	buf_init(&text, 8 * ERRMSG_MAX);
 	json_begin(&w, &text);
-	json_open_object(&w);
-	json_write_key(&w, "message");
-	json_write_str(&w, msg->text);
-	json_close_object(&w);
+	json_printf(&w, "{'message':%s}", msg->text);
 	buf_add_char(&text, '\n');
 	reply.body = buf_slice(&text);
 	(void)http_serve_reply(&c->http, &reply, loop_now_ms(c->server->loop));
@@ -168,7 +165,7 @@ void api_server_engine_versions(struct api_server *s, int lowest, int highest)
 	s->engine_highest = highest;
 }
 
-static void write_engine_target(const struct api_server *s, struct slice target, struct buf *out)
+void api_server_fit_target(const struct api_server *s, struct slice target, struct buf *out)
 {
 	if (s->engine_highest)
 		http_version_limit(target, s->engine_lowest, s->engine_highest, out);
@@ -185,16 +182,6 @@ int api_server_head(const struct api_server *s, uint64_t id, struct http_head *h
 	return c ? 0 : ERR_NOT_FOUND;
 }
 
-int api_server_engine_target(const struct api_server *s, uint64_t id, struct buf *out)
-{
-	struct http_head head;
-
-	if (api_server_head(s, id, &head) < 0)
-		return ERR_NOT_FOUND;
-	write_engine_target(s, head.target, out);
-	return 0;
-}
-
 /* Writes the first bytes for the engine: the head, and what the client sent after it. */
 static void write_first(struct server_connection *c, const struct http_head *head, struct buf *out)
 {
@@ -203,7 +190,7 @@ static void write_first(struct server_connection *c, const struct http_head *hea
 	struct buf target;
 
 	buf_init(&target, HTTP_SERVE_HIJACK_MAX);
-	write_engine_target(s, head->target, &target);
+	api_server_fit_target(s, head->target, &target);
 	changed.target = buf_slice(&target);
 	http_serve_hijack(&c->http, &changed, out);
 	buf_done(&target);
@@ -225,11 +212,11 @@ static int settle_target(struct arena *a, struct http_head *head)
 }
 
 /* Starts relaying to the engine. Returns 1 if the relay owns the connection now. */
-static int pass_through(struct server_connection *c, const struct http_head *head)
+static int pass_through(struct server_connection *c, const struct http_head *head, int other)
 {
 	struct api_server *s = c->server;
 	struct errmsg msg = { { 0 } };
-	int engine = sock_connect_unix(s->engine_path, &msg);
+	int engine = other >= 0 ? other : sock_connect_unix(s->engine_path, &msg);
 	struct buf out;
 	int err, fd = c->watch.fd;
 
@@ -322,7 +309,7 @@ static enum taken pass_head(struct server_connection *c, struct http_head *head)
 	if (settle_target(&arena, head) < 0) {
 		errmsg_set(&msg, ERR_INVALID, "the path is not correctly percent-encoded");
 		refuse_head(c, 400, &msg);
-	} else if (pass_through(c, head)) {
+	} else if (pass_through(c, head, -1)) {
 		taken = PASSED_ON;
 	}
 	arena_done(&arena);
@@ -343,13 +330,19 @@ static enum taken pass_request(struct server_connection *c)
 static enum taken route_head(struct server_connection *c, struct http_head *head)
 {
 	struct errmsg msg = { { 0 } };
+	struct api_server *s = c->server;
 	int place;
 
 	if (c->origin == SERVER_TCP && http_check_page(head, &msg) < 0) {
 		refuse_head(c, 403, &msg);
 		return SOMETHING;
 	}
-	place = c->server->handler->serves(head->method, head->target);
+	if (s->handler->holds && s->handler->holds(s->handler->context, s->last_id + 1, head)) {
+		c->id = api_server_draw(s);
+		map_set(&s->requests, map_id_key(&c->id), c);
+		return NOTHING;
+	}
+	place = s->handler->serves(head->method, head->target);
 	if (place == 0)
 		return pass_head(c, head);
 	if (place < 0) {
@@ -746,6 +739,22 @@ void api_server_pass(struct api_server *s, uint64_t id)
 	c->gone_ms = 0;
 	c->passes = 1;
 	if (!c->settling)
+		settle_connection(c);
+}
+
+void api_server_pass_to(struct api_server *s, uint64_t id, struct slice target, int engine)
+{
+	struct server_connection *c = map_remove(&s->requests, map_id_key(&id));
+	struct http_head head;
+
+	if (!c) {
+		close(engine);
+		return;
+	}
+	c->id = c->gone_ms = 0;
+	http_serve_head(&c->http, &head);
+	head.target = target;
+	if (!pass_through(c, &head, engine))
 		settle_connection(c);
 }
 

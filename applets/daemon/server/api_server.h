@@ -59,6 +59,9 @@ struct api_server_handler {
 	/* The client disconnected, or stopped reading, before its reply was complete; do not use id
 	 * again. May be called from inside api_server_reply and api_server_piece. */
 	void (*gone)(void *context, uint64_t id);
+	/* May be NULL. Returns 1 to take the request before `serves`, and before its body is read.
+	 * The owner replies later, or calls api_server_pass_to. */
+	int (*holds)(void *context, uint64_t id, const struct http_head *head);
 };
 
 /* The listeners. */
@@ -120,9 +123,8 @@ int api_server_adopt(struct api_server *s, int which, int fd, struct errmsg *msg
  * process answers on it; this process then calls api_server_break to close only its own copy of the
  * descriptor. */
 int api_server_client(const struct api_server *s, uint64_t id);
-/* Appends the target of an unanswered request, with a version that the engine accepts. 0, or
- * ERR_NOT_FOUND: the client has disconnected. */
-int api_server_engine_target(const struct api_server *s, uint64_t id, struct buf *out);
+/* Appends a request's target, with a version that the engine accepts. */
+void api_server_fit_target(const struct api_server *s, struct slice target, struct buf *out);
 /* Sets the head of an unanswered request; it is valid until the next call. 0, or ERR_NOT_FOUND. */
 int api_server_head(const struct api_server *s, uint64_t id, struct http_head *head);
 /* Returns a number that no request has or will get. */
@@ -132,6 +134,9 @@ void api_server_reply(struct api_server *s, uint64_t id, const struct http_reply
 void api_server_piece(struct api_server *s, uint64_t id, struct slice piece, int more);
 /* Lets the engine answer request id instead: it gets the request as the client sent it. */
 void api_server_pass(struct api_server *s, uint64_t id);
+/* The same with another target; not from inside a handler. engine: a socket that is taken over, and
+ * stands for the engine; or -1. */
+void api_server_pass_to(struct api_server *s, uint64_t id, struct slice target, int engine);
 /* Closes the connection in the middle of a reply that cannot be completed, so that the client
  * notices. */
 void api_server_break(struct api_server *s, uint64_t id);

@@ -97,7 +97,10 @@ void engine_calls_start(struct working *w, const struct effect_engine_call *x)
 		   SLICE_ARGS(request.method), SLICE_ARGS(path));
 	if (x->is_fresh)
 		engine_client_close_idle(&w->engine);
-	engine_client_call(&w->engine, &request);
+	if (x->method.len)
+		engine_client_call(&w->engine, &request);
+	else
+		engine_client_adopt(&w->engine, x->id, -1);
 }
 
 void working_task_files(struct working *w, const struct effect_task_files *x)

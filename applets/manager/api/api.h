@@ -13,7 +13,7 @@
  *	level_rise.c    what keeps the swarm's level down
  *	volumes.c       the volumes of all hosts; volume_use.c: their users and states
  *	volume_move.c volume_holders.c    their changes; sharing.c: what a deploy means for them
- *	containers.c    which of the engine's containers are tasks
+ *	containers.c    which of the engine's containers are tasks; reach.c: and where they are
  *	kv.c            /v1/kv/, like Consul's; kv_watch.c: reads that wait for a change
  *
  * ../router/ has the routes, and ../monitor/ further handlers. This folder calls neither; it calls

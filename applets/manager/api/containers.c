@@ -1,8 +1,14 @@
 /* /containers/json with the filter is-task. The engine does not know which of its containers are
  * tasks, so it gets the other filters, and this file selects by the containers' labels.
+ * A list by Compose's labels shows projects as on one host: one container for each slot, under
+ * Compose's name, also those of other nodes.
  * Implements the containers part of private.h. */
 #include "applets/manager/api/private.h"
+#include "applets/manager/api/reach.h"
+#include "base/timefmt.h"
 #include "docker/docker.h"
+#include "model/doing.h"
+#include "docker/project_labels.h"
 
 struct slice containers_engines_query(struct arena *a, struct slice query)
 {
@@ -36,10 +42,92 @@ struct slice containers_engines_query(struct arena *a, struct slice query)
 	return text;
 }
 
+/* Returns "/" and Compose's name, or NULL if the container lacks Compose's labels. */
+static const char *listed_project_name(struct call *c, const struct task *t)
+{
+	const struct service *s = t && project_labels_passed(&t->service_labels).count ?
+		state_service(c->turn->state, t->service_id) : NULL;
+	const char *name = s ? project_labels_name(c->turn->arena, s, t) : NULL;
+
+	return name ? arena_printf(c->turn->arena, "/%s", name) : NULL;
+}
+
+static void write_near_container(struct call *c, struct json_writer *w, const struct json *e)
+{
+	const char *id = json_text(c->turn->arena, json_get(e, "Labels"), LABEL_TASK_ID);
+	const struct task *t = state_task(c->turn->state, id);
+	const char *name = listed_project_name(c, t);
+
+	if (!name) {
+		json_write_node(w, e);
+	} else if (!task_is_dead(t) || reach_is_current(c->turn->state, t)) {
+		docker_open_copy(w, e, (const char *const[]){ "Names", NULL });
+		json_printf(w, "'Names':[%s]", name);
+		json_close_object(w);
+	}
+}
+
+static const char *far_container_state(const struct task *t)
+{
+	const struct task_run *run = t->status.run;
+
+	if (task_is_dead(t))
+		return "exited";
+	if (run ? !run->started_at : !task_has_begun(t))
+		return "created";
+	if (!run || doing_is_up(t))
+		return run && run->activity == ACTIVITY_PAUSED ? "paused" : "running";
+	return run->activity == ACTIVITY_RESTARTING ? "restarting" : "exited";
+}
+
+static void write_far_container(struct call *c, struct json_writer *w, const struct filters *f,
+				const struct task *t)
+{
+	const char *name = listed_project_name(c, t), *state = far_container_state(t);
+	const struct node *node = name && t->node_id ?
+		state_node(c->turn->state, t->node_id) : NULL;
+	struct arena *a = c->turn->arena;
+	struct labels labels;
+
+	if (!node || strcmp(t->node_id, c->api->config->node_id) == 0 ||
+	    !reach_is_current(c->turn->state, t))
+		return;
+	if (node->status.state == NODE_DOWN)
+		state = "dead";
+	labels = project_labels_of_task(a, t);
+	labels = labels_with(a, &labels, LABEL_TASK_ID, t->meta.id);
+	labels = labels_with(a, &labels, LABEL_NODE_ID, t->node_id);
+	if (!filters_labels(f, "label", &labels) || !filters_exact(f, "status", state) ||
+	    !filters_within(f, "name", name) ||
+	    (!filters_have(f, "status") && !http_query_bool(c->query, "all") &&
+	     http_list_has(SLICE("created,exited,dead"), state)))
+		return;
+	json_open_object(w);
+	json_printf(w, "'Id':%s,'Names':[%s],'Image':%s,'Created':%jd,'State':%s,'Status':%s,"
+		    "'Ports':[],'Mounts':[],'HostConfig':{},'NetworkSettings':{'Networks':{}}",
+		    reach_container(t), name, t->spec.container_spec->image,
+		    t->meta.created_at / SECOND_NS, state,
+		    arena_printf(a, "%s on %s", state, monitor_node_name(node)));
+	model_write_labels(w, "Labels", &labels);
+	json_close_object(w);
+}
+
+/* Adds nothing with a filter that only an engine can apply. */
+static void write_far_containers(struct call *c, struct json_writer *w, const struct filters *f)
+{
+	for (uint32_t i = 0; i < f->count; i++) {
+		if (!http_list_has(SLICE("label,status,name"), f->items[i].key))
+			return;
+	}
+	for (struct map_entry *e = state_first(c->turn->state, OBJECT_TASK); e; e = map_next(e))
+		write_far_container(c, w, f, state_entry(e));
+}
+
 enum api_outcome container_tasks(struct call *c)
 {
 	const struct json *list;
 	struct filters f;
+	int shows_projects;
 	struct body b;
 
 	if (filters_read(c, NULL, &f) < 0 ||
@@ -51,12 +139,17 @@ enum api_outcome container_tasks(struct call *c)
 		return fail(c, 400, "%s", json_text(c->turn->arena, list, "message"));
 	body_begin(&b);
 	json_open_array(&b.w);
+	shows_projects = c->turn->state && !filters_have(&f, "is-task");
 	for (const struct json *e = json_first(list); e; e = json_next(e)) {
 		int is_task = json_get(json_get(e, "Labels"), LABEL_TASK_ID) != NULL;
 
-		if (filters_truth(&f, "is-task", is_task))
+		if (shows_projects)
+			write_near_container(c, &b.w, e);
+		else if (filters_truth(&f, "is-task", is_task))
 			json_write_node(&b.w, e);
 	}
+	if (shows_projects)
+		write_far_containers(c, &b.w, &f);
 	json_close_array(&b.w);
 	return body_send(c, 200, &b);
 }

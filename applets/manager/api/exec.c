@@ -2,7 +2,7 @@
  * Runs a command in a task's container: the leader passes input and output between the client and
  * the task's node. docs/api.md describes the requests. Implements the exec part of
  * api.h and private.h. A piece of an upgrade takes the same way, and has a single answer. So does
- * the archive of a volume (archive.h), as a job's output or input.
+ * the archive of a volume (archive.h), as a job's output or input, and a connection to an engine.
  *
  * Easy to get wrong: a follower repeats an unanswered request at the next leader. So the node
  * starts the command only with its first credit, which proves that the client has the answer.
@@ -20,7 +20,7 @@ struct exec {
 	struct address input;	/* the request whose input is on its way; id 0: none */
 	uint64_t pieces;	/* of output, received so far */
 	uint64_t credit;	/* as last sent */
-	int is_upgrade, is_archive;
+	int is_upgrade, is_archive, is_engine;
 };
 
 static void order_exec(struct effects *fx, const struct exec *x, struct session_exec *order)
@@ -216,6 +216,29 @@ enum api_outcome exec_archive(struct call *c, const struct node *node, struct tr
 	return API_REPLIED;
 }
 
+enum api_outcome exec_engine(struct call *c)
+{
+	const struct node *node = find_object(c, OBJECT_NODE);
+	struct address session;
+	struct exec *x;
+
+	if (!node)
+		return API_REPLIED;
+	session = assignments_session(c->turn->dispatch, node->meta.id);
+	if (!session.id)
+		return fail(c, 503, "the container's node %s is not connected: see 'swarmbox "
+			    "health'", monitor_node_name(node));
+	if (node_level(node) < EXEC_ENGINE_LEVEL)
+		return fail(c, 501, "the container's node %s is too old for this: run 'swarmbox "
+			    "upgrade'", monitor_node_name(node));
+	x = open_exec(c, session);
+	if (!x)
+		return API_REPLIED;
+	x->is_engine = 1;
+	order_exec(c->turn->fx, x, &(struct session_exec){ .is_engine = 1 });
+	return reply_first_line(c, arena_printf(c->turn->arena, "{\"ID\":\"%s\"}", x->way.id));
+}
+
 enum api_outcome exec_in_task(struct call *c)
 {
 	const struct task *t = find_object(c, OBJECT_TASK);
@@ -274,7 +297,8 @@ enum api_outcome exec_input(struct call *c)
 	if (x->input.id)
 		return fail(c, 409, "the command has not read its last input yet");
 	if (read_order(c, &session_exec_table,
-		       x->is_archive ? ARCHIVE_REQUEST_MAX : EXEC_REQUEST_MAX, &order) < 0)
+		       x->is_archive || x->is_engine ? ARCHIVE_REQUEST_MAX : EXEC_REQUEST_MAX,
+		       &order) < 0)
 		return API_REPLIED;
 	x->input = c->from;
 	order_exec(c->turn->fx, x, &order);

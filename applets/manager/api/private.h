@@ -299,6 +299,8 @@ enum api_outcome exec_in_task(struct call *c);
 enum api_outcome exec_in_service(struct call *c);
 enum api_outcome exec_input(struct call *c);
 enum api_outcome exec_upgrade(struct call *c);
+/* Connects to a node's engine, like a command. */
+enum api_outcome exec_engine(struct call *c);
 /* Runs an archive's job on a connected node, like a command. */
 enum api_outcome exec_archive(struct call *c, const struct node *node, struct transfer *job);
 /* Gives the node credit for more output. */
@@ -358,7 +360,7 @@ enum api_outcome network_remove(struct call *c);
 enum api_outcome network_prune(struct call *c);
 /* Outside of a swarm: the engine answers. In a swarm the worker does (worker/clients/attach.c). */
 enum api_outcome container_begin(struct call *c);
-/* Only for requests with the filter is-task, and for those of docker compose. */
+/* Only for requests with the filter is-task, or with one for a label of Compose. */
 enum api_outcome container_tasks(struct call *c);
 /* Counts the nodes that are managers, and those that are reachable. */
 void count_managers(const struct api_context *turn, int *all, int *reachable);

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "docker/template.h"
+#include "docker/project_labels.h"
 
 #define NODE_LOST_MAX_NS (24 * 3600 * SECOND_NS)
 
@@ -256,6 +257,8 @@ struct task service_pass_task(const struct service_pass *sc)
 		t.log_driver = default_log_driver(sc->turn->state);
 	if (t.spec.container_spec && template_needs_labels(t.spec.container_spec))
 		t.service_labels = service->spec.labels;
+	else
+		t.service_labels = project_labels_passed(&service->spec.labels);
 	return t;
 }
 

@@ -7,6 +7,7 @@
 #include "applets/manager/api/wishes.h"
 #include "applets/manager/monitor/private.h"
 #include "base/mem.h"
+#include "docker/project_labels.h"
 
 struct route {
 	const char *method, *pattern;
@@ -54,6 +55,7 @@ static const struct route routes[] = {
 	{ "GET", "/nodes/{}", node_inspect, API_READ },
 	{ "POST", "/nodes/{}/update", node_update, API_CHANGE },
 	{ "POST", "/nodes/{}/upgrade", exec_upgrade, API_AGENTS },
+	{ "POST", "/nodes/{}/engine", exec_engine, API_AGENTS },
 	{ "DELETE", "/nodes/{}", node_remove, API_CHANGE },
 	{ "GET", "/services", service_list, API_READ },
 	{ "POST", "/services/create", service_create, API_CHANGE },
@@ -247,7 +249,8 @@ static int is_engines_list(const struct asked *asked)
 	struct slice q = asked->query;
 
 	return asked->route->run == container_tasks &&
-	       !(q.len && memmem(q.data, q.len, "is-task", 7));
+	       !(q.len && (memmem(q.data, q.len, "is-task", 7) ||
+			   memmem(q.data, q.len, PROJECT_LABELS, strlen(PROJECT_LABELS))));
 }
 
 int api_serves(struct slice method, struct slice target)

@@ -22,7 +22,7 @@ enum {
 	PULLS_MAX = 32, /* images that are pulled at once */
 	WORKER_CALLS_ALL = WORKER_CALLS_MAX + WORKER_SLOW_MAX + WORKER_LOGS_MAX +
 			   2 * WORKER_COMMANDS_MAX + PULLS_MAX + 1 + WORKER_ATTACHES_MAX +
-			   WORKER_MEASURES_MAX + 7,
+			   WORKER_MEASURES_MAX + 8,
 };
 
 enum call_kind {
@@ -40,7 +40,8 @@ enum call_kind {
 	CALL_RETAINED,
 	CALL_INFO,
 	CALL_HOST_NETWORKS,
-	CALL_ARCHIVE, /* not to the engine: the connection of an archive's job */
+	CALL_STRAYS,
+	CALL_ARCHIVE, /* a plain connection: to an archive's job, or of a client to the engine */
 };
 
 struct call {

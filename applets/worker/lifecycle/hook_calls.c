@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "applets/worker/lifecycle/lifecycle.h"
+#include "docker/project_labels.h"
 #include "base/timefmt.h"
 #include "model/run.h"
 #include "model/settings.h"
@@ -152,6 +153,8 @@ static struct task task_of_hook(struct lifecycle *life, struct worker_task *t, c
 	task.shares = (struct list){ shares, owner == t->spec ? 1 : 2 };
 	task.meta.id = arena_printf(a, "%s" HOOK_ID_ENDING, t->id);
 	task.spec.container_spec = c;
+	/* Tools must not take this container for a replica. */
+	task.service_labels = labels_without(a, &task.service_labels, PROJECT_VERSION_LABEL);
 	task.spec.resources = NULL;
 	task.ports.count = 0;
 	return task;

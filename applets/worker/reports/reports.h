@@ -58,4 +58,17 @@ void usage_order(struct usage_meter *meter, const struct strings *task_ids);
 void usage_traffic(struct usage_meter *meter, struct slice lines);
 void usage_reply(struct usage_meter *meter, const struct worker_task *t,
 		 const struct event_engine_reply *ev);
+
+/* ---- strays.c: containers of Docker's Compose beside a project's tasks ---- */
+
+struct strays {
+	int is_current; /* the caller clears it when a user's container may have changed */
+	size_t task_count; /* at the last look */
+	uint64_t call;
+};
+
+/* Lists the engine's containers after a change, if the node has tasks of a project. */
+void strays_pump(struct strays *strays, struct worker_engine *engine,
+		 const struct worker_tasks *tasks);
+void strays_reply(const struct worker_tasks *tasks, const struct event_engine_reply *ev);
 #endif

@@ -3,7 +3,8 @@
  * ExecStart, ExecResize, ExecInspect). Implements the commands part of streams.h.
  *
  * The job of an archive (archives.c) takes the place of the engine's command. It has ended when
- * both its connection and its process have.
+ * both its connection and its process have. So does a plain connection to the engine, whose
+ * input is one HTTP request.
  *
  * Orders and answers only change a command's fields; continue_command does what has become
  * possible. So input may arrive before the command has started.
@@ -13,6 +14,7 @@
 #include "base/id.h"
 #include "base/mem.h"
 #include "codec/base64.h"
+#include "http/url.h"
 
 enum {
 	ANSWER_MS = 30000,
@@ -29,7 +31,8 @@ struct task_command {
 	uint64_t call, resize_call;	/* in progress, or 0 */
 	struct logmux mux;
 	uint64_t pieces, credit;	/* of output: sent, and allowed */
-	int is_paused, is_detached;
+	int is_paused, is_detached, is_engine;
+	int has_request;	/* with is_engine: its first input has come */
 	struct buf input;
 	int has_input, closes, is_writing;
 	uint64_t height, width;		/* not yet set in the engine; else 0 */
@@ -136,7 +139,12 @@ static void continue_command(struct task_commands *commands, struct task_command
 	struct arena *a = commands->step->arena;
 	struct docker_request r;
 
-	if (c->stage == CREATED && c->credit && c->is_detached) {
+	if (c->stage == CREATED && c->credit && c->is_engine) {
+		r = (struct docker_request){ .hijacks = 1 };
+		c->call = call_start(commands->engine, CALL_ARCHIVE, c, &r, 1);
+		c->stage = RUNNING;
+		steer_command(commands, c);
+	} else if (c->stage == CREATED && c->credit && c->is_detached) {
 		r = docker_request(a, "POST", ANSWER_MS, "/exec/%s/start", c->exec);
 		r.body = SLICE("{\"Detach\":true}");
 		c->call = call_start(commands->engine, CALL_COMMAND, c, &r, 0);
@@ -175,7 +183,8 @@ static struct task_command *add_command(struct task_commands *commands,
 	struct task_command *c = mem_new(sizeof(*c));
 
 	snprintf(c->id, sizeof(c->id), "%s", order->id);
-	logmux_init(&c->mux, order->command.tty);
+	logmux_init(&c->mux, order->command.tty || order->is_engine);
+	c->is_engine = order->is_engine;
 	buf_init(&c->input, ARCHIVE_REQUEST_MAX);
 	map_set(&commands->all, slice_of(c->id), c);
 	return c;
@@ -235,14 +244,29 @@ static void begin_command(struct task_commands *commands, const struct session_e
 
 	if (commands->engine->state != ENGINE_UP)
 		refusal.err = "the engine does not answer";
-	else if (!t || !t->container[0])
+	else if (!order->is_engine && (!t || !t->container[0]))
 		refusal.err = "the task has no container";
 	else if (commands->all.count >= WORKER_COMMANDS_MAX)
 		refusal.err = "too many commands run in the tasks of this node: end one first";
 	if (refusal.err)
 		status_output(commands->session, &refusal);
+	else if (order->is_engine)
+		add_command(commands, order)->stage = CREATED;
 	else
 		request_command(commands, order, t);
+}
+
+/* The client has chosen the API's version for the manager's engine. */
+static void fit_request_version(struct task_commands *commands, struct task_command *c)
+{
+	const struct docker_versions *known = &commands->engine->versions;
+	struct slice rest = arena_copy(commands->step->arena, buf_slice(&c->input));
+	size_t method_len = slice_find(rest, '/');
+
+	c->has_request = 1;
+	buf_reset(&c->input);
+	buf_add(&c->input, rest.data, method_len);
+	http_version_limit(slice_skip(rest, method_len), known->lowest, known->highest, &c->input);
 }
 
 void commands_order(struct task_commands *commands, const struct session_exec *order)
@@ -250,7 +274,8 @@ void commands_order(struct task_commands *commands, const struct session_exec *o
 	struct task_command *c = map_get(&commands->all, slice_of(order->id));
 
 	if (!c) {
-		if ((order->task_id || order->archive) && slice_of(order->id).len == ID_LEN)
+		if ((order->task_id || order->archive || order->is_engine) &&
+		    slice_of(order->id).len == ID_LEN)
 			(order->archive ? begin_archive_job : begin_command)(commands, order);
 	} else if (order->cancel) {
 		close_command(commands, c, NULL, NULL);
@@ -259,6 +284,8 @@ void commands_order(struct task_commands *commands, const struct session_exec *o
 	} else if (base64_decode(slice_of(order->data), &c->input) < 0) {
 		close_command(commands, c, NULL, "the input is not base64");
 	} else {
+		if (c->is_engine && !c->has_request)
+			fit_request_version(commands, c);
 		c->has_input = 1;
 		c->closes |= order->close;
 		c->width = order->height ? order->width : c->width;
@@ -310,6 +337,10 @@ void commands_reply(struct task_commands *commands, struct task_command *c,
 		return;
 	}
 	c->call = 0;
+	if (c->is_engine) {
+		close_command(commands, c, NULL, NULL);
+		return;
+	}
 	if (c->archive) {
 		c->stage = ENDED;
 		return;

@@ -34,14 +34,6 @@ def predict(step, theirs, unchanged, without=None):
 
 # ---- the list ----
 
-for command in "kill pause unpause".split():
-
-    @difference(f"the command {command} is missing", f"compose {command}(?: .*)?")
-    def _(facts, unchanged):
-        facts.clear()
-        facts.update(unchanged)
-        facts["command", "status"] = "125"
-
 
 # On purpose: only a program's own end counts for its restart policy.
 @difference("a container that ended with its engine or host starts again", "restart-engine|reboot")

@@ -87,7 +87,7 @@ TEST(services_that_wait_for_each_other_stop)
 
 TEST(one_wrong_service_stops_no_other)
 {
-	VERB("stop web nosuch", BOTH, "[]", 0, 1, "", "no service nosuch");
+	VERB("stop web nosuch", BOTH, "[]", 0, 1, "", "no such service: nosuch");
 	VERB("stop", "[" WEB "," SERVICE("db", "{'ContainerSpec':{}}", "") "]", "[]", 0, 1, "",
 	     "db does not keep its containers yet");
 }

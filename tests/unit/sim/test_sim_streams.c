@@ -1,5 +1,6 @@
 /* Streams of events, and commands in tasks, for the client of a follower in a simulated swarm. */
 #include <string.h>
+#include "applets/manager/api/reach.h"
 #include "tests/sim/scenario.h"
 #include "unit.h"
 
@@ -121,4 +122,50 @@ TEST(a_command_starts_once_at_most_whenever_the_leader_dies)
 		CHECK(starts == 1 || !s->calls);	/* the client does not wait in vain */
 		scenario_free(s);
 	}
+}
+
+TEST(a_connection_to_an_engine_passes_bytes_and_ends_with_its_node)
+{
+	const char *first;
+
+	begin_streams();
+	scenario_do(s, "host2$ POST /nodes/host3/engine &");
+	first = arena_str(&s->arena, slice_of(received_text()));
+	for (int i = 0; i < 40; i++)
+		CHECK_INT(post_input(first, "{\"Data\":\"eA==\"}"), 204);
+	CHECK_INT(count_in(received_text(), "eA=="), 40);
+	scenario_do(s, "host3 is killed");
+	CHECK_STR(received_text(), "the stream has ended");
+	CHECK(strstr(scenario_do(s, "host2$ POST /nodes/host3/engine"), "is not connected"));
+	scenario_free(s);
+}
+
+static struct reach reach_by(const char *word)
+{
+	const struct http_head head = { SLICE("GET"), .target =
+		slice_of(arena_printf(&s->arena, "/v1.41/containers/%s/top?a=b", word)) };
+
+	scenario_do(s, "after 20 s");
+	return reach_find(&s->arena, manager_state(scenario_host(s, "host2")->manager), &head);
+}
+
+TEST(composes_name_follows_its_slot_and_two_owners_are_refused)
+{
+	begin_streams();
+	CHECK(!reach_by("p-web-1").node_id);
+	scenario_do(s, "host1$ swarmbox service update -d --label-add com.docker.compose.project=p "
+		    "--label-add com.docker.compose.service=web web");
+	CHECK_STR(reach_by("p-web-1").node_id, scenario_host(s, "host3")->node_id);
+	CHECK(slice_has_prefix(slice_of(reach_by("p-web-1").target), "/v1.41/containers/0000"));
+	CHECK(strstr(reach_by("p-web-1").target, "/top?a=b"));
+	CHECK(!reach_by("p-web-2").node_id && !reach_by("0000").node_id);
+	scenario_do(s, "host1$ swarmbox service update -d --constraint-rm node.hostname==host3 "
+		    "--constraint-add node.hostname==host1 web");
+	CHECK_STR(reach_by("p-web-1").node_id, scenario_host(s, "host1")->node_id);
+	CHECK(!reach_by("p-web-1").refusal);
+	CHECK(reach_by("000000000000").refusal);	/* all simulated ids begin so */
+	scenario_do(s, "host1$ swarmbox service create -q -l com.docker.compose.project=p "
+		    "-l com.docker.compose.service=web --name twin app0");
+	CHECK(reach_by("p-web-1").refusal);
+	scenario_free(s);
 }

@@ -1,0 +1,114 @@
+/* Chooses the containers that a command is about. */
+#include "applets/compose/containers/containers.h"
+#include <stdlib.h>
+
+#include "codec/yaml.h"
+#include "model/doing.h"
+
+static int is_container_up(const struct task *t)
+{
+	return !task_is_dead(t) && (t->status.run ? doing_is_up(t) : task_has_begun(t));
+}
+
+/* In a slot the task that should run comes first, then a healthy task, then the newest. */
+static int compare_chosen(const void *a, const void *b)
+{
+	const struct chosen *x = a, *y = b;
+	int order = x->is_one_off - y->is_one_off;
+
+	if (!order)
+		order = rows_compare_names(x->name, y->name);
+	if (!order)
+		order = task_is_active(y->task) - task_is_active(x->task);
+	if (!order)
+		order = in_place_is_well(y->task) - in_place_is_well(x->task);
+	return order ? order : y->task->meta.created_at > x->task->meta.created_at ? 1 : -1;
+}
+
+static void add_services_containers(struct containers *c, const struct service *s,
+				    const struct list *tasks, unsigned kinds, int is_one_off)
+{
+	struct cli *cli = c->project.cli;
+	const uint64_t index =
+		(uint64_t)((const struct containers_options *)cli->options)->index.value;
+
+	for (const struct task *t = NULL; project_next_task(tasks, s, &t);) {
+		const struct container_status *own = t->status.container_status;
+
+		if (!own || !slice_of(own->container_id).len || t->desired_state == TASK_REMOVE ||
+		    (index && (is_one_off || index != t->slot)) ||
+		    (!(kinds & WITH_RESTING) && !(task_is_active(t) && is_container_up(t))))
+			continue;
+		c->items[c->count++] =
+			(struct chosen){ s, t, project_container_name(&c->project, s, t),
+					 cli_path(cli->arena, "/containers/%s", own->container_id),
+					 is_one_off };
+	}
+}
+
+static int is_service_meant(const struct project *p, const struct service *s,
+			    const struct strings *keys, unsigned kinds)
+{
+	if (keys->count)
+		return strings_have(keys, project_key_of(p, s));
+	return (kinds & WITH_ORPHANS) || !p->has_files ||
+	       project_removes_orphans(
+		       p, ((const struct containers_options *)p->cli->options)->remove_orphans) ||
+	       yaml_get(yaml_get(p->stack.tree, "services"), project_key_of(p, s));
+}
+
+static int check_service_keys(struct containers *c, const struct strings *keys)
+{
+	const struct project *p = &c->project;
+	struct strings unmet = { NULL, 0 }, met = unmet;
+	struct list services;
+
+	for (uint32_t i = 0; i < c->count; i++)
+		met = strings_with(p->cli->arena, &met, project_key_of(p, c->items[i].service));
+	for (uint32_t i = 0; i < keys->count; i++)
+		if (!strings_have(&met, keys->items[i]))
+			unmet = strings_with(p->cli->arena, &unmet, keys->items[i]);
+	return project_stored(p, &unmet, &services, &c->msg);
+}
+
+int containers_find(struct cli *cli, const struct strings *keys, unsigned kinds,
+		    struct containers *c)
+{
+	struct project *p = &c->project;
+	struct list tasks;
+	uint32_t kept = 0;
+
+	*c = (struct containers){ .count = 0 };
+	if (project_load(cli, PROJECT_OUTLINE, keys, p, &c->msg) < 0 ||
+	    project_read_swarm(p, &c->msg) < 0 ||
+	    project_tasks(p, cli->arena, 0, &tasks, &c->msg) < 0)
+		return ERR_INVALID;
+	c->items = arena_array(cli->arena, tasks.count + 1, sizeof(*c->items));
+	for (uint32_t i = 0; i < p->service_count; i++)
+		if (is_service_meant(p, &p->services[i], keys, kinds))
+			add_services_containers(c, &p->services[i], &tasks, kinds, 0);
+	for (uint32_t i = 0; i < p->one_offs.count && (kinds & WITH_ONE_OFFS); i++) {
+		const struct service *s = LIST_AT(&p->one_offs, struct service, i);
+
+		if (is_service_meant(p, s, keys, kinds))
+			add_services_containers(c, s, &tasks, kinds, 1);
+	}
+	qsort(c->items, c->count, sizeof(*c->items), compare_chosen);
+	for (uint32_t i = 0; i < c->count; i++)
+		if (!kept || strcmp(c->items[kept - 1].name, c->items[i].name) != 0)
+			c->items[kept++] = c->items[i];
+	c->count = kept;
+	return check_service_keys(c, keys);
+}
+
+int containers_of_service(struct cli *cli, const char *key, unsigned kinds, struct containers *c)
+{
+	const int64_t index = ((const struct containers_options *)cli->options)->index.value;
+	int err = containers_find(cli, &(struct strings){ &key, 1 }, kinds, c);
+
+	if (err < 0 || c->count)
+		return err;
+	return errmsg_set(&c->msg, ERR_NOT_FOUND,
+			  "service \"%s\" is not running%s: see 'swarmbox compose ps -a'", key,
+			  index ? arena_printf(cli->arena, " container #%jd", index) : "");
+}

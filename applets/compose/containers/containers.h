@@ -1,0 +1,57 @@
+/* containers.h - the commands that work on a project's containers. Pure.
+ *
+ * They send Docker's own container requests, which the manager passes to each container's node.
+ * Errors are as in ../private.h.
+ */
+#ifndef SB_COMPOSE_CONTAINERS_CONTAINERS_H
+#define SB_COMPOSE_CONTAINERS_CONTAINERS_H
+#include "applets/compose/private.h"
+
+/* Each command has some of these. */
+struct containers_options {
+	struct rows_options rows;
+	struct option_number index;
+	struct strings env;
+	const char *user, *working_dir, *signal, *protocol, *since, *until;
+	int interactive, tty, no_tty, detach, privileged;
+	int all, follows_link, keeps_owners, remove_orphans, json;
+};
+
+/* ---- containers.c ---- */
+
+struct chosen {
+	const struct service *service;
+	const struct task *task;
+	const char *name; /* Compose's */
+	const char *path; /* "/containers/ID" */
+	int is_one_off;
+};
+
+enum containers_kind { WITH_RESTING = 1, WITH_ONE_OFFS = 2, WITH_ORPHANS = 4 };
+
+struct containers {
+	struct project project;
+	struct chosen *items; /* by name, those of `run` last */
+	uint32_t count;
+	struct errmsg msg;
+};
+
+/* Gives the running containers of these services, or of all without keys; with --index only that
+ * replica's. kinds: of enum containers_kind. */
+int containers_find(struct cli *cli, const struct strings *keys, unsigned kinds,
+		    struct containers *c);
+/* The same for one service; no container is an error. */
+int containers_of_service(struct cli *cli, const char *key, unsigned kinds, struct containers *c);
+
+/* ---- the commands: each returns its exit status ---- */
+
+int enter_run(struct cli *cli);
+int copy_run(struct cli *cli);
+int signals_kill(struct cli *cli);
+int signals_pause(struct cli *cli);
+int signals_unpause(struct cli *cli);
+int facts_top(struct cli *cli);
+int facts_port(struct cli *cli);
+int facts_images(struct cli *cli);
+int journal_run(struct cli *cli);
+#endif

@@ -1,0 +1,160 @@
+/* `compose exec` (Engine API: ContainerExec, ExecStart, ExecResize, ExecInspect). */
+#include "applets/compose/containers/containers.h"
+#include "applets/compose/wishes.h"
+#include "applets/service/service.h"
+#include "docker/logmux.h"
+#include "model/session.h"
+
+enum { EXIT_MS = 10000 }; /* the engine may end the output before the command */
+
+struct entered {
+	struct cli *cli;
+	struct exec_command command;
+	const char *path; /* "/exec/ID" */
+	struct logmux mux;
+	int is_attached, err;
+	struct errmsg msg;
+};
+
+static void resize_entered(struct entered *x)
+{
+	struct errmsg ignored = { "" }; /* the command may have ended */
+	uint64_t height, width;
+
+	if (x->command.tty && x->cli->window(x->cli, &height, &width))
+		(void)cli_send(x->cli, "POST",
+			       arena_printf(x->cli->arena, "%s/resize?h=%ju&w=%ju", x->path, height,
+					    width),
+			       SLICE(""), &ignored);
+}
+
+static int pass_entered_input(void *context, struct slice bytes, int is_end)
+{
+	struct entered *x = context;
+
+	if (bytes.len || is_end)
+		return x->cli->send(x->cli, bytes) < 0;
+	resize_entered(x);
+	return 0;
+}
+
+static int take_entered_output(void *context, struct slice bytes)
+{
+	struct entered *x = context;
+	const struct cli_input input = { pass_entered_input, x, x->command.attach_stdin,
+					 x->command.tty };
+	enum logmux_stream stream;
+	struct slice part;
+	int more;
+
+	if (!x->is_attached) {
+		x->is_attached = 1;
+		resize_entered(x);
+		x->err = x->cli->pass_input(x->cli, &input, &x->msg);
+	}
+	while ((more = logmux_next(&x->mux, &bytes, &stream, &part)) > 0)
+		x->cli->write(x->cli, stream == LOGMUX_STDERR ? CLI_ERR : CLI_OUT, part);
+	if (more < 0)
+		x->err = errmsg_set(&x->msg, ERR_IO, "%s",
+				    logmux_error(&x->mux, "the API's answer is not a stream"));
+	return x->err < 0;
+}
+
+static int await_exit_status(struct entered *x)
+{
+	struct cli *cli = x->cli;
+	const uint64_t begin_ms = cli->now_ms(cli);
+	const struct json *state;
+	int64_t code;
+
+	do {
+		if (cli_get(cli, cli->arena, arena_printf(cli->arena, "%s/json", x->path), &state,
+			    &x->msg) < 0)
+			return cli_failed(cli, &x->msg);
+		if (!x->mux.left && !json_is_true(json_get(state, "Running")) &&
+		    json_to_i64(json_get(state, "ExitCode"), &code) == 0)
+			return (uint8_t)code;
+	} while (cli->now_ms(cli) < begin_ms + EXIT_MS && !wishes_pause(cli, begin_ms));
+	return cli_fail(cli, "the output has ended, but not the command");
+}
+
+static int start_entered(struct entered *x, const struct session_exec *order)
+{
+	struct cli *cli = x->cli;
+	struct cli_request r = { .method = "POST",
+				 .path = arena_printf(cli->arena, "%s/start", x->path),
+				 .body = SLICE("{}"),
+				 .hijacks = 1,
+				 .piece = take_entered_output,
+				 .context = x };
+	struct cli_answer answer;
+
+	if (x->command.detach)
+		return cli_send(cli, "POST", r.path, SLICE("{\"Detach\":true}"), &x->msg) < 0 ?
+			       cli_failed(cli, &x->msg) :
+			       0;
+	if (x->command.tty)
+		r.body = slice_of(arena_printf(cli->arena,
+					       "{\"Tty\":true,\"ConsoleSize\":[%ju,%ju]}",
+					       order->height, order->width));
+	logmux_init(&x->mux, x->command.tty);
+	/* The connection is also reset if the command leaves input unread. */
+	(void)cli_call(cli, &r, cli->arena, &answer, &x->msg);
+	(void)cli->pass_input(cli, NULL, NULL); /* it only ends that */
+	return x->err < 0 || !x->is_attached ? cli_failed(cli, &x->msg) : await_exit_status(x);
+}
+
+static int create_entered(struct entered *x, const struct chosen *in, struct cli_answer *answer)
+{
+	const struct containers_options *o = x->cli->options;
+	struct arena *a = x->cli->arena;
+	const struct slice text = plan_encode(a, &exec_command_table, &x->command);
+	const struct cli_request r = { .method = "POST",
+				       .path = arena_printf(a, "%s/exec", in->path),
+				       .body = slice_of(
+					       arena_printf(a, "{\"Privileged\":%s,%.*s",
+							    o->privileged > 0 ? "true" : "false",
+							    SLICE_ARGS(slice_skip(text, 1)))) };
+	const struct json *created;
+
+	if (cli_call(x->cli, &r, a, answer, &x->msg) < 0 ||
+	    json_parse(a, answer->body, &created, &x->msg) < 0)
+		return ERR_IO;
+	x->path = cli_path(a, "/exec/%s", json_text(a, created, "Id"));
+	return 0;
+}
+
+int enter_run(struct cli *cli)
+{
+	const struct containers_options *o = cli->options;
+	struct session_exec order = { .command = {
+					      .env = o->env,
+					      .user = o->user,
+					      .detach = o->detach,
+					      .working_dir = o->working_dir,
+					      .tty = o->no_tty ? -o->no_tty : o->tty,
+					      .attach_stdin =
+						      o->interactive ? o->interactive : OPTION_YES,
+				      } };
+	struct cli_answer answer = { .status = 0 };
+	struct containers c;
+
+	if (service_exec_prepare(cli, &order) != 0)
+		return CLI_USAGE;
+	if (containers_of_service(cli, cli->args[0], WITH_ONE_OFFS, &c) < 0)
+		return cli_failed(cli, &c.msg);
+	if (c.project.is_dry) {
+		project_tell(&c.project, "Container", c.items->name, "Executed");
+		return 0;
+	}
+	struct entered x = { .cli = cli, .command = order.command };
+
+	x.command.attach_stdout = x.command.attach_stderr = !x.command.detach;
+	if (create_entered(&x, c.items, &answer) == 0)
+		return start_entered(&x, &order);
+	if ((answer.status != 404 && answer.status != 501) || o->privileged > 0)
+		return cli_failed(cli, &x.msg);
+	/* The manager or the node has a level below 3. */
+	return service_exec_send(
+		cli, cli_path(cli->arena, "/tasks/%s/exec", c.items->task->meta.id), &order);
+}

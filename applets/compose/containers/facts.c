@@ -1,0 +1,200 @@
+/* `compose top`, `port` and `images`. */
+#include "applets/compose/containers/containers.h"
+#include "applets/compose/verbs/verbs.h"
+#include "applets/volume/show.h"
+#include "base/timefmt.h"
+#include "docker/reference.h"
+
+enum { TOP_COLUMNS_MAX = 24 }; /* ps gives eight, but engines differ in their titles */
+
+static unsigned find_top_column(const struct column *columns, unsigned count, struct slice title)
+{
+	unsigned i = 0;
+
+	while (i < count && !slice_is(title, columns[i].title))
+		i++;
+	return i;
+}
+
+static void add_process_rows(struct rows *rows, const struct project *p, const struct chosen *x,
+			     const struct json *top)
+{
+	struct arena *a = p->cli->arena;
+
+	for (const struct json *e = json_first(json_get(top, "Processes")); e; e = json_next(e)) {
+		const struct json *title = json_first(json_get(top, "Titles"));
+		const char **cells = rows_add(rows);
+
+		for (const struct json *cell = json_first(e); cell && title;
+		     cell = json_next(cell), title = json_next(title)) {
+			const unsigned i =
+				find_top_column(rows->columns, rows->width, json_string(title));
+
+			if (i < rows->width)
+				cells[i] = arena_str(a, json_string(cell));
+		}
+		cells[0] = project_key_of(p, x->service);
+		cells[1] = arena_printf(a, "%ju", x->task->slot);
+	}
+}
+
+int facts_top(struct cli *cli)
+{
+	struct column columns[TOP_COLUMNS_MAX] = { { "SERVICE", "" }, { "#", "" } };
+	const struct strings keys = project_arguments(cli);
+	struct arena *a = cli->arena;
+	struct containers c;
+	unsigned width = 2;
+	struct rows rows;
+	int status = 0;
+
+	if (containers_find(cli, &keys, WITH_ONE_OFFS | WITH_ORPHANS, &c) < 0)
+		return cli_failed(cli, &c.msg);
+	const struct json **tops =
+		(const struct json **)arena_array(a, c.count + 1, sizeof(void *));
+
+	for (uint32_t i = 0; i < c.count; i++) {
+		const struct cli_request r = { .path = arena_printf(a, "%s/top", c.items[i].path) };
+		struct cli_answer answer;
+
+		if (cli_call(cli, &r, a, &answer, &c.msg) < 0 ||
+		    cli_parse_shown(a, answer.body, &tops[i], &c.msg) < 0)
+			status = cli_fail(cli, "%s: %s", c.items[i].name, c.msg.text);
+		for (const struct json *e = json_first(json_get(tops[i], "Titles"));
+		     e && width < TOP_COLUMNS_MAX; e = json_next(e))
+			if (find_top_column(columns, width, json_string(e)) == width)
+				columns[width++] =
+					(struct column){ arena_str(a, json_string(e)), "" };
+	}
+	rows_init(&rows, a, columns, width);
+	for (uint32_t i = 0; i < c.count; i++)
+		add_process_rows(&rows, &c.project, &c.items[i], tops[i]);
+	return (width > 2 && overview_print(cli, &rows, ROWS_TABLE, 0)) || status;
+}
+
+int facts_port(struct cli *cli)
+{
+	static const char *const protocols[] = { "tcp", "udp", "sctp" };
+	const struct containers_options *o = cli->options;
+	const char *protocol = o->protocol ? o->protocol : "tcp", *others = "";
+	struct containers c;
+	uint64_t wanted;
+
+	if (slice_to_u64(slice_of(cli->args[1]), UINT16_MAX, &wanted) < 0)
+		return cli_fail(cli, "\"%s\" is no port: give a number up to 65535", cli->args[1]);
+	if (containers_of_service(cli, cli->args[0], WITH_ONE_OFFS, &c) < 0)
+		return cli_failed(cli, &c.msg);
+	const struct list *lists[] = { [PUBLISH_INGRESS] = &c.items->service->endpoint.ports,
+				       [PUBLISH_HOST] = &c.items->task->status.port_status.ports };
+
+	for (int mode = 0; mode < 2; mode++) {
+		for (uint32_t i = 0; i < lists[mode]->count; i++) {
+			const struct port_config *p = LIST_AT(lists[mode], struct port_config, i);
+
+			if (p->publish_mode != mode)
+				continue;
+			if (p->target_port == wanted &&
+			    slice_is_nocase(slice_of(protocol), protocols[p->protocol])) {
+				cli_printf(cli, CLI_OUT, "%s:%ju\n",
+					   p->host_ip ? p->host_ip : "0.0.0.0", p->published_port);
+				return 0;
+			}
+			others = arena_printf(cli->arena, "%.200s%s%ju/%s", others,
+					      *others ? ", " : "", p->target_port,
+					      protocols[p->protocol]);
+		}
+	}
+	return cli_fail(cli, "no port %ju/%s for container %s: %s", wanted, protocol, c.items->name,
+			*others ? others : "it publishes none");
+}
+
+enum { CONTAINER, REPOSITORY, TAG, PLATFORM, IMAGE_ID, SIZE, CREATED, TAGGED, IMAGE_COLUMNS };
+
+static void name_containers_image(struct arena *a, const struct chosen *x, const char **cells)
+{
+	const char *written = labels_get(&x->service->spec.labels, STACK_IMAGE_LABEL);
+	struct slice rest = slice_of(
+		reference_familiar(a, written ? written : x->task->spec.container_spec->image));
+	const char *name = arena_str(a, slice_cut(&rest, '@')), *colon = strrchr(name, ':');
+	const int has_tag = colon && !strchr(colon, '/');
+
+	cells[CONTAINER] = x->name;
+	cells[REPOSITORY] = has_tag ? arena_printf(a, "%.*s", (int)(colon - name), name) : name;
+	cells[TAG] = has_tag ? colon + 1 : "<none>";
+}
+
+static int describe_containers_image(struct containers *c, const struct chosen *x, int is_table,
+				     const char **cells)
+{
+	struct cli *cli = c->project.cli;
+	const struct json *container, *image = NULL;
+	struct arena *a = cli->arena;
+	uint64_t size = 0;
+	int64_t ns;
+
+	if (cli_get(cli, a, arena_printf(a, "%s/json", x->path), &container, &c->msg) < 0)
+		return ERR_IO;
+	const char *id = json_text(a, container, "Image"),
+		   *digits = strchr(id, ':') ? strchr(id, ':') + 1 : id;
+	int err = cli_get(cli, a, cli_path(a, "/nodes/%s/images/%s/json", x->task->node_id, digits),
+			  &image, &c->msg);
+	const char *variant = json_text(a, image, "Variant");
+
+	name_containers_image(a, x, cells);
+	(void)json_to_u64(json_get(image, "Size"), &size); /* a container may outlive its image */
+	cells[PLATFORM] =
+		arena_printf(a, "%s/%s%s%s", json_text(a, image, "Os"),
+			     json_text(a, image, "Architecture"), *variant ? "/" : "", variant);
+	cells[IMAGE_ID] = is_table ? rows_id(a, digits, 0) : arena_printf(a, "sha256:%s", digits);
+	cells[SIZE] = is_table ? show_size(a, size) : arena_printf(a, "%ju", size);
+	cells[CREATED] = json_text(a, image, "Created");
+	if (is_table)
+		cells[CREATED] = time_parse(slice_of(cells[CREATED]), &ns) < 0 ?
+					 "N/A" :
+					 rows_ago(a, ns, cli->wall_ns(cli));
+	cells[TAGGED] = json_text(a, json_get(image, "Metadata"), "LastTagTime");
+	return err == ERR_NOT_FOUND ? 0 : err;
+}
+
+int facts_images(struct cli *cli)
+{
+	static const struct column columns[] = {
+		{ "CONTAINER", "ContainerName" },
+		{ "REPOSITORY", "Repository" },
+		{ "TAG", "Tag" },
+		{ "PLATFORM", "Platform" },
+		{ "IMAGE ID", "ID" },
+		{ "SIZE", "Size" },
+		{ "CREATED", "Created" },
+		{ "TAGGED", "LastTagTime" },
+	};
+	const struct strings keys = project_arguments(cli);
+	struct strings ids = { NULL, 0 };
+	struct containers c = { .count = 0 };
+	enum rows_form form;
+	struct rows rows;
+	int status = 0;
+
+	if (rows_form(cli->options, &form, &c.msg) < 0)
+		return cli_usage(cli, "%s", c.msg.text);
+	if (containers_find(cli, &keys, WITH_RESTING | WITH_ONE_OFFS | WITH_ORPHANS, &c) < 0)
+		return cli_failed(cli, &c.msg);
+	const unsigned width = form == ROWS_TABLE ? TAGGED : IMAGE_COLUMNS;
+
+	rows_init(&rows, cli->arena, columns, width);
+	rows.json_columns = 1U << SIZE;
+	for (const struct chosen *x = c.items; x < c.items + c.count; x++) {
+		const char *cells[IMAGE_COLUMNS];
+
+		if (describe_containers_image(&c, x, form == ROWS_TABLE, cells) < 0) {
+			status = cli_fail(cli, "%s: %s", x->name, c.msg.text);
+		} else if (form != ROWS_QUIET) {
+			memcpy((void *)rows_add(&rows), (const void *)cells,
+			       width * sizeof(*cells));
+		} else if (!strings_have(&ids, cells[IMAGE_ID])) {
+			ids = strings_with(cli->arena, &ids, cells[IMAGE_ID]);
+			rows_add(&rows)[0] = cells[IMAGE_ID] + strlen("sha256:");
+		}
+	}
+	return overview_print(cli, &rows, form, 1) || status;
+}

@@ -1,0 +1,89 @@
+/* `compose kill`, `pause` and `unpause`. */
+#include "applets/compose/containers/containers.h"
+#include "applets/compose/wishes.h"
+#include "http/parse.h"
+#include "model/doing.h"
+
+enum { REPORT_MS = 5000 };
+
+/* Waits until the managers know of the change, since the script's next command asks them. */
+static void await_nodes_reports(struct containers *c)
+{
+	struct cli *cli = c->project.cli;
+	const uint64_t begin_ms = cli->now_ms(cli);
+	struct list tasks;
+	struct arena a;
+	int is_old;
+
+	arena_init(&a);
+	do {
+		arena_reset(&a);
+		(void)project_tasks(&c->project, &a, 0, &tasks, &c->msg); /* the change is made */
+		is_old = 0;
+		for (uint32_t i = 0; i < c->count; i++) {
+			const struct task *was = c->items[i].task,
+					  *t = project_find_task(&tasks, was->meta.id);
+
+			is_old |= t && t->status.run && was->status.run &&
+				  doing_since(t) == doing_since(was) &&
+				  t->status.run->activity == was->status.run->activity;
+		}
+	} while (is_old && cli->now_ms(cli) < begin_ms + REPORT_MS && !wishes_pause(cli, begin_ms));
+	arena_done(&a);
+}
+
+/* A container that fails does not keep the request from the others. */
+static int post_to_containers(struct containers *c, const char *verb, const char *event,
+			      int is_awaited)
+{
+	struct cli *cli = c->project.cli;
+	int status = 0;
+
+	for (const struct chosen *x = c->items; x < c->items + c->count; x++) {
+		if (cli_send(cli, "POST", arena_printf(cli->arena, "%s/%s", x->path, verb),
+			     SLICE(""), &c->msg) < 0)
+			status = cli_fail(cli, "%s: %s", x->name, c->msg.text);
+		else
+			project_tell(&c->project, "Container", x->name, event);
+	}
+	if (status == 0 && is_awaited && !c->project.is_dry)
+		await_nodes_reports(c);
+	return status;
+}
+
+int signals_kill(struct cli *cli)
+{
+	const struct containers_options *o = cli->options;
+	const struct strings keys = project_arguments(cli);
+	const char *signal = o->signal ? o->signal : "SIGKILL";
+	struct containers c;
+
+	if (containers_find(cli, &keys, WITH_ONE_OFFS, &c) < 0)
+		return cli_failed(cli, &c.msg);
+	if (!c.count)
+		cli_printf(cli, CLI_ERR, "No container to kill\n");
+	for (uint32_t i = 0; i < c.count; i++)
+		project_tell(&c.project, "Container", c.items[i].name, "Killing");
+	return post_to_containers(&c, cli_path(cli->arena, "kill?signal=%s", signal), "Killed",
+				  http_list_has(SLICE("SIGKILL,KILL,9"), signal));
+}
+
+static int switch_freezer(struct cli *cli, const char *verb, const char *event)
+{
+	const struct strings keys = project_arguments(cli);
+	struct containers c;
+
+	if (containers_find(cli, &keys, 0, &c) < 0)
+		return cli_failed(cli, &c.msg);
+	return post_to_containers(&c, verb, event, 1);
+}
+
+int signals_pause(struct cli *cli)
+{
+	return switch_freezer(cli, "pause", "Paused");
+}
+
+int signals_unpause(struct cli *cli)
+{
+	return switch_freezer(cli, "unpause", "Unpaused");
+}

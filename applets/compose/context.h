@@ -1,0 +1,11 @@
+/* context.h - what `cp` shares with builds. Pure. Errors are as in private.h. */
+#ifndef SB_COMPOSE_CONTEXT_H
+#define SB_COMPOSE_CONTEXT_H
+#include "applets/compose/private.h"
+
+/* Sends r with a tar archive of a file or folder, which has this name there; "": its content. */
+int context_send(struct project *p, struct cli_request *r, const char *path, const char *name,
+		 struct errmsg *msg);
+/* As base64_decode, also for the alphabet of URLs. */
+int context_decode(struct arena *a, struct slice encoded, struct buf *out);
+#endif

@@ -1,0 +1,268 @@
+/* Implements passage.h. The manager may reply during a call to it. So replies only change a
+ * passage's fields, and its timer does the rest. */
+#include "applets/daemon/api/passage.h"
+#include <errno.h>
+#include <poll.h>
+#include <stdio.h>
+#include <sys/socket.h>
+#include <unistd.h>
+#include "applets/daemon/events/events.h"
+#include "base/mem.h"
+#include "codec/base64.h"
+#include "docker/docker.h"
+#include "http/relayed.h"
+
+enum { WAITING_MAX = 4 * EXEC_WINDOW * SESSION_REPORT_MAX }; /* the leader allows less */
+enum { LOOK_MS = 1000 };
+
+struct passage {
+	struct passages *all;
+	int client;
+	struct loop_watch watch;
+	struct loop_timer timer;
+	uint64_t request, input_request; /* the latter is 0 while no input is on its way */
+	char stream[ID_LEN + 1]; /* the leader's id; "": not open yet */
+	struct passage_exec exec; /* without an instance, only its node */
+	struct relayed answer;
+	bool creates_exec, owes_credit, has_all_input, has_ended;
+};
+
+const struct passage_exec *passage_find_exec(const struct passages *all, const char *id)
+{
+	for (uint64_t i = 0; i < all->exec_count && i < PASSAGE_EXECS_MAX; i++)
+		if (strcmp(all->execs[i].id, id) == 0)
+			return &all->execs[i];
+	return NULL;
+}
+
+static void remember_exec(struct passages *all, const struct passage_exec *exec)
+{
+	const struct passage_exec *known = passage_find_exec(all, exec->id);
+
+	if (!all->execs)
+		all->execs = mem_new(PASSAGE_EXECS_MAX * sizeof(*exec));
+	if (known)
+		all->execs[known - all->execs].is_cut |= exec->is_cut;
+	else
+		all->execs[all->exec_count++ % PASSAGE_EXECS_MAX] = *exec;
+}
+
+static void read_created_exec(struct passage *p, struct arena *a)
+{
+	struct slice rest = buf_slice(&p->answer.out);
+	const struct json *body = NULL;
+
+	(void)json_parse_first(a, slice_skip(rest, slice_find(rest, '{')), &body, &rest, NULL);
+	if (json_string(json_get(body, "Id")).len == REACH_ID_LEN)
+		snprintf(p->exec.id, sizeof(p->exec.id), "%s", json_text(a, body, "Id"));
+}
+
+/* why: NULL if the engine has closed the connection. */
+static void end_passage(struct passage *p, int status, const char *why)
+{
+	if (p->has_ended)
+		return;
+	p->has_ended = true;
+	p->exec.is_cut = why && p->answer.has_head;
+	relayed_end(&p->answer, status,
+		    why ? why : "the engine of the task's node does not answer");
+	if (p->exec.id[0])
+		remember_exec(p->all, &p->exec);
+}
+
+static void free_passage(struct passage *p)
+{
+	(void)map_remove(&p->all->requests, map_id_key(&p->request));
+	(void)map_remove(&p->all->requests, map_id_key(&p->input_request));
+	loop_close(p->all->loop, &p->watch);
+	loop_timer_clear(p->all->loop, &p->timer);
+	relayed_done(&p->answer);
+	mem_free(p);
+}
+
+static void close_passage(struct passage *p)
+{
+	struct event_queue *queue = p->all->queue;
+	const uint64_t request = p->request;
+
+	free_passage(p);
+	event_queue_gone(queue, request);
+}
+
+static void post_for_passage(struct passage *p, uint64_t *id, const char *target, struct slice body)
+{
+	struct event ev = { .kind = EVENT_REQUEST };
+
+	*id = api_server_draw(p->all->server);
+	map_set(&p->all->requests, map_id_key(id), p);
+	ev.request = (struct event_request){ *id, SLICE("POST"), slice_of(target),
+					     SLICE("application/json"), body };
+	daemon_deliver(p->all->queue, MANAGER, &ev);
+}
+
+static void pass_clients_input(struct passage *p)
+{
+	static char bytes[ARCHIVE_PIECE_MAX];
+	const ssize_t n = recv(p->watch.fd, bytes, sizeof(bytes), 0);
+	char target[sizeof("/swarm/exec/") + ID_LEN];
+	struct buf body;
+
+	if (n < 0)
+		return;
+	p->has_all_input = n == 0;
+	buf_init(&body, ARCHIVE_REQUEST_MAX);
+	buf_add_str(&body, "{\"Data\":\"");
+	base64_encode((struct slice){ bytes, (size_t)n }, &body);
+	buf_add_str(&body, n ? "\"}" : "\",\"Close\":true}");
+	snprintf(target, sizeof(target), "/swarm/exec/%s", p->stream);
+	post_for_passage(p, &p->input_request, target, buf_slice(&body));
+	buf_done(&body);
+}
+
+/* A client that has left looks like the end of its input. A silent command would then keep its
+ * place among the node's few. */
+static bool has_client_left(struct passage *p)
+{
+	if (!p->has_all_input || p->input_request)
+		return false;
+	loop_timer_set(p->all->loop, &p->timer, loop_now_ms(p->all->loop) + LOOK_MS);
+	return poll(&(struct pollfd){ .fd = p->client }, 1, 0) > 0;
+}
+
+static void continue_passage(struct loop_timer *timer)
+{
+	struct passage *p = timer->context;
+	struct buf *out = &p->answer.out;
+	/* The client must not learn of an instance before we do. */
+	const size_t due = p->creates_exec && !p->has_ended ? 0 : out->len;
+	const ssize_t n = due ? send(p->watch.fd, out->data, due, MSG_NOSIGNAL) : 0;
+
+	if (n > 0)
+		buf_consume(out, (size_t)n);
+	if ((n < 0 && errno != EAGAIN) || (p->has_ended && !out->len) || has_client_left(p)) {
+		close_passage(p);
+		return;
+	}
+	if (p->owes_credit && n == (ssize_t)due) {
+		p->owes_credit = false;
+		event_queue_sent(p->all->queue, p->request);
+	}
+	if (p->stream[0] && !p->input_request && !p->has_all_input && !p->has_ended)
+		pass_clients_input(p);
+}
+
+static void on_passage_event(struct loop_watch *w, uint32_t events)
+{
+	struct passage *p = w->context;
+
+	if (events & (EPOLLHUP | EPOLLERR))
+		close_passage(p);
+	else
+		continue_passage(&p->timer);
+}
+
+int passage_open(struct passages *all, const struct reach *to, int client)
+{
+	char target[sizeof("/nodes//engine") + ID_LEN];
+	int pair[2];
+
+	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, pair) < 0)
+		return ERR_LIMIT;
+	struct passage *p = mem_new(sizeof(*p));
+
+	*p = (struct passage){ .all = all,
+			       .client = client,
+			       .watch = { .call = on_passage_event, .context = p },
+			       .timer = { .call = continue_passage, .context = p },
+			       .creates_exec = to->creates_exec };
+	if (loop_watch(all->loop, &p->watch, pair[0], EPOLLIN | EPOLLOUT | (uint32_t)EPOLLET) < 0) {
+		close(pair[0]);
+		close(pair[1]);
+		mem_free(p);
+		return ERR_LIMIT;
+	}
+	relayed_init(&p->answer, WAITING_MAX);
+	snprintf(p->exec.id, sizeof(p->exec.id), "%s", to->exec ? to->exec : "");
+	snprintf(p->exec.node_id, sizeof(p->exec.node_id), "%s", to->node_id);
+	snprintf(target, sizeof(target), "/nodes/%s/engine", p->exec.node_id);
+	post_for_passage(p, &p->request, target, SLICE(""));
+	return pair[1];
+}
+
+/* Each piece of the leader's answer is one line, a struct session_output. */
+static void take_passage_line(struct passage *p, struct slice line)
+{
+	struct session_output output = { .id = NULL };
+	struct errmsg ignored = { "" };
+	struct buf bytes;
+	struct arena a;
+
+	arena_init(&a);
+	buf_init(&bytes, SESSION_REPORT_MAX);
+	if (model_parse(&a, &session_output_table, MODEL_STORE, line, &output, &ignored) < 0 ||
+	    base64_decode(slice_of(output.data), &bytes) < 0 ||
+	    relayed_feed(&p->answer, buf_slice(&bytes)) < 0)
+		end_passage(p, 502, "the answer of the task's node is not valid");
+	if (output.id && !p->stream[0])
+		snprintf(p->stream, sizeof(p->stream), "%s", output.id);
+	if (output.end && p->creates_exec)
+		read_created_exec(p, &a);
+	if (output.end)
+		end_passage(p, 503, output.err);
+	p->owes_credit = true;
+	buf_done(&bytes);
+	arena_done(&a);
+}
+
+static struct passage *wake_passage(struct passages *all, uint64_t id)
+{
+	struct passage *p = map_get(&all->requests, map_id_key(&id));
+
+	if (p)
+		loop_timer_set(all->loop, &p->timer, loop_now_ms(all->loop));
+	return p;
+}
+
+int passage_take_reply(struct passages *all, const struct effect_reply *x)
+{
+	struct passage *p = wake_passage(all, x->to.id);
+	struct arena a;
+
+	if (!p)
+		return 0;
+	const int is_input = x->to.id == p->input_request;
+
+	if (is_input) {
+		(void)map_remove(&all->requests, map_id_key(&p->input_request));
+		p->input_request = 0;
+	}
+	arena_init(&a);
+	if (is_input && x->status == 404) /* the output tells how it has ended */
+		p->has_all_input = true;
+	else if (x->status >= 300)
+		end_passage(p, x->status, docker_error(&a, x->status, x->body));
+	else if (!is_input)
+		take_passage_line(p, x->body);
+	arena_done(&a);
+	return 1;
+}
+
+int passage_take_piece(struct passages *all, const struct effect_reply_chunk *x)
+{
+	struct passage *p = wake_passage(all, x->to.id);
+
+	if (p && x->broken)
+		end_passage(p, 503, "the connection to the swarm's leader broke");
+	else if (p && !p->has_ended)
+		take_passage_line(p, x->body);
+	return p != NULL;
+}
+
+void passage_close_all(struct passages *all)
+{
+	while (all->requests.count)
+		free_passage(map_first(&all->requests)->value);
+	mem_free(all->execs);
+	all->execs = NULL;
+	all->exec_count = 0;
+}

@@ -1,0 +1,185 @@
+/* Implements reach.h. */
+#include "applets/manager/api/reach.h"
+#include "docker/project_labels.h"
+#include "http/url.h"
+
+enum { SHORT_ID_LEN = 12 }; /* as `docker ps` prints ids */
+
+static int is_id_prefix(struct slice text)
+{
+	for (size_t i = 0; i < text.len; i++)
+		if (http_hex_value(text.data[i]) < 0)
+			return 0;
+	return text.len >= SHORT_ID_LEN;
+}
+
+int reach_is_id(struct slice text)
+{
+	return text.len == REACH_ID_LEN && is_id_prefix(text);
+}
+
+static struct slice reported_container(const struct task *t)
+{
+	const struct container_status *c = t->status.container_status;
+
+	return slice_of(c ? c->container_id : NULL);
+}
+
+const char *reach_container(const struct task *t)
+{
+	const struct slice id = reported_container(t);
+
+	return t->node_id && !task_is_attachment(t) && reach_is_id(id) ? id.data : NULL;
+}
+
+int reach_is_current(const struct state *state, const struct task *t)
+{
+	struct state_tasks it;
+
+	if (!reach_container(t) || task_is_active(t) || t->desired_state == TASK_REMOVE)
+		return reach_container(t) && task_is_active(t);
+	for (const struct task *o = state_service_tasks(state, t->service_id, &it); o;
+	     o = state_tasks_next(&it))
+		if (o->slot == t->slot && reach_container(o) &&
+		    (t->slot || strcmp(o->node_id, t->node_id) == 0) &&
+		    (task_is_active(o) || o->meta.created_at > t->meta.created_at))
+			return 0;
+	return 1;
+}
+
+struct claims {
+	const struct task *task;
+	int count;
+};
+
+/* During a start-first update, the older task keeps the name. */
+static void claim_by_name(struct arena *a, const struct state *state, const struct service *s,
+			  const char *name, struct claims *found)
+{
+	const struct task *best = NULL;
+	struct state_tasks it;
+
+	for (const struct task *t = state_service_tasks(state, s->meta.id, &it); t;
+	     t = state_tasks_next(&it))
+		if (slice_is(slice_of(project_labels_name(a, s, t)), name) &&
+		    reach_is_current(state, t) &&
+		    (!best || t->meta.created_at < best->meta.created_at))
+			best = t;
+	if (best)
+		*found = (struct claims){ best, found->count + 1 };
+}
+
+static struct claims find_name_claims(struct arena *a, const struct state *state, const char *name)
+{
+	const char *dot = strrchr(name, '.');
+	const struct task *t = dot ? state_task(state, dot + 1) : NULL;
+	struct claims found = { NULL, 0 };
+
+	if (t && reach_container(t) && strcmp(task_name(a, t), name) == 0)
+		return (struct claims){ t, 1 };
+	for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e; e = map_next(e))
+		if (project_labels_may_name(state_entry(e), name))
+			claim_by_name(a, state, state_entry(e), name, &found);
+	return found;
+}
+
+static struct claims find_id_claims(const struct state *state, const char *prefix)
+{
+	struct claims found = { NULL, 0 };
+
+	for (struct map_entry *e = state_first(state, OBJECT_TASK); e; e = map_next(e)) {
+		const struct task *t = state_entry(e);
+
+		if (slice_has_prefix(reported_container(t), prefix) && reach_container(t))
+			found = (struct claims){ t, found.count + 1 };
+	}
+	return found;
+}
+
+/* path: what follows "/containers/". */
+static struct reach reach_for_container(struct arena *a, const struct state *state,
+					struct slice path)
+{
+	const char *word = arena_str(a, slice_cut(&path, '/'));
+	struct claims found = find_name_claims(a, state, word);
+	struct reach r = { .word = word, .is_name = found.count > 0 };
+
+	if (!found.count && is_id_prefix(slice_of(word)))
+		found = find_id_claims(state, word);
+	if (!found.count)
+		return r;
+	if (found.count > 1)
+		r.refusal = arena_printf(
+			a, "%d tasks have a container %.80s: name it SERVICE.SLOT.TASK-ID",
+			found.count, word);
+	r.node_id = arena_str(a, slice_of(found.task->node_id));
+	r.target = arena_printf(a, "/containers/%s%s%.*s", reach_container(found.task),
+				path.len ? "/" : "", SLICE_ARGS(path));
+	r.creates_exec = slice_is(path, "exec");
+	return r;
+}
+
+/* Each command of Docker's Compose lists its project's containers before it changes one. */
+static const char *refuse_dockers_compose(struct arena *a, const struct state *state,
+					  const struct http_head *head, struct slice query)
+{
+	struct slice filters;
+
+	if (!strstr(arena_str(a, http_head_find(head, "User-Agent")), "compose/") ||
+	    http_query_find(query, "filters", a, &filters) < 0)
+		return NULL;
+	struct slice rest = slice_of(strstr(arena_str(a, filters), "\"" PROJECT_NAME_LABEL "="));
+
+	(void)slice_cut(&rest, '='); /* the label's key */
+	const struct slice project = slice_cut(&rest, '"');
+
+	for (struct map_entry *e = state_first(state, OBJECT_SERVICE); e && project.len;
+	     e = map_next(e)) {
+		const struct service *s = state_entry(e);
+
+		if (slice_is(project, labels_get(&s->spec.labels, PROJECT_NAME_LABEL)))
+			return arena_printf(
+				a,
+				"the swarm runs the project %.*s: use 'swarmbox compose' "
+				"in place of Docker's Compose",
+				SLICE_SHOWN(project));
+	}
+	return NULL;
+}
+
+/* path: what follows "/nodes/". */
+static struct reach reach_for_node(struct arena *a, struct slice path)
+{
+	const char *node_id = arena_str(a, slice_cut(&path, '/'));
+
+	return (struct reach){ .node_id = node_id,
+			       .target = arena_printf(a, "/%.*s", SLICE_ARGS(path)) };
+}
+
+struct reach reach_find(struct arena *a, const struct state *state, const struct http_head *head)
+{
+	struct reach r = { .refusal = NULL };
+	struct slice whole, parts[2];
+	struct http_url url;
+
+	if (http_url_split(head->target, &url) < 0 || http_path_normal(a, url.path, &whole) < 0)
+		return r;
+	struct slice path = whole;
+
+	(void)http_path_version(&path); /* removes it */
+	if (http_path_match(path, "/containers/{}/...", parts) ||
+	    (slice_is(head->method, "DELETE") && http_path_match(path, "/containers/{}", parts)))
+		r = reach_for_container(a, state, slice_after(path, "/containers/"));
+	else if (slice_is(path, "/containers/json"))
+		r.refusal = refuse_dockers_compose(a, state, head, url.query);
+	else if (http_path_match(path, "/exec/{}/{}", parts) && reach_is_id(parts[0]))
+		r = (struct reach){ .exec = arena_str(a, parts[0]), .target = arena_str(a, path) };
+	else if (slice_is(head->method, "GET") &&
+		 (http_path_match(path, "/nodes/{}/events", parts) ||
+		  http_path_match(path, "/nodes/{}/images/{}/json", parts)))
+		r = reach_for_node(a, slice_after(path, "/nodes/"));
+	if (r.target)
+		r.target = arena_printf(a, "%.*s%s%s%.*s", (int)(whole.len - path.len), whole.data,
+					r.target, url.query.len ? "?" : "", SLICE_ARGS(url.query));
+	return r;
+}

@@ -1,0 +1,35 @@
+/* project_labels.h - the labels and names by which tools find Compose's containers. Pure.
+ *
+ * `compose up` labels the service, and each new task passes these labels on to its container. They
+ * are no part of the task's spec, so changing them replaces no container.
+ */
+#ifndef SB_DOCKER_PROJECT_LABELS_H
+#define SB_DOCKER_PROJECT_LABELS_H
+#include "model/kept.h"
+#include "model/task.h"
+
+#define PROJECT_LABELS	      "com.docker.compose."
+#define PROJECT_NAME_LABEL    PROJECT_LABELS "project"
+#define PROJECT_SERVICE_LABEL PROJECT_LABELS "service"
+#define PROJECT_NETWORK_LABEL PROJECT_LABELS "network"
+#define PROJECT_FOLDER_LABEL  PROJECT_LABELS "project.working_dir"
+/* The service's container_name. */
+#define PROJECT_CONTAINER_LABEL PROJECT_LABELS "container-name"
+/* "True" on the service and the container of a `run`. */
+#define PROJECT_ONE_OFF_LABEL PROJECT_LABELS "oneoff"
+/* On a service or network: the hash of its settings. */
+#define PROJECT_HASH_LABEL KEPT_COMPOSE_LABEL
+/* Only a service with this label passes labels on. */
+#define PROJECT_VERSION_LABEL PROJECT_LABELS "version"
+/* Makers' scripts compare this with the oldest Compose that they support. */
+#define PROJECT_VERSION "5.5.0"
+
+/* Returns those of a service's labels that it passes on; borrowed. */
+struct labels project_labels_passed(const struct labels *service);
+/* Returns the labels of the task's container spec, with those of its project. */
+struct labels project_labels_of_task(struct arena *a, const struct task *t);
+/* Returns Compose's name for the task's container, or NULL if the service is in no project. */
+const char *project_labels_name(struct arena *a, const struct service *s, const struct task *t);
+/* Returns 0 if no container of the service can have this name. */
+int project_labels_may_name(const struct service *s, const char *name);
+#endif
