@@ -151,6 +151,9 @@ uint64_t marks_identify(const char *folder)
 	struct statfs disk;
 	struct stat st;
 
+	if (marks_link_target(folder) && marks_is_replacing(folder) &&
+	    has_name(path_beside(folder, "next"))) /* marks_settle will bring that folder back */
+		folder = exchange_folder(folder, "old");
 	if (stat(folder, &st) < 0 || !S_ISDIR(st.st_mode) || statfs(folder, &disk) < 0)
 		return LINEAGE_NO_FOLDER;
 	facts[0] = (uint32_t)disk.f_type;
