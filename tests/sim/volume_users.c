@@ -572,6 +572,15 @@ static int lift_constraint(struct sim *sim)
 		is_stuck |= find_keeper(sim, keeper) &&
 			    !check_service(sim, find_keeper(sim, keeper), why);
 	is_stuck &= sim->now_us > sim->kv.whole_us + (uint64_t)LAST_RESORT_S * SECOND;
+	const struct cluster *c = state_cluster(&sim->checks.shadow);
+
+	/* Under this setting, a task that does not follow a volume forbids its move. */
+	if (is_stuck && labels_get(&c->spec.labels, VOLUMES_LABEL)) {
+		send_wish(sim, "POST",
+			  arena_printf(&sim->data, "/swarm/update?version=%ju", c->meta.version),
+			  "{\"Labels\":{}}");
+		return 1;
+	}
 	for (int keeper = 0; keeper < KEEPERS; keeper++) {
 		const struct service *s = find_keeper(sim, keeper);
 		const struct placement *p = s ? s->spec.task_template.placement : NULL;

@@ -167,7 +167,8 @@ static int is_unwritten(const struct state *s, const struct volume *v)
 		return !home;
 	const struct task *t = state_volume_tasks(s, v->meta.id, &it);
 
-	while (t && !(bound_has_started(t) && slice_is(slice_of(t->node_id), home->node_id)))
+	while (t && !((t->running_at || task_has_begun(t) || task_has_succeeded(t)) &&
+		      slice_is(slice_of(t->node_id), home->node_id)))
 		t = state_tasks_next(&it);
 	return !t; /* the node's last list may be older than a task's writes */
 }
