@@ -67,8 +67,8 @@ must "down" blog down
 must "  another manager" sb 1 node promote h3
 must "  answers" eventually 30 sb 3 node ls
 MANAGER=3 must "  and up there" blog up --wait
-all_is_kept
 must "  it is a worker again" sb 1 node demote h3
+all_is_kept
 
 must "the home is retired" sb 1 node update --availability drain --move-volumes h2
 must "  leaves" sb 2 leave
