@@ -27,6 +27,7 @@ enum {
 	CHANGE_AGAIN_MS = 2500,	/* the leader withdraws a failed duty, if it gets the report */
 	CHANGE_AGAIN_MAX_MS = 60000,
 	QUICK_DRAFT_MS = 5000,	/* during a slower one, so much has changed that another follows */
+	QUICK_REDRAFT_MS = 600000,	/* likewise for a later one, which mostly looks at files */
 	LONG_DRAFT_MS = 60000,
 	DRAFTS_MAX = 3,
 };
@@ -508,7 +509,9 @@ static void volume_job_ended(struct duties *duties, struct duty *d,
 		d->due_ms = reverse_next_copy_ms(duties, d);
 	}
 	if (ev->err == 0 && copied.is_draft) {
-		if (++d->drafts < DRAFTS_MAX && took_ms > QUICK_DRAFT_MS && !d->has_failed)
+		uint64_t quick_ms = d->drafts ? QUICK_REDRAFT_MS : QUICK_DRAFT_MS;
+
+		if (++d->drafts < DRAFTS_MAX && took_ms > quick_ms && !d->has_failed)
 			return;
 		/* The tasks stop now, and an unpacking that their end cancels would be lost. */
 		d->due_ms = duties->step->now_ms + TOO_SLOW_MS;
