@@ -14,7 +14,6 @@ same() {
 }
 page() { x 0 curl -sm 2 "http://$("$LAB" ip 2):8080/page"; }
 node_of() { c ps --format '{{.Node}}' "$1"; }
-is_new() { [ -n "$(c ps -q "$1")" ] && [ "$(c ps -q "$1")" != "$2" ]; }
 lost_in_update() {
 	sb 1 service update -q --force media_app >/dev/null &
 	while kill -0 $! 2>/dev/null; do
@@ -60,12 +59,17 @@ before=$(c ps -q vpn app debug reader)
 check "up again" c up --wait vpn app debug
 check "  restarts nothing" is "$before" c ps -q vpn app debug reader
 
-for how in kill "restart -t 0"; do
-	before=$(c ps -q app)
-	at=$(node_of vpn)
-	# shellcheck disable=SC2086
-	check "docker $how of the VPN" d "${at#h}" $how "$(d "${at#h}" ps -qf name=media_vpn)"
-	check "  replaces the client" eventually 15 is_new app "$before"
+at=$(node_of vpn)
+vpn=$(c ps -q vpn) app=$(c ps -q app)
+engine() { d "${at#h}" "$@"; }
+started() { engine inspect -f '{{.State.StartedAt}}' "$app"; }
+has_restarted() { [ "$(started)" != "$1" ]; }
+vpn_crash() { x "${at#h}" sh -c "kill -KILL $(engine inspect -f '{{.State.Pid}}' "$vpn")"; }
+vpn_restart() { engine restart -t 0 "$vpn"; }
+for how in crash restart; do
+	before=$(started)
+	check "a $how of the VPN" "vpn_$how"
+	check "  restarts the client's container" eventually 15 has_restarted "$before"
 	check "  in the new network" eventually 10 same net vpn app
 	check "  and the service without a restart policy" eventually 10 same pid vpn debug
 done
