@@ -38,6 +38,19 @@ static int is_switched_off(const struct service *service)
 	       (service->wish && service->wish->kind == WISH_STOP);
 }
 
+/* Returns 1 if a user has stopped `other` while the service was waiting already. A user who stops
+ * a hanging migration does not want its dependents to go on. */
+static int was_stopped_meanwhile(const struct service *other, const struct service *service)
+{
+	const struct update_status *update = service->update_status;
+	int64_t asked_at = update && update->state == UPDATE_UPDATING ? update->started_at :
+									service->meta.updated_at;
+
+	return other->wish && other->wish->kind == WISH_STOP &&
+	       other->wish->serial > (uint64_t)(asked_at / MS_NS) &&
+	       in_place_newer_wish(service->wish, other->wish) == other->wish;
+}
+
 /* Returns 1 if a task of the service has come so far since an outage. The stored status may be from
  * before that outage, so the task's node must have confirmed it. */
 static int is_up_again(struct pass *turn, const struct service *service, enum awaited awaited)
@@ -105,7 +118,9 @@ static const char *find_missing(struct pass *turn, const struct service *service
 		enum awaited awaited = how.len ? AWAITS_COMPLETION :
 			strings_have(&service->start_only, name) ? AWAITS_START : AWAITS_HEALTH;
 
-		if (!other || is_switched_off(other) ||
+		if (!other ||
+		    (is_switched_off(other) &&
+		     (is_again || !was_stopped_meanwhile(other, service))) ||
 		    (is_again && has_only_resting_tasks(turn->state, other)) ||
 		    (is_again ? is_up_again : has_started)(turn, other, awaited))
 			continue;
@@ -149,14 +164,49 @@ const char *start_order_update(struct service_pass *sc)
 	return find_missing(sc->turn, sc->service, 0, &sc->awaited);
 }
 
+static int has_completed_task(const struct state *s, const struct service *service)
+{
+	struct state_tasks it;
+
+	for (const struct task *t = state_service_tasks(s, service->meta.id, &it); t;
+	     t = state_tasks_next(&it)) {
+		if (task_has_succeeded(t))
+			return 1;
+	}
+	return 0;
+}
+
+/* A migration does not run again after an outage, so its dependents wait for its database. */
+static void add_completed_names(struct pass *turn, const struct service *service,
+				struct strings *names)
+{
+	for (uint32_t i = 0; i < service->start_after.count; i++) {
+		struct slice how = slice_of(service->start_after.items[i]);
+		const char *name = arena_str(turn->arena, slice_cut(&how, ':'));
+		const struct service *other = state_find_name(turn->state, OBJECT_SERVICE, name);
+
+		if (other && !strings_have(names, name) &&
+		    (how.len || has_completed_task(turn->state, other)))
+			*names = strings_with(turn->arena, names, name);
+	}
+}
+
 const char *start_order_again(struct pass *turn, const struct service *service)
 {
-	const char *id;
+	struct strings completed = { NULL, 0 };
+	const char *id, *why;
 
 	if (!service || service->start_after.count == 0 ||
 	    is_up_again(turn, service, AWAITS_HEALTH))
 		return NULL;
-	return find_missing(turn, service, 1, &id);
+	why = find_missing(turn, service, 1, &id);
+	add_completed_names(turn, service, &completed);
+	for (uint32_t i = 0; i < completed.count && !why; i++) {
+		service = state_find_name(turn->state, OBJECT_SERVICE, completed.items[i]);
+		why = find_missing(turn, service, 1, &id);
+		add_completed_names(turn, service, &completed);
+	}
+	return why;
 }
 
 int start_order_holds(struct service_pass *sc, int64_t since_ns)
