@@ -202,6 +202,9 @@ static void show_kept_task(struct arena *a, const struct service *s, struct task
 	} else if (t->status.state >= TASK_STARTING && !in_place_is_well(t)) {
 		t->status.state = TASK_STARTING;
 		out->unhealthy += run->health == CHECKUP_UNHEALTHY;
+		if (!t->status.err && slice_of(run->health_output).len)
+			t->status.err = arena_printf(a, "the health check says: %s",
+						     run->health_output);
 	}
 }
 
@@ -300,7 +303,7 @@ static int progress_is_stuck(const struct progress *p, struct errmsg *why)
 		return 1;
 	}
 	if (p->unhealthy) {
-		errmsg_set(why, 0, "a container is unhealthy: 'swarmbox health' says why");
+		errmsg_set(why, 0, "a container is unhealthy%s%s", *p->error ? ": " : "", p->error);
 		return 1;
 	}
 	if (p->errors >= PROGRESS_ERRORS) {
@@ -446,6 +449,8 @@ static void stop_waiting(struct waits *w, struct wait *s, const char *why)
 {
 	const char *next = "the service remains, and the manager keeps trying";
 
+	if (s->last.unhealthy)
+		next = "the container keeps running: see its logs";
 	if (s->last.given_up)
 		next = "to start it again: 'swarmbox service update --force'";
 	if (s->last.update == UPDATE_ROLLBACK_COMPLETED)

@@ -4,6 +4,7 @@
 
 #include "applets/compose/up.h"
 #include "applets/compose/verbs/verbs.h"
+#include "model/doing.h"
 
 static int restarts_with_other(const struct service *s, const struct service *other)
 {
@@ -47,12 +48,32 @@ static int wish_for_services(struct wishes *w, const struct list *services, stru
 			return errmsg_set(
 				msg, ERR_UNSUPPORTED,
 				"service %s does not keep its containers yet: run 'swarmbox "
-				"compose up -d' once, after all nodes are upgraded",
+				"compose up -d' once, after all nodes are upgraded and 'swarmbox "
+				"info' shows level 3",
 				project_key_of(p, s));
 		wishes_add(w, s);
 		*names = strings_with(p->cli->arena, names, s->spec.name);
 	}
 	return wishes_finish(w, msg);
+}
+
+/* A stop does not wait for a node that is down, but that node may be only cut off. */
+static int warn_of_unstopped(const struct project *p, const struct list *services,
+			     struct errmsg *msg)
+{
+	const struct service *const *all = services->items;
+	struct list tasks;
+
+	if (project_tasks(p, p->cli->arena, 0, &tasks, msg) < 0)
+		return ERR_IO;
+	for (uint32_t i = 0; i < services->count; i++)
+		for (const struct task *t = NULL; project_next_task(&tasks, all[i], &t);)
+			if (!task_is_active(t) && doing_is_up(t))
+				cli_printf(p->cli, CLI_ERR,
+					   "warning: %s may still run: its node has not confirmed "
+					   "the stop; see 'swarmbox service ps %s'\n",
+					   project_container_name(p, all[i], t), all[i]->spec.name);
+	return 0;
 }
 
 static int change_states(struct cli *cli, enum wish_kind kind)
@@ -73,7 +94,8 @@ static int change_states(struct cli *cli, enum wish_kind kind)
 	const struct progress_goal goal = up_goal(&p, &o->wait_timeout);
 
 	w.limit_ms = goal.timeout_ms;
-	if (wish_for_services(&w, &services, &names, &msg) < 0)
+	if (wish_for_services(&w, &services, &names, &msg) < 0 ||
+	    (kind == WISH_STOP && warn_of_unstopped(&p, &services, &msg) < 0))
 		return cli_failed(cli, &msg);
 	return o->wait <= 0 || p.is_dry ? 0 :
 					  progress_wait_for(cli, names.items, names.count, &goal);

@@ -54,3 +54,14 @@ TEST(a_failed_update_that_continues_is_not_waited_for)
 	check_outcome(put_off, SERVICE("updating"), "its restart delay is 10m0s: no user (");
 	check_outcome(given_up, SERVICE("updating"), "restart attempts are used up: no user (");
 }
+
+TEST(an_unhealthy_container_is_reported_with_the_output_of_its_check)
+{
+	static const char sick[] =
+		"[{'ID':'a','ServiceID':'s1','Slot':1,'DesiredState':'running',"
+		"'Status':{'State':'starting','SwarmboxRun':{'StartedAt':'2026-11-24T00:00:05Z',"
+		"'Health':'unhealthy','HealthOutput':'disk full'}}}]";
+
+	check_outcome(sick, SERVICE("completed"), "says: disk full (the container keeps running");
+	check_outcome(sick, SERVICE("paused"), "is paused: the health check says: disk full (");
+}

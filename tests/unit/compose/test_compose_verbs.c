@@ -70,6 +70,15 @@ TEST(an_earlier_wish_does_not_count_as_the_stop)
 	VERB("stop", BOTH, TASKS(DONE, "'Fulfilled':4"), 0, 1, "/web/stop", "interrupted");
 }
 
+TEST(a_stop_warns_of_a_container_on_a_lost_node)
+{
+	VERB("stop db", BOTH,
+	     "[{'ID':'t','ServiceID':'db','Slot':1,'NodeID':'n','DesiredState':'shutdown',"
+	     "'Spec':" KEPT ",'Status':{'State':'running',"
+	     "'SwarmboxRun':{'StartedAt':'2026-01-01T00:00:00Z'}}}]",
+	     0, 0, "/db/stop", "warning: p-db-1 may still run");
+}
+
 TEST(a_start_waits_for_a_healthy_dependency)
 {
 	VERB("start web", BOTH, TASKS(DONE, DONE), 0, 0, "/db/start/web/start", "p-db-1 Healthy");
