@@ -66,3 +66,17 @@ void relayed_end(struct relayed *r, int status, const char *why)
 	buf_add_slice(&r->out, reply.body);
 	r->has_head = 1;
 }
+
+/* The field comes last, because Podman reads only the first of its name. */
+void relayed_allow_one_request(struct buf *out)
+{
+	static const char field[] = "\r\nConnection: close";
+	const size_t n = strlen(field);
+	char *end = buf_reserve(out, n) ? memmem(out->data, out->len, "\r\n\r\n", 4) : NULL;
+
+	if (!end)
+		return;
+	memmove(end + n, end, out->len - (size_t)(end - out->data));
+	memcpy(end, field, n);
+	out->len += n;
+}

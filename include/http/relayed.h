@@ -19,4 +19,7 @@ void relayed_done(struct relayed *r);
 int relayed_feed(struct relayed *r, struct slice bytes);
 /* At the server's end: if it has not answered, answers with this status and Docker's error body. */
 void relayed_end(struct relayed *r, int status, const char *why);
+/* Adds "Connection: close" to the request's head in out. Otherwise a server that declines an
+ * upgrade would read the client's further bytes as requests. */
+void relayed_allow_one_request(struct buf *out);
 #endif

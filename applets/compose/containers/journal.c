@@ -5,7 +5,6 @@
 
 #include "applets/compose/containers/containers.h"
 #include "base/timefmt.h"
-#include "docker/docker.h"
 
 enum { PERIOD_MS = 500, SETTLE_MS = 200 }; /* an engine stores an event a little after its time */
 
@@ -42,13 +41,11 @@ static void read_nodes_events(struct journal *j, const char *id, struct journal_
 {
 	struct cli *cli = j->c.project.cli;
 	struct arena *a = &j->look;
-	const struct cli_request r = {
-		.path = arena_printf(a, "%s?since=%jd.%09jd&until=%jd.%09jd&filters=%s",
-				     cli_path(a, "/nodes/%s/events", id), n->since_ns / SECOND_NS,
-				     n->since_ns % SECOND_NS, until_ns / SECOND_NS,
-				     until_ns % SECOND_NS,
-				     docker_label_filter(a, PROJECT_NAME_LABEL, j->c.project.name))
-	};
+	const struct cli_request r = { .path = arena_printf(
+					       a, "%s?since=%jd.%09jd&until=%jd.%09jd",
+					       cli_path(a, "/nodes/%s/events", id),
+					       n->since_ns / SECOND_NS, n->since_ns % SECOND_NS,
+					       until_ns / SECOND_NS, until_ns % SECOND_NS) };
 	struct cli_answer answer;
 	struct journal_event e;
 
@@ -103,6 +100,7 @@ static void write_journal_event(struct journal *j, const struct journal_event *e
 	struct json_writer w;
 
 	if (slice_is(json_string(json_get(all, PROJECT_ONE_OFF_LABEL)), "True") ||
+	    !slice_is(json_string(json_get(all, PROJECT_NAME_LABEL)), j->c.project.name) ||
 	    (j->keys.count && !strings_have(&j->keys, key)))
 		return;
 	time_format(e->ns, time);

@@ -6,7 +6,7 @@
 
 int managing_serves(struct slice method, struct slice target)
 {
-	return api_serves(method, target);
+	return api_serves_client(method, target);
 }
 
 int managing_adds_engine(struct arena *a, struct slice method, struct slice target,

@@ -22,6 +22,7 @@
 #include "codec/json.h"
 #include "codec/netmap.h"
 #include "http/page.h"
+#include "http/relayed.h"
 #include "http/url.h"
 #include "io/clock.h"
 #include "io/sock.h"
@@ -182,20 +183,6 @@ int api_server_head(const struct api_server *s, uint64_t id, struct http_head *h
 	return c ? 0 : ERR_NOT_FOUND;
 }
 
-/* Writes the first bytes for the engine: the head, and what the client sent after it. */
-static void write_first(struct server_connection *c, const struct http_head *head, struct buf *out)
-{
-	const struct api_server *s = c->server;
-	struct http_head changed = *head;
-	struct buf target;
-
-	buf_init(&target, HTTP_SERVE_HIJACK_MAX);
-	api_server_fit_target(s, head->target, &target);
-	changed.target = buf_slice(&target);
-	http_serve_hijack(&c->http, &changed, out);
-	buf_done(&target);
-}
-
 /* Normalises the path, so that the engine sees what `serves` decided on. 0 or ERR_INVALID. */
 static int settle_target(struct arena *a, struct http_head *head)
 {
@@ -217,7 +204,8 @@ static int pass_through(struct server_connection *c, const struct http_head *hea
 	struct api_server *s = c->server;
 	struct errmsg msg = { { 0 } };
 	int engine = other >= 0 ? other : sock_connect_unix(s->engine_path, &msg);
-	struct buf out;
+	struct http_head changed = *head;
+	struct buf out, target;
 	int err, fd = c->watch.fd;
 
 	if (engine < 0) {
@@ -226,7 +214,13 @@ static int pass_through(struct server_connection *c, const struct http_head *hea
 		return 0;
 	}
 	buf_init(&out, HTTP_SERVE_HIJACK_MAX + s->config.body_max);
-	write_first(c, head, &out);
+	buf_init(&target, HTTP_SERVE_HIJACK_MAX);
+	api_server_fit_target(s, head->target, &target);
+	changed.target = buf_slice(&target);
+	http_serve_hijack(&c->http, &changed, &out);
+	buf_done(&target);
+	if (other >= 0)
+		relayed_allow_one_request(&out);
 	c->relay = mem_new(sizeof(*c->relay));
 	c->relay->done = on_api_relay_end;
 	c->relay->context = c;

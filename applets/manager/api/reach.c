@@ -1,5 +1,6 @@
 /* Implements reach.h. */
 #include "applets/manager/api/reach.h"
+#include "docker/docker.h"
 #include "docker/project_labels.h"
 #include "http/url.h"
 
@@ -96,6 +97,20 @@ static struct claims find_id_claims(const struct state *state, const char *prefi
 	return found;
 }
 
+/* The managers own a container's name and settings. "": its removal. */
+static int is_passed_verb(struct slice verb)
+{
+	static const char *const verbs[] = { "",       "archive", "attach", "changes", "exec",
+					     "export", "json",	  "kill",   "logs",    "pause",
+					     "resize", "restart", "start",  "stats",   "stop",
+					     "top",    "unpause", "wait" };
+
+	for (size_t i = 0; i < sizeof(verbs) / sizeof(*verbs); i++)
+		if (slice_is(verb, verbs[i]))
+			return 1;
+	return 0;
+}
+
 /* path: what follows "/containers/". */
 static struct reach reach_for_container(struct arena *a, const struct state *state,
 					struct slice path)
@@ -106,7 +121,7 @@ static struct reach reach_for_container(struct arena *a, const struct state *sta
 
 	if (!found.count && is_id_prefix(slice_of(word)))
 		found = find_id_claims(state, word);
-	if (!found.count)
+	if (!found.count || !is_passed_verb(path))
 		return r;
 	if (found.count > 1)
 		r.refusal = arena_printf(
@@ -156,6 +171,23 @@ static struct reach reach_for_node(struct arena *a, struct slice path)
 			       .target = arena_printf(a, "/%.*s", SLICE_ARGS(path)) };
 }
 
+static const char *copy_event_parameter(struct arena *a, struct slice query, const char *name)
+{
+	struct slice value = { NULL, 0 };
+
+	(void)http_query_find(query, name, a, &value); /* else it is empty */
+	return arena_str(a, value);
+}
+
+/* A client learns nothing of a node's other containers. */
+static struct slice ask_for_task_events(struct arena *a, struct slice query)
+{
+	return slice_of(arena_printf(a, "since=%s&until=%s&filters=%s",
+				     docker_escape(a, copy_event_parameter(a, query, "since")),
+				     docker_escape(a, copy_event_parameter(a, query, "until")),
+				     docker_escape(a, "{\"label\":[\"" LABEL_TASK_ID "\"]}")));
+}
+
 struct reach reach_find(struct arena *a, const struct state *state, const struct http_head *head)
 {
 	struct reach r = { .refusal = NULL };
@@ -176,8 +208,11 @@ struct reach reach_find(struct arena *a, const struct state *state, const struct
 		r = (struct reach){ .exec = arena_str(a, parts[0]), .target = arena_str(a, path) };
 	else if (slice_is(head->method, "GET") &&
 		 (http_path_match(path, "/nodes/{}/events", parts) ||
-		  http_path_match(path, "/nodes/{}/images/{}/json", parts)))
+		  (http_path_match(path, "/nodes/{}/images/{}/json", parts) &&
+		   reach_is_id(parts[1]))))
 		r = reach_for_node(a, slice_after(path, "/nodes/"));
+	if (http_path_match(path, "/nodes/{}/events", parts))
+		url.query = ask_for_task_events(a, url.query);
 	if (r.target)
 		r.target = arena_printf(a, "%.*s%s%s%.*s", (int)(whole.len - path.len), whole.data,
 					r.target, url.query.len ? "?" : "", SLICE_ARGS(url.query));

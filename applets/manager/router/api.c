@@ -253,7 +253,7 @@ static int is_engines_list(const struct asked *asked)
 			   memmem(q.data, q.len, PROJECT_LABELS, strlen(PROJECT_LABELS))));
 }
 
-int api_serves(struct slice method, struct slice target)
+static int serves_sender(struct slice method, struct slice target, int is_manager)
 {
 	struct asked asked;
 	struct arena a;
@@ -266,9 +266,22 @@ int api_serves(struct slice method, struct slice target)
 		/* Only nodes renew certificates, on the cluster port. */
 		if (serves ? asked.route->run == swarm_renew : is_swarms(asked.path))
 			serves = ERR_NOT_FOUND;
+		/* A client reaches other engines only as reach.h allows. */
+		if (serves > 0 && asked.route->run == exec_engine && !is_manager)
+			serves = ERR_NOT_FOUND;
 	}
 	arena_done(&a);
 	return serves;
+}
+
+int api_serves(struct slice method, struct slice target)
+{
+	return serves_sender(method, target, 1);
+}
+
+int api_serves_client(struct slice method, struct slice target)
+{
+	return serves_sender(method, target, 0);
 }
 
 /* Returns 1 if the query has a parameter with that name. */

@@ -47,6 +47,8 @@ int api_adds_engine(struct arena *a, struct slice method, struct slice target, s
  * to the engine; ERR_NOT_FOUND if it belongs to the swarm's API, but users may not send it.
  */
 int api_serves(struct slice method, struct slice target);
+/* The same without the requests that only a manager itself makes. */
+int api_serves_client(struct slice method, struct slice target);
 
 /* Connects the waiting reads with this state. To be called when the state is created or replaced
  * (by a snapshot): then all waiting reads are answered, whether their key changed or not. */

@@ -14,7 +14,7 @@ enum {
 	/* Calls that mostly wait: stops, with a grace period each. */
 	WORKER_SLOW_MAX = 64,
 	WORKER_LOGS_MAX = 64, /* simultaneous log streams, with one connection each */
-	WORKER_COMMANDS_MAX = 32, /* users' commands in tasks, with two calls each */
+	WORKER_COMMANDS_MAX = 128, /* users' commands in tasks, with two calls each */
 	WORKER_ARCHIVES_MAX = 8, /* of these, exports and imports, with a process each */
 	WORKER_ATTACHES_MAX = 16, /* calls for clients' containers */
 	/* Measurements of tasks at once. An engine before API 1.41 takes a second for each. */

@@ -710,3 +710,11 @@ TEST(a_hostname_does_not_hide_the_short_id_of_another_node)
 	CHECK(strstr(fake.body, "honest123") != NULL);
 	api_fake_done(&fake);
 }
+
+TEST(only_a_manager_opens_a_connection_to_an_engine)
+{
+	CHECK_INT(api_serves(SLICE("POST"), SLICE("/nodes/n/engine")), 1);
+	CHECK_INT(api_serves_client(SLICE("POST"), SLICE("/nodes/n/engine")), ERR_NOT_FOUND);
+	CHECK_INT(api_serves_client(SLICE("POST"), SLICE("/v1.44/nodes/n/engine")), ERR_NOT_FOUND);
+	CHECK_INT(api_serves_client(SLICE("POST"), SLICE("/nodes/n/update")), 1);
+}
