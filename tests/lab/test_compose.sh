@@ -50,7 +50,7 @@ check "  nor a folder" not test -e new
 
 check "up, although the database waits for web" c up -d --builder manager
 check "it is a stack" has '^myshop +3' sb 1 stack ls
-check "the database is not healthy yet" has 'myshop-db.main-1 .* h1 .*health: starting' c ps
+check "the database is not healthy yet" has 'the.base .* h1 .*health: starting' c ps
 check "exec" c exec -T db.main touch /tmp/ready
 check "the one-off service has ended" has 'myshop-migrate-1 .*Exited \(0\)' c ps -a
 check "its log" is "migrate-1  | migrated" c logs migrate

@@ -62,7 +62,7 @@ TEST(a_host_that_is_away_removed_or_too_old_gets_no_job)
 {
 	begin_with_holders(FAKE_HOLDER(4, "home"), "");
 	expect_archive("v/export", 409, "host4, the host for volume v, is not connected");
-	expect_archive("v/stage", 409, "volume forget");
+	expect_archive("v/stage", 409, "choose another one with --node HOST");
 	volume_fake_volume(&f, "v", FAKE_HOLDER(7, "home"), "");
 	expect_archive("v/export", 409, "host7");
 	volume_fake_node(&f, 2, "ready", "active", 1);
