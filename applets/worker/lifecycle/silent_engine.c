@@ -3,6 +3,8 @@
 
 enum {
 	PROCESSES_TEXT_MAX = WORKER_TASKS_MAX * 160, /* two ids and a number for each task */
+	/* Docker's shutdown takes up to 15 s if a program ignores its stop signal. */
+	ENGINE_RESTART_MS = 30000,
 };
 
 /* Returns 1 if the task should run here and has not ended. */
@@ -50,17 +52,31 @@ static uint32_t mark_living(struct lifecycle *life, struct slice living, int *is
 	return count;
 }
 
+/* Returns 1 if the engine's return would start a container again, whose files a move would lose. */
+static int has_container_to_keep(const struct lifecycle *life)
+{
+	for (struct map_entry *e = map_first(&life->tasks->all); e; e = map_next(e)) {
+		const struct worker_task *t = e->value;
+
+		if (is_wanted(t) && t->kept.is_in_place && t->kept.run.started_at &&
+		    !kept_is_at_rest(t))
+			return 1;
+	}
+	return 0;
+}
+
 void engine_sync_processes(struct lifecycle *life, struct slice living)
 {
 	uint64_t silence_ms = life->step->now_ms - life->engine->silent_ms;
 	uint32_t count;
 	int is_bound = 0;
+	int awaits_restart = silence_ms < ENGINE_RESTART_MS && has_container_to_keep(life);
 
 	if (life->engine->state != ENGINE_DOWN)
 		return; /* the engine answers again, and is more reliable */
 	count = mark_living(life, living, &is_bound);
 	/* That task cannot be stopped now: a move would lose all its writes since the last copy. */
-	if (count == 0 || (silence_ms >= ENGINE_GRACE_LIVE_MS && !is_bound)) {
+	if ((count == 0 && !awaits_restart) || (silence_ms >= ENGINE_GRACE_LIVE_MS && !is_bound)) {
 		effects_log(life->step->fx, LOG_WARNING,
 			    "the engine has been silent for %llu s: other "
 			    "nodes should run this node's tasks",
@@ -74,7 +90,7 @@ void engine_sync_processes(struct lifecycle *life, struct slice living)
 		if (!is_wanted(t) || t->lives || t->kept.is_in_place ||
 		    (kept_applies(t) && !life->session->is_up))
 			continue;
-		if (!t->pid || !life->engine->keeps_containers)
+		if (!count || !t->pid || !life->engine->keeps_containers)
 			t->err_causes = CAUSE_INTERRUPTED | CAUSE_OTHER;
 		task_fail(life->tasks, t, "its process has ended, and the %s",
 			  life->engine->why.text);
