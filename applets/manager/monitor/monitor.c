@@ -65,7 +65,9 @@ static int ends_unasked(const struct change *change)
 {
 	const struct task *old = change->old, *t = change->object;
 
+	/* crashes_note has counted the end of a container that waits for its restart. */
 	return change->action == CHANGE_UPDATE && !task_is_dead(old) && task_is_active(old) &&
+	       !(old->status.run && old->status.run->activity == ACTIVITY_RESTARTING) &&
 	       !in_place_has_ended(old) && task_ended_badly(t);
 }
 

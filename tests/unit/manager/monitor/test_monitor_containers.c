@@ -4,6 +4,7 @@
 #include "applets/manager/monitor/crashes.h"
 #include "applets/manager/monitor/private.h"
 #include "applets/manager/router/router.h"
+#include "codec/metrics.h"
 #include "codec/netmap.h"
 #include "docker/hostname.h"
 #include "quotes.h"
@@ -158,4 +159,30 @@ TEST(three_close_ends_are_a_loop_until_the_program_outlives_them)
 	CHECK(!is_loop_after(3, 1, 13));
 	CHECK(is_loop_after(3, 70, 69));
 	CHECK(!is_loop_after(30, 86400, 0));
+}
+
+/* A node that may restart a task alone reports the container's end, and then the task's. */
+TEST(one_crash_counts_as_one_restart)
+{
+	struct task steps[3];
+	struct buf text;
+	struct metrics out = { .out = &text };
+	struct change change = {
+		.kind = OBJECT_TASK, .action = CHANGE_UPDATE, .id = "t1", .service_id = "s"
+	};
+
+	begin_replicas(1);
+	steps[0] = steps[1] = steps[2] = *put_replica(1, "running", HEALTHY);
+	steps[1].status.run = &(struct task_run){ .activity = ACTIVITY_RESTARTING, .restarts = 1 };
+	steps[2].status = (struct task_status){ .state = TASK_FAILED };
+	for (int i = 0; i < 2; i++) {
+		change.old = &steps[i];
+		change.object = &steps[i + 1];
+		monitor_note(&f.api, &f.state, &change, 1);
+	}
+	buf_init(&text, 1 << 20);
+	monitor_metrics(f.api.monitor, &f.state, &out);
+	CHECK(strstr(buf_str(&text), "swarm_task_restarts_total{service=\"web\",stack=\"\"} 1\n"));
+	buf_done(&text);
+	api_fake_done(&f);
 }
