@@ -89,7 +89,8 @@ void check_stop(struct host *host, const struct container *c)
 	const struct task *t = state_task(&host->sim->checks.shadow, c->task);
 
 	if (t && c->health == UNHEALTHY && in_place_is_set(&t->spec) && task_is_active(t) &&
-	    !t->wish && !t->owners.count && !c->disowned && !host->sim->checks.restored_ns &&
+	    !in_place_is_pending(t) && !in_place_is_stopped(t) &&
+	    !t->owners.count && !c->disowned && !host->sim->checks.restored_ns &&
 	    !host->sim->clients.leaving && !host->to_leave && !host->removed_index &&
 	    !labels_get(&t->spec.container_spec->labels, RESTART_HEALTH_LABEL))
 		sim_fail(host->sim, "container %s is stopped for its health", c->name);
@@ -99,7 +100,7 @@ void check_stop(struct host *host, const struct container *c)
 	if (s && !host->session && labels_get(&s->spec.labels, COPY_FENCE_LABEL))
 		return;
 	/* The order may be that of a wish that a later one has replaced. */
-	if (t && t->wish)
+	if (t && (in_place_is_pending(t) || in_place_is_stopped(t)))
 		return;
 	if (c->health == UNHEALTHY || c->disowned || host->sim->clients.leaving || host->to_leave ||
 	    host->removed_index || host->program.exit_reason == EXIT_REASON_SHUTDOWN)
