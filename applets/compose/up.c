@@ -434,9 +434,8 @@ static int stop_changed_members(struct up *u)
 static int needs_start_wish(const struct up *u, const struct service *s, const struct list *newest)
 {
 	for (const struct task *t = NULL; project_next_task(&u->before, s, &t);)
-		if (task_is_active(t) &&
-		    (in_place_is_stopped(t) ||
-		     (in_place_has_ended(t) && project_find_task(newest, t->meta.id))))
+		if ((task_is_active(t) && in_place_is_stopped(t)) ||
+		    (wishes_awaits_start(s, t, newest) && project_find_task(newest, t->meta.id)))
 			return in_place_is_set(&s->spec.task_template);
 	return is_service_stopped(s);
 }

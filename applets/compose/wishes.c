@@ -35,13 +35,27 @@ int wishes_depends_on(const struct service *s, const struct service *other)
 int wishes_is_resting(const struct task *t)
 {
 	return task_is_dead(t) || !task_is_active(t) || in_place_has_ended(t) ||
-	       (in_place_is_stopped(t) && (!t->status.run || !in_place_is_pending(t)));
+	       (t->status.run ?
+			t->status.run->activity == ACTIVITY_STOPPED && !in_place_is_pending(t) :
+			in_place_is_stopped(t));
 }
 
 int wishes_all_rest(const struct service *s, const struct list *tasks)
 {
 	for (const struct task *t = NULL; project_next_task(tasks, s, &t);)
 		if (!wishes_is_resting(t))
+			return 0;
+	return 1;
+}
+
+int wishes_awaits_start(const struct service *s, const struct task *t, const struct list *tasks)
+{
+	if (task_is_active(t))
+		return !task_is_dead(t) && wishes_is_resting(t);
+	if (!t->slot || t->desired_state == TASK_REMOVE || !in_place_is_at_rest(t))
+		return 0;
+	for (const struct task *o = NULL; project_next_task(tasks, s, &o);)
+		if (o->slot == t->slot && o->meta.created_at > t->meta.created_at)
 			return 0;
 	return 1;
 }

@@ -22,6 +22,11 @@ struct docker_request container_start_request(struct arena *a, const char *conta
 	return docker_request(a, "POST", START_TIMEOUT_MS, "/containers/%s/start", container);
 }
 
+struct docker_request container_unpause_request(struct arena *a, const char *container)
+{
+	return docker_request(a, "POST", START_TIMEOUT_MS, "/containers/%s/unpause", container);
+}
+
 struct docker_request container_stop_request(struct arena *a, const char *container,
 					     int64_t grace_ns)
 {

@@ -28,6 +28,7 @@ static const struct field task_run_fields[] = {
 	ROW(task_run, exit_code, "ExitCode", FIELD_I64, ADDED),
 	ROW(task_run, started_at, "StartedAt", FIELD_TIME, ADDED),
 	ROW(task_run, ended_at, "EndedAt", FIELD_TIME, ADDED),
+	ROW(task_run, stays_stopped, "StaysStopped", FIELD_BOOL, ADDED),
 	ROW(task_run, is_in_hook, "InHook", FIELD_BOOL, ADDED),
 	ROW(task_run, hook_error, "HookError", FIELD_STRING, ADDED),
 	ROW(task_run, fulfilled, "Fulfilled", FIELD_U64, ADDED),
@@ -63,6 +64,12 @@ int in_place_has_ended(const struct task *t)
 {
 	return t->status.run && t->status.run->activity == ACTIVITY_ENDED &&
 	       (!in_place_is_pending(t) || in_place_is_stopped(t));
+}
+
+int in_place_is_at_rest(const struct task *t)
+{
+	return in_place_is_stopped(t) || in_place_has_ended(t) ||
+	       (t->status.run && t->status.run->stays_stopped && !in_place_is_pending(t));
 }
 
 int in_place_is_well(const struct task *t)

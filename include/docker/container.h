@@ -65,6 +65,7 @@ struct docker_request container_disconnect_request(struct arena *a, const char *
 /* Converts a grace period to the engine's unit: whole seconds, rounded up. */
 int64_t container_grace_s(int64_t grace_ns);
 struct docker_request container_start_request(struct arena *a, const char *container);
+struct docker_request container_unpause_request(struct arena *a, const char *container);
 /* Makes the engine send the stop signal, and kill the container after the grace period. grace_ns <
  * 0: the period that the container was created with. */
 struct docker_request container_stop_request(struct arena *a, const char *container,

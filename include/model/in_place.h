@@ -45,6 +45,7 @@ struct task_run {
 	uint64_t restarts; /* counts each own end that a start will follow, from a user's start */
 	int64_t exit_code; /* of its last end */
 	int64_t started_at, ended_at; /* Unix ns of its last start and end; 0: never */
+	int stays_stopped; /* it was stopped by hand, and does not return with its engine */
 	int is_in_hook; /* its post_start has not ended */
 	const char *hook_error; /* of a hook at its last start or stop (hooks.h), or NULL */
 	uint64_t fulfilled; /* serial of the last wish that the node has carried out */
@@ -66,6 +67,8 @@ int in_place_is_pending(const struct task *t);
 int in_place_is_stopped(const struct task *t);
 /* Returns 1 if the task's container has ended for good, and no wish starts it again. */
 int in_place_has_ended(const struct task *t);
+/* Returns 1 if only a user starts the task again, or gives it a successor. */
+int in_place_is_at_rest(const struct task *t);
 /* Returns 1 if the container of any task runs now, and is healthy or has no check. */
 int in_place_is_well(const struct task *t);
 #endif

@@ -28,9 +28,7 @@ const struct task_wish *keeping_wish(const struct service_pass *sc, const struct
 
 int keeping_is_at_rest(const struct slot *slot)
 {
-	const struct task *t = slot_active(slot) ? slot_active(slot) : slot->tasks[0];
-
-	return in_place_is_stopped(t) || in_place_has_ended(t);
+	return in_place_is_at_rest(slot_active(slot) ? slot_active(slot) : slot->tasks[0]);
 }
 
 /* An outdated container, such as the last release's migration, must not start: the updater replaces
@@ -129,6 +127,16 @@ static int must_be_held(struct service_pass *sc, const struct task *t)
 	return in_place_is_set(&t->spec);
 }
 
+/* A migration that is done must leave its room to the services that have waited for it. Its next
+ * start then needs the scheduler, and so a new task. */
+static int holds_room_in_vain(const struct service_pass *sc, const struct task *t)
+{
+	const struct resource_limits *r = task_reservations(t);
+
+	return task_has_succeeded(t) && !sc->group &&
+	       (r->nano_cpus || r->memory_bytes || r->generic_resources.count || t->ports.count);
+}
+
 void keeping_tend_slot(struct service_pass *sc, struct slot *slot)
 {
 	const struct task_wish *wish = keeping_wish(sc, slot);
@@ -145,6 +153,10 @@ void keeping_tend_slot(struct service_pass *sc, struct slot *slot)
 		if (in_place_newer_wish(t->wish, wish) != t->wish && in_place_is_set(&t->spec) &&
 		    is_wish_due(sc, wish, t))
 			changed.wish = wish;
+		if (holds_room_in_vain(sc, &changed) && service_pass_room(sc, 1)) {
+			slot_desire(sc, slot, &changed, TASK_SHUTDOWN);
+			continue;
+		}
 		changed.may_restart_alone = keeping_may_restart_alone(sc, t);
 		changed.is_held = must_be_held(sc, t);
 		if ((changed.wish != t->wish || changed.is_held != t->is_held ||

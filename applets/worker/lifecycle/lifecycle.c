@@ -699,11 +699,16 @@ static void check_reply(struct lifecycle *life, struct worker_task *t,
 	task_to(life->tasks, t, PHASE_INSPECT);
 }
 
-/* Stops the container. The engine kills it after the grace period. */
+/* Stops the container. The engine kills it after the grace period. Podman refuses to stop a
+ * paused container. */
 static void stop_go(struct lifecycle *life, struct worker_task *t)
 {
-	ask_for_task(life, t,
-		     container_stop_request(life->step->arena, t->container, task_grace_ns(t)));
+	struct arena *a = life->step->arena;
+
+	if (t->kept.is_paused && life->engine->versions.is_podman)
+		ask_for_task(life, t, container_unpause_request(a, t->container));
+	else
+		ask_for_task(life, t, container_stop_request(a, t->container, task_grace_ns(t)));
 }
 
 static void stop_reply(struct lifecycle *life, struct worker_task *t,

@@ -60,8 +60,9 @@ void restarts_saw_start(struct lifecycle *life, struct worker_task *t, const str
 	k->run.is_in_hook =
 		k->is_in_place && (is_start_wished(t) || !k->run.started_at) &&
 		hooks_of_spec(life->step->arena, &t->spec->spec).at[HOOK_POST_START].count;
-	/* As in Docker, a user's start begins the count again. */
-	if (is_start_wished(t) || kept_is_at_rest(t))
+	/* As in Docker, a start by a user or with the engine begins the count again. */
+	if (is_start_wished(t) || kept_is_at_rest(t) ||
+	    (k->is_in_place && k->end == END_INTERRUPTED))
 		k->run.restarts = k->forgiven = k->backoff_ms = k->paid_ms = 0;
 	if (is_start_wished(t))
 		note_wish_done(life, t);
@@ -69,6 +70,7 @@ void restarts_saw_start(struct lifecycle *life, struct worker_task *t, const str
 		t->err.text[0] = '\0';
 	k->run.started_at = c->started_at;
 	k->run.activity = ACTIVITY_UP;
+	k->run.stays_stopped = 0;
 	k->run.health = c->health == HEALTH_NONE ? CHECKUP_NONE : CHECKUP_STARTING;
 	k->end = END_NONE;
 	if (c->state == CONTAINER_RUNNING)
@@ -90,6 +92,7 @@ void restarts_saw_running(struct lifecycle *life, struct worker_task *t, const s
 									  checkups[c->health];
 
 	k->is_watched = 1;
+	k->is_paused = c->is_paused;
 	k->end = END_NONE;
 	if (activity == k->run.activity && health == k->run.health)
 		return;
@@ -134,6 +137,17 @@ static int take_attempt(struct lifecycle *life, struct worker_task *t)
 	return !p->max_attempts || k->run.restarts - k->forgiven < p->max_attempts;
 }
 
+/* When Docker starts, it forgets a stop by hand, except for `unless-stopped`. */
+static int returns_with_engine(const struct worker_task *t)
+{
+	const struct restart_policy *p = t->spec->spec.restart_policy;
+	const struct task_run *run = &t->kept.run;
+
+	if (p && p->condition == RESTART_ON_FAILURE)
+		return run->exit_code && (!p->max_attempts || run->restarts < p->max_attempts);
+	return settings_of_kept(t).restarts_always;
+}
+
 static enum activity plan_after_end(struct lifecycle *life, struct worker_task *t)
 {
 	t->kept.due_ms = 0;
@@ -144,6 +158,7 @@ static enum activity plan_after_end(struct lifecycle *life, struct worker_task *
 		return in_place_is_stopped(t->spec) ? ACTIVITY_STOPPED : ACTIVITY_RESTARTING;
 	switch (t->kept.end) {
 	case END_BY_HAND:
+		t->kept.run.stays_stopped = !returns_with_engine(t);
 		return ACTIVITY_STOPPED;
 	case END_INTERRUPTED:
 		return t->spec->is_held && t->kept.is_in_place ? ACTIVITY_HELD :
@@ -181,6 +196,10 @@ int restarts_keep(struct lifecycle *life, struct worker_task *t, const struct co
 		    k->run.activity != ACTIVITY_STOPPED)
 			errmsg_set(&t->err, 0, "%s", ends_describe(life, c));
 		life->tasks->is_awaited |= settings_of_kept(t).is_one_off;
+		kept_report(life->tasks, t);
+	} else if (k->run.activity == ACTIVITY_ENDED && k->run.exit_code && !t->err.text[0] &&
+		   !k->hook_error.text[0]) { /* the last daemon has seen its end */
+		errmsg_set(&t->err, 0, "%s", ends_describe(life, c));
 		kept_report(life->tasks, t);
 	}
 	k->halt = END_NONE;
@@ -230,27 +249,14 @@ int restarts_hold_start(const struct lifecycle *life, const struct worker_task *
 	       (t->kept.run.activity == ACTIVITY_HELD && t->spec->is_held && life->session->is_up);
 }
 
-/* When Docker starts, it forgets a stop by hand, except for `unless-stopped`. */
-static int returns_with_engine(const struct lifecycle *life, const struct worker_task *t)
-{
-	const struct restart_policy *p = t->spec->spec.restart_policy;
-	const struct task_run *run = &t->kept.run;
-
-	if (run->activity != ACTIVITY_STOPPED || in_place_is_stopped(t->spec) ||
-	    run->ended_at >= life->engine->since_ns)
-		return 0;
-	if (p && p->condition == RESTART_ON_FAILURE)
-		return run->exit_code && (!p->max_attempts || run->restarts < p->max_attempts);
-	return settings_of_kept(t).restarts_always;
-}
-
 /* Applies the users' wishes to a container that does not run. */
 static void review_resting(struct lifecycle *life, struct worker_task *t)
 {
 	struct task_run *run = &t->kept.run;
 
 	if (!kept_find_wish(t)) {
-		if (!returns_with_engine(life, t))
+		if (run->activity != ACTIVITY_STOPPED || run->stays_stopped ||
+		    in_place_is_stopped(t->spec) || run->ended_at >= life->engine->since_ns)
 			return;
 		run->activity = ACTIVITY_HELD;
 		task_changed(life->tasks, t);
@@ -264,6 +270,7 @@ static void review_resting(struct lifecycle *life, struct worker_task *t)
 	} else {
 		if (kept_is_at_rest(t)) {
 			run->activity = t->ran ? ACTIVITY_RESTARTING : ACTIVITY_UP;
+			run->stays_stopped = 0;
 			t->kept.hook_error.text[0] = '\0';
 		}
 		t->kept.due_ms = 0;

@@ -56,6 +56,7 @@ struct kept {
 	enum end_kind end;
 	enum end_kind halt; /* why the node now stops the container, to keep it */
 	int is_watched; /* the engine's events have covered its run since the last inspection */
+	int is_paused; /* at the last inspection */
 	int is_signalled, has_died; /* events since its last start */
 	uint64_t due_ms; /* of its next start */
 	uint64_t backoff_ms;

@@ -365,23 +365,6 @@ static int create_container(struct fake *f, const struct fake_call *c, char *out
 	return 201;
 }
 
-static int inspect_container(const struct fake_container *c, char *out, size_t size)
-{
-	char health[64] = "", network[64] = "";
-
-	if (c->is_connected)
-		snprintf(network, sizeof(network), "'name-n1':{'MacAddress':'%s'}",
-			 c->mac ? c->mac : "");
-	if (c->health)
-		snprintf(health, sizeof(health), ",'Health':{'Status':'%s'}", c->health);
-	snprintf(out, size, "{'Id':'%s','State':{'Status':'%s','Pid':%d,'ExitCode':%d%s},"
-		 "'Config':{'Labels':{'" LABEL_TASK_ID "':'%s'}},'NetworkSettings':{"
-		 "'Ports':{},'Networks':{%s}}%s}", c->id, c->state,
-		 strcmp(c->state, "running") ? 0 : 77, c->exit_code, health, c->task, network,
-		 c->is_early ? ",'HostConfig':{'Dns':null}" : "");
-	return 200;
-}
-
 static int start_container(struct fake *f, struct fake_container *c)
 {
 	(void)f;
@@ -403,14 +386,20 @@ static int container_call(struct fake *f, const struct fake_call *c, char *out, 
 		return 404;
 	}
 	if (strncmp(key + n, "/json", 5) == 0)
-		return inspect_container(k, out, size);
+		return fake_inspect(k, out, size);
 	if (strncmp(key + n, "/start", 6) == 0)
 		return start_container(f, k);
 	if (strncmp(key + n, "/logs", 5) == 0) {
 		snprintf(out, size, "%s", "");
 		return 200;
 	}
+	if (strncmp(key + n, "/unpause", 8) == 0) {
+		k->state = "running";
+		return 204;
+	}
 	if (strncmp(key + n, "/stop", 5) == 0) {
+		if (f->podman && strcmp(k->state, "paused") == 0)
+			return 500;
 		if (strcmp(k->state, "running") != 0)
 			return 304;
 		k->stops++;

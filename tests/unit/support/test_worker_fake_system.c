@@ -1,7 +1,8 @@
-/* What the fake engine says about itself, see worker_fake.h. */
+/* What the fake engine says about itself and a container, see worker_fake.h. */
 #include "worker_fake.h"
 #include <stdio.h>
 #include <string.h>
+#include "docker/container.h"
 
 int fake_describe(const struct fake *f, const char *target, char *out, size_t size)
 {
@@ -31,4 +32,23 @@ int fake_logged(const struct fake *f, const char *begin)
 			break;
 	}
 	return n;
+}
+
+int fake_inspect(const struct fake_container *c, char *out, size_t size)
+{
+	char health[64] = "", network[64] = "";
+
+	if (c->is_connected)
+		snprintf(network, sizeof(network), "'name-n1':{'MacAddress':'%s'}",
+			 c->mac ? c->mac : "");
+	if (c->health)
+		snprintf(health, sizeof(health), ",'Health':{'Status':'%s'}", c->health);
+	snprintf(out, size,
+		 "{'Id':'%s','State':{'Status':'%s','Pid':%d,'ExitCode':%d%s%s},"
+		 "'Config':{'Labels':{'" LABEL_TASK_ID "':'%s'}},'NetworkSettings':{"
+		 "'Ports':{},'Networks':{%s}}%s}",
+		 c->id, c->state, strcmp(c->state, "running") ? 0 : 77, c->exit_code, health,
+		 strcmp(c->state, "paused") ? "" : ",'Paused':true", c->task, network,
+		 c->is_early ? ",'HostConfig':{'Dns':null}" : "");
+	return 200;
 }

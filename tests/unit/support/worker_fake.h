@@ -117,6 +117,8 @@ void fake_forget(struct fake *f, struct fake_status *t);
 /* Notes the files of a task, and answers. */
 void fake_files(struct fake *f, const struct effect_task_files *x, struct event *done);
 void fake_message(struct fake *f, const struct session_order *order);
+/* Answers the inspection of a container. Returns the status. */
+int fake_inspect(const struct fake_container *c, char *out, size_t size);
 /* Connects or disconnects a container; inspects or removes the early network. Return the status. */
 int fake_connect(struct fake *f, const struct fake_call *c);
 int fake_early_network(struct fake *f, const struct fake_call *c, char *out, size_t size);

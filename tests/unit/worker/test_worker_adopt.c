@@ -314,6 +314,25 @@ TEST(podman_without_systemd_is_asked_for_health_checks)
 	fake_done(&f);
 }
 
+TEST(a_paused_container_stops_on_podman)
+{
+	struct fake_status *t;
+
+	fake_init(&f);
+	f.podman = 1;
+	t = fake_task(&f, "t1", TASK_RUNNING);
+	fake_start(&f);
+	fake_complete(&f);
+	fake_run(&f, 1000);
+	f.containers[0].state = "paused";
+	t->desired = TASK_SHUTDOWN;
+	fake_tell(&f, t);
+	fake_run(&f, 5000);
+	CHECK_INT(t->state, TASK_SHUTDOWN);
+	CHECK_INT(f.containers[0].stops, 1);
+	fake_done(&f);
+}
+
 /* Runs the worker up to its next call with this target. NULL: it makes none. */
 static const struct fake_call *run_until_call(const char *target)
 {
