@@ -341,6 +341,8 @@ static int prepare_project(struct up *u)
 	if (u->one_off)
 		u->one_off->is_chosen = 0;
 	adopt_volumes(p, &u->host, u->containers, u->o.renews_volumes > 0);
+	if (hostnames_inherit(p, u->containers, &u->msg) < 0)
+		return ERR_IO;
 	label_restarts(p);
 	if (u->o.no_start <= 0)
 		rerun_awaited_members(u);

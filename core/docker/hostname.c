@@ -28,6 +28,12 @@ static int mounts_engine_socket(const struct container_spec *c)
 	return 0;
 }
 
+const char *hostname_label(struct arena *a, const struct task *t)
+{
+	return t->slot ? arena_printf(a, HOSTNAME_LABELS "%ju", t->slot) :
+			 arena_printf(a, HOSTNAME_LABELS "%s", t->node_id);
+}
+
 const char *hostname_of_task(struct arena *a, const struct task *t)
 {
 	const struct container_spec *c = t->spec.container_spec;
@@ -39,6 +45,10 @@ const char *hostname_of_task(struct arena *a, const struct task *t)
 	if (!c || !in_place_is_set(&t->spec) || borrows_hostname(a, &t->spec) ||
 	    mounts_engine_socket(c))
 		return NULL;
+	const char *inherited = labels_get(&c->labels, hostname_label(a, t));
+
+	if (inherited)
+		return inherited;
 	sha256(slice_of(t->slot ? arena_printf(a, "%s.%ju", t->service_name, t->slot) :
 				  arena_printf(a, "%s.%s", t->service_name, t->node_id)),
 	       hash);

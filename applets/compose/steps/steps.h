@@ -25,6 +25,10 @@ int takeover_rehearse(struct project *p, int prunes, struct errmsg *msg);
 int takeover_remove_networks(struct project *p, struct errmsg *msg);
 void takeover_remove_containers(struct project *p, const struct json *containers);
 
+/* Lets the chosen members with data keep the host names that the engine gave to Compose's
+ * containers, or to tasks that did not restart in place. */
+int hostnames_inherit(struct project *p, const struct json *containers, struct errmsg *msg);
+
 /* Removes these networks with their services, for the deploy to create again; but none with a
  * service that is not chosen. Prints its errors, and returns an exit status. */
 int rewire_networks(struct project *p, const struct strings *changed);

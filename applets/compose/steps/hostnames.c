@@ -1,0 +1,95 @@
+/* Hands a container's default host name on to the first task that restarts in place.
+ *
+ * The user has changed nothing, so Compose would have kept that container. With another name,
+ * a program such as RabbitMQ would not find its data in the volume. */
+#include "applets/compose/steps/steps.h"
+#include "docker/hostname.h"
+
+static int has_writable_mount(const struct container_spec *c)
+{
+	for (uint32_t i = 0; i < c->mounts.count; i++) {
+		const struct mount *m = LIST_AT(&c->mounts, struct mount, i);
+
+		if (!m->read_only && !slice_is(slice_of(m->type), "tmpfs"))
+			return 1;
+	}
+	return 0;
+}
+
+/* The first name that a replica is offered counts. */
+static void offer_container_id(struct cli *cli, const struct member *m, struct task heir,
+			       const char *id)
+{
+	struct arena *a = cli->arena;
+	struct labels *labels = &m->container->labels;
+	const char *key = hostname_label(a, &heir), *name = rows_id(a, id, 0);
+
+	heir.spec = m->spec->task_template;
+	heir.service_name = m->spec->name;
+	if (labels_get(labels, key) || !hostname_of_task(a, &heir))
+		return;
+	*labels = labels_with(a, labels, key, name);
+	cli_printf(cli, CLI_ERR,
+		   "%s keeps its host name %s until 'down': if it stores data under that name, as "
+		   "RabbitMQ does, set it as \"hostname\"\n",
+		   m->details->key, name);
+}
+
+static int has_started_container(const struct task *t)
+{
+	return t->status.container_status && t->status.state >= TASK_STARTING &&
+	       slice_of(t->status.container_status->container_id).len;
+}
+
+static int inherit_from_tasks(struct project *p, const struct member *m, struct errmsg *msg)
+{
+	struct list tasks;
+
+	if (project_tasks(p, p->cli->arena, 0, &tasks, msg) < 0)
+		return ERR_IO;
+	/* Under Docker's rule, a task that has ended has lost its name already. */
+	for (const struct task *t = NULL; project_next_task(&tasks, m->stored, &t);)
+		if (task_is_active(t) && has_started_container(t))
+			offer_container_id(p->cli, m, *t, t->status.container_status->container_id);
+	return 0;
+}
+
+static void inherit_from_compose(struct project *p, const struct member *m,
+				 const struct json *containers)
+{
+	for (const struct json *c = json_first(containers); c; c = json_next(c)) {
+		const struct json *number =
+			json_get(json_get(c, "Labels"), PROJECT_LABELS "container-number");
+		struct task heir = { 0 };
+
+		if (adopt_member_of(p, c) == m &&
+		    slice_to_u64(json_string(number), REPLICAS_MAX, &heir.slot) == 0 && heir.slot)
+			offer_container_id(p->cli, m, heir, json_text(p->cli->arena, c, "Id"));
+	}
+}
+
+static void keep_inherited_names(struct arena *a, const struct member *m)
+{
+	const struct labels *had = &m->stored->spec.task_template.container_spec->labels;
+
+	for (uint32_t i = 0; i < had->count; i++)
+		if (slice_has_prefix(slice_of(had->items[i].key), HOSTNAME_LABELS))
+			m->container->labels = labels_with(a, &m->container->labels,
+							   had->items[i].key, had->items[i].value);
+}
+
+int hostnames_inherit(struct project *p, const struct json *containers, struct errmsg *msg)
+{
+	for (const struct member *m = p->members; m < p->members + p->count; m++) {
+		if (!m->is_chosen || slice_of(m->container->hostname).len ||
+		    !in_place_is_set(&m->spec->task_template) || !has_writable_mount(m->container))
+			continue;
+		if (!m->stored)
+			inherit_from_compose(p, m, containers);
+		else if (in_place_is_set(&m->stored->spec.task_template))
+			keep_inherited_names(p->cli->arena, m);
+		else if (inherit_from_tasks(p, m, msg) < 0)
+			return ERR_IO;
+	}
+	return 0;
+}
