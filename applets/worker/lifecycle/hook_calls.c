@@ -53,6 +53,8 @@ static int is_stage_wanted(const struct worker_task *t, enum hook_stage stage)
 	const struct task_wish *wish = kept_find_wish(t);
 	int is_stopped = task_must_stop(t) || (wish && wish->kind == WISH_STOP);
 
+	if (t->kept.is_fenced)
+		return 0;
 	if (stage == HOOK_PRE_STOP)
 		return (is_stopped || wish) && t->kept.run.activity == ACTIVITY_UP;
 	if (stage == HOOK_POST_START)
@@ -358,7 +360,7 @@ void hook_calls_review(struct lifecycle *life, struct worker_task *t)
 {
 	struct hook_progress *p = &t->kept.hook;
 
-	if (p->stage == HOOK_PRE_STOP && life->step->now_ms < p->end_ms) {
+	if (p->stage == HOOK_PRE_STOP && life->step->now_ms < p->end_ms && !t->kept.is_fenced) {
 		worker_retry_at(life->step, p->end_ms);
 		return;
 	}
@@ -369,7 +371,7 @@ void hook_calls_review(struct lifecycle *life, struct worker_task *t)
 	call_cancel(life->engine, t->call);
 	t->call = 0;
 	p->has_failed = 1;
-	if (p->stage == HOOK_PRE_STOP)
+	if (p->stage == HOOK_PRE_STOP && !t->kept.is_fenced)
 		fail_hook(life, t, CANNOT_RUN_EXIT, "it takes too long: raise stop_grace_period");
 	else
 		leave_hook(life, t);

@@ -243,6 +243,8 @@ int restarts_hold_start(const struct lifecycle *life, const struct worker_task *
 		return 0;
 	if (kept_is_at_rest(t) || (kept_find_wish(t) && in_place_is_stopped(t->spec)))
 		return 1;
+	if (t->kept.is_fenced && !life->session->synced)
+		return 1;
 	if (!t->ran)
 		return t->spec->is_lost;
 	return !may_start_again(life, t) || life->step->now_ms < t->kept.due_ms ||

@@ -55,6 +55,7 @@ struct kept {
 	struct hook_progress hook;
 	enum end_kind end;
 	enum end_kind halt; /* why the node now stops the container, to keep it */
+	int is_fenced; /* a copy may take over: neither the container nor a hook may run */
 	int is_watched; /* the engine's events have covered its run since the last inspection */
 	int is_paused; /* at the last inspection */
 	int is_signalled, has_died; /* events since its last start */

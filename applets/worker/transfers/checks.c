@@ -38,6 +38,13 @@ void checks_ended(struct duties *duties, struct duty *d, const struct event_tran
 	task_fail(duties->tasks, t, "%.*s", SLICE_ARGS(ev->why));
 }
 
+static void set_fence(struct duties *duties, struct worker_task *t, int is_fenced)
+{
+	if (t->kept.is_fenced != is_fenced)
+		worker_retry_at(duties->step, duties->step->now_ms);
+	t->kept.is_fenced = is_fenced;
+}
+
 /* The stop begins after half of the time, and may take a quarter. */
 static void fence_task(struct duties *duties, struct duty *d, struct worker_task *t)
 {
@@ -49,15 +56,15 @@ static void fence_task(struct duties *duties, struct duty *d, struct worker_task
 		worker_retry_at(duties->step, d->alone_ms + 2 * quarter_ms);
 		return;
 	}
-	if (t->call || task_must_halt(t) || (t->kept.is_in_place && !t->running))
-		return;
+	set_fence(duties, t, 1);
 	if (task_grace_ns(t) / MS_NS > (int64_t)quarter_ms) { /* until the next assignment */
 		int64_t *grace_ns = arena_new(&t->arena, sizeof(*grace_ns));
 
 		*grace_ns = (int64_t)quarter_ms * MS_NS;
 		t->spec->spec.container_spec->stop_grace_period = grace_ns;
 	}
-	t->spec->may_restart_alone = 0;
+	if (t->call || task_must_halt(t) || (t->kept.is_in_place && !t->running))
+		return;
 	if (t->kept.is_in_place) {
 		kept_halt(duties->tasks, t, END_ORDERED);
 	} else {
@@ -74,10 +81,13 @@ void checks_pump(struct duties *duties, struct duty *d)
 	const struct transfer *x = d->what;
 	struct worker_task *t = task_get(duties->tasks, slice_of(x->task_id));
 
-	if (duties->session->synced)
+	if (duties->session->synced) {
 		d->alone_ms = 0;
-	else if (x->fence_ms && t && t->spec && t->spec->spec.container_spec)
+		if (t)
+			set_fence(duties, t, 0);
+	} else if (x->fence_ms && t && t->spec && t->spec->spec.container_spec) {
 		fence_task(duties, d, t);
+	}
 	if (!t || t->phase != PHASE_READY) {
 		d->is_over = 0; /* a check serves one start */
 		return;
