@@ -58,6 +58,12 @@ void binds_tie(struct cli *cli, struct member *m, const struct host *host)
 
 enum presence { PATH_MISSING, PATH_EMPTY, PATH_FILLED };
 
+/* Git stores no empty folder, so each new checkout has such a file in the place of the data. */
+static int is_placeholder(const char *name)
+{
+	return !strcmp(name, ".gitkeep") || !strcmp(name, ".gitignore") || !strcmp(name, ".keep");
+}
+
 static enum presence look_at_source(const struct keeping *t, const char *path)
 {
 	struct arena *a = t->project->cli->arena;
@@ -66,8 +72,13 @@ static enum presence look_at_source(const struct keeping *t, const char *path)
 
 	if (t->project->edge->look(a, path, 1, &found, NULL) == ERR_NOT_FOUND)
 		return PATH_MISSING;
-	return t->project->edge->list(a, path, &names, NULL) == 0 && !names.count ? PATH_EMPTY :
-										    PATH_FILLED;
+	if (t->project->edge->list(a, path, &names, NULL) < 0)
+		return PATH_FILLED;
+	for (uint32_t i = 0; i < names.count; i++) {
+		if (!is_placeholder(names.items[i]))
+			return PATH_FILLED;
+	}
+	return PATH_EMPTY;
 }
 
 static int is_this_host(const struct keeping *t, const char *node_id)
@@ -163,12 +174,19 @@ static const struct json *find_known_folder(const struct keeping *t, const char 
 	const struct json *v = *key ? binds_find_volume(t->project, "Key", key) : NULL;
 	const char *known = json_text(a, v, "Name");
 
-	if (!kept_path(known) || !kept_path(name) || (kept_is_tie(known) && !kept_is_tie(name)) ||
-	    (is_this_host(t, json_text(a, v, "NodeID")) &&
-	     (look_at_source(t, kept_path(name)) == PATH_FILLED ||
-	      look_at_source(t, kept_path(known)) == PATH_MISSING)))
+	if (!kept_path(known) || !kept_path(name) || (kept_is_tie(known) && !kept_is_tie(name)))
 		return binds_find_volume(t->project, "Name", name);
-	return v;
+	if (!is_this_host(t, json_text(a, v, "NodeID")))
+		return v;
+	const enum presence before = look_at_source(t, kept_path(known));
+
+	if (before != PATH_MISSING && look_at_source(t, kept_path(name)) != PATH_FILLED)
+		return v;
+	if (before == PATH_FILLED && !kept_is_tie(name) && strcmp(known, name) != 0)
+		cli_printf(t->project->cli, CLI_ERR,
+			   "warning: %s has files, so it takes the place of %s, which stays\n",
+			   name, known);
+	return binds_find_volume(t->project, "Name", name);
 }
 
 /* name: the folder's on this host. */
