@@ -102,7 +102,7 @@ void volume_report_assign(struct volume_report *volumes, const struct list *tran
 /* Returns the newest mark that the managers know of this volume; zeros: none. */
 struct volume_mark volume_report_known(const struct volume_report *volumes, const char *name);
 /* Returns 1 if the managers have stored these volumes' marks, from a job with an id above after_id.
- * Also 1 if the node keeps failing to list its volumes. */
+ * Also 1 if the node keeps failing to list its volumes, or that job hangs. */
 int volume_report_is_heard(const struct volume_report *volumes, const struct strings *names,
 			   uint64_t after_id);
 /* Handles measure_volumes. */

@@ -15,6 +15,7 @@ enum {
 	EMPTY_AGAIN_MS = 60000, /* no event tells that a volume has got its first file */
 	MISSING_AGAIN_MS = 3000, /* nor that a disk is mounted */
 	HOPELESS_TRIES = 6, /* about 15 s */
+	HUNG_MS = 60000, /* a list never ends while the NFS server of one folder is down */
 	RARELY_MS = 1800000,
 	FAILED_FIRST_MS = 500,
 	PIECE_ITEMS = 500, /* so many of the longest names fit into a report */
@@ -89,6 +90,8 @@ void volume_report_assign(struct volume_report *volumes, const struct list *tran
 int volume_report_is_heard(const struct volume_report *volumes, const struct strings *names,
 			   uint64_t after_id)
 {
+	if (volumes->list_job && volumes->step->now_ms >= volumes->listed_ms + HUNG_MS)
+		return 1;
 	for (uint32_t i = 0; i < names->count && volumes->tries < HOPELESS_TRIES; i++) {
 		const struct volume_mark listed = get_mark(&volumes->listed, names->items[i]);
 
@@ -372,14 +375,14 @@ void volume_report_pump(struct volume_report *volumes)
 		return;
 	if (volumes->sizing == SIZES_WANTED && !volumes->measure_job)
 		volumes->measure_job = begin_list(volumes, 1);
-	if (volumes->list_job)
-		return;
-	if (volumes->step->now_ms < volumes->due_ms) {
-		worker_retry_at(volumes->step, volumes->due_ms);
-		return;
+	if (!volumes->list_job && volumes->step->now_ms >= volumes->due_ms) {
+		volumes->list_job = begin_list(volumes, 0);
+		volumes->is_outdated = 0;
+		volumes->listed_ms = volumes->step->now_ms;
+		volumes->due_ms = volumes->step->now_ms + RARELY_MS;
 	}
-	volumes->list_job = begin_list(volumes, 0);
-	volumes->is_outdated = 0;
-	volumes->listed_ms = volumes->step->now_ms;
-	volumes->due_ms = volumes->step->now_ms + RARELY_MS;
+	uint64_t next_ms = volumes->list_job ? volumes->listed_ms + HUNG_MS : volumes->due_ms;
+
+	if (volumes->step->now_ms < next_ms)
+		worker_retry_at(volumes->step, next_ms);
 }

@@ -165,6 +165,22 @@ TEST(a_task_starts_only_after_the_check_of_its_present_generation)
 	rig_free(r);
 }
 
+TEST(a_list_that_hangs_on_another_folder_delays_a_checked_task_only_for_a_minute)
+{
+	struct rig *r = rig_new(1);
+
+	CHECK(rig_end_list(r, ""));
+	rig_add_task(r, "db", "a")->awaits_check = 1;
+	rig_add_duty(r, TRANSFER_CHECK, "0", "a")->level = LINEAGE_LEVEL;
+	rig_assign(r);
+	CHECK(rig_end_duty(r, TRANSFER_CHECK, 0));
+	rig_advance(r, MINUTE_MS - SOON_MS);
+	CHECK_STR(r->states[0], "created");
+	rig_advance(r, 2 * SOON_MS);
+	CHECK_STR(r->states[0], "running");
+	rig_free(r);
+}
+
 TEST(a_lost_or_newer_volume_rejects_its_task)
 {
 	for (int is_lost = 0; is_lost <= 1; is_lost++) {
