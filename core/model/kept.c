@@ -148,6 +148,20 @@ int kept_has_folders(const struct container_spec *c)
 	return set.kept_folders != NULL;
 }
 
+/* Returns 1 if the folder moves as a part of another of the container's folders. */
+static int is_inner_folder(const struct container_spec *c, const char *name)
+{
+	for (uint32_t i = 0; i < c->mounts.count; i++) {
+		const struct mount *m = LIST_AT(&c->mounts, struct mount, i);
+		const struct slice outer = without_end_slashes(m->source);
+
+		if (outer.len && strncmp(name, outer.data, outer.len) == 0 &&
+		    name[outer.len] == '/' && is_data_bind(m))
+			return 1;
+	}
+	return 0;
+}
+
 struct labels kept_folders(struct arena *a, const struct container_spec *c)
 {
 	struct labels all = { 0 };
@@ -159,7 +173,7 @@ struct labels kept_folders(struct arena *a, const struct container_spec *c)
 	for (uint32_t i = 0; i < c->mounts.count && !set.kept_folders; i++) {
 		const char *name = kept_bind_name(a, LIST_AT(&c->mounts, struct mount, i));
 
-		if (name)
+		if (name && !is_inner_folder(c, name))
 			all = labels_with(a, &all, name, "");
 	}
 	for (struct slice rest = slice_of(set.kept_folders);

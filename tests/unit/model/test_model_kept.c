@@ -58,6 +58,22 @@ TEST(the_label_keeps_only_writable_binds_with_data)
 	arena_done(&a);
 }
 
+TEST(a_bind_below_another_is_a_part_of_that_folder)
+{
+	struct arena a;
+
+	arena_init(&a);
+	struct container_spec *c = spec_with_mount(&a, BIND("/srv/db/log", "/log"), "true")
+					   .task_template.container_spec;
+
+	kept_add_mount(&a, c, &BIND("/srv/db/", "/data"));
+	kept_add_mount(&a, c, &BIND("/srv/db2", "/other"));
+	const struct labels all = kept_folders(&a, c);
+
+	CHECK(all.count == 2 && labels_get(&all, "/srv/db") && labels_get(&all, "/srv/db2"));
+	arena_done(&a);
+}
+
 TEST(a_stack_inherits_a_projects_folder_from_another_checkout_unless_it_declines)
 {
 	struct arena a;
