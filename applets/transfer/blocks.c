@@ -53,8 +53,6 @@ enum manifest_digest blocks_digest(void)
 {
 	const struct transfer *x = job_state.order.what;
 
-	if (x->action == TRANSFER_REMOVE)
-		return last.digest;
 	return x->level || x->action == TRANSFER_EXPORT || x->action == TRANSFER_STAGE ?
 	       DIGEST_BLAKE2B : DIGEST_SHA256;
 }

@@ -2,16 +2,16 @@
  *
  * Easy to get wrong: one copy may have several volumes, which share its blocks. */
 #include <dirent.h>
+#include <fcntl.h>
+#include <sys/file.h>
 #include <unistd.h>
 #include "applets/transfer/job.h"
-#include "applets/transfer/spill.h"
 #include "base/bytes.h"
 
 enum { WEIGHT_BYTES = 4096 };
 
 struct shelved_volume {
 	const char *name;
-	struct slice entries;
 	uint64_t weight; /* its files' sizes, in WEIGHT_BYTES */
 };
 
@@ -31,8 +31,6 @@ static void list_shelved_volumes(struct shelved *s, struct slice manifest)
 
 	s->weight = s->count = 0;
 	while (r.rest.len) {
-		const char *at = r.rest.data;
-
 		if (manifest_next(&r, &e) < 0 ||
 		    (!e.numbers[ENTRY_DEPTH] && s->count == SESSION_STORED_VOLUMES_MAX)) {
 			s->count = 0;
@@ -40,14 +38,11 @@ static void list_shelved_volumes(struct shelved *s, struct slice manifest)
 		}
 		if (!e.numbers[ENTRY_DEPTH]) {
 			v = &s->volumes[s->count++];
-			*v = (struct shelved_volume){ arena_str(&job_state.arena, e.name),
-						      { at, 0 },
-						      0 };
+			*v = (struct shelved_volume){ arena_str(&job_state.arena, e.name), 0 };
 		}
 		const uint64_t weight =
 			1 + (uint64_t)(uint32_t)(e.numbers[ENTRY_SIZE] / WEIGHT_BYTES);
 
-		v->entries.len += (size_t)(r.rest.data - at);
 		v->weight += weight;
 		s->weight += weight;
 	}
@@ -101,30 +96,16 @@ static int has_shelved_volume(const struct shelved *s, const char *name)
 	return 0;
 }
 
-/* Reads the manifest again under its lock: another job may have removed another volume. */
-static void remove_shelved_volume(struct shelved *s, const char *name)
+static void remove_shelved(const char *path)
 {
-	struct buf rest;
+	int fd = open(path, O_RDONLY | O_DIRECTORY);
 
-	if (chdir(s->path) < 0)
+	if (fd < 0)
 		return;
-	spill_init();
-	const struct slice manifest = blocks_open();
-
-	list_shelved_volumes(s, manifest);
-	buf_init(&rest, MANIFEST_MAX);
-	buf_add(&rest, manifest.data, MANIFEST_HEAD);
-	for (const struct shelved_volume *v = s->volumes; v < s->volumes + s->count; v++) {
-		if (strcmp(v->name, name) != 0)
-			manifest_append(&rest, v->entries);
-	}
-	if (rest.len > MANIFEST_HEAD) {
-		blocks_commit(buf_slice(&rest));
-	} else {
-		(void)unlink(STORED_COPY); /* first, so that no half passes for a copy */
-		job_remove_tree(s->path);
-	}
-	buf_done(&rest);
+	(void)flock(fd, LOCK_EX); /* a cancelled job may still write */
+	(void)unlinkat(fd, STORED_COPY, 0); /* first, so that no half passes for a copy */
+	job_remove_tree(path);
+	close(fd);
 }
 
 void shelf_free(const char *name)
@@ -139,7 +120,7 @@ void shelf_free(const char *name)
 		if (has_shelved_volume(&s, name) && !strings_have(&x->kept, s.slot) &&
 		    !slice_has_prefix(slice_of(s.slot), ARCHIVE_FOLDER) &&
 		    bytes_get_u64(s.file.manifest.data) <= x->generation)
-			remove_shelved_volume(&s, name);
+			remove_shelved(s.path);
 	}
 	closedir(folders);
 }

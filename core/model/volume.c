@@ -250,6 +250,17 @@ void volume_strip_holding(struct session_holding *in)
 					.bytes = in->bytes };
 }
 
+struct volume_holder *volume_add_holder(struct arena *a, struct volume *v, const char *node_id)
+{
+	struct volume_holder *all = arena_array(a, v->holders.count + 1, sizeof(*all));
+
+	if (v->holders.count)
+		memcpy(all, v->holders.items, v->holders.count * sizeof(*all));
+	v->holders.items = all;
+	all[v->holders.count].node_id = node_id;
+	return &all[v->holders.count++];
+}
+
 void volume_accept(struct volume_holder *h)
 {
 	if (!h->err)

@@ -37,6 +37,7 @@ enum {
 	VOLUME_NAME_MAX = 255, /* a file's name */
 	VOLUMES_OF_NODE_MAX = 10000, /* that a node reports */
 	VOLUME_HOLDERS_MAX = 2000,
+	VOLUME_DISPLACED_MAX = 20, /* folders that a node names for one volume */
 };
 
 #define VOLUME_STACK_LABEL "com.docker.stack.namespace"
@@ -170,6 +171,8 @@ int volume_is_external(const struct container_spec *c, const struct mount *m);
 /* Return the holder with HOLDER_HOME, and that of a node; or NULL. v may be NULL. */
 struct volume_holder *volume_home(const struct volume *v);
 struct volume_holder *volume_holder(const struct volume *v, const char *node_id);
+/* Moves the holders to `a`, and adds an unsorted one. */
+struct volume_holder *volume_add_holder(struct arena *a, struct volume *v, const char *node_id);
 /* is_home_up: the home is a node of the swarm, and not down. v may be NULL. */
 enum volume_state volume_state(const struct volume *v, int is_home_up);
 /* Returns the holder's mark. */

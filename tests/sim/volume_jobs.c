@@ -241,12 +241,30 @@ static int restore_for_task(struct host *host, const struct transfer *x)
 	return err;
 }
 
+static void free_copies(struct host *host, const struct transfer *x)
+{
+	for (struct map_entry *e = map_first(&host->copies), *next; e; e = next) {
+		const struct content_copy *copy = e->value;
+
+		next = map_next(e);
+		if (!contents_in_copy(copy, x->volumes.items[0]) ||
+		    copy->generation > x->generation || strings_have(&x->kept, e->key.data) ||
+		    slice_has_prefix(e->key, ARCHIVE_FOLDER))
+			continue;
+		scenario_event(host->sim, "%s frees a copy with %s", host->name,
+			       x->volumes.items[0]);
+		(void)map_remove(&host->copies, e->key);
+	}
+}
+
 static int change_content(struct host *host, const struct transfer *x)
 {
 	const struct content_copy *copy = contents_copy(host, x->slot);
 	const char *name = x->volumes.items[0];
 
 	if (x->action == TRANSFER_REMOVE) {
+		if (!contents_are_used(host, name, 1))
+			free_copies(host, x);
 		if (!contents_find(host, name))
 			return 0;
 		if (!contents_prune(host, name))

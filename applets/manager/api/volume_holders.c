@@ -352,6 +352,18 @@ static const char *refuse_all(struct call *c, const struct volume *v)
 	return why;
 }
 
+/* A node that has only a copy becomes a holder until it has deleted that. node_id may be NULL. */
+static void doom_copy(struct call *c, struct volume *v, const char *node_id)
+{
+	const struct state *s = c->turn->state;
+
+	if (!bound_level(s, node_id) || !bound_is_up(s, node_id) || volume_holder(v, node_id))
+		return;
+	struct volume_holder *h = volume_add_holder(c->turn->arena, v, node_id);
+
+	h->host = bound_host(s, h);
+}
+
 enum api_outcome volumes_remove(struct call *c)
 {
 	const struct volume *stored = volumes_find(c);
@@ -379,6 +391,8 @@ enum api_outcome volumes_remove(struct call *c)
 	if (!one || bound_has_lost(s, v, one))
 		v->loss = NULL;
 	if (!one) {
+		doom_copy(c, v, v->copy ? v->copy->peer : NULL);
+		doom_copy(c, v, v->displaced ? v->displaced->node_id : NULL);
 		v->finds.count = 0;
 		v->displaced = NULL;
 	}

@@ -1,6 +1,5 @@
 /* Changes to volumes in one pass. Implements the edits part of private.h. */
 #include "applets/manager/volumes/private.h"
-#include <string.h>
 
 void edits_init(struct edits *e, struct pass *turn)
 {
@@ -49,16 +48,11 @@ uint32_t edits_write(struct edits *e)
 
 struct volume_holder *edits_holder(struct pass *turn, struct volume *v, const char *node_id)
 {
-	struct volume_holder *h = volume_holder(v, node_id), *all;
+	struct volume_holder *h = volume_holder(v, node_id);
 
 	if (h)
 		return h;
-	all = arena_array(turn->arena, v->holders.count + 1, sizeof(*all));
-	if (v->holders.count)
-		memcpy(all, v->holders.items, v->holders.count * sizeof(*all));
-	v->holders.items = all;
-	h = &all[v->holders.count++];
-	h->node_id = node_id;
+	h = volume_add_holder(turn->arena, v, node_id);
 	h->host = bound_host(turn->state, h);
 	return h;
 }

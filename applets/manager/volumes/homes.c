@@ -118,7 +118,8 @@ static void check_holders(struct volume_pass *k, struct volume *v)
 			h->standing = HOLDER_LEFT;
 			h->err = arena_str(k->turn->arena, slice_of(n->err));
 		}
-		if ((has_tried && !n->causes && volume_name_is_anonymous(v->name)) ||
+		if ((has_tried && !n->causes &&
+		     (volume_name_is_anonymous(v->name) || !h->is_seen)) ||
 		    pass_on_holder(k, v, h))
 			edits_drop_holder(v, h);
 	}

@@ -11,6 +11,7 @@ enum {
 	LOOKS_PER_PASS = 20000, /* at volumes: some ms */
 	WEIGHT_PER_PASS = 4000, /* holders in the changed volumes, and ten for each volume */
 	VOLUME_WEIGHT = 10,
+	DISPLACED_BYTES_MAX = 64 << 10, /* of the paths in one node's list, which are stored */
 	COPY_NAMES_MAX = 2 * VOLUMES_OF_NODE_MAX, /* in one node's copies: a node sends no more */
 };
 /* A node that has never reported delays new volumes only for so long. */
@@ -21,6 +22,7 @@ struct node_list {
 	struct map holdings; /* name -> struct session_holding */
 	struct map copies; /* name -> struct volume_find, the newest */
 	uint32_t copy_names; /* in copies_arena */
+	size_t displaced_bytes;
 	int is_whole;
 };
 
@@ -84,6 +86,16 @@ static void add_stored_copy(struct node_list *l, const struct session_stored *in
 	}
 }
 
+static void limit_displaced(struct node_list *l, struct strings *paths)
+{
+	uint32_t n = 0;
+
+	while (n < paths->count && n < VOLUME_DISPLACED_MAX &&
+	       l->displaced_bytes + slice_of(paths->items[n]).len < DISPLACED_BYTES_MAX)
+		l->displaced_bytes += slice_of(paths->items[n++]).len + 1;
+	paths->count = n;
+}
+
 void inventory_report(struct volume_control *c, const char *node_id,
 		      const struct session_holdings *in, int64_t wall_ns)
 {
@@ -101,17 +113,19 @@ void inventory_report(struct volume_control *c, const char *node_id,
 		arena_done(&l->arena);
 		arena_init(&l->arena);
 		map_init(&l->holdings);
+		l->displaced_bytes = 0;
 	}
 	for (uint32_t i = 0; i < in->copies.count && c->era > 1; i++)
 		add_stored_copy(l, LIST_AT(&in->copies, struct session_stored, i), wall_ns);
 	for (uint32_t i = 0; i < in->items.count && l->holdings.count < VOLUMES_OF_NODE_MAX; i++) {
-		const struct session_holding *h = LIST_AT(&in->items, struct session_holding, i);
+		struct session_holding h = *LIST_AT(&in->items, struct session_holding, i);
 
-		if (kept_name_is_valid(h->name) &&
-		    (h->generation | h->step | h->identity) < LINEAGE_NUMBER_MAX &&
-		    !map_find(&l->holdings, slice_of(h->name)))
-			map_set(&l->holdings, slice_of(h->name),
-				model_copy(&l->arena, &session_holding_table, h));
+		limit_displaced(l, &h.displaced);
+		if (kept_name_is_valid(h.name) &&
+		    (h.generation | h.step | h.identity) < LINEAGE_NUMBER_MAX &&
+		    !map_find(&l->holdings, slice_of(h.name)))
+			map_set(&l->holdings, slice_of(h.name),
+				model_copy(&l->arena, &session_holding_table, &h));
 	}
 	l->is_whole = !in->more;
 }
@@ -249,6 +263,12 @@ static int sort_holding(struct inventory *c, const struct volume *stored, const 
 	return 0;
 }
 
+int inventory_awaits_word(const struct state *s, const struct volume_holder *h)
+{
+	return h->standing == HOLDER_DOOMED && !h->is_seen && !h->generation &&
+	       bound_level(s, h->node_id);
+}
+
 /* Returns 1 if the state agrees with the list. */
 static int sort_list(struct inventory *c, const char *node_id, const struct node_list *l)
 {
@@ -270,6 +290,7 @@ static int sort_list(struct inventory *c, const char *node_id, const struct node
 
 		/* An older node's list has no anonymous volume. */
 		if (h && !map_find(&l->holdings, slice_of(v->name)) &&
+		    !inventory_awaits_word(s, h) &&
 		    !(volume_name_is_anonymous(v->name) && !h->is_seen &&
 		      (h->standing == HOLDER_DOOMED || h->err)))
 			agrees &= sort_holding(c, v, node_id, NULL);

@@ -316,6 +316,8 @@ static void take_set_news(struct volume_set *g, struct volume_copy *copy)
 	learn_from_copy(g, copies_find_news(g->control, first, home_id_of(g)));
 	if (!n || (n->is_final && strcmp(n->ticket, moves_ticket(g->turn->arena, first)) != 0))
 		return;
+	if (!n->causes && strcmp(n->ticket, first->meta.id) == 0)
+		return; /* the peer has removed its own volume of that name */
 	/* A draft is no copy, and after a copy the target is not ready for the tasks' stop. */
 	if (!n->causes && !n->is_final &&
 	    n->is_draft != (copy != first->copy && bound_level(g->turn->state, copy->peer) &&

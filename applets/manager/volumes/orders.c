@@ -180,6 +180,20 @@ static int is_unneeded(struct transfer_plan *p, const struct state *s, const str
 	       !bound_next(&p->arena, s, v->meta.id, &it);
 }
 
+static void plan_removal(struct transfer_plan *p, const struct state *s, const struct volume *v,
+			 const struct volume_holder *h)
+{
+	const struct transfer x = {
+		.action = TRANSFER_REMOVE,
+		.task_id = v->meta.id,
+		.generation = v->generation > h->generation ? v->generation : h->generation,
+		.level = inventory_awaits_word(s, h) ? bound_level(s, h->node_id) : 0,
+		.volumes = strings_with(&p->arena, &(struct strings){ 0 }, v->name),
+	};
+
+	transfers_add(p, h->node_id, &x);
+}
+
 /* needed: node id -> struct transfer with TRANSFER_KEEP. */
 static void plan_holders(struct transfer_plan *p, const struct state *s, const struct volume *v,
 			 struct map *needed)
@@ -194,16 +208,7 @@ static void plan_holders(struct transfer_plan *p, const struct state *s, const s
 		      (h->standing == HOLDER_DOOMED && volume_name_is_anonymous(v->name))))
 			continue;
 		if (h->standing == HOLDER_DOOMED && n->counted_era == p->era)
-			transfers_add(
-				p, h->node_id,
-				&(struct transfer){ .action = TRANSFER_REMOVE,
-						    .task_id = v->meta.id,
-						    .generation = v->generation > h->generation ?
-									  v->generation :
-									  h->generation,
-						    .volumes = strings_with(&p->arena,
-									    &(struct strings){ 0 },
-									    v->name) });
+			plan_removal(p, s, v, h);
 		if (h->standing == HOLDER_DOOMED ||
 		    (h->standing == HOLDER_LEFT ? !v->arrival : is_unneeded(p, s, v, h)))
 			continue;

@@ -110,6 +110,9 @@ int inventory_run(struct volume_control *c, struct pass *turn);
 /* Returns 1 if a mark that the state has not given is later than the task: then a task has run on
  * that data since the backup from which the managers were restored. */
 int inventory_has_run_since(const struct volume *v, const struct task *t);
+/* Returns 1 if the holder's node may have only a copy to delete. No list shows when that is gone,
+ * so the order gets a level, and the node reports its end. */
+int inventory_awaits_word(const struct state *s, const struct volume_holder *h);
 /* Returns a node that may hold data which the state does not know, or NULL. If the wait for it ends
  * at some time, asks for a pass then. */
 const struct node *inventory_awaited(struct volume_control *c, struct pass *turn);

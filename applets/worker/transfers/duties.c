@@ -194,10 +194,11 @@ static struct slice key_of_duty(struct duties *duties, const struct transfer *x,
 				     x->slot ? x->slot : "", x->restores));
 }
 
-/* The list of volumes cannot show that an anonymous volume is gone, so a report must. */
+/* The list of volumes cannot show that a copy or an anonymous volume is gone, so a report must. */
 static int is_unlisted_removal(const struct transfer *x)
 {
-	return x->action == TRANSFER_REMOVE && volume_name_is_anonymous(x->volumes.items[0]);
+	return x->action == TRANSFER_REMOVE &&
+	       (x->level || volume_name_is_anonymous(x->volumes.items[0]));
 }
 
 void duties_assign(struct duties *duties, const struct list *transfers, int is_new_session)
@@ -221,7 +222,7 @@ void duties_assign(struct duties *duties, const struct list *transfers, int is_n
 			d->is_change = session_is_volume_duty(x);
 			map_set(&duties->all, key, d);
 		}
-		if (d->what && x->action == TRANSFER_CHECK &&
+		if (d->what && (x->action == TRANSFER_CHECK || x->action == TRANSFER_REMOVE) &&
 		    !model_equal(&transfer_table, d->what, x))
 			d->is_over = 0;
 		if (is_new_session && is_unlisted_removal(x))

@@ -1,0 +1,36 @@
+/* What the managers store of a node's list of volumes. */
+#include "control_fixture.h"
+#include "model/session.h"
+#include "model/volume.h"
+#include "unit.h"
+
+static uint32_t count_stored_paths(struct world *w, struct strings displaced)
+{
+	struct session_holding h = { .name = "data", .displaced = displaced };
+
+	inventory_report(&w->control.volumes, "n1",
+			 &(struct session_holdings){ .items = { &h, 1 } }, w->now_ns);
+	world_settle(w);
+	return volume_holder(state_volume(&w->state, "data"), "n1")->displaced.count;
+}
+
+TEST(a_nodes_displaced_paths_are_limited_in_number_and_size)
+{
+	struct world *w = world_new(1);
+	struct strings many = { 0 }, large = { 0 };
+	struct cluster c = *state_cluster(&w->state);
+	struct arena a;
+
+	arena_init(&a);
+	c.level = LINEAGE_LEVEL;
+	world_put(w, OBJECT_CLUSTER, &c);
+	world_node(w, "n1");
+	for (int i = 0; i <= VOLUME_DISPLACED_MAX; i++) {
+		many = strings_with(&a, &many, arena_printf(&a, "/v.before-%d", i));
+		large = strings_with(&a, &large, arena_printf(&a, "/%30000d", i));
+	}
+	CHECK_INT(count_stored_paths(w, large), 2);
+	CHECK_INT(count_stored_paths(w, many), VOLUME_DISPLACED_MAX);
+	arena_done(&a);
+	world_free(w);
+}
