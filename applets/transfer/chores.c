@@ -29,23 +29,23 @@ static struct slice label_of_container(const struct json *container, const char 
  * node. No worker stops that container, and two databases on one folder destroy it. */
 static void refuse_earlier_tasks(const char *name)
 {
-	const struct json *users = job_volume_users(name, 1);
+	const struct json **users = job_volume_users(name, 1);
 	struct slice own = { NULL, 0 };
 
-	for (const struct json *c = json_first(users); c; c = json_next(c)) {
-		if (slice_is(label_of_container(c, LABEL_TASK_ID), job_state.order.what->task_id))
-			own = label_of_container(c, LABEL_NODE_ID);
+	for (const struct json **c = users; *c; c++) {
+		if (slice_is(label_of_container(*c, LABEL_TASK_ID), job_state.order.what->task_id))
+			own = label_of_container(*c, LABEL_NODE_ID);
 	}
-	for (const struct json *c = json_first(users); c && own.len; c = json_next(c)) {
-		struct slice node = label_of_container(c, LABEL_NODE_ID);
-		struct slice state = json_string(json_get(c, "State"));
+	for (const struct json **c = users; *c && own.len; c++) {
+		struct slice node = label_of_container(*c, LABEL_NODE_ID);
+		struct slice state = json_string(json_get(*c, "State"));
 
 		if (node.len && !slice_equal(node, own) &&
 		    (slice_is(state, "running") || slice_is(state, "paused")))
 			job_fail(ERR_IN_USE,
 				 "a task of this host's earlier node still uses %s: there, run "
 				 "'docker stop %s'",
-				 name, job_user_name(c));
+				 name, job_user_name(*c));
 	}
 }
 
@@ -181,18 +181,18 @@ void chores_remove(void)
 	if (job_state.volumes->place)
 		marks_refuse_newer(job_state.volumes->place);
 	rights_remove();
-	const struct json *users = job_state.volumes->exists ? job_volume_users(name, 1) : NULL;
+	const struct json **users = job_volume_users(name, 1);
 
-	for (const struct json *c = json_first(users); c; c = json_next(c)) {
-		if (!is_ended_task(c))
+	for (const struct json **c = users; *c && job_state.volumes->exists; c++) {
+		if (!is_ended_task(*c))
 			job_fail(ERR_IN_USE, "another container uses %s: remove %s", name,
-				 job_user_name(c));
+				 job_user_name(*c));
 	}
 	shelf_free(name); /* first: the order ends when the engine lacks the volume */
 	if (!job_state.volumes->exists)
 		return;
-	for (const struct json *c = json_first(users); c; c = json_next(c)) {
-		const char *id = docker_escape(a, json_text(a, c, "Id"));
+	for (const struct json **c = users; *c; c++) {
+		const char *id = docker_escape(a, json_text(a, *c, "Id"));
 
 		job_tell("DELETE", arena_printf(a, "/containers/%s?v=1", id), SLICE(""));
 	}

@@ -77,6 +77,15 @@ struct strings folders_names(void)
 	return all;
 }
 
+int folders_is_user(const struct json *container, const char *name)
+{
+	const struct json *m = json_first(json_get(container, "Mounts"));
+
+	while (m && !kept_is_within(json_text(&job_state.arena, m, "Source"), name))
+		m = json_next(m);
+	return m != NULL;
+}
+
 void folders_create(const char *name)
 {
 	struct errmsg why;

@@ -13,6 +13,8 @@ void folders_begin(void);
 /* Returns the names that this node has seen, and those that the order asks for. */
 struct strings folders_names(void);
 struct job_volume folders_find(const char *name);
+/* Returns 1 if a container of the engine's list binds the folder, or something below it. */
+int folders_is_user(const struct json *container, const char *name);
 /* Creates the folder if it is missing. */
 void folders_create(const char *name);
 /* Removes the mark, so that the node no longer reports the folder. */

@@ -369,11 +369,22 @@ struct job_volume job_read_volume(const struct json *about)
 	return v;
 }
 
-const struct json *job_volume_users(const char *name, int all)
+/* For a path, the engine's filter misses binds below it, and matches mounts' targets. */
+const struct json **job_volume_users(const char *name, int all)
 {
-	return job_ask(all ? "/containers/json?all=1&filters={\"volume\":[\"%s\"]}" :
-		       "/containers/json?filters={\"volume\":[\"%s\"]}",
-		       docker_escape(&job_state.arena, name), 0);
+	struct arena *a = &job_state.arena;
+	const char *filter = kept_path(name) ? "{}" :
+			     arena_printf(a, "{\"volume\":[\"%s\"]}", docker_escape(a, name));
+	const struct json *list = job_ask(all ? "/containers/json?all=1&filters=%s" :
+					  "/containers/json?filters=%s", filter, 0);
+	const struct json **users = arena_array(a, json_count(list) + 1, sizeof(*users));
+	size_t count = 0;
+
+	for (const struct json *c = json_first(list); c; c = json_next(c)) {
+		if (!kept_path(name) || folders_is_user(c, name))
+			users[count++] = c;
+	}
+	return users;
 }
 
 const char *job_user_name(const struct json *container)
@@ -399,7 +410,7 @@ void job_find_volumes(void)
 		*v = kept_path(name) ? folders_find(name) :
 				       job_read_volume(job_ask("/volumes/%s", name, 0));
 		if (v->place && (x->action == TRANSFER_RESTORE || x->action == TRANSFER_CLEAR))
-			user = json_first(job_volume_users(name, 0));
+			user = *job_volume_users(name, 0);
 		v->user = user ? job_user_name(user) : NULL;
 	}
 }

@@ -104,8 +104,8 @@ const struct json *job_ask(const char *format, const char *name, int to_fd);
 void job_tell(const char *method, const char *target, struct slice body);
 /* Reads the engine's description of a volume; about may be NULL. */
 struct job_volume job_read_volume(const struct json *about);
-/* Returns the engine's list of the containers that mount the volume: all, or the running ones. */
-const struct json *job_volume_users(const char *name, int all);
+/* Returns the containers that mount the volume, all or the running ones, and then NULL. */
+const struct json **job_volume_users(const char *name, int all);
 /* Returns the name of a container in that list. */
 const char *job_user_name(const struct json *container);
 /* Asks the engine about all of the order's volumes, while the job may still do so. */
@@ -206,7 +206,7 @@ void ready_sweep(const char *note, const char *slot_folder);
 
 /* Adds to `sizes`, by survey_add, the room that the node's copies take for each volume. */
 void shelf_measure(struct list *sizes);
-/* Removes the volume from the copies, except those that the order keeps, and newer ones. */
+/* Removes the copies that have the volume, except those that the order keeps, and newer ones. */
 void shelf_free(const char *name);
 
 /* Marks the volumes, and returns their roots; NULL: the engine lacks it. Fails without any. */

@@ -28,9 +28,9 @@
 #include "base/bytes.h"
 #include "base/map.h"
 #include "io/file.h"
+#include "model/volume.h"
 
 enum { NUMBER_BYTES = 8, ASIDE_TRIES = 100, LINKS_MAX = 40 };
-enum { DISPLACED_MAX = 20 }; /* that one volume's report names */
 enum { XFS_TYPE = 0x58465342, ZFS_TYPE = 0x2fc12fc1 }; /* statfs(2) */
 
 static const char *path_beside(const char *place, const char *suffix)
@@ -140,11 +140,12 @@ uint64_t marks_read(const char *place)
 	return marks_load(path_beside(place, "generation")).generation;
 }
 
-/* Devices get other numbers at a boot, and so do the inodes of some file systems. */
+/* Devices get other numbers at a boot, and so do the inodes of some file systems. In tmpfs, each
+ * boot makes a new folder, and no wait brings the old one back. */
 uint64_t marks_identify(const char *folder)
 {
 	static const uint32_t lasting[] = { EXT4_SUPER_MAGIC, XFS_TYPE, BTRFS_SUPER_MAGIC,
-					    F2FS_SUPER_MAGIC, ZFS_TYPE, TMPFS_MAGIC };
+					    F2FS_SUPER_MAGIC, ZFS_TYPE };
 	uint64_t facts[4] = { 0 };
 	uint8_t hash[SHA256_LEN];
 	struct statx born = { 0 };
@@ -154,7 +155,8 @@ uint64_t marks_identify(const char *folder)
 	if (marks_link_target(folder) && marks_is_replacing(folder) &&
 	    has_name(path_beside(folder, "next"))) /* marks_settle will bring that folder back */
 		folder = exchange_folder(folder, "old");
-	if (stat(folder, &st) < 0 || !S_ISDIR(st.st_mode) || statfs(folder, &disk) < 0)
+	/* statfs comes first: it triggers an automount, which stat does not. */
+	if (statfs(folder, &disk) < 0 || stat(folder, &st) < 0 || !S_ISDIR(st.st_mode))
 		return LINEAGE_NO_FOLDER;
 	facts[0] = (uint32_t)disk.f_type;
 	for (size_t i = 0; i < sizeof(lasting) / sizeof(*lasting); i++)
@@ -198,13 +200,16 @@ struct strings marks_displaced(const char *place)
 
 	if (!folder)
 		return all;
-	for (const struct dirent *e = readdir(folder); e && all.count < DISPLACED_MAX;
+	for (const struct dirent *e = readdir(folder); e && all.count < VOLUME_DISPLACED_MAX;
 	     e = readdir(folder)) {
 		if (!slice_has_prefix(slice_of(e->d_name), name + 1))
 			continue;
 		const struct slice end = slice_of(e->d_name + strlen(name + 1));
 
-		if (slice_has_prefix(end, ".before-") || slice_has_prefix(end, ".undone-"))
+		/* The user may have a folder such as data.before-upgrade. */
+		if ((slice_has_prefix(end, ".before-") || slice_has_prefix(end, ".undone-")) &&
+		    strspn(end.data + strlen(".before-"), "0123456789.") ==
+			    end.len - strlen(".before-"))
 			all = strings_with(&job_state.arena, &all,
 					   path_beside(content, end.data + 1));
 	}

@@ -63,22 +63,24 @@ static void send_tar_frame(enum frame_stream stream, struct slice bytes)
  * container needs no freezing. Returns 0 if no container has the volume open. */
 static int find_all_writers(const char *volume)
 {
-	const struct json *list = job_volume_users(volume, 0);
+	const struct json **users = job_volume_users(volume, 0);
 	struct effect_transfer *order = &job_state.order;
 	struct arena *a = &job_state.arena;
-	struct volume_writer *all = arena_array(a, json_count(list) + 1, sizeof(*all));
+	struct volume_writer *all = NULL;
 
-	for (const struct json *c = json_first(list); c; c = json_next(c)) {
-		struct volume_writer w = { .container = json_text(a, c, "Id") };
+	for (const struct json **c = users; *c; c++) {
+		struct volume_writer w = { .container = json_text(a, *c, "Id") };
 		const struct json *state =
 			json_get(job_ask("/containers/%s/json", w.container, 0), "State");
 
 		if (json_to_i64(json_get(state, "Pid"), &w.pid) == 0 && w.pid > 0 &&
-		    !json_is_true(json_get(state, "Paused")))
+		    !json_is_true(json_get(state, "Paused"))) {
+			all = arena_grow(a, all, order->writer_count, sizeof(*all));
 			all[order->writer_count++] = w;
+		}
 	}
 	order->writers = all;
-	return json_count(list) > 0;
+	return *users != NULL;
 }
 
 static void send_when_full(struct buf *out, size_t bytes_min)

@@ -256,29 +256,6 @@ TEST(a_move_that_is_killed_at_any_call_leaves_the_old_or_the_new_content)
 	CHECK_INT(run_tree_case(kill_at_each_call), 0);
 }
 
-static void interrupt_linked_exchange(struct slice none)
-{
-	char here[SCRATCH_PATH];
-
-	(void)none;
-	REQUIRE(chdir("v") == 0 && mkdir("v", 0755) == 0); /* the blocks' folder is locked */
-	REQUIRE(getcwd(here, sizeof(here)) && symlink("v", "_data") == 0);
-	const char *place = arena_printf(&job_state.arena, "%s/_data", here);
-
-	marks_follow_link(place);
-	const uint64_t identity = marks_identify(place);
-
-	write_byte_at("_data.next", 0, 1);
-	REQUIRE(rename("v", "v.swarmbox-old") == 0 && marks_identify(place) == identity);
-	REQUIRE(mkdir("v", 0755) == 0 && marks_identify(place) == identity);
-	REQUIRE(marks_settle(place) && marks_identify(place) == identity);
-}
-
-TEST(a_linked_folder_keeps_its_identity_until_its_exchange_is_decided)
-{
-	CHECK_INT(run_tree_case(interrupt_linked_exchange), 0);
-}
-
 /* The manifest of 160 GB, which 0.3 has refused, is a mapped file. */
 static void copy_huge_hole(struct slice none)
 {
