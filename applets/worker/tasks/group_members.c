@@ -211,11 +211,13 @@ void group_members_explain_end(struct worker_task *t)
 	errmsg_set(&t->err, 0, "the container whose namespaces it shared has ended");
 }
 
-/* Returns 1 if the last daemon has ended between the restarts of an owner and its guest. */
+/* Returns 1 if the last daemon has ended between the restarts of an owner and its guest. A start
+ * in the future tells no order: the clock was set back since. */
 static int is_older_than_owner(struct worker_tasks *tasks, const struct worker_task *t,
 			       const struct worker_task *o)
 {
 	return t->phase == PHASE_RUNNING && !t->is_new && kept_applies(t) &&
+	       o->kept.run.started_at <= tasks->step->wall_ns &&
 	       t->kept.run.started_at < o->kept.run.started_at && is_in_namespace_of(tasks, t, o);
 }
 
