@@ -75,7 +75,9 @@ static int is_held_by_data(struct pass *turn, const struct service_spec *spec, c
 			continue;
 		if (v->copy || v->move || v->arrival)
 			return 0;
-		is_held |= strcmp(volume_home(v)->node_id, t->node_id) == 0;
+		/* Until a task has used a volume, the managers may choose another home. */
+		is_held |= strcmp(volume_home(v)->node_id, t->node_id) == 0 &&
+			   (!v->is_released || (t->running_at && !m->is_of_group));
 	}
 	return is_held && !set.copy_every_ns && set.volume_wait_ns < 0;
 }
