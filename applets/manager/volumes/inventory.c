@@ -250,6 +250,9 @@ static int sort_holding(struct inventory *c, const struct volume *stored, const 
 		if (old && h.standing == HOLDER_HOME && h.step > old->step &&
 		    bound_writer(turn->state, v->meta.id, node_id))
 			v->is_released = 0; /* that task may start now */
+		if (h.generation > v->generation &&
+		    state_volume_tasks(turn->state, v->meta.id, &(struct state_tasks){ 0 }))
+			v->is_released = 0; /* a task has run on it since the managers' backup */
 		h.host = bound_host(turn->state, &h);
 		*edits_holder(turn, v, node_id) = h;
 	} else if (v) {

@@ -552,6 +552,19 @@ static void leave_data(struct volume_set *g, const struct node *home, int is_mis
 
 /* ---- moves and imports ---- */
 
+/* Returns 1 if a task on that node uses other data of a member's name, which may be newer. */
+static int has_rival_in_use(const struct volume_set *g, const struct node *n)
+{
+	for (uint32_t i = 0; i < g->count; i++) {
+		const struct volume_holder *h = volume_holder(g->members[i], n->meta.id);
+
+		if (h && volume_is_rival(h) &&
+		    bound_writer(g->turn->state, g->members[i]->meta.id, n->meta.id))
+			return 1;
+	}
+	return 0;
+}
+
 /* Returns the node to which the swarm moves the set by itself, or NULL. A copied set leaves a
  * node that is drained or unfit; services that share a volume need a node that fits them all. */
 static const struct node *automatic_target(const struct volume_set *g, const struct node *home)
@@ -632,6 +645,8 @@ static void run_move(struct volume_set *g, const struct node *home)
 	const char *err = find_obstacle(g, home);
 	struct volume_move *move = first->move;
 
+	if (wanted && has_rival_in_use(g, wanted))
+		wanted = NULL;
 	if (move && move->is_automatic &&
 	    (!wanted || err || strcmp(wanted->meta.id, move->to) != 0))
 		move = first->move = NULL;
