@@ -126,6 +126,8 @@ static void check_task_change(struct sim *sim, const struct change *change)
 	if (!seen) {
 		seen = mem_new(sizeof(*seen));
 		map_set(&sim->checks.tasks, slice_of(change->id), seen);
+		if (change->old) /* it comes from a backup */
+			seen->state = ((const struct task *)change->old)->status.state;
 	}
 	if (!t) {
 		seen->gone = 1;
@@ -155,7 +157,7 @@ static void check_task_change(struct sim *sim, const struct change *change)
 	if (t->node_id)
 		snprintf(seen->node, sizeof(seen->node), "%s", t->node_id);
 	check_restarts_entry(sim, change, &seen->restarts);
-	check_tasks_change(sim, t, seen->state, seen->desired);
+	check_tasks_change(sim, change, seen->state, seen->desired);
 	seen->state = t->status.state;
 	seen->desired = t->desired_state;
 	check_slot(sim, t);

@@ -141,7 +141,8 @@ static int has_forgotten_data(struct sim *sim, const struct task *t)
 
 		if (v && v->is_released && group_has_volume(&t->group_volumes, v->name))
 			return 1;
-		if (v && (!h || h->standing != HOLDER_HOME) && check_volumes_was_led(sim, v->name))
+		if (v && (!h || h->standing != HOLDER_HOME) &&
+		    check_volumes_was_led(sim, v->name, t))
 			return 1;
 	}
 	return 0;
@@ -171,8 +172,22 @@ static void check_lost_predecessor(struct sim *sim, const struct service *s, con
 	}
 }
 
-void check_tasks_change(struct sim *sim, const struct task *t, int state, int desired)
+/* Returns 1 if the task's node has returned too late: a successor has another node already. */
+static int is_back_too_late(struct sim *sim, const struct task *old)
 {
+	struct state_tasks it;
+
+	EACH_TASK(t, sim, old->service_id, &it) {
+		if (old->is_lost && t->slot == old->slot && task_is_active(t) &&
+		    task_occupies_node(t) && strcmp(t->node_id, old->node_id) != 0)
+			return 1;
+	}
+	return 0;
+}
+
+void check_tasks_change(struct sim *sim, const struct change *change, int state, int desired)
+{
+	const struct task *t = change->object;
 	const struct service *s = state_service(&sim->checks.shadow, t->service_id);
 	int is_placed = state < TASK_ASSIGNED && t->status.state == TASK_ASSIGNED;
 
@@ -188,7 +203,7 @@ void check_tasks_change(struct sim *sim, const struct task *t, int state, int de
 	    t->desired_state == TASK_SHUTDOWN && is_usable_node(sim, t->node_id) &&
 	    t->level <= node_level(state_node(&sim->checks.shadow, t->node_id)) &&
 	    !loses_volume(sim, t) && !group_find(&sim->data, &sim->checks.shadow, s).count &&
-	    !t->owners.count)
+	    !t->owners.count && !is_back_too_late(sim, change->old))
 		check_parallelism(sim, s, t);
 	if (t->may_restart_alone && t->job_iteration)
 		sim_fail(sim, "a node may run the job's task %s again", t->meta.id);

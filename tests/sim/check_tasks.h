@@ -7,7 +7,7 @@ enum { ORCHESTRATION_SEEDS = 1000000 };	/* all higher seeds run five nodes with 
 enum { SCALED_MAX = 6, SCALED_TARGET = 50 };	/* SERVICE_SCALED: replicas; percent of a CPU */
 
 /* Checks a committed change of a task, whose observed and desired state were these before. */
-void check_tasks_change(struct sim *sim, const struct task *t, int state, int desired);
+void check_tasks_change(struct sim *sim, const struct change *change, int state, int desired);
 /* Checks a committed change of a service. */
 void check_tasks_service(struct sim *sim, const struct service *s);
 /* Returns 1 if each slot has one task, a job has completed, and a rebalanced service is even. */

@@ -145,9 +145,14 @@ static struct line *line_of_name(struct sim *sim, const char *name)
 	return line;
 }
 
-int check_volumes_was_led(struct sim *sim, const char *name)
+int check_volumes_was_led(struct sim *sim, const char *name, const struct task *t)
 {
-	return line_of_name(sim, name)->commanded_us || sim->checks.restored_ns;
+	const struct placed *placed = map_get(&sim->checks.placed, slice_of(t->meta.id));
+	uint64_t commanded_us = line_of_name(sim, name)->commanded_us;
+
+	if (!placed && sim->checks.restored_ns)
+		return 1;
+	return commanded_us && (!placed || placed->at_us < commanded_us + COMMAND_US);
 }
 
 int check_volumes_is_free(struct sim *sim, const char *name)
@@ -663,7 +668,8 @@ void check_volumes_start(struct host *host, const struct container *c, const str
 	line->is_known = 1;
 	line->newest = volume->last;
 	line->failed_from = NULL;
-	line->has_vanished = line->is_set_back = line->was_released = line->is_restored = 0;
+	line->has_vanished = line->is_set_back = line->is_restored = 0;
+	line->was_released = !uses_of_name(&sim->checks.shadow, line->name).count;
 	if (placed && placed->at_us > line->proof_us)
 		line->proof_us = placed->at_us;
 }
@@ -688,7 +694,8 @@ void check_volumes_replaced(struct host *host, const struct content *old)
 	const struct content *now = contents_find(host, old->name);
 
 	line->has_vanished |=
-		!now && (line->is_set_back || (line->imported && old->last == line->imported));
+		!now && (line->is_set_back || (line->imported && old->last == line->imported) ||
+			 (line->excuse.least && old->last == line->excuse.least));
 	if (!line->is_known || !contents_include(old->last, line->newest) || has_newest(host, line))
 		return;
 	line->is_set_back = 1;

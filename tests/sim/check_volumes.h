@@ -36,8 +36,9 @@ void check_volumes_stored(struct host *host, const struct content_copy *old,
 struct host *check_volumes_host(struct sim *sim, const char *node_id);
 /* Returns the content of the volume's copy, if the swarm knows one and a node has it. */
 const struct write *check_volumes_copied(struct sim *sim, const struct volume *v);
-/* Returns 1 if a command or a restore has concerned the volume. */
-int check_volumes_was_led(struct sim *sim, const char *name);
+/* Returns 1 if a command for the volume, or a restore, may have taken effect since the task was
+ * assigned. */
+int check_volumes_was_led(struct sim *sim, const char *name, const struct task *t);
 /* Returns 1 if a service has that volume on each of its nodes. */
 int check_volumes_is_free(struct sim *sim, const char *name);
 
