@@ -556,6 +556,8 @@ static const struct field service_fields[] = {
 	ROW(service, has_joined_labels, "JoinedLabels", FIELD_BOOL,
 	    OMIT | SINCE(3) | FIELD_INTERNAL),
 	ROW(service, has_near_auth, "NearAuth", FIELD_BOOL, OMIT | SINCE(3) | FIELD_INTERNAL),
+	ROW(service, may_reverse_copies, "ReverseCopies", FIELD_BOOL,
+	    OMIT | SINCE(3) | FIELD_INTERNAL),
 	ROW(service, replaces_spec, "ReplacesSpec", FIELD_BOOL, OMIT | FIELD_INTERNAL),
 	{ 0 },
 };

@@ -43,6 +43,7 @@ static const struct field transfer_fields[] = {
 	ROW(transfer, step, "Step", FIELD_U64, SINCE(3)),
 	ROW(transfer, is_move, "Move", FIELD_BOOL, SINCE(3)),
 	ROW_TABLE(transfer, members, "Members", FIELD_LIST, SINCE(3), &member_table),
+	ROW(transfer, may_reverse, "Reverse", FIELD_BOOL, SINCE(3)),
 	ROW(transfer, kept, "Kept", FIELD_STRINGS, SINCE(3)),
 	ROW(transfer, fence_ms, "Fence", FIELD_U64, SINCE(3)),
 	{ 0 },

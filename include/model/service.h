@@ -366,6 +366,8 @@ struct service {
 	int has_joined_labels;
 	/* internal: forward-auth asks no stranger (applets/manager/state/auth_server.h) */
 	int has_near_auth;
+	/* internal: deployed with copies at level 3, so its peers may open their cluster port */
+	int may_reverse_copies;
 	/* internal, only in a transaction: the stored spec becomes the previous spec, so the log
 	 * entry does not contain it again */
 	int replaces_spec;

@@ -81,6 +81,7 @@ struct transfer {
 	 * beside the volumes by a TRANSFER_RESTORE of its own. */
 	int is_move;
 	struct list members;	/* struct transfer_member, for that job */
+	int may_reverse;	/* the receiver may listen, and the sender dial */
 	struct strings kept;	/* TRANSFER_REMOVE: the node sets the slots that its duties need */
 	uint64_t fence_ms;	/* TRANSFER_CHECK: the task may run so long without a session */
 };

@@ -6,6 +6,7 @@
 #include "applets/manager/state/routing.h"
 #include "applets/routes/route.h"
 #include "applets/routes/traefik/labels.h"
+#include "model/lineage.h"
 #include "model/payload.h"
 #include "model/settings.h"
 
@@ -195,6 +196,8 @@ void deployed_service(struct call *c, const struct service *stored, struct servi
 	int has_traefik = traefik_labels_has(&service->spec, "traefik.") ||
 			  (stored && traefik_labels_has(&stored->spec, "traefik."));
 
+	service->may_reverse_copies = state_level(state) >= LINEAGE_LEVEL &&
+				      settings_of_service(&service->spec).copy_every_ns;
 	if ((!has_traefik && !labelled_has_routes(&service->spec)) ||
 	    (stored && deployed_is_only_scaled(&stored->spec, &service->spec)))
 		return;

@@ -2,7 +2,8 @@
  *
  * Level 1 served only some of Traefik's labels, and an upgrade alone must not open a route. So lb
  * reads all of them only in a service with the mark has_traefik_routes, which a deploy sets. The
- * marks has_joined_labels and has_near_auth do the same for level 3.
+ * marks has_joined_labels and has_near_auth do the same for level 3, and may_reverse_copies for a
+ * port.
  */
 #ifndef SB_APPLETS_MANAGER_API_DEPLOYED_H
 #define SB_APPLETS_MANAGER_API_DEPLOYED_H

@@ -48,8 +48,8 @@ int transfers_add_both(struct transfer_plan *p, struct transfer x, const struct 
 		return 0;
 	x.action = TRANSFER_SEND;
 	x.peer = to;
-	if (x.level && fetcher->status.state == NODE_READY && fetcher->description.transfer_port &&
-	    ip_is_set(netmap_cluster_address(from, fetcher)))
+	if (x.may_reverse && fetcher->status.state == NODE_READY &&
+	    fetcher->description.transfer_port && ip_is_set(netmap_cluster_address(from, fetcher)))
 		x.address = ip_format_port(netmap_cluster_address(from, fetcher),
 					   (uint16_t)fetcher->description.transfer_port, text);
 	transfers_add(p, from->meta.id, &x);

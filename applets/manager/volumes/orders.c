@@ -12,7 +12,7 @@ struct users {
 	const struct task *runner; /* the first that runs */
 	int has_writer;
 	int64_t every_ns, wait_ns; /* the shortest of their services */
-	int is_fenced;
+	int is_fenced, may_reverse;
 };
 
 static struct users find_set_users(struct arena *a, const struct state *s, const struct volume *v)
@@ -33,6 +33,7 @@ static struct users find_set_users(struct arena *a, const struct state *s, const
 			int64_t ns = set.copy_every_ns;
 
 			u.is_fenced |= set.is_fenced;
+			u.may_reverse |= service->may_reverse_copies;
 			if (ns && (!u.wait_ns || set.copy_wait_ns < u.wait_ns))
 				u.wait_ns = set.copy_wait_ns;
 			u.every_ns = ns && (!u.every_ns || ns < u.every_ns) ? ns : u.every_ns;
@@ -90,6 +91,7 @@ static void plan_copy(struct transfer_plan *p, const struct state *s, const stru
 	};
 
 	x.is_move = is_move && x.level;
+	x.may_reverse = x.level && (v->move || u.may_reverse);
 	if (x.is_move)
 		x.members = list_set_members(&p->arena, s, v);
 	if (!copy->is_final && (u.runner || x.is_final) && x.every_ms && !is_set_unready(s, v) &&

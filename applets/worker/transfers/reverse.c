@@ -23,7 +23,7 @@ static struct slice key_of_pair(const struct duties *duties, const struct transf
 
 int reverse_is_needed(const struct duties *duties, const struct duty *d)
 {
-	return d->what->level && duties->reversed.count &&
+	return d->what->may_reverse && duties->reversed.count &&
 	       map_find(&duties->reversed, key_of_pair(duties, d->what));
 }
 
@@ -98,7 +98,7 @@ static int sender_has_ended(struct duties *duties, struct duty *d, int err)
 
 int reverse_ended(struct duties *duties, struct duty *d, int err)
 {
-	if (!d->what->level)
+	if (!d->what->may_reverse)
 		return 0;
 	if (d->what->action == TRANSFER_SEND)
 		return sender_has_ended(duties, d, err);
