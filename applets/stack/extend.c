@@ -138,12 +138,28 @@ static int localize_service(struct loader *l, const struct yaml *service)
 	return err;
 }
 
+/* Secrets and configs are read when the included project's variables are gone. So their values
+ * stay as the variables "FILE=NAME". */
+static void keep_payload_variables(struct loader *l, const struct yaml *payloads)
+{
+	for (const struct yaml *p = payloads ? payloads->first : NULL; p; p = p->next) {
+		const struct yaml *name = yaml_get(p, "environment");
+		void *value = name ? map_get(&l->included_variables, name->text) : NULL;
+
+		if (value && load_spend(l, name, strlen(name->file) + name->text.len) == 0)
+			map_set(&l->variables, slice_of(arena_printf(l->arena, "%s=%.*s",
+				name->file, SLICE_ARGS(name->text))), value);
+	}
+}
+
 static int localize_file(struct loader *l, const struct yaml *root)
 {
 	const struct yaml *services = yaml_get(root, "services");
 	const struct yaml *volumes = yaml_get(root, "volumes");
 	int err = 0;
 
+	keep_payload_variables(l, yaml_get(root, "secrets"));
+	keep_payload_variables(l, yaml_get(root, "configs"));
 	for (const struct yaml *s = services ? services->first : NULL; s && err == 0; s = s->next)
 		err = localize_service(l, s);
 	for (const struct yaml *v = volumes ? volumes->first : NULL; v && err == 0; v = v->next)

@@ -52,6 +52,9 @@ static int read_payload(struct loader *l, const struct yaml *node, enum payload_
 	if (d->environment) {
 		from = d->environment;
 		inline_text = files_variable(l, d->environment);
+		if (!inline_text)	/* see keep_payload_variables */
+			inline_text = map_get(&l->variables, slice_of(arena_printf(l->arena,
+				"%s=%s", yaml_get(node, "environment")->file, from)));
 		if (!inline_text)
 			return load_fail(l, node, "the environment has no variable %s", from);
 	}
