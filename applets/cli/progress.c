@@ -461,6 +461,11 @@ static void stop_waiting(struct waits *w, struct wait *s, const char *why)
 		next = arena_printf(w->cli->arena, "correct the cause, and run '%s' again",
 			w->goal->retry);
 	end_wait(w, s);
+	if (strings_have(&w->goal->optional, s->service)) {
+		cli_printf(w->cli, CLI_ERR, "warning: optional dependency %s failed to start: %s\n",
+			   s->service, why);
+		return;
+	}
 	w->status = cli_fail(w->cli, "%s%s%s (%s)", w->count == 1 ? "" : s->service,
 			     w->count == 1 ? "" : ": ", why, next);
 }

@@ -71,6 +71,7 @@ struct progress_goal {
 	struct strings started;	/* services that need only start: they may be unhealthy, or end */
 	struct strings after;	/* the services' start orders (struct service) in one list: it
 				 * waits for each completion that they need */
+	struct strings optional;	/* services whose failure gives only a warning */
 	int ends_at_failure;	/* does not wait for the others, nor through a long restart delay */
 	const char *retry;	/* the command that starts failed services again; NULL: an update */
 	int is_eager;		/* looks more often during the first seconds */

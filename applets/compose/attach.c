@@ -14,7 +14,7 @@ struct attachment {
 	int must_stop, is_stopping, is_interrupted, status;
 };
 
-static void tell_once(struct attachment *x, const char *key, const char *line, int is_for_end)
+static void tell_once(struct attachment *x, const char *key, const char *line, int to)
 {
 	struct cli *cli = x->project->cli;
 	struct errmsg shown;
@@ -22,11 +22,11 @@ static void tell_once(struct attachment *x, const char *key, const char *line, i
 	if (map_set(&x->told, slice_of(key), x))
 		return;
 	errmsg_set(&shown, 0, "%s", line);
-	if (is_for_end)
+	if (to == CLI_OUT && x->must_stop)
 		x->lines = strings_with(cli->arena, &x->lines,
 					arena_str(cli->arena, slice_of(shown.text)));
 	else
-		cli_printf(cli, CLI_ERR, "%s\n", shown.text);
+		cli_printf(cli, to, "%s\n", shown.text);
 }
 
 static void abort_project(struct attachment *x, int status)
@@ -89,12 +89,12 @@ static void note_task_end(struct attachment *x, struct arena *a, const struct me
 		  has_run ? arena_printf(a, "%s exited with code %d", name, code) :
 			    arena_printf(a, "%s failed: %s", name,
 					 t->status.err ? t->status.err : ""),
-		  x->must_stop);
+		  has_run ? CLI_OUT : CLI_ERR);
 }
 
 /* What a service's tasks have come to. */
 struct fate {
-	int has_any, is_live, has_failed, has_begun, is_pending;
+	int has_any, is_live, has_failed, has_begun, is_pending, is_unhealthy;
 };
 
 static struct fate look_at_member(struct attachment *x, struct arena *a, const struct member *m,
@@ -107,6 +107,8 @@ static struct fate look_at_member(struct attachment *x, struct arena *a, const s
 		f.has_any = 1;
 		f.is_live |= task_is_active(t) && (task_is_dead(t) || !wishes_is_resting(t));
 		f.has_failed |= (task_is_dead(t) || in_place_has_ended(t)) && wishes_exit_code(t);
+		f.is_unhealthy |= !wishes_is_resting(t) && t->status.run &&
+				  t->status.run->health == CHECKUP_UNHEALTHY;
 		f.has_begun |= task_has_begun(t);
 		f.is_pending |= task_is_active(t) && t->status.state <= TASK_PENDING;
 		note_task_end(x, a, m, t);
@@ -114,7 +116,7 @@ static struct fate look_at_member(struct attachment *x, struct arena *a, const s
 			const char *line =
 				arena_printf(a, "%s: waiting: %s", m->details->key, t->status.err);
 
-			tell_once(x, line, line, 0);
+			tell_once(x, line, line, CLI_ERR);
 		}
 	}
 	f.is_live |= !f.has_any || wishes_are_open(&x->up->starts, m->stored);
@@ -133,7 +135,9 @@ static void check_dependencies(struct attachment *x, const struct fate *fates)
 			const struct member *d = project_find(p, m->after->items[k]);
 			const struct fate *f = &fates[d - p->members];
 
-			if (f->has_failed && !f->is_live &&
+			if (((f->has_failed && !f->is_live) ||
+			     (f->is_unhealthy && !strchr(m->after->items[k], ':'))) &&
+			    !project_labels_is_optional(m->spec, d->spec->name) &&
 			    !(f->has_begun && strings_have(&m->details->started, d->spec->name)))
 				abort_project(x, cli_fail(p->cli, "%s cannot start: %s has failed",
 							  m->details->key, d->details->key));
@@ -258,6 +262,6 @@ int attach_project(struct up *u)
 	err = logs_print(p, &shown, &logs, &(struct logs_watch){ is_attachment_over, &x }, &u->msg);
 	map_done(&x.told);
 	for (uint32_t i = 0; i < x.lines.count; i++)
-		cli_printf(p->cli, CLI_ERR, "%s\n", x.lines.items[i]);
+		cli_printf(p->cli, CLI_OUT, "%s\n", x.lines.items[i]);
 	return err < 0 ? cli_fail(p->cli, "%s (the services continue)", u->msg.text) : x.status;
 }

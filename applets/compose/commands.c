@@ -36,6 +36,8 @@ static const struct option global_options[] = {
 	GLOBAL(0, "env-file", LIST, "file", env_files, "A file with variables, in place of .env"),
 	GLOBAL(0, "profile", LIST, "name", profiles, "Also use the services of this profile"),
 	GLOBAL(0, "ansi", STRING, "when", ansi, "No effect: the output has no colours"),
+	GLOBAL(0, "compatibility", FLAG, NULL, is_compatible,
+	       "Name containers as Compose 1 did: shop_web_1"),
 	GLOBAL(0, "dry-run", FLAG, NULL, is_dry, "Say what would change, and change nothing"),
 	GLOBAL(0, "verbose", FLAG, NULL, is_verbose, "Print each request to the manager"),
 	GLOBAL(0, "no-ansi", FLAG, NULL, unused, "No effect: the output has no colours"),
@@ -108,6 +110,9 @@ static const struct option up_rows[] = {
 static const struct option build_rows[] = {
 	ROW_OF(build_options, 0, "build-arg", LIST, "name=value", args, "A variable of the build"),
 	BUILDER(build_options, builder),
+	FLAG_OF(build_options, 0, "force-rm", unused, "No effect, as in Compose"),
+	FLAG_OF(build_options, 0, "parallel", unused, "No effect, as in Compose"),
+	ROW_OF(build_options, 0, "progress", STRING, "kind", progress, "No effect: see --quiet"),
 	FLAG_OF(build_options, 0, "no-cache", no_cache, "Do not use the cache"),
 	FLAG_OF(build_options, 0, "pull", pulls, "Pull newer versions of the base images"),
 	FLAG_OF(build_options, 'q', "quiet", quiet, "Do not show the output"),
@@ -130,6 +135,7 @@ static const struct option down_rows[] = {
 
 static const struct option ps_rows[] = {
 	FLAG_OF(ps_options, 'a', "all", all, "Also list tasks that do not run"),
+	ROW_OF(ps_options, 0, "filter", LIST, "status=state", rows.filter, "The same as --status"),
 	ROWS_FORMAT,
 	ROWS_NO_TRUNC,
 	FLAG_OF(ps_options, 'q', "quiet", rows.quiet, "Only print the IDs of the containers"),
@@ -192,6 +198,12 @@ static const struct option events_rows[] = {
 	{ .name = NULL },
 };
 
+static const struct option export_rows[] = {
+	ON(0, "index", COUNT, NULL, index, "The replica, from 1"),
+	ON('o', "output", STRING, "file", output, "Write to this file"),
+	{ .name = NULL },
+};
+
 static const struct option images_rows[] = {
 	ON(0, "format", STRING, NULL, rows.format,
 	   "Output format: table, json (an array), or a Go template"),
@@ -218,6 +230,8 @@ static const struct option config_rows[] = {
 	FLAG_OF(config_options, 0, "networks", networks, "Print the names of the networks"),
 	FLAG_OF(config_options, 0, "no-interpolate", no_interpolate,
 		"Only merge the files; variables stay"),
+	FLAG_OF(config_options, 0, "no-normalize", unused, "No effect: keys keep their form"),
+	FLAG_OF(config_options, 0, "no-path-resolution", unused, "No effect: paths stay"),
 	ROW_OF(config_options, 'o', "output", STRING, "file", output, "Write to this file"),
 	FLAG_OF(config_options, 0, "profiles", profiles, "Print the names of the profiles"),
 	FLAG_OF(config_options, 'q', "quiet", quiet, "Only check the files"),
@@ -363,6 +377,9 @@ const struct command compose_commands[] = {
 	  .args_min = 2,
 	  .args_max = -1,
 	  .options_first = 1 },
+	{ VERB(export, containers, copy_export, "Write a container's files as a tar archive",
+	       "-o web.tar web"),
+	  .arguments = "SERVICE", .args_min = 1, .args_max = 1 },
 	{ VERB(images, containers, facts_images, "List the images of the containers", "web"),
 	  ANY_SERVICES },
 	{ VERB(kill, containers, signals_kill, "Send a signal to the containers", "-s HUP web"),

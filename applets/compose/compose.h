@@ -22,7 +22,7 @@
 struct compose_globals {
 	struct strings files, env_files, profiles;
 	const char *name, *folder, *ansi, *progress;
-	int is_dry, is_verbose, unused;
+	int is_dry, is_verbose, is_compatible, unused;
 	struct option_number parallel;
 };
 

@@ -235,8 +235,7 @@ int logs_run_compose(struct cli *cli)
 	if (o->tail && strcmp(o->tail, "all") != 0 &&
 	    slice_to_u64(slice_of(o->tail), INT64_MAX, &lines) < 0)
 		return cli_usage(cli, "--tail: \"%s\" is not a number or all", o->tail);
-	if (project_load(cli, PROJECT_NAME, &keys, &p, &msg) < 0 ||
-	    project_read_swarm(&p, &msg) < 0 || project_stored(&p, &keys, &services, &msg) < 0 ||
+	if (project_open_lazily(cli, &keys, &p, &services, &msg) < 0 ||
 	    (services.count && logs_print(&p, &services, o, NULL, &msg) < 0))
 		return cli_failed(cli, &msg);
 	return 0;

@@ -104,6 +104,9 @@ int project_stored(const struct project *p, const struct strings *keys, struct l
  * those that the files have and that are active. to: as above. */
 int project_open(struct cli *cli, const struct strings *keys, struct project *p, struct list *to,
 		 struct errmsg *msg);
+/* The same with orphans. It loads the files only for a key that the swarm lacks. */
+int project_open_lazily(struct cli *cli, const struct strings *keys, struct project *p,
+			struct list *to, struct errmsg *msg);
 /* Prints a line of progress as Compose does, unless that is off: " Container p-web-1 Started". */
 void project_tell(const struct project *p, const char *kind, const char *name, const char *event);
 /* Gives the stack's tasks (struct task) in a. is_newest: only those of their service's spec. */
@@ -138,7 +141,8 @@ enum builder { BUILDER_AUTO, BUILDER_DOCKER, BUILDER_MANAGER };
 
 struct build_options {
 	struct strings args, ssh;
-	int no_cache, pulls, quiet, with_dependencies;
+	int no_cache, pulls, quiet, with_dependencies, unused;
+	const char *progress;
 	struct option_number builder;
 };
 
@@ -226,7 +230,7 @@ struct ps_options {
 };
 
 struct config_options {
-	int quiet, services, volumes, networks, images, profiles, no_interpolate;
+	int quiet, services, volumes, networks, images, profiles, no_interpolate, unused;
 	const char *output;
 	struct option_number format;
 };

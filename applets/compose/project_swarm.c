@@ -100,6 +100,14 @@ int project_open(struct cli *cli, const struct strings *keys, struct project *p,
 	return 0;
 }
 
+int project_open_lazily(struct cli *cli, const struct strings *keys, struct project *p,
+			struct list *to, struct errmsg *msg)
+{
+	if (project_load(cli, PROJECT_NAME, keys, p, msg) < 0 || project_read_swarm(p, msg) < 0)
+		return ERR_INVALID;
+	return project_stored(p, keys, to, msg) == 0 ? 0 : project_open(cli, keys, p, to, msg);
+}
+
 void project_tell(const struct project *p, const char *kind, const char *name, const char *event)
 {
 	if (!p->is_quiet)

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "applets/cli/progress.h"
+#include "applets/cli/registry_auth.h"
 #include "applets/cli/task_table.h"
 #include "applets/compose/private.h"
 #include "model/doing.h"
@@ -269,9 +270,48 @@ static void add_one_offs(const struct project *p, const struct strings *keys, st
 	}
 }
 
+static int has_ps_columns(const char *format)
+{
+	for (const char *dot = strchr(format, '.'); dot; dot = strchr(dot + 1, '.')) {
+		const struct slice field = { dot + 1, strcspn(dot + 1, " }|)") };
+		int is_known = 0;
+
+		for (int i = 0; i < COLUMNS; i++)
+			is_known |= slice_is(field, ps_columns[i].field);
+		if (!is_known)
+			return 0;
+	}
+	return 1;
+}
+
+/* Applies --filter, and psFormat of docker's config.json if our columns suit it. */
+static int complete_ps_options(struct cli *cli, struct ps_options *o, struct errmsg *msg)
+{
+	struct errmsg ignored = { "" };
+	const struct json *config;
+	const char *path;
+
+	for (uint32_t i = 0; i < o->rows.filter.count; i++) {
+		const char *filter = o->rows.filter.items[i];
+
+		if (!slice_has_prefix(slice_of(filter), "status="))
+			return errmsg_set(msg, ERR_INVALID, "unknown filter %s: use status=STATE",
+					  filter);
+		o->states = strings_with(cli->arena, &o->states, filter + strlen("status="));
+	}
+	if (o->rows.format || o->rows.quiet > 0 ||
+	    docker_config_read(cli, &config, &path, &ignored) < 0)
+		return 0;
+	const char *format = json_text(cli->arena, config, "psFormat");
+
+	if (*format && has_ps_columns(format))
+		o->rows.format = format;
+	return 0;
+}
+
 int ps_run(struct cli *cli)
 {
-	const struct ps_options *o = cli->options;
+	struct ps_options *o = arena_new(cli->arena, sizeof(*o));
 	struct strings keys = project_arguments(cli);
 	struct list services, tasks, listed;
 	struct errmsg msg = { "" };
@@ -281,10 +321,11 @@ int ps_run(struct cli *cli)
 	struct buf out;
 	int err;
 
-	if (rows_form(&o->rows, &form, &msg) < 0)
+	*o = *(const struct ps_options *)cli->options;
+	cli->options = o;
+	if (complete_ps_options(cli, o, &msg) < 0 || rows_form(&o->rows, &form, &msg) < 0)
 		return cli_usage(cli, "%s", msg.text);
-	if (project_load(cli, PROJECT_NAME, &keys, &p, &msg) < 0 ||
-	    project_read_swarm(&p, &msg) < 0 || project_stored(&p, &keys, &services, &msg) < 0 ||
+	if (project_open_lazily(cli, &keys, &p, &services, &msg) < 0 ||
 	    project_tasks(&p, cli->arena, 0, &tasks, &msg) < 0 ||
 	    cli_get(cli, cli->arena, "/nodes", &nodes, &msg) < 0)
 		return cli_failed(cli, &msg);

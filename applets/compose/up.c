@@ -267,6 +267,8 @@ static void label_member(const struct project *p, struct member *m)
 		names = arena_printf(a, "%s%s%s", names, k ? "," : "", followed->items[k]);
 	if (followed->count)
 		*labels = labels_with(a, labels, PROJECT_RESTARTS_LABEL, names);
+	if (p->edge->globals.is_compatible > 0)
+		*labels = labels_with(a, labels, PROJECT_COMPATIBLE_LABEL, "True");
 	resolve_zone(p->cli, labels);
 }
 
@@ -514,7 +516,8 @@ static void tell_of_member(const struct up *u, const struct member *m, const str
 	if (u->o.no_start > 0)
 		return;
 	project_tell_task(p, m->stored, t, old && !wishes_is_resting(old) ? "Running" : "Started");
-	if (u->o.wait > 0 || is_awaited_fully(u, m))
+	if ((u->o.wait > 0 || is_awaited_fully(u, m)) &&
+	    (wishes_is_resting(t) || in_place_is_well(t)))
 		project_tell_task(p, m->stored, t, wishes_is_resting(t) ? "Exited" : "Healthy");
 }
 
@@ -575,6 +578,58 @@ struct progress_goal up_goal(const struct project *p, const struct option_number
 	};
 }
 
+static int is_only_optional(const struct up *u, const struct member *m)
+{
+	const struct project *p = &u->project;
+	int is_optional = 0;
+
+	for (const struct member *o = p->members; o < p->members + p->count; o++) {
+		for (uint32_t k = 0; k < o->after->count && (o->is_chosen || o == u->one_off);
+		     k++) {
+			if (project_find(p, o->after->items[k]) != m)
+				continue;
+			if (!project_labels_is_optional(o->spec, m->spec->name))
+				return 0;
+			is_optional = 1;
+		}
+	}
+	return is_optional;
+}
+
+/* After a dependency has failed, the new services that still wait are only created, so that none
+ * starts unattended. Returns the exit status. */
+static int hold_dependents(struct up *u)
+{
+	struct project *p = &u->project;
+	struct wishes stop = {
+		.project = p, .kind = WISH_STOP, .is_silent = 1, .limit_ms = PROGRESS_STALL_MS
+	};
+	struct strings names = { NULL, 0 };
+	struct list tasks;
+	int has_failed = 0;
+
+	if (project_tasks(p, p->cli->arena, 1, &tasks, &u->msg) < 0)
+		return CLI_FAILED;
+	for (const struct member *m = p->members; m < p->members + p->count; m++) {
+		const struct task *last =
+			m->is_chosen ? project_last_task(&tasks, m->stored) : NULL;
+
+		if (!last || last->status.state > TASK_PENDING || !m->after->count ||
+		    !in_place_is_set(&last->spec) || project_last_task(&u->before, m->stored))
+			continue;
+		has_failed |= wishes_check_dependencies(p, m->stored, &tasks, &u->msg) < 0;
+		names = strings_with(p->cli->arena, &names, m->spec->name);
+		wishes_add(&stop, m->stored);
+	}
+	if (!has_failed)
+		return CLI_FAILED;
+	const int status = cli_failed(p->cli, &u->msg);
+
+	if (wishes_finish(&stop, &u->msg) == 0) /* the status is the same after an error */
+		(void)progress_wait(p->cli, names.items, names.count, 1);
+	return status;
+}
+
 int up_wait(struct up *u)
 {
 	struct project *p = &u->project;
@@ -588,6 +643,8 @@ int up_wait(struct up *u)
 		if (!m->is_chosen || (u->o.no_start > 0 && !is_service_stopped(m->stored)))
 			continue;
 		names = strings_with(a, &names, m->spec->name);
+		if (is_only_optional(u, m))
+			goal.optional = strings_with(a, &goal.optional, m->spec->name);
 		if (u->o.wait <= 0 && !is_awaited_fully(u, m))
 			goal.started = strings_with(a, &goal.started, m->spec->name);
 	}
@@ -597,7 +654,7 @@ int up_wait(struct up *u)
 	if (p->is_dry || !names.count)
 		return 0;
 	if (progress_wait_for(p->cli, names.items, names.count, &goal) != 0)
-		return CLI_FAILED;
+		return hold_dependents(u);
 	if (p->cli->wait(p->cli, 0))
 		return 0;
 	return conclude_members(u) < 0 ? cli_failed(p->cli, &u->msg) :

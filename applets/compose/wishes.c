@@ -192,10 +192,29 @@ static int check_conditions(const struct wishes *w, struct wish_entry *e, const 
 				s = all[i].service;
 		if (s && !strings_have(&e->service->start_only, s->spec.name))
 			holds = check_dependency(w, s, how.len > 0, tasks, msg);
-		if (holds <= 0)
+		if (holds < 0 && project_labels_is_optional(&e->service->spec, s->spec.name))
+			cli_printf(p->cli, CLI_ERR, "warning: optional %s\n", msg->text);
+		else if (holds <= 0)
 			return holds;
 	}
 	return 1;
+}
+
+int wishes_check_dependencies(struct project *p, const struct service *s, const struct list *tasks,
+			      struct errmsg *msg)
+{
+	const struct wishes w = { .project = p, .is_silent = 1 };
+
+	for (uint32_t i = 0; i < s->start_after.count; i++) {
+		const struct member *m = project_find(p, s->start_after.items[i]);
+
+		if (m && m->is_chosen && !strings_have(&s->start_only, m->spec->name) &&
+		    !project_labels_is_optional(&s->spec, m->spec->name) &&
+		    check_dependency(&w, m->stored, strchr(s->start_after.items[i], ':') != NULL,
+				     tasks, msg) < 0)
+			return ERR_IO;
+	}
+	return 0;
 }
 
 static int has_open_forerunner(const struct wishes *w, const struct wish_entry *e)

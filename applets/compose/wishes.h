@@ -43,4 +43,7 @@ int wishes_scale(struct cli *cli, const struct service *s, uint64_t replicas, st
 /* 0, or ERR_IO with msg if a hook has failed at the task's last start or stop. */
 int wishes_check_hooks(const struct project *p, const struct service *s, const struct task *t,
 		       struct errmsg *msg);
+/* 0, or ERR_IO with msg if a chosen member fails a condition that the service requires. */
+int wishes_check_dependencies(struct project *p, const struct service *s, const struct list *tasks,
+			      struct errmsg *msg);
 #endif

@@ -60,6 +60,16 @@ static struct stack_service *details_of_vertex(const struct order *o, const stru
 	return LIST_AT(&o->l->stack->details, struct stack_service, v - o->all);
 }
 
+static int label_optional(struct order *o, const struct vertex *v, const char *name)
+{
+	struct service_spec *s = LIST_AT(&o->l->stack->services, struct service_spec, v - o->all);
+	const char *all = labels_get(&s->labels, PROJECT_OPTIONAL_LABEL);
+
+	all = all ? arena_printf(o->l->arena, "%s,%s", all, name) : name;
+	s->labels = labels_with(o->l->arena, &s->labels, PROJECT_OPTIONAL_LABEL, all);
+	return load_spend(o->l, v->at, strlen(all) + s->labels.count * sizeof(struct label));
+}
+
 /* d: what holds unless `at` is a mapping that says otherwise. */
 static int add_dependency(struct order *o, struct vertex *v, const struct yaml *at,
 			  struct slice name, struct dependency d)
@@ -83,6 +93,8 @@ static int add_dependency(struct order *o, struct vertex *v, const struct yaml *
 			  SLICE_SHOWN(name));
 	if (!other)
 		return 0;
+	if (!d.required && load_is_compose(o->l) && label_optional(o, v, scoped) < 0)
+		return ERR_LIMIT;
 	if (d.condition == CONDITION_COMPLETED)
 		run_until_complete(o->l, (size_t)(other - o->all));
 	if (d.condition == CONDITION_STARTED)

@@ -123,7 +123,11 @@ static int check_externals(struct planner *p, const struct stack *stack,
 		const char *name = stack->externals.items[i];
 		const struct json *network = find_network(networks, name);
 		struct slice scope = json_string(json_get(network, "Scope"));
+		const struct service_spec *first = stack->services.items;
 
+		if (!network && first && labels_get(&first->labels, PROJECT_NAME_LABEL))
+			return errmsg_set(p->msg, ERR_NOT_FOUND, "network %s declared as external, "
+				"but could not be found: use 'swarmbox network create'", name);
 		if (!network)
 			return errmsg_set(p->msg, ERR_NOT_FOUND, "network \"%s\" is declared as "
 				"external, but could not be found. You need to create a "

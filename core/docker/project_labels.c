@@ -1,5 +1,6 @@
 /* Implements project_labels.h. */
 #include "docker/project_labels.h"
+#include "http/parse.h"
 
 struct labels project_labels_passed(const struct labels *service)
 {
@@ -50,6 +51,8 @@ const char *project_labels_name(struct arena *a, const struct service *s, const 
 		return NULL;
 	if (fixed_container_name(s) && t->slot <= 1 && !s->spec.mode.global)
 		return fixed_container_name(s);
+	if (t->slot && labels_get(&s->spec.labels, PROJECT_COMPATIBLE_LABEL))
+		return arena_printf(a, "%s_%s_%ju", project, key, t->slot);
 	return t->slot ? arena_printf(a, "%s-%s-%ju", project, key, t->slot) :
 			 arena_printf(a, "%s-%s-%.5s", project, key, t->node_id ? t->node_id : "");
 }
@@ -60,4 +63,9 @@ int project_labels_may_name(const struct service *s, const char *name)
 
 	return project && (slice_has_prefix(slice_of(name), project) ||
 			   slice_is(slice_of(fixed_container_name(s)), name));
+}
+
+int project_labels_is_optional(const struct service_spec *spec, const char *name)
+{
+	return http_list_has(slice_of(labels_get(&spec->labels, PROJECT_OPTIONAL_LABEL)), name);
 }

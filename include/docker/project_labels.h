@@ -15,6 +15,10 @@
 #define PROJECT_FOLDER_LABEL  PROJECT_LABELS "project.working_dir"
 /* The service's container_name. */
 #define PROJECT_CONTAINER_LABEL PROJECT_LABELS "container-name"
+/* With it, the containers' names have "_" in place of "-". */
+#define PROJECT_COMPATIBLE_LABEL PROJECT_LABELS "compatibility"
+/* The services, with commas, that this one awaits only until they fail. */
+#define PROJECT_OPTIONAL_LABEL PROJECT_LABELS "depends_on.optional"
 /* "True" on the service and the container of a `run`. */
 #define PROJECT_ONE_OFF_LABEL PROJECT_LABELS "oneoff"
 /* On a service or network: the hash of its settings. */
@@ -32,4 +36,6 @@ struct labels project_labels_of_task(struct arena *a, const struct task *t);
 const char *project_labels_name(struct arena *a, const struct service *s, const struct task *t);
 /* Returns 0 if no container of the service can have this name. */
 int project_labels_may_name(const struct service *s, const char *name);
+/* Returns 1 if PROJECT_OPTIONAL_LABEL has the name. */
+int project_labels_is_optional(const struct service_spec *spec, const char *name);
 #endif

@@ -87,7 +87,7 @@ networks:
   cameras: {driver: macvlan, driver_opts: {parent: cam0}, ipam: {config: [{subnet: 192.168.77.0/24}]}}
   own: {external: true}
 Y
-check "an external network must exist" has 'network "own" is declared as external' c up -d
+check "an external network must exist" has 'network own declared as external' c up -d
 check "only h2 has an interface" add_lan 2 cam0
 check "  and another" add_lan 2 own0
 check "  with a local macvlan network" d 2 network create -d macvlan -o parent=own0 --subnet 192.168.78.0/24 own

@@ -172,6 +172,6 @@ check "  which stops the service" is "" c ps -q
 check "up starts it again" c up -d
 check "  and it runs" is talk c ps --services
 check "a failed dependency fails up" has 'short_fail: a task failed' c up -d never
-check "  also in the foreground" has 'never cannot start: fail has failed' c up never
+check "  also in the foreground" has 'dependency failed to start: container short-fail-1 exited' c up never
 cd / || exit 1
 lab_end

@@ -46,6 +46,26 @@ for i in 1 2; do
 	check "  ps by label" is "p-web-1:running p-web-2:running shop_db:running" listed $i
 done
 check "a worker reaches nothing" fails 'No such container' api 3 exec "$(c ps -q web | head -1)" true
+status_of() { curl -sm 20 -o answer -w '%{http_code}' --unix-socket "${socket#unix://}" "${@:2}" "http://localhost$1"; }
+check "a client gets no connection to an engine" is 404 status_of /nodes/h3/engine -X POST
+check "  nor an image by its name" is 404 status_of /nodes/h3/images/box/json
+check "  nor renames a task's container" is 404 status_of "/containers/$db/rename?name=other" -X POST
+answers_to_two() {
+	python3 - "${socket#unix://}" <<'P'
+import socket, sys
+s = socket.socket(socket.AF_UNIX)
+s.settimeout(20)
+s.connect(sys.argv[1])
+s.sendall(b"GET /containers/shop_db/json HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\n"
+          b"GET /_ping HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n")
+print(s.makefile("rb").read().count(b"HTTP/1.1 200"))
+P
+}
+check "  nor adds a second request" is 1 answers_to_two
+private=$(d 3 create --name private lab/box)
+check "  nor reaches another container" is 404 status_of "/containers/$private/json"
+check "  or its events" eval 'is 200 status_of "/nodes/h3/events?since=1&until=$(date +%s.%N)" &&
+	grep -q "$db" answer && not grep "$private" answer'
 check "a local container of that name" d 1 run -d --name shop_db -h local lab/box
 check "  comes first" is local api 1 exec shop_db hostname
 d 1 rm -f shop_db >/dev/null
@@ -62,8 +82,27 @@ check "  with options" is "5 /tmp b" e -u 5 -w /tmp -e A=b db sh -c 'echo $(id -
 check "  with a terminal" python3 "$LAB_TREE/tests/lab/terminal.py" "$SWARMBOX" compose -H "$socket" exec db sh
 check "  detached" eval 'e -d db touch /detached && eventually 5 e db test -e /detached'
 check "  of a wrong replica" fails 'service "web" is not running container #3' e --index 3 web true
-abandon_commands() { for _ in {1..34}; do says begun TERM "$SWARMBOX" compose -H "$socket" exec -T db sh -c 'echo begun; sleep 999' || return; done; }
-check "  killed clients use up no place" abandon_commands
+# 3 x 50 silent streams are more than a node allows at once.
+abandon_streams() {
+	local pids status
+	for _ in 1 2 3; do
+		pids=() && : >heard
+		for _ in {1..50}; do
+			curl -sN --unix-socket "${socket#unix://}" "http://localhost/containers/$db/logs?stdout=1&follow=1" >>heard &
+			pids+=($!)
+		done
+		eventually 20 is 50 grep -ac ready heard && e db true
+		status=$?
+		kill "${pids[@]}" && wait "${pids[@]}"
+		[ "$status" = 0 ] || return
+	done
+}
+open_files() { x 3 ls "/proc/$(daemon 3)/fd" | wc -l; }
+before=$(open_files)
+are_closed() { test "$(open_files)" -lt $((before + 5)); }
+check "  killed clients use up no place" abandon_streams
+for _ in {1..10}; do says begun TERM "$SWARMBOX" compose -H "$socket" exec -T db sh -c 'echo begun; sleep 999'; done
+check "  also after the end of their input" eventually 10 are_closed
 check "run on another node" eval 'c run -qT --rm db cat <random | cmp - random'
 check "top" has '^db +1 .*sleep 9999' c top
 check "port" is 0.0.0.0:8080 c port web 80
@@ -91,8 +130,10 @@ for words in "file new" "file there" "file new/" "file no/new" "file to" "dir/ha
 done
 check "cp to all replicas" eval 'c cp tree/file web:/all && e --index 2 web test -e /all'
 check "  to one" eval 'c cp --index 2 tree/file web:/only && not e web test -e /only'
-check "  through pipes" eval 'c cp db:/tree/dir - | c cp - db:/tmp && is b e db cat /tmp/dir/sub/b'
+check "  through pipes" eval '(sleep 1; c cp db:/tree/dir -) | c cp - db:/tmp && is b e db cat /tmp/dir/sub/b'
+check "  of nothing" exits 1 eval 'c cp - db:/tmp </dev/null'
 check "  --dry-run" eval 'c cp --dry-run db:/tree dry && not test -e dry'
+check "export" eval 'c export -o all.tar db && is a tar -xOf all.tar tree/file'
 truncate -s "${REACH_MB:-1000}M" large
 check "  a large file in 64 MB" eval '(ulimit -v 65536 && c cp large db:/ && c cp db:/large again) && cmp large again'
 rm -f large again

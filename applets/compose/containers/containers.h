@@ -12,7 +12,7 @@ struct containers_options {
 	struct rows_options rows;
 	struct option_number index;
 	struct strings env;
-	const char *user, *working_dir, *signal, *protocol, *since, *until;
+	const char *user, *working_dir, *signal, *protocol, *since, *until, *output;
 	int interactive, tty, no_tty, detach, privileged;
 	int all, follows_link, keeps_owners, remove_orphans, json;
 };
@@ -47,6 +47,7 @@ int containers_of_service(struct cli *cli, const char *key, unsigned kinds, stru
 
 int enter_run(struct cli *cli);
 int copy_run(struct cli *cli);
+int copy_export(struct cli *cli);
 int signals_kill(struct cli *cli);
 int signals_pause(struct cli *cli);
 int signals_unpause(struct cli *cli);

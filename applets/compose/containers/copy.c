@@ -1,6 +1,6 @@
-/* `compose cp`, with the rules of `docker cp` (Engine API: ContainerArchiveInfo, ContainerArchive,
- * PutContainerArchive). An archive from a container is not trusted: only the user's words name its
- * top. */
+/* `compose export`, and `cp` with the rules of `docker cp` (Engine API: ContainerArchiveInfo,
+ * ContainerArchive, PutContainerArchive). An archive from a container is not trusted: only the
+ * user's words name its top. */
 #include "applets/cli/stream.h"
 #include "applets/compose/containers/containers.h"
 #include "applets/compose/context.h"
@@ -28,6 +28,7 @@ struct copy {
 	struct copy_end from, to;
 	const char *folder, *name; /* of the copy; name "": it is that folder */
 	struct tar_reader reader;
+	struct slice input; /* read, and not yet sent */
 	int err;
 };
 
@@ -161,12 +162,13 @@ static int place_copy(struct copy *x)
 
 static int give_standard_input(void *context, struct buf *out, struct errmsg *msg)
 {
-	const struct cli *cli = context;
-	struct slice bytes = { NULL, 0 };
-	int err = cli->stream->read(CLI_INPUT_MAX, &bytes, msg);
+	struct copy *x = context;
+	const int err = x->input.len ? 0 : x->cli->stream->read(CLI_INPUT_MAX, &x->input, msg);
+	const int has_more = x->input.len > 0;
 
-	buf_add_slice(out, bytes);
-	return err < 0 ? err : bytes.len > 0;
+	buf_add_slice(out, x->input);
+	x->input.len = 0;
+	return err < 0 ? err : has_more;
 }
 
 static int ignore_copy_answer(void *context, struct slice bytes)
@@ -187,7 +189,7 @@ static int copy_into_container(struct copy *x)
 				     o->keeps_owners > 0 ? "&copyUIDGID=true" : ""),
 		.piece = ignore_copy_answer, /* so there is no time limit */
 		.upload = give_standard_input,
-		.context = cli,
+		.context = x,
 	};
 	struct cli_answer answer;
 	uint64_t size;
@@ -196,8 +198,13 @@ static int copy_into_container(struct copy *x)
 		return context_send(&x->c.project, &r, x->from.path, x->name, &x->c.msg);
 	if (cli->stream->open("-", CLI_STREAM_READ, &size, &x->c.msg) < 0)
 		return ERR_IO;
-	const int err = cli_call(cli, &r, cli->arena, &answer, &x->c.msg);
+	/* The request locks the container, which the writer of our input may still need. */
+	int err = cli->stream->read(CLI_INPUT_MAX, &x->input, &x->c.msg);
 
+	if (err == 0)
+		err = x->input.len ? cli_call(cli, &r, cli->arena, &answer, &x->c.msg) :
+				     errmsg_set(&x->c.msg, ERR_INVALID,
+						"standard input is empty: give a tar archive");
 	(void)cli->stream->close(0, NULL); /* it was only read */
 	return err;
 }
@@ -245,22 +252,30 @@ static int take_copied_piece(void *context, struct slice bytes)
 	return x->err < 0;
 }
 
-static int copy_out_of_container(struct copy *x)
+/* Returns 1 if the archive has come to its end. */
+static int read_whole_archive(struct copy *x, const char *path, int (*take)(void *, struct slice))
 {
-	const struct compose_extract *extract = x->c.project.edge->extract;
-	const struct cli_request r = { .path = archive_request_path(x->cli->arena, x->from.in,
-								    x->from.path),
-				       .piece = take_copied_piece,
-				       .context = x };
+	const struct cli_request r = { .path = path, .piece = take, .context = x };
 	struct cli_answer answer;
 
-	if (x->folder && extract->open(x->folder, &x->c.msg) < 0)
-		return ERR_IO;
 	tar_read_init(&x->reader);
 	const int is_whole = cli_call(x->cli, &r, x->cli->arena, &answer, &x->c.msg) == 0 &&
 			     x->err == 0 && tar_read_end(&x->reader, &x->c.msg) == 0;
 
 	tar_read_done(&x->reader);
+	return is_whole;
+}
+
+static int copy_out_of_container(struct copy *x)
+{
+	const struct compose_extract *extract = x->c.project.edge->extract;
+
+	if (x->folder && extract->open(x->folder, &x->c.msg) < 0)
+		return ERR_IO;
+	const int is_whole =
+		read_whole_archive(x, archive_request_path(x->cli->arena, x->from.in, x->from.path),
+				   take_copied_piece);
+
 	return (x->folder && extract->close(is_whole, &x->c.msg) < 0) || !is_whole ? ERR_IO : 0;
 }
 
@@ -321,5 +336,36 @@ int copy_run(struct cli *cli)
 	for (uint32_t i = 0; i < count; i++)
 		if (make_one_copy(&all[i], x.c.items[i].name) < 0)
 			return cli_failed(cli, &all[i].c.msg);
+	return 0;
+}
+
+static int take_exported_piece(void *context, struct slice bytes)
+{
+	struct copy *x = context;
+
+	x->err = x->cli->stream->write(bytes, &x->c.msg);
+	return x->err < 0 || take_copied_piece(x, bytes);
+}
+
+int copy_export(struct cli *cli)
+{
+	const struct containers_options *o = cli->options;
+	struct copy x = { .cli = cli, .to.typed = "" };
+	uint64_t size;
+
+	if (containers_of_service(cli, cli->args[0], WITH_RESTING | WITH_ONE_OFFS, &x.c) < 0)
+		return cli_failed(cli, &x.c.msg);
+	if (!x.c.project.is_dry) {
+		if (cli->stream->open(o->output ? o->output : "-", CLI_STREAM_REPLACE, &size,
+				      &x.c.msg) < 0)
+			return cli_failed(cli, &x.c.msg);
+		const int is_whole = read_whole_archive(
+			&x, arena_printf(cli->arena, "%s/export", x.c.items->path),
+			take_exported_piece);
+
+		if (cli->stream->close(is_whole, is_whole ? &x.c.msg : NULL) < 0 || !is_whole)
+			return cli_failed(cli, &x.c.msg);
+	}
+	project_tell(&x.c.project, "Container", x.c.items->name, "Exported");
 	return 0;
 }

@@ -2,6 +2,7 @@
  * part of loops.h. */
 #include "applets/manager/orchestrate/loops.h"
 #include "applets/manager/dispatch/assignments.h"
+#include "docker/project_labels.h"
 #include "model/hooks.h"
 
 /* A node that confirms its tasks changes no object, so nothing else would end the wait. */
@@ -103,6 +104,24 @@ static int has_started(struct pass *turn, const struct service *service, enum aw
 	return 0;
 }
 
+/* Returns 1 if a task of the service's newest spec has failed to come so far. */
+static int has_failed_start(struct pass *turn, const struct service *service, enum awaited awaited)
+{
+	struct service_pass sc = { .turn = turn, .service = service };
+	struct state_tasks it;
+
+	for (const struct task *t = state_service_tasks(turn->state, service->meta.id, &it); t;
+	     t = state_tasks_next(&it)) {
+		const struct task_run *run = t->status.run;
+
+		if (!task_is_dirty(&sc, t) && !t->is_lost &&
+		    (task_ended_badly(t) || in_place_has_ended(t) || (run && run->restarts) ||
+		     (run && run->health == CHECKUP_UNHEALTHY && awaited == AWAITS_HEALTH)))
+			return 1;
+	}
+	return 0;
+}
+
 /* Returns what the service waits for, with the id of the other service; or NULL. */
 static const char *find_missing(struct pass *turn, const struct service *service, int is_again,
 				const char **id)
@@ -123,6 +142,9 @@ static const char *find_missing(struct pass *turn, const struct service *service
 		     (is_again || !was_stopped_meanwhile(other, service))) ||
 		    (is_again && has_only_resting_tasks(turn->state, other)) ||
 		    (is_again ? is_up_again : has_started)(turn, other, awaited))
+			continue;
+		if (!is_again && project_labels_is_optional(&service->spec, name) &&
+		    has_failed_start(turn, other, awaited))
 			continue;
 		*id = other->meta.id;
 		return arena_printf(turn->arena, "service %s %s yet", name, lacks[awaited]);
