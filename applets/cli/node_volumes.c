@@ -140,11 +140,21 @@ void node_volumes_print_removed(struct cli *cli, const struct node_volumes *s)
 
 const char *node_volumes_ref(struct cli *cli, struct arena *a, const char *name)
 {
-	if (strcmp(name, ".") == 0 || slice_has_prefix(slice_of(name), "./"))
-		name = arena_printf(a, "%s%s", cli->folder(cli), name + 1);
-	if (*name == '/' && name[1] && name[strlen(name) - 1] == '/')
-		name = arena_str(a, (struct slice){ name, strlen(name) - 1 });
-	return kept_path(name) ? cli_path(a, "%s", name) : name;
+	if (*name != '.' && name[strcspn(name, "/:")] != '/')
+		return kept_path(name) ? cli_path(a, "%s", name) : name;
+	const char *path = *name == '/' ? "" : cli->folder(cli);
+
+	for (struct slice rest = slice_of(name); rest.data;) {
+		const struct slice part = slice_cut(&rest, '/');
+		const char *last = strrchr(path, '/');
+
+		if (slice_is(part, ".."))
+			path = arena_printf(a, "%.*s", last ? (int)(last - path) : 0, path);
+		else if (part.len && !slice_is(part, "."))
+			path = arena_printf(a, "%s/%.*s", strcmp(path, "/") == 0 ? "" : path,
+					    SLICE_ARGS(part));
+	}
+	return cli_path(a, "%s", *path ? path : "/");
 }
 
 /* ---- moving all ---- */

@@ -29,7 +29,7 @@ void node_volumes_print_removed(struct cli *cli, const struct node_volumes *s);
 /* Moves each volume whose home the node is to the first other node that takes it, and prints what
  * happens. A volume that cannot move is no error. 0, or an error of cli_get. */
 int node_volumes_move(struct cli *cli, const char *node_id, struct errmsg *msg);
-/* Returns what stands for a volume's name among the arguments of cli_path. "." and "./data" mean
- * folders in the working directory. */
+/* Returns what stands for a volume's name among the arguments of cli_path. A relative path, such
+ * as "./data", "data/" or "..", begins in the working directory. */
 const char *node_volumes_ref(struct cli *cli, struct arena *a, const char *name);
 #endif

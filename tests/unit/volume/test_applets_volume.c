@@ -1,5 +1,6 @@
 /* `swarmbox volume`, and what other commands say about volumes. */
 #include "applets/cli/moves.h"
+#include "applets/cli/node_volumes.h"
 #include "applets/node/node.h"
 #include "applets/service/service.h"
 #include "applets/stack/send.h"
@@ -341,4 +342,27 @@ TEST(only_the_setting_leave_needs_a_label)
 	run_fake(swarm_commands, "update --volumes wait", answers);
 	CHECK(strstr(buf_str(&f.log), "{\"Labels\":{}}"));
 	expect_end(0, "Swarm updated.\n", "");
+}
+
+static const char *give_shop_folder(struct cli *cli)
+{
+	(void)cli;
+	return "/srv/shop";
+}
+
+TEST(each_spelling_of_a_path_names_the_same_folder)
+{
+	static const char *const spellings[] = { "./data",	     "data/",
+						 "../shop/data",     "./x/../data/.",
+						 "/srv//shop/data/", "../../../srv/shop/data" };
+
+	cli_fake_init(&f, NULL);
+	f.cli.folder = give_shop_folder;
+	for (size_t i = 0; i < sizeof(spellings) / sizeof(*spellings); i++)
+		CHECK_STR(node_volumes_ref(&f.cli, &f.arena, spellings[i]),
+			  cli_path(&f.arena, "%s", "/srv/shop/data"));
+	CHECK_STR(node_volumes_ref(&f.cli, &f.arena, "data"), "data");
+	CHECK_STR(node_volumes_ref(&f.cli, &f.arena, "shop:/run/x"),
+		  cli_path(&f.arena, "%s", "shop:/run/x"));
+	cli_fake_done(&f);
 }
