@@ -249,6 +249,11 @@ static void follow_task(struct volume_pass *k, struct volume *v, const struct ta
 	if (!task_occupies_node(t) || !state_node(k->turn->state, t->node_id) ||
 	    (h && h->standing != HOLDER_UNSORTED && h->standing != HOLDER_OWN))
 		return;
+	/* The task has waited in place, and the operator has chosen the data there. */
+	if (!volume_home(v) && h && h->standing == HOLDER_UNSORTED && v->loss &&
+	    v->loss->cause == LOSS_FORGOTTEN &&
+	    slice_is(slice_of(v->loss->host), bound_host(k->turn->state, h)))
+		v->loss = NULL;
 	if (volume_home(v))
 		edits_holder(k->turn, v, t->node_id)->standing = HOLDER_UNSORTED;
 	else

@@ -239,11 +239,28 @@ static const char *explain_apart(struct pass *turn, const struct task *t, struct
 			    moves.volume->name);
 }
 
+/* Returns 1 if the task's folders should begin afresh on this node: its project lies there, and
+ * they would displace no intact data. */
+static int is_beside_project(const struct state *s, const struct task *t,
+			     const struct list *volumes, const struct node *n)
+{
+	if (!kept_has_folders(t->spec.container_spec) ||
+	    n != state_node(s, settings_of_service(&state_service(s, t->service_id)->spec).origin))
+		return 0;
+	for (uint32_t i = 0; i < volumes->count; i++) {
+		const struct volume_holder *h = volume_holder(volume_at(s, volumes, i), n->meta.id);
+
+		if (h && h->is_seen && !h->is_empty && !h->err)
+			return 0;
+	}
+	return 1;
+}
+
 /* Prefers a node that fits the other users of these volumes, too. */
 static struct candidate *choose_first_home(struct placing *all, const struct task *t,
 					   const struct list *volumes)
 {
-	enum { FITS_OTHERS = 4 };
+	enum { BESIDE_PROJECT = 4, FITS_OTHERS = 8 };
 	const struct state *s = all->turn->state;
 	const struct list specs = find_other_specs(all->turn, t, volumes);
 	const struct task_spec *const *others = specs.items;
@@ -262,6 +279,8 @@ static struct candidate *choose_first_home(struct placing *all, const struct tas
 
 		while (rating >= 0 && fit < count && bound_fits(s, others[fit], c->node))
 			fit++;
+		if (rating >= 0 && is_beside_project(s, t, volumes, c->node))
+			rating += BESIDE_PROJECT;
 		rating += rating >= 0 && fit == count ? FITS_OTHERS : 0;
 		if (rating >= 0 && (!best || rating > best_rating ||
 				    (rating == best_rating && placing_is_better(all, c, best)))) {
