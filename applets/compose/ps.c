@@ -92,13 +92,13 @@ static const char *status_text_of(struct cli *cli, const struct listed *l, int64
 	if (task_is_dead(t) && why && !task_has_begun(t))
 		return arena_printf(cli->arena, "%s %s: %s",
 				    l->ended ? "Restarting, failed" : "Failed", ago, why);
+	if (why && (l->state == PS_CREATED || (t->status.causes & CAUSE_HOME_AWAITED)))
+		return arena_printf(cli->arena, "Waiting: %s", why);
 	if (l->state == PS_RESTARTING && t->status.run && t->status.run->activity == ACTIVITY_HELD)
 		return "Waiting: a dependency is not up again yet";
 	if (l->state == PS_EXITED || l->state == PS_RESTARTING)
 		return arena_printf(cli->arena, "%s (%jd) %s",
 				    l->state == PS_EXITED ? "Exited" : "Restarting", code, ago);
-	if (l->state == PS_CREATED && why)
-		return arena_printf(cli->arena, "Waiting: %s", why);
 	if (l->state == PS_CREATED)
 		return in_place_is_stopped(t) ? "Created" : "Starting";
 	return arena_printf(cli->arena, "Up %.*s%s", (int)(strlen(ago) - strlen(" ago")), ago,

@@ -10,6 +10,7 @@ struct wish_entry {
 	enum { ENTRY_WAITS, ENTRY_SENT, ENTRY_DONE } state;
 	uint64_t moved_ms; /* when none of its tasks last waited for a node or a volume */
 	uint64_t serial; /* of its wish, which reaches the tasks a moment later */
+	int has_told_wait; /* the user knows that a task waits for its data */
 	uint32_t met; /* so many of its dependencies have come far enough */
 	struct strings running; /* ids of the tasks that a start has found running */
 };
@@ -141,7 +142,8 @@ static int fail_with_task(const struct wishes *w, const struct service *s, const
 {
 	const char *name = project_container_name(w->project, s, t);
 
-	if (t->status.err && *t->status.err && !task_has_begun(t))
+	if (t->status.err && *t->status.err &&
+	    (!task_has_begun(t) || (t->status.causes & CAUSE_HOME_AWAITED)))
 		return errmsg_set(msg, ERR_IO, "container %s: %s", name, t->status.err);
 	if (wishes_is_resting(t))
 		return errmsg_set(msg, ERR_IO, "container %s exited (%d): see its logs", name,
@@ -302,6 +304,12 @@ static int check_sent_wish(const struct wishes *w, struct wish_entry *e, const s
 	else if (now_ms >= e->moved_ms + PROGRESS_STALL_MS ||
 		 (stuck->status.err && has_fulfilled_wish(e, stuck)))
 		return fail_with_task(w, s, stuck, msg);
+	if (stuck && stuck->status.err && (stuck->status.causes & CAUSE_HOME_AWAITED) &&
+	    !e->has_told_wait) {
+		cli_printf(w->project->cli, CLI_ERR, "%s: waiting: %s\n", s->spec.name,
+			   stuck->status.err);
+		e->has_told_wait = 1;
+	}
 	return is_done;
 }
 

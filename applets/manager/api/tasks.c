@@ -1,6 +1,7 @@
 /* /tasks. Implements private.h. */
 #include <string.h>
 #include "applets/manager/api/private.h"
+#include "applets/manager/api/volume_use.h"
 #include "applets/manager/placement/constraint.h"
 #include "applets/manager/volumes/bound.h"
 
@@ -71,6 +72,7 @@ static void write_task(struct call *c, struct body *b, const void *object, const
 	if (t.job_iteration && t.slot && filters_have(f, "_up-to-date"))
 		t.slot--;
 	t.desired_state = task_shown_desire(&t);
+	t.status = volume_use_status(c->turn->arena, c->turn->state, object);
 	t.copy = bound_copy(c->turn->arena, c->turn->state, object);
 	body_object(b, &task_table, &t, (struct slice){ NULL, 0 });
 }
@@ -101,6 +103,7 @@ enum api_outcome task_inspect(struct call *c)
 		return API_REPLIED;
 	shown = *t;
 	shown.desired_state = task_shown_desire(t);
+	shown.status = volume_use_status(c->turn->arena, c->turn->state, t);
 	shown.copy = bound_copy(c->turn->arena, c->turn->state, t);
 	body_begin(&b);
 	body_object(&b, &task_table, &shown, (struct slice){ NULL, 0 });

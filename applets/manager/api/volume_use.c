@@ -84,6 +84,29 @@ int volume_use_is_awaited(const struct task *t)
 	       (causes_of_status(&t->status) & CAUSE_HOME_AWAITED);
 }
 
+struct task_status volume_use_status(struct arena *a, const struct state *s, const struct task *t)
+{
+	struct task_status status = t->status;
+
+	if (!status.run || status.run->activity == ACTIVITY_UP || !task_is_active(t) ||
+	    in_place_is_stopped(t) || in_place_has_ended(t))
+		return status;
+	const struct list all = bound_volumes(a, s, t);
+
+	for (uint32_t i = 0; i < all.count; i++) {
+		const struct volume *v = state_volume(s, LIST_AT(&all, struct mounted, i)->name);
+		const struct volume_holder *h = volume_holder(v, t->node_id);
+
+		if (!volume_is_missing(h))
+			continue;
+		status.causes = CAUSE_HOME_AWAITED;
+		status.err = arena_printf(a, MOUNTS_AWAITED "%s: that node %s; %s",
+					  bound_host(s, h), h->err, bound_ways_out(a, s, v, h));
+		break;
+	}
+	return status;
+}
+
 int volume_use_has_waiter(const struct state *s, const struct volume *v)
 {
 	struct state_tasks it;

@@ -20,6 +20,9 @@ struct list volume_use_users(struct arena *a, const struct state *s, const char 
 const char *volume_use_names(struct arena *a, const struct list *users);
 /* Returns 1 if the task should run, and waits for the data of a volume. */
 int volume_use_is_awaited(const struct task *t);
+/* Returns the task's status as users see it. A task that restarts in place stays on its node while
+ * its data is missing, so no scheduler says why it waits. */
+struct task_status volume_use_status(struct arena *a, const struct state *s, const struct task *t);
 /* Returns 1 if such a task mounts this volume. */
 int volume_use_has_waiter(const struct state *s, const struct volume *v);
 /* Returns a task that has the volume on that node and has not ended, or NULL. node_id NULL: any. */

@@ -205,7 +205,7 @@ static struct record read_task_record(const struct api_context *turn, const stru
 			r.error = t->status.err;
 		}
 		if (!r.error && t->status.run && t->status.run->activity == ACTIVITY_STOPPED &&
-		    task_is_active(t) && !in_place_is_stopped(t))
+		    task_is_active(t) && !in_place_is_stopped(t) && !in_place_is_pending(t))
 			r.error = "a container was stopped at its engine";
 		if (runs && t->running_at > r.started_ns)
 			r.started_ns = t->running_at;
