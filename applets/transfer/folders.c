@@ -111,13 +111,13 @@ static void refuse_occupied(const char *name)
 
 	if (kept_is_tie(name) && (!kept_is_volatile(path) || kept_is_within(path, "/tmp")) &&
 	    access(path, F_OK) < 0)
-		job_fail(ERR_IO, "its tasks use %s, which that host lacks: copy it there", path);
+		job_fail(ERR_IO, "its tasks use %s, which the target lacks: copy it there", path);
 	if (kept_is_tie(name) || access(path, F_OK) < 0 || survey_is_empty(path))
 		return;
 	marks_follow_link(place);
 	if (x->action != TRANSFER_RESTORE ||
 	    (marks_read(place) != x->generation && !marks_is_replacing(place)))
-		job_fail(ERR_EXISTS, "%s has files on that host: rename or remove it there", path);
+		job_fail(ERR_EXISTS, "%s has files on the target: rename or remove it there", path);
 }
 
 void folders_begin(void)

@@ -58,7 +58,7 @@ check "import" sb 2 volume import -q "$DATA" "$LAB_TMP/data.tar"
 kept h1
 check "  the displaced folder is listed" eventually 10 has "$DATA.before-.* on h1" sb 2 volume inspect --pretty "$DATA"
 for i in 2 3; do x $i install -D /dev/null "$DATA/mine"; done
-check "a move never replaces files" has "has files on that host" sb 2 volume move "$DATA" h3
+check "a move never replaces files" has "has files on the target" sb 2 volume move "$DATA" h3
 check "  which stay" is mine x 3 ls "$DATA"
 x 3 rm -r "$TOP"
 check "a drain moves all to a host that can take it" sb 2 node update --availability drain --move-volumes h1
