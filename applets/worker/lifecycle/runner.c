@@ -96,7 +96,8 @@ static int has_had_image(const struct task *t)
 void task_assign(struct lifecycle *life, struct worker_task *t, const struct task *spec)
 {
 	int is_new = !t->spec;
-	int is_forgotten = t->end_known && !task_is_dead(spec); /* the managers were restored */
+	/* The managers were restored. */
+	int is_forgotten = (t->end_known || t->removed) && !task_is_dead(spec);
 
 	t->generation = life->session->generation;
 	t->removed = life->session->leaving;
