@@ -129,6 +129,20 @@ static void check_placed_task(struct sim *sim, const struct task *placed)
 		sim_fail(sim, "task %s is placed against its constraint", placed->meta.id);
 }
 
+/* Returns 1 if a member of the task's group still mounts the volume. */
+static int is_used_in_group(struct sim *sim, const struct task *t, const char *name)
+{
+	const struct state *state = &sim->checks.shadow;
+	const struct group group =
+		group_find(&sim->data, state, state_service(state, t->service_id));
+
+	for (uint32_t i = 0; i < group.count; i++) {
+		if (mounted_by_service(&sim->data, group.members[i].service, name, NULL))
+			return 1;
+	}
+	return 0;
+}
+
 /* Returns 1 if a user has taken the task's data from its node. */
 static int has_forgotten_data(struct sim *sim, const struct task *t)
 {
@@ -139,7 +153,8 @@ static int has_forgotten_data(struct sim *sim, const struct task *t)
 						      LIST_AT(&mounts, struct mounted, i)->name);
 		const struct volume_holder *h = volume_holder(v, t->node_id);
 
-		if (v && v->is_released && group_has_volume(&t->group_volumes, v->name))
+		if (v && group_has_volume(&t->group_volumes, v->name) &&
+		    !is_used_in_group(sim, t, v->name))
 			return 1;
 		if (v && (!h || h->standing != HOLDER_HOME) &&
 		    check_volumes_was_led(sim, v->name, t))
