@@ -407,8 +407,7 @@ static void check_users(struct volume_pass *k, struct volume *v)
 		if (bound_has_started(t) && !group_has_volume(&t->group_volumes, v->name))
 			v->is_released = 0;
 	}
-	if (first &&
-	    (home ? v->era && v->era != k->control->era : inventory_has_run_since(v, first)))
+	if (first && home && v->era && v->era != k->control->era)
 		v->is_released = 0;
 	if (first && home)
 		take_mount_options(k->turn->arena, v, first);

@@ -434,18 +434,6 @@ int inventory_run(struct volume_control *c, struct pass *turn)
 	return e != NULL;
 }
 
-int inventory_has_run_since(const struct volume *v, const struct task *t)
-{
-	for (uint32_t i = 0; i < v->holders.count; i++) {
-		const struct volume_holder *h = LIST_AT(&v->holders, struct volume_holder, i);
-
-		if (h->standing == HOLDER_UNSORTED && h->generation > v->generation &&
-		    h->generation > (uint64_t)(t->meta.created_at / MS_NS))
-			return 1;
-	}
-	return 0;
-}
-
 /* Returns 1 if the node's host has joined again, and has reported under its new id. */
 static int has_counted_heir(const struct state *s, const struct node *old, uint64_t era)
 {

@@ -107,9 +107,6 @@ void origins_ask_heirs(struct transfer_plan *p, const struct state *s, const str
 void inventory_done(struct volume_control *c);
 /* Writes what nodes have reported. Returns 1 if more must follow in the next pass. */
 int inventory_run(struct volume_control *c, struct pass *turn);
-/* Returns 1 if a mark that the state has not given is later than the task: then a task has run on
- * that data since the backup from which the managers were restored. */
-int inventory_has_run_since(const struct volume *v, const struct task *t);
 /* Returns 1 if the holder's node may have only a copy to delete. No list shows when that is gone,
  * so the order gets a level, and the node reports its end. */
 int inventory_awaits_word(const struct state *s, const struct volume_holder *h);
