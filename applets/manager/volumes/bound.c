@@ -157,8 +157,7 @@ static int is_home_empty(const struct state *s, const struct volume *v)
 	return v->is_released || (n && node_level(n) >= VOLUMES_LEVEL);
 }
 
-/* Returns 1 if there is no home, or if the home has never had data. */
-static int is_unwritten(const struct state *s, const struct volume *v)
+int bound_is_unwritten(const struct state *s, const struct volume *v)
 {
 	const struct volume_holder *home = volume_home(v);
 	struct state_tasks it;
@@ -178,7 +177,8 @@ static int is_contender(const struct state *s, const struct volume *v,
 			const struct volume_holder *h)
 {
 	return h->standing == HOLDER_HOME || volume_is_rival(h) ||
-	       (h->standing == HOLDER_OWN && !h->is_empty && !h->is_shared && is_unwritten(s, v));
+	       (h->standing == HOLDER_OWN && !h->is_empty && !h->is_shared &&
+		bound_is_unwritten(s, v));
 }
 
 int bound_is_awaited(struct arena *a, const struct state *s, const struct volume *v,

@@ -325,7 +325,8 @@ static void note_ignored_data(struct pass *turn, struct volume *v)
 {
 	const struct volume_holder *home = volume_home(v);
 
-	if (v->loss || home->generation || (home->is_seen && !home->is_empty))
+	if (v->loss || (home->generation && !bound_is_unwritten(turn->state, v)) ||
+	    (home->is_seen && !home->is_empty))
 		return;
 	for (uint32_t i = 0; i < v->holders.count && !v->loss; i++) {
 		const struct volume_holder *h = LIST_AT(&v->holders, struct volume_holder, i);

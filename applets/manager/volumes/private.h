@@ -51,6 +51,11 @@ struct copy_news {
 	char err[ERRMSG_MAX];
 };
 
+/* ---- bound.c ---- */
+
+/* Returns 1 if there is no home, or if the home has never had data. */
+int bound_is_unwritten(const struct state *s, const struct volume *v);
+
 /* ---- edits.c ---- */
 
 void edits_init(struct edits *e, struct pass *turn);
