@@ -52,6 +52,7 @@ class Comparison:
     def __init__(self, compose):
         self.sides = Swarmbox(1, os.environ["SWARMBOX"], "compose"), Compose(2, compose)
         self.unchanged = {}  # the lasting facts of both sides
+        self.volumes = {}  # ("volume", REPLICA) for each anonymous volume since the last `down -v`
         self.whole = {}  # the states after the first `up`
         self.is_in_step = False
         self.history = []  # the steps since the sides began again
@@ -69,17 +70,20 @@ class Comparison:
         deadline = time.monotonic() + LIMIT_S
         while True:
             ours, theirs = self.on_both(lambda side: side.settled_facts(deadline))
-            expected, names = predict(step, theirs, self.unchanged)
+            expected, names = predict(step, theirs, self.unchanged | self.volumes)
             if ours == expected:
                 break
             if time.monotonic() > deadline:
-                raise MismatchError(explain(step, ours, theirs, self.unchanged))
+                raise MismatchError(explain(step, ours, theirs, self.unchanged | self.volumes))
             time.sleep(0.5)
         for name in names:
             print("    known:", name)
         self.met.update(names)
         self.on_both(lambda side: side.end_step())
         self.unchanged = lasting(theirs)
+        if step in ("reset", "compose down --volumes"):
+            self.volumes = {}
+        self.volumes |= {("volume", key[0]): "exists" for key in theirs if key[1] == "/anonymous"}
         self.is_in_step = lasting(ours) == self.unchanged
 
     def begin_again(self):

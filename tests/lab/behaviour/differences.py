@@ -58,3 +58,18 @@ def _(facts, unchanged):
 def _(facts, unchanged):
     facts["web-1", "container"] = "new"
     facts["web-1", "/root"] = "empty"
+
+
+# On purpose: only `down -v` and `up -V` give data up.
+@difference("a replica finds its anonymous volume again", "compose (?!.*--renew-anon-volumes).*")
+def _(facts, unchanged):
+    for replica, aspect in facts.keys() - unchanged.keys():
+        if aspect == "/anonymous" and ("volume", replica) in unchanged:
+            facts[replica, aspect] = "kept"
+
+
+# The managers would take the old container's success as the go for the new dependent.
+@difference("a migration runs in a new container when its dependent changes", "compose up .*")
+def _(facts, unchanged):
+    if [facts.get((name, "container")) for name in ("web-1", "job-1")] == ["new", "restarted"]:
+        facts["job-1", "container"] = "new"

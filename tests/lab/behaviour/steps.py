@@ -22,6 +22,7 @@ SERVICE = "{db,web,worker,plain}"
 SCENES = [
     "compose up {-d,--wait}",
     f"change {SERVICE}; compose up -d --no-recreate; compose up -d",
+    "change web; compose up -d",
     "compose up -d --force-recreate",
     "compose up -d --force-recreate --renew-anon-volumes db",
     "compose up -d --scale worker=3; compose up -d --scale worker=2; compose up -d",
