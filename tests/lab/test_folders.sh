@@ -88,6 +88,7 @@ x 3 mkdir /usr/db
 create() { sb 2 service create -d --no-resolve-image --restart-delay 1s --stop-signal KILL "$@" lab/box sleep 1000; }
 check "a service with a bind gets a warning" has "swarmbox.volume.keep=true" \
 	create --name free --mount type=bind,source=/usr/db,target=/data
+check "  and is removed, as no other host could run it" sb 2 service rm free
 check "the label keeps it" create --name held --container-label swarmbox.volume.keep=true \
 	--mount type=bind,source=/usr/db,target=/data
 check "  on the host that has the folder" eventually 40 add_row held monday
