@@ -19,6 +19,17 @@ import time
 from pathlib import Path
 
 BATCH = 60  # services in a project: its network has 253 addresses
+OWN_LABELS = (
+    "com.docker.",
+    "swarmbox.folders",
+    "swarmbox.hooks",
+    "swarmbox.image",
+    "swarmbox.origin",
+    "swarmbox.restart",
+    "swarmbox.share.",
+    "swarmbox.sources",
+    "swarmbox.volume.keep",
+)
 DISK = "/dev/loop0"
 GPU = {"driver": "nvidia", "capabilities": ["gpu", "compute"], "options": {"a": "b"}}
 CDI = "vendor.test/card=one"
@@ -305,11 +316,9 @@ def settings_of(container, service):
     ):
         found.pop(member, None)
     found["Labels"] = sorted(
-        f"{k}={v}"
-        for k, v in config["Labels"].items()
-        if not k.startswith(("com.docker.", "swarmbox.image", "swarmbox.share."))
+        f"{k}={v}" for k, v in config["Labels"].items() if not k.startswith(OWN_LABELS)
     )
-    found["Hostname"] = "" if container["Id"].startswith(config["Hostname"]) else config["Hostname"]
+    found["Hostname"] = re.sub("^[0-9a-f]{12}$", "", config["Hostname"])  # the default
     # Each program has its own container of the other service.
     found["VolumesFrom"] = [name.endswith(":ro") for name in host["VolumesFrom"] or []]
     for network in container["NetworkSettings"]["Networks"].values():
@@ -317,6 +326,9 @@ def settings_of(container, service):
         # The swarm names the MAC address that the engine would derive from the address.
         if address and config.get("MacAddress") == "02:42:" + socket.inet_aton(address).hex(":"):
             del found["MacAddress"]
+        # It also names the line of /etc/hosts that the engine writes without an ingress network.
+        own = f"{config['Hostname']}:{address}"
+        found["ExtraHosts"] = [line for line in found["ExtraHosts"] or [] if line != own]
     found["Isolation"] = host["Isolation"].replace("default", "")
     found["Networks"] = sorted(set(container["NetworkSettings"]["Networks"]) - {"0-ingress"})
     found["PidsLimit"] = max(host["PidsLimit"] or 0, 0)
@@ -393,7 +405,8 @@ def swarmbox_results(swarmbox, names):
             for task in (t for t in tasks if t["ServiceID"] == services[name]["ID"]):
                 state = task["Status"]["State"]
                 waits = state == task["DesiredState"] == "ready"
-                if task["ID"] in found and (waits or state in ("running", "complete")):
+                has_run = state == "running" or "SwarmboxRun" in task["Status"]
+                if task["ID"] in found and (waits or has_run):
                     results[name] = settings_of(found[task["ID"]], spec)
                 elif state in ("failed", "rejected") and not restarts:
                     results[name] = task["Status"]["Err"]

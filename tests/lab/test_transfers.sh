@@ -53,8 +53,12 @@ copy() { sb 1 service ps -f desired-state=running --no-trunc --format '{{.Volume
 fresh() { sleep 3; eventually 30 has "^on h$1, ([Ll]ess than a|1) second ago$" copy; }
 # Stops all of swarmbox on host I while the task is frozen.
 catch_frozen() {
-	x "$1" timeout 30 bash -c 'until [ -L /run/swarmbox/frozen.* ]; do :; done; sleep 0.005
-		kill -STOP $(pidof swarmbox)'
+	x "$1" timeout 30 bash -c 'while :; do
+			until [ -L /run/swarmbox/frozen.* ]; do :; done; sleep 0.005
+			pids=$(pidof swarmbox); kill -STOP $pids
+			[ -L /run/swarmbox/frozen.* ] && break
+			kill -CONT $pids	# that freeze has ended meanwhile
+		done'
 }
 writes() { x "$1" sh -c "cd $(volume "$1"); a=\$(cat a); sleep 0.3; [ \$a != \$(cat a) ]"; }
 
