@@ -101,7 +101,7 @@ const char *project_key_of(const struct project *p, const struct service *s);
 int project_stored(const struct project *p, const struct strings *keys, struct list *to,
 		   struct errmsg *msg);
 /* Loads the outline, reads the swarm, and gives the stored services with these keys; without keys,
- * those that the files have and that are active. to: as above. */
+ * the files' active services. to: as above. */
 int project_open(struct cli *cli, const struct strings *keys, struct project *p, struct list *to,
 		 struct errmsg *msg);
 /* The same with orphans. It loads the files only for a key that the swarm lacks. */

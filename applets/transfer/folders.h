@@ -10,7 +10,7 @@
 
 /* Comes first in each job. Fails if the order would bring a folder to where it cannot go. */
 void folders_begin(void);
-/* Returns the names that this node has seen, and those that the order asks for. */
+/* Returns the names that this node has seen or that the order asks for. */
 struct strings folders_names(void);
 struct job_volume folders_find(const char *name);
 /* Returns 1 if a container of the engine's list binds the folder, or something below it. */

@@ -206,7 +206,7 @@ void ready_sweep(const char *note, const char *slot_folder);
 
 /* Adds to `sizes`, by survey_add, the room that the node's copies take for each volume. */
 void shelf_measure(struct list *sizes);
-/* Removes the copies that have the volume, except those that the order keeps, and newer ones. */
+/* Removes the copies that have the volume, unless they are newer or the order keeps them. */
 void shelf_free(const char *name);
 
 /* Marks the volumes, and returns their roots; NULL: the engine lacks it. Fails without any. */

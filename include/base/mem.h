@@ -14,7 +14,7 @@ void *mem_new(size_t n);
 void *mem_resize(void *p, size_t n);
 /* Frees p; NULL is allowed. Wipe secrets before. */
 void mem_free(void *p);
-/* From now on keeps a few large blocks for reuse, and frees those that it has kept so far. musl
+/* From now on keeps a few large blocks for reuse, and frees the blocks kept so far. musl
  * returns each to the kernel, and the page faults cost more than relaying an archive. It applies
  * to the calling thread, and does nothing under a sanitizer. */
 void mem_recycle(void);

@@ -94,7 +94,7 @@ struct task {
 	struct list networks_attachments;	/* struct network_attachment */
 	uint64_t spec_version;	/* internal: the service's spec_version when the task was created */
 	const char *service_name;	/* internal */
-	struct labels service_labels;	/* internal: those that its container may need */
+	struct labels service_labels;	/* internal: the labels that its container may need */
 	struct list ports;	/* internal: struct port_config: ports to publish in host mode */
 	/* internal: Unix ns until which the desired state stays READY (restart delay) */
 	int64_t start_after;

@@ -32,7 +32,7 @@ check "a database" kept db --secret word --network back -p 8080:80 --mount sourc
 check "a guest in its network" kept guest --share-network db
 check "one with a check" kept checked --health-cmd '! cat /ill' --health-interval 1s --health-retries 1
 check "one with an attempt" kept once --restart-condition on-failure --restart-max-attempts 1
-check "one that always restarts" kept ever --container-label swarmbox.restart.always=true
+check "a service that always restarts" kept ever --container-label swarmbox.restart.always=true
 check "a service of Docker's rule" create plain --restart-condition on-failure --constraint node.hostname==h2
 check "a job" create job --mode replicated-job --restart-condition none
 check "all run" eventually 40 is 7 running 2 || lab_end
@@ -76,7 +76,7 @@ count=3
 for outage in engine_restart power_cut; do
 	# Podman's containers outlive its service.
 	[[ $outage = engine_restart && ${LAB_ENGINE:-} = *podman* ]] && continue
-	check "docker stop of the one that always restarts" by_hand stop ever
+	check "docker stop of the service that always restarts" by_hand stop ever
 	check "holds for now" shows ever Stopped
 	check "$outage" "$outage"
 	check "the database has its files" eventually 40 is $((++count)) starts db

@@ -20,7 +20,7 @@ check "a worker joins" join 2 --token "$(token 1 worker)" "$(address 1)"
 mkdir "$DEVICE"
 check "a copied volume" create db --copy-every 1s --label swarmbox.copy.wait=1h --mount source=db,target=/data
 check "a plain one" create plain --mount source=plain,target=/data
-check "one that binds a folder" create bound \
+check "a service that binds a folder" create bound \
 	--mount "source=bound,target=/data,volume-opt=type=none,volume-opt=o=bind,volume-opt=device=$DEVICE"
 for name in db plain bound; do check "$name gets a row" eventually 30 add_row $name monday; done
 check "the peer joins" join 3 --token "$(token 1 worker)" "$(address 1)"

@@ -20,7 +20,7 @@ struct follower {
 	const struct member *member;
 	const char *path; /* of the service */
 	struct arena look;
-	struct task task; /* in `look`; zero while there is none */
+	struct task task; /* in `look`; zero until the task exists */
 	struct logmux mux;
 	int is_started, err;
 	struct errmsg msg;

@@ -30,7 +30,7 @@ static void add_related_services(const struct project *p, enum wish_kind kind,
 				all[services->count++] = s;
 }
 
-/* Checks all services before the first wish. names: of those that got it. */
+/* Checks all services before the first wish. names: of the services that got it. */
 static int wish_for_services(struct wishes *w, const struct list *services, struct strings *names,
 			     struct errmsg *msg)
 {

@@ -19,7 +19,7 @@ enum {
 	CANNOT_RUN_EXIT = 125, /* as from `docker run` */
 };
 
-/* Returns the hook that is due, or NULL. Skips those that another replica runs. */
+/* Returns the hook that is due, or NULL. Skips hooks that another replica runs. */
 static const struct hook *find_due_hook(struct lifecycle *life, struct worker_task *t)
 {
 	struct hook_progress *p = &t->kept.hook;

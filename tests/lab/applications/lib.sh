@@ -16,7 +16,7 @@
 APPLICATIONS=$LAB_TREE/tests/lab/applications
 IMAGES=(php wordpress mariadb rabbitmq) # folders of images/, each after its base
 MANAGER=1 ENTRY=2
-apps=() # the test names those that it runs
+apps=() # the test names its applications
 START_S=300 # for an application to start, while all hosts share two cores
 
 # ---- images ----
