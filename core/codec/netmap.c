@@ -272,6 +272,9 @@ void netmap_build(const struct netmap *map, struct buf *out)
 	if (map->node_count)
 		build_nodes(map, &w);
 	put_name_list(&w, "routes", map->routes, map->route_count);
+	if (map->route_defaults)
+		json_put_str(&w, "route_defaults", map->route_defaults);
+	put_name_list(&w, "held_ports", map->held_ports, map->held_port_count);
 	if (map->is_traefik)
 		json_put_bool(&w, "traefik", 1);
 	if (map->is_unprobed && !netmap_is_removal(map))
@@ -291,7 +294,7 @@ void netmap_build(const struct netmap *map, struct buf *out)
 int netmap_is_removal(const struct netmap *map)
 {
 	return *map->id && !map->port_count && !map->network_count && !map->route_count &&
-	       !map->is_traefik;
+	       !map->is_traefik && !map->held_port_count;
 }
 
 void netmap_for_node(struct slice text, const char *node, struct buf *out)
@@ -630,6 +633,10 @@ int netmap_parse(struct arena *a, struct slice text, struct netmap *map, struct 
 	if (err == 0)
 		err = parse_names(&p, json_get(root, "routes"), &result.routes,
 				  &result.route_count);
+	if (err == 0)
+		err = parse_names(&p, json_get(root, "held_ports"), &result.held_ports,
+				  &result.held_port_count);
+	(void)parse_text(&p, json_get(root, "route_defaults"), &result.route_defaults); /* or 0 */
 	result.is_unprobed = json_is_true(json_get(root, "unprobed")) != 0;
 	result.is_traefik = json_is_true(json_get(root, "traefik")) != 0;
 	if (err < 0)

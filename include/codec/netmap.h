@@ -155,6 +155,9 @@ struct netmap {
 	const char *stack;		/* NULL: none */
 	const char **routes;		/* the service's routes as texts (applets/routes/route.h) */
 	uint32_t route_count;
+	const char *route_defaults;	/* the swarm's, as a route's text; NULL: none */
+	const char **held_ports;	/* of routes, which its tasks need: "NODE tcp IP:PORT" */
+	uint32_t held_port_count;
 	int is_unprobed;		/* the nodes do not try its ports, routes and tasks */
 	int is_traefik;			/* the service is Traefik: lb leaves Traefik's labels to
 					 * it */

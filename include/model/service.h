@@ -370,6 +370,12 @@ struct service {
 	int has_joined_labels;
 	/* internal: forward-auth asks no stranger (applets/manager/state/auth_server.h) */
 	int has_near_auth;
+	/* internal: deployed while all nodes had level 3, so its routers buffer, and its port 80
+	 * costs routes only that port */
+	int has_new_nodes;
+	/* internal: since when it has its routes' hosts (applets/manager/state/claims.h) */
+	uint64_t claim_turn;
+	struct labels claims;
 	/* internal: deployed with copies at level 3, so its peers may open their cluster port */
 	int may_reverse_copies;
 	/* internal, only in a transaction: the stored spec becomes the previous spec, so the log

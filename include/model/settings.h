@@ -27,6 +27,7 @@
 #define DEADLINE_LABEL	       "swarmbox.update.deadline"
 #define PROBE_LABEL	       "swarmbox.probes"
 #define REBALANCE_LABEL	       "swarmbox.rebalance"
+#define ROUTES_SHARE_LABEL     "swarmbox.routes.share"
 #define SCHEDULE_LABEL	       "swarmbox.schedule"
 #define SCHEDULE_MISSED_LABEL  "swarmbox.schedule.missed"
 #define SCHEDULE_OVERLAP_LABEL "swarmbox.schedule.overlap"
@@ -52,12 +53,14 @@
 #define ADDRESS_LABEL	       "swarmbox.address"
 #define TLS_LABEL	       "swarmbox.tls"
 #define ZONE_LABEL	       "swarmbox.zone"
+#define EXCLUSIVE_HOSTS_LABEL  "swarmbox.exclusive-hosts"
 #define IPV6_LABEL	       "swarmbox.ipv6"
 #define LEVEL_HOLD_LABEL       "swarmbox.level.hold"
 #define NOTIFY_LABEL	       "swarmbox.notify"
 #define OPEN_INGRESS_LABEL     "swarmbox.open-ingress"
 #define PRUNE_IMAGES_LABEL     "swarmbox.prune-images"
 #define ROUTABLE_LABEL	       "swarmbox.routable"
+#define ROUTE_DEFAULTS_LABEL   "swarmbox.route-defaults"
 #define SHORT_NAMES_LABEL      "swarmbox.short-names"
 #define TRAEFIK_ACME_LABEL     "swarmbox.traefik-acme"
 #define TRAEFIK_CERT_LABEL     "swarmbox.traefik-cert"
@@ -125,6 +128,7 @@ struct settings {
 	/* of a service, or of its container */
 	int backup_mode; /* enum backup_mode */
 	const char *backup_dump, *backup_load, *backup_exclude, *backup_include;
+	const char *sharing_stacks;
 	/* of a service's container */
 	const char *sent_files; /* see sent.h */
 	int keeps_data; /* see kept.h, as for the next */
@@ -149,6 +153,8 @@ struct settings {
 	const char *notify_url;
 	int is_ingress_open, is_routable;
 	int prunes_images;
+	int has_exclusive_hosts;
+	const char *route_defaults;
 	int short_names; /* enum short_names */
 	const char *traefik_acme, *traefik_cert, *traefik_configs;
 	int traefik_labels; /* enum traefik_labels */
