@@ -312,6 +312,7 @@ static void carry_out_effect(struct daemon *d, enum who who, const struct effect
 	case EFFECT_TRANSFERS:
 		links_offer(&d->cluster.links, x->transfers.sends);
 		working_keep_fences(&d->working, x->transfers.fences);
+		agent_session_fences(&d->cluster.session, x->transfers.fences.len > 0);
 		break;
 	}
 }
@@ -602,6 +603,7 @@ static void wire_large_parts(struct daemon *d)
 	d->own_problems.problems = &d->problems;
 	d->own_problems.working = &d->working;
 	d->own_problems.helpers = &d->helpers;
+	d->own_problems.tries.probe = &d->network.probe;
 	d->managing.disk.loop = &d->loop;
 	d->managing.disk.config = d->config;
 	d->managing.disk.queue = &d->queue;

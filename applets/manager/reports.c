@@ -36,6 +36,7 @@ struct node_news {
 						 * when its session ends */
 	int is_silent;				/* reports_silent has shortened the deadline */
 	int is_awaited;				/* has got NODE_STOPPED_MORE_MS */
+	uint64_t grace_ms;			/* as of its session's end */
 	int replaced;				/* a newer node runs on its host */
 	uint64_t deadline_ms;			/* without a session: the node counts as down then;
 						 * 0 = no deadline */
@@ -70,7 +71,7 @@ static void node_free(struct node_news *n)
 
 void reports_init(struct reports *t, const struct assignments *sessions)
 {
-	*t = (struct reports){ .sessions = sessions, .grace_ms = NODE_GRACE_MS };
+	*t = (struct reports){ .sessions = sessions };
 	map_init(&t->statuses);
 	map_init(&t->attachments);
 	map_init(&t->nodes);
@@ -187,26 +188,30 @@ static struct node_news *node_news(struct reports *t, const char *node_id)
 	return n;
 }
 
-static void read_grace(struct reports *t, const struct state *s)
+/* Gives a node three heartbeats to open a session. */
+static void begin_node_grace(struct reports *t, const struct state *s, const char *node_id,
+			     uint64_t now_ms)
 {
-	const struct cluster *c = state_cluster(s);
-	int64_t ms = c ? c->spec.dispatcher.heartbeat_period / MS_NS * 3 : 0;
+	const struct node *stored = state_node(s, node_id);
+	struct node_news *n = node_news(t, node_id);
+	int64_t ns = stored ? settings_of_node(&stored->spec).heartbeat_ns : 0;
 
-	t->grace_ms = ms > NODE_GRACE_MS ? (uint64_t)ms : NODE_GRACE_MS;
-	t->grace_ms += s->objects[OBJECT_NODE].count / NODES_PER_GRACE_S * 1000;
+	if (!ns && state_cluster(s))
+		ns = state_cluster(s)->spec.dispatcher.heartbeat_period;
+	n->grace_ms = ns / MS_NS * 3 > NODE_GRACE_MS ? (uint64_t)(ns / MS_NS * 3) : NODE_GRACE_MS;
+	n->grace_ms += s->objects[OBJECT_NODE].count / NODES_PER_GRACE_S * 1000;
+	set_deadline(t, slice_of(node_id), n, n->left ? now_ms : now_ms + n->grace_ms);
 }
 
 void reports_lead(struct reports *t, const struct state *s, uint64_t now_ms)
 {
-	read_grace(t, s);
 	for (struct map_entry *e = state_first(s, OBJECT_NODE); e; e = map_next(e)) {
 		const struct node *stored = state_entry(e);
 
 		/* An unknown node has never reported (pass/newcomers.c). */
 		if (stored->status.state != NODE_DOWN && stored->status.state != NODE_UNKNOWN &&
 		    !has_session(t, stored->meta.id))
-			set_deadline(t, slice_of(stored->meta.id), node_news(t, stored->meta.id),
-				     now_ms + t->grace_ms);
+			begin_node_grace(t, s, stored->meta.id, now_ms);
 	}
 }
 
@@ -345,20 +350,21 @@ void reports_session_begins(struct reports *t, const char *node_id, struct ip ad
 	set_deadline(t, slice_of(node_id), n, 0);
 }
 
-void reports_session_ends(struct reports *t, const char *node_id, uint64_t now_ms)
+void reports_session_ends(struct reports *t, const struct state *s, const char *node_id,
+			  uint64_t now_ms)
 {
 	struct node_news *n = node_news(t, node_id);
 
 	n->state = NODE_UNKNOWN;
 	n->message = NULL;
-	set_deadline(t, slice_of(node_id), n, n->left ? now_ms : now_ms + t->grace_ms);
+	begin_node_grace(t, s, node_id, now_ms);
 }
 
 void reports_silent(struct reports *t, const char *node_id, uint64_t now_ms)
 {
 	struct node_news *n = map_get(&t->nodes, slice_of(node_id));
 
-	if (!n || n->deadline_ms <= now_ms + NODE_SILENT_GRACE_MS || t->grace_ms > NODE_GRACE_MS)
+	if (!n || n->deadline_ms <= now_ms + NODE_SILENT_GRACE_MS || n->grace_ms > NODE_GRACE_MS)
 		return;
 	set_deadline(t, slice_of(node_id), n, now_ms + NODE_SILENT_GRACE_MS);
 	n->is_silent = 1;
@@ -481,7 +487,7 @@ static void expire_nodes(struct reports *t, const struct state *s, uint64_t now_
 			continue;
 		}
 		if (n->is_silent && 2 * t->deadlines.count > t->nodes.count) {
-			set_deadline(t, node_id, n, now_ms + t->grace_ms - NODE_SILENT_GRACE_MS);
+			set_deadline(t, node_id, n, now_ms + n->grace_ms - NODE_SILENT_GRACE_MS);
 			continue;
 		}
 		n->state = NODE_DOWN;
@@ -702,7 +708,6 @@ static void write_attachments(struct reports *t, const struct api_context *view)
 void reports_write(struct reports *t, const struct api_context *view,
 		   const struct manager_config *config, uint64_t now_ms)
 {
-	read_grace(t, view->state);
 	expire_nodes(t, view->state, now_ms);
 	look_at_managers(t, view);
 	if (!state_cluster(view->state))

@@ -21,7 +21,7 @@ enum {
 	/* From the end of a node's session until the node counts as down and its tasks go
 	 * elsewhere: docker's three heartbeats of 5 s. An agent that was restarted, or whose
 	 * manager was, is back long before, and its tasks stay. A longer heartbeat period in the
-	 * swarm's settings extends this time. */
+	 * node's or the swarm's settings extends this time. */
 	NODE_GRACE_MS = 15000,
 	/* So much more for a node that has announced the stop of its daemon: its tasks still work,
 	 * but would be cut off if it counted as down. */
@@ -46,7 +46,6 @@ struct reports {
 	struct map attachments;	/* private: task id -> struct wanted_attachment, not yet in the
 				 * log */
 	struct map deadlines;	/* private: deadlines of nodes without a session -> the node */
-	uint64_t grace_ms;	/* private: NODE_GRACE_MS or more */
 	char waits_for[ID_LEN + 1];	/* private: node that the root's rotation waited for last */
 };
 
@@ -64,7 +63,8 @@ int reports_report(struct reports *t, const struct state *s, const char *node_id
 /* A node's session begins or ends. A node has at most one. address: the address that its agent
  * connects from, so that no node can claim another's; 0 = not known. */
 void reports_session_begins(struct reports *t, const char *node_id, struct ip address);
-void reports_session_ends(struct reports *t, const char *node_id, uint64_t now_ms);
+void reports_session_ends(struct reports *t, const struct state *s, const char *node_id,
+			  uint64_t now_ms);
 /* The host of a node without a session has stopped answering: shortens the node's grace period to
  * NODE_SILENT_GRACE_MS. The period stays long if the user or a large swarm has extended it, or
  * if most nodes are

@@ -134,7 +134,7 @@ static void stop_serving(struct step *s, struct agent_session *r)
 		    (unsigned long long)r->at.id, r->node_id);
 	inventory_forget(&m->lead->orchestrator.volumes, r->node_id);
 	take_images(m, r->node_id, NULL);
-	reports_session_ends(&m->lead->reports, r->node_id, s->ev->now_ms);
+	reports_session_ends(&m->lead->reports, &m->state, r->node_id, s->ev->now_ms);
 	step_api_turn(s, &turn, NULL);
 	api_session_down(&m->api, &turn, r->at);
 	assignments_down(&m->lead->assignments, r->to);

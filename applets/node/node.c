@@ -9,6 +9,7 @@
 #include "applets/cli/node_volumes.h"
 #include "applets/cli/task_table.h"
 #include "model/node.h"
+#include "model/settings.h"
 
 static const struct column columns[] = {
 	{ "ID", "ID" }, { "HOSTNAME", "Hostname" }, { "STATUS", "Status" },
@@ -218,6 +219,7 @@ static int remove_nodes(struct cli *cli)
 
 struct update_options {
 	struct option_number availability, role;
+	const char *heartbeat;
 	struct strings label_add, label_rm;
 	int wait, moves_volumes;
 };
@@ -227,6 +229,10 @@ static void apply_node_update(struct arena *a, const struct update_options *o,
 {
 	if (o->availability.given)
 		spec->availability = (int)o->availability.value;
+	if (o->heartbeat && strcmp(o->heartbeat, "default") == 0)
+		spec->labels = labels_without(a, &spec->labels, HEARTBEAT_LABEL);
+	else if (o->heartbeat)
+		spec->labels = labels_with(a, &spec->labels, HEARTBEAT_LABEL, o->heartbeat);
 	if (o->role.given)
 		spec->role = (int)o->role.value;
 	for (uint32_t i = 0; i < o->label_rm.count; i++)
@@ -258,7 +264,7 @@ static int send_spec(struct cli *cli, const struct node *n, struct errmsg *msg)
 static int has_role(const struct update_options *o, const struct node *n)
 {
 	return o->role.given && n->spec.role == o->role.value && !o->availability.given &&
-		!o->label_add.count && !o->label_rm.count;
+		!o->heartbeat && !o->label_add.count && !o->label_rm.count;
 }
 
 /* Updates a node. Returns 1 if there was nothing to change, 0 after a change, or an error of
@@ -292,7 +298,8 @@ static int update_node(struct cli *cli)
 		return cli_usage(cli, "--wait needs --availability drain");
 	if (o->moves_volumes == OPTION_YES && o->availability.value != AVAILABILITY_DRAIN)
 		return cli_usage(cli, "--move-volumes needs --availability drain");
-	if (!o->availability.given && !o->role.given && !o->label_add.count && !o->label_rm.count)
+	if (!o->availability.given && !o->role.given && !o->label_add.count && !o->label_rm.count &&
+	    !o->heartbeat)
 		return cli_usage(cli, "no change is given: use at least one option");
 	/* Before the drain, so that the tasks run while their volumes are copied. */
 	if (o->moves_volumes == OPTION_YES && (get_node(cli, cli->args[0], &n, &msg) < 0 ||
@@ -364,6 +371,8 @@ static const struct option remove_options[] = {
 static const struct option update_options[] = {
 	ROW("availability", OPTION_CHOICE, availability, "Whether the node gets tasks",
 	    availabilities),
+	ROW("heartbeat", OPTION_STRING, heartbeat,
+	    "How often the idle node speaks: 5s to 1h, or default", NULL),
 	ROW("label-add", OPTION_LIST, label_add, "Add a label (key=value)", NULL),
 	ROW("label-rm", OPTION_LIST, label_rm, "Remove a label by its key", NULL),
 	ROW("move-volumes", OPTION_FLAG, moves_volumes,

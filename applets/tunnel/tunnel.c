@@ -124,7 +124,7 @@ static struct tunnel_peer *peer_of_index(const struct tunnel *t, uint32_t index)
 static void note_contact(struct tunnel *t, struct tunnel_peer *p, uint64_t now_ms)
 {
 	if (t->is_behind_nat)
-		set_timer(t, p, TIMER_NAT, now_ms + TUNNEL_NAT_MS);
+		set_timer(t, p, TIMER_NAT, now_ms + t->nat_ms);
 }
 
 static void note_received(struct tunnel *t, struct tunnel_peer *p, struct tunnel_endpoint from,
@@ -528,7 +528,7 @@ static void run_peer_timer(struct tunnel *t, struct tunnel_peer *p, enum peer_ti
 	case TIMER_NAT:
 		send_keepalive(t, p, now_ms);
 		if (t->is_behind_nat)	/* also if nothing could be sent */
-			begin_timer(t, p, TIMER_NAT, now_ms + TUNNEL_NAT_MS);
+			begin_timer(t, p, TIMER_NAT, now_ms + t->nat_ms);
 		return;
 	case TIMER_WIPE:
 		mem_wipe(&p->previous, sizeof(p->previous));
@@ -591,6 +591,7 @@ void tunnel_review(struct tunnel *t)
 void tunnel_init(struct tunnel *t)
 {
 	t->next_ms = UINT64_MAX;
+	t->nat_ms = TUNNEL_NAT_MS;
 	map_init(&t->peers);
 	tunnel_rotate(t);
 	t->identity = t->next;
@@ -614,7 +615,7 @@ static void tell_kernel_peer(struct tunnel *t, const struct tunnel_peer *p, stru
 	if (t->tell && memcmp(&p->key, &none, sizeof(none)) != 0)
 		t->tell(t->context, &(struct device_peer){
 			p->key.bytes, is_removed, endpoint, p->address,
-			t->is_behind_nat ? TUNNEL_NAT_MS / 1000 : 0 });
+			t->is_behind_nat ? (uint16_t)(t->nat_ms / 1000) : 0 });
 }
 
 static void forget_peer(struct tunnel *t, struct tunnel_peer *p)
@@ -738,10 +739,25 @@ static void use_next_key(struct tunnel *t, uint64_t now_ms)
 	}
 }
 
+/* The swarm's heartbeat does not count: only the operator knows how soon this router forgets. */
+static void set_nat_period(struct tunnel *t, uint32_t heartbeat_ms, uint64_t now_ms)
+{
+	const uint32_t before_ms = t->nat_ms;
+
+	t->nat_ms = heartbeat_ms > TUNNEL_NAT_MS ? heartbeat_ms : TUNNEL_NAT_MS;
+	for (uint32_t i = 0; i < t->slot_count && t->nat_ms != before_ms; i++) {
+		if (t->slots[i] && t->tell)
+			tell_kernel_peer(t, t->slots[i], IP_ANY_V4, 0);
+		else if (t->slots[i] && t->is_behind_nat)
+			set_timer(t, t->slots[i], TIMER_NAT, now_ms);
+	}
+}
+
 void tunnel_nodes(struct tunnel *t, const struct netmap *record, uint64_t now_ms)
 {
 	const struct netmap_node *own = netmap_find_node(record, record->node);
 
+	set_nat_period(t, own ? own->heartbeat_s * 1000U : 0, now_ms);
 	t->round++;
 	t->listed = own ? netmap_main_address(own) : IP_ANY_V4;
 	t->needs_ipv6 = 0;

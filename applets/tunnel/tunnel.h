@@ -23,7 +23,8 @@ enum {
 	TUNNEL_RETRY_MS = 5000,		/* between two handshakes with the same node */
 	TUNNEL_GIVE_UP_MS = 90000,	/* an unanswered handshake is no longer repeated */
 	TUNNEL_KEEPALIVE_MS = 10000,	/* after a received packet, an empty one answers it */
-	TUNNEL_NAT_MS = 25000,		/* behind NAT, a packet at least so often */
+	TUNNEL_NAT_MS = 25000,		/* behind NAT, a packet so often, or once in each
+					 * heartbeat that is set for this node */
 	/* Handshakes in a second. Above that, a sender must first prove that it receives packets at
 	 * its address. */
 	TUNNEL_HANDSHAKES_MAX = 100,
@@ -62,6 +63,7 @@ struct tunnel {
 	struct map peers;		/* address in the tunnel, 4 bytes -> struct tunnel_peer */
 	struct tunnel_peer **slots;	/* the same, by the lower 16 bits of a session's index */
 	uint32_t slot_count;
+	uint32_t nat_ms;		/* TUNNEL_NAT_MS or more */
 	uint32_t sessions;		/* counts them, for their indexes */
 	uint64_t round;			/* of tunnel_nodes */
 	uint64_t stranger_ms;		/* when a node with an unknown key tried to connect. Its key

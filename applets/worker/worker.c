@@ -258,8 +258,11 @@ static void tell_node(struct worker *w, const struct session_node *node,
 			.node_id = slice_of(i < ids->count ? ids->items[i] : NULL),
 			.address = slice_of(managers->items[i]),
 		};
+	w->session.heartbeat_ms = HEARTBEAT_USUAL_MS;
+	if (node->heartbeat_ms > HEARTBEAT_USUAL_MS && node->heartbeat_ms <= HEARTBEAT_MAX_MS)
+		w->session.heartbeat_ms = (uint32_t)node->heartbeat_ms;
 	effects_add(w->step.fx, EFFECT_NODE)->node = (struct effect_node){
-		.role = node->role, .renew = node->renew,
+		.role = node->role, .renew = node->renew, .heartbeat_ms = w->session.heartbeat_ms,
 		.trust = slice_of(node->trust),
 		.managers = list, .manager_count = managers->count,
 		.has_keyring = 1,

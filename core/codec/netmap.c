@@ -92,6 +92,8 @@ static void build_nodes(const struct netmap *map, struct json_writer *w)
 			json_put_str(w, "key", map->nodes[i].key);
 		if (map->nodes[i].zone)
 			json_put_str(w, "zone", map->nodes[i].zone);
+		if (map->nodes[i].heartbeat_s)
+			json_put_u64(w, "heartbeat", map->nodes[i].heartbeat_s);
 		if (map->nodes[i].has_tls_keys)
 			json_put_bool(w, "tls", 1);
 		json_close_object(w);
@@ -259,6 +261,8 @@ void netmap_build(const struct netmap *map, struct buf *out)
 		json_put_str(&w, "node", map->node);
 	if (map->vxlan_port)
 		json_put_u64(&w, "vxlan_port", map->vxlan_port);
+	if (map->heartbeat_s)
+		json_put_u64(&w, "heartbeat", map->heartbeat_s);
 	if (map->is_routable)
 		json_put_bool(&w, "routable", 1);
 	if (map->is_ingress_open)
@@ -370,6 +374,7 @@ static int parse_nodes(struct parse *p, const struct json *list, struct netmap *
 			return errmsg_set(p->msg, ERR_INVALID, "netmap: nodes: ipv6: it is IPv4");
 		(void)parse_text(p, json_get(node, "key"), &to->key);	/* the key is optional */
 		(void)parse_text(p, json_get(node, "zone"), &to->zone);	/* and so is the zone */
+		(void)parse_port_number(json_get(node, "heartbeat"), &to->heartbeat_s);
 		to->has_tls_keys = json_is_true(json_get(node, "tls")) != 0;
 	}
 	return 0;
@@ -615,6 +620,7 @@ int netmap_parse(struct arena *a, struct slice text, struct netmap *map, struct 
 	result.id = arena_str(a, json_string(json_get(root, "id")));
 	(void)parse_text(&p, json_get(root, "node"), &result.node);	/* NULL: not stated */
 	(void)parse_port_number(json_get(root, "vxlan_port"), &result.vxlan_port);
+	(void)parse_port_number(json_get(root, "heartbeat"), &result.heartbeat_s);
 	result.no_vips = (uint8_t)json_is_true(json_get(root, "no_vips"));
 	result.is_routable = (uint8_t)json_is_true(json_get(root, "routable"));
 	result.is_ingress_open = (uint8_t)json_is_true(json_get(root, "open_ingress"));

@@ -565,12 +565,17 @@ void sock_keepalive(int fd)
 	switch_on(fd, SOL_SOCKET, SO_KEEPALIVE);
 }
 
+void sock_probe_after(int fd, int idle_s)
+{
+	setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &idle_s, sizeof(idle_s));
+}
+
 void sock_end_when_silent(int fd, unsigned limit_ms)
 {
 	int every_s = 1;
 
 	sock_keepalive(fd);
-	setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &every_s, sizeof(every_s));
+	sock_probe_after(fd, every_s);
 	setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &every_s, sizeof(every_s));
 	setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &limit_ms, sizeof(limit_ms));
 }

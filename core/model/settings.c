@@ -162,6 +162,10 @@ const struct setting settings_table[] = {
 
 	{ SETTING(ADDRESS_LABEL, NODE, 1, IP, address),
 	  .help = "Where other nodes reach the node, if its agent connects from another address" },
+	{ SETTING(HEARTBEAT_LABEL, NODE, 3, DURATION, heartbeat_ns),
+	  .min = HEARTBEAT_USUAL_MS * MS_NS, .max = HEARTBEAT_MAX_MS * MS_NS,
+	  .refusal = HEARTBEAT_LABEL " must be a duration from 5s to 1h",
+	  .help = "How often the idle node speaks to the managers, instead of the swarm's period" },
 	{ SETTING(TLS_LABEL, NODE, 1, BOOL, has_tls_keys),
 	  .help = "Gives a worker the load balancer's certificates and their keys" },
 	{ SETTING(ZONE_LABEL, NODE, 1, TEXT, zone),
@@ -331,7 +335,8 @@ static int read_setting(const struct setting *s, const char *value, const struct
 	case SETTING_COUNT:
 		return read_count(s, text, at);
 	case SETTING_DURATION:
-		return duration_parse(text, at) == 0 && *(int64_t *)at >= s->min;
+		return duration_parse(text, at) == 0 && *(int64_t *)at >= s->min &&
+		       (!s->max || *(int64_t *)at <= s->max);
 	case SETTING_SCALE:
 		return read_scale_range(s, text, at);
 	case SETTING_SCHEDULE:
@@ -393,6 +398,17 @@ struct settings settings_of_interface(const struct labels *options)
 struct settings settings_of_node(const struct node_spec *spec)
 {
 	return read_all_settings(&spec->labels, SETTING_OF_NODE);
+}
+
+uint32_t settings_heartbeat_ms(const struct cluster *cluster, const struct node *node)
+{
+	int64_t ms = node ? settings_of_node(&node->spec).heartbeat_ns / MS_NS : 0;
+
+	if (!ms && cluster)
+		ms = cluster->spec.dispatcher.heartbeat_period / MS_NS;
+	if (ms < HEARTBEAT_USUAL_MS)
+		return HEARTBEAT_USUAL_MS;
+	return ms < HEARTBEAT_MAX_MS ? (uint32_t)ms : HEARTBEAT_MAX_MS;
 }
 
 struct settings settings_of_swarm(const struct cluster_spec *spec)

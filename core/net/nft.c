@@ -342,6 +342,16 @@ void nft_add_goto(struct buf *out, struct nft_table table, const struct nft_set 
 	close_element(&e, out);
 }
 
+void nft_ask_element(struct buf *out, struct nft_table table, const struct nft_set *set,
+		     const void *key)
+{
+	struct element e;
+
+	open_element(&e, out, NFT_MSG_GETSETELEM, table, set);
+	put_value(out, NFTA_SET_ELEM_KEY, key, set_in_table(table, set).key_bytes);
+	close_element(&e, out);
+}
+
 void nft_remove_element(struct buf *out, struct nft_table table, const struct nft_set *set,
 			const void *key)
 {

@@ -47,6 +47,7 @@ struct netmap_node {
 	/* Only if some node's main address is IPv6: */
 	struct ip ipv6;		/* not set: none */
 	uint32_t second_ipv4;	/* of a node whose main address is IPv6; 0: none */
+	uint16_t heartbeat_s;	/* 0: the swarm's. Only in the record of all nodes */
 };
 
 struct netmap_backend {
@@ -144,6 +145,7 @@ struct netmap {
 	uint32_t network_count;
 	/* Only in the record of the nodes: */
 	uint16_t vxlan_port;		/* UDP; 0: the standard port */
+	uint16_t heartbeat_s;		/* the swarm's; 0: the usual one */
 	uint8_t no_vips;		/* the receiving node's kernel translates no virtual IPs */
 	uint8_t is_routable;		/* other hosts may route into the networks */
 	uint8_t is_ingress_open;	/* tasks reach each other in the ingress network */

@@ -131,6 +131,8 @@ void sock_keepalive(int fd);
 /* Like sock_keepalive, but the connection also fails when the other end does not answer anything
  * for limit_ms, neither unacknowledged data nor the kernel's probes, one each second. */
 void sock_end_when_silent(int fd, unsigned limit_ms);
+/* After that call: the probes begin only when the connection has been idle for so long. */
+void sock_probe_after(int fd, int idle_s);
 /* Returns the time since the other end's kernel last acknowledged a packet, also after the
  * connection has failed; 0 if that time is not known. */
 uint32_t sock_silent_ms(int fd);

@@ -111,6 +111,12 @@ struct raft_settings {
 /* Docker's defaults. Valid until the end of the block. */
 #define RAFT_SETTINGS_DEFAULT { 10000, &(uint64_t){ 0 }, 500, 10, 1 }
 
+enum {
+	HEARTBEAT_LEVEL = 3,		/* from which nodes learn their heartbeat */
+	HEARTBEAT_USUAL_MS = 5000,	/* as Docker's */
+	HEARTBEAT_MAX_MS = 3600 * 1000,	/* routers forget a connection that is idle for longer */
+};
+
 struct dispatcher_config {
 	int64_t heartbeat_period;	/* ns; default 5 s */
 };

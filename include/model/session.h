@@ -281,6 +281,7 @@ struct session_node {
 	struct strings managers;	/* "ADDRESS:PORT" */
 	struct strings manager_ids;	/* node ids of those managers */
 	const char *trust;		/* PEM of the roots */
+	uint64_t heartbeat_ms;		/* 0: HEARTBEAT_USUAL_MS */
 	int wants_holdings;		/* the swarm stores volumes */
 	int wants_options;		/* and the digests of their options */
 	int lends_images;		/* the leader gives transfers a lent_key */
@@ -338,7 +339,8 @@ struct session_log {
 
 enum { SESSION_LOAD_MS = 5000 };
 
-/* What a node's host uses. Sent at the start of a session, and every SESSION_LOAD_MS. */
+/* What a node's host uses. Measured every SESSION_LOAD_MS. Sent at the start of a session, and
+ * once in each heartbeat. */
 struct session_load {
 	uint64_t number;	/* counts the measurements; not encoded */
 	uint64_t cpu_percent;	/* of all CPUs, since the last measurement */

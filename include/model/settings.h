@@ -51,6 +51,7 @@
 #define SHARE_PID_LABEL	       "swarmbox.share.pid"
 #define SHARE_VOLUMES_LABEL    "swarmbox.share.volumes"
 #define ADDRESS_LABEL	       "swarmbox.address"
+#define HEARTBEAT_LABEL	       "swarmbox.heartbeat"
 #define TLS_LABEL	       "swarmbox.tls"
 #define ZONE_LABEL	       "swarmbox.zone"
 #define EXCLUSIVE_HOSTS_LABEL  "swarmbox.exclusive-hosts"
@@ -146,6 +147,7 @@ struct settings {
 	/* of a node */
 	const char *address;
 	int has_tls_keys;
+	int64_t heartbeat_ns; /* 0: the swarm's */
 	const char *zone;
 	/* of the swarm */
 	int is_ipv6_open;
@@ -213,6 +215,8 @@ struct service_spec;
 struct container_spec;
 struct node_spec;
 struct cluster_spec;
+struct cluster;
+struct node;
 
 /* These return an object's settings. A label that is absent or cannot be read has its default. A
  * text, or a number below its minimum, counts although the API would refuse it. */
@@ -221,6 +225,9 @@ struct settings settings_of_container(const struct container_spec *spec);
 struct settings settings_of_interface(const struct labels *options);
 struct settings settings_of_node(const struct node_spec *spec);
 struct settings settings_of_swarm(const struct cluster_spec *spec);
+/* Returns the node's heartbeat, or else the swarm's: from HEARTBEAT_USUAL_MS to HEARTBEAT_MAX_MS of
+ * model/node.h. Both may be NULL. */
+uint32_t settings_heartbeat_ms(const struct cluster *cluster, const struct node *node);
 
 /* Returns the row of a label at one of these places, or NULL. */
 const struct setting *settings_find(const char *key, unsigned places);

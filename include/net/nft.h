@@ -87,6 +87,9 @@ void nft_add_goto(struct buf *out, struct nft_table table, const struct nft_set 
 		  const char *chain);
 void nft_remove_element(struct buf *out, struct nft_table table, const struct nft_set *set,
 			const void *key);
+/* Asks, outside a transaction, whether the set has the element: else the answer is ENOENT. */
+void nft_ask_element(struct buf *out, struct nft_table table, const struct nft_set *set,
+		     const void *key);
 
 struct nft_rule {
 	struct buf *out;

@@ -1,6 +1,7 @@
 /* network.h - events and effects of the kernel's network and the host's firewall. Pure. */
 #ifndef SB_STEP_NETWORK_H
 #define SB_STEP_NETWORK_H
+#include "base/ip.h"
 #include "base/slice.h"
 
 struct event_links {		/* the kernel's interfaces and addresses, and changed rules */
@@ -47,6 +48,9 @@ struct probe_peer {
 	int link;		/* index of the interface to the network */
 	uint32_t address;	/* of the node's gateway there, in host byte order */
 	uint8_t mac[6], own_mac[6];	/* of that gateway, and of this node's */
+	struct ip path;		/* where the network's VXLAN packets for that node go */
+	uint32_t rest_ms;	/* between two questions, while no packets go there */
+	uint32_t phase_ms;	/* the questions' place in that time */
 };
 
 /* Report from now on which of these nodes do not answer (EVENT_SILENT). Replaces the last list. */

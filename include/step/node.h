@@ -23,6 +23,7 @@ struct effect_check {
 struct effect_node {
 	int role;		/* enum node_role */
 	int renew;		/* renew the certificate: its issuer is being replaced */
+	uint32_t heartbeat_ms;	/* 0: no change */
 	struct slice trust;	/* PEM of the roots; empty: no change */
 	const struct manager_address *managers;
 	uint32_t manager_count;

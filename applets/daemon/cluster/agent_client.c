@@ -91,6 +91,14 @@ static void dial_manager(struct agent_client *a)
 	channel_dial(a->channel, a->last.address, a->last.port);
 }
 
+/* The worker reports its load once in each period. The beat waits a little for that report. */
+static void plan_next_beat(struct agent_client *a)
+{
+	const uint32_t period_ms = a->relaxed_ms ? a->relaxed_ms : a->period_ms;
+
+	loop_timer_set(a->loop, &a->timer, loop_now_ms(a->loop) + period_ms + a->period_ms / 8);
+}
+
 static void on_agent_timer(struct loop_timer *t)
 {
 	struct agent_client *a = t->context;
@@ -101,7 +109,7 @@ static void on_agent_timer(struct loop_timer *t)
 	}
 	channel_send_kind(a->channel, 'B', nothing);
 	channel_flush(a->channel);
-	loop_timer_set(a->loop, &a->timer, loop_now_ms(a->loop) + a->period_ms);
+	plan_next_beat(a);
 }
 
 /* ---- the channel's callbacks ---- */
@@ -128,7 +136,8 @@ static int open_session(struct agent_client *a, struct slice body)
 	a->is_up = 1;
 	a->logged = 0;
 	channel_keep(a->channel, AGENTS_MESSAGE_MAX);
-	loop_timer_set(a->loop, &a->timer, loop_now_ms(a->loop) + a->period_ms);
+	a->relaxed_ms = 0;
+	plan_next_beat(a);
 	a->handler->up(a->handler->context);
 	return 0;
 }
@@ -275,8 +284,23 @@ void agent_client_managers(struct agent_client *a, const struct strings *address
 void agent_client_send(struct agent_client *a, struct slice body)
 {
 	assert(body.len <= SESSION_REPORT_MAX);
-	if (a->is_up)
-		channel_send_kind(a->channel, 'M', body);
+	if (!a->is_up)
+		return;
+	channel_send_kind(a->channel, 'M', body);
+	plan_next_beat(a);
+}
+
+void agent_client_relax(struct agent_client *a, uint32_t period_ms)
+{
+	char period[4];
+
+	if (!a->is_up || period_ms == a->relaxed_ms)
+		return;
+	a->relaxed_ms = period_ms;
+	bytes_put(period, sizeof(period), period_ms);
+	channel_send_kind(a->channel, 'H', (struct slice){ period, sizeof(period) });
+	channel_relax(a->channel, period_ms);
+	plan_next_beat(a);
 }
 
 void agent_client_flush(struct agent_client *a)

@@ -67,6 +67,7 @@ struct agent_client {		/* all private */
 	int is_up, removed, logged;
 	uint32_t frames;		/* number of frames received: the first two are special */
 	uint32_t wait_ms, period_ms, window_ms;
+	uint32_t relaxed_ms;		/* of agent_client_relax */
 	struct loop_timer timer;	/* for the next attempt or, while connected, the next
 					 * heartbeat */
 };
@@ -89,6 +90,9 @@ void agent_client_managers(struct agent_client *a, const struct strings *address
  * AGENT_MANAGERS_MAX, it accepts all. */
 void agent_client_know(struct agent_client *a, const struct manager_address *managers,
 		       uint32_t count);
+/* Gives this connection a longer period, and ends the kernels' probes. The manager must have
+ * HEARTBEAT_LEVEL. 0 undoes it. */
+void agent_client_relax(struct agent_client *a, uint32_t period_ms);
 /* Queues a message of at most SESSION_REPORT_MAX bytes; drops it if there is no session. */
 void agent_client_send(struct agent_client *a, struct slice body);
 /* Sends the queued messages: call it at the end of each iteration of the loop. */

@@ -13,6 +13,7 @@ struct agent_session_end {
 	struct agent_server *agents;
 	struct channel *channel;	/* owned by this struct */
 	uint64_t id;
+	uint32_t period_ms;		/* of the last 'H' */
 	int closing;			/* we are closing it: ignore everything that it sends */
 	int restarting;			/* ignore everything that it sends before it repeats 'R' */
 	int is_full;			/* it is in the list `full` */
@@ -98,9 +99,14 @@ static int on_agent_frame(struct channel *c, struct slice body)
 
 	if (e->closing)
 		return 0;
-	if (kind != 'M' && (body.len > 1 || (kind != 'B' && !(kind == 'R' && e->restarting))))
+	if (kind == 'H' && body.len == 5 && bytes_get_u32(body.data + 1) <= HEARTBEAT_MAX_MS) {
+		e->period_ms = bytes_get_u32(body.data + 1);
+		channel_relax(c, e->period_ms);
+	} else if (kind != 'M' &&
+		   (body.len > 1 || (kind != 'B' && !(kind == 'R' && e->restarting)))) {
 		return errmsg_set(&c->why, ERR_CORRUPT, "it sent an invalid message");
-	channel_expect(c, (uint64_t)AGENTS_PERIODS * a->period_ms);
+	}
+	channel_expect(c, (uint64_t)AGENTS_PERIODS * (e->period_ms ? e->period_ms : a->period_ms));
 	loop_charge(a->loop, LANE_SESSIONS, AGENTS_MESSAGE_US + body.len / 1024 * AGENTS_KB_US);
 	if (kind == 'R')
 		begin_next_session(e);

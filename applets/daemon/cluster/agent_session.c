@@ -26,6 +26,7 @@ static void worker_down(struct own_session *s)
 	if (!s->session)
 		return;
 	s->session = 0;
+	s->heartbeat_ms = 0;
 	daemon_deliver(s->queue, WORKER, &down);
 }
 
@@ -195,6 +196,19 @@ static void trust_roots(struct own_session *s, struct slice roots)
 	log_printf(LOG_INFO, "this node trusts the swarm's new root certificate");
 }
 
+static void follow_heartbeat(struct own_session *s)
+{
+	const bool is_long = s->heartbeat_ms > HEARTBEAT_USUAL_MS && !s->has_fences;
+
+	agent_client_relax(&s->agent, is_long ? s->heartbeat_ms : 0);
+}
+
+void agent_session_fences(struct own_session *s, bool has_fences)
+{
+	s->has_fences = has_fences;
+	follow_heartbeat(s);
+}
+
 void agent_session_node(struct own_session *s, const struct effect_node *x)
 {
 	/* A manager knows the other managers from Raft's configuration. */
@@ -202,6 +216,9 @@ void agent_session_node(struct own_session *s, const struct effect_node *x)
 		contacts_keep_managers(s->contacts, x->managers, x->manager_count);
 	agent_session_take_managers(s, x->managers, x->manager_count);
 	trust_roots(s, x->trust);
+	if (x->heartbeat_ms)
+		s->heartbeat_ms = x->heartbeat_ms;
+	follow_heartbeat(s);
 	/* A manager without a leader goes on serving HTTPS; a demoted one must lose the keys. */
 	if (x->has_keyring || x->role == ROLE_WORKER)
 		network_keyring(s->network, x);

@@ -141,6 +141,8 @@ struct own_session {
 	struct manager_contacts *contacts;
 	struct links *links;
 	struct renewal *renewal;
+	uint32_t heartbeat_ms; /* as the leader has told in this session; 0: not yet */
+	bool has_fences;
 	struct agent_client agent; /* only on a worker */
 	struct agent_client_handler agent_handler;
 	uint64_t own; /* the manager's id of our own agent's session */
@@ -153,6 +155,9 @@ void agent_session_begin(struct own_session *s);
 void agent_session_end(struct own_session *s);
 /* Tries the last list of managers again, because a new netmap may have more paths to them. */
 void agent_session_follow_netmap(struct own_session *s);
+/* Sets whether a task here must stop when the managers are lost. The node must then notice that
+ * at once, whatever its heartbeat is. */
+void agent_session_fences(struct own_session *s, bool has_fences);
 /* Carries out EFFECT_NODE. */
 void agent_session_node(struct own_session *s, const struct effect_node *x);
 /* Carry out EFFECT_SESSION_SEND and EFFECT_SESSION_DROP, also for agents on other nodes. */

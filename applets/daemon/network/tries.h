@@ -2,10 +2,11 @@
 #ifndef SB_APPLETS_DAEMON_NETWORK_TRIES_H
 #define SB_APPLETS_DAEMON_NETWORK_TRIES_H
 #include "applets/daemon/network/name_try.h"
-#include "io/loop.h"
+#include "applets/daemon/network/probe.h"
 
 /* Zeroed at first. */
 struct tries {
+	struct probe *probe; /* set by the caller: it carries the invitations */
 	struct rounds rounds; /* read: its problems */
 	struct open_try *open; /* private, as the following */
 	struct loop *loop;

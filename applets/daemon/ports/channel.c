@@ -190,6 +190,15 @@ void channel_expect(struct channel *c, uint64_t limit_ms)
 	c->patience_ms = limit_ms;
 }
 
+void channel_relax(struct channel *c, uint32_t period_ms)
+{
+	const uint32_t limit_ms = period_ms < CHANNEL_RELAXED_MS ? period_ms : CHANNEL_RELAXED_MS;
+
+	sock_end_when_silent(c->watch.fd, period_ms ? limit_ms : CHANNEL_SILENT_MS);
+	if (period_ms)
+		sock_probe_after(c->watch.fd, (int)((period_ms + limit_ms) / 1000));
+}
+
 void channel_dial(struct channel *c, struct ip address, uint16_t port)
 {
 	int fd = sock_connect_tcp(address, port, &c->why);

@@ -38,6 +38,7 @@ enum {
 	CHANNEL_OUT_KEEP = 1 << 20,	/* memory kept for the next messages */
 	CHANNEL_SILENT_MS = 3000,	/* a host that does not answer for so long is dead. Two
 					 * probes fit into it, so one packet may be lost */
+	CHANNEL_RELAXED_MS = 15000,	/* the same after channel_relax, or one period */
 	CHANNEL_UNFINISHED_MAX = 16 << 20,	/* 64 of the largest reports */
 	CHANNEL_READ_TURNS = 8,		/* reads from one channel in an iteration of the loop */
 	CHANNEL_SHAKE_BYTES = 512,	/* read in one iteration during a handshake: it causes less
@@ -113,6 +114,9 @@ void channel_limit(struct channel *c, uint64_t limit_ms);
 /* The same, but the time begins again if bytes wait in the socket: then this process is late, not
  * the other end. */
 void channel_expect(struct channel *c, uint64_t limit_ms);
+/* For a channel that carries a message every period_ms: the kernel probes only if that message is
+ * overdue. 0: it probes each second, as at first. */
+void channel_relax(struct channel *c, uint32_t period_ms);
 /* These return the common name and the unit in the other end's certificate, from `ready` on; ""
  * without a certificate. */
 const char *channel_peer_name(const struct channel *c);

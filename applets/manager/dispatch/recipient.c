@@ -57,6 +57,9 @@ int recipient_tell_role(struct assignments *d, struct recipient *s, const struct
 			     node_level(node) >= VOLUME_OPTIONS_LEVEL;
 	told.lends_images = state_level(state) >= LENT_LEVEL && node_level(node) >= LENT_LEVEL;
 	told.prunes_images = told.lends_images && settings_of_swarm(&cluster->spec).prunes_images;
+	if (state_level(state) >= HEARTBEAT_LEVEL && node_level(node) >= HEARTBEAT_LEVEL &&
+	    settings_heartbeat_ms(cluster, node) != HEARTBEAT_USUAL_MS)
+		told.heartbeat_ms = settings_heartbeat_ms(cluster, node);
 	told.role = authority_role(node, member);
 	told.trust = authority_trust(cluster, &fx->arena);
 	told.renew = authority_wanted(cluster, &fx->arena, &wanted) == 0 &&

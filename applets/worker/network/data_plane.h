@@ -24,6 +24,8 @@
 
 /* VXLAN adds 50 bytes of headers: 14 Ethernet, 20 IPv4, 8 UDP, 8 VXLAN. IPv6 has 20 more. */
 enum { VXLAN_BYTES = 50, IPV6_MORE_BYTES = 20, ETHERNET_MTU = 1500 };
+/* From this port of 127.0.0.1, the daemon may send VXLAN to its own node. Only root can bind it. */
+enum { OWN_VXLAN_PORT = 252 };
 #define DATA_PLANE_TABLE "swarmbox"
 
 enum table_state {
@@ -41,6 +43,8 @@ struct data_plane {
 	struct map records;	/* the netmap: id -> struct plane_record */
 	struct plane_record *due;	/* records whose settings may have changed */
 	uint64_t round;		/* counts the complete netmaps */
+	uint64_t changes;	/* read: counts those of records, and of other programs' rules */
+	uint64_t rules_change;	/* read: the number of the last change of such rules */
 	struct map networks;	/* of the records: id -> struct plane_network */
 	struct arena nodes_arena;	/* of nodes */
 	struct netmap nodes;	/* the record that lists all nodes */
@@ -170,6 +174,9 @@ void data_plane_silent(struct data_plane *d, struct slice peers);
 /* Finds the nodes that tasks here may connect to. Returns 1 and the list, valid until the next
  * call, if it differs from the last one. */
 int data_plane_peers(struct data_plane *d, const struct probe_peer **peers, uint32_t *count);
+/* Appends the question whether this node has just sent packets of its networks to that address,
+ * apart from ARP. See nft_ask_element. */
+void data_plane_ask_used(struct ip path, struct buf *out);
 /* Returns 1 if a network has its VXLAN device on this node. */
 int data_plane_is_needed(const struct data_plane *d);
 /* Returns 1 if the swarm has an encrypted network. */

@@ -33,7 +33,7 @@ static void add_network_peers(struct data_plane *d, const struct plane_network *
 	struct mac own = gateway_mac(d->own, network->is_encrypted);
 
 	for (struct map_entry *e = map_first(&network->peers); e; e = map_next(e)) {
-		struct probe_peer peer = { network->bridge, network->gateway, { 0 }, { 0 } };
+		struct probe_peer peer = { .link = network->bridge, .address = network->gateway };
 		uint32_t node;
 		struct mac mac;
 

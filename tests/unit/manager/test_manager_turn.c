@@ -117,7 +117,7 @@ static void session_ends(struct bench *b, const char *node_id)
 {
 	struct recipient **to = &b->recipients[node_id[1] - '0'];
 
-	reports_session_ends(&b->turn, node_id, b->now_ms);
+	reports_session_ends(&b->turn, &b->state, node_id, b->now_ms);
 	if (*to)
 		assignments_down(&b->sessions, *to);
 	*to = NULL;
