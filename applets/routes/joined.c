@@ -186,6 +186,7 @@ static void lend_group(const struct joining *j, const char *prefix, int of_guard
 		const char *key = setting_in_group(l, prefix);
 
 		if (!key || is_guard_label(l) != of_guards ||
+		    http_list_has(SLICE("acme-dns,acme-domain"), key) || /* as "certificate" */
 		    (!is_router_text(*text) && labels_get(&j->read, l->key)))
 			continue;
 		struct slice own = find_text_setting(*text, key);

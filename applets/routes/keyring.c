@@ -1,20 +1,37 @@
 /* Implements keyring.h. */
 #include "applets/routes/keyring.h"
+#include "applets/routes/subjects.h"
 #include "codec/base64.h"
 #include "model/payload.h"
 
+/* A secret's name has no '*'. */
+static char *name_after_subject(struct arena *a, const char *prefix, const char *host)
+{
+	int room = PAYLOAD_NAME_MAX - (int)strlen(prefix);
+	char *name = (int)strlen(host) <= room ? arena_printf(a, "%s%s", prefix, host) :
+		arena_printf(a, "%s%.*s-%08x", prefix, room - (int)strlen("-12345678"), host,
+			     route_hash(slice_of(host)));
+
+	if (*host == '*')
+		name[strlen(prefix)] = '_';
+	return name;
+}
+
 char *keyring_acme_name(struct arena *a, const char *host)
 {
-	return strlen(host) + strlen("acme-") <= PAYLOAD_NAME_MAX
-		       ? arena_printf(a, "acme-%s", host)
-		       : arena_printf(a, "acme-%.50s-%08x", host, route_hash(slice_of(host)));
+	return name_after_subject(a, "acme-", host);
 }
 
 char *keyring_order_name(struct arena *a, const char *host)
 {
-	return strlen(host) + strlen("acme_order-") <= PAYLOAD_NAME_MAX
-		       ? arena_printf(a, "acme_order-%s", host)
-		       : arena_printf(a, "acme_order-%.44s-%08x", host, route_hash(slice_of(host)));
+	return name_after_subject(a, "acme_order-", host);
+}
+
+char *keyring_host_name(struct arena *a, const struct lb_route *route, const char *host)
+{
+	const char *subject = subjects_find(&route->subjects, host);
+
+	return keyring_acme_name(a, subject ? subject : route->subjects.items[0]);
 }
 
 void keyring_keeper_names(struct lb_route *route, struct buf *out)
@@ -25,9 +42,11 @@ void keyring_keeper_names(struct lb_route *route, struct buf *out)
 		return;
 	if (s->acme_eab)
 		buf_printf(out, KEYRING_KEEPER "%s\n", s->acme_eab);
-	for (uint32_t i = 0; i < s->host.count; i++)
+	if (s->acme_dns)
+		buf_printf(out, KEYRING_KEEPER "%s\n", subjects_dns_secret(s));
+	for (uint32_t i = 0; i < route->subjects.count; i++)
 		buf_printf(out, KEYRING_KEEPER "%s\n",
-			   keyring_order_name(&route->arena, s->host.items[i]));
+			   keyring_order_name(&route->arena, route->subjects.items[i]));
 }
 
 void keyring_names(struct lb_route *route, struct buf *out)
@@ -45,9 +64,9 @@ void keyring_names(struct lb_route *route, struct buf *out)
 
 		if (slice_is(rest, ROUTE_ACME)) {
 			rest = SLICE(KEYRING_ACCOUNT ":" KEYRING_THUMBPRINT);
-			for (uint32_t k = 0; k < s->host.count; k++)
-				buf_printf(out, "%s\n",
-					   keyring_acme_name(&route->arena, s->host.items[k]));
+			for (uint32_t k = 0; k < route->subjects.count; k++)
+				buf_printf(out, "%s\n", keyring_acme_name(&route->arena,
+					route->subjects.items[k]));
 		}
 		while (rest.len) {
 			buf_add_slice(out, slice_cut(&rest, ':'));
@@ -62,6 +81,9 @@ int keyring_is_used(const struct strings *routes, const char *name)
 		for (struct slice rest = slice_of(routes->items[i]); rest.len;) {
 			struct slice value = slice_cut(&rest, '\n'), key = slice_cut(&value, '=');
 
+			if (slice_is(key, "acme-dns") && slice_cut(&value, ':').len &&
+			    slice_is_nocase(value, name))
+				return 1;
 			if ((slice_is(key, "certificate") || slice_is(key, "acme-eab") ||
 			     slice_is(key, "backend-ca") || slice_is(key, "basic-auth") ||
 			     slice_is(key, "forward-auth-ca")) &&

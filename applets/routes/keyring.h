@@ -18,10 +18,13 @@ enum { KEYRING_MAX = 4 << 20, KEYRING_SECRET_MAX = 32 << 10 };	/* some 800 certi
 /* Precedes the name of a further secret that only the managers' process acme gets. */
 #define KEYRING_KEEPER "!"
 
-/* Returns the name of the secret or file with a host's automatic certificate, in a. */
+/* Returns the name of the secret or file with a subject's automatic certificate, in a. */
 char *keyring_acme_name(struct arena *a, const char *host);
-/* The same for the host's unfinished renewal (applets/lb/acme/renewal.h). */
+/* The same for the subject's unfinished renewal (applets/lb/acme/renewal.h). */
 char *keyring_order_name(struct arena *a, const char *host);
+/* Returns keyring_acme_name for the subject that covers a host, or else for the first one. The
+ * route must have subjects. */
+char *keyring_host_name(struct arena *a, const struct lb_route *route, const char *host);
 /* Appends the names of the secrets that the route needs, each with a line break. */
 void keyring_names(struct lb_route *route, struct buf *out);
 /* The same for those with KEYRING_KEEPER, which need not exist. */

@@ -290,7 +290,7 @@ static int may_guard_router(struct arena *a, const struct label *l)
 static void add_traefik_routes(struct joining *j, const struct strings *groups,
 			       const struct traefik_shared *shared)
 {
-	static const char *const keys[] = { "port", "certificate" };
+	static const char *const keys[] = { "port", "certificate", "acme-dns", "acme-domain" };
 	uint32_t own_count = j->out->texts.count;
 	struct labels defaults = { 0 };
 

@@ -3,6 +3,7 @@
 #include "applets/routes/route.h"
 #include "applets/routes/redact.h"
 #include "applets/routes/labelled.h"
+#include "applets/routes/subjects.h"
 #include "base/ascii.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
@@ -61,6 +62,10 @@ static const char *const logs[] = { "off", "common", "json", NULL };
 	ROW(2, "acme-eab", acme_eab, STRING, "file", NULL, "An external account: KEY_ID:HMAC_KEY") \
 	ROW(2, "acme-profile", acme_profile, STRING, "name", NULL, \
 	    "The kind of certificate, such as shortlived") \
+	ROW(3, "acme-dns", acme_dns, STRING, "provider:file", NULL, \
+	    "Prove names by DNS: lego's provider, and its variables") \
+	ROW(3, "acme-domain", acme_domain, LIST, "name", NULL, \
+	    "Order this name, or *.DOMAIN in place of its hosts") \
 	CHOICE(1, "balance", balance, balances, "How to choose a backend") \
 	ROW(1, "weight", weight, COUNT, NULL, "1", "Each backend's share; 0 drains it") \
 	ROW(1, "backup", backup, FLAG, NULL, NULL, "Use these backends only if the others fail") \
@@ -367,10 +372,10 @@ static const char *take_host_name(struct lb_route *r, const char **text)
 	for (char *c = lower; *c; c++)
 		*c = ascii_lower(*c);
 	*text = lower;
-	if (strncmp(lower, "*.", 2) == 0 && !strings_have(&r->set.certificate, ROUTE_ACME))
+	if (strncmp(lower, "*.", 2) == 0)
 		lower += 2;
 	return has_only_chars(slice_of(lower), ".-_", ROUTE_HOST_MAX) ? NULL :
-		"a host's name, such as example.org or (without acme) *.example.org";
+		"a host's name, such as example.org or *.example.org";
 }
 
 static int is_route_path(struct slice text, const char *punctuation)
@@ -391,6 +396,7 @@ static const char *take_route_text(struct lb_route *r, size_t offset, const char
 	case AT(zone): return route_take_network(r, text, &r->zones);
 	case AT(accept_proxy): return route_take_network(r, text, &r->accept_proxy);
 	case AT(trust): return route_take_network(r, text, &r->trust);
+	case AT(acme_domain):
 	case AT(host): return take_host_name(r, value);
 	case AT(allow): return route_take_network(r, text, &r->allow);
 	case AT(when): return rules_take(r, offset, text);
@@ -414,6 +420,7 @@ static const char *take_route_text(struct lb_route *r, size_t offset, const char
 		return has_only_chars(text, ".-_", ROUTE_HOST_MAX) ? NULL : "a host's name";
 	case AT(backend_ca):
 	case AT(certificate):
+	case AT(acme_dns):
 	case AT(acme_eab):
 		return text.len ? NULL : "a name";
 	default:
@@ -513,8 +520,6 @@ static const char *find_contradiction(const struct lb_settings *s)
 		return "mode: udp has no PROXY headers";
 	if (s->listen_tls.count && !s->certificate.count && s->passthrough <= 0)
 		return "listen-tls: needs a certificate";
-	if (strings_have(&s->certificate, ROUTE_ACME) && !s->host.count)
-		return "certificate: acme needs a host";
 	return NULL;
 }
 
@@ -563,7 +568,7 @@ static int complete_route(struct lb_route *r, struct errmsg *msg)
 	if (!s->name)
 		s->name = "default";
 	r->is_router = s->priority.given && !s->mode.given && strstr(s->name, LABELLED_TRAEFIK);
-	if (!s->listen.count && (!s->listen_tls.count || strings_have(&s->certificate, ROUTE_ACME)))
+	if (!s->listen.count && (!s->listen_tls.count || subjects_need_http(s)))
 		s->listen = strings_with(&r->arena, &s->listen, ":80");
 	if (!s->listen_tls.count && s->certificate.count)
 		s->listen_tls = strings_with(&r->arena, &s->listen_tls, ":443");
@@ -573,6 +578,8 @@ static int complete_route(struct lb_route *r, struct errmsg *msg)
 	for (const struct option *o = first; o->name && err == 0; o++)
 		if (o->kind == OPTION_STRING || o->kind == OPTION_LIST)
 			err = take_route_texts(r, o, msg);
+	if (err == 0)
+		err = subjects_complete(r, msg);
 	if (err == 0)
 		err = rules_complete(r, msg);
 	if (err == 0)

@@ -35,6 +35,8 @@ struct lb_settings {
 	const char *config, *netmap, *metrics, *acme_dir;	/* of the process, as is replace */
 	int replace;
 	const char *name, *sticky, *check, *acme_email, *acme_url, *acme_eab, *acme_profile;
+	const char *acme_dns;
+	struct strings acme_domain;
 	struct strings listen, listen_tls, backend, host, path, header, method, certificate, zone;
 	struct strings accept_proxy, trust;
 	struct option_number mode, port, weight, balance, send_proxy, access_log;
@@ -99,6 +101,7 @@ struct lb_route {
 	int is_router;		/* it comes from traefik/router.h */
 	uint32_t backend_tls;	/* hash of the settings for TLS to backends; 0: no TLS */
 	struct lb_networks zones, accept_proxy, trust, allow;
+	struct strings subjects;	/* see subjects.h */
 	struct lb_rules rules;
 	struct arena arena;
 };

@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "chain.h"
 #include "crypt/web.h"
+#include "crypt/x509.h"
 #include "der.h"
 #include "tls_private.h"
 
@@ -150,6 +151,20 @@ int site_cert_covers(const struct site_cert *cert, struct slice name)
 		covers |= slice_has_prefix(listed, "*.") &&
 			  is_same_dns_name(slice_skip(listed, 2), parent);
 	}
+	return covers;
+}
+
+int site_chain_covers(struct slice pem, struct slice name)
+{
+	struct site_cert cert = { .users = 0 };
+	struct buf der;
+	int covers;
+
+	buf_init(&der, WEB_DER_MAX);
+	if (pem_next_shown(&pem, &der) == 0)
+		cert.names = web_find_names(buf_slice(&der));
+	covers = site_cert_covers(&cert, name);
+	buf_done(&der);
 	return covers;
 }
 

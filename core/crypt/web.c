@@ -131,6 +131,8 @@ uint32_t web_trust_add(struct web_trust *t, struct slice pem)
 void web_trust_add_system(struct web_trust *t, struct slice pem)
 {
 	t->is_system = 1;
+	if (t->copy)
+		buf_printf(t->copy, "%.*s\n", SLICE_ARGS(pem));
 	add_anchors(t, pem, 1);
 }
 

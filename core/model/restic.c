@@ -92,11 +92,12 @@ static int read_restic_variable(struct arena *a, const char *line, struct labels
 	return 1;
 }
 
-static int read_credential_lines(struct arena *a, struct slice rest, struct restic_credentials *c,
-				 struct errmsg *msg)
+int restic_read_lines(struct arena *a, struct slice rest, struct restic_credentials *c,
+		      struct errmsg *msg)
 {
 	const char **block = NULL;
 
+	*c = (struct restic_credentials){ .ssh_key = "", .known_hosts = "", .authorities = "" };
 	if (slice_find(rest, '\0') < rest.len)
 		return errmsg_set(msg, ERR_INVALID,
 				  "the credentials have a NUL byte: save the file as UTF-8");
@@ -167,7 +168,7 @@ static const char *refuse_destination(const char *destination, const struct rest
 int restic_read_credentials(struct arena *a, const char *destination, const char *base64,
 			    struct restic_credentials *out, struct errmsg *msg)
 {
-	struct restic_credentials c = { .ssh_key = "", .known_hosts = "", .authorities = "" };
+	struct restic_credentials c = { 0 };
 	struct buf text;
 
 	buf_init(&text, RESTIC_CREDENTIALS_MAX);
@@ -178,7 +179,7 @@ int restic_read_credentials(struct arena *a, const char *destination, const char
 				 "the credentials must be a text of at most %d KB",
 				 RESTIC_CREDENTIALS_MAX >> 10);
 	else
-		err = read_credential_lines(a, buf_slice(&text), &c, msg);
+		err = restic_read_lines(a, buf_slice(&text), &c, msg);
 	buf_wipe(&text);
 	if (err < 0)
 		return err;

@@ -36,6 +36,8 @@ void site_cert_free(struct site_cert *cert);
 /* Returns 2 if the certificate lists the name, 1 if a wildcard covers the name, else 0. For an IP
  * address clients send no name: so the empty name gives 1 if the certificate lists an address. */
 int site_cert_covers(const struct site_cert *cert, struct slice name);
+/* The same for the first certificate in a PEM text; 0 without one. */
+int site_chain_covers(struct slice pem, struct slice name);
 /* Returns how well the certificate suits a client at that Unix time; more is better. In this order:
  * it covers the name; the client can check its key; it is valid; it lists the name itself; it is
  * ECDSA; it ends later. */

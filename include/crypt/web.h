@@ -9,6 +9,7 @@
 #define SB_CRYPT_WEB_H
 #include <stdint.h>
 #include "base/arena.h"
+#include "base/buf.h"
 #include "base/err.h"
 #include "base/slice.h"
 #include "crypt/tls.h"
@@ -22,7 +23,8 @@ enum {
 
 /* The authorities that we trust. */
 struct web_trust {
-	struct arena *arena;	/* private, as all fields */
+	struct buf *copy;	/* if set, gets the texts of web_trust_add_system */
+	struct arena *arena;	/* private, as all further fields */
 	void *anchors;
 	uint32_t count, capacity;
 	struct slice *servers;	/* certificates that are trusted by themselves, in DER */

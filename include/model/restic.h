@@ -77,6 +77,9 @@ struct restic_credentials {
 	const char *ssh_key, *known_hosts, *authorities; /* PEM; ssh-keyscan's lines; PEM; or "" */
 };
 
+/* Reads such a text for another program. 0, or ERR_INVALID with msg, which quotes no secret. */
+int restic_read_lines(struct arena *a, struct slice rest, struct restic_credentials *c,
+		      struct errmsg *msg);
 /* Checks a destination, and reads its secret, which has these four in any order. base64
  * may be NULL. 0, or ERR_INVALID with msg, which quotes no secret. */
 int restic_read_credentials(struct arena *a, const char *destination, const char *base64,

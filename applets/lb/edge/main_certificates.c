@@ -154,10 +154,10 @@ static int load_route_certificates(struct lb_app *app, struct map *old,
 			failed |= load_certificate(app, old, route, name, 0, msg) < 0;
 			continue;
 		}
-		for (uint32_t k = 0; k < s->host.count; k++)
+		for (uint32_t k = 0; k < route->subjects.count; k++)
 			failed |= load_certificate(app, old, route,
-						   keyring_acme_name(a, s->host.items[k]), 1,
-						   msg) < 0;
+						   keyring_acme_name(a, route->subjects.items[k]),
+						   1, msg) < 0;
 	}
 	return failed;
 }

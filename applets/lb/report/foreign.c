@@ -22,7 +22,7 @@ static void name_rule_files(struct foreign_rule *rule, struct arena *a)
 	struct slice chain = slice_cut(&key, ':');
 
 	if (slice_is(chain, ROUTE_ACME))
-		chain = slice_of(keyring_acme_name(a, rule->host));
+		chain = slice_of(keyring_host_name(a, rule->pool->route, rule->host));
 	rule->key = rule->chain = arena_printf(a, "%s%.*s", folder, SLICE_ARGS(chain));
 	if (key.len)
 		rule->key = arena_printf(a, "%s%s", folder, key.data);

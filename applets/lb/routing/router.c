@@ -1,6 +1,7 @@
 /* Implements router.h. A change of tasks touches only their pool; a change of settings rebuilds the
  * index of hosts. */
 #include "applets/lb/routing/router.h"
+#include "applets/routes/subjects.h"
 #include <stdio.h>
 #include <stdlib.h>
 #include "applets/lb/routing/normal_path.h"
@@ -765,7 +766,7 @@ struct lb_pool *router_find_passthrough(const struct lb_router *r, struct slice 
 int router_has_acme(const struct lb_router *r, struct slice host)
 {
 	for (const struct host_entry *e = map_get(&r->hosts, host); e; e = e->next)
-		if (strings_have(&e->pool->route->set.certificate, ROUTE_ACME))
+		if (subjects_need_http(&e->pool->route->set))
 			return 1;
 	return 0;
 }

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "applets/manager/api/deployed.h"
+#include "applets/manager/api/level_rise.h"
 #include "applets/manager/api/unapplied.h"
 #include "applets/manager/api/warnings.h"
 #include "applets/manager/authority/authority.h"
@@ -473,9 +474,15 @@ static int check_spec(struct call *c, struct cluster_spec *spec, const struct la
 		fail(c, 400, INVALID_ARGUMENT "maximum certificate expiry time is: 175200h0m0s");
 		return -1;
 	}
-	if (settings_check(&spec->labels, SETTING_OF_SWARM, stored, &msg) < 0 ||
-	    traefik_acme_check(settings_of_swarm(spec).traefik_acme, &msg) < 0) {
+	const int level = traefik_acme_check(settings_of_swarm(spec).traefik_acme, &msg);
+
+	if (settings_check(&spec->labels, SETTING_OF_SWARM, stored, &msg) < 0 || level < 0) {
 		fail_text(c, 400, "", &msg);
+		return -1;
+	}
+	if (stored && (uint32_t)level > state_level(c->turn->state)) {
+		fail(c, 400, "%s", level_rise_refusal(c->turn, &(struct level_need){
+			(uint32_t)level, "this value of " TRAEFIK_ACME_LABEL }));
 		return -1;
 	}
 	return 0;

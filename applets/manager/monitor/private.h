@@ -57,7 +57,9 @@ struct payload;
  * "routes": [{"service", "route", "host", "certificates": [{"secret", "expires"}]}]. */
 void routes_write(struct call *c, struct json_writer *w);
 /* Returns the names of the secrets with the route's chains for a host, in the route's arena. */
-struct strings routes_chains(struct lb_route *route, const char *host);
+struct strings routes_chains(const struct state *state, struct lb_route *route, const char *host);
+/* Returns those of keyring_names without which all of the route's hosts work, likewise. */
+struct strings routes_spare_secrets(const struct state *state, struct lb_route *route);
 /* Returns when a secret's first certificate expires, in Unix milliseconds. 0: it lacks one, or is
  * NULL. */
 int64_t routes_expiry_ms(const struct payload *secret);

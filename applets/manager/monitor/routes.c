@@ -3,7 +3,9 @@
 #include "applets/manager/api/deployed.h"
 #include "applets/routes/keyring.h"
 #include "applets/routes/labelled.h"
+#include "applets/routes/subjects.h"
 #include "codec/base64.h"
+#include "crypt/site.h"
 #include "crypt/web.h"
 #include "model/payload.h"
 
@@ -20,26 +22,65 @@ int64_t routes_expiry_ms(const struct payload *secret)
 	return end_s * 1000;
 }
 
-struct strings routes_chains(struct lb_route *route, const char *host)
+static int is_host_in_secret(const struct payload *secret, const char *host)
 {
+	struct buf pem;
+
+	buf_init(&pem, KEYRING_SECRET_MAX);
+	const int covers = secret && base64_decode(slice_of(secret->spec.data), &pem) == 0 &&
+			   site_chain_covers(buf_slice(&pem), slice_of(host));
+
+	buf_wipe(&pem);
+	return covers;
+}
+
+struct strings routes_chains(const struct state *state, struct lb_route *route, const char *host)
+{
+	struct arena *a = &route->arena;
 	const struct strings *named = &route->set.certificate;
+	const char *stand_in = subjects_stand_in(a, route);
 	struct strings chains = { 0 };
 
-	for (uint32_t i = 0; i < named->count; i++) {
+	for (uint32_t i = 0; i < (stand_in ? 1 : named->count); i++) {
 		struct slice rest = slice_of(named->items[i]);
-		const char *name = slice_is(rest, ROUTE_ACME) ?
-					   keyring_acme_name(&route->arena, host) :
-					   arena_str(&route->arena, slice_cut(&rest, ':'));
+		const char *name = slice_is(rest, ROUTE_ACME) ? keyring_host_name(a, route, host) :
+								arena_str(a, slice_cut(&rest, ':'));
 
-		chains = strings_with(&route->arena, &chains, name);
+		if (stand_in && !state_find_name(state, OBJECT_SECRET, name) &&
+		    is_host_in_secret(state_find_name(state, OBJECT_SECRET, stand_in), host))
+			name = stand_in;
+		chains = strings_with(a, &chains, name);
 	}
 	return chains;
+}
+
+struct strings routes_spare_secrets(const struct state *state, struct lb_route *route)
+{
+	struct arena *a = &route->arena;
+	struct strings spare = { 0 }, shown = { 0 };
+
+	if (!route->subjects.count || (!route->set.acme_dns && !subjects_stand_in(a, route)))
+		return spare;
+	for (uint32_t i = 0; i < route->set.host.count; i++) {
+		const struct strings chains = routes_chains(state, route, route->set.host.items[i]);
+
+		for (uint32_t k = 0; k < chains.count; k++)
+			shown = strings_with(a, &shown, chains.items[k]);
+	}
+	for (uint32_t i = 0; shown.count && i < route->subjects.count; i++) {
+		const char *name = keyring_acme_name(a, route->subjects.items[i]);
+
+		if (!strings_have(&shown, name))
+			spare = strings_with(a, &spare, name);
+	}
+	spare = strings_with(a, &spare, KEYRING_ACCOUNT);
+	return strings_with(a, &spare, KEYRING_THUMBPRINT);
 }
 
 static void put_route_host(struct call *c, struct json_writer *w, struct lb_route *route,
 			   const char *host)
 {
-	struct strings chains = routes_chains(route, host);
+	struct strings chains = routes_chains(c->turn->state, route, host);
 
 	json_printf(w, "'route':%s,'host':%s", route->set.name, host);
 	json_write_key(w, "certificates");

@@ -93,7 +93,7 @@ static void put_words(struct json_writer *w, const char *key, const struct strin
 	json_write_strings(w, words->items, words->count);
 }
 
-static void put_route_row(struct json_writer *w, struct lb_route *route)
+static void put_route_row(const struct state *state, struct json_writer *w, struct lb_route *route)
 {
 	static const char *const schemes[] = { [LB_HTTP] = "http", [LB_TCP] = "tcp",
 					       [LB_UDP] = "udp", [LB_HTTPS] = "https" };
@@ -104,7 +104,7 @@ static void put_route_row(struct json_writer *w, struct lb_route *route)
 	json_write_key(w, "chains");	/* for each host, or for all if it names none */
 	json_open_array(w);
 	for (uint32_t i = 0; i < route->set.host.count || i == 0; i++) {
-		struct strings chains = routes_chains(route, route->set.host.count ?
+		struct strings chains = routes_chains(state, route, route->set.host.count ?
 						      route->set.host.items[i] : "*");
 
 		json_write_strings(w, chains.items, chains.count);
@@ -134,7 +134,7 @@ static void put_routes(struct call *c, struct json_writer *w, const struct servi
 	for (uint32_t i = 0; i < routes.texts.count; i++) {
 		if (route_parse(routes.texts.items[i], &route, NULL) < 0)
 			continue;
-		put_route_row(w, route);
+		put_route_row(c->turn->state, w, route);
 		route_free(route);
 	}
 	json_close_array(w);

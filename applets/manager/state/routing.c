@@ -130,6 +130,7 @@ int routing_is_same(const struct traefik_shared *a, const struct traefik_shared 
 {
 	if (a->count != b->count || strcmp(a->certificate, b->certificate) != 0 ||
 	    strcmp(a->acme, b->acme) != 0 || strcmp(a->fault.text, b->fault.text) != 0 ||
+	    !strings_equal(&a->domains, &b->domains) ||
 	    !traefik_labels_equal(&a->servers, &b->servers))
 		return 0;
 	for (uint32_t i = 0; i < a->count; i++)

@@ -8,10 +8,17 @@
 #define SB_APPLETS_ROUTES_TRAEFIK_ACME_H
 #include "base/buf.h"
 #include "base/err.h"
+#include "model/table.h"
+
+enum { TRAEFIK_DOMAINS_MAX = 256 }; /* in a swarm; other routers do not share further ones */
 
 /* Appends the list to a route's text. list: may be NULL. ERR_INVALID with msg: an unknown key, or
  * a control character. */
 int traefik_acme_add(const char *list, struct buf *text, struct errmsg *msg);
-/* Checks the keys and their values. 0, or ERR_INVALID with msg. */
+/* Checks the keys and their values. Returns the level that they need, or ERR_INVALID with msg. */
 int traefik_acme_check(const char *list, struct errmsg *msg);
+/* Returns 1 if the list, which may be NULL, has the key. */
+int traefik_acme_has(const char *list, const char *key);
+/* Adds the names in a router's options tls.domains to *names, in a. */
+void traefik_acme_domains(struct arena *a, const struct labels *options, struct strings *names);
 #endif

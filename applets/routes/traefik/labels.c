@@ -1,5 +1,6 @@
 /* Implements labels.h. */
 #include "applets/routes/traefik/labels.h"
+#include "applets/routes/traefik/acme.h"
 #include <stdlib.h>
 #include "applets/routes/labelled.h"
 #include "base/ascii.h"
@@ -228,9 +229,11 @@ void traefik_labels_define(struct arena *a, const struct labels *all, const char
 			struct slice name;
 			struct labels options = take_named_labels(&rest, &name);
 
-			if (kind == TRAEFIK_FOREIGN_ROUTER)
+			if (kind == TRAEFIK_FOREIGN_ROUTER) {
+				traefik_acme_domains(a, &options, &shared->domains);
 				add_middleware_names(a, traefik_labels_get(&options, "middlewares"),
 						     &shared->used);
+			}
 			if (kind == TRAEFIK_FOREIGN_ROUTER &&
 			    !is_foreign_router(&scratch, all, &options, is_file))
 				continue;

@@ -2,7 +2,7 @@
  * redirect to it. Where that matters, this file assumes the configuration that protects more. */
 #include "applets/routes/traefik/router.h"
 #include "applets/routes/route.h"
-#include "applets/routes/traefik/acme.h"
+#include "applets/routes/traefik/certificate.h"
 #include "applets/routes/traefik/chain.h"
 #include "applets/routes/traefik/rule.h"
 #include "http/parse.h"
@@ -453,41 +453,29 @@ static void adapt_to_tls_router(struct router *router, const struct router *secu
 
 /* ---- routes ---- */
 
-/* Returns the value of the setting "certificate", or NULL. */
-static const char *choose_router_certificate(struct router_reader *r, const struct router *router,
-					     const struct strings *hosts)
-{
-	const char *usual = r->shared->certificate ? r->shared->certificate : "";
-	const char *secret = *usual && strcmp(usual, ROUTE_ACME) != 0 ? usual : NULL;
-	struct labels tls = traefik_labels_under(r->arena, &router->options, "tls");
-	int has_names = hosts->count > 0, wants_wildcard = 0;
-
-	for (uint32_t i = 0; i < hosts->count; i++)
-		has_names &= *hosts->items[i] != '*';
-	for (uint32_t i = 0; i < tls.count; i++)
-		wants_wildcard |= strstr(tls.items[i].value, "*.") != NULL;
-	if (router->rank == RANK_PLAIN)
-		return NULL;
-	if (find_own_default(r, router, "certificate"))
-		return find_own_default(r, router, "certificate");
-	if (secret && (!router->has_resolver || wants_wildcard || !has_names))
-		return secret;
-	return has_names && (router->has_resolver || *usual) ? ROUTE_ACME : NULL;
-}
-
 static int write_route_tls(struct router_reader *r, const struct router *router,
 			   const struct strings *hosts, struct buf *text)
 {
-	const char *certificate = choose_router_certificate(r, router, hosts);
 	const char *remedy = hosts->count && *hosts->items[0] != '*' ?
 				     "run " SET_DEFAULT "acme', or name a secret there" :
 				     "ACME needs a host's name, so run " SET_DEFAULT "SECRET'";
+	struct traefik_certificate c = {
+		.shared = r->shared,
+		.options = &router->options,
+		.hosts = hosts,
+		.has_resolver = router->has_resolver,
+		.own = find_own_default(r, router, "certificate"),
+		.own_dns = find_own_default(r, router, "acme-dns"),
+		.own_domain = find_own_default(r, router, "acme-domain"),
+	};
+	const int written = router->rank == RANK_PLAIN ?
+				    0 :
+				    traefik_certificate_write(r->arena, &c, text, &r->why);
 
-	if (certificate && strcmp(certificate, ROUTE_ACME) == 0 &&
-	    traefik_acme_add(r->shared->acme, text, &r->why) < 0)
-		return ERR_INVALID;
-	if (certificate)
-		return route_add(text, SLICE("certificate"), slice_of(certificate), &r->why);
+	if (c.note)
+		note_router(r, router, c.note);
+	if (written)
+		return written < 0 ? written : 0;
 	if (router->needs_tls)
 		return errmsg_set(&r->why, ERR_NOT_FOUND, "needs TLS, and has no certificate: %s",
 				  remedy);

@@ -177,8 +177,9 @@ TEST(a_wrong_authority_for_traefik_routes_is_refused)
 		CHECK_INT(traefik_acme_check(wrong[i], &msg), ERR_INVALID);
 		CHECK(slice_has_prefix(slice_of(msg.text), "--traefik-acme: "));
 	}
-	CHECK_INT(traefik_acme_check(NULL, &msg), 0);
-	CHECK_INT(traefik_acme_check("email=a@b,", &msg), 0);
+	CHECK_INT(traefik_acme_check(NULL, &msg), 1);
+	CHECK_INT(traefik_acme_check("email=a@b,", &msg), 1);
+	CHECK_INT(traefik_acme_check("dns=acme-dns:a,domain=*.a", &msg), 3);
 }
 
 TEST(a_batch_warns_of_traefik_routes_after_its_last_part)

@@ -1,0 +1,21 @@
+/* subjects.h - the names for which a route orders automatic certificates. Pure.
+ *
+ * Each subject gets a certificate of its own. The subjects are the names of acme-domain, and the
+ * hosts that these do not cover.
+ */
+#ifndef SB_APPLETS_ROUTES_SUBJECTS_H
+#define SB_APPLETS_ROUTES_SUBJECTS_H
+#include "applets/routes/route.h"
+
+/* For route.c: sets r->subjects. ERR_INVALID: msg begins with the wrong setting's name. */
+int subjects_complete(struct lb_route *r, struct errmsg *msg);
+/* Returns the name or wildcard in the list whose certificate is valid for the host, or NULL. */
+const char *subjects_find(const struct strings *names, const char *host);
+/* Returns 1 if an authority must reach the route at port 80. */
+int subjects_need_http(const struct lb_settings *s);
+/* Returns the secret or file that acme-dns names, or NULL. */
+const char *subjects_dns_secret(const struct lb_settings *s);
+/* Returns the secret with the default chain of a Traefik router that has subjects, in a; or NULL.
+ * As in Traefik, a host that this chain covers needs no first order. */
+const char *subjects_stand_in(struct arena *a, const struct lb_route *r);
+#endif

@@ -1,0 +1,22 @@
+/* certificate.h - chooses the certificates of a router's route. Pure.
+ *
+ * As in Traefik, the names in one router's tls.domains also serve the hosts of other routers.
+ */
+#ifndef SB_APPLETS_ROUTES_TRAEFIK_CERTIFICATE_H
+#define SB_APPLETS_ROUTES_TRAEFIK_CERTIFICATE_H
+#include "applets/routes/traefik/labels.h"
+
+struct traefik_certificate {
+	const struct traefik_shared *shared;
+	const struct labels *options; /* of the router */
+	const struct strings *hosts;
+	int has_resolver;
+	const char *own, *own_dns, *own_domain; /* swarmbox's labels for the router, or NULL */
+	const char *note; /* out: a warning for the deploy, or NULL */
+};
+
+/* Appends the settings to the route's text. Returns 1, 0 if the route gets no certificate, or an
+ * error of route_add. */
+int traefik_certificate_write(struct arena *a, struct traefik_certificate *c, struct buf *text,
+			      struct errmsg *msg);
+#endif
