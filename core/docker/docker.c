@@ -232,6 +232,15 @@ int docker_info_parse(struct arena *a, struct slice body, const char *hostname,
 	return 0;
 }
 
+int docker_has_security_option(const struct json *info, const char *option)
+{
+	const struct json *e = json_first(json_get(info, "SecurityOptions"));
+
+	while (e && !slice_is(json_string(e), option))
+		e = json_next(e);
+	return e != NULL;
+}
+
 /* A filter for the node's label would omit all networks: their events have no labels. */
 struct docker_request docker_events_request(struct arena *a, int64_t since_s)
 {

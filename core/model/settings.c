@@ -178,6 +178,10 @@ const struct setting settings_table[] = {
 	{ SETTING(LEVEL_HOLD_LABEL, SWARM, 1, BOOL, holds_level),
 	  .refusal = LEVEL_HOLD_LABEL ": must be true or false",
 	  .help = "Keeps the swarm's level, so that managers can return to their old version" },
+	{ SETTING(LIMIT_LOGS_LABEL, SWARM, 3, BOOL, limits_logs),
+	  .refusal = LIMIT_LOGS_LABEL ": must be true or false",
+	  .help = "A new task keeps 30 MB of its log, unless its service or engine sets a limit; "
+		  "'init' sets it" },
 	{ SETTING(NOTIFY_LABEL, SWARM, 1, URL, notify_url),
 	  .refusal = "--notify: must begin with https:// or http://",
 	  .help = "The web hook for alerts" },

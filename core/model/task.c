@@ -92,6 +92,15 @@ const struct table volume_copy_table = {
 	"VolumeCopy", sizeof(struct volume_copy), TABLE_NO_EXTRA, copy_fields,
 };
 
+static const struct field failures_fields[] = {
+	ROW(node_failures, node_id, "NodeID", FIELD_STRING, SINCE(3)),
+	ROW(node_failures, count, "Count", FIELD_U64, SINCE(3)),
+	{ 0 },
+};
+static const struct table failures_table = {
+	"NodeFailures", sizeof(struct node_failures), TABLE_NO_EXTRA, failures_fields,
+};
+
 static const struct field task_fields[] = {
 	ROW_TABLE(task, meta, NULL, FIELD_FLAT, 0, &meta_table),
 	ROW(task, labels, "Labels", FIELD_LABELS, 0),
@@ -125,6 +134,8 @@ static const struct field task_fields[] = {
 	ROW_TABLE(task, group_volumes, "PodVolumes", FIELD_LIST, SINCE(2) | FIELD_INTERNAL,
 		  &mount_table),
 	ROW_TABLE(task, wish, "SwarmboxWish", FIELD_POINTER, SINCE(3), &wish_table),
+	ROW_TABLE(task, failures, "Failures", FIELD_LIST, SINCE(3) | FIELD_INTERNAL,
+		  &failures_table),
 	ROW(task, is_lost, "Lost", FIELD_BOOL, SINCE(3) | FIELD_INTERNAL),
 	ROW(task, may_restart_alone, "RestartsAlone", FIELD_BOOL, SINCE(3) | FIELD_INTERNAL),
 	ROW(task, is_held, "Held", FIELD_BOOL, SINCE(3) | FIELD_INTERNAL),

@@ -81,6 +81,9 @@ struct docker_request docker_info_request(struct arena *a);
 int docker_info_parse(struct arena *a, struct slice body, const char *hostname,
 		      struct node_description *out, struct errmsg *msg);
 
+/* Returns 1 if /info, which may be NULL, has that security option, such as "name=rootless". */
+int docker_has_security_option(const struct json *info, const char *option);
+
 /* Requests the stream of events of all containers, networks, volumes and images, from since_s
  * (Unix seconds) on. */
 struct docker_request docker_events_request(struct arena *a, int64_t since_s);

@@ -64,6 +64,7 @@ struct node_description {
 	uint64_t transfer_port;	/* internal: its cluster port; 0: its version has no transfers */
 	uint64_t level;		/* of its binary, see node_level */
 	int is_stopped;		/* the daemon was stopped; the containers and networks go on */
+	int has_unfit_disk;	/* it is full, or takes no writes: new tasks avoid the node */
 	int is_on_trial;	/* that binary may still be replaced by the previous one */
 	int has_openssl;	/* that binary is the build with OpenSSL; 0.3 does not say */
 	uint64_t installed_level;	/* of the installed binary, if lower; else 0 */

@@ -285,6 +285,7 @@ struct session_node {
 	int wants_holdings;		/* the swarm stores volumes */
 	int wants_options;		/* and the digests of their options */
 	int lends_images;		/* the leader gives transfers a lent_key */
+	int limits_logs;		/* see LIMIT_LOGS_LABEL */
 	int prunes_images;		/* see PRUNE_IMAGES_LABEL */
 	int renew;			/* renew the certificate: its issuer is being replaced */
 };

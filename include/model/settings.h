@@ -57,6 +57,7 @@
 #define EXCLUSIVE_HOSTS_LABEL  "swarmbox.exclusive-hosts"
 #define IPV6_LABEL	       "swarmbox.ipv6"
 #define LEVEL_HOLD_LABEL       "swarmbox.level.hold"
+#define LIMIT_LOGS_LABEL       "swarmbox.limit-logs"
 #define NOTIFY_LABEL	       "swarmbox.notify"
 #define OPEN_INGRESS_LABEL     "swarmbox.open-ingress"
 #define PRUNE_IMAGES_LABEL     "swarmbox.prune-images"
@@ -152,6 +153,7 @@ struct settings {
 	/* of the swarm */
 	int is_ipv6_open;
 	int holds_level;
+	int limits_logs;
 	const char *notify_url;
 	int is_ingress_open, is_routable;
 	int prunes_images;

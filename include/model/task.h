@@ -83,6 +83,12 @@ struct volume_copy {
 	const char *obstacle;	/* why the peer could not unpack its copy, or NULL */
 };
 
+/* How many of a slot's last tasks have failed on a node, each soon after its creation. */
+struct node_failures {
+	const char *node_id;
+	uint64_t count;
+};
+
 struct task {
 	struct meta meta;
 	struct labels labels;
@@ -105,6 +111,7 @@ struct task {
 	struct list generic_resources;	/* struct generic_resource: its share of its node's */
 	const char *home;	/* internal: id of the node that has its slot's data, or NULL */
 	const char *move_to;	/* internal: id of the node that rebalancing chose, or NULL */
+	struct list failures;	/* internal: struct node_failures, of its predecessors */
 	struct volume_copy *copy;	/* NULL: its volumes are not copied */
 	uint64_t level;		/* internal: what its node must have (model/level.h); 0: any */
 	/* internal: the swarm's default when the task was created, if its spec has no driver */

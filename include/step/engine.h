@@ -74,6 +74,7 @@ struct effect_task_files {
 	struct slice service_id;
 	const struct sent_entry *sent;	/* model/sent.h: where some of the files belong */
 	uint32_t sent_count;
+	int has_host_users;	/* the container is outside the engine's user namespace */
 };
 
 /* Overwrite a container's resolv.conf in the engine's folder. The file must stay the same one,

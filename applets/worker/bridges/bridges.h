@@ -29,6 +29,7 @@ struct task_bridge {
 	int wanted; /* a task waits for it */
 	int removed;
 	int has_interface; /* on Podman: its bridge exists */
+	int is_unrestored; /* the engine lists it, but has started without its bridge */
 	int checking; /* a network of that name exists: check whether it is ours */
 	int is_early; /* the engine's network must be replaced (legacy.c) */
 	enum net_call early_step; /* the next call for that, */

@@ -69,6 +69,8 @@ struct worker_engine {
 	unsigned tries;
 	struct docker_versions versions;
 	char dir[256];
+	char log_driver[32]; /* its default; "": it does not say */
+	int remaps_users; /* userns-remap */
 	int lacks_memory_limits; /* the engine accepts and discards them */
 	int keeps_containers; /* they outlive its process: live-restore, or Podman */
 	int has_left; /* it has closed its connections, and is not back yet */

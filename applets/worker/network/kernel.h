@@ -34,6 +34,7 @@ struct worker_kernel {
 	int firewall_again; /* the firewall has changed since the request */
 	uint64_t firewall_retry_ms; /* when to repeat a failed request; 0: not needed */
 	unsigned firewall_tries;
+	int engine_needs_forwarding; /* of IPv6, before it creates such a network */
 	struct buf firewall_rules; /* of the last answer */
 	enum tunnel_state { TUNNEL_UNKNOWN, TUNNEL_STOPPED, TUNNEL_RUNS } tunnel;
 	int tunnel_rules_due; /* another program has removed them */

@@ -20,7 +20,7 @@ struct worker_session {
 	int settled; /* the complete first assignment has arrived */
 	int netmap_settled; /* the complete first netmap of the session has arrived */
 	int has_early_leader; /* its assignments are refused */
-	int lends_images, prunes_images; /* as in the last struct session_node */
+	int lends_images, prunes_images, limits_logs; /* as in the last struct session_node */
 	uint32_t heartbeat_ms; /* likewise; 0: none has come */
 	int stores_volumes; /* the last leader had wants_holdings */
 	int leaving; /* the node leaves the swarm */
