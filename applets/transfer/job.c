@@ -284,7 +284,8 @@ void job_fail(int err, const char *format, ...)
 	va_start(args, format);
 	vsnprintf(text, sizeof(text), format, args);
 	va_end(args);
-	freezer_thaw(job_state.frozen_link);
+	if (job_state.frozen_link)
+		freezer_thaw(job_state.frozen_link);
 	if (job_state.unfinished)
 		job_remove_tree(job_state.unfinished);
 	blocks_abandon(err);

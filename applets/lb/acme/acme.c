@@ -230,7 +230,8 @@ static void prove_host(struct acme *a, const char *order, struct acme_progress *
 
 static void read_directory(struct acme *a)
 {
-	ask_authority(a, a->url ? a->url : "https://acme-v02.api.letsencrypt.org/directory", NULL);
+	a->url = a->url ? a->url : "https://acme-v02.api.letsencrypt.org/directory";
+	ask_authority(a, a->url, NULL);
 	a->directory = a->json;
 }
 
@@ -369,6 +370,13 @@ static void finalize_acme_order(struct acme *a, const char *host, struct acme_pr
 	ask_authority(a, answer_member(a, "finalize"), arena_printf(a->arena, "{\"csr\":\"%s\"}",
 		encode_for_jws(a, request.data, request.len)));
 	buf_done(&request);
+}
+
+int acme_register(struct acme *a, struct errmsg *msg)
+{
+	read_directory(a);
+	find_acme_account(a);
+	return a->why.text[0] ? errmsg_set(msg, ERR_UNAVAILABLE, "%s", a->why.text) : 0;
 }
 
 int acme_order(struct acme *a, const char *host, struct acme_progress *progress, struct buf *pem,

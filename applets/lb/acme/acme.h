@@ -48,7 +48,8 @@ struct acme {
 	void (*save)(void *context);
 	void *context;
 	uint32_t told_s;		/* read: the Retry-After of the last answer, or 0 */
-	const char *account, *nonce;	/* private, as are the following; zero at first */
+	const char *account;		/* read: its address; NULL at first */
+	const char *nonce;		/* private, as are the following; zero at first */
 	const struct json *directory;
 	struct remote_answer answer;
 	const struct json *json;
@@ -59,6 +60,9 @@ struct acme {
 void acme_new_key(const struct acme *a, uint8_t key[X509_KEY_LEN]);
 /* Returns the thumbprint of the account's key (RFC 7638), in the arena. */
 const char *acme_thumbprint(struct acme *a);
+/* Finds or creates the account for another client, and sets a->url and a->account. ERR_UNAVAILABLE
+ * with msg. */
+int acme_register(struct acme *a, struct errmsg *msg);
 /*
  * Orders a certificate for a host that route.h has checked, or continues the order in *progress.
  * Appends the chain and a new key in PEM; wipe them after use. ERR_UNAVAILABLE: msg has the

@@ -1,16 +1,20 @@
 /*
  * The process that gets and renews automatic certificates. lb does not do that, because it waits
  * for its answers and uses the swarm's API, and lb may do neither. It runs on every manager, but
- * only the leader's process orders.
+ * only the leader's process orders. An order by DNS takes minutes: so lego runs beside this
+ * process, for one name at a time, as a domain and its wildcard share their record.
  */
 #include <poll.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <unistd.h>
 #include "applets/cli/cli.h"
 #include "applets/cli/helper_options.h"
 #include "applets/lb/acme/renewal.h"
 #include "applets/routes/keyring.h"
 #include "applets/lb/edge/main.h"
+#include "applets/lb/edge/main_lego.h"
+#include "applets/routes/subjects.h"
 #include "base/mem.h"
 #include "base/timefmt.h"
 #include "codec/base64.h"
@@ -40,6 +44,8 @@ struct keeper {
 	struct map hosts;	/* name -> struct kept_host */
 	int leads;		/* in this round: 1, 0, or -1 before the question */
 	int64_t silent_s;	/* ask for no window until then: the authority did not answer */
+	struct lego_job lego;
+	struct kept_host *ordered;	/* by that job, or NULL */
 	struct errmsg why;
 };
 
@@ -47,6 +53,7 @@ struct kept_host {
 	struct keeper *keeper;
 	const char *name;		/* for one round */
 	const struct lb_settings *set;	/* NULL: no route has the host in this round */
+	int is_wanted;			/* no other certificate stands in for its first one */
 	struct site_cert *cert;		/* or NULL */
 	uint8_t hash[SHA256_LEN];	/* of the certificate's text */
 	struct acme_window window;
@@ -181,7 +188,7 @@ static void remove_stored_renewal(struct kept_host *h)
 }
 
 /* Takes a stored renewal that is further than ours. Ours begins again if a person has removed its
- * record, or changed the settings. */
+ * record, or changed the settings or the DNS provider's secret. */
 static void load_renewal(struct kept_host *h)
 {
 	const struct lb_settings *s = h->set;
@@ -194,6 +201,11 @@ static void load_renewal(struct kept_host *h)
 	int err;
 
 	buf_init(&text, KEYRING_SECRET_MAX);
+	if (s->acme_dns) {
+		(void)read_keeper_secret(k, subjects_dns_secret(s), 0, &text);	/* or empty */
+		settings ^= route_hash(slice_of(s->acme_dns)) + route_hash(buf_slice(&text));
+		buf_wipe(&text);
+	}
 	err = read_keeper_secret(k, keyring_order_name(&k->arena, h->name), 1, &text);
 	if (h->renewal.settings != settings || (err == ERR_NOT_FOUND && h->has_record))
 		h->renewal = (struct renewal){ .settings = settings };
@@ -217,6 +229,41 @@ static struct acme prepare_acme(struct kept_host *h)
 		.context = h };
 }
 
+/* Returns ERR_MORE if the job runs. */
+static int order_by_lego(struct kept_host *h, struct acme *a)
+{
+	struct lego_order order = { .name = h->name, .dns = h->set->acme_dns };
+	struct keeper *k = h->keeper;
+	struct buf secret;
+	int err;
+
+	buf_init(&secret, KEYRING_SECRET_MAX);
+	err = read_keeper_secret(k, subjects_dns_secret(h->set), 0, &secret);
+	order.secret = buf_slice(&secret);
+	if (err < 0 && k->cli)
+		errmsg_set(&k->why, err, "that secret does not exist, or has more than 24 KiB");
+	if (err == 0)
+		err = acme_register(a, &k->why);
+	if (err == 0)
+		err = lb_start_lego(&k->lego, a, order,
+				    k->cli ? k->cli->host : getenv("DOCKER_HOST"), &k->why);
+	buf_wipe(&secret);
+	if (err < 0)
+		return ERR_UNAVAILABLE;
+	k->ordered = h;
+	store_renewal(h);
+	log_printf(LOG_INFO, "acme: lego orders a certificate for %s", h->name);
+	return ERR_MORE;
+}
+
+static void end_lego_order(struct kept_host *h)
+{
+	if (h->keeper->ordered != h)
+		return;
+	lb_stop_lego(&h->keeper->lego);
+	h->keeper->ordered = NULL;
+}
+
 static int get_certificate(struct kept_host *h, struct acme *a, struct buf *pem,
 			   struct buf *binding)
 {
@@ -227,29 +274,28 @@ static int get_certificate(struct kept_host *h, struct acme *a, struct buf *pem,
 	if (eab && read_keeper_secret(k, eab, 0, binding) < 0)
 		log_printf(LOG_WARNING, "acme: acme-eab: cannot read %s", eab);
 	a->binding = buf_slice(binding);
-	if (open_acme_account(k, a, pem) < 0 ||
-	    acme_order(a, h->name, &h->renewal.progress, pem, &k->why) < 0)
+	if (open_acme_account(k, a, pem) < 0)
 		return ERR_UNAVAILABLE;
-	return store_for_lb(k, keyring_acme_name(&k->arena, h->name), buf_slice(pem));
+	return h->set->acme_dns ? order_by_lego(h, a) :
+		acme_order(a, h->name, &h->renewal.progress, pem, &k->why);
 }
 
-/* A success counts as an attempt, too, until the new certificate is seen not to be due: a wrong
- * clock must not use up the name's certificates. */
-static void order_for_host(struct kept_host *h)
+/* Stores the certificate of the attempt that has been counted, or its failure. */
+static void conclude_order(struct kept_host *h, int err, struct slice pem, uint32_t told_s)
 {
-	int64_t end_s = h->cert ? site_cert_age_s(h->cert, 100) : 0;
+	struct keeper *k = h->keeper;
 	struct renewal *r = &h->renewal;
-	uint32_t attempts = r->attempts;
-	struct acme a = prepare_acme(h);
-	struct buf pem, binding;
 
-	buf_init(&pem, KEYRING_SECRET_MAX);
-	buf_init(&binding, KEYRING_SECRET_MAX);
-	renewal_count(r, a.now_s, 0, end_s);	/* for a successor, if this process ends now */
-	if (get_certificate(h, &a, &pem, &binding) < 0) {
-		r->why = h->keeper->why;
-		r->attempts = attempts;
-		renewal_count(r, keeper_now_s(), a.told_s, end_s);
+	end_lego_order(h);
+	if (err < 0 && h->set->acme_dns)
+		errmsg_prefix(&k->why, err, "acme-dns %s", h->set->acme_dns);
+	if (err == 0)
+		err = store_for_lb(k, keyring_acme_name(&k->arena, h->name), pem);
+	r->attempts--;
+	renewal_count(r, keeper_now_s(), err < 0 ? told_s : 0,
+		      h->cert ? site_cert_age_s(h->cert, 100) : 0);
+	if (err < 0) {
+		r->why = k->why;
 		store_renewal(h);
 		log_printf(LOG_ERROR,
 			   "acme: no certificate for %s, trying again later: %s (in %jd s)",
@@ -259,7 +305,29 @@ static void order_for_host(struct kept_host *h)
 		r->why.text[0] = '\0';
 		log_printf(LOG_INFO, "acme: new certificate for %s", h->name);
 	}
-	h->keeper->leads = -1;
+	k->leads = -1;
+}
+
+/* Begins an order, or looks at lego's. A success counts as an attempt, too, until the new
+ * certificate is seen not to be due: a wrong clock must not use up the name's certificates. */
+static void order_for_host(struct kept_host *h)
+{
+	struct keeper *k = h->keeper;
+	struct acme a = prepare_acme(h);
+	struct buf pem, binding;
+	int err;
+
+	buf_init(&pem, KEYRING_SECRET_MAX);
+	buf_init(&binding, KEYRING_SECRET_MAX);
+	if (k->ordered == h) {
+		err = lb_poll_lego(&k->lego, &pem, &k->why);
+	} else {
+		/* For a successor, if this process ends now. */
+		renewal_count(&h->renewal, a.now_s, 0, h->cert ? site_cert_age_s(h->cert, 100) : 0);
+		err = get_certificate(h, &a, &pem, &binding);
+	}
+	if (err != ERR_MORE)
+		conclude_order(h, err, buf_slice(&pem), a.told_s);
 	buf_wipe(&pem);
 	buf_wipe(&binding);
 	mem_wipe(&a, sizeof(a));
@@ -308,7 +376,7 @@ static int64_t find_due_time_s(struct kept_host *h)
 
 	load_host_certificate(h);
 	if (!h->cert)
-		return 0;
+		return h->is_wanted ? 0 : now_s + LOOK_MAX_S;
 	if (h->window_due_s <= now_s && h->keeper->silent_s <= now_s &&
 	    now_s < site_cert_age_s(h->cert, 100) && is_on_leader(h->keeper))
 		ask_for_window(h);
@@ -322,6 +390,8 @@ static int64_t look_after_host(struct kept_host *h)
 	struct renewal *r = &h->renewal;
 
 	load_renewal(h);
+	if (due_s > now_s || !r->attempts)
+		end_lego_order(h);
 	if (due_s > now_s) {
 		if ((h->has_record || r->attempts) && is_on_leader(h->keeper))
 			remove_stored_renewal(h);
@@ -329,9 +399,11 @@ static int64_t look_after_host(struct kept_host *h)
 		helper_problem_clear(PROBLEM_RENEWAL, h->name);
 		return h->window_due_s > now_s && h->window_due_s < due_s ? h->window_due_s : due_s;
 	}
-	if (r->next_s <= now_s && is_on_leader(h->keeper)) {
+	if (h->keeper->ordered == h ||
+	    (r->next_s <= now_s && !(h->set->acme_dns && h->keeper->ordered) &&
+	     is_on_leader(h->keeper))) {
 		order_for_host(h);
-		return 0;
+		return h->keeper->ordered == h ? now_s + 1 : 0;
 	}
 	if (r->why.text[0] && is_on_leader(h->keeper))
 		helper_problem_set(PROBLEM_RENEWAL, h->name, r->why.text);
@@ -343,22 +415,32 @@ static int64_t look_after_host(struct kept_host *h)
 
 /* ---- all hosts ---- */
 
-/* Returns NULL if an earlier route has had the host in this round. */
-static struct kept_host *take_kept_host(struct keeper *k, const struct lb_settings *s,
-					const char *name)
+/* Of the routes with one subject, the first with a DNS provider counts, or else the first. */
+static void take_route_subjects(struct keeper *k, const struct lb_route *route)
 {
-	struct kept_host *h = map_get(&k->hosts, slice_of(name));
+	const char *stand_in = subjects_stand_in(&k->arena, route);
+	const struct lb_settings *s = &route->set;
+	struct buf pem;
 
-	if (!h) {
-		h = mem_new(sizeof(*h));
-		map_set(&k->hosts, slice_of(name), h);
+	buf_init(&pem, KEYRING_SECRET_MAX);
+	if (stand_in)
+		(void)lb_read_secret(k->app, stand_in, 0, &pem, NULL);	/* or it covers nothing */
+	for (uint32_t i = 0; i < route->subjects.count; i++) {
+		const char *name = route->subjects.items[i];
+		struct kept_host *h = map_get(&k->hosts, slice_of(name));
+
+		if (!h) {
+			h = mem_new(sizeof(*h));
+			map_set(&k->hosts, slice_of(name), h);
+		}
+		h->keeper = k;
+		h->name = name;
+		h->is_wanted |= !pem.len || strings_have(&s->acme_domain, name) ||
+				!site_chain_covers(buf_slice(&pem), slice_of(name));
+		if (!h->set || (s->acme_dns && !h->set->acme_dns))
+			h->set = s;
 	}
-	if (h->set)
-		return NULL;
-	h->keeper = k;
-	h->name = name;
-	h->set = s;
-	return h;
+	buf_wipe(&pem);
 }
 
 static void forget_unused_hosts(struct keeper *k)
@@ -369,9 +451,11 @@ static void forget_unused_hosts(struct keeper *k)
 		next = map_next(e);
 		if (h->set) {
 			h->set = NULL;
+			h->is_wanted = 0;
 			continue;
 		}
 		h->name = arena_str(&k->arena, e->key);
+		end_lego_order(h);
 		helper_problem_clear(PROBLEM_RENEWAL, h->name);
 		if (h->renewal.attempts && is_on_leader(k))
 			remove_stored_renewal(h);
@@ -389,17 +473,16 @@ static void look_after_hosts(struct loop_timer *t)
 
 	helper_problems_pause();	/* an authority may take minutes for its answers */
 	k->leads = -1;
-	for (struct map_entry *e = map_first(&k->app->lb.router.pools); e; e = map_next(e)) {
-		const struct lb_settings *s = &((struct lb_pool *)e->value)->route->set;
+	arena_reset(&k->authorities);	/* the host's list may have changed */
+	remote_client_init(&k->client, &k->authorities);
+	for (struct map_entry *e = map_first(&k->app->lb.router.pools); e; e = map_next(e))
+		take_route_subjects(k, ((struct lb_pool *)e->value)->route);
+	for (struct map_entry *e = map_first(&k->hosts); e; e = map_next(e)) {
+		struct kept_host *h = e->value;
+		int64_t at_s = h->set ? look_after_host(h) : next_s;
 
-		for (uint32_t i = 0; strings_have(&s->certificate, ROUTE_ACME) && i < s->host.count;
-		     i++) {
-			struct kept_host *h = take_kept_host(k, s, s->host.items[i]);
-			int64_t at_s = h ? look_after_host(h) : next_s;
-
-			next_s = at_s < next_s ? at_s : next_s;
-			arena_reset(&k->arena);
-		}
+		next_s = at_s < next_s ? at_s : next_s;
+		arena_reset(&k->arena);
 	}
 	forget_unused_hosts(k);
 	arena_reset(&k->arena);
@@ -420,7 +503,6 @@ int lb_keep_certificates(struct lb_app *app, struct cli *cli, struct errmsg *msg
 	struct keeper k = { .app = app, .cli = cli };
 
 	arena_init(&k.authorities);
-	remote_client_init(&k.client, &k.authorities);
 	arena_init(&k.arena);
 	map_init(&k.hosts);
 	if (cli)

@@ -1,0 +1,36 @@
+/* lego.h - how lego 4 orders a certificate with the challenge dns-01, and why it has failed. Pure.
+ *
+ * lego keeps nothing between two runs. It gets the account that acme.h has registered, and prints
+ * the chain and a new key.
+ */
+#ifndef SB_APPLETS_LB_ACME_LEGO_H
+#define SB_APPLETS_LB_ACME_LEGO_H
+#include "applets/lb/acme/acme.h"
+#include "model/table.h"
+
+#define LEGO_IMAGE "docker.io/goacme/lego:v4.35.2"
+
+/* The first four members are as in struct outside_program. */
+struct lego {
+	const char *image;
+	struct strings command;
+	struct labels variables, files;
+	struct labels hidden; /* the secret's values, by their names */
+	struct errmsg said; /* the last entry of lego's log */
+};
+
+struct lego_order {
+	const char *name; /* a host or a wildcard */
+	const char *dns; /* the setting acme-dns */
+	struct slice secret; /* lines NAME=VALUE, a private key, certificates */
+	const char *authorities; /* that this host trusts, in PEM */
+};
+
+/* Describes a run, in a->arena; call acme_register first. ERR_INVALID with msg, which does not
+ * quote the secret. */
+int lego_prepare(const struct acme *a, const struct lego_order *order, struct lego *lego,
+		 struct errmsg *msg);
+/* Takes a line of lego's log. In lego->said, $NAME replaces each hidden value and each longer part
+ * of one, and URLs lose their queries. */
+void lego_take_line(struct lego *lego, struct slice line);
+#endif
